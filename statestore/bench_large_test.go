@@ -4,14 +4,13 @@ import (
 	"errors"
 	"fmt"
 	"math/rand/v2"
-	"syscall"
 	"testing"
-	"time"
 
 	"github.com/cockroachdb/pebble/v2"
 
 	"github.com/weirstream/weir/record"
 	"github.com/weirstream/weir/statestore"
+	"github.com/weirstream/weir/tests/guard"
 )
 
 // largeState is a state ten times as large as the memory for it. Its keys are changed in batches, one after the other first, then at random.
@@ -61,14 +60,15 @@ func (l *largeState) change(value []byte) {
 	copy(value[8:], l.noise[l.source.IntN(len(l.noise)-l.size):])
 }
 
-// run builds the state, and then measures changes of random keys.
+// run builds the state, and then measures changes of random keys: as many in each turn as there are keys, so that merges are paid for as they are in the long run.
 func (l *largeState) run(b *testing.B, work func([]record.Record)) {
 	l.each(l.keys, work)
 	l.random = true
-	used := cpu(b)
-	b.ResetTimer()
-	l.each(b.N, work)
-	b.ReportMetric(float64(cpu(b)-used)/float64(b.N), "cpu-ns/op")
+	used := guard.Processor()
+	for b.Loop() {
+		l.each(l.keys, work)
+	}
+	b.ReportMetric(float64(guard.Processor()-used)/float64(b.N*l.keys), "cpu-ns/key")
 }
 
 // largeSizes are numbers of keys, and sizes of their values.
@@ -144,15 +144,6 @@ func (l *largeState) inPebble(b *testing.B) {
 			}
 		}
 	})
-}
-
-// cpu is the time that the process has spent on processors, compactions and all.
-func cpu(b *testing.B) time.Duration {
-	var u syscall.Rusage
-	if err := syscall.Getrusage(syscall.RUSAGE_SELF, &u); err != nil {
-		b.Fatal(err)
-	}
-	return time.Duration(u.Utime.Nano() + u.Stime.Nano())
 }
 
 type quiet struct{ pebble.Logger }

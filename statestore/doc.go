@@ -76,7 +76,7 @@
 // A shard that has never lost a key answers "absent" by itself (shard.incomplete).
 //
 // A miss costs some microseconds, or the wait for a disk. So once keys are missed, those of the next thousand records are looked up
-// together, before the operator asks for them one by one (fetch.go).
+// together, before the operator asks for them one by one (fetch.go), and table by table (package multiget).
 //
 // Eviction and garbage collection are one operation, the rebuild of a shard, done between two calls when memory has
 // grown: a clock hand goes over the shards, and entries that were not touched since it last came by are left out.
@@ -92,7 +92,7 @@
 //   - Nobody waits for a disk in Open: nothing that it writes needs to be durable but the marker in a new folder, old files go later (sweep.go),
 //     and Pebble must not compact before it is done, which its own Open would wait for (compactions.go).
 //   - Pebble has no log here (durability comes from checkpoints) and changes reach it as ingested tables only, so that a
-//     Pebble checkpoint never misses what sits in a memtable.
+//     Pebble checkpoint never misses what sits in a memtable. Look-ups of many keys rely on that too.
 //   - Pebble's file names repeat after a restore with other content: uploads carry the name of the run.
 //   - A slice from Upsert or Get is valid until the next call on the same table. An operator uses several tables for one
 //     record, so nothing moves entries but Tidy, which the subtask calls between two batches.

@@ -4,6 +4,8 @@ import (
 	"io/fs"
 
 	"github.com/cockroachdb/pebble/v2/vfs"
+
+	"github.com/weirstream/weir/record"
 )
 
 // WithFS puts a file system under Pebble.
@@ -50,6 +52,11 @@ func (s *Store) MemoryForTables() int64 { return s.cacheBytes() }
 
 // Misses is how many keys were not in memory, up to now.
 func (s *Store) Misses() int64 { return s.misses }
+
+// Fetch brings keys into memory as Warm does, which keeps errors to itself.
+func (t *Table) Fetch(records []record.Record, group func(*record.Record) record.KeyGroup) error {
+	return t.fetch(records, group)
+}
 
 // Identity is what a list of digests knows a file by.
 func Identity(info fs.FileInfo) string { return identity(info) }

@@ -34,14 +34,14 @@ func BenchmarkGuardUpsert(b *testing.B) {
 		records[i].Group, records[i].Key = benchKey(r.IntN(benchKeys), key), key
 	}
 	limit := new(bare)
-	guard.Check(b, 15, func() {
+	guard.Check(b, 10, func() {
 		for i := range records {
 			limit.add(binary.BigEndian.Uint64(records[i].Key))
 		}
 	}, func() {
-		for i := range records {
-			if i%32 == 0 {
-				t.Warm(records[i:], groupOf)
+		for i, seen := 0, 0; i < len(records); i++ {
+			if i == seen {
+				seen += t.Warm(records[i:], groupOf)
 			}
 			v, _, err := t.Upsert(records[i].Group, records[i].Key, 8)
 			if err != nil {

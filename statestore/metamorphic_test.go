@@ -3,7 +3,9 @@ package statestore_test
 import (
 	"context"
 	"encoding/binary"
+	"errors"
 	"fmt"
+	"io/fs"
 	"maps"
 	"math/rand/v2"
 	"testing"
@@ -130,7 +132,12 @@ func (p *play) announce(batch []act) {
 	}
 	for name, list := range records {
 		for _, table := range p.each(name) {
-			table.Warm(list, func(r *record.Record) record.KeyGroup { return record.GroupOf(r.Key, rescaleGroups) })
+			group := func(r *record.Record) record.KeyGroup { return record.GroupOf(r.Key, rescaleGroups) }
+			// A fetch that always failed would only make it slow. One may come too late for a table that was compacted.
+			if err := table.Fetch(list[:len(list)/2], group); err != nil && !errors.Is(err, fs.ErrNotExist) {
+				p.Fatal(err)
+			}
+			table.Warm(list, group)
 		}
 	}
 }

@@ -18,6 +18,7 @@ import (
 	"github.com/cockroachdb/pebble/v2/vfs"
 
 	"github.com/weirstream/weir/record"
+	"github.com/weirstream/weir/statestore/multiget"
 )
 
 // The keys of the database are: number of the table plus one (4 bytes), key group (2 bytes), key. Number 0 is about the
@@ -48,6 +49,7 @@ func aboutKey(group uint16) []byte {
 // database is a Pebble database without a log, to which changes come as ingested tables.
 type database struct {
 	db    *pebble.DB
+	many  *multiget.Reader
 	write sstable.WriterOptions // for tables to ingest
 	key   []byte                // scratch of get
 	value []byte
@@ -99,10 +101,11 @@ func openDatabase(dir string, o Options, readOnly bool, fail func(error)) (*data
 	if err != nil {
 		return nil, err
 	}
-	d.values, err = openValues(o.fs, dir, o.Groups, shared.values, func(path string, details error) { messages.damaged(o.Dir, path, details) })
+	d.values, err = openValues(o.fs, dir, o.Groups, shared.lookUps, func(path string, details error) { messages.damaged(o.Dir, path, details) })
 	if err != nil {
 		return nil, err
 	}
+	d.many = multiget.New(options, tableFiles{d.values})
 	options.ReadOnly, options.DisableAutomaticCompactions = readOnly && len(left) == 0, readOnly
 	err = orderly(func() error {
 		if err := failed.Load(); err != nil {
@@ -120,6 +123,7 @@ func openDatabase(dir string, o Options, readOnly bool, fail func(error)) (*data
 			_ = d.close()
 		} else {
 			d.compactions.abandon()
+			_ = d.many.Close()
 		}
 		return nil, fmt.Errorf("opening the state database: %w", err)
 	}
@@ -195,68 +199,6 @@ func (d *database) get(table uint32, group record.KeyGroup, key []byte) ([]byte,
 		err = errors.Join(err, held.Close())
 	}
 	return value, found, err
-}
-
-// getAll looks keys up that are in the order of the database, until the values take fetchBytes. It appends them to the buffer, which it
-// returns. Several goroutines may call it.
-func (d *database) getAll(table uint32, keys []wanted, values []byte) (_ []byte, err error) {
-	d.values.inUse.RLock()
-	defer d.values.inUse.RUnlock()
-	entries := seeker{db: d.db, options: pebble.IterOptions{
-		LowerBound: appendPrefix(nil, table, keys[0].group), UpperBound: upperBound(table, keys[len(keys)-1].group), UseL6Filters: true,
-	}}
-	var key []byte
-	ahead := placesAhead{places: d.values.places}
-	for i := range keys {
-		if len(values) >= fetchBytes {
-			break
-		}
-		if i%warmAhead == 0 {
-			for _, k := range keys[i:min(len(keys), i+warmAhead)] {
-				key = append(appendPrefix(key[:0], table, k.group), k.key...)
-				ahead.add(key)
-			}
-			ahead.load()
-		}
-		k := &keys[i]
-		k.asked = true
-		key = append(appendPrefix(key[:0], table, k.group), k.key...)
-		if values, k.value, k.found, err = d.values.get(values, key, func() ([]byte, error) { return entries.seek(key) }); err != nil {
-			break
-		}
-	}
-	if err = errors.Join(err, entries.close()); err != nil {
-		return values, fmt.Errorf("reading the state database: %w", err)
-	}
-	return values, nil
-}
-
-// seeker finds the entries of keys that come in their order. An iterator costs as much as some look-ups, so there is none before the first: most
-// often places know all the keys.
-type seeker struct {
-	db       *pebble.DB
-	options  pebble.IterOptions
-	iterator *pebble.Iterator
-}
-
-// seek returns the entry of a key, nil where there is none.
-func (s *seeker) seek(key []byte) (entry []byte, err error) {
-	if s.iterator == nil {
-		if s.iterator, err = s.db.NewIter(&s.options); err != nil {
-			return nil, err
-		}
-	}
-	if !s.iterator.SeekPrefixGE(key) {
-		return nil, nil // an error comes back from close
-	}
-	return s.iterator.ValueAndErr()
-}
-
-func (s *seeker) close() error {
-	if s.iterator == nil {
-		return nil
-	}
-	return s.iterator.Close()
 }
 
 // about reads the names of the tables, by number, of a database of a job with so many key groups.
@@ -340,7 +282,7 @@ func upperBound(table uint32, group record.KeyGroup) []byte {
 func (d *database) close() error {
 	d.closing.Store(true)
 	d.surveys.Wait()
-	return errors.Join(d.db.Close(), d.values.close())
+	return errors.Join(d.db.Close(), d.many.Close(), d.values.close())
 }
 
 // logger passes on what Pebble has to say. Its own default for a fatal error is to end the process; here the store is

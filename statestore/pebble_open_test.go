@@ -33,7 +33,7 @@ func TestOpenFilesAreBounded(t *testing.T) {
 		reading.Go(func() {
 			for range 5000 {
 				v, n, b := all[rand.IntN(len(all))], rand.Uint64N(number), []byte{number}
-				if _, err := v.readAt(v.files[n], b, 0); err != nil || b[0] != byte(n) {
+				if _, err := v.files[n].ReadAt(b, 0); err != nil || b[0] != byte(n) {
 					t.Errorf("file %d has %d, %v", n, b[0], err)
 				}
 			}

@@ -130,9 +130,8 @@ type valueReader struct {
 	// stored is the current one as it lies in the file, key a part of it, nil at the end.
 	stored, key []byte
 	value       []byte // scratch of stamp
-	// known is how many of the next values have had their places loaded into the processor's caches, by ahead.
+	// known is how many of the next values have had their places loaded into the processor's caches, by lookAhead.
 	known int
-	ahead placesAhead
 }
 
 func (d *database) newValueReader(f *valueFile) (*valueReader, error) {
@@ -144,13 +143,10 @@ func (d *database) newValueReader(f *valueFile) (*valueReader, error) {
 	if err != nil {
 		return nil, fmt.Errorf("reading the state database: %w", err)
 	}
-	r := &valueReader{values: d.values, file: f, entries: entries, end: end, ahead: placesAhead{places: d.values.places}}
-	r.in = bufio.NewReaderSize(io.NewSectionReader(r, 0, end), tableBuffer)
+	r := &valueReader{values: d.values, file: f, entries: entries, end: end}
+	r.in = bufio.NewReaderSize(io.NewSectionReader(f, 0, end), tableBuffer)
 	return r, nil
 }
-
-// ReadAt implements io.ReaderAt.
-func (r *valueReader) ReadAt(b []byte, at int64) (int, error) { return r.values.readAt(r.file, b, at) }
 
 // advance goes on to the next value in use.
 func (r *valueReader) advance() error {
@@ -188,16 +184,17 @@ func (r *valueReader) step() (used bool, err error) {
 // lookAhead loads the places of those values whose keys have been read from the file already, and returns how many that are. What is damaged shows when it is
 // their turn.
 func (r *valueReader) lookAhead() (n int) {
+	var keys [warmAhead][]byte
 	b, _ := r.in.Peek(r.in.Buffered()) // it has as much
-	for more := true; more && len(b) >= valueHeader; n++ {
+	for ; n < warmAhead && len(b) >= valueHeader; n++ {
 		size, end := sizeOfValue(b), valueHeader+int(binary.LittleEndian.Uint32(b[4:]))
 		if end > len(b) || !r.values.places.possible(b[valueHeader:end]) {
 			break
 		}
-		more = r.ahead.add(b[valueHeader:end])
+		keys[n] = b[valueHeader:end]
 		b = b[min(uint64(len(b)), (size+valueUnit-1)/valueUnit*valueUnit):]
 	}
-	r.ahead.load()
+	r.values.places.warm(keys[:n])
 	return n
 }
 

@@ -14,7 +14,6 @@ import (
 	"strconv"
 	"strings"
 	"sync"
-	"sync/atomic"
 
 	"github.com/cockroachdb/pebble/v2/vfs"
 	"github.com/klauspost/compress/s2"
@@ -165,14 +164,11 @@ type valueFiles struct {
 	turn    int    // the number of the last estimate
 }
 
-// valueFile is opened when it is read (openFiles).
+// valueFile is one of them.
 type valueFile struct {
-	number uint64
-	handle int
-	// mu is held for reading while the file is read, so that nobody closes it.
-	mu      sync.RWMutex
-	file    vfs.File    // nil while it is closed
-	lately  atomic.Bool // it was read lately
+	lazyFile
+	number  uint64
+	handle  int
 	size    int64
 	used    float64 // the part of it that was in use when that was last estimated
 	guessed int     // when that was: the number of the estimate
@@ -210,7 +206,7 @@ func (v *valueFiles) add(number uint64) (*valueFile, error) {
 	}
 	v.inUse.Lock()
 	defer v.inUse.Unlock()
-	f := &valueFile{number: number, size: info.Size(), used: 1}
+	f := &valueFile{lazyFile: lazyFile{fs: v.fs, path: v.path(number), open: v.open}, number: number, size: info.Size(), used: 1}
 	v.files[number] = f
 	for i := 1; i < len(v.handles)-1 && f.handle == 0; i++ { // the last would make a place look like nowhere
 		if v.handles[i] == nil {
@@ -223,7 +219,11 @@ func (v *valueFiles) add(number uint64) (*valueFile, error) {
 // find returns where the newest value of a key lies, if it has one. Where places do not know, entry is called for what the database has, which is nil
 // for none. The caller holds inUse, until it has read the value.
 func (v *valueFiles) find(key []byte, entry func() ([]byte, error)) (r reference, found bool, err error) {
-	place := v.places.find(key)
+	return v.resolve(v.places.find(key), entry)
+}
+
+// resolve is find for a key of which places have been asked.
+func (v *valueFiles) resolve(place uint64, entry func() ([]byte, error)) (r reference, found bool, err error) {
 	switch place {
 	case nowhere:
 		return r, false, nil
@@ -270,7 +270,7 @@ func (v *valueFiles) drop(files []*valueFile) error {
 		if f.handle > 0 {
 			v.handles[f.handle] = nil
 		}
-		err = errors.Join(err, f.close())
+		err = errors.Join(err, f.Close())
 		if failed := v.fs.Remove(v.path(f.number)); !errors.Is(failed, fs.ErrNotExist) {
 			err = errors.Join(err, failed)
 		}
@@ -283,7 +283,7 @@ func (v *valueFiles) close() error {
 	defer v.inUse.Unlock()
 	var err error
 	for _, f := range v.files {
-		err = errors.Join(err, f.close())
+		err = errors.Join(err, f.Close())
 	}
 	return err
 }
@@ -377,7 +377,7 @@ func (v *valueFiles) expired(key, entry []byte, before int64) (expired bool, siz
 
 // read fills b from a place on.
 func (v *valueFiles) read(f *valueFile, b []byte, at int64) error {
-	_, err := v.readAt(f, b, at)
+	_, err := f.ReadAt(b, at)
 	if errors.Is(err, io.EOF) {
 		return v.damage(reference{file: f.number, at: uint64(at)}, io.ErrUnexpectedEOF) //nolint:gosec // a place in a file
 	} else if err != nil {

@@ -7,7 +7,9 @@ import (
 	"sync"
 	"sync/atomic"
 
+	"github.com/weirstream/weir/internal/prefetch"
 	"github.com/weirstream/weir/record"
+	"github.com/weirstream/weir/statestore/multiget"
 )
 
 // places says where the values of keys lie that have been moved into files of values since the database last took up changes, and of those from before as
@@ -119,36 +121,52 @@ func (s *placeShard) slot(wanted placed) int {
 	}
 }
 
-// placesAhead loads the slots of at most warmAhead keys, which are to be looked up next: as in warm.go the waits for memory overlap.
-type placesAhead struct {
-	places *places
-	n      int
-	shards [warmAhead]*placeShard
-	hashes [warmAhead]uint64
-	// sum depends on all that was loaded, so that no load is left out.
-	sum uint64
+// warm asks for the memory in which the search for a hash begins, see warm.go.
+func (s *placeShard) warm(hash uint64) {
+	if s.used > 0 {
+		prefetch.At(&s.slots[s.home(hash)])
+	}
 }
 
-// add notes a key, and says whether there is room for another.
-func (a *placesAhead) add(key []byte) bool {
-	a.shards[a.n], a.hashes[a.n] = &a.places.shards[groupOf(key)], maphash.Bytes(a.places.seeds[0], key)
-	a.n++
-	return a.n < warmAhead
-}
-
-// load loads the slots of the keys that were noted. Those of one key group in a row share a lock: loads on both sides of one do not overlap.
-func (a *placesAhead) load() {
-	for i := 0; i < a.n; {
-		s := a.shards[i]
+// warm does that for keys which are to be looked up next.
+func (p *places) warm(keys [][]byte) {
+	for len(keys) > 0 {
+		group := groupOf(keys[0])
+		s := &p.shards[group]
 		s.Lock()
-		for ; i < a.n && a.shards[i] == s; i++ {
-			if s.used > 0 {
-				a.sum += s.slots[s.home(a.hashes[i])].rest
-			}
+		for ; len(keys) > 0 && groupOf(keys[0]) == group; keys = keys[1:] {
+			s.warm(maphash.Bytes(p.seeds[0], keys[0]))
 		}
 		s.Unlock()
 	}
-	a.n = 0
+}
+
+// findAll copies the slot of each key, which is a free one where the key is not known. The waits for memory overlap among those of one key group in a row.
+func (p *places) findAll(keys []multiget.Key, slots []placed) {
+	for len(keys) > 0 {
+		group, n := groupOf(keys[0].Bytes), 1
+		for n < min(len(keys), warmAhead) && groupOf(keys[n].Bytes) == group {
+			n++
+		}
+		p.findIn(&p.shards[group], keys[:n], slots[:n])
+		keys, slots = keys[n:], slots[n:]
+	}
+}
+
+func (p *places) findIn(s *placeShard, keys []multiget.Key, slots []placed) {
+	s.Lock()
+	defer s.Unlock()
+	if s.used == 0 {
+		clear(slots)
+		return
+	}
+	for i, k := range keys {
+		slots[i] = p.hash(k.Bytes)
+		s.warm(slots[i].hash)
+	}
+	for i, wanted := range slots {
+		slots[i] = s.slots[s.slot(wanted)]
+	}
 }
 
 // set takes up moves into a file, which is nil where keys were deleted only.
@@ -161,6 +179,9 @@ func (p *places) set(moves []move, file *valueFile) {
 		s, n := &p.shards[moves[0].group], 0
 		s.Lock()
 		for ; n < len(moves) && moves[n].group == moves[0].group; n++ {
+			if next := n + warmAhead; next < len(moves) {
+				s.warm(moves[next].slot.hash)
+			}
 			m := moves[n].slot
 			if m.rest&placeMask != nowhere {
 				m.rest |= in

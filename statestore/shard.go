@@ -1,6 +1,10 @@
 package statestore
 
-import "bytes"
+import (
+	"bytes"
+
+	"github.com/weirstream/weir/internal/prefetch"
+)
 
 // A shard is the part of a table that belongs to one key group: an open-addressing index with linear probing over an
 // arena. A slot of the index is one word: bit 63 the clock bit of eviction, 31 bits of the key's hash, 32 bits of ref;
@@ -26,8 +30,6 @@ type shard struct {
 	changed uint32
 	// incomplete says that the cold tier may hold keys which are not here, beneath that it may hold any of the shard.
 	incomplete, beneath bool
-	// touched depends on all that touch loaded, so that no load is left out.
-	touched uint64
 	// walker is the newest generation whose snapshot walks index; a slot must not change before that is persisted.
 	walker uint32
 }
@@ -58,6 +60,18 @@ func (s *shard) find(hash uint32, key []byte) (place int, ref uint32) {
 			if bytes.Equal(s.arena.entry(uint32(slot)).key(), key) {
 				return i, uint32(slot)
 			}
+		}
+	}
+}
+
+// likely returns the first place with a hash, or a free one, and looks at no entry. A third of the keys do not lie where the search for them begins.
+func (s *shard) likely(hash uint32) int {
+	for i := s.home(hash); ; i++ {
+		if i == len(s.index) {
+			i = 0
+		}
+		if slot := s.index[i]; slot == 0 || slotHash(slot) == hash {
+			return i
 		}
 	}
 }
@@ -121,8 +135,8 @@ func (s *shard) rebuild(generation uint32, hash func([]byte) uint32, expired int
 		fresh.dirty = append(fresh.dirty, to)
 	}
 	for i, slot := range s.index {
-		if i%warmAhead == 0 {
-			fresh.touched += s.touch(s.index[i:min(len(s.index), i+warmAhead)])
+		if next := i + warmAhead; next < len(s.index) {
+			s.warm(next)
 		}
 		if slot == 0 {
 			continue
@@ -142,14 +156,11 @@ func (s *shard) rebuild(generation uint32, hash func([]byte) uint32, expired int
 	return nil
 }
 
-// touch loads the entries of slots, see warm.go.
-func (s *shard) touch(slots []uint64) (sum uint64) {
-	for _, slot := range slots {
-		if slot != 0 {
-			sum += uint64(s.arena.entry(uint32(slot))[0])
-		}
+// warm asks for the entry at a place, if there is one; see warm.go.
+func (s *shard) warm(place int) {
+	if ref := uint32(s.index[place]); ref != 0 {
+		prefetch.At(&s.arena.entry(ref)[0])
 	}
-	return sum
 }
 
 // adopt adds a copy of an entry, or a tombstone in its place.

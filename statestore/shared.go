@@ -7,10 +7,10 @@ import (
 )
 
 // MaxOpenFiles is about how many files one store holds open at most, however many databases it has.
-const MaxOpenFiles = maxTables + maxValueFiles + maxDatabases*otherFiles
+const MaxOpenFiles = 2*maxTables + maxValueFiles + maxDatabases*otherFiles
 
 const (
-	// maxTables bounds the sorted tables that are open. After a restart a look-up asks a filter in each layer that is not merged yet, so these have room
+	// maxTables bounds the sorted tables that Pebble has open, and those that are open for look-ups of many keys. After a restart a look-up asks a filter in each layer that is not merged yet, so these have room
 	// beside the rest.
 	maxTables = 300 + maxLayers
 	// maxValueFiles bounds the files of values that are open. It is what a database has of them, so they are closed only where there are several.
@@ -24,8 +24,9 @@ const (
 type Shared struct {
 	blocks *pebble.Cache
 	tables *pebble.FileCache
-	values *openFiles
-	turns  *turns
+	// lookUps are files of values, and sorted tables for multiget.
+	lookUps *openFiles
+	turns   *turns
 }
 
 // leastBlocks is the memory for blocks below which every look-up would read its file again.
@@ -35,10 +36,10 @@ const leastBlocks = 4 << 20
 func NewShared(blockBytes int64, stores int) *Shared {
 	stores = max(stores, 1)
 	return &Shared{
-		blocks: pebble.NewCache(max(blockBytes, leastBlocks)),
-		tables: pebble.NewFileCache(runtime.GOMAXPROCS(0), stores*maxTables),
-		values: newOpenFiles(stores * maxValueFiles),
-		turns:  newTurns(max(1, runtime.GOMAXPROCS(0)/2)),
+		blocks:  pebble.NewCache(max(blockBytes, leastBlocks)),
+		tables:  pebble.NewFileCache(runtime.GOMAXPROCS(0), stores*maxTables),
+		lookUps: newOpenFiles(stores * (maxValueFiles + maxTables)),
+		turns:   newTurns(max(1, runtime.GOMAXPROCS(0)/2)),
 	}
 }
 

@@ -30,8 +30,7 @@ func (t *Table) Upsert(group record.KeyGroup, key []byte, size int) (value []byt
 	if err != nil {
 		return nil, false, err
 	}
-	hash := t.hash(key)
-	place, ref := s.find(hash, key)
+	place, hash, ref := t.locate(s, key)
 	if ref == 0 {
 		return t.insert(s, place, hash, group, key, size, true)
 	}

@@ -18,8 +18,8 @@ func TestUpdates(t *testing.T) {
 		t.Errorf("a change takes %.0f ns more than in a bare table, want 100 at most", above)
 	}
 	for _, of := range largeSizes {
-		tables := testing.Benchmark(func(b *testing.B) { newLargeState(of.keys, of.size).inTables(b) }).Extra["cpu-ns/op"]
-		inPebble := testing.Benchmark(func(b *testing.B) { newLargeState(of.keys, of.size).inPebble(b) }).Extra["cpu-ns/op"]
+		tables := testing.Benchmark(func(b *testing.B) { newLargeState(of.keys, of.size).inTables(b) }).Extra["cpu-ns/key"]
+		inPebble := testing.Benchmark(func(b *testing.B) { newLargeState(of.keys, of.size).inPebble(b) }).Extra["cpu-ns/key"]
 		fmt.Printf("ten times the memory, values of %d bytes: %.1f µs, %.1f in Pebble: %.1f times less\n", of.size, tables/1000, inPebble/1000, inPebble/tables)
 		if inPebble < 3*tables {
 			t.Errorf("with values of %d bytes Pebble takes %.1f times as much, want 3 at least", of.size, inPebble/tables)

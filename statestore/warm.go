@@ -1,10 +1,15 @@
 package statestore
 
-import "github.com/weirstream/weir/record"
+import (
+	"bytes"
+
+	"github.com/weirstream/weir/internal/prefetch"
+	"github.com/weirstream/weir/record"
+)
 
 // A table larger than the processor's caches costs two waits for memory per record, one for the slot of the index and one for
 // the entry. Waits for addresses that do not depend on each other overlap: so before a run of keys is worked on, all of their
-// slots are loaded, and then all of the entries that those lead to. That changes nothing; the calls that follow find them in
+// slots are asked for, and then all of the entries that those lead to. That changes nothing; the calls that follow find them in
 // the caches.
 
 const (
@@ -17,10 +22,10 @@ const (
 // warmer is the scratch memory of Warm.
 type warmer struct {
 	shards [warmAhead]*shard
-	slots  [warmAhead]uint64
 	hashes [warmAhead]uint32
-	// sum depends on all that was loaded, so that no load is left out.
-	sum uint64
+	// places are where in their indexes the keys seem to be: so many are placed, and next is the one whose turn it is.
+	places       [warmAhead]int
+	placed, next int
 	// ahead is the number of records that the last call looked at, misses what the store had counted until then.
 	ahead  int
 	misses int64
@@ -49,13 +54,28 @@ func (t *Table) Warm(records []record.Record, group func(*record.Record) record.
 // touchAll loads the slots of at most warmAhead keys, and then the entries.
 func (t *Table) touchAll(records []record.Record, group func(*record.Record) record.KeyGroup) {
 	w, n := &t.warm, t.touchSlots(records, group)
-	sum := w.sum
 	for i, s := range w.shards[:n] {
-		if ref := uint32(w.slots[i]); ref != 0 {
-			sum += uint64(s.arena.entry(ref)[0])
+		w.places[i] = s.likely(w.hashes[i])
+		s.warm(w.places[i])
+	}
+	w.next, w.placed = 0, n
+}
+
+// locate finds a key as shard.find does, and returns its hash too. Keys come in the order in which Warm has seen them, as a rule, so the next of its places is
+// tried first. Whatever has happened since, the key that lies there decides.
+func (t *Table) locate(s *shard, key []byte) (place int, hash, ref uint32) {
+	if w := &t.warm; w.next < w.placed {
+		place = w.places[w.next]
+		w.next++
+		if place < len(s.index) {
+			if slot := s.index[place]; slot != 0 && bytes.Equal(s.arena.entry(uint32(slot)).key(), key) {
+				return place, slotHash(slot), uint32(slot)
+			}
 		}
 	}
-	w.sum = sum
+	hash = t.hash(key)
+	place, ref = s.find(hash, key)
+	return place, hash, ref
 }
 
 // touchSlots loads the slots of at most warmAhead keys, and returns their number.
@@ -68,11 +88,9 @@ func (t *Table) touchSlots(records []record.Record, group func(*record.Record) r
 		}
 		if s := t.shard(group(r)); s != nil {
 			w.shards[n], w.hashes[n] = s, t.hash(r.Key)
+			prefetch.At(&s.index[s.home(w.hashes[n])])
 			n++
 		}
-	}
-	for i, s := range w.shards[:n] {
-		w.slots[i] = s.index[s.home(w.hashes[i])]
 	}
 	return n
 }
@@ -83,12 +101,4 @@ func (t *Table) shard(group record.KeyGroup) *shard {
 		return nil
 	}
 	return t.shards[group]
-}
-
-// warmEntries does the same for entries that are to be read.
-func warmEntries(chunks [][]byte, refs []uint32) (sum uint64) {
-	for _, ref := range refs {
-		sum += uint64(entryAt(chunks, ref)[0])
-	}
-	return sum
 }

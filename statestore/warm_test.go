@@ -2,6 +2,7 @@ package statestore_test
 
 import (
 	"encoding/binary"
+	"math/rand/v2"
 	"testing"
 
 	"github.com/weirstream/weir/record"
@@ -116,6 +117,32 @@ func TestAFetchIsBounded(t *testing.T) {
 	for n, r := range records {
 		if v, found, err := c.Get(r.Group, r.Key); err != nil || !found || v[size] != byte(n) {
 			t.Fatalf("key %d: found %v, %v", n, found, err)
+		}
+	}
+}
+
+// TestKeysInAnotherOrderThanAnnounced are found all the same, also where indexes have grown meanwhile.
+func TestKeysInAnotherOrderThanAnnounced(t *testing.T) {
+	_, c := openBench(t, statestore.Options{})
+	r, want := rand.New(rand.NewPCG(1, 2)), map[int]uint64{}
+	records, numbers := make([]record.Record, 32), make([]int, 32)
+	for range 5000 {
+		for i := range records {
+			numbers[i], records[i].Key = r.IntN(1<<16), make([]byte, 8)
+			records[i].Group = benchKey(numbers[i], records[i].Key)
+		}
+		c.Warm(records, groupOf)
+		for _, n := range numbers {
+			if r.IntN(4) == 0 {
+				n = numbers[r.IntN(len(numbers))]
+			}
+			count(t, c, n)
+			want[n]++
+		}
+	}
+	for n, times := range want {
+		if v, found, err := c.Get(benchKey(n, c.key[:]), c.key[:]); !found || binary.BigEndian.Uint64(v) != times {
+			t.Fatalf("key %d: %x, want %d: %v", n, v, times, err)
 		}
 	}
 }

@@ -1,0 +1,152 @@
+package multiget
+
+import (
+	"bytes"
+	"errors"
+	"fmt"
+	"io"
+	"io/fs"
+	"slices"
+	"sort"
+	"sync"
+
+	"github.com/cockroachdb/pebble/v2"
+	"github.com/cockroachdb/pebble/v2/sstable"
+	"github.com/cockroachdb/pebble/v2/sstable/colblk"
+)
+
+// File is the file of a sorted table. It may be closed while it is read.
+type File interface {
+	io.ReaderAt
+	io.Closer
+}
+
+// Files are those of one database, by their names in its folder. Any goroutine calls them.
+type Files interface {
+	// Open returns a file and its size in bytes.
+	Open(name string) (File, int64, error)
+	// Damaged is told of a file that is not as it was written.
+	Damaged(name string, details error)
+}
+
+// Reader reads the tables of one database. Any goroutine may use it.
+type Reader struct {
+	files   Files
+	options sstable.ReaderOptions
+	schema  *colblk.KeySchema
+	mu      struct {
+		sync.Mutex
+		tables map[uint64]*table // by the number of the file
+	}
+}
+
+// New returns a reader for the database that is about to be opened with o, which has its defaults and a cache, and orders keys by their bytes. It adds a
+// listener to o, to let go of tables that are deleted.
+func New(o *pebble.Options, files Files) *Reader {
+	r := &Reader{files: files, options: o.MakeReaderOptions(), schema: o.KeySchemas[o.KeySchema]}
+	r.options.CacheOpts.CacheHandle = o.Cache.NewHandle()
+	r.mu.tables = map[uint64]*table{}
+	o.AddEventListener(pebble.EventListener{
+		TableDeleted: func(info pebble.TableDeleteInfo) { r.forget(uint64(info.FileNum)) },
+		// These two have defaults, which log and end the process; they are the business of the listener that was there.
+		BackgroundError: func(error) {},
+		DataCorruption:  func(pebble.DataCorruptionInfo) {},
+	})
+	return r
+}
+
+// Key is a key to look up.
+type Key struct {
+	Bytes []byte
+	// ID is what the caller knows it by.
+	ID int
+	// answered says that a table has a value for it, or its deletion.
+	answered bool
+}
+
+// Get looks up keys that are in ascending order, in the database as it is at the call. It calls found once for each that has a value, in any order;
+// the value is valid during that call. After an error nothing is known of the other keys. The slice is overwritten.
+func (r *Reader) Get(db *pebble.DB, keys []Key, found func(k Key, value []byte) error) error {
+	if len(keys) == 0 {
+		return nil
+	}
+	after := append(slices.Clip(keys[len(keys)-1].Bytes), 0)
+	levels, err := db.SSTables(pebble.WithKeyRangeFilter(keys[0].Bytes, after))
+	if err != nil {
+		return err
+	}
+	s := newSearch(r, found)
+	defer s.close()
+	for _, tables := range levels {
+		// Those of level 0 are listed from the oldest on, and of two that overlap the later counts. Those of other levels do not overlap.
+		for i := len(tables) - 1; i >= 0; i-- {
+			if err := r.getFrom(&tables[i], within(keys, &tables[i]), s); err != nil {
+				return err
+			}
+		}
+		keys = slices.DeleteFunc(keys, func(k Key) bool { return k.answered })
+	}
+	return nil
+}
+
+// within are the keys that a table answers for. Its file has others too where some were excised.
+func within(keys []Key, t *pebble.SSTableInfo) []Key {
+	keys = keys[sort.Search(len(keys), func(i int) bool { return bytes.Compare(keys[i].Bytes, t.Smallest.UserKey) >= 0 }):]
+	return keys[:sort.Search(len(keys), func(i int) bool {
+		order := bytes.Compare(keys[i].Bytes, t.Largest.UserKey)
+		return order > 0 || order == 0 && t.Largest.IsExclusiveSentinel()
+	})]
+}
+
+func (r *Reader) getFrom(info *pebble.SSTableInfo, keys []Key, s *search) error {
+	if len(keys) == 0 {
+		return nil
+	}
+	t := r.table(info)
+	err := t.open(r.files)
+	if err == nil {
+		err = s.through(t, keys)
+	}
+	if err == nil {
+		return nil
+	}
+	if errors.Is(err, fs.ErrNotExist) {
+		r.forget(uint64(info.BackingSSTNum))
+	} else if pebble.IsCorruptionError(err) {
+		r.files.Damaged(t.name(), err)
+	}
+	return fmt.Errorf("table %s: %w", t.name(), err)
+}
+
+// table returns the table of a file. It is listed before it is opened: so either the listener finds it, or the file is gone and cannot be opened.
+func (r *Reader) table(info *pebble.SSTableInfo) *table {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	t := r.mu.tables[uint64(info.BackingSSTNum)]
+	if t == nil {
+		t = &table{options: r.options}
+		t.options.CacheOpts.FileNum = info.BackingSSTNum
+		r.mu.tables[uint64(info.BackingSSTNum)] = t
+	}
+	return t
+}
+
+// forget lets go of a table whose file is gone.
+func (r *Reader) forget(number uint64) {
+	r.mu.Lock()
+	t := r.mu.tables[number]
+	delete(r.mu.tables, number)
+	r.mu.Unlock()
+	if t != nil {
+		_ = t.close() // nothing was written to it
+	}
+}
+
+// Close lets go of all files and of the cache. The database is closed before, and no look-up runs.
+func (r *Reader) Close() (err error) {
+	for _, t := range r.mu.tables {
+		err = errors.Join(err, t.close())
+	}
+	r.options.CacheOpts.CacheHandle.Close()
+	return err
+}

@@ -1,0 +1,128 @@
+package multiget
+
+import (
+	"bytes"
+	"context"
+
+	"github.com/cockroachdb/pebble/v2"
+	"github.com/cockroachdb/pebble/v2/sstable"
+	"github.com/cockroachdb/pebble/v2/sstable/block"
+	"github.com/cockroachdb/pebble/v2/sstable/block/blockkind"
+	"github.com/cockroachdb/pebble/v2/sstable/colblk"
+)
+
+// search is one call of Get. It keeps the blocks that the last key has led to: the next one is often near.
+type search struct {
+	reader *Reader
+	found  func(Key, []byte) error
+	// indexes are those of the first level and of the second.
+	indexes [2]index
+	entries colblk.DataBlockIter
+	at      place // of entries
+	// buffers take blocks of entries, one after the other.
+	buffers block.BufferPool
+}
+
+// place is where a block lies.
+type place struct {
+	table *table
+	block.Handle
+}
+
+type index struct {
+	colblk.IndexIter
+	at place
+}
+
+func newSearch(r *Reader, found func(Key, []byte) error) *search {
+	s := &search{reader: r, found: found}
+	s.entries.InitOnce(r.schema, r.options.Comparer, nil)
+	s.buffers.Init(2) // a block as it is stored, and unpacked
+	return s
+}
+
+// through looks in a table for those of some keys that no newer one has answered.
+func (s *search) through(t *table, keys []Key) (err error) {
+	filter := t.cachedFilter()
+	defer func() { filter.Release() }()
+	for i := range keys {
+		k := &keys[i]
+		if k.answered || filter.Valid() && !t.policy.MayContain(sstable.TableFilter, filter.BlockData(), k.Bytes) {
+			continue
+		}
+		if k.answered, err = s.answer(t, *k); err == nil && !k.answered && !filter.Valid() {
+			filter, err = t.missed()
+		}
+		if err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// answer says whether a table has a value for a key, which it passes on, or its deletion.
+func (s *search) answer(t *table, k Key) (bool, error) {
+	at, ok, err := s.indexes[0].seek(place{t, t.index}, k.Bytes)
+	if ok && t.twoLevels {
+		at, ok, err = s.indexes[1].seek(at, k.Bytes)
+	}
+	if !ok {
+		return false, err
+	}
+	if err := s.load(at); err != nil {
+		return false, err
+	}
+	entry := s.entries.SeekGE(k.Bytes, 0)
+	if entry == nil || !bytes.Equal(entry.K.UserKey, k.Bytes) {
+		return false, nil
+	}
+	switch entry.Kind() {
+	case pebble.InternalKeyKindSet, pebble.InternalKeyKindSetWithDelete:
+		return true, s.found(k, entry.InPlaceValue())
+	case pebble.InternalKeyKindDelete:
+		return true, nil
+	default:
+		return false, ErrUnsupported
+	}
+}
+
+// seek returns the block that the index at a place names for a key. There is none for a key behind the last.
+func (x *index) seek(at place, key []byte) (next place, ok bool, err error) {
+	if x.at != at {
+		b, err := at.table.blocks.Read(context.Background(), block.NoReadEnv, nil, at.Handle, blockkind.Index, colblk.InitIndexBlockMetadata)
+		if err == nil {
+			err = x.InitHandle(at.table.options.Comparer, b, block.NoTransforms)
+		}
+		if err != nil {
+			return next, false, err
+		}
+		x.at = at
+	}
+	if !x.SeekGE(key) {
+		return next, false, nil
+	}
+	to, err := x.BlockHandleWithProperties()
+	return place{at.table, to.Handle}, err == nil, err
+}
+
+// load reads a block of entries, unless it is the last one again.
+func (s *search) load(at place) error {
+	if s.at == at {
+		return nil
+	}
+	_ = s.entries.Close() // frees its buffer, and cannot fail
+	b, err := at.table.blocks.Read(context.Background(), block.ReadEnv{BufferPool: &s.buffers}, nil, at.Handle, blockkind.SSTableData,
+		func(m *block.Metadata, data []byte) error {
+			return colblk.InitDataBlockMetadata(s.reader.schema, m, data)
+		})
+	if err != nil {
+		return err
+	}
+	s.at = at
+	return s.entries.InitHandle(s.reader.options.Comparer, b, block.NoTransforms)
+}
+
+func (s *search) close() {
+	_, _, _ = s.indexes[0].Close(), s.indexes[1].Close(), s.entries.Close() // they cannot fail
+	s.buffers.Release()
+}

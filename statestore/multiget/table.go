@@ -1,0 +1,130 @@
+package multiget
+
+import (
+	"context"
+	"errors"
+	"sync"
+	"sync/atomic"
+
+	"github.com/cockroachdb/pebble/v2/objstorage"
+	"github.com/cockroachdb/pebble/v2/sstable"
+	"github.com/cockroachdb/pebble/v2/sstable/block"
+	"github.com/cockroachdb/pebble/v2/sstable/block/blockkind"
+)
+
+// ErrUnsupported means that a table has what only Pebble's own iterator makes sense of.
+var ErrUnsupported = errors.New("it has more than values and deletions of single keys")
+
+// table is a sorted table, and where its parts lie.
+type table struct {
+	options sstable.ReaderOptions
+	// opening lets one look-up open it while others wait. What follows does not change once file is set.
+	opening sync.Mutex
+	file    File
+	blocks  *block.Reader
+	// index leads to the blocks of entries, or with twoLevels to indexes that do.
+	index     block.Handle
+	twoLevels bool
+	filter    block.Handle
+	policy    sstable.FilterPolicy // nil where there is no filter
+	// wasted is the number of blocks that were read in vain since the filter was last read.
+	wasted atomic.Uint64
+}
+
+func (t *table) name() string { return t.options.CacheOpts.FileNum.String() + ".sst" }
+
+// open opens the table, unless it is open.
+func (t *table) open(files Files) error {
+	t.opening.Lock()
+	defer t.opening.Unlock()
+	if t.file != nil {
+		return nil
+	}
+	file, size, err := files.Open(t.name())
+	if err != nil {
+		return err
+	}
+	if err := t.readLayout(&readable{file, size}); err != nil {
+		return errors.Join(err, file.Close())
+	}
+	t.file = file
+	return nil
+}
+
+func (t *table) readLayout(from *readable) error {
+	r, err := sstable.NewReader(context.Background(), from, t.options)
+	if err != nil {
+		return err
+	}
+	l, err := r.Layout()
+	if err != nil {
+		return err
+	}
+	if !l.Format.BlockColumnar() || r.Attributes.Intersects(sstable.AttributeRangeDels|sstable.AttributeValueBlocks|sstable.AttributeBlobValues) {
+		return ErrUnsupported
+	}
+	t.blocks, t.index, t.twoLevels = r.BlockReader(), l.TopIndex, l.TopIndex.Length > 0
+	if !t.twoLevels {
+		t.index = l.Index[0]
+	}
+	for name, policy := range t.options.Filters {
+		if at, ok := l.FilterByName("fullfilter." + name); ok {
+			t.filter, t.policy = at, policy
+		}
+	}
+	return nil
+}
+
+// blockWorth is how many bytes of a filter are read in the time that a search in a block of entries takes.
+const blockWorth = 32 << 10
+
+// cachedFilter returns the filter, which is not valid where the cache does not have it.
+func (t *table) cachedFilter() block.BufferHandle {
+	if t.policy == nil {
+		return block.BufferHandle{}
+	}
+	return block.CacheBufferHandle(t.blocks.GetFromCache(t.filter))
+}
+
+// missed notes that a block was read in vain for want of the filter, and returns the filter once such blocks have cost as much as reading it does. So that
+// of a table which has all keys asked of it is never read, and filters for which the cache has no room cost at most as much again as having none.
+func (t *table) missed() (block.BufferHandle, error) {
+	if t.policy == nil || t.wasted.Add(1)*blockWorth < t.filter.Length {
+		return block.BufferHandle{}, nil
+	}
+	t.wasted.Store(0)
+	return t.blocks.Read(context.Background(), block.NoReadEnv, nil, t.filter, blockkind.Filter, func(*block.Metadata, []byte) error { return nil })
+}
+
+func (t *table) close() error {
+	t.opening.Lock()
+	defer t.opening.Unlock()
+	t.options.CacheOpts.CacheHandle.EvictFile(t.options.CacheOpts.FileNum)
+	if t.file == nil {
+		return nil
+	}
+	return t.file.Close()
+}
+
+// readable is a file as Pebble reads it.
+type readable struct {
+	File
+	size int64
+}
+
+// ReadAt implements objstorage.Readable.
+func (r *readable) ReadAt(_ context.Context, b []byte, at int64) error {
+	if n, err := r.File.ReadAt(b, at); n < len(b) {
+		return err
+	}
+	return nil
+}
+
+// Size implements objstorage.Readable.
+func (r *readable) Size() int64 { return r.size }
+
+// NewReadHandle implements objstorage.Readable.
+func (r *readable) NewReadHandle(objstorage.ReadBeforeSize) objstorage.ReadHandle {
+	h := objstorage.MakeNoopReadHandle(r)
+	return &h
+}

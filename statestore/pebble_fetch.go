@@ -1,0 +1,84 @@
+package statestore
+
+import (
+	"fmt"
+	"slices"
+	"sync"
+
+	"github.com/weirstream/weir/statestore/multiget"
+)
+
+// lookUp is the scratch memory of getAll.
+type lookUp struct {
+	// keys are as the database has them, and lie in names. Their IDs count from 0.
+	keys  []multiget.Key
+	names []byte
+	// places has what is known of where their values lie, by ID.
+	places []placed
+}
+
+var lookUps = sync.Pool{New: func() any { return new(lookUp) }}
+
+// begin puts the keys together.
+func (l *lookUp) begin(table uint32, keys []wanted) {
+	l.keys, l.names, l.places = l.keys[:0], l.names[:0], slices.Grow(l.places[:0], len(keys))[:len(keys)]
+	for i := range keys {
+		at := len(l.names)
+		l.names = append(appendPrefix(l.names, table, keys[i].group), keys[i].key...)
+		l.keys = append(l.keys, multiget.Key{Bytes: l.names[at:], ID: i})
+	}
+}
+
+// getAll looks keys up that are in the order of the database, until the values take fetchBytes. It appends them to the buffer, which it
+// returns. After an error nothing is known of any key. Several goroutines may call it.
+func (d *database) getAll(table uint32, keys []wanted, values []byte) ([]byte, error) {
+	l := lookUps.Get().(*lookUp)
+	defer lookUps.Put(l)
+	l.begin(table, keys)
+	read := func(k multiget.Key, place uint64, entry []byte) error {
+		w := &keys[k.ID]
+		if w.asked = len(values) < fetchBytes; !w.asked {
+			return nil
+		}
+		r, found, err := d.values.resolve(place, func() ([]byte, error) { return entry, nil })
+		if w.found = found; found {
+			values, w.value, err = d.values.value(values, k.Bytes, r)
+		}
+		return err
+	}
+	d.values.inUse.RLock()
+	defer d.values.inUse.RUnlock()
+	d.values.places.findAll(l.keys, l.places)
+	unplaced := l.keys[:0]
+	for i, k := range l.keys {
+		if place := l.places[i].rest & placeMask; place == 0 {
+			keys[i].asked = true // and absent, unless the database has it
+			unplaced = append(unplaced, k)
+		} else if err := read(k, place, nil); err != nil {
+			return values, err
+		}
+	}
+	if err := d.many.Get(d.db, unplaced, func(k multiget.Key, entry []byte) error { return read(k, 0, entry) }); err != nil {
+		return values, fmt.Errorf("reading the state database: %w", err)
+	}
+	return values, nil
+}
+
+// tableFiles are the sorted tables that lie beside files of values, and are kept open as those are.
+type tableFiles struct{ beside *valueFiles }
+
+// Open implements multiget.Files.
+func (t tableFiles) Open(name string) (multiget.File, int64, error) {
+	v := t.beside
+	f := &lazyFile{fs: v.fs, path: v.fs.PathJoin(v.dir, name), open: v.open}
+	info, err := v.fs.Stat(f.path)
+	if err != nil {
+		return nil, 0, err
+	}
+	return f, info.Size(), nil
+}
+
+// Damaged implements multiget.Files.
+func (t tableFiles) Damaged(name string, details error) {
+	t.beside.damaged(t.beside.fs.PathJoin(t.beside.dir, name), details)
+}
