@@ -155,6 +155,18 @@ func TestListOffsetsAcrossBrokers(t *testing.T) {
 	}
 }
 
+// TestWhatHasNoLeaderIsLeftOut, be it a partition or a topic that is gone.
+func TestWhatHasNoLeaderIsLeftOut(t *testing.T) {
+	_, c := open(t, 2, "t")
+	parts := []TopicPartition{{"gone", 0}, {"t", 9}, {"t", 1}}
+	if got, err := c.ExtentsNow(t.Context(), parts); !errors.Is(err, ErrNoLeader) || !reflect.DeepEqual(got, map[TopicPartition]Extent{parts[2]: {}}) {
+		t.Errorf("extents %v, %v", got, err)
+	}
+	if got, err := c.Since(t.Context(), parts, time.Now()); !errors.Is(err, ErrNoLeader) || len(got) != 1 {
+		t.Errorf("offsets %v, %v", got, err)
+	}
+}
+
 // TestClassesCoverWhatBrokersWereSeenToAnswer has the codes that each request was answered with by real brokers.
 func TestClassesCoverWhatBrokersWereSeenToAnswer(t *testing.T) {
 	for r, want := range map[Request]map[int16]Class{

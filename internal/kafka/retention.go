@@ -2,6 +2,9 @@ package kafka
 
 import (
 	"context"
+	"errors"
+	"maps"
+	"slices"
 	"strconv"
 	"strings"
 	"time"
@@ -26,9 +29,31 @@ func (c *Cluster) Extents(ctx context.Context, parts []TopicPartition) (map[Topi
 	return all, err
 }
 
-// Since returns, for each partition, the offset of the first record with that timestamp or a later one, -1 where there is none.
+// ExtentsNow is Extents that waits for no leader. What nobody tells now has no entry, and the error says why.
+func (c *Cluster) ExtentsNow(ctx context.Context, parts []TopicPartition) (map[TopicPartition]Extent, error) {
+	first, err := c.listNow(ctx, parts, Earliest)
+	end, endErr := c.listNow(ctx, slices.Collect(maps.Keys(first)), Latest)
+	all := make(map[TopicPartition]Extent, len(end))
+	for p, offset := range end {
+		all[p] = Extent{first[p], offset}
+	}
+	return all, errors.Join(err, endErr)
+}
+
+// Since returns, for each partition, the offset of the first record with that timestamp or a later one, -1 where there is none. It leaves out
+// what nobody tells now, as ExtentsNow does.
 func (c *Cluster) Since(ctx context.Context, parts []TopicPartition, t time.Time) (map[TopicPartition]int64, error) {
-	return c.ListOffsets(ctx, parts, t.UnixMilli(), sarama.ReadUncommitted)
+	return c.listNow(ctx, parts, t.UnixMilli())
+}
+
+// listNow asks each leader once.
+func (c *Cluster) listNow(ctx context.Context, parts []TopicPartition, at int64) (map[TopicPartition]int64, error) {
+	found := make(map[TopicPartition]int64, len(parts))
+	err := c.listOnce(ctx, parts, at, sarama.ReadUncommitted, found)
+	if err != nil {
+		_ = c.Refresh(ctx, topicsOf(parts)...) // the next call tells
+	}
+	return found, err
 }
 
 // Retention is how much of a topic its brokers keep. Both bounds are 0 where there is none.

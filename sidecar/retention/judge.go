@@ -12,13 +12,22 @@ import (
 // judge makes the risks, and remembers what the next look compares with.
 func (g *Guard) judge(l *look, needs []Need) []Risk {
 	var risks []Risk
-	paces := map[place]pace{}
+	paces, all := map[place]pace{}, map[place]Risk{}
 	for _, n := range needs {
 		worst := map[string]int{} // of each source, its place in risks
 		for _, p := range n.Positions {
 			at := place{n.Name, p.Source, partition(p)}
-			paces[at] = g.pace(l, at, p.Offset)
-			r := g.risk(l, at, p, paces[at].slow)
+			r, seenBefore := g.risks[at]
+			switch {
+			case l.sees(at.TopicPartition):
+				paces[at] = g.pace(l, at, p.Offset)
+				r = g.risk(l, at, p, paces[at].slow)
+			case seenBefore: // silence is no all-clear
+				paces[at], r.Left = g.paces[at], max(0, r.Left-l.now.Sub(g.looked))
+			default:
+				continue
+			}
+			all[at] = r
 			i, have := worst[p.Source]
 			switch {
 			case !have:
@@ -29,7 +38,7 @@ func (g *Guard) judge(l *look, needs []Need) []Risk {
 			}
 		}
 	}
-	g.looked, g.paces, g.ends = l.now, paces, map[kafka.TopicPartition]int64{}
+	g.looked, g.paces, g.risks, g.ends = l.now, paces, all, map[kafka.TopicPartition]int64{}
 	for p, e := range l.extents {
 		g.ends[p] = e.End
 	}

@@ -14,9 +14,9 @@ import (
 	"github.com/weirstream/weir/record"
 )
 
-// Cluster is what is asked of Kafka.
+// Cluster is what is asked of Kafka. Each method returns what it has found out, also beside an error for the rest.
 type Cluster interface {
-	Extents(ctx context.Context, parts []kafka.TopicPartition) (map[kafka.TopicPartition]kafka.Extent, error)
+	ExtentsNow(ctx context.Context, parts []kafka.TopicPartition) (map[kafka.TopicPartition]kafka.Extent, error)
 	Since(ctx context.Context, parts []kafka.TopicPartition, t time.Time) (map[kafka.TopicPartition]int64, error)
 	Retention(ctx context.Context, topics []string) (map[string]kafka.Retention, error)
 }
@@ -57,10 +57,11 @@ type Guard struct {
 	cluster Cluster
 	// patience is how long a need may stay where it is before that says anything.
 	patience time.Duration
-	// ends are the ends of logs at the last look, paces how each need got on until then.
+	// ends are the ends of logs at the last look, paces how each need got on until then, risks what was made of it.
 	looked time.Time
 	ends   map[kafka.TopicPartition]int64
 	paces  map[place]pace
+	risks  map[place]Risk
 }
 
 type place struct {
@@ -89,7 +90,8 @@ const nearAge, urgentAge = 1, 2
 func share(of time.Duration, percent int64) time.Duration { return of / 100 * time.Duration(percent) }
 
 // Look returns a risk for each source of each need, in their order. It takes two looks to tell who stands still, so the first one finds
-// nothing Near. Where the brokers do not tell how long they keep a topic, only what is Gone is found.
+// nothing Near. Where the brokers do not tell how long they keep a topic, only what is Gone is found. A partition of which they tell nothing
+// stays as it was last seen.
 func (g *Guard) Look(ctx context.Context, now time.Time, needs []Need) ([]Risk, error) {
 	l := look{now: now, older: map[kafka.TopicPartition][len(ages)]int64{}}
 	var topics []string
@@ -101,7 +103,7 @@ func (g *Guard) Look(ctx context.Context, now time.Time, needs []Need) ([]Risk, 
 	}
 	l.parts, topics = unique(l.parts), unique(topics)
 	var err error
-	if l.extents, err = g.cluster.Extents(ctx, l.parts); err != nil {
+	if l.extents, err = g.cluster.ExtentsNow(ctx, l.parts); err != nil && len(l.extents) == 0 {
 		return nil, err
 	}
 	if l.retention, err = g.cluster.Retention(ctx, topics); err != nil && ctx.Err() != nil {
@@ -138,19 +140,30 @@ type look struct {
 	older map[kafka.TopicPartition][len(ages)]int64
 }
 
+// sees says that all that was asked of a partition was answered.
+func (l *look) sees(p kafka.TopicPartition) bool {
+	_, ok := l.extents[p]
+	return ok
+}
+
 // date finds out how old the records are that needs begin with, as far as any of them is old.
 func (l *look) date(ctx context.Context, c Cluster, topic string, needs []Need) error {
 	keep := l.retention[topic].Age
 	if keep == 0 {
 		return nil
 	}
-	parts := slices.DeleteFunc(slices.Clone(l.parts), func(p kafka.TopicPartition) bool { return p.Topic != topic })
 	for i, percent := range ages {
+		parts := slices.DeleteFunc(slices.Clone(l.parts), func(p kafka.TopicPartition) bool { return p.Topic != topic || !l.sees(p) })
 		since, err := c.Since(ctx, parts, l.now.Add(-share(keep, percent)))
-		if err != nil {
+		if err != nil && ctx.Err() != nil {
 			return err
 		}
-		for p, offset := range since {
+		for _, p := range parts {
+			offset, told := since[p]
+			if !told {
+				delete(l.extents, p) // or its records would pass for young
+				continue
+			}
 			if offset < 0 { // nothing is that new
 				offset = l.extents[p].End
 			}

@@ -3,6 +3,7 @@ package retention
 import (
 	"context"
 	"errors"
+	"slices"
 	"testing"
 	"time"
 
@@ -35,7 +36,7 @@ func (l *logs) extent() kafka.Extent {
 	return e
 }
 
-func (l *logs) Extents(_ context.Context, parts []kafka.TopicPartition) (map[kafka.TopicPartition]kafka.Extent, error) {
+func (l *logs) ExtentsNow(_ context.Context, parts []kafka.TopicPartition) (map[kafka.TopicPartition]kafka.Extent, error) {
 	all := map[kafka.TopicPartition]kafka.Extent{}
 	for _, p := range parts {
 		all[p] = l.extent()
@@ -180,6 +181,46 @@ func TestCommitsAreFarApart(t *testing.T) {
 		}
 		risks, err := g.Look(t.Context(), l.now, l.at(offset))
 		if err != nil || (risks[0].Level > Safe) != (minute >= 70) {
+			t.Fatalf("after %d minutes: %+v, %v", minute, risks, err)
+		}
+		l.now = l.now.Add(time.Minute)
+	}
+}
+
+// unled are logs of which one partition does not tell its extent, and one not its ages; -1 is none.
+type unled struct {
+	*logs
+	noExtent, noAges int32
+}
+
+func without[T any](all map[kafka.TopicPartition]T, asked []kafka.TopicPartition, partition int32) (map[kafka.TopicPartition]T, error) {
+	if p := (kafka.TopicPartition{Topic: "t", Partition: partition}); slices.Contains(asked, p) {
+		delete(all, p)
+		return all, kafka.ErrNoLeader
+	}
+	return all, nil
+}
+
+func (u *unled) ExtentsNow(ctx context.Context, parts []kafka.TopicPartition) (map[kafka.TopicPartition]kafka.Extent, error) {
+	all, _ := u.logs.ExtentsNow(ctx, parts)
+	return without(all, parts, u.noExtent)
+}
+
+func (u *unled) Since(ctx context.Context, parts []kafka.TopicPartition, t time.Time) (map[kafka.TopicPartition]int64, error) {
+	all, _ := u.logs.Since(ctx, parts, t)
+	return without(all, parts, u.noAges)
+}
+
+// TestAPartitionWithoutALeader hides no other, and is no safer for it.
+func TestAPartitionWithoutALeader(t *testing.T) {
+	l := &unled{logs: newLogs(kafka.Retention{Age: 4 * time.Hour}, 0)}
+	g := New(l, 0)
+	for minute, c := range []struct {
+		noExtent, noAges int32
+		want             Level
+	}{{0, -1, Safe}, {0, -1, Near}, {-1, 0, Near}, {1, -1, Near}, {-1, 1, Near}, {-1, -1, Near}} {
+		l.noExtent, l.noAges = c.noExtent, c.noAges
+		if risks, err := g.Look(t.Context(), l.now, l.at(6*hour+2400)); err != nil || len(risks) != 1 || risks[0].Level != c.want {
 			t.Fatalf("after %d minutes: %+v, %v", minute, risks, err)
 		}
 		l.now = l.now.Add(time.Minute)
