@@ -213,15 +213,21 @@ func (i *inputs) tell(r retention.Risk, now time.Time) {
 	i.told[at] = told{r.Level, now}
 	log := i.job.settings.Logger.With("source", r.Source, "partition", fmt.Sprintf("%s-%d", r.Topic, r.Partition), "position", r.Offset, "log_begins", r.First)
 	if r.Need != "" {
-		tellOfSavepoint(log.With("savepoint", r.Need), r)
+		log = log.With("savepoint", r.Need)
+	}
+	if r.Known && (r.Level == retention.Near || r.Level == retention.Urgent) {
+		log = log.With("left", r.Left)
+	}
+	if r.Need != "" {
+		tellOfSavepoint(log, r)
 		return
 	}
 	switch r.Level {
 	case retention.Near:
-		log.Warn("input may leave Kafka before the job has processed it: see weir status for what holds the job up, and "+keepLonger, "left", r.Left)
+		log.Warn("input may leave Kafka before the job has processed it: see weir status for what holds the job up, and " + keepLonger)
 	case retention.Urgent:
-		log.Error("input is about to leave Kafka before the job has processed it, and results would be lost: "+keepLonger+
-			" at once, then see weir status for what holds the job up", "left", r.Left)
+		log.Error("input is about to leave Kafka before the job has processed it, and results would be lost: " + keepLonger +
+			" at once, then see weir status for what holds the job up")
 	case retention.Gone:
 		log.Error("input after the last committed checkpoint is gone: a restart would stop at the gap. Do not restart the job as long as weir status " +
 			"shows it, and " + keepLonger)
@@ -236,7 +242,7 @@ const keepLonger = "keep the topic longer (retention.ms, retention.bytes)"
 func tellOfSavepoint(log *slog.Logger, r retention.Risk) {
 	switch r.Level {
 	case retention.Near:
-		log.Warn("a savepoint can soon be restored with a gap in its input only: make a new one, or "+keepLonger, "left", r.Left)
+		log.Warn("a savepoint can soon be restored with a gap in its input only: make a new one, or " + keepLonger)
 	case retention.Gone:
 		log.Warn("a savepoint can be restored with a gap in its input only: records after it are gone. Make a new one if it is your way back")
 	default:

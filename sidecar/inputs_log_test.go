@@ -52,3 +52,15 @@ func TestWhatTheLogSaysOfInput(t *testing.T) {
 		}
 	}
 }
+
+// TestTheLogSaysWhatIsLeftWhereThatIsKnown, and not that nothing is where it is not.
+func TestTheLogSaysWhatIsLeftWhereThatIsKnown(t *testing.T) {
+	for _, known := range []bool{false, true} {
+		var out strings.Builder
+		i := &inputs{job: &Job{settings: &Settings{Logger: slog.New(slog.NewTextHandler(&out, nil))}}, told: map[[2]string]told{}}
+		i.tell(retention.Risk{Level: retention.Near, Known: known}, time.Now())
+		if strings.Contains(out.String(), "left=") != known {
+			t.Errorf("known %v: %q", known, out.String())
+		}
+	}
+}

@@ -78,12 +78,13 @@ func (g *Guard) risk(l *look, at place, p record.Position, slow bool) Risk {
 		limit(l.left(at.TopicPartition, p.Offset, keep.Age))
 	}
 	if keep.Bytes > 0 && e.First > 0 { // it has reached its size before
+		near := levelOf(p.Offset-e.First, e.End-e.First)
+		if keep.Age > 0 { // it may have been the age that deleted, and the size be far from what the topic may take
+			near = min(near, Near)
+		}
+		level = max(level, near) // also while nothing is written: the next records push as much out, only nobody knows when
 		if grown, ok := g.growth(l, at.TopicPartition); ok {
 			seconds := min(float64(p.Offset-e.First)/grown, maxSeconds)
-			near := levelOf(p.Offset-e.First, e.End-e.First)
-			if keep.Age > 0 { // it may have been the age that deleted, and the size be far from what the topic may take
-				near = min(near, Near)
-			}
 			limit(time.Duration(seconds*float64(time.Second)), near)
 		}
 	}

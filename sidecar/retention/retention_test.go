@@ -226,3 +226,18 @@ func TestAPartitionWithoutALeader(t *testing.T) {
 		l.now = l.now.Add(time.Minute)
 	}
 }
+
+// TestAFullLogThatGetsNothing for a while is as near to losing input as before.
+func TestAFullLogThatGetsNothing(t *testing.T) {
+	for offset, want := range map[int64]Level{6*hour + 600: Urgent, 6*hour + 2400: Near, 9 * hour: Safe, 11 * hour: Safe} {
+		l := newLogs(kafka.Retention{Bytes: 1}, 4*hour).until(10*hour + 60)
+		g := New(l, 0)
+		for minute := range 5 {
+			risks, err := g.Look(t.Context(), l.now, l.at(min(offset, l.extent().End)))
+			if err != nil || minute > 0 && risks[0].Level != want {
+				t.Fatalf("at %d after %d minutes: %+v, %v", offset, minute, risks, err)
+			}
+			l.now = l.now.Add(time.Minute)
+		}
+	}
+}
