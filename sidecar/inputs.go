@@ -53,14 +53,31 @@ func (r *risks) fill(s *admin.Status) {
 	r.mu.Unlock()
 }
 
-// watchInputs looks as often as for new partitions, until stop is called.
+const (
+	// restartedWithin is how long a process that has died may wait for its next start. Kubernetes takes up to five minutes.
+	restartedWithin = 10 * time.Minute
+	// earlyLook is when a process looks that may not live long. A start has had its first commit by then, as a rule.
+	earlyLook = time.Second
+)
+
+// watchInputs looks as often as for new partitions, until stop is called. Where processes keep dying, none may live to the second look, which tells
+// who stands still: then the first comes as soon as the checkpoint is known, and their deaths tell.
 func (j *Job) watchInputs(ctx context.Context) (stop func()) {
 	ctx, cancel := context.WithCancel(ctx)
 	i := &inputs{job: j, guard: retention.New(j.cluster, 2*j.settings.Checkpoint.Interval), savedGuard: retention.New(j.cluster, 0), told: map[[2]string]told{}}
+	wait := j.settings.Discovery
+	if j.lease.keepsDying(time.Now(), 2*max(wait, j.settings.Checkpoint.Interval)+restartedWithin) {
+		wait = min(wait, earlyLook)
+		i.guard.Suspect()
+	}
 	var watching sync.WaitGroup
 	watching.Go(func() {
-		for sleep.For(ctx, j.settings.Discovery) == nil {
-			if err := i.look(ctx); err != nil && ctx.Err() == nil {
+		for sleep.For(ctx, wait) == nil {
+			err := i.look(ctx)
+			if !errors.Is(err, errNothingToShow) {
+				wait = j.settings.Discovery
+			}
+			if err != nil && ctx.Err() == nil {
 				j.settings.Logger.Debug("how long the input stays in Kafka is not known now", "error", err)
 			}
 		}

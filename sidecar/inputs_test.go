@@ -3,12 +3,15 @@ package sidecar_test
 import (
 	"bytes"
 	"context"
+	"errors"
 	"fmt"
 	"log/slog"
 	"strings"
 	"sync"
 	"testing"
 	"time"
+
+	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/weirstream/weir/admin"
 	"github.com/weirstream/weir/statestore"
@@ -77,6 +80,32 @@ func TestAJobIsToldOfInputThatLeavesKafka(t *testing.T) {
 			t.Errorf("%d lines say %q, want %d\n%s", got, line, want, &log.text)
 		}
 	}
+}
+
+// TestAJobThatKeepsDyingIsToldOfInput, though none of its processes lives until it looks for new partitions.
+func TestAJobThatKeepsDyingIsToldOfInput(t *testing.T) {
+	t.Parallel()
+	k := kafkatest.Fake(t)
+	b := newBench(t, k.Endpoint, statestore.Pebble)
+	b.settings.Discovery = time.Hour
+	b.produceOld(100)
+	b.start()
+	b.awaitCopies()
+	b.crash()
+	k.ControlKey(kmsg.Fetch.Int16(), func(req kmsg.Request) (kmsg.Response, error, bool) {
+		k.KeepControl()
+		if topics := req.(*kmsg.FetchRequest).Topics; len(topics) > 0 && topics[0].Topic == b.in {
+			return nil, errors.New("no more input is read"), true
+		}
+		return nil, nil, false
+	})
+	b.produceOld(100)
+	b.start()
+	b.running()
+	b.crash()
+	b.start()
+	b.awaitInput("", admin.InputNear)
+	b.crash()
 }
 
 // produceOld produces records of six days ago, of the seven that a topic is kept.

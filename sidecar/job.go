@@ -216,7 +216,12 @@ func (j *Job) run(ctx context.Context) (err error) {
 	if err := j.Claim(); err != nil {
 		return err
 	}
-	defer j.unclaim()
+	defer func() {
+		if err == nil {
+			j.lease.noteStop()
+		}
+		j.unclaim()
+	}()
 	ctx, cancel := j.boundStop(ctx)
 	defer cancel()
 	if err := j.connect(ctx); err != nil {

@@ -12,6 +12,7 @@ import (
 	"strings"
 	"sync/atomic"
 	"syscall"
+	"time"
 
 	"github.com/weirstream/weir/checkpoint"
 	"github.com/weirstream/weir/statestore"
@@ -23,9 +24,11 @@ type lease struct {
 	file *os.File
 	// id tells whoever holds the lease of one folder from those of others, over restarts.
 	id string
-	// content is what the file says. Only take and noteCommit write it.
+	// content is what the file says. Only take, noteCommit and noteStop write it.
 	content leaseContent
 	noted   atomic.Bool
+	// died are the Starts of the processes before this one.
+	died []time.Time
 }
 
 // leaseContent is what the file of a lease says.
@@ -36,7 +39,12 @@ type leaseContent struct {
 	Instance string `json:"instance"`
 	// Committed says that the job has had a checkpoint since there is this folder.
 	Committed bool `json:"committed,omitempty"`
+	// Starts are when the last processes took the lease, since one has stopped in order: loopDeaths at most, the oldest first.
+	Starts []time.Time `json:"starts,omitempty"`
 }
+
+// loopDeaths is how many processes in a row have to die for the next to expect the same.
+const loopDeaths = 2
 
 const leaseFile = "instance.lock"
 
@@ -93,6 +101,9 @@ func (l *lease) take(s *Settings) error {
 		content.ID = newLeaseID()
 	}
 	l.id, content.PID, content.Instance = content.ID, os.Getpid(), s.Instance
+	l.died = content.Starts
+	content.Starts = append(content.Starts, time.Now())
+	content.Starts = content.Starts[max(0, len(content.Starts)-loopDeaths):]
 	l.content = content
 	l.noted.Store(content.Committed)
 	return l.write()
@@ -105,6 +116,19 @@ func (l *lease) noteCommit() {
 	}
 	l.content.Committed = true
 	_ = l.write() // without it an empty store is not explained, no more
+}
+
+// noteStop keeps in mind that this process has stopped in order. Nothing else uses the lease by then.
+func (l *lease) noteStop() {
+	if l.file != nil {
+		l.content.Starts = nil
+		_ = l.write() // without it the stop counts as a death, no more
+	}
+}
+
+// keepsDying says that the last processes have all died, and were started no more than so long apart on average, up to now.
+func (l *lease) keepsDying(now time.Time, apart time.Duration) bool {
+	return len(l.died) >= loopDeaths && now.Sub(l.died[0]) <= loopDeaths*apart
 }
 
 func (l *lease) write() error {

@@ -110,6 +110,7 @@ func levelOf(before, length int64) Level {
 func (g *Guard) pace(l *look, at place, offset int64) pace {
 	now, before := pace{at: l.now, offset: offset, end: l.extents[at.TopicPartition].End}, g.paces[at]
 	if before.at.IsZero() {
+		now.slow = g.suspect && g.looked.IsZero() && offset < now.end
 		return now
 	}
 	took := l.now.Sub(before.at)

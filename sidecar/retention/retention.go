@@ -57,6 +57,8 @@ type Guard struct {
 	cluster Cluster
 	// patience is how long a need may stay where it is before that says anything.
 	patience time.Duration
+	// suspect says that needs are slow at the first look.
+	suspect bool
 	// ends are the ends of logs at the last look, paces how each need got on until then, risks what was made of it.
 	looked time.Time
 	ends   map[kafka.TopicPartition]int64
@@ -81,6 +83,9 @@ type pace struct {
 // New returns a guard that has not looked yet. Positions move with each commit, for which a job has patience.
 func New(c Cluster, patience time.Duration) *Guard { return &Guard{cluster: c, patience: patience} }
 
+// Suspect has the first look take for slow whoever has something left to read: it is known otherwise that the job does not get on.
+func (g *Guard) Suspect() { g.suspect = true }
+
 // ages are percentages of the time that a topic keeps records, in ascending order. From the second on it is Near, from the third on Urgent; the others tell
 // how long is left then.
 var ages = [...]int64{50, 75, 90, 95, 99}
@@ -90,8 +95,8 @@ const nearAge, urgentAge = 1, 2
 func share(of time.Duration, percent int64) time.Duration { return of / 100 * time.Duration(percent) }
 
 // Look returns a risk for each source of each need, in their order. It takes two looks to tell who stands still, so the first one finds
-// nothing Near. Where the brokers do not tell how long they keep a topic, only what is Gone is found. A partition of which they tell nothing
-// stays as it was last seen.
+// nothing Near, but after Suspect. Where the brokers do not tell how long they keep a topic, only what is Gone is found. A partition of which
+// they tell nothing stays as it was last seen.
 func (g *Guard) Look(ctx context.Context, now time.Time, needs []Need) ([]Risk, error) {
 	l := look{now: now, older: map[kafka.TopicPartition][len(ages)]int64{}}
 	var topics []string

@@ -241,3 +241,18 @@ func TestAFullLogThatGetsNothing(t *testing.T) {
 		}
 	}
 }
+
+// TestASuspect is told of at the first look where its input is old, and no longer once it catches up.
+func TestASuspect(t *testing.T) {
+	for offset, first := range map[int64]Level{6*hour + 600: Urgent, 9 * hour: Safe} {
+		l := newLogs(kafka.Retention{Age: 4 * time.Hour}, 0)
+		g := New(l, 0)
+		g.Suspect()
+		for minute, want := range []Level{first, Safe} {
+			if risks, err := g.Look(t.Context(), l.now, l.at(offset+int64(minute)*300)); err != nil || risks[0].Level != want {
+				t.Errorf("at %d after %d minutes: %+v, %v", offset, minute, risks, err)
+			}
+			l.now = l.now.Add(time.Minute)
+		}
+	}
+}
