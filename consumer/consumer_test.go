@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+	"strings"
 	"sync/atomic"
 	"testing"
 	"time"
@@ -319,6 +320,44 @@ func TestABrokerThatCannotReadForAWhile(t *testing.T) {
 	}
 	f.run(t, c)
 	f.read(t, c, map[int32]int64{0: 10, 1: 10})
+}
+
+// TestABatchThatNoAnswerHasRoomFor is not asked for again, but named.
+func TestABatchThatNoAnswerHasRoomFor(t *testing.T) {
+	f := newFixture(t)
+	ctx, cancel := context.WithCancelCause(t.Context())
+	defer cancel(nil)
+	batch := make([]byte, 101<<20)
+	copy(batch, (&kmsg.RecordBatch{Length: 101<<20 - 12, Magic: 2, LastOffsetDelta: 6}).AppendTo(nil))
+	var sent atomic.Bool
+	f.fake.ControlKey(kmsg.Fetch.Int16(), func(req kmsg.Request) (kmsg.Response, error, bool) {
+		f.fake.KeepControl()
+		if !slices.ContainsFunc(req.(*kmsg.FetchRequest).Topics[0].Partitions, func(p kmsg.FetchRequestTopicPartition) bool { return p.Partition == 1 }) {
+			return nil, nil, false
+		}
+		if sent.Swap(true) {
+			cancel(errors.New("it is asked for again"))
+			return nil, nil, false
+		}
+		resp := req.ResponseKind().(*kmsg.FetchResponse)
+		resp.Topics = []kmsg.FetchResponseTopic{{Topic: "in", Partitions: []kmsg.FetchResponseTopicPartition{
+			{Partition: 0, RecordBatches: []byte("little"), AbortedTransactions: make([]kmsg.FetchResponseTopicPartitionAbortedTransaction, 2)},
+			{Partition: 1, RecordBatches: batch},
+		}}}
+		return resp, nil, true
+	})
+	c, err := New(ctx, f.cluster, f.options(nil))
+	if err != nil {
+		t.Fatal(err)
+	}
+	if err = c.Run(ctx); !errors.As(err, new(*UnreadableError)) {
+		t.Fatalf("Run returned %v", err)
+	}
+	for _, want := range []string{"source src", "in-1 at offset 0", "max.message.bytes", "before offset 7"} {
+		if !strings.Contains(err.Error(), want) {
+			t.Errorf("%q does not say %q", err, want)
+		}
+	}
 }
 
 // TestRetentionBeforeTheFirstRead takes what nobody was promised: the source begins with the first record that there is.

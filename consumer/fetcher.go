@@ -239,6 +239,13 @@ func (f *fetcher) failed(ctx context.Context, parts []*partition, err error) err
 		return context.Cause(ctx)
 	}
 	f.consumer.errors.count(err)
+	if large := (*wire.TooLargeError)(nil); errors.As(err, &large) { // it would come again, and nothing else of this broker
+		for _, p := range parts {
+			if p.topic == large.Topic && p.at.Partition == large.Partition {
+				return p.unreadable(p.next, large)
+			}
+		}
+	}
 	if kafka.Classify(kafka.FetchBatch, err) == kafka.Stop {
 		return err
 	}

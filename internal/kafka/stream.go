@@ -84,8 +84,6 @@ type awaited struct {
 const MaxRequests = 5
 
 const (
-	// maxResponse bounds what a broker may answer with, as in sarama.
-	maxResponse = 100 << 20
 	// readBuffer is for what surrounds the records, which are read past it.
 	readBuffer = 4 << 10
 	// renewEvery is the time between two requests of sarama on a connection with a login: it renews the login in the last
@@ -318,8 +316,8 @@ func (s *stream) read(a awaited) error {
 	if correlation != a.correlation {
 		return fmt.Errorf("an answer to request %d came where that to request %d was due", correlation, a.correlation)
 	}
-	if size < 4 || size > maxResponse {
-		return fmt.Errorf("an answer of %d bytes came; at most %d are taken", size, maxResponse)
+	if size < 4 { // what is too large, package wire refuses
+		return fmt.Errorf("an answer of %d bytes came, which is less than its header", size)
 	}
 	if _, err := s.src.Discard(len(head)); err != nil {
 		return err

@@ -57,7 +57,7 @@ type EpochEnd struct {
 
 // ReadEpochs reads the response of size bytes to an EpochsRequest, behind its size and correlation id.
 func ReadEpochs(src *bufio.Reader, size int) (ends []EpochEnd, err error) {
-	r := reader{src: src, left: size}
+	r := newReader(src, size)
 	r.skip(4) // a broker that throttles does so by itself
 	for range r.array(int(r.int32()), 6) {
 		topic := string(r.bytes(int(r.int16())))

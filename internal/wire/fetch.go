@@ -2,7 +2,9 @@ package wire
 
 import (
 	"bufio"
+	"cmp"
 	"encoding/binary"
+	"fmt"
 	"slices"
 )
 
@@ -136,9 +138,53 @@ type Fetched struct {
 // Aborted is a transaction that was aborted: batches of its producer from one offset on, up to the marker, do not count.
 type Aborted struct{ ProducerID, FirstOffset int64 }
 
+// TooLargeError says that a record batch makes a response larger than any that is taken. A broker sends the first one whole, however little was asked for.
+type TooLargeError struct {
+	Topic     string
+	Partition int32
+	// Size is that of the batch in bytes, Next the offset behind it.
+	Size int
+	Next int64
+}
+
+// Error says how to get past the batch, and how to have no more of them.
+func (e *TooLargeError) Error() string {
+	return fmt.Sprintf("a batch of %d bytes does not fit into the %d MiB that an answer may have; set max.message.bytes of the topic below that, "+
+		"remove the records of %s-%d before offset %d with kafka-delete-records.sh, and accept the gap", e.Size, maxResponse>>20, e.Topic, e.Partition, e.Next)
+}
+
+// tooLarge finds the batch that is most of a response, without keeping any of it; nil where there is none.
+func tooLarge(src *bufio.Reader, size int) error {
+	r := reader{src: src, left: size}
+	r.skip(10) // throttle, code and session
+	for range r.array(int(r.int32()), 6) {
+		topic := string(r.bytes(int(r.int16())))
+		for range r.array(int(r.int32()), 42) {
+			partition := r.int32()
+			r.skip(26)                                 // the code and three offsets
+			r.skip(16*r.array(int(r.int32()), 16) + 4) // what was aborted, and the preferred replica
+			if n := max(int(r.int32()), 0); n <= size/2 {
+				r.skip(n)
+				continue
+			}
+			first, length := r.int64(), int(r.int32())
+			r.skip(11) // leader epoch, magic, checksum and attributes
+			last := first + int64(r.int32())
+			if r.err != nil || length <= size/2 {
+				return r.err
+			}
+			return &TooLargeError{Topic: topic, Partition: partition, Size: length, Next: last + 1}
+		}
+	}
+	return r.err
+}
+
 // ReadFetch reads the response of size bytes to a fetch, behind its size and correlation id.
 func ReadFetch(src *bufio.Reader, size int) (*FetchResponse, error) {
-	r := reader{src: src, left: size}
+	r := newReader(src, size)
+	if r.err != nil {
+		return nil, cmp.Or(tooLarge(src, size), r.err)
+	}
 	r.skip(4) // a broker that throttles does so by itself
 	resp := &FetchResponse{Code: r.int16()}
 	r.skip(4) // no session

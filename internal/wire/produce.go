@@ -119,7 +119,7 @@ type Address struct {
 
 // ReadProduce reads the response of size bytes to a produce request, behind its size and correlation id.
 func ReadProduce(src *bufio.Reader, size int) (*ProduceResponse, error) {
-	r := reader{src: src, left: size}
+	r := newReader(src, size)
 	r.tags(nil)
 	resp := &ProduceResponse{}
 	for range r.array(r.uvarint()-1, 3) {

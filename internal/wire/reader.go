@@ -21,6 +21,18 @@ type reader struct {
 	zero [8]byte
 }
 
+// maxResponse bounds what a broker may answer with, as in sarama.
+const maxResponse = 100 << 20
+
+// newReader begins with a fault where the response is too large.
+func newReader(src *bufio.Reader, size int) reader {
+	r := reader{src: src, left: size}
+	if size > maxResponse {
+		r.err = fmt.Errorf("an answer of %d bytes came; at most %d are taken", size, maxResponse)
+	}
+	return r
+}
+
 // fixed takes up to eight bytes, which are valid until the next call.
 func (r *reader) fixed(n int) []byte {
 	if r.left < n && r.err == nil {
