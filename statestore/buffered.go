@@ -50,3 +50,22 @@ func (f buffered) SyncTo(length int64) (full bool, err error) {
 func (f buffered) Close() error {
 	return errors.Join(f.out.Flush(), f.File.Close())
 }
+
+// eagerBytes is how much of a file is handed to the disk at a time.
+const eagerBytes = 4 << 20
+
+// eager is a file that goes to the disk while it is still being written. Otherwise the disk would begin at the fsync, for which a checkpoint waits.
+type eager struct {
+	vfs.File
+	written, begun int64
+}
+
+// Write implements vfs.File.
+func (f *eager) Write(b []byte) (int, error) {
+	n, err := f.File.Write(b)
+	if f.written += int64(n); f.written-f.begun >= eagerBytes {
+		beginWriting(f.File, f.begun, f.written-f.begun)
+		f.begun = f.written
+	}
+	return n, err
+}

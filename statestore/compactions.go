@@ -5,6 +5,7 @@ import (
 	"slices"
 	"sync"
 	"sync/atomic"
+	"time"
 
 	"github.com/cockroachdb/pebble/v2"
 	"github.com/cockroachdb/pebble/v2/vfs"
@@ -17,6 +18,8 @@ type compactions struct {
 	opening, still *atomic.Bool
 	turns          *turns
 	db             pebble.DBForCompaction
+	// since is when the running compaction began, or last looked whether it should give way.
+	since time.Time
 	// wake has the goroutine ask the database for work, stop ends it.
 	wake, stop, stopped chan struct{}
 	mu                  struct {
@@ -119,18 +122,32 @@ func (c *compactions) Done() {
 }
 
 // Started implements pebble.CompactionGrantHandle.
-func (*compactions) Started() {}
+func (c *compactions) Started() { c.since = time.Now() }
 
 // MeasureCPU implements pebble.CompactionGrantHandle.
 func (*compactions) MeasureCPU(pebble.CompactionGoroutineKind) {}
 
-// CumulativeStats implements pebble.CompactionGrantHandle.
-func (*compactions) CumulativeStats(pebble.CompactionGrantHandleStats) {}
+// While layers are written, a compaction rests after each stretch of work: a checkpoint waits for those, and nobody for it. It keeps a fifth of the time, so that it
+// ends also where layers are written all the time.
+const stretch, rest = 5 * time.Millisecond, 20 * time.Millisecond
+
+// CumulativeStats implements pebble.CompactionGrantHandle. A compaction calls it every few keys, without a lock, so that it can be paced.
+func (c *compactions) CumulativeStats(pebble.CompactionGrantHandleStats) {
+	if time.Since(c.since) < stretch {
+		return
+	}
+	if c.turns.urgent.Load() > 0 {
+		time.Sleep(rest)
+	}
+	c.since = time.Now()
+}
 
 // turns bounds how many databases of one process compact at a time. Those of several subtasks have much to merge at the same moments, and records would wait
 // for processors meanwhile.
 type turns struct {
-	mu struct {
+	// urgent is the number of stores that write layers just now.
+	urgent atomic.Int32
+	mu     struct {
 		sync.Mutex
 		free    int
 		waiting []*compactions // refused since the last turn ended

@@ -4,6 +4,8 @@ import (
 	"slices"
 	"sync"
 	"testing"
+	"testing/synctest"
+	"time"
 
 	"github.com/cockroachdb/pebble/v2"
 )
@@ -76,4 +78,23 @@ func TestDatabasesCompactByTurns(t *testing.T) {
 	if shared.mu.free != 2 {
 		t.Errorf("%d turns are free at the end, want 2", shared.mu.free)
 	}
+}
+
+// TestCompactionsGiveWayToLayers, and end all the same.
+func TestCompactionsGiveWayToLayers(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		c := newCompactions(nil, nil, newTurns(1))
+		for writing, want := range map[int32]time.Duration{0: time.Second, 2: 5 * time.Second} {
+			c.turns.urgent.Store(writing)
+			began := time.Now()
+			c.Started()
+			for range 1000 {
+				time.Sleep(time.Millisecond)
+				c.CumulativeStats(pebble.CompactionGrantHandleStats{})
+			}
+			if took := time.Since(began); took != want {
+				t.Errorf("a second of work beside %d stores that write takes %v, want %v", writing, took, want)
+			}
+		}
+	})
 }

@@ -333,6 +333,9 @@ func (g *guardedFS) Create(name string, c vfs.DiskWriteCategory) (vfs.File, erro
 	f, err := g.FS.Create(name, c)
 	ext := filepath.Ext(name)
 	table := ext == ".sst" || ext == layerSuffix || ext == valuesSuffix
+	if err == nil && !isSet(g.opening) {
+		f = &eager{File: f}
+	}
 	if err == nil && table && g.closing != nil {
 		f = abandoned{f, g.closing}
 	}

@@ -131,6 +131,9 @@ func (t *tier) goOn(next chain, kept int) {
 // writeLayers writes the files, into a folder that has the rest of the chain: without what they make needless, which is deltas, and values that
 // layers before have taken over.
 func (t *tier) writeLayers(ctx context.Context, s *Snapshot) (err error) {
+	urgent := &t.options.Shared.turns.urgent
+	urgent.Add(1)
+	defer urgent.Add(-1)
 	var last []uint64
 	for _, d := range t.databases {
 		last = append(last, d.values.last)
