@@ -3,9 +3,7 @@ package statestore_test
 import (
 	"context"
 	"encoding/binary"
-	"errors"
 	"fmt"
-	"io/fs"
 	"maps"
 	"math/rand/v2"
 	"testing"
@@ -133,8 +131,8 @@ func (p *play) announce(batch []act) {
 	for name, list := range records {
 		for _, table := range p.each(name) {
 			group := func(r *record.Record) record.KeyGroup { return record.GroupOf(r.Key, rescaleGroups) }
-			// A fetch that always failed would only make it slow. One may come too late for a table that was compacted.
-			if err := table.Fetch(list[:len(list)/2], group); err != nil && !errors.Is(err, fs.ErrNotExist) {
+			// A fetch that always failed would only make it slow.
+			if err := table.Fetch(list[:len(list)/2], group); err != nil {
 				p.Fatal(err)
 			}
 			table.Warm(list, group)

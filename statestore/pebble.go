@@ -1,6 +1,7 @@
 package statestore
 
 import (
+	"context"
 	"encoding/binary"
 	"errors"
 	"fmt"
@@ -46,9 +47,18 @@ func aboutKey(group uint16) []byte {
 	return binary.BigEndian.AppendUint16(binary.BigEndian.AppendUint32(nil, 0), group)
 }
 
+// ingesting is what is used of *pebble.DB. Nothing here writes to its memtable, which neither checkpoints nor look-ups of many keys would see.
+type ingesting interface {
+	pebble.Reader
+	multiget.Database
+	Ingest(ctx context.Context, paths []string) error
+	Excise(ctx context.Context, span pebble.KeyRange) error
+	Checkpoint(dir string, options ...pebble.CheckpointOption) error
+}
+
 // database is a Pebble database without a log, to which changes come as ingested tables.
 type database struct {
-	db    *pebble.DB
+	db    ingesting
 	many  *multiget.Reader
 	write sstable.WriterOptions // for tables to ingest
 	key   []byte                // scratch of get
@@ -101,7 +111,7 @@ func openDatabase(dir string, o Options, readOnly bool, fail func(error)) (*data
 	if err != nil {
 		return nil, err
 	}
-	d.values, err = openValues(o.fs, dir, o.Groups, shared.lookUps, func(path string, details error) { messages.damaged(o.Dir, path, details) })
+	d.values, err = openValues(o.fs, dir, o.Groups, shared.files, func(path string, details error) { messages.damaged(o.Dir, path, details) })
 	if err != nil {
 		return nil, err
 	}
@@ -112,10 +122,12 @@ func openDatabase(dir string, o Options, readOnly bool, fail func(error)) (*data
 			return *err
 		}
 		return nil
-	}, func() (err error) {
-		if d.db, err = pebble.Open(dir, options); err != nil {
+	}, func() error {
+		db, err := pebble.Open(dir, options)
+		if err != nil {
 			return err
 		}
+		d.db, d.write = db, options.MakeWriterOptions(0, db.TableFormat())
 		return d.putOn(left)
 	})
 	if err != nil {
@@ -127,7 +139,6 @@ func openDatabase(dir string, o Options, readOnly bool, fail func(error)) (*data
 		}
 		return nil, fmt.Errorf("opening the state database: %w", err)
 	}
-	d.write = options.MakeWriterOptions(0, d.db.TableFormat())
 	return d, nil
 }
 

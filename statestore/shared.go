@@ -24,9 +24,9 @@ const (
 type Shared struct {
 	blocks *pebble.Cache
 	tables *pebble.FileCache
-	// lookUps are files of values, and sorted tables for multiget.
-	lookUps *openFiles
-	turns   *turns
+	// files are those of values, and sorted tables for multiget.
+	files *openFiles
+	turns *turns
 }
 
 // leastBlocks is the memory for blocks below which every look-up would read its file again.
@@ -36,10 +36,10 @@ const leastBlocks = 4 << 20
 func NewShared(blockBytes int64, stores int) *Shared {
 	stores = max(stores, 1)
 	return &Shared{
-		blocks:  pebble.NewCache(max(blockBytes, leastBlocks)),
-		tables:  pebble.NewFileCache(runtime.GOMAXPROCS(0), stores*maxTables),
-		lookUps: newOpenFiles(stores * (maxValueFiles + maxTables)),
-		turns:   newTurns(max(1, runtime.GOMAXPROCS(0)/2)),
+		blocks: pebble.NewCache(max(blockBytes, leastBlocks)),
+		tables: pebble.NewFileCache(runtime.GOMAXPROCS(0), stores*maxTables),
+		files:  newOpenFiles(stores * (maxValueFiles + maxTables)),
+		turns:  newTurns(max(1, runtime.GOMAXPROCS(0)/2)),
 	}
 }
 

@@ -29,6 +29,7 @@ type warmer struct {
 	// ahead is the number of records that the last call looked at, misses what the store had counted until then.
 	ahead  int
 	misses int64
+	warned bool // of a fetch that has failed
 }
 
 // Warm brings what the next calls for the keys of the first records will touch into the caches of the processor, or from the
@@ -42,7 +43,11 @@ func (t *Table) Warm(records []record.Record, group func(*record.Record) record.
 	switch {
 	case missed > 0 && missed*fetchWorth >= int64(w.ahead):
 		records = records[:min(len(records), fetchAhead)]
-		_ = t.fetch(records, group) // what cannot be read shows again in the call that needs it
+		if err := t.fetch(records, group); err != nil && !w.warned { // what cannot be read shows again in the call that needs it
+			w.warned = true
+			o := t.store.options
+			o.Log.Warn("keys could not be read together, and are read one by one, which is slower", "operator", o.Operator, "subtask", o.Subtask, "error", err)
+		}
 	case t.store.bytes >= warmFrom:
 		records = records[:min(len(records), warmAhead)]
 		t.touchAll(records, group)
@@ -51,7 +56,7 @@ func (t *Table) Warm(records []record.Record, group func(*record.Record) record.
 	return len(records)
 }
 
-// touchAll loads the slots of at most warmAhead keys, and then the entries.
+// touchAll asks for the slots of at most warmAhead keys, and then for the entries.
 func (t *Table) touchAll(records []record.Record, group func(*record.Record) record.KeyGroup) {
 	w, n := &t.warm, t.touchSlots(records, group)
 	for i, s := range w.shards[:n] {
@@ -78,7 +83,7 @@ func (t *Table) locate(s *shard, key []byte) (place int, hash, ref uint32) {
 	return place, hash, ref
 }
 
-// touchSlots loads the slots of at most warmAhead keys, and returns their number.
+// touchSlots asks for the slots of at most warmAhead keys, and returns their number.
 func (t *Table) touchSlots(records []record.Record, group func(*record.Record) record.KeyGroup) (n int) {
 	w := &t.warm
 	for i := range records {

@@ -1,3 +1,3 @@
-// Package prefetch asks the processor for memory that is needed soon. Unlike a load that holds nothing up: work goes on while the memory comes. Go's
+// Package prefetch asks the processor for memory that is needed soon. Work goes on while it comes, which a load would hold up. Go's
 // runtime has the same, and keeps it to itself.
 package prefetch

@@ -9,5 +9,5 @@
 //
 //   - All changes must reach the database by Ingest and Excise: a memtable is not looked at. A table with deletions of ranges, operands to merge or
 //     values outside of its blocks is refused.
-//   - Nothing keeps a compaction from deleting a table that a look-up is about to read. That is an error, never an older answer.
+//   - Nothing keeps a compaction from deleting a table that a look-up is about to read. It begins anew then, and never goes on with older tables.
 package multiget

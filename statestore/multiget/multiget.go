@@ -15,7 +15,7 @@ import (
 	"github.com/cockroachdb/pebble/v2/sstable/colblk"
 )
 
-// File is the file of a sorted table. It may be closed while it is read.
+// File is the file of a sorted table. When that is deleted it is closed, also while it is read: reads fail with fs.ErrNotExist from then on.
 type File interface {
 	io.ReaderAt
 	io.Closer
@@ -46,13 +46,14 @@ func New(o *pebble.Options, files Files) *Reader {
 	r := &Reader{files: files, options: o.MakeReaderOptions(), schema: o.KeySchemas[o.KeySchema]}
 	r.options.CacheOpts.CacheHandle = o.Cache.NewHandle()
 	r.mu.tables = map[uint64]*table{}
-	o.AddEventListener(pebble.EventListener{
-		TableDeleted: func(info pebble.TableDeleteInfo) { r.forget(uint64(info.FileNum)) },
-		// These two have defaults, which log and end the process; they are the business of the listener that was there.
-		BackgroundError: func(error) {},
-		DataCorruption:  func(pebble.DataCorruptionInfo) {},
-	})
+	o.AddEventListener(pebble.EventListener{TableDeleted: func(info pebble.TableDeleteInfo) { r.forget(uint64(info.FileNum)) }})
+	o.Experimental.DisableIngestAsFlushable = func() bool { return true } // such a table is in no level yet
 	return r
+}
+
+// Database lists its tables, as *pebble.DB does.
+type Database interface {
+	SSTables(...pebble.SSTablesOption) ([][]pebble.SSTableInfo, error)
 }
 
 // Key is a key to look up.
@@ -64,16 +65,30 @@ type Key struct {
 	answered bool
 }
 
-// Get looks up keys that are in ascending order, in the database as it is at the call. It calls found once for each that has a value, in any order;
+// Get looks up keys that are in ascending order, in the database as it is at the call or later. It calls found once for each that has a value, in any order;
 // the value is valid during that call. After an error nothing is known of the other keys. The slice is overwritten.
-func (r *Reader) Get(db *pebble.DB, keys []Key, found func(k Key, value []byte) error) error {
-	if len(keys) == 0 {
-		return nil
+func (r *Reader) Get(db Database, keys []Key, found func(k Key, value []byte) error) (err error) {
+	for i := range keys {
+		keys[i].answered = false
 	}
+	for try := 0; try < tries && len(keys) > 0; try++ {
+		if keys, err = r.try(db, keys, found); !errors.Is(err, fs.ErrNotExist) {
+			break
+		}
+	}
+	return err
+}
+
+// tries bounds how often the tables are listed for one look-up. It is done again where a compaction has deleted one of them meanwhile; a file that was lost
+// stays in the list.
+const tries = 5
+
+// try goes through the tables that there are now, and returns keys among which are all without an answer.
+func (r *Reader) try(db Database, keys []Key, found func(Key, []byte) error) ([]Key, error) {
 	after := append(slices.Clip(keys[len(keys)-1].Bytes), 0)
 	levels, err := db.SSTables(pebble.WithKeyRangeFilter(keys[0].Bytes, after))
 	if err != nil {
-		return err
+		return keys, err
 	}
 	s := newSearch(r, found)
 	defer s.close()
@@ -81,12 +96,12 @@ func (r *Reader) Get(db *pebble.DB, keys []Key, found func(k Key, value []byte) 
 		// Those of level 0 are listed from the oldest on, and of two that overlap the later counts. Those of other levels do not overlap.
 		for i := len(tables) - 1; i >= 0; i-- {
 			if err := r.getFrom(&tables[i], within(keys, &tables[i]), s); err != nil {
-				return err
+				return keys, err
 			}
 		}
 		keys = slices.DeleteFunc(keys, func(k Key) bool { return k.answered })
 	}
-	return nil
+	return keys, nil
 }
 
 // within are the keys that a table answers for. Its file has others too where some were excised.
@@ -112,7 +127,7 @@ func (r *Reader) getFrom(info *pebble.SSTableInfo, keys []Key, s *search) error 
 	}
 	if errors.Is(err, fs.ErrNotExist) {
 		r.forget(uint64(info.BackingSSTNum))
-	} else if pebble.IsCorruptionError(err) {
+	} else if pebble.IsCorruptionError(err) || errors.Is(err, io.EOF) {
 		r.files.Damaged(t.name(), err)
 	}
 	return fmt.Errorf("table %s: %w", t.name(), err)

@@ -27,8 +27,8 @@ type bed struct {
 	db      *pebble.DB
 	options *pebble.Options
 	reader  *multiget.Reader
-	// gone says that no more files can be opened; afterRead, where it is set, may damage what was read.
-	gone      bool
+	// gone is how many of the next files cannot be opened; afterRead, where it is set, may damage what was read.
+	gone      int
 	afterRead func([]byte)
 
 	open, reads, damaged atomic.Int64
@@ -72,7 +72,8 @@ func (b *bed) must(err error) {
 }
 
 func (b *bed) Open(name string) (multiget.File, int64, error) {
-	if b.gone {
+	if b.gone > 0 {
+		b.gone--
 		return nil, 0, fs.ErrNotExist
 	}
 	f, err := b.options.FS.Open(name)
@@ -147,7 +148,7 @@ func (b *bed) get(names []string) (map[string]string, error) {
 	})
 }
 
-// expect looks keys up, again where a compaction has come between.
+// expect looks keys up, again where one compaction after the other has come between.
 func (b *bed) expect(names []string, want map[string]string) {
 	got, err := b.get(names)
 	for errors.Is(err, fs.ErrNotExist) {
@@ -230,11 +231,14 @@ func TestTablesThatAreCompactedAway(t *testing.T) {
 	b.ingest(all(names, "old"))
 	b.expect(names, all(names, "old"))
 	b.ingest(all(names, "new"))
-	b.gone = true
+	b.gone = 1000
 	if got, err := b.get(names); !errors.Is(err, fs.ErrNotExist) || len(got) > 0 {
 		t.Errorf("%v: %v", err, got)
 	}
-	b.gone = false
+	b.gone = 1
+	if got, err := b.get(names); err != nil || !maps.Equal(got, all(names, "new")) {
+		t.Errorf("at the second try: %v: %v", err, got)
+	}
 	b.compact()
 	if n := b.open.Load(); n != 0 || b.damaged.Load() > 0 {
 		t.Errorf("%d files that are gone are open, %d are said to be damaged", n, b.damaged.Load())
@@ -276,5 +280,15 @@ func TestWhatOnlyPebbleUnderstandsIsRefused(t *testing.T) {
 		if got, err := b.get([]string{"1"}); !errors.Is(err, multiget.ErrUnsupported) {
 			t.Errorf("%s: %v, %v", name, got, err)
 		}
+	}
+}
+
+// TestAValueThatCannotBeTakenIsNotAbsent, though the error looks like that of a table which was compacted away.
+func TestAValueThatCannotBeTakenIsNotAbsent(t *testing.T) {
+	b := newBed(t, 4<<20, false)
+	b.ingest(map[string]string{"1": "elsewhere"})
+	err := b.reader.Get(b.db, []multiget.Key{{Bytes: []byte("1")}}, func(multiget.Key, []byte) error { return fs.ErrNotExist })
+	if !errors.Is(err, fs.ErrNotExist) {
+		t.Errorf("the look-up ends with %v", err)
 	}
 }

@@ -78,7 +78,8 @@ func (s *search) answer(t *table, k Key) (bool, error) {
 	}
 	switch entry.Kind() {
 	case pebble.InternalKeyKindSet, pebble.InternalKeyKindSetWithDelete:
-		return true, s.found(k, entry.InPlaceValue())
+		err := s.found(k, entry.InPlaceValue())
+		return err == nil, err // else the next try would pass over it, and it would seem absent
 	case pebble.InternalKeyKindDelete:
 		return true, nil
 	default:

@@ -56,12 +56,12 @@ func (t *table) readLayout(from *readable) error {
 	if err != nil {
 		return err
 	}
+	if format, _ := r.TableFormat(); !format.BlockColumnar() || r.Attributes.Intersects(sstable.AttributeRangeDels|sstable.AttributeValueBlocks|sstable.AttributeBlobValues) {
+		return ErrUnsupported
+	}
 	l, err := r.Layout()
 	if err != nil {
 		return err
-	}
-	if !l.Format.BlockColumnar() || r.Attributes.Intersects(sstable.AttributeRangeDels|sstable.AttributeValueBlocks|sstable.AttributeBlobValues) {
-		return ErrUnsupported
 	}
 	t.blocks, t.index, t.twoLevels = r.BlockReader(), l.TopIndex, l.TopIndex.Length > 0
 	if !t.twoLevels {
