@@ -131,14 +131,18 @@ func (l *lease) keepsDying(now time.Time, apart time.Duration) bool {
 	return len(l.died) >= loopDeaths && now.Sub(l.died[0]) <= loopDeaths*apart
 }
 
+// write replaces the content with a single call, and blanks what was longer: a kill must not find the file empty, for the id would be lost.
 func (l *lease) write() error {
 	text, err := json.Marshal(l.content)
-	if err == nil {
-		err = l.file.Truncate(0)
+	if err != nil {
+		return err
 	}
-	if err == nil {
-		_, err = l.file.WriteAt(append(text, '\n'), 0)
+	before, err := l.file.Stat()
+	if err != nil {
+		return err
 	}
+	blanks := strings.Repeat(" ", max(0, int(before.Size())-len(text)-1))
+	_, err = l.file.WriteAt(append(text, blanks+"\n"...), 0)
 	return err
 }
 
