@@ -204,9 +204,9 @@ func weirAt(rows []*row, interval int64) *row {
 	return rows[at]
 }
 
-// beats says whether a system is better than Weir. The bare wire loop is no system to use, and 0 no figure.
+// beats says whether another system is better than Weir. The bare wire loop is no system to use, and 0 no figure.
 func (c column) beats(system, weirs *row) bool {
-	if weirs == nil || len(system.good) == 0 || system.system == bare.name {
+	if weirs == nil || len(system.good) == 0 || system.system == bare.name || strings.HasPrefix(system.system, weir.name) {
 		return false
 	}
 	theirs, ours := system.spread(c).median, weirs.spread(c).median
