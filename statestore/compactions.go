@@ -18,6 +18,8 @@ type compactions struct {
 	opening, still *atomic.Bool
 	turns          *turns
 	db             pebble.DBForCompaction
+	// patient says that nobody waits for them.
+	patient atomic.Bool
 	// since is when the running compaction began, or last looked whether it should give way.
 	since time.Time
 	// wake has the goroutine ask the database for work, stop ends it.
@@ -127,7 +129,7 @@ func (c *compactions) Started() { c.since = time.Now() }
 // MeasureCPU implements pebble.CompactionGrantHandle.
 func (*compactions) MeasureCPU(pebble.CompactionGoroutineKind) {}
 
-// While layers are written, a compaction rests after each stretch of work: a checkpoint waits for those, and nobody for it. It keeps a fifth of the time, so that it
+// While layers are written, a patient compaction rests after each stretch of work: a checkpoint waits for those. It keeps a fifth of the time, so that it
 // ends also where layers are written all the time.
 const stretch, rest = 5 * time.Millisecond, 20 * time.Millisecond
 
@@ -136,7 +138,7 @@ func (c *compactions) CumulativeStats(pebble.CompactionGrantHandleStats) {
 	if time.Since(c.since) < stretch {
 		return
 	}
-	if c.turns.urgent.Load() > 0 {
+	if c.patient.Load() && c.turns.urgent.Load() > 0 {
 		time.Sleep(rest)
 	}
 	c.since = time.Now()

@@ -84,6 +84,7 @@ func TestDatabasesCompactByTurns(t *testing.T) {
 func TestCompactionsGiveWayToLayers(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c := newCompactions(nil, nil, newTurns(1))
+		c.patient.Store(true)
 		for writing, want := range map[int32]time.Duration{0: time.Second, 2: 5 * time.Second} {
 			c.turns.urgent.Store(writing)
 			began := time.Now()

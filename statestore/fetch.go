@@ -133,7 +133,7 @@ func (f *fetcher) read(t *Table) error {
 	var errs [fetchReaders]error
 	var reading sync.WaitGroup
 	part := func(i int) {
-		t.store.giveWay()
+		t.store.yield()
 		keys := f.keys[len(f.keys)*i/readers : len(f.keys)*(i+1)/readers]
 		f.values[i], errs[i] = t.store.cold.getAll(t.id, keys, f.values[i][:0])
 	}
@@ -142,13 +142,13 @@ func (f *fetcher) read(t *Table) error {
 	}
 	part(0)
 	reading.Wait()
-	t.store.giveWay()
+	t.store.yield()
 	return cmp.Or(errs[:]...)
 }
 
-// giveWay lets a snapshot go on that waits for a processor. Readers and their subtask hand theirs to each other, and Go looks for one who comes back from a
+// yield lets a snapshot go on that waits for a processor. Readers and their subtask hand theirs to each other, and Go looks for one who comes back from a
 // system call only at every 61st turn (runtime.findRunnable). Records gain nothing by that: they end up waiting for the snapshot.
-func (s *Store) giveWay() {
+func (s *Store) yield() {
 	if s.figures.frozenBytes.Load() > 0 {
 		runtime.Gosched()
 	}

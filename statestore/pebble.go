@@ -72,8 +72,9 @@ type database struct {
 	pending []pendingLayer
 	// surveyed are the tables of which a survey has begun. Where places are forgotten because memory is short there is no other: it would fill them
 	// again.
-	surveyed map[uint32]bool
-	surveys  sync.WaitGroup
+	surveyed  map[uint32]bool
+	surveys   sync.WaitGroup
+	surveying atomic.Int32 // how many of them run
 	// ingested is the name of the table that was ingested last; layers are those of the layers that the database was opened with.
 	ingested string
 	layers   map[string]string

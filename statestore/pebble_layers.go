@@ -162,6 +162,7 @@ func (t *tier) writeLayers(ctx context.Context, s *Snapshot) (err error) {
 		if err := t.sortTables(ctx, d, s); err != nil {
 			return err
 		}
+		d.compactions.patient.Store(t.mergesCanWait(d))
 	}
 	if err := t.writeDeletions(ctx, s); err != nil {
 		return err

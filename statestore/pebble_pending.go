@@ -48,6 +48,11 @@ func (t *tier) postpone(ctx context.Context, l *layer, s *Snapshot) (bool, error
 	return true, nil
 }
 
+// mergesCanWait says that look-ups in a database go by places, and that it has no more to merge than the layers that it took up last.
+func (t *tier) mergesCanWait(d *database) bool {
+	return len(d.pending) > 0 && d.surveying.Load() == 0 && d.unmerged() <= t.options.layers/2
+}
+
 // mostPlaces is the memory that the places of one database may take.
 func (t *tier) mostPlaces() int64 {
 	return t.options.CacheBytes / placesShare / int64(len(t.databases))

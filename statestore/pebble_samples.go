@@ -1,7 +1,6 @@
 package statestore
 
 import (
-	"bytes"
 	"cmp"
 	"encoding/binary"
 	"errors"
@@ -127,7 +126,7 @@ func (v *valueFiles) inUseAt(f *valueFile, at uint64, key []byte, entries *pebbl
 	v.inUse.RLock()
 	defer v.inUse.RUnlock()
 	r, found, err := v.find(key, func() ([]byte, error) {
-		if !entries.SeekGE(key) || !bytes.Equal(entries.Key(), key) {
+		if !entries.SeekPrefixGE(key) { // unlike SeekGE it asks filters, instead of reading a block of each layer
 			return nil, entries.Error()
 		}
 		return entries.ValueAndErr()

@@ -36,7 +36,9 @@ type survey struct {
 // what they know by then is newer than what is found.
 func (t *tier) survey(d *database, table uint32, most int64) {
 	s := survey{d, table, most, d.values.forgotten}
+	d.surveying.Add(1)
 	d.surveys.Go(func() {
+		defer d.surveying.Add(-1)
 		for g := range t.options.Groups {
 			group := record.KeyGroup(g) //nolint:gosec // few
 			if t.at(group) == d && s.group(group) != nil {
@@ -90,4 +92,18 @@ func (v *valueFiles) learn(group record.KeyGroup, all []located, forgotten int) 
 	}
 	v.places.add(group, slots)
 	return true
+}
+
+// unmerged is the number of layers that the database has taken up and not merged yet.
+func (d *database) unmerged() int {
+	levels, err := d.db.SSTables()
+	if err != nil {
+		return 0 // it decides only what comes first
+	}
+	return len(levels[0])
+}
+
+// settling says that look-ups are slow for a short while: the database has many layers, and a survey runs or may begin with the next one.
+func (d *database) settling() bool {
+	return (d.tallies == nil || d.surveying.Load() > 0) && d.unmerged() > compactedLayers
 }

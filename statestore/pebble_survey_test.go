@@ -93,3 +93,34 @@ func TestASurveyKeepsToItsMemory(t *testing.T) {
 		t.Errorf("entries come into memory that is full: %d bytes of %d, %v", s.bytes, s.cacheBytes(), err)
 	}
 }
+
+// TestADatabaseThatIsBehindMergesAtFullSpeed, and its layers do not look up what is in use of old files while the survey runs: after a restart the two held each
+// other up, and the job stood still for a minute.
+func TestADatabaseThatIsBehindMergesAtFullSpeed(t *testing.T) {
+	w := newWaiting(t, nil)
+	d := w.database()
+	d.surveys.Wait()
+	d.compactions.turns.mu.Lock()
+	d.compactions.turns.mu.free = 0 // nothing is merged
+	d.compactions.turns.mu.Unlock()
+	layer := func() (patient, estimated bool) {
+		before := d.values.turn
+		if err := w.change(t, separateFrom).persist(); err != nil {
+			t.Fatal(err)
+		}
+		return d.compactions.patient.Load(), d.values.turn > before
+	}
+	if patient, _ := layer(); !patient {
+		t.Error("merges cannot wait, though there is nothing to merge")
+	}
+	for d.unmerged() <= maxLayers/2 || len(d.pending) == 0 {
+		layer()
+	}
+	if patient, estimated := layer(); patient || !estimated {
+		t.Errorf("with %d layers: patient %v, files were looked at %v", d.unmerged(), patient, estimated)
+	}
+	d.surveying.Add(1)
+	if _, estimated := layer(); estimated {
+		t.Error("files were looked at during a survey")
+	}
+}

@@ -39,6 +39,10 @@ type survivors struct {
 
 // giveUp chooses files that the next layer makes needless, where so many layers are the most, and opens what is in use of them.
 func (d *database) giveUp(layers int) (s survivors, err error) {
+	if d.settling() { // it would take a look-up for each value, and the checkpoint a minute
+		d.givenUp = nil
+		return s, nil
+	}
 	if err := d.estimate(); err != nil {
 		return s, err
 	}
