@@ -4,6 +4,7 @@ import (
 	"bytes"
 
 	"github.com/weirstream/weir/internal/prefetch"
+	"github.com/weirstream/weir/internal/seldom"
 	"github.com/weirstream/weir/record"
 )
 
@@ -27,9 +28,9 @@ type warmer struct {
 	places       [warmAhead]int
 	placed, next int
 	// ahead is the number of records that the last call looked at, misses what the store had counted until then.
-	ahead  int
-	misses int64
-	warned bool // of a fetch that has failed
+	ahead    int
+	misses   int64
+	failures seldom.Log
 }
 
 // Warm brings what the next calls for the keys of the first records will touch into the caches of the processor, or from the
@@ -43,10 +44,9 @@ func (t *Table) Warm(records []record.Record, group func(*record.Record) record.
 	switch {
 	case missed > 0 && missed*fetchWorth >= int64(w.ahead):
 		records = records[:min(len(records), fetchAhead)]
-		if err := t.fetch(records, group); err != nil && !w.warned { // what cannot be read shows again in the call that needs it
-			w.warned = true
+		if err := t.fetch(records, group); err != nil { // what cannot be read shows again in the call that needs it
 			o := t.store.options
-			o.Log.Warn("keys could not be read together, and are read one by one, which is slower", "operator", o.Operator, "subtask", o.Subtask, "error", err)
+			w.failures.Warn(o.Log, "some keys could not be read together, and are read one by one, which is slower", "operator", o.Operator, "subtask", o.Subtask, "error", err)
 		}
 	case t.store.bytes >= warmFrom:
 		records = records[:min(len(records), warmAhead)]

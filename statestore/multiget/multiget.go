@@ -41,7 +41,7 @@ type Reader struct {
 }
 
 // New returns a reader for the database that is about to be opened with o, which has its defaults and a cache, and orders keys by their bytes. It adds a
-// listener to o, to let go of tables that are deleted.
+// listener to o, to let go of tables that are deleted, and has all that is ingested go straight into a level.
 func New(o *pebble.Options, files Files) *Reader {
 	r := &Reader{files: files, options: o.MakeReaderOptions(), schema: o.KeySchemas[o.KeySchema]}
 	r.options.CacheOpts.CacheHandle = o.Cache.NewHandle()
@@ -76,6 +76,9 @@ func (r *Reader) Get(db Database, keys []Key, found func(k Key, value []byte) er
 			break
 		}
 	}
+	if refused, ok := errors.AsType[refusedError](err); ok {
+		return refused.error
+	}
 	return err
 }
 
@@ -83,7 +86,7 @@ func (r *Reader) Get(db Database, keys []Key, found func(k Key, value []byte) er
 // stays in the list.
 const tries = 5
 
-// try goes through the tables that there are now, and returns keys among which are all without an answer.
+// try goes through the tables that there are now, and returns the keys that another try goes on with.
 func (r *Reader) try(db Database, keys []Key, found func(Key, []byte) error) ([]Key, error) {
 	after := append(slices.Clip(keys[len(keys)-1].Bytes), 0)
 	levels, err := db.SSTables(pebble.WithKeyRangeFilter(keys[0].Bytes, after))

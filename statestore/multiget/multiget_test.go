@@ -288,7 +288,21 @@ func TestAValueThatCannotBeTakenIsNotAbsent(t *testing.T) {
 	b := newBed(t, 4<<20, false)
 	b.ingest(map[string]string{"1": "elsewhere"})
 	err := b.reader.Get(b.db, []multiget.Key{{Bytes: []byte("1")}}, func(multiget.Key, []byte) error { return fs.ErrNotExist })
-	if !errors.Is(err, fs.ErrNotExist) {
-		t.Errorf("the look-up ends with %v", err)
+	if !errors.Is(err, fs.ErrNotExist) || b.open.Load() != 1 {
+		t.Errorf("the look-up ends with %v, and %d tables are open", err, b.open.Load())
+	}
+}
+
+// TestASecondTryKeepsTheAnswersOfTheFirst: no key is answered twice, and none that was deleted comes back.
+func TestASecondTryKeepsTheAnswersOfTheFirst(t *testing.T) {
+	b, names := newBed(t, 4<<20, false), numbers(4)
+	b.ingest(all(names, "oldest"))
+	b.ingest(all(names, "old"))
+	newest := map[string]string{"1": "new", "2": ""}
+	b.ingest(newest)
+	b.expect([]string{"1"}, newest) // opens that table alone
+	b.gone = 1
+	if got, err := b.get(names); err != nil || b.gone > 0 || !maps.Equal(got, map[string]string{"0": "old", "1": "new", "3": "old"}) {
+		t.Errorf("%v: %v", got, err)
 	}
 }

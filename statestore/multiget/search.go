@@ -11,7 +11,7 @@ import (
 	"github.com/cockroachdb/pebble/v2/sstable/colblk"
 )
 
-// search is one call of Get. It keeps the blocks that the last key has led to: the next one is often near.
+// search is one way through the tables. It keeps the blocks that the last key has led to: the next one is often near.
 type search struct {
 	reader *Reader
 	found  func(Key, []byte) error
@@ -22,6 +22,9 @@ type search struct {
 	// buffers take blocks of entries, one after the other.
 	buffers block.BufferPool
 }
+
+// refusedError carries an error of the caller back to Get. It hides what kind that is, which says nothing of a table.
+type refusedError struct{ error }
 
 // place is where a block lies.
 type place struct {
@@ -78,8 +81,10 @@ func (s *search) answer(t *table, k Key) (bool, error) {
 	}
 	switch entry.Kind() {
 	case pebble.InternalKeyKindSet, pebble.InternalKeyKindSetWithDelete:
-		err := s.found(k, entry.InPlaceValue())
-		return err == nil, err // else the next try would pass over it, and it would seem absent
+		if err := s.found(k, entry.InPlaceValue()); err != nil {
+			return false, refusedError{err}
+		}
+		return true, nil
 	case pebble.InternalKeyKindDelete:
 		return true, nil
 	default:
