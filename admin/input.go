@@ -71,7 +71,7 @@ func inputSeries() []series {
 	return []series{
 		{name: "weir_source_retention_left_seconds", labels: labels,
 			help: "How long the input after the last committed checkpoint stays in Kafka at least, in the partition with the least left; only at the " +
-				"coordinator, and absent where it stays for ever.",
+				"coordinator, and absent where it stays for ever, or nobody can tell.",
 			read: func(s *Status, emit emit) {
 				each(s, func(r InputRisk) {
 					if r.LeftSeconds != nil {

@@ -74,8 +74,10 @@ func (j *Job) watchInputs(ctx context.Context) (stop func()) {
 	watching.Go(func() {
 		for sleep.For(ctx, wait) == nil {
 			err := i.look(ctx)
-			if !errors.Is(err, errNothingToShow) {
+			if err == nil {
 				wait = j.settings.Discovery
+			} else if !errors.Is(err, errNothingToShow) {
+				wait = min(2*wait, j.settings.Discovery)
 			}
 			if err != nil && ctx.Err() == nil {
 				j.settings.Logger.Debug("how long the input stays in Kafka is not known now", "error", err)

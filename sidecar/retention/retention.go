@@ -7,6 +7,7 @@ package retention
 
 import (
 	"context"
+	"maps"
 	"slices"
 	"time"
 
@@ -57,6 +58,8 @@ type Guard struct {
 	cluster Cluster
 	// patience is how long a need may stay where it is before that says anything.
 	patience time.Duration
+	// retention is what the brokers have last told of each topic.
+	retention map[string]kafka.Retention
 	// suspect says that needs are slow at the first look.
 	suspect bool
 	// ends are the ends of logs at the last look, paces how each need got on until then, risks what was made of it.
@@ -81,7 +84,9 @@ type pace struct {
 }
 
 // New returns a guard that has not looked yet. Positions move with each commit, for which a job has patience.
-func New(c Cluster, patience time.Duration) *Guard { return &Guard{cluster: c, patience: patience} }
+func New(c Cluster, patience time.Duration) *Guard {
+	return &Guard{cluster: c, patience: patience, retention: map[string]kafka.Retention{}}
+}
 
 // Suspect has the first look take for slow whoever has something left to read: it is known otherwise that the job does not get on.
 func (g *Guard) Suspect() { g.suspect = true }
@@ -95,7 +100,7 @@ const nearAge, urgentAge = 1, 2
 func share(of time.Duration, percent int64) time.Duration { return of / 100 * time.Duration(percent) }
 
 // Look returns a risk for each source of each need, in their order. It takes two looks to tell who stands still, so the first one finds
-// nothing Near, but after Suspect. Where the brokers do not tell how long they keep a topic, only what is Gone is found. A partition of which
+// nothing Near, but after Suspect. Where the brokers have never told how long they keep a topic, only what is Gone is found. A partition of which
 // they tell nothing stays as it was last seen.
 func (g *Guard) Look(ctx context.Context, now time.Time, needs []Need) ([]Risk, error) {
 	l := look{now: now, older: map[kafka.TopicPartition][len(ages)]int64{}}
@@ -111,9 +116,12 @@ func (g *Guard) Look(ctx context.Context, now time.Time, needs []Need) ([]Risk, 
 	if l.extents, err = g.cluster.ExtentsNow(ctx, l.parts); err != nil && len(l.extents) == 0 {
 		return nil, err
 	}
-	if l.retention, err = g.cluster.Retention(ctx, topics); err != nil && ctx.Err() != nil {
+	told, err := g.cluster.Retention(ctx, topics)
+	if err != nil && ctx.Err() != nil {
 		return nil, err // others leave out what this user may not see
 	}
+	maps.Copy(g.retention, told)
+	l.retention = g.retention
 	for _, topic := range topics {
 		if err := l.date(ctx, g.cluster, topic, needs); err != nil {
 			return nil, err

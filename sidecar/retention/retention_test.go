@@ -256,3 +256,15 @@ func TestASuspect(t *testing.T) {
 		}
 	}
 }
+
+func TestSettingsThatAreNotToldOnceAreNoAllClear(t *testing.T) {
+	l := newLogs(kafka.Retention{Age: 4 * time.Hour}, 0)
+	g := New(l, 0)
+	for look, hidden := range []error{nil, nil, errors.New("timed out")} {
+		l.now, l.hidden = l.now.Add(time.Minute), hidden
+		risks, err := g.Look(t.Context(), l.now, l.at(6*hour+600))
+		if err != nil || look > 0 && risks[0].Level != Urgent {
+			t.Errorf("look %d: %+v, %v", look, risks, err)
+		}
+	}
+}
