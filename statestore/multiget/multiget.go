@@ -117,7 +117,7 @@ func within(keys []Key, t *pebble.SSTableInfo) []Key {
 }
 
 func (r *Reader) getFrom(info *pebble.SSTableInfo, keys []Key, s *search) error {
-	if len(keys) == 0 {
+	if !slices.ContainsFunc(keys, func(k Key) bool { return !k.answered }) {
 		return nil
 	}
 	t := r.table(info)
