@@ -108,12 +108,11 @@ bench-writers: ## what the first writes of a transaction cost with 1, 3 and 8 in
 	tests/broker/kafka.sh fetch
 	$(GO) test -count=1 -timeout 20m -tags bench -v -run TestWriters ./tests/bench
 
-STATE_GB ?= 0.5
 MINUTES ?= 1
 .PHONY: bench-state
 bench-state: ## state twenty times as large as its memory; STATE_GB=10 MINUTES=10 is the whole of it; the machine should be idle
 	tests/broker/kafka.sh fetch
-	STATE_GB=$(STATE_GB) MINUTES=$(MINUTES) $(GO) test -p 1 -count=1 -timeout 6h -tags bench -v -run '^(TestUpdates|TestState)$$' ./statestore ./tests/bench
+	STATE_GB=$(or $(STATE_GB),0.5) MINUTES=$(MINUTES) $(GO) test -p 1 -count=1 -timeout 6h -tags bench -v -run '^(TestUpdates|TestState)$$' ./statestore ./tests/bench
 
 .PHONY: bench-cluster
 bench-cluster: ## the exchange against sarama's wire, and two keyed stages with one and three instances; the machine should be idle
@@ -121,10 +120,9 @@ bench-cluster: ## the exchange against sarama's wire, and two keyed stages with 
 	$(GO) test -run '^$$' -bench AgainstKafka -benchtime 2s ./exchange
 	BENCH_RECORDS=$${BENCH_RECORDS:-3000000} $(GO) test -count=1 -timeout 20m -tags bench -v -run TestCluster ./tests/bench
 
-STATE_GB ?= 10
 .PHONY: bench-restore
 bench-restore: ## how long state is out of service after a restart and a change of parallelism; STATE_GB= how much; needs root, and three times the room in BENCH_DIR
-	STATE_GB=$(STATE_GB) BENCH_DIR=$(BENCH_DIR) $(GO) test -count=1 -timeout 1h -tags bench -v -run TestRestore ./tests/bench/restore
+	STATE_GB=$(or $(STATE_GB),10) BENCH_DIR=$(BENCH_DIR) $(GO) test -count=1 -timeout 1h -tags bench -v -run TestRestore ./tests/bench/restore
 
 .PHONY: clean
 clean: ## remove what was built; .cache stays
