@@ -146,10 +146,10 @@ func (f *fetcher) read(t *Table) error {
 	return cmp.Or(errs[:]...)
 }
 
-// yield lets a snapshot go on that waits for a processor. Readers and their subtask hand theirs to each other, and Go looks for one who comes back from a
-// system call only at every 61st turn (runtime.findRunnable). Records gain nothing by that: they end up waiting for the snapshot.
+// yield lets a snapshot or a survey go on that waits for a processor. Readers and their subtask hand theirs to each other, and Go looks for one who comes back from a
+// system call only at every 61st turn (runtime.findRunnable). Records gain nothing by that: they end up waiting for the one, and are slow without the other.
 func (s *Store) yield() {
-	if s.figures.frozenBytes.Load() > 0 {
+	if s.figures.frozenBytes.Load() > 0 || s.cold.surveying() {
 		runtime.Gosched()
 	}
 }

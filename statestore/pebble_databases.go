@@ -71,6 +71,11 @@ func (all databases) memory() (bytes int64) {
 	return bytes
 }
 
+// surveying implements coldTier.
+func (all databases) surveying() bool {
+	return slices.ContainsFunc(all, func(d *database) bool { return d.surveying.Load() > 0 })
+}
+
 // partsOf returns what a snapshot has in the key groups of one of the databases.
 func (all databases) partsOf(d *database, s *Snapshot) []part {
 	if len(all) == 1 {

@@ -60,6 +60,8 @@ type coldTier interface {
 	getAll(table uint32, keys []wanted, values []byte) ([]byte, error)
 	// memory is what it takes of the memory for tables, in bytes.
 	memory() int64
+	// surveying says that it is finding out where values lie. Any goroutine may call it.
+	surveying() bool
 }
 
 type grownShard struct {
