@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/weirstream/weir/admin"
@@ -20,6 +21,8 @@ type follower struct {
 	cluster  *cluster
 	missing  seldom.Log
 	headless headless
+	// unannounced says that the last share has not found word of its attempt in the store.
+	unannounced atomic.Bool
 	// tenures counts the goroutines of shares.
 	tenures sync.WaitGroup
 	mu      struct {
@@ -299,11 +302,25 @@ func (f *follower) begin(ctx context.Context, cancel context.CancelCauseFunc, co
 		defer t.cancel(errOver)
 		before.wait()
 		t.run(f.cluster.job, d, conn, func(err error) {
-			if err != nil && t.ctx.Err() == nil {
+			if f.mayBeLate(t.ctx, err) {
+				cancel(errLate)
+			} else if err != nil && t.ctx.Err() == nil {
 				f.failed(cancel, d.Attempt, err)
 			}
 		})
 	})
+}
+
+var errLate = errors.New("checkpoint.store has no word of the attempt, which may be over")
+
+// mayBeLate says of the end of a share that it is the first in a row to find no word of its attempt. That proves nothing of the store: a process that was paused goes on
+// with what it was told before, when later attempts have cleared up after that one. What it is told over a new connection is new.
+func (f *follower) mayBeLate(ctx context.Context, err error) bool {
+	if _, unannounced := errors.AsType[*OtherStoreError](err); !unannounced {
+		f.unannounced.Store(false)
+		return false
+	}
+	return ctx.Err() == nil && !f.unannounced.Swap(true)
 }
 
 // failed tells the coordinator why a share has ended, or ends this instance where that is its own fault.
