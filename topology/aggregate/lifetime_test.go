@@ -53,7 +53,7 @@ func (m *mortals) open(t *testing.T) {
 		tables = m.tables
 	}
 	m.bench = newBenchOn(t, tables, o, "count()", "last(v)", "count_distinct(v)")
-	if m.begun = false; !m.stored {
+	if m.begun, m.earliest = false, 0; !m.stored { // how far a partition has got is told by its next records
 		m.clock = m.now
 	}
 }
@@ -167,6 +167,29 @@ func TestALateRecordOfAKeyThatBeganAnew(t *testing.T) {
 	if got, want := m.feedAt(1e12+testTTL-1, "a", `{"v":"x"}`), `2 "x" 2`; got != want {
 		t.Errorf("got %s, want %s", got, want)
 	}
+}
+
+// TestRecordsOfBeforeARestartDoNotHoldTimeBack, for the operator and for its model: chance seldom comes upon this.
+func TestRecordsOfBeforeARestartDoNotHoldTimeBack(t *testing.T) {
+	m := &mortals{by: EventTime, now: 1e12, keys: map[string]*lived{}, seen: map[string]int64{}}
+	first := func(at int64, key string) {
+		t.Helper()
+		if got, model := m.feedAt(at, key, `{"v":"x"}`), m.expect(at, key, `"x"`); got != `1 "x" 1` || model != got {
+			t.Errorf("%s at %d: %s, in the model %s, want it to begin", key, at, got, model)
+		}
+		if err := m.barrier(); err != nil {
+			t.Fatal(err)
+		}
+	}
+	m.open(t)
+	first(m.now, "a")
+	m.open(t)
+	if err := m.barrier(); err != nil {
+		t.Fatal(err)
+	}
+	m.now += 2 * testTTL
+	first(m.now, "b")
+	first(m.now-testTTL-1, "a")
 }
 
 // TestARecordFromTheFutureLetsNobodyGo, as long as others come.
