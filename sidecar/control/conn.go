@@ -10,6 +10,7 @@ import (
 	"io"
 	"net"
 	"os"
+	"syscall"
 	"time"
 
 	"golang.org/x/sync/errgroup"
@@ -61,12 +62,16 @@ func (c *Conn) Send(m Message) error {
 // each message in order, by one goroutine; it must not block for long.
 func (c *Conn) Run(ctx context.Context, handle func(Message) error) error {
 	defer c.conn.Close()
-	g, ctx := errgroup.WithContext(ctx)
-	stop := context.AfterFunc(ctx, func() { _ = c.conn.SetDeadline(time.Unix(1, 0)) })
+	g, both := errgroup.WithContext(ctx)
+	stop := context.AfterFunc(both, func() { _ = c.conn.SetDeadline(time.Unix(1, 0)) })
 	defer stop()
-	g.Go(func() error { return c.write(ctx) })
-	g.Go(func() error { return c.read(ctx, handle) })
-	return g.Wait()
+	g.Go(func() error { return c.write(both) })
+	g.Go(func() error { return c.read(both, handle) })
+	err := g.Wait()
+	if errors.Is(err, errClosed) && ctx.Err() != nil { // a context ends its children one after the other, and one of them may have closed the other side
+		return context.Cause(ctx)
+	}
+	return err
 }
 
 // pieces are the ends of a connection in one Run. Each piece of a message has the time of a silence for itself: a large one may take longer.
@@ -183,7 +188,7 @@ func (c *Conn) explain(ctx context.Context, err error) error {
 		return context.Cause(ctx)
 	case errors.Is(err, os.ErrDeadlineExceeded):
 		return fmt.Errorf("%w for %v", ErrSilent, c.silence)
-	case errors.Is(err, io.EOF):
+	case errors.Is(err, io.EOF), errors.Is(err, io.ErrClosedPipe), errors.Is(err, syscall.EPIPE), errors.Is(err, syscall.ECONNRESET): // whichever call meets it first
 		return errClosed
 	}
 	return err

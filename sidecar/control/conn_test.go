@@ -203,6 +203,17 @@ func TestTheEndOfAConnectionEndsBoth(t *testing.T) {
 	}
 }
 
+// TestAConnectionThatWasClosedBetweenTwoReads ends with the same words as one that was closed during a read.
+func TestAConnectionThatWasClosedBetweenTwoReads(t *testing.T) {
+	ends, got, _ := pair(t, time.Minute)
+	if err := ends[1].conn.Close(); err != nil {
+		t.Fatal(err)
+	}
+	if err := ends[0].Run(t.Context(), receive(got[0])); !errors.Is(err, errClosed) {
+		t.Errorf("it ended with %v", err)
+	}
+}
+
 func frame(text string) []byte {
 	return append(binary.BigEndian.AppendUint32(nil, uint32(len(text))), text...)
 }
