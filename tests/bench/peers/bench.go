@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"math"
 	"math/rand/v2"
 	"os"
 	"path/filepath"
@@ -20,8 +19,8 @@ type bench struct {
 	outlook
 	// dir is for what a run leaves behind, and goes when all is done.
 	dir string
-	// warm says that the broker has had something to do.
-	warm bool
+	// warm says that the broker has had many records, practised that it has had many commits.
+	warm, practised bool
 }
 
 // task is a workload as far as it is still to be done.
@@ -116,7 +115,7 @@ func (b *bench) systems(ctx context.Context, t task, r *report) error {
 	if err := b.enter(ctx); err != nil {
 		return err
 	}
-	if err := b.warmUp(ctx); err != nil {
+	if err := b.warmUp(ctx, t.workload); err != nil {
 		return err
 	}
 	if !t.paced && !t.grown && t.steps == nil {
@@ -155,42 +154,6 @@ func (b *bench) provide(ctx context.Context, in string, w workload) error {
 		return err
 	}
 	return b.fill(ctx, in, w)
-}
-
-// The broker is warm when it has copied a topic steadyRuns times, none of which took less than cheaper times the processor time of the best before.
-const (
-	steadyRuns  = 3
-	cheaper     = 0.97
-	mostWarmUps = 24
-)
-
-// warmUp has the broker copy a topic until that gets no cheaper. It has compiled little at first, takes up to three times the processor time for a record,
-// and its clients wait for it: whoever came first would look worst, also where records come at a pace.
-func (b *bench) warmUp(ctx context.Context) error {
-	if b.warm {
-		return nil
-	}
-	b.warm = true
-	const in = "in-warm"
-	w := workload{work: copying, records: 10_000_000, keys: 1_000_000}
-	if err := b.provide(ctx, in, w); err != nil {
-		return err
-	}
-	cheapest, since := math.Inf(1), 0
-	for run := 0; run < mostWarmUps && since < steadyRuns; run++ {
-		one, err := b.one(ctx, in, cell{workload: w, system: weir, interval: 100 * time.Millisecond})
-		if one.Void != "" {
-			err = errors.Join(err, errors.New(one.Void))
-		}
-		if err != nil {
-			return fmt.Errorf("warming the broker up: %w", err)
-		}
-		if since++; one.BrokerCPU < cheaper*cheapest {
-			cheapest, since = one.BrokerCPU, 0
-		}
-		fmt.Fprintf(os.Stderr, "peers: warming the broker up, run %d: %.2f µs a record\n", run+1, one.BrokerCPU)
-	}
-	return b.remove(ctx, in)
 }
 
 func (b *bench) session(ctx context.Context, w workload) (session, error) {

@@ -52,7 +52,7 @@ func TestResultsOfSomethingElse(t *testing.T) {
 
 // TestChosen has workloads come in the order asked for, without those intervals and variants that were not.
 func TestChosen(t *testing.T) {
-	all, err := options{workloads: "9,2", scale: 1, intervals: []time.Duration{time.Second}}.chosen()
+	all, err := options{workloads: "9@1s,2@1s", scale: 1}.chosen()
 	if err != nil || len(all) != 2 || all[0].id != "9" || all[1].id != "2" {
 		t.Errorf("%d workloads, %v", len(all), err)
 	}
@@ -67,7 +67,9 @@ func TestChosen(t *testing.T) {
 	if o := (options{systems: "samza", repeat: 1}); o.measures(all[0]) || !(options{systems: "streams", repeat: 1}).measures(all[0]) {
 		t.Error("whoever names no system learns it at once")
 	}
-	if _, err := (options{workloads: "1,3"}).chosen(); err == nil {
-		t.Error("workload 3 is not refused")
+	for _, wrong := range []string{"1,3", "1@1s+soon"} {
+		if _, err := (options{workloads: wrong}).chosen(); err == nil {
+			t.Errorf("%s is not refused", wrong)
+		}
 	}
 }

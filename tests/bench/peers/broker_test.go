@@ -3,23 +3,33 @@ package main
 import (
 	"testing"
 
+	"github.com/twmb/franz-go/pkg/kfake"
 	"github.com/twmb/franz-go/pkg/kgo"
 
 	"github.com/weirstream/weir/tests/kafkatest"
 )
 
-// TestInputIsAPerfectCopy fills a topic and has the oracle read it: an input is what a pass-through should make of it.
-func TestInputIsAPerfectCopy(t *testing.T) {
-	k := kafkatest.Fake(t)
+// fakeBroker is an embedded broker with empty topics.
+func fakeBroker(t *testing.T, topics ...string) *broker {
+	t.Helper()
+	k := kafkatest.Fake(t, kfake.NumBrokers(1))
 	client, err := kgo.NewClient(kgo.SeedBrokers(k.Brokers()...))
 	if err != nil {
 		t.Fatal(err)
 	}
-	defer client.Close()
-	b, w := &broker{addr: k.Brokers()[0], client: client}, workload{work: copying, records: 5000, keys: 700}
-	if err := b.create(t.Context(), "peers-in", partitions); err != nil {
-		t.Fatal(err)
+	t.Cleanup(client.Close)
+	b := &broker{addr: k.Brokers()[0], client: client}
+	for _, topic := range topics {
+		if err := b.create(t.Context(), topic, partitions); err != nil {
+			t.Fatal(err)
+		}
 	}
+	return b
+}
+
+// TestInputIsAPerfectCopy fills a topic and has the oracle read it: an input is what a pass-through should make of it.
+func TestInputIsAPerfectCopy(t *testing.T) {
+	b, w := fakeBroker(t, "peers-in"), workload{work: copying, records: 5000, keys: 700}
 	if err := b.fill(t.Context(), "peers-in", w); err != nil {
 		t.Fatal(err)
 	}

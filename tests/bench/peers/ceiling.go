@@ -26,7 +26,7 @@ func (b *bench) extremes(ctx context.Context, topic string, w workload, r *repor
 		return err
 	}
 	defer b.leave()
-	if err := b.warmUp(ctx); err != nil {
+	if err := b.warmUp(ctx, w); err != nil {
 		return err
 	}
 	if err := errors.Join(b.create(ctx, topic, w.partitions()), pin(ctx, os.Getpid(), systemCore)); err != nil {

@@ -8,11 +8,17 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 )
 
-// producer writes as Kafka's Java client does: a partition by murmur2 of the key, a batch once it has waited for 5 ms, which is the client's
-// default since release 4.0. Batches may be larger than its own.
+const (
+	// linger is how long a record waits for others, the default of Kafka's Java client since release 4.0.
+	linger = 5 * time.Millisecond
+	// batchBytes is the size of a full record batch.
+	batchBytes = 256 << 10
+)
+
+// producer writes as Kafka's Java client does, into a partition by murmur2 of the key. Batches may be larger than its own.
 func (b *broker) producer(topic string, compression kgo.CompressionCodec) (*kgo.Client, error) {
 	return kgo.NewClient(kgo.SeedBrokers(b.addr), kgo.DefaultProduceTopic(topic), kgo.RecordPartitioner(kgo.StickyKeyPartitioner(nil)),
-		kgo.ProducerBatchMaxBytes(256<<10), kgo.ProducerLinger(5*time.Millisecond), kgo.MaxBufferedRecords(50_000), kgo.ProducerBatchCompression(compression))
+		kgo.ProducerBatchMaxBytes(batchBytes), kgo.ProducerLinger(linger), kgo.MaxBufferedRecords(50_000), kgo.ProducerBatchCompression(compression))
 }
 
 // fill writes the input of a workload.

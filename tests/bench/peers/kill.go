@@ -20,7 +20,6 @@ type outage struct {
 
 // killing kills a process amid a stream, once results come steadily, and sees when they come again.
 type killing struct {
-	half time.Time
 	// usual is how old a result may be while everything is well.
 	usual time.Duration
 	kill  func()
@@ -33,7 +32,7 @@ type killing struct {
 func (k *killing) take(partition int32, due, now time.Time) {
 	if k.at.IsZero() {
 		k.fresh[partition] = due
-		if now.After(k.half) && !slices.ContainsFunc(k.fresh[:], func(t time.Time) bool { return now.Sub(t) > k.usual }) {
+		if !slices.ContainsFunc(k.fresh[:], func(t time.Time) bool { return now.Sub(t) > k.usual }) {
 			k.at = time.Now()
 			k.kill()
 		}
@@ -108,10 +107,9 @@ func (b *bench) killed(ctx context.Context, c cell, j job, r *result) error {
 	m := &members{bench: b, cell: c}
 	err := m.join(ctx, j)
 	if err == nil {
-		s, lost := newStream(c.workload), error(nil)
-		k := &killing{half: s.counted(), usual: time.Second + 2*c.interval, kill: func() { lost = m.lose(ctx) }}
-		s.each = k.take
-		err = s.flow(ctx, b.broker, j)
+		var lost error
+		k := &killing{usual: time.Second + 2*c.interval, kill: func() { lost = m.lose(ctx) }}
+		err = newStream(c.workload, k.take).flow(ctx, j)
 		if err = errors.Join(err, lost); err == nil {
 			r.outage, err = k.outage()
 		}

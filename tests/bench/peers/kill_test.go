@@ -12,7 +12,7 @@ import (
 func TestOutage(t *testing.T) {
 	begin, kills := time.Now(), 0
 	at := func(s float64) time.Time { return begin.Add(time.Duration(s * float64(time.Second))) }
-	k := &killing{half: at(10), usual: time.Second, kill: func() { kills++ }}
+	k := &killing{usual: time.Second, kill: func() { kills++ }}
 	killed := 0.0
 	for s := 1.0; s < 40; s += 0.1 {
 		for p := range int32(partitions) {

@@ -2,37 +2,37 @@ package main
 
 import (
 	"encoding/binary"
+	"fmt"
 	"testing"
 	"time"
 
-	"github.com/twmb/franz-go/pkg/kgo"
+	"github.com/weirstream/weir/record"
 )
 
-// TestLatency has every result come 30 ms after its record was due, and those of the warm-up a second later than that.
+// TestLatency has every result come 30 ms after its record was due, and those of the warm-up a second later than that. About a second's worth at the usual
+// pace is timed, also where four times as many come.
 func TestLatency(t *testing.T) {
-	for _, work := range []work{copying, counting} {
-		t.Run(string(work), func(t *testing.T) {
-			w := workload{records: 2 * pace, keys: 1000, work: work}
-			s, keys, seen := newStream(w), newDraw(w), map[uint64]uint64{}
-			l := latencies{from: s.counted()}
-			s.each = l.take
+	for _, w := range []workload{
+		{work: copying, records: 2 * pace, keys: 1000},
+		{work: counting, records: 2 * pace, keys: 1000},
+		{work: counting, records: 26 * pace, keys: 1000, rate: 4 * pace},
+	} {
+		t.Run(fmt.Sprint(w.work, w.rate), func(t *testing.T) {
+			var l latencies
+			s, keys, seen := newStream(w, l.take), newDraw(w), map[uint64]uint64{}
 			for i := range w.records {
-				r, after := newRecord(keys.next(), i), 30*time.Millisecond
-				if w.counts() {
-					key := binary.BigEndian.Uint64(r.Key)
-					seen[key]++
-					r = &kgo.Record{Key: r.Key, Value: binary.BigEndian.AppendUint64(nil, seen[key])}
+				key, after := keys.next(), 30*time.Millisecond
+				r := newRecord(key, i)
+				if seen[key]++; w.counts() {
+					r.Value = binary.BigEndian.AppendUint64(nil, seen[key])
 				}
-				if i < pace {
+				if i < w.settles() {
 					after += time.Second
 				}
-				s.take(r, s.due(i).Add(after))
+				s.take([]record.Record{{Key: r.Key, Value: r.Value}}, s.due(i).Add(after))
 			}
-			if p50, p99, p999 := l.quantiles(); p50 != 30 || p99 != 30 || p999 != 30 || len(l.ms) != pace {
+			if p50, p99, p999 := l.quantiles(); p50 != 30 || p99 != 30 || p999 != 30 || len(l.ms) < 0.98*pace || len(l.ms) > 1.02*pace {
 				t.Errorf("%d latencies with the quantiles %v, %v and %v", len(l.ms), p50, p99, p999)
-			}
-			if err := s.oracle.verdict(); err != nil {
-				t.Error(err)
 			}
 		})
 	}

@@ -3,6 +3,7 @@ package main
 import (
 	"errors"
 	"fmt"
+	"math"
 	"slices"
 	"time"
 )
@@ -10,9 +11,6 @@ import (
 const (
 	// loadShare is how much a loaded system has to do of what it can.
 	loadShare = 0.8
-	// mostLoad is the most records a second that the load, the broker and the reader of the results manage on the core that they share, also where that is
-	// slow, and still answer at once.
-	mostLoad = 60_000
 	// leads is how long records come at the usual pace first, where that is less: a system that starts under its load has a backlog, which takes minutes
 	// to work off with what is left of its core.
 	leads = 20 * time.Second
@@ -20,15 +18,32 @@ const (
 	loadLasts = 30 * time.Second
 )
 
-// at is the workload for a system that does so many records a second with a backlog.
-func (w workload) at(peak float64) workload {
-	w.rate = int64(min(loadShare*peak, mostLoad))
+// at is the workload with a load of so many records a second.
+func (w workload) at(rate float64) workload {
+	w.rate = int64(rate)
 	w.records = w.lead() + w.rate*int64(loadLasts/time.Second)
 	return w
 }
 
 // lead is how many records come before the load.
 func (w workload) lead() int64 { return min(pace, w.rate) * int64(leads/time.Second) }
+
+// load is how many records a second a cell gets.
+func (o options) load(c cell) (float64, error) {
+	if !c.alike {
+		peak, err := o.peak(c)
+		return loadShare * peak, err
+	}
+	slowest := math.Inf(1)
+	for _, s := range c.systems {
+		peak, err := o.peak(cell{workload: c.workload, system: s})
+		if err != nil {
+			return 0, err
+		}
+		slowest = min(slowest, peak)
+	}
+	return slowest / 2, nil
+}
 
 // peak is how many records a second a system has done of the same work, by the results that are there.
 func (o options) peak(c cell) (float64, error) {

@@ -18,18 +18,22 @@ func TestLoad(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	peak, err := o.peak(cell{workload: w, system: weir, interval: time.Second})
+	rate, err := o.load(cell{workload: w, system: weir, interval: time.Second})
 	if err != nil {
 		t.Fatal(err)
 	}
-	if w = w.at(peak); w.rate != 40_000 || w.lasts() != 50*time.Second || w.due(w.settles()) != 30*time.Second {
+	if w = w.at(rate); w.rate != 40_000 || w.lasts() != 50*time.Second || w.due(w.settles()) != 30*time.Second {
 		t.Errorf("%d records a second for %v, which count from %v on", w.rate, w.lasts(), w.due(w.settles()))
 	}
-	if w = w.at(10_000); w.rate != 8_000 || w.lasts() != 50*time.Second || w.due(w.settles()) != 30*time.Second {
+	if w = w.at(8_000); w.rate != 8_000 || w.lasts() != 50*time.Second || w.due(w.settles()) != 30*time.Second {
 		t.Errorf("%d records a second for %v, which count from %v on", w.rate, w.lasts(), w.due(w.settles()))
 	}
-	if w = w.at(1e9); w.rate != mostLoad {
-		t.Errorf("%d records a second are more than the rest of the machine can do", w.rate)
+	if err := r.add(result{System: flink.name, figures: figures{Rate: 30_000}}); err != nil {
+		t.Fatal(err)
+	}
+	w.alike, w.systems = true, []system{flink, weir}
+	if rate, err := o.load(cell{workload: w, system: weir}); err != nil || rate != 15_000 {
+		t.Errorf("%v records a second are not half of what the slowest does; %v", rate, err)
 	}
 	if _, err := o.peak(cell{workload: w, system: flinkRocks, interval: time.Second}); err == nil {
 		t.Error("a system that has not been measured has a peak")

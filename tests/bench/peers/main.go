@@ -19,11 +19,9 @@ import (
 type options struct {
 	root, out, lock, perf string
 	workloads, systems    string
-	// intervals are all where there are none.
-	intervals   []time.Duration
-	repeat      int
-	scale       float64
-	add, redraw bool
+	repeat                int
+	scale                 float64
+	add, redraw           bool
 }
 
 func main() {
@@ -41,13 +39,8 @@ func run(ctx context.Context, args []string) error {
 	flags := flag.NewFlagSet("peers", flag.ContinueOnError)
 	flags.StringVar(&o.root, "root", ".", "the project's folder")
 	flags.StringVar(&o.out, "out", "docs/peers", "folder for results; the page of the same name with .md shows them")
-	flags.StringVar(&o.workloads, "w", "", "workloads in the order that they are to be done in, such as 1,9,9-count; all where it is empty")
+	flags.StringVar(&o.workloads, "w", "", "workloads in the order that they are to be done in, such as 1,9-count, or 9@20ms+1s with only these intervals between commits; all where it is empty")
 	flags.StringVar(&o.systems, "systems", "", "only systems whose names contain one of these, separated by commas")
-	flags.Func("interval", "only this interval between commits, such as 100ms; may be given again", func(text string) error {
-		d, err := time.ParseDuration(text)
-		o.intervals = append(o.intervals, d)
-		return err
-	})
 	flags.IntVar(&o.repeat, "repeat", 3, "how often each system runs")
 	flags.Float64Var(&o.scale, "scale", 1, "share of the records, to try something out")
 	flags.BoolVar(&o.add, "add", false, "go on with the results that are there until each system has run -repeat times, instead of beginning anew")
@@ -65,7 +58,7 @@ func run(ctx context.Context, args []string) error {
 		return o.redrawn(chosen)
 	}
 	if !slices.ContainsFunc(chosen, o.measures) {
-		return fmt.Errorf("nothing to measure: no workload among them has a system named like -systems %q and the intervals %v", o.systems, o.intervals)
+		return fmt.Errorf("nothing to measure: no workload among them has a system named like -systems %q", o.systems)
 	}
 	b, err := o.open(ctx)
 	if err != nil {
@@ -85,15 +78,32 @@ func (o options) chosen() (chosen []workload, err error) {
 		ids = strings.Split(o.workloads, ",")
 	}
 	for _, id := range ids {
+		id, own, _ := strings.Cut(id, "@")
 		at := slices.Index(names, id)
 		if at < 0 {
 			return nil, fmt.Errorf("there is no workload %s among %s", id, strings.Join(names, ", "))
 		}
 		w := all[at].scaled(o.scale)
-		w.intervals = slices.DeleteFunc(slices.Clone(w.intervals), func(d time.Duration) bool { return o.intervals != nil && !slices.Contains(o.intervals, d) })
+		if own != "" {
+			if w.intervals, err = durations(own); err != nil {
+				return nil, fmt.Errorf("intervals of workload %s: %w", id, err)
+			}
+		}
 		chosen = append(chosen, w)
 	}
 	return chosen, nil
+}
+
+// durations reads a list such as 20ms+1s.
+func durations(list string) (all []time.Duration, err error) {
+	for text := range strings.SplitSeq(list, "+") {
+		d, err := time.ParseDuration(text)
+		if err != nil {
+			return nil, err
+		}
+		all = append(all, d)
+	}
+	return all, nil
 }
 
 // redrawn publishes results that were measured before.

@@ -56,6 +56,7 @@ func (s session) columns() []column {
 			{"1000 records/s", func(r result) float64 { return r.Offered / 1000 }, 0, 1},
 			{"cores", func(r result) float64 { return r.Cores }, 2, -1},
 			memory,
+			{"sent late by at most, ms", func(r result) float64 { return r.Late }, 0, 0},
 		}
 	}
 	return []column{

@@ -44,7 +44,9 @@ type workload struct {
 	paced bool
 	// loaded names the workload whose rates tell how many records each system gets a second, where that is not the usual pace.
 	loaded string
-	// rate is that number, once it is known. It comes after the lead.
+	// alike gives all systems half of what the slowest does, instead of each a share of its own rate.
+	alike bool
+	// rate is the load, once it is known. It comes after the lead.
 	rate int64
 	// killed has a process killed while records come, and measures how long results fail to come.
 	killed bool
@@ -105,6 +107,8 @@ func workloads() []workload {
 			systems: []system{weir, franz, flink, streams}},
 		{work: counting, id: "9-count", title: "latency of the count, 1M keys", records: 40 * pace, keys: 1_000_000, paced: true, intervals: paces, once: true,
 			systems: []system{weir, flinkMemory, streamsRocks}},
+		{work: copying, id: "9-half", title: "latency of the pass-through at half of the slowest one's rate", keys: 1_000_000, paced: true, loaded: "1", alike: true,
+			intervals: paces, once: true, systems: []system{weir, franz, flink, streams}},
 		{work: counting, id: "9-load", title: "latency of the count under load", keys: 1_000_000, paced: true, loaded: "2", intervals: paces, once: true,
 			systems: []system{weir, flinkMemory, flinkRocks, streamsMemory, streamsRocks}},
 	}, scaling()...)

@@ -1,0 +1,76 @@
+package main
+
+import (
+	"context"
+	"encoding/binary"
+	"fmt"
+	"time"
+
+	"github.com/twmb/franz-go/pkg/kerr"
+
+	"github.com/weirstream/weir/internal/kafka"
+	"github.com/weirstream/weir/internal/wire"
+	"github.com/weirstream/weir/record"
+)
+
+// endpoint is a topic on the broker, for requests in Weir's encoding. A client library takes more for a record than the broker does, on the core that they share.
+type endpoint struct {
+	cluster     *kafka.Cluster
+	addr, topic string
+}
+
+// sender writes the records of a workload with small values, each into the partition that Kafka's clients choose for its key.
+type sender struct {
+	endpoint
+	keys    *draw
+	batches []wire.Builder
+	// sent is how many records the broker has.
+	sent int64
+}
+
+func newSender(to endpoint, w workload) *sender {
+	return &sender{endpoint: to, keys: newDraw(w), batches: make([]wire.Builder, w.partitions())}
+}
+
+// send writes the next records in one request: until so many are sent, or a batch is full.
+func (s *sender) send(ctx context.Context, until int64) error {
+	s.gather(until)
+	req := &wire.ProduceRequest{Timeout: int32(patience.Milliseconds())}
+	for p := range s.batches {
+		if s.batches[p].Count == 0 {
+			continue
+		}
+		data, err := s.batches[p].Seal(wire.Anonymous(), &wire.Compressor{})
+		if err != nil {
+			return err
+		}
+		req.Batches = append(req.Batches, wire.PartitionBatch{Topic: s.topic, Partition: int32(p), Data: data})
+	}
+	resp, err := kafka.CallConn(ctx, s.cluster, kafka.Produce, s.addr, func(c *kafka.Conn) (*wire.ProduceResponse, error) { return c.ProduceAndWait(req) })
+	if err != nil {
+		return fmt.Errorf("write %s: %w", s.topic, err)
+	}
+	for _, p := range resp.Partitions {
+		if err := kerr.ErrorForCode(p.Code); err != nil {
+			return fmt.Errorf("write %s-%d: %w", s.topic, p.Partition, err)
+		}
+		s.sent += int64(s.batches[p.Partition].Count)
+	}
+	return nil
+}
+
+func (s *sender) gather(until int64) {
+	for p := range s.batches {
+		s.batches[p].Reset(s.batches[p].Room())
+	}
+	blank := newRecord(0, 0)
+	r := record.Record{Key: blank.Key, Value: blank.Value, Timestamp: time.Now().UnixMilli()}
+	for number := s.sent; number < until; number++ {
+		binary.BigEndian.PutUint64(r.Key, s.keys.next())
+		binary.BigEndian.PutUint64(r.Value, uint64(number))
+		batch := &s.batches[int(record.Hash(r.Key))%len(s.batches)]
+		if batch.Add(&r); batch.Len() >= batchBytes {
+			return
+		}
+	}
+}

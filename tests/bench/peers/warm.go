@@ -1,0 +1,77 @@
+package main
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"math"
+	"os"
+	"time"
+)
+
+// warmUp has the broker compile what a workload needs of it. Its clients wait for that: whoever came first would look worst.
+func (b *bench) warmUp(ctx context.Context, w workload) (err error) {
+	if !b.warm {
+		b.warm, err = true, b.warmRecords(ctx)
+	}
+	if err == nil && w.paced && !w.killed && !b.practised {
+		b.practised, err = true, b.warmCommits(ctx)
+	}
+	if err != nil {
+		return fmt.Errorf("warming the broker up: %w", err)
+	}
+	return nil
+}
+
+// The broker is warm when it has copied a topic steadyRuns times, none of which took less than cheaper times the processor time of the best before.
+const (
+	steadyRuns  = 3
+	cheaper     = 0.97
+	mostWarmUps = 24
+)
+
+// warmRecords has the broker copy a topic until that gets no cheaper. At first it takes up to three times the processor time for a record.
+func (b *bench) warmRecords(ctx context.Context) error {
+	const in = "in-warm"
+	w := workload{work: copying, records: 10_000_000, keys: 1_000_000}
+	if err := b.provide(ctx, in, w); err != nil {
+		return err
+	}
+	cheapest, since := math.Inf(1), 0
+	for run := 0; run < mostWarmUps && since < steadyRuns; run++ {
+		one, err := b.rehearse(ctx, in, cell{workload: w, system: weir, interval: 100 * time.Millisecond})
+		if err != nil {
+			return err
+		}
+		if since++; one.BrokerCPU < cheaper*cheapest {
+			cheapest, since = one.BrokerCPU, 0
+		}
+		fmt.Fprintf(os.Stderr, "peers: warming the broker up, run %d: %.2f µs a record\n", run+1, one.BrokerCPU)
+	}
+	return b.remove(ctx, in)
+}
+
+// warmCommits has the broker commit thousands of transactions, where copying topics brings some hundred: those of a consumer group, and Weir's.
+func (b *bench) warmCommits(ctx context.Context) error {
+	w := workload{work: copying, records: 40 * pace, keys: 1_000_000, paced: true}
+	for _, s := range []system{weir, franz, weir, franz} {
+		one, err := b.rehearse(ctx, "", cell{workload: w, system: s, interval: 10 * time.Millisecond})
+		if err != nil {
+			return err
+		}
+		fmt.Fprintf(os.Stderr, "peers: warming the broker up, commits of %s: p99 %.0f ms\n", s.name, one.P99)
+	}
+	return nil
+}
+
+// rehearse runs a cell whose result is not kept, so that a void one is an error.
+func (b *bench) rehearse(ctx context.Context, in string, c cell) (result, error) {
+	if err := b.enter(ctx); err != nil {
+		return result{}, err
+	}
+	one, err := b.one(ctx, in, c)
+	if one.Void != "" {
+		err = errors.Join(err, errors.New(one.Void))
+	}
+	return one, err
+}
