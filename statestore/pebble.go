@@ -9,7 +9,6 @@ import (
 	"log/slog"
 	"math"
 	"path/filepath"
-	"sync"
 	"sync/atomic"
 	"syscall"
 
@@ -70,11 +69,7 @@ type database struct {
 	apart   map[uint32]bool
 	tallies map[uint32]*tally // of the last layers
 	pending []pendingLayer
-	// surveyed are the tables of which a survey has begun. Where places are forgotten because memory is short there is no other: it would fill them
-	// again.
-	surveyed  map[uint32]bool
-	surveys   sync.WaitGroup
-	surveying atomic.Int32 // how many of them run
+	surveys surveys
 	// ingested is the name of the table that was ingested last; layers are those of the layers that the database was opened with.
 	ingested string
 	layers   map[string]string
@@ -102,7 +97,10 @@ func openDatabase(dir string, o Options, readOnly bool, fail func(error)) (*data
 		shared = NewShared(o.CacheBytes/8, 1)
 		defer shared.Close()
 	}
-	d := &database{layers: map[string]string{}, apart: map[uint32]bool{}, surveyed: map[uint32]bool{}, compactions: newCompactions(o.opening, o.still, shared.turns), closing: new(atomic.Bool)}
+	d := &database{
+		layers: map[string]string{}, apart: map[uint32]bool{}, surveys: surveys{begun: map[uint32]bool{}},
+		compactions: newCompactions(o.opening, o.still, shared.turns), closing: new(atomic.Bool),
+	}
 	messages := logger{o.Log.With("operator", o.Operator, "subtask", o.Subtask), fail}
 	options := d.settings(shared, messages)
 	var failed atomic.Pointer[error]
@@ -293,7 +291,7 @@ func upperBound(table uint32, group record.KeyGroup) []byte {
 
 func (d *database) close() error {
 	d.closing.Store(true)
-	d.surveys.Wait()
+	d.surveys.all.Wait()
 	return errors.Join(d.db.Close(), d.many.Close(), d.values.close())
 }
 

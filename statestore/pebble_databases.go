@@ -73,7 +73,7 @@ func (all databases) memory() (bytes int64) {
 
 // surveying implements coldTier.
 func (all databases) surveying() bool {
-	return slices.ContainsFunc(all, func(d *database) bool { return d.surveying.Load() > 0 })
+	return slices.ContainsFunc(all, func(d *database) bool { return d.surveys.running() })
 }
 
 // partsOf returns what a snapshot has in the key groups of one of the databases.

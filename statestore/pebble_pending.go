@@ -50,7 +50,7 @@ func (t *tier) postpone(ctx context.Context, l *layer, s *Snapshot) (bool, error
 
 // mergesCanWait says that look-ups in a database go by places, and that it has no more to merge than the layers that it took up last.
 func (t *tier) mergesCanWait(d *database) bool {
-	return len(d.pending) > 0 && d.surveying.Load() == 0 && d.unmerged() <= t.options.layers/2
+	return len(d.pending) > 0 && !d.surveys.running() && d.unmerged() <= t.options.layers/2
 }
 
 // mostPlaces is the memory that the places of one database may take.
@@ -69,8 +69,8 @@ func (t *tier) sortTables(ctx context.Context, d *database, s *Snapshot) error {
 				return err // it is one still, so that the next try does this again
 			}
 		}
-		if d.apart[table] = is; is && !d.surveyed[table] {
-			d.surveyed[table] = true
+		if d.apart[table] = is; is && !d.surveys.begun[table] {
+			d.surveys.begun[table] = true
 			t.survey(d, table, t.mostPlaces()/8*7) // the rest is for changes
 		}
 	}
@@ -104,7 +104,7 @@ func (t *tier) takeUpAll(ctx context.Context, d *database, s *Snapshot) error {
 	err := t.catchUp(ctx, d, s)
 	if err == nil {
 		d.values.forgetPlaces()
-		clear(d.surveyed)
+		clear(d.surveys.begun)
 	}
 	return err
 }

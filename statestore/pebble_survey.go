@@ -2,6 +2,8 @@ package statestore
 
 import (
 	"errors"
+	"sync"
+	"sync/atomic"
 
 	"github.com/weirstream/weir/record"
 )
@@ -22,6 +24,17 @@ type located struct {
 	file uint64
 }
 
+// surveys are those of one database.
+type surveys struct {
+	// begun has their tables. Where places are forgotten because memory is short there is no other survey: it would fill them again.
+	begun  map[uint32]bool
+	all    sync.WaitGroup
+	active atomic.Int32
+}
+
+// running may be asked by any goroutine.
+func (s *surveys) running() bool { return s.active.Load() > 0 }
+
 // survey reads the places of a table.
 type survey struct {
 	*database
@@ -36,9 +49,9 @@ type survey struct {
 // what they know by then is newer than what is found.
 func (t *tier) survey(d *database, table uint32, most int64) {
 	s := survey{d, table, most, d.values.forgotten}
-	d.surveying.Add(1)
-	d.surveys.Go(func() {
-		defer d.surveying.Add(-1)
+	d.surveys.active.Add(1)
+	d.surveys.all.Go(func() {
+		defer d.surveys.active.Add(-1)
 		for g := range t.options.Groups {
 			group := record.KeyGroup(g) //nolint:gosec // few
 			if t.at(group) == d && s.group(group) != nil {
@@ -105,5 +118,5 @@ func (d *database) unmerged() int {
 
 // settling says that look-ups are slow for a short while: the database has many layers, and a survey runs or may begin with the next one.
 func (d *database) settling() bool {
-	return (d.tallies == nil || d.surveying.Load() > 0) && d.unmerged() > compactedLayers
+	return (d.tallies == nil || d.surveys.running()) && d.unmerged() > compactedLayers
 }

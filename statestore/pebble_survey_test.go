@@ -27,7 +27,7 @@ func TestPlacesAreLearnedAgain(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	d.surveys.Wait()
+	d.surveys.all.Wait()
 	for n := range waitingKeys {
 		want := before
 		if n < changed {
@@ -74,7 +74,7 @@ func TestASurveyKeepsToItsMemory(t *testing.T) {
 		}
 	}
 	tier := s.backend.(*tier)
-	tier.databases[0].surveys.Wait()
+	tier.databases[0].surveys.all.Wait()
 	if took, most := tier.memory(), tier.mostPlaces(); took == 0 || took > most {
 		t.Errorf("places take %d bytes, want some, and %d at most", took, most)
 	}
@@ -99,7 +99,7 @@ func TestASurveyKeepsToItsMemory(t *testing.T) {
 func TestADatabaseThatIsBehindMergesAtFullSpeed(t *testing.T) {
 	w := newWaiting(t, nil)
 	d := w.database()
-	d.surveys.Wait()
+	d.surveys.all.Wait()
 	d.compactions.turns.mu.Lock()
 	d.compactions.turns.mu.free = 0 // nothing is merged
 	d.compactions.turns.mu.Unlock()
@@ -119,7 +119,7 @@ func TestADatabaseThatIsBehindMergesAtFullSpeed(t *testing.T) {
 	if patient, estimated := layer(); patient || !estimated {
 		t.Errorf("with %d layers: patient %v, files were looked at %v", d.unmerged(), patient, estimated)
 	}
-	d.surveying.Add(1)
+	d.surveys.active.Add(1)
 	if _, estimated := layer(); estimated {
 		t.Error("files were looked at during a survey")
 	}
