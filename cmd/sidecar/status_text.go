@@ -6,6 +6,7 @@ import (
 	"io"
 	"maps"
 	"slices"
+	"strconv"
 	"strings"
 	"time"
 
@@ -198,7 +199,7 @@ func lastRetry(s admin.Status) string {
 	return fmt.Sprintf("; %s ago: %s", age(s, s.LastRetry.Time), s.LastRetry.Error)
 }
 
-// countsText lists counts by name, the largest first.
+// countsText lists counts by name, the largest first. A name that is a number is an error code.
 func countsText[K ~string](counts map[K]int64) string {
 	if len(counts) == 0 {
 		return "none"
@@ -208,7 +209,11 @@ func countsText[K ~string](counts map[K]int64) string {
 	})
 	var parts []string
 	for _, n := range names {
-		parts = append(parts, fmt.Sprintf("%s × %s", n, humanize.Comma(counts[n])))
+		name := string(n)
+		if _, err := strconv.Atoi(name); err == nil {
+			name = "Kafka's error " + name
+		}
+		parts = append(parts, fmt.Sprintf("%s × %s", name, humanize.Comma(counts[n])))
 	}
 	return strings.Join(parts, ", ")
 }
