@@ -56,7 +56,7 @@ type workload struct {
 	intervals []time.Duration
 	// systems are none where the broker itself is measured, or steps of Weir.
 	systems []system
-	// once is for what takes too long to be done again and again.
+	// once is for what takes the peers too long to be done again and again. Weir has all its turns, for each ratio depends on it.
 	once bool
 	// steps are what becomes of the workload when one thing about it is changed, for Weir alone; step says what.
 	steps []workload
@@ -277,7 +277,7 @@ func (w workload) group(interval time.Duration, turn int) (all []cell) {
 	}
 	for _, s := range w.systems {
 		c, first := cell{workload: w, system: s, interval: interval}, turn == 0 && interval == w.intervals[0]
-		if (turn == 0 || !w.once && !c.onDisk()) && (first || !s.once) {
+		if (turn == 0 || s.program == runsWeir || !w.once && !c.onDisk()) && (first || !s.once) {
 			all = append(all, c)
 		}
 	}
