@@ -6,9 +6,7 @@ import (
 	"errors"
 	"flag"
 	"fmt"
-	"hash/fnv"
 	"log/slog"
-	"net"
 	"os"
 	"path/filepath"
 	"strings"
@@ -21,6 +19,7 @@ import (
 
 	"github.com/weirstream/weir/internal/peer"
 	"github.com/weirstream/weir/record"
+	"github.com/weirstream/weir/tests/ports"
 )
 
 func TestMain(m *testing.M) {
@@ -73,7 +72,7 @@ func newCluster(t *testing.T, size int) *cluster {
 func quietCluster(t *testing.T, size int) *cluster {
 	c := &cluster{t: t, dir: t.TempDir(), expect: size, instances: make(map[string]*instance)}
 	for range size {
-		c.addresses = append(c.addresses, freeAddress(t))
+		c.addresses = append(c.addresses, ports.Free(t))
 	}
 	t.Cleanup(func() {
 		for id := range c.instances {
@@ -81,23 +80,6 @@ func quietCluster(t *testing.T, size int) *cluster {
 		}
 	})
 	return c
-}
-
-// freeAddress returns an address of loopback that nothing listens on: all must be known before the first instance starts. Each
-// test has a host of its own in 127/8, where the machine lets it: a call that another test makes must not come from the port.
-func freeAddress(t *testing.T) string {
-	h := fnv.New32a()
-	_, _ = h.Write([]byte(t.Name()))
-	own := h.Sum32()
-	l, err := net.Listen("tcp", fmt.Sprintf("127.%d.%d.%d:0", 1+own>>8&0x7f, own>>16&0xff, 1+own>>24&0x7f))
-	if err != nil {
-		l, err = net.Listen("tcp", "127.0.0.1:0")
-	}
-	if err != nil {
-		t.Fatal(err)
-	}
-	defer l.Close()
-	return l.Addr().String()
 }
 
 // logged is what an instance has logged. RAFT_LOG=1 shows it too, and Raft's own.

@@ -13,6 +13,7 @@ import (
 	"github.com/hashicorp/raft"
 
 	"github.com/weirstream/weir/internal/peer"
+	"github.com/weirstream/weir/tests/ports"
 )
 
 func TestAClusterFormsByDNS(t *testing.T) {
@@ -227,7 +228,7 @@ func TestTwoInstancesOfOneIDFormNoCluster(t *testing.T) {
 func TestWhoSeesTwoOfOneIDFormsNoCluster(t *testing.T) {
 	c := newCluster(t, 1)
 	c.expect = 3
-	c.addresses = append(c.addresses, freeAddress(t), freeAddress(t))
+	c.addresses = append(c.addresses, ports.Free(t), ports.Free(t))
 	a := c.start("a", c.addresses[0])
 	twice := []reply{{Server: "b/1", Address: "b:1"}, {Server: "b/2", Address: "c:1"}}
 	if err := a.bootstrap(t.Context(), twice); err != nil || a.bound() {
@@ -258,7 +259,7 @@ func TestAllMayMoveAtOnce(t *testing.T) {
 		c.stop(id(i))
 	}
 	for i := range 3 {
-		c.addresses[i] = freeAddress(t)
+		c.addresses[i] = ports.Free(t)
 	}
 	for i := range 3 {
 		c.start(id(i), c.addresses[i])

@@ -11,6 +11,8 @@ import (
 	"time"
 
 	"github.com/hashicorp/raft"
+
+	"github.com/weirstream/weir/tests/ports"
 )
 
 func server(name string, voter bool) raft.Server {
@@ -103,7 +105,7 @@ func TestPromisesAreOneAtATime(t *testing.T) {
 func TestALaterInstanceJoinsAndGetsAVote(t *testing.T) {
 	c := started(t, 3)
 	want := c.attempts(1)
-	c.start("weir-9", freeAddress(t))
+	c.start("weir-9", ports.Free(t))
 	c.voters(4)
 	c.allAt(want)
 }
@@ -115,7 +117,7 @@ func TestTheRestAreSparesUntilAVoterIsLost(t *testing.T) {
 		c.start(id(i), c.addresses[i])
 	}
 	c.voters(3)
-	c.start("spare", freeAddress(t))
+	c.start("spare", ports.Free(t))
 	has := func(instance string, voter bool) func() bool {
 		return func() bool {
 			_, in := c.leader()
@@ -171,7 +173,7 @@ func TestAWipedDiskDoesNotVoteAsBefore(t *testing.T) {
 		t.Fatal(err)
 	}
 	// Only what calls it is left to reach it: it knows no peers to ask.
-	c.addresses, c.expect = []string{address, freeAddress(t), freeAddress(t)}, 3
+	c.addresses, c.expect = []string{address, ports.Free(t), ports.Free(t)}, 3
 	back := c.start(wiped, address)
 	in := c.instances[leader]
 	request := raft.RequestVoteRequest{
@@ -233,7 +235,7 @@ func TestWhoWasLetInForAMomentIsLetInAgain(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	address := freeAddress(t)
+	address := ports.Free(t)
 	added := raft.Server{ID: late.server(), Address: serverAddress(late.server(), address), Suffrage: raft.Nonvoter}
 	entry = raft.Log{
 		Index: last + 1, Term: entry.Term, Type: raft.LogConfiguration,

@@ -139,7 +139,7 @@ func TestABrokerThatOnlyListens(t *testing.T) {
 	if err == nil || !strings.Contains(Describe(err), "does not answer in time") {
 		t.Errorf("got %v", err)
 	}
-	if n := <-requests; n != 1 {
+	if n := <-requests; n > 1 { // none where the time was up before the first
 		t.Errorf("it got %d requests", n)
 	}
 }

@@ -8,6 +8,7 @@ import (
 	"net"
 	"strings"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"github.com/IBM/sarama"
@@ -40,8 +41,9 @@ func (n narrowConn) Write(p []byte) (written int, err error) {
 }
 
 // TestALargeRequestIsWrittenSlowly: it may take longer than the connection may stand still.
-func TestALargeRequestIsWrittenSlowly(t *testing.T) {
-	t.Parallel()
+func TestALargeRequestIsWrittenSlowly(t *testing.T) { synctest.Test(t, writeSlowly) }
+
+func writeSlowly(t *testing.T) {
 	here, there := net.Pipe()
 	defer there.Close()
 	got := make(chan []byte)
