@@ -19,6 +19,8 @@ type bench struct {
 	outlook
 	// dir is for what a run leaves behind, and goes when all is done.
 	dir string
+	// logs is the broker's.
+	logs string
 	// warm says that the broker has had many records, practised that it has had many commits.
 	warm, practised bool
 }
@@ -112,7 +114,7 @@ func (b *bench) workload(ctx context.Context, t task) (err error) {
 // systems runs cells one after the other, with the same input.
 func (b *bench) systems(ctx context.Context, t task, r *report) error {
 	in := "in-" + t.id
-	if err := b.enter(ctx); err != nil {
+	if err := errors.Join(b.withLoads(t.cells), b.enter(ctx)); err != nil {
 		return err
 	}
 	if err := b.warmUp(ctx, t.workload); err != nil {
@@ -159,6 +161,9 @@ func (b *bench) provide(ctx context.Context, in string, w workload) error {
 func (b *bench) session(ctx context.Context, w workload) (session, error) {
 	s := session{Workload: w.id, Title: w.title, Records: w.records, Keys: w.keys, Began: time.Now().UTC().Truncate(time.Second), Machine: machine(),
 		Versions: b.versions(ctx, b.root), Installed: map[string]float64{}}
+	if b.inMemory {
+		s.Versions = append(s.Versions, "the broker's logs in memory")
+	}
 	for _, system := range w.systems {
 		mb, err := b.installed(ctx, system.program)
 		if err != nil {

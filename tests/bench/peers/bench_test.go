@@ -10,8 +10,8 @@ func TestGoingOn(t *testing.T) {
 	w := workload{work: copying, id: "1", intervals: []time.Duration{time.Second, 100 * time.Millisecond}, systems: []system{weir, flink, flink.small()}}
 	o, about := options{repeat: 2}, session{Workload: "1", Records: 7}
 	whole := o.missing(w, nil)
-	if len(whole) != 9 { // the small one runs once
-		t.Fatalf("%d runs of 9", len(whole))
+	if len(whole) != 8 { // Weir four times, Flink again at the first interval alone, the small one once
+		t.Fatalf("%d runs of 8", len(whole))
 	}
 	for cut := range whole {
 		dir := t.TempDir()
@@ -67,7 +67,7 @@ func TestChosen(t *testing.T) {
 	if o := (options{systems: "samza", repeat: 1}); o.measures(all[0]) || !(options{systems: "streams", repeat: 1}).measures(all[0]) {
 		t.Error("whoever names no system learns it at once")
 	}
-	for _, wrong := range []string{"1,3", "1@1s+soon"} {
+	for _, wrong := range []string{"1,3", "1@1s+soon", "9@", "9@0", "9@10500us", "9@1s+1s", "9@20ms,9@1s"} {
 		if _, err := (options{workloads: wrong}).chosen(); err == nil {
 			t.Errorf("%s is not refused", wrong)
 		}

@@ -41,7 +41,7 @@ func (b *broker) width(topic string) int {
 func startBroker(ctx context.Context, root, dir string) (*broker, error) {
 	script := func(name string) *exec.Cmd {
 		cmd := exec.CommandContext(ctx, filepath.Join(root, "tests/broker/kafka.sh"), name)
-		cmd.Env = append(os.Environ(), "WEIR_BROKER_DIR="+filepath.Join(dir, "broker"), "WEIR_BROKER_NODES=1",
+		cmd.Env = append(os.Environ(), "WEIR_BROKER_DIR="+dir, "WEIR_BROKER_NODES=1",
 			"WEIR_BROKER_HEAP="+brokerHeap, "WEIR_BROKER_JIT=4", "WEIR_BROKER_PROPERTIES=log.retention.check.interval.ms=1000")
 		cmd.Stderr = os.Stderr
 		return cmd

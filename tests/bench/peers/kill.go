@@ -22,6 +22,8 @@ type outage struct {
 type killing struct {
 	// usual is how old a result may be while everything is well.
 	usual time.Duration
+	// after is the time from a result to the kill. Results come right behind a commit, when there is least to be done again.
+	after time.Duration
 	kill  func()
 	at    time.Time
 	// fresh is when the record was due whose result came last, by partition.
@@ -33,6 +35,7 @@ func (k *killing) take(partition int32, due, now time.Time) {
 	if k.at.IsZero() {
 		k.fresh[partition] = due
 		if !slices.ContainsFunc(k.fresh[:], func(t time.Time) bool { return now.Sub(t) > k.usual }) {
+			time.Sleep(k.after)
 			k.at = time.Now()
 			k.kill()
 		}
@@ -44,6 +47,9 @@ func (k *killing) take(partition int32, due, now time.Time) {
 func (k *killing) outage() (outage, error) {
 	if k.at.IsZero() {
 		return outage{}, errors.New("results never came steadily, so nothing was killed")
+	}
+	if slices.Contains(k.back[:], 0) {
+		return outage{}, errors.New("the input ended before the kill")
 	}
 	return outage{Back: slices.Max(k.back[:]).Seconds(), First: slices.Min(k.back[:]).Seconds()}, nil
 }
@@ -99,8 +105,6 @@ func (m *members) lose(ctx context.Context) error {
 
 // killed measures a cell of which a process is killed.
 func (b *bench) killed(ctx context.Context, c cell, j job, r *result) error {
-	ctx, stop := context.WithTimeout(ctx, c.lasts()+2*patience)
-	defer stop()
 	if err := b.create(ctx, j.in, c.partitions()); err != nil {
 		return err
 	}
@@ -108,7 +112,7 @@ func (b *bench) killed(ctx context.Context, c cell, j job, r *result) error {
 	err := m.join(ctx, j)
 	if err == nil {
 		var lost error
-		k := &killing{usual: time.Second + 2*c.interval, kill: func() { lost = m.lose(ctx) }}
+		k := &killing{usual: time.Second + 2*c.interval, after: c.interval / 2, kill: func() { lost = m.lose(ctx) }}
 		err = newStream(c.workload, k.take).flow(ctx, j)
 		if err = errors.Join(err, lost); err == nil {
 			r.outage, err = k.outage()

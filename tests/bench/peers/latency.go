@@ -1,8 +1,9 @@
 package main
 
 import (
+	"cmp"
 	"context"
-	"os"
+	"errors"
 	"slices"
 	"time"
 )
@@ -23,10 +24,12 @@ type latency struct {
 	P999 float64 `json:"p999_ms,omitempty"`
 	// Offered is how many records came each second.
 	Offered float64 `json:"offered_per_s,omitempty"`
-	// Cores is how much of one the system used, from its start on.
+	// Cores is how much of one the system used, while latencies were taken.
 	Cores float64 `json:"cores,omitempty"`
 	// Late is how long a record waited to be sent at worst, which is in the latencies.
 	Late float64 `json:"sender_late_ms,omitempty"`
+	// Behind says that latencies grew all along, so that they tell how long the run was.
+	Behind bool `json:"fell_behind,omitempty"`
 }
 
 // latencies are those of the records that count, in milliseconds.
@@ -36,47 +39,54 @@ func (l *latencies) take(_ int32, due, now time.Time) {
 	l.ms = append(l.ms, now.Sub(due).Seconds()*1000)
 }
 
+// grow says that the last quarter of the results took a second longer than the first.
+func (l *latencies) grow() bool {
+	quarter := max(1, len(l.ms)/4)
+	return newSpread(l.ms[len(l.ms)-quarter:]).median > newSpread(l.ms[:quarter]).median+1000
+}
+
 // quantiles are the latencies that 50, 99 and 99.9 % of the records kept.
 func (l *latencies) quantiles() (p50, p99, p999 float64) {
-	slices.Sort(l.ms)
-	at := func(share float64) float64 { return l.ms[int(share*float64(len(l.ms)-1))] }
+	sorted := slices.Sorted(slices.Values(l.ms))
+	at := func(share float64) float64 { return sorted[int(share*float64(len(sorted)-1))] }
 	return at(0.5), at(0.99), at(0.999)
 }
 
 // paced measures a cell whose input comes while it runs.
 func (b *bench) paced(ctx context.Context, c cell, j job, r *result) error {
-	r.Offered = pace
-	if c.loaded != "" {
-		rate, err := b.load(c)
-		if err != nil {
-			return err
-		}
-		c.workload = c.at(rate)
-		r.Offered = float64(c.rate)
-	}
-	ctx, cancel := context.WithTimeout(ctx, c.lasts()+2*patience)
-	defer cancel()
 	if err := b.create(ctx, j.in, c.partitions()); err != nil {
 		return err
 	}
-	var l latencies
-	s := newStream(c.workload, l.take)
 	p, err := b.start(ctx, c, j)
 	if err != nil {
 		return err
 	}
+	var (
+		l      latencies
+		from   time.Time
+		before float64
+	)
+	s := newStream(c.workload, func(partition int32, due, now time.Time) {
+		if from.IsZero() {
+			from = now
+			before, _ = used(p.cmd.Process.Pid)
+		}
+		l.take(partition, due, now)
+	})
 	err = s.flow(ctx, j)
-	cpu, _ := used(p.cmd.Process.Pid)
-	r.Late, r.PeakMB, r.Cores = s.late.Seconds()*1000, peakMB(p.cmd.Process.Pid), cpu/time.Since(p.began).Seconds()
-	if err := p.end(err); err != nil {
-		return err
+	cpu, running := used(p.cmd.Process.Pid)
+	if !running {
+		err = errors.Join(errors.New("the process has ended"), err)
 	}
-	if err := pin(ctx, os.Getpid(), allCores); err != nil {
+	r.Offered, r.Late = float64(cmp.Or(c.rate, pace)), s.late.Seconds()*1000
+	r.PeakMB, r.Cores = peakMB(p.cmd.Process.Pid), (cpu-before)/time.Since(from).Seconds()
+	if err := p.end(err); err != nil {
 		return err
 	}
 	if err := b.judge(ctx, j.out, newOracle(c.workload)); err != nil {
 		return err
 	}
 	r.P50, r.P99, r.P999 = l.quantiles()
+	r.Behind = l.grow()
 	return nil
 }

@@ -15,7 +15,7 @@ func TestLatency(t *testing.T) {
 	for _, w := range []workload{
 		{work: copying, records: 2 * pace, keys: 1000},
 		{work: counting, records: 2 * pace, keys: 1000},
-		{work: counting, records: 26 * pace, keys: 1000, rate: 4 * pace},
+		{work: counting, records: 26 * pace, keys: 1000, loading: loading{rate: 4 * pace, lead: 20 * pace}},
 	} {
 		t.Run(fmt.Sprint(w.work, w.rate), func(t *testing.T) {
 			var l latencies
@@ -35,5 +35,16 @@ func TestLatency(t *testing.T) {
 				t.Errorf("%d latencies with the quantiles %v, %v and %v", len(l.ms), p50, p99, p999)
 			}
 		})
+	}
+}
+
+// TestFallingBehind is told from latencies that are long, and from a pause.
+func TestFallingBehind(t *testing.T) {
+	var growing, long, paused latencies
+	for i := range 2000 {
+		growing.ms, long.ms, paused.ms = append(growing.ms, float64(i)), append(long.ms, float64(5000+i%100)), append(paused.ms, float64(i/1950*9000))
+	}
+	if !growing.grow() || long.grow() || paused.grow() {
+		t.Errorf("behind: growing %v, long %v, paused %v", growing.grow(), long.grow(), paused.grow())
 	}
 }

@@ -11,25 +11,47 @@ import (
 const (
 	// loadShare is how much a loaded system has to do of what it can.
 	loadShare = 0.8
-	// leads is how long records come at the usual pace first, where that is less: a system that starts under its load has a backlog, which takes minutes
-	// to work off with what is left of its core.
-	leads = 20 * time.Second
+	// leads is how much of its load a system gets at once before that begins. A JVM compiles meanwhile; under the load it would fall behind by that, and take
+	// minutes to catch up with what is left of its core.
+	leads = 30 * time.Second
 	// loadLasts is how long the load lasts then, of which the first third does not count.
 	loadLasts = 30 * time.Second
 )
 
+// loading is how many records a paced workload brings.
+type loading struct {
+	// loaded names the workload whose results tell that: each system gets a share of its own rate there, or all alike half of that of the slowest.
+	loaded string
+	alike  bool
+	// rate is in records a second, once it is known. lead is how many records are worked off before.
+	rate, lead int64
+}
+
 // at is the workload with a load of so many records a second.
 func (w workload) at(rate float64) workload {
 	w.rate = int64(rate)
-	w.records = w.lead() + w.rate*int64(loadLasts/time.Second)
+	w.lead = min(w.rate*int64(leads/time.Second), warm)
+	w.records = w.lead + w.rate*int64(loadLasts/time.Second)
 	return w
 }
 
-// lead is how many records come before the load.
-func (w workload) lead() int64 { return min(pace, w.rate) * int64(leads/time.Second) }
+// withLoads gives cells their loads, where results of before tell those.
+func (o options) withLoads(cells []cell) error {
+	for i, c := range cells {
+		if c.loaded == "" {
+			continue
+		}
+		rate, err := o.offered(c)
+		if err != nil {
+			return err
+		}
+		cells[i].workload = c.at(rate)
+	}
+	return nil
+}
 
-// load is how many records a second a cell gets.
-func (o options) load(c cell) (float64, error) {
+// offered is how many records a second a cell gets.
+func (o options) offered(c cell) (float64, error) {
 	if !c.alike {
 		peak, err := o.peak(c)
 		return loadShare * peak, err
@@ -45,7 +67,7 @@ func (o options) load(c cell) (float64, error) {
 	return slowest / 2, nil
 }
 
-// peak is how many records a second a system has done of the same work, by the results that are there.
+// peak is how many records a second a system has done of the same work, by the results of the longest interval.
 func (o options) peak(c cell) (float64, error) {
 	r, err := readReport(o.out, c.loaded)
 	if err != nil {

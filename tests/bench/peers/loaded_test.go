@@ -5,10 +5,10 @@ import (
 	"time"
 )
 
-// TestLoad has a system get the usual pace for 20 s, and four fifths of what it can do for 30 s, the last 20 of which count.
+// TestLoad has a system get four fifths of what it can do for 30 s, the last 20 of which count.
 func TestLoad(t *testing.T) {
 	o := options{out: t.TempDir()}
-	w := workload{id: "load", loaded: "2", paced: true}
+	w := workload{id: "load", loading: loading{loaded: "2"}, paced: true}
 	if _, err := o.peak(cell{workload: w, system: weir, interval: time.Second}); err == nil {
 		t.Error("a peak was found where nothing has been measured")
 	}
@@ -18,21 +18,21 @@ func TestLoad(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	rate, err := o.load(cell{workload: w, system: weir, interval: time.Second})
+	rate, err := o.offered(cell{workload: w, system: weir, interval: time.Second})
 	if err != nil {
 		t.Fatal(err)
 	}
-	if w = w.at(rate); w.rate != 40_000 || w.lasts() != 50*time.Second || w.due(w.settles()) != 30*time.Second {
+	if w = w.at(rate); w.rate != 40_000 || w.lasts() != 30*time.Second || w.due(w.settles()) != 10*time.Second {
 		t.Errorf("%d records a second for %v, which count from %v on", w.rate, w.lasts(), w.due(w.settles()))
 	}
-	if w = w.at(8_000); w.rate != 8_000 || w.lasts() != 50*time.Second || w.due(w.settles()) != 30*time.Second {
+	if w = w.at(8_000); w.rate != 8_000 || w.lasts() != 30*time.Second || w.due(w.settles()) != 10*time.Second {
 		t.Errorf("%d records a second for %v, which count from %v on", w.rate, w.lasts(), w.due(w.settles()))
 	}
 	if err := r.add(result{System: flink.name, figures: figures{Rate: 30_000}}); err != nil {
 		t.Fatal(err)
 	}
 	w.alike, w.systems = true, []system{flink, weir}
-	if rate, err := o.load(cell{workload: w, system: weir}); err != nil || rate != 15_000 {
+	if rate, err := o.offered(cell{workload: w, system: weir}); err != nil || rate != 15_000 {
 		t.Errorf("%v records a second are not half of what the slowest does; %v", rate, err)
 	}
 	if _, err := o.peak(cell{workload: w, system: flinkRocks, interval: time.Second}); err == nil {

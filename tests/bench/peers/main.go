@@ -21,7 +21,7 @@ type options struct {
 	workloads, systems    string
 	repeat                int
 	scale                 float64
-	add, redraw           bool
+	add, redraw, inMemory bool
 }
 
 func main() {
@@ -45,6 +45,7 @@ func run(ctx context.Context, args []string) error {
 	flags.Float64Var(&o.scale, "scale", 1, "share of the records, to try something out")
 	flags.BoolVar(&o.add, "add", false, "go on with the results that are there until each system has run -repeat times, instead of beginning anew")
 	flags.BoolVar(&o.redraw, "redraw", false, "measure nothing, write the page again from the results that are there")
+	flags.BoolVar(&o.inMemory, "logs-in-memory", false, "the broker keeps its logs in /dev/shm, as if it had a disk of its own; W1 needs 6 GB there, 1-rare and W6 18")
 	flags.StringVar(&o.lock, "lock", "", "file to lock while systems are measured, where others measure on this machine as well")
 	flags.StringVar(&o.perf, "perf", "", "folder for profiles of Weir, made with perf")
 	if err := flags.Parse(args); err != nil {
@@ -64,7 +65,7 @@ func run(ctx context.Context, args []string) error {
 	if err != nil {
 		return err
 	}
-	return errors.Join(b.all(ctx, chosen), b.broker.close(), os.RemoveAll(b.dir))
+	return errors.Join(b.all(ctx, chosen), b.broker.close(), os.RemoveAll(b.dir), os.RemoveAll(b.logs))
 }
 
 // chosen are the workloads that were asked for, in that order.
@@ -78,13 +79,16 @@ func (o options) chosen() (chosen []workload, err error) {
 		ids = strings.Split(o.workloads, ",")
 	}
 	for _, id := range ids {
-		id, own, _ := strings.Cut(id, "@")
+		id, own, has := strings.Cut(id, "@")
 		at := slices.Index(names, id)
 		if at < 0 {
 			return nil, fmt.Errorf("there is no workload %s among %s", id, strings.Join(names, ", "))
 		}
+		if slices.ContainsFunc(chosen, func(w workload) bool { return w.id == id }) {
+			return nil, fmt.Errorf("workload %s is named twice; several intervals are written as %[1]s@20ms+1s", id)
+		}
 		w := all[at].scaled(o.scale)
-		if own != "" {
+		if has {
 			if w.intervals, err = durations(own); err != nil {
 				return nil, fmt.Errorf("intervals of workload %s: %w", id, err)
 			}
@@ -100,6 +104,9 @@ func durations(list string) (all []time.Duration, err error) {
 		d, err := time.ParseDuration(text)
 		if err != nil {
 			return nil, err
+		}
+		if d < 10*time.Millisecond || d%time.Millisecond != 0 || slices.Contains(all, d) {
+			return nil, fmt.Errorf("%s: each must be another one, in whole milliseconds from 10 on", text)
 		}
 		all = append(all, d)
 	}
@@ -147,9 +154,13 @@ func (o options) open(ctx context.Context) (*bench, error) {
 	if err != nil {
 		return nil, err
 	}
-	kafka, err := startBroker(ctx, o.root, dir)
-	if err != nil {
-		return nil, errors.Join(err, os.RemoveAll(dir))
+	logs := filepath.Join(dir, "broker")
+	if o.inMemory {
+		logs = "/dev/shm/weir-peers-" + filepath.Base(dir)
 	}
-	return &bench{options: o, built: programs, broker: kafka, gate: gate{path: o.lock}, dir: dir}, pin(ctx, kafka.pid, brokerCore)
+	kafka, err := startBroker(ctx, o.root, logs)
+	if err != nil {
+		return nil, errors.Join(err, os.RemoveAll(dir), os.RemoveAll(logs))
+	}
+	return &bench{options: o, built: programs, broker: kafka, gate: gate{path: o.lock}, dir: dir, logs: logs}, pin(ctx, kafka.pid, brokerCore)
 }

@@ -28,6 +28,8 @@ func newOracle(w workload) oracle {
 
 // judge reads all of a topic that is committed and has the oracle judge it.
 func (b *broker) judge(ctx context.Context, topic string, o oracle) error {
+	ctx, cancel := context.WithTimeout(ctx, 10*patience)
+	defer cancel()
 	if err := b.read(ctx, topic, o.see); err != nil {
 		return fmt.Errorf("read %s: %w", topic, err)
 	}

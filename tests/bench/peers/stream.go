@@ -20,9 +20,9 @@ type stream struct {
 	timed uint64
 	// numbers tell which record a count is the result of. They have no pointers: the collector would go through those on the broker's core.
 	numbers map[keyCount]int64
-	// late is by how much the sender was behind at worst, with records that count.
+	// late is by how much the sender was behind at worst, with records that count. It may be read after flow.
 	late time.Duration
-	// each is called for the timed results of records that count, with the time at which the record was to be sent.
+	// each is called by one goroutine for the timed results of records that count, with the time at which the record was to be sent.
 	each func(partition int32, due, now time.Time)
 }
 
@@ -46,19 +46,23 @@ func newStream(w workload, each func(partition int32, due, now time.Time)) *stre
 // due is when a record is to be sent.
 func (s *stream) due(number int64) time.Time { return s.begin.Add(s.workload.due(number)) }
 
-// flow sends the input and reads what becomes of it, until there is a result for each record. The pace begins with the result of the first: a system
-// that takes long to start would have a backlog otherwise, and little of its core left to work that off.
+// flow sends the input and reads what becomes of it, until there is a result for each record. The pace begins with the results of the lead, or of the
+// first record: a system that takes long to start would have a backlog otherwise, and little of its core left to work that off.
 func (s *stream) flow(ctx context.Context, j job) error {
+	ctx, cancel := context.WithTimeout(ctx, s.lasts()+3*patience)
+	defer cancel()
 	cluster, err := kafka.Open(ctx, kafka.Options{Brokers: []string{j.broker}, RequestTimeout: patience})
 	if err != nil {
 		return err
 	}
 	defer cluster.Close()
 	in, out := newSender(endpoint{cluster, j.broker, j.in}, s.workload), newReceiver(endpoint{cluster, j.broker, j.out}, s.workload)
-	if err := in.send(ctx, 1); err != nil {
-		return err
+	for lead := max(1, s.lead); in.sent < lead; {
+		if err := in.send(ctx, lead); err != nil {
+			return err
+		}
 	}
-	if err := out.receive(ctx, 1, s.take); err != nil {
+	if err := out.receive(ctx, in.sent, s.take); err != nil {
 		return err
 	}
 	s.begin = time.Now()

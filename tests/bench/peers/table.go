@@ -252,6 +252,9 @@ func (r *report) line(b *strings.Builder, system, weirs *row) {
 	if first := r.columns()[0]; weirs != nil && len(system.good) > 0 {
 		times = fmt.Sprintf("%.1f", system.spread(first).median/weirs.spread(first).median)
 	}
+	if slices.ContainsFunc(system.good, func(one result) bool { return one.Behind }) {
+		times = "fell behind"
+	}
 	fmt.Fprintf(b, "| %s | %s | %s | %s |", interval, system.system, runs, times)
 	for _, c := range r.columns() {
 		if len(system.good) == 0 {

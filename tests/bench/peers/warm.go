@@ -54,7 +54,7 @@ func (b *bench) warmRecords(ctx context.Context) error {
 // warmCommits has the broker commit thousands of transactions, where copying topics brings some hundred: those of a consumer group, and Weir's.
 func (b *bench) warmCommits(ctx context.Context) error {
 	w := workload{work: copying, records: 40 * pace, keys: 1_000_000, paced: true}
-	for _, s := range []system{weir, franz, weir, franz} {
+	for _, s := range []system{weir, franz, weir} {
 		one, err := b.rehearse(ctx, "", cell{workload: w, system: s, interval: 10 * time.Millisecond})
 		if err != nil {
 			return err

@@ -42,12 +42,8 @@ type workload struct {
 	skewed bool
 	// paced records do not wait: they come while a system runs, and latency is measured.
 	paced bool
-	// loaded names the workload whose rates tell how many records each system gets a second, where that is not the usual pace.
-	loaded string
-	// alike gives all systems half of what the slowest does, instead of each a share of its own rate.
-	alike bool
-	// rate is the load, once it is known. It comes after the lead.
-	rate int64
+	// loading says how many come, where that is not the usual pace.
+	loading
 	// killed has a process killed while records come, and measures how long results fail to come.
 	killed bool
 	// grown state has each key once before any comes again, and is changed at a pace then.
@@ -56,7 +52,7 @@ type workload struct {
 	intervals []time.Duration
 	// systems are none where the broker itself is measured, or steps of Weir.
 	systems []system
-	// once is for what takes the peers too long to be done again and again. Weir has all its turns, for each ratio depends on it.
+	// once is for what takes the peers too long to be done again and again.
 	once bool
 	// steps are what becomes of the workload when one thing about it is changed, for Weir alone; step says what.
 	steps []workload
@@ -99,7 +95,7 @@ func workloads() []workload {
 			intervals: []time.Duration{short}, systems: []system{
 				weir.of(3), streams.of(3), streams.of(3).tuned(streamsSession...), franz.of(3), franz.of(3).tuned("-session=6s"), weir.restarted(), flink.restarted(),
 			}},
-		{work: counting, id: "7-count", title: "a process is killed that counts, 1M keys", records: 90 * slowPace, rate: slowPace, keys: 1_000_000, paced: true, killed: true,
+		{work: counting, id: "7-count", title: "a process is killed that counts, 1M keys", records: 90 * slowPace, loading: loading{rate: slowPace}, keys: 1_000_000, paced: true, killed: true,
 			intervals: []time.Duration{long}, systems: []system{
 				weir.of(3), streamsRocks.of(3).tuned(streamsSession...), weir.restarted(), flinkRocks.restarted(),
 			}},
@@ -107,10 +103,10 @@ func workloads() []workload {
 			systems: []system{weir, franz, flink, streams}},
 		{work: counting, id: "9-count", title: "latency of the count, 1M keys", records: 40 * pace, keys: 1_000_000, paced: true, intervals: paces, once: true,
 			systems: []system{weir, flinkMemory, streamsRocks}},
-		{work: copying, id: "9-half", title: "latency of the pass-through at half of the slowest one's rate", keys: 1_000_000, paced: true, loaded: "1", alike: true,
-			intervals: paces, once: true, systems: []system{weir, franz, flink, streams}},
-		{work: counting, id: "9-load", title: "latency of the count under load", keys: 1_000_000, paced: true, loaded: "2", intervals: paces, once: true,
-			systems: []system{weir, flinkMemory, flinkRocks, streamsMemory, streamsRocks}},
+		{work: copying, id: "9-half", title: "latency of the pass-through at half of the slowest one's rate", keys: 1_000_000, paced: true,
+			loading: loading{loaded: "1", alike: true}, intervals: paces, once: true, systems: []system{weir, franz, flink, streams}},
+		{work: counting, id: "9-load", title: "latency of the count under load", keys: 1_000_000, paced: true,
+			loading: loading{loaded: "2"}, intervals: paces, once: true, systems: []system{weir, flinkMemory, flinkRocks, streamsMemory, streamsRocks}},
 	}, scaling()...)
 }
 
@@ -207,7 +203,7 @@ func (w workload) longest() time.Duration {
 }
 
 // enough is how long a count may take before it is cut short: what a record costs is known by then.
-const enough = 4 * time.Minute
+const enough = 150 * time.Second
 
 // shortens says whether a run may end before all records are done. The numbers of a key tell what is lost of a count; a copy is judged as a whole.
 func (w workload) shortens() bool { return w.counts() && !w.grown && !w.paced }
@@ -230,18 +226,9 @@ func (w workload) scaled(share float64) workload {
 	return w
 }
 
-// due is when a record of a paced workload comes, from the first one on.
+// due is when a record of a paced workload comes, from the end of the lead on.
 func (w workload) due(number int64) time.Duration {
-	at := func(number, rate int64) time.Duration {
-		return time.Duration(number) * time.Second / time.Duration(rate)
-	}
-	switch {
-	case w.rate == 0:
-		return at(number, pace)
-	case number < w.lead():
-		return at(number, min(pace, w.rate))
-	}
-	return leads + at(number-w.lead(), w.rate)
+	return time.Duration(number-w.lead) * time.Second / time.Duration(cmp.Or(w.rate, pace))
 }
 
 // lasts is how long the records of a paced workload come.
@@ -249,10 +236,10 @@ func (w workload) lasts() time.Duration { return w.due(w.records) }
 
 // settles is the record of a paced workload from which on it counts: a JVM starts and compiles until then.
 func (w workload) settles() int64 {
-	if w.rate == 0 {
+	if w.lead == 0 {
 		return w.records / 2
 	}
-	return w.lead() + (w.records-w.lead())/3
+	return w.lead + (w.records-w.lead)/3
 }
 
 // cell is one figure to come: a system that does a workload at an interval.
@@ -269,6 +256,15 @@ func (c cell) onDisk() bool {
 	return c.counts() && !c.memory && (c.program == runsStreams || c.program == runsFlink || c.program == runsPlain)
 }
 
+// runsIn says whether a cell takes part in a turn. Weir does in all, for each ratio depends on it; peers are repeated at the first interval alone.
+func (c cell) runsIn(turn int) bool {
+	first := c.interval == c.intervals[0]
+	if c.system.once {
+		return first && turn == 0
+	}
+	return turn == 0 || c.program == runsWeir || first && !c.workload.once && !c.onDisk()
+}
+
 // group returns the cells of an interval. They run one after the other, so that what the machine does meanwhile meets all alike;
 // every other turn goes backwards.
 func (w workload) group(interval time.Duration, turn int) (all []cell) {
@@ -276,8 +272,7 @@ func (w workload) group(interval time.Duration, turn int) (all []cell) {
 		all = append(all, cell{workload: changed, system: weir.as(changed.step), interval: interval})
 	}
 	for _, s := range w.systems {
-		c, first := cell{workload: w, system: s, interval: interval}, turn == 0 && interval == w.intervals[0]
-		if (turn == 0 || s.program == runsWeir || !w.once && !c.onDisk()) && (first || !s.once) {
+		if c := (cell{workload: w, system: s, interval: interval}); c.runsIn(turn) {
 			all = append(all, c)
 		}
 	}

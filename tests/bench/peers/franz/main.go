@@ -49,19 +49,19 @@ func run(ctx context.Context, args []string) error {
 		return err
 	}
 	defer session.Close()
-	for {
-		if err := transaction(ctx, session, *interval); err != nil {
+	for began := time.Now(); ; { // on the beat, however long a commit takes
+		if err := transaction(ctx, session, *interval-time.Since(began)%*interval); err != nil {
 			return err
 		}
 	}
 }
 
-// transaction copies what comes within an interval and commits it. A write that fails makes the commit fail.
-func transaction(ctx context.Context, s *kgo.GroupTransactSession, interval time.Duration) error {
+// transaction copies what comes within some time and commits it. A write that fails makes the commit fail.
+func transaction(ctx context.Context, s *kgo.GroupTransactSession, within time.Duration) error {
 	if err := s.Begin(); err != nil {
 		return err
 	}
-	reading, cancel := context.WithTimeout(ctx, interval)
+	reading, cancel := context.WithTimeout(ctx, within)
 	defer cancel()
 	for reading.Err() == nil {
 		fetched := s.PollRecords(reading, 5000)

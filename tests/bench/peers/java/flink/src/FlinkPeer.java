@@ -15,6 +15,7 @@ import org.apache.flink.configuration.Configuration;
 import org.apache.flink.connector.base.DeliveryGuarantee;
 import org.apache.flink.connector.kafka.sink.KafkaRecordSerializationSchema;
 import org.apache.flink.connector.kafka.sink.KafkaSink;
+import org.apache.flink.connector.kafka.sink.TransactionNamingStrategy;
 import org.apache.flink.connector.kafka.source.KafkaSource;
 import org.apache.flink.connector.kafka.source.enumerator.initializer.OffsetsInitializer;
 import org.apache.flink.connector.kafka.source.reader.deserializer.KafkaRecordDeserializationSchema;
@@ -233,11 +234,13 @@ public final class FlinkPeer {
         Properties p = new Properties();
         p.put("transaction.timeout.ms", "600000");
         p.put("linger.ms", "5");
+        p.put("retry.backoff.ms", "5");
         p.put("compression.type", a.get("compression"));
         p.put("batch.size", String.valueOf(256 << 10));
         return KafkaSink.<T>builder()
             .setBootstrapServers(a.get("brokers")).setKafkaProducerConfig(p)
             .setDeliveryGuarantee(DeliveryGuarantee.EXACTLY_ONCE).setTransactionalIdPrefix(a.get("app"))
+            .setTransactionNamingStrategy(TransactionNamingStrategy.POOLING)
             .setRecordSerializer(form).build();
     }
 }

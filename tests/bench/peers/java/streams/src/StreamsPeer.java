@@ -80,6 +80,7 @@ public final class StreamsPeer {
         p.put("consumer.max.poll.records", "5000");
         p.put("consumer.max.partition.fetch.bytes", 1 << 20);
         p.put("producer.linger.ms", "5");
+        p.put("producer.retry.backoff.ms", "5");
         p.put("producer.compression.type", a.get("compression"));
         p.put("producer.batch.size", 256 << 10);
         if (Long.parseLong(a.get("interval")) >= 10_000) p.put("producer.transaction.timeout.ms", "60000"); // by default it is 10 s, as long as the transactions
