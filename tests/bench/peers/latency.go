@@ -3,7 +3,6 @@ package main
 import (
 	"cmp"
 	"context"
-	"errors"
 	"slices"
 	"time"
 )
@@ -73,11 +72,8 @@ func (b *bench) paced(ctx context.Context, c cell, j job, r *result) error {
 		}
 		l.take(partition, due, now)
 	})
-	err = s.flow(ctx, j)
-	cpu, running := used(p.cmd.Process.Pid)
-	if !running {
-		err = errors.Join(errors.New("the process has ended"), err)
-	}
+	err = p.during(ctx, func(ctx context.Context) error { return s.flow(ctx, j) })
+	cpu, _ := used(p.cmd.Process.Pid)
 	r.Offered, r.Late = float64(cmp.Or(c.rate, pace)), s.late.Seconds()*1000
 	r.PeakMB, r.Cores = peakMB(p.cmd.Process.Pid), (cpu-before)/time.Since(from).Seconds()
 	if err := p.end(err); err != nil {

@@ -2,11 +2,13 @@ package main
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"os"
 	"os/exec"
 	"path/filepath"
 	"strings"
+	"sync"
 	"time"
 )
 
@@ -30,6 +32,24 @@ func (b *bench) start(ctx context.Context, c cell, j job) (*process, error) {
 	}
 	b.profile(c, p.cmd.Process.Pid)
 	return p, nil
+}
+
+var errEnded = errors.New("the process has ended")
+
+// during does work that waits for the process, and ends that when the process does.
+func (p *process) during(ctx context.Context, work func(context.Context) error) error {
+	var watching sync.WaitGroup
+	defer watching.Wait()
+	ctx, cancel := context.WithCancelCause(ctx)
+	defer cancel(nil)
+	watching.Go(func() {
+		for pause(ctx, 250*time.Millisecond) == nil {
+			if _, running := used(p.cmd.Process.Pid); !running {
+				cancel(errEnded)
+			}
+		}
+	})
+	return work(ctx)
 }
 
 // end kills the process, for what counts is committed, and adds what it said to a fault.

@@ -1,6 +1,9 @@
 package main
 
 import (
+	"context"
+	"errors"
+	"os/exec"
 	"slices"
 	"testing"
 	"time"
@@ -52,5 +55,18 @@ func TestASenderThatIsBehind(t *testing.T) {
 	}
 	if err := b.judge(t.Context(), "own", newOracle(w)); err != nil {
 		t.Error(err)
+	}
+}
+
+// TestASystemThatHasEnded is not waited for.
+func TestASystemThatHasEnded(t *testing.T) {
+	b, p := fakeBroker(t, "in", "out"), &process{cmd: exec.CommandContext(t.Context(), "true")}
+	if err := p.cmd.Start(); err != nil {
+		t.Fatal(err)
+	}
+	s := newStream(workload{work: copying, records: 10, keys: 10}, nil)
+	err := p.during(t.Context(), func(ctx context.Context) error { return s.flow(ctx, job{broker: b.addr, in: "in", out: "out"}) })
+	if err = p.end(err); !errors.Is(err, errEnded) {
+		t.Errorf("it ended with %v", err)
 	}
 }
