@@ -1,10 +1,12 @@
 package main
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"math"
 	"slices"
+	"strings"
 	"time"
 )
 
@@ -54,7 +56,7 @@ func (o options) withLoads(cells []cell) error {
 func (o options) offered(c cell) (float64, error) {
 	if !c.alike {
 		peak, err := o.peak(c)
-		return loadShare * peak, err
+		return cmp.Or(c.share, loadShare) * peak, err
 	}
 	slowest := math.Inf(1)
 	for _, s := range c.systems {
@@ -77,7 +79,7 @@ func (o options) peak(c cell) (float64, error) {
 		return 0, fmt.Errorf("the results of workload %s are of another machine, %s: measure it here first", c.loaded, r.Machine)
 	}
 	rows := r.rows()
-	at := slices.IndexFunc(rows, func(o *row) bool { return o.system == c.name && len(o.good) > 0 })
+	at := slices.IndexFunc(rows, func(o *row) bool { return o.system == strings.TrimSuffix(c.name, easedName) && len(o.good) > 0 })
 	if at < 0 {
 		return 0, errors.New("there is no rate of " + c.name + " in the results of workload " + c.loaded)
 	}

@@ -31,6 +31,9 @@ func TestLoad(t *testing.T) {
 	if err := r.add(result{System: flink.name, figures: figures{Rate: 30_000}}); err != nil {
 		t.Fatal(err)
 	}
+	if rate, err := o.offered(cell{workload: w, system: weir.eased()}); err != nil || rate != 25_000 {
+		t.Errorf("%v records a second are not half of its own; %v", rate, err)
+	}
 	w.alike, w.systems = true, []system{flink, weir}
 	if rate, err := o.offered(cell{workload: w, system: weir}); err != nil || rate != 15_000 {
 		t.Errorf("%v records a second are not half of what the slowest does; %v", rate, err)

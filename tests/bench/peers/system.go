@@ -23,6 +23,8 @@ type system struct {
 	settings []string
 	// once is for a system that runs at the first interval, in the first turn.
 	once bool
+	// share is how much of its own rate it gets as a load, where that is not loadShare.
+	share float64
 }
 
 // program is what a system runs.
@@ -63,6 +65,14 @@ func (s system) large() system {
 	s.name, s.heap = s.name+", 5 GB heap", "5g"
 	return s
 }
+
+// eased is the system with half of its own rate as a load: the core of the broker and the load may not manage more of Weir's.
+func (s system) eased() system {
+	s.name, s.share = s.name+easedName, 0.5
+	return s
+}
+
+const easedName = ", at half of its rate"
 
 // as is the system under another name.
 func (s system) as(name string) system {

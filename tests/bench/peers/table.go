@@ -107,6 +107,11 @@ func (r *row) spread(c column) spread {
 	return newSpread(values)
 }
 
+// behind says that latencies grew all along in a run, and are not to be compared.
+func (r *row) behind() bool {
+	return slices.ContainsFunc(r.good, func(one result) bool { return one.Behind })
+}
+
 // rows puts the runs of a system together: by interval, and then in the order of the first turn, which is that of the workload.
 func (r *report) rows() (all []*row) {
 	for _, one := range r.results {
@@ -249,10 +254,10 @@ func (r *report) line(b *strings.Builder, system, weirs *row) {
 		interval = "–"
 	}
 	times := "–"
-	if first := r.columns()[0]; weirs != nil && len(system.good) > 0 {
+	if first := r.columns()[0]; weirs != nil && !weirs.behind() && len(system.good) > 0 {
 		times = fmt.Sprintf("%.1f", system.spread(first).median/weirs.spread(first).median)
 	}
-	if slices.ContainsFunc(system.good, func(one result) bool { return one.Behind }) {
+	if system.behind() {
 		times = "fell behind"
 	}
 	fmt.Fprintf(b, "| %s | %s | %s | %s |", interval, system.system, runs, times)

@@ -91,6 +91,8 @@ func workloads() []workload {
 			systems: []system{weir, flinkMemory, flinkRocks, streamsMemory, streamsRocks}},
 		{work: keeping, id: "6", title: "a large state, 1 % changed in each second", records: 16_000_000, keys: 10_000_000, grown: true,
 			intervals: []time.Duration{long, 10 * time.Second}, once: true, systems: []system{weir, flinkRocks, streamsRocks}},
+		{work: keeping, id: "6-1m", title: "a state of 1M keys, 1 % changed in each second", records: 1_600_000, keys: 1_000_000, grown: true,
+			intervals: []time.Duration{long}, once: true, systems: []system{weir, flinkRocks, streamsRocks}},
 		{work: copying, id: "7", title: "a process is killed", records: 60 * pace, keys: 1_000_000, paced: true, killed: true,
 			intervals: []time.Duration{short}, systems: []system{
 				weir.of(3), streams.of(3), streams.of(3).tuned(streamsSession...), franz.of(3), franz.of(3).tuned("-session=6s"), weir.restarted(), flink.restarted(),
@@ -106,7 +108,7 @@ func workloads() []workload {
 		{work: copying, id: "9-half", title: "latency of the pass-through at half of the slowest one's rate", keys: 1_000_000, paced: true,
 			loading: loading{loaded: "1", alike: true}, intervals: paces, once: true, systems: []system{weir, franz, flink, streams}},
 		{work: counting, id: "9-load", title: "latency of the count under load", keys: 1_000_000, paced: true,
-			loading: loading{loaded: "2"}, intervals: paces, once: true, systems: []system{weir, flinkMemory, flinkRocks, streamsMemory, streamsRocks}},
+			loading: loading{loaded: "2"}, intervals: paces, once: true, systems: []system{weir, flinkMemory, flinkRocks, streamsMemory, streamsRocks, weir.eased()}},
 	}, scaling()...)
 }
 
