@@ -49,7 +49,7 @@ func (b *bench) all(ctx context.Context, chosen []workload) error {
 	for _, t := range tasks {
 		err := b.workload(ctx, t)
 		if ctx.Err() != nil {
-			return errors.New("cut off; -add goes on from here")
+			return errors.New("cut off; the same flags with -add go on from here")
 		}
 		if err != nil {
 			return fmt.Errorf("workload %s: %w", t.id, err)

@@ -107,7 +107,7 @@ func (r *row) spread(c column) spread {
 	return newSpread(values)
 }
 
-// behind says that latencies grew all along in a run, and are not to be compared.
+// behind says that latencies grew all along in a run, so that a ratio of them says nothing.
 func (r *row) behind() bool {
 	return slices.ContainsFunc(r.good, func(one result) bool { return one.Behind })
 }
