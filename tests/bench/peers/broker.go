@@ -17,6 +17,8 @@ import (
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kgo"
 	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"github.com/weirstream/weir/internal/sleep"
 )
 
 // broker is the one Kafka that everything runs against.
@@ -109,19 +111,10 @@ func (b *broker) create(ctx context.Context, topic string, partitions int, setti
 			return nil
 		}
 		if errors.Is(err, kerr.UnknownTopicOrPartition) || errors.Is(err, kerr.LeaderNotAvailable) || errors.Is(err, kerr.NotLeaderForPartition) {
-			err = pause(ctx, 20*time.Millisecond)
+			err = sleep.For(ctx, 20*time.Millisecond)
 		}
 	}
 	return fmt.Errorf("create topic %s: %w", topic, err)
-}
-
-func pause(ctx context.Context, d time.Duration) error {
-	select {
-	case <-ctx.Done():
-		return ctx.Err()
-	case <-time.After(d):
-		return nil
-	}
 }
 
 // remove deletes all topics whose names begin with prefix.

@@ -8,6 +8,8 @@ import (
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kgo"
+
+	"github.com/weirstream/weir/internal/sleep"
 )
 
 // growth writes the input of a state that is built and then changed, as far as the system keeps up.
@@ -112,7 +114,7 @@ func (g *growth) caughtUp(ctx context.Context, behind int64) error {
 		if left <= 0 {
 			return nil
 		}
-		if err := pause(ctx, 50*time.Millisecond); err != nil {
+		if err := sleep.For(ctx, 50*time.Millisecond); err != nil {
 			return err
 		}
 	}

@@ -10,6 +10,8 @@ import (
 	"strings"
 	"sync"
 	"time"
+
+	"github.com/weirstream/weir/internal/sleep"
 )
 
 // process is a system that runs.
@@ -43,7 +45,7 @@ func (p *process) during(ctx context.Context, work func(context.Context) error) 
 	ctx, cancel := context.WithCancelCause(ctx)
 	defer cancel(nil)
 	watching.Go(func() {
-		for pause(ctx, 250*time.Millisecond) == nil {
+		for sleep.For(ctx, 250*time.Millisecond) == nil {
 			if _, running := used(p.cmd.Process.Pid); !running {
 				cancel(errEnded)
 			}

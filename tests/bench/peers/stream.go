@@ -9,6 +9,7 @@ import (
 	"golang.org/x/sync/errgroup"
 
 	"github.com/weirstream/weir/internal/kafka"
+	"github.com/weirstream/weir/internal/sleep"
 	"github.com/weirstream/weir/record"
 )
 
@@ -75,7 +76,7 @@ func (s *stream) flow(ctx context.Context, j job) error {
 // send writes what is due whenever the first of that has lingered, and without a pause while it is behind.
 func (s *stream) send(ctx context.Context, in *sender) error {
 	for in.sent < s.records {
-		if err := pause(ctx, time.Until(s.due(in.sent))+linger); err != nil {
+		if err := sleep.For(ctx, time.Until(s.due(in.sent))+linger); err != nil {
 			return err
 		}
 		now := time.Now()

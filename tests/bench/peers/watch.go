@@ -5,6 +5,8 @@ import (
 	"errors"
 	"fmt"
 	"time"
+
+	"github.com/weirstream/weir/internal/sleep"
 )
 
 // moment is what was read when more of the output had become visible to read_committed readers.
@@ -70,7 +72,7 @@ func (b *bench) watch(ctx context.Context, p *process, c cell, j job) (w watched
 		case !running:
 			return w, fmt.Errorf("the process ended after %d of %d records", sum, c.records)
 		}
-		if err := pause(ctx, 10*time.Millisecond); err != nil {
+		if err := sleep.For(ctx, 10*time.Millisecond); err != nil {
 			return w, fmt.Errorf("%w, with %d of %d records", context.Cause(ctx), sum, c.records)
 		}
 	}
