@@ -5,8 +5,11 @@ import (
 	"errors"
 	"fmt"
 	"strings"
+	"sync/atomic"
 	"testing"
 	"time"
+
+	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/weirstream/weir/sidecar"
 	"github.com/weirstream/weir/statestore"
@@ -78,5 +81,34 @@ func TestAStopBetweenAttemptsLeavesNothingOpen(t *testing.T) {
 	}
 	if got := len(b.e.ReadCommitted(b.copies)); got != 100 { // waits until nothing is open
 		t.Errorf("%d results are committed, want 100", got)
+	}
+}
+
+// TestAStopWaitsForTheMarkersOfItsAbort: Kafka answers EndTxn before it writes them, and shows the transaction as open until then.
+func TestAStopWaitsForTheMarkersOfItsAbort(t *testing.T) {
+	t.Parallel()
+	f := kafkatest.Fake(t)
+	b := newBench(t, f.Endpoint, statestore.Memory)
+	b.settings.Checkpoint.Interval, b.settings.Checkpoint.Transactions = 10*time.Second, 3 // so that one is open and unused at the stop
+	var aborted atomic.Pointer[kmsg.EndTxnRequest]
+	var asked atomic.Int32
+	const unmarked = 3 // answers
+	f.Control(func(r kmsg.Request) (kmsg.Response, error, bool) {
+		f.KeepControl()
+		if end, is := r.(*kmsg.EndTxnRequest); is && !end.Commit {
+			aborted.CompareAndSwap(nil, end)
+		}
+		x := aborted.Load()
+		describe, is := r.(*kmsg.DescribeTransactionsRequest)
+		if !is || x == nil || describe.TransactionalIDs[0] != x.TransactionalID || asked.Add(1) > unmarked {
+			return nil, nil, false
+		}
+		return &kmsg.DescribeTransactionsResponse{TransactionStates: []kmsg.DescribeTransactionsResponseTransactionState{
+			{TransactionalID: x.TransactionalID, State: "PrepareAbort", ProducerID: x.ProducerID, ProducerEpoch: x.ProducerEpoch},
+		}}, nil, true
+	})
+	b.process(10)
+	if asked.Load() <= unmarked {
+		t.Errorf("the job has ended after %d answers, none of which said that its abort is complete", asked.Load())
 	}
 }

@@ -76,5 +76,8 @@ func (t *transactions) Release(ctx context.Context, slot int, id record.Identity
 
 // Abort implements coordinator.Transactions.
 func (t *transactions) Abort(ctx context.Context, slot int, _ record.Identity) error {
-	return t.Transactions.Abort(ctx, slot)
+	if err := t.Transactions.Abort(ctx, slot); err != nil {
+		return err
+	}
+	return t.AwaitEnd(ctx, slot)
 }

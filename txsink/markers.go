@@ -46,6 +46,22 @@ func (t *Transactions) Release(ctx context.Context, i int, id record.Identity) e
 	return t.repair(ctx, []*slot{s}, behind, func(record.Identity) bool { return true })
 }
 
+// AwaitEnd returns when Kafka has completed the transaction that Abort has ended. Unlike Release it takes no new identity, so it cannot disturb
+// whoever has taken the slot over meanwhile.
+func (t *Transactions) AwaitEnd(ctx context.Context, i int) error {
+	s := &t.slots[i]
+	return kafka.Repeat(ctx, "wait for the markers of "+s.last.String(), func() error {
+		var now TransactionState
+		if err := t.describe(ctx, s, &now); err != nil {
+			return err
+		}
+		if now.Open() && now.Identity == s.last {
+			return &undecidedError{now.Partitions}
+		}
+		return nil
+	}, isUndecided)
+}
+
 // lastEpoch is the highest that Kafka hands out (Short.MAX_VALUE - 1); the next identity has another producer id, and with
 // it a marker that is missing could not be written any more.
 const lastEpoch = 32766
@@ -61,8 +77,10 @@ func (t *Transactions) awaitMarkers(ctx context.Context, id record.Identity, wri
 			err = &undecidedError{behind}
 		}
 		return err
-	}, func(err error) bool { return errors.As(err, new(*undecidedError)) })
+	}, isUndecided)
 }
+
+func isUndecided(err error) bool { return errors.As(err, new(*undecidedError)) }
 
 // undecidedError names partitions in which a transaction has no marker yet.
 type undecidedError struct{ partitions []kafka.TopicPartition }

@@ -310,7 +310,7 @@ func (t *Transactions) end(ctx context.Context, s *slot, id record.Identity, com
 	return err
 }
 
-// Abort ends the open transaction of a slot without effect.
+// Abort ends the open transaction of a slot without effect. Kafka answers before it has written the markers; AwaitEnd waits for those.
 func (t *Transactions) Abort(ctx context.Context, i int) error {
 	s := &t.slots[i]
 	return t.end(ctx, s, s.last, false)
