@@ -184,7 +184,7 @@ const looks = 10
 // (*AnotherInstanceError). It waits while another may be on its way there: it has got new identities and restores state.
 func (a *attempt) rival(ctx context.Context, times int) error {
 	taken, states, err := a.txns.TakenOver(ctx)
-	for end := time.Now().Add(watchMin); err == nil && taken == txsink.TookSome && time.Now().Before(end); { // it may be about to take the others
+	for end := time.Now().Add(watchMin); err == nil && mayBeTaking(taken, states) && time.Now().Before(end); {
 		if err = sleep.For(ctx, lookAgain); err == nil {
 			taken, states, err = a.txns.TakenOver(ctx)
 		}
@@ -203,6 +203,13 @@ func (a *attempt) rival(ctx context.Context, times int) error {
 		m, _ = a.job.catalog.Read(ctx, hint.Manifest.Name, "") // it only has the name
 	}
 	return a.job.anotherInstance(m, what, true)
+}
+
+// mayBeTaking says that another instance may be about to have all transactional ids. Its first request for one with an open transaction only aborts
+// that, and until its second this looks like an abort for age.
+func mayBeTaking(taken txsink.Takeover, states []txsink.TransactionState) bool {
+	aborted := func(s txsink.TransactionState) bool { return s.State == "CompleteAbort" }
+	return taken == txsink.TookSome || taken == txsink.TookNone && slices.ContainsFunc(states, aborted)
 }
 
 // anotherInstance names the other instance by the manifest that was committed last, where that is its.

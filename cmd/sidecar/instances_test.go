@@ -8,6 +8,8 @@ import (
 	"testing"
 	"time"
 
+	"github.com/twmb/franz-go/pkg/kmsg"
+
 	"github.com/weirstream/weir/admin"
 	"github.com/weirstream/weir/tests/ports"
 )
@@ -51,6 +53,37 @@ func TestFault25ASecondInstanceOnTheMachineRefuses(t *testing.T) {
 
 // TestFault43ASecondInstanceRefuses starts the same job where no lock can tell of the first.
 func TestFault43ASecondInstanceRefuses(t *testing.T) { secondInstance(t, newRig(t)) }
+
+// TestATakeoverIsNoticedBetweenItsTwoRequests has the fenced instance look when Kafka has aborted its transactions, and not yet given out new identities.
+func TestATakeoverIsNoticedBetweenItsTwoRequests(t *testing.T) {
+	r := newRig(t)
+	r.start("run", r.elsewhere("first"))
+	r.running()
+	first, log := r.instance, r.log
+	if err := first.Signal(syscall.SIGSTOP); err != nil {
+		t.Fatal(err)
+	}
+	r.start("run", r.elsewhere("second"), "--take-over")
+	r.running()
+	told := map[string]bool{}
+	r.fake.ControlKey(int16(kmsg.DescribeTransactions), func(req kmsg.Request) (kmsg.Response, error, bool) {
+		r.fake.KeepControl()
+		id := req.(*kmsg.DescribeTransactionsRequest).TransactionalIDs[0]
+		if told[id] {
+			return nil, nil, false
+		}
+		told[id] = true
+		states := []kmsg.DescribeTransactionsResponseTransactionState{{TransactionalID: id, State: "CompleteAbort"}}
+		return &kmsg.DescribeTransactionsResponse{TransactionStates: states}, nil, true
+	})
+	r.instance, r.log = first, log
+	if err := first.Signal(syscall.SIGCONT); err != nil {
+		t.Fatal(err)
+	}
+	if status := r.ended(time.Minute); status != exitDecide || strings.Contains(r.logged(), "another one follows") {
+		t.Errorf("the first ended with %d\n%s", status, r.logged())
+	}
+}
 
 func secondInstance(t *testing.T, r *rig) {
 	r.produce(100)
