@@ -75,9 +75,12 @@ func (p *preflight) defaultReplicas(ctx context.Context) int {
 	return 0
 }
 
-// awaitTopic waits until every partition of a topic has a leader.
+// awaitTopic waits until a new topic has a leader, whichever broker is asked next.
 func awaitTopic(ctx context.Context, c *kafka.Cluster, topic string) error {
 	return kafka.Repeat(ctx, "wait for its leader", func() error {
+		if err := c.KnownToAll(ctx, topic); err != nil {
+			return err
+		}
 		if err := c.Look(ctx, topic); err != nil {
 			return err
 		}

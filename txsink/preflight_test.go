@@ -6,6 +6,8 @@ import (
 	"testing"
 	"time"
 
+	"github.com/twmb/franz-go/pkg/kerr"
+	"github.com/twmb/franz-go/pkg/kfake"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/weirstream/weir/tests/kafkatest"
@@ -93,5 +95,17 @@ func TestWhatMayPassIsToldApart(t *testing.T) {
 		if err == nil || errors.As(err, &unready) == transactional {
 			t.Errorf("with a ledger %v: %v", transactional, err)
 		}
+	}
+}
+
+// TestANewLedgerIsKnownToAllBrokers when the preflight is over, of which one is slow to learn of it.
+func TestANewLedgerIsKnownToAllBrokers(t *testing.T) {
+	f := kafkatest.Fake(t)
+	cluster := openKnowing(t, f.Endpoint, f.Brokers())
+	const ledger, unaware = "ledger", 7 // answers
+	slow := f.Fault(kfake.Fault{Keys: []kmsg.Key{kmsg.Metadata}, Nodes: []int32{1}, Topic: ledger, Err: kerr.UnknownTopicOrPartition, Count: unaware})
+	_, err := txsink.Preflight(t.Context(), cluster, txsink.PreflightOptions{Ledger: ledger, TransactionTimeout: time.Minute, Transactional: true})
+	if err != nil || slow.Hits() < unaware {
+		t.Errorf("over after %d of the %d answers for which a broker does not know the ledger, with error %v", slow.Hits(), unaware, err)
 	}
 }

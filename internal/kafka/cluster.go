@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"github.com/IBM/sarama"
+	"golang.org/x/sync/errgroup"
 
 	"github.com/weirstream/weir/internal/sleep"
 )
@@ -103,6 +104,26 @@ func (c *Cluster) Exists(ctx context.Context, name string) (bool, error) {
 		return false, nil
 	}
 	return err == nil, err
+}
+
+// KnownToAll fails while one of the brokers says that there is no such topic: they learn of a new one each in its own time. One that does not answer
+// within a second is passed over.
+func (c *Cluster) KnownToAll(ctx context.Context, topic string) error {
+	ctx, cancel := context.WithTimeout(ctx, time.Second)
+	defer cancel()
+	var all errgroup.Group
+	for _, id := range c.BrokerIDs() {
+		all.Go(func() error {
+			resp, err := onBroker(ctx, c, id, func(b *sarama.Broker) (*sarama.MetadataResponse, error) {
+				return b.GetMetadata(&sarama.MetadataRequest{Version: 11, Topics: []string{topic}})
+			})
+			if err == nil && len(resp.Topics) == 1 && resp.Topics[0].Err == sarama.ErrUnknownTopicOrPartition {
+				return &Error{Op: fmt.Sprintf("look up topic %s at broker %d", topic, id), Code: resp.Topics[0].Err}
+			}
+			return nil
+		})
+	}
+	return all.Wait()
 }
 
 // Leader returns the address and epoch of the leader of a partition as last known; ErrNoLeader where there is none.
