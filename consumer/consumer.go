@@ -2,6 +2,7 @@ package consumer
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"maps"
 	"sync"
@@ -303,7 +304,9 @@ const askTimeout = 10 * time.Second
 func (c *Consumer) gap(ctx context.Context, p *partition) (kafka.Class, error) {
 	ctx, cancel := context.WithTimeout(ctx, askTimeout)
 	defer cancel()
-	if err := c.sameTopic(ctx, p); err != nil {
+	if err := c.sameTopic(ctx, p); errors.Is(err, sarama.ErrUnknownTopicOrPartition) {
+		return kafka.Refresh, err // the broker that was asked knows that it was deleted, and not yet that it is there again
+	} else if err != nil {
 		return kafka.Stop, err
 	}
 	tp := kafka.TopicPartition{Topic: p.topic, Partition: p.at.Partition}

@@ -441,3 +441,11 @@ func TestAStartByTimeMissesNothing(t *testing.T) {
 	f.run(t, c)
 	f.read(t, c, map[int32]int64{0: 1, 1: 1})
 }
+
+// TestAnOffsetOutOfRangeInATopicThatAnotherBrokerLacks is left to whoever waits for the topic, and tells then what has become of it.
+func TestAnOffsetOutOfRangeInATopicThatAnotherBrokerLacks(t *testing.T) {
+	c := &Consumer{cluster: newFixture(t).cluster}
+	if class, err := c.gap(t.Context(), &partition{topic: "deleted"}); class != kafka.Refresh {
+		t.Errorf("class %v, error %v", class, err)
+	}
+}
