@@ -145,11 +145,13 @@ func (c *Checker) Follow(ctx context.Context) error {
 func (c *Checker) Drain(ctx context.Context) (Verdict, error) {
 	start := time.Now()
 	for {
+		// Brokers are asked one after the other: the poll that brings the last results may have been too early for their witness.
+		complete := c.verifier.Outstanding() <= 0
 		if err := c.Poll(ctx); err != nil {
 			return c.Verdict(), fmt.Errorf("not drained after %v, %d effects outstanding, a transaction open for %v: %w",
 				time.Since(start).Round(time.Second), c.verifier.Outstanding(), c.output.OpenFor().Round(time.Second), err)
 		}
-		if c.input.Drained() && c.output.Drained() && len(c.waiting) == 0 && c.verifier.Outstanding() <= 0 {
+		if complete && c.input.Drained() && c.output.Drained() && len(c.waiting) == 0 && c.verifier.Outstanding() <= 0 {
 			return c.Verdict(), nil
 		}
 	}
