@@ -254,8 +254,7 @@ func TestWhoWasLetInForAMomentIsLetInAgain(t *testing.T) {
 }
 
 func TestALeaderRemovesItselfByHandingOver(t *testing.T) {
-	c := started(t, 3)
-	c.voters(3)
+	c := patient(t)
 	leader, in := c.leader()
 	if err := in.Remove(t.Context(), leader); !errors.Is(err, ErrNotLeader) {
 		t.Errorf("error %v, want ErrNotLeader", err)

@@ -66,8 +66,8 @@ func TestALostLeaderIsReplaced(t *testing.T) {
 	}
 }
 
-// TestALeaderWhoseProcessEndedIsReplacedAtOnce has timeouts that do not pass within the test.
-func TestALeaderWhoseProcessEndedIsReplacedAtOnce(t *testing.T) {
+// patient is a cluster of three whose timeouts do not pass within a test: no election comes of a slow machine.
+func patient(t *testing.T) *cluster {
 	c := newCluster(t, 3)
 	c.change = func(o *Options) { o.Heartbeat, o.Election, o.Lease = 3*patience, 3*patience, 3*patience }
 	for i := range 3 {
@@ -88,6 +88,12 @@ func TestALeaderWhoseProcessEndedIsReplacedAtOnce(t *testing.T) {
 	if err := former.stand(); err != nil {
 		t.Fatal(err)
 	}
+	c.voters(3)
+	return c
+}
+
+func TestALeaderWhoseProcessEndedIsReplacedAtOnce(t *testing.T) {
+	c := patient(t)
 	attempt := c.attempts(1)
 	first, in := c.leader()
 	c.allAt(attempt)
@@ -101,8 +107,7 @@ func TestALeaderWhoseProcessEndedIsReplacedAtOnce(t *testing.T) {
 
 // TestALeaderThatLosesItsConnectionsStays, for its port answers.
 func TestALeaderThatLosesItsConnectionsStays(t *testing.T) {
-	c := started(t, 3)
-	c.voters(3)
+	c := patient(t)
 	attempt := c.attempts(1)
 	leader, in := c.leader()
 	term := in.raft.CurrentTerm()
@@ -185,16 +190,13 @@ func TestARestartOfAllKeepsTheState(t *testing.T) {
 }
 
 func TestAStopHandsLeadershipOver(t *testing.T) {
-	c := started(t, 3)
-	c.voters(3)
+	c := patient(t)
 	leader, in := c.leader()
-	term := in.raft.CurrentTerm()
-	begun := time.Now()
-	c.stop(leader)
-	_, next := c.leader()
-	t.Logf("a new leader after %v", time.Since(begun))
-	if got := next.raft.CurrentTerm(); got != term+1 {
-		t.Errorf("term %d after %d: it was elected, not named", got, term)
+	delete(c.instances, leader)
+	in.cancel() // its port stays open, so only a hand-over makes another leader
+	c.leader()
+	if err := c.result(in); err != nil {
+		t.Error(err)
 	}
 }
 
@@ -219,8 +221,7 @@ func TestALoneLeaderIsCalledAgain(t *testing.T) {
 }
 
 func TestLeadershipIsTransferred(t *testing.T) {
-	c := started(t, 3)
-	c.voters(3)
+	c := patient(t)
 	leader, in := c.leader()
 	if err := c.instances[c.other(leader)].TransferLeadership(t.Context()); !errors.Is(err, ErrNotLeader) {
 		t.Errorf("a follower: %v, want ErrNotLeader", err)
@@ -261,8 +262,7 @@ func TestLeadershipGoesToOneThatAnswers(t *testing.T) {
 
 // Who runs the present attempt can go on with it: others may have been left out of it for a reason.
 func TestLeadershipGoesToOneThatTakesPart(t *testing.T) {
-	c := started(t, 3)
-	c.voters(3)
+	c := patient(t)
 	leader, in := c.leader()
 	for i := range 2 {
 		last := in.successors()[1]

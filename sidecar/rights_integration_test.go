@@ -68,6 +68,7 @@ func TestAnotherProducersTransactionStopsNoJob(t *testing.T) {
 		other.Write(b.copies, kafkatest.Record{Partition: p, Value: []byte("not ours")})
 	}
 	b.produce(500)
+	b.reach(1)
 	before := b.job.Status().Checkpoints.Committed.ID
 	s.Until("checkpoints beside an open transaction", func(context.Context) error {
 		if n := b.job.Status().Checkpoints.Committed.ID; n < before+10 {

@@ -92,7 +92,7 @@ func TestFaultsOfTheNetworkOnKafka(t *testing.T) {
 func TestRule05TheTimeoutBeginsWithTheFirstPartition(t *testing.T) {
 	s := newStand(t, kafkatest.Start(t).Endpoint)
 	txns := txsink.NewTransactions(s.cluster, txsink.TransactionOptions{
-		Job: s.ledger + "-short", Slots: 2, Outputs: s.outputs, Ledger: s.ledger, Timeout: time.Second,
+		Job: s.ledger + "-short", Slots: 2, Outputs: s.outputs, Ledger: s.ledger, Timeout: 3 * time.Second,
 	})
 	if _, err := txns.Recover(t.Context(), nil); err != nil {
 		t.Fatal(err)

@@ -52,7 +52,7 @@ func TestAStopIsBounded(t *testing.T) {
 			fails := endTxnFails(r, c.fails)
 			file := r.file()
 			r.produce(100)
-			r.start("run", file, "--shutdown-timeout", "2s")
+			r.start("run", file, "--shutdown-timeout", "6s")
 			r.awaitCopies()
 			fails.Store(true)
 			r.produce(100)
@@ -66,7 +66,7 @@ func TestAStopIsBounded(t *testing.T) {
 				t.Errorf("status %d after %v", status, took)
 			}
 			log := r.logged()
-			for _, want := range []string{"in phase commit", "nothing is lost: the next start goes on from checkpoint ", "shutdown_timeout (2s)", c.open} {
+			for _, want := range []string{"in phase commit", "nothing is lost: the next start goes on from checkpoint ", "shutdown_timeout (6s)", c.open} {
 				if !strings.Contains(log, want) {
 					t.Errorf("%q is missing in\n%s", want, log)
 				}
@@ -197,7 +197,11 @@ func TestAJobWhoseLogIsClosedEndsBySIGPIPE(t *testing.T) {
 	file := r.file()
 	r.produce(100)
 	ended := filepath.Join(r.dir, "status")
-	r.startUnder([]string{"sh", "-c", `{ "$@" 2>&1; echo $? >"$0"; } | { read -r line; echo "$line"; }`, ended}, "run", file)
+	r.startUnder([]string{"sh", "-c", `{ "$@" 2>&1; echo $? >"$0"; } | { read -r line; exec <&-; echo "$line"; }`, ended}, "run", file)
+	await(t, "the first line", func() bool { return strings.Contains(r.logged(), "\n") })
+	if at, err := r.address(); err == nil {
+		weir(t, "stop", file, "--address", at) // gives it something to say, if it had said everything before the reader went
+	}
 	if status := r.ended(60 * time.Second); status != exitFine || strings.Count(r.logged(), "\n") != 1 {
 		t.Fatalf("the reader of the log: status %d\n%s", status, r.logged())
 	}

@@ -199,7 +199,7 @@ func acceptTxnCommit(t *testing.T, e *kafkatest.Endpoint, brokers []string, hold
 	b := newTxnBed(t, e, brokers)
 	b.produce(40)
 	release := hold()
-	b.start()
+	b.start("--checkpoint-interval=5s") // without a commit there are two checkpoints and no more: the second must not come before the first record
 	b.awaitUncommitted()
 	e.Until("a prepared checkpoint with results", func(context.Context) error { // the first may have come before any record
 		if _, r, _ := b.txn("list"); r.StoreError != "" || !anyPrepared(r) || b.read(prepared(r)) == 0 {
@@ -208,7 +208,6 @@ func acceptTxnCommit(t *testing.T, e *kafkatest.Endpoint, brokers []string, hold
 		return nil
 	})
 	b.must(b.process.Kill())
-	release()
 	if r := b.wantOpen(1, 3); !anyPrepared(r) || r.Committed != 0 {
 		t.Errorf("after the kill: %+v", r)
 	}
@@ -218,6 +217,7 @@ func acceptTxnCommit(t *testing.T, e *kafkatest.Endpoint, brokers []string, hold
 	if status, _, errOut := b.txn("abort", "--checkpoint-store=file:///not/mounted"); status != exitDecide || !strings.Contains(errOut, "cannot be read") {
 		t.Errorf("abort where nobody knows what is prepared: status %d, %s", status, errOut)
 	}
+	release() // not sooner: a request of the dead process may have been on its way
 	status, r, errOut := b.txn("commit")
 	if status != exitFine || r.Open != 0 || r.Committed < 1 || len(r.Ended) == 0 {
 		t.Fatalf("commit: status %d, %+v, %s", status, r, errOut)

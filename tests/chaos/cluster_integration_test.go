@@ -49,8 +49,19 @@ func (m *member) status(ctx context.Context) (s admin.Status, err error) {
 	return s, json.NewDecoder(resp.Body).Decode(&s)
 }
 
-// with waits until the instances are all in the job, and returns one that has a role.
-func (b *bed) with(role admin.Role) (found *member) {
+// with waits until the instances have all taken their places, with a vote and a share of the work, and returns one that has a role.
+func (b *bed) with(role admin.Role) *member {
+	b.t.Helper()
+	return b.find(role, func(s admin.Status) bool { return s.Peers == nil || s.Peers.Lacks == "" })
+}
+
+// early is with for a fault that may come as soon as all see each other.
+func (b *bed) early(role admin.Role) *member {
+	b.t.Helper()
+	return b.find(role, func(admin.Status) bool { return true })
+}
+
+func (b *bed) find(role admin.Role, ready func(admin.Status) bool) (found *member) {
 	b.t.Helper()
 	b.kafka.Until("all instances at work, one as "+string(role), func(ctx context.Context) error {
 		var of []*member
@@ -59,8 +70,8 @@ func (b *bed) with(role admin.Role) (found *member) {
 			if err != nil {
 				return err
 			}
-			if s.State != admin.Running || len(s.Members) != len(b.members) {
-				return fmt.Errorf("%s is %s (%s) and sees %d instances", m.id, s.State, s.Reason, len(s.Members))
+			if s.State != admin.Running || len(s.Members) != len(b.members) || !ready(s) {
+				return fmt.Errorf("%s is %s (%s) and sees %d instances: %+v", m.id, s.State, s.Reason, len(s.Members), s.Peers)
 			}
 			for _, seen := range s.Members {
 				if seen.Instance == m.id && seen.Role == role {
@@ -112,8 +123,8 @@ func (b *bed) pause(m *member, d time.Duration) {
 // memberFaults are those of a job of several instances. The rest of Kafka's are faults of it too.
 func memberFaults() []fault {
 	all := []fault{
-		{"coordinator killed", 4, func(b *bed) { b.restart(b.with(admin.RoleCoordinator)) }},
-		{"worker killed", 4, func(b *bed) { b.restart(b.with(admin.RoleWorker)) }},
+		{"coordinator killed", 4, func(b *bed) { b.restart(b.early(admin.RoleCoordinator)) }},
+		{"worker killed", 4, func(b *bed) { b.restart(b.early(admin.RoleWorker)) }},
 		{"instance killed, another while that is noticed", 2, func(b *bed) {
 			m := b.anyMember()
 			b.must(m.Kill())
@@ -127,8 +138,8 @@ func memberFaults() []fault {
 			b.killAll()
 			b.startAll()
 		}},
-		{"coordinator paused", 2, func(b *bed) { b.pause(b.with(admin.RoleCoordinator), b.between(100*time.Millisecond, 6*time.Second)) }},
-		{"worker paused", 2, func(b *bed) { b.pause(b.with(admin.RoleWorker), b.between(100*time.Millisecond, 6*time.Second)) }},
+		{"coordinator paused", 2, func(b *bed) { b.pause(b.early(admin.RoleCoordinator), b.between(100*time.Millisecond, 6*time.Second)) }},
+		{"worker paused", 2, func(b *bed) { b.pause(b.early(admin.RoleWorker), b.between(100*time.Millisecond, 6*time.Second)) }},
 		{"instance restarted in order", 3, func(b *bed) {
 			m := b.with([]admin.Role{admin.RoleCoordinator, admin.RoleWorker}[b.random.IntN(2)])
 			b.must(m.Stop(recovery))

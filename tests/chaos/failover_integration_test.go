@@ -153,8 +153,11 @@ func clustered(t *testing.T) (*bed, *ledger) {
 // strike does something to an instance and returns how long there was no commit.
 func (b *bed) strike(l *ledger, m *member, what func()) time.Duration {
 	b.t.Helper()
-	before, err := m.status(b.t.Context())
-	b.must(err)
+	var before admin.Status
+	b.kafka.Until("the status of "+m.id, func(ctx context.Context) (err error) {
+		before, err = m.status(ctx)
+		return err
+	})
 	began := time.Now()
 	what()
 	return b.resumed(l, before.Attempt, began)

@@ -38,8 +38,10 @@ func TestAtFailpoints(t *testing.T) {
 			}
 		}
 	}
-	if b.awaitLarge() == 0 {
-		t.Error("no file of values was given up")
+	for began := time.Now(); b.awaitLarge() == 0; b.wait(time.Second) { // short lives may have changed too little
+		if time.Since(began) > 2*recovery {
+			t.Fatal("no file of values was given up")
+		}
 	}
 	b.judge()
 }

@@ -72,7 +72,6 @@ func (b *bed) firstDeath(p failpoint.Point) (dead *member) {
 // the third one had begun, and everything is committed after.
 func TestFault23TheQuorumIsLostAndBack(t *testing.T) {
 	b := newBed(t, testrun.Number(t, "SEED", 1), several(t, 3))
-	l := b.followLedger()
 	for range testrun.Number(t, "ROUNDS", 1) {
 		left := b.with(admin.RoleCoordinator)
 		gone := slices.DeleteFunc(slices.Clone(b.members), func(m *member) bool { return m == left })
@@ -80,11 +79,11 @@ func TestFault23TheQuorumIsLostAndBack(t *testing.T) {
 			b.must(m.Kill())
 		}
 		b.wait(time.Second) // what was decided before may still be committed
-		before := l.last()
+		written := b.kafka.Offsets(b.Topics.Ledger)[0].High
 		b.awaitNoneOpen()
 		b.wait(b.between(0, 2*time.Second))
-		if after := l.last(); after != before {
-			t.Errorf("checkpoint %d was committed by one instance of three", after.Checkpoint)
+		if b.progress.Load().Ledger > written {
+			t.Error("a checkpoint was committed by one instance of three")
 		}
 		for _, m := range gone {
 			b.must(m.Start())

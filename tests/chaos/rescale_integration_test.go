@@ -68,7 +68,7 @@ func TestOtherInstancesUnderLoad(t *testing.T) {
 			b.killAll()
 		}
 		b.diesWith(failpoint.Restored, 0)
-		b.restart(b.with(admin.RoleCoordinator))
+		b.restart(b.early(admin.RoleCoordinator))
 		what := fmt.Sprintf("%d instances", n)
 		b.faults.add(what, b.awaitCommit(what))
 		b.with(admin.RoleCoordinator) // all of them are in the job

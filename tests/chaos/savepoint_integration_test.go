@@ -28,7 +28,9 @@ func TestSavepointUnderLoad(t *testing.T) {
 	b.weir("savepoint", "create", file, "running")
 	b.awaitCommit("a savepoint of the running job")
 	t.Log(b.weir("stop", file, "--savepoint", "stopped"))
-	b.must(<-b.job.Exited())
+	exit := <-b.job.Exited()
+	_ = b.job.Ended(exit) // as it was asked to
+	b.must(exit)
 	b.refuseBadChanges()
 
 	b.perUser = "users"

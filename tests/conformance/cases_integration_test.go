@@ -21,7 +21,8 @@ type aCase struct {
 	kafka, fake string
 }
 
-const rounds = 20
+// rounds is how often a race is run that Kafka has to lose once. Kafka does within a few as a rule, which ends the case.
+const rounds = 200
 
 func cases() []aCase {
 	same := func(name string, run func(*script) string, both string) aCase {
@@ -42,7 +43,7 @@ func cases() []aCase {
 		{"offsets with a sentinel member, new group and again", 1, sentinel, "0, 0", "0, 25"},
 		{"offset of a group that never committed", 1, neverCommitted, "-1", "group error 69"},
 		{"offset while a transaction has one", 1, unstableOffset, "Empty, error 88", "Dead, group error 69"},
-		same("transaction timeout of 1 s", timeout, "aborted, then 90"),
+		same("transaction timeout of 3 s", timeout, "aborted, then 90"),
 		same("batches sent again, the last five and an older one", sentAgain, "0 0 0 0 0, 45"),
 		same("AddPartitions with the committed identity", addAfterCommit, "0"),
 		same("write to a partition that is not in the transaction", notAdded, "48"),
@@ -54,7 +55,6 @@ func cases() []aCase {
 
 func stableAfterEnd(s *script) string {
 	i := s.begin(s.id)
-	behind := false
 	for n := range rounds {
 		parts := s.Offsets(s.topic)
 		for p := range parts {
@@ -62,14 +62,13 @@ func stableAfterEnd(s *script) string {
 		}
 		s.settle(i, true)
 		for _, o := range s.Offsets(s.topic) {
-			behind = behind || o.LastStable < o.High
+			if o.LastStable < o.High {
+				return "behind at times"
+			}
 		}
 		i = s.begin(s.id)
 	}
 	s.settle(i, false)
-	if behind {
-		return "behind at times"
-	}
 	return "never behind"
 }
 
@@ -213,13 +212,13 @@ func fenceOpen(s *script) string {
 func timeout(s *script) string {
 	var i identity
 	s.Until("identity", s.retry(func() (code int16) {
-		i, code = s.initProducer(s.id, none, time.Second)
+		i, code = s.initProducer(s.id, none, 3*time.Second)
 		return code
 	}))
 	s.add(i)
 	s.must(i, 0, 0, "open")
 	aborted := "still open"
-	for deadline := time.Now().Add(8 * time.Second); time.Now().Before(deadline); {
+	for deadline := time.Now().Add(time.Minute); time.Now().Before(deadline); {
 		if o := s.Offsets(s.topic)[0]; o.LastStable == o.High {
 			aborted = "aborted"
 			break

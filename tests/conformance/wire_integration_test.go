@@ -40,6 +40,7 @@ var none = identity{pid: -1, epoch: -1}
 func newScript(t *testing.T, e *kafkatest.Endpoint, partitions int) *script {
 	s := &script{t: t, Endpoint: e, topic: e.CreateTopic("conformance", partitions)}
 	s.group, s.id = "group-"+s.topic, "id-"+s.topic
+	e.Offsets(s.topic) // waits until the leaders have their logs, which is after they are named
 	s.client = s.connect()
 	return s
 }

@@ -54,6 +54,7 @@ func TestConsolesAgree(t *testing.T) {
 					return nil
 				}
 			}
+			r.feed(10) // the others may have been committed between two looks
 			return fmt.Errorf("readers see everything that is written")
 		})
 		r.must(r.process.Kill())

@@ -2,7 +2,11 @@
 
 package kafkatest
 
-import "testing"
+import (
+	"context"
+	"fmt"
+	"testing"
+)
 
 func TestEndpointOnKafka(t *testing.T) {
 	acceptEndpoint(t, Start(t).Endpoint)
@@ -15,10 +19,14 @@ func TestNodesComeAndGo(t *testing.T) {
 	first := c.Leader(topic, 0)
 	c.Kill(first)
 	c.Produce(topic, Record{Value: []byte("between")})
-	if now := c.Leader(topic, 0); now == first {
-		t.Errorf("node %d leads although it is dead", now)
-	}
+	c.Until("another leader", func(context.Context) error { // the nodes learn of it one after the other
+		if c.Leader(topic, 0) == first {
+			return fmt.Errorf("node %d leads although it is dead", first)
+		}
+		return nil
+	})
 	c.Restart(first)
+	c.InSync()
 	paused := c.Leader(topic, 0)
 	c.Pause(paused)
 	c.Produce(topic, Record{Value: []byte("after")})

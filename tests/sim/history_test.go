@@ -6,6 +6,7 @@ import (
 	"math/rand/v2"
 	"os"
 	"path/filepath"
+	"slices"
 	"sync"
 	"testing"
 	"time"
@@ -153,10 +154,19 @@ func TestTheHistoryOfCoordinatorsIsLinearizable(t *testing.T) {
 		c.start(i, seed)
 	}
 	c.faults(rand.New(rand.NewPCG(seed, 0)), seed, int(rounds))
+	for end := time.Now().Add(within); !c.history.anyApplied() && time.Now().Before(end); { // the faults may have left no time for an election
+		time.Sleep(10 * time.Millisecond)
+	}
 	for i := range instances {
 		c.stop(i)
 	}
 	c.judge(seed, rounds)
+}
+
+func (h *history) anyApplied() bool {
+	h.mu.Lock()
+	defer h.mu.Unlock()
+	return slices.ContainsFunc(h.mu.operations, func(o porcupine.Operation) bool { return o.Output == applied })
 }
 
 // faults hits nodes and network. Each ends before the next begins.

@@ -209,13 +209,13 @@ func (j *job) produce(n int) {
 	j.broker.Produce(j.in, rs...)
 }
 
-// together waits until all instances run and see each other.
+// together waits until all instances run, see each other and have taken their places.
 func (j *job) together() {
 	j.t.Helper()
 	j.await("all instances at work together", func() error {
 		for _, i := range j.instances {
-			if s := i.running.Status(); s.State != admin.Running || len(s.Members) != len(j.instances) {
-				return fmt.Errorf("%s is %s and sees %d members", i.settings.Instance, s.State, len(s.Members))
+			if s := i.running.Status(); s.State != admin.Running || len(s.Members) != len(j.instances) || s.Peers.Lacks != "" {
+				return fmt.Errorf("%s is %s and sees %d members: %+v", i.settings.Instance, s.State, len(s.Members), s.Peers)
 			}
 		}
 		return nil
