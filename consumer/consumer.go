@@ -45,6 +45,8 @@ type Consumer struct {
 	failure chan error
 	// noMetadata and noLeader are what the manager may have to say again and again, outOfRange what fetchers may.
 	noMetadata, noLeader, outOfRange seldom.Log
+	// barrier is when the next one is due, nil where nobody has told.
+	barrier atomic.Pointer[time.Time]
 }
 
 // partition is one partition of one source.

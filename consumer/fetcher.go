@@ -195,17 +195,27 @@ func (f *fetcher) fetch(ctx context.Context, parts []*partition, maxWait time.Du
 	if pause {
 		return sleep.For(ctx, retryPause)
 	}
-	return sleep.For(ctx, f.consumer.opts.linger(bytes))
+	return sleep.For(ctx, f.consumer.linger(bytes))
 }
 
 // linger is how long the next fetch waits after one with so many bytes. Where nothing came the broker has waited already, and what fills half of what was asked
 // of one partition is not little.
-func (o *Options) linger(bytes int) time.Duration {
+func (c *Consumer) linger(bytes int) time.Duration {
+	o := &c.opts
 	if bytes == 0 || bytes >= min(littleBytes, int(o.FetchBytes)/2) {
 		return 0
 	}
+	if due := c.barrier.Load(); due != nil {
+		if left := time.Until(*due); left > -o.Linger { // of one that is later than that nobody knows when it comes
+			return min(max(left-o.Linger, 0), o.Linger)
+		}
+	}
 	return o.Linger
 }
+
+// ExpectBarrier tells when the next barrier is due. No fetch lingers just before that: a record that misses a barrier waits a whole interval for its
+// commit. Any goroutine may call it.
+func (c *Consumer) ExpectBarrier(due time.Time) { c.barrier.Store(&due) }
 
 // room is what one response may bring: as much as the lanes have room for, but all that is asked of any one partition.
 func room(parts []*partition) int32 {

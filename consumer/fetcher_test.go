@@ -3,6 +3,7 @@ package consumer
 import (
 	"encoding/binary"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"github.com/weirstream/weir/internal/wire"
@@ -72,16 +73,28 @@ func TestSourcesOfOnePartitionTakeTurns(t *testing.T) {
 
 // TestAFetchWaitsAfterLittle, so that records which come one by one do not cost a request each.
 func TestAFetchWaitsAfterLittle(t *testing.T) {
-	o := Options{Linger: 5, FetchBytes: DefaultFetchBytes}
+	c := &Consumer{opts: Options{Linger: 5, FetchBytes: DefaultFetchBytes}}
 	for bytes, want := range map[int]time.Duration{0: 0, 1: 5, littleBytes - 1: 5, littleBytes: 0} {
-		if got := o.linger(bytes); got != want {
+		if got := c.linger(bytes); got != want {
 			t.Errorf("the next fetch waits %d after %d bytes, want %d", got, bytes, want)
 		}
 	}
-	o.FetchBytes = 1 << 10
-	if got := o.linger(1000); got != 0 {
+	c.opts.FetchBytes = 1 << 10
+	if got := c.linger(1000); got != 0 {
 		t.Errorf("the next fetch waits %d after all that was asked for", got)
 	}
+}
+
+func TestNoFetchWaitsJustBeforeABarrier(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		c := &Consumer{opts: Options{Linger: 5, FetchBytes: DefaultFetchBytes}}
+		for left, want := range map[time.Duration]time.Duration{100: 5, 10: 5, 7: 2, 5: 0, 0: 0, -4: 0, -5: 5} {
+			c.ExpectBarrier(time.Now().Add(left))
+			if got := c.linger(1); got != want {
+				t.Errorf("with a barrier due in %d the next fetch waits %d, want %d", left, got, want)
+			}
+		}
+	})
 }
 
 // TestWhatGrowsWaitsCompressed, as long as its lane has no room: a response can have a hundred times its size.
