@@ -21,6 +21,7 @@
 #   WEIR_BROKER_NODES      1 or 3, read by format (default 1)
 #   WEIR_BROKER_HEAP       per node (default 512m, with three nodes 384m)
 #   WEIR_BROKER_JIT        1 starts fast, 4 runs fast: for benchmarks (default 1)
+#   WEIR_BROKER_JAVA       more options for the JVM of each node, which win over those of this script
 #   WEIR_BROKER_SESSION    milliseconds until a dead broker is fenced (default 3000)
 #   WEIR_BROKER_LISTENERS  more listeners as NAME:PROTOCOL, read by format, e.g. "TLS:SSL LOGIN:SASL_PLAINTEXT";
 #                          NAME:PROTOCOL:ELSEWHERE advertises another port, ELSEWHERE in the list of ports, for a proxy
@@ -223,7 +224,8 @@ state() { # node
 }
 
 launch() { # node
-	local heap=512m
+	local heap=512m more
+	read -ra more <<<"${WEIR_BROKER_JAVA:-}"
 	[ "$(nodes | wc -l)" = 1 ] || heap=384m
 	heap=${WEIR_BROKER_HEAP:-$heap}
 	properties "$1" >"$dir/$1/server.properties"
@@ -234,7 +236,7 @@ launch() { # node
 			[ "$fd" -le 2 ] || eval "exec $fd>&-"
 		done
 		java_command
-		exec setsid "${java[@]}" -Xms64m -Xmx"$heap" kafka.Kafka "$dir/$1/server.properties" >>"$dir/$1/log" 2>&1 </dev/null
+		exec setsid "${java[@]}" -Xms64m -Xmx"$heap" ${more[@]+"${more[@]}"} kafka.Kafka "$dir/$1/server.properties" >>"$dir/$1/log" 2>&1 </dev/null
 	) &
 	echo $! >"$dir/$1/pid"
 	# Until then it is this script's own name that the process has, and the node would pass for one that has ended.

@@ -39,11 +39,15 @@ func (b *broker) width(topic string) int {
 	return n.(int) // it was created here
 }
 
+// brokerJava has heap and collector as Kafka's own start script has them. With those of the tests, which save memory, the broker stands still for 2 % of the
+// time, and that is everybody's 99th percentile.
+const brokerJava = "-Xms" + brokerHeap + " -XX:-UseSerialGC -XX:+UseG1GC"
+
 // startBroker starts a Kafka with its data below dir.
 func startBroker(ctx context.Context, root, dir string) (*broker, error) {
 	script := func(name string) *exec.Cmd {
 		cmd := exec.CommandContext(ctx, filepath.Join(root, "tests/broker/kafka.sh"), name)
-		cmd.Env = append(os.Environ(), "WEIR_BROKER_DIR="+dir, "WEIR_BROKER_NODES=1",
+		cmd.Env = append(os.Environ(), "WEIR_BROKER_DIR="+dir, "WEIR_BROKER_NODES=1", "WEIR_BROKER_JAVA="+brokerJava,
 			"WEIR_BROKER_HEAP="+brokerHeap, "WEIR_BROKER_JIT=4", "WEIR_BROKER_PROPERTIES=log.retention.check.interval.ms=1000")
 		cmd.Stderr = os.Stderr
 		return cmd

@@ -248,7 +248,7 @@ func (r *report) line(b *strings.Builder, system, weirs *row) {
 		runs += fmt.Sprintf(", %d void", system.void)
 	}
 	if len(system.good) > 0 && system.good[0].Done > 0 {
-		runs += fmt.Sprintf(", the first %.0f %% of the records", 100*system.good[0].Done)
+		runs += fmt.Sprintf(", the first %d %% of the records", int(100*system.good[0].Done))
 	}
 	if system.interval == 0 {
 		interval = "–"
