@@ -184,7 +184,7 @@ const looks = 10
 // (*AnotherInstanceError). It waits while another may be on its way there: it has got new identities and restores state.
 func (a *attempt) rival(ctx context.Context, times int) error {
 	taken, states, err := a.txns.TakenOver(ctx)
-	for end := time.Now().Add(watchMin); err == nil && mayBeTaking(taken, states) && time.Now().Before(end); {
+	for end := time.Now().Add(watchMin); err == nil && mayBeTaking(taken, states) && !a.job.stopping() && time.Now().Before(end); {
 		if err = sleep.For(ctx, lookAgain); err == nil {
 			taken, states, err = a.txns.TakenOver(ctx)
 		}

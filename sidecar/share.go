@@ -342,7 +342,7 @@ func (s *share) begin(first record.Identity) {
 // trigger injects a barrier.
 func (s *share) trigger(b record.Barrier) {
 	s.identities.set(b.Checkpoint+1, b.Next)
-	s.consumer.ExpectBarrier(time.Now().Add(s.job.settings.Checkpoint.Interval))
+	s.consumer.ExpectBarrier(time.Now().Add(s.job.settings.Checkpoint.Interval)) // wrong after one out of turn, which costs a linger
 	for _, i := range s.local {
 		s.subtasks[i].Trigger(b)
 		failpoint.Pass(failpoint.BarriersOut)

@@ -79,5 +79,6 @@ func (t *transactions) Abort(ctx context.Context, slot int, _ record.Identity) e
 	if err := t.Transactions.Abort(ctx, slot); err != nil {
 		return err
 	}
-	return t.AwaitEnd(ctx, slot)
+	t.AwaitEnd(ctx, slot)
+	return nil
 }

@@ -46,11 +46,16 @@ func (t *Transactions) Release(ctx context.Context, i int, id record.Identity) e
 	return t.repair(ctx, []*slot{s}, behind, func(record.Identity) bool { return true })
 }
 
-// AwaitEnd returns when Kafka has completed the transaction that Abort has ended. Unlike Release it takes no new identity, so it cannot disturb
-// whoever has taken the slot over meanwhile.
-func (t *Transactions) AwaitEnd(ctx context.Context, i int) error {
+// endsWithin bounds the wait for the markers of an abort.
+const endsWithin = 5 * time.Second
+
+// AwaitEnd returns when Kafka has completed the transaction that Abort has ended, or with a warning where that takes long: it is decided, and Kafka
+// goes on by itself. Unlike Release it takes no new identity, so it cannot disturb whoever has taken the slot over meanwhile.
+func (t *Transactions) AwaitEnd(ctx context.Context, i int) {
+	ctx, cancel := context.WithTimeout(ctx, endsWithin)
+	defer cancel()
 	s := &t.slots[i]
-	return kafka.Repeat(ctx, "wait for the markers of "+s.last.String(), func() error {
+	err := kafka.Repeat(ctx, "wait for the markers of "+s.last.String(), func() error {
 		var now TransactionState
 		if err := t.describe(ctx, s, &now); err != nil {
 			return err
@@ -60,6 +65,9 @@ func (t *Transactions) AwaitEnd(ctx context.Context, i int) error {
 		}
 		return nil
 	}, isUndecided)
+	if err != nil {
+		t.opts.Logger.Warn("an aborted transaction may show as open until the brokers have written its markers", "error", err)
+	}
 }
 
 // lastEpoch is the highest that Kafka hands out (Short.MAX_VALUE - 1); the next identity has another producer id, and with

@@ -106,10 +106,13 @@ func (c *Cluster) Exists(ctx context.Context, name string) (bool, error) {
 	return err == nil, err
 }
 
+// answersWithin is how long a question to all brokers waits for each.
+const answersWithin = 3 * time.Second
+
 // KnownToAll fails while one of the brokers says that there is no such topic: they learn of a new one each in its own time. One that does not answer
-// within a second is passed over.
+// in time is passed over.
 func (c *Cluster) KnownToAll(ctx context.Context, topic string) error {
-	ctx, cancel := context.WithTimeout(ctx, time.Second)
+	ctx, cancel := context.WithTimeout(ctx, answersWithin)
 	defer cancel()
 	var all errgroup.Group
 	for _, id := range c.BrokerIDs() {

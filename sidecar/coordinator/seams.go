@@ -38,7 +38,7 @@ type Transactions interface {
 	Commit(ctx context.Context, p barrier.Permit, manifest record.Blob, c Complete) error
 	// Release makes sure that nothing of the slot's last transaction is stuck, so that the slot may be used again.
 	Release(ctx context.Context, slot int, last record.Identity) error
-	// Abort ends an open transaction without effect, and returns when Kafka does not show it as open any more.
+	// Abort ends an open transaction without effect, and gives Kafka some seconds to write its markers.
 	Abort(ctx context.Context, slot int, open record.Identity) error
 }
 

@@ -78,10 +78,10 @@ func TestFault23TheQuorumIsLostAndBack(t *testing.T) {
 		for _, m := range gone {
 			b.must(m.Kill())
 		}
-		b.wait(time.Second) // what was decided before may still be committed
-		written := b.kafka.Offsets(b.Topics.Ledger)[0].High
+		b.wait(time.Second)                                 // what was decided before may still be committed
+		written := b.kafka.Offsets(b.Topics.Ledger)[0].High // with the witness of that, whenever readers get to see it
 		b.awaitNoneOpen()
-		b.wait(b.between(0, 2*time.Second))
+		b.wait(b.between(time.Second, 2*time.Second))
 		if b.progress.Load().Ledger > written {
 			t.Error("a checkpoint was committed by one instance of three")
 		}
