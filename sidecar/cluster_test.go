@@ -59,6 +59,15 @@ func newEnsemble(t *testing.T, e *kafkatest.Endpoint, n, subtasks int) *ensemble
 	return g
 }
 
+// steady is for tests that count on their leader: a machine that stalls for a moment does not depose it. Elections take seconds then.
+func (g *ensemble) steady() *ensemble {
+	for _, m := range g.members {
+		c := m.settings.Cluster
+		c.Heartbeat, c.Election, c.Lease = 2*time.Second, 2*time.Second, 2*time.Second
+	}
+	return g
+}
+
 func (m *instance) start() {
 	m.e.t.Helper()
 	job := sidecar.New(m.settings)
@@ -175,7 +184,7 @@ func acceptCluster(t *testing.T, e *kafkatest.Endpoint, subtasks int) {
 // TestAStopSaysWhatBecameOfTheWork: a worker leaves it to others, which one that has lost the others cannot.
 func TestAStopSaysWhatBecameOfTheWork(t *testing.T) {
 	t.Parallel()
-	g := newEnsemble(t, kafkatest.Fake(t).Endpoint, 3, 3)
+	g := newEnsemble(t, kafkatest.Fake(t).Endpoint, 3, 3).steady()
 	g.produce(100)
 	g.startAll()
 	g.awaitCopies()
@@ -187,6 +196,7 @@ func TestAStopSaysWhatBecameOfTheWork(t *testing.T) {
 	}
 	last := g.role(admin.RoleCoordinator) // as a worker it could still be elected, by the vote of a coordinator that ends
 	g.role(admin.RoleWorker).crash()
+	last.cluster("there is no leader", func(c admin.Cluster) bool { return c.Leader == "" })
 	g.e.Until("the last one knows that it is alone", func(context.Context) error {
 		if last.job.Status().Peers.Coordinates {
 			return errors.New("it coordinates the job")
@@ -203,7 +213,7 @@ func TestAStopSaysWhatBecameOfTheWork(t *testing.T) {
 func TestAStopLeavesTheWorkToOthersThoughOneIsLost(t *testing.T) {
 	t.Parallel()
 	fake := kafkatest.Fake(t)
-	g := newEnsemble(t, fake.Endpoint, 3, 3)
+	g := newEnsemble(t, fake.Endpoint, 3, 3).steady()
 	g.produce(100)
 	g.startAll()
 	g.awaitCopies()
@@ -378,7 +388,7 @@ func TestTheNextMayGo(t *testing.T) {
 // TestASpareIsReady when a checkpoint is committed since it is there, though it has no work.
 func TestASpareIsReady(t *testing.T) {
 	t.Parallel()
-	g := newEnsemble(t, kafkatest.Fake(t).Endpoint, 3, 3)
+	g := newEnsemble(t, kafkatest.Fake(t).Endpoint, 3, 3).steady()
 	for _, m := range g.members {
 		m.settings.Cluster.JoinAtOnce = false
 	}

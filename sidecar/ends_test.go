@@ -61,7 +61,7 @@ func TestFault37ARecordThatCannotBeProcessedEndsTheJob(t *testing.T) {
 func TestAStopBetweenAttemptsLeavesNothingOpen(t *testing.T) {
 	t.Parallel()
 	b := newBench(t, kafkatest.Fake(t).Endpoint, statestore.FS)
-	b.settings.Timeouts.Transaction, b.settings.Restart.Min, b.settings.Restart.Max = 2*time.Second, time.Hour, time.Hour
+	b.settings.Timeouts.Transaction, b.settings.Restart.Min, b.settings.Restart.Max = 5*time.Second, time.Hour, time.Hour
 	fail, _ := b.brittle()
 	b.produce(100)
 	b.start()

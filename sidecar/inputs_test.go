@@ -56,11 +56,20 @@ func TestAJobIsToldOfInputThatLeavesKafka(t *testing.T) {
 	b.awaitCopies()
 	b.savepoint("v1")
 	b.awaitInput("v1", admin.InputSafe)
+	b.awaitInput("", admin.InputSafe)
 	log.forget() // these records are as old as the others, which is told where they are looked at before the first checkpoint
 	fail()
 	b.produceOld(200)
 	b.awaitInput("", admin.InputNear)
 	b.awaitInput("v1", admin.InputNear)
+	b.e.Until("the job has read what is to be deleted", func(context.Context) error {
+		for _, p := range b.job.Status().Sources {
+			if p.Position < 50 {
+				return fmt.Errorf("%+v", p)
+			}
+		}
+		return nil
+	})
 	for p := range int32(4) {
 		if err := k.DeleteRecords(b.in, p, 50); err != nil {
 			t.Fatal(err)

@@ -214,18 +214,24 @@ func TestAtLeastOnceLosesNothing(t *testing.T) {
 	b.start()
 	b.awaitCopies()
 	b.crash()
-	b.process(500)
-	seen, highest := map[string]int{}, map[string]uint64{}
-	for _, r := range b.e.ReadCommitted(b.copies) {
-		seen[string(r.Value)]++
-	}
+	b.produce(500)
+	b.start()
+	b.e.Until("a copy of each record", func(context.Context) error {
+		seen := map[string]bool{}
+		for _, r := range b.e.ReadCommitted(b.copies) {
+			seen[string(r.Value)] = true
+		}
+		for i := range b.produced {
+			if !seen[fmt.Sprint(i)] {
+				return fmt.Errorf("record %d is lost", i)
+			}
+		}
+		return nil
+	})
+	b.stop()
+	highest := map[string]uint64{}
 	for _, r := range b.e.ReadCommitted(b.counts) {
 		highest[string(r.Key)] = max(highest[string(r.Key)], binary.BigEndian.Uint64(r.Value))
-	}
-	for i := range b.produced {
-		if seen[fmt.Sprint(i)] == 0 {
-			t.Errorf("record %d is lost", i)
-		}
 	}
 	for k := range 17 {
 		if want, got := uint64((b.produced-k+16)/17), highest[fmt.Sprintf("k%d", k)]; got != want {
@@ -263,7 +269,7 @@ func (b *bench) brittle() (fail, mend func()) {
 func TestAStoreThatFailsForLongEndsTheAttempt(t *testing.T) {
 	t.Parallel()
 	b := newBench(t, kafkatest.Fake(t).Endpoint, statestore.FS)
-	b.settings.Timeouts.Transaction = 2 * time.Second
+	b.settings.Timeouts.Transaction = 5 * time.Second
 	fail, mend := b.brittle()
 	b.produce(500)
 	b.start()

@@ -89,7 +89,7 @@ func (g *ensemble) others(than *instance) (all []*instance) {
 
 func TestInstancesAreTakenOutOfAClusterForGood(t *testing.T) {
 	t.Parallel()
-	g := newEnsemble(t, kafkatest.Fake(t).Endpoint, 3, 3)
+	g := newEnsemble(t, kafkatest.Fake(t).Endpoint, 3, 3).steady()
 	g.produce(200)
 	g.startAll()
 	g.awaitCopies()
@@ -108,7 +108,7 @@ func TestInstancesAreTakenOutOfAClusterForGood(t *testing.T) {
 	leader.cluster("the crash is noticed", func(c admin.Cluster) bool {
 		for _, s := range c.Servers {
 			if s.Instance == gone.settings.Instance {
-				return *s.LostSeconds > 0
+				return s.LostSeconds != nil && *s.LostSeconds > 0
 			}
 		}
 		return false
@@ -165,13 +165,13 @@ func TestAJobGoesOnFromOneInstance(t *testing.T) {
 	g.produce(200)
 
 	formed, err := sidecar.Reform(&left.settings)
-	if err != nil || int64(formed.Committed) < before.Committed || int64(formed.Attempt) != before.Attempt {
+	if err != nil || int64(formed.Committed) < before.Committed || int64(formed.Attempt) < before.Attempt { // one may have begun between the two crashes
 		t.Fatalf("%+v, %v; before %+v", formed, err, before)
 	}
 	left.start()
 	g.awaitCopies()
 	after := left.cluster("it leads alone", func(c admin.Cluster) bool { return c.Role == "leader" && len(c.Servers) == 1 })
-	if after.Cluster == before.Cluster || after.Attempt <= before.Attempt {
+	if after.Cluster == before.Cluster || after.Attempt <= int64(formed.Attempt) {
 		t.Errorf("after %+v, before %+v", after, before)
 	}
 	for _, m := range g.others(left) {

@@ -10,6 +10,7 @@ import (
 	"strings"
 	"syscall"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"github.com/weirstream/weir/admin"
@@ -61,13 +62,15 @@ func TestAFullStoreIsTriedAgain(t *testing.T) {
 
 // TestAWriteWithALimitIsGivenUp, for another instance may reach the store: that needs an error, and it is not one for good.
 func TestAWriteWithALimitIsGivenUp(t *testing.T) {
-	w, _ := newStoreWrites()
-	w.limit = time.Millisecond
-	var failed *StoreError
-	err := w.write(t.Context(), "state", func(context.Context) error { return syscall.EIO })
-	if !errors.As(err, &failed) || failed.Final() || failed.Tries < 2 || causeOf(err) != admin.CauseStore {
-		t.Errorf("%v", err)
-	}
+	synctest.Test(t, func(t *testing.T) {
+		w, _ := newStoreWrites()
+		w.limit = time.Millisecond
+		var failed *StoreError
+		err := w.write(t.Context(), "state", func(context.Context) error { return syscall.EIO })
+		if !errors.As(err, &failed) || failed.Final() || failed.Tries < 2 || causeOf(err) != admin.CauseStore {
+			t.Errorf("%v", err)
+		}
+	})
 }
 
 // TestAFullStateFolderIsNotTheStore: who frees space in the wrong place waits for nothing.
