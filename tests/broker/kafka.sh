@@ -178,7 +178,6 @@ properties() { # node
 		background.threads=2
 		num.recovery.threads.per.data.dir=2
 		log.cleaner.dedupe.buffer.size=20000000
-		file.delete.delay.ms=1000
 		${WEIR_BROKER_PROPERTIES:-}
 	P
 }

@@ -26,6 +26,8 @@ type broker struct {
 	addr   string
 	pid    int
 	client *kgo.Client
+	// data has a folder for each partition.
+	data string
 	// guard wipes the broker once its input ends, with this process or before.
 	guard      *exec.Cmd
 	guardInput io.Closer
@@ -48,11 +50,11 @@ func startBroker(ctx context.Context, root, dir string) (*broker, error) {
 	script := func(name string) *exec.Cmd {
 		cmd := exec.CommandContext(ctx, filepath.Join(root, "tests/broker/kafka.sh"), name)
 		cmd.Env = append(os.Environ(), "WEIR_BROKER_DIR="+dir, "WEIR_BROKER_NODES=1", "WEIR_BROKER_JAVA="+brokerJava,
-			"WEIR_BROKER_HEAP="+brokerHeap, "WEIR_BROKER_JIT=4", "WEIR_BROKER_PROPERTIES=log.retention.check.interval.ms=1000")
+			"WEIR_BROKER_HEAP="+brokerHeap, "WEIR_BROKER_JIT=4", "WEIR_BROKER_PROPERTIES=log.retention.check.interval.ms=1000\nlog.segment.delete.delay.ms=500")
 		cmd.Stderr = os.Stderr
 		return cmd
 	}
-	b := &broker{guard: script("guard")}
+	b := &broker{data: filepath.Join(dir, "1", "data"), guard: script("guard")}
 	b.guard.Cancel = func() error { return nil } // its input ends anyway, and then it has work to do
 	b.guard.SysProcAttr = &syscall.SysProcAttr{Setsid: true}
 	var err error
@@ -121,7 +123,7 @@ func (b *broker) create(ctx context.Context, topic string, partitions int, setti
 	return fmt.Errorf("create topic %s: %w", topic, err)
 }
 
-// remove deletes all topics whose names begin with prefix.
+// remove deletes all topics whose names begin with prefix, and waits until their files are gone: the next run may need the room, and is not to pay for that.
 func (b *broker) remove(ctx context.Context, prefix string) error {
 	ctx, cancel := context.WithTimeout(ctx, patience)
 	defer cancel()
@@ -147,7 +149,14 @@ func (b *broker) remove(ctx context.Context, prefix string) error {
 	for _, t := range resp.Topics {
 		err = errors.Join(err, kerr.ErrorForCode(t.ErrorCode))
 	}
-	return err
+	for err == nil {
+		var left []string
+		if left, err = filepath.Glob(filepath.Join(b.data, prefix+"*")); len(left) == 0 && err == nil {
+			return nil
+		}
+		err = errors.Join(err, sleep.For(ctx, 50*time.Millisecond))
+	}
+	return fmt.Errorf("delete topics %s*: %w", prefix, err)
 }
 
 // committed are the offsets of a topic's partitions up to which a read_committed reader gets.

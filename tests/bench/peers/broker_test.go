@@ -1,7 +1,12 @@
 package main
 
 import (
+	"context"
+	"errors"
+	"os"
+	"path/filepath"
 	"testing"
+	"time"
 
 	"github.com/twmb/franz-go/pkg/kfake"
 	"github.com/twmb/franz-go/pkg/kgo"
@@ -45,5 +50,18 @@ func TestInputIsAPerfectCopy(t *testing.T) {
 	}
 	if _, err := b.committed(t.Context(), "peers-in"); err == nil {
 		t.Error("the topic is still there")
+	}
+}
+
+func TestATopicIsRemovedWhenItsFilesAre(t *testing.T) {
+	b := fakeBroker(t, "gone", "stays")
+	b.data = t.TempDir()
+	if err := errors.Join(os.Mkdir(filepath.Join(b.data, "stays-0.1-delete"), 0o755), b.remove(t.Context(), "gone")); err != nil {
+		t.Fatal(err)
+	}
+	ctx, cancel := context.WithTimeout(t.Context(), 300*time.Millisecond)
+	defer cancel()
+	if err := b.remove(ctx, "stays"); err == nil {
+		t.Error("a topic is removed whose folder is there")
 	}
 }
