@@ -5,7 +5,6 @@ import (
 	"net/http"
 	"net/http/httptest"
 	"testing"
-	"time"
 )
 
 // TestCheckpoints reads what the systems say of their checkpoints.
@@ -29,12 +28,6 @@ func TestCheckpoints(t *testing.T) {
 		}
 		if mean := got.mean(checkpoints{n: 2, seconds: 1}); mean != 0.2 {
 			t.Errorf("%s: a mean of %v", s.name, mean)
-		}
-		for before, enough := range map[float64]bool{2: true, 3: false} {
-			g := &growth{cell: cell{workload: workload{keys: 100, records: 160}, system: s}, job: job{port: port}, from: checkpoints{n: before}}
-			if g.measured(t.Context(), time.Second) || g.measured(t.Context(), time.Minute) != enough || !g.measured(t.Context(), mostChanges) {
-				t.Errorf("%s: changes end at the wrong time with %v checkpoints", s.name, got.n-before)
-			}
 		}
 	}
 }

@@ -79,7 +79,7 @@ func (g *growth) send(ctx context.Context) (err error) {
 	each := max(1, g.keys/100/steps)
 	ticks := time.NewTicker(time.Second / steps)
 	defer ticks.Stop()
-	for began := time.Now(); g.written < g.cell.records && !g.measured(ctx, time.Since(began)); {
+	for end := time.Now().Add(g.changes()); g.written < g.cell.records && time.Now().Before(end); {
 		<-ticks.C
 		// Results come once in an interval. Whoever is seconds behind that is given nothing for a moment.
 		behind := each * steps * int64(3+2*g.interval/time.Second)
@@ -91,22 +91,6 @@ func (g *growth) send(ctx context.Context) (err error) {
 	g.to, err = g.checkpoints(ctx)
 	g.over.Store(g.written < g.cell.records) // it does not keep up, and what is left tells nothing more
 	return errors.Join(err, g.client.Flush(ctx))
-}
-
-// Changes go on beyond their time until a system has completed leastCheckpoints, for mostChanges at most. Flink tells only the mean of all since its start,
-// in whole milliseconds, which says nothing about one or two.
-const (
-	leastCheckpoints = 10
-	mostChanges      = 4 * time.Minute
-)
-
-// measured says that changes have come for long enough. Where the system does not answer, the reading that follows tells.
-func (g *growth) measured(ctx context.Context, lasted time.Duration) bool {
-	if lasted < g.changes() {
-		return false
-	}
-	now, err := g.checkpoints(ctx)
-	return err != nil || now.n == 0 || now.n >= g.from.n+leastCheckpoints || lasted >= mostChanges
 }
 
 func (g *growth) write(ctx context.Context, n int64) {
