@@ -17,6 +17,7 @@ type growth struct {
 	*bench
 	cell
 	job
+	running *process
 	records *input
 	client  *kgo.Client
 	written int64
@@ -44,7 +45,7 @@ func (b *bench) grown(ctx context.Context, c cell, j job, r *result) error {
 	if err != nil {
 		return err
 	}
-	g, sent := &growth{bench: b, cell: c, job: j, records: newInput(c.workload), client: client}, make(chan error, 1)
+	g, sent := &growth{bench: b, cell: c, job: j, running: p, records: newInput(c.workload), client: client}, make(chan error, 1)
 	both, stop := context.WithCancelCause(ctx)
 	defer stop(nil)
 	go func() {
@@ -70,6 +71,10 @@ func (g *growth) send(ctx context.Context) (err error) {
 		}
 	}
 	if err := g.caughtUp(ctx, 0); err != nil {
+		return err
+	}
+	// RocksDB has much left to compact by now, and holds writes back for that. It is a cost of building the state, not of changing it.
+	if err := g.running.awaitRest(ctx, 5*time.Second); err != nil {
 		return err
 	}
 	if g.from, err = g.checkpoints(ctx); err != nil {

@@ -54,6 +54,27 @@ func (p *process) during(ctx context.Context, work func(context.Context) error) 
 	return work(ctx)
 }
 
+// resting is the share of a core that a process without input stays below, checkpoints included.
+const resting = 0.3
+
+// awaitRest returns when the process has rested for so long.
+func (p *process) awaitRest(ctx context.Context, span time.Duration) error {
+	return awaitBelow(ctx, span, resting, func() float64 {
+		seconds, _ := used(p.cmd.Process.Pid)
+		return seconds
+	})
+}
+
+// awaitBelow returns when a counter has grown by less than rate in each second of a span.
+func awaitBelow(ctx context.Context, span time.Duration, rate float64, counter func() float64) error {
+	for {
+		before := counter()
+		if err := sleep.For(ctx, span); err != nil || counter()-before < rate*span.Seconds() {
+			return err
+		}
+	}
+}
+
 // end kills the process, for what counts is committed, and adds what it said to a fault.
 func (p *process) end(fault error) error {
 	_ = p.cmd.Process.Kill() // it may have ended by itself

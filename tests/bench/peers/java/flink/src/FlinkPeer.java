@@ -217,8 +217,6 @@ public final class FlinkPeer {
         c.setString("state.backend.type", memory ? "hashmap" : "rocksdb");
         c.setString("state.backend.rocksdb.localdir", dir + "/rocksdb");
         c.setString("state.backend.rocksdb.use-bloom-filter", "true");
-        // With a large state, whole indexes and filters push each other out of the cache.
-        if (a.get("work").equals("keep")) c.setString("state.backend.rocksdb.memory.partitioned-index-filters", "true");
         c.setString("taskmanager.memory.managed.size", memory ? "16m" : System.getProperty("cache"));
         c.setString("io.tmp.dirs", dir + "/tmp");
         c.setString("pipeline.object-reuse", "true");
