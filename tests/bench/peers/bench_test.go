@@ -7,7 +7,7 @@ import (
 
 // TestGoingOn cuts a workload off after each of its runs, and finds all the others still to be done, once each.
 func TestGoingOn(t *testing.T) {
-	w := workload{work: copying, id: "1", intervals: []time.Duration{time.Second, 100 * time.Millisecond}, systems: []system{weir, flink, flink.small()}}
+	w := workload{work: copying, id: "1", intervals: []time.Duration{time.Second, 100 * time.Millisecond}, systems: []system{weir, flink, flink.within(256)}}
 	o, about := options{repeat: 2}, session{Workload: "1", Records: 7}
 	whole := o.missing(w, nil)
 	if len(whole) != 8 { // Weir four times, Flink again at the first interval alone, the small one once

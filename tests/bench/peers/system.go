@@ -54,15 +54,9 @@ var (
 
 const usualHeap = "2g"
 
-// small is the system with a small heap: a JVM takes what it is given, so its memory says something only there.
-func (s system) small() system {
-	s.name, s.heap, s.once = s.name+", 256 MB heap", "256m", true
-	return s
-}
-
-// large is the system with the heap that it needs for 10M keys.
-func (s system) large() system {
-	s.name, s.heap = s.name+", 5 GB heap", "5g"
+// within is the system with a heap of so many megabytes: a JVM takes what it is given, so its memory says something only with a small one.
+func (s system) within(mb int) system {
+	s.name, s.heap, s.once = fmt.Sprintf("%s, %d MB heap", s.name, mb), fmt.Sprint(mb, "m"), true
 	return s
 }
 

@@ -247,7 +247,7 @@ func (r *report) line(b *strings.Builder, system, weirs *row) {
 	if system.void > 0 {
 		runs += fmt.Sprintf(", %d void", system.void)
 	}
-	if len(system.good) > 0 && system.good[0].Done > 0 {
+	if len(system.good) > 0 && system.good[0].Done > 0 && system.good[0].Done < 1 {
 		runs += fmt.Sprintf(", the first %d %% of the records", int(100*system.good[0].Done))
 	}
 	if system.interval == 0 {

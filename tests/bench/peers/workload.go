@@ -72,11 +72,14 @@ func workloads() []workload {
 	return append([]workload{
 		{work: copying, id: "0", title: "the broker alone", records: 5_000_000, keys: 1_000_000},
 		{work: copying, id: "1", title: "pass-through", records: 20_000_000, keys: 1_000_000, intervals: []time.Duration{long, short},
-			systems: []system{weir, bare, franz, flink, streams, flink.small(), streams.small()}},
+			systems: []system{weir, bare, franz, flink, streams, flink.within(256), streams.within(256)}},
 		{work: counting, id: "2", title: "count by key, 1M keys", records: 5_000_000, keys: 1_000_000, intervals: []time.Duration{long, short},
-			systems: []system{weir, bare, plain, flinkMemory, flinkRocks, streamsMemory, streamsRocks, flinkRocks.small(), streamsRocks.small()}},
+			systems: []system{
+				weir, bare, plain, flinkMemory, flinkRocks, streamsMemory, streamsRocks,
+				flinkMemory.within(512), flinkMemory.within(256), flinkRocks.within(256), streamsMemory.within(256), streamsRocks.within(256), streamsRocks.within(96),
+			}},
 		{work: counting, id: "2-10m", title: "count by key, 10M keys", records: 10_000_000, keys: 10_000_000, intervals: []time.Duration{long}, once: true,
-			systems: []system{weir, plain, flinkMemory.large(), flinkRocks, streamsRocks}},
+			systems: []system{weir, plain, flinkMemory.within(5120), flinkMemory.within(1792), flinkRocks, streamsRocks}},
 		{work: copying, id: "1-rare", title: "pass-through, a commit in ten seconds", records: 70_000_000, keys: 1_000_000, once: true,
 			intervals: []time.Duration{10 * long}, systems: []system{weir, franz, flink, streams}},
 		{work: counting, id: "2-rare", title: "count by key, a commit in ten seconds", records: 60_000_000, keys: 1_000_000, once: true,
