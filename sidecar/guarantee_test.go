@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"testing"
+	"time"
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 
@@ -61,6 +62,10 @@ func TestAPreparedCheckpointIsCommittedAlsoByAtLeastOnce(t *testing.T) {
 	b.check()
 }
 
+// watchful is an interval for an instance that is to find another one at work. It looks for two intervals and ends at the first sign, so that a
+// machine that stalls does not make the other one look dead.
+const watchful = 5 * time.Second
+
 // TestASecondInstanceWithoutTransactions is refused as well, and there is no taking over where nothing would fence the first.
 func TestASecondInstanceWithoutTransactions(t *testing.T) {
 	t.Parallel()
@@ -76,6 +81,7 @@ func TestASecondInstanceWithoutTransactions(t *testing.T) {
 	})
 	second := *b
 	second.settings.Instance, second.settings.State.Dir = "second", t.TempDir()
+	second.settings.Checkpoint.Interval = watchful
 	for _, second.settings.TakeOver = range []bool{false, true} {
 		second.start()
 		var other *sidecar.AnotherInstanceError
@@ -84,6 +90,7 @@ func TestASecondInstanceWithoutTransactions(t *testing.T) {
 		}
 	}
 	b.stop()
+	second.settings.Checkpoint.Interval = b.settings.Checkpoint.Interval
 	second.produce(100)
 	second.start()
 	second.running()
@@ -183,6 +190,7 @@ func TestASecondInstanceThatSeesNoWitness(t *testing.T) {
 	b.awaitCopies()
 	second := *b
 	second.settings.Instance, second.settings.State.Dir, second.settings.Ledger = "second", t.TempDir(), b.settings.Ledger+"-2"
+	second.settings.Checkpoint.Interval = watchful
 	second.start()
 	var other *sidecar.AnotherInstanceError
 	if err := <-second.done; !errors.As(err, &other) {
