@@ -220,6 +220,7 @@ func (b *bench) preloaded(ctx context.Context, c cell, j job, r *result) error {
 		return err
 	}
 	w, err := b.watch(ctx, p, c, j)
+	r.Checkpoint = w.taken.mean(checkpoints{})
 	return b.conclude(ctx, c, j, r, w, p.end(err))
 }
 
@@ -243,6 +244,11 @@ func (b *bench) conclude(ctx context.Context, c cell, j job, r *result, w watche
 	}
 	if err := b.judge(ctx, j.out, o); err != nil {
 		return err
+	}
+	for i := 1; i < c.sinks; i++ {
+		if err := b.judge(ctx, j.more(i), newOracle(c.workload)); err != nil {
+			return fmt.Errorf("sink %d: %w", i+1, err)
+		}
 	}
 	if w.cut && len(w.moments) > 0 {
 		r.Done = float64(w.moments[len(w.moments)-1].committed) / float64(c.records)

@@ -22,14 +22,14 @@ func (c checkpoints) mean(before checkpoints) float64 {
 }
 
 // checkpoints asks the system. Kafka Streams has none.
-func (g *growth) checkpoints(ctx context.Context) (c checkpoints, err error) {
-	switch g.program {
+func (j job) checkpoints(ctx context.Context, of program) (c checkpoints, err error) {
+	switch of {
 	case runsWeir:
-		text, err := g.get(ctx, "/metrics")
+		text, err := j.get(ctx, "/metrics")
 		c.n, c.seconds = metric(text, `duration_seconds_count{phase="total"}`), metric(text, `duration_seconds_sum{phase="total"}`)
 		return c, err
 	case runsFlink:
-		return g.ofFlink(ctx)
+		return j.ofFlink(ctx)
 	}
 	return c, nil
 }
@@ -42,9 +42,9 @@ func metric(text []byte, name string) float64 {
 	return v
 }
 
-func (g *growth) ofFlink(ctx context.Context) (c checkpoints, err error) {
+func (j job) ofFlink(ctx context.Context) (c checkpoints, err error) {
 	var all struct{ Jobs []struct{ ID string } }
-	text, err := g.get(ctx, "/jobs")
+	text, err := j.get(ctx, "/jobs")
 	if err == nil {
 		err = json.Unmarshal(text, &all)
 	}
@@ -57,15 +57,17 @@ func (g *growth) ofFlink(ctx context.Context) (c checkpoints, err error) {
 			Duration struct{ Avg float64 } `json:"end_to_end_duration"`
 		}
 	}
-	if text, err = g.get(ctx, "/jobs/"+all.Jobs[0].ID+"/checkpoints"); err == nil {
+	if text, err = j.get(ctx, "/jobs/"+all.Jobs[0].ID+"/checkpoints"); err == nil {
 		err = json.Unmarshal(text, &stats)
 	}
 	return checkpoints{stats.Counts.Completed, stats.Counts.Completed * stats.Summary.Duration.Avg / 1000}, err
 }
 
 // get asks the system over HTTP.
-func (g *growth) get(ctx context.Context, path string) ([]byte, error) {
-	req, err := http.NewRequestWithContext(ctx, http.MethodGet, fmt.Sprintf("http://127.0.0.1:%d%s", g.port, path), http.NoBody)
+func (j job) get(ctx context.Context, path string) ([]byte, error) {
+	ctx, cancel := context.WithTimeout(ctx, patience)
+	defer cancel()
+	req, err := http.NewRequestWithContext(ctx, http.MethodGet, fmt.Sprintf("http://127.0.0.1:%d%s", j.port, path), http.NoBody)
 	if err != nil {
 		return nil, err
 	}

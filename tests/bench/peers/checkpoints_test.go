@@ -22,7 +22,7 @@ func TestCheckpoints(t *testing.T) {
 	defer server.Close()
 	port := server.Listener.Addr().(*net.TCPAddr).Port
 	for _, s := range []system{weir, flink} {
-		got, err := (&growth{cell: cell{system: s}, job: job{port: port}}).checkpoints(t.Context())
+		got, err := job{port: port}.checkpoints(t.Context(), s.program)
 		if err != nil || got != (checkpoints{n: 12, seconds: 3}) {
 			t.Errorf("%s: %+v, %v", s.name, got, err)
 		}

@@ -24,7 +24,7 @@ func (b *broker) producer(topic string, compression kgo.CompressionCodec) (*kgo.
 // fill writes the input of a workload.
 func (b *broker) fill(ctx context.Context, topic string, w workload) error {
 	compression := kgo.NoCompression()
-	if w.shared {
+	if w.lz4 {
 		compression = kgo.Lz4Compression()
 	}
 	client, err := b.producer(topic, compression)

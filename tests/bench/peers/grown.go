@@ -77,7 +77,7 @@ func (g *growth) send(ctx context.Context) (err error) {
 	if err := g.running.awaitRest(ctx, 5*time.Second); err != nil {
 		return err
 	}
-	if g.from, err = g.checkpoints(ctx); err != nil {
+	if g.from, err = g.checkpoints(ctx, g.program); err != nil {
 		return err
 	}
 	const steps = 10
@@ -93,7 +93,7 @@ func (g *growth) send(ctx context.Context) (err error) {
 		}
 		g.write(ctx, min(each, g.cell.records-g.written))
 	}
-	g.to, err = g.checkpoints(ctx)
+	g.to, err = g.checkpoints(ctx, g.program)
 	g.over.Store(g.written < g.cell.records) // it does not keep up, and what is left tells nothing more
 	return errors.Join(err, g.client.Flush(ctx))
 }

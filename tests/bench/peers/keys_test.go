@@ -16,3 +16,15 @@ func TestSkew(t *testing.T) {
 		t.Errorf("the most frequent key came %d times of 100000, and there were %d keys of 1000", most, len(seen))
 	}
 }
+
+// TestAFullStateHasAllKeys before costs count.
+func TestAFullStateHasAllKeys(t *testing.T) {
+	w := workload{keys: 1000, records: 2000, full: true}
+	d, seen := newDraw(w), map[uint64]bool{}
+	for range w.start() {
+		seen[d.next()] = true
+	}
+	if len(seen) != 1000 {
+		t.Errorf("%d keys of 1000", len(seen))
+	}
+}

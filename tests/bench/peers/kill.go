@@ -24,8 +24,9 @@ type killing struct {
 	usual time.Duration
 	// after is the time from a result to the kill. Results come right behind a commit, when there is least to be done again.
 	after time.Duration
-	kill  func()
-	at    time.Time
+	// aim finds the victim, which must not count as time without it.
+	aim, kill func()
+	at        time.Time
 	// fresh is when the record was due whose result came last, by partition.
 	fresh [partitions]time.Time
 	back  [partitions]time.Duration
@@ -35,7 +36,9 @@ func (k *killing) take(partition int32, due, now time.Time) {
 	if k.at.IsZero() {
 		k.fresh[partition] = due
 		if !slices.ContainsFunc(k.fresh[:], func(t time.Time) bool { return now.Sub(t) > k.usual }) {
-			time.Sleep(k.after)
+			later := time.After(k.after)
+			k.aim()
+			<-later
 			k.at = time.Now()
 			k.kill()
 		}
@@ -58,8 +61,9 @@ func (k *killing) outage() (outage, error) {
 type members struct {
 	*bench
 	cell
-	jobs []job
-	all  []*process
+	jobs   []job
+	all    []*process
+	victim int
 }
 
 // join starts all processes, each with a folder of its own.
@@ -89,9 +93,27 @@ func (m *members) join(ctx context.Context, j job) error {
 	return nil
 }
 
-// lose kills the first process. One that is alone comes back at once.
+// aim chooses the victim by its role, where instances have roles. Otherwise it is the first one.
+func (m *members) aim(ctx context.Context) error {
+	if m.program != runsWeir || m.instances == 1 {
+		return nil
+	}
+	for i, j := range m.jobs {
+		text, err := j.get(ctx, "/metrics")
+		if err != nil {
+			return err
+		}
+		if coordinates := metric(text, "\nweir_cluster_coordinator") == 1; coordinates != m.follower {
+			m.victim = i
+			return nil
+		}
+	}
+	return errors.New("no instance has the role of the victim")
+}
+
+// lose kills the victim. One that is alone comes back at once.
 func (m *members) lose(ctx context.Context) error {
-	_ = m.all[0].end(nil)
+	_ = m.all[m.victim].end(nil)
 	if m.instances > 1 {
 		return nil
 	}
@@ -111,10 +133,11 @@ func (b *bench) killed(ctx context.Context, c cell, j job, r *result) error {
 	m := &members{bench: b, cell: c}
 	err := m.join(ctx, j)
 	if err == nil {
-		var lost error
-		k := &killing{usual: time.Second + 2*c.interval, after: c.interval / 2, kill: func() { lost = m.lose(ctx) }}
+		var missed, lost error
+		k := &killing{usual: time.Second + 2*c.interval, after: c.interval / 2}
+		k.aim, k.kill = func() { missed = m.aim(ctx) }, func() { lost = m.lose(ctx) }
 		err = newStream(c.workload, k.take).flow(ctx, j)
-		if err = errors.Join(err, lost); err == nil {
+		if err = errors.Join(err, missed, lost); err == nil {
 			r.outage, err = k.outage()
 		}
 	}

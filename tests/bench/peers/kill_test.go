@@ -1,6 +1,10 @@
 package main
 
 import (
+	"fmt"
+	"net"
+	"net/http"
+	"net/http/httptest"
 	"os"
 	"path/filepath"
 	"testing"
@@ -12,7 +16,7 @@ import (
 func TestOutage(t *testing.T) {
 	begin, kills := time.Now(), 0
 	at := func(s float64) time.Time { return begin.Add(time.Duration(s * float64(time.Second))) }
-	k := &killing{usual: time.Second, kill: func() { kills++ }}
+	k := &killing{usual: time.Second, aim: func() {}, kill: func() { kills++ }}
 	killed := 0.0
 	for s := 1.0; s < 40; s += 0.1 {
 		for p := range int32(partitions) {
@@ -58,5 +62,25 @@ func TestLastCheckpoint(t *testing.T) {
 	}
 	if last := lastCheckpoint(store); last != filepath.Join(store, "7a/chk-10") {
 		t.Errorf("%s is the last one", last)
+	}
+}
+
+// TestTheVictimHasItsRole whichever instance coordinates.
+func TestTheVictimHasItsRole(t *testing.T) {
+	for _, roles := range [][]int{{1, 0, 0}, {0, 0, 1}} {
+		var jobs []job
+		for _, role := range roles {
+			server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
+				_, _ = fmt.Fprintf(w, "# TYPE weir_cluster_coordinator gauge\nweir_cluster_coordinator %d\n", role)
+			}))
+			t.Cleanup(server.Close)
+			jobs = append(jobs, job{port: server.Listener.Addr().(*net.TCPAddr).Port})
+		}
+		for want, s := range []system{weir.of(3).following(), weir.of(3)} {
+			m := &members{cell: cell{system: s}, jobs: jobs}
+			if err := m.aim(t.Context()); err != nil || roles[m.victim] != want {
+				t.Errorf("%s: instance %d of %v, %v", s.name, m.victim, roles, err)
+			}
+		}
 	}
 }

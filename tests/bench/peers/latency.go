@@ -83,6 +83,6 @@ func (b *bench) paced(ctx context.Context, c cell, j job, r *result) error {
 		return err
 	}
 	r.P50, r.P99, r.P999 = l.quantiles()
-	r.Behind = l.grow()
+	r.Behind, r.Interval = l.grow(), s.between.Seconds()*1000
 	return nil
 }

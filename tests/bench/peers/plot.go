@@ -49,9 +49,9 @@ func (r *report) plot(file string) error {
 		}
 	}
 	if r.paced() {
-		return lines(file, r.columns()[1], rows)
+		return lines(file, r.possible()[1], rows)
 	}
-	return bars(file, r.columns()[0], rows)
+	return bars(file, r.possible()[0], rows)
 }
 
 // bars has one for each row, with the least and the most as a thin line.

@@ -22,6 +22,8 @@ type receiver struct {
 	records []record.Record
 	// seen is how many results have come.
 	seen int64
+	// markers is how many transactions have ended in the first partition.
+	markers int
 }
 
 func newReceiver(from endpoint, w workload) *receiver {
@@ -61,6 +63,9 @@ func (r *receiver) read(p *wire.Fetched, take func([]record.Record)) error {
 			return err
 		}
 		data, r.next.Partitions[p.Partition].Offset = rest, batch.LastOffset+1
+		if batch.Control && p.Partition == 0 {
+			r.markers++
+		}
 		if !r.filter.Accept(&batch) {
 			continue
 		}

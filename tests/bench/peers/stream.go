@@ -23,6 +23,8 @@ type stream struct {
 	numbers map[keyCount]int64
 	// late is by how much the sender was behind at worst, with records that count. It may be read after flow.
 	late time.Duration
+	// between is the mean time between two commits, with records that count. It may be read after flow.
+	between time.Duration
 	// each is called by one goroutine for the timed results of records that count, with the time at which the record was to be sent.
 	each func(partition int32, due, now time.Time)
 }
@@ -69,8 +71,18 @@ func (s *stream) flow(ctx context.Context, j job) error {
 	s.begin = time.Now()
 	g, ctx := errgroup.WithContext(ctx)
 	g.Go(func() error { return s.send(ctx, in) })
-	g.Go(func() error { return out.receive(ctx, s.records, s.take) })
+	g.Go(func() error { return s.receive(ctx, out) })
 	return g.Wait()
+}
+
+func (s *stream) receive(ctx context.Context, out *receiver) error {
+	if err := out.receive(ctx, s.settles(), s.take); err != nil {
+		return err
+	}
+	from, markers := time.Now(), out.markers
+	err := out.receive(ctx, s.records, s.take)
+	s.between = time.Since(from) / time.Duration(max(1, out.markers-markers))
+	return err
 }
 
 // send writes what is due whenever the first of that has lingered, and without a pause while it is behind.

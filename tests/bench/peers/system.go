@@ -1,6 +1,7 @@
 package main
 
 import (
+	"cmp"
 	"fmt"
 	"os"
 	"path/filepath"
@@ -19,6 +20,10 @@ type system struct {
 	heap string
 	// instances are the processes of which one is killed. One that is alone is started again.
 	instances int
+	// follower has an instance of Weir killed that does not coordinate, instead of the one that does.
+	follower bool
+	// tables is Weir's memory for state in bytes, where that is not its default.
+	tables int64
 	// settings go to the end of the command line.
 	settings []string
 	// once is for a system that runs at the first interval, in the first turn.
@@ -57,6 +62,18 @@ const usualHeap = "2g"
 // within is the system with a heap of so many megabytes: a JVM takes what it is given, so its memory says something only with a small one.
 func (s system) within(mb int) system {
 	s.name, s.heap, s.once = fmt.Sprintf("%s, %d MB heap", s.name, mb), fmt.Sprint(mb, "m"), true
+	return s
+}
+
+// caching is Weir with so many mebibytes for its tables.
+func (s system) caching(mib int64) system {
+	s.name, s.tables = fmt.Sprintf("%s, %d MiB for state", s.name, mib), mib<<20
+	return s
+}
+
+// following is Weir when it loses another instance than its coordinator.
+func (s system) following() system {
+	s.name, s.follower = s.name+", a follower", true
 	return s
 }
 
@@ -177,15 +194,15 @@ func (b *built) words(c cell, j job) ([]string, error) {
 	case runsWeir:
 		file, err := j.pipeline(c)
 		args := []string{b.runs, "run", file}
-		if c.work == keeping {
-			args = append([]string{"env", fmt.Sprint("WEIR__STATE__CACHE=", c.cache())}, args...)
+		if c.work == keeping || c.tables > 0 {
+			args = append([]string{"env", fmt.Sprint("WEIR__STATE__CACHE=", cmp.Or(c.tables, c.cache()))}, args...)
 		}
 		return args, err
 	case runsLimit:
 		return []string{b.limit, string(c.work), "-brokers", j.broker, "-topic", j.in, "-to", j.out, "-records", fmt.Sprint(c.records)}, nil
 	case runsFranz:
 		return []string{b.franz, "-brokers", j.broker, "-in", j.in, "-out", j.out, "-app", j.app, "-instance", fmt.Sprint(j.instance),
-			"-interval", c.interval.String(), fmt.Sprint("-lz4=", c.shared)}, nil
+			"-interval", c.interval.String(), fmt.Sprint("-lz4=", c.lz4)}, nil
 	case runsPlain:
 		return []string{b.plain, "-brokers", j.broker, "-in", j.in, "-out", j.out, "-app", j.app, "-dir", filepath.Join(j.dir, "state"),
 			"-cache", fmt.Sprint(c.cache()), "-interval", c.interval.String()}, nil

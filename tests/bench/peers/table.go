@@ -17,12 +17,25 @@ type column struct {
 	better int
 }
 
-// columns are those of a workload.
-func (s session) columns() []column {
+var intervalSeen = column{"interval seen, ms", func(r result) float64 { return r.Interval }, 0, 0}
+
+// held is how much longer than asked an interval may be.
+const held = 1.1
+
+// columns are the first one of a workload, and those for which any run has a figure.
+func (r *report) columns() []column {
+	all := r.possible()
+	return append(all[:1], slices.DeleteFunc(all[1:], func(c column) bool {
+		return !slices.ContainsFunc(r.results, func(one result) bool { return c.of(one) != 0 })
+	})...)
+}
+
+// possible are the columns of a workload.
+func (s session) possible() []column {
 	cpu := column{"CPU µs per record", func(r result) float64 { return r.CPU }, 2, -1}
 	broker := column{"broker's CPU µs", func(r result) float64 { return r.BrokerCPU }, 2, -1}
 	rate := column{"1000 records/s", func(r result) float64 { return r.Rate / 1000 }, 0, 1}
-	interval := column{"interval seen, ms", func(r result) float64 { return r.Interval }, 0, 0}
+	checkpoint := column{"a checkpoint takes, s", func(r result) float64 { return r.Checkpoint }, 2, -1}
 	memory := column{"peak MB", func(r result) float64 { return r.PeakMB }, 0, -1}
 	others := column{"cores busy otherwise", func(r result) float64 { return r.Others }, 1, 0}
 	if s.scales() {
@@ -40,8 +53,7 @@ func (s session) columns() []column {
 		return []column{
 			cpu, broker,
 			{"bytes stored for each that changed", func(r result) float64 { return r.Durable / (8 + largeBytes) }, 2, -1},
-			{"a checkpoint takes, s", func(r result) float64 { return r.Checkpoint }, 2, -1},
-			memory, rate, interval, others,
+			checkpoint, memory, rate, intervalSeen, others,
 		}
 	case '7':
 		return []column{
@@ -55,12 +67,13 @@ func (s session) columns() []column {
 			{"p99.9 ms", func(r result) float64 { return r.P999 }, 0, -1},
 			{"1000 records/s", func(r result) float64 { return r.Offered / 1000 }, 0, 1},
 			{"cores", func(r result) float64 { return r.Cores }, 2, -1},
-			memory,
+			intervalSeen, memory,
 			{"sent late by at most, ms", func(r result) float64 { return r.Late }, 0, 0},
 		}
 	}
 	return []column{
-		cpu, broker, rate, interval, memory,
+		cpu, broker, rate, intervalSeen, memory, checkpoint,
+		{"bytes stored per record", func(r result) float64 { return r.Durable }, 0, -1},
 		{"exec to first commit, s", func(r result) float64 { return r.FirstCommit }, 2, -1},
 		others,
 		{"installed MB", func(r result) float64 { return s.Installed[r.System] }, 0, 0},
@@ -235,6 +248,11 @@ func (r *report) losses(rows []*row) string {
 			}
 		}
 	}
+	for _, ours := range rows {
+		if ours == weirAt(rows, ours.interval) && ours.spread(intervalSeen).median > held*float64(ours.interval) {
+			fmt.Fprintf(&b, "- it does not hold the interval of %d ms: %.0f\n", ours.interval, ours.spread(intervalSeen).median)
+		}
+	}
 	if b.Len() == 0 {
 		return ""
 	}
@@ -296,7 +314,7 @@ func (r *report) circumstances() string {
 func (r *report) progress(one result) string {
 	var b strings.Builder
 	fmt.Fprintf(&b, "W%s %s, %d ms:", r.Workload, one.System, one.Asked)
-	for _, c := range r.columns() {
+	for _, c := range r.possible() {
 		fmt.Fprintf(&b, " %s %.*f;", c.title, c.digits, c.of(one))
 	}
 	return b.String() + " " + one.Void

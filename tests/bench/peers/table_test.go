@@ -50,3 +50,13 @@ func TestPage(t *testing.T) {
 		t.Errorf("page:\n%s", page)
 	}
 }
+
+// TestAnIntervalThatIsNotHeld is a loss, whatever the others do.
+func TestAnIntervalThatIsNotHeld(t *testing.T) {
+	for seen, lost := range map[float64]bool{1020: false, 1442: true} {
+		r := &report{session: session{Workload: "2"}, results: []result{{System: "Weir", Asked: 1000, figures: figures{CPU: 1, Interval: seen}}}}
+		if text := r.markdown(); strings.Contains(text, "does not hold") != lost || strings.Contains(text, "peak MB") {
+			t.Error(text)
+		}
+	}
+}

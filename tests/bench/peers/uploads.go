@@ -39,6 +39,9 @@ func unfinished(path string) bool {
 
 // durable are the folders with what a system goes on from. For Kafka Streams those are the partitions of its changelog.
 func (b *bench) durable(c cell, j job) []string {
+	if !c.counts() {
+		return nil
+	}
 	if c.program == runsStreams {
 		logs, _ := filepath.Glob(filepath.Join(b.logs, "1", "data", j.app+"-*-changelog-*")) // the pattern is well formed
 		return logs

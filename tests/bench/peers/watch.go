@@ -27,6 +27,8 @@ type moment struct {
 type watched struct {
 	moments []moment
 	peakMB  float64
+	// taken are the checkpoints up to the last result.
+	taken checkpoints
 	// cut says that the run was ended before all records were done.
 	cut bool
 }
@@ -56,11 +58,12 @@ func (b *bench) watch(ctx context.Context, p *process, c cell, j job) (w watched
 		// A transaction without results still leaves a marker in each partition, and those are no progress.
 		if sum > before+int64(len(ends)) {
 			of, _ := used(b.pid)
-			m := moment{at: now.Sub(p.began), committed: sum, ends: ends, system: cpu, broker: of, machine: busy()}
-			if c.grown {
-				m.durable = sent.look(b.durable(c, j))
-			}
+			m := moment{at: now.Sub(p.began), committed: sum, ends: ends, system: cpu, broker: of, machine: busy(), durable: sent.look(b.durable(c, j))}
 			w.moments, last = append(w.moments, m), now
+			if sum >= c.records {
+				// Asking costs the system time, so that it is not done earlier, and later checkpoints are empty.
+				w.taken, _ = j.checkpoints(ctx, c.program) // the table has no figure then
+			}
 		}
 		before = sum
 		switch {
@@ -72,10 +75,16 @@ func (b *bench) watch(ctx context.Context, p *process, c cell, j job) (w watched
 		case !running:
 			return w, fmt.Errorf("the process ended after %d of %d records", sum, c.records)
 		}
-		if err := sleep.For(ctx, 10*time.Millisecond); err != nil {
+		if err := sleep.For(ctx, pause(now.Sub(p.began), c.interval)); err != nil {
 			return w, fmt.Errorf("%w, with %d of %d records", context.Cause(ctx), sum, c.records)
 		}
 	}
+}
+
+// pause is the time between two looks at a run that has lasted so long. The broker pays for each, so a slow system must not get more of them for
+// its records than a fast one. Each commit is seen all the same.
+func pause(lasted, interval time.Duration) time.Duration {
+	return max(10*time.Millisecond, min(lasted/200, interval/3))
 }
 
 // figures are what a run costs once it has got going.

@@ -35,3 +35,16 @@ func TestSteady(t *testing.T) {
 		t.Error("one commit and the last are no measurement")
 	}
 }
+
+// TestSlowSystemsAreNotLookedAtMoreOften for the same records.
+func TestSlowSystemsAreNotLookedAtMoreOften(t *testing.T) {
+	looks := func(whole time.Duration) (n int) {
+		for at := whole / 5; at < whole; at += pause(at, time.Second) {
+			n++
+		}
+		return n
+	}
+	if fast, slow := looks(10*time.Second), looks(time.Minute); slow > fast+1 {
+		t.Errorf("%d looks in ten seconds, %d in a minute", fast, slow)
+	}
+}

@@ -46,7 +46,9 @@ type workload struct {
 	loading
 	// killed has a process killed while records come, and measures how long results fail to come.
 	killed bool
-	// grown state has each key once before any comes again, and is changed at a pace then.
+	// full says that each key comes once before any comes again, and that costs count from then on. As many random records as keys bring only 63 % of them.
+	full bool
+	// grown state is full, and is changed at a pace then.
 	grown bool
 	// intervals are those between two commits.
 	intervals []time.Duration
@@ -61,8 +63,10 @@ type workload struct {
 	width int
 	// sinks are the topics that get all results, in sinks of their own.
 	sinks int
-	// shared cores are for everything at once, with two subtasks, and all records are compressed with LZ4: as in many a deployment.
+	// shared cores are for everything at once, with two subtasks.
 	shared bool
+	// lz4 compresses input and output.
+	lz4 bool
 }
 
 // workloads are all that there is.
@@ -80,25 +84,28 @@ func workloads() []workload {
 			}},
 		{work: counting, id: "2-10m", title: "count by key, 10M keys", records: 10_000_000, keys: 10_000_000, intervals: []time.Duration{long}, once: true,
 			systems: []system{weir, plain, flinkMemory.within(5120), flinkMemory.within(1792), flinkRocks, streamsRocks}},
+		{work: counting, id: "2-full", title: "count by key, all of 10M keys in the state", records: 20_000_000, keys: 10_000_000, full: true, once: true,
+			intervals: []time.Duration{long}, systems: []system{weir, weir.caching(768), flinkMemory.within(5120)}},
 		{work: copying, id: "1-rare", title: "pass-through, a commit in ten seconds", records: 70_000_000, keys: 1_000_000, once: true,
 			intervals: []time.Duration{10 * long}, systems: []system{weir, franz, flink, streams}},
 		{work: counting, id: "2-rare", title: "count by key, a commit in ten seconds", records: 60_000_000, keys: 1_000_000, once: true,
 			intervals: []time.Duration{10 * long}, systems: []system{weir, flinkMemory, streamsMemory}},
 		{work: lastOnly, id: "2-last", title: "count by key, the last of each second, 1M keys by Zipf's law", records: 25_000_000, keys: 1_000_000, skewed: true,
 			intervals: []time.Duration{long}, once: true, systems: []system{weir, flinkMemory, flinkRocks, streamsMemory, streamsRocks}},
-		{work: copying, id: "1-shared", title: "pass-through, compressed, on shared cores", records: 20_000_000, keys: 1_000_000, shared: true,
+		{work: copying, id: "1-shared", title: "pass-through, compressed, on shared cores", records: 20_000_000, keys: 1_000_000, shared: true, lz4: true,
 			intervals: []time.Duration{long}, systems: []system{weir, franz, flink, streams}},
-		{work: counting, id: "2-shared", title: "count by key, compressed, on shared cores", records: 5_000_000, keys: 1_000_000, shared: true,
+		{work: counting, id: "2-shared", title: "count by key, compressed, on shared cores", records: 5_000_000, keys: 1_000_000, shared: true, lz4: true,
 			intervals: []time.Duration{long}, systems: []system{weir, flinkMemory, streamsMemory}},
 		{work: rekeying, id: "5", title: "two keys, one after the other", records: 1_000_000, keys: 100_000, skewed: true, intervals: []time.Duration{long},
 			systems: []system{weir, flinkMemory, flinkRocks, streamsMemory, streamsRocks}},
-		{work: keeping, id: "6", title: "a large state, 1 % changed in each second", records: 16_000_000, keys: 10_000_000, grown: true,
+		{work: keeping, id: "6", title: "a large state, 1 % changed in each second", records: 16_000_000, keys: 10_000_000, full: true, grown: true,
 			intervals: []time.Duration{long, 10 * time.Second}, once: true, systems: []system{weir, flinkRocks, streamsRocks}},
-		{work: keeping, id: "6-1m", title: "a state of 1M keys, 1 % changed in each second", records: 1_600_000, keys: 1_000_000, grown: true,
+		{work: keeping, id: "6-1m", title: "a state of 1M keys, 1 % changed in each second", records: 1_600_000, keys: 1_000_000, full: true, grown: true,
 			intervals: []time.Duration{long}, once: true, systems: []system{weir, flinkRocks, streamsRocks}},
 		{work: copying, id: "7", title: "a process is killed", records: 60 * pace, keys: 1_000_000, paced: true, killed: true,
 			intervals: []time.Duration{short}, systems: []system{
-				weir.of(3), streams.of(3), streams.of(3).tuned(streamsSession...), franz.of(3), franz.of(3).tuned("-session=6s"), weir.restarted(), flink.restarted(),
+				weir.of(3), weir.of(3).following(), streams.of(3), streams.of(3).tuned(streamsSession...),
+				franz.of(3), franz.of(3).tuned("-session=6s"), weir.restarted(), flink.restarted(),
 			}},
 		{work: counting, id: "7-count", title: "a process is killed that counts, 1M keys", records: 90 * slowPace, loading: loading{rate: slowPace}, keys: 1_000_000, paced: true, killed: true,
 			intervals: []time.Duration{long}, systems: []system{
@@ -108,6 +115,8 @@ func workloads() []workload {
 			systems: []system{weir, franz, flink, streams}},
 		{work: counting, id: "9-count", title: "latency of the count, 1M keys", records: 40 * pace, keys: 1_000_000, paced: true, intervals: paces, once: true,
 			systems: []system{weir, flinkMemory, streamsRocks}},
+		{work: counting, id: "9-full", title: "latency of the count, all of 1M keys in the state", records: 1_000_000 + 90*pace, keys: 1_000_000, full: true, paced: true,
+			loading: loading{lead: 1_000_000}, intervals: paces, once: true, systems: []system{weir, flinkMemory, streamsRocks}},
 		{work: copying, id: "9-half", title: "latency of the pass-through at half of the slowest one's rate", keys: 1_000_000, paced: true,
 			loading: loading{loaded: "1", alike: true}, intervals: paces, once: true, systems: []system{weir, franz, flink, streams}},
 		{work: counting, id: "9-load", title: "latency of the count under load", keys: 1_000_000, paced: true,
@@ -142,7 +151,14 @@ func scaling() []workload {
 		counts.steps = append(counts.steps, counts.changed(fmt.Sprint(n, " keys"), func(w *workload) { w.keys, w.records = n, max(n, w.records) }))
 	}
 	counts.steps = append(counts.steps, counts.changed("10000000 keys by Zipf's law", func(w *workload) { w.skewed = true }))
-	return []workload{copies, sinks, counts}
+	cores := workload{work: counting, id: "scale-cores", title: "counting over cores", records: 20_000_000, keys: 1_000_000, intervals: second}
+	cores.steps = []workload{
+		cores.changed("1 core", func(*workload) {}),
+		cores.changed("2 shared cores", func(w *workload) { w.shared = true }),
+		cores.changed("1 core, LZ4", func(w *workload) { w.lz4 = true }),
+		cores.changed("2 shared cores, LZ4", func(w *workload) { w.shared, w.lz4 = true, true }),
+	}
+	return []workload{copies, sinks, counts, cores}
 }
 
 // counts says whether results are counts by key.
@@ -161,7 +177,7 @@ func (w workload) parallelism() int {
 
 // compression is that of what systems write, as Kafka calls it.
 func (w workload) compression() string {
-	if w.shared {
+	if w.lz4 {
 		return "lz4"
 	}
 	return "none"
@@ -185,7 +201,7 @@ func (w workload) cache() int64 {
 
 // start is the number of records after which costs count: a JVM has compiled what matters, and a state is as large as it gets.
 func (w workload) start() int64 {
-	if w.grown {
+	if w.full {
 		return w.keys + (w.records-w.keys)/100
 	}
 	return min(w.records/5, warm)
@@ -215,14 +231,14 @@ func (w workload) shortens() bool { return w.counts() && !w.grown && !w.paced }
 
 // scaled is the workload with a share of its records.
 func (w workload) scaled(share float64) workload {
-	if w.killed || w.loaded != "" {
+	if w.killed || w.loaded != "" || w.lead > 0 {
 		return w // processes must have settled before what is measured, and that takes as long as it takes
 	}
 	w.records = int64(float64(w.records) * share)
 	for i := range w.steps {
 		w.steps[i] = w.steps[i].scaled(share)
 	}
-	if w.grown {
+	if w.full {
 		w.keys = int64(float64(w.keys) * share)
 	}
 	if w.paced {
