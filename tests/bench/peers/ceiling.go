@@ -22,13 +22,13 @@ func (b *bench) ceiling(ctx context.Context, w workload, r *report) error {
 
 // extremes writes a topic and reads it again.
 func (b *bench) extremes(ctx context.Context, topic string, w workload, r *report) error {
+	if err := b.warmUp(ctx, w); err != nil {
+		return err
+	}
 	if err := b.enter(ctx); err != nil {
 		return err
 	}
 	defer b.leave()
-	if err := b.warmUp(ctx, w); err != nil {
-		return err
-	}
 	if err := errors.Join(b.create(ctx, topic, w.partitions()), pin(ctx, os.Getpid(), systemCore)); err != nil {
 		return err
 	}

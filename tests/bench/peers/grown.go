@@ -73,7 +73,7 @@ func (g *growth) send(ctx context.Context) (err error) {
 	if err := g.caughtUp(ctx, 0); err != nil {
 		return err
 	}
-	// RocksDB has much left to compact by now, and holds writes back for that. It is a cost of building the state, not of changing it.
+	// RocksDB has much left to compact by now, on the same core. That is a cost of building the state, not of changing it.
 	if err := g.running.awaitRest(ctx, 5*time.Second); err != nil {
 		return err
 	}

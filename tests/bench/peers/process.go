@@ -59,13 +59,17 @@ const resting = 0.3
 
 // awaitRest returns when the process has rested for so long.
 func (p *process) awaitRest(ctx context.Context, span time.Duration) error {
-	return awaitBelow(ctx, span, resting, func() float64 {
+	err := awaitBelow(ctx, span, resting, func() float64 {
 		seconds, _ := used(p.cmd.Process.Pid)
 		return seconds
 	})
+	if err != nil {
+		return fmt.Errorf("the process kept using more than %v of a core without input: %w", resting, err)
+	}
+	return nil
 }
 
-// awaitBelow returns when a counter has grown by less than rate in each second of a span.
+// awaitBelow returns when a counter has grown by less than rate a second, on average over a span.
 func awaitBelow(ctx context.Context, span time.Duration, rate float64, counter func() float64) error {
 	for {
 		before := counter()

@@ -22,8 +22,17 @@ type receiver struct {
 	records []record.Record
 	// seen is how many results have come.
 	seen int64
-	// markers is how many transactions have ended in the first partition.
-	markers int
+	// markers are the times at which transactions were seen to have ended in the first partition.
+	markers []time.Time
+}
+
+// between is the mean time from one of the markers to the next, 0 without two.
+func (r *receiver) between() time.Duration {
+	gaps := len(r.markers) - 1
+	if gaps < 1 {
+		return 0
+	}
+	return r.markers[gaps].Sub(r.markers[0]) / time.Duration(gaps)
 }
 
 func newReceiver(from endpoint, w workload) *receiver {
@@ -64,7 +73,7 @@ func (r *receiver) read(p *wire.Fetched, take func([]record.Record)) error {
 		}
 		data, r.next.Partitions[p.Partition].Offset = rest, batch.LastOffset+1
 		if batch.Control && p.Partition == 0 {
-			r.markers++
+			r.markers = append(r.markers, time.Now())
 		}
 		if !r.filter.Accept(&batch) {
 			continue

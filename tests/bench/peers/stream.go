@@ -79,9 +79,9 @@ func (s *stream) receive(ctx context.Context, out *receiver) error {
 	if err := out.receive(ctx, s.settles(), s.take); err != nil {
 		return err
 	}
-	from, markers := time.Now(), out.markers
+	out.markers = nil
 	err := out.receive(ctx, s.records, s.take)
-	s.between = time.Since(from) / time.Duration(max(1, out.markers-markers))
+	s.between = out.between()
 	return err
 }
 

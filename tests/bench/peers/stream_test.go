@@ -70,3 +70,13 @@ func TestASystemThatHasEnded(t *testing.T) {
 		t.Errorf("it ended with %v", err)
 	}
 }
+
+// TestTheIntervalIsBetweenMarkers, of which there is one more than intervals.
+func TestTheIntervalIsBetweenMarkers(t *testing.T) {
+	all := []time.Time{time.Unix(1, 0), time.Unix(2, 0), time.Unix(5, 0)}
+	for n, want := range []time.Duration{0, 0, time.Second, 2 * time.Second} {
+		if got := (&receiver{markers: all[:n]}).between(); got != want {
+			t.Errorf("%v between %d markers", got, n)
+		}
+	}
+}

@@ -60,6 +60,7 @@ var (
 const usualHeap = "2g"
 
 // within is the system with a heap of so many megabytes: a JVM takes what it is given, so its memory says something only with a small one.
+// One run tells that.
 func (s system) within(mb int) system {
 	s.name, s.heap, s.once = fmt.Sprintf("%s, %d MB heap", s.name, mb), fmt.Sprint(mb, "m"), true
 	return s

@@ -37,9 +37,9 @@ func (s session) possible() []column {
 	rate := column{"1000 records/s", func(r result) float64 { return r.Rate / 1000 }, 0, 1}
 	checkpoint := column{"a checkpoint takes, s", func(r result) float64 { return r.Checkpoint }, 2, -1}
 	memory := column{"peak MB", func(r result) float64 { return r.PeakMB }, 0, -1}
-	others := column{"cores busy otherwise", func(r result) float64 { return r.Others }, 1, 0}
+	others := column{"cores busy otherwise", func(r result) float64 { return max(0, r.Others) }, 1, 0}
 	if s.scales() {
-		all := []column{cpu, broker, rate, memory}
+		all := []column{cpu, broker, rate, intervalSeen, memory}
 		for i := range all {
 			all[i].better = 0 // it is all Weir
 		}
@@ -71,6 +71,7 @@ func (s session) possible() []column {
 			{"sent late by at most, ms", func(r result) float64 { return r.Late }, 0, 0},
 		}
 	}
+	checkpoint.title = "mean checkpoint since the start, s"
 	return []column{
 		cpu, broker, rate, intervalSeen, memory, checkpoint,
 		{"bytes stored per record", func(r result) float64 { return r.Durable }, 0, -1},
@@ -298,7 +299,7 @@ func (r *report) circumstances() string {
 	var others, loads []float64
 	for _, one := range r.results {
 		if one.Void == "" {
-			others, loads = append(others, one.Others), append(loads, one.Load)
+			others, loads = append(others, max(0, one.Others)), append(loads, one.Load)
 		}
 	}
 	switch {

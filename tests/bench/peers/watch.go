@@ -27,7 +27,7 @@ type moment struct {
 type watched struct {
 	moments []moment
 	peakMB  float64
-	// taken are the checkpoints up to the last result.
+	// taken are the checkpoints from the start to the last result, none where only silence tells which one that is.
 	taken checkpoints
 	// cut says that the run was ended before all records were done.
 	cut bool
@@ -71,6 +71,7 @@ func (b *bench) watch(ctx context.Context, p *process, c cell, j job) (w watched
 			return w, nil
 		case running && (c.shortens() && now.Sub(p.began) > enough || c.over != nil && c.over.Load()):
 			w.cut = true
+			w.taken, _ = j.checkpoints(ctx, c.program) // as above
 			return w, nil
 		case !running:
 			return w, fmt.Errorf("the process ended after %d of %d records", sum, c.records)
@@ -81,10 +82,10 @@ func (b *bench) watch(ctx context.Context, p *process, c cell, j job) (w watched
 	}
 }
 
-// pause is the time between two looks at a run that has lasted so long. The broker pays for each, so a slow system must not get more of them for
-// its records than a fast one. Each commit is seen all the same.
+// pause is the time between two looks at a run that has lasted so long. The broker pays for each, so a slow system gets no more of them for
+// its records than a fast one, as far as each commit is still seen within a third of its interval, and of a second.
 func pause(lasted, interval time.Duration) time.Duration {
-	return max(10*time.Millisecond, min(lasted/200, interval/3))
+	return max(10*time.Millisecond, min(lasted/200, interval/3, time.Second/3))
 }
 
 // figures are what a run costs once it has got going.

@@ -36,7 +36,7 @@ func TestSteady(t *testing.T) {
 	}
 }
 
-// TestSlowSystemsAreNotLookedAtMoreOften for the same records.
+// TestSlowSystemsAreNotLookedAtMoreOften for the same records, up to a minute. Beyond that it matters more to see each commit in time.
 func TestSlowSystemsAreNotLookedAtMoreOften(t *testing.T) {
 	looks := func(whole time.Duration) (n int) {
 		for at := whole / 5; at < whole; at += pause(at, time.Second) {
@@ -46,5 +46,10 @@ func TestSlowSystemsAreNotLookedAtMoreOften(t *testing.T) {
 	}
 	if fast, slow := looks(10*time.Second), looks(time.Minute); slow > fast+1 {
 		t.Errorf("%d looks in ten seconds, %d in a minute", fast, slow)
+	}
+	for _, interval := range []time.Duration{100 * time.Millisecond, 10 * time.Second} {
+		if got := pause(time.Hour, interval); got >= min(interval, time.Second)/2 {
+			t.Errorf("%v between looks at a commit each %v", got, interval)
+		}
 	}
 }
