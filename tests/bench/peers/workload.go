@@ -84,7 +84,7 @@ func workloads() []workload {
 			}},
 		{work: counting, id: "2-10m", title: "count by key, 10M keys", records: 10_000_000, keys: 10_000_000, intervals: []time.Duration{long}, once: true,
 			systems: []system{weir, plain, flinkMemory.within(5120), flinkMemory.within(1792), flinkRocks, streamsRocks}},
-		{work: counting, id: "2-full", title: "count by key, all of 10M keys in the state", records: 20_000_000, keys: 10_000_000, full: true, once: true,
+		{work: counting, id: "2-full", title: "count by key, all of 10M keys in the state", records: 50_000_000, keys: 10_000_000, full: true, once: true,
 			intervals: []time.Duration{long}, systems: []system{weir, weir.caching(768), flinkMemory.within(5120)}},
 		{work: copying, id: "1-rare", title: "pass-through, a commit in ten seconds", records: 70_000_000, keys: 1_000_000, once: true,
 			intervals: []time.Duration{10 * long}, systems: []system{weir, franz, flink, streams}},
