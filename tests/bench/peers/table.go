@@ -37,7 +37,7 @@ func (s session) possible() []column {
 	rate := column{"1000 records/s", func(r result) float64 { return r.Rate / 1000 }, 0, 1}
 	checkpoint := column{"a checkpoint takes, s", func(r result) float64 { return r.Checkpoint }, 2, -1}
 	memory := column{"peak MB", func(r result) float64 { return r.PeakMB }, 0, -1}
-	others := column{"cores busy otherwise", func(r result) float64 { return max(0, r.Others) }, 1, 0}
+	others := column{"cores busy otherwise", result.others, 1, 0}
 	if s.scales() {
 		all := []column{cpu, broker, rate, intervalSeen, memory}
 		for i := range all {
@@ -299,7 +299,7 @@ func (r *report) circumstances() string {
 	var others, loads []float64
 	for _, one := range r.results {
 		if one.Void == "" {
-			others, loads = append(others, max(0, one.Others)), append(loads, one.Load)
+			others, loads = append(others, one.others()), append(loads, one.Load)
 		}
 	}
 	switch {

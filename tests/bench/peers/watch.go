@@ -103,6 +103,9 @@ type figures struct {
 	Others float64 `json:"others_cores,omitempty"`
 }
 
+// others is Others for a page. As a difference of counters that are read one after the other, that can be a little below 0.
+func (f figures) others() float64 { return max(0, f.Others) }
+
 // steady measures from the first commit after some of the records to the last but one: the last waits for its interval, with less to do.
 func steady(all []moment, after int64, interval time.Duration) (figures, error) {
 	from, to := 0, len(all)-2
