@@ -24,13 +24,16 @@
 // owner changes bytes of an entry in place in three cases only: the entry is of the current generation, which no snapshot
 // contains; it lies behind all that was there at the last freeze, as what was brought into memory since does (shard.frozen);
 // or its generation is persisted, that is, the snapshot's last read has happened (persisted is raised after it,
-// atomically, and the owner reads it before the change). In any other case the owner writes a new entry and points the
-// index at it. All snapshots but deltas read entries of older generations too, so while one of them is pending
+// atomically, and the owner reads it before the change; for a delta that is when its file is written, before the upload). In any other case
+// the owner writes a new entry and points the index at it. All snapshots but deltas read entries of older generations too, so while one of them is pending
 // the third case does not apply (memory.walked).
 //
-// What surrounds the entries is safe too. A snapshot holds the slices of chunks and dirty list as they were: appends
-// land behind their length, rebuilds make new ones. Within a chunk the owner writes only behind the entries that were
-// there. A base goes through the chunks instead of the index, in which the owner marks what is in use. A full dump walks
+// The entry that was replaced is a hole (holes.go), which a later copy fills. Snapshots from before the replacement may read it, so that
+// waits until they are persisted. All later ones know it as a hole, and step over it unread.
+//
+// What surrounds the entries is safe too. A snapshot holds the slices of chunks, dirty list and holes as they were: appends
+// land behind their length, rebuilds make new ones, and the memory of a dirty list is used again when its generation is persisted. Within a chunk the owner
+// writes only into holes, and behind the entries that were there. A base goes through the chunks instead of the index, in which the owner marks what is in use. A full dump walks
 // the index as it was, hence the owner copies the index before the first change of a slot after a freeze (shard.walker).
 //
 // # Bases, layers and deltas

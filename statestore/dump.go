@@ -78,12 +78,13 @@ func (d *dumpWriter) add(e entry) error {
 	if len(d.block) == 0 {
 		d.head(d.table.name, d.group)
 	}
-	d.block = binary.AppendUvarint(d.block, uint64(e.keyLength()))
+	key, value := e.key(), e.value()
+	d.block = binary.AppendUvarint(d.block, uint64(len(key)))
 	if e.tombstone() {
-		d.block = append(append(d.block, 0), e.key()...)
+		d.block = append(append(d.block, 0), key...)
 	} else {
-		d.block = binary.AppendUvarint(d.block, uint64(e.valueLength())+1)
-		d.block = append(append(d.block, e.key()...), e.value()...)
+		d.block = binary.AppendUvarint(d.block, uint64(len(value))+1)
+		d.block = append(append(d.block, key...), value...)
 	}
 	d.entries++
 	if len(d.block) < blockTarget {

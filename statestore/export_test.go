@@ -63,3 +63,15 @@ func Identity(info fs.FileInfo) string { return identity(info) }
 
 // Boot names the present start of the machine in a list of digests.
 func Boot() string { return boot() }
+
+// Entries is the bytes that the entries of all tables take, with those that were replaced.
+func (s *Store) Entries() (bytes int) {
+	for _, t := range s.tables {
+		for _, sh := range t.shards {
+			if sh != nil {
+				bytes += sh.arena.used()
+			}
+		}
+	}
+	return bytes
+}

@@ -92,7 +92,7 @@ func (t *tier) extend(ctx context.Context, s *Snapshot, up Uploader) error {
 		if err := t.writeDelta(path, s, (*dumpWriter).writeChanges); err != nil {
 			return errors.Join(fmt.Errorf("writing changes: %w", err), remove(path))
 		}
-		s.written = true
+		s.haveWritten()
 	}
 	blob, err := up.Upload(ctx, t.prefix+file, path)
 	if err != nil {

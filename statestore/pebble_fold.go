@@ -21,7 +21,7 @@ func (t *tier) fold(ctx context.Context, s *Snapshot, up Uploader) error {
 		if err := t.writeDelta(path, s, unabsorbedSince(s.store.absorbed.Load())); err != nil {
 			return errors.Join(fmt.Errorf("writing changes: %w", err), remove(path))
 		}
-		s.written = true
+		s.haveWritten()
 	}
 	blob, err := up.Upload(ctx, t.prefix+file, path)
 	if err != nil {
@@ -75,14 +75,14 @@ func (t *tier) beginFolder(c chain) error {
 }
 
 // unabsorbedSince returns what writes of a part the entries that are newer than the generation, in the order in which they lie in
-// memory: of one key the newest comes last.
+// memory.
 func unabsorbedSince(absorbed uint32) func(*dumpWriter, part) error {
 	return func(d *dumpWriter, p part) (err error) {
 		if err := d.begin(p.table, p.group); err != nil {
 			return err
 		}
-		walk(p.chunks, p.next, func(e entry) {
-			if err == nil && e.generation() > absorbed && !e.dead() {
+		p.walk(func(e entry) {
+			if err == nil && e.generation() > absorbed {
 				err = d.add(e)
 			}
 		})

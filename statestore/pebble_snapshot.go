@@ -204,12 +204,7 @@ type sortable struct {
 func (o *sorter) write(w *entryWriter, p part) error {
 	o.gather(p)
 	o.key = appendPrefix(o.key[:0], p.table.id, p.group)
-	var before entry
 	for _, s := range o.order {
-		if before != nil && bytes.Equal(before.key(), s.entry.key()) {
-			continue // replaced by before
-		}
-		before = s.entry
 		key := append(o.key, s.entry.key()...)
 		o.key = key[:prefixSize]
 		var err error
@@ -225,8 +220,8 @@ func (o *sorter) write(w *entryWriter, p part) error {
 	return nil
 }
 
-// gather sorts the entries by key, the newest of a key first. What a single generation has changed is listed. Where there are several, going through memory
-// as it lies finds replaced entries as well, but reads it once and in order.
+// gather sorts the entries by key. What a single generation has changed is listed. Where there are several, going through memory
+// as it lies reads it once and in order.
 func (o *sorter) gather(p part) {
 	o.order = o.order[:0]
 	add := func(e entry) {
@@ -239,16 +234,13 @@ func (o *sorter) gather(p part) {
 			add(entryAt(p.chunks, ref))
 		}
 	} else {
-		walk(p.chunks, p.next, add)
+		p.walk(add)
 	}
 	slices.SortFunc(o.order, func(a, b sortable) int {
 		if c := cmp.Compare(a.first, b.first); c != 0 {
 			return c
 		}
-		if c := bytes.Compare(a.entry.key(), b.entry.key()); c != 0 {
-			return c
-		}
-		return cmp.Compare(b.entry.generation(), a.entry.generation())
+		return bytes.Compare(a.entry.key(), b.entry.key())
 	})
 }
 

@@ -19,8 +19,10 @@ type shard struct {
 	// rebuildAt is the arena size below which a rebuild is not worth its price again.
 	rebuildAt int
 	// dirty lists the entries of the current generation in the order in which they were first changed.
-	dirty     []uint32
-	lastDirty int // length of dirty at the last freeze, a hint for the next
+	dirty []uint32
+	// spare is the list of generation changed, whose memory serves again once that is persisted.
+	spare []uint32
+	holes holes
 	// frozen is the first ref that no snapshot has.
 	frozen int
 	// brought is the first ref that was added for the records of a round (memory.round).
@@ -95,7 +97,7 @@ func (s *shard) reserve() bool {
 		return false
 	}
 	old := s.index
-	s.index, s.walker = make([]uint64, max(minIndex, len(old)+len(old)/2)), 0
+	s.index, s.walker = make([]uint64, max(minIndex, len(old)+len(old)/4)), 0
 	for _, slot := range old {
 		if slot != 0 {
 			s.index[s.free(slotHash(slot))] = slot
@@ -122,7 +124,7 @@ type keeper func(slot uint64, e entry, exists bool) bool
 // rebuild copies what is kept into a new arena and a new index; snapshots go on reading the old ones. The entries of the
 // current generation are always kept, in their order, the others as keep says. What has expired is as good as deleted.
 func (s *shard) rebuild(generation uint32, hash func([]byte) uint32, expired int64, keep keeper) error {
-	fresh := shard{index: make([]uint64, indexFor(s.used)), lastDirty: s.lastDirty, changed: s.changed, beneath: s.beneath}
+	fresh := shard{index: make([]uint64, indexFor(s.used)), spare: s.spare, changed: s.changed, beneath: s.beneath}
 	for _, ref := range s.dirty {
 		e := s.arena.entry(ref)
 		if e.dead() {
@@ -159,15 +161,18 @@ func (s *shard) rebuild(generation uint32, hash func([]byte) uint32, expired int
 // warm asks for the entry at a place, if there is one; see warm.go.
 func (s *shard) warm(place int) {
 	if ref := uint32(s.index[place]); ref != 0 {
-		prefetch.At(&s.arena.entry(ref)[0])
+		s.ask(ref)
 	}
 }
+
+// ask has the processor load an entry ahead of its use.
+func (s *shard) ask(ref uint32) { prefetch.At(&s.arena.entry(ref)[0]) }
 
 // adopt adds a copy of an entry, or a tombstone in its place.
 func (s *shard) adopt(hash uint32, e entry, exists bool) (ref uint32, err error) {
 	size := e.size()
 	if !exists {
-		size = entrySize(e.keyLength(), 0)
+		size = entrySize(len(e.key()), 0)
 	}
 	ref, b, _, err := s.arena.alloc(size)
 	if err != nil {

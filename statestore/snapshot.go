@@ -56,6 +56,7 @@ type part struct {
 	chunks [][]byte
 	next   int      // where the used part of the last chunk ended
 	refs   []uint32 // entries that the generation changed
+	holes  []hole   // entries that were replaced
 	index  []uint64 // all entries; nil with a cold tier
 	// expired is that of the table, see Snapshot.
 	expired int64
@@ -92,6 +93,12 @@ func (s *Snapshot) persist(ctx context.Context, up Uploader) (record.StateHandle
 	handle.Subtask, handle.Operator, handle.Backend = o.Subtask, o.Operator, string(o.Backend)
 	handle.KeyGroups = s.groups.list()
 	return handle, err
+}
+
+// haveWritten notes that a file has all that the snapshot needs of its entries. The owner may change them in place while that is stored, however often it is tried.
+func (s *Snapshot) haveWritten() {
+	s.written = true
+	s.store.persisted.Store(s.generation)
 }
 
 // begin takes the turn of snap.

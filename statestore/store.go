@@ -280,7 +280,7 @@ func (s *Store) nextExtent() extent {
 
 // freeze captures the shard for a snapshot and starts a new list of changes. It says whether the snapshot needs the shard.
 func (s *shard) freeze(generation uint32, e extent, absorbed uint32) (p part, needed bool) {
-	p = part{chunks: s.arena.chunks, next: s.arena.next, refs: s.dirty}
+	p = part{chunks: s.arena.chunks, next: s.arena.next, refs: s.dirty, holes: s.holes.list}
 	needed = len(s.dirty) > 0
 	if needed {
 		s.changed = generation
@@ -293,7 +293,10 @@ func (s *shard) freeze(generation uint32, e extent, absorbed uint32) (p part, ne
 		p.index, s.walker = s.index, generation
 		needed = needed || s.live > 0
 	}
-	s.dirty, s.lastDirty, s.frozen = nil, len(s.dirty), s.arena.end()
+	if s.spare = s.dirty; len(s.dirty) < cap(s.dirty)/4 { // it has been busier than it is
+		s.spare = nil
+	}
+	s.dirty, s.frozen, s.holes.ripe = nil, s.arena.end(), len(s.holes.list)
 	return p, needed
 }
 

@@ -42,7 +42,7 @@ func (t *Table) Upsert(group record.KeyGroup, key []byte, size int) (value []byt
 	if e.generation() == t.store.generation {
 		return e.value(), true, nil
 	}
-	return t.update(s, place, hash, ref, e.valueLength())
+	return t.update(s, place, hash, ref, len(e.value()))
 }
 
 // Put stores a copy of value.
@@ -124,7 +124,7 @@ func (t *Table) Changed(group record.KeyGroup, f func(key, value []byte) error) 
 	}
 	for _, ref := range s.dirty {
 		e := s.arena.entry(ref)
-		if e.valueWord()&flags != 0 {
+		if e.tombstone() || e.dead() {
 			continue
 		}
 		if err := f(e.key(), e.value()); err != nil {
@@ -171,7 +171,7 @@ func (t *Table) insert(s *shard, place int, hash uint32, group record.KeyGroup, 
 		}
 		if found {
 			place, ref := s.find(hash, key)
-			return t.update(s, place, hash, ref, s.arena.entry(ref).valueLength())
+			return t.update(s, place, hash, ref, len(s.arena.entry(ref).value()))
 		}
 	}
 	place = t.reserve(s, place, hash, key)
@@ -190,20 +190,20 @@ func (t *Table) insert(s *shard, place int, hash uint32, group record.KeyGroup, 
 func (t *Table) update(s *shard, place int, hash, ref uint32, size int) (value []byte, found bool, err error) {
 	e := s.arena.entry(ref)
 	found = !e.tombstone()
-	keep := found && e.valueLength() == size
+	keep := found && len(e.value()) == size
 	if t.store.mayChange(s, ref, e.generation()) && size <= e.room() {
 		if !found {
 			s.live++
 			s.garbage -= e.size()
 		}
-		e.setValueWord(uint32(size))
+		e.resize(size)
 		if !keep {
 			clear(e.value())
 		}
 		t.markDirty(s, ref, e)
 		return e.value(), found, nil
 	}
-	to, fresh, err := t.newEntry(s, e.key(), size)
+	to, fresh, err := t.replacement(s, e.key(), size)
 	if err != nil {
 		return nil, false, err
 	}
@@ -218,10 +218,23 @@ func (t *Table) update(s *shard, place int, hash, ref uint32, size int) (value [
 	if e.generation() == t.store.generation {
 		e.kill()
 		t.store.dirtyBytes -= e.size()
+	} else {
+		s.holes.list = append(s.holes.list, hole{ref, uint32(e.size())})
 	}
 	s.set(place, hash, to, t.store.persisted.Load())
 	t.markDirty(s, to, fresh)
 	return fresh.value(), found, nil
+}
+
+// replacement is newEntry for a key that has one already, and takes a hole where it can.
+func (t *Table) replacement(s *shard, key []byte, size int) (ref uint32, e entry, err error) {
+	if t.store.persisted.Load()+2 >= t.store.generation {
+		if ref, e = s.fill(entrySize(len(key), size)); ref != 0 {
+			e.init(0, key, size)
+			return ref, e, nil
+		}
+	}
+	return t.newEntry(s, key, size)
 }
 
 // newEntry allocates an entry of no generation yet.
@@ -248,8 +261,8 @@ func (t *Table) markDirty(s *shard, ref uint32, e entry) {
 		return
 	}
 	e.setGeneration(t.store.generation)
-	if s.dirty == nil {
-		s.dirty = make([]uint32, 0, s.lastDirty)
+	if len(s.dirty) == cap(s.dirty) && len(s.dirty) < cap(s.spare) && s.changed <= t.store.persisted.Load() {
+		s.dirty, s.spare = append(s.spare[:0], s.dirty...), nil
 	}
 	s.dirty = append(s.dirty, ref)
 	t.store.dirtyBytes += e.size()
