@@ -29,6 +29,8 @@ type Catalog struct {
 		swept time.Time
 		// read is what Collect knows of the manifests that it left the last time.
 		read filesByManifest
+		// written is the same of those that were written here since.
+		written filesByManifest
 		// freed are the files of removed manifests that Collect has yet to remove. No other run of it could tell them from those to come.
 		freed map[string]bool
 	}
@@ -82,6 +84,7 @@ func (c *Catalog) Write(ctx context.Context, m *Manifest) (record.Blob, error) {
 	if err != nil {
 		return record.Blob{}, fmt.Errorf("storing the manifest of checkpoint %d: %w", m.Checkpoint, err)
 	}
+	c.noteWritten(location, m)
 	return blob, nil
 }
 

@@ -384,6 +384,36 @@ func TestCollectReadsAManifestOnce(t *testing.T) {
 	}
 }
 
+// TestCollectDoesNotReadWhatItWroteAndRemoves: where checkpoints come fast that is most of them, and the next one waits for the processor meanwhile.
+func TestCollectDoesNotReadWhatItWroteAndRemoves(t *testing.T) {
+	var done [2]checkpoint.Collected
+	for i, own := range []bool{true, false} {
+		store := newDir(t, t.TempDir())
+		counted := &opened{store, map[string]int{}}
+		collector, want := newCatalog(t, counted), 2
+		writer := collector
+		if !own {
+			writer, want = newCatalog(t, store), 8
+		}
+		j := newJob(writer, 1, t.TempDir())
+		for n := record.CheckpointID(1); n <= 8; n++ {
+			if _, err := j.checkpoint(n); err != nil {
+				t.Fatal(err)
+			}
+		}
+		var err error
+		if done[i], err = collector.Collect(t.Context(), checkpoint.Retention{Keep: 2, Committed: 8, Run: j.run}, time.Now()); err != nil {
+			t.Fatal(err)
+		}
+		if len(counted.times) != want {
+			t.Errorf("own manifests %v: %d files were opened, want %d", own, len(counted.times), want)
+		}
+	}
+	if done[0] != done[1] || done[0].Blobs == 0 {
+		t.Errorf("of its own it removed %+v, of those that it read %+v", done[0], done[1])
+	}
+}
+
 // fourWith makes checkpoints 1 to 4 of j, whose store is at root, and puts text in the place of one's manifest.
 func fourWith(t *testing.T, root string, j *job, replaced record.CheckpointID, text string) {
 	t.Helper()

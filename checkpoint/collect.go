@@ -57,7 +57,7 @@ func (c *Catalog) Collect(ctx context.Context, r Retention, now time.Time) (Coll
 	k := &collection{
 		catalog: c, attempt: attempt, pins: c.pinsAmong(names, now),
 		needed: map[string]bool{}, freed: c.yetToRemove(),
-		before: c.readBefore(), read: filesByManifest{},
+		before: c.readBefore(), written: c.takeWritten(), read: filesByManifest{},
 	}
 	if err := k.choose(ctx, c.refs(names), r); err != nil {
 		return Collected{}, err
@@ -124,6 +124,26 @@ func (c *Catalog) noteRead(files filesByManifest) {
 	c.mu.read = files
 }
 
+// mostWritten bounds the manifests that are remembered where no collection comes. Others are read.
+const mostWritten = 32
+
+func (c *Catalog) noteWritten(location string, m *Manifest) {
+	files := fileNames(m)
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	if c.mu.written == nil || len(c.mu.written) == mostWritten {
+		c.mu.written = filesByManifest{}
+	}
+	c.mu.written[location] = files
+}
+
+func (c *Catalog) takeWritten() (files filesByManifest) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	files, c.mu.written = c.mu.written, nil
+	return files
+}
+
 func (c *Catalog) yetToRemove() map[string]bool {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -158,6 +178,7 @@ type collection struct {
 	needed  map[string]bool // files that a manifest which stays refers to
 	freed   map[string]bool // files that a removed manifest refers to
 	before  filesByManifest // what the collection before has read, not to be changed
+	written filesByManifest // what was written here since
 	read    filesByManifest // the same of those that stay
 	done    Collected
 }
@@ -177,6 +198,10 @@ func (k *collection) choose(ctx context.Context, refs []Ref, r Retention) error 
 		old := !newer && ref.Checkpoint <= r.Committed && kept >= r.Keep && ref.Checkpoint != last && !k.pins.manifests[ref.Location]
 		if old {
 			k.remove = append(k.remove, ref)
+		}
+		if files, ours := k.written[ref.Location]; ours && old { // only those that stay have to prove that they can be read
+			mark(k.freed, files)
+			continue
 		}
 		files, err := k.filesOf(ctx, ref.Location)
 		if corrupt := (*CorruptError)(nil); errors.As(err, &corrupt) || old && errors.Is(err, ErrVersion) { // a later version of Weir may have been here for a while
@@ -209,12 +234,16 @@ func (k *collection) filesOf(ctx context.Context, location string) ([]string, er
 	if err != nil {
 		return nil, err
 	}
+	return fileNames(m), nil
+}
+
+func fileNames(m *Manifest) []string {
 	blobs := m.Blobs()
 	files := make([]string, len(blobs))
 	for i, b := range blobs {
 		files[i] = b.Name
 	}
-	return files, nil
+	return files
 }
 
 func mark(set map[string]bool, files []string) {
