@@ -43,13 +43,9 @@ func metric(text []byte, name string) float64 {
 }
 
 func (j job) ofFlink(ctx context.Context) (c checkpoints, err error) {
-	var all struct{ Jobs []struct{ ID string } }
-	text, err := j.get(ctx, "/jobs")
-	if err == nil {
-		err = json.Unmarshal(text, &all)
-	}
-	if err != nil || len(all.Jobs) != 1 {
-		return c, fmt.Errorf("%d jobs in Flink: %w", len(all.Jobs), err)
+	path, err := j.flinkJob(ctx)
+	if err != nil {
+		return c, err
 	}
 	var stats struct {
 		Counts  struct{ Completed float64 }
@@ -57,10 +53,17 @@ func (j job) ofFlink(ctx context.Context) (c checkpoints, err error) {
 			Duration struct{ Avg float64 } `json:"end_to_end_duration"`
 		}
 	}
-	if text, err = j.get(ctx, "/jobs/"+all.Jobs[0].ID+"/checkpoints"); err == nil {
-		err = json.Unmarshal(text, &stats)
-	}
+	err = j.getJSON(ctx, path+"/checkpoints", &stats)
 	return checkpoints{stats.Counts.Completed, stats.Counts.Completed * stats.Summary.Duration.Avg / 1000}, err
+}
+
+// getJSON is get for an answer in JSON.
+func (j job) getJSON(ctx context.Context, path string, answer any) error {
+	text, err := j.get(ctx, path)
+	if err != nil {
+		return err
+	}
+	return json.Unmarshal(text, answer)
 }
 
 // get asks the system over HTTP.

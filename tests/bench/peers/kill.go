@@ -68,7 +68,7 @@ type members struct {
 
 // join starts all processes, each with a folder of its own.
 func (m *members) join(ctx context.Context, j job) error {
-	for i := range m.instances {
+	for i := range m.processes() {
 		own := j
 		own.instance, own.dir = i, filepath.Join(j.dir, fmt.Sprint(i))
 		port, err := freePort(ctx)
@@ -95,6 +95,9 @@ func (m *members) join(ctx context.Context, j job) error {
 
 // aim chooses the victim by its role, where instances have roles. Otherwise it is the first one.
 func (m *members) aim(ctx context.Context) error {
+	if m.managed() {
+		return m.aimAtWorker(ctx)
+	}
 	if m.program != runsWeir || m.instances == 1 {
 		return nil
 	}
@@ -129,6 +132,9 @@ func (m *members) lose(ctx context.Context) error {
 func (b *bench) killed(ctx context.Context, c cell, j job, r *result) error {
 	if err := b.create(ctx, j.in, c.partitions()); err != nil {
 		return err
+	}
+	if c.managed() {
+		c.records *= 2 // four JVMs on one core compile for so long that results may not come steadily before the usual input ends
 	}
 	m := &members{bench: b, cell: c}
 	err := m.join(ctx, j)

@@ -18,6 +18,8 @@ func (c cell) guess() time.Duration {
 	switch {
 	case c.loaded != "":
 		return 70 * time.Second
+	case c.managed():
+		return time.Minute + 2*c.lasts()
 	case c.paced:
 		each = time.Second / pace
 	case c.grown:

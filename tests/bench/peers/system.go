@@ -217,6 +217,9 @@ func (b *built) words(c cell, j job) ([]string, error) {
 
 func (b *built) java(module, class string, c cell, j job) []string {
 	heap, store := usualHeap, "rocksdb"
+	if c.managed() {
+		heap = clusterHeap
+	}
 	if c.heap != "" {
 		heap = c.heap
 	}
@@ -233,6 +236,9 @@ func (b *built) java(module, class string, c cell, j job) []string {
 	}
 	if c.shared {
 		args = append(args, "x.num.stream.threads=2")
+	}
+	if j.peers != nil && module == "flink" {
+		args = append(args, j.role()...)
 	}
 	if j.resumes && module == "flink" {
 		args = append(args, "restore="+lastCheckpoint(j.store))

@@ -104,12 +104,12 @@ func workloads() []workload {
 			intervals: []time.Duration{long}, once: true, systems: []system{weir, flinkRocks, streamsRocks}},
 		{work: copying, id: "7", title: "a process is killed", records: 60 * pace, keys: 1_000_000, paced: true, killed: true,
 			intervals: []time.Duration{short}, systems: []system{
-				weir.of(3), weir.of(3).following(), streams.of(3), streams.of(3).tuned(streamsSession...),
+				weir.of(3), weir.of(3).following(), streams.of(3), streams.of(3).tuned(streamsSession...), flink.of(3), flink.of(3).tuned(flinkRecovery...),
 				franz.of(3), franz.of(3).tuned("-session=6s"), weir.restarted(), flink.restarted(),
 			}},
 		{work: counting, id: "7-count", title: "a process is killed that counts, 1M keys", records: 90 * slowPace, loading: loading{rate: slowPace}, keys: 1_000_000, paced: true, killed: true,
 			intervals: []time.Duration{long}, systems: []system{
-				weir.of(3), streamsRocks.of(3).tuned(streamsSession...), weir.restarted(), flinkRocks.restarted(),
+				weir.of(3), streamsRocks.of(3).tuned(streamsSession...), flinkRocks.of(3).tuned(flinkRecovery...), weir.restarted(), flinkRocks.restarted(),
 			}},
 		{work: copying, id: "9", title: "latency of the pass-through", records: 40 * pace, keys: 1_000_000, paced: true, intervals: paces, once: true,
 			systems: []system{weir, franz, flink, streams}},

@@ -36,9 +36,9 @@ import org.apache.kafka.clients.consumer.ConsumerRecord;
 import org.apache.kafka.clients.producer.ProducerRecord;
 
 /**
- * The workloads in Flink, its whole cluster within this process. Arguments are name=value: brokers, in, out, app, work (copy, count, last, keep or
- * rekey), store (rocksdb or memory), interval in milliseconds, parallelism, dir, checkpoints, port, compression, and restore for a checkpoint to go on from. The
- * property cache is in bytes.
+ * The workloads in Flink, its whole cluster within this process unless it is one of a FlinkCluster. Arguments are name=value: brokers, in, out, app, work
+ * (copy, count, last, keep or rekey), store (rocksdb or memory), interval in milliseconds, parallelism, dir, checkpoints, port, compression, restore for a
+ * checkpoint to go on from, and flink.NAME for any setting. The property cache is in bytes.
  */
 public final class FlinkPeer {
     static final TypeInformation<byte[]> BYTES = PrimitiveArrayTypeInfo.BYTE_PRIMITIVE_ARRAY_TYPE_INFO;
@@ -173,7 +173,13 @@ public final class FlinkPeer {
         Map<String, String> a = new HashMap<>();
         for (String s : args) a.put(s.substring(0, s.indexOf('=')), s.substring(s.indexOf('=') + 1));
 
-        StreamExecutionEnvironment env = StreamExecutionEnvironment.createLocalEnvironment(Integer.parseInt(a.get("parallelism")), settings(a));
+        if (a.containsKey("worker")) {
+            FlinkCluster.work(a, settings(a));
+            return;
+        }
+        StreamExecutionEnvironment env = a.containsKey("manager")
+            ? FlinkCluster.manage(a, settings(a))
+            : StreamExecutionEnvironment.createLocalEnvironment(Integer.parseInt(a.get("parallelism")), settings(a));
         String out = a.get("out");
         switch (a.get("work")) {
             case "copy" -> read(env, a, new ReadRecord(), RECORD)
@@ -221,8 +227,11 @@ public final class FlinkPeer {
         c.setString("io.tmp.dirs", dir + "/tmp");
         c.setString("pipeline.object-reuse", "true");
         c.setString("pipeline.generic-types", "false");
-        c.setString("restart-strategy.type", "none");
+        if (!a.containsKey("manager")) c.setString("restart-strategy.type", "none");
         c.setString("rest.bind-port", a.get("port"));
+        a.forEach((name, value) -> {
+            if (name.startsWith("flink.")) c.setString(name.substring("flink.".length()), value);
+        });
         return c;
     }
 
