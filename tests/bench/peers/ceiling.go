@@ -6,8 +6,6 @@ import (
 	"fmt"
 	"os"
 	"time"
-
-	"github.com/twmb/franz-go/pkg/kgo"
 )
 
 // ceiling is workload W0: what the broker gives to a client that does nothing else, on the core that systems have.
@@ -33,29 +31,30 @@ func (b *bench) extremes(ctx context.Context, topic string, w workload, r *repor
 		return err
 	}
 	var read int64
-	err := errors.Join(
-		b.extreme(r, "franz-go writes", w.records, func() error { return b.fill(ctx, topic, w) }),
-		b.extreme(r, "franz-go reads", w.records, func() error { return b.read(ctx, topic, func(*kgo.Record) { read++ }) }),
-		pin(ctx, os.Getpid(), allCores), b.remove(ctx, topic))
-	if err == nil && read != w.records {
-		err = fmt.Errorf("%d records were written, and %d are there", w.records, read)
+	written, err := b.extreme(r, "writing", func() (int64, error) { return b.flood(ctx, topic, w) })
+	if err == nil {
+		read, err = b.extreme(r, "reading", func() (int64, error) { return b.drain(ctx, topic) })
 	}
-	return err
+	if err == nil && read != written {
+		err = fmt.Errorf("%d records were written, and %d are there", written, read)
+	}
+	return errors.Join(err, pin(ctx, os.Getpid(), allCores), b.remove(ctx, topic))
 }
 
-// extreme measures this process and the broker while it does something with so many records.
-func (b *bench) extreme(r *report, name string, records int64, do func() error) error {
+// extreme measures this process and the broker while it does something with records, and returns how many those were.
+func (b *bench) extreme(r *report, name string, do func() (int64, error)) (int64, error) {
 	one := result{System: name, Load: load(), At: time.Now().UTC().Truncate(time.Second)}
 	system, _ := used(os.Getpid())
 	broker, _ := used(b.pid)
 	machine, began := busy(), time.Now()
-	if err := do(); err != nil {
-		return err
+	records, err := do()
+	if err != nil {
+		return 0, err
 	}
 	seconds, n := time.Since(began).Seconds(), float64(records)
 	now, _ := used(os.Getpid())
 	of, _ := used(b.pid)
 	one.figures = figures{CPU: (now - system) * 1e6 / n, BrokerCPU: (of - broker) * 1e6 / n, Rate: n / seconds,
 		Others: (busy() - machine - (now - system) - (of - broker)) / seconds}
-	return r.add(one)
+	return records, r.add(one)
 }

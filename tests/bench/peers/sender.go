@@ -34,27 +34,44 @@ func newSender(to endpoint, w workload) *sender {
 
 // send writes the next records in one request: until so many are sent, or a batch is full.
 func (s *sender) send(ctx context.Context, until int64) error {
+	req, records, err := s.request(until)
+	if err == nil {
+		err = s.produce(ctx, req)
+	}
+	if err == nil {
+		s.sent += records
+	}
+	return err
+}
+
+// request seals the next records, and says how many it has.
+func (s *sender) request(until int64) (req *wire.ProduceRequest, records int64, err error) {
 	s.gather(until)
-	req := &wire.ProduceRequest{Timeout: int32(patience.Milliseconds())}
+	req = &wire.ProduceRequest{Timeout: int32(patience.Milliseconds())}
 	for p := range s.batches {
 		if s.batches[p].Count == 0 {
 			continue
 		}
 		data, err := s.batches[p].Seal(wire.Anonymous(), &wire.Compressor{})
 		if err != nil {
-			return err
+			return nil, 0, err
 		}
 		req.Batches = append(req.Batches, wire.PartitionBatch{Topic: s.topic, Partition: int32(p), Data: data})
+		records += int64(s.batches[p].Count)
 	}
-	resp, err := kafka.CallConn(ctx, s.cluster, kafka.Produce, s.addr, func(c *kafka.Conn) (*wire.ProduceResponse, error) { return c.ProduceAndWait(req) })
+	return req, records, nil
+}
+
+// produce returns when the broker has all of a request.
+func (e endpoint) produce(ctx context.Context, req *wire.ProduceRequest) error {
+	resp, err := kafka.CallConn(ctx, e.cluster, kafka.Produce, e.addr, func(c *kafka.Conn) (*wire.ProduceResponse, error) { return c.ProduceAndWait(req) })
 	if err != nil {
-		return fmt.Errorf("write %s: %w", s.topic, err)
+		return fmt.Errorf("write %s: %w", e.topic, err)
 	}
 	for _, p := range resp.Partitions {
 		if err := kerr.ErrorForCode(p.Code); err != nil {
-			return fmt.Errorf("write %s-%d: %w", s.topic, p.Partition, err)
+			return fmt.Errorf("write %s-%d: %w", e.topic, p.Partition, err)
 		}
-		s.sent += int64(s.batches[p.Partition].Count)
 	}
 	return nil
 }

@@ -47,7 +47,11 @@ func (s session) possible() []column {
 	}
 	switch s.Workload[0] {
 	case '0':
-		return []column{cpu, broker, rate}
+		return []column{
+			cpu, broker, rate,
+			{"the client's core is busy, %", func(r result) float64 { return r.CPU * r.Rate / 1e4 }, 0, 0},
+			{"the broker's, %", func(r result) float64 { return r.BrokerCPU * r.Rate / 1e4 }, 0, 0},
+		}
 	case '6':
 		rate.digits, rate.better = 1, 0
 		return []column{

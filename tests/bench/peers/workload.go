@@ -74,7 +74,7 @@ func workloads() []workload {
 	short, long := 100*time.Millisecond, time.Second
 	paces := []time.Duration{20 * time.Millisecond, 50 * time.Millisecond, short, 300 * time.Millisecond, long}
 	return append([]workload{
-		{work: copying, id: "0", title: "the broker alone", records: 5_000_000, keys: 1_000_000},
+		{work: copying, id: "0", title: "the broker alone", records: 40_000_000, keys: 1_000_000},
 		{work: copying, id: "1", title: "pass-through", records: 20_000_000, keys: 1_000_000, intervals: []time.Duration{long, short},
 			systems: []system{weir, bare, franz, flink, streams, flink.within(256), streams.within(256)}},
 		{work: counting, id: "2", title: "count by key, 1M keys", records: 5_000_000, keys: 1_000_000, intervals: []time.Duration{long, short},
