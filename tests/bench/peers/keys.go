@@ -13,7 +13,7 @@ type draw struct {
 
 func newDraw(w workload) *draw {
 	d := &draw{n: uint64(w.keys), first: uint64(w.keys)}
-	if w.full {
+	if w.fills() {
 		d.first = 0
 	}
 	if w.skewed {

@@ -86,21 +86,27 @@ func workloads() []workload {
 			systems: []system{weir, plain, flinkMemory.within(5120), flinkMemory.within(1792), flinkRocks, streamsRocks}},
 		{work: counting, id: "2-full", title: "count by key, all of 10M keys in the state", records: 50_000_000, keys: 10_000_000, full: true, once: true,
 			intervals: []time.Duration{long}, systems: []system{weir, weir.caching(768), flinkMemory.within(5120)}},
+		{work: counting, id: "2-100m", title: "count by key, 100M keys", records: 15_000_000, keys: 100_000_000, intervals: []time.Duration{long}, once: true,
+			systems: []system{weir, flinkRocks, streamsRocks}},
+		{work: counting, id: "2-zipf", title: "count by key, 1M keys by Zipf's law", records: 15_000_000, keys: 1_000_000, skewed: true,
+			intervals: []time.Duration{long}, once: true, systems: []system{weir, flinkMemory, streamsMemory}},
 		{work: copying, id: "1-rare", title: "pass-through, a commit in ten seconds", records: 70_000_000, keys: 1_000_000, once: true,
 			intervals: []time.Duration{10 * long}, systems: []system{weir, franz, flink, streams}},
 		{work: counting, id: "2-rare", title: "count by key, a commit in ten seconds", records: 60_000_000, keys: 1_000_000, once: true,
 			intervals: []time.Duration{10 * long}, systems: []system{weir, flinkMemory, streamsMemory}},
 		{work: lastOnly, id: "2-last", title: "count by key, the last of each second, 1M keys by Zipf's law", records: 25_000_000, keys: 1_000_000, skewed: true,
 			intervals: []time.Duration{long}, once: true, systems: []system{weir, flinkMemory, flinkRocks, streamsMemory, streamsRocks}},
+		{work: lastOnly, id: "2-last-uniform", title: "count by key, the last of each second, 1M keys", records: 15_000_000, keys: 1_000_000,
+			intervals: []time.Duration{long}, once: true, systems: []system{weir, flinkMemory, streamsMemory}},
 		{work: copying, id: "1-shared", title: "pass-through, compressed, on shared cores", records: 20_000_000, keys: 1_000_000, shared: true, lz4: true,
 			intervals: []time.Duration{long}, systems: []system{weir, franz, flink, streams}},
 		{work: counting, id: "2-shared", title: "count by key, compressed, on shared cores", records: 5_000_000, keys: 1_000_000, shared: true, lz4: true,
 			intervals: []time.Duration{long}, systems: []system{weir, flinkMemory, streamsMemory}},
 		{work: rekeying, id: "5", title: "two keys, one after the other", records: 1_000_000, keys: 100_000, skewed: true, intervals: []time.Duration{long},
 			systems: []system{weir, flinkMemory, flinkRocks, streamsMemory, streamsRocks}},
-		{work: keeping, id: "6", title: "a large state, 1 % changed in each second", records: 16_000_000, keys: 10_000_000, full: true, grown: true,
+		{work: keeping, id: "6", title: "a large state, 1 % changed in each second", records: 16_000_000, keys: 10_000_000, grown: true,
 			intervals: []time.Duration{long, 10 * time.Second}, once: true, systems: []system{weir, flinkRocks, streamsRocks}},
-		{work: keeping, id: "6-1m", title: "a state of 1M keys, 1 % changed in each second", records: 1_600_000, keys: 1_000_000, full: true, grown: true,
+		{work: keeping, id: "6-1m", title: "a state of 1M keys, 1 % changed in each second", records: 1_600_000, keys: 1_000_000, grown: true,
 			intervals: []time.Duration{long}, once: true, systems: []system{weir, flinkRocks, streamsRocks}},
 		{work: copying, id: "7", title: "a process is killed", records: 60 * pace, keys: 1_000_000, paced: true, killed: true,
 			intervals: []time.Duration{short}, systems: []system{
@@ -164,6 +170,9 @@ func scaling() []workload {
 // counts says whether results are counts by key.
 func (w workload) counts() bool { return w.work != copying }
 
+// fills says whether each key comes once before any comes again.
+func (w workload) fills() bool { return w.full || w.grown }
+
 // large says whether values are large, and kept.
 func (w workload) large() bool { return w.work == keeping || w.work == rekeying }
 
@@ -201,7 +210,7 @@ func (w workload) cache() int64 {
 
 // start is the number of records after which costs count: a JVM has compiled what matters, and a state is as large as it gets.
 func (w workload) start() int64 {
-	if w.full {
+	if w.fills() {
 		return w.keys + (w.records-w.keys)/100
 	}
 	return min(w.records/5, warm)
@@ -238,7 +247,7 @@ func (w workload) scaled(share float64) workload {
 	for i := range w.steps {
 		w.steps[i] = w.steps[i].scaled(share)
 	}
-	if w.full {
+	if w.fills() {
 		w.keys = int64(float64(w.keys) * share)
 	}
 	if w.paced {
