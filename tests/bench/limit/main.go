@@ -53,11 +53,18 @@ func run(args []string) error {
 	case "load":
 		return l.load()
 	case "copy":
-		return l.run(nil)
+		return report(l.run(nil))
 	case "count":
-		return l.run(newTable(1 << 22))
+		return report(l.run(newTable(1 << 22)))
 	}
 	return fmt.Errorf("unknown command %s", args[1])
+}
+
+func report(us float64, err error) error {
+	if err == nil {
+		fmt.Printf("%.4f\n", us)
+	}
+	return err
 }
 
 const (
@@ -196,8 +203,8 @@ func (l *loop) answered(resp *sarama.ProduceResponse, err error) {
 // warm is the share of the records after which the clock starts.
 const warm = 5
 
-// run is the bare loop.
-func (l *loop) run(counts *table) error {
+// run is the bare loop. It returns µs of CPU per record.
+func (l *loop) run(counts *table) (float64, error) {
 	offsets := make([]int64, l.parts)
 	done, mark := 0, 0
 	var used time.Duration
@@ -207,17 +214,16 @@ func (l *loop) run(counts *table) error {
 			more, err = l.flush(l.to, batchRecords)
 		}
 		if err != nil {
-			return err
+			return 0, err
 		}
 		if done += n; mark == 0 && done > l.records/warm {
 			mark, used = done, cpu()
 		}
 	}
 	if err := l.finish(l.to); err != nil {
-		return err
+		return 0, err
 	}
-	fmt.Printf("%.4f\n", (cpu()-used).Seconds()*1e6/float64(done-mark))
-	return nil
+	return (cpu() - used).Seconds() * 1e6 / float64(done-mark), nil
 }
 
 func (l *loop) read(offsets []int64, counts *table) (n int, err error) {
