@@ -28,7 +28,7 @@
 // the owner writes a new entry and points the index at it. All snapshots but deltas read entries of older generations too, so while one of them is pending
 // the third case does not apply (memory.walked).
 //
-// The entry that was replaced is a hole (holes.go), which a later copy fills. Snapshots from before the replacement may read it, so that
+// The entry that was copied is a hole (holes.go), which a later copy fills. Snapshots from before the replacement may read it, so that
 // waits until they are persisted. All later ones know it as a hole, and step over it unread.
 //
 // What surrounds the entries is safe too. A snapshot holds the slices of chunks, dirty list and holes as they were: appends

@@ -5,8 +5,8 @@ import (
 	"slices"
 )
 
-// A hole is an entry of an earlier generation that was replaced, as a rule because a snapshot was reading it. Once that is over, the next copy of its size
-// goes there. So a state that changes all the time stays as large as it is, plus what changes during one snapshot, and is never rebuilt for that.
+// A hole is an entry that was replaced by a copy because a snapshot may be reading it. Once that is over, a later copy goes there. So entries of one size
+// that change all the time take what they have, plus what changes during one snapshot. Where sizes differ only some holes fit, and the others wait for a rebuild.
 //
 // Of all entries of a key in an arena, one is neither dead nor a hole.
 type hole struct{ ref, size uint32 }
@@ -18,24 +18,32 @@ type holes struct {
 	ripe int
 }
 
-// fill returns the oldest hole for an entry of so many bytes, zeroed, or ref 0. No snapshot but the last may be pending.
-func (s *shard) fill(size int) (ref uint32, b []byte) {
+// mayFill says whether no snapshot reads ripe holes. They were made before the last freeze, so its snapshot has them in its list and steps over them. Earlier
+// snapshots may have them as entries: those must be persisted.
+func (s *Store) mayFill() bool {
+	last := s.generation - 1
+	return s.persisted.Load()+1 >= last
+}
+
+// fill makes an entry of no generation yet in the oldest ripe hole, or returns ref 0. See mayFill for when.
+func (s *shard) fill(key []byte, value int) (ref uint32, e entry) {
 	if s.holes.ripe == 0 {
 		return 0, nil
 	}
 	h := s.holes.list[0]
 	s.holes = holes{s.holes.list[1:], s.holes.ripe - 1}
-	e := s.arena.entry(h.ref)
-	if int(h.size) != size {
+	e = s.arena.entry(h.ref)[:h.size]
+	if len(e) != entrySize(len(key), value) {
 		e.kill() // it is left to a rebuild
 		return 0, nil
 	}
 	if s.holes.ripe > 0 {
 		s.ask(s.holes.list[0].ref)
 	}
-	s.garbage -= size
-	clear(e[:size])
-	return h.ref, e[:size]
+	s.garbage -= len(e)
+	clear(e)
+	e.init(0, key, value)
+	return h.ref, e
 }
 
 // walk calls f for the newest entry of each key, tombstones included, in the order in which they lie. It does not look into holes, which the owner may be filling.

@@ -136,6 +136,18 @@ func TestHolesAreFilledBesideSnapshots(t *testing.T) {
 	}
 }
 
+// TestANegativeSizeIsRefused, also where an entry is there to take it.
+func TestANegativeSizeIsRefused(t *testing.T) {
+	c := newChurn(t, onDisk(t), sameLength)
+	c.drop(t, "key-000")
+	for _, key := range []string{"key-000", "absent"} {
+		if _, _, err := c.table.Upsert(record.GroupOf([]byte(key), 4), []byte(key), -1); err == nil {
+			t.Errorf("%s has a value of -1 bytes", key)
+		}
+		c.expect(t, key, "")
+	}
+}
+
 // TestNothingIsCopiedWhileADeltaIsStored, however long that takes: the file has all of it.
 func TestNothingIsCopiedWhileADeltaIsStored(t *testing.T) {
 	c := newChurn(t, snapshotKinds(t)["deltas"], sameLength)

@@ -26,6 +26,9 @@ type Table struct {
 // Upsert returns the value of key for change in place, and records it as changed. A key that is absent gets a value of size bytes, zeroed; found tells
 // whether the key was there. The value of one that was there has the length that it had.
 func (t *Table) Upsert(group record.KeyGroup, key []byte, size int) (value []byte, found bool, err error) {
+	if size < 0 {
+		return nil, false, fmt.Errorf("%s: a value cannot have %d bytes", t, size)
+	}
 	s, err := t.writable(group)
 	if err != nil {
 		return nil, false, err
@@ -191,7 +194,8 @@ func (t *Table) update(s *shard, place int, hash, ref uint32, size int) (value [
 	e := s.arena.entry(ref)
 	found = !e.tombstone()
 	keep := found && len(e.value()) == size
-	if t.store.mayChange(s, ref, e.generation()) && size <= e.room() {
+	free := t.store.mayChange(s, ref, e.generation())
+	if free && size <= e.room() {
 		if !found {
 			s.live++
 			s.garbage -= e.size()
@@ -203,7 +207,7 @@ func (t *Table) update(s *shard, place int, hash, ref uint32, size int) (value [
 		t.markDirty(s, ref, e)
 		return e.value(), found, nil
 	}
-	to, fresh, err := t.replacement(s, e.key(), size)
+	to, fresh, err := t.replace(s, ref, size, free)
 	if err != nil {
 		return nil, false, err
 	}
@@ -215,31 +219,35 @@ func (t *Table) update(s *shard, place int, hash, ref uint32, size int) (value [
 	} else {
 		s.live++
 	}
-	if e.generation() == t.store.generation {
-		e.kill()
-		t.store.dirtyBytes -= e.size()
-	} else {
-		s.holes.list = append(s.holes.list, hole{ref, uint32(e.size())})
-	}
 	s.set(place, hash, to, t.store.persisted.Load())
 	t.markDirty(s, to, fresh)
 	return fresh.value(), found, nil
 }
 
-// replacement is newEntry for a key that has one already, and takes a hole where it can.
-func (t *Table) replacement(s *shard, key []byte, size int) (ref uint32, e entry, err error) {
-	if t.store.persisted.Load()+2 >= t.store.generation {
-		if ref, e = s.fill(entrySize(len(key), size)); ref != 0 {
-			e.init(0, key, size)
-			return ref, e, nil
+// replace makes a new entry for the key of the one at ref. That is dead afterwards if it is free of snapshots, and a hole otherwise.
+func (t *Table) replace(s *shard, ref uint32, size int, free bool) (to uint32, fresh entry, err error) {
+	e := s.arena.entry(ref)
+	if !free && t.store.mayFill() {
+		to, fresh = s.fill(e.key(), size)
+	}
+	if to == 0 {
+		if to, fresh, err = t.newEntry(s, e.key(), size); err != nil {
+			return 0, nil, err
 		}
 	}
-	return t.newEntry(s, key, size)
+	if !free {
+		s.holes.list = append(s.holes.list, hole{ref, uint32(e.size())})
+		return to, fresh, nil
+	}
+	if e.kill(); e.generation() == t.store.generation {
+		t.store.dirtyBytes -= e.size()
+	}
+	return to, fresh, nil
 }
 
 // newEntry allocates an entry of no generation yet.
 func (t *Table) newEntry(s *shard, key []byte, size int) (ref uint32, e entry, err error) {
-	if size < 0 || len(key) > maxEntry || size > maxEntry-len(key) {
+	if len(key) > maxEntry || size > maxEntry-len(key) {
 		return 0, nil, fmt.Errorf("%s: a key of %d and a value of %d bytes are over the limit of %d",
 			t, len(key), size, maxEntry)
 	}
@@ -261,6 +269,7 @@ func (t *Table) markDirty(s *shard, ref uint32, e entry) {
 		return
 	}
 	e.setGeneration(t.store.generation)
+	// The list grows by itself as long as a snapshot reads the one before, and moves there afterwards. So there are seldom two long ones.
 	if len(s.dirty) == cap(s.dirty) && len(s.dirty) < cap(s.spare) && s.changed <= t.store.persisted.Load() {
 		s.dirty, s.spare = append(s.spare[:0], s.dirty...), nil
 	}
