@@ -2,6 +2,7 @@ package statestore
 
 import (
 	"bytes"
+	"slices"
 
 	"github.com/weirstream/weir/internal/prefetch"
 )
@@ -97,13 +98,19 @@ func (s *shard) reserve() bool {
 		return false
 	}
 	old := s.index
-	s.index, s.walker = make([]uint64, max(minIndex, len(old)+len(old)/4)), 0
+	s.index, s.walker = newIndex(len(old)+len(old)/4), 0
 	for _, slot := range old {
 		if slot != 0 {
 			s.index[s.free(slotHash(slot))] = slot
 		}
 	}
 	return true
+}
+
+// newIndex has at least so many slots, and all those that Go's allocator adds: up to an eighth more.
+func newIndex(slots int) []uint64 {
+	index := slices.Grow([]uint64(nil), max(minIndex, slots))
+	return index[:cap(index)]
 }
 
 func (s *shard) free(hash uint32) int {
@@ -124,7 +131,7 @@ type keeper func(slot uint64, e entry, exists bool) bool
 // rebuild copies what is kept into a new arena and a new index; snapshots go on reading the old ones. The entries of the
 // current generation are always kept, in their order, the others as keep says. What has expired is as good as deleted.
 func (s *shard) rebuild(generation uint32, hash func([]byte) uint32, expired int64, keep keeper) error {
-	fresh := shard{index: make([]uint64, indexFor(s.used)), spare: s.spare, changed: s.changed, beneath: s.beneath}
+	fresh := shard{index: newIndex(indexFor(s.used)), spare: s.spare, changed: s.changed, beneath: s.beneath}
 	for _, ref := range s.dirty {
 		e := s.arena.entry(ref)
 		if e.dead() {
@@ -192,4 +199,4 @@ func (s *shard) adopt(hash uint32, e entry, exists bool) (ref uint32, err error)
 }
 
 // indexFor is the length of an index that is two thirds full of so many keys.
-func indexFor(keys int) int { return max(minIndex, keys+keys/2+1) }
+func indexFor(keys int) int { return keys + keys/2 + 1 }
