@@ -92,7 +92,6 @@ func (t *tier) extend(ctx context.Context, s *Snapshot, up Uploader) error {
 		if err := t.writeDelta(path, s, (*dumpWriter).writeChanges); err != nil {
 			return errors.Join(fmt.Errorf("writing changes: %w", err), remove(path))
 		}
-		s.haveWritten()
 	}
 	blob, err := up.Upload(ctx, t.prefix+file, path)
 	if err != nil {
@@ -122,5 +121,8 @@ func (t *tier) writeDelta(path string, s *Snapshot, write func(*dumpWriter, part
 	if err == nil {
 		err = t.out.Flush()
 	}
-	return errors.Join(err, f.Close())
+	if err = errors.Join(err, f.Close()); err == nil {
+		s.haveWritten()
+	}
+	return err
 }

@@ -21,7 +21,6 @@ func (t *tier) fold(ctx context.Context, s *Snapshot, up Uploader) error {
 		if err := t.writeDelta(path, s, unabsorbedSince(s.store.absorbed.Load())); err != nil {
 			return errors.Join(fmt.Errorf("writing changes: %w", err), remove(path))
 		}
-		s.haveWritten()
 	}
 	blob, err := up.Upload(ctx, t.prefix+file, path)
 	if err != nil {
