@@ -5,6 +5,7 @@ import (
 	"slices"
 	"unsafe"
 
+	"github.com/weirstream/weir/internal/reuse"
 	"github.com/weirstream/weir/internal/wire"
 	"github.com/weirstream/weir/record"
 )
@@ -30,6 +31,8 @@ type fetched struct {
 	// bytes is the memory that it keeps alive. views says that the whole response belongs to it, for the sake of however few records.
 	bytes int64
 	views bool
+	// memory is what its records are in, and serves others after them. A response that has a rest is not among it, and is left to the garbage collector.
+	memory [][]byte
 }
 
 // encoded is a record batch of which something is still to be read.
@@ -42,13 +45,32 @@ type encoded struct {
 // before the damage is handed on.
 func (p *partition) convert(r *wire.Fetched, d *wire.Decompressor) (moved bool, err error) {
 	p.filter.Reset(r.Aborted)
-	return p.goOn(r.Records, d)
+	f, err := p.split(r.Records, d)
+	switch {
+	case p.rest != nil: // which refers to the response
+	case f.views:
+		f.memory = append(f.memory, r.Records)
+	default:
+		reuse.GiveBack(r.Records)
+	}
+	if moved = p.next != f.from; moved {
+		p.push(f)
+	}
+	return moved || p.rest != nil, err
 }
 
-// goOn does the same with the rest of a response. Record batches can grow a hundredfold when they are decompressed: what the lane has no room for waits as it came.
-func (p *partition) goOn(all []byte, d *wire.Decompressor) (moved bool, err error) {
-	p.rest = nil
-	f := &fetched{partition: p, from: p.next}
+// resume does the same with the rest of a response.
+func (p *partition) resume(d *wire.Decompressor) error {
+	f, err := p.split(p.rest, d)
+	if p.next != f.from {
+		p.push(f)
+	}
+	return err
+}
+
+// split takes the record batches out of all. They can grow a hundredfold when they are decompressed: what the lane has no room for is the rest, and waits as it came.
+func (p *partition) split(all []byte, d *wire.Decompressor) (f *fetched, err error) {
+	p.rest, f = nil, &fetched{partition: p, from: p.next}
 	for data := all; len(data) > 0; {
 		b, before := new(wire.Batch), data
 		if *b, data, err = wire.Next(data); err != nil {
@@ -69,14 +91,10 @@ func (p *partition) goOn(all []byte, d *wire.Decompressor) (moved bool, err erro
 	if errors.Is(err, wire.ErrCut) {
 		err = nil // the rest comes with the next fetch
 	}
-	if p.next == f.from {
-		return p.rest != nil, err
-	}
 	if f.views {
 		f.bytes += int64(len(all))
 	}
-	p.push(f)
-	return true, err
+	return f, err
 }
 
 // add takes in a record batch.
@@ -88,6 +106,7 @@ func (f *fetched) add(b *wire.Batch, d *wire.Decompressor) error {
 	}
 	if b.Compressed() {
 		f.bytes += int64(records.Bytes())
+		f.memory = append(f.memory, records.Unread())
 	} else {
 		f.views = true
 	}
@@ -135,7 +154,7 @@ func (f *fetched) readSome(out *record.Batch) (err error) {
 	}
 	if rs.Left() == 0 {
 		f.from = max(f.from, b.LastOffset+1)
-		f.batches[0] = encoded{} // what was decompressed for it may go
+		f.batches[0] = encoded{} // its headers may go
 		f.batches = f.batches[1:]
 	}
 	out.Next = f.from

@@ -106,7 +106,7 @@ func (f *fetcher) run(ctx context.Context) error {
 func (f *fetcher) resume() {
 	for _, p := range f.holding() {
 		if p.rest != nil && !p.lane.Full() {
-			if _, err := p.goOn(p.rest, &f.decompressor); err != nil {
+			if err := p.resume(&f.decompressor); err != nil {
 				p.undecodable++
 			}
 		}

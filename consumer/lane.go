@@ -1,11 +1,11 @@
 package consumer
 
 import (
-	"slices"
 	"sync"
 	"sync/atomic"
 
 	"github.com/weirstream/weir/internal/fifo"
+	"github.com/weirstream/weir/internal/reuse"
 	"github.com/weirstream/weir/record"
 )
 
@@ -21,7 +21,7 @@ type Lane struct {
 	// The following belong to the subtask's goroutine. reading is what it takes its batches from, spare one that it has given back, and damaged says that
 	// nothing may be read any more: a later batch would leave records out.
 	reading *fetched
-	out     []outstanding
+	out     outstanding
 	spare   *record.Batch
 	damaged bool
 	mu      struct {
@@ -34,8 +34,8 @@ type Lane struct {
 type outstanding struct {
 	batch   *record.Batch
 	records int
-	// bytes is the memory that can go with it.
-	bytes int64
+	// ends is the fetch whose last records it has, if it has: the memory of that goes with it.
+	ends *fetched
 }
 
 // Poll returns the next batch, or nil where none is ready. It belongs to the goroutine of the lane's subtask.
@@ -58,9 +58,9 @@ func (l *Lane) Poll() *record.Batch {
 	}
 	o := outstanding{batch: b, records: len(b.Records)}
 	if !more {
-		o.bytes, l.reading = f.bytes, nil
+		o.ends, l.reading = f, nil
 	}
-	l.out = append(l.out, o)
+	l.out = o
 	return b
 }
 
@@ -76,20 +76,29 @@ func (l *Lane) next() bool {
 	return true
 }
 
-// Release gives a batch back that came from Poll. Its records must not be used any more; the bytes that they refer to may be.
-// It belongs to the goroutine of the lane's subtask.
+// Release gives a batch back that came from Poll. Its records must not be used any more, nor the bytes that they refer to. It is called
+// before the next Poll, and belongs to the goroutine of the lane's subtask.
 func (l *Lane) Release(b *record.Batch) {
-	at := slices.IndexFunc(l.out, func(o outstanding) bool { return o.batch == b })
-	if at < 0 {
+	o := l.out
+	if o.batch != b {
 		return
 	}
-	o := l.out[at]
-	l.out = slices.Delete(l.out, at, at+1)
+	l.out = outstanding{}
 	// Also those that an operator took out go, lest a spare batch keep a response alive. One that has put others in their place may use them again.
 	b.Records = b.Records[:min(max(o.records, len(b.Records)), cap(b.Records))]
 	b.Reset()
 	l.spare = b
-	if left := l.bytes.Add(-o.bytes); !l.full(left) && l.full(left+o.bytes) {
+	if o.ends != nil {
+		l.free(o.ends)
+	}
+}
+
+// free lets go of a fetch of which no record is left anywhere.
+func (l *Lane) free(f *fetched) {
+	for _, b := range f.memory {
+		reuse.GiveBack(b)
+	}
+	if left := l.bytes.Add(-f.bytes); !l.full(left) && l.full(left+f.bytes) {
 		l.consumer.kickAll()
 	}
 }

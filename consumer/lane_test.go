@@ -6,6 +6,7 @@ import (
 	"hash/crc32"
 	"testing"
 
+	"github.com/weirstream/weir/internal/reuse"
 	"github.com/weirstream/weir/internal/wire"
 	"github.com/weirstream/weir/record"
 )
@@ -35,7 +36,7 @@ func newPartition() *partition {
 // fetch takes data as the response for p.
 func (p *partition) fetch(t testing.TB, data []byte) {
 	t.Helper()
-	if moved, err := p.convert(&wire.Fetched{Records: data}, nil); !moved || err != nil {
+	if moved, err := p.convert(&wire.Fetched{Records: append(reuse.Take(len(data))[:0], data...)}, nil); !moved || err != nil {
 		t.Fatal(moved, err)
 	}
 }
@@ -58,6 +59,15 @@ func TestALaneCountsWhatItKeepsAlive(t *testing.T) {
 		if held, _ := p.lane.Bytes(); held < int64(len(data)) {
 			t.Errorf("codec %v: the lane counts %d bytes of a response of more than %d", codec, held, len(data))
 		}
+	}
+}
+
+// TestAPositionWithoutRecordsIsHandedOn, also at offset 0: a checkpoint must know of a partition that was added, or the loss of its first records goes unseen.
+func TestAPositionWithoutRecordsIsHandedOn(t *testing.T) {
+	p := newPartition()
+	p.push(&fetched{partition: p})
+	if b := p.lane.Poll(); b == nil || b.Next != 0 || len(b.Records) != 0 {
+		t.Errorf("the subtask gets %+v", b)
 	}
 }
 

@@ -105,5 +105,5 @@ func (m *Mesh) Bytes(edge int) (n int64) {
 // Take returns an empty batch to fill and send.
 func (m *Mesh) Take() *record.Batch { return m.spare.large() }
 
-// Recycle takes back a received batch whose records were processed.
+// Recycle takes back a received batch whose records were processed. Their bytes are overwritten.
 func (m *Mesh) Recycle(b *record.Batch) { m.spare.put(b) }

@@ -8,7 +8,7 @@ import (
 
 // Overtake moves barrier n ahead of the batches in the channel and returns the records that it overtakes; found is false where the
 // barrier is not in the channel. At the receiver's end Receive takes the barrier then, at the end of a channel that leaves for another
-// instance it goes next. The records share keys, values and headers with those in the channel, which nobody changes. Barriers before n
+// instance it goes next. The records are copies, in memory that is never used again. Barriers before n
 // must have overtaken, too, or be gone.
 func (c *Channel) Overtake(n record.CheckpointID) (records []record.Record, found bool) {
 	if c.barriers.Load() == 0 {
@@ -33,15 +33,15 @@ func (c *Channel) overtake(n record.CheckpointID) (records []record.Record, foun
 	if first < 0 {
 		return nil, true
 	}
-	sent := c.mu.sent
+	sent, own := c.mu.sent, record.Batch{}
 	for _, m := range queue[first:at] {
-		records = append(records, m.Batch.Records[sent:]...)
+		own.KeepAll(m.Batch.Records[sent:])
 		sent = 0
 	}
 	barrier := queue[at]
 	copy(queue[first+1:at+1], queue[first:at])
 	queue[first] = barrier
-	return records, true
+	return own.Records, true
 }
 
 // Leaves says whether the receiver is at another instance.

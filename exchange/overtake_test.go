@@ -205,3 +205,14 @@ func TestFileFormat(t *testing.T) {
 		t.Error(err)
 	}
 }
+
+// TestWhatIsOvertakenIsCopied: the batches are processed, and their memory used again, while the checkpoint is stored.
+func TestWhatIsOvertakenIsCopied(t *testing.T) {
+	c, memory := NewChannel(1, func() {}, func() {}), []byte("value")
+	c.Send(Message{Batch: batchOf(record.Record{Value: memory})})
+	c.Send(Message{Barrier: record.Barrier{Checkpoint: 1}})
+	got, _ := c.Overtake(1)
+	if clear(memory); len(got) != 1 || string(got[0].Value) != "value" {
+		t.Errorf("overtaken are %v", got)
+	}
+}

@@ -1,12 +1,18 @@
 package record
 
+import (
+	"slices"
+
+	"github.com/weirstream/weir/internal/reuse"
+)
+
 // Header is one Kafka record header.
 type Header struct {
 	Key, Value []byte
 }
 
-// Record is one Kafka record on its way through a subtask. Key, Value and Headers are views into memory that the
-// batch keeps alive; an operator replaces a view, it never writes through one.
+// Record is one Kafka record on its way through a subtask. Key, Value and Headers are views into memory that is used again
+// once its batch is processed, so whoever makes a record wait copies it (Batch.Keep). An operator replaces a view, it never writes through one.
 type Record struct {
 	// Key is nil where the record has no key.
 	Key []byte
@@ -33,10 +39,12 @@ type Batch struct {
 	Next        int64
 	LeaderEpoch int32
 	At          SourcePartition
-	// Bytes is the memory that the batch keeps alive, for the bounds of the buffers it waits in.
+	// Bytes is the memory that the batch keeps alive, for the bounds of the buffers it waits in. What is left of chunks comes on top, as much again at worst.
 	Bytes int
 
-	arena []byte
+	// chunks are the memory of Alloc, of which the last may have room; headers are those of Keep.
+	chunks  [][]byte
+	headers []Header
 }
 
 // SourcePartition names a partition of one source of the plan.
@@ -45,29 +53,72 @@ type SourcePartition struct {
 	Partition int32
 }
 
-const arenaChunk = 64 << 10
+// Each chunk of a batch is twice the one before, within these bounds: a few records may wait in a channel, which counts them for no more than they are.
+const leastChunk, mostChunk = 256, 64 << 10
 
-// Alloc returns n bytes of zeroed memory that live as long as somebody refers to them. Operators build new keys and
-// values in it: one allocation serves many records.
+// Alloc returns n bytes, with anything in them, that are valid until Reset. Operators build new keys and values in them.
 func (b *Batch) Alloc(n int) []byte {
-	if n > cap(b.arena)-len(b.arena) {
-		b.arena = make([]byte, 0, max(n, arenaChunk))
+	last := len(b.chunks) - 1
+	if last < 0 || n > cap(b.chunks[last])-len(b.chunks[last]) {
+		last++
+		b.chunks = append(b.chunks, reuse.Take(max(n, min(leastChunk<<min(last, 16), mostChunk)))[:0])
 	}
-	at := len(b.arena)
-	b.arena = b.arena[:at+n]
-	return b.arena[at : at+n : at+n]
+	at := len(b.chunks[last])
+	b.chunks[last] = b.chunks[last][:at+n]
+	return b.chunks[last][at : at+n : at+n]
 }
 
-// Clone returns a batch with its own record headers that shares keys and values with b, for a second consumer.
+// recordOverhead and headerOverhead are about the sizes of a Record and a Header.
+const recordOverhead, headerOverhead = 112, 48
+
+// Keep appends a copy of r that refers to memory of b alone, and counts that in Bytes.
+func (b *Batch) Keep(r *Record) {
+	b.Records = append(b.Records, *r)
+	own := &b.Records[len(b.Records)-1]
+	own.Key, own.Value, own.Headers = b.copyOf(r.Key), b.copyOf(r.Value), nil
+	b.Bytes += recordOverhead + headerOverhead*len(r.Headers)
+	if len(r.Headers) == 0 {
+		return
+	}
+	at := len(b.headers)
+	for _, h := range r.Headers {
+		b.headers = append(b.headers, Header{Key: b.copyOf(h.Key), Value: b.copyOf(h.Value)})
+	}
+	own.Headers = slices.Clip(b.headers[at:])
+}
+
+// KeepAll is Keep for each of the records.
+func (b *Batch) KeepAll(records []Record) {
+	for i := range records {
+		b.Keep(&records[i])
+	}
+}
+
+// copyOf leaves nil and empty what they are.
+func (b *Batch) copyOf(view []byte) []byte {
+	if view == nil {
+		return nil
+	}
+	own := b.Alloc(len(view))
+	b.Bytes += copy(own, view)
+	return own
+}
+
+// Clone returns a batch with its own record headers that shares keys and values with b, for a second consumer. It is valid until b is reset.
 func (b *Batch) Clone() *Batch {
 	c := *b
-	c.arena = nil
+	c.chunks, c.headers = nil, nil
 	c.Records = append([]Record(nil), b.Records...)
 	return &c
 }
 
-// Reset empties b for reuse. The memory handed out by Alloc is kept going only by those who still refer to it.
+// Reset empties b for reuse. The memory of Alloc and Keep goes to others.
 func (b *Batch) Reset() {
+	for _, c := range b.chunks {
+		reuse.GiveBack(c)
+	}
 	clear(b.Records)
-	*b = Batch{Records: b.Records[:0], arena: b.arena}
+	clear(b.chunks)
+	clear(b.headers)
+	*b = Batch{Records: b.Records[:0], chunks: b.chunks[:0], headers: b.headers[:0]}
 }

@@ -29,7 +29,7 @@ type chain struct {
 	// waiting is set between this chain's barrier and that of the last chain with a sink.
 	waiting bool
 	// ahead comes before anything that the inputs deliver: what was in flight on the way here when the checkpoint was taken that the attempt goes on
-	// from, and records for whose results there was no room.
+	// from, and records for whose results there was no room. Their memory is never used again: a barrier that overtakes them shares it with its checkpoint.
 	ahead []Restored
 }
 
@@ -47,8 +47,8 @@ type step struct {
 	// parted is the operator, where its results may be large.
 	parted topology.Parted
 	state  State
-	// owed holds what the operator emits at a barrier.
-	owed record.Batch
+	// owed holds what the operator emits at a barrier, part the results of one that is parted.
+	owed, part record.Batch
 }
 
 // resultsAhead says that the chain begins with results which were on their way to an output. Other chains may write to that as well, and all that they do is newer.

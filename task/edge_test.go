@@ -1,7 +1,6 @@
 package task
 
 import (
-	"bytes"
 	"slices"
 	"testing"
 
@@ -18,7 +17,7 @@ func TestSplitKeepsNothingOfWhatIsSentAway(t *testing.T) {
 	header := record.Header{Key: []byte("trace"), Value: make([]byte, 1000)}
 	b := &record.Batch{Records: []record.Record{{Value: []byte("a"), Group: 1}, {Value: []byte("b")}, {Value: []byte("c"), Group: 1, Headers: []record.Header{header}}}}
 	all := b.Records
-	s.split(d, b, 0)
+	s.split(d, b)
 	if len(b.Records) != 1 || string(b.Records[0].Value) != "b" {
 		t.Errorf("kept %v", b.Records)
 	}
@@ -26,30 +25,7 @@ func TestSplitKeepsNothingOfWhatIsSentAway(t *testing.T) {
 		t.Errorf("what was sent away is still in the batch: %v", all[1:])
 	}
 	m, _ := mesh.Channel(0, 0, 1).Receive()
-	if least := 2*recordOverhead + headerOverhead + 1000; m.Batch == nil || len(m.Batch.Records) != 2 || m.Batch.Bytes < least {
+	if least := 1000; m.Batch == nil || len(m.Batch.Records) != 2 || m.Batch.Bytes < least {
 		t.Errorf("sent %v, want at least %d bytes", m.Batch, least)
-	}
-}
-
-// queued is r as it waits.
-func queued(r record.Record, share int) record.Record {
-	var f record.Batch
-	queue(&f, &r, share)
-	return f.Records[0]
-}
-
-// TestASmallPartOfABatchIsKeptAlone: it would keep all of the batch in memory.
-func TestASmallPartOfABatchIsKeptAlone(t *testing.T) {
-	for share, alone := range map[int]bool{0: false, 300: false, 512 << 10: true} {
-		memory := []byte("keyvaluename")
-		r := queued(record.Record{Key: memory[:3], Value: memory[3:8], Headers: []record.Header{{Key: memory[8:], Value: nil}}, Offset: 7}, share)
-		clear(memory)
-		same := string(r.Key) == "key" && string(r.Value) == "value" && string(r.Headers[0].Key) == "name" && r.Headers[0].Value == nil && r.Offset == 7
-		if same != alone {
-			t.Errorf("a share of %d bytes: %+v", share, r)
-		}
-	}
-	if r := queued(record.Record{Value: []byte{}}, 1<<20); r.Key != nil || r.Value == nil || !bytes.Equal(r.Value, nil) {
-		t.Errorf("nil and nothing are mixed up: %+v", r)
 	}
 }

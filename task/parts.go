@@ -17,25 +17,36 @@ func (s *Subtask) processParts(i int, b *record.Batch) error {
 	st := &s.opts.Plan.Steps[i]
 	c := s.chains[st.Chain]
 	for waiting := len(c.ahead); ; {
-		var rest []record.Record
-		err := s.call(i, func(topology.Operator) (err error) {
-			rest, err = s.steps[i].parted.ProcessPart(b, partBytes)
-			return err
-		})
-		if err != nil {
-			return err
-		}
-		if err := s.deliver(st.Out, b); err != nil || len(rest) == 0 {
+		rest, err := s.processPart(i, b)
+		if err != nil || len(rest) == 0 {
 			return err
 		}
 		clear(b.Records[:cap(b.Records)]) // the rest keeps their array, and all that it refers to
 		// What a later operator of the chain has left comes from earlier records.
 		if later := len(c.ahead) - waiting; later > 0 || c.passing == nil && !s.room(c) {
+			var own record.Batch // which is never reset, see chain.ahead
+			own.KeepAll(rest)
 			c.ahead = slices.Insert(c.ahead, later, Restored{
-				Chain: st.Chain, Target: topology.Target{Kind: topology.ToStep, Index: i}, From: s.opts.Index, Records: rest,
+				Chain: st.Chain, Target: topology.Target{Kind: topology.ToStep, Index: i}, From: s.opts.Index, Records: own.Records,
 			})
 			return nil
 		}
 		b.Records = rest
 	}
+}
+
+// processPart passes on the results of the first records of b. They are made in memory that goes back at once: b would hold that of all parts.
+func (s *Subtask) processPart(i int, b *record.Batch) (rest []record.Record, err error) {
+	part := &s.steps[i].part
+	part.Records = b.Records
+	err = s.call(i, func(topology.Operator) (err error) {
+		rest, err = s.steps[i].parted.ProcessPart(part, partBytes)
+		return err
+	})
+	if err == nil {
+		err = s.deliver(s.opts.Plan.Steps[i].Out, part)
+	}
+	b.Records, part.Records = part.Records, nil
+	part.Reset()
+	return rest, err
 }

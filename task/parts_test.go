@@ -62,6 +62,33 @@ func TestPartsKeepTheirOrder(t *testing.T) {
 	}
 }
 
+// inflating is an operator that makes a whole part of each record, and notes the memory that those are in.
+type inflating struct {
+	topology.Operator
+	places map[*byte]bool
+}
+
+func (o inflating) ProcessPart(b *record.Batch, bytes int) ([]record.Record, error) {
+	rest := b.Records[1:]
+	b.Records = b.Records[:1:1]
+	b.Records[0].Value = b.Alloc(bytes)
+	o.places[&b.Records[0].Value[0]] = true
+	return rest, nil
+}
+
+// TestPartsShareTheirMemory where there is always room, as before a filter: the results of one batch could take gigabytes.
+func TestPartsShareTheirMemory(t *testing.T) {
+	const parts = 100
+	op := inflating{places: map[*byte]bool{}}
+	s := &Subtask{opts: Options{Plan: &topology.Plan{Steps: make([]topology.Step, 1)}}, chains: []*chain{{}}, steps: []step{{parted: op}}}
+	if err := s.process(0, &record.Batch{Records: make([]record.Record, parts)}); err != nil {
+		t.Fatal(err)
+	}
+	if len(op.places) > parts*3/4 { // with the race detector a pool drops a quarter
+		t.Errorf("%d parts were in %d places", parts, len(op.places))
+	}
+}
+
 // TestPartsLetGoOfWhatIsDone: records that wait for room must not keep the results of those before them.
 func TestPartsLetGoOfWhatIsDone(t *testing.T) {
 	plan := countPlan(1)

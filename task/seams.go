@@ -16,7 +16,7 @@ import (
 type Source interface {
 	// Poll returns the next batch, of one partition, or nil when none is ready; then the subtask is woken when one is.
 	Poll() *record.Batch
-	// Release gives a batch back once its records were processed.
+	// Release gives a batch back once its records were processed, before the next Poll. Their bytes may be overwritten then.
 	Release(*record.Batch)
 	// Position describes a partition that was not there at the start. Its offset is where reading starts.
 	Position(record.SourcePartition) record.Position

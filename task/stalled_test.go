@@ -84,3 +84,32 @@ func TestAStalledStateHoldsBackWhoeverFeedsIt(t *testing.T) {
 		t.Errorf("%d batches are read once there is room", n)
 	}
 }
+
+// TestASubtaskAloneReadsNothingForAFullSink: it would only copy that into a channel.
+func TestASubtaskAloneReadsNothingForAFullSink(t *testing.T) {
+	source, sink := &hot{key: []byte("k")}, &valve{}
+	s, err := New(Options{
+		Plan: countPlan(1), Waker: NewWaker(), Source: source, Sink: sink, InFlight: 1,
+		Mesh:      exchange.NewMesh(exchange.MeshOptions{Edges: 3, Subtasks: 1, Limit: 1 << 20, Forward: func(int) bool { return false }, Wake: func(int) {}}),
+		State:     func(int) (State, error) { return mapState{&tableMap{m: map[string][]byte{}}}, nil },
+		Positions: map[record.SourcePartition]record.Position{{}: {}}, Logger: slog.New(slog.DiscardHandler),
+	})
+	if err != nil {
+		t.Fatal(err)
+	}
+	s.Begin(record.Identity{TransactionalID: "t"})
+	for want, full := range []bool{true, false} {
+		sink.full = full
+		if _, err := s.turn(); err != nil || source.polls != want {
+			t.Errorf("%d batches are read where the sink is full: %t; %v", source.polls, full, err)
+		}
+	}
+}
+
+// valve is a sink that is full when the test says so.
+type valve struct {
+	wide
+	full bool
+}
+
+func (v *valve) Full() bool { return v.full }

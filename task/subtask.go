@@ -20,6 +20,8 @@ type Subtask struct {
 	positions map[record.SourcePartition]record.Position
 	// sinks counts the chains that write to outputs; sunk those of them that have passed the barrier now on its way.
 	sinks, sunk int
+	// straight are the chains behind the sources, where this is the only subtask.
+	straight []*chain
 	// leaving are the channels to other instances.
 	leaving []leaving
 	// owed says that an input may owe a barrier.
@@ -219,6 +221,10 @@ func (s *Subtask) read() (bool, error) {
 	if !s.started || s.final || s.stateFull() || !s.ready(s.chains[0]) {
 		return false, nil
 	}
+	// Records wait better where they were fetched: in a channel they are copies, and in the way of the next barrier.
+	if slices.ContainsFunc(s.straight, func(c *chain) bool { return !s.room(c) }) {
+		return false, nil
+	}
 	b := s.opts.Source.Poll()
 	if b == nil {
 		return false, nil
@@ -309,6 +315,9 @@ func (s *Subtask) deliver(targets []topology.Target, b *record.Batch) error {
 		}
 		if err := s.deliverTo(t, each); err != nil {
 			return err
+		}
+		if each != b {
+			each.Reset()
 		}
 	}
 	return nil

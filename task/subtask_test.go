@@ -172,6 +172,8 @@ type scriptSource struct {
 	*script
 	mine  []int
 	batch int
+	// lent are the keys of the batch that is out.
+	lent [][]byte
 }
 
 func (s *scriptSource) Poll() *record.Batch {
@@ -185,7 +187,8 @@ func (s *scriptSource) Poll() *record.Batch {
 		b := &record.Batch{At: record.SourcePartition{Partition: int32(p)}}
 		for i := range n {
 			at := s.read[p] + i
-			b.Records = append(b.Records, record.Record{Key: []byte(s.keys[p][at]), Offset: int64(at), Partition: int32(p),
+			s.lent = append(s.lent, []byte(s.keys[p][at]))
+			b.Records = append(b.Records, record.Record{Key: s.lent[i], Offset: int64(at), Partition: int32(p),
 				Group: record.NoGroup, Value: []byte("v")})
 		}
 		s.read[p] += n
@@ -204,7 +207,14 @@ func (s *script) advance() {
 	}
 }
 
-func (s *scriptSource) Release(*record.Batch) {}
+// Release overwrites the keys, as the next fetch does.
+func (s *scriptSource) Release(*record.Batch) {
+	for _, key := range s.lent {
+		clear(key)
+	}
+	s.lent = nil
+}
+
 func (s *scriptSource) Position(record.SourcePartition) record.Position {
 	panic("no new partitions here")
 }
@@ -231,7 +241,9 @@ func (c *collector) Write(output int, rs []record.Record) error {
 	if !c.began {
 		return errors.New("results before there is a transaction for them")
 	}
-	c.now[output] = append(c.now[output], rs...)
+	own := record.Batch{Records: c.now[output]}
+	own.KeepAll(rs)
+	c.now[output] = own.Records
 	return nil
 }
 

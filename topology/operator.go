@@ -9,7 +9,8 @@ import (
 // Operator is one step of a chain. It belongs to one subtask and is called by that subtask's goroutine alone.
 type Operator interface {
 	// Process replaces the records of b by the results of the operator, in order. An error ends the attempt; a record
-	// that the pipeline's on_error policy covers is given to OperatorContext.Reject instead.
+	// that the pipeline's on_error policy covers is given to OperatorContext.Reject instead. The bytes of the records may be overwritten
+	// once the results are passed on: what an operator keeps, it copies.
 	Process(b *record.Batch) error
 	// Barrier is called when barrier n has arrived on every input and before the state is frozen. What the operator emits at a checkpoint
 	// (emit: on_checkpoint) it appends to b, which arrives empty: a part of it, if there is much. Then more is true, and it is called
@@ -20,8 +21,8 @@ type Operator interface {
 // Parted is an Operator whose results may be much larger than the records that they come from, as those of an aggregate that keeps long texts are.
 type Parted interface {
 	Operator
-	// ProcessPart is Process until the results have about so many bytes. The rest are the records that it has not come to; they keep their memory, whatever
-	// becomes of b, and are to be processed before any others.
+	// ProcessPart is Process until the results have about so many bytes. The rest are the records that it has not come to; they keep their array, whatever
+	// becomes of b.Records, and are to be processed before any others.
 	ProcessPart(b *record.Batch, bytes int) (rest []record.Record, err error)
 }
 

@@ -84,6 +84,8 @@ func (r *runner) feed(source int, partition int32, key, value string) error {
 	if value != "" {
 		rec.Value = []byte(value)
 	}
+	defer clear(rec.Key) // as the next fetch does
+	defer clear(rec.Value)
 	src := r.plan.Sources[source]
 	return r.deliver(int(src.Owner[partition]), src.Out, []record.Record{rec})
 }
@@ -132,7 +134,9 @@ func (r *runner) write(subtask, output int, recs []record.Record) {
 		}
 		r.writers[name] = subtask
 	}
-	r.written[output] = append(r.written[output], recs...)
+	own := record.Batch{Records: r.written[output]}
+	own.KeepAll(recs)
+	r.written[output] = own.Records
 }
 
 // barrier lets a barrier pass through all steps of all subtasks, in topological order.

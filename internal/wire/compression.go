@@ -11,6 +11,8 @@ import (
 	"github.com/klauspost/compress/snappy/xerial"
 	"github.com/klauspost/compress/zstd"
 	"github.com/pierrec/lz4/v4"
+
+	"github.com/weirstream/weir/internal/reuse"
 )
 
 // Codec is the compression of a record batch, with the number that Kafka gives it.
@@ -80,12 +82,15 @@ func (d *Decompressor) decompress(c Codec, data []byte) ([]byte, error) {
 	if err != nil || d.out.Len() > d.Limit {
 		return nil, d.tooLarge()
 	}
-	all := bytes.Clone(d.out.Bytes()) // exactly as much as is needed: records keep it alive
+	all := clone(d.out.Bytes())
 	if d.out.Cap() > spareBytes {
 		d.out = bytes.Buffer{}
 	}
 	return all, nil
 }
+
+// clone copies data into no more memory than it needs: records keep that alive.
+func clone(data []byte) []byte { return append(reuse.Take(len(data))[:0], data...) }
 
 // zstdWindow is the window that a frame may declare at least, however little there is in it: a broker that compresses by itself does not say how much comes, and
 // names the whole window of its level, up to 128 MiB. What is read of it is bounded all the same.
@@ -132,7 +137,7 @@ func (d *Decompressor) snappy(data []byte) ([]byte, error) {
 		out, err := xerial.DecodeCapped(d.all, data)
 		switch {
 		case err == nil:
-			return bytes.Clone(out), nil // see decompress
+			return clone(out), nil
 		case !errors.Is(err, xerial.ErrDstTooSmall):
 			return nil, fmt.Errorf("it does not decompress by snappy: %w", err)
 		case size == d.Limit:

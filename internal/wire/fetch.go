@@ -131,7 +131,7 @@ type Fetched struct {
 	Code                      int16
 	HighWatermark, LastStable int64
 	Aborted                   []Aborted
-	// Records are record batches, the last of which may be cut. The memory is of this partition alone.
+	// Records are record batches, the last of which may be cut. The memory is of this partition alone, and may go to reuse.GiveBack.
 	Records []byte
 }
 

@@ -7,6 +7,8 @@ import (
 	"fmt"
 	"io"
 	"math"
+
+	"github.com/weirstream/weir/internal/reuse"
 )
 
 // errShort says that a value goes beyond the response that it is in.
@@ -55,7 +57,7 @@ func (r *reader) int16() int16 { return int16(binary.BigEndian.Uint16(r.fixed(2)
 func (r *reader) int32() int32 { return int32(binary.BigEndian.Uint32(r.fixed(4))) }
 func (r *reader) int64() int64 { return int64(binary.BigEndian.Uint64(r.fixed(8))) }
 
-// bytes takes n bytes into memory of their own.
+// bytes takes n bytes into memory of their own, from reuse.Take.
 func (r *reader) bytes(n int) []byte {
 	if r.err == nil && (n < 0 || n > r.left) {
 		r.err = errShort
@@ -63,7 +65,7 @@ func (r *reader) bytes(n int) []byte {
 	if r.err != nil || n == 0 {
 		return nil
 	}
-	b := make([]byte, n)
+	b := reuse.Take(n)
 	_, r.err = io.ReadFull(r.src, b)
 	r.left -= n
 	return b

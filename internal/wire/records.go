@@ -37,8 +37,11 @@ func (b *Batch) Records(d *Decompressor) (Records, error) {
 	return Records{batch: b, data: data, left: b.Count}, err
 }
 
-// Left is the number of records not read yet, Bytes the size of their encoding.
+// Left is the number of records not read yet.
 func (r *Records) Left() int { return r.left }
+
+// Unread is the encoding of the records not read yet. All of them, where they were compressed, are memory that may go to reuse.GiveBack.
+func (r *Records) Unread() []byte { return r.data }
 
 // Bytes is the size of what is not read yet.
 func (r *Records) Bytes() int { return len(r.data) }
