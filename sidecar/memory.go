@@ -6,6 +6,7 @@ import (
 	"runtime"
 	"runtime/debug"
 	"runtime/metrics"
+	"time"
 
 	"github.com/KimMachineGun/automemlimit/memlimit"
 
@@ -46,33 +47,49 @@ const outsideHeap = 32 << 20
 // collectAt is the growth of the heap at which it is collected, in percent, as Go has it.
 const collectAt = 100
 
-// mostGarbage bounds that growth in bytes. What Weir has in memory has hardly any pointers, so a collection costs about the same however large the state is:
-// with 12 MB instead of 24 counting a million keys takes 20 MB less, and no more processor time than runs differ by.
-const mostGarbage = 12 << 20
+// That growth is what the process allocates in collectEach, between leastGarbage and mostGarbage bytes. What Weir has in memory has hardly any pointers, so a
+// collection costs about the same however large the state is: what matters is how often there is one.
+const (
+	collectEach               = 50 * time.Millisecond
+	leastGarbage, mostGarbage = 4 << 20, 12 << 20
+)
 
 // leastGrowth is the least percentage: a state of half a gigabyte that changes all over was collected fifteen times a second, for a tenth of the
 // processor time.
 const leastGrowth = 8
 
-// growth is the percentage at which a heap is collected of which so much is in use.
-func growth(live uint64) int {
-	return int(min(collectAt, max(leastGrowth, 100*mostGarbage/max(live, 1)+1))) //nolint:gosec // small
+// heap is what is known after a collection.
+type heap struct {
+	at time.Time
+	// live is what is in use, allocated all that there ever was, in bytes.
+	live, allocated uint64
+}
+
+func readHeap() heap {
+	samples := []metrics.Sample{{Name: "/gc/heap/live:bytes"}, {Name: "/gc/heap/allocs:bytes"}}
+	metrics.Read(samples)
+	return heap{time.Now(), samples[0].Value.Uint64(), samples[1].Value.Uint64()}
+}
+
+// growth is the percentage at which the heap is to be collected next.
+func (h heap) growth(before heap) int {
+	rate := float64(h.allocated-before.allocated) / max(h.at.Sub(before.at), time.Millisecond).Seconds()
+	garbage := min(max(rate*collectEach.Seconds(), leastGarbage), mostGarbage)
+	return int(min(collectAt, max(leastGrowth, 100*garbage/float64(max(h.live, 1))+1)))
 }
 
 // cycle is left behind at each collection, and found by it. It has more than the 16 bytes below which objects share memory.
 type cycle struct{ _ [4]uint64 }
 
 // watchHeap sets the growth anew after each collection.
-func watchHeap(before int) {
+func watchHeap(before heap, percent int) {
 	runtime.SetFinalizer(new(cycle), func(*cycle) {
-		live := []metrics.Sample{{Name: "/gc/heap/live:bytes"}}
-		metrics.Read(live)
-		now := growth(live[0].Value.Uint64())
-		if now < before*9/10 || now > before { // each change stops the world for a moment
+		h := readHeap()
+		if now := h.growth(before); now < percent*9/10 || now > percent*11/10 { // each change stops the world for a moment
 			debug.SetGCPercent(now)
-			before = now
+			percent = now
 		}
-		watchHeap(before)
+		watchHeap(h, percent)
 	})
 }
 
@@ -80,7 +97,7 @@ func watchHeap(before int) {
 // once, before New. GOGC and, without a limit, GOMEMLIMIT hold where they are set.
 func LimitMemory(limit int64) {
 	if os.Getenv("GOGC") == "" {
-		watchHeap(collectAt)
+		watchHeap(readHeap(), collectAt)
 	}
 	if limit > 0 {
 		debug.SetMemoryLimit(max(limit-limit/32-outsideHeap, limit/2))

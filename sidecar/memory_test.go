@@ -87,6 +87,20 @@ func TestALargeHeapIsCollectedSooner(t *testing.T) {
 	runtime.KeepAlive(state)
 }
 
+// TestGarbageFollowsHowFastItComes, within bounds.
+func TestGarbageFollowsHowFastItComes(t *testing.T) {
+	for _, c := range []struct {
+		liveMiB, perSecond uint64
+		percent            int
+	}{{40, 0, 11}, {40, 160, 21}, {40, 5000, 31}, {1, 0, collectAt}, {0, 0, collectAt}, {1000, 5000, leastGrowth}} {
+		before := heap{at: time.Unix(0, 0), allocated: 1 << 30}
+		now := heap{time.Unix(2, 0), c.liveMiB << 20, before.allocated + 2*c.perSecond<<20}
+		if got := now.growth(before); got != c.percent {
+			t.Errorf("%+v: collected at %d %%", c, got)
+		}
+	}
+}
+
 // TestAnEndedAttemptLetsGoOfItsState, for the job remembers the attempt while the next one restores.
 func TestAnEndedAttemptLetsGoOfItsState(t *testing.T) {
 	j := &Job{slot: make(chan struct{}, 1)}
