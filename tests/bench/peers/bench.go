@@ -160,7 +160,7 @@ func (b *bench) provide(ctx context.Context, in string, w workload) error {
 
 func (b *bench) session(ctx context.Context, w workload) (session, error) {
 	s := session{Workload: w.id, Title: w.title, Records: w.records, Keys: w.keys, Began: time.Now().UTC().Truncate(time.Second), Machine: machine(),
-		Versions: append(b.versions(ctx, b.root), "the broker with G1"), Installed: map[string]float64{}}
+		Versions: append(b.versions(ctx, b.root), "the broker with G1 and short pauses"), Installed: map[string]float64{}}
 	if b.inMemory {
 		s.Versions = append(s.Versions, "the broker's logs in memory")
 	}
@@ -207,9 +207,11 @@ func (b *bench) one(ctx context.Context, in string, c cell) (result, error) {
 	case c.grown:
 		j.in, measure = app+"-in", b.grown
 	}
+	began, before := time.Now(), stolen()
 	if fault := measure(ctx, c, j, &r); fault != nil {
 		r.Void = fault.Error()
 	}
+	r.Stolen = (stolen() - before) / time.Since(began).Seconds()
 	return r, errors.Join(ctx.Err(), pin(ctx, b.pid, brokerCore), pin(ctx, os.Getpid(), allCores), b.remove(ctx, app))
 }
 
@@ -220,7 +222,7 @@ func (b *bench) preloaded(ctx context.Context, c cell, j job, r *result) error {
 		return err
 	}
 	w, err := b.watch(ctx, p, c, j)
-	r.Checkpoint = w.taken.mean(checkpoints{})
+	r.Checkpoint, _ = w.taken.mean(checkpoints{})
 	return b.conclude(ctx, c, j, r, w, p.end(err))
 }
 

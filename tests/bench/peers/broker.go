@@ -42,8 +42,10 @@ func (b *broker) width(topic string) int {
 }
 
 // brokerJava has heap and collector as Kafka's own start script has them. With those of the tests, which save memory, the broker stands still for 2 % of the
-// time, and that is everybody's 99th percentile.
-const brokerJava = "-Xms" + brokerHeap + " -XX:-UseSerialGC -XX:+UseG1GC"
+// time, and that is everybody's 99th percentile. It collects with one thread, for it is pinned to one core once it has started, and has its heap from the start: a
+// virtual machine has to get each new page from its host.
+const brokerJava = "-Xms" + brokerHeap + " -XX:-UseSerialGC -XX:+UseG1GC -XX:MaxGCPauseMillis=20 -XX:InitiatingHeapOccupancyPercent=35" +
+	" -XX:ParallelGCThreads=1 -XX:+AlwaysPreTouch"
 
 // startBroker starts a Kafka with its data below dir.
 func startBroker(ctx context.Context, root, dir string) (*broker, error) {

@@ -30,31 +30,31 @@ func (b *bench) extremes(ctx context.Context, topic string, w workload, r *repor
 	if err := errors.Join(b.create(ctx, topic, w.partitions()), pin(ctx, os.Getpid(), systemCore)); err != nil {
 		return err
 	}
-	var read int64
-	written, err := b.extreme(r, "writing", func() (int64, error) { return b.flood(ctx, topic, w) })
-	if err == nil {
-		read, err = b.extreme(r, "reading", func() (int64, error) { return b.drain(ctx, topic) })
-	}
-	if err == nil && read != written {
+	writing, written, err := b.extreme("writing", func() (int64, error) { return b.flood(ctx, topic, w) })
+	reading, read, err2 := b.extreme("reading", func() (int64, error) { return b.drain(ctx, topic) })
+	if err = errors.Join(err, err2); err == nil && read != written {
 		err = fmt.Errorf("%d records were written, and %d are there", written, read)
+	}
+	if err == nil {
+		err = errors.Join(r.add(writing), r.add(reading))
 	}
 	return errors.Join(err, pin(ctx, os.Getpid(), allCores), b.remove(ctx, topic))
 }
 
 // extreme measures this process and the broker while it does something with records, and returns how many those were.
-func (b *bench) extreme(r *report, name string, do func() (int64, error)) (int64, error) {
+func (b *bench) extreme(name string, do func() (int64, error)) (result, int64, error) {
 	one := result{System: name, Load: load(), At: time.Now().UTC().Truncate(time.Second)}
 	system, _ := used(os.Getpid())
 	broker, _ := used(b.pid)
 	machine, began := busy(), time.Now()
 	records, err := do()
 	if err != nil {
-		return 0, err
+		return one, 0, err
 	}
 	seconds, n := time.Since(began).Seconds(), float64(records)
 	now, _ := used(os.Getpid())
 	of, _ := used(b.pid)
 	one.figures = figures{CPU: (now - system) * 1e6 / n, BrokerCPU: (of - broker) * 1e6 / n, Rate: n / seconds,
 		Others: (busy() - machine - (now - system) - (of - broker)) / seconds}
-	return records, r.add(one)
+	return one, records, nil
 }

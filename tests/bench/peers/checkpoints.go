@@ -10,36 +10,49 @@ import (
 	"strings"
 )
 
-// checkpoints are how many a system has completed, and what they took in seconds, as it says itself.
-type checkpoints struct{ n, seconds float64 }
+// checkpoints are how many a system has completed, and what they took in seconds, as it says itself: in all, and until each subtask had acknowledged them.
+type checkpoints struct{ n, seconds, acknowledged float64 }
 
 // mean is what one took since an earlier reading.
-func (c checkpoints) mean(before checkpoints) float64 {
-	if c.n == before.n {
-		return 0
+func (c checkpoints) mean(before checkpoints) (seconds, acknowledged float64) {
+	n := c.n - before.n
+	if n == 0 {
+		return 0, 0
 	}
-	return (c.seconds - before.seconds) / (c.n - before.n)
+	return (c.seconds - before.seconds) / n, (c.acknowledged - before.acknowledged) / n
 }
 
 // checkpoints asks the system. Kafka Streams has none.
 func (j job) checkpoints(ctx context.Context, of program) (c checkpoints, err error) {
 	switch of {
 	case runsWeir:
-		text, err := j.get(ctx, "/metrics")
-		c.n, c.seconds = metric(text, `duration_seconds_count{phase="total"}`), metric(text, `duration_seconds_sum{phase="total"}`)
-		return c, err
+		v, err := j.metrics(ctx, `duration_seconds_count{phase="total"}`, `duration_seconds_sum{phase="total"}`, `duration_seconds_sum{phase="barrier"}`)
+		if err != nil {
+			return c, err
+		}
+		return checkpoints{v[0], v[1], v[2]}, nil
 	case runsFlink:
 		return j.ofFlink(ctx)
 	}
 	return c, nil
 }
 
-// metric is the value of a metric whose name ends like this.
-func metric(text []byte, name string) float64 {
-	_, rest, _ := strings.Cut(string(text), name)
-	line, _, _ := strings.Cut(rest, "\n")
-	v, _ := strconv.ParseFloat(strings.TrimSpace(line), 64) // 0 where there is none yet
-	return v
+// metrics are the values of those of Weir whose names end like this.
+func (j job) metrics(ctx context.Context, names ...string) (values []float64, err error) {
+	text, err := j.get(ctx, "/metrics")
+	if err != nil {
+		return nil, err
+	}
+	for _, name := range names {
+		_, rest, _ := strings.Cut(string(text), name)
+		line, _, _ := strings.Cut(rest, "\n")
+		v, err := strconv.ParseFloat(strings.TrimSpace(line), 64)
+		if err != nil {
+			return nil, fmt.Errorf("there is no metric %s", strings.TrimSpace(name))
+		}
+		values = append(values, v)
+	}
+	return values, nil
 }
 
 func (j job) ofFlink(ctx context.Context) (c checkpoints, err error) {
@@ -54,7 +67,8 @@ func (j job) ofFlink(ctx context.Context) (c checkpoints, err error) {
 		}
 	}
 	err = j.getJSON(ctx, path+"/checkpoints", &stats)
-	return checkpoints{stats.Counts.Completed, stats.Counts.Completed * stats.Summary.Duration.Avg / 1000}, err
+	seconds := stats.Counts.Completed * stats.Summary.Duration.Avg / 1000
+	return checkpoints{stats.Counts.Completed, seconds, seconds}, err
 }
 
 // getJSON is get for an answer in JSON.
@@ -79,5 +93,8 @@ func (j job) get(ctx context.Context, path string) ([]byte, error) {
 		return nil, err
 	}
 	defer resp.Body.Close()
+	if resp.StatusCode != http.StatusOK {
+		return nil, fmt.Errorf("%s: %s", req.URL, resp.Status)
+	}
 	return io.ReadAll(resp.Body)
 }

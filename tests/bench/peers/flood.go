@@ -75,6 +75,7 @@ const skimBytes = 16 * batchBytes
 func (e endpoint) skim(ctx context.Context, partition int32, end int64) (read int64, err error) {
 	req := &wire.FetchRequest{MaxBytes: skimBytes, Partitions: []wire.FetchPartition{{Topic: e.topic, Partition: partition, LeaderEpoch: -1, MaxBytes: skimBytes}}}
 	for next := &req.Partitions[0].Offset; *next < end; {
+		from := *next
 		data, err := e.fetch(ctx, req)
 		for err == nil {
 			var batch wire.Batch
@@ -82,8 +83,8 @@ func (e endpoint) skim(ctx context.Context, partition int32, end int64) (read in
 				read, *next = read+int64(batch.Count), batch.LastOffset+1
 			}
 		}
-		if !errors.Is(err, wire.ErrCut) {
-			return read, fmt.Errorf("read %s-%d: %w", e.topic, partition, err)
+		if !errors.Is(err, wire.ErrCut) || *next == from {
+			return read, fmt.Errorf("read %s-%d from offset %d: %w", e.topic, partition, from, err)
 		}
 	}
 	return read, nil

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 	"sync/atomic"
 	"time"
 
@@ -23,6 +24,8 @@ type growth struct {
 	written int64
 	// from and to are the checkpoints at the begin and the end of the changes.
 	from, to checkpoints
+	// built is when the changes begin, from the start of the process.
+	built time.Duration
 }
 
 // ahead is how many records wait at most while a state is built.
@@ -58,7 +61,8 @@ func (b *bench) grown(ctx context.Context, c cell, j job, r *result) error {
 	w, err := b.watch(both, p, c, j)
 	stop(err)
 	err = p.end(errors.Join(err, <-sent))
-	r.Checkpoint = g.to.mean(g.from)
+	r.Checkpoint, r.Acknowledged = g.to.mean(g.from)
+	w.moments = slices.DeleteFunc(w.moments, func(m moment) bool { return m.at < g.built })
 	return b.conclude(ctx, c, j, r, w, err)
 }
 
@@ -80,6 +84,7 @@ func (g *growth) send(ctx context.Context) (err error) {
 	if g.from, err = g.checkpoints(ctx, g.program); err != nil {
 		return err
 	}
+	g.built = time.Since(g.running.began)
 	const steps = 10
 	each := max(1, g.keys/100/steps)
 	ticks := time.NewTicker(time.Second / steps)

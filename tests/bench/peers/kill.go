@@ -102,11 +102,11 @@ func (m *members) aim(ctx context.Context) error {
 		return nil
 	}
 	for i, j := range m.jobs {
-		text, err := j.get(ctx, "/metrics")
+		coordinates, err := j.metrics(ctx, "\nweir_cluster_coordinator")
 		if err != nil {
 			return err
 		}
-		if coordinates := metric(text, "\nweir_cluster_coordinator") == 1; coordinates != m.follower {
+		if (coordinates[0] == 1) != m.follower {
 			m.victim = i
 			return nil
 		}
@@ -128,6 +128,16 @@ func (m *members) lose(ctx context.Context) error {
 	return err
 }
 
+// survived fails where a process has ended that was not killed: its loss would be in the outage.
+func (m *members) survived() error {
+	for i, p := range m.all {
+		if _, running := used(p.cmd.Process.Pid); !running && (i != m.victim || m.instances == 1) {
+			return fmt.Errorf("process %d has ended by itself", i)
+		}
+	}
+	return nil
+}
+
 // killed measures a cell of which a process is killed.
 func (b *bench) killed(ctx context.Context, c cell, j job, r *result) error {
 	if err := b.create(ctx, j.in, c.partitions()); err != nil {
@@ -143,7 +153,7 @@ func (b *bench) killed(ctx context.Context, c cell, j job, r *result) error {
 		k := &killing{usual: time.Second + 2*c.interval, after: c.interval / 2}
 		k.aim, k.kill = func() { missed = m.aim(ctx) }, func() { lost = m.lose(ctx) }
 		err = newStream(c.workload, k.take).flow(ctx, j)
-		if err = errors.Join(err, missed, lost); err == nil {
+		if err = errors.Join(err, missed, lost, m.survived()); err == nil {
 			r.outage, err = k.outage()
 		}
 	}

@@ -39,15 +39,23 @@ func used(pid int) (seconds float64, running bool) {
 	return sum(f[11:13]), f[0] != "Z"
 }
 
-// busy is the processor time of the whole machine in seconds.
-func busy() float64 {
+// times are those of all processors, in the order of proc_stat(5): user, nice, system, idle, iowait, irq, softirq, steal.
+func times() []string {
 	stat, err := os.ReadFile("/proc/stat")
 	if err != nil {
-		return 0
+		return make([]string, 8)
 	}
-	f := strings.Fields(string(stat[:bytes.IndexByte(stat, '\n')]))
-	return sum(f[1:4]) + sum(f[6:8]) // without idle, waiting and stolen time
+	return strings.Fields(string(stat[:bytes.IndexByte(stat, '\n')]))[1:]
 }
+
+// busy is the processor time of the whole machine in seconds.
+func busy() float64 {
+	t := times()
+	return sum(t[:3]) + sum(t[5:7])
+}
+
+// stolen is the time for which the host of a virtual machine has kept its processors waiting, in seconds.
+func stolen() float64 { return sum(times()[7:8]) }
 
 func sum(fields []string) (seconds float64) {
 	for _, s := range fields {

@@ -41,8 +41,12 @@ type result struct {
 	// PeakMB is the most memory that was resident, FirstCommit the seconds from exec to the first committed record.
 	PeakMB      float64 `json:"peak_mb,omitempty"`
 	FirstCommit float64 `json:"first_commit_s,omitempty"`
-	// Checkpoint is what one takes in seconds, by the system's own account.
-	Checkpoint float64 `json:"checkpoint_s,omitempty"`
+	// Checkpoint is what one takes in seconds, by the system's own account. Weir's ends with its commit, Flink's when all subtasks have acknowledged it;
+	// Acknowledged is that for both.
+	Checkpoint   float64 `json:"checkpoint_s,omitempty"`
+	Acknowledged float64 `json:"acknowledged_s,omitempty"`
+	// Stolen is how many cores the host of a virtual machine took away during the run.
+	Stolen float64 `json:"stolen_cores,omitempty"`
 	// Load is the machine's load average over a minute before the run.
 	Load float64   `json:"load"`
 	At   time.Time `json:"at"`

@@ -237,7 +237,10 @@ func (b *built) java(module, class string, c cell, j job) []string {
 	if c.shared {
 		args = append(args, "x.num.stream.threads=2")
 	}
-	if j.peers != nil && module == "flink" {
+	if c.grown && module == "flink" { // it does not keep up, and barriers would wait behind full buffers
+		args = append(args, "flink.taskmanager.network.memory.buffer-debloat.enabled=true", "flink.taskmanager.network.memory.buffer-debloat.target=50ms")
+	}
+	if c.managed() {
 		args = append(args, j.role()...)
 	}
 	if j.resumes && module == "flink" {

@@ -57,7 +57,9 @@ func (s session) possible() []column {
 		return []column{
 			cpu, broker,
 			{"bytes stored for each that changed", func(r result) float64 { return r.Durable / (8 + largeBytes) }, 2, -1},
-			checkpoint, memory, rate, intervalSeen, others,
+			checkpoint,
+			{"until all have acknowledged it, s", func(r result) float64 { return r.Acknowledged }, 2, -1},
+			memory, rate, intervalSeen, others,
 		}
 	case '7':
 		return []column{
@@ -73,6 +75,7 @@ func (s session) possible() []column {
 			{"cores", func(r result) float64 { return r.Cores }, 2, -1},
 			intervalSeen, memory,
 			{"sent late by at most, ms", func(r result) float64 { return r.Late }, 0, 0},
+			{"cores taken by the host", func(r result) float64 { return r.Stolen }, 2, 0},
 		}
 	}
 	checkpoint.title = "mean checkpoint since the start, s"

@@ -51,10 +51,10 @@ func (b *bench) warmRecords(ctx context.Context) error {
 	return b.remove(ctx, in)
 }
 
-// warmCommits has the broker commit thousands of transactions, where copying topics brings some hundred: those of a consumer group, and Weir's.
+// warmCommits has the broker commit thousands of transactions, where copying topics brings some hundred: those of consumer groups in Go and in Java, and Weir's.
 func (b *bench) warmCommits(ctx context.Context) error {
 	w := workload{work: copying, records: 40 * pace, keys: 1_000_000, paced: true}
-	for _, s := range []system{weir, franz, weir} {
+	for _, s := range []system{weir, franz, streams, weir} {
 		one, err := b.rehearse(ctx, "", cell{workload: w, system: s, interval: 10 * time.Millisecond})
 		if err != nil {
 			return err

@@ -210,7 +210,10 @@ func (w workload) cache() int64 {
 
 // start is the number of records after which costs count: a JVM has compiled what matters, and a state is as large as it gets.
 func (w workload) start() int64 {
-	if w.fills() {
+	switch {
+	case w.grown:
+		return w.keys
+	case w.full:
 		return w.keys + (w.records-w.keys)/100
 	}
 	return min(w.records/5, warm)
