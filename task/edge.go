@@ -1,6 +1,8 @@
 package task
 
 import (
+	"slices"
+
 	"github.com/weirstream/weir/exchange"
 	"github.com/weirstream/weir/record"
 	"github.com/weirstream/weir/topology"
@@ -43,10 +45,14 @@ func (s *Subtask) buildEdge(e int) {
 			}
 		}
 	}
-	if pe.From == 0 && s.opts.Plan.Subtasks == 1 {
-		s.straight = append(s.straight, to)
-	}
 	s.edges[e] = d
+}
+
+// wouldQueue says that this is the only subtask, and that a chain behind its sources has no room. Records wait better where they were fetched: in a channel
+// they are copies, and in the way of the next barrier.
+func (s *Subtask) wouldQueue() bool {
+	p := s.opts.Plan
+	return p.Subtasks == 1 && slices.ContainsFunc(p.Edges, func(e topology.Edge) bool { return e.From == 0 && !s.room(s.chains[e.To]) })
 }
 
 // route sends the records of b to the subtasks that own their key groups; its own share runs on at once.

@@ -20,8 +20,6 @@ type Subtask struct {
 	positions map[record.SourcePartition]record.Position
 	// sinks counts the chains that write to outputs; sunk those of them that have passed the barrier now on its way.
 	sinks, sunk int
-	// straight are the chains behind the sources, where this is the only subtask.
-	straight []*chain
 	// leaving are the channels to other instances.
 	leaving []leaving
 	// owed says that an input may owe a barrier.
@@ -218,11 +216,7 @@ func (s *Subtask) obey() (bool, error) {
 
 // read takes one batch from the source and runs it as far as it goes.
 func (s *Subtask) read() (bool, error) {
-	if !s.started || s.final || s.stateFull() || !s.ready(s.chains[0]) {
-		return false, nil
-	}
-	// Records wait better where they were fetched: in a channel they are copies, and in the way of the next barrier.
-	if slices.ContainsFunc(s.straight, func(c *chain) bool { return !s.room(c) }) {
+	if !s.started || s.final || s.stateFull() || !s.ready(s.chains[0]) || s.wouldQueue() {
 		return false, nil
 	}
 	b := s.opts.Source.Poll()
