@@ -36,7 +36,7 @@ func newPartition() *partition {
 // fetch takes data as the response for p.
 func (p *partition) fetch(t testing.TB, data []byte) {
 	t.Helper()
-	if moved, err := p.convert(&wire.Fetched{Records: append(reuse.Take(len(data))[:0], data...)}, nil); !moved || err != nil {
+	if moved, err := p.convert(&wire.Fetched{Records: reuse.Clone(data)}, nil); !moved || err != nil {
 		t.Fatal(moved, err)
 	}
 }

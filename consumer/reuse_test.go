@@ -32,7 +32,7 @@ func response(t *rapid.T, offset int64) (data []byte, next int64) {
 		binary.BigEndian.PutUint64(one, uint64(offset))
 		data, offset = append(data, one...), offset+int64(n)
 	}
-	return append(reuse.Take(len(data))[:0], data...), offset
+	return reuse.Clone(data), offset
 }
 
 // TestMemoryIsNotUsedAgainWhileRecordsAreInIt: others take whatever is given back, and write to it.
@@ -68,7 +68,7 @@ func TestMemoryIsNotUsedAgainWhileRecordsAreInIt(t *testing.T) {
 func TestMemoryOfAFetchServesAnother(t *testing.T) {
 	p, data := newPartition(), encode(t, 0, 100)
 	for range 1000 {
-		memory := append(reuse.Take(len(data))[:0], data...)
+		memory := reuse.Clone(data)
 		p.next = 0
 		if _, err := p.convert(&wire.Fetched{Records: memory}, nil); err != nil {
 			t.Fatal(err)

@@ -1,5 +1,5 @@
 // Package reuse has the memory that the bytes of records are in on their way through a job. Were it new for each fetch and each batch, it would be
-// nine tenths of all garbage. What is not given back, and what nobody asks for any more, goes to the garbage collector.
+// five sixths of all garbage. What is not given back, and what nobody asks for any more, goes to the garbage collector.
 //
 // Any goroutine may call it. In programs that are built with the race detector or the tag failpoints, memory is overwritten as it is given back, so that
 // tests see who still reads it.
@@ -39,6 +39,9 @@ func Take(n int) []byte {
 	}
 	return make([]byte, n, size)
 }
+
+// Clone returns a copy of b in memory from Take.
+func Clone(b []byte) []byte { return append(Take(len(b))[:0], b...) }
 
 // GiveBack takes what Take has returned, of any length, once nobody refers to any of it.
 func GiveBack(b []byte) {

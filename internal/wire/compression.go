@@ -82,15 +82,12 @@ func (d *Decompressor) decompress(c Codec, data []byte) ([]byte, error) {
 	if err != nil || d.out.Len() > d.Limit {
 		return nil, d.tooLarge()
 	}
-	all := clone(d.out.Bytes())
+	all := reuse.Clone(d.out.Bytes()) // hardly more than is needed: records keep it alive
 	if d.out.Cap() > spareBytes {
 		d.out = bytes.Buffer{}
 	}
 	return all, nil
 }
-
-// clone copies data into no more memory than it needs: records keep that alive.
-func clone(data []byte) []byte { return append(reuse.Take(len(data))[:0], data...) }
 
 // zstdWindow is the window that a frame may declare at least, however little there is in it: a broker that compresses by itself does not say how much comes, and
 // names the whole window of its level, up to 128 MiB. What is read of it is bounded all the same.
@@ -137,7 +134,7 @@ func (d *Decompressor) snappy(data []byte) ([]byte, error) {
 		out, err := xerial.DecodeCapped(d.all, data)
 		switch {
 		case err == nil:
-			return clone(out), nil
+			return reuse.Clone(out), nil // see decompress
 		case !errors.Is(err, xerial.ErrDstTooSmall):
 			return nil, fmt.Errorf("it does not decompress by snappy: %w", err)
 		case size == d.Limit:
