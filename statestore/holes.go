@@ -47,7 +47,7 @@ func (s *shard) fill(key []byte, value int) (ref uint32, e entry) {
 }
 
 // walk calls f for the newest entry of each key, tombstones included, in the order in which they lie. It does not look into holes, which the owner may be filling.
-func (p part) walk(f func(entry)) {
+func (p part) walk(f func(ref uint32, e entry)) {
 	skipped := slices.SortedFunc(slices.Values(p.holes), func(a, b hole) int { return cmp.Compare(a.ref, b.ref) })
 	for i, chunk := range p.chunks {
 		at := 0
@@ -62,12 +62,12 @@ func (p part) walk(f func(entry)) {
 				at, skipped = at+int(skipped[0].size), skipped[1:]
 				continue
 			}
-			e := entry(chunk[at:])
+			ref, e := refTo(i, at), entry(chunk[at:])
 			if e.size() == 0 { // what the chunk had left
 				break
 			}
 			if at += e.size(); !e.dead() {
-				f(e)
+				f(ref, e)
 			}
 		}
 	}

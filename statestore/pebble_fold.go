@@ -80,7 +80,7 @@ func unabsorbedSince(absorbed uint32) func(*dumpWriter, part) error {
 		if err := d.begin(p.table, p.group); err != nil {
 			return err
 		}
-		p.walk(func(e entry) {
+		p.walk(func(_ uint32, e entry) {
 			if err == nil && e.generation() > absorbed {
 				err = d.add(e)
 			}

@@ -2,8 +2,6 @@ package statestore
 
 import (
 	"bufio"
-	"bytes"
-	"cmp"
 	"context"
 	"encoding/binary"
 	"errors"
@@ -185,69 +183,6 @@ func writeAbout(w *sstable.Writer, groups int, tables []*Table, from int) error 
 		}
 	}
 	return nil
-}
-
-// sorter writes the entries of one part after another that are newer than what the database has, in the order of keys.
-type sorter struct {
-	absorbed uint32
-	// generation is that of the snapshot.
-	generation uint32
-	order      []sortable
-	key        []byte
-}
-
-type sortable struct {
-	first uint64 // the first eight bytes of the key, which decide most comparisons
-	entry entry
-}
-
-func (o *sorter) write(w *entryWriter, p part) error {
-	o.gather(p)
-	o.key = appendPrefix(o.key[:0], p.table.id, p.group)
-	for _, s := range o.order {
-		key := append(o.key, s.entry.key()...)
-		o.key = key[:prefixSize]
-		var err error
-		if s.entry.tombstone() {
-			err = w.remove(key)
-		} else {
-			err = w.set(key, s.entry.value())
-		}
-		if err != nil {
-			return err
-		}
-	}
-	return nil
-}
-
-// gather sorts the entries by key. What a single generation has changed is listed. Where there are several, going through memory
-// as it lies reads it once and in order.
-func (o *sorter) gather(p part) {
-	o.order = o.order[:0]
-	add := func(e entry) {
-		if e.generation() > o.absorbed && !e.dead() {
-			o.order = append(o.order, sortable{firstBytes(e.key()), e})
-		}
-	}
-	if o.absorbed+1 == o.generation {
-		for _, ref := range p.refs {
-			add(entryAt(p.chunks, ref))
-		}
-	} else {
-		p.walk(add)
-	}
-	slices.SortFunc(o.order, func(a, b sortable) int {
-		if c := cmp.Compare(a.first, b.first); c != 0 {
-			return c
-		}
-		return bytes.Compare(a.entry.key(), b.entry.key())
-	})
-}
-
-func firstBytes(key []byte) uint64 {
-	var b [8]byte
-	copy(b[:], key)
-	return binary.BigEndian.Uint64(b[:])
 }
 
 // rebase stores the database with all that memory has, as the new beginning of the chain.

@@ -1,0 +1,123 @@
+package statestore
+
+import (
+	"bytes"
+	"encoding/binary"
+	"slices"
+)
+
+// sorter writes the entries of one part after another that are newer than what the database has, in the order of keys.
+type sorter struct {
+	absorbed uint32
+	// generation is that of the snapshot.
+	generation   uint32
+	order, spare []sortable
+	key          []byte
+}
+
+// sortable is an entry while it is sorted. It has no pointers: to move those costs much more while memory is being collected.
+type sortable struct {
+	// word is eight bytes of the key, behind those that all keys of the part begin with. They decide the place of most.
+	word uint64
+	ref  uint32
+}
+
+func (o *sorter) write(w *entryWriter, p part) error {
+	o.gather(p)
+	o.sort(p.chunks)
+	o.key = appendPrefix(o.key[:0], p.table.id, p.group)
+	for _, s := range o.order {
+		e := entryAt(p.chunks, s.ref)
+		key := append(o.key, e.key()...)
+		o.key = key[:prefixSize]
+		var err error
+		if e.tombstone() {
+			err = w.remove(key)
+		} else {
+			err = w.set(key, e.value())
+		}
+		if err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// gather lists the entries. What a single generation has changed is listed already. Where there are several, going through memory
+// as it lies reads it once and in order.
+func (o *sorter) gather(p part) {
+	o.order = o.order[:0]
+	add := func(ref uint32, e entry) {
+		if e.generation() > o.absorbed && !e.dead() {
+			o.order = append(o.order, sortable{ref: ref})
+		}
+	}
+	if o.absorbed+1 != o.generation {
+		p.walk(add)
+		return
+	}
+	for _, ref := range p.refs {
+		add(ref, entryAt(p.chunks, ref))
+	}
+}
+
+// sort puts the list in the order of keys. It is a radix sort of their words, from the last byte to the first, and passes over bytes that are the same in all.
+// Only keys with the same word are compared.
+func (o *sorter) sort(chunks [][]byte) {
+	if len(o.order) < 2 {
+		return
+	}
+	key := func(s sortable) []byte { return entryAt(chunks, s.ref).key() }
+	shared := key(o.order[0])
+	for _, s := range o.order {
+		for !bytes.HasPrefix(key(s), shared) {
+			shared = shared[:len(shared)-1]
+		}
+	}
+	var differ uint64
+	for i, s := range o.order {
+		o.order[i].word = firstBytes(key(s)[len(shared):])
+		differ |= o.order[i].word ^ o.order[0].word
+	}
+	for shift := 0; shift < 64; shift += 8 {
+		if differ>>shift&0xff != 0 {
+			o.sortByByte(shift)
+		}
+	}
+	for rest := o.order; len(rest) > 0; {
+		same := 1
+		for same < len(rest) && rest[same].word == rest[0].word {
+			same++
+		}
+		if same > 1 {
+			slices.SortFunc(rest[:same], func(a, b sortable) int { return bytes.Compare(key(a), key(b)) })
+		}
+		rest = rest[same:]
+	}
+}
+
+// sortByByte sorts the list by one byte of the words, and keeps the order of those that have the same.
+func (o *sorter) sortByByte(shift int) {
+	var next [256]int
+	for _, s := range o.order {
+		next[s.word>>shift&0xff]++
+	}
+	at := 0
+	for b, count := range next {
+		next[b], at = at, at+count
+	}
+	to := slices.Grow(o.spare[:0], len(o.order))[:len(o.order)]
+	for _, s := range o.order {
+		b := s.word >> shift & 0xff
+		to[next[b]] = s
+		next[b]++
+	}
+	o.order, o.spare = to, o.order
+}
+
+// firstBytes are the first eight bytes of a key, filled up with zeros. Where those of two keys differ, they are in the order of the keys.
+func firstBytes(key []byte) uint64 {
+	var b [8]byte
+	copy(b[:], key)
+	return binary.BigEndian.Uint64(b[:])
+}
