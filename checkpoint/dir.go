@@ -17,6 +17,7 @@ import (
 
 	"github.com/weirstream/weir/internal/digest"
 	"github.com/weirstream/weir/internal/failpoint"
+	"github.com/weirstream/weir/internal/reuse"
 	"github.com/weirstream/weir/record"
 )
 
@@ -388,7 +389,8 @@ func verify(ctx context.Context, blob record.Blob, from io.Reader, to io.Writer)
 
 // copyContext is io.Copy that looks at ctx between pieces.
 func copyContext(ctx context.Context, to io.Writer, from io.Reader) (total int64, err error) {
-	piece := make([]byte, 64<<10)
+	piece := reuse.Take(64 << 10)
+	defer reuse.GiveBack(piece)
 	for {
 		if err := ctx.Err(); err != nil {
 			return total, err
