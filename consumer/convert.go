@@ -11,9 +11,6 @@ import (
 )
 
 const (
-	// recordOverhead is what a record costs beside its bytes.
-	recordOverhead = int(unsafe.Sizeof(record.Record{}))
-	headerOverhead = int(unsafe.Sizeof(record.Header{}))
 	// fetchOverhead is what a fetch costs without any record: positions that move over aborted data take memory too. encodedOverhead is what each
 	// record batch in it adds.
 	fetchOverhead   = int(unsafe.Sizeof(fetched{})) + 64
@@ -132,7 +129,6 @@ func (f *fetched) read(out *record.Batch) (more bool, err error) {
 		out.Next, out.LeaderEpoch = f.next, f.epoch
 	}
 	p.stats.records.Add(int64(len(out.Records)))
-	p.stats.bytes.Add(int64(out.Bytes - len(out.Records)*recordOverhead))
 	return more, err
 }
 
@@ -146,7 +142,9 @@ func (f *fetched) readSome(out *record.Batch) (err error) {
 		out.Records = out.Records[:had]
 		return err
 	}
-	out.Bytes += bytes - rs.Bytes() + (len(out.Records)-had)*recordOverhead + (rs.Headers-headers)*headerOverhead
+	bytes -= rs.Bytes()
+	f.partition.stats.bytes.Add(int64(bytes))
+	out.Bytes += bytes + record.Overhead(len(out.Records)-had, rs.Headers-headers)
 	out.LeaderEpoch = b.LeaderEpoch
 	f.dropRead(out, had)
 	if n := len(out.Records); n > had {

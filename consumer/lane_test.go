@@ -123,3 +123,21 @@ func TestNothingIsReadPastDamage(t *testing.T) {
 		t.Errorf("the consumer fails with %v", err)
 	}
 }
+
+// TestBytesThatWereReadAreThoseOfKafka, without the memory that a record and its headers take here.
+func TestBytesThatWereReadAreThoseOfKafka(t *testing.T) {
+	var b wire.Builder
+	b.Reset(nil)
+	b.Add(&record.Record{Value: make([]byte, 100), Headers: make([]record.Header, 3)})
+	data, err := b.Seal(wire.Anonymous(), &wire.Compressor{})
+	if err != nil {
+		t.Fatal(err)
+	}
+	p := newPartition()
+	p.fetch(t, data)
+	const batchHeader = 61
+	read := len(data) - batchHeader
+	if got := p.lane.Poll(); got.Bytes != read+record.Overhead(1, 3) || p.stats.bytes.Load() != int64(read) {
+		t.Errorf("a record of %d bytes counts as %d that were read, and %d in memory", read, p.stats.bytes.Load(), got.Bytes)
+	}
+}

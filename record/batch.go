@@ -2,6 +2,7 @@ package record
 
 import (
 	"slices"
+	"unsafe"
 
 	"github.com/weirstream/weir/internal/reuse"
 )
@@ -68,15 +69,17 @@ func (b *Batch) Alloc(n int) []byte {
 	return b.chunks[last][at : at+n : at+n]
 }
 
-// recordOverhead and headerOverhead are about the sizes of a Record and a Header.
-const recordOverhead, headerOverhead = 112, 48
+// Overhead is the memory that so many records and headers take beside their keys and values, in bytes.
+func Overhead(records, headers int) int {
+	return records*int(unsafe.Sizeof(Record{})) + headers*int(unsafe.Sizeof(Header{}))
+}
 
 // Keep appends a copy of r that refers to memory of b alone, and counts that in Bytes.
 func (b *Batch) Keep(r *Record) {
 	b.Records = append(b.Records, *r)
 	own := &b.Records[len(b.Records)-1]
 	own.Key, own.Value, own.Headers = b.copyOf(r.Key), b.copyOf(r.Value), nil
-	b.Bytes += recordOverhead + headerOverhead*len(r.Headers)
+	b.Bytes += Overhead(1, len(r.Headers))
 	if len(r.Headers) == 0 {
 		return
 	}

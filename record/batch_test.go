@@ -30,7 +30,7 @@ func TestWhatIsKeptOutlivesItsMemory(t *testing.T) {
 		if !reflect.DeepEqual(b.Records, sample(text)) {
 			t.Errorf("of %d bytes the records have changed", len(text))
 		}
-		if want := 4*recordOverhead + 3*headerOverhead + 14 + len(text); b.Bytes != want {
+		if want := Overhead(4, 3) + 14 + len(text); b.Bytes != want {
 			t.Errorf("%d bytes are counted, expected %d", b.Bytes, want)
 		}
 		b.Reset()

@@ -25,8 +25,7 @@ func TestSplitKeepsNothingOfWhatIsSentAway(t *testing.T) {
 		t.Errorf("what was sent away is still in the batch: %v", all[1:])
 	}
 	m, _ := mesh.Channel(0, 0, 1).Receive()
-	const recordOverhead, headerOverhead = 112, 48 // as Batch.Keep counts them
-	if least := 2*recordOverhead + headerOverhead + 1000; m.Batch == nil || len(m.Batch.Records) != 2 || m.Batch.Bytes < least {
+	if least := record.Overhead(2, 1) + 1000; m.Batch == nil || len(m.Batch.Records) != 2 || m.Batch.Bytes < least {
 		t.Errorf("sent %v, want at least %d bytes", m.Batch, least)
 	}
 }
