@@ -23,8 +23,9 @@ type latency struct {
 	P999 float64 `json:"p999_ms,omitempty"`
 	// Offered is how many records came each second.
 	Offered float64 `json:"offered_per_s,omitempty"`
-	// Cores is how much of one the system used, while latencies were taken.
-	Cores float64 `json:"cores,omitempty"`
+	// Cores is how much of one the system used, while latencies were taken. BrokerCores is the same of the broker, for load and reader as well.
+	Cores       float64 `json:"cores,omitempty"`
+	BrokerCores float64 `json:"broker_cores,omitempty"`
 	// Late is how long a record waited to be sent at worst, which is in the latencies.
 	Late float64 `json:"sender_late_ms,omitempty"`
 	// Behind says that latencies grew all along, so that they tell how long the run was.
@@ -61,21 +62,24 @@ func (b *bench) paced(ctx context.Context, c cell, j job, r *result) error {
 		return err
 	}
 	var (
-		l      latencies
-		from   time.Time
-		before float64
+		l                    latencies
+		from                 time.Time
+		before, brokerBefore float64
 	)
 	s := newStream(c.workload, func(partition int32, due, now time.Time) {
 		if from.IsZero() {
 			from = now
 			before, _ = used(p.cmd.Process.Pid)
+			brokerBefore, _ = used(b.pid)
 		}
 		l.take(partition, due, now)
 	})
 	err = p.during(ctx, func(ctx context.Context) error { return s.flow(ctx, j) })
 	cpu, _ := used(p.cmd.Process.Pid)
+	broker, _ := used(b.pid)
+	seconds := time.Since(from).Seconds()
 	r.Offered, r.Late = float64(cmp.Or(c.rate, pace)), s.late.Seconds()*1000
-	r.PeakMB, r.Cores = peakMB(p.cmd.Process.Pid), (cpu-before)/time.Since(from).Seconds()
+	r.PeakMB, r.Cores, r.BrokerCores = peakMB(p.cmd.Process.Pid), (cpu-before)/seconds, (broker-brokerBefore)/seconds
 	if err := p.end(err); err != nil {
 		return err
 	}

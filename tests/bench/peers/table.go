@@ -73,6 +73,7 @@ func (s session) possible() []column {
 			{"p99.9 ms", func(r result) float64 { return r.P999 }, 0, -1},
 			{"1000 records/s", func(r result) float64 { return r.Offered / 1000 }, 0, 1},
 			{"cores", func(r result) float64 { return r.Cores }, 2, -1},
+			{"the broker's cores", func(r result) float64 { return r.BrokerCores }, 2, -1},
 			intervalSeen, memory,
 			{"sent late by at most, ms", func(r result) float64 { return r.Late }, 0, 0},
 			{"cores taken by the host", func(r result) float64 { return r.Stolen }, 2, 0},

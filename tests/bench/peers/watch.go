@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 	"time"
 
 	"github.com/weirstream/weir/internal/sleep"
@@ -69,7 +70,7 @@ func (b *bench) watch(ctx context.Context, p *process, c cell, j job) (w watched
 		switch {
 		case done(sum) && (!running && c.work != lastOnly || now.Sub(last) > quiet):
 			return w, nil
-		case running && (c.shortens() && now.Sub(p.began) > enough || c.over != nil && c.over.Load()):
+		case running && (w.suffices(c.workload, now.Sub(p.began)) || c.over != nil && c.over.Load()):
 			w.cut = true
 			w.taken, _ = j.checkpoints(ctx, c.program) // as above
 			return w, nil
@@ -80,6 +81,19 @@ func (b *bench) watch(ctx context.Context, p *process, c cell, j job) (w watched
 			return w, fmt.Errorf("%w, with %d of %d records", context.Cause(ctx), sum, c.records)
 		}
 	}
+}
+
+// suffices says whether a run that has lasted so long may be cut short. Where costs count from a full state on, it goes on until it has that, and half as long
+// as others from there: its start is behind it by then.
+func (w watched) suffices(of workload, lasted time.Duration) bool {
+	if !of.shortens() || lasted <= enough {
+		return false
+	}
+	if !of.full {
+		return true
+	}
+	full := slices.IndexFunc(w.moments, func(m moment) bool { return m.committed >= of.start() })
+	return full >= 0 && lasted-w.moments[full].at > enough/2
 }
 
 // pause is the time between two looks at a run that has lasted so long. The broker pays for each, so a slow system gets no more of them for

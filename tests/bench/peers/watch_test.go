@@ -53,3 +53,28 @@ func TestSlowSystemsAreNotLookedAtMoreOften(t *testing.T) {
 		}
 	}
 }
+
+func TestARunIsNotCutShortBeforeItsStateIsFull(t *testing.T) {
+	count := workload{work: counting, records: 1000, keys: 100}
+	full := count
+	full.full = true
+	filling := watched{moments: []moment{{at: enough, committed: 99}}}
+	filled := watched{moments: []moment{{at: enough, committed: 99}, {at: 2 * enough, committed: 200}, {at: 3 * enough, committed: 300}}}
+	for name, c := range map[string]struct {
+		watched
+		workload
+		lasted time.Duration
+		want   bool
+	}{
+		"a count in time":        {filling, count, enough, false},
+		"a slow count":           {filling, count, enough + 1, true},
+		"a slow copy":            {filling, workload{work: copying}, 9 * enough, false},
+		"a state that fills":     {filling, full, 9 * enough, false},
+		"a state that just has":  {filled, full, 2*enough + enough/2, false},
+		"one that has been full": {filled, full, 3 * enough, true},
+	} {
+		if got := c.suffices(c.workload, c.lasted); got != c.want {
+			t.Errorf("%s is cut short: %v", name, got)
+		}
+	}
+}
