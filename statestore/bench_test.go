@@ -177,25 +177,28 @@ func BenchmarkPersist(b *testing.B) {
 	}
 }
 
-// BenchmarkLayer reports the cost of sorting one key into the database, of a million that are new.
+// BenchmarkLayer reports the cost of sorting one key into the database, of a million that have changed. Paths differ early, and then only late.
 func BenchmarkLayer(b *testing.B) {
-	keys := map[string]func(key []byte, n uint64) []byte{
-		"numbers": binary.BigEndian.AppendUint64,
-		"names":   func(key []byte, n uint64) []byte { return fmt.Appendf(key, "customer-%d", n) },
-	}
-	for name, appendKey := range keys {
-		b.Run(name, func(b *testing.B) {
+	for _, keys := range []struct {
+		name   string
+		append func(key []byte, n uint64) []byte
+	}{
+		{"numbers", binary.BigEndian.AppendUint64},
+		{"names", func(key []byte, n uint64) []byte { return fmt.Appendf(key, "customer-%d", n) }},
+		{"paths", func(key []byte, n uint64) []byte { return fmt.Appendf(key, "%d/customer-%d", n%3, n) }},
+	} {
+		b.Run(keys.name, func(b *testing.B) {
+			s, t := openBench(b, statestore.Options{DeltaBytes: 1 << 20})
 			var took time.Duration
 			var key []byte
-			for b.Loop() {
-				s, t := openBench(b, statestore.Options{DeltaBytes: 1 << 20})
+			for round := record.CheckpointID(1); b.Loop(); round++ {
 				for _, n := range rand.Perm(benchKeys) {
-					key = appendKey(key[:0], uint64(n)*10)
+					key = keys.append(key[:0], uint64(n)*10)
 					if _, _, err := t.Upsert(benchKey(n, t.key[:]), key, 8); err != nil {
 						b.Fatal(err)
 					}
 				}
-				persist(b, s.Freeze(1))
+				persist(b, s.Freeze(round))
 				took += s.Metrics().Persist
 			}
 			b.ReportMetric(float64(took)/float64(b.N*benchKeys), "ns/key")

@@ -22,6 +22,8 @@ type sortable struct {
 	ref  uint32
 }
 
+func (s sortable) key(chunks [][]byte) []byte { return entryAt(chunks, s.ref).key() }
+
 func (o *sorter) write(w *entryWriter, p part) error {
 	o.gather(p)
 	o.sort(p.chunks)
@@ -62,21 +64,14 @@ func (o *sorter) gather(p part) {
 }
 
 // sort puts the list in the order of keys. It is a radix sort of their words, from the last byte to the first, and passes over bytes that are the same in all.
-// Only keys with the same word are compared.
 func (o *sorter) sort(chunks [][]byte) {
 	if len(o.order) < 2 {
 		return
 	}
-	key := func(s sortable) []byte { return entryAt(chunks, s.ref).key() }
-	shared := key(o.order[0])
-	for _, s := range o.order {
-		for !bytes.HasPrefix(key(s), shared) {
-			shared = shared[:len(shared)-1]
-		}
-	}
+	shared := o.sharedBytes(chunks)
 	var differ uint64
 	for i, s := range o.order {
-		o.order[i].word = firstBytes(key(s)[len(shared):])
+		o.order[i].word = firstBytes(s.key(chunks)[shared:])
 		differ |= o.order[i].word ^ o.order[0].word
 	}
 	for shift := 0; shift < 64; shift += 8 {
@@ -84,13 +79,29 @@ func (o *sorter) sort(chunks [][]byte) {
 			o.sortByByte(shift)
 		}
 	}
+	o.sortTies(chunks)
+}
+
+// sharedBytes is the length of what all keys begin with.
+func (o *sorter) sharedBytes(chunks [][]byte) int {
+	shared := o.order[0].key(chunks)
+	for _, s := range o.order {
+		for !bytes.HasPrefix(s.key(chunks), shared) {
+			shared = shared[:len(shared)-1]
+		}
+	}
+	return len(shared)
+}
+
+// sortTies compares the keys that have the same word, which lie together.
+func (o *sorter) sortTies(chunks [][]byte) {
 	for rest := o.order; len(rest) > 0; {
 		same := 1
 		for same < len(rest) && rest[same].word == rest[0].word {
 			same++
 		}
 		if same > 1 {
-			slices.SortFunc(rest[:same], func(a, b sortable) int { return bytes.Compare(key(a), key(b)) })
+			slices.SortFunc(rest[:same], func(a, b sortable) int { return bytes.Compare(a.key(chunks), b.key(chunks)) })
 		}
 		rest = rest[same:]
 	}
