@@ -13,7 +13,7 @@ func sourceSeries() []series {
 	return []series{
 		{name: "weir_source_records_total", counter: true, labels: labels, help: "Records handed to the operators.",
 			read: of.sum(func(p SourcePartition) int64 { return p.Records })},
-		{name: "weir_source_bytes_total", counter: true, labels: labels, help: "Bytes handed to the operators.",
+		{name: "weir_source_bytes_total", counter: true, labels: labels, help: "Bytes of the records that were read, as Kafka encodes them, after decompression.",
 			read: of.sum(func(p SourcePartition) int64 { return p.Bytes })},
 		{name: "weir_source_partitions", labels: labels, help: "Partitions that are read.",
 			read: of.sum(func(SourcePartition) int64 { return 1 })},

@@ -252,7 +252,7 @@ type PartitionStatus struct {
 	Partition     int32
 	// Fetched is the offset up to which records were fetched; LastStable and HighWatermark are from the last answer.
 	Fetched, LastStable, HighWatermark int64
-	// Records and Bytes count what was handed on since the start.
+	// Records counts what was handed on since the start, Bytes what was read for that.
 	Records, Bytes int64
 }
 
