@@ -85,7 +85,7 @@ func newCheckpointInspect() *cobra.Command {
 		Short: "Show a checkpoint and verify all its files",
 		Long: `Shows the manifest of a checkpoint, the newest if none is given, reads every file that it refers to and compares
 sizes and BLAKE3 digests. Where several attempts have tried the same checkpoint, all are shown. It ends with 1 when
-something is missing or damaged.`,
+something is missing or damaged, and with 3 when the job has no checkpoint yet. weir checkpoint list has the numbers.`,
 		Example: `  weir checkpoint inspect pipeline.yaml
   weir checkpoint inspect pipeline.yaml 41 --output json`,
 		Args: arguments(cobra.MaximumNArgs(2)),

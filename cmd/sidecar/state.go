@@ -26,7 +26,7 @@ func newState() *cobra.Command {
 		Long: `Shows what keyed operators keep, as lines of JSON: of the last committed checkpoint, whether the job runs or not, or of
 another checkpoint or a savepoint. A running job is not disturbed. The brokers tell which checkpoint is the last committed one; for
 --checkpoint and --savepoint they are not needed.`,
-		Example: `  weir state get pipeline.yaml per_page /home
+		Example: `  weir state get pipeline.yaml per_page /a
   weir state dump pipeline.yaml --operator per_page`,
 		Args: arguments(cobra.NoArgs),
 		RunE: func(cmd *cobra.Command, _ []string) error { return cmd.Help() },
@@ -124,11 +124,10 @@ func newStateGet() *cobra.Command {
 		Use:   "get FILE OPERATOR KEY",
 		Short: "Show what an operator keeps for a key",
 		Long: `Shows what an operator keeps for a key, as a line of JSON that says which checkpoint it is of. KEY is the text of the
-record's key: a string as it is, all else as in JSON. Only what may have the key is read, however large the state is. It
-ends with 1 when the operator keeps nothing for the key.`,
-		Example: `  weir state get pipeline.yaml per_page /home
-  weir state get pipeline.yaml per_user_and_page '["ann","/home"]'
-  weir state get pipeline.yaml per_page /home --savepoint before-the-change`,
+record's key: a string as it is, all else as in JSON, such as '["ann","/a"]' for two fields. Only what may have the key
+is read, however large the state is. It ends with 1 when the operator keeps nothing for the key.`,
+		Example: `  weir state get pipeline.yaml per_page /a
+  weir state get pipeline.yaml per_page /a --savepoint before-the-change`,
 		Args: arguments(cobra.RangeArgs(2, 3)),
 	}
 	binary := cmd.Flags().Bool("base64", false, "KEY is base64, for one that is no text: what weir state dump shows as key_base64")

@@ -40,7 +40,10 @@ func newStatus() *cobra.Command {
 		Use:   "status [FILE]",
 		Short: "Show how a running job is doing",
 		Long: `Shows the state of a running job, its checkpoints, open transactions, sources and outputs, as its HTTP address tells
-them: that of --address or --http-listen, or http.listen of the pipeline file or of WEIR__HTTP__LISTEN, or the default. It ends with 0 when the job has answered, in whatever state it is, and with 1 when not.`,
+them: that of --address or --http-listen, or http.listen of the pipeline file or of WEIR__HTTP__LISTEN, or the default. It ends with 0 when the job has answered, in whatever state it is, and with 1 when not.
+
+Retries are requests to Kafka that were repeated. A few are normal, such as errors 14 and 15 while a coordinator starts. A key has
+more than one entry of state where the operator keeps several things for it, such as each of its distinct values.`,
 		Example: `  weir status
   weir status pipeline.yaml --watch
   weir status --address 127.0.0.1:8470 --output json`,

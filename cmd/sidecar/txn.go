@@ -127,8 +127,8 @@ func newTxnCommit() *cobra.Command {
 of the job would. The job's other transactions are ended without effect. Nothing else may be committed: its results would
 have no state to go on from.
 
-It refuses, with exit status 3, while an instance of the job seems to run, and when no open transaction has a complete
-checkpoint. --yes commits although an instance seems to run, which is fenced then.`,
+It refuses, with exit status 3, while an instance of the job seems to run, and when transactions are open of which none has a
+complete checkpoint. Where none is open there is nothing to do. --yes commits although an instance seems to run, which is fenced then.`,
 		Example: `  weir init pipeline.yaml
   weir txn list pipeline.yaml
   weir txn commit pipeline.yaml`,
