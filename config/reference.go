@@ -34,7 +34,7 @@ Expressions are written in the language of [expr](https://expr-lang.org/docs/lan
 ` + "`key`, `value`, `headers`, `timestamp`" + ` (milliseconds), ` + "`topic`, `partition` and `offset`" + `, and the fields of its value by name: the
 members of a JSON object, or what a ` + "`map` or an `aggregate`" + ` upstream has named. A field that one of these names hides is
 reached as ` + "`value.NAME`" + `, one whose name is no word as ` + "`value[\"NAME\"]`" + `. Behind an ` + "`aggregate`" + ` by a field, the key has the name of that
-field, until records get another key. A field that a record lacks is ` + "`nil`" + `, and the value of a tombstone is.
+field, until records get another key. A field that a record lacks is ` + "`nil`" + `, and the value of a tombstone is. A header without a value is the empty text.
 `
 
 // Reference writes docs/configuration.md.
