@@ -141,7 +141,7 @@ func (a *attempt) deploy(ctx context.Context) error {
 
 // report takes a subtask's acknowledgement.
 func (a *attempt) report(ctx context.Context, r control.Report) error {
-	if a.job.settings.ExactlyOnce() && !r.Urgent {
+	if a.job.settings.ExactlyOnce() && r.Acknowledges() {
 		a.written.add(r.Identity, r.Written)
 	}
 	return a.coordinator.Report(ctx, r.Report)
@@ -153,6 +153,14 @@ func (a *attempt) Begin(first record.Identity) {
 		w.begin(first)
 	}
 	a.job.began(a)
+}
+
+// Resume implements coordinator.Subtasks.
+func (a *attempt) Resume() {
+	for _, w := range a.workers {
+		w.resume()
+	}
+	a.job.settings.Logger.Info("the records that were on their way are processed, reading goes on", "attempt", a.number)
 }
 
 // Trigger implements coordinator.Subtasks.

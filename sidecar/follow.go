@@ -242,6 +242,8 @@ func (f *follower) obey(ctx context.Context, cancel context.CancelCauseFunc, con
 			f.cluster.job.setState(admin.Running, "")
 			f.cluster.log().Info("processing for the coordinator", "attempt", s.deploy.Attempt, "checkpoint", s.deploy.Checkpoint, "subtasks", s.local)
 		})
+	case m.Resume != nil:
+		t.with((*share).resume)
 	case m.Trigger != nil:
 		t.with(func(s *share) { s.trigger(m.Trigger.Barrier) })
 	case m.Committed != nil:

@@ -119,6 +119,28 @@ func (b *bench) untilInFlight(g *gate) {
 	}
 }
 
+// crashInFlight runs a job until a checkpoint with records in flight is committed, and ends it there.
+func (b *bench) crashInFlight() {
+	b.t.Helper()
+	b.settings.Checkpoint.Alignment = task.Alignment{Unaligned: true}
+	b.settings.Buffers.FetchBytes = 1 // so that each batch comes by itself
+	g := b.slowKey()
+	for range 20 {
+		b.produce(170)
+	}
+	b.start()
+	b.untilInFlight(g)
+	s := b.job.Status().Checkpoints
+	if s.Unaligned == 0 || s.InFlightBytes == 0 {
+		b.t.Errorf("%d unaligned checkpoints, the last one with %d bytes in flight", s.Unaligned, s.InFlightBytes)
+	}
+	b.cancel()
+	g.open()
+	if err := <-b.done; !errors.Is(err, context.Canceled) {
+		b.t.Fatalf("Run returned %v", err)
+	}
+}
+
 // TestUnalignedCheckpointsPassASlowOperator: an operator that stands does not hold a checkpoint up, and what waited for it is processed
 // once after a crash, by as many subtasks as before or by others.
 func TestUnalignedCheckpointsPassASlowOperator(t *testing.T) {
@@ -126,23 +148,7 @@ func TestUnalignedCheckpointsPassASlowOperator(t *testing.T) {
 	for name, subtasks := range map[string]int{"same subtasks": 2, "other subtasks": 3} {
 		t.Run(name, func(t *testing.T) {
 			b := newBench(t, kafkatest.Fake(t).Endpoint, statestore.Pebble)
-			b.settings.Checkpoint.Alignment = task.Alignment{Unaligned: true}
-			b.settings.Buffers.FetchBytes = 1 // so that each batch comes by itself
-			g := b.slowKey()
-			for range 20 {
-				b.produce(170)
-			}
-			b.start()
-			b.untilInFlight(g)
-			s := b.job.Status().Checkpoints
-			if s.Unaligned == 0 || s.InFlightBytes == 0 {
-				t.Errorf("%d unaligned checkpoints, the last one with %d bytes in flight", s.Unaligned, s.InFlightBytes)
-			}
-			b.cancel()
-			g.open()
-			if err := <-b.done; !errors.Is(err, context.Canceled) {
-				t.Fatalf("Run returned %v", err)
-			}
+			b.crashInFlight()
 			if _, err := sidecar.CreateSavepoint(t.Context(), b.settings, "early", nil); !errors.Is(err, sidecar.ErrInFlight) {
 				t.Errorf("a savepoint of a checkpoint with records in flight: %v", err)
 			}
@@ -153,4 +159,16 @@ func TestUnalignedCheckpointsPassASlowOperator(t *testing.T) {
 			b.check()
 		})
 	}
+}
+
+// TestAllInstancesReadAgainAfterWhatWasInFlight, for which they have to be told that the others are done with it.
+func TestAllInstancesReadAgainAfterWhatWasInFlight(t *testing.T) {
+	t.Parallel()
+	g := newEnsemble(t, kafkatest.Fake(t).Endpoint, 3, 3).steady()
+	g.crashInFlight()
+	g.produce(170)
+	g.startAll()
+	g.awaitCopies()
+	g.stopAll()
+	g.check()
 }

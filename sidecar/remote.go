@@ -151,6 +151,13 @@ func (m *remote) begin(first record.Identity) {
 	}
 }
 
+// resume implements worker.
+func (m *remote) resume() {
+	if s := m.present(); s != nil {
+		m.send(control.Message{Resume: &control.Resume{Attempt: s.attempt}})
+	}
+}
+
 func (m *remote) present() *remoteShare {
 	m.mu.Lock()
 	defer m.mu.Unlock()

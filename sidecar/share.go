@@ -305,7 +305,7 @@ func (s *share) addSubtask(ctx context.Context, i int) (err error) {
 		State: func(step int) (task.State, error) { return s.states.store(ctx, i, step) }, Mesh: s.mesh,
 		Positions: s.consumer.Positions(i), InFlight: s.job.settings.Checkpoint.InFlight,
 		Report: s.acknowledge, Logger: s.job.settings.Logger,
-		Alignment: s.deploy.Alignment, Restored: s.restored[i], Synchronous: s.job.settings.State.Synchronous,
+		Alignment: s.deploy.Alignment, Restored: s.restored[i], Paused: len(s.deploy.InFlight) > 0, Synchronous: s.job.settings.State.Synchronous,
 		Keep: func(ctx context.Context, n record.CheckpointID, overtaken []task.Overtaken) (record.InFlight, error) {
 			return s.keepInFlight(ctx, i, n, overtaken)
 		},
@@ -313,9 +313,9 @@ func (s *share) addSubtask(ctx context.Context, i int) (err error) {
 	return err
 }
 
-// acknowledge passes a subtask's report on, with what it wrote. One that is urgent acknowledges nothing.
+// acknowledge passes a subtask's report on, an acknowledgement with what it wrote.
 func (s *share) acknowledge(ctx context.Context, r task.Report) error {
-	if r.Urgent {
+	if !r.Acknowledges() {
 		return s.report(ctx, control.Report{Report: r})
 	}
 	m := s.job.metrics
@@ -336,6 +336,13 @@ func (s *share) begin(first record.Identity) {
 	s.identities.set(s.deploy.Checkpoint+1, first)
 	for _, i := range s.local {
 		s.subtasks[i].Begin(first)
+	}
+}
+
+// resume lets the subtasks read that have waited for all to replay.
+func (s *share) resume() {
+	for _, i := range s.local {
+		s.subtasks[i].Resume()
 	}
 }
 

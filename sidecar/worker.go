@@ -12,8 +12,9 @@ import (
 type worker interface {
 	// deploy restores the share, and returns when it is ready to begin. Reports are passed on from then on.
 	deploy(ctx context.Context, d control.Deploy, report func(context.Context, control.Report) error) error
-	// begin, trigger and committed do not block.
+	// begin, resume, trigger and committed do not block.
 	begin(first record.Identity)
+	resume()
 	trigger(b record.Barrier)
 	committed(n record.CheckpointID)
 	// run returns when ctx ends or the share fails, after deploy.

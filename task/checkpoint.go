@@ -165,7 +165,7 @@ func (s *Subtask) passSink(c *chain, b record.Barrier) {
 	s.opts.Sink.Barrier(b.Checkpoint, b.Next)
 }
 
-// snapshots makes checkpoints durable in their order and reports them, and passes on that one is urgent.
+// snapshots makes checkpoints durable in their order and reports them, and passes on what else the coordinator is to know.
 func (s *Subtask) snapshots(ctx context.Context) error {
 	for {
 		select {
@@ -178,6 +178,10 @@ func (s *Subtask) snapshots(ctx context.Context) error {
 			}
 		case seen := <-s.urges:
 			if err := s.opts.Report(ctx, Report{Urgent: true, Attempt: s.opts.Attempt, Checkpoint: seen, Subtask: s.opts.Index}); err != nil {
+				return err
+			}
+		case <-s.replayed:
+			if err := s.opts.Report(ctx, Report{Replayed: true, Attempt: s.opts.Attempt, Subtask: s.opts.Index}); err != nil {
 				return err
 			}
 		}

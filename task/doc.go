@@ -29,6 +29,9 @@
 // those records belong to the checkpoint. Nothing is recorded while batches are processed, so an aligned barrier costs what it did.
 // A checkpoint is complete when its barrier has come out of every input and has left for, or overtaken what waits for, other instances.
 //
+// After a restore of such records no source is read until all subtasks have processed theirs (Options.Paused). Otherwise the channels would fill behind
+// them, the next checkpoint would have both, and a job that fails again and again would store more each time.
+//
 // # Goroutines
 //
 //   - Subtask.Run: the loop, owner of everything in chain.go and edge.go.

@@ -166,3 +166,11 @@ func (s *Subtask) replay(c *chain) (worked bool, err error) {
 	}
 	return true, s.deliverTo(r.Target, &record.Batch{Records: r.Records})
 }
+
+// tellReplayed has it reported, once, that nothing comes before the inputs any more.
+func (s *Subtask) tellReplayed() {
+	if s.replaying && !slices.ContainsFunc(s.chains, func(c *chain) bool { return len(c.ahead) > 0 }) {
+		s.replaying = false
+		s.replayed <- struct{}{}
+	}
+}

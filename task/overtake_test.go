@@ -70,6 +70,8 @@ type flight struct {
 	subs     []*Subtask
 	wakers   []Waker
 	meshes   []*exchange.Mesh
+	// replayed counts the subtasks that have said so.
+	replayed int
 	// begun is called when all subtasks have begun.
 	begun func()
 }
@@ -84,6 +86,14 @@ func (f *flight) cutOf(n record.CheckpointID) *cut {
 func (f *flight) report(_ context.Context, r Report) error {
 	f.mu.Lock()
 	defer f.mu.Unlock()
+	if r.Replayed {
+		if f.replayed++; f.replayed == f.subtasks {
+			for _, s := range f.subs {
+				s.Resume()
+			}
+		}
+		return nil
+	}
 	c := f.cutOf(r.Checkpoint)
 	c.reports++
 	c.overtook = c.overtook || r.Overtook
@@ -120,7 +130,7 @@ func parseLines(inline []byte) (lines []line) {
 func (f *flight) build(t *rapid.T, from *cut) {
 	plan := countPlan(f.subtasks)
 	f.cuts, f.subs, f.sinks = map[record.CheckpointID]*cut{}, make([]*Subtask, f.subtasks), make([]*collector, f.subtasks)
-	f.wakers = nil
+	f.wakers, f.replayed = nil, 0
 	for range f.subtasks {
 		f.wakers = append(f.wakers, NewWaker())
 	}
@@ -191,6 +201,7 @@ func (f *flight) add(t *rapid.T, i int, in *script, from *cut) {
 		Index: i, Plan: plan, Waker: f.wakers[i], Source: src, Sink: sink, Mesh: f.meshes[i%f.instances], InFlight: f.barriers + 1,
 		State:     func(int) (State, error) { return mapState{table}, nil },
 		Positions: positions, Logger: slog.New(slog.DiscardHandler), Report: f.report, Alignment: f.alignment, Restored: from.restoredTo(i),
+		Paused: len(from.overtaken) > 0,
 		Keep: func(_ context.Context, n record.CheckpointID, overtaken []Overtaken) (record.InFlight, error) {
 			f.mu.Lock()
 			defer f.mu.Unlock()
@@ -368,5 +379,37 @@ func TestOlderResultsComeFirst(t *testing.T) {
 		if (string(r.Key) == "old") != (i < old) {
 			t.Errorf("result %d is of key %s", i, r.Key)
 		}
+	}
+}
+
+// TestNothingIsReadBehindWhatIsRestored, until all subtasks are done with that: each restart would add what the channels hold to the next checkpoint.
+func TestNothingIsReadBehindWhatIsRestored(t *testing.T) {
+	plan, waker := countPlan(1), NewWaker()
+	restored := Restored{Chain: 1, Target: plan.Edges[0].Out[0], Records: []record.Record{{Key: []byte("a")}}}
+	in := &script{keys: [][]string{{"b"}}, read: []int{0}}
+	sink := &collector{rand: rand.New(rand.NewPCG(1, 1)), wake: func() {}, now: map[int][]record.Record{}}
+	s, err := New(Options{
+		Plan: plan, Waker: waker, Source: &scriptSource{script: in, batch: 1, mine: []int{0}}, Sink: sink,
+		Mesh:      exchange.NewMesh(exchange.MeshOptions{Edges: 3, Subtasks: 1, Limit: 1000, Forward: func(int) bool { return false }, Wake: func(int) {}}),
+		State:     func(int) (State, error) { return mapState{&tableMap{m: map[string][]byte{}}}, nil },
+		Positions: map[record.SourcePartition]record.Position{{}: {}}, Restored: []Restored{restored, restored, restored}, Paused: true,
+	})
+	if err != nil {
+		t.Fatal(err)
+	}
+	s.Begin(record.Identity{TransactionalID: "t"})
+	turn := func() {
+		for range 100 { // the sink is full now and then
+			if _, err := s.turn(); err != nil || len(s.replayed) > 0 && len(s.chains[1].ahead) > 0 {
+				t.Fatalf("%d batches are left when the subtask says that it has replayed: %v", len(s.chains[1].ahead), err)
+			}
+		}
+	}
+	if turn(); len(s.replayed) != 1 || in.read[0] != 0 {
+		t.Fatalf("told %d times that it has replayed, and read %d records before the others have", len(s.replayed), in.read[0])
+	}
+	s.Resume()
+	if turn(); in.read[0] != 1 {
+		t.Error("it does not read when all have replayed")
 	}
 }

@@ -103,7 +103,9 @@ var ErrOperator = errors.New("operator")
 type Report struct {
 	// Urgent makes it no acknowledgement but a request for a checkpoint ahead of its time: state fills up. Checkpoint is then the newest
 	// one whose barrier the subtask has seen, 0 for none, and the rest is empty.
-	Urgent     bool `json:",omitempty"`
+	Urgent bool `json:",omitempty"`
+	// Replayed makes it word that the subtask has processed all that was restored to it, see Options.Paused. Attempt and Subtask are set.
+	Replayed   bool `json:",omitempty"`
 	Attempt    record.Attempt
 	Checkpoint record.CheckpointID
 	Subtask    int
@@ -116,6 +118,9 @@ type Report struct {
 	// took to make the state durable, Write how long the acknowledgement of the writes took after that.
 	Align, Freeze, Persist, Write time.Duration
 }
+
+// Acknowledges says whether it is the acknowledgement of a checkpoint.
+func (r *Report) Acknowledges() bool { return !r.Urgent && !r.Replayed }
 
 // Alignment says when a barrier overtakes the batches that keep it from passing, which then belong to its checkpoint. The zero value is
 // never. It must be the same in all subtasks of an attempt: one that overtakes waits for the barriers of the others.
@@ -173,6 +178,8 @@ type Options struct {
 	Keep func(ctx context.Context, n record.CheckpointID, overtaken []Overtaken) (record.InFlight, error)
 	// Restored are the records that were in flight to this subtask, in their order, at the checkpoint that it is restored from.
 	Restored []Restored
+	// Paused has the subtask read no source before Resume, and report once that it has Replayed. It is for all subtasks of an attempt of which any has Restored.
+	Paused bool
 	// Report takes an acknowledgement. It is called by the snapshot goroutine and may block.
 	Report func(context.Context, Report) error
 	Logger *slog.Logger

@@ -33,9 +33,13 @@ type Subtask struct {
 	ended <-chan struct{}
 	// urges takes the word for the snapshot goroutine that a checkpoint is urgent; urged says that it was given since the last barrier, which
 	// was that of seen.
-	urges       chan record.CheckpointID
-	urged       bool
-	seen        record.CheckpointID
+	urges chan record.CheckpointID
+	urged bool
+	seen  record.CheckpointID
+	// paused keeps the sources from being read. replaying says that the subtask has yet to tell that it is done with what was restored, by way of replayed.
+	paused      atomic.Bool
+	replaying   bool
+	replayed    chan struct{}
 	written     atomic.Int64
 	writtenMore chan struct{}
 	commands    struct {
@@ -59,7 +63,10 @@ func New(o Options) (*Subtask, error) {
 		handoff:     make(chan *checkpoint, o.InFlight),
 		urges:       make(chan record.CheckpointID, 1),
 		writtenMore: make(chan struct{}, 1),
+		replaying:   o.Paused,
+		replayed:    make(chan struct{}, 1),
 	}
+	s.paused.Store(o.Paused)
 	s.buildChains()
 	if err := s.buildSteps(); err != nil {
 		return nil, err
@@ -72,6 +79,12 @@ func (s *Subtask) Begin(first record.Identity) {
 	s.commands.Lock()
 	s.commands.begin = &first
 	s.commands.Unlock()
+	s.opts.Waker.Wake()
+}
+
+// Resume lets a subtask that was Paused read its sources. Any goroutine may call it.
+func (s *Subtask) Resume() {
+	s.paused.Store(false)
 	s.opts.Waker.Wake()
 }
 
@@ -163,6 +176,7 @@ func (s *Subtask) turn() (worked bool, err error) {
 		return worked, err // subtasks that have begun may have sent something already; there is no transaction for its results yet
 	}
 	s.urge()
+	s.tellReplayed()
 	first := slices.ContainsFunc(s.chains, (*chain).resultsAhead)
 	for i := len(s.chains) - 1; i > 0; i-- {
 		if c := s.chains[i]; first && c.passing == nil && !c.resultsAhead() {
@@ -216,7 +230,7 @@ func (s *Subtask) obey() (bool, error) {
 
 // read takes one batch from the source and runs it as far as it goes.
 func (s *Subtask) read() (bool, error) {
-	if !s.started || s.final || s.stateFull() || !s.ready(s.chains[0]) || s.wouldQueue() {
+	if !s.started || s.final || s.paused.Load() || s.stateFull() || !s.ready(s.chains[0]) || s.wouldQueue() {
 		return false, nil
 	}
 	b := s.opts.Source.Poll()

@@ -11,7 +11,7 @@ import (
 
 // Version is the version of the protocol between instances: of the handshake, and of all that the kinds of connections carry.
 // Only the same one is spoken. It grows with every change that the version before would not understand, or would misread.
-const Version uint16 = 5
+const Version uint16 = 6
 
 const (
 	magic      = "weir"

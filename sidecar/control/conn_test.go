@@ -36,6 +36,7 @@ func everyMessage() []Message {
 		}},
 		{Begin: &Begin{Attempt: 4, Identity: id}},
 		{Trigger: &Trigger{Barrier: record.Barrier{Attempt: 4, Checkpoint: 10, Next: id, Final: true}}},
+		{Resume: &Resume{Attempt: 4}},
 		{Committed: &Committed{Attempt: 4, Checkpoint: 10}},
 		{End: &End{Attempt: 4, Job: &Fault{Instance: "a", Text: "no", Cause: "data", Decides: true, Loss: "views", Fenced: true}, Leave: true}},
 		{End: &End{Attempt: 4}},

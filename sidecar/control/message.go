@@ -12,9 +12,10 @@ import (
 
 // Message is what one side sends to the other: one of its fields is set, or none in one that only says that the sender lives.
 type Message struct {
-	// The coordinator sends Deploy, Begin, Trigger, Committed, End and View.
+	// The coordinator sends Deploy, Begin, Resume, Trigger, Committed, End and View.
 	Deploy    *Deploy    `json:"deploy,omitempty"`
 	Begin     *Begin     `json:"begin,omitempty"`
+	Resume    *Resume    `json:"resume,omitempty"`
 	Trigger   *Trigger   `json:"trigger,omitempty"`
 	Committed *Committed `json:"committed,omitempty"`
 	End       *End       `json:"end,omitempty"`
@@ -69,6 +70,11 @@ type Member struct {
 type Begin struct {
 	Attempt  record.Attempt  `json:"attempt"`
 	Identity record.Identity `json:"identity"`
+}
+
+// Resume lets them read where the checkpoint had records in flight: all subtasks have processed theirs.
+type Resume struct {
+	Attempt record.Attempt `json:"attempt"`
 }
 
 // Trigger injects a barrier at the sources; it carries its attempt.
@@ -143,6 +149,8 @@ func (m Message) about() (record.Attempt, bool) {
 	switch {
 	case m.Begin != nil:
 		return m.Begin.Attempt, true
+	case m.Resume != nil:
+		return m.Resume.Attempt, true
 	case m.Trigger != nil:
 		return m.Trigger.Barrier.Attempt, true
 	case m.Committed != nil:
@@ -182,7 +190,7 @@ func decode(text []byte) (Message, error) {
 
 func known(part string) bool {
 	switch part {
-	case "deploy", "begin", "trigger", "committed", "end", "ready", "report", "failed", "leave", "view":
+	case "deploy", "begin", "resume", "trigger", "committed", "end", "ready", "report", "failed", "leave", "view":
 		return true
 	}
 	return false

@@ -32,6 +32,8 @@ type Coordinator struct {
 	next   record.CheckpointID
 	// triggered is the newest checkpoint whose barrier is out.
 	triggered record.CheckpointID
+	// replayed are the subtasks that are done with what was in flight at the restore.
+	replayed []int
 	// shown is closed when the newest offsets for others to see are written, which was begun at shownAt.
 	shown   <-chan struct{}
 	shownAt time.Time
@@ -76,6 +78,13 @@ type urgent struct {
 	seen    record.CheckpointID
 }
 
+// replayed is a subtask's word that it has processed what was restored to it.
+type replayed struct {
+	barrier.Event
+	attempt record.Attempt
+	subtask int
+}
+
 // expiringShare is the part of a transaction's timeout after which its attempt ends: the rest is for aborting in order.
 const expiringShare = 0.8
 
@@ -100,11 +109,14 @@ func New(o Options) (*Coordinator, error) {
 	return c, nil
 }
 
-// Report takes a subtask's acknowledgement, or its request for a checkpoint ahead of its time. It may be called by any goroutine while Run
-// runs.
+// Report takes a subtask's acknowledgement, its request for a checkpoint ahead of its time, or word that it has replayed. It may be called by any
+// goroutine while Run runs.
 func (c *Coordinator) Report(ctx context.Context, r task.Report) error {
 	if r.Urgent {
 		return c.post(ctx, urgent{attempt: r.Attempt, seen: r.Checkpoint})
+	}
+	if r.Replayed {
+		return c.post(ctx, replayed{attempt: r.Attempt, subtask: r.Subtask})
 	}
 	ack := barrier.Acknowledged{Attempt: r.Attempt, Checkpoint: r.Checkpoint, Subtask: r.Subtask}
 	return c.post(ctx, reported{ack, r})
@@ -240,6 +252,9 @@ func (c *Coordinator) note(e barrier.Event) barrier.Event {
 			return nil // the barrier that it asks for is on its way
 		}
 		return barrier.IntervalElapsed{}
+	case replayed:
+		c.resume(e)
+		return nil
 	case prepared:
 		p := c.open[e.Checkpoint]
 		p.manifest = e.manifest
@@ -250,6 +265,16 @@ func (c *Coordinator) note(e barrier.Event) barrier.Event {
 		c.next++
 	}
 	return e
+}
+
+// resume has the sources read when the last subtask has replayed. Word that is stale or comes twice adds nothing.
+func (c *Coordinator) resume(e replayed) {
+	if e.attempt != c.opts.Core.Attempt || slices.Contains(c.replayed, e.subtask) {
+		return
+	}
+	if c.replayed = append(c.replayed, e.subtask); len(c.replayed) == c.opts.Core.Subtasks {
+		c.opts.Subtasks.Resume()
+	}
 }
 
 // gather adds a report to its checkpoint. One that is stale or comes twice adds nothing, and the core ignores it as well.

@@ -91,6 +91,8 @@ func (w *world) Committed(n record.CheckpointID, _ record.Blob) { w.commit <- n 
 func (w *world) Phase(record.CheckpointID, string, time.Duration) {}
 func (w *world) Begin(record.Identity)                            {}
 
+func (w *world) Resume() { _ = w.note("resume") }
+
 func (w *world) Trigger(b record.Barrier) {
 	if w.triggered = append(w.triggered, time.Now()); len(w.triggered) == 1 {
 		time.Sleep(w.busy)
@@ -215,6 +217,31 @@ func TestAnUrgentCheckpointComesAtOnce(t *testing.T) {
 		}
 		if _, ok := w.shown.Load(w.ended[1]); !ok {
 			t.Error("the group has no offsets of the urgent checkpoint, and gets none for an hour")
+		}
+	})
+}
+
+// TestSourcesResumeWhenAllHaveReplayed, and once; checkpoints do not wait for that.
+func TestSourcesResumeWhenAllHaveReplayed(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		w := &world{interval: time.Hour}
+		done := start(t, w, 10*time.Hour)
+		<-w.commit
+		for i, step := range []struct {
+			attempt          record.Attempt
+			subtask, resumed int
+		}{{3, 0, 0}, {3, 0, 0}, {2, 1, 0}, {3, 1, 1}, {3, 1, 1}} {
+			if err := w.c.Report(t.Context(), task.Report{Replayed: true, Attempt: step.attempt, Subtask: step.subtask}); err != nil {
+				t.Fatal(err)
+			}
+			synctest.Wait()
+			if n := len(slices.DeleteFunc(slices.Clone(w.log), func(s string) bool { return s != "resume" })); n != step.resumed {
+				t.Errorf("resumed %d times after report %d", n, i)
+			}
+		}
+		w.c.Stop()
+		if err := <-done; err != nil {
+			t.Fatal(err)
 		}
 	})
 }

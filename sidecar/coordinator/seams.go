@@ -53,6 +53,8 @@ type Checkpoints interface {
 // Subtasks are all subtasks of the job.
 type Subtasks interface {
 	Begin(first record.Identity)
+	// Resume is called when all have reported that they have replayed what was in flight; see task.Options.Paused.
+	Resume()
 	Trigger(b record.Barrier)
 }
 
