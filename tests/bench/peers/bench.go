@@ -160,7 +160,7 @@ func (b *bench) provide(ctx context.Context, in string, w workload) error {
 
 func (b *bench) session(ctx context.Context, w workload) (session, error) {
 	s := session{Workload: w.id, Title: w.title, Records: w.records, Keys: w.keys, Began: time.Now().UTC().Truncate(time.Second), Machine: machine(),
-		Versions: append(b.versions(ctx, b.root), "the broker with G1 and short pauses"), Installed: map[string]float64{}}
+		Versions: append(b.versions(ctx, b.root), "the broker with G1 and rare pauses"), Installed: map[string]float64{}}
 	if b.inMemory {
 		s.Versions = append(s.Versions, "the broker's logs in memory")
 	}

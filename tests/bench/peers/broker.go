@@ -41,11 +41,11 @@ func (b *broker) width(topic string) int {
 	return n.(int) // it was created here
 }
 
-// brokerJava has heap and collector as Kafka's own start script has them. With those of the tests, which save memory, the broker stands still for 2 % of the
-// time, and that is everybody's 99th percentile. It collects with one thread, for it is pinned to one core once it has started, and has its heap from the start: a
-// virtual machine has to get each new page from its host.
-const brokerJava = "-Xms" + brokerHeap + " -XX:-UseSerialGC -XX:+UseG1GC -XX:MaxGCPauseMillis=20 -XX:InitiatingHeapOccupancyPercent=35" +
-	" -XX:ParallelGCThreads=1 -XX:+AlwaysPreTouch"
+// brokerJava has the broker stand still for well under a hundredth of the time, or that would be everybody's 99th percentile. On one core a collection takes
+// more than the goal of 20 ms in Kafka's own start script, so with that G1 makes its young generation as small as it may, and collects ten times as often.
+// There is one thread for it, as the broker is pinned once it has started, and all of the heap from the start: a virtual machine has to get each new page
+// from its host.
+const brokerJava = "-Xms" + brokerHeap + " -Xmn512m -XX:-UseSerialGC -XX:+UseG1GC -XX:ParallelGCThreads=1 -XX:+AlwaysPreTouch"
 
 // startBroker starts a Kafka with its data below dir.
 func startBroker(ctx context.Context, root, dir string) (*broker, error) {
