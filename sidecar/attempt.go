@@ -139,7 +139,7 @@ func (a *attempt) deploy(ctx context.Context) error {
 	return nil
 }
 
-// report takes a subtask's acknowledgement.
+// report takes a subtask's word.
 func (a *attempt) report(ctx context.Context, r control.Report) error {
 	if a.job.settings.ExactlyOnce() && r.Acknowledges() {
 		a.written.add(r.Identity, r.Written)
@@ -153,6 +153,9 @@ func (a *attempt) Begin(first record.Identity) {
 		w.begin(first)
 	}
 	a.job.began(a)
+	if len(a.base.inFlight) > 0 {
+		a.job.settings.Logger.Info("input waits for the records that were on their way at the checkpoint", "attempt", a.number)
+	}
 }
 
 // Resume implements coordinator.Subtasks.
@@ -160,7 +163,7 @@ func (a *attempt) Resume() {
 	for _, w := range a.workers {
 		w.resume()
 	}
-	a.job.settings.Logger.Info("the records that were on their way are processed, reading goes on", "attempt", a.number)
+	a.job.settings.Logger.Info("the records that were on their way are processed", "attempt", a.number)
 }
 
 // Trigger implements coordinator.Subtasks.

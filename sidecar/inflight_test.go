@@ -4,6 +4,8 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"io"
+	"log/slog"
 	"os"
 	"path/filepath"
 	"strings"
@@ -152,11 +154,16 @@ func TestUnalignedCheckpointsPassASlowOperator(t *testing.T) {
 			if _, err := sidecar.CreateSavepoint(t.Context(), b.settings, "early", nil); !errors.Is(err, sidecar.ErrInFlight) {
 				t.Errorf("a savepoint of a checkpoint with records in flight: %v", err)
 			}
-			b.settings.Subtasks = subtasks
+			log := new(journal)
+			b.settings.Subtasks, b.settings.Logger = subtasks, slog.New(slog.NewTextHandler(io.MultiWriter(log, t.Output()), nil))
+			b.produce(170)
 			b.start()
 			b.awaitCopies()
 			b.stop()
 			b.check()
+			if waited, resumed := log.lines("input waits for the records"), log.lines("on their way are processed"); waited != 1 || resumed != 1 {
+				t.Errorf("input has waited %d times for what was in flight, and gone on %d times", waited, resumed)
+			}
 		})
 	}
 }

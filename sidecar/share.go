@@ -331,7 +331,7 @@ func (s *share) acknowledge(ctx context.Context, r task.Report) error {
 	return s.report(ctx, full)
 }
 
-// begin lets the subtasks read, and write to the transaction given.
+// begin lets the subtasks work, and write to the transaction given.
 func (s *share) begin(first record.Identity) {
 	s.identities.set(s.deploy.Checkpoint+1, first)
 	for _, i := range s.local {

@@ -208,7 +208,7 @@ func (s *Subtask) room(c *chain) bool {
 // drain takes one message from each input of c that may deliver.
 func (s *Subtask) drain(c *chain) (worked bool, err error) {
 	if c.passing != nil {
-		return s.resume(c)
+		return s.passOn(c)
 	}
 	if len(c.ahead) > 0 {
 		return s.replay(c)

@@ -52,8 +52,8 @@ func (s *Subtask) pass(c *chain, b record.Barrier) error {
 	return s.proceed(c)
 }
 
-// resume goes on with the barrier that c is letting through, if there is room again.
-func (s *Subtask) resume(c *chain) (worked bool, err error) {
+// passOn goes on with the barrier that c is letting through, if there is room again.
+func (s *Subtask) passOn(c *chain) (worked bool, err error) {
 	if !s.room(c) {
 		return false, nil
 	}
@@ -180,7 +180,7 @@ func (s *Subtask) snapshots(ctx context.Context) error {
 			if err := s.opts.Report(ctx, Report{Urgent: true, Attempt: s.opts.Attempt, Checkpoint: seen, Subtask: s.opts.Index}); err != nil {
 				return err
 			}
-		case <-s.replayed:
+		case <-s.pause.replayed:
 			if err := s.opts.Report(ctx, Report{Replayed: true, Attempt: s.opts.Attempt, Subtask: s.opts.Index}); err != nil {
 				return err
 			}

@@ -2,6 +2,7 @@ package task
 
 import (
 	"slices"
+	"sync/atomic"
 	"time"
 
 	"github.com/weirstream/weir/exchange"
@@ -167,10 +168,18 @@ func (s *Subtask) replay(c *chain) (worked bool, err error) {
 	return true, s.deliverTo(r.Target, &record.Batch{Records: r.Records})
 }
 
+// pause keeps the sources from being read until all subtasks have processed what was restored.
+type pause struct {
+	lasts atomic.Bool
+	// untold says that this one has yet to tell that it has, which replayed takes to the snapshot goroutine.
+	untold   bool
+	replayed chan struct{}
+}
+
 // tellReplayed has it reported, once, that nothing comes before the inputs any more.
 func (s *Subtask) tellReplayed() {
-	if s.replaying && !slices.ContainsFunc(s.chains, func(c *chain) bool { return len(c.ahead) > 0 }) {
-		s.replaying = false
-		s.replayed <- struct{}{}
+	if s.pause.untold && !slices.ContainsFunc(s.chains, func(c *chain) bool { return len(c.ahead) > 0 }) {
+		s.pause.untold = false
+		s.pause.replayed <- struct{}{}
 	}
 }

@@ -64,16 +64,18 @@ type flight struct {
 	keys                              [][]string
 	// barriers is how many there are before the final one.
 	barriers int
-	mu       sync.Mutex
-	cuts     map[record.CheckpointID]*cut
-	sinks    []*collector
-	subs     []*Subtask
-	wakers   []Waker
-	meshes   []*exchange.Mesh
+	// early has the first one come at the start, while what was restored still waits.
+	early  bool
+	mu     sync.Mutex
+	cuts   map[record.CheckpointID]*cut
+	sinks  []*collector
+	subs   []*Subtask
+	wakers []Waker
+	meshes []*exchange.Mesh
 	// replayed counts the subtasks that have said so.
 	replayed int
-	// begun is called when all subtasks have begun.
-	begun func()
+	// atStart triggers the barriers that come before any record, nil for none.
+	atStart func()
 }
 
 func (f *flight) cutOf(n record.CheckpointID) *cut {
@@ -163,6 +165,9 @@ func (f *flight) build(t *rapid.T, from *cut) {
 func (f *flight) plan(in *script, left int) {
 	for n := 1; n <= f.barriers+1; n++ {
 		at, before := max(1, left*n/(f.barriers+1)), func() {}
+		if left == 0 || f.early && n == 1 {
+			at = 0
+		}
 		if in.trigger[at] != nil {
 			before = in.trigger[at]
 		}
@@ -173,11 +178,7 @@ func (f *flight) plan(in *script, left int) {
 			}
 		}
 	}
-	f.begun = func() {
-		if left == 0 {
-			in.trigger[1]()
-		}
-	}
+	f.atStart = in.trigger[0]
 }
 
 func (f *flight) add(t *rapid.T, i int, in *script, from *cut) {
@@ -231,9 +232,13 @@ func (f *flight) run(t *rapid.T) {
 	g, ctx := errgroup.WithContext(stuck)
 	for _, s := range f.subs {
 		s.Begin(record.Identity{TransactionalID: "t"})
+	}
+	if f.atStart != nil {
+		f.atStart()
+	}
+	for _, s := range f.subs {
 		g.Go(func() error { return s.Run(ctx) })
 	}
-	f.begun()
 	if err := g.Wait(); err != nil {
 		t.Fatal(err)
 	}
@@ -281,6 +286,7 @@ func TestOvertakenRecordsComeBackOnce(t *testing.T) {
 		from, seen := &cut{}, results{map[string]int{}, counts{}}
 		for again := rapid.IntRange(1, 2).Draw(t, "attempts"); again >= 0; again-- {
 			f.alignment = rapid.SampledFrom([]Alignment{{Unaligned: true}, {Timeout: time.Microsecond}, {Timeout: time.Millisecond}, {}}).Draw(t, "alignment")
+			f.early = rapid.Bool().Draw(t, "early")
 			f.build(t, from)
 			f.run(t)
 			n := record.CheckpointID(f.barriers + 1)
@@ -400,13 +406,13 @@ func TestNothingIsReadBehindWhatIsRestored(t *testing.T) {
 	s.Begin(record.Identity{TransactionalID: "t"})
 	turn := func() {
 		for range 100 { // the sink is full now and then
-			if _, err := s.turn(); err != nil || len(s.replayed) > 0 && len(s.chains[1].ahead) > 0 {
+			if _, err := s.turn(); err != nil || len(s.pause.replayed) > 0 && len(s.chains[1].ahead) > 0 {
 				t.Fatalf("%d batches are left when the subtask says that it has replayed: %v", len(s.chains[1].ahead), err)
 			}
 		}
 	}
-	if turn(); len(s.replayed) != 1 || in.read[0] != 0 {
-		t.Fatalf("told %d times that it has replayed, and read %d records before the others have", len(s.replayed), in.read[0])
+	if turn(); len(s.pause.replayed) != 1 || in.read[0] != 0 {
+		t.Fatalf("told %d times that it has replayed, and read %d records before the others have", len(s.pause.replayed), in.read[0])
 	}
 	s.Resume()
 	if turn(); in.read[0] != 1 {

@@ -180,7 +180,7 @@ type Options struct {
 	Restored []Restored
 	// Paused has the subtask read no source before Resume, and report once that it has Replayed. It is for all subtasks of an attempt of which any has Restored.
 	Paused bool
-	// Report takes an acknowledgement. It is called by the snapshot goroutine and may block.
+	// Report takes what the coordinator is to know. It is called by the snapshot goroutine and may block.
 	Report func(context.Context, Report) error
 	Logger *slog.Logger
 }

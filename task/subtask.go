@@ -33,13 +33,10 @@ type Subtask struct {
 	ended <-chan struct{}
 	// urges takes the word for the snapshot goroutine that a checkpoint is urgent; urged says that it was given since the last barrier, which
 	// was that of seen.
-	urges chan record.CheckpointID
-	urged bool
-	seen  record.CheckpointID
-	// paused keeps the sources from being read. replaying says that the subtask has yet to tell that it is done with what was restored, by way of replayed.
-	paused      atomic.Bool
-	replaying   bool
-	replayed    chan struct{}
+	urges       chan record.CheckpointID
+	urged       bool
+	seen        record.CheckpointID
+	pause       pause
 	written     atomic.Int64
 	writtenMore chan struct{}
 	commands    struct {
@@ -63,10 +60,9 @@ func New(o Options) (*Subtask, error) {
 		handoff:     make(chan *checkpoint, o.InFlight),
 		urges:       make(chan record.CheckpointID, 1),
 		writtenMore: make(chan struct{}, 1),
-		replaying:   o.Paused,
-		replayed:    make(chan struct{}, 1),
+		pause:       pause{untold: o.Paused, replayed: make(chan struct{}, 1)},
 	}
-	s.paused.Store(o.Paused)
+	s.pause.lasts.Store(o.Paused)
 	s.buildChains()
 	if err := s.buildSteps(); err != nil {
 		return nil, err
@@ -74,7 +70,7 @@ func New(o Options) (*Subtask, error) {
 	return s, nil
 }
 
-// Begin lets the subtask start reading, writing to the transaction given. Any goroutine may call it, once.
+// Begin lets the subtask start working, writing to the transaction given. Any goroutine may call it, once.
 func (s *Subtask) Begin(first record.Identity) {
 	s.commands.Lock()
 	s.commands.begin = &first
@@ -84,7 +80,7 @@ func (s *Subtask) Begin(first record.Identity) {
 
 // Resume lets a subtask that was Paused read its sources. Any goroutine may call it.
 func (s *Subtask) Resume() {
-	s.paused.Store(false)
+	s.pause.lasts.Store(false)
 	s.opts.Waker.Wake()
 }
 
@@ -230,7 +226,7 @@ func (s *Subtask) obey() (bool, error) {
 
 // read takes one batch from the source and runs it as far as it goes.
 func (s *Subtask) read() (bool, error) {
-	if !s.started || s.final || s.paused.Load() || s.stateFull() || !s.ready(s.chains[0]) || s.wouldQueue() {
+	if !s.started || s.final || s.pause.lasts.Load() || s.stateFull() || !s.ready(s.chains[0]) || s.wouldQueue() {
 		return false, nil
 	}
 	b := s.opts.Source.Poll()

@@ -66,7 +66,7 @@ type Member struct {
 	Subtasks []int `json:"subtasks"`
 }
 
-// Begin lets the subtasks of a deployed attempt read, writing to its first transaction.
+// Begin lets the subtasks of a deployed attempt work, writing to its first transaction.
 type Begin struct {
 	Attempt  record.Attempt  `json:"attempt"`
 	Identity record.Identity `json:"identity"`
@@ -102,7 +102,7 @@ type Ready struct {
 	Attempt record.Attempt `json:"attempt"`
 }
 
-// Report is a subtask's acknowledgement of a checkpoint; it carries its attempt.
+// Report is a subtask's word to the coordinator, as a rule the acknowledgement of a checkpoint; it carries its attempt.
 type Report struct {
 	task.Report
 	// Identity is the transaction of the checkpoint, Written how far the subtask wrote to each output partition in it.
