@@ -2,7 +2,9 @@ package record
 
 import (
 	"bytes"
+	"math"
 	"reflect"
+	"runtime"
 	"slices"
 	"testing"
 )
@@ -58,5 +60,20 @@ func TestACloneGivesBackItsOwnMemoryAlone(t *testing.T) {
 	clear(c.Alloc(leastChunk))
 	if !reflect.DeepEqual(b.Records, sample([]byte("keyvaluename"))) {
 		t.Errorf("the batch has %v", b.Records)
+	}
+}
+
+// TestOverheadIsWhatTheHeapGives for records and headers: the bounds of channels and sinks rest on it.
+func TestOverheadIsWhatTheHeapGives(t *testing.T) {
+	const records, headers = 1 << 16, 1 << 17
+	var before, after runtime.MemStats
+	runtime.ReadMemStats(&before)
+	r, h := make([]Record, records), make([]Header, headers)
+	runtime.ReadMemStats(&after)
+	runtime.KeepAlive(r)
+	runtime.KeepAlive(h)
+	taken, counted := float64(after.TotalAlloc-before.TotalAlloc), float64(Overhead(records, headers))
+	if math.Abs(counted/taken-1) > 0.01 {
+		t.Errorf("%.0f bytes are counted, %.0f were taken", counted, taken)
 	}
 }
