@@ -40,3 +40,14 @@ func TestTheLastProcessManages(t *testing.T) {
 		}
 	}
 }
+
+// TestManyCountsGetSmallTables, without which Flink all but stands still. Other states are left as Flink has them.
+func TestManyCountsGetSmallTables(t *testing.T) {
+	const setting = "flink.state.backend.rocksdb.compaction.level.target-file-size-base=16mb"
+	for _, w := range workloads() {
+		args, err := (&built{}).command(cell{workload: w, system: flinkRocks}, job{})
+		if want := slices.Contains([]string{"2-10m", "2-full", "2-100m", "scale-keys"}, w.id); err != nil || slices.Contains(args, setting) != want {
+			t.Errorf("workload %s: %v, %v", w.id, args, err)
+		}
+	}
+}

@@ -215,6 +215,10 @@ func (b *built) words(c cell, j job) ([]string, error) {
 	return nil, fmt.Errorf("no program %s", c.program)
 }
 
+// oneTable is the number of counts that Flink's RocksDB may have in one table. Its cache has 64 shards of 7 MB, and at ten bits a key the filter of 5.6M keys
+// fits into none: it is read from the file for each record. A table of the usual 64 MB has more, so those of larger states are kept smaller.
+const oneTable = 5_000_000
+
 func (b *built) java(module, class string, c cell, j job) []string {
 	heap, store := usualHeap, "rocksdb"
 	if c.managed() {
@@ -239,6 +243,9 @@ func (b *built) java(module, class string, c cell, j job) []string {
 	}
 	if c.grown && module == "flink" { // it does not keep up, and barriers would wait behind full buffers
 		args = append(args, "flink.taskmanager.network.memory.buffer-debloat.enabled=true", "flink.taskmanager.network.memory.buffer-debloat.target=50ms")
+	}
+	if c.work == counting && c.keys > oneTable && module == "flink" {
+		args = append(args, "flink.state.backend.rocksdb.compaction.level.target-file-size-base=16mb")
 	}
 	if c.managed() {
 		args = append(args, j.role()...)
