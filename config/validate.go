@@ -67,11 +67,7 @@ type checker func(ok bool, path, message string, args ...any)
 func (c *Config) validatePlaces(check checker) {
 	c.Checkpoint.validateStore(check)
 	check(c.State.Backend == "memory" || c.State.Dir != "", "state.dir", "is empty, expected a folder")
-	if c.HTTP.Listen != "off" {
-		_, port, err := net.SplitHostPort(c.HTTP.Listen)
-		_, bad := strconv.ParseUint(port, 10, 16)
-		check(err == nil && bad == nil, "http.listen", "%q is no address, expected host:port or off", c.HTTP.Listen)
-	}
+	c.validateHTTP(check)
 }
 
 // cacheEach is what each keyed operator needs in each subtask.
@@ -84,21 +80,6 @@ func (c *Config) validateCache(check checker) {
 	}
 	check(c.State.Cache >= c.leastCache(), "state.cache", "%d bytes are too little for %d aggregates in "+
 		"%d subtasks, expected at least %s", c.State.Cache, c.keyedOperators(), c.Subtasks(), c.leastCache())
-}
-
-func (c *Config) validateSecurity(check checker) {
-	sasl := c.Kafka.SASL
-	check(c.Kafka.TLS.Cert != "" || c.Kafka.TLS.Key == "", "kafka.tls.cert", "is missing, expected the certificate of kafka.tls.key")
-	check(c.Kafka.TLS.Key != "" || c.Kafka.TLS.Cert == "", "kafka.tls.key", "is missing, expected the key of kafka.tls.cert")
-	c.Kafka.TLS.validateFiles("kafka.tls", check)
-	if sasl.Mechanism == "" {
-		check(sasl.Username == "" && sasl.Password == "", "kafka.sasl.mechanism", "is missing, expected how to authenticate "+
-			"with the user name and password")
-		return
-	}
-	check(sasl.Username != "", "kafka.sasl.username", "is missing, %s needs it", sasl.Mechanism)
-	check(sasl.Password != "", "kafka.sasl.password", "is missing, %s needs it, or password_file", sasl.Mechanism)
-	check(sasl.TokenURL != "" || sasl.Mechanism != "OAUTHBEARER", "kafka.sasl.token_url", "is missing, OAUTHBEARER needs it")
 }
 
 // validateTopics checks the names of topics, and that the ledger is nobody else's.

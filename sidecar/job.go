@@ -15,7 +15,6 @@ import (
 	"github.com/weirstream/weir/internal/kafka"
 	"github.com/weirstream/weir/record"
 	"github.com/weirstream/weir/statestore"
-	"github.com/weirstream/weir/txsink"
 )
 
 // Job is one instance of a job.
@@ -142,37 +141,6 @@ func (j *Job) Close() {
 
 // Stop asks for a last checkpoint, after whose commit Run returns nil. Any goroutine may call it, repeatedly.
 func (j *Job) Stop() { j.stopOnce.Do(func() { close(j.stop) }) }
-
-// preflight checks the cluster before the first record, and waits for what may pass by itself: brokers may be restarting just now.
-func (j *Job) preflight(ctx context.Context) error {
-	s := j.settings
-	inputs, outputs := s.Graph.Topics()
-	o := txsink.PreflightOptions{
-		Inputs: inputs, Outputs: outputs, Ledger: s.Ledger, TransactionTimeout: s.Timeouts.Transaction, Transactional: s.ExactlyOnce(),
-	}
-	var unready *txsink.UnreadyError
-	told := false
-	err := kafka.Repeat(ctx, "check the cluster", func() error {
-		warnings, err := txsink.Preflight(ctx, j.cluster, o)
-		if !errors.As(err, &unready) {
-			for _, w := range warnings {
-				s.Logger.Warn(w)
-			}
-		}
-		return err
-	}, func(err error) bool {
-		again := errors.As(err, &unready)
-		if again && !told {
-			told = true
-			s.Logger.Warn("the cluster is not ready, looking again", "for", s.Timeouts.Start, "error", err)
-		}
-		return again
-	})
-	if errors.Is(err, errSlowStart) && unready != nil {
-		return fmt.Errorf("%w: %w", errSlowStart, unready)
-	}
-	return err
-}
 
 // Metrics are what the job reports of itself.
 func (j *Job) Metrics() *admin.Metrics { return j.metrics }
