@@ -73,6 +73,9 @@ type Status struct {
 	// Inputs say how long the input stays in Kafka that a restore would read again. Only the coordinator looks, once a minute or so.
 	Inputs []InputRisk `json:"inputs,omitempty"`
 
+	// Warnings describe likely mistakes in the pipeline or its topics that do not stop the job.
+	Warnings []string `json:"warnings,omitempty"`
+
 	// Memory is that of this instance.
 	Memory Memory `json:"memory"`
 	// Store is the checkpoint store.

@@ -6,6 +6,7 @@ import "time"
 type Kafka struct {
 	Brokers            []string      `key:"brokers" default:"localhost:9092" flag:"brokers" doc:"Bootstrap brokers, host:port."`
 	ClientID           string        `key:"client_id" default:"weir" doc:"What the brokers' logs and quotas see."`
+	ClientRack         string        `key:"client_rack" doc:"Rack or availability zone of this instance (Kafka's client.rack). Brokers that have a replica.selector.class then direct fetches to a replica in the same rack."`
 	Group              string        `key:"group" doc:"Consumer group in which ordinary tools see the job's offsets, new ones once a second at most; the job's name where it is empty. Weir never reads them, so resetting them changes nothing."`
 	Ledger             string        `key:"ledger" doc:"Topic of the witness records, compacted, one partition; JOB-weir-ledger where it is empty. Each job needs its own: a transaction of another one would hold up its start."`
 	TransactionTimeout time.Duration `key:"transaction_timeout" default:"5m" min:"10s" max:"24h" doc:"Time after which the brokers abort a transaction that nobody ends. It must cover the checkpoint interval and a recovery, and not exceed the brokers' transaction.max.timeout.ms. At 0.8 of it the job begins again from the last checkpoint; without transactions, where an output has taken nothing for so long."`

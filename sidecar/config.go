@@ -68,7 +68,7 @@ func clustering(c *config.Cluster) *Clustering {
 
 func connection(c *config.Config) kafka.Options {
 	return kafka.Options{
-		Brokers: c.Kafka.Brokers, ClientID: c.Kafka.ClientID,
+		Brokers: c.Kafka.Brokers, ClientID: c.Kafka.ClientID, Rack: c.Kafka.ClientRack,
 		TLS: kafka.TLS{
 			Enable: c.Kafka.TLS.Secure(), CA: c.Kafka.TLS.CA, Cert: c.Kafka.TLS.Cert, Key: c.Kafka.TLS.Key, ServerName: c.Kafka.TLS.ServerName,
 		},

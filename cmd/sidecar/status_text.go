@@ -35,6 +35,9 @@ func writeStatus(w io.Writer, sc screen, s admin.Status, before *admin.Status) e
 	for _, f := range s.Failures {
 		line("failure", "%s ago, attempt %d, %s: %s", age(s, f.Time), f.Attempt, f.Cause, f.Error)
 	}
+	for _, warning := range s.Warnings {
+		line("warning", "%s", sc.paint(yellow, warning))
+	}
 	for _, r := range s.Inputs {
 		if r.Level != admin.InputSafe {
 			line("input", "%s", inputText(sc, r))

@@ -19,8 +19,10 @@ type Options struct {
 	Brokers []string
 	// ClientID is what the brokers' logs and quotas see.
 	ClientID string
-	TLS      TLS
-	SASL     SASL
+	// Rack is Kafka's client.rack. Fetch requests carry it, so that a leader can name a nearby replica.
+	Rack string
+	TLS  TLS
+	SASL SASL
 	// DialTimeout bounds the opening of a connection; 2 s where it is zero.
 	DialTimeout time.Duration
 	// ControlTimeout bounds a control or transaction request; 5 s where it is zero. A stopped broker accepts and never
