@@ -1,0 +1,53 @@
+package topology
+
+import (
+	"slices"
+
+	"github.com/weirstream/weir/topology/format"
+	"github.com/weirstream/weir/topology/step"
+)
+
+// sink leads each stream of a sink to the owners of the output's partitions, and encodes it there.
+func (p *planner) sink(k *SinkNode) {
+	output := p.output(k.Name, k.Topic, false)
+	for i, from := range k.From {
+		name := k.Name
+		if len(k.From) > 1 {
+			name += "." + from
+		}
+		s := p.streams[from]
+		in := k.Inputs[i]
+		if in.Key != nil {
+			s = p.rekey(name, in.Key, s)
+		}
+		s = p.move("sink "+name, s, p.routeTo(k.Topic))
+		if in.Encode {
+			s = p.append(s, encodeStep(name+".encode", in.Shape, in.Format))
+		}
+		p.connect(s, Target{ToOutput, output})
+	}
+}
+
+func encodeStep(name string, from format.Shape, to format.Format) Step {
+	does := "write " + from.Format.String() + " as " + to.String()
+	return Step{Name: name, Does: does, New: func(ctx OperatorContext) (Operator, error) {
+		encoder, err := format.NewEncoder(from, to)
+		if err != nil {
+			return nil, err
+		}
+		return step.NewEach(encoder, ctx.Reject), nil
+	}}
+}
+
+// output returns the index of the output that writes to topic: there is one for each topic, so that a partition has one
+// writer.
+func (p *planner) output(name, topic string, deadLetter bool) int {
+	i := slices.IndexFunc(p.plan.Outputs, func(o Output) bool { return o.Topic == topic })
+	if i < 0 {
+		i = len(p.plan.Outputs)
+		p.plan.Outputs = append(p.plan.Outputs, Output{
+			Name: name, Topic: topic, Partitions: int32(p.partitions[topic]), Owner: p.layout.owners(p.partitions[topic]), DeadLetter: deadLetter,
+		})
+	}
+	return i
+}
