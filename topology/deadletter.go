@@ -84,3 +84,12 @@ func (p *Plan) DeadLetter(name string, r *record.Record, cause error) record.Rec
 	}
 	return dead
 }
+
+// refusing is a stream that reaches an output, with the policies for the records that the output's
+// topic refuses.
+type refusing struct {
+	sink     string
+	output   int
+	chain    int
+	policies map[int32]ErrorPolicy
+}

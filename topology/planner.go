@@ -18,6 +18,17 @@ func NewPlan(graph *Graph, partitions Partitions, subtasks int) (*Plan, error) {
 // NewPlanWithGroups is NewPlan for a job that goes on from a checkpoint: its state is kept by the key groups that it
 // started with, whatever the partition counts have become since. With 0 groups the number is chosen.
 func NewPlanWithGroups(graph *Graph, partitions Partitions, subtasks, groups int) (*Plan, error) {
+	return newPlan(graph, partitions, subtasks, groups, true)
+}
+
+// NewBasicPlan is NewPlanWithGroups without the steps and edges that exist only to check records.
+// It is the plan that every binary of peer protocol 6 builds, so a job runs it for as long as one
+// of its instances does not announce those checks.
+func NewBasicPlan(graph *Graph, partitions Partitions, subtasks, groups int) (*Plan, error) {
+	return newPlan(graph, partitions, subtasks, groups, false)
+}
+
+func newPlan(graph *Graph, partitions Partitions, subtasks, groups int, checks bool) (*Plan, error) {
 	if subtasks < 1 {
 		return nil, errors.New("a plan needs at least one subtask")
 	}
@@ -26,7 +37,7 @@ func NewPlanWithGroups(graph *Graph, partitions Partitions, subtasks, groups int
 		return nil, err
 	}
 	p := planner{
-		graph: graph, partitions: partitions, layout: l, streams: map[string]*stream{}, edges: map[edgeKey]*stream{},
+		graph: graph, partitions: partitions, layout: l, checks: checks, streams: map[string]*stream{}, edges: map[edgeKey]*stream{},
 		plan: &Plan{Job: graph.Job, Groups: l.groups, Subtasks: subtasks, Owners: l.main(), Chains: []Chain{{Name: "sources"}}},
 	}
 	p.sources()
@@ -81,6 +92,10 @@ type planner struct {
 	edges map[edgeKey]*stream
 	// rejects are the steps whose records a policy may send to a dead-letter topic.
 	rejects []rejecting
+	// refusals are the streams that reach an output, whose topic may refuse a record.
+	refusals []refusing
+	// checks is false for a basic plan; see NewBasicPlan.
+	checks bool
 }
 
 type edgeKey struct {
