@@ -90,7 +90,8 @@ func checkpointSeries() []series {
 					emit(float64(c.ID))
 				}
 			}},
-		{name: "weir_checkpoint_age_seconds", help: "Time since the last commit; only at the instance that coordinates, and absent before the first.",
+		{name: "weir_checkpoint_age_seconds",
+			help: "Time since the last commit, or since an idle job last confirmed that it has nothing to commit. Only the coordinator has it, from its first commit on.",
 			read: func(s *Status, emit emit) {
 				if c := s.Checkpoints.Committed; c != nil {
 					emit(c.AgeSeconds)
@@ -120,11 +121,12 @@ func checkpointSeries() []series {
 			}},
 		{name: "weir_transactions_open", help: "Transactions of the job that are open on the brokers.",
 			read: func(s *Status, emit emit) { emit(float64(len(s.Transactions))) }},
-		{name: "weir_transaction_oldest_seconds", help: "Age of the oldest open transaction; absent where none is open.",
+		{name: "weir_transaction_oldest_seconds",
+			help: "Age of the oldest open transaction, without the time in which the job was idle. Absent if none is open.",
 			read: func(s *Status, emit emit) {
 				if len(s.Transactions) > 0 {
 					oldest := slices.MinFunc(s.Transactions, func(a, b Transaction) int { return a.Since.Compare(b.Since) })
-					emit(max(0, s.Time.Sub(oldest.Since).Seconds()))
+					emit(max(0, s.Time.Sub(oldest.Since).Seconds()-oldest.IdleSeconds))
 				}
 			}},
 		{name: "weir_transaction_timeout_seconds", help: "Age at which the broker aborts a transaction; absent without transactions.",

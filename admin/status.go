@@ -153,6 +153,7 @@ type Peers struct {
 func (s *Status) AddShare(of *Status) {
 	s.Sources, s.Subtasks = append(s.Sources, of.Sources...), append(s.Subtasks, of.Subtasks...)
 	s.Channels, s.States = append(s.Channels, of.Channels...), append(s.States, of.States...)
+	s.addWarnings(of.Warnings)
 	for _, o := range of.Outputs {
 		i := slices.IndexFunc(s.Outputs, func(have Output) bool { return have.Output == o.Output && have.Topic == o.Topic })
 		if i < 0 {
@@ -164,6 +165,15 @@ func (s *Status) AddShare(of *Status) {
 	}
 }
 
+// addWarnings adds the warnings that s does not have yet. It leaves the array of s.Warnings alone.
+func (s *Status) addWarnings(more []string) {
+	for _, w := range more {
+		if !slices.Contains(s.Warnings, w) {
+			s.Warnings = append(slices.Clip(s.Warnings), w)
+		}
+	}
+}
+
 // ByClockHere moves the times of a status that has just come from another machine, whose clock may show another time.
 func (s *Status) ByClockHere(now time.Time) {
 	if s.Time.IsZero() {
@@ -171,7 +181,7 @@ func (s *Status) ByClockHere(now time.Time) {
 	}
 	moments := []*time.Time{&s.AttemptStarted}
 	if s.Checkpoints.Committed != nil {
-		moments = append(moments, &s.Checkpoints.Committed.Time)
+		moments = append(moments, &s.Checkpoints.Committed.Time, &s.Checkpoints.Committed.IdleAt)
 	}
 	for i := range s.Checkpoints.InProgress {
 		moments = append(moments, &s.Checkpoints.InProgress[i].Since)
@@ -196,6 +206,7 @@ func (s *Status) Within(job *Status) Status {
 	all.Sources = slices.Clone(job.Sources) // which derive completes
 	all.Identity, all.Started, all.Incidents, all.Store, all.Peers = s.Identity, s.Started, s.Incidents, s.Store, s.Peers
 	all.Memory = s.Memory
+	all.addWarnings(s.Warnings)
 	if s.State != Running {
 		all.State, all.Reason = s.State, s.Reason
 	}
@@ -242,10 +253,21 @@ type Committed struct {
 	Time time.Time `json:"time"`
 	// Restored says that the present attempt went on from it and has committed none of its own yet.
 	Restored bool `json:"restored,omitempty"`
-	// AgeSeconds is the time since then.
+	// IdleAt is the last moment at which the job was known to be alive with nothing newer to commit.
+	// It is absent unless the job skips checkpoints for lack of input.
+	IdleAt time.Time `json:"idle_at,omitzero"`
+	// AgeSeconds is the time since CurrentAt.
 	AgeSeconds float64 `json:"age_seconds"`
 	// Manifest is the name of its manifest in the checkpoint store.
 	Manifest string `json:"manifest"`
+}
+
+// CurrentAt returns the last moment at which the checkpoint held all results of the job.
+func (c *Committed) CurrentAt() time.Time {
+	if c.IdleAt.After(c.Time) {
+		return c.IdleAt
+	}
+	return c.Time
 }
 
 // InProgress is a checkpoint on its way.
@@ -269,6 +291,8 @@ type Transaction struct {
 	Epoch           int16  `json:"epoch"`
 	// Since is when the broker's timeout began to run.
 	Since time.Time `json:"since"`
+	// IdleSeconds is the part of its age in which the job skipped checkpoints for lack of input.
+	IdleSeconds float64 `json:"idle_seconds,omitempty"`
 }
 
 // SourcePartition is one partition that is read.
@@ -351,7 +375,7 @@ func (s *Status) derive(now time.Time) {
 	s.SchemaVersion, s.Time = SchemaVersion, now
 	if c := s.Checkpoints.Committed; c != nil {
 		aged := *c
-		aged.AgeSeconds = max(0, now.Sub(c.Time).Seconds())
+		aged.AgeSeconds = max(0, now.Sub(c.CurrentAt()).Seconds())
 		s.Checkpoints.Committed = &aged
 	}
 	for i := range s.Sources {

@@ -107,6 +107,7 @@ func (a *attempt) build() (err error) {
 		},
 		Interval: s.Checkpoint.Interval, TransactionTimeout: s.Timeouts.Transaction,
 		Transactions: &transactions{a.txns, agreement{agree: a.agree}}, Checkpoints: a.checkpoints, Subtasks: a, Observer: observer{a.job.metrics},
+		Idle: idleOptions(s, a.txns.Pulse(), a.job.warnings.add),
 	})
 	return err
 }
@@ -117,6 +118,7 @@ func (a *attempt) deploy(ctx context.Context) error {
 		Attempt: a.number, Run: a.run, Kafka: a.job.cluster.ID(), Partitions: a.partitions, Subtasks: a.plan.Subtasks, Groups: a.plan.Groups, Plan: digestOf(a.plan, a.job.settings.Graph),
 		Checkpoint: a.base.checkpoint, Manifest: a.base.manifest.Name, Positions: a.base.positions, States: a.base.states, Members: a.members,
 		Restoring: a.restoring, InFlight: a.base.inFlight, Alignment: a.job.settings.Checkpoint.Alignment,
+		ReportIdle: a.job.settings.Checkpoint.IdleInterval > 0,
 	}
 	if a.base.savepoint != nil {
 		d.Savepoint = a.base.savepoint.Name

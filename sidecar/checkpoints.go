@@ -99,19 +99,25 @@ const (
 	collectAfter = time.Second
 )
 
+// collect runs until ctx ends. A commit that it passes over is collected after collectAfter at the
+// latest, because an idle job may not commit again for a long time.
 func (c *checkpoints) collect(ctx context.Context) {
-	var last record.CheckpointID
+	var collected, newest record.CheckpointID
 	var at time.Time
+	var due <-chan time.Time
 	for {
 		select {
 		case <-ctx.Done():
 			return
-		case n := <-c.latest:
-			if n-last >= collectCount || time.Since(at) >= collectAfter {
-				c.collectUpTo(ctx, n)
-				last, at = n, time.Now()
+		case newest = <-c.latest:
+			if wait := collectAfter - time.Since(at); wait > 0 && newest-collected < collectCount {
+				due = time.After(wait)
+				continue
 			}
+		case <-due:
 		}
+		c.collectUpTo(ctx, newest)
+		collected, at, due = newest, time.Now(), nil
 	}
 }
 

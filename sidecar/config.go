@@ -34,8 +34,8 @@ func FromConfig(c *config.Config, version string, logger *slog.Logger) (Settings
 		Group:     c.ConsumerGroup(), Ledger: c.LedgerTopic(), Graph: c.Graph, Subtasks: c.JobSubtasks(), Logger: logger,
 		Checkpoint: Checkpointing{
 			Interval: c.Checkpoint.Interval, Store: StoreLocation(&c.Checkpoint), Keep: c.Checkpoint.Keep, InFlight: c.Checkpoint.MaxInFlight,
-			Transactions: c.Checkpoint.TransactionalID,
-			Alignment:    task.Alignment{Unaligned: c.Checkpoint.Alignment == config.Unaligned, Timeout: c.Checkpoint.AlignmentTimeout},
+			Transactions: c.Checkpoint.TransactionalID, IdleInterval: c.Checkpoint.IdleInterval,
+			Alignment: task.Alignment{Unaligned: c.Checkpoint.Alignment == config.Unaligned, Timeout: c.Checkpoint.AlignmentTimeout},
 		},
 		State:  State{Backend: statestore.Backend(c.State.Backend), Dir: c.State.Dir, Cache: int64(c.CacheWithin(memory)), Synchronous: c.State.Snapshot == "sync"},
 		Memory: int64(memory),

@@ -29,6 +29,7 @@ type Job struct {
 	writes   storeWrites
 	inFlight inFlight
 	risks    risks
+	warnings warnings
 	started  time.Time
 	// backOff is the pause after the next failure of a coordinator that has let another one try. The coordinating goroutine owns it.
 	backOff  time.Duration
@@ -80,6 +81,7 @@ func New(s Settings) *Job {
 		s.Timeouts.Missing = consumer.MissingAfter
 	}
 	j := &Job{settings: &s, metrics: admin.NewMetrics(), started: time.Now(), stop: make(chan struct{}), hangs: make(chan error, 1), slot: make(chan struct{}, 1)}
+	j.warnings.logger = s.Logger
 	j.writes.path, j.writes.state, j.writes.logger = s.Checkpoint.Store.String(), s.State.Dir, s.Logger
 	if s.Cluster != nil {
 		j.writes.limit = s.refusedFor()

@@ -1,6 +1,7 @@
 package sidecar
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"math/rand/v2"
@@ -80,10 +81,11 @@ func moves(ctx context.Context, txns *txsink.Transactions, during time.Duration,
 	return watchFrom(ctx, txns, before, during, stop)
 }
 
-// watchFrom looks for a transaction that began after the states given.
+// watchFrom looks for a transaction that began after the states given, or the pulse of an idle instance.
 func watchFrom(ctx context.Context, txns *txsink.Transactions, before []txsink.TransactionState, during time.Duration,
 	stop <-chan struct{},
 ) (string, error) {
+	pulse := watchPulse(ctx, txns.Pulse())
 	tick := time.NewTicker(lookAgain)
 	defer tick.Stop()
 	for end := time.Now().Add(during); time.Now().Before(end); {
@@ -98,7 +100,7 @@ func watchFrom(ctx context.Context, txns *txsink.Transactions, before []txsink.T
 		if err != nil {
 			return "", err
 		}
-		if what := moved(before, now); what != "" {
+		if what := cmp.Or(moved(before, now), pulse.moved(ctx)); what != "" {
 			return what, nil
 		}
 	}
@@ -161,6 +163,7 @@ func (a *attempt) awaitStillness(ctx context.Context) error {
 	}
 	a.job.setState(admin.Recovering, "looking whether another instance is at work")
 	defer a.job.setState(admin.Recovering, "")
+	pulse := watchPulse(ctx, a.txns.Pulse())
 	for end := time.Now().Add(s.watch()); time.Now().Before(end); {
 		if err := sleep.For(ctx, s.watch()/looks); err != nil {
 			return err
@@ -171,6 +174,9 @@ func (a *attempt) awaitStillness(ctx context.Context) error {
 		}
 		if i := slices.IndexFunc(now, func(r checkpoint.Ref) bool { return !slices.Contains(before, r) }); i >= 0 {
 			return &AnotherInstanceError{Job: s.Job, Evidence: fmt.Sprintf("checkpoint %d has just been stored", now[i].Checkpoint), Stays: true}
+		}
+		if what := pulse.moved(ctx); what != "" {
+			return &AnotherInstanceError{Job: s.Job, Evidence: what, Stays: true}
 		}
 	}
 	a.job.alone = true

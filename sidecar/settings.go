@@ -65,6 +65,8 @@ type Timeouts struct {
 type Checkpointing struct {
 	Interval time.Duration
 	Store    checkpoint.Location
+	// IdleInterval replaces Interval while the job reads no records. Zero keeps Interval.
+	IdleInterval time.Duration
 	// Keep is the number of committed checkpoints that are kept.
 	Keep int
 	// InFlight is the most checkpoints between trigger and commit.

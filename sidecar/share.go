@@ -304,7 +304,7 @@ func (s *share) addSubtask(ctx context.Context, i int) (err error) {
 		Index: i, Plan: s.plan, Attempt: s.deploy.Attempt, Waker: s.wakers[i], Source: s.consumer.Lane(i), Sink: s.writer.Lane(i),
 		State: func(step int) (task.State, error) { return s.states.store(ctx, i, step) }, Mesh: s.mesh,
 		Positions: s.consumer.Positions(i), InFlight: s.job.settings.Checkpoint.InFlight,
-		Report: s.acknowledge, Logger: s.job.settings.Logger,
+		Report: s.acknowledge, ReportIdle: s.deploy.ReportIdle, Logger: s.job.settings.Logger,
 		Alignment: s.deploy.Alignment, Restored: s.restored[i], Paused: len(s.deploy.InFlight) > 0, Synchronous: s.job.settings.State.Synchronous,
 		Keep: func(ctx context.Context, n record.CheckpointID, overtaken []task.Overtaken) (record.InFlight, error) {
 			return s.keepInFlight(ctx, i, n, overtaken)

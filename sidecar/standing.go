@@ -45,7 +45,7 @@ func (s standing) lacks(job *admin.Status) string {
 		return fmt.Sprintf("its part is in attempt %d, that of the job in %d", s.attempt, job.Attempt)
 	case int64(s.raft.State.Attempt) < job.Attempt:
 		return fmt.Sprintf("its log of Raft is behind: it has attempt %d, and the job is in %d", s.raft.State.Attempt, job.Attempt)
-	case job.Checkpoints.Committed == nil || job.Checkpoints.Committed.Restored || job.Checkpoints.Committed.Time.Before(own.Since):
+	case job.Checkpoints.Committed == nil || job.Checkpoints.Committed.Restored || job.Checkpoints.Committed.CurrentAt().Before(own.Since):
 		return "no checkpoint is committed since it is there"
 	}
 	return ""

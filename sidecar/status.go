@@ -47,6 +47,7 @@ func (j *Job) Own() admin.Status {
 			Job: j.settings.Job, Instance: j.settings.Instance, Version: j.settings.Version, Guarantee: j.settings.guarantee(),
 		},
 		State: state, Reason: reason, Started: j.started, Attempt: int64(number), AttemptStarted: began,
+		Warnings: j.warnings.list(),
 	}
 	if j.settings.ExactlyOnce() {
 		s.TransactionTimeoutSeconds = j.settings.Timeouts.Transaction.Seconds()
@@ -141,7 +142,7 @@ func owned(p *topology.Plan, subtasks []int) (partitions map[string][]int32, gro
 
 func (a *attempt) fillCheckpoints(s *admin.Status, c coordinator.Status) {
 	if last := c.Last; last.Checkpoint > 0 {
-		s.Checkpoints.Committed = &admin.Committed{ID: int64(last.Checkpoint), Time: last.At, Manifest: last.Manifest.Name}
+		s.Checkpoints.Committed = &admin.Committed{ID: int64(last.Checkpoint), Time: last.At, IdleAt: c.IdleAt, Manifest: last.Manifest.Name}
 	} else if a.base.checkpoint > 0 {
 		s.Checkpoints.Committed = &admin.Committed{ID: int64(a.base.checkpoint), Time: a.base.committed, Manifest: a.base.manifest.Name, Restored: true}
 	}
@@ -153,6 +154,7 @@ func (a *attempt) fillCheckpoints(s *admin.Status, c coordinator.Status) {
 	for _, t := range c.Transactions {
 		s.Transactions = append(s.Transactions, admin.Transaction{
 			TransactionalID: t.Identity.TransactionalID, ProducerID: t.Identity.ProducerID, Epoch: t.Identity.Epoch, Since: t.Since,
+			IdleSeconds: t.Idle.Seconds(),
 		})
 	}
 }

@@ -20,6 +20,8 @@ type checkpoint struct {
 	snapshots []frozen
 	// durable is closed when the state is, nil where nobody waits for that.
 	durable chan struct{}
+	// idle is true if the subtask has read no record between the previous barrier and this one.
+	idle bool
 	// left is the number of chains that the barrier has yet to pass.
 	left int
 	// froze is how long the stream stood still for freezing.
@@ -180,6 +182,10 @@ func (s *Subtask) snapshots(ctx context.Context) error {
 			if err := s.opts.Report(ctx, Report{Urgent: true, Attempt: s.opts.Attempt, Checkpoint: seen, Subtask: s.opts.Index}); err != nil {
 				return err
 			}
+		case seen := <-s.activity.awoke:
+			if err := s.opts.Report(ctx, Report{Awoke: true, Attempt: s.opts.Attempt, Checkpoint: seen, Subtask: s.opts.Index}); err != nil {
+				return err
+			}
 		case <-s.pause.replayed:
 			if err := s.opts.Report(ctx, Report{Replayed: true, Attempt: s.opts.Attempt, Subtask: s.opts.Index}); err != nil {
 				return err
@@ -192,7 +198,7 @@ func (s *Subtask) snapshots(ctx context.Context) error {
 func (s *Subtask) save(ctx context.Context, cp *checkpoint) error {
 	report := Report{
 		Attempt: s.opts.Attempt, Checkpoint: cp.id, Subtask: s.opts.Index, Positions: cp.positions, Align: cp.aligned, Freeze: cp.froze,
-		Overtook: cp.overtaking,
+		Overtook: cp.overtaking, Idle: cp.idle,
 	}
 	begin := time.Now()
 	for _, f := range cp.snapshots {

@@ -117,10 +117,16 @@ type Report struct {
 	// Align is how long channels were held for the barrier, Freeze how long the stream stood still, Persist how long it
 	// took to make the state durable, Write how long the acknowledgement of the writes took after that.
 	Align, Freeze, Persist, Write time.Duration
+	// Idle is true if the subtask has read no record since the previous barrier. It then sends a
+	// report with Awoke before it processes its next record. See Options.ReportIdle.
+	Idle bool `json:",omitempty"`
+	// Awoke makes it no acknowledgement but the notice that an idle subtask reads records again,
+	// after the barrier of Checkpoint.
+	Awoke bool `json:",omitempty"`
 }
 
 // Acknowledges says whether it is the acknowledgement of a checkpoint.
-func (r *Report) Acknowledges() bool { return !r.Urgent && !r.Replayed }
+func (r *Report) Acknowledges() bool { return !r.Urgent && !r.Replayed && !r.Awoke }
 
 // Alignment says when a barrier overtakes the batches that keep it from passing, which then belong to its checkpoint. The zero value is
 // never. It must be the same in all subtasks of an attempt: one that overtakes waits for the barriers of the others.
@@ -180,6 +186,8 @@ type Options struct {
 	Restored []Restored
 	// Paused has the subtask read no source before Resume, and report once that it has Replayed. It is for all subtasks of an attempt of which any has Restored.
 	Paused bool
+	// ReportIdle makes the subtask use Report.Idle and Report.Awoke.
+	ReportIdle bool
 	// Report takes what the coordinator is to know. It is called by the snapshot goroutine and may block.
 	Report func(context.Context, Report) error
 	Logger *slog.Logger

@@ -36,6 +36,7 @@ type Subtask struct {
 	urges       chan record.CheckpointID
 	urged       bool
 	seen        record.CheckpointID
+	activity    activity
 	pause       pause
 	written     atomic.Int64
 	writtenMore chan struct{}
@@ -59,6 +60,7 @@ func New(o Options) (*Subtask, error) {
 		opts: o, positions: o.Positions,
 		handoff:     make(chan *checkpoint, o.InFlight),
 		urges:       make(chan record.CheckpointID, 1),
+		activity:    activity{awoke: make(chan record.CheckpointID, 1)},
 		writtenMore: make(chan struct{}, 1),
 		pause:       pause{untold: o.Paused, replayed: make(chan struct{}, 1)},
 	}
@@ -207,6 +209,7 @@ func (s *Subtask) obey() (bool, error) {
 		}
 		s.final = s.final || b.Final
 		s.seen, s.urged = b.Checkpoint, false
+		s.checkpointOf(b).idle = s.opts.ReportIdle && s.activity.barrier()
 		if err := s.pass(s.chains[0], b); err != nil {
 			return false, err
 		}
@@ -234,6 +237,9 @@ func (s *Subtask) read() (bool, error) {
 		return false, nil
 	}
 	s.advance(b)
+	if len(b.Records) > 0 {
+		s.activity.read(s.seen)
+	}
 	s.stats.RecordsIn.Add(int64(len(b.Records)))
 	err := s.deliver(s.opts.Plan.Sources[b.At.Source].Out, b)
 	s.opts.Source.Release(b)
@@ -248,11 +254,7 @@ func (s *Subtask) urge() {
 		return
 	}
 	s.urged = true
-	select {
-	case <-s.urges: // the snapshot goroutine is behind, and the barrier that this one asked for has come
-	default:
-	}
-	s.urges <- s.seen // never blocks: nobody else sends
+	replace(s.urges, s.seen) // an older request is obsolete: the barrier that it asked for has come
 }
 
 // tidy lets the states do their maintenance.

@@ -174,6 +174,9 @@ func checkpointText(s admin.Status) string {
 	case c.Committed == nil: // whoever starts has not asked Kafka yet
 		return "the last one is not known yet, " + progress
 	}
+	if !c.Committed.IdleAt.IsZero() {
+		progress = "no input since then, " + progress
+	}
 	return fmt.Sprintf("%d committed %s ago, %s", c.Committed.ID, age(s, c.Committed.Time), progress)
 }
 

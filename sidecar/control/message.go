@@ -53,6 +53,9 @@ type Deploy struct {
 	InFlight []record.InFlight `json:"in_flight,omitempty"`
 	// Alignment is the coordinator's: subtasks that differ in it would wait for each other.
 	Alignment task.Alignment `json:"alignment"`
+	// ReportIdle asks the subtasks to report when they are idle. An instance that does not know this
+	// field never does, and the job then takes every checkpoint.
+	ReportIdle bool `json:"report_idle,omitempty"`
 	// Members are the instances that take part.
 	Members []Member `json:"members"`
 }

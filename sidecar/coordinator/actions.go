@@ -66,7 +66,7 @@ func (c *Coordinator) async(ctx context.Context, f func() (barrier.Event, error)
 
 func (c *Coordinator) trigger(b record.Barrier) {
 	now := time.Now()
-	c.triggered = b.Checkpoint
+	c.triggered, c.idle.triggered = b.Checkpoint, now
 	c.open[b.Checkpoint] = &progress{
 		Complete: Complete{Checkpoint: b.Checkpoint, Attempt: b.Attempt},
 		phase:    "barrier", triggered: now, since: now, final: b.Final,
@@ -79,6 +79,7 @@ func (c *Coordinator) prepare(ctx context.Context, a barrier.Prepare) {
 	p.Identity = a.Identity
 	c.phase(p, "barrier", "manifest")
 	complete, show := p.Complete, c.offsetsDue(p)
+	p.shown = show != nil
 	failpoint.Pass(failpoint.AllAcknowledged)
 	c.async(ctx, func() (barrier.Event, error) {
 		m, err := c.store(ctx, complete, show)
@@ -149,6 +150,9 @@ func (c *Coordinator) committed(n record.CheckpointID) {
 	c.opts.Observer.Phase(n, "total", time.Since(p.triggered))
 	for len(c.opened) > 0 && c.opened[0].checkpoint <= n {
 		c.opened = c.opened[1:]
+	}
+	if !p.busy && p.shown && len(p.InFlight) == 0 {
+		c.idle.quiet = n
 	}
 	c.last = Committed{Checkpoint: n, At: time.Now(), Manifest: p.manifest}
 	c.opts.Checkpoints.Committed(n, p.manifest)

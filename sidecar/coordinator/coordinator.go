@@ -39,6 +39,7 @@ type Coordinator struct {
 	shownAt time.Time
 	status  atomic.Pointer[Status]
 	last    Committed
+	idle    idleness
 }
 
 // opened is a transaction whose timeout runs.
@@ -46,6 +47,8 @@ type opened struct {
 	checkpoint record.CheckpointID
 	identity   record.Identity
 	at         time.Time
+	// idle is the part of its age in which the job skipped checkpoints.
+	idle time.Duration
 }
 
 // progress is what is known of a checkpoint between its trigger and its commit.
@@ -57,6 +60,8 @@ type progress struct {
 	triggered time.Time
 	since     time.Time
 	final     bool
+	// busy is true if a subtask has read records for it; shown if it publishes its offsets.
+	busy, shown bool
 }
 
 // reported carries a subtask's report into the loop.
@@ -103,7 +108,7 @@ func New(o Options) (*Coordinator, error) {
 	c := &Coordinator{
 		opts: o, core: core, next: o.Core.Next,
 		events: make(chan barrier.Event, o.Core.Subtasks+8), stop: make(chan struct{}, 1),
-		open: map[record.CheckpointID]*progress{}, shown: none,
+		open: map[record.CheckpointID]*progress{}, shown: none, idle: idleness{interval: idleInterval(&o)},
 	}
 	c.publish()
 	return c, nil
@@ -112,6 +117,9 @@ func New(o Options) (*Coordinator, error) {
 // Report takes a subtask's acknowledgement, its request for a checkpoint ahead of its time, or word that it has replayed. It may be called by any
 // goroutine while Run runs.
 func (c *Coordinator) Report(ctx context.Context, r task.Report) error {
+	if r.Awoke {
+		return c.post(ctx, awoke{attempt: r.Attempt, seen: r.Checkpoint})
+	}
 	if r.Urgent {
 		return c.post(ctx, urgent{attempt: r.Attempt, seen: r.Checkpoint})
 	}
@@ -169,7 +177,7 @@ func (c *Coordinator) loop(ctx context.Context) error {
 				c.interval.Reset(c.opts.Interval)
 				c.soon = false
 			}
-			if e = c.expiring(); e == nil {
+			if e = c.expiring(); e == nil && !c.skips(ctx) {
 				e = barrier.IntervalElapsed{}
 			}
 		case <-c.stop:
@@ -252,6 +260,14 @@ func (c *Coordinator) note(e barrier.Event) barrier.Event {
 			return nil // the barrier that it asks for is on its way
 		}
 		return barrier.IntervalElapsed{}
+	case awoke:
+		if e.attempt == c.opts.Core.Attempt {
+			c.idle.awoke = max(c.idle.awoke, e.seen)
+		}
+		return nil
+	case pulsed:
+		c.notePulse(e)
+		return nil
 	case replayed:
 		c.resume(e)
 		return nil
@@ -261,7 +277,7 @@ func (c *Coordinator) note(e barrier.Event) barrier.Event {
 		c.phase(p, "manifest", "prepared")
 		return e.Prepared
 	case barrier.TransactionOpened:
-		c.opened = append(c.opened, opened{c.next, e.Identity, time.Now()})
+		c.opened = append(c.opened, opened{checkpoint: c.next, identity: e.Identity, at: time.Now()})
 		c.next++
 	}
 	return e
@@ -287,6 +303,7 @@ func (c *Coordinator) gather(e reported) {
 	p.States = append(p.States, e.report.States...)
 	p.InFlight = append(p.InFlight, e.report.InFlight...)
 	p.Unaligned = p.Unaligned || e.report.Overtook
+	p.busy = p.busy || !e.report.Idle
 	p.acked = append(p.acked, e.Subtask)
 }
 

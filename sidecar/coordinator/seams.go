@@ -76,4 +76,5 @@ type Options struct {
 	Checkpoints        Checkpoints
 	Subtasks           Subtasks
 	Observer           Observer
+	Idle               Idle
 }

@@ -16,6 +16,9 @@ type Status struct {
 	Open []Open
 	// Transactions are those whose timeout runs, oldest first.
 	Transactions []Transaction
+	// IdleAt is the last moment after the last commit at which the job was known to be alive with
+	// nothing to commit. It is zero if there was none.
+	IdleAt time.Time
 }
 
 // Committed is a checkpoint whose transaction is committed.
@@ -42,6 +45,8 @@ type Open struct {
 type Transaction struct {
 	Identity record.Identity
 	Since    time.Time
+	// Idle is the part of its age in which the job skipped checkpoints.
+	Idle time.Duration
 }
 
 // Status returns the latest picture. Any goroutine may call it.
@@ -49,12 +54,15 @@ func (c *Coordinator) Status() Status { return *c.status.Load() }
 
 func (c *Coordinator) publish() {
 	s := &Status{Last: c.last}
+	if c.idle.confirmed.After(c.last.At) {
+		s.IdleAt = c.idle.confirmed
+	}
 	for _, n := range slices.Sorted(maps.Keys(c.open)) {
 		p := c.open[n]
 		s.Open = append(s.Open, Open{n, p.phase, p.since, append([]int{}, p.acked...), p.Unaligned, p.InFlightBytes()})
 	}
 	for _, o := range c.opened {
-		s.Transactions = append(s.Transactions, Transaction{o.identity, o.at})
+		s.Transactions = append(s.Transactions, Transaction{o.identity, o.at, o.idle})
 	}
 	c.status.Store(s)
 }

@@ -1,0 +1,106 @@
+package sidecar_test
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"testing"
+	"time"
+
+	"github.com/weirstream/weir/admin"
+	"github.com/weirstream/weir/sidecar"
+	"github.com/weirstream/weir/statestore"
+	"github.com/weirstream/weir/tests/kafkatest"
+)
+
+// allowIdle lets a job pause for longer than any test takes.
+func allowIdle(s *sidecar.Settings) {
+	s.Checkpoint.IdleInterval, s.Timeouts.Transaction = 3*time.Minute, 10*time.Minute
+}
+
+// awaitIdle waits until a job has skipped checkpoints for a second, and returns its last one.
+func awaitIdle(e *kafkatest.Endpoint, job *sidecar.Job) (last admin.Committed) {
+	e.Until("the job to be idle", func(context.Context) error {
+		c := job.Status().Checkpoints.Committed
+		if c == nil || c.IdleAt.Sub(c.Time) < time.Second {
+			return fmt.Errorf("last checkpoint: %+v", c)
+		}
+		last = *c
+		return nil
+	})
+	return last
+}
+
+func acceptIdle(t *testing.T, e *kafkatest.Endpoint, transactions int) {
+	b := newBench(t, e, statestore.Pebble)
+	allowIdle(&b.settings)
+	b.settings.Checkpoint.Transactions = transactions
+	b.produce(100)
+	b.start()
+	b.awaitCopies()
+	last := awaitIdle(e, b.job)
+	ends := fmt.Sprint(e.Offsets(b.copies))
+
+	second := b.settings
+	second.Instance, second.State.Dir = "second", t.TempDir()
+	rival := sidecar.New(second)
+	defer rival.Close()
+	bounded, cancel := context.WithTimeout(t.Context(), time.Minute)
+	defer cancel()
+	if err := rival.Run(bounded); !errors.As(err, new(*sidecar.AnotherInstanceError)) {
+		t.Fatalf("a second instance beside the idle one ended with %v", err)
+	}
+	if now := awaitIdle(e, b.job); now.ID != last.ID || fmt.Sprint(e.Offsets(b.copies)) != ends {
+		t.Errorf("without input the job went from checkpoint %d to %d, and its output from %s to %v", last.ID, now.ID, ends, e.Offsets(b.copies))
+	}
+
+	b.produce(1)
+	b.awaitCopies()
+	b.stop()
+	b.check()
+}
+
+func TestAnIdleJobIsQuietAndIsStillSeen(t *testing.T) {
+	for name, transactions := range map[string]int{"exactly_once": 2, "at_least_once": 0} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			acceptIdle(t, kafkatest.Fake(t).Endpoint, transactions)
+		})
+	}
+}
+
+func TestAnIdleInstanceEndsWhenAnotherTakesOver(t *testing.T) {
+	t.Parallel()
+	b := newBench(t, kafkatest.Fake(t).Endpoint, statestore.Pebble)
+	allowIdle(&b.settings)
+	b.start()
+	awaitIdle(b.e, b.job)
+	first := b.done
+	b.settings.Instance, b.settings.State.Dir, b.settings.TakeOver = "second", t.TempDir(), true
+	b.start()
+	var other *sidecar.AnotherInstanceError
+	if err := <-first; !errors.As(err, &other) || !other.Fenced {
+		t.Errorf("the first instance ended with %v", err)
+	}
+	b.produce(50)
+	b.awaitCopies()
+	b.stop()
+	b.check()
+}
+
+func TestAnyInstanceWakesAnIdleCluster(t *testing.T) {
+	t.Parallel()
+	g := newEnsemble(t, kafkatest.Fake(t).Endpoint, 2, 4).steady()
+	for _, m := range g.members {
+		allowIdle(&m.settings)
+	}
+	g.startAll()
+	for range 4 { // one record in each partition, of which each instance reads two
+		for _, m := range g.members {
+			awaitIdle(g.e, m.job)
+		}
+		g.produce(1)
+		g.awaitCopies()
+	}
+	g.check()
+}
