@@ -20,7 +20,7 @@ type Kafka struct {
 	Prefetch           Size          `key:"prefetch" default:"4MiB" min:"64KiB" doc:"Memory for what is fetched and waits in one subtask; fetching pauses while more than half of it is taken."`
 	SinkBuffer         Size          `key:"sink_buffer" default:"4MiB" min:"64KiB" doc:"Memory for results of one subtask that are not acknowledged yet; beyond it processing pauses."`
 	BatchRecords       int           `key:"batch_records" default:"2048" min:"1" max:"1000000" doc:"Most records in a batch that is written."`
-	BatchBytes         Size          `key:"batch_bytes" default:"900000" min:"1KiB" max:"1GiB" doc:"Most bytes in a batch that is written, before compression. The topic's max.message.bytes must not be smaller."`
+	BatchBytes         Size          `key:"batch_bytes" default:"900000" min:"1KiB" max:"1GiB" doc:"Most bytes in a batch that is written, before compression. Weir uses less for a topic whose max.message.bytes is smaller."`
 	Compression        string        `key:"compression" default:"none" enum:"none|gzip|snappy|lz4|zstd" doc:"Compression of what is written."`
 	TLS                TLS           `key:"tls"`
 	SASL               SASL          `key:"sasl"`

@@ -29,7 +29,9 @@ type attempt struct {
 	// ledger is the id of the topic in which checkpoints are committed.
 	ledger record.TopicID
 	plan   *topology.Plan
-	base   base
+	// basic is true if plan lacks the record checks, because a worker does not have them.
+	basic bool
+	base  base
 	// failedBefore says that attempts have stored something since the last committed checkpoint was begun.
 	failedBefore bool
 	// restoring says that the attempt begins with a savepoint, and not with a checkpoint.
@@ -118,7 +120,7 @@ func (a *attempt) deploy(ctx context.Context) error {
 		Attempt: a.number, Run: a.run, Kafka: a.job.cluster.ID(), Partitions: a.partitions, Subtasks: a.plan.Subtasks, Groups: a.plan.Groups, Plan: digestOf(a.plan, a.job.settings.Graph),
 		Checkpoint: a.base.checkpoint, Manifest: a.base.manifest.Name, Positions: a.base.positions, States: a.base.states, Members: a.members,
 		Restoring: a.restoring, InFlight: a.base.inFlight, Alignment: a.job.settings.Checkpoint.Alignment,
-		ReportIdle: a.job.settings.Checkpoint.IdleInterval > 0,
+		ReportIdle: a.job.settings.Checkpoint.IdleInterval > 0, Checks: !a.basic,
 	}
 	if a.base.savepoint != nil {
 		d.Savepoint = a.base.savepoint.Name

@@ -18,7 +18,7 @@ func idleOptions(s *Settings, pulse *txsink.Pulse, warn func(string)) coordinato
 		err := pulse.Send(ctx)
 		switch {
 		case err == nil || errors.Is(ctx.Err(), context.Canceled):
-		case ctx.Err() == nil && kafka.Classify(kafka.InitProducerID, err) == kafka.Stop:
+		case ctx.Err() == nil && !errors.Is(err, txsink.ErrOtherPulse) && kafka.Classify(kafka.InitProducerID, err) == kafka.Stop:
 			warn(fmt.Sprintf("the job takes every checkpoint while it is idle, because it cannot use the transactional ID %s: %v; "+
 				"set checkpoint.idle_interval to 0 to accept that", pulse.ID(), err))
 		default:

@@ -104,3 +104,35 @@ func TestAnyInstanceWakesAnIdleCluster(t *testing.T) {
 	}
 	g.check()
 }
+
+// A position lies behind the markers that follow the last record, also if the job was idle when they
+// came. Retention may then delete all that the partition had at the stop.
+func TestMarkersBeforeAStopAreNoGap(t *testing.T) {
+	t.Parallel()
+	f := kafkatest.Fake(t)
+	b := newBench(t, f.Endpoint, statestore.Memory)
+	allowIdle(&b.settings)
+	b.settings.Subtasks = 1
+	b.produce(20)
+	b.start()
+	b.awaitCopies()
+	awaitIdle(b.e, b.job)
+	b.e.Transactional("upstream").Begin().Write(b.in, kafkatest.Record{Value: []byte("aborted")}).Abort()
+	end := b.e.Settled(b.in)[0].High
+	b.e.Until("the job to fetch the marker", func(context.Context) error {
+		for _, p := range b.job.Status().Sources {
+			if p.Partition == 0 && p.Position == end {
+				return nil
+			}
+		}
+		return errors.New("not yet")
+	})
+	b.produce(1) // in another partition; the only subtask processes what it fetched in order, so the marker is processed before it
+	b.awaitCopies()
+	b.stop()
+	if err := f.DeleteRecords(b.in, 0, end); err != nil {
+		t.Fatal(err)
+	}
+	b.process(20)
+	b.check()
+}

@@ -13,6 +13,7 @@ import (
 	"github.com/weirstream/weir/checkpoint"
 	"github.com/weirstream/weir/consumer"
 	"github.com/weirstream/weir/internal/kafka"
+	"github.com/weirstream/weir/internal/topiclimits"
 	"github.com/weirstream/weir/record"
 	"github.com/weirstream/weir/statestore"
 )
@@ -30,6 +31,7 @@ type Job struct {
 	inFlight inFlight
 	risks    risks
 	warnings warnings
+	limits   topiclimits.Registry
 	started  time.Time
 	// backOff is the pause after the next failure of a coordinator that has let another one try. The coordinating goroutine owns it.
 	backOff  time.Duration

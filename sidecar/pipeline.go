@@ -24,7 +24,7 @@ func (s *Settings) pipelineDigest() (string, error) {
 			partitions[t] = 1
 		}
 	}
-	p, err := topology.NewPlan(g, partitions, 1)
+	p, err := topology.NewBasicPlan(g, partitions, 1, 0)
 	if err != nil {
 		return "", &PlanError{err}
 	}

@@ -22,6 +22,8 @@ type remote struct {
 	// other says that the instance has another pipeline than this one; told is for saying so once.
 	other bool
 	told  sync.Once
+	// level is that of its hello.
+	level int
 	// changed is called when the instance wants to leave.
 	changed func()
 	// cancel ends the connection, done is closed when it has ended, with cause set.

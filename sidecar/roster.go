@@ -71,7 +71,7 @@ func (r *roster) serve(c *peer.Conn) {
 		return
 	}
 	m := newRemote(hello.Instance, hello.Address, control.NewConn(c, r.silence))
-	m.changed, m.other = r.announce, hello.Pipeline != r.pipeline
+	m.changed, m.other, m.level = r.announce, hello.Pipeline != r.pipeline, hello.Level
 	r.unfit.connected(m.id, hello.Process)
 	r.add(m)
 	err := m.serve(ctx)

@@ -71,6 +71,7 @@ func (j *Job) newShare(ctx context.Context, d control.Deploy, report func(contex
 			return s, fmt.Errorf("connect to the other instances: %w", err)
 		}
 	}
+	s.outputConfigs().load(ctx)
 	s.buildWriter()
 	if err := s.identify(ctx); err != nil {
 		return s, err
@@ -144,7 +145,11 @@ func (e *OtherKafkaError) OperatorDecides() bool { return true }
 // makePlan makes the coordinator's plan again.
 func (s *share) makePlan() (err error) {
 	d := s.deploy
-	if s.plan, err = topology.NewPlanWithGroups(s.job.settings.Graph, d.Partitions, d.Subtasks, d.Groups); err != nil {
+	newPlan := topology.NewBasicPlan
+	if d.Checks {
+		newPlan = topology.NewPlanWithGroups
+	}
+	if s.plan, err = newPlan(s.job.settings.Graph, d.Partitions, d.Subtasks, d.Groups); err != nil {
 		return &PlanError{err}
 	}
 	if digestOf(s.plan, s.job.settings.Graph) != d.Plan {
@@ -200,7 +205,13 @@ func (s *share) buildWriter() {
 		Acked:  func(subtask int, n record.CheckpointID) { s.subtasks[subtask].Written(n) },
 		Buffer: int64(set.Buffers.Sink), BatchRecords: set.Buffers.BatchRecords, BatchBytes: set.Buffers.BatchBytes,
 		Codec: set.Buffers.Compression, Linger: linger, RequestTimeout: set.Kafka.RequestTimeout, RefusedFor: set.refusedFor(), Logger: set.Logger,
+		Limits: &s.job.limits, Warn: s.job.warnings.add,
 	})
+}
+
+func (s *share) outputConfigs() outputConfigs {
+	_, topics := s.job.settings.Graph.Topics()
+	return outputConfigs{cluster: s.job.cluster, topics: topics, limits: &s.job.limits, logger: s.job.settings.Logger}
 }
 
 // lingers are how long records may wait for others before they are fetched, and results before they are sent. Results of a transaction are not seen before
@@ -369,6 +380,10 @@ func (s *share) run(ctx context.Context) error {
 	g, ctx := errgroup.WithContext(ctx)
 	g.Go(func() error { return s.consumer.Run(ctx) })
 	g.Go(func() error { return s.writer.Run(ctx) })
+	g.Go(func() error {
+		s.outputConfigs().watch(ctx, s.job.settings.Discovery)
+		return nil
+	})
 	for _, i := range s.local {
 		g.Go(func() error { return s.subtasks[i].Run(ctx) })
 	}

@@ -7,9 +7,11 @@ import (
 	"time"
 
 	"github.com/weirstream/weir/admin"
+	"github.com/weirstream/weir/internal/peer"
 	"github.com/weirstream/weir/raftcoord"
 	"github.com/weirstream/weir/sidecar/assign"
 	"github.com/weirstream/weir/sidecar/control"
+	"github.com/weirstream/weir/topology"
 )
 
 // staff finds the workers of an attempt and gives them the subtasks.
@@ -56,8 +58,13 @@ func (a *attempt) recruit(ctx context.Context, c *cluster) error {
 		}
 		a.workers = append(a.workers, m)
 		a.members = append(a.members, control.Member{ID: m.id, Address: m.address})
+		a.basic = a.basic || m.level < peer.LevelChecks
 	}
-	return nil
+	if a.basic {
+		a.job.settings.Logger.Info("an instance runs an older version, so the job runs without the record checks that it lacks", "attempt", a.number)
+		a.plan, err = topology.NewBasicPlan(a.job.settings.Graph, a.partitions, a.plan.Subtasks, a.plan.Groups)
+	}
+	return err
 }
 
 // writtenTo returns the brokers that lead output partitions of each subtask, as the metadata has it. The ledger is in none of them: the

@@ -16,6 +16,7 @@ import (
 
 // chain is the runtime of one chain: where its records come from and what must have room before it may run.
 type chain struct {
+	index   int
 	inputs  []input
 	aligner *barrier.Aligner
 	steps   []int
@@ -60,7 +61,7 @@ func (s *Subtask) buildChains() {
 	p := s.opts.Plan
 	s.chains = make([]*chain, len(p.Chains))
 	for i := range p.Chains {
-		s.chains[i] = &chain{}
+		s.chains[i] = &chain{index: i}
 	}
 	s.edges = make([]edge, len(p.Edges))
 	for e := range p.Edges {
@@ -141,21 +142,30 @@ func (s *Subtask) buildStep(i int, st topology.Step) (err error) {
 // reject deals with a record that step i cannot process, by the policy of the source that it comes from.
 func (s *Subtask) reject(i int, r *record.Record, cause error) error {
 	st := &s.opts.Plan.Steps[i]
-	rejection := st.Rejection(r.Source)
+	return s.applyPolicy(st.Chain, st.Name, st.Rejection(r.Source), r, cause)
+}
+
+// applyPolicy carries out on_error for a record that the operator or sink called name has rejected.
+func (s *Subtask) applyPolicy(chain int, name string, rejection topology.Rejection, r *record.Record, cause error) error {
 	switch rejection.Policy {
 	case topology.Drop:
 		s.stats.Dropped.Add(1)
 		return nil
 	case topology.DeadLetter:
 		s.stats.DeadLetters.Add(1)
-		dead := record.Batch{Records: []record.Record{s.opts.Plan.DeadLetter(st.Name, r, cause)}}
-		return s.deliver(rejection.To, &dead)
+		dead := record.Batch{Records: []record.Record{s.opts.Plan.DeadLetter(name, r, cause)}}
+		return s.deliver(chain, rejection.To, &dead)
 	}
+	return s.recordError(name, r, cause)
+}
+
+// recordError ends the job at a record, and names the input record that it came from.
+func (s *Subtask) recordError(name string, r *record.Record, cause error) error {
 	if r.Source < 0 {
-		return &RecordError{Operator: st.Name, Cause: cause}
+		return &RecordError{Operator: name, Cause: cause}
 	}
 	src := &s.opts.Plan.Sources[r.Source]
-	return &RecordError{Operator: st.Name, Source: src.Name, Topic: src.Topic, Partition: r.Partition, Offset: r.Offset, Cause: cause}
+	return &RecordError{Operator: name, Source: src.Name, Topic: src.Topic, Partition: r.Partition, Offset: r.Offset, Cause: cause}
 }
 
 // process runs one operator and what follows it.
@@ -166,7 +176,13 @@ func (s *Subtask) process(i int, b *record.Batch) error {
 	if err := s.call(i, func(op topology.Operator) error { return op.Process(b) }); err != nil {
 		return err
 	}
-	return s.deliver(s.opts.Plan.Steps[i].Out, b)
+	return s.emit(i, b)
+}
+
+// emit passes the results of step i on.
+func (s *Subtask) emit(i int, b *record.Batch) error {
+	st := &s.opts.Plan.Steps[i]
+	return s.deliver(st.Chain, st.Out, b)
 }
 
 // call names the operator in its errors, a panic among them.
@@ -237,7 +253,7 @@ func (s *Subtask) receive(c *chain, input int, m exchange.Message) error {
 		if planted.Is(planted.DropBuffered) && planted.Now() {
 			m.Batch.Records = m.Batch.Records[1:]
 		}
-		err := s.deliver(c.inputs[input].targets, m.Batch)
+		err := s.deliver(c.index, c.inputs[input].targets, m.Batch)
 		s.opts.Mesh.Recycle(m.Batch)
 		return err
 	}

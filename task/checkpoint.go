@@ -140,7 +140,7 @@ func (s *Subtask) passStep(i int, cp *checkpoint) (more bool, err error) {
 		return false, err
 	}
 	if len(st.owed.Records) > 0 {
-		if err := s.deliver(s.opts.Plan.Steps[i].Out, &st.owed); err != nil {
+		if err := s.emit(i, &st.owed); err != nil {
 			return false, err
 		}
 		st.owed.Reset()

@@ -68,7 +68,7 @@ func (s *Subtask) route(e int, b *record.Batch) error {
 		return nil
 	}
 	if d.local.Empty() && len(d.to.ahead) == 0 && !d.to.aligner.Held(d.input) && s.ready(d.to) {
-		return s.deliver(d.targets, b)
+		return s.deliver(d.to.index, d.targets, b)
 	}
 	waiting := s.opts.Mesh.Take()
 	waiting.KeepAll(b.Records)

@@ -165,7 +165,7 @@ func (s *Subtask) replay(c *chain) (worked bool, err error) {
 	if c.ahead = c.ahead[1:]; len(c.ahead) == 0 {
 		c.ahead = nil
 	}
-	return true, s.deliverTo(r.Target, &record.Batch{Records: r.Records})
+	return true, s.deliverTo(c.index, r.Target, &record.Batch{Records: r.Records})
 }
 
 // pause keeps the sources from being read until all subtasks have processed what was restored.

@@ -44,7 +44,7 @@ func (s *Subtask) processPart(i int, b *record.Batch) (rest []record.Record, err
 		return err
 	})
 	if err == nil {
-		err = s.deliver(s.opts.Plan.Steps[i].Out, part)
+		err = s.emit(i, part)
 	}
 	b.Records, part.Records = part.Records, nil
 	part.Reset()

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/weirstream/weir/exchange"
+	"github.com/weirstream/weir/internal/clip"
 	"github.com/weirstream/weir/record"
 	"github.com/weirstream/weir/topology"
 )
@@ -27,7 +28,7 @@ type Sink interface {
 	// Begin sets the first transaction. It is called once, before the first Write.
 	Begin(record.Identity)
 	// Write copies the records, with the bytes they refer to. The partition is the record's group mod the output's
-	// partition count.
+	// partition count. A *record.RefusedError names a record that the topic does not take.
 	Write(output int, records []record.Record) error
 	// Full says that the subtask should hold back. It is woken when that changes.
 	Full() bool
@@ -86,8 +87,12 @@ func (e *RecordError) Error() string {
 		where = fmt.Sprintf("the record at offset %d of %s-%d", e.Offset, e.Topic, e.Partition)
 		policy = fmt.Sprintf(" of source %s (sources.%s.on_error)", e.Source, e.Source)
 	}
-	return fmt.Sprintf("%s cannot be processed: %v; the policy%s is to fail: mend the pipeline, or let on_error be dead_letter or drop; "+
-		"the next start comes to this record again", where, e.Cause, policy)
+	fix := fmt.Sprintf("the policy%s is to fail: fix the pipeline, or set on_error to dead_letter or drop", policy)
+	if errors.Is(e.Cause, errDeadLetterRefused) {
+		fix = "fix the dead-letter topic, or name another one"
+	}
+	return fmt.Sprintf("%s cannot be processed: %s; %s; the next start comes to this record again", where,
+		clip.Middle(fmt.Sprint(e.Cause), topology.MaxErrorBytes), fix)
 }
 
 // Unwrap returns what is wrong with the record.

@@ -241,7 +241,7 @@ func (s *Subtask) read() (bool, error) {
 		s.activity.read(s.seen)
 	}
 	s.stats.RecordsIn.Add(int64(len(b.Records)))
-	err := s.deliver(s.opts.Plan.Sources[b.At.Source].Out, b)
+	err := s.deliver(0, s.opts.Plan.Sources[b.At.Source].Out, b)
 	s.opts.Source.Release(b)
 	return true, err
 }
@@ -309,8 +309,8 @@ func (s *Subtask) advance(b *record.Batch) {
 	s.positions[b.At] = p
 }
 
-// deliver passes b on to each target. It leaves b to the caller, whatever the targets did with its records.
-func (s *Subtask) deliver(targets []topology.Target, b *record.Batch) error {
+// deliver passes b on to each target in a chain. It leaves b to the caller, whatever the targets did with its records.
+func (s *Subtask) deliver(chain int, targets []topology.Target, b *record.Batch) error {
 	for i, t := range targets {
 		if len(b.Records) == 0 {
 			return nil
@@ -319,7 +319,7 @@ func (s *Subtask) deliver(targets []topology.Target, b *record.Batch) error {
 		if i < len(targets)-1 {
 			each = b.Clone()
 		}
-		if err := s.deliverTo(t, each); err != nil {
+		if err := s.deliverTo(chain, t, each); err != nil {
 			return err
 		}
 		if each != b {
@@ -329,14 +329,13 @@ func (s *Subtask) deliver(targets []topology.Target, b *record.Batch) error {
 	return nil
 }
 
-func (s *Subtask) deliverTo(t topology.Target, b *record.Batch) error {
+func (s *Subtask) deliverTo(chain int, t topology.Target, b *record.Batch) error {
 	switch t.Kind {
 	case topology.ToStep:
 		return s.process(t.Index, b)
 	case topology.ToEdge:
 		return s.route(t.Index, b)
 	default:
-		s.stats.RecordsOut.Add(int64(len(b.Records)))
-		return s.opts.Sink.Write(t.Index, b.Records)
+		return s.write(chain, t.Index, b.Records)
 	}
 }

@@ -37,6 +37,8 @@ type Chain struct {
 	Name string
 	// Inputs are the edges that end here. Chain 0 has none: it is fed by the sources.
 	Inputs []int
+	// DeadLetters is set for the chain that writes the rejected records of all others.
+	DeadLetters bool
 }
 
 // Step is one operator in a chain.
@@ -69,9 +71,11 @@ type Rejection struct {
 
 // Rejection returns what becomes of a record of the given source. For results that no single record caused (source -1) the strictest of what is
 // set for the sources holds.
-func (s *Step) Rejection(source int32) Rejection {
-	if at := int(source) - noSource; at >= 0 && at < len(s.Rejections) {
-		return s.Rejections[at]
+func (s *Step) Rejection(source int32) Rejection { return rejectionOf(s.Rejections, source) }
+
+func rejectionOf(list []Rejection, source int32) Rejection {
+	if at := int(source) - noSource; at >= 0 && at < len(list) {
+		return list[at]
 	}
 	return Rejection{}
 }
@@ -94,6 +98,27 @@ type Output struct {
 	Owner []int32
 	// DeadLetter is set where only rejected records arrive.
 	DeadLetter bool
+	// Refusals has an entry for each chain that writes results here.
+	Refusals []Refusal
+}
+
+// Refusal says what becomes of the results of one chain that an output's topic does not take.
+type Refusal struct {
+	Sink  string
+	Chain int
+	// Rejections are in the order of Step.Rejections.
+	Rejections []Rejection
+}
+
+// Rejection returns what becomes of a refused result of the given chain and source, and the name of
+// the sink.
+func (o *Output) Rejection(chain int, source int32) (sink string, r Rejection) {
+	for _, refusal := range o.Refusals {
+		if refusal.Chain == chain {
+			return refusal.Sink, rejectionOf(refusal.Rejections, source)
+		}
+	}
+	return o.Name, Rejection{}
 }
 
 // TargetKind tells what a Target's index refers to.

@@ -25,6 +25,7 @@ func (p *planner) sink(k *SinkNode) {
 			s = p.append(s, encodeStep(name+".encode", in.Shape, in.Format))
 		}
 		p.connect(s, Target{ToOutput, output})
+		p.refusable(k.Name, output, s)
 	}
 }
 

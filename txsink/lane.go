@@ -76,21 +76,36 @@ func (l *Lane) Full() bool { return l.held.Load() >= l.writer.opts.Buffer }
 func (l *Lane) Bytes() (held, limit int64) { return l.held.Load(), l.writer.opts.Buffer }
 
 // Write takes results for an output. Each record's group must be set; its partition is the group mod the output's
-// partition count, and belongs to this lane. The records are copied.
+// partition count, and belongs to this lane. The records are copied. Write stops with a
+// *record.RefusedError at the first record that WriterOptions.Limits does not allow.
 func (l *Lane) Write(output int, records []record.Record) error {
-	parts := l.gather[output]
-	n := record.KeyGroup(len(parts))
-	held := 0
+	held, err := l.gatherAll(output, records)
+	l.held.Add(int64(held))
+	return err
+}
+
+// gatherAll does the work of Write, and returns the number of bytes that it has added to batches.
+func (l *Lane) gatherAll(output int, records []record.Record) (held int, err error) {
+	parts, out := l.gather[output], &l.writer.limits[output]
+	n, limits := record.KeyGroup(len(parts)), out.topic.Limits()
+	topicBytes, screens := limits.BatchBytes(l.compressor.Codec != wire.None), limits.Screens()
+	batchBytes := min(l.writer.opts.BatchBytes, topicBytes)
 	for i := range records {
 		r := &records[i]
-		g, most := &parts[r.Group%n], wire.Bound(r)
-		if g.slab != nil && (g.slab.Count >= l.writer.opts.BatchRecords || g.slab.Len()+most > l.writer.opts.BatchBytes) {
-			if err := l.seal(g); err != nil {
-				return err
+		g, most, alone := &parts[r.Group%n], wire.Bound(r), false
+		if screens || most+batchOverhead > topicBytes {
+			if alone, err = l.screen(limits, r, i); err != nil {
+				return held, err
+			}
+		}
+		if g.slab != nil && (alone || g.slab.Count >= l.writer.opts.BatchRecords || g.slab.Len()+most > batchBytes) {
+			if err = l.seal(g); err != nil {
+				return held, err
 			}
 		}
 		if g.slab == nil {
 			l.begin(g)
+			l.writer.warnExpired(out, limits, r)
 		}
 		before := g.slab.Len()
 		if before+most > cap(g.slab.Room()) {
@@ -98,9 +113,13 @@ func (l *Lane) Write(output int, records []record.Record) error {
 		}
 		g.slab.add(r)
 		held += g.slab.Len() - before
+		if alone {
+			if err = l.seal(g); err != nil {
+				return held, err
+			}
+		}
 	}
-	l.held.Add(int64(held))
-	return nil
+	return held, nil
 }
 
 // begin starts a batch, with room for as much as the ones before it had.

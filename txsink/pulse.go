@@ -2,6 +2,7 @@ package txsink
 
 import (
 	"context"
+	"errors"
 	"time"
 
 	"github.com/weirstream/weir/record"
@@ -31,22 +32,27 @@ func (t *Transactions) Pulse() *Pulse {
 // ID returns the transactional ID.
 func (p *Pulse) ID() string { return p.slot.id }
 
-// Send raises the epoch. It fails with ErrFenced if another process has done so since the last
+// Send raises the epoch. It fails with ErrOtherPulse if another process has done so since the last
 // call, and it fails if the brokers could not show the pulse to other processes.
 func (p *Pulse) Send(ctx context.Context) error {
-	from := p.slot.last
-	if from.IsZero() {
-		from = noIdentity
+	before := p.slot.last
+	if before.IsZero() {
 		if _, err := p.Observe(ctx); err != nil {
 			return err
 		}
 	}
-	err := p.txns.initialise(ctx, &p.slot, from)
-	if err != nil {
-		p.slot.last = record.Identity{}
+	if err := p.txns.initialise(ctx, &p.slot, noIdentity); err != nil {
+		return err
 	}
-	return err
+	if now := p.slot.last; !before.IsZero() && now.ProducerID == before.ProducerID && now.Epoch != before.Epoch+1 {
+		return ErrOtherPulse
+	}
+	return nil
 }
+
+// ErrOtherPulse means that the epoch has grown by more than one. A request that was repeated has the
+// same effect, which only costs a checkpoint.
+var ErrOtherPulse = errors.New("another process may have sent a pulse of this job")
 
 // Observe returns the identity of the last pulse that any process has sent, zero if there was none.
 func (p *Pulse) Observe(ctx context.Context) (record.Identity, error) {

@@ -192,7 +192,7 @@ func (s *sender) answered(sent []sending, resp *wire.ProduceResponse) {
 		case got.Code != int16(sarama.ErrNoError):
 			err := &kafka.Error{Op: "produce", Code: sarama.KError(got.Code)}
 			s.writer.stats.retry(err)
-			s.writer.answered(x.partition, x.batch, outcome{-1, err, s.writer.cluster.Learn(got, resp.Brokers)})
+			s.writer.answered(x.partition, x.batch, outcome{-1, err, s.writer.cluster.Learn(got, resp.Brokers), got.RecordErrors})
 		default:
 			s.writer.answered(x.partition, x.batch, outcome{offset: got.Offset})
 		}

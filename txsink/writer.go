@@ -8,6 +8,7 @@ import (
 	"log/slog"
 	"math/rand/v2"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/IBM/sarama"
@@ -15,6 +16,7 @@ import (
 
 	"github.com/weirstream/weir/internal/kafka"
 	"github.com/weirstream/weir/internal/seldom"
+	"github.com/weirstream/weir/internal/topiclimits"
 	"github.com/weirstream/weir/internal/wire"
 	"github.com/weirstream/weir/record"
 )
@@ -44,12 +46,17 @@ type WriterOptions struct {
 	// Linger is how long a batch waits for more records where the subtask has nothing else to do. Nobody sees the results of a
 	// transaction before it is committed, and a barrier sends all at once.
 	Linger time.Duration
-	// BatchRecords and BatchBytes bound a record batch. The topic's max.message.bytes must not be smaller than BatchBytes.
+	// BatchRecords and BatchBytes bound a record batch. Limits may lower BatchBytes for a topic.
 	BatchRecords, BatchBytes int
 	Codec                    wire.Codec
 	// RequestTimeout is how long a leader may wait for its replicas.
 	RequestTimeout time.Duration
 	Logger         *slog.Logger
+	// Limits, if not nil, says what the topics take, and learns from what they refuse. Without it a
+	// refusal ends Run with *TooLargeError or *InvalidError.
+	Limits *topiclimits.Registry
+	// Warn, if not nil, takes the warnings about topics in place of Logger.
+	Warn func(string)
 }
 
 // Defaults of the options that are zero.
@@ -76,6 +83,9 @@ func (o *WriterOptions) setDefaults() {
 	if o.Logger == nil {
 		o.Logger = slog.New(slog.DiscardHandler)
 	}
+	if o.Warn == nil {
+		o.Warn = func(text string) { o.Logger.Warn(text) }
+	}
 }
 
 // Writer writes the results of all subtasks of an instance.
@@ -83,6 +93,8 @@ type Writer struct {
 	cluster *kafka.Cluster
 	opts    WriterOptions
 	lanes   []*Lane
+	// limits has an entry for each output.
+	limits []outputLimits
 	// producer is who writes outside transactions.
 	producer wire.Producer
 	parts    []*partition
@@ -98,6 +110,13 @@ type Writer struct {
 	stale bool
 	// noMetadata and refused are what may have to be said again and again.
 	noMetadata, refused seldom.Log
+}
+
+// outputLimits are the limits of one output's topic.
+type outputLimits struct {
+	topic *topiclimits.Topic
+	// warned is set after the warning that results are older than the topic's retention.
+	warned atomic.Bool
 }
 
 // partition is one output partition, guarded by the writer's lock.
@@ -125,7 +144,10 @@ func NewWriter(cluster *kafka.Cluster, o WriterOptions) *Writer {
 	o.setDefaults()
 	w := &Writer{cluster: cluster, opts: o, failure: make(chan error, 1), lost: make(chan struct{}, 1), senders: map[string]*sender{}, producer: wire.Anonymous()}
 	w.stats.outputs = make([]outputStats, len(o.Outputs))
+	w.limits = make([]outputLimits, len(o.Outputs))
+	registry := cmp.Or(o.Limits, new(topiclimits.Registry))
 	for i, out := range o.Outputs {
+		w.limits[i].topic = registry.Topic(out.Topic)
 		for p := range out.Partitions {
 			window := maxUnacknowledged
 			if !o.Transactional {
@@ -333,6 +355,8 @@ type outcome struct {
 	err    error
 	// hinted says that a refusal named the new leader, and the cluster's metadata has it.
 	hinted bool
+	// messages are the broker's reasons for refusing records, by index in the batch.
+	messages map[int]string
 }
 
 // answered takes the outcome of one batch.
@@ -372,7 +396,7 @@ func (w *Writer) answered(p *partition, b *batch, o outcome) {
 		w.opts.Wake(b.period.lane.subtask)
 	}
 	if v == fatal {
-		w.fail(explain(p, b, o.err))
+		w.fail(w.ending(p, b, o))
 	}
 	w.recycle(p, b.period.lane, acked)
 	b.period.lane.report(settled)

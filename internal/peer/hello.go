@@ -13,6 +13,15 @@ import (
 // Only the same one is spoken. It grows with every change that the version before would not understand, or would misread.
 const Version uint16 = 6
 
+// Levels number the optional additions to Version. An instance announces its level, and a
+// coordinator uses an addition only if all instances of the attempt have it.
+const (
+	// LevelChecks adds the plans with record checks (control.Deploy.Checks).
+	LevelChecks = 1
+	// level is that of this binary.
+	level = LevelChecks
+)
+
 const (
 	magic      = "weir"
 	headerSize = len(magic) + 2 + 4
@@ -53,6 +62,8 @@ type Hello struct {
 	Pipeline string `json:"pipeline,omitempty"`
 	// Attempt is the one that the caller works in, 0 where that means nothing.
 	Attempt int64 `json:"attempt,omitempty"`
+	// Level is the newest optional addition to the protocol that the instance has.
+	Level int `json:"level,omitempty"`
 }
 
 func (h Hello) check() error {

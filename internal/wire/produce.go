@@ -109,6 +109,8 @@ type Produced struct {
 	Offset int64
 	// Leader and LeaderEpoch name the new leader beside the answer that this one is not; -1 where nothing is said.
 	Leader, LeaderEpoch int32
+	// RecordErrors are the broker's messages about the records that it refused, by index in the batch.
+	RecordErrors map[int]string
 }
 
 // Address is where a broker listens.
@@ -142,8 +144,11 @@ func (r *reader) produced(topic string) Produced {
 	p := Produced{Topic: topic, Partition: r.int32(), Code: r.int16(), Offset: r.int64(), Leader: -1, LeaderEpoch: -1}
 	r.skip(16)                            // timestamp and log start offset
 	for range r.array(r.uvarint()-1, 6) { // which records were refused
-		r.skip(4)
-		_ = r.compactString()
+		if p.RecordErrors == nil {
+			p.RecordErrors = map[int]string{}
+		}
+		index := int(r.int32())
+		p.RecordErrors[index] = r.compactString()
 		r.tags(nil)
 	}
 	_ = r.compactString() // the same in words

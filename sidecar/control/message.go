@@ -40,6 +40,9 @@ type Deploy struct {
 	Subtasks   int                 `json:"subtasks"`
 	Groups     int                 `json:"groups"`
 	Plan       string              `json:"plan"`
+	// Checks is true if the plan has the record checks. It is false, and the plan is that of
+	// topology.NewBasicPlan, while an instance below peer.LevelChecks takes part.
+	Checks bool `json:"checks,omitempty"`
 	// Checkpoint is the one to go on from, 0 at the beginning, and Manifest where it is; Positions and States are what it holds.
 	Checkpoint record.CheckpointID  `json:"checkpoint"`
 	Manifest   string               `json:"manifest"`

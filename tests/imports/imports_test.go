@@ -27,7 +27,7 @@ var direction = map[string][]string{
 	"checkpoint": {"record", "internal/planted"},
 	"consumer":   {"record", "internal/kafka", "internal/wire"},
 	"exchange":   {"record"},
-	"txsink":     {"record", "barrier", "internal/kafka", "internal/wire", "internal/planted"},
+	"txsink":     {"record", "barrier", "internal/kafka", "internal/wire", "internal/planted", "internal/topiclimits"},
 	"task":       {"record", "barrier", "topology", "exchange", "internal/planted"},
 	"raftcoord":  {"record", "barrier", "internal/peer"},
 	"config":     {"record", "topology"},
@@ -41,15 +41,16 @@ var direction = map[string][]string{
 // leaves says the same of the packages under internal. One that is not listed imports nothing of the project and may be
 // imported by all; one that is listed may be imported only by those who name it in direction, or by those with everything.
 var leaves = map[string][]string{
-	"internal/kafka":    {"internal/wire"},
-	"internal/wire":     {"record"},
-	"internal/verify":   {},
-	"internal/embedded": {},
-	"internal/instance": {},
-	"internal/peer":     {"internal/seldom"},
-	"internal/planted":  {"record"},
-	"internal/demo":     {"internal/embedded", "internal/instance", "internal/verify"},
-	"internal/dev":      {"internal/embedded", "internal/instance"},
+	"internal/kafka":       {"internal/wire"},
+	"internal/wire":        {"record"},
+	"internal/topiclimits": {"record"},
+	"internal/verify":      {},
+	"internal/embedded":    {},
+	"internal/instance":    {},
+	"internal/peer":        {"internal/seldom"},
+	"internal/planted":     {"record"},
+	"internal/demo":        {"internal/embedded", "internal/instance", "internal/verify"},
+	"internal/dev":         {"internal/embedded", "internal/instance"},
 }
 
 // homes are the packages that a driver is confined to.

@@ -1,0 +1,125 @@
+package topiclimits
+
+import (
+	"cmp"
+	"fmt"
+	"maps"
+	"regexp"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+
+	"github.com/weirstream/weir/record"
+)
+
+// RefusedBatch is a batch that a broker has refused.
+type RefusedBatch struct {
+	Records []record.Record
+	// Sent is the size of the batch as it was sent, and Uncompressed its size before compression.
+	Sent, Uncompressed int
+	Compressed         bool
+	// Reason follows from the error code.
+	Reason record.RefusalReason
+	// Messages are the broker's explanations by index in Records. Brokers send them from Produce
+	// version 8 on, and never for the size.
+	Messages map[int]string
+}
+
+// maxKnown bounds the records that Limits remembers, about 100 bytes each. Beyond it the older
+// ones are forgotten.
+const maxKnown = 20_000
+
+// Learn changes the limits so that the same batch is not sent again. It returns false, and changes
+// nothing, for a batch without records.
+func (t *Topic) Learn(b RefusedBatch) bool {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	next := *t.Limits()
+	if next.known = maps.Clone(next.known); next.known == nil || next.size > maxKnown {
+		next.known, next.size = map[int64][]knownRecord{}, 0
+	}
+	if !next.learn(b) {
+		return false
+	}
+	t.current.Store(&next)
+	return true
+}
+
+func (l *Limits) learn(b RefusedBatch) (learned bool) {
+	if b.Reason == record.RefusedSize {
+		return l.learnSize(b)
+	}
+	for i := range b.Records {
+		if message, named := b.Messages[i]; named || len(b.Records) == 1 {
+			l.remember(&b.Records[i], l.learnRule(&b.Records[i], b.Reason, message))
+			learned = true
+		}
+	}
+	if learned {
+		return true
+	}
+	for i := range b.Records {
+		if l.find(&b.Records[i]) == nil {
+			l.remember(&b.Records[i], nil)
+		}
+	}
+	return len(b.Records) > 0
+}
+
+func (l *Limits) learnSize(b RefusedBatch) bool {
+	switch {
+	case len(b.Records) == 0:
+		return false
+	case len(b.Records) > 1:
+		l.batchBytes = smallest(l.batchBytes, b.Uncompressed/2)
+	case b.Compressed: // the broker may have judged it after decompression, so Sent proves nothing
+		l.remember(&b.Records[0], l.SizeRefusal(b.Uncompressed))
+	default:
+		l.maxBytes = smallest(l.maxBytes, b.Sent-1)
+	}
+	return true
+}
+
+// allowedRange matches the end of Apache Kafka's message for INVALID_TIMESTAMP.
+var allowedRange = regexp.MustCompile(`within \[(-?\d+), (-?\d+)\]`) //nolint:gochecknoglobals // a constant
+
+// learnRule returns the refusal of r, and keeps the rule behind it if the message states one. No
+// error code tells these rules apart. A message of another wording only costs further restarts.
+func (l *Limits) learnRule(r *record.Record, reason record.RefusalReason, message string) *record.RefusedError {
+	if ends := allowedRange.FindStringSubmatch(message); ends != nil {
+		l.learnRange(r.Timestamp, ends[1], ends[2])
+		return l.timestampRefusal(r)
+	}
+	switch {
+	case r.Key == nil && strings.Contains(message, "without key"):
+		l.needsKey = true
+		return l.keyRefusal()
+	case reason == record.RefusedTimestamp:
+		return l.timestampRefusal(r)
+	case r.Key == nil && message == "":
+		reason, message = record.RefusedKey, "it has no key, which a compacted topic requires"
+	}
+	return &record.RefusedError{Topic: l.topic, Reason: reason,
+		Detail: fmt.Sprintf("the broker answered INVALID_RECORD (87): %.300s", cmp.Or(message, "see its log for the cause"))}
+}
+
+// learnRange keeps the end of the range that timestamp has violated. The other end may be an
+// overflowed "no limit".
+func (l *Limits) learnRange(timestamp int64, first, last string) {
+	earliest, err1 := strconv.ParseInt(first, 10, 64)
+	latest, err2 := strconv.ParseInt(last, 10, 64)
+	switch {
+	case err1 != nil || err2 != nil:
+	case timestamp < earliest:
+		l.earliest = bound{earliest, time.Now()}
+	case timestamp > latest && latest > 0:
+		l.latest = bound{latest, time.Now()}
+	}
+}
+
+func (l *Limits) remember(r *record.Record, refusal *record.RefusedError) {
+	// Older snapshots share the arrays in known.
+	l.known[r.Timestamp] = append(slices.Clip(l.known[r.Timestamp]), knownRecord{fingerprint(r), refusal})
+	l.size++
+}

@@ -1,0 +1,79 @@
+package topiclimits
+
+import (
+	"math"
+	"strconv"
+	"strings"
+	"sync"
+	"sync/atomic"
+	"time"
+)
+
+// Registry holds the limits of a job's output topics across attempts. The zero value is ready, and
+// any goroutine may use it.
+type Registry struct {
+	topics sync.Map
+}
+
+// Topic returns the limits of a topic.
+func (r *Registry) Topic(name string) *Topic {
+	t := &Topic{}
+	t.current.Store(&Limits{topic: name})
+	stored, _ := r.topics.LoadOrStore(name, t)
+	return stored.(*Topic)
+}
+
+// Topic holds the current limits of one topic. Any goroutine may use it.
+type Topic struct {
+	// mu orders those that replace current.
+	mu      sync.Mutex
+	current atomic.Pointer[Limits]
+}
+
+// Limits returns the current snapshot.
+func (t *Topic) Limits() *Limits { return t.current.Load() }
+
+// config is what DescribeConfigs has told. Zero values mean that there is no such limit.
+type config struct {
+	maxBytes  int
+	compacted bool
+	// retention is zero too if the topic does not delete by the timestamps of the records.
+	retention time.Duration
+	// timestamps are the settings of the allowed range as text. They are only compared.
+	timestamps string
+}
+
+// ConfigNames lists the topic settings that Configure reads.
+func ConfigNames() []string {
+	return []string{
+		"max.message.bytes", "cleanup.policy", "retention.ms", "message.timestamp.type",
+		"message.timestamp.before.max.ms", "message.timestamp.after.max.ms", "message.timestamp.difference.max.ms",
+	}
+}
+
+// Configure takes the settings of the topic. If they have changed, it forgets what was learned.
+func (t *Topic) Configure(settings map[string]string) {
+	next := parseConfig(settings)
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	if before := t.Limits(); before.config != next {
+		t.current.Store(&Limits{topic: before.topic, config: next})
+	}
+}
+
+func parseConfig(settings map[string]string) (c config) {
+	c.maxBytes, _ = strconv.Atoi(settings["max.message.bytes"]) // 0 if the broker does not tell
+	policy := settings["cleanup.policy"]
+	c.compacted = strings.Contains(policy, "compact")
+	millis, _ := strconv.ParseInt(settings["retention.ms"], 10, 64)
+	byRecordTime := strings.Contains(policy, "delete") && settings["message.timestamp.type"] != "LogAppendTime"
+	if byRecordTime && millis > 0 && millis < math.MaxInt64/int64(time.Millisecond) {
+		c.retention = time.Duration(millis) * time.Millisecond
+	}
+	for _, name := range ConfigNames() {
+		if strings.HasPrefix(name, "message.timestamp.") {
+			c.timestamps += settings[name] + ","
+		}
+	}
+	return c
+}

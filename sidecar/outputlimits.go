@@ -1,0 +1,42 @@
+package sidecar
+
+import (
+	"context"
+	"log/slog"
+	"time"
+
+	"github.com/weirstream/weir/internal/kafka"
+	"github.com/weirstream/weir/internal/sleep"
+	"github.com/weirstream/weir/internal/topiclimits"
+)
+
+// outputConfigs keeps the limits of the output topics in step with their configuration.
+type outputConfigs struct {
+	cluster *kafka.Cluster
+	topics  []string
+	limits  *topiclimits.Registry
+	logger  *slog.Logger
+}
+
+// describeTimeout bounds one DescribeConfigs request. The job can run without the response.
+const describeTimeout = 5 * time.Second
+
+// load reads the configuration once. A topic that cannot be described keeps the limits that it has.
+func (o outputConfigs) load(ctx context.Context) {
+	ctx, cancel := context.WithTimeout(ctx, describeTimeout)
+	defer cancel()
+	all, err := o.cluster.TopicSettings(ctx, o.topics, topiclimits.ConfigNames()...)
+	if err != nil {
+		o.logger.Debug("the limits of some output topics are unknown; a refused batch will cost a restart", "error", err)
+	}
+	for topic, settings := range all {
+		o.limits.Topic(topic).Configure(settings)
+	}
+}
+
+// watch reads the configuration again and again until ctx ends.
+func (o outputConfigs) watch(ctx context.Context, every time.Duration) {
+	for sleep.For(ctx, max(every, time.Second)) == nil {
+		o.load(ctx)
+	}
+}

@@ -1,0 +1,55 @@
+package task
+
+import (
+	"errors"
+	"fmt"
+	"time"
+
+	"github.com/weirstream/weir/record"
+	"github.com/weirstream/weir/topology"
+)
+
+// write hands the results of a chain to an output. A result that the output's topic refuses goes
+// to on_error, and the others keep their order.
+func (s *Subtask) write(chain, output int, records []record.Record) error {
+	for len(records) > 0 {
+		err := s.opts.Sink.Write(output, records)
+		if err == nil {
+			s.stats.RecordsOut.Add(int64(len(records)))
+			return nil
+		}
+		var refused *record.RefusedError
+		if !errors.As(err, &refused) {
+			return err
+		}
+		s.stats.RecordsOut.Add(int64(refused.Index))
+		if err := s.refused(chain, output, &records[refused.Index], refused); err != nil {
+			return err
+		}
+		records = records[refused.Index+1:]
+	}
+	return nil
+}
+
+// refused deals with one record that an output does not take.
+func (s *Subtask) refused(chain, output int, r *record.Record, cause *record.RefusedError) error {
+	if s.opts.Plan.Chains[chain].DeadLetters {
+		return s.writeFitted(output, *r, cause)
+	}
+	sink, rejection := s.opts.Plan.Outputs[output].Rejection(chain, r.Source)
+	return s.applyPolicy(chain, sink, rejection, r, cause)
+}
+
+// writeFitted changes a dead letter until its topic takes it. There is no further place to send it.
+func (s *Subtask) writeFitted(output int, letter record.Record, cause *record.RefusedError) error {
+	for topology.FitDeadLetter(&letter, cause.Reason, time.Now()) {
+		err := s.opts.Sink.Write(output, []record.Record{letter})
+		if !errors.As(err, &cause) {
+			s.stats.RecordsOut.Add(1)
+			return err
+		}
+	}
+	return s.recordError(s.opts.Plan.Outputs[output].Name, &letter, fmt.Errorf("%w: %w", errDeadLetterRefused, cause))
+}
+
+var errDeadLetterRefused = errors.New("its dead letter cannot be written")
