@@ -64,7 +64,9 @@ const (
 // who stands still: then the first comes as soon as the checkpoint is known, and their deaths tell.
 func (j *Job) watchInputs(ctx context.Context) (stop func()) {
 	ctx, cancel := context.WithCancel(ctx)
-	i := &inputs{job: j, guard: retention.New(j.cluster, 2*j.settings.Checkpoint.Interval), savedGuard: retention.New(j.cluster, 0), told: map[[2]string]told{}}
+	// An idle job commits the offsets behind new transaction markers only once per idle interval.
+	patience := 2*j.settings.Checkpoint.Interval + j.settings.Checkpoint.IdleInterval
+	i := &inputs{job: j, guard: retention.New(j.cluster, patience), savedGuard: retention.New(j.cluster, 0), told: map[[2]string]told{}}
 	wait := j.settings.Discovery
 	if j.lease.keepsDying(time.Now(), 2*max(wait, j.settings.Checkpoint.Interval)+restartedWithin) {
 		wait = min(wait, earlyLook)
