@@ -1,13 +1,10 @@
 package task
 
 import (
-	"context"
-	"fmt"
 	"slices"
 	"time"
 
 	"github.com/weirstream/weir/exchange"
-	"github.com/weirstream/weir/internal/failpoint"
 	"github.com/weirstream/weir/record"
 	"github.com/weirstream/weir/topology"
 )
@@ -50,13 +47,13 @@ func (s *Subtask) pass(c *chain, b record.Barrier) error {
 		cp.aligned = max(cp.aligned, time.Since(c.first))
 		c.first = time.Time{}
 	}
-	c.passing, c.step = cp, 0
+	c.phase, c.passing, c.step = passingBarrier, cp, 0
 	return s.proceed(c)
 }
 
 // passOn goes on with the barrier that c is letting through, if there is room again.
 func (s *Subtask) passOn(c *chain) (worked bool, err error) {
-	if !s.room(c) {
+	if !c.hasCapacity() {
 		return false, nil
 	}
 	return true, s.proceed(c)
@@ -72,16 +69,16 @@ func (s *Subtask) proceed(c *chain) error {
 		}
 		if !more {
 			c.step++
-		} else if !cp.hurried && !s.room(c) {
+		} else if !cp.hurried && !c.hasCapacity() {
 			return nil
 		}
 	}
 	b := cp.barrier
-	c.passing = nil
+	c.phase, c.passing = processing, nil
 	for _, ch := range c.out {
 		ch.Send(exchange.Message{Barrier: b})
 	}
-	if c.sinks {
+	if c.sink != nil {
 		s.passSink(c, b)
 	}
 	if cp.left--; cp.left == 0 {
@@ -100,7 +97,7 @@ func (s *Subtask) handOver() {
 			cp.durable = make(chan struct{})
 		}
 		select { // there is room, unless the coordinator has more checkpoints in flight than this instance is set to
-		case s.handoff <- cp:
+		case s.reporter.handoff <- cp:
 		case <-s.ended:
 			return
 		}
@@ -132,7 +129,7 @@ func (s *Subtask) checkpointOf(b record.Barrier) *checkpoint {
 // passStep has an operator emit what it owes at a barrier, or a part of that, and freezes its state when there is no more.
 func (s *Subtask) passStep(i int, cp *checkpoint) (more bool, err error) {
 	st := &s.steps[i]
-	err = s.call(i, func(op topology.Operator) (err error) {
+	err = s.steps[i].call(func(op topology.Operator) (err error) {
 		more, err = op.Barrier(cp.id, &st.owed)
 		return err
 	})
@@ -156,87 +153,15 @@ func (s *Subtask) passStep(i int, cp *checkpoint) (more bool, err error) {
 // passSink switches the sink to the next transaction once every chain with a sink is past the barrier. Those that were
 // first wait: what they write next belongs to the next transaction.
 func (s *Subtask) passSink(c *chain, b record.Barrier) {
-	c.waiting = true
+	c.phase = awaitingSink
 	if s.sunk++; s.sunk < s.sinks {
 		return
 	}
 	s.sunk = 0
 	for _, other := range s.chains {
-		other.waiting = false
+		if other.phase == awaitingSink {
+			other.phase = processing
+		}
 	}
 	s.opts.Sink.Barrier(b.Checkpoint, b.Next)
-}
-
-// snapshots makes checkpoints durable in their order and reports them, and passes on what else the coordinator is to know.
-func (s *Subtask) snapshots(ctx context.Context) error {
-	for {
-		select {
-		case cp, more := <-s.handoff:
-			if !more {
-				return nil
-			}
-			if err := s.save(ctx, cp); err != nil {
-				return err
-			}
-		case seen := <-s.urges:
-			if err := s.opts.Report(ctx, Report{Urgent: true, Attempt: s.opts.Attempt, Checkpoint: seen, Subtask: s.opts.Index}); err != nil {
-				return err
-			}
-		case seen := <-s.activity.awoke:
-			if err := s.opts.Report(ctx, Report{Awoke: true, Attempt: s.opts.Attempt, Checkpoint: seen, Subtask: s.opts.Index}); err != nil {
-				return err
-			}
-		case <-s.pause.replayed:
-			if err := s.opts.Report(ctx, Report{Replayed: true, Attempt: s.opts.Attempt, Subtask: s.opts.Index}); err != nil {
-				return err
-			}
-		}
-	}
-}
-
-// save makes a checkpoint durable and reports it.
-func (s *Subtask) save(ctx context.Context, cp *checkpoint) error {
-	report := Report{
-		Attempt: s.opts.Attempt, Checkpoint: cp.id, Subtask: s.opts.Index, Positions: cp.positions, Align: cp.aligned, Freeze: cp.froze,
-		Overtook: cp.overtaking, Idle: cp.idle,
-	}
-	begin := time.Now()
-	for _, f := range cp.snapshots {
-		h, err := f.snapshot.Persist(ctx)
-		if err != nil {
-			return fmt.Errorf("checkpoint %d of operator %s: %w", cp.id, f.operator, err)
-		}
-		h.Subtask, h.Operator = s.opts.Index, f.operator
-		report.States = append(report.States, h)
-	}
-	if len(cp.overtaken) > 0 {
-		h, err := s.opts.Keep(ctx, cp.id, cp.overtaken)
-		if err != nil {
-			return fmt.Errorf("checkpoint %d, what was in flight: %w", cp.id, err)
-		}
-		report.InFlight = append(report.InFlight, h)
-	}
-	failpoint.Pass(failpoint.StateStored)
-	if cp.durable != nil {
-		close(cp.durable)
-	}
-	report.Persist, begin = time.Since(begin), time.Now()
-	s.opts.Waker.Wake() // the state may not be full any more
-	if err := s.awaitWritten(ctx, cp.id); err != nil {
-		return err
-	}
-	failpoint.Pass(failpoint.WritesAcknowledged)
-	report.Write = time.Since(begin)
-	return s.opts.Report(ctx, report)
-}
-
-func (s *Subtask) awaitWritten(ctx context.Context, n record.CheckpointID) error {
-	for record.CheckpointID(s.written.Load()) < n {
-		select {
-		case <-s.writtenMore:
-		case <-ctx.Done():
-			return context.Cause(ctx)
-		}
-	}
-	return nil
 }

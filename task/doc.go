@@ -10,6 +10,11 @@
 // nearer to the sinks comes first and never waits for work nearer to the sources, so with bounds of any size some chain
 // can always move on until the sink itself is the one that waits, for Kafka.
 //
+// # Phases
+//
+// A chain is in one phase at a time: it processes records, passes a barrier, or waits for the other
+// chains that write to the sink. chain.blocked is the one place that says why it may not take records.
+//
 // # Barriers
 //
 // A trigger makes chain 0 pass the barrier between two batches. Passing means: the operators emit what they owe at a
@@ -34,7 +39,7 @@
 //
 // # Goroutines
 //
-//   - Subtask.Run: the loop, owner of everything in chain.go and edge.go.
-//   - Subtask.snapshots: writes frozen state out, in order, waits until the sink has everything acknowledged, reports.
+//   - Subtask.Run: the loop, owner of the chains, steps and edges.
+//   - reporter.run: writes frozen state out, in order, waits until the sink has everything acknowledged, reports.
 //     It gets each checkpoint through a channel whose capacity is the number of checkpoints in flight.
 package task

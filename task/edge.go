@@ -19,40 +19,17 @@ type edge struct {
 	// out has a channel for each subtask, and filling the batch that is being made for it; both are nil for this one.
 	out     []*exchange.Channel
 	filling []*record.Batch
-}
-
-func (s *Subtask) buildEdge(e int) {
-	pe := s.opts.Plan.Edges[e]
-	me, to := s.opts.Index, s.chains[pe.To]
-	d := edge{
-		to: to, local: s.opts.Mesh.Channel(e, me, me), targets: pe.Out, route: pe.Route,
-		out: make([]*exchange.Channel, s.opts.Plan.Subtasks), filling: make([]*record.Batch, s.opts.Plan.Subtasks),
-	}
-	for other := range s.opts.Plan.Subtasks {
-		if ch := s.opts.Mesh.Channel(e, other, me); ch != nil {
-			if other == me {
-				d.input = len(to.inputs)
-			}
-			to.inputs = append(to.inputs, input{channel: ch, edge: e, from: other, targets: pe.Out})
-		}
-		if ch := s.opts.Mesh.Channel(e, me, other); ch != nil {
-			s.chains[pe.From].out = append(s.chains[pe.From].out, ch)
-			if other != me {
-				d.out[other] = ch
-			}
-			if ch.Leaves() {
-				s.leaving = append(s.leaving, leaving{ch, e, other})
-			}
-		}
-	}
-	s.edges[e] = d
+	mesh    *exchange.Mesh
+	// groups is the number of key groups, and me the index of this subtask.
+	groups int
+	me     int32
 }
 
 // wouldQueue says that this is the only subtask, and that a chain behind its sources has no room. Records wait better where they were fetched: in a channel
 // they are copies, and in the way of the next barrier.
 func (s *Subtask) wouldQueue() bool {
 	p := s.opts.Plan
-	return p.Subtasks == 1 && slices.ContainsFunc(p.Edges, func(e topology.Edge) bool { return e.From == 0 && !s.room(s.chains[e.To]) })
+	return p.Subtasks == 1 && slices.ContainsFunc(p.Edges, func(e topology.Edge) bool { return e.From == 0 && !s.chains[e.To].hasCapacity() })
 }
 
 // route sends the records of b to the subtasks that own their key groups; its own share runs on at once.
@@ -62,12 +39,12 @@ func (s *Subtask) route(e int, b *record.Batch) error {
 	}
 	d := &s.edges[e]
 	if d.route != nil {
-		s.split(d, b)
+		d.split(b)
 	}
 	if len(b.Records) == 0 {
 		return nil
 	}
-	if d.local.Empty() && len(d.to.ahead) == 0 && !d.to.aligner.Held(d.input) && s.ready(d.to) {
+	if d.local.Empty() && len(d.to.ahead) == 0 && !d.to.aligner.Held(d.input) && d.to.ready() {
 		return s.deliver(d.to.index, d.targets, b)
 	}
 	waiting := s.opts.Mesh.Take()
@@ -77,13 +54,13 @@ func (s *Subtask) route(e int, b *record.Batch) error {
 }
 
 // split leaves the records of this subtask in b and sends the others away.
-func (s *Subtask) split(d *edge, b *record.Batch) {
-	kept, groups, me := 0, s.opts.Plan.Groups, int32(s.opts.Index)
+func (d *edge) split(b *record.Batch) {
+	kept, groups, me := 0, d.groups, d.me
 	for i := range b.Records {
 		r := &b.Records[i]
 		to := d.route[topology.EnsureGroup(r, groups)]
 		if to != me {
-			s.fill(d, to, r)
+			d.fill(to, r)
 			continue
 		}
 		if kept != i {
@@ -104,9 +81,9 @@ func (s *Subtask) split(d *edge, b *record.Batch) {
 	}
 }
 
-func (s *Subtask) fill(d *edge, to int32, r *record.Record) {
+func (d *edge) fill(to int32, r *record.Record) {
 	if d.filling[to] == nil {
-		d.filling[to] = s.opts.Mesh.Take()
+		d.filling[to] = d.mesh.Take()
 	}
 	d.filling[to].Keep(r)
 }

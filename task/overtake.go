@@ -23,17 +23,12 @@ func (s *Subtask) await(b record.Barrier) {
 	}
 	for _, cp := range s.open {
 		if cp.id == b.Checkpoint {
-			cp.patience = time.AfterFunc(s.opts.Alignment.Timeout, func() { s.late(b.Checkpoint) })
+			cp.patience = time.AfterFunc(s.opts.Alignment.Timeout, func() {
+				s.commands.expire(b.Checkpoint)
+				s.opts.Waker.Wake()
+			})
 		}
 	}
-}
-
-// late has barriers up to n overtake. Any goroutine may call it.
-func (s *Subtask) late(n record.CheckpointID) {
-	s.commands.Lock()
-	s.commands.overdue = max(s.commands.overdue, n)
-	s.commands.Unlock()
-	s.opts.Waker.Wake()
 }
 
 func (c *checkpoint) stopPatience() {
@@ -157,7 +152,7 @@ func (s *Subtask) gathered(cp *checkpoint) bool {
 
 // replay processes the next of what comes before the inputs.
 func (s *Subtask) replay(c *chain) (worked bool, err error) {
-	if !s.ready(c) {
+	if !c.ready() {
 		return false, nil
 	}
 	r := c.ahead[0]
@@ -176,10 +171,10 @@ type pause struct {
 	replayed chan struct{}
 }
 
-// tellReplayed has it reported, once, that nothing comes before the inputs any more.
-func (s *Subtask) tellReplayed() {
-	if s.pause.untold && !slices.ContainsFunc(s.chains, func(c *chain) bool { return len(c.ahead) > 0 }) {
-		s.pause.untold = false
-		s.pause.replayed <- struct{}{}
+// tell has it reported, once, that the replay queues of all chains are empty.
+func (p *pause) tell(chains []*chain) {
+	if p.untold && !slices.ContainsFunc(chains, func(c *chain) bool { return len(c.ahead) > 0 }) {
+		p.untold = false
+		p.replayed <- struct{}{}
 	}
 }

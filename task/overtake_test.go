@@ -355,14 +355,14 @@ func TestACheckpointWaitsForItsBarriersToLeave(t *testing.T) {
 			}
 		}
 	}
-	if turn(); len(s.handoff) != 0 || len(s.open) != 1 || s.open[0].left != 0 {
-		t.Fatalf("%d checkpoints are complete, %d open", len(s.handoff), len(s.open))
+	if turn(); len(s.reporter.handoff) != 0 || len(s.open) != 1 || s.open[0].left != 0 {
+		t.Fatalf("%d checkpoints are complete, %d open", len(s.reporter.handoff), len(s.open))
 	}
-	s.late(1)
-	if turn(); len(s.handoff) != 1 {
+	s.commands.expire(1)
+	if turn(); len(s.reporter.handoff) != 1 {
 		t.Fatal("the checkpoint is not complete when its time is over")
 	}
-	cp := <-s.handoff
+	cp := <-s.reporter.handoff
 	if len(cp.overtaken) != 1 || cp.overtaken[0].Edge != 1 || cp.overtaken[0].To != 1 || cp.overtaken[0].Records[0].Offset != 7 {
 		t.Errorf("in flight were %+v", cp.overtaken)
 	}

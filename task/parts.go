@@ -23,7 +23,7 @@ func (s *Subtask) processParts(i int, b *record.Batch) error {
 		}
 		clear(b.Records[:cap(b.Records)]) // the rest keeps their array, and all that it refers to
 		// What a later operator of the chain has left comes from earlier records.
-		if later := len(c.ahead) - waiting; later > 0 || c.passing == nil && !s.room(c) {
+		if later := len(c.ahead) - waiting; later > 0 || c.phase != passingBarrier && !c.hasCapacity() {
 			var own record.Batch // which is never reset, see chain.ahead
 			own.KeepAll(rest)
 			c.ahead = slices.Insert(c.ahead, later, Restored{
@@ -39,7 +39,7 @@ func (s *Subtask) processParts(i int, b *record.Batch) error {
 func (s *Subtask) processPart(i int, b *record.Batch) (rest []record.Record, err error) {
 	part := &s.steps[i].part
 	part.Records = b.Records
-	err = s.call(i, func(topology.Operator) (err error) {
+	err = s.steps[i].call(func(topology.Operator) (err error) {
 		rest, err = s.steps[i].parted.ProcessPart(part, partBytes)
 		return err
 	})

@@ -102,7 +102,7 @@ func TestPartsLetGoOfWhatIsDone(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	s.chains[1].sinks = true
+	s.chains[1].sink = s.opts.Sink
 	all := make([]record.Record, 5)
 	for i := range all {
 		all[i].Key = []byte("k")

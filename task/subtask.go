@@ -5,10 +5,8 @@ import (
 	"fmt"
 	"slices"
 	"sync"
-	"sync/atomic"
 
 	"github.com/weirstream/weir/record"
-	"github.com/weirstream/weir/topology"
 )
 
 // Subtask is one share of a job in one goroutine.
@@ -17,6 +15,7 @@ type Subtask struct {
 	chains    []*chain
 	edges     []edge
 	steps     []step
+	keyed     keyedSteps
 	positions map[record.SourcePartition]record.Position
 	// sinks counts the chains that write to outputs; sunk those of them that have passed the barrier now on its way.
 	sinks, sunk int
@@ -25,52 +24,41 @@ type Subtask struct {
 	// owed says that an input may owe a barrier.
 	owed bool
 	// open are the checkpoints whose barrier has come and which are not with the snapshot goroutine, oldest first.
-	open    []*checkpoint
-	started bool
-	final   bool
-	handoff chan *checkpoint
+	open     []*checkpoint
+	started  bool
+	final    bool
+	reporter *reporter
 	// ended is closed when the attempt is over.
 	ended <-chan struct{}
-	// urges takes the word for the snapshot goroutine that a checkpoint is urgent; urged says that it was given since the last barrier, which
-	// was that of seen.
-	urges       chan record.CheckpointID
-	urged       bool
-	seen        record.CheckpointID
-	activity    activity
-	pause       pause
-	written     atomic.Int64
-	writtenMore chan struct{}
-	commands    struct {
-		sync.Mutex
-		begin    *record.Identity
-		triggers []record.Barrier
-		// overdue is the newest barrier that is to overtake.
-		overdue record.CheckpointID
-	}
-	stats Stats
+	// seen is the checkpoint of the last barrier. urged is true if the subtask has requested an early
+	// checkpoint since then.
+	seen     record.CheckpointID
+	urged    bool
+	activity activity
+	pause    pause
+	commands commands
+	stats    Stats
+}
+
+// commands are what other goroutines have asked of a subtask since its last turn.
+type commands struct {
+	sync.Mutex
+	begin    *record.Identity
+	triggers []record.Barrier
+	// overdue is the newest barrier that is to go on unaligned.
+	overdue record.CheckpointID
+}
+
+// expire ends the alignment timeout of the barriers up to n.
+func (c *commands) expire(n record.CheckpointID) {
+	c.Lock()
+	defer c.Unlock()
+	c.overdue = max(c.overdue, n)
 }
 
 // flushTurns is the number of busy turns after which a subtask that is never idle does what idle ones do all the same: its sink sends
 // partial batches, and state is loaded.
 const flushTurns = 64
-
-// New builds the operators of a subtask.
-func New(o Options) (*Subtask, error) {
-	s := &Subtask{
-		opts: o, positions: o.Positions,
-		handoff:     make(chan *checkpoint, o.InFlight),
-		urges:       make(chan record.CheckpointID, 1),
-		activity:    activity{awoke: make(chan record.CheckpointID, 1)},
-		writtenMore: make(chan struct{}, 1),
-		pause:       pause{untold: o.Paused, replayed: make(chan struct{}, 1)},
-	}
-	s.pause.lasts.Store(o.Paused)
-	s.buildChains()
-	if err := s.buildSteps(); err != nil {
-		return nil, err
-	}
-	return s, nil
-}
 
 // Begin lets the subtask start working, writing to the transaction given. Any goroutine may call it, once.
 func (s *Subtask) Begin(first record.Identity) {
@@ -95,15 +83,7 @@ func (s *Subtask) Trigger(b record.Barrier) {
 }
 
 // Written tells that all writes of checkpoint n are acknowledged. Any goroutine may call it, and what two of them tell may come in any order.
-func (s *Subtask) Written(n record.CheckpointID) {
-	for before := s.written.Load(); before < int64(n) && !s.written.CompareAndSwap(before, int64(n)); {
-		before = s.written.Load()
-	}
-	select {
-	case s.writtenMore <- struct{}{}:
-	default:
-	}
-}
+func (s *Subtask) Written(n record.CheckpointID) { s.reporter.noteWritten(n) }
 
 // Run processes until the final barrier has passed and its checkpoint is reported, ctx ends, or an error ends the
 // attempt.
@@ -113,7 +93,7 @@ func (s *Subtask) Run(ctx context.Context) error {
 	s.ended = ctx.Done()
 	saved := make(chan error, 1)
 	go func() {
-		err := s.snapshots(ctx)
+		err := s.reporter.run(ctx)
 		if err != nil {
 			cancel()
 		}
@@ -124,7 +104,7 @@ func (s *Subtask) Run(ctx context.Context) error {
 	for _, cp := range s.open {
 		cp.stopPatience()
 	}
-	close(s.handoff)
+	close(s.reporter.handoff)
 	if err != nil {
 		cancel()
 	}
@@ -150,7 +130,7 @@ func (s *Subtask) loop(ctx context.Context) error {
 			continue
 		}
 		s.opts.Sink.Flush()
-		refilled, err := s.refill()
+		refilled, err := s.keyed.warmUp()
 		if err != nil {
 			return err
 		}
@@ -167,17 +147,17 @@ func (s *Subtask) loop(ctx context.Context) error {
 
 // turn does one round over commands and chains, the last chain first, and tells whether anything was done.
 func (s *Subtask) turn() (worked bool, err error) {
-	if err := s.tidy(); err != nil {
+	if err := s.keyed.maintain(); err != nil {
 		return false, err
 	}
 	if worked, err = s.obey(); err != nil || !s.started {
 		return worked, err // subtasks that have begun may have sent something already; there is no transaction for its results yet
 	}
 	s.urge()
-	s.tellReplayed()
+	s.pause.tell(s.chains)
 	first := slices.ContainsFunc(s.chains, (*chain).resultsAhead)
 	for i := len(s.chains) - 1; i > 0; i-- {
-		if c := s.chains[i]; first && c.passing == nil && !c.resultsAhead() {
+		if c := s.chains[i]; first && c.phase != passingBarrier && !c.resultsAhead() {
 			continue
 		}
 		did, err := s.drain(s.chains[i])
@@ -229,7 +209,7 @@ func (s *Subtask) obey() (bool, error) {
 
 // read takes one batch from the source and runs it as far as it goes.
 func (s *Subtask) read() (bool, error) {
-	if !s.started || s.final || s.pause.lasts.Load() || s.stateFull() || !s.ready(s.chains[0]) || s.wouldQueue() {
+	if !s.started || s.final || s.pause.lasts.Load() || s.keyed.full() || !s.chains[0].ready() || s.wouldQueue() {
 		return false, nil
 	}
 	b := s.opts.Source.Poll()
@@ -250,53 +230,11 @@ func (s *Subtask) read() (bool, error) {
 // chains yet may be what the state needs.
 func (s *Subtask) urge() {
 	passing := slices.ContainsFunc(s.open, func(cp *checkpoint) bool { return cp.left > 0 })
-	if s.urged || passing || !slices.ContainsFunc(s.steps, func(st step) bool { return st.state != nil && st.state.Filling() }) {
+	if s.urged || passing || !s.keyed.filling() {
 		return
 	}
 	s.urged = true
-	replace(s.urges, s.seen) // an older request is obsolete: the barrier that it asked for has come
-}
-
-// tidy lets the states do their maintenance.
-func (s *Subtask) tidy() error {
-	for i := range s.steps {
-		if st := s.steps[i].state; st != nil {
-			if err := st.Tidy(); err != nil {
-				return s.ofState(i, err)
-			}
-		}
-	}
-	return nil
-}
-
-// refill has one operator load a little of its state, and says whether there is more.
-func (s *Subtask) refill() (more bool, err error) {
-	for i := range s.steps {
-		if st := s.steps[i].state; st != nil {
-			if more, err = st.Refill(); more || err != nil {
-				return more, s.ofState(i, err)
-			}
-		}
-	}
-	return false, nil
-}
-
-// ofState names the operator whose state an error is about.
-func (s *Subtask) ofState(step int, err error) error {
-	if err != nil {
-		err = fmt.Errorf("state of operator %s: %w", s.opts.Plan.Steps[step].Name, err)
-	}
-	return err
-}
-
-// stateFull says that some operator waits for a barrier before it may change more.
-func (s *Subtask) stateFull() bool {
-	for i := range s.steps {
-		if st := s.steps[i].state; st != nil && st.Full() {
-			return true
-		}
-	}
-	return false
+	replace(s.reporter.urges, s.seen) // an older request is obsolete: the barrier that it asked for has come
 }
 
 // advance notes how far the partition of b is read.
@@ -307,35 +245,4 @@ func (s *Subtask) advance(b *record.Batch) {
 	}
 	p.Offset, p.LeaderEpoch = b.Next, b.LeaderEpoch
 	s.positions[b.At] = p
-}
-
-// deliver passes b on to each target in a chain. It leaves b to the caller, whatever the targets did with its records.
-func (s *Subtask) deliver(chain int, targets []topology.Target, b *record.Batch) error {
-	for i, t := range targets {
-		if len(b.Records) == 0 {
-			return nil
-		}
-		each := b
-		if i < len(targets)-1 {
-			each = b.Clone()
-		}
-		if err := s.deliverTo(chain, t, each); err != nil {
-			return err
-		}
-		if each != b {
-			each.Reset()
-		}
-	}
-	return nil
-}
-
-func (s *Subtask) deliverTo(chain int, t topology.Target, b *record.Batch) error {
-	switch t.Kind {
-	case topology.ToStep:
-		return s.process(t.Index, b)
-	case topology.ToEdge:
-		return s.route(t.Index, b)
-	default:
-		return s.write(chain, t.Index, b.Records)
-	}
 }

@@ -12,21 +12,22 @@ type filling struct{ mapState }
 
 func (filling) Filling() bool { return true }
 
+func withFillingState(o Options) *Subtask {
+	return &Subtask{opts: o, keyed: keyedSteps{{state: filling{}}}, reporter: newReporter(&o)}
+}
+
 // TestFillingStateAsksForABarrier once, and again only when that has come.
 func TestFillingStateAsksForABarrier(t *testing.T) {
 	reports := make(chan Report, 10)
-	s := &Subtask{
-		opts: Options{Attempt: 4, Index: 2, Report: func(_ context.Context, r Report) error {
+	s := withFillingState(Options{Attempt: 4, Index: 2, Report: func(_ context.Context, r Report) error {
 			if r.Urgent {
 				reports <- r
 			}
 			return nil
-		}},
-		steps: []step{{}, {state: filling{}}}, urges: make(chan record.CheckpointID, 1), handoff: make(chan *checkpoint),
-	}
-	s.written.Store(8)
+		}})
+	s.Written(8)
 	done := make(chan error, 1)
-	go func() { done <- s.snapshots(t.Context()) }()
+	go func() { done <- s.reporter.run(t.Context()) }()
 	for _, n := range []record.CheckpointID{7, 8} {
 		s.commands.triggers = []record.Barrier{{Attempt: 4, Checkpoint: n}}
 		s.chains = []*chain{{}}
@@ -39,7 +40,7 @@ func TestFillingStateAsksForABarrier(t *testing.T) {
 		}
 		s.urge()
 	}
-	close(s.handoff)
+	close(s.reporter.handoff)
 	if err := <-done; err != nil || len(reports) > 0 {
 		t.Errorf("%v, and %d more requests", err, len(reports))
 	}
@@ -47,9 +48,7 @@ func TestFillingStateAsksForABarrier(t *testing.T) {
 
 // TestANewerRequestTakesThePlaceOfAnOlder that nobody has passed on yet: the coordinator would take that for answered.
 func TestANewerRequestTakesThePlaceOfAnOlder(t *testing.T) {
-	s := &Subtask{
-		opts: Options{Attempt: 4}, steps: []step{{state: filling{}}}, urges: make(chan record.CheckpointID, 1), handoff: make(chan *checkpoint, 2),
-	}
+	s := withFillingState(Options{Attempt: 4, InFlight: 2})
 	for _, n := range []record.CheckpointID{7, 8} {
 		s.commands.triggers = []record.Barrier{{Attempt: 4, Checkpoint: n}}
 		s.chains = []*chain{{}}
@@ -58,29 +57,27 @@ func TestANewerRequestTakesThePlaceOfAnOlder(t *testing.T) {
 		}
 		s.urge()
 	}
-	if seen := <-s.urges; seen != 8 {
+	if seen := <-s.reporter.urges; seen != 8 {
 		t.Errorf("the request is for after barrier %d, want 8", seen)
 	}
 }
 
 // TestABarrierOnItsWayIsNotAskedForAgain: it comes to the state that fills up later than to the source.
 func TestABarrierOnItsWayIsNotAskedForAgain(t *testing.T) {
-	s := &Subtask{
-		opts: Options{Attempt: 4}, steps: []step{{state: filling{}}}, urges: make(chan record.CheckpointID, 1), handoff: make(chan *checkpoint, 2),
-		chains: []*chain{{}, {}},
-	}
+	s := withFillingState(Options{Attempt: 4, InFlight: 2})
+	s.chains = []*chain{{}, {}}
 	b := record.Barrier{Attempt: 4, Checkpoint: 7}
 	s.commands.triggers = []record.Barrier{b}
 	if _, err := s.obey(); err != nil {
 		t.Fatal(err)
 	}
-	if s.urge(); len(s.urges) > 0 {
+	if s.urge(); len(s.reporter.urges) > 0 {
 		t.Error("another barrier was asked for while one is on its way")
 	}
 	if err := s.pass(s.chains[1], b); err != nil {
 		t.Fatal(err)
 	}
-	if s.urge(); len(s.urges) == 0 {
+	if s.urge(); len(s.reporter.urges) == 0 {
 		t.Error("no barrier was asked for after that one")
 	}
 }

@@ -1,0 +1,141 @@
+package task
+
+import (
+	"errors"
+	"fmt"
+	"time"
+
+	"github.com/weirstream/weir/barrier"
+	"github.com/weirstream/weir/exchange"
+	"github.com/weirstream/weir/record"
+	"github.com/weirstream/weir/topology"
+)
+
+// New builds the operators of a subtask.
+func New(o Options) (*Subtask, error) {
+	s := &Subtask{opts: o, positions: o.Positions}
+	s.reporter = newReporter(&s.opts)
+	s.activity.awoke = s.reporter.awoke
+	s.pause.untold, s.pause.replayed = o.Paused, s.reporter.replayed
+	s.pause.lasts.Store(o.Paused)
+	buildChains(s)
+	if err := buildSteps(s); err != nil {
+		return nil, err
+	}
+	return s, nil
+}
+
+func buildChains(s *Subtask) {
+	p := s.opts.Plan
+	s.chains = make([]*chain, len(p.Chains))
+	for i := range p.Chains {
+		s.chains[i] = &chain{index: i}
+	}
+	s.edges = make([]edge, len(p.Edges))
+	for e := range p.Edges {
+		buildEdge(s, e)
+	}
+	for _, c := range s.chains {
+		if len(c.inputs) > 0 {
+			c.aligner = barrier.NewAligner(len(c.inputs), barrier.Aligned)
+		}
+	}
+	for i, st := range p.Steps {
+		s.chains[st.Chain].steps = append(s.chains[st.Chain].steps, i)
+	}
+	markSinks(s)
+	for _, r := range s.opts.Restored {
+		s.chains[r.Chain].ahead = append(s.chains[r.Chain].ahead, r)
+	}
+}
+
+// markSinks finds the chains that write to outputs.
+func markSinks(s *Subtask) {
+	p := s.opts.Plan
+	mark := func(chain int, out []topology.Target) {
+		for _, t := range out {
+			if t.Kind == topology.ToOutput {
+				s.chains[chain].sink = s.opts.Sink
+			}
+		}
+	}
+	for _, src := range p.Sources {
+		mark(0, src.Out)
+	}
+	for _, st := range p.Steps {
+		mark(st.Chain, st.Out)
+	}
+	for _, e := range p.Edges {
+		mark(e.To, e.Out)
+	}
+	for _, c := range s.chains {
+		if c.sink != nil {
+			s.sinks++
+		}
+	}
+}
+
+func buildSteps(s *Subtask) error {
+	s.steps = make([]step, len(s.opts.Plan.Steps))
+	for i, st := range s.opts.Plan.Steps {
+		if err := buildStep(s, i, st); err != nil {
+			return fmt.Errorf("operator %s: %w", st.Name, err)
+		}
+	}
+	return nil
+}
+
+func buildStep(s *Subtask, i int, st topology.Step) (err error) {
+	s.steps[i].name = st.Name
+	if st.Keyed {
+		if s.steps[i].state, err = s.opts.State(i); err != nil {
+			return err
+		}
+		c := s.chains[st.Chain]
+		s.keyed, c.states = append(s.keyed, &s.steps[i]), append(c.states, s.steps[i].state)
+	}
+	s.steps[i].operator, err = st.New(topology.OperatorContext{
+		Groups: s.opts.Plan.Groups,
+		State: func(name string) (topology.Table, error) {
+			if s.steps[i].state == nil {
+				return nil, errors.New("the plan gives this operator no state")
+			}
+			return s.steps[i].state.Table(name)
+		},
+		Owns:       func(g record.KeyGroup) bool { return int(s.opts.Plan.Owners[g]) == s.opts.Index },
+		Now:        time.Now,
+		Reject:     func(r *record.Record, cause error) error { return s.reject(i, r, cause) },
+		SourceName: func(source int32) string { return s.opts.Plan.Sources[source].Name },
+		TopicName:  func(source int32) string { return s.opts.Plan.Sources[source].Topic },
+	})
+	s.steps[i].parted, _ = s.steps[i].operator.(topology.Parted)
+	return err
+}
+
+func buildEdge(s *Subtask, e int) {
+	pe := s.opts.Plan.Edges[e]
+	me, to := s.opts.Index, s.chains[pe.To]
+	d := edge{
+		to: to, local: s.opts.Mesh.Channel(e, me, me), targets: pe.Out, route: pe.Route,
+		mesh: s.opts.Mesh, groups: s.opts.Plan.Groups, me: int32(me),
+		out: make([]*exchange.Channel, s.opts.Plan.Subtasks), filling: make([]*record.Batch, s.opts.Plan.Subtasks),
+	}
+	for other := range s.opts.Plan.Subtasks {
+		if ch := s.opts.Mesh.Channel(e, other, me); ch != nil {
+			if other == me {
+				d.input = len(to.inputs)
+			}
+			to.inputs = append(to.inputs, input{channel: ch, edge: e, from: other, targets: pe.Out})
+		}
+		if ch := s.opts.Mesh.Channel(e, me, other); ch != nil {
+			s.chains[pe.From].out = append(s.chains[pe.From].out, ch)
+			if other != me {
+				d.out[other] = ch
+			}
+			if ch.Leaves() {
+				s.leaving = append(s.leaving, leaving{ch, e, other})
+			}
+		}
+	}
+	s.edges[e] = d
+}

@@ -1,0 +1,104 @@
+package task
+
+import (
+	"time"
+
+	"github.com/weirstream/weir/exchange"
+	"github.com/weirstream/weir/internal/planted"
+	"github.com/weirstream/weir/record"
+	"github.com/weirstream/weir/topology"
+)
+
+// process runs one operator and what follows it.
+func (s *Subtask) process(i int, b *record.Batch) error {
+	if s.steps[i].parted != nil {
+		return s.processParts(i, b)
+	}
+	if err := s.steps[i].call(func(op topology.Operator) error { return op.Process(b) }); err != nil {
+		return err
+	}
+	return s.emit(i, b)
+}
+
+// emit passes the results of step i on.
+func (s *Subtask) emit(i int, b *record.Batch) error {
+	st := &s.opts.Plan.Steps[i]
+	return s.deliver(st.Chain, st.Out, b)
+}
+
+// drain takes one message from each input of c that may deliver.
+func (s *Subtask) drain(c *chain) (worked bool, err error) {
+	if c.phase == passingBarrier {
+		return s.passOn(c)
+	}
+	if len(c.ahead) > 0 {
+		return s.replay(c)
+	}
+	for i := range c.inputs {
+		if c.aligner.Held(i) {
+			continue
+		}
+		if len(c.ahead) > 0 || !c.ready() {
+			return worked, nil
+		}
+		m, ok := c.inputs[i].channel.Receive()
+		if !ok {
+			continue
+		}
+		worked = true
+		if err := s.receive(c, i, m); err != nil {
+			return worked, err
+		}
+	}
+	return worked, nil
+}
+
+func (s *Subtask) receive(c *chain, input int, m exchange.Message) error {
+	if m.Batch != nil {
+		if planted.Is(planted.DropBuffered) && planted.Now() {
+			m.Batch.Records = m.Batch.Records[1:]
+		}
+		err := s.deliver(c.index, c.inputs[input].targets, m.Batch)
+		s.opts.Mesh.Recycle(m.Batch)
+		return err
+	}
+	if c.first.IsZero() {
+		c.first = time.Now()
+	}
+	aligned, err := c.aligner.Arrive(input, m.Barrier)
+	if err != nil || !aligned {
+		return err
+	}
+	return s.pass(c, m.Barrier)
+}
+
+// deliver passes b on to each target in a chain. It leaves b to the caller, whatever the targets did with its records.
+func (s *Subtask) deliver(chain int, targets []topology.Target, b *record.Batch) error {
+	for i, t := range targets {
+		if len(b.Records) == 0 {
+			return nil
+		}
+		each := b
+		if i < len(targets)-1 {
+			each = b.Clone()
+		}
+		if err := s.deliverTo(chain, t, each); err != nil {
+			return err
+		}
+		if each != b {
+			each.Reset()
+		}
+	}
+	return nil
+}
+
+func (s *Subtask) deliverTo(chain int, t topology.Target, b *record.Batch) error {
+	switch t.Kind {
+	case topology.ToStep:
+		return s.process(t.Index, b)
+	case topology.ToEdge:
+		return s.route(t.Index, b)
+	default:
+		return s.write(chain, t.Index, b.Records)
+	}
+}

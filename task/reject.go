@@ -1,0 +1,35 @@
+package task
+
+import (
+	"github.com/weirstream/weir/record"
+	"github.com/weirstream/weir/topology"
+)
+
+// reject deals with a record that step i cannot process, by the policy of the source that it comes from.
+func (s *Subtask) reject(i int, r *record.Record, cause error) error {
+	st := &s.opts.Plan.Steps[i]
+	return s.applyPolicy(st.Chain, st.Name, st.Rejection(r.Source), r, cause)
+}
+
+// applyPolicy carries out on_error for a record that the operator or sink called name has rejected.
+func (s *Subtask) applyPolicy(chain int, name string, rejection topology.Rejection, r *record.Record, cause error) error {
+	switch rejection.Policy {
+	case topology.Drop:
+		s.stats.Dropped.Add(1)
+		return nil
+	case topology.DeadLetter:
+		s.stats.DeadLetters.Add(1)
+		dead := record.Batch{Records: []record.Record{s.opts.Plan.DeadLetter(name, r, cause)}}
+		return s.deliver(chain, rejection.To, &dead)
+	}
+	return recordError(s.opts.Plan, name, r, cause)
+}
+
+// recordError ends the job at a record, and names the input record that it came from.
+func recordError(plan *topology.Plan, name string, r *record.Record, cause error) error {
+	if r.Source < 0 {
+		return &RecordError{Operator: name, Cause: cause}
+	}
+	src := &plan.Sources[r.Source]
+	return &RecordError{Operator: name, Source: src.Name, Topic: src.Topic, Partition: r.Partition, Offset: r.Offset, Cause: cause}
+}

@@ -1,0 +1,120 @@
+package task
+
+import (
+	"context"
+	"fmt"
+	"sync/atomic"
+	"time"
+
+	"github.com/weirstream/weir/internal/failpoint"
+	"github.com/weirstream/weir/record"
+)
+
+// reporter is the snapshot goroutine of a subtask. It does everything that may block: it persists
+// checkpoints, waits for the sink's acknowledgements and reports to the coordinator.
+type reporter struct {
+	opts *Options
+	// handoff carries the checkpoints whose barrier has passed all chains, in order.
+	handoff chan *checkpoint
+	// urges carries requests for an early checkpoint, and awoke the end of an idle period. Each
+	// names the last barrier that the subtask has seen.
+	urges, awoke chan record.CheckpointID
+	// replayed tells that the subtask has processed its restored in-flight records.
+	replayed chan struct{}
+	// written is the newest checkpoint whose writes are acknowledged. writtenMore signals a change.
+	written     atomic.Int64
+	writtenMore chan struct{}
+}
+
+func newReporter(o *Options) *reporter {
+	return &reporter{
+		opts: o, handoff: make(chan *checkpoint, o.InFlight),
+		urges: make(chan record.CheckpointID, 1), awoke: make(chan record.CheckpointID, 1),
+		replayed: make(chan struct{}, 1), writtenMore: make(chan struct{}, 1),
+	}
+}
+
+// noteWritten raises written to n. Any goroutine may call it.
+func (r *reporter) noteWritten(n record.CheckpointID) {
+	for before := r.written.Load(); before < int64(n) && !r.written.CompareAndSwap(before, int64(n)); {
+		before = r.written.Load()
+	}
+	select {
+	case r.writtenMore <- struct{}{}:
+	default:
+	}
+}
+
+// run makes checkpoints durable in their order and reports them, and passes on what else the coordinator is to know.
+func (r *reporter) run(ctx context.Context) error {
+	for {
+		select {
+		case cp, more := <-r.handoff:
+			if !more {
+				return nil
+			}
+			if err := r.save(ctx, cp); err != nil {
+				return err
+			}
+		case seen := <-r.urges:
+			if err := r.opts.Report(ctx, Report{Urgent: true, Attempt: r.opts.Attempt, Checkpoint: seen, Subtask: r.opts.Index}); err != nil {
+				return err
+			}
+		case seen := <-r.awoke:
+			if err := r.opts.Report(ctx, Report{Awoke: true, Attempt: r.opts.Attempt, Checkpoint: seen, Subtask: r.opts.Index}); err != nil {
+				return err
+			}
+		case <-r.replayed:
+			if err := r.opts.Report(ctx, Report{Replayed: true, Attempt: r.opts.Attempt, Subtask: r.opts.Index}); err != nil {
+				return err
+			}
+		}
+	}
+}
+
+// save makes a checkpoint durable and reports it.
+func (r *reporter) save(ctx context.Context, cp *checkpoint) error {
+	report := Report{
+		Attempt: r.opts.Attempt, Checkpoint: cp.id, Subtask: r.opts.Index, Positions: cp.positions, Align: cp.aligned, Freeze: cp.froze,
+		Overtook: cp.overtaking, Idle: cp.idle,
+	}
+	begin := time.Now()
+	for _, f := range cp.snapshots {
+		h, err := f.snapshot.Persist(ctx)
+		if err != nil {
+			return fmt.Errorf("checkpoint %d of operator %s: %w", cp.id, f.operator, err)
+		}
+		h.Subtask, h.Operator = r.opts.Index, f.operator
+		report.States = append(report.States, h)
+	}
+	if len(cp.overtaken) > 0 {
+		h, err := r.opts.Keep(ctx, cp.id, cp.overtaken)
+		if err != nil {
+			return fmt.Errorf("checkpoint %d, what was in flight: %w", cp.id, err)
+		}
+		report.InFlight = append(report.InFlight, h)
+	}
+	failpoint.Pass(failpoint.StateStored)
+	if cp.durable != nil {
+		close(cp.durable)
+	}
+	report.Persist, begin = time.Since(begin), time.Now()
+	r.opts.Waker.Wake() // the state may not be full any more
+	if err := r.awaitWritten(ctx, cp.id); err != nil {
+		return err
+	}
+	failpoint.Pass(failpoint.WritesAcknowledged)
+	report.Write = time.Since(begin)
+	return r.opts.Report(ctx, report)
+}
+
+func (r *reporter) awaitWritten(ctx context.Context, n record.CheckpointID) error {
+	for record.CheckpointID(r.written.Load()) < n {
+		select {
+		case <-r.writtenMore:
+		case <-ctx.Done():
+			return context.Cause(ctx)
+		}
+	}
+	return nil
+}

@@ -1,0 +1,76 @@
+package task
+
+import (
+	"fmt"
+	"runtime/debug"
+	"slices"
+
+	"github.com/weirstream/weir/record"
+	"github.com/weirstream/weir/topology"
+)
+
+// step is the runtime of one operator.
+type step struct {
+	name     string
+	operator topology.Operator
+	// parted is the operator, where its results may be large.
+	parted topology.Parted
+	// state is nil for an operator without keyed state.
+	state State
+	// owed holds what the operator emits at a barrier, part the results of one that is parted.
+	owed, part record.Batch
+}
+
+// call runs f and names the operator in its error. A panic becomes an error too.
+func (st *step) call(f func(topology.Operator) error) (err error) {
+	defer func() {
+		if p := recover(); p != nil {
+			err = fmt.Errorf("%w %s: panic: %v\n%s", ErrOperator, st.name, p, debug.Stack())
+		}
+	}()
+	if err = f(st.operator); err != nil {
+		err = fmt.Errorf("%w %s: %w", ErrOperator, st.name, err)
+	}
+	return err
+}
+
+// stateError names the operator in an error of its state.
+func (st *step) stateError(err error) error {
+	if err != nil {
+		err = fmt.Errorf("state of operator %s: %w", st.name, err)
+	}
+	return err
+}
+
+// keyedSteps are the steps of a subtask that have state.
+type keyedSteps []*step
+
+// maintain lets each state do its maintenance.
+func (k keyedSteps) maintain() error {
+	for _, st := range k {
+		if err := st.state.Tidy(); err != nil {
+			return st.stateError(err)
+		}
+	}
+	return nil
+}
+
+// warmUp lets one state load a little into its cache, and reports whether more is to come.
+func (k keyedSteps) warmUp() (more bool, err error) {
+	for _, st := range k {
+		if more, err = st.state.Refill(); more || err != nil {
+			return more, st.stateError(err)
+		}
+	}
+	return false, nil
+}
+
+// full reports whether a state has reached its dirty limit and needs a barrier.
+func (k keyedSteps) full() bool {
+	return slices.ContainsFunc(k, func(st *step) bool { return st.state.Full() })
+}
+
+// filling reports whether a state has reached its soft limit.
+func (k keyedSteps) filling() bool {
+	return slices.ContainsFunc(k, func(st *step) bool { return st.state.Filling() })
+}
