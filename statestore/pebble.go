@@ -38,6 +38,14 @@ const (
 	aboutTables = 1
 )
 
+// Pebble's formats are pinned. Pebble upgrades a database to the configured version when it opens
+// it, so following pebble.FormatNewest would let a library upgrade write checkpoints that the
+// previous release cannot read. Raising either constant requires a new handle format.
+const (
+	pebbleMajorVersion = pebble.FormatValueSeparation // 24
+	sstableFormat      = sstable.TableFormatPebblev7  // of the SSTables that Weir writes itself
+)
+
 func appendPrefix(b []byte, table uint32, group record.KeyGroup) []byte {
 	return binary.BigEndian.AppendUint16(binary.BigEndian.AppendUint32(b, table+1), uint16(group))
 }
@@ -126,7 +134,7 @@ func openDatabase(dir string, o Options, readOnly bool, fail func(error)) (*data
 		if err != nil {
 			return err
 		}
-		d.db, d.write = db, options.MakeWriterOptions(0, db.TableFormat())
+		d.db, d.write = db, options.MakeWriterOptions(0, sstableFormat)
 		return d.putOn(left)
 	})
 	if err != nil {
@@ -147,7 +155,7 @@ func (d *database) settings(shared *Shared, messages logger) *pebble.Options {
 		Cache:              shared.blocks,
 		FileCache:          shared.tables,
 		DisableWAL:         true,
-		FormatMajorVersion: pebble.FormatNewest,
+		FormatMajorVersion: pebbleMajorVersion,
 		// Each layer is spread over all keys, and so is a compaction of it: the price is that of the level below, for many or few.
 		L0CompactionThreshold: compactedLayers,
 		L0StopWritesThreshold: math.MaxInt32, // nothing is written, and layers come at their own pace
