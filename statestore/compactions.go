@@ -1,14 +1,12 @@
 package statestore
 
 import (
-	"errors"
 	"slices"
 	"sync"
 	"sync/atomic"
 	"time"
 
 	"github.com/cockroachdb/pebble/v2"
-	"github.com/cockroachdb/pebble/v2/vfs"
 )
 
 // compactions decides when a database compacts: one thing at a time, when it has a turn, and nothing while the store is being opened or its
@@ -185,22 +183,4 @@ func (t *turns) giveBack() {
 		c.poke()
 	}
 	t.mu.waiting = nil
-}
-
-// errClosing ends a compaction whose result nobody will need.
-var errClosing = errors.New("the state database is being closed")
-
-// abandoned is a table that a compaction writes. Once the database is being closed, writing fails: Close would wait for the end otherwise.
-// Files of values must not fail so: Pebble 2.1.7 panics where the end of one cannot be written.
-type abandoned struct {
-	vfs.File
-	closing *atomic.Bool
-}
-
-// Write implements vfs.File.
-func (f abandoned) Write(b []byte) (int, error) {
-	if f.closing.Load() {
-		return 0, errClosing
-	}
-	return f.File.Write(b)
 }

@@ -3,15 +3,16 @@ package statestore
 import (
 	"bufio"
 	"context"
-	"encoding/binary"
 	"errors"
 	"os"
 
 	"github.com/weirstream/weir/record"
+	"github.com/weirstream/weir/statestore/internal/layout"
+	"github.com/weirstream/weir/statestore/internal/snapfile"
 )
 
 // DumpFormat is the version of the files that DumpFile writes, and of the blocks of a savepoint.
-const DumpFormat = dumpVersion
+const DumpFormat = snapfile.Version
 
 // fileBuffer is the memory of a DumpFile, beside a block.
 const fileBuffer = 64 << 10
@@ -20,9 +21,8 @@ const fileBuffer = 64 << 10
 type DumpFile struct {
 	file   *os.File
 	buffer *bufio.Writer
-	dump   dumpWriter
+	dump   snapfile.Writer
 	block  int
-	table  string
 	groups []bool
 }
 
@@ -34,31 +34,20 @@ func CreateDump(path string, groups, block int) (*DumpFile, error) {
 		return nil, err
 	}
 	d := &DumpFile{file: f, buffer: bufio.NewWriterSize(f, fileBuffer), block: block, groups: make([]bool, groups)}
-	return d, d.dump.start(d.buffer, groups)
+	return d, d.dump.Start(d.buffer, groups)
 }
 
 // Add appends an entry. Entries of one table and key group that follow each other take the least room.
 func (d *DumpFile) Add(e Entry) error {
-	w := &d.dump
-	if len(w.block) > 0 && (d.table != e.Table || w.group != e.Group || len(w.block) >= d.block) {
-		if err := w.flush(); err != nil {
-			return err
-		}
+	if err := d.dump.Append(snapfile.Entry{Table: e.Table, Group: e.Group, Key: e.Key, Value: e.Value}, d.block); err != nil {
+		return err
 	}
-	if len(w.block) == 0 {
-		w.head(e.Table, e.Group)
-		d.table, w.group = e.Table, e.Group
-	}
-	w.block = binary.AppendUvarint(w.block, uint64(len(e.Key)))
-	w.block = binary.AppendUvarint(w.block, uint64(len(e.Value))+1)
-	w.block = append(append(w.block, e.Key...), e.Value...)
-	w.entries++
 	d.groups[e.Group] = true
 	return nil
 }
 
 // Entries is the number of entries added.
-func (d *DumpFile) Entries() int64 { return int64(d.dump.entries) } //nolint:gosec // a count
+func (d *DumpFile) Entries() int64 { return int64(d.dump.Entries()) } //nolint:gosec // a count
 
 // Groups are the key groups that have entries.
 func (d *DumpFile) Groups() []record.KeyGroup {
@@ -73,7 +62,7 @@ func (d *DumpFile) Groups() []record.KeyGroup {
 
 // Close ends the file. Its content is not durable by that: an upload makes it so.
 func (d *DumpFile) Close() error {
-	err := d.dump.finish()
+	err := d.dump.Finish()
 	if err == nil {
 		err = d.buffer.Flush()
 	}
@@ -82,21 +71,21 @@ func (d *DumpFile) Close() error {
 
 // ReadDump calls visit for each entry of a file that DumpFile has written for a job with so many key groups.
 func ReadDump(ctx context.Context, path string, groups int, visit func(Entry) error) error {
-	return readFile(path, groups, func(e stored) error {
-		if e.deleted {
-			return ErrCorrupt
+	return snapfile.ReadFile(path, groups, func(e snapfile.Entry) error {
+		if e.Deleted {
+			return layout.ErrCorrupt
 		}
 		if err := ctx.Err(); err != nil {
 			return err
 		}
-		return visit(Entry{Table: e.table, Group: e.group, Key: e.key, Value: e.value})
+		return visit(Entry{Table: e.Table, Group: e.Group, Key: e.Key, Value: e.Value})
 	})
 }
 
 // Handle describes a dump of an operator, once it is in the checkpoint store, as state that a subtask can restore.
 func (d *DumpFile) Handle(operator string, subtask int, file string, blob record.Blob) record.StateHandle {
 	return record.StateHandle{
-		Subtask: subtask, Operator: operator, Backend: string(FS), Format: dumpVersion, KeyGroups: d.Groups(),
+		Subtask: subtask, Operator: operator, Backend: string(FS), Format: snapfile.Version, KeyGroups: d.Groups(),
 		Blobs: []record.Blob{blob}, Paths: []string{file},
 	}
 }

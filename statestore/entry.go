@@ -27,9 +27,6 @@ const (
 	smallUnits                   = 1<<unitBits - 1
 )
 
-// maxEntry bounds the key and value of one entry: they come from Kafka records and stay far below.
-const maxEntry = 1 << 30
-
 // isSmall says whether a small header will do for a key and a value of so many bytes.
 func isSmall(key, value int) bool { return key <= smallKey && smallHeader+key+value <= smallUnits*unit }
 

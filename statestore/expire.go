@@ -1,6 +1,6 @@
 package statestore
 
-import "encoding/binary"
+import "github.com/weirstream/weir/statestore/internal/layout"
 
 // State that is kept for a time only has a number in front of each value, eight bytes, big endian: when the entry was last used, by whatever
 // clock the operator has. Expire tells the table up to which number entries are as good as deleted. Nothing is looked for at that moment:
@@ -29,22 +29,7 @@ func (e entry) expiredBefore(before int64) bool {
 	if before == 0 || e.tombstone() {
 		return false
 	}
-	return stampedBefore(e.value(), before)
-}
-
-// stampSize is the size of the number.
-const stampSize = 8
-
-// stampIn is the number as it lies in front of a value, nil where there is none.
-func stampIn(value []byte) []byte {
-	if len(value) < stampSize {
-		return nil
-	}
-	return value[:stampSize]
-}
-
-func stampedBefore(value []byte, before int64) bool {
-	return len(value) >= stampSize && int64(binary.BigEndian.Uint64(value)) < before //nolint:gosec // written as an int64
+	return layout.StampedBefore(e.value(), before)
 }
 
 // sweepShard builds the next shard of a table anew that may have expired entries, and says whether there was one.

@@ -6,6 +6,7 @@ import (
 	"github.com/cockroachdb/pebble/v2/vfs"
 
 	"github.com/weirstream/weir/record"
+	"github.com/weirstream/weir/statestore/internal/statedir"
 )
 
 // WithFS puts a file system under Pebble.
@@ -59,10 +60,10 @@ func (t *Table) Fetch(records []record.Record, group func(*record.Record) record
 }
 
 // Identity is what a list of digests knows a file by.
-func Identity(info fs.FileInfo) string { return identity(info) }
+func Identity(info fs.FileInfo) string { return statedir.FileIdentity(info) }
 
 // Boot names the present start of the machine in a list of digests.
-func Boot() string { return boot() }
+func Boot() string { return statedir.BootID() }
 
 // Entries is the bytes that the entries of all tables take, with those that were replaced.
 func (s *Store) Entries() (bytes int) {

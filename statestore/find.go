@@ -8,6 +8,8 @@ import (
 	"slices"
 
 	"github.com/weirstream/weir/record"
+	"github.com/weirstream/weir/statestore/internal/layout"
+	"github.com/weirstream/weir/statestore/internal/snapfile"
 )
 
 // Find looks up one key in a table of a stored operator, without restoring anything: it reads the changes of the subtask that has the key
@@ -42,13 +44,13 @@ type finder struct {
 }
 
 func (f *finder) handle(h record.StateHandle) error {
-	if err := check(h); err != nil {
+	if err := layout.CheckHandle(h); err != nil {
 		return err
 	}
 	if h.Backend == string(Memory) {
 		return f.dump(io.NopCloser(bytes.NewReader(h.Inline)))
 	}
-	base, deltas := split(h)
+	base, deltas := layout.SplitHandle(h)
 	if h.Backend == string(FS) {
 		base, deltas = deltas, base
 	}
@@ -64,7 +66,7 @@ func (f *finder) handle(h record.StateHandle) error {
 			return err
 		}
 	}
-	for _, d := range databasesOf(base) {
+	for _, d := range layout.DatabasesOf(base) {
 		if !f.known && slices.Contains(d.KeyGroups, f.group) {
 			return f.database(d)
 		}
@@ -74,28 +76,28 @@ func (f *finder) handle(h record.StateHandle) error {
 
 // dump looks through a dump, in which the last entry of a key counts.
 func (f *finder) dump(in io.ReadCloser) error {
-	s, err := scanDump(in, f.options.Groups)
+	s, err := snapfile.NewScanner(in, f.options.Groups)
 	if err != nil {
 		return err
 	}
 	for err == nil {
 		var table string
 		var group record.KeyGroup
-		if table, group, err = s.next(); err != nil || table == "" {
+		if table, group, err = s.Next(); err != nil || table == "" {
 			break
 		}
 		if group != f.group || table != f.table {
-			err = s.skip()
+			err = s.Skip()
 		} else {
-			err = s.visit(func(e stored) error {
-				if bytes.Equal(e.key, f.key) {
-					f.settle(e.value, !e.deleted)
+			err = s.Visit(func(e snapfile.Entry) error {
+				if bytes.Equal(e.Key, f.key) {
+					f.settle(e.Value, !e.Deleted)
 				}
 				return f.ctx.Err()
 			})
 		}
 	}
-	return errors.Join(err, s.close())
+	return errors.Join(err, s.Close())
 }
 
 func (f *finder) settle(value []byte, found bool) {

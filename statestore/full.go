@@ -1,16 +1,16 @@
 package statestore
 
 import (
-	"bufio"
 	"bytes"
 	"context"
 	"errors"
 	"fmt"
 	"io"
-	"os"
 	"path/filepath"
 
 	"github.com/weirstream/weir/record"
+	"github.com/weirstream/weir/statestore/internal/diskio"
+	"github.com/weirstream/weir/statestore/internal/snapfile"
 )
 
 // ErrInlineLimit means that the state outgrew what the Memory back end may put into a manifest.
@@ -29,7 +29,7 @@ func (b inline) persist(_ context.Context, s *Snapshot, _ Uploader) (record.Stat
 	if err := s.dumpAll(&out, b.groups); err != nil {
 		return record.StateHandle{}, err
 	}
-	return record.StateHandle{Format: dumpVersion, Inline: out.Bytes()}, nil
+	return record.StateHandle{Format: snapfile.Version, Inline: out.Bytes()}, nil
 }
 
 func (inline) committed(record.CheckpointID) error { return nil }
@@ -59,8 +59,8 @@ func (d *dumps) persist(ctx context.Context, s *Snapshot, up Uploader) (record.S
 	name := fmt.Sprintf("%08d.dump", s.n)
 	path := filepath.Join(d.dir, name)
 	if d.pending != path {
-		if err := writeFile(path, func(w io.Writer) error { return s.dumpAll(until{ctx, w}, d.groups) }); err != nil {
-			return record.StateHandle{}, errors.Join(err, remove(path))
+		if err := diskio.WriteFile(path, func(w io.Writer) error { return s.dumpAll(diskio.WithContext(ctx, w), d.groups) }); err != nil {
+			return record.StateHandle{}, errors.Join(err, diskio.Remove(path))
 		}
 		d.pending = path
 	}
@@ -69,7 +69,7 @@ func (d *dumps) persist(ctx context.Context, s *Snapshot, up Uploader) (record.S
 		return record.StateHandle{}, err
 	}
 	d.pending = ""
-	return record.StateHandle{Format: dumpVersion, Blobs: []record.Blob{blob}, Paths: []string{name}}, remove(path)
+	return record.StateHandle{Format: snapfile.Version, Blobs: []record.Blob{blob}, Paths: []string{name}}, diskio.Remove(path)
 }
 
 func (*dumps) committed(record.CheckpointID) error { return nil }
@@ -77,39 +77,5 @@ func (*dumps) close() error                        { return nil }
 
 // dumpAll writes all of the snapshot.
 func (s *Snapshot) dumpAll(w io.Writer, groups int) error {
-	return new(dumpWriter).dump(w, groups, s.parts, (*dumpWriter).write)
-}
-
-// until writes as long as ctx lasts: what takes long must end with the attempt.
-type until struct {
-	ctx context.Context //nolint:containedctx // for one call
-	io.Writer
-}
-
-// Write implements io.Writer.
-func (u until) Write(p []byte) (int, error) {
-	if err := u.ctx.Err(); err != nil {
-		return 0, err
-	}
-	return u.Writer.Write(p)
-}
-
-func writeFile(path string, write func(io.Writer) error) error {
-	f, err := os.Create(path)
-	if err != nil {
-		return err
-	}
-	out := bufio.NewWriterSize(f, 256<<10)
-	err = write(out)
-	if err == nil {
-		err = out.Flush()
-	}
-	return errors.Join(err, f.Close())
-}
-
-func remove(path string) error {
-	if err := os.Remove(path); !errors.Is(err, os.ErrNotExist) {
-		return err
-	}
-	return nil
+	return writeParts(new(snapfile.Writer), w, groups, s.parts, writeAll)
 }

@@ -14,6 +14,7 @@ import (
 	"github.com/cockroachdb/pebble/v2/vfs"
 
 	"github.com/weirstream/weir/record"
+	"github.com/weirstream/weir/statestore/internal/layout"
 )
 
 // Files reads the files of a checkpoint where they lie. What is read is checked by the files' own checksums.
@@ -60,7 +61,7 @@ func openInPlace(ctx context.Context, base record.StateHandle, o Options, files 
 		return nil, err
 	}
 	for i, file := range base.Paths {
-		if immutable(file) {
+		if layout.Immutable(file) {
 			f.mu.tables[file] = base.Blobs[i]
 		} else if err := f.bring(filepath.Join(inPlaceDir, file), base.Blobs[i]); err != nil {
 			return nil, err
@@ -80,7 +81,7 @@ func inPlaceError(err error) error {
 	if errors.As(err, &store) {
 		return store.error
 	}
-	return damaged(err)
+	return layout.AsCorrupt(err)
 }
 
 // storeError is an error of Files on its way through Pebble.
@@ -100,7 +101,7 @@ func (f *inPlace) bring(path string, blob record.Blob) (err error) {
 		return err
 	}
 	_, err = io.CopyN(to, from, blob.Size)
-	return errors.Join(short(err), to.Close())
+	return errors.Join(layout.AsTruncated(err), to.Close())
 }
 
 // List implements vfs.FS.

@@ -8,6 +8,8 @@ import (
 	"sync/atomic"
 
 	"github.com/cockroachdb/pebble/v2/vfs"
+
+	"github.com/weirstream/weir/statestore/internal/layout"
 )
 
 // Backend says where keyed state lies and how it is snapshot.
@@ -16,11 +18,11 @@ type Backend string
 // The back ends.
 const (
 	// Pebble keeps hot keys in memory over a Pebble database; checkpoints are incremental.
-	Pebble Backend = "pebble"
+	Pebble Backend = layout.BackendPebble
 	// Memory keeps all in memory; a snapshot travels inside the manifest and is limited to InlineLimit.
-	Memory Backend = "memory"
+	Memory Backend = layout.BackendMemory
 	// FS keeps all in memory; a snapshot is a full dump in one file.
-	FS Backend = "fs"
+	FS Backend = layout.BackendFS
 )
 
 // InlineLimit bounds the snapshot of one subtask with the Memory back end, in bytes.
@@ -130,4 +132,9 @@ func (o Options) Validate() error {
 		fault(len(name) > 128 || !uploadName.MatchString(name), "%s %q: must be 1 to 128 letters, digits, dots, dashes or underscores", what, name)
 	}
 	return errors.Join(faults...)
+}
+
+// logger returns Log with the attributes that name the store.
+func (o Options) logger() *slog.Logger {
+	return o.Log.With("operator", o.Operator, "subtask", o.Subtask)
 }

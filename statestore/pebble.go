@@ -8,16 +8,16 @@ import (
 	"io"
 	"log/slog"
 	"math"
-	"path/filepath"
 	"sync/atomic"
-	"syscall"
 
 	"github.com/cockroachdb/pebble/v2"
 	"github.com/cockroachdb/pebble/v2/bloom"
 	"github.com/cockroachdb/pebble/v2/sstable"
-	"github.com/cockroachdb/pebble/v2/vfs"
 
 	"github.com/weirstream/weir/record"
+	"github.com/weirstream/weir/statestore/internal/diskio"
+	"github.com/weirstream/weir/statestore/internal/layout"
+	"github.com/weirstream/weir/statestore/internal/statedir"
 	"github.com/weirstream/weir/statestore/multiget"
 )
 
@@ -27,12 +27,6 @@ import (
 // operators.
 const (
 	pebbleFormat = 2 // of the database
-	chainFormat  = 2 // of a handle: a database and deltas
-	// layeredFormat is the same with layers between.
-	layeredFormat = 3
-	// severalFormat is one of several databases, each with layers or without, and deltas.
-	severalFormat = 4
-	prefixSize    = 6
 
 	aboutFormat = 0
 	aboutTables = 1
@@ -45,10 +39,6 @@ const (
 	pebbleMajorVersion = pebble.FormatValueSeparation // 24
 	sstableFormat      = sstable.TableFormatPebblev7  // of the SSTables that Weir writes itself
 )
-
-func appendPrefix(b []byte, table uint32, group record.KeyGroup) []byte {
-	return binary.BigEndian.AppendUint16(binary.BigEndian.AppendUint32(b, table+1), uint16(group))
-}
 
 func aboutKey(group uint16) []byte {
 	return binary.BigEndian.AppendUint16(binary.BigEndian.AppendUint32(nil, 0), group)
@@ -82,7 +72,7 @@ type database struct {
 	ingested string
 	layers   map[string]string
 	// groups are those that it answers for. Others may have entries in it that are of no use, until it is trimmed.
-	groups  groupSet
+	groups  layout.GroupSet
 	trimmed bool
 	// compactions says when it compacts; closing ends what is going on.
 	compactions *compactions
@@ -112,7 +102,10 @@ func openDatabase(dir string, o Options, readOnly bool, fail func(error)) (*data
 	messages := logger{o.Log.With("operator", o.Operator, "subtask", o.Subtask), fail}
 	options := d.settings(shared, messages)
 	var failed atomic.Pointer[error]
-	options.FS = &guardedFS{o.fs, func(err error) { failed.CompareAndSwap(nil, &err); fail(err) }, o.opening, d.closing}
+	options.FS = &diskio.GuardedFS{
+		FS: o.fs, Opening: o.opening, Closing: d.closing,
+		Fail: func(err error) { failed.CompareAndSwap(nil, &err); fail(err) },
+	}
 	options.EventListener = d.listener(messages, o.Dir)
 	left, err := layersIn(o.fs, dir)
 	if err != nil {
@@ -200,7 +193,7 @@ func orderly(failed, call func() error) (err error) {
 }
 
 func (d *database) get(table uint32, group record.KeyGroup, key []byte) ([]byte, bool, error) {
-	d.key = append(appendPrefix(d.key[:0], table, group), key...)
+	d.key = append(layout.AppendPrefix(d.key[:0], table, group), key...)
 	d.values.inUse.RLock()
 	defer d.values.inUse.RUnlock()
 	var held io.Closer // the entry, until the value is copied
@@ -223,22 +216,22 @@ func (d *database) get(table uint32, group record.KeyGroup, key []byte) ([]byte,
 func (d *database) about(groups int) ([]string, error) {
 	value, closer, err := d.db.Get(aboutKey(aboutFormat))
 	if err != nil {
-		return nil, fmt.Errorf("state database without a format: %w", damaged(err))
+		return nil, fmt.Errorf("state database without a format: %w", layout.AsCorrupt(err))
 	}
 	defer closer.Close()
 	if len(value) < 4 || binary.BigEndian.Uint32(value) != pebbleFormat {
-		return nil, fmt.Errorf("state database: %w", ErrFormat)
+		return nil, fmt.Errorf("state database: %w", layout.ErrFormat)
 	}
 	if len(value) != 8 {
-		return nil, fmt.Errorf("state database: bad format record: %w", ErrCorrupt)
+		return nil, fmt.Errorf("state database: bad format record: %w", layout.ErrCorrupt)
 	}
 	if stored := binary.BigEndian.Uint32(value[4:]); stored != uint32(groups) {
-		return nil, groupsDiffer(int64(stored), groups)
+		return nil, layout.KeyGroupMismatch(int64(stored), groups)
 	}
 	var names []string
 	err = d.scan(aboutKey(aboutTables), aboutKey(aboutTables+1), func(key, value []byte) error {
-		if len(key) != prefixSize+4 || binary.BigEndian.Uint32(key[prefixSize:]) != uint32(len(names)) {
-			return fmt.Errorf("state database: table numbers have gaps: %w", ErrCorrupt)
+		if len(key) != layout.PrefixSize+4 || binary.BigEndian.Uint32(key[layout.PrefixSize:]) != uint32(len(names)) {
+			return fmt.Errorf("state database: table numbers have gaps: %w", layout.ErrCorrupt)
 		}
 		names = append(names, string(value))
 		return nil
@@ -279,22 +272,14 @@ func (d *database) scanFrom(table uint32, group record.KeyGroup, from []byte, f 
 	d.values.inUse.RLock()
 	defer d.values.inUse.RUnlock()
 	var buffer, value []byte
-	return d.scan(append(appendPrefix(nil, table, group), from...), upperBound(table, group), func(key, entry []byte) (err error) {
+	return d.scan(append(layout.AppendPrefix(nil, table, group), from...), layout.UpperBound(table, group), func(key, entry []byte) (err error) {
 		var found bool
 		buffer, value, found, err = d.values.get(buffer[:0], key, func() ([]byte, error) { return entry, nil })
 		if !found {
 			return err
 		}
-		return f(key[prefixSize:], value)
+		return f(key[layout.PrefixSize:], value)
 	})
-}
-
-// upperBound is the first key after those of a key group.
-func upperBound(table uint32, group record.KeyGroup) []byte {
-	if group == math.MaxUint16 {
-		return appendPrefix(nil, table+1, 0)
-	}
-	return appendPrefix(nil, table, group+1)
 }
 
 func (d *database) close() error {
@@ -320,7 +305,7 @@ func (l logger) Errorf(format string, args ...any) {
 
 // damaged says that a file of the store in dir is not as it was written. No file there is trusted any more then.
 func (l logger) damaged(dir, path string, details error) {
-	doubt(dir, details)
+	statedir.MarkSuspect(dir, details)
 	l.Fatalf("%s is damaged: %v", path, details)
 }
 
@@ -328,89 +313,4 @@ func (l logger) Fatalf(format string, args ...any) {
 	err := fmt.Errorf("%w: "+format, append([]any{ErrBroken}, args...)...)
 	l.log.Error("the state database is unusable", "cause", err)
 	l.fail(err)
-}
-
-// guardedFS notices failed fsyncs. It is used by pointer: Pebble compares file systems.
-type guardedFS struct {
-	vfs.FS
-	fail func(error)
-	// opening says, while it is set, that nothing needs to be durable; see Options.
-	opening *atomic.Bool
-	// closing ends the writing of tables; nil where nothing does.
-	closing *atomic.Bool
-}
-
-func (g *guardedFS) guard(f vfs.File, err error) (vfs.File, error) {
-	if err != nil {
-		return nil, err
-	}
-	return guardedFile{File: f, fail: g.fail, opening: g.opening}, nil
-}
-
-func (g *guardedFS) Create(name string, c vfs.DiskWriteCategory) (vfs.File, error) {
-	f, err := g.FS.Create(name, c)
-	ext := filepath.Ext(name)
-	table := ext == ".sst" || ext == layerSuffix || ext == valuesSuffix
-	if err == nil && !isSet(g.opening) {
-		f = &eager{File: f}
-	}
-	if err == nil && table && g.closing != nil {
-		f = abandoned{f, g.closing}
-	}
-	if f, err = g.guard(f, err); err == nil && table {
-		f = newBuffered(f) // outside: a write that fails when the file is to be synced is no failed fsync
-	}
-	return f, err
-}
-
-func (g *guardedFS) OpenReadWrite(name string, c vfs.DiskWriteCategory, o ...vfs.OpenOption) (vfs.File, error) {
-	return g.guard(g.FS.OpenReadWrite(name, c, o...))
-}
-
-func (g *guardedFS) ReuseForWrite(from, to string, c vfs.DiskWriteCategory) (vfs.File, error) {
-	return g.guard(g.FS.ReuseForWrite(from, to, c))
-}
-
-func (g *guardedFS) OpenDir(name string) (vfs.File, error) {
-	f, err := g.FS.OpenDir(name)
-	if err != nil {
-		return nil, err
-	}
-	return guardedFile{File: f, fail: g.fail, opening: g.opening, folder: true}, nil
-}
-
-type guardedFile struct {
-	vfs.File
-	fail    func(error)
-	opening *atomic.Bool
-	folder  bool
-}
-
-// sync syncs, where that is of use.
-func (f guardedFile) sync(call func() error) error {
-	if f.opening != nil && f.opening.Load() {
-		return nil
-	}
-	return f.check(call())
-}
-
-// check marks the store as failed when an fsync fails: the kernel may have dropped the pages, and the next fsync would
-// succeed. A file on a full disk is no such case: it is thrown away, and trying again writes another.
-func (f guardedFile) check(err error) error {
-	if full := vfs.IsNoSpaceError(err) || errors.Is(err, syscall.EDQUOT); err != nil && (f.folder || !full) {
-		err = fmt.Errorf("%w: %w", ErrSync, err)
-		f.fail(err)
-	}
-	return err
-}
-
-func (f guardedFile) Sync() error     { return f.sync(f.File.Sync) }
-func (f guardedFile) SyncData() error { return f.sync(f.File.SyncData) }
-
-func (f guardedFile) SyncTo(length int64) (full bool, err error) {
-	err = f.sync(func() (err error) {
-		full, err = f.File.SyncTo(length)
-		return err
-	})
-	return full, err
 }

@@ -10,6 +10,10 @@ import (
 
 	"github.com/weirstream/weir/internal/planted"
 	"github.com/weirstream/weir/record"
+	"github.com/weirstream/weir/statestore/internal/diskio"
+	"github.com/weirstream/weir/statestore/internal/layout"
+	"github.com/weirstream/weir/statestore/internal/snapfile"
+	"github.com/weirstream/weir/statestore/internal/statedir"
 )
 
 // A checkpoint with Pebble is a chain: the files of a Pebble checkpoint, the base, and a delta for each checkpoint since
@@ -21,26 +25,6 @@ type chain struct {
 	dir   string // where the local copy lies
 	files []string
 	blobs []record.Blob
-}
-
-const deltaSuffix = ".delta"
-
-func deltaFile(n record.CheckpointID) string { return fmt.Sprintf("%08d%s", n, deltaSuffix) }
-
-func isDelta(file string) bool { return filepath.Ext(file) == deltaSuffix }
-
-// split returns the base, with its layers, and the deltas of a handle as handles of their own.
-func split(h record.StateHandle) (base, deltas record.StateHandle) {
-	base, deltas = h, h
-	base.Paths, base.Blobs, deltas.Paths, deltas.Blobs = nil, nil, nil, nil
-	for i, file := range h.Paths {
-		to := &base
-		if isDelta(file) {
-			to = &deltas
-		}
-		to.Paths, to.Blobs = append(to.Paths, file), append(to.Blobs, h.Blobs[i])
-	}
-	return base, deltas
 }
 
 // persist stores what the snapshot was frozen for: a new base, one delta for all before, or what has changed.
@@ -69,13 +53,13 @@ func (t *tier) persist(ctx context.Context, s *Snapshot, up Uploader) (record.St
 	if err != nil {
 		return record.StateHandle{}, err
 	}
-	format := chainFormat
-	if slices.ContainsFunc(t.chain.files, isLayer) {
-		format = layeredFormat
+	format := layout.FormatChain
+	if slices.ContainsFunc(t.chain.files, layout.IsIngested) {
+		format = layout.FormatIngested
 	}
 	h := record.StateHandle{Format: format, Paths: slices.Clone(t.chain.files), Blobs: slices.Clone(t.chain.blobs)}
 	if len(t.databases) > 1 {
-		h.Format, h.Databases = severalFormat, t.owners()
+		h.Format, h.Databases = layout.FormatMultiDB, t.owners()
 	}
 	return h, nil
 }
@@ -86,11 +70,11 @@ func (t *tier) extend(ctx context.Context, s *Snapshot, up Uploader) error {
 	if !s.changed() {
 		return nil
 	}
-	file := deltaFile(s.n)
+	file := layout.DeltaFile(s.n)
 	path := filepath.Join(t.chain.dir, file)
 	if !s.written {
-		if err := t.writeDelta(path, s, (*dumpWriter).writeChanges); err != nil {
-			return errors.Join(fmt.Errorf("writing changes: %w", err), remove(path))
+		if err := t.writeDelta(path, s, writeChanges); err != nil {
+			return errors.Join(fmt.Errorf("writing changes: %w", err), diskio.Remove(path))
 		}
 	}
 	blob, err := up.Upload(ctx, t.prefix+file, path)
@@ -98,7 +82,7 @@ func (t *tier) extend(ctx context.Context, s *Snapshot, up Uploader) error {
 		return err
 	}
 	t.chain.files, t.chain.blobs = append(t.chain.files, file), append(t.chain.blobs, blob)
-	listDigests(t.chain.dir, []string{file}, []record.Blob{blob})
+	statedir.ListDigests(t.chain.dir, []string{file}, []record.Blob{blob})
 	t.beginMerge(s, up)
 	return nil
 }
@@ -108,7 +92,7 @@ func (s *Snapshot) changed() bool {
 	return slices.ContainsFunc(s.parts, func(p part) bool { return len(p.refs) > 0 })
 }
 
-func (t *tier) writeDelta(path string, s *Snapshot, write func(*dumpWriter, part) error) error {
+func (t *tier) writeDelta(path string, s *Snapshot, write func(*snapfile.Writer, part) error) error {
 	if err := errors.Join(t.room(), os.MkdirAll(t.chain.dir, 0o755)); err != nil {
 		return err
 	}
@@ -117,7 +101,7 @@ func (t *tier) writeDelta(path string, s *Snapshot, write func(*dumpWriter, part
 		return err
 	}
 	t.out.Reset(f)
-	err = t.delta.dump(t.out, t.options.Groups, s.parts, write)
+	err = writeParts(&t.delta, t.out, t.options.Groups, s.parts, write)
 	if err == nil {
 		err = t.out.Flush()
 	}

@@ -3,15 +3,14 @@ package statestore
 import (
 	"context"
 	"errors"
-	"io/fs"
 	"path"
 	"path/filepath"
 	"slices"
-	"strconv"
 
 	"github.com/cockroachdb/pebble/v2"
 
 	"github.com/weirstream/weir/record"
+	"github.com/weirstream/weir/statestore/internal/layout"
 )
 
 // A store begins with one database. When the number of subtasks changes, the new ones go on with the databases of those before that had
@@ -31,7 +30,7 @@ func (all databases) at(g record.KeyGroup) *database {
 
 func (all databases) indexOf(g record.KeyGroup) (int, *database) {
 	for i, d := range all[1:] {
-		if d.groups.has(g) {
+		if d.groups.Has(g) {
 			return i + 1, d
 		}
 	}
@@ -89,7 +88,7 @@ func (all databases) valueFiles() map[string]bool {
 	files := map[string]bool{}
 	for i, d := range all {
 		for _, file := range d.values.list() {
-			files[path.Join(folderOf(i), file)] = true
+			files[path.Join(layout.DatabaseDir(i), file)] = true
 		}
 	}
 	return files
@@ -98,7 +97,7 @@ func (all databases) valueFiles() map[string]bool {
 // checkpoint takes a Pebble checkpoint of each into a folder: of the first into the folder itself.
 func (all databases) checkpoint(dir string) error {
 	for i, d := range all {
-		to := filepath.Join(dir, folderOf(i))
+		to := filepath.Join(dir, layout.DatabaseDir(i))
 		if err := d.db.Checkpoint(to); err != nil {
 			return err
 		}
@@ -117,56 +116,11 @@ func (all databases) close() error {
 	return err
 }
 
-// folderOf is where the files of a database are, in a local copy and in the paths of a handle.
-func folderOf(database int) string {
-	if database == 0 {
-		return ""
-	}
-	return strconv.Itoa(database)
-}
-
-// databasesOf returns the databases of a base as handles of their own, with their key groups and with the files under Pebble's names.
-func databasesOf(base record.StateHandle) []record.StateHandle {
-	if len(base.Blobs) == 0 {
-		return nil
-	}
-	if len(base.Databases) == 0 {
-		base.KeyGroups = slices.Clone(base.KeyGroups)
-		return []record.StateHandle{base}
-	}
-	list := make([]record.StateHandle, len(base.Databases))
-	for i := range list {
-		d := base
-		d.KeyGroups = slices.DeleteFunc(slices.Clone(base.Databases[i]), func(g record.KeyGroup) bool { return !slices.Contains(base.KeyGroups, g) })
-		d.Databases, d.Paths, d.Blobs = nil, nil, nil
-		for n, file := range base.Paths {
-			if folder, name := path.Split(file); path.Clean(folder) == path.Join(".", folderOf(i)) {
-				d.Paths, d.Blobs = append(d.Paths, name), append(d.Blobs, base.Blobs[n])
-			}
-		}
-		list[i] = d
-	}
-	return list
-}
-
-// filesBelow lists the files of a folder and of those in it, with forward slashes.
-func filesBelow(dir string) (files []string, err error) {
-	err = filepath.WalkDir(dir, func(at string, e fs.DirEntry, err error) error {
-		if err != nil || e.IsDir() {
-			return err
-		}
-		file, err := filepath.Rel(dir, at)
-		files = append(files, filepath.ToSlash(file))
-		return err
-	})
-	return files, err
-}
-
 // owners are the key groups of each.
 func (all databases) owners() [][]record.KeyGroup {
 	groups := make([][]record.KeyGroup, len(all))
 	for i, d := range all {
-		groups[i] = d.groups.list()
+		groups[i] = d.groups.List()
 	}
 	return groups
 }
@@ -178,7 +132,7 @@ func (t *tier) trim(ctx context.Context, d *database, s *Store) error {
 		return nil
 	}
 	err := orderly(s.Err, func() error {
-		_, err := d.trim(ctx, t.options.Groups, d.groups.has)
+		_, err := d.trim(ctx, t.options.Groups, d.groups.Has)
 		return err
 	})
 	d.trimmed = err == nil
@@ -198,7 +152,7 @@ func (d *database) trim(ctx context.Context, groups int, wanted func(record.KeyG
 				from++
 				continue
 			}
-			span := pebble.KeyRange{Start: appendPrefix(nil, table, record.KeyGroup(from)), End: upperBound(table, record.KeyGroup(to-1))}
+			span := pebble.KeyRange{Start: layout.AppendPrefix(nil, table, record.KeyGroup(from)), End: layout.UpperBound(table, record.KeyGroup(to-1))}
 			found, err := d.cut(ctx, span)
 			if err != nil {
 				return some, err

@@ -9,6 +9,8 @@ import (
 	"github.com/cockroachdb/pebble/v2/sstable"
 
 	"github.com/weirstream/weir/record"
+	"github.com/weirstream/weir/statestore/internal/diskio"
+	"github.com/weirstream/weir/statestore/internal/layout"
 )
 
 // What lies in the database untouched comes into no snapshot. So each layer and each base goes on where the last one stopped, and deletes what has
@@ -53,7 +55,7 @@ func (t *tier) forgetExpired(ctx context.Context, s *Snapshot, path func(databas
 	}
 	if err != nil {
 		for i := range f.tables {
-			err = errors.Join(err, remove(path(i)))
+			err = errors.Join(err, diskio.Remove(path(i)))
 		}
 		return nil, fmt.Errorf("deleting what has expired: %w", err)
 	}
@@ -65,7 +67,7 @@ const minForget = 1 << 20
 // group goes through a key group of a table, and returns how many bytes of state that was.
 func (f *forgetting) group(ctx context.Context, table uint32, group record.KeyGroup) (seen int64, err error) {
 	i, d := f.indexOf(group)
-	err = d.scan(appendPrefix(nil, table, group), upperBound(table, group), func(key, entry []byte) error {
+	err = d.scan(layout.AppendPrefix(nil, table, group), layout.UpperBound(table, group), func(key, entry []byte) error {
 		expired, size, err := d.values.expired(key, entry, f.snap.expired[table])
 		seen += int64(len(key)+len(entry)) + size
 		if err != nil || !expired {

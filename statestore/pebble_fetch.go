@@ -5,6 +5,7 @@ import (
 	"slices"
 	"sync"
 
+	"github.com/weirstream/weir/statestore/internal/layout"
 	"github.com/weirstream/weir/statestore/multiget"
 )
 
@@ -24,7 +25,7 @@ func (l *lookUp) begin(table uint32, keys []wanted) {
 	l.keys, l.names, l.places = l.keys[:0], l.names[:0], slices.Grow(l.places[:0], len(keys))[:len(keys)]
 	for i := range keys {
 		at := len(l.names)
-		l.names = append(appendPrefix(l.names, table, keys[i].group), keys[i].key...)
+		l.names = append(layout.AppendPrefix(l.names, table, keys[i].group), keys[i].key...)
 		l.keys = append(l.keys, multiget.Key{Bytes: l.names[at:], ID: i})
 	}
 }
@@ -70,12 +71,12 @@ type tableFiles struct{ beside *valueFiles }
 // Open implements multiget.Files.
 func (t tableFiles) Open(name string) (multiget.File, int64, error) {
 	v := t.beside
-	f := &lazyFile{fs: v.fs, path: v.fs.PathJoin(v.dir, name), open: v.open}
-	info, err := v.fs.Stat(f.path)
+	path := v.fs.PathJoin(v.dir, name)
+	info, err := v.fs.Stat(path)
 	if err != nil {
 		return nil, 0, err
 	}
-	return f, info.Size(), nil
+	return v.open.File(v.fs, path), info.Size(), nil
 }
 
 // Damaged implements multiget.Files.

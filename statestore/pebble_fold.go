@@ -6,20 +6,25 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
+
+	"github.com/weirstream/weir/statestore/internal/diskio"
+	"github.com/weirstream/weir/statestore/internal/layout"
+	"github.com/weirstream/weir/statestore/internal/snapfile"
+	"github.com/weirstream/weir/statestore/internal/statedir"
 )
 
 // fold stores all that the database does not have as one delta, which takes the place of all deltas before. The chain gets a
 // folder of its own with that, so that the folder with those can go. Trying again goes on where it failed.
 func (t *tier) fold(ctx context.Context, s *Snapshot, up Uploader) error {
-	base := t.chain.without(isDelta, localCopy(t.options.Dir, s.n))
-	file := mergedFile(s.n)
+	base := t.chain.without(layout.IsDelta, statedir.LocalCopy(t.options.Dir, s.n))
+	file := layout.MergedFile(s.n)
 	path := filepath.Join(base.dir, file)
 	if !s.written {
 		if err := t.beginFolder(base); err != nil {
 			return fmt.Errorf("beginning a folder of deltas: %w", err)
 		}
 		if err := t.writeDelta(path, s, unabsorbedSince(s.store.absorbed.Load())); err != nil {
-			return errors.Join(fmt.Errorf("writing changes: %w", err), remove(path))
+			return errors.Join(fmt.Errorf("writing changes: %w", err), diskio.Remove(path))
 		}
 	}
 	blob, err := up.Upload(ctx, t.prefix+file, path)
@@ -75,14 +80,14 @@ func (t *tier) beginFolder(c chain) error {
 
 // unabsorbedSince returns what writes of a part the entries that are newer than the generation, in the order in which they lie in
 // memory.
-func unabsorbedSince(absorbed uint32) func(*dumpWriter, part) error {
-	return func(d *dumpWriter, p part) (err error) {
-		if err := d.begin(p.table, p.group); err != nil {
+func unabsorbedSince(absorbed uint32) func(*snapfile.Writer, part) error {
+	return func(d *snapfile.Writer, p part) (err error) {
+		if err := d.Begin(p.table.name, p.group); err != nil {
 			return err
 		}
 		p.walk(func(_ uint32, e entry) {
 			if err == nil && e.generation() > absorbed {
-				err = d.add(e)
+				err = d.Add(e.key(), e.value(), e.tombstone())
 			}
 		})
 		return err

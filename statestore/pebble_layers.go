@@ -17,13 +17,14 @@ import (
 	"github.com/cockroachdb/pebble/v2/vfs"
 
 	"github.com/weirstream/weir/record"
+	"github.com/weirstream/weir/statestore/internal/diskio"
+	"github.com/weirstream/weir/statestore/internal/layout"
+	"github.com/weirstream/weir/statestore/internal/statedir"
 )
 
 // What does not fit into memory has to go to the database at each checkpoint, or soon after. A layer is both that and the checkpoint's part of
 // the chain: a sorted table, written once, which the database ingests and the checkpoint store keeps. So neither Pebble's compactions nor a
 // base cost the store anything; a restore has the database ingest the layers again, which reads none of them.
-
-const layerSuffix, largeSuffix = ".layer", "-large"
 
 // maxLayers bounds the layers between two bases: each is a file to open in a restore, and named in every manifest.
 const maxLayers = 256
@@ -59,11 +60,9 @@ type layer struct {
 
 // file is its name in the chain.
 func (l layer) file(n record.CheckpointID) string {
-	kind := [...]string{"-deleted", largeSuffix, ""}[l.kind]
-	return path.Join(folderOf(l.database), fmt.Sprintf("%08d%s%s", n, kind, layerSuffix))
+	kind := [...]string{"-deleted", layout.SeparatedInfix, ""}[l.kind]
+	return path.Join(layout.DatabaseDir(l.database), fmt.Sprintf("%08d%s%s", n, kind, layout.IngestedSuffix))
 }
-
-func isLayer(file string) bool { return filepath.Ext(file) == layerSuffix }
 
 // layer stores all that the databases do not have as layers, in place of the deltas before, and has them ingest those. Trying again goes
 // on where it failed.
@@ -88,7 +87,7 @@ func (t *tier) layer(ctx context.Context, s *Snapshot, up Uploader) error {
 			return err
 		}
 		if l.table != "" {
-			t.learn(path.Join(folderOf(l.database), l.table), blob)
+			t.learn(path.Join(layout.DatabaseDir(l.database), l.table), blob)
 		}
 		next.files, next.blobs = append(next.files, file), append(next.blobs, blob)
 	}
@@ -124,7 +123,7 @@ func (t *tier) goOn(next chain, kept int) {
 	case kept < len(t.chain.files): // a base has just begun the folder for the same checkpoint, so no other one needs what that leaves out
 		t.chain.prune(func(file string) bool { return !slices.Contains(next.files, file) })
 	}
-	listDigests(next.dir, next.files[kept:], next.blobs[kept:])
+	statedir.ListDigests(next.dir, next.files[kept:], next.blobs[kept:])
 	t.chain = next
 }
 
@@ -145,15 +144,15 @@ func (t *tier) writeLayers(ctx context.Context, s *Snapshot) (err error) {
 	}()
 	s.base, s.layers = t.chain, nil
 	values := t.valueFiles()
-	needless := func(file string) bool { return isDelta(file) || isValues(file) && !values[file] }
+	needless := func(file string) bool { return layout.IsDelta(file) || layout.IsBlob(file) && !values[file] }
 	if slices.ContainsFunc(s.base.files, needless) {
-		s.base = s.base.without(needless, localCopy(t.options.Dir, s.n))
+		s.base = s.base.without(needless, statedir.LocalCopy(t.options.Dir, s.n))
 	}
 	if err := t.beginFolder(s.base); err != nil {
 		return err
 	}
 	for i, d := range t.databases {
-		if err := os.MkdirAll(filepath.Join(s.base.dir, folderOf(i)), 0o755); err != nil {
+		if err := os.MkdirAll(filepath.Join(s.base.dir, layout.DatabaseDir(i)), 0o755); err != nil {
 			return err
 		}
 		if err := t.trim(ctx, d, s.store); err != nil {
@@ -185,7 +184,7 @@ func (t *tier) takeBack(dir string, last []uint64) error {
 		written := d.values.sorted(func(_, _ *valueFile) int { return 0 })
 		written = slices.DeleteFunc(written, func(f *valueFile) bool { return f.number <= last[i] })
 		for _, f := range written {
-			err = errors.Join(err, remove(filepath.Join(dir, folderOf(i), valuesFile(f.number))))
+			err = errors.Join(err, diskio.Remove(filepath.Join(dir, layout.DatabaseDir(i), valuesFile(f.number))))
 		}
 		err = errors.Join(err, d.values.drop(written))
 	}
@@ -216,7 +215,7 @@ func (t *tier) writeChanges(database int, s *Snapshot, parts []part) error {
 	w := newEntryWriter(d.values, t.creator(s), func(kind layerKind) (*sstable.Writer, error) { return t.beginTable(path(kind), d, s, 0) })
 	w.survivors, w.apart = kept, d.apart
 	if err := w.writeAll(s, parts); err != nil {
-		return errors.Join(err, remove(path(largeLayer)), remove(path(mixedLayer)))
+		return errors.Join(err, diskio.Remove(path(largeLayer)), diskio.Remove(path(mixedLayer)))
 	}
 	if w.tables[largeLayer] != nil {
 		s.layers = append(s.layers, layer{database: database, kind: largeLayer, values: w.values.written, moves: w.moves})
@@ -309,9 +308,9 @@ func (t *tier) priceBase(ctx context.Context, s *Snapshot, up Uploader) error {
 // layers is how many layers of checkpoints after the given one a chain has, and the size of those that do not have large values.
 func (c chain) layers(after record.CheckpointID) (count int, size int64) {
 	for i, file := range c.files {
-		if isLayer(file) && checkpointOf(file) > after {
+		if layout.IsIngested(file) && layout.CheckpointOf(file) > after {
 			count++
-			if !strings.HasSuffix(file, largeSuffix+layerSuffix) {
+			if !strings.HasSuffix(file, layout.SeparatedInfix+layout.IngestedSuffix) {
 				size += c.blobs[i].Size
 			}
 		}
@@ -324,12 +323,12 @@ func (t *tier) unknown() (size int64, err error) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	for i := range t.databases {
-		files, err := os.ReadDir(t.dir(folderOf(i)))
+		files, err := os.ReadDir(t.dir(layout.DatabaseDir(i)))
 		if err != nil {
 			return 0, err
 		}
 		for _, f := range files {
-			if _, known := t.mu.known[path.Join(folderOf(i), f.Name())]; known {
+			if _, known := t.mu.known[path.Join(layout.DatabaseDir(i), f.Name())]; known {
 				continue
 			}
 			info, err := f.Info()
@@ -359,7 +358,7 @@ func layersIn(files vfs.FS, dir string) (layers []string, err error) {
 		return nil, err
 	}
 	for _, name := range names {
-		if isLayer(name) {
+		if layout.IsIngested(name) {
 			layers = append(layers, filepath.Join(dir, name))
 		}
 	}
@@ -368,7 +367,9 @@ func layersIn(files vfs.FS, dir string) (layers []string, err error) {
 
 // putOn has the database ingest the layers that it was restored with, oldest first: along a chain the numbers of checkpoints only grow.
 func (d *database) putOn(layers []string) error {
-	slices.SortFunc(layers, func(a, b string) int { return cmp.Or(cmp.Compare(checkpointOf(a), checkpointOf(b)), cmp.Compare(a, b)) })
+	slices.SortFunc(layers, func(a, b string) int {
+		return cmp.Or(cmp.Compare(layout.CheckpointOf(a), layout.CheckpointOf(b)), cmp.Compare(a, b))
+	})
 	for _, layer := range layers {
 		if err := d.db.Ingest(context.Background(), []string{layer}); err != nil {
 			return fmt.Errorf("ingesting %s: %w", filepath.Base(layer), err)
@@ -378,7 +379,7 @@ func (d *database) putOn(layers []string) error {
 	return nil
 }
 
-// tableOf is the name under which the database has a file of its checkpoint.
+// TableOf is the name under which the database has a file of its checkpoint.
 func (d *database) tableOf(file string) string {
 	if table, ok := d.layers[file]; ok {
 		return table

@@ -4,7 +4,6 @@ import (
 	"bufio"
 	"context"
 	"errors"
-	"fmt"
 	"os"
 	"path/filepath"
 	"slices"
@@ -12,6 +11,10 @@ import (
 
 	"github.com/weirstream/weir/internal/durable"
 	"github.com/weirstream/weir/record"
+	"github.com/weirstream/weir/statestore/internal/diskio"
+	"github.com/weirstream/weir/statestore/internal/layout"
+	"github.com/weirstream/weir/statestore/internal/snapfile"
+	"github.com/weirstream/weir/statestore/internal/statedir"
 )
 
 // A fold writes all that memory has and the database has not, and its checkpoint waits for that. So while the deltas have less than it would write, they are
@@ -24,13 +27,10 @@ type merge struct {
 	behind
 }
 
-const mergedSuffix = "-merged" + deltaSuffix
-
-// mergedFile is the name of what was several deltas, the last of them that of checkpoint n.
-func mergedFile(n record.CheckpointID) string { return fmt.Sprintf("%08d%s", n, mergedSuffix) }
-
 // single says whether a file is the delta of one checkpoint.
-func single(file string) bool { return isDelta(file) && !strings.HasSuffix(file, mergedSuffix) }
+func single(file string) bool {
+	return layout.IsDelta(file) && !strings.HasSuffix(file, layout.MergedSuffix)
+}
 
 // singles are the deltas of single checkpoints alone.
 func (c chain) singles() chain {
@@ -44,7 +44,7 @@ func (t *tier) beginMerge(s *Snapshot, up Uploader) {
 	if n := len(deltas.files); t.merge != nil || n <= maxDeltas || n%maxDeltas != 1 {
 		return
 	}
-	file := mergedFile(s.n)
+	file := layout.MergedFile(s.n)
 	m := &merge{path: filepath.Join(t.chain.dir, file), deltas: deltas.files}
 	t.merge = m
 	m.begin(func(ctx context.Context) (chain, error) {
@@ -65,15 +65,15 @@ func (t *tier) mergeInto(path string, s *Store, deltas chain) error {
 		return err
 	}
 	out := bufio.NewWriterSize(f, 64<<10)
-	var merged dumpWriter
-	err = merged.start(out, t.options.Groups)
+	var merged snapfile.Writer
+	err = merged.Start(out, t.options.Groups)
 	for _, file := range deltas.files {
 		if err == nil {
 			err = copyDump(&merged, filepath.Join(deltas.dir, file), t.options.Groups)
 		}
 	}
 	if err == nil {
-		err = merged.finish()
+		err = merged.Finish()
 	}
 	if err == nil {
 		err = out.Flush()
@@ -81,12 +81,12 @@ func (t *tier) mergeInto(path string, s *Store, deltas chain) error {
 	return errors.Join(err, f.Close())
 }
 
-func copyDump(to *dumpWriter, path string, groups int) error {
+func copyDump(to *snapfile.Writer, path string, groups int) error {
 	f, err := os.Open(path)
 	if err != nil {
 		return err
 	}
-	return errors.Join(to.copyBlocks(f, groups), f.Close())
+	return errors.Join(to.CopyBlocks(f, groups), f.Close())
 }
 
 // takeMerged puts a merged file in the place of its deltas, once it is stored. A snapshot that has another use for them ends the merge, and one that is tried
@@ -111,12 +111,12 @@ func (t *tier) takeMerged(ctx context.Context, s *Snapshot) error {
 	}
 	if m.err != nil {
 		t.options.Log.Warn("deltas could not be merged; it is tried again later", "operator", t.options.Operator, "subtask", t.options.Subtask, "error", m.err)
-		if errors.Is(m.err, ErrCorrupt) || errors.Is(m.err, os.ErrNotExist) {
+		if errors.Is(m.err, layout.ErrCorrupt) || errors.Is(m.err, os.ErrNotExist) {
 			s.store.complete.Store(false) // the next snapshot is a fold, which reads none of them
 		}
 		return t.giveUpMerge()
 	}
-	return t.replace(m, localCopy(t.options.Dir, s.n))
+	return t.replace(m, statedir.LocalCopy(t.options.Dir, s.n))
 }
 
 // replace goes on with a merged file, in another folder: that with the deltas is a local copy until a checkpoint without them is committed.
@@ -149,5 +149,5 @@ func (t *tier) giveUpMerge() error {
 		t.mu.discarded = append(t.mu.discarded, m.chain.blobs...)
 		t.mu.Unlock()
 	}
-	return remove(m.path)
+	return diskio.Remove(m.path)
 }

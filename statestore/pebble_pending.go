@@ -6,6 +6,8 @@ import (
 	"path"
 	"path/filepath"
 	"slices"
+
+	"github.com/weirstream/weir/statestore/internal/diskio"
 )
 
 // A database that takes up each layer at once merges again and again: of a large state every layer has keys all over, and merging a few of them costs as
@@ -92,7 +94,7 @@ func (t *tier) catchUp(ctx context.Context, d *database, s *Snapshot) error {
 			t.learn(path.Join(path.Dir(layer.file), d.ingested), t.chain.blobs[i])
 		}
 		d.pending = d.pending[1:]
-		if err := remove(layer.path); err != nil {
+		if err := diskio.Remove(layer.path); err != nil {
 			return err
 		}
 	}

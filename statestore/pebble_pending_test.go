@@ -20,6 +20,7 @@ import (
 	"github.com/cockroachdb/pebble/v2/vfs/errorfs"
 
 	"github.com/weirstream/weir/record"
+	"github.com/weirstream/weir/statestore/internal/layout"
 )
 
 // forgetful is a checkpoint store from which nothing is ever read.
@@ -144,7 +145,7 @@ func TestLookUpsWhileLayersAreTakenUp(t *testing.T) {
 	var armed atomic.Bool
 	var takingUp sync.WaitGroup
 	fs := errorfs.Wrap(vfs.Default, errorfs.InjectorFunc(func(op errorfs.Op) error {
-		if op.Kind != errorfs.OpFileReadAt || !isValues(op.Path) || !armed.CompareAndSwap(true, false) {
+		if op.Kind != errorfs.OpFileReadAt || !layout.IsBlob(op.Path) || !armed.CompareAndSwap(true, false) {
 			return nil
 		}
 		var done atomic.Bool
@@ -246,10 +247,10 @@ func TestStampsSurvive(t *testing.T) {
 	if err := w.takeUpAll(); err != nil {
 		t.Fatal(err)
 	}
-	err := w.database().scan(appendPrefix(nil, w.table.id, 0), upperBound(w.table.id, 0), func(key, entry []byte) error {
+	err := w.database().scan(layout.AppendPrefix(nil, w.table.id, 0), layout.UpperBound(w.table.id, 0), func(key, entry []byte) error {
 		r, _ := referenceIn(entry)
 		if r.file <= first || len(r.stamp) == 0 {
-			t.Errorf("%s lies in file %d and has the stamp %x, want a file after %d and a stamp", key[prefixSize:], r.file, r.stamp, first)
+			t.Errorf("%s lies in file %d and has the stamp %x, want a file after %d and a stamp", key[layout.PrefixSize:], r.file, r.stamp, first)
 		}
 		return nil
 	})
@@ -324,7 +325,7 @@ func TestABaseBesideLayersThatWait(t *testing.T) {
 func TestAFailedTryLeavesNoValues(t *testing.T) {
 	var armed atomic.Bool
 	w := newWaiting(t, errorfs.Wrap(vfs.Default, errorfs.InjectorFunc(func(op errorfs.Op) error {
-		if op.Kind == errorfs.OpLink && isValues(op.Path) && armed.CompareAndSwap(true, false) {
+		if op.Kind == errorfs.OpLink && layout.IsBlob(op.Path) && armed.CompareAndSwap(true, false) {
 			return syscall.ENOSPC
 		}
 		return nil

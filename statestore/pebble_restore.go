@@ -9,23 +9,26 @@ import (
 	"path"
 	"path/filepath"
 	"slices"
-	"syscall"
 
 	"github.com/weirstream/weir/internal/durable"
 	"github.com/weirstream/weir/record"
+	"github.com/weirstream/weir/statestore/internal/diskio"
+	"github.com/weirstream/weir/statestore/internal/layout"
+	"github.com/weirstream/weir/statestore/internal/snapfile"
+	"github.com/weirstream/weir/statestore/internal/statedir"
 )
 
 // heir is a store that opens the Pebble back end on what a checkpoint has of it.
 type heir struct {
 	*Store
 	tier  *tier
-	files *files
+	files *statedir.Downloader
 	// from are the handles whose databases the store goes on with.
 	from []record.StateHandle
 	// left are those to be read entry by entry: of other back ends, and what does not fit beside the rest.
 	left []record.StateHandle
 	// sourced are the key groups whose state is in the databases.
-	sourced groupSet
+	sourced layout.GroupSet
 	// stale says that a database had entries from before other stores had their key groups. They are gone from it, and not from the files of the chain.
 	stale bool
 	// deltas is what was read of them.
@@ -34,7 +37,7 @@ type heir struct {
 
 // openTier opens the Pebble back end. It goes on with the databases of the checkpoint, whoever has written them, and reads the deltas. Where
 // that is one chain of which all key groups are ours, as after a restart, the chain goes on too.
-func (s *Store) openTier(ctx context.Context, restore []record.StateHandle, files *files, prefix string) error {
+func (s *Store) openTier(ctx context.Context, restore []record.StateHandle, files *statedir.Downloader, prefix string) error {
 	t := newTier(s.options, prefix)
 	s.backend, s.cold = t, t
 	t.chain.dir = filepath.Join(s.options.Dir, "restored")
@@ -99,15 +102,15 @@ func sizeOf(h record.StateHandle) (size int64) {
 
 // inherit opens the databases of a handle that have key groups of ours, or leaves the handle for later.
 func (h *heir) inherit(ctx context.Context, handle record.StateHandle) error {
-	if err := check(handle); err != nil {
+	if err := layout.CheckHandle(handle); err != nil {
 		return err
 	}
 	if handle.Backend != string(Pebble) {
 		h.left = append(h.left, handle)
 		return nil
 	}
-	base, _ := split(handle)
-	ours := databasesOf(base)
+	base, _ := layout.SplitHandle(handle)
+	ours := layout.DatabasesOf(base)
 	for i := range ours {
 		ours[i].KeyGroups = slices.DeleteFunc(ours[i].KeyGroups, func(g record.KeyGroup) bool { return !h.owned(g) })
 	}
@@ -136,9 +139,9 @@ func (h *heir) inherit(ctx context.Context, handle record.StateHandle) error {
 
 // adopt opens a database on the files of another. It says whether its tables have the numbers that those of the store have so far.
 func (h *heir) adopt(ctx context.Context, from record.StateHandle) (fits bool, err error) {
-	folder := folderOf(len(h.tier.databases))
+	folder := layout.DatabaseDir(len(h.tier.databases))
 	copies, dir := filepath.Join(h.tier.chain.dir, folder), h.tier.dir(folder)
-	if err := h.files.bring(ctx, from, copies); err != nil {
+	if err := h.files.Download(ctx, from, copies); err != nil {
 		return false, err
 	}
 	if err := os.MkdirAll(dir, 0o755); err != nil {
@@ -148,13 +151,13 @@ func (h *heir) adopt(ctx context.Context, from record.StateHandle) (fits bool, e
 		if filepath.Ext(file) == ".log" {
 			continue // it is empty; Pebble would replay it, and write the manifest again and again where the disk fails just then
 		}
-		if err := duplicate(filepath.Join(copies, file), filepath.Join(dir, file)); err != nil {
+		if err := diskio.LinkOrCopy(filepath.Join(copies, file), filepath.Join(dir, file)); err != nil {
 			return false, err
 		}
 	}
 	d, err := h.tier.open(folder, h.fail)
 	if err != nil {
-		return false, damaged(err)
+		return false, layout.AsCorrupt(err)
 	}
 	names, err := d.about(h.options.Groups)
 	if err != nil {
@@ -188,7 +191,7 @@ func (t *tier) open(folder string, fail func(error)) (*database, error) {
 func (h *heir) giveBack(from int) error {
 	var err error
 	for i, d := range h.tier.databases[from:] {
-		folder := folderOf(from + i)
+		folder := layout.DatabaseDir(from + i)
 		err = errors.Join(err, d.close(), os.RemoveAll(h.tier.dir(folder)), removeDatabase(filepath.Join(h.tier.chain.dir, folder)))
 	}
 	h.tier.databases = h.tier.databases[:from]
@@ -210,14 +213,14 @@ func removeDatabase(dir string) error {
 func (h *heir) know(number int, from record.StateHandle) {
 	t, d := h.tier, h.tier.databases[number]
 	for i, file := range from.Paths {
-		t.chain.files, t.chain.blobs = append(t.chain.files, path.Join(folderOf(number), file)), append(t.chain.blobs, from.Blobs[i])
-		if immutable(file) {
-			t.learn(path.Join(folderOf(number), d.tableOf(file)), from.Blobs[i])
+		t.chain.files, t.chain.blobs = append(t.chain.files, path.Join(layout.DatabaseDir(number), file)), append(t.chain.blobs, from.Blobs[i])
+		if layout.Immutable(file) {
+			t.learn(path.Join(layout.DatabaseDir(number), d.tableOf(file)), from.Blobs[i])
 		}
 	}
 	for _, group := range from.KeyGroups {
-		d.groups.add(int(group), h.options.Groups)
-		h.sourced.add(int(group), h.options.Groups)
+		d.groups.Add(int(group), h.options.Groups)
+		h.sourced.Add(int(group), h.options.Groups)
 	}
 }
 
@@ -232,12 +235,12 @@ func (h *heir) home(ctx context.Context) error {
 	}
 	first := h.tier.databases[0]
 	for g := range h.options.Groups {
-		if h.owned(record.KeyGroup(g)) && !h.sourced.has(record.KeyGroup(g)) {
-			first.groups.add(g, h.options.Groups)
+		if h.owned(record.KeyGroup(g)) && !h.sourced.Has(record.KeyGroup(g)) {
+			first.groups.Add(g, h.options.Groups)
 		}
 	}
 	// What it may have of these is from before another store had them.
-	stale := func(g record.KeyGroup) bool { return first.groups.has(g) && !h.sourced.has(g) }
+	stale := func(g record.KeyGroup) bool { return first.groups.Has(g) && !h.sourced.Has(g) }
 	err := orderly(h.Err, func() (err error) {
 		h.stale, err = first.trim(ctx, h.options.Groups, func(g record.KeyGroup) bool { return !stale(g) })
 		return err
@@ -246,7 +249,7 @@ func (h *heir) home(ctx context.Context) error {
 		return err
 	}
 	for _, table := range h.tables {
-		for _, group := range h.sourced.list() {
+		for _, group := range h.sourced.List() {
 			sh, err := table.newShard(group)
 			if err != nil {
 				return err
@@ -260,9 +263,9 @@ func (h *heir) home(ctx context.Context) error {
 
 // readDeltas reads those of the handles that the databases are from. In a chain that goes on they keep their place.
 func (h *heir) readDeltas(ctx context.Context, whole bool) error {
-	visit := func(e stored) error { return h.takeOwned(ctx, e) }
+	visit := func(e snapfile.Entry) error { return h.takeOwned(ctx, e) }
 	for i, handle := range h.from {
-		_, deltas := split(handle)
+		_, deltas := layout.SplitHandle(handle)
 		dir := h.tier.chain.dir
 		if !whole {
 			dir = filepath.Join(h.options.Dir, fmt.Sprintf("deltas-%d", i))
@@ -285,12 +288,12 @@ func (h *heir) readDeltas(ctx context.Context, whole bool) error {
 	return nil
 }
 
-func (h *heir) readDeltasOf(ctx context.Context, deltas record.StateHandle, dir string, visit visitor) error {
-	if err := h.files.bring(ctx, deltas, dir); err != nil {
+func (h *heir) readDeltasOf(ctx context.Context, deltas record.StateHandle, dir string, visit snapfile.Visitor) error {
+	if err := h.files.Download(ctx, deltas, dir); err != nil {
 		return err
 	}
 	for i, file := range deltas.Paths {
-		if err := readFile(filepath.Join(dir, file), h.options.Groups, visit); err != nil {
+		if err := snapfile.ReadFile(filepath.Join(dir, file), h.options.Groups, visit); err != nil {
 			return fmt.Errorf("%s: %w", file, err)
 		}
 		h.deltas.bytes += int(deltas.Blobs[i].Size)
@@ -315,7 +318,7 @@ func (h *heir) resume(whole bool) error {
 // uproot gives up the chain, and has the databases take up what memory has. The next snapshot is a base then.
 func (s *Store) uproot(ctx context.Context, t *tier) error {
 	restored := t.chain.dir
-	t.chain = chain{dir: localCopy(s.options.Dir, 0)}
+	t.chain = chain{dir: statedir.LocalCopy(s.options.Dir, 0)}
 	s.since = growth{}
 	s.rooted.Store(false)
 	return errors.Join(s.seal(ctx), os.RemoveAll(restored))
@@ -323,7 +326,7 @@ func (s *Store) uproot(ctx context.Context, t *tier) error {
 
 // settle gives the files of the chain their place, once those of earlier processes are gone.
 func (t *tier) settle() error {
-	place := localCopy(t.options.Dir, 0)
+	place := statedir.LocalCopy(t.options.Dir, 0)
 	if t.chain.dir == place {
 		return nil
 	}
@@ -340,9 +343,9 @@ func (s *Store) ownsAll(groups []record.KeyGroup) bool {
 }
 
 // readDatabases visits the wanted key groups of stored databases, if there are any.
-func readDatabases(ctx context.Context, base record.StateHandle, o Options, files *files, wanted func(record.KeyGroup) bool,
-	visit visitor) error {
-	for _, d := range databasesOf(base) {
+func readDatabases(ctx context.Context, base record.StateHandle, o Options, files *statedir.Downloader, wanted func(record.KeyGroup) bool,
+	visit snapfile.Visitor) error {
+	for _, d := range layout.DatabasesOf(base) {
 		if !slices.ContainsFunc(d.KeyGroups, wanted) {
 			continue
 		}
@@ -353,20 +356,20 @@ func readDatabases(ctx context.Context, base record.StateHandle, o Options, file
 	return nil
 }
 
-func readDatabase(ctx context.Context, h record.StateHandle, o Options, files *files, wanted func(record.KeyGroup) bool,
-	visit visitor) (err error) {
+func readDatabase(ctx context.Context, h record.StateHandle, o Options, files *statedir.Downloader, wanted func(record.KeyGroup) bool,
+	visit snapfile.Visitor) (err error) {
 	dir, err := os.MkdirTemp(o.Dir, "restore-")
 	if err != nil {
 		return err
 	}
 	defer os.RemoveAll(dir)
-	if err := files.bring(ctx, h, dir); err != nil {
+	if err := files.Download(ctx, h, dir); err != nil {
 		return err
 	}
 	var broken error
 	db, err := openDatabase(dir, o, true, func(err error) { broken = err })
 	if err != nil {
-		return damaged(err)
+		return layout.AsCorrupt(err)
 	}
 	defer func() { err = errors.Join(err, db.close(), broken) }()
 	names, err := db.about(o.Groups)
@@ -379,7 +382,7 @@ func readDatabase(ctx context.Context, h record.StateHandle, o Options, files *f
 				continue
 			}
 			err := db.scanGroup(uint32(id), group, func(key, value []byte) error { //nolint:gosec // tables are few
-				return visit(stored{table: name, group: group, key: key, value: value})
+				return visit(snapfile.Entry{Table: name, Group: group, Key: key, Value: value})
 			})
 			if err != nil {
 				return err
@@ -387,14 +390,4 @@ func readDatabase(ctx context.Context, h record.StateHandle, o Options, files *f
 		}
 	}
 	return nil
-}
-
-// damaged says of an error of stored files that they are corrupt, unless it is the operating system that would not have them
-// read just now: too many open files, no memory.
-func damaged(err error) error {
-	var errno syscall.Errno
-	if errors.As(err, &errno) && errno != syscall.ENOENT {
-		return err
-	}
-	return fmt.Errorf("%w: %w", ErrCorrupt, err)
 }

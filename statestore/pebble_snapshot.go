@@ -18,6 +18,10 @@ import (
 	"golang.org/x/sync/errgroup"
 
 	"github.com/weirstream/weir/record"
+	"github.com/weirstream/weir/statestore/internal/diskio"
+	"github.com/weirstream/weir/statestore/internal/layout"
+	"github.com/weirstream/weir/statestore/internal/snapfile"
+	"github.com/weirstream/weir/statestore/internal/statedir"
 )
 
 // uploadsAtOnce bounds the parallel uploads of one snapshot.
@@ -44,7 +48,7 @@ type tier struct {
 	next   *successor // nil where there is none
 	merge  *merge     // the same
 	chain  chain      // what the last checkpoint consists of
-	delta  dumpWriter
+	delta  snapfile.Writer
 	out    *bufio.Writer
 	broom  clockHand // where forgetExpired goes on
 
@@ -59,7 +63,7 @@ type tier struct {
 }
 
 func newTier(o Options, prefix string) *tier {
-	t := &tier{options: o, prefix: prefix, chain: chain{dir: localCopy(o.Dir, 0)}, out: bufio.NewWriterSize(nil, 64<<10)}
+	t := &tier{options: o, prefix: prefix, chain: chain{dir: statedir.LocalCopy(o.Dir, 0)}, out: bufio.NewWriterSize(nil, 64<<10)}
 	if o.Shared == nil {
 		t.private = NewShared(o.CacheBytes/8, 1)
 		t.options.Shared = t.private
@@ -95,7 +99,7 @@ func (t *tier) absorbInto(ctx context.Context, d *database, s *Snapshot) error {
 	path := t.ingestPath()
 	w := newEntryWriter(d.values, t.creator(s), func(layerKind) (*sstable.Writer, error) { return t.beginTable(path, d, s, d.tables) })
 	if err := w.writeAll(s, parts); err != nil {
-		return errors.Join(fmt.Errorf("writing changes: %w", err), remove(path))
+		return errors.Join(fmt.Errorf("writing changes: %w", err), diskio.Remove(path))
 	}
 	return t.ingest(ctx, d, s, path)
 }
@@ -123,14 +127,14 @@ func (t *tier) takeUp(ctx context.Context, d *database, s *Snapshot, path string
 		err = orderly(s.store.Err, func() error { return d.db.Ingest(context.WithoutCancel(ctx), []string{path}) })
 	}
 	if err != nil {
-		return errors.Join(err, remove(path))
+		return errors.Join(err, diskio.Remove(path))
 	}
 	return nil
 }
 
 // create begins a file of the store. A failed fsync of it makes the store unusable.
 func (t *tier) create(s *Store, path string) (vfs.File, error) {
-	return (&guardedFS{FS: t.options.fs, fail: s.fail, opening: t.options.opening}).Create(path, vfs.WriteCategoryUnspecified)
+	return (&diskio.GuardedFS{FS: t.options.fs, Fail: s.fail, Opening: t.options.opening}).Create(path, vfs.WriteCategoryUnspecified)
 }
 
 func (t *tier) room() error {
@@ -195,7 +199,7 @@ func (t *tier) rebase(ctx context.Context, s *Snapshot, up Uploader) error {
 			return err
 		}
 	}
-	dir := localCopy(t.options.Dir, s.n)
+	dir := statedir.LocalCopy(t.options.Dir, s.n)
 	if t.ready != dir {
 		if err := errors.Join(t.room(), os.RemoveAll(dir)); err != nil {
 			return err
@@ -213,7 +217,7 @@ func (t *tier) rebase(ctx context.Context, s *Snapshot, up Uploader) error {
 		return err
 	}
 	t.ready, t.chain, t.looked = "", fresh, 0
-	listDigests(dir, fresh.files, fresh.blobs)
+	statedir.ListDigests(dir, fresh.files, fresh.blobs)
 	t.forget(t.knows(), fresh.files)
 	s.store.rooted.Store(true)
 	s.store.complete.Store(true)
@@ -233,7 +237,7 @@ func (t *tier) forgetNow(ctx context.Context, s *Snapshot) error {
 
 // uploadAll stores the files of a Pebble checkpoint, so many at a time.
 func (t *tier) uploadAll(ctx context.Context, dir string, n record.CheckpointID, up Uploader, atOnce int) (chain, error) {
-	files, err := filesBelow(dir)
+	files, err := diskio.FilesBelow(dir)
 	if err != nil {
 		return chain{}, err
 	}
@@ -253,7 +257,7 @@ func (t *tier) uploadAll(ctx context.Context, dir string, n record.CheckpointID,
 // each time.
 func (t *tier) upload(ctx context.Context, up Uploader, n record.CheckpointID, dir, file string) (record.Blob, error) {
 	path := filepath.Join(dir, file)
-	if !immutable(file) {
+	if !layout.Immutable(file) {
 		return up.Upload(ctx, fmt.Sprintf("%s%08d/%s", t.prefix, n, file), path)
 	}
 	t.mu.Lock()
@@ -297,17 +301,8 @@ func (t *tier) forget(known, have []string) {
 	}
 }
 
-// immutable says of a file of a checkpoint that nobody ever writes to it again.
-func immutable(file string) bool {
-	switch filepath.Ext(file) {
-	case ".sst", ".dump", deltaSuffix, layerSuffix, valuesSuffix:
-		return true
-	}
-	return false
-}
-
 // committed drops the local copies that checkpoint n does not build on.
-func (t *tier) committed(n record.CheckpointID) error { return dropCopies(t.options.Dir, n) }
+func (t *tier) committed(n record.CheckpointID) error { return statedir.DropCopies(t.options.Dir, n) }
 
 func (t *tier) close() error {
 	err := errors.Join(t.giveUpSuccessor(), t.giveUpMerge(), t.databases.close())

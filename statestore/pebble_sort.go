@@ -4,6 +4,8 @@ import (
 	"bytes"
 	"encoding/binary"
 	"slices"
+
+	"github.com/weirstream/weir/statestore/internal/layout"
 )
 
 // sorter writes the entries of one part after another that are newer than what the database has, in the order of keys.
@@ -27,11 +29,11 @@ func (s sortable) key(chunks [][]byte) []byte { return entryAt(chunks, s.ref).ke
 func (o *sorter) write(w *entryWriter, p part) error {
 	o.gather(p)
 	o.sort(p.chunks)
-	o.key = appendPrefix(o.key[:0], p.table.id, p.group)
+	o.key = layout.AppendPrefix(o.key[:0], p.table.id, p.group)
 	for _, s := range o.order {
 		e := entryAt(p.chunks, s.ref)
 		key := append(o.key, e.key()...)
-		o.key = key[:prefixSize]
+		o.key = key[:layout.PrefixSize]
 		var err error
 		if e.tombstone() {
 			err = w.remove(key)

@@ -6,12 +6,13 @@ import (
 	"fmt"
 	"io/fs"
 	"os"
-	"path"
 	"path/filepath"
 	"slices"
 
 	"github.com/weirstream/weir/internal/durable"
 	"github.com/weirstream/weir/record"
+	"github.com/weirstream/weir/statestore/internal/layout"
+	"github.com/weirstream/weir/statestore/internal/statedir"
 )
 
 // successor is a base that is stored behind the stream. It may have some GB to upload, for which no checkpoint can wait: its transaction would
@@ -68,13 +69,10 @@ func (b *behind) giveUp() {
 	<-b.done
 }
 
-// successorFolder is where its files are until they are a local copy.
-const successorFolder = "successor"
-
 // beginSuccessor takes a Pebble checkpoint of the databases, which have just taken up a layer, and begins to store it. The uploader is that of
 // the snapshot: it serves the store as long as there is one.
 func (t *tier) beginSuccessor(s *Snapshot, up Uploader) error {
-	next := &successor{after: s.n, dir: filepath.Join(t.options.Dir, successorFolder), known: t.knows()}
+	next := &successor{after: s.n, dir: filepath.Join(t.options.Dir, statedir.NextBaseDir), known: t.knows()}
 	if err := errors.Join(t.room(), os.RemoveAll(next.dir)); err != nil {
 		return err
 	}
@@ -106,7 +104,7 @@ func (t *tier) succeed(ctx context.Context, s *Snapshot) error {
 		t.withoutBase(next.after, next.err)
 		return t.giveUpSuccessor()
 	}
-	return t.install(next, localCopy(t.options.Dir, s.n))
+	return t.install(next, statedir.LocalCopy(t.options.Dir, s.n))
 }
 
 // withoutBase tells why there is no base of a checkpoint's state.
@@ -118,10 +116,10 @@ func (t *tier) withoutBase(n record.CheckpointID, err error) {
 // install puts what the chain has gained since on top of a successor, and makes that the chain. The folder is named after the first checkpoint
 // that needs it. Trying again goes on where it failed.
 func (t *tier) install(next *successor, dir string) error {
-	needless := func(file string) bool { return isValues(file) && !slices.Contains(t.chain.files, file) } // a layer since has taken them over
+	needless := func(file string) bool { return layout.IsBlob(file) && !slices.Contains(t.chain.files, file) } // a layer since has taken them over
 	fresh := next.chain.without(needless, dir)
 	for i, file := range t.chain.files {
-		if isValues(file) && slices.Contains(fresh.files, file) || !isValues(file) && checkpointOf(file) <= next.after {
+		if layout.IsBlob(file) && slices.Contains(fresh.files, file) || !layout.IsBlob(file) && layout.CheckpointOf(file) <= next.after {
 			continue
 		}
 		if err := os.Link(filepath.Join(t.chain.dir, file), filepath.Join(next.dir, file)); err != nil && !errors.Is(err, fs.ErrExist) {
@@ -133,18 +131,10 @@ func (t *tier) install(next *successor, dir string) error {
 		return err
 	}
 	chain{dir: dir, files: next.chain.files}.prune(needless)
-	listDigests(dir, fresh.files, fresh.blobs)
+	statedir.ListDigests(dir, fresh.files, fresh.blobs)
 	t.forget(next.known, next.chain.files)
 	t.chain, t.next, t.looked = fresh, nil, 0
 	return nil
-}
-
-// checkpointOf is the checkpoint of which a chain has a layer or delta; 0 for the files of a base.
-func checkpointOf(file string) (n record.CheckpointID) {
-	if isLayer(file) || isDelta(file) {
-		_, _ = fmt.Sscanf(path.Base(file), "%d", &n) // both are named so
-	}
-	return n
 }
 
 // giveUpSuccessor ends its upload. A later base may have the same files.

@@ -6,6 +6,7 @@ import (
 	"sync/atomic"
 
 	"github.com/weirstream/weir/record"
+	"github.com/weirstream/weir/statestore/internal/layout"
 )
 
 // After a restart places knows nothing. Each look-up asks the database then: a filter in every layer that is not merged yet, and blocks that are read
@@ -63,7 +64,7 @@ func (t *tier) survey(d *database, table uint32, most int64) {
 
 func (s survey) group(group record.KeyGroup) error {
 	batch, seen := make([]located, 0, surveyedAtOnce), 0
-	err := s.scan(appendPrefix(nil, s.table, group), upperBound(s.table, group), func(key, entry []byte) error {
+	err := s.scan(layout.AppendPrefix(nil, s.table, group), layout.UpperBound(s.table, group), func(key, entry []byte) error {
 		if r, ok := referenceIn(entry); ok && r.file > 0 {
 			slot := s.values.places.hash(key)
 			slot.rest |= placeOf(r.at, r.size)

@@ -7,6 +7,7 @@ import (
 	"testing"
 
 	"github.com/weirstream/weir/record"
+	"github.com/weirstream/weir/statestore/internal/layout"
 )
 
 // TestPlacesAreLearnedAgain: after a restart, or whenever they were forgotten, places come to know all keys that lie in files of values, and what has
@@ -33,7 +34,7 @@ func TestPlacesAreLearnedAgain(t *testing.T) {
 		if n < changed {
 			want = w.value(separateFrom)
 		}
-		key := append(appendPrefix(nil, w.table.id, 0), waitingKey(n)...)
+		key := append(layout.AppendPrefix(nil, w.table.id, 0), waitingKey(n)...)
 		_, got, found, err := d.values.get(nil, key, func() ([]byte, error) {
 			t.Errorf("key %d: the database is asked", n)
 			return nil, nil

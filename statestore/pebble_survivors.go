@@ -13,6 +13,9 @@ import (
 	"slices"
 
 	"github.com/cockroachdb/pebble/v2"
+
+	"github.com/weirstream/weir/statestore/internal/diskio"
+	"github.com/weirstream/weir/statestore/internal/layout"
 )
 
 // A file of values is never changed. Less and less of it is in use, because its keys get other values. When the files take too much, the next layer takes
@@ -148,7 +151,7 @@ func (d *database) newValueReader(f *valueFile) (*valueReader, error) {
 		return nil, fmt.Errorf("reading the state database: %w", err)
 	}
 	r := &valueReader{values: d.values, file: f, entries: entries, end: end}
-	r.in = bufio.NewReaderSize(io.NewSectionReader(f, 0, end), tableBuffer)
+	r.in = bufio.NewReaderSize(io.NewSectionReader(f, 0, end), diskio.BufferSize)
 	return r, nil
 }
 
@@ -206,7 +209,7 @@ func (r *valueReader) lookAhead() (n int) {
 func (r *valueReader) stamp() (stamp []byte, err error) {
 	var value []byte
 	r.value, value, err = valueIn(r.value[:0], r.stored, len(r.key))
-	return stampIn(value), r.check(err)
+	return layout.StampIn(value), r.check(err)
 }
 
 // read appends what comes next in the file to stored.

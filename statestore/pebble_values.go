@@ -9,7 +9,6 @@ import (
 	"io"
 	"io/fs"
 	"os"
-	"path/filepath"
 	"slices"
 	"strconv"
 	"strings"
@@ -17,6 +16,9 @@ import (
 
 	"github.com/cockroachdb/pebble/v2/vfs"
 	"github.com/klauspost/compress/s2"
+
+	"github.com/weirstream/weir/statestore/internal/diskio"
+	"github.com/weirstream/weir/statestore/internal/layout"
 )
 
 // Larger values lie beside the database, in files of their own, and the database has only where. They are written once, with the layer that they come
@@ -30,8 +32,6 @@ import (
 // The highest bit of the value's length says that it is compressed, where that is worth it. Each begins at a multiple of valueUnit. The file
 // ends with the places of some of them (valueSamples). When little of a file is in use any more, the next layer takes over what is
 // (pebble_survivors.go).
-
-const valuesSuffix = ".values"
 
 // separateFrom is the size from which on a value lies in such a file. A smaller one costs the compactions less than each look-up in a second file.
 const separateFrom = 256
@@ -81,11 +81,11 @@ func (p *packer) appendValue(b, key, value []byte) []byte {
 	b = append(append(b, make([]byte, valueHeader)...), key...)
 	at := len(b)
 	b, packed := p.pack(b, value)
-	length := uint32(len(b) - at) //nolint:gosec // bounded by maxEntry
+	length := uint32(len(b) - at) //nolint:gosec // bounded by MaxEntry
 	if packed {
 		length |= compressed
 	}
-	binary.LittleEndian.PutUint32(b[begin+4:], uint32(len(key))) //nolint:gosec // bounded by maxEntry
+	binary.LittleEndian.PutUint32(b[begin+4:], uint32(len(key))) //nolint:gosec // bounded by MaxEntry
 	binary.LittleEndian.PutUint32(b[begin+8:], length)
 	binary.LittleEndian.PutUint32(b[begin:], crc32.Checksum(b[begin+4:], castagnoli))
 	return b
@@ -98,7 +98,7 @@ func valueIn(buffer, stored []byte, key int) (grown, value []byte, err error) {
 		return buffer, value, nil
 	}
 	size, err := s2.DecodedLen(value)
-	if err != nil || size > maxEntry {
+	if err != nil || size > layout.MaxEntry {
 		return buffer, nil, errors.Join(err, errChecksum)
 	}
 	at := len(buffer)
@@ -106,8 +106,6 @@ func valueIn(buffer, stored []byte, key int) (grown, value []byte, err error) {
 	_, err = s2.Decode(buffer[at:], value)
 	return buffer, buffer[at:], err
 }
-
-func isValues(file string) bool { return filepath.Ext(file) == valuesSuffix }
 
 // reference says where a value lies.
 type reference struct {
@@ -141,14 +139,14 @@ func referenceIn(entry []byte) (r reference, ok bool) {
 		*field, entry = value, entry[n:]
 	}
 	r.stamp = entry
-	return r, r.file > 0 && (len(entry) == 0 || len(entry) == stampSize)
+	return r, r.file > 0 && (len(entry) == 0 || len(entry) == layout.StampSize)
 }
 
 // valueFiles are those of one database. Any goroutine may read them.
 type valueFiles struct {
 	fs   vfs.FS
 	dir  string
-	open *openFiles
+	open *diskio.FileCache
 	// damaged is told of a value that is not what was written.
 	damaged func(path string, details error)
 	// places has where values lie that the database may not know of yet.
@@ -166,7 +164,7 @@ type valueFiles struct {
 
 // valueFile is one of them.
 type valueFile struct {
-	lazyFile
+	*diskio.LazyFile
 	number  uint64
 	handle  int
 	size    int64
@@ -175,15 +173,15 @@ type valueFile struct {
 }
 
 // openValues finds the files of values in the folder of a database.
-func openValues(files vfs.FS, dir string, groups int, open *openFiles, damaged func(string, error)) (*valueFiles, error) {
+func openValues(files vfs.FS, dir string, groups int, open *diskio.FileCache, damaged func(string, error)) (*valueFiles, error) {
 	v := &valueFiles{fs: files, dir: dir, open: open, damaged: damaged, places: newPlaces(groups), files: map[uint64]*valueFile{}}
 	names, err := files.List(dir)
 	if err != nil && !errors.Is(err, os.ErrNotExist) {
 		return nil, err
 	}
 	for _, name := range names {
-		number, err := strconv.ParseUint(strings.TrimSuffix(name, valuesSuffix), 10, 64)
-		if err != nil || !isValues(name) {
+		number, err := strconv.ParseUint(strings.TrimSuffix(name, layout.BlobSuffix), 10, 64)
+		if err != nil || !layout.IsBlob(name) {
 			continue
 		}
 		v.last = max(v.last, number)
@@ -194,7 +192,7 @@ func openValues(files vfs.FS, dir string, groups int, open *openFiles, damaged f
 	return v, nil
 }
 
-func valuesFile(number uint64) string { return fmt.Sprintf("%08d%s", number, valuesSuffix) }
+func valuesFile(number uint64) string { return fmt.Sprintf("%08d%s", number, layout.BlobSuffix) }
 
 func (v *valueFiles) path(number uint64) string { return v.fs.PathJoin(v.dir, valuesFile(number)) }
 
@@ -206,7 +204,7 @@ func (v *valueFiles) add(number uint64) (*valueFile, error) {
 	}
 	v.inUse.Lock()
 	defer v.inUse.Unlock()
-	f := &valueFile{lazyFile: lazyFile{fs: v.fs, path: v.path(number), open: v.open}, number: number, size: info.Size(), used: 1}
+	f := &valueFile{LazyFile: v.open.File(v.fs, v.path(number)), number: number, size: info.Size(), used: 1}
 	v.files[number] = f
 	for i := 1; i < len(v.handles)-1 && f.handle == 0; i++ { // the last would make a place look like nowhere
 		if v.handles[i] == nil {
@@ -369,10 +367,10 @@ func (v *valueFiles) expired(key, entry []byte, before int64) (expired bool, siz
 		return false, size, err
 	}
 	if len(r.stamp) > 0 {
-		return stampedBefore(r.stamp, before), size, nil
+		return layout.StampedBefore(r.stamp, before), size, nil
 	}
 	_, value, err := v.value(nil, key, r)
-	return stampedBefore(value, before), size, err
+	return layout.StampedBefore(value, before), size, err
 }
 
 // read fills b from a place on.
@@ -389,5 +387,7 @@ func (v *valueFiles) read(f *valueFile, b []byte, at int64) error {
 func (v *valueFiles) damage(r reference, details error) error {
 	path := v.path(r.file)
 	v.damaged(path, details)
-	return fmt.Errorf("value at %d in %s: %w: %w", r.at, path, details, ErrCorrupt)
+	return fmt.Errorf("value at %d in %s: %w: %w", r.at, path, details, layout.ErrCorrupt)
 }
+
+var castagnoli = crc32.MakeTable(crc32.Castagnoli)

@@ -2,12 +2,14 @@ package statestore
 
 import (
 	"bytes"
-	"encoding/binary"
 	"errors"
 	"slices"
 
 	"github.com/cockroachdb/pebble/v2/sstable"
 	"github.com/cockroachdb/pebble/v2/vfs"
+
+	"github.com/weirstream/weir/statestore/internal/diskio"
+	"github.com/weirstream/weir/statestore/internal/layout"
 )
 
 // entryWriter writes entries for a database in the order of their keys: into sorted tables, and larger values into a file beside them.
@@ -36,13 +38,10 @@ func newEntryWriter(files *valueFiles, create func(path string) (vfs.File, error
 	return &entryWriter{begin: begin, values: valueWriter{files: files, create: create}, tallies: map[uint32]*tally{}}
 }
 
-// tableOf is the number of the table of a key as the database has it.
-func tableOf(key []byte) uint32 { return binary.BigEndian.Uint32(key) - 1 }
-
 // table returns the sorted table for a key.
 func (w *entryWriter) table(key []byte) (*sstable.Writer, error) {
 	kind := mixedLayer
-	if w.apart[tableOf(key)] {
+	if w.apart[layout.TableOf(key)] {
 		kind = largeLayer
 	}
 	return w.tableFor(kind)
@@ -60,27 +59,27 @@ func (w *entryWriter) set(key, value []byte) error {
 	if err := w.survive(key); err != nil {
 		return err
 	}
-	count := w.tallies[tableOf(key)]
+	count := w.tallies[layout.TableOf(key)]
 	if count == nil {
 		count = new(tally)
-		w.tallies[tableOf(key)] = count
+		w.tallies[layout.TableOf(key)] = count
 	}
 	count.all++
 	if len(value) >= separateFrom {
 		count.large++
-	} else if !w.apart[tableOf(key)] {
+	} else if !w.apart[layout.TableOf(key)] {
 		w.stored = append(append(w.stored[:0], inlined), value...)
 		return w.add(key, w.stored)
 	}
 	at, err := w.values.write(key, value)
 	if w.stamped(key) {
-		at.stamp = stampIn(value)
+		at.stamp = layout.StampIn(value)
 	}
 	return w.refer(key, at, err)
 }
 
 // stamped says whether the entries of the table of a key expire.
-func (w *entryWriter) stamped(key []byte) bool { return w.expired[tableOf(key)] != 0 }
+func (w *entryWriter) stamped(key []byte) bool { return w.expired[layout.TableOf(key)] != 0 }
 
 func (w *entryWriter) add(key, entry []byte) error {
 	table, err := w.table(key)
@@ -102,7 +101,7 @@ func (w *entryWriter) refer(key []byte, at reference, err error) error {
 
 // move notes the new place of a key.
 func (w *entryWriter) move(key []byte, place uint64) {
-	if w.apart[tableOf(key)] {
+	if w.apart[layout.TableOf(key)] {
 		w.moves = append(w.moves, w.values.files.places.moveOf(key, place))
 	}
 }
@@ -227,7 +226,7 @@ func (w *valueWriter) close(err error) error {
 		w.written, err = w.files.add(w.number)
 	}
 	if err != nil {
-		return errors.Join(err, remove(w.files.path(w.number)))
+		return errors.Join(err, diskio.Remove(w.files.path(w.number)))
 	}
 	return nil
 }

@@ -1,7 +1,6 @@
 package statestore
 
 import (
-	"encoding/binary"
 	"hash/maphash"
 	"math/bits"
 	"sync"
@@ -9,6 +8,7 @@ import (
 
 	"github.com/weirstream/weir/internal/prefetch"
 	"github.com/weirstream/weir/record"
+	"github.com/weirstream/weir/statestore/internal/layout"
 	"github.com/weirstream/weir/statestore/multiget"
 )
 
@@ -51,19 +51,14 @@ type move struct {
 	slot  placed
 }
 
-// groupOf is the key group of a key as the database has it.
-func groupOf(key []byte) record.KeyGroup {
-	return record.KeyGroup(binary.BigEndian.Uint16(key[prefixSize-2:]))
-}
-
 // possible says whether there can be such a key: one that was read without its checksum may be anything.
 func (p *places) possible(key []byte) bool {
-	return len(key) >= prefixSize && int(groupOf(key)) < len(p.shards)
+	return len(key) >= layout.PrefixSize && int(layout.GroupOf(key)) < len(p.shards)
 }
 
 // moveOf notes a place for a key, without its file.
 func (p *places) moveOf(key []byte, place uint64) move {
-	m := move{group: groupOf(key), slot: p.hash(key)}
+	m := move{group: layout.GroupOf(key), slot: p.hash(key)}
 	m.slot.rest |= place
 	return m
 }
@@ -94,7 +89,7 @@ func sizeOfClass(class uint64) uint64 { return (4 + class%4) << (class / 4) * va
 
 // find returns where a key lies: a place with the file in it, nowhere, or 0 where that is not known.
 func (p *places) find(key []byte) uint64 {
-	s, wanted := &p.shards[groupOf(key)], p.hash(key)
+	s, wanted := &p.shards[layout.GroupOf(key)], p.hash(key)
 	s.Lock()
 	defer s.Unlock()
 	if s.used == 0 {
@@ -131,10 +126,10 @@ func (s *placeShard) warm(hash uint64) {
 // warm does that for keys which are to be looked up next.
 func (p *places) warm(keys [][]byte) {
 	for len(keys) > 0 {
-		group := groupOf(keys[0])
+		group := layout.GroupOf(keys[0])
 		s := &p.shards[group]
 		s.Lock()
-		for ; len(keys) > 0 && groupOf(keys[0]) == group; keys = keys[1:] {
+		for ; len(keys) > 0 && layout.GroupOf(keys[0]) == group; keys = keys[1:] {
 			s.warm(maphash.Bytes(p.seeds[0], keys[0]))
 		}
 		s.Unlock()
@@ -144,8 +139,8 @@ func (p *places) warm(keys [][]byte) {
 // findAll copies the slot of each key, which is a free one where the key is not known. The waits for memory overlap among those of one key group in a row.
 func (p *places) findAll(keys []multiget.Key, slots []placed) {
 	for len(keys) > 0 {
-		group, n := groupOf(keys[0].Bytes), 1
-		for n < min(len(keys), warmAhead) && groupOf(keys[n].Bytes) == group {
+		group, n := layout.GroupOf(keys[0].Bytes), 1
+		for n < min(len(keys), warmAhead) && layout.GroupOf(keys[n].Bytes) == group {
 			n++
 		}
 		p.findIn(&p.shards[group], keys[:n], slots[:n])

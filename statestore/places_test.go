@@ -4,6 +4,8 @@ import (
 	"fmt"
 	"math/rand/v2"
 	"testing"
+
+	"github.com/weirstream/weir/statestore/internal/layout"
 )
 
 // TestSizesOfPlaces: a class is enough for the size that it was made of, and by a quarter too large at most.
@@ -26,7 +28,7 @@ func TestPlaces(t *testing.T) {
 	check := func() {
 		t.Helper()
 		for n := range 3000 {
-			key := fmt.Append(appendPrefix(nil, 0, 1), n)
+			key := fmt.Append(layout.AppendPrefix(nil, 0, 1), n)
 			if got := p.find(key); got != want[string(key)] {
 				t.Fatalf("key %d is at %x, want %x", n, got, want[string(key)])
 			}
@@ -36,7 +38,7 @@ func TestPlaces(t *testing.T) {
 		var moves []move
 		file := &valueFile{handle: 1 + round}
 		for at := range uint64(100) {
-			key := fmt.Append(appendPrefix(nil, 0, 1), r.IntN(3000))
+			key := fmt.Append(layout.AppendPrefix(nil, 0, 1), r.IntN(3000))
 			place := placeOf(at*valueUnit, 300)
 			if r.IntN(5) == 0 {
 				place = nowhere

@@ -6,15 +6,16 @@ import (
 	"errors"
 	"fmt"
 	"os"
-	"path"
 	"path/filepath"
 	"slices"
-	"strconv"
-	"strings"
 	"sync/atomic"
 
 	"github.com/weirstream/weir/internal/planted"
 	"github.com/weirstream/weir/record"
+	"github.com/weirstream/weir/statestore/internal/diskio"
+	"github.com/weirstream/weir/statestore/internal/layout"
+	"github.com/weirstream/weir/statestore/internal/snapfile"
+	"github.com/weirstream/weir/statestore/internal/statedir"
 )
 
 // open makes the back end and fills the tables from the handles.
@@ -26,7 +27,7 @@ func (s *Store) open(ctx context.Context, restore []record.StateHandle, fetch Fe
 	if err := s.openBackend(ctx, restore, fetch); err != nil {
 		return err
 	}
-	if err := s.discardCopies(); err != nil {
+	if err := s.deleter.DiscardCopies(s.options.Dir); err != nil {
 		return err
 	}
 	if t, ok := s.backend.(*tier); ok {
@@ -34,25 +35,25 @@ func (s *Store) open(ctx context.Context, restore []record.StateHandle, fetch Fe
 			return err
 		}
 	}
-	if s.options.doubt && s.options.Dir != "" {
-		if err := remove(filepath.Join(s.options.Dir, doubtful)); err != nil {
+	if s.options.doubt {
+		if err := statedir.ClearSuspect(s.options.Dir); err != nil {
 			return err
 		}
 	}
-	s.sweeper.start()
+	s.deleter.Start()
 	return nil
 }
 
 func (s *Store) openBackend(ctx context.Context, restore []record.StateHandle, fetch Fetcher) (err error) {
 	if s.options.Backend != Memory {
-		if err := s.claim(s.options.Dir); err != nil {
+		if err := statedir.Claim(s.options.Dir, &diskio.GuardedFS{FS: s.options.fs, Fail: s.fail}, &s.deleter); err != nil {
 			return err
 		}
 	}
-	files := newFiles(s.options, fetch)
+	files := statedir.NewDownloader(s.options.Dir, fetch, s.options.doubt, s.options.logger())
 	defer func() {
-		if errors.Is(err, ErrCorrupt) && files.unread.Load() {
-			err = fmt.Errorf("%w (%w)", err, errUnread)
+		if errors.Is(err, layout.ErrCorrupt) && files.Unverified() {
+			err = fmt.Errorf("%w (%w)", err, statedir.ErrUnverified)
 		}
 	}()
 	restore = s.relevant(restore)
@@ -88,81 +89,27 @@ func (t *tier) poke() {
 	}
 }
 
-// marker tells a folder of ours, which may be emptied, from one that a slip in the configuration named.
-const marker = "weir-state"
+// ForeignError means that Options.Dir has files that are not known to be Weir's. Open deletes
+// nothing in that case. Its field Dir is the directory.
+type ForeignError = statedir.ForeignError
 
-// ForeignError says that the folder of a store has files that nobody knows to be its own.
-type ForeignError struct{ Dir string }
+// IsFolder reports whether dir is or was the directory of a store.
+func IsFolder(dir string) bool { return statedir.IsStore(dir) }
 
-// Error names the folder and both ways to go on.
-func (e *ForeignError) Error() string {
-	return fmt.Sprintf("folder %s holds files that are not known to be Weir's and would be deleted: set state.dir to another folder, or delete this one "+
-		"if it is only state of Weir, which its checkpoints have", e.Dir)
-}
+// RemoveFolder removes the directory of a store that is not open. If it is interrupted, the
+// directory is still recognized as that of a store.
+func RemoveFolder(dir string) error { return statedir.Remove(dir) }
 
-// OperatorDecides marks errors that no restart can mend.
-func (e *ForeignError) OperatorDecides() bool { return true }
+// Pool is a Fetcher for stores that are opened together on one disk. It downloads a file once
+// however many stores need it, and not at all if any store has a local copy. Any goroutine may
+// call its methods.
+type Pool = statedir.Pool
 
-// IsFolder says whether a folder is that of a store, which has worked there or does.
-func IsFolder(dir string) bool {
-	_, err := os.Stat(filepath.Join(dir, marker))
-	return err == nil
-}
-
-// RemoveFolder removes the folder of a store that nobody has open. The marker goes last: whoever is killed before leaves a folder that is still
-// known to be one.
-func RemoveFolder(dir string) error {
-	entries, err := os.ReadDir(dir)
-	for _, e := range entries {
-		if e.Name() != marker {
-			err = errors.Join(err, os.RemoveAll(filepath.Join(dir, e.Name())))
-		}
-	}
-	if err != nil {
-		return err
-	}
-	return os.RemoveAll(dir)
-}
-
-// claim empties the folder of a store, or makes it. Local copies of checkpoints stay until the restore is done.
-func (s *Store) claim(dir string) error {
-	entries, err := os.ReadDir(dir)
-	if err != nil && !errors.Is(err, os.ErrNotExist) {
-		return err
-	}
-	marked := slices.ContainsFunc(entries, func(e os.DirEntry) bool { return e.Name() == marker })
-	// Where somebody removed the folder of a store at work, it went on and left copies of checkpoints without the marker.
-	foreign := slices.ContainsFunc(entries, func(e os.DirEntry) bool {
-		_, copied := copyOf(e.Name())
-		return !copied && e.Name() != successorFolder
-	})
-	if !marked && foreign {
-		return &ForeignError{dir}
-	}
-	for _, e := range entries {
-		if _, copied := copyOf(e.Name()); e.Name() != marker && e.Name() != doubtful && !copied {
-			if err := s.sweeper.discard(dir, e.Name()); err != nil {
-				return err
-			}
-		}
-	}
-	if err := os.MkdirAll(dir, 0o755); err != nil {
-		return err
-	}
-	err = os.WriteFile(filepath.Join(dir, marker), []byte("State of a Weir subtask. It is emptied at every start.\n"), 0o644)
-	if err != nil || marked && len(entries) > 1 {
-		return err
-	}
-	return s.syncFolder(dir) // before there is anything else: what a power loss leaves without the marker is nobody's
-}
-
-// syncFolder makes the names in a folder durable.
-func (s *Store) syncFolder(dir string) error {
-	f, err := (&guardedFS{FS: s.options.fs, fail: s.fail}).OpenDir(dir)
-	if err != nil {
-		return err
-	}
-	return errors.Join(f.Sync(), f.Close())
+// NewPool creates a pool in dir, an empty directory on the disk of the stores. Call it before any
+// store is opened. stores are the directories of the stores and of earlier ones. The caller removes
+// dir when all stores are open.
+func NewPool(dir string, stores []string, needed []record.StateHandle, fetch Fetcher) *Pool {
+	return statedir.NewPool(dir, stores, needed, fetch)
 }
 
 // relevant leaves out handles of other operators and those without a key group of ours.
@@ -173,8 +120,8 @@ func (s *Store) relevant(restore []record.StateHandle) []record.StateHandle {
 }
 
 // load reads the owned key groups of a handle as changes of the first generations.
-func (s *Store) load(ctx context.Context, h record.StateHandle, files *files) error {
-	err := read(ctx, h, s.options, files, s.owned, func(e stored) error { return s.take(ctx, e) })
+func (s *Store) load(ctx context.Context, h record.StateHandle, files *statedir.Downloader) error {
+	err := read(ctx, h, s.options, files, s.owned, func(e snapfile.Entry) error { return s.take(ctx, e) })
 	if err != nil {
 		return restoring(err, h)
 	}
@@ -182,23 +129,23 @@ func (s *Store) load(ctx context.Context, h record.StateHandle, files *files) er
 }
 
 // takeOwned is take for entries of our key groups; others are left out.
-func (s *Store) takeOwned(ctx context.Context, e stored) error {
-	if !s.owned(e.group) {
+func (s *Store) takeOwned(ctx context.Context, e snapfile.Entry) error {
+	if !s.owned(e.Group) {
 		return nil
 	}
 	return s.take(ctx, e)
 }
 
 // take makes a stored entry a change of the current generation.
-func (s *Store) take(ctx context.Context, e stored) error {
-	t, err := s.Table(e.table)
+func (s *Store) take(ctx context.Context, e snapfile.Entry) error {
+	t, err := s.Table(e.Table)
 	if err != nil {
 		return err
 	}
-	if e.deleted {
-		err = t.Delete(e.group, e.key)
+	if e.Deleted {
+		err = t.Delete(e.Group, e.Key)
 	} else {
-		err = t.Put(e.group, e.key, e.value)
+		err = t.Put(e.Group, e.Key, e.Value)
 	}
 	// What comes out of a checkpoint is not bounded as changes are, only by memory. Some of that is left for those. Once memory is full it stays so,
 	// and what came since the last time is not worth a table yet.
@@ -226,51 +173,51 @@ func (s *Store) seal(ctx context.Context) error {
 }
 
 // read visits the entries of a handle in the key groups that are wanted.
-func read(ctx context.Context, h record.StateHandle, o Options, files *files, wanted func(record.KeyGroup) bool,
-	visit visitor) error {
-	filter := func(e stored) error {
-		if !wanted(e.group) {
+func read(ctx context.Context, h record.StateHandle, o Options, files *statedir.Downloader, wanted func(record.KeyGroup) bool,
+	visit snapfile.Visitor) error {
+	filter := func(e snapfile.Entry) error {
+		if !wanted(e.Group) {
 			return nil
 		}
 		return visit(e)
 	}
-	if err := check(h); err != nil {
+	if err := layout.CheckHandle(h); err != nil {
 		return err
 	}
 	switch Backend(h.Backend) {
 	case Memory:
-		return readDump(bytes.NewReader(h.Inline), o.Groups, filter)
+		return snapfile.Read(bytes.NewReader(h.Inline), o.Groups, filter)
 	case FS:
 		return readDumpFile(ctx, h, o, files, filter)
 	case Pebble:
-		base, deltas := split(h)
+		base, deltas := layout.SplitHandle(h)
 		if err := readDatabases(ctx, base, o, files, wanted, visit); err != nil {
 			return err
 		}
 		return readDeltas(ctx, deltas, o, files, filter)
 	}
-	return fmt.Errorf("back end %q: %w", h.Backend, ErrFormat)
+	return fmt.Errorf("back end %q: %w", h.Backend, layout.ErrFormat)
 }
 
-func readDumpFile(ctx context.Context, h record.StateHandle, o Options, files *files, visit visitor) error {
+func readDumpFile(ctx context.Context, h record.StateHandle, o Options, files *statedir.Downloader, visit snapfile.Visitor) error {
 	if len(h.Blobs) != 1 {
-		return fmt.Errorf("a dump in %d files: %w", len(h.Blobs), ErrCorrupt)
+		return fmt.Errorf("a dump in %d files: %w", len(h.Blobs), layout.ErrCorrupt)
 	}
 	return readDeltas(ctx, h, o, files, visit)
 }
 
 // readDeltas reads dumps one after the other.
-func readDeltas(ctx context.Context, h record.StateHandle, o Options, files *files, visit visitor) (err error) {
+func readDeltas(ctx context.Context, h record.StateHandle, o Options, files *statedir.Downloader, visit snapfile.Visitor) (err error) {
 	dir, err := os.MkdirTemp(o.Dir, "restore-")
 	if err != nil {
 		return err
 	}
 	defer func() { err = errors.Join(err, os.RemoveAll(dir)) }()
-	if err := files.bring(ctx, h, dir); err != nil {
+	if err := files.Download(ctx, h, dir); err != nil {
 		return err
 	}
 	for _, file := range h.Paths {
-		if err := readFile(filepath.Join(dir, file), o.Groups, visit); err != nil {
+		if err := snapfile.ReadFile(filepath.Join(dir, file), o.Groups, visit); err != nil {
 			return fmt.Errorf("%s: %w", file, err)
 		}
 	}
@@ -278,47 +225,15 @@ func readDeltas(ctx context.Context, h record.StateHandle, o Options, files *fil
 }
 
 // readLeftovers is a planted bug, and does nothing without it: files that a crash has left are taken for the state.
-func readLeftovers(known []string, o Options, visit visitor) error {
+func readLeftovers(known []string, o Options, visit snapfile.Visitor) error {
 	if !planted.Is(planted.ReuseLocalStore) {
 		return nil
 	}
-	left, err := filepath.Glob(filepath.Join(o.Dir, "chk-*", "*"+deltaSuffix))
+	left, err := filepath.Glob(filepath.Join(o.Dir, "chk-*", "*"+layout.DeltaSuffix))
 	for _, path := range left {
 		if !slices.Contains(known, filepath.Base(path)) {
-			_ = readFile(path, o.Groups, visit)
+			_ = snapfile.ReadFile(path, o.Groups, visit)
 		}
 	}
 	return err
-}
-
-func readFile(path string, groups int, visit visitor) error {
-	f, err := os.Open(path)
-	if err != nil {
-		return err
-	}
-	err = readDump(f, groups, visit)
-	return errors.Join(err, f.Close())
-}
-
-// check refuses handles that this version cannot read, and file names that would leave the folder.
-func check(h record.StateHandle) error {
-	formats := map[Backend][]int{Memory: {dumpVersion}, FS: {dumpVersion}, Pebble: {chainFormat, layeredFormat, severalFormat}}
-	if !slices.Contains(formats[Backend(h.Backend)], h.Format) {
-		return fmt.Errorf("back end %q, format %d: %w", h.Backend, h.Format, ErrFormat)
-	}
-	if len(h.Paths) != len(h.Blobs) {
-		return fmt.Errorf("%d files with %d names: %w", len(h.Blobs), len(h.Paths), ErrCorrupt)
-	}
-	if (h.Format == severalFormat && h.Backend == string(Pebble)) != (len(h.Databases) > 1) {
-		return fmt.Errorf("format %d with %d databases: %w", h.Format, len(h.Databases), ErrCorrupt)
-	}
-	for _, p := range h.Paths {
-		folder, name := path.Split(p)
-		number, err := strconv.Atoi(strings.TrimSuffix(folder, "/"))
-		inside := folder == "" || err == nil && number > 0 && number < len(h.Databases) && folder == folderOf(number)+"/"
-		if !inside || name == "" || name != path.Base(name) || name == ".." || name == "." {
-			return fmt.Errorf("file name %q: %w", p, ErrCorrupt)
-		}
-	}
-	return nil
 }

@@ -4,6 +4,8 @@ import (
 	"runtime"
 
 	"github.com/cockroachdb/pebble/v2"
+
+	"github.com/weirstream/weir/statestore/internal/diskio"
 )
 
 // MaxOpenFiles is about how many files one store holds open at most, however many databases it has.
@@ -25,7 +27,7 @@ type Shared struct {
 	blocks *pebble.Cache
 	tables *pebble.FileCache
 	// files are those of values, and sorted tables for multiget.
-	files *openFiles
+	files *diskio.FileCache
 	turns *turns
 }
 
@@ -38,7 +40,7 @@ func NewShared(blockBytes int64, stores int) *Shared {
 	return &Shared{
 		blocks: pebble.NewCache(max(blockBytes, leastBlocks)),
 		tables: pebble.NewFileCache(runtime.GOMAXPROCS(0), stores*maxTables),
-		files:  newOpenFiles(stores * (maxValueFiles + maxTables)),
+		files:  diskio.NewFileCache(stores * (maxValueFiles + maxTables)),
 		turns:  newTurns(max(1, runtime.GOMAXPROCS(0)/2)),
 	}
 }

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/weirstream/weir/record"
+	"github.com/weirstream/weir/statestore/internal/layout"
 )
 
 // ErrOrder means that a snapshot was persisted out of turn or twice: a fault of the caller.
@@ -21,7 +22,7 @@ type Snapshot struct {
 	bytes      int
 	tables     []*Table
 	parts      []part
-	groups     groupSet
+	groups     layout.GroupSet
 	// expired is what Table.Expire was given before the barrier, by table.
 	expired []int64
 	extent  extent
@@ -91,7 +92,7 @@ func (s *Snapshot) persist(ctx context.Context, up Uploader) (record.StateHandle
 	handle, err := s.store.backend.persist(ctx, s, counting{up, &s.store.figures.uploaded})
 	o := s.store.options
 	handle.Subtask, handle.Operator, handle.Backend = o.Subtask, o.Operator, string(o.Backend)
-	handle.KeyGroups = s.groups.list()
+	handle.KeyGroups = s.groups.List()
 	return handle, err
 }
 
@@ -127,28 +128,4 @@ func (s *Store) end(snap *Snapshot, done bool) {
 	snap.parts, snap.tables = nil, nil
 	s.queue.pending = slices.Delete(s.queue.pending, 0, 1)
 	s.persisted.Store(snap.generation)
-}
-
-// groupSet is a set of key groups as bits.
-type groupSet []uint64
-
-func (g *groupSet) add(group, groups int) {
-	if *g == nil {
-		*g = make(groupSet, (groups+63)/64)
-	}
-	(*g)[group/64] |= 1 << (group % 64)
-}
-
-func (g groupSet) has(group record.KeyGroup) bool {
-	return int(group)/64 < len(g) && g[group/64]&(1<<(group%64)) != 0
-}
-
-func (g groupSet) list() []record.KeyGroup {
-	var list []record.KeyGroup
-	for i := range 64 * len(g) {
-		if g[i/64]&(1<<(i%64)) != 0 {
-			list = append(list, record.KeyGroup(i))
-		}
-	}
-	return list
 }

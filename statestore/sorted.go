@@ -11,6 +11,7 @@ import (
 	"strings"
 
 	"github.com/weirstream/weir/record"
+	"github.com/weirstream/weir/statestore/internal/snapfile"
 )
 
 // Sorted is the state of one operator in files that together have it in the order of table, key group and key, as a savepoint does. It
@@ -101,24 +102,24 @@ func (s *Sorted) read(ctx context.Context, blob record.Blob, start Entry, visit 
 	if err != nil {
 		return err
 	}
-	d, err := scanDump(file, s.groups)
+	d, err := snapfile.NewScanner(file, s.groups)
 	if err != nil {
 		return err
 	}
-	defer func() { err = errors.Join(err, d.close()) }()
+	defer func() { err = errors.Join(err, d.Close()) }()
 	for {
 		if err := ctx.Err(); err != nil {
 			return err
 		}
-		table, group, err := d.next()
+		table, group, err := d.Next()
 		if err != nil || table == "" {
 			return err
 		}
 		if cmp.Or(strings.Compare(table, start.Table), cmp.Compare(group, start.Group)) < 0 {
-			err = d.skip()
+			err = d.Skip()
 		} else {
-			err = d.visit(func(e stored) error {
-				entry := Entry{Table: e.table, Group: e.group, Key: e.key, Value: e.value}
+			err = d.Visit(func(e snapfile.Entry) error {
+				entry := Entry{Table: e.Table, Group: e.Group, Key: e.Key, Value: e.Value}
 				if entry.compare(&start) < 0 {
 					return nil
 				}

@@ -9,19 +9,25 @@ import (
 	"sync/atomic"
 	"time"
 
-	"github.com/weirstream/weir/internal/durable"
 	"github.com/weirstream/weir/internal/planted"
 	"github.com/weirstream/weir/record"
+	"github.com/weirstream/weir/statestore/internal/diskio"
+	"github.com/weirstream/weir/statestore/internal/layout"
+	"github.com/weirstream/weir/statestore/internal/statedir"
 )
 
 // Classes of what Err returns and Persist wraps.
 var (
 	// ErrSync means that the operating system could not make a file durable, and may say the contrary next time.
-	ErrSync = fmt.Errorf("%w: the files of this process cannot be trusted any more", durable.ErrSync)
+	ErrSync = diskio.ErrSync
 	// ErrBroken means that the database under the state cannot go on.
 	ErrBroken = errors.New("the state database stopped")
 	// ErrNoSpace means that the disk under the state is nearly full: free some, and the next try will do.
 	ErrNoSpace = errors.New("no space left for state")
+	// ErrFormat means that the state was written in a format that this version does not know.
+	ErrFormat = layout.ErrFormat
+	// ErrCorrupt means that stored state fails a checksum or is malformed: use another checkpoint.
+	ErrCorrupt = layout.ErrCorrupt
 )
 
 // Uploader puts files into the checkpoint store.
@@ -77,7 +83,7 @@ type Store struct {
 	tables  []*Table // by id
 	backend backend
 	cold    coldTier // nil where memory holds everything
-	sweeper sweeper
+	deleter statedir.Deleter
 	memory
 
 	// persisted is the newest generation on whose entries no snapshot depends any more; the background raises it.
@@ -147,9 +153,9 @@ func Open(ctx context.Context, o Options, restore []record.StateHandle, fetch Fe
 		owned = func(record.KeyGroup) bool { return true }
 	}
 	o = o.withDefaults()
-	o.doubt = inDoubt(o.Dir)
+	o.doubt = statedir.IsSuspect(o.Dir)
 	s, err := openStore(ctx, o, restore, fetch, owned)
-	if errors.Is(err, errUnread) {
+	if errors.Is(err, statedir.ErrUnverified) {
 		o.Log.Warn("state is damaged, here or in the checkpoint store; comparing all files with their digests", "operator", o.Operator, "subtask", o.Subtask, "error", err)
 		o.doubt = true
 		return openStore(ctx, o, restore, fetch, owned)
@@ -170,8 +176,8 @@ func openStore(ctx context.Context, o Options, restore []record.StateHandle, fet
 
 // Table opens a table; the second call for a name returns the same one.
 func (s *Store) Table(name string) (*Table, error) {
-	if len(name) == 0 || len(name) > maxName {
-		return nil, fmt.Errorf("%s: table %q: a name must have 1 to %d bytes", s.options, name, maxName)
+	if len(name) == 0 || len(name) > layout.MaxTableName {
+		return nil, fmt.Errorf("%s: table %q: a name must have 1 to %d bytes", s.options, name, layout.MaxTableName)
 	}
 	for _, t := range s.tables {
 		if t.name == name {
@@ -180,8 +186,6 @@ func (s *Store) Table(name string) (*Table, error) {
 	}
 	return s.addTable(name), nil
 }
-
-const maxName = 1 << 10
 
 func (s *Store) addTable(name string) *Table {
 	t := &Table{id: uint32(len(s.tables)), name: name, store: s, seed: maphash.MakeSeed(),
@@ -216,7 +220,7 @@ func (s *Store) freeze() *Snapshot {
 			if sh == nil {
 				continue
 			}
-			snap.groups.add(group, s.options.Groups)
+			snap.groups.Add(group, s.options.Groups)
 			if p, ok := sh.freeze(s.generation, snap.extent, absorbed); ok {
 				p.table, p.group, p.expired = t, record.KeyGroup(group), t.expired
 				snap.parts = append(snap.parts, p)
@@ -336,7 +340,7 @@ func (s *Store) Committed(n record.CheckpointID) error { return s.backend.commit
 
 // Close releases memory and files. Every Persist must have returned. What was not persisted is gone, as intended.
 func (s *Store) Close() error {
-	s.sweeper.stop()
+	s.deleter.Stop()
 	if s.backend == nil {
 		return nil
 	}

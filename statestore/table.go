@@ -5,6 +5,7 @@ import (
 	"hash/maphash"
 
 	"github.com/weirstream/weir/record"
+	"github.com/weirstream/weir/statestore/internal/layout"
 )
 
 // Table is one table of the operator's state: byte strings by key within a key group. It is called by the goroutine of its
@@ -247,9 +248,9 @@ func (t *Table) replace(s *shard, ref uint32, size int, free bool) (to uint32, f
 
 // newEntry allocates an entry of no generation yet.
 func (t *Table) newEntry(s *shard, key []byte, size int) (ref uint32, e entry, err error) {
-	if len(key) > maxEntry || size > maxEntry-len(key) {
+	if len(key) > layout.MaxEntry || size > layout.MaxEntry-len(key) {
 		return 0, nil, fmt.Errorf("%s: a key of %d and a value of %d bytes are over the limit of %d",
-			t, len(key), size, maxEntry)
+			t, len(key), size, layout.MaxEntry)
 	}
 	before := s.arena.size
 	ref, b, grown, err := s.arena.alloc(entrySize(len(key), size))

@@ -1,4 +1,4 @@
-package statestore
+package diskio
 
 import (
 	"sync"
@@ -7,31 +7,33 @@ import (
 	"github.com/cockroachdb/pebble/v2/vfs"
 )
 
-// openFiles bounds how many files are open for look-ups, over all databases that share it. One that was not read lately makes room for the next.
-type openFiles struct {
+// FileCache limits the number of files that are open for lookups, across all databases that share
+// it. It evicts with the clock algorithm.
+type FileCache struct {
 	mu struct {
 		sync.Mutex
 		// slots are as many as there may be files, and more than there are readers. Each open file has one; that of a file which was closed is free.
-		slots []*lazyFile
+		slots []*LazyFile
 		hand  int
 	}
 }
 
-func newOpenFiles(most int) *openFiles {
-	o := new(openFiles)
-	o.mu.slots = make([]*lazyFile, most)
+// NewFileCache returns a cache that keeps at most the given number of files open.
+func NewFileCache(most int) *FileCache {
+	o := new(FileCache)
+	o.mu.slots = make([]*LazyFile, most)
 	return o
 }
 
 // admit finds a slot for a file that is about to be opened.
-func (o *openFiles) admit(f *lazyFile) {
+func (o *FileCache) admit(f *LazyFile) {
 	if before := o.replace(f); before != nil {
 		_ = before.Close() // nothing was written to it
 	}
 }
 
 // replace returns what is to be closed for it.
-func (o *openFiles) replace(f *lazyFile) vfs.File {
+func (o *FileCache) replace(f *LazyFile) vfs.File {
 	o.mu.Lock()
 	defer o.mu.Unlock()
 	for {
@@ -41,28 +43,29 @@ func (o *openFiles) replace(f *lazyFile) vfs.File {
 			*slot = f
 			return nil
 		}
-		if before, free := (*slot).giveWay(); free {
+		if before, free := (*slot).tryEvict(); free {
 			*slot = f
 			return before
 		}
 	}
 }
 
-// lazyFile is opened when it is read, and closed when others need the room.
-type lazyFile struct {
+// LazyFile is a read-only file that is opened on demand and closed when its FileCache needs the
+// slot. Any goroutine may read it.
+type LazyFile struct {
 	fs   vfs.FS
 	path string
-	open *openFiles
+	open *FileCache
 	// mu is held for reading while the file is read, so that nobody closes it.
 	mu     sync.RWMutex
 	file   vfs.File    // nil while it is closed
-	lately atomic.Bool // it was read lately
+	recent atomic.Bool // it was read lately
 }
 
-// giveWay gives up the open file, if there is one, unless it is read just now or was since the last call. It never waits: whoever asks has locked a file
+// tryEvict gives up the open file, if there is one, unless it is read just now or was since the last call. It never waits: whoever asks has locked a file
 // of its own.
-func (f *lazyFile) giveWay() (open vfs.File, free bool) {
-	if f.lately.Swap(false) || !f.mu.TryLock() {
+func (f *LazyFile) tryEvict() (open vfs.File, free bool) {
+	if f.recent.Swap(false) || !f.mu.TryLock() {
 		return nil, false
 	}
 	defer f.mu.Unlock()
@@ -71,9 +74,9 @@ func (f *lazyFile) giveWay() (open vfs.File, free bool) {
 }
 
 // ReadAt implements io.ReaderAt.
-func (f *lazyFile) ReadAt(b []byte, at int64) (int, error) {
-	if !f.lately.Load() { // a write would take the memory from the other processors each time
-		f.lately.Store(true)
+func (f *LazyFile) ReadAt(b []byte, at int64) (int, error) {
+	if !f.recent.Load() { // a write would take the memory from the other processors each time
+		f.recent.Store(true)
 	}
 	f.mu.RLock()
 	if f.file != nil {
@@ -89,14 +92,14 @@ func (f *lazyFile) ReadAt(b []byte, at int64) (int, error) {
 		if err != nil {
 			return 0, err
 		}
-		withoutTimes(file)
+		disableAtime(file)
 		f.file = file
 	}
 	return f.file.ReadAt(b, at)
 }
 
 // Close implements io.Closer.
-func (f *lazyFile) Close() error {
+func (f *LazyFile) Close() error {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	if f.file == nil {
@@ -105,4 +108,9 @@ func (f *lazyFile) Close() error {
 	err := f.file.Close()
 	f.file = nil
 	return err
+}
+
+// File returns the file at path, without opening it.
+func (o *FileCache) File(fs vfs.FS, path string) *LazyFile {
+	return &LazyFile{fs: fs, path: path, open: o}
 }

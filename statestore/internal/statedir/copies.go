@@ -1,4 +1,4 @@
-package statestore
+package statedir
 
 import (
 	"errors"
@@ -14,8 +14,9 @@ import (
 // restart in the same place links these files instead of downloading them. They are what a crash may have left: see localFiles for what
 // of them is trusted.
 
-// localCopy is the folder of base n; the deltas before the first base are in that of number 0.
-func localCopy(dir string, n record.CheckpointID) string {
+// LocalCopy returns the directory of the local copy that begins at checkpoint n. Deltas before the
+// first base are in that of checkpoint 0.
+func LocalCopy(dir string, n record.CheckpointID) string {
 	return filepath.Join(dir, fmt.Sprintf("chk-%08d", n))
 }
 
@@ -37,8 +38,9 @@ func copies(dir string) ([]record.CheckpointID, error) {
 	return list, err
 }
 
-// dropCopies removes the local copies that checkpoint n does not build on: those before the last base up to n.
-func dropCopies(dir string, n record.CheckpointID) error {
+// DropCopies removes the local copies that checkpoint n does not build on: all before the last one
+// that begins at or before n.
+func DropCopies(dir string, n record.CheckpointID) error {
 	all, err := copies(dir)
 	if err != nil {
 		return err
@@ -52,22 +54,21 @@ func dropCopies(dir string, n record.CheckpointID) error {
 	return removeCopies(dir, slices.DeleteFunc(all, func(c record.CheckpointID) bool { return c >= base }))
 }
 
-// discardCopies does away with what earlier processes left.
-func (s *Store) discardCopies() error {
-	dir := s.options.Dir
+// DiscardCopies schedules the local copies that earlier processes left in dir for deletion.
+func (s *Deleter) DiscardCopies(dir string) error {
 	if dir == "" {
 		return nil
 	}
 	all, err := copies(dir)
 	for _, n := range all {
-		err = errors.Join(err, s.sweeper.discard(dir, filepath.Base(localCopy(dir, n))))
+		err = errors.Join(err, s.discard(dir, filepath.Base(LocalCopy(dir, n))))
 	}
 	return err
 }
 
 func removeCopies(dir string, list []record.CheckpointID) error {
 	for _, n := range list {
-		if err := os.RemoveAll(localCopy(dir, n)); err != nil {
+		if err := os.RemoveAll(LocalCopy(dir, n)); err != nil {
 			return err
 		}
 	}

@@ -1,4 +1,4 @@
-package statestore
+package statedir
 
 import (
 	"bufio"
@@ -15,6 +15,8 @@ import (
 
 	"github.com/weirstream/weir/internal/digest"
 	"github.com/weirstream/weir/record"
+	"github.com/weirstream/weir/statestore/internal/diskio"
+	"github.com/weirstream/weir/statestore/internal/layout"
 )
 
 // The folder of a local copy has a list of its files with their digests, as they were when the files went into the checkpoint store or came
@@ -22,7 +24,7 @@ import (
 // machine was not started since: whatever a process did when it was killed, the kernel has what it wrote. So a restart need not read 10 GB.
 // A file that is not in a list, or differs, is read and its digest compared. What a list cannot tell is that the disk has lost something: that
 // shows in the checksums of Pebble's blocks and of the deltas, which are compared whenever they are read, and then nothing is trusted
-// any more (doubt).
+// any more (MarkSuspect).
 const digestList = "digests"
 
 // localFiles are the files of checkpoints that earlier processes left in the folder of a store.
@@ -37,7 +39,7 @@ func localFilesIn(dir string, trust bool) localFiles {
 	l := localFiles{listed: map[string]string{}, named: map[string][]string{}}
 	copies, _ := copies(dir)
 	for _, n := range copies {
-		l.add(localCopy(dir, n), trust)
+		l.add(LocalCopy(dir, n), trust)
 	}
 	return l
 }
@@ -48,11 +50,11 @@ func (l *localFiles) add(dir string, trust bool) {
 		if err == nil && e.IsDir() && trust {
 			readDigests(filepath.Join(path, digestList), digests)
 		}
-		if err != nil || !immutable(path) {
+		if err != nil || !layout.Immutable(path) {
 			return nil //nolint:nilerr // see above
 		}
-		if info, err := e.Info(); err == nil && digests[identity(info)] != "" {
-			l.listed[digests[identity(info)]] = path
+		if info, err := e.Info(); err == nil && digests[FileIdentity(info)] != "" {
+			l.listed[digests[FileIdentity(info)]] = path
 		} else {
 			l.named[filepath.Base(path)] = append(l.named[filepath.Base(path)], path)
 		}
@@ -83,12 +85,13 @@ func hasContent(ctx context.Context, path string, blob record.Blob) (bool, error
 		return false, err
 	}
 	sum := digest.New()
-	_, err = io.Copy(until{ctx, sum}, f)
+	_, err = io.Copy(diskio.WithContext(ctx, sum), f)
 	return digest.Hex(sum) == blob.Digest, errors.Join(err, f.Close())
 }
 
-// identity is what stays of a file as long as nobody writes to it and the machine runs; empty where the system does not tell.
-func identity(info fs.FileInfo) string {
+// FileIdentity returns a string that stays the same while nobody writes to the file and the machine
+// is not rebooted. It is empty if the system does not provide an inode.
+func FileIdentity(info fs.FileInfo) string {
 	stat, ok := info.Sys().(*syscall.Stat_t)
 	if !ok {
 		return ""
@@ -96,8 +99,9 @@ func identity(info fs.FileInfo) string {
 	return fmt.Sprintf("%d:%d:%d:%d", stat.Dev, stat.Ino, info.Size(), info.ModTime().UnixNano())
 }
 
-// boot names the time since the machine was started; empty where the system does not tell.
-func boot() string {
+// BootID identifies the current boot of the machine. It is empty if the system does not provide
+// one.
+func BootID() string {
 	id, err := os.ReadFile("/proc/sys/kernel/random/boot_id")
 	if err != nil {
 		return ""
@@ -107,7 +111,7 @@ func boot() string {
 
 // readDigests reads a list into digests by identity. A line that was cut off, or is of an earlier start of the machine, is left out.
 func readDigests(path string, digests map[string]string) {
-	started := boot()
+	started := BootID()
 	content, err := os.ReadFile(path)
 	if err != nil || started == "" {
 		return
@@ -120,16 +124,17 @@ func readDigests(path string, digests map[string]string) {
 	}
 }
 
-// listDigests adds files of a local copy to its list. It is no loss where that fails.
-func listDigests(dir string, files []string, blobs []record.Blob) {
-	started := boot()
+// ListDigests adds files of the local copy in dir to its digest list. A failure is ignored: the
+// next restore then reads those files.
+func ListDigests(dir string, files []string, blobs []record.Blob) {
+	started := BootID()
 	if started == "" || len(files) == 0 {
 		return
 	}
 	var lines strings.Builder
 	for i, file := range files {
-		if info, err := os.Stat(filepath.Join(dir, file)); err == nil && immutable(file) && info.Size() == blobs[i].Size {
-			fmt.Fprintln(&lines, identity(info), blobs[i].Digest, started)
+		if info, err := os.Stat(filepath.Join(dir, file)); err == nil && layout.Immutable(file) && info.Size() == blobs[i].Size {
+			fmt.Fprintln(&lines, FileIdentity(info), blobs[i].Digest, started)
 		}
 	}
 	f, err := os.OpenFile(filepath.Join(dir, digestList), os.O_CREATE|os.O_APPEND|os.O_WRONLY, 0o644)
@@ -140,20 +145,30 @@ func listDigests(dir string, files []string, blobs []record.Blob) {
 	_ = f.Close()
 }
 
-// doubtful is a file in the folder of a store that says that something read from its files was damaged.
-const doubtful = "doubtful"
+// suspectMarker is a file in the folder of a store that says that something read from its files was damaged.
+const suspectMarker = "doubtful"
 
-// doubt has the next restore in a folder compare all digests, of local copies and in the checkpoint store.
-func doubt(dir string, cause error) {
+// MarkSuspect makes the next restore in dir verify the digests of all files, local or in the
+// checkpoint store.
+func MarkSuspect(dir string, cause error) {
 	if dir != "" {
-		_ = os.WriteFile(filepath.Join(dir, doubtful), []byte(cause.Error()+"\n"), 0o644)
+		_ = os.WriteFile(filepath.Join(dir, suspectMarker), []byte(cause.Error()+"\n"), 0o644)
 	}
 }
 
-func inDoubt(dir string) bool {
+// IsSuspect reports whether MarkSuspect was called for dir.
+func IsSuspect(dir string) bool {
 	if dir == "" {
 		return false
 	}
-	_, err := os.Stat(filepath.Join(dir, doubtful))
+	_, err := os.Stat(filepath.Join(dir, suspectMarker))
 	return err == nil
+}
+
+// ClearSuspect undoes MarkSuspect, after a restore that verified all digests.
+func ClearSuspect(dir string) error {
+	if dir == "" {
+		return nil
+	}
+	return diskio.Remove(filepath.Join(dir, suspectMarker))
 }

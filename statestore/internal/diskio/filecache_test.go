@@ -1,9 +1,11 @@
-package statestore
+package diskio
 
 import (
+	"fmt"
 	"math/rand/v2"
 	"os"
 	"path/filepath"
+	"slices"
 	"sync"
 	"testing"
 
@@ -13,18 +15,17 @@ import (
 // TestOpenFilesAreBounded over all databases, while each file can be read at any time.
 func TestOpenFilesAreBounded(t *testing.T) {
 	const most, readers, number = 8, 4, 30
-	open := newOpenFiles(most)
-	var all []*valueFiles
+	open := NewFileCache(most)
+	var all [][]*LazyFile
 	for range 2 {
 		dir := t.TempDir()
+		var v []*LazyFile
 		for n := range byte(number) {
-			if err := os.WriteFile(filepath.Join(dir, valuesFile(uint64(n))), []byte{n}, 0o600); err != nil {
+			path := filepath.Join(dir, fmt.Sprint(n))
+			v = append(v, open.File(vfs.Default, path))
+			if err := os.WriteFile(path, []byte{n}, 0o600); err != nil {
 				t.Fatal(err)
 			}
-		}
-		v, err := openValues(vfs.Default, dir, 1, open, nil)
-		if err != nil {
-			t.Fatal(err)
 		}
 		all = append(all, v)
 	}
@@ -33,7 +34,7 @@ func TestOpenFilesAreBounded(t *testing.T) {
 		reading.Go(func() {
 			for range 5000 {
 				v, n, b := all[rand.IntN(len(all))], rand.Uint64N(number), []byte{number}
-				if _, err := v.files[n].ReadAt(b, 0); err != nil || b[0] != byte(n) {
+				if _, err := v[n].ReadAt(b, 0); err != nil || b[0] != byte(n) {
 					t.Errorf("file %d has %d, %v", n, b[0], err)
 				}
 			}
@@ -43,8 +44,8 @@ func TestOpenFilesAreBounded(t *testing.T) {
 	if got := openIn(all); got != most {
 		t.Errorf("%d files are open, want %d", got, most)
 	}
-	for _, v := range all {
-		if err := v.close(); err != nil {
+	for _, f := range slices.Concat(all...) {
+		if err := f.Close(); err != nil {
 			t.Error(err)
 		}
 	}
@@ -53,9 +54,9 @@ func TestOpenFilesAreBounded(t *testing.T) {
 	}
 }
 
-func openIn(all []*valueFiles) (open int) {
+func openIn(all [][]*LazyFile) (open int) {
 	for _, v := range all {
-		for _, f := range v.files {
+		for _, f := range v {
 			if f.file != nil {
 				open++
 			}

@@ -1,4 +1,4 @@
-package statestore
+package diskio
 
 import (
 	"bufio"
@@ -7,10 +7,10 @@ import (
 	"github.com/cockroachdb/pebble/v2/vfs"
 )
 
-// tableBuffer is how much of a file is written at once. Pebble hands over 4 KiB at a time, and each of these calls costs the system more than the
-// bytes do. Linux keeps what is written at once as one piece of its page cache, and finds pieces of this size with a step less than smaller ones when
-// single values are read.
-const tableBuffer = 256 << 10
+// BufferSize is the size of one write to an SSTable or a blob file. Pebble writes 4 KiB at a time,
+// where the system call costs more than the bytes. Linux also keeps one write as one piece of its
+// page cache, and finds pieces of this size one step faster when single values are read.
+const BufferSize = 256 << 10
 
 // buffered is a file that is written from its beginning to its end.
 type buffered struct {
@@ -18,7 +18,7 @@ type buffered struct {
 	out *bufio.Writer
 }
 
-func newBuffered(f vfs.File) buffered { return buffered{f, bufio.NewWriterSize(f, tableBuffer)} }
+func newBuffered(f vfs.File) buffered { return buffered{f, bufio.NewWriterSize(f, BufferSize)} }
 
 // Write implements vfs.File.
 func (f buffered) Write(b []byte) (int, error) { return f.out.Write(b) }
@@ -64,7 +64,7 @@ type eager struct {
 func (f *eager) Write(b []byte) (int, error) {
 	n, err := f.File.Write(b)
 	if f.written += int64(n); f.written-f.begun >= eagerBytes {
-		beginWriting(f.File, f.begun, f.written-f.begun)
+		startWriteback(f.File, f.begun, f.written-f.begun)
 		f.begun = f.written
 	}
 	return n, err

@@ -1,0 +1,131 @@
+package diskio
+
+import (
+	"errors"
+	"fmt"
+	"path/filepath"
+	"sync/atomic"
+	"syscall"
+
+	"github.com/cockroachdb/pebble/v2/vfs"
+
+	"github.com/weirstream/weir/internal/durable"
+	"github.com/weirstream/weir/statestore/internal/layout"
+)
+
+// ErrSync means that an fsync failed. The kernel may have dropped the dirty pages, and a second
+// fsync would report success.
+var ErrSync = fmt.Errorf("%w: the files of this process cannot be trusted any more", durable.ErrSync)
+
+// GuardedFS is a file system that reports failed fsyncs. Use it by pointer, because Pebble compares
+// file systems.
+type GuardedFS struct {
+	vfs.FS
+	// Fail receives an error that wraps ErrSync. Any goroutine may call it.
+	Fail func(error)
+	// Opening, while true, turns fsync off: files written while a store opens are discarded after
+	// a crash. It may be nil.
+	Opening *atomic.Bool
+	// Closing, once true, makes writes to SSTables fail. It may be nil.
+	Closing *atomic.Bool
+}
+
+func isSet(flag *atomic.Bool) bool { return flag != nil && flag.Load() }
+
+func (g *GuardedFS) guard(f vfs.File, err error) (vfs.File, error) {
+	if err != nil {
+		return nil, err
+	}
+	return guardedFile{File: f, fail: g.Fail, opening: g.Opening}, nil
+}
+
+// Create implements vfs.FS.
+func (g *GuardedFS) Create(name string, c vfs.DiskWriteCategory) (vfs.File, error) {
+	f, err := g.FS.Create(name, c)
+	ext := filepath.Ext(name)
+	table := ext == ".sst" || ext == layout.IngestedSuffix || ext == layout.BlobSuffix
+	if err == nil && !isSet(g.Opening) {
+		f = &eager{File: f}
+	}
+	if err == nil && table && g.Closing != nil {
+		f = abortable{f, g.Closing}
+	}
+	if f, err = g.guard(f, err); err == nil && table {
+		f = newBuffered(f) // outside: a write that fails when the file is to be synced is no failed fsync
+	}
+	return f, err
+}
+
+// OpenReadWrite implements vfs.FS.
+func (g *GuardedFS) OpenReadWrite(name string, c vfs.DiskWriteCategory, o ...vfs.OpenOption) (vfs.File, error) {
+	return g.guard(g.FS.OpenReadWrite(name, c, o...))
+}
+
+// ReuseForWrite implements vfs.FS.
+func (g *GuardedFS) ReuseForWrite(from, to string, c vfs.DiskWriteCategory) (vfs.File, error) {
+	return g.guard(g.FS.ReuseForWrite(from, to, c))
+}
+
+// OpenDir implements vfs.FS.
+func (g *GuardedFS) OpenDir(name string) (vfs.File, error) {
+	f, err := g.FS.OpenDir(name)
+	if err != nil {
+		return nil, err
+	}
+	return guardedFile{File: f, fail: g.Fail, opening: g.Opening, dir: true}, nil
+}
+
+type guardedFile struct {
+	vfs.File
+	fail    func(error)
+	opening *atomic.Bool
+	dir     bool
+}
+
+// sync syncs, where that is of use.
+func (f guardedFile) sync(call func() error) error {
+	if f.opening != nil && f.opening.Load() {
+		return nil
+	}
+	return f.check(call())
+}
+
+// check marks the store as failed when an fsync fails: the kernel may have dropped the pages, and the next fsync would
+// succeed. A file on a full disk is no such case: it is thrown away, and trying again writes another.
+func (f guardedFile) check(err error) error {
+	if full := vfs.IsNoSpaceError(err) || errors.Is(err, syscall.EDQUOT); err != nil && (f.dir || !full) {
+		err = fmt.Errorf("%w: %w", ErrSync, err)
+		f.fail(err)
+	}
+	return err
+}
+
+func (f guardedFile) Sync() error { return f.sync(f.File.Sync) }
+
+func (f guardedFile) SyncData() error { return f.sync(f.File.SyncData) }
+
+func (f guardedFile) SyncTo(length int64) (full bool, err error) {
+	err = f.sync(func() (err error) {
+		full, err = f.File.SyncTo(length)
+		return err
+	})
+	return full, err
+}
+
+// errClosing ends a compaction whose result nobody will need.
+var errClosing = errors.New("the state database is being closed")
+
+// abortable is a table that a compaction writes. Once the database is being closed, writing fails: Close would wait for the end otherwise.
+// Files of values must not fail so: Pebble 2.1.7 panics where the end of one cannot be written.
+type abortable struct {
+	vfs.File
+	closing *atomic.Bool
+}
+
+// Write implements vfs.File.
+func (f abortable) Write(b []byte) (int, error) {
+	if f.closing.Load() {
+		return 0, errClosing
+	}
+	return f.File.Write(b)
+}

@@ -1,0 +1,67 @@
+package layout
+
+import (
+	"fmt"
+	"path"
+	"path/filepath"
+	"strconv"
+
+	"github.com/weirstream/weir/record"
+)
+
+// Suffixes of the files that Weir writes into a checkpoint.
+const (
+	// DeltaSuffix marks a snapshot file with the changes of one checkpoint.
+	DeltaSuffix = ".delta"
+	// MergedSuffix marks a snapshot file that replaces several deltas.
+	MergedSuffix = "-merged" + DeltaSuffix
+	// IngestedSuffix marks an SSTable that Weir wrote and that Pebble ingests on top of a base.
+	IngestedSuffix = ".layer"
+	// SeparatedInfix precedes IngestedSuffix if all values of the SSTable are in blob files.
+	SeparatedInfix = "-large"
+	// BlobSuffix marks a blob file, which holds large values outside of Pebble.
+	BlobSuffix = ".values"
+)
+
+// DeltaFile returns the name of the delta of checkpoint n.
+func DeltaFile(n record.CheckpointID) string { return fmt.Sprintf("%08d%s", n, DeltaSuffix) }
+
+// MergedFile returns the name of the file that replaces the deltas up to checkpoint n.
+func MergedFile(n record.CheckpointID) string { return fmt.Sprintf("%08d%s", n, MergedSuffix) }
+
+// IsDelta reports whether file is a delta, merged or not.
+func IsDelta(file string) bool { return filepath.Ext(file) == DeltaSuffix }
+
+// IsIngested reports whether file is an SSTable for Pebble to ingest.
+func IsIngested(file string) bool { return filepath.Ext(file) == IngestedSuffix }
+
+// IsBlob reports whether file is a blob file.
+func IsBlob(file string) bool { return filepath.Ext(file) == BlobSuffix }
+
+// Immutable reports whether a checkpoint file is never written again, so that it may be
+// hard-linked.
+func Immutable(file string) bool {
+	switch filepath.Ext(file) {
+	case ".sst", ".dump", DeltaSuffix, IngestedSuffix, BlobSuffix:
+		return true
+	}
+	return false
+}
+
+// CheckpointOf returns the checkpoint that wrote a delta or an ingested SSTable, and 0 for any
+// other file.
+func CheckpointOf(file string) (n record.CheckpointID) {
+	if IsIngested(file) || IsDelta(file) {
+		_, _ = fmt.Sscanf(path.Base(file), "%d", &n) // both are named so
+	}
+	return n
+}
+
+// DatabaseDir returns the subdirectory with the files of a database, both in a local copy and in
+// the paths of a handle. The first database has none.
+func DatabaseDir(database int) string {
+	if database == 0 {
+		return ""
+	}
+	return strconv.Itoa(database)
+}

@@ -1,0 +1,98 @@
+package layout
+
+import (
+	"fmt"
+	"path"
+	"slices"
+	"strconv"
+	"strings"
+
+	"github.com/weirstream/weir/record"
+)
+
+// Names of the backends in a handle.
+const (
+	BackendPebble = "pebble"
+	BackendMemory = "memory"
+	BackendFS     = "fs"
+)
+
+// Formats of a handle.
+const (
+	// FormatSnapshotFile is the format of the memory and fs backends: one snapshot file, whose
+	// header repeats this version.
+	FormatSnapshotFile = 2
+	// FormatChain is a Pebble database and deltas.
+	FormatChain = 2
+	// FormatIngested is FormatChain with ingested SSTables between the database and the deltas.
+	FormatIngested = 3
+	// FormatMultiDB is several databases, each with or without ingested SSTables, and deltas.
+	FormatMultiDB = 4
+)
+
+// CheckHandle rejects handles that this version cannot read, and file names that would escape the
+// state directory.
+func CheckHandle(h record.StateHandle) error {
+	formats := map[string][]int{
+		BackendMemory: {FormatSnapshotFile},
+		BackendFS:     {FormatSnapshotFile},
+		BackendPebble: {FormatChain, FormatIngested, FormatMultiDB},
+	}
+	if !slices.Contains(formats[h.Backend], h.Format) {
+		return fmt.Errorf("back end %q, format %d: %w", h.Backend, h.Format, ErrFormat)
+	}
+	if len(h.Paths) != len(h.Blobs) {
+		return fmt.Errorf("%d files with %d names: %w", len(h.Blobs), len(h.Paths), ErrCorrupt)
+	}
+	if (h.Format == FormatMultiDB && h.Backend == BackendPebble) != (len(h.Databases) > 1) {
+		return fmt.Errorf("format %d with %d databases: %w", h.Format, len(h.Databases), ErrCorrupt)
+	}
+	for _, p := range h.Paths {
+		folder, name := path.Split(p)
+		number, err := strconv.Atoi(strings.TrimSuffix(folder, "/"))
+		inside := folder == "" || err == nil && number > 0 && number < len(h.Databases) && folder == DatabaseDir(number)+"/"
+		if !inside || name == "" || name != path.Base(name) || name == ".." || name == "." {
+			return fmt.Errorf("file name %q: %w", p, ErrCorrupt)
+		}
+	}
+	return nil
+}
+
+// SplitHandle returns two handles: the base with its ingested SSTables, and the deltas.
+func SplitHandle(h record.StateHandle) (base, deltas record.StateHandle) {
+	base, deltas = h, h
+	base.Paths, base.Blobs, deltas.Paths, deltas.Blobs = nil, nil, nil, nil
+	for i, file := range h.Paths {
+		to := &base
+		if IsDelta(file) {
+			to = &deltas
+		}
+		to.Paths, to.Blobs = append(to.Paths, file), append(to.Blobs, h.Blobs[i])
+	}
+	return base, deltas
+}
+
+// DatabasesOf returns one handle for each database of a base, with the database's key groups and
+// with its files under Pebble's names.
+func DatabasesOf(base record.StateHandle) []record.StateHandle {
+	if len(base.Blobs) == 0 {
+		return nil
+	}
+	if len(base.Databases) == 0 {
+		base.KeyGroups = slices.Clone(base.KeyGroups)
+		return []record.StateHandle{base}
+	}
+	list := make([]record.StateHandle, len(base.Databases))
+	for i := range list {
+		d := base
+		d.KeyGroups = slices.DeleteFunc(slices.Clone(base.Databases[i]), func(g record.KeyGroup) bool { return !slices.Contains(base.KeyGroups, g) })
+		d.Databases, d.Paths, d.Blobs = nil, nil, nil
+		for n, file := range base.Paths {
+			if folder, name := path.Split(file); path.Clean(folder) == path.Join(".", DatabaseDir(i)) {
+				d.Paths, d.Blobs = append(d.Paths, name), append(d.Blobs, base.Blobs[n])
+			}
+		}
+		list[i] = d
+	}
+	return list
+}

@@ -1,0 +1,161 @@
+package snapfile
+
+import (
+	"bufio"
+	"bytes"
+	"encoding/binary"
+	"errors"
+	"fmt"
+	"hash/crc32"
+	"io"
+	"os"
+
+	"github.com/weirstream/weir/record"
+	"github.com/weirstream/weir/statestore/internal/layout"
+)
+
+// Entry is one key of stored state, or the deletion of one. Its slices are valid only during the
+// call that receives it.
+type Entry struct {
+	Table      string
+	Group      record.KeyGroup
+	Key, Value []byte
+	Deleted    bool
+}
+
+// Visitor receives entries. An error ends the iteration.
+type Visitor func(Entry) error
+
+// Read calls visit for every entry of a snapshot file of a job with the given number of key groups.
+// It fails on anything that a Writer does not write. The caller must then discard the entries it
+// has seen.
+func Read(r io.Reader, groups int, visit Visitor) error {
+	in, err := readHeader(r, groups)
+	if err != nil {
+		return err
+	}
+	var block bytes.Buffer
+	entries := uint64(0)
+	for {
+		if err := readBlock(in, &block); err != nil {
+			return err
+		}
+		total, last, n, err := visitBlock(block.Bytes(), groups, visit)
+		if entries += n; err != nil {
+			return err
+		}
+		if !last {
+			continue
+		}
+		if _, err := in.ReadByte(); err != io.EOF || total != entries {
+			return fmt.Errorf("dump of %d entries ends after %d, or goes on: %w", total, entries, layout.ErrCorrupt)
+		}
+		return nil
+	}
+}
+
+// ReadFile is Read for the file at path.
+func ReadFile(path string, groups int, visit Visitor) error {
+	f, err := os.Open(path)
+	if err != nil {
+		return err
+	}
+	err = Read(f, groups, visit)
+	return errors.Join(err, f.Close())
+}
+
+// readHeader reads and checks the file header.
+func readHeader(r io.Reader, groups int) (*bufio.Reader, error) {
+	in := bufio.NewReaderSize(r, 64<<10)
+	header := make([]byte, fileHeader)
+	if _, err := io.ReadFull(in, header); err != nil {
+		return nil, layout.AsTruncated(err)
+	}
+	if string(header[:8]) != magic {
+		return nil, fmt.Errorf("not a dump of state: %w", layout.ErrCorrupt)
+	}
+	if v := binary.BigEndian.Uint32(header[8:]); v != Version {
+		return nil, fmt.Errorf("dump version %d: %w", v, layout.ErrFormat)
+	}
+	if g := binary.BigEndian.Uint32(header[12:]); g != uint32(groups) {
+		return nil, layout.KeyGroupMismatch(int64(g), groups)
+	}
+	return in, nil
+}
+
+func readBlock(in io.Reader, block *bytes.Buffer) error {
+	var header [blockHeader]byte
+	if _, err := io.ReadFull(in, header[:]); err != nil {
+		return layout.AsTruncated(err)
+	}
+	block.Reset()
+	// The buffer grows with what arrives, not with what a broken length promises.
+	if _, err := io.CopyN(block, in, int64(binary.BigEndian.Uint32(header[:]))); err != nil {
+		return layout.AsTruncated(err)
+	}
+	if crc32.Checksum(block.Bytes(), castagnoli) != binary.BigEndian.Uint32(header[4:]) {
+		return fmt.Errorf("checksum of a block differs: %w", layout.ErrCorrupt)
+	}
+	return nil
+}
+
+// visitBlock visits the entries of a block and counts them; last tells that it is the final block, with the total.
+func visitBlock(b []byte, groups int, visit Visitor) (total uint64, last bool, entries uint64, err error) {
+	c := cursor{rest: b}
+	table := string(c.bytes(c.uvarint()))
+	group := c.uvarint()
+	if table == "" {
+		return group, true, 0, c.end()
+	}
+	if c.bad || group >= uint64(groups) {
+		return 0, false, 0, fmt.Errorf("bad head of a block: %w", layout.ErrCorrupt)
+	}
+	for len(c.rest) > 0 {
+		keyLength, valueLength := c.uvarint(), c.uvarint()
+		e := Entry{Table: table, Group: record.KeyGroup(group), Key: c.bytes(keyLength), Deleted: valueLength == 0}
+		if !e.Deleted {
+			e.Value = c.bytes(valueLength - 1)
+		}
+		if c.bad {
+			return 0, false, entries, c.end()
+		}
+		if err := visit(e); err != nil {
+			return 0, false, entries, err
+		}
+		entries++
+	}
+	return 0, false, entries, nil
+}
+
+// cursor reads from a payload; the first overrun marks it bad, and all later reads are empty.
+type cursor struct {
+	rest []byte
+	bad  bool
+}
+
+func (c *cursor) uvarint() uint64 {
+	v, n := binary.Uvarint(c.rest)
+	if n <= 0 {
+		c.rest, c.bad = nil, true
+		return 0
+	}
+	c.rest = c.rest[n:]
+	return v
+}
+
+func (c *cursor) bytes(n uint64) []byte {
+	if n > uint64(len(c.rest)) {
+		c.rest, c.bad = nil, true
+		return nil
+	}
+	b := c.rest[:n:n]
+	c.rest = c.rest[n:]
+	return b
+}
+
+func (c *cursor) end() error {
+	if c.bad || len(c.rest) > 0 {
+		return fmt.Errorf("a block does not end with an entry: %w", layout.ErrCorrupt)
+	}
+	return nil
+}

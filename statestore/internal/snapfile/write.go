@@ -1,0 +1,143 @@
+package snapfile
+
+import (
+	"bytes"
+	"encoding/binary"
+	"hash/crc32"
+	"io"
+
+	"github.com/weirstream/weir/record"
+	"github.com/weirstream/weir/statestore/internal/layout"
+)
+
+// Version is the version of the format. A released version never changes.
+const Version = layout.FormatSnapshotFile
+
+const (
+	magic       = "WEIRDUMP"
+	fileHeader  = 16
+	blockHeader = 8
+	// blockTarget is the size at which Add ends a block.
+	blockTarget = 1 << 20
+)
+
+var castagnoli = crc32.MakeTable(crc32.Castagnoli)
+
+// Writer writes a snapshot file. The zero value is ready for Start.
+type Writer struct {
+	w       io.Writer
+	table   string
+	group   record.KeyGroup
+	block   []byte
+	entries uint64
+}
+
+// Start writes the header of a file for a job with the given number of key groups. The Writer
+// reuses its buffer from the previous file.
+func (d *Writer) Start(w io.Writer, groups int) error {
+	*d = Writer{w: w, block: d.block[:0]}
+	header := binary.BigEndian.AppendUint32([]byte(magic), Version)
+	_, err := w.Write(binary.BigEndian.AppendUint32(header, uint32(groups)))
+	return err
+}
+
+// Begin ends the current block. The entries that follow belong to table and group.
+func (d *Writer) Begin(table string, group record.KeyGroup) error {
+	err := d.flush()
+	d.table, d.group = table, group
+	return err
+}
+
+// Add appends an entry, or the deletion of key. It ends the block once that has 1 MiB.
+func (d *Writer) Add(key, value []byte, deleted bool) error {
+	d.add(key, value, deleted)
+	if len(d.block) < blockTarget {
+		return nil
+	}
+	return d.flush()
+}
+
+// Append appends an entry of any table and key group, without a call to Begin. It first ends the
+// current block if that belongs to another table or key group, or has at least blockSize bytes.
+func (d *Writer) Append(e Entry, blockSize int) error {
+	if d.table != e.Table || d.group != e.Group || len(d.block) >= blockSize {
+		if err := d.Begin(e.Table, e.Group); err != nil {
+			return err
+		}
+	}
+	d.add(e.Key, e.Value, e.Deleted)
+	return nil
+}
+
+// Entries returns the number of entries written since Start.
+func (d *Writer) Entries() uint64 { return d.entries }
+
+func (d *Writer) add(key, value []byte, deleted bool) {
+	if len(d.block) == 0 {
+		d.head(d.table, d.group)
+	}
+	d.block = binary.AppendUvarint(d.block, uint64(len(key)))
+	if deleted {
+		d.block = append(append(d.block, 0), key...)
+	} else {
+		d.block = binary.AppendUvarint(d.block, uint64(len(value))+1)
+		d.block = append(append(d.block, key...), value...)
+	}
+	d.entries++
+}
+
+// head begins a block.
+func (d *Writer) head(table string, group record.KeyGroup) {
+	d.block = append(d.block[:0], make([]byte, blockHeader)...)
+	d.block = appendString(d.block, table)
+	d.block = binary.AppendUvarint(d.block, uint64(group))
+}
+
+func (d *Writer) flush() error {
+	if len(d.block) == 0 {
+		return nil
+	}
+	payload := d.block[blockHeader:]
+	binary.BigEndian.PutUint32(d.block, uint32(len(payload)))
+	binary.BigEndian.PutUint32(d.block[4:], crc32.Checksum(payload, castagnoli))
+	_, err := d.w.Write(d.block)
+	d.block = d.block[:0]
+	return err
+}
+
+// Finish writes the last block. It does not close or flush the underlying writer.
+func (d *Writer) Finish() error {
+	if err := d.flush(); err != nil {
+		return err
+	}
+	d.block = append(d.block[:0], make([]byte, blockHeader+1)...) // an empty name
+	d.block = binary.AppendUvarint(d.block, d.entries)
+	return d.flush()
+}
+
+func appendString(b []byte, s string) []byte {
+	return append(binary.AppendUvarint(b, uint64(len(s))), s...)
+}
+
+// CopyBlocks appends the blocks of another snapshot file, verifying their checksums.
+func (d *Writer) CopyBlocks(r io.Reader, groups int) error {
+	in, err := readHeader(r, groups)
+	if err != nil {
+		return err
+	}
+	var block bytes.Buffer
+	for {
+		if err := readBlock(in, &block); err != nil {
+			return err
+		}
+		c := cursor{rest: block.Bytes()}
+		if c.uvarint() == 0 { // an empty name: the last block
+			d.entries += c.uvarint()
+			return c.end()
+		}
+		d.block = append(append(d.block[:0], make([]byte, blockHeader)...), block.Bytes()...)
+		if err := d.flush(); err != nil {
+			return err
+		}
+	}
+}

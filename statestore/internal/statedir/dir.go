@@ -1,0 +1,92 @@
+package statedir
+
+import (
+	"errors"
+	"fmt"
+	"os"
+	"path/filepath"
+	"slices"
+
+	"github.com/cockroachdb/pebble/v2/vfs"
+)
+
+// marker tells a folder of ours, which may be emptied, from one that a slip in the configuration named.
+const marker = "weir-state"
+
+// NextBaseDir is the subdirectory that holds a base while it is uploaded in the background.
+const NextBaseDir = "successor"
+
+// ForeignError means that a store's directory has files that are not known to be Weir's.
+type ForeignError struct{ Dir string }
+
+// Error names the folder and both ways to go on.
+func (e *ForeignError) Error() string {
+	return fmt.Sprintf("folder %s holds files that are not known to be Weir's and would be deleted: set state.dir to another folder, or delete this one "+
+		"if it is only state of Weir, which its checkpoints have", e.Dir)
+}
+
+// OperatorDecides marks the error as one that needs an administrator: a restart does not fix it.
+func (e *ForeignError) OperatorDecides() bool { return true }
+
+// Claim creates the directory of a store, or hands its contents to deleter. Local copies of
+// checkpoints stay for the restore. Claim syncs a new marker through files.
+func Claim(dir string, files vfs.FS, deleter *Deleter) error {
+	entries, err := os.ReadDir(dir)
+	if err != nil && !errors.Is(err, os.ErrNotExist) {
+		return err
+	}
+	marked := slices.ContainsFunc(entries, func(e os.DirEntry) bool { return e.Name() == marker })
+	// Where somebody removed the folder of a store at work, it went on and left copies of checkpoints without the marker.
+	foreign := slices.ContainsFunc(entries, func(e os.DirEntry) bool {
+		_, copied := copyOf(e.Name())
+		return !copied && e.Name() != NextBaseDir
+	})
+	if !marked && foreign {
+		return &ForeignError{dir}
+	}
+	for _, e := range entries {
+		if _, copied := copyOf(e.Name()); e.Name() != marker && e.Name() != suspectMarker && !copied {
+			if err := deleter.discard(dir, e.Name()); err != nil {
+				return err
+			}
+		}
+	}
+	if err := os.MkdirAll(dir, 0o755); err != nil {
+		return err
+	}
+	err = os.WriteFile(filepath.Join(dir, marker), []byte("State of a Weir subtask. It is emptied at every start.\n"), 0o644)
+	if err != nil || marked && len(entries) > 1 {
+		return err
+	}
+	return syncDir(files, dir) // before there is anything else: what a power loss leaves without the marker is nobody's
+}
+
+// syncDir makes the names in a directory durable.
+func syncDir(files vfs.FS, dir string) error {
+	f, err := files.OpenDir(dir)
+	if err != nil {
+		return err
+	}
+	return errors.Join(f.Sync(), f.Close())
+}
+
+// IsStore reports whether dir has the marker of a store.
+func IsStore(dir string) bool {
+	_, err := os.Stat(filepath.Join(dir, marker))
+	return err == nil
+}
+
+// Remove removes the directory of a closed store. The marker is removed last, so that the directory
+// can still be claimed if the process is killed in between.
+func Remove(dir string) error {
+	entries, err := os.ReadDir(dir)
+	for _, e := range entries {
+		if e.Name() != marker {
+			err = errors.Join(err, os.RemoveAll(filepath.Join(dir, e.Name())))
+		}
+	}
+	if err != nil {
+		return err
+	}
+	return os.RemoveAll(dir)
+}

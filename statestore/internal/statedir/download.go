@@ -1,0 +1,118 @@
+package statedir
+
+import (
+	"context"
+	"errors"
+	"log/slog"
+	"os"
+	"path/filepath"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	"github.com/dustin/go-humanize"
+	"golang.org/x/sync/errgroup"
+
+	"github.com/weirstream/weir/record"
+	"github.com/weirstream/weir/statestore/internal/diskio"
+	"github.com/weirstream/weir/statestore/internal/layout"
+)
+
+// Fetcher reads files from the checkpoint store. The contract is that of statestore.Fetcher.
+type Fetcher interface {
+	Download(ctx context.Context, blob record.Blob, path string) error
+	Link(ctx context.Context, blob record.Blob, path string) (bool, error)
+}
+
+// downloadsAtOnce bounds the parallel downloads of one restore: a store at a distance answers late, and a chain has many small files.
+const downloadsAtOnce = 8
+
+// ErrUnverified accompanies ErrCorrupt if the damage may be in a file whose digest was not
+// verified.
+var ErrUnverified = errors.New("not all files were compared with their digests")
+
+// Downloader gets the checkpoint files for one restore.
+type Downloader struct {
+	fetch      Fetcher
+	log        *slog.Logger
+	verifyAll  bool
+	local      localFiles
+	unverified atomic.Bool // a file was linked without reading its digest
+	mu         struct {
+		sync.Mutex
+		bytes int64 // downloaded so far
+		told  time.Time
+	}
+}
+
+// NewDownloader returns a Downloader that reuses the local copies in the store directory dir. With
+// verifyAll it reads every file and checks its digest.
+func NewDownloader(dir string, fetch Fetcher, verifyAll bool, log *slog.Logger) *Downloader {
+	f := &Downloader{fetch: fetch, log: log, verifyAll: verifyAll, local: localFilesIn(dir, !verifyAll)}
+	f.mu.told = time.Now()
+	return f
+}
+
+// Download puts the files of a handle into dir, and lists their digests there.
+func (f *Downloader) Download(ctx context.Context, h record.StateHandle, dir string) error {
+	if err := os.MkdirAll(dir, 0o755); err != nil {
+		return err
+	}
+	group, ctx := errgroup.WithContext(ctx)
+	group.SetLimit(downloadsAtOnce)
+	for i, blob := range h.Blobs {
+		group.Go(func() error { return f.downloadFile(ctx, blob, filepath.Join(dir, h.Paths[i])) })
+	}
+	if err := group.Wait(); err != nil {
+		return err
+	}
+	ListDigests(dir, h.Paths, h.Blobs)
+	return nil
+}
+
+// downloadFile brings one file: by a link where it is on this disk. What nobody writes to may share its storage with the checkpoint
+// store; the other files of Pebble must not.
+func (f *Downloader) downloadFile(ctx context.Context, blob record.Blob, path string) error {
+	if err := ctx.Err(); err != nil {
+		return err
+	}
+	if !layout.Immutable(path) {
+		shared := path + ".download"
+		if err := f.fetch.Download(ctx, blob, shared); err != nil {
+			return err
+		}
+		return errors.Join(diskio.CopyFile(shared, path), diskio.Remove(shared))
+	}
+	done, read := f.local.link(ctx, blob, path)
+	if !done && !f.verifyAll {
+		var err error
+		if done, err = f.fetch.Link(ctx, blob, path); err != nil {
+			return err
+		}
+	}
+	if done {
+		if !read {
+			f.unverified.Store(true)
+		}
+		return nil
+	}
+	err := f.fetch.Download(ctx, blob, path)
+	if err == nil {
+		f.logProgress(blob.Size)
+	}
+	return err
+}
+
+// logProgress says now and then how far it is.
+func (f *Downloader) logProgress(size int64) {
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	f.mu.bytes += size
+	if time.Since(f.mu.told) > 5*time.Second {
+		f.mu.told = time.Now()
+		f.log.Info("downloading state", "so far", humanize.IBytes(uint64(f.mu.bytes))) //nolint:gosec // a size
+	}
+}
+
+// Unverified reports whether a file was used without checking its digest.
+func (f *Downloader) Unverified() bool { return f.unverified.Load() }
