@@ -5,7 +5,6 @@ import (
 
 	"github.com/cockroachdb/pebble/v2/vfs"
 
-	"github.com/weirstream/weir/record"
 	"github.com/weirstream/weir/statestore/internal/statedir"
 )
 
@@ -49,15 +48,10 @@ func (s *Store) AwaitMerge() bool {
 }
 
 // MemoryForTables is what the database leaves of Options.CacheBytes.
-func (s *Store) MemoryForTables() int64 { return s.cacheBytes() }
+func (s *Store) MemoryForTables() int64 { return s.cache.Limit() }
 
 // Misses is how many keys were not in memory, up to now.
-func (s *Store) Misses() int64 { return s.misses }
-
-// Fetch brings keys into memory as Warm does, which keeps errors to itself.
-func (t *Table) Fetch(records []record.Record, group func(*record.Record) record.KeyGroup) error {
-	return t.fetch(records, group)
-}
+func (s *Store) Misses() int64 { return s.cache.Stats().Misses }
 
 // Identity is what a list of digests knows a file by.
 func Identity(info fs.FileInfo) string { return statedir.FileIdentity(info) }
@@ -66,13 +60,4 @@ func Identity(info fs.FileInfo) string { return statedir.FileIdentity(info) }
 func Boot() string { return statedir.BootID() }
 
 // Entries is the bytes that the entries of all tables take, with those that were replaced.
-func (s *Store) Entries() (bytes int) {
-	for _, t := range s.tables {
-		for _, sh := range t.shards {
-			if sh != nil {
-				bytes += sh.arena.used()
-			}
-		}
-	}
-	return bytes
-}
+func (s *Store) Entries() int { return int(s.cache.Stats().EntryBytes) }

@@ -77,5 +77,5 @@ func (*dumps) close() error                        { return nil }
 
 // dumpAll writes all of the snapshot.
 func (s *Snapshot) dumpAll(w io.Writer, groups int) error {
-	return writeParts(new(snapfile.Writer), w, groups, s.parts, writeAll)
+	return new(snapfile.Writer).WriteFile(w, groups, s.frozen.WriteAll)
 }

@@ -11,6 +11,7 @@ import (
 	"github.com/weirstream/weir/internal/testrun"
 	"github.com/weirstream/weir/record"
 	"github.com/weirstream/weir/statestore"
+	"github.com/weirstream/weir/statestore/internal/memtable"
 )
 
 // TestMetamorphic plays random scripts, each over several random choices of everything that must not show: back end, sizes of caches and
@@ -132,7 +133,7 @@ func (p *play) announce(batch []act) {
 		for _, table := range p.each(name) {
 			group := func(r *record.Record) record.KeyGroup { return record.GroupOf(r.Key, rescaleGroups) }
 			// A fetch that always failed would only make it slow.
-			if err := table.Fetch(list[:len(list)/2], group); err != nil {
+			if err := memtable.Fetch(table, list[:len(list)/2], group); err != nil {
 				p.Fatal(err)
 			}
 			table.Warm(list, group)

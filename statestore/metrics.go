@@ -24,7 +24,7 @@ type Metrics struct {
 }
 
 type figures struct {
-	entries, bytes, dirtyBytes, frozenBytes, hits, misses, freezeNanos, persistNanos, changed, uploaded atomic.Int64
+	entries, bytes, dirtyBytes, hits, misses, freezeNanos, persistNanos, changed, uploaded atomic.Int64
 }
 
 // counting counts what an Uploader has stored.
@@ -43,21 +43,14 @@ func (c counting) Upload(ctx context.Context, name, path string) (record.Blob, e
 }
 
 // publish is called by the owner goroutine, just after a freeze.
-func (s *Store) publish(freeze time.Duration, dirty int) {
-	entries := 0
-	for _, t := range s.tables {
-		for _, sh := range t.shards {
-			if sh != nil {
-				entries += sh.live
-			}
-		}
-	}
-	s.figures.entries.Store(int64(entries))
-	s.figures.bytes.Store(int64(s.bytes) + s.options.CacheBytes - s.cacheBytes())
-	s.figures.dirtyBytes.Store(int64(dirty))
-	s.figures.changed.Add(int64(dirty))
-	s.figures.hits.Store(s.hits)
-	s.figures.misses.Store(s.misses)
+func (s *Store) publish(freeze time.Duration, dirty int64) {
+	stats := s.cache.Stats()
+	s.figures.entries.Store(stats.Entries)
+	s.figures.bytes.Store(s.cache.Bytes() + s.options.CacheBytes - s.cache.Limit())
+	s.figures.dirtyBytes.Store(dirty)
+	s.figures.changed.Add(dirty)
+	s.figures.hits.Store(stats.Hits)
+	s.figures.misses.Store(stats.Misses)
 	s.figures.freezeNanos.Store(int64(freeze))
 }
 
@@ -66,7 +59,7 @@ func (s *Store) Metrics() Metrics {
 	f := &s.figures
 	return Metrics{
 		Entries: f.entries.Load(), Bytes: f.bytes.Load(),
-		DirtyBytes: f.dirtyBytes.Load(), FrozenBytes: f.frozenBytes.Load(),
+		DirtyBytes: f.dirtyBytes.Load(), FrozenBytes: s.cache.FrozenBytes(),
 		Hits: f.hits.Load(), Misses: f.misses.Load(), Changed: f.changed.Load(), Uploaded: f.uploaded.Load(),
 		Freeze: time.Duration(f.freezeNanos.Load()), Persist: time.Duration(f.persistNanos.Load()),
 	}

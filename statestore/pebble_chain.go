@@ -67,13 +67,13 @@ func (t *tier) persist(ctx context.Context, s *Snapshot, up Uploader) (record.St
 // extend adds the changes of a snapshot to the chain. Trying again goes on where it failed; a file that may be stored
 // already is not written again, since the store may have linked it.
 func (t *tier) extend(ctx context.Context, s *Snapshot, up Uploader) error {
-	if !s.changed() {
+	if !s.frozen.Changed() {
 		return nil
 	}
 	file := layout.DeltaFile(s.n)
 	path := filepath.Join(t.chain.dir, file)
 	if !s.written {
-		if err := t.writeDelta(path, s, writeChanges); err != nil {
+		if err := t.writeDelta(path, s, s.frozen.WriteChanges); err != nil {
 			return errors.Join(fmt.Errorf("writing changes: %w", err), diskio.Remove(path))
 		}
 	}
@@ -87,12 +87,7 @@ func (t *tier) extend(ctx context.Context, s *Snapshot, up Uploader) error {
 	return nil
 }
 
-// changed says whether the generation of the snapshot changed anything.
-func (s *Snapshot) changed() bool {
-	return slices.ContainsFunc(s.parts, func(p part) bool { return len(p.refs) > 0 })
-}
-
-func (t *tier) writeDelta(path string, s *Snapshot, write func(*snapfile.Writer, part) error) error {
+func (t *tier) writeDelta(path string, s *Snapshot, write func(*snapfile.Writer) error) error {
 	if err := errors.Join(t.room(), os.MkdirAll(t.chain.dir, 0o755)); err != nil {
 		return err
 	}
@@ -101,7 +96,7 @@ func (t *tier) writeDelta(path string, s *Snapshot, write func(*snapfile.Writer,
 		return err
 	}
 	t.out.Reset(f)
-	err = writeParts(&t.delta, t.out, t.options.Groups, s.parts, write)
+	err = t.delta.WriteFile(t.out, t.options.Groups, write)
 	if err == nil {
 		err = t.out.Flush()
 	}

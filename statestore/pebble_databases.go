@@ -11,6 +11,7 @@ import (
 
 	"github.com/weirstream/weir/record"
 	"github.com/weirstream/weir/statestore/internal/layout"
+	"github.com/weirstream/weir/statestore/internal/memtable"
 )
 
 // A store begins with one database. When the number of subtasks changes, the new ones go on with the databases of those before that had
@@ -37,20 +38,20 @@ func (all databases) indexOf(g record.KeyGroup) (int, *database) {
 	return 0, all[0]
 }
 
-// get implements coldTier.
-func (all databases) get(table uint32, group record.KeyGroup, key []byte) ([]byte, bool, error) {
+// Get implements ColdTier.
+func (all databases) Get(table uint32, group record.KeyGroup, key []byte) ([]byte, bool, error) {
 	return all.at(group).get(table, group, key)
 }
 
-// getAll implements coldTier.
-func (all databases) getAll(table uint32, keys []wanted, values []byte) ([]byte, error) {
+// GetAll implements ColdTier.
+func (all databases) GetAll(table uint32, keys []memtable.Lookup, values []byte) ([]byte, error) {
 	if len(all) == 1 {
 		return all[0].getAll(table, keys, values)
 	}
 	begin := len(values)
-	for len(keys) > 0 && len(values)-begin < fetchBytes {
-		d, n := all.at(keys[0].group), 1
-		for n < len(keys) && (keys[n].group == keys[0].group || all.at(keys[n].group) == d) {
+	for len(keys) > 0 && len(values)-begin < memtable.FetchBytes {
+		d, n := all.at(keys[0].Group), 1
+		for n < len(keys) && (keys[n].Group == keys[0].Group || all.at(keys[n].Group) == d) {
 			n++
 		}
 		var err error
@@ -62,25 +63,27 @@ func (all databases) getAll(table uint32, keys []wanted, values []byte) ([]byte,
 	return values, nil
 }
 
-// memory implements coldTier.
-func (all databases) memory() (bytes int64) {
+// IndexBytes implements ColdTier.
+func (all databases) IndexBytes() (bytes int64) {
 	for _, d := range all {
 		bytes += d.values.places.bytes.Load()
 	}
 	return bytes
 }
 
-// surveying implements coldTier.
-func (all databases) surveying() bool {
+// Rebuilding implements ColdTier.
+func (all databases) Rebuilding() bool {
 	return slices.ContainsFunc(all, func(d *database) bool { return d.surveys.running() })
 }
 
-// partsOf returns what a snapshot has in the key groups of one of the databases.
-func (all databases) partsOf(d *database, s *Snapshot) []part {
-	if len(all) == 1 {
-		return s.parts
-	}
-	return slices.DeleteFunc(slices.Clone(s.parts), func(p part) bool { return all.at(p.group) != d })
+// Scan implements memtable.ColdTier.
+func (all databases) Scan(table uint32, group record.KeyGroup, from []byte, visit func(key, value []byte) error) error {
+	return all.at(group).scanFrom(table, group, from, visit)
+}
+
+// servedBy returns a function that reports whether d serves a key group.
+func (all databases) servedBy(d *database) func(record.KeyGroup) bool {
+	return func(g record.KeyGroup) bool { return all.at(g) == d }
 }
 
 // valueFiles are the files of values of all, as a chain names them.

@@ -38,11 +38,11 @@ func (t *tier) forgetExpired(ctx context.Context, s *Snapshot, path func(databas
 			t.broom.group = 0
 			t.broom.table++
 		}
-		if t.broom.table >= len(s.expired) {
-			t.broom = clockHand{} // the next time: a table has its entries in their order
+		if t.broom.table >= len(s.frozen.TableNames()) {
+			t.broom = expiryCursor{} // the next time: a table has its entries in their order
 			break
 		}
-		if s.expired[t.broom.table] == 0 {
+		if s.frozen.ExpiredBefore(uint32(t.broom.table)) == 0 { //nolint:gosec // tables are few
 			t.broom.group = t.options.Groups - 1 // on to the next table
 			continue
 		}
@@ -68,7 +68,7 @@ const minForget = 1 << 20
 func (f *forgetting) group(ctx context.Context, table uint32, group record.KeyGroup) (seen int64, err error) {
 	i, d := f.indexOf(group)
 	err = d.scan(layout.AppendPrefix(nil, table, group), layout.UpperBound(table, group), func(key, entry []byte) error {
-		expired, size, err := d.values.expired(key, entry, f.snap.expired[table])
+		expired, size, err := d.values.expired(key, entry, f.snap.frozen.ExpiredBefore(table))
 		seen += int64(len(key)+len(entry)) + size
 		if err != nil || !expired {
 			return errors.Join(err, ctx.Err())
@@ -89,3 +89,6 @@ func (f *forgetting) group(ctx context.Context, table uint32, group record.KeyGr
 	})
 	return seen, err
 }
+
+// expiryCursor is the key group at which TTL cleanup continues.
+type expiryCursor struct{ table, group int }

@@ -6,10 +6,11 @@ import (
 	"sync"
 
 	"github.com/weirstream/weir/statestore/internal/layout"
+	"github.com/weirstream/weir/statestore/internal/memtable"
 	"github.com/weirstream/weir/statestore/multiget"
 )
 
-// lookUp is the scratch memory of getAll.
+// lookUp is the scratch memory of GetAll.
 type lookUp struct {
 	// keys are as the database has them, and lie in names. Their IDs count from 0.
 	keys  []multiget.Key
@@ -21,29 +22,29 @@ type lookUp struct {
 var lookUps = sync.Pool{New: func() any { return new(lookUp) }}
 
 // begin puts the keys together.
-func (l *lookUp) begin(table uint32, keys []wanted) {
+func (l *lookUp) begin(table uint32, keys []memtable.Lookup) {
 	l.keys, l.names, l.places = l.keys[:0], l.names[:0], slices.Grow(l.places[:0], len(keys))[:len(keys)]
 	for i := range keys {
 		at := len(l.names)
-		l.names = append(layout.AppendPrefix(l.names, table, keys[i].group), keys[i].key...)
+		l.names = append(layout.AppendPrefix(l.names, table, keys[i].Group), keys[i].Key...)
 		l.keys = append(l.keys, multiget.Key{Bytes: l.names[at:], ID: i})
 	}
 }
 
-// getAll looks keys up that are in the order of the database, until the values take fetchBytes. It appends them to the buffer, which it
+// GetAll looks keys up that are in the order of the database, until the values take FetchBytes. It appends them to the buffer, which it
 // returns. After an error nothing is known of any key. Several goroutines may call it.
-func (d *database) getAll(table uint32, keys []wanted, values []byte) ([]byte, error) {
+func (d *database) getAll(table uint32, keys []memtable.Lookup, values []byte) ([]byte, error) {
 	l := lookUps.Get().(*lookUp)
 	defer lookUps.Put(l)
 	l.begin(table, keys)
 	read := func(k multiget.Key, place uint64, entry []byte) error {
 		w := &keys[k.ID]
-		if w.asked = len(values) < fetchBytes; !w.asked {
+		if w.Asked = len(values) < memtable.FetchBytes; !w.Asked {
 			return nil
 		}
 		r, found, err := d.values.resolve(place, func() ([]byte, error) { return entry, nil })
-		if w.found = found; found {
-			values, w.value, err = d.values.value(values, k.Bytes, r)
+		if w.Found = found; found {
+			values, w.Value, err = d.values.value(values, k.Bytes, r)
 		}
 		return err
 	}
@@ -53,7 +54,7 @@ func (d *database) getAll(table uint32, keys []wanted, values []byte) ([]byte, e
 	unplaced := l.keys[:0]
 	for i, k := range l.keys {
 		if place := l.places[i].rest & placeMask; place == 0 {
-			keys[i].asked = true // and absent, unless the database has it
+			keys[i].Asked = true // and absent, unless the database has it
 			unplaced = append(unplaced, k)
 		} else if err := read(k, place, nil); err != nil {
 			return values, err

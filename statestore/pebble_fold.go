@@ -9,7 +9,6 @@ import (
 
 	"github.com/weirstream/weir/statestore/internal/diskio"
 	"github.com/weirstream/weir/statestore/internal/layout"
-	"github.com/weirstream/weir/statestore/internal/snapfile"
 	"github.com/weirstream/weir/statestore/internal/statedir"
 )
 
@@ -23,7 +22,7 @@ func (t *tier) fold(ctx context.Context, s *Snapshot, up Uploader) error {
 		if err := t.beginFolder(base); err != nil {
 			return fmt.Errorf("beginning a folder of deltas: %w", err)
 		}
-		if err := t.writeDelta(path, s, unabsorbedSince(s.store.absorbed.Load())); err != nil {
+		if err := t.writeDelta(path, s, s.frozen.WriteUnflushed); err != nil {
 			return errors.Join(fmt.Errorf("writing changes: %w", err), diskio.Remove(path))
 		}
 	}
@@ -76,20 +75,4 @@ func (t *tier) beginFolder(c chain) error {
 		}
 	}
 	return nil
-}
-
-// unabsorbedSince returns what writes of a part the entries that are newer than the generation, in the order in which they lie in
-// memory.
-func unabsorbedSince(absorbed uint32) func(*snapfile.Writer, part) error {
-	return func(d *snapfile.Writer, p part) (err error) {
-		if err := d.Begin(p.table.name, p.group); err != nil {
-			return err
-		}
-		p.walk(func(_ uint32, e entry) {
-			if err == nil && e.generation() > absorbed {
-				err = d.Add(e.key(), e.value(), e.tombstone())
-			}
-		})
-		return err
-	}
 }

@@ -167,8 +167,8 @@ func (t *tier) writeLayers(ctx context.Context, s *Snapshot) (err error) {
 		return err
 	}
 	for i, d := range t.databases {
-		if parts := t.partsOf(d, s); len(parts) > 0 || len(t.databases) == 1 {
-			if err := t.writeChanges(i, s, parts); err != nil {
+		if s.frozen.Covers(t.servedBy(d)) || len(t.databases) == 1 {
+			if err := t.writeChanges(i, s); err != nil {
 				return err
 			}
 		}
@@ -203,7 +203,7 @@ func (t *tier) writeDeletions(ctx context.Context, s *Snapshot) error {
 }
 
 // writeChanges writes the layers with what a snapshot has changed in one of the databases.
-func (t *tier) writeChanges(database int, s *Snapshot, parts []part) error {
+func (t *tier) writeChanges(database int, s *Snapshot) error {
 	d := t.databases[database]
 	kept, err := d.giveUp(t.options.layers)
 	if err != nil {
@@ -214,7 +214,7 @@ func (t *tier) writeChanges(database int, s *Snapshot, parts []part) error {
 	}
 	w := newEntryWriter(d.values, t.creator(s), func(kind layerKind) (*sstable.Writer, error) { return t.beginTable(path(kind), d, s, 0) })
 	w.survivors, w.apart = kept, d.apart
-	if err := w.writeAll(s, parts); err != nil {
+	if err := w.writeAll(s.frozen, t.servedBy(d)); err != nil {
 		return errors.Join(err, diskio.Remove(path(largeLayer)), diskio.Remove(path(mixedLayer)))
 	}
 	if w.tables[largeLayer] != nil {
@@ -250,7 +250,7 @@ func (t *tier) ingestLayers(ctx context.Context, s *Snapshot) error {
 		d.givenUp = nil
 	}
 	s.absorbed = true
-	s.store.absorbed.Store(s.generation)
+	s.frozen.MarkFlushed()
 	return nil
 }
 

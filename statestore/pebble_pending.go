@@ -41,7 +41,7 @@ func (t *tier) postpone(ctx context.Context, l *layer, s *Snapshot) (bool, error
 			d.values.forgetPlaces()
 		}
 	}
-	p := pendingLayer{path: t.ingestPath(), file: l.file(s.n), tables: len(s.tables)}
+	p := pendingLayer{path: t.ingestPath(), file: l.file(s.n), tables: len(s.frozen.TableNames())}
 	if err := os.Link(filepath.Join(s.base.dir, p.file), p.path); err != nil {
 		return false, err
 	}

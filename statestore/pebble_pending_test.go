@@ -21,6 +21,7 @@ import (
 
 	"github.com/weirstream/weir/record"
 	"github.com/weirstream/weir/statestore/internal/layout"
+	"github.com/weirstream/weir/statestore/internal/memtable"
 )
 
 // forgetful is a checkpoint store from which nothing is ever read.
@@ -44,12 +45,12 @@ func (weighing) Upload(_ context.Context, name, path string) (record.Blob, error
 // waiting is a store with the values of some keys in layers that wait for the database, which has older ones.
 type waiting struct {
 	*Store
-	table *Table
+	table *memtable.Table
 	n     record.CheckpointID
 }
 
 // openLayered opens a store of one key group, whose snapshots are layers, with a table.
-func openLayered(t *testing.T, cache int64, fs vfs.FS) (*Store, *Table) {
+func openLayered(t *testing.T, cache int64, fs vfs.FS) (*Store, *memtable.Table) {
 	t.Helper()
 	o := Options{Dir: filepath.Join(t.TempDir(), "state"), CacheBytes: cache, DeltaBytes: 1, Groups: 1, Operator: "count", Run: "run", fs: fs}
 	s, err := Open(context.Background(), o, nil, nil, nil)
@@ -135,7 +136,7 @@ func (w *waiting) failOnce(t *testing.T, s *waitingSnapshot, table int) {
 
 // takeUpAll has the database take up all layers that wait.
 func (w *waiting) takeUpAll() error {
-	return w.tier().takeUpAll(context.Background(), w.database(), &Snapshot{store: w.Store, tables: w.tables})
+	return w.tier().takeUpAll(context.Background(), w.database(), &Snapshot{store: w.Store})
 }
 
 // TestLookUpsWhileLayersAreTakenUp: a look-up of many keys sees the database as it was when it began. What it does not have of a layer must be found
@@ -161,19 +162,19 @@ func TestLookUpsWhileLayersAreTakenUp(t *testing.T) {
 		return nil
 	}))
 	w = newWaiting(t, fs)
-	keys := make([]wanted, waitingKeys)
+	keys := make([]memtable.Lookup, waitingKeys)
 	for n := range keys {
-		keys[n].key = waitingKey(n)
+		keys[n].Key = waitingKey(n)
 	}
 	armed.Store(true)
-	_, err := w.cold.getAll(w.table.id, keys, nil)
+	_, err := w.tier().GetAll(0, keys, nil)
 	takingUp.Wait()
 	if err != nil || armed.Load() {
 		t.Fatal("no file of values was read", err)
 	}
 	for _, k := range keys {
-		if want := w.value(separateFrom); string(k.value) != want {
-			t.Errorf("%s is %.10q…, want %.10q…", k.key, k.value, want)
+		if want := w.value(separateFrom); string(k.Value) != want {
+			t.Errorf("%s is %.10q…, want %.10q…", k.Key, k.Value, want)
 		}
 	}
 }
@@ -186,7 +187,7 @@ func TestValuesBecomeSmallWhileTheDiskFails(t *testing.T) {
 	}
 	w.failOnce(t, w.change(t, 10), 1)
 	for n := range waitingKeys {
-		if got, _, err := w.cold.get(w.table.id, 0, waitingKey(n)); err != nil || string(got) != w.value(10) {
+		if got, _, err := w.tier().Get(0, 0, waitingKey(n)); err != nil || string(got) != w.value(10) {
 			t.Errorf("key %d is %q, %v, want %q", n, got, err, w.value(10))
 		}
 	}
@@ -225,7 +226,7 @@ func TestALayerIsTakenUpOnce(t *testing.T) {
 		t.Fatal(err)
 	}
 	for n := range waitingKeys {
-		if got, found, err := w.cold.get(w.table.id, 0, waitingKey(n)); found || err != nil {
+		if got, found, err := w.tier().Get(0, 0, waitingKey(n)); found || err != nil {
 			t.Errorf("key %d has expired and is %.10q…, %v", n, got, err)
 		}
 	}
@@ -247,7 +248,7 @@ func TestStampsSurvive(t *testing.T) {
 	if err := w.takeUpAll(); err != nil {
 		t.Fatal(err)
 	}
-	err := w.database().scan(layout.AppendPrefix(nil, w.table.id, 0), layout.UpperBound(w.table.id, 0), func(key, entry []byte) error {
+	err := w.database().scan(layout.AppendPrefix(nil, 0, 0), layout.UpperBound(0, 0), func(key, entry []byte) error {
 		r, _ := referenceIn(entry)
 		if r.file <= first || len(r.stamp) == 0 {
 			t.Errorf("%s lies in file %d and has the stamp %x, want a file after %d and a stamp", key[layout.PrefixSize:], r.file, r.stamp, first)

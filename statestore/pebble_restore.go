@@ -39,7 +39,8 @@ type heir struct {
 // that is one chain of which all key groups are ours, as after a restart, the chain goes on too.
 func (s *Store) openTier(ctx context.Context, restore []record.StateHandle, files *statedir.Downloader, prefix string) error {
 	t := newTier(s.options, prefix)
-	s.backend, s.cold = t, t
+	s.backend = t
+	s.cache.Attach(t)
 	t.chain.dir = filepath.Join(s.options.Dir, "restored")
 	h := &heir{Store: s, tier: t, files: files}
 	// The largest come first: where there are too many, the smallest are copied.
@@ -61,7 +62,7 @@ func (s *Store) openTier(ctx context.Context, restore []record.StateHandle, file
 			return err
 		}
 	}
-	if len(h.left) > 0 || s.generation > 1 || h.stale {
+	if len(h.left) > 0 || s.sealed || h.stale {
 		if err := s.uproot(ctx, t); err != nil {
 			return err
 		}
@@ -163,13 +164,8 @@ func (h *heir) adopt(ctx context.Context, from record.StateHandle) (fits bool, e
 	if err != nil {
 		return false, err
 	}
-	for i, name := range names {
-		if i == len(h.tables) {
-			h.addTable(name)
-		}
-		if h.tables[i].name != name {
-			return false, nil
-		}
+	if !h.cache.AdoptTables(names) {
+		return false, nil
 	}
 	d.tables = len(names)
 	return true, nil
@@ -248,17 +244,7 @@ func (h *heir) home(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	for _, table := range h.tables {
-		for _, group := range h.sourced.List() {
-			sh, err := table.newShard(group)
-			if err != nil {
-				return err
-			}
-			sh.incomplete, sh.beneath = true, true
-			h.refill.groups = append(h.refill.groups, tableGroup{table, group})
-		}
-	}
-	return nil
+	return h.cache.MarkCold(h.sourced.List())
 }
 
 // readDeltas reads those of the handles that the databases are from. In a chain that goes on they keep their place.

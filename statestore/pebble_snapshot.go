@@ -20,6 +20,7 @@ import (
 	"github.com/weirstream/weir/record"
 	"github.com/weirstream/weir/statestore/internal/diskio"
 	"github.com/weirstream/weir/statestore/internal/layout"
+	"github.com/weirstream/weir/statestore/internal/memtable"
 	"github.com/weirstream/weir/statestore/internal/snapfile"
 	"github.com/weirstream/weir/statestore/internal/statedir"
 )
@@ -50,7 +51,7 @@ type tier struct {
 	chain  chain      // what the last checkpoint consists of
 	delta  snapfile.Writer
 	out    *bufio.Writer
-	broom  clockHand // where forgetExpired goes on
+	broom  expiryCursor // where forgetExpired goes on
 
 	mu struct {
 		sync.Mutex
@@ -81,7 +82,7 @@ func (t *tier) absorb(ctx context.Context, s *Snapshot) error {
 		}
 	}
 	s.absorbed = true
-	s.store.absorbed.Store(s.generation)
+	s.frozen.MarkFlushed()
 	return nil
 }
 
@@ -89,8 +90,7 @@ func (t *tier) absorbInto(ctx context.Context, d *database, s *Snapshot) error {
 	if err := t.takeUpAll(ctx, d, s); err != nil {
 		return err
 	}
-	parts := t.partsOf(d, s)
-	if d.begun && len(parts) == 0 && d.tables == len(s.tables) {
+	if d.begun && !s.frozen.Covers(t.servedBy(d)) && d.tables == len(s.frozen.TableNames()) {
 		return nil
 	}
 	if err := t.room(); err != nil {
@@ -98,7 +98,7 @@ func (t *tier) absorbInto(ctx context.Context, d *database, s *Snapshot) error {
 	}
 	path := t.ingestPath()
 	w := newEntryWriter(d.values, t.creator(s), func(layerKind) (*sstable.Writer, error) { return t.beginTable(path, d, s, d.tables) })
-	if err := w.writeAll(s, parts); err != nil {
+	if err := w.writeAll(s.frozen, t.servedBy(d)); err != nil {
 		return errors.Join(fmt.Errorf("writing changes: %w", err), diskio.Remove(path))
 	}
 	return t.ingest(ctx, d, s, path)
@@ -116,7 +116,7 @@ func (t *tier) ingest(ctx context.Context, d *database, s *Snapshot, path string
 	if err := t.takeUp(ctx, d, s, path); err != nil {
 		return fmt.Errorf("ingesting changes: %w", err)
 	}
-	d.tables, d.begun = len(s.tables), true
+	d.tables, d.begun = len(s.frozen.TableNames()), true
 	return nil
 }
 
@@ -160,29 +160,23 @@ func (t *tier) beginTable(path string, d *database, s *Snapshot, from int) (*sst
 		return nil, err
 	}
 	w := sstable.NewWriter(objstorageprovider.NewFileWritable(f), d.write)
-	return w, writeAbout(w, t.options.Groups, s.tables, from)
+	return w, writeAbout(w, t.options.Groups, s.frozen.TableNames(), from)
 }
 
-// writeAll writes what the database does not have of parts of a snapshot, and closes the files.
-func (w *entryWriter) writeAll(s *Snapshot, parts []part) (err error) {
-	w.expired = s.expired
-	sorter := sorter{absorbed: s.store.absorbed.Load(), generation: s.generation}
-	for _, p := range parts {
-		if err = sorter.write(w, p); err != nil {
-			break
-		}
-	}
-	return w.close(err)
+// writeAll writes the unflushed entries of the wanted key groups, and closes the files.
+func (w *entryWriter) writeAll(f *memtable.Frozen, wanted func(record.KeyGroup) bool) error {
+	w.frozen = f
+	return w.close(f.WriteSorted(w, wanted))
 }
 
 // writeAbout writes what a database says about itself, which sorts before all entries: its format, and the names of the tables from a number on.
-func writeAbout(w *sstable.Writer, groups int, tables []*Table, from int) error {
+func writeAbout(w *sstable.Writer, groups int, tables []string, from int) error {
 	if err := w.Set(aboutKey(aboutFormat), aboutFormatValue(groups)); err != nil {
 		return err
 	}
-	for _, table := range tables[from:] {
-		key := binary.BigEndian.AppendUint32(aboutKey(aboutTables), table.id)
-		if err := w.Set(key, []byte(table.name)); err != nil {
+	for id := from; id < len(tables); id++ {
+		key := binary.BigEndian.AppendUint32(aboutKey(aboutTables), uint32(id)) //nolint:gosec // tables are few
+		if err := w.Set(key, []byte(tables[id])); err != nil {
 			return err
 		}
 	}

@@ -34,7 +34,7 @@ func TestPlacesAreLearnedAgain(t *testing.T) {
 		if n < changed {
 			want = w.value(separateFrom)
 		}
-		key := append(layout.AppendPrefix(nil, w.table.id, 0), waitingKey(n)...)
+		key := append(layout.AppendPrefix(nil, 0, 0), waitingKey(n)...)
 		_, got, found, err := d.values.get(nil, key, func() ([]byte, error) {
 			t.Errorf("key %d: the database is asked", n)
 			return nil, nil
@@ -53,7 +53,7 @@ func TestASurveyEndsWhenPlacesAreForgotten(t *testing.T) {
 	if err := w.takeUpAll(); err != nil {
 		t.Fatal(err)
 	}
-	if err := (survey{d, w.table.id, math.MaxInt64, forgotten}).group(0); !errors.Is(err, errSurveyEnds) {
+	if err := (survey{d, 0, math.MaxInt64, forgotten}).group(0); !errors.Is(err, errSurveyEnds) {
 		t.Errorf("the survey ends with %v", err)
 	}
 	if d.values.places.bytes.Load() > 0 {
@@ -76,22 +76,22 @@ func TestASurveyKeepsToItsMemory(t *testing.T) {
 	}
 	tier := s.backend.(*tier)
 	tier.databases[0].surveys.all.Wait()
-	if took, most := tier.memory(), tier.mostPlaces(); took == 0 || took > most {
+	if took, most := tier.IndexBytes(), tier.mostPlaces(); took == 0 || took > most {
 		t.Errorf("places take %d bytes, want some, and %d at most", took, most)
 	}
-	for range 3 { // after which only those are left that were used since
-		if err := s.evict(); err != nil {
-			t.Fatal(err)
-		}
+	if err := s.Tidy(); err != nil { // evicts all entries
+		t.Fatal(err)
 	}
-	for key := 0; int64(s.bytes) <= s.cacheBytes()*9/10; key++ {
+	for key := 0; s.cache.Bytes() <= s.cache.Limit()*9/10; key++ {
 		if _, _, err := table.Get(0, fmt.Append(nil, "key-", key)); err != nil {
 			t.Fatal(err)
 		}
 	}
-	s.refill.groups = []tableGroup{{table, 0}}
+	if err := s.cache.MarkCold([]record.KeyGroup{0}); err != nil {
+		t.Fatal(err)
+	}
 	if more, err := s.Refill(); more || err != nil {
-		t.Errorf("entries come into memory that is full: %d bytes of %d, %v", s.bytes, s.cacheBytes(), err)
+		t.Errorf("entries come into memory that is full: %d bytes of %d, %v", s.cache.Bytes(), s.cache.Limit(), err)
 	}
 }
 

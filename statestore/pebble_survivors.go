@@ -191,9 +191,9 @@ func (r *valueReader) step() (used bool, err error) {
 // lookAhead loads the places of those values whose keys have been read from the file already, and returns how many that are. What is damaged shows when it is
 // their turn.
 func (r *valueReader) lookAhead() (n int) {
-	var keys [warmAhead][]byte
+	var keys [prefetchAhead][]byte
 	b, _ := r.in.Peek(r.in.Buffered()) // it has as much
-	for ; n < warmAhead && len(b) >= valueHeader; n++ {
+	for ; n < prefetchAhead && len(b) >= valueHeader; n++ {
 		size, end := sizeOfValue(b), valueHeader+int(binary.LittleEndian.Uint32(b[4:]))
 		if end > len(b) || !r.values.places.possible(b[valueHeader:end]) {
 			break

@@ -10,6 +10,7 @@ import (
 
 	"github.com/weirstream/weir/statestore/internal/diskio"
 	"github.com/weirstream/weir/statestore/internal/layout"
+	"github.com/weirstream/weir/statestore/internal/memtable"
 )
 
 // entryWriter writes entries for a database in the order of their keys: into sorted tables, and larger values into a file beside them.
@@ -26,9 +27,9 @@ type entryWriter struct {
 	moves []move
 	// tallies count the entries of each table of the state.
 	tallies map[uint32]*tally
-	// expired is that of the snapshot: where it is not 0, the entries of the table have their stamps beside the places of their values.
-	expired []int64
-	stored  []byte // scratch
+	// frozen is the snapshot. Entries of its tables with a TTL keep their stamp in the blob reference.
+	frozen *memtable.Frozen
+	stored []byte // scratch
 }
 
 // tally counts entries, and those with a large value.
@@ -54,8 +55,8 @@ func (w *entryWriter) tableFor(kind layerKind) (_ *sstable.Writer, err error) {
 	return w.tables[kind], err
 }
 
-// set adds a value.
-func (w *entryWriter) set(key, value []byte) error {
+// Set adds a value.
+func (w *entryWriter) Set(key, value []byte) error {
 	if err := w.survive(key); err != nil {
 		return err
 	}
@@ -79,7 +80,9 @@ func (w *entryWriter) set(key, value []byte) error {
 }
 
 // stamped says whether the entries of the table of a key expire.
-func (w *entryWriter) stamped(key []byte) bool { return w.expired[layout.TableOf(key)] != 0 }
+func (w *entryWriter) stamped(key []byte) bool {
+	return w.frozen.ExpiredBefore(layout.TableOf(key)) != 0
+}
 
 func (w *entryWriter) add(key, entry []byte) error {
 	table, err := w.table(key)
@@ -106,8 +109,8 @@ func (w *entryWriter) move(key []byte, place uint64) {
 	}
 }
 
-// remove adds the deletion of a key.
-func (w *entryWriter) remove(key []byte) error {
+// Delete adds the deletion of a key.
+func (w *entryWriter) Delete(key []byte) error {
 	if err := w.survive(key); err != nil {
 		return err
 	}

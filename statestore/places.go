@@ -140,7 +140,7 @@ func (p *places) warm(keys [][]byte) {
 func (p *places) findAll(keys []multiget.Key, slots []placed) {
 	for len(keys) > 0 {
 		group, n := layout.GroupOf(keys[0].Bytes), 1
-		for n < min(len(keys), warmAhead) && layout.GroupOf(keys[n].Bytes) == group {
+		for n < min(len(keys), prefetchAhead) && layout.GroupOf(keys[n].Bytes) == group {
 			n++
 		}
 		p.findIn(&p.shards[group], keys[:n], slots[:n])
@@ -174,7 +174,7 @@ func (p *places) set(moves []move, file *valueFile) {
 		s, n := &p.shards[moves[0].group], 0
 		s.Lock()
 		for ; n < len(moves) && moves[n].group == moves[0].group; n++ {
-			if next := n + warmAhead; next < len(moves) {
+			if next := n + prefetchAhead; next < len(moves) {
 				s.warm(moves[next].slot.hash)
 			}
 			m := moves[n].slot
@@ -232,3 +232,6 @@ func (p *places) clear() {
 	}
 	p.bytes.Store(0)
 }
+
+// prefetchAhead is the number of index slots whose memory loads overlap.
+const prefetchAhead = 32

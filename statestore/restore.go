@@ -138,18 +138,10 @@ func (s *Store) takeOwned(ctx context.Context, e snapfile.Entry) error {
 
 // take makes a stored entry a change of the current generation.
 func (s *Store) take(ctx context.Context, e snapfile.Entry) error {
-	t, err := s.Table(e.Table)
-	if err != nil {
-		return err
-	}
-	if e.Deleted {
-		err = t.Delete(e.Group, e.Key)
-	} else {
-		err = t.Put(e.Group, e.Key, e.Value)
-	}
+	err := s.cache.Apply(e)
 	// What comes out of a checkpoint is not bounded as changes are, only by memory. Some of that is left for those. Once memory is full it stays so,
 	// and what came since the last time is not worth a table yet.
-	if err != nil || s.cold == nil || int64(s.bytes) < s.options.CacheBytes/4*3 || int64(s.dirtyBytes) < s.options.CacheBytes/8 {
+	if err != nil || s.options.Backend != Pebble || s.cache.Bytes() < s.options.CacheBytes/4*3 || s.cache.DirtyBytes() < s.options.CacheBytes/8 {
 		return err
 	}
 	if err := s.seal(ctx); err != nil {
@@ -163,6 +155,7 @@ func (s *Store) seal(ctx context.Context) error {
 	if err := ctx.Err(); err != nil {
 		return err
 	}
+	s.sealed = true
 	snap := s.freeze()
 	if err := s.begin(snap); err != nil {
 		return err

@@ -8,7 +8,7 @@ import (
 	"time"
 
 	"github.com/weirstream/weir/record"
-	"github.com/weirstream/weir/statestore/internal/layout"
+	"github.com/weirstream/weir/statestore/internal/memtable"
 )
 
 // ErrOrder means that a snapshot was persisted out of turn or twice: a fault of the caller.
@@ -16,16 +16,10 @@ var ErrOrder = errors.New("snapshots must be persisted one at a time, in the ord
 
 // Snapshot is the state of one operator in one subtask as it was at a barrier. Its methods may be called by any one goroutine.
 type Snapshot struct {
-	store      *Store
-	n          record.CheckpointID
-	generation uint32
-	bytes      int
-	tables     []*Table
-	parts      []part
-	groups     layout.GroupSet
-	// expired is what Table.Expire was given before the barrier, by table.
-	expired []int64
-	extent  extent
+	store  *Store
+	n      record.CheckpointID
+	frozen *memtable.Frozen
+	extent extent
 	// How far Pebble has come with it; guarded by turn. Of a base the database has the entries, of a delta or layer the file is written.
 	absorbed, written bool
 	// layers are the tables that were written for it, on top of base.
@@ -48,20 +42,6 @@ const (
 	// everything is the whole state, where there is no cold tier.
 	everything
 )
-
-// part is what a snapshot reads of one shard. chunks and index are the slices of the moment of freezing: what the owner
-// adds later lies behind their length or in copies, see doc.go.
-type part struct {
-	table  *Table // only its name and id are read
-	group  record.KeyGroup
-	chunks [][]byte
-	next   int      // where the used part of the last chunk ended
-	refs   []uint32 // entries that the generation changed
-	holes  []hole   // entries that were replaced
-	index  []uint64 // all entries; nil with a cold tier
-	// expired is that of the table, see Snapshot.
-	expired int64
-}
 
 // Checkpoint returns the number that Freeze was given.
 func (s *Snapshot) Checkpoint() record.CheckpointID { return s.n }
@@ -92,14 +72,14 @@ func (s *Snapshot) persist(ctx context.Context, up Uploader) (record.StateHandle
 	handle, err := s.store.backend.persist(ctx, s, counting{up, &s.store.figures.uploaded})
 	o := s.store.options
 	handle.Subtask, handle.Operator, handle.Backend = o.Subtask, o.Operator, string(o.Backend)
-	handle.KeyGroups = s.groups.List()
+	handle.KeyGroups = s.frozen.KeyGroups()
 	return handle, err
 }
 
 // haveWritten notes that a file has all that the snapshot needs of its entries. The owner may change them in place while that is stored, however often it is tried.
 func (s *Snapshot) haveWritten() {
 	s.written = true
-	s.store.persisted.Store(s.generation)
+	s.frozen.MarkRead()
 }
 
 // begin takes the turn of snap.
@@ -122,10 +102,6 @@ func (s *Store) end(snap *Snapshot, done bool) {
 	if !done {
 		return
 	}
-	s.figures.frozenBytes.Add(-int64(snap.bytes))
-	clear(snap.parts) // lets go of what they read
-	s.queue.parts = snap.parts[:0]
-	snap.parts, snap.tables = nil, nil
+	snap.frozen.Release()
 	s.queue.pending = slices.Delete(s.queue.pending, 0, 1)
-	s.persisted.Store(snap.generation)
 }

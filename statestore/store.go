@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"hash/maphash"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -13,6 +12,7 @@ import (
 	"github.com/weirstream/weir/record"
 	"github.com/weirstream/weir/statestore/internal/diskio"
 	"github.com/weirstream/weir/statestore/internal/layout"
+	"github.com/weirstream/weir/statestore/internal/memtable"
 	"github.com/weirstream/weir/statestore/internal/statedir"
 )
 
@@ -58,38 +58,17 @@ type backend interface {
 	close() error
 }
 
-// coldTier finds what is not in memory. The value is valid until the next call.
-type coldTier interface {
-	get(table uint32, group record.KeyGroup, key []byte) (value []byte, found bool, err error)
-	// getAll looks up keys that are sorted by key group and key, as many as it likes, and appends their values to the buffer. Any goroutine
-	// may call it.
-	getAll(table uint32, keys []wanted, values []byte) ([]byte, error)
-	// memory is what it takes of the memory for tables, in bytes.
-	memory() int64
-	// surveying says that it is finding out where values lie. Any goroutine may call it.
-	surveying() bool
-}
-
-type grownShard struct {
-	shard *shard
-	table *Table
-}
-
 // Store is the keyed state of one operator in one subtask. Its methods belong to the goroutine of the subtask, except where
 // they say otherwise; Snapshots are handed to one background goroutine.
 type Store struct {
 	options Options
 	owned   func(record.KeyGroup) bool
-	tables  []*Table // by id
+	cache   *memtable.Cache
 	backend backend
-	cold    coldTier // nil where memory holds everything
 	deleter statedir.Deleter
-	memory
+	since   growth
+	sealed  bool // seal was called
 
-	// persisted is the newest generation on whose entries no snapshot depends any more; the background raises it.
-	persisted atomic.Uint32
-	// absorbed is the newest generation that the cold tier has, with all before it; the background raises it.
-	absorbed atomic.Uint32
 	// rooted says that the chain of this run's checkpoints holds all that the cold tier has: there is a base, or nothing
 	// was restored. The background sets it.
 	rooted atomic.Bool
@@ -103,35 +82,7 @@ type Store struct {
 		sync.Mutex
 		pending []*Snapshot // in the order of freezing: not persisted yet
 		busy    bool        // a Persist is running
-		parts   []part      // of a snapshot that is over, for the next: the stream stands still while memory is allocated for it
 	}
-}
-
-// memory is the accounting of the owner goroutine.
-type memory struct {
-	generation uint32
-	bytes      int // of all shards
-	dirtyBytes int // of the current generation
-	// walked is the generation of the newest snapshot that reads entries of older generations too.
-	walked uint32
-	since  growth
-	hits   int64
-	misses int64
-	// grown are the shards that have taken memory since the last maintenance.
-	grown []grownShard
-	hand  clockHand
-	// stuck is what the clock hand could not bring under the limit, and the generation that the cold tier had then. Where it has spared entries because they were
-	// used, it can the next time.
-	stuck struct {
-		bytes    int
-		absorbed uint32
-		spared   bool
-	}
-	// round counts the runs of records that tables were told of ahead.
-	round uint32
-	// evicted says that shards may have let go of keys.
-	evicted bool
-	refill  refill
 }
 
 // growth is what has been frozen as deltas: the bytes since the last base, and bytes and number since the deltas were last
@@ -165,7 +116,9 @@ func Open(ctx context.Context, o Options, restore []record.StateHandle, fetch Fe
 
 func openStore(ctx context.Context, o Options, restore []record.StateHandle, fetch Fetcher, owned func(record.KeyGroup) bool) (*Store, error) {
 	s := &Store{options: o, owned: owned}
-	s.generation, s.round = 1, 1
+	s.cache = memtable.New(memtable.Config{
+		Name: o.String(), Groups: o.Groups, Owned: owned, CacheBytes: o.CacheBytes, DirtyBytes: o.DirtyBytes, Log: o.logger(),
+	})
 	s.complete.Store(true)
 	if err := s.open(ctx, restore, fetch); err != nil {
 		err = fmt.Errorf("%s: %w", o, err)
@@ -174,25 +127,26 @@ func openStore(ctx context.Context, o Options, restore []record.StateHandle, fet
 	return s, nil
 }
 
-// Table opens a table; the second call for a name returns the same one.
-func (s *Store) Table(name string) (*Table, error) {
-	if len(name) == 0 || len(name) > layout.MaxTableName {
-		return nil, fmt.Errorf("%s: table %q: a name must have 1 to %d bytes", s.options, name, layout.MaxTableName)
-	}
-	for _, t := range s.tables {
-		if t.name == name {
-			return t, nil
-		}
-	}
-	return s.addTable(name), nil
-}
+// Table is one table of the operator's state: byte strings by key within a key group. Only the
+// goroutine of its subtask may call it. A returned slice is valid until the next call on the same
+// table, or until Store.Tidy.
+//
+// Its methods are Upsert, Put, Get and Delete for single keys, Changed to list the keys changed since
+// the last barrier, Warm to prefetch the keys of the next records, and Expire for a TTL.
+type Table = memtable.Table
 
-func (s *Store) addTable(name string) *Table {
-	t := &Table{id: uint32(len(s.tables)), name: name, store: s, seed: maphash.MakeSeed(),
-		shards: make([]*shard, s.options.Groups)}
-	s.tables = append(s.tables, t)
-	return t
-}
+// Table returns the table with the given name, and creates it on first use.
+func (s *Store) Table(name string) (*Table, error) { return s.cache.Table(name) }
+
+// Tidy does the in-memory maintenance that is due: it expires, compacts and evicts entries. It
+// invalidates every slice that a table has returned, so call it between two batches. It costs
+// nothing if nothing is due.
+func (s *Store) Tidy() error { return s.cache.Maintain() }
+
+// Refill does one step of the cache warm-up: it loads a little of what the last restore left in the
+// database, and reports whether there is more to load. It stops when memory is three quarters full.
+// Call it between two batches.
+func (s *Store) Refill() (more bool, err error) { return s.cache.WarmUp() }
 
 // Freeze closes the current set of changes as the state of checkpoint n. It takes microseconds: work is proportional to
 // the key groups, not to the entries.
@@ -200,40 +154,21 @@ func (s *Store) Freeze(n record.CheckpointID) *Snapshot {
 	begin := time.Now()
 	snap := s.freeze()
 	snap.n = n
-	s.publish(time.Since(begin), snap.bytes)
+	s.publish(time.Since(begin), snap.frozen.Bytes())
 	return snap
 }
 
 func (s *Store) freeze() *Snapshot {
-	snap := &Snapshot{store: s, generation: s.generation, bytes: s.dirtyBytes, tables: s.tables[:len(s.tables):len(s.tables)],
-		extent: s.nextExtent()}
-	s.queue.Lock()
-	snap.parts, s.queue.parts = s.queue.parts, nil
-	s.queue.Unlock()
-	if snap.extent != changes {
-		s.walked = s.generation
-	}
-	absorbed := s.absorbed.Load()
-	for _, t := range s.tables {
-		snap.expired = append(snap.expired, t.expired)
-		for group, sh := range t.shards {
-			if sh == nil {
-				continue
-			}
-			snap.groups.Add(group, s.options.Groups)
-			if p, ok := sh.freeze(s.generation, snap.extent, absorbed); ok {
-				p.table, p.group, p.expired = t, record.KeyGroup(group), t.expired
-				snap.parts = append(snap.parts, p)
-			}
-		}
-	}
-	s.generation++
-	s.dirtyBytes = 0
+	snap := &Snapshot{store: s, extent: s.nextExtent()}
+	snap.frozen = s.cache.Freeze(scopes[snap.extent])
 	s.queue.Lock()
 	s.queue.pending = append(s.queue.pending, snap)
 	s.queue.Unlock()
-	s.figures.frozenBytes.Add(int64(snap.bytes))
 	return snap
+}
+
+var scopes = [...]memtable.Scope{
+	changes: memtable.Changes, unabsorbed: memtable.Flush, folded: memtable.Unflushed, layered: memtable.Flush, everything: memtable.Everything,
 }
 
 // maxDeltas is how many deltas of a single checkpoint there are, about, before they become one, and how many of those: each file is named in every
@@ -251,17 +186,17 @@ const layerShare, waitingShare = 8, 16
 // they have as much as that would write.
 func (s *Store) nextExtent() extent {
 	g, limit := &s.since, s.options.DeltaBytes
-	sinceBase, sinceFold := int64(g.sinceBase+s.dirtyBytes), int64(g.bytes+s.dirtyBytes)
-	kept := min(sinceBase, int64(s.bytes)) // what the cold tier does not have, at most
+	sinceBase, sinceFold := int64(g.sinceBase+int(s.cache.DirtyBytes())), int64(g.bytes+int(s.cache.DirtyBytes()))
+	kept := min(sinceBase, s.cache.Bytes()) // what the cold tier does not have, at most
 	worth := limit / layerShare
-	if s.cacheBytes() < s.options.CacheBytes {
+	if s.cache.Limit() < s.options.CacheBytes {
 		worth = limit / waitingShare
 	}
-	pressed := int64(s.bytes) > s.cacheBytes()/2 && (sinceBase >= limit/2 || int64(s.dirtyBytes) >= worth)
+	pressed := s.cache.Bytes() > s.cache.Limit()/2 && (sinceBase >= limit/2 || s.cache.DirtyBytes() >= worth)
 	due := sinceFold >= limit || g.deltas >= maxDeltas && sinceFold >= kept || g.deltas >= maxDeltas*maxDeltas ||
 		planted.Is(planted.StaleBase) && g.deltas > 5
 	switch {
-	case s.cold == nil:
+	case s.options.Backend != Pebble:
 		return everything
 	case !s.rooted.Load():
 		*g = growth{}
@@ -275,55 +210,23 @@ func (s *Store) nextExtent() extent {
 	case due, !s.complete.Load():
 		*g = growth{sinceBase: int(sinceBase), deltas: 1}
 		return folded
-	case s.dirtyBytes > 0:
+	case int(s.cache.DirtyBytes()) > 0:
 		g.sinceBase, g.bytes = int(sinceBase), int(sinceFold)
 		g.deltas++
 	}
 	return changes
 }
 
-// freeze captures the shard for a snapshot and starts a new list of changes. It says whether the snapshot needs the shard.
-func (s *shard) freeze(generation uint32, e extent, absorbed uint32) (p part, needed bool) {
-	p = part{chunks: s.arena.chunks, next: s.arena.next, refs: s.dirty, holes: s.holes.list}
-	needed = len(s.dirty) > 0
-	if needed {
-		s.changed = generation
-	}
-	switch e {
-	case unabsorbed, folded, layered:
-		needed = s.changed > absorbed
-		s.beneath = s.beneath || needed && e != folded
-	case everything:
-		p.index, s.walker = s.index, generation
-		needed = needed || s.live > 0
-	}
-	if s.spare = s.dirty; len(s.dirty) < cap(s.dirty)/4 { // it has been busier than it is
-		s.spare = nil
-	}
-	s.dirty, s.frozen, s.holes.ripe = nil, s.arena.end(), len(s.holes.list)
-	return p, needed
-}
-
-// cacheBytes is the memory that is left for tables.
-func (s *Store) cacheBytes() int64 {
-	if s.cold == nil {
-		return s.options.CacheBytes
-	}
-	return s.options.CacheBytes - s.cold.memory()
-}
-
-// Full says that the changes not yet persisted have reached their bound: the subtask should take no more input until a
-// checkpoint has been persisted.
-func (s *Store) Full() bool {
-	return int64(s.dirtyBytes)+s.figures.frozenBytes.Load() >= s.options.DirtyBytes
-}
+// Full reports whether the dirty limit is reached: the changes that are not yet persisted amount to
+// Options.DirtyBytes. The subtask should take no more input until a checkpoint is persisted.
+func (s *Store) Full() bool { return s.cache.Full() }
 
 // Stalls says that it is Full, and that a part of that is being persisted: there is more room when that is done, and no barrier has to come for it.
-func (s *Store) Stalls() bool { return s.figures.frozenBytes.Load() > 0 && s.Full() }
+func (s *Store) Stalls() bool { return s.cache.FrozenBytes() > 0 && s.Full() }
 
 // Filling says that the changes since the last Freeze alone have reached half of that bound: a checkpoint should come before the subtask has
 // to wait for one.
-func (s *Store) Filling() bool { return int64(s.dirtyBytes) >= s.options.DirtyBytes/2 }
+func (s *Store) Filling() bool { return s.cache.DirtyBytes() >= s.options.DirtyBytes/2 }
 
 // Discarded returns files that were uploaded, and that no checkpoint refers to nor ever will, each once. Any goroutine may call it.
 func (s *Store) Discarded() (files []record.Blob) {
@@ -357,23 +260,3 @@ func (s *Store) Err() error {
 }
 
 func (s *Store) fail(err error) { s.failure.CompareAndSwap(nil, &err) }
-
-// mayChange says whether no snapshot needs the bytes of the entry at ref any more, which is of generation g. None has what was added to the arena since the
-// last freeze. A delta reads only the entries that its generation changed; other snapshots read older ones too, so while one of them is pending nothing else
-// may change but the current generation.
-func (s *Store) mayChange(sh *shard, ref, g uint32) bool {
-	if g == s.generation || int(ref) >= sh.frozen {
-		return true
-	}
-	persisted := s.persisted.Load()
-	return g <= persisted && s.walked <= persisted
-}
-
-// touch notes a hit and, where entries can be evicted, that the key is in use. For records that were looked at together, what was brought into memory for
-// them is used once: of a large state most keys have to leave before they come again.
-func (s *Store) touch(sh *shard, place int) {
-	s.hits++
-	if slot := sh.index[place]; s.cold != nil && (sh.round != s.round || int(uint32(slot)) < sh.brought) {
-		sh.index[place] = slot | clockBit
-	}
-}

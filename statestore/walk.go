@@ -6,7 +6,6 @@ import (
 	"fmt"
 	"iter"
 	"slices"
-	"strings"
 
 	"github.com/weirstream/weir/record"
 )
@@ -28,9 +27,8 @@ func Walk(ctx context.Context, o Options, handles []record.StateHandle, fetch Fe
 		return err
 	}
 	defer func() { err = errors.Join(err, a.Close()) }()
-	tables := slices.SortedFunc(slices.Values(a.store.tables), func(a, b *Table) int { return strings.Compare(a.name, b.name) })
-	for _, table := range tables {
-		for e, err := range a.Scan(ctx, table.name) {
+	for _, table := range slices.Sorted(slices.Values(a.store.cache.TableNames())) {
+		for e, err := range a.Scan(ctx, table) {
 			if err == nil {
 				err = visit(e)
 			}
@@ -73,11 +71,11 @@ func (a *Assembly) Close() error { return a.store.Close() }
 // Scan goes through a table in the order of key group and key. One that is not there has no entries. An error comes last, with no entry.
 func (a *Assembly) Scan(ctx context.Context, table string) iter.Seq2[Entry, error] {
 	return func(yield func(Entry, error) bool) {
-		i := slices.IndexFunc(a.store.tables, func(t *Table) bool { return t.name == table })
+		i := slices.Index(a.store.cache.TableNames(), table)
 		if i < 0 {
 			return
 		}
-		if err := a.tier.walk(ctx, a.store.tables[i], untilEnough(yield)); err != nil && !errors.Is(err, errEnough) {
+		if err := a.tier.walk(ctx, uint32(i), table, untilEnough(yield)); err != nil && !errors.Is(err, errEnough) { //nolint:gosec // tables are few
 			yield(Entry{}, err)
 		}
 	}
@@ -94,13 +92,13 @@ func untilEnough(yield func(Entry, error) bool) func(Entry) error {
 }
 
 // walk visits a table of the database.
-func (t *tier) walk(ctx context.Context, table *Table, visit func(Entry) error) error {
-	for group := range table.shards {
+func (t *tier) walk(ctx context.Context, id uint32, table string, visit func(Entry) error) error {
+	for group := range t.options.Groups {
 		if err := ctx.Err(); err != nil {
 			return err
 		}
-		e := Entry{Table: table.name, Group: record.KeyGroup(group)}
-		err := t.at(e.Group).scanGroup(table.id, e.Group, func(key, value []byte) error {
+		e := Entry{Table: table, Group: record.KeyGroup(group)}
+		err := t.at(e.Group).scanGroup(id, e.Group, func(key, value []byte) error {
 			e.Key, e.Value = key, value
 			return visit(e)
 		})
@@ -110,3 +108,6 @@ func (t *tier) walk(ctx context.Context, table *Table, visit func(Entry) error) 
 	}
 	return nil
 }
+
+// errEnough ends an iteration early.
+var errEnough = errors.New("iteration stopped")

@@ -141,3 +141,14 @@ func (d *Writer) CopyBlocks(r io.Reader, groups int) error {
 		}
 	}
 }
+
+// WriteFile writes a whole file to w: the header, the entries that fill adds, and the last block.
+func (d *Writer) WriteFile(w io.Writer, groups int, fill func(*Writer) error) error {
+	if err := d.Start(w, groups); err != nil {
+		return err
+	}
+	if err := fill(d); err != nil {
+		return err
+	}
+	return d.Finish()
+}

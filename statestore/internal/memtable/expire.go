@@ -1,12 +1,12 @@
-package statestore
+package memtable
 
 import "github.com/weirstream/weir/statestore/internal/layout"
 
 // State that is kept for a time only has a number in front of each value, eight bytes, big endian: when the entry was last used, by whatever
 // clock the operator has. Expire tells the table up to which number entries are as good as deleted. Nothing is looked for at that moment:
 //
-//   - Tidy goes through the shards, one between two batches, and builds them anew without it.
-//   - A full dump leaves out what has expired as of its barrier, and a base has the database forget some of it (pebble_expire.go). So a checkpoint
+//   - Maintain goes through the shards, one between two batches, and builds them anew without it.
+//   - A full snapshot leaves out what has expired as of its barrier, and a base deletes some of it from the database (package lsm). So a checkpoint
 //     never lacks what its own clock keeps.
 //
 // Until then an expired entry may be read again, as it was last, also after a restart: the operator knows that it is none. What the key had before that
@@ -19,8 +19,8 @@ func (t *Table) Expire(before int64) {
 		return
 	}
 	t.expired = before
-	if t.sweep == 0 { // else it is under way, and goes by the new number from here on
-		t.sweep = len(t.shards)
+	if t.toExpire == 0 { // else it is under way, and goes by the new number from here on
+		t.toExpire = len(t.shards)
 	}
 }
 
@@ -32,13 +32,13 @@ func (e entry) expiredBefore(before int64) bool {
 	return layout.StampedBefore(e.value(), before)
 }
 
-// sweepShard builds the next shard of a table anew that may have expired entries, and says whether there was one.
-func (s *Store) sweepShard() (bool, error) {
-	for _, t := range s.tables {
-		for t.sweep > 0 {
-			t.sweep--
-			if sh := t.shards[t.sweep]; sh != nil && sh.live > 0 && sh.hasExpired(t.expired) {
-				return true, s.rebuild(t, sh, keepAll(sh, s.absorbed.Load()))
+// expireShard builds the next shard of a table anew that may have expired entries, and says whether there was one.
+func (c *Cache) expireShard() (bool, error) {
+	for _, t := range c.tables {
+		for t.toExpire > 0 {
+			t.toExpire--
+			if sh := t.shards[t.toExpire]; sh != nil && sh.live > 0 && sh.hasExpired(t.expired) {
+				return true, c.rebuild(t, sh, keepAll(sh, c.flushed.Load()))
 			}
 		}
 	}

@@ -1,4 +1,4 @@
-package statestore
+package memtable
 
 import (
 	"bytes"
@@ -23,16 +23,16 @@ type shard struct {
 	dirty []uint32
 	// spare is the list of generation changed, whose memory serves again once that is persisted.
 	spare []uint32
-	holes holes
+	freed freeList
 	// frozen is the first ref that no snapshot has.
 	frozen int
-	// brought is the first ref that was added for the records of a round (memory.round).
+	// brought is the first ref that was added for the records of a round (Cache.round).
 	brought int
 	round   uint32
 	// changed is the newest frozen generation that changed an entry here.
 	changed uint32
-	// incomplete says that the cold tier may hold keys which are not here, beneath that it may hold any of the shard.
-	incomplete, beneath bool
+	// incomplete says that the cold tier may hold keys which are not here, hasCold that it may hold any key of the shard.
+	incomplete, hasCold bool
 	// walker is the newest generation whose snapshot walks index; a slot must not change before that is persisted.
 	walker uint32
 }
@@ -131,7 +131,7 @@ type keeper func(slot uint64, e entry, exists bool) bool
 // rebuild copies what is kept into a new arena and a new index; snapshots go on reading the old ones. The entries of the
 // current generation are always kept, in their order, the others as keep says. What has expired is as good as deleted.
 func (s *shard) rebuild(generation uint32, hash func([]byte) uint32, expired int64, keep keeper) error {
-	fresh := shard{index: newIndex(indexFor(s.used)), spare: s.spare, changed: s.changed, beneath: s.beneath}
+	fresh := shard{index: newIndex(indexFor(s.used)), spare: s.spare, changed: s.changed, hasCold: s.hasCold}
 	for _, ref := range s.dirty {
 		e := s.arena.entry(ref)
 		if e.dead() {
@@ -144,8 +144,8 @@ func (s *shard) rebuild(generation uint32, hash func([]byte) uint32, expired int
 		fresh.dirty = append(fresh.dirty, to)
 	}
 	for i, slot := range s.index {
-		if next := i + warmAhead; next < len(s.index) {
-			s.warm(next)
+		if next := i + prefetchAhead; next < len(s.index) {
+			s.prefetchSlot(next)
 		}
 		if slot == 0 {
 			continue
@@ -165,15 +165,15 @@ func (s *shard) rebuild(generation uint32, hash func([]byte) uint32, expired int
 	return nil
 }
 
-// warm asks for the entry at a place, if there is one; see warm.go.
-func (s *shard) warm(place int) {
+// prefetchSlot asks for the entry at a place, if there is one; see prefetch.go.
+func (s *shard) prefetchSlot(place int) {
 	if ref := uint32(s.index[place]); ref != 0 {
-		s.ask(ref)
+		s.prefetchEntry(ref)
 	}
 }
 
-// ask has the processor load an entry ahead of its use.
-func (s *shard) ask(ref uint32) { prefetch.At(&s.arena.entry(ref)[0]) }
+// prefetchEntry has the processor load an entry ahead of its use.
+func (s *shard) prefetchEntry(ref uint32) { prefetch.At(&s.arena.entry(ref)[0]) }
 
 // adopt adds a copy of an entry, or a tombstone in its place.
 func (s *shard) adopt(hash uint32, e entry, exists bool) (ref uint32, err error) {

@@ -1,4 +1,4 @@
-package statestore
+package memtable
 
 import (
 	"bytes"
@@ -22,27 +22,28 @@ const (
 	// fetchReaders bounds the readers of one fetch, each of which has at least fetchShare keys.
 	fetchReaders = 8
 	fetchShare   = 32
-	// fetchBytes is the size of values at which a reader stops; the keys that are left are looked up when they are asked for.
-	fetchBytes = 1 << 20
+	// FetchBytes is the size of values at which a reader stops; the keys that are left are looked up when they are asked for.
+	FetchBytes = 1 << 20
 )
 
-// wanted is a key that is not in memory, and what the database has for it.
-type wanted struct {
+// Lookup is a key that is not in memory, and the cold tier's result for it.
+type Lookup struct {
 	shard *shard
-	group record.KeyGroup
+	Group record.KeyGroup
 	hash  uint32
-	key   []byte
-	// asked says that it was looked up, found that there is a value, which is held by a buffer of the fetcher.
-	asked, found bool
-	value        []byte
+	Key   []byte
+	// Asked is true if the key was looked up, and Found if it has a value. Value points into the
+	// buffer that was passed to GetAll.
+	Asked, Found bool
+	Value        []byte
 }
 
 // fetcher is the scratch memory of a table's fetches.
 type fetcher struct {
 	// missing are the keys in the order of the records, order is that of the database, and keys has them in it, each once.
-	missing []wanted
+	missing []Lookup
 	order   []fetchOrder
-	keys    []wanted
+	keys    []Lookup
 	// values has a buffer for each reader.
 	values [fetchReaders][]byte
 }
@@ -52,8 +53,8 @@ func (t *Table) fetch(records []record.Record, group func(*record.Record) record
 	f := &t.fetcher
 	f.missing, f.keys = f.missing[:0], f.keys[:0]
 	for i := range records {
-		if i%warmAhead == 0 {
-			t.touchSlots(records[i:min(len(records), i+warmAhead)], group)
+		if i%prefetchAhead == 0 {
+			t.touchSlots(records[i:min(len(records), i+prefetchAhead)], group)
 		}
 		if r := &records[i]; r.Key != nil {
 			t.want(group(r), r.Key)
@@ -71,11 +72,11 @@ func (t *Table) fetch(records []record.Record, group func(*record.Record) record
 		return err
 	}
 	for i := range f.keys {
-		if !f.keys[i].asked {
+		if !f.keys[i].Asked {
 			continue
 		}
-		t.store.misses++
-		if err := t.admitWanted(&f.keys[i]); err != nil {
+		t.cache.misses++
+		if err := t.admitLookup(&f.keys[i]); err != nil {
 			return err
 		}
 	}
@@ -88,12 +89,12 @@ func (t *Table) want(group record.KeyGroup, key []byte) {
 	if s == nil || !s.incomplete {
 		return
 	}
-	if s.round != t.store.round {
-		s.round, s.brought = t.store.round, s.arena.end()
+	if s.round != t.cache.round {
+		s.round, s.brought = t.cache.round, s.arena.end()
 	}
 	hash := t.hash(key)
 	if _, ref := s.find(hash, key); ref == 0 {
-		t.fetcher.missing = append(t.fetcher.missing, wanted{shard: s, group: group, hash: hash, key: key})
+		t.fetcher.missing = append(t.fetcher.missing, Lookup{shard: s, Group: group, hash: hash, Key: key})
 	}
 }
 
@@ -108,7 +109,7 @@ type fetchOrder struct {
 func (f *fetcher) sort() {
 	f.order = f.order[:0]
 	for i, w := range f.missing {
-		f.order = append(f.order, fetchOrder{firstBytes(w.key), uint32(i), w.group}) //nolint:gosec // as many as fetchAhead
+		f.order = append(f.order, fetchOrder{firstBytes(w.Key), uint32(i), w.Group}) //nolint:gosec // as many as fetchAhead
 	}
 	slices.SortFunc(f.order, func(a, b fetchOrder) int {
 		if a.group != b.group {
@@ -117,11 +118,11 @@ func (f *fetcher) sort() {
 		if a.first != b.first {
 			return cmp.Compare(a.first, b.first)
 		}
-		return bytes.Compare(f.missing[a.at].key, f.missing[b.at].key)
+		return bytes.Compare(f.missing[a.at].Key, f.missing[b.at].Key)
 	})
 	for _, o := range f.order {
 		w, n := f.missing[o.at], len(f.keys)
-		if n == 0 || f.keys[n-1].group != w.group || !bytes.Equal(f.keys[n-1].key, w.key) {
+		if n == 0 || f.keys[n-1].Group != w.Group || !bytes.Equal(f.keys[n-1].Key, w.Key) {
 			f.keys = append(f.keys, w)
 		}
 	}
@@ -133,38 +134,44 @@ func (f *fetcher) read(t *Table) error {
 	var errs [fetchReaders]error
 	var reading sync.WaitGroup
 	part := func(i int) {
-		t.store.yield()
+		t.cache.yield()
 		keys := f.keys[len(f.keys)*i/readers : len(f.keys)*(i+1)/readers]
-		f.values[i], errs[i] = t.store.cold.getAll(t.id, keys, f.values[i][:0])
+		f.values[i], errs[i] = t.cache.cold.GetAll(t.id, keys, f.values[i][:0])
 	}
 	for i := 1; i < readers; i++ {
 		reading.Go(func() { part(i) })
 	}
 	part(0)
 	reading.Wait()
-	t.store.yield()
+	t.cache.yield()
 	return cmp.Or(errs[:]...)
 }
 
-// yield lets a snapshot or a survey go on that waits for a processor. Readers and their subtask hand theirs to each other, and Go looks for one who comes back from a
+// yield lets a snapshot or an index rebuild go on that waits for a processor. Readers and their subtask hand theirs to each other, and Go looks for one who comes back from a
 // system call only at every 61st turn (runtime.findRunnable). Records gain nothing by that: they end up waiting for the one, and are slow without the other.
-func (s *Store) yield() {
-	if s.figures.frozenBytes.Load() > 0 || s.cold.surveying() {
+func (c *Cache) yield() {
+	if c.frozenBytes.Load() > 0 || c.cold.Rebuilding() {
 		runtime.Gosched()
 	}
 }
 
-// admitWanted adds what the database has for a key, or that it has nothing, as a clean entry.
-func (t *Table) admitWanted(w *wanted) error {
-	place, _ := w.shard.find(w.hash, w.key)
-	if _, err := t.admit(w.shard, place, w.hash, w.key, w.value); err != nil || w.found {
+// admitLookup adds what the database has for a key, or that it has nothing, as a clean entry.
+func (t *Table) admitLookup(w *Lookup) error {
+	place, _ := w.shard.find(w.hash, w.Key)
+	if _, err := t.admit(w.shard, place, w.hash, w.Key, w.Value); err != nil || w.Found {
 		return err
 	}
-	place, ref := w.shard.find(w.hash, w.key)
+	place, ref := w.shard.find(w.hash, w.Key)
 	e := w.shard.arena.entry(ref)
 	e.bury()
 	w.shard.live--
 	w.shard.garbage += e.size()
 	w.shard.index[place] |= clockBit
 	return nil
+}
+
+// Fetch loads the keys of records as Table.Warm does after misses, and returns the error that Warm
+// only logs.
+func Fetch(t *Table, records []record.Record, group func(*record.Record) record.KeyGroup) error {
+	return t.fetch(records, group)
 }

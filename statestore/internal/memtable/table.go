@@ -1,4 +1,4 @@
-package statestore
+package memtable
 
 import (
 	"fmt"
@@ -8,20 +8,20 @@ import (
 	"github.com/weirstream/weir/statestore/internal/layout"
 )
 
-// Table is one table of the operator's state: byte strings by key within a key group. It is called by the goroutine of its
-// subtask alone. A returned slice is valid until the next call on
-// the same table: an operator may use another table in between. Only Store.Tidy moves entries.
+// Table is one table of an operator's state: byte strings by key within a key group. Only the owner
+// goroutine may call it. A returned slice is valid until the next call on the same table, so an
+// operator may use other tables in between. Only Cache.Maintain moves entries.
 type Table struct {
-	id      uint32
-	name    string
-	store   *Store
-	seed    maphash.Seed
-	shards  []*shard // by key group; nil where nothing was stored
-	warm    warmer
-	fetcher fetcher
-	// expired is what Expire was given; sweep is the number of shards that may have to let go of entries by that.
-	expired int64
-	sweep   int
+	id         uint32
+	name       string
+	cache      *Cache
+	seed       maphash.Seed
+	shards     []*shard // by key group; nil where nothing was stored
+	prefetcher prefetcher
+	fetcher    fetcher
+	// expired is what Expire was given; toExpire is the number of shards still to be checked against it.
+	expired  int64
+	toExpire int
 }
 
 // Upsert returns the value of key for change in place, and records it as changed. A key that is absent gets a value of size bytes, zeroed; found tells
@@ -38,12 +38,12 @@ func (t *Table) Upsert(group record.KeyGroup, key []byte, size int) (value []byt
 	if ref == 0 {
 		return t.insert(s, place, hash, group, key, size, true)
 	}
-	t.store.touch(s, place)
+	t.cache.touch(s, place)
 	e := s.arena.entry(ref)
 	if e.tombstone() {
 		return t.update(s, place, hash, ref, size)
 	}
-	if e.generation() == t.store.generation {
+	if e.generation() == t.cache.generation {
 		return e.value(), true, nil
 	}
 	return t.update(s, place, hash, ref, len(e.value()))
@@ -61,7 +61,7 @@ func (t *Table) Put(group record.KeyGroup, key, value []byte) error {
 	if ref == 0 {
 		to, _, err = t.insert(s, place, hash, group, key, len(value), false)
 	} else {
-		t.store.touch(s, place)
+		t.cache.touch(s, place)
 		to, _, err = t.update(s, place, hash, ref, len(value))
 	}
 	copy(to, value)
@@ -77,7 +77,7 @@ func (t *Table) Get(group record.KeyGroup, key []byte) (value []byte, found bool
 	hash := t.hash(key)
 	place, ref := s.find(hash, key)
 	if ref != 0 {
-		t.store.touch(s, place)
+		t.cache.touch(s, place)
 		if e := s.arena.entry(ref); !e.tombstone() {
 			return e.value(), true, nil
 		}
@@ -149,18 +149,18 @@ func (t *Table) writable(group record.KeyGroup) (*shard, error) {
 }
 
 func (t *Table) newShard(group record.KeyGroup) (*shard, error) {
-	if group < 0 || int(group) >= len(t.shards) || !t.store.owned(group) {
+	if group < 0 || int(group) >= len(t.shards) || !t.cache.config.Owned(group) {
 		return nil, fmt.Errorf("%s: key group %d of %d is not owned here: the routes of the plan and the ownership of the store "+
 			"disagree", t, group, len(t.shards))
 	}
 	s := &shard{index: make([]uint64, minIndex)}
 	t.shards[group] = s
-	t.store.bytes += s.bytes()
+	t.cache.bytes += s.bytes()
 	return s, nil
 }
 
 // String names the table in messages.
-func (t *Table) String() string { return fmt.Sprintf("table %s of %s", t.name, t.store.options) }
+func (t *Table) String() string { return fmt.Sprintf("table %s of %s", t.name, t.cache.config.Name) }
 
 func (t *Table) hash(key []byte) uint32 { return uint32(maphash.Bytes(t.seed, key)) & hashMask }
 
@@ -183,7 +183,7 @@ func (t *Table) insert(s *shard, place int, hash uint32, group record.KeyGroup, 
 	if err != nil {
 		return nil, false, err
 	}
-	s.set(place, hash, ref, t.store.persisted.Load())
+	s.set(place, hash, ref, t.cache.persisted.Load())
 	s.live++
 	t.markDirty(s, ref, e)
 	return e.value(), false, nil
@@ -195,7 +195,7 @@ func (t *Table) update(s *shard, place int, hash, ref uint32, size int) (value [
 	e := s.arena.entry(ref)
 	found = !e.tombstone()
 	keep := found && len(e.value()) == size
-	free := t.store.mayChange(s, ref, e.generation())
+	free := t.cache.mayChange(s, ref, e.generation())
 	if free && size <= e.room() {
 		if !found {
 			s.live++
@@ -220,16 +220,16 @@ func (t *Table) update(s *shard, place int, hash, ref uint32, size int) (value [
 	} else {
 		s.live++
 	}
-	s.set(place, hash, to, t.store.persisted.Load())
+	s.set(place, hash, to, t.cache.persisted.Load())
 	t.markDirty(s, to, fresh)
 	return fresh.value(), found, nil
 }
 
-// replace makes a new entry for the key of the one at ref. That is dead afterwards if it is free of snapshots, and a hole otherwise.
+// replace makes a new entry for the key of the one at ref. That is dead afterwards if it is free of snapshots, and goes on the free list otherwise.
 func (t *Table) replace(s *shard, ref uint32, size int, free bool) (to uint32, fresh entry, err error) {
 	e := s.arena.entry(ref)
-	if !free && t.store.mayFill() {
-		to, fresh = s.fill(e.key(), size)
+	if !free && t.cache.mayReuse() {
+		to, fresh = s.reuse(e.key(), size)
 	}
 	if to == 0 {
 		if to, fresh, err = t.newEntry(s, e.key(), size); err != nil {
@@ -237,11 +237,11 @@ func (t *Table) replace(s *shard, ref uint32, size int, free bool) (to uint32, f
 		}
 	}
 	if !free {
-		s.holes.list = append(s.holes.list, hole{ref, uint32(e.size())})
+		s.freed.list = append(s.freed.list, freeEntry{ref, uint32(e.size())})
 		return to, fresh, nil
 	}
-	if e.kill(); e.generation() == t.store.generation {
-		t.store.dirtyBytes -= e.size()
+	if e.kill(); e.generation() == t.cache.generation {
+		t.cache.dirtyBytes -= e.size()
 	}
 	return to, fresh, nil
 }
@@ -258,30 +258,30 @@ func (t *Table) newEntry(s *shard, key []byte, size int) (ref uint32, e entry, e
 		return 0, nil, fmt.Errorf("%s: %w", t, err)
 	}
 	if grown {
-		t.store.bytes += s.arena.size - before
-		t.store.grown = append(t.store.grown, grownShard{s, t})
+		t.cache.bytes += s.arena.size - before
+		t.cache.grown = append(t.cache.grown, grownShard{s, t})
 	}
 	entry(b).init(0, key, size)
 	return ref, entry(b), nil
 }
 
 func (t *Table) markDirty(s *shard, ref uint32, e entry) {
-	if e.generation() == t.store.generation {
+	if e.generation() == t.cache.generation {
 		return
 	}
-	e.setGeneration(t.store.generation)
+	e.setGeneration(t.cache.generation)
 	// The list grows by itself as long as a snapshot reads the one before, and moves there afterwards. So there are seldom two long ones.
-	if len(s.dirty) == cap(s.dirty) && len(s.dirty) < cap(s.spare) && s.changed <= t.store.persisted.Load() {
+	if len(s.dirty) == cap(s.dirty) && len(s.dirty) < cap(s.spare) && s.changed <= t.cache.persisted.Load() {
 		s.dirty, s.spare = append(s.spare[:0], s.dirty...), nil
 	}
 	s.dirty = append(s.dirty, ref)
-	t.store.dirtyBytes += e.size()
+	t.cache.dirtyBytes += e.size()
 }
 
 // load brings a key from the cold tier into memory as a clean entry.
 func (t *Table) load(s *shard, place int, hash uint32, group record.KeyGroup, key []byte) ([]byte, bool, error) {
-	t.store.misses++
-	old, found, err := t.store.cold.get(t.id, group, key)
+	t.cache.misses++
+	old, found, err := t.cache.cold.Get(t.id, group, key)
 	if err != nil || !found {
 		return nil, false, err
 	}
@@ -297,7 +297,7 @@ func (t *Table) admit(s *shard, place int, hash uint32, key, value []byte) ([]by
 		return nil, err
 	}
 	copy(e.value(), value)
-	s.set(place, hash, ref, t.store.persisted.Load())
+	s.set(place, hash, ref, t.cache.persisted.Load())
 	s.live++
 	return e.value(), nil
 }
@@ -306,7 +306,7 @@ func (t *Table) admit(s *shard, place int, hash uint32, key, value []byte) ([]by
 func (t *Table) reserve(s *shard, place int, hash uint32, key []byte) int {
 	before := s.bytes()
 	if s.reserve() {
-		t.store.bytes += s.bytes() - before
+		t.cache.bytes += s.bytes() - before
 		place, _ = s.find(hash, key)
 	}
 	return place

@@ -1,4 +1,4 @@
-package statestore
+package memtable
 
 import (
 	"bytes"
@@ -14,18 +14,18 @@ import (
 // the caches.
 
 const (
-	// warmAhead is the number of addresses whose loads overlap.
-	warmAhead = 32
-	// warmFrom is the memory of a store from where on warming pays: below that, the caches hold it.
-	warmFrom = 1 << 20
+	// prefetchAhead is the number of addresses whose loads overlap.
+	prefetchAhead = 32
+	// prefetchFrom is the memory of a store from where on warming pays: below that, the caches hold it.
+	prefetchFrom = 1 << 20
 )
 
-// warmer is the scratch memory of Warm.
-type warmer struct {
-	shards [warmAhead]*shard
-	hashes [warmAhead]uint32
+// prefetcher is the scratch memory of Warm.
+type prefetcher struct {
+	shards [prefetchAhead]*shard
+	hashes [prefetchAhead]uint32
 	// places are where in their indexes the keys seem to be: so many are placed, and next is the one whose turn it is.
-	places       [warmAhead]int
+	places       [prefetchAhead]int
 	placed, next int
 	// ahead is the number of records that the last call looked at, misses what the store had counted until then.
 	ahead    int
@@ -37,31 +37,30 @@ type warmer struct {
 // database into memory, and returns how many records it looked at: all, where there is nothing to gain. group gives the key group of
 // a record that has a key.
 func (t *Table) Warm(records []record.Record, group func(*record.Record) record.KeyGroup) int {
-	w := &t.warm
-	missed := t.store.misses - w.misses
-	w.misses = t.store.misses
-	t.store.round++
+	w := &t.prefetcher
+	missed := t.cache.misses - w.misses
+	w.misses = t.cache.misses
+	t.cache.round++
 	switch {
 	case missed > 0 && missed*fetchWorth >= int64(w.ahead):
 		records = records[:min(len(records), fetchAhead)]
 		if err := t.fetch(records, group); err != nil { // what cannot be read shows again in the call that needs it
-			o := t.store.options
-			w.failures.Warn(o.Log, "some keys could not be read together, and are read one by one, which is slower", "operator", o.Operator, "subtask", o.Subtask, "error", err)
+			w.failures.Warn(t.cache.config.Log, "some keys could not be read together, and are read one by one, which is slower", "error", err)
 		}
-	case t.store.bytes >= warmFrom:
-		records = records[:min(len(records), warmAhead)]
+	case t.cache.bytes >= prefetchFrom:
+		records = records[:min(len(records), prefetchAhead)]
 		t.touchAll(records, group)
 	}
 	w.ahead = len(records)
 	return len(records)
 }
 
-// touchAll asks for the slots of at most warmAhead keys, and then for the entries.
+// touchAll asks for the slots of at most prefetchAhead keys, and then for the entries.
 func (t *Table) touchAll(records []record.Record, group func(*record.Record) record.KeyGroup) {
-	w, n := &t.warm, t.touchSlots(records, group)
+	w, n := &t.prefetcher, t.touchSlots(records, group)
 	for i, s := range w.shards[:n] {
 		w.places[i] = s.likely(w.hashes[i])
-		s.warm(w.places[i])
+		s.prefetchSlot(w.places[i])
 	}
 	w.next, w.placed = 0, n
 }
@@ -69,7 +68,7 @@ func (t *Table) touchAll(records []record.Record, group func(*record.Record) rec
 // locate finds a key as shard.find does, and returns its hash too. Keys come in the order in which Warm has seen them, as a rule, so the next of its places is
 // tried first. Whatever has happened since, the key that lies there decides.
 func (t *Table) locate(s *shard, key []byte) (place int, hash, ref uint32) {
-	if w := &t.warm; w.next < w.placed {
+	if w := &t.prefetcher; w.next < w.placed {
 		place = w.places[w.next]
 		w.next++
 		if place < len(s.index) {
@@ -83,9 +82,9 @@ func (t *Table) locate(s *shard, key []byte) (place int, hash, ref uint32) {
 	return place, hash, ref
 }
 
-// touchSlots asks for the slots of at most warmAhead keys, and returns their number.
+// touchSlots asks for the slots of at most prefetchAhead keys, and returns their number.
 func (t *Table) touchSlots(records []record.Record, group func(*record.Record) record.KeyGroup) (n int) {
-	w := &t.warm
+	w := &t.prefetcher
 	for i := range records {
 		r := &records[i]
 		if r.Key == nil {

@@ -1,16 +1,39 @@
-package statestore
+package memtable
 
 import (
 	"bytes"
 	"encoding/binary"
 	"slices"
 
+	"github.com/weirstream/weir/record"
 	"github.com/weirstream/weir/statestore/internal/layout"
 )
 
-// sorter writes the entries of one part after another that are newer than what the database has, in the order of keys.
+// Sink receives entries in key order. Keys have the prefix of layout.AppendPrefix. The slices are
+// valid only during the call.
+type Sink interface {
+	Set(key, value []byte) error
+	Delete(key []byte) error
+}
+
+// WriteSorted gives w the entries of the wanted key groups that the cold tier does not have. The
+// scope must be Flush.
+func (f *Frozen) WriteSorted(w Sink, wanted func(record.KeyGroup) bool) error {
+	o := sorter{flushed: f.cache.flushed.Load(), generation: f.generation}
+	for _, p := range f.shards {
+		if !wanted(p.group) {
+			continue
+		}
+		if err := o.write(w, p); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// sorter sorts the unflushed entries of one shard at a time.
 type sorter struct {
-	absorbed uint32
+	flushed uint32
 	// generation is that of the snapshot.
 	generation   uint32
 	order, spare []sortable
@@ -19,26 +42,26 @@ type sorter struct {
 
 // sortable is an entry while it is sorted. It has no pointers: to move those costs much more while memory is being collected.
 type sortable struct {
-	// word is eight bytes of the key, behind those that all keys of the part begin with. They decide the place of most.
+	// word is eight bytes of the key, behind those that all keys of the shard begin with. They decide the place of most.
 	word uint64
 	ref  uint32
 }
 
 func (s sortable) key(chunks [][]byte) []byte { return entryAt(chunks, s.ref).key() }
 
-func (o *sorter) write(w *entryWriter, p part) error {
+func (o *sorter) write(w Sink, p frozenShard) error {
 	o.gather(p)
 	o.sort(p.chunks)
-	o.key = layout.AppendPrefix(o.key[:0], p.table.id, p.group)
+	o.key = layout.AppendPrefix(o.key[:0], p.table, p.group)
 	for _, s := range o.order {
 		e := entryAt(p.chunks, s.ref)
 		key := append(o.key, e.key()...)
 		o.key = key[:layout.PrefixSize]
 		var err error
 		if e.tombstone() {
-			err = w.remove(key)
+			err = w.Delete(key)
 		} else {
-			err = w.set(key, e.value())
+			err = w.Set(key, e.value())
 		}
 		if err != nil {
 			return err
@@ -49,14 +72,14 @@ func (o *sorter) write(w *entryWriter, p part) error {
 
 // gather lists the entries. What a single generation has changed is listed already. Where there are several, going through memory
 // as it lies reads it once and in order.
-func (o *sorter) gather(p part) {
+func (o *sorter) gather(p frozenShard) {
 	o.order = o.order[:0]
 	add := func(ref uint32, e entry) {
-		if e.generation() > o.absorbed && !e.dead() {
+		if e.generation() > o.flushed && !e.dead() {
 			o.order = append(o.order, sortable{ref: ref})
 		}
 	}
-	if o.absorbed+1 != o.generation {
+	if o.flushed+1 != o.generation {
 		p.walk(add)
 		return
 	}

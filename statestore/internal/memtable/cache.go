@@ -1,0 +1,195 @@
+package memtable
+
+import (
+	"fmt"
+	"hash/maphash"
+	"log/slog"
+	"slices"
+	"sync"
+	"sync/atomic"
+
+	"github.com/weirstream/weir/record"
+	"github.com/weirstream/weir/statestore/internal/layout"
+	"github.com/weirstream/weir/statestore/internal/snapfile"
+)
+
+// Config configures a Cache.
+type Config struct {
+	// Name names the store in error messages.
+	Name string
+	// Groups is the number of key groups of the job. Owned reports whether one belongs to this store.
+	Groups int
+	Owned  func(record.KeyGroup) bool
+	// CacheBytes is the memory above which flushed entries are evicted.
+	CacheBytes int64
+	// DirtyBytes is the size of unpersisted changes at which Full reports true.
+	DirtyBytes int64
+	Log        *slog.Logger
+}
+
+// ColdTier holds the entries that were flushed from memory. Tables are identified by their IDs.
+type ColdTier interface {
+	// Get looks up one key. The value is valid until the next call.
+	Get(table uint32, group record.KeyGroup, key []byte) (value []byte, found bool, err error)
+	// GetAll looks up keys that are sorted by key group and key, and appends their values to the
+	// buffer. It may stop early, and sets Asked on the keys it looked up. Any goroutine may call it.
+	GetAll(table uint32, keys []Lookup, values []byte) ([]byte, error)
+	// Scan calls visit for the keys of a key group in order, starting at from. It may omit keys that
+	// were flushed since the store was opened.
+	Scan(table uint32, group record.KeyGroup, from []byte, visit func(key, value []byte) error) error
+	// IndexBytes returns the memory that the cold tier takes out of Config.CacheBytes.
+	IndexBytes() int64
+	// Rebuilding reports whether the cold tier is rebuilding an index in the background. Any
+	// goroutine may call it.
+	Rebuilding() bool
+}
+
+// Cache is the tables of one store. Its methods belong to one goroutine, the owner, unless they say
+// otherwise.
+type Cache struct {
+	config Config
+	tables []*Table // by ID
+	names  []string // of the tables, by ID
+	cold   ColdTier // nil if memory holds everything
+
+	generation uint32
+	bytes      int // of all shards
+	dirtyBytes int // of the current generation
+	// walked is the generation of the newest snapshot that also reads entries of older generations.
+	walked       uint32
+	hits, misses int64
+	// round counts the calls of Table.Warm.
+	round uint32
+	eviction
+	warmUp warmUp
+
+	// persisted is the newest generation whose entries no snapshot reads any more. flushed is the
+	// newest generation that the cold tier has, with all before it. The background raises both.
+	persisted, flushed atomic.Uint32
+	// frozenBytes is the size of the changes that are frozen and not yet released.
+	frozenBytes atomic.Int64
+	// spare is the shard list of a released snapshot. Reusing it keeps an allocation out of Freeze,
+	// during which the stream pauses.
+	spare struct {
+		sync.Mutex
+		shards []frozenShard
+	}
+}
+
+// New returns a Cache without tables and without a cold tier.
+func New(config Config) *Cache { return &Cache{config: config, generation: 1, round: 1} }
+
+// Attach puts a cold tier below the cache. Call it before the first entry is added.
+func (c *Cache) Attach(cold ColdTier) { c.cold = cold }
+
+// Table returns the table with the given name, and creates it on first use. Tables get their IDs in
+// the order of creation, starting at 0.
+func (c *Cache) Table(name string) (*Table, error) {
+	if len(name) == 0 || len(name) > layout.MaxTableName {
+		return nil, fmt.Errorf("%s: table %q: a name must have 1 to %d bytes", c.config.Name, name, layout.MaxTableName)
+	}
+	if id := slices.Index(c.names, name); id >= 0 {
+		return c.tables[id], nil
+	}
+	return c.addTable(name), nil
+}
+
+func (c *Cache) addTable(name string) *Table {
+	t := &Table{id: uint32(len(c.tables)), name: name, cache: c, seed: maphash.MakeSeed(),
+		shards: make([]*shard, c.config.Groups)}
+	c.tables, c.names = append(c.tables, t), append(c.names, name)
+	return t
+}
+
+// TableNames returns the names of the tables by ID. The caller must not change the slice.
+func (c *Cache) TableNames() []string { return slices.Clip(c.names) }
+
+// AdoptTables creates the missing tables of a restored database, given their names by ID. It reports
+// whether the tables of the cache have the same IDs.
+func (c *Cache) AdoptTables(names []string) bool {
+	for id, name := range names {
+		if id == len(c.names) {
+			c.addTable(name)
+		}
+		if c.names[id] != name {
+			return false
+		}
+	}
+	return true
+}
+
+// Apply makes a stored entry a change of the current generation.
+func (c *Cache) Apply(e snapfile.Entry) error {
+	t, err := c.Table(e.Table)
+	if err != nil {
+		return err
+	}
+	if e.Deleted {
+		return t.Delete(e.Group, e.Key)
+	}
+	return t.Put(e.Group, e.Key, e.Value)
+}
+
+// Limit returns the memory that the cold tier leaves for tables, in bytes.
+func (c *Cache) Limit() int64 {
+	if c.cold == nil {
+		return c.config.CacheBytes
+	}
+	return c.config.CacheBytes - c.cold.IndexBytes()
+}
+
+// Bytes returns the memory of all tables, including their unused capacity.
+func (c *Cache) Bytes() int64 { return int64(c.bytes) }
+
+// DirtyBytes returns the size of the changes since the last Freeze.
+func (c *Cache) DirtyBytes() int64 { return int64(c.dirtyBytes) }
+
+// FrozenBytes returns the size of the changes that are frozen and not yet released. Any goroutine
+// may call it.
+func (c *Cache) FrozenBytes() int64 { return c.frozenBytes.Load() }
+
+// Full reports whether the unpersisted changes have reached Config.DirtyBytes.
+func (c *Cache) Full() bool { return int64(c.dirtyBytes)+c.frozenBytes.Load() >= c.config.DirtyBytes }
+
+// Stats are the counters of a Cache.
+type Stats struct {
+	// Entries is the number of keys in memory. EntryBytes is the memory of all entries, including
+	// replaced ones.
+	Entries, EntryBytes int64
+	// Hits counts accesses that found their key in memory, Misses those that asked the cold tier.
+	Hits, Misses int64
+}
+
+// Stats returns the counters. It visits every shard.
+func (c *Cache) Stats() Stats {
+	stats := Stats{Hits: c.hits, Misses: c.misses}
+	for _, t := range c.tables {
+		for _, sh := range t.shards {
+			if sh != nil {
+				stats.Entries += int64(sh.live)
+				stats.EntryBytes += int64(sh.arena.used())
+			}
+		}
+	}
+	return stats
+}
+
+// mayChange reports whether no snapshot reads the entry at ref, which is of generation g. These are
+// the three cases of the package comment.
+func (c *Cache) mayChange(sh *shard, ref, g uint32) bool {
+	if g == c.generation || int(ref) >= sh.frozen {
+		return true
+	}
+	persisted := c.persisted.Load()
+	return g <= persisted && c.walked <= persisted
+}
+
+// touch counts a hit and, if entries can be evicted, sets the clock bit of the key. The first use of
+// an entry that Warm loaded for the current records does not set the bit: most keys of a large state
+// must be evicted before they are used again.
+func (c *Cache) touch(sh *shard, place int) {
+	c.hits++
+	if slot := sh.index[place]; c.cold != nil && (sh.round != c.round || int(uint32(slot)) < sh.brought) {
+		sh.index[place] = slot | clockBit
+	}
+}

@@ -1,0 +1,124 @@
+package memtable
+
+// eviction is the state that Maintain keeps between calls.
+type eviction struct {
+	// grown are the shards that have allocated memory since the last call.
+	grown []grownShard
+	hand  clockHand
+	// stuck records the last eviction pass that ended above the cache limit: the bytes left, and the
+	// flushed generation at that time. spared is true if the pass skipped recently used entries, in
+	// which case another pass may succeed.
+	stuck struct {
+		bytes   int
+		flushed uint32
+		spared  bool
+	}
+	// evicted is true once a shard may have dropped keys.
+	evicted bool
+}
+
+type grownShard struct {
+	shard *shard
+	table *Table
+}
+
+// clockHand points at the shard that is next to give up entries.
+type clockHand struct {
+	table, group int
+}
+
+// Maintain expires, compacts and evicts entries if that is due, and costs nothing otherwise. It
+// moves entries, which invalidates every slice that a table has returned.
+func (c *Cache) Maintain() error {
+	if expired, err := c.expireShard(); expired || err != nil {
+		return err
+	}
+	if len(c.grown) == 0 {
+		return nil
+	}
+	for _, g := range c.grown {
+		sh := g.shard
+		if sh.garbage <= sh.arena.used()/3 || sh.arena.size < sh.rebuildAt {
+			continue
+		}
+		if err := c.rebuild(g.table, sh, keepAll(sh, c.flushed.Load())); err != nil {
+			return err
+		}
+	}
+	clear(c.grown)
+	c.grown = c.grown[:0]
+	// While changes wait to be persisted in bulk, eviction would mostly copy what must stay.
+	if c.cold != nil && int64(c.bytes) > c.Limit() && !c.Full() && !c.futile(c.flushed.Load()) {
+		return c.evict()
+	}
+	return nil
+}
+
+// futile says that the last turn of the clock hand has left memory over its limit, and that there is little more to be given up by now.
+func (c *Cache) futile(flushed uint32) bool {
+	return c.stuck.bytes > 0 && c.stuck.flushed == flushed && int64(c.bytes-c.stuck.bytes) < c.config.CacheBytes/16
+}
+
+// evict lets the clock hand go over the shards until memory is under its limit again, one turn at most. An entry that was
+// used since the hand last passed stays, unless memory is an eighth over the limit: then only what the cold tier does not
+// have stays.
+func (c *Cache) evict() error {
+	flushed, limit := c.flushed.Load(), c.Limit()
+	c.stuck.spared = false
+	for turns := len(c.tables) * c.config.Groups; turns > 0 && int64(c.bytes) > limit; turns-- {
+		t, sh := c.advance()
+		if sh == nil || sh.used == 0 {
+			continue
+		}
+		force := int64(c.bytes) > limit+c.config.CacheBytes/8
+		c.evicted = true
+		if err := c.rebuild(t, sh, c.keepHot(sh, flushed, force)); err != nil {
+			return err
+		}
+	}
+	if c.stuck.bytes, c.stuck.flushed = 0, flushed; int64(c.bytes) > limit && !c.stuck.spared {
+		c.stuck.bytes = c.bytes
+	}
+	return nil
+}
+
+func (c *Cache) advance() (*Table, *shard) {
+	h := &c.hand
+	if h.group++; h.group >= c.config.Groups {
+		h.group, h.table = 0, (h.table+1)%len(c.tables)
+	}
+	t := c.tables[h.table]
+	return t, t.shards[h.group]
+}
+
+func (c *Cache) rebuild(t *Table, sh *shard, keep keeper) error {
+	before := sh.bytes()
+	if err := sh.rebuild(c.generation, t.hash, t.expired, keep); err != nil {
+		return err
+	}
+	c.bytes += sh.bytes() - before
+	return nil
+}
+
+// keepAll drops tombstones that the cold tier has, or that nothing needs because there is nothing beneath.
+func keepAll(sh *shard, flushed uint32) keeper {
+	return func(_ uint64, e entry, exists bool) bool {
+		return exists || sh.hasCold && e.generation() > flushed
+	}
+}
+
+// keepHot also drops entries that the cold tier has and that were not used lately, and notes that the shard no longer knows
+// every key.
+func (c *Cache) keepHot(sh *shard, flushed uint32, force bool) keeper {
+	return func(slot uint64, e entry, exists bool) bool {
+		if e.generation() > flushed {
+			return true
+		}
+		if slot&clockBit != 0 && !force && exists {
+			c.stuck.spared = true
+			return true
+		}
+		sh.incomplete = sh.incomplete || exists
+		return false
+	}
+}

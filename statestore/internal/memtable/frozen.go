@@ -1,0 +1,141 @@
+package memtable
+
+import (
+	"slices"
+
+	"github.com/weirstream/weir/record"
+	"github.com/weirstream/weir/statestore/internal/layout"
+)
+
+// Scope says which entries a snapshot holds.
+type Scope uint8
+
+const (
+	// Changes is the entries that the frozen generation changed.
+	Changes Scope = iota
+	// Unflushed is all entries that the cold tier does not have. The two together are the state.
+	Unflushed
+	// Flush is Unflushed for a snapshot that will be flushed to the cold tier.
+	Flush
+	// Everything is the whole state of a Cache without a cold tier.
+	Everything
+)
+
+// Frozen is a read-only view of the tables at a barrier. It belongs to one goroutine at a time,
+// which need not be the owner. Views must be read and released in the order of freezing.
+type Frozen struct {
+	cache      *Cache
+	generation uint32
+	bytes      int
+	tables     []string
+	expired    []int64
+	shards     []frozenShard
+	groups     layout.GroupSet
+}
+
+// frozenShard is what a snapshot reads of one shard. Its slices are those of the moment of freezing.
+// Whatever the owner adds later lies beyond their length or in copies.
+type frozenShard struct {
+	table  uint32
+	group  record.KeyGroup
+	chunks [][]byte
+	next   int         // the end of the used part of the last chunk
+	refs   []uint32    // entries that the generation changed
+	freed  []freeEntry // entries that were replaced
+	index  []uint64    // all entries; set for Everything only
+}
+
+// Freeze ends the current generation and returns a view of it. Its cost depends on the number of
+// key groups, not on the number of entries.
+func (c *Cache) Freeze(scope Scope) *Frozen {
+	f := &Frozen{cache: c, generation: c.generation, bytes: c.dirtyBytes, tables: c.TableNames()}
+	c.spare.Lock()
+	f.shards, c.spare.shards = c.spare.shards, nil
+	c.spare.Unlock()
+	if scope != Changes {
+		c.walked = c.generation
+	}
+	flushed := c.flushed.Load()
+	for _, t := range c.tables {
+		f.expired = append(f.expired, t.expired)
+		for group, sh := range t.shards {
+			if sh == nil {
+				continue
+			}
+			f.groups.Add(group, c.config.Groups)
+			if p, ok := sh.freeze(c.generation, scope, flushed); ok {
+				p.table, p.group = t.id, record.KeyGroup(group)
+				f.shards = append(f.shards, p)
+			}
+		}
+	}
+	c.generation++
+	c.dirtyBytes = 0
+	c.frozenBytes.Add(int64(f.bytes))
+	return f
+}
+
+// freeze captures the shard and starts a new dirty list. It reports whether the snapshot needs the
+// shard.
+func (s *shard) freeze(generation uint32, scope Scope, flushed uint32) (p frozenShard, needed bool) {
+	p = frozenShard{chunks: s.arena.chunks, next: s.arena.next, refs: s.dirty, freed: s.freed.list}
+	needed = len(s.dirty) > 0
+	if needed {
+		s.changed = generation
+	}
+	switch scope {
+	case Unflushed, Flush:
+		needed = s.changed > flushed
+		s.hasCold = s.hasCold || needed && scope == Flush
+	case Everything:
+		p.index, s.walker = s.index, generation
+		needed = needed || s.live > 0
+	}
+	if s.spare = s.dirty; len(s.dirty) < cap(s.dirty)/4 { // it has been busier than it is
+		s.spare = nil
+	}
+	s.dirty, s.frozen, s.freed.reusable = nil, s.arena.end(), len(s.freed.list)
+	return p, needed
+}
+
+// Bytes returns the size of the changes of the frozen generation.
+func (f *Frozen) Bytes() int64 { return int64(f.bytes) }
+
+// TableNames returns the names of the tables by ID. The caller must not change the slice.
+func (f *Frozen) TableNames() []string { return f.tables }
+
+// ExpiredBefore returns what Table.Expire was last given before the freeze, or 0 for a table without
+// a TTL.
+func (f *Frozen) ExpiredBefore(table uint32) int64 { return f.expired[table] }
+
+// KeyGroups returns the key groups in which any table has a shard.
+func (f *Frozen) KeyGroups() []record.KeyGroup { return f.groups.List() }
+
+// Changed reports whether the frozen generation changed anything.
+func (f *Frozen) Changed() bool {
+	return slices.ContainsFunc(f.shards, func(p frozenShard) bool { return len(p.refs) > 0 })
+}
+
+// Covers reports whether the view holds a shard of any wanted key group.
+func (f *Frozen) Covers(wanted func(record.KeyGroup) bool) bool {
+	return slices.ContainsFunc(f.shards, func(p frozenShard) bool { return wanted(p.group) })
+}
+
+// MarkRead declares that no entry of the view will be read again. The owner may then change entries
+// in place, however long the upload takes.
+func (f *Frozen) MarkRead() { f.cache.persisted.Store(f.generation) }
+
+// MarkFlushed declares that the cold tier has all entries of the view, so that they may be evicted.
+func (f *Frozen) MarkFlushed() { f.cache.flushed.Store(f.generation) }
+
+// Release ends the use of the view and implies MarkRead. Call it once.
+func (f *Frozen) Release() {
+	c := f.cache
+	c.frozenBytes.Add(-int64(f.bytes))
+	clear(f.shards) // so that the garbage collector can free rebuilt arenas
+	c.spare.Lock()
+	c.spare.shards = f.shards[:0]
+	c.spare.Unlock()
+	f.shards = nil
+	f.MarkRead()
+}

@@ -1,0 +1,94 @@
+package memtable
+
+import (
+	"errors"
+	"slices"
+
+	"github.com/weirstream/weir/record"
+)
+
+// Of a restored database nothing is read at the start, so that a start takes as long for 10 GB as for nothing. Keys come into memory
+// when they are asked for, and the rest little by little, while the subtask has nothing better to do (WarmUp).
+
+// warmUpStep is about how many bytes of keys and values a call of WarmUp loads: a fraction of a millisecond.
+const warmUpStep = 64 << 10
+
+// warmUp is what is left to load.
+type warmUp struct {
+	groups []tableGroup
+	// next is the key to go on with in the first of groups, nil at its begin.
+	next []byte
+}
+
+type tableGroup struct {
+	table *Table
+	group record.KeyGroup
+}
+
+// MarkCold declares that the cold tier has entries of all tables in the given key groups, as it does
+// after a restore. Misses in these key groups then ask the cold tier, and WarmUp loads them.
+func (c *Cache) MarkCold(groups []record.KeyGroup) error {
+	for _, t := range c.tables {
+		for _, group := range groups {
+			sh, err := t.writable(group)
+			if err != nil {
+				return err
+			}
+			sh.incomplete, sh.hasCold = true, true
+			c.warmUp.groups = append(c.warmUp.groups, tableGroup{t, group})
+		}
+	}
+	return nil
+}
+
+// WarmUp loads a little of what a restore left in the cold tier, and reports whether there is more
+// to load. It stops when memory is three quarters full.
+func (c *Cache) WarmUp() (more bool, err error) {
+	r := &c.warmUp
+	if len(r.groups) == 0 {
+		return false, nil
+	}
+	if int64(c.bytes) > c.Limit()/4*3 {
+		*r = warmUp{}
+		return false, nil
+	}
+	at := r.groups[0]
+	next, err := c.loadFrom(at, r.next)
+	if err != nil {
+		return false, err
+	}
+	if r.next = next; next != nil {
+		return true, nil
+	}
+	if !c.evicted { // else there may be keys that the database does not have yet, and that memory has evicted
+		at.table.shards[at.group].incomplete = false
+	}
+	r.groups = r.groups[1:]
+	return len(r.groups) > 0, nil
+}
+
+// loadFrom loads a step's worth of a key group, and returns the key after that, nil at the end. What memory has is newer.
+func (c *Cache) loadFrom(at tableGroup, from []byte) (next []byte, err error) {
+	t, loaded := at.table, 0
+	sh := t.shards[at.group]
+	err = c.cold.Scan(t.id, at.group, from, func(key, value []byte) error {
+		if loaded > warmUpStep {
+			next = slices.Clone(key)
+			return errEnough
+		}
+		loaded += len(key) + len(value)
+		hash := t.hash(key)
+		place, ref := sh.find(hash, key)
+		if ref != 0 {
+			return nil
+		}
+		_, err := t.admit(sh, place, hash, key, value)
+		return err
+	})
+	if errors.Is(err, errEnough) {
+		err = nil
+	}
+	return next, err
+}
+
+var errEnough = errors.New("enough for one step")

@@ -1,0 +1,72 @@
+package memtable
+
+import (
+	"github.com/weirstream/weir/internal/planted"
+	"github.com/weirstream/weir/internal/prefetch"
+	"github.com/weirstream/weir/statestore/internal/snapfile"
+)
+
+// WriteAll adds the entries that are neither deleted nor expired to w. The scope must be Everything.
+func (f *Frozen) WriteAll(w *snapfile.Writer) error { return f.write(w, f.writeAll) }
+
+// WriteChanges adds the changes of the frozen generation to w, in the order of first change.
+func (f *Frozen) WriteChanges(w *snapfile.Writer) error { return f.write(w, writeChanges) }
+
+// WriteUnflushed adds the entries that the cold tier does not have to w, in memory order. The scope
+// must be Unflushed.
+func (f *Frozen) WriteUnflushed(w *snapfile.Writer) error {
+	flushed := f.cache.flushed.Load()
+	return f.write(w, func(w *snapfile.Writer, p frozenShard) (err error) {
+		p.walk(func(_ uint32, e entry) {
+			if err == nil && e.generation() > flushed {
+				err = w.Add(e.key(), e.value(), e.tombstone())
+			}
+		})
+		return err
+	})
+}
+
+func (f *Frozen) write(w *snapfile.Writer, writeShard func(*snapfile.Writer, frozenShard) error) error {
+	for _, p := range f.shards {
+		if err := w.Begin(f.tables[p.table], p.group); err != nil {
+			return err
+		}
+		if err := writeShard(w, p); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+func (f *Frozen) writeAll(w *snapfile.Writer, p frozenShard) error {
+	expired := f.expired[p.table]
+	for _, slot := range p.index {
+		if slot == 0 {
+			continue
+		}
+		if e := entryAt(p.chunks, uint32(slot)); !e.tombstone() && !e.expiredBefore(expired) {
+			if err := w.Add(e.key(), e.value(), false); err != nil {
+				return err
+			}
+		}
+	}
+	return nil
+}
+
+func writeChanges(w *snapfile.Writer, p frozenShard) error {
+	refs := p.refs
+	if planted.Is(planted.LoseDelta) && len(refs) > 0 {
+		refs = refs[:len(refs)-1]
+	}
+	for i, ref := range refs {
+		if next := i + prefetchAhead; next < len(refs) {
+			prefetch.At(&entryAt(p.chunks, refs[next])[0])
+		}
+		if e := entryAt(p.chunks, ref); !e.dead() {
+			if err := w.Add(e.key(), e.value(), e.tombstone()); err != nil {
+				return err
+			}
+		}
+	}
+	return nil
+}
