@@ -15,6 +15,7 @@ import (
 	"github.com/cockroachdb/pebble/v2/sstable"
 
 	"github.com/weirstream/weir/record"
+	"github.com/weirstream/weir/statestore/internal/blob"
 	"github.com/weirstream/weir/statestore/internal/diskio"
 	"github.com/weirstream/weir/statestore/internal/layout"
 	"github.com/weirstream/weir/statestore/internal/statedir"
@@ -60,9 +61,8 @@ type database struct {
 	write sstable.WriterOptions // for tables to ingest
 	key   []byte                // scratch of get
 	value []byte
-	// values has the larger values. givenUp are the files of which the next layer takes over what is in use.
-	values  *valueFiles
-	givenUp []*valueFile
+	// values has the larger values.
+	values *blob.Files
 	// apart are the tables of which nearly all values are large; pending are layers with their entries, for which it has no time yet.
 	apart   map[uint32]bool
 	tallies map[uint32]*tally // of the last layers
@@ -111,11 +111,12 @@ func openDatabase(dir string, o Options, readOnly bool, fail func(error)) (*data
 	if err != nil {
 		return nil, err
 	}
-	d.values, err = openValues(o.fs, dir, o.Groups, shared.files, func(path string, details error) { messages.damaged(o.Dir, path, details) })
+	damaged := func(path string, details error) { messages.damaged(o.Dir, path, details) }
+	d.values, err = blob.Open(o.fs, dir, o.Groups, shared.files, damaged)
 	if err != nil {
 		return nil, err
 	}
-	d.many = multiget.New(options, tableFiles{d.values})
+	d.many = multiget.New(options, tableFiles{o.fs, dir, shared.files, damaged})
 	options.ReadOnly, options.DisableAutomaticCompactions = readOnly && len(left) == 0, readOnly
 	err = orderly(func() error {
 		if err := failed.Load(); err != nil {
@@ -194,10 +195,10 @@ func orderly(failed, call func() error) (err error) {
 
 func (d *database) get(table uint32, group record.KeyGroup, key []byte) ([]byte, bool, error) {
 	d.key = append(layout.AppendPrefix(d.key[:0], table, group), key...)
-	d.values.inUse.RLock()
-	defer d.values.inUse.RUnlock()
+	d.values.Readers.RLock()
+	defer d.values.Readers.RUnlock()
 	var held io.Closer // the entry, until the value is copied
-	grown, value, found, err := d.values.get(d.value[:0], d.key, func() (entry []byte, err error) {
+	grown, value, found, err := d.values.Get(d.value[:0], d.key, func() (entry []byte, err error) {
 		if entry, held, err = d.db.Get(d.key); errors.Is(err, pebble.ErrNotFound) {
 			return nil, nil
 		} else if err != nil {
@@ -269,12 +270,12 @@ func (d *database) scanGroup(table uint32, group record.KeyGroup, f func(key, va
 
 // scanFrom is scanGroup from a key on. Keys that are only in layers that wait are left out.
 func (d *database) scanFrom(table uint32, group record.KeyGroup, from []byte, f func(key, value []byte) error) error {
-	d.values.inUse.RLock()
-	defer d.values.inUse.RUnlock()
+	d.values.Readers.RLock()
+	defer d.values.Readers.RUnlock()
 	var buffer, value []byte
 	return d.scan(append(layout.AppendPrefix(nil, table, group), from...), layout.UpperBound(table, group), func(key, entry []byte) (err error) {
 		var found bool
-		buffer, value, found, err = d.values.get(buffer[:0], key, func() ([]byte, error) { return entry, nil })
+		buffer, value, found, err = d.values.Get(buffer[:0], key, func() ([]byte, error) { return entry, nil })
 		if !found {
 			return err
 		}
@@ -285,7 +286,7 @@ func (d *database) scanFrom(table uint32, group record.KeyGroup, from []byte, f 
 func (d *database) close() error {
 	d.closing.Store(true)
 	d.surveys.all.Wait()
-	return errors.Join(d.db.Close(), d.many.Close(), d.values.close())
+	return errors.Join(d.db.Close(), d.many.Close(), d.values.Close())
 }
 
 // logger passes on what Pebble has to say. Its own default for a fatal error is to end the process; here the store is

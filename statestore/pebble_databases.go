@@ -66,7 +66,7 @@ func (all databases) GetAll(table uint32, keys []memtable.Lookup, values []byte)
 // IndexBytes implements ColdTier.
 func (all databases) IndexBytes() (bytes int64) {
 	for _, d := range all {
-		bytes += d.values.places.bytes.Load()
+		bytes += d.values.IndexBytes()
 	}
 	return bytes
 }
@@ -86,11 +86,11 @@ func (all databases) servedBy(d *database) func(record.KeyGroup) bool {
 	return func(g record.KeyGroup) bool { return all.at(g) == d }
 }
 
-// valueFiles are the files of values of all, as a chain names them.
+// Files are the files of values of all, as a chain names them.
 func (all databases) valueFiles() map[string]bool {
 	files := map[string]bool{}
 	for i, d := range all {
-		for _, file := range d.values.list() {
+		for _, file := range d.values.Names() {
 			files[path.Join(layout.DatabaseDir(i), file)] = true
 		}
 	}
@@ -104,7 +104,7 @@ func (all databases) checkpoint(dir string) error {
 		if err := d.db.Checkpoint(to); err != nil {
 			return err
 		}
-		if err := d.values.linkTo(to); err != nil {
+		if err := d.values.LinkTo(to); err != nil {
 			return err
 		}
 	}

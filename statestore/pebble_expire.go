@@ -9,6 +9,7 @@ import (
 	"github.com/cockroachdb/pebble/v2/sstable"
 
 	"github.com/weirstream/weir/record"
+	"github.com/weirstream/weir/statestore/internal/blob"
 	"github.com/weirstream/weir/statestore/internal/diskio"
 	"github.com/weirstream/weir/statestore/internal/layout"
 )
@@ -26,13 +27,13 @@ type forgetting struct {
 	path func(database int) string
 	// tables are those that were begun, by database, and moves the keys in them.
 	tables map[int]*sstable.Writer
-	moves  map[int][]move
+	moves  map[int][]blob.Move
 }
 
 // forgetExpired deletes entries that have expired as of a snapshot, and returns which, for each database for which it has written a table. Where the
 // snapshot has a newer version of one, memory has it too, until the database takes it up.
-func (t *tier) forgetExpired(ctx context.Context, s *Snapshot, path func(database int) string) (written map[int][]move, err error) {
-	f := forgetting{t, s, path, map[int]*sstable.Writer{}, map[int][]move{}}
+func (t *tier) forgetExpired(ctx context.Context, s *Snapshot, path func(database int) string) (written map[int][]blob.Move, err error) {
+	f := forgetting{t, s, path, map[int]*sstable.Writer{}, map[int][]blob.Move{}}
 	for left := max(2*t.options.DeltaBytes, minForget); left > 0 && err == nil; t.broom.group++ {
 		if t.broom.group == t.options.Groups {
 			t.broom.group = 0
@@ -68,7 +69,7 @@ const minForget = 1 << 20
 func (f *forgetting) group(ctx context.Context, table uint32, group record.KeyGroup) (seen int64, err error) {
 	i, d := f.indexOf(group)
 	err = d.scan(layout.AppendPrefix(nil, table, group), layout.UpperBound(table, group), func(key, entry []byte) error {
-		expired, size, err := d.values.expired(key, entry, f.snap.frozen.ExpiredBefore(table))
+		expired, size, err := d.values.Expired(key, entry, f.snap.frozen.ExpiredBefore(table))
 		seen += int64(len(key)+len(entry)) + size
 		if err != nil || !expired {
 			return errors.Join(err, ctx.Err())
@@ -83,7 +84,7 @@ func (f *forgetting) group(ctx context.Context, table uint32, group record.KeyGr
 			f.tables[i], f.moves[i] = w, nil
 		}
 		if d.apart[table] {
-			f.moves[i] = append(f.moves[i], d.values.places.moveOf(key, nowhere))
+			f.moves[i] = append(f.moves[i], d.values.Deleted(key))
 		}
 		return w.Delete(key)
 	})

@@ -5,6 +5,10 @@ import (
 	"slices"
 	"sync"
 
+	"github.com/cockroachdb/pebble/v2/vfs"
+
+	"github.com/weirstream/weir/statestore/internal/blob"
+	"github.com/weirstream/weir/statestore/internal/diskio"
 	"github.com/weirstream/weir/statestore/internal/layout"
 	"github.com/weirstream/weir/statestore/internal/memtable"
 	"github.com/weirstream/weir/statestore/multiget"
@@ -16,7 +20,7 @@ type lookUp struct {
 	keys  []multiget.Key
 	names []byte
 	// places has what is known of where their values lie, by ID.
-	places []placed
+	places []blob.Slot
 }
 
 var lookUps = sync.Pool{New: func() any { return new(lookUp) }}
@@ -37,50 +41,51 @@ func (d *database) getAll(table uint32, keys []memtable.Lookup, values []byte) (
 	l := lookUps.Get().(*lookUp)
 	defer lookUps.Put(l)
 	l.begin(table, keys)
-	read := func(k multiget.Key, place uint64, entry []byte) error {
+	read := func(k multiget.Key, slot blob.Slot, entry []byte) (err error) {
 		w := &keys[k.ID]
 		if w.Asked = len(values) < memtable.FetchBytes; !w.Asked {
 			return nil
 		}
-		r, found, err := d.values.resolve(place, func() ([]byte, error) { return entry, nil })
-		if w.Found = found; found {
-			values, w.Value, err = d.values.value(values, k.Bytes, r)
-		}
+		values, w.Value, w.Found, err = d.values.GetAt(values, k.Bytes, slot, entry)
 		return err
 	}
-	d.values.inUse.RLock()
-	defer d.values.inUse.RUnlock()
-	d.values.places.findAll(l.keys, l.places)
+	d.values.Readers.RLock()
+	defer d.values.Readers.RUnlock()
+	d.values.FindAll(l.keys, l.places)
 	unplaced := l.keys[:0]
 	for i, k := range l.keys {
-		if place := l.places[i].rest & placeMask; place == 0 {
+		if slot := l.places[i]; !slot.Known() {
 			keys[i].Asked = true // and absent, unless the database has it
 			unplaced = append(unplaced, k)
-		} else if err := read(k, place, nil); err != nil {
+		} else if err := read(k, slot, nil); err != nil {
 			return values, err
 		}
 	}
-	if err := d.many.Get(d.db, unplaced, func(k multiget.Key, entry []byte) error { return read(k, 0, entry) }); err != nil {
+	if err := d.many.Get(d.db, unplaced, func(k multiget.Key, entry []byte) error { return read(k, blob.Slot{}, entry) }); err != nil {
 		return values, fmt.Errorf("reading the state database: %w", err)
 	}
 	return values, nil
 }
 
-// tableFiles are the sorted tables that lie beside files of values, and are kept open as those are.
-type tableFiles struct{ beside *valueFiles }
+// tableFiles opens the SSTables of a database for multiget, through the cache of open files.
+type tableFiles struct {
+	fs      vfs.FS
+	dir     string
+	open    *diskio.FileCache
+	damaged func(path string, details error)
+}
 
 // Open implements multiget.Files.
 func (t tableFiles) Open(name string) (multiget.File, int64, error) {
-	v := t.beside
-	path := v.fs.PathJoin(v.dir, name)
-	info, err := v.fs.Stat(path)
+	path := t.fs.PathJoin(t.dir, name)
+	info, err := t.fs.Stat(path)
 	if err != nil {
 		return nil, 0, err
 	}
-	return v.open.File(v.fs, path), info.Size(), nil
+	return t.open.File(t.fs, path), info.Size(), nil
 }
 
 // Damaged implements multiget.Files.
 func (t tableFiles) Damaged(name string, details error) {
-	t.beside.damaged(t.beside.fs.PathJoin(t.beside.dir, name), details)
+	t.damaged(t.fs.PathJoin(t.dir, name), details)
 }

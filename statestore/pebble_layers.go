@@ -17,6 +17,7 @@ import (
 	"github.com/cockroachdb/pebble/v2/vfs"
 
 	"github.com/weirstream/weir/record"
+	"github.com/weirstream/weir/statestore/internal/blob"
 	"github.com/weirstream/weir/statestore/internal/diskio"
 	"github.com/weirstream/weir/statestore/internal/layout"
 	"github.com/weirstream/weir/statestore/internal/statedir"
@@ -54,8 +55,8 @@ type layer struct {
 	table string
 	// moves are where keys have their values now, in the file values, which is nil where keys were deleted only. A layer of large values has all its keys
 	// there.
-	moves  []move
-	values *valueFile
+	moves  []blob.Move
+	values *blob.File
 }
 
 // file is its name in the chain.
@@ -135,7 +136,7 @@ func (t *tier) writeLayers(ctx context.Context, s *Snapshot) (err error) {
 	defer urgent.Add(-1)
 	var last []uint64
 	for _, d := range t.databases {
-		last = append(last, d.values.last)
+		last = append(last, d.values.Last())
 	}
 	defer func() {
 		if err != nil {
@@ -181,12 +182,7 @@ func (t *tier) writeLayers(ctx context.Context, s *Snapshot) (err error) {
 func (t *tier) takeBack(dir string, last []uint64) error {
 	var err error
 	for i, d := range t.databases {
-		written := d.values.sorted(func(_, _ *valueFile) int { return 0 })
-		written = slices.DeleteFunc(written, func(f *valueFile) bool { return f.number <= last[i] })
-		for _, f := range written {
-			err = errors.Join(err, diskio.Remove(filepath.Join(dir, layout.DatabaseDir(i), valuesFile(f.number))))
-		}
-		err = errors.Join(err, d.values.drop(written))
+		err = errors.Join(err, d.values.Rollback(last[i], filepath.Join(dir, layout.DatabaseDir(i))))
 	}
 	return err
 }
@@ -218,13 +214,13 @@ func (t *tier) writeChanges(database int, s *Snapshot) error {
 		return errors.Join(err, diskio.Remove(path(largeLayer)), diskio.Remove(path(mixedLayer)))
 	}
 	if w.tables[largeLayer] != nil {
-		s.layers = append(s.layers, layer{database: database, kind: largeLayer, values: w.values.written, moves: w.moves})
+		s.layers = append(s.layers, layer{database: database, kind: largeLayer, values: w.values.File(), moves: w.moves})
 	}
 	if w.tables[mixedLayer] != nil {
 		s.layers = append(s.layers, layer{database: database, kind: mixedLayer})
 	}
 	d.tallies = w.tallies
-	return d.values.linkTo(filepath.Dir(path(mixedLayer)))
+	return d.values.LinkTo(filepath.Dir(path(mixedLayer)))
 }
 
 // ingestLayers has the databases take up the files, which stay. Trying again goes on where it failed.
@@ -244,10 +240,9 @@ func (t *tier) ingestLayers(ctx context.Context, s *Snapshot) error {
 		l.taken = true
 	}
 	for _, d := range t.databases {
-		if err := d.values.drop(d.givenUp); err != nil {
+		if err := d.values.DropCollected(); err != nil {
 			return err
 		}
-		d.givenUp = nil
 	}
 	s.absorbed = true
 	s.frozen.MarkFlushed()
@@ -272,7 +267,7 @@ func (t *tier) ingestLayer(ctx context.Context, l *layer, s *Snapshot) error {
 	}
 	l.table = d.ingested
 	if l.kind == deletionLayer {
-		d.values.places.set(l.moves, nil)
+		d.values.UpdateIndex(l.moves, nil)
 	}
 	return nil
 }

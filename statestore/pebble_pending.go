@@ -7,6 +7,7 @@ import (
 	"path/filepath"
 	"slices"
 
+	"github.com/weirstream/weir/statestore/internal/blob"
 	"github.com/weirstream/weir/statestore/internal/diskio"
 )
 
@@ -29,16 +30,16 @@ type pendingLayer struct {
 // postpone has look-ups find what a layer has changed, and keeps it for later. It says whether that is possible.
 func (t *tier) postpone(ctx context.Context, l *layer, s *Snapshot) (bool, error) {
 	d := t.databases[l.database]
-	if l.kind != largeLayer || l.values != nil && l.values.handle == 0 {
+	if l.kind != largeLayer || l.values != nil && !l.values.Indexable() {
 		return false, nil
 	}
-	full := d.values.places.bytes.Load()+int64(2*placedSize*len(l.moves)) > t.mostPlaces()
+	full := d.values.IndexBytes()+int64(2*blob.SlotSize*len(l.moves)) > t.mostPlaces()
 	if full || len(d.pending) >= t.options.layers/8*3 { // the others give the database time to merge them before the next base
 		if err := t.catchUp(ctx, d, s); err != nil {
 			return false, err
 		}
 		if full {
-			d.values.forgetPlaces()
+			d.values.ClearIndex()
 		}
 	}
 	p := pendingLayer{path: t.ingestPath(), file: l.file(s.n), tables: len(s.frozen.TableNames())}
@@ -46,7 +47,7 @@ func (t *tier) postpone(ctx context.Context, l *layer, s *Snapshot) (bool, error
 		return false, err
 	}
 	d.pending = append(d.pending, p)
-	d.values.places.set(l.moves, l.values)
+	d.values.UpdateIndex(l.moves, l.values)
 	return true, nil
 }
 
@@ -105,7 +106,7 @@ func (t *tier) catchUp(ctx context.Context, d *database, s *Snapshot) error {
 func (t *tier) takeUpAll(ctx context.Context, d *database, s *Snapshot) error {
 	err := t.catchUp(ctx, d, s)
 	if err == nil {
-		d.values.forgetPlaces()
+		d.values.ClearIndex()
 		clear(d.surveys.begun)
 	}
 	return err

@@ -4,12 +4,10 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"maps"
 	"math"
 	"os"
 	"path/filepath"
 	"runtime"
-	"slices"
 	"strings"
 	"sync"
 	"sync/atomic"
@@ -20,6 +18,7 @@ import (
 	"github.com/cockroachdb/pebble/v2/vfs/errorfs"
 
 	"github.com/weirstream/weir/record"
+	"github.com/weirstream/weir/statestore/internal/blob"
 	"github.com/weirstream/weir/statestore/internal/layout"
 	"github.com/weirstream/weir/statestore/internal/memtable"
 )
@@ -79,7 +78,7 @@ func newWaiting(t *testing.T, fs vfs.FS) *waiting {
 		if w.n == 10 {
 			t.Fatal("no layer waits")
 		}
-		if err := w.change(t, separateFrom).persist(); err != nil {
+		if err := w.change(t, blob.SeparateFrom).persist(); err != nil {
 			t.Fatal(err)
 		}
 	}
@@ -156,8 +155,8 @@ func TestLookUpsWhileLayersAreTakenUp(t *testing.T) {
 				t.Error(err)
 			}
 		})
-		for files := w.database().values; !done.Load() && files.inUse.TryRLock(); runtime.Gosched() { // it fails when somebody waits for the end of all look-ups
-			files.inUse.RUnlock()
+		for files := w.database().values; !done.Load() && files.Readers.TryRLock(); runtime.Gosched() { // it fails when somebody waits for the end of all look-ups
+			files.Readers.RUnlock()
 		}
 		return nil
 	}))
@@ -173,7 +172,7 @@ func TestLookUpsWhileLayersAreTakenUp(t *testing.T) {
 		t.Fatal("no file of values was read", err)
 	}
 	for _, k := range keys {
-		if want := w.value(separateFrom); string(k.Value) != want {
+		if want := w.value(blob.SeparateFrom); string(k.Value) != want {
 			t.Errorf("%s is %.10q…, want %.10q…", k.Key, k.Value, want)
 		}
 	}
@@ -199,7 +198,7 @@ func TestALayerIsTakenUpOnce(t *testing.T) {
 	w := newWaiting(t, nil)
 	w.tier().options.layers = 16 // of which 6 may wait
 	for len(w.database().pending) < 5 {
-		if err := w.change(t, separateFrom).persist(); err != nil {
+		if err := w.change(t, blob.SeparateFrom).persist(); err != nil {
 			t.Fatal(err)
 		}
 	}
@@ -210,12 +209,12 @@ func TestALayerIsTakenUpOnce(t *testing.T) {
 	if err := others.Put(0, []byte("key"), []byte("small")); err != nil { // in a layer of its own, which fails
 		t.Fatal(err)
 	}
-	w.failOnce(t, w.change(t, separateFrom), 2)
+	w.failOnce(t, w.change(t, blob.SeparateFrom), 2)
 
 	w.table.Expire(math.MaxInt64)
 	for range 2 { // at the first, what has expired may still wait
 		w.n++
-		if err := w.table.Put(0, []byte("another"), []byte(w.value(separateFrom))); err != nil {
+		if err := w.table.Put(0, []byte("another"), []byte(w.value(blob.SeparateFrom))); err != nil {
 			t.Fatal(err)
 		}
 		if err := (waitingSnapshot{w.Freeze(w.n)}).persist(); err != nil {
@@ -236,12 +235,12 @@ func TestALayerIsTakenUpOnce(t *testing.T) {
 func TestStampsSurvive(t *testing.T) {
 	w := newWaiting(t, nil)
 	w.table.Expire(1)
-	if err := w.change(t, separateFrom).persist(); err != nil {
+	if err := w.change(t, blob.SeparateFrom).persist(); err != nil {
 		t.Fatal(err)
 	}
-	first := w.database().values.last
+	first := w.database().values.Last()
 	for some := waitingKeys - 1; some > 0; some-- { // so that each file has one value in use, and all take too much
-		if err := w.changeSome(t, some, separateFrom).persist(); err != nil {
+		if err := w.changeSome(t, some, blob.SeparateFrom).persist(); err != nil {
 			t.Fatal(err)
 		}
 	}
@@ -249,53 +248,14 @@ func TestStampsSurvive(t *testing.T) {
 		t.Fatal(err)
 	}
 	err := w.database().scan(layout.AppendPrefix(nil, 0, 0), layout.UpperBound(0, 0), func(key, entry []byte) error {
-		r, _ := referenceIn(entry)
-		if r.file <= first || len(r.stamp) == 0 {
-			t.Errorf("%s lies in file %d and has the stamp %x, want a file after %d and a stamp", key[layout.PrefixSize:], r.file, r.stamp, first)
+		r, _ := blob.ParseReference(entry)
+		if r.File <= first || len(r.Stamp) == 0 {
+			t.Errorf("%s lies in file %d and has the stamp %x, want a file after %d and a stamp", key[layout.PrefixSize:], r.File, r.Stamp, first)
 		}
 		return nil
 	})
 	if err != nil {
 		t.Fatal(err)
-	}
-}
-
-// reluctant is a file system that fails to remove one file the first time.
-type reluctant struct {
-	vfs.FS
-	path string
-	err  error
-}
-
-func (r *reluctant) Remove(path string) error {
-	if path == r.path {
-		r.path = ""
-		return r.err
-	}
-	return r.FS.Remove(path)
-}
-
-// TestFilesOfValuesAreDroppedInTheEnd, where removing one of them fails at first.
-func TestFilesOfValuesAreDroppedInTheEnd(t *testing.T) {
-	dir, broken := t.TempDir(), errors.New("broken")
-	for number := range uint64(3) {
-		if err := os.WriteFile(filepath.Join(dir, valuesFile(1+number)), nil, 0o600); err != nil {
-			t.Fatal(err)
-		}
-	}
-	v, err := openValues(&reluctant{vfs.Default, filepath.Join(dir, valuesFile(2)), broken}, dir, 1, nil, nil)
-	if err != nil {
-		t.Fatal(err)
-	}
-	files := slices.Collect(maps.Values(v.files))
-	if err := v.drop(files); !errors.Is(err, broken) {
-		t.Fatalf("the first try ends with %v", err)
-	}
-	if err := v.drop(files); err != nil {
-		t.Fatal(err)
-	}
-	if left, err := os.ReadDir(dir); err != nil || len(left) > 0 {
-		t.Errorf("%d files are left, %v", len(left), err)
 	}
 }
 
@@ -316,7 +276,7 @@ func TestABaseBesideLayersThatWait(t *testing.T) {
 				t.Fatal(err)
 			}
 		}
-		if _, err := w.change(t, separateFrom).Persist(t.Context(), weighing{}); err != nil {
+		if _, err := w.change(t, blob.SeparateFrom).Persist(t.Context(), weighing{}); err != nil {
 			t.Fatal(err)
 		}
 	}
@@ -331,20 +291,20 @@ func TestAFailedTryLeavesNoValues(t *testing.T) {
 		}
 		return nil
 	})))
-	before := w.database().values.list()
-	s := w.change(t, separateFrom)
+	before := w.database().values.Names()
+	s := w.change(t, blob.SeparateFrom)
 	armed.Store(true)
 	if err := s.persist(); !errors.Is(err, syscall.ENOSPC) {
 		t.Fatalf("the first try ends with %v", err)
 	}
-	if after := w.database().values.list(); len(after) != len(before) {
+	if after := w.database().values.Names(); len(after) != len(before) {
 		t.Errorf("the store has %v, and had %v before", after, before)
 	}
 	if err := s.persist(); err != nil {
 		t.Fatal(err)
 	}
 	for n := range waitingKeys {
-		if got, _, err := w.table.Get(0, waitingKey(n)); err != nil || string(got) != w.value(separateFrom) {
+		if got, _, err := w.table.Get(0, waitingKey(n)); err != nil || string(got) != w.value(blob.SeparateFrom) {
 			t.Fatalf("%s is %.10q, %v", waitingKey(n), got, err)
 		}
 	}

@@ -6,6 +6,7 @@ import (
 	"sync/atomic"
 
 	"github.com/weirstream/weir/record"
+	"github.com/weirstream/weir/statestore/internal/blob"
 	"github.com/weirstream/weir/statestore/internal/layout"
 )
 
@@ -18,12 +19,6 @@ const surveyedAtOnce = 1024
 
 // errSurveyEnds comes when the database is being closed, places are full, or what is found may no longer be the newest.
 var errSurveyEnds = errors.New("the survey ends")
-
-// located is the place of a key, and the number of its file.
-type located struct {
-	slot placed
-	file uint64
-}
 
 // surveys are those of one database.
 type surveys struct {
@@ -49,7 +44,7 @@ type survey struct {
 // survey has places learn where the database has the values of a table, until they take so many bytes. All that changes from now on is in places at once, so
 // what they know by then is newer than what is found.
 func (t *tier) survey(d *database, table uint32, most int64) {
-	s := survey{d, table, most, d.values.forgotten}
+	s := survey{d, table, most, d.values.IndexEpoch()}
 	d.surveys.active.Add(1)
 	d.surveys.all.Go(func() {
 		defer d.surveys.active.Add(-1)
@@ -63,12 +58,10 @@ func (t *tier) survey(d *database, table uint32, most int64) {
 }
 
 func (s survey) group(group record.KeyGroup) error {
-	batch, seen := make([]located, 0, surveyedAtOnce), 0
+	batch, seen := make([]blob.Located, 0, surveyedAtOnce), 0
 	err := s.scan(layout.AppendPrefix(nil, s.table, group), layout.UpperBound(s.table, group), func(key, entry []byte) error {
-		if r, ok := referenceIn(entry); ok && r.file > 0 {
-			slot := s.values.places.hash(key)
-			slot.rest |= placeOf(r.at, r.size)
-			batch = append(batch, located{slot, r.file})
+		if l, ok := s.values.Locate(key, entry); ok {
+			batch = append(batch, l)
 		}
 		if seen++; seen%surveyedAtOnce > 0 {
 			return nil
@@ -83,29 +76,11 @@ func (s survey) group(group record.KeyGroup) error {
 	return s.learn(group, batch)
 }
 
-func (s survey) learn(group record.KeyGroup, batch []located) error {
-	if s.closing.Load() || s.values.places.bytes.Load() > s.most || !s.values.learn(group, batch, s.forgotten) {
+func (s survey) learn(group record.KeyGroup, batch []blob.Located) error {
+	if s.closing.Load() || s.values.IndexBytes() > s.most || !s.values.Restore(group, batch, s.forgotten) {
 		return errSurveyEnds
 	}
 	return nil
-}
-
-// learn adds places that the database had when they had been forgotten so many times. It says whether that is still so.
-func (v *valueFiles) learn(group record.KeyGroup, all []located, forgotten int) bool {
-	v.inUse.RLock()
-	defer v.inUse.RUnlock()
-	if v.forgotten != forgotten {
-		return false
-	}
-	slots := make([]placed, 0, len(all))
-	for _, one := range all {
-		if f := v.files[one.file]; f != nil && f.handle > 0 { // else a layer has taken over the value, which places know, or look-ups go on asking the database
-			one.slot.rest |= uint64(f.handle) << fileShift //nolint:gosec // a small number
-			slots = append(slots, one.slot)
-		}
-	}
-	v.places.add(group, slots)
-	return true
 }
 
 // unmerged is the number of layers that the database has taken up and not merged yet.
@@ -120,4 +95,13 @@ func (d *database) unmerged() int {
 // settling says that look-ups are slow for a short while: the database has many layers, and a survey runs or may begin with the next one.
 func (d *database) settling() bool {
 	return (d.tallies == nil || d.surveys.running()) && d.unmerged() > compactedLayers
+}
+
+// giveUp selects the blob files whose live values the next SSTable will rewrite.
+func (d *database) giveUp(layers int) (blob.LiveValues, error) {
+	if d.settling() { // each value would cost a slow lookup, and the checkpoint a minute
+		d.values.SkipGC()
+		return blob.LiveValues{}, nil
+	}
+	return d.values.PickForGC(d.db, blob.FilesPerSSTable*layers)
 }

@@ -7,6 +7,7 @@ import (
 	"testing"
 
 	"github.com/weirstream/weir/record"
+	"github.com/weirstream/weir/statestore/internal/blob"
 	"github.com/weirstream/weir/statestore/internal/layout"
 )
 
@@ -18,13 +19,13 @@ func TestPlacesAreLearnedAgain(t *testing.T) {
 	if err := w.takeUpAll(); err != nil {
 		t.Fatal(err)
 	}
-	if d.values.places.bytes.Load() > 0 {
+	if d.values.IndexBytes() > 0 {
 		t.Fatal("places have not been forgotten")
 	}
-	before := w.value(separateFrom)
+	before := w.value(blob.SeparateFrom)
 	const changed = 3
 	for range 2 { // of which the first may still be taken by itself
-		if err := w.changeSome(t, changed, separateFrom).persist(); err != nil {
+		if err := w.changeSome(t, changed, blob.SeparateFrom).persist(); err != nil {
 			t.Fatal(err)
 		}
 	}
@@ -32,10 +33,10 @@ func TestPlacesAreLearnedAgain(t *testing.T) {
 	for n := range waitingKeys {
 		want := before
 		if n < changed {
-			want = w.value(separateFrom)
+			want = w.value(blob.SeparateFrom)
 		}
 		key := append(layout.AppendPrefix(nil, 0, 0), waitingKey(n)...)
-		_, got, found, err := d.values.get(nil, key, func() ([]byte, error) {
+		_, got, found, err := d.values.Get(nil, key, func() ([]byte, error) {
 			t.Errorf("key %d: the database is asked", n)
 			return nil, nil
 		})
@@ -49,14 +50,14 @@ func TestPlacesAreLearnedAgain(t *testing.T) {
 func TestASurveyEndsWhenPlacesAreForgotten(t *testing.T) {
 	w := newWaiting(t, nil)
 	d := w.database()
-	forgotten := d.values.forgotten
+	forgotten := d.values.IndexEpoch()
 	if err := w.takeUpAll(); err != nil {
 		t.Fatal(err)
 	}
 	if err := (survey{d, 0, math.MaxInt64, forgotten}).group(0); !errors.Is(err, errSurveyEnds) {
 		t.Errorf("the survey ends with %v", err)
 	}
-	if d.values.places.bytes.Load() > 0 {
+	if d.values.IndexBytes() > 0 {
 		t.Error("something was learned")
 	}
 }
@@ -66,7 +67,7 @@ func TestASurveyKeepsToItsMemory(t *testing.T) {
 	s, table := openLayered(t, 4<<20, nil)
 	for n, keys := range []int{150_000, 3, 3} { // by the first it turns out that values are large, and then that they are still
 		for key := range keys {
-			if err := table.Put(0, fmt.Append(nil, "key-", key), make([]byte, separateFrom)); err != nil {
+			if err := table.Put(0, fmt.Append(nil, "key-", key), make([]byte, blob.SeparateFrom)); err != nil {
 				t.Fatal(err)
 			}
 		}
@@ -105,11 +106,11 @@ func TestADatabaseThatIsBehindMergesAtFullSpeed(t *testing.T) {
 	d.compactions.turns.mu.free = 0 // nothing is merged
 	d.compactions.turns.mu.Unlock()
 	layer := func() (patient, estimated bool) {
-		before := d.values.turn
-		if err := w.change(t, separateFrom).persist(); err != nil {
+		before := d.values.Estimates()
+		if err := w.change(t, blob.SeparateFrom).persist(); err != nil {
 			t.Fatal(err)
 		}
-		return d.compactions.patient.Load(), d.values.turn > before
+		return d.compactions.patient.Load(), d.values.Estimates() > before
 	}
 	if patient, _ := layer(); !patient {
 		t.Error("merges cannot wait, though there is nothing to merge")

@@ -5,6 +5,7 @@ import (
 
 	"github.com/cockroachdb/pebble/v2"
 
+	"github.com/weirstream/weir/statestore/internal/blob"
 	"github.com/weirstream/weir/statestore/internal/diskio"
 )
 
@@ -16,7 +17,7 @@ const (
 	// beside the rest.
 	maxTables = 300 + maxLayers
 	// maxValueFiles bounds the files of values that are open. It is what a database has of them, so they are closed only where there are several.
-	maxValueFiles = filesPerLayer * maxLayers
+	maxValueFiles = blob.FilesPerSSTable * maxLayers
 	// otherFiles is what a database has open beside those: its lock, manifest and folders, and what it writes just now.
 	otherFiles = 10
 )

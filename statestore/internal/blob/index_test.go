@@ -1,4 +1,4 @@
-package statestore
+package blob
 
 import (
 	"fmt"
@@ -8,11 +8,11 @@ import (
 	"github.com/weirstream/weir/statestore/internal/layout"
 )
 
-// TestSizesOfPlaces: a class is enough for the size that it was made of, and by a quarter too large at most.
-func TestSizesOfPlaces(t *testing.T) {
+// TestSizeClasses: a class is enough for the size that it was made of, and by a quarter too large at most.
+func TestSizeClasses(t *testing.T) {
 	for size := uint64(1); size < sizeOfClass(1<<classBits-1); size += 1 + size/50 {
 		class := classOf(size)
-		if most := sizeOfClass(class); most < size || size > 5*valueUnit && most > size+size/4+valueUnit {
+		if most := sizeOfClass(class); most < size || size > 5*recordAlign && most > size+size/4+recordAlign {
 			t.Fatalf("%d bytes are of class %d, which has %d", size, class, most)
 		}
 	}
@@ -21,10 +21,10 @@ func TestSizesOfPlaces(t *testing.T) {
 	}
 }
 
-// TestPlaces compares places with a map.
-func TestPlaces(t *testing.T) {
+// TestIndex compares the index with a map.
+func TestIndex(t *testing.T) {
 	const groups = 4
-	p, want, r := newPlaces(groups), map[string]uint64{}, rand.New(rand.NewPCG(1, 2))
+	p, want, r := newIndex(groups), map[string]uint64{}, rand.New(rand.NewPCG(1, 2))
 	check := func() {
 		t.Helper()
 		for n := range 3000 {
@@ -35,16 +35,16 @@ func TestPlaces(t *testing.T) {
 		}
 	}
 	for round := range 30 {
-		var moves []move
-		file := &valueFile{handle: 1 + round}
+		var moves []Move
+		file := &File{handle: 1 + round}
 		for at := range uint64(100) {
 			key := fmt.Append(layout.AppendPrefix(nil, 0, 1), r.IntN(3000))
-			place := placeOf(at*valueUnit, 300)
+			place := locationOf(at*recordAlign, 300)
 			if r.IntN(5) == 0 {
-				place = nowhere
+				place = deleted
 			}
 			moves = append(moves, p.moveOf(key, place))
-			if want[string(key)] = place; place != nowhere {
+			if want[string(key)] = place; place != deleted {
 				want[string(key)] = place | uint64(file.handle)<<fileShift //nolint:gosec // a small number
 			}
 		}

@@ -1,4 +1,4 @@
-package statestore
+package blob
 
 import (
 	"cmp"
@@ -10,8 +10,8 @@ import (
 	"github.com/cockroachdb/pebble/v2"
 )
 
-// How much of a file of values is in use nobody counts: a sample of its values is looked up now and then. That is cheap, and right after a restart or
-// another number of subtasks too.
+// The live share of a file is not tracked. It is estimated by looking up a sample of its records,
+// which is cheap and also works right after a restart or a rescale.
 
 // valueSamples is about how many values of a file are looked up.
 const valueSamples = 128
@@ -19,27 +19,27 @@ const valueSamples = 128
 // valuesVersion ends each file.
 const valuesVersion = "weirval1"
 
-// appendSamples appends the end of a file: places of values all over it, their number, a checksum of both, and the version.
-func appendSamples(b []byte, places []uint64) []byte {
+// appendSamples appends the end of a file: offsets of values all over it, their number, a checksum of both, and the version.
+func appendSamples(b []byte, offsets []uint64) []byte {
 	begin := len(b)
-	for _, at := range places {
+	for _, at := range offsets {
 		b = binary.LittleEndian.AppendUint64(b, at)
 	}
-	b = binary.LittleEndian.AppendUint32(b, uint32(len(places))) //nolint:gosec // at most twice valueSamples
+	b = binary.LittleEndian.AppendUint32(b, uint32(len(offsets))) //nolint:gosec // at most twice valueSamples
 	b = binary.LittleEndian.AppendUint32(b, crc32.Checksum(b[begin:], castagnoli))
 	return append(b, valuesVersion...)
 }
 
 const samplesEnd = 4 + 4 + len(valuesVersion)
 
-// samples reads the end of a file: places of values, and where the values end.
-func (v *valueFiles) samples(f *valueFile) (places []uint64, end int64, err error) {
+// samples reads the end of a file: offsets of values, and where the values end.
+func (v *Files) samples(f *File) (offsets []uint64, end int64, err error) {
 	tail := make([]byte, min(f.size, int64(samplesEnd+2*valueSamples*8)))
 	if err := v.read(f, tail, f.size-int64(len(tail))); err != nil {
 		return nil, 0, err
 	}
 	bad := func(why string) error {
-		return v.damage(reference{file: f.number, at: uint64(f.size)}, errors.New(why)) //nolint:gosec // a size
+		return v.damage(Reference{File: f.number, at: uint64(f.size)}, errors.New(why)) //nolint:gosec // a size
 	}
 	begin := len(tail) - samplesEnd
 	if begin < 0 || string(tail[begin+8:]) != valuesVersion {
@@ -50,42 +50,42 @@ func (v *valueFiles) samples(f *valueFile) (places []uint64, end int64, err erro
 		return nil, 0, bad("the checksum of its end differs")
 	}
 	for i := range count {
-		places = append(places, binary.LittleEndian.Uint64(tail[begin+8*i:]))
+		offsets = append(offsets, binary.LittleEndian.Uint64(tail[begin+8*i:]))
 	}
-	return places, f.size - int64(len(tail)-begin), nil
+	return offsets, f.size - int64(len(tail)-begin), nil
 }
 
-// estimate looks up samples of some of the files, those first that had their turn longest ago.
-func (d *database) estimate() error {
-	files := d.values.sorted(func(a, b *valueFile) int { return cmp.Compare(a.guessed, b.guessed) })
+// estimateSome estimates the live share of the files with the oldest estimates.
+func (v *Files) estimateSome(db Database) error {
+	files := v.sorted(func(a, b *File) int { return cmp.Compare(a.estimated, b.estimated) })
 	if len(files) == 0 {
 		return nil
 	}
-	entries, err := d.db.NewIter(nil)
+	entries, err := db.NewIter(nil)
 	if err != nil {
 		return fmt.Errorf("reading the state database: %w", err)
 	}
 	for _, f := range files[:min(len(files), len(files)/16+8)] {
-		if err := d.values.estimate(f, entries); err != nil {
+		if err := v.estimate(f, entries); err != nil {
 			return errors.Join(err, entries.Close())
 		}
 	}
 	return entries.Close()
 }
 
-func (v *valueFiles) estimate(f *valueFile, entries *pebble.Iterator) error {
-	places, _, err := v.samples(f)
+func (v *Files) estimate(f *File, entries *pebble.Iterator) error {
+	offsets, _, err := v.samples(f)
 	if err != nil {
 		return err
 	}
 	used := 0
 	var buffer [sampleBytes]byte
-	for _, at := range places {
+	for _, at := range offsets {
 		key, err := v.key(f, int64(at), buffer[:]) //nolint:gosec // a place in a file
 		if err != nil {
 			return err
 		}
-		inUse, err := v.inUseAt(f, at, key, entries)
+		inUse, err := v.liveAt(f, at, key, entries)
 		if err != nil {
 			return err
 		}
@@ -93,8 +93,8 @@ func (v *valueFiles) estimate(f *valueFile, entries *pebble.Iterator) error {
 			used++
 		}
 	}
-	v.turn++
-	f.used, f.guessed = float64(used)/float64(max(1, len(places))), v.turn
+	v.estimates++
+	f.live, f.estimated = float64(used)/float64(max(1, len(offsets))), v.estimates
 	return nil
 }
 
@@ -103,28 +103,28 @@ const sampleBytes = 64
 
 // key reads the key of the value at a place, into a buffer if that is large enough. Its checksum would need all of the value: only a key that there cannot be is
 // damage here.
-func (v *valueFiles) key(f *valueFile, at int64, buffer []byte) (key []byte, err error) {
-	b := buffer[:max(valueHeader, min(sampleBytes, f.size-at))]
+func (v *Files) key(f *File, at int64, buffer []byte) (key []byte, err error) {
+	b := buffer[:max(recordHeader, min(sampleBytes, f.size-at))]
 	if err := v.read(f, b, at); err != nil {
 		return nil, err
 	}
-	end := valueHeader + int64(binary.LittleEndian.Uint32(b[4:]))
+	end := recordHeader + int64(binary.LittleEndian.Uint32(b[4:]))
 	if end <= int64(len(b)) {
-		key = b[valueHeader:end]
+		key = b[recordHeader:end]
 	} else {
-		key = make([]byte, min(end-valueHeader, f.size))
-		err = v.read(f, key, at+valueHeader)
+		key = make([]byte, min(end-recordHeader, f.size))
+		err = v.read(f, key, at+recordHeader)
 	}
-	if err == nil && !v.places.possible(key) {
-		err = v.damage(reference{file: f.number, at: uint64(at)}, errChecksum) //nolint:gosec // a place in a file
+	if err == nil && !v.index.possible(key) {
+		err = v.damage(Reference{File: f.number, at: uint64(at)}, errChecksum) //nolint:gosec // a place in a file
 	}
 	return key, err
 }
 
-// inUseAt says whether a file has the newest value of a key at a place.
-func (v *valueFiles) inUseAt(f *valueFile, at uint64, key []byte, entries *pebble.Iterator) (bool, error) {
-	v.inUse.RLock()
-	defer v.inUse.RUnlock()
+// liveAt reports whether the newest value of key is the record at the given offset of f.
+func (v *Files) liveAt(f *File, at uint64, key []byte, entries *pebble.Iterator) (bool, error) {
+	v.Readers.RLock()
+	defer v.Readers.RUnlock()
 	r, found, err := v.find(key, func() ([]byte, error) {
 		if !entries.SeekPrefixGE(key) { // unlike SeekGE it asks filters, instead of reading a block of each layer
 			return nil, entries.Error()
@@ -134,5 +134,8 @@ func (v *valueFiles) inUseAt(f *valueFile, at uint64, key []byte, entries *pebbl
 	if err != nil {
 		return false, fmt.Errorf("reading the state database: %w", err)
 	}
-	return found && r.file == f.number && r.at == at, nil
+	return found && r.File == f.number && r.at == at, nil
 }
+
+// Estimates returns how often the live share of a file was estimated.
+func (v *Files) Estimates() int { return v.estimates }

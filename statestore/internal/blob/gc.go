@@ -1,0 +1,293 @@
+package blob
+
+import (
+	"bufio"
+	"bytes"
+	"cmp"
+	"encoding/binary"
+	"errors"
+	"fmt"
+	"io"
+	"maps"
+	"math"
+	"slices"
+
+	"github.com/cockroachdb/pebble/v2"
+
+	"github.com/weirstream/weir/statestore/internal/diskio"
+	"github.com/weirstream/weir/statestore/internal/layout"
+)
+
+const (
+	// spaceAmplification is how many times the size of the live values the files may take. With
+	// changes all over the state, uploads are then 1.4 times the changes. A threshold for the live
+	// share of each file would do nearly as well in the long run. But the files of a state that was
+	// built at once age together, and would reach 2.2 times the state before the first is collected,
+	// which may not fit the page cache.
+	spaceAmplification = 1.7
+	// collectedAtOnce limits the number of files that one SSTable collects.
+	collectedAtOnce = 16
+	// readAtOnce limits the size of those files, as a multiple of the newest file. They are read whole.
+	readAtOnce = 4
+	// rewrittenShare limits the values that one SSTable rewrites, as a share of the previous blob file,
+	// which has rewritten values too. They come to at most twice the SSTable's own values.
+	rewrittenShare = 2.0 / 3
+)
+
+// Database is what garbage collection needs of Pebble, to find out whether a value is live.
+type Database interface {
+	NewIter(*pebble.IterOptions) (*pebble.Iterator, error)
+}
+
+// LiveValues iterates over the live values of the files that are being collected. The zero value is
+// empty.
+type LiveValues struct {
+	readers []*liveReader
+}
+
+// PickForGC selects the files whose live values the next SSTable will rewrite, and opens a reader on
+// each. maxFiles is the number of files above which small ones are selected. The caller rewrites all
+// live values, closes the result, and calls DropCollected once lookups find the new values.
+func (v *Files) PickForGC(db Database, maxFiles int) (s LiveValues, err error) {
+	if err := v.estimateSome(db); err != nil {
+		return s, err
+	}
+	v.collected = v.pick(maxFiles)
+	for _, f := range v.collected {
+		r, err := v.newLiveReader(db, f)
+		if err == nil {
+			s.readers = append(s.readers, r)
+			err = r.advance()
+		}
+		if err != nil {
+			return s, errors.Join(err, s.Close())
+		}
+	}
+	return s, nil
+}
+
+// SkipGC replaces PickForGC for an SSTable that rewrites nothing.
+func (v *Files) SkipGC() { v.collected = nil }
+
+// DropCollected deletes the files that PickForGC selected. After an error it may be called again.
+func (v *Files) DropCollected() error {
+	if err := v.drop(v.collected); err != nil {
+		return err
+	}
+	v.collected = nil
+	return nil
+}
+
+// sorted returns the files in an order.
+func (v *Files) sorted(order func(a, b *File) int) []*File {
+	v.Readers.RLock()
+	defer v.Readers.RUnlock()
+	return slices.SortedFunc(maps.Values(v.files), func(a, b *File) int { return cmp.Or(order(a, b), cmp.Compare(a.number, b.number)) })
+}
+
+// pick selects the files to collect: those with the smallest live share while all files take too
+// much space, or else the smallest files if there are more than most. It limits the work, to at
+// least one file, so that no checkpoint takes much longer than the others.
+func (v *Files) pick(most int) (chosen []*File) {
+	files, least := v.sorted(func(a, b *File) int { return cmp.Compare(a.live, b.live) }), 1
+	tooMuch := 0.0
+	for _, f := range files {
+		if f.estimated > 0 { // of the others nothing is known, as after a restart
+			tooMuch += float64(f.size) * (1 - spaceAmplification*f.live)
+		}
+	}
+	if tooMuch <= 0 {
+		if len(files) <= most {
+			return nil
+		}
+		files, least = v.sorted(func(a, b *File) int { return cmp.Compare(a.size, b.size) }), 2
+		tooMuch = math.Inf(1)
+	}
+	newest := v.newest().size
+	left, room := float64(newest)*rewrittenShare, readAtOnce*newest
+	for i, f := range files[:min(len(files), collectedAtOnce)] {
+		left -= float64(f.size) * f.live
+		room -= f.size
+		if i >= least && (left < 0 || room < 0 || tooMuch <= 0) {
+			break
+		}
+		chosen = append(chosen, f)
+		tooMuch -= float64(f.size) * (1 - f.live)
+	}
+	return chosen
+}
+
+func (v *Files) newest() *File {
+	v.Readers.RLock()
+	defer v.Readers.RUnlock()
+	return v.files[slices.Max(slices.Collect(maps.Keys(v.files)))]
+}
+
+// first returns the reader with the smallest key, or nil at the end.
+func (s *LiveValues) first() *liveReader {
+	var first *liveReader
+	for _, r := range s.readers {
+		if r.key != nil && (first == nil || bytes.Compare(r.key, first.key) < 0) {
+			first = r
+		}
+	}
+	return first
+}
+
+// Relocator is told about the values that Rewrite copies.
+type Relocator interface {
+	// Stamped reports whether the reference for key carries the value's TTL stamp.
+	Stamped(key []byte) bool
+	// Relocated receives the new reference for key. The slices are valid only during the call.
+	Relocated(key []byte, to Reference) error
+}
+
+// Rewrite copies the live values with keys below limit to w, in key order. It skips the value of
+// limit itself, which the caller replaces. A nil limit copies all remaining values.
+func (s *LiveValues) Rewrite(limit []byte, w *Writer, r Relocator) error {
+	for {
+		next := s.first()
+		if next == nil || limit != nil && bytes.Compare(next.key, limit) > 0 {
+			return nil
+		}
+		if !bytes.Equal(next.key, limit) {
+			if err := next.copyTo(w, r); err != nil {
+				return err
+			}
+		}
+		if err := next.advance(); err != nil {
+			return err
+		}
+	}
+}
+
+// Close closes the readers.
+func (s *LiveValues) Close() error {
+	var err error
+	for _, r := range s.readers {
+		err = errors.Join(err, r.entries.Close())
+	}
+	s.readers = nil
+	return err
+}
+
+// liveReader iterates over the live values of one file.
+type liveReader struct {
+	values  *Files
+	file    *File
+	in      *bufio.Reader
+	entries *pebble.Iterator
+	at, end int64
+	// stored is the current one as it lies in the file, key a part of it, nil at the end.
+	stored, key []byte
+	value       []byte // scratch of stamp
+	// known is how many of the next values have had their index slots prefetched by lookAhead.
+	known int
+}
+
+func (v *Files) newLiveReader(db Database, f *File) (*liveReader, error) {
+	_, end, err := v.samples(f)
+	if err != nil {
+		return nil, err
+	}
+	entries, err := db.NewIter(nil)
+	if err != nil {
+		return nil, fmt.Errorf("reading the state database: %w", err)
+	}
+	r := &liveReader{values: v, file: f, entries: entries, end: end}
+	r.in = bufio.NewReaderSize(io.NewSectionReader(f, 0, end), diskio.BufferSize)
+	return r, nil
+}
+
+// copyTo writes the current value to w.
+func (r *liveReader) copyTo(w *Writer, relocator Relocator) error {
+	to, err := w.add(r.stored)
+	if err == nil && relocator.Stamped(r.key) {
+		to.Stamp, err = r.stamp()
+	}
+	if err != nil {
+		return err
+	}
+	return relocator.Relocated(r.key, to)
+}
+
+// advance moves to the next live value.
+func (r *liveReader) advance() error {
+	for r.at < r.end {
+		used, err := r.step()
+		if err != nil || used {
+			return err
+		}
+	}
+	r.key = nil
+	return nil
+}
+
+// step reads the next record and reports whether it is live. A corrupt record is an error: it may
+// be live, whatever its key looks like.
+func (r *liveReader) step() (used bool, err error) {
+	if r.known--; r.known < 0 {
+		r.known = r.lookAhead() - 1
+	}
+	at := uint64(r.at) //nolint:gosec // a place in a file
+	r.stored = r.stored[:0]
+	if err := r.read(recordHeader); err != nil {
+		return false, err
+	}
+	size := int(recordSize(r.stored)) //nolint:gosec // two numbers of 32 bits
+	if err := r.read(padded(size) - recordHeader); err != nil {
+		return false, err
+	}
+	r.stored = r.stored[:size]
+	if r.key = recordKey(r.stored); r.key == nil {
+		return false, r.check(errChecksum)
+	}
+	return r.values.liveAt(r.file, at, r.key, r.entries)
+}
+
+// lookAhead prefetches the index slots of the keys that are already buffered, and returns their
+// number. Corrupt records are reported later, by step.
+func (r *liveReader) lookAhead() (n int) {
+	var keys [prefetchAhead][]byte
+	b, _ := r.in.Peek(r.in.Buffered()) // it has as much
+	for ; n < prefetchAhead && len(b) >= recordHeader; n++ {
+		size, end := recordSize(b), recordHeader+int(binary.LittleEndian.Uint32(b[4:]))
+		if end > len(b) || !r.values.index.possible(b[recordHeader:end]) {
+			break
+		}
+		keys[n] = b[recordHeader:end]
+		b = b[min(uint64(len(b)), (size+recordAlign-1)/recordAlign*recordAlign):]
+	}
+	r.values.index.prefetch(keys[:n])
+	return n
+}
+
+// stamp returns the TTL stamp of the current value. The index does not hold stamps.
+func (r *liveReader) stamp() (stamp []byte, err error) {
+	var value []byte
+	r.value, value, err = recordValue(r.value[:0], r.stored, len(r.key))
+	return layout.StampIn(value), r.check(err)
+}
+
+// read appends what comes next in the file to stored.
+func (r *liveReader) read(size int) error {
+	if int64(size) > r.end-r.at {
+		return r.check(io.ErrUnexpectedEOF)
+	}
+	begin := len(r.stored)
+	r.stored = slices.Grow(r.stored, size)[:begin+size]
+	_, err := io.ReadFull(r.in, r.stored[begin:])
+	r.at += int64(size)
+	return r.check(err)
+}
+
+// check distinguishes corruption from I/O errors.
+func (r *liveReader) check(err error) error {
+	switch {
+	case err == nil:
+		return nil
+	case errors.Is(err, errChecksum), errors.Is(err, io.EOF), errors.Is(err, io.ErrUnexpectedEOF):
+		return r.values.damage(Reference{File: r.file.number, at: uint64(r.at)}, err) //nolint:gosec // a place in a file
+	}
+	return fmt.Errorf("reading values: %w", err)
+}

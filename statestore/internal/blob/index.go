@@ -1,0 +1,256 @@
+package blob
+
+import (
+	"hash/maphash"
+	"math/bits"
+	"sync"
+	"sync/atomic"
+
+	"github.com/weirstream/weir/internal/prefetch"
+	"github.com/weirstream/weir/record"
+	"github.com/weirstream/weir/statestore/internal/layout"
+	"github.com/weirstream/weir/statestore/multiget"
+)
+
+// index maps keys to the locations of their values. It has every key that was written since the
+// database last ingested its pending SSTables, and older keys too. It takes precedence over the
+// database. A key takes about 21 bytes. Keys are identified by 80 bits of a hash with a per-process
+// seed. Among a billion keys in one key group, two collide with a probability of 1e-6. A value is
+// read with its key, so a collision would be reported as corruption. If one of the two keys is
+// deleted, nothing is read and the other key would appear deleted too.
+type index struct {
+	seeds  [2]maphash.Seed
+	shards []indexShard // by key group
+	bytes  atomic.Int64
+}
+
+type indexShard struct {
+	sync.Mutex
+	slots []Slot
+	used  int
+}
+
+// Slot is an entry of the index. The lower 48 bits of rest are the location, and its other bits
+// belong to the hash. A free slot has the location 0.
+type Slot struct{ hash, rest uint64 }
+
+const (
+	// SlotSize is the memory of a Slot, in bytes.
+	SlotSize     = 16
+	locationBits = 48
+	locationMask = 1<<locationBits - 1
+	// deleted is the location of a key that was deleted.
+	deleted = locationMask
+
+	// A location is the number of a file among those that are open (10 bits), the offset in units of recordAlign (32 bits) and the class of the size (6 bits).
+	fileBits, classBits = 10, 6
+	fileShift           = locationBits - fileBits
+)
+
+// Known reports whether the index has the key, with a value or as deleted.
+func (s Slot) Known() bool { return s.rest&locationMask != 0 }
+
+// Moved returns the index update for a key whose value was written to r.
+func (v *Files) Moved(key []byte, r Reference) Move {
+	return v.index.moveOf(key, locationOf(r.at, r.size))
+}
+
+// Deleted returns the index update for a deleted key.
+func (v *Files) Deleted(key []byte) Move { return v.index.moveOf(key, deleted) }
+
+// UpdateIndex applies moves into file, which must be Indexable, or nil if all moves are deletions.
+func (v *Files) UpdateIndex(moves []Move, file *File) { v.index.set(moves, file) }
+
+// IndexBytes returns the memory of the index. Any goroutine may call it.
+func (v *Files) IndexBytes() int64 { return v.index.bytes.Load() }
+
+// Move is a pending update of the index: the new offset of a key, or its deletion.
+type Move struct {
+	group record.KeyGroup
+	slot  Slot
+}
+
+// possible says whether there can be such a key: one that was read without its checksum may be anything.
+func (p *index) possible(key []byte) bool {
+	return len(key) >= layout.PrefixSize && int(layout.GroupOf(key)) < len(p.shards)
+}
+
+// moveOf notes a location for a key, without its file.
+func (p *index) moveOf(key []byte, location uint64) Move {
+	m := Move{group: layout.GroupOf(key), slot: p.hash(key)}
+	m.slot.rest |= location
+	return m
+}
+
+func newIndex(groups int) *index {
+	return &index{seeds: [2]maphash.Seed{maphash.MakeSeed(), maphash.MakeSeed()}, shards: make([]indexShard, groups)}
+}
+
+func (p *index) hash(key []byte) Slot {
+	return Slot{maphash.Bytes(p.seeds[0], key), maphash.Bytes(p.seeds[1], key) << locationBits}
+}
+
+// locationOf packs a location, without its file.
+func locationOf(at, size uint64) uint64 { return at/recordAlign<<classBits | classOf(size) }
+
+// classOf is the smallest class whose size is enough; sizes grow by a quarter or less. The last class is for all that are larger, too.
+func classOf(size uint64) uint64 {
+	if size <= 4*recordAlign {
+		return 0
+	}
+	units := (size - 1) / recordAlign
+	shift := uint64(bits.Len64(units) - 3)             //nolint:gosec // at least one
+	return min(4*shift+units>>shift-3, 1<<classBits-1) // units >> shift is 4 to 7
+}
+
+// sizeOfClass is the most that a value of the class takes, but for the last.
+func sizeOfClass(class uint64) uint64 { return (4 + class%4) << (class / 4) * recordAlign }
+
+// find returns the location of key, deleted, or 0 if the index does not have the key.
+func (p *index) find(key []byte) uint64 {
+	s, wanted := &p.shards[layout.GroupOf(key)], p.hash(key)
+	s.Lock()
+	defer s.Unlock()
+	if s.used == 0 {
+		return 0
+	}
+	return s.slots[s.slot(wanted)].rest & locationMask
+}
+
+// home is where the search for a hash begins.
+func (s *indexShard) home(hash uint64) int {
+	at, _ := bits.Mul64(hash, uint64(len(s.slots)))
+	return int(at) //nolint:gosec // less than the number of slots
+}
+
+// slot is where a hash is, or a free slot for it.
+func (s *indexShard) slot(wanted Slot) int {
+	for i := s.home(wanted.hash); ; i++ {
+		if i == len(s.slots) {
+			i = 0
+		}
+		if slot := s.slots[i]; slot.rest&locationMask == 0 || slot.hash == wanted.hash && (slot.rest^wanted.rest)>>locationBits == 0 {
+			return i
+		}
+	}
+}
+
+// prefetch loads the memory at which the search for a hash begins.
+func (s *indexShard) prefetch(hash uint64) {
+	if s.used > 0 {
+		prefetch.At(&s.slots[s.home(hash)])
+	}
+}
+
+// prefetch does that for keys which are to be looked up next.
+func (p *index) prefetch(keys [][]byte) {
+	for len(keys) > 0 {
+		group := layout.GroupOf(keys[0])
+		s := &p.shards[group]
+		s.Lock()
+		for ; len(keys) > 0 && layout.GroupOf(keys[0]) == group; keys = keys[1:] {
+			s.prefetch(maphash.Bytes(p.seeds[0], keys[0]))
+		}
+		s.Unlock()
+	}
+}
+
+// findAll copies the slot of each key, which is a free one where the key is not known. The waits for memory overlap among those of one key group in a row.
+func (p *index) findAll(keys []multiget.Key, slots []Slot) {
+	for len(keys) > 0 {
+		group, n := layout.GroupOf(keys[0].Bytes), 1
+		for n < min(len(keys), prefetchAhead) && layout.GroupOf(keys[n].Bytes) == group {
+			n++
+		}
+		p.findIn(&p.shards[group], keys[:n], slots[:n])
+		keys, slots = keys[n:], slots[n:]
+	}
+}
+
+func (p *index) findIn(s *indexShard, keys []multiget.Key, slots []Slot) {
+	s.Lock()
+	defer s.Unlock()
+	if s.used == 0 {
+		clear(slots)
+		return
+	}
+	for i, k := range keys {
+		slots[i] = p.hash(k.Bytes)
+		s.prefetch(slots[i].hash)
+	}
+	for i, wanted := range slots {
+		slots[i] = s.slots[s.slot(wanted)]
+	}
+}
+
+// set applies moves into file, which is nil if all are deletions.
+func (p *index) set(moves []Move, file *File) {
+	in := uint64(0)
+	if file != nil {
+		in = uint64(file.handle) << fileShift //nolint:gosec // a small number
+	}
+	for len(moves) > 0 {
+		s, n := &p.shards[moves[0].group], 0
+		s.Lock()
+		for ; n < len(moves) && moves[n].group == moves[0].group; n++ {
+			if next := n + prefetchAhead; next < len(moves) {
+				s.prefetch(moves[next].slot.hash)
+			}
+			m := moves[n].slot
+			if m.rest&locationMask != deleted {
+				m.rest |= in
+			}
+			p.reserve(s)
+			i := s.slot(m)
+			if s.slots[i].rest&locationMask == 0 {
+				s.used++
+			}
+			s.slots[i] = m
+		}
+		s.Unlock()
+		moves = moves[n:]
+	}
+}
+
+// add inserts older locations. It keeps the location of a key that the index already has.
+func (p *index) add(group record.KeyGroup, slots []Slot) {
+	s := &p.shards[group]
+	s.Lock()
+	defer s.Unlock()
+	for _, slot := range slots {
+		p.reserve(s)
+		if i := s.slot(slot); s.slots[i].rest&locationMask == 0 {
+			s.slots[i] = slot
+			s.used++
+		}
+	}
+}
+
+// reserve makes sure that one more slot is free than is needed. Growing by a quarter wastes little memory.
+func (p *index) reserve(s *indexShard) {
+	if s.used+1 <= len(s.slots)/8*7 {
+		return
+	}
+	old := s.slots
+	s.slots = make([]Slot, max(32, len(old)+len(old)/4))
+	for _, slot := range old {
+		if slot.rest&locationMask != 0 {
+			s.slots[s.slot(slot)] = slot
+		}
+	}
+	p.bytes.Add(int64(SlotSize * (len(s.slots) - len(old))))
+}
+
+// clear empties the index.
+func (p *index) clear() {
+	for i := range p.shards {
+		s := &p.shards[i]
+		s.Lock()
+		s.slots, s.used = nil, 0
+		s.Unlock()
+	}
+	p.bytes.Store(0)
+}
+
+// prefetchAhead is the number of index slots whose memory loads overlap.
+const prefetchAhead = 32

@@ -1,0 +1,44 @@
+package blob
+
+import "github.com/weirstream/weir/record"
+
+// Located is the location of a value as read from the database.
+type Located struct {
+	slot Slot
+	file uint64
+}
+
+// Restore adds locations from the database to the index, except for keys that the index already
+// has. epoch is the result of IndexEpoch from before the database was read. If the index was
+// cleared since, the locations may be stale: Restore then adds nothing and reports false.
+func (v *Files) Restore(group record.KeyGroup, all []Located, epoch int) bool {
+	v.Readers.RLock()
+	defer v.Readers.RUnlock()
+	if v.epoch != epoch {
+		return false
+	}
+	slots := make([]Slot, 0, len(all))
+	for _, one := range all {
+		// A missing file was collected, and the index already has the new location. For a file
+		// without a handle, lookups keep asking the database.
+		if f := v.files[one.file]; f != nil && f.handle > 0 {
+			one.slot.rest |= uint64(f.handle) << fileShift //nolint:gosec // a small number
+			slots = append(slots, one.slot)
+		}
+	}
+	v.index.add(group, slots)
+	return true
+}
+
+// Locate returns the location in a database entry. ok is false if the value is not in a blob file.
+func (v *Files) Locate(key, entry []byte) (l Located, ok bool) {
+	r, ok := ParseReference(entry)
+	if !ok || r.File == 0 {
+		return l, false
+	}
+	return Located{v.index.moveOf(key, locationOf(r.at, r.size)).slot, r.File}, true
+}
+
+// IndexEpoch returns the number of calls of ClearIndex so far. Only the goroutine that calls
+// ClearIndex may call it.
+func (v *Files) IndexEpoch() int { return v.epoch }

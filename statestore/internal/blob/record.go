@@ -1,0 +1,91 @@
+package blob
+
+import (
+	"encoding/binary"
+	"errors"
+	"hash/crc32"
+	"slices"
+
+	"github.com/klauspost/compress/s2"
+
+	"github.com/weirstream/weir/statestore/internal/layout"
+)
+
+// recordHeader is the size of what precedes a key.
+const recordHeader = 12
+
+// recordAlign is what the places of values are multiples of.
+const recordAlign = 16
+
+// padded is what a value of a size takes in the file.
+func padded(size int) int { return (size + recordAlign - 1) &^ (recordAlign - 1) }
+
+// compressed is the bit of a value's length that says so.
+const compressed = 1 << 31
+
+var castagnoli = crc32.MakeTable(crc32.Castagnoli)
+
+// packer compresses values. After some in a row that did not get smaller only one of untried is tried, until one does.
+type packer struct{ failed int }
+
+const untried = 16
+
+// pack appends a value to b, and says whether it is compressed.
+func (p *packer) pack(b, value []byte) ([]byte, bool) {
+	if p.failed < untried || p.failed%untried == 0 {
+		b = slices.Grow(b, s2.MaxEncodedLen(len(value)))
+		if packed := s2.Encode(b[len(b):cap(b)], value); len(packed) < len(value)-len(value)/8 {
+			p.failed = 0
+			return b[:len(b)+len(packed)], true
+		}
+	}
+	p.failed++
+	return append(b, value...), false
+}
+
+// appendRecord appends a value as it is stored.
+func (p *packer) appendRecord(b, key, value []byte) []byte {
+	begin := len(b)
+	b = append(append(b, make([]byte, recordHeader)...), key...)
+	at := len(b)
+	b, packed := p.pack(b, value)
+	length := uint32(len(b) - at) //nolint:gosec // bounded by MaxEntry
+	if packed {
+		length |= compressed
+	}
+	binary.LittleEndian.PutUint32(b[begin+4:], uint32(len(key))) //nolint:gosec // bounded by MaxEntry
+	binary.LittleEndian.PutUint32(b[begin+8:], length)
+	binary.LittleEndian.PutUint32(b[begin:], crc32.Checksum(b[begin+4:], castagnoli))
+	return b
+}
+
+// recordValue returns the value of what is stored behind a key of so many bytes. It is appended to the buffer where it was compressed.
+func recordValue(buffer, stored []byte, key int) (grown, value []byte, err error) {
+	value = stored[recordHeader+key:]
+	if binary.LittleEndian.Uint32(stored[8:])&compressed == 0 {
+		return buffer, value, nil
+	}
+	size, err := s2.DecodedLen(value)
+	if err != nil || size > layout.MaxEntry {
+		return buffer, nil, errors.Join(err, errChecksum)
+	}
+	at := len(buffer)
+	buffer = slices.Grow(buffer, size)[:at+size]
+	_, err = s2.Decode(buffer[at:], value)
+	return buffer, buffer[at:], err
+}
+
+// recordSize is what a value takes with its key, by its header.
+func recordSize(stored []byte) uint64 {
+	return recordHeader + uint64(binary.LittleEndian.Uint32(stored[4:])) + uint64(binary.LittleEndian.Uint32(stored[8:])&^compressed)
+}
+
+// recordKey returns the key of a value, nil where it is not as it was written.
+func recordKey(stored []byte) []byte {
+	if binary.LittleEndian.Uint32(stored) != crc32.Checksum(stored[4:], castagnoli) {
+		return nil
+	}
+	return stored[recordHeader : recordHeader+binary.LittleEndian.Uint32(stored[4:])]
+}
+
+var errChecksum = errors.New("the checksum differs")

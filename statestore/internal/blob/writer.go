@@ -1,0 +1,92 @@
+package blob
+
+import (
+	"errors"
+	"slices"
+
+	"github.com/cockroachdb/pebble/v2/vfs"
+
+	"github.com/weirstream/weir/statestore/internal/diskio"
+)
+
+// Writer writes one blob file. It creates the file at the first value.
+type Writer struct {
+	files  *Files
+	create func(path string) (vfs.File, error)
+	file   vfs.File
+	number uint64
+	at     uint64
+	stored []byte // scratch
+	packer
+	// written is the file once it is complete.
+	written *File
+	// samples are the offsets of the records that have every so many-th byte, see valueSamples; due is the next such byte.
+	samples []uint64
+	due     uint64
+	every   uint64
+}
+
+// NewWriter returns a Writer for the next blob file, which it creates with create.
+func (v *Files) NewWriter(create func(path string) (vfs.File, error)) *Writer {
+	return &Writer{files: v, create: create}
+}
+
+// File returns the file after a successful Close, or nil if no value was written.
+func (w *Writer) File() *File { return w.written }
+
+// Write adds a value. Keys must be in ascending order.
+func (w *Writer) Write(key, value []byte) (Reference, error) {
+	w.stored = slices.Grow(w.appendRecord(w.stored[:0], key, value), recordAlign)
+	return w.add(w.stored)
+}
+
+// add adds a value as it is stored. What lies behind it up to the next aligned offset is overwritten.
+func (w *Writer) add(stored []byte) (Reference, error) {
+	if w.file == nil {
+		w.files.last++
+		w.number, w.every = w.files.last, recordAlign
+		var err error
+		if w.file, err = w.create(w.files.path(w.number)); err != nil {
+			return Reference{}, err
+		}
+	}
+	r := Reference{File: w.number, at: w.at, size: uint64(len(stored))}
+	stored = append(stored, make([]byte, padded(len(stored))-len(stored))...)
+	w.sample(uint64(len(stored)))
+	w.at += uint64(len(stored))
+	_, err := w.file.Write(stored)
+	return r, err
+}
+
+// sample notes the offset of the next value, of a size, once for each of the chosen bytes that it has: a large value counts for more. Whenever there are twice as
+// many as wanted, every second one goes.
+func (w *Writer) sample(size uint64) {
+	for ; w.due < w.at+size; w.due += w.every {
+		if len(w.samples) == 2*valueSamples {
+			for i := range valueSamples {
+				w.samples[i] = w.samples[2*i]
+			}
+			w.samples = w.samples[:valueSamples]
+			w.every *= 2
+		}
+		w.samples = append(w.samples, w.at)
+	}
+}
+
+// Close completes the file and adds it to the Files. If err, the caller's error so far, is not nil,
+// Close removes the file and returns err.
+func (w *Writer) Close(err error) error {
+	if w.file == nil {
+		return err
+	}
+	if err == nil {
+		_, err = w.file.Write(appendSamples(nil, w.samples))
+	}
+	if err = errors.Join(err, w.file.Close()); err == nil {
+		w.written, err = w.files.add(w.number)
+	}
+	if err != nil {
+		return errors.Join(err, diskio.Remove(w.files.path(w.number)))
+	}
+	return nil
+}
