@@ -5,6 +5,8 @@ import (
 
 	"github.com/cockroachdb/pebble/v2/vfs"
 
+	"github.com/weirstream/weir/statestore/internal/chain"
+	"github.com/weirstream/weir/statestore/internal/lsm"
 	"github.com/weirstream/weir/statestore/internal/statedir"
 )
 
@@ -27,22 +29,22 @@ func WithLayers(o Options, layers int) Options {
 }
 
 // Reserve is the disk space below which no snapshot is begun.
-const Reserve = reserve
+const Reserve = lsm.Reserve
 
 // AwaitBase waits until the base that is being stored behind the stream is there, and says whether there is one.
 func (s *Store) AwaitBase() bool {
-	next := s.backend.(*tier).next
+	next, _ := s.backend.(*chain.Backend).Background()
 	if next != nil {
-		<-next.done
+		<-next
 	}
 	return next != nil
 }
 
 // AwaitMerge waits until the deltas that are being merged behind the stream are, and says whether there are any.
 func (s *Store) AwaitMerge() bool {
-	m := s.backend.(*tier).merge
+	_, m := s.backend.(*chain.Backend).Background()
 	if m != nil {
-		<-m.done
+		<-m
 	}
 	return m != nil
 }

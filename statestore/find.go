@@ -9,8 +9,23 @@ import (
 
 	"github.com/weirstream/weir/record"
 	"github.com/weirstream/weir/statestore/internal/layout"
+	"github.com/weirstream/weir/statestore/internal/lsm"
 	"github.com/weirstream/weir/statestore/internal/snapfile"
 )
+
+// Files reads the files of a checkpoint where they lie. What is read is checked by the files' own checksums.
+type Files interface {
+	// Open reads a file from its beginning.
+	Open(ctx context.Context, blob record.Blob) (io.ReadCloser, error)
+	// OpenAt reads parts of a file; ctx holds for the reading as well.
+	OpenAt(ctx context.Context, blob record.Blob) (File, error)
+}
+
+// File is a file that is read in parts.
+type File = interface {
+	io.ReaderAt
+	io.Closer
+}
 
 // Find looks up one key in a table of a stored operator, without restoring anything: it reads the changes of the subtask that has the key
 // group, from the newest on, and where they do not have the key a few blocks of that subtask's database. Of o only Groups, Operator and Log are
@@ -107,25 +122,11 @@ func (f *finder) settle(value []byte, found bool) {
 	}
 }
 
-// database looks into a stored database.
-func (f *finder) database(base record.StateHandle) (err error) {
-	db, err := openInPlace(f.ctx, base, f.options, f.files)
-	if err != nil {
-		return err
+// database looks the key up in a stored database.
+func (f *finder) database(base record.StateHandle) error {
+	value, found, err := lsm.Find(f.ctx, base, f.options.lsmConfig(), f.files, f.table, f.group, f.key)
+	if err == nil {
+		f.settle(value, found)
 	}
-	defer func() { err = errors.Join(err, db.close()) }()
-	names, err := db.about(f.options.Groups)
-	if err != nil {
-		return inPlaceError(err)
-	}
-	id := slices.Index(names, f.table)
-	if id < 0 {
-		return nil
-	}
-	value, found, err := db.get(uint32(id), f.group, f.key) //nolint:gosec // tables are few
-	if err != nil {
-		return inPlaceError(err)
-	}
-	f.settle(value, found)
-	return nil
+	return err
 }

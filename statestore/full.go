@@ -9,31 +9,57 @@ import (
 	"path/filepath"
 
 	"github.com/weirstream/weir/record"
+	"github.com/weirstream/weir/statestore/internal/chain"
 	"github.com/weirstream/weir/statestore/internal/diskio"
+	"github.com/weirstream/weir/statestore/internal/memtable"
+	"github.com/weirstream/weir/statestore/internal/restore"
 	"github.com/weirstream/weir/statestore/internal/snapfile"
 )
 
-// ErrInlineLimit means that the state outgrew what the Memory back end may put into a manifest.
-var ErrInlineLimit = fmt.Errorf("state is over the %d MiB that back end memory can snapshot: set state.backend to pebble",
-	InlineLimit>>20)
-
-// inline is the Memory back end: the snapshot is a dump within the handle.
-type inline struct {
+// full is the Memory and FS backends: the cache holds the whole state, and every snapshot writes all
+// of it.
+type full struct {
+	cache  *memtable.Cache
 	groups int
+	// store stores the snapshot file of checkpoint n, which write produces.
+	store func(ctx context.Context, n record.CheckpointID, up Uploader, write func(io.Writer) error) (record.StateHandle, error)
 }
 
-func (inline) absorb(context.Context, *Snapshot) error { return nil }
+func (b *full) Restore(ctx context.Context, handles []record.StateHandle, reader *restore.Reader) error {
+	for _, h := range handles {
+		if err := reader.Read(ctx, h, b.cache.Apply); err != nil {
+			return err
+		}
+	}
+	b.cache.Freeze(memtable.Everything).Release() // the entries come from a checkpoint, so they count as persisted
+	return ctx.Err()
+}
 
-func (b inline) persist(_ context.Context, s *Snapshot, _ Uploader) (record.StateHandle, error) {
+func (b *full) Freeze(n record.CheckpointID) (*memtable.Frozen, chain.PersistFunc) {
+	frozen := b.cache.Freeze(memtable.Everything)
+	return frozen, func(ctx context.Context, up chain.Uploader) (record.StateHandle, error) {
+		return b.store(ctx, n, up, func(w io.Writer) error { return new(snapfile.Writer).WriteFile(w, b.groups, frozen.WriteAll) })
+	}
+}
+
+func (*full) Settle() error                       { return nil }
+func (*full) Opened()                             {}
+func (*full) Committed(record.CheckpointID) error { return nil }
+func (*full) Discarded() []record.Blob            { return nil }
+func (*full) Close() error                        { return nil }
+
+// storeInline stores a snapshot of the Memory backend inside its handle.
+func storeInline(_ context.Context, _ record.CheckpointID, _ Uploader, write func(io.Writer) error) (record.StateHandle, error) {
 	var out bounded
-	if err := s.dumpAll(&out, b.groups); err != nil {
+	if err := write(&out); err != nil {
 		return record.StateHandle{}, err
 	}
 	return record.StateHandle{Format: snapfile.Version, Inline: out.Bytes()}, nil
 }
 
-func (inline) committed(record.CheckpointID) error { return nil }
-func (inline) close() error                        { return nil }
+// ErrInlineLimit means that the state outgrew what the Memory back end may put into a manifest.
+var ErrInlineLimit = fmt.Errorf("state is over the %d MiB that back end memory can snapshot: set state.backend to pebble",
+	InlineLimit>>20)
 
 // bounded is a buffer that refuses to outgrow InlineLimit.
 type bounded struct{ bytes.Buffer }
@@ -45,21 +71,18 @@ func (b *bounded) Write(p []byte) (int, error) {
 	return b.Buffer.Write(p)
 }
 
-// dumps is the FS back end: the snapshot is a dump in one file, which is uploaded.
-type dumps struct {
-	groups  int
+// snapshotFiles stores each snapshot of the FS backend as one uploaded file.
+type snapshotFiles struct {
 	dir     string
 	prefix  string // of names in the checkpoint store
-	pending string // written and not yet uploaded: the file of the snapshot that is tried again
+	pending string // the file that is written and not yet uploaded, for a retry
 }
 
-func (*dumps) absorb(context.Context, *Snapshot) error { return nil }
-
-func (d *dumps) persist(ctx context.Context, s *Snapshot, up Uploader) (record.StateHandle, error) {
-	name := fmt.Sprintf("%08d.dump", s.n)
+func (d *snapshotFiles) store(ctx context.Context, n record.CheckpointID, up Uploader, write func(io.Writer) error) (record.StateHandle, error) {
+	name := fmt.Sprintf("%08d.dump", n)
 	path := filepath.Join(d.dir, name)
 	if d.pending != path {
-		if err := diskio.WriteFile(path, func(w io.Writer) error { return s.dumpAll(diskio.WithContext(ctx, w), d.groups) }); err != nil {
+		if err := diskio.WriteFile(path, func(w io.Writer) error { return write(diskio.WithContext(ctx, w)) }); err != nil {
 			return record.StateHandle{}, errors.Join(err, diskio.Remove(path))
 		}
 		d.pending = path
@@ -70,12 +93,4 @@ func (d *dumps) persist(ctx context.Context, s *Snapshot, up Uploader) (record.S
 	}
 	d.pending = ""
 	return record.StateHandle{Format: snapfile.Version, Blobs: []record.Blob{blob}, Paths: []string{name}}, diskio.Remove(path)
-}
-
-func (*dumps) committed(record.CheckpointID) error { return nil }
-func (*dumps) close() error                        { return nil }
-
-// dumpAll writes all of the snapshot.
-func (s *Snapshot) dumpAll(w io.Writer, groups int) error {
-	return new(snapfile.Writer).WriteFile(w, groups, s.frozen.WriteAll)
 }

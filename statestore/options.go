@@ -5,11 +5,11 @@ import (
 	"fmt"
 	"log/slog"
 	"regexp"
-	"sync/atomic"
 
 	"github.com/cockroachdb/pebble/v2/vfs"
 
 	"github.com/weirstream/weir/statestore/internal/layout"
+	"github.com/weirstream/weir/statestore/internal/lsm"
 )
 
 // Backend says where keyed state lies and how it is snapshot.
@@ -63,13 +63,8 @@ type Options struct {
 
 	fs    vfs.FS // under Pebble; tests put faults there
 	bases bool   // makes a base where there would be a layer, for tests
-	// layers is maxLayers, or less for tests.
+	// layers is lsm.MaxSSTables, or less for tests.
 	layers int
-	doubt  bool // no file is taken for what it should be unread
-	// opening is set while the store is opened. Whatever it writes then is thrown away after a crash, so it need not be durable.
-	opening *atomic.Bool
-	// still is set while no tables are merged: the checkpoint store has them already, and the first base is to find them as they are.
-	still *atomic.Bool
 }
 
 var uploadName = regexp.MustCompile(`^[A-Za-z0-9_-][A-Za-z0-9._-]*$`)
@@ -99,7 +94,7 @@ func (o Options) withDefaults() Options {
 		o.Log = slog.Default()
 	}
 	if o.layers == 0 {
-		o.layers = maxLayers
+		o.layers = lsm.MaxSSTables
 	}
 	if o.fs == nil {
 		o.fs = vfs.Default
@@ -137,4 +132,12 @@ func (o Options) Validate() error {
 // logger returns Log with the attributes that name the store.
 func (o Options) logger() *slog.Logger {
 	return o.Log.With("operator", o.Operator, "subtask", o.Subtask)
+}
+
+// lsmConfig returns the configuration of the databases, without Fail and Err.
+func (o Options) lsmConfig() lsm.Config {
+	return lsm.Config{
+		Dir: o.Dir, Groups: o.Groups, CacheBytes: o.CacheBytes, CleanupBytes: 2 * o.DeltaBytes, SSTableLimit: o.layers,
+		FS: o.fs, Shared: o.Shared, Log: o.logger(),
+	}
 }

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/weirstream/weir/record"
+	"github.com/weirstream/weir/statestore/internal/chain"
 	"github.com/weirstream/weir/statestore/internal/memtable"
 )
 
@@ -19,29 +20,8 @@ type Snapshot struct {
 	store  *Store
 	n      record.CheckpointID
 	frozen *memtable.Frozen
-	extent extent
-	// How far Pebble has come with it; guarded by turn. Of a base the database has the entries, of a delta or layer the file is written.
-	absorbed, written bool
-	// layers are the tables that were written for it, on top of base.
-	layers []layer
-	base   chain
+	write  chain.PersistFunc
 }
-
-// extent is which entries a snapshot holds.
-type extent uint8
-
-const (
-	// changes is a delta: what its generation changed.
-	changes extent = iota
-	// unabsorbed is all that the cold tier does not have yet: together with that it is the whole state.
-	unabsorbed
-	// folded is the same as unabsorbed, to be stored as a delta.
-	folded
-	// layered is the same again, to be stored as a layer.
-	layered
-	// everything is the whole state, where there is no cold tier.
-	everything
-)
 
 // Checkpoint returns the number that Freeze was given.
 func (s *Snapshot) Checkpoint() record.CheckpointID { return s.n }
@@ -69,17 +49,11 @@ func (s *Snapshot) persist(ctx context.Context, up Uploader) (record.StateHandle
 	if err := s.store.Err(); err != nil {
 		return record.StateHandle{}, err
 	}
-	handle, err := s.store.backend.persist(ctx, s, counting{up, &s.store.figures.uploaded})
+	handle, err := s.write(ctx, counting{up, &s.store.figures.uploaded})
 	o := s.store.options
 	handle.Subtask, handle.Operator, handle.Backend = o.Subtask, o.Operator, string(o.Backend)
 	handle.KeyGroups = s.frozen.KeyGroups()
 	return handle, err
-}
-
-// haveWritten notes that a file has all that the snapshot needs of its entries. The owner may change them in place while that is stored, however often it is tried.
-func (s *Snapshot) haveWritten() {
-	s.written = true
-	s.frozen.MarkRead()
 }
 
 // begin takes the turn of snap.

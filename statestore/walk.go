@@ -8,6 +8,7 @@ import (
 	"slices"
 
 	"github.com/weirstream/weir/record"
+	"github.com/weirstream/weir/statestore/internal/chain"
 )
 
 // Entry is one key of stored state. Its slices are valid during the call that it is given to.
@@ -42,8 +43,8 @@ func Walk(ctx context.Context, o Options, handles []record.StateHandle, fetch Fe
 
 // Assembly is the stored state of one operator, put together in a folder. One goroutine at a time uses it.
 type Assembly struct {
-	store *Store
-	tier  *tier
+	store   *Store
+	backend *chain.Backend
 }
 
 // Assemble puts state together as Walk does.
@@ -53,16 +54,14 @@ func Assemble(ctx context.Context, o Options, handles []record.StateHandle, fetc
 	if err != nil {
 		return nil, err
 	}
-	t, ok := s.backend.(*tier)
+	b, ok := s.backend.(*chain.Backend)
 	if !ok {
 		return nil, errors.Join(fmt.Errorf("%s: no database to walk through", o), s.Close())
 	}
-	if s.rooted.Load() { // what came as deltas is in memory only
-		if err := s.uproot(ctx, t); err != nil {
-			return nil, errors.Join(err, s.Close())
-		}
+	if err := b.FlushRestored(ctx); err != nil {
+		return nil, errors.Join(err, s.Close())
 	}
-	return &Assembly{s, t}, nil
+	return &Assembly{s, b}, nil
 }
 
 // Close ends the use of the folder, which may be removed then.
@@ -75,7 +74,7 @@ func (a *Assembly) Scan(ctx context.Context, table string) iter.Seq2[Entry, erro
 		if i < 0 {
 			return
 		}
-		if err := a.tier.walk(ctx, uint32(i), table, untilEnough(yield)); err != nil && !errors.Is(err, errEnough) { //nolint:gosec // tables are few
+		if err := a.walk(ctx, uint32(i), table, untilEnough(yield)); err != nil && !errors.Is(err, errEnough) { //nolint:gosec // tables are few
 			yield(Entry{}, err)
 		}
 	}
@@ -92,13 +91,13 @@ func untilEnough(yield func(Entry, error) bool) func(Entry) error {
 }
 
 // walk visits a table of the database.
-func (t *tier) walk(ctx context.Context, id uint32, table string, visit func(Entry) error) error {
-	for group := range t.options.Groups {
+func (a *Assembly) walk(ctx context.Context, id uint32, table string, visit func(Entry) error) error {
+	for group := range a.store.options.Groups {
 		if err := ctx.Err(); err != nil {
 			return err
 		}
 		e := Entry{Table: table, Group: record.KeyGroup(group)}
-		err := t.at(e.Group).scanGroup(id, e.Group, func(key, value []byte) error {
+		err := a.backend.Scan(id, e.Group, func(key, value []byte) error {
 			e.Key, e.Value = key, value
 			return visit(e)
 		})

@@ -1,4 +1,4 @@
-package statestore
+package lsm
 
 import (
 	"context"
@@ -17,15 +17,13 @@ import (
 	"github.com/weirstream/weir/statestore/internal/layout"
 )
 
-// Files reads the files of a checkpoint where they lie. What is read is checked by the files' own checksums.
+// Files reads checkpoint files in place. The contract is that of statestore.Files.
 type Files interface {
-	// Open reads a file from its beginning.
 	Open(ctx context.Context, blob record.Blob) (io.ReadCloser, error)
-	// OpenAt reads parts of a file; ctx holds for the reading as well.
 	OpenAt(ctx context.Context, blob record.Blob) (File, error)
 }
 
-// File is a file that is read in parts.
+// File is a file for random reads.
 type File = interface {
 	io.ReaderAt
 	io.Closer
@@ -53,8 +51,32 @@ func (f *inPlace) table(name string) (record.Blob, bool) {
 
 const inPlaceDir = "/db"
 
-// openInPlace opens the database of a handle for reading.
-func openInPlace(ctx context.Context, base record.StateHandle, o Options, files Files) (*database, error) {
+// Find looks up one key in a stored database, reading only the blocks that it needs. base is a
+// result of layout.DatabasesOf. exists is false if the database does not have the table or the key.
+func Find(ctx context.Context, base record.StateHandle, o Config, files Files, table string, group record.KeyGroup, key []byte) (
+	value []byte, exists bool, err error) {
+	db, err := openInPlace(ctx, base, o, files)
+	if err != nil {
+		return nil, false, err
+	}
+	defer func() { err = errors.Join(err, db.Close()) }()
+	names, err := db.TableNames(o.Groups)
+	if err != nil {
+		return nil, false, inPlaceError(err)
+	}
+	id := slices.Index(names, table)
+	if id < 0 {
+		return nil, false, nil
+	}
+	value, exists, err = db.Get(uint32(id), group, key) //nolint:gosec // tables are few
+	if err != nil {
+		return nil, false, inPlaceError(err)
+	}
+	return value, exists, nil
+}
+
+// openInPlace opens the database of a handle for reading, without downloading its SSTables.
+func openInPlace(ctx context.Context, base record.StateHandle, o Config, files Files) (*DB, error) {
 	f := &inPlace{FS: vfs.NewMem(), ctx: ctx, files: files}
 	f.mu.tables = map[string]record.Blob{}
 	if err := f.MkdirAll(inPlaceDir, 0o755); err != nil {
@@ -67,15 +89,15 @@ func openInPlace(ctx context.Context, base record.StateHandle, o Options, files 
 			return nil, err
 		}
 	}
-	o.fs = f
-	db, err := openDatabase(inPlaceDir, o, true, func(error) {}) // what fails comes back from the calls
+	o.FS, o.Fail = f, func(error) {} // the calls return their errors
+	db, err := open(inPlaceDir, o, true)
 	if err != nil {
 		return nil, inPlaceError(err)
 	}
 	return db, nil
 }
 
-// inPlaceError tells a store that does not answer from a database that is damaged.
+// inPlaceError returns an error of Files as it is, and treats any other error as corruption.
 func inPlaceError(err error) error {
 	var store *storeError
 	if errors.As(err, &store) {
@@ -115,7 +137,7 @@ func (f *inPlace) List(dir string) ([]string, error) {
 	return names, err
 }
 
-// Link implements vfs.FS. That is how a database takes up a layer.
+// Link implements vfs.FS. That is how Pebble ingests an SSTable.
 func (f *inPlace) Link(from, to string) error {
 	blob, ok := f.table(from)
 	if !ok {

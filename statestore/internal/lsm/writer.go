@@ -1,53 +1,58 @@
-package statestore
+package lsm
 
 import (
 	"errors"
 
 	"github.com/cockroachdb/pebble/v2/sstable"
-	"github.com/cockroachdb/pebble/v2/vfs"
 
+	"github.com/weirstream/weir/record"
 	"github.com/weirstream/weir/statestore/internal/blob"
 	"github.com/weirstream/weir/statestore/internal/layout"
 	"github.com/weirstream/weir/statestore/internal/memtable"
 )
 
-// entryWriter writes entries for a database in the order of their keys: into sorted tables, and larger values into a file beside them.
+// entryWriter writes sorted entries for one database: into SSTables, and large values into a blob
+// file. It implements memtable.Sink.
 type entryWriter struct {
-	// begin begins the sorted table for entries of a kind, tables are those that were begun.
-	begin  func(layerKind) (*sstable.Writer, error)
-	tables [layerKinds]*sstable.Writer
+	// begin creates the SSTable for a kind of entries. tables are those created so far.
+	begin  func(sstableKind) (*sstable.Writer, error)
+	tables [sstableKinds]*sstable.Writer
 	files  *blob.Files
 	values *blob.Writer
-	// survivors come in between.
-	survivors blob.LiveValues
-	// apart are the tables of the state that have all their values in that file, in a sorted table of their own; nil for none.
-	apart map[uint32]bool
-	// moves are where the values of those are now.
-	moves []blob.Move
-	// tallies count the entries of each table of the state.
+	// live are the values that garbage collection rewrites between the entries.
+	live blob.LiveValues
+	// separated are the tables whose values all go into the blob file, and whose keys go into an
+	// SSTable of their own. moves are the index updates for those keys.
+	separated map[uint32]bool
+	moves     []blob.Move
+	// tallies count the entries of each table.
 	tallies map[uint32]*tally
-	// frozen is the snapshot. Entries of its tables with a TTL keep their stamp in the blob reference.
-	frozen *memtable.Frozen
-	stored []byte // scratch
+	frozen  *memtable.Frozen
+	stored  []byte // scratch
 }
 
 // tally counts entries, and those with a large value.
 type tally struct{ all, large int }
 
-func newEntryWriter(files *blob.Files, create func(path string) (vfs.File, error), begin func(layerKind) (*sstable.Writer, error)) *entryWriter {
-	return &entryWriter{begin: begin, files: files, values: files.NewWriter(create), tallies: map[uint32]*tally{}}
+func (f *Flusher) newEntryWriter(d *DB, frozen *memtable.Frozen, begin func(sstableKind) (*sstable.Writer, error)) *entryWriter {
+	return &entryWriter{begin: begin, files: d.blobs, values: d.blobs.NewWriter(f.set.Create), tallies: map[uint32]*tally{}, frozen: frozen}
 }
 
-// table returns the sorted table for a key.
+// writeAll writes the unflushed entries of the wanted key groups, and closes the files.
+func (w *entryWriter) writeAll(wanted func(record.KeyGroup) bool) error {
+	return w.close(w.frozen.WriteSorted(w, wanted))
+}
+
+// table returns the SSTable for a key.
 func (w *entryWriter) table(key []byte) (*sstable.Writer, error) {
-	kind := mixedLayer
-	if w.apart[layout.TableOf(key)] {
-		kind = largeLayer
+	kind := mixed
+	if w.separated[layout.TableOf(key)] {
+		kind = separated
 	}
 	return w.tableFor(kind)
 }
 
-func (w *entryWriter) tableFor(kind layerKind) (_ *sstable.Writer, err error) {
+func (w *entryWriter) tableFor(kind sstableKind) (_ *sstable.Writer, err error) {
 	if w.tables[kind] == nil {
 		w.tables[kind], err = w.begin(kind)
 	}
@@ -56,7 +61,7 @@ func (w *entryWriter) tableFor(kind layerKind) (_ *sstable.Writer, err error) {
 
 // Set adds a value.
 func (w *entryWriter) Set(key, value []byte) error {
-	if err := w.survivors.Rewrite(key, w.values, w); err != nil {
+	if err := w.live.Rewrite(key, w.values, w); err != nil {
 		return err
 	}
 	count := w.tallies[layout.TableOf(key)]
@@ -67,7 +72,7 @@ func (w *entryWriter) Set(key, value []byte) error {
 	count.all++
 	if len(value) >= blob.SeparateFrom {
 		count.large++
-	} else if !w.apart[layout.TableOf(key)] {
+	} else if !w.separated[layout.TableOf(key)] {
 		w.stored = blob.AppendInline(w.stored[:0], value)
 		return w.add(key, w.stored)
 	}
@@ -81,7 +86,7 @@ func (w *entryWriter) Set(key, value []byte) error {
 	return w.Relocated(key, at)
 }
 
-// Stamped says whether the entries of the table of a key expire.
+// Stamped reports whether the table of key has a TTL. It implements blob.Relocator.
 func (w *entryWriter) Stamped(key []byte) bool {
 	return w.frozen.ExpiredBefore(layout.TableOf(key)) != 0
 }
@@ -96,7 +101,7 @@ func (w *entryWriter) add(key, entry []byte) error {
 
 // Relocated adds the entry for a value in the blob file. It implements blob.Relocator.
 func (w *entryWriter) Relocated(key []byte, at blob.Reference) error {
-	if w.apart[layout.TableOf(key)] {
+	if w.separated[layout.TableOf(key)] {
 		w.moves = append(w.moves, w.files.Moved(key, at))
 	}
 	w.stored = at.Append(w.stored[:0])
@@ -105,10 +110,10 @@ func (w *entryWriter) Relocated(key []byte, at blob.Reference) error {
 
 // Delete adds the deletion of a key.
 func (w *entryWriter) Delete(key []byte) error {
-	if err := w.survivors.Rewrite(key, w.values, w); err != nil {
+	if err := w.live.Rewrite(key, w.values, w); err != nil {
 		return err
 	}
-	if w.apart[layout.TableOf(key)] {
+	if w.separated[layout.TableOf(key)] {
 		w.moves = append(w.moves, w.files.Deleted(key))
 	}
 	table, err := w.table(key)
@@ -118,15 +123,15 @@ func (w *entryWriter) Delete(key []byte) error {
 	return table.Delete(key)
 }
 
-// close ends the files, of which there is one at least, and hands that of the values to the database.
+// close completes the files, and registers the blob file. There is always at least one SSTable.
 func (w *entryWriter) close(err error) error {
 	if err == nil {
-		err = w.survivors.Rewrite(nil, w.values, w)
+		err = w.live.Rewrite(nil, w.values, w)
 	}
-	if err == nil && w.tables[largeLayer] == nil {
-		_, err = w.tableFor(mixedLayer)
+	if err == nil && w.tables[separated] == nil {
+		_, err = w.tableFor(mixed)
 	}
-	err = errors.Join(err, w.survivors.Close())
+	err = errors.Join(err, w.live.Close())
 	for _, table := range w.tables {
 		if table != nil {
 			err = errors.Join(err, table.Close())

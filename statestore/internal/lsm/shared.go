@@ -1,4 +1,4 @@
-package statestore
+package lsm
 
 import (
 	"runtime"
@@ -10,20 +10,20 @@ import (
 )
 
 // MaxOpenFiles is about how many files one store holds open at most, however many databases it has.
-const MaxOpenFiles = 2*maxTables + maxValueFiles + maxDatabases*otherFiles
+const MaxOpenFiles = 2*maxTables + maxBlobFiles + MaxDatabases*otherFiles
 
 const (
 	// maxTables bounds the sorted tables that Pebble has open, and those that are open for look-ups of many keys. After a restart a look-up asks a filter in each layer that is not merged yet, so these have room
 	// beside the rest.
-	maxTables = 300 + maxLayers
-	// maxValueFiles bounds the files of values that are open. It is what a database has of them, so they are closed only where there are several.
-	maxValueFiles = blob.FilesPerSSTable * maxLayers
+	maxTables = 300 + MaxSSTables
+	// maxBlobFiles bounds the files of values that are open. It is what a database has of them, so they are closed only where there are several.
+	maxBlobFiles = blob.FilesPerSSTable * MaxSSTables
 	// otherFiles is what a database has open beside those: its lock, manifest and folders, and what it writes just now.
 	otherFiles = 10
 )
 
-// Shared is what the databases of one process have in common: the memory for blocks of their files, the files that are open, and the processors for
-// compactions. So the one that is asked most gets most of it. It is for stores with the Pebble back end; any goroutine may use it.
+// Shared is what the databases of one process share: the block cache, the open files and the
+// compaction slots. The busiest database gets the largest part. Any goroutine may use it.
 type Shared struct {
 	blocks *pebble.Cache
 	tables *pebble.FileCache
@@ -35,18 +35,19 @@ type Shared struct {
 // leastBlocks is the memory for blocks below which every look-up would read its file again.
 const leastBlocks = 4 << 20
 
-// NewShared returns room for blocks of so many bytes in all, and for the files of so many stores (MaxOpenFiles).
+// NewShared returns a block cache of blockBytes in total, and room for the open files of the given
+// number of stores.
 func NewShared(blockBytes int64, stores int) *Shared {
 	stores = max(stores, 1)
 	return &Shared{
 		blocks: pebble.NewCache(max(blockBytes, leastBlocks)),
 		tables: pebble.NewFileCache(runtime.GOMAXPROCS(0), stores*maxTables),
-		files:  diskio.NewFileCache(stores * (maxValueFiles + maxTables)),
+		files:  diskio.NewFileCache(stores * (maxBlobFiles + maxTables)),
 		turns:  newTurns(max(1, runtime.GOMAXPROCS(0)/2)),
 	}
 }
 
-// Close gives the memory back once the last store is closed that uses it.
+// Close releases the caches. Their memory is freed once the last store that uses them is closed.
 func (s *Shared) Close() {
 	s.tables.Unref()
 	s.blocks.Unref()

@@ -1,4 +1,4 @@
-package statestore
+package lsm
 
 import (
 	"slices"
@@ -13,9 +13,9 @@ import (
 // tables must stay. Pebble would begin at once and not come back from Open before that is done, which takes seconds. It implements pebble.CompactionScheduler and
 // pebble.CompactionGrantHandle.
 type compactions struct {
-	opening, still *atomic.Bool
-	turns          *turns
-	db             pebble.DBForCompaction
+	opening, paused *atomic.Bool
+	turns           *turns
+	db              pebble.DBForCompaction
 	// patient says that nobody waits for them.
 	patient atomic.Bool
 	// since is when the running compaction began, or last looked whether it should give way.
@@ -30,8 +30,8 @@ type compactions struct {
 	}
 }
 
-func newCompactions(opening, still *atomic.Bool, turns *turns) *compactions {
-	return &compactions{opening: opening, still: still, turns: turns, wake: make(chan struct{}, 1), stop: make(chan struct{}), stopped: make(chan struct{})}
+func newCompactions(opening, paused *atomic.Bool, turns *turns) *compactions {
+	return &compactions{opening: opening, paused: paused, turns: turns, wake: make(chan struct{}, 1), stop: make(chan struct{}), stopped: make(chan struct{})}
 }
 
 // Register implements pebble.CompactionScheduler.
@@ -61,7 +61,7 @@ func (c *compactions) run() {
 func (c *compactions) take() bool {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	if c.mu.running || c.mu.closed || isSet(c.opening) || isSet(c.still) || !c.turns.take(c) {
+	if c.mu.running || c.mu.closed || isSet(c.opening) || isSet(c.paused) || !c.turns.take(c) {
 		c.mu.refused = true
 		return false
 	}
@@ -127,7 +127,7 @@ func (c *compactions) Started() { c.since = time.Now() }
 // MeasureCPU implements pebble.CompactionGrantHandle.
 func (*compactions) MeasureCPU(pebble.CompactionGoroutineKind) {}
 
-// While layers are written, a patient compaction rests after each stretch of work: a checkpoint waits for those. It keeps a fifth of the time, so that it
+// While SSTables are written, a patient compaction rests after each stretch of work: a checkpoint waits for those. It keeps a fifth of the time, so that it
 // ends also where layers are written all the time.
 const stretch, rest = 5 * time.Millisecond, 20 * time.Millisecond
 

@@ -1,4 +1,4 @@
-package statestore
+package lsm
 
 import (
 	"fmt"
@@ -14,20 +14,20 @@ import (
 	"github.com/weirstream/weir/statestore/multiget"
 )
 
-// lookUp is the scratch memory of GetAll.
-type lookUp struct {
+// batchLookup is the scratch memory of GetAll.
+type batchLookup struct {
 	// keys are as the database has them, and lie in names. Their IDs count from 0.
 	keys  []multiget.Key
 	names []byte
-	// places has what is known of where their values lie, by ID.
-	places []blob.Slot
+	// slots are the results of the index lookups, by ID.
+	slots []blob.Slot
 }
 
-var lookUps = sync.Pool{New: func() any { return new(lookUp) }}
+var batchLookups = sync.Pool{New: func() any { return new(batchLookup) }}
 
 // begin puts the keys together.
-func (l *lookUp) begin(table uint32, keys []memtable.Lookup) {
-	l.keys, l.names, l.places = l.keys[:0], l.names[:0], slices.Grow(l.places[:0], len(keys))[:len(keys)]
+func (l *batchLookup) begin(table uint32, keys []memtable.Lookup) {
+	l.keys, l.names, l.slots = l.keys[:0], l.names[:0], slices.Grow(l.slots[:0], len(keys))[:len(keys)]
 	for i := range keys {
 		at := len(l.names)
 		l.names = append(layout.AppendPrefix(l.names, table, keys[i].Group), keys[i].Key...)
@@ -37,31 +37,31 @@ func (l *lookUp) begin(table uint32, keys []memtable.Lookup) {
 
 // GetAll looks keys up that are in the order of the database, until the values take FetchBytes. It appends them to the buffer, which it
 // returns. After an error nothing is known of any key. Several goroutines may call it.
-func (d *database) getAll(table uint32, keys []memtable.Lookup, values []byte) ([]byte, error) {
-	l := lookUps.Get().(*lookUp)
-	defer lookUps.Put(l)
+func (d *DB) getAll(table uint32, keys []memtable.Lookup, values []byte) ([]byte, error) {
+	l := batchLookups.Get().(*batchLookup)
+	defer batchLookups.Put(l)
 	l.begin(table, keys)
 	read := func(k multiget.Key, slot blob.Slot, entry []byte) (err error) {
 		w := &keys[k.ID]
 		if w.Asked = len(values) < memtable.FetchBytes; !w.Asked {
 			return nil
 		}
-		values, w.Value, w.Found, err = d.values.GetAt(values, k.Bytes, slot, entry)
+		values, w.Value, w.Found, err = d.blobs.GetAt(values, k.Bytes, slot, entry)
 		return err
 	}
-	d.values.Readers.RLock()
-	defer d.values.Readers.RUnlock()
-	d.values.FindAll(l.keys, l.places)
-	unplaced := l.keys[:0]
+	d.blobs.Readers.RLock()
+	defer d.blobs.Readers.RUnlock()
+	d.blobs.FindAll(l.keys, l.slots)
+	unindexed := l.keys[:0]
 	for i, k := range l.keys {
-		if slot := l.places[i]; !slot.Known() {
+		if slot := l.slots[i]; !slot.Known() {
 			keys[i].Asked = true // and absent, unless the database has it
-			unplaced = append(unplaced, k)
+			unindexed = append(unindexed, k)
 		} else if err := read(k, slot, nil); err != nil {
 			return values, err
 		}
 	}
-	if err := d.many.Get(d.db, unplaced, func(k multiget.Key, entry []byte) error { return read(k, blob.Slot{}, entry) }); err != nil {
+	if err := d.many.Get(d.db, unindexed, func(k multiget.Key, entry []byte) error { return read(k, blob.Slot{}, entry) }); err != nil {
 		return values, fmt.Errorf("reading the state database: %w", err)
 	}
 	return values, nil

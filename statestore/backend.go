@@ -1,0 +1,41 @@
+package statestore
+
+import (
+	"context"
+	"fmt"
+
+	"github.com/weirstream/weir/record"
+	"github.com/weirstream/weir/statestore/internal/chain"
+	"github.com/weirstream/weir/statestore/internal/lsm"
+	"github.com/weirstream/weir/statestore/internal/memtable"
+	"github.com/weirstream/weir/statestore/internal/restore"
+)
+
+// backend is what differs between the ways to keep state. The owner goroutine calls Restore, Settle
+// and Opened once and in this order, then Freeze, and finally Close. Any goroutine may call Committed
+// and Discarded.
+type backend interface {
+	// Restore fills the cache from handles.
+	Restore(ctx context.Context, handles []record.StateHandle, reader *restore.Reader) error
+	// Settle is called once the local copies of earlier processes are out of the way.
+	Settle() error
+	// Opened is called at the end of Open, whether that succeeds or not.
+	Opened()
+	// Freeze freezes the cache as the state of checkpoint n, and returns the function that stores it.
+	Freeze(n record.CheckpointID) (*memtable.Frozen, chain.PersistFunc)
+	Committed(n record.CheckpointID) error
+	Discarded() []record.Blob
+	Close() error
+}
+
+func newBackend(o Options, config lsm.Config, cache *memtable.Cache) backend {
+	prefix := fmt.Sprintf("%s/%s/%d/", o.Run, o.Operator, o.Subtask)
+	switch o.Backend {
+	case Memory:
+		return &full{cache: cache, groups: o.Groups, store: storeInline}
+	case FS:
+		return &full{cache: cache, groups: o.Groups, store: (&snapshotFiles{dir: o.Dir, prefix: prefix}).store}
+	default:
+		return chain.New(chain.Config{Config: config, Prefix: prefix, DeltaBytes: o.DeltaBytes, Ahead: o.Ahead, AlwaysBase: o.bases}, cache)
+	}
+}

@@ -1,0 +1,210 @@
+package chain
+
+import (
+	"bufio"
+	"context"
+	"errors"
+	"fmt"
+	"os"
+	"path/filepath"
+	"slices"
+	"sync/atomic"
+
+	"github.com/weirstream/weir/internal/planted"
+	"github.com/weirstream/weir/record"
+	"github.com/weirstream/weir/statestore/internal/layout"
+	"github.com/weirstream/weir/statestore/internal/lsm"
+	"github.com/weirstream/weir/statestore/internal/memtable"
+	"github.com/weirstream/weir/statestore/internal/snapfile"
+	"github.com/weirstream/weir/statestore/internal/statedir"
+)
+
+// Config configures a Backend.
+type Config struct {
+	lsm.Config
+	// Prefix begins the names of all uploads. It differs for each run of a store.
+	Prefix string
+	// DeltaBytes is the size of the deltas at which they are compacted or flushed.
+	DeltaBytes int64
+	// Ahead, if not nil, uploads state that is restored entry by entry while the store opens.
+	Ahead Uploader
+	// AlwaysBase makes a base wherever there would be ingested SSTables. It is for tests.
+	AlwaysBase bool
+}
+
+// PersistFunc stores one snapshot and returns the format and files of its handle. Snapshots must be
+// persisted one at a time and in order. After an error, another call continues where it failed.
+type PersistFunc = func(context.Context, Uploader) (record.StateHandle, error)
+
+// Backend checkpoints a memtable.Cache incrementally, and keeps Pebble below it.
+type Backend struct {
+	config  Config
+	cache   *memtable.Cache
+	dbs     *lsm.Set
+	flusher *lsm.Flusher
+	uploads uploads
+	planner planner
+
+	// hasBase is true if the chain holds all that the databases have: it has a base, or nothing
+	// was restored. complete is true if the chain also holds what memory has besides. It is false
+	// after a rescale that loaded the deltas of other subtasks. The background sets both.
+	hasBase, complete atomic.Bool
+
+	// The remaining fields belong to the goroutine that persists snapshots.
+	chain chain     // the files of the last checkpoint
+	next  *nextBase // nil if none is being uploaded
+	merge *merge    // nil if none is running
+	// priced is the size of the ingested SSTables at which the cost of a base was last computed.
+	priced int64
+	// ready is the directory of a Pebble checkpoint that is complete and not yet uploaded.
+	ready string
+	delta snapfile.Writer
+	out   *bufio.Writer
+}
+
+// snapshot is a frozen generation on its way into the checkpoint store.
+type snapshot struct {
+	n      record.CheckpointID
+	frozen *memtable.Frozen
+	kind   kind
+	// written is true once its delta or SSTables are on disk, flushed once lookups find its entries.
+	written, flushed bool
+	// batch has its SSTables, which go on top of the files of below.
+	batch *lsm.Batch
+	below chain
+}
+
+// New returns a Backend and attaches it to cache. The caller then calls Restore, Settle and Opened,
+// and calls Close even if one of them fails.
+func New(config Config, cache *memtable.Cache) *Backend {
+	b := &Backend{
+		config: config, cache: cache, dbs: lsm.NewSet(config.Config), out: bufio.NewWriterSize(nil, 64<<10),
+		planner: planner{cacheBytes: config.CacheBytes, deltaBytes: config.DeltaBytes},
+		chain:   chain{dir: filepath.Join(config.Dir, "restored")},
+	}
+	b.uploads.prefix, b.uploads.mu.known = config.Prefix, map[string]record.Blob{}
+	b.flusher = lsm.NewFlusher(b.dbs, func(t lsm.SSTable) {
+		if i := slices.Index(b.chain.files, t.File); i >= 0 {
+			b.uploads.learn(t.PebbleFile, b.chain.blobs[i])
+		}
+	})
+	b.complete.Store(true)
+	cache.Attach(b.dbs)
+	return b
+}
+
+// Opened ends the opening of the store: it turns on fsync and compactions.
+func (b *Backend) Opened() { b.dbs.Opened() }
+
+// Freeze freezes the cache as the state of checkpoint n. The caller releases the view after the
+// function has succeeded.
+func (b *Backend) Freeze(n record.CheckpointID) (*memtable.Frozen, PersistFunc) {
+	s := &snapshot{n: n}
+	s.kind = b.planner.next(usage{
+		bytes: b.cache.Bytes(), limit: b.cache.Limit(), dirty: b.cache.DirtyBytes(),
+		hasBase: b.hasBase.Load(), complete: b.complete.Load(),
+	})
+	if s.kind == ingested && b.config.AlwaysBase {
+		s.kind = base
+	}
+	s.frozen = b.cache.Freeze(s.kind.scope())
+	return s.frozen, func(ctx context.Context, up Uploader) (record.StateHandle, error) {
+		if err := b.persist(ctx, s, up); err != nil {
+			return record.StateHandle{}, err
+		}
+		return b.handle(), nil
+	}
+}
+
+func (b *Backend) persist(ctx context.Context, s *snapshot, up Uploader) error {
+	if s.kind != base { // all bases that may be in flight at the start are stored
+		b.dbs.ResumeCompactions()
+	}
+	if err := b.installNextBase(ctx, s); err != nil {
+		return fmt.Errorf("going on with a new base: %w", err)
+	}
+	if err := b.installMerge(ctx, s); err != nil {
+		return fmt.Errorf("going on with fewer deltas: %w", err)
+	}
+	switch {
+	case planted.Is(planted.StaleBase) && s.kind != delta && len(b.chain.files) > 0:
+		return nil
+	case s.kind == base:
+		return b.persistBase(ctx, s, up)
+	case s.kind == compactedDelta:
+		return b.persistCompactedDelta(ctx, s, up)
+	case s.kind == ingested:
+		return b.persistIngested(ctx, s, up)
+	}
+	return b.persistDelta(ctx, s, up)
+}
+
+// handle describes the current chain.
+func (b *Backend) handle() record.StateHandle {
+	h := record.StateHandle{Format: layout.FormatChain, Paths: slices.Clone(b.chain.files), Blobs: slices.Clone(b.chain.blobs)}
+	if b.dbs.Len() > 1 {
+		h.Format, h.Databases = layout.FormatMultiDB, b.dbs.KeyGroups()
+	} else if slices.ContainsFunc(b.chain.files, layout.IsIngested) {
+		h.Format = layout.FormatIngested
+	}
+	return h
+}
+
+// localCopy returns the directory for a chain that begins at checkpoint n.
+func (b *Backend) localCopy(n record.CheckpointID) string { return statedir.LocalCopy(b.config.Dir, n) }
+
+// prepareDir checks the disk space and, if next has a new directory, links its files there.
+func (b *Backend) prepareDir(next chain) error {
+	if next.dir == b.chain.dir {
+		return b.dbs.CheckSpace()
+	}
+	if err := errors.Join(b.dbs.CheckSpace(), os.RemoveAll(next.dir), os.MkdirAll(next.dir, 0o755)); err != nil {
+		return err
+	}
+	return next.linkFrom(b.chain.dir)
+}
+
+// advance makes next the current chain, and lists the digests of the files that are new in its
+// directory. Its first kept files are from the previous chain.
+func (b *Backend) advance(next chain, kept int) {
+	switch {
+	case next.dir != b.chain.dir:
+		kept = 0
+	case kept < len(b.chain.files):
+		// A base has just created the directory for this same checkpoint, so no other checkpoint
+		// needs the files that next leaves out.
+		b.chain.prune(func(file string) bool { return !slices.Contains(next.files, file) })
+	}
+	statedir.ListDigests(next.dir, next.files[kept:], next.blobs[kept:])
+	b.chain = next
+}
+
+// Scan calls visit for the entries of one key group of a table in the databases, in key order. They
+// are the whole state only after FlushRestored.
+func (b *Backend) Scan(table uint32, group record.KeyGroup, visit func(key, value []byte) error) error {
+	return b.dbs.Scan(table, group, nil, visit)
+}
+
+// Background returns channels that are closed when the upload of the next base and the merge of
+// deltas have ended. A channel is nil if there is no such job. No snapshot may be being persisted.
+func (b *Backend) Background() (base, merge <-chan struct{}) {
+	if b.next != nil {
+		base = b.next.done
+	}
+	if b.merge != nil {
+		merge = b.merge.done
+	}
+	return base, merge
+}
+
+// Discarded returns the uploaded files that no checkpoint will ever refer to, each once. Any
+// goroutine may call it.
+func (b *Backend) Discarded() []record.Blob { return b.uploads.takeDiscarded() }
+
+// Committed removes the local copies that checkpoint n does not build on. Any goroutine may call it.
+func (b *Backend) Committed(n record.CheckpointID) error { return statedir.DropCopies(b.config.Dir, n) }
+
+// Close cancels the background jobs and closes the databases.
+func (b *Backend) Close() error {
+	return errors.Join(b.cancelNextBase(), b.cancelMerge(), b.dbs.Close())
+}

@@ -1,0 +1,173 @@
+package chain
+
+import (
+	"context"
+	"errors"
+	"io/fs"
+	"os"
+	"path/filepath"
+	"slices"
+
+	"github.com/weirstream/weir/internal/durable"
+	"github.com/weirstream/weir/record"
+	"github.com/weirstream/weir/statestore/internal/layout"
+	"github.com/weirstream/weir/statestore/internal/lsm"
+	"github.com/weirstream/weir/statestore/internal/statedir"
+)
+
+// ingestedPerBase is how many times the upload of a base the ingested SSTables must hold before a
+// base is made. It limits the extra uploads to a third of the changes, and the SSTables in the
+// checkpoint store to three times the state. SSTables of separated tables do not count: they hold
+// only references and are ingested late, so what they add to a base is not known in advance.
+const ingestedPerBase = 3
+
+// nextBase is a base that is uploaded in the background. It may have several GB, and a checkpoint
+// that waited for it would outlast its transaction. Checkpoints keep extending the old base until the
+// new one is complete. The new base then replaces it, with the files added in the meantime on top.
+type nextBase struct {
+	// after is the checkpoint whose state it has.
+	after record.CheckpointID
+	dir   string
+	// known are the files that the checkpoint store had when it began.
+	known []string
+	job
+}
+
+// persistBase flushes the snapshot and stores the databases as the start of a new chain.
+func (b *Backend) persistBase(ctx context.Context, s *snapshot, up Uploader) error {
+	if err := b.cancelNextBase(); err != nil { // it would be older
+		return err
+	}
+	if !s.flushed {
+		if err := b.flusher.Flush(ctx, s.frozen); err != nil {
+			return err
+		}
+		s.flushed = true
+	}
+	dir := b.localCopy(s.n)
+	if b.ready != dir {
+		if err := errors.Join(b.dbs.CheckSpace(), os.RemoveAll(dir)); err != nil {
+			return err
+		}
+		if err := b.flusher.DeleteExpired(ctx, s.frozen); err != nil {
+			return err
+		}
+		if err := b.dbs.Checkpoint(dir); err != nil {
+			return err
+		}
+		b.ready = dir
+	}
+	fresh, err := b.uploads.uploadDir(ctx, up, s.n, dir, uploadsAtOnce)
+	if err != nil {
+		return err
+	}
+	b.ready, b.chain, b.priced = "", fresh, 0
+	statedir.ListDigests(dir, fresh.files, fresh.blobs)
+	b.uploads.forget(b.uploads.list(), fresh.files)
+	b.hasBase.Store(true)
+	b.complete.Store(true)
+	return nil
+}
+
+// considerNextBase begins the next base if the ingested SSTables are many, or large compared with
+// what the base would upload. It computes that cost only after they have grown by an eighth.
+func (b *Backend) considerNextBase(ctx context.Context, s *snapshot, up Uploader) error {
+	count, size := b.chain.ingestedAfter(0)
+	many := count >= b.config.SSTableLimit*b.dbs.Len() // a checkpoint has one or a few per database
+	if b.next != nil || !many && (size == 0 || size < b.priced+b.priced/8) {
+		return nil
+	}
+	b.priced = size
+	cost, err := b.uploads.missingBytes(b.dbs)
+	if err != nil || !many && size < ingestedPerBase*cost {
+		return err
+	}
+	if err := b.flusher.PrepareCheckpoint(ctx, s.frozen); err != nil {
+		return err
+	}
+	return b.beginNextBase(s.n, up)
+}
+
+// beginNextBase takes a Pebble checkpoint of the state of checkpoint n and starts its upload. up is
+// the snapshot's Uploader, which stays valid as long as the store is open.
+func (b *Backend) beginNextBase(n record.CheckpointID, up Uploader) error {
+	next := &nextBase{after: n, dir: filepath.Join(b.config.Dir, statedir.NextBaseDir), known: b.uploads.list()}
+	if err := errors.Join(b.dbs.CheckSpace(), os.RemoveAll(next.dir)); err != nil {
+		return err
+	}
+	if err := b.dbs.Checkpoint(next.dir); err != nil {
+		return errors.Join(err, os.RemoveAll(next.dir))
+	}
+	b.next = next
+	next.start(func(ctx context.Context) (chain, error) {
+		return b.uploads.uploadDir(ctx, up, n, next.dir, 1) // it has time, and the stream needs the CPUs
+	})
+	return nil
+}
+
+// installNextBase switches to the next base if its upload is complete. It waits for the upload once
+// the ingested SSTables are too many. It does nothing for a retried snapshot that has already written
+// into the directory of the chain.
+func (b *Backend) installNextBase(ctx context.Context, s *snapshot) error {
+	next := b.next
+	if next == nil || s.written {
+		return nil
+	}
+	count, _ := b.chain.ingestedAfter(next.after)
+	if ended, err := next.ended(ctx, count >= 2*lsm.MaxSSTables*b.dbs.Len()); !ended {
+		return err
+	}
+	if errors.Is(next.err, durable.ErrSync) {
+		return next.err // as if a checkpoint had waited for it
+	}
+	if next.err != nil {
+		b.warnNoBase(next.after, next.err)
+		return b.cancelNextBase()
+	}
+	fresh, err := next.extend(b.chain, b.localCopy(s.n))
+	if err != nil {
+		return err
+	}
+	b.uploads.forget(next.known, next.result.files)
+	b.chain, b.next, b.priced = fresh, nil, 0
+	return nil
+}
+
+// extend puts the files that current has gained since the base began on top of it, and moves the
+// result to dir. After an error it may be called again.
+func (next *nextBase) extend(current chain, dir string) (chain, error) {
+	collected := func(file string) bool { return layout.IsBlob(file) && !slices.Contains(current.files, file) }
+	fresh := next.result.without(collected, dir)
+	for i, file := range current.files {
+		if layout.IsBlob(file) && slices.Contains(fresh.files, file) || !layout.IsBlob(file) && layout.CheckpointOf(file) <= next.after {
+			continue
+		}
+		if err := os.Link(filepath.Join(current.dir, file), filepath.Join(next.dir, file)); err != nil && !errors.Is(err, fs.ErrExist) {
+			return chain{}, err
+		}
+		fresh.add(file, current.blobs[i])
+	}
+	if err := errors.Join(os.RemoveAll(dir), os.Rename(next.dir, dir)); err != nil {
+		return chain{}, err
+	}
+	moved := chain{dir: dir, files: next.result.files}
+	moved.prune(collected)
+	statedir.ListDigests(dir, fresh.files, fresh.blobs)
+	return fresh, nil
+}
+
+// warnNoBase logs why there is no base with the state of checkpoint n.
+func (b *Backend) warnNoBase(n record.CheckpointID, err error) {
+	b.config.Log.Warn("a base could not be stored; checkpoints go on without, and it is tried again later", "checkpoint", n, "error", err)
+}
+
+// cancelNextBase stops the upload. A later base may reuse the files that were uploaded.
+func (b *Backend) cancelNextBase() error {
+	next := b.next
+	if next == nil {
+		return nil
+	}
+	next.cancel()
+	b.next = nil
+	return os.RemoveAll(next.dir)
+}

@@ -1,0 +1,75 @@
+package chain
+
+import (
+	"os"
+	"path/filepath"
+	"strings"
+
+	"github.com/weirstream/weir/record"
+	"github.com/weirstream/weir/statestore/internal/layout"
+)
+
+// chain is the files of one checkpoint, in the order in which they were added.
+type chain struct {
+	dir   string // the local copy
+	files []string
+	blobs []record.Blob // the same files in the checkpoint store
+}
+
+func (c *chain) add(file string, stored record.Blob) {
+	c.files, c.blobs = append(c.files, file), append(c.blobs, stored)
+}
+
+// without returns a chain in dir that lacks the obsolete files.
+func (c *chain) without(obsolete func(file string) bool, dir string) chain {
+	rest := chain{dir: dir}
+	for i, file := range c.files {
+		if !obsolete(file) {
+			rest.add(file, c.blobs[i])
+		}
+	}
+	return rest
+}
+
+// prune removes the obsolete files from the directory. A file that cannot be removed goes later,
+// with the directory.
+func (c *chain) prune(obsolete func(file string) bool) {
+	for _, file := range c.files {
+		if obsolete(file) {
+			_ = os.Remove(filepath.Join(c.dir, file))
+		}
+	}
+}
+
+// linkFrom links the files from another directory into that of the chain.
+func (c *chain) linkFrom(dir string) error {
+	for _, file := range c.files {
+		to := filepath.Join(c.dir, file)
+		if err := os.MkdirAll(filepath.Dir(to), 0o755); err != nil {
+			return err
+		}
+		if err := os.Link(filepath.Join(dir, file), to); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// ingestedAfter returns the number of ingested SSTables of checkpoints after n, and the size of those
+// that are not of separated tables.
+func (c *chain) ingestedAfter(n record.CheckpointID) (count int, size int64) {
+	for i, file := range c.files {
+		if layout.IsIngested(file) && layout.CheckpointOf(file) > n {
+			count++
+			if !strings.HasSuffix(file, layout.SeparatedInfix+layout.IngestedSuffix) {
+				size += c.blobs[i].Size
+			}
+		}
+	}
+	return count, size
+}
+
+// singleDeltas returns only the deltas of single checkpoints.
+func (c *chain) singleDeltas() chain {
+	return c.without(func(file string) bool { return !layout.IsDelta(file) || strings.HasSuffix(file, layout.MergedSuffix) }, c.dir)
+}

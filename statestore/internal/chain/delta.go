@@ -1,0 +1,93 @@
+package chain
+
+import (
+	"bufio"
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"os"
+	"path/filepath"
+
+	"github.com/weirstream/weir/record"
+	"github.com/weirstream/weir/statestore/internal/diskio"
+	"github.com/weirstream/weir/statestore/internal/layout"
+	"github.com/weirstream/weir/statestore/internal/lsm"
+	"github.com/weirstream/weir/statestore/internal/snapfile"
+	"github.com/weirstream/weir/statestore/internal/statedir"
+)
+
+// persistDelta adds the changes of a snapshot to the chain. A retry does not write the file again,
+// because the checkpoint store may have linked it.
+func (b *Backend) persistDelta(ctx context.Context, s *snapshot, up Uploader) error {
+	if !s.frozen.Changed() {
+		return nil
+	}
+	file := layout.DeltaFile(s.n)
+	path := filepath.Join(b.chain.dir, file)
+	if !s.written {
+		if err := b.writeDelta(path, s, s.frozen.WriteChanges); err != nil {
+			return errors.Join(fmt.Errorf("writing changes: %w", err), diskio.Remove(path))
+		}
+	}
+	stored, err := up.Upload(ctx, b.config.Prefix+file, path)
+	if err != nil {
+		return err
+	}
+	b.chain.add(file, stored)
+	statedir.ListDigests(b.chain.dir, []string{file}, []record.Blob{stored})
+	b.beginMerge(s.n, up)
+	return nil
+}
+
+// persistCompactedDelta stores all unflushed entries as one delta, which replaces the earlier ones.
+// The chain moves to a new directory, so that the old one can be removed.
+func (b *Backend) persistCompactedDelta(ctx context.Context, s *snapshot, up Uploader) error {
+	next := b.chain.without(layout.IsDelta, b.localCopy(s.n))
+	file := layout.MergedFile(s.n)
+	path := filepath.Join(next.dir, file)
+	if !s.written {
+		if err := b.prepareDir(next); err != nil {
+			return fmt.Errorf("beginning a folder of deltas: %w", err)
+		}
+		if err := b.writeDelta(path, s, s.frozen.WriteUnflushed); err != nil {
+			return errors.Join(fmt.Errorf("writing changes: %w", err), diskio.Remove(path))
+		}
+	}
+	stored, err := up.Upload(ctx, b.config.Prefix+file, path)
+	if err != nil {
+		return err
+	}
+	kept := len(next.files)
+	next.add(file, stored)
+	b.advance(next, kept)
+	b.complete.Store(true)
+	return nil
+}
+
+// writeDelta writes a snapshot file with the entries that fill adds. That is the last read of the
+// snapshot, so the owner may change its entries in place during the upload.
+func (b *Backend) writeDelta(path string, s *snapshot, fill func(*snapfile.Writer) error) error {
+	if err := errors.Join(b.dbs.CheckSpace(), os.MkdirAll(b.chain.dir, 0o755)); err != nil {
+		return err
+	}
+	if err := writeSnapshotFile(b.dbs, path, b.out, func(w io.Writer) error { return b.delta.WriteFile(w, b.config.Groups, fill) }); err != nil {
+		return err
+	}
+	s.written = true
+	s.frozen.MarkRead()
+	return nil
+}
+
+// writeSnapshotFile creates a file of the store and writes it through the buffer out.
+func writeSnapshotFile(dbs *lsm.Set, path string, out *bufio.Writer, write func(io.Writer) error) error {
+	f, err := dbs.Create(path)
+	if err != nil {
+		return err
+	}
+	out.Reset(f)
+	if err = write(out); err == nil {
+		err = out.Flush()
+	}
+	return errors.Join(err, f.Close())
+}

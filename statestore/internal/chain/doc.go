@@ -1,0 +1,44 @@
+// Package chain is the Pebble backend: it turns frozen memory into incremental checkpoints, and
+// restores a store from them.
+//
+// # Bases, ingested SSTables and deltas
+//
+// A checkpoint is a chain of files, of which each part may be missing:
+//
+//   - A base is the files of a Pebble checkpoint (base.go).
+//   - An ingested SSTable, a file named *.layer, flushes everything that memory has and Pebble does
+//     not: the newest version of each key, however often the key changed. It is written once. Pebble
+//     ingests it and the checkpoint store keeps it (ingest.go).
+//   - A delta is a snapshot file with the changes of one generation, unsorted (delta.go).
+//
+// Checkpoints share files. Each handle names all files that it needs, so a file stays in the
+// checkpoint store as long as a manifest names it.
+//
+// Only SSTables and bases pay for sorting, filters and compaction. A counter that changes in every
+// interval costs a few bytes of delta each time. While the state fits well into memory nothing is
+// flushed at all. Delta compaction then replaces all deltas with one that is written from memory,
+// at a tenth of the cost of an SSTable. While the deltas are smaller than that file would be, they
+// are only concatenated, in the background (merge.go).
+//
+// Pebble's compactions rewrite a key many times, and a base uploads their output. So a new base is
+// made only when the ingested SSTables are many, or hold three times what the base would upload.
+// With changes all over a large state, bases then add a third to the uploads. No checkpoint waits for
+// a base: it is uploaded in the background and replaces the old one when it is complete.
+//
+// Freeze decides which kind of file a snapshot becomes (plan.go).
+//
+// # Restore and rescale
+//
+// A store adopts the databases of all earlier stores that had its key groups, without copying them
+// (restore.go). If it inherits one whole chain, that chain continues. Otherwise the deltas belong to
+// other chains: their entries are loaded into memory, and the first snapshot is a delta compaction or
+// a base.
+//
+// Pebble reuses file names after a restore, with other content. Config.Prefix therefore contains the
+// name of the run.
+//
+// # Goroutines
+//
+// The store's owner goroutine calls Restore, Freeze and Close. One background goroutine persists the
+// snapshots in order. It may start one goroutine to upload the next base and one to merge deltas.
+package chain

@@ -1,0 +1,83 @@
+package chain
+
+import (
+	"context"
+	"fmt"
+	"maps"
+	"path/filepath"
+	"slices"
+
+	"github.com/weirstream/weir/statestore/internal/layout"
+)
+
+// persistIngested stores all unflushed entries as SSTables, which replace the deltas, and makes the
+// databases ingest them. A restore ingests them again, without reading them.
+func (b *Backend) persistIngested(ctx context.Context, s *snapshot, up Uploader) error {
+	if !s.written {
+		if err := b.writeSSTables(ctx, s); err != nil {
+			return fmt.Errorf("writing changes: %w", err)
+		}
+		s.written = true
+	}
+	if !s.flushed {
+		if err := b.flusher.Ingest(ctx, s.batch); err != nil {
+			return err
+		}
+		s.flushed = true
+	}
+	next, err := b.uploadBatch(ctx, s, up)
+	if err != nil {
+		return err
+	}
+	b.advance(next, len(s.below.files))
+	b.complete.Store(true)
+	if err := b.considerNextBase(ctx, s, up); err != nil {
+		// The checkpoint is stored. A retry would add its SSTables to the chain a second time.
+		b.warnNoBase(s.n, err)
+	}
+	return nil
+}
+
+// writeSSTables writes the files into a directory with the rest of the chain. That rest has neither
+// deltas nor the blob files that earlier checkpoints have collected.
+func (b *Backend) writeSSTables(ctx context.Context, s *snapshot) (err error) {
+	s.below = b.chain
+	blobs := b.dbs.BlobFiles()
+	obsolete := func(file string) bool { return layout.IsDelta(file) || layout.IsBlob(file) && !blobs[file] }
+	if slices.ContainsFunc(s.below.files, obsolete) {
+		s.below = s.below.without(obsolete, b.localCopy(s.n))
+	}
+	if err := b.prepareDir(s.below); err != nil {
+		return err
+	}
+	s.batch, err = b.flusher.Write(ctx, s.frozen, s.n, s.below.dir)
+	return err
+}
+
+// uploadBatch uploads the SSTables of a snapshot and the new blob files, and returns the new chain.
+func (b *Backend) uploadBatch(ctx context.Context, s *snapshot, up Uploader) (chain, error) {
+	next := s.below
+	next.files, next.blobs = slices.Clip(next.files), slices.Clip(next.blobs)
+	for _, t := range s.batch.SSTables() {
+		stored, err := up.Upload(ctx, b.config.Prefix+t.File, filepath.Join(next.dir, t.File))
+		if err != nil {
+			return chain{}, err
+		}
+		if t.PebbleFile != "" {
+			b.uploads.learn(t.PebbleFile, stored)
+		}
+		next.add(t.File, stored)
+	}
+	blobs := b.dbs.BlobFiles()
+	for _, file := range next.files {
+		delete(blobs, file)
+	}
+	for _, file := range slices.Sorted(maps.Keys(blobs)) {
+		stored, err := b.uploads.upload(ctx, up, s.n, next.dir, file)
+		if err != nil {
+			return chain{}, err
+		}
+		next.add(file, stored)
+	}
+	return next, nil
+}

@@ -1,0 +1,136 @@
+package chain
+
+import (
+	"bufio"
+	"context"
+	"errors"
+	"io"
+	"os"
+	"path/filepath"
+	"slices"
+
+	"github.com/weirstream/weir/internal/durable"
+	"github.com/weirstream/weir/record"
+	"github.com/weirstream/weir/statestore/internal/diskio"
+	"github.com/weirstream/weir/statestore/internal/layout"
+	"github.com/weirstream/weir/statestore/internal/lsm"
+	"github.com/weirstream/weir/statestore/internal/snapfile"
+)
+
+// merge is a file that is being written to replace several deltas. A delta compaction writes all
+// unflushed entries, and its checkpoint waits for that. While the deltas are smaller, they are merged
+// instead: their blocks are copied into one file, in order and in the background.
+type merge struct {
+	path   string
+	deltas []string
+	job
+}
+
+// beginMerge starts a merge after checkpoint n if there are many single deltas. It waits for one more
+// than maxDeltas, because at that number the next snapshot may be a delta compaction. After a failed
+// merge, the next attempt comes maxDeltas checkpoints later.
+func (b *Backend) beginMerge(n record.CheckpointID, up Uploader) {
+	deltas := b.chain.singleDeltas()
+	if count := len(deltas.files); b.merge != nil || count <= maxDeltas || count%maxDeltas != 1 {
+		return
+	}
+	file := layout.MergedFile(n)
+	m := &merge{path: filepath.Join(b.chain.dir, file), deltas: deltas.files}
+	b.merge = m
+	m.start(func(ctx context.Context) (chain, error) {
+		if err := concatenate(b.dbs, m.path, deltas, b.config.Groups); err != nil {
+			return chain{}, err
+		}
+		stored, err := up.Upload(ctx, b.config.Prefix+file, m.path)
+		return chain{dir: deltas.dir, files: []string{file}, blobs: []record.Blob{stored}}, err
+	})
+}
+
+// concatenate writes the entries of deltas into one snapshot file at path.
+func concatenate(dbs *lsm.Set, path string, deltas chain, groups int) error {
+	if err := dbs.CheckSpace(); err != nil {
+		return err
+	}
+	fill := func(w *snapfile.Writer) error {
+		for _, file := range deltas.files {
+			if err := copyDelta(w, filepath.Join(deltas.dir, file), groups); err != nil {
+				return err
+			}
+		}
+		return nil
+	}
+	return writeSnapshotFile(dbs, path, bufio.NewWriterSize(nil, 64<<10), func(w io.Writer) error {
+		return new(snapfile.Writer).WriteFile(w, groups, fill)
+	})
+}
+
+func copyDelta(to *snapfile.Writer, path string, groups int) error {
+	f, err := os.Open(path)
+	if err != nil {
+		return err
+	}
+	return errors.Join(to.CopyBlocks(f, groups), f.Close())
+}
+
+// installMerge replaces the deltas with the merged file once that is uploaded. A snapshot that replaces
+// the deltas itself cancels the merge. A retried snapshot that has already written into the directory
+// of the chain leaves the merge alone.
+func (b *Backend) installMerge(ctx context.Context, s *snapshot) error {
+	m := b.merge
+	if m == nil || s.written {
+		return nil
+	}
+	if s.kind != delta || b.chain.dir != filepath.Dir(m.path) {
+		return b.cancelMerge()
+	}
+	ended, err := m.ended(ctx, len(b.chain.singleDeltas().files) >= len(m.deltas)+4*maxDeltas)
+	if err != nil {
+		return errors.Join(err, b.cancelMerge()) // one hung upload must not hold up every checkpoint
+	}
+	if !ended {
+		return nil
+	}
+	if errors.Is(m.err, durable.ErrSync) {
+		return m.err
+	}
+	if m.err != nil {
+		b.config.Log.Warn("deltas could not be merged; it is tried again later", "error", m.err)
+		if errors.Is(m.err, layout.ErrCorrupt) || errors.Is(m.err, os.ErrNotExist) {
+			b.complete.Store(false) // the next snapshot is a delta compaction, which reads no deltas
+		}
+		return b.cancelMerge()
+	}
+	return b.replaceDeltas(m, b.localCopy(s.n))
+}
+
+// replaceDeltas continues the chain with the merged file, in dir. The old directory stays until a
+// checkpoint without the deltas is committed.
+func (b *Backend) replaceDeltas(m *merge, dir string) error {
+	next := b.chain.without(func(file string) bool { return slices.Contains(m.deltas, file) }, dir)
+	if err := b.prepareDir(next); err != nil {
+		return err
+	}
+	file := m.result.files[0]
+	if err := os.Link(m.path, filepath.Join(dir, file)); err != nil {
+		return err
+	}
+	at := slices.Index(b.chain.files, m.deltas[0])
+	next.files, next.blobs = slices.Insert(next.files, at, file), slices.Insert(next.blobs, at, m.result.blobs[0])
+	b.advance(next, 0)
+	b.merge = nil
+	return nil
+}
+
+// cancelMerge leaves the deltas as they are.
+func (b *Backend) cancelMerge() error {
+	m := b.merge
+	if m == nil {
+		return nil
+	}
+	m.cancel()
+	b.merge = nil
+	if m.err == nil {
+		b.uploads.discard(m.result.blobs)
+	}
+	return diskio.Remove(m.path)
+}

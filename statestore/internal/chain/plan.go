@@ -1,0 +1,96 @@
+package chain
+
+import (
+	"github.com/weirstream/weir/internal/planted"
+	"github.com/weirstream/weir/statestore/internal/memtable"
+)
+
+// kind is what a snapshot is stored as.
+type kind uint8
+
+const (
+	// delta holds the changes of the snapshot's generation.
+	delta kind = iota
+	// compactedDelta holds all that the databases do not have, and replaces the earlier deltas.
+	compactedDelta
+	// ingested holds the same entries as SSTables, which the databases ingest.
+	ingested
+	// base flushes the same entries, and then stores the databases.
+	base
+)
+
+// scope returns the entries that a snapshot of this kind needs.
+func (k kind) scope() memtable.Scope {
+	switch k {
+	case delta:
+		return memtable.Changes
+	case compactedDelta:
+		return memtable.Unflushed
+	default:
+		return memtable.Flush
+	}
+}
+
+// maxDeltas is about how many deltas of single checkpoints become one file, and how many such files
+// there may be. Each file is named in every manifest and read in a restore.
+const maxDeltas = 64
+
+// When memory is short, the changes of one checkpoint become SSTables if they are at least
+// Config.DeltaBytes divided by ingestShare. Smaller changes are stored twice, as a delta and later in
+// an SSTable, to avoid tiny SSTables. If SSTables can stay pending they pay sooner (pendingShare).
+const ingestShare, pendingShare = 8, 16
+
+// planner decides the kind of each snapshot. It belongs to the owner goroutine.
+type planner struct {
+	// cacheBytes and deltaBytes are those of the Config.
+	cacheBytes, deltaBytes int64
+	growth
+}
+
+// growth is what has been frozen as deltas.
+type growth struct {
+	// sinceFlush is the bytes since the last flush.
+	sinceFlush int64
+	// bytes and deltas are the size and number of deltas since the last flush or delta compaction.
+	bytes  int64
+	deltas int
+}
+
+// usage is the state of a store at a barrier.
+type usage struct {
+	// bytes is the memory of the tables, limit what they may take, dirty the size of the changes.
+	bytes, limit, dirty int64
+	// hasBase and complete are those of the Backend.
+	hasBase, complete bool
+}
+
+// next returns the kind of the next snapshot. A flush lets memory evict entries and spares a restore
+// the deltas, but costs ten times as much per entry as a delta. So while memory has room, and the
+// unflushed entries are fewer than a restore may have to read, the deltas are compacted instead, once
+// they are as large as the compacted file would be.
+func (p *planner) next(u usage) kind {
+	limit := p.deltaBytes
+	sinceFlush, sinceCompaction := p.sinceFlush+u.dirty, p.bytes+u.dirty
+	unflushed := min(sinceFlush, u.bytes) // an upper bound
+	worth := limit / ingestShare
+	if u.limit < p.cacheBytes { // a blob index exists
+		worth = limit / pendingShare
+	}
+	pressed := u.bytes > u.limit/2 && (sinceFlush >= limit/2 || u.dirty >= worth)
+	due := sinceCompaction >= limit || p.deltas >= maxDeltas && sinceCompaction >= unflushed || p.deltas >= maxDeltas*maxDeltas ||
+		planted.Is(planted.StaleBase) && p.deltas > 5
+	switch {
+	case !u.hasBase:
+		p.growth = growth{}
+		return base
+	case pressed, due && unflushed >= limit:
+		p.growth = growth{}
+		return ingested
+	case due, !u.complete:
+		p.growth = growth{sinceFlush: sinceFlush, deltas: 1}
+		return compactedDelta
+	case u.dirty > 0:
+		p.growth = growth{sinceFlush: sinceFlush, bytes: sinceCompaction, deltas: p.deltas + 1}
+	}
+	return delta
+}

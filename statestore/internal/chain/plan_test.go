@@ -1,0 +1,39 @@
+package chain
+
+import "testing"
+
+func TestPlan(t *testing.T) {
+	const cache, deltas = 3200, 1600
+	roomy := func(dirty int64) usage {
+		return usage{bytes: 1000, limit: cache, dirty: dirty, hasBase: true, complete: true}
+	}
+	tight := func(dirty, limit int64) usage {
+		return usage{bytes: 3000, limit: limit, dirty: dirty, hasBase: true, complete: true}
+	}
+	for _, c := range []struct {
+		name   string
+		before growth
+		usage  usage
+		want   kind
+		after  growth
+	}{
+		{"no changes", growth{10, 10, 1}, roomy(0), delta, growth{10, 10, 1}},
+		{"small changes", growth{20, 10, 1}, roomy(5), delta, growth{25, 15, 2}},
+		{"no base yet", growth{10, 10, 1}, usage{limit: cache, complete: true}, base, growth{}},
+		{"deltas of another chain", growth{10, 10, 1}, usage{limit: cache, hasBase: true}, compactedDelta, growth{10, 0, 1}},
+		{"deltas reach their limit over a small state", growth{1500, 1500, 3}, roomy(100), compactedDelta, growth{1600, 0, 1}},
+		{"many deltas, as large as the state", growth{1000, 1000, maxDeltas}, roomy(0), compactedDelta, growth{1000, 0, 1}},
+		{"many deltas, smaller than the state", growth{1000, 64, maxDeltas}, roomy(1), delta, growth{1001, 65, maxDeltas + 1}},
+		{"too many deltas", growth{1000, 64, maxDeltas * maxDeltas}, roomy(1), compactedDelta, growth{1001, 0, 1}},
+		{"a restore would read too much", growth{1500, 1500, 3}, usage{1600, cache, 100, true, true}, ingested, growth{}},
+		{"memory is short, small changes", growth{}, tight(199, cache), delta, growth{199, 199, 1}},
+		{"memory is short, large changes", growth{}, tight(200, cache), ingested, growth{}},
+		{"memory is short, SSTables can stay pending", growth{}, tight(100, cache-1), ingested, growth{}},
+		{"memory is short, much is unflushed", growth{799, 799, 9}, tight(1, cache), ingested, growth{}},
+	} {
+		p := planner{cache, deltas, c.before}
+		if got := p.next(c.usage); got != c.want || p.growth != c.after {
+			t.Errorf("%s: kind %d and %+v, want %d and %+v", c.name, got, p.growth, c.want, c.after)
+		}
+	}
+}

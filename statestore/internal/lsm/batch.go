@@ -1,0 +1,224 @@
+package lsm
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"os"
+	"path"
+	"path/filepath"
+
+	"github.com/cockroachdb/pebble/v2/sstable"
+
+	"github.com/weirstream/weir/record"
+	"github.com/weirstream/weir/statestore/internal/blob"
+	"github.com/weirstream/weir/statestore/internal/diskio"
+	"github.com/weirstream/weir/statestore/internal/layout"
+	"github.com/weirstream/weir/statestore/internal/memtable"
+)
+
+// sstableKind says what an SSTable of a Batch holds. The SSTables of one checkpoint are ingested in
+// this order, which is also the order of their names (ingestRestored).
+type sstableKind int
+
+const (
+	deletions sstableKind = iota // deletions of expired entries
+	separated                    // changes to separated tables
+	mixed                        // changes to the other tables
+	sstableKinds
+)
+
+// SSTable names a file that Weir wrote for Pebble to ingest. Both names are paths as in a handle.
+type SSTable struct {
+	// File is the name under which it was written.
+	File string
+	// PebbleFile is the name that Pebble gave to it. It is empty while the SSTable is pending.
+	PebbleFile string
+}
+
+// Batch is the SSTables that Write has written for one checkpoint. They are written once, and serve
+// both Pebble and the checkpoint store.
+type Batch struct {
+	frozen     *memtable.Frozen
+	checkpoint record.CheckpointID
+	dir        string
+	files      []batchFile
+}
+
+// batchFile is one SSTable of a Batch.
+type batchFile struct {
+	SSTable
+	database int
+	kind     sstableKind
+	// done is true once it is ingested or pending. A retry must not ingest it again, which would
+	// undo later changes.
+	done bool
+	// moves are its index updates, into the blob file values. values is nil if all are deletions.
+	moves  []blob.Move
+	values *blob.File
+}
+
+// SSTables returns the files in the order of ingestion.
+func (b *Batch) SSTables() []SSTable {
+	list := make([]SSTable, len(b.files))
+	for i, file := range b.files {
+		list[i] = file.SSTable
+	}
+	return list
+}
+
+func (b *Batch) name(database int, kind sstableKind) string {
+	infix := [...]string{deletions: "-deleted", separated: layout.SeparatedInfix, mixed: ""}[kind]
+	return path.Join(layout.DatabaseDir(database), fmt.Sprintf("%08d%s%s", b.checkpoint, infix, layout.IngestedSuffix))
+}
+
+func (b *Batch) path(database int, kind sstableKind) string {
+	return filepath.Join(b.dir, b.name(database, kind))
+}
+
+func (b *Batch) add(database int, kind sstableKind, moves []blob.Move, values *blob.File) {
+	b.files = append(b.files, batchFile{
+		SSTable: SSTable{File: b.name(database, kind)}, database: database, kind: kind, moves: moves, values: values,
+	})
+}
+
+// Write writes the entries of frozen into dir, as the SSTables of checkpoint n, and links all blob
+// files there. It also does a round of TTL cleanup and of blob garbage collection. After an error it
+// removes its blob files, since the disk may be full and a retry writes them again.
+func (f *Flusher) Write(ctx context.Context, frozen *memtable.Frozen, n record.CheckpointID, dir string) (*Batch, error) {
+	urgent := &f.set.config.Shared.turns.urgent
+	urgent.Add(1)
+	defer urgent.Add(-1)
+	var last []uint64
+	for _, d := range f.set.dbs {
+		last = append(last, d.blobs.Last())
+	}
+	b := &Batch{frozen: frozen, checkpoint: n, dir: dir}
+	err := f.write(ctx, b)
+	if err == nil {
+		return b, nil
+	}
+	for i, d := range f.set.dbs {
+		err = errors.Join(err, d.blobs.Rollback(last[i], filepath.Join(dir, layout.DatabaseDir(i))))
+	}
+	return nil, err
+}
+
+func (f *Flusher) write(ctx context.Context, b *Batch) error {
+	for i, d := range f.set.dbs {
+		if err := os.MkdirAll(filepath.Join(b.dir, layout.DatabaseDir(i)), 0o755); err != nil {
+			return err
+		}
+		if err := f.trim(ctx, d); err != nil {
+			return err
+		}
+		if err := f.classifyTables(ctx, d); err != nil {
+			return err
+		}
+		d.compactions.patient.Store(f.compactionsCanWait(d))
+	}
+	written, err := f.writeExpired(ctx, b.frozen, func(database int) string { return b.path(database, deletions) })
+	if err != nil {
+		return err
+	}
+	for database, moves := range written {
+		b.add(database, deletions, moves, nil)
+	}
+	for i, d := range f.set.dbs {
+		if b.frozen.Covers(f.set.servedBy(d)) || len(f.set.dbs) == 1 {
+			if err := f.writeChanges(b, i); err != nil {
+				return err
+			}
+		}
+	}
+	return nil
+}
+
+// writeChanges writes the SSTables with the changes to one database.
+func (f *Flusher) writeChanges(b *Batch, database int) error {
+	d := f.set.dbs[database]
+	live, err := d.pickForGC(blob.FilesPerSSTable * f.set.config.SSTableLimit)
+	if err != nil {
+		return err
+	}
+	w := f.newEntryWriter(d, b.frozen, func(kind sstableKind) (*sstable.Writer, error) {
+		return f.beginSSTable(b.path(database, kind), d, b.frozen.TableNames(), 0)
+	})
+	w.live, w.separated = live, d.separated
+	if err := w.writeAll(f.set.servedBy(d)); err != nil {
+		return errors.Join(err, diskio.Remove(b.path(database, separated)), diskio.Remove(b.path(database, mixed)))
+	}
+	if w.tables[separated] != nil {
+		b.add(database, separated, w.moves, w.values.File())
+	}
+	if w.tables[mixed] != nil {
+		b.add(database, mixed, nil, nil)
+	}
+	d.tallies = w.tallies
+	return d.blobs.LinkTo(filepath.Join(b.dir, layout.DatabaseDir(database)))
+}
+
+// pickForGC selects the blob files whose live values the next SSTable will rewrite.
+func (d *DB) pickForGC(maxFiles int) (blob.LiveValues, error) {
+	if d.settling() { // each value would cost a slow lookup, and the checkpoint a minute
+		d.blobs.SkipGC()
+		return blob.LiveValues{}, nil
+	}
+	return d.blobs.PickForGC(d.db, maxFiles)
+}
+
+// Ingest makes the entries of a batch visible to lookups, and lets memory evict them. The files of
+// the batch stay in place. A retry continues where the last call failed.
+func (f *Flusher) Ingest(ctx context.Context, b *Batch) error {
+	for i := range b.files {
+		file := &b.files[i]
+		if file.done {
+			continue
+		}
+		pending, err := f.postpone(ctx, b, file)
+		if err == nil && !pending {
+			err = f.ingestNow(ctx, b, file)
+		}
+		if err != nil {
+			return err
+		}
+		file.done = true
+	}
+	for _, d := range f.set.dbs {
+		if err := d.blobs.DropCollected(); err != nil {
+			return err
+		}
+	}
+	b.frozen.MarkFlushed()
+	return nil
+}
+
+func (f *Flusher) ingestNow(ctx context.Context, b *Batch, file *batchFile) (err error) {
+	d, link := f.set.dbs[file.database], f.ingestPath()
+	if file.kind == separated {
+		if err := f.dropIndex(ctx, d); err != nil {
+			return err
+		}
+	}
+	if err := os.Link(filepath.Join(b.dir, file.File), link); err != nil {
+		return err
+	}
+	if file.kind == deletions {
+		err = f.ingest(ctx, d, link)
+	} else {
+		err = f.ingestChanges(ctx, d, link, len(b.frozen.TableNames()))
+	}
+	if err != nil {
+		return err
+	}
+	file.SSTable = d.lastIngested(file.File)
+	if file.kind == deletions {
+		d.blobs.UpdateIndex(file.moves, nil)
+	}
+	return nil
+}
+
+// lastIngested returns both names of file, which the database has just ingested.
+func (d *DB) lastIngested(file string) SSTable {
+	return SSTable{File: file, PebbleFile: path.Join(path.Dir(file), d.ingested)}
+}

@@ -1,0 +1,321 @@
+package lsm
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"log/slog"
+	"math"
+	"os"
+	"path/filepath"
+	"slices"
+	"sync/atomic"
+
+	"github.com/cockroachdb/pebble/v2"
+	"github.com/cockroachdb/pebble/v2/bloom"
+	"github.com/cockroachdb/pebble/v2/sstable"
+	"github.com/cockroachdb/pebble/v2/vfs"
+
+	"github.com/weirstream/weir/record"
+	"github.com/weirstream/weir/statestore/internal/blob"
+	"github.com/weirstream/weir/statestore/internal/diskio"
+	"github.com/weirstream/weir/statestore/internal/layout"
+	"github.com/weirstream/weir/statestore/internal/statedir"
+	"github.com/weirstream/weir/statestore/multiget"
+)
+
+// ingesting is what is used of *pebble.DB. Nothing here writes to its memtable, which neither checkpoints nor look-ups of many keys would see.
+type ingesting interface {
+	pebble.Reader
+	multiget.Database
+	Ingest(ctx context.Context, paths []string) error
+	Excise(ctx context.Context, span pebble.KeyRange) error
+	Checkpoint(dir string, options ...pebble.CheckpointOption) error
+}
+
+// DB is a Pebble database without a WAL, together with its blob files.
+type DB struct {
+	db    ingesting
+	many  *multiget.Reader
+	write sstable.WriterOptions // for SSTables to ingest
+	key   []byte                // scratch of Get
+	value []byte
+	blobs *blob.Files
+	// separated are the tables that keep all their values in blob files, decided by the tallies of
+	// the last flush. pending are the SSTables of those tables that Pebble has not ingested yet.
+	separated map[uint32]bool
+	tallies   map[uint32]*tally
+	pending   []pendingSSTable
+	rebuilds  rebuilds
+	// ingested is Pebble's name for the SSTable that it ingested last. restored maps the names of
+	// the SSTables that were ingested at the opening to Pebble's names.
+	ingested string
+	restored map[string]string
+	// groups are the key groups that the database serves. Until it is trimmed it may also hold
+	// entries of other key groups, which are never read.
+	groups      layout.GroupSet
+	trimmed     bool
+	compactions *compactions
+	// closing aborts compactions and index rebuilds.
+	closing *atomic.Bool
+	tables  int // the number of table names that it has
+	// begun is true once it has ingested a format record since it was opened. A restored database
+	// needs one too: Pebble writes no MANIFEST before the first change, so the next checkpoint
+	// would have an empty one.
+	begun bool
+}
+
+// compactAfter is the number of ingested SSTables at which Pebble begins to compact them. Checking
+// one filter per SSTable is cheap compared with rewriting the level below.
+const compactAfter = 32
+
+// open opens the database in dir, new or from a checkpoint, and ingests the SSTables that Weir left
+// there.
+func open(dir string, o Config, readOnly bool) (*DB, error) {
+	shared := o.Shared
+	if shared == nil {
+		shared = NewShared(o.CacheBytes/8, 1)
+		defer shared.Close()
+	}
+	d := &DB{
+		restored: map[string]string{}, separated: map[uint32]bool{}, rebuilds: rebuilds{begun: map[uint32]bool{}},
+		compactions: newCompactions(o.opening, o.paused, shared.turns), closing: new(atomic.Bool),
+	}
+	messages := logger{o.Log, o.Fail}
+	options := d.settings(shared, messages)
+	var failed atomic.Pointer[error]
+	options.FS = &diskio.GuardedFS{
+		FS: o.FS, Opening: o.opening, Closing: d.closing,
+		Fail: func(err error) { failed.CompareAndSwap(nil, &err); o.Fail(err) },
+	}
+	options.EventListener = d.listener(messages, o.Dir)
+	left, err := sstablesIn(o.FS, dir)
+	if err != nil {
+		return nil, err
+	}
+	damaged := func(path string, details error) { messages.damaged(o.Dir, path, details) }
+	d.blobs, err = blob.Open(o.FS, dir, o.Groups, shared.files, damaged)
+	if err != nil {
+		return nil, err
+	}
+	d.many = multiget.New(options, tableFiles{o.FS, dir, shared.files, damaged})
+	options.ReadOnly, options.DisableAutomaticCompactions = readOnly && len(left) == 0, readOnly
+	err = recovering(func() error {
+		if err := failed.Load(); err != nil {
+			return *err
+		}
+		return nil
+	}, func() error {
+		db, err := pebble.Open(dir, options)
+		if err != nil {
+			return err
+		}
+		d.db, d.write = db, options.MakeWriterOptions(0, sstableFormat)
+		return d.ingestRestored(left)
+	})
+	if err != nil {
+		if d.db != nil {
+			_ = d.Close()
+		} else {
+			d.compactions.abandon()
+			_ = d.many.Close()
+		}
+		return nil, fmt.Errorf("opening the state database: %w", err)
+	}
+	return d, nil
+}
+
+// settings are those of Pebble that are the same for each database.
+func (d *DB) settings(shared *Shared, messages logger) *pebble.Options {
+	options := &pebble.Options{
+		Cache:              shared.blocks,
+		FileCache:          shared.tables,
+		DisableWAL:         true,
+		FormatMajorVersion: pebbleMajorVersion,
+		// Each ingested SSTable is spread over all keys, and so is a compaction of it: the price is that of the level below, for many or few.
+		L0CompactionThreshold: compactAfter,
+		L0StopWritesThreshold: math.MaxInt32, // nothing is written, and ingestion has its own pace
+		Logger:                messages,
+		MemTableSize:          256 << 10, // nothing is written there
+	}
+	// Values stay in the tables (no ValueSeparationPolicy): with Pebble 2.1.7 a disk that fails or is full while it finishes one of its blob files ends the
+	// process.
+	options.Experimental.CompactionScheduler = d.compactions
+	for i := range options.Levels {
+		options.Levels[i].FilterPolicy = bloom.FilterPolicy(10)
+	}
+	options.EnsureDefaults()
+	return options
+}
+
+// listener hears of what Pebble does.
+func (d *DB) listener(messages logger, dir string) *pebble.EventListener {
+	return &pebble.EventListener{
+		TableIngested: d.noteIngested,
+		DataCorruption: func(info pebble.DataCorruptionInfo) {
+			messages.damaged(dir, info.Path, info.Details)
+		},
+		BackgroundError: func(err error) {
+			if !d.closing.Load() {
+				messages.Errorf("background error: %s", err)
+			}
+		},
+	}
+}
+
+// recovering makes a call into Pebble. Pebble panics if it cannot sync a directory
+// (vfs/atomicfs.Marker). The file system has reported the error by then, so failed returns it. That
+// error becomes the result, and the process can shut down gracefully.
+func recovering(failed, call func() error) (err error) {
+	defer func() {
+		if cause := failed(); cause != nil {
+			_ = recover()
+			err = cause
+		}
+	}()
+	return call()
+}
+
+// Get looks up one key. The value is valid until the next call. Only one goroutine may call Get.
+func (d *DB) Get(table uint32, group record.KeyGroup, key []byte) ([]byte, bool, error) {
+	d.key = append(layout.AppendPrefix(d.key[:0], table, group), key...)
+	d.blobs.Readers.RLock()
+	defer d.blobs.Readers.RUnlock()
+	var held io.Closer // the entry, until the value is copied
+	grown, value, found, err := d.blobs.Get(d.value[:0], d.key, func() (entry []byte, err error) {
+		if entry, held, err = d.db.Get(d.key); errors.Is(err, pebble.ErrNotFound) {
+			return nil, nil
+		} else if err != nil {
+			return nil, fmt.Errorf("reading the state database: %w", err)
+		}
+		return entry, nil
+	})
+	d.value = grown
+	if held != nil {
+		err = errors.Join(err, held.Close())
+	}
+	return value, found, err
+}
+
+// scan calls f for each key from lower on, below upper.
+func (d *DB) scan(lower, upper []byte, f func(key, value []byte) error) (err error) {
+	it, err := d.db.NewIter(&pebble.IterOptions{LowerBound: lower, UpperBound: upper})
+	if err != nil {
+		return err
+	}
+	defer func() { err = errors.Join(err, it.Close()) }()
+	for ok := it.First(); ok; ok = it.Next() {
+		value, err := it.ValueAndErr()
+		if err != nil {
+			return err
+		}
+		if err := f(it.Key(), value); err != nil {
+			return err
+		}
+	}
+	return it.Error()
+}
+
+// Scan calls f for the entries of one key group of a table in order, starting at the key from. It
+// omits keys that are only in pending SSTables.
+func (d *DB) Scan(table uint32, group record.KeyGroup, from []byte, f func(key, value []byte) error) error {
+	d.blobs.Readers.RLock()
+	defer d.blobs.Readers.RUnlock()
+	var buffer, value []byte
+	return d.scan(append(layout.AppendPrefix(nil, table, group), from...), layout.UpperBound(table, group), func(key, entry []byte) (err error) {
+		var found bool
+		buffer, value, found, err = d.blobs.Get(buffer[:0], key, func() ([]byte, error) { return entry, nil })
+		if !found {
+			return err
+		}
+		return f(key[layout.PrefixSize:], value)
+	})
+}
+
+// Close aborts background work and closes the database.
+func (d *DB) Close() error {
+	d.closing.Store(true)
+	d.rebuilds.all.Wait()
+	return errors.Join(d.db.Close(), d.many.Close(), d.blobs.Close())
+}
+
+// logger passes on what Pebble has to say. Its own default for a fatal error is to end the process; here the store is
+// marked as failed, and whoever asks for Err decides.
+type logger struct {
+	log  *slog.Logger
+	fail func(error)
+}
+
+func (l logger) Infof(format string, args ...any) {
+	l.log.Debug("pebble: " + fmt.Sprintf(format, args...))
+}
+
+func (l logger) Errorf(format string, args ...any) {
+	l.log.Warn("pebble: " + fmt.Sprintf(format, args...))
+}
+
+// damaged says that a file of the store in dir is not as it was written. No file there is trusted any more then.
+func (l logger) damaged(dir, path string, details error) {
+	statedir.MarkSuspect(dir, details)
+	l.Fatalf("%s is damaged: %v", path, details)
+}
+
+func (l logger) Fatalf(format string, args ...any) {
+	err := fmt.Errorf("%w: "+format, append([]any{ErrBroken}, args...)...)
+	l.log.Error("the state database is unusable", "cause", err)
+	l.fail(err)
+}
+
+// noteIngested records Pebble's name for an SSTable that it has ingested.
+func (d *DB) noteIngested(info pebble.TableIngestInfo) {
+	for _, table := range info.Tables {
+		d.ingested = fmt.Sprintf("%06d.sst", table.FileNum)
+	}
+}
+
+// sstablesIn lists Weir's own SSTables in dir, which need not exist.
+func sstablesIn(fsys vfs.FS, dir string) (files []string, err error) {
+	names, err := fsys.List(dir)
+	if err != nil && !errors.Is(err, os.ErrNotExist) {
+		return nil, err
+	}
+	for _, name := range names {
+		if layout.IsIngested(name) {
+			files = append(files, filepath.Join(dir, name))
+		}
+	}
+	return files, nil
+}
+
+// ingestRestored ingests the SSTables of a restored checkpoint, oldest first. Checkpoint numbers
+// only grow along a chain.
+func (d *DB) ingestRestored(files []string) error {
+	slices.SortFunc(files, func(a, b string) int {
+		return cmp.Or(cmp.Compare(layout.CheckpointOf(a), layout.CheckpointOf(b)), cmp.Compare(a, b))
+	})
+	for _, file := range files {
+		if err := d.db.Ingest(context.Background(), []string{file}); err != nil {
+			return fmt.Errorf("ingesting %s: %w", filepath.Base(file), err)
+		}
+		d.restored[filepath.Base(file)] = d.ingested
+	}
+	return nil
+}
+
+// PebbleName returns the name under which the database has a file that it was restored from.
+func (d *DB) PebbleName(file string) string {
+	if table, ok := d.restored[file]; ok {
+		return table
+	}
+	return file
+}
+
+// OpenReadOnly opens the database in dir for reading during a restore. It may write to dir to
+// ingest SSTables, but syncs nothing.
+func OpenReadOnly(dir string, o Config) (*DB, error) {
+	o.opening = new(atomic.Bool)
+	o.opening.Store(true)
+	return open(dir, o, true)
+}

@@ -1,0 +1,139 @@
+package lsm
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"path/filepath"
+
+	"github.com/cockroachdb/pebble/v2/objstorage/objstorageprovider"
+	"github.com/cockroachdb/pebble/v2/sstable"
+
+	"github.com/weirstream/weir/statestore/internal/diskio"
+	"github.com/weirstream/weir/statestore/internal/memtable"
+)
+
+// Flusher writes frozen memory into the databases of a Set. One goroutine at a time uses it. Every
+// method may be called again after an error.
+//
+// Flush is for a base, where only Pebble's own files are uploaded. Write and Ingest are for a
+// checkpoint that uploads the ingested SSTables themselves.
+type Flusher struct {
+	set *Set
+	// ingested is called when Pebble has ingested a pending SSTable.
+	ingested func(SSTable)
+	tries    int // numbers the temporary files
+	expiry   expiryCursor
+}
+
+// NewFlusher returns a Flusher for set. It calls ingested when Pebble ingests an SSTable that Ingest
+// had left pending.
+func NewFlusher(set *Set, ingested func(SSTable)) *Flusher {
+	return &Flusher{set: set, ingested: ingested}
+}
+
+// Flush makes each database ingest its pending SSTables, and the entries of frozen as one more. That
+// is cheaper than Pebble's memtable, and the entries are on disk when Flush returns.
+func (f *Flusher) Flush(ctx context.Context, frozen *memtable.Frozen) error {
+	for _, d := range f.set.dbs {
+		if err := f.flushInto(ctx, d, frozen); err != nil {
+			return err
+		}
+	}
+	frozen.MarkFlushed()
+	return nil
+}
+
+// PrepareCheckpoint makes the databases ready for Set.Checkpoint after frozen was given to Ingest.
+func (f *Flusher) PrepareCheckpoint(ctx context.Context, frozen *memtable.Frozen) error {
+	for _, d := range f.set.dbs {
+		err := f.ingestPending(ctx, d)
+		if err == nil && !d.begun { // no SSTable was written for it since it was opened
+			err = f.flushInto(ctx, d, frozen)
+		}
+		if err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+func (f *Flusher) flushInto(ctx context.Context, d *DB, frozen *memtable.Frozen) error {
+	if err := f.dropIndex(ctx, d); err != nil {
+		return err
+	}
+	served, names := f.set.servedBy(d), frozen.TableNames()
+	if d.begun && !frozen.Covers(served) && d.tables == len(names) {
+		return nil
+	}
+	if err := f.set.CheckSpace(); err != nil {
+		return err
+	}
+	path := f.ingestPath()
+	w := f.newEntryWriter(d, frozen, func(sstableKind) (*sstable.Writer, error) { return f.beginSSTable(path, d, names, d.tables) })
+	if err := w.writeAll(served); err != nil {
+		return errors.Join(fmt.Errorf("writing changes: %w", err), diskio.Remove(path))
+	}
+	return f.ingestChanges(ctx, d, path, len(names))
+}
+
+// ingestPath returns a new name for an SSTable that Pebble is to ingest.
+func (f *Flusher) ingestPath() string {
+	f.tries++
+	return filepath.Join(f.set.config.Dir, fmt.Sprintf("ingest-%d.sst", f.tries))
+}
+
+// createSSTable creates an empty SSTable for a database.
+func (f *Flusher) createSSTable(path string, d *DB) (*sstable.Writer, error) {
+	file, err := f.set.Create(path)
+	if err != nil {
+		return nil, err
+	}
+	return sstable.NewWriter(objstorageprovider.NewFileWritable(file), d.write), nil
+}
+
+// beginSSTable creates an SSTable that starts with the metadata: see writeAbout.
+func (f *Flusher) beginSSTable(path string, d *DB, tables []string, from int) (*sstable.Writer, error) {
+	w, err := f.createSSTable(path, d)
+	if err != nil {
+		return nil, err
+	}
+	return w, writeAbout(w, f.set.config.Groups, tables, from)
+}
+
+// ingestChanges is ingest for an SSTable with metadata for the given number of tables. Ingesting the
+// same content twice does no harm.
+func (f *Flusher) ingestChanges(ctx context.Context, d *DB, path string, tables int) error {
+	if err := f.ingest(ctx, d, path); err != nil {
+		return fmt.Errorf("ingesting changes: %w", err)
+	}
+	d.tables, d.begun = tables, true
+	return nil
+}
+
+// ingest makes the database ingest an SSTable. The file at path is gone afterwards, also after an
+// error.
+func (f *Flusher) ingest(ctx context.Context, d *DB, path string) error {
+	err := f.trim(ctx, d)
+	if err == nil {
+		err = recovering(f.set.config.Err, func() error { return d.db.Ingest(context.WithoutCancel(ctx), []string{path}) })
+	}
+	if err != nil {
+		return errors.Join(err, diskio.Remove(path))
+	}
+	return nil
+}
+
+// trim removes the key groups that a database does not serve, before its first ingestion.
+// Compactions would otherwise rewrite them again and again.
+func (f *Flusher) trim(ctx context.Context, d *DB) error {
+	if d.trimmed {
+		return nil
+	}
+	err := recovering(f.set.config.Err, func() error {
+		_, err := d.trim(ctx, f.set.config.Groups, d.groups.Has)
+		return err
+	})
+	d.trimmed = err == nil
+	return err
+}

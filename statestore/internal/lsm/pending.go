@@ -1,0 +1,112 @@
+package lsm
+
+import (
+	"context"
+	"os"
+	"path/filepath"
+
+	"github.com/weirstream/weir/statestore/internal/blob"
+	"github.com/weirstream/weir/statestore/internal/diskio"
+)
+
+// In a large state every ingested SSTable spans all keys, so compacting a few of them costs as much
+// as compacting many. The SSTables of separated tables therefore stay pending, and the blob index
+// answers lookups for their keys. Checkpoints contain them all the same, and a restore ingests them.
+
+// indexShare is the inverse of the share of Config.CacheBytes that the blob indexes may take. When
+// memory is short, an index entry saves more time than a few cached values.
+const indexShare = 2
+
+// pendingSSTable is an SSTable that Pebble has not ingested yet.
+type pendingSSTable struct {
+	// path is a hard link to it. file is its name in a handle.
+	path, file string
+	// tables is the number of table names in its metadata.
+	tables int
+}
+
+// postpone puts the changes of an SSTable into the blob index and leaves the SSTable pending. It
+// reports whether that is possible.
+func (f *Flusher) postpone(ctx context.Context, b *Batch, file *batchFile) (bool, error) {
+	d := f.set.dbs[file.database]
+	if file.kind != separated || file.values != nil && !file.values.Indexable() {
+		return false, nil
+	}
+	full := d.blobs.IndexBytes()+int64(2*blob.SlotSize*len(file.moves)) > f.indexLimit()
+	// The rest of the limit gives Pebble time to compact them before the next base.
+	if full || len(d.pending) >= f.set.config.SSTableLimit/8*3 {
+		if err := f.ingestPending(ctx, d); err != nil {
+			return false, err
+		}
+		if full {
+			d.blobs.ClearIndex()
+		}
+	}
+	p := pendingSSTable{path: f.ingestPath(), file: file.File, tables: len(b.frozen.TableNames())}
+	if err := os.Link(filepath.Join(b.dir, p.file), p.path); err != nil {
+		return false, err
+	}
+	d.pending = append(d.pending, p)
+	d.blobs.UpdateIndex(file.moves, file.values)
+	return true, nil
+}
+
+// compactionsCanWait reports whether the index answers the lookups of a database, and the database
+// has no more to compact than the SSTables that it ingested last.
+func (f *Flusher) compactionsCanWait(d *DB) bool {
+	return len(d.pending) > 0 && !d.rebuilds.running() && d.uncompacted() <= f.set.config.SSTableLimit/2
+}
+
+// indexLimit returns the memory that the blob index of one database may take.
+func (f *Flusher) indexLimit() int64 {
+	return f.set.config.CacheBytes / indexShare / int64(len(f.set.dbs))
+}
+
+// classifyTables decides from the last flush which tables are separated. When a table stops being
+// separated its changes bypass the index, so the index must be dropped first.
+func (f *Flusher) classifyTables(ctx context.Context, d *DB) error {
+	for table, n := range d.tallies {
+		was := d.separated[table]
+		is := n.large > n.all/4*3 || was && n.large > n.all/2
+		if was && !is {
+			if err := f.dropIndex(ctx, d); err != nil {
+				return err // the table stays separated, so a retry comes here again
+			}
+		}
+		if d.separated[table] = is; is && !d.rebuilds.begun[table] {
+			d.rebuilds.begun[table] = true
+			f.set.rebuildIndex(d, table, f.indexLimit()/8*7) // the rest is for changes
+		}
+	}
+	return nil
+}
+
+// ingestPending ingests the pending SSTables of a database, oldest first.
+func (f *Flusher) ingestPending(ctx context.Context, d *DB) error {
+	for len(d.pending) > 0 {
+		p, link := d.pending[0], f.ingestPath()
+		if err := os.Link(p.path, link); err != nil {
+			return err
+		}
+		if err := f.ingest(ctx, d, link); err != nil {
+			return err
+		}
+		d.tables, d.begun = max(d.tables, p.tables), true
+		f.ingested(d.lastIngested(p.file))
+		d.pending = d.pending[1:]
+		if err := diskio.Remove(p.path); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// dropIndex ingests the pending SSTables and clears the blob index, so that all lookups ask Pebble.
+func (f *Flusher) dropIndex(ctx context.Context, d *DB) error {
+	err := f.ingestPending(ctx, d)
+	if err == nil {
+		d.blobs.ClearIndex()
+		clear(d.rebuilds.begun)
+	}
+	return err
+}

@@ -1,0 +1,101 @@
+package lsm
+
+import (
+	"errors"
+	"sync"
+	"sync/atomic"
+
+	"github.com/weirstream/weir/record"
+	"github.com/weirstream/weir/statestore/internal/blob"
+	"github.com/weirstream/weir/statestore/internal/layout"
+)
+
+// After a restart the blob index is empty. Each lookup then checks a filter in every uncompacted
+// SSTable and rereads blocks, at three times the cost of the value itself, just when the job has the
+// most to catch up on. So once the changes to a table go into the index, the locations of its other
+// keys are read from the database in the background.
+
+// rebuildBatch is the number of database entries between two updates of the index.
+const rebuildBatch = 1024
+
+// errRebuildEnds means that the database is closing, the index is full, or the index was cleared.
+var errRebuildEnds = errors.New("index rebuild stopped")
+
+// rebuilds tracks the index rebuilds of one database.
+type rebuilds struct {
+	// begun has their tables. If the index is cleared because it is full, no new rebuild begins: it
+	// would fill the index again.
+	begun  map[uint32]bool
+	all    sync.WaitGroup
+	active atomic.Int32
+}
+
+// running reports whether a rebuild is under way. Any goroutine may call it.
+func (r *rebuilds) running() bool { return r.active.Load() > 0 }
+
+// rebuild reads the value locations of one table into the index.
+type rebuild struct {
+	db    *DB
+	table uint32
+	// limit is the size of the index at which the rebuild stops, in bytes.
+	limit int64
+	// epoch is the index epoch at its start.
+	epoch int
+}
+
+// rebuildIndex starts a rebuild. Every later change goes into the index at once, so whatever the
+// index has for a key is newer than what the rebuild finds.
+func (s *Set) rebuildIndex(d *DB, table uint32, limit int64) {
+	r := rebuild{d, table, limit, d.blobs.IndexEpoch()}
+	d.rebuilds.active.Add(1)
+	d.rebuilds.all.Go(func() {
+		defer d.rebuilds.active.Add(-1)
+		for g := range s.config.Groups {
+			group := record.KeyGroup(g) //nolint:gosec // few
+			if s.at(group) == d && r.group(group) != nil {
+				return // lookups keep asking Pebble, and corruption has been reported by now
+			}
+		}
+	})
+}
+
+func (r rebuild) group(group record.KeyGroup) error {
+	batch, seen := make([]blob.Located, 0, rebuildBatch), 0
+	err := r.db.scan(layout.AppendPrefix(nil, r.table, group), layout.UpperBound(r.table, group), func(key, entry []byte) error {
+		if l, ok := r.db.blobs.Locate(key, entry); ok {
+			batch = append(batch, l)
+		}
+		if seen++; seen%rebuildBatch > 0 {
+			return nil
+		}
+		err := r.restore(group, batch)
+		batch = batch[:0]
+		return err
+	})
+	if err != nil {
+		return err
+	}
+	return r.restore(group, batch)
+}
+
+func (r rebuild) restore(group record.KeyGroup, batch []blob.Located) error {
+	if r.db.closing.Load() || r.db.blobs.IndexBytes() > r.limit || !r.db.blobs.Restore(group, batch, r.epoch) {
+		return errRebuildEnds
+	}
+	return nil
+}
+
+// uncompacted returns the number of SSTables in level 0.
+func (d *DB) uncompacted() int {
+	levels, err := d.db.SSTables()
+	if err != nil {
+		return 0 // the result only sets priorities
+	}
+	return len(levels[0])
+}
+
+// settling reports whether lookups are temporarily slow: level 0 has many SSTables, and an index
+// rebuild is running or may begin with the next flush.
+func (d *DB) settling() bool {
+	return (d.tallies == nil || d.rebuilds.running()) && d.uncompacted() > compactAfter
+}

@@ -1,0 +1,161 @@
+// Package restore reads the entries of a stored state handle one by one, whichever backend wrote it.
+//
+// This is the general way to restore, and the only one for the memory and fs backends. The Pebble
+// backend (package chain) reuses the databases of a checkpoint where it can, and comes here for the
+// deltas and for everything else.
+package restore
+
+import (
+	"bytes"
+	"context"
+	"errors"
+	"fmt"
+	"os"
+	"path/filepath"
+	"slices"
+
+	"github.com/weirstream/weir/internal/planted"
+	"github.com/weirstream/weir/record"
+	"github.com/weirstream/weir/statestore/internal/layout"
+	"github.com/weirstream/weir/statestore/internal/lsm"
+	"github.com/weirstream/weir/statestore/internal/snapfile"
+	"github.com/weirstream/weir/statestore/internal/statedir"
+)
+
+// Reader reads handles for one store.
+type Reader struct {
+	// Config is used to open stored databases. Temporary directories are created in Config.Dir.
+	Config lsm.Config
+	Files  *statedir.Downloader
+	// Owned reports whether a key group belongs to the store. Entries of others are skipped.
+	Owned func(record.KeyGroup) bool
+}
+
+// Failed adds the subtask that wrote h to an error.
+func Failed(err error, h record.StateHandle) error {
+	return fmt.Errorf("restoring what subtask %d stored: %w", h.Subtask, err)
+}
+
+// Read calls visit for the owned entries of a handle. A later entry replaces an earlier one.
+func (r *Reader) Read(ctx context.Context, h record.StateHandle, visit snapfile.Visitor) error {
+	if err := r.read(ctx, h, visit); err != nil {
+		return Failed(err, h)
+	}
+	return nil
+}
+
+func (r *Reader) read(ctx context.Context, h record.StateHandle, visit snapfile.Visitor) error {
+	if err := layout.CheckHandle(h); err != nil {
+		return err
+	}
+	switch h.Backend {
+	case layout.BackendMemory:
+		return snapfile.Read(bytes.NewReader(h.Inline), r.Config.Groups, r.owned(visit))
+	case layout.BackendFS:
+		if len(h.Blobs) != 1 {
+			return fmt.Errorf("a dump in %d files: %w", len(h.Blobs), layout.ErrCorrupt)
+		}
+		return r.readTemporary(ctx, h, visit)
+	case layout.BackendPebble:
+		base, deltas := layout.SplitHandle(h)
+		for _, d := range layout.DatabasesOf(base) {
+			if err := r.readDatabase(ctx, d, visit); err != nil {
+				return err
+			}
+		}
+		return r.readTemporary(ctx, deltas, visit)
+	}
+	return fmt.Errorf("back end %q: %w", h.Backend, layout.ErrFormat)
+}
+
+// owned returns a visitor that passes only owned entries on.
+func (r *Reader) owned(visit snapfile.Visitor) snapfile.Visitor {
+	return func(e snapfile.Entry) error {
+		if !r.Owned(e.Group) {
+			return nil
+		}
+		return visit(e)
+	}
+}
+
+// readTemporary is ReadFiles through a temporary directory.
+func (r *Reader) readTemporary(ctx context.Context, h record.StateHandle, visit snapfile.Visitor) (err error) {
+	dir, err := os.MkdirTemp(r.Config.Dir, "restore-")
+	if err != nil {
+		return err
+	}
+	defer func() { err = errors.Join(err, os.RemoveAll(dir)) }()
+	return r.ReadFiles(ctx, h, dir, visit)
+}
+
+// ReadFiles downloads the snapshot files of h into dir, where they stay, and calls visit for their
+// owned entries in order.
+func (r *Reader) ReadFiles(ctx context.Context, h record.StateHandle, dir string, visit snapfile.Visitor) error {
+	visit = r.owned(visit)
+	if len(h.Paths) > 0 {
+		if err := r.Files.Download(ctx, h, dir); err != nil {
+			return err
+		}
+	}
+	for _, file := range h.Paths {
+		if err := snapfile.ReadFile(filepath.Join(dir, file), r.Config.Groups, visit); err != nil {
+			return fmt.Errorf("%s: %w", file, err)
+		}
+	}
+	return r.readLeftovers(h.Paths, visit)
+}
+
+// readLeftovers does nothing unless a bug is planted: it then reads files that a crash has left.
+func (r *Reader) readLeftovers(known []string, visit snapfile.Visitor) error {
+	if !planted.Is(planted.ReuseLocalStore) {
+		return nil
+	}
+	left, err := filepath.Glob(filepath.Join(r.Config.Dir, "chk-*", "*"+layout.DeltaSuffix))
+	for _, path := range left {
+		if !slices.Contains(known, filepath.Base(path)) {
+			_ = snapfile.ReadFile(path, r.Config.Groups, visit)
+		}
+	}
+	return err
+}
+
+// readDatabase visits the owned key groups of a stored database.
+func (r *Reader) readDatabase(ctx context.Context, h record.StateHandle, visit snapfile.Visitor) (err error) {
+	if !slices.ContainsFunc(h.KeyGroups, r.Owned) {
+		return nil
+	}
+	dir, err := os.MkdirTemp(r.Config.Dir, "restore-")
+	if err != nil {
+		return err
+	}
+	defer os.RemoveAll(dir)
+	if err := r.Files.Download(ctx, h, dir); err != nil {
+		return err
+	}
+	var broken error
+	config := r.Config
+	config.Fail = func(err error) { broken = err }
+	db, err := lsm.OpenReadOnly(dir, config)
+	if err != nil {
+		return layout.AsCorrupt(err)
+	}
+	defer func() { err = errors.Join(err, db.Close(), broken) }()
+	names, err := db.TableNames(config.Groups)
+	if err != nil {
+		return err
+	}
+	for id, name := range names {
+		for _, group := range h.KeyGroups {
+			if !r.Owned(group) {
+				continue
+			}
+			err := db.Scan(uint32(id), group, nil, func(key, value []byte) error { //nolint:gosec // tables are few
+				return visit(snapfile.Entry{Table: name, Group: group, Key: key, Value: value})
+			})
+			if err != nil {
+				return err
+			}
+		}
+	}
+	return nil
+}

@@ -1,0 +1,42 @@
+package statestore
+
+import (
+	"github.com/weirstream/weir/record"
+	"github.com/weirstream/weir/statestore/internal/lsm"
+	"github.com/weirstream/weir/statestore/internal/statedir"
+)
+
+// ForeignError means that Options.Dir has files that are not known to be Weir's. Open deletes
+// nothing in that case. Its field Dir is the directory.
+type ForeignError = statedir.ForeignError
+
+// IsFolder reports whether dir is or was the directory of a store.
+func IsFolder(dir string) bool { return statedir.IsStore(dir) }
+
+// RemoveFolder removes the directory of a store that is not open. If it is interrupted, the
+// directory is still recognized as that of a store.
+func RemoveFolder(dir string) error { return statedir.Remove(dir) }
+
+// Pool is a Fetcher for stores that are opened together on one disk. It downloads a file once
+// however many stores need it, and not at all if any store has a local copy. Any goroutine may
+// call its methods.
+type Pool = statedir.Pool
+
+// NewPool creates a pool in dir, an empty directory on the disk of the stores. Call it before any
+// store is opened. stores are the directories of the stores and of earlier ones. The caller removes
+// dir when all stores are open.
+func NewPool(dir string, stores []string, needed []record.StateHandle, fetch Fetcher) *Pool {
+	return statedir.NewPool(dir, stores, needed, fetch)
+}
+
+// MaxOpenFiles is about how many files one store holds open at most, however many databases it has.
+const MaxOpenFiles = lsm.MaxOpenFiles
+
+// Shared is what the Pebble stores of one process share: the block cache, the open files and the
+// compaction slots. The busiest store gets the largest part. Any goroutine may use it. Its method
+// Close releases the memory once the last store that uses it is closed.
+type Shared = lsm.Shared
+
+// NewShared returns a block cache of blockBytes in total, and room for the open files of the given
+// number of stores (MaxOpenFiles).
+func NewShared(blockBytes int64, stores int) *Shared { return lsm.NewShared(blockBytes, stores) }
