@@ -12,8 +12,8 @@ import (
 )
 
 // backend is what differs between the ways to keep state. The owner goroutine calls Restore, Settle
-// and Opened once and in this order, then Freeze, and finally Close. Any goroutine may call Committed
-// and Discarded.
+// and Opened once and in this order, then Freeze, and finally Close. Any goroutine may call
+// Committed and Discarded.
 type backend interface {
 	// Restore fills the cache from handles.
 	Restore(ctx context.Context, handles []record.StateHandle, reader *restore.Reader) error
@@ -21,7 +21,8 @@ type backend interface {
 	Settle() error
 	// Opened is called at the end of Open, whether that succeeds or not.
 	Opened()
-	// Freeze freezes the cache as the state of checkpoint n, and returns the function that stores it.
+	// Freeze freezes the cache as the state of checkpoint n, and returns the function that stores
+	// it.
 	Freeze(n record.CheckpointID) (*memtable.Frozen, chain.PersistFunc)
 	Committed(n record.CheckpointID) error
 	Discarded() []record.Blob

@@ -17,7 +17,7 @@ const DumpFormat = snapfile.Version
 // fileBuffer is the memory of a DumpFile, beside a block.
 const fileBuffer = 64 << 10
 
-// DumpFile writes state into a file that every back end can restore. One goroutine uses it.
+// DumpFile writes state into a file that every backend can restore. One goroutine uses it.
 type DumpFile struct {
 	file   *os.File
 	buffer *bufio.Writer

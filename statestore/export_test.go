@@ -16,7 +16,7 @@ func WithFS(o Options, fs vfs.FS) Options {
 	return o
 }
 
-// WithBases makes a base where there would be a layer.
+// WithBases makes a base where there would be ingested SSTables.
 func WithBases(o Options) Options {
 	o.bases = true
 	return o
@@ -31,7 +31,8 @@ func WithLayers(o Options, layers int) Options {
 // Reserve is the disk space below which no snapshot is begun.
 const Reserve = lsm.Reserve
 
-// AwaitBase waits until the base that is being stored behind the stream is there, and says whether there is one.
+// AwaitBase waits until the base that is being stored in the background is there, and reports
+// whether there is one.
 func (s *Store) AwaitBase() bool {
 	next, _ := s.backend.(*chain.Backend).Background()
 	if next != nil {
@@ -40,7 +41,8 @@ func (s *Store) AwaitBase() bool {
 	return next != nil
 }
 
-// AwaitMerge waits until the deltas that are being merged behind the stream are, and says whether there are any.
+// AwaitMerge waits until the deltas that are being merged in the background are, and reports
+// whether there are any.
 func (s *Store) AwaitMerge() bool {
 	_, m := s.backend.(*chain.Backend).Background()
 	if m != nil {

@@ -45,7 +45,7 @@ func Find(ctx context.Context, o Options, handles []record.StateHandle, files Fi
 	return f.value, f.found, nil
 }
 
-// finder is one look-up.
+// finder is one lookup.
 type finder struct {
 	ctx     context.Context //nolint:containedctx // it lives as long as one call
 	options Options

@@ -16,8 +16,8 @@ import (
 	"github.com/weirstream/weir/statestore/internal/snapfile"
 )
 
-// full is the Memory and FS backends: the cache holds the whole state, and every snapshot writes all
-// of it.
+// full is the Memory and FS backends: the cache holds the whole state, and every snapshot writes
+// all of it.
 type full struct {
 	cache  *memtable.Cache
 	groups int
@@ -57,7 +57,7 @@ func storeInline(_ context.Context, _ record.CheckpointID, _ Uploader, write fun
 	return record.StateHandle{Format: snapfile.Version, Inline: out.Bytes()}, nil
 }
 
-// ErrInlineLimit means that the state outgrew what the Memory back end may put into a manifest.
+// ErrInlineLimit means that the state outgrew what the Memory backend may put into a manifest.
 var ErrInlineLimit = fmt.Errorf("state is over the %d MiB that back end memory can snapshot: set state.backend to pebble",
 	InlineLimit>>20)
 

@@ -15,17 +15,17 @@ import (
 // Backend says where keyed state lies and how it is snapshot.
 type Backend string
 
-// The back ends.
+// The backends.
 const (
 	// Pebble keeps hot keys in memory over a Pebble database; checkpoints are incremental.
 	Pebble Backend = layout.BackendPebble
 	// Memory keeps all in memory; a snapshot travels inside the manifest and is limited to InlineLimit.
 	Memory Backend = layout.BackendMemory
-	// FS keeps all in memory; a snapshot is a full dump in one file.
+	// FS keeps all in memory; a snapshot is the whole state in one file.
 	FS Backend = layout.BackendFS
 )
 
-// InlineLimit bounds the snapshot of one subtask with the Memory back end, in bytes.
+// InlineLimit bounds the snapshot of one subtask with the Memory backend, in bytes.
 const InlineLimit = 5 << 20
 
 // DefaultCacheBytes is the memory for tables where Options names none.
@@ -35,9 +35,10 @@ const DefaultCacheBytes = 256 << 20
 type Options struct {
 	// Backend is Pebble by default.
 	Backend Backend
-	// Dir is the folder of this store alone; Open empties it. Memory needs none.
+	// Dir is the directory of this store alone; Open empties it. Memory needs none.
 	Dir string
-	// CacheBytes is the memory for tables beyond which Pebble evicts clean entries; the other back ends keep all.
+	// CacheBytes is the memory for tables beyond which Pebble evicts clean entries; the other
+	// backends keep all.
 	CacheBytes int64
 	// DirtyBytes is the size of changes not yet persisted at which Full reports true; half of CacheBytes by default.
 	DirtyBytes int64
@@ -62,7 +63,7 @@ type Options struct {
 	Log *slog.Logger
 
 	fs    vfs.FS // under Pebble; tests put faults there
-	bases bool   // makes a base where there would be a layer, for tests
+	bases bool   // makes a base where there would be ingested SSTables, for tests
 	// layers is lsm.MaxSSTables, or less for tests.
 	layers int
 }
@@ -88,7 +89,7 @@ func (o Options) withDefaults() Options {
 		o.DeltaBytes = o.CacheBytes / 2
 	}
 	if o.Backend == Memory {
-		o.Dir = "" // a restore from files of another back end goes through the system's temporary folder
+		o.Dir = "" // a restore from files of another backend goes through the system's temporary directory
 	}
 	if o.Log == nil {
 		o.Log = slog.Default()

@@ -43,7 +43,8 @@ type Fetcher interface {
 	// Download puts the blob at path after checking size and digest. The file may share its storage with the store, and is
 	// never written to.
 	Download(ctx context.Context, blob record.Blob, path string) error
-	// Link does the same without reading the blob, if it lies on the file system of path, and says whether it did. Only its size is checked.
+	// Link does the same without reading the blob, if it lies on the file system of path, and
+	// reports whether it did. Only its size is checked.
 	Link(ctx context.Context, blob record.Blob, path string) (bool, error)
 }
 
@@ -64,10 +65,10 @@ type Store struct {
 	}
 }
 
-// Open starts a store that is empty or holds the key groups in owned of what restore refers to: the states of all
-// subtasks and operators of one checkpoint, written by any number of subtasks and any back end; those of other operators
-// are left out. Whatever lies in the folder from before is deleted, never read: only a checkpoint is known to be whole. A
-// nil owned owns all key groups.
+// Open starts a store that is empty or holds the key groups in owned of what restore refers to: the
+// states of all subtasks and operators of one checkpoint, written by any number of subtasks and any
+// backend; those of other operators are left out. Whatever lies in the directory from before is
+// deleted, never read: only a checkpoint is known to be whole. A nil owned owns all key groups.
 func Open(ctx context.Context, o Options, restore []record.StateHandle, fetch Fetcher,
 	owned func(record.KeyGroup) bool) (*Store, error) {
 	if err := o.Validate(); err != nil {
@@ -102,8 +103,8 @@ func openStore(ctx context.Context, o Options, restore []record.StateHandle, fet
 // goroutine of its subtask may call it. A returned slice is valid until the next call on the same
 // table, or until Store.Tidy.
 //
-// Its methods are Upsert, Put, Get and Delete for single keys, Changed to list the keys changed since
-// the last barrier, Warm to prefetch the keys of the next records, and Expire for a TTL.
+// Its methods are Upsert, Put, Get and Delete for single keys, Changed to list the keys changed
+// since the last barrier, Warm to prefetch the keys of the next records, and Expire for a TTL.
 type Table = memtable.Table
 
 // Table returns the table with the given name, and creates it on first use.
@@ -136,11 +137,12 @@ func (s *Store) Freeze(n record.CheckpointID) *Snapshot {
 // Options.DirtyBytes. The subtask should take no more input until a checkpoint is persisted.
 func (s *Store) Full() bool { return s.cache.Full() }
 
-// Stalls says that it is Full, and that a part of that is being persisted: there is more room when that is done, and no barrier has to come for it.
+// Stalls reports whether the dirty limit is reached while an earlier snapshot is still being
+// persisted. The write stall then ends without another barrier.
 func (s *Store) Stalls() bool { return s.cache.FrozenBytes() > 0 && s.Full() }
 
-// Filling says that the changes since the last Freeze alone have reached half of that bound: a checkpoint should come before the subtask has
-// to wait for one.
+// Filling reports whether the soft limit is reached: the changes since the last Freeze alone amount
+// to half of Options.DirtyBytes. A checkpoint should begin before the subtask has to wait for one.
 func (s *Store) Filling() bool { return s.cache.DirtyBytes() >= s.options.DirtyBytes/2 }
 
 // Discarded returns files that were uploaded, and that no checkpoint refers to nor ever will, each once. Any goroutine may call it.
@@ -158,8 +160,9 @@ func (s *Store) Close() error {
 	return s.backend.Close()
 }
 
-// Err returns what made the store unusable, or nil. Any goroutine may call it. After ErrSync the process must end: nobody
-// knows what the operating system kept of the files. After ErrBroken a store opened anew from a checkpoint will do.
+// Err returns what made the store unusable, or nil. Any goroutine may call it. After ErrSync the
+// process must end: nobody knows what the operating system kept of the files. After ErrBroken a
+// store opened again from a checkpoint will do.
 func (s *Store) Err() error {
 	if err := s.failure.Load(); err != nil {
 		return *err

@@ -18,10 +18,11 @@ type Entry struct {
 	Key, Value []byte
 }
 
-// Walk calls visit for every key in the stored state of one operator, once and with its last value, in the order of table, key group
-// and key: the same state comes in the same order whichever back ends and however many subtasks have written it. The handles of other
-// operators are left out. It puts the state together in o.Dir, which it empties and which takes as much room as the state; o.Backend
-// is not looked at.
+// Walk calls visit for every key in the stored state of one operator, once and with its last value,
+// in the order of table, key group and key: the same state comes in the same order whichever
+// backends and however many subtasks have written it. The handles of other operators are left out.
+// It puts the state together in o.Dir, which it empties and which takes as much room as the state;
+// o.Backend is not looked at.
 func Walk(ctx context.Context, o Options, handles []record.StateHandle, fetch Fetcher, visit func(Entry) error) (err error) {
 	a, err := Assemble(ctx, o, handles, fetch)
 	if err != nil {
@@ -41,7 +42,8 @@ func Walk(ctx context.Context, o Options, handles []record.StateHandle, fetch Fe
 	return a.store.Err()
 }
 
-// Assembly is the stored state of one operator, put together in a folder. One goroutine at a time uses it.
+// Assembly is the stored state of one operator, put together in a directory. One goroutine at a
+// time uses it.
 type Assembly struct {
 	store   *Store
 	backend *chain.Backend
@@ -64,7 +66,7 @@ func Assemble(ctx context.Context, o Options, handles []record.StateHandle, fetc
 	return &Assembly{s, b}, nil
 }
 
-// Close ends the use of the folder, which may be removed then.
+// Close ends the use of the directory, which may be removed then.
 func (a *Assembly) Close() error { return a.store.Close() }
 
 // Scan goes through a table in the order of key group and key. One that is not there has no entries. An error comes last, with no entry.

@@ -2,8 +2,8 @@
 // Reference to each, so compactions never copy the values: a state of 10 GB has a database of a few
 // hundred MB.
 //
-// A blob file is written once, together with the SSTable that refers to it, and is uploaded as it is.
-// It holds records in key order, each at a multiple of 16 bytes:
+// A blob file is written once, together with the SSTable that refers to it, and is uploaded as it
+// is. It holds records in key order, each at a multiple of 16 bytes:
 //
 //	CRC-32C of the rest (4 bytes), key length (4), value length (4), database key, value
 //
@@ -12,19 +12,19 @@
 //
 // # Value-location index
 //
-// An in-memory index maps the hash of a key to the location of its newest value (index.go). The index
-// takes precedence over the database. A lookup that hits it costs one read, and Pebble can ingest the
-// SSTables of many checkpoints together. After a restart the index is empty, and package lsm
-// rebuilds it from the database (rebuild.go).
+// An in-memory index maps the hash of a key to the location of its newest value (index.go). The
+// index takes precedence over the database. A lookup that hits it costs one read, and Pebble can
+// ingest the SSTables of many checkpoints together. After a restart the index is empty, and package
+// lsm rebuilds it from the database (rebuild.go).
 //
 // # Garbage collection
 //
 // A value is dead once its key has a newer one. Looking up the samples of a file estimates its live
-// share. When the files take too much space, the next SSTable rewrites the live values of the emptiest
-// files, and those files are deleted (gc.go).
+// share. When the files take too much space, the next SSTable rewrites the live values of the
+// emptiest files, and those files are deleted (gc.go).
 //
 // # Concurrency
 //
-// Any goroutine may look values up while it holds Files.Readers for reading. One goroutine at a time
-// writes files, collects garbage and updates the index.
+// Any goroutine may look values up while it holds Files.Readers for reading. One goroutine at a
+// time writes files, collects garbage and updates the index.
 package blob

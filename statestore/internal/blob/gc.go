@@ -22,15 +22,16 @@ const (
 	// spaceAmplification is how many times the size of the live values the files may take. With
 	// changes all over the state, uploads are then 1.4 times the changes. A threshold for the live
 	// share of each file would do nearly as well in the long run. But the files of a state that was
-	// built at once age together, and would reach 2.2 times the state before the first is collected,
-	// which may not fit the page cache.
+	// built at once age together, and would reach 2.2 times the state before the first is
+	// collected, which may not fit the page cache.
 	spaceAmplification = 1.7
 	// collectedAtOnce limits the number of files that one SSTable collects.
 	collectedAtOnce = 16
-	// readAtOnce limits the size of those files, as a multiple of the newest file. They are read whole.
+	// readAtOnce limits the size of those files, as a multiple of the newest file. They are read
+	// whole.
 	readAtOnce = 4
-	// rewrittenShare limits the values that one SSTable rewrites, as a share of the previous blob file,
-	// which has rewritten values too. They come to at most twice the SSTable's own values.
+	// rewrittenShare limits the values that one SSTable rewrites, as a share of the previous blob
+	// file, which has rewritten values too. They come to at most twice the SSTable's own values.
 	rewrittenShare = 2.0 / 3
 )
 
@@ -45,9 +46,9 @@ type LiveValues struct {
 	readers []*liveReader
 }
 
-// PickForGC selects the files whose live values the next SSTable will rewrite, and opens a reader on
-// each. maxFiles is the number of files above which small ones are selected. The caller rewrites all
-// live values, closes the result, and calls DropCollected once lookups find the new values.
+// PickForGC selects the files whose live values the next SSTable will rewrite, and opens a reader
+// on each. maxFiles is the number of files above which small ones are selected. The caller rewrites
+// all live values, closes the result, and calls DropCollected once lookups find the new values.
 func (v *Files) PickForGC(db Database, maxFiles int) (s LiveValues, err error) {
 	if err := v.estimateSome(db); err != nil {
 		return s, err
@@ -229,7 +230,7 @@ func (r *liveReader) step() (used bool, err error) {
 	if r.known--; r.known < 0 {
 		r.known = r.lookAhead() - 1
 	}
-	at := uint64(r.at) //nolint:gosec // a place in a file
+	at := uint64(r.at) //nolint:gosec // an offset in a file
 	r.stored = r.stored[:0]
 	if err := r.read(recordHeader); err != nil {
 		return false, err
@@ -287,7 +288,7 @@ func (r *liveReader) check(err error) error {
 	case err == nil:
 		return nil
 	case errors.Is(err, errChecksum), errors.Is(err, io.EOF), errors.Is(err, io.ErrUnexpectedEOF):
-		return r.values.damage(Reference{File: r.file.number, at: uint64(r.at)}, err) //nolint:gosec // a place in a file
+		return r.values.damage(Reference{File: r.file.number, at: uint64(r.at)}, err) //nolint:gosec // an offset in a file
 	}
 	return fmt.Errorf("reading values: %w", err)
 }

@@ -42,7 +42,8 @@ const (
 	// deleted is the location of a key that was deleted.
 	deleted = locationMask
 
-	// A location is the number of a file among those that are open (10 bits), the offset in units of recordAlign (32 bits) and the class of the size (6 bits).
+	// A location is the number of a file among those that are open (10 bits), the offset in units
+	// of recordAlign (32 bits) and the class of the size (6 bits).
 	fileBits, classBits = 10, 6
 	fileShift           = locationBits - fileBits
 )
@@ -70,7 +71,8 @@ type Move struct {
 	slot  Slot
 }
 
-// possible says whether there can be such a key: one that was read without its checksum may be anything.
+// possible reports whether there can be such a key: one that was read without its checksum may be
+// anything.
 func (p *index) possible(key []byte) bool {
 	return len(key) >= layout.PrefixSize && int(layout.GroupOf(key)) < len(p.shards)
 }

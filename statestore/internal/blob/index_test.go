@@ -8,7 +8,8 @@ import (
 	"github.com/weirstream/weir/statestore/internal/layout"
 )
 
-// TestSizeClasses: a class is enough for the size that it was made of, and by a quarter too large at most.
+// TestSizeClasses: a class is enough for the size that it was made of, and by a quarter too large
+// at most.
 func TestSizeClasses(t *testing.T) {
 	for size := uint64(1); size < sizeOfClass(1<<classBits-1); size += 1 + size/50 {
 		class := classOf(size)

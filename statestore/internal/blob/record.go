@@ -14,7 +14,7 @@ import (
 // recordHeader is the size of what precedes a key.
 const recordHeader = 12
 
-// recordAlign is what the places of values are multiples of.
+// recordAlign is what the offsets of records are multiples of.
 const recordAlign = 16
 
 // padded is what a value of a size takes in the file.
@@ -30,7 +30,7 @@ type packer struct{ failed int }
 
 const untried = 16
 
-// pack appends a value to b, and says whether it is compressed.
+// pack appends a value to b, and reports whether it is compressed.
 func (p *packer) pack(b, value []byte) ([]byte, bool) {
 	if p.failed < untried || p.failed%untried == 0 {
 		b = slices.Grow(b, s2.MaxEncodedLen(len(value)))
@@ -59,7 +59,8 @@ func (p *packer) appendRecord(b, key, value []byte) []byte {
 	return b
 }
 
-// recordValue returns the value of what is stored behind a key of so many bytes. It is appended to the buffer where it was compressed.
+// recordValue returns the value of what is stored behind a key of so many bytes. It is appended to
+// the buffer where it was compressed.
 func recordValue(buffer, stored []byte, key int) (grown, value []byte, err error) {
 	value = stored[recordHeader+key:]
 	if binary.LittleEndian.Uint32(stored[8:])&compressed == 0 {

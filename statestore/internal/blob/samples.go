@@ -19,7 +19,8 @@ const valueSamples = 128
 // valuesVersion ends each file.
 const valuesVersion = "weirval1"
 
-// appendSamples appends the end of a file: offsets of values all over it, their number, a checksum of both, and the version.
+// appendSamples appends the end of a file: offsets of values all over it, their number, a checksum
+// of both, and the version.
 func appendSamples(b []byte, offsets []uint64) []byte {
 	begin := len(b)
 	for _, at := range offsets {
@@ -81,7 +82,7 @@ func (v *Files) estimate(f *File, entries *pebble.Iterator) error {
 	used := 0
 	var buffer [sampleBytes]byte
 	for _, at := range offsets {
-		key, err := v.key(f, int64(at), buffer[:]) //nolint:gosec // a place in a file
+		key, err := v.key(f, int64(at), buffer[:]) //nolint:gosec // an offset in a file
 		if err != nil {
 			return err
 		}
@@ -101,8 +102,8 @@ func (v *Files) estimate(f *File, entries *pebble.Iterator) error {
 // sampleBytes is enough for the header and the key of most values.
 const sampleBytes = 64
 
-// key reads the key of the value at a place, into a buffer if that is large enough. Its checksum would need all of the value: only a key that there cannot be is
-// damage here.
+// key reads the key of the record at an offset, into a buffer if that is large enough. Its checksum
+// would need all of the value: only a key that there cannot be is damage here.
 func (v *Files) key(f *File, at int64, buffer []byte) (key []byte, err error) {
 	b := buffer[:max(recordHeader, min(sampleBytes, f.size-at))]
 	if err := v.read(f, b, at); err != nil {
@@ -116,7 +117,7 @@ func (v *Files) key(f *File, at int64, buffer []byte) (key []byte, err error) {
 		err = v.read(f, key, at+recordHeader)
 	}
 	if err == nil && !v.index.possible(key) {
-		err = v.damage(Reference{File: f.number, at: uint64(at)}, errChecksum) //nolint:gosec // a place in a file
+		err = v.damage(Reference{File: f.number, at: uint64(at)}, errChecksum) //nolint:gosec // an offset in a file
 	}
 	return key, err
 }
@@ -126,7 +127,7 @@ func (v *Files) liveAt(f *File, at uint64, key []byte, entries *pebble.Iterator)
 	v.Readers.RLock()
 	defer v.Readers.RUnlock()
 	r, found, err := v.find(key, func() ([]byte, error) {
-		if !entries.SeekPrefixGE(key) { // unlike SeekGE it asks filters, instead of reading a block of each layer
+		if !entries.SeekPrefixGE(key) { // unlike SeekGE it asks filters, instead of reading a block of each SSTable
 			return nil, entries.Error()
 		}
 		return entries.ValueAndErr()

@@ -67,7 +67,8 @@ type snapshot struct {
 	n      record.CheckpointID
 	frozen *memtable.Frozen
 	kind   kind
-	// written is true once its delta or SSTables are on disk, flushed once lookups find its entries.
+	// written is true once its delta or SSTables are on disk, flushed once lookups find its
+	// entries.
 	written, flushed bool
 	// batch has its SSTables, which go on top of the files of below.
 	batch *lsm.Batch
@@ -201,7 +202,8 @@ func (b *Backend) Background() (base, merge <-chan struct{}) {
 // goroutine may call it.
 func (b *Backend) Discarded() []record.Blob { return b.uploads.takeDiscarded() }
 
-// Committed removes the local copies that checkpoint n does not build on. Any goroutine may call it.
+// Committed removes the local copies that checkpoint n does not build on. Any goroutine may call
+// it.
 func (b *Backend) Committed(n record.CheckpointID) error { return statedir.DropCopies(b.config.Dir, n) }
 
 // Close cancels the background jobs and closes the databases.

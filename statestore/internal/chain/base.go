@@ -22,8 +22,9 @@ import (
 const ingestedPerBase = 3
 
 // nextBase is a base that is uploaded in the background. It may have several GB, and a checkpoint
-// that waited for it would outlast its transaction. Checkpoints keep extending the old base until the
-// new one is complete. The new base then replaces it, with the files added in the meantime on top.
+// that waited for it would outlast its transaction. Checkpoints keep extending the old base until
+// the new one is complete. The new base then replaces it, with the files added in the meantime on
+// top.
 type nextBase struct {
 	// after is the checkpoint whose state it has.
 	after record.CheckpointID
@@ -106,8 +107,8 @@ func (b *Backend) beginNextBase(n record.CheckpointID, up Uploader) error {
 }
 
 // installNextBase switches to the next base if its upload is complete. It waits for the upload once
-// the ingested SSTables are too many. It does nothing for a retried snapshot that has already written
-// into the directory of the chain.
+// the ingested SSTables are too many. It does nothing for a retried snapshot that has already
+// written into the directory of the chain.
 func (b *Backend) installNextBase(ctx context.Context, s *snapshot) error {
 	next := b.next
 	if next == nil || s.written {

@@ -52,8 +52,9 @@ func openEmpty(t *testing.T) *Backend {
 	return b
 }
 
-// TestABaseBesidePendingSSTables checks that a base begins when the SSTables of small values take more
-// than a base would. Large values beside them must not put it off until the SSTables are too many.
+// TestABaseBesidePendingSSTables checks that a base begins when the SSTables of small values take
+// more than a base would. Large values beside them must not put it off until the SSTables are too
+// many.
 func TestABaseBesidePendingSSTables(t *testing.T) {
 	b := openEmpty(t)
 	put := func(table string, keys int, value []byte) {

@@ -55,8 +55,8 @@ func (c *chain) linkFrom(dir string) error {
 	return nil
 }
 
-// ingestedAfter returns the number of ingested SSTables of checkpoints after n, and the size of those
-// that are not of separated tables.
+// ingestedAfter returns the number of ingested SSTables of checkpoints after n, and the size of
+// those that are not of separated tables.
 func (c *chain) ingestedAfter(n record.CheckpointID) (count int, size int64) {
 	for i, file := range c.files {
 		if layout.IsIngested(file) && layout.CheckpointOf(file) > n {

@@ -9,7 +9,8 @@ import (
 	"github.com/weirstream/weir/statestore/internal/layout"
 )
 
-// TestSSTablesSinceABase leaves out those from before it was begun: they say nothing of how long it takes.
+// TestSSTablesSinceABase leaves out those from before it was begun: they say nothing of how long it
+// takes.
 func TestSSTablesSinceABase(t *testing.T) {
 	c := chain{files: []string{"0/000004.sst"}, blobs: []record.Blob{{Size: 1000}}}
 	for n := record.CheckpointID(1); n <= 9; n++ {

@@ -22,23 +22,24 @@
 //
 // Pebble's compactions rewrite a key many times, and a base uploads their output. So a new base is
 // made only when the ingested SSTables are many, or hold three times what the base would upload.
-// With changes all over a large state, bases then add a third to the uploads. No checkpoint waits for
-// a base: it is uploaded in the background and replaces the old one when it is complete.
+// With changes all over a large state, bases then add a third to the uploads. No checkpoint waits
+// for a base: it is uploaded in the background and replaces the old one when it is complete.
 //
 // Freeze decides which kind of file a snapshot becomes (plan.go).
 //
 // # Restore and rescale
 //
 // A store adopts the databases of all earlier stores that had its key groups, without copying them
-// (restore.go). If it inherits one whole chain, that chain continues. Otherwise the deltas belong to
-// other chains: their entries are loaded into memory, and the first snapshot is a delta compaction or
-// a base.
+// (restore.go). If it inherits one whole chain, that chain continues. Otherwise the deltas belong
+// to other chains: their entries are loaded into memory, and the first snapshot is a delta
+// compaction or a base.
 //
-// Pebble reuses file names after a restore, with other content. Config.Prefix therefore contains the
-// name of the run.
+// Pebble reuses file names after a restore, with other content. Config.Prefix therefore contains
+// the name of the run.
 //
 // # Goroutines
 //
-// The store's owner goroutine calls Restore, Freeze and Close. One background goroutine persists the
-// snapshots in order. It may start one goroutine to upload the next base and one to merge deltas.
+// The store's owner goroutine calls Restore, Freeze and Close. One background goroutine persists
+// the snapshots in order. It may start one goroutine to upload the next base and one to merge
+// deltas.
 package chain

@@ -18,17 +18,17 @@ import (
 )
 
 // merge is a file that is being written to replace several deltas. A delta compaction writes all
-// unflushed entries, and its checkpoint waits for that. While the deltas are smaller, they are merged
-// instead: their blocks are copied into one file, in order and in the background.
+// unflushed entries, and its checkpoint waits for that. While the deltas are smaller, they are
+// merged instead: their blocks are copied into one file, in order and in the background.
 type merge struct {
 	path   string
 	deltas []string
 	job
 }
 
-// beginMerge starts a merge after checkpoint n if there are many single deltas. It waits for one more
-// than maxDeltas, because at that number the next snapshot may be a delta compaction. After a failed
-// merge, the next attempt comes maxDeltas checkpoints later.
+// beginMerge starts a merge after checkpoint n if there are many single deltas. It waits for one
+// more than maxDeltas, because at that number the next snapshot may be a delta compaction. After a
+// failed merge, the next attempt comes maxDeltas checkpoints later.
 func (b *Backend) beginMerge(n record.CheckpointID, up Uploader) {
 	deltas := b.chain.singleDeltas()
 	if count := len(deltas.files); b.merge != nil || count <= maxDeltas || count%maxDeltas != 1 {
@@ -72,9 +72,9 @@ func copyDelta(to *snapfile.Writer, path string, groups int) error {
 	return errors.Join(to.CopyBlocks(f, groups), f.Close())
 }
 
-// installMerge replaces the deltas with the merged file once that is uploaded. A snapshot that replaces
-// the deltas itself cancels the merge. A retried snapshot that has already written into the directory
-// of the chain leaves the merge alone.
+// installMerge replaces the deltas with the merged file once that is uploaded. A snapshot that
+// replaces the deltas itself cancels the merge. A retried snapshot that has already written into
+// the directory of the chain leaves the merge alone.
 func (b *Backend) installMerge(ctx context.Context, s *snapshot) error {
 	m := b.merge
 	if m == nil || s.written {

@@ -36,8 +36,9 @@ func (k kind) scope() memtable.Scope {
 const maxDeltas = 64
 
 // When memory is short, the changes of one checkpoint become SSTables if they are at least
-// Config.DeltaBytes divided by ingestShare. Smaller changes are stored twice, as a delta and later in
-// an SSTable, to avoid tiny SSTables. If SSTables can stay pending they pay sooner (pendingShare).
+// Config.DeltaBytes divided by ingestShare. Smaller changes are stored twice, as a delta and later
+// in an SSTable, to avoid tiny SSTables. If SSTables can stay pending they pay sooner
+// (pendingShare).
 const ingestShare, pendingShare = 8, 16
 
 // planner decides the kind of each snapshot. It belongs to the owner goroutine.
@@ -64,10 +65,10 @@ type usage struct {
 	hasBase, complete bool
 }
 
-// next returns the kind of the next snapshot. A flush lets memory evict entries and spares a restore
-// the deltas, but costs ten times as much per entry as a delta. So while memory has room, and the
-// unflushed entries are fewer than a restore may have to read, the deltas are compacted instead, once
-// they are as large as the compacted file would be.
+// next returns the kind of the next snapshot. A flush lets memory evict entries and spares a
+// restore the deltas, but costs ten times as much per entry as a delta. So while memory has room,
+// and the unflushed entries are fewer than a restore may have to read, the deltas are compacted
+// instead, once they are as large as the compacted file would be.
 func (p *planner) next(u usage) kind {
 	limit := p.deltaBytes
 	sinceFlush, sinceCompaction := p.sinceFlush+u.dirty, p.bytes+u.dirty

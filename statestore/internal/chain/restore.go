@@ -82,8 +82,8 @@ func sizeOf(h record.StateHandle) (size int64) {
 
 func (r *restorer) foreign(g record.KeyGroup) bool { return !r.reader.Owned(g) }
 
-// inherit adopts the databases of a handle that have owned key groups, or else marks the handle to be
-// copied.
+// inherit adopts the databases of a handle that have owned key groups, or else marks the handle to
+// be copied.
 func (r *restorer) inherit(ctx context.Context, h record.StateHandle) error {
 	if err := layout.CheckHandle(h); err != nil {
 		return err
@@ -118,8 +118,8 @@ func (r *restorer) inherit(ctx context.Context, h record.StateHandle) error {
 	return nil
 }
 
-// adopt opens a stored database as the next one of the store. It reports whether its tables have the
-// same IDs as those of the store so far.
+// adopt opens a stored database as the next one of the store. It reports whether its tables have
+// the same IDs as those of the store so far.
 func (r *restorer) adopt(ctx context.Context, from record.StateHandle) (db *lsm.DB, fits bool, err error) {
 	index := r.dbs.Len()
 	copies, dir := filepath.Join(r.chain.dir, layout.DatabaseDir(index)), r.dbs.Dir(index)
@@ -181,8 +181,8 @@ func (r *restorer) register(index int, db *lsm.DB, from record.StateHandle) {
 	}
 }
 
-// assignGroups gives a database to the owned key groups that have none, and tells the cache which key
-// groups have state in the databases.
+// assignGroups gives a database to the owned key groups that have none, and tells the cache which
+// key groups have state in the databases.
 func (r *restorer) assignGroups(ctx context.Context) (err error) {
 	var rest layout.GroupSet
 	for g := range r.config.Groups {
@@ -219,8 +219,8 @@ func (r *restorer) readDeltas(ctx context.Context, whole bool, apply snapfile.Vi
 }
 
 // apply puts a stored entry into the cache. The dirty limit does not apply to a restore, so apply
-// flushes when memory is three quarters full, which leaves room for changes. Memory stays that full,
-// so each flush also waits for enough new entries to be worth an SSTable.
+// flushes when memory is three quarters full, which leaves room for changes. Memory stays that
+// full, so each flush also waits for enough new entries to be worth an SSTable.
 func (r *restorer) apply(ctx context.Context, e snapfile.Entry) error {
 	err := r.cache.Apply(e)
 	if err != nil || r.cache.Bytes() < r.config.CacheBytes/4*3 || r.cache.DirtyBytes() < r.config.CacheBytes/8 {
@@ -243,8 +243,8 @@ func (r *restorer) resume(whole bool) {
 	r.complete.Store(whole || r.deltas.deltas == 0)
 }
 
-// uploadAhead uploads the SSTables that the first base will have, and pauses compactions until then.
-// Whatever fails here is left to that base.
+// uploadAhead uploads the SSTables that the first base will have, and pauses compactions until
+// then. Whatever fails here is left to that base.
 func (r *restorer) uploadAhead(ctx context.Context) error {
 	if r.config.Ahead == nil {
 		return nil

@@ -59,8 +59,8 @@ func (u *uploads) uploadDir(ctx context.Context, up Uploader, n record.Checkpoin
 	return c, group.Wait()
 }
 
-// upload uploads one file of a database, unless it is immutable and known. The mutable files are few
-// and small, and get a new name in each checkpoint.
+// upload uploads one file of a database, unless it is immutable and known. The mutable files are
+// few and small, and get a new name in each checkpoint.
 func (u *uploads) upload(ctx context.Context, up Uploader, n record.CheckpointID, dir, file string) (record.Blob, error) {
 	path := filepath.Join(dir, file)
 	if !layout.Immutable(file) {

@@ -62,8 +62,8 @@ type LazyFile struct {
 	recent atomic.Bool // it was read lately
 }
 
-// tryEvict gives up the open file, if there is one, unless it is read just now or was since the last call. It never waits: whoever asks has locked a file
-// of its own.
+// tryEvict gives up the open file, if there is one, unless it is read just now or was since the
+// last call. It never waits: whoever asks has locked a file of its own.
 func (f *LazyFile) tryEvict() (open vfs.File, free bool) {
 	if f.recent.Swap(false) || !f.mu.TryLock() {
 		return nil, false

@@ -115,8 +115,9 @@ func (f guardedFile) SyncTo(length int64) (full bool, err error) {
 // errClosing ends a compaction whose result nobody will need.
 var errClosing = errors.New("the state database is being closed")
 
-// abortable is a table that a compaction writes. Once the database is being closed, writing fails: Close would wait for the end otherwise.
-// Files of values must not fail so: Pebble 2.1.7 panics where the end of one cannot be written.
+// abortable is a table that a compaction writes. Once the database is being closed, writing fails:
+// Close would wait for the end otherwise. Files of values must not fail so: Pebble 2.1.7 panics
+// where the end of one cannot be written.
 type abortable struct {
 	vfs.File
 	closing *atomic.Bool

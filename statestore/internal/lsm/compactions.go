@@ -127,8 +127,9 @@ func (c *compactions) Started() { c.since = time.Now() }
 // MeasureCPU implements pebble.CompactionGrantHandle.
 func (*compactions) MeasureCPU(pebble.CompactionGoroutineKind) {}
 
-// While SSTables are written, a patient compaction rests after each stretch of work: a checkpoint waits for those. It keeps a fifth of the time, so that it
-// ends also where layers are written all the time.
+// While SSTables are written, a patient compaction rests after each stretch of work: a checkpoint
+// waits for those. It keeps a fifth of the time, so that it ends also where SSTables are written
+// all the time.
 const stretch, rest = 5 * time.Millisecond, 20 * time.Millisecond
 
 // CumulativeStats implements pebble.CompactionGrantHandle. A compaction calls it every few keys, without a lock, so that it can be paced.
@@ -142,10 +143,10 @@ func (c *compactions) CumulativeStats(pebble.CompactionGrantHandleStats) {
 	c.since = time.Now()
 }
 
-// turns bounds how many databases of one process compact at a time. Those of several subtasks have much to merge at the same moments, and records would wait
-// for processors meanwhile.
+// turns bounds how many databases of one process compact at a time. Those of several subtasks have
+// much to compact at the same moments, and records would wait for processors meanwhile.
 type turns struct {
-	// urgent is the number of stores that write layers just now.
+	// urgent is the number of stores that write SSTables just now.
 	urgent atomic.Int32
 	mu     struct {
 		sync.Mutex

@@ -80,8 +80,8 @@ func TestDatabasesCompactByTurns(t *testing.T) {
 	}
 }
 
-// TestCompactionsGiveWayToLayers, and end all the same.
-func TestCompactionsGiveWayToLayers(t *testing.T) {
+// TestCompactionsGiveWayToFlushes, and end all the same.
+func TestCompactionsGiveWayToFlushes(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c := newCompactions(nil, nil, newTurns(1))
 		c.patient.Store(true)

@@ -26,7 +26,8 @@ import (
 	"github.com/weirstream/weir/statestore/multiget"
 )
 
-// ingesting is what is used of *pebble.DB. Nothing here writes to its memtable, which neither checkpoints nor look-ups of many keys would see.
+// ingesting is what is used of *pebble.DB. Nothing here writes to its memtable, which neither
+// checkpoints nor lookups of many keys would see.
 type ingesting interface {
 	pebble.Reader
 	multiget.Database
@@ -134,14 +135,15 @@ func (d *DB) settings(shared *Shared, messages logger) *pebble.Options {
 		FileCache:          shared.tables,
 		DisableWAL:         true,
 		FormatMajorVersion: pebbleMajorVersion,
-		// Each ingested SSTable is spread over all keys, and so is a compaction of it: the price is that of the level below, for many or few.
+		// Each ingested SSTable is spread over all keys, and so is a compaction of it: the price is
+		// that of the level below, for many or few.
 		L0CompactionThreshold: compactAfter,
 		L0StopWritesThreshold: math.MaxInt32, // nothing is written, and ingestion has its own pace
 		Logger:                messages,
 		MemTableSize:          256 << 10, // nothing is written there
 	}
-	// Values stay in the tables (no ValueSeparationPolicy): with Pebble 2.1.7 a disk that fails or is full while it finishes one of its blob files ends the
-	// process.
+	// Values stay in the tables (no ValueSeparationPolicy): with Pebble 2.1.7 a disk that fails or
+	// is full while it finishes one of its blob files ends the process.
 	options.Experimental.CompactionScheduler = d.compactions
 	for i := range options.Levels {
 		options.Levels[i].FilterPolicy = bloom.FilterPolicy(10)

@@ -8,9 +8,9 @@
 // # No write-ahead log and no Pebble memtable
 //
 // Durability comes from checkpoints, so Pebble runs without a WAL. Changes reach Pebble only as
-// ingested SSTables. A Pebble checkpoint therefore misses nothing, and package multiget can read the
-// SSTables directly. Compactions are held back while a store opens, because pebble.Open would wait
-// for them (compactions.go).
+// ingested SSTables. A Pebble checkpoint therefore misses nothing, and package multiget can read
+// the SSTables directly. Compactions are held back while a store opens, because pebble.Open would
+// wait for them (compactions.go).
 //
 // # Separated tables
 //

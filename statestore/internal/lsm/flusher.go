@@ -26,14 +26,14 @@ type Flusher struct {
 	expiry   expiryCursor
 }
 
-// NewFlusher returns a Flusher for set. It calls ingested when Pebble ingests an SSTable that Ingest
-// had left pending.
+// NewFlusher returns a Flusher for set. It calls ingested when Pebble ingests an SSTable that
+// Ingest had left pending.
 func NewFlusher(set *Set, ingested func(SSTable)) *Flusher {
 	return &Flusher{set: set, ingested: ingested}
 }
 
-// Flush makes each database ingest its pending SSTables, and the entries of frozen as one more. That
-// is cheaper than Pebble's memtable, and the entries are on disk when Flush returns.
+// Flush makes each database ingest its pending SSTables, and the entries of frozen as one more.
+// That is cheaper than Pebble's memtable, and the entries are on disk when Flush returns.
 func (f *Flusher) Flush(ctx context.Context, frozen *memtable.Frozen) error {
 	for _, d := range f.set.dbs {
 		if err := f.flushInto(ctx, d, frozen); err != nil {
@@ -101,8 +101,8 @@ func (f *Flusher) beginSSTable(path string, d *DB, tables []string, from int) (*
 	return w, writeAbout(w, f.set.config.Groups, tables, from)
 }
 
-// ingestChanges is ingest for an SSTable with metadata for the given number of tables. Ingesting the
-// same content twice does no harm.
+// ingestChanges is ingest for an SSTable with metadata for the given number of tables. Ingesting
+// the same content twice does no harm.
 func (f *Flusher) ingestChanges(ctx context.Context, d *DB, path string, tables int) error {
 	if err := f.ingest(ctx, d, path); err != nil {
 		return fmt.Errorf("ingesting changes: %w", err)

@@ -30,7 +30,7 @@ type File = interface {
 }
 
 // inPlace is a file system under Pebble that has the files of a stored database: the small ones in memory, the tables where they lie, so
-// that a look-up reads the few blocks that it needs of them.
+// that a lookup reads the few blocks that it needs of them.
 type inPlace struct {
 	vfs.FS
 	ctx   context.Context //nolint:containedctx // vfs.FS has no other way to get it
@@ -41,7 +41,7 @@ type inPlace struct {
 	}
 }
 
-// table is the table of a name, whatever its folder.
+// table is the table of a name, whatever its directory.
 func (f *inPlace) table(name string) (record.Blob, bool) {
 	f.mu.Lock()
 	defer f.mu.Unlock()

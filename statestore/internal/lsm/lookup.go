@@ -35,8 +35,9 @@ func (l *batchLookup) begin(table uint32, keys []memtable.Lookup) {
 	}
 }
 
-// GetAll looks keys up that are in the order of the database, until the values take FetchBytes. It appends them to the buffer, which it
-// returns. After an error nothing is known of any key. Several goroutines may call it.
+// GetAll looks keys up that are in the order of the database, until the values take FetchBytes. It
+// appends them to the buffer, which it returns. After an error nothing is known of any key. Several
+// goroutines may call it.
 func (d *DB) getAll(table uint32, keys []memtable.Lookup, values []byte) ([]byte, error) {
 	l := batchLookups.Get().(*batchLookup)
 	defer batchLookups.Put(l)

@@ -11,7 +11,8 @@ import (
 
 // In a large state every ingested SSTable spans all keys, so compacting a few of them costs as much
 // as compacting many. The SSTables of separated tables therefore stay pending, and the blob index
-// answers lookups for their keys. Checkpoints contain them all the same, and a restore ingests them.
+// answers lookups for their keys. Checkpoints contain them all the same, and a restore ingests
+// them.
 
 // indexShare is the inverse of the share of Config.CacheBytes that the blob indexes may take. When
 // memory is short, an index entry saves more time than a few cached values.

@@ -65,13 +65,14 @@ func newFixture(t *testing.T, cacheBytes int64, fs vfs.FS) *fixture {
 
 const testKeys = 10
 
-// withPending returns a fixture whose newest values are in a pending SSTable. The database has older ones.
+// withPending returns a fixture whose newest values are in a pending SSTable. The database has
+// older ones.
 func withPending(t *testing.T, fs vfs.FS) *fixture {
 	t.Helper()
 	w := newFixture(t, 1<<20, fs)
 	for len(w.database().pending) == 0 {
 		if w.n == 10 {
-			t.Fatal("no layer waits")
+			t.Fatal("no SSTable is pending")
 		}
 		if err := w.change(t, blob.SeparateFrom).persist(); err != nil {
 			t.Fatal(err)
@@ -131,7 +132,8 @@ func (s *flush) persist() (err error) {
 	return err
 }
 
-// failOnce persists a snapshot at the second try: the first cannot make the table for the database that has this number among those to come.
+// failOnce persists a snapshot at the second attempt. The first cannot create the temporary SSTable
+// with the given number among those to come.
 func (w *fixture) failOnce(t *testing.T, s *flush, table int) {
 	t.Helper()
 	taken := filepath.Join(w.set.config.Dir, fmt.Sprintf("ingest-%d.sst", w.flusher.tries+table))
@@ -149,8 +151,9 @@ func (w *fixture) failOnce(t *testing.T, s *flush, table int) {
 // dropIndex makes the database ingest all pending SSTables.
 func (w *fixture) dropIndex() error { return w.flusher.dropIndex(context.Background(), w.database()) }
 
-// TestLookupsWhileSSTablesAreIngested: a look-up of many keys sees the database as it was when it began. What it does not have of a layer must be found
-// until the end, though the database takes that up meanwhile.
+// TestLookupsWhileSSTablesAreIngested: a batch lookup sees the database as it was when the lookup
+// began. It must still find the keys of a pending SSTable that the database ingests in the
+// meantime.
 func TestLookupsWhileSSTablesAreIngested(t *testing.T) {
 	var w *fixture
 	var armed atomic.Bool
@@ -180,7 +183,7 @@ func TestLookupsWhileSSTablesAreIngested(t *testing.T) {
 	_, err := w.set.GetAll(0, keys, nil)
 	takingUp.Wait()
 	if err != nil || armed.Load() {
-		t.Fatal("no file of values was read", err)
+		t.Fatal("no blob file was read", err)
 	}
 	for _, k := range keys {
 		if want := w.value(blob.SeparateFrom); string(k.Value) != want {
@@ -189,7 +192,8 @@ func TestLookupsWhileSSTablesAreIngested(t *testing.T) {
 	}
 }
 
-// TestValuesBecomeSmallWhileTheDiskFails: the layers of a table that has no large values any more are taken up before others, however often that fails.
+// TestValuesBecomeSmallWhileTheDiskFails: when a table stops being separated, its pending SSTables
+// are ingested before any other, however often that fails.
 func TestValuesBecomeSmallWhileTheDiskFails(t *testing.T) {
 	w := withPending(t, nil)
 	if err := w.change(t, 10).persist(); err != nil {
@@ -203,8 +207,9 @@ func TestValuesBecomeSmallWhileTheDiskFails(t *testing.T) {
 	}
 }
 
-// TestAnSSTableIsIngestedOnce, though it waits by the time that the rest of its snapshot fails, and the second try has the database take up all that
-// waits: a second time it would bring back what has expired since.
+// TestAnSSTableIsIngestedOnce, although it is already pending when the rest of its batch fails and
+// the retry ingests all pending SSTables. A second ingestion would bring back entries that have
+// expired since.
 func TestAnSSTableIsIngestedOnce(t *testing.T) {
 	w := withPending(t, nil)
 	w.set.config.SSTableLimit = 16 // of which 6 may wait
@@ -217,7 +222,7 @@ func TestAnSSTableIsIngestedOnce(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if err := others.Put(0, []byte("key"), []byte("small")); err != nil { // in a layer of its own, which fails
+	if err := others.Put(0, []byte("key"), []byte("small")); err != nil { // in an SSTable of its own, which fails
 		t.Fatal(err)
 	}
 	w.failOnce(t, w.change(t, blob.SeparateFrom), 2)
@@ -242,7 +247,7 @@ func TestAnSSTableIsIngestedOnce(t *testing.T) {
 	}
 }
 
-// TestStampsSurvive where layers take over the values of others: without them, looking for what has expired reads each value.
+// TestStampsSurvive blob garbage collection. Without them, TTL cleanup would read every value.
 func TestStampsSurvive(t *testing.T) {
 	w := withPending(t, nil)
 	w.table.Expire(1)

@@ -11,9 +11,9 @@ import (
 )
 
 // After a restart the blob index is empty. Each lookup then checks a filter in every uncompacted
-// SSTable and rereads blocks, at three times the cost of the value itself, just when the job has the
-// most to catch up on. So once the changes to a table go into the index, the locations of its other
-// keys are read from the database in the background.
+// SSTable and rereads blocks, at three times the cost of the value itself, just when the job has
+// the most to catch up on. So once the changes to a table go into the index, the locations of its
+// other keys are read from the database in the background.
 
 // rebuildBatch is the number of database entries between two updates of the index.
 const rebuildBatch = 1024

@@ -11,8 +11,8 @@ import (
 	"github.com/weirstream/weir/statestore/internal/layout"
 )
 
-// TestTheIndexIsRebuilt: after a restart, or whenever they were forgotten, places come to know all keys that lie in files of values, and what has
-// changed since stays as it is.
+// TestTheIndexIsRebuilt: after a restart or a ClearIndex, the index learns all keys in blob files,
+// and keeps the newer locations of keys that changed since.
 func TestTheIndexIsRebuilt(t *testing.T) {
 	w := withPending(t, nil)
 	d := w.database()
@@ -20,7 +20,7 @@ func TestTheIndexIsRebuilt(t *testing.T) {
 		t.Fatal(err)
 	}
 	if d.blobs.IndexBytes() > 0 {
-		t.Fatal("places have not been forgotten")
+		t.Fatal("the index was not cleared")
 	}
 	before := w.value(blob.SeparateFrom)
 	const changed = 3
@@ -46,7 +46,8 @@ func TestTheIndexIsRebuilt(t *testing.T) {
 	}
 }
 
-// TestARebuildEndsWhenTheIndexIsCleared: what it has found by then may be older than what the database takes up next.
+// TestARebuildEndsWhenTheIndexIsCleared: what it has found may be older than what the database
+// ingests next.
 func TestARebuildEndsWhenTheIndexIsCleared(t *testing.T) {
 	w := withPending(t, nil)
 	d := w.database()
@@ -55,14 +56,15 @@ func TestARebuildEndsWhenTheIndexIsCleared(t *testing.T) {
 		t.Fatal(err)
 	}
 	if err := (rebuild{d, 0, math.MaxInt64, forgotten}).group(0); !errors.Is(err, errRebuildEnds) {
-		t.Errorf("the survey ends with %v", err)
+		t.Errorf("the rebuild ends with %v", err)
 	}
 	if d.blobs.IndexBytes() > 0 {
 		t.Error("something was learned")
 	}
 }
 
-// TestARebuildKeepsToItsMemory, however many keys one key group has, and what is read of the state beside it leaves room for places.
+// TestARebuildKeepsToItsMemory, however many keys one key group has. The cache warm-up leaves room
+// for the index.
 func TestARebuildKeepsToItsMemory(t *testing.T) {
 	w := newFixture(t, 4<<20, nil)
 	table := w.table
@@ -79,7 +81,7 @@ func TestARebuildKeepsToItsMemory(t *testing.T) {
 	}
 	w.database().rebuilds.all.Wait()
 	if took, most := w.set.IndexBytes(), w.flusher.indexLimit(); took == 0 || took > most {
-		t.Errorf("places take %d bytes, want some, and %d at most", took, most)
+		t.Errorf("the index takes %d bytes, want some, and %d at most", took, most)
 	}
 	if err := w.cache.Maintain(); err != nil { // evicts all entries
 		t.Fatal(err)
@@ -97,8 +99,8 @@ func TestARebuildKeepsToItsMemory(t *testing.T) {
 	}
 }
 
-// TestADatabaseThatIsBehindMergesAtFullSpeed, and its layers do not look up what is in use of old files while the survey runs: after a restart the two held each
-// other up, and the job stood still for a minute.
+// TestADatabaseThatIsBehindMergesAtFullSpeed, and estimates no blob files during an index rebuild.
+// Otherwise the two slow each other down after a restart, and the job pauses for a minute.
 func TestADatabaseThatIsBehindMergesAtFullSpeed(t *testing.T) {
 	w := withPending(t, nil)
 	d := w.database()
@@ -106,24 +108,24 @@ func TestADatabaseThatIsBehindMergesAtFullSpeed(t *testing.T) {
 	d.compactions.turns.mu.Lock()
 	d.compactions.turns.mu.free = 0 // nothing is merged
 	d.compactions.turns.mu.Unlock()
-	layer := func() (patient, estimated bool) {
+	checkpoint := func() (patient, estimated bool) {
 		before := d.blobs.Estimates()
 		if err := w.change(t, blob.SeparateFrom).persist(); err != nil {
 			t.Fatal(err)
 		}
 		return d.compactions.patient.Load(), d.blobs.Estimates() > before
 	}
-	if patient, _ := layer(); !patient {
+	if patient, _ := checkpoint(); !patient {
 		t.Error("merges cannot wait, though there is nothing to merge")
 	}
 	for d.uncompacted() <= MaxSSTables/2 || len(d.pending) == 0 {
-		layer()
+		checkpoint()
 	}
-	if patient, estimated := layer(); patient || !estimated {
-		t.Errorf("with %d layers: patient %v, files were looked at %v", d.uncompacted(), patient, estimated)
+	if patient, estimated := checkpoint(); patient || !estimated {
+		t.Errorf("with %d SSTables: patient %v, files were looked at %v", d.uncompacted(), patient, estimated)
 	}
 	d.rebuilds.active.Add(1)
-	if _, estimated := layer(); estimated {
-		t.Error("files were looked at during a survey")
+	if _, estimated := checkpoint(); estimated {
+		t.Error("files were looked at during a rebuild")
 	}
 }

@@ -13,12 +13,15 @@ import (
 const MaxOpenFiles = 2*maxTables + maxBlobFiles + MaxDatabases*otherFiles
 
 const (
-	// maxTables bounds the sorted tables that Pebble has open, and those that are open for look-ups of many keys. After a restart a look-up asks a filter in each layer that is not merged yet, so these have room
-	// beside the rest.
+	// maxTables limits the SSTables that Pebble has open, and separately those that multiget has
+	// open. After a restart a lookup checks a filter in every uncompacted SSTable, so those have
+	// extra room.
 	maxTables = 300 + MaxSSTables
-	// maxBlobFiles bounds the files of values that are open. It is what a database has of them, so they are closed only where there are several.
+	// maxBlobFiles limits the open blob files. It is the most that one database has, so files are
+	// closed only in a store with several databases.
 	maxBlobFiles = blob.FilesPerSSTable * MaxSSTables
-	// otherFiles is what a database has open beside those: its lock, manifest and folders, and what it writes just now.
+	// otherFiles is what a database has open beside those: its lock, manifest and directories, and
+	// what it writes just now.
 	otherFiles = 10
 )
 
@@ -27,12 +30,12 @@ const (
 type Shared struct {
 	blocks *pebble.Cache
 	tables *pebble.FileCache
-	// files are those of values, and sorted tables for multiget.
+	// files are the blob files, and the SSTables that multiget reads.
 	files *diskio.FileCache
 	turns *turns
 }
 
-// leastBlocks is the memory for blocks below which every look-up would read its file again.
+// leastBlocks is the memory for blocks below which every lookup would read its file again.
 const leastBlocks = 4 << 20
 
 // NewShared returns a block cache of blockBytes in total, and room for the open files of the given

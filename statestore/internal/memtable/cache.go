@@ -17,7 +17,8 @@ import (
 type Config struct {
 	// Name names the store in error messages.
 	Name string
-	// Groups is the number of key groups of the job. Owned reports whether one belongs to this store.
+	// Groups is the number of key groups of the job. Owned reports whether one belongs to this
+	// store.
 	Groups int
 	Owned  func(record.KeyGroup) bool
 	// CacheBytes is the memory above which flushed entries are evicted.
@@ -32,10 +33,11 @@ type ColdTier interface {
 	// Get looks up one key. The value is valid until the next call.
 	Get(table uint32, group record.KeyGroup, key []byte) (value []byte, found bool, err error)
 	// GetAll looks up keys that are sorted by key group and key, and appends their values to the
-	// buffer. It may stop early, and sets Asked on the keys it looked up. Any goroutine may call it.
+	// buffer. It may stop early, and sets Asked on the keys it looked up. Any goroutine may call
+	// it.
 	GetAll(table uint32, keys []Lookup, values []byte) ([]byte, error)
-	// Scan calls visit for the keys of a key group in order, starting at from. It may omit keys that
-	// were flushed since the store was opened.
+	// Scan calls visit for the keys of a key group in order, starting at from. It may omit keys
+	// that were flushed since the store was opened.
 	Scan(table uint32, group record.KeyGroup, from []byte, visit func(key, value []byte) error) error
 	// IndexBytes returns the memory that the cold tier takes out of Config.CacheBytes.
 	IndexBytes() int64
@@ -104,8 +106,8 @@ func (c *Cache) addTable(name string) *Table {
 // TableNames returns the names of the tables by ID. The caller must not change the slice.
 func (c *Cache) TableNames() []string { return slices.Clip(c.names) }
 
-// AdoptTables creates the missing tables of a restored database, given their names by ID. It reports
-// whether the tables of the cache have the same IDs.
+// AdoptTables creates the missing tables of a restored database, given their names by ID. It
+// reports whether the tables of the cache have the same IDs.
 func (c *Cache) AdoptTables(names []string) bool {
 	for id, name := range names {
 		if id == len(c.names) {
@@ -184,9 +186,9 @@ func (c *Cache) mayChange(sh *shard, ref, g uint32) bool {
 	return g <= persisted && c.walked <= persisted
 }
 
-// touch counts a hit and, if entries can be evicted, sets the clock bit of the key. The first use of
-// an entry that Warm loaded for the current records does not set the bit: most keys of a large state
-// must be evicted before they are used again.
+// touch counts a hit and, if entries can be evicted, sets the clock bit of the key. The first use
+// of an entry that Warm loaded for the current records does not set the bit: most keys of a large
+// state must be evicted before they are used again.
 func (c *Cache) touch(sh *shard, place int) {
 	c.hits++
 	if slot := sh.index[place]; c.cold != nil && (sh.round != c.round || int(uint32(slot)) < sh.brought) {

@@ -1,9 +1,9 @@
 // Package memtable holds the tables of one store in memory, and freezes them at barriers.
 //
 // A Cache has the tables. A Table has one shard per key group, and a shard is a hash index over an
-// arena of entries. Freeze returns a Frozen, a read-only view that a background goroutine writes out
-// while the owner goroutine keeps changing the tables. With a ColdTier below it the Cache evicts
-// entries and loads them again. Without one it holds the whole state.
+// arena of entries. Freeze returns a Frozen, a read-only view that a background goroutine writes
+// out while the owner goroutine keeps changing the tables. With a ColdTier below it the Cache
+// evicts entries and loads them again. Without one it holds the whole state.
 //
 // # Why the background needs no lock
 //
@@ -35,13 +35,13 @@
 //
 // # Why a miss may ask the cold tier
 //
-// An entry is evicted only after the cold tier has its generation (Cache.flushed). So for a key that
-// is not in memory the cold tier has the newest value, however far the background lags. A deleted
-// key stays in memory as a tombstone until it is flushed, if the cold tier may have the key. A shard
-// that never evicted a key answers "absent" itself (shard.incomplete).
+// An entry is evicted only after the cold tier has its generation (Cache.flushed). So for a key
+// that is not in memory the cold tier has the newest value, however far the background lags. A
+// deleted key stays in memory as a tombstone until it is flushed, if the cold tier may have the
+// key. A shard that never evicted a key answers "absent" itself (shard.incomplete).
 //
-// A miss costs a few microseconds or a disk read. Once misses occur, Table.Warm looks up the keys of
-// the next thousand records together, before the operator asks for them (fetch.go).
+// A miss costs a few microseconds or a disk read. Once misses occur, Table.Warm looks up the keys
+// of the next thousand records together, before the operator asks for them (fetch.go).
 //
 // # Eviction and garbage collection
 //

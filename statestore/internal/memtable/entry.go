@@ -27,7 +27,7 @@ const (
 	smallUnits                   = 1<<unitBits - 1
 )
 
-// isSmall says whether a small header will do for a key and a value of so many bytes.
+// isSmall reports whether a small header will do for a key and a value of so many bytes.
 func isSmall(key, value int) bool { return key <= smallKey && smallHeader+key+value <= smallUnits*unit }
 
 func entrySize(key, value int) int {

@@ -5,9 +5,9 @@ type eviction struct {
 	// grown are the shards that have allocated memory since the last call.
 	grown []grownShard
 	hand  clockHand
-	// stuck records the last eviction pass that ended above the cache limit: the bytes left, and the
-	// flushed generation at that time. spared is true if the pass skipped recently used entries, in
-	// which case another pass may succeed.
+	// stuck records the last eviction pass that ended above the cache limit: the bytes left, and
+	// the flushed generation at that time. spared is true if the pass skipped recently used
+	// entries, in which case another pass may succeed.
 	stuck struct {
 		bytes   int
 		flushed uint32

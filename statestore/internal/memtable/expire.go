@@ -5,15 +5,16 @@ import "github.com/weirstream/weir/statestore/internal/layout"
 // State that is kept for a time only has a number in front of each value, eight bytes, big endian: when the entry was last used, by whatever
 // clock the operator has. Expire tells the table up to which number entries are as good as deleted. Nothing is looked for at that moment:
 //
-//   - Maintain goes through the shards, one between two batches, and builds them anew without it.
+//   - Maintain goes through the shards, one between two batches, and rebuilds them without it.
 //   - A full snapshot leaves out what has expired as of its barrier, and a base deletes some of it from the database (package lsm). So a checkpoint
 //     never lacks what its own clock keeps.
 //
 // Until then an expired entry may be read again, as it was last, also after a restart: the operator knows that it is none. What the key had before that
 // never comes up: where the database may have it, a tombstone takes the place of the entry.
 
-// Expire says that entries whose value begins with a number below before do not exist any more. It is called before a freeze, with numbers that never
-// go down, so that each checkpoint goes by the number that a restore from it begins with.
+// Expire declares the entries whose TTL stamp is below before as deleted. The stamp is the first
+// eight bytes of a value, big endian. Call Expire before a freeze, with values that never decrease,
+// so that each checkpoint uses the value that a restore from it begins with.
 func (t *Table) Expire(before int64) {
 	if before <= t.expired {
 		return
@@ -24,7 +25,7 @@ func (t *Table) Expire(before int64) {
 	}
 }
 
-// expiredBefore says whether an entry is as good as deleted.
+// expiredBefore reports whether an entry is as good as deleted.
 func (e entry) expiredBefore(before int64) bool {
 	if before == 0 || e.tombstone() {
 		return false
@@ -32,7 +33,8 @@ func (e entry) expiredBefore(before int64) bool {
 	return layout.StampedBefore(e.value(), before)
 }
 
-// expireShard builds the next shard of a table anew that may have expired entries, and says whether there was one.
+// expireShard rebuilds the next shard of a table that may have expired entries, and reports whether
+// there was one.
 func (c *Cache) expireShard() (bool, error) {
 	for _, t := range c.tables {
 		for t.toExpire > 0 {
@@ -45,10 +47,10 @@ func (c *Cache) expireShard() (bool, error) {
 	return false, nil
 }
 
-// sampled is the number of entries that tell whether a shard is worth building anew.
+// sampled is the number of entries that tell whether a shard is worth rebuilding.
 const sampled = 64
 
-// hasExpired says whether a sample of the entries has one that has expired.
+// hasExpired reports whether a sample of the entries has one that has expired.
 func (s *shard) hasExpired(before int64) bool {
 	step := max(1, len(s.index)/sampled)
 	for i := 0; i < len(s.index); i += step {

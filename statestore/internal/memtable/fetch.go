@@ -22,7 +22,8 @@ const (
 	// fetchReaders bounds the readers of one fetch, each of which has at least fetchShare keys.
 	fetchReaders = 8
 	fetchShare   = 32
-	// FetchBytes is the size of values at which a reader stops; the keys that are left are looked up when they are asked for.
+	// FetchBytes is the size of values at which a reader stops; the keys that are left are looked
+	// up when they are asked for.
 	FetchBytes = 1 << 20
 )
 
@@ -147,8 +148,10 @@ func (f *fetcher) read(t *Table) error {
 	return cmp.Or(errs[:]...)
 }
 
-// yield lets a snapshot or an index rebuild go on that waits for a processor. Readers and their subtask hand theirs to each other, and Go looks for one who comes back from a
-// system call only at every 61st turn (runtime.findRunnable). Records gain nothing by that: they end up waiting for the one, and are slow without the other.
+// yield lets a snapshot or an index rebuild go on that waits for a processor. Readers and their
+// subtask hand theirs to each other, and Go looks for one who comes back from a system call only at
+// every 61st turn (runtime.findRunnable). Records gain nothing by that: they end up waiting for the
+// one, and are slow without the other.
 func (c *Cache) yield() {
 	if c.frozenBytes.Load() > 0 || c.cold.Rebuilding() {
 		runtime.Gosched()

@@ -16,7 +16,8 @@ type freeEntry struct{ ref, size uint32 }
 // appended at the end, so a snapshot keeps the list as it was.
 type freeList struct {
 	list []freeEntry
-	// reusable is how many were there at the last freeze. The snapshot of that freeze does not read them, but those before may.
+	// reusable is how many were there at the last freeze. The snapshot of that freeze does not read
+	// them, but those before may.
 	reusable int
 }
 

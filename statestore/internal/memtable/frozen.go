@@ -33,8 +33,8 @@ type Frozen struct {
 	groups     layout.GroupSet
 }
 
-// frozenShard is what a snapshot reads of one shard. Its slices are those of the moment of freezing.
-// Whatever the owner adds later lies beyond their length or in copies.
+// frozenShard is what a snapshot reads of one shard. Its slices are those of the moment of
+// freezing. Whatever the owner adds later lies beyond their length or in copies.
 type frozenShard struct {
 	table  uint32
 	group  record.KeyGroup
@@ -104,8 +104,8 @@ func (f *Frozen) Bytes() int64 { return int64(f.bytes) }
 // TableNames returns the names of the tables by ID. The caller must not change the slice.
 func (f *Frozen) TableNames() []string { return f.tables }
 
-// ExpiredBefore returns what Table.Expire was last given before the freeze, or 0 for a table without
-// a TTL.
+// ExpiredBefore returns what Table.Expire was last given before the freeze, or 0 for a table
+// without a TTL.
 func (f *Frozen) ExpiredBefore(table uint32) int64 { return f.expired[table] }
 
 // KeyGroups returns the key groups in which any table has a shard.

@@ -16,7 +16,8 @@ import (
 const (
 	// prefetchAhead is the number of addresses whose loads overlap.
 	prefetchAhead = 32
-	// prefetchFrom is the memory of a store from where on warming pays: below that, the caches hold it.
+	// prefetchFrom is the memory of a store from where on warming pays: below that, the caches hold
+	// it.
 	prefetchFrom = 1 << 20
 )
 
@@ -33,9 +34,9 @@ type prefetcher struct {
 	failures seldom.Log
 }
 
-// Warm brings what the next calls for the keys of the first records will touch into the caches of the processor, or from the
-// database into memory, and returns how many records it looked at: all, where there is nothing to gain. group gives the key group of
-// a record that has a key.
+// Warm prefetches the keys of the first records: into the CPU caches, or from the cold tier into
+// memory. It returns how many records it covered, which is all of them if there is nothing to gain.
+// group returns the key group of a record that has a key.
 func (t *Table) Warm(records []record.Record, group func(*record.Record) record.KeyGroup) int {
 	w := &t.prefetcher
 	missed := t.cache.misses - w.misses

@@ -31,7 +31,8 @@ type shard struct {
 	round   uint32
 	// changed is the newest frozen generation that changed an entry here.
 	changed uint32
-	// incomplete says that the cold tier may hold keys which are not here, hasCold that it may hold any key of the shard.
+	// incomplete says that the cold tier may hold keys which are not here, hasCold that it may hold
+	// any key of the shard.
 	incomplete, hasCold bool
 	// walker is the newest generation whose snapshot walks index; a slot must not change before that is persisted.
 	walker uint32

@@ -42,7 +42,8 @@ type sorter struct {
 
 // sortable is an entry while it is sorted. It has no pointers: to move those costs much more while memory is being collected.
 type sortable struct {
-	// word is eight bytes of the key, behind those that all keys of the shard begin with. They decide the place of most.
+	// word is eight bytes of the key, behind those that all keys of the shard begin with. They
+	// decide the place of most.
 	word uint64
 	ref  uint32
 }

@@ -19,13 +19,15 @@ type Table struct {
 	shards     []*shard // by key group; nil where nothing was stored
 	prefetcher prefetcher
 	fetcher    fetcher
-	// expired is what Expire was given; toExpire is the number of shards still to be checked against it.
+	// expired is what Expire was given; toExpire is the number of shards still to be checked
+	// against it.
 	expired  int64
 	toExpire int
 }
 
-// Upsert returns the value of key for change in place, and records it as changed. A key that is absent gets a value of size bytes, zeroed; found tells
-// whether the key was there. The value of one that was there has the length that it had.
+// Upsert returns the value of key for the caller to change in place, and marks the key as changed.
+// found reports whether the key existed. An absent key gets a zeroed value of size bytes. An
+// existing value keeps its length.
 func (t *Table) Upsert(group record.KeyGroup, key []byte, size int) (value []byte, found bool, err error) {
 	if size < 0 {
 		return nil, false, fmt.Errorf("%s: a value cannot have %d bytes", t, size)
@@ -225,7 +227,8 @@ func (t *Table) update(s *shard, place int, hash, ref uint32, size int) (value [
 	return fresh.value(), found, nil
 }
 
-// replace makes a new entry for the key of the one at ref. That is dead afterwards if it is free of snapshots, and goes on the free list otherwise.
+// replace makes a new entry for the key of the one at ref. That is dead afterwards if it is free of
+// snapshots, and goes on the free list otherwise.
 func (t *Table) replace(s *shard, ref uint32, size int, free bool) (to uint32, fresh entry, err error) {
 	e := s.arena.entry(ref)
 	if !free && t.cache.mayReuse() {

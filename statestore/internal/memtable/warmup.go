@@ -7,10 +7,12 @@ import (
 	"github.com/weirstream/weir/record"
 )
 
-// Of a restored database nothing is read at the start, so that a start takes as long for 10 GB as for nothing. Keys come into memory
-// when they are asked for, and the rest little by little, while the subtask has nothing better to do (WarmUp).
+// Of a restored database nothing is read at the start, so that a start takes as long for 10 GB as
+// for nothing. Keys come into memory when they are asked for, and the rest little by little, while
+// the subtask has nothing better to do (WarmUp).
 
-// warmUpStep is about how many bytes of keys and values a call of WarmUp loads: a fraction of a millisecond.
+// warmUpStep is about how many bytes of keys and values a call of WarmUp loads: a fraction of a
+// millisecond.
 const warmUpStep = 64 << 10
 
 // warmUp is what is left to load.
@@ -25,8 +27,8 @@ type tableGroup struct {
 	group record.KeyGroup
 }
 
-// MarkCold declares that the cold tier has entries of all tables in the given key groups, as it does
-// after a restore. Misses in these key groups then ask the cold tier, and WarmUp loads them.
+// MarkCold declares that the cold tier has entries of all tables in the given key groups, as it
+// does after a restore. Misses in these key groups then ask the cold tier, and WarmUp loads them.
 func (c *Cache) MarkCold(groups []record.KeyGroup) error {
 	for _, t := range c.tables {
 		for _, group := range groups {

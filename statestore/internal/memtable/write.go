@@ -6,7 +6,8 @@ import (
 	"github.com/weirstream/weir/statestore/internal/snapfile"
 )
 
-// WriteAll adds the entries that are neither deleted nor expired to w. The scope must be Everything.
+// WriteAll adds the entries that are neither deleted nor expired to w. The scope must be
+// Everything.
 func (f *Frozen) WriteAll(w *snapfile.Writer) error { return f.write(w, f.writeAll) }
 
 // WriteChanges adds the changes of the frozen generation to w, in the order of first change.

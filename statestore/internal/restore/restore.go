@@ -1,4 +1,5 @@
-// Package restore reads the entries of a stored state handle one by one, whichever backend wrote it.
+// Package restore reads the entries of a stored state handle one by one, whichever backend wrote
+// it.
 //
 // This is the general way to restore, and the only one for the memory and fs backends. The Pebble
 // backend (package chain) reuses the databases of a checkpoint where it can, and comes here for the

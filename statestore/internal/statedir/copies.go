@@ -10,9 +10,9 @@ import (
 	"github.com/weirstream/weir/record"
 )
 
-// A base and the deltas that follow it stay in a folder of their own until a checkpoint on a newer base is committed: a
-// restart in the same place links these files instead of downloading them. They are what a crash may have left: see localFiles for what
-// of them is trusted.
+// A base and the deltas that follow it stay in a directory of their own until a checkpoint on a
+// newer base is committed: a restart in the same place links these files instead of downloading
+// them. They are what a crash may have left: see localFiles for what of them is trusted.
 
 // LocalCopy returns the directory of the local copy that begins at checkpoint n. Deltas before the
 // first base are in that of checkpoint 0.
@@ -20,7 +20,7 @@ func LocalCopy(dir string, n record.CheckpointID) string {
 	return filepath.Join(dir, fmt.Sprintf("chk-%08d", n))
 }
 
-// copyOf returns the base of which the entry of a store's folder is the local copy.
+// copyOf returns the base of which the entry of a store's directory is the local copy.
 func copyOf(name string) (n record.CheckpointID, ok bool) {
 	_, err := fmt.Sscanf(name, "chk-%d", &n)
 	return n, err == nil

@@ -10,8 +10,9 @@ import (
 	"sync/atomic"
 )
 
-// trashPrefix begins the names of folders for what is no longer needed. Removing some GB takes a file system seconds, for which nobody waits at a
-// start: old files are moved there, and removed while the store works.
+// trashPrefix begins the names of directories for what is no longer needed. Removing some GB takes
+// a file system seconds, for which nobody waits at a start: old files are moved there, and removed
+// while the store works.
 const trashPrefix = "gone-"
 
 // Deleter removes the obsolete files of a store's directory in the background. The zero value is
@@ -22,8 +23,8 @@ type Deleter struct {
 	running sync.WaitGroup
 }
 
-// discard moves an entry of the store's folder away. What an earlier start has moved away goes at once: where no start comes to its end, each would leave
-// as much as the state has.
+// discard moves an entry of the store's directory away. What an earlier start has moved away goes
+// at once: where no start comes to its end, each would leave as much as the state has.
 func (s *Deleter) discard(dir, name string) error {
 	if strings.HasPrefix(name, trashPrefix) {
 		s.deleteInBackground(filepath.Join(dir, name))

@@ -10,7 +10,8 @@ import (
 	"github.com/cockroachdb/pebble/v2/vfs"
 )
 
-// marker tells a folder of ours, which may be emptied, from one that a slip in the configuration named.
+// marker tells a directory of ours, which may be emptied, from one that a slip in the configuration
+// named.
 const marker = "weir-state"
 
 // NextBaseDir is the subdirectory that holds a base while it is uploaded in the background.
@@ -19,7 +20,7 @@ const NextBaseDir = "successor"
 // ForeignError means that a store's directory has files that are not known to be Weir's.
 type ForeignError struct{ Dir string }
 
-// Error names the folder and both ways to go on.
+// Error names the directory and both ways to go on.
 func (e *ForeignError) Error() string {
 	return fmt.Sprintf("folder %s holds files that are not known to be Weir's and would be deleted: set state.dir to another folder, or delete this one "+
 		"if it is only state of Weir, which its checkpoints have", e.Dir)
@@ -36,7 +37,8 @@ func Claim(dir string, files vfs.FS, deleter *Deleter) error {
 		return err
 	}
 	marked := slices.ContainsFunc(entries, func(e os.DirEntry) bool { return e.Name() == marker })
-	// Where somebody removed the folder of a store at work, it went on and left copies of checkpoints without the marker.
+	// Where somebody removed the directory of a store at work, it went on and left copies of
+	// checkpoints without the marker.
 	foreign := slices.ContainsFunc(entries, func(e os.DirEntry) bool {
 		_, copied := copyOf(e.Name())
 		return !copied && e.Name() != NextBaseDir

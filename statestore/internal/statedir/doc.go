@@ -1,4 +1,5 @@
-// Package statedir manages the local directory of one store, and fills it from the checkpoint store.
+// Package statedir manages the local directory of one store, and fills it from the checkpoint
+// store.
 //
 // The directory is a cache: a restore reads checkpoints only. Claim empties the directory, but only
 // if it has Weir's marker file, so that a wrong path in a configuration deletes nobody's files. A

@@ -70,8 +70,8 @@ func (f *Downloader) Download(ctx context.Context, h record.StateHandle, dir str
 	return nil
 }
 
-// downloadFile brings one file: by a link where it is on this disk. What nobody writes to may share its storage with the checkpoint
-// store; the other files of Pebble must not.
+// downloadFile brings one file: by a link where it is on this disk. What nobody writes to may share
+// its storage with the checkpoint store; the other files of Pebble must not.
 func (f *Downloader) downloadFile(ctx context.Context, blob record.Blob, path string) error {
 	if err := ctx.Err(); err != nil {
 		return err

@@ -19,22 +19,25 @@ import (
 	"github.com/weirstream/weir/statestore/internal/layout"
 )
 
-// The folder of a local copy has a list of its files with their digests, as they were when the files went into the checkpoint store or came
-// out of it. A restore takes a file for what the list says if it is the same file (inode), has the same size and time of change, and the
-// machine was not started since: whatever a process did when it was killed, the kernel has what it wrote. So a restart need not read 10 GB.
-// A file that is not in a list, or differs, is read and its digest compared. What a list cannot tell is that the disk has lost something: that
-// shows in the checksums of Pebble's blocks and of the deltas, which are compared whenever they are read, and then nothing is trusted
-// any more (MarkSuspect).
+// The directory of a local copy has a list of its files with their digests, as they were when the
+// files went into the checkpoint store or came out of it. A restore takes a file for what the list
+// says if it is the same file (inode), has the same size and time of change, and the machine was
+// not started since: whatever a process did when it was killed, the kernel has what it wrote. So a
+// restart need not read 10 GB. A file that is not in a list, or differs, is read and its digest
+// compared. What a list cannot tell is that the disk has lost something: that shows in the
+// checksums of Pebble's blocks and of the deltas, which are compared whenever they are read, and
+// then nothing is trusted any more (MarkSuspect).
 const digestList = "digests"
 
-// localFiles are the files of checkpoints that earlier processes left in the folder of a store.
+// localFiles are the files of checkpoints that earlier processes left in the directory of a store.
 type localFiles struct {
-	// listed are those whose digest is known, by it; named the others, by name without folder.
+	// listed are those whose digest is known, by it; named the others, by name without directory.
 	listed map[string]string
 	named  map[string][]string
 }
 
-// localFilesIn looks through the local copies below a folder. Where something cannot be read, there is less to reuse, no more.
+// localFilesIn looks through the local copies below a directory. Where something cannot be read,
+// there is less to reuse, no more.
 func localFilesIn(dir string, trust bool) localFiles {
 	l := localFiles{listed: map[string]string{}, named: map[string][]string{}}
 	copies, _ := copies(dir)
@@ -62,7 +65,8 @@ func (l *localFiles) add(dir string, trust bool) {
 	})
 }
 
-// link makes a blob appear at path if there is one here. It says whether it did, and had to read it for that.
+// link makes a blob appear at path if there is one here. It reports whether it did, and had to read
+// it for that.
 func (l *localFiles) link(ctx context.Context, blob record.Blob, path string) (done, read bool) {
 	if known, ok := l.listed[blob.Digest]; ok && os.Link(known, path) == nil {
 		return true, false
@@ -145,7 +149,8 @@ func ListDigests(dir string, files []string, blobs []record.Blob) {
 	_ = f.Close()
 }
 
-// suspectMarker is a file in the folder of a store that says that something read from its files was damaged.
+// suspectMarker is a file in the directory of a store that says that something read from its files
+// was damaged.
 const suspectMarker = "doubtful"
 
 // MarkSuspect makes the next restore in dir verify the digests of all files, local or in the

@@ -29,8 +29,9 @@ type pooled struct {
 	err  error
 }
 
-// NewPool makes a pool in dir, an empty folder on the disk of the stores, before any of them is opened. stores are their folders and those
-// of stores that were there before. The caller removes dir when all are open.
+// NewPool makes a pool in dir, an empty directory on the disk of the stores, before any of them is
+// opened. stores are their directories and those of stores that were there before. The caller
+// removes dir when all are open.
 func NewPool(dir string, stores []string, needed []record.StateHandle, fetch Fetcher) *Pool {
 	p := &Pool{fetch: fetch, dir: dir, copies: map[string]bool{}}
 	p.mu.downloads = map[string]*pooled{}
