@@ -58,7 +58,7 @@ func storeInline(_ context.Context, _ record.CheckpointID, _ Uploader, write fun
 }
 
 // ErrInlineLimit means that the state outgrew what the Memory backend may put into a manifest.
-var ErrInlineLimit = fmt.Errorf("state is over the %d MiB that back end memory can snapshot: set state.backend to pebble",
+var ErrInlineLimit = fmt.Errorf("state exceeds the %d MiB snapshot limit of the memory backend: set state.backend to pebble",
 	InlineLimit>>20)
 
 // bounded is a buffer that refuses to outgrow InlineLimit.

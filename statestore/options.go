@@ -114,14 +114,14 @@ func (o Options) Validate() error {
 	}
 	switch o.Backend {
 	case Pebble, FS:
-		fault(o.Dir == "", "state back end %s needs a folder: set state.dir", o.Backend)
+		fault(o.Dir == "", "state backend %s needs a directory: set state.dir", o.Backend)
 	case Memory:
 	default:
-		fault(true, "unknown state back end %q: use pebble, memory or fs", o.Backend)
+		fault(true, "unknown state backend %q: use pebble, memory or fs", o.Backend)
 	}
-	fault(o.CacheBytes < 1<<20, "state cache of %d bytes is too small: give at least 1 MiB", o.CacheBytes)
-	fault(o.DirtyBytes < 0, "limit of %d dirty bytes is negative", o.DirtyBytes)
-	fault(o.DeltaBytes < 0, "limit of %d bytes in deltas is negative", o.DeltaBytes)
+	fault(o.CacheBytes < 1<<20, "state cache of %d bytes is too small: the minimum is 1 MiB", o.CacheBytes)
+	fault(o.DirtyBytes < 0, "dirty limit of %d bytes is negative", o.DirtyBytes)
+	fault(o.DeltaBytes < 0, "delta size limit of %d bytes is negative", o.DeltaBytes)
 	fault(o.Groups < 1 || o.Groups > 1<<16, "%d key groups: must be between 1 and 65536", o.Groups)
 	fault(o.Subtask < 0, "subtask %d is negative", o.Subtask)
 	for what, name := range map[string]string{"run": o.Run, "operator": o.Operator} {

@@ -225,7 +225,7 @@ func TestACheckpointDoesNotNeedABase(t *testing.T) {
 	l := &spilling{opened: open(t, o, disk.files), random: rand.New(rand.NewPCG(1, 2)), want: map[string]string{}}
 	defer l.close(t)
 	var h record.StateHandle
-	for !strings.Contains(log.String(), "a base could not be stored") {
+	for !strings.Contains(log.String(), "upload of a base snapshot failed") {
 		l.change(t, int(l.n), spillingKeys/10)
 		l.n++
 		var err error

@@ -26,7 +26,7 @@ var (
 	ErrNoSpace = lsm.ErrNoSpace
 	// ErrFormat means that the state was written in a format that this version does not know.
 	ErrFormat = layout.ErrFormat
-	// ErrCorrupt means that stored state fails a checksum or is malformed: use another checkpoint.
+	// ErrCorrupt means that stored state fails a checksum or is malformed.
 	ErrCorrupt = layout.ErrCorrupt
 )
 
@@ -81,7 +81,7 @@ func Open(ctx context.Context, o Options, restore []record.StateHandle, fetch Fe
 	verifyAll := statedir.IsSuspect(o.Dir)
 	s, err := openStore(ctx, o, restore, fetch, owned, verifyAll)
 	if errors.Is(err, statedir.ErrUnverified) {
-		o.Log.Warn("state is damaged, here or in the checkpoint store; comparing all files with their digests", "operator", o.Operator, "subtask", o.Subtask, "error", err)
+		o.Log.Warn("state is corrupt in state.dir or in the checkpoint store; retrying the restore and verifying the digest of every file", "operator", o.Operator, "subtask", o.Subtask, "error", err)
 		return openStore(ctx, o, restore, fetch, owned, true)
 	}
 	return s, err

@@ -58,7 +58,7 @@ func Assemble(ctx context.Context, o Options, handles []record.StateHandle, fetc
 	}
 	b, ok := s.backend.(*chain.Backend)
 	if !ok {
-		return nil, errors.Join(fmt.Errorf("%s: no database to walk through", o), s.Close())
+		return nil, errors.Join(fmt.Errorf("%s: scanning stored state requires the pebble backend", o), s.Close())
 	}
 	if err := b.FlushRestored(ctx); err != nil {
 		return nil, errors.Join(err, s.Close())

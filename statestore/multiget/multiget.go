@@ -133,7 +133,7 @@ func (r *Reader) getFrom(info *pebble.SSTableInfo, keys []Key, s *search) error 
 	} else if pebble.IsCorruptionError(err) || errors.Is(err, io.EOF) {
 		r.files.Damaged(t.name(), err)
 	}
-	return fmt.Errorf("table %s: %w", t.name(), err)
+	return fmt.Errorf("SSTable %s: %w", t.name(), err)
 }
 
 // table returns the table of a file. It is listed before it is opened: so either the listener finds it, or the file is gone and cannot be opened.

@@ -13,7 +13,7 @@ import (
 )
 
 // ErrUnsupported means that a table has what only Pebble's own iterator makes sense of.
-var ErrUnsupported = errors.New("it has more than values and deletions of single keys")
+var ErrUnsupported = errors.New("the SSTable contains records other than point sets and point deletes")
 
 // table is a sorted table, and where its parts lie.
 type table struct {

@@ -290,5 +290,5 @@ func (r *liveReader) check(err error) error {
 	case errors.Is(err, errChecksum), errors.Is(err, io.EOF), errors.Is(err, io.ErrUnexpectedEOF):
 		return r.values.damage(Reference{File: r.file.number, at: uint64(r.at)}, err) //nolint:gosec // an offset in a file
 	}
-	return fmt.Errorf("reading values: %w", err)
+	return fmt.Errorf("reading a blob file: %w", err)
 }

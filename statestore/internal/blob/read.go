@@ -29,7 +29,7 @@ func (v *Files) resolve(location uint64, entry func() ([]byte, error)) (r Refere
 			return r, false, err
 		}
 		if r, found = ParseReference(stored); !found {
-			err = v.damage(r, errors.New("the database has an entry of an unknown kind"))
+			err = v.damage(r, errors.New("malformed blob reference in the state database"))
 		}
 		return r, found, err
 	}
@@ -72,7 +72,7 @@ func (v *Files) value(buffer, key []byte, r Reference) (grown, value []byte, err
 	}
 	f := v.files[r.File]
 	if f == nil || r.at > uint64(f.size) {
-		return buffer, nil, v.damage(r, errors.New("there is no such place"))
+		return buffer, nil, v.damage(r, errors.New("blob reference points to a missing file or beyond its end"))
 	}
 	for size := min(r.size, uint64(f.size)-r.at); ; size = recordSize(buffer[at:]) {
 		if size < recordHeader || size > uint64(f.size)-r.at {
@@ -121,7 +121,7 @@ func (v *Files) read(f *File, b []byte, at int64) error {
 	if errors.Is(err, io.EOF) {
 		return v.damage(Reference{File: f.number, at: uint64(at)}, io.ErrUnexpectedEOF) //nolint:gosec // a location in a file
 	} else if err != nil {
-		return fmt.Errorf("reading values: %w", err)
+		return fmt.Errorf("reading a blob file: %w", err)
 	}
 	return nil
 }
@@ -129,5 +129,5 @@ func (v *Files) read(f *File, b []byte, at int64) error {
 func (v *Files) damage(r Reference, details error) error {
 	path := v.path(r.File)
 	v.damaged(path, details)
-	return fmt.Errorf("value at %d in %s: %w: %w", r.at, path, details, layout.ErrCorrupt)
+	return fmt.Errorf("value at offset %d in %s: %w: %w", r.at, path, details, layout.ErrCorrupt)
 }

@@ -89,4 +89,4 @@ func recordKey(stored []byte) []byte {
 	return stored[recordHeader : recordHeader+binary.LittleEndian.Uint32(stored[4:])]
 }
 
-var errChecksum = errors.New("the checksum differs")
+var errChecksum = errors.New("checksum mismatch")

@@ -44,11 +44,11 @@ func (v *Files) samples(f *File) (offsets []uint64, end int64, err error) {
 	}
 	begin := len(tail) - samplesEnd
 	if begin < 0 || string(tail[begin+8:]) != valuesVersion {
-		return nil, 0, bad("it does not end as a file of values")
+		return nil, 0, bad("blob file footer is missing")
 	}
 	count := int(binary.LittleEndian.Uint32(tail[begin:]))
 	if begin -= 8 * count; begin < 0 || crc32.Checksum(tail[begin:begin+8*count+4], castagnoli) != binary.LittleEndian.Uint32(tail[begin+8*count+4:]) {
-		return nil, 0, bad("the checksum of its end differs")
+		return nil, 0, bad("checksum mismatch in the blob file footer")
 	}
 	for i := range count {
 		offsets = append(offsets, binary.LittleEndian.Uint64(tail[begin+8*i:]))

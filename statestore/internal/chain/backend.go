@@ -122,10 +122,10 @@ func (b *Backend) persist(ctx context.Context, s *snapshot, up Uploader) error {
 		b.dbs.ResumeCompactions()
 	}
 	if err := b.installNextBase(ctx, s); err != nil {
-		return fmt.Errorf("going on with a new base: %w", err)
+		return fmt.Errorf("switching to the new base snapshot: %w", err)
 	}
 	if err := b.installMerge(ctx, s); err != nil {
-		return fmt.Errorf("going on with fewer deltas: %w", err)
+		return fmt.Errorf("switching to the merged deltas: %w", err)
 	}
 	switch {
 	case planted.Is(planted.StaleBase) && s.kind != delta && len(b.chain.files) > 0:

@@ -159,7 +159,7 @@ func (next *nextBase) extend(current chain, dir string) (chain, error) {
 
 // warnNoBase logs why there is no base with the state of checkpoint n.
 func (b *Backend) warnNoBase(n record.CheckpointID, err error) {
-	b.config.Log.Warn("a base could not be stored; checkpoints go on without, and it is tried again later", "checkpoint", n, "error", err)
+	b.config.Log.Warn("background upload of a base snapshot failed; checkpoints continue on the previous base, and the upload will be retried", "checkpoint", n, "error", err)
 }
 
 // cancelNextBase stops the upload. A later base may reuse the files that were uploaded.

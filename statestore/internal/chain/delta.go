@@ -27,7 +27,7 @@ func (b *Backend) persistDelta(ctx context.Context, s *snapshot, up Uploader) er
 	path := filepath.Join(b.chain.dir, file)
 	if !s.written {
 		if err := b.writeDelta(path, s, s.frozen.WriteChanges); err != nil {
-			return errors.Join(fmt.Errorf("writing changes: %w", err), diskio.Remove(path))
+			return errors.Join(fmt.Errorf("writing state changes: %w", err), diskio.Remove(path))
 		}
 	}
 	stored, err := up.Upload(ctx, b.config.Prefix+file, path)
@@ -48,10 +48,10 @@ func (b *Backend) persistCompactedDelta(ctx context.Context, s *snapshot, up Upl
 	path := filepath.Join(next.dir, file)
 	if !s.written {
 		if err := b.prepareDir(next); err != nil {
-			return fmt.Errorf("beginning a folder of deltas: %w", err)
+			return fmt.Errorf("creating the directory for the compacted delta: %w", err)
 		}
 		if err := b.writeDelta(path, s, s.frozen.WriteUnflushed); err != nil {
-			return errors.Join(fmt.Errorf("writing changes: %w", err), diskio.Remove(path))
+			return errors.Join(fmt.Errorf("writing state changes: %w", err), diskio.Remove(path))
 		}
 	}
 	stored, err := up.Upload(ctx, b.config.Prefix+file, path)

@@ -15,7 +15,7 @@ import (
 func (b *Backend) persistIngested(ctx context.Context, s *snapshot, up Uploader) error {
 	if !s.written {
 		if err := b.writeSSTables(ctx, s); err != nil {
-			return fmt.Errorf("writing changes: %w", err)
+			return fmt.Errorf("writing state changes: %w", err)
 		}
 		s.written = true
 	}

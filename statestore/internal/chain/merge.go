@@ -94,7 +94,7 @@ func (b *Backend) installMerge(ctx context.Context, s *snapshot) error {
 		return m.err
 	}
 	if m.err != nil {
-		b.config.Log.Warn("deltas could not be merged; it is tried again later", "error", m.err)
+		b.config.Log.Warn("background merge of state deltas failed; it will be retried", "error", m.err)
 		if errors.Is(m.err, layout.ErrCorrupt) || errors.Is(m.err, os.ErrNotExist) {
 			b.complete.Store(false) // the next snapshot is a delta compaction, which reads no deltas
 		}

@@ -15,7 +15,7 @@ import (
 
 // ErrSync means that an fsync failed. The kernel may have dropped the dirty pages, and a second
 // fsync would report success.
-var ErrSync = fmt.Errorf("%w: the files of this process cannot be trusted any more", durable.ErrSync)
+var ErrSync = fmt.Errorf("%w: local state files may be incomplete, so the process must restart", durable.ErrSync)
 
 // GuardedFS is a file system that reports failed fsyncs. Use it by pointer, because Pebble compares
 // file systems.

@@ -39,20 +39,20 @@ func CheckHandle(h record.StateHandle) error {
 		BackendPebble: {FormatChain, FormatIngested, FormatMultiDB},
 	}
 	if !slices.Contains(formats[h.Backend], h.Format) {
-		return fmt.Errorf("back end %q, format %d: %w", h.Backend, h.Format, ErrFormat)
+		return fmt.Errorf("state backend %q, handle format %d: %w", h.Backend, h.Format, ErrFormat)
 	}
 	if len(h.Paths) != len(h.Blobs) {
-		return fmt.Errorf("%d files with %d names: %w", len(h.Blobs), len(h.Paths), ErrCorrupt)
+		return fmt.Errorf("state handle has %d files but %d file names: %w", len(h.Blobs), len(h.Paths), ErrCorrupt)
 	}
 	if (h.Format == FormatMultiDB && h.Backend == BackendPebble) != (len(h.Databases) > 1) {
-		return fmt.Errorf("format %d with %d databases: %w", h.Format, len(h.Databases), ErrCorrupt)
+		return fmt.Errorf("state handle of format %d lists %d databases: %w", h.Format, len(h.Databases), ErrCorrupt)
 	}
 	for _, p := range h.Paths {
 		folder, name := path.Split(p)
 		number, err := strconv.Atoi(strings.TrimSuffix(folder, "/"))
 		inside := folder == "" || err == nil && number > 0 && number < len(h.Databases) && folder == DatabaseDir(number)+"/"
 		if !inside || name == "" || name != path.Base(name) || name == ".." || name == "." {
-			return fmt.Errorf("file name %q: %w", p, ErrCorrupt)
+			return fmt.Errorf("state handle has the invalid file name %q: %w", p, ErrCorrupt)
 		}
 	}
 	return nil

@@ -10,7 +10,7 @@ import (
 
 var (
 	// ErrBroken means that a database hit a fatal error and cannot continue.
-	ErrBroken = errors.New("the state database stopped")
+	ErrBroken = errors.New("the state database failed")
 	// ErrNoSpace means that the disk is nearly full. A retry succeeds once there is space.
 	ErrNoSpace = errors.New("no space left for state")
 )

@@ -261,7 +261,7 @@ func (l logger) Errorf(format string, args ...any) {
 // damaged says that a file of the store in dir is not as it was written. No file there is trusted any more then.
 func (l logger) damaged(dir, path string, details error) {
 	statedir.MarkSuspect(dir, details)
-	l.Fatalf("%s is damaged: %v", path, details)
+	l.Fatalf("%s is corrupt: %v", path, details)
 }
 
 func (l logger) Fatalf(format string, args ...any) {

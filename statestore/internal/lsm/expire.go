@@ -63,7 +63,7 @@ func (f *Flusher) writeExpired(ctx context.Context, frozen *memtable.Frozen, pat
 		for i := range c.tables {
 			err = errors.Join(err, diskio.Remove(path(i)))
 		}
-		return nil, fmt.Errorf("deleting what has expired: %w", err)
+		return nil, fmt.Errorf("deleting expired state: %w", err)
 	}
 	return c.moves, nil
 }

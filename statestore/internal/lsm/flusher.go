@@ -72,7 +72,7 @@ func (f *Flusher) flushInto(ctx context.Context, d *DB, frozen *memtable.Frozen)
 	path := f.ingestPath()
 	w := f.newEntryWriter(d, frozen, func(sstableKind) (*sstable.Writer, error) { return f.beginSSTable(path, d, names, d.tables) })
 	if err := w.writeAll(served); err != nil {
-		return errors.Join(fmt.Errorf("writing changes: %w", err), diskio.Remove(path))
+		return errors.Join(fmt.Errorf("writing state changes: %w", err), diskio.Remove(path))
 	}
 	return f.ingestChanges(ctx, d, path, len(names))
 }
@@ -105,7 +105,7 @@ func (f *Flusher) beginSSTable(path string, d *DB, tables []string, from int) (*
 // the same content twice does no harm.
 func (f *Flusher) ingestChanges(ctx context.Context, d *DB, path string, tables int) error {
 	if err := f.ingest(ctx, d, path); err != nil {
-		return fmt.Errorf("ingesting changes: %w", err)
+		return fmt.Errorf("ingesting state changes into Pebble: %w", err)
 	}
 	d.tables, d.begun = tables, true
 	return nil

@@ -38,14 +38,14 @@ func aboutKey(group uint16) []byte {
 func (d *DB) TableNames(groups int) ([]string, error) {
 	value, closer, err := d.db.Get(aboutKey(aboutFormat))
 	if err != nil {
-		return nil, fmt.Errorf("state database without a format: %w", layout.AsCorrupt(err))
+		return nil, fmt.Errorf("reading the format record of the state database: %w", layout.AsCorrupt(err))
 	}
 	defer closer.Close()
 	if len(value) < 4 || binary.BigEndian.Uint32(value) != databaseFormat {
 		return nil, fmt.Errorf("state database: %w", layout.ErrFormat)
 	}
 	if len(value) != 8 {
-		return nil, fmt.Errorf("state database: bad format record: %w", layout.ErrCorrupt)
+		return nil, fmt.Errorf("state database: malformed format record: %w", layout.ErrCorrupt)
 	}
 	if stored := binary.BigEndian.Uint32(value[4:]); stored != uint32(groups) {
 		return nil, layout.KeyGroupMismatch(int64(stored), groups)
@@ -53,7 +53,7 @@ func (d *DB) TableNames(groups int) ([]string, error) {
 	var names []string
 	err = d.scan(aboutKey(aboutTables), aboutKey(aboutTables+1), func(key, value []byte) error {
 		if len(key) != layout.PrefixSize+4 || binary.BigEndian.Uint32(key[layout.PrefixSize:]) != uint32(len(names)) {
-			return fmt.Errorf("state database: table numbers have gaps: %w", layout.ErrCorrupt)
+			return fmt.Errorf("state database: table IDs are not consecutive: %w", layout.ErrCorrupt)
 		}
 		names = append(names, string(value))
 		return nil

@@ -232,7 +232,7 @@ func (s *Set) Checkpoint(dir string) error {
 		return nil
 	})
 	if err != nil {
-		return fmt.Errorf("taking a checkpoint of the database: %w", err)
+		return fmt.Errorf("taking a Pebble checkpoint: %w", err)
 	}
 	return nil
 }
@@ -247,10 +247,10 @@ func (s *Set) Create(path string) (vfs.File, error) {
 func (s *Set) CheckSpace() error {
 	usage, err := s.config.FS.GetDiskUsage(s.config.Dir)
 	if err != nil {
-		return fmt.Errorf("looking for disk space: %w", err)
+		return fmt.Errorf("checking free disk space: %w", err)
 	}
 	if usage.AvailBytes < Reserve {
-		return fmt.Errorf("%d MiB are free in %s, which needs %d: %w", usage.AvailBytes>>20, s.config.Dir, Reserve>>20, ErrNoSpace)
+		return fmt.Errorf("%d MiB are free in %s, but a snapshot requires %d MiB: %w", usage.AvailBytes>>20, s.config.Dir, Reserve>>20, ErrNoSpace)
 	}
 	return nil
 }

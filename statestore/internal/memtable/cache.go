@@ -88,7 +88,7 @@ func (c *Cache) Attach(cold ColdTier) { c.cold = cold }
 // the order of creation, starting at 0.
 func (c *Cache) Table(name string) (*Table, error) {
 	if len(name) == 0 || len(name) > layout.MaxTableName {
-		return nil, fmt.Errorf("%s: table %q: a name must have 1 to %d bytes", c.config.Name, name, layout.MaxTableName)
+		return nil, fmt.Errorf("%s: table %q: the name must be 1 to %d bytes long", c.config.Name, name, layout.MaxTableName)
 	}
 	if id := slices.Index(c.names, name); id >= 0 {
 		return c.tables[id], nil

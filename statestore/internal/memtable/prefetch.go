@@ -46,7 +46,7 @@ func (t *Table) Warm(records []record.Record, group func(*record.Record) record.
 	case missed > 0 && missed*fetchWorth >= int64(w.ahead):
 		records = records[:min(len(records), fetchAhead)]
 		if err := t.fetch(records, group); err != nil { // what cannot be read shows again in the call that needs it
-			w.failures.Warn(t.cache.config.Log, "some keys could not be read together, and are read one by one, which is slower", "error", err)
+			w.failures.Warn(t.cache.config.Log, "batched state lookup failed; falling back to slower single-key lookups", "error", err)
 		}
 	case t.cache.bytes >= prefetchFrom:
 		records = records[:min(len(records), prefetchAhead)]

@@ -30,7 +30,7 @@ type Table struct {
 // existing value keeps its length.
 func (t *Table) Upsert(group record.KeyGroup, key []byte, size int) (value []byte, found bool, err error) {
 	if size < 0 {
-		return nil, false, fmt.Errorf("%s: a value cannot have %d bytes", t, size)
+		return nil, false, fmt.Errorf("%s: value size %d is negative", t, size)
 	}
 	s, err := t.writable(group)
 	if err != nil {
@@ -152,8 +152,8 @@ func (t *Table) writable(group record.KeyGroup) (*shard, error) {
 
 func (t *Table) newShard(group record.KeyGroup) (*shard, error) {
 	if group < 0 || int(group) >= len(t.shards) || !t.cache.config.Owned(group) {
-		return nil, fmt.Errorf("%s: key group %d of %d is not owned here: the routes of the plan and the ownership of the store "+
-			"disagree", t, group, len(t.shards))
+		return nil, fmt.Errorf("%s: key group %d of %d is not assigned to this subtask: the job's partitioning and the store's "+
+			"key group assignment disagree", t, group, len(t.shards))
 	}
 	s := &shard{index: make([]uint64, minIndex)}
 	t.shards[group] = s
@@ -252,7 +252,7 @@ func (t *Table) replace(s *shard, ref uint32, size int, free bool) (to uint32, f
 // newEntry allocates an entry of no generation yet.
 func (t *Table) newEntry(s *shard, key []byte, size int) (ref uint32, e entry, err error) {
 	if len(key) > layout.MaxEntry || size > layout.MaxEntry-len(key) {
-		return 0, nil, fmt.Errorf("%s: a key of %d and a value of %d bytes are over the limit of %d",
+		return 0, nil, fmt.Errorf("%s: a key of %d bytes and a value of %d bytes exceed the entry limit of %d bytes",
 			t, len(key), size, layout.MaxEntry)
 	}
 	before := s.arena.size

@@ -93,4 +93,4 @@ func (c *Cache) loadFrom(at tableGroup, from []byte) (next []byte, err error) {
 	return next, err
 }
 
-var errEnough = errors.New("enough for one step")
+var errEnough = errors.New("cache warm-up step is complete")

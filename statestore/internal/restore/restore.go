@@ -34,7 +34,7 @@ type Reader struct {
 
 // Failed adds the subtask that wrote h to an error.
 func Failed(err error, h record.StateHandle) error {
-	return fmt.Errorf("restoring what subtask %d stored: %w", h.Subtask, err)
+	return fmt.Errorf("restoring the state written by subtask %d: %w", h.Subtask, err)
 }
 
 // Read calls visit for the owned entries of a handle. A later entry replaces an earlier one.
@@ -54,7 +54,7 @@ func (r *Reader) read(ctx context.Context, h record.StateHandle, visit snapfile.
 		return snapfile.Read(bytes.NewReader(h.Inline), r.Config.Groups, r.owned(visit))
 	case layout.BackendFS:
 		if len(h.Blobs) != 1 {
-			return fmt.Errorf("a dump in %d files: %w", len(h.Blobs), layout.ErrCorrupt)
+			return fmt.Errorf("state handle of the fs backend has %d files instead of one: %w", len(h.Blobs), layout.ErrCorrupt)
 		}
 		return r.readTemporary(ctx, h, visit)
 	case layout.BackendPebble:
@@ -66,7 +66,7 @@ func (r *Reader) read(ctx context.Context, h record.StateHandle, visit snapfile.
 		}
 		return r.readTemporary(ctx, deltas, visit)
 	}
-	return fmt.Errorf("back end %q: %w", h.Backend, layout.ErrFormat)
+	return fmt.Errorf("state backend %q: %w", h.Backend, layout.ErrFormat)
 }
 
 // owned returns a visitor that passes only owned entries on.

@@ -48,7 +48,7 @@ func Read(r io.Reader, groups int, visit Visitor) error {
 			continue
 		}
 		if _, err := in.ReadByte(); err != io.EOF || total != entries {
-			return fmt.Errorf("dump of %d entries ends after %d, or goes on: %w", total, entries, layout.ErrCorrupt)
+			return fmt.Errorf("snapshot file declares %d entries but has %d, or has trailing data: %w", total, entries, layout.ErrCorrupt)
 		}
 		return nil
 	}
@@ -72,10 +72,10 @@ func readHeader(r io.Reader, groups int) (*bufio.Reader, error) {
 		return nil, layout.AsTruncated(err)
 	}
 	if string(header[:8]) != magic {
-		return nil, fmt.Errorf("not a dump of state: %w", layout.ErrCorrupt)
+		return nil, fmt.Errorf("not a state snapshot file: %w", layout.ErrCorrupt)
 	}
 	if v := binary.BigEndian.Uint32(header[8:]); v != Version {
-		return nil, fmt.Errorf("dump version %d: %w", v, layout.ErrFormat)
+		return nil, fmt.Errorf("snapshot file version %d: %w", v, layout.ErrFormat)
 	}
 	if g := binary.BigEndian.Uint32(header[12:]); g != uint32(groups) {
 		return nil, layout.KeyGroupMismatch(int64(g), groups)
@@ -94,7 +94,7 @@ func readBlock(in io.Reader, block *bytes.Buffer) error {
 		return layout.AsTruncated(err)
 	}
 	if crc32.Checksum(block.Bytes(), castagnoli) != binary.BigEndian.Uint32(header[4:]) {
-		return fmt.Errorf("checksum of a block differs: %w", layout.ErrCorrupt)
+		return fmt.Errorf("checksum mismatch in a snapshot file block: %w", layout.ErrCorrupt)
 	}
 	return nil
 }
@@ -108,7 +108,7 @@ func visitBlock(b []byte, groups int, visit Visitor) (total uint64, last bool, e
 		return group, true, 0, c.end()
 	}
 	if c.bad || group >= uint64(groups) {
-		return 0, false, 0, fmt.Errorf("bad head of a block: %w", layout.ErrCorrupt)
+		return 0, false, 0, fmt.Errorf("malformed block header in a snapshot file: %w", layout.ErrCorrupt)
 	}
 	for len(c.rest) > 0 {
 		keyLength, valueLength := c.uvarint(), c.uvarint()
@@ -155,7 +155,7 @@ func (c *cursor) bytes(n uint64) []byte {
 
 func (c *cursor) end() error {
 	if c.bad || len(c.rest) > 0 {
-		return fmt.Errorf("a block does not end with an entry: %w", layout.ErrCorrupt)
+		return fmt.Errorf("malformed entry in a snapshot file block: %w", layout.ErrCorrupt)
 	}
 	return nil
 }

@@ -48,7 +48,7 @@ func (s *Scanner) Next() (table string, group record.KeyGroup, err error) {
 	name := string(c.bytes(c.uvarint()))
 	number := c.uvarint()
 	if c.bad || name != "" && number >= uint64(s.groups) {
-		return "", 0, fmt.Errorf("bad head of a block: %w", layout.ErrCorrupt)
+		return "", 0, fmt.Errorf("malformed block header in a snapshot file: %w", layout.ErrCorrupt)
 	}
 	return name, record.KeyGroup(number), nil //nolint:gosec // it is below groups, or the end
 }

@@ -22,8 +22,8 @@ type ForeignError struct{ Dir string }
 
 // Error names the directory and both ways to go on.
 func (e *ForeignError) Error() string {
-	return fmt.Sprintf("folder %s holds files that are not known to be Weir's and would be deleted: set state.dir to another folder, or delete this one "+
-		"if it is only state of Weir, which its checkpoints have", e.Dir)
+	return fmt.Sprintf("directory %s contains files that are not known to be Weir's, and Weir would delete them: set state.dir to another directory, "+
+		"or delete this one if it holds only Weir state, which is restored from checkpoints", e.Dir)
 }
 
 // OperatorDecides marks the error as one that needs an administrator: a restart does not fix it.

@@ -29,7 +29,7 @@ const downloadsAtOnce = 8
 
 // ErrUnverified accompanies ErrCorrupt if the damage may be in a file whose digest was not
 // verified.
-var ErrUnverified = errors.New("not all files were compared with their digests")
+var ErrUnverified = errors.New("some file digests were not verified")
 
 // Downloader gets the checkpoint files for one restore.
 type Downloader struct {
@@ -110,7 +110,7 @@ func (f *Downloader) logProgress(size int64) {
 	f.mu.bytes += size
 	if time.Since(f.mu.told) > 5*time.Second {
 		f.mu.told = time.Now()
-		f.log.Info("downloading state", "so far", humanize.IBytes(uint64(f.mu.bytes))) //nolint:gosec // a size
+		f.log.Info("downloading state", "downloaded", humanize.IBytes(uint64(f.mu.bytes))) //nolint:gosec // a size
 	}
 }
 
