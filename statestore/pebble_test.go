@@ -484,7 +484,11 @@ func tmpfs(t *testing.T, size string) string {
 	t.Helper()
 	dir := t.TempDir()
 	if err := syscall.Mount("tmpfs", dir, "tmpfs", 0, "size="+size); err != nil {
-		t.Skipf("mounting a tmpfs needs root with CAP_SYS_ADMIN: %v", err)
+		stop := t.Skipf
+		if os.Getenv("CI") != "" { // a skip would go unnoticed there
+			stop = t.Fatalf
+		}
+		stop("mounting a tmpfs needs root with CAP_SYS_ADMIN: %v", err)
 	}
 	t.Cleanup(func() {
 		if err := syscall.Unmount(dir, 0); err != nil {
