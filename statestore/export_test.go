@@ -5,7 +5,9 @@ import (
 
 	"github.com/cockroachdb/pebble/v2/vfs"
 
-	"github.com/weirstream/weir/record"
+	"github.com/weirstream/weir/statestore/internal/chain"
+	"github.com/weirstream/weir/statestore/internal/lsm"
+	"github.com/weirstream/weir/statestore/internal/statedir"
 )
 
 // WithFS puts a file system under Pebble.
@@ -14,7 +16,7 @@ func WithFS(o Options, fs vfs.FS) Options {
 	return o
 }
 
-// WithBases makes a base where there would be a layer.
+// WithBases makes a base where there would be ingested SSTables.
 func WithBases(o Options) Options {
 	o.bases = true
 	return o
@@ -27,51 +29,39 @@ func WithLayers(o Options, layers int) Options {
 }
 
 // Reserve is the disk space below which no snapshot is begun.
-const Reserve = reserve
+const Reserve = lsm.Reserve
 
-// AwaitBase waits until the base that is being stored behind the stream is there, and says whether there is one.
+// AwaitBase waits until the base that is being stored in the background is there, and reports
+// whether there is one.
 func (s *Store) AwaitBase() bool {
-	next := s.backend.(*tier).next
+	next, _ := s.backend.(*chain.Backend).Background()
 	if next != nil {
-		<-next.done
+		<-next
 	}
 	return next != nil
 }
 
-// AwaitMerge waits until the deltas that are being merged behind the stream are, and says whether there are any.
+// AwaitMerge waits until the deltas that are being merged in the background are, and reports
+// whether there are any.
 func (s *Store) AwaitMerge() bool {
-	m := s.backend.(*tier).merge
+	_, m := s.backend.(*chain.Backend).Background()
 	if m != nil {
-		<-m.done
+		<-m
 	}
 	return m != nil
 }
 
 // MemoryForTables is what the database leaves of Options.CacheBytes.
-func (s *Store) MemoryForTables() int64 { return s.cacheBytes() }
+func (s *Store) MemoryForTables() int64 { return s.cache.Limit() }
 
 // Misses is how many keys were not in memory, up to now.
-func (s *Store) Misses() int64 { return s.misses }
-
-// Fetch brings keys into memory as Warm does, which keeps errors to itself.
-func (t *Table) Fetch(records []record.Record, group func(*record.Record) record.KeyGroup) error {
-	return t.fetch(records, group)
-}
+func (s *Store) Misses() int64 { return s.cache.Stats().Misses }
 
 // Identity is what a list of digests knows a file by.
-func Identity(info fs.FileInfo) string { return identity(info) }
+func Identity(info fs.FileInfo) string { return statedir.FileIdentity(info) }
 
 // Boot names the present start of the machine in a list of digests.
-func Boot() string { return boot() }
+func Boot() string { return statedir.BootID() }
 
 // Entries is the bytes that the entries of all tables take, with those that were replaced.
-func (s *Store) Entries() (bytes int) {
-	for _, t := range s.tables {
-		for _, sh := range t.shards {
-			if sh != nil {
-				bytes += sh.arena.used()
-			}
-		}
-	}
-	return bytes
-}
+func (s *Store) Entries() int { return int(s.cache.Stats().EntryBytes) }

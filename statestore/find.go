@@ -8,7 +8,24 @@ import (
 	"slices"
 
 	"github.com/weirstream/weir/record"
+	"github.com/weirstream/weir/statestore/internal/layout"
+	"github.com/weirstream/weir/statestore/internal/lsm"
+	"github.com/weirstream/weir/statestore/internal/snapfile"
 )
+
+// Files reads the files of a checkpoint where they lie. What is read is checked by the files' own checksums.
+type Files interface {
+	// Open reads a file from its beginning.
+	Open(ctx context.Context, blob record.Blob) (io.ReadCloser, error)
+	// OpenAt reads parts of a file; ctx holds for the reading as well.
+	OpenAt(ctx context.Context, blob record.Blob) (File, error)
+}
+
+// File is a file that is read in parts.
+type File = interface {
+	io.ReaderAt
+	io.Closer
+}
 
 // Find looks up one key in a table of a stored operator, without restoring anything: it reads the changes of the subtask that has the key
 // group, from the newest on, and where they do not have the key a few blocks of that subtask's database. Of o only Groups, Operator and Log are
@@ -28,7 +45,7 @@ func Find(ctx context.Context, o Options, handles []record.StateHandle, files Fi
 	return f.value, f.found, nil
 }
 
-// finder is one look-up.
+// finder is one lookup.
 type finder struct {
 	ctx     context.Context //nolint:containedctx // it lives as long as one call
 	options Options
@@ -42,13 +59,13 @@ type finder struct {
 }
 
 func (f *finder) handle(h record.StateHandle) error {
-	if err := check(h); err != nil {
+	if err := layout.CheckHandle(h); err != nil {
 		return err
 	}
 	if h.Backend == string(Memory) {
 		return f.dump(io.NopCloser(bytes.NewReader(h.Inline)))
 	}
-	base, deltas := split(h)
+	base, deltas := layout.SplitHandle(h)
 	if h.Backend == string(FS) {
 		base, deltas = deltas, base
 	}
@@ -64,7 +81,7 @@ func (f *finder) handle(h record.StateHandle) error {
 			return err
 		}
 	}
-	for _, d := range databasesOf(base) {
+	for _, d := range layout.DatabasesOf(base) {
 		if !f.known && slices.Contains(d.KeyGroups, f.group) {
 			return f.database(d)
 		}
@@ -74,28 +91,28 @@ func (f *finder) handle(h record.StateHandle) error {
 
 // dump looks through a dump, in which the last entry of a key counts.
 func (f *finder) dump(in io.ReadCloser) error {
-	s, err := scanDump(in, f.options.Groups)
+	s, err := snapfile.NewScanner(in, f.options.Groups)
 	if err != nil {
 		return err
 	}
 	for err == nil {
 		var table string
 		var group record.KeyGroup
-		if table, group, err = s.next(); err != nil || table == "" {
+		if table, group, err = s.Next(); err != nil || table == "" {
 			break
 		}
 		if group != f.group || table != f.table {
-			err = s.skip()
+			err = s.Skip()
 		} else {
-			err = s.visit(func(e stored) error {
-				if bytes.Equal(e.key, f.key) {
-					f.settle(e.value, !e.deleted)
+			err = s.Visit(func(e snapfile.Entry) error {
+				if bytes.Equal(e.Key, f.key) {
+					f.settle(e.Value, !e.Deleted)
 				}
 				return f.ctx.Err()
 			})
 		}
 	}
-	return errors.Join(err, s.close())
+	return errors.Join(err, s.Close())
 }
 
 func (f *finder) settle(value []byte, found bool) {
@@ -105,25 +122,11 @@ func (f *finder) settle(value []byte, found bool) {
 	}
 }
 
-// database looks into a stored database.
-func (f *finder) database(base record.StateHandle) (err error) {
-	db, err := openInPlace(f.ctx, base, f.options, f.files)
-	if err != nil {
-		return err
+// database looks the key up in a stored database.
+func (f *finder) database(base record.StateHandle) error {
+	value, found, err := lsm.Find(f.ctx, base, f.options.lsmConfig(), f.files, f.table, f.group, f.key)
+	if err == nil {
+		f.settle(value, found)
 	}
-	defer func() { err = errors.Join(err, db.close()) }()
-	names, err := db.about(f.options.Groups)
-	if err != nil {
-		return inPlaceError(err)
-	}
-	id := slices.Index(names, f.table)
-	if id < 0 {
-		return nil
-	}
-	value, found, err := db.get(uint32(id), f.group, f.key) //nolint:gosec // tables are few
-	if err != nil {
-		return inPlaceError(err)
-	}
-	f.settle(value, found)
-	return nil
+	return err
 }

@@ -5,25 +5,27 @@ import (
 	"fmt"
 	"log/slog"
 	"regexp"
-	"sync/atomic"
 
 	"github.com/cockroachdb/pebble/v2/vfs"
+
+	"github.com/weirstream/weir/statestore/internal/layout"
+	"github.com/weirstream/weir/statestore/internal/lsm"
 )
 
 // Backend says where keyed state lies and how it is snapshot.
 type Backend string
 
-// The back ends.
+// The backends.
 const (
 	// Pebble keeps hot keys in memory over a Pebble database; checkpoints are incremental.
-	Pebble Backend = "pebble"
+	Pebble Backend = layout.BackendPebble
 	// Memory keeps all in memory; a snapshot travels inside the manifest and is limited to InlineLimit.
-	Memory Backend = "memory"
-	// FS keeps all in memory; a snapshot is a full dump in one file.
-	FS Backend = "fs"
+	Memory Backend = layout.BackendMemory
+	// FS keeps all in memory; a snapshot is the whole state in one file.
+	FS Backend = layout.BackendFS
 )
 
-// InlineLimit bounds the snapshot of one subtask with the Memory back end, in bytes.
+// InlineLimit bounds the snapshot of one subtask with the Memory backend, in bytes.
 const InlineLimit = 5 << 20
 
 // DefaultCacheBytes is the memory for tables where Options names none.
@@ -33,9 +35,10 @@ const DefaultCacheBytes = 256 << 20
 type Options struct {
 	// Backend is Pebble by default.
 	Backend Backend
-	// Dir is the folder of this store alone; Open empties it. Memory needs none.
+	// Dir is the directory of this store alone; Open empties it. Memory needs none.
 	Dir string
-	// CacheBytes is the memory for tables beyond which Pebble evicts clean entries; the other back ends keep all.
+	// CacheBytes is the memory for tables beyond which Pebble evicts clean entries; the other
+	// backends keep all.
 	CacheBytes int64
 	// DirtyBytes is the size of changes not yet persisted at which Full reports true; half of CacheBytes by default.
 	DirtyBytes int64
@@ -60,14 +63,9 @@ type Options struct {
 	Log *slog.Logger
 
 	fs    vfs.FS // under Pebble; tests put faults there
-	bases bool   // makes a base where there would be a layer, for tests
-	// layers is maxLayers, or less for tests.
+	bases bool   // makes a base where there would be ingested SSTables, for tests
+	// layers is lsm.MaxSSTables, or less for tests.
 	layers int
-	doubt  bool // no file is taken for what it should be unread
-	// opening is set while the store is opened. Whatever it writes then is thrown away after a crash, so it need not be durable.
-	opening *atomic.Bool
-	// still is set while no tables are merged: the checkpoint store has them already, and the first base is to find them as they are.
-	still *atomic.Bool
 }
 
 var uploadName = regexp.MustCompile(`^[A-Za-z0-9_-][A-Za-z0-9._-]*$`)
@@ -91,13 +89,13 @@ func (o Options) withDefaults() Options {
 		o.DeltaBytes = o.CacheBytes / 2
 	}
 	if o.Backend == Memory {
-		o.Dir = "" // a restore from files of another back end goes through the system's temporary folder
+		o.Dir = "" // a restore from files of another backend goes through the system's temporary directory
 	}
 	if o.Log == nil {
 		o.Log = slog.Default()
 	}
 	if o.layers == 0 {
-		o.layers = maxLayers
+		o.layers = lsm.MaxSSTables
 	}
 	if o.fs == nil {
 		o.fs = vfs.Default
@@ -116,18 +114,31 @@ func (o Options) Validate() error {
 	}
 	switch o.Backend {
 	case Pebble, FS:
-		fault(o.Dir == "", "state back end %s needs a folder: set state.dir", o.Backend)
+		fault(o.Dir == "", "state backend %s needs a directory: set state.dir", o.Backend)
 	case Memory:
 	default:
-		fault(true, "unknown state back end %q: use pebble, memory or fs", o.Backend)
+		fault(true, "unknown state backend %q: use pebble, memory or fs", o.Backend)
 	}
-	fault(o.CacheBytes < 1<<20, "state cache of %d bytes is too small: give at least 1 MiB", o.CacheBytes)
-	fault(o.DirtyBytes < 0, "limit of %d dirty bytes is negative", o.DirtyBytes)
-	fault(o.DeltaBytes < 0, "limit of %d bytes in deltas is negative", o.DeltaBytes)
+	fault(o.CacheBytes < 1<<20, "state cache of %d bytes is too small: the minimum is 1 MiB", o.CacheBytes)
+	fault(o.DirtyBytes < 0, "dirty limit of %d bytes is negative", o.DirtyBytes)
+	fault(o.DeltaBytes < 0, "delta size limit of %d bytes is negative", o.DeltaBytes)
 	fault(o.Groups < 1 || o.Groups > 1<<16, "%d key groups: must be between 1 and 65536", o.Groups)
 	fault(o.Subtask < 0, "subtask %d is negative", o.Subtask)
 	for what, name := range map[string]string{"run": o.Run, "operator": o.Operator} {
 		fault(len(name) > 128 || !uploadName.MatchString(name), "%s %q: must be 1 to 128 letters, digits, dots, dashes or underscores", what, name)
 	}
 	return errors.Join(faults...)
+}
+
+// logger returns Log with the attributes that name the store.
+func (o Options) logger() *slog.Logger {
+	return o.Log.With("operator", o.Operator, "subtask", o.Subtask)
+}
+
+// lsmConfig returns the configuration of the databases, without Fail and Err.
+func (o Options) lsmConfig() lsm.Config {
+	return lsm.Config{
+		Dir: o.Dir, Groups: o.Groups, CacheBytes: o.CacheBytes, CleanupBytes: 2 * o.DeltaBytes, SSTableLimit: o.layers,
+		FS: o.fs, Shared: o.Shared, Log: o.logger(),
+	}
 }

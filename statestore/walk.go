@@ -6,9 +6,9 @@ import (
 	"fmt"
 	"iter"
 	"slices"
-	"strings"
 
 	"github.com/weirstream/weir/record"
+	"github.com/weirstream/weir/statestore/internal/chain"
 )
 
 // Entry is one key of stored state. Its slices are valid during the call that it is given to.
@@ -18,19 +18,19 @@ type Entry struct {
 	Key, Value []byte
 }
 
-// Walk calls visit for every key in the stored state of one operator, once and with its last value, in the order of table, key group
-// and key: the same state comes in the same order whichever back ends and however many subtasks have written it. The handles of other
-// operators are left out. It puts the state together in o.Dir, which it empties and which takes as much room as the state; o.Backend
-// is not looked at.
+// Walk calls visit for every key in the stored state of one operator, once and with its last value,
+// in the order of table, key group and key: the same state comes in the same order whichever
+// backends and however many subtasks have written it. The handles of other operators are left out.
+// It puts the state together in o.Dir, which it empties and which takes as much room as the state;
+// o.Backend is not looked at.
 func Walk(ctx context.Context, o Options, handles []record.StateHandle, fetch Fetcher, visit func(Entry) error) (err error) {
 	a, err := Assemble(ctx, o, handles, fetch)
 	if err != nil {
 		return err
 	}
 	defer func() { err = errors.Join(err, a.Close()) }()
-	tables := slices.SortedFunc(slices.Values(a.store.tables), func(a, b *Table) int { return strings.Compare(a.name, b.name) })
-	for _, table := range tables {
-		for e, err := range a.Scan(ctx, table.name) {
+	for _, table := range slices.Sorted(slices.Values(a.store.cache.TableNames())) {
+		for e, err := range a.Scan(ctx, table) {
 			if err == nil {
 				err = visit(e)
 			}
@@ -42,10 +42,11 @@ func Walk(ctx context.Context, o Options, handles []record.StateHandle, fetch Fe
 	return a.store.Err()
 }
 
-// Assembly is the stored state of one operator, put together in a folder. One goroutine at a time uses it.
+// Assembly is the stored state of one operator, put together in a directory. One goroutine at a
+// time uses it.
 type Assembly struct {
-	store *Store
-	tier  *tier
+	store   *Store
+	backend *chain.Backend
 }
 
 // Assemble puts state together as Walk does.
@@ -55,29 +56,27 @@ func Assemble(ctx context.Context, o Options, handles []record.StateHandle, fetc
 	if err != nil {
 		return nil, err
 	}
-	t, ok := s.backend.(*tier)
+	b, ok := s.backend.(*chain.Backend)
 	if !ok {
-		return nil, errors.Join(fmt.Errorf("%s: no database to walk through", o), s.Close())
+		return nil, errors.Join(fmt.Errorf("%s: scanning stored state requires the pebble backend", o), s.Close())
 	}
-	if s.rooted.Load() { // what came as deltas is in memory only
-		if err := s.uproot(ctx, t); err != nil {
-			return nil, errors.Join(err, s.Close())
-		}
+	if err := b.FlushRestored(ctx); err != nil {
+		return nil, errors.Join(err, s.Close())
 	}
-	return &Assembly{s, t}, nil
+	return &Assembly{s, b}, nil
 }
 
-// Close ends the use of the folder, which may be removed then.
+// Close ends the use of the directory, which may be removed then.
 func (a *Assembly) Close() error { return a.store.Close() }
 
 // Scan goes through a table in the order of key group and key. One that is not there has no entries. An error comes last, with no entry.
 func (a *Assembly) Scan(ctx context.Context, table string) iter.Seq2[Entry, error] {
 	return func(yield func(Entry, error) bool) {
-		i := slices.IndexFunc(a.store.tables, func(t *Table) bool { return t.name == table })
+		i := slices.Index(a.store.cache.TableNames(), table)
 		if i < 0 {
 			return
 		}
-		if err := a.tier.walk(ctx, a.store.tables[i], untilEnough(yield)); err != nil && !errors.Is(err, errEnough) {
+		if err := a.walk(ctx, uint32(i), table, untilEnough(yield)); err != nil && !errors.Is(err, errEnough) { //nolint:gosec // tables are few
 			yield(Entry{}, err)
 		}
 	}
@@ -94,13 +93,13 @@ func untilEnough(yield func(Entry, error) bool) func(Entry) error {
 }
 
 // walk visits a table of the database.
-func (t *tier) walk(ctx context.Context, table *Table, visit func(Entry) error) error {
-	for group := range table.shards {
+func (a *Assembly) walk(ctx context.Context, id uint32, table string, visit func(Entry) error) error {
+	for group := range a.store.options.Groups {
 		if err := ctx.Err(); err != nil {
 			return err
 		}
-		e := Entry{Table: table.name, Group: record.KeyGroup(group)}
-		err := t.at(e.Group).scanGroup(table.id, e.Group, func(key, value []byte) error {
+		e := Entry{Table: table, Group: record.KeyGroup(group)}
+		err := a.backend.Scan(id, e.Group, func(key, value []byte) error {
 			e.Key, e.Value = key, value
 			return visit(e)
 		})
@@ -110,3 +109,6 @@ func (t *tier) walk(ctx context.Context, table *Table, visit func(Entry) error) 
 	}
 	return nil
 }
+
+// errEnough ends an iteration early.
+var errEnough = errors.New("iteration stopped")

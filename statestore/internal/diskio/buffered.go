@@ -1,0 +1,71 @@
+package diskio
+
+import (
+	"bufio"
+	"errors"
+
+	"github.com/cockroachdb/pebble/v2/vfs"
+)
+
+// BufferSize is the size of one write to an SSTable or a blob file. Pebble writes 4 KiB at a time,
+// where the system call costs more than the bytes. Linux also keeps one write as one piece of its
+// page cache, and finds pieces of this size one step faster when single values are read.
+const BufferSize = 256 << 10
+
+// buffered is a file that is written from its beginning to its end.
+type buffered struct {
+	vfs.File
+	out *bufio.Writer
+}
+
+func newBuffered(f vfs.File) buffered { return buffered{f, bufio.NewWriterSize(f, BufferSize)} }
+
+// Write implements vfs.File.
+func (f buffered) Write(b []byte) (int, error) { return f.out.Write(b) }
+
+// flushed makes a call that needs all that was written.
+func (f buffered) flushed(call func() error) error {
+	if err := f.out.Flush(); err != nil {
+		return err
+	}
+	return call()
+}
+
+// Sync implements vfs.File.
+func (f buffered) Sync() error { return f.flushed(f.File.Sync) }
+
+// SyncData implements vfs.File.
+func (f buffered) SyncData() error { return f.flushed(f.File.SyncData) }
+
+// SyncTo implements vfs.File.
+func (f buffered) SyncTo(length int64) (full bool, err error) {
+	err = f.flushed(func() (err error) {
+		full, err = f.File.SyncTo(length)
+		return err
+	})
+	return full, err
+}
+
+// Close implements vfs.File. The file is closed whatever becomes of the rest.
+func (f buffered) Close() error {
+	return errors.Join(f.out.Flush(), f.File.Close())
+}
+
+// eagerBytes is how much of a file is handed to the disk at a time.
+const eagerBytes = 4 << 20
+
+// eager is a file that goes to the disk while it is still being written. Otherwise the disk would begin at the fsync, for which a checkpoint waits.
+type eager struct {
+	vfs.File
+	written, begun int64
+}
+
+// Write implements vfs.File.
+func (f *eager) Write(b []byte) (int, error) {
+	n, err := f.File.Write(b)
+	if f.written += int64(n); f.written-f.begun >= eagerBytes {
+		startWriteback(f.File, f.begun, f.written-f.begun)
+		f.begun = f.written
+	}
+	return n, err
+}

@@ -1,0 +1,57 @@
+package lsm
+
+import (
+	"runtime"
+
+	"github.com/cockroachdb/pebble/v2"
+
+	"github.com/weirstream/weir/statestore/internal/blob"
+	"github.com/weirstream/weir/statestore/internal/diskio"
+)
+
+// MaxOpenFiles is about how many files one store holds open at most, however many databases it has.
+const MaxOpenFiles = 2*maxTables + maxBlobFiles + MaxDatabases*otherFiles
+
+const (
+	// maxTables limits the SSTables that Pebble has open, and separately those that multiget has
+	// open. After a restart a lookup checks a filter in every uncompacted SSTable, so those have
+	// extra room.
+	maxTables = 300 + MaxSSTables
+	// maxBlobFiles limits the open blob files. It is the most that one database has, so files are
+	// closed only in a store with several databases.
+	maxBlobFiles = blob.FilesPerSSTable * MaxSSTables
+	// otherFiles is what a database has open beside those: its lock, manifest and directories, and
+	// what it writes just now.
+	otherFiles = 10
+)
+
+// Shared is what the databases of one process share: the block cache, the open files and the
+// compaction slots. The busiest database gets the largest part. Any goroutine may use it.
+type Shared struct {
+	blocks *pebble.Cache
+	tables *pebble.FileCache
+	// files are the blob files, and the SSTables that multiget reads.
+	files *diskio.FileCache
+	turns *turns
+}
+
+// leastBlocks is the memory for blocks below which every lookup would read its file again.
+const leastBlocks = 4 << 20
+
+// NewShared returns a block cache of blockBytes in total, and room for the open files of the given
+// number of stores.
+func NewShared(blockBytes int64, stores int) *Shared {
+	stores = max(stores, 1)
+	return &Shared{
+		blocks: pebble.NewCache(max(blockBytes, leastBlocks)),
+		tables: pebble.NewFileCache(runtime.GOMAXPROCS(0), stores*maxTables),
+		files:  diskio.NewFileCache(stores * (maxBlobFiles + maxTables)),
+		turns:  newTurns(max(1, runtime.GOMAXPROCS(0)/2)),
+	}
+}
+
+// Close releases the caches. Their memory is freed once the last store that uses them is closed.
+func (s *Shared) Close() {
+	s.tables.Unref()
+	s.blocks.Unref()
+}

@@ -1,0 +1,180 @@
+package memtable
+
+import (
+	"bytes"
+	"cmp"
+	"runtime"
+	"slices"
+	"sync"
+
+	"github.com/weirstream/weir/record"
+)
+
+// Keys that are not in memory are fetched together: those of many records, in the order in which the database has them, by
+// several readers at a time. So one walk through the tables serves neighbours, and the waits for a disk overlap. What the
+// database does not have comes as a tombstone, and the call that follows need not ask again.
+
+const (
+	// fetchAhead is the number of records whose misses are fetched together.
+	fetchAhead = 1024
+	// fetchWorth is the number of records of which one miss is worth it.
+	fetchWorth = 32
+	// fetchReaders bounds the readers of one fetch, each of which has at least fetchShare keys.
+	fetchReaders = 8
+	fetchShare   = 32
+	// FetchBytes is the size of values at which a reader stops; the keys that are left are looked
+	// up when they are asked for.
+	FetchBytes = 1 << 20
+)
+
+// Lookup is a key that is not in memory, and the cold tier's result for it.
+type Lookup struct {
+	shard *shard
+	Group record.KeyGroup
+	hash  uint32
+	Key   []byte
+	// Asked is true if the key was looked up, and Found if it has a value. Value points into the
+	// buffer that was passed to GetAll.
+	Asked, Found bool
+	Value        []byte
+}
+
+// fetcher is the scratch memory of a table's fetches.
+type fetcher struct {
+	// missing are the keys in the order of the records, order is that of the database, and keys has them in it, each once.
+	missing []Lookup
+	order   []fetchOrder
+	keys    []Lookup
+	// values has a buffer for each reader.
+	values [fetchReaders][]byte
+}
+
+// fetch brings the keys of records into memory that are not there.
+func (t *Table) fetch(records []record.Record, group func(*record.Record) record.KeyGroup) error {
+	f := &t.fetcher
+	f.missing, f.keys = f.missing[:0], f.keys[:0]
+	for i := range records {
+		if i%prefetchAhead == 0 {
+			t.touchSlots(records[i:min(len(records), i+prefetchAhead)], group)
+		}
+		if r := &records[i]; r.Key != nil {
+			t.want(group(r), r.Key)
+		}
+	}
+	if len(f.missing) == 0 {
+		return nil
+	}
+	f.sort()
+	defer func() { // the records' memory is not kept alive
+		clear(f.missing)
+		clear(f.keys)
+	}()
+	if err := f.read(t); err != nil {
+		return err
+	}
+	for i := range f.keys {
+		if !f.keys[i].Asked {
+			continue
+		}
+		t.cache.misses++
+		if err := t.admitLookup(&f.keys[i]); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// want notes a key that is not in memory and may be in the database.
+func (t *Table) want(group record.KeyGroup, key []byte) {
+	s := t.shard(group)
+	if s == nil || !s.incomplete {
+		return
+	}
+	if s.round != t.cache.round {
+		s.round, s.brought = t.cache.round, s.arena.end()
+	}
+	hash := t.hash(key)
+	if _, ref := s.find(hash, key); ref == 0 {
+		t.fetcher.missing = append(t.fetcher.missing, Lookup{shard: s, Group: group, hash: hash, Key: key})
+	}
+}
+
+// fetchOrder is a key while it is sorted. It has no pointers: to move those costs much more while memory is being collected.
+type fetchOrder struct {
+	first uint64 // the first eight bytes of the key, which decide most comparisons
+	at    uint32 // its index in missing
+	group record.KeyGroup
+}
+
+// sort puts the keys in the order of the database, each once.
+func (f *fetcher) sort() {
+	f.order = f.order[:0]
+	for i, w := range f.missing {
+		f.order = append(f.order, fetchOrder{firstBytes(w.Key), uint32(i), w.Group}) //nolint:gosec // as many as fetchAhead
+	}
+	slices.SortFunc(f.order, func(a, b fetchOrder) int {
+		if a.group != b.group {
+			return cmp.Compare(a.group, b.group)
+		}
+		if a.first != b.first {
+			return cmp.Compare(a.first, b.first)
+		}
+		return bytes.Compare(f.missing[a.at].Key, f.missing[b.at].Key)
+	})
+	for _, o := range f.order {
+		w, n := f.missing[o.at], len(f.keys)
+		if n == 0 || f.keys[n-1].Group != w.Group || !bytes.Equal(f.keys[n-1].Key, w.Key) {
+			f.keys = append(f.keys, w)
+		}
+	}
+}
+
+// read looks the keys up, a part of them in each reader.
+func (f *fetcher) read(t *Table) error {
+	readers := min(fetchReaders, max(1, len(f.keys)/fetchShare))
+	var errs [fetchReaders]error
+	var reading sync.WaitGroup
+	part := func(i int) {
+		t.cache.yield()
+		keys := f.keys[len(f.keys)*i/readers : len(f.keys)*(i+1)/readers]
+		f.values[i], errs[i] = t.cache.cold.GetAll(t.id, keys, f.values[i][:0])
+	}
+	for i := 1; i < readers; i++ {
+		reading.Go(func() { part(i) })
+	}
+	part(0)
+	reading.Wait()
+	t.cache.yield()
+	return cmp.Or(errs[:]...)
+}
+
+// yield lets a snapshot or an index rebuild go on that waits for a processor. Readers and their
+// subtask hand theirs to each other, and Go looks for one who comes back from a system call only at
+// every 61st turn (runtime.findRunnable). Records gain nothing by that: they end up waiting for the
+// one, and are slow without the other.
+func (c *Cache) yield() {
+	if c.frozenBytes.Load() > 0 || c.cold.Rebuilding() {
+		runtime.Gosched()
+	}
+}
+
+// admitLookup adds what the database has for a key, or that it has nothing, as a clean entry.
+func (t *Table) admitLookup(w *Lookup) error {
+	place, _ := w.shard.find(w.hash, w.Key)
+	if _, err := t.admit(w.shard, place, w.hash, w.Key, w.Value); err != nil || w.Found {
+		return err
+	}
+	place, ref := w.shard.find(w.hash, w.Key)
+	e := w.shard.arena.entry(ref)
+	e.bury()
+	w.shard.live--
+	w.shard.garbage += e.size()
+	w.shard.index[place] |= clockBit
+	return nil
+}
+
+// Fetch loads the keys of records as Table.Warm does after misses, and returns the error that Warm
+// only logs.
+func Fetch(t *Table, records []record.Record, group func(*record.Record) record.KeyGroup) error {
+	return t.fetch(records, group)
+}

@@ -1,0 +1,109 @@
+package memtable
+
+import (
+	"bytes"
+
+	"github.com/weirstream/weir/internal/prefetch"
+	"github.com/weirstream/weir/internal/seldom"
+	"github.com/weirstream/weir/record"
+)
+
+// A table larger than the processor's caches costs two waits for memory per record, one for the slot of the index and one for
+// the entry. Waits for addresses that do not depend on each other overlap: so before a run of keys is worked on, all of their
+// slots are asked for, and then all of the entries that those lead to. That changes nothing; the calls that follow find them in
+// the caches.
+
+const (
+	// prefetchAhead is the number of addresses whose loads overlap.
+	prefetchAhead = 32
+	// prefetchFrom is the memory of a store from where on warming pays: below that, the caches hold
+	// it.
+	prefetchFrom = 1 << 20
+)
+
+// prefetcher is the scratch memory of Warm.
+type prefetcher struct {
+	shards [prefetchAhead]*shard
+	hashes [prefetchAhead]uint32
+	// places are where in their indexes the keys seem to be: so many are placed, and next is the one whose turn it is.
+	places       [prefetchAhead]int
+	placed, next int
+	// ahead is the number of records that the last call looked at, misses what the store had counted until then.
+	ahead    int
+	misses   int64
+	failures seldom.Log
+}
+
+// Warm prefetches the keys of the first records: into the CPU caches, or from the cold tier into
+// memory. It returns how many records it covered, which is all of them if there is nothing to gain.
+// group returns the key group of a record that has a key.
+func (t *Table) Warm(records []record.Record, group func(*record.Record) record.KeyGroup) int {
+	w := &t.prefetcher
+	missed := t.cache.misses - w.misses
+	w.misses = t.cache.misses
+	t.cache.round++
+	switch {
+	case missed > 0 && missed*fetchWorth >= int64(w.ahead):
+		records = records[:min(len(records), fetchAhead)]
+		if err := t.fetch(records, group); err != nil { // what cannot be read shows again in the call that needs it
+			w.failures.Warn(t.cache.config.Log, "batched state lookup failed; falling back to slower single-key lookups", "error", err)
+		}
+	case t.cache.bytes >= prefetchFrom:
+		records = records[:min(len(records), prefetchAhead)]
+		t.touchAll(records, group)
+	}
+	w.ahead = len(records)
+	return len(records)
+}
+
+// touchAll asks for the slots of at most prefetchAhead keys, and then for the entries.
+func (t *Table) touchAll(records []record.Record, group func(*record.Record) record.KeyGroup) {
+	w, n := &t.prefetcher, t.touchSlots(records, group)
+	for i, s := range w.shards[:n] {
+		w.places[i] = s.likely(w.hashes[i])
+		s.prefetchSlot(w.places[i])
+	}
+	w.next, w.placed = 0, n
+}
+
+// locate finds a key as shard.find does, and returns its hash too. Keys come in the order in which Warm has seen them, as a rule, so the next of its places is
+// tried first. Whatever has happened since, the key that lies there decides.
+func (t *Table) locate(s *shard, key []byte) (place int, hash, ref uint32) {
+	if w := &t.prefetcher; w.next < w.placed {
+		place = w.places[w.next]
+		w.next++
+		if place < len(s.index) {
+			if slot := s.index[place]; slot != 0 && bytes.Equal(s.arena.entry(uint32(slot)).key(), key) {
+				return place, slotHash(slot), uint32(slot)
+			}
+		}
+	}
+	hash = t.hash(key)
+	place, ref = s.find(hash, key)
+	return place, hash, ref
+}
+
+// touchSlots asks for the slots of at most prefetchAhead keys, and returns their number.
+func (t *Table) touchSlots(records []record.Record, group func(*record.Record) record.KeyGroup) (n int) {
+	w := &t.prefetcher
+	for i := range records {
+		r := &records[i]
+		if r.Key == nil {
+			continue
+		}
+		if s := t.shard(group(r)); s != nil {
+			w.shards[n], w.hashes[n] = s, t.hash(r.Key)
+			prefetch.At(&s.index[s.home(w.hashes[n])])
+			n++
+		}
+	}
+	return n
+}
+
+// shard returns that of a key group, nil where there is none.
+func (t *Table) shard(group record.KeyGroup) *shard {
+	if uint(group) >= uint(len(t.shards)) {
+		return nil
+	}
+	return t.shards[group]
+}

@@ -1,0 +1,203 @@
+package memtable
+
+import (
+	"bytes"
+	"slices"
+
+	"github.com/weirstream/weir/internal/prefetch"
+)
+
+// A shard is the part of a table that belongs to one key group: an open-addressing index with linear probing over an
+// arena. A slot of the index is one word: bit 63 the clock bit of eviction, 31 bits of the key's hash, 32 bits of ref;
+// a zero word is free. Deleted keys keep their slot as a tombstone until a rebuild.
+type shard struct {
+	index []uint64
+	used  int // slots taken, tombstones included
+	live  int // slots that are no tombstones
+	arena arena
+	// garbage estimates the bytes that a rebuild would free: replaced entries, and tombstones.
+	garbage int
+	// rebuildAt is the arena size below which a rebuild is not worth its price again.
+	rebuildAt int
+	// dirty lists the entries of the current generation in the order in which they were first changed.
+	dirty []uint32
+	// spare is the list of generation changed, whose memory serves again once that is persisted.
+	spare []uint32
+	freed freeList
+	// frozen is the first ref that no snapshot has.
+	frozen int
+	// brought is the first ref that was added for the records of a round (Cache.round).
+	brought int
+	round   uint32
+	// changed is the newest frozen generation that changed an entry here.
+	changed uint32
+	// incomplete says that the cold tier may hold keys which are not here, hasCold that it may hold
+	// any key of the shard.
+	incomplete, hasCold bool
+	// walker is the newest generation whose snapshot walks index; a slot must not change before that is persisted.
+	walker uint32
+}
+
+const (
+	clockBit = 1 << 63
+	hashBits = 31
+	hashMask = 1<<hashBits - 1
+	minIndex = 8
+)
+
+func slotHash(slot uint64) uint32 { return uint32(slot>>32) & hashMask }
+
+// home is where the search for a hash begins. Any length will do, so the index has no more room than it needs.
+func (s *shard) home(hash uint32) int { return int(uint64(hash) * uint64(len(s.index)) >> hashBits) } //nolint:gosec // below the length
+
+// find returns the place of key in the index and its ref, or a free place and ref 0. The index must have a free place.
+func (s *shard) find(hash uint32, key []byte) (place int, ref uint32) {
+	for i := s.home(hash); ; i++ {
+		if i == len(s.index) {
+			i = 0
+		}
+		slot := s.index[i]
+		if slot == 0 {
+			return i, 0
+		}
+		if slotHash(slot) == hash {
+			if bytes.Equal(s.arena.entry(uint32(slot)).key(), key) {
+				return i, uint32(slot)
+			}
+		}
+	}
+}
+
+// likely returns the first place with a hash, or a free one, and looks at no entry. A third of the keys do not lie where the search for them begins.
+func (s *shard) likely(hash uint32) int {
+	for i := s.home(hash); ; i++ {
+		if i == len(s.index) {
+			i = 0
+		}
+		if slot := s.index[i]; slot == 0 || slotHash(slot) == hash {
+			return i
+		}
+	}
+}
+
+// set fills a place, which stays marked as used lately where it is. persisted is the newest generation on which no snapshot depends: while an older index is being
+// walked, the change goes to a copy of it.
+func (s *shard) set(place int, hash, ref, persisted uint32) {
+	if s.walker > persisted {
+		s.index = append([]uint64(nil), s.index...)
+		s.walker = 0
+	}
+	if s.index[place] == 0 {
+		s.used++
+	}
+	s.index[place] = s.index[place]&clockBit | uint64(hash)<<32 | uint64(ref)
+}
+
+// reserve makes sure that one more key fits, and tells whether the index was replaced.
+func (s *shard) reserve() bool {
+	if (s.used+1)*4 <= len(s.index)*3 {
+		return false
+	}
+	old := s.index
+	s.index, s.walker = newIndex(len(old)+len(old)/4), 0
+	for _, slot := range old {
+		if slot != 0 {
+			s.index[s.free(slotHash(slot))] = slot
+		}
+	}
+	return true
+}
+
+// newIndex has at least so many slots, and all those that Go's allocator adds: up to an eighth more.
+func newIndex(slots int) []uint64 {
+	index := slices.Grow([]uint64(nil), max(minIndex, slots))
+	return index[:cap(index)]
+}
+
+func (s *shard) free(hash uint32) int {
+	i := s.home(hash)
+	for s.index[i] != 0 {
+		if i++; i == len(s.index) {
+			i = 0
+		}
+	}
+	return i
+}
+
+func (s *shard) bytes() int { return s.arena.size + 8*len(s.index) }
+
+// A keeper decides in a rebuild about an entry that is not of the current generation, and whose key may not exist any more.
+type keeper func(slot uint64, e entry, exists bool) bool
+
+// rebuild copies what is kept into a new arena and a new index; snapshots go on reading the old ones. The entries of the
+// current generation are always kept, in their order, the others as keep says. What has expired is as good as deleted.
+func (s *shard) rebuild(generation uint32, hash func([]byte) uint32, expired int64, keep keeper) error {
+	fresh := shard{index: newIndex(indexFor(s.used)), spare: s.spare, changed: s.changed, hasCold: s.hasCold}
+	for _, ref := range s.dirty {
+		e := s.arena.entry(ref)
+		if e.dead() {
+			continue
+		}
+		to, err := fresh.adopt(hash(e.key()), e, !e.tombstone())
+		if err != nil {
+			return err
+		}
+		fresh.dirty = append(fresh.dirty, to)
+	}
+	for i, slot := range s.index {
+		if next := i + prefetchAhead; next < len(s.index) {
+			s.prefetchSlot(next)
+		}
+		if slot == 0 {
+			continue
+		}
+		e := s.arena.entry(uint32(slot))
+		exists := !e.tombstone() && !e.expiredBefore(expired)
+		if e.generation() == generation || !keep(slot, e, exists) {
+			continue
+		}
+		if _, err := fresh.adopt(slotHash(slot), e, exists); err != nil {
+			return err
+		}
+	}
+	fresh.incomplete = s.incomplete // keep may have set it
+	fresh.rebuildAt = fresh.arena.size + fresh.arena.size/4
+	*s = fresh // no snapshot has anything of the new arena: frozen is 0
+	return nil
+}
+
+// prefetchSlot asks for the entry at a place, if there is one; see prefetch.go.
+func (s *shard) prefetchSlot(place int) {
+	if ref := uint32(s.index[place]); ref != 0 {
+		s.prefetchEntry(ref)
+	}
+}
+
+// prefetchEntry has the processor load an entry ahead of its use.
+func (s *shard) prefetchEntry(ref uint32) { prefetch.At(&s.arena.entry(ref)[0]) }
+
+// adopt adds a copy of an entry, or a tombstone in its place.
+func (s *shard) adopt(hash uint32, e entry, exists bool) (ref uint32, err error) {
+	size := e.size()
+	if !exists {
+		size = entrySize(len(e.key()), 0)
+	}
+	ref, b, _, err := s.arena.alloc(size)
+	if err != nil {
+		return 0, err
+	}
+	s.index[s.free(hash)] = uint64(hash)<<32 | uint64(ref)
+	s.used++
+	if exists {
+		copy(b, e[:size])
+		s.live++
+		return ref, nil
+	}
+	entry(b).init(e.generation(), e.key(), 0)
+	entry(b).bury()
+	s.garbage += size
+	return ref, nil
+}
+
+// indexFor is the length of an index that is two thirds full of so many keys.
+func indexFor(keys int) int { return keys + keys/2 + 1 }

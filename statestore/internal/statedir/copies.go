@@ -1,0 +1,76 @@
+package statedir
+
+import (
+	"errors"
+	"fmt"
+	"os"
+	"path/filepath"
+	"slices"
+
+	"github.com/weirstream/weir/record"
+)
+
+// A base and the deltas that follow it stay in a directory of their own until a checkpoint on a
+// newer base is committed: a restart in the same place links these files instead of downloading
+// them. They are what a crash may have left: see localFiles for what of them is trusted.
+
+// LocalCopy returns the directory of the local copy that begins at checkpoint n. Deltas before the
+// first base are in that of checkpoint 0.
+func LocalCopy(dir string, n record.CheckpointID) string {
+	return filepath.Join(dir, fmt.Sprintf("chk-%08d", n))
+}
+
+// copyOf returns the base of which the entry of a store's directory is the local copy.
+func copyOf(name string) (n record.CheckpointID, ok bool) {
+	_, err := fmt.Sscanf(name, "chk-%d", &n)
+	return n, err == nil
+}
+
+// copies lists the bases with a local copy.
+func copies(dir string) ([]record.CheckpointID, error) {
+	entries, err := os.ReadDir(dir)
+	var list []record.CheckpointID
+	for _, e := range entries {
+		if n, ok := copyOf(e.Name()); ok {
+			list = append(list, n)
+		}
+	}
+	return list, err
+}
+
+// DropCopies removes the local copies that checkpoint n does not build on: all before the last one
+// that begins at or before n.
+func DropCopies(dir string, n record.CheckpointID) error {
+	all, err := copies(dir)
+	if err != nil {
+		return err
+	}
+	base := record.CheckpointID(0)
+	for _, c := range all {
+		if c <= n {
+			base = max(base, c)
+		}
+	}
+	return removeCopies(dir, slices.DeleteFunc(all, func(c record.CheckpointID) bool { return c >= base }))
+}
+
+// DiscardCopies schedules the local copies that earlier processes left in dir for deletion.
+func (s *Deleter) DiscardCopies(dir string) error {
+	if dir == "" {
+		return nil
+	}
+	all, err := copies(dir)
+	for _, n := range all {
+		err = errors.Join(err, s.discard(dir, filepath.Base(LocalCopy(dir, n))))
+	}
+	return err
+}
+
+func removeCopies(dir string, list []record.CheckpointID) error {
+	for _, n := range list {
+		if err := os.RemoveAll(LocalCopy(dir, n)); err != nil {
+			return err
+		}
+	}
+	return nil
+}
