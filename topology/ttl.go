@@ -5,6 +5,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/weirstream/weir/internal/duration"
 	"github.com/weirstream/weir/topology/aggregate"
 )
 
@@ -26,9 +27,9 @@ func (c *compilation) lifetime(path string, o OperatorSpec) *aggregate.Lifetime 
 		return nil
 	}
 	var err error
-	if life.TTL, err = time.ParseDuration(o.TTL); err != nil || life.TTL < minLifetime {
-		c.fault(path+".ttl", "%q is no time to keep keys, expected a duration such as 24h, from %v to %.0fh; without a ttl they are kept for ever", o.TTL,
-			minLifetime, math.Floor(time.Duration(math.MaxInt64).Hours()))
+	if life.TTL, err = duration.Parse(o.TTL); err != nil || life.TTL < minLifetime {
+		c.fault(path+".ttl", "%q is not a valid TTL, expected a duration such as 24h or 7d, from %v to %dd; "+
+			"without a ttl, keys never expire", o.TTL, minLifetime, int64(math.MaxInt64/(24*time.Hour)))
 	}
 	return life
 }

@@ -1,0 +1,131 @@
+package topology
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/weirstream/weir/topology/expression"
+	"github.com/weirstream/weir/topology/format"
+)
+
+// LintOptions give Lint the facts that a Spec does not hold. Both fields are optional.
+type LintOptions struct {
+	// Quoted reports whether the expression at a path is written in YAML quotes.
+	Quoted func(path string) bool
+	// Members lists, by source name, top-level members that sample JSON values have. They count
+	// as fields in addition to the declared ones.
+	Members map[string][]string
+}
+
+// Lint returns warnings about expressions that are valid but probably not what the author meant.
+// graph must be the result of compiling spec.
+func Lint(spec Spec, graph *Graph, o LintOptions) []Fault {
+	l := linter{options: o, members: map[string][]string{}}
+	for _, s := range graph.Sources {
+		if s.Shape.Format == format.JSON {
+			l.members[s.Name] = o.Members[s.Name]
+		}
+	}
+	for i := range graph.Operators {
+		node := &graph.Operators[i]
+		at := slices.IndexFunc(spec.Operators, func(o OperatorSpec) bool { return o.Name == node.Name })
+		l.operator(&spec.Operators[at], node)
+	}
+	for i, sink := range graph.Sinks {
+		for j := range sink.Inputs {
+			key := []NamedText{{"sinks." + sink.Name + ".key", spec.Sinks[i].Key}}
+			l.expressions(key, &sink.Inputs[j].Shape, l.members[sink.From[j]])
+		}
+	}
+	return l.warnings
+}
+
+// linter gathers the warnings of one pipeline.
+type linter struct {
+	options LintOptions
+	// members holds the sampled members of each stream that carries a source's values unchanged.
+	members  map[string][]string
+	warnings []Fault
+}
+
+func (l *linter) warn(path, message string, args ...any) {
+	if w := (Fault{Path: path, Message: fmt.Sprintf(message, args...)}); !slices.Contains(l.warnings, w) {
+		l.warnings = append(l.warnings, w)
+	}
+}
+
+func (l *linter) operator(o *OperatorSpec, node *OperatorNode) {
+	var members []string
+	for _, from := range o.From {
+		members = append(members, l.members[from]...)
+	}
+	if node.Verb == "filter" {
+		l.members[o.Name] = members
+	}
+	path := "operators." + o.Name
+	list := []NamedText{{path + ".key", o.Key}, {path + ".filter", o.Filter}, {path + ".flat_map", o.FlatMap}}
+	for _, m := range o.Map {
+		if m.Name == "" {
+			list = append(list, NamedText{path + ".map", m.Text})
+		} else {
+			list = append(list, NamedText{path + ".map." + m.Name, m.Text})
+		}
+	}
+	for _, a := range o.Aggregate {
+		// The argument with its parentheses is an expression. Keeping them marks it as not quoted.
+		list = append(list, NamedText{path + ".aggregate." + a.Name, a.Text[strings.Index(a.Text, "("):]})
+	}
+	l.expressions(list, &node.In, members)
+}
+
+// expressions checks the expressions of one operator or sink, each named by its path.
+func (l *linter) expressions(list []NamedText, in *format.Shape, members []string) {
+	usages := make([]expression.Usage, len(list))
+	var explicit []string
+	for i, e := range list {
+		usages[i] = expression.Lint(e.Text)
+		explicit = append(explicit, usages[i].Members...)
+	}
+	for i, e := range list {
+		l.constant(e.Name, strings.TrimSpace(e.Text), usages[i])
+		if usages[i].Clock {
+			l.warn(e.Name, "now() reads the wall clock, so a record gives a different result when it is "+
+				"processed again, as in a replay; use timestamp, the record's time in milliseconds")
+		}
+		for _, name := range usages[i].Hyphenated {
+			if in.Fields.Index(name) >= 0 || slices.Contains(members, name) {
+				l.warn(e.Name, "%[1]s is evaluated as a subtraction; write value[%[1]q] to read the field", name)
+			}
+		}
+		for _, name := range usages[i].Variables {
+			// An operator that also reads value.NAME shows that its author knows the difference.
+			if !slices.Contains(explicit, name) && (hidesField(in, name) || slices.Contains(members, name)) {
+				l.warn(e.Name, "%[1]s is the Kafka record's %[1]s here and hides the field %[1]q; "+
+					"write value.%[1]s to read the field", name)
+			}
+		}
+	}
+}
+
+// constant warns about text that is evaluated as a number.
+func (l *linter) constant(path, source string, u expression.Usage) {
+	quoted := l.options.Quoted != nil && l.options.Quoted(path) && !strings.HasPrefix(source, "(")
+	switch {
+	case u.Date != "" && u.Date != source:
+		l.warn(path, `%[1]s in this expression is a subtraction, not a date; write "%[1]s"`, u.Date)
+	case u.Date != "":
+		l.warn(path, `%[1]s is evaluated as an expression, a subtraction; write '"%[1]s"' for the text`, source)
+	case u.Numeric && quoted:
+		l.warn(path, `YAML removes the quotes, so %[1]s is evaluated as a numeric expression; `+
+			`write '"%[1]s"' for the text, or remove the quotes for the number`, source)
+	}
+}
+
+// hidesField reports whether the record variable name hides a declared field or a column that may
+// hold something else.
+func hidesField(in *format.Shape, name string) bool {
+	readsColumn := name == in.Key.Name && name != wholeValue
+	copied := in.Format == format.Row && in.Made[name] == name && name != wholeValue
+	return in.Fields.Index(name) >= 0 && !readsColumn && !copied
+}
