@@ -38,6 +38,10 @@ type Config struct {
 	Spec  topology.Spec
 	Graph *topology.Graph
 
+	// Warnings describe likely mistakes in the file or the environment that do not prevent a start.
+	// They are set only for a valid configuration.
+	Warnings []Fault
+
 	origins map[string]Origin
 }
 

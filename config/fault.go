@@ -7,7 +7,7 @@ import (
 	"strings"
 )
 
-// Fault is one thing that is wrong, with where it is.
+// Fault is a validation error or a warning, with its position.
 type Fault struct {
 	// Place is the file, the environment variable or the flag.
 	Place string `json:"place"`
@@ -50,10 +50,12 @@ func (e *InvalidError) Error() string {
 	return strings.Join(lines, "\n")
 }
 
-// invalid orders the faults of the file by line, those of environment and flags before them, and drops repetitions.
-func invalid(faults []Fault) *InvalidError {
-	slices.SortStableFunc(faults, func(a, b Fault) int {
+func invalid(faults []Fault) *InvalidError { return &InvalidError{inFileOrder(faults)} }
+
+// inFileOrder returns faults sorted by position and without repetitions. Those of the environment
+// and the flags come first.
+func inFileOrder(faults []Fault) []Fault {
+	return slices.Compact(slices.SortedStableFunc(slices.Values(faults), func(a, b Fault) int {
 		return cmp.Or(cmp.Compare(a.Line, b.Line), cmp.Compare(a.Column, b.Column))
-	})
-	return &InvalidError{slices.Compact(faults)}
+	}))
 }

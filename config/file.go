@@ -7,73 +7,93 @@ import (
 	"io"
 	"os"
 	"regexp"
-	"slices"
-	"strconv"
 	"strings"
 
 	"go.yaml.in/yaml/v3"
 
 	"github.com/weirstream/weir/internal/nearest"
+	"github.com/weirstream/weir/internal/textfile"
 )
 
 // document is a pipeline file on its way into a Config: its nodes by key, and what is wrong so far.
 type document struct {
 	name string
+	// raw holds the lines of the file.
+	raw []string
+	// root is the top-level mapping without aliases, merge keys and x- sections.
 	root *yaml.Node
 	// nodes are the values by key, lines the lines of the keys themselves.
 	nodes  map[string]*yaml.Node
 	lines  map[string]int
 	faults []Fault
+	// unresolved holds the errors that another machine may not have: unset variables, unreadable
+	// files, and settings that do not fit together but that the environment could complete.
+	unresolved []Fault
+	// oddNames are the field names in the file that are not identifiers, such as user-id.
+	oddNames []string
+	// local makes the document ignore the variables of the sections that LoadLocal leaves out.
+	local bool
 }
 
 // maxFile bounds the size of a pipeline file.
 const maxFile = 4 << 20
 
-// parseDocument reads YAML. Faults of its form are gathered in the document, whose root is then nil.
-func parseDocument(name string, text []byte) *document {
-	d := &document{name: name, nodes: map[string]*yaml.Node{}, lines: map[string]int{}}
-	if len(text) > maxFile {
+func newDocument(name string) *document {
+	return &document{name: name, nodes: map[string]*yaml.Node{}, lines: map[string]int{}}
+}
+
+// parseDocument reads YAML. After an error in the encoding or the syntax, the root is nil.
+func parseDocument(name string, data []byte) *document {
+	d := newDocument(name)
+	if len(data) > maxFile {
 		d.fault(nil, "", "the file is larger than %s", Size(maxFile))
 		return d
 	}
-	var top, more yaml.Node
-	decoder := yaml.NewDecoder(bytes.NewReader(text))
-	if err := decoder.Decode(&top); err != nil && !errors.Is(err, io.EOF) {
-		d.syntax(err)
+	text, err := textfile.Decode(data)
+	if err != nil {
+		d.fault(nil, "", "%v", err)
 		return d
 	}
-	switch err := decoder.Decode(&more); {
-	case err == nil && more.Content[0].Tag != "!!null": // as behind a line of dashes at the end
-		d.fault(&more, "", "a second document begins here, expected one pipeline a file")
-		return d
-	case err != nil && !errors.Is(err, io.EOF):
-		d.syntax(err)
+	d.raw = yamlBreak.Split(string(text), -1)
+	if !d.checkCharacters() {
 		return d
 	}
-	if top.Kind != yaml.DocumentNode || len(top.Content) == 0 {
-		d.fault(nil, "", "the file is empty, expected a pipeline; weir init writes one to start from")
-		return d
-	}
-	d.root = top.Content[0]
-	if d.root.Kind != yaml.MappingNode {
-		d.fault(d.root, "", "the file holds %s, expected keys such as job, sources and sinks", kind(d.root))
-		d.root = nil
+	switch root := d.decode(text); {
+	case root == nil:
+	case root.Kind != yaml.MappingNode:
+		d.fault(root, "", "the file holds %s, expected keys such as job, sources and sinks", kind(root))
+	default:
+		d.root = d.flatten(root)
 	}
 	return d
 }
 
-var yamlLine = regexp.MustCompile(`^yaml: (?:line (\d+): )?(?s:(.*))$`)
-
-// syntax turns an error of the YAML parser into a fault. Its line is only to be had from its text.
-func (d *document) syntax(err error) {
-	f := Fault{Place: d.name, Line: 1, Message: "not YAML: " + err.Error()}
-	if m := yamlLine.FindStringSubmatch(err.Error()); m != nil {
-		f.Message = "not YAML: " + m[2]
-		if n, err := strconv.Atoi(m[1]); err == nil {
-			f.Line = n
-		}
+// decode returns the content of the file's only YAML document, or nil after an error.
+func (d *document) decode(text []byte) *yaml.Node {
+	var top, more yaml.Node
+	decoder := yaml.NewDecoder(bytes.NewReader(text))
+	if err := decoder.Decode(&top); err != nil && !errors.Is(err, io.EOF) {
+		d.syntax(err)
+		return nil
 	}
-	d.faults = append(d.faults, f)
+	switch err := decoder.Decode(&more); {
+	case err == nil && more.Content[0].Tag != "!!null": // a final "---" starts an empty document
+		d.fault(&more, "", "a second document begins here, expected one pipeline per file")
+		return nil
+	case err != nil && !errors.Is(err, io.EOF):
+		d.syntax(err)
+		return nil
+	}
+	if top.Kind != yaml.DocumentNode || len(top.Content) == 0 {
+		d.fault(nil, "", "the file is empty, expected a pipeline; weir init writes one to start from")
+		return nil
+	}
+	return top.Content[0]
+}
+
+// markUnresolved adds the errors from index first onward to d.unresolved.
+func (d *document) markUnresolved(first int) {
+	d.unresolved = append(d.unresolved, d.faults[first:]...)
 }
 
 func (d *document) fault(n *yaml.Node, key, message string, args ...any) {
@@ -107,7 +127,6 @@ type entry struct {
 
 // section returns the entries of a mapping, in order. Keys that are there twice are faults.
 func (d *document) section(n *yaml.Node, path string) []entry {
-	n = resolve(n)
 	if n.Tag == "!!null" {
 		return nil
 	}
@@ -116,25 +135,19 @@ func (d *document) section(n *yaml.Node, path string) []entry {
 		return nil
 	}
 	var entries []entry
+	seen := map[string]bool{}
 	for i := 0; i+1 < len(n.Content); i += 2 {
-		e := entry{name: n.Content[i].Value, key: n.Content[i], value: resolve(n.Content[i+1])}
+		e := entry{name: n.Content[i].Value, key: n.Content[i], value: n.Content[i+1]}
 		at := join(path, e.name)
-		if slices.ContainsFunc(entries, func(o entry) bool { return o.name == e.name }) {
+		if seen[e.name] {
 			d.fault(e.key, at, "is there twice, expected once")
 			continue
 		}
+		seen[e.name] = true
 		d.nodes[at], d.lines[at] = e.value, e.key.Line
 		entries = append(entries, e)
 	}
 	return entries
-}
-
-// resolve follows an alias to what it stands for.
-func resolve(n *yaml.Node) *yaml.Node {
-	if n.Kind == yaml.AliasNode {
-		return n.Alias
-	}
-	return n
 }
 
 func join(path, name string) string {
@@ -144,10 +157,15 @@ func join(path, name string) string {
 	return path + "." + name
 }
 
-// unknown reports a key that nobody knows.
+var hasOddSpace = regexp.MustCompile(oddSpace)
+
+// unknown reports a key that is not among the known ones.
 func (d *document) unknown(e entry, path string, known []string) {
 	hint := nearest.Hint(e.name, known)
-	if hint == "" {
+	switch {
+	case hasOddSpace.MatchString(e.name):
+		hint = ": it contains " + oddSpaceAdvice
+	case hint == "":
 		hint = " (expected " + strings.Join(known, ", ") + ")"
 	}
 	d.fault(e.key, join(path, e.name), "unknown key%s", hint)
@@ -155,7 +173,6 @@ func (d *document) unknown(e entry, path string, known []string) {
 
 // text returns a scalar with its variables replaced.
 func (d *document) text(n *yaml.Node, path string) (string, bool) {
-	n = resolve(n)
 	if n.Kind != yaml.ScalarNode || n.Tag == "!!null" {
 		d.fault(n, path, "holds %s, expected a single value", kind(n))
 		return "", false
@@ -163,6 +180,9 @@ func (d *document) text(n *yaml.Node, path string) (string, bool) {
 	text, err := expand(n.Value)
 	if err != nil {
 		d.fault(n, path, "%v", err)
+		if !errors.Is(err, errVariable) {
+			d.markUnresolved(len(d.faults) - 1)
+		}
 		return "", false
 	}
 	return text, true
@@ -170,7 +190,6 @@ func (d *document) text(n *yaml.Node, path string) (string, bool) {
 
 // texts returns the entries of a list; a single value is a list of one.
 func (d *document) texts(n *yaml.Node, path string) ([]string, bool) {
-	n = resolve(n)
 	if n.Kind != yaml.SequenceNode {
 		text, ok := d.text(n, path)
 		return []string{text}, ok
@@ -179,7 +198,7 @@ func (d *document) texts(n *yaml.Node, path string) ([]string, bool) {
 	all := true
 	for i, item := range n.Content {
 		at := fmt.Sprintf("%s[%d]", path, i)
-		d.nodes[at], d.lines[at] = resolve(item), item.Line
+		d.nodes[at], d.lines[at] = item, item.Line
 		text, ok := d.text(item, at)
 		list, all = append(list, text), all && ok
 	}

@@ -12,6 +12,7 @@ import (
 	"go.yaml.in/yaml/v3"
 
 	"github.com/weirstream/weir/internal/nearest"
+	"github.com/weirstream/weir/internal/textfile"
 )
 
 // Origin is where the value of a setting comes from.
@@ -57,16 +58,28 @@ func firstSentence(text string) string {
 // that is wrong about it, as an InvalidError; the Config is then as complete as can be, for show. Any other error is one of
 // reading.
 func Load(o Options) (*Config, error) {
-	text, err := os.ReadFile(o.File)
+	text, err := readFile(o.File)
 	if err != nil {
-		return nil, fmt.Errorf("the pipeline file cannot be read: %w", err)
+		return nil, err
 	}
 	return Parse(o.File, text, o.Flags)
 }
 
+func readFile(name string) ([]byte, error) {
+	text, err := textfile.Read(name, maxFile)
+	if err != nil {
+		return nil, fmt.Errorf("the pipeline file cannot be read: %w", err)
+	}
+	return text, nil
+}
+
 // Parse is Load of a file with the given content. name is how faults call it.
 func Parse(name string, text []byte, flags *pflag.FlagSet) (*Config, error) {
-	d := parseDocument(name, text)
+	return parseDocument(name, text).config(flags)
+}
+
+// config builds and validates the configuration from the document, the environment and the flags.
+func (d *document) config(flags *pflag.FlagSet) (*Config, error) {
 	c := &Config{origins: map[string]Origin{}}
 	if d.root == nil {
 		return c, invalid(d.faults)
@@ -88,10 +101,13 @@ func Parse(name string, text []byte, flags *pflag.FlagSet) (*Config, error) {
 	c.Spec = d.pipeline(entries)
 	c.Spec.Job = c.Job
 	c.Graph = d.compile(c.Spec)
+	first := len(d.faults)
 	c.validate(l)
+	d.markUnresolved(first)
 	if len(d.faults) > 0 {
 		return c, invalid(d.faults)
 	}
+	c.Warnings = append(d.environmentWarnings(), d.lint(c, nil)...)
 	return c, nil
 }
 
@@ -125,16 +141,14 @@ type layers struct {
 
 func newLayers(d *document, flags *pflag.FlagSet) *layers {
 	l := &layers{doc: d, flags: flags, keys: Keys(), faulty: map[string]bool{}, viper: viper.NewWithOptions(viper.KeyDelimiter(delimiter))}
-	var known []string
 	for i := range l.keys {
 		k := &l.keys[i]
 		l.bind(k.Path, k.Environment(), k.Flag)
-		known = append(known, k.Environment())
 		if k.Secret {
 			l.bind(k.FileTwin(), k.Environment()+"_FILE", "")
-			known = append(known, k.Environment()+"_FILE")
 		}
 	}
+	known := variables(l.keys)
 	for _, e := range os.Environ() {
 		name, _, _ := strings.Cut(e, "=")
 		if strings.HasPrefix(name, envPrefix) && !slices.Contains(known, name) {
@@ -146,7 +160,22 @@ func newLayers(d *document, flags *pflag.FlagSet) *layers {
 	return l
 }
 
+// variables returns the names of the environment variables that set keys.
+func variables(keys []Key) []string {
+	var names []string
+	for _, k := range keys {
+		names = append(names, k.Environment())
+		if k.Secret {
+			names = append(names, k.Environment()+"_FILE")
+		}
+	}
+	return names
+}
+
 func (l *layers) bind(path, env, flag string) {
+	if l.doc.ignores(path) {
+		return
+	}
 	// With a name for the variable, BindEnv has no way to fail; nor has BindPFlag with a flag that exists.
 	_ = l.viper.BindEnv(viperKey(path), env)
 	if l.flags == nil || flag == "" {
@@ -243,7 +272,7 @@ func (l *layers) origin(path, env, flag string) Origin {
 	if l.flags != nil && flag != "" && l.flags.Changed(flag) {
 		return Origin{"flag", "--" + flag}
 	}
-	if os.Getenv(env) != "" {
+	if os.Getenv(env) != "" && !l.doc.ignores(path) {
 		return Origin{"environment", env}
 	}
 	if l.viper.InConfig(viperKey(path)) {
@@ -313,6 +342,7 @@ func (l *layers) secret(k *Key, c *Config) {
 	text, err := os.ReadFile(filepath.Clean(twin))
 	if err != nil {
 		l.fault(k.FileTwin(), origin, "the file cannot be read: "+err.Error())
+		l.doc.markUnresolved(len(l.doc.faults) - 1)
 		l.faulty[k.Path] = true
 		return
 	}

@@ -5,6 +5,7 @@ import (
 	"regexp"
 	"slices"
 	"strings"
+	"unicode"
 
 	"go.yaml.in/yaml/v3"
 
@@ -65,7 +66,7 @@ func operatorProperties() []property {
 		{name: "flat_map", form: oneText, verb: true, meaning: "Expression that yields a list; each element becomes the value of a record."},
 		{name: "aggregate", form: namedTexts, verb: true, meaning: "Named functions over the records of a key: " + strings.Join(aggregate.Names(), ", ") + ". count takes a condition or nothing. Null arguments are left out and tombstones passed over."},
 		{name: "emit", form: oneText, enum: []string{"every_update", "on_checkpoint"}, meaning: "When an aggregate hands on its row: for every record (the default), or the last one of each key at a checkpoint."},
-		{name: "ttl", form: oneText, meaning: "How long an aggregate keeps a key after its last record, such as 24h; for ever by default. The next record of the key begins anew then."},
+		{name: "ttl", form: oneText, meaning: "How long an aggregate keeps a key after its last record, such as 24h or 7d; forever by default. After that, the next record of the key starts from empty state."},
 		{name: "ttl_time", form: oneText, enum: []string{"event", "processing"}, meaning: "Time that ttl is measured in: event (the default), from the timestamp of one record of the key to that of the next; or processing, from when they are processed."},
 		onErrorProperty("By default as upstream."),
 		deadLetterProperty(),
@@ -98,6 +99,9 @@ type item struct {
 }
 
 var itemName = regexp.MustCompile(`^[A-Za-z_][A-Za-z0-9_-]*$`)
+
+// identifier matches the field names that an expression can use without value["NAME"].
+var identifier = regexp.MustCompile(`^[\pL_][\pL\pN_]*$`)
 
 // items reads one section.
 func (d *document) items(n *yaml.Node, section string, properties []property) []item {
@@ -152,13 +156,39 @@ func (d *document) named(n *yaml.Node, path string) []topology.NamedText {
 	var list []topology.NamedText
 	for _, e := range d.section(n, path) {
 		at := join(path, e.name)
-		if !itemName.MatchString(e.name) || strings.Contains(e.name, "-") {
-			d.fault(e.key, at, "%q is no name of a field, expected letters, digits and underscore, not starting with a digit", e.name)
+		if problem := fieldNameProblem(e.name); problem != "" {
+			d.fault(e.key, at, "%q is not a valid field name: %s", e.name, problem)
+		} else if e.value.Tag == "!!null" && n.Style&yaml.FlowStyle != 0 && e.value.Value == "" {
+			d.fault(e.key, at, "has no value; inside {...}, put a space after each colon and quote an expression that contains a comma")
+			continue
+		}
+		if !identifier.MatchString(e.name) && e.name != "" {
+			d.oddNames = append(d.oddNames, e.name)
 		}
 		text, _ := d.text(e.value, at)
 		list = append(list, topology.NamedText{Name: e.name, Text: text})
 	}
 	return list
+}
+
+// maxFieldName limits the name of a field, in bytes. The name is part of a state table's name.
+const maxFieldName = 1000
+
+// fieldNameProblem explains why name cannot name a field. It returns "" for a valid name.
+func fieldNameProblem(name string) string {
+	switch {
+	case name == "":
+		return "it is empty"
+	case len(name) > maxFieldName:
+		return fmt.Sprintf("it is longer than %d bytes", maxFieldName)
+	case hasOddSpace.MatchString(name):
+		return "it contains " + oddSpaceAdvice
+	case strings.ContainsFunc(name, unicode.IsControl):
+		return "it contains a control character"
+	case strings.TrimSpace(name) != name:
+		return "it starts or ends with a space"
+	}
+	return ""
 }
 
 // pipeline reads the sections of the user's own names.
@@ -214,9 +244,31 @@ func (it *item) sink() topology.SinkSpec {
 func (d *document) compile(spec topology.Spec) *topology.Graph {
 	graph, faults := topology.Compile(spec)
 	for _, f := range faults {
-		d.faults = append(d.faults, d.locate(f))
+		fault := d.locate(f)
+		if f.Line > 0 {
+			fault.Message += d.expressionAdvice(f.Path)
+		}
+		d.faults = append(d.faults, fault)
 	}
 	return graph
+}
+
+// expressionAdvice returns the fix for a common mistake in the expression at path, which does not
+// compile. It returns "" if it recognizes none.
+func (d *document) expressionAdvice(path string) string {
+	n := d.nodes[path]
+	if n == nil {
+		return ""
+	}
+	for _, name := range d.oddNames {
+		if strings.Contains(n.Value, name) && !strings.Contains(n.Value, name+`"]`) {
+			return fmt.Sprintf("; write value[%q] to read the field %s", name, name)
+		}
+	}
+	if d.quoted(path) && itemName.MatchString(n.Value) {
+		return fmt.Sprintf(`; YAML removes the quotes: write '"%s"' for the text`, n.Value)
+	}
+	return ""
 }
 
 // locate finds the place of a fault: that of its key or, where the key is missing, of what it is missing in.

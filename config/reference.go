@@ -16,8 +16,11 @@ start from, ` + "`weir validate`" + ` checks it, ` + "`weir config`" + ` shows t
   ` + "`kafka.brokers`" + `. Lists are separated by commas. A variable that starts with ` + "`WEIR__`" + ` and names no key is refused.
 - Values may refer to the environment: ` + "`${NAME}`" + `, or ` + "`${NAME:default}`" + ` where the variable may be unset; ` + "`$${`" + ` stands
   for ` + "`${`" + ` itself.
-- Durations have a unit: ` + "`250ms`, `5s`, `1m30s`" + `. Sizes may have one: ` + "`900000`, `64KiB`, `256MiB`" + `.
+- Durations have a unit: ` + "`250ms`, `5s`, `1m30s`, `7d`, `2w`" + `. A day is 24 hours. Sizes may have one: ` + "`900000`, `64KiB`, `256MiB`" + `.
 - A secret may be read from a file: ` + "`password_file`" + ` in place of ` + "`password`" + `.
+- Anchors, aliases and merge keys (` + "`<<: *defaults`" + `) work. Top-level keys that start with ` + "`x-`" + ` are ignored and can hold anchors.
+- YAML tags are refused, except the standard ones such as ` + "`!!str`" + `. Quote an expression that starts with ` + "`!`" + `.
+- The file is UTF-8 or UTF-16, with any line ends, and at most 4MiB. With aliases expanded it may have 200,000 keys and values.
 - An unknown key is refused. Everything that is wrong with a file is reported at once, and the exit status is 2.
 
 [pipeline.schema.json](pipeline.schema.json) describes the file for editors. With the YAML language server, begin a file with
@@ -33,7 +36,7 @@ names of operators: one that gets another name says with ` + "`previously`" + ` 
 Expressions are written in the language of [expr](https://expr-lang.org/docs/language-definition). They see the record as
 ` + "`key`, `value`, `headers`, `timestamp`" + ` (milliseconds), ` + "`topic`, `partition` and `offset`" + `, and the fields of its value by name: the
 members of a JSON object, or what a ` + "`map` or an `aggregate`" + ` upstream has named. A field that one of these names hides is
-reached as ` + "`value.NAME`" + `, one whose name is no word as ` + "`value[\"NAME\"]`" + `. Behind an ` + "`aggregate`" + ` by a field, the key has the name of that
+reached as ` + "`value.NAME`" + `, and one whose name is not an identifier, such as ` + "`user-id` or `@timestamp`, as `value[\"NAME\"]`" + `. Behind an ` + "`aggregate`" + ` by a field, the key has the name of that
 field, until records get another key. A field that a record lacks is ` + "`nil`" + `, and the value of a tombstone is. A header without a value is the empty text.
 `
 

@@ -3,6 +3,8 @@ package config
 import (
 	"encoding/json"
 	"strings"
+
+	"github.com/weirstream/weir/internal/duration"
 )
 
 // object is a JSON object of a schema.
@@ -22,20 +24,31 @@ func Schema() ([]byte, error) {
 	}
 	for section, list := range sections() {
 		properties[section] = object{
-			"type": "object", "additionalProperties": false,
+			"type": "object", "additionalProperties": false, "properties": object{mergeKey: mergeSchema()},
 			"patternProperties": object{itemName.String(): itemSchema(section, list)},
 		}
 	}
-	root["required"] = []string{"version", "job", "sources", "sinks"}
+	root["patternProperties"] = object{"^" + extensionPrefix: object{"description": "Ignored; a place for YAML anchors."}}
+	unlessMerged(root, object{"required": []string{"version", "job", "sources", "sinks"}})
 	root["$schema"] = "https://json-schema.org/draft/2020-12/schema"
 	root["title"] = "Weir pipeline"
 	text, err := json.MarshalIndent(root, "", "  ")
 	return append(text, '\n'), err
 }
 
-// closed is an object that has no members but those it lists.
+// closed is an object that has no members but those it lists, and a merge key.
 func closed() object {
-	return object{"type": "object", "additionalProperties": false, "properties": object{}}
+	return object{"type": "object", "additionalProperties": false, "properties": object{mergeKey: mergeSchema()}}
+}
+
+// mergeSchema describes a merge key, for editors that validate without resolving it.
+func mergeSchema() object {
+	return object{"type": []string{"object", "array"}, "items": object{"type": "object"}}
+}
+
+// unlessMerged applies rules to s if it has no merge key, which may supply the required keys.
+func unlessMerged(s, rules object) {
+	s["if"], s["else"] = object{"required": []string{mergeKey}}, rules
 }
 
 func members(of object) object {
@@ -88,7 +101,7 @@ func (k *Key) valueSchema() object {
 	case k.Type == Int:
 		return orReference(object{"type": "integer"})
 	case k.Type == Duration:
-		return orReference(object{"type": "string", "pattern": `^([0-9.]+(ns|us|µs|ms|s|m|h))+$`})
+		return orReference(object{"type": "string", "pattern": duration.Pattern})
 	case k.Type == Bytes:
 		return object{"anyOf": []any{
 			object{"type": "integer"}, object{"type": "string", "pattern": `^[0-9.]+ ?[KMGTkmgt]?i?[Bb]?$`}, reference(),
@@ -111,16 +124,17 @@ func itemSchema(section string, list []property) object {
 			verbs = append(verbs, object{"required": []string{p.name}})
 		}
 	}
-	s["required"] = required
+	rules := object{"required": required}
 	if section == "operators" {
-		s["oneOf"] = verbs
+		rules["oneOf"] = verbs
 	}
+	unlessMerged(s, rules)
 	return s
 }
 
 func (p *property) schema() object {
 	scalar := object{"type": []string{"string", "number", "boolean"}}
-	named := object{"type": "object", "additionalProperties": scalar}
+	named := object{"type": "object", "additionalProperties": scalar, "properties": object{mergeKey: mergeSchema()}}
 	var s object
 	switch {
 	case len(p.enum) > 0:

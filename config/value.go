@@ -12,6 +12,7 @@ import (
 
 	"github.com/dustin/go-humanize"
 
+	"github.com/weirstream/weir/internal/duration"
 	"github.com/weirstream/weir/internal/nearest"
 )
 
@@ -81,11 +82,8 @@ func (k *Key) words() []string {
 func (k *Key) number(text string) (int64, error) {
 	switch k.Type {
 	case Duration:
-		d, err := time.ParseDuration(text)
-		if err != nil {
-			return 0, fmt.Errorf("%q is no duration, expected one such as 500ms, 5s or 1m30s", text)
-		}
-		return int64(d), nil
+		d, err := duration.Parse(text)
+		return int64(d), err
 	case Bytes:
 		s, err := parseSize(text)
 		return int64(s), err

@@ -1,0 +1,113 @@
+package config
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+
+	"go.yaml.in/yaml/v3"
+)
+
+// deploymentSections are the parts of a pipeline file that name other machines or credentials, or
+// that would skip input. A * matches any name.
+var deploymentSections = [][]string{
+	{"cluster"}, {"http"}, {"kafka", "tls"}, {"kafka", "sasl"}, {"kafka", "properties"}, {"checkpoint", "s3"},
+	{"sources", "*", "start"},
+}
+
+// inDeployment reports whether the key at path belongs to one of deploymentSections.
+func inDeployment(path string) bool {
+	parts := strings.Split(path, ".")
+	return slices.ContainsFunc(deploymentSections, func(section []string) bool {
+		return len(parts) >= len(section) &&
+			slices.EqualFunc(section, parts[:len(section)], func(want, is string) bool { return want == "*" || want == is })
+	})
+}
+
+// ignores reports whether the variable of the key at path must not be read.
+func (d *document) ignores(path string) bool { return d.local && inDeployment(path) }
+
+// Local is a pipeline for a trial run on this machine. It lacks the sections cluster, http,
+// kafka.tls, kafka.sasl, kafka.properties and checkpoint.s3, and the start of each source.
+type Local struct {
+	// Config is the configuration without those sections. Positions refer to the original file.
+	Config *Config
+	// File is a pipeline file with that configuration.
+	File []byte
+	// Env clears the variables of those sections when it is appended to a process's environment.
+	Env []string
+
+	doc *document
+	// warnings are those about the environment and the omitted sections.
+	warnings []Fault
+}
+
+// LoadLocal checks a pipeline file as Load does, and prepares it for a trial run. An error in the
+// omitted sections is only a warning if the deployment could resolve it: a missing file, an unset
+// variable, or an incomplete section.
+func LoadLocal(file string) (*Local, error) {
+	text, err := readFile(file)
+	if err != nil {
+		return nil, err
+	}
+	whole := parseDocument(file, text)
+	if whole.root == nil {
+		return nil, invalid(whole.faults)
+	}
+	_, _ = whole.config(nil) // the errors are in whole.faults
+	l := &Local{doc: newDocument(file)}
+	l.doc.root, l.doc.local = whole.root, true
+	for _, section := range deploymentSections {
+		dropSection(l.doc.root, section)
+	}
+	l.Config, _ = l.doc.config(nil) // the errors are in l.doc.faults
+	if faults := l.waive(whole); len(faults) > 0 {
+		return nil, invalid(faults)
+	}
+	for _, name := range variables(slices.DeleteFunc(Keys(), func(k Key) bool { return !inDeployment(k.Path) })) {
+		l.Env = append(l.Env, name+"=")
+	}
+	if l.File, err = yaml.Marshal(l.doc.root); err != nil {
+		return nil, fmt.Errorf("copying the pipeline file: %w", err)
+	}
+	return l, nil
+}
+
+// waive turns errors of the whole file into warnings where possible, and returns the other errors.
+func (l *Local) waive(whole *document) []Fault {
+	faults := slices.Clone(l.doc.faults)
+	l.warnings = whole.environmentWarnings()
+	for _, f := range inFileOrder(whole.faults) {
+		switch {
+		case slices.Contains(l.doc.faults, f):
+		case slices.Contains(whole.unresolved, f):
+			f.Message += " (an error for weir validate and weir run, but not for a trial run)"
+			l.warnings = append(l.warnings, f)
+		default:
+			faults = append(faults, f)
+		}
+	}
+	return faults
+}
+
+// Warnings returns the warnings about the file. members lists, by source name, the top-level
+// members of the trial's JSON values, so that hidden fields are found even if they are undeclared.
+func (l *Local) Warnings(members map[string][]string) []Fault {
+	return slices.Concat(l.warnings, l.doc.lint(l.Config, members))
+}
+
+// dropSection removes the key at path from a mapping.
+func dropSection(mapping *yaml.Node, path []string) {
+	if mapping.Kind != yaml.MappingNode {
+		return
+	}
+	for i := len(mapping.Content) - 2; i >= 0; i -= 2 {
+		switch name := mapping.Content[i].Value; {
+		case path[0] != "*" && name != path[0]:
+		case len(path) > 1:
+			dropSection(mapping.Content[i+1], path[1:])
+		default:
+			mapping.Content = slices.Delete(mapping.Content, i, i+2)
+		}
+	}
+}

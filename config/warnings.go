@@ -1,0 +1,60 @@
+package config
+
+import (
+	"os"
+	"slices"
+	"strings"
+
+	"go.yaml.in/yaml/v3"
+
+	"github.com/weirstream/weir/topology"
+)
+
+// lint returns the warnings about the expressions of c, in the order of the file. members is
+// topology.LintOptions.Members.
+func (d *document) lint(c *Config, members map[string][]string) []Fault {
+	var warnings []Fault
+	for _, w := range topology.Lint(c.Spec, c.Graph, topology.LintOptions{Quoted: d.quoted, Members: members}) {
+		warnings = append(warnings, d.locate(w))
+	}
+	return inFileOrder(warnings)
+}
+
+// quoted reports whether the value at path is a quoted constant. A value with a variable is not,
+// because YAML often needs the quotes around ${NAME}.
+func (d *document) quoted(path string) bool {
+	n := d.nodes[path]
+	return n != nil && n.Style&(yaml.SingleQuotedStyle|yaml.DoubleQuotedStyle) != 0 && !variable.MatchString(n.Value)
+}
+
+// environmentWarnings finds variables that would set a key if their underscores were doubled, such
+// as WEIR_KAFKA_BROKERS. Other variables that start with WEIR_ belong to Kubernetes or to the user.
+func (d *document) environmentWarnings() []Fault {
+	single := func(name string) string { return strings.ReplaceAll(strings.ToUpper(name), "__", "_") }
+	meant := map[string]string{}
+	for _, name := range variables(Keys()) {
+		meant[single(name)] = name
+	}
+	var warnings []Fault
+	for _, e := range slices.Sorted(slices.Values(os.Environ())) {
+		name, value, _ := strings.Cut(e, "=")
+		right := meant[single(name)]
+		if right == "" || value == "" || os.Getenv(right) == value || d.refersTo(name) {
+			continue
+		}
+		warnings = append(warnings, Fault{
+			Place: "environment", Key: name, Message: "is ignored; write " + right + ", with two underscores between the levels",
+		})
+	}
+	return warnings
+}
+
+// refersTo reports whether a value in the file contains ${name} or ${name:default}.
+func (d *document) refersTo(name string) bool {
+	for _, n := range d.nodes {
+		if strings.Contains(n.Value, "${"+name+"}") || strings.Contains(n.Value, "${"+name+":") {
+			return true
+		}
+	}
+	return false
+}
