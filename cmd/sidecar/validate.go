@@ -16,8 +16,9 @@ func newValidate() *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "validate FILE...",
 		Short: "Check pipeline files without running them",
-		Long: `Checks pipeline files: keys, values, names, expressions and their types. Everything that is wrong is reported at
-once, a line each, with where it is. Kafka is not asked.`,
+		Long: `Checks pipeline files: keys, values, names, expressions and their types. All errors are reported at once, one
+per line, with their positions. Warnings about likely mistakes go to standard error and do not change the exit
+status. Kafka is not contacted.`,
 		Example: `  weir init pipeline.yaml
   weir validate pipeline.yaml`,
 	}
@@ -29,7 +30,7 @@ once, a line each, with where it is. Kafka is not asked.`,
 		if len(files) == 0 {
 			return usageError{errors.New("which pipeline? name its file; see weir validate --help")}
 		}
-		return validate(cmd.OutOrStdout(), files, cmd.Flags(), *output)
+		return validate(cmd.OutOrStdout(), cmd.ErrOrStderr(), files, cmd.Flags(), *output)
 	}
 	output = outputFlag(cmd, "text", "json")
 	return cmd
@@ -40,9 +41,11 @@ type checked struct {
 	File   string         `json:"file"`
 	Valid  bool           `json:"valid"`
 	Faults []config.Fault `json:"faults"`
+	// Warnings are likely mistakes in a valid file.
+	Warnings []config.Fault `json:"warnings,omitempty"`
 }
 
-func validate(out io.Writer, files []string, flags *pflag.FlagSet, output string) error {
+func validate(out, errOut io.Writer, files []string, flags *pflag.FlagSet, output string) error {
 	var all config.InvalidError
 	var text strings.Builder
 	verdicts := []checked{}
@@ -58,10 +61,16 @@ func validate(out io.Writer, files []string, flags *pflag.FlagSet, output string
 			verdict.Faults = []config.Fault{{Place: file, Message: err.Error()}}
 			all.Faults = append(all.Faults, verdict.Faults...)
 		default:
+			verdict.Warnings = c.Warnings
 			fmt.Fprintf(&text, "%s: fine: job %s, %s, %s, %s\n", file, c.Job, count(len(c.Spec.Sources), "source"),
 				count(len(c.Spec.Operators), "operator"), count(len(c.Spec.Sinks), "sink"))
 		}
 		verdicts = append(verdicts, verdict)
+		if output == "text" {
+			for _, w := range verdict.Warnings {
+				writeWarning(errOut, w.String())
+			}
+		}
 	}
 	if output == "json" {
 		text.Reset()

@@ -56,8 +56,8 @@ func TestRecordsGoInAndComeOut(t *testing.T) {
 	if records, err := b.ReadCommitted(t.Context(), "t"); err != nil || records != nil {
 		t.Errorf("empty topic: %v, error %v", records, err)
 	}
-	if b.Consumed("nobody", "t") {
-		t.Error("nobody has been there yet")
+	if !b.Consumed("nobody", "t") {
+		t.Error("an empty topic must count as consumed without a commit")
 	}
 	in := []Record{{Partition: 1, Key: []byte("k"), Value: []byte("v")}, {Partition: 0, Value: []byte("w")}, {Partition: 1}}
 	if err := b.Produce(t.Context(), "t", in); err != nil {

@@ -3,6 +3,7 @@ package embedded
 import (
 	"context"
 	"fmt"
+	"time"
 
 	"github.com/twmb/franz-go/pkg/kgo"
 )
@@ -11,24 +12,52 @@ import (
 type Record struct {
 	Partition  int32
 	Key, Value []byte
-	Headers    []kgo.RecordHeader
+	Headers    []Header
+	// Timestamp is the record's time. Produce replaces the zero value by the current time.
+	Timestamp time.Time
+}
+
+// Header is a header of a record.
+type Header = kgo.RecordHeader
+
+// MaxBatch is the size of the largest record batch that Produce writes, in bytes.
+const MaxBatch = 32 << 20
+
+// PartitionOf returns the partition that Kafka's default partitioner chooses for a key.
+func PartitionOf(key []byte, partitions int32) int32 {
+	return int32(kgo.StickyKeyPartitioner(nil).ForTopic("").Partition(&kgo.Record{Key: key}, int(partitions)))
 }
 
 // Produce writes records to their partitions of a topic, in order.
 func (b *Broker) Produce(ctx context.Context, topic string, records []Record) error {
-	c, err := kgo.NewClient(kgo.SeedBrokers(b.Brokers()...), kgo.RecordPartitioner(kgo.ManualPartitioner()))
+	c, err := kgo.NewClient(kgo.SeedBrokers(b.Brokers()...), kgo.RecordPartitioner(kgo.ManualPartitioner()),
+		kgo.ProducerBatchMaxBytes(batchBytes(records)))
 	if err != nil {
 		return fmt.Errorf("writing to %s: %w", topic, err)
 	}
 	defer c.Close()
 	out := make([]*kgo.Record, len(records))
 	for i, r := range records {
-		out[i] = &kgo.Record{Topic: topic, Partition: r.Partition, Key: r.Key, Value: r.Value, Headers: r.Headers}
+		out[i] = &kgo.Record{Topic: topic, Partition: r.Partition, Key: r.Key, Value: r.Value, Headers: r.Headers, Timestamp: r.Timestamp}
 	}
 	if err := c.ProduceSync(ctx, out...).FirstErr(); err != nil {
 		return fmt.Errorf("writing to %s: %w", topic, err)
 	}
 	return nil
+}
+
+// batchBytes returns the batch size for records: about 1MB, plus room for the largest record.
+func batchBytes(records []Record) int32 {
+	const usual, perHeader = 1_000_000, 10
+	largest := 0
+	for _, r := range records {
+		size := len(r.Key) + len(r.Value)
+		for _, h := range r.Headers {
+			size += len(h.Key) + len(h.Value) + perHeader
+		}
+		largest = max(largest, size)
+	}
+	return int32(min(usual+largest, MaxBatch))
 }
 
 // ReadCommitted returns all committed records of a topic, partition by partition. No transaction may be open.
@@ -56,7 +85,7 @@ func (b *Broker) ReadCommitted(ctx context.Context, topic string) ([]Record, err
 		}
 		fetches.EachRecord(func(r *kgo.Record) {
 			if !r.Attrs.IsControl() {
-				read[r.Partition] = append(read[r.Partition], Record{r.Partition, r.Key, r.Value, r.Headers})
+				read[r.Partition] = append(read[r.Partition], Record{r.Partition, r.Key, r.Value, r.Headers, r.Timestamp})
 			}
 			if r.Offset+1 >= left[r.Partition] {
 				delete(left, r.Partition)
@@ -70,15 +99,12 @@ func (b *Broker) ReadCommitted(ctx context.Context, topic string) ([]Record, err
 	return all, nil
 }
 
-// Consumed says whether a consumer group has committed the end of every partition of a topic, where it is empty as well.
+// Consumed reports whether a consumer group has committed the end of every partition of a topic.
+// An empty partition needs no commit.
 func (b *Broker) Consumed(group, topic string) bool {
 	g := b.cluster.GroupInfo(group)
-	if g == nil {
-		return false
-	}
 	for _, p := range b.cluster.PartitionInfos(topic) {
-		commit, known := g.Commits[topic][p.Partition]
-		if !known || commit.Offset < p.HighWatermark {
+		if p.HighWatermark > 0 && (g == nil || g.Commits[topic][p.Partition].Offset < p.HighWatermark) {
 			return false
 		}
 	}
