@@ -13,7 +13,7 @@ import (
 // maxPEM bounds a file of certificates, in bytes: all authorities of an operating system are a quarter of that.
 const maxPEM = 1 << 20
 
-var errNoFile = errors.New("it is no regular file")
+var errNoFile = errors.New("not a regular file")
 
 func readPEM(path string) ([]byte, error) {
 	info, err := os.Stat(path)
@@ -35,7 +35,7 @@ func (t TLS) validateFiles(section string, check checker) {
 	key := validatePEM(check, section+".key", t.Key, "private key", hasPrivateKey)
 	if cert != nil && key != nil {
 		_, err := tls.X509KeyPair(cert, key)
-		check(err == nil, section+".cert", "does not go with %s.key: %v", section, err)
+		check(err == nil, section+".cert", "does not match %s.key: %v", section, err)
 	}
 }
 

@@ -19,23 +19,23 @@ type Cluster struct {
 	// the rest means nothing.
 	Enabled bool
 
-	ID        string   `key:"id" flag:"cluster-id" doc:"Name of this instance among those of the job, for good: no two may share one. The host name where it is empty."`
+	ID        string   `key:"id" flag:"cluster-id" doc:"Permanent, unique name of this instance within the job. The default is the host name."`
 	Listen    string   `key:"listen" default:"0.0.0.0:8471" flag:"cluster-listen" doc:"Address that the other instances connect to, host:port; one port carries everything."`
 	Advertise string   `key:"advertise" flag:"cluster-advertise" doc:"Address at which the others reach this instance, host:port. Where it is empty: the entry of peers whose host is the id, or begins with the id and a dot; else cluster.listen, with the id for its host where that means every interface."`
 	Peers     []string `key:"peers" doc:"Addresses of all instances that form the cluster, host:port, this one's among them; the same list everywhere. Give this or cluster.dns."`
 	DNS       string   `key:"dns" doc:"Name whose addresses are the instances, name:port, such as a headless service of Kubernetes. Give this or cluster.peers."`
 	Expect    int      `key:"expect" default:"0" min:"0" max:"1000" doc:"Instances that the job is planned for, which also form the cluster at first; the subtasks of the job are as many times parallelism. 0 means one for each of peers; with dns it must be set."`
-	Dir       string   `key:"dir" flag:"cluster-dir" doc:"Folder of this instance's Raft log, needed. It is to outlast restarts: an instance that comes back without it joins as a new one."`
+	Dir       string   `key:"dir" flag:"cluster-dir" doc:"Directory of this instance's Raft log; required. It should survive restarts: an instance that returns without it joins as a new member."`
 	TLS       PeerTLS  `key:"tls"`
 	Plaintext bool     `key:"plaintext" default:"false" doc:"Let instances speak to each other without TLS: anyone who reaches the port can then read and change the job. On loopback that needs no setting."`
 
-	HeartbeatTimeout time.Duration `key:"heartbeat_timeout" default:"500ms" min:"5ms" max:"1m" doc:"Time without a word of the coordinator after which another is elected."`
+	HeartbeatTimeout time.Duration `key:"heartbeat_timeout" default:"500ms" min:"5ms" max:"1m" doc:"Time without a heartbeat from the coordinator after which a new one is elected."`
 	ElectionTimeout  time.Duration `key:"election_timeout" default:"500ms" min:"5ms" max:"1m" doc:"Time for an election, at least cluster.heartbeat_timeout."`
-	LeaseTimeout     time.Duration `key:"lease_timeout" default:"500ms" min:"5ms" max:"1m" doc:"Time without a word of most of the others after which a coordinator steps down, at most cluster.heartbeat_timeout."`
+	LeaseTimeout     time.Duration `key:"lease_timeout" default:"500ms" min:"5ms" max:"1m" doc:"Time without contact to a quorum after which the coordinator steps down, at most cluster.heartbeat_timeout."`
 
-	Join          string        `key:"join" default:"at_once" enum:"at_once|next_attempt" doc:"When a new member gets its share: at_once through a quick checkpoint and a restart of the attempt, next_attempt when a failure ends it anyway."`
+	Join          string        `key:"join" default:"at_once" enum:"at_once|next_attempt" doc:"When a new member is assigned subtasks: at_once through an early checkpoint and a restart of the attempt, next_attempt at the next restart after a failure."`
 	Wait          time.Duration `key:"wait" default:"3s" min:"0s" max:"10m" doc:"How long a new coordinator waits for members that it expects, before it starts without them."`
-	MemberTimeout time.Duration `key:"member_timeout" default:"1s" min:"50ms" max:"10m" doc:"A member that is silent for so long is taken for lost, and its share goes to the others."`
+	MemberTimeout time.Duration `key:"member_timeout" default:"1s" min:"50ms" max:"10m" doc:"Time without a heartbeat after which a member is considered lost and its subtasks are reassigned."`
 }
 
 // The values of Cluster.Join.
@@ -121,11 +121,11 @@ func (c *Config) validateCluster(l *layers, check checker) {
 	c.Cluster.validateTimes(check)
 	c.Cluster.validateSecurity(l, check)
 	// The plan is that of whoever coordinates, which must not change with its machine.
-	check(c.Parallelism > 0, "parallelism", "is missing, expected the number of subtasks of each instance: without it that is the cores of the "+
-		"machine, and the instances of a cluster have to agree")
-	check(c.Cluster.Dir != "", "cluster.dir", "is missing, expected the folder of the Raft log")
+	check(c.Parallelism > 0, "parallelism", "is missing, expected the number of subtasks of each instance: the default depends on the cores of the "+
+		"machine, and the instances of a cluster must agree")
+	check(c.Cluster.Dir != "", "cluster.dir", "is missing, expected the directory of the Raft log")
 	check(c.State.Backend == "memory" || !within(c.Cluster.Dir, c.State.Dir), "cluster.dir", "%s is in state.dir, which each start "+
-		"empties; expected a folder outside of it", c.Cluster.Dir)
+		"empties; expected a directory outside it", c.Cluster.Dir)
 }
 
 // within says whether a path is a folder or something in it.
@@ -135,14 +135,14 @@ func within(path, folder string) bool {
 }
 
 func (c *Cluster) validateAddresses(check checker) {
-	check(c.ID != "", "cluster.id", "is missing, and the host has no name to take for it")
-	check(c.ID == "" || isResourceName(c.ID), "cluster.id", "%q is no name for an instance, expected letters, digits, dot, "+
+	check(c.ID != "", "cluster.id", "is missing, and the host name is not available as a default")
+	check(c.ID == "" || isResourceName(c.ID), "cluster.id", "%q is not a valid instance name, expected letters, digits, dot, "+
 		"dash and underscore", c.ID)
 	// An empty host listens on every interface.
 	listens := IsAddress(c.Listen) || strings.HasPrefix(c.Listen, ":") && IsAddress("0.0.0.0"+c.Listen)
-	check(listens, "cluster.listen", "%q is no address, expected host:port", c.Listen)
+	check(listens, "cluster.listen", "%q is not a valid address, expected host:port", c.Listen)
 	// It is empty only where it would be made of a wrong cluster.listen.
-	check(c.Advertise == "" || isDialable(c.Advertise), "cluster.advertise", "%q is no address that others could connect to, expected host:port", c.Advertise)
+	check(c.Advertise == "" || isDialable(c.Advertise), "cluster.advertise", "%q is not an address that other instances can connect to, expected host:port", c.Advertise)
 }
 
 // isDialable says whether a text is the address of one machine.
@@ -154,11 +154,11 @@ func isDialable(address string) bool {
 func (c *Cluster) validateMembers(check checker) {
 	peers := len(c.Peers)
 	check(peers > 0 || c.DNS != "", "cluster.peers", "is missing, expected the addresses of all instances, or cluster.dns")
-	check(peers == 0 || c.DNS == "", "cluster.dns", "is given beside cluster.peers, expected one of them")
-	check(c.DNS == "" || IsAddress(c.DNS), "cluster.dns", "%q is no address, expected name:port", c.DNS)
+	check(peers == 0 || c.DNS == "", "cluster.dns", "conflicts with cluster.peers, expected one of them")
+	check(c.DNS == "" || IsAddress(c.DNS), "cluster.dns", "%q is not a valid address, expected name:port", c.DNS)
 	for i, p := range c.Peers {
-		check(isDialable(p), "cluster.peers", "%q is no address, expected host:port", p)
-		check(!slices.Contains(c.Peers[:i], p), "cluster.peers", "%s is there twice, expected once", p)
+		check(isDialable(p), "cluster.peers", "%q is not a valid address, expected host:port", p)
+		check(!slices.Contains(c.Peers[:i], p), "cluster.peers", "%s appears twice, expected once", p)
 	}
 	if peers > 0 {
 		// Two halves of the peers that do not see each other must not both form a cluster.
@@ -166,7 +166,7 @@ func (c *Cluster) validateMembers(check checker) {
 			"at most all", c.Expect, peers)
 		return
 	}
-	check(c.Expect > 0 || c.DNS == "", "cluster.expect", "is missing, expected the number of instances that cluster.dns is to stand for")
+	check(c.Expect > 0 || c.DNS == "", "cluster.expect", "is missing, expected the number of instances behind cluster.dns")
 }
 
 // validateTimes checks what hashicorp/raft demands of its timeouts (Config, ValidateConfig).
@@ -178,10 +178,10 @@ func (c *Cluster) validateTimes(check checker) {
 }
 
 func (c *Cluster) validateSecurity(l *layers, check checker) {
-	check(!c.Plaintext || !c.TLS.Secure(), "cluster.plaintext", "is given beside cluster.tls, expected one of them")
+	check(!c.Plaintext || !c.TLS.Secure(), "cluster.plaintext", "conflicts with cluster.tls, expected one of them")
 	if !c.TLS.Secure() && !l.given("cluster.tls") {
 		check(c.Plaintext || c.isLocal(), "cluster.tls", "is missing, expected cert, key and ca, or cluster.plaintext: true; "+
-			"only where listen and peers are on loopback neither is needed")
+			"neither is needed if listen and peers are loopback addresses")
 		return
 	}
 	for _, f := range []struct{ key, file string }{{"cert", c.TLS.Cert}, {"key", c.TLS.Key}, {"ca", c.TLS.CA}} {
@@ -218,7 +218,7 @@ func (t PeerTLS) validateCertificate(check checker) {
 	for _, usage := range []x509.ExtKeyUsage{x509.ExtKeyUsageServerAuth, x509.ExtKeyUsageClientAuth} {
 		options := x509.VerifyOptions{Roots: roots, Intermediates: between, KeyUsages: []x509.ExtKeyUsage{usage}}
 		if _, err := pair.Leaf.Verify(options); err != nil {
-			check(false, "cluster.tls.cert", "would be refused by the others: %v", err)
+			check(false, "cluster.tls.cert", "would be rejected by the other instances: %v", err)
 			return
 		}
 	}

@@ -79,7 +79,7 @@ func TestClusterOfEnvironmentAndFlags(t *testing.T) {
 	if !c.Enabled || c.ID != "weir-2" || c.Expect != 3 || c.Listen != ":9" || c.Advertise != "weir-2.example:9" {
 		t.Errorf("section %+v", c)
 	}
-	fault := "p.yaml:1: cluster.dir: is missing, expected the folder of the Raft log"
+	fault := "p.yaml:1: cluster.dir: is missing, expected the directory of the Raft log"
 	if list := faults(t, small, "--cluster-id=weir-2", "--parallelism=2"); len(list) != 1 || list[0].String() != fault {
 		t.Errorf("without a folder %v", list)
 	}
@@ -107,10 +107,10 @@ func TestCertificatesOfPeers(t *testing.T) {
 		{ca, good.Cert, good.Key, "weir", ""},
 		{roleCA, role.Cert, role.Key, "streams", ""},
 		{roleCA, role.Cert, role.Key, "weir", `must have the DNS name "weir", cluster.tls.role: x509: certificate is valid for streams`},
-		{otherCA, good.Cert, good.Key, "weir", "would be refused by the others: x509: certificate signed by unknown authority"},
-		{oldCA, old.Cert, old.Key, "weir", "would be refused by the others: x509: certificate has expired"},
-		{serves, serves, serves, "weir", "would be refused by the others: x509: certificate specifies an incompatible key usage"},
-		{ca, good.Cert, other.Key, "weir", "does not go with cluster.tls.key"},
+		{otherCA, good.Cert, good.Key, "weir", "would be rejected by the other instances: x509: certificate signed by unknown authority"},
+		{oldCA, old.Cert, old.Key, "weir", "would be rejected by the other instances: x509: certificate has expired"},
+		{serves, serves, serves, "weir", "would be rejected by the other instances: x509: certificate specifies an incompatible key usage"},
+		{ca, good.Cert, other.Key, "weir", "does not match cluster.tls.key"},
 	} {
 		text := withCluster("id: weir-0", "peers: ['weir-0:8471']", "dir: /raft",
 			fmt.Sprintf("tls: {ca: %q, cert: %q, key: %q, role: %q}", c.ca, c.cert, c.key, c.role))

@@ -18,11 +18,11 @@ import (
 // words; secret values are never shown and can be read from the file that KEY_file names; flag is the name of the
 // command line flag; doc ends up in the reference.
 type Config struct {
-	Job         string `key:"job" flag:"job" doc:"Name of the job: consumer group, transactional ids and ledger topic carry it. Letters, digits, dot, dash and underscore. Another name is another job: it begins with empty state, reads its input from start, and writes all results again."`
+	Job         string `key:"job" flag:"job" doc:"Name of the job, used for the consumer group, the transactional IDs and the ledger topic. Letters, digits, dot, dash and underscore. A different name is a different job: it starts with empty state, reads its input from start, and writes all results again."`
 	Instance    string `key:"instance" flag:"instance" doc:"Name of this process in logs and status; the host name where it is empty."`
-	Parallelism int    `key:"parallelism" default:"0" min:"0" max:"1024" flag:"parallelism" doc:"Subtasks of this instance, or of each instance of a cluster, each a goroutine that processes a share of the keys; 0 means one for each core. With a cluster section it must be set, to the same for all instances."`
+	Parallelism int    `key:"parallelism" default:"0" min:"0" max:"1024" flag:"parallelism" doc:"Subtasks per instance, each a goroutine that processes a subset of the keys; 0 means one per core. With a cluster section it must be set, to the same value on all instances."`
 
-	ShutdownTimeout time.Duration `key:"shutdown_timeout" default:"25s" min:"1s" flag:"shutdown-timeout" doc:"Time for a stop in order: the last checkpoint is committed, or what is open is aborted. Keep it below what sends SIGKILL, Kubernetes' terminationGracePeriodSeconds of 30 s for instance."`
+	ShutdownTimeout time.Duration `key:"shutdown_timeout" default:"25s" min:"1s" flag:"shutdown-timeout" doc:"Time for a graceful stop, which commits the last checkpoint or aborts the open transactions. Keep it below the time until SIGKILL, such as Kubernetes' terminationGracePeriodSeconds of 30 s."`
 
 	Kafka      Kafka      `key:"kafka"`
 	Checkpoint Checkpoint `key:"checkpoint"`
@@ -48,13 +48,13 @@ type Config struct {
 // Checkpoint says how often, where to and with which guarantee.
 type Checkpoint struct {
 	Interval         time.Duration `key:"interval" default:"1s" min:"10ms" max:"1h" flag:"checkpoint-interval" doc:"Time between two checkpoints; results become visible to read_committed readers at each. The first one comes 100ms after the start, so that a short stop does not cost an interval."`
-	Store            string        `key:"store" default:"file:///var/lib/weir/checkpoints" flag:"checkpoint-store" doc:"Where the checkpoints are: a folder, file:///PATH, or a bucket, s3://BUCKET/PREFIX, whose server the section checkpoint.s3 describes. Savepoints are there too. A folder is as safe as its disk: without it the job cannot go on, so let it be a volume or a bucket that outlives the machine."`
-	Guarantee        string        `key:"guarantee" default:"exactly_once" enum:"exactly_once|at_least_once" doc:"exactly_once writes each checkpoint's results in one transaction; at_least_once writes without, visible at once and repeated after a failure."`
-	Alignment        string        `key:"alignment" default:"aligned" enum:"aligned|unaligned" doc:"How barriers meet at an operator of several inputs: aligned holds an input back until the others have caught up; unaligned waits for nothing, and the checkpoint stores the records that were on their way between subtasks, whose results may come one checkpoint later in one output than in another."`
-	AlignmentTimeout time.Duration `key:"alignment_timeout" default:"0s" min:"0s" max:"1h" doc:"Time after which an aligned barrier goes on unaligned; 0 is never."`
+	Store            string        `key:"store" default:"file:///var/lib/weir/checkpoints" flag:"checkpoint-store" doc:"Location of checkpoints and savepoints: a directory, file:///PATH, or a bucket, s3://BUCKET/PREFIX, configured in checkpoint.s3. The job cannot resume without it, so use a volume or a bucket that outlives the machine."`
+	Guarantee        string        `key:"guarantee" default:"exactly_once" enum:"exactly_once|at_least_once" doc:"exactly_once writes each checkpoint's results in one transaction; at_least_once uses no transactions, so results are visible at once and may be repeated after a failure."`
+	Alignment        string        `key:"alignment" default:"aligned" enum:"aligned|unaligned" doc:"Barrier handling at an operator with several inputs: aligned blocks an input until the other barriers arrive; unaligned does not wait and stores the in-flight records in the checkpoint, so their results may reach one output a checkpoint later than another."`
+	AlignmentTimeout time.Duration `key:"alignment_timeout" default:"0s" min:"0s" max:"1h" doc:"Time after which an aligned checkpoint becomes unaligned; 0 means never."`
 	Keep             int           `key:"keep" default:"3" min:"2" max:"10000" doc:"Committed checkpoints that are kept."`
-	MaxInFlight      int           `key:"max_in_flight" default:"3" min:"1" max:"16" doc:"Checkpoints between barrier and commit, of which exactly_once has at most one less than transactional_ids; with that many open the next barrier waits, and results go on into the open transaction."`
-	TransactionalID  int           `key:"transactional_ids" default:"3" min:"2" max:"64" doc:"Transactional ids that the job takes in turn, so that the next transaction is at hand before the last is settled; three for intervals below 100ms."`
+	MaxInFlight      int           `key:"max_in_flight" default:"3" min:"1" max:"16" doc:"Concurrent checkpoints between barrier and commit; with exactly_once, at most transactional_ids minus one. At the limit the next barrier waits, and results continue into the open transaction."`
+	TransactionalID  int           `key:"transactional_ids" default:"3" min:"2" max:"64" doc:"Transactional IDs that the job uses in rotation, so that the next transaction is open before the previous one has ended; three for intervals below 100ms."`
 	S3               S3            `key:"s3"`
 }
 
@@ -64,9 +64,9 @@ const Unaligned = "unaligned"
 // State says where keyed state lives.
 type State struct {
 	Backend  string `key:"backend" default:"pebble" enum:"pebble|memory|fs" flag:"state-backend" doc:"pebble holds more than fits into memory; fs keeps tables in memory and checkpoints them as files; memory puts them into the checkpoint's manifest and is for a few MiB."`
-	Dir      string `key:"dir" default:"/var/lib/weir/state" flag:"state-dir" doc:"Folder of the working state. It may be lost, for checkpoints have all of it; where it is kept, a restart is quicker."`
-	Snapshot string `key:"snapshot" default:"async" enum:"async|sync" doc:"async goes on processing while a checkpoint's state is written, and keeps a copy of what changes meanwhile; sync stands still until it is written. The results are the same."`
-	Cache    Size   `key:"cache" default:"256MiB" min:"1MiB" doc:"Memory for the tables of this instance, beyond which pebble moves entries to disk; with a limit of memory and no value here, what that leaves. Each aggregate needs 1MiB in each subtask."`
+	Dir      string `key:"dir" default:"/var/lib/weir/state" flag:"state-dir" doc:"Directory of the working state. It may be lost, because checkpoints hold all state; keeping it makes a restart faster."`
+	Snapshot string `key:"snapshot" default:"async" enum:"async|sync" doc:"async continues processing while a checkpoint's state is written, and copies entries that change meanwhile; sync pauses until the state is written. The results are the same."`
+	Cache    Size   `key:"cache" default:"256MiB" min:"1MiB" doc:"Memory for this instance's state tables, beyond which pebble evicts entries to disk. With a memory limit and no value here, the cache gets the remaining memory. Each aggregate needs 1MiB per subtask."`
 }
 
 // Exchange bounds what is on its way between subtasks.

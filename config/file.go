@@ -140,7 +140,7 @@ func (d *document) section(n *yaml.Node, path string) []entry {
 		e := entry{name: n.Content[i].Value, key: n.Content[i], value: n.Content[i+1]}
 		at := join(path, e.name)
 		if seen[e.name] {
-			d.fault(e.key, at, "is there twice, expected once")
+			d.fault(e.key, at, "appears twice, expected once")
 			continue
 		}
 		seen[e.name] = true
@@ -220,14 +220,14 @@ func expand(text string) (string, error) {
 		}
 		m := variableIn.FindStringSubmatch(ref)
 		if m == nil {
-			fault = fmt.Errorf("%s is no variable, %w", ref, errVariable)
+			fault = fmt.Errorf("%s is not a valid variable reference, %w", ref, errVariable)
 			return ref
 		}
 		if value, set := os.LookupEnv(m[1]); set {
 			return value
 		}
 		if m[2] == "" {
-			fault = fmt.Errorf("the environment has no variable %s, expected it or a default, ${%s:value}", m[1], m[1])
+			fault = fmt.Errorf("environment variable %s is not set; set it, or give a default with ${%s:value}", m[1], m[1])
 			return ref
 		}
 		return m[2][1:]

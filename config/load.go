@@ -336,7 +336,7 @@ func (l *layers) secret(k *Key, c *Config) {
 	}
 	origin := l.origin(k.FileTwin(), k.Environment()+"_FILE", "")
 	if c.origins[k.Path].Layer != "default" {
-		l.fault(k.FileTwin(), origin, "is given beside "+k.Path+", expected one of them")
+		l.fault(k.FileTwin(), origin, "conflicts with "+k.Path+", expected one of them")
 		return
 	}
 	text, err := os.ReadFile(filepath.Clean(twin))

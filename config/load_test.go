@@ -95,7 +95,7 @@ func TestFaultsOfEnvironmentAndFlags(t *testing.T) {
 	want := []string{
 		"environment: WEIR__KAFKA__BROKRS: unknown variable, did you mean WEIR__KAFKA__BROKERS?",
 		"environment: WEIR__FOO: unknown variable",
-		`environment WEIR__KAFKA__PREFETCH: kafka.prefetch: "much" is no size, expected one such as 64MiB`,
+		`environment WEIR__KAFKA__PREFETCH: kafka.prefetch: "much" is not a size, expected one such as 64MiB`,
 		`flag --log-level: log.level: "loud" is not known (expected debug, info, warn, error)`,
 	}
 	if !slices.Equal(got, want) {

@@ -2,7 +2,7 @@ package config
 
 // Memory bounds what the instance takes.
 type Memory struct {
-	Limit Size `key:"limit" default:"0" min:"0" flag:"memory-limit" doc:"Memory that the whole instance may take, 1.5GiB for instance. What is fetched, sent and kept as state is held back before it is reached; a limit that the other settings do not fit into is refused. 0 means nine tenths of what the container may use, and no limit outside of one."`
+	Limit Size `key:"limit" default:"0" min:"0" flag:"memory-limit" doc:"Memory limit of the whole instance, such as 1.5GiB. Fetch buffers, produce buffers and the state cache are bounded to stay below it; a limit that is too small for the other settings is refused. 0 means 90% of the container's limit, and no limit outside a container."`
 }
 
 const (
@@ -66,6 +66,6 @@ func (c *Config) validateMemory(check checker) {
 		of.State.Cache = c.leastCache() // it takes what is left
 	}
 	need := (of.MemoryNeeded() + 1<<20 - 1) >> 20 << 20
-	check(c.Memory.Limit >= need, "memory.limit", "%s is too little for the other settings, expected at least %s: %s are for state.cache, and %s for "+
-		"what is fetched, sent and on its way between %d subtasks", c.Memory.Limit, need, of.State.Cache, of.buffers(), c.Subtasks())
+	check(c.Memory.Limit >= need, "memory.limit", "%s is too small for the other settings, expected at least %s: %s for state.cache and %s for "+
+		"the fetch, produce and exchange buffers of %d subtasks", c.Memory.Limit, need, of.State.Cache, of.buffers(), c.Subtasks())
 }

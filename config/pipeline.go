@@ -109,7 +109,7 @@ func (d *document) items(n *yaml.Node, section string, properties []property) []
 	for _, e := range d.section(n, section) {
 		path := join(section, e.name)
 		if !itemName.MatchString(e.name) {
-			d.fault(e.key, path, "%q is no name, expected letters, digits, underscore and dash, not starting with a digit", e.name)
+			d.fault(e.key, path, "%q is not a valid name, expected letters, digits, underscore and dash, not starting with a digit", e.name)
 		}
 		items = append(items, d.item(e, path, properties))
 	}

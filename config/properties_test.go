@@ -81,7 +81,7 @@ func TestWrongPropertiesAreRefusedWithTheirLines(t *testing.T) {
 		"p.yaml:8: kafka.properties.isolation.level: is not to be set: aborted records are never read",
 		"p.yaml:9: kafka.properties.compression.type: is given beside kafka.compression",
 		`p.yaml:10: kafka.properties.fetch.max.wait.ms: "soon" is no number of milliseconds`,
-		"p.yaml:11: kafka.batch_bytes: 1 is too little",
+		"p.yaml:11: kafka.batch_bytes: 1 is too small",
 		`p.yaml:12: kafka.properties.security.protocol: "TLS" is not known`,
 	} {
 		if !strings.Contains(err.Error(), want) {

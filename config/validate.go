@@ -28,15 +28,15 @@ func (c *Config) validate(l *layers) {
 		}
 	}
 	check(c.Job != "", "job", "is missing, expected the name of the job")
-	check(c.Job == "" || isResourceName(c.Job), "job", "%q is no name for a job, expected letters, digits, dot, "+
+	check(c.Job == "" || isResourceName(c.Job), "job", "%q is not a valid job name, expected letters, digits, dot, "+
 		"dash and underscore", c.Job)
 	for _, b := range c.Kafka.Brokers {
-		check(IsAddress(b), "kafka.brokers", "%q is no address, expected host:port", b)
+		check(IsAddress(b), "kafka.brokers", "%q is not a valid address, expected host:port", b)
 	}
 	if c.Checkpoint.Guarantee == "exactly_once" {
 		least := c.Checkpoint.leastTimeout()
 		check(c.Kafka.TransactionTimeout >= least, "kafka.transaction_timeout", "%s is too short for a checkpoint interval of %s: with %d transactional ids "+
-			"a transaction is open for as many intervals; expected at least %s", c.Kafka.TransactionTimeout, c.Checkpoint.Interval, c.Checkpoint.TransactionalID, least)
+			"a transaction stays open for that many intervals; expected at least %s", c.Kafka.TransactionTimeout, c.Checkpoint.Interval, c.Checkpoint.TransactionalID, least)
 	}
 	check(c.Restart.Max >= c.Restart.Min, "restart.max_pause", "%s is less than restart.min_pause, expected at least %s",
 		c.Restart.Max, c.Restart.Min)
@@ -66,7 +66,7 @@ type checker func(ok bool, path, message string, args ...any)
 
 func (c *Config) validatePlaces(check checker) {
 	c.Checkpoint.validateStore(check)
-	check(c.State.Backend == "memory" || c.State.Dir != "", "state.dir", "is empty, expected a folder")
+	check(c.State.Backend == "memory" || c.State.Dir != "", "state.dir", "is empty, expected a directory")
 	c.validateHTTP(check)
 }
 
@@ -78,16 +78,16 @@ func (c *Config) validateCache(check checker) {
 	if c.Graph == nil {
 		return
 	}
-	check(c.State.Cache >= c.leastCache(), "state.cache", "%d bytes are too little for %d aggregates in "+
+	check(c.State.Cache >= c.leastCache(), "state.cache", "%d bytes are too few for %d aggregates in "+
 		"%d subtasks, expected at least %s", c.State.Cache, c.keyedOperators(), c.Subtasks(), c.leastCache())
 }
 
 // validateTopics checks the names of topics, and that the ledger is nobody else's.
 func (c *Config) validateTopics(check checker) {
 	topic := func(path, name string) {
-		check(name == "" || isResourceName(name), path, "%q is no name of a topic, expected letters, digits, dot, "+
+		check(name == "" || isResourceName(name), path, "%q is not a valid topic name, expected letters, digits, dot, "+
 			"dash and underscore", name)
-		check(name == "" || c.Job == "" || name != c.LedgerTopic(), path, "%s is the job's ledger, expected another topic", name)
+		check(name == "" || c.Job == "" || name != c.LedgerTopic(), path, "%s is the job's ledger (commit-log) topic, expected another topic", name)
 	}
 	for _, s := range c.Spec.Sources {
 		topic("sources."+s.Name+".topic", s.Topic)
@@ -99,7 +99,7 @@ func (c *Config) validateTopics(check checker) {
 	for _, s := range c.Spec.Sinks {
 		topic("sinks."+s.Name+".topic", s.Topic)
 	}
-	check(c.Kafka.Ledger == "" || isResourceName(c.Kafka.Ledger), "kafka.ledger", "%q is no name of a topic, "+
+	check(c.Kafka.Ledger == "" || isResourceName(c.Kafka.Ledger), "kafka.ledger", "%q is not a valid topic name, "+
 		"expected letters, digits, dot, dash and underscore", c.Kafka.Ledger)
 }
 

@@ -36,7 +36,7 @@ func (s Size) String() string {
 func parseSize(text string) (Size, error) {
 	n, err := humanize.ParseBytes(text)
 	if err != nil || n > math.MaxInt64 || strings.Contains(text, ",") { // which it takes for nothing: 1,5GiB would be 15
-		return 0, fmt.Errorf("%q is no size, expected one such as 64MiB", text)
+		return 0, fmt.Errorf("%q is not a size, expected one such as 64MiB", text)
 	}
 	return Size(n), nil
 }
@@ -90,7 +90,7 @@ func (k *Key) number(text string) (int64, error) {
 	}
 	n, err := strconv.ParseInt(text, 10, 64)
 	if err != nil {
-		return 0, fmt.Errorf("%q is no whole number", text)
+		return 0, fmt.Errorf("%q is not an integer", text)
 	}
 	return n, nil
 }
@@ -98,10 +98,10 @@ func (k *Key) number(text string) (int64, error) {
 // within checks the bounds of a number.
 func (k *Key) within(n int64) error {
 	if least, ok := k.bound(k.Min); ok && n < least {
-		return fmt.Errorf("%s is too little, expected %s", k.show(n), k.span())
+		return fmt.Errorf("%s is too small, expected %s", k.show(n), k.span())
 	}
 	if most, ok := k.bound(k.Max); ok && n > most {
-		return fmt.Errorf("%s is too much, expected %s", k.show(n), k.span())
+		return fmt.Errorf("%s is too large, expected %s", k.show(n), k.span())
 	}
 	return nil
 }

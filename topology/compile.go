@@ -55,10 +55,10 @@ func (c *compilation) names() {
 		c.known = append(c.known, o.Name)
 	}
 	if len(c.spec.Sources) == 0 {
-		c.fault("sources", "there is none, expected at least one topic to read")
+		c.fault("sources", "is empty, expected at least one topic to read")
 	}
 	if len(c.spec.Sinks) == 0 {
-		c.fault("sinks", "there is none, expected at least one topic to write")
+		c.fault("sinks", "is empty, expected at least one topic to write")
 	}
 }
 
@@ -85,7 +85,7 @@ func (c *compilation) sourceShape(path string, s SourceSpec) (format.Shape, bool
 	f, ok := format.Raw, true
 	if s.Format != "" {
 		if f, ok = format.Parse(s.Format); !ok {
-			c.fault(path+".format", "%q is no format%s", s.Format, oneOf(s.Format, format.Names()))
+			c.fault(path+".format", "%q is not a format%s", s.Format, oneOf(s.Format, format.Names()))
 		}
 	}
 	shape := format.Shape{Format: f}
@@ -95,7 +95,7 @@ func (c *compilation) sourceShape(path string, s SourceSpec) (format.Shape, bool
 	for _, field := range s.Fields {
 		t, known := row.ParseType(field.Text)
 		if !known {
-			c.fault(path+".fields."+field.Name, "%q is no type%s", field.Text, oneOf(field.Text, row.TypeNames()))
+			c.fault(path+".fields."+field.Name, "%q is not a type%s", field.Text, oneOf(field.Text, row.TypeNames()))
 			ok = false
 		}
 		shape.Fields.Columns = append(shape.Fields.Columns, row.Column{Name: field.Name, Type: t})
@@ -115,11 +115,11 @@ func (c *compilation) policy(path, onError, topic string) *ErrorPolicy {
 	case onError == "" && topic == "":
 		return nil
 	case onError != "" && i < 0:
-		c.fault(path+".on_error", "%q is no policy%s", onError, oneOf(onError, Policies()))
+		c.fault(path+".on_error", "%q is not an error policy%s", onError, oneOf(onError, Policies()))
 	case Policy(i) == DeadLetter && topic == "":
-		c.fault(path+".dead_letter", "is missing, expected the topic for what on_error: dead_letter rejects")
+		c.fault(path+".dead_letter", "is missing, expected the topic for the records that on_error: dead_letter rejects")
 	case Policy(i) != DeadLetter && topic != "":
-		c.fault(path+".dead_letter", "has no effect, expected on_error: dead_letter beside it")
+		c.fault(path+".dead_letter", "has no effect without on_error: dead_letter")
 	}
 	return &ErrorPolicy{Policy: Policy(max(i, 0)), Topic: topic}
 }
@@ -147,7 +147,7 @@ func (c *compilation) inputs(path string, from []string) *format.Shape {
 		default:
 			both := merge(shape, in)
 			if both == nil {
-				c.fault(at, "%s has %v, and %s has %v; expected the same in the same order: bring them in line with a map", from[0], shape, name, in)
+				c.fault(at, "%s has %v, and %s has %v; expected the same fields in the same order: align them with a map", from[0], shape, name, in)
 				return nil
 			}
 			shape = both
@@ -162,7 +162,7 @@ func (c *compilation) inputs(path string, from []string) *format.Shape {
 // once refuses a name that from has before.
 func (c *compilation) once(path string, before []string, name string) {
 	if slices.Contains(before, name) {
-		c.fault(path, "%s is there before, and each of its records would come twice", name)
+		c.fault(path, "%s is listed twice, which would duplicate its records", name)
 	}
 }
 

@@ -82,7 +82,7 @@ func ParseStart(text string) (Start, error) {
 	}
 	at, err := time.Parse(time.RFC3339, text)
 	if err != nil {
-		return Start{}, fmt.Errorf("%q is no start, expected earliest, latest or a time such as 2026-01-31T00:00:00Z", text)
+		return Start{}, fmt.Errorf("%q is not a start position, expected earliest, latest or a time such as 2026-01-31T00:00:00Z", text)
 	}
 	return Start{At: at}, nil
 }

@@ -15,7 +15,7 @@ import (
 func newConfig() *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "config FILE",
-		Short: "Show the settings that hold, and where each comes from",
+		Short: "Show the effective settings and where each comes from",
 		Long: `Shows every setting with its value and where it comes from: a flag, the environment (WEIR__KAFKA__BROKERS for
 kafka.brokers), the file with the line, or the default. Secrets show as stars.`,
 		Example: `  weir init pipeline.yaml

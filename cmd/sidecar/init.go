@@ -20,7 +20,7 @@ func newInit() *cobra.Command {
 	return &cobra.Command{
 		Use:   "init [FILE]",
 		Short: "Write a commented pipeline file to start from",
-		Long:  "Writes a pipeline with comments, pipeline.yaml unless another file is named. A file that exists stays as it is.",
+		Long:  "Writes a pipeline with comments, pipeline.yaml unless another file is named. An existing file is never overwritten.",
 		Example: `  weir init pipeline.yaml
   weir validate pipeline.yaml`,
 		Args: arguments(cobra.MaximumNArgs(1)),
@@ -42,10 +42,10 @@ func newInit() *cobra.Command {
 func writeNew(file string, text []byte) error {
 	f, err := os.OpenFile(file, os.O_WRONLY|os.O_CREATE|os.O_EXCL, 0o644)
 	if errors.Is(err, fs.ErrExist) {
-		return usageError{fmt.Errorf("%s exists and stays as it is; name another file", file)}
+		return usageError{fmt.Errorf("%s already exists and was not changed; name another file", file)}
 	}
 	if errors.Is(err, fs.ErrNotExist) || errors.Is(err, syscall.ENOTDIR) {
-		return usageError{fmt.Errorf("the folder of %s is not there; make it first, or name another file", file)}
+		return usageError{fmt.Errorf("the directory of %s does not exist; create it first, or name another file", file)}
 	}
 	if err != nil {
 		return fmt.Errorf("the pipeline file cannot be written: %w", err)
