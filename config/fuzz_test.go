@@ -18,6 +18,8 @@ func FuzzPipelineFile(f *testing.F) {
 	}
 	f.Add([]byte(small))
 	f.Add([]byte("a: &a [*a]\nsources: *a\nkafka: {brokers: *a}\n"))
+	f.Add([]byte("x-a: &a {filter: a}\r\n" + withOperator("topic: string", "<<: [*a]\nkey: &k ! topic")))
+	f.Add([]byte(withOperator("a-b: int", `map: {"@t": '2026-11-30', n: now().Unix()}`)))
 	f.Fuzz(func(t *testing.T, text []byte) {
 		c, err := Parse("p.yaml", text, nil)
 		var faults *InvalidError

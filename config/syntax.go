@@ -74,19 +74,26 @@ var syntaxCauses = []struct {
 }
 
 // syntaxCause looks for a common mistake near the line that the parser reported, and returns its
-// line. The parser reports the start of the value that it was reading, or the line before it, so
-// the search covers the reported line and the next line with content.
+// line. The parser may report the start of the previous value or notice a mistake one line late,
+// so the search includes the next and the previous line with content.
 func (d *document) syntaxCause(reported int) (line int, cause string) {
-	for line = max(reported, 1); line <= len(d.raw); line++ {
-		text := d.raw[line-1]
+	for _, line := range []int{reported, d.contentLine(reported, +1), d.contentLine(reported, -1)} {
 		for _, c := range syntaxCauses {
-			if c.line.MatchString(text) {
+			if line >= 1 && line <= len(d.raw) && c.line.MatchString(d.raw[line-1]) {
 				return line, c.cause
 			}
 		}
-		if text = strings.TrimSpace(text); line > reported && text != "" && text[0] != '#' {
-			break
-		}
 	}
 	return 0, ""
+}
+
+// contentLine returns the nearest line in the direction of step that is neither empty nor a
+// comment, or 0 if there is none.
+func (d *document) contentLine(from, step int) int {
+	for line := from + step; line >= 1 && line <= len(d.raw); line += step {
+		if text := strings.TrimLeft(d.raw[line-1], " "); text != "" && text[0] != '#' {
+			return line
+		}
+	}
+	return 0
 }

@@ -144,6 +144,7 @@ func TestPipelineFilesAsPeopleSaveThem(t *testing.T) {
 		{"    topic: orders", "\ttopic: orders", 15, "indented with a tab"},
 		{"    format: json", "\tformat: json", 16, "indented with a tab"},
 		{"  items:", "  \titems:", 25, "indented with a tab"},
+		{"version: 1", "version:\u00a01", 4, "no-break space"},
 		{"job: orders", "job:\u00a0orders", 5, "no-break space"},
 		{"job: orders", "job\u00a0: orders", 5, "no-break space"},
 		{`"paid"`, "\"pay\xe9\"", 22, "not valid UTF-8"},

@@ -68,7 +68,7 @@ func TestDevNamesTheInputLine(t *testing.T) {
 func TestDevPrintsEachJobWarningOnce(t *testing.T) {
 	var out strings.Builder
 	shown := []config.Fault{{Place: "p.yaml", Line: 3, Key: "k", Message: "known"}}
-	writeWarnings(&out, []string{"p.yaml: k: known", "new", "new", "a\nb"}, shown)
+	writeWarnings(&out, []string{"p.yaml: k: known", "new", "new", "environment: WEIR_JOB: is ignored", "a\nb"}, shown)
 	if want := "warning: new\nwarning: \"a\\nb\"\n"; out.String() != want {
 		t.Errorf("got %q, want %q", out.String(), want)
 	}

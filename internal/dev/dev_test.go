@@ -1,9 +1,12 @@
 package dev
 
 import (
+	"context"
 	"os"
+	"os/signal"
 	"slices"
 	"strings"
+	"syscall"
 	"testing"
 	"time"
 
@@ -17,6 +20,13 @@ func TestMain(m *testing.M) {
 	if os.Getenv("WEIR_TEST_ROLE") == "broken" {
 		_, _ = os.Stdout.WriteString("no such operator\n")
 		os.Exit(2)
+	}
+	if os.Getenv("WEIR_TEST_ROLE") == "idle" { // a job that never commits
+		stop := make(chan os.Signal, 1)
+		signal.Notify(stop, syscall.SIGTERM)
+		_, _ = os.Stdout.WriteString("level=INFO address=http://127.0.0.1:1\n")
+		<-stop
+		os.Exit(0)
 	}
 	goleak.VerifyTestMain(m)
 }
@@ -48,5 +58,24 @@ func TestExplainUsesOnlyTheHeadersOfThisJob(t *testing.T) {
 	}
 	if got, ok := o.Explain(letter("h", "v")); ok {
 		t.Errorf("an ordinary record: got %+v", got)
+	}
+}
+
+func TestEmptyInputNeedsNoCheckpoint(t *testing.T) {
+	in, err := Read(File{Path: os.DevNull}, 1)
+	if err != nil || !slices.Equal(in.Warnings, []string{os.DevNull + ": the file has no records"}) {
+		t.Fatalf("input %+v, error %v", in, err)
+	}
+	queries := 0
+	result, err := Run(t.Context(), Options{
+		Group: "g", Ledger: "l", Inputs: map[string]*Input{"in": in}, Partitions: 1, Within: time.Minute,
+		Command: []string{os.Args[0]}, Env: []string{"WEIR_TEST_ROLE=idle"},
+		Status: func(_ context.Context, address string) (Status, error) {
+			queries++
+			return Status{Running: queries > 1, Warnings: []string{address}}, nil
+		},
+	})
+	if err != nil || queries != 2 || !slices.Equal(result.Warnings, []string{"127.0.0.1:1"}) {
+		t.Errorf("result %+v after %d queries, error %v", result, queries, err)
 	}
 }

@@ -57,7 +57,11 @@ func Read(f File, partitions int32) (*Input, error) {
 	if len(data) > maxFile {
 		return nil, fmt.Errorf("%s: the file is larger than 1GiB; use a sample of it", f.Path)
 	}
-	return parse(f, data, partitions)
+	in, err := parse(f, data, partitions)
+	if err == nil && len(in.records) == 0 {
+		in.Warnings = append(in.Warnings, f.Path+": the file has no records")
+	}
+	return in, err
 }
 
 func parse(f File, data []byte, partitions int32) (*Input, error) {

@@ -11,7 +11,7 @@ import (
 // addRows adds the lines of a .tsv file: a key, a tab and a value. A line without a tab is a value.
 func (in *Input) addRows(rows []piece, isJSON bool, partitions int32) error {
 	spreadsheet := isJSON && slices.ContainsFunc(rows, hasQuotedJSON)
-	warnedTab, warnedSpace := false, false
+	warned := map[string]bool{"": true}
 	for _, row := range rows {
 		r := embedded.Record{Partition: in.nextPartition(partitions), Value: row.text}
 		if key, value, found := bytes.Cut(row.text, []byte("\t")); found {
@@ -20,19 +20,29 @@ func (in *Input) addRows(rows []piece, isJSON bool, partitions int32) error {
 		if spreadsheet {
 			r.Key, r.Value = unquoteCell(r.Key), unquoteCell(bytes.TrimRight(r.Value, "\t"))
 		}
-		switch {
-		case r.Key == nil && !warnedTab:
-			warnedTab = true
-			in.warn(row.line, "the line has no tab, so its record has no key; a .tsv line is a key, a tab and a value")
-		case len(bytes.TrimSpace(r.Key)) != len(r.Key) && !warnedSpace:
-			warnedSpace = true
-			in.warn(row.line, "the key starts or ends with a space, which is part of the key")
+		if problem := rowProblem(r, isJSON); !warned[problem] {
+			warned[problem] = true
+			in.warn(row.line, problem)
 		}
 		if err := in.add(row.line, r); err != nil {
 			return err
 		}
 	}
 	return nil
+}
+
+// rowProblem describes a likely mistake in the layout of a row. It returns "" if there is none.
+func rowProblem(r embedded.Record, isJSON bool) string {
+	const layout = "a .tsv line is a key, a tab and a value"
+	switch {
+	case r.Key == nil:
+		return "the line has no tab, so its record has no key; " + layout
+	case len(bytes.TrimSpace(r.Key)) != len(r.Key):
+		return "the key starts or ends with a space, which is part of the key"
+	case isJSON && bytes.Contains(r.Value, []byte("\t")) && !json.Valid(r.Value):
+		return "the line has more than two columns, and the others are part of the value; " + layout
+	}
+	return ""
 }
 
 // hasQuotedJSON reports whether the value of a row is JSON as a spreadsheet saves it: in quotes,
