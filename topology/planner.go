@@ -6,9 +6,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/weirstream/weir/record"
 	"github.com/weirstream/weir/topology/format"
-	"github.com/weirstream/weir/topology/step"
 )
 
 // NewPlan lays the graph of a new job out over the given number of subtasks. partitions must have the count of each of the
@@ -20,6 +18,17 @@ func NewPlan(graph *Graph, partitions Partitions, subtasks int) (*Plan, error) {
 // NewPlanWithGroups is NewPlan for a job that goes on from a checkpoint: its state is kept by the key groups that it
 // started with, whatever the partition counts have become since. With 0 groups the number is chosen.
 func NewPlanWithGroups(graph *Graph, partitions Partitions, subtasks, groups int) (*Plan, error) {
+	return newPlan(graph, partitions, subtasks, groups, true)
+}
+
+// NewBasicPlan is NewPlanWithGroups without the steps and edges that exist only to check records.
+// It is the plan that every binary of peer protocol 6 builds, so a job runs it for as long as one
+// of its instances does not announce those checks.
+func NewBasicPlan(graph *Graph, partitions Partitions, subtasks, groups int) (*Plan, error) {
+	return newPlan(graph, partitions, subtasks, groups, false)
+}
+
+func newPlan(graph *Graph, partitions Partitions, subtasks, groups int, checks bool) (*Plan, error) {
 	if subtasks < 1 {
 		return nil, errors.New("a plan needs at least one subtask")
 	}
@@ -28,7 +37,7 @@ func NewPlanWithGroups(graph *Graph, partitions Partitions, subtasks, groups int
 		return nil, err
 	}
 	p := planner{
-		graph: graph, partitions: partitions, layout: l, streams: map[string]*stream{}, edges: map[edgeKey]*stream{},
+		graph: graph, partitions: partitions, layout: l, checks: checks, streams: map[string]*stream{}, edges: map[edgeKey]*stream{},
 		plan: &Plan{Job: graph.Job, Groups: l.groups, Subtasks: subtasks, Owners: l.main(), Chains: []Chain{{Name: "sources"}}},
 	}
 	p.sources()
@@ -83,6 +92,10 @@ type planner struct {
 	edges map[edgeKey]*stream
 	// rejects are the steps whose records a policy may send to a dead-letter topic.
 	rejects []rejecting
+	// refusals are the streams that reach an output, whose topic may refuse a record.
+	refusals []refusing
+	// checks is false for a basic plan; see NewBasicPlan.
+	checks bool
 }
 
 type edgeKey struct {
@@ -347,125 +360,4 @@ func (p *planner) edge(name string, s *stream, route, to int) *stream {
 		next.route = route
 	}
 	return &next
-}
-
-// sink leads each stream of a sink to the owners of the output's partitions, and encodes it there.
-func (p *planner) sink(k *SinkNode) {
-	output := p.output(k.Name, k.Topic, false)
-	for i, from := range k.From {
-		name := k.Name
-		if len(k.From) > 1 {
-			name += "." + from
-		}
-		s := p.streams[from]
-		in := k.Inputs[i]
-		if in.Key != nil {
-			s = p.rekey(name, in.Key, s)
-		}
-		s = p.move("sink "+name, s, p.routeTo(k.Topic))
-		if in.Encode {
-			s = p.append(s, encodeStep(name+".encode", in.Shape, in.Format))
-		}
-		p.connect(s, Target{ToOutput, output})
-	}
-}
-
-func encodeStep(name string, from format.Shape, to format.Format) Step {
-	does := "write " + from.Format.String() + " as " + to.String()
-	return Step{Name: name, Does: does, New: func(ctx OperatorContext) (Operator, error) {
-		encoder, err := format.NewEncoder(from, to)
-		if err != nil {
-			return nil, err
-		}
-		return step.NewEach(encoder, ctx.Reject), nil
-	}}
-}
-
-// output returns the index of the output that writes to topic: there is one for each topic, so that a partition has one
-// writer.
-func (p *planner) output(name, topic string, deadLetter bool) int {
-	i := slices.IndexFunc(p.plan.Outputs, func(o Output) bool { return o.Topic == topic })
-	if i < 0 {
-		i = len(p.plan.Outputs)
-		p.plan.Outputs = append(p.plan.Outputs, Output{
-			Name: name, Topic: topic, Partitions: int32(p.partitions[topic]), Owner: p.layout.owners(p.partitions[topic]), DeadLetter: deadLetter,
-		})
-	}
-	return i
-}
-
-// rejecting is a step with the policies for the records that it cannot process.
-type rejecting struct {
-	step     int
-	shape    format.Shape
-	policies map[int32]ErrorPolicy
-}
-
-// deadLetters fills in what becomes of rejected records. They all meet in one last chain, by the routes of their topics.
-func (p *planner) deadLetters() {
-	rejects, chain := p.rejects, -1
-	edges := map[[2]string]*stream{}
-	for _, r := range rejects {
-		list, to := make([]Rejection, len(p.plan.Sources)+1), map[string][]Target{}
-		for i := range list {
-			policy := r.policies[int32(i)+noSource] //nolint:gosec // some hundreds
-			list[i].Policy = policy.Policy
-			if policy.Policy != DeadLetter {
-				continue
-			}
-			if chain < 0 {
-				chain = p.chain("dead letters")
-			}
-			if to[policy.Topic] == nil {
-				to[policy.Topic] = []Target{p.deadLetter(r, policy.Topic, chain, edges)}
-			}
-			list[i].To = to[policy.Topic]
-		}
-		p.plan.Steps[r.step].Rejections = list
-	}
-}
-
-// deadLetter returns where the rejected records of a step go on their way to topic.
-func (p *planner) deadLetter(r rejecting, topic string, chain int, edges map[[2]string]*stream) Target {
-	from := p.plan.Steps[r.step].Chain
-	key := [2]string{fmt.Sprint(from), topic}
-	s := edges[key]
-	if s == nil {
-		s = p.edge(topic, &stream{chain: from, route: unrouted}, p.routeTo(topic), chain)
-		p.connect(s, Target{ToOutput, p.output(topic, topic, true)})
-		edges[key] = s
-	}
-	edge := Target{ToEdge, s.origins[0].index}
-	if r.shape.Format != format.Row {
-		return edge
-	}
-	// A row is readable to nobody outside: it goes as JSON.
-	p.plan.Steps = append(p.plan.Steps, Step{
-		Name: p.plan.Steps[r.step].Name + ".reject", Does: "write row as json", Chain: from, Out: []Target{edge},
-		New: func(ctx OperatorContext) (Operator, error) {
-			return step.NewEach(format.NewRejectEncoder(r.shape), ctx.Reject), nil
-		},
-	})
-	return Target{ToStep, len(p.plan.Steps) - 1}
-}
-
-// DeadLetter returns r as it goes to a dead-letter topic: the record as the operator called name got it, with headers that
-// say where it came from, if a single record of a source caused it, and why it is there. The bytes are copied.
-func (p *Plan) DeadLetter(name string, r *record.Record, cause error) record.Record {
-	dead := *r
-	dead.Key, dead.Value = slices.Clone(r.Key), slices.Clone(r.Value)
-	dead.Headers = nil
-	for _, h := range r.Headers {
-		dead.Headers = append(dead.Headers, record.Header{Key: slices.Clone(h.Key), Value: slices.Clone(h.Value)})
-	}
-	about := [][2]string{{"weir.error", cause.Error()}, {"weir.operator", name}}
-	if r.Source >= 0 && int(r.Source) < len(p.Sources) {
-		source := p.Sources[r.Source]
-		about = append(about, [2]string{"weir.source", source.Name}, [2]string{"weir.topic", source.Topic},
-			[2]string{"weir.partition", fmt.Sprint(r.Partition)}, [2]string{"weir.offset", fmt.Sprint(r.Offset)})
-	}
-	for _, h := range about {
-		dead.Headers = append(dead.Headers, record.Header{Key: []byte(h[0]), Value: []byte(h[1])})
-	}
-	return dead
 }
