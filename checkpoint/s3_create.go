@@ -24,6 +24,8 @@ const (
 	maxParts = 10000
 	// partsAtOnce bounds the parallel uploads of one file.
 	partsAtOnce = 4
+	// uploadTries bounds the multipart uploads of one file that end in a conflict.
+	uploadTries = 3
 	// digestKey is the name under which an object's metadata has the digest of its content.
 	digestKey = "Blake3"
 	// abortTime bounds the sweeping up after an upload that failed.
@@ -33,6 +35,8 @@ const (
 var (
 	// errTaken means that an object was not made since its name is taken.
 	errTaken = errors.New("the name is taken")
+	// errConflict means that a multipart upload can no longer be completed and must be restarted.
+	errConflict = errors.New("the multipart upload conflicted with a concurrent request")
 	// errAbsent means that an object is not there which is, was or will be. It may pass.
 	errAbsent = errors.New("the object is not there at the moment")
 )
@@ -178,8 +182,30 @@ func (s *S3) put(ctx context.Context, u *upload, guard bool) error {
 	})
 }
 
-// putParts uploads in parts, which become an object all at once at the end.
+// putParts makes a multipart upload. If a concurrent request for the same key makes the completion
+// fail with 409, S3 requires a new upload with all parts. Each upload carries the same condition.
 func (s *S3) putParts(ctx context.Context, u *upload, o minio.PutObjectOptions, guard bool) error {
+	for tries, pause := 1, requestPauseMin; ; tries, pause = tries+1, 2*pause {
+		err := s.uploadParts(ctx, u, o, guard)
+		if !errors.Is(err, errConflict) {
+			return err
+		}
+		if sleep.For(ctx, pause) != nil {
+			return ended(ctx, err)
+		}
+		// The concurrent request may have created the object. Without a condition on the server,
+		// only this check keeps the next upload from overwriting it.
+		if found := s.same(ctx, u.blob); !errors.Is(found, errAbsent) {
+			return found
+		}
+		if tries == uploadTries {
+			return err
+		}
+	}
+}
+
+// uploadParts makes one multipart upload, and aborts it if it fails.
+func (s *S3) uploadParts(ctx context.Context, u *upload, o minio.PutObjectOptions, guard bool) error {
 	var id string
 	err := s.repeat(ctx, "begin an upload of", u.name, func() (err error) {
 		id, err = s.core.NewMultipartUpload(ctx, s.options.Bucket, s.key(u.name), o)
@@ -224,6 +250,9 @@ func (s *S3) complete(ctx context.Context, u *upload, id string, parts []minio.C
 	}
 	err := s.repeat(ctx, "complete", u.name, func() error {
 		_, err := s.core.CompleteMultipartUpload(ctx, s.options.Bucket, s.key(u.name), id, parts, o)
+		if isConflict(err) {
+			return fmt.Errorf("%w: %w", errConflict, err)
+		}
 		return err
 	})
 	if errors.Is(err, ErrNotFound) { // the upload: an earlier try completed it, and its answer was lost

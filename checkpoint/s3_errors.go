@@ -105,10 +105,17 @@ func (s *S3) failed(op, name string, err error) error {
 	return e
 }
 
+// isConflict reports whether the server responded with 409. The error of a completion can also
+// arrive in the body of a response with status 200.
+func isConflict(err error) bool {
+	var response minio.ErrorResponse
+	return errors.As(err, &response) && (response.StatusCode == http.StatusConflict || response.Code == "ConditionalRequestConflict")
+}
+
 // passing says that the same request may be answered at once or soon.
 func passing(err error) bool {
 	var e *S3Error
-	if !errors.As(err, &e) || e.Refused || errors.Is(err, errNoCredentials) {
+	if !errors.As(err, &e) || e.Refused || errors.Is(err, errNoCredentials) || errors.Is(err, errConflict) {
 		return false
 	}
 	var answer minio.ErrorResponse
@@ -148,7 +155,7 @@ func refusal(answer minio.ErrorResponse) string {
 	case strings.HasPrefix(answer.Code, "KMS."):
 		return "the key that encrypts cannot be used; correct checkpoint.s3.kms_key, or its policy"
 	case answer.StatusCode == http.StatusForbidden, answer.StatusCode == http.StatusUnauthorized:
-		return "the server does not allow it; give the owner of checkpoint.s3.access_key the rights that docs/operations.md lists"
+		return "the server does not allow it; give the owner of checkpoint.s3.access_key the permissions that docs/operations.md lists"
 	}
 	return ""
 }

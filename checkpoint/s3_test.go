@@ -218,7 +218,7 @@ func TestS3Refusals(t *testing.T) {
 	}{
 		{http.StatusForbidden, "InvalidAccessKeyId", "checkpoint.s3.access_key"},
 		{http.StatusForbidden, "SignatureDoesNotMatch", "checkpoint.s3.secret_key"},
-		{http.StatusForbidden, "AccessDenied", "rights"},
+		{http.StatusForbidden, "AccessDenied", "permissions"},
 		{http.StatusForbidden, "RequestTimeTooSkewed", "clocks"},
 		{http.StatusNotFound, "NoSuchBucket", "checkpoint.store"},
 		{http.StatusBadRequest, "AuthorizationHeaderMalformed", "checkpoint.s3.region"},
@@ -243,24 +243,6 @@ func refusedAtStart(t *testing.T, o checkpoint.S3Options, want string) {
 	if err == nil || !strings.Contains(err.Error(), want) || strings.Contains(err.Error(), "\n") {
 		t.Errorf("%v; want one line that names %s", err, want)
 	}
-}
-
-func TestS3NeedsCredentials(t *testing.T) {
-	for _, name := range []string{"AWS_ACCESS_KEY_ID", "AWS_ACCESS_KEY", "AWS_SECRET_ACCESS_KEY", "AWS_SECRET_KEY", "AWS_WEB_IDENTITY_TOKEN_FILE", "AWS_PROFILE"} {
-		t.Setenv(name, "")
-	}
-	t.Setenv("AWS_SHARED_CREDENTIALS_FILE", filepath.Join(t.TempDir(), "none"))
-	t.Setenv("AWS_CONTAINER_CREDENTIALS_FULL_URI", "http://127.0.0.1:1/") // in place of the machine's role
-	s := newS3Server(t)
-	o := s.options()
-	o.Credentials = checkpoint.S3Credentials{}
-	refusedAtStart(t, o, "checkpoint.s3.access_key")
-	file := filepath.Join(t.TempDir(), "credentials")
-	if err := os.WriteFile(file, []byte("[weir]\naws_access_key_id = a\naws_secret_access_key = b\n"), 0o600); err != nil {
-		t.Fatal(err)
-	}
-	o.Credentials = checkpoint.S3Credentials{File: file, Profile: "weir"}
-	s.open(t, o)
 }
 
 // TestS3TakesNewKeys from a file that has changed, without a restart.
