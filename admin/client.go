@@ -1,8 +1,11 @@
 package admin
 
 import (
+	"bytes"
 	"context"
+	"crypto/tls"
 	"encoding/json"
+	"errors"
 	"fmt"
 	"io"
 	"net"
@@ -52,22 +55,19 @@ func RemoveInstance(ctx context.Context, client *http.Client, address, instance 
 
 // ask sends a request and decodes the answer into doc. It returns the URL that was asked.
 func ask(ctx context.Context, client *http.Client, method, address, path string, doc any) (at string, err error) {
-	if !strings.Contains(address, "://") {
-		address = "http://" + reachable(address)
-	}
-	at = strings.TrimSuffix(address, "/") + path
+	at = strings.TrimSuffix(Endpoint{Address: address}.URL(), "/") + path
 	req, err := http.NewRequestWithContext(ctx, method, at, nil)
 	if err != nil {
 		return at, fmt.Errorf("address %q: %w; give it as host:port", address, err)
 	}
 	resp, err := client.Do(req)
 	if err != nil {
-		return at, fmt.Errorf("no answer from a job: %w; is it running, and is this its http.listen?", err)
+		return at, requestFailure(err)
 	}
 	defer resp.Body.Close()
 	text, err := io.ReadAll(io.LimitReader(resp.Body, answerBytes))
 	if err != nil {
-		return at, fmt.Errorf("%s: the answer ended too early: %w", at, err)
+		return at, fmt.Errorf("%s: the response is truncated: %w", at, err)
 	}
 	if resp.StatusCode != http.StatusOK {
 		return at, refusal(at, resp.Status, text)
@@ -76,6 +76,18 @@ func ask(ctx context.Context, client *http.Client, method, address, path string,
 		return at, fmt.Errorf("%s: the answer is no status of a job: %w", at, err)
 	}
 	return at, nil
+}
+
+// requestFailure adds the likely fix to the error of a request that got no response.
+func requestFailure(err error) error {
+	var untrusted *tls.CertificateVerificationError
+	switch {
+	case errors.As(err, &untrusted):
+		return fmt.Errorf("%w; name the certificate's authority with --ca-file, or its host name with --tls-server-name", err)
+	case errors.Is(err, http.ErrSchemeMismatch):
+		return fmt.Errorf("%w; the instance has no http.tls: use an http:// address", err)
+	}
+	return fmt.Errorf("no response from the job: %w; is it running, and is this its http.listen?", err)
 }
 
 // reachable turns an address to listen at on all interfaces into one to ask at: changes are taken over loopback alone, also by name.
@@ -89,6 +101,9 @@ func reachable(address string) string {
 
 // refusal is what an answer other than 200 says.
 func refusal(at, status string, text []byte) error {
+	if bytes.HasPrefix(text, []byte("Client sent an HTTP request to an HTTPS server")) { // written by net/http
+		return fmt.Errorf("%s: the instance has http.tls: use an https:// address, with --ca-file for a private authority", at)
+	}
 	var e ChangeError
 	if err := json.Unmarshal(text, &e); err != nil || e.Text == "" {
 		return fmt.Errorf("%s answered %s; is this the http.listen of a job?", at, status)

@@ -88,6 +88,8 @@ const (
 	NotReady Reason = "not_ready"
 	// NotAllowed: whoever asks may not change anything.
 	NotAllowed Reason = "not_allowed"
+	// Unauthorized: the server has a token, and the request has none or another.
+	Unauthorized Reason = "unauthorized"
 	// OneInstance: the job has no cluster.
 	OneInstance Reason = "one_instance"
 )

@@ -4,7 +4,6 @@ import (
 	"context"
 	"encoding/json"
 	"errors"
-	"net"
 	"net/http"
 	"time"
 )
@@ -27,6 +26,8 @@ func (r Reason) status() int {
 		return http.StatusConflict
 	case NotAllowed:
 		return http.StatusForbidden
+	case Unauthorized:
+		return http.StatusUnauthorized
 	case NotReady:
 	}
 	return http.StatusServiceUnavailable
@@ -36,7 +37,7 @@ func (r Reason) status() int {
 func (s *Server) group(answer func(*http.Request, Group) (any, error)) http.HandlerFunc {
 	return func(w http.ResponseWriter, r *http.Request) {
 		var doc any
-		err := error(NewChangeError(OneInstance, "this job is one of a single instance: its pipeline file has no cluster section"))
+		err := error(NewChangeError(OneInstance, "this job runs as a single instance: its pipeline file has no cluster section"))
 		if s.opts.Group != nil {
 			doc, err = answer(r, s.opts.Group)
 		}
@@ -65,33 +66,18 @@ func (s *Server) answer(w http.ResponseWriter, doc any, err error) {
 func showCluster(_ *http.Request, g Group) (any, error) {
 	c, ok := g.Cluster()
 	if !ok {
-		return nil, NewChangeError(NotReady, "this instance takes part in no cluster yet: it is still connecting to Kafka; see weir status")
+		return nil, NewChangeError(NotReady, "this instance has not joined a cluster yet: it is still connecting to Kafka; see weir status")
 	}
 	c.SchemaVersion, c.Time = ClusterSchemaVersion, time.Now()
 	c.Servers, c.Participants, c.Prepared = some(c.Servers), some(c.Participants), some(c.Prepared)
 	return c, nil
 }
 
-func removeInstance(r *http.Request, g Group) (any, error) {
-	if !fromThisMachine(r) {
-		return nil, NewChangeError(NotAllowed, "changes are taken from this machine only: run weir cluster remove there, with a loopback --address")
+func (s *Server) removeInstance(r *http.Request, g Group) (any, error) {
+	if refusal := s.authorize(r, "removing an instance"); refusal != nil {
+		return nil, refusal
 	}
 	ctx, cancel := context.WithTimeout(r.Context(), changeTimeout)
 	defer cancel()
 	return g.Remove(ctx, r.PathValue("instance"))
-}
-
-// fromThisMachine says whether a request may change something. The port has no password, and may be open to probes and scrapers
-// of other machines. A page in a browser of this one is kept out too: it cannot send DELETE to another site, and a name of its own that
-// it lets point to loopback shows in Host.
-func fromThisMachine(r *http.Request) bool {
-	from, _, err := net.SplitHostPort(r.RemoteAddr)
-	if err != nil || !net.ParseIP(from).IsLoopback() {
-		return false
-	}
-	host, _, err := net.SplitHostPort(r.Host)
-	if err != nil {
-		host = r.Host
-	}
-	return host == "localhost" || net.ParseIP(host).IsLoopback()
 }

@@ -118,7 +118,7 @@ func TestOnlyThisMachineChangesTheCluster(t *testing.T) {
 		{http.MethodPost, "127.0.0.1:5000", "127.0.0.1:8470", http.StatusMethodNotAllowed}, // which any page may send
 		{http.MethodGet, "127.0.0.1:5000", "127.0.0.1:8470", http.StatusMethodNotAllowed},
 	} {
-		r := httptest.NewRequestWithContext(t.Context(), c.method, instancesPath+"weir-2", nil)
+		r := httptest.NewRequestWithContext(arrivedAt(t, "127.0.0.1:8470"), c.method, instancesPath+"weir-2", nil)
 		r.RemoteAddr, r.Host = c.from, c.host
 		w := httptest.NewRecorder()
 		s.handler().ServeHTTP(w, r)

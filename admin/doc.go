@@ -6,8 +6,11 @@
 // picture, so that the two cannot contradict each other and no hot path counts anything twice. Only what is an event with a
 // duration, such as a phase of a checkpoint, is told to Metrics as it happens.
 //
-// A job of several instances implements Group too: it shows the cluster that they form, and takes instances out of it. That is all
-// that can be changed over HTTP, and from the same machine only (fromThisMachine says why).
+// A job of several instances implements Group too: it shows the cluster that they form, and takes instances out of it.
+//
+// Probes, metrics and the status documents are open to every client. Reading keyed state, taking
+// profiles, stopping the job and removing an instance need Options.Token or, if the server has no
+// token, a local client. access.go has the rules.
 //
 // The status has its version, SchemaVersion. Names in it are never changed or reused; new ones may be added.
 package admin

@@ -8,10 +8,10 @@ import (
 // profilePath is where Go's tools look for profiles of a process.
 const profilePath = "/debug/pprof/"
 
-// profile answers with a profile of this process, to callers on this machine: making one takes time of the job.
+// profile serves a profile of this process. The route is protected, because profiling slows the job.
 func (s *Server) profile(w http.ResponseWriter, r *http.Request) {
-	if !fromThisMachine(r) {
-		s.answer(w, nil, NewChangeError(NotAllowed, "profiles are for this machine only: run go tool pprof there, with a loopback address"))
+	if refusal := s.authorize(r, "profiling"); refusal != nil {
+		s.answer(w, nil, refusal)
 		return
 	}
 	switch r.PathValue("name") {

@@ -16,9 +16,9 @@ func TestProfilesAreForThisMachine(t *testing.T) {
 	}{
 		{"heap?debug=1", "127.0.0.1:5000", http.StatusOK, "heap profile"},
 		{"", "[::1]:5000", http.StatusOK, "goroutine"},
-		{"heap?debug=1", "10.0.0.7:5000", http.StatusForbidden, "this machine only"},
+		{"heap?debug=1", "10.0.0.7:5000", http.StatusForbidden, "only from 127.0.0.1"},
 	} {
-		r := httptest.NewRequestWithContext(t.Context(), http.MethodGet, profilePath+c.path, nil)
+		r := httptest.NewRequestWithContext(arrivedAt(t, "127.0.0.1:8470"), http.MethodGet, profilePath+c.path, nil)
 		r.RemoteAddr, r.Host = c.from, "localhost:8470"
 		w := httptest.NewRecorder()
 		s.handler().ServeHTTP(w, r)

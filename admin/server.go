@@ -2,6 +2,7 @@ package admin
 
 import (
 	"context"
+	"crypto/tls"
 	"encoding/json"
 	"errors"
 	"fmt"
@@ -45,6 +46,11 @@ type Options struct {
 	Metrics *Metrics
 	// ReadyWithin is the age of the last commit from which on the job is not ready. 0 means DefaultReadyWithin.
 	ReadyWithin time.Duration
+	// Token, unless it is empty, must be sent as a bearer token to read keyed state, take profiles
+	// or change anything. Without it only local clients may use those routes.
+	Token string
+	// TLS, unless it is nil, makes the server serve HTTPS only.
+	TLS *tls.Config
 	// Logger may be nil.
 	Logger *slog.Logger
 }
@@ -73,7 +79,14 @@ func Listen(ctx context.Context, o Options) (*Server, error) {
 	if err != nil {
 		return nil, fmt.Errorf("http.listen: cannot listen on %s: %w; another job may run there: give each its own address, or port 0 for a free one", o.Listen, err)
 	}
-	s := &Server{opts: o, listener: netutil.LimitListener(l, maxConnections), farewell: farewell{told: make(chan struct{})}}
+	l = netutil.LimitListener(l, maxConnections)
+	if o.TLS != nil {
+		l = tls.NewListener(l, o.TLS)
+	} else if o.Token != "" && !isLoopbackHost(l.Addr().String()) {
+		o.Logger.Warn("http.token crosses the network in clear text; set http.tls unless a proxy or service mesh encrypts the traffic",
+			"listen", l.Addr().String())
+	}
+	s := &Server{opts: o, listener: l, farewell: farewell{told: make(chan struct{})}}
 	s.http = &http.Server{
 		Handler: s.handler(), ReadHeaderTimeout: readHeaderTimeout, ReadTimeout: readTimeout, WriteTimeout: writeTimeout,
 		MaxHeaderBytes: maxHeaderBytes, ErrorLog: slog.NewLogLogger(o.Logger.Handler(), slog.LevelDebug),
@@ -84,6 +97,14 @@ func Listen(ctx context.Context, o Options) (*Server, error) {
 
 // Addr returns the address that the server listens on, as host:port.
 func (s *Server) Addr() string { return s.listener.Addr().String() }
+
+// URL returns the scheme and the address of the server.
+func (s *Server) URL() string {
+	if s.opts.TLS != nil {
+		return "https://" + s.Addr()
+	}
+	return "http://" + s.Addr()
+}
 
 // Run serves until ctx ends; requests on their way are answered first, within a few seconds. It is called once.
 func (s *Server) Run(ctx context.Context) error {
@@ -98,7 +119,7 @@ func (s *Server) Run(ctx context.Context) error {
 	defer cancel()
 	err := s.http.Shutdown(timeout)
 	if err != nil {
-		err = errors.Join(fmt.Errorf("http server on %s: requests were cut off at the end: %w", s.Addr(), err), s.http.Close())
+		err = errors.Join(fmt.Errorf("http server on %s: shutdown interrupted requests in progress: %w", s.Addr(), err), s.http.Close())
 	}
 	if serveErr := <-ended; !errors.Is(serveErr, http.ErrServerClosed) {
 		err = errors.Join(err, serveErr)
@@ -113,7 +134,7 @@ func (s *Server) handler() http.Handler {
 	mux.HandleFunc("GET "+jobPath, s.job)
 	mux.HandleFunc("DELETE "+jobPath, s.stop)
 	mux.HandleFunc("GET "+clusterPath, s.group(showCluster))
-	mux.HandleFunc("DELETE "+instancesPath+"{instance}", s.group(removeInstance))
+	mux.HandleFunc("DELETE "+instancesPath+"{instance}", s.group(s.removeInstance))
 	mux.HandleFunc("GET "+profilePath+"{name...}", s.profile)
 	if s.opts.State != nil {
 		mux.HandleFunc("GET "+statePath+"{operator}/{key...}", s.lookup(newLookups(s.opts.Metrics)))
@@ -152,8 +173,11 @@ func (s *Server) write(w http.ResponseWriter, kind string, text []byte) {
 func (s *Server) writeStatus(w http.ResponseWriter, status int, kind string, text []byte) {
 	w.Header().Set("Content-Type", kind)
 	w.Header().Set("Cache-Control", "no-store")
+	if status == http.StatusUnauthorized {
+		w.Header().Set("WWW-Authenticate", `Bearer realm="weir"`)
+	}
 	w.WriteHeader(status)
 	if _, err := w.Write(text); err != nil {
-		s.opts.Logger.Debug("an answer was not read to its end", "error", err)
+		s.opts.Logger.Debug("cannot write an HTTP response", "error", err)
 	}
 }

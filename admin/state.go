@@ -42,10 +42,12 @@ const (
 	Busy StateReason = "busy"
 	// OnlyLocal: state is shown to this machine only.
 	OnlyLocal StateReason = "only_local"
+	// BadToken: the server has a token, and the request has none or another.
+	BadToken StateReason = "unauthorized"
 )
 
 func stateReasons() []StateReason {
-	return []StateReason{UnknownOperator, BadKey, NoEntry, NoCheckpoint, Busy, OnlyLocal}
+	return []StateReason{UnknownOperator, BadKey, NoEntry, NoCheckpoint, Busy, OnlyLocal, BadToken}
 }
 
 func (r StateReason) status() int {
@@ -56,6 +58,8 @@ func (r StateReason) status() int {
 		return http.StatusBadRequest
 	case OnlyLocal:
 		return http.StatusForbidden
+	case BadToken:
+		return http.StatusUnauthorized
 	case NoCheckpoint, Busy:
 	}
 	return http.StatusServiceUnavailable
@@ -107,14 +111,17 @@ func (s *Server) lookup(l *lookups) http.HandlerFunc {
 }
 
 func (s *Server) find(l *lookups, r *http.Request) ([]byte, error) {
-	if !fromThisMachine(r) {
-		return nil, &StateError{OnlyLocal, "state is shown to this machine only: ask there, over loopback, or use weir state get"}
+	if refusal := s.authorize(r, "reading keyed state"); refusal != nil {
+		if refusal.Reason == Unauthorized {
+			return nil, &StateError{BadToken, refusal.Text}
+		}
+		return nil, &StateError{OnlyLocal, refusal.Text}
 	}
 	select {
 	case l.running <- struct{}{}:
 		defer func() { <-l.running }()
 	default:
-		return nil, &StateError{Busy, "as many look-ups as may be are under way: ask again"}
+		return nil, &StateError{Busy, "too many concurrent state lookups: retry the request"}
 	}
 	ctx, cancel := context.WithTimeout(r.Context(), lookupTimeout)
 	defer cancel()

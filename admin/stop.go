@@ -41,16 +41,15 @@ func (s *Server) TellEnd(ctx context.Context) {
 
 // stop answers a request to stop the job in order. It answers at once: who wants to know the end goes on asking, see FollowStop.
 func (s *Server) stop(w http.ResponseWriter, r *http.Request) {
-	switch {
-	case !fromThisMachine(r):
-		s.answer(w, nil, NewChangeError(NotAllowed, "a stop is taken from this machine only: run weir stop there, with a loopback --address, or end "+
-			"the process with SIGTERM"))
+	switch refusal := s.authorize(r, "stopping the job"); {
+	case refusal != nil:
+		s.answer(w, nil, refusal)
 	case s.opts.Stop == nil:
-		s.answer(w, nil, NewChangeError(NotAllowed, "the job has several instances, and this one can only stop itself: end the process of each with "+
-			"SIGTERM; weir savepoint create keeps the state of the job then"))
+		s.answer(w, nil, NewChangeError(NotAllowed, "a job with several instances cannot be stopped over HTTP: send SIGTERM to each instance, "+
+			"then run weir savepoint create to keep the job's state"))
 	default:
 		s.farewell.awaited.Store(true)
-		s.opts.Logger.Info("taking a last checkpoint, as weir stop or another client has asked", "client", r.RemoteAddr)
+		s.opts.Logger.Info("graceful shutdown requested over HTTP; taking a last checkpoint", "client", r.RemoteAddr)
 		s.opts.Stop()
 		s.answer(w, picture(s.opts.Job.Status()), nil)
 	}

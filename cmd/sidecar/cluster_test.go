@@ -127,7 +127,7 @@ func TestQuorumText(t *testing.T) {
 
 func TestClusterOfAJobOfOneInstance(t *testing.T) {
 	at := serving(t, nil)
-	line := "weir: this job is one of a single instance: its pipeline file has no cluster section"
+	line := "weir: this job runs as a single instance: its pipeline file has no cluster section"
 	says(t, exitFailed, []string{line}, "cluster", "status", "--address", at)
 	says(t, exitFailed, []string{line}, "cluster", "remove", "weir-2", "--address", at)
 	says(t, exitFailed, nil, "cluster", "status", "--address", "127.0.0.1:1")

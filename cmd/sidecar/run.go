@@ -18,6 +18,7 @@ import (
 
 	"github.com/weirstream/weir/admin"
 	"github.com/weirstream/weir/config"
+	"github.com/weirstream/weir/internal/certs"
 	"github.com/weirstream/weir/sidecar"
 )
 
@@ -25,17 +26,16 @@ func newRun() *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "run FILE",
 		Short: "Run a pipeline",
-		Long: `Runs a pipeline until it is told to end. SIGTERM and SIGINT take a last checkpoint, commit it, and leave no
-transaction open. Where that is not done within shutdown_timeout, or at a second signal, the process ends with status 4,
-which loses nothing: the next start goes on from the last committed checkpoint.`,
+		Long: `Runs a pipeline until it is stopped. SIGTERM and SIGINT start a graceful shutdown, which commits a last checkpoint and
+leaves no transaction open. After shutdown_timeout, or at a second signal, the process exits with status 4. Nothing is lost
+then: the next start resumes from the last committed checkpoint.`,
 		Example: `  weir init pipeline.yaml
   weir run pipeline.yaml --brokers localhost:9092`,
 		Args: arguments(cobra.MaximumNArgs(1)),
 	}
 	fileFlag(cmd)
-	takeOver := cmd.Flags().Bool("take-over", false, "do not look whether another instance of the job is at work; it is fenced, and ends")
-	acceptLoss := cmd.Flags().StringSlice("accept-loss", nil, "sources and topics of which the job said that something is lost: "+
-		"go on without it")
+	takeOver := cmd.Flags().Bool("take-over", false, "skip the check for another active instance of the job; that instance is fenced and exits")
+	acceptLoss := cmd.Flags().StringSlice("accept-loss", nil, "continue although the job reported data loss in these sources or topics")
 	state := stateFlags(cmd)
 	config.AddFlags(cmd.Flags())
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
@@ -126,18 +126,11 @@ func supervise(ctx context.Context, c *config.Config, job *sidecar.Job, stop *st
 	g, ctx := errgroup.WithContext(ctx)
 	tellEnd := func(context.Context) {}
 	if c.HTTP.Listen != "off" {
-		o := admin.Options{Listen: c.HTTP.Listen, Job: job, State: job, Metrics: job.Metrics(),
-			ReadyWithin: max(admin.DefaultReadyWithin, readyIntervals*c.Checkpoint.Interval), Logger: stop.logger}
-		if c.Cluster.Enabled {
-			o.Group = job
-		} else {
-			o.Stop = job.Stop
-		}
-		server, err := admin.Listen(ctx, o)
+		server, err := listen(ctx, c, job, stop.logger)
 		if err != nil {
 			return err
 		}
-		stop.logger.Info("health, metrics and status", "address", "http://"+server.Addr())
+		stop.logger.Info("health, metrics and status", "address", server.URL())
 		g.Go(func() error { return server.Run(ctx) })
 		tellEnd = server.TellEnd
 	}
@@ -151,6 +144,25 @@ func supervise(ctx context.Context, c *config.Config, job *sidecar.Job, stop *st
 	})
 	g.Go(func() error { return stop.obey(ctx, job) })
 	return g.Wait()
+}
+
+// listen binds the HTTP server of a job.
+func listen(ctx context.Context, c *config.Config, job *sidecar.Job, logger *slog.Logger) (server *admin.Server, err error) {
+	o := admin.Options{
+		Listen: c.HTTP.Listen, Token: c.HTTP.Token, Job: job, State: job, Metrics: job.Metrics(), Logger: logger,
+		ReadyWithin: max(admin.DefaultReadyWithin, readyIntervals*c.Checkpoint.Interval),
+	}
+	if c.Cluster.Enabled {
+		o.Group = job
+	} else {
+		o.Stop = job.Stop
+	}
+	if c.HTTP.TLS.Cert != "" {
+		if o.TLS, err = certs.ServerConfig(c.HTTP.TLS.Cert, c.HTTP.TLS.Key, logger); err != nil {
+			return nil, fmt.Errorf("http.tls: %w", err)
+		}
+	}
+	return admin.Listen(ctx, o)
 }
 
 // readyIntervals is the number of checkpoint intervals without a commit from which on a job is not ready.

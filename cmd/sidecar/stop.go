@@ -1,11 +1,11 @@
 package main
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
 	"io"
-	"net/http"
 	"os"
 	"os/signal"
 	"strings"
@@ -23,19 +23,21 @@ import (
 func newStop() *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "stop FILE",
-		Short: "Stop a running job in order, and keep its state",
-		Long: `Stops a running job in order, as SIGTERM does: the last checkpoint is committed and no transaction stays open. It waits until the
-job has ended, and ends with 4 where that was without the last checkpoint. With --savepoint it then makes a savepoint of the last checkpoint.
+		Short: "Shut a running job down gracefully and keep its state",
+		Long: `Shuts a running job down gracefully, as SIGTERM does: the job commits a last checkpoint and leaves no transaction open. The
+command waits for the job to exit. Its exit status is 4 if the last checkpoint was not committed. With --savepoint it then
+creates a savepoint from the last checkpoint.
 
-The job is asked over its HTTP address, which must be a loopback one. A job of several instances is stopped by ending each process; where a
-supervisor would start the job again, tell that to stop it. weir savepoint create makes the savepoint then.`,
+The command calls the job's HTTP API. If the job has no http.token, run the command on its host with a loopback address. To
+stop a job with several instances, or one that a supervisor restarts, stop each process and run weir savepoint create.`,
 		Example: `  weir stop pipeline.yaml
   weir stop pipeline.yaml --savepoint before-the-change`,
 		Args: arguments(cobra.MaximumNArgs(1)),
 	}
 	fileFlag(cmd)
 	config.AddFlags(cmd.Flags())
-	address := cmd.Flags().String("address", "", "http.listen of the job, where that is not what the file says")
+	address := cmd.Flags().String("address", "", "address of the job, if it differs from http.listen: host:port, or an http or https URL")
+	clientFlags(cmd)
 	name := cmd.Flags().String("savepoint", "", "name of a savepoint to make when the job has ended")
 	var output *string
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
@@ -43,13 +45,14 @@ supervisor would start the job again, tell that to stop it. weir savepoint creat
 		if err != nil {
 			return err
 		}
-		at := *address
-		if at == "" {
-			at = c.HTTP.Listen
+		h := c.HTTP
+		if h.Listen = cmp.Or(*address, h.Listen); h.Listen == "off" {
+			return usageError{errors.New("http.listen is off, so the job has no HTTP API to call: send SIGTERM to the process, " +
+				"then run weir savepoint create to keep its state")}
 		}
-		if at == "off" {
-			return usageError{errors.New("http.listen is off, so nobody can be asked: end the process with SIGTERM; " +
-				"weir savepoint create keeps its state then")}
+		at, err := newTarget(cmd, c.Job, h)
+		if err != nil {
+			return err
 		}
 		ctx, stop := signal.NotifyContext(cmd.Context(), syscall.SIGTERM, syscall.SIGINT)
 		defer stop()
@@ -134,14 +137,10 @@ func sameStore(c *config.Config, running string) error {
 }
 
 // stopJob asks the job to stop and waits until nobody answers any more. With save its checkpoints must be where the configuration says.
-func stopJob(ctx context.Context, c *config.Config, at string, save bool) error {
-	client := &http.Client{Timeout: statusTimeout}
-	defer client.CloseIdleConnections()
-	found, err := admin.Fetch(ctx, client, at)
+func stopJob(ctx context.Context, c *config.Config, at *target, save bool) error {
+	client := at.Client(statusTimeout)
+	found, err := at.status(ctx, client)
 	if err != nil {
-		return err
-	}
-	if err := expect(c.Job, at, &found); err != nil {
 		return err
 	}
 	if save {
@@ -149,7 +148,7 @@ func stopJob(ctx context.Context, c *config.Config, at string, save bool) error 
 			return err
 		}
 	}
-	asked, err := admin.StopJob(ctx, client, at)
+	asked, err := admin.StopJob(ctx, client, at.URL())
 	if err != nil {
 		return err
 	}
@@ -159,12 +158,12 @@ func stopJob(ctx context.Context, c *config.Config, at string, save bool) error 
 	tick := time.NewTicker(stopPoll)
 	defer tick.Stop()
 	for last := asked; ; {
-		now, err := admin.FollowStop(ctx, client, at)
+		now, err := admin.FollowStop(ctx, client, at.URL())
 		switch {
 		case errors.Is(err, syscall.ECONNREFUSED), errors.Is(err, syscall.ECONNRESET):
 			return inOrder(&last)
 		case err == nil && !now.Started.Equal(asked.Started):
-			return errors.New("the job has stopped, and somebody has started it again: stop it where it is supervised")
+			return errors.New("the job stopped and was restarted: stop it through its supervisor")
 		case err == nil:
 			last = now
 		}
@@ -185,10 +184,10 @@ func inOrder(last *admin.Status) error {
 	case last.State == admin.Stopped && last.Reason == "":
 		return nil
 	case last.State == admin.Stopped:
-		return undrainedError{fmt.Errorf("job %s has ended, but not in order: %s", last.Job, last.Reason)}
+		return undrainedError{fmt.Errorf("job %s has ended without a graceful shutdown: %s", last.Job, last.Reason)}
 	case last.State == admin.Failed:
 		return fmt.Errorf("job %s has failed: %s", last.Job, last.Reason)
 	}
 	return undrainedError{fmt.Errorf("job %s has ended, and has not told whether its last checkpoint is committed: it was %s when it last answered. "+
-		"Nothing is lost: the next start goes on from the last committed checkpoint", last.Job, last.State)}
+		"Nothing is lost: the next start resumes from the last committed checkpoint", last.Job, last.State)}
 }

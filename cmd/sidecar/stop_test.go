@@ -112,7 +112,7 @@ func TestStopTellsOfAnEndWithoutTheLastCheckpoint(t *testing.T) {
 		within, text string
 		kill         bool
 	}{
-		"not committed in time": {"2s", "has ended, but not in order: stopped without a last checkpoint", false},
+		"not committed in time": {"2s", "has ended without a graceful shutdown: stopped without a last checkpoint", false},
 		"killed":                {"1m", "has not told whether its last checkpoint is committed", true},
 	} {
 		t.Run(name, func(t *testing.T) {

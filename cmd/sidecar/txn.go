@@ -5,12 +5,10 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"net/http"
 	"time"
 
 	"github.com/spf13/cobra"
 
-	"github.com/weirstream/weir/admin"
 	"github.com/weirstream/weir/config"
 	"github.com/weirstream/weir/sidecar"
 )
@@ -228,10 +226,13 @@ func (t *txnCommand) answers(ctx context.Context) string {
 	if t.conf.HTTP.Listen == "off" {
 		return ""
 	}
-	client := &http.Client{Timeout: answerTimeout}
-	defer client.CloseIdleConnections()
-	s, err := admin.Fetch(ctx, client, t.conf.HTTP.Listen)
-	if err != nil || s.Job != t.conf.Job {
+	at, err := configuredTarget(t.conf.Job, t.conf.HTTP)
+	if err != nil {
+		return ""
+	}
+	at.Token = "" // the status needs none
+	s, err := at.status(ctx, at.Client(answerTimeout))
+	if err != nil {
 		return ""
 	}
 	return fmt.Sprintf("instance %s answers at %s, state %s", s.Instance, t.conf.HTTP.Listen, s.State)
