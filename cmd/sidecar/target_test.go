@@ -104,7 +104,7 @@ func TestClientTokenAndTLS(t *testing.T) {
 
 func TestLoopbackTargetExpectsTheCertificatesName(t *testing.T) {
 	_, cert := serverCertificate(t)
-	for address, want := range map[string]string{"0.0.0.0:8470": "weir-0", "weir-1.example:8470": ""} {
+	for address, want := range map[string]string{"0.0.0.0:8470": certs.DefaultRole, "weir-1.example:8470": ""} {
 		at, err := configuredTarget("", config.HTTP{Listen: address, TLS: config.HTTPTLS{Cert: cert.Cert}})
 		if err != nil {
 			t.Fatal(err)

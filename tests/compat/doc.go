@@ -1,0 +1,18 @@
+// Package compat checks that the working tree keeps the interface of the released commit.
+//
+// The tests take the released source from git history, so all of them are integration tests:
+//
+//	go test -tags integration ./tests/compat
+//
+// They observe both versions from outside and do not depend on the layout of the packages.
+//
+//	exported Go API                       apicheck, which runs apidiff on the whole module
+//	commands, flags, configuration keys   the built binary
+//	pipeline keys, routes, JSON, metrics  testdata/probe, a program that uses the exported API
+//	JSON output of commands               both binaries, reading the same store and broker
+//	checkpoints, savepoints               the current binary continues a job of the released one
+//	peer protocol                         a rolling upgrade of three instances under load
+//
+// Additions always pass. A hidden flag or command counts as removed. A difference that breaks no
+// user, such as a higher format version constant, goes into testdata/accepted.txt with its reason.
+package compat

@@ -1,0 +1,126 @@
+//go:build integration
+
+package compat
+
+import (
+	"context"
+	"fmt"
+	"io"
+	"net/http"
+	"net/url"
+	"path/filepath"
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/weirstream/weir/tests/kafkatest"
+)
+
+// TestContinueFromReleasedState lets the released binary write a savepoint and later checkpoints,
+// and kills it under load. The current binary continues from the last checkpoint as the same job,
+// and from the savepoint as another job.
+func TestContinueFromReleasedState(t *testing.T) {
+	t.Parallel()
+	for _, backend := range []string{"pebble", "fs"} {
+		t.Run(backend, func(t *testing.T) {
+			t.Parallel()
+			testContinue(t, backend)
+		})
+	}
+}
+
+func testContinue(t *testing.T, backend string) {
+	released, current := trees(t)
+	kafka, store, load := kafkatest.Start(t), t.TempDir(), newWorkload()
+	input := kafka.CreateTopic("orders", partitions)
+	j := newJob(t, kafka, input, store, backend)
+
+	kafka.Produce(input, slices.Concat(load.idle(3*sessionTTL), load.next(2000))...)
+	p := j.start(released, j.listen, nil)
+	j.awaitInput(p)
+	want := j.observeRunning(released)
+	want.addJSON(t, "weir stop", released.run(t, "stop", j.file, "--savepoint", "released", "--output", "json"))
+	_ = p.Ended(<-p.Exited()) // weir stop has reported how the job ended
+	saved := len(load.orders)
+	compareCommandOutput(j, released, current)
+
+	p = j.start(released, j.listen, nil)
+	j.awaitCommit(p, func() { kafka.Produce(input, load.next(50)...) })
+	kafka.Produce(input, load.next(500)...)
+	must(t, p.Kill())
+
+	// The idle sessions have expired by now, and all others have not.
+	kafka.Produce(input, slices.Concat(load.idle(0), load.next(2000))...)
+	p = j.start(current, j.listen, nil)
+	j.awaitInput(p)
+	got := j.observeRunning(current)
+	got.addJSON(t, "weir stop", current.run(t, "stop", j.file, "--savepoint", "current", "--output", "json"))
+	reject(t, want.missingFrom(got))
+	load.verify(t, j, 0)
+
+	fork := newJob(t, kafka, input, store, backend)
+	p = fork.start(current, fork.listen, nil, "--from-savepoint", j.name+"/released")
+	fork.awaitInput(p)
+	p.stop()
+	load.verify(t, fork, saved)
+}
+
+// observeRunning collects the routes of the running binary and the JSON of a state lookup.
+func (j *job) observeRunning(version *tree) surface {
+	s := surface{}
+	key := order{customer: 1}.customerKey()
+	for _, path := range []string{"/healthz", "/readyz", "/metrics", "/api/v1/job", "/api/v1/cluster", "/debug/pprof/heap"} {
+		resp, err := http.Get("http://" + j.listen + path)
+		must(j.t, err)
+		resp.Body.Close()
+		s.add("route GET %s of weir run returns %d", path, resp.StatusCode)
+	}
+	s.addJSON(j.t, "GET /api/v1/state", j.lookUp("per_customer/"+url.PathEscape(key)))
+	for name := range decode[map[string]any](j.t, version.run(j.t, "status", j.file, "--output", "json")) {
+		if name != "last_retry" { // present only after a retry
+			s.add("field weir status .%s", name)
+		}
+	}
+	return s
+}
+
+// lookUp waits until a committed checkpoint has state for OPERATOR/KEY, and returns that state.
+func (j *job) lookUp(path string) (body []byte) {
+	j.kafka.Until("state of "+path, func(context.Context) error {
+		resp, err := http.Get("http://" + j.listen + "/api/v1/state/" + path)
+		if err != nil {
+			return err
+		}
+		defer resp.Body.Close()
+		if body, err = io.ReadAll(resp.Body); err == nil && resp.StatusCode != http.StatusOK {
+			err = fmt.Errorf("%s: %s", resp.Status, body)
+		}
+		return err
+	})
+	return body
+}
+
+// compareCommandOutput runs the commands of both binaries on a stopped job of the released one.
+func compareCommandOutput(j *job, released, current *tree) {
+	t, records := j.t, filepath.Join(j.dir, "orders.jsonl")
+	writeFile(t, records, string(newWorkload().idle(0)[0].Value)+"\n"+`{"amount":"free"}`+"\n")
+	observe := func(version *tree) surface {
+		s := surface{}
+		paths := strings.NewReplacer("FILE", j.file, "RECORDS", records, "DIR", t.TempDir())
+		for _, command := range []string{
+			"version -o json", "validate FILE -o json", "config FILE -o json", "plan FILE -o json",
+			"plan FILE --against savepoint:released -o json", "checkpoint list FILE -o json", "checkpoint inspect FILE -o json",
+			"savepoint create FILE extra -o json", "savepoint list FILE -o json", "savepoint inspect FILE released -o json",
+			"savepoint delete FILE extra -o json", "state dump FILE", "state dump FILE --savepoint released", "txn list FILE -o json",
+			"certs init DIR --name weir-0 -o json", "dev FILE --input orders=RECORDS -o json",
+		} {
+			args := strings.Fields(command)
+			for i := range args {
+				args[i] = paths.Replace(args[i])
+			}
+			s.addJSON(t, "weir "+command, version.run(t, args...))
+		}
+		return s
+	}
+	reject(t, observe(released).missingFrom(observe(current)))
+}
