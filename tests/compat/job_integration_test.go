@@ -22,12 +22,12 @@ import (
 // job is testdata/job.yaml with its output topics.
 type job struct {
 	t     *testing.T
-	kafka *kafkatest.Cluster
+	kafka *kafkatest.Endpoint
 	// listen is the http.listen of the pipeline file.
 	name, input, dir, file, listen string
 }
 
-func newJob(t *testing.T, kafka *kafkatest.Cluster, input, store, backend string) *job {
+func newJob(t *testing.T, kafka *kafkatest.Endpoint, input, store, backend string) *job {
 	j := &job{t: t, kafka: kafka, name: fmt.Sprintf("compat-%08x", rand.Uint32()), input: input, dir: t.TempDir(), listen: ports.Free(t)}
 	j.file = filepath.Join(j.dir, "pipeline.yaml")
 	values := map[string]string{

@@ -31,7 +31,7 @@ func TestContinueFromReleasedState(t *testing.T) {
 
 func testContinue(t *testing.T, backend string) {
 	released, current := trees(t)
-	kafka, store, load := kafkatest.Start(t), t.TempDir(), newWorkload()
+	kafka, store, load := kafkatest.Start(t).Endpoint, t.TempDir(), newWorkload()
 	input := kafka.CreateTopic("orders", partitions)
 	j := newJob(t, kafka, input, store, backend)
 
@@ -65,29 +65,26 @@ func testContinue(t *testing.T, backend string) {
 	load.verify(t, fork, saved)
 }
 
-// observeRunning collects the routes of the running binary and the JSON of a state lookup.
+// observeRunning checks the routes of a running binary and collects the fields of its state and status.
 func (j *job) observeRunning(version *tree) surface {
 	s := surface{}
 	key := order{customer: 1}.customerKey()
-	for _, path := range []string{"/healthz", "/readyz", "/metrics", "/api/v1/job", "/api/v1/cluster", "/debug/pprof/heap"} {
-		resp, err := http.Get("http://" + j.listen + path)
-		must(j.t, err)
-		resp.Body.Close()
-		s.add("route GET %s of weir run returns %d", path, resp.StatusCode)
+	for _, path := range []string{"/healthz", "/readyz", "/metrics", "/api/v1/job", "/debug/pprof/heap"} {
+		j.get(path)
 	}
-	s.addJSON(j.t, "GET /api/v1/state", j.lookUp("per_customer/"+url.PathEscape(key)))
+	s.addJSON(j.t, "GET /api/v1/state", j.get("/api/v1/state/per_customer/"+url.PathEscape(key)))
 	for name := range decode[map[string]any](j.t, version.run(j.t, "status", j.file, "--output", "json")) {
-		if name != "last_retry" { // present only after a retry
+		if !slices.Contains([]string{"last_retry", "inputs", "reason"}, name) { // these depend on timing
 			s.add("field weir status .%s", name)
 		}
 	}
 	return s
 }
 
-// lookUp waits until a committed checkpoint has state for OPERATOR/KEY, and returns that state.
-func (j *job) lookUp(path string) (body []byte) {
-	j.kafka.Until("state of "+path, func(context.Context) error {
-		resp, err := http.Get("http://" + j.listen + "/api/v1/state/" + path)
+// get waits until a route of the job returns 200, and returns the body.
+func (j *job) get(path string) (body []byte) {
+	j.kafka.Until("GET "+path, func(context.Context) error {
+		resp, err := http.Get("http://" + j.listen + path)
 		if err != nil {
 			return err
 		}

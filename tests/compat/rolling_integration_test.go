@@ -25,7 +25,7 @@ import (
 func TestRollingUpgradeFromRelease(t *testing.T) {
 	t.Parallel()
 	released, current := trees(t)
-	kafka, load := kafkatest.Start(t), newWorkload()
+	kafka, load := kafkatest.Start(t).Endpoint, newWorkload()
 	c := &cluster{job: newJob(t, kafka, kafka.CreateTopic("orders", partitions), t.TempDir(), "pebble")}
 	for range 3 {
 		c.peers, c.members = append(c.peers, ports.Free(t)), append(c.members, nil)
@@ -41,6 +41,7 @@ func TestRollingUpgradeFromRelease(t *testing.T) {
 		c.members[i].stop()
 		c.startMember(i, current)
 		coordinator = c.awaitProgress()
+		released.run(t, "cluster", "status", "--address", c.members[i].listen)
 		t.Logf("weir-%d is upgraded, weir-%d coordinates", i, coordinator)
 	}
 	must(t, stopFeed())
