@@ -52,7 +52,14 @@ func aCluster() admin.Cluster {
 // serving returns the address of an instance with this cluster, or of a job of one instance for nil.
 func serving(t *testing.T, g admin.Group) string {
 	t.Helper()
-	server, err := admin.Listen(t.Context(), admin.Options{Listen: "127.0.0.1:0", Job: aGroup{}, Group: g, Metrics: admin.NewMetrics()})
+	return servingWith(t, admin.Options{Group: g})
+}
+
+// servingWith starts a server for aGroup's job on a free port and returns its address.
+func servingWith(t *testing.T, o admin.Options) string {
+	t.Helper()
+	o.Listen, o.Job, o.Metrics = "127.0.0.1:0", aGroup{}, admin.NewMetrics()
+	server, err := admin.Listen(t.Context(), o)
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -2,7 +2,6 @@ package main
 
 import (
 	"bytes"
-	"context"
 	"log/slog"
 	"os"
 	"path/filepath"
@@ -44,22 +43,7 @@ func servingSecurely(t *testing.T, cert certs.Pair) string {
 	if err != nil {
 		t.Fatal(err)
 	}
-	server, err := admin.Listen(t.Context(), admin.Options{
-		Listen: "127.0.0.1:0", Job: aGroup{}, Group: aGroup{cluster: aCluster()}, Metrics: admin.NewMetrics(), Token: testToken, TLS: secure,
-	})
-	if err != nil {
-		t.Fatal(err)
-	}
-	ctx, cancel := context.WithCancel(context.Background())
-	ended := make(chan error, 1)
-	go func() { ended <- server.Run(ctx) }()
-	t.Cleanup(func() {
-		cancel()
-		if err := <-ended; err != nil {
-			t.Error(err)
-		}
-	})
-	return server.Addr()
+	return servingWith(t, admin.Options{Group: aGroup{cluster: aCluster()}, Token: testToken, TLS: secure})
 }
 
 func TestClientTokenAndTLS(t *testing.T) {
