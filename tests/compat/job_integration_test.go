@@ -32,7 +32,10 @@ func newJob(t *testing.T, kafka *kafkatest.Endpoint, input, store, backend strin
 	j.file = filepath.Join(j.dir, "pipeline.yaml")
 	values := map[string]string{
 		"JOB": j.name, "BROKERS": `"` + strings.Join(kafka.Brokers(), `", "`) + `"`, "STORE": store, "BACKEND": backend,
-		"DIR": j.dir, "LISTEN": j.listen, "INPUT": input,
+		"DIR": j.dir, "LISTEN": j.listen, "INPUT": input, "CACHE": "256MiB",
+	}
+	if backend == "pebble" {
+		values["CACHE"] = "4MiB" // less than the state of workload.many
 	}
 	writeFile(t, j.file, os.Expand(readFile(t, "testdata/job.yaml"), func(name string) string { return values[name] }))
 	for _, sink := range []string{"copies", "customers", "sessions", "dead"} {

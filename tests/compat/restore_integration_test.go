@@ -6,6 +6,7 @@ import (
 	"context"
 	"fmt"
 	"io"
+	"io/fs"
 	"net/http"
 	"net/url"
 	"path/filepath"
@@ -35,7 +36,7 @@ func testContinue(t *testing.T, backend string) {
 	input := kafka.CreateTopic("orders", partitions)
 	j := newJob(t, kafka, input, store, backend)
 
-	kafka.Produce(input, slices.Concat(load.idle(3*sessionTTL), load.next(2000))...)
+	kafka.Produce(input, slices.Concat(load.idle(3*sessionTTL), load.many(2000), load.next(2000))...)
 	p := j.start(released, j.listen, nil)
 	j.awaitInput(p)
 	want := j.observeRunning(released)
@@ -48,9 +49,12 @@ func testContinue(t *testing.T, backend string) {
 	j.awaitCommit(p, func() { kafka.Produce(input, load.next(50)...) })
 	kafka.Produce(input, load.next(500)...)
 	must(t, p.Kill())
+	if files := storedFiles(t, store); backend == "pebble" && !slices.ContainsFunc(files, isSSTable) {
+		t.Fatalf("the released checkpoints contain no SSTable, so Pebble's format is not tested: %q", files)
+	}
 
 	// The idle sessions have expired by now, and all others have not.
-	kafka.Produce(input, slices.Concat(load.idle(0), load.next(2000))...)
+	kafka.Produce(input, slices.Concat(load.idle(0), load.many(0), load.next(2000))...)
 	p = j.start(current, j.listen, nil)
 	j.awaitInput(p)
 	got := j.observeRunning(current)
@@ -63,6 +67,18 @@ func testContinue(t *testing.T, backend string) {
 	fork.awaitInput(p)
 	p.stop()
 	load.verify(t, fork, saved)
+}
+
+func storedFiles(t *testing.T, store string) (files []string) {
+	must(t, filepath.WalkDir(store, func(path string, _ fs.DirEntry, err error) error {
+		files = append(files, filepath.Base(path))
+		return err
+	}))
+	return files
+}
+
+func isSSTable(name string) bool {
+	return strings.HasSuffix(name, ".sst") || strings.HasSuffix(name, ".layer")
 }
 
 // observeRunning checks the routes of a running binary and collects the fields of its state and status.

@@ -8,6 +8,7 @@ import (
 	"math/rand/v2"
 	"reflect"
 	"slices"
+	"strings"
 	"testing"
 	"time"
 
@@ -25,7 +26,7 @@ const (
 // order and therefore every result is determined.
 type order struct {
 	id, customer, amount, product int
-	session                       string
+	session, note                 string
 	time                          time.Time
 	// bad marks a record that must become a dead letter.
 	bad   bool
@@ -76,9 +77,21 @@ func (w *workload) idle(age time.Duration) (records []kafkatest.Record) {
 	return records
 }
 
+// many returns one order for each of the same 3000 sessions. Each session keeps its first note.
+func (w *workload) many(noteBytes int) (records []kafkatest.Record) {
+	for i := range 3000 {
+		note := strings.Repeat("n", noteBytes)
+		o := w.add(order{customer: i % customers, amount: 1, session: fmt.Sprint(1000 + i), note: note, time: time.Now()})
+		records = append(records, o.record())
+	}
+	return records
+}
+
 func (w *workload) add(o order) *order {
 	o.id = len(w.orders)
-	o.value = fmt.Sprintf(`{"id":%d,"customer":%s,"session":%s,"amount":%d,"product":%d}`, o.id, o.customerKey(), o.session, o.amount, o.product)
+	o.note = fmt.Sprint(o.id, o.note)
+	o.value = fmt.Sprintf(`{"id":%d,"customer":%s,"session":%s,"amount":%d,"product":%d,"note":%q}`,
+		o.id, o.customerKey(), o.session, o.amount, o.product, o.note)
 	w.orders = append(w.orders, o)
 	return &w.orders[o.id]
 }
@@ -86,7 +99,7 @@ func (w *workload) add(o order) *order {
 // result is an output record of an aggregate, decoded from JSON.
 type result struct {
 	key   any
-	value map[string]float64
+	value map[string]any
 }
 
 // expected returns the results of both aggregates by the id of the order that causes them.
@@ -104,12 +117,14 @@ func (w *workload) expected(t *testing.T) (perCustomer, perSession map[int]resul
 			session = nil
 		}
 		sessions[o.session] = append(session, o)
-		perSession[o.id] = result{decode[any](t, []byte(o.session)), map[string]float64{"orders": float64(len(session) + 1), "id": float64(o.id)}}
+		perSession[o.id] = result{decode[any](t, []byte(o.session)), map[string]any{
+			"orders": float64(len(session) + 1), "id": float64(o.id), "note": sessions[o.session][0].note,
+		}}
 	}
 	return perCustomer, perSession
 }
 
-func customerRow(orders []order) map[string]float64 {
+func customerRow(orders []order) map[string]any {
 	var amounts []float64
 	total, products := 0.0, map[int]bool{}
 	for _, o := range orders {
@@ -117,7 +132,7 @@ func customerRow(orders []order) map[string]float64 {
 		total += float64(o.amount)
 	}
 	n := len(orders)
-	return map[string]float64{
+	return map[string]any{
 		"orders": float64(n), "total": total, "low": slices.Min(amounts), "high": slices.Max(amounts), "mean": total / float64(n),
 		"opening": float64(orders[0].id), "id": float64(orders[n-1].id), "products": float64(len(products)),
 	}
@@ -161,8 +176,8 @@ func verifyAggregate(t *testing.T, j *job, sink string, want map[int]result, fir
 	t.Helper()
 	seen := map[int]bool{}
 	for _, r := range j.read(sink) {
-		got := result{decode[any](t, r.Key), decode[map[string]float64](t, r.Value)}
-		id := int(got.value["id"])
+		got := result{decode[any](t, r.Key), decode[map[string]any](t, r.Value)}
+		id := int(as[float64](got.value["id"]))
 		if seen[id] || id < first {
 			t.Fatalf("%s: order %d was processed again", sink, id)
 		}

@@ -5,7 +5,7 @@ job: $JOB
 parallelism: 2
 kafka: {brokers: [$BROKERS], start_timeout: 60s}
 checkpoint: {interval: 200ms, store: "file://$STORE"}
-state: {backend: $BACKEND, dir: "$DIR/state"}
+state: {backend: $BACKEND, dir: "$DIR/state", cache: $CACHE}
 restart: {min_pause: 100ms, max_pause: 2s}
 http: {listen: "$LISTEN"}
 
@@ -34,7 +34,7 @@ operators:
     from: paid
     key: session
     ttl: 1h
-    aggregate: {orders: count(), id: last(id)}
+    aggregate: {orders: count(), id: last(id), note: first(note)}
 
 sinks:
   copies: {from: orders, topic: $JOB-copies, format: json}
