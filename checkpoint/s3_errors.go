@@ -139,23 +139,23 @@ func passing(err error) bool {
 func refusal(answer minio.ErrorResponse) string {
 	switch answer.Code {
 	case minio.NoSuchBucket:
-		return "there is no such bucket; make it, or correct checkpoint.store"
+		return "there is no such bucket; create it, or correct checkpoint.store"
 	case minio.InvalidBucketName:
-		return "that is no name of a bucket; correct checkpoint.store"
+		return "the bucket name is invalid; correct checkpoint.store"
 	case "InvalidAccessKeyId", "XAdminUserNotFound": // as versitygw says it
 		return "the server does not know the access key; correct checkpoint.s3.access_key, or credentials_file and profile"
 	case "SignatureDoesNotMatch":
-		return "the secret key does not go with the access key; correct checkpoint.s3.secret_key, or credentials_file and profile"
+		return "the secret key does not match the access key; correct checkpoint.s3.secret_key, or credentials_file and profile"
 	case "RequestTimeTooSkewed":
-		return "the clocks of this machine and of the server are too far apart; set them right"
+		return "the clocks of this machine and of the server are too far apart; synchronize them"
 	case minio.AuthorizationHeaderMalformed, minio.InvalidRegion, "PermanentRedirect", "IllegalLocationConstraintException":
 		return "the bucket is in another region; correct checkpoint.s3.region" + regionOf(answer) + ", or checkpoint.s3.endpoint"
 	}
 	switch {
 	case strings.HasPrefix(answer.Code, "KMS."):
-		return "the key that encrypts cannot be used; correct checkpoint.s3.kms_key, or its policy"
+		return "the KMS key cannot be used; correct checkpoint.s3.kms_key, or its policy"
 	case answer.StatusCode == http.StatusForbidden, answer.StatusCode == http.StatusUnauthorized:
-		return "the server does not allow it; give the owner of checkpoint.s3.access_key the permissions that docs/operations.md lists"
+		return "access is denied; give the owner of checkpoint.s3.access_key the permissions that docs/operations.md lists"
 	}
 	return ""
 }

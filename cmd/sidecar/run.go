@@ -172,7 +172,7 @@ const readyIntervals = 3
 var errStopped = errors.New("stopped")
 
 // errHurried ends the process at a second signal.
-var errHurried = errors.New("ended by a second signal before the last checkpoint was committed; nothing is lost: the next start goes on from " +
+var errHurried = errors.New("ended by a second signal before the last checkpoint was committed; nothing is lost: the next start resumes from " +
 	"the last committed checkpoint")
 
 // stopper drains a job at the first signal and ends it at the second.

@@ -168,7 +168,7 @@ func TestStopWithASavepoint(t *testing.T) {
 		t.Fatal(errOut)
 	}
 	status, out, errOut = weir(t, "stop", file, "--address", address, "--savepoint", "taken")
-	if status != exitUsage || !strings.Contains(errOut, "there is a savepoint taken already") {
+	if status != exitUsage || !strings.Contains(errOut, "savepoint taken already exists") {
 		t.Errorf("with a name that is taken: status %d: %s%s", status, out, errOut)
 	}
 	r.produce(40) // on their way

@@ -88,9 +88,9 @@ func free(ctx context.Context, c *config.Config, name string) error {
 	}
 	switch _, err := catalog.Savepoint(ctx, name); {
 	case err == nil:
-		return usageError{fmt.Errorf("there is a savepoint %s already: give another name, or delete it; the job goes on", name)}
+		return usageError{fmt.Errorf("savepoint %s already exists: give another name, or delete it; the job keeps running", name)}
 	case !errors.Is(err, checkpoint.ErrNotFound):
-		return fmt.Errorf("%w; the job goes on", err)
+		return fmt.Errorf("%w; the job keeps running", err)
 	}
 	return nil
 }
@@ -188,6 +188,6 @@ func inOrder(last *admin.Status) error {
 	case last.State == admin.Failed:
 		return fmt.Errorf("job %s has failed: %s", last.Job, last.Reason)
 	}
-	return undrainedError{fmt.Errorf("job %s has ended, and has not told whether its last checkpoint is committed: it was %s when it last answered. "+
+	return undrainedError{fmt.Errorf("job %s has ended, and did not report whether its last checkpoint is committed: it was %s when it last answered. "+
 		"Nothing is lost: the next start resumes from the last committed checkpoint", last.Job, last.State)}
 }

@@ -113,7 +113,7 @@ func TestStopTellsOfAnEndWithoutTheLastCheckpoint(t *testing.T) {
 		kill         bool
 	}{
 		"not committed in time": {"2s", "has ended without a graceful shutdown: stopped without a last checkpoint", false},
-		"killed":                {"1m", "has not told whether its last checkpoint is committed", true},
+		"killed":                {"1m", "did not report whether its last checkpoint is committed", true},
 	} {
 		t.Run(name, func(t *testing.T) {
 			r := newRig(t)

@@ -18,8 +18,8 @@ func newTxn() *cobra.Command {
 		Use:   "txn",
 		Short: "Show and end the Kafka transactions of a job",
 		Long: `Shows the transactions of a job as the brokers know them, and ends them when no instance is left to do so. Readers
-with read_committed stop at the first record of an open transaction. A job that starts settles its transactions by
-itself: these commands are for a job that will not start again, or whose name has changed (--job OLD-NAME).`,
+with read_committed stop at the first record of an open transaction. A job resolves its transactions when it
+starts: these commands are for a job that will not start again, or whose name has changed (--job OLD-NAME).`,
 		Example: "  weir txn list pipeline.yaml",
 		Args:    arguments(cobra.NoArgs),
 		RunE:    func(cmd *cobra.Command, _ []string) error { return cmd.Help() },
@@ -43,7 +43,7 @@ type txnCommand struct {
 // txnTimeout bounds a command after it is connected. The markers of a transaction take seconds where a broker is away.
 const txnTimeout = 2 * time.Minute
 
-var errTxnTimeout = errors.New("the brokers did not settle it within " + txnTimeout.String())
+var errTxnTimeout = errors.New("the brokers did not complete the transactions within " + txnTimeout.String())
 
 // bind gives a command its flags and do as its work.
 func (t *txnCommand) bind(cmd *cobra.Command, do func(context.Context) error) *cobra.Command {
@@ -103,9 +103,9 @@ func newTxnAbort() *cobra.Command {
 	var t txnCommand
 	cmd := &cobra.Command{
 		Use:   "abort FILE",
-		Short: "End every open transaction of a job without effect",
-		Long: `Ends every open transaction of a job without effect: after the job was cancelled, or its name changed. The job may be
-started again later; it goes on from its last committed checkpoint.
+		Short: "Abort every open transaction of a job",
+		Long: `Aborts every open transaction of a job: after the job was cancelled, or its name changed. The job may be
+started again later; it resumes from its last committed checkpoint.
 
 It refuses, with exit status 3, while an instance of the job seems to run, and when a prepared checkpoint could be
 committed instead; --yes does it all the same. An instance that runs is fenced then: it restarts, with new transactions.`,
@@ -122,7 +122,7 @@ func newTxnCommit() *cobra.Command {
 		Use:   "commit FILE",
 		Short: "Commit the prepared checkpoints of a job, and end its other transactions",
 		Long: `Commits those open transactions whose checkpoint is complete, with its manifest in the checkpoint store, as the next start
-of the job would. The job's other transactions are ended without effect. Nothing else may be committed: its results would
+of the job would. The job's other transactions are aborted. Nothing else may be committed: its results would
 have no state to go on from.
 
 It refuses, with exit status 3, while an instance of the job seems to run, and when transactions are open of which none has a
@@ -216,7 +216,7 @@ func (t *txnCommand) unattended(ctx context.Context) (*sidecar.TransactionList, 
 // watch looks for a while whether an instance of the job begins a transaction.
 func (t *txnCommand) watch(ctx context.Context, open bool) (string, error) {
 	if open && newScreen(t.errOut).terminal {
-		_, _ = fmt.Fprintf(t.errOut, "watching for %v whether an instance of the job is at work …\n", t.txns.Watch())
+		_, _ = fmt.Fprintf(t.errOut, "watching for %v whether an instance of the job is active …\n", t.txns.Watch())
 	}
 	return t.txns.Moves(ctx)
 }
