@@ -15,6 +15,7 @@ import (
 
 	"github.com/weirstream/weir/admin"
 	"github.com/weirstream/weir/internal/instance"
+	"github.com/weirstream/weir/record"
 	"github.com/weirstream/weir/tests/kafkatest"
 	"github.com/weirstream/weir/tests/ports"
 )
@@ -50,8 +51,9 @@ func (j *job) read(sink string) []kafkatest.Record { return j.kafka.ReadCommitte
 // process is a running instance of a job.
 type process struct {
 	*instance.Instance
-	t      *testing.T
-	listen string
+	t       *testing.T
+	version *tree
+	listen  string
 }
 
 // start runs the job with the binary of version. env is added to the environment.
@@ -68,7 +70,7 @@ func (j *job) start(version *tree, listen string, env []string, flags ...string)
 		}
 		i.Close()
 	})
-	return &process{i, j.t, listen}
+	return &process{i, j.t, version, listen}
 }
 
 // status fails the test if the process has exited.
@@ -87,26 +89,48 @@ func (p *process) stop() {
 	must(p.t, p.Stop(kafkatest.Patience))
 }
 
-// awaitInput waits until the job has read all its input. A graceful shutdown then commits it.
+// awaitInput waits until a committed checkpoint covers all input. The positions in the status do
+// not show that: they count records that are fetched but not yet processed.
 func (j *job) awaitInput(p *process) {
 	j.t.Helper()
 	ends := j.kafka.Offsets(j.input)
-	j.kafka.Until("the end of the input", func(ctx context.Context) error {
+	j.kafka.Until("a commit at the end of the input", func(ctx context.Context) error {
 		s, err := p.status(ctx)
 		if err != nil {
 			return err
 		}
-		done := 0
-		for _, source := range s.Sources {
-			if source.Position >= ends[int32(source.Partition)].High {
-				done++
-			}
+		if s.State != admin.Running || s.Checkpoints.Committed == nil {
+			return fmt.Errorf("the job is %s (%s) and has no commit", s.State, s.Reason)
 		}
-		if s.State != admin.Running || s.Checkpoints.Committed == nil || done != partitions {
-			return fmt.Errorf("the job is %s (%s) and has read %d partitions", s.State, s.Reason, done)
+		offsets, err := j.checkpointOffsets(p.version, s.Checkpoints.Committed.ID)
+		if err != nil {
+			return err
+		}
+		for partition, end := range ends {
+			if offsets[partition] < end.High {
+				return fmt.Errorf("partition %d is committed up to %d of %d", partition, offsets[partition], end.High)
+			}
 		}
 		return nil
 	})
+}
+
+// checkpointOffsets returns the input offsets of a checkpoint by partition.
+func (j *job) checkpointOffsets(version *tree, id int64) (map[int32]int64, error) {
+	out, err := output("", version.weir, "checkpoint", "inspect", j.file, fmt.Sprint(id), "--output", "json")
+	if err != nil {
+		return nil, err // the job may have deleted the checkpoint meanwhile
+	}
+	type inspection struct {
+		Manifest struct{ Positions []record.Position }
+	}
+	offsets := map[int32]int64{}
+	for _, found := range decode[[]inspection](j.t, out) {
+		for _, position := range found.Manifest.Positions {
+			offsets[position.Partition] = position.Offset
+		}
+	}
+	return offsets, nil
 }
 
 // awaitCommit waits for a commit beyond those that can be in progress now. It calls feed while it

@@ -7,7 +7,6 @@ import (
 	"errors"
 	"fmt"
 	"path/filepath"
-	"slices"
 	"strings"
 	"sync"
 	"testing"
@@ -51,8 +50,7 @@ func TestRollingUpgradeFromRelease(t *testing.T) {
 		}
 	}
 	c.awaitInput(c.members[coordinator])
-	c.members[coordinator].stop() // commits a last checkpoint
-	c.stopOthers(coordinator)
+	c.kill(current)
 	load.verify(t, c.job, 0)
 }
 
@@ -72,12 +70,11 @@ func (c *cluster) startMember(i int, version *tree) {
 	})
 }
 
-// stopOthers ends the remaining instances and aborts the transactions that they leave open.
-func (c *cluster) stopOthers(stopped int) {
-	for _, m := range slices.Delete(slices.Clone(c.members), stopped, stopped+1) {
+// kill ends all instances and aborts the transactions that they leave open.
+func (c *cluster) kill(current *tree) {
+	for _, m := range c.members {
 		must(c.t, m.Kill())
 	}
-	_, current := trees(c.t)
 	current.run(c.t, "txn", "abort", c.file, "--yes")
 }
 
