@@ -10,6 +10,10 @@ CACHE := $(CURDIR)/.cache
 LINT_VERSION := v2.15.0
 LINT := $(CACHE)/bin/golangci-lint-$(LINT_VERSION)
 
+# The release of Apache Kafka that tests run on, such as 3.6.2. Empty means the one in tests/broker/pom.xml.
+KAFKA_VERSION ?=
+export KAFKA_VERSION
+
 # Settings of a job of yours, as the README has them, are not for the tests.
 unexport $(filter WEIR__%,$(.VARIABLES))
 
@@ -17,7 +21,7 @@ unexport $(filter WEIR__%,$(.VARIABLES))
 
 .PHONY: help
 help: ## list the targets
-	@awk -F ':.*## ' '/^[a-z-]+:.*## / { printf "  %-14s %s\n", $$1, $$2 }' $(MAKEFILE_LIST)
+	@awk -F ':.*## ' '/^[a-z-]+:.*## / { printf "  %-16s %s\n", $$1, $$2 }' $(MAKEFILE_LIST)
 
 # The binary is built anew whenever it is asked for: the Go tool knows best what has changed.
 .PHONY: build
@@ -49,11 +53,20 @@ INTEGRATION_TESTS = $(shell grep -rhoE --include='*_integration_test.go' '^func 
 # Only the tests that need Kafka or another server: the others of their packages are part of "make test". Three run at a time, packages first and
 # then those of tests/chaos with a broker in common: each of them waits for most of its time, and fills two cores only where it has three brokers.
 .PHONY: integration
-integration: ## the tests on a real Apache Kafka and a real S3 server, which are fetched at the first run
+integration: ## the tests on a real Apache Kafka and a real S3 server, which are fetched at the first run; KAFKA_VERSION= chooses the release
 	tests/broker/kafka.sh fetch
 	tests/s3test/versitygw.sh
 	$(GO) test -count=1 -p 3 -parallel 3 -timeout 20m -tags integration -run '^($(INTEGRATION_TESTS))$$' $(filter-out ./tests/chaos,$(shell grep -rl --include='*_integration_test.go' '^//go:build integration' . | xargs -n1 dirname | sort -u))
 	$(GO) test -count=1 -parallel 3 -v -timeout 40m -tags integration ./tests/chaos
+
+# Each release starts once here, so its class archive would cost more than it saves.
+OLDEST_KAFKA := 3.6.2
+REFUSED_KAFKA := 3.5.2
+ON_OLD_KAFKA = WEIR_BROKER_ARCHIVE=no $(GO) test -count=1 -v -timeout 5m -tags integration -run
+.PHONY: integration-old
+integration-old: ## kill-and-count on the oldest Kafka that exactly_once supports, and the refusal of the release before it
+	KAFKA_VERSION=$(OLDEST_KAFKA) $(ON_OLD_KAFKA) '^TestKillAndCount$$' ./tests/chaos
+	KAFKA_VERSION=$(REFUSED_KAFKA) $(ON_OLD_KAFKA) '^TestKafkaBefore36' ./tests/chaos ./txsink
 
 FAULTS ?= 150
 SEED ?= 1

@@ -11,12 +11,15 @@
 #   kafka.sh status        one line per node: state, pid, address, log
 #   kafka.sh brokers       bootstrap addresses, separated by commas
 #   kafka.sh ports         one line per listener: node, name, port
+#   kafka.sh version       the release that start runs
 #   kafka.sh wipe          kill all nodes and remove the data
 #   kafka.sh guard         wipe when standard input ends: brokers must not outlive a test that crashed
 #   kafka.sh tool CLASS …  run one of Kafka's own tools, e.g. org.apache.kafka.tools.consumer.ConsoleConsumer
 #
 # Environment:
+#   KAFKA_VERSION          release of Apache Kafka, 3.3 or newer, e.g. 3.6.2 (default: kafka.version in pom.xml)
 #   WEIR_CACHE             downloads (default: .cache in the project)
+#   WEIR_BROKER_ARCHIVE    no: skip the class archive, which pays off only after several starts
 #   WEIR_BROKER_DIR        this cluster: data, logs, ports, pids (default: $WEIR_CACHE/broker)
 #   WEIR_BROKER_NODES      1 or 3, read by format (default 1)
 #   WEIR_BROKER_HEAP       per node (default 512m, with three nodes 384m)
@@ -29,7 +32,14 @@
 set -euo pipefail
 
 here=$(cd "$(dirname "${BASH_SOURCE[0]}")" && pwd)
-version=$(sed -n 's/.*<kafka.version>\(.*\)<.*/\1/p' "$here/pom.xml")
+
+fail() {
+	echo "kafka.sh: $*" >&2
+	exit 1
+}
+
+version=${KAFKA_VERSION:-$(sed -n 's/.*<kafka.version>\(.*\)<.*/\1/p' "$here/pom.xml")}
+[[ $version =~ ^[0-9]+\.[0-9]+\.[0-9]+$ ]] || fail "KAFKA_VERSION is '$version', expected a release such as 3.6.2"
 cache=${WEIR_CACHE:-$here/../../.cache}
 mkdir -p "$cache"
 cache=$(cd "$cache" && pwd)
@@ -38,11 +48,6 @@ lib=$cache/kafka-$version/lib-$jars
 archive=$cache/kafka-$version/classes-$jars-$(readlink -f "$(command -v java || echo none)" | cksum | cut -d' ' -f1).jsa
 dir=${WEIR_BROKER_DIR:-$cache/broker}
 ready_seconds=60
-
-fail() {
-	echo "kafka.sh: $*" >&2
-	exit 1
-}
 
 # --- the broker's jars -------------------------------------------------------------------------------------------
 
@@ -59,20 +64,22 @@ need() { # command, package
 
 fetch() {
 	need java default-jre-headless
-	[ -d "$lib" ] && [ -f "$archive" ] && return
+	[ -d "$lib" ] && archived && return
 	[ -z "${WEIR_BROKER_ARCHIVING:-}" ] || return 0
 	(
 		flock 9
 		[ -d "$lib" ] || fetch_jars
-		[ -f "$archive" ] || make_archive
-	) 9>"$cache/fetch.lock"
+		archived || make_archive
+	) 9>"$cache/fetch-$version.lock"
 }
+
+archived() { [ -f "$archive" ] || [ "${WEIR_BROKER_ARCHIVE:-}" = no ]; }
 
 fetch_jars() {
 	need mvn maven
 	echo "kafka.sh: fetching Apache Kafka $version into $lib" >&2
 	rm -rf "$lib.part"
-	mvn -q -B -f "$here/pom.xml" dependency:copy-dependencies -DoutputDirectory="$lib.part" >&2 ||
+	mvn -q -B -f "$here/pom.xml" -Dkafka.version="$version" dependency:copy-dependencies -DoutputDirectory="$lib.part" >&2 ||
 		fail "Maven could not fetch Kafka $version"
 	mv "$lib.part" "$lib"
 }
@@ -189,6 +196,7 @@ format() {
 	wipe
 	mkdir -p "$dir"
 	choose_ports "$count"
+	echo "$version" >"$dir/version"
 	for n in $(nodes); do
 		mkdir -p "$dir/$n"
 		properties "$n" >"$dir/$n/server.properties"
@@ -277,6 +285,9 @@ await() { # nodes: each must know all of them; fails where one found its port ta
 
 start() {
 	local n
+	if [ -f "$dir/version" ] && [ "$(cat "$dir/version")" != "$version" ]; then
+		fail "the cluster in $dir is Kafka $(cat "$dir/version"), not $version: set KAFKA_VERSION, or wipe the cluster"
+	fi
 	fetch
 	while :; do
 		[ -f "$dir/ports" ] || format
@@ -363,6 +374,7 @@ guard)
 	wipe
 	;;
 ports) cat "$dir/ports" ;;
+version) echo "$version" ;;
 status | brokers)
 	[ -f "$dir/ports" ] || fail "no cluster in $dir"
 	"$command"

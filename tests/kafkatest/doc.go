@@ -12,6 +12,8 @@
 //		…
 //	}
 //
+// The variable KAFKA_VERSION chooses the release of the real broker; see Release.
+//
 // # Who ends the brokers
 //
 // The tests of one package share a cluster for each set of options, because a start takes seconds. It ends with the
