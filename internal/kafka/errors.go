@@ -4,8 +4,10 @@ import (
 	"errors"
 	"fmt"
 	"strconv"
+	"strings"
 
 	"github.com/IBM/sarama"
+	"github.com/twmb/franz-go/pkg/kerr"
 )
 
 // ErrNoLeader says that the metadata names no leader for a partition at the moment.
@@ -18,9 +20,9 @@ type Error struct {
 	Code sarama.KError
 }
 
-// Error names what was being done, Kafka's name and number of the answer, and what a person can do about it.
+// Error returns the operation, the error code by name and number, its meaning, and the remedy.
 func (e *Error) Error() string {
-	return fmt.Sprintf("%s: %s (Kafka error %d)%s", e.Op, name(e.Code), int16(e.Code), cure(e.Code))
+	return fmt.Sprintf("%s: %s%s%s", e.Op, CodeName(e.Code), meaning(e.Code), remedy(e.Code))
 }
 
 // Unwrap gives the code to errors.Is.
@@ -42,30 +44,51 @@ func CodeOf(err error) string {
 	return "connection"
 }
 
-// name is sarama's text, or ours for codes that it does not know.
-func name(code sarama.KError) string {
-	switch code {
-	case 90:
-		return "the producer was fenced by a newer one with the same transactional id"
-	case 100:
-		return "the topic id is unknown"
+// CodeName returns Kafka's name and number of an error code: "NOT_ENOUGH_REPLICAS (19)".
+func CodeName(code sarama.KError) string {
+	name := "UNRECOGNIZED_ERROR_CODE"
+	switch known := lookUpCode(code); {
+	case code == sarama.ErrNoError:
+		name = "NONE"
+	case code == sarama.ErrNotLeaderForPartition:
+		name = "NOT_LEADER_OR_FOLLOWER" // kerr has the name that Kafka used before 2.6
+	case known != nil:
+		name = known.Message
 	}
-	return code.Error()
+	return fmt.Sprintf("%s (%d)", name, int16(code))
 }
 
-// cure is what a person can do about a code, where there is something.
-func cure(code sarama.KError) string {
+// lookUpCode returns the entry of a code in kerr's table, or nil. sarama has no names for codes.
+func lookUpCode(code sarama.KError) *kerr.Error {
+	if known := kerr.TypedErrorForCode(int16(code)); known != nil && known.Code == int16(code) {
+		return known
+	}
+	return nil
+}
+
+// meaning returns the description of a code with a leading separator, or "" for an unknown code.
+func meaning(code sarama.KError) string {
+	if known := lookUpCode(code); known != nil {
+		return ": " + strings.TrimSuffix(known.Description, ".")
+	}
+	return ""
+}
+
+// remedy returns what an administrator can do about a code with a leading separator, or "".
+func remedy(code sarama.KError) string {
 	switch code {
 	case sarama.ErrUnknownTopicOrPartition:
 		return "; create the topic, or correct its name"
 	case sarama.ErrTopicAuthorizationFailed:
-		return "; grant this user Describe and Read on the topics it reads, Describe and Write on those it writes"
+		return "; grant this user ACLs for Read on input topics, Write on output topics, " +
+			"Read and Write on the ledger, and Describe and DescribeConfigs on all of them"
 	case sarama.ErrGroupAuthorizationFailed:
-		return "; grant this user Read on the consumer group"
+		return "; grant this user the Read ACL on the consumer group"
 	case sarama.ErrTransactionalIDAuthorizationFailed:
-		return "; grant this user Describe and Write on the transactional ids with the job's name as prefix"
+		return "; grant this user Describe and Write ACLs on the transactional IDs with the job's name as prefix"
 	case sarama.ErrClusterAuthorizationFailed:
-		return "; grant this user the right on the cluster"
+		return "; grant this user the ACL on the cluster: DescribeConfigs to read broker settings, " +
+			"IdempotentWrite to write without transactions"
 	case sarama.ErrInvalidTransactionTimeout:
 		return "; lower kafka.transaction_timeout or raise the brokers' transaction.max.timeout.ms"
 	}
