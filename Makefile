@@ -59,14 +59,18 @@ integration: ## the tests on a real Apache Kafka and a real S3 server, which are
 	$(GO) test -count=1 -p 3 -parallel 3 -timeout 20m -tags integration -run '^($(INTEGRATION_TESTS))$$' $(filter-out ./tests/chaos,$(shell grep -rl --include='*_integration_test.go' '^//go:build integration' . | xargs -n1 dirname | sort -u))
 	$(GO) test -count=1 -parallel 3 -v -timeout 40m -tags integration ./tests/chaos
 
-# Each release starts once here, so its class archive would cost more than it saves.
+# Each release starts only once or twice here, so its class archive would cost more than it saves.
+# The two runs overlap, but the downloads do not: Maven does not lock its local repository.
 OLDEST_KAFKA := 3.6.2
 REFUSED_KAFKA := 3.5.2
-ON_OLD_KAFKA = WEIR_BROKER_ARCHIVE=no $(GO) test -count=1 -v -timeout 5m -tags integration -run
+TEST_ON_OLD_KAFKA = $(GO) test -count=1 -v -timeout 5m -tags integration
 .PHONY: integration-old
+integration-old: export WEIR_BROKER_ARCHIVE = no
 integration-old: ## kill-and-count on the oldest Kafka that exactly_once supports, and the refusal of the release before it
-	KAFKA_VERSION=$(OLDEST_KAFKA) $(ON_OLD_KAFKA) '^TestKillAndCount$$' ./tests/chaos
-	KAFKA_VERSION=$(REFUSED_KAFKA) $(ON_OLD_KAFKA) '^TestKafkaBefore36' ./tests/chaos ./txsink
+	KAFKA_VERSION=$(OLDEST_KAFKA) tests/broker/kafka.sh fetch
+	KAFKA_VERSION=$(OLDEST_KAFKA) $(TEST_ON_OLD_KAFKA) -run '^TestKillAndCount$$' ./tests/chaos & oldest=$$!; \
+	KAFKA_VERSION=$(REFUSED_KAFKA) $(TEST_ON_OLD_KAFKA) -run '^TestKafkaBefore36' ./tests/chaos ./txsink; refused=$$?; \
+	wait $$oldest && exit $$refused
 
 FAULTS ?= 150
 SEED ?= 1

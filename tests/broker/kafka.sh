@@ -79,7 +79,7 @@ fetch_jars() {
 	need mvn maven
 	echo "kafka.sh: fetching Apache Kafka $version into $lib" >&2
 	rm -rf "$lib.part"
-	mvn -q -B -f "$here/pom.xml" -Dkafka.version="$version" dependency:copy-dependencies -DoutputDirectory="$lib.part" >&2 ||
+	MAVEN_OPTS="-XX:+UseSerialGC -XX:TieredStopAtLevel=1 ${MAVEN_OPTS:-}" mvn -q -B -f "$here/pom.xml" -Dkafka.version="$version" dependency:copy-dependencies -DoutputDirectory="$lib.part" >&2 ||
 		fail "Maven could not fetch Kafka $version"
 	mv "$lib.part" "$lib"
 }

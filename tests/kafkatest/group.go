@@ -10,6 +10,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kgo"
 	"github.com/twmb/franz-go/pkg/kmsg"
+	"github.com/twmb/franz-go/pkg/kversion"
 )
 
 // GroupOffset is a committed offset of a consumer group.
@@ -21,14 +22,24 @@ type GroupOffset struct {
 	Metadata    string
 }
 
+// byTopicName returns a client whose offset requests name topics. Newer versions use topic IDs.
+func (e *Endpoint) byTopicName() *kgo.Client {
+	versions := kversion.Stable()
+	versions.SetMaxKeyVersion(kmsg.OffsetCommit.Int16(), 8)
+	versions.SetMaxKeyVersion(kmsg.OffsetFetch.Int16(), 7)
+	return e.open(kgo.MaxVersions(versions))
+}
+
 // GroupOffsets returns the offsets of a consumer group, sorted by topic and partition. It waits
 // until no transaction has pending offsets there.
 func (e *Endpoint) GroupOffsets(group string) (all []GroupOffset) {
 	e.t.Helper()
+	client := e.byTopicName()
+	defer client.Close()
 	e.Until("stable offsets of group "+group, func(ctx context.Context) error {
 		req := kmsg.NewPtrOffsetFetchRequest()
 		req.Group, req.RequireStable = group, true
-		resp, err := req.RequestWith(ctx, e.client)
+		resp, err := req.RequestWith(ctx, client)
 		if all = nil; err != nil || resp.ErrorCode == kerr.GroupIDNotFound.Code {
 			return err
 		}
@@ -62,8 +73,10 @@ func (e *Endpoint) CommitGroupOffsets(group string, offsets ...GroupOffset) {
 			Partition: o.Partition, Offset: o.Offset, LeaderEpoch: o.LeaderEpoch, Metadata: &o.Metadata,
 		})
 	}
+	client := e.byTopicName()
+	defer client.Close()
 	e.Until("a commit to group "+group, func(ctx context.Context) error {
-		resp, err := req.RequestWith(ctx, e.client)
+		resp, err := req.RequestWith(ctx, client)
 		if err != nil {
 			return err
 		}
