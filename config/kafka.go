@@ -1,15 +1,20 @@
 package config
 
-import "time"
+import (
+	"regexp"
+	"strings"
+	"time"
+)
 
 // Kafka is the connection to the cluster, and what is read and written at once.
 type Kafka struct {
 	Brokers            []string      `key:"brokers" default:"localhost:9092" flag:"brokers" doc:"Bootstrap brokers, host:port."`
 	ClientID           string        `key:"client_id" default:"weir" doc:"What the brokers' logs and quotas see."`
 	ClientRack         string        `key:"client_rack" doc:"Rack or availability zone of this instance (Kafka's client.rack). Brokers that have a replica.selector.class then direct fetches to a replica in the same rack."`
-	Group              string        `key:"group" doc:"Consumer group in which ordinary tools see the job's offsets, new ones once a second at most; the job's name where it is empty. Weir never reads them, so resetting them changes nothing."`
+	Group              string        `key:"group" doc:"Consumer group in which ordinary tools see the job's offsets, new ones once a second at most; the job's name where it is empty. Weir never resumes from them. It does not write to a group that has members or offsets of another application."`
 	Ledger             string        `key:"ledger" doc:"Topic of the witness records, compacted, one partition; JOB-weir-ledger where it is empty. Each job needs its own: a transaction of another one would hold up its start."`
 	TransactionTimeout time.Duration `key:"transaction_timeout" default:"5m" min:"10s" max:"24h" doc:"Time after which the brokers abort a transaction that nobody ends. It must cover the checkpoint interval and a recovery, and not exceed the brokers' transaction.max.timeout.ms. At 0.8 of it the job begins again from the last checkpoint; without transactions, where an output has taken nothing for so long."`
+	AllowUnverified    bool          `key:"allow_unverified_transactions" default:"false" doc:"Run exactly_once on brokers that do not verify transactional writes (KIP-890): Apache Kafka before 3.6, or transaction.partition.verification.enable=false. A delayed write can then duplicate results, or leave a hanging transaction that blocks read_committed consumers."`
 	PartitionDiscovery time.Duration `key:"partition_discovery" default:"1m" min:"1s" doc:"Time between two looks for new partitions."`
 	StartTimeout       time.Duration `key:"start_timeout" default:"10s" min:"1s" doc:"How long the start waits for brokers and topics, and before them for the server of a checkpoint store in a bucket, before it gives up. They may come up after the job."`
 	DialTimeout        time.Duration `key:"dial_timeout" default:"2s" min:"50ms" doc:"Time for opening a connection."`
@@ -42,11 +47,37 @@ func (t TLS) Secure() bool {
 
 // SASL authenticates at the brokers.
 type SASL struct {
-	Mechanism string   `key:"mechanism" enum:"|PLAIN|SCRAM-SHA-256|SCRAM-SHA-512|OAUTHBEARER" doc:"How to authenticate; empty means not at all."`
-	Username  string   `key:"username" doc:"User, or client id of OAUTHBEARER."`
-	Password  string   `key:"password" secret:"true" doc:"Password, or client secret of OAUTHBEARER."`
-	TokenURL  string   `key:"token_url" doc:"Where OAUTHBEARER gets its tokens."`
-	Scopes    []string `key:"scopes" doc:"Scopes that OAUTHBEARER asks for."`
+	Mechanism  string   `key:"mechanism" enum:"|PLAIN|SCRAM-SHA-256|SCRAM-SHA-512|OAUTHBEARER|AWS_MSK_IAM" doc:"How to authenticate; empty means not at all. AWS_MSK_IAM is IAM access control of Amazon MSK, which also needs kafka.tls.enable."`
+	Username   string   `key:"username" doc:"User, or client id of OAUTHBEARER."`
+	Password   string   `key:"password" secret:"true" doc:"Password, or client secret of OAUTHBEARER."`
+	TokenURL   string   `key:"token_url" doc:"Where OAUTHBEARER gets its tokens."`
+	Scopes     []string `key:"scopes" doc:"Scopes that OAUTHBEARER asks for."`
+	Extensions []string `key:"extensions" doc:"SASL extensions of OAUTHBEARER, each NAME=VALUE. Confluent Cloud needs logicalCluster=lkc-… and identityPoolId=pool-…."`
+	AWS        AWS      `key:"aws"`
+}
+
+// AWS is the identity that AWS_MSK_IAM authenticates with.
+type AWS struct {
+	Region       string `key:"region" doc:"Region of the MSK cluster. AWS_MSK_IAM needs it."`
+	Profile      string `key:"profile" doc:"Profile in the shared AWS configuration files. Without it and access_key, the AWS SDK's default chain applies: environment, shared files, then the role of the pod, container or machine."`
+	RoleARN      string `key:"role_arn" doc:"Role to assume through STS with those credentials. The session name is weir."`
+	ExternalID   string `key:"external_id" doc:"External ID, if the role's trust policy requires one."`
+	AccessKey    string `key:"access_key" secret:"true" doc:"Access key ID, in place of a profile or the default chain."`
+	SecretKey    string `key:"secret_key" secret:"true" doc:"Secret access key that belongs to access_key."`
+	SessionToken string `key:"session_token" secret:"true" doc:"Session token, if the keys are temporary. It is read once, at the start."`
+}
+
+// ExtensionMap returns the SASL extensions by name, or nil if there are none.
+func (s *SASL) ExtensionMap() map[string]string {
+	if len(s.Extensions) == 0 {
+		return nil
+	}
+	byName := map[string]string{}
+	for _, e := range s.Extensions {
+		name, value, _ := strings.Cut(e, "=")
+		byName[name] = value
+	}
+	return byName
 }
 
 func (c *Config) validateSecurity(check checker) {
@@ -54,6 +85,14 @@ func (c *Config) validateSecurity(check checker) {
 	check(c.Kafka.TLS.Cert != "" || c.Kafka.TLS.Key == "", "kafka.tls.cert", "is missing, expected the certificate of kafka.tls.key")
 	check(c.Kafka.TLS.Key != "" || c.Kafka.TLS.Cert == "", "kafka.tls.key", "is missing, expected the key of kafka.tls.cert")
 	c.Kafka.TLS.validateFiles("kafka.tls", check)
+	sasl.validateExtensions(check)
+	if sasl.Mechanism == "AWS_MSK_IAM" {
+		check(sasl.Username == "" && sasl.Password == "" && sasl.TokenURL == "", "kafka.sasl.mechanism",
+			"AWS_MSK_IAM takes no username, password or token_url, expected credentials in kafka.sasl.aws or the environment")
+		sasl.AWS.validate(check)
+		return
+	}
+	check(sasl.AWS == AWS{}, "kafka.sasl.mechanism", "is %q, expected AWS_MSK_IAM because kafka.sasl.aws is given", sasl.Mechanism)
 	if sasl.Mechanism == "" {
 		check(sasl.Username == "" && sasl.Password == "", "kafka.sasl.mechanism", "is missing, expected how to authenticate "+
 			"with the user name and password")
@@ -62,4 +101,40 @@ func (c *Config) validateSecurity(check checker) {
 	check(sasl.Username != "", "kafka.sasl.username", "is missing, %s needs it", sasl.Mechanism)
 	check(sasl.Password != "", "kafka.sasl.password", "is missing, %s needs it, or password_file", sasl.Mechanism)
 	check(sasl.TokenURL != "" || sasl.Mechanism != "OAUTHBEARER", "kafka.sasl.token_url", "is missing, OAUTHBEARER needs it")
+}
+
+var (
+	// saslExtension is a key-value pair of RFC 7628, section 3.1, without control characters.
+	saslExtension = regexp.MustCompile(`^[A-Za-z]+=[ -~]+$`)
+	awsRegion     = regexp.MustCompile(`^[a-z]+(-[a-z]+)+-[0-9]+$`)
+	awsRole       = regexp.MustCompile(`^arn:[a-z-]+:iam::[0-9]+:role/.+$`)
+)
+
+func (s *SASL) validateExtensions(check checker) {
+	const key = "kafka.sasl.extensions"
+	check(len(s.Extensions) == 0 || s.Mechanism == "OAUTHBEARER", key, "is given, expected kafka.sasl.mechanism OAUTHBEARER")
+	seen := map[string]bool{}
+	for _, e := range s.Extensions {
+		name, _, _ := strings.Cut(e, "=")
+		if name == "auth" { // the value may be a token, so the message omits it
+			check(false, key, "the name auth is reserved for the token, expected another name")
+			continue
+		}
+		check(saslExtension.MatchString(e), key, "%q is not an extension, expected NAME=VALUE with a name of letters "+
+			"and a value of printable ASCII", e)
+		check(!seen[name], key, "%s is given twice, expected each name once", name)
+		seen[name] = true
+	}
+}
+
+func (a *AWS) validate(check checker) {
+	const at = "kafka.sasl.aws."
+	check(a.Region != "", at+"region", "is missing, AWS_MSK_IAM needs it")
+	check(a.Region == "" || awsRegion.MatchString(a.Region), at+"region", "%q is not a region, expected a name such as eu-west-1", a.Region)
+	check(a.RoleARN == "" || awsRole.MatchString(a.RoleARN), at+"role_arn", "%q is not a role, expected arn:aws:iam::ACCOUNT:role/NAME", a.RoleARN)
+	check(a.ExternalID == "" || a.RoleARN != "", at+"role_arn", "is missing, expected the role of "+at+"external_id")
+	check(a.SecretKey != "" || a.AccessKey == "", at+"secret_key", "is missing, expected the secret key of "+at+"access_key")
+	check(a.AccessKey != "" || a.SecretKey == "" && a.SessionToken == "", at+"access_key",
+		"is missing, expected the key that secret_key and session_token belong to")
+	check(a.AccessKey == "" || a.Profile == "", at+"access_key", "is given beside "+at+"profile, expected one of them")
 }

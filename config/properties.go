@@ -27,6 +27,7 @@ func kafkaProperties() []kafkaProperty {
 	return []kafkaProperty{
 		{name: "bootstrap.servers", keys: []string{"kafka.brokers"}},
 		{name: "client.id", keys: []string{"kafka.client_id"}},
+		{name: "client.rack", keys: []string{"kafka.client_rack"}},
 		{name: "request.timeout.ms", keys: []string{"kafka.request_timeout"}, convert: milliseconds},
 		{name: "socket.connection.setup.timeout.ms", keys: []string{"kafka.dial_timeout"}, convert: milliseconds},
 		{name: "metadata.max.age.ms", keys: []string{"kafka.partition_discovery"}, convert: milliseconds},
@@ -40,6 +41,7 @@ func kafkaProperties() []kafkaProperty {
 		{name: "ssl.keystore.location", keys: []string{"kafka.tls.cert", "kafka.tls.key"}},
 		{name: "sasl.mechanism", keys: []string{"kafka.sasl.mechanism"}},
 		{name: "sasl.oauthbearer.token.endpoint.url", keys: []string{"kafka.sasl.token_url"}},
+		{name: "sasl.oauthbearer.extensions", keys: []string{"kafka.sasl.extensions"}}, // librdkafka's name
 
 		{name: "acks", reason: "results count once all in-sync replicas have them"},
 		{name: "auto.offset.reset", reason: "start of a source says where reading begins, and lost offsets end the job"},
@@ -51,7 +53,7 @@ func kafkaProperties() []kafkaProperty {
 		{name: "transactional.id", reason: "the ids are made of the job's name"},
 		{name: "ssl.truststore.type", reason: "certificates are read as PEM"},
 		{name: "ssl.keystore.type", reason: "certificates are read as PEM"},
-		{name: "sasl.jaas.config", reason: "kafka.sasl.username and kafka.sasl.password hold what it would"},
+		{name: "sasl.jaas.config", reason: "kafka.sasl.username, password, extensions and aws hold what it would"},
 	}
 }
 

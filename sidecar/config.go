@@ -44,6 +44,8 @@ func FromConfig(c *config.Config, version string, logger *slog.Logger) (Settings
 			Sink: int(c.Kafka.SinkBuffer), BatchRecords: c.Kafka.BatchRecords, BatchBytes: int(c.Kafka.BatchBytes), Compression: codec,
 		},
 		Restart: Restart{Min: c.Restart.Min, Max: c.Restart.Max},
+
+		AllowUnverified: c.Kafka.AllowUnverified,
 	}
 	if c.Checkpoint.Guarantee == "at_least_once" {
 		s.Checkpoint.Transactions = 0
@@ -74,7 +76,8 @@ func connection(c *config.Config) kafka.Options {
 		},
 		SASL: kafka.SASL{
 			Mechanism: c.Kafka.SASL.Mechanism, Username: c.Kafka.SASL.Username, Password: c.Kafka.SASL.Password,
-			TokenURL: c.Kafka.SASL.TokenURL, Scopes: c.Kafka.SASL.Scopes,
+			TokenURL: c.Kafka.SASL.TokenURL, Scopes: c.Kafka.SASL.Scopes, Extensions: c.Kafka.SASL.ExtensionMap(),
+			AWS: kafka.AWS(c.Kafka.SASL.AWS),
 		},
 		DialTimeout: c.Kafka.DialTimeout, ControlTimeout: c.Kafka.ControlTimeout, RequestTimeout: c.Kafka.RequestTimeout,
 	}

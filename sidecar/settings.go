@@ -31,6 +31,8 @@ type Settings struct {
 	TakeOver bool
 	// Group is the consumer group that shows the job's offsets; Ledger the topic of the witness.
 	Group, Ledger string
+	// AllowUnverified permits exactly-once on brokers that do not verify transactional writes.
+	AllowUnverified bool
 
 	// Cluster makes this process one of several instances; nil is a job of one.
 	Cluster    *Clustering

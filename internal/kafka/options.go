@@ -43,18 +43,25 @@ type TLS struct {
 
 // SASL says how to authenticate. Its zero value is no authentication.
 type SASL struct {
-	// Mechanism is PLAIN, SCRAM-SHA-256, SCRAM-SHA-512 or OAUTHBEARER.
+	// Mechanism is PLAIN, SCRAM-SHA-256, SCRAM-SHA-512, OAUTHBEARER or AWS_MSK_IAM.
 	Mechanism          string
 	Username, Password string
 	// TokenURL, with Username as client id and Password as client secret, is where OAUTHBEARER gets its tokens.
 	TokenURL string
 	Scopes   []string
+	// Extensions are sent with each OAUTHBEARER token (KIP-342).
+	Extensions map[string]string
+	// AWS is the identity for AWS_MSK_IAM.
+	AWS AWS
 }
 
 // String does not show the password.
 func (s SASL) String() string {
 	if s.Mechanism == "" {
 		return "none"
+	}
+	if s.Mechanism == MechanismMSK {
+		return fmt.Sprintf("%s in %s", s.Mechanism, s.AWS.Region)
 	}
 	return fmt.Sprintf("%s as %s", s.Mechanism, s.Username)
 }
@@ -83,8 +90,12 @@ func (o Options) Validate() error {
 		if o.SASL.TokenURL == "" {
 			errs = append(errs, errors.New("OAUTHBEARER needs a token URL"))
 		}
+	case MechanismMSK:
+		if o.SASL.AWS.Region == "" {
+			errs = append(errs, errors.New("AWS_MSK_IAM needs a region"))
+		}
 	default:
-		errs = append(errs, fmt.Errorf("unknown SASL mechanism %q: use PLAIN, SCRAM-SHA-256, SCRAM-SHA-512 or OAUTHBEARER", o.SASL.Mechanism))
+		errs = append(errs, fmt.Errorf("unknown SASL mechanism %q: use PLAIN, SCRAM-SHA-256, SCRAM-SHA-512, OAUTHBEARER or AWS_MSK_IAM", o.SASL.Mechanism))
 	}
 	return errors.Join(errs...)
 }

@@ -22,12 +22,16 @@ func (s SASL) settings() saslSettings {
 		return func(*sarama.Config) {}
 	}
 	var provider sarama.AccessTokenProvider
-	if s.Mechanism == sarama.SASLTypeOAuth {
+	mechanism := sarama.SASLMechanism(s.Mechanism)
+	switch s.Mechanism {
+	case sarama.SASLTypeOAuth:
 		provider = s.tokens()
+	case MechanismMSK:
+		mechanism, provider = sarama.SASLTypeOAuth, s.AWS.tokens()
 	}
 	return func(cfg *sarama.Config) {
 		cfg.Net.SASL.Enable = true
-		cfg.Net.SASL.Mechanism = sarama.SASLMechanism(s.Mechanism)
+		cfg.Net.SASL.Mechanism = mechanism
 		cfg.Net.SASL.Version = sarama.SASLHandshakeV1
 		cfg.Net.SASL.User, cfg.Net.SASL.Password = s.Username, s.Password
 		cfg.Net.SASL.TokenProvider = provider
@@ -62,12 +66,14 @@ func (c *scramClient) Step(challenge string) (string, error) { return c.conversa
 // Done implements sarama.SCRAMClient.
 func (c *scramClient) Done() bool { return c.conversation.Done() }
 
-// tokens gets OAuth tokens by the client-credentials flow. All that ask at once get the same answer, also where it is that none is to be had.
+// tokens caches the bearer token of OAUTHBEARER. Concurrent callers share one fetch and its result.
 type tokens struct {
-	url   string
-	fetch func() (*oauth2.Token, error)
-	asked singleflight.Group
-	mu    struct {
+	// source names where tokens come from, for errors.
+	source     string
+	extensions map[string]string
+	fetch      func() (*oauth2.Token, error)
+	asked      singleflight.Group
+	mu         struct {
 		sync.Mutex
 		token *oauth2.Token
 		// until is when the next one is due, zero where the endpoint does not say how long the token lasts: each login gets one of its own then.
@@ -86,16 +92,16 @@ func (s SASL) tokens() *tokens {
 	cfg := clientcredentials.Config{ClientID: s.Username, ClientSecret: s.Password, TokenURL: s.TokenURL, Scopes: s.Scopes}
 	client := &http.Client{Timeout: tokenTimeout, Transport: &http.Transport{DisableKeepAlives: true, Proxy: http.ProxyFromEnvironment}}
 	ctx := context.WithValue(context.Background(), oauth2.HTTPClient, client)
-	return &tokens{url: s.TokenURL, fetch: func() (*oauth2.Token, error) { return cfg.Token(ctx) }}
+	return &tokens{source: s.TokenURL, extensions: s.Extensions, fetch: func() (*oauth2.Token, error) { return cfg.Token(ctx) }}
 }
 
 // Token implements sarama.AccessTokenProvider. It is asked at each connection and re-authentication.
 func (t *tokens) Token() (*sarama.AccessToken, error) {
 	token, err := t.current()
 	if err != nil {
-		return nil, fmt.Errorf("get an access token from %s: %w", t.url, err)
+		return nil, fmt.Errorf("get an access token from %s: %w", t.source, err)
 	}
-	return &sarama.AccessToken{Token: token.AccessToken}, nil
+	return &sarama.AccessToken{Token: token.AccessToken, Extensions: t.extensions}, nil
 }
 
 func (t *tokens) current() (*oauth2.Token, error) {
