@@ -15,6 +15,7 @@ func (j *Job) preflight(ctx context.Context) error {
 	inputs, outputs := s.Graph.Topics()
 	o := txsink.PreflightOptions{
 		Inputs: inputs, Outputs: outputs, Ledger: s.Ledger, TransactionTimeout: s.Timeouts.Transaction, Transactional: s.ExactlyOnce(),
+		AllowUnverified: s.AllowUnverified,
 	}
 	var unready *txsink.UnreadyError
 	told := false

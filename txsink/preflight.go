@@ -22,21 +22,26 @@ type PreflightOptions struct {
 	TransactionTimeout time.Duration
 	// Transactional says that results are written in transactions; otherwise there is no ledger.
 	Transactional bool
+	// AllowUnverified turns the refusal of brokers that do not verify transactional writes
+	// (KIP-890) into a warning.
+	AllowUnverified bool
 }
 
-// Preflight checks, before anything is read or written, that the cluster fits the job: topics, leaders, rights, the
+// Preflight checks, before anything is read or written, that the cluster fits the job: topics, leaders, ACLs, the
 // ledger, and the brokers' settings that transactions depend on. err joins all faults, each of one line with its cure;
 // warnings tell what can lose results on a bad day. What a broker does not report is no fault. err is an *UnreadyError where all of
 // it may pass by itself.
 func Preflight(ctx context.Context, cluster *kafka.Cluster, o PreflightOptions) (warnings []string, err error) {
 	p := &preflight{cluster: cluster, opts: o}
-	if o.Transactional {
+	if o.Transactional && !p.checkBrokers(ctx) {
+		p.opts.Transactional = false // a cluster that is refused gets no ledger
+	}
+	if p.opts.Transactional {
 		p.createLedger(ctx)
 	}
 	p.checkTopics(ctx)
-	if o.Transactional {
+	if p.opts.Transactional {
 		p.checkLedger(ctx)
-		p.checkBrokers(ctx)
 	}
 	p.checkReplication(ctx)
 	if ctx.Err() != nil {
@@ -69,6 +74,10 @@ type preflight struct {
 	lasting int
 	// present are the topics that exist.
 	present []*kafka.Topic
+	// ledgerFailed is true if the ledger's creation has reported an error.
+	ledgerFailed bool
+	// unverified is true if a broker was refused because it does not verify transactional writes.
+	unverified bool
 }
 
 func (p *preflight) warn(format string, args ...any) {
@@ -101,6 +110,15 @@ func (p *preflight) unread(what string, err error) {
 	}
 }
 
+// unreadSettings is unread for topic settings. It names the missing ACL once for all topics.
+func (p *preflight) unreadSettings(what string, err error) {
+	if errors.Is(err, kafka.ErrTopicDenied) {
+		p.warn("%s not checked: %s; grant this user the DescribeConfigs ACL on the job's topics", what, kafka.CodeName(kafka.ErrTopicDenied))
+		return
+	}
+	p.unread(what, err)
+}
+
 // topicWanted is a topic and what the job does with it.
 type topicWanted struct {
 	name, role string
@@ -121,7 +139,7 @@ func (p *preflight) wanted() []topicWanted {
 	return all
 }
 
-// checkTopics looks for each topic, its leaders and the rights on it.
+// checkTopics looks for each topic, its leaders and the ACLs on it.
 func (p *preflight) checkTopics(ctx context.Context) {
 	var names []string
 	for _, w := range p.wanted() {
@@ -129,7 +147,7 @@ func (p *preflight) checkTopics(ctx context.Context) {
 	}
 	_ = p.cluster.Look(ctx, names...) // what is wrong with a topic is said below, for each
 	rights, err := p.cluster.Rights(ctx, names...)
-	p.unread("the rights on topics were", err)
+	p.unread("the ACLs on topics were", err)
 	for _, w := range p.wanted() {
 		t, err := p.cluster.Topic(ctx, w.name)
 		if err != nil {
@@ -141,7 +159,7 @@ func (p *preflight) checkTopics(ctx context.Context) {
 		r, told := rights[w.name]
 		for _, right := range w.rights {
 			if told && !r.Has(right) {
-				p.fault("%s topic %s: the right %s on the topic is missing; grant it to this user", w.role, w.name, right)
+				p.fault("%s topic %s: the %s ACL on the topic is missing; grant it to this user", w.role, w.name, right)
 			}
 		}
 	}
@@ -149,7 +167,7 @@ func (p *preflight) checkTopics(ctx context.Context) {
 
 // topicMissing says once why a topic cannot be used; the ledger's creation may have told already.
 func (p *preflight) topicMissing(w topicWanted, err error) {
-	if w.role != "ledger" || len(p.faults) == 0 {
+	if w.role != "ledger" || !p.ledgerFailed {
 		p.unusable(w.role, w.name, err)
 	}
 }
@@ -211,49 +229,6 @@ func (p *preflight) tell(kind string, found findings) {
 	}
 }
 
-// checkBrokers looks at each broker, since any may come to coordinate or lead.
-func (p *preflight) checkBrokers(ctx context.Context) {
-	var found findings
-	for _, id := range p.cluster.BrokerIDs() {
-		p.checkRelease(ctx, id, &found)
-		s, err := p.cluster.BrokerSettings(ctx, id, maxTimeoutSetting, verificationSetting, uncleanSetting)
-		if err != nil {
-			p.unread(fmt.Sprintf("the settings of broker %d were", id), err)
-			continue
-		}
-		p.checkBroker(strconv.Itoa(int(id)), s, &found)
-	}
-	p.tell("broker", found)
-}
-
-func (p *preflight) checkBroker(id string, s kafka.Settings, found *findings) {
-	longest, err := strconv.ParseInt(s[maxTimeoutSetting], 10, 64)
-	if want := p.opts.TransactionTimeout; err == nil && longest < want.Milliseconds() {
-		found.add(id, true, "%s is %d (%v), kafka.transaction_timeout is %v; raise the first or lower the second",
-			maxTimeoutSetting, longest, time.Duration(longest)*time.Millisecond, want)
-	}
-	if s[verificationSetting] == "false" {
-		found.add(id, true, "%s is false; set it to true, or a late write can stay undecided and stop all readers of a partition", verificationSetting)
-	}
-	if s[uncleanSetting] == "true" {
-		found.add(id, false, "%s is true: a replica that has missed committed results may become leader; set it to false", uncleanSetting)
-	}
-}
-
-// metadataLevel43 is the level of the feature metadata.version that release 4.3 brought
-// (org.apache.kafka.server.common.MetadataVersion, IBP_4_3_IV0).
-const metadataLevel43 = 30
-
-// checkRelease warns of a release that ends transactions without the marker of a leaderless partition.
-func (p *preflight) checkRelease(ctx context.Context, id int32, found *findings) {
-	level, err := p.cluster.FeatureLevel(ctx, id, "metadata.version")
-	p.unread(fmt.Sprintf("the release of broker %d was", id), err)
-	if level == metadataLevel43 {
-		found.add(strconv.Itoa(int(id)), false, "Kafka 4.3 may end a transaction without its marker in a partition that has no leader (KAFKA-20734); "+
-			"Weir repairs its own, other producers do not: use replication factor 3 and min.insync.replicas 2")
-	}
-}
-
 // What topics of a job should have.
 const (
 	goodReplicas = 3
@@ -282,7 +257,7 @@ func (p *preflight) checkReplication(ctx context.Context) {
 		return
 	}
 	settings, err := p.cluster.TopicSettings(ctx, names, minISRSetting)
-	p.unread(minISRSetting+" was", err)
+	p.unreadSettings(minISRSetting+" was", err)
 	var found findings
 	for _, t := range topics {
 		checkReplicas(t, settings[t.Name], &found)
@@ -295,6 +270,10 @@ func (p *preflight) addTransactionLog(ctx context.Context, topics []*kafka.Topic
 	t, err := p.cluster.Topic(ctx, transactionLog)
 	switch {
 	case errors.Is(err, sarama.ErrUnknownTopicOrPartition): // it appears with the first transaction
+		return topics
+	case errors.Is(err, kafka.ErrTopicDenied):
+		p.warn("the replication of %s was not checked: %s; the check needs Describe and DescribeConfigs ACLs on that topic",
+			transactionLog, kafka.CodeName(kafka.ErrTopicDenied))
 		return topics
 	case err != nil:
 		p.unread("the replication of "+transactionLog+" was", err)

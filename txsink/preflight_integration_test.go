@@ -3,6 +3,8 @@
 package txsink_test
 
 import (
+	"context"
+	"fmt"
 	"strings"
 	"testing"
 	"time"
@@ -25,12 +27,43 @@ func TestPreflightOnKafka(t *testing.T) {
 			}
 		}
 		all := strings.Join(warnings, "\n")
-		for _, want := range []string{out + ", " + out + "-ledger", ": replication factor 1", "KAFKA-20734"} {
+		if is43 := strings.HasPrefix(kafkatest.Release(t), "4.3."); strings.Contains(all, "KAFKA-20734") != is43 || strings.Contains(all, "KIP-890") {
+			t.Errorf("warnings about Kafka %s:\n%s", kafkatest.Release(t), all)
+		}
+		for _, want := range []string{out + ", " + out + "-ledger", ": replication factor 1"} {
 			if strings.Count(all, want) != 1 {
 				t.Errorf("%q is not told once in:\n%s", want, all)
 			}
 		}
 	})
+}
+
+// TestKafkaBefore36ExplainsAHangingLedger recovers a checkpoint whose transaction was aborted. A
+// broker without KIP-890 accepts the witness outside any transaction, where it hangs.
+func TestKafkaBefore36ExplainsAHangingLedger(t *testing.T) {
+	if !kafkatest.ReleaseBefore(t, 3, 6) {
+		t.Skip("needs KAFKA_VERSION before 3.6")
+	}
+	s := newStand(t, kafkatest.Start(t).Endpoint)
+	s.attempt()
+	first, _ := s.writeTwo()
+	if err := s.txns.AbortOpen(t.Context()); err != nil {
+		t.Fatal(err)
+	}
+	s.e.Settled(s.outputs[0].Topic)
+	s.e.Until("the abort markers in the ledger", func(context.Context) error {
+		if end := s.e.Offsets(s.ledger)[0].High; end < 2 {
+			return fmt.Errorf("it ends at %d", end)
+		}
+		return nil
+	})
+	next := txsink.NewTransactions(s.cluster, txsink.TransactionOptions{Job: s.job(), Slots: s.slots, Outputs: s.outputs, Ledger: s.ledger, Timeout: time.Minute})
+	prepared := witness(1, first)
+	prepared.Job = s.job()
+	_, err := next.Recover(t.Context(), []txsink.Witness{prepared})
+	if err == nil || !strings.Contains(err.Error(), "KIP-890") || strings.Contains(err.Error(), "KAFKA-20734") {
+		t.Errorf("recovery ended with %v", err)
+	}
 }
 
 func TestPreflightOnThreeNodes(t *testing.T) {

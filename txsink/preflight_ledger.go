@@ -22,10 +22,12 @@ func (p *preflight) createLedger(ctx context.Context) {
 	if err := p.create(ctx); err != nil && !errors.Is(err, sarama.ErrTopicAlreadyExists) {
 		p.fault("ledger topic %s does not exist and could not be created: %w; "+
 			"create it yourself, with 1 partition and cleanup.policy=compact", p.opts.Ledger, err)
+		p.ledgerFailed = true
 		return
 	}
 	if err := awaitTopic(ctx, p.cluster, p.opts.Ledger); err != nil {
 		p.unusable("ledger", p.opts.Ledger, err)
+		p.ledgerFailed = true
 	}
 }
 
@@ -51,7 +53,7 @@ func (p *preflight) create(ctx context.Context) error {
 	if p.defaultReplicas(ctx) >= goodReplicas {
 		t = safe
 	}
-	err := p.cluster.CreateTopic(ctx, t)
+	err := p.createWithFallback(ctx, t)
 	if !errors.Is(err, sarama.ErrInvalidReplicationFactor) {
 		return err
 	}
@@ -61,7 +63,23 @@ func (p *preflight) create(ctx context.Context) error {
 	} else {
 		t.Settings, t.Replicas = ledgerSettings(), int16(brokers)
 	}
-	return p.cluster.CreateTopic(ctx, t)
+	return p.createWithFallback(ctx, t)
+}
+
+// createWithFallback creates the ledger. If the cluster refuses the settings, as managed services
+// do, it retries with cleanup.policy=compact alone. The other settings only keep the ledger small
+// and replicated, and checkReplication reports a low min.insync.replicas.
+func (p *preflight) createWithFallback(ctx context.Context, t kafka.NewTopic) error {
+	refused := p.cluster.CreateTopic(ctx, t)
+	if !errors.Is(refused, sarama.ErrPolicyViolation) && !errors.Is(refused, sarama.ErrInvalidConfig) {
+		return refused
+	}
+	t.Settings = kafka.Settings{"cleanup.policy": "compact"}
+	if err := p.cluster.CreateTopic(ctx, t); err != nil {
+		return err
+	}
+	p.warn("ledger topic %s was created with cleanup.policy=compact alone, because the cluster refused its other settings: %v", t.Name, refused)
+	return nil
 }
 
 // defaultReplicas is the brokers' default replication factor, 0 where they do not tell.
@@ -100,7 +118,7 @@ func (p *preflight) checkLedger(ctx context.Context) {
 			p.fault("ledger topic %s has %d partitions, must have 1; name another ledger, or delete it if no job uses it", t.Name, n)
 		}
 		all, err := p.cluster.TopicSettings(ctx, []string{t.Name}, "cleanup.policy")
-		p.unread("the ledger's cleanup.policy was", err)
+		p.unreadSettings("the ledger's cleanup.policy was", err)
 		if policy, told := all[t.Name]["cleanup.policy"]; told && !onlyCompacted(policy) {
 			p.fault("ledger topic %s has cleanup.policy=%s, must have compact: the last witness would be deleted with its segment", t.Name, policy)
 		}

@@ -2,6 +2,7 @@ package txsink_test
 
 import (
 	"errors"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -94,6 +95,42 @@ func TestWhatMayPassIsToldApart(t *testing.T) {
 		var unready *txsink.UnreadyError
 		if err == nil || errors.As(err, &unready) == transactional {
 			t.Errorf("with a ledger %v: %v", transactional, err)
+		}
+	}
+}
+
+// TestLedgerFallsBackToCompactAlone uses brokers that refuse segment.bytes, as Confluent Cloud does.
+func TestLedgerFallsBackToCompactAlone(t *testing.T) {
+	for _, c := range []struct {
+		code            *kerr.Error
+		refused, wanted string
+	}{
+		{kerr.PolicyViolation, "segment.bytes", ""},
+		{kerr.InvalidConfig, "segment.bytes", ""},
+		{kerr.PolicyViolation, "cleanup.policy", "POLICY_VIOLATION (44)"},
+		{kerr.TopicAuthorizationFailed, "segment.bytes", "TOPIC_AUTHORIZATION_FAILED (29)"},
+	} {
+		f := kafkatest.Fake(t)
+		f.ControlKey(kmsg.CreateTopics.Int16(), func(r kmsg.Request) (kmsg.Response, error, bool) {
+			f.KeepControl()
+			topic := r.(*kmsg.CreateTopicsRequest).Topics[0]
+			if !slices.ContainsFunc(topic.Configs, func(s kmsg.CreateTopicsRequestTopicConfig) bool { return s.Name == c.refused }) {
+				if len(topic.Configs) != 1 || *topic.Configs[0].Value != "compact" {
+					t.Errorf("the fallback has the settings %+v", topic.Configs)
+				}
+				return nil, nil, false
+			}
+			resp := r.ResponseKind().(*kmsg.CreateTopicsResponse)
+			resp.Topics = []kmsg.CreateTopicsResponseTopic{{Topic: topic.Topic, ErrorCode: c.code.Code}}
+			return resp, nil, true
+		})
+		warnings, err := txsink.Preflight(t.Context(), openKnowing(t, f.Endpoint, f.Brokers()), transactional())
+		if c.wanted != "" {
+			if err == nil || strings.Count(err.Error(), "ledger topic") != 1 || !strings.Contains(err.Error(), c.wanted) {
+				t.Errorf("%s for %s: %v", c.code.Message, c.refused, err)
+			}
+		} else if err != nil || len(containing(warnings, "cleanup.policy=compact alone")) != 1 {
+			t.Errorf("%s: %q, %v", c.code.Message, warnings, err)
 		}
 	}
 }

@@ -94,6 +94,15 @@ type pipeline struct {
 
 // newBed starts a job and its load, and waits for the first commit.
 func newBed(t *testing.T, seed uint64, set ...func(*pipeline)) *bed {
+	b := idleBed(t, seed, set...)
+	b.startFeed(seed)
+	b.startJob()
+	b.awaitCommit("start")
+	return b
+}
+
+// idleBed starts Kafka and creates the topics. It starts neither the job nor its load.
+func idleBed(t *testing.T, seed uint64, set ...func(*pipeline)) *bed {
 	b := &bed{t: t, random: rand.New(rand.NewPCG(seed, 1)), faults: newTally(), perUser: "per_user"}
 	b.pipeline = pipeline{
 		Job: fmt.Sprintf("chaos-%08x", rand.Uint32()), Dir: t.TempDir(), Backend: "pebble", Listen: ports.Free(t),
@@ -105,9 +114,6 @@ func newBed(t *testing.T, seed uint64, set ...func(*pipeline)) *bed {
 	}
 	b.startKafka()
 	b.createTopics()
-	b.startFeed(seed)
-	b.startJob()
-	b.awaitCommit("start")
 	return b
 }
 
@@ -164,6 +170,14 @@ func (b *bed) startFeed(seed uint64) {
 }
 
 func (b *bed) startJob() {
+	b.prepareJob()
+	for _, m := range b.members {
+		b.must(m.Start())
+	}
+}
+
+// prepareJob builds the program and prepares the instances without starting them.
+func (b *bed) prepareJob() {
 	file := b.writePipeline()
 	var err error
 	b.program, err = buildWeir()
@@ -172,9 +186,6 @@ func (b *bed) startJob() {
 		b.members = append(b.members, b.newMember(i, b.program, file))
 	}
 	b.job = b.members[0].Instance
-	for _, m := range b.members {
-		b.must(m.Start())
-	}
 }
 
 // writePipeline writes the pipeline file of the job as it is to be from the next start on.

@@ -1,0 +1,134 @@
+package txsink
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"strconv"
+	"time"
+
+	"github.com/IBM/sarama"
+
+	"github.com/weirstream/weir/internal/kafka"
+)
+
+// checkBrokers checks every broker, because any of them may become a coordinator or a leader. It
+// reports whether the job may use transactions on this cluster.
+func (p *preflight) checkBrokers(ctx context.Context) bool {
+	var (
+		found    findings
+		lastErr  error
+		answered bool
+	)
+	for _, id := range p.cluster.BrokerIDs() {
+		if err := p.checkBroker(ctx, id, &found); err != nil {
+			lastErr = err
+			found.add(strconv.Itoa(int(id)), false, "release and settings not checked: %s", kafka.Describe(err))
+			continue
+		}
+		answered = true
+	}
+	if !answered && lastErr != nil { // an old cluster must not pass because it was restarting
+		p.unanswered(lastErr)
+		return true
+	}
+	p.tell("broker", found)
+	return !p.unverified
+}
+
+// unanswered records that no broker revealed its release.
+func (p *preflight) unanswered(err error) {
+	tell := p.passing
+	if kafka.Permanent(err) {
+		tell = p.fault
+	}
+	tell("no broker reported its release: %w", err)
+}
+
+// metadataLevel43 is the level of the feature metadata.version that release 4.3 brought
+// (org.apache.kafka.server.common.MetadataVersion, IBP_4_3_IV0).
+const metadataLevel43 = 30
+
+// checkBroker adds the findings about one broker. It fails if the broker does not respond.
+func (p *preflight) checkBroker(ctx context.Context, id int32, found *findings) error {
+	release, err := p.cluster.Fingerprint(ctx, id)
+	if err != nil {
+		return err
+	}
+	name := strconv.Itoa(int(id))
+	if release.MetadataLevel == metadataLevel43 {
+		found.add(name, false, "Kafka 4.3 may end a transaction without its marker in a partition that has no leader (KAFKA-20734); "+
+			"Weir repairs its own, other producers do not: use replication factor 3 and min.insync.replicas 2")
+	}
+	s, err := p.cluster.BrokerSettings(ctx, id, maxTimeoutSetting, verificationSetting, uncleanSetting)
+	if errors.Is(err, sarama.ErrClusterAuthorizationFailed) {
+		found.add(name, false, "settings not checked: %s; grant this user the DescribeConfigs ACL on the cluster",
+			kafka.CodeName(sarama.ErrClusterAuthorizationFailed))
+	} else {
+		p.unread(fmt.Sprintf("the settings of broker %d were", id), err)
+	}
+	p.checkVerification(name, release.Verification, s[verificationSetting], found)
+	p.checkBrokerSettings(name, s, found)
+	return nil
+}
+
+const (
+	allowUnverifiedKey = "kafka.allow_unverified_transactions"
+	unverifiedRisk     = "a delayed write can duplicate results, or leave a hanging transaction that blocks read_committed consumers"
+)
+
+// checkVerification refuses a broker that is known not to verify transactional writes, and warns if
+// that cannot be established. setting is the broker's verificationSetting, or "" if it is unknown.
+func (p *preflight) checkVerification(broker string, v kafka.Verification, setting string, found *findings) {
+	var cause, fix string
+	switch {
+	case setting == "false":
+		cause, fix = verificationSetting+" is false", "set it to true"
+	case setting == "true", v == kafka.VerificationSupported: // the setting came with KIP-890
+		return
+	case v == kafka.VerificationAbsent:
+		cause, fix = "Apache Kafka before 3.6 does not verify transactional writes (KIP-890)", "exactly_once needs Kafka 3.6 or newer: upgrade the brokers"
+	default:
+		found.add(broker, false, "cannot establish that transactional writes are verified (KIP-890), as Apache Kafka does since 3.6; "+
+			"if they are not, %s; ask the vendor before relying on exactly_once", unverifiedRisk)
+		return
+	}
+	if p.opts.AllowUnverified {
+		found.add(broker, false, "%s, so %s; continuing because %s is true", cause, unverifiedRisk, allowUnverifiedKey)
+		return
+	}
+	p.unverified = true
+	found.add(broker, true, "%s, so %s; %s, or set checkpoint.guarantee to at_least_once, or accept the risk with %s: true",
+		cause, unverifiedRisk, fix, allowUnverifiedKey)
+}
+
+func (p *preflight) checkBrokerSettings(broker string, s kafka.Settings, found *findings) {
+	longest, err := strconv.ParseInt(s[maxTimeoutSetting], 10, 64)
+	if want := p.opts.TransactionTimeout; err == nil && longest < want.Milliseconds() {
+		found.add(broker, true, "%s is %d (%v), kafka.transaction_timeout is %v; raise the first or lower the second",
+			maxTimeoutSetting, longest, time.Duration(longest)*time.Millisecond, want)
+	}
+	if s[uncleanSetting] == "true" {
+		found.add(broker, false, "%s is true: a replica that has missed committed results may become leader; set it to false", uncleanSetting)
+	}
+}
+
+var errUnverifiedWrite = errors.New("a write that arrived after its transaction had ended left a hanging transaction here, " +
+	"because a broker does not verify transactional writes (KIP-890); abort it with kafka-transactions.sh (find-hanging, then abort), " +
+	"and use Kafka 3.6 or newer with " + verificationSetting + "=true")
+
+// hangingCause returns the explanation for a hanging transaction in the ledger that fits the
+// cluster's brokers.
+func (t *Transactions) hangingCause(ctx context.Context) error {
+	for _, id := range t.cluster.BrokerIDs() {
+		release, err := t.cluster.Fingerprint(ctx, id)
+		if err != nil {
+			continue
+		}
+		s, _ := t.cluster.BrokerSettings(ctx, id, verificationSetting) // needs an optional ACL
+		if release.Verification == kafka.VerificationAbsent || s[verificationSetting] == "false" {
+			return errUnverifiedWrite
+		}
+	}
+	return errLostMarker
+}
