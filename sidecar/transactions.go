@@ -22,7 +22,11 @@ func (a *attempt) buildTransactions() {
 		Job: s.Job, Slots: s.Checkpoint.Transactions, Outputs: outputsOf(a.plan), TopicIDs: ids, Ledger: s.Ledger, Group: s.Group,
 		Timeout: s.Timeouts.Transaction, RequestTimeout: s.Kafka.RequestTimeout, LastOffsets: a.written.take,
 		Tried: a.job.tried, Took: observer{a.job.metrics}.step, Logger: s.Logger,
+		GroupHistory: groupHistory{a},
 	})
+	if before := a.job.worked; before != nil {
+		a.txns.InheritGroupWarning(before.txns)
+	}
 }
 
 // written gathers how far the subtasks of all instances wrote in each transaction.

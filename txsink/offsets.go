@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 	"time"
 
 	"github.com/IBM/sarama"
@@ -12,8 +13,9 @@ import (
 	"github.com/weirstream/weir/record"
 )
 
-// sentinelMember is who commits the group's offsets. A broker answers it with 25 where the group has real members, whose
-// positions would be overwritten otherwise; an empty member id would be obeyed.
+// sentinelMember is the member ID of transactional offset commits. A broker refuses it with
+// UNKNOWN_MEMBER_ID if the group has members, which covers a member that joins after checkGroup.
+// A commit with an empty member ID would be accepted.
 const sentinelMember = "weir"
 
 // offsetsPatience bounds what a commit waits for the offsets. Nobody needs them as much as the results.
@@ -34,29 +36,33 @@ func (t *Transactions) addOffsets(ctx context.Context, s *slot) error {
 		})
 }
 
-// CommitOffsets puts the positions of a checkpoint into its open transaction, for ordinary tools to see; where id is zero, there is none, and they are committed by
-// themselves. Weir never reads them back. All partitions are committed each time, since an offset not repeated expires although its neighbours are fresh. It comes
-// before Commit: a broker verifies the first writes of a transaction one at a time, and of two at once, this and the witness, one would be
-// answered 19 and come again.
+// CommitOffsets adds the positions of a checkpoint to its open transaction, for lag monitoring. If
+// id is zero, it commits them without a transaction. Weir never resumes from these offsets, and
+// writes none to a group that another application uses: see GroupWarning.
+//
+// All partitions are committed each time, because each offset expires on its own. Call it before
+// Commit: a broker verifies the first writes of a transaction one at a time, so a concurrent
+// ledger write would get NOT_ENOUGH_REPLICAS and be retried.
 func (t *Transactions) CommitOffsets(ctx context.Context, id record.Identity, positions []record.Position) error {
 	s := t.slotOf(id)
 	if !id.IsZero() && (s == nil || s.last != id) {
 		return fmt.Errorf("%v is not an open transaction of this attempt", id)
 	}
-	if t.opts.Group == "" || len(positions) == 0 {
+	if t.opts.Group == "" || len(positions) == 0 || t.GroupWarning() != "" {
 		return nil
 	}
 	defer t.took(StepOffsets, time.Now())
 	within, cancel := context.WithTimeout(ctx, offsetsPatience)
 	defer cancel()
-	if id.IsZero() {
-		return t.notShown(ctx, kafka.TxnOffsetCommit, t.offsetCommit(within, positions))
-	}
-	// First of all: once a transaction has the group's partition it needs a marker there, for which that has to have a leader.
-	err := t.group.Do(within, kafka.FindCoordinator, "find the coordinator of group "+t.opts.Group, t.tried,
-		func(*sarama.Broker) (sarama.KError, error) { return sarama.ErrNoError, nil })
+	// The check also proves that the group's partition has a leader. Once the partition is in the
+	// transaction, the commit needs a marker there.
+	adopted, err := t.checkGroup(within)
 	if err != nil {
 		return t.notShown(ctx, kafka.FindCoordinator, err)
+	}
+	positions = withMissing(positions, adopted)
+	if id.IsZero() {
+		return t.notShown(ctx, kafka.TxnOffsetCommit, t.offsetCommit(within, positions))
 	}
 	if err := t.addOffsets(within, s); err != nil {
 		return t.notShown(ctx, kafka.AddOffsetsToTxn, err)
@@ -64,18 +70,32 @@ func (t *Transactions) CommitOffsets(ctx context.Context, id record.Identity, po
 	return t.notShown(ctx, kafka.TxnOffsetCommit, t.commitAsSentinel(within, s, positions))
 }
 
-// notShown takes the error of a request about the group's offsets. What goes wrong is logged and no reason to fail, as the transaction
-// is unharmed, unless somebody else has taken it over.
+// withMissing returns positions plus the entries of more whose partitions positions lacks.
+func withMissing(positions, more []record.Position) []record.Position {
+	if len(more) == 0 {
+		return positions
+	}
+	has := map[kafka.TopicPartition]bool{}
+	for _, p := range positions {
+		has[partitionOf(p)] = true
+	}
+	all := slices.Clone(positions)
+	for _, p := range more {
+		if !has[partitionOf(p)] {
+			all = append(all, p)
+		}
+	}
+	return all
+}
+
+// notShown handles the error of a request about the group's offsets. The transaction is unharmed,
+// so the error is only logged, unless it means that the producer is fenced.
 func (t *Transactions) notShown(ctx context.Context, r kafka.Request, err error) error {
 	if err == nil || ctx.Err() != nil {
 		return ctx.Err()
 	}
-	if errors.Is(err, sarama.ErrUnknownMemberId) {
-		if t.groupTaken.Swap(true) {
-			return nil
-		}
-		t.opts.Logger.Warn("the consumer group has members of its own: the job's offsets are not shown in it; give the job a group to itself",
-			"group", t.opts.Group)
+	if foreign := foreignGroupError(""); errors.As(err, &foreign) {
+		t.leaveGroup(ctx, foreign)
 		return nil
 	}
 	if kafka.Classify(r, err) == kafka.Fenced {
@@ -85,8 +105,8 @@ func (t *Transactions) notShown(ctx context.Context, r kafka.Request, err error)
 	return nil
 }
 
-// commitAsSentinel commits as the sentinel member. There are brokers, kfake among them, that answer it with 25 although the
-// group has no members: there, from then on, the offsets are committed as nobody.
+// commitAsSentinel commits as the sentinel member. Some brokers, kfake among them, refuse it even
+// if the group has no members. From then on, the commits carry an empty member ID.
 func (t *Transactions) commitAsSentinel(ctx context.Context, s *slot, positions []record.Position) error {
 	if t.asNobody.Load() {
 		return t.txnOffsetCommit(ctx, s, positions, "")
@@ -95,34 +115,19 @@ func (t *Transactions) commitAsSentinel(ctx context.Context, s *slot, positions 
 	if !errors.Is(err, sarama.ErrUnknownMemberId) {
 		return err
 	}
-	if members, askErr := t.groupHasMembers(ctx); members || askErr != nil {
-		return errors.Join(err, askErr)
+	if _, err := t.checkGroup(ctx); err != nil {
+		return err
 	}
 	t.asNobody.Store(true)
 	return t.txnOffsetCommit(ctx, s, positions, "")
 }
 
-// groupHasMembers asks the group's coordinator. Its list has the groups of all protocols, while DescribeGroups calls those of
-// the newer one dead, members or not.
-func (t *Transactions) groupHasMembers(ctx context.Context) (members bool, err error) {
-	err = t.group.Do(ctx, kafka.FindCoordinator, "look for members of group "+t.opts.Group, t.tried, func(b *sarama.Broker) (sarama.KError, error) {
-		resp, err := b.ListGroups(&sarama.ListGroupsRequest{Version: 4})
-		if err != nil {
-			return 0, err
-		}
-		_, listed := resp.Groups[t.opts.Group]
-		state := resp.GroupsData[t.opts.Group].GroupState
-		members = listed && state != "Empty" && state != "Dead"
-		return resp.Err, nil
-	})
-	return members, err
-}
-
-// offsetCommit commits without a transaction. Where the group has members, a broker refuses that with 25.
+// offsetCommit commits without a transaction. A broker refuses that with UNKNOWN_MEMBER_ID if the
+// group has members.
 func (t *Transactions) offsetCommit(ctx context.Context, positions []record.Position) error {
 	req := &sarama.OffsetCommitRequest{Version: 7, ConsumerGroup: t.opts.Group, ConsumerGroupGeneration: -1}
 	for _, p := range positions {
-		req.AddBlockWithLeaderEpoch(p.Topic, p.Partition, p.Offset, p.LeaderEpoch, 0, "")
+		req.AddBlockWithLeaderEpoch(p.Topic, p.Partition, p.Offset, p.LeaderEpoch, 0, offsetMark(p.Offset))
 	}
 	var answer refusal
 	err := t.group.Do(ctx, kafka.TxnOffsetCommit, "commit the group's offsets", t.tried, func(b *sarama.Broker) (sarama.KError, error) {
@@ -140,6 +145,9 @@ func (t *Transactions) offsetCommit(ctx context.Context, positions []record.Posi
 		}
 		return answer.code, nil
 	})
+	if errors.Is(err, sarama.ErrUnknownMemberId) {
+		return errGroupHasMembers
+	}
 	return answer.named(err)
 }
 
@@ -150,7 +158,7 @@ func (t *Transactions) txnOffsetCommit(ctx context.Context, s *slot, positions [
 	}
 	for _, p := range positions {
 		req.Topics[p.Topic] = append(req.Topics[p.Topic], &sarama.PartitionOffsetMetadata{
-			Partition: p.Partition, Offset: p.Offset, LeaderEpoch: p.LeaderEpoch,
+			Partition: p.Partition, Offset: p.Offset, LeaderEpoch: p.LeaderEpoch, Metadata: new(offsetMark(p.Offset)),
 		})
 	}
 	var answer refusal

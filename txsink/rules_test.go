@@ -582,7 +582,7 @@ func (s *stand) commitAt(n record.CheckpointID, id record.Identity) {
 	s.commit(n, id)
 }
 
-func TestRule19To21GroupOffsetsAreWrittenWholeAndNeverRead(t *testing.T) {
+func TestRule19To21GroupOffsetsAreWrittenWhole(t *testing.T) {
 	s, f, w := fake(t)
 	s.attempt()
 	ids := []record.Identity{s.open(0), s.open(1)}
@@ -597,12 +597,8 @@ func TestRule19To21GroupOffsetsAreWrittenWholeAndNeverRead(t *testing.T) {
 	s.attempt()
 	s.wantCommitted(2, 1, 2)
 	var members []string
-	for _, r := range w.of(kmsg.TxnOffsetCommit, kmsg.OffsetFetch) {
-		c, ok := r.(*kmsg.TxnOffsetCommitRequest)
-		if !ok {
-			t.Error("offsets are read from the group")
-			continue
-		}
+	for _, r := range w.of(kmsg.TxnOffsetCommit) {
+		c := r.(*kmsg.TxnOffsetCommitRequest)
 		members = append(members, c.MemberID)
 		if c.Generation != -1 || len(c.Topics) != 1 || len(c.Topics[0].Partitions) != 2 {
 			t.Errorf("offsets committed as member %q of generation %d: %+v", c.MemberID, c.Generation, c.Topics)

@@ -1,0 +1,91 @@
+package txsink
+
+import (
+	"context"
+	"errors"
+
+	"github.com/IBM/sarama"
+
+	"github.com/weirstream/weir/internal/kafka"
+	"github.com/weirstream/weir/record"
+)
+
+// groupState is what the group coordinator reports about a consumer group.
+type groupState struct {
+	// members is true if the group has members now.
+	members bool
+	// joined is true if the group has a protocol type. The first member sets it, and it stays when
+	// the members leave.
+	joined bool
+	// marked counts the offsets that carry Weir's mark, and unmarked lists the others.
+	marked   int
+	unmarked []record.Position
+}
+
+// readGroup returns the state of the group. The Read ACL on the group permits all its requests.
+func (t *Transactions) readGroup(ctx context.Context) (state groupState, err error) {
+	group := t.opts.Group
+	err = t.group.Do(ctx, kafka.FindCoordinator, "inspect consumer group "+group, t.tried, func(b *sarama.Broker) (sarama.KError, error) {
+		state = groupState{}
+		// Members come first: a member that commits and leaves between the requests is still seen.
+		if code, err := state.readMembers(b, group); code != sarama.ErrNoError || err != nil {
+			return code, err
+		}
+		return state.readOffsets(b, group)
+	})
+	return state, err
+}
+
+var errGroupNotDescribed = errors.New("the DescribeGroups response does not describe the group")
+
+func (g *groupState) readMembers(b *sarama.Broker, group string) (sarama.KError, error) {
+	resp, err := b.DescribeGroups(&sarama.DescribeGroupsRequest{Version: 5, Groups: []string{group}})
+	if err != nil {
+		return 0, err
+	}
+	if len(resp.Groups) != 1 {
+		return 0, errGroupNotDescribed
+	}
+	described := resp.Groups[0]
+	if described.Err == sarama.ErrGroupIDNotFound || described.Err == sarama.ErrNoError && described.State == "Dead" {
+		return g.readListing(b, group)
+	}
+	g.members, g.joined = len(described.Members) > 0, described.ProtocolType != ""
+	return described.Err, nil
+}
+
+// readListing looks for a group that DescribeGroups does not know. DescribeGroups reports a group
+// of the consumer protocol (KIP-848) as dead even if it has members. ListGroups includes it.
+func (g *groupState) readListing(b *sarama.Broker, group string) (sarama.KError, error) {
+	resp, err := b.ListGroups(&sarama.ListGroupsRequest{Version: 4})
+	if err != nil {
+		return 0, err
+	}
+	if protocol, listed := resp.Groups[group]; listed && protocol != "" {
+		state := resp.GroupsData[group].GroupState
+		g.members, g.joined = state != "Empty" && state != "Dead", true
+	}
+	return resp.Err, nil
+}
+
+// readOffsets reads the committed offsets of all topics. It does not wait for open transactions.
+func (g *groupState) readOffsets(b *sarama.Broker, group string) (sarama.KError, error) {
+	resp, err := b.FetchOffset(&sarama.OffsetFetchRequest{Version: 7, ConsumerGroup: group})
+	if err != nil || resp.Err == sarama.ErrGroupIDNotFound {
+		return sarama.ErrNoError, err
+	}
+	for topic, partitions := range resp.Blocks {
+		for partition, o := range partitions {
+			switch {
+			case o.Err != sarama.ErrNoError:
+				return o.Err, nil
+			case o.Offset < 0: // no commit
+			case o.Metadata == offsetMark(o.Offset):
+				g.marked++
+			default:
+				g.unmarked = append(g.unmarked, record.Position{Topic: topic, Partition: partition, Offset: o.Offset, LeaderEpoch: o.LeaderEpoch})
+			}
+		}
+	}
+	return resp.Err, nil
+}
