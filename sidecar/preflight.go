@@ -31,7 +31,7 @@ func (j *Job) preflight(ctx context.Context) error {
 		again := errors.As(err, &unready)
 		if again && !told {
 			told = true
-			s.Logger.Warn("the cluster is not ready, looking again", "for", s.Timeouts.Start, "error", err)
+			s.Logger.Warn("the cluster is not ready; retrying", "for", s.Timeouts.Start, "error", err)
 		}
 		return again
 	})

@@ -183,7 +183,7 @@ func (a *attempt) emptyStore(ctx context.Context) error {
 // leader for some time, or the coordinator of a transactional id be loading its log.
 const settlesWithin = 6
 
-var errSlowSettling = errors.New("the brokers did not let the transactions of before be ended in time")
+var errSlowSettling = errors.New("timed out committing or aborting the previous attempt's transactions")
 
 // settle ends the transactions of before, and returns the witness of the last that was committed, nil where there is none.
 // Brokers that do not answer end the attempt: another instance may reach them.
@@ -211,7 +211,7 @@ func (a *attempt) settle(ctx context.Context) (*txsink.Witness, error) {
 	}
 	last, err := a.txns.Recover(ctx, prepared)
 	if err != nil {
-		return nil, fmt.Errorf("settle the transactions of before: %w", err)
+		return nil, fmt.Errorf("resolve the previous attempt's transactions: %w", err)
 	}
 	return last, nil
 }
@@ -274,7 +274,7 @@ func (a *attempt) newest(ctx context.Context, than record.CheckpointID, fits fun
 		m, err := a.job.catalog.Read(ctx, r.Location, "")
 		var corrupt *checkpoint.CorruptError
 		if errors.As(err, &corrupt) {
-			a.job.settings.Logger.Warn("a checkpoint is damaged, looking at the one before", "location", r.Location, "error", err)
+			a.job.settings.Logger.Warn("a checkpoint is damaged; trying the previous one", "location", r.Location, "error", err)
 			continue
 		}
 		if err != nil {

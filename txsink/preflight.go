@@ -122,7 +122,7 @@ func (p *preflight) unreadSettings(what string, err error) {
 // topicWanted is a topic and what the job does with it.
 type topicWanted struct {
 	name, role string
-	rights     []kafka.Right
+	acls       []kafka.Right
 }
 
 func (p *preflight) wanted() []topicWanted {
@@ -146,7 +146,7 @@ func (p *preflight) checkTopics(ctx context.Context) {
 		names = append(names, w.name)
 	}
 	_ = p.cluster.Look(ctx, names...) // what is wrong with a topic is said below, for each
-	rights, err := p.cluster.Rights(ctx, names...)
+	granted, err := p.cluster.Rights(ctx, names...)
 	p.unread("the ACLs on topics were", err)
 	for _, w := range p.wanted() {
 		t, err := p.cluster.Topic(ctx, w.name)
@@ -156,10 +156,10 @@ func (p *preflight) checkTopics(ctx context.Context) {
 		}
 		p.present = append(p.present, t)
 		p.checkLeaders(w, t)
-		r, told := rights[w.name]
-		for _, right := range w.rights {
-			if told && !r.Has(right) {
-				p.fault("%s topic %s: the %s ACL on the topic is missing; grant it to this user", w.role, w.name, right)
+		r, told := granted[w.name]
+		for _, acl := range w.acls {
+			if told && !r.Has(acl) {
+				p.fault("%s topic %s: the %s ACL on the topic is missing; grant it to this user", w.role, w.name, acl)
 			}
 		}
 	}
