@@ -15,6 +15,7 @@ func (j *Job) preflight(ctx context.Context) error {
 	inputs, outputs := s.Graph.Topics()
 	o := txsink.PreflightOptions{
 		Inputs: inputs, Outputs: outputs, Ledger: s.Ledger, TransactionTimeout: s.Timeouts.Transaction, Transactional: s.ExactlyOnce(),
+		AllowUnverified: s.AllowUnverified,
 	}
 	var unready *txsink.UnreadyError
 	told := false
@@ -30,7 +31,7 @@ func (j *Job) preflight(ctx context.Context) error {
 		again := errors.As(err, &unready)
 		if again && !told {
 			told = true
-			s.Logger.Warn("the cluster is not ready, looking again", "for", s.Timeouts.Start, "error", err)
+			s.Logger.Warn("the cluster is not ready; retrying", "for", s.Timeouts.Start, "error", err)
 		}
 		return again
 	})
