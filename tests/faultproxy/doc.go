@@ -5,6 +5,8 @@
 // chosen kind of request at a chosen moment: the answer of an EndTxn that the broker has carried out, say. It does not look
 // into TLS.
 //
+// Emulate makes the broker appear to support only the request versions of another product.
+//
 // A client goes where the brokers' metadata sends it. So each broker needs a listener that advertises the proxy's address:
 // kafkatest.Proxied sets that up.
 package faultproxy

@@ -30,6 +30,7 @@ type link struct {
 
 type pending struct {
 	request     kmsg.Key
+	version     int16
 	correlation uint32
 	fault       Kind
 	since       time.Time
@@ -46,6 +47,9 @@ func (l *link) requests() error {
 			return fmt.Errorf("fault proxy: a request of %d bytes has no header", len(frame))
 		}
 		key, correlation := kmsg.Key(binary.BigEndian.Uint16(frame[4:])), binary.BigEndian.Uint32(frame[8:])
+		if err := l.proxy.admit(key, versionOf(frame)); err != nil {
+			return err
+		}
 		fault := l.proxy.match(key)
 		switch fault.Kind {
 		case LoseRequest:
@@ -62,7 +66,7 @@ func (l *link) requests() error {
 		if !l.proxy.pass(l, ToBroker) {
 			continue
 		}
-		l.expect(key, correlation, fault.Kind)
+		l.expect(key, versionOf(frame), correlation, fault.Kind)
 		if _, err := l.broker.Write(frame); err != nil {
 			return err
 		}
@@ -76,7 +80,7 @@ func (l *link) late(frame []byte, key kmsg.Key, correlation uint32, fault Fault)
 	l.mu.Unlock()
 	reset(l.client)
 	l.proxy.sleep(fault.Delay)
-	l.expect(key, correlation, LoseAnswer)
+	l.expect(key, versionOf(frame), correlation, LoseAnswer)
 	if _, err := l.broker.Write(frame); err != nil {
 		return err
 	}
@@ -84,10 +88,13 @@ func (l *link) late(frame []byte, key kmsg.Key, correlation uint32, fault Fault)
 	return nil
 }
 
-func (l *link) expect(request kmsg.Key, correlation uint32, fault Kind) {
+// versionOf returns the version of a request.
+func versionOf(frame []byte) int16 { return int16(binary.BigEndian.Uint16(frame[6:])) }
+
+func (l *link) expect(request kmsg.Key, version int16, correlation uint32, fault Kind) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	l.pending = append(l.pending, pending{request, correlation, fault, time.Now()})
+	l.pending = append(l.pending, pending{request, version, correlation, fault, time.Now()})
 }
 
 // answers forwards frames from the broker until a side ends or a fault ends the link.
@@ -97,14 +104,17 @@ func (l *link) answers() error {
 		if err != nil {
 			return err
 		}
-		fault, detached, err := l.answered(binary.BigEndian.Uint32(frame[4:]))
+		request, detached, err := l.answered(binary.BigEndian.Uint32(frame[4:]))
+		if err == nil && request.request == kmsg.ApiVersions {
+			frame, err = l.proxy.advertise(frame, request.version)
+		}
 		if err != nil {
 			return err
 		}
 		switch {
-		case fault == LoseAnswer:
+		case request.fault == LoseAnswer:
 			return nil
-		case fault == HalfAnswer:
+		case request.fault == HalfAnswer:
 			_, err := l.client.Write(frame[:len(frame)/2])
 			l.client.Close()
 			return err
@@ -118,15 +128,15 @@ func (l *link) answers() error {
 }
 
 // answered takes the oldest request off the list.
-func (l *link) answered(correlation uint32) (Kind, bool, error) {
+func (l *link) answered(correlation uint32) (pending, bool, error) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	if len(l.pending) == 0 || l.pending[0].correlation != correlation {
-		return "", false, fmt.Errorf("fault proxy: answer %d, and the requests to be answered are %v", correlation, l.pending)
+		return pending{}, false, fmt.Errorf("fault proxy: answer %d, and the requests to be answered are %v", correlation, l.pending)
 	}
 	first := l.pending[0]
 	l.pending = l.pending[1:]
-	return first.fault, l.detached, nil
+	return first, l.detached, nil
 }
 
 // readFrame returns a frame with its length in front.

@@ -36,6 +36,9 @@ type Proxy struct {
 		swallow [2]bool
 		refuse  bool
 		closed  bool
+		// profile is nil unless Emulate was called. rejected are the requests outside it.
+		profile  Profile
+		rejected []string
 	}
 }
 
