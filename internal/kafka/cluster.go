@@ -29,7 +29,8 @@ type Partition struct {
 
 // Topic is what the metadata says of one topic.
 type Topic struct {
-	Name       string
+	Name string
+	// ID is zero if the brokers report no topic IDs.
 	ID         [16]byte
 	Partitions []Partition
 }
@@ -145,6 +146,21 @@ func (c *Cluster) Leader(topic string, partition int32) (addr string, epoch int3
 	return addr, p.LeaderEpoch, nil
 }
 
+// InSyncReplica returns the address of a broker if the broker is an in-sync replica of a partition.
+func (c *Cluster) InSyncReplica(topic string, partition, broker int32) (addr string, ok bool) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	t := c.mu.topics[topic]
+	if t == nil || int(partition) >= len(t.Partitions) || !slices.Contains(t.Partitions[partition].InSync, broker) {
+		return "", false
+	}
+	addr, ok = c.mu.brokers[broker]
+	return addr, ok
+}
+
+// Rack returns Options.Rack.
+func (c *Cluster) Rack() string { return c.opts.Rack }
+
 // ID is the id that the brokers have for their cluster, "" where they tell none.
 func (c *Cluster) ID() string {
 	c.mu.Lock()
@@ -236,6 +252,9 @@ func (c *Cluster) load(ctx context.Context) error {
 func (c *Cluster) loadBrokers(ctx context.Context) error {
 	req := &sarama.DescribeClusterRequest{}
 	resp, err := AnyBroker(ctx, c, func(b *sarama.Broker) (*sarama.DescribeClusterResponse, error) { return b.DescribeCluster(req) })
+	if Unsupported(err) {
+		return c.loadBrokersByMetadata(ctx)
+	}
 	if err != nil {
 		return err
 	}
@@ -249,6 +268,19 @@ func (c *Cluster) loadBrokers(ctx context.Context) error {
 		c.mu.brokers[b.BrokerID] = net.JoinHostPort(b.Host, strconv.Itoa(int(b.Port)))
 	}
 	return nil
+}
+
+// loadBrokersByMetadata serves brokers without DescribeCluster. sarama encodes an empty topic list
+// as "all topics", so the request names one topic. The response lists the brokers even if that
+// topic is missing or denied.
+func (c *Cluster) loadBrokersByMetadata(ctx context.Context) error {
+	req := &sarama.MetadataRequest{Version: 11, Topics: []string{"__consumer_offsets"}}
+	resp, err := AnyBroker(ctx, c, func(b *sarama.Broker) (*sarama.MetadataResponse, error) { return b.GetMetadata(req) })
+	if err != nil {
+		return err
+	}
+	resp.Topics = nil
+	return c.store(resp)
 }
 
 func (c *Cluster) store(r *sarama.MetadataResponse) error {
@@ -276,6 +308,11 @@ func (c *Cluster) store(r *sarama.MetadataResponse) error {
 			errs = append(errs, &Error{Op: "look up topic " + t.Name, Code: code})
 			continue
 		}
+		if r.Version < metadataLeaderEpochs {
+			for _, p := range t.Partitions {
+				p.LeaderEpoch = -1 // sarama leaves 0, which is a valid epoch
+			}
+		}
 		c.mu.topics[t.Name] = topicOf(t, known)
 	}
 	return errors.Join(errs...)
@@ -293,7 +330,16 @@ func topicOf(t *sarama.TopicMetadata, known *Topic) *Topic {
 			topic.Partitions[p.ID] = Partition{p.ID, p.Leader, p.LeaderEpoch, p.Replicas, p.Isr}
 		}
 	}
-	if known == nil || known.ID != topic.ID {
+	if known == nil {
+		return topic
+	}
+	if topic.ID == [16]byte{} {
+		// Without an ID, a lower epoch may belong to a recreated topic, so the response wins. During a
+		// rolling upgrade only some brokers report the ID.
+		topic.ID = known.ID
+		return topic
+	}
+	if known.ID != topic.ID {
 		return topic
 	}
 	for i, old := range known.Partitions {

@@ -20,7 +20,28 @@ const (
 	ListOffsets
 	FetchBatch
 	FindCoordinator
+	DescribeTransactions
 )
+
+// api returns the API that a coordinator request of this kind uses, or noAPI.
+func (r Request) api() API {
+	switch r {
+	case InitProducerID:
+		return APIInitProducerID
+	case AddPartitionsToTxn:
+		return APIAddPartitionsToTxn
+	case AddOffsetsToTxn:
+		return APIAddOffsetsToTxn
+	case TxnOffsetCommit:
+		return APITxnOffsetCommit
+	case EndTxn:
+		return APIEndTxn
+	case DescribeTransactions:
+		return APIDescribeTransactions
+	default:
+		return noAPI
+	}
+}
 
 // classes has the class of every code that a request is known to answer. The codes and what they mean were read in the
 // broker's source (TransactionCoordinator, ReplicaManager, GroupCoordinator of Apache Kafka 4.3.1) and provoked on it. A

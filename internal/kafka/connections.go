@@ -51,7 +51,8 @@ type connections struct {
 		open   map[connKey]*Conn
 		closed bool
 	}
-	closing sync.WaitGroup
+	closing   sync.WaitGroup
+	throttles throttles
 }
 
 // init checks everything of the options that can be checked without a broker.
@@ -77,6 +78,8 @@ type Conn struct {
 	sock   *socket
 	config *sarama.Config
 	stream stream
+	// session is shared with the socket.
+	session *session
 }
 
 // Cut ends whatever waits on the connection, now. Any goroutine may call it, a callback of the connection too.
@@ -95,7 +98,8 @@ func (c *Cluster) Conn(p Purpose, addr string) (*Conn, error) {
 		return conn, nil
 	}
 	cfg := *cs.configs[p]
-	conn := &Conn{Broker: sarama.NewBroker(addr), key: key, sock: newSocket(cs.dial, cs.answer, cs.tls), config: &cfg}
+	state := &session{addr: addr, throttles: &cs.throttles}
+	conn := &Conn{Broker: sarama.NewBroker(addr), key: key, sock: newSocket(cs.dial, cs.answer, cs.tls, state), config: &cfg, session: state}
 	cfg.Net.Proxy.Enable, cfg.Net.Proxy.Dialer = true, conn.sock
 	if err := conn.Open(&cfg); err != nil {
 		return nil, fmt.Errorf("connection to %s: %w", addr, err)
@@ -143,7 +147,15 @@ func (cs *connections) close() {
 // Call makes one request on the connection for a purpose. When ctx ends first the connection is cut, which ends the
 // request; after an error of the connection it is dropped. The error names the broker.
 func Call[T any](ctx context.Context, c *Cluster, p Purpose, addr string, request func(*sarama.Broker) (T, error)) (T, error) {
-	return CallConn(ctx, c, p, addr, func(conn *Conn) (T, error) { return request(conn.Broker) })
+	return CallConn(ctx, c, p, addr, throughSarama(request))
+}
+
+// throughSarama adapts a request that sarama encodes to CallConn.
+func throughSarama[T any](request func(*sarama.Broker) (T, error)) func(*Conn) (T, error) {
+	return func(conn *Conn) (T, error) {
+		resp, err := request(conn.Broker)
+		return resp, conn.explain(err, apiOf(resp))
+	}
 }
 
 // CallConn is Call for requests that go in Weir's own encoding.
@@ -156,13 +168,16 @@ func CallConn[T any](ctx context.Context, c *Cluster, p Purpose, addr string, re
 	if err != nil {
 		return none, &brokerError{addr, err}
 	}
+	// The connection is shared, so a caller that gives up during a throttle must not cut it.
+	if err := conn.awaitThrottle(ctx); err != nil {
+		return none, &brokerError{addr, err}
+	}
 	stop := context.AfterFunc(ctx, conn.Cut)
 	resp, err := request(conn)
-	if !stop() && err == nil {
-		c.Drop(conn) // cut after the answer: the connection is of no use to the next
+	if cut := !stop(); cut || err != nil && !conn.refusedLocally(err) {
+		c.Drop(conn)
 	}
 	if err != nil {
-		c.Drop(conn)
 		if ctx.Err() != nil {
 			err = errors.Join(context.Cause(ctx), err)
 		}

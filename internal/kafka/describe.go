@@ -27,11 +27,13 @@ func (e *brokerError) Error() string { return "broker " + e.addr + ": " + e.err.
 func (e *brokerError) Unwrap() error { return e.err }
 
 // Permanent says that an error of a connection would be the same on any other attempt: wrong credentials, an untrusted
-// certificate.
+// certificate, a request that the broker does not support.
 func Permanent(err error) bool {
 	var verify *tls.CertificateVerificationError
 	var token *oauth2.RetrieveError
-	return errors.Is(err, sarama.ErrSASLAuthenticationFailed) || errors.Is(err, sarama.ErrUnsupportedSASLMechanism) ||
+	return errors.Is(err, sarama.ErrUnsupportedVersion) || errors.Is(err, sarama.ErrUnsupportedCompressionType) ||
+		errors.Is(err, sarama.ErrUnsupportedForMessageFormat) ||
+		errors.Is(err, sarama.ErrSASLAuthenticationFailed) || errors.Is(err, sarama.ErrUnsupportedSASLMechanism) ||
 		errors.Is(err, sarama.ErrIllegalSASLState) || errors.As(err, &verify) || isAlert(err) ||
 		errors.As(err, &token) && token.Response != nil && refuses(token.Response.StatusCode)
 }
@@ -64,7 +66,7 @@ func isAlert(err error) bool {
 
 // connectionClass classes an error that is no code: nearly everything is worth a new connection.
 func connectionClass(err error) Class {
-	if Permanent(err) || errors.Is(err, sarama.ErrUnsupportedVersion) {
+	if Permanent(err) {
 		return Stop
 	}
 	return Refresh

@@ -44,7 +44,7 @@ func (co *Coordinator) Do(ctx context.Context, r Request, op string, tried func(
 	request func(*sarama.Broker) (sarama.KError, error),
 ) error {
 	began := time.Now()
-	return Repeat(ctx, op, func() error { return co.once(ctx, op, request) }, func(err error) bool {
+	return Repeat(ctx, op, func() error { return co.once(ctx, r, op, request) }, func(err error) bool {
 		class := Classify(r, err)
 		if class >= Fenced {
 			return false
@@ -59,12 +59,15 @@ func (co *Coordinator) Do(ctx context.Context, r Request, op string, tried func(
 	})
 }
 
-func (co *Coordinator) once(ctx context.Context, op string, request func(*sarama.Broker) (sarama.KError, error)) error {
+func (co *Coordinator) once(ctx context.Context, r Request, op string, request func(*sarama.Broker) (sarama.KError, error)) error {
 	addr, err := co.find(ctx)
 	if err != nil {
 		return err
 	}
-	code, err := Call(ctx, co.cluster, Transaction, addr, request)
+	code, err := CallConn(ctx, co.cluster, Transaction, addr, func(conn *Conn) (sarama.KError, error) {
+		code, err := request(conn.Broker)
+		return code, conn.explain(err, r.api())
+	})
 	if err != nil {
 		return fmt.Errorf("%s: %w", op, err)
 	}
@@ -105,6 +108,11 @@ func (co *Coordinator) find(ctx context.Context) (string, error) {
 
 // AnyBroker makes a request that any broker can answer, to one after the other until one does.
 func AnyBroker[T any](ctx context.Context, c *Cluster, request func(*sarama.Broker) (T, error)) (T, error) {
+	return anyConn(ctx, c, throughSarama(request))
+}
+
+// anyConn is AnyBroker for a request that needs the connection itself.
+func anyConn[T any](ctx context.Context, c *Cluster, request func(*Conn) (T, error)) (T, error) {
 	known := c.Brokers()
 	rand.Shuffle(len(known), func(i, j int) { known[i], known[j] = known[j], known[i] })
 	for _, addr := range c.opts.Brokers {
@@ -115,7 +123,7 @@ func AnyBroker[T any](ctx context.Context, c *Cluster, request func(*sarama.Brok
 	var none T
 	var errs []error
 	for _, addr := range known {
-		resp, err := Call(ctx, c, Control, addr, request)
+		resp, err := CallConn(ctx, c, Control, addr, request)
 		if err == nil {
 			return resp, nil
 		}

@@ -18,6 +18,8 @@ import (
 type socket struct {
 	timeout, answer time.Duration
 	tls             TLS
+	// session is what the broker has said about this connection.
+	session *session
 	// ctx ends when the connection is cut, also while it is being dialled.
 	ctx    context.Context
 	cancel context.CancelFunc
@@ -29,8 +31,8 @@ type socket struct {
 	}
 }
 
-func newSocket(timeout, answer time.Duration, t TLS) *socket {
-	s := &socket{timeout: timeout, answer: answer, tls: t}
+func newSocket(timeout, answer time.Duration, t TLS, state *session) *socket {
+	s := &socket{timeout: timeout, answer: answer, tls: t, session: state}
 	s.ctx, s.cancel = context.WithCancel(context.Background())
 	return s
 }
@@ -61,7 +63,7 @@ func (s *socket) Dial(network, addr string) (net.Conn, error) {
 		w.late.Store(true)
 		s.cut()
 	})
-	return w, nil
+	return &inspector{Conn: w, ctx: s.ctx, session: s.session, timeout: s.answer}, nil
 }
 
 // silence is a connection that is cut where the first answer does not come in time: by the time given, or by that for which sarama waits.

@@ -2,6 +2,7 @@ package kafka
 
 import (
 	"bufio"
+	"cmp"
 	"encoding/binary"
 	"errors"
 	"fmt"
@@ -24,22 +25,27 @@ type stream struct {
 	conn    net.Conn
 	in      steady
 	src     *bufio.Reader
-	version int16 // of produce requests
 	timeout time.Duration
 	// slots bound the requests without an answer, and pending has them in the order in which they are answered.
 	slots   chan struct{}
 	pending chan awaited
 	// ended is closed when nobody reads any more.
 	ended chan struct{}
-	// renewing is held while sarama has the connection again.
-	renewing sync.Mutex
-	mu       struct {
+	// sending is held from the admission of a request until the request is written.
+	sending sync.Mutex
+	// writing is the state of the write deadline, which the reader extends when the broker throttles.
+	writing struct {
+		sync.Mutex
+		active bool
+		// resumes is when the broker reads requests again.
+		resumes time.Time
+	}
+	mu struct {
 		sync.Mutex
 		// dead is why no request can be made any more.
 		dead        error
 		correlation int32
 		scratch     []byte
-		renewed     time.Time
 	}
 }
 
@@ -47,7 +53,8 @@ type stream struct {
 type steady struct {
 	conn    net.Conn
 	timeout time.Duration
-	// begun says that some of the answer is there; last is when the one before was read.
+	// begun says that some of the answer is there. last is when the broker could turn to the next
+	// request: after the previous answer and its throttle time.
 	begun bool
 	last  time.Time
 }
@@ -63,8 +70,8 @@ func (s *steady) Read(p []byte) (int, error) {
 }
 
 // await sets the time for the first bytes of an answer. Answers come in order, so it counts from the one before.
-func (s *steady) await(deadline time.Time) error {
-	if next := s.last.Add(s.timeout); next.After(deadline) {
+func (s *steady) await(deadline time.Time, waits time.Duration) error {
+	if next := s.last.Add(s.timeout + waits); next.After(deadline) {
 		deadline = next
 	}
 	s.begun = false
@@ -74,32 +81,44 @@ func (s *steady) await(deadline time.Time) error {
 // awaited is a request without an answer.
 type awaited struct {
 	correlation int32
+	version     int16
 	deadline    time.Time
-	read        func(src *bufio.Reader, size int) error
-	done        func(error)
+	exchange
+}
+
+// exchange is one request and the handling of its response.
+type exchange struct {
+	api API
+	// waits is how long the request allows the broker to wait before it responds.
+	waits  time.Duration
+	encode func(scratch []byte, version int16, h wire.Header) net.Buffers
+	// read decodes the response and returns its throttle time.
+	read func(src *bufio.Reader, size int, version int16) (time.Duration, error)
+	done func(error)
 }
 
 // MaxRequests is the most requests without an answer on one connection. It is the number of a producer's last batches that a broker remembers for
 // each partition: what is sent again within them is recognised, what is older is refused as out of order.
 const MaxRequests = 5
 
-const (
-	// readBuffer is for what surrounds the records, which are read past it.
-	readBuffer = 4 << 10
-	// renewEvery is the time between two requests of sarama on a connection with a login: it renews the login in the last
-	// twentieth of its lifetime, and only when it has something to send.
-	renewEvery = 5 * time.Second
-)
+// readBuffer is for what surrounds the records, which are read past it.
+const readBuffer = 4 << 10
 
 // Fetch makes a fetch request. Cut ends the wait.
 func (c *Conn) Fetch(q *wire.FetchRequest) (resp *wire.FetchResponse, err error) {
 	err = wait(func(done func(error)) error {
-		return c.send(time.Duration(q.MaxWait)*time.Millisecond, func(scratch []byte, h wire.Header) net.Buffers {
-			return net.Buffers{q.Append(scratch[:0], h)}
-		}, func(src *bufio.Reader, size int) (err error) {
-			resp, err = wire.ReadFetch(src, size)
-			return err
-		}, done)
+		return c.send(exchange{
+			api: APIFetch, waits: time.Duration(q.MaxWait) * time.Millisecond, done: done,
+			encode: func(scratch []byte, version int16, h wire.Header) net.Buffers {
+				return net.Buffers{q.Append(scratch[:0], version, h)}
+			},
+			read: func(src *bufio.Reader, size int, version int16) (_ time.Duration, err error) {
+				if resp, err = wire.ReadFetch(src, size, version); err != nil {
+					return 0, err
+				}
+				return resp.Throttle, nil
+			},
+		})
 	})
 	return resp, err
 }
@@ -107,12 +126,16 @@ func (c *Conn) Fetch(q *wire.FetchRequest) (resp *wire.FetchResponse, err error)
 // Epochs asks where the records of earlier leaders end. Cut ends the wait.
 func (c *Conn) Epochs(q *wire.EpochsRequest) (ends []wire.EpochEnd, err error) {
 	err = wait(func(done func(error)) error {
-		return c.send(0, func(scratch []byte, h wire.Header) net.Buffers {
-			return net.Buffers{q.Append(scratch[:0], h)}
-		}, func(src *bufio.Reader, size int) (err error) {
-			ends, err = wire.ReadEpochs(src, size)
-			return err
-		}, done)
+		return c.send(exchange{
+			api: APIOffsetForLeaderEpoch, done: done,
+			encode: func(scratch []byte, _ int16, h wire.Header) net.Buffers {
+				return net.Buffers{q.Append(scratch[:0], h)}
+			},
+			read: func(src *bufio.Reader, size int, _ int16) (throttle time.Duration, err error) {
+				ends, throttle, err = wire.ReadEpochs(src, size)
+				return throttle, err
+			},
+		})
 	})
 	return ends, err
 }
@@ -130,12 +153,15 @@ func wait(send func(done func(error)) error) error {
 // Produce itself it is not called.
 func (c *Conn) Produce(q *wire.ProduceRequest, done func(*wire.ProduceResponse, error)) error {
 	var resp *wire.ProduceResponse
-	return c.send(0, func(scratch []byte, h wire.Header) net.Buffers {
-		return q.Buffers(scratch, c.stream.version, h)
-	}, func(src *bufio.Reader, size int) (err error) {
-		resp, err = wire.ReadProduce(src, size)
-		return err
-	}, func(err error) { done(resp, err) })
+	return c.send(exchange{
+		api: APIProduce, encode: q.Buffers, done: func(err error) { done(resp, err) },
+		read: func(src *bufio.Reader, size int, version int16) (_ time.Duration, err error) {
+			if resp, err = wire.ReadProduce(src, size, version); err != nil {
+				return 0, err
+			}
+			return resp.Throttle, nil
+		},
+	})
 }
 
 // ProduceAndWait makes a produce request. Cut ends the wait.
@@ -149,31 +175,61 @@ func (c *Conn) ProduceAndWait(q *wire.ProduceRequest) (resp *wire.ProduceRespons
 	return resp, err
 }
 
-// send writes a request, once the connection is there and has room for it. The broker may wait for so long before it answers.
-func (c *Conn) send(waits time.Duration, encode func([]byte, wire.Header) net.Buffers, read func(*bufio.Reader, int) error, done func(error)) error {
+// send writes a request in the newest version that both sides support, once admit allows it.
+func (c *Conn) send(x exchange) error {
 	s := &c.stream
 	s.start.Do(func() { s.failed = c.open() })
 	if s.failed != nil {
 		return s.failed
 	}
-	if err := c.renew(); err != nil {
+	version, err := c.session.negotiate(x.api)
+	if err != nil {
 		return err
 	}
+	s.sending.Lock()
+	defer s.sending.Unlock()
 	s.slots <- struct{}{}
+	err = c.admit()
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	err := s.mu.dead
-	if err == nil {
+	if err = cmp.Or(s.mu.dead, err); err == nil {
 		s.mu.correlation++
-		err = s.write(encode(s.mu.scratch, wire.Header{Correlation: s.mu.correlation, ClientID: c.config.ClientID}))
+		err = s.write(x.encode(s.mu.scratch, version, wire.Header{Correlation: s.mu.correlation, ClientID: c.config.ClientID}))
 	}
 	if err != nil {
 		c.Cut() // what was written in part is of no use, nor is anything after it
 		<-s.slots
 		return err
 	}
-	s.pending <- awaited{s.mu.correlation, time.Now().Add(s.timeout + waits), read, done}
+	s.pending <- awaited{s.mu.correlation, version, time.Now().Add(s.timeout + x.waits), x}
 	return nil
+}
+
+// admit waits out a throttle and renews a SASL session that is due. The caller holds one slot.
+//
+// Both first wait for all responses. sarama reads the responses of a renewal itself. A request that
+// is pipelined behind a throttled one could reach the broker after the session has expired.
+func (c *Conn) admit() error {
+	if !c.session.throttled() && !c.session.renewalDue() {
+		return nil
+	}
+	s := &c.stream
+	for range MaxRequests - 1 {
+		s.slots <- struct{}{}
+	}
+	defer func() {
+		for range MaxRequests - 1 {
+			<-s.slots
+		}
+	}()
+	if c.session.awaitThrottle(c.sock.ctx) != nil {
+		return net.ErrClosed
+	}
+	if !c.session.renewalDue() {
+		return nil
+	}
+	_, err := c.ApiVersions(&sarama.ApiVersionsRequest{Version: 2}) // sarama authenticates first
+	return err
 }
 
 // writePiece is how many bytes the connection has to take within the timeout. A request may have some MB, for which a slow one needs longer.
@@ -185,12 +241,33 @@ func (s *stream) write(request net.Buffers) (err error) {
 	for len(request) > 0 && err == nil {
 		var piece net.Buffers
 		piece, request = cutAt(request, writePiece)
-		if err = s.conn.SetWriteDeadline(time.Now().Add(s.timeout)); err == nil {
+		if err = s.setWriting(true); err == nil {
 			_, err = piece.WriteTo(s.conn)
 		}
 	}
 	// A deadline that passes while nothing is written would break TLS, which may answer while it reads.
-	return errors.Join(err, s.conn.SetWriteDeadline(time.Time{}))
+	return errors.Join(err, s.setWriting(false))
+}
+
+// setWriting sets or clears the write deadline. The timeout starts when a throttle has ended.
+func (s *stream) setWriting(active bool) error {
+	s.writing.Lock()
+	defer s.writing.Unlock()
+	if s.writing.active = active; !active {
+		return s.conn.SetWriteDeadline(time.Time{})
+	}
+	return s.conn.SetWriteDeadline(time.Now().Add(s.timeout + max(time.Until(s.writing.resumes), 0)))
+}
+
+// pause extends the deadlines of requests that were sent before a throttle became known.
+func (s *stream) pause(until time.Time) error {
+	s.in.last = until
+	s.writing.Lock()
+	defer s.writing.Unlock()
+	if s.writing.resumes = until; !s.writing.active {
+		return nil
+	}
+	return s.conn.SetWriteDeadline(until.Add(s.timeout))
 }
 
 // cutAt divides buffers after so many bytes.
@@ -208,58 +285,17 @@ func cutAt(all net.Buffers, size int) (piece, rest net.Buffers) {
 
 // open waits until sarama has connected and logged in, and takes the connection over.
 func (c *Conn) open() error {
-	if _, err := c.Connected(); err != nil {
-		return err
-	}
-	resp, err := c.ApiVersions(&sarama.ApiVersionsRequest{Version: 2})
-	if err != nil {
+	if _, err := c.versions(); err != nil {
 		return err
 	}
 	s := &c.stream
-	if s.version, err = produceVersion(resp); err != nil {
-		return err
-	}
-	s.conn, s.timeout, s.mu.renewed = c.sock.secured(), c.config.Net.ReadTimeout, time.Now()
+	s.conn, s.timeout = c.sock.secured(), c.config.Net.ReadTimeout
 	s.in = steady{conn: s.conn, timeout: s.timeout}
 	s.src = bufio.NewReaderSize(&s.in, readBuffer)
 	s.slots, s.pending = make(chan struct{}, MaxRequests), make(chan awaited, MaxRequests)
 	s.ended = make(chan struct{})
 	go c.receive()
 	return nil
-}
-
-// produceVersion is the newest version of produce requests that both sides speak.
-func produceVersion(resp *sarama.ApiVersionsResponse) (int16, error) {
-	for _, k := range resp.ApiKeys {
-		if v := min(k.MaxVersion, wire.NewestProduce); k.ApiKey == 0 && v >= max(k.MinVersion, wire.OldestProduce) {
-			return v, nil
-		}
-	}
-	return 0, fmt.Errorf("%w: the broker takes no produce request of version %d or %d; it needs Kafka 2.8 or newer",
-		sarama.ErrUnsupportedVersion, wire.OldestProduce, wire.NewestProduce)
-}
-
-// renew lets sarama renew a login that ends soon. It waits until no request is under way, for both would read the answers.
-func (c *Conn) renew() error {
-	s := &c.stream
-	s.mu.Lock()
-	due := c.config.Net.SASL.Enable && time.Since(s.mu.renewed) > renewEvery
-	s.mu.Unlock()
-	if !due || !s.renewing.TryLock() {
-		return nil
-	}
-	defer s.renewing.Unlock()
-	for range MaxRequests {
-		s.slots <- struct{}{}
-	}
-	_, err := c.ApiVersions(&sarama.ApiVersionsRequest{Version: 2})
-	s.mu.Lock()
-	s.mu.renewed = time.Now()
-	s.mu.Unlock()
-	for range MaxRequests {
-		<-s.slots
-	}
-	return err
 }
 
 // receive reads the answers until the connection is cut or one cannot be read.
@@ -270,7 +306,7 @@ func (c *Conn) receive() {
 		var err error
 		select {
 		case a := <-s.pending:
-			err = s.read(a)
+			err = s.read(a, c.session)
 			<-s.slots
 			a.done(err)
 		case <-c.sock.ctx.Done():
@@ -302,8 +338,8 @@ func (c *Conn) end(err error) {
 }
 
 // read reads the answer to one request.
-func (s *stream) read(a awaited) error {
-	if err := s.in.await(a.deadline); err != nil {
+func (s *stream) read(a awaited, state *session) error {
+	if err := s.in.await(a.deadline, a.waits); err != nil {
 		return err
 	}
 	head, err := s.src.Peek(8)
@@ -311,7 +347,6 @@ func (s *stream) read(a awaited) error {
 		return err
 	}
 	s.in.begun = true
-	defer func() { s.in.last = time.Now() }()
 	size, correlation := int32(binary.BigEndian.Uint32(head)), int32(binary.BigEndian.Uint32(head[4:]))
 	if correlation != a.correlation {
 		return fmt.Errorf("an answer to request %d came where that to request %d was due", correlation, a.correlation)
@@ -322,5 +357,13 @@ func (s *stream) read(a awaited) error {
 	if _, err := s.src.Discard(len(head)); err != nil {
 		return err
 	}
-	return a.read(s.src, int(size)-4)
+	throttle, err := a.read(s.src, int(size)-4, a.version)
+	if err != nil {
+		return err
+	}
+	s.in.last = time.Now()
+	if until := state.throttle(a.api, throttle); throttle > 0 {
+		return s.pause(until)
+	}
+	return nil
 }

@@ -3,12 +3,13 @@ package wire
 import (
 	"bufio"
 	"encoding/binary"
+	"time"
 )
 
 const (
 	epochsKey = 23
-	// epochsVersion is that of Kafka 2.3, the last one before the flexible form.
-	epochsVersion = 3
+	// EpochsVersion is the version of Kafka 2.3. Earlier versions are for brokers only.
+	EpochsVersion = 3
 )
 
 // EpochsRequest asks where the records that a leader has written end (OffsetForLeaderEpoch): a log that ends earlier than it was read to has been truncated, how
@@ -27,7 +28,7 @@ type EpochPartition struct {
 // Append appends the request to dst, as it is sent.
 func (q *EpochsRequest) Append(dst []byte, h Header) []byte {
 	start := len(dst)
-	dst = h.append(dst, epochsKey, epochsVersion)
+	dst = h.append(dst, epochsKey, EpochsVersion)
 	i32 := func(v int32) { dst = binary.BigEndian.AppendUint32(dst, uint32(v)) }
 	i32(-1) // no replica
 	topics := byTopic(q.Partitions, func(p *EpochPartition) string { return p.Topic })
@@ -56,11 +57,11 @@ type EpochEnd struct {
 }
 
 // ReadEpochs reads the response of size bytes to an EpochsRequest, behind its size and correlation id.
-func ReadEpochs(src *bufio.Reader, size int) (ends []EpochEnd, err error) {
+func ReadEpochs(src *bufio.Reader, size int) (ends []EpochEnd, throttle time.Duration, err error) {
 	r := newReader(src, size)
-	r.skip(4) // a broker that throttles does so by itself
+	throttle = r.throttle()
 	for range r.array(int(r.int32()), 6) {
-		topic := string(r.bytes(int(r.int16())))
+		topic := r.string()
 		for range r.array(int(r.int32()), 18) {
 			e := EpochEnd{Topic: topic, Code: r.int16(), Partition: r.int32()}
 			r.skip(4) // the epoch that was found
@@ -68,5 +69,5 @@ func ReadEpochs(src *bufio.Reader, size int) (ends []EpochEnd, err error) {
 			ends = append(ends, e)
 		}
 	}
-	return ends, r.end()
+	return ends, throttle, r.end()
 }

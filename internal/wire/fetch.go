@@ -6,6 +6,7 @@ import (
 	"encoding/binary"
 	"fmt"
 	"slices"
+	"time"
 )
 
 // Header is what every request begins with.
@@ -27,10 +28,22 @@ func appendString(dst []byte, s string) []byte {
 	return append(binary.BigEndian.AppendUint16(dst, uint16(len(s))), s...)
 }
 
+const fetchKey = 1
+
+// The versions of Fetch that this package encodes.
 const (
-	fetchKey = 1
-	// fetchVersion is that of Kafka 2.3. Later ones add nothing that is of use here, but for topic ids in place of names.
-	fetchVersion = 11
+	// OldestFetch is the first version with an isolation level (Kafka 0.11).
+	OldestFetch = 4
+	// NewestFetch is the version of Kafka 2.3. Later versions add nothing that Weir uses.
+	NewestFetch = 11
+)
+
+// The versions of Fetch that added fields.
+const (
+	fetchLogStart    = 5
+	fetchSessions    = 7
+	fetchLeaderEpoch = 9
+	fetchRack        = 11
 )
 
 // FetchRequest asks for records as a read_committed consumer does: up to the last stable offset.
@@ -39,6 +52,8 @@ type FetchRequest struct {
 	MaxWait, MaxBytes int32
 	// Partitions are read in their order until the response is full.
 	Partitions []FetchPartition
+	// Rack is the client's rack. Versions before 11 do not carry it.
+	Rack string
 }
 
 // FetchPartition is one partition to read.
@@ -58,35 +73,49 @@ const (
 	sessionless   = -1
 )
 
-// Append appends the request to dst, as it is sent.
-func (q *FetchRequest) Append(dst []byte, h Header) []byte {
+// Append appends the request to dst, in a version from OldestFetch to NewestFetch.
+func (q *FetchRequest) Append(dst []byte, version int16, h Header) []byte {
 	start := len(dst)
-	dst = h.append(dst, fetchKey, fetchVersion)
+	dst = h.append(dst, fetchKey, version)
 	i32 := func(v int32) { dst = binary.BigEndian.AppendUint32(dst, uint32(v)) }
 	i32(-1) // no replica
 	i32(q.MaxWait)
 	i32(1) // least bytes
 	i32(q.MaxBytes)
 	dst = append(dst, readCommitted)
-	i32(0)
-	i32(sessionless)
+	if version >= fetchSessions {
+		i32(0)
+		i32(sessionless)
+	}
 	topics := neighbours(q.Partitions)
 	i32(int32(len(topics)))
 	for _, parts := range topics {
 		dst = appendString(dst, parts[0].Topic)
 		i32(int32(len(parts)))
-		for _, p := range parts {
-			i32(p.Partition)
-			i32(p.LeaderEpoch)
-			dst = binary.BigEndian.AppendUint64(dst, uint64(p.Offset))
-			dst = binary.BigEndian.AppendUint64(dst, ^uint64(0)) // the log start offset is for followers
-			i32(p.MaxBytes)
+		for i := range parts {
+			dst = parts[i].append(dst, version)
 		}
 	}
-	i32(0)                      // no topics to forget
-	dst = appendString(dst, "") // no rack
+	if version >= fetchSessions {
+		i32(0) // no topics to forget
+	}
+	if version >= fetchRack {
+		dst = appendString(dst, q.Rack)
+	}
 	binary.BigEndian.PutUint32(dst[start:], uint32(len(dst)-start-4))
 	return dst
+}
+
+func (p *FetchPartition) append(dst []byte, version int16) []byte {
+	dst = binary.BigEndian.AppendUint32(dst, uint32(p.Partition))
+	if version >= fetchLeaderEpoch {
+		dst = binary.BigEndian.AppendUint32(dst, uint32(p.LeaderEpoch))
+	}
+	dst = binary.BigEndian.AppendUint64(dst, uint64(p.Offset))
+	if version >= fetchLogStart {
+		dst = binary.BigEndian.AppendUint64(dst, ^uint64(0)) // the log start offset is for followers
+	}
+	return binary.BigEndian.AppendUint32(dst, uint32(p.MaxBytes))
 }
 
 // neighbours puts together what comes one after the other of one topic. Others stay where they are: a batch that is larger than what is asked for comes only
@@ -118,7 +147,9 @@ func byTopic[T any](all []T, topic func(*T) string) (groups [][]T) {
 // FetchResponse is the answer to a FetchRequest.
 type FetchResponse struct {
 	// Code is Kafka's error code for the request as a whole.
-	Code       int16
+	Code int16
+	// Throttle is throttle_time_ms. A broker that throttles a fetch returns no partitions.
+	Throttle   time.Duration
 	Partitions []Fetched
 	// next is where Partition begins to look.
 	next int
@@ -131,6 +162,8 @@ type Fetched struct {
 	Code                      int16
 	HighWatermark, LastStable int64
 	Aborted                   []Aborted
+	// PreferredReplica is the broker to fetch this partition from (KIP-392), or -1.
+	PreferredReplica int32
 	// Records are record batches, the last of which may be cut. The memory is of this partition alone, and may go to reuse.GiveBack.
 	Records []byte
 }
@@ -154,15 +187,13 @@ func (e *TooLargeError) Error() string {
 }
 
 // tooLarge finds the batch that is most of a response, without keeping any of it; nil where there is none.
-func tooLarge(src *bufio.Reader, size int) error {
+func tooLarge(src *bufio.Reader, size int, version int16) error {
 	r := reader{src: src, left: size}
-	r.skip(10) // throttle, code and session
+	r.fetchHead(version)
 	for range r.array(int(r.int32()), 6) {
-		topic := string(r.bytes(int(r.int16())))
-		for range r.array(int(r.int32()), 42) {
-			partition := r.int32()
-			r.skip(26)                                 // the code and three offsets
-			r.skip(16*r.array(int(r.int32()), 16) + 4) // what was aborted, and the preferred replica
+		topic := r.string()
+		for range r.array(int(r.int32()), fetchedBytes) {
+			partition := r.fetchedHead(topic, version).Partition
 			if n := max(int(r.int32()), 0); n <= size/2 {
 				r.skip(n)
 				continue
@@ -179,34 +210,51 @@ func tooLarge(src *bufio.Reader, size int) error {
 	return r.err
 }
 
+// fetchedBytes is the least size of a partition in a fetch response of any version.
+const fetchedBytes = 30
+
 // ReadFetch reads the response of size bytes to a fetch, behind its size and correlation id.
-func ReadFetch(src *bufio.Reader, size int) (*FetchResponse, error) {
+func ReadFetch(src *bufio.Reader, size int, version int16) (*FetchResponse, error) {
 	r := newReader(src, size)
 	if r.err != nil {
-		return nil, cmp.Or(tooLarge(src, size), r.err)
+		return nil, cmp.Or(tooLarge(src, size, version), r.err)
 	}
-	r.skip(4) // a broker that throttles does so by itself
-	resp := &FetchResponse{Code: r.int16()}
-	r.skip(4) // no session
+	resp := r.fetchHead(version)
 	for range r.array(int(r.int32()), 6) {
-		topic := string(r.bytes(int(r.int16())))
-		n := r.array(int(r.int32()), 42)
+		topic := r.string()
+		n := r.array(int(r.int32()), fetchedBytes)
 		resp.Partitions = slices.Grow(resp.Partitions, n)
 		for range n {
-			resp.Partitions = append(resp.Partitions, r.fetched(topic))
+			f := r.fetchedHead(topic, version)
+			f.Records = r.bytes(max(int(r.int32()), 0))
+			resp.Partitions = append(resp.Partitions, f)
 		}
 	}
 	return resp, r.end()
 }
 
-func (r *reader) fetched(topic string) Fetched {
-	f := Fetched{Topic: topic, Partition: r.int32(), Code: r.int16(), HighWatermark: r.int64(), LastStable: r.int64()}
-	r.skip(8) // the log start offset
+// fetchHead reads the fields of a fetch response that precede its topics.
+func (r *reader) fetchHead(version int16) *FetchResponse {
+	resp := &FetchResponse{Throttle: r.throttle()}
+	if version >= fetchSessions {
+		resp.Code = r.int16()
+		r.skip(4) // no session
+	}
+	return resp
+}
+
+// fetchedHead reads the fields of a partition that precede its records.
+func (r *reader) fetchedHead(topic string, version int16) Fetched {
+	f := Fetched{Topic: topic, Partition: r.int32(), Code: r.int16(), HighWatermark: r.int64(), LastStable: r.int64(), PreferredReplica: -1}
+	if version >= fetchLogStart {
+		r.skip(8)
+	}
 	for range r.array(int(r.int32()), 16) {
 		f.Aborted = append(f.Aborted, Aborted{ProducerID: r.int64(), FirstOffset: r.int64()})
 	}
-	r.skip(4) // the preferred replica, of which there is none without a rack
-	f.Records = r.bytes(max(int(r.int32()), 0))
+	if version >= fetchRack {
+		f.PreferredReplica = r.int32()
+	}
 	return f
 }
 

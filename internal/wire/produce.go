@@ -4,15 +4,23 @@ import (
 	"bufio"
 	"encoding/binary"
 	"net"
+	"time"
 )
 
 const (
 	produceKey = 0
-	// OldestProduce is the least version of the request that is spoken.
-	OldestProduce = 9
+	// OldestProduce is the first version with record batches and transactions (Kafka 0.11).
+	OldestProduce = 3
 	// NewestProduce is the highest version. It differs in the answer: a broker that does not lead a partition says who does
 	// (KIP-951).
 	NewestProduce = 10
+)
+
+// The versions of Produce that added fields or changed the encoding.
+const (
+	produceLogStart     = 5
+	produceRecordErrors = 8
+	produceFlexible     = 9
 )
 
 // ProduceRequest writes record batches, acknowledged by all replicas in sync.
@@ -39,13 +47,42 @@ type frame struct {
 	pieces net.Buffers
 	text   []byte
 	size   int
+	// flexible is true if lengths are varints and structures end with tagged fields (KIP-482).
+	flexible bool
 }
 
-func (f *frame) uvarint(n int)   { f.text = binary.AppendUvarint(f.text, uint64(n)) }
-func (f *frame) string(s string) { f.uvarint(len(s) + 1); f.text = append(f.text, s...) }
+// length writes the length of an array or of a byte string.
+func (f *frame) length(n int) {
+	if f.flexible {
+		f.text = binary.AppendUvarint(f.text, uint64(n+1))
+	} else {
+		f.text = binary.BigEndian.AppendUint32(f.text, uint32(n))
+	}
+}
+
+// string writes s, or null if s is empty.
+func (f *frame) string(s string) {
+	n := len(s)
+	if n == 0 {
+		n = -1
+	}
+	if f.flexible {
+		f.length(n)
+	} else {
+		f.text = binary.BigEndian.AppendUint16(f.text, uint16(n))
+	}
+	f.text = append(f.text, s...)
+}
+
+// noTags ends a structure.
+func (f *frame) noTags() {
+	if f.flexible {
+		f.text = append(f.text, 0)
+	}
+}
 
 func (f *frame) batch(data []byte) {
-	f.uvarint(len(data) + 1)
+	f.length(len(data))
 	if len(data) < smallBatch {
 		f.text = append(f.text, data...)
 		return
@@ -64,28 +101,24 @@ func (f *frame) cut() {
 
 // Buffers returns the request as it is sent. It begins in scratch, where there is room; batches are not copied but for small ones.
 func (q *ProduceRequest) Buffers(scratch []byte, version int16, h Header) net.Buffers {
-	f := frame{text: h.append(scratch[:0], produceKey, version)}
-	f.text = append(f.text, 0) // no tagged fields
-	if q.TransactionalID == "" {
-		f.uvarint(0)
-	} else {
-		f.string(q.TransactionalID)
-	}
+	f := frame{text: h.append(scratch[:0], produceKey, version), flexible: version >= produceFlexible}
+	f.noTags()
+	f.string(q.TransactionalID)
 	f.text = append(f.text, 0xff, 0xff) // acknowledged by all
 	f.text = binary.BigEndian.AppendUint32(f.text, uint32(q.Timeout))
 	topics := byTopic(q.Batches, func(b *PartitionBatch) string { return b.Topic })
-	f.uvarint(len(topics) + 1)
+	f.length(len(topics))
 	for _, batches := range topics {
 		f.string(batches[0].Topic)
-		f.uvarint(len(batches) + 1)
+		f.length(len(batches))
 		for _, b := range batches {
 			f.text = binary.BigEndian.AppendUint32(f.text, uint32(b.Partition))
 			f.batch(b.Data)
-			f.text = append(f.text, 0)
+			f.noTags()
 		}
-		f.text = append(f.text, 0)
+		f.noTags()
 	}
-	f.text = append(f.text, 0)
+	f.noTags()
 	f.cut()
 	binary.BigEndian.PutUint32(f.pieces[0], uint32(f.size-4))
 	return f.pieces
@@ -94,6 +127,8 @@ func (q *ProduceRequest) Buffers(scratch []byte, version int16, h Header) net.Bu
 // ProduceResponse is the answer to a ProduceRequest.
 type ProduceResponse struct {
 	Partitions []Produced
+	// Throttle is throttle_time_ms: the broker reads no request on this connection for that long.
+	Throttle time.Duration
 	// Brokers are the addresses of leaders named in Partitions, by broker id.
 	Brokers map[int32]Address
 	// next is where Partition begins to look.
@@ -118,18 +153,19 @@ type Address struct {
 }
 
 // ReadProduce reads the response of size bytes to a produce request, behind its size and correlation id.
-func ReadProduce(src *bufio.Reader, size int) (*ProduceResponse, error) {
+func ReadProduce(src *bufio.Reader, size int, version int16) (*ProduceResponse, error) {
 	r := newReader(src, size)
+	r.flexible = version >= produceFlexible
 	r.tags(nil)
 	resp := &ProduceResponse{}
-	for range r.array(r.uvarint()-1, 3) {
-		topic := r.compactString()
-		for range r.array(r.uvarint()-1, 33) {
-			resp.Partitions = append(resp.Partitions, r.produced(topic))
+	for range r.array(r.length(), 3) {
+		topic := r.string()
+		for range r.array(r.length(), 22) {
+			resp.Partitions = append(resp.Partitions, r.produced(topic, version))
 		}
 		r.tags(nil)
 	}
-	r.skip(4) // a broker that throttles does so by itself
+	resp.Throttle = r.throttle()
 	r.tags(func(tag int) {
 		if tag == 0 {
 			resp.Brokers = r.addresses()
@@ -138,15 +174,21 @@ func ReadProduce(src *bufio.Reader, size int) (*ProduceResponse, error) {
 	return resp, r.end()
 }
 
-func (r *reader) produced(topic string) Produced {
+func (r *reader) produced(topic string, version int16) Produced {
 	p := Produced{Topic: topic, Partition: r.int32(), Code: r.int16(), Offset: r.int64(), Leader: -1, LeaderEpoch: -1}
-	r.skip(16)                            // timestamp and log start offset
-	for range r.array(r.uvarint()-1, 6) { // which records were refused
+	r.skip(8) // the log append time
+	if version >= produceLogStart {
+		r.skip(8)
+	}
+	if version < produceRecordErrors {
+		return p
+	}
+	for range r.array(r.length(), 6) { // which records were refused
 		r.skip(4)
-		_ = r.compactString()
+		_ = r.string()
 		r.tags(nil)
 	}
-	_ = r.compactString() // the same in words
+	_ = r.string() // the same in words
 	r.tags(func(tag int) {
 		if tag == 0 {
 			p.Leader, p.LeaderEpoch = r.int32(), r.int32()
@@ -157,10 +199,10 @@ func (r *reader) produced(topic string) Produced {
 
 func (r *reader) addresses() map[int32]Address {
 	all := map[int32]Address{}
-	for range r.array(r.uvarint()-1, 11) {
+	for range r.array(r.length(), 11) {
 		id := r.int32()
-		all[id] = Address{Host: r.compactString(), Port: r.int32()}
-		_ = r.compactString() // the rack
+		all[id] = Address{Host: r.string(), Port: r.int32()}
+		_ = r.string() // the rack
 		r.tags(nil)
 	}
 	return all

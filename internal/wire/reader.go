@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"io"
 	"math"
+	"time"
 
 	"github.com/weirstream/weir/internal/reuse"
 )
@@ -21,6 +22,8 @@ type reader struct {
 	left int
 	err  error
 	zero [8]byte
+	// flexible is true if lengths are varints and structures end with tagged fields (KIP-482).
+	flexible bool
 }
 
 // maxResponse bounds what a broker may answer with, as in sarama.
@@ -108,11 +111,30 @@ func (r *reader) skip(n int) {
 	}
 }
 
-// compactString takes a string of the flexible versions, "" where it is null.
-func (r *reader) compactString() string { return string(r.bytes(max(r.uvarint()-1, 0))) }
+// string takes a string, "" if it is null.
+func (r *reader) string() string {
+	if r.flexible {
+		return string(r.bytes(max(r.uvarint()-1, 0)))
+	}
+	return string(r.bytes(max(int(r.int16()), 0)))
+}
+
+// length takes the length of an array or of a byte string, -1 if it is null.
+func (r *reader) length() int {
+	if r.flexible {
+		return r.uvarint() - 1
+	}
+	return int(r.int32())
+}
+
+// throttle takes throttle_time_ms.
+func (r *reader) throttle() time.Duration { return time.Duration(max(r.int32(), 0)) * time.Millisecond }
 
 // tags takes the tagged fields at the end of a structure. known, which may be nil, takes what it wants of one.
 func (r *reader) tags(known func(tag int)) {
+	if !r.flexible {
+		return
+	}
 	for range r.array(r.uvarint(), 2) {
 		tag, size := r.uvarint(), r.uvarint()
 		end := r.left - size
