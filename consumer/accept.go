@@ -43,7 +43,7 @@ func unusable(p record.Position, s Source, id record.TopicID, partitions int) er
 	switch {
 	case p.Topic != s.Topic:
 		return &RenamedError{Source: s.Name, Old: p.Topic, New: s.Topic}
-	case p.TopicID != id:
+	case id.Replaces(p.TopicID):
 		return &RecreatedError{Source: s.Name, Topic: s.Topic, Partition: -1, Old: p.TopicID, New: id}
 	case int(p.Partition) >= partitions:
 		return &RecreatedError{Source: s.Name, Topic: s.Topic, Partition: p.Partition}

@@ -45,6 +45,8 @@ type Consumer struct {
 	failure chan error
 	// noMetadata and noLeader are what the manager may have to say again and again, outOfRange what fetchers may.
 	noMetadata, noLeader, outOfRange seldom.Log
+	// noFollower reports partitions that return from a follower to the leader.
+	noFollower seldom.Log
 	// barrier is when the next one is due, nil where nobody has told.
 	barrier atomic.Pointer[time.Time]
 }
@@ -69,10 +71,12 @@ type partition struct {
 	leaderEpoch int32
 	// first says that the partition is to be read from its first record, and none of it, nor its end, has come yet.
 	first bool
-	// deposed says that the metadata has a newer leader since.
+	// deposed says that the metadata has another leader since, or that the follower is out of sync.
 	deposed atomic.Bool
 	// proved is that epoch once its log is known to have all that was read of the partition before.
 	proved int32
+	// replica says whether the partition is read from a follower.
+	replica readReplica
 	// undecodable counts the answers in a row whose first record batch could not be decoded.
 	undecodable int
 	stats       partitionStats
@@ -344,7 +348,7 @@ func (c *Consumer) sameTopic(ctx context.Context, p *partition) error {
 	if err != nil {
 		return err
 	}
-	if id := record.TopicID(topic.ID); id != p.start.TopicID {
+	if id := record.TopicID(topic.ID); id.Replaces(p.start.TopicID) {
 		return &RecreatedError{Source: p.source, Topic: p.topic, Partition: -1, Old: p.start.TopicID, New: id}
 	}
 	return nil

@@ -15,7 +15,7 @@ import (
 	"github.com/weirstream/weir/internal/wire"
 )
 
-// fetcher reads the partitions that one broker leads. Its goroutine owns the partitions that it holds.
+// fetcher reads the partitions that one broker leads, or serves as a read replica. Its goroutine owns the partitions that it holds.
 type fetcher struct {
 	consumer *Consumer
 	addr     string
@@ -113,11 +113,12 @@ func (f *fetcher) resume() {
 	}
 }
 
-// leaveDeposed gives up the partitions that another broker leads now.
+// leaveDeposed gives up the partitions that another broker leads now, and those whose time at a
+// follower is over.
 func (f *fetcher) leaveDeposed() {
 	left := map[*partition]bool{}
 	for _, p := range f.holding() {
-		if p.deposed.Load() {
+		if p.deposed.Load() || p.replica.expired() {
 			left[p] = true
 		}
 	}
@@ -180,6 +181,10 @@ func (f *fetcher) fetch(ctx context.Context, parts []*partition, maxWait time.Du
 		if got != nil {
 			bytes += len(got.Records)
 		}
+		if f.reroute(p, got) {
+			left[p] = true
+			continue
+		}
 		class, err := f.take(ctx, p, got)
 		switch class {
 		case kafka.OK:
@@ -232,7 +237,7 @@ func room(parts []*partition) int32 {
 }
 
 func (f *fetcher) request(ctx context.Context, parts []*partition, maxWait time.Duration) (*wire.FetchResponse, error) {
-	req := &wire.FetchRequest{MaxWait: int32(maxWait / time.Millisecond), MaxBytes: room(parts)}
+	req := &wire.FetchRequest{MaxWait: int32(maxWait / time.Millisecond), MaxBytes: room(parts), Rack: f.consumer.rack(parts)}
 	now := time.Now()
 	for _, p := range parts {
 		p.asked = now
@@ -256,12 +261,16 @@ func (f *fetcher) failed(ctx context.Context, parts []*partition, err error) err
 			}
 		}
 	}
-	if kafka.Classify(kafka.FetchBatch, err) == kafka.Stop {
+	atLeader := func(p *partition) bool { return !p.replica.following }
+	if kafka.Classify(kafka.FetchBatch, err) == kafka.Stop && slices.ContainsFunc(parts, atLeader) {
 		return err
 	}
 	f.fails.Warn(f.consumer.opts.Logger, "fetch failed, looking for the leaders again", "error", err)
 	left := map[*partition]bool{}
 	for _, p := range parts {
+		if p.replica.following {
+			f.consumer.avoidFollower(p, err)
+		}
 		left[p] = true
 	}
 	f.leave(left)
@@ -299,6 +308,10 @@ func (f *fetcher) take(ctx context.Context, p *partition, got *wire.Fetched) (ka
 		p.maxBytes, p.undecodable, p.served = f.consumer.opts.FetchBytes, 0, time.Now()
 	case err != nil:
 		f.consumer.errors.add("damaged")
+		if p.replica.following { // the leader's copy may be intact
+			f.consumer.avoidFollower(p, err)
+			return kafka.Refresh, nil
+		}
 		if p.undecodable++; p.undecodable == undecodableTries || errors.Is(err, wire.ErrOld) {
 			return kafka.Stop, p.unreadable(p.next, err)
 		}

@@ -62,7 +62,7 @@ func (c *Consumer) manage(ctx context.Context, g *errgroup.Group) error {
 	}
 }
 
-// assign gives each partition without a holder to the fetcher of its leader. It reports whether some remain.
+// assign gives each partition without a holder to the fetcher of its leader or read replica. It reports whether some remain.
 func (c *Consumer) assign(ctx context.Context, g *errgroup.Group) (remain bool) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -76,13 +76,14 @@ func (c *Consumer) assign(ctx context.Context, g *errgroup.Group) (remain bool) 
 		addr, epoch, err := c.cluster.Leader(p.topic, p.at.Partition)
 		if held[p] {
 			// A leader that is cut off from the others does not know that it is none any more, and answers as if no records came.
-			p.deposed.Store(err == nil && epoch > p.leaderEpoch)
+			p.deposed.Store(err == nil && epoch != p.leaderEpoch || c.followerOutOfSync(p))
 			continue
 		}
 		if err != nil {
 			remain = true
 			continue
 		}
+		addr = c.route(p, addr, epoch)
 		f := c.mu.fetchers[addr]
 		if f == nil {
 			f = newFetcher(c, addr)
@@ -142,7 +143,7 @@ func (c *Consumer) discover(ctx context.Context, source int32, s Source) error {
 	if err != nil {
 		return fmt.Errorf("source %s: %w", s.Name, err)
 	}
-	if id := record.TopicID(topic.ID); id != c.ids[source] {
+	if id := record.TopicID(topic.ID); id.Replaces(c.ids[source]) {
 		return &RecreatedError{Source: s.Name, Topic: s.Topic, Partition: -1, Old: c.ids[source], New: id}
 	}
 	var added []int32

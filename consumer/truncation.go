@@ -34,6 +34,12 @@ func (f *fetcher) prove(ctx context.Context, parts []*partition) ([]*partition, 
 		return proved, nil
 	}
 	ends, err := kafka.CallConn(ctx, f.consumer.cluster, kafka.Fetch, f.addr, func(c *kafka.Conn) ([]wire.EpochEnd, error) { return c.Epochs(&q) })
+	if kafka.Unsupported(err) { // the job has warned at its start
+		for _, p := range asked {
+			p.proved = p.leaderEpoch
+		}
+		return parts, nil
+	}
 	if err != nil {
 		return nil, f.failed(ctx, parts, err)
 	}

@@ -1,0 +1,110 @@
+package consumer
+
+import (
+	"errors"
+	"slices"
+	"time"
+
+	"github.com/IBM/sarama"
+
+	"github.com/weirstream/weir/internal/kafka"
+	"github.com/weirstream/weir/internal/wire"
+)
+
+// A leader may answer a fetch that names a rack with a preferred read replica (KIP-392). The
+// partition then moves to the fetcher of that follower. A follower serves records up to its own
+// last stable offset and lists the aborted transactions, so read_committed works unchanged.
+//
+// Only the leader is trusted about gaps and truncation. Any error at a follower, a new leader epoch
+// and the end of the lease all send the partition back to the leader.
+
+const (
+	// followerLease is how long a partition stays at a follower before the leader chooses again.
+	followerLease = 5 * time.Minute
+	// followerBackoff is how long a partition stays at the leader after its follower has failed.
+	followerBackoff = 30 * time.Second
+)
+
+// readReplica is the state of follower fetching for one partition. The manager writes following
+// and broker while no fetcher holds the partition. The other fields belong to the holder.
+type readReplica struct {
+	// following is true if the holder fetches from the follower with the ID broker.
+	following bool
+	broker    int32
+	// preferred is the broker that the leader has named. It is valid until leaseEnd.
+	preferred int32
+	leaseEnd  time.Time
+	// backoffEnd is when the leader may be asked for a follower again.
+	backoffEnd time.Time
+}
+
+// expired reports whether the partition has been at its follower for the whole lease.
+func (r *readReplica) expired() bool { return r.following && time.Now().After(r.leaseEnd) }
+
+var errNotInSync = errors.New("the metadata does not list the broker as an in-sync replica")
+
+// route returns the address to fetch a partition from, given its current leader and leader epoch.
+// No fetcher holds the partition.
+func (c *Consumer) route(p *partition, leader string, epoch int32) string {
+	r := &p.replica
+	r.following = false
+	if p.proved == epoch && time.Now().Before(r.leaseEnd) {
+		if addr, ok := c.cluster.InSyncReplica(p.topic, p.at.Partition, r.preferred); ok {
+			r.following, r.broker = true, r.preferred
+			return addr
+		}
+		c.avoidFollower(p, errNotInSync)
+	}
+	r.leaseEnd = time.Time{}
+	if epoch < 0 { // without leader epochs, any reassignment may be to a new leader
+		p.proved = unproved
+	}
+	return leader
+}
+
+// followerOutOfSync reports whether a partition is read from a follower that has left the in-sync
+// replicas. Such a follower responds without an error, as if no records arrived.
+func (c *Consumer) followerOutOfSync(p *partition) bool {
+	if !p.replica.following {
+		return false
+	}
+	_, ok := c.cluster.InSyncReplica(p.topic, p.at.Partition, p.replica.broker)
+	return !ok
+}
+
+// avoidFollower makes the leader serve a partition for followerBackoff.
+func (c *Consumer) avoidFollower(p *partition, cause error) {
+	p.replica.leaseEnd, p.replica.backoffEnd = time.Time{}, time.Now().Add(followerBackoff)
+	c.noFollower.Warn(c.opts.Logger, "cannot fetch from the preferred read replica; fetching from the leader",
+		"topic", p.topic, "partition", p.at.Partition, "replica", p.replica.preferred, "for", followerBackoff, "error", cause)
+}
+
+// rack returns the rack to name in a fetch of parts. It is empty while a partition backs off,
+// because the leader would return the same follower again and no records.
+func (c *Consumer) rack(parts []*partition) string {
+	rack := c.cluster.Rack()
+	if rack == "" || slices.ContainsFunc(parts, func(p *partition) bool { return time.Now().Before(p.replica.backoffEnd) }) {
+		return ""
+	}
+	return rack
+}
+
+// reroute reports whether the response for a partition sends the partition to another broker.
+func (f *fetcher) reroute(p *partition, got *wire.Fetched) bool {
+	switch {
+	case got == nil:
+		return false
+	case p.replica.following && got.Code != 0:
+		err := &kafka.Error{Op: "fetch from follower " + f.addr, Code: sarama.KError(got.Code)}
+		f.consumer.errors.count(err)
+		f.consumer.avoidFollower(p, err)
+		return true
+	case p.replica.following || got.Code != 0 || got.PreferredReplica < 0 || len(got.Records) > 0:
+		return false
+	}
+	if addr, _ := f.consumer.cluster.InSyncReplica(p.topic, p.at.Partition, got.PreferredReplica); addr == f.addr {
+		return false // the leader has named itself
+	}
+	p.replica.preferred, p.replica.leaseEnd = got.PreferredReplica, time.Now().Add(followerLease)
+	return true
+}
