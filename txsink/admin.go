@@ -64,7 +64,7 @@ func (t *Transactions) States(ctx context.Context) ([]TransactionState, error) {
 func (t *Transactions) describe(ctx context.Context, s *slot, into *TransactionState) error {
 	*into = TransactionState{TransactionalID: s.id, State: Absent}
 	req := &sarama.DescribeTransactionsRequest{TransactionalIDs: []string{s.id}}
-	return s.coordinator.Do(ctx, kafka.FindCoordinator, "describe the transactions of "+s.id, t.tried, func(b *sarama.Broker) (sarama.KError, error) {
+	err := s.coordinator.Do(ctx, kafka.DescribeTransactions, "describe the transactions of "+s.id, t.tried, func(b *sarama.Broker) (sarama.KError, error) {
 		resp, err := b.DescribeTransactions(req)
 		if err != nil {
 			return 0, err
@@ -80,6 +80,12 @@ func (t *Transactions) describe(ctx context.Context, s *slot, into *TransactionS
 		}
 		return sarama.ErrNoError, nil
 	})
+	if errors.Is(err, sarama.ErrUnknown) { // Redpanda's response for an ID that it does not know
+		if ids, listErr := t.listIDs(ctx); listErr == nil && !slices.Contains(ids, s.id) {
+			return nil
+		}
+	}
+	return err
 }
 
 func stateOf(x sarama.TransactionState) TransactionState {

@@ -258,7 +258,13 @@ func (t *Transactions) fetchLedger(ctx context.Context, from int64) (got *wire.F
 		if err != nil {
 			return 0, err
 		}
-		if got = resp.Partition(t.opts.Ledger, 0); got == nil {
+		got = resp.Partition(t.opts.Ledger, 0)
+		switch {
+		case resp.Code != 0:
+			return resp.Code, nil
+		case got == nil && resp.Throttle > 0: // a throttled fetch returns no partitions
+			got = &wire.Fetched{}
+		case got == nil:
 			return 0, errNoAnswer
 		}
 		return got.Code, nil

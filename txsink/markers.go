@@ -235,6 +235,9 @@ func (t *Transactions) openProducers(ctx context.Context, p kafka.TopicPartition
 		open, err = t.askProducers(ctx, p)
 		return err
 	}, func(err error) bool { return t.again(ctx, kafka.ListOffsets, err, p.Topic) })
+	if kafka.Unsupported(err) { // the job has warned at its start
+		return nil, nil
+	}
 	if errors.Is(err, sarama.ErrTopicAuthorizationFailed) {
 		t.mayNotAsk.Warn(t.opts.Logger, "a transaction is open in an output, and this user may not ask whose it is; grant it Read on the topic, or a marker "+
 			"that Kafka 4.3 has lost (KAFKA-20734) is not written again", "partition", p.String())

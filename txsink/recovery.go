@@ -51,6 +51,9 @@ type recovery struct {
 // transaction still can be. When Recover returns, no transaction of the job is open, nobody else can commit one with the
 // identities of before, and every slot has a fresh identity. barrier.Recovery decides on the order, and says why.
 func (t *Transactions) Recover(ctx context.Context, prepared []Witness) (*Witness, error) {
+	if err := CheckAPIs(ctx, t.cluster); err != nil {
+		return nil, err
+	}
 	if err := t.findStrays(ctx); err != nil {
 		return nil, err
 	}

@@ -170,6 +170,9 @@ func (t *Transactions) initialise(ctx context.Context, s *slot, from record.Iden
 		if err != nil {
 			return 0, err
 		}
+		if req.Version < conditionalInit().Version { // lowered for a broker that joined after CheckAPIs
+			return 0, conditionalInit().Unmet()
+		}
 		if resp.Err == sarama.ErrNoError {
 			s.last = record.Identity{TransactionalID: s.id, ProducerID: resp.ProducerID, Epoch: resp.ProducerEpoch}
 			s.fresh = true
@@ -372,7 +375,7 @@ func (t *Transactions) sameTopics(ctx context.Context) error {
 		if err != nil {
 			return err
 		}
-		if id := record.TopicID(topic.ID); id != old {
+		if id := record.TopicID(topic.ID); id.Replaces(old) {
 			return &RecreatedError{Topic: name, Old: old, New: id}
 		}
 	}
