@@ -95,7 +95,7 @@ func (a *attempt) sameOutputs(m *checkpoint.Manifest) error {
 			continue // not written to any more
 		}
 		is, logger := a.outputs[i], a.job.settings.Logger
-		if is.ID != was.ID {
+		if is.ID.Replaces(was.ID) {
 			err := &txsink.RecreatedError{Topic: is.Topic, Old: was.ID, New: is.ID}
 			if !a.job.settings.accepts(is.Topic) {
 				return err
@@ -118,8 +118,11 @@ func (a *attempt) unwitnessed(ctx context.Context, last *txsink.Witness) (*check
 	}
 	m, manifest, err := a.newest(ctx, after, func(m *checkpoint.Manifest) bool {
 		return m.Transaction.IsZero() ||
-			!slices.ContainsFunc(m.Outputs, func(t checkpoint.Topic) bool { return t.Topic == s.Ledger && t.ID == a.ledger })
+			!slices.ContainsFunc(m.Outputs, func(t checkpoint.Topic) bool { return t.Topic == s.Ledger && !a.ledger.Replaces(t.ID) })
 	})
+	if err == nil && last == nil && (m == nil || m.Transaction.IsZero()) {
+		m, manifest, err = a.orOfLostLedger(ctx, m, manifest)
+	}
 	if err != nil || m == nil || m.Transaction.IsZero() {
 		return m, manifest, err
 	}
@@ -131,6 +134,32 @@ func (a *attempt) unwitnessed(ctx context.Context, last *txsink.Witness) (*check
 		return nil, record.Blob{}, err
 	}
 	s.Logger.Warn("the newest checkpoint is taken for committed, as accepted", "checkpoint", m.Checkpoint, "because", lost)
+	return m, manifest, nil
+}
+
+// orOfLostLedger detects a recreated ledger without topic IDs. The ledger holds no witness, and base
+// is the newest checkpoint without a transaction, or nil. It returns the newest checkpoint if that
+// proves that the ledger once had more records, and base otherwise. There are two proofs:
+//
+//   - More checkpoints follow base than can be uncommitted at one time.
+//   - The ledger is empty, although every transaction that ends writes a marker to it.
+func (a *attempt) orOfLostLedger(ctx context.Context, base *checkpoint.Manifest, blob record.Blob) (*checkpoint.Manifest, record.Blob, error) {
+	s, after := a.job.settings, record.CheckpointID(0)
+	if base != nil {
+		after = base.Checkpoint
+	}
+	m, manifest, err := a.newest(ctx, after, func(m *checkpoint.Manifest) bool {
+		return slices.ContainsFunc(m.Outputs, func(t checkpoint.Topic) bool { return t.Topic == s.Ledger && t.ID.IsZero() })
+	})
+	if err != nil || m == nil {
+		return base, blob, err
+	}
+	ledger := kafka.TopicPartition{Topic: s.Ledger}
+	logs, err := a.job.cluster.Extents(ctx, []kafka.TopicPartition{ledger})
+	uncommitted := record.CheckpointID(max(s.Checkpoint.Transactions, s.Checkpoint.InFlight))
+	if err != nil || logs[ledger].End > 0 && m.Checkpoint <= after+uncommitted {
+		return base, blob, err
+	}
 	return m, manifest, nil
 }
 
@@ -182,7 +211,7 @@ func (a *attempt) strange(ctx context.Context, m *checkpoint.Manifest) (bool, er
 		if !exists {
 			continue
 		}
-		if t, err := a.job.cluster.Topic(ctx, name); err != nil || record.TopicID(t.ID) == id {
+		if t, err := a.job.cluster.Topic(ctx, name); err != nil || !record.TopicID(t.ID).Replaces(id) {
 			return false, err
 		}
 		other = true
