@@ -74,7 +74,8 @@ func (s *session) awaitThrottle(ctx context.Context) error {
 	return nil
 }
 
-// minRenewal keeps renewals more than a second apart. Kafka refuses more frequent ones.
+// minRenewal keeps renewals more than a second apart. Kafka answers more frequent ones
+// with ILLEGAL_SASL_STATE, which would end the job. An expired session only costs a connection.
 const minRenewal = 1500 * time.Millisecond
 
 // authenticated records the lifetime of a new SASL session, zero for unlimited, and returns the
@@ -87,7 +88,7 @@ func (s *session) authenticated(lifetime time.Duration) time.Duration {
 		s.renewal.Store(nil)
 		return 0
 	}
-	after := max(lifetime/2, min(lifetime, minRenewal))
+	after := max(lifetime/2, minRenewal)
 	at := time.Now().Add(after)
 	s.renewal.Store(&at)
 	return after
