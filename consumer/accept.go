@@ -23,6 +23,7 @@ func (c *Consumer) restored(s Source, id record.TopicID, partitions int) (found 
 		fault := unusable(p, s, id, partitions)
 		switch {
 		case fault == nil:
+			p.TopicID = id // the position may be from before the brokers reported IDs
 			found[p.Partition] = p
 			start = StartEarliest // others were added since the checkpoint
 		case !s.AcceptLoss:

@@ -101,6 +101,8 @@ func (f *fetcher) reroute(p *partition, got *wire.Fetched) bool {
 		return true
 	case p.replica.following || got.Code != 0 || got.PreferredReplica < 0 || len(got.Records) > 0:
 		return false
+	case f.consumer.rack([]*partition{p}) == "": // no replica was asked for
+		return false
 	}
 	if addr, _ := f.consumer.cluster.InSyncReplica(p.topic, p.at.Partition, got.PreferredReplica); addr == f.addr {
 		return false // the leader has named itself
