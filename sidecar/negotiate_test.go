@@ -11,6 +11,7 @@ import (
 	"sync/atomic"
 	"testing"
 
+	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kfake"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
@@ -125,6 +126,43 @@ func TestARecreatedLedgerIsDetectedWithoutTopicIDs(t *testing.T) {
 			b.check()
 		})
 	}
+}
+
+// TestAnAbortedFirstCheckpointIsNoLostLedger: the store has a checkpoint and the ledger no witness.
+func TestAnAbortedFirstCheckpointIsNoLostLedger(t *testing.T) {
+	t.Parallel()
+	f := fakeWith(t, faultproxy.Redpanda())
+	b := newBench(t, f.Endpoint, statestore.Memory)
+	var refused atomic.Int32
+	f.ControlKey(int16(kmsg.EndTxn), func(request kmsg.Request) (kmsg.Response, error, bool) {
+		f.KeepControl()
+		if !request.(*kmsg.EndTxnRequest).Commit || refused.Add(1) > 2 { // the commit and its roll-forward
+			return nil, nil, false
+		}
+		return &kmsg.EndTxnResponse{Version: request.GetVersion(), ErrorCode: kerr.InvalidTxnState.Code}, nil, true
+	})
+	b.process(100)
+	b.check()
+}
+
+// TestAnUnknownTransactionalIDOnRedpanda is answered with UNKNOWN_SERVER_ERROR.
+func TestAnUnknownTransactionalIDOnRedpanda(t *testing.T) {
+	t.Parallel()
+	f := fakeWith(t, faultproxy.Redpanda())
+	b := newBench(t, f.Endpoint, statestore.Memory)
+	b.process(100)
+	b.settings.Checkpoint.Transactions = 3
+	f.ControlKey(int16(kmsg.DescribeTransactions), func(request kmsg.Request) (kmsg.Response, error, bool) {
+		id := request.(*kmsg.DescribeTransactionsRequest).TransactionalIDs[0]
+		return &kmsg.DescribeTransactionsResponse{TransactionStates: []kmsg.DescribeTransactionsResponseTransactionState{
+			{TransactionalID: id, ErrorCode: kerr.UnknownServerError.Code},
+		}}, nil, id == b.settings.Job+"-2"
+	})
+	b.process(100)
+	if failures := b.job.Status().Failures; len(failures) > 0 {
+		t.Errorf("attempts failed: %v", failures)
+	}
+	b.check()
 }
 
 // TestThrottledFetchesAreShownAndNotRetried throttles fetches of the input and of the ledger.
