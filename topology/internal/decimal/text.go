@@ -1,0 +1,238 @@
+// Package decimal does exact arithmetic on numbers that are held as text.
+//
+// A decimal is in plain form: an optional minus sign, at most MaxDigits digits without leading
+// zeros, and optionally a point and at most MaxScale digits. Trailing zeros are kept, so 25.00 has
+// scale 2. Zero has no sign. Parse returns this form, and the arithmetic takes and returns it.
+//
+// AppendCanonical, AppendPlain, Int64 and Compare take any JSON number. Their cost is linear in the
+// length of the text, whatever its exponent is.
+package decimal
+
+import (
+	"bytes"
+	"cmp"
+	"errors"
+	"fmt"
+	"strconv"
+)
+
+// MaxDigits and MaxScale limit the digits before and after the point.
+const MaxDigits, MaxScale = 100, 100
+
+// ErrRange is returned for a number or a result that exceeds MaxDigits or MaxScale.
+var ErrRange = fmt.Errorf("a decimal has at most %d digits before the point and %d after it", MaxDigits, MaxScale)
+
+// ErrSyntax is returned by Parse for text that is not a number.
+var ErrSyntax = errors.New("expected a decimal number such as 19.99")
+
+// parts is the number digits × 10^exponent. digits has no leading zeros and is empty for zero.
+type parts struct {
+	negative bool
+	digits   []byte
+	exponent int
+}
+
+// scratch holds the digits of an ordinary number on the stack.
+type scratch [48]byte
+
+// split parses text. It fails with ErrRange if the exponent does not fit into 31 bits.
+func split(text []byte, buf *scratch) (parts, error) {
+	p := parts{digits: buf[:0]}
+	if len(text) > 0 && (text[0] == '-' || text[0] == '+') {
+		p.negative, text = text[0] == '-', text[1:]
+	}
+	point, count := false, 0
+	for ; len(text) > 0 && text[0]|0x20 != 'e'; text = text[1:] {
+		c := text[0]
+		if c == '.' && !point {
+			point = true
+			continue
+		}
+		if c < '0' || c > '9' {
+			return parts{}, ErrSyntax
+		}
+		if count++; point {
+			p.exponent--
+		}
+		if c != '0' || len(p.digits) > 0 {
+			p.digits = append(p.digits, c)
+		}
+	}
+	if count == 0 {
+		return parts{}, ErrSyntax
+	}
+	exponent, err := parseExponent(text)
+	p.exponent += exponent
+	p.negative = p.negative && len(p.digits) > 0
+	return p, err
+}
+
+// parseExponent parses a suffix such as e-7, which may be empty.
+func parseExponent(text []byte) (int, error) {
+	if len(text) == 0 {
+		return 0, nil
+	}
+	n, err := strconv.ParseInt(string(text[1:]), 10, 31)
+	switch {
+	case errors.Is(err, strconv.ErrRange):
+		return 0, ErrRange
+	case err != nil:
+		return 0, ErrSyntax
+	}
+	return int(n), nil
+}
+
+// magnitude is the number of digits before the point, or minus the number of zeros after it.
+func (p parts) magnitude() int {
+	if len(p.digits) == 0 {
+		return 0
+	}
+	return len(p.digits) + p.exponent
+}
+
+// trim removes trailing zeros for as long as the exponent is below limit.
+func (p parts) trim(limit int) parts {
+	if len(p.digits) == 0 {
+		p.exponent = min(max(p.exponent, limit), 0)
+		return p
+	}
+	for p.exponent < limit && p.digits[len(p.digits)-1] == '0' {
+		p.digits, p.exponent = p.digits[:len(p.digits)-1], p.exponent+1
+	}
+	return p
+}
+
+// reduced removes all trailing zeros.
+func (p parts) reduced() parts { return p.trim(max(p.magnitude(), 0)) }
+
+func (p parts) appendPlain(dst []byte) []byte {
+	if p.negative {
+		dst = append(dst, '-')
+	}
+	before := p.magnitude()
+	switch {
+	case p.exponent >= 0 && len(p.digits) == 0:
+		return append(dst, '0')
+	case p.exponent >= 0:
+		return appendZeros(append(dst, p.digits...), p.exponent)
+	case before > 0:
+		return append(append(append(dst, p.digits[:before]...), '.'), p.digits[before:]...)
+	}
+	return append(appendZeros(append(dst, "0."...), -p.exponent-len(p.digits)), p.digits...)
+}
+
+func appendZeros(dst []byte, n int) []byte {
+	for range n {
+		dst = append(dst, '0')
+	}
+	return dst
+}
+
+// appendScientific writes a nonzero number as strconv does in format 'e'.
+func (p parts) appendScientific(dst []byte) []byte {
+	mantissa := parts{p.negative, p.digits, 1 - len(p.digits)}
+	return fmt.Appendf(mantissa.appendPlain(dst), "e%+03d", p.magnitude()-1)
+}
+
+// appendBounded appends the plain form, or fails with ErrRange.
+func (p parts) appendBounded(dst []byte) ([]byte, error) {
+	if p = p.trim(-MaxScale); p.magnitude() > MaxDigits || p.exponent < -MaxScale {
+		return nil, ErrRange
+	}
+	return p.appendPlain(dst), nil
+}
+
+// Parse returns the plain form of a number, which may have a sign, leading zeros and an exponent.
+// The result is text itself if that is in plain form already.
+func Parse(text []byte) ([]byte, error) {
+	var digits, out scratch
+	p, err := split(text, &digits)
+	if err != nil {
+		return nil, err
+	}
+	plain, err := p.appendBounded(out[:0])
+	if err != nil {
+		return nil, err
+	}
+	if bytes.Equal(plain, text) {
+		return text, nil
+	}
+	return bytes.Clone(plain), nil
+}
+
+// AppendCanonical appends the one text that all spellings of a JSON number share: 1.50 and 15e-1
+// both give 1.5. Numbers below 1e-6 or with more than MaxDigits digits before the point get an
+// exponent. A number whose exponent does not fit into 31 bits is appended unchanged.
+func AppendCanonical(dst, number []byte) []byte {
+	var digits scratch
+	p, err := split(number, &digits)
+	if err != nil {
+		return append(dst, number...)
+	}
+	if p = p.reduced(); p.magnitude() < -5 || p.magnitude() > MaxDigits {
+		return p.appendScientific(dst)
+	}
+	return p.appendPlain(dst)
+}
+
+// maxPadding limits the zeros that AppendPlain adds. It covers the range of a float64.
+const maxPadding = 400
+
+// AppendPlain appends a JSON number without an exponent. A number that would need more than 400
+// additional zeros is appended unchanged.
+func AppendPlain(dst, number []byte) []byte {
+	var digits scratch
+	p, err := split(number, &digits)
+	if err != nil || p.exponent > maxPadding || p.exponent+len(p.digits) < -maxPadding {
+		return append(dst, number...)
+	}
+	return p.appendPlain(dst)
+}
+
+// Int64 returns the value of a JSON number, and reports whether it is whole and fits into 64 bits.
+func Int64(number []byte) (int64, bool) {
+	var digits, out scratch
+	p, err := split(number, &digits)
+	if p = p.reduced(); err != nil || p.exponent < 0 || p.magnitude() > len("9223372036854775807") {
+		return 0, false
+	}
+	n, err := strconv.ParseInt(string(p.appendPlain(out[:0])), 10, 64)
+	return n, err == nil
+}
+
+// Compare orders two JSON numbers exactly. It reports false if either cannot be parsed.
+func Compare(a, b []byte) (order int, ok bool) {
+	var left, right scratch
+	p, errP := split(a, &left)
+	q, errQ := split(b, &right)
+	if errP != nil || errQ != nil {
+		return 0, false
+	}
+	if p.sign() != q.sign() {
+		return cmp.Compare(p.sign(), q.sign()), true
+	}
+	p, q = p.reduced(), q.reduced()
+	return p.sign() * cmp.Or(cmp.Compare(p.magnitude(), q.magnitude()), bytes.Compare(p.digits, q.digits)), true
+}
+
+func (p parts) sign() int {
+	if p.negative {
+		return -1
+	}
+	return min(len(p.digits), 1)
+}
+
+// SortKey returns a string whose byte order is the numeric order of decimals.
+func SortKey(plain []byte) string {
+	unsigned, negative := bytes.CutPrefix(plain, []byte("-"))
+	whole, fraction, _ := bytes.Cut(unsigned, []byte("."))
+	key := append(appendZeros([]byte("1"), MaxDigits-len(whole)), whole...)
+	key = appendZeros(append(key, fraction...), MaxScale-len(fraction))
+	if negative {
+		for i, c := range key {
+			key[i] = '9' - (c - '0')
+		}
+		key[0] = '0'
+	}
+	return string(key)
+}
