@@ -1,5 +1,6 @@
 // Package lazyjson reads single members of a JSON object straight from its bytes, without building a tree. The whole text
-// is checked for structure in the same pass, so that a damaged document is found whichever members are asked for.
+// is validated in the same pass (RFC 8259, in UTF-8), so an invalid document is found whichever
+// members are asked for.
 package lazyjson
 
 import (
@@ -25,19 +26,19 @@ func (e *SyntaxError) Error() string {
 
 // Fields finds members of the JSON object data: out[i] becomes the text of the member called names[i], as a view into
 // data, or nil where there is none. Of members with one name the last counts, as in encoding/json. A text that is
-// JSON but no object has no members.
+// JSON but no object has no members. A leading byte order mark is skipped.
 func Fields(data []byte, names []string, out [][]byte) error {
 	clear(out)
-	s := scanner{data: data}
+	s := scanner{data: data, at: len(data) - len(TrimBOM(data))}
 	s.space()
 	var err error
-	if s.peek() == '{' {
+	if s.peek() == '{' && len(names) > 0 {
 		err = s.object(0, func(key, value []byte) { assign(key, value, names, out) })
 	} else {
 		err = s.value(0)
 	}
 	if err != nil {
-		return err
+		return explain(data, err)
 	}
 	return s.end()
 }
@@ -57,7 +58,7 @@ func assign(quoted, value []byte, names []string, out [][]byte) {
 
 // Elements calls f with the text of each element of the JSON array data, in order, until f returns an error.
 func Elements(data []byte, f func(element []byte) error) error {
-	s := scanner{data: data}
+	s := scanner{data: data, lenient: true}
 	s.space()
 	if s.peek() != '[' {
 		return s.fault("an array")
@@ -81,9 +82,16 @@ func Elements(data []byte, f func(element []byte) error) error {
 type scanner struct {
 	data []byte
 	at   int
+	// lenient skips the checks inside strings. Elements and Members take apart values that were
+	// accepted before, and stored state may hold some that were accepted without those checks.
+	lenient bool
 }
 
 func (s *scanner) fault(want string) error { return &SyntaxError{Offset: s.at, Want: want} }
+
+func (s *scanner) tooDeep() error {
+	return s.fault(fmt.Sprintf("at most %d levels of nesting", maxDepth))
+}
 
 // peek returns the next byte, 0 at the end of the text (which no valid text contains outside of strings).
 func (s *scanner) peek() byte {
@@ -141,32 +149,6 @@ func (s *scanner) word(w string) error {
 	return nil
 }
 
-// str steps over a string, quotes included.
-func (s *scanner) str() error {
-	start := s.at
-	s.at++
-	for {
-		n := bytes.IndexByte(s.data[s.at:], '"')
-		if n < 0 {
-			s.at = start
-			return s.fault("a closing quote for the string")
-		}
-		s.at += n + 1
-		if !escaped(s.data[start+1 : s.at-1]) {
-			return nil
-		}
-	}
-}
-
-// escaped says whether the quote behind text is escaped: an odd number of backslashes stands before it.
-func escaped(text []byte) bool {
-	n := 0
-	for n < len(text) && text[len(text)-1-n] == '\\' {
-		n++
-	}
-	return n%2 == 1
-}
-
 func (s *scanner) number() error {
 	if s.peek() == '-' {
 		s.at++
@@ -206,7 +188,7 @@ func (s *scanner) digits() error {
 // object steps over an object and calls member, where that is not nil, with the quoted name and the text of each value.
 func (s *scanner) object(depth int, member func(key, value []byte)) error {
 	if depth++; depth > maxDepth {
-		return s.fault("less deeply nested text")
+		return s.tooDeep()
 	}
 	s.at++
 	s.space()
@@ -246,7 +228,7 @@ func (s *scanner) object(depth int, member func(key, value []byte)) error {
 // array steps over an array and calls element, where that is not nil, with the text of each element.
 func (s *scanner) array(depth int, element func([]byte)) error {
 	if depth++; depth > maxDepth {
-		return s.fault("less deeply nested text")
+		return s.tooDeep()
 	}
 	s.at++
 	s.space()
@@ -286,7 +268,7 @@ func (s *scanner) next(closing byte, want string) (more bool, err error) {
 // Members calls f with the unquoted name and the text of each member of the JSON object data, in order, until f returns
 // an error. The name is valid during the call.
 func Members(data []byte, f func(name, value []byte) error) error {
-	s := scanner{data: data}
+	s := scanner{data: data, lenient: true}
 	s.space()
 	if s.peek() != '{' {
 		return s.fault("an object")
@@ -310,10 +292,10 @@ func Members(data []byte, f func(name, value []byte) error) error {
 	return inner
 }
 
-// Value checks data for structure and returns it without the space around it.
+// Value validates data and returns it without byte order mark and surrounding space.
 func Value(data []byte) ([]byte, error) {
 	if err := Fields(data, nil, nil); err != nil {
 		return nil, err
 	}
-	return bytes.TrimSpace(data), nil
+	return Trim(data), nil
 }
