@@ -9,15 +9,16 @@ import (
 
 // decode builds the Go value of a JSON text whose structure has been checked, with ints where FromJSON would see them
 // (encoding/json makes every number a float64, which loses large ids).
-func decode(raw []byte) any {
+// scalar converts the values that are neither objects nor arrays.
+func decode(raw []byte, scalar func(Value) any) any {
 	switch raw[0] {
 	case '{':
-		return decodeObject(raw)
+		return decodeObject(raw, scalar)
 	case '[':
 		list := []any{}
 		// The text has been checked when the record was scanned: there is no error to see.
 		_ = lazyjson.Elements(raw, func(e []byte) error {
-			list = append(list, decode(e))
+			list = append(list, decode(e, scalar))
 			return nil
 		})
 		return list
@@ -26,13 +27,13 @@ func decode(raw []byte) any {
 	if err != nil {
 		return nil
 	}
-	return v.Go()
+	return scalar(v)
 }
 
-func decodeObject(raw []byte) map[string]any {
+func decodeObject(raw []byte, scalar func(Value) any) map[string]any {
 	m := map[string]any{}
 	_ = lazyjson.Members(raw, func(name, value []byte) error {
-		m[string(name)] = decode(value)
+		m[string(name)] = decode(value, scalar)
 		return nil
 	})
 	return m
@@ -50,6 +51,9 @@ func ParseText(text []byte, t Type) (Value, error) {
 	if t == Bool || len(text) == 0 {
 		return Value{}, fmt.Errorf("%q is no %s", text, t)
 	}
+	if t == Decimal {
+		return OfText(text).asDecimal()
+	}
 	v, err := number(text)
 	if err == nil {
 		v, err = v.As(t)
@@ -57,15 +61,24 @@ func ParseText(text []byte, t Type) (Value, error) {
 	return v, err
 }
 
-// As checks that v is of type t, and turns an int into a float where t asks for one. Null is of every type.
+// As returns v as a value of type t. Every number converts to a float and to a decimal, and so does
+// a string to a decimal. A decimal or a float literal converts to an int if it is whole. Null is of
+// every type.
 func (v Value) As(t Type) (Value, error) {
 	switch {
-	case t == Any, v.kind == Null,
-		t == Bool && v.kind == IsBool, t == Int && v.kind == IsInt,
-		t == Float && v.kind == IsFloat, t == String && v.kind == IsString:
+	case t == Any, v.kind == Null, v.kind == t.kind() && !v.HasLiteral():
 		return v, nil
 	case t == Float && v.IsNumber():
-		return OfFloat(v.Float()), nil
+		v, err := v.Rounded()
+		return OfFloat(v.Float()), err
+	case t == Decimal && (v.IsNumber() || v.kind == IsString):
+		return v.asDecimal()
+	case t == Int && (v.HasLiteral() || v.kind == IsDecimal):
+		return v.asInt()
 	}
 	return Value{}, fmt.Errorf("the value is of type %s, want %s", v.kind, t)
 }
+
+var kindOfType = [...]Kind{Bool: IsBool, Int: IsInt, Float: IsFloat, String: IsString, Decimal: IsDecimal}
+
+func (t Type) kind() Kind { return kindOfType[t] }

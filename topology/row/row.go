@@ -19,7 +19,7 @@ type Column struct {
 //	a bit for each column, set where the value is not null, filled up to whole bytes
 //	eight bytes for each column: a big endian int, the bits of a float, 0 or 1; for text two uint32, where it starts
 //	  in the tail and how long it is
-//	the tail: strings, and the JSON text of columns of type Any
+//	the tail: strings, the digits of decimals, and the JSON text of columns of type Any
 //
 // so that reading a column needs no walk over the others, and the eight bytes of an int are what Kafka's LongSerializer
 // would write.
@@ -76,8 +76,11 @@ func (s *Schema) Get(row []byte, i int) (Value, error) {
 		return Value{}, errCorrupt
 	}
 	text := row[start : start+size : start+size]
-	if s.Columns[i].Type == String {
+	switch s.Columns[i].Type {
+	case String:
 		return OfText(text), nil
+	case Decimal:
+		return OfDecimal(text), nil
 	}
 	return FromJSON(text)
 }
@@ -96,7 +99,7 @@ func (s *Schema) Append(dst []byte, values []Value) ([]byte, error) {
 		}
 		dst[start+i/8] |= 1 << (i % 8)
 		bits := v.bits
-		if t := s.Columns[i].Type; t == String || t == Any {
+		if t := s.Columns[i].Type; t == String || t == Any || t == Decimal {
 			tail := len(dst)
 			if dst, err = appendTail(dst, v, t); err != nil {
 				return nil, &ColumnError{Column: s.Columns[i].Name, Cause: err}

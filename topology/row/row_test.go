@@ -91,8 +91,8 @@ func TestFromJSON(t *testing.T) {
 			t.Errorf("FromJSON(%s) = %v, %v, want %v", raw, got, err, want)
 		}
 	}
-	if v, err := FromJSON([]byte(`1e999`)); err == nil {
-		t.Errorf("1e999 is %v, want an error", v)
+	if v, err := mustRead(t, `1e999`).As(Float); err == nil {
+		t.Errorf("1e999 as a float is %v, want an error", v)
 	}
 }
 

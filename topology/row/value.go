@@ -8,7 +8,6 @@ import (
 	"encoding/json"
 	"fmt"
 	"math"
-	"math/big"
 	"strconv"
 	"unsafe"
 
@@ -25,9 +24,10 @@ const (
 	Int
 	Float
 	String
+	Decimal
 )
 
-var typeNames = [...]string{Any: "any", Bool: "bool", Int: "int", Float: "float", String: "string"}
+var typeNames = [...]string{Any: "any", Bool: "bool", Int: "int", Float: "float", String: "string", Decimal: "decimal"}
 
 // String returns the name in a pipeline file.
 func (t Type) String() string { return typeNames[t] }
@@ -58,15 +58,21 @@ const (
 	IsString
 	IsJSON
 	IsLargeInt
+	IsDecimal
 )
 
-var kindNames = [...]string{Null: "null", IsBool: "bool", IsInt: "int", IsFloat: "float", IsString: "string", IsJSON: "JSON", IsLargeInt: "int of more than 64 bits"}
+var kindNames = [...]string{
+	Null: "null", IsBool: "bool", IsInt: "int", IsFloat: "float", IsString: "string", IsJSON: "JSON", IsLargeInt: "int of more than 64 bits",
+	IsDecimal: "decimal",
+}
 
 // String names the kind for messages.
 func (k Kind) String() string { return kindNames[k] }
 
 // HasText says that a value of this kind is its text.
-func (k Kind) HasText() bool { return k == IsString || k == IsJSON || k == IsLargeInt }
+func (k Kind) HasText() bool {
+	return k == IsString || k == IsJSON || k == IsLargeInt || k == IsDecimal
+}
 
 // Value is one value, held without allocating. The zero Value is null. Text is a view that its maker keeps alive.
 type Value struct {
@@ -109,36 +115,34 @@ func (v Value) Int() int64 { return int64(v.bits) }
 
 // Float returns the value of a float or an int, or the float next to it.
 func (v Value) Float() float64 {
-	if v.kind == IsInt {
+	switch v.kind {
+	case IsInt:
 		return float64(int64(v.bits))
+	case IsDecimal:
+		f, _ := strconv.ParseFloat(string(v.text), 64) // every decimal is in range
+		return f
 	}
 	return math.Float64frombits(v.bits)
 }
 
-// Text returns the characters of a string, the text of an object or array, or the digits of a large int, as a view.
+// Text returns the characters of a string, the text of an object or array, or the digits of a large
+// int, a decimal or a float literal, as a view.
 func (v Value) Text() []byte { return v.text }
 
-// IsNumber says whether v is an int or a float.
-func (v Value) IsNumber() bool { return v.kind == IsInt || v.kind == IsFloat || v.kind == IsLargeInt }
+// IsNumber reports whether v is an int, a float or a decimal.
+func (v Value) IsNumber() bool {
+	return v.kind == IsInt || v.kind == IsFloat || v.kind == IsLargeInt || v.kind == IsDecimal
+}
 
-// Order compares two numbers as cmp.Compare does, ints exactly.
+// Order compares two numbers as cmp.Compare does, ints and decimals exactly.
 func (v Value) Order(w Value) int {
 	switch {
 	case v.kind == IsInt && w.kind == IsInt:
 		return cmp.Compare(v.Int(), w.Int())
-	case v.kind == IsFloat || w.kind == IsFloat:
+	case v.kind != IsDecimal && w.kind != IsDecimal && (v.kind == IsFloat || w.kind == IsFloat):
 		return cmp.Compare(v.Float(), w.Float())
 	}
-	return v.large().Cmp(w.large())
-}
-
-// large is an int of any size.
-func (v Value) large() *big.Int {
-	n := big.NewInt(v.Int())
-	if v.kind == IsLargeInt {
-		n.SetString(string(v.text), 10)
-	}
-	return n
+	return v.OrderExactly(w)
 }
 
 // FromJSON reads one JSON value. Numbers without fraction and exponent are ints. A string without
@@ -165,46 +169,6 @@ func FromJSON(raw []byte) (Value, error) {
 	return number(raw)
 }
 
-// number reads a JSON number; the scanner that found raw has checked its form.
-func number(raw []byte) (Value, error) {
-	if n, ok := smallInt(raw); ok {
-		return OfInt(n), nil
-	}
-	s, whole := unsafe.String(unsafe.SliceData(raw), len(raw)), !bytes.ContainsAny(raw, ".eE")
-	if whole {
-		if n, err := strconv.ParseInt(s, 10, 64); err == nil {
-			return OfInt(n), nil
-		}
-	}
-	f, err := strconv.ParseFloat(s, 64)
-	if err != nil {
-		return Value{}, fmt.Errorf("%q is no number that fits into 64 bits", raw)
-	}
-	if whole {
-		return Value{kind: IsLargeInt, bits: math.Float64bits(f), text: raw}, nil
-	}
-	return OfFloat(f), nil
-}
-
-// smallInt reads up to 18 digits, which cannot overflow.
-func smallInt(raw []byte) (int64, bool) {
-	digits, sign := raw, int64(1)
-	if raw[0] == '-' {
-		digits, sign = raw[1:], -1
-	}
-	if len(digits) == 0 || len(digits) > 18 {
-		return 0, false
-	}
-	var n int64
-	for _, c := range digits {
-		if c < '0' || c > '9' {
-			return 0, false
-		}
-		n = n*10 + int64(c-'0')
-	}
-	return sign * n, true
-}
-
 // FromGo turns a result of expr into a Value; maps, lists and other composed values become JSON.
 func FromGo(x any) (Value, error) {
 	switch x := x.(type) {
@@ -222,6 +186,10 @@ func FromGo(x any) (Value, error) {
 		return OfString(x), nil
 	case json.Number:
 		return number([]byte(x))
+	case Literal:
+		return number([]byte(x.text))
+	case DecimalNumber:
+		return OfDecimal([]byte(x.digits)), nil
 	}
 	x, err := Named(x)
 	if err != nil {
@@ -285,11 +253,16 @@ func keyText(key any) (string, error) {
 	if err != nil {
 		return "", err
 	}
-	text, err := v.AppendText(nil)
+	appendKey := v.AppendText
+	if v.HasLiteral() {
+		appendKey = v.AppendCanonical
+	}
+	text, err := appendKey(nil)
 	return string(text), err
 }
 
-// Go returns v as expr wants it: int, float64, bool, string, nil, or decoded JSON. An int of more than 64 bits is a json.Number. Strings are copied.
+// Go returns v as expr wants it: int, float64, bool, string, nil, or decoded JSON. An int of more than 64 bits is a json.Number.
+// A decimal is a DecimalNumber. Strings are copied.
 func (v Value) Go() any {
 	switch v.kind {
 	case IsBool:
@@ -302,10 +275,29 @@ func (v Value) Go() any {
 		return json.Number(v.text)
 	case IsString:
 		return string(v.text)
+	case IsDecimal:
+		return DecimalNumber{string(v.text)}
 	case IsJSON:
-		return decode(v.text)
+		return decode(v.text, roundedGo)
 	}
 	return nil
+}
+
+// Exact is Go, except that a float that keeps its source text is a Literal, at any depth.
+func (v Value) Exact() any {
+	switch {
+	case v.HasLiteral():
+		return Literal{v.Float(), string(v.text)}
+	case v.kind == IsJSON:
+		return decode(v.text, Value.Exact)
+	}
+	return v.Go()
+}
+
+// roundedGo is Go, with nil for a number beyond the range of a float.
+func roundedGo(v Value) any {
+	v, _ = v.Rounded()
+	return v.Go()
 }
 
 // AppendJSON appends v as JSON. A float that JSON cannot write (NaN, an infinity) is an error.
@@ -316,10 +308,13 @@ func (v Value) AppendJSON(dst []byte) ([]byte, error) {
 	case IsInt:
 		return strconv.AppendInt(dst, v.Int(), 10), nil
 	case IsFloat:
+		if v.text != nil {
+			return append(dst, v.text...), nil
+		}
 		return appendFloat(dst, v.Float())
 	case IsString:
 		return lazyjson.AppendQuoted(dst, v.text), nil
-	case IsJSON, IsLargeInt:
+	case IsJSON, IsLargeInt, IsDecimal:
 		return append(dst, v.text...), nil
 	}
 	return append(dst, "null"...), nil
@@ -350,34 +345,45 @@ func (v Value) AppendText(dst []byte) ([]byte, error) {
 // FixedSize is the number of bytes that PutFixed writes.
 const FixedSize = 9
 
+// inexactTag is the stored kind of a float literal with more digits than the float. Any other float
+// literal is stored as IsJSON, which every reader of form 1 copies to its output unchanged.
+const inexactTag = 0x80 | byte(IsFloat)
+
 // PutFixed writes v into the first FixedSize bytes of dst, of a text its length alone; zeroed bytes are null.
 func (v Value) PutFixed(dst []byte) {
-	dst[0] = byte(v.kind)
-	bits := v.bits
-	if v.kind.HasText() {
+	tag, bits := byte(v.kind), v.bits
+	if v.HasLiteral() {
+		if tag = byte(IsJSON); v.Inexact() {
+			tag = inexactTag
+		}
+	}
+	if hasText(tag) {
 		bits = uint64(len(v.text))
 	}
+	dst[0] = tag
 	binary.BigEndian.PutUint64(dst[1:], bits)
 }
 
+func hasText(tag byte) bool { return Kind(tag).HasText() || tag == inexactTag }
+
 // TextSize is the length of the text of what PutFixed wrote, 0 where that is no text.
 func TextSize(fixed []byte) uint64 {
-	if !Kind(fixed[0]).HasText() {
+	if !hasText(fixed[0]) {
 		return 0
 	}
 	return binary.BigEndian.Uint64(fixed[1:])
 }
 
-// Fixed reads what PutFixed wrote, with text as the text of a string, an object or an array.
+// Fixed reads what PutFixed wrote. text is the Text of the value.
 func Fixed(src, text []byte) Value {
 	v := Value{kind: Kind(src[0])}
 	switch {
-	case v.kind == IsLargeInt && len(text) > 0:
-		v, _ = number(text) // which it was read from
-	case v.kind.HasText():
+	case !hasText(src[0]):
+		v.bits = binary.BigEndian.Uint64(src[1:])
+	case len(text) == 0 || v.kind == IsString || v.kind == IsDecimal:
 		v.text = text
 	default:
-		v.bits = binary.BigEndian.Uint64(src[1:])
+		v, _ = FromJSON(text) // which it was read from
 	}
 	return v
 }

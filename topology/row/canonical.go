@@ -1,0 +1,86 @@
+package row
+
+import (
+	"bytes"
+	"encoding/json"
+	"slices"
+
+	"github.com/weirstream/weir/topology/internal/decimal"
+	"github.com/weirstream/weir/topology/lazyjson"
+)
+
+// AppendCanonical appends v as JSON in the form that equal values share. There is no space, members
+// are sorted by name, and the last of several members with one name counts. Strings inside objects
+// and arrays are escaped as by encoding/json. Numbers keep every significant digit and lose
+// trailing zeros. Keys in this form are part of checkpoints and savepoints.
+func (v Value) AppendCanonical(dst []byte) ([]byte, error) {
+	switch {
+	case v.kind == IsJSON:
+		return appendCanonical(dst, v.text)
+	case v.IsNumber() && v.text != nil:
+		return decimal.AppendCanonical(dst, v.text), nil
+	}
+	return v.AppendJSON(dst)
+}
+
+func appendCanonical(dst, raw []byte) ([]byte, error) {
+	switch raw[0] {
+	case '{':
+		return appendCanonicalObject(dst, raw)
+	case '[':
+		dst = append(dst, '[')
+		start := len(dst)
+		err := lazyjson.Elements(raw, func(element []byte) (err error) {
+			if len(dst) > start {
+				dst = append(dst, ',')
+			}
+			dst, err = appendCanonical(dst, element)
+			return err
+		})
+		return append(dst, ']'), err
+	case '"':
+		v, err := FromJSON(raw)
+		return appendCanonicalString(dst, v.text), err
+	case 't', 'f', 'n':
+		return append(dst, raw...), nil
+	}
+	return decimal.AppendCanonical(dst, raw), nil
+}
+
+func appendCanonicalObject(dst, raw []byte) ([]byte, error) {
+	type member struct{ name, value []byte }
+	var members []member
+	err := lazyjson.Members(raw, func(name, value []byte) error {
+		members = append(members, member{bytes.Clone(name), value})
+		return nil
+	})
+	if err != nil {
+		return nil, err
+	}
+	slices.SortStableFunc(members, func(a, b member) int { return bytes.Compare(a.name, b.name) })
+	dst = append(dst, '{')
+	start := len(dst)
+	for i, m := range members {
+		if i+1 < len(members) && bytes.Equal(m.name, members[i+1].name) {
+			continue
+		}
+		if len(dst) > start {
+			dst = append(dst, ',')
+		}
+		if dst, err = appendCanonical(append(appendCanonicalString(dst, m.name), ':'), m.value); err != nil {
+			return nil, err
+		}
+	}
+	return append(dst, '}'), nil
+}
+
+func appendCanonicalString(dst, text []byte) []byte {
+	mayBeEscaped := func(c byte) bool {
+		return c < ' ' || c > '~' || c == '"' || c == '\\' || c == '<' || c == '>' || c == '&'
+	}
+	if !slices.ContainsFunc(text, mayBeEscaped) {
+		return append(append(append(dst, '"'), text...), '"')
+	}
+	quoted, _ := json.Marshal(string(text)) // a string cannot fail
+	return append(dst, quoted...)
+}

@@ -1,0 +1,180 @@
+package row
+
+import (
+	"bytes"
+	"cmp"
+	"errors"
+	"fmt"
+	"math"
+	"strconv"
+	"unsafe"
+
+	"github.com/weirstream/weir/topology/internal/decimal"
+)
+
+// A float that is read from JSON keeps its source text unless formatting the float is certain to
+// give that text back. Copies write the text, and arithmetic uses the float.
+
+// number reads a JSON number; the scanner that found raw has checked its form.
+func number(raw []byte) (Value, error) {
+	if n, ok := smallInt(raw); ok {
+		return OfInt(n), nil
+	}
+	s, whole := unsafe.String(unsafe.SliceData(raw), len(raw)), !bytes.ContainsAny(raw, ".eE")
+	if whole {
+		if n, err := strconv.ParseInt(s, 10, 64); err == nil {
+			return OfInt(n), nil
+		}
+	}
+	f, err := strconv.ParseFloat(s, 64)
+	switch {
+	case err != nil && !errors.Is(err, strconv.ErrRange):
+		return Value{}, floatRangeError(raw)
+	case whole:
+		return Value{kind: IsLargeInt, bits: math.Float64bits(f), text: raw}, nil
+	case isShort(raw) && raw[len(raw)-1] != '0' && math.Abs(f) >= 1e-6:
+		return OfFloat(f), nil
+	}
+	return Value{kind: IsFloat, bits: math.Float64bits(f), text: raw}, nil
+}
+
+func floatRangeError(raw []byte) error {
+	return fmt.Errorf("%.60q is no number that fits into 64 bits", raw)
+}
+
+// isShort reports whether a number with a point has no exponent and at most 15 digits. A float64
+// distinguishes all such numbers.
+func isShort(raw []byte) bool {
+	if len(raw) > 16 {
+		return false
+	}
+	for _, c := range raw {
+		if c > '9' {
+			return false
+		}
+	}
+	return true
+}
+
+// smallInt reads up to 18 digits, which cannot overflow.
+func smallInt(raw []byte) (int64, bool) {
+	digits, sign := raw, int64(1)
+	if raw[0] == '-' {
+		digits, sign = raw[1:], -1
+	}
+	if len(digits) == 0 || len(digits) > 18 {
+		return 0, false
+	}
+	var n int64
+	for _, c := range digits {
+		if c < '0' || c > '9' {
+			return 0, false
+		}
+		n = n*10 + int64(c-'0')
+	}
+	return sign * n, true
+}
+
+// OfDecimal returns the decimal with the given plain digits, such as 19.90, as a view.
+func OfDecimal(digits []byte) Value { return Value{kind: IsDecimal, text: digits} }
+
+// HasLiteral reports whether v is a float that keeps the text it was read from.
+func (v Value) HasLiteral() bool { return v.kind == IsFloat && v.text != nil }
+
+// Inexact reports whether v is a float whose source text has digits that the float loses.
+func (v Value) Inexact() bool {
+	if !v.HasLiteral() || isShort(v.text) {
+		return false
+	}
+	var buf [32]byte
+	order, ok := decimal.Compare(v.text, strconv.AppendFloat(buf[:0], v.Float(), 'e', -1, 64))
+	return !ok || order != 0
+}
+
+// Rounded returns v without the source text of a float. It fails for a number beyond the range of
+// a float.
+func (v Value) Rounded() (Value, error) {
+	switch {
+	case v.text == nil || v.kind != IsFloat && v.kind != IsLargeInt:
+		return v, nil
+	case math.IsInf(v.Float(), 0):
+		return Value{}, floatRangeError(v.text)
+	case v.kind == IsFloat:
+		return OfFloat(v.Float()), nil
+	}
+	return v, nil
+}
+
+// appendDigits appends the exact text of a number. A computed float has its shortest digits.
+func (v Value) appendDigits(dst []byte) []byte {
+	switch {
+	case v.text != nil:
+		return append(dst, v.text...)
+	case v.kind == IsInt:
+		return strconv.AppendInt(dst, v.Int(), 10)
+	}
+	return strconv.AppendFloat(dst, v.Float(), 'g', -1, 64)
+}
+
+// OrderExactly compares two numbers by their digits, also where they round to the same float.
+func (v Value) OrderExactly(w Value) int {
+	if v.text == nil && w.text == nil {
+		return v.Order(w)
+	}
+	var a, b [32]byte
+	if order, ok := decimal.Compare(v.appendDigits(a[:0]), w.appendDigits(b[:0])); ok {
+		return order
+	}
+	return cmp.Compare(v.Float(), w.Float())
+}
+
+// AppendPlain appends a number without an exponent.
+func (v Value) AppendPlain(dst []byte) []byte {
+	var buf [32]byte
+	return decimal.AppendPlain(dst, v.appendDigits(buf[:0]))
+}
+
+// asDecimal converts a number, or a string that holds one.
+func (v Value) asDecimal() (Value, error) {
+	text := v.text
+	if v.kind != IsString && text == nil {
+		text = v.appendDigits(nil)
+	}
+	plain, err := decimal.Parse(text)
+	if err != nil {
+		return Value{}, fmt.Errorf("the %s cannot be read as a decimal: %w", v.kind, err)
+	}
+	return OfDecimal(plain), nil
+}
+
+// asInt converts a number such as 200.0 or 1e3. It decides by the digits, never by the float.
+func (v Value) asInt() (Value, error) {
+	if n, ok := decimal.Int64(v.text); ok {
+		return OfInt(n), nil
+	}
+	return Value{}, fmt.Errorf("the value is of type %s, want int: a whole number that fits into 64 bits", v.kind)
+}
+
+// Literal is the Go form of a float that keeps its source text; see Value.Exact.
+type Literal struct {
+	float float64
+	text  string
+}
+
+// Float returns the nearest float.
+func (l Literal) Float() float64 { return l.float }
+
+// String returns the source text.
+func (l Literal) String() string { return l.text }
+
+// MarshalJSON returns the source text.
+func (l Literal) MarshalJSON() ([]byte, error) { return []byte(l.text), nil }
+
+// DecimalNumber is the Go form of a decimal.
+type DecimalNumber struct{ digits string }
+
+// String returns the digits.
+func (d DecimalNumber) String() string { return d.digits }
+
+// MarshalJSON returns the digits as a JSON number.
+func (d DecimalNumber) MarshalJSON() ([]byte, error) { return []byte(d.digits), nil }
