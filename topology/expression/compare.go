@@ -1,7 +1,6 @@
 package expression
 
 import (
-	"encoding/json"
 	"math"
 	"reflect"
 
@@ -54,6 +53,10 @@ func within(params ...any) (any, error) {
 // isWithin says whether v is one of the ints of a range. Floats that are whole count as such.
 func isWithin(v, least, most row.Value) (row.Value, error) {
 	whole := func(v row.Value) bool {
+		if v.Kind() == row.IsDecimal {
+			_, err := v.As(row.Int)
+			return err == nil
+		}
 		return v.Kind() == row.IsInt || v.Kind() == row.IsFloat && v.Float() == math.Trunc(v.Float())
 	}
 	if !whole(least) || !whole(most) {
@@ -99,16 +102,23 @@ var plainly = map[string]func(l, r any) any{
 	">":  func(l, r any) any { return runtime.More(l, r) },
 	">=": func(l, r any) any { return runtime.MoreOrEqual(l, r) },
 	"/":  func(l, r any) any { return runtime.Divide(l, r) },
+	"%":  func(l, r any) any { return runtime.Modulo(l, r) },
 }
 
-// operate applies an operator: to large ints as closures do.
+// operate applies an operator. It treats the numbers that expr does not know as closures do.
 func operate(params ...any) (any, error) {
 	operator, l, r := params[0].(string), params[1], params[2]
-	_, left := l.(json.Number)
-	_, right := r.(json.Number)
-	if !left && !right {
+	if l == nil || r == nil { // there is no need to search the other operand
 		return plainly[operator](l, r), nil
 	}
+	if isExact(l) || isExact(r) || contains(l, isDecimal) || contains(r, isDecimal) {
+		return operateOnValues(operator, l, r)
+	}
+	return plainly[operator](floats(l), floats(r)), nil
+}
+
+// operateOnValues applies the closure of an operator.
+func operateOnValues(operator string, l, r any) (any, error) {
 	x, err := row.FromGo(l)
 	if err != nil {
 		return nil, err

@@ -26,17 +26,35 @@ type Frame struct {
 	found   [][]byte
 	scanned bool
 	fault   error
-	machine vm.VM
-	env     map[string]any
+	// reuse is true between Scan and the next Load, which keeps the scan of the same record.
+	reuse bool
+	// unseen are the watched fields that no record of this frame has had, and observed counts the
+	// records that were searched for them.
+	unseen   []*watchedField
+	observed int64
+	machine  vm.VM
+	env      map[string]any
 }
 
 // Frame returns a frame for the programs compiled so far. topic names the topic of a source.
 func (s *Scope) Frame(topic func(source int32) string) *Frame {
-	return &Frame{scope: s, topic: topic, found: make([][]byte, len(s.members)), env: map[string]any{}}
+	return &Frame{
+		scope: s, topic: topic, found: make([][]byte, len(s.members)), env: map[string]any{},
+		unseen: slices.Clone(s.watched.fields),
+	}
 }
 
 // Load makes r the record that programs see, until the next Load.
-func (f *Frame) Load(r *record.Record) { f.record, f.scanned = r, false }
+func (f *Frame) Load(r *record.Record) {
+	f.record, f.scanned, f.reuse = r, f.reuse && f.record == r, false
+}
+
+// Scan loads r and validates its value as JSON, in the pass that finds the scope's members. If the
+// next call is Load of the same record, programs use the results of this pass.
+func (f *Frame) Scan(r *record.Record) error {
+	f.record, f.scanned, f.reuse = r, false, true
+	return f.scan()
+}
 
 // Eval runs p. An error is a fault of the record. Text in the result is a view into the record or into memory of its own.
 func (p *Program) Eval(f *Frame) (row.Value, error) {
@@ -57,7 +75,7 @@ func (p *Program) run(f *Frame) (row.Value, error) {
 		f.env[b.name] = x
 	}
 	program := p.machine
-	if slices.ContainsFunc(p.names, func(b binding) bool { return hasLarge(f.env[b.name]) }) {
+	if slices.ContainsFunc(p.names, func(b binding) bool { return contains(f.env[b.name], isExact) }) {
 		program = p.careful
 	}
 	x, err := f.machine.Run(program, f.env)
@@ -72,16 +90,26 @@ func (p *Program) plain(err error) error {
 	return (&Scope{}).fault(err)
 }
 
+// scan validates the value and finds the scope's members, once for each record.
+func (f *Frame) scan() error {
+	if f.scanned {
+		return f.fault
+	}
+	f.scanned, f.fault = true, nil
+	if f.record.Value == nil {
+		clear(f.found)
+		return nil
+	}
+	if f.fault = lazyjson.Fields(f.record.Value, f.scope.members, f.found); f.fault == nil && len(f.unseen) > 0 {
+		f.observe()
+	}
+	return f.fault
+}
+
 // member returns the text of the scope's member i, nil where the value has none.
 func (f *Frame) member(i int) ([]byte, error) {
-	if !f.scanned {
-		f.scanned, f.fault = true, nil
-		clear(f.found)
-		if f.record.Value != nil {
-			f.fault = lazyjson.Fields(f.record.Value, f.scope.members, f.found)
-		}
-	}
-	return f.found[i], f.fault
+	err := f.scan()
+	return f.found[i], err
 }
 
 // binding is one name that the machine needs.
@@ -91,14 +119,14 @@ type binding struct {
 }
 
 // bindings finds the names of the environment that n uses.
-func (s *Scope) bindings(n ast.Node) []binding {
+func (s *Scope) bindings(n ast.Node, legacy bool) []binding {
 	var c collector
 	ast.Walk(&n, &c)
 	var list []binding
 	env := s.environment()
 	for _, name := range c.names {
 		if _, known := env[name]; known || s.shape.Format == format.JSON {
-			list = append(list, binding{name, s.loader(name)})
+			list = append(list, binding{name, s.loader(name, goValue(legacy))})
 		}
 	}
 	return list
@@ -113,7 +141,7 @@ type collector struct {
 // Visit implements ast.Visitor.
 func (c *collector) Visit(n *ast.Node) {
 	id, ok := (*n).(*ast.IdentifierNode)
-	if !ok {
+	if !ok || valueFunctions[id.Value] != nil {
 		return
 	}
 	for _, name := range c.names {
@@ -124,17 +152,20 @@ func (c *collector) Visit(n *ast.Node) {
 	c.names = append(c.names, id.Value)
 }
 
-func (s *Scope) loader(name string) func(*Frame) (any, error) {
+func (s *Scope) loader(name string, box func(row.Value) (any, error)) func(*Frame) (any, error) {
 	switch {
 	case name == "headers":
 		return func(f *Frame) (any, error) { return headers(f.record), nil }
 	case name == "value" && s.shape.Format == format.Row:
-		return (*Frame).columns
+		return func(f *Frame) (any, error) { return f.columns(box) }
 	}
 	e := s.name(name)
 	return func(f *Frame) (any, error) {
 		v, err := e(f)
-		return v.Go(), err
+		if err != nil {
+			return nil, err
+		}
+		return box(v)
 	}
 }
 
@@ -147,7 +178,7 @@ func headers(r *record.Record) map[string]string {
 }
 
 // columns is the value of a row as a map.
-func (f *Frame) columns() (any, error) {
+func (f *Frame) columns(box func(row.Value) (any, error)) (any, error) {
 	if f.record.Value == nil {
 		return nil, nil
 	}
@@ -155,10 +186,12 @@ func (f *Frame) columns() (any, error) {
 	m := make(map[string]any, len(schema.Columns))
 	for i := range schema.Columns {
 		v, err := schema.Get(f.record.Value, i)
+		if err == nil {
+			m[schema.Columns[i].Name], err = box(v)
+		}
 		if err != nil {
 			return nil, err
 		}
-		m[schema.Columns[i].Name] = v.Go()
 	}
 	return m, nil
 }
@@ -198,6 +231,7 @@ func (s *Scope) value() evaluator {
 	case format.Int64:
 		return int64Value
 	case format.JSON:
+		s.readsValue = true
 		return jsonValue
 	case format.Row:
 		return nil
@@ -221,11 +255,10 @@ func jsonValue(f *Frame) (row.Value, error) {
 	if f.record.Value == nil {
 		return row.Value{}, nil
 	}
-	raw, err := lazyjson.Value(f.record.Value)
-	if err != nil {
+	if err := f.scan(); err != nil {
 		return row.Value{}, err
 	}
-	return row.FromJSON(raw)
+	return row.FromJSON(lazyjson.Trim(f.record.Value))
 }
 
 // field reads a column, the key under its name, or a member of a JSON object.

@@ -38,11 +38,17 @@ func readsJSON(n ast.Node) bool {
 	}) != nil
 }
 
+// reader returns the function that takes the place of fromJSON.
+func reader(legacy bool) func(params ...any) (any, error) {
+	box := goValue(legacy)
+	return func(params ...any) (any, error) { return read(params[0], box) }
+}
+
 // read is the value of a JSON text, as that of a record.
-func read(params ...any) (any, error) {
-	text, ok := params[0].(string)
+func read(x any, box func(row.Value) (any, error)) (any, error) {
+	text, ok := x.(string)
 	if !ok {
-		return nil, fmt.Errorf("fromJSON expects a text, not %T", params[0])
+		return nil, fmt.Errorf("fromJSON expects a text, not %T", x)
 	}
 	var checked any // as fields of records are read, a part that is damaged or too large would be null
 	if err := json.Unmarshal([]byte(text), &checked); err != nil {
@@ -53,7 +59,10 @@ func read(params ...any) (any, error) {
 		return nil, fmt.Errorf("fromJSON: %w", err)
 	}
 	v, err := row.FromJSON(raw)
-	return v.Go(), err
+	if err != nil {
+		return nil, err
+	}
+	return box(v)
 }
 
 func named(params ...any) (any, error) { return row.Named(params[0]) }

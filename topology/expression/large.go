@@ -2,95 +2,293 @@ package expression
 
 import (
 	"encoding/json"
+	"fmt"
+	"math"
+	"reflect"
 	"slices"
 
 	"github.com/expr-lang/expr/ast"
+	"github.com/expr-lang/expr/builtin"
+	"github.com/expr-lang/expr/vm/runtime"
+
+	"github.com/weirstream/weir/topology/row"
 )
 
-// Ints of more than 64 bits, such as ids and amounts of some chains, are handed on as they are (json.Number). expr knows nothing of them: where a
-// record has one, a program runs in which they are floats for what is calculated, and only for that.
+// The machine passes three kinds of number on that expr does not know: ints of more than 64 bits
+// (json.Number), floats with their source text (row.Literal) and decimals (row.DecimalNumber). For a
+// record that has one, the careful program runs. It converts a number only where the number is
+// calculated with, so a copy keeps its digits.
 
-const roundedName = "$rounded"
+const (
+	roundedName, floatsName, numericName = "$rounded", "$floats", "$numeric"
+	sortKeyName, groupKeyName            = "$sortKey", "$groupKey"
+	uniqName, inName                     = "$uniq", "$in"
+	isListName, containerName            = "$isList", "$container"
+)
 
-// hasLarge says whether there is such an int in x.
-func hasLarge(x any) bool {
-	switch x := x.(type) {
-	case json.Number:
+// isExact reports whether x is one of the numbers that expr does not know.
+func isExact(x any) bool {
+	switch x.(type) {
+	case json.Number, row.Literal, row.DecimalNumber:
 		return true
-	case []any:
-		return slices.ContainsFunc(x, hasLarge)
-	case map[string]any:
-		for _, e := range x {
-			if hasLarge(e) {
-				return true
-			}
-		}
 	}
 	return false
 }
 
-// roundLarge has the machine call rounded for what is calculated with, and operate for operators.
-type roundLarge struct{}
+func isLiteral(x any) bool { _, ok := x.(row.Literal); return ok }
+func isDecimal(x any) bool { _, ok := x.(row.DecimalNumber); return ok }
 
-// Visit implements ast.Visitor.
-func (roundLarge) Visit(node *ast.Node) {
-	switch n := (*node).(type) {
-	case *ast.BinaryNode:
-		switch {
-		case plainly[n.Operator] != nil:
-			ast.Patch(node, call(operateName, &ast.StringNode{Value: n.Operator}, n.Left, n.Right))
-		case n.Operator == "**" || n.Operator == "^":
-			n.Left, n.Right = callRounded(n.Left), callRounded(n.Right)
-		}
-	case *ast.UnaryNode:
-		if n.Operator == "-" || n.Operator == "+" {
-			n.Node = callRounded(n.Node)
-		}
-	case *ast.CallNode: // of checked and sum, which have taken the place of their operators
-		if id, ok := n.Callee.(*ast.IdentifierNode); ok && (id.Value == checkedName || id.Value == sumName) {
-			callsRounded(n.Arguments)
-		}
-	case *ast.BuiltinNode:
-		switch n.Name {
-		case "abs", "ceil", "floor", "round", "float", "max", "min", "mean", "median":
-			callsRounded(n.Arguments)
-		case "sortBy":
-			if by, ok := n.Arguments[1].(*ast.PredicateNode); ok {
-				by.Node = callRounded(by.Node)
+func isGoNumber(x any) bool {
+	switch x.(type) {
+	case int, int64, float64:
+		return true
+	}
+	return isExact(x)
+}
+
+// contains reports whether match holds for a scalar in x, at any depth.
+func contains(x any, match func(any) bool) bool {
+	switch x := x.(type) {
+	case []any:
+		return slices.ContainsFunc(x, func(e any) bool { return contains(e, match) })
+	case map[string]any:
+		for _, e := range x {
+			if contains(e, match) {
+				return true
 			}
-		case "sort":
-			list, by := n.Arguments[0], &ast.PredicateNode{Node: callRounded(&ast.PointerNode{})}
-			ast.Patch(node, &ast.ConditionalNode{ // unlike sortBy, sort takes null
-				Cond: call(operateName, &ast.StringNode{Value: "=="}, list, &ast.NilNode{}), Exp1: &ast.NilNode{},
-				Exp2: &ast.BuiltinNode{Name: "sortBy", Arguments: append([]ast.Node{list, by}, n.Arguments[1:]...)},
-			})
 		}
+		return false
 	}
+	return match(x)
 }
 
-func callsRounded(arguments []ast.Node) {
-	for i, a := range arguments {
-		arguments[i] = callRounded(a)
-	}
-}
-
-func callRounded(n ast.Node) ast.Node {
-	c := call(roundedName, n)
-	c.SetLocation(n.Location())
-	return c
-}
-
-// rounded is x with floats in the place of large ints, also in a list.
-func rounded(params ...any) (any, error) {
-	switch x := params[0].(type) {
-	case json.Number:
-		return x.Float64()
+// convert returns a copy of x with f applied to every scalar.
+func convert(x any, f func(any) any) any {
+	switch x := x.(type) {
 	case []any:
 		list := make([]any, len(x))
 		for i, e := range x {
-			list[i], _ = rounded(e) // it was read as one before
+			list[i] = convert(e, f)
 		}
-		return list, nil
+		return list
+	case map[string]any:
+		members := make(map[string]any, len(x))
+		for name, e := range x {
+			members[name] = convert(e, f)
+		}
+		return members
 	}
-	return params[0], nil
+	return f(x)
+}
+
+// floats returns x with floats in place of literals.
+func floats(x any) any {
+	if !contains(x, isLiteral) {
+		return x
+	}
+	return convert(x, func(x any) any {
+		if l, ok := x.(row.Literal); ok {
+			return l.Float()
+		}
+		return x
+	})
+}
+
+// rounded returns x with floats in place of all numbers that expr does not know.
+func rounded(x any) any {
+	if !contains(x, isExact) {
+		return x
+	}
+	return convert(x, func(x any) any {
+		if !isExact(x) {
+			return x
+		}
+		v, _ := row.FromGo(x) // it was read as a number before
+		return v.Float()
+	})
+}
+
+func isList(x any) any { return reflect.ValueOf(x).Kind() == reflect.Slice }
+
+// container returns x for get, which must not look for the fields of a number's struct.
+func container(x any) any {
+	if isLiteral(x) || isDecimal(x) {
+		return rounded(x)
+	}
+	return x
+}
+
+// unary adapts a conversion to the machine.
+func unary(f func(any) any) func(params ...any) (any, error) {
+	return func(params ...any) (any, error) { return f(params[0]), nil }
+}
+
+// convertNumbers turns a program into the careful one.
+type convertNumbers struct {
+	// sortBy names the function that makes sort keys.
+	sortBy string
+}
+
+// Visit implements ast.Visitor.
+func (c convertNumbers) Visit(node *ast.Node) {
+	switch n := (*node).(type) {
+	case *ast.BinaryNode:
+		convertOperands(node, n)
+	case *ast.UnaryNode:
+		if isArithmetic(n.Operator) {
+			ast.Patch(node, call(numericName, &ast.StringNode{Value: n.Operator}, n.Node))
+		}
+	case *ast.MemberNode:
+		wrap(floatsName, &n.Property)
+	case *ast.SliceNode:
+		wrap(floatsName, &n.From, &n.To)
+	case *ast.CallNode:
+		switch name, _ := callee(n); name {
+		case "": // a method
+			wrapAll(floatsName, n.Arguments)
+		case sliceName:
+			wrapAll(floatsName, n.Arguments[1:])
+		}
+	case *ast.BuiltinNode:
+		c.convertArguments(node, n)
+	}
+}
+
+func convertOperands(node *ast.Node, n *ast.BinaryNode) {
+	switch {
+	case plainly[n.Operator] != nil:
+		ast.Patch(node, call(operateName, &ast.StringNode{Value: n.Operator}, n.Left, n.Right))
+	case n.Operator == "**" || n.Operator == "^":
+		ast.Patch(node, call(numericName, &ast.StringNode{Value: "**"}, n.Left, n.Right))
+	case n.Operator == "in":
+		ast.Patch(node, call(inName, n.Left, n.Right))
+	case n.Operator == "..":
+		wrap(floatsName, &n.Left, &n.Right)
+	}
+}
+
+func (c convertNumbers) convertArguments(node *ast.Node, n *ast.BuiltinNode) {
+	switch n.Name {
+	case "abs", "ceil", "floor", "round", "float", "int", "type", "max", "min", "mean", "median":
+		ast.Patch(node, call(numericName, append([]ast.Node{&ast.StringNode{Value: n.Name}}, n.Arguments...)...))
+	case "uniq":
+		ast.Patch(node, call(uniqName, n.Arguments...))
+	case "groupBy", "sortBy":
+		if by, ok := n.Arguments[1].(*ast.PredicateNode); ok {
+			wrap(map[string]string{"groupBy": groupKeyName, "sortBy": c.sortBy}[n.Name], &by.Node)
+		}
+	case "sort":
+		list, by := n.Arguments[0], &ast.PredicateNode{Node: call(c.sortBy, &ast.PointerNode{})}
+		ast.Patch(node, &ast.ConditionalNode{ // unlike sortBy, sort gives null for anything but a list
+			Cond: call(isListName, list), Exp2: &ast.NilNode{},
+			Exp1: &ast.BuiltinNode{Name: "sortBy", Arguments: append([]ast.Node{list, by}, n.Arguments[1:]...)},
+		})
+	case "get":
+		wrap(containerName, &n.Arguments[0])
+		wrap(floatsName, &n.Arguments[1])
+	case "take", "repeat", "replace", "split", "splitAfter": // these take a count
+		wrapAll(floatsName, n.Arguments[1:])
+	}
+}
+
+// wrap passes nodes through a function, except for absent nodes and constants.
+func wrap(function string, nodes ...*ast.Node) {
+	for _, node := range nodes {
+		switch (*node).(type) {
+		case nil, *ast.StringNode, *ast.IntegerNode:
+		default:
+			ast.Patch(node, call(function, *node))
+		}
+	}
+}
+
+func wrapAll(function string, nodes []ast.Node) {
+	for i := range nodes {
+		wrap(function, &nodes[i])
+	}
+}
+
+// numeric calls the numeric function or operator that its first parameter names.
+func numeric(params ...any) (any, error) {
+	name, arguments := params[0].(string), params[1:]
+	switch {
+	case name == "type" && isDecimal(arguments[0]):
+		return row.Decimal.String(), nil
+	case name == "int" && isLiteral(arguments[0]) && math.Abs(arguments[0].(row.Literal).Float()) >= 1,
+		name != "type" && contains(arguments, isDecimal):
+		v, err := decimalFunction(name, arguments)
+		return v.Go(), err
+	case name == "type" || name == "int":
+		return callBuiltin(name, floats(arguments[0]))
+	}
+	arguments = rounded(arguments).([]any)
+	switch name {
+	case "-":
+		return runtime.Negate(arguments[0]), nil
+	case "+":
+		return arguments[0], nil
+	case "**":
+		return runtime.Exponent(arguments[0], arguments[1]), nil
+	}
+	return callBuiltin(name, arguments...)
+}
+
+func callBuiltin(name string, arguments ...any) (any, error) {
+	f := builtin.Builtins[builtin.Index[name]]
+	if f.Fast != nil {
+		return f.Fast(arguments[0]), nil
+	}
+	return f.Func(arguments...)
+}
+
+// groupKey returns the value that all spellings of a literal or a decimal share.
+func groupKey(x any) any {
+	if !isLiteral(x) && !isDecimal(x) {
+		return x
+	}
+	v, _ := row.FromGo(x) // it was read as a number before
+	if v.HasLiteral() && !v.Inexact() {
+		return v.Float()
+	}
+	text, _ := v.AppendCanonical(nil) // a number with a text cannot fail
+	if v.Kind() == row.IsDecimal {
+		v, _ = row.OfText(text).As(row.Decimal) // the value is the same, so it is in range
+	} else {
+		v, _ = row.FromJSON(text)
+	}
+	return v.Exact()
+}
+
+// uniq removes the elements of a list that equal an earlier one in canonical form.
+func uniq(params ...any) (any, error) {
+	list, ok := params[0].([]any)
+	if !ok || !contains(list, isLiteral) && !contains(list, isDecimal) {
+		return callBuiltin("uniq", params...)
+	}
+	seen, kept := map[string]bool{}, []any{}
+	for _, x := range list {
+		v, err := row.FromGo(x)
+		var key []byte
+		if err == nil {
+			key, err = v.AppendCanonical(nil)
+		}
+		if err != nil {
+			return nil, fmt.Errorf("uniq: %w", err)
+		}
+		if !seen[string(key)] {
+			seen[string(key)], kept = true, append(kept, x)
+		}
+	}
+	return kept, nil
+}
+
+// in is the operator of that name.
+func in(params ...any) (any, error) {
+	if _, list := params[1].([]any); list && contains(params, isDecimal) {
+		return among(params...)
+	}
+	if _, groups := params[1].(map[any][]any); groups {
+		return runtime.In(groupKey(params[0]), params[1]), nil
+	}
+	return runtime.In(floats(params[0]), floats(params[1])), nil
 }

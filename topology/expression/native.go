@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"errors"
 	"fmt"
+	"math"
 	"reflect"
 
 	"github.com/expr-lang/expr/ast"
@@ -16,6 +17,8 @@ import (
 // compiler turns a checked expression into closures. Every method returns nil for what only expr's machine can run.
 type compiler struct {
 	scope *Scope
+	// legacy selects the legacy rules; see Program.Legacy.
+	legacy bool
 }
 
 func (c *compiler) compile(n ast.Node) evaluator {
@@ -34,9 +37,13 @@ func (c *compiler) compile(n ast.Node) evaluator {
 		if n.Value == "headers" {
 			return nil
 		}
-		return c.scope.name(n.Value)
+		return c.read(c.scope.name(n.Value))
 	case *ast.MemberNode:
-		return c.member(n)
+		return c.read(c.member(n))
+	case *ast.ConstantNode:
+		return decimalConstant(n)
+	case *ast.CallNode:
+		return c.function(n)
 	case *ast.UnaryNode:
 		return c.unary(n)
 	case *ast.BinaryNode:
@@ -51,6 +58,44 @@ func (c *compiler) compile(n ast.Node) evaluator {
 
 func constant(v row.Value) evaluator {
 	return func(*Frame) (row.Value, error) { return v, nil }
+}
+
+func decimalConstant(n *ast.ConstantNode) evaluator {
+	if d, ok := n.Value.(row.DecimalNumber); ok {
+		return constant(row.OfDecimal([]byte(d.String())))
+	}
+	return nil
+}
+
+// read applies the rules to e, which reads from the record. The legacy rules round floats.
+func (c *compiler) read(e evaluator) evaluator {
+	if e == nil || !c.legacy {
+		return e
+	}
+	return func(f *Frame) (row.Value, error) {
+		v, err := e(f)
+		if err != nil {
+			return v, err
+		}
+		return v.Rounded()
+	}
+}
+
+// function calls one of valueFunctions.
+func (c *compiler) function(n *ast.CallNode) evaluator {
+	name, arguments := callee(n)
+	apply := valueFunctions[name]
+	if apply == nil {
+		return nil
+	}
+	first, second := c.compile(arguments[0]), constant(row.Value{})
+	if len(arguments) > 1 {
+		second = c.compile(arguments[1])
+	}
+	if first == nil || second == nil {
+		return nil
+	}
+	return both(first, second, apply)
 }
 
 // member reads value.NAME, which reaches fields whose name an attribute hides.
@@ -103,8 +148,8 @@ func (c *compiler) text(n *ast.BuiltinNode) evaluator {
 	}
 	return func(f *Frame) (row.Value, error) {
 		v, err := of(f)
-		if v.Kind() == row.IsString {
-			return v, err
+		if v.Kind() == row.IsString || !c.legacy {
+			return valueText(v), err
 		}
 		return row.OfString(fmt.Sprint(v.Go())), err
 	}
@@ -140,6 +185,8 @@ func negate(v row.Value) (row.Value, error) {
 		return row.OfInt(n), err
 	case row.IsFloat, row.IsLargeInt:
 		return row.OfFloat(-v.Float()), nil
+	case row.IsDecimal:
+		return decimalUnary("-", v)
 	}
 	return row.Value{}, fmt.Errorf("no negative of a value of type %s", v.Kind())
 }
@@ -202,6 +249,11 @@ func (c *compiler) binary(n *ast.BinaryNode) evaluator {
 	if apply == nil {
 		return nil
 	}
+	return both(left, right, apply)
+}
+
+// both applies a function to the results of two evaluators.
+func both(left, right evaluator, apply func(l, r row.Value) (row.Value, error)) evaluator {
 	return func(f *Frame) (row.Value, error) {
 		l, err := left(f)
 		if err != nil {
@@ -284,10 +336,10 @@ func operation(operator string) func(l, r row.Value) (row.Value, error) {
 func equal(l, r row.Value) bool {
 	switch {
 	case l.IsNumber() && r.IsNumber():
-		if l.Kind() == row.IsFloat || r.Kind() == row.IsFloat {
+		if (l.Kind() == row.IsFloat || r.Kind() == row.IsFloat) && !eitherDecimal(l, r) {
 			return l.Float() == r.Float()
 		}
-		return l.Order(r) == 0
+		return !isNaN(l) && !isNaN(r) && l.Order(r) == 0
 	case l.Kind() != r.Kind():
 		return false
 	case l.Kind() == row.IsString:
@@ -303,14 +355,15 @@ func comparison(holds func(order int) bool) func(l, r row.Value) (row.Value, err
 	return func(l, r row.Value) (row.Value, error) {
 		switch {
 		case l.IsNumber() && r.IsNumber():
-			a, b := l.Float(), r.Float()
-			return row.OfBool(a == a && b == b && holds(l.Order(r))), nil
+			return row.OfBool(!isNaN(l) && !isNaN(r) && holds(l.Order(r))), nil
 		case l.Kind() == row.IsString && r.Kind() == row.IsString:
 			return row.OfBool(holds(bytes.Compare(l.Text(), r.Text()))), nil
 		}
 		return row.Value{}, fmt.Errorf("a value of type %s cannot be compared with one of type %s", l.Kind(), r.Kind())
 	}
 }
+
+func isNaN(v row.Value) bool { return v.Kind() == row.IsFloat && math.IsNaN(v.Float()) }
 
 // textual is false where a side is missing, as in expr.
 func textual(holds func(text, part []byte) bool) func(l, r row.Value) (row.Value, error) {
@@ -327,7 +380,8 @@ func textual(holds func(text, part []byte) bool) func(l, r row.Value) (row.Value
 
 var errModuloZero = errors.New("remainder of a division by zero")
 
-// arithmetic computes with ints where both sides are, else with floats. A quotient is a float, as in expr.
+// arithmetic computes with ints where both sides are, with decimals where one is, and else with
+// floats. A quotient of ints is a float, as in expr.
 func arithmetic(operator string) func(l, r row.Value) (row.Value, error) {
 	var ints func(a, b int64) (int64, error)
 	var floats func(a, b float64) row.Value
@@ -352,6 +406,8 @@ func arithmetic(operator string) func(l, r row.Value) (row.Value, error) {
 		case ints != nil && l.Kind() == row.IsInt && r.Kind() == row.IsInt:
 			n, err := ints(l.Int(), r.Int())
 			return row.OfInt(n), err
+		case eitherDecimal(l, r):
+			return calculate(operator, l, r)
 		case l.IsNumber() && r.IsNumber():
 			return floats(l.Float(), r.Float()), nil
 		}
@@ -363,14 +419,20 @@ func noResult(operator string, l, r row.Value) error {
 	return fmt.Errorf("no %s of values of type %s and %s", operator, l.Kind(), r.Kind())
 }
 
+// remainder takes ints, literals such as 200.0 that are whole, and decimals.
 func remainder(l, r row.Value) (row.Value, error) {
+	if eitherDecimal(l, r) {
+		return calculate("%", l, r)
+	}
+	a, errA := l.As(row.Int)
+	b, errB := r.As(row.Int)
 	switch {
-	case l.Kind() != row.IsInt || r.Kind() != row.IsInt:
+	case errA != nil || errB != nil || a.IsNull() || b.IsNull():
 		return row.Value{}, noResult("%", l, r)
-	case r.Int() == 0:
+	case b.Int() == 0:
 		return row.Value{}, errModuloZero
 	}
-	return row.OfInt(l.Int() % r.Int()), nil
+	return row.OfInt(a.Int() % b.Int()), nil
 }
 
 func plus(l, r row.Value) (row.Value, error) {
@@ -378,6 +440,8 @@ func plus(l, r row.Value) (row.Value, error) {
 	case l.Kind() == row.IsInt && r.Kind() == row.IsInt:
 		n, err := add(l.Int(), r.Int())
 		return row.OfInt(n), err
+	case eitherDecimal(l, r):
+		return calculate("+", l, r)
 	case l.IsNumber() && r.IsNumber():
 		return row.OfFloat(l.Float() + r.Float()), nil
 	case l.Kind() == row.IsString && r.Kind() == row.IsString:

@@ -107,6 +107,10 @@ func checked(params ...any) (any, error) {
 		n, err := map[string]func(a, b int64) (int64, error){"+": add, "-": subtract, "*": multiply}[operator](a, b)
 		return int(n), err
 	}
+	if isDecimal(l) || isDecimal(r) {
+		return operateOnValues(operator, l, r)
+	}
+	l, r = rounded(l), rounded(r)
 	switch operator {
 	case "+":
 		return runtime.Add(l, r), nil

@@ -41,6 +41,9 @@ func (f *CompileError) Error() string { return f.Message }
 type Scope struct {
 	shape   format.Shape
 	members []string
+	// readsValue is true if an expression names the whole value.
+	readsValue bool
+	watched    fieldWatch
 }
 
 // NewScope returns a scope for records of the given shape.
@@ -55,12 +58,25 @@ type Program struct {
 	// native is nil where only the machine can run the expression.
 	native  evaluator
 	machine *vm.Program
-	// careful is the same for records with ints of more than 64 bits, with which expr cannot calculate. It takes longer.
+	// careful is the same for records with numbers that expr cannot calculate with. It takes longer.
 	careful *vm.Program
 	// names are the names that the machine needs, with how each is had from a record.
 	names   []binding
 	literal bool
+	// inputs are the result of Inputs.
+	inputs []string
+	// decimals is true if a part of the expression is a decimal.
+	decimals bool
+	// legacy is the program under the legacy rules, and isLegacy marks that one; see Legacy.
+	legacy                 *Program
+	isLegacy, sameAsLegacy bool
 }
+
+// ReadsValue reports whether an expression of the scope scans JSON values.
+func (s *Scope) ReadsValue() bool { return s.readsValue || len(s.members) > 0 }
+
+// UsesDecimals reports whether a part of the expression is a decimal.
+func (p *Program) UsesDecimals() bool { return p.decimals }
 
 // Type is what is known of the result.
 func (p *Program) Type() row.Type { return p.result }
@@ -125,7 +141,7 @@ func goType(t row.Type) types.Type {
 		return types.Bool
 	case row.Int:
 		return types.Int
-	case row.Float:
+	case row.Float, row.Decimal:
 		return types.Float64
 	case row.String:
 		return types.String
@@ -142,8 +158,18 @@ func (s *Scope) names() []string {
 // Compile checks source and makes it ready to run. Its error is a *CompileError.
 func (s *Scope) Compile(source string) (*Program, error) {
 	env := s.environment()
-	s.unhide(source, env)
-	typed, err := expr.Compile(source, expr.Env(env), expr.Optimize(false)) // which hides parts from those who look at it
+	tree, err := parser.Parse(source)
+	if err != nil {
+		return nil, s.fault(err)
+	}
+	s.unhide(tree.Node, env)
+	d, err := newDecimalTypes(s, source, tree.Node)
+	if err != nil {
+		return nil, s.fault(err)
+	}
+	// Optimizing would hide parts of the expression from refuse and build.
+	options := append(decimalOptions(exactOperands{d, true}), expr.Env(env), expr.Optimize(false))
+	typed, err := expr.Compile(source, options...)
 	if err == nil {
 		err = s.refuse(source, typed.Node())
 	}
@@ -154,50 +180,23 @@ func (s *Scope) Compile(source string) (*Program, error) {
 	for name := range env {
 		env[name] = types.Any
 	}
-	options := []expr.Option{
-		expr.Env(env), expr.Function(checkedName, checked), expr.Function(sumName, sum), expr.Patch(checkInts{}),
-		expr.Function(orderedName, ordered), expr.Patch(orderMembers{}),
-		expr.Function(operateName, operate), expr.Function(amongName, among), expr.Patch(compareAll{}),
-		expr.Function(withinName, within), expr.Function(listName, list),
-		expr.Function(readName, read), expr.Function(namedName, named), expr.Patch(exactJSON{}),
-	}
-	machine, err := expr.Compile(source, options...)
+	p, err := s.build(d, typed.Node(), expr.Env(env))
 	if err != nil {
 		return nil, s.fault(err)
 	}
-	careful, err := expr.Compile(source, append(options, expr.Function(roundedName, rounded), expr.Patch(roundLarge{}))...)
-	if err != nil {
-		return nil, s.fault(err)
-	}
-	if readsJSON(typed.Node()) { // which may have large ints, whatever the record has
-		machine = careful
-	}
-	plain, err := expr.Compile(source, expr.Env(env)) // nor do the closures: expr takes `n in 1..5` apart for an int, which nil is not
-	if err != nil {
-		return nil, s.fault(err)
-	}
-	p := &Program{source: source, machine: machine, careful: careful, result: resultType(typed.Node()), composed: isComposed(typed.Node())}
-	c := compiler{scope: s}
-	p.native = c.compile(plain.Node())
-	p.names = s.bindings(typed.Node())
-	p.literal = len(p.names) == 0
 	return p, nil
 }
 
 // unhide adds the names of an expression that are functions of expr as well, such as type and count, where any name may be a member. Those that are also called
 // stay as they are: expr would take the calls for others.
-func (s *Scope) unhide(source string, env types.Map) {
+func (s *Scope) unhide(root ast.Node, env types.Map) {
 	if env[types.Extra] == nil {
 		return
 	}
-	tree, err := parser.Parse(source)
-	if err != nil {
-		return // which compiling says better
-	}
 	var c collector
-	ast.Walk(&tree.Node, &c)
+	ast.Walk(&root, &c)
 	for _, name := range c.names {
-		called := ast.Find(tree.Node, func(n ast.Node) bool {
+		called := ast.Find(root, func(n ast.Node) bool {
 			b, ok := n.(*ast.BuiltinNode)
 			return ok && b.Name == name
 		})
@@ -218,7 +217,7 @@ func (s *Scope) refuse(source string, n ast.Node) error {
 			id, called = call.Callee.(*ast.IdentifierNode)
 		}
 		switch {
-		case called:
+		case called && valueFunctions[id.Value] == nil:
 			message = fmt.Sprintf("there is no function %s", id.Value)
 		case named && id.Value == "$env":
 			message = `$env is not known here, expected a name; a field with another name is value["NAME"]`

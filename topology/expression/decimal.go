@@ -1,0 +1,198 @@
+package expression
+
+import (
+	"bytes"
+	"fmt"
+	"slices"
+	"strconv"
+
+	"github.com/weirstream/weir/topology/internal/decimal"
+	"github.com/weirstream/weir/topology/row"
+)
+
+const decimalName, exactName, halfUpName, halfEvenName = "$decimal", "$exact", "$round", "$roundHalfEven"
+
+// valueFunctions are the functions that closures and the machine share. An absent argument is null.
+var valueFunctions = map[string]func(x, y row.Value) (row.Value, error){
+	decimalName:  func(x, _ row.Value) (row.Value, error) { return x.As(row.Decimal) },
+	exactName:    exact,
+	halfUpName:   func(x, places row.Value) (row.Value, error) { return round(x, places, decimal.HalfUp) },
+	halfEvenName: func(x, places row.Value) (row.Value, error) { return round(x, places, decimal.HalfEven) },
+}
+
+// exact converts a number to a decimal and leaves other values unchanged.
+func exact(x, _ row.Value) (row.Value, error) {
+	if !x.IsNumber() {
+		return x, nil
+	}
+	return x.As(row.Decimal)
+}
+
+// boxed adapts one of valueFunctions to the machine.
+func boxed(name string) func(params ...any) (any, error) {
+	return func(params ...any) (any, error) {
+		if name == exactName && !isGoNumber(params[0]) {
+			return params[0], nil
+		}
+		var of [2]row.Value
+		for i, x := range params {
+			var err error
+			if of[i], err = row.FromGo(x); err != nil {
+				return nil, err
+			}
+		}
+		v, err := valueFunctions[name](of[0], of[1])
+		return v.Exact(), err
+	}
+}
+
+func round(x, places row.Value, mode decimal.Rounding) (row.Value, error) {
+	x, err := x.As(row.Decimal)
+	if err != nil || x.IsNull() {
+		return x, err
+	}
+	n, err := places.As(row.Int)
+	if err != nil || n.IsNull() {
+		return row.Value{}, fmt.Errorf("the number of places is of type %s, want int", places.Kind())
+	}
+	digits, err := decimal.Round(x.Text(), n.Int(), mode)
+	return row.OfDecimal(digits), err
+}
+
+// decimalOperators are the arithmetic operators on the digits of two decimals.
+var decimalOperators = map[string]func(a, b []byte) ([]byte, error){
+	"+": decimal.Add, "-": decimal.Subtract, "*": decimal.Multiply, "/": decimal.Divide, "%": decimal.Remainder,
+	"**": power,
+}
+
+func eitherDecimal(l, r row.Value) bool {
+	return l.Kind() == row.IsDecimal || r.Kind() == row.IsDecimal
+}
+
+// calculate applies an arithmetic operator to two numbers as decimals.
+func calculate(operator string, l, r row.Value) (row.Value, error) {
+	if !l.IsNumber() || !r.IsNumber() {
+		return row.Value{}, noResult(operator, l, r)
+	}
+	a, err := l.As(row.Decimal)
+	if err != nil {
+		return a, err
+	}
+	b, err := r.As(row.Decimal)
+	if err != nil {
+		return b, err
+	}
+	digits, err := decimalOperators[operator](a.Text(), b.Text())
+	if err != nil {
+		return row.Value{}, fmt.Errorf("%s %s %s: %w", a.Text(), operator, b.Text(), err)
+	}
+	return row.OfDecimal(digits), nil
+}
+
+// maxPower limits the exponent of **. Beyond it, every base but 0, 1 and -1 is out of range.
+const maxPower = 400
+
+func power(base, exponent []byte) (result []byte, err error) {
+	n, whole := decimal.Int64(exponent)
+	if !whole || n < -maxPower || n > maxPower {
+		return nil, fmt.Errorf("expected a whole exponent from %d to %d; float(x) ** y takes any", -maxPower, maxPower)
+	}
+	result = []byte("1")
+	for i := int64(0); i < max(n, -n) && err == nil; i++ {
+		result, err = decimal.Multiply(result, base)
+	}
+	if n < 0 && err == nil {
+		return decimal.Divide([]byte("1"), result)
+	}
+	return result, err
+}
+
+// decimalFunction is the numeric function or sign called name, for arguments with a decimal.
+func decimalFunction(name string, arguments []any) (row.Value, error) {
+	numbers, err := appendDecimals(nil, arguments)
+	if err != nil {
+		return row.Value{}, fmt.Errorf("%s: %w", name, err)
+	}
+	switch name {
+	case "min":
+		return slices.MinFunc(numbers, row.Value.Order), nil
+	case "max":
+		return slices.MaxFunc(numbers, row.Value.Order), nil
+	case "mean":
+		return mean(numbers)
+	case "median":
+		slices.SortStableFunc(numbers, row.Value.Order)
+		return mean(numbers[(len(numbers)-1)/2 : len(numbers)/2+1])
+	case "**":
+		return calculate(name, numbers[0], numbers[1])
+	}
+	return decimalUnary(name, numbers[0])
+}
+
+func decimalUnary(name string, x row.Value) (row.Value, error) {
+	zero := row.OfInt(0)
+	switch name {
+	case "-":
+		return calculate(name, zero, x)
+	case "abs":
+		return row.OfDecimal(bytes.TrimPrefix(x.Text(), []byte("-"))), nil
+	case "ceil":
+		return round(x, zero, decimal.Ceiling)
+	case "floor":
+		return round(x, zero, decimal.Floor)
+	case "round":
+		return round(x, zero, decimal.HalfUp)
+	case "float":
+		return x.As(row.Float)
+	case "int":
+		whole, err := round(x, zero, decimal.Down)
+		if err != nil {
+			return whole, err
+		}
+		return whole.As(row.Int)
+	}
+	return x, nil // unary plus
+}
+
+// appendDecimals appends the numbers among arguments, and those in lists, as decimals.
+func appendDecimals(dst []row.Value, arguments []any) (_ []row.Value, err error) {
+	for _, x := range arguments {
+		if list, ok := x.([]any); ok {
+			if dst, err = appendDecimals(dst, list); err != nil {
+				return nil, err
+			}
+			continue
+		}
+		v, err := row.FromGo(x)
+		if err != nil || !v.IsNumber() {
+			return nil, fmt.Errorf("a value is of type %s, want a number", v.Kind())
+		}
+		if v, err = v.As(row.Decimal); err != nil {
+			return nil, err
+		}
+		dst = append(dst, v)
+	}
+	return dst, nil
+}
+
+func mean(numbers []row.Value) (total row.Value, err error) {
+	total = row.OfInt(0)
+	for _, v := range numbers {
+		if total, err = calculate("+", total, v); err != nil {
+			return total, err
+		}
+	}
+	return calculate("/", total, row.OfDecimal(strconv.AppendInt(nil, int64(len(numbers)), 10)))
+}
+
+// sortKey turns a number into a string that sorts as its exact value does.
+func sortKey(params ...any) (any, error) {
+	if !isGoNumber(params[0]) {
+		return params[0], nil
+	}
+	numbers, err := appendDecimals(nil, params)
+	if err != nil {
+		return nil, err
+	}
+	return decimal.SortKey(numbers[0].Text()), nil
+}

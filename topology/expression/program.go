@@ -1,0 +1,149 @@
+package expression
+
+import (
+	"slices"
+	"strings"
+
+	"github.com/expr-lang/expr"
+	"github.com/expr-lang/expr/ast"
+
+	"github.com/weirstream/weir/topology/row"
+)
+
+// Legacy returns the program under the rules of key form 0: floats are rounded as they are read,
+// string() is Go's %v, strings are sliced by bytes, and keys are not made canonical. State that was
+// keyed under these rules can be found only under them. A program with decimals is its own Legacy.
+func (p *Program) Legacy() *Program {
+	if p.legacy == nil {
+		return p
+	}
+	return p.legacy
+}
+
+// Canonical reports whether p follows the current rules. Its results are then written in canonical
+// form where they serve as keys.
+func (p *Program) Canonical() bool { return !p.isLegacy }
+
+// SameAsLegacy reports whether p and p.Legacy() give the same result for every record that both
+// accept, provided that the operators upstream do.
+func (p *Program) SameAsLegacy() bool { return p.sameAsLegacy }
+
+// memberPrefix begins the inputs that name one field of the value.
+const memberPrefix = "value."
+
+// Inputs is Names, with value.NAME in place of value where the expression reads only named fields.
+func (p *Program) Inputs() []string { return p.inputs }
+
+// FieldOf returns the field of the value that one of Inputs names. It reports false for an attribute.
+func FieldOf(input string) (field string, ok bool) {
+	return strings.TrimPrefix(input, memberPrefix), !Attribute(input)
+}
+
+func inputsOf(root ast.Node) []string {
+	var c fieldCollector
+	ast.Walk(&root, &c)
+	inputs := slices.DeleteFunc(c.names, func(name string) bool { return name == "value" && c.values == len(c.members) })
+	for _, name := range c.members {
+		inputs = append(inputs, memberPrefix+name)
+	}
+	return inputs
+}
+
+// followsRules reports whether n is a call or a slice whose result depends on the rules.
+func followsRules(n ast.Node) bool {
+	_, isSlice := n.(*ast.SliceNode)
+	name, _ := callee(n)
+	return isSlice || slices.Contains([]string{"string", "indexOf", "lastIndexOf", "toJSON", "int", "uniq", "groupBy"}, name)
+}
+
+// build compiles a checked expression for closures and for the machine, under both sets of rules.
+// All names in env have the type any.
+func (s *Scope) build(d *decimalTypes, typed ast.Node, env expr.Option) (*Program, error) {
+	p := &Program{source: d.source, result: d.resultType(typed), composed: isComposed(typed), decimals: d.used(typed)}
+	p.sameAsLegacy = p.decimals || p.result != row.Any && ast.Find(typed, followsRules) == nil
+	p.inputs = inputsOf(typed)
+	if !p.decimals {
+		legacy := *p
+		legacy.isLegacy = true
+		p.legacy = &legacy
+		if err := s.generate(p.legacy, d, typed, env); err != nil {
+			return nil, err
+		}
+	}
+	s.watch(typed)
+	return p, s.generate(p, d, typed, env)
+}
+
+// generate fills in the code of p.
+func (s *Scope) generate(p *Program, d *decimalTypes, typed ast.Node, env expr.Option) (err error) {
+	common := append(decimalOptions(exactOperands{decimalTypes: d}), env)
+	options := slices.Concat(common, machineOptions(p.isLegacy))
+	if p.machine, err = expr.Compile(p.source, options...); err != nil {
+		return err
+	}
+	if p.careful, err = expr.Compile(p.source, append(options, carefulOptions(p.decimals)...)...); err != nil {
+		return err
+	}
+	if p.decimals || readsJSON(typed) { // these make numbers that the record need not have
+		p.machine = p.careful
+	}
+	// The closures know no types either: expr takes `n in 1..5` apart for an int, which nil is not.
+	plain, err := expr.Compile(p.source, common...)
+	if err != nil {
+		return err
+	}
+	c := compiler{scope: s, legacy: p.isLegacy}
+	p.native = c.compile(plain.Node())
+	p.names = s.bindings(typed, p.isLegacy)
+	p.literal = len(p.names) == 0
+	return nil
+}
+
+func decimalOptions(operands exactOperands) []expr.Option {
+	options := []expr.Option{expr.Patch(decimalCalls{}), expr.Patch(operands)}
+	for name := range valueFunctions {
+		options = append(options, expr.Function(name, boxed(name)))
+	}
+	return options
+}
+
+func machineOptions(legacy bool) []expr.Option {
+	options := []expr.Option{
+		expr.Function(checkedName, checked), expr.Function(sumName, sum), expr.Patch(checkInts{}),
+		expr.Function(orderedName, ordered), expr.Patch(orderMembers{}),
+		expr.Function(operateName, operate), expr.Function(amongName, among), expr.Patch(compareAll{}),
+		expr.Function(withinName, within), expr.Function(listName, list),
+		expr.Function(readName, reader(legacy)), expr.Function(namedName, named), expr.Patch(exactJSON{}),
+	}
+	if legacy {
+		return options
+	}
+	return append(options,
+		expr.Function(textName, unary(toText)), expr.Function(sliceName, slice), expr.Function(indexName, index),
+		expr.Patch(textFunctions{}))
+}
+
+func carefulOptions(decimals bool) []expr.Option {
+	patch := convertNumbers{sortBy: roundedName}
+	if decimals {
+		patch.sortBy = sortKeyName
+	}
+	return []expr.Option{
+		expr.Function(roundedName, unary(rounded)), expr.Function(floatsName, unary(floats)),
+		expr.Function(numericName, numeric), expr.Function(sortKeyName, sortKey),
+		expr.Function(groupKeyName, unary(groupKey)), expr.Function(uniqName, uniq), expr.Function(inName, in),
+		expr.Function(isListName, unary(isList)), expr.Function(containerName, unary(container)),
+		expr.Patch(patch),
+	}
+}
+
+// goValue returns the conversion of values for the machine.
+func goValue(legacy bool) func(row.Value) (any, error) {
+	if !legacy {
+		return func(v row.Value) (any, error) { return v.Exact(), nil }
+	}
+	return func(v row.Value) (any, error) {
+		v, err := v.Rounded()
+		return v.Go(), err
+	}
+}

@@ -1,0 +1,145 @@
+package expression
+
+import (
+	"fmt"
+	"slices"
+	"sync/atomic"
+
+	"github.com/expr-lang/expr/ast"
+
+	"github.com/weirstream/weir/internal/nearest"
+	"github.com/weirstream/weir/topology/format"
+	"github.com/weirstream/weir/topology/lazyjson"
+)
+
+// fieldWatch records which of the JSON members that a scope reads have occurred in a record. All
+// frames of the scope share it.
+type fieldWatch struct {
+	// fields is complete once the scope's expressions are compiled.
+	fields []*watchedField
+	// records is a lower bound of the number of records that frames have scanned.
+	records atomic.Int64
+	// sample has the member names of the first record that lacked a field.
+	sample atomic.Pointer[[]string]
+}
+
+type watchedField struct {
+	name string
+	// member is the index in Frame.found.
+	member int
+	seen   atomic.Bool
+}
+
+const (
+	// countEvery is the number of records that a frame counts one by one. After those it adds them
+	// to the shared count in blocks of this size.
+	countEvery = 1024
+	// maxSampleNames and maxSampleName limit the number and the length of the sampled names.
+	maxSampleNames, maxSampleName = 256, 128
+)
+
+// watch adds the top-level members that a checked expression names.
+func (s *Scope) watch(root ast.Node) {
+	if s.shape.Format != format.JSON {
+		return
+	}
+	var c fieldCollector
+	ast.Walk(&root, &c)
+	names := slices.DeleteFunc(c.names, func(name string) bool { return Attribute(name) || slices.Contains(c.variables, name) })
+	for _, name := range append(names, c.members...) {
+		if !slices.ContainsFunc(s.watched.fields, func(w *watchedField) bool { return w.name == name }) {
+			s.watched.fields = append(s.watched.fields, &watchedField{name: name, member: s.member(name)})
+		}
+	}
+}
+
+// fieldCollector gathers identifiers, the variables of let, and the names in value.NAME.
+type fieldCollector struct {
+	collector
+	variables, members []string
+	// values counts the identifiers called value.
+	values int
+}
+
+// Visit implements ast.Visitor.
+func (c *fieldCollector) Visit(n *ast.Node) {
+	c.collector.Visit(n)
+	if id, ok := (*n).(*ast.IdentifierNode); ok && id.Value == "value" {
+		c.values++
+	}
+	if let, ok := (*n).(*ast.VariableDeclaratorNode); ok {
+		c.variables = append(c.variables, let.Name)
+	}
+	if name := valueMember(*n); name != "" {
+		c.members = append(c.members, name)
+	}
+}
+
+// observe notes the fields of the record that was just scanned. The frame stops calling it once it
+// has seen every field.
+func (f *Frame) observe() {
+	f.unseen = slices.DeleteFunc(f.unseen, func(w *watchedField) bool {
+		if f.found[w.member] == nil {
+			return false
+		}
+		w.seen.Store(true)
+		return true
+	})
+	watch := &f.scope.watched
+	if f.observed++; f.observed == 1 && len(f.unseen) > 0 {
+		watch.sample.CompareAndSwap(nil, memberNames(f.record.Value))
+	}
+	switch {
+	case f.observed <= countEvery:
+		watch.records.Add(1)
+	case f.observed%countEvery == 0:
+		watch.records.Add(countEvery)
+	}
+}
+
+func memberNames(document []byte) *[]string {
+	var names []string
+	_ = lazyjson.Members(lazyjson.Trim(document), func(name, _ []byte) error { // only an object has names
+		if len(names) < maxSampleNames && len(name) <= maxSampleName {
+			names = append(names, string(name))
+		}
+		return nil
+	})
+	return &names
+}
+
+// UnseenField is a JSON member that an expression reads and that no record has had.
+type UnseenField struct {
+	Name string
+	// Records is a lower bound of the number of records without the field.
+	Records int64
+	// Advice names the likely cause.
+	Advice string
+}
+
+// UnseenFields returns the fields that no record of the scope has had. It returns nil before the
+// first record. Any goroutine may call it.
+func (s *Scope) UnseenFields() []UnseenField {
+	records, sample := s.watched.records.Load(), s.watched.sample.Load()
+	if records == 0 || sample == nil {
+		return nil
+	}
+	var unseen []UnseenField
+	for _, w := range s.watched.fields {
+		if !w.seen.Load() {
+			unseen = append(unseen, UnseenField{w.name, records, advice(w.name, *sample)})
+		}
+	}
+	return unseen
+}
+
+func advice(name string, members []string) string {
+	if slices.Contains(members, "schema") && slices.Contains(members, "payload") {
+		return fmt.Sprintf("the records have schema and payload, like a Kafka Connect envelope: read payload.%s, "+
+			"or set value.converter.schemas.enable=false on the connector", name)
+	}
+	if match := nearest.Match(name, members); match != "" {
+		return fmt.Sprintf("it reads as null, did you mean %q?", match)
+	}
+	return "it reads as null, check its spelling and whether it is nested in another field"
+}
