@@ -15,7 +15,11 @@ var errOverflow = errors.New("the sum does not fit into 64 bits")
 // addTo folds the argument of a column, which is not null, into the value at work.
 func (f *fold) addTo(column int, group record.KeyGroup, key []byte) error {
 	acc, v := f.value.accumulator(f.value.fixed, column), f.args[column]
-	switch f.opts.Columns[column].Function {
+	function := f.opts.Columns[column].Function
+	if f.value.decimal[column] && (function == Sum || function == Avg) {
+		return f.value.addDecimal(column, v)
+	}
+	switch function {
 	case Count:
 		if v.Bool() {
 			increment(acc)
@@ -32,7 +36,7 @@ func (f *fold) addTo(column int, group record.KeyGroup, key []byte) error {
 		binary.BigEndian.PutUint64(acc[countSize:], math.Float64bits(total))
 		return nil
 	case CountDistinct:
-		return f.distinct(f.seen[column], acc, group, key, v)
+		return f.distinct(f.seen[column], acc, group, key, v, f.opts.Columns[column].Argument.Canonical())
 	}
 	f.value.choose(column, v)
 	return nil
@@ -43,8 +47,10 @@ func increment(acc []byte) { binary.BigEndian.PutUint64(acc, binary.BigEndian.Ui
 // sum stays an int until a float comes.
 func sum(acc []byte, v row.Value) error {
 	total := row.Fixed(acc, nil)
-	if v.Kind() == row.IsLargeInt {
-		v = row.OfFloat(v.Float())
+	if v.Kind() != row.IsInt {
+		if v = row.OfFloat(v.Float()); !finite(v.Float()) {
+			return errOverflow
+		}
 	}
 	switch {
 	case total.IsNull():
@@ -66,8 +72,8 @@ func sum(acc []byte, v row.Value) error {
 	return nil
 }
 
-func (f *fold) distinct(seen Table, acc []byte, group record.KeyGroup, key []byte, v row.Value) (err error) {
-	if f.buf, err = composite(f.buf[:0], key, v); err != nil {
+func (f *fold) distinct(seen Table, acc []byte, group record.KeyGroup, key []byte, v row.Value, canonical bool) (err error) {
+	if f.buf, err = composite(f.buf[:0], key, v, canonical); err != nil {
 		return err
 	}
 	_, found, err := seen.Upsert(group, f.buf, 1)
@@ -83,9 +89,10 @@ func (v *value) choose(column int, by row.Value) {
 	if !old.IsNull() && (function == First || function == Min && !less(by, old) || function == Max && !less(old, by)) {
 		return
 	}
-	v.grown = v.grown || old.Kind().HasText() || by.Kind().HasText()
-	by.PutFixed(v.accumulator(v.fixed, column))
-	v.texts[column] = by.Text()
+	if (function == Min || function == Max) && by.HasLiteral() && !by.Inexact() {
+		by = row.OfFloat(by.Float()) // every reader of form 1 can order a float
+	}
+	v.set(column, by)
 }
 
 // read returns what an accumulator holds; text is that of a value that has one.
@@ -97,6 +104,9 @@ func (f Function) read(acc, text []byte) row.Value {
 		n := binary.BigEndian.Uint64(acc)
 		if n == 0 {
 			return row.Value{}
+		}
+		if len(text) > 0 {
+			return decimalAverage(text, n)
 		}
 		return row.OfFloat(math.Float64frombits(binary.BigEndian.Uint64(acc[countSize:])) / float64(n))
 	}

@@ -65,6 +65,8 @@ type Options struct {
 	Now      func() time.Time
 	// Reject applies the on_error policy.
 	Reject step.Reject
+	// Validator is nil if the records need no validation.
+	Validator *step.Validator
 }
 
 // Operator implements topology.Operator.
@@ -96,7 +98,7 @@ func New(o Options) (*Operator, error) {
 	if c != nil && o.Lifetime.By == EventTime {
 		apply = &timed{Func: apply, clock: c}
 	}
-	return &Operator{Each: step.NewEach(apply, o.Reject), fold: f, clock: c}, nil
+	return &Operator{Each: step.NewEach(o.Validator.Around(apply), o.Reject), fold: f, clock: c}, nil
 }
 
 // ProcessPart implements topology.Parted: a small record may bring a long text out of the state.

@@ -202,7 +202,7 @@ func TestTextAndMixedTypes(t *testing.T) {
 func TestBytesThatAreNoTextAreDistinct(t *testing.T) {
 	seen := map[string]bool{}
 	for _, text := range []string{"\x00\x80", "\x00\x81", "\xff", "\ufffd", ""} {
-		key, err := composite(nil, []byte("k"), row.OfString(text))
+		key, err := composite(nil, []byte("k"), row.OfString(text), true)
 		if err != nil || seen[string(key)] {
 			t.Errorf("%q passes for another: %q, %v", text, key, err)
 		}

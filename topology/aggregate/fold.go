@@ -127,6 +127,9 @@ func (f *fold) arguments(r *record.Record) error {
 		if err == nil { // of what is kept a later row is made, too late to refuse the record
 			v, err = v.As(c.Argument.Type())
 		}
+		if err == nil && v.Kind() == row.IsDecimal && !f.value.decimal[i] {
+			v, err = row.FromJSON(v.Text()) // only decimal columns store decimals
+		}
 		if err != nil {
 			return fmt.Errorf("%s: %w", c.Name, err)
 		}
@@ -142,7 +145,7 @@ func (f Function) check(v row.Value) error {
 	if v.IsNull() {
 		return nil
 	}
-	if v.Kind() == row.IsFloat && !finite(v.Float()) {
+	if v.Kind() == row.IsFloat && !v.HasLiteral() && !finite(v.Float()) {
 		return fmt.Errorf("%v is no number that can be kept", v.Float())
 	}
 	if f == Count && v.Kind() != row.IsBool {
@@ -223,11 +226,14 @@ func (f *fold) emitGroup(group record.KeyGroup, b *record.Batch) error {
 }
 
 // composite is the key under which count_distinct remembers a value of a key.
-func composite(dst, key []byte, v row.Value) ([]byte, error) {
+func composite(dst, key []byte, v row.Value, canonical bool) ([]byte, error) {
 	dst = binary.AppendUvarint(dst, uint64(len(key)))
 	dst = append(dst, key...)
 	if v.Kind() == row.IsString && !utf8.Valid(v.Text()) { // JSON would have one sign for all that is none
 		return append(append(dst, notText), v.Text()...), nil
+	}
+	if canonical {
+		return v.AppendCanonical(dst)
 	}
 	return v.AppendJSON(dst)
 }
@@ -239,7 +245,7 @@ const notText = 0xff
 func less(a, b row.Value) bool {
 	switch {
 	case a.IsNumber() && b.IsNumber():
-		return a.Order(b) < 0
+		return a.OrderExactly(b) < 0
 	case a.Kind() != b.Kind():
 		return a.Kind() < b.Kind()
 	case a.Kind() == row.IsBool:

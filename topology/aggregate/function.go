@@ -47,7 +47,7 @@ func (f Function) Accepts(t row.Type) (ok bool, want string) {
 	case Count:
 		return t == row.Bool || t == row.Any, "a condition"
 	case Sum, Avg:
-		return t == row.Int || t == row.Float || t == row.Any, "a number"
+		return t == row.Int || t == row.Float || t == row.Decimal || t == row.Any, "a number"
 	}
 	return true, ""
 }
@@ -58,7 +58,9 @@ func (f Function) result(argument *expression.Program) row.Type {
 	case Count, CountDistinct:
 		return row.Int
 	case Avg:
-		return row.Float
+		if argument.Type() != row.Decimal {
+			return row.Float
+		}
 	}
 	return argument.Type()
 }

@@ -12,6 +12,7 @@ import (
 //
 //	count, count_distinct    how many (8 bytes)
 //	avg                      how many (8 bytes), and their sum as a float (8 bytes)
+//	avg of decimals          how many (8 bytes), and the length of the text of their sum (8 bytes)
 //	the others               kind of the value (1 byte; row.Kind), and the int, the bits of the float, or the length of the text (8 bytes)
 //
 // and then the texts, in the order of the fields. The values that count_distinct has seen are the keys of table "distinct.FIELD": length of the
@@ -41,6 +42,8 @@ type Field struct {
 // String is the field as in a pipeline file.
 func (f Field) String() string { return f.Function + "(" + f.Argument + ")" }
 
+func (f Field) isDecimal() bool { return f.Type == row.Decimal.String() }
+
 // LayoutOf describes the state of columns.
 func LayoutOf(columns []Column, onCheckpoint bool, life *Lifetime) *Layout {
 	l := &Layout{Form: CurrentForm, Time: onCheckpoint, Life: life}
@@ -59,6 +62,9 @@ func (l *Layout) Bytes() string {
 	var b strings.Builder
 	for _, f := range l.Fields {
 		fmt.Fprintf(&b, "%s=%s;", f.Name, f.Function)
+		if f.isDecimal() {
+			b.WriteString("decimal;")
+		}
 	}
 	if l.Time {
 		b.WriteString("time;")
@@ -84,6 +90,9 @@ func (f Field) Fits(now Field) Fit {
 	function, known := Parse(f.Function)
 	if !known || f.Function != now.Function {
 		return Never
+	}
+	if f.isDecimal() != now.isDecimal() {
+		return f.fitsDecimal(function)
 	}
 	switch function {
 	case Count, Avg:

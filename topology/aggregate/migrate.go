@@ -126,6 +126,12 @@ func (m *Migration) inner(table string, key, value []byte) ([]byte, bool, error)
 		copy(after.fixed, before.fixed[:timestampSize])
 	}
 	for _, v := range m.moves {
+		if v.check && v.want == row.Decimal {
+			if err := after.convertToDecimal(v.to, before, v.from); err != nil {
+				return nil, false, fmt.Errorf("%s of key %q: %w", v.name, key, err)
+			}
+			continue
+		}
 		if v.check {
 			if _, err := before.result(v.from).As(v.want); err != nil {
 				return nil, false, fmt.Errorf("%s of key %q: %w", v.name, key, err)

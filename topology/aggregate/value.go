@@ -1,6 +1,7 @@
 package aggregate
 
 import (
+	"encoding/binary"
 	"errors"
 	"fmt"
 
@@ -11,6 +12,8 @@ import (
 type shape struct {
 	functions []Function
 	places    []int
+	// decimal is true for the columns whose argument is a decimal.
+	decimal []bool
 	// size is that of a value without texts.
 	size int
 }
@@ -23,6 +26,7 @@ func (l *Layout) shape() *shape {
 	for _, f := range l.Fields {
 		function, _ := Parse(f.Function)
 		s.functions, s.places = append(s.functions, function), append(s.places, s.size)
+		s.decimal = append(s.decimal, f.isDecimal())
 		s.size += function.size()
 	}
 	return s
@@ -53,11 +57,8 @@ func (v *value) load(stored []byte) error {
 	}
 	v.fixed, v.texts, v.grown = append(v.fixed[:0], stored[:v.size]...), v.texts[:0], false
 	rest := stored[v.size:]
-	for column, function := range v.functions {
-		size := uint64(0)
-		if function.keeps() {
-			size = row.TextSize(v.accumulator(v.fixed, column))
-		}
+	for column := range v.functions {
+		size := v.textSize(column)
 		if size > uint64(len(rest)) {
 			return fmt.Errorf("the state has %d bytes, and column %d a text of %d", len(stored), column, size)
 		}
@@ -67,6 +68,24 @@ func (v *value) load(stored []byte) error {
 		return fmt.Errorf("the state has %d bytes: %w", len(stored), errForeignBytes)
 	}
 	return nil
+}
+
+// textSize returns the length of a column's text according to its accumulator.
+func (v *value) textSize(column int) uint64 {
+	switch function := v.functions[column]; {
+	case function.keeps(), function == Sum:
+		return row.TextSize(v.accumulator(v.fixed, column))
+	case function == Avg && v.decimal[column]:
+		return binary.BigEndian.Uint64(v.accumulator(v.fixed, column)[countSize:])
+	}
+	return 0
+}
+
+// set stores x in a column whose accumulator is a single value.
+func (v *value) set(column int, x row.Value) {
+	v.grown = v.grown || len(v.texts[column]) > 0 || len(x.Text()) > 0
+	x.PutFixed(v.accumulator(v.fixed, column))
+	v.texts[column] = x.Text()
 }
 
 // pack puts the value together again. From then on the texts are views into the result, which the next call overwrites.

@@ -33,6 +33,7 @@ func (f *Filter) Apply(_ *record.Batch, r *record.Record) (bool, error) {
 }
 
 // Rekey sets the key of records to the text of an expression: strings as they are, numbers as in JSON.
+// Numbers, objects and lists are in canonical form unless the program is a legacy one.
 type Rekey struct {
 	Frame *expression.Frame
 	Key   *expression.Program
@@ -60,7 +61,11 @@ func (k *Rekey) Apply(b *record.Batch, r *record.Record) (bool, error) {
 			r.Key = []byte{} // no text is not the same as no key
 		}
 	default:
-		if k.buf, err = v.AppendText(k.buf[:0]); err != nil {
+		appendKey := row.Value.AppendJSON
+		if k.Key.Canonical() {
+			appendKey = row.Value.AppendCanonical
+		}
+		if k.buf, err = appendKey(v, k.buf[:0]); err != nil {
 			return false, err
 		}
 		r.Key = format.Copy(b, k.buf)

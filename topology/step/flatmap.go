@@ -14,6 +14,9 @@ import (
 // FlatMap makes a record of each element of the list that an expression yields; null yields none, and neither does a tombstone without a result. Key,
 // headers and timestamp are those of the record that it came from.
 type FlatMap struct {
+	// Validator is nil if the records need no validation.
+	Validator *Validator
+
 	frame  *expression.Frame
 	list   *expression.Program
 	format format.Format
@@ -51,6 +54,9 @@ func (m *FlatMap) expand(b *record.Batch, r *record.Record) (err error) {
 			err = &PanicError{Value: p, Stack: debug.Stack()}
 		}
 	}()
+	if err := m.Validator.Validate(r); err != nil {
+		return err
+	}
 	m.frame.Load(r)
 	v, err := m.list.Eval(m.frame)
 	if err != nil && r.Value == nil {
@@ -64,6 +70,9 @@ func (m *FlatMap) expand(b *record.Batch, r *record.Record) (err error) {
 	}
 	return lazyjson.Elements(v.Text(), func(raw []byte) error {
 		element, err := row.FromJSON(raw)
+		if err == nil && !m.list.Canonical() {
+			element, err = element.Rounded()
+		}
 		if err != nil {
 			return err
 		}

@@ -1,0 +1,85 @@
+package step
+
+import (
+	"fmt"
+
+	"github.com/weirstream/weir/record"
+	"github.com/weirstream/weir/topology/expression"
+	"github.com/weirstream/weir/topology/lazyjson"
+)
+
+// Validator rejects records whose value is not valid JSON, and removes a byte order mark.
+type Validator struct {
+	// Frame is the frame of the step's expressions, which reuse the scan that validates a record.
+	Frame *expression.Frame
+	// Objects is true for each source whose values must be objects.
+	Objects []bool
+	// DroppedOnly limits validation to the records that the step does not pass on.
+	DroppedOnly bool
+}
+
+// Validate checks the value of r. A tombstone is valid, and so is every record for a nil Validator.
+func (v *Validator) Validate(r *record.Record) error {
+	if v == nil {
+		return nil
+	}
+	if err := v.Frame.Scan(r); err != nil || r.Value == nil {
+		return err
+	}
+	if r.Value[0] == '{' {
+		return nil
+	}
+	if r.Source >= 0 && int(r.Source) < len(v.Objects) && v.Objects[r.Source] {
+		if err := lazyjson.RequireObject(r.Value); err != nil {
+			return fmt.Errorf("the source declares fields: %w", err)
+		}
+	}
+	r.Value = lazyjson.TrimBOM(r.Value)
+	return nil
+}
+
+// Around returns f with validation. It returns f itself for a nil Validator.
+func (v *Validator) Around(f Func) Func {
+	if v == nil {
+		return f
+	}
+	if ahead, ok := f.(Ahead); ok {
+		return validatedAhead{validated{v, f}, ahead}
+	}
+	return validated{v, f}
+}
+
+type validated struct {
+	validator *Validator
+	next      Func
+}
+
+// Apply implements Func.
+func (v validated) Apply(b *record.Batch, r *record.Record) (bool, error) {
+	if !v.validator.DroppedOnly {
+		if err := v.validator.Validate(r); err != nil {
+			return false, err
+		}
+		return v.next.Apply(b, r)
+	}
+	keep, err := v.next.Apply(b, r)
+	if !keep && err == nil {
+		err = v.validator.Validate(r)
+		v.validator.Frame.Load(r) // ends the reuse of the scan
+	}
+	return keep, err
+}
+
+type validatedAhead struct {
+	validated
+	ahead Ahead
+}
+
+// Ahead implements Ahead.
+func (v validatedAhead) Ahead(records []record.Record) int { return v.ahead.Ahead(records) }
+
+// Keep passes every record on unchanged.
+type Keep struct{}
+
+// Apply implements Func.
+func (Keep) Apply(*record.Batch, *record.Record) (bool, error) { return true, nil }
