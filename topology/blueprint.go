@@ -38,6 +38,8 @@ type OperatorBlueprint struct {
 	KeyMeans string `json:"key_means,omitempty"`
 	// Previously is a name that the operator had before.
 	Previously string `json:"previously,omitempty"`
+	// KeyForm is CanonicalKeyForm or 0. Plan.Blueprint sets it where the form matters.
+	KeyForm int `json:"key_form,omitempty"`
 }
 
 // SinkBlueprint is a topic that is written.
@@ -55,7 +57,9 @@ func (g *Graph) Blueprint() *Blueprint {
 		b.Sources = append(b.Sources, SourceBlueprint{s.Name, s.Topic, s.Shape.Format.String()})
 	}
 	for _, o := range g.Operators {
-		b.Operators = append(b.Operators, OperatorBlueprint{o.Name, o.From, o.Does, o.KeyedBy, o.State, o.KeyMeans, o.Previously})
+		b.Operators = append(b.Operators, OperatorBlueprint{
+			Name: o.Name, From: o.From, Does: o.Does, Key: o.KeyedBy, State: o.State, KeyMeans: o.KeyMeans, Previously: o.Previously,
+		})
 	}
 	for i := range g.Sinks {
 		s := &g.Sinks[i]
@@ -81,6 +85,11 @@ func ParseBlueprint(text []byte) (*Blueprint, error) {
 	d.DisallowUnknownFields()
 	if err := d.Decode(b); err != nil {
 		return nil, fmt.Errorf("description of the pipeline: %w: %w", err, ErrVersion)
+	}
+	for _, o := range b.Operators {
+		if o.KeyForm != 0 && o.KeyForm != CanonicalKeyForm {
+			return nil, fmt.Errorf("operator %s has the unknown key form %d: %w", o.Name, o.KeyForm, ErrVersion)
+		}
 	}
 	return b, nil
 }

@@ -8,6 +8,7 @@ import (
 
 	"github.com/weirstream/weir/topology/aggregate"
 	"github.com/weirstream/weir/topology/format"
+	"github.com/weirstream/weir/topology/row"
 )
 
 // Fate is what becomes of an operator, or of a part of its state, when a changed pipeline goes on from a checkpoint or savepoint.
@@ -50,6 +51,10 @@ type Transition struct {
 	// Migration makes the operator's state of what was kept; nil where that stays as it is. Empty says that nothing of it can go on.
 	Migration func() *aggregate.Migration
 	Empty     bool
+
+	// continues is true if the operator takes over stored state, and keyForm is the form of its keys.
+	continues bool
+	keyForm   int
 }
 
 // Name is what the operator is called now, or was.
@@ -161,6 +166,7 @@ func compareOperator(was, is *OperatorBlueprint, sameKeys bool, reformatted stri
 
 // compareState looks at each field. The operator's own line comes first.
 func (t *Transition) compareState(was, is *OperatorBlueprint) {
+	t.continues, t.keyForm = true, was.KeyForm
 	t.add("", Kept, false, "")
 	for _, f := range is.State.Fields {
 		i := slices.IndexFunc(was.State.Fields, func(w aggregate.Field) bool { return w.Name == f.Name })
@@ -214,6 +220,9 @@ func (t *Transition) compareField(was, is aggregate.Field) {
 	switch fit := was.Fits(is); {
 	case fit == aggregate.Never:
 		t.add(is.Name, Incompatible, true, "it was %s%s and is %s%s now", was, typed(was), is, typed(is))
+	case fit == aggregate.Checked && is.Type == row.Decimal.String():
+		t.add(is.Name, Migrated, false, "its values become decimals; a float keeps the rounding error that it has, and the start "+
+			"ends where a value is no number")
 	case fit == aggregate.Checked:
 		t.add(is.Name, Migrated, false, "its values have to be of type %s; the start ends where one is not", is.Type)
 	case was.Argument != is.Argument:

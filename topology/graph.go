@@ -48,6 +48,10 @@ type OperatorNode struct {
 	In, Out format.Shape
 	// OnError is nil where the operator goes by what is set upstream.
 	OnError *ErrorPolicy
+
+	// scope and outputs are the scope and the expressions of the verb.
+	scope   *expression.Scope
+	outputs []output
 }
 
 // SinkNode is a topic to write.

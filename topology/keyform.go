@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"encoding/json"
 	"fmt"
+	"slices"
 	"unicode/utf8"
 
 	"github.com/weirstream/weir/topology/lazyjson"
@@ -40,37 +41,35 @@ func (k KeyForm) Parse(text string) ([][]byte, error) {
 		if err != nil {
 			return nil, err
 		}
-		literal, err = v.AppendText(nil)
+		literal, err = v.AppendCanonical(nil)
 		return [][]byte{literal}, err
 	}
-	canonical := composed(literal)
+	value, err := lazyjson.Value(literal)
+	isComposed := err == nil && (value[0] == '{' || value[0] == '[')
 	switch {
-	case k.Composed && canonical == nil:
+	case k.Composed && !isComposed:
 		return nil, fmt.Errorf(`%q is no list or map, expected one as in JSON: ["a","b"]`, text)
-	case k.Type == row.String || canonical == nil || string(canonical) == text:
+	case k.Type == row.String || err != nil || value[0] == '"':
 		return [][]byte{literal}, nil
+	case isComposed:
+		return slices.CompactFunc(append(spellings(value), literal), bytes.Equal), nil
 	}
-	return [][]byte{canonical, literal}, nil
+	return slices.CompactFunc(append([][]byte{literal}, spellings(value)...), bytes.Equal), nil
 }
 
-// composed writes a JSON list or map as an expression with that result does, nil where text is none.
-func composed(text []byte) []byte {
-	var v any
-	if json.Unmarshal(text, &v) != nil {
-		return nil
+// spellings returns the key of a valid JSON value in key form 1, and then in key form 0 as an
+// expression that builds the value gives it.
+func spellings(valid []byte) (keys [][]byte) {
+	v, _ := row.FromJSON(valid) // valid JSON can be read
+	if key, err := v.AppendCanonical(nil); err == nil {
+		keys = append(keys, key)
 	}
-	switch v.(type) {
-	case []any, map[string]any:
-	default:
-		return nil
+	if v, err := row.FromGo(v.Go()); err == nil {
+		if key, err := v.AppendJSON(nil); err == nil {
+			keys = append(keys, key)
+		}
 	}
-	// What is valid JSON can be read.
-	value, _ := row.FromJSON(bytes.TrimSpace(text))
-	value, err := row.FromGo(value.Go())
-	if err != nil {
-		return nil
-	}
-	return value.Text()
+	return keys
 }
 
 // AppendJSON appends a key as a JSON value, and says whether it has one: others are no text.
@@ -83,7 +82,7 @@ func (k KeyForm) AppendJSON(dst, key []byte) ([]byte, bool) {
 	}
 	if k.Type != row.Any && k.Type != row.String {
 		v, err := row.ParseText(key, k.Type)
-		if text, _ := v.AppendJSON(nil); err == nil && bytes.Equal(text, key) {
+		if text, _ := v.AppendCanonical(nil); err == nil && bytes.Equal(text, key) {
 			return append(dst, key...), true
 		}
 	}

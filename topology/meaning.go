@@ -28,8 +28,21 @@ func meaning(in *format.Shape, name string) string {
 // allOfValue finds a value of which not only one member is taken.
 var allOfValue = regexp.MustCompile(`\bvalue\b\s*([^.\[?\s]|\?[^.]|$)`)
 
+// asDecimal marks a meaning that involves decimals. The string "1.50" and the decimal 1.50 are
+// different keys, so a key must not become a decimal unnoticed.
+const asDecimal = " as decimal"
+
 // meaningOf is what an expression over a stream stands for.
 func meaningOf(in *format.Shape, p *expression.Program) string {
+	m := inSourceTerms(in, p)
+	if p.UsesDecimals() && !strings.Contains(m, asDecimal) {
+		m += asDecimal
+	}
+	return m
+}
+
+// inSourceTerms is an expression with the meanings of the names that operators have made.
+func inSourceTerms(in *format.Shape, p *expression.Program) string {
 	names := p.Names()
 	rows := in.Format == format.Row && slices.Contains(names, wholeValue)
 	if isName(p.Source()) && !rows {

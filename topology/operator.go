@@ -42,6 +42,8 @@ type OperatorContext struct {
 	// SourceName and TopicName give the names behind record.Record.Source.
 	SourceName func(source int32) string
 	TopicName  func(source int32) string
+
+	setup stepSetup
 }
 
 // Table is keyed state of one operator in one subtask: byte strings by key within a key group. It is called by the

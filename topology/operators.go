@@ -114,6 +114,7 @@ func (c *compilation) verb(path string, o OperatorSpec, node *OperatorNode) bool
 		rekeyed(&node.In, node.Key)
 		node.In.Key = row.Column{} // the name of the key that records had before
 	}
+	node.scope = expression.NewScope(node.In)
 	switch node.Verb {
 	case "filter":
 		c.filter(path, o, node)
@@ -194,7 +195,8 @@ func (c *compilation) compile(path string, scope *expression.Scope, source strin
 }
 
 func (k *KeyChange) build(ctx OperatorContext) (Operator, error) {
-	return step.NewEach(&step.Rekey{Frame: frame(k.scope, ctx), Key: k.program}, ctx.Reject), nil
+	f := frame(k.scope, ctx)
+	return ctx.each(&step.Rekey{Frame: f, Key: ctx.setup.rules.program(k.program)}, f), nil
 }
 
 // frame returns a frame that knows the names of topics.
@@ -208,7 +210,7 @@ func frame(scope *expression.Scope, ctx OperatorContext) *expression.Frame {
 }
 
 func (c *compilation) filter(path string, o OperatorSpec, node *OperatorNode) {
-	scope := expression.NewScope(node.In)
+	scope := node.scope
 	condition := c.compile(path+".filter", scope, o.Filter)
 	if condition == nil {
 		return
@@ -219,12 +221,13 @@ func (c *compilation) filter(path string, o OperatorSpec, node *OperatorNode) {
 	node.Out = c.yields(o, node, node.In.Format, node.In.Fields)
 	node.makes(maps.Clone(node.In.Made))
 	node.New = func(ctx OperatorContext) (Operator, error) {
-		return step.NewEach(&step.Filter{Frame: frame(scope, ctx), Condition: condition}, ctx.Reject), nil
+		f := frame(scope, ctx)
+		return ctx.each(&step.Filter{Frame: f, Condition: ctx.setup.rules.program(condition)}, f), nil
 	}
 }
 
 func (c *compilation) mapping(path string, o OperatorSpec, node *OperatorNode) {
-	scope := expression.NewScope(node.In)
+	scope := node.scope
 	if len(o.Map) == 1 && o.Map[0].Name == "" {
 		c.replace(path, o, scope, node)
 		return
@@ -238,12 +241,14 @@ func (c *compilation) mapping(path string, o OperatorSpec, node *OperatorNode) {
 			continue
 		}
 		programs, made[m.Name] = append(programs, program), meaningOf(&node.In, program)
+		node.outputs = append(node.outputs, output{name: m.Name, program: program})
 		node.Out.Fields.Columns = append(node.Out.Fields.Columns, row.Column{Name: m.Name, Type: program.Type()})
 	}
 	node.makes(made)
 	schema := node.Out.Fields
 	node.New = func(ctx OperatorContext) (Operator, error) {
-		return step.NewEach(&step.Project{Frame: frame(scope, ctx), Values: programs, Schema: schema}, ctx.Reject), nil
+		f := frame(scope, ctx)
+		return ctx.each(&step.Project{Frame: f, Values: ctx.setup.rules.programs(programs), Schema: schema}, f), nil
 	}
 }
 
@@ -256,13 +261,15 @@ func (c *compilation) replace(path string, o OperatorSpec, scope *expression.Sco
 	f := format.OfType(value.Type())
 	node.Out = c.yields(o, node, f, row.Schema{})
 	node.makes(map[string]string{wholeValue: meaningOf(&node.In, value)})
+	node.outputs = []output{{name: wholeValue, program: value}}
 	node.New = func(ctx OperatorContext) (Operator, error) {
-		return step.NewEach(&step.Replace{Frame: frame(scope, ctx), Value: value, Format: f}, ctx.Reject), nil
+		replace := &step.Replace{Frame: frame(scope, ctx), Value: ctx.setup.rules.program(value), Format: f}
+		return ctx.each(replace, replace.Frame), nil
 	}
 }
 
 func (c *compilation) flatMap(path string, o OperatorSpec, node *OperatorNode) {
-	scope := expression.NewScope(node.In)
+	scope := node.scope
 	list := c.compile(path+".flat_map", scope, o.FlatMap)
 	if list == nil {
 		return
@@ -272,8 +279,12 @@ func (c *compilation) flatMap(path string, o OperatorSpec, node *OperatorNode) {
 	}
 	node.Out = c.yields(o, node, format.JSON, row.Schema{})
 	node.makes(map[string]string{wholeValue: "each of " + meaningOf(&node.In, list)})
+	node.outputs = []output{{name: wholeValue, program: list}}
 	node.New = func(ctx OperatorContext) (Operator, error) {
-		return step.NewFlatMap(frame(scope, ctx), list, format.JSON, ctx.Reject), nil
+		f := frame(scope, ctx)
+		m := step.NewFlatMap(f, ctx.setup.rules.program(list), format.JSON, ctx.Reject)
+		m.Validator = ctx.setup.validator(f)
+		return m, nil
 	}
 }
 
@@ -282,7 +293,7 @@ func (c *compilation) aggregate(path string, o OperatorSpec, node *OperatorNode)
 	if o.Key == "" {
 		c.fault(path+".key", "is missing, expected what to aggregate by; key: key keeps the record's key")
 	}
-	scope := expression.NewScope(node.In)
+	scope := node.scope
 	columns := c.columns(path, o.Aggregate, scope)
 	later := o.Emit == "on_checkpoint"
 	if emits := []string{"every_update", "on_checkpoint"}; o.Emit != "" && !slices.Contains(emits, o.Emit) {
@@ -296,13 +307,18 @@ func (c *compilation) aggregate(path string, o OperatorSpec, node *OperatorNode)
 		made[column.Name] = column.Function.String() + "()"
 		if column.Argument != nil {
 			made[column.Name] = fmt.Sprintf("%s(%s)", column.Function, meaningOf(&node.In, column.Argument))
+			node.outputs = append(node.outputs, output{column.Name, column.Argument, column.Function == aggregate.CountDistinct})
 		}
 	}
 	node.makes(made)
 	node.State, node.KeyedBy, node.KeyMeans = aggregate.LayoutOf(columns, later, life), node.Out.KeyedBy(), meaning(&node.In, "key")
 	node.New = func(ctx OperatorContext) (Operator, error) {
+		f, chosen := frame(scope, ctx), slices.Clone(columns)
+		for i := range chosen {
+			chosen[i].Argument = ctx.setup.rules.program(chosen[i].Argument)
+		}
 		return aggregate.New(aggregate.Options{
-			Columns: columns, Schema: schema, Frame: frame(scope, ctx), OnCheckpoint: later, Reject: ctx.Reject,
+			Columns: chosen, Schema: schema, Frame: f, Validator: ctx.setup.validator(f), OnCheckpoint: later, Reject: ctx.Reject,
 			Lifetime: life, Groups: ctx.Groups, Owns: ctx.Owns, Now: ctx.Now,
 			Group: func(r *record.Record) record.KeyGroup { return EnsureGroup(r, ctx.Groups) },
 			Open:  func(name string) (aggregate.Table, error) { return ctx.State(name) },
@@ -377,6 +393,10 @@ func (c *compilation) column(path string, t NamedText, scope *expression.Scope) 
 	}
 	if ok, want := f.Accepts(column.Argument.Type()); !ok {
 		c.fault(path, "%s of an expression of type %s, expected %s", f, column.Argument.Type(), want)
+		return column, false
+	}
+	if adds := f == aggregate.Sum || f == aggregate.Avg; adds && column.Argument.Type() == row.Any && column.Argument.UsesDecimals() {
+		c.fault(path, "the expression may or may not yield a decimal, expected %s(decimal(...)) for an exact result or %s(float(...))", f, f)
 		return column, false
 	}
 	return column, true

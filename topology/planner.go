@@ -23,7 +23,8 @@ func NewPlanWithGroups(graph *Graph, partitions Partitions, subtasks, groups int
 
 // NewBasicPlan is NewPlanWithGroups without the steps and edges that exist only to check records.
 // It is the plan that every binary of peer protocol 6 builds, so a job runs it for as long as one
-// of its instances does not announce those checks.
+// of its instances does not announce those checks. Its expressions follow the legacy rules, so its
+// keys, rows and state are those of such a binary, unless Plan.CanonicalKeys names an operator.
 func NewBasicPlan(graph *Graph, partitions Partitions, subtasks, groups int) (*Plan, error) {
 	return newPlan(graph, partitions, subtasks, groups, false)
 }
@@ -40,6 +41,8 @@ func newPlan(graph *Graph, partitions Partitions, subtasks, groups int, checks b
 		graph: graph, partitions: partitions, layout: l, checks: checks, streams: map[string]*stream{}, edges: map[edgeKey]*stream{},
 		plan: &Plan{Job: graph.Job, Groups: l.groups, Subtasks: subtasks, Owners: l.main(), Chains: []Chain{{Name: "sources"}}},
 	}
+	p.plan.rules = &rules{graph: graph, basic: !checks}
+	p.plan.KeepKeyForms(nil)
 	p.sources()
 	for i := range graph.Operators {
 		p.operator(&graph.Operators[i])
@@ -222,9 +225,10 @@ func (p *planner) append(s *stream, st Step) *stream {
 
 func (p *planner) operator(o *OperatorNode) {
 	in := p.inputs(o)
+	keyValidation, verbValidation := p.graph.validation(o)
 	if o.Key != nil {
 		for i := range in {
-			in[i] = p.rekey(o.Name, o.Key, in[i])
+			in[i] = p.rekey(o.Name, o.Key, in[i], keyValidation)
 		}
 	}
 	route := unrouted
@@ -237,7 +241,7 @@ func (p *planner) operator(o *OperatorNode) {
 	if o.Keyed {
 		takes = " by " + keyPhrase(o.KeyedBy, o.KeyMeans)
 	}
-	out := p.append(all, Step{Name: o.Name, Does: o.Does, New: o.New, Keyed: o.Keyed, Takes: takes})
+	out := p.append(all, Step{Name: o.Name, Does: o.Does, New: p.setUp(o.New, verbValidation, &o.In), Keyed: o.Keyed, Takes: takes})
 	out.shape, out.made = o.Out, all.made || o.Verb != "filter"
 	p.streams[o.Name] = out
 }
@@ -269,8 +273,8 @@ func override(policies map[int32]ErrorPolicy, by ErrorPolicy) map[int32]ErrorPol
 	return all
 }
 
-func (p *planner) rekey(name string, k *KeyChange, in *stream) *stream {
-	s := p.append(in, Step{Name: name + ".key", Does: "key " + k.String(), New: k.build})
+func (p *planner) rekey(name string, k *KeyChange, in *stream, v validation) *stream {
+	s := p.append(in, Step{Name: name + ".key", Does: "key " + k.String(), New: p.setUp(k.build, v, &in.shape)})
 	s.route = unrouted
 	return s
 }
