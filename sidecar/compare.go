@@ -55,6 +55,7 @@ func Compare(ctx context.Context, s Settings, catalog *checkpoint.Catalog, again
 	for _, t := range list {
 		c.Changes = append(c.Changes, t.Changes...)
 	}
+	c.Changes = append(c.Changes, s.Graph.KeyFormNotes(list)...)
 	for _, refusal := range []error{s.agreed(from, list), consumer.Renamed(s.sources(), positions)} {
 		if refusal != nil {
 			c.Refusals = append(c.Refusals, refusal)

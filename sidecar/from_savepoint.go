@@ -281,6 +281,7 @@ func (a *attempt) goOnFromSavepoint(ctx context.Context, s storedSavepoint) (err
 		return savepointError(r.Savepoint, err)
 	}
 	logger.Info("restoring a savepoint", "savepoint", r.Savepoint, "of_job", s.Job, "of_checkpoint", s.Checkpoint, "taken", s.Taken)
+	a.keepKeyForms(list)
 	a.clear(ctx)
 	work, err := newScratch(a.job.settings)
 	if err != nil {

@@ -184,6 +184,7 @@ func (o *takeover) tell() {
 
 // adapt returns the state of a checkpoint of this job for the pipeline of now. What stays as it is is restored as it is.
 func (a *attempt) adapt(ctx context.Context, c storedCheckpoint, list []topology.Transition) (handles []record.StateHandle, err error) {
+	a.keepKeyForms(list)
 	var o *takeover
 	defer func() {
 		if o != nil {
@@ -213,6 +214,14 @@ func (a *attempt) adapt(ctx context.Context, c storedCheckpoint, list []topology
 		handles = append(handles, migrated...)
 	}
 	return handles, nil
+}
+
+// keepKeyForms makes the attempt's plan compute keys as the restored state has them.
+func (a *attempt) keepKeyForms(list []topology.Transition) {
+	a.plan.KeepKeyForms(list)
+	for _, note := range a.job.settings.Graph.KeyFormNotes(list) {
+		a.job.settings.Logger.Info("operator keeps the key form of its state", "operator", note.Operator, "detail", note.Reason)
+	}
 }
 
 // renamed returns the handles of an operator under its new name.
