@@ -16,4 +16,7 @@
 // the two is known only to the plan. Whatever leaves the job, dead letters included, goes through an encoder.
 //
 // Another: an empty value is no tombstone. Operators take care never to turn one into the other.
+//
+// A third: the bytes of a key are part of stored state. A change to what an expression yields needs a
+// new key form; see rules.go.
 package topology

@@ -51,9 +51,8 @@ func (k KeyForm) Parse(text string) ([][]byte, error) {
 		return nil, fmt.Errorf(`%q is no list or map, expected one as in JSON: ["a","b"]`, text)
 	case k.Type == row.String || err != nil || value[0] == '"':
 		return [][]byte{literal}, nil
-	case isComposed:
-		return slices.CompactFunc(append(spellings(value), literal), bytes.Equal), nil
 	}
+	// The text itself comes first: in key form 0, each spelling of an object is a key of its own.
 	return slices.CompactFunc(append([][]byte{literal}, spellings(value)...), bytes.Equal), nil
 }
 

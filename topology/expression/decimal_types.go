@@ -6,7 +6,6 @@ import (
 	"strings"
 
 	"github.com/expr-lang/expr/ast"
-	"github.com/expr-lang/expr/file"
 
 	"github.com/weirstream/weir/topology/format"
 	"github.com/weirstream/weir/topology/row"
@@ -44,24 +43,17 @@ func newDecimalTypes(s *Scope, source string, root ast.Node) (*decimalTypes, err
 
 // checkCalls refuses calls of internal functions, and decimal functions with the wrong arguments.
 func checkCalls(source string, root ast.Node) error {
-	message := ""
-	at := ast.Find(root, func(n ast.Node) bool {
+	return firstProblem(source, root, func(n ast.Node) string {
 		switch name, arguments := callee(n); {
 		case name == "decimal" && len(arguments) != 1:
-			message = "decimal takes one argument, a number or a string"
+			return "decimal takes one argument, a number or a string"
 		case name == "roundHalfEven" && len(arguments) != 2:
-			message = "roundHalfEven takes two arguments, a number and the places after the point"
+			return "roundHalfEven takes two arguments, a number and the places after the point"
 		case strings.HasPrefix(name, "$") && name != "$env":
-			message = fmt.Sprintf("there is no function %s", name)
-		default:
-			return false
+			return fmt.Sprintf("there is no function %s", name)
 		}
-		return true
+		return ""
 	})
-	if at == nil {
-		return nil
-	}
-	return (&file.Error{Location: at.Location(), Message: message}).Bind(file.NewSource(source))
 }
 
 // callee returns the name and the arguments of a call by name, and "" for any other node.

@@ -267,7 +267,8 @@ func TestClosuresAllocateNothing(t *testing.T) {
 
 // FuzzCompile looks for expressions that break the compiler or the machine.
 func FuzzCompile(f *testing.F) {
-	for _, s := range []string{`status == 200 && page != ""`, `user.tags[0]`, `map(user.tags, upper(#))`, `let a = 1; a + status`, `1..3`} {
+	for _, s := range []string{`status == 200 && page != ""`, `user.tags[0]`, `map(user.tags, upper(#))`, `let a = 1; a + status`, `1..3`,
+		`round(decimal(ms) * 0.1, 2) % 3`, `page[1:string(get(ms))]`, `user.f(take(), sort())`} {
 		f.Add(s)
 	}
 	f.Fuzz(func(t *testing.T, text string) {

@@ -150,7 +150,9 @@ func (c convertNumbers) Visit(node *ast.Node) {
 			wrapAll(floatsName, n.Arguments[1:])
 		}
 	case *ast.BuiltinNode:
-		c.convertArguments(node, n)
+		if len(n.Arguments) > 0 { // expr does not check the calls in the arguments of an unknown method
+			c.convertArguments(node, n)
+		}
 	}
 }
 
@@ -185,7 +187,7 @@ func (c convertNumbers) convertArguments(node *ast.Node, n *ast.BuiltinNode) {
 		})
 	case "get":
 		wrap(containerName, &n.Arguments[0])
-		wrap(floatsName, &n.Arguments[1])
+		wrapAll(floatsName, n.Arguments[1:])
 	case "take", "repeat", "replace", "split", "splitAfter": // these take a count
 		wrapAll(floatsName, n.Arguments[1:])
 	}

@@ -209,8 +209,7 @@ func (s *Scope) unhide(root ast.Node, env types.Map) {
 // refuse finds what expr takes for valid and no record can give: the name for all names together, of which only those that an expression names are read; calls
 // of functions that are not there, which pass for members where any name may be one; and a name that is the key's or a member's.
 func (s *Scope) refuse(source string, n ast.Node) error {
-	message := ""
-	at := ast.Find(n, func(n ast.Node) bool {
+	return firstProblem(source, n, func(n ast.Node) string {
 		id, named := n.(*ast.IdentifierNode)
 		call, called := n.(*ast.CallNode)
 		if called {
@@ -218,20 +217,23 @@ func (s *Scope) refuse(source string, n ast.Node) error {
 		}
 		switch {
 		case called && valueFunctions[id.Value] == nil:
-			message = fmt.Sprintf("there is no function %s", id.Value)
+			return fmt.Sprintf("there is no function %s", id.Value)
 		case named && id.Value == "$env":
-			message = `$env is not known here, expected a name; a field with another name is value["NAME"]`
+			return `$env is not known here, expected a name; a field with another name is value["NAME"]`
 		case named && s.shape.Format == format.JSON && id.Value == s.shape.Key.Name && id.Value != "value":
-			message = fmt.Sprintf("%s may be the key or a member of the value, expected key or value.%s", id.Value, id.Value)
-		default:
-			return false
+			return fmt.Sprintf("%s may be the key or a member of the value, expected key or value.%s", id.Value, id.Value)
 		}
-		return true
+		return ""
 	})
+}
+
+// firstProblem returns an error at a node for which problem has a message, or nil if there is none.
+func firstProblem(source string, root ast.Node, problem func(ast.Node) string) error {
+	at := ast.Find(root, func(n ast.Node) bool { return problem(n) != "" })
 	if at == nil {
 		return nil
 	}
-	return (&file.Error{Location: at.Location(), Message: message}).Bind(file.NewSource(source))
+	return (&file.Error{Location: at.Location(), Message: problem(at)}).Bind(file.NewSource(source))
 }
 
 func resultType(n ast.Node) row.Type {
