@@ -1,11 +1,12 @@
 // Command peers measures Weir against what people would pick instead: Kafka Streams, Flink, and Go programs without a framework, of which franz
-// copies and plain counts. `make bench-peers` runs it, and docs/peers.md says how it measures.
+// copies and plain counts. `make bench-peers` runs it, and docs/performance.md says how it measures.
+// Results, tables and plots go to bench-results/, which git ignores.
 //
 //	bench-peers -w 1,2                             two workloads
 //	bench-peers -add                               go on with what was cut off
 //	bench-peers -w 2 -add -repeat 5                more turns of it, until there are five
 //	bench-peers -w 9@20ms+100ms                    two intervals between commits
-//	bench-peers -w 1 -scale 0.05 -out /tmp/try     a short try after the warm-up, which leaves the results in docs alone
+//	bench-peers -w 1 -scale 0.05 -out /tmp/try     a short try after the warm-up, which leaves bench-results/ alone
 //	bench-peers -w 1 -systems Weir -perf /tmp -out /tmp/try    a profile of Weir, for perf report
 //	bench-peers -redraw                            tables and plots from the results that are there
 //

@@ -10,7 +10,7 @@ import (
 // TestPage has three runs of Weir and two of a peer, of which one is void, and looks for them on a page.
 func TestPage(t *testing.T) {
 	dir := filepath.Join(t.TempDir(), "peers")
-	r := &report{session: session{Workload: "1", Installed: map[string]float64{"Weir": 20, "Flink": 100}}, dir: dir}
+	r := &report{session: session{Workload: "1", Title: "pass-through", Installed: map[string]float64{"Weir": 20, "Flink": 100}}, dir: dir}
 	for _, one := range []result{
 		{System: "Weir", Asked: 1000, figures: figures{CPU: 0.5, BrokerCPU: 0.4}, FirstCommit: 1},
 		{System: "Weir", Asked: 1000, figures: figures{CPU: 0.6, BrokerCPU: 0.4}, FirstCommit: 1},
@@ -24,24 +24,27 @@ func TestPage(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	if err := os.WriteFile(dir+".md", []byte("before\n<!-- w1: written by make bench-peers -->\nold\n<!-- end of w1 -->\nafter\n"), 0o600); err != nil {
+	if err := os.WriteFile(filepath.Join(dir, "w1.md"), []byte("old\n"), 0o600); err != nil {
 		t.Fatal(err)
 	}
 	if err := (options{out: dir}).redrawn([]workload{{id: "1"}}); err != nil {
 		t.Fatal(err)
 	}
-	page, err := os.ReadFile(dir + ".md")
+	page, err := os.ReadFile(filepath.Join(dir, "w1.md"))
 	if err != nil {
 		t.Fatal(err)
 	}
 	for _, want := range []string{
-		"before\n", "\nafter\n", "| 1000 ms | Weir | 3 | 1.0 | 0.50 (0.40–0.60) | 0.40 |", "| 1000 ms | Flink | 1, 1 void | 2.0 | 1.00 | **0.30** |",
+		"# W1: pass-through\n", "(w1.svg)\n", "| 1000 ms | Weir | 3 | 1.0 | 0.50 (0.40–0.60) | 0.40 |", "| 1000 ms | Flink | 1, 1 void | 2.0 | 1.00 | **0.30** |",
 		"- broker's CPU µs at 1000 ms, 0.40: Flink 0.30\n", "- Flink at 1000 ms: 3 records lost\n",
 		"| 1000 ms | Streams | 0, 1 void | – |", "| 1000 ms | Go | 1, the first 40 % of the records | 8.0 |",
 	} {
 		if !strings.Contains(string(page), want) {
 			t.Errorf("the page lacks %q", want)
 		}
+	}
+	if _, err := os.Stat(filepath.Join(dir, "w1.svg")); err != nil {
+		t.Errorf("the plot is missing: %v", err)
 	}
 	if strings.Contains(string(page), "exec to first commit, s at") {
 		t.Error("Weir loses to a figure that nobody has taken")
