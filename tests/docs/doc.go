@@ -1,0 +1,15 @@
+// Package docs tests the manual. It runs the commands of the README, the tutorial and the cookbook,
+// and checks the links and test names on every Markdown page.
+//
+// The commands of a page run in one Bash process, in the order printed, in a copy of the source
+// tree. The info string of a fenced block decides what happens to the block:
+//
+//	sh                 Each line is a command that must succeed. Its output is ignored.
+//	console            "$ " starts a command. The lines after it are its stdout and stderr.
+//	LANG title="NAME"  The block is saved as file NAME in the current directory.
+//
+// A command continues on the next line after a trailing backslash. In expected output, "..."
+// matches any text: within a line, or any number of lines if it stands alone. A command may fail
+// only if the next command is "echo $?". Any other block is an error on these pages, so that no
+// command escapes the test.
+package docs
