@@ -162,7 +162,7 @@ Weir serves these at `+"`/metrics`"+` of its HTTP address, in Prometheus' text f
 `+"`process_`"+` metrics. Durations are in seconds, sizes in bytes. Labels take their values from the pipeline file or from
 short lists, so the number of series does not grow with partitions, subtasks or data; figures of single partitions and
 subtasks are in `+"`/api/v1/job`"+`. Counters begin at 0 with the process, some again with a restart of the job:
-use `+"`rate`"+` or `+"`increase`"+`. What to watch is in [operations.md](operations.md).
+use `+"`rate`"+` or `+"`increase`"+`. What to watch is in [monitoring.md](monitoring.md).
 
 This page is generated from package admin: `+"`go test ./admin -run TestMetricsReferenceIsCurrent -update`"+`.
 

@@ -96,6 +96,8 @@ type Identity struct {
 
 // Incidents are what went wrong and was mended by trying again. They are part of the document's top level.
 type Incidents struct {
+	// Throttles are the waits that the brokers' quotas have imposed on this instance.
+	Throttles []Throttle `json:"throttles,omitempty"`
 	// Retries counts requests that had to be repeated, by Kafka's error code, "connection" where there was no
 	// answer, "no_leader" where there was nobody to ask.
 	Retries map[string]int64 `json:"retries"`

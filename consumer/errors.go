@@ -18,7 +18,8 @@ type GapError struct {
 // Error names the partition and the offsets that are gone.
 func (e *GapError) Error() string {
 	if e.Wanted < e.First {
-		return fmt.Sprintf("source %s: %s-%d starts at offset %d, but the job has read up to %d: records %d to %d are gone",
+		return fmt.Sprintf("source %s: %s-%d starts at offset %d, but the job has read up to %d: records %d to %d are gone "+
+			"(Kafka does not tell whether deleted offsets held records or only transaction markers)",
 			e.Source, e.Topic, e.Partition, e.First, e.Wanted, e.Wanted, e.First-1)
 	}
 	return fmt.Sprintf("source %s: %s-%d was cut off at offset %d, but the job has read up to %d: the log was truncated",

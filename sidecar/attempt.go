@@ -31,7 +31,9 @@ type attempt struct {
 	plan   *topology.Plan
 	// basic is true if plan lacks the record checks, because a worker does not have them.
 	basic bool
-	base  base
+	// transitions say which stored state each operator continues with.
+	transitions []topology.Transition
+	base        base
 	// failedBefore says that attempts have stored something since the last committed checkpoint was begun.
 	failedBefore bool
 	// restoring says that the attempt begins with a savepoint, and not with a checkpoint.
@@ -121,6 +123,7 @@ func (a *attempt) deploy(ctx context.Context) error {
 		Checkpoint: a.base.checkpoint, Manifest: a.base.manifest.Name, Positions: a.base.positions, States: a.base.states, Members: a.members,
 		Restoring: a.restoring, InFlight: a.base.inFlight, Alignment: a.job.settings.Checkpoint.Alignment,
 		ReportIdle: a.job.settings.Checkpoint.IdleInterval > 0, Checks: !a.basic,
+		CanonicalKeys: a.plan.CanonicalKeys(),
 	}
 	if a.base.savepoint != nil {
 		d.Savepoint = a.base.savepoint.Name

@@ -52,7 +52,7 @@ func (c *checkpoints) Prepare(ctx context.Context, done coordinator.Complete) (m
 	a.job.inFlight.gathered(&done)
 	m := &checkpoint.Manifest{
 		Checkpoint: done.Checkpoint, Attempt: done.Attempt, Run: a.run, Instance: a.job.settings.Instance, Parent: done.Checkpoint - 1, Created: time.Now().UTC(),
-		Transaction: done.Identity, Groups: a.plan.Groups, Plan: a.job.settings.Graph.Blueprint().Text(), Outputs: a.outputs, Savepoint: a.base.savepoint,
+		Transaction: done.Identity, Groups: a.plan.Groups, Plan: a.plan.Blueprint().Text(), Outputs: a.outputs, Savepoint: a.base.savepoint,
 		Positions: slices.Concat(done.Positions, c.unread), States: done.States, InFlight: done.InFlight,
 	}
 	what := fmt.Sprintf("the manifest of checkpoint %d", done.Checkpoint)

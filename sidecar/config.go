@@ -50,6 +50,9 @@ func FromConfig(c *config.Config, version string, logger *slog.Logger) (Settings
 	if c.Checkpoint.Guarantee == "at_least_once" {
 		s.Checkpoint.Transactions = 0
 	}
+	for _, w := range c.Warnings {
+		s.Warnings = append(s.Warnings, w.String())
+	}
 	if c.Cluster.Enabled {
 		s.Instance, s.Cluster = c.Cluster.ID, clustering(&c.Cluster)
 	}

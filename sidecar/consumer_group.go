@@ -8,19 +8,6 @@ import (
 	"github.com/weirstream/weir/record"
 )
 
-// GroupWarning explains why the job does not publish its offsets in its consumer group. It returns
-// "" if the job publishes them, or if this instance is not coordinating an attempt. Any goroutine
-// may call it.
-func (j *Job) GroupWarning() string {
-	j.mu.Lock()
-	a := j.mu.current
-	j.mu.Unlock()
-	if a == nil {
-		return ""
-	}
-	return a.txns.GroupWarning()
-}
-
 // groupHistory implements txsink.GroupHistory on the checkpoint store.
 type groupHistory struct{ attempt *attempt }
 

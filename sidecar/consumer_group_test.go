@@ -47,7 +47,7 @@ func (b *bench) wantPublished() {
 func (b *bench) awaitGroupWarning(job *sidecar.Job) {
 	b.t.Helper()
 	b.e.Until("a warning about the group", func(context.Context) error {
-		if !strings.Contains(job.GroupWarning(), "kafka.group") {
+		if !strings.Contains(strings.Join(job.Status().Warnings, "\n"), "kafka.group") {
 			return errors.New("there is none")
 		}
 		return nil
@@ -102,7 +102,7 @@ func groupCases() map[string]func(*bench) {
 			b.e.Until("a foreign commit that the job notices", func(context.Context) error {
 				// An offset commit of the job that is under way may replace this one.
 				b.e.CommitGroupOffsets(b.settings.Group, kafkatest.GroupOffset{Topic: b.in, Offset: 1})
-				if b.job.GroupWarning() == "" {
+				if strings.Join(b.job.Status().Warnings, "\n") == "" {
 					return errors.New("no warning")
 				}
 				return nil

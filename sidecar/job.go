@@ -109,6 +109,9 @@ func (j *Job) connect(ctx context.Context) error {
 	}
 	j.cluster = cluster
 	j.setState(admin.Starting, "checking topics, rights and settings of the brokers")
+	if err := j.negotiate(ctx); err != nil {
+		return err
+	}
 	if err := j.preflight(ctx); err != nil {
 		return err
 	}
@@ -196,6 +199,11 @@ func (j *Job) run(ctx context.Context) (err error) {
 	}()
 	ctx, cancel := j.boundStop(ctx)
 	defer cancel()
+	for _, w := range j.settings.Warnings {
+		j.warnings.add(w)
+	}
+	stopLogging := logUnseenFields(j.settings.Graph, j.settings.Logger)
+	defer stopLogging()
 	if err := j.connect(ctx); err != nil {
 		return err
 	}

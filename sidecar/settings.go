@@ -44,6 +44,9 @@ type Settings struct {
 	// Subtasks is the number of goroutines that process, in all instances together; normally one for each core.
 	Subtasks int
 
+	// Warnings describe likely mistakes in the pipeline file. The job logs and shows them.
+	Warnings []string
+
 	// Graph is the compiled pipeline.
 	Graph *topology.Graph
 	// Restart bounds the pause between two attempts.

@@ -152,6 +152,7 @@ func (s *share) makePlan() (err error) {
 	if s.plan, err = newPlan(s.job.settings.Graph, d.Partitions, d.Subtasks, d.Groups); err != nil {
 		return &PlanError{err}
 	}
+	s.plan.SetCanonicalKeys(d.CanonicalKeys)
 	if digestOf(s.plan, s.job.settings.Graph) != d.Plan {
 		return &OtherPipelineError{s.job.settings.Instance}
 	}
@@ -181,7 +182,9 @@ func digestOf(p *topology.Plan, g *topology.Graph) string {
 		Plan      topology.Description
 		Blueprint *topology.Blueprint
 		Takes     []string
-	}{p.Describe(), g.Blueprint(), takes})
+		// CanonicalKeys keeps out binaries that have no key forms.
+		CanonicalKeys []string `json:",omitempty"`
+	}{p.Describe(), g.Blueprint(), takes, p.CanonicalKeys()})
 	return digest.Of(text)
 }
 

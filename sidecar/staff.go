@@ -61,10 +61,22 @@ func (a *attempt) recruit(ctx context.Context, c *cluster) error {
 		a.basic = a.basic || m.level < peer.LevelChecks
 	}
 	if a.basic {
-		a.job.settings.Logger.Info("an instance runs an older version, so the job runs without the record checks that it lacks", "attempt", a.number)
-		a.plan, err = topology.NewBasicPlan(a.job.settings.Graph, a.partitions, a.plan.Subtasks, a.plan.Groups)
+		return a.useBasicPlan()
 	}
-	return err
+	return nil
+}
+
+// useBasicPlan replaces the plan by the one that instances below peer.LevelChecks build too.
+func (a *attempt) useBasicPlan() error {
+	s := a.job.settings
+	s.Logger.Info("an instance runs an older version, so the job runs without the record checks that it lacks", "attempt", a.number)
+	plan, err := topology.NewBasicPlan(s.Graph, a.partitions, a.plan.Subtasks, a.plan.Groups)
+	if err != nil {
+		return err
+	}
+	plan.KeepKeyForms(a.transitions)
+	a.plan = plan
+	return nil
 }
 
 // writtenTo returns the brokers that lead output partitions of each subtask, as the metadata has it. The ledger is in none of them: the

@@ -47,7 +47,7 @@ func (j *Job) Own() admin.Status {
 			Job: j.settings.Job, Instance: j.settings.Instance, Version: j.settings.Version, Guarantee: j.settings.guarantee(),
 		},
 		State: state, Reason: reason, Started: j.started, Attempt: int64(number), AttemptStarted: began,
-		Warnings: j.warnings.list(),
+		Warnings: slices.Concat(j.warnings.list(), j.settings.Graph.UnseenFields()),
 	}
 	if j.settings.ExactlyOnce() {
 		s.TransactionTimeoutSeconds = j.settings.Timeouts.Transaction.Seconds()
@@ -57,6 +57,9 @@ func (j *Job) Own() admin.Status {
 	j.failures.Fill(&s)
 	if a != nil {
 		a.fillCheckpoints(&s, a.coordinator.Status())
+		if w := a.txns.GroupWarning(); w != "" {
+			s.Warnings = append(s.Warnings, w)
+		}
 	} else if shown != nil { // results get older also while no attempt is there to commit any
 		last := *shown
 		s.Checkpoints.Committed = &last
@@ -65,6 +68,7 @@ func (j *Job) Own() admin.Status {
 		share.fill(&s)
 	}
 	j.retries.Fill(&s)
+	j.fillThrottles(&s)
 	j.writes.fill(&s)
 	j.fillMemory(&s)
 	j.inFlight.fill(&s)

@@ -218,6 +218,7 @@ func (a *attempt) adapt(ctx context.Context, c storedCheckpoint, list []topology
 
 // keepKeyForms makes the attempt's plan compute keys as the restored state has them.
 func (a *attempt) keepKeyForms(list []topology.Transition) {
+	a.transitions = list
 	a.plan.KeepKeyForms(list)
 	for _, note := range a.job.settings.Graph.KeyFormNotes(list) {
 		a.job.settings.Logger.Info("operator keeps the key form of its state", "operator", note.Operator, "detail", note.Reason)

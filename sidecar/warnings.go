@@ -1,9 +1,15 @@
 package sidecar
 
 import (
+	"context"
 	"log/slog"
+	"regexp"
 	"slices"
 	"sync"
+	"time"
+
+	"github.com/weirstream/weir/internal/sleep"
+	"github.com/weirstream/weir/topology"
 )
 
 // maxWarnings bounds the warnings that an instance keeps for its status.
@@ -34,4 +40,30 @@ func (w *warnings) list() []string {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	return slices.Clone(w.texts)
+}
+
+// unseenFieldsEvery is the time between two checks for fields that no record has had.
+const unseenFieldsEvery = 5 * time.Second
+
+// logUnseenFields logs each field once that expressions read and that no record has had, until stop
+// is called.
+func logUnseenFields(graph *topology.Graph, logger *slog.Logger) (stop func()) {
+	ctx, cancel := context.WithCancel(context.Background())
+	changing := regexp.MustCompile(`no record of \d+|;.*`)
+	var running sync.WaitGroup
+	running.Go(func() {
+		logged := map[string]bool{}
+		for sleep.For(ctx, unseenFieldsEvery) == nil {
+			for _, message := range graph.UnseenFields() {
+				if field := changing.ReplaceAllString(message, ""); !logged[field] {
+					logged[field] = true
+					logger.Warn(message)
+				}
+			}
+		}
+	})
+	return func() {
+		cancel()
+		running.Wait()
+	}
 }

@@ -19,6 +19,8 @@ type Plan struct {
 	Steps   []Step
 	Edges   []Edge
 	Outputs []Output
+
+	rules *rules
 }
 
 // Source is a topic to read. Sources belong to chain 0.

@@ -15,11 +15,8 @@ func (p *planner) sink(k *SinkNode) {
 		if len(k.From) > 1 {
 			name += "." + from
 		}
-		s := p.streams[from]
 		in := k.Inputs[i]
-		if in.Key != nil {
-			s = p.rekey(name, in.Key, s)
-		}
+		s := p.sinkStream(name, from, in.Key)
 		s = p.move("sink "+name, s, p.routeTo(k.Topic))
 		if in.Encode {
 			s = p.append(s, encodeStep(name+".encode", in.Shape, in.Format))

@@ -206,7 +206,7 @@ func (t *Transactions) ledgerStuck(ctx context.Context) error {
 	for _, o := range open {
 		if s := slotOfProducer(t.all(), o.ProducerID); s != nil && o.Epoch < s.last.Epoch {
 			o.TransactionalID = s.id
-			return &LedgerError{t.opts.Ledger, fmt.Errorf("%w: %v", errLostMarker, o)}
+			return &LedgerError{t.opts.Ledger, fmt.Errorf("%w: %v", t.hangingCause(ctx), o)}
 		}
 	}
 	return nil

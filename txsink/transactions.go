@@ -32,6 +32,8 @@ type TransactionOptions struct {
 	TopicIDs map[string]record.TopicID
 	// Ledger is the topic of the witness. Group, if not empty, is where offsets are committed for ordinary tools to see.
 	Ledger, Group string
+	// GroupHistory helps to decide whether Group belongs to the job. It may be nil.
+	GroupHistory GroupHistory
 	// Timeout is that of a transaction on the broker.
 	Timeout        time.Duration
 	RequestTimeout time.Duration
@@ -68,8 +70,8 @@ type Transactions struct {
 	// strays are ids of the job beyond its slots, left by a run that had more of them. They are only fenced.
 	strays []*slot
 	group  *kafka.Coordinator
-	// groupTaken is set once it was said that the group has members of its own.
-	groupTaken atomic.Bool
+	// ownership is what is known about whether the group belongs to the job.
+	ownership groupOwnership
 	// asNobody is set once the brokers have refused the sentinel member in a group without members.
 	asNobody atomic.Bool
 	// hidden is what has to be said again and again where the group takes no offsets.

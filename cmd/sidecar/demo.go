@@ -13,6 +13,7 @@ import (
 
 	"github.com/weirstream/weir/config"
 	"github.com/weirstream/weir/internal/demo"
+	"github.com/weirstream/weir/internal/duration"
 )
 
 func newDemo() *cobra.Command {
@@ -30,9 +31,9 @@ views are inside this process, unless --brokers names a cluster.`,
 		RunE: func(cmd *cobra.Command, _ []string) error { return runDemo(cmd, o) },
 	}
 	f := cmd.Flags()
-	f.DurationVar(&o.Duration, "duration", 45*time.Second, "how long views are generated")
+	f.Var(duration.NewFlag(&o.Duration, 45*time.Second), "duration", "how long views are generated")
 	f.IntVar(&o.Rate, "rate", 2000, "views a second")
-	f.DurationVar(&o.KillEvery, "kill-every", 4*time.Second, "about how often the process is killed")
+	f.Var(duration.NewFlag(&o.KillEvery, 4*time.Second), "kill-every", "about how often the process is killed")
 	f.StringSliceVar(&o.Brokers, "brokers", nil, "a cluster to use, host:port; topics of its own are created there, and deleted at the end")
 	f.BoolVar(&o.Keep, "keep", false, "leave pipeline file, checkpoints and log of the process behind")
 	return cmd

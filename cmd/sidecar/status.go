@@ -13,6 +13,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/weirstream/weir/admin"
+	"github.com/weirstream/weir/internal/duration"
 )
 
 // statusOptions are the flags of weir status.
@@ -45,7 +46,7 @@ values for it, as count_distinct does.`,
 	}
 	addressFlags(cmd)
 	cmd.Flags().BoolVarP(&o.watch, "watch", "w", false, "refresh the status until interrupted")
-	cmd.Flags().DurationVar(&o.interval, "interval", time.Second, "time between refreshes with --watch")
+	cmd.Flags().Var(duration.NewFlag(&o.interval, time.Second), "interval", "time between refreshes with --watch")
 	var output *string
 	cmd.RunE = func(cmd *cobra.Command, args []string) (err error) {
 		if o.target, err = findTarget(cmd, args); err != nil {

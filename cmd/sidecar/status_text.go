@@ -31,6 +31,9 @@ func writeStatus(w io.Writer, sc screen, s admin.Status, before *admin.Status) e
 	line("transactions", "%s", transactionsText(s))
 	line("store", "%s", storeText(s))
 	line("retries", "%s%s", countsText(s.Retries), lastRetry(s))
+	for _, t := range s.Throttles {
+		line("throttled", "%s", t.Text(s.Time))
+	}
 	line("restarts", "%s", countsText(s.Restarts))
 	for _, f := range s.Failures {
 		line("failure", "%s ago, attempt %d, %s: %s", age(s, f.Time), f.Attempt, f.Cause, f.Error)

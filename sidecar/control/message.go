@@ -43,6 +43,8 @@ type Deploy struct {
 	// Checks is true if the plan has the record checks. It is false, and the plan is that of
 	// topology.NewBasicPlan, while an instance below peer.LevelChecks takes part.
 	Checks bool `json:"checks,omitempty"`
+	// CanonicalKeys names the operators whose state has key form 1; see topology.Plan.CanonicalKeys.
+	CanonicalKeys []string `json:"canonical_keys,omitempty"`
 	// Checkpoint is the one to go on from, 0 at the beginning, and Manifest where it is; Positions and States are what it holds.
 	Checkpoint record.CheckpointID  `json:"checkpoint"`
 	Manifest   string               `json:"manifest"`

@@ -64,8 +64,11 @@ var homes = map[string][]string{
 	"github.com/spf13/viper":             {"config"},
 	"github.com/minio/minio-go":          {"checkpoint"},
 	"lukechampine.com/blake3":            {"internal/digest"},
+	"github.com/cockroachdb/apd":         {"topology/internal/decimal"},
 	"github.com/expr-lang/expr":          {"topology/expression"},
 	"github.com/twmb/franz-go/pkg/kfake": {"internal/embedded", "tests"},
+	"github.com/twmb/franz-go/pkg/kerr":  {"internal/embedded", "internal/kafka", "tests"},
+	"github.com/aws":                     {"internal/kafka"},
 	"github.com/twmb/franz-go":           {"internal/embedded", "tests"},
 }
 

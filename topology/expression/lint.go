@@ -101,11 +101,11 @@ func isNumeric(node ast.Node) bool {
 	case *ast.IntegerNode, *ast.FloatNode:
 		return true
 	case *ast.UnaryNode:
-		return isArithmetic(n.Operator) && isNumeric(n.Node)
+		return isConstantArithmetic(n.Operator) && isNumeric(n.Node)
 	case *ast.BinaryNode:
-		return isArithmetic(n.Operator) && isNumeric(n.Left) && isNumeric(n.Right)
+		return isConstantArithmetic(n.Operator) && isNumeric(n.Left) && isNumeric(n.Right)
 	}
 	return false
 }
 
-func isArithmetic(operator string) bool { return strings.Trim(operator, "+-*/%^") == "" }
+func isConstantArithmetic(operator string) bool { return strings.Trim(operator, "+-*/%^") == "" }
