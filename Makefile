@@ -26,7 +26,7 @@ help: ## list the targets
 # The binary is built anew whenever it is asked for: the Go tool knows best what has changed.
 .PHONY: build
 build: ## bin/weir, with version and commit in it
-	CGO_ENABLED=0 $(GO) build -trimpath -ldflags '-s -w -X main.version=$(VERSION) -X main.commit=$(COMMIT)' -o $(BIN) ./cmd/sidecar
+	CGO_ENABLED=0 $(GO) build -trimpath -ldflags '-s -w -X main.version=$(VERSION) -X main.commit=$(COMMIT)' -o $(BIN) ./cmd/weir
 
 .PHONY: demo
 demo: build ## a job that is killed again and again, and the proof that nothing is lost or doubled

@@ -6,7 +6,7 @@ COPY go.mod go.sum ./
 RUN go mod download
 COPY . .
 ARG VERSION=unknown
-RUN CGO_ENABLED=0 go build -trimpath -ldflags "-s -w -X main.version=${VERSION}" -o /out/weir ./cmd/sidecar \
+RUN CGO_ENABLED=0 go build -trimpath -ldflags "-s -w -X main.version=${VERSION}" -o /out/weir ./cmd/weir \
  && CGO_ENABLED=0 go build -trimpath -ldflags "-s -w" -o /out/weircheck ./tests/cmd/weircheck \
  && mkdir -p /out/lib/weir/checkpoints /out/lib/weir/own
 

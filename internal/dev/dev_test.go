@@ -15,7 +15,7 @@ import (
 	"github.com/weirstream/weir/internal/embedded"
 )
 
-// TestMain is also the instance that the test starts; the whole way is tested with the command, in cmd/sidecar.
+// TestMain is also the instance that the test starts; the whole way is tested with the command, in internal/cli.
 func TestMain(m *testing.M) {
 	if os.Getenv("WEIR_TEST_ROLE") == "broken" {
 		_, _ = os.Stdout.WriteString("no such operator\n")

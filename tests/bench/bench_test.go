@@ -62,7 +62,7 @@ func newRig(t *testing.T) *rig {
 func (r *rig) buildWeir() {
 	r.t.Helper()
 	r.weir = filepath.Join(r.t.TempDir(), "weir")
-	r.do("env", "CGO_ENABLED=0", "go", "build", "-trimpath", "-o", r.weir, "../../cmd/sidecar")
+	r.do("env", "CGO_ENABLED=0", "go", "build", "-trimpath", "-o", r.weir, "../../cmd/weir")
 }
 
 // topic makes a topic whose leaders answer.

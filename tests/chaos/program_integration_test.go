@@ -31,7 +31,7 @@ func TestMain(m *testing.M) {
 // buildWeir builds weir so that it can be killed at a failpoint, once for all tests.
 var buildWeir = sync.OnceValues(func() (file string, err error) {
 	file = filepath.Join(builds, "weir")
-	out, err := exec.Command("go", "build", "-tags", "failpoints", "-o", file, "../../cmd/sidecar").CombinedOutput()
+	out, err := exec.Command("go", "build", "-tags", "failpoints", "-o", file, "../../cmd/weir").CombinedOutput()
 	if err != nil {
 		err = fmt.Errorf("building weir: %w\n%s", err, out)
 	}

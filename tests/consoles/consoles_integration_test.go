@@ -90,7 +90,7 @@ func (r *run) prepare() {
 	}
 	file, binary := filepath.Join(dir, "pipeline.yaml"), filepath.Join(dir, "weir")
 	r.must(os.WriteFile(file, []byte(pipeline), 0o600))
-	if text, err := exec.Command("go", "build", "-o", binary, "../../cmd/sidecar").CombinedOutput(); err != nil {
+	if text, err := exec.Command("go", "build", "-o", binary, "../../cmd/weir").CombinedOutput(); err != nil {
 		r.t.Fatalf("%v\n%s", err, text)
 	}
 	env := []string{"WEIR_DATA=" + dir, "WEIR__KAFKA__BROKERS=" + strings.Join(r.kafka.Brokers(), ","), "WEIR__HTTP__LISTEN=off",

@@ -33,6 +33,7 @@ var direction = map[string][]string{
 	"config":     {"record", "topology"},
 	"admin":      {},
 	"sidecar":    {everything},
+	".":          {"internal/cli"},
 	"cmd":        {everything},
 	"examples":   {everything},
 	"tests":      {everything},
@@ -49,6 +50,7 @@ var leaves = map[string][]string{
 	"internal/instance":    {},
 	"internal/peer":        {"internal/seldom"},
 	"internal/planted":     {"record"},
+	"internal/cli":         {everything},
 	"internal/demo":        {"internal/embedded", "internal/instance", "internal/verify"},
 	"internal/dev":         {"internal/embedded", "internal/instance"},
 }

@@ -18,7 +18,7 @@ import (
 func build(t *testing.T, tags string) string {
 	t.Helper()
 	binary := filepath.Join(t.TempDir(), "weir")
-	out, err := exec.Command("go", "build", "-tags", tags, "-o", binary, "../../cmd/sidecar").CombinedOutput()
+	out, err := exec.Command("go", "build", "-tags", tags, "-o", binary, "../../cmd/weir").CombinedOutput()
 	if err != nil {
 		t.Fatalf("building with %q: %v\n%s", tags, err, out)
 	}

@@ -34,13 +34,13 @@ func build(ctx context.Context, root, dir string, profiled bool) (*built, error)
 	}
 	b.runs = b.weir
 	err := errors.Join(
-		compile(ctx, root, b.weir, "./cmd/sidecar", "-s -w"),
+		compile(ctx, root, b.weir, "./cmd/weir", "-s -w"),
 		compile(ctx, root, b.limit, "./tests/bench/limit", "-s -w"),
 		compile(ctx, root, b.franz, "./tests/bench/peers/franz", "-s -w"),
 		compile(ctx, root, b.plain, "./tests/bench/peers/plain", "-s -w"))
 	if profiled {
 		b.runs += "-profiled"
-		err = errors.Join(err, compile(ctx, root, b.runs, "./cmd/sidecar", ""))
+		err = errors.Join(err, compile(ctx, root, b.runs, "./cmd/weir", ""))
 	}
 	if err != nil {
 		return nil, err

@@ -1,0 +1,132 @@
+// Package cli holds the commands of the weir binary.
+package cli
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"regexp"
+	"strings"
+
+	"github.com/spf13/cobra"
+
+	"github.com/weirstream/weir/config"
+	"github.com/weirstream/weir/internal/dev"
+	"github.com/weirstream/weir/sidecar"
+)
+
+// Program describes the binary that the commands run in.
+type Program struct {
+	// Version and Commit come from the Go build information if they are empty.
+	Version, Commit string
+}
+
+type programKey struct{}
+
+// programOf returns the program of the command that ctx belongs to.
+func programOf(ctx context.Context) Program {
+	p, _ := ctx.Value(programKey{}).(Program) // the zero value if a test runs one command alone
+	return p
+}
+
+// Run executes one command line and returns the exit status.
+func Run(ctx context.Context, p Program, args []string, out, errOut io.Writer) int {
+	p = p.withBuildInfo()
+	ctx = context.WithValue(ctx, programKey{}, p)
+	root := newRoot(p)
+	root.SetArgs(args)
+	root.SetOut(out)
+	root.SetErr(errOut)
+	err := root.ExecuteContext(ctx)
+	if err == nil {
+		return exitFine
+	}
+	report(errOut, err, args)
+	return status(err)
+}
+
+// report writes an error for a person. The faults of a file have a line each and begin with where they are. Where there is an
+// option that moves on, the whole command follows.
+func report(w io.Writer, err error, args []string) {
+	var invalid *config.InvalidError
+	text := "weir: " + err.Error()
+	if errors.As(err, &invalid) {
+		text = invalid.Error()
+	}
+	command := ""
+	if len(args) > 0 {
+		command = args[0]
+	}
+	if option := override(command, err); option != "" {
+		text += "\nweir: to go on all the same: " + commandLine(append([]string{"weir"}, append(args, option)...))
+	}
+	// Where the error cannot be written either, the exit status is left to tell.
+	_, _ = fmt.Fprintln(w, text)
+}
+
+var plainWord = regexp.MustCompile(`^[A-Za-z0-9_./:=,@%+-]+$`)
+
+// commandLine is words as a shell reads them.
+func commandLine(words []string) string {
+	quoted := make([]string, len(words))
+	for i, w := range words {
+		if quoted[i] = w; !plainWord.MatchString(w) {
+			quoted[i] = "'" + strings.ReplaceAll(w, "'", `'\''`) + "'"
+		}
+	}
+	return strings.Join(quoted, " ")
+}
+
+// given are the flags of settings that a command was given. Another command that it names for the same job needs them as well.
+func given(cmd *cobra.Command) (flags []string) {
+	for _, k := range config.Keys() {
+		if f := cmd.Flags().Lookup(k.Flag); f != nil && f.Changed {
+			flags = append(flags, "--"+k.Flag+"="+f.Value.String())
+		}
+	}
+	return flags
+}
+
+// sameJob are the arguments with which another command is about the same job as one that was given this file.
+func sameJob(cmd *cobra.Command, file string) []string { return append([]string{file}, given(cmd)...) }
+
+// The exit statuses.
+const (
+	exitFine = iota
+	// exitFailed: it went wrong at run time.
+	exitFailed
+	// exitUsage: the command line or the configuration is wrong.
+	exitUsage
+	// exitDecide: only an operator may decide how to go on.
+	exitDecide
+	// exitUndrained: it ended as asked, without a last checkpoint.
+	exitUndrained
+)
+
+// usageError is a wrong command line.
+type usageError struct{ error }
+
+// Unwrap returns the error itself.
+func (e usageError) Unwrap() error { return e.error }
+
+// status is the exit status for an error.
+func status(err error) int {
+	var usage usageError
+	var invalid *config.InvalidError
+	var decide interface{ OperatorDecides() bool }
+	var stop *sidecar.StopError
+	var undrained undrainedError
+	var job *dev.JobError
+	switch {
+	case errors.As(err, &job):
+		return job.Status
+	case errors.As(err, &usage), errors.As(err, &invalid):
+		return exitUsage
+	case errors.As(err, &decide) && decide.OperatorDecides():
+		return exitDecide
+	case errors.As(err, &stop), errors.As(err, &undrained), errors.Is(err, errHurried):
+		return exitUndrained
+	}
+	return exitFailed
+}

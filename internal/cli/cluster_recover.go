@@ -1,0 +1,177 @@
+package cli
+
+import (
+	"bufio"
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"log/slog"
+	"net"
+	"os"
+	"strings"
+	"sync"
+	"time"
+
+	"github.com/spf13/cobra"
+	"golang.org/x/term"
+
+	"github.com/weirstream/weir/config"
+	"github.com/weirstream/weir/sidecar"
+)
+
+func newClusterRecover() *cobra.Command {
+	cmd := &cobra.Command{
+		Use:   "recover FILE",
+		Short: "Form the cluster anew from this instance alone, after most were lost for good",
+		Long: `Forms the cluster anew from the disk of one instance, when most of the voters are lost for good: two of three, or one of two.
+Run it on the machine of one instance that has survived and does not run, with its pipeline file, as the user that runs it.
+
+Nothing is lost or doubled by that, whichever instance it is and whatever the others knew: which checkpoint is committed stands in
+Kafka. The other instances are no members any more. Those that come back are refused until their cluster.dir is empty. It asks
+before it acts; without a terminal it needs --yes.`,
+		Example: `  weir cluster recover pipeline.yaml
+  weir cluster recover pipeline.yaml --yes`,
+		Args: arguments(cobra.MaximumNArgs(1)),
+	}
+	fileFlag(cmd)
+	config.AddFlags(cmd.Flags())
+	yes := cmd.Flags().BoolP("yes", "y", false, "do not ask")
+	cmd.RunE = func(cmd *cobra.Command, args []string) error {
+		c, file, err := loadNamed(cmd, args)
+		if err != nil {
+			return err
+		}
+		if !c.Cluster.Enabled {
+			return usageError{fmt.Errorf("%s has no cluster section: the job is one of a single instance, which needs no recovery", file)}
+		}
+		r := recovery{conf: c, job: sameJob(cmd, file), in: cmd.InOrStdin(), out: cmd.OutOrStdout()}
+		return r.run(cmd.Context(), *yes, newLogger(c.Log, cmd.ErrOrStderr()))
+	}
+	return cmd
+}
+
+// recovery is one weir cluster recover.
+type recovery struct {
+	conf *config.Config
+	// job is the pipeline file, with the flags of settings that go with it.
+	job []string
+	in  io.Reader
+	out io.Writer
+}
+
+func (r recovery) run(ctx context.Context, yes bool, logger *slog.Logger) error {
+	settings, err := sidecar.FromConfig(r.conf, programOf(ctx).Version, logger)
+	if err != nil {
+		return err
+	}
+	if err := r.explain(r.others(ctx)); err != nil {
+		return err
+	}
+	if !yes {
+		if err := r.confirm(); err != nil {
+			return err
+		}
+	}
+	formed, err := sidecar.Reform(&settings)
+	if err != nil {
+		return err
+	}
+	return r.next(formed)
+}
+
+func (r recovery) print(format string, args ...any) error {
+	_, err := fmt.Fprintf(r.out, format, args...)
+	return err
+}
+
+// explain says what is about to be done. others are addresses of other instances that take connections.
+func (r recovery) explain(others []string) error {
+	c := &r.conf.Cluster
+	err := r.print(`Instance %s of job %s will be the whole cluster, with what is in %s. All other instances are
+members no more, and are refused until their cluster.dir is empty. Do this only when most voters are lost for good;
+one that is only stopped or cut off: bring it back instead.
+`, c.ID, r.conf.Job, c.Dir)
+	if err != nil || len(others) == 0 {
+		return err
+	}
+	return r.print("\nStill there: %s. If that is most of the instances, the job has a coordinator and needs no recovery: see weir cluster status\n"+
+		"there. Otherwise stop them first.\n", strings.Join(others, ", "))
+}
+
+// lookTimeout bounds the look for other instances. One that is gone often does not refuse, but says nothing.
+const lookTimeout = time.Second
+
+// others looks which of cluster.peers take connections.
+func (r recovery) others(ctx context.Context) (there []string) {
+	ctx, cancel := context.WithTimeout(ctx, lookTimeout)
+	defer cancel()
+	answers := make([]bool, len(r.conf.Cluster.Peers))
+	var looking sync.WaitGroup
+	for i, address := range r.conf.Cluster.Peers {
+		if address == r.conf.Cluster.Advertise {
+			continue
+		}
+		looking.Go(func() {
+			var d net.Dialer
+			conn, err := d.DialContext(ctx, "tcp", address)
+			answers[i] = err == nil && conn.Close() == nil
+		})
+	}
+	looking.Wait()
+	for i, address := range r.conf.Cluster.Peers {
+		if answers[i] {
+			there = append(there, address)
+		}
+	}
+	return there
+}
+
+// confirm asks on a terminal.
+func (r recovery) confirm() error {
+	if f, ok := r.in.(*os.File); !ok || !term.IsTerminal(int(f.Fd())) {
+		return unconfirmed{errors.New("nothing is changed yet")}
+	}
+	if err := r.print("\nForm the cluster anew? Type the name of the instance, %s: ", r.conf.Cluster.ID); err != nil {
+		return err
+	}
+	answer, err := bufio.NewReader(io.LimitReader(r.in, maxAnswer)).ReadString('\n')
+	if err != nil && !errors.Is(err, io.EOF) {
+		return fmt.Errorf("reading the answer: %w", err)
+	}
+	if strings.TrimSpace(answer) != r.conf.Cluster.ID {
+		return unconfirmed{errors.New("not confirmed, nothing is changed")}
+	}
+	return nil
+}
+
+// maxAnswer bounds what is typed; names of instances are shorter.
+const maxAnswer = 1024
+
+// next says what was done, and what comes next.
+func (r recovery) next(f sidecar.Reformed) error {
+	return r.print(`
+Done: %s is the only member of a new cluster. %s
+
+1. Start it, and wait until weir status says running:
+     %s
+2. On each other machine that is to take part: stop what runs there, empty its cluster.dir and start it. It joins as a new
+   instance. Not before 1: instances that find no member may form a cluster without this one.
+`, r.conf.Cluster.ID, knownText(f), commandLine(append([]string{"weir", "run"}, r.job...)))
+}
+
+func knownText(f sidecar.Reformed) string {
+	if f.Committed == 0 {
+		return "It knows of no committed checkpoint; Kafka decides."
+	}
+	return fmt.Sprintf("The last checkpoint that it knows to be\ncommitted is %d, of attempt %d or before; Kafka decides, the start finds later ones.", f.Committed, f.Attempt)
+}
+
+// unconfirmed means that nobody has said yes.
+type unconfirmed struct{ error }
+
+// OperatorDecides makes it exit status 3.
+func (unconfirmed) OperatorDecides() bool { return true }
+
+// Confirmation is the option that says yes.
+func (unconfirmed) Confirmation() string { return "--yes" }

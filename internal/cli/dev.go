@@ -1,0 +1,195 @@
+package cli
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"net/http"
+	"os"
+	"os/signal"
+	"slices"
+	"strings"
+	"syscall"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"github.com/weirstream/weir/admin"
+	"github.com/weirstream/weir/config"
+	"github.com/weirstream/weir/internal/dev"
+	"github.com/weirstream/weir/internal/duration"
+	"github.com/weirstream/weir/topology"
+)
+
+// devFlags is the command line of weir dev.
+type devFlags struct {
+	file            string
+	inputs, records []string
+	partitions      int32
+	within          time.Duration
+}
+
+func newDev() *cobra.Command {
+	cmd := &cobra.Command{
+		Use:   "dev FILE --input SOURCE=PATH...",
+		Short: "Try a pipeline on files, without Kafka",
+		Long: `Checks a pipeline, runs it on an in-process broker until it has read its inputs, and prints its output.
+Warnings and the reason for each dead letter go to standard error, with file and line.
+
+--input reads one value per line. In a .tsv file, a key and a tab come first. JSON values may be
+pretty-printed, and a .json file may hold an array of them.
+
+--records reads whole records, one JSON object each, and also the output of kcat -J:
+  {"key":"k","value":{"a":1},"timestamp":"2026-01-31T00:00:00Z","headers":{"h":"v"},"partition":0}
+Only value is required. A string stands for its content, and "value":null is a tombstone.
+
+Files are UTF-8 or UTF-16. The limits are 1GiB and 10 million lines per file, and 16MiB per record.`,
+		Example: `  weir dev examples/page-views/pipeline.yaml --input views=examples/page-views/views.jsonl`,
+		Args:    arguments(cobra.MaximumNArgs(1)),
+	}
+	var o devFlags
+	f := cmd.Flags()
+	f.StringVarP(&o.file, "file", "f", "", "pipeline file, instead of the argument")
+	f.StringArrayVar(&o.inputs, "input", nil, "file with the values of a source, SOURCE=PATH")
+	f.StringArrayVar(&o.records, "records", nil, "file with whole records of a source, SOURCE=PATH")
+	f.Int32Var(&o.partitions, "partitions", 1, "partitions of each topic; with one, results come in the same order each time")
+	f.Var(duration.NewFlag(&o.within, time.Minute), "within", "how long the pipeline may take")
+	var output *string
+	cmd.RunE = func(cmd *cobra.Command, args []string) error {
+		if len(args) > 0 {
+			o.file = args[0]
+		}
+		return runDev(cmd, o, *output)
+	}
+	output = outputFlag(cmd, "text", "json")
+	return cmd
+}
+
+func runDev(cmd *cobra.Command, flags devFlags, output string) error {
+	local, inputs, err := flags.load()
+	if err != nil {
+		return usageError{err}
+	}
+	c := local.Config
+	shown := writeFileWarnings(cmd.ErrOrStderr(), local, inputs)
+	exe, err := os.Executable()
+	if err != nil {
+		return fmt.Errorf("finding this program to run it again: %w", err)
+	}
+	o := dev.Options{
+		Pipeline: local.File, Name: flags.file, Env: local.Env, Command: []string{exe, "run"}, Status: devStatus,
+		Group: c.ConsumerGroup(), Ledger: c.LedgerTopic(), Inputs: inputs, Partitions: flags.partitions, Within: flags.within,
+	}
+	_, o.Outputs = c.Graph.Topics()
+	ctx, stop := interruptible(cmd.Context())
+	defer stop()
+	result, err := dev.Run(ctx, o)
+	if ctx.Err() != nil {
+		return errInterrupted
+	}
+	if err != nil {
+		return err
+	}
+	err = writeResults(cmd.OutOrStdout(), o.Outputs, result.Records, output)
+	writeDeadLetters(cmd.ErrOrStderr(), c.Spec, o, result.Records)
+	writeWarnings(cmd.ErrOrStderr(), result.Warnings, shown)
+	return err
+}
+
+// load reads the pipeline file, and the input of each source topic.
+func (f devFlags) load() (*config.Local, map[string]*dev.Input, error) {
+	if f.file == "" {
+		return nil, nil, errors.New("which pipeline file? see weir dev --help")
+	}
+	if f.partitions < 1 {
+		return nil, nil, fmt.Errorf("--partitions %d is too few, expected at least 1", f.partitions)
+	}
+	local, err := config.LoadLocal(f.file)
+	if err != nil {
+		return nil, nil, err
+	}
+	files, err := f.inputFiles(local.Config.Spec.Sources)
+	if err != nil {
+		return nil, nil, err
+	}
+	inputs := map[string]*dev.Input{}
+	for _, s := range local.Config.Spec.Sources {
+		file, given := files[s.Topic]
+		if !given {
+			inputs[s.Topic] = &dev.Input{}
+		} else if inputs[s.Topic] == nil {
+			if inputs[s.Topic], err = dev.Read(file, f.partitions); err != nil {
+				return nil, nil, err
+			}
+		}
+	}
+	return local, inputs, nil
+}
+
+// inputFiles returns the file that --input or --records names for each topic.
+func (f devFlags) inputFiles(sources []topology.SourceSpec) (map[string]dev.File, error) {
+	var names []string
+	for _, s := range sources {
+		names = append(names, s.Name)
+	}
+	if len(f.inputs)+len(f.records) == 0 {
+		return nil, fmt.Errorf("no input: give records to sources of the pipeline (%s), as in --input %s=FILE.jsonl",
+			strings.Join(names, ", "), names[0])
+	}
+	files := map[string]dev.File{}
+	for n, argument := range slices.Concat(f.inputs, f.records) {
+		flag, envelopes := "--input", n >= len(f.inputs)
+		if envelopes {
+			flag = "--records"
+		}
+		name, path, found := strings.Cut(argument, "=")
+		i := slices.Index(names, name)
+		if !found || i < 0 {
+			return nil, fmt.Errorf("%s %s names no source of the pipeline, expected SOURCE=PATH with one of %s",
+				flag, argument, strings.Join(names, ", "))
+		}
+		topic := sources[i].Topic
+		if other, taken := files[topic]; taken {
+			return nil, fmt.Errorf("%s %s: topic %s already has the records of %s; put both into one file", flag, argument, topic, other.Path)
+		}
+		files[topic] = dev.File{Path: path, JSON: sources[i].Format == "json", Envelopes: envelopes}
+	}
+	return files, nil
+}
+
+// writeFileWarnings writes the warnings about the pipeline file and the input files, and returns
+// the former.
+func writeFileWarnings(w io.Writer, local *config.Local, inputs map[string]*dev.Input) []config.Fault {
+	members := map[string][]string{}
+	var ofInputs []string
+	for _, s := range local.Config.Spec.Sources {
+		members[s.Name] = inputs[s.Topic].Members()
+		ofInputs = append(ofInputs, inputs[s.Topic].Warnings...)
+	}
+	warnings := local.Warnings(members)
+	for _, f := range warnings {
+		writeWarning(w, f.String())
+	}
+	writeWarnings(w, ofInputs, nil)
+	return warnings
+}
+
+// devStatus implements dev.Options.Status.
+func devStatus(ctx context.Context, address string) (dev.Status, error) {
+	client := &http.Client{Timeout: statusTimeout, Transport: &http.Transport{DisableKeepAlives: true}}
+	s, err := admin.Fetch(ctx, client, address)
+	return dev.Status{Running: s.State == admin.Running, Warnings: s.Warnings}, err
+}
+
+var errInterrupted = errors.New("interrupted")
+
+// interruptible returns a context that ends when the process is to end: at ^C, when a supervisor says so, and when its terminal is
+// gone, unless it was started by nohup.
+func interruptible(ctx context.Context) (context.Context, context.CancelFunc) {
+	signals := []os.Signal{syscall.SIGTERM, syscall.SIGINT}
+	if !signal.Ignored(syscall.SIGHUP) {
+		signals = append(signals, syscall.SIGHUP)
+	}
+	return signal.NotifyContext(ctx, signals...)
+}

@@ -1,0 +1,112 @@
+package cli
+
+import (
+	"cmp"
+	"encoding/json"
+	"fmt"
+	"io"
+	"slices"
+	"strconv"
+	"strings"
+	"text/tabwriter"
+	"unicode"
+	"unicode/utf8"
+
+	"github.com/weirstream/weir/config"
+	"github.com/weirstream/weir/internal/dev"
+	"github.com/weirstream/weir/internal/embedded"
+	"github.com/weirstream/weir/topology"
+)
+
+// result is a record that the pipeline wrote, for programs.
+type result struct {
+	Topic   string            `json:"topic"`
+	Key     *string           `json:"key"`
+	Value   *string           `json:"value"`
+	Headers map[string]string `json:"headers,omitempty"`
+}
+
+func writeResults(w io.Writer, topics []string, results map[string][]embedded.Record, output string) error {
+	table := tabwriter.NewWriter(w, 0, 0, 2, ' ', 0)
+	for _, topic := range topics {
+		for _, r := range results[topic] {
+			if output == "json" {
+				line := result{Topic: topic, Key: text(r.Key), Value: text(r.Value)}
+				for _, h := range r.Headers {
+					if line.Headers == nil {
+						line.Headers = map[string]string{}
+					}
+					line.Headers[h.Key] = *text(append([]byte{}, h.Value...))
+				}
+				if err := json.NewEncoder(w).Encode(line); err != nil {
+					return err
+				}
+				continue
+			}
+			fmt.Fprintf(table, "%s\t%s\t%s\n", topic, readable(r.Key), readable(r.Value))
+		}
+	}
+	return table.Flush()
+}
+
+func readable(b []byte) string {
+	if t := text(b); t != nil {
+		return *t
+	}
+	return "-"
+}
+
+// text returns bytes as text, in hexadecimal where they are none, and nil for nil.
+func text(b []byte) *string {
+	if b == nil {
+		return nil
+	}
+	s := string(b)
+	if !utf8.Valid(b) || strings.ContainsFunc(s, unicode.IsControl) {
+		s = fmt.Sprintf("0x%x", b)
+	}
+	return &s
+}
+
+// writeDeadLetters writes one line per dead letter, with its input line and the reason.
+func writeDeadLetters(w io.Writer, spec topology.Spec, o dev.Options, results map[string][]embedded.Record) {
+	dead := map[string]bool{}
+	for _, s := range spec.Sources {
+		dead[s.DeadLetter] = true
+	}
+	for _, op := range spec.Operators {
+		dead[op.DeadLetter] = true
+	}
+	for _, topic := range o.Outputs {
+		for _, r := range results[topic] {
+			if d, ok := o.Explain(r); ok && dead[topic] {
+				fmt.Fprintf(w, "dead letter: %s: %s (operator %s, topic %s)\n",
+					cmp.Or(d.Place, "no single input record"), oneLine(d.Reason), oneLine(d.Operator), topic)
+			}
+		}
+	}
+}
+
+// writeWarnings writes each warning once, except those that repeat a warning in shown. It omits the
+// job's warnings about variables, because weir dev changes the job's environment.
+func writeWarnings(w io.Writer, warnings []string, shown []config.Fault) {
+	for i, warning := range warnings {
+		if strings.HasPrefix(warning, "environment: ") {
+			continue
+		}
+		repeats := func(f config.Fault) bool { return strings.Contains(warning, f.Key+": "+f.Message) }
+		if !slices.ContainsFunc(shown, repeats) && !slices.Contains(warnings[:i], warning) {
+			writeWarning(w, warning)
+		}
+	}
+}
+
+func writeWarning(w io.Writer, warning string) { fmt.Fprintln(w, "warning:", oneLine(warning)) }
+
+// oneLine quotes a message that has control characters or invalid UTF-8, which come from records.
+func oneLine(message string) string {
+	if !utf8.ValidString(message) || strings.ContainsFunc(message, unicode.IsControl) {
+		return strconv.Quote(message)
+	}
+	return message
+}

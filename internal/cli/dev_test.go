@@ -1,0 +1,89 @@
+package cli
+
+import (
+	"encoding/json"
+	"os"
+	"path/filepath"
+	"strings"
+	"testing"
+
+	"github.com/weirstream/weir/config"
+)
+
+// devFiles writes a pipeline with the given operators and an input file, and returns their paths.
+func devFiles(t *testing.T, onError, operators, inputName, input string) (pipeline, inputFile string) {
+	t.Helper()
+	t.Setenv(asCommand, "1")
+	dir := t.TempDir()
+	pipeline, inputFile = filepath.Join(dir, "p.yaml"), filepath.Join(dir, inputName)
+	text := "version: 1\njob: j\nsources: {in: {topic: in-1, format: json, " + onError + "}}\n" +
+		"sinks: {out: {from: last, topic: out}}\noperators:\n" + operators
+	for name, content := range map[string]string{pipeline: text, inputFile: input} {
+		if err := os.WriteFile(name, []byte(content), 0o600); err != nil {
+			t.Fatal(err)
+		}
+	}
+	return pipeline, inputFile
+}
+
+func TestDevReadsWholeRecords(t *testing.T) {
+	pipeline, input := devFiles(t, "", `
+  last: {from: in, map: {"@timestamp": timestamp, p: partition, h: headers.h}}
+`, "in.jsonl", `{"key":"k","value":{},"timestamp":1000,"headers":{"h":"v"},"partition":2}
+{"key":"k","value":null,"partition":2}
+`)
+	status, out, errOut := weir(t, "dev", pipeline, "--records", "in="+input, "--within", "1d")
+	if want := "out  k  {\"@timestamp\":1000,\"p\":2,\"h\":\"v\"}\nout  k  -\n"; status != exitFine || out != want {
+		t.Errorf("status %d\n%s%s", status, out, errOut)
+	}
+}
+
+func TestDevReadsUnusualNamesDownstream(t *testing.T) {
+	pipeline, input := devFiles(t, "", `
+  named: {from: in, map: {user-id: 'value["user-id"]', "@n": n}}
+  total: {from: named, key: 'value["user-id"]', aggregate: {"a/b c": 'count_distinct(value["@n"])', last-n: 'last(value["@n"])'}}
+  last: {from: total, map: {'say "x"': 'value["a/b c"]', n: 'value["last-n"]'}}
+`, "in.json", `[{"user-id":"u","n":"x"},{"user-id":"u","n":"y","large":"`+strings.Repeat("x", 2<<20)+`"}]`)
+	status, out, errOut := weir(t, "dev", pipeline, "--input", "in="+input)
+	if want := `out  u  {"say \"x\"":1,"n":"x"}` + "\n" + `out  u  {"say \"x\"":2,"n":"y"}` + "\n"; status != exitFine || out != want {
+		t.Errorf("status %d\n%s%s", status, out, errOut)
+	}
+}
+
+func TestDevNamesTheInputLine(t *testing.T) {
+	const operators, records = "  last: {from: in, map: {t: timestamp, n: n + 1}}\n", "\ufeff{\r\n \"n\": 1, \"timestamp\": 5\r\n}\r\n\r\n{\"n\":2}\r\n{\"n\":3}\r\nno\r\n"
+	pipeline, input := devFiles(t, "on_error: dead_letter, dead_letter: dead", operators, "in.jsonl", records)
+	status, out, errOut := weir(t, "dev", pipeline, "--input", "in="+input, "--partitions", "2")
+	if status != exitFine || strings.Count(out, "\n") != 4 || !strings.Contains(errOut, "dead letter: "+input+":7: ") ||
+		strings.Count(errOut, "warning: "+pipeline+":6: operators.last.map.t: timestamp is") != 1 {
+		t.Errorf("status %d\n%s%s", status, out, errOut)
+	}
+	pipeline, input = devFiles(t, "", operators, "in.jsonl", records)
+	status, _, errOut = weir(t, "dev", pipeline, "--input", "in="+input, "--partitions", "2")
+	if status != exitDecide || !strings.Contains(errOut, "weir: "+input+":7: the job ended") {
+		t.Errorf("status %d\n%s", status, errOut)
+	}
+}
+
+func TestDevPrintsEachJobWarningOnce(t *testing.T) {
+	var out strings.Builder
+	shown := []config.Fault{{Place: "p.yaml", Line: 3, Key: "k", Message: "known"}}
+	writeWarnings(&out, []string{"p.yaml: k: known", "new", "new", "environment: WEIR_JOB: is ignored", "a\nb"}, shown)
+	if want := "warning: new\nwarning: \"a\\nb\"\n"; out.String() != want {
+		t.Errorf("got %q, want %q", out.String(), want)
+	}
+}
+
+func TestValidatePrintsWarnings(t *testing.T) {
+	pipeline, _ := devFiles(t, "", "  last: {from: in, map: {t: now().Unix()}}\n", "unused", "")
+	status, out, errOut := weir(t, "validate", pipeline)
+	if status != exitFine || !strings.Contains(out, "fine") || !strings.HasPrefix(errOut, "warning: "+pipeline+":6: operators.last.map.t: now()") {
+		t.Errorf("status %d\n%s%s", status, out, errOut)
+	}
+	status, out, errOut = weir(t, "validate", pipeline, "-o", "json")
+	var verdicts []checked
+	if err := json.Unmarshal([]byte(out), &verdicts); err != nil || status != exitFine || errOut != "" ||
+		!verdicts[0].Valid || len(verdicts[0].Warnings) != 1 || verdicts[0].Warnings[0].Line != 6 {
+		t.Errorf("status %d, error %v\n%s%s", status, err, out, errOut)
+	}
+}

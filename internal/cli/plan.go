@@ -1,0 +1,110 @@
+package cli
+
+import (
+	"context"
+	"fmt"
+	"io"
+	"strconv"
+	"strings"
+
+	"github.com/spf13/cobra"
+
+	"github.com/weirstream/weir/config"
+	"github.com/weirstream/weir/topology"
+)
+
+// partitionsOf asks the cluster for the partition counts of topics.
+type partitionsOf func(ctx context.Context, c *config.Config, topics []string) (topology.Partitions, error)
+
+func newPlan(ask partitionsOf) *cobra.Command {
+	cmd := &cobra.Command{
+		Use:   "plan FILE",
+		Short: "Show how a pipeline is laid out over subtasks",
+		Long: `Shows the physical plan: the chains that each subtask runs, how records move between subtasks, and who reads
+and writes which partitions. The partition counts come from the brokers, unless --partitions gives them all.
+
+With --against it shows instead what becomes of each operator and its state when the job goes on from a savepoint, or from its last
+committed checkpoint: kept, migrated, new, dropped or incompatible. It ends with 3 where a start would refuse: because state would be
+lost, or because a source or topic has another name.`,
+		Example: `  weir init pipeline.yaml
+  weir plan pipeline.yaml --partitions page-views=8,page-view-counts=4,page-views-dead=1 --output mermaid
+  weir plan pipeline.yaml --against savepoint:before-the-change`,
+		Args: arguments(cobra.MaximumNArgs(1)),
+	}
+	fileFlag(cmd)
+	config.AddFlags(cmd.Flags())
+	given := cmd.Flags().StringSlice("partitions", nil, "partition counts, TOPIC=COUNT, instead of asking the brokers")
+	against := cmd.Flags().String("against", "", "compare with checkpoint, the last one committed, or savepoint:NAME")
+	var output *string
+	cmd.RunE = func(cmd *cobra.Command, args []string) error {
+		c, file, err := loadNamed(cmd, args)
+		if err != nil {
+			return err
+		}
+		if *against != "" {
+			return planAgainst(cmd, c, file, *against, *output)
+		}
+		partitions, err := parsePartitions(*given)
+		if err != nil {
+			return err
+		}
+		if err := complete(cmd.Context(), c, partitions, ask); err != nil {
+			return err
+		}
+		plan, err := topology.NewPlan(c.Graph, partitions, c.JobSubtasks())
+		if err != nil {
+			return err
+		}
+		return writePlan(cmd.OutOrStdout(), plan.Describe(), *output)
+	}
+	output = outputFlag(cmd, "text", "mermaid", "json")
+	return cmd
+}
+
+func writePlan(w io.Writer, d topology.Description, output string) error {
+	switch output {
+	case "json":
+		return writeJSON(w, d)
+	case "mermaid":
+		_, err := io.WriteString(w, d.Mermaid())
+		return err
+	}
+	_, err := io.WriteString(w, d.Text())
+	return err
+}
+
+func parsePartitions(given []string) (topology.Partitions, error) {
+	partitions := topology.Partitions{}
+	for _, g := range given {
+		topic, count, _ := strings.Cut(g, "=")
+		n, err := strconv.Atoi(count)
+		if err != nil || n < 1 || topic == "" {
+			return nil, usageError{fmt.Errorf("--partitions %s is no count, expected TOPIC=COUNT", g)}
+		}
+		partitions[topic] = n
+	}
+	return partitions, nil
+}
+
+// complete asks the brokers for the counts that are not given.
+func complete(ctx context.Context, c *config.Config, partitions topology.Partitions, ask partitionsOf) error {
+	inputs, outputs := c.Graph.Topics()
+	var missing []string
+	for _, t := range append(inputs, outputs...) {
+		if partitions[t] == 0 {
+			missing = append(missing, t)
+		}
+	}
+	if len(missing) == 0 {
+		return nil
+	}
+	hint := "give them with --partitions " + strings.Join(missing, "=COUNT,") + "=COUNT"
+	known, err := ask(ctx, c, missing)
+	if err != nil {
+		return fmt.Errorf("the brokers did not tell the partition counts, %s: %w", hint, err)
+	}
+	for topic, n := range known {
+		partitions[topic] = n
+	}
+	return nil
+}

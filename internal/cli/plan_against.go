@@ -1,0 +1,96 @@
+package cli
+
+import (
+	"errors"
+	"fmt"
+	"io"
+	"strings"
+
+	"github.com/spf13/cobra"
+
+	"github.com/weirstream/weir/config"
+	"github.com/weirstream/weir/internal/cli/render"
+	"github.com/weirstream/weir/sidecar"
+	"github.com/weirstream/weir/topology"
+)
+
+// refusalAheadError says that a start would refuse to go on.
+type refusalAheadError struct {
+	refusals []error
+	// from names what the pipeline was compared with. savepoint is the option of the start, "" for the last checkpoint.
+	from, savepoint string
+	// job is the pipeline file, with the flags of settings that go with it.
+	job []string
+}
+
+// Error names the command that would go on.
+func (e *refusalAheadError) Error() string {
+	command := append([]string{"weir", "run"}, e.job...)
+	if e.savepoint != "" {
+		command = append(command, "--from-savepoint="+e.savepoint)
+	}
+	var reasons []string
+	for _, r := range e.refusals {
+		reason := r.Error()
+		if loss := (*sidecar.StateLossError)(nil); errors.As(r, &loss) {
+			reason = "it gives state up" // of which the table says everything
+		}
+		reasons, command = append(reasons, reason), append(command, override("run", r))
+	}
+	return fmt.Sprintf("a start from %s would be refused: %s. %s would go on all the same", e.from, strings.Join(reasons, "; "), commandLine(command))
+}
+
+// OperatorDecides makes it status 3, as that of the start would be.
+func (e *refusalAheadError) OperatorDecides() bool { return true }
+
+// planAgainst shows what becomes of the operators and their state when the job goes on from a checkpoint or savepoint.
+func planAgainst(cmd *cobra.Command, c *config.Config, file, against, output string) error {
+	settings, err := sidecar.FromConfig(c, programOf(cmd.Context()).Version, newLogger(c.Log, cmd.ErrOrStderr()))
+	if err != nil {
+		return err
+	}
+	catalog, err := openCatalog(c)
+	if err != nil {
+		return err
+	}
+	comparison, err := sidecar.Compare(cmd.Context(), settings, catalog, against)
+	if errors.Is(err, sidecar.ErrAgainst) {
+		return usageError{fmt.Errorf("--against %w", err)}
+	}
+	if err != nil {
+		return err
+	}
+	if output == "json" {
+		err = writeJSON(cmd.OutOrStdout(), comparison)
+	} else {
+		err = writeComparison(cmd.OutOrStdout(), comparison)
+	}
+	if len(comparison.Refusals) > 0 {
+		savepoint, _ := strings.CutPrefix(against, "savepoint:")
+		if savepoint == against {
+			savepoint = ""
+		}
+		err = errors.Join(err, &refusalAheadError{comparison.Refusals, comparison.Against, savepoint, sameJob(cmd, file)})
+	}
+	return err
+}
+
+func writeComparison(w io.Writer, c *sidecar.Comparison) error {
+	s := render.NewScreen(w)
+	rows := [][]string{{"OPERATOR", "FIELD", "FATE", "REASON"}}
+	for _, change := range c.Changes {
+		rows = append(rows, []string{change.Operator, change.Field, fate(s, change), change.Reason})
+	}
+	if _, err := fmt.Fprintf(w, "Going on from %s:\n\n", c.Against); err != nil {
+		return err
+	}
+	return render.Table(w, rows)
+}
+
+// fate marks what loses state.
+func fate(s render.Screen, c topology.Change) string {
+	if c.Loses {
+		return s.Paint(render.Red, string(c.Fate))
+	}
+	return s.Paint(render.Green, string(c.Fate))
+}

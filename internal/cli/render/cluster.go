@@ -1,0 +1,126 @@
+package render
+
+import (
+	"cmp"
+	"fmt"
+	"io"
+	"strings"
+	"time"
+
+	"github.com/weirstream/weir/admin"
+)
+
+// Cluster writes the document of a cluster for a person.
+func Cluster(w io.Writer, sc Screen, c admin.Cluster) error {
+	var b strings.Builder
+	line := func(name, format string, args ...any) {
+		fmt.Fprintf(&b, "%-13s %s\n", name, fmt.Sprintf(format, args...))
+	}
+	line("cluster", "%s of job %s, as %s sees it", cmp.Or(c.Cluster, "none yet"), c.Job, c.Instance)
+	line("leader", "%s, term %d; %s is %s", leaderText(sc, c), c.Term, c.Instance, c.Role)
+	voters, answering, known := votes(c)
+	if known {
+		line("voters", "%s", Quorum(voters, answering))
+	} else {
+		line("voters", "%d, of which %d must answer", voters, admin.Majority(voters))
+	}
+	line("log", "committed up to %d, applied up to %d", c.LogCommitted, c.LogApplied)
+	line("attempt", "%s", clusterAttempt(c))
+	line("checkpoint", "%s", clusterCheckpoints(c))
+	rows := clusterRows(c)
+	if len(rows) > 1 {
+		b.WriteString("\n")
+	}
+	if err := Table(&b, rows); err != nil {
+		return err
+	}
+	_, err := io.WriteString(w, b.String())
+	return err
+}
+
+func leaderText(sc Screen, c admin.Cluster) string {
+	if c.Leader == "" {
+		return sc.Paint(Red, "none known")
+	}
+	return c.Leader
+}
+
+// votes counts voters, and those that answer, which is known only where the leader was asked.
+func votes(c admin.Cluster) (voters, answering int, known bool) {
+	known = true
+	for _, s := range c.Servers {
+		if !s.Voter {
+			continue
+		}
+		voters++
+		switch {
+		case s.LostSeconds == nil:
+			known = false
+		case *s.LostSeconds == 0:
+			answering++
+		}
+	}
+	return voters, answering, known
+}
+
+// Quorum says how many voters there are, and what more may happen.
+func Quorum(voters, answering int) string {
+	need := admin.Majority(voters)
+	spare := answering - need
+	switch {
+	case spare < 0:
+		return fmt.Sprintf("%d, of which %d must answer, and only %d do", voters, need, answering)
+	case spare == 0:
+		return fmt.Sprintf("%d, of which %d must answer, and %d do: none may be lost", voters, need, answering)
+	}
+	return fmt.Sprintf("%d, of which %d must answer, and %d do: %d may be lost", voters, need, answering, spare)
+}
+
+func clusterAttempt(c admin.Cluster) string {
+	if c.Attempt == 0 {
+		return "none yet"
+	}
+	text := fmt.Sprintf("%d, begun by %s", c.Attempt, c.Coordinator)
+	if len(c.Participants) > 0 {
+		text += ", of " + strings.Join(c.Participants, ", ")
+	}
+	return text
+}
+
+func clusterCheckpoints(c admin.Cluster) string {
+	text := "none committed yet"
+	if c.Committed > 0 {
+		text = fmt.Sprintf("%d committed", c.Committed)
+	}
+	if len(c.Prepared) > 0 {
+		text += fmt.Sprintf(", prepared: %s", strings.Trim(fmt.Sprint(c.Prepared), "[]"))
+	}
+	return text
+}
+
+func clusterRows(c admin.Cluster) [][]string {
+	rows := [][]string{{"INSTANCE", "ADDRESS", "VOTE", "ANSWERS", "DISK"}}
+	for _, s := range c.Servers {
+		vote := "spare"
+		if s.Voter {
+			vote = "voter"
+		}
+		rows = append(rows, []string{s.Instance, s.Address, vote, answersText(c, s), s.Incarnation})
+	}
+	return rows
+}
+
+func answersText(c admin.Cluster, s admin.ClusterServer) string {
+	switch {
+	case s.Instance == c.Leader:
+		return "leads"
+	case s.LostSeconds == nil && s.Instance == c.Instance:
+		return "asked"
+	case s.LostSeconds == nil:
+		return "?" // only the leader knows
+	case *s.LostSeconds == 0:
+		return "yes"
+	}
+	lost := time.Duration(*s.LostSeconds * float64(time.Second))
+	return "not for " + lost.Round(100*time.Millisecond).String()
+}

@@ -1,0 +1,42 @@
+package render
+
+import (
+	"fmt"
+	"io"
+	"time"
+)
+
+// Progress shows how far long work is: on a terminal in one line that changes, elsewhere with a line now and then.
+type Progress struct {
+	screen Screen
+	last   time.Time
+	shown  bool
+}
+
+const (
+	progressOnTerminal = 200 * time.Millisecond
+	progressElsewhere  = 10 * time.Second
+)
+
+// NewProgress returns a progress line on w.
+func NewProgress(w io.Writer) *Progress { return &Progress{screen: NewScreen(w), last: time.Now()} }
+
+// Show replaces the previous text. It ignores write errors, so that the work goes on.
+func (p *Progress) Show(text string) {
+	every, form := progressElsewhere, "%s\n"
+	if p.screen.Terminal {
+		every, form = progressOnTerminal, "\r\x1b[K%s"
+	}
+	if time.Since(p.last) < every {
+		return
+	}
+	p.last, p.shown = time.Now(), true
+	_, _ = fmt.Fprintf(p.screen.w, form, text)
+}
+
+// End takes the line away.
+func (p *Progress) End() {
+	if p.shown && p.screen.Terminal {
+		_, _ = io.WriteString(p.screen.w, "\r\x1b[K")
+	}
+}

@@ -1,0 +1,200 @@
+package cli
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"log/slog"
+	"os"
+	"os/signal"
+	"slices"
+	"strings"
+	"syscall"
+	"time"
+
+	"github.com/spf13/cobra"
+	"golang.org/x/sync/errgroup"
+
+	"github.com/weirstream/weir/admin"
+	"github.com/weirstream/weir/config"
+	"github.com/weirstream/weir/internal/certs"
+	"github.com/weirstream/weir/sidecar"
+)
+
+func newRun() *cobra.Command {
+	cmd := &cobra.Command{
+		Use:   "run FILE",
+		Short: "Run a pipeline",
+		Long: `Runs a pipeline until it is stopped. SIGTERM and SIGINT start a graceful shutdown, which commits a last checkpoint and
+leaves no transaction open. After shutdown_timeout, or at a second signal, the process exits with status 4. Nothing is lost
+then: the next start resumes from the last committed checkpoint.`,
+		Example: `  weir init pipeline.yaml
+  weir run pipeline.yaml --brokers localhost:9092`,
+		Args: arguments(cobra.MaximumNArgs(1)),
+	}
+	fileFlag(cmd)
+	takeOver := cmd.Flags().Bool("take-over", false, "skip the check for another active instance of the job; that instance is fenced and exits")
+	acceptLoss := cmd.Flags().StringSlice("accept-loss", nil, "continue although the job reported data loss in these sources or topics")
+	state := stateFlags(cmd)
+	config.AddFlags(cmd.Flags())
+	cmd.RunE = func(cmd *cobra.Command, args []string) error {
+		c, _, err := loadNamed(cmd, args)
+		if err != nil {
+			return err
+		}
+		settings, err := sidecar.FromConfig(c, programOf(cmd.Context()).Version, newLogger(c.Log, cmd.ErrOrStderr()))
+		if err != nil {
+			return err
+		}
+		settings.TakeOver, settings.AcceptLoss = *takeOver, *acceptLoss
+		if err := errors.Join(knownLosses(c, *acceptLoss), state(&settings)); err != nil {
+			return err
+		}
+		return runJob(cmd.Context(), c, settings)
+	}
+	return cmd
+}
+
+// knownLosses checks that each name is one of a source, an output topic or the ledger.
+func knownLosses(c *config.Config, names []string) error {
+	_, known := c.Graph.Topics()
+	known = append(known, c.LedgerTopic())
+	for _, s := range c.Spec.Sources {
+		known = append(known, s.Name)
+	}
+	for _, n := range names {
+		if !slices.Contains(known, n) && n != sidecar.InFlight && n != sidecar.Checkpoints {
+			return usageError{fmt.Errorf("--accept-loss %s: the pipeline has no such source or output topic, expected one of %s; --drop-state is for operators", n,
+				strings.Join(known, ", "))}
+		}
+	}
+	return nil
+}
+
+// newLogger writes lines of the configured form.
+func newLogger(c config.Log, w io.Writer) *slog.Logger {
+	var level slog.Level
+	if err := level.UnmarshalText([]byte(c.Level)); err != nil {
+		level = slog.LevelInfo // validation lets no other in
+	}
+	o := &slog.HandlerOptions{Level: level}
+	if c.Format == "json" {
+		return slog.New(slog.NewJSONHandler(w, o))
+	}
+	return slog.New(slog.NewTextHandler(w, o))
+}
+
+// runJob runs until a signal has drained the job or it fails for good.
+func runJob(ctx context.Context, c *config.Config, settings sidecar.Settings) error {
+	sidecar.LimitMemory(settings.Memory)
+	logger := settings.Logger
+	job := sidecar.New(settings)
+	signals := make(chan os.Signal, 2)
+	signal.Notify(signals, syscall.SIGTERM, syscall.SIGINT)
+	defer signal.Stop(signals)
+	hurried := make(chan struct{})
+	ended := make(chan error, 1)
+	go func() { ended <- supervise(ctx, c, job, &stopper{signals, hurried, logger}) }()
+	var err error
+	select {
+	case err = <-ended:
+	case err = <-job.Hangs():
+	case <-hurried:
+		select {
+		case err = <-ended:
+		case <-time.After(hurriedWait):
+			err = errHurried // something hangs, and the process is to end now
+		}
+	}
+	if !errors.Is(err, errStopped) {
+		return err
+	}
+	logger.Info("stopped; " + job.Ending())
+	return nil
+}
+
+// hurriedWait is how long the end may take after a second signal.
+const hurriedWait = time.Second
+
+// supervise runs a job with what is around it. HTTP answers before Kafka does.
+func supervise(ctx context.Context, c *config.Config, job *sidecar.Job, stop *stopper) error {
+	defer job.Close()
+	if err := job.Claim(); err != nil {
+		return err
+	}
+	g, ctx := errgroup.WithContext(ctx)
+	tellEnd := func(context.Context) {}
+	if c.HTTP.Listen != "off" {
+		server, err := listen(ctx, c, job, stop.logger)
+		if err != nil {
+			return err
+		}
+		stop.logger.Info("health, metrics and status", "address", server.URL())
+		g.Go(func() error { return server.Run(ctx) })
+		tellEnd = server.TellEnd
+	}
+	g.Go(func() error {
+		err := job.Run(ctx)
+		tellEnd(ctx)
+		if err == nil {
+			err = errStopped
+		}
+		return err
+	})
+	g.Go(func() error { return stop.obey(ctx, job) })
+	return g.Wait()
+}
+
+// listen binds the HTTP server of a job.
+func listen(ctx context.Context, c *config.Config, job *sidecar.Job, logger *slog.Logger) (server *admin.Server, err error) {
+	o := admin.Options{
+		Listen: c.HTTP.Listen, Token: c.HTTP.Token, Job: job, State: job, Metrics: job.Metrics(), Logger: logger,
+		ReadyWithin: max(admin.DefaultReadyWithin, readyIntervals*c.Checkpoint.Interval),
+	}
+	if c.Cluster.Enabled {
+		o.Group = job
+	} else {
+		o.Stop = job.Stop
+	}
+	if c.HTTP.TLS.Cert != "" {
+		if o.TLS, err = certs.ServerConfig(c.HTTP.TLS.Cert, c.HTTP.TLS.Key, logger); err != nil {
+			return nil, fmt.Errorf("http.tls: %w", err)
+		}
+	}
+	return admin.Listen(ctx, o)
+}
+
+// readyIntervals is the number of checkpoint intervals without a commit from which on a job is not ready.
+const readyIntervals = 3
+
+// errStopped ends the parts around a job that was drained.
+var errStopped = errors.New("stopped")
+
+// errHurried ends the process at a second signal.
+var errHurried = errors.New("ended by a second signal before the last checkpoint was committed; nothing is lost: the next start resumes from " +
+	"the last committed checkpoint")
+
+// stopper drains a job at the first signal and ends it at the second.
+type stopper struct {
+	signals <-chan os.Signal
+	// hurried is closed at the second signal.
+	hurried chan struct{}
+	logger  *slog.Logger
+}
+
+func (s *stopper) obey(ctx context.Context, job *sidecar.Job) error {
+	for first := true; ; first = false {
+		select {
+		case <-ctx.Done():
+			return nil
+		case sig := <-s.signals:
+			if !first {
+				close(s.hurried)
+				return errHurried
+			}
+			s.logger.Info("taking a last checkpoint; another signal ends the process at once", "signal", sig.String())
+			job.Stop()
+		}
+	}
+}

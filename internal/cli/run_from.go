@@ -1,0 +1,32 @@
+package cli
+
+import (
+	"errors"
+	"strings"
+
+	"github.com/spf13/cobra"
+
+	"github.com/weirstream/weir/record"
+	"github.com/weirstream/weir/sidecar"
+)
+
+// stateFlags adds the options of what a job goes on from, and returns what puts them into settings.
+func stateFlags(cmd *cobra.Command) func(*sidecar.Settings) error {
+	f := cmd.Flags()
+	from := f.String("from-savepoint", "", "savepoint to go on from: its name, JOB/NAME, or the path of its folder. It is restored once; "+
+		"a restart with the same options goes on from the checkpoints since")
+	claim := f.Bool("claim", false, "delete the savepoint when the first checkpoint after it is committed")
+	replay := f.Int64("replay", 0, "go on from the savepoint although the job has committed results since, up to this checkpoint: "+
+		"they are written again")
+	drop := f.StringSlice("drop-state", nil, "operators whose state may be given up as far as the pipeline cannot go on with it")
+	same := f.StringSlice("same-keys", nil, "operators whose new key expression yields the same keys as the one before")
+	return func(s *sidecar.Settings) error {
+		if *from == "" && (*claim || *replay != 0) {
+			return usageError{errors.New("--claim and --replay say how to restore a savepoint: name it with --from-savepoint")}
+		}
+		s.Restore = sidecar.Restore{
+			Savepoint: strings.TrimSuffix(*from, "/"), Claim: *claim, Replay: record.CheckpointID(*replay), DropState: *drop, SameKeys: *same,
+		}
+		return nil
+	}
+}

@@ -1,0 +1,197 @@
+package cli
+
+import (
+	"bufio"
+	"context"
+	"encoding/base64"
+	"errors"
+	"fmt"
+	"io"
+	"os/signal"
+	"syscall"
+
+	"github.com/dustin/go-humanize"
+	"github.com/spf13/cobra"
+
+	"github.com/weirstream/weir/config"
+	"github.com/weirstream/weir/internal/cli/render"
+	"github.com/weirstream/weir/record"
+	"github.com/weirstream/weir/sidecar"
+	"github.com/weirstream/weir/sidecar/view"
+)
+
+func newState() *cobra.Command {
+	cmd := &cobra.Command{
+		Use:   "state",
+		Short: "Look into what the operators of a job keep",
+		Long: `Shows what keyed operators keep, as lines of JSON: of the last committed checkpoint, whether the job runs or not, or of
+another checkpoint or a savepoint. A running job is not disturbed. The brokers tell which checkpoint is the last committed one; for
+--checkpoint and --savepoint they are not needed.`,
+		Example: `  weir state get pipeline.yaml per_page /a
+  weir state dump pipeline.yaml --operator per_page`,
+		Args: arguments(cobra.NoArgs),
+		RunE: func(cmd *cobra.Command, _ []string) error { return cmd.Help() },
+	}
+	cmd.AddCommand(newStateGet(), newStateDump())
+	return cmd
+}
+
+// stateCommand is what the commands share: the pipeline, and whose state is looked into.
+type stateCommand struct {
+	cmd      *cobra.Command
+	of       sidecar.StateOf
+	settings sidecar.Settings
+	names    []string
+}
+
+// bind gives a command its flags. look is its work with a view of the state.
+func (s *stateCommand) bind(cmd *cobra.Command, look func(context.Context, *view.View) error) *cobra.Command {
+	s.cmd = cmd
+	fileFlag(cmd)
+	config.AddFlags(cmd.Flags())
+	number := cmd.Flags().Int64("checkpoint", 0, "number of a checkpoint, instead of the last committed one")
+	cmd.Flags().StringVar(&s.of.Savepoint, "savepoint", "", "a savepoint instead: its name, JOB/NAME, or the path of its folder")
+	cmd.RunE = func(cmd *cobra.Command, args []string) error {
+		s.of.Checkpoint = record.CheckpointID(*number)
+		if err := s.whose(); err != nil {
+			return err
+		}
+		file, names, err := fileAndNames(cmd, args)
+		if err != nil {
+			return err
+		}
+		c, err := load(cmd, file)
+		if err != nil {
+			return err
+		}
+		s.names = names
+		if s.settings, err = sidecar.FromConfig(c, programOf(cmd.Context()).Version, newLogger(c.Log, cmd.ErrOrStderr())); err != nil {
+			return err
+		}
+		catalog, err := openCatalog(c)
+		if err != nil {
+			return err
+		}
+		ctx, stop := interruptible(cmd.Context())
+		defer stop()
+		signal.Ignore(syscall.SIGPIPE) // a reader that has seen enough, such as head, ends the command in order too
+		defer signal.Reset(syscall.SIGPIPE)
+		return s.verdict(sidecar.LookInto(ctx, s.settings, catalog, s.of, look))
+	}
+	return cmd
+}
+
+func (s *stateCommand) whose() error {
+	switch {
+	case s.cmd.Flags().Changed("checkpoint") && s.of.Checkpoint < 1:
+		return usageError{fmt.Errorf("--checkpoint %d is no number of a checkpoint; weir checkpoint list shows them", s.of.Checkpoint)}
+	case s.of.Checkpoint > 0 && s.of.Savepoint != "":
+		return usageError{errors.New("--checkpoint and --savepoint exclude each other")}
+	}
+	return nil
+}
+
+// errReaderGone says that nobody reads the output any more. A connection that breaks has the same code, and is a failure.
+var errReaderGone = errors.New("the output is closed")
+
+// stdout is standard output.
+type stdout struct{ io.Writer }
+
+// Write implements io.Writer.
+func (o stdout) Write(p []byte) (int, error) {
+	n, err := o.Writer.Write(p)
+	if errors.Is(err, syscall.EPIPE) {
+		err = errReaderGone
+	}
+	return n, err
+}
+
+// verdict makes wrong names and keys faults of the command line.
+func (s *stateCommand) verdict(err error) error {
+	var operator *view.OperatorError
+	var key *view.KeyError
+	switch {
+	case errors.Is(err, errReaderGone):
+		return nil
+	case errors.As(err, &operator), errors.As(err, &key):
+		return usageError{err}
+	}
+	return err
+}
+
+func newStateGet() *cobra.Command {
+	var s stateCommand
+	cmd := &cobra.Command{
+		Use:   "get FILE OPERATOR KEY",
+		Short: "Show what an operator keeps for a key",
+		Long: `Shows what an operator keeps for a key, as a line of JSON that says which checkpoint it is of. KEY is the text of the
+record's key: a string as it is, all else as in JSON, such as '["ann","/a"]' for two fields. Only what may have the key
+is read, however large the state is. It ends with 1 when the operator keeps nothing for the key.`,
+		Example: `  weir state get pipeline.yaml per_page /a
+  weir state get pipeline.yaml per_page /a --savepoint before-the-change`,
+		Args: arguments(cobra.RangeArgs(2, 3)),
+	}
+	binary := cmd.Flags().Bool("base64", false, "KEY is base64, for one that is no text: what weir state dump shows as key_base64")
+	return s.bind(cmd, func(ctx context.Context, v *view.View) error {
+		if len(s.names) != 2 {
+			return usageError{errors.New("which operator and key? weir state get FILE OPERATOR KEY")}
+		}
+		key := s.names[1]
+		if *binary {
+			decoded, err := base64.StdEncoding.DecodeString(key)
+			if err != nil {
+				return usageError{fmt.Errorf("--base64: %w", err)}
+			}
+			key = string(decoded)
+		}
+		row, err := v.Get(ctx, s.names[0], key)
+		if err != nil {
+			return err
+		}
+		_, err = stdout{cmd.OutOrStdout()}.Write(append(row.AppendJSON(nil), '\n'))
+		return err
+	})
+}
+
+func newStateDump() *cobra.Command {
+	var s stateCommand
+	cmd := &cobra.Command{
+		Use:   "dump FILE",
+		Short: "Show all that the operators keep",
+		Long: `Shows what operators keep, with a line of JSON for each key, as weir state get does. The lines come in no particular order.
+The state of one subtask at a time is put together in state.dir, or in the folder for temporary files; that of a savepoint takes no room.`,
+		Example: `  weir state dump pipeline.yaml > state.jsonl
+  weir state dump pipeline.yaml --operator per_page --savepoint before-the-change`,
+		Args: arguments(cobra.MaximumNArgs(1)),
+	}
+	operators := cmd.Flags().StringSlice("operator", nil, "only that of these operators")
+	return s.bind(cmd, func(ctx context.Context, v *view.View) error {
+		if len(*operators) == 0 {
+			*operators = v.Operators()
+		}
+		return s.dump(ctx, v, *operators)
+	})
+}
+
+func (s *stateCommand) dump(ctx context.Context, v *view.View, operators []string) error {
+	out := bufio.NewWriterSize(stdout{s.cmd.OutOrStdout()}, 64<<10)
+	p := render.NewProgress(s.cmd.ErrOrStderr())
+	var line []byte
+	rows := int64(0)
+	err := sidecar.DumpState(ctx, s.settings, v, operators, func(r *view.Row) error {
+		if rows++; rows%(1<<10) == 0 {
+			p.Show(fmt.Sprintf("%s: operator %s, %s keys", v.Origin, r.Operator, humanize.Comma(rows)))
+		}
+		line = append(r.AppendJSON(line[:0]), '\n')
+		_, err := out.Write(line)
+		return err
+	})
+	p.End()
+	if flushed := out.Flush(); err == nil {
+		err = flushed
+	}
+	if err != nil && rows > 0 && !errors.Is(err, errReaderGone) {
+		return fmt.Errorf("%s: the dump ends after %s keys: %v", v.Origin, humanize.Comma(rows), err) //nolint:errorlint // begun anew, it would repeat them
+	}
+	return err
+}

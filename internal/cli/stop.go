@@ -1,0 +1,193 @@
+package cli
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"os"
+	"os/signal"
+	"strings"
+	"syscall"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"github.com/weirstream/weir/admin"
+	"github.com/weirstream/weir/checkpoint"
+	"github.com/weirstream/weir/config"
+	"github.com/weirstream/weir/sidecar"
+)
+
+func newStop() *cobra.Command {
+	cmd := &cobra.Command{
+		Use:   "stop FILE",
+		Short: "Shut a running job down gracefully and keep its state",
+		Long: `Shuts a running job down gracefully, as SIGTERM does: the job commits a last checkpoint and leaves no transaction open. The
+command waits for the job to exit. Its exit status is 4 if the last checkpoint was not committed. With --savepoint it then
+creates a savepoint from the last checkpoint.
+
+The command calls the job's HTTP API. If the job has no http.token, run the command on its host with a loopback address. To
+stop a job with several instances, or one that a supervisor restarts, stop each process and run weir savepoint create.`,
+		Example: `  weir stop pipeline.yaml
+  weir stop pipeline.yaml --savepoint before-the-change`,
+		Args: arguments(cobra.MaximumNArgs(1)),
+	}
+	fileFlag(cmd)
+	config.AddFlags(cmd.Flags())
+	address := cmd.Flags().String("address", "", "address of the job, if it differs from http.listen: host:port, or an http or https URL")
+	clientFlags(cmd)
+	name := cmd.Flags().String("savepoint", "", "name of a savepoint to make when the job has ended")
+	var output *string
+	cmd.RunE = func(cmd *cobra.Command, args []string) error {
+		c, file, err := loadNamed(cmd, args)
+		if err != nil {
+			return err
+		}
+		h := c.HTTP
+		if h.Listen = cmp.Or(*address, h.Listen); h.Listen == "off" {
+			return usageError{errors.New("http.listen is off, so the job has no HTTP API to call: send SIGTERM to the process, " +
+				"then run weir savepoint create to keep its state")}
+		}
+		at, err := newTarget(cmd, c.Job, h)
+		if err != nil {
+			return err
+		}
+		ctx, stop := signal.NotifyContext(cmd.Context(), syscall.SIGTERM, syscall.SIGINT)
+		defer stop()
+		var settings sidecar.Settings
+		if *name != "" { // what is wrong with them is better known before the end of the job
+			if settings, err = sidecar.FromConfig(c, programOf(cmd.Context()).Version, newLogger(c.Log, cmd.ErrOrStderr())); err != nil {
+				return err
+			}
+			if err := free(ctx, c, *name); err != nil {
+				return err
+			}
+		}
+		if err := stopJob(ctx, c, at, *name != ""); err != nil {
+			return err
+		}
+		var saved *checkpoint.Saved
+		if *name != "" {
+			if saved, err = createSavepoint(ctx, cmd, settings, *name); err != nil {
+				return fmt.Errorf("job %s has ended, and has no savepoint: %w", c.Job, err)
+			}
+		}
+		return writeStopped(cmd.OutOrStdout(), c.Job, sameJob(cmd, file), saved, *output)
+	}
+	output = outputFlag(cmd, "text", "json")
+	return cmd
+}
+
+// free fails where a savepoint cannot get a name.
+func free(ctx context.Context, c *config.Config, name string) error {
+	catalog, err := openCatalog(c)
+	if err != nil {
+		return err
+	}
+	switch _, err := catalog.Savepoint(ctx, name); {
+	case err == nil:
+		return usageError{fmt.Errorf("savepoint %s already exists: give another name, or delete it; the job keeps running", name)}
+	case !errors.Is(err, checkpoint.ErrNotFound):
+		return fmt.Errorf("%w; the job keeps running", err)
+	}
+	return nil
+}
+
+// writeStopped tells of the end of a job, and of its savepoint if there is one. command is as for writeCreated.
+func writeStopped(w io.Writer, job string, command []string, saved *checkpoint.Saved, output string) error {
+	if output == "json" {
+		doc := map[string]any{"job": job}
+		if saved != nil {
+			doc["savepoint"] = lineOf(saved)
+		}
+		return writeJSON(w, doc)
+	}
+	if _, err := fmt.Fprintf(w, "job %s has ended\n", job); err != nil || saved == nil {
+		return err
+	}
+	return writeCreated(w, command, saved)
+}
+
+// Bounds of a stop beyond the time that the job itself has for it.
+const (
+	stopPoll  = 100 * time.Millisecond
+	stopGrace = 10 * time.Second
+)
+
+// sameStore fails where the running job has its checkpoints in another store than the configuration says, so that none would be found for a
+// savepoint once it has ended.
+func sameStore(c *config.Config, running string) error {
+	here := sidecar.StoreLocation(&c.Checkpoint).String()
+	if running == here {
+		return nil
+	}
+	a, errA := os.Stat(running)
+	b, errB := os.Stat(here)
+	if errA == nil && errB == nil && os.SameFile(a, b) {
+		return nil
+	}
+	store := running
+	if !strings.Contains(store, "://") {
+		store = "file://" + store
+	}
+	return usageError{fmt.Errorf("job %s goes on running: it has its checkpoints in %s, and checkpoint.store names %s, where a savepoint would find "+
+		"none; add --checkpoint-store=%s", c.Job, running, here, store)}
+}
+
+// stopJob asks the job to stop and waits until nobody answers any more. With save its checkpoints must be where the configuration says.
+func stopJob(ctx context.Context, c *config.Config, at *target, save bool) error {
+	client := at.Client(statusTimeout)
+	found, err := at.status(ctx, client)
+	if err != nil {
+		return err
+	}
+	if save {
+		if err := sameStore(c, found.Store.Path); err != nil {
+			return err
+		}
+	}
+	asked, err := admin.StopJob(ctx, client, at.URL())
+	if err != nil {
+		return err
+	}
+	within := c.ShutdownTimeout + stopGrace
+	ctx, cancel := context.WithTimeoutCause(ctx, within, fmt.Errorf("the job has not ended within %v; weir status shows what it waits for", within))
+	defer cancel()
+	tick := time.NewTicker(stopPoll)
+	defer tick.Stop()
+	for last := asked; ; {
+		now, err := admin.FollowStop(ctx, client, at.URL())
+		switch {
+		case errors.Is(err, syscall.ECONNREFUSED), errors.Is(err, syscall.ECONNRESET):
+			return inOrder(&last)
+		case err == nil && !now.Started.Equal(asked.Started):
+			return errors.New("the job stopped and was restarted: stop it through its supervisor")
+		case err == nil:
+			last = now
+		}
+		select {
+		case <-tick.C:
+		case <-ctx.Done():
+			return context.Cause(ctx)
+		}
+	}
+}
+
+// undrainedError says that a job has ended without its last checkpoint, which gives the exit status that the job itself has then.
+type undrainedError struct{ error }
+
+// inOrder fails where a job has ended without its last checkpoint, as far as its last status tells.
+func inOrder(last *admin.Status) error {
+	switch {
+	case last.State == admin.Stopped && last.Reason == "":
+		return nil
+	case last.State == admin.Stopped:
+		return undrainedError{fmt.Errorf("job %s has ended without a graceful shutdown: %s", last.Job, last.Reason)}
+	case last.State == admin.Failed:
+		return fmt.Errorf("job %s has failed: %s", last.Job, last.Reason)
+	}
+	return undrainedError{fmt.Errorf("job %s has ended, and did not report whether its last checkpoint is committed: it was %s when it last answered. "+
+		"Nothing is lost: the next start resumes from the last committed checkpoint", last.Job, last.State)}
+}
