@@ -73,7 +73,7 @@ func ask(ctx context.Context, client *http.Client, method, address, path string,
 		return at, refusal(at, resp.Status, text)
 	}
 	if err := json.Unmarshal(text, doc); err != nil {
-		return at, fmt.Errorf("%s: the answer is no status of a job: %w", at, err)
+		return at, fmt.Errorf("%s: the answer is not a job status: %w", at, err)
 	}
 	return at, nil
 }

@@ -19,7 +19,7 @@ func sourceSeries() []series {
 			read: of.sum(func(SourcePartition) int64 { return 1 })},
 		{name: "weir_source_lag_records", labels: labels, help: "Offsets between what was fetched and the end of the log, over all partitions.",
 			read: of.sum(func(p SourcePartition) int64 { return p.Lag })},
-		{name: "weir_source_lag_max_records", labels: labels, help: "The same, of the partition that is furthest behind.",
+		{name: "weir_source_lag_max_records", labels: labels, help: "Lag in offsets of the partition that is furthest behind.",
 			read: of.most(func(p SourcePartition) int64 { return p.Lag })},
 	}
 }
@@ -57,7 +57,7 @@ func channelSeries() []series {
 	of := group[Channel]{
 		items: func(s *Status) []Channel { return s.Channels }, labels: func(c Channel) []string { return []string{c.Edge} },
 	}
-	return bufferSeries("weir_channel", "what is on its way between subtasks", []string{"edge"}, of,
+	return bufferSeries("weir_channel", "records in flight between subtasks", []string{"edge"}, of,
 		func(c Channel) Buffer { return c.Buffer })
 }
 
@@ -68,7 +68,7 @@ func bufferSeries[T any](name, what string, labels []string, of group[T], buffer
 			read: of.sum(func(t T) int64 { return buffer(t).Bytes })},
 		{name: name + "_limit_bytes", labels: labels, help: "Bound of " + name + "_bytes.",
 			read: of.sum(func(t T) int64 { return buffer(t).LimitBytes })},
-		{name: name + "_full", labels: labels, help: "How many of these buffers are full, so that whoever fills them waits.",
+		{name: name + "_full", labels: labels, help: "How many of these buffers are full, which causes backpressure.",
 			read: of.sum(func(t T) int64 { return int64(truth(buffer(t).Full)) })},
 	}
 }
@@ -95,7 +95,7 @@ func stateSeries() []series {
 			read: of.sum(func(o OperatorState) int64 { return o.Misses })},
 		{name: "weir_state_changed_bytes_total", counter: true, labels: labels, help: "Size of the changes that checkpoints froze.",
 			read: of.sum(func(o OperatorState) int64 { return o.ChangedBytes })},
-		{name: "weir_state_uploaded_bytes_total", counter: true, labels: labels, help: "Bytes that went into the checkpoint store for them, bases included.",
+		{name: "weir_state_uploaded_bytes_total", counter: true, labels: labels, help: "Bytes of state that were uploaded to the checkpoint store, base snapshots included.",
 			read: of.sum(func(o OperatorState) int64 { return o.UploadedBytes })},
 	}
 }

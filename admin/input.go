@@ -71,7 +71,7 @@ func inputSeries() []series {
 	return []series{
 		{name: "weir_source_retention_left_seconds", labels: labels,
 			help: "How long the input after the last committed checkpoint stays in Kafka at least, in the partition with the least left; only at the " +
-				"coordinator, and absent where it stays for ever, or nobody can tell.",
+				"coordinator, and absent if retention is unlimited or unknown.",
 			read: func(s *Status, emit emit) {
 				each(s, func(r InputRisk) {
 					if r.LeftSeconds != nil {
@@ -80,8 +80,8 @@ func inputSeries() []series {
 				})
 			}},
 		{name: "weir_source_retention_risk", labels: labels,
-			help: "1 where input may leave Kafka before it is processed, as the job stands still or lags; 2 where less than a tenth of its time is " +
-				"left; 3 where some after the last committed checkpoint is gone; 0 otherwise. Only at the coordinator.",
+			help: "1 if retention may delete input before it is processed, because the job is stalled or lags; 2 if less than a tenth of its time is " +
+				"left; 3 if input after the last committed checkpoint is deleted; 0 otherwise. Only at the coordinator.",
 			read: func(s *Status, emit emit) {
 				each(s, func(r InputRisk) {
 					emit(map[InputLevel]float64{InputNear: 1, InputUrgent: 2, InputGone: 3}[r.Level], r.Source, r.Topic)

@@ -8,7 +8,7 @@ import (
 // alive says why the process should be replaced, nil if it should not. A job that restarts is alive: it mends itself.
 func (s *Status) alive() error {
 	if s.State == Failed {
-		return fmt.Errorf("the job has failed for good: %s", s.reason())
+		return fmt.Errorf("the job has failed permanently: %s", s.reason())
 	}
 	return nil
 }
@@ -22,9 +22,9 @@ func (s *Status) Ready(within time.Duration) error {
 	case s.Checkpoints.Committed == nil:
 		return fmt.Errorf("no checkpoint is committed yet%s", s.because())
 	case s.Peers != nil && s.Peers.Lacks != "":
-		return fmt.Errorf("the job is running, and this instance has not taken its place yet: %s", s.Peers.Lacks)
+		return fmt.Errorf("the job is running, and this instance is not ready yet: %s", s.Peers.Lacks)
 	case s.Checkpoints.Committed.Restored:
-		return fmt.Errorf("attempt %d goes on from checkpoint %d and has not committed one yet%s", s.Attempt, s.Checkpoints.Committed.ID, s.because())
+		return fmt.Errorf("attempt %d resumed from checkpoint %d and has not committed one yet%s", s.Attempt, s.Checkpoints.Committed.ID, s.because())
 	}
 	c := s.Checkpoints.Committed
 	if age := seconds(c.AgeSeconds); age > within {

@@ -48,7 +48,7 @@ func OpenDir(root string) (*Dir, error) {
 	}
 	info, err := os.Stat(root)
 	if err == nil && !info.IsDir() {
-		err = fmt.Errorf("%s is not a folder", root)
+		err = fmt.Errorf("%s is not a directory", root)
 	}
 	if err != nil {
 		return nil, err
@@ -258,7 +258,7 @@ func fetchCopy(ctx context.Context, blob record.Blob, from io.Reader, path strin
 // List implements Store.
 func (d *Dir) List(ctx context.Context, folder string) ([]string, error) {
 	if !ValidName(folder) {
-		return nil, fmt.Errorf("%q is no name for a folder of checkpoints", folder)
+		return nil, fmt.Errorf("%q is not a valid name for a directory of checkpoints", folder)
 	}
 	var names []string
 	err := filepath.WalkDir(d.path(folder), func(at string, e fs.DirEntry, err error) error {

@@ -160,7 +160,7 @@ func (s *S3) fetch(ctx context.Context, blob record.Blob, path string) error {
 // List implements Store.
 func (s *S3) List(ctx context.Context, folder string) (names []string, err error) {
 	if !ValidName(folder) {
-		return nil, fmt.Errorf("%q is no name for a folder of checkpoints", folder)
+		return nil, fmt.Errorf("%q is not a valid name for a directory of checkpoints", folder)
 	}
 	err = s.repeat(ctx, "list", folder, func() error {
 		names, err = s.list(ctx, folder)

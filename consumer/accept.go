@@ -29,7 +29,7 @@ func (c *Consumer) restored(s Source, id record.TopicID, partitions int) (found 
 		case !s.AcceptLoss:
 			return nil, 0, fault
 		default:
-			c.opts.Logger.Warn("a position is left behind, as accepted", "source", s.Name, "topic", p.Topic, "partition", p.Partition,
+			c.opts.Logger.Warn("discarding a stored offset because of --accept-loss", "source", s.Name, "topic", p.Topic, "partition", p.Partition,
 				"offset", p.Offset, "because", fault)
 			if p.Topic == s.Topic {
 				start = StartEarliest // all in the new topic is new
@@ -89,7 +89,7 @@ func (c *Consumer) leaveBehind() {
 	for _, p := range c.opts.Positions {
 		if !told[p.Source] {
 			told[p.Source] = true
-			c.opts.Logger.Warn("the pipeline does not have a source that the checkpoint knows; if it comes back, it goes on where it was", "source", p.Source,
+			c.opts.Logger.Warn("the pipeline does not have a source that the checkpoint knows; if it is added again, it resumes from its stored offsets", "source", p.Source,
 				"topic", p.Topic)
 		}
 	}
@@ -100,7 +100,7 @@ func (c *Consumer) skip(p *partition, gap *GapError) error {
 	if !c.opts.Sources[p.at.Source].AcceptLoss {
 		return p.lost(gap)
 	}
-	c.opts.Logger.Warn("a gap in the input is skipped, as accepted", "source", p.source, "topic", p.topic, "partition", p.at.Partition,
+	c.opts.Logger.Warn("skipping a gap in the input because of --accept-loss", "source", p.source, "topic", p.topic, "partition", p.at.Partition,
 		"from", gap.Wanted, "to", gap.resume(), "because", gap)
 	p.next, p.epoch = gap.resume(), -1
 	p.push(&fetched{partition: p})
@@ -151,8 +151,8 @@ type RenamedSourceError struct{ Topic, Old, New string }
 
 // Error names both sources, and what reading under the new name would do.
 func (e *RenamedSourceError) Error() string {
-	return fmt.Sprintf("source %s: the checkpoint has positions in its topic %s under the name %s: name the source so again, "+
-		"or all of the topic is read anew", e.New, e.Topic, e.Old)
+	return fmt.Sprintf("source %s: the checkpoint has positions in its topic %s under the name %s: use that name for the source again, "+
+		"or the whole topic is read again", e.New, e.Topic, e.Old)
 }
 
 // OperatorDecides marks errors that no restart can mend.

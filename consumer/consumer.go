@@ -328,7 +328,7 @@ func (c *Consumer) gap(ctx context.Context, p *partition) (kafka.Class, error) {
 	}
 	gap := &GapError{Source: p.source, Topic: p.topic, Partition: p.at.Partition, Wanted: p.next, First: log.First, End: log.End}
 	if p.first && p.next < log.First { // retention was quicker: it begins with the first record that there is
-		c.opts.Logger.Info("the oldest records of a partition went before they were read for the first time", "partition", tp.String(), "from", p.next, "first", log.First)
+		c.opts.Logger.Info("retention deleted the oldest records of a partition before they were read for the first time", "partition", tp.String(), "from", p.next, "first", log.First)
 		p.next = log.First
 		p.push(&fetched{partition: p})
 		return kafka.Retry, nil

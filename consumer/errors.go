@@ -44,7 +44,7 @@ func (e *GapError) resume() int64 {
 // it: the attempt that follows begins there, and if the gap begins earlier, that is what it finds.
 func (p *partition) lost(gap *GapError) error {
 	if p.next > p.start.Offset {
-		return errors.New(gap.Error() + "; the job goes on from its last checkpoint")
+		return errors.New(gap.Error() + "; the job resumes from its last checkpoint")
 	}
 	return gap
 }

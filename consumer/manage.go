@@ -109,13 +109,13 @@ func (c *Consumer) refresh(ctx context.Context) error {
 		if answer := (*kafka.Error)(nil); errors.As(err, &answer) {
 			c.unheardSince = time.Time{}
 		}
-		c.noMetadata.Warn(c.opts.Logger, "metadata of the sources is not to be had, trying again", "error", err)
+		c.noMetadata.Warn(c.opts.Logger, "cannot load the metadata of the sources, trying again", "error", err)
 		if errors.Is(err, sarama.ErrUnknownTopicOrPartition) {
 			return c.findMissing(ctx)
 		}
 		return c.unheard(err)
 	}
-	c.noMetadata.Over(c.opts.Logger, "the metadata of the sources is there again")
+	c.noMetadata.Over(c.opts.Logger, "the metadata of the sources is available again")
 	clear(c.missingSince)
 	c.unstarted, c.unheardSince = false, time.Time{}
 	for i, s := range c.opts.Sources {

@@ -21,11 +21,11 @@ func (n *Node) identify(snapshots raft.SnapshotStore) error {
 		return err
 	}
 	if used && (!found || id.Cluster == "") {
-		return fmt.Errorf("%w: %s has a log and says not whose: clear it to let the instance join as new", errForeignDisk, n.opts.Dir)
+		return fmt.Errorf("%w: %s has a Raft log but no identity file: empty it to let the instance join as a new member", errForeignDisk, n.opts.Dir)
 	}
 	lost := !used && id.Begun
 	if lost {
-		n.log.Warn("the log of Raft is gone: this instance joins as new", "dir", n.opts.Dir)
+		n.log.Warn("the Raft log is missing: this instance joins as a new member", "dir", n.opts.Dir)
 	}
 	if !found || lost {
 		id = newIdentity(n.opts.Job, n.opts.Peer.Instance())

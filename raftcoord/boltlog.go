@@ -30,7 +30,7 @@ func openBoltLog(dir string) (*boltLog, error) {
 	path := filepath.Join(dir, "log.db")
 	db, err := bbolt.Open(path, 0o600, &bbolt.Options{Timeout: openWithin, NoFreelistSync: true, FreelistType: bbolt.FreelistMapType})
 	if err != nil {
-		return nil, fmt.Errorf("log of Raft in %s: %w", path, err)
+		return nil, fmt.Errorf("Raft log in %s: %w", path, err)
 	}
 	err = db.Update(func(tx *bbolt.Tx) error {
 		_, err := tx.CreateBucketIfNotExists(entriesBucket)
@@ -40,7 +40,7 @@ func openBoltLog(dir string) (*boltLog, error) {
 		return err
 	})
 	if err != nil {
-		return nil, errors.Join(fmt.Errorf("log of Raft in %s: %w", path, err), db.Close())
+		return nil, errors.Join(fmt.Errorf("Raft log in %s: %w", path, err), db.Close())
 	}
 	return &boltLog{db}, nil
 }
@@ -138,7 +138,7 @@ func (l *boltLog) GetUint64(key []byte) (uint64, error) {
 		return 0, err
 	}
 	if len(value) != len(position(0)) {
-		return 0, fmt.Errorf("%s in the log of Raft has %d bytes: %w", key, len(value), ErrFormat)
+		return 0, fmt.Errorf("%s in the Raft log has %d bytes: %w", key, len(value), ErrFormat)
 	}
 	return binary.BigEndian.Uint64(value), nil
 }
@@ -167,10 +167,10 @@ func encodeEntry(l *raft.Log) ([]byte, error) {
 func decodeEntry(text []byte, l *raft.Log) error {
 	var e entry
 	if err := json.Unmarshal(text, &e); err != nil {
-		return fmt.Errorf("an entry of the log of Raft: %w", err)
+		return fmt.Errorf("Raft log entry: %w", err)
 	}
 	if e.Format != entryFormat {
-		return fmt.Errorf("an entry of version %d in the log of Raft: %w", e.Format, ErrFormat)
+		return fmt.Errorf("an entry of version %d in the Raft log: %w", e.Format, ErrFormat)
 	}
 	*l = raft.Log{Index: e.Index, Term: e.Term, Type: e.Type, Data: e.Data, Extensions: e.Extensions, AppendedAt: e.AppendedAt}
 	return nil

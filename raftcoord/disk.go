@@ -16,8 +16,8 @@ import (
 var (
 	// ErrDisk means that the log could not be written, or that a write did not return in time. A server that goes on after that
 	// could forget what it has promised, so it is fatal.
-	ErrDisk  = errors.New("the disk of Raft does not work")
-	errInUse = errors.New("the directory of Raft is in use by another process")
+	ErrDisk  = errors.New("the disk of the Raft directory has failed")
+	errInUse = errors.New("the Raft directory is in use by another process")
 )
 
 // logStore is what keeps the log and the votes.

@@ -34,7 +34,7 @@ type identity struct {
 }
 
 var (
-	errForeignDisk = errors.New("the directory of Raft belongs to somebody else")
+	errForeignDisk = errors.New("the Raft directory belongs to another instance")
 	errInstanceID  = errors.New("an instance id has 1 to 200 letters, digits, dots, dashes and underscores")
 )
 

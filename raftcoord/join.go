@@ -75,19 +75,19 @@ func (n *Node) answer(conn *peer.Conn) {
 	}
 	var q question
 	if err := readMessage(conn, &q); err != nil {
-		n.log.Debug("a question of a peer was not understood", "from", conn.Peer().Instance, "error", err)
+		n.log.Debug("cannot decode a peer's request", "from", conn.Peer().Instance, "error", err)
 		if errors.Is(err, errInvalid) {
 			conn.Refuse(peer.ReasonFrame, err)
 		}
 		return
 	}
 	if instanceOf(raft.ServerID(q.Server)) != conn.Peer().Instance {
-		n.log.Warn("a peer speaks for another instance", "from", conn.Peer().Instance, "server", q.Server)
+		n.log.Warn("a peer claims the identity of another instance", "from", conn.Peer().Instance, "server", q.Server)
 		return
 	}
 	n.addresses.hear(raft.ServerID(q.Server), conn.Peer().Address)
 	if err := writeMessage(conn, n.replyTo(q)); err != nil {
-		n.log.Debug("a question of a peer was not answered", "from", conn.Peer().Instance, "error", err)
+		n.log.Debug("cannot respond to a peer's request", "from", conn.Peer().Instance, "error", err)
 	}
 }
 
@@ -110,7 +110,7 @@ func (n *Node) replyTo(q question) reply {
 		if errors.As(err, &refusal) {
 			r.Refused = refusal.Why
 		} else if err != nil {
-			n.log.Info("an instance could not be let in yet", "server", q.Server, "error", err)
+			n.log.Info("cannot add an instance to the cluster yet", "server", q.Server, "error", err)
 		}
 		r.Joined = err == nil
 	}

@@ -60,7 +60,7 @@ func (n *Node) leave() {
 	ctx, cancel := context.WithTimeout(context.Background(), askTimeout)
 	defer cancel()
 	if err := n.TransferLeadership(ctx); err != nil && !errors.Is(err, ErrNotLeader) {
-		n.log.Info("nobody took over the leadership", "error", err)
+		n.log.Info("no instance took over the leadership", "error", err)
 	}
 }
 
@@ -155,7 +155,7 @@ func (n *Node) serve(ctx context.Context, lead func(context.Context) error) {
 			n.log.Warn("this instance does not coordinate the job any more; another one should take over", "error", err)
 		}
 		if err := n.resign(ctx); err != nil {
-			n.log.Info("nobody took over", "error", err)
+			n.log.Info("no instance took over the leadership", "error", err)
 			_ = sleep.For(ctx, leadAgain)
 		}
 	}

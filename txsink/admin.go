@@ -175,7 +175,7 @@ func (t *Transactions) abortAll(ctx context.Context) (*Witness, error) {
 
 // CommitPrepared commits those of the prepared checkpoints whose transaction can still be committed, oldest first, and aborts
 // everything else of the job. A prepared checkpoint is one after Hint's with a durable manifest; nothing else may be
-// committed, since its results would have no state to go on from. It returns the last committed one, which may be none of them.
+// committed, since its results would have no state to resume from. It returns the last committed one, which may be none of them.
 func (t *Transactions) CommitPrepared(ctx context.Context, prepared []Witness) (*Witness, error) {
 	if len(prepared) == 0 {
 		return nil, fmt.Errorf("commit the transactions of %s: no checkpoint is prepared: its manifest is not durable, so only an abort is safe", t.opts.Job)

@@ -42,8 +42,8 @@ type RecreatedError struct {
 
 // Error names both ids, and what the topic lacks.
 func (e *RecreatedError) Error() string {
-	return fmt.Sprintf("output topic %s was deleted and created again (its id was %s and is %s): the results of before are gone from it, "+
-		"and the job would add those of from now on only", e.Topic, e.Old, e.New)
+	return fmt.Sprintf("output topic %s was deleted and created again (its id was %s and is %s): its earlier results are lost, "+
+		"and the job would write only new ones", e.Topic, e.Old, e.New)
 }
 
 // OperatorDecides marks errors that no restart can mend.
@@ -72,7 +72,7 @@ var errLostMarker = errors.New("a transaction was ended without its marker here,
 
 // ErrEmptied is the cause of a *LedgerError where records of the ledger are gone.
 var ErrEmptied = errors.New("its records were deleted, and with them what tells which checkpoint is committed; " +
-	"delete the topic, and the next start says how to go on from the newest checkpoint in the store")
+	"delete the topic, and the next start says how to resume from the newest checkpoint in the store")
 
 // TooLargeError is a batch that the topic does not take. Another attempt would come to the same record.
 type TooLargeError struct {

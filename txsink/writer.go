@@ -252,9 +252,9 @@ func (w *Writer) manage(ctx context.Context, g *errgroup.Group) error {
 			if kafka.Permanent(err) {
 				return fmt.Errorf("metadata of the outputs: %w", err)
 			}
-			w.noMetadata.Warn(w.opts.Logger, "metadata of the outputs is not to be had, trying again", "error", err)
+			w.noMetadata.Warn(w.opts.Logger, "cannot load the metadata of the outputs, trying again", "error", err)
 		} else if err == nil {
-			w.noMetadata.Over(w.opts.Logger, "the metadata of the outputs is there again")
+			w.noMetadata.Over(w.opts.Logger, "the metadata of the outputs is available again")
 		}
 	}
 }
@@ -415,7 +415,7 @@ func (w *Writer) warn(p *partition, b *batch, err error) {
 	if since < refusedLong {
 		return
 	}
-	w.refused.Warn(w.opts.Logger, "a partition does not take the results; they wait, and are tried again and again", "partition", p.tp.String(),
+	w.refused.Warn(w.opts.Logger, "a partition refuses writes; the results stay buffered and are retried", "partition", p.tp.String(),
 		"since", since, "transaction", b.identity.String(), "sequence", b.sequence, "error", err)
 }
 
@@ -425,7 +425,7 @@ func (w *Writer) taken(p *partition) {
 		return
 	}
 	if after := time.Since(p.refusedSince); after >= refusedLong {
-		w.opts.Logger.Info("a partition takes results again", "partition", p.tp.String(), "after", after.Round(time.Millisecond))
+		w.opts.Logger.Info("a partition accepts writes again", "partition", p.tp.String(), "after", after.Round(time.Millisecond))
 	}
 	p.refusedSince, p.refusal = time.Time{}, nil
 }

@@ -76,7 +76,7 @@ func (o Options) Validate() error {
 			faults = append(faults, fmt.Sprintf(format, args...))
 		}
 	}
-	check(o.Dir != "", "no folder is named")
+	check(o.Dir != "", "no directory is named")
 	check(len(o.Names) > 0, "no instance is named")
 	for i, name := range o.Names {
 		check(isName(name), "%q is no name for an instance, expected one of DNS, such as weir-0", name)
@@ -113,7 +113,7 @@ func Make(o Options) (authority Pair, instances []Pair, err error) {
 	}
 	// It holds the keys.
 	if err := os.MkdirAll(o.Dir, 0o700); err != nil {
-		return authority, nil, fmt.Errorf("the folder of the certificates cannot be made: %w", err)
+		return authority, nil, fmt.Errorf("cannot create the directory of the certificates: %w", err)
 	}
 	for _, c := range append([]*issued{ca}, made...) {
 		if err := c.write(); err != nil {

@@ -16,7 +16,7 @@ func newCerts() *cobra.Command {
 	cmd := &cobra.Command{
 		Use:     "certs",
 		Short:   "Make certificates for the instances of a job",
-		Long:    "Makes certificates by which the instances of a job know each other, for trying out.",
+		Long:    "Creates certificates with which the instances of a job authenticate each other, for trials.",
 		Example: "  weir certs init certs --name weir-0 --name weir-1 --name weir-2",
 		Args:    arguments(cobra.NoArgs),
 		RunE:    func(cmd *cobra.Command, _ []string) error { return cmd.Help() },
@@ -33,18 +33,18 @@ func newCertsInit() *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "init DIR --name NAME...",
 		Short: "Make an authority and a certificate for each instance",
-		Long: `Makes an authority in a folder, and a certificate with its key for each instance that is named. Run it again with further
+		Long: `Creates a certificate authority in a directory, and a certificate with its key for each instance that is named. Run it again with further
 names to add instances: the authority and the certificates that are there stay. To replace one, remove its two files first.
 
 Each certificate carries the name of its instance, localhost and the role, which is what instances ask of each other beside
-the authority. Whoever has ca.key can make further ones: keep it away from the instances.`,
+the authority. Anyone who has ca.key can issue more certificates: keep it away from the instances.`,
 		Example: `  weir certs init certs --name weir-0 --name weir-1 --name weir-2
   weir certs init certs --name weir-3`,
 		Args: arguments(cobra.ExactArgs(1)),
 	}
 	cmd.Flags().StringArrayVar(&o.Names, "name", nil, "host name of an instance; give it once for each")
 	cmd.Flags().StringVar(&o.Role, "role", certs.DefaultRole, "DNS name that every certificate carries, cluster.tls.role")
-	cmd.Flags().IntVar(&days, "days", 365, "how long the certificates of instances are good for")
+	cmd.Flags().IntVar(&days, "days", 365, "days for which the instances' certificates are valid")
 	var output *string
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
 		if most := int(certs.MaxLife / day); days < 1 || days > most {
@@ -82,7 +82,7 @@ func (m madeCerts) text() string {
 		if p.Made {
 			verb = "made"
 		}
-		fmt.Fprintf(&b, "%s %s and %s, good until %s\n", verb, p.Cert, p.Key, p.Until.UTC().Format(time.DateOnly))
+		fmt.Fprintf(&b, "%s %s and %s, valid until %s\n", verb, p.Cert, p.Key, p.Until.UTC().Format(time.DateOnly))
 	}
 	first := m.Instances[0] // Make wants at least one
 	fmt.Fprintf(&b, `

@@ -18,8 +18,8 @@ import (
 func newCheckpoint() *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "checkpoint",
-		Short: "Look into the checkpoint store of a job, running or not",
-		Long: `Looks into the checkpoint store that the pipeline file names. Neither Kafka nor a running job is needed. A manifest
+		Short: "Inspect the checkpoint store of a job, running or not",
+		Long: `Inspects the checkpoint store that the pipeline file names. Neither Kafka nor a running job is needed. A manifest
 in the store is a checkpoint that was prepared; whether it was committed is written in the job's ledger topic.`,
 		Example: "  weir checkpoint list pipeline.yaml",
 		Args:    arguments(cobra.NoArgs),
@@ -33,7 +33,7 @@ in the store is a checkpoint that was prepared; whether it was committed is writ
 func openCatalog(c *config.Config) (*checkpoint.Catalog, error) {
 	store, err := checkpoint.OpenToRead(sidecar.StoreLocation(&c.Checkpoint))
 	if err != nil {
-		return nil, fmt.Errorf("there is no checkpoint store: %w; the job has not run yet, or checkpoint.store names another folder", err)
+		return nil, fmt.Errorf("there is no checkpoint store: %w; the job has not run yet, or checkpoint.store names another directory", err)
 	}
 	return checkpoint.NewCatalog(store, c.Job)
 }
@@ -85,8 +85,8 @@ func newCheckpointInspect() *cobra.Command {
 		Use:   "inspect FILE [CHECKPOINT]",
 		Short: "Show a checkpoint and verify all its files",
 		Long: `Shows the manifest of a checkpoint, the newest if none is given, reads every file that it refers to and compares
-sizes and BLAKE3 digests. Where several attempts have tried the same checkpoint, all are shown. It ends with 1 when
-something is missing or damaged, and with 3 when the job has no checkpoint yet. weir checkpoint list has the numbers.`,
+sizes and BLAKE3 digests. Where several attempts have tried the same checkpoint, all are shown. The exit status is 1 if
+something is missing or damaged, and 3 if the job has no checkpoint yet. weir checkpoint list has the numbers.`,
 		Example: `  weir checkpoint inspect pipeline.yaml
   weir checkpoint inspect pipeline.yaml 41 --output json`,
 		Args: arguments(cobra.MaximumNArgs(2)),
@@ -136,7 +136,7 @@ func checkpointNumber(args []string) (record.CheckpointID, error) {
 	}
 	n, err := strconv.ParseInt(args[0], 10, 64)
 	if err != nil || n < 1 {
-		return 0, usageError{fmt.Errorf("%q is no number of a checkpoint; weir checkpoint list shows them", args[0])}
+		return 0, usageError{fmt.Errorf("%q is not a checkpoint number; weir checkpoint list shows them", args[0])}
 	}
 	return record.CheckpointID(n), nil
 }

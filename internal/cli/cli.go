@@ -59,7 +59,7 @@ func report(w io.Writer, err error, args []string) {
 		command = args[0]
 	}
 	if option := override(command, err); option != "" {
-		text += "\nweir: to go on all the same: " + commandLine(append([]string{"weir"}, append(args, option)...))
+		text += "\nweir: to continue anyway: " + commandLine(append([]string{"weir"}, append(args, option)...))
 	}
 	// Where the error cannot be written either, the exit status is left to tell.
 	_, _ = fmt.Fprintln(w, text)

@@ -23,12 +23,12 @@ import (
 func newClusterRecover() *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "recover FILE",
-		Short: "Form the cluster anew from this instance alone, after most were lost for good",
-		Long: `Forms the cluster anew from the disk of one instance, when most of the voters are lost for good: two of three, or one of two.
+		Short: "Force a new cluster from this instance after most instances are permanently lost",
+		Long: `Forces a new cluster from the disk of one instance, if most of the voters are permanently lost: two of three, or one of two.
 Run it on the machine of one instance that has survived and does not run, with its pipeline file, as the user that runs it.
 
-Nothing is lost or doubled by that, whichever instance it is and whatever the others knew: which checkpoint is committed stands in
-Kafka. The other instances are no members any more. Those that come back are refused until their cluster.dir is empty. It asks
+No result is lost or duplicated, whichever instance you choose, because Kafka records which checkpoint is
+committed. The other instances are no longer members. Those that come back are refused until their cluster.dir is empty. It asks
 before it acts; without a terminal it needs --yes.`,
 		Example: `  weir cluster recover pipeline.yaml
   weir cluster recover pipeline.yaml --yes`,
@@ -43,7 +43,7 @@ before it acts; without a terminal it needs --yes.`,
 			return err
 		}
 		if !c.Cluster.Enabled {
-			return usageError{fmt.Errorf("%s has no cluster section: the job is one of a single instance, which needs no recovery", file)}
+			return usageError{fmt.Errorf("%s has no cluster section: the job has a single instance and needs no recovery", file)}
 		}
 		r := recovery{conf: c, job: sameJob(cmd, file), in: cmd.InOrStdin(), out: cmd.OutOrStdout()}
 		return r.run(cmd.Context(), *yes, newLogger(c.Log, cmd.ErrOrStderr()))
@@ -89,8 +89,8 @@ func (r recovery) print(format string, args ...any) error {
 func (r recovery) explain(others []string) error {
 	c := &r.conf.Cluster
 	err := r.print(`Instance %s of job %s will be the whole cluster, with what is in %s. All other instances are
-members no more, and are refused until their cluster.dir is empty. Do this only when most voters are lost for good;
-one that is only stopped or cut off: bring it back instead.
+removed, and are refused until their cluster.dir is empty. Do this only when most voters are permanently lost.
+If a voter is only stopped or unreachable, bring it back instead.
 `, c.ID, r.conf.Job, c.Dir)
 	if err != nil || len(others) == 0 {
 		return err
@@ -132,7 +132,7 @@ func (r recovery) confirm() error {
 	if f, ok := r.in.(*os.File); !ok || !term.IsTerminal(int(f.Fd())) {
 		return unconfirmed{errors.New("nothing is changed yet")}
 	}
-	if err := r.print("\nForm the cluster anew? Type the name of the instance, %s: ", r.conf.Cluster.ID); err != nil {
+	if err := r.print("\nForce a new cluster? Type the name of the instance, %s: ", r.conf.Cluster.ID); err != nil {
 		return err
 	}
 	answer, err := bufio.NewReader(io.LimitReader(r.in, maxAnswer)).ReadString('\n')

@@ -220,7 +220,7 @@ func TestAJobOfTwoGoesOnWithOne(t *testing.T) {
 	r.await("two instances at work", func(s admin.Status) bool { return s.State == admin.Running && len(s.Members) == 2 })
 	r.awaitCopies()
 	says(t, exitFine, []string{"voters 2, of which 2 must answer"}, "cluster", "status", lost, "--address", follower(t, ports[2:]))
-	says(t, exitFailed, []string{"weir: cluster.dir: " + r.raft("weir-1") + ": the directory of Raft is in use by another process"},
+	says(t, exitFailed, []string{"weir: cluster.dir: " + r.raft("weir-1") + ": the Raft directory is in use by another process"},
 		"cluster", "recover", left, "--yes")
 
 	if err := gone.Kill(); err != nil {
@@ -239,7 +239,7 @@ func TestAJobOfTwoGoesOnWithOne(t *testing.T) {
 		t.Fatal(err)
 	}
 	r.produce(100)
-	says(t, exitDecide, []string{"weir: nothing is changed yet", "weir: to go on all the same: weir cluster recover " + left + " --yes"}, "cluster", "recover", left)
+	says(t, exitDecide, []string{"weir: nothing is changed yet", "weir: to continue anyway: weir cluster recover " + left + " --yes"}, "cluster", "recover", left)
 	says(t, exitFine, []string{"Done: weir-1 is the only member of a new cluster. The last checkpoint that it knows to be", "weir run " + left},
 		"cluster", "recover", left, "--yes")
 	r.start("run", left)

@@ -20,7 +20,7 @@ func newDemo() *cobra.Command {
 	o := demo.Options{}
 	cmd := &cobra.Command{
 		Use:   "demo",
-		Short: "See a job survive being killed, and the proof that nothing is lost or doubled",
+		Short: "See a job survive being killed, and the proof that nothing is lost or duplicated",
 		Long: `Generates page views, runs a pipeline on them in a process that is killed with SIGKILL every few seconds, and
 compares what a read_committed reader sees with a plain fold over the input. Nothing else is needed: broker and
 views are inside this process, unless --brokers names a cluster.`,
@@ -75,7 +75,7 @@ func runDemo(cmd *cobra.Command, o demo.Options) error {
 		return errors.Join(errInterrupted, err)
 	}
 	if err == nil && !r.Verdict.OK() {
-		err = errors.New("the results are not right")
+		err = errors.New("the results are wrong")
 	}
 	return err
 }

@@ -53,7 +53,7 @@ Files are UTF-8 or UTF-16. The limits are 1GiB and 10 million lines per file, an
 	f.StringVarP(&o.file, "file", "f", "", "pipeline file, instead of the argument")
 	f.StringArrayVar(&o.inputs, "input", nil, "file with the values of a source, SOURCE=PATH")
 	f.StringArrayVar(&o.records, "records", nil, "file with whole records of a source, SOURCE=PATH")
-	f.Int32Var(&o.partitions, "partitions", 1, "partitions of each topic; with one, results come in the same order each time")
+	f.Int32Var(&o.partitions, "partitions", 1, "partitions of each topic; results keep their order only for each key")
 	f.Var(duration.NewFlag(&o.within, time.Minute), "within", "how long the pipeline may take")
 	var output *string
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {

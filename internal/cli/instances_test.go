@@ -92,7 +92,7 @@ func secondInstance(t *testing.T, r *rig) {
 	first, log := r.instance, r.log
 	second := r.elsewhere("second")
 	r.start("run", second)
-	want := "weir: to go on all the same: weir run " + second + " --take-over\n"
+	want := "weir: to continue anyway: weir run " + second + " --take-over\n"
 	if status := r.ended(20 * time.Second); status != exitDecide || !strings.Contains(r.logged(), "instance first") ||
 		!strings.HasSuffix(r.logged(), want) {
 		t.Errorf("the second ended with %d, want a last line %q\n%s", status, want, r.logged())

@@ -10,7 +10,7 @@ import (
 	"github.com/weirstream/weir/tests/kafkatest"
 )
 
-const moveOn = "weir: to go on all the same: weir "
+const moveOn = "weir: to continue anyway: weir "
 
 // decides waits for the process to end with status 3 and a text, and returns the arguments of the command that it prints.
 func (r *rig) decides(text string) []string {

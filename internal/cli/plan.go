@@ -23,8 +23,8 @@ func newPlan(ask partitionsOf) *cobra.Command {
 		Long: `Shows the physical plan: the chains that each subtask runs, how records move between subtasks, and who reads
 and writes which partitions. The partition counts come from the brokers, unless --partitions gives them all.
 
-With --against it shows instead what becomes of each operator and its state when the job goes on from a savepoint, or from its last
-committed checkpoint: kept, migrated, new, dropped or incompatible. It ends with 3 where a start would refuse: because state would be
+With --against it shows instead what becomes of each operator and its state when the job resumes from a savepoint, or from its last
+committed checkpoint: kept, migrated, new, dropped or incompatible. The exit status is 3 if a start would be refused: because state would be
 lost, or because a source or topic has another name.`,
 		Example: `  weir init pipeline.yaml
   weir plan pipeline.yaml --partitions page-views=8,page-view-counts=4,page-views-dead=1 --output mermaid

@@ -37,7 +37,7 @@ func (e *refusalAheadError) Error() string {
 		}
 		reasons, command = append(reasons, reason), append(command, override("run", r))
 	}
-	return fmt.Sprintf("a start from %s would be refused: %s. %s would go on all the same", e.from, strings.Join(reasons, "; "), commandLine(command))
+	return fmt.Sprintf("a start from %s would be refused: %s. %s would continue anyway", e.from, strings.Join(reasons, "; "), commandLine(command))
 }
 
 // OperatorDecides makes it status 3, as that of the start would be.

@@ -20,8 +20,8 @@ func newRoot(p Program) *cobra.Command {
 		Long: `Weir reads Kafka topics, filters, maps and aggregates their records, and writes the results to other
 topics. A read_committed reader of the results sees the effect of each record exactly once, whatever is killed.
 
-Exit status: 0 fine, 1 failed at run time, 2 wrong command line or configuration, 3 stopped because only an
-operator may decide how to go on, 4 stopped as asked, but without a last checkpoint.`,
+Exit status: 0 success, 1 failed at run time, 2 wrong command line or configuration, 3 stopped because an
+administrator must decide how to continue, 4 stopped as asked, but without a last checkpoint.`,
 		Example: `  weir init pipeline.yaml
   weir validate pipeline.yaml`,
 		Version:       p.build().String(),

@@ -13,12 +13,12 @@ import (
 // stateFlags adds the options of what a job goes on from, and returns what puts them into settings.
 func stateFlags(cmd *cobra.Command) func(*sidecar.Settings) error {
 	f := cmd.Flags()
-	from := f.String("from-savepoint", "", "savepoint to go on from: its name, JOB/NAME, or the path of its folder. It is restored once; "+
-		"a restart with the same options goes on from the checkpoints since")
+	from := f.String("from-savepoint", "", "savepoint to resume from: its name, JOB/NAME, or the path of its directory. It is restored once; "+
+		"a restart with the same options resumes from the latest checkpoint")
 	claim := f.Bool("claim", false, "delete the savepoint when the first checkpoint after it is committed")
-	replay := f.Int64("replay", 0, "go on from the savepoint although the job has committed results since, up to this checkpoint: "+
+	replay := f.Int64("replay", 0, "resume from the savepoint although the job has committed later results, up to this checkpoint: "+
 		"they are written again")
-	drop := f.StringSlice("drop-state", nil, "operators whose state may be given up as far as the pipeline cannot go on with it")
+	drop := f.StringSlice("drop-state", nil, "operators whose state may be dropped if the pipeline cannot use it")
 	same := f.StringSlice("same-keys", nil, "operators whose new key expression yields the same keys as the one before")
 	return func(s *sidecar.Settings) error {
 		if *from == "" && (*claim || *replay != 0) {

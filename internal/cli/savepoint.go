@@ -21,9 +21,9 @@ import (
 func newSavepoint() *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "savepoint",
-		Short: "Keep the state of a job, to go on from it with a changed one",
+		Short: "Save the state of a job, so that a changed job can resume from it",
 		Long: `A savepoint is the state of a job at one committed checkpoint, with its positions in the input. It is kept until it is
-deleted, and depends on no back end, parallelism or number of instances: weir run --from-savepoint goes on from it with
+deleted, and depends on no back end, parallelism or number of instances: weir run --from-savepoint resumes from it with
 another of these, with a changed pipeline, or as a new job beside the old one.`,
 		Example: "  weir savepoint create pipeline.yaml before-the-change",
 		Args:    arguments(cobra.NoArgs),
@@ -86,8 +86,8 @@ func newSavepointCreate() *cobra.Command {
 		Use:   "create FILE [NAME]",
 		Short: "Make a savepoint of the last committed checkpoint",
 		Long: `Makes a savepoint of the last committed checkpoint, whether the job runs or not; a running job is not disturbed. The
-brokers tell which checkpoint that is. It takes as much room in state.dir, for a while, as the state. Without a name it is called by
-the time.`,
+brokers tell which checkpoint that is. The command temporarily needs as much space in state.dir as the state takes.
+The default name is the current time.`,
 		Example: `  weir savepoint create pipeline.yaml
   weir savepoint create pipeline.yaml before-the-change --output json`,
 		Args: arguments(cobra.MaximumNArgs(2)),
@@ -164,7 +164,7 @@ func newSavepointInspect() *cobra.Command {
 		Use:   "inspect FILE NAME",
 		Short: "Show a savepoint and verify all its files",
 		Long: `Shows a savepoint, reads all its files and compares sizes and BLAKE3 digests. NAME may be JOB/NAME for another job, or
-the path of a folder that it was copied to. It ends with 1 when something is missing or damaged.`,
+the path of a directory that it was copied to. The exit status is 1 if something is missing or damaged.`,
 		Example: "  weir savepoint inspect pipeline.yaml before-the-change",
 		Args:    arguments(cobra.RangeArgs(1, 2)),
 	}

@@ -46,7 +46,7 @@ func lineOf(s *checkpoint.Saved) savepointLine {
 // writeCreated tells of a new savepoint. job is the pipeline file, with the flags of settings that go with it.
 func writeCreated(w io.Writer, job []string, s *checkpoint.Saved) error {
 	l := lineOf(s)
-	_, err := fmt.Fprintf(w, "savepoint %s of checkpoint %d: %s entries, %s in %s\n\nTo go on from it: %s\n",
+	_, err := fmt.Fprintf(w, "savepoint %s of checkpoint %d: %s entries, %s in %s\n\nTo resume from it: %s\n",
 		s.Name, s.Checkpoint, humanize.Comma(l.Entries), render.Size(l.Bytes), s.Folder,
 		commandLine(slices.Concat([]string{"weir", "run"}, job, []string{"--from-savepoint=" + s.Name})))
 	return err

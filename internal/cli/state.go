@@ -23,7 +23,7 @@ import (
 func newState() *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "state",
-		Short: "Look into what the operators of a job keep",
+		Short: "Inspect the state of a job's operators",
 		Long: `Shows what keyed operators keep, as lines of JSON: of the last committed checkpoint, whether the job runs or not, or of
 another checkpoint or a savepoint. A running job is not disturbed. The brokers tell which checkpoint is the last committed one; for
 --checkpoint and --savepoint they are not needed.`,
@@ -50,7 +50,7 @@ func (s *stateCommand) bind(cmd *cobra.Command, look func(context.Context, *view
 	fileFlag(cmd)
 	config.AddFlags(cmd.Flags())
 	number := cmd.Flags().Int64("checkpoint", 0, "number of a checkpoint, instead of the last committed one")
-	cmd.Flags().StringVar(&s.of.Savepoint, "savepoint", "", "a savepoint instead: its name, JOB/NAME, or the path of its folder")
+	cmd.Flags().StringVar(&s.of.Savepoint, "savepoint", "", "a savepoint instead: its name, JOB/NAME, or the path of its directory")
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
 		s.of.Checkpoint = record.CheckpointID(*number)
 		if err := s.whose(); err != nil {
@@ -84,7 +84,7 @@ func (s *stateCommand) bind(cmd *cobra.Command, look func(context.Context, *view
 func (s *stateCommand) whose() error {
 	switch {
 	case s.cmd.Flags().Changed("checkpoint") && s.of.Checkpoint < 1:
-		return usageError{fmt.Errorf("--checkpoint %d is no number of a checkpoint; weir checkpoint list shows them", s.of.Checkpoint)}
+		return usageError{fmt.Errorf("--checkpoint %d is not a checkpoint number; weir checkpoint list shows them", s.of.Checkpoint)}
 	case s.of.Checkpoint > 0 && s.of.Savepoint != "":
 		return usageError{errors.New("--checkpoint and --savepoint exclude each other")}
 	}
@@ -123,10 +123,10 @@ func newStateGet() *cobra.Command {
 	var s stateCommand
 	cmd := &cobra.Command{
 		Use:   "get FILE OPERATOR KEY",
-		Short: "Show what an operator keeps for a key",
+		Short: "Show an operator's state for a key",
 		Long: `Shows what an operator keeps for a key, as a line of JSON that says which checkpoint it is of. KEY is the text of the
 record's key: a string as it is, all else as in JSON, such as '["ann","/a"]' for two fields. Only what may have the key
-is read, however large the state is. It ends with 1 when the operator keeps nothing for the key.`,
+is read, however large the state is. The exit status is 1 if the operator keeps nothing for the key.`,
 		Example: `  weir state get pipeline.yaml per_page /a
   weir state get pipeline.yaml per_page /a --savepoint before-the-change`,
 		Args: arguments(cobra.RangeArgs(2, 3)),
@@ -157,9 +157,9 @@ func newStateDump() *cobra.Command {
 	var s stateCommand
 	cmd := &cobra.Command{
 		Use:   "dump FILE",
-		Short: "Show all that the operators keep",
+		Short: "Show the state of all keys",
 		Long: `Shows what operators keep, with a line of JSON for each key, as weir state get does. The lines come in no particular order.
-The state of one subtask at a time is put together in state.dir, or in the folder for temporary files; that of a savepoint takes no room.`,
+The state of one subtask at a time is put together in state.dir, or in the directory for temporary files; that of a savepoint needs no space.`,
 		Example: `  weir state dump pipeline.yaml > state.jsonl
   weir state dump pipeline.yaml --operator per_page --savepoint before-the-change`,
 		Args: arguments(cobra.MaximumNArgs(1)),

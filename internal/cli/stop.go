@@ -132,7 +132,7 @@ func sameStore(c *config.Config, running string) error {
 	if !strings.Contains(store, "://") {
 		store = "file://" + store
 	}
-	return usageError{fmt.Errorf("job %s goes on running: it has its checkpoints in %s, and checkpoint.store names %s, where a savepoint would find "+
+	return usageError{fmt.Errorf("job %s keeps running: it has its checkpoints in %s, and checkpoint.store names %s, where a savepoint would find "+
 		"none; add --checkpoint-store=%s", c.Job, running, here, store)}
 }
 

@@ -109,7 +109,7 @@ func newTxnAbort() *cobra.Command {
 started again later; it resumes from its last committed checkpoint.
 
 It refuses, with exit status 3, while an instance of the job seems to run, and when a prepared checkpoint could be
-committed instead; --yes does it all the same. An instance that runs is fenced then: it restarts, with new transactions.`,
+committed instead; --yes aborts them anyway. An instance that runs is fenced then: it restarts, with new transactions.`,
 		Example: `  weir txn abort pipeline.yaml
   weir txn abort pipeline.yaml --job old-name`,
 	}
@@ -124,7 +124,7 @@ func newTxnCommit() *cobra.Command {
 		Short: "Commit the prepared checkpoints of a job, and end its other transactions",
 		Long: `Commits those open transactions whose checkpoint is complete, with its manifest in the checkpoint store, as the next start
 of the job would. The job's other transactions are aborted. Nothing else may be committed: its results would
-have no state to go on from.
+have no state to resume from.
 
 It refuses, with exit status 3, while an instance of the job seems to run, and when transactions are open of which none has a
 complete checkpoint. Where none is open there is nothing to do. --yes commits although an instance seems to run, which is fenced then.`,
@@ -155,7 +155,7 @@ func (t *txnCommand) abort(ctx context.Context) error {
 	}
 	if doubt := before.Doubt(); doubt != nil && len(before.Open()) > 0 && !t.yes {
 		return refuse("whether a checkpoint is complete and can be committed is not known: %w; "+
-			"weir txn abort --yes ends the transactions all the same", doubt)
+			"weir txn abort --yes aborts the transactions anyway", doubt)
 	}
 	if !before.Known() {
 		// What cannot be written here is no reason to fail.
@@ -179,7 +179,7 @@ func (t *txnCommand) commit(ctx context.Context) error {
 	case before.Doubt() != nil:
 		return fmt.Errorf("what may be committed is not known: %w", before.Doubt())
 	case len(before.Prepared()) == 0:
-		return refuse("%s open, none with a complete checkpoint: its results would have no state to go on from. "+
+		return refuse("%s open, none with a complete checkpoint: its results would have no state to resume from. "+
 			"Start the job, or end what is open with weir txn abort", render.Count(len(before.Open()), "transaction"))
 	}
 	after, err := t.txns.Commit(ctx)

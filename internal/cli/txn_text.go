@@ -167,7 +167,7 @@ func seconds(s float64) time.Duration { return time.Duration(s * float64(time.Se
 func (r *txnReport) advice(file string) string {
 	for _, x := range r.Transactions {
 		if x.Prepared > 0 {
-			return fmt.Sprintf("A start of the job settles this, and so does weir txn commit %s: it completes checkpoint %d.", file, x.Prepared)
+			return fmt.Sprintf("A start of the job resolves this, and so does weir txn commit %s: it completes checkpoint %d.", file, x.Prepared)
 		}
 	}
 	text := "A running job has transactions open. Where none runs, its start ends them, and so does weir txn abort " + file + "."

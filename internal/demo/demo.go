@@ -61,7 +61,7 @@ func Run(ctx context.Context, o Options) (r Result, err error) {
 	defer stop()
 	p := pipeline{Job: fmt.Sprintf("weir-demo-%x", time.Now().UnixNano()&0xffffffff), Brokers: brokers}
 	if p.Dir, err = os.MkdirTemp("", "weir-demo-"); err != nil {
-		return r, fmt.Errorf("folder for the instance: %w", err)
+		return r, fmt.Errorf("directory for the instance: %w", err)
 	}
 	p.Topics = topicsOf(p.Job)
 	conf := verify.Config("weir-demo")

@@ -183,7 +183,7 @@ func (c *Cluster) Rights(ctx context.Context, topics ...string) (map[string]Righ
 	req := &sarama.MetadataRequest{Version: 11, Topics: topics, IncludeTopicAuthorizedOperations: true}
 	resp, err := AnyBroker(ctx, c, func(b *sarama.Broker) (*sarama.MetadataResponse, error) { return b.GetMetadata(req) })
 	if err != nil {
-		return nil, fmt.Errorf("ask for the rights on topics: %w", err)
+		return nil, fmt.Errorf("read the authorized operations of topics: %w", err)
 	}
 	all := map[string]Rights{}
 	for _, t := range resp.Topics {

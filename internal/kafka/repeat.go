@@ -23,7 +23,7 @@ func Repeat(ctx context.Context, op string, try func() error, again func(error) 
 			return err
 		}
 		if ctxErr := sleep.For(ctx, wait); ctxErr != nil {
-			return fmt.Errorf("%s: %w; the last answer was: %w", op, ctxErr, err)
+			return fmt.Errorf("%s: %w; the last error was: %w", op, ctxErr, err)
 		}
 	}
 }
