@@ -12,8 +12,8 @@ import (
 	"github.com/minio/minio-go/v7"
 	"golang.org/x/sync/errgroup"
 
+	"github.com/weirstream/weir/internal/backoff"
 	"github.com/weirstream/weir/internal/digest"
-	"github.com/weirstream/weir/internal/sleep"
 	"github.com/weirstream/weir/record"
 )
 
@@ -104,15 +104,16 @@ func (s *S3) create(ctx context.Context, name string, from io.ReaderAt, size int
 // createGuarded relies on the condition. A name can be taken and nothing there: the object was removed just now, or the server
 // shows late what it has.
 func (s *S3) createGuarded(ctx context.Context, u *upload) error {
-	for pause := requestPauseMin; ; pause *= 2 {
+	delay := backoff.Delay{Min: requestPauseMin, Max: requestPauseMax}
+	for {
 		err := s.put(ctx, u, true)
 		if errors.Is(err, errTaken) {
 			err = s.same(ctx, u.blob)
 		}
-		if !errors.Is(err, errAbsent) || pause > requestPauseMax {
+		if !errors.Is(err, errAbsent) || delay.AtMax() {
 			return err
 		}
-		if sleep.For(ctx, pause) != nil {
+		if delay.Sleep(ctx) != nil {
 			return ended(ctx, err)
 		}
 	}
@@ -185,12 +186,13 @@ func (s *S3) put(ctx context.Context, u *upload, guard bool) error {
 // putParts makes a multipart upload. If a concurrent request for the same key makes the completion
 // fail with 409, S3 requires a new upload with all parts. Each upload carries the same condition.
 func (s *S3) putParts(ctx context.Context, u *upload, o minio.PutObjectOptions, guard bool) error {
-	for tries, pause := 1, requestPauseMin; ; tries, pause = tries+1, 2*pause {
+	delay := backoff.Delay{Min: requestPauseMin, Max: requestPauseMax}
+	for tries := 1; ; tries++ {
 		err := s.uploadParts(ctx, u, o, guard)
 		if !errors.Is(err, errConflict) {
 			return err
 		}
-		if sleep.For(ctx, pause) != nil {
+		if delay.Sleep(ctx) != nil {
 			return ended(ctx, err)
 		}
 		// The concurrent request may have created the object. Without a condition on the server,

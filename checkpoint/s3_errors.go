@@ -5,14 +5,13 @@ import (
 	"crypto/tls"
 	"errors"
 	"fmt"
-	"math/rand/v2"
 	"net/http"
 	"strings"
 	"time"
 
 	"github.com/minio/minio-go/v7"
 
-	"github.com/weirstream/weir/internal/sleep"
+	"github.com/weirstream/weir/internal/backoff"
 )
 
 // S3Error is what an S3 server, or the way to it, came to in place of an answer.
@@ -61,7 +60,8 @@ const (
 func (s *S3) repeat(ctx context.Context, op, name string, request func() error) error {
 	var last error
 	patience := time.Now().Add(2 * s.options.Silence)
-	for tries, pause := 1, requestPauseMin; ; tries, pause = tries+1, min(2*pause, requestPauseMax) {
+	delay := backoff.Delay{Min: requestPauseMin, Max: requestPauseMax, Jitter: true}
+	for tries := 1; ; tries++ {
 		err := request()
 		if err == nil {
 			return nil
@@ -72,8 +72,7 @@ func (s *S3) repeat(ctx context.Context, op, name string, request func() error) 
 		if last = s.failed(op, name, err); tries == requestTries || !passing(last) || time.Now().After(patience) {
 			return last
 		}
-		// Those who failed together do not come back together.
-		if sleep.For(ctx, pause/2+rand.N(pause)) != nil {
+		if delay.Sleep(ctx) != nil {
 			return ended(ctx, last)
 		}
 	}

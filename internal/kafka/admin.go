@@ -129,22 +129,6 @@ func (c *Cluster) createVia(ctx context.Context, id int32, topic string, req *sa
 	return err
 }
 
-// FeatureLevel returns the highest level of a feature that a broker knows, such as "metadata.version", which tells the
-// broker's release; 0 where it does not say.
-func (c *Cluster) FeatureLevel(ctx context.Context, id int32, feature string) (int16, error) {
-	req := &sarama.ApiVersionsRequest{Version: 3, ClientSoftwareName: "weir", ClientSoftwareVersion: "1"}
-	resp, err := onBroker(ctx, c, id, func(b *sarama.Broker) (*sarama.ApiVersionsResponse, error) { return b.ApiVersions(req) })
-	if err != nil {
-		return 0, fmt.Errorf("ask for the features: %w", err)
-	}
-	for _, f := range resp.SupportedFeatures {
-		if f.Name == feature {
-			return f.MaxVersion, nil
-		}
-	}
-	return 0, nil
-}
-
 // Right is something that may be done to a topic, numbered as in Kafka's protocol
 // (org.apache.kafka.common.acl.AclOperation).
 type Right uint8

@@ -5,7 +5,7 @@ import (
 	"fmt"
 	"time"
 
-	"github.com/weirstream/weir/internal/sleep"
+	"github.com/weirstream/weir/internal/backoff"
 )
 
 // backoff between two tries: quick at first, since most reasons to wait pass within milliseconds.
@@ -17,12 +17,13 @@ const (
 // Repeat calls try until it succeeds, again says of its error that another try cannot help, or ctx ends. again is called with
 // each error before the wait, to look for leaders again and the like. op names the request in the error of an ended ctx.
 func Repeat(ctx context.Context, op string, try func() error, again func(error) bool) error {
-	for wait := backoffMin; ; wait = min(2*wait, backoffMax) {
+	delay := backoff.Delay{Min: backoffMin, Max: backoffMax}
+	for {
 		err := try()
 		if err == nil || !again(err) {
 			return err
 		}
-		if ctxErr := sleep.For(ctx, wait); ctxErr != nil {
+		if ctxErr := delay.Sleep(ctx); ctxErr != nil {
 			return fmt.Errorf("%s: %w; the last error was: %w", op, ctxErr, err)
 		}
 	}
