@@ -7,15 +7,15 @@ import (
 	"strings"
 	"testing"
 	"time"
+
+	"github.com/weirstream/weir/internal/testrun"
 )
 
 // TestFault29AFailedFsyncEndsTheProcess has the kernel answer EIO to the n-th fsync of a job, wherever that is: of state, of a
 // manifest or of a folder. The process ends and says why, and the next start loses and repeats nothing.
 func TestFault29AFailedFsyncEndsTheProcess(t *testing.T) {
 	strace, err := exec.LookPath("strace")
-	if err != nil {
-		t.Skipf("failing an fsync from outside needs strace: %v", err)
-	}
+	testrun.Require(t, "strace to make an fsync fail", err)
 	for _, nth := range []int{1, 7, 20} {
 		t.Run(fmt.Sprint(nth), func(t *testing.T) {
 			r := newRig(t)

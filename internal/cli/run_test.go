@@ -17,6 +17,7 @@ import (
 
 	"github.com/weirstream/weir/admin"
 	"github.com/weirstream/weir/internal/instance"
+	"github.com/weirstream/weir/internal/testrun"
 	"github.com/weirstream/weir/tests/kafkatest"
 )
 
@@ -223,9 +224,7 @@ func (r *rig) ended(within time.Duration) int {
 func TestFault28AFullDiskHoldsCheckpointsBack(t *testing.T) {
 	r := newRig(t)
 	r.store = t.TempDir()
-	if err := syscall.Mount("tmpfs", r.store, "tmpfs", 0, "size=4m"); err != nil {
-		t.Skipf("a file system of a given size needs the right to mount: %v", err)
-	}
+	testrun.Require(t, "CAP_SYS_ADMIN to mount a tmpfs", syscall.Mount("tmpfs", r.store, "tmpfs", 0, "size=4m"))
 	t.Cleanup(func() {
 		if err := syscall.Unmount(r.store, 0); err != nil {
 			t.Error(err)

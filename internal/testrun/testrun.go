@@ -20,3 +20,16 @@ func Number(t testing.TB, name string, otherwise uint64) uint64 {
 	}
 	return n
 }
+
+// Require skips the test if the machine lacks what it needs, as err tells. With the variable CI set
+// the test fails instead, because a skip would go unnoticed there.
+func Require(t testing.TB, what string, err error) {
+	t.Helper()
+	switch {
+	case err == nil:
+	case os.Getenv("CI") != "":
+		t.Fatalf("this test needs %s: %v", what, err)
+	default:
+		t.Skipf("this test needs %s: %v", what, err)
+	}
+}
