@@ -45,11 +45,12 @@ func (k KeyForm) Parse(text string) ([][]byte, error) {
 		return [][]byte{literal}, err
 	}
 	value, err := lazyjson.Value(literal)
-	isComposed := err == nil && (value[0] == '{' || value[0] == '[')
+	isJSON := err == nil
+	isComposed := isJSON && (value[0] == '{' || value[0] == '[')
 	switch {
 	case k.Composed && !isComposed:
 		return nil, fmt.Errorf(`%q is no list or map, expected one as in JSON: ["a","b"]`, text)
-	case k.Type == row.String || err != nil || value[0] == '"':
+	case k.Type == row.String || !isJSON || value[0] == '"':
 		return [][]byte{literal}, nil
 	}
 	// The text itself comes first: in key form 0, each spelling of an object is a key of its own.

@@ -145,9 +145,9 @@ func (c convertNumbers) Visit(node *ast.Node) {
 	case *ast.CallNode:
 		switch name, _ := callee(n); name {
 		case "": // a method
-			wrapAll(floatsName, n.Arguments)
+			wrapInFloats(n.Arguments)
 		case sliceName:
-			wrapAll(floatsName, n.Arguments[1:])
+			wrapInFloats(n.Arguments[1:])
 		}
 	case *ast.BuiltinNode:
 		if len(n.Arguments) > 0 { // expr does not check the calls in the arguments of an unknown method
@@ -187,9 +187,9 @@ func (c convertNumbers) convertArguments(node *ast.Node, n *ast.BuiltinNode) {
 		})
 	case "get":
 		wrap(containerName, &n.Arguments[0])
-		wrapAll(floatsName, n.Arguments[1:])
+		wrapInFloats(n.Arguments[1:])
 	case "take", "repeat", "replace", "split", "splitAfter": // these take a count
-		wrapAll(floatsName, n.Arguments[1:])
+		wrapInFloats(n.Arguments[1:])
 	}
 }
 
@@ -204,9 +204,9 @@ func wrap(function string, nodes ...*ast.Node) {
 	}
 }
 
-func wrapAll(function string, nodes []ast.Node) {
+func wrapInFloats(nodes []ast.Node) {
 	for i := range nodes {
-		wrap(function, &nodes[i])
+		wrap(floatsName, &nodes[i])
 	}
 }
 

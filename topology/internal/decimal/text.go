@@ -17,7 +17,10 @@ import (
 )
 
 // MaxDigits and MaxScale limit the digits before and after the point.
-const MaxDigits, MaxScale = 100, 100
+const (
+	MaxDigits = 100
+	MaxScale  = 100
+)
 
 // ErrRange is returned for a number or a result that exceeds MaxDigits or MaxScale.
 var ErrRange = fmt.Errorf("a decimal has at most %d digits before the point and %d after it", MaxDigits, MaxScale)
