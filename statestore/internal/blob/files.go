@@ -21,7 +21,7 @@ import (
 // compactions less than a second read costs each lookup.
 const SeparateFrom = 256
 
-// FilesPerSSTable, times the maximum number of ingested SSTables, is the number of blob files above
+// FilesPerSSTable times the maximum number of ingested SSTables is the number of blob files above
 // which the smallest ones are combined.
 const FilesPerSSTable = 3
 
