@@ -16,7 +16,7 @@ var yamlBreak = regexp.MustCompile("\r\n|[\n\r\u0085\u2028\u2029]")
 // line. It reports whether there is none.
 func (d *document) checkCharacters() bool {
 	for i, line := range d.raw {
-		problem := ""
+		var problem string
 		control := strings.IndexFunc(line, func(r rune) bool { return unicode.IsControl(r) && r != '\t' })
 		switch {
 		case !utf8.ValidString(line):

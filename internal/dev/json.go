@@ -25,7 +25,7 @@ func (in *Input) splitJSON(text []byte, document bool) ([]piece, error) {
 	case err != nil && document:
 		return nil, in.errorf(textfile.LineAt(text, length), "the JSON array is invalid: %w", err)
 	case err != nil, !isBlank(text[length:]):
-		return splitValues(text), nil
+		return splitValues(text), nil //nolint:nilerr // invalid JSON Lines go to the pipeline as records
 	case document || multiline:
 		return in.splitArray(text)
 	}
