@@ -113,8 +113,8 @@ func TestHealthAndReadiness(t *testing.T) {
 			s.Checkpoints.Committed, s.LastRetry = committed(2*time.Hour), &Retry{Time: time.Now(), Error: "topic out has no leader"}
 		}), 200, 503, "tried again because of: topic out has no leader"},
 		{"restored", with(func(s *Status) { s.Checkpoints.Committed = &Committed{ID: 41, Time: time.Now(), Restored: true} }), 200, 503,
-			"goes on from checkpoint 41 and has not committed one yet"},
-		{"without its place", with(func(s *Status) { s.Peers = &Peers{Lacks: "it is no member"} }), 200, 503, "not taken its place yet: it is no member"},
+			"resumed from checkpoint 41 and has not committed one yet"},
+		{"without its place", with(func(s *Status) { s.Peers = &Peers{Lacks: "it is no member"} }), 200, 503, "not ready yet: it is no member"},
 		{"with its place", with(func(s *Status) { s.Peers = &Peers{} }), 200, 200, "ok"},
 		{"left out", with(func(s *Status) {
 			s.Peers, s.Members = &Peers{}, []Member{{Instance: s.Instance, Role: RoleSpare, LeftOut: "restart it"}}
@@ -189,7 +189,7 @@ func TestClientRefusesWhatItDoesNotKnow(t *testing.T) {
 		want string
 	}{
 		"newer":       {200, `{"schema_version": 2}`, "schema version 2"},
-		"not JSON":    {200, `<html>`, "no status of a job"},
+		"not JSON":    {200, `<html>`, "not a job status"},
 		"not found":   {404, `nothing`, "404"},
 		"other error": {500, ``, "500"},
 	}

@@ -160,7 +160,7 @@ func TestCheckpointCommandsSayWhatIsWrong(t *testing.T) {
 		}
 	}
 	wrong(exitDecide, "the store has no checkpoint 9 of job", "inspect", file, "9")
-	wrong(exitUsage, "no number of a checkpoint", "inspect", file, "x")
+	wrong(exitUsage, "not a checkpoint number", "inspect", file, "x")
 	wrong(exitUsage, "expected text", "list", file, "-o", "xml")
 	wrong(exitUsage, "cannot be read", "list", file+".not")
 	if err := os.RemoveAll(dir); err != nil {

@@ -99,7 +99,7 @@ func TestThePrintedCommandMovesOn(t *testing.T) {
 			r.file("count: count()", "count: count_distinct(key)")
 			return "count.count: incompatible, it was count() and is count_distinct(key)"
 		}, 110},
-		"output recreated": {func(r *rig) string { r.recreate("copies"); return "the results of before are gone" }, 10},
+		"output recreated": {func(r *rig) string { r.recreate("copies"); return "its earlier results are lost" }, 10},
 		"ledger recreated": {func(r *rig) string {
 			r.kafka.DeleteTopic(r.job + "-weir-ledger")
 			return "nothing tells any more which checkpoints are committed"

@@ -64,12 +64,12 @@ func TestPlanAgainstSaysWhatIsLost(t *testing.T) {
 			t.Errorf("missing %q in\n%s", want, out)
 		}
 	}
-	if status != exitDecide || !strings.Contains(errOut, "weir run "+file+" --from-savepoint=v1 --drop-state=count would go on") {
+	if status != exitDecide || !strings.Contains(errOut, "weir run "+file+" --from-savepoint=v1 --drop-state=count would continue anyway") {
 		t.Errorf("status %d: %s", status, errOut)
 	}
 	r.file("  in: {topic", "  other: {topic", "from: in,", "from: other,")
 	status, _, errOut = weir(t, "plan", file, "--against=savepoint:v1")
-	if status != exitDecide || !strings.Contains(errOut, "under the name in") || !strings.Contains(errOut, "--accept-loss=other would go on") {
+	if status != exitDecide || !strings.Contains(errOut, "under the name in") || !strings.Contains(errOut, "--accept-loss=other would continue anyway") {
 		t.Errorf("with a renamed source: status %d: %s", status, errOut)
 	}
 	r.file("count: count()", "seen: count()")
@@ -155,7 +155,7 @@ func TestStopWithASavepoint(t *testing.T) {
 	}
 	other := "--checkpoint-store=file://" + t.TempDir()
 	status, out, errOut := weir(t, "stop", file, "--address", address, "--savepoint", "last", other)
-	if status != exitUsage || !strings.Contains(errOut, "goes on running") || !strings.Contains(errOut, "--checkpoint-store=file://"+r.store) {
+	if status != exitUsage || !strings.Contains(errOut, "keeps running") || !strings.Contains(errOut, "--checkpoint-store=file://"+r.store) {
 		t.Fatalf("with another store: status %d: %s%s", status, out, errOut)
 	}
 	for _, args := range [][]string{{"checkpoint", "list"}, {"checkpoint", "inspect"}, {"savepoint", "create"}} {
