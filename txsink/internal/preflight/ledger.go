@@ -1,4 +1,4 @@
-package txsink
+package preflight
 
 import (
 	"context"
@@ -14,7 +14,7 @@ import (
 )
 
 // createLedger creates the ledger where it is absent and waits until it can be written.
-func (p *preflight) createLedger(ctx context.Context) {
+func (p *checker) createLedger(ctx context.Context) {
 	_, err := p.cluster.Topic(ctx, p.opts.Ledger)
 	if !errors.Is(err, sarama.ErrUnknownTopicOrPartition) {
 		return // there, or its error is told with the other topics
@@ -46,7 +46,7 @@ func ledgerSettings() kafka.Settings {
 }
 
 // create leaves the replication factor to the brokers' default, and takes what the cluster allows where that is refused.
-func (p *preflight) create(ctx context.Context) error {
+func (p *checker) create(ctx context.Context) error {
 	t := kafka.NewTopic{Name: p.opts.Ledger, Partitions: 1, Replicas: -1, Settings: ledgerSettings()}
 	safe := kafka.NewTopic{Name: t.Name, Partitions: 1, Replicas: -1, Settings: maps.Clone(t.Settings)}
 	safe.Settings[minISRSetting] = strconv.Itoa(goodMinISR)
@@ -69,7 +69,7 @@ func (p *preflight) create(ctx context.Context) error {
 // createWithFallback creates the ledger. If the cluster refuses the settings, as managed services
 // do, it retries with cleanup.policy=compact alone. The other settings only keep the ledger small
 // and replicated, and checkReplication reports a low min.insync.replicas.
-func (p *preflight) createWithFallback(ctx context.Context, t kafka.NewTopic) error {
+func (p *checker) createWithFallback(ctx context.Context, t kafka.NewTopic) error {
 	refused := p.cluster.CreateTopic(ctx, t)
 	if !errors.Is(refused, sarama.ErrPolicyViolation) && !errors.Is(refused, sarama.ErrInvalidConfig) {
 		return refused
@@ -83,7 +83,7 @@ func (p *preflight) createWithFallback(ctx context.Context, t kafka.NewTopic) er
 }
 
 // defaultReplicas is the brokers' default replication factor, 0 where they do not tell.
-func (p *preflight) defaultReplicas(ctx context.Context) int {
+func (p *checker) defaultReplicas(ctx context.Context) int {
 	for _, id := range p.cluster.BrokerIDs() {
 		s, err := p.cluster.BrokerSettings(ctx, id, replicasSetting)
 		if n, parseErr := strconv.Atoi(s[replicasSetting]); err == nil && parseErr == nil {
@@ -109,7 +109,7 @@ func awaitTopic(ctx context.Context, c *kafka.Cluster, topic string) error {
 
 // checkLedger refuses a topic that could not serve as ledger: with several partitions there is no order of the witnesses,
 // and without compaction the last witness of a job that rests is deleted with its segment.
-func (p *preflight) checkLedger(ctx context.Context) {
+func (p *checker) checkLedger(ctx context.Context) {
 	for _, t := range p.present {
 		if t.Name != p.opts.Ledger {
 			continue

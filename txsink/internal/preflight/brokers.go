@@ -1,4 +1,4 @@
-package txsink
+package preflight
 
 import (
 	"context"
@@ -14,7 +14,7 @@ import (
 
 // checkBrokers checks every broker, because any of them may become a coordinator or a leader. It
 // reports whether the job may use transactions on this cluster.
-func (p *preflight) checkBrokers(ctx context.Context) bool {
+func (p *checker) checkBrokers(ctx context.Context) bool {
 	var (
 		found    findings
 		lastErr  error
@@ -37,7 +37,7 @@ func (p *preflight) checkBrokers(ctx context.Context) bool {
 }
 
 // unanswered records that no broker revealed its release.
-func (p *preflight) unanswered(err error) {
+func (p *checker) unanswered(err error) {
 	tell := p.passing
 	if kafka.Permanent(err) {
 		tell = p.fault
@@ -50,7 +50,7 @@ func (p *preflight) unanswered(err error) {
 const metadataLevel43 = 30
 
 // checkBroker adds the findings about one broker. It fails if the broker does not respond.
-func (p *preflight) checkBroker(ctx context.Context, id int32, found *findings) error {
+func (p *checker) checkBroker(ctx context.Context, id int32, found *findings) error {
 	release, err := p.cluster.Fingerprint(ctx, id)
 	if err != nil {
 		return err
@@ -60,14 +60,14 @@ func (p *preflight) checkBroker(ctx context.Context, id int32, found *findings) 
 		found.add(name, false, "Kafka 4.3 may end a transaction without its marker in a partition that has no leader (KAFKA-20734); "+
 			"Weir repairs its own, other producers do not: use replication factor 3 and min.insync.replicas 2")
 	}
-	s, err := p.cluster.BrokerSettings(ctx, id, maxTimeoutSetting, verificationSetting, uncleanSetting)
+	s, err := p.cluster.BrokerSettings(ctx, id, maxTimeoutSetting, VerificationSetting, uncleanSetting)
 	if errors.Is(err, sarama.ErrClusterAuthorizationFailed) {
 		found.add(name, false, "settings not checked: %s; grant this user the DescribeConfigs ACL on the cluster",
 			kafka.CodeName(sarama.ErrClusterAuthorizationFailed))
 	} else {
 		p.unread(fmt.Sprintf("the settings of broker %d were", id), err)
 	}
-	p.checkVerification(name, release.Verification, s[verificationSetting], found)
+	p.checkVerification(name, release.Verification, s[VerificationSetting], found)
 	p.checkBrokerSettings(name, s, found)
 	return nil
 }
@@ -78,12 +78,12 @@ const (
 )
 
 // checkVerification refuses a broker that is known not to verify transactional writes, and warns if
-// that cannot be established. setting is the broker's verificationSetting, or "" if it is unknown.
-func (p *preflight) checkVerification(broker string, v kafka.Verification, setting string, found *findings) {
+// that cannot be established. setting is the broker's VerificationSetting, or "" if it is unknown.
+func (p *checker) checkVerification(broker string, v kafka.Verification, setting string, found *findings) {
 	var cause, fix string
 	switch {
 	case setting == "false":
-		cause, fix = verificationSetting+" is false", "set it to true"
+		cause, fix = VerificationSetting+" is false", "set it to true"
 	case setting == "true", v == kafka.VerificationSupported: // the setting came with KIP-890
 		return
 	case v == kafka.VerificationAbsent:
@@ -102,7 +102,7 @@ func (p *preflight) checkVerification(broker string, v kafka.Verification, setti
 		cause, unverifiedRisk, fix, allowUnverifiedKey)
 }
 
-func (p *preflight) checkBrokerSettings(broker string, s kafka.Settings, found *findings) {
+func (p *checker) checkBrokerSettings(broker string, s kafka.Settings, found *findings) {
 	longest, err := strconv.ParseInt(s[maxTimeoutSetting], 10, 64)
 	if want := p.opts.TransactionTimeout; err == nil && longest < want.Milliseconds() {
 		found.add(broker, true, "%s is %d (%v), kafka.transaction_timeout is %v; raise the first or lower the second",
@@ -111,24 +111,4 @@ func (p *preflight) checkBrokerSettings(broker string, s kafka.Settings, found *
 	if s[uncleanSetting] == "true" {
 		found.add(broker, false, "%s is true: a replica that has missed committed results may become leader; set it to false", uncleanSetting)
 	}
-}
-
-var errUnverifiedWrite = errors.New("a write that arrived after its transaction had ended left a hanging transaction here, " +
-	"because a broker does not verify transactional writes (KIP-890); abort it with kafka-transactions.sh (find-hanging, then abort), " +
-	"and use Kafka 3.6 or newer with " + verificationSetting + "=true")
-
-// hangingCause returns the explanation for a hanging transaction in the ledger that fits the
-// cluster's brokers.
-func (t *Transactions) hangingCause(ctx context.Context) error {
-	for _, id := range t.cluster.BrokerIDs() {
-		release, err := t.cluster.Fingerprint(ctx, id)
-		if err != nil {
-			continue
-		}
-		s, _ := t.cluster.BrokerSettings(ctx, id, verificationSetting) // needs an optional ACL
-		if release.Verification == kafka.VerificationAbsent || s[verificationSetting] == "false" {
-			return errUnverifiedWrite
-		}
-	}
-	return errLostMarker
 }

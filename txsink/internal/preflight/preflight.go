@@ -1,0 +1,303 @@
+// Package preflight checks that a Kafka cluster fits a job before the job reads or writes, and
+// creates the job's ledger topic.
+package preflight
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+
+	"github.com/IBM/sarama"
+
+	"github.com/weirstream/weir/internal/kafka"
+)
+
+// Options say what a job is going to use.
+type Options struct {
+	Inputs, Outputs []string
+	// Ledger is the topic of the witness, which Check creates where it is absent.
+	Ledger             string
+	TransactionTimeout time.Duration
+	// Transactional says that results are written in transactions; otherwise there is no ledger.
+	Transactional bool
+	// AllowUnverified turns the refusal of brokers that do not verify transactional writes
+	// (KIP-890) into a warning.
+	AllowUnverified bool
+}
+
+// Check verifies, before anything is read or written, that the cluster fits the job: topics, leaders, ACLs, the
+// ledger, and the brokers' settings that transactions depend on. err joins all faults, each of one line with its cure;
+// warnings tell what can lose results on a bad day. What a broker does not report is no fault. err is an *UnreadyError where all of
+// it may pass by itself.
+func Check(ctx context.Context, cluster *kafka.Cluster, o Options) (warnings []string, err error) {
+	p := &checker{cluster: cluster, opts: o}
+	if o.Transactional && !p.checkBrokers(ctx) {
+		p.opts.Transactional = false // a cluster that is refused gets no ledger
+	}
+	if p.opts.Transactional {
+		p.createLedger(ctx)
+	}
+	p.checkTopics(ctx)
+	if p.opts.Transactional {
+		p.checkLedger(ctx)
+	}
+	p.checkReplication(ctx)
+	if ctx.Err() != nil {
+		return nil, context.Cause(ctx)
+	}
+	err = errors.Join(p.faults...)
+	if err != nil && p.lasting == 0 {
+		err = &UnreadyError{err}
+	}
+	return p.warnings, err
+}
+
+// UnreadyError says that nothing is wrong with the cluster but what may pass by itself: brokers did not answer, or partitions had no
+// leader.
+type UnreadyError struct{ Faults error }
+
+// Error is that of the faults.
+func (e *UnreadyError) Error() string { return e.Faults.Error() }
+
+// Unwrap returns the faults.
+func (e *UnreadyError) Unwrap() error { return e.Faults }
+
+// checker gathers what Check finds.
+type checker struct {
+	cluster  *kafka.Cluster
+	opts     Options
+	warnings []string
+	faults   []error
+	// lasting is how many of the faults no waiting mends.
+	lasting int
+	// present are the topics that exist.
+	present []*kafka.Topic
+	// ledgerFailed is true if the ledger's creation has reported an error.
+	ledgerFailed bool
+	// unverified is true if a broker was refused because it does not verify transactional writes.
+	unverified bool
+}
+
+func (p *checker) warn(format string, args ...any) {
+	p.warnings = append(p.warnings, fmt.Sprintf(format, args...))
+}
+
+func (p *checker) fault(format string, args ...any) {
+	p.lasting++
+	p.passing(format, args...)
+}
+
+// passing is fault for what may pass by itself.
+func (p *checker) passing(format string, args ...any) {
+	p.faults = append(p.faults, fmt.Errorf(format, args...))
+}
+
+// unusable is a fault of a topic that cannot be looked up: one that passes, where the brokers only did not answer.
+func (p *checker) unusable(role, name string, err error) {
+	tell := p.fault
+	if code := sarama.KError(0); !errors.As(err, &code) && !kafka.Permanent(err) {
+		tell = p.passing
+	}
+	tell("%s topic %s: %w", role, name, err)
+}
+
+// unread says why something was not checked: an error of the check, not of what it looks at.
+func (p *checker) unread(what string, err error) {
+	if err != nil {
+		p.warn("%s not checked: %v", what, err)
+	}
+}
+
+// unreadSettings is unread for topic settings. It names the missing ACL once for all topics.
+func (p *checker) unreadSettings(what string, err error) {
+	if errors.Is(err, kafka.ErrTopicDenied) {
+		p.warn("%s not checked: %s; grant this user the DescribeConfigs ACL on the job's topics", what, kafka.CodeName(kafka.ErrTopicDenied))
+		return
+	}
+	p.unread(what, err)
+}
+
+// topicWanted is a topic and what the job does with it.
+type topicWanted struct {
+	name, role string
+	acls       []kafka.Right
+}
+
+func (p *checker) wanted() []topicWanted {
+	var all []topicWanted
+	for _, t := range p.opts.Inputs {
+		all = append(all, topicWanted{t, "input", []kafka.Right{kafka.Read}})
+	}
+	for _, t := range p.opts.Outputs {
+		all = append(all, topicWanted{t, "output", []kafka.Right{kafka.Write}})
+	}
+	if p.opts.Transactional {
+		all = append(all, topicWanted{p.opts.Ledger, "ledger", []kafka.Right{kafka.Read, kafka.Write}})
+	}
+	return all
+}
+
+// checkTopics looks for each topic, its leaders and the ACLs on it.
+func (p *checker) checkTopics(ctx context.Context) {
+	var names []string
+	for _, w := range p.wanted() {
+		names = append(names, w.name)
+	}
+	_ = p.cluster.Look(ctx, names...) // what is wrong with a topic is said below, for each
+	granted, err := p.cluster.Rights(ctx, names...)
+	p.unread("the ACLs on topics were", err)
+	for _, w := range p.wanted() {
+		t, err := p.cluster.Topic(ctx, w.name)
+		if err != nil {
+			p.topicMissing(w, err)
+			continue
+		}
+		p.present = append(p.present, t)
+		p.checkLeaders(w, t)
+		r, told := granted[w.name]
+		for _, acl := range w.acls {
+			if told && !r.Has(acl) {
+				p.fault("%s topic %s: the %s ACL on the topic is missing; grant it to this user", w.role, w.name, acl)
+			}
+		}
+	}
+}
+
+// topicMissing says once why a topic cannot be used; the ledger's creation may have told already.
+func (p *checker) topicMissing(w topicWanted, err error) {
+	if w.role != "ledger" || !p.ledgerFailed {
+		p.unusable(w.role, w.name, err)
+	}
+}
+
+func (p *checker) checkLeaders(w topicWanted, t *kafka.Topic) {
+	var without []string
+	for _, part := range t.Partitions {
+		if _, _, err := p.cluster.Leader(t.Name, part.ID); err != nil {
+			without = append(without, strconv.Itoa(int(part.ID)))
+		}
+	}
+	if len(without) > 0 {
+		p.passing("%s topic %s: partitions without a leader: %s; start the brokers that hold them", w.role, t.Name, strings.Join(without, ", "))
+	}
+}
+
+// The brokers' settings that transactions depend on.
+const (
+	maxTimeoutSetting = "transaction.max.timeout.ms"
+	// VerificationSetting switches the verification of transactional writes on (KIP-890).
+	VerificationSetting = "transaction.partition.verification.enable"
+	uncleanSetting      = "unclean.leader.election.enable"
+	minISRSetting       = "min.insync.replicas"
+	replicasSetting     = "default.replication.factor"
+)
+
+// finding is what is wrong with some brokers, or some topics, all in the same way.
+type finding struct {
+	text  string
+	fault bool
+	where []string
+}
+
+// findings are those of all brokers or topics, in the order in which they came up.
+type findings []*finding
+
+func (f *findings) add(where string, fault bool, format string, args ...any) {
+	text := fmt.Sprintf(format, args...)
+	for _, known := range *f {
+		if known.text == text {
+			known.where = append(known.where, where)
+			return
+		}
+	}
+	*f = append(*f, &finding{text, fault, []string{where}})
+}
+
+// tell has a line for each finding, which names all that it is about.
+func (p *checker) tell(kind string, found findings) {
+	for _, f := range found {
+		tell := p.warn
+		if f.fault {
+			tell = p.fault
+		}
+		plural := ""
+		if len(f.where) > 1 {
+			plural = "s"
+		}
+		tell("%s%s %s: %s", kind, plural, strings.Join(f.where, ", "), f.text)
+	}
+}
+
+// What topics of a job should have.
+const (
+	goodReplicas = 3
+	goodMinISR   = 2
+)
+
+// transactionLog is where the brokers keep the state of transactions.
+const transactionLog = "__transaction_state"
+
+// checkReplication warns of topics that lose results, or the knowledge of them, with one broker or two.
+func (p *checker) checkReplication(ctx context.Context) {
+	var topics []*kafka.Topic
+	for _, t := range p.present {
+		if !slices.Contains(p.opts.Inputs, t.Name) || slices.Contains(p.opts.Outputs, t.Name) {
+			topics = append(topics, t)
+		}
+	}
+	if p.opts.Transactional {
+		topics = p.addTransactionLog(ctx, topics)
+	}
+	var names []string
+	for _, t := range topics {
+		names = append(names, t.Name)
+	}
+	if len(names) == 0 {
+		return
+	}
+	settings, err := p.cluster.TopicSettings(ctx, names, minISRSetting)
+	p.unreadSettings(minISRSetting+" was", err)
+	var found findings
+	for _, t := range topics {
+		checkReplicas(t, settings[t.Name], &found)
+	}
+	p.tell("topic", found)
+}
+
+// addTransactionLog adds the brokers' own topic where it exists already and may be seen.
+func (p *checker) addTransactionLog(ctx context.Context, topics []*kafka.Topic) []*kafka.Topic {
+	t, err := p.cluster.Topic(ctx, transactionLog)
+	switch {
+	case errors.Is(err, sarama.ErrUnknownTopicOrPartition): // it appears with the first transaction
+		return topics
+	case errors.Is(err, kafka.ErrTopicDenied):
+		p.warn("the replication of %s was not checked: %s; the check needs Describe and DescribeConfigs ACLs on that topic",
+			transactionLog, kafka.CodeName(kafka.ErrTopicDenied))
+		return topics
+	case err != nil:
+		p.unread("the replication of "+transactionLog+" was", err)
+		return topics
+	}
+	return append(topics, t)
+}
+
+func checkReplicas(t *kafka.Topic, s kafka.Settings, found *findings) {
+	fewest := goodReplicas
+	for _, part := range t.Partitions {
+		fewest = min(fewest, len(part.Replicas))
+	}
+	var thin []string
+	if fewest < goodReplicas {
+		thin = append(thin, fmt.Sprintf("replication factor %d, should be %d", fewest, goodReplicas))
+	}
+	if least, err := strconv.Atoi(s[minISRSetting]); err == nil && least < goodMinISR {
+		thin = append(thin, fmt.Sprintf("%s %d, should be %d", minISRSetting, least, goodMinISR))
+	}
+	if len(thin) > 0 {
+		found.add(t.Name, false, "%s: the loss of a broker can take acknowledged records with it", strings.Join(thin, "; "))
+	}
+}
