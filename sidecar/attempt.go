@@ -14,6 +14,8 @@ import (
 	"github.com/weirstream/weir/record"
 	"github.com/weirstream/weir/sidecar/control"
 	"github.com/weirstream/weir/sidecar/coordinator"
+	"github.com/weirstream/weir/sidecar/internal/plans"
+	"github.com/weirstream/weir/sidecar/internal/settings"
 	"github.com/weirstream/weir/topology"
 	"github.com/weirstream/weir/txsink"
 )
@@ -83,10 +85,10 @@ func (j *Job) newAttempt(ctx context.Context) (*attempt, error) {
 // layOut asks for the partition counts and makes the plan.
 func (a *attempt) layOut(ctx context.Context) (err error) {
 	s := a.job.settings
-	_ = a.job.cluster.Look(ctx, s.topics()...) // what is wrong with a topic is said below, for each
+	_ = a.job.cluster.Look(ctx, settings.Topics(s)...) // what is wrong with a topic is said below, for each
 	inputs, _ := s.Graph.Topics()
 	a.partitions = topology.Partitions{}
-	for i, name := range s.topics() {
+	for i, name := range settings.Topics(s) {
 		t, err := a.job.topic(ctx, name)
 		if err != nil {
 			return err
@@ -119,7 +121,7 @@ func (a *attempt) build() (err error) {
 // deploy has all workers restore at the same time.
 func (a *attempt) deploy(ctx context.Context) error {
 	d := control.Deploy{
-		Attempt: a.number, Run: a.run, Kafka: a.job.cluster.ID(), Partitions: a.partitions, Subtasks: a.plan.Subtasks, Groups: a.plan.Groups, Plan: digestOf(a.plan, a.job.settings.Graph),
+		Attempt: a.number, Run: a.run, Kafka: a.job.cluster.ID(), Partitions: a.partitions, Subtasks: a.plan.Subtasks, Groups: a.plan.Groups, Plan: plans.Digest(a.plan, a.job.settings.Graph),
 		Checkpoint: a.base.checkpoint, Manifest: a.base.manifest.Name, Positions: a.base.positions, States: a.base.states, Members: a.members,
 		Restoring: a.restoring, InFlight: a.base.inFlight, Alignment: a.job.settings.Checkpoint.Alignment,
 		ReportIdle: a.job.settings.Checkpoint.IdleInterval > 0, Checks: !a.basic,
@@ -186,7 +188,7 @@ var errDrained = errors.New("drained")
 // work runs until the attempt is drained (nil) or fails.
 func (a *attempt) work(ctx context.Context) error {
 	g, ctx := errgroup.WithContext(ctx)
-	returned := a.job.watchEnd(ctx)
+	returned := a.job.watchdog.Watch(ctx)
 	defer returned()
 	for _, w := range a.workers {
 		g.Go(func() error { return w.run(ctx) })
@@ -201,7 +203,7 @@ func (a *attempt) work(ctx context.Context) error {
 	if errors.Is(err, errDrained) {
 		return nil
 	}
-	if failing := a.job.writes.failure(); failing != nil && errors.Is(err, barrier.ErrExpiring) {
+	if failing := a.job.writes.Failure(); failing != nil && errors.Is(err, barrier.ErrExpiring) {
 		err = fmt.Errorf("%w: %w", err, failing) // which is what the transaction has waited for
 	}
 	return a.blame(err)
@@ -215,7 +217,7 @@ func (a *attempt) blame(err error) error {
 	}
 	for _, m := range a.members {
 		if !slices.ContainsFunc(waiting.Subtasks, func(subtask int) bool { return !slices.Contains(m.Subtasks, subtask) }) {
-			return &SlowMemberError{m.ID, err}
+			return &SlowMemberError{Instance: m.ID, Cause: err}
 		}
 	}
 	return err

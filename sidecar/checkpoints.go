@@ -13,6 +13,7 @@ import (
 	"github.com/weirstream/weir/internal/seldom"
 	"github.com/weirstream/weir/record"
 	"github.com/weirstream/weir/sidecar/coordinator"
+	"github.com/weirstream/weir/sidecar/internal/plans"
 	"github.com/weirstream/weir/txsink"
 )
 
@@ -56,7 +57,7 @@ func (c *checkpoints) Prepare(ctx context.Context, done coordinator.Complete) (m
 		Positions: slices.Concat(done.Positions, c.unread), States: done.States, InFlight: done.InFlight,
 	}
 	what := fmt.Sprintf("the manifest of checkpoint %d", done.Checkpoint)
-	err = a.job.writes.write(ctx, what, func(ctx context.Context) (err error) {
+	err = a.job.writes.Write(ctx, what, func(ctx context.Context) (err error) {
 		manifest, err = a.job.catalog.Write(ctx, m)
 		return err
 	})
@@ -76,7 +77,7 @@ func (a *attempt) unreadPositions() (unread []record.Position) {
 		}
 	}
 	for _, p := range a.base.positions {
-		if sourceOf(a.plan, p.Source) < 0 && !renamed[p.Topic] {
+		if plans.SourceIndex(a.plan, p.Source) < 0 && !renamed[p.Topic] {
 			unread = append(unread, p)
 		}
 	}

@@ -18,29 +18,8 @@ import (
 	"github.com/weirstream/weir/internal/peer"
 	"github.com/weirstream/weir/raftcoord"
 	"github.com/weirstream/weir/record"
+	"github.com/weirstream/weir/sidecar/internal/failure"
 )
-
-// Clustering says how the instances of a job find each other.
-type Clustering struct {
-	// Listen is the address of the port for the others, Advertise how they reach it.
-	Listen, Advertise string
-	// Peers are the addresses of the instances, or DNS is a name for them. Expect is how many there are.
-	Peers  []string
-	DNS    string
-	Expect int
-	// Dir is the folder of Raft's log.
-	Dir string
-	// TLS secures the traffic; nil is plaintext, which beyond loopback must be wanted (Plaintext).
-	TLS       *peer.TLS
-	Plaintext bool
-	// Heartbeat, Election and Lease are Raft's timeouts.
-	Heartbeat, Election, Lease time.Duration
-	// JoinAtOnce says that a new member is taken in by a quick checkpoint and a new attempt, and not only when one begins anyway.
-	JoinAtOnce bool
-	// Wait is how long a new coordinator waits for the members that it expects, MemberTimeout after how long a silent one is
-	// taken for lost.
-	Wait, MemberTimeout time.Duration
-}
 
 // cluster is this instance among those of the job: either it coordinates, or it works for the one that does.
 type cluster struct {
@@ -74,7 +53,7 @@ type cluster struct {
 func (j *Job) joinCluster() (*cluster, error) {
 	s := j.settings.Cluster
 	c := &cluster{job: j, settings: s, coordinated: -1, removing: make(chan struct{}, 1), ended: make(chan error, 1)}
-	pipeline, err := j.settings.pipelineDigest()
+	pipeline, err := pipelineDigest(j.settings)
 	if err != nil {
 		return nil, err
 	}
@@ -176,14 +155,14 @@ func (c *cluster) lead(ctx context.Context) error {
 	if errors.Is(err, raftcoord.ErrNotLeader) || errors.Is(err, raftcoord.ErrUncertain) {
 		return err // the end of ctx is on its way: at a stop the others may be gone already
 	}
-	if c.job.stopping() && !final(err) {
+	if c.job.stopping() && !failure.IsFinal(err) {
 		c.unfinished = err
 		return err
 	}
 	// An instance that is older than the last checkpoint ends alone: newer ones can go on.
 	lost := (*LostCheckpointError)(nil)
-	if alone := ofThisInstance(err) || errors.As(err, &lost) && lost.OtherVersion(); operatorDecides(err) && !alone {
-		c.roster.endJob(faultOf(c.job.settings.Instance, err))
+	if alone := failure.IsLocal(err) || errors.As(err, &lost) && lost.OtherVersion(); failure.NeedsIntervention(err) && !alone {
+		c.roster.endJob(failure.ToFault(c.job.settings.Instance, err))
 	}
 	c.end(err)
 	return err
@@ -253,7 +232,7 @@ func (c *cluster) log() *slog.Logger { return c.job.settings.Logger }
 func (j *Job) owner() string {
 	peers := j.peers.Load()
 	if peers == nil {
-		return j.lease.id
+		return j.lease.ID()
 	}
 	sum := sha256.Sum256([]byte(peers.raft.State().Cluster))
 	return hex.EncodeToString(sum[:])[:checkpoint.InstanceIDLength]

@@ -9,6 +9,7 @@ import (
 	"github.com/weirstream/weir/checkpoint"
 	"github.com/weirstream/weir/consumer"
 	"github.com/weirstream/weir/record"
+	"github.com/weirstream/weir/sidecar/internal/settings"
 	"github.com/weirstream/weir/topology"
 )
 
@@ -47,7 +48,7 @@ func Compare(ctx context.Context, s Settings, catalog *checkpoint.Catalog, again
 	default:
 		return nil, fmt.Errorf("%q: %w", against, ErrAgainst)
 	}
-	list, err := s.transitions(from)
+	list, err := transitionsFrom(&s, from)
 	if err != nil {
 		return nil, err
 	}
@@ -56,7 +57,7 @@ func Compare(ctx context.Context, s Settings, catalog *checkpoint.Catalog, again
 		c.Changes = append(c.Changes, t.Changes...)
 	}
 	c.Changes = append(c.Changes, s.Graph.KeyFormNotes(list)...)
-	for _, refusal := range []error{s.agreed(from, list), consumer.Renamed(s.sources(), positions)} {
+	for _, refusal := range []error{agreed(&s, from, list), consumer.Renamed(settings.Sources(&s), positions)} {
 		if refusal != nil {
 			c.Refusals = append(c.Refusals, refusal)
 		}

@@ -5,10 +5,12 @@ import (
 	"log/slog"
 	"os"
 
+	"github.com/weirstream/weir/checkpoint"
 	"github.com/weirstream/weir/config"
 	"github.com/weirstream/weir/internal/kafka"
 	"github.com/weirstream/weir/internal/peer"
 	"github.com/weirstream/weir/internal/wire"
+	"github.com/weirstream/weir/sidecar/internal/process"
 	"github.com/weirstream/weir/statestore"
 	"github.com/weirstream/weir/task"
 )
@@ -26,7 +28,7 @@ func FromConfig(c *config.Config, version string, logger *slog.Logger) (Settings
 			return Settings{}, fmt.Errorf("instance: the host has no name, give one: %w", err)
 		}
 	}
-	memory := memoryLimit(c, logger)
+	memory := process.MemoryLimit(c, logger)
 	s := Settings{
 		Job: c.Job, Instance: instance, Version: version, Kafka: connection(c),
 		Timeouts:  Timeouts{Start: c.Kafka.StartTimeout, Transaction: c.Kafka.TransactionTimeout, Shutdown: c.ShutdownTimeout},
@@ -84,4 +86,18 @@ func connection(c *config.Config) kafka.Options {
 		},
 		DialTimeout: c.Kafka.DialTimeout, ControlTimeout: c.Kafka.ControlTimeout, RequestTimeout: c.Kafka.RequestTimeout,
 	}
+}
+
+// StoreLocation is where a configuration has the checkpoints.
+func StoreLocation(c *config.Checkpoint) checkpoint.Location {
+	bucket, prefix, ok := c.Bucket()
+	if !ok {
+		return checkpoint.Location{Dir: c.Dir()}
+	}
+	s := c.S3
+	return checkpoint.Location{S3: &checkpoint.S3Options{
+		Bucket: bucket, Prefix: prefix, Endpoint: s.Endpoint, Region: s.Region, Addressing: checkpoint.Addressing(s.Addressing),
+		Credentials: checkpoint.S3Credentials{AccessKey: s.AccessKey, SecretKey: s.SecretKey, File: s.CredentialsFile, Profile: s.Profile},
+		Encryption:  checkpoint.Encryption(s.Encryption), KMSKey: s.KMSKey, CA: s.CA, Silence: s.RequestTimeout, UploadRate: int64(s.UploadRate),
+	}}
 }

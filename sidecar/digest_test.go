@@ -24,7 +24,7 @@ func TestPipelinesThatDoNotFit(t *testing.T) {
 		}
 		s := &Settings{Job: "j", Graph: g, Ledger: c.ledger}
 		s.Checkpoint.Transactions = 3
-		digest, err := s.pipelineDigest()
+		digest, err := pipelineDigest(s)
 		if err != nil {
 			t.Fatal(err)
 		}

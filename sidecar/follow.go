@@ -14,6 +14,7 @@ import (
 	"github.com/weirstream/weir/internal/seldom"
 	"github.com/weirstream/weir/record"
 	"github.com/weirstream/weir/sidecar/control"
+	"github.com/weirstream/weir/sidecar/internal/failure"
 )
 
 // follower works for the coordinator while that is another instance.
@@ -249,7 +250,7 @@ func (f *follower) obey(ctx context.Context, cancel context.CancelCauseFunc, con
 	case m.Committed != nil:
 		t.with(func(s *share) { s.committed(m.Committed.Checkpoint) })
 	case m.End != nil && m.End.Job != nil:
-		return &RemoteError{*m.End.Job}
+		return &RemoteError{Fault: *m.End.Job}
 	case m.End != nil && m.End.Leave:
 		return errLeft
 	case m.End != nil:
@@ -328,11 +329,11 @@ func (f *follower) mayBeLate(ctx context.Context, err error) bool {
 // failed tells the coordinator why a share has ended, or ends this instance where that is its own fault.
 func (f *follower) failed(cancel context.CancelCauseFunc, attempt record.Attempt, err error) {
 	f.cluster.job.noteFailure(attempt, err, true)
-	if final(err) && (!operatorDecides(err) || ofThisInstance(err)) {
+	if failure.IsFinal(err) && (!failure.NeedsIntervention(err) || failure.IsLocal(err)) {
 		cancel(fmt.Errorf("%w: %w", errInstance, err))
 		return
 	}
-	f.send(cancel, control.Message{Failed: &control.Failed{Attempt: attempt, Fault: faultOf(f.cluster.port.Instance(), err)}})
+	f.send(cancel, control.Message{Failed: &control.Failed{Attempt: attempt, Fault: failure.ToFault(f.cluster.port.Instance(), err)}})
 }
 
 // tenure is the time of a share for another instance's attempt. Its methods may be called on nil, which is over.
@@ -358,7 +359,7 @@ func newTenure(ctx context.Context, n record.Attempt) *tenure {
 // run restores the share and works until the tenure ends or the share fails. It tells why before it closes anything: that takes its time, and the others take an
 // instance that is silent for lost.
 func (t *tenure) run(j *Job, d control.Deploy, conn *control.Conn, ended func(error)) {
-	returned := j.watchEnd(t.ctx)
+	returned := j.watchdog.Watch(t.ctx)
 	defer returned()
 	s, err := t.restore(j, d, conn)
 	defer s.close()
@@ -372,7 +373,7 @@ func (t *tenure) run(j *Job, d control.Deploy, conn *control.Conn, ended func(er
 func (t *tenure) restore(j *Job, d control.Deploy, conn *control.Conn) (*share, error) {
 	j.setState(admin.Recovering, "")
 	j.attemptIs(d.Attempt, time.Now())
-	j.writes.begin()
+	j.writes.Reset()
 	j.remember(d.Members, d.Subtasks)
 	if err := j.sameStore(t.ctx, d.Run); err != nil {
 		return nil, err
@@ -439,4 +440,13 @@ func (t *tenure) wait() {
 	if t != nil {
 		<-t.done
 	}
+}
+
+// sameStore looks for word of a run that another instance coordinates.
+func (j *Job) sameStore(ctx context.Context, run string) error {
+	found, err := j.catalog.Announced(ctx, run)
+	if err == nil && !found {
+		err = &OtherStoreError{Store: j.settings.Checkpoint.Store.String()}
+	}
+	return err
 }

@@ -8,93 +8,14 @@ import (
 	"os"
 	"slices"
 	"strings"
-	"syscall"
 
 	"github.com/weirstream/weir/checkpoint"
 	"github.com/weirstream/weir/record"
+	"github.com/weirstream/weir/sidecar/internal/failure"
+	"github.com/weirstream/weir/sidecar/internal/statedir"
 	"github.com/weirstream/weir/statestore"
-	"github.com/weirstream/weir/topology"
 	"github.com/weirstream/weir/txsink"
 )
-
-// Restore says what a job goes on from: its last checkpoint, or a savepoint. It does the latter once: checkpoints remember the savepoint
-// that they come from, so a restart with the same settings goes on from those.
-type Restore struct {
-	// DropState names the operators of which state may be given up where the pipeline cannot go on with it, SameKeys those whose new key
-	// expression yields the same keys as the one before.
-	DropState, SameKeys []string
-	// Savepoint is its name, JOB/NAME for one of another job, or the path of its folder; "" for none.
-	Savepoint string
-	// Claim gives the savepoint to the job: it is deleted when the first checkpoint after it is committed.
-	Claim bool
-	// Replay is the last committed checkpoint of the job where its results since the savepoint may be written again, 0 where they may not.
-	Replay record.CheckpointID
-}
-
-// NewerResultsError says that the job has committed results since a savepoint.
-type NewerResultsError struct {
-	Job, Savepoint string
-	// Committed is the last checkpoint of the job.
-	Committed record.CheckpointID
-	// Replay is the checkpoint that was named as the last one, and is not; 0 where none was named.
-	Replay record.CheckpointID
-	// fork is the savepoint for a job of another name.
-	fork string
-}
-
-// Error names the ways to go on.
-func (e *NewerResultsError) Error() string {
-	named := ""
-	if e.Replay != 0 {
-		named = fmt.Sprintf("--replay=%d does not name the last checkpoint of the job: ", e.Replay)
-	}
-	return named + fmt.Sprintf("job %s has committed other results since savepoint %s, up to checkpoint %d: going on from it would write results twice. "+
-		"Let another job begin with it, --job=NAME --from-savepoint=%s; or have this one write its results again", e.Job, e.Savepoint,
-		e.Committed, e.fork)
-}
-
-// OperatorDecides marks errors that no restart can mend.
-func (e *NewerResultsError) OperatorDecides() bool { return true }
-
-// Option is the option of weir run that writes the results again. It holds for this one checkpoint, so a restart does not repeat it.
-func (e *NewerResultsError) Option() string { return fmt.Sprintf("--replay=%d", e.Committed) }
-
-// SavepointError says that a savepoint cannot be restored.
-type SavepointError struct {
-	Savepoint string
-	Cause     error
-}
-
-// Error names the savepoint.
-func (e *SavepointError) Error() string {
-	if errors.Is(e.Cause, checkpoint.ErrNotFound) || errors.Is(e.Cause, os.ErrNotExist) {
-		return fmt.Sprintf("there is no savepoint %s (%v); weir savepoint list shows those of a job", e.Savepoint, e.Cause)
-	}
-	return fmt.Sprintf("savepoint %s cannot be restored: %v", e.Savepoint, e.Cause)
-}
-
-// Unwrap returns the cause.
-func (e *SavepointError) Unwrap() error { return e.Cause }
-
-// OperatorDecides marks errors that no restart can mend.
-func (e *SavepointError) OperatorDecides() bool { return true }
-
-// savepointError marks the errors that no restart can mend.
-func savepointError(savepoint string, err error) error {
-	var corrupt *checkpoint.CorruptError
-	for _, final := range []error{
-		checkpoint.ErrNotFound, checkpoint.ErrVersion, os.ErrNotExist, statestore.ErrCorrupt, statestore.ErrFormat, topology.ErrVersion,
-		checkpoint.ErrName, syscall.ENOTDIR,
-	} {
-		if errors.Is(err, final) {
-			return &SavepointError{savepoint, err}
-		}
-	}
-	if errors.As(err, &corrupt) {
-		return &SavepointError{savepoint, err}
-	}
-	return err
-}
 
 // FindSavepoint reads a savepoint by its name, JOB/NAME, or the path of its folder, which begins with a slash or a dot.
 func FindSavepoint(ctx context.Context, catalog *checkpoint.Catalog, name string) (saved *checkpoint.Saved, err error) {
@@ -111,7 +32,7 @@ func FindSavepoint(ctx context.Context, catalog *checkpoint.Catalog, name string
 		saved, err = catalog.Savepoint(ctx, name)
 	}
 	if err != nil {
-		return nil, savepointError(name, err)
+		return nil, failure.WrapSavepoint(name, err)
 	}
 	return saved, nil
 }
@@ -217,26 +138,12 @@ func (a *attempt) newerResults(m *checkpoint.Manifest, saved *checkpoint.Saved) 
 		if strings.Contains(r.Savepoint, "/") {
 			fork = r.Savepoint
 		}
-		return &NewerResultsError{a.job.settings.Job, r.Savepoint, m.Checkpoint, r.Replay, fork}
+		return failure.NewerResults(a.job.settings.Job, r.Savepoint, fork, m.Checkpoint, r.Replay)
 	}
 	if r.Replay != 0 {
 		a.job.settings.Logger.Warn("--replay does nothing: the job has no results since the savepoint", "replay", r.Replay)
 	}
 	return nil
-}
-
-// OtherSavepointError says that the coordinator and another instance were not told to go on from the same savepoint. Which of them is
-// obeyed would be up to chance.
-type OtherSavepointError struct {
-	Instance string
-	// Told is the savepoint of the instance, Savepoint that of the coordinator; "" for none.
-	Told, Savepoint string
-}
-
-// Error names the instance and the cure.
-func (e *OtherSavepointError) Error() string {
-	return fmt.Sprintf("instance %s was told to go on from savepoint %q and the coordinator from %q: "+
-		"start all instances with the same --from-savepoint", e.Instance, e.Told, e.Savepoint)
 }
 
 // sameSavepoint checks that this instance would have begun with the same savepoint as the coordinator. Once a checkpoint is committed
@@ -246,7 +153,7 @@ func (s *share) sameSavepoint() error {
 	if told == s.deploy.Savepoint || told == "" && !s.deploy.Restoring {
 		return nil
 	}
-	return &OtherSavepointError{s.job.settings.Instance, told, s.deploy.Savepoint}
+	return &OtherSavepointError{Instance: s.job.settings.Instance, Told: told, Savepoint: s.deploy.Savepoint}
 }
 
 // samePlaces says whether two sets of positions have read the same records, under whatever names of sources.
@@ -273,21 +180,21 @@ func (a *attempt) goOnFromSavepoint(ctx context.Context, s storedSavepoint) (err
 	if err := a.sameOutputs(&checkpoint.Manifest{Checkpoint: s.Checkpoint, Outputs: s.Outputs}); err != nil {
 		return err
 	}
-	list, err := a.job.settings.transitions(s)
+	list, err := transitionsFrom(a.job.settings, s)
 	if err == nil {
-		err = a.job.settings.agreed(s, list)
+		err = agreed(a.job.settings, s, list)
 	}
 	if err != nil {
-		return savepointError(r.Savepoint, err)
+		return failure.WrapSavepoint(r.Savepoint, err)
 	}
 	logger.Info("restoring a savepoint", "savepoint", r.Savepoint, "of_job", s.Job, "of_checkpoint", s.Checkpoint, "taken", s.Taken)
 	a.keepKeyForms(list)
 	a.clear(ctx)
-	work, err := newScratch(a.job.settings)
+	work, err := statedir.NewScratch(a.job.settings)
 	if err != nil {
 		return err
 	}
-	defer func() { err = errors.Join(err, work.close()) }()
+	defer func() { err = errors.Join(err, work.Close()) }()
 	o := &takeover{attempt: a, scratch: work, from: s.String(), groups: s.Groups, taken: s.Taken, visit: s.walk}
 	for i := range list {
 		t := &list[i]
@@ -296,7 +203,7 @@ func (a *attempt) goOnFromSavepoint(ctx context.Context, s storedSavepoint) (err
 		}
 		handles, err := o.operator(ctx, t)
 		if err != nil {
-			return savepointError(r.Savepoint, err)
+			return failure.WrapSavepoint(r.Savepoint, err)
 		}
 		a.base.states = append(a.base.states, handles...)
 	}

@@ -6,13 +6,14 @@ import (
 	"fmt"
 	"math"
 	"slices"
-	"strings"
 	"sync/atomic"
 
 	"github.com/weirstream/weir/admin"
 	"github.com/weirstream/weir/exchange"
 	"github.com/weirstream/weir/record"
 	"github.com/weirstream/weir/sidecar/coordinator"
+	"github.com/weirstream/weir/sidecar/internal/plans"
+	"github.com/weirstream/weir/sidecar/internal/settings"
 	"github.com/weirstream/weir/statestore"
 	"github.com/weirstream/weir/task"
 	"github.com/weirstream/weir/topology"
@@ -36,36 +37,13 @@ func (i *inFlight) fill(to *admin.Status) {
 	to.Checkpoints.Unaligned, to.Checkpoints.InFlightBytes = i.unaligned.Load(), i.bytes.Load()
 }
 
-// InFlightError says that a checkpoint holds records that the pipeline has no place for: they were on their way to an operator that is
-// gone, is reached in another way, or would misread them.
-type InFlightError struct {
-	// Records is how many there are, Gone the destinations and sources that the pipeline does not have, or not like that.
-	Records int
-	Gone    []string
-}
-
-// Error names what is gone, and how the records are processed first.
-func (e *InFlightError) Error() string {
-	return fmt.Sprintf("the checkpoint holds %d records that were on their way in a part of the pipeline that has changed: %s; start the pipeline as it "+
-		"was and stop it in order, which leaves nothing on its way, or let the records go", e.Records, strings.Join(e.Gone, ", "))
-}
-
-// Loss is what may be given up.
-func (e *InFlightError) Loss() string { return InFlight }
-
-// OperatorDecides marks errors that no restart can mend.
-func (e *InFlightError) OperatorDecides() bool { return true }
-
-// InFlight stands for records on their way where their loss is accepted.
-const InFlight = "in_flight"
-
 // inFlightFits checks what was in flight against the plan. Records that have no place there any more are left behind where that is
 // accepted.
 func (a *attempt) inFlightFits() error {
 	e := &InFlightError{}
 	for _, h := range a.base.inFlight {
 		for _, name := range h.Sources {
-			if sourceOf(a.plan, name) < 0 {
+			if plans.SourceIndex(a.plan, name) < 0 {
 				e.Gone = append(e.Gone, "source "+name)
 			}
 		}
@@ -83,15 +61,11 @@ func (a *attempt) inFlightFits() error {
 	}
 	slices.Sort(e.Gone)
 	e.Gone = slices.Compact(e.Gone)
-	if !a.job.settings.accepts(InFlight) {
+	if !settings.AcceptsLoss(a.job.settings, InFlight) {
 		return e
 	}
 	a.job.settings.Logger.Warn("records that were on their way are left behind, as accepted", "gone", e.Gone, "checkpoint", a.base.checkpoint)
 	return nil
-}
-
-func sourceOf(p *topology.Plan, name string) int {
-	return slices.IndexFunc(p.Sources, func(s topology.Source) bool { return s.Name == name })
 }
 
 // keepInFlight stores what the barrier of checkpoint n has overtaken in a subtask.
@@ -112,7 +86,7 @@ func (s *share) keepInFlight(ctx context.Context, subtask int, n record.Checkpoi
 		}
 	}
 	what := fmt.Sprintf("what was in flight in subtask %d at checkpoint %d", subtask, n)
-	err := s.job.writes.write(ctx, what, func(ctx context.Context) (err error) {
+	err := s.job.writes.Write(ctx, what, func(ctx context.Context) (err error) {
 		h.Blob, err = s.job.catalog.Put(ctx, fmt.Sprintf("%s/in-flight-%d-%d", s.deploy.Run, n, subtask), file)
 		return err
 	})
@@ -179,7 +153,7 @@ func furtherFirst(a, b task.Restored) int {
 func (r *replaying) file(h record.InFlight, file []byte) error {
 	sources := make([]int32, len(h.Sources))
 	for i, name := range h.Sources {
-		sources[i] = int32(sourceOf(r.share.plan, name)) //nolint:gosec // there are few
+		sources[i] = int32(plans.SourceIndex(r.share.plan, name)) //nolint:gosec // there are few
 	}
 	return exchange.ReadRecords(file, func(number uint32, b *record.Batch) error {
 		if int(number) >= len(h.Channels) {

@@ -14,6 +14,7 @@ import (
 	"github.com/weirstream/weir/checkpoint"
 	"github.com/weirstream/weir/internal/sleep"
 	"github.com/weirstream/weir/record"
+	"github.com/weirstream/weir/sidecar/internal/failure"
 	"github.com/weirstream/weir/sidecar/retention"
 	"github.com/weirstream/weir/topology"
 )
@@ -68,7 +69,7 @@ func (j *Job) watchInputs(ctx context.Context) (stop func()) {
 	patience := 2*j.settings.Checkpoint.Interval + j.settings.Checkpoint.IdleInterval
 	i := &inputs{job: j, guard: retention.New(j.cluster, patience), savedGuard: retention.New(j.cluster, 0), told: map[[2]string]told{}}
 	wait := j.settings.Discovery
-	if j.lease.keepsDying(time.Now(), 2*max(wait, j.settings.Checkpoint.Interval)+restartedWithin) {
+	if j.lease.CrashLooping(time.Now(), 2*max(wait, j.settings.Checkpoint.Interval)+restartedWithin) {
 		wait = min(wait, earlyLook)
 		i.guard.Suspect()
 	}
@@ -78,7 +79,7 @@ func (j *Job) watchInputs(ctx context.Context) (stop func()) {
 			err := i.look(ctx)
 			if err == nil {
 				wait = j.settings.Discovery
-			} else if !errors.Is(err, errNothingToShow) {
+			} else if !errors.Is(err, failure.ErrNoCheckpoint) {
 				wait = min(2*wait, j.settings.Discovery)
 			}
 			if err != nil && ctx.Err() == nil {

@@ -61,21 +61,3 @@ func TestSamePlacesOfTwoSources(t *testing.T) {
 		t.Error("the same positions are taken for others")
 	}
 }
-
-// TestWhoKeepsDying: not who has died once, or long ago, or has stopped in order since.
-func TestWhoKeepsDying(t *testing.T) {
-	s := &Settings{Job: "job", State: State{Dir: t.TempDir()}}
-	for n, c := range []struct{ dying, stops bool }{{}, {}, {dying: true}, {dying: true, stops: true}, {}, {stops: true}, {}} {
-		l, err := openLease(s)
-		if err != nil {
-			t.Fatal(err)
-		}
-		if now := time.Now(); l.keepsDying(now, time.Hour) != c.dying || l.keepsDying(now.Add(3*time.Hour), time.Hour) {
-			t.Errorf("process %d, after the deaths of those of %v: want %v now, and false later", n, l.died, c.dying)
-		}
-		if c.stops {
-			l.noteStop()
-		}
-		l.release()
-	}
-}

@@ -15,7 +15,10 @@ import (
 	"github.com/weirstream/weir/internal/kafka"
 	"github.com/weirstream/weir/internal/topiclimits"
 	"github.com/weirstream/weir/record"
-	"github.com/weirstream/weir/statestore"
+	"github.com/weirstream/weir/sidecar/internal/failure"
+	"github.com/weirstream/weir/sidecar/internal/process"
+	"github.com/weirstream/weir/sidecar/internal/statedir"
+	"github.com/weirstream/weir/sidecar/internal/storeio"
 )
 
 // Job is one instance of a job.
@@ -27,7 +30,7 @@ type Job struct {
 	metrics  *admin.Metrics
 	failures admin.Failures
 	retries  admin.Retries
-	writes   storeWrites
+	writes   *storeio.Writes
 	inFlight inFlight
 	risks    risks
 	warnings warnings
@@ -37,7 +40,7 @@ type Job struct {
 	backOff  time.Duration
 	stop     chan struct{}
 	stopOnce sync.Once
-	hangs    chan error
+	watchdog process.Watchdog
 	mu       struct {
 		sync.Mutex
 		// current is the attempt that is built and runs.
@@ -65,7 +68,7 @@ type Job struct {
 	// filesNeeded is the number of files that a warning has told of. Whoever fills slot owns it.
 	filesNeeded int
 	// lease is held while Run runs; alone says that no other instance was seen at work, sameKafka that the brokers are those of the checkpoints. Run owns all.
-	lease            *lease
+	lease            *statedir.Lease
 	alone, sameKafka bool
 	// worked is the last attempt that has come as far as to work, and may have left a transaction open. Run owns it.
 	worked *attempt
@@ -75,19 +78,14 @@ type Job struct {
 	left *leftovers
 }
 
-var errSlowStart = errors.New("the brokers did not answer within kafka.start_timeout")
-
 // New returns an instance that Run runs.
 func New(s Settings) *Job {
 	if s.Timeouts.Missing == 0 {
 		s.Timeouts.Missing = consumer.MissingAfter
 	}
-	j := &Job{settings: &s, metrics: admin.NewMetrics(), started: time.Now(), stop: make(chan struct{}), hangs: make(chan error, 1), slot: make(chan struct{}, 1)}
+	j := &Job{settings: &s, metrics: admin.NewMetrics(), started: time.Now(), stop: make(chan struct{}), watchdog: process.NewWatchdog(), slot: make(chan struct{}, 1)}
 	j.warnings.logger = s.Logger
-	j.writes.path, j.writes.state, j.writes.logger = s.Checkpoint.Store.String(), s.State.Dir, s.Logger
-	if s.Cluster != nil {
-		j.writes.limit = s.refusedFor()
-	}
+	j.writes = storeio.NewWrites(&s)
 	j.setState(admin.Starting, "")
 	return j
 }
@@ -97,11 +95,11 @@ func (j *Job) connect(ctx context.Context) error {
 	s := j.settings
 	j.setState(admin.Starting, "opening the checkpoint store "+s.Checkpoint.Store.String())
 	var err error
-	if j.catalog, err = openStore(ctx, s); err != nil {
+	if j.catalog, err = storeio.Open(ctx, s); err != nil {
 		return err
 	}
 	j.setState(admin.Starting, "connecting to Kafka at "+strings.Join(s.Kafka.Brokers, ", "))
-	ctx, cancel := context.WithTimeoutCause(ctx, s.Timeouts.Start, errSlowStart)
+	ctx, cancel := context.WithTimeoutCause(ctx, s.Timeouts.Start, failure.ErrStartTimeout)
 	defer cancel()
 	cluster, err := j.open(ctx)
 	if err != nil {
@@ -156,7 +154,7 @@ func (j *Job) Metrics() *admin.Metrics { return j.metrics }
 // mend. A stop that cannot be completed in time ends with a *StopError. It is called once.
 func (j *Job) Run(ctx context.Context) error {
 	err := j.run(ctx)
-	if err != nil && ctx.Err() == nil && j.stopping() && !final(err) {
+	if err != nil && ctx.Err() == nil && j.stopping() && !failure.IsFinal(err) {
 		err = j.unfinished(err)
 	}
 	undrained := (*StopError)(nil)
@@ -175,14 +173,14 @@ func (j *Job) Run(ctx context.Context) error {
 // has it: whoever calls it before Run learns that before a port is in the way. Close gives the folder back.
 func (j *Job) Claim() (err error) {
 	if j.lease == nil {
-		j.lease, err = takeLease(j.settings)
+		j.lease, err = statedir.TakeLease(j.settings)
 	}
 	return err
 }
 
 func (j *Job) unclaim() {
 	if j.lease != nil {
-		j.lease.release()
+		j.lease.Release()
 		j.lease = nil
 	}
 }
@@ -193,7 +191,7 @@ func (j *Job) run(ctx context.Context) (err error) {
 	}
 	defer func() {
 		if err == nil {
-			j.lease.noteStop()
+			j.lease.NoteStop()
 		}
 		j.unclaim()
 	}()
@@ -241,7 +239,7 @@ func (j *Job) attempts(ctx context.Context) error {
 			j.relinquish(ctx)
 			return context.Cause(ctx)
 		}
-		if cure := fileCure(err); cure != "" {
+		if cure := process.FileLimitHint(err); cure != "" {
 			err = fmt.Errorf("%w%s", err, cure)
 		}
 		if fenced = timesFenced(fenced, a, err); fenced > 0 && j.settings.ExactlyOnce() {
@@ -249,7 +247,7 @@ func (j *Job) attempts(ctx context.Context) error {
 				err = fmt.Errorf("%w (%w)", rival, err)
 			}
 		}
-		again := !final(err)
+		again := !failure.IsFinal(err)
 		j.noteFailure(a.number, err, again)
 		if !again || j.stopping() {
 			a.abandon(ctx)
@@ -280,7 +278,7 @@ func (j *Job) attempts(ctx context.Context) error {
 // timesFenced counts how often in a row attempts may have been fenced before they got anywhere.
 func timesFenced(before int, a *attempt, err error) int {
 	switch {
-	case !mayBeFenced(err):
+	case !failure.MayBeFenced(err):
 		return 0
 	case a.committed():
 		return 1
@@ -305,9 +303,9 @@ func (j *Job) pause(ctx context.Context, pause time.Duration, cause error) error
 // once runs one attempt.
 func (j *Job) once(ctx context.Context) (*attempt, error) {
 	j.setState(admin.Recovering, "")
-	j.writes.begin()
+	j.writes.Reset()
 	closing, over := context.WithCancel(ctx)
-	returned := j.watchEnd(closing)
+	returned := j.watchdog.Watch(closing)
 	defer returned()
 	a, err := j.newAttempt(ctx)
 	defer a.close()
@@ -387,32 +385,7 @@ func (j *Job) setShare(s *share) {
 
 // noteFailure keeps the end of an attempt for those who look.
 func (j *Job) noteFailure(n record.Attempt, err error, again bool) {
-	j.failures.Record(admin.Failure{Time: time.Now(), Attempt: int64(n), Cause: causeOf(err), Error: err.Error()}, again)
-}
-
-// final says that another attempt would end the same way, or, after an fsync that failed, must not be made: nobody knows what the
-// operating system kept of the files of this process.
-func final(err error) bool {
-	var store *StoreError
-	return operatorDecides(err) || errors.As(err, &store) && store.Final() || ofThisInstance(err) || kafka.Permanent(err) ||
-		errors.Is(err, statestore.ErrSync) || errors.Is(err, checkpoint.ErrSync) || errors.Is(err, checkpoint.ErrVersion)
-}
-
-// ofThisInstance says that the settings or the disk of this instance are to blame, and that others can go on without it.
-func ofThisInstance(err error) bool {
-	var (
-		store   *OtherStoreError
-		brokers *OtherKafkaError
-		ledger  *LostLedgerError
-		foreign *statestore.ForeignError
-	)
-	return errors.As(err, &store) || errors.As(err, &brokers) || errors.As(err, &ledger) && ledger.Strange || errors.As(err, &foreign)
-}
-
-// operatorDecides says that only an operator may decide how to go on.
-func operatorDecides(err error) bool {
-	var decides interface{ OperatorDecides() bool }
-	return errors.As(err, &decides) && decides.OperatorDecides()
+	j.failures.Record(admin.Failure{Time: time.Now(), Attempt: int64(n), Cause: failure.CauseOf(err), Error: err.Error()}, again)
 }
 
 // tried counts an error that was tried again.
@@ -424,8 +397,11 @@ func (j *Job) tried(err error) {
 // began is called when an attempt starts to process.
 func (j *Job) began(a *attempt) {
 	j.setState(admin.Running, "")
-	forgetStart()
+	process.ReleaseProgramPages()
 	j.settings.Logger.Info("processing", "job", j.settings.Job, "attempt", a.number, "checkpoint", a.base.checkpoint, "subtasks", a.plan.Subtasks,
 		"settled_in", a.took.settle.Round(time.Millisecond), "staffed_in", a.took.staff.Round(time.Millisecond),
 		"restored_in", a.took.restore.Round(time.Millisecond))
 }
+
+// Hangs delivers an error where the job can only go on in another process. Run does not return then, and Close must not be called.
+func (j *Job) Hangs() <-chan error { return j.watchdog }

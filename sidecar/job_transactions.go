@@ -10,6 +10,7 @@ import (
 	"github.com/weirstream/weir/checkpoint"
 	"github.com/weirstream/weir/internal/kafka"
 	"github.com/weirstream/weir/record"
+	"github.com/weirstream/weir/sidecar/internal/failure"
 	"github.com/weirstream/weir/txsink"
 )
 
@@ -76,7 +77,7 @@ func (l *TransactionList) Prepared() []record.CheckpointID {
 func OpenTransactions(ctx context.Context, s Settings) (*JobTransactions, error) {
 	t := &JobTransactions{settings: &s}
 	t.openCatalog()
-	ctx, cancel := context.WithTimeoutCause(ctx, s.Timeouts.Start, errSlowStart)
+	ctx, cancel := context.WithTimeoutCause(ctx, s.Timeouts.Start, failure.ErrStartTimeout)
 	defer cancel()
 	var err error
 	if t.cluster, err = kafka.Open(ctx, s.Kafka); err != nil {
@@ -176,7 +177,7 @@ func (t *JobTransactions) prepared(ctx context.Context) (*txsink.Witness, []txsi
 }
 
 // Watch is how long Moves looks where a transaction is open.
-func (t *JobTransactions) Watch() time.Duration { return t.settings.watch() }
+func (t *JobTransactions) Watch() time.Duration { return watchPeriod(t.settings) }
 
 // Moves looks at the transactions for a while and returns what it sees of an instance of the job at work, as a start of the
 // job does; see moves.

@@ -53,20 +53,6 @@ var (
 	errNotAwaited = errors.New("no connection of it is awaited here")
 )
 
-// LinkError says that there is no connection to another instance of an attempt.
-type LinkError struct {
-	Instance string
-	Cause    error
-}
-
-// Error names the instance.
-func (e *LinkError) Error() string {
-	return fmt.Sprintf("no connection to instance %s: %v", e.Instance, e.Cause)
-}
-
-// Unwrap returns the cause.
-func (e *LinkError) Unwrap() error { return e.Cause }
-
 // member is a connection to another worker of the attempt.
 type member interface {
 	net.Conn
@@ -147,7 +133,7 @@ func (l *links) open(ctx context.Context, d control.Deploy) (conns map[string]me
 		case m.ID > own:
 			g.Go(func() error {
 				if err := o.dial(ctx, l.port, m, d.Attempt); err != nil {
-					return &LinkError{m.ID, err}
+					return &LinkError{Instance: m.ID, Cause: err}
 				}
 				return nil
 			})
@@ -202,7 +188,7 @@ func (o *opening) answer(ctx context.Context, calls <-chan *call, waiting map[st
 			delete(waiting, id)
 			o.add(id, c)
 		case <-ctx.Done():
-			return &LinkError{slices.Min(slices.Collect(maps.Keys(waiting))), context.Cause(ctx)}
+			return &LinkError{Instance: slices.Min(slices.Collect(maps.Keys(waiting))), Cause: context.Cause(ctx)}
 		}
 	}
 	return nil

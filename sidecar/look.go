@@ -3,12 +3,14 @@ package sidecar
 import (
 	"context"
 	"errors"
-	"fmt"
 	"time"
 
 	"github.com/weirstream/weir/admin"
 	"github.com/weirstream/weir/checkpoint"
 	"github.com/weirstream/weir/record"
+	"github.com/weirstream/weir/sidecar/internal/failure"
+	"github.com/weirstream/weir/sidecar/internal/statedir"
+	"github.com/weirstream/weir/sidecar/internal/storeio"
 	"github.com/weirstream/weir/sidecar/view"
 )
 
@@ -31,7 +33,7 @@ func LookInto(ctx context.Context, s Settings, catalog *checkpoint.Catalog, of S
 		if err != nil {
 			return err
 		}
-		return savepointError(of.Savepoint, use(ctx, v))
+		return failure.WrapSavepoint(of.Savepoint, use(ctx, v))
 	}
 	l := &look{settings: &s, catalog: catalog}
 	if of.Checkpoint == 0 {
@@ -46,22 +48,8 @@ func LookInto(ctx context.Context, s Settings, catalog *checkpoint.Catalog, of S
 			return l.into(ctx, ref, use)
 		}
 	}
-	return &NoSuchCheckpointError{s.Job, of.Checkpoint}
+	return &NoSuchCheckpointError{Job: s.Job, Checkpoint: of.Checkpoint}
 }
-
-// NoSuchCheckpointError says that the store does not have a checkpoint.
-type NoSuchCheckpointError struct {
-	Job        string
-	Checkpoint record.CheckpointID
-}
-
-// Error names the command that lists the others.
-func (e *NoSuchCheckpointError) Error() string {
-	return fmt.Sprintf("the store has no checkpoint %d of job %s; weir checkpoint list shows those that it has", e.Checkpoint, e.Job)
-}
-
-// OperatorDecides marks errors that no repetition can mend, as where a savepoint is not there.
-func (e *NoSuchCheckpointError) OperatorDecides() bool { return true }
 
 // look looks into the checkpoints of a job.
 type look struct {
@@ -112,7 +100,7 @@ func (l *look) into(ctx context.Context, ref checkpoint.Ref, use func(context.Co
 }
 
 func (l *look) release(ctx context.Context, pin *checkpoint.Pin) {
-	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), cleanUp)
+	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), storeio.CleanupTimeout)
 	defer cancel()
 	if err := pin.Release(ctx); err != nil {
 		l.settings.Logger.Warn("the checkpoint that was read is kept for some minutes more", "error", err)
@@ -124,13 +112,13 @@ func DumpState(ctx context.Context, s Settings, v *view.View, operators []string
 	if err := v.Check(operators...); err != nil {
 		return err
 	}
-	work, err := newScratch(&s)
+	work, err := statedir.NewScratch(&s)
 	if err != nil {
 		return err
 	}
-	defer func() { err = errors.Join(err, work.close()) }()
+	defer func() { err = errors.Join(err, work.Close()) }()
 	for _, operator := range operators {
-		if err := v.Dump(ctx, operator, work.path("in"), visit); err != nil {
+		if err := v.Dump(ctx, operator, work.Path("in"), visit); err != nil {
 			return err
 		}
 	}
@@ -143,7 +131,7 @@ func (j *Job) Lookup(ctx context.Context, operator, key string) (text []byte, er
 	connected := j.mu.connected
 	j.mu.Unlock()
 	if !connected {
-		return nil, errNothingToShow
+		return nil, failure.ErrNoCheckpoint
 	}
 	l := &look{settings: j.settings, catalog: j.catalog}
 	err = l.last(ctx, j.lastCommit, func(ctx context.Context, v *view.View) error {
@@ -154,10 +142,6 @@ func (j *Job) Lookup(ctx context.Context, operator, key string) (text []byte, er
 		return err
 	})
 	return text, stateError(err)
-}
-
-var errNothingToShow = &admin.StateError{
-	Reason: admin.NoCheckpoint, Text: "no checkpoint is committed yet, as far as this instance knows: ask again when the job runs, see weir status",
 }
 
 // stateError gives the errors of a look-up their reasons.
@@ -186,7 +170,7 @@ func (j *Job) lastCommit() (checkpoint.Ref, error) {
 		last = checkpoint.Ref{Checkpoint: record.CheckpointID(c.ID), Location: c.Manifest}
 	}
 	if last.Location == "" {
-		return last, errNothingToShow
+		return last, failure.ErrNoCheckpoint
 	}
 	return last, nil
 }

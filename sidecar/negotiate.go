@@ -15,7 +15,7 @@ type limitation struct {
 }
 
 // limitations lists the optional broker features that a job with these settings uses.
-func (s *Settings) limitations() []limitation {
+func limitations(s *Settings) []limitation {
 	all := []limitation{
 		{[]kafka.Need{kafka.TopicIDs()}, "an input or output topic that is deleted and created again may go unnoticed"},
 		{[]kafka.Need{kafka.LeaderEpochs(), kafka.APIOffsetForLeaderEpoch.Need()},
@@ -53,7 +53,7 @@ func (j *Job) negotiate(ctx context.Context) error {
 			return err
 		}
 	}
-	for _, l := range s.limitations() {
+	for _, l := range limitations(s) {
 		if lacking, err = j.cluster.Lacks(ctx, l.needs...); err != nil {
 			return err
 		}

@@ -7,6 +7,7 @@ import (
 
 	"github.com/weirstream/weir/config"
 	"github.com/weirstream/weir/internal/digest"
+	"github.com/weirstream/weir/sidecar/internal/plans"
 	"github.com/weirstream/weir/topology"
 )
 
@@ -15,7 +16,7 @@ import (
 
 // pipelineDigest tells pipelines apart whatever the topics are like: as if each had one partition. Without transactions it is another one, for instances
 // that take turns at coordinating must agree on what counts as committed. So it is with another ledger.
-func (s *Settings) pipelineDigest() (string, error) {
+func pipelineDigest(s *Settings) (string, error) {
 	g := s.Graph
 	inputs, outputs := g.Topics()
 	partitions := topology.Partitions{}
@@ -26,9 +27,9 @@ func (s *Settings) pipelineDigest() (string, error) {
 	}
 	p, err := topology.NewBasicPlan(g, partitions, 1, 0)
 	if err != nil {
-		return "", &PlanError{err}
+		return "", &PlanError{Cause: err}
 	}
-	sum := digestOf(p, g)
+	sum := plans.Digest(p, g)
 	switch {
 	case !s.ExactlyOnce():
 		sum += "-at-least-once"

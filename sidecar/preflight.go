@@ -6,6 +6,7 @@ import (
 	"fmt"
 
 	"github.com/weirstream/weir/internal/kafka"
+	"github.com/weirstream/weir/sidecar/internal/failure"
 	"github.com/weirstream/weir/txsink"
 )
 
@@ -35,8 +36,8 @@ func (j *Job) preflight(ctx context.Context) error {
 		}
 		return again
 	})
-	if errors.Is(err, errSlowStart) && unready != nil {
-		return fmt.Errorf("%w: %w", errSlowStart, unready)
+	if errors.Is(err, failure.ErrStartTimeout) && unready != nil {
+		return fmt.Errorf("%w: %w", failure.ErrStartTimeout, unready)
 	}
 	return err
 }

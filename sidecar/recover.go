@@ -8,7 +8,8 @@ import (
 
 	"github.com/weirstream/weir/checkpoint"
 	"github.com/weirstream/weir/record"
-	"github.com/weirstream/weir/statestore"
+	"github.com/weirstream/weir/sidecar/internal/failure"
+	"github.com/weirstream/weir/sidecar/internal/settings"
 	"github.com/weirstream/weir/topology"
 	"github.com/weirstream/weir/txsink"
 )
@@ -23,56 +24,6 @@ type base struct {
 	// savepoint is the one that the job comes from, nil where it began anew.
 	savepoint *checkpoint.Origin
 	inFlight  []record.InFlight
-}
-
-// LostCheckpointError says that a checkpoint is committed, its results visible, and its manifest or state not to be read.
-type LostCheckpointError struct {
-	Job        string
-	Checkpoint record.CheckpointID
-	Location   string
-	Cause      error
-	// Savepoint is an older one that the job was told to go on from, "" for none.
-	Savepoint string
-}
-
-// Error names the place in the store, and says why no earlier checkpoint will do.
-func (e *LostCheckpointError) Error() string {
-	if e.OtherVersion() {
-		return fmt.Sprintf("checkpoint %d is committed, and this version of Weir does not know the form of %s: %v; going back further would write results twice",
-			e.Checkpoint, e.Location, e.Cause)
-	}
-	return fmt.Sprintf("checkpoint %d is committed, but cannot be restored from %s: %v; bring the store back as it was (is its file system mounted?), "+
-		"for going back further would write results twice",
-		e.Checkpoint, e.Location, e.Cause)
-}
-
-// OtherVersion says that nothing is lost: the version of Weir that wrote the checkpoint can go on from it.
-func (e *LostCheckpointError) OtherVersion() bool {
-	return errors.Is(e.Cause, checkpoint.ErrVersion) || errors.Is(e.Cause, statestore.ErrFormat) || errors.Is(e.Cause, topology.ErrVersion)
-}
-
-// Option is the option of weir run that goes on from the savepoint, and writes the results since a second time.
-func (e *LostCheckpointError) Option() string {
-	if e.Savepoint == "" || e.OtherVersion() { // which can still go on without writing anything twice
-		return ""
-	}
-	return fmt.Sprintf("--replay=%d", e.Checkpoint)
-}
-
-// Unwrap returns the cause.
-func (e *LostCheckpointError) Unwrap() error { return e.Cause }
-
-// OperatorDecides marks errors that no restart can mend.
-func (e *LostCheckpointError) OperatorDecides() bool { return true }
-
-// lostCheckpoint adds to an error of restoring a committed checkpoint, where files of it are missing, damaged or of an unknown format,
-// that there is no way back from it.
-func lostCheckpoint(err error, job string, n record.CheckpointID, location string) error {
-	lost := &LostCheckpointError{Job: job, Checkpoint: n, Location: location, Cause: err}
-	if corrupt := (*checkpoint.CorruptError)(nil); errors.As(err, &corrupt) || errors.Is(err, statestore.ErrCorrupt) || lost.OtherVersion() {
-		return lost
-	}
-	return err
 }
 
 // recover settles what was left behind and finds the checkpoint to go on from. That is the newest one with a witness, or a later one that was taken
@@ -91,7 +42,7 @@ func (a *attempt) recover(ctx context.Context) error {
 				return err
 			}
 			if m != nil {
-				a.job.lease.noteCommit()
+				a.job.lease.NoteCommit()
 			} else if err := a.emptyStore(ctx); err != nil {
 				return err
 			}
@@ -117,7 +68,7 @@ func (a *attempt) recover(ctx context.Context) error {
 	}
 	m, err = a.job.catalog.Read(ctx, last.Manifest.Name, last.Manifest.Digest)
 	if err != nil {
-		return a.goOnWithout(ctx, last, lostCheckpoint(err, a.job.settings.Job, last.Checkpoint, last.Manifest.Name))
+		return a.goOnWithout(ctx, last, failure.WrapCheckpoint(err, a.job.settings.Job, last.Checkpoint, last.Manifest.Name))
 	}
 	return a.goOn(ctx, m, last.Manifest)
 }
@@ -134,7 +85,7 @@ func (a *attempt) sameKafka(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	if m != nil && !a.job.settings.accepts(a.job.settings.Ledger) {
+	if m != nil && !settings.AcceptsLoss(a.job.settings, a.job.settings.Ledger) {
 		lost, err := a.lostLedger(ctx, m)
 		if err != nil {
 			return err
@@ -147,36 +98,17 @@ func (a *attempt) sameKafka(ctx context.Context) error {
 	return nil
 }
 
-// EmptyStoreError says that the checkpoint store has nothing of a job that has worked on this machine. With transactions Kafka would tell that there are
-// checkpoints; without, the job would begin anew as if it were the first time.
-type EmptyStoreError struct{ Job, Store string }
-
-// Error says what to look at.
-func (e *EmptyStoreError) Error() string {
-	return fmt.Sprintf("checkpoint.store: %s has nothing of job %s, which has had checkpoints on this machine: is its file system mounted? Otherwise the job begins "+
-		"anew, with empty state", e.Store, e.Job)
-}
-
-// OperatorDecides marks errors that no restart can mend.
-func (e *EmptyStoreError) OperatorDecides() bool { return true }
-
-// Loss is what may be given up.
-func (e *EmptyStoreError) Loss() string { return Checkpoints }
-
-// Checkpoints stands for all that there were where their loss is accepted.
-const Checkpoints = "checkpoints"
-
 // emptyStore fails where a job without transactions has lost its checkpoints.
 func (a *attempt) emptyStore(ctx context.Context) error {
 	s := a.job.settings
-	if !a.job.lease.noted.Load() || s.Restore.Savepoint != "" || s.accepts(Checkpoints) {
+	if !a.job.lease.HasCommitted() || s.Restore.Savepoint != "" || settings.AcceptsLoss(s, Checkpoints) {
 		return nil
 	}
 	last, err := a.job.catalog.LastAttempt(ctx)
 	if err != nil || last > 0 {
 		return err
 	}
-	return &EmptyStoreError{s.Job, s.Checkpoint.Store.String()}
+	return &EmptyStoreError{Job: s.Job, Store: s.Checkpoint.Store.String()}
 }
 
 // settlesWithin is how many times kafka.start_timeout the transactions of before may take, which as a rule are ended within a second. A partition may be without a
@@ -194,13 +126,13 @@ func (a *attempt) settle(ctx context.Context) (*txsink.Witness, error) {
 	}
 	a.ledger = record.TopicID(ledger.ID)
 	start := a.job.settings.Timeouts.Start
-	asking, cancel := context.WithTimeoutCause(ctx, start, errSlowStart)
+	asking, cancel := context.WithTimeoutCause(ctx, start, failure.ErrStartTimeout)
 	defer cancel()
 	hint, err := a.txns.Hint(asking)
 	if err != nil {
 		return nil, fmt.Errorf("read the ledger: %w", err)
 	}
-	ctx, cancelSettling := context.WithTimeoutCause(ctx, a.job.settings.watch()+settlesWithin*start, errSlowSettling)
+	ctx, cancelSettling := context.WithTimeoutCause(ctx, watchPeriod(a.job.settings)+settlesWithin*start, errSlowSettling)
 	defer cancelSettling()
 	if err := a.awaitSilence(ctx, hint); err != nil {
 		return nil, err
@@ -222,7 +154,7 @@ func (a *attempt) goOnFrom(ctx context.Context, m *checkpoint.Manifest, manifest
 	if kept := len(m.States)+len(m.InFlight) > 0; kept && m.Groups != a.plan.Groups { // topics have got partitions since; the number of groups was chosen once
 		plan, err := topology.NewPlanWithGroups(a.job.settings.Graph, a.partitions, a.plan.Subtasks, m.Groups)
 		if err != nil {
-			return &PlanError{err}
+			return &PlanError{Cause: err}
 		}
 		a.plan = plan
 	}
@@ -230,11 +162,11 @@ func (a *attempt) goOnFrom(ctx context.Context, m *checkpoint.Manifest, manifest
 		return err
 	}
 	from := storedCheckpoint{m}
-	list, err := a.job.settings.transitions(from)
+	list, err := transitionsFrom(a.job.settings, from)
 	if err != nil {
 		return &LostCheckpointError{Job: a.job.settings.Job, Checkpoint: m.Checkpoint, Location: manifest.Name, Cause: err}
 	}
-	if err := a.job.settings.agreed(from, list); err != nil {
+	if err := agreed(a.job.settings, from, list); err != nil {
 		return err
 	}
 	if err := a.inFlightFits(); err != nil {

@@ -91,7 +91,7 @@ func (m *remote) receive(msg control.Message) error {
 			_ = s.report(s.ctx, *msg.Report) // where that fails the attempt is over
 		}
 	case msg.Failed != nil:
-		s.fail(&RemoteError{msg.Failed.Fault})
+		s.fail(&RemoteError{Fault: msg.Failed.Fault})
 	case msg.Leave != nil:
 		m.mu.Lock()
 		m.mu.leaving = true
@@ -133,7 +133,7 @@ func (m *remote) deploy(ctx context.Context, d control.Deploy, report func(conte
 	case err := <-s.failed:
 		return err
 	case <-m.done:
-		return &LostMemberError{m.id, m.cause}
+		return &LostMemberError{Instance: m.id, Cause: m.cause}
 	case <-ctx.Done():
 		return context.Cause(ctx)
 	}
@@ -184,7 +184,7 @@ func (m *remote) run(ctx context.Context) error {
 	case err := <-m.present().failed:
 		return err
 	case <-m.done:
-		return &LostMemberError{m.id, m.cause}
+		return &LostMemberError{Instance: m.id, Cause: m.cause}
 	case <-ctx.Done():
 		return context.Cause(ctx)
 	}

@@ -27,32 +27,6 @@ import (
 // Of two that start at the same time, each may fence the other while it recovers. Then both wait, each time longer and by
 // chance, until one gets as far as to work.
 
-// AnotherInstanceError says that another instance of the job is at work.
-type AnotherInstanceError struct {
-	Job string
-	// Name is what the other instance is called, "" where that is not known.
-	Name string
-	// Evidence is what was seen of it.
-	Evidence string
-	// Fenced says that it has taken over from this one; Stays that this one cannot take over: both use the same folder, or nothing would fence the other.
-	Fenced, Stays bool
-}
-
-// Error names the other instance as far as it is known, and what was seen of it.
-func (e *AnotherInstanceError) Error() string {
-	other := "another instance of job " + e.Job + " is running"
-	if e.Name != "" {
-		other += ", " + e.Name
-	}
-	if e.Fenced {
-		other += "; it has taken over from this one"
-	}
-	return fmt.Sprintf("%s: %s; of one job there is one instance at a time: let that one run, or stop it first", other, e.Evidence)
-}
-
-// OperatorDecides marks errors that no restart can mend.
-func (e *AnotherInstanceError) OperatorDecides() bool { return true }
-
 const (
 	// lookAgain is the time between two looks at transactions that may move.
 	lookAgain = 100 * time.Millisecond
@@ -65,7 +39,7 @@ const (
 	watchDoublings = 8
 )
 
-func (s *Settings) watch() time.Duration {
+func watchPeriod(s *Settings) time.Duration {
 	return min(max(2*s.Checkpoint.Interval, watchMin), watchMax)
 }
 
@@ -140,7 +114,7 @@ func (a *attempt) awaitSilence(ctx context.Context, hint *txsink.Witness) error 
 		return nil // the last one at work has held the lease that this process holds now
 	}
 	a.job.setState(admin.Recovering, "looking whether another instance is at work")
-	what, err := moves(ctx, a.txns, s.watch(), a.job.stop)
+	what, err := moves(ctx, a.txns, watchPeriod(s), a.job.stop)
 	a.job.setState(admin.Recovering, "")
 	if err != nil || what == "" {
 		a.job.alone = err == nil
@@ -164,8 +138,8 @@ func (a *attempt) awaitStillness(ctx context.Context) error {
 	a.job.setState(admin.Recovering, "looking whether another instance is at work")
 	defer a.job.setState(admin.Recovering, "")
 	pulse := watchPulse(ctx, a.txns.Pulse())
-	for end := time.Now().Add(s.watch()); time.Now().Before(end); {
-		if err := sleep.For(ctx, s.watch()/looks); err != nil {
+	for end := time.Now().Add(watchPeriod(s)); time.Now().Before(end); {
+		if err := sleep.For(ctx, watchPeriod(s)/looks); err != nil {
 			return err
 		}
 		now, err := a.job.catalog.List(ctx)
@@ -198,7 +172,7 @@ func (a *attempt) rival(ctx context.Context, times int) error {
 	if err != nil || taken != txsink.TookAll {
 		return err
 	}
-	wait := min(a.job.settings.watch()<<min(times-1, watchDoublings), rivalMax)
+	wait := min(watchPeriod(a.job.settings)<<min(times-1, watchDoublings), rivalMax)
 	a.job.setState(admin.Recovering, "another process has taken the transactions over; looking whether it is at work")
 	what, err := watchFrom(ctx, a.txns, states, wait+rand.N(wait), a.job.stop)
 	if err != nil || what == "" {

@@ -11,20 +11,13 @@ import (
 
 	"github.com/weirstream/weir/checkpoint"
 	"github.com/weirstream/weir/record"
+	"github.com/weirstream/weir/sidecar/internal/statedir"
+	"github.com/weirstream/weir/sidecar/internal/storeio"
 	"github.com/weirstream/weir/statestore"
 )
 
 // Progress is told now and then how far a savepoint is: the operator that is being written, and the entries so far.
 type Progress func(operator string, entries int64)
-
-// NothingCommittedError says that a job has no committed checkpoint in the store that was looked into.
-type NothingCommittedError struct{ Job, Store string }
-
-// Error names the store, for the job may run with another one.
-func (e *NothingCommittedError) Error() string {
-	return fmt.Sprintf("job %s has no committed checkpoint in %s, which checkpoint.store names; if it runs with another --checkpoint-store, "+
-		"give the same here", e.Job, e.Store)
-}
 
 // ErrInFlight means that a savepoint would lose the records that an unaligned checkpoint has stored on their way.
 var ErrInFlight = errors.New("records were on their way between subtasks, which a savepoint does not hold: make it when the job has stopped in " +
@@ -37,7 +30,7 @@ const savepointTries = 10
 // ledger says which checkpoint that is; without transactions it is the newest in the store. Where the checkpoint is collected before it
 // could be kept, the next one takes its place.
 func CreateSavepoint(ctx context.Context, s Settings, name string, p Progress) (*checkpoint.Saved, error) {
-	catalog, err := openStore(ctx, &s)
+	catalog, err := storeio.Open(ctx, &s)
 	if err != nil {
 		return nil, err
 	}
@@ -85,7 +78,7 @@ func lastCommitted(ctx context.Context, s *Settings, catalog *checkpoint.Catalog
 		return checkpoint.Ref{}, err
 	}
 	if len(refs) == 0 {
-		return checkpoint.Ref{}, &NothingCommittedError{s.Job, s.Checkpoint.Store.String()}
+		return checkpoint.Ref{}, &NothingCommittedError{Job: s.Job, Store: s.Checkpoint.Store.String()}
 	}
 	plain, err := newestPlain(ctx, catalog, refs)
 	if err != nil || plain != nil && *plain == refs[0] { // there is no need to ask Kafka
@@ -104,7 +97,7 @@ func lastCommitted(ctx context.Context, s *Settings, catalog *checkpoint.Catalog
 	case plain != nil && (w == nil || plain.Checkpoint > w.Checkpoint):
 		return *plain, nil
 	case w == nil:
-		return checkpoint.Ref{}, &NothingCommittedError{s.Job, s.Checkpoint.Store.String()}
+		return checkpoint.Ref{}, &NothingCommittedError{Job: s.Job, Store: s.Checkpoint.Store.String()}
 	}
 	if refs, err = catalog.List(ctx); err != nil { // again: the checkpoint may be newer than the first list
 		return checkpoint.Ref{}, err
@@ -121,7 +114,7 @@ type export struct {
 	settings *Settings
 	catalog  *checkpoint.Catalog
 	progress Progress
-	scratch  *scratch
+	scratch  *statedir.Scratch
 	pin      *checkpoint.Pin
 	writer   *checkpoint.SavepointWriter
 }
@@ -136,15 +129,12 @@ func (e *export) ofLast(ctx context.Context, name string) (*checkpoint.Saved, er
 	return e.savepoint(ctx, name, ref)
 }
 
-// cleanUp bounds the removal of what an export has left, also after its context has ended.
-const cleanUp = 10 * time.Second
-
 func (e *export) savepoint(ctx context.Context, name string, ref checkpoint.Ref) (saved *checkpoint.Saved, err error) {
 	if e.pin, err = e.catalog.Pin(ctx, ref, time.Now()); err != nil {
 		return nil, err
 	}
 	defer func() {
-		ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), cleanUp)
+		ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), storeio.CleanupTimeout)
 		defer cancel()
 		if e.writer != nil {
 			err = errors.Join(err, e.writer.Abandon(ctx))
@@ -167,10 +157,10 @@ func (e *export) savepoint(ctx context.Context, name string, ref checkpoint.Ref)
 	if e.writer, err = e.catalog.WriteSavepoint(ctx, name, e.pin); err != nil {
 		return nil, err
 	}
-	if e.scratch, err = newScratch(e.settings); err != nil {
+	if e.scratch, err = statedir.NewScratch(e.settings); err != nil {
 		return nil, err
 	}
-	defer func() { err = errors.Join(err, e.scratch.close()) }()
+	defer func() { err = errors.Join(err, e.scratch.Close()) }()
 	s := checkpoint.Savepoint{
 		Created: time.Now().UTC(), Taken: m.Created, Weir: e.settings.Version, Checkpoint: m.Checkpoint, Manifest: digest.Manifest.Digest,
 		Groups: m.Groups, Plan: []byte(m.Plan), Outputs: m.Outputs,
@@ -228,7 +218,7 @@ type part struct {
 func (e *export) operator(ctx context.Context, c storedCheckpoint, operator string) (checkpoint.SavedState, error) {
 	state := checkpoint.SavedState{Operator: operator, Format: statestore.DumpFormat, Files: []record.Blob{}}
 	var p part
-	path := e.scratch.path("part")
+	path := e.scratch.Path("part")
 	finish := func() error {
 		if p.dump == nil {
 			return nil
@@ -241,7 +231,7 @@ func (e *export) operator(ctx context.Context, c storedCheckpoint, operator stri
 		state.Files = append(state.Files, blob)
 		return errors.Join(err, os.Remove(path))
 	}
-	err := walkCheckpoint(c, e.settings, e.catalog)(ctx, operator, e.scratch.path("in"), func(x statestore.Entry) (err error) {
+	err := walkCheckpoint(c, e.settings, e.catalog)(ctx, operator, e.scratch.Path("in"), func(x statestore.Entry) (err error) {
 		if p.bytes >= savepointFile {
 			if err := finish(); err != nil {
 				return err
@@ -265,7 +255,7 @@ func (e *export) operator(ctx context.Context, c storedCheckpoint, operator stri
 		return state, err
 	}
 	e.progress(operator, state.Entries)
-	return state, errors.Join(finish(), e.scratch.empty())
+	return state, errors.Join(finish(), e.scratch.Empty())
 }
 
 // SavepointName is the name of a savepoint that nobody has named.

@@ -1,134 +1,30 @@
 package sidecar
 
 import (
-	"log/slog"
-	"time"
-
-	"github.com/weirstream/weir/checkpoint"
-	"github.com/weirstream/weir/internal/kafka"
-	"github.com/weirstream/weir/internal/wire"
-	"github.com/weirstream/weir/statestore"
-	"github.com/weirstream/weir/task"
-	"github.com/weirstream/weir/topology"
+	"github.com/weirstream/weir/sidecar/internal/process"
+	"github.com/weirstream/weir/sidecar/internal/settings"
 )
 
-// Settings are what an instance runs with.
-type Settings struct {
-	// Job names the job: its ledger, consumer group and transactional ids carry the name.
-	Job string
-	// Instance names this process in logs and the status.
-	Instance string
-	Version  string
-	Kafka    kafka.Options
-	Timeouts Timeouts
-	// Discovery is the time between two looks for new partitions.
-	Discovery time.Duration
-	// AcceptLoss names the sources and topics whose loss is accepted: what only an operator may decide, and has decided.
-	AcceptLoss []string
-	// Restore says what the job goes on from, and what of its state may be left behind.
-	Restore Restore
-	// TakeOver says that a start need not look whether another instance of the job is at work.
-	TakeOver bool
-	// Group is the consumer group that shows the job's offsets; Ledger the topic of the witness.
-	Group, Ledger string
-	// AllowUnverified permits exactly-once on brokers that do not verify transactional writes.
-	AllowUnverified bool
-
-	// Cluster makes this process one of several instances; nil is a job of one.
-	Cluster    *Clustering
-	Checkpoint Checkpointing
-	State      State
-	// Memory is what the instance may take, in bytes, 0 where nothing bounds it.
-	Memory  int64
-	Buffers Buffers
-	// Subtasks is the number of goroutines that process, in all instances together; normally one for each core.
-	Subtasks int
-
-	// Warnings describe likely mistakes in the pipeline file. The job logs and shows them.
-	Warnings []string
-
-	// Graph is the compiled pipeline.
-	Graph *topology.Graph
+type (
+	// Settings are what an instance runs with.
+	Settings = settings.Settings
+	// Timeouts bound how long the job waits for brokers, stores and a shutdown.
+	Timeouts = settings.Timeouts
+	// Checkpointing configures how often checkpoints are taken and where they are stored.
+	Checkpointing = settings.Checkpointing
+	// State configures the storage of keyed state.
+	State = settings.State
+	// Buffers limit the memory for records in transit.
+	Buffers = settings.Buffers
 	// Restart bounds the pause between two attempts.
-	Restart Restart
-	Logger  *slog.Logger
-}
+	Restart = settings.Restart
+	// Clustering configures how the instances of a job find each other.
+	Clustering = settings.Clustering
+	// Restore selects the checkpoint or savepoint that a job starts from.
+	Restore = settings.Restore
+)
 
-// Timeouts bound how long the job waits for others.
-type Timeouts struct {
-	// Start is for brokers, topics and the checkpoint store at a start.
-	Start time.Duration
-	// Transaction is the time after which the brokers abort a transaction that nobody ends.
-	Transaction time.Duration
-	// Shutdown is for a stop in order, from the signal to the end of Run.
-	Shutdown time.Duration
-	// Missing is how long a topic may be gone; 0 means consumer.MissingAfter.
-	Missing time.Duration
-}
-
-// Checkpointing says how often and where to.
-type Checkpointing struct {
-	Interval time.Duration
-	Store    checkpoint.Location
-	// IdleInterval replaces Interval while the job reads no records. Zero keeps Interval.
-	IdleInterval time.Duration
-	// Keep is the number of committed checkpoints that are kept.
-	Keep int
-	// InFlight is the most checkpoints between trigger and commit.
-	InFlight int
-	// Alignment says when barriers overtake what is in their way.
-	Alignment task.Alignment
-	// Transactions is the number of transactional ids; 0 means at least once.
-	Transactions int
-}
-
-// inFlight is the most checkpoints that can be in progress: each holds its transactional id until it is settled, and one more is
-// written to.
-func (c *Checkpointing) inFlight() int {
-	if c.Transactions == 0 {
-		return c.InFlight
-	}
-	return min(c.InFlight, c.Transactions-1)
-}
-
-// State says where keyed state lives.
-type State struct {
-	Backend statestore.Backend
-	Dir     string
-	// Cache is the memory for tables of the whole instance.
-	Cache int64
-	// Synchronous has processing stand still while a snapshot is written.
-	Synchronous bool
-}
-
-// Buffers bound what waits in memory, in bytes.
-type Buffers struct {
-	// Prefetch is for fetched batches, Exchange for each channel between two subtasks, Sink for results not yet acknowledged;
-	// Prefetch and Sink are for each subtask.
-	Prefetch, Exchange, Sink int
-	// FetchBytes is what one fetch asks of a partition, FetchWait how long the broker may wait for data.
-	FetchBytes int32
-	FetchWait  time.Duration
-	// BatchRecords and BatchBytes bound a record batch that is written.
-	BatchRecords, BatchBytes int
-	Compression              wire.Codec
-}
-
-// Restart is the pause before another attempt: from Min, doubled each time up to Max, and Min again after an attempt that
-// committed something.
-type Restart struct {
-	Min, Max time.Duration
-}
-
-// ExactlyOnce says that results are written in transactions.
-func (s *Settings) ExactlyOnce() bool { return s.Checkpoint.Transactions > 0 }
-
-// topics lists every topic that the job touches.
-func (s *Settings) topics() []string {
-	inputs, outputs := s.Graph.Topics()
-	topics := append(inputs, outputs...)
-	if s.ExactlyOnce() {
-		topics = append(topics, s.Ledger)
-	}
-	return topics
-}
+// LimitMemory tunes the garbage collector to keep the process small, and below limit bytes unless
+// limit is 0. A main function calls it once, before New. GOGC takes precedence if it is set, and so
+// does GOMEMLIMIT if limit is 0.
+func LimitMemory(limit int64) { process.LimitMemory(limit) }

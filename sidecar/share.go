@@ -2,7 +2,6 @@ package sidecar
 
 import (
 	"context"
-	"encoding/json"
 	"errors"
 	"fmt"
 	"runtime"
@@ -15,12 +14,16 @@ import (
 	"github.com/weirstream/weir/checkpoint"
 	"github.com/weirstream/weir/consumer"
 	"github.com/weirstream/weir/exchange"
-	"github.com/weirstream/weir/internal/digest"
 	"github.com/weirstream/weir/internal/failpoint"
 	"github.com/weirstream/weir/internal/peer"
-	"github.com/weirstream/weir/internal/seldom"
 	"github.com/weirstream/weir/record"
 	"github.com/weirstream/weir/sidecar/control"
+	"github.com/weirstream/weir/sidecar/internal/failure"
+	"github.com/weirstream/weir/sidecar/internal/plans"
+	"github.com/weirstream/weir/sidecar/internal/process"
+	"github.com/weirstream/weir/sidecar/internal/settings"
+	"github.com/weirstream/weir/sidecar/internal/storeio"
+	"github.com/weirstream/weir/statestore"
 	"github.com/weirstream/weir/task"
 	"github.com/weirstream/weir/topology"
 	"github.com/weirstream/weir/txsink"
@@ -62,7 +65,7 @@ func (j *Job) newShare(ctx context.Context, d control.Deploy, report func(contex
 		return s, err
 	}
 	if own := j.cluster.ID(); own != d.Kafka && own != "" && d.Kafka != "" {
-		return s, &OtherKafkaError{own, d.Kafka}
+		return s, &OtherKafkaError{Own: own, Coordinator: d.Kafka}
 	}
 	s.checkFiles()
 	if peers := j.peers.Load(); peers != nil { // first, for the others may take longer to restore
@@ -81,8 +84,8 @@ func (j *Job) newShare(ctx context.Context, d control.Deploy, report func(contex
 	}
 	s.buildMesh()
 	s.states = &states{
-		settings: j.settings, plan: s.plan, local: len(s.local), run: d.Run, writes: &j.writes, restore: d.States,
-		files: patientFiles{j.catalog, j.settings.Logger, new(seldom.Log)},
+		settings: j.settings, plan: s.plan, local: len(s.local), run: d.Run, writes: j.writes, restore: d.States,
+		files: storeio.RetryDownloads(j.catalog, j.settings.Logger),
 	}
 	s.states.makeShared()
 	var err error
@@ -90,7 +93,7 @@ func (j *Job) newShare(ctx context.Context, d control.Deploy, report func(contex
 		err = s.addSubtasks(ctx)
 	}
 	if err != nil {
-		return s, lostCheckpoint(j.writes.ofDisk(err, d.Checkpoint), j.settings.Job, d.Checkpoint, d.Manifest)
+		return s, failure.WrapCheckpoint(j.writes.WrapRestore(err, d.Checkpoint), j.settings.Job, d.Checkpoint, d.Manifest)
 	}
 	failpoint.Pass(failpoint.Restored)
 	return s, nil
@@ -120,28 +123,6 @@ func (s *share) buildMesh() {
 	})
 }
 
-// OtherPipelineError says that an instance's pipeline is not that of the coordinator.
-type OtherPipelineError struct{ Instance string }
-
-// Error names the instance and the cure.
-func (e *OtherPipelineError) Error() string {
-	return fmt.Sprintf("instance %s has another pipeline than the coordinator: all instances of a job run the same file and version", e.Instance)
-}
-
-// OtherKafkaError says that this instance has its brokers in another Kafka cluster than the coordinator.
-type OtherKafkaError struct {
-	// Own is the id of the cluster of this instance, Coordinator that of the coordinator's.
-	Own, Coordinator string
-}
-
-// Error names both clusters.
-func (e *OtherKafkaError) Error() string {
-	return fmt.Sprintf("kafka.brokers leads to Kafka cluster %s here and to %s at the coordinator: let all instances of the job have the same brokers", e.Own, e.Coordinator)
-}
-
-// OperatorDecides marks errors that no restart can mend.
-func (e *OtherKafkaError) OperatorDecides() bool { return true }
-
 // makePlan makes the coordinator's plan again.
 func (s *share) makePlan() (err error) {
 	d := s.deploy
@@ -150,11 +131,11 @@ func (s *share) makePlan() (err error) {
 		newPlan = topology.NewPlanWithGroups
 	}
 	if s.plan, err = newPlan(s.job.settings.Graph, d.Partitions, d.Subtasks, d.Groups); err != nil {
-		return &PlanError{err}
+		return &PlanError{Cause: err}
 	}
 	s.plan.SetCanonicalKeys(d.CanonicalKeys)
-	if digestOf(s.plan, s.job.settings.Graph) != d.Plan {
-		return &OtherPipelineError{s.job.settings.Instance}
+	if plans.Digest(s.plan, s.job.settings.Graph) != d.Plan {
+		return &OtherPipelineError{Instance: s.job.settings.Instance}
 	}
 	if err := s.sameSavepoint(); err != nil {
 		return err
@@ -172,22 +153,6 @@ func (s *share) makePlan() (err error) {
 	return nil
 }
 
-// digestOf tells plans apart. Takes has the types of columns: rows go from one instance to another without.
-func digestOf(p *topology.Plan, g *topology.Graph) string {
-	var takes []string
-	for _, s := range p.Steps {
-		takes = append(takes, s.Takes)
-	}
-	text, _ := json.Marshal(struct { // nothing in it can fail to be written
-		Plan      topology.Description
-		Blueprint *topology.Blueprint
-		Takes     []string
-		// CanonicalKeys keeps out binaries that have no key forms.
-		CanonicalKeys []string `json:",omitempty"`
-	}{p.Describe(), g.Blueprint(), takes, p.CanonicalKeys()})
-	return digest.Of(text)
-}
-
 func (s *share) wake(subtask int) { s.wakers[subtask].Wake() }
 
 // identify gets the writer a producer id where no transaction has one. An instance that does not reach Kafka must say so, for others may.
@@ -195,19 +160,19 @@ func (s *share) identify(ctx context.Context) error {
 	if s.job.settings.ExactlyOnce() {
 		return nil
 	}
-	asking, cancel := context.WithTimeoutCause(ctx, s.job.settings.Timeouts.Start, errSlowStart)
+	asking, cancel := context.WithTimeoutCause(ctx, s.job.settings.Timeouts.Start, failure.ErrStartTimeout)
 	defer cancel()
 	return s.writer.Identify(asking)
 }
 
 func (s *share) buildWriter() {
 	set := s.job.settings
-	_, linger := set.lingers()
+	_, linger := lingers(set)
 	s.writer = txsink.NewWriter(s.job.cluster, txsink.WriterOptions{
-		Outputs: outputsOf(s.plan), Subtasks: s.plan.Subtasks, Wake: s.wake, Transactional: set.ExactlyOnce(),
+		Outputs: plans.Outputs(s.plan), Subtasks: s.plan.Subtasks, Wake: s.wake, Transactional: set.ExactlyOnce(),
 		Acked:  func(subtask int, n record.CheckpointID) { s.subtasks[subtask].Written(n) },
 		Buffer: int64(set.Buffers.Sink), BatchRecords: set.Buffers.BatchRecords, BatchBytes: set.Buffers.BatchBytes,
-		Codec: set.Buffers.Compression, Linger: linger, RequestTimeout: set.Kafka.RequestTimeout, RefusedFor: set.refusedFor(), Logger: set.Logger,
+		Codec: set.Buffers.Compression, Linger: linger, RequestTimeout: set.Kafka.RequestTimeout, RefusedFor: settings.WriteTimeout(set), Logger: set.Logger,
 		Limits: &s.job.limits, Warn: s.job.warnings.add,
 	})
 }
@@ -219,67 +184,32 @@ func (s *share) outputConfigs() outputConfigs {
 
 // lingers are how long records may wait for others before they are fetched, and results before they are sent. Results of a transaction are not seen before
 // its barrier, which sends all at once; without transactions readers would wait for them.
-func (s *Settings) lingers() (fetch, results time.Duration) {
+func lingers(s *Settings) (fetch, results time.Duration) {
 	if !s.ExactlyOnce() {
 		return 0, 0
 	}
 	return min(s.Checkpoint.Interval/20, 5*time.Millisecond), min(s.Checkpoint.Interval/10, 100*time.Millisecond)
 }
 
-// refusedFor is how long an output partition, or the checkpoint store of one instance of several, may take nothing without transactions, whose timeout ends an
-// attempt otherwise.
-func (s *Settings) refusedFor() time.Duration {
-	if s.ExactlyOnce() {
-		return 0
-	}
-	return s.Timeouts.Transaction * 4 / 5
-}
-
 // unheardAfter is how long an instance that reaches no broker keeps its work: others may reach them. One that is alone waits.
-func (s *Settings) unheardAfter() time.Duration {
+func unheardAfter(s *Settings) time.Duration {
 	if s.Cluster == nil {
 		return 0
 	}
 	return time.Minute
 }
 
-func outputsOf(p *topology.Plan) []txsink.Output {
-	var outputs []txsink.Output
-	for _, o := range p.Outputs {
-		outputs = append(outputs, txsink.Output{Topic: o.Topic, Partitions: o.Partitions})
-	}
-	return outputs
-}
-
 func (s *share) buildConsumer(ctx context.Context) (err error) {
 	set := s.job.settings
-	linger, _ := set.lingers()
-	asking, cancel := context.WithTimeoutCause(ctx, set.Timeouts.Start, errSlowStart)
+	linger, _ := lingers(set)
+	asking, cancel := context.WithTimeoutCause(ctx, set.Timeouts.Start, failure.ErrStartTimeout)
 	defer cancel()
 	s.consumer, err = consumer.New(asking, s.job.cluster, consumer.Options{
-		Sources: set.sources(), Positions: s.deploy.Positions, Subtasks: s.plan.Subtasks, Wake: s.wake, Owner: s.owner,
+		Sources: settings.Sources(set), Positions: s.deploy.Positions, Subtasks: s.plan.Subtasks, Wake: s.wake, Owner: s.owner,
 		Prefetch: set.Buffers.Prefetch, FetchBytes: set.Buffers.FetchBytes, MaxWait: set.Buffers.FetchWait, Linger: linger, Discovery: set.Discovery,
-		UnheardAfter: set.unheardAfter(), MissingAfter: set.Timeouts.Missing, Logger: set.Logger,
+		UnheardAfter: unheardAfter(set), MissingAfter: set.Timeouts.Missing, Logger: set.Logger,
 	})
 	return err
-}
-
-// sources are those of the pipeline as they are read, in its order.
-func (s *Settings) sources() (list []consumer.Source) {
-	for _, src := range s.Graph.Sources {
-		list = append(list, consumer.Source{Name: src.Name, Topic: src.Topic, Start: startOf(src.Start), AcceptLoss: s.accepts(src.Name)})
-	}
-	return list
-}
-
-func startOf(s topology.Start) int64 {
-	switch {
-	case s.Latest:
-		return consumer.StartLatest
-	case s.At.IsZero():
-		return consumer.StartEarliest
-	}
-	return consumer.StartAt(s.At)
 }
 
 // owner is the subtask of a partition if it is one of this instance; a partition that the plan did not know, added since, goes
@@ -372,7 +302,7 @@ func (s *share) trigger(b record.Barrier) {
 
 // committed lets go of what is kept for checkpoints before n.
 func (s *share) committed(n record.CheckpointID) {
-	s.job.lease.noteCommit()
+	s.job.lease.NoteCommit()
 	s.identities.forget(n)
 	s.states.committed(n)
 	s.job.noteCommit(s.job.catalog.Ref(n, s.deploy.Run))
@@ -413,7 +343,7 @@ func (s *share) unlinked(ctx context.Context, member string, err error) error {
 	case <-ctx.Done():
 		return context.Cause(ctx)
 	case <-wait.C:
-		return &LinkError{member, err}
+		return &LinkError{Instance: member, Cause: err}
 	}
 }
 
@@ -457,5 +387,20 @@ func (i *identities) forget(n record.CheckpointID) {
 		if c <= n {
 			delete(i.of, c)
 		}
+	}
+}
+
+// checkFiles compares what the share may come to need with the limit of the process.
+func (s *share) checkFiles() {
+	o := process.OpenFiles{Brokers: len(s.job.cluster.Brokers()), Members: len(s.deploy.Members) - 1}
+	if s.job.settings.State.Backend == statestore.Pebble {
+		for _, st := range s.plan.Steps {
+			if st.Keyed {
+				o.Stores += len(s.local)
+			}
+		}
+	}
+	if limit, known := process.FileLimit(); known {
+		s.job.filesNeeded = o.Warn(s.job.settings.Logger, limit, s.job.filesNeeded)
 	}
 }

@@ -7,22 +7,15 @@ import (
 	"path/filepath"
 	"slices"
 	"strconv"
-	"strings"
 	"sync"
 
 	"github.com/weirstream/weir/record"
+	"github.com/weirstream/weir/sidecar/internal/statedir"
+	"github.com/weirstream/weir/sidecar/internal/storeio"
 	"github.com/weirstream/weir/statestore"
 	"github.com/weirstream/weir/task"
 	"github.com/weirstream/weir/topology"
 )
-
-// stateFiles is what keyed state needs of the checkpoint store.
-type stateFiles interface {
-	statestore.Uploader
-	statestore.Fetcher
-	// Discard removes a file that no checkpoint refers to.
-	Discard(context.Context, record.Blob) error
-}
 
 // states opens and holds the keyed state of an attempt: one store for each keyed operator and subtask.
 type states struct {
@@ -31,12 +24,12 @@ type states struct {
 	// local is the number of subtasks of this instance.
 	local   int
 	run     string
-	files   stateFiles
-	writes  *storeWrites
+	files   storeio.Files
+	writes  *storeio.Writes
 	restore []record.StateHandle
 	// pool is where the stores get their files from while they are opened, in the folder scratch.
 	pool    *statestore.Pool
-	scratch *scratch
+	scratch *statedir.Scratch
 	// shared is what the stores have in common.
 	shared *statestore.Shared
 	mu     sync.Mutex
@@ -50,10 +43,10 @@ func (s *states) gather() (err error) {
 	if s.settings.State.Backend == statestore.Memory || len(s.restore) == 0 {
 		return nil
 	}
-	if s.scratch, err = newScratch(s.settings); err != nil {
+	if s.scratch, err = statedir.NewScratch(s.settings); err != nil {
 		return err
 	}
-	s.pool = statestore.NewPool(s.scratch.dir, s.folders(), s.restore, s.files)
+	s.pool = statestore.NewPool(s.scratch.Dir(), s.folders(), s.restore, s.files)
 	return nil
 }
 
@@ -62,7 +55,7 @@ func (s *states) gather() (err error) {
 func (s *states) folders() []string {
 	folders, _ := filepath.Glob(filepath.Join(s.settings.State.Dir, s.settings.Job, "*", "*")) // the pattern is in order
 	return slices.DeleteFunc(folders, func(dir string) bool {
-		return strings.HasPrefix(filepath.Base(filepath.Dir(dir)), scratchPrefix) || !statestore.IsFolder(dir)
+		return statedir.IsScratch(filepath.Dir(dir)) || !statestore.IsFolder(dir)
 	})
 }
 
@@ -73,8 +66,8 @@ func (s *states) folder(operator string, subtask int) string {
 
 // tidy removes what was only needed to open the stores, and the folders of subtasks that are elsewhere now, or no more. Of some GB that takes seconds,
 // in which the coordinator must be heard and the status shown.
-func (s *states) tidy(work *scratch, open []*operatorState) {
-	err := work.close()
+func (s *states) tidy(work *statedir.Scratch, open []*operatorState) {
+	err := work.Close()
 	used := map[string]bool{}
 	for _, o := range open {
 		used[s.folder(o.operator, o.subtask)] = true
@@ -94,8 +87,8 @@ type operatorState struct {
 	*statestore.Store
 	operator string
 	subtask  int
-	files    stateFiles
-	writes   *storeWrites
+	files    storeio.Files
+	writes   *storeio.Writes
 }
 
 // store opens the state of a step in a subtask, restored from the checkpoint.
@@ -161,7 +154,7 @@ func (s *states) committed(n record.CheckpointID) {
 }
 
 func (s *states) discard(files []record.Blob) {
-	ctx, cancel := context.WithTimeout(context.Background(), cleanUp)
+	ctx, cancel := context.WithTimeout(context.Background(), storeio.CleanupTimeout)
 	defer cancel()
 	for _, f := range files {
 		if err := s.files.Discard(ctx, f); err != nil {
@@ -182,7 +175,7 @@ func (s *states) close() {
 	s.open = nil
 	s.shared.Close()
 	if s.scratch != nil {
-		_ = s.scratch.close() // what stays is removed by the next attempt
+		_ = s.scratch.Close() // what stays is removed by the next attempt
 	}
 }
 
@@ -205,7 +198,7 @@ type snapshot struct {
 // Persist implements task.Snapshot.
 func (s *snapshot) Persist(ctx context.Context) (h record.StateHandle, err error) {
 	what := fmt.Sprintf("the state of operator %s in subtask %d at checkpoint %d", s.state.operator, s.state.subtask, s.checkpoint)
-	err = s.state.writes.write(ctx, what, func(ctx context.Context) (err error) {
+	err = s.state.writes.Write(ctx, what, func(ctx context.Context) (err error) {
 		h, err = s.frozen.Persist(ctx, s.state.files)
 		if err != nil && s.state.Err() != nil {
 			err = fmt.Errorf("%w: %w", task.ErrStateLost, err)

@@ -4,11 +4,12 @@ import (
 	"fmt"
 	"log/slog"
 	"os"
-	"path/filepath"
 	"testing"
 
 	"github.com/weirstream/weir/checkpoint"
 	"github.com/weirstream/weir/record"
+	"github.com/weirstream/weir/sidecar/internal/statedir"
+	"github.com/weirstream/weir/sidecar/internal/storeio"
 	"github.com/weirstream/weir/statestore"
 	"github.com/weirstream/weir/topology"
 )
@@ -20,7 +21,7 @@ func openStates(t *testing.T, s *Settings, catalog *checkpoint.Catalog, subtasks
 	for g := range plan.Owners {
 		plan.Owners[g] = int32(g * subtasks / 8) //nolint:gosec // below 8
 	}
-	all := &states{settings: s, plan: plan, local: subtasks, run: fmt.Sprintf("run-%d", subtasks), files: catalog, writes: &storeWrites{}, restore: restore}
+	all := &states{settings: s, plan: plan, local: subtasks, run: fmt.Sprintf("run-%d", subtasks), files: catalog, writes: &storeio.Writes{}, restore: restore}
 	all.makeShared()
 	if err := all.gather(); err != nil {
 		t.Fatal(err)
@@ -61,18 +62,18 @@ func TestFoldersOfFormerSubtasks(t *testing.T) {
 		handles = append(handles, h)
 	}
 	before.close()
-	busy := filepath.Join(s.State.Dir, s.Job, scratchPrefix+"other", "in") // a savepoint is being taken
-	walked, err := statestore.Open(t.Context(), statestore.Options{Dir: busy, Groups: 8, Operator: "count", Run: "walk"}, nil, catalog, nil)
+	other, err := statedir.NewScratch(s) // a savepoint is being taken
 	if err != nil {
 		t.Fatal(err)
 	}
-	lock, err := lockFolder(filepath.Dir(busy))
+	busy := other.Path("in")
+	walked, err := statestore.Open(t.Context(), statestore.Options{Dir: busy, Groups: 8, Operator: "count", Run: "walk"}, nil, catalog, nil)
 	if err != nil {
 		t.Fatal(err)
 	}
 
 	after := openStates(t, s, catalog, 1, handles)
-	scratch := after.scratch.dir
+	scratch := after.scratch.Dir()
 	expect := func(when string, want map[string]bool) {
 		t.Helper()
 		for path, there := range want {
@@ -98,7 +99,7 @@ func TestFoldersOfFormerSubtasks(t *testing.T) {
 	if err := walked.Close(); err != nil {
 		t.Error(err)
 	}
-	if err := lock.Close(); err != nil {
+	if err := other.Close(); err != nil {
 		t.Error(err)
 	}
 }

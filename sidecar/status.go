@@ -1,22 +1,16 @@
 package sidecar
 
 import (
-	"errors"
-	"io/fs"
-	"os"
 	"slices"
 	"time"
 
 	"github.com/weirstream/weir/admin"
-	"github.com/weirstream/weir/barrier"
-	"github.com/weirstream/weir/checkpoint"
-	"github.com/weirstream/weir/internal/kafka"
 	"github.com/weirstream/weir/record"
 	"github.com/weirstream/weir/sidecar/control"
 	"github.com/weirstream/weir/sidecar/coordinator"
-	"github.com/weirstream/weir/statestore"
-	"github.com/weirstream/weir/task"
-	"github.com/weirstream/weir/topology"
+	"github.com/weirstream/weir/sidecar/internal/plans"
+	"github.com/weirstream/weir/sidecar/internal/process"
+	"github.com/weirstream/weir/sidecar/internal/settings"
 	"github.com/weirstream/weir/txsink"
 )
 
@@ -44,7 +38,7 @@ func (j *Job) Own() admin.Status {
 	j.mu.Unlock()
 	s := admin.Status{
 		Identity: admin.Identity{
-			Job: j.settings.Job, Instance: j.settings.Instance, Version: j.settings.Version, Guarantee: j.settings.guarantee(),
+			Job: j.settings.Job, Instance: j.settings.Instance, Version: j.settings.Version, Guarantee: guarantee(j.settings),
 		},
 		State: state, Reason: reason, Started: j.started, Attempt: int64(number), AttemptStarted: began,
 		Warnings: slices.Concat(j.warnings.list(), j.settings.Graph.UnseenFields()),
@@ -52,7 +46,7 @@ func (j *Job) Own() admin.Status {
 	if j.settings.ExactlyOnce() {
 		s.TransactionTimeoutSeconds = j.settings.Timeouts.Transaction.Seconds()
 	}
-	s.Checkpoints.MaxInFlight = j.settings.Checkpoint.inFlight()
+	s.Checkpoints.MaxInFlight = settings.MaxInFlight(&j.settings.Checkpoint)
 	s.Checkpoints.IntervalSeconds = j.settings.Checkpoint.Interval.Seconds()
 	j.failures.Fill(&s)
 	if a != nil {
@@ -69,8 +63,8 @@ func (j *Job) Own() admin.Status {
 	}
 	j.retries.Fill(&s)
 	j.fillThrottles(&s)
-	j.writes.fill(&s)
-	j.fillMemory(&s)
+	j.writes.Fill(&s)
+	s.Memory = admin.Memory{Bytes: process.MemoryInUse(), LimitBytes: j.settings.Memory}
 	j.inFlight.fill(&s)
 	j.risks.fill(&s)
 	if c := j.peers.Load(); c != nil {
@@ -96,7 +90,7 @@ func (a *attempt) fillOthers(s *admin.Status) {
 		if i == 0 {
 			role = admin.RoleCoordinator
 		}
-		partitions, groups := owned(a.plan, m.Subtasks)
+		partitions, groups := plans.Owned(a.plan, m.Subtasks)
 		s.Members = append(s.Members, admin.Member{
 			Instance: m.ID, Address: m.Address, Role: role, Since: a.began, Subtasks: m.Subtasks, Partitions: partitions, KeyGroups: groups,
 		})
@@ -119,29 +113,11 @@ func (a *attempt) fillOthers(s *admin.Status) {
 	}
 }
 
-func (s *Settings) guarantee() string {
+func guarantee(s *Settings) string {
 	if s.ExactlyOnce() {
 		return "exactly_once"
 	}
 	return "at_least_once"
-}
-
-// owned returns the partitions of each source that subtasks read, and the number of key groups that they own.
-func owned(p *topology.Plan, subtasks []int) (partitions map[string][]int32, groups int) {
-	partitions = map[string][]int32{}
-	for _, src := range p.Sources {
-		for partition, owner := range src.Owner {
-			if slices.Contains(subtasks, int(owner)) {
-				partitions[src.Name] = append(partitions[src.Name], int32(partition)) //nolint:gosec // the number of partitions fits
-			}
-		}
-	}
-	for _, owner := range p.Owners {
-		if slices.Contains(subtasks, int(owner)) {
-			groups++
-		}
-	}
-	return partitions, groups
 }
 
 func (a *attempt) fillCheckpoints(s *admin.Status, c coordinator.Status) {
@@ -233,44 +209,3 @@ func (o observer) Phase(_ record.CheckpointID, phase string, took time.Duration)
 
 // step is told of the steps of a commit.
 func (o observer) step(s txsink.Step, took time.Duration) { o.metrics.Phase(admin.Phase(s), took) }
-
-// causeOf classes the end of an attempt.
-func causeOf(err error) admin.Cause {
-	var (
-		code  *kafka.Error
-		store *StoreError
-		s3    *checkpoint.S3Error
-		lost  *LostCheckpointError
-		loss  *StateLossError
-		value *StateValueError
-		other *AnotherInstanceError
-	)
-	switch {
-	case errors.As(err, &other):
-		return admin.CauseFenced
-	case errors.As(err, &store), errors.As(err, &s3):
-		return admin.CauseStore
-	case errors.Is(err, checkpoint.ErrSync):
-		return admin.CauseStore
-	case errors.As(err, &lost), errors.As(err, &loss), errors.As(err, &value), errors.Is(err, statestore.ErrSync),
-		errors.Is(err, statestore.ErrBroken):
-		return admin.CauseState
-	case operatorDecides(err):
-		return admin.CauseData
-	case errors.Is(err, txsink.ErrFenced):
-		return admin.CauseFenced
-	case errors.Is(err, barrier.ErrCommitUnknown), errors.Is(err, txsink.ErrUndecided):
-		return admin.CauseUndecided
-	case errors.Is(err, barrier.ErrExpiring):
-		return admin.CauseTimeout
-	case errors.Is(err, task.ErrStateLost):
-		return admin.CauseState
-	case errors.Is(err, task.ErrOperator):
-		return admin.CauseOperator
-	case errors.As(err, &code), errors.Is(err, kafka.ErrNoLeader), kafka.Permanent(err), kafka.OfBroker(err):
-		return admin.CauseKafka
-	case errors.As(err, new(*fs.PathError)), errors.As(err, new(*os.LinkError)): // those of state.dir are told apart above
-		return admin.CauseStore
-	}
-	return admin.CauseOther
-}

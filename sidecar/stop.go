@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/weirstream/weir/record"
+	"github.com/weirstream/weir/sidecar/internal/process"
 	"github.com/weirstream/weir/txsink"
 )
 
@@ -15,29 +16,6 @@ var errStopTimeout = errors.New("the time for a stop is over")
 
 // errStoppedEarly ends a start that was asked to stop.
 var errStoppedEarly = errors.New("asked to stop before the job was connected")
-
-// StopError says that a stop was not completed in order. Nothing is lost by that.
-type StopError struct {
-	// Cause is why the last checkpoint is not committed.
-	Cause error
-	// Checkpoint is the last one known to be committed; 0 where none is known.
-	Checkpoint record.CheckpointID
-	// Open tells of the transactions that were left open, "" where none was.
-	Open string
-}
-
-// Error says where the next start goes on, and what became of open transactions.
-func (e *StopError) Error() string {
-	from := "the last committed checkpoint"
-	if e.Checkpoint > 0 {
-		from = fmt.Sprintf("checkpoint %d, or one after it that turns out to be committed", e.Checkpoint)
-	}
-	text := fmt.Sprintf("stopped without a last checkpoint: %v; nothing is lost: the next start goes on from %s", e.Cause, from)
-	if e.Open != "" {
-		text += "; " + e.Open
-	}
-	return text
-}
 
 // What became of the work of an instance that has stopped in order.
 const (
@@ -54,9 +32,6 @@ func (e inOrder) Error() string { return string(e) }
 
 // Ending says what became of the work, once Run has returned nil.
 func (j *Job) Ending() string { return j.ending }
-
-// Unwrap returns the cause.
-func (e *StopError) Unwrap() error { return e.Cause }
 
 // leftovers describe an attempt that could not be drained.
 type leftovers struct {
@@ -100,14 +75,7 @@ func (j *Job) connected() bool {
 	return j.mu.connected
 }
 
-func (j *Job) stopping() bool {
-	select {
-	case <-j.stop:
-		return true
-	default:
-		return false
-	}
-}
+func (j *Job) stopping() bool { return process.Shutdown(j.stop).Requested() }
 
 // unfinished explains a stop that was not completed.
 func (j *Job) unfinished(err error) error {

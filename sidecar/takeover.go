@@ -9,6 +9,9 @@ import (
 
 	"github.com/weirstream/weir/admin"
 	"github.com/weirstream/weir/record"
+	"github.com/weirstream/weir/sidecar/internal/failure"
+	"github.com/weirstream/weir/sidecar/internal/statedir"
+	"github.com/weirstream/weir/sidecar/internal/storeio"
 	"github.com/weirstream/weir/statestore"
 	"github.com/weirstream/weir/topology"
 	"github.com/weirstream/weir/topology/aggregate"
@@ -22,7 +25,7 @@ type entries func(ctx context.Context, operator, dir string, visit func(statesto
 // The files belong to the run of the attempt. When it ends before its first checkpoint, the next one does it again.
 type takeover struct {
 	attempt *attempt
-	scratch *scratch
+	scratch *statedir.Scratch
 	// from names what is taken over, groups is its number of key groups.
 	from   string
 	groups int
@@ -47,7 +50,7 @@ func (a *attempt) clear(ctx context.Context) {
 		return
 	}
 	alone := func(ctx context.Context) error {
-		ctx, cancel := context.WithTimeoutCause(ctx, a.job.settings.Timeouts.Start, errSlowStart)
+		ctx, cancel := context.WithTimeoutCause(ctx, a.job.settings.Timeouts.Start, failure.ErrStartTimeout)
 		defer cancel()
 		taken, _, err := a.txns.TakenOver(ctx)
 		if err == nil && taken != txsink.TookNone {
@@ -69,8 +72,8 @@ func (o *takeover) operator(ctx context.Context, t *topology.Transition) (handle
 		o.times.Table, o.times.Value = migration.Clock()
 	}
 	dumps := make([]*statestore.DumpFile, o.attempt.plan.Subtasks)
-	defer func() { err = errors.Join(err, o.scratch.empty()) }()
-	file := func(subtask int) string { return o.scratch.path(fmt.Sprintf("out-%d", subtask)) }
+	defer func() { err = errors.Join(err, o.scratch.Empty()) }()
+	file := func(subtask int) string { return o.scratch.Path(fmt.Sprintf("out-%d", subtask)) }
 	add := func(e statestore.Entry) (err error) {
 		subtask := int(o.attempt.plan.Owners[e.Group])
 		if dumps[subtask] == nil {
@@ -80,7 +83,7 @@ func (o *takeover) operator(ctx context.Context, t *topology.Transition) (handle
 		}
 		return dumps[subtask].Add(e)
 	}
-	err = o.visit(ctx, t.From, o.scratch.path("in"), func(e statestore.Entry) error {
+	err = o.visit(ctx, t.From, o.scratch.Path("in"), func(e statestore.Entry) error {
 		o.tell()
 		places, err := o.convert(&e, migration)
 		for _, e.Group = range places {
@@ -117,7 +120,7 @@ func (o *takeover) convert(e *statestore.Entry, m *aggregate.Migration) ([]recor
 		var keep bool
 		var err error
 		if e.Value, keep, err = m.Value(e.Table, e.Group, e.Key, e.Value); err != nil {
-			return nil, &StateValueError{err}
+			return nil, &StateValueError{Cause: err}
 		}
 		if !keep {
 			return nil, nil
@@ -160,20 +163,6 @@ func (o *takeover) addTimes(add func(statestore.Entry) error) error {
 	return nil
 }
 
-// StateValueError says that a value in the state does not fit the new type of its field.
-type StateValueError struct{ Cause error }
-
-// Error names the field, the key and the types.
-func (e *StateValueError) Error() string {
-	return fmt.Sprintf("%v: undo the change of the type, or give the field another name and let its state go", e.Cause)
-}
-
-// Unwrap returns the cause.
-func (e *StateValueError) Unwrap() error { return e.Cause }
-
-// OperatorDecides marks errors that no restart can mend.
-func (e *StateValueError) OperatorDecides() bool { return true }
-
 // tell says now and then how far it is.
 func (o *takeover) tell() {
 	if o.done++; o.done%(1<<12) == 0 && time.Since(o.told) > time.Second {
@@ -188,7 +177,7 @@ func (a *attempt) adapt(ctx context.Context, c storedCheckpoint, list []topology
 	var o *takeover
 	defer func() {
 		if o != nil {
-			err = errors.Join(err, o.scratch.close())
+			err = errors.Join(err, o.scratch.Close())
 		}
 	}()
 	for i := range list {
@@ -201,7 +190,7 @@ func (a *attempt) adapt(ctx context.Context, c storedCheckpoint, list []topology
 			continue
 		}
 		if o == nil {
-			s, err := newScratch(a.job.settings)
+			s, err := statedir.NewScratch(a.job.settings)
 			if err != nil {
 				return nil, err
 			}
@@ -209,7 +198,7 @@ func (a *attempt) adapt(ctx context.Context, c storedCheckpoint, list []topology
 		}
 		migrated, err := o.operator(ctx, t)
 		if err != nil {
-			return nil, lostCheckpoint(err, a.job.settings.Job, c.Checkpoint, c.String())
+			return nil, failure.WrapCheckpoint(err, a.job.settings.Job, c.Checkpoint, c.String())
 		}
 		handles = append(handles, migrated...)
 	}
@@ -242,7 +231,7 @@ func (j *Job) walk(c storedCheckpoint) entries { return walkCheckpoint(c, j.sett
 // walkCache is the memory in which state is put together, of a process beside the job as a rule.
 const walkCache = 64 << 20
 
-func walkCheckpoint(c storedCheckpoint, s *Settings, files stateFiles) entries {
+func walkCheckpoint(c storedCheckpoint, s *Settings, files storeio.Files) entries {
 	return func(ctx context.Context, operator, dir string, visit func(statestore.Entry) error) error {
 		o := statestore.Options{Dir: dir, CacheBytes: walkCache, Groups: c.Groups, Operator: operator, Run: "walk", Log: s.Logger}
 		return statestore.Walk(ctx, o, c.States, files, visit)

@@ -5,65 +5,19 @@ import (
 	"errors"
 	"fmt"
 	"slices"
-	"strings"
 	"time"
 
 	"github.com/weirstream/weir/checkpoint"
 	"github.com/weirstream/weir/internal/kafka"
 	"github.com/weirstream/weir/internal/sleep"
 	"github.com/weirstream/weir/record"
+	"github.com/weirstream/weir/sidecar/internal/plans"
+	"github.com/weirstream/weir/sidecar/internal/settings"
 	"github.com/weirstream/weir/txsink"
 )
 
 // lookForTopic is the time between two looks for a topic that is gone.
 const lookForTopic = time.Second
-
-// TopicGoneError says that a topic of the job has been deleted and not created again.
-type TopicGoneError struct{ Topic string }
-
-// Error names the topic.
-func (e *TopicGoneError) Error() string {
-	return fmt.Sprintf("topic %s does not exist any more: create it again; if it was an input or output, the next start says what that means", e.Topic)
-}
-
-// OperatorDecides marks errors that no restart can mend.
-func (e *TopicGoneError) OperatorDecides() bool { return true }
-
-// LostLedgerError says that the ledger is not the one that the job's checkpoints were committed in.
-type LostLedgerError struct {
-	Topic string
-	// Newest is the newest checkpoint in the store.
-	Newest record.CheckpointID
-	// Renamed says that the checkpoint knows no topic of that name.
-	Renamed bool
-	// Strange says that none of the job's topics is the one that the checkpoint knows. Others are the outputs and sources that are lost with it.
-	Strange bool
-	Others  []string
-}
-
-// Error names the checkpoint that would be gone on from, and what that can lose.
-func (e *LostLedgerError) Error() string {
-	if e.Strange {
-		return fmt.Sprintf("this looks like another Kafka cluster than that of checkpoint %d, the newest in the store: the topics have the names of before, "+
-			"and not one is the same. Correct kafka.brokers; for a second cluster give the job another checkpoint.store. If all topics were "+
-			"deleted and created again, going on writes results from now on, and removes the checkpoints of before", e.Newest)
-	}
-	if e.Renamed {
-		return fmt.Sprintf("checkpoint %d, the newest in the store, was not committed in ledger %s, but in one of another name: set kafka.ledger to what it was. "+
-			"Going on from the checkpoint repeats nothing, but can lose its results if it was in progress when the job last ended", e.Newest, e.Topic)
-	}
-	return fmt.Sprintf("ledger %s was deleted and created again: nothing tells any more which checkpoints are committed. "+
-		"Going on from checkpoint %d, the newest in the store, repeats nothing, but can lose the results of checkpoints that were in "+
-		"progress when the job last ended", e.Topic, e.Newest)
-}
-
-// OperatorDecides marks errors that no restart can mend.
-func (e *LostLedgerError) OperatorDecides() bool { return true }
-
-// Loss is the topic whose loss may be accepted, and all that are lost with it, separated by commas: the newest checkpoint is taken for committed.
-func (e *LostLedgerError) Loss() string {
-	return strings.Join(append([]string{e.Topic}, e.Others...), ",")
-}
 
 // topic waits for a topic that is gone for a while.
 func (j *Job) topic(ctx context.Context, name string) (*kafka.Topic, error) {
@@ -75,7 +29,7 @@ func (j *Job) topic(ctx context.Context, name string) (*kafka.Topic, error) {
 		case exists:
 			return j.cluster.Topic(ctx, name)
 		case time.Since(begin) > j.settings.Timeouts.Missing:
-			return nil, &TopicGoneError{name}
+			return nil, &TopicGoneError{Topic: name}
 		}
 		j.setState(j.currentState(), fmt.Sprintf("topic %s is gone, looking for it again", name))
 		if err := sleep.For(ctx, min(lookForTopic, j.settings.Timeouts.Missing/4)); err != nil {
@@ -83,9 +37,6 @@ func (j *Job) topic(ctx context.Context, name string) (*kafka.Topic, error) {
 		}
 	}
 }
-
-// accepts says whether the loss of what a source or topic held is accepted.
-func (s *Settings) accepts(name string) bool { return slices.Contains(s.AcceptLoss, name) }
 
 // sameOutputs compares the topics that a checkpoint's results are in with those of now.
 func (a *attempt) sameOutputs(m *checkpoint.Manifest) error {
@@ -97,7 +48,7 @@ func (a *attempt) sameOutputs(m *checkpoint.Manifest) error {
 		is, logger := a.outputs[i], a.job.settings.Logger
 		if is.ID.Replaces(was.ID) {
 			err := &txsink.RecreatedError{Topic: is.Topic, Old: was.ID, New: is.ID}
-			if !a.job.settings.accepts(is.Topic) {
+			if !settings.AcceptsLoss(a.job.settings, is.Topic) {
 				return err
 			}
 			logger.Warn("the results of before are gone, as accepted", "topic", is.Topic, "because", err)
@@ -127,7 +78,7 @@ func (a *attempt) unwitnessed(ctx context.Context, last *txsink.Witness) (*check
 		return m, manifest, err
 	}
 	lost, err := a.lostLedger(ctx, m)
-	if err == nil && !s.accepts(s.Ledger) {
+	if err == nil && !settings.AcceptsLoss(s, s.Ledger) {
 		err = lost
 	}
 	if err != nil {
@@ -183,7 +134,7 @@ func (a *attempt) others(m *checkpoint.Manifest) (names []string) {
 		}
 	}
 	for _, p := range m.Positions {
-		if sourceOf(a.plan, p.Source) >= 0 && !slices.Contains(names, p.Source) {
+		if plans.SourceIndex(a.plan, p.Source) >= 0 && !slices.Contains(names, p.Source) {
 			names = append(names, p.Source)
 		}
 	}

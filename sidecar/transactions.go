@@ -8,6 +8,7 @@ import (
 	"github.com/weirstream/weir/raftcoord"
 	"github.com/weirstream/weir/record"
 	"github.com/weirstream/weir/sidecar/coordinator"
+	"github.com/weirstream/weir/sidecar/internal/plans"
 	"github.com/weirstream/weir/txsink"
 )
 
@@ -19,7 +20,7 @@ func (a *attempt) buildTransactions() {
 		ids[t.Topic] = t.ID
 	}
 	a.txns = txsink.NewTransactions(a.job.cluster, txsink.TransactionOptions{
-		Job: s.Job, Slots: s.Checkpoint.Transactions, Outputs: outputsOf(a.plan), TopicIDs: ids, Ledger: s.Ledger, Group: s.Group,
+		Job: s.Job, Slots: s.Checkpoint.Transactions, Outputs: plans.Outputs(a.plan), TopicIDs: ids, Ledger: s.Ledger, Group: s.Group,
 		Timeout: s.Timeouts.Transaction, RequestTimeout: s.Kafka.RequestTimeout, LastOffsets: a.written.take,
 		Tried: a.job.tried, Took: observer{a.job.metrics}.step, Logger: s.Logger,
 		GroupHistory: groupHistory{a},

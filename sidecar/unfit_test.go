@@ -10,6 +10,7 @@ import (
 	"github.com/weirstream/weir/admin"
 	"github.com/weirstream/weir/barrier"
 	"github.com/weirstream/weir/sidecar/control"
+	"github.com/weirstream/weir/sidecar/internal/failure"
 )
 
 // TestWhoIsLeftOut follows an instance that fails again and again: one failure is none, and it comes back at ever longer intervals.
@@ -53,7 +54,7 @@ func TestTwoThatNameEachOther(t *testing.T) {
 }
 
 func TestCulprit(t *testing.T) {
-	remote := func(f control.Fault) error { return fmt.Errorf("deploy: %w", &RemoteError{f}) }
+	remote := func(f control.Fault) error { return fmt.Errorf("deploy: %w", &RemoteError{Fault: f}) }
 	for name, c := range map[string]struct {
 		err  error
 		want string
@@ -64,13 +65,13 @@ func TestCulprit(t *testing.T) {
 		"another savepoint":             {remote(control.Fault{Instance: "b", Cause: string(admin.CauseOther)}), ""},
 		"a fault of the data":           {remote(control.Fault{Instance: "b", Decides: true}), ""},
 		"a rival":                       {remote(control.Fault{Instance: "b", Fenced: true}), ""},
-		"no connection to the other":    {&LinkError{"b", errLinkLate}, "b"},
+		"no connection to the other":    {&LinkError{Instance: "b", Cause: errLinkLate}, "b"},
 		"no connection between others":  {remote(control.Fault{Instance: "b", Unlinked: "c"}), "c"},
 		"no connection to this one":     {remote(control.Fault{Instance: "b", Unlinked: "a"}), "b"},
-		"one that is lost":              {&LostMemberError{"b", errReplaced}, "b"},
-		"a connection that broke":       {remote(faultOf("b", &LinkError{"c", errReplaced})), "c"},
-		"a checkpoint without one":      {&SlowMemberError{"b", barrier.ErrExpiring}, "b"},
-		"a checkpoint without this one": {&SlowMemberError{"a", barrier.ErrExpiring}, ""},
+		"one that is lost":              {&LostMemberError{Instance: "b", Cause: errReplaced}, "b"},
+		"a connection that broke":       {remote(failure.ToFault("b", &LinkError{Instance: "c", Cause: errReplaced})), "c"},
+		"a checkpoint without one":      {&SlowMemberError{Instance: "b", Cause: barrier.ErrExpiring}, "b"},
+		"a checkpoint without this one": {&SlowMemberError{Instance: "a", Cause: barrier.ErrExpiring}, ""},
 	} {
 		if got, _ := culprit("a", c.err); got != c.want {
 			t.Errorf("%s: %q, want %q", name, got, c.want)
@@ -83,11 +84,11 @@ func TestACoordinatorThatGetsNowhereGivesWay(t *testing.T) {
 	port, _ := listening(t, "a")
 	logger := slog.New(slog.DiscardHandler)
 	c := &cluster{job: &Job{settings: &Settings{Logger: logger}}, port: port, roster: newRoster(0, nil, logger)}
-	own, lost := errors.New("no broker answers"), &LostMemberError{"b", errReplaced}
+	own, lost := errors.New("no broker answers"), &LostMemberError{Instance: "b", Cause: errReplaced}
 	for i, step := range []struct {
 		err  error
 		want bool
-	}{{own, false}, {lost, false}, {own, false}, {&LinkError{"b", errLinkLate}, false}, {own, false}, {own, true}, {own, false}, {own, true}} {
+	}{{own, false}, {lost, false}, {own, false}, {&LinkError{Instance: "b", Cause: errLinkLate}, false}, {own, false}, {own, true}, {own, false}, {own, true}} {
 		if got := c.judge(&attempt{}, step.err); errors.Is(got, errGivesWay) != step.want || step.want && !errors.Is(got, own) {
 			t.Errorf("attempt %d: %v", i+1, got)
 		}

@@ -1,4 +1,4 @@
-package sidecar
+package storeio
 
 import (
 	"context"
@@ -15,7 +15,7 @@ import (
 
 // outage is a checkpoint store that fails for so long.
 type outage struct {
-	stateFiles
+	Files
 	until time.Time
 	err   error
 	tries int
@@ -44,7 +44,7 @@ func TestARestoreOutlivesAnOutageOfTheStore(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
 				store := &outage{until: time.Now().Add(c.lasts), err: c.err}
-				err := patientFiles{store, slog.New(slog.DiscardHandler), new(seldom.Log)}.Download(t.Context(), record.Blob{Name: "a"}, "")
+				err := retryingFiles{store, slog.New(slog.DiscardHandler), new(seldom.Log)}.Download(t.Context(), record.Blob{Name: "a"}, "")
 				if (err != nil) != c.fails || (store.tries == 1) != c.atOnce {
 					t.Errorf("%v after %d tries", err, store.tries)
 				}

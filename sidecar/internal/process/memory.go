@@ -1,4 +1,4 @@
-package sidecar
+package process
 
 import (
 	"log/slog"
@@ -10,12 +10,12 @@ import (
 
 	"github.com/KimMachineGun/automemlimit/memlimit"
 
-	"github.com/weirstream/weir/admin"
 	"github.com/weirstream/weir/config"
 )
 
-// memoryLimit is what an instance may take: as configured, or else most of what its container may use. 0 is no limit.
-func memoryLimit(c *config.Config, logger *slog.Logger) config.Size {
+// MemoryLimit returns memory.limit if it is set, and otherwise most of the limit of the container.
+// Zero means no limit.
+func MemoryLimit(c *config.Config, logger *slog.Logger) config.Size {
 	most, err := memlimit.FromCgroup()
 	contained := err == nil && most < 1<<50 // otherwise there is no container, or it may use everything
 	if c.Memory.Limit > 0 {
@@ -104,11 +104,9 @@ func LimitMemory(limit int64) {
 	}
 }
 
-// fillMemory adds what the process takes.
-func (j *Job) fillMemory(to *admin.Status) {
+// MemoryInUse returns the bytes that the Go runtime holds and has not returned to the system.
+func MemoryInUse() int64 {
 	samples := []metrics.Sample{{Name: "/memory/classes/total:bytes"}, {Name: "/memory/classes/heap/released:bytes"}}
 	metrics.Read(samples)
-	to.Memory = admin.Memory{
-		Bytes: int64(samples[0].Value.Uint64() - samples[1].Value.Uint64()), LimitBytes: j.settings.Memory, //nolint:gosec // sizes of memory
-	}
+	return int64(samples[0].Value.Uint64() - samples[1].Value.Uint64()) //nolint:gosec // sizes of memory
 }

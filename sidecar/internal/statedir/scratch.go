@@ -1,25 +1,29 @@
-package sidecar
+package statedir
 
 import (
 	"errors"
 	"fmt"
 	"os"
 	"path/filepath"
+	"strings"
 	"syscall"
+
+	"github.com/weirstream/weir/sidecar/internal/settings"
 )
 
 // scratchPrefix begins the names of folders for state that is being converted. No operator has such a name, and no other program.
 const scratchPrefix = ".weir-scratch-"
 
-// scratch is a folder for work in progress. Its lock goes with the process, so one that was left behind is known.
-type scratch struct {
+// Scratch is a directory for temporary files. Its lock ends with the process, so an abandoned
+// directory can be recognized.
+type Scratch struct {
 	dir  string
 	lock *os.File
 }
 
-// newScratch makes a folder beside the state of the job, where links to the files of a checkpoint store on the same disk cost nothing.
-// Where this process cannot write there it is one for temporary files.
-func newScratch(s *Settings) (*scratch, error) {
+// NewScratch creates a directory beside the state of the job, where files of a checkpoint store on
+// the same disk can be hard-linked. If the process cannot write there, it uses os.TempDir.
+func NewScratch(s *settings.Settings) (*Scratch, error) {
 	dir, err := scratchBelow(filepath.Join(s.State.Dir, s.Job))
 	if errors.Is(err, os.ErrPermission) || errors.Is(err, syscall.EROFS) {
 		dir, err = scratchBelow(os.TempDir())
@@ -27,11 +31,11 @@ func newScratch(s *Settings) (*scratch, error) {
 	if err != nil {
 		return nil, fmt.Errorf("no folder for state in between: %w", err)
 	}
-	lock, err := lockFolder(dir)
+	lock, err := lockDirectory(dir)
 	if err != nil {
 		return nil, errors.Join(err, os.RemoveAll(dir))
 	}
-	return &scratch{dir, lock}, nil
+	return &Scratch{dir, lock}, nil
 }
 
 // scratchBelow makes the folder, and removes what processes left beside it that are gone.
@@ -43,8 +47,8 @@ func scratchBelow(parent string) (string, error) {
 	return os.MkdirTemp(parent, scratchPrefix)
 }
 
-// lockFolder fails where another process has the lock.
-func lockFolder(dir string) (*os.File, error) {
+// lockDirectory fails where another process has the lock.
+func lockDirectory(dir string) (*os.File, error) {
 	f, err := os.Open(dir)
 	if err != nil {
 		return nil, err
@@ -59,23 +63,30 @@ func lockFolder(dir string) (*os.File, error) {
 func sweepScratch(parent string) {
 	left, _ := filepath.Glob(filepath.Join(parent, scratchPrefix+"*")) // the pattern is in order
 	for _, dir := range left {
-		if lock, err := lockFolder(dir); err == nil {
+		if lock, err := lockDirectory(dir); err == nil {
 			_ = os.RemoveAll(dir)
 			_ = lock.Close()
 		}
 	}
 }
 
-// path is a name in the folder.
-func (s *scratch) path(name string) string { return filepath.Join(s.dir, name) }
+// Path returns the path of a file in the directory.
+func (s *Scratch) Path(name string) string { return filepath.Join(s.dir, name) }
 
-// empty removes what is in the folder.
-func (s *scratch) empty() error {
+// Empty removes the contents of the directory.
+func (s *Scratch) Empty() error {
 	entries, err := os.ReadDir(s.dir)
 	for _, e := range entries {
-		err = errors.Join(err, os.RemoveAll(s.path(e.Name())))
+		err = errors.Join(err, os.RemoveAll(s.Path(e.Name())))
 	}
 	return err
 }
 
-func (s *scratch) close() error { return errors.Join(os.RemoveAll(s.dir), s.lock.Close()) }
+// Close removes the directory.
+func (s *Scratch) Close() error { return errors.Join(os.RemoveAll(s.dir), s.lock.Close()) }
+
+// Dir returns the path of the directory.
+func (s *Scratch) Dir() string { return s.dir }
+
+// IsScratch reports whether dir is a scratch directory, of this process or of another.
+func IsScratch(dir string) bool { return strings.HasPrefix(filepath.Base(dir), scratchPrefix) }

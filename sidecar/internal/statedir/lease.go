@@ -1,4 +1,4 @@
-package sidecar
+package statedir
 
 import (
 	"crypto/rand"
@@ -6,7 +6,6 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"io/fs"
 	"os"
 	"path/filepath"
 	"strings"
@@ -15,16 +14,18 @@ import (
 	"time"
 
 	"github.com/weirstream/weir/checkpoint"
+	"github.com/weirstream/weir/sidecar/internal/failure"
+	"github.com/weirstream/weir/sidecar/internal/settings"
 	"github.com/weirstream/weir/statestore"
 )
 
-// lease is the right to use the state folder of a job, held by one process at a time: a second one would empty the folder under
-// the first. The kernel takes the lock away with the process, so nothing is left of one that was killed.
-type lease struct {
+// Lease is the exclusive right to use the state directory of a job. Without it a second process
+// would empty the directory under the first. The kernel releases the lock when the process ends.
+type Lease struct {
 	file *os.File
 	// id tells whoever holds the lease of one folder from those of others, over restarts.
 	id string
-	// content is what the file says. Only take, noteCommit and noteStop write it.
+	// content is what the file says. Only take, NoteCommit and NoteStop write it.
 	content leaseContent
 	noted   atomic.Bool
 	// died are the Starts of the processes before this one.
@@ -48,48 +49,41 @@ const loopDeaths = 2
 
 const leaseFile = "instance.lock"
 
-// takeLease fails with *AnotherInstanceError where another process has the lease.
-func takeLease(s *Settings) (*lease, error) {
+// TakeLease locks the state directory. It returns a *failure.AnotherInstanceError if another
+// process holds the lease.
+func TakeLease(s *settings.Settings) (*Lease, error) {
 	l, err := openLease(s)
-	if s.State.Backend == statestore.Memory && err != nil && !errors.As(err, new(*AnotherInstanceError)) {
-		return &lease{id: newLeaseID()}, nil // it needs no folder, so none need be there
+	if s.State.Backend == statestore.Memory && err != nil && !errors.As(err, new(*failure.AnotherInstanceError)) {
+		return &Lease{id: newLeaseID()}, nil // it needs no folder, so none need be there
 	}
 	return l, err
 }
 
-func openLease(s *Settings) (*lease, error) {
-	folder := filepath.Join(s.State.Dir, s.Job)
-	if err := os.MkdirAll(folder, 0o755); err != nil {
-		return nil, placeError("state.dir", err)
+func openLease(s *settings.Settings) (*Lease, error) {
+	dir := filepath.Join(s.State.Dir, s.Job)
+	if err := os.MkdirAll(dir, 0o755); err != nil {
+		return nil, failure.WrapDirectory("state.dir", err)
 	}
-	f, err := os.OpenFile(filepath.Join(folder, leaseFile), os.O_RDWR|os.O_CREATE, 0o644)
+	f, err := os.OpenFile(filepath.Join(dir, leaseFile), os.O_RDWR|os.O_CREATE, 0o644)
 	if err != nil {
-		return nil, placeError("state.dir", err)
+		return nil, failure.WrapDirectory("state.dir", err)
 	}
-	l := &lease{file: f}
+	l := &Lease{file: f}
 	if err := l.take(s); err != nil {
-		l.release()
+		l.Release()
 		return nil, err
 	}
 	return l, nil
 }
 
-// placeError names the key of a folder that cannot be used, and what may be done.
-func placeError(key string, err error) error {
-	if errors.Is(err, fs.ErrPermission) {
-		return fmt.Errorf("%s: %w; let the user of this process write there, or name another folder", key, err)
-	}
-	return fmt.Errorf("%s: %w", key, err)
-}
-
-func (l *lease) take(s *Settings) error {
+func (l *Lease) take(s *settings.Settings) error {
 	err := syscall.Flock(int(l.file.Fd()), syscall.LOCK_EX|syscall.LOCK_NB)
 	var content leaseContent
 	if text, readErr := io.ReadAll(l.file); readErr == nil {
 		_ = json.Unmarshal(text, &content) // what is not to be read is written anew
 	}
 	if errors.Is(err, syscall.EWOULDBLOCK) {
-		return &AnotherInstanceError{
+		return &failure.AnotherInstanceError{
 			Job: s.Job, Name: fmt.Sprintf("instance %s, process %d on this machine", content.Instance, content.PID),
 			Evidence: "it uses the folder " + filepath.Dir(l.file.Name()), Stays: true,
 		}
@@ -109,8 +103,9 @@ func (l *lease) take(s *Settings) error {
 	return l.write()
 }
 
-// noteCommit keeps in mind that the job has had a checkpoint, whatever becomes of the checkpoint store. Any goroutine may call it.
-func (l *lease) noteCommit() {
+// NoteCommit records that the job has committed a checkpoint, so that an empty checkpoint store is
+// detected later. Any goroutine may call it.
+func (l *Lease) NoteCommit() {
 	if l.file == nil || l.noted.Swap(true) {
 		return
 	}
@@ -118,21 +113,22 @@ func (l *lease) noteCommit() {
 	_ = l.write() // without it an empty store is not explained, no more
 }
 
-// noteStop keeps in mind that this process has stopped in order. Nothing else uses the lease by then.
-func (l *lease) noteStop() {
+// NoteStop records a graceful shutdown. No other goroutine may use the lease by then.
+func (l *Lease) NoteStop() {
 	if l.file != nil {
 		l.content.Starts = nil
 		_ = l.write() // without it the stop counts as a death, no more
 	}
 }
 
-// keepsDying says that the last processes have all died, and were started no more than so long apart on average, up to now.
-func (l *lease) keepsDying(now time.Time, apart time.Duration) bool {
+// CrashLooping reports whether the last processes all crashed and the average time between their
+// starts, up to now, is at most apart.
+func (l *Lease) CrashLooping(now time.Time, apart time.Duration) bool {
 	return len(l.died) >= loopDeaths && now.Sub(l.died[0]) <= loopDeaths*apart
 }
 
 // write replaces the content with a single call, and blanks what was longer: a kill must not find the file empty, for the id would be lost.
-func (l *lease) write() error {
+func (l *Lease) write() error {
 	text, err := json.Marshal(l.content)
 	if err != nil {
 		return err
@@ -148,9 +144,15 @@ func (l *lease) write() error {
 
 func newLeaseID() string { return strings.ToLower(rand.Text()[:checkpoint.InstanceIDLength]) }
 
-// release lets the lease go.
-func (l *lease) release() {
+// Release unlocks the state directory.
+func (l *Lease) Release() {
 	if l.file != nil {
 		_ = l.file.Close() // the lock goes with it
 	}
 }
+
+// ID identifies the state directory. It stays the same across restarts.
+func (l *Lease) ID() string { return l.id }
+
+// HasCommitted reports whether the job has committed a checkpoint since the directory was created.
+func (l *Lease) HasCommitted() bool { return l.noted.Load() }

@@ -1,4 +1,4 @@
-package sidecar
+package storeio
 
 import (
 	"bytes"
@@ -14,6 +14,7 @@ import (
 	"time"
 
 	"github.com/weirstream/weir/admin"
+	"github.com/weirstream/weir/sidecar/internal/failure"
 	"github.com/weirstream/weir/statestore"
 	"github.com/weirstream/weir/task"
 )
@@ -30,9 +31,9 @@ func failingStore(errs ...error) (try func(context.Context) error, tries *int) {
 	}, tries
 }
 
-func newStoreWrites() (*storeWrites, *bytes.Buffer) {
+func newStoreWrites() (*Writes, *bytes.Buffer) {
 	var log bytes.Buffer
-	return &storeWrites{path: "/checkpoints", state: "/state", logger: slog.New(slog.NewTextHandler(&log, nil))}, &log
+	return &Writes{path: "/checkpoints", state: "/state", logger: slog.New(slog.NewTextHandler(&log, nil))}, &log
 }
 
 func TestAFullStoreIsTriedAgain(t *testing.T) {
@@ -40,8 +41,8 @@ func TestAFullStoreIsTriedAgain(t *testing.T) {
 	full := &fs.PathError{Op: "write", Path: "/checkpoints/x", Err: syscall.ENOSPC}
 	try, tries := failingStore(full, full, syscall.EROFS)
 	var during admin.Status
-	err := w.write(t.Context(), "the manifest of checkpoint 7", func(ctx context.Context) error {
-		w.fill(&during)
+	err := w.Write(t.Context(), "the manifest of checkpoint 7", func(ctx context.Context) error {
+		w.Fill(&during)
 		return try(ctx)
 	})
 	if err != nil || *tries != 4 {
@@ -52,7 +53,7 @@ func TestAFullStoreIsTriedAgain(t *testing.T) {
 		t.Errorf("while it fails: %+v", s)
 	}
 	var after admin.Status
-	if w.fill(&after); after.Store.Retries != 3 || after.Store.Error != "" || !after.Store.FailingSince.IsZero() {
+	if w.Fill(&after); after.Store.Retries != 3 || after.Store.Error != "" || !after.Store.FailingSince.IsZero() {
 		t.Errorf("afterwards: %+v", after.Store)
 	}
 	if n := strings.Count(log.String(), "\n"); n != 2 {
@@ -65,9 +66,9 @@ func TestAWriteWithALimitIsGivenUp(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w, _ := newStoreWrites()
 		w.limit = time.Millisecond
-		var failed *StoreError
-		err := w.write(t.Context(), "state", func(context.Context) error { return syscall.EIO })
-		if !errors.As(err, &failed) || failed.Final() || failed.Tries < 2 || causeOf(err) != admin.CauseStore {
+		var failed *failure.StoreError
+		err := w.Write(t.Context(), "state", func(context.Context) error { return syscall.EIO })
+		if !errors.As(err, &failed) || failed.Final() || failed.Tries < 2 || failure.CauseOf(err) != admin.CauseStore {
 			t.Errorf("%v", err)
 		}
 	})
@@ -81,9 +82,9 @@ func TestAFullStateFolderIsNotTheStore(t *testing.T) {
 	} {
 		w, log := newStoreWrites()
 		try, _ := failingStore(full)
-		var during *StoreError
-		err := w.write(t.Context(), "state", func(ctx context.Context) error {
-			during = w.failure()
+		var during *failure.StoreError
+		err := w.Write(t.Context(), "state", func(ctx context.Context) error {
+			during = w.Failure()
 			return try(ctx)
 		})
 		if err != nil || during == nil {
@@ -99,24 +100,6 @@ func TestAFullStateFolderIsNotTheStore(t *testing.T) {
 	}
 }
 
-func TestTooManyOpenFilesNameTheLimit(t *testing.T) {
-	for errno, want := range map[syscall.Errno]string{syscall.EMFILE: "LimitNOFILE=", syscall.ENFILE: "fs.file-max", syscall.EIO: ""} {
-		cure := fileCure(fmt.Errorf("restore: %w", &fs.PathError{Op: "open", Path: "x", Err: errno}))
-		if !strings.Contains(cure, want) || want == "" && cure != "" {
-			t.Errorf("%v: %q, want %q", errno, cure, want)
-		}
-	}
-}
-
-func TestAFolderThatCannotBeUsedNamesItsKey(t *testing.T) {
-	for cause, want := range map[error]bool{fs.ErrPermission: true, syscall.EACCES: true, syscall.ENOTDIR: false} {
-		err := placeError("state.dir", &fs.PathError{Op: "mkdir", Path: "/var/lib/weir", Err: cause})
-		if !errors.Is(err, cause) || !strings.HasPrefix(err.Error(), "state.dir: ") || strings.Contains(err.Error(), "another folder") != want {
-			t.Errorf("%v: %v", cause, err)
-		}
-	}
-}
-
 func TestWhatLastsIsNotTriedAgain(t *testing.T) {
 	for _, c := range []struct {
 		err   error
@@ -128,14 +111,14 @@ func TestWhatLastsIsNotTriedAgain(t *testing.T) {
 	} {
 		w, log := newStoreWrites()
 		try, tries := failingStore(c.err, c.err)
-		err := w.write(t.Context(), "the manifest of checkpoint 7", try)
-		var store *StoreError
+		err := w.Write(t.Context(), "the manifest of checkpoint 7", try)
+		var store *failure.StoreError
 		if !errors.As(err, &store) || !errors.Is(err, c.err) || *tries != 1 {
 			t.Errorf("%v: %d tries, error %v", c.err, *tries, err)
 			continue
 		}
-		if final(err) != c.final || !strings.Contains(err.Error(), c.cure) || log.Len() > 0 {
-			t.Errorf("final %t, %v\n%s", final(err), err, log)
+		if failure.IsFinal(err) != c.final || !strings.Contains(err.Error(), c.cure) || log.Len() > 0 {
+			t.Errorf("final %t, %v\n%s", failure.IsFinal(err), err, log)
 		}
 	}
 }
@@ -144,7 +127,7 @@ func TestTheEndOfAnAttemptEndsTheTries(t *testing.T) {
 	w, _ := newStoreWrites()
 	ctx, cancel := context.WithCancelCause(t.Context())
 	over := errors.New("over")
-	err := w.write(ctx, "the manifest of checkpoint 7", func(context.Context) error {
+	err := w.Write(ctx, "the manifest of checkpoint 7", func(context.Context) error {
 		cancel(over)
 		return syscall.ENOSPC
 	})
@@ -152,13 +135,13 @@ func TestTheEndOfAnAttemptEndsTheTries(t *testing.T) {
 		t.Errorf("error %v", err)
 	}
 	cancelled, stop := context.WithCancelCause(t.Context())
-	_ = w.write(cancelled, "the manifest of checkpoint 8", func(context.Context) error {
-		if w.failure() != nil {
+	_ = w.Write(cancelled, "the manifest of checkpoint 8", func(context.Context) error {
+		if w.Failure() != nil {
 			stop(over)
 		}
 		return syscall.ENOSPC
 	})
-	if f := w.failure(); f == nil || f.What != "the manifest of checkpoint 8" || !errors.Is(f, syscall.ENOSPC) {
+	if f := w.Failure(); f == nil || f.What != "the manifest of checkpoint 8" || !errors.Is(f, syscall.ENOSPC) {
 		t.Errorf("what failed is not known any more: %v", f)
 	}
 }

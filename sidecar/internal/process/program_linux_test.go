@@ -1,4 +1,4 @@
-package sidecar
+package process
 
 import (
 	"fmt"
@@ -20,7 +20,7 @@ func ofFiles(t *testing.T) (kb int) {
 
 func TestTheStartIsForgotten(t *testing.T) {
 	before := ofFiles(t)
-	forgetStart()
+	ReleaseProgramPages()
 	if after := ofFiles(t); after >= before { // the kernel may map what comes back in pieces of 2 MB
 		t.Errorf("%d kB of files are in memory, %d before", after, before)
 	}

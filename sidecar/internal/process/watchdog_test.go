@@ -1,4 +1,4 @@
-package sidecar
+package process
 
 import (
 	"context"
@@ -11,17 +11,17 @@ import (
 // TestAHangIsTold when the attempt has been over for a while, and not before.
 func TestAHangIsTold(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		j := &Job{hangs: make(chan error, 1)}
+		w := NewWatchdog()
 		for _, takes := range []time.Duration{0, hangsAfter / 2, 2 * hangsAfter} {
 			ctx, cancel := context.WithCancel(t.Context())
-			returned := j.watchEnd(ctx)
+			returned := w.Watch(ctx)
 			time.Sleep(2 * hangsAfter) // it works
 			cancel()
 			time.Sleep(takes)
 			returned()
 			var hang *HangError
 			select {
-			case err := <-j.hangs:
+			case err := <-w:
 				if !errors.As(err, &hang) || takes < hangsAfter {
 					t.Errorf("%v after the end: %v", takes, err)
 				}

@@ -1,4 +1,4 @@
-package sidecar
+package failure
 
 import (
 	"errors"
@@ -44,8 +44,8 @@ func TestCauseOfAnEnd(t *testing.T) {
 		{barrier.ErrExpiring, admin.CauseTimeout, false},
 		{errors.New("odd"), admin.CauseOther, false},
 	} {
-		if got := causeOf(c.err); got != c.cause || final(c.err) != c.final {
-			t.Errorf("%v: cause %s, final %t; want %s, %t", c.err, got, final(c.err), c.cause, c.final)
+		if got := CauseOf(c.err); got != c.cause || IsFinal(c.err) != c.final {
+			t.Errorf("%v: cause %s, final %t; want %s, %t", c.err, got, IsFinal(c.err), c.cause, c.final)
 		}
 	}
 }

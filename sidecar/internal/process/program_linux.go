@@ -1,4 +1,4 @@
-package sidecar
+package process
 
 import (
 	"bufio"
@@ -12,10 +12,10 @@ import (
 // smapsAhead is less than the kernel writes of one mapping, so that it counts the pages of no other before its turn. For a heap of 1 GB that takes 10 ms.
 const smapsAhead = 512
 
-// forgetStart gives back the memory into which the program's file was read so far. Configuration, connections and recovery touch most of that, processing
+// ReleaseProgramPages gives back the memory into which the program's file was read so far. Configuration, connections and recovery touch most of that, processing
 // little, which comes back at its next use: out of the page cache, where the kernel keeps the file as long as there is room. Parts that differ from the file
 // stay, as those do that a linker has had relocated.
-func forgetStart() {
+func ReleaseProgramPages() {
 	program, err := os.Executable()
 	if err != nil {
 		return

@@ -1,23 +1,25 @@
-package sidecar
+package statedir
 
 import (
 	"os"
 	"path/filepath"
 	"testing"
+
+	"github.com/weirstream/weir/sidecar/internal/settings"
 )
 
 // TestScratchOfTheDeadIsSwept: a folder whose process is gone has no lock any more; one that is worked in stays.
 func TestScratchOfTheDeadIsSwept(t *testing.T) {
-	s := &Settings{Job: "job", State: State{Dir: t.TempDir()}}
+	s := &settings.Settings{Job: "job", State: settings.State{Dir: t.TempDir()}}
 	left := filepath.Join(s.State.Dir, s.Job, scratchPrefix+"1")
 	if err := os.MkdirAll(filepath.Join(left, "in"), 0o755); err != nil {
 		t.Fatal(err)
 	}
-	first, err := newScratch(s)
+	first, err := NewScratch(s)
 	if err != nil {
 		t.Fatal(err)
 	}
-	second, err := newScratch(s)
+	second, err := NewScratch(s)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -26,10 +28,10 @@ func TestScratchOfTheDeadIsSwept(t *testing.T) {
 			t.Errorf("%s: %v", path, err)
 		}
 	}
-	if err := first.close(); err != nil {
+	if err := first.Close(); err != nil {
 		t.Error(err)
 	}
-	if err := second.close(); err != nil {
+	if err := second.Close(); err != nil {
 		t.Error(err)
 	}
 	if entries, err := os.ReadDir(filepath.Dir(left)); err != nil || len(entries) > 0 {

@@ -1,4 +1,4 @@
-package sidecar
+package process
 
 import (
 	"context"
@@ -18,11 +18,14 @@ func (*HangError) Error() string {
 		"so it ends; nothing is lost", hangsAfter)
 }
 
-// Hangs delivers an error where the job can only go on in another process. Run does not return then, and Close must not be called.
-func (j *Job) Hangs() <-chan error { return j.hangs }
+// Watchdog delivers a *HangError when work does not return after its context has ended.
+type Watchdog chan error
 
-// watchEnd tells where what works under ctx does not return. It is called when that begins, and the function returned when it has.
-func (j *Job) watchEnd(ctx context.Context) (returned func()) {
+// NewWatchdog returns a Watchdog that keeps the first error until it is received.
+func NewWatchdog() Watchdog { return make(Watchdog, 1) }
+
+// Watch supervises work that runs under ctx. The caller calls returned when the work has returned.
+func (w Watchdog) Watch(ctx context.Context) (returned func()) {
 	ended := make(chan struct{})
 	go func() {
 		select {
@@ -35,7 +38,7 @@ func (j *Job) watchEnd(ctx context.Context) (returned func()) {
 		select {
 		case <-late.C:
 			select {
-			case j.hangs <- &HangError{}:
+			case w <- &HangError{}:
 			default: // one is enough
 			}
 		case <-ended:

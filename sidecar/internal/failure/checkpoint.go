@@ -1,0 +1,133 @@
+package failure
+
+import (
+	"errors"
+	"fmt"
+	"strings"
+
+	"github.com/weirstream/weir/admin"
+	"github.com/weirstream/weir/checkpoint"
+	"github.com/weirstream/weir/record"
+	"github.com/weirstream/weir/statestore"
+	"github.com/weirstream/weir/topology"
+)
+
+// LostCheckpointError says that a checkpoint is committed, its results visible, and its manifest or state not to be read.
+type LostCheckpointError struct {
+	Job        string
+	Checkpoint record.CheckpointID
+	Location   string
+	Cause      error
+	// Savepoint is an older one that the job was told to go on from, "" for none.
+	Savepoint string
+}
+
+// Error names the place in the store, and says why no earlier checkpoint will do.
+func (e *LostCheckpointError) Error() string {
+	if e.OtherVersion() {
+		return fmt.Sprintf("checkpoint %d is committed, and this version of Weir does not know the form of %s: %v; going back further would write results twice",
+			e.Checkpoint, e.Location, e.Cause)
+	}
+	return fmt.Sprintf("checkpoint %d is committed, but cannot be restored from %s: %v; bring the store back as it was (is its file system mounted?), "+
+		"for going back further would write results twice",
+		e.Checkpoint, e.Location, e.Cause)
+}
+
+// OtherVersion says that nothing is lost: the version of Weir that wrote the checkpoint can go on from it.
+func (e *LostCheckpointError) OtherVersion() bool {
+	return errors.Is(e.Cause, checkpoint.ErrVersion) || errors.Is(e.Cause, statestore.ErrFormat) || errors.Is(e.Cause, topology.ErrVersion)
+}
+
+// Option is the option of weir run that goes on from the savepoint, and writes the results since a second time.
+func (e *LostCheckpointError) Option() string {
+	if e.Savepoint == "" || e.OtherVersion() { // which can still go on without writing anything twice
+		return ""
+	}
+	return fmt.Sprintf("--replay=%d", e.Checkpoint)
+}
+
+// Unwrap returns the cause.
+func (e *LostCheckpointError) Unwrap() error { return e.Cause }
+
+// OperatorDecides reports that a restart cannot fix the error: an administrator must act.
+func (e *LostCheckpointError) OperatorDecides() bool { return true }
+
+// WrapCheckpoint returns a *LostCheckpointError if err means that files of committed checkpoint n
+// are missing, corrupt or in an unknown format. Otherwise it returns err.
+func WrapCheckpoint(err error, job string, n record.CheckpointID, location string) error {
+	lost := &LostCheckpointError{Job: job, Checkpoint: n, Location: location, Cause: err}
+	if corrupt := (*checkpoint.CorruptError)(nil); errors.As(err, &corrupt) || errors.Is(err, statestore.ErrCorrupt) || lost.OtherVersion() {
+		return lost
+	}
+	return err
+}
+
+// EmptyStoreError says that the checkpoint store has nothing of a job that has worked on this machine. With transactions Kafka would tell that there are
+// checkpoints; without, the job would begin anew as if it were the first time.
+type EmptyStoreError struct{ Job, Store string }
+
+// Error says what to look at.
+func (e *EmptyStoreError) Error() string {
+	return fmt.Sprintf("checkpoint.store: %s has nothing of job %s, which has had checkpoints on this machine: is its file system mounted? Otherwise the job begins "+
+		"anew, with empty state", e.Store, e.Job)
+}
+
+// OperatorDecides reports that a restart cannot fix the error: an administrator must act.
+func (e *EmptyStoreError) OperatorDecides() bool { return true }
+
+// Loss is what may be given up.
+func (e *EmptyStoreError) Loss() string { return Checkpoints }
+
+// Checkpoints stands for all that there were where their loss is accepted.
+const Checkpoints = "checkpoints"
+
+// InFlightError says that a checkpoint holds records that the pipeline has no place for: they were on their way to an operator that is
+// gone, is reached in another way, or would misread them.
+type InFlightError struct {
+	// Records is how many there are, Gone the destinations and sources that the pipeline does not have, or not like that.
+	Records int
+	Gone    []string
+}
+
+// Error names what is gone, and how the records are processed first.
+func (e *InFlightError) Error() string {
+	return fmt.Sprintf("the checkpoint holds %d records that were on their way in a part of the pipeline that has changed: %s; start the pipeline as it "+
+		"was and stop it in order, which leaves nothing on its way, or let the records go", e.Records, strings.Join(e.Gone, ", "))
+}
+
+// Loss is what may be given up.
+func (e *InFlightError) Loss() string { return InFlight }
+
+// OperatorDecides reports that a restart cannot fix the error: an administrator must act.
+func (e *InFlightError) OperatorDecides() bool { return true }
+
+// InFlight stands for records on their way where their loss is accepted.
+const InFlight = "in_flight"
+
+// NoSuchCheckpointError says that the store does not have a checkpoint.
+type NoSuchCheckpointError struct {
+	Job        string
+	Checkpoint record.CheckpointID
+}
+
+// Error names the command that lists the others.
+func (e *NoSuchCheckpointError) Error() string {
+	return fmt.Sprintf("the store has no checkpoint %d of job %s; weir checkpoint list shows those that it has", e.Checkpoint, e.Job)
+}
+
+// OperatorDecides reports that a retry cannot fix the error.
+func (e *NoSuchCheckpointError) OperatorDecides() bool { return true }
+
+// NothingCommittedError says that a job has no committed checkpoint in the store that was looked into.
+type NothingCommittedError struct{ Job, Store string }
+
+// Error names the store, for the job may run with another one.
+func (e *NothingCommittedError) Error() string {
+	return fmt.Sprintf("job %s has no committed checkpoint in %s, which checkpoint.store names; if it runs with another --checkpoint-store, "+
+		"give the same here", e.Job, e.Store)
+}
+
+// ErrNoCheckpoint means that this instance knows of no committed checkpoint yet.
+var ErrNoCheckpoint = &admin.StateError{
+	Reason: admin.NoCheckpoint, Text: "no checkpoint is committed yet, as far as this instance knows: ask again when the job runs, see weir status",
+}

@@ -1,0 +1,88 @@
+package failure
+
+import (
+	"errors"
+	"io/fs"
+	"os"
+
+	"github.com/weirstream/weir/admin"
+	"github.com/weirstream/weir/barrier"
+	"github.com/weirstream/weir/checkpoint"
+	"github.com/weirstream/weir/internal/kafka"
+	"github.com/weirstream/weir/statestore"
+	"github.com/weirstream/weir/task"
+	"github.com/weirstream/weir/txsink"
+)
+
+// IsFinal reports whether the job must not start another attempt. Either that attempt would fail
+// the same way, or an fsync has failed and the contents of the files are unknown.
+func IsFinal(err error) bool {
+	var store *StoreError
+	return NeedsIntervention(err) || errors.As(err, &store) && store.Final() || IsLocal(err) || kafka.Permanent(err) ||
+		errors.Is(err, statestore.ErrSync) || errors.Is(err, checkpoint.ErrSync) || errors.Is(err, checkpoint.ErrVersion)
+}
+
+// IsLocal reports whether the settings or the disk of this instance caused err, so that the other
+// instances can continue without it.
+func IsLocal(err error) bool {
+	var (
+		store   *OtherStoreError
+		brokers *OtherKafkaError
+		ledger  *LostLedgerError
+		foreign *statestore.ForeignError
+	)
+	return errors.As(err, &store) || errors.As(err, &brokers) || errors.As(err, &ledger) && ledger.Strange || errors.As(err, &foreign)
+}
+
+// NeedsIntervention reports whether an administrator must decide how the job continues.
+func NeedsIntervention(err error) bool {
+	var decides interface{ OperatorDecides() bool }
+	return errors.As(err, &decides) && decides.OperatorDecides()
+}
+
+// MayBeFenced is txsink.MayBeFenced for errors of other instances too.
+func MayBeFenced(err error) bool {
+	var remote *RemoteError
+	return txsink.MayBeFenced(err) || errors.As(err, &remote) && remote.Fault.Fenced
+}
+
+// CauseOf returns the cause under which the status and the metrics count a failed attempt.
+func CauseOf(err error) admin.Cause {
+	var (
+		code  *kafka.Error
+		store *StoreError
+		s3    *checkpoint.S3Error
+		lost  *LostCheckpointError
+		loss  *StateLossError
+		value *StateValueError
+		other *AnotherInstanceError
+	)
+	switch {
+	case errors.As(err, &other):
+		return admin.CauseFenced
+	case errors.As(err, &store), errors.As(err, &s3):
+		return admin.CauseStore
+	case errors.Is(err, checkpoint.ErrSync):
+		return admin.CauseStore
+	case errors.As(err, &lost), errors.As(err, &loss), errors.As(err, &value), errors.Is(err, statestore.ErrSync),
+		errors.Is(err, statestore.ErrBroken):
+		return admin.CauseState
+	case NeedsIntervention(err):
+		return admin.CauseData
+	case errors.Is(err, txsink.ErrFenced):
+		return admin.CauseFenced
+	case errors.Is(err, barrier.ErrCommitUnknown), errors.Is(err, txsink.ErrUndecided):
+		return admin.CauseUndecided
+	case errors.Is(err, barrier.ErrExpiring):
+		return admin.CauseTimeout
+	case errors.Is(err, task.ErrStateLost):
+		return admin.CauseState
+	case errors.Is(err, task.ErrOperator):
+		return admin.CauseOperator
+	case errors.As(err, &code), errors.Is(err, kafka.ErrNoLeader), kafka.Permanent(err), kafka.OfBroker(err):
+		return admin.CauseKafka
+	case errors.As(err, new(*fs.PathError)), errors.As(err, new(*os.LinkError)): // those of state.dir are told apart above
+		return admin.CauseStore
+	}
+	return admin.CauseOther
+}

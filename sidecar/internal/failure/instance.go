@@ -1,0 +1,59 @@
+package failure
+
+import (
+	"fmt"
+
+	"github.com/weirstream/weir/record"
+)
+
+// AnotherInstanceError says that another instance of the job is at work.
+type AnotherInstanceError struct {
+	Job string
+	// Name is what the other instance is called, "" where that is not known.
+	Name string
+	// Evidence is what was seen of it.
+	Evidence string
+	// Fenced says that it has taken over from this one; Stays that this one cannot take over: both use the same folder, or nothing would fence the other.
+	Fenced, Stays bool
+}
+
+// Error names the other instance as far as it is known, and what was seen of it.
+func (e *AnotherInstanceError) Error() string {
+	other := "another instance of job " + e.Job + " is running"
+	if e.Name != "" {
+		other += ", " + e.Name
+	}
+	if e.Fenced {
+		other += "; it has taken over from this one"
+	}
+	return fmt.Sprintf("%s: %s; of one job there is one instance at a time: let that one run, or stop it first", other, e.Evidence)
+}
+
+// OperatorDecides reports that a restart cannot fix the error: an administrator must act.
+func (e *AnotherInstanceError) OperatorDecides() bool { return true }
+
+// StopError says that a stop was not completed in order. Nothing is lost by that.
+type StopError struct {
+	// Cause is why the last checkpoint is not committed.
+	Cause error
+	// Checkpoint is the last one known to be committed; 0 where none is known.
+	Checkpoint record.CheckpointID
+	// Open tells of the transactions that were left open, "" where none was.
+	Open string
+}
+
+// Error says where the next start goes on, and what became of open transactions.
+func (e *StopError) Error() string {
+	from := "the last committed checkpoint"
+	if e.Checkpoint > 0 {
+		from = fmt.Sprintf("checkpoint %d, or one after it that turns out to be committed", e.Checkpoint)
+	}
+	text := fmt.Sprintf("stopped without a last checkpoint: %v; nothing is lost: the next start goes on from %s", e.Cause, from)
+	if e.Open != "" {
+		text += "; " + e.Open
+	}
+	return text
+}
+
+// Unwrap returns the cause.
+func (e *StopError) Unwrap() error { return e.Cause }

@@ -1,0 +1,138 @@
+package failure
+
+import (
+	"errors"
+	"fmt"
+
+	"github.com/weirstream/weir/sidecar/control"
+	"github.com/weirstream/weir/txsink"
+)
+
+// RemoteError is an error of another instance.
+type RemoteError struct{ Fault control.Fault }
+
+// Error names the instance.
+func (e *RemoteError) Error() string {
+	return fmt.Sprintf("instance %s: %s", e.Fault.Instance, e.Fault.Text)
+}
+
+// OperatorDecides reports whether an administrator must act.
+func (e *RemoteError) OperatorDecides() bool { return e.Fault.Decides }
+
+// Loss is what may be given up, "" where nothing may.
+func (e *RemoteError) Loss() string { return e.Fault.Loss }
+
+// Option is the option of weir run that goes on all the same, "" where there is none.
+func (e *RemoteError) Option() string { return e.Fault.Option }
+
+// ToFault converts an error of the given instance into the form that is sent to other instances.
+func ToFault(instance string, err error) control.Fault {
+	if remote := (*RemoteError)(nil); errors.As(err, &remote) {
+		return remote.Fault
+	}
+	f := control.Fault{
+		Instance: instance, Text: err.Error(), Cause: string(CauseOf(err)), Decides: NeedsIntervention(err), Fenced: txsink.MayBeFenced(err),
+	}
+	var loss interface{ Loss() string }
+	if errors.As(err, &loss) {
+		f.Loss = loss.Loss()
+	}
+	var option interface{ Option() string }
+	if errors.As(err, &option) {
+		f.Option = option.Option()
+	}
+	if link := (*LinkError)(nil); errors.As(err, &link) {
+		f.Unlinked = link.Instance
+	}
+	return f
+}
+
+// SlowMemberError says that a checkpoint was not done in time for the sake of one instance alone.
+type SlowMemberError struct {
+	Instance string
+	Cause    error
+}
+
+// Error names the instance, whose own log says more.
+func (e *SlowMemberError) Error() string {
+	return fmt.Sprintf("%v; all of them are those of instance %s, whose log may say why", e.Cause, e.Instance)
+}
+
+// Unwrap returns the cause.
+func (e *SlowMemberError) Unwrap() error { return e.Cause }
+
+// LostMemberError says that an instance that took part in an attempt is gone.
+type LostMemberError struct {
+	Instance string
+	Cause    error
+}
+
+// Error names the instance and says how that was noticed.
+func (e *LostMemberError) Error() string {
+	return fmt.Sprintf("instance %s is lost: %v; the others go on", e.Instance, e.Cause)
+}
+
+// Unwrap returns how it was noticed.
+func (e *LostMemberError) Unwrap() error { return e.Cause }
+
+// LinkError says that there is no connection to another instance of an attempt.
+type LinkError struct {
+	Instance string
+	Cause    error
+}
+
+// Error names the instance.
+func (e *LinkError) Error() string {
+	return fmt.Sprintf("no connection to instance %s: %v", e.Instance, e.Cause)
+}
+
+// Unwrap returns the cause.
+func (e *LinkError) Unwrap() error { return e.Cause }
+
+// OtherPipelineError says that an instance's pipeline is not that of the coordinator.
+type OtherPipelineError struct{ Instance string }
+
+// Error names the instance and the fix.
+func (e *OtherPipelineError) Error() string {
+	return fmt.Sprintf("instance %s has another pipeline than the coordinator: all instances of a job run the same file and version", e.Instance)
+}
+
+// OtherKafkaError says that this instance has its brokers in another Kafka cluster than the coordinator.
+type OtherKafkaError struct {
+	// Own is the id of the cluster of this instance, Coordinator that of the coordinator's.
+	Own, Coordinator string
+}
+
+// Error names both clusters.
+func (e *OtherKafkaError) Error() string {
+	return fmt.Sprintf("kafka.brokers leads to Kafka cluster %s here and to %s at the coordinator: let all instances of the job have the same brokers", e.Own, e.Coordinator)
+}
+
+// OperatorDecides reports that a restart cannot fix the error: an administrator must act.
+func (e *OtherKafkaError) OperatorDecides() bool { return true }
+
+// OtherStoreError says that this instance has its checkpoints elsewhere than the coordinator.
+type OtherStoreError struct {
+	// Store is that of this instance.
+	Store string
+}
+
+// Error says what is needed.
+func (e *OtherStoreError) Error() string {
+	return fmt.Sprintf("checkpoint.store: %s is another store here than at the coordinator, perhaps a folder of this machine alone, "+
+		"and state in it would be lost with this instance: let it be one place for all instances, a shared folder or a bucket", e.Store)
+}
+
+// OtherSavepointError says that the coordinator and another instance were not told to go on from the same savepoint. Which of them is
+// obeyed would be up to chance.
+type OtherSavepointError struct {
+	Instance string
+	// Told is the savepoint of the instance, Savepoint that of the coordinator; "" for none.
+	Told, Savepoint string
+}
+
+// Error names the instance and the fix.
+func (e *OtherSavepointError) Error() string {
+	return fmt.Sprintf("instance %s was told to go on from savepoint %q and the coordinator from %q: "+
+		"start all instances with the same --from-savepoint", e.Instance, e.Told, e.Savepoint)
+}

@@ -1,0 +1,126 @@
+package failure
+
+import (
+	"errors"
+	"fmt"
+	"os"
+	"syscall"
+
+	"github.com/weirstream/weir/checkpoint"
+	"github.com/weirstream/weir/record"
+	"github.com/weirstream/weir/statestore"
+	"github.com/weirstream/weir/topology"
+)
+
+// SavepointError says that a savepoint cannot be restored.
+type SavepointError struct {
+	Savepoint string
+	Cause     error
+}
+
+// Error names the savepoint.
+func (e *SavepointError) Error() string {
+	if errors.Is(e.Cause, checkpoint.ErrNotFound) || errors.Is(e.Cause, os.ErrNotExist) {
+		return fmt.Sprintf("there is no savepoint %s (%v); weir savepoint list shows those of a job", e.Savepoint, e.Cause)
+	}
+	return fmt.Sprintf("savepoint %s cannot be restored: %v", e.Savepoint, e.Cause)
+}
+
+// Unwrap returns the cause.
+func (e *SavepointError) Unwrap() error { return e.Cause }
+
+// OperatorDecides reports that a restart cannot fix the error: an administrator must act.
+func (e *SavepointError) OperatorDecides() bool { return true }
+
+// WrapSavepoint returns a *SavepointError if a restart cannot fix err. Otherwise it returns err.
+func WrapSavepoint(savepoint string, err error) error {
+	var corrupt *checkpoint.CorruptError
+	for _, final := range []error{
+		checkpoint.ErrNotFound, checkpoint.ErrVersion, os.ErrNotExist, statestore.ErrCorrupt, statestore.ErrFormat, topology.ErrVersion,
+		checkpoint.ErrName, syscall.ENOTDIR,
+	} {
+		if errors.Is(err, final) {
+			return &SavepointError{savepoint, err}
+		}
+	}
+	if errors.As(err, &corrupt) {
+		return &SavepointError{savepoint, err}
+	}
+	return err
+}
+
+// NewerResultsError says that the job has committed results since a savepoint.
+type NewerResultsError struct {
+	Job, Savepoint string
+	// Committed is the last checkpoint of the job.
+	Committed record.CheckpointID
+	// Replay is the checkpoint that was named as the last one, and is not; 0 where none was named.
+	Replay record.CheckpointID
+	// fork is the savepoint for a job of another name.
+	fork string
+}
+
+// Error names the ways to go on.
+func (e *NewerResultsError) Error() string {
+	named := ""
+	if e.Replay != 0 {
+		named = fmt.Sprintf("--replay=%d does not name the last checkpoint of the job: ", e.Replay)
+	}
+	return named + fmt.Sprintf("job %s has committed other results since savepoint %s, up to checkpoint %d: going on from it would write results twice. "+
+		"Let another job begin with it, --job=NAME --from-savepoint=%s; or have this one write its results again", e.Job, e.Savepoint,
+		e.Committed, e.fork)
+}
+
+// OperatorDecides reports that a restart cannot fix the error: an administrator must act.
+func (e *NewerResultsError) OperatorDecides() bool { return true }
+
+// Option is the option of weir run that writes the results again. It holds for this one checkpoint, so a restart does not repeat it.
+func (e *NewerResultsError) Option() string { return fmt.Sprintf("--replay=%d", e.Committed) }
+
+// NewerResults returns a *NewerResultsError. fork is the name under which another job finds the
+// savepoint.
+func NewerResults(job, savepoint, fork string, committed, replay record.CheckpointID) error {
+	return &NewerResultsError{job, savepoint, committed, replay, fork}
+}
+
+// RestoredError says that a savepoint was restored before, and that the pipeline cannot go on with all the state of the last checkpoint since.
+// Whoever names the savepoint then mostly wants to go back to it.
+type RestoredError struct {
+	Savepoint string
+	// Committed is the last checkpoint of the job, Loss what the pipeline would give up of it.
+	Committed record.CheckpointID
+	Loss      *StateLossError
+	// fits says that the pipeline can go on with all the state of the savepoint.
+	fits bool
+}
+
+// Error names both ways on, and what each of them loses.
+func (e *RestoredError) Error() string {
+	return fmt.Sprintf("savepoint %s was restored before, and the job has gone on since: %s. "+
+		"To go back to the savepoint, add %s: that gives up all state since, reads the input since again, and writes its results a second time. "+
+		"To go on from checkpoint %d instead, add %s: that gives up the state named here, and the savepoint is not used%s",
+		e.Savepoint, e.Loss.what(), e.replay(), e.Committed, e.Loss.Option(), e.Loss.keep())
+}
+
+// Unwrap returns what the pipeline would give up.
+func (e *RestoredError) Unwrap() error { return e.Loss }
+
+// OperatorDecides reports that a restart cannot fix the error: an administrator must act.
+func (e *RestoredError) OperatorDecides() bool { return true }
+
+// Option is the option of weir run that goes back to the savepoint. Where the pipeline does not fit that either, it was changed once more
+// rather than back, and the option goes on from the last checkpoint.
+func (e *RestoredError) Option() string {
+	if !e.fits {
+		return e.Loss.Option()
+	}
+	return e.replay()
+}
+
+func (e *RestoredError) replay() string { return fmt.Sprintf("--replay=%d", e.Committed) }
+
+// Restored returns a *RestoredError. fits is true if the pipeline can keep all state of the
+// savepoint.
+func Restored(savepoint string, committed record.CheckpointID, loss *StateLossError, fits bool) error {
+	return &RestoredError{savepoint, committed, loss, fits}
+}

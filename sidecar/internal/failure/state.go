@@ -1,0 +1,83 @@
+package failure
+
+import (
+	"fmt"
+	"strings"
+
+	"github.com/weirstream/weir/topology"
+)
+
+// StateLossError says that the pipeline cannot go on with all the state that there is.
+type StateLossError struct {
+	// From is the checkpoint or savepoint that has the state.
+	From string
+	// Operators are those whose state would be given up, in whole or in part, by their names in the pipeline or, where it does not have
+	// them, in From; Changes say what and why.
+	Operators []string
+	Changes   []topology.Change
+	// keys are those of Operators that only have another key expression.
+	keys []string
+}
+
+// Error names everything that would be lost, and what else can be done.
+func (e *StateLossError) Error() string {
+	return e.what() + ". Undo the change, or let that state go" + e.keep()
+}
+
+// what names everything that would be lost.
+func (e *StateLossError) what() string {
+	var changes []string
+	for _, c := range e.Changes {
+		changes = append(changes, c.String())
+	}
+	return fmt.Sprintf("%s has state that the pipeline would give up: %s", e.From, strings.Join(changes, "; "))
+}
+
+// keep says how state under other keys may be kept, "" where there is none.
+func (e *StateLossError) keep() string {
+	if len(e.keys) == 0 {
+		return ""
+	}
+	return fmt.Sprintf("; where the new expression yields the same keys, --same-keys=%s keeps it", strings.Join(e.keys, ","))
+}
+
+// OperatorDecides reports that a restart cannot fix the error: an administrator must act.
+func (e *StateLossError) OperatorDecides() bool { return true }
+
+// Option is the option of weir run that lets the state go.
+func (e *StateLossError) Option() string { return "--drop-state=" + strings.Join(e.Operators, ",") }
+
+// AddLoss adds the state that a transition would drop to e.
+func AddLoss(e *StateLossError, t *topology.Transition) {
+	lost := t.Losses()
+	e.Operators, e.Changes = append(e.Operators, t.Name()), append(e.Changes, lost...)
+	if t.Empty && lost[0].Fate == topology.Incompatible {
+		e.keys = append(e.keys, t.Name())
+	}
+}
+
+// StateValueError says that a value in the state does not fit the new type of its field.
+type StateValueError struct{ Cause error }
+
+// Error names the field, the key and the types.
+func (e *StateValueError) Error() string {
+	return fmt.Sprintf("%v: undo the change of the type, or give the field another name and let its state go", e.Cause)
+}
+
+// Unwrap returns the cause.
+func (e *StateValueError) Unwrap() error { return e.Cause }
+
+// OperatorDecides reports that a restart cannot fix the error: an administrator must act.
+func (e *StateValueError) OperatorDecides() bool { return true }
+
+// PlanError says that the job cannot be laid out over its topics as they are now.
+type PlanError struct{ Cause error }
+
+// Error is the text of the cause, which the planner words for a person.
+func (e *PlanError) Error() string { return e.Cause.Error() }
+
+// Unwrap returns the cause.
+func (e *PlanError) Unwrap() error { return e.Cause }
+
+// OperatorDecides reports that a restart cannot fix the error: an administrator must act.
+func (e *PlanError) OperatorDecides() bool { return true }

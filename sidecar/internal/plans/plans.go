@@ -1,0 +1,59 @@
+package plans
+
+import (
+	"encoding/json"
+	"slices"
+
+	"github.com/weirstream/weir/internal/digest"
+	"github.com/weirstream/weir/topology"
+	"github.com/weirstream/weir/txsink"
+)
+
+// Digest returns a value that is equal for plans whose instances can exchange records. It covers
+// the column types, because rows are sent without them.
+func Digest(p *topology.Plan, g *topology.Graph) string {
+	var takes []string
+	for _, s := range p.Steps {
+		takes = append(takes, s.Takes)
+	}
+	text, _ := json.Marshal(struct { // nothing in it can fail to be written
+		Plan      topology.Description
+		Blueprint *topology.Blueprint
+		Takes     []string
+		// CanonicalKeys keeps out binaries that have no key forms.
+		CanonicalKeys []string `json:",omitempty"`
+	}{p.Describe(), g.Blueprint(), takes, p.CanonicalKeys()})
+	return digest.Of(text)
+}
+
+// Outputs returns the output topics of p for package txsink.
+func Outputs(p *topology.Plan) []txsink.Output {
+	var outputs []txsink.Output
+	for _, o := range p.Outputs {
+		outputs = append(outputs, txsink.Output{Topic: o.Topic, Partitions: o.Partitions})
+	}
+	return outputs
+}
+
+// SourceIndex returns the index of the named source in p, or -1.
+func SourceIndex(p *topology.Plan, name string) int {
+	return slices.IndexFunc(p.Sources, func(s topology.Source) bool { return s.Name == name })
+}
+
+// Owned returns the partitions of each source that subtasks read, and the number of key groups that they own.
+func Owned(p *topology.Plan, subtasks []int) (partitions map[string][]int32, groups int) {
+	partitions = map[string][]int32{}
+	for _, src := range p.Sources {
+		for partition, owner := range src.Owner {
+			if slices.Contains(subtasks, int(owner)) {
+				partitions[src.Name] = append(partitions[src.Name], int32(partition)) //nolint:gosec // the number of partitions fits
+			}
+		}
+	}
+	for _, owner := range p.Owners {
+		if slices.Contains(subtasks, int(owner)) {
+			groups++
+		}
+	}
+	return partitions, groups
+}

@@ -1,0 +1,75 @@
+package process
+
+import (
+	"errors"
+	"fmt"
+	"log/slog"
+	"syscall"
+
+	"github.com/weirstream/weir/statestore"
+)
+
+// moreFiles is how a process is given more files.
+const moreFiles = "ulimit -n, LimitNOFILE= of systemd, --ulimit nofile= of docker run"
+
+// FileLimitHint returns advice to append to an error about too many open files, and "" for other
+// errors.
+func FileLimitHint(err error) string {
+	switch {
+	case errors.Is(err, syscall.ENFILE):
+		return "; this machine has too many files open: raise fs.file-max"
+	case !errors.Is(err, syscall.EMFILE):
+		return ""
+	}
+	limit, known := FileLimit()
+	if !known {
+		return "; raise the number of files that this process may have open (ulimit -n)"
+	}
+	return fmt.Sprintf("; this process may have %d files open, connections among them: raise that (%s)", limit, moreFiles)
+}
+
+// FileLimit returns the number of files that this process may have open.
+func FileLimit() (n int, known bool) {
+	var limit syscall.Rlimit
+	err := syscall.Getrlimit(syscall.RLIMIT_NOFILE, &limit)
+	return int(min(limit.Cur, 1<<30)), err == nil //nolint:gosec // bounded
+}
+
+// The most files beside those of databases: connections to a broker, to another instance and of strangers at the port for those, and
+// everything else, logs and HTTP among it.
+const (
+	brokerFiles   = 8
+	memberFiles   = 8
+	strangerFiles = 300
+	otherFiles    = 100
+)
+
+// OpenFiles counts the things for which an instance opens files.
+type OpenFiles struct {
+	// Stores counts state stores, which may have several databases each.
+	Stores, Brokers int
+	// Members counts the other instances.
+	Members int
+}
+
+func (o OpenFiles) state() int { return o.Stores * statestore.MaxOpenFiles }
+
+func (o OpenFiles) rest() int {
+	n := otherFiles + o.Brokers*brokerFiles + o.Members*memberFiles
+	if o.Members > 0 {
+		n += strangerFiles
+	}
+	return n
+}
+
+// Warn logs a warning if the job may need more files than limit and more than before, the need in
+// the previous warning. It returns the highest need that it has warned of.
+func (o OpenFiles) Warn(logger *slog.Logger, limit, before int) int {
+	need := o.state() + o.rest()
+	if need <= limit || need <= before {
+		return before
+	}
+	logger.Warn("this process may have fewer files open than the job can come to need as its state grows", "may_open", limit, "need", need,
+		"for_state", o.state(), "stores", o.Stores, "for_connections_and_others", o.rest(), "raise_it_by", moreFiles)
+	return need
+}

@@ -1,0 +1,153 @@
+package settings
+
+import (
+	"log/slog"
+	"time"
+
+	"github.com/weirstream/weir/checkpoint"
+	"github.com/weirstream/weir/internal/kafka"
+	"github.com/weirstream/weir/internal/peer"
+	"github.com/weirstream/weir/internal/wire"
+	"github.com/weirstream/weir/record"
+	"github.com/weirstream/weir/statestore"
+	"github.com/weirstream/weir/task"
+	"github.com/weirstream/weir/topology"
+)
+
+// Settings are what an instance runs with.
+type Settings struct {
+	// Job names the job: its ledger, consumer group and transactional ids carry the name.
+	Job string
+	// Instance names this process in logs and the status.
+	Instance string
+	Version  string
+	Kafka    kafka.Options
+	Timeouts Timeouts
+	// Discovery is the time between two looks for new partitions.
+	Discovery time.Duration
+	// AcceptLoss names the sources and topics whose loss is accepted: what only an operator may decide, and has decided.
+	AcceptLoss []string
+	// Restore says what the job goes on from, and what of its state may be left behind.
+	Restore Restore
+	// TakeOver says that a start need not look whether another instance of the job is at work.
+	TakeOver bool
+	// Group is the consumer group that shows the job's offsets; Ledger the topic of the witness.
+	Group, Ledger string
+	// AllowUnverified permits exactly-once on brokers that do not verify transactional writes.
+	AllowUnverified bool
+
+	// Cluster makes this process one of several instances; nil is a job of one.
+	Cluster    *Clustering
+	Checkpoint Checkpointing
+	State      State
+	// Memory is what the instance may take, in bytes, 0 where nothing bounds it.
+	Memory  int64
+	Buffers Buffers
+	// Subtasks is the number of goroutines that process, in all instances together; normally one for each core.
+	Subtasks int
+
+	// Warnings describe likely mistakes in the pipeline file. The job logs and shows them.
+	Warnings []string
+
+	// Graph is the compiled pipeline.
+	Graph *topology.Graph
+	// Restart bounds the pause between two attempts.
+	Restart Restart
+	Logger  *slog.Logger
+}
+
+// Timeouts bound how long the job waits for others.
+type Timeouts struct {
+	// Start is for brokers, topics and the checkpoint store at a start.
+	Start time.Duration
+	// Transaction is the time after which the brokers abort a transaction that nobody ends.
+	Transaction time.Duration
+	// Shutdown is for a stop in order, from the signal to the end of Run.
+	Shutdown time.Duration
+	// Missing is how long a topic may be gone; 0 means consumer.MissingAfter.
+	Missing time.Duration
+}
+
+// Checkpointing says how often and where to.
+type Checkpointing struct {
+	Interval time.Duration
+	Store    checkpoint.Location
+	// IdleInterval replaces Interval while the job reads no records. Zero keeps Interval.
+	IdleInterval time.Duration
+	// Keep is the number of committed checkpoints that are kept.
+	Keep int
+	// InFlight is the most checkpoints between trigger and commit.
+	InFlight int
+	// Alignment says when barriers overtake what is in their way.
+	Alignment task.Alignment
+	// Transactions is the number of transactional ids; 0 means at least once.
+	Transactions int
+}
+
+// State says where keyed state lives.
+type State struct {
+	Backend statestore.Backend
+	Dir     string
+	// Cache is the memory for tables of the whole instance.
+	Cache int64
+	// Synchronous has processing stand still while a snapshot is written.
+	Synchronous bool
+}
+
+// Buffers bound what waits in memory, in bytes.
+type Buffers struct {
+	// Prefetch is for fetched batches, Exchange for each channel between two subtasks, Sink for results not yet acknowledged;
+	// Prefetch and Sink are for each subtask.
+	Prefetch, Exchange, Sink int
+	// FetchBytes is what one fetch asks of a partition, FetchWait how long the broker may wait for data.
+	FetchBytes int32
+	FetchWait  time.Duration
+	// BatchRecords and BatchBytes bound a record batch that is written.
+	BatchRecords, BatchBytes int
+	Compression              wire.Codec
+}
+
+// Restart is the pause before another attempt: from Min, doubled each time up to Max, and Min again after an attempt that
+// committed something.
+type Restart struct {
+	Min, Max time.Duration
+}
+
+// ExactlyOnce says that results are written in transactions.
+func (s *Settings) ExactlyOnce() bool { return s.Checkpoint.Transactions > 0 }
+
+// Clustering says how the instances of a job find each other.
+type Clustering struct {
+	// Listen is the address of the port for the others, Advertise how they reach it.
+	Listen, Advertise string
+	// Peers are the addresses of the instances, or DNS is a name for them. Expect is how many there are.
+	Peers  []string
+	DNS    string
+	Expect int
+	// Dir is the folder of Raft's log.
+	Dir string
+	// TLS secures the traffic; nil is plaintext, which beyond loopback must be wanted (Plaintext).
+	TLS       *peer.TLS
+	Plaintext bool
+	// Heartbeat, Election and Lease are Raft's timeouts.
+	Heartbeat, Election, Lease time.Duration
+	// JoinAtOnce says that a new member is taken in by a quick checkpoint and a new attempt, and not only when one begins anyway.
+	JoinAtOnce bool
+	// Wait is how long a new coordinator waits for the members that it expects, MemberTimeout after how long a silent one is
+	// taken for lost.
+	Wait, MemberTimeout time.Duration
+}
+
+// Restore says what a job goes on from: its last checkpoint, or a savepoint. It does the latter once: checkpoints remember the savepoint
+// that they come from, so a restart with the same settings goes on from those.
+type Restore struct {
+	// DropState names the operators of which state may be given up where the pipeline cannot go on with it, SameKeys those whose new key
+	// expression yields the same keys as the one before.
+	DropState, SameKeys []string
+	// Savepoint is its name, JOB/NAME for one of another job, or the path of its folder; "" for none.
+	Savepoint string
+	// Claim gives the savepoint to the job: it is deleted when the first checkpoint after it is committed.
+	Claim bool
+	// Replay is the last committed checkpoint of the job where its results since the savepoint may be written again, 0 where they may not.
+	Replay record.CheckpointID
+}

@@ -1,0 +1,3 @@
+// Package storeio opens the checkpoint store and retries reads and writes while the store is
+// unavailable.
+package storeio

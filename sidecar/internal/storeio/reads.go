@@ -1,0 +1,41 @@
+package storeio
+
+import (
+	"context"
+	"errors"
+	"log/slog"
+	"time"
+
+	"github.com/weirstream/weir/checkpoint"
+	"github.com/weirstream/weir/internal/seldom"
+	"github.com/weirstream/weir/internal/sleep"
+	"github.com/weirstream/weir/record"
+)
+
+// downloadTimeout is how long a file is asked for while the checkpoint store does not answer as it should.
+const downloadTimeout = 2 * time.Minute
+
+// retryingFiles are those of a checkpoint store that may fail for a while: a restore that gave up for one file would fetch all others again.
+type retryingFiles struct {
+	Files
+	logger  *slog.Logger
+	failing *seldom.Log
+}
+
+// RetryDownloads returns files whose Download retries while the store is unavailable.
+func RetryDownloads(files Files, logger *slog.Logger) Files {
+	return retryingFiles{files, logger, new(seldom.Log)}
+}
+
+// Download implements statestore.Fetcher.
+func (p retryingFiles) Download(ctx context.Context, blob record.Blob, path string) error {
+	began := time.Now()
+	for pause := storePauseMin; ; pause = min(2*pause, storePauseMax) {
+		err := p.Files.Download(ctx, blob, path)
+		var s3 *checkpoint.S3Error
+		if !errors.As(err, &s3) || s3.Refused || time.Since(began) > downloadTimeout || sleep.For(ctx, pause) != nil {
+			return err
+		}
+		p.failing.Warn(p.logger, "the checkpoint store fails while state is restored, trying again", "file", blob.Name, "error", err)
+	}
+}
