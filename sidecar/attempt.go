@@ -16,6 +16,7 @@ import (
 	"github.com/weirstream/weir/sidecar/coordinator"
 	"github.com/weirstream/weir/sidecar/internal/plans"
 	"github.com/weirstream/weir/sidecar/internal/settings"
+	"github.com/weirstream/weir/sidecar/internal/worker"
 	"github.com/weirstream/weir/topology"
 	"github.com/weirstream/weir/txsink"
 )
@@ -43,7 +44,7 @@ type attempt struct {
 	// claimed is the savepoint that the job deletes after its next checkpoint.
 	claimed     *checkpoint.Saved
 	members     []control.Member
-	workers     []worker
+	workers     []worker.Worker
 	txns        *txsink.Transactions
 	written     written
 	checkpoints *checkpoints
@@ -113,7 +114,7 @@ func (a *attempt) build() (err error) {
 		},
 		Interval: s.Checkpoint.Interval, TransactionTimeout: s.Timeouts.Transaction,
 		Transactions: &transactions{a.txns, agreement{agree: a.agree}}, Checkpoints: a.checkpoints, Subtasks: a, Observer: observer{a.job.metrics},
-		Idle: idleOptions(s, a.txns.Pulse(), a.job.warnings.add),
+		Idle: idleOptions(s, a.txns.Pulse(), a.job.status.Warn),
 	})
 	return err
 }
@@ -137,7 +138,7 @@ func (a *attempt) deploy(ctx context.Context) error {
 	}
 	g, deploying := errgroup.WithContext(ctx)
 	for _, w := range a.workers {
-		g.Go(func() error { return w.deploy(deploying, d, a.report) })
+		g.Go(func() error { return w.Deploy(deploying, d, a.report) })
 	}
 	if err := g.Wait(); err != nil || len(a.workers) == 1 {
 		return err
@@ -159,7 +160,7 @@ func (a *attempt) report(ctx context.Context, r control.Report) error {
 // Begin implements coordinator.Subtasks.
 func (a *attempt) Begin(first record.Identity) {
 	for _, w := range a.workers {
-		w.begin(first)
+		w.Begin(first)
 	}
 	a.job.began(a)
 	if len(a.base.inFlight) > 0 {
@@ -170,7 +171,7 @@ func (a *attempt) Begin(first record.Identity) {
 // Resume implements coordinator.Subtasks.
 func (a *attempt) Resume() {
 	for _, w := range a.workers {
-		w.resume()
+		w.Resume()
 	}
 	a.job.settings.Logger.Info("the records that were on their way are processed", "attempt", a.number)
 }
@@ -178,7 +179,7 @@ func (a *attempt) Resume() {
 // Trigger implements coordinator.Subtasks.
 func (a *attempt) Trigger(b record.Barrier) {
 	for _, w := range a.workers {
-		w.trigger(b)
+		w.Trigger(b)
 	}
 }
 
@@ -191,7 +192,7 @@ func (a *attempt) work(ctx context.Context) error {
 	returned := a.job.watchdog.Watch(ctx)
 	defer returned()
 	for _, w := range a.workers {
-		g.Go(func() error { return w.run(ctx) })
+		g.Go(func() error { return w.Run(ctx) })
 	}
 	g.Go(func() error {
 		if err := a.coordinator.Run(ctx); err != nil {
@@ -234,6 +235,6 @@ func (a *attempt) close() {
 		a.checkpoints.close()
 	}
 	for _, w := range a.workers {
-		w.close()
+		w.Close()
 	}
 }

@@ -50,7 +50,7 @@ func (c *checkpoints) Prepare(ctx context.Context, done coordinator.Complete) (m
 			return record.Blob{}, err
 		}
 	}
-	a.job.inFlight.gathered(&done)
+	a.job.status.NoteInFlight(done.InFlightBytes(), done.Unaligned)
 	m := &checkpoint.Manifest{
 		Checkpoint: done.Checkpoint, Attempt: done.Attempt, Run: a.run, Instance: a.job.settings.Instance, Parent: done.Checkpoint - 1, Created: time.Now().UTC(),
 		Transaction: done.Identity, Groups: a.plan.Groups, Plan: a.plan.Blueprint().Text(), Outputs: a.outputs, Savepoint: a.base.savepoint,
@@ -86,7 +86,7 @@ func (a *attempt) unreadPositions() (unread []record.Position) {
 
 // Committed implements coordinator.Checkpoints.
 func (c *checkpoints) Committed(n record.CheckpointID, manifest record.Blob) {
-	c.attempt.job.noteCommit(checkpoint.Ref{Checkpoint: n, Location: manifest.Name})
+	c.attempt.job.status.NoteCommit(checkpoint.Ref{Checkpoint: n, Location: manifest.Name})
 	select {
 	case <-c.latest: // superseded
 	default:
@@ -124,7 +124,7 @@ func (c *checkpoints) collect(ctx context.Context) {
 
 func (c *checkpoints) collectUpTo(ctx context.Context, n record.CheckpointID) {
 	for _, w := range c.attempt.workers {
-		w.committed(n)
+		w.Committed(n)
 	}
 	c.attempt.letGo(ctx)
 	s := c.attempt.job.settings

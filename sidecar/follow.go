@@ -15,6 +15,8 @@ import (
 	"github.com/weirstream/weir/record"
 	"github.com/weirstream/weir/sidecar/control"
 	"github.com/weirstream/weir/sidecar/internal/failure"
+	"github.com/weirstream/weir/sidecar/internal/status"
+	"github.com/weirstream/weir/sidecar/internal/worker"
 )
 
 // follower works for the coordinator while that is another instance.
@@ -116,7 +118,7 @@ func (f *follower) follow(ctx context.Context, leader, address string) error {
 		return nil
 	}
 	f.missing.Over(f.cluster.log(), "the coordinator is reached again")
-	f.cluster.job.follows()
+	f.cluster.job.status.SetFollowing()
 	conn := control.NewConn(raw, f.cluster.settings.MemberTimeout)
 	f.connected(conn)
 	inner, cancel := context.WithCancelCause(ctx)
@@ -151,7 +153,7 @@ func (f *follower) verdict(ctx context.Context, leader string, err error) error 
 		return nil // it may not have begun to coordinate
 	}
 	f.cluster.log().Warn("the coordinator is lost, looking for the next", "instance", leader, "because", err)
-	f.cluster.job.setState(admin.Recovering, "the coordinator is lost, looking for the next")
+	f.cluster.job.status.SetState(admin.Recovering, "the coordinator is lost, looking for the next")
 	return nil
 }
 
@@ -194,7 +196,7 @@ func (f *follower) leave(cancel context.CancelCauseFunc) {
 		cancel(errIdle)
 		return
 	}
-	f.cluster.job.setState(admin.Draining, "waiting for the coordinator to go on without this instance")
+	f.cluster.job.status.SetState(admin.Draining, "waiting for the coordinator to go on without this instance")
 	f.send(cancel, control.Message{Leave: &control.Leave{}})
 }
 
@@ -238,17 +240,17 @@ func (f *follower) obey(ctx context.Context, cancel context.CancelCauseFunc, con
 		t.end(errOver)
 		f.begin(ctx, cancel, conn, t, *m.Deploy)
 	case m.Begin != nil:
-		t.with(func(s *share) {
-			s.begin(m.Begin.Identity)
-			f.cluster.job.setState(admin.Running, "")
-			f.cluster.log().Info("processing for the coordinator", "attempt", s.deploy.Attempt, "checkpoint", s.deploy.Checkpoint, "subtasks", s.local)
+		t.with(func(s *worker.Deployment) {
+			s.Begin(m.Begin.Identity)
+			f.cluster.job.status.SetState(admin.Running, "")
+			f.cluster.log().Info("processing for the coordinator", "attempt", s.Spec().Attempt, "checkpoint", s.Spec().Checkpoint, "subtasks", s.Subtasks())
 		})
 	case m.Resume != nil:
-		t.with((*share).resume)
+		t.with((*worker.Deployment).Resume)
 	case m.Trigger != nil:
-		t.with(func(s *share) { s.trigger(m.Trigger.Barrier) })
+		t.with(func(s *worker.Deployment) { s.Trigger(m.Trigger.Barrier) })
 	case m.Committed != nil:
-		t.with(func(s *share) { s.committed(m.Committed.Checkpoint) })
+		t.with(func(s *worker.Deployment) { s.Committed(m.Committed.Checkpoint) })
 	case m.End != nil && m.End.Job != nil:
 		return &RemoteError{Fault: *m.End.Job}
 	case m.End != nil && m.End.Leave:
@@ -286,7 +288,7 @@ func (f *follower) look(view []byte) error {
 		f.cluster.log().Warn("this instance is left out, the job goes on without it", "because", own.LeftOut)
 	}
 	if own.Role == admin.RoleSpare && f.current().over() {
-		f.cluster.job.setState(admin.Running, "") // there is nothing to restore here
+		f.cluster.job.status.SetState(admin.Running, "") // there is nothing to restore here
 	}
 	return nil
 }
@@ -304,7 +306,7 @@ func (f *follower) begin(ctx context.Context, cancel context.CancelCauseFunc, co
 		defer close(t.done)
 		defer t.cancel(errOver)
 		before.wait()
-		t.run(f.cluster.job, d, conn, func(err error) {
+		t.run(f.cluster, d, conn, func(err error) {
 			if f.mayBeLate(t.ctx, err) {
 				cancel(errLate)
 			} else if err != nil && t.ctx.Err() == nil {
@@ -328,7 +330,7 @@ func (f *follower) mayBeLate(ctx context.Context, err error) bool {
 
 // failed tells the coordinator why a share has ended, or ends this instance where that is its own fault.
 func (f *follower) failed(cancel context.CancelCauseFunc, attempt record.Attempt, err error) {
-	f.cluster.job.noteFailure(attempt, err, true)
+	f.cluster.job.status.NoteFailure(attempt, err, true)
 	if failure.IsFinal(err) && (!failure.NeedsIntervention(err) || failure.IsLocal(err)) {
 		cancel(fmt.Errorf("%w: %w", errInstance, err))
 		return
@@ -344,7 +346,7 @@ type tenure struct {
 	done    chan struct{}
 	mu      struct {
 		sync.Mutex
-		share *share
+		share *worker.Deployment
 	}
 }
 
@@ -358,48 +360,36 @@ func newTenure(ctx context.Context, n record.Attempt) *tenure {
 
 // run restores the share and works until the tenure ends or the share fails. It tells why before it closes anything: that takes its time, and the others take an
 // instance that is silent for lost.
-func (t *tenure) run(j *Job, d control.Deploy, conn *control.Conn, ended func(error)) {
-	returned := j.watchdog.Watch(t.ctx)
+func (t *tenure) run(c *cluster, d control.Deploy, conn *control.Conn, ended func(error)) {
+	returned := c.job.watchdog.Watch(t.ctx)
 	defer returned()
-	s, err := t.restore(j, d, conn)
-	defer s.close()
+	s, err := c.job.host.Join(t.ctx, d, c.links, func(_ context.Context, r control.Report) error { return conn.Send(control.Message{Report: &r}) })
+	defer s.Close()
 	if err == nil {
-		err = t.work(j, s, d, conn)
+		err = t.work(c.job.status, s, d, conn)
 	}
 	ended(err)
 }
 
-// restore returns the share as far as it was made, also with an error.
-func (t *tenure) restore(j *Job, d control.Deploy, conn *control.Conn) (*share, error) {
-	j.setState(admin.Recovering, "")
-	j.attemptIs(d.Attempt, time.Now())
-	j.writes.Reset()
-	j.remember(d.Members, d.Subtasks)
-	if err := j.sameStore(t.ctx, d.Run); err != nil {
-		return nil, err
-	}
-	return j.newShare(t.ctx, d, func(_ context.Context, r control.Report) error { return conn.Send(control.Message{Report: &r}) })
-}
-
-func (t *tenure) work(j *Job, s *share, d control.Deploy, conn *control.Conn) error {
+func (t *tenure) work(tracker *status.Tracker, s *worker.Deployment, d control.Deploy, conn *control.Conn) error {
 	t.set(s)
 	defer t.set(nil)
-	j.setShare(s)
-	defer j.setShare(nil)
+	tracker.SetDeployment(s)
+	defer tracker.SetDeployment(nil)
 	if err := conn.Send(control.Message{Ready: &control.Ready{Attempt: d.Attempt}}); err != nil {
 		return err
 	}
-	return s.run(t.ctx)
+	return s.Run(t.ctx)
 }
 
-func (t *tenure) set(s *share) {
+func (t *tenure) set(s *worker.Deployment) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	t.mu.share = s
 }
 
 // with calls f with the share, if it is there.
-func (t *tenure) with(f func(*share)) {
+func (t *tenure) with(f func(*worker.Deployment)) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	if t.mu.share != nil {
@@ -440,13 +430,4 @@ func (t *tenure) wait() {
 	if t != nil {
 		<-t.done
 	}
-}
-
-// sameStore looks for word of a run that another instance coordinates.
-func (j *Job) sameStore(ctx context.Context, run string) error {
-	found, err := j.catalog.Announced(ctx, run)
-	if err == nil && !found {
-		err = &OtherStoreError{Store: j.settings.Checkpoint.Store.String()}
-	}
-	return err
 }

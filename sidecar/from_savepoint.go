@@ -146,16 +146,6 @@ func (a *attempt) newerResults(m *checkpoint.Manifest, saved *checkpoint.Saved) 
 	return nil
 }
 
-// sameSavepoint checks that this instance would have begun with the same savepoint as the coordinator. Once a checkpoint is committed
-// since, it need not be told of it any more.
-func (s *share) sameSavepoint() error {
-	told := s.job.settings.Restore.Savepoint
-	if told == s.deploy.Savepoint || told == "" && !s.deploy.Restoring {
-		return nil
-	}
-	return &OtherSavepointError{Instance: s.job.settings.Instance, Told: told, Savepoint: s.deploy.Savepoint}
-}
-
 // samePlaces says whether two sets of positions have read the same records, under whatever names of sources.
 func samePlaces(a, b []record.Position) bool {
 	type place struct {

@@ -44,7 +44,7 @@ func (h *headless) look(c *cluster, leader string) {
 	reason := fmt.Sprintf("no instance coordinates the job: %d of the voters %s must be there. Start them; if they are lost for good, with their disks, "+
 		"stop this instance and see weir cluster recover --help", len(voters)/2+1, strings.Join(voters, ", "))
 	if !c.job.stopping() {
-		c.job.setState(admin.Recovering, reason)
+		c.job.status.SetState(admin.Recovering, reason)
 	}
 	h.told.Warn(c.log(), reason)
 }

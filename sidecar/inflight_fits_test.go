@@ -7,7 +7,6 @@ import (
 	"testing"
 
 	"github.com/weirstream/weir/record"
-	"github.com/weirstream/weir/task"
 	"github.com/weirstream/weir/topology"
 )
 
@@ -38,19 +37,5 @@ func TestRecordsInFlightNeedTheirPlace(t *testing.T) {
 		if a.job.settings.AcceptLoss = []string{InFlight}; a.inFlightFits() != nil {
 			t.Errorf("%v is not left behind though that is accepted", c.gone)
 		}
-	}
-}
-
-// TestWhatHasGotFurtherIsOlder, and comes first where one chain has the records of several.
-func TestWhatHasGotFurtherIsOlder(t *testing.T) {
-	to := func(kind topology.TargetKind, index, from int) task.Restored {
-		return task.Restored{Target: topology.Target{Kind: kind, Index: index}, From: from}
-	}
-	step, output := topology.ToStep, topology.ToOutput
-	all := []task.Restored{to(step, 1, 0), to(step, 3, 0), to(output, 0, 0), to(step, 1, 1), to(output, 2, 1)}
-	want := []task.Restored{to(output, 0, 0), to(output, 2, 1), to(step, 3, 0), to(step, 1, 0), to(step, 1, 1)}
-	slices.SortStableFunc(all, furtherFirst)
-	if !slices.EqualFunc(all, want, func(a, b task.Restored) bool { return a.Target == b.Target && a.From == b.From }) {
-		t.Errorf("%v, want %v", all, want)
 	}
 }

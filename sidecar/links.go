@@ -5,7 +5,6 @@ import (
 	"errors"
 	"fmt"
 	"maps"
-	"net"
 	"slices"
 	"sync"
 	"time"
@@ -16,6 +15,7 @@ import (
 	"github.com/weirstream/weir/internal/peer"
 	"github.com/weirstream/weir/record"
 	"github.com/weirstream/weir/sidecar/control"
+	"github.com/weirstream/weir/sidecar/internal/worker"
 )
 
 // links opens the connections between the workers of an attempt. There is one for each two of them; the one with the lower id
@@ -52,13 +52,6 @@ var (
 	errLinkLate   = fmt.Errorf("no connection between the two within %v", linkWithin)
 	errNotAwaited = errors.New("no connection of it is awaited here")
 )
-
-// member is a connection to another worker of the attempt.
-type member interface {
-	net.Conn
-	// Refuse is peer.Conn's.
-	Refuse(peer.Reason, error)
-}
 
 func newLinks(port *peer.Node) *links {
 	l := &links{port: port}
@@ -119,13 +112,13 @@ func (l *links) close() {
 	l.set(func() { l.mu.closed = true })
 }
 
-// open returns a connection to each other member of an attempt, by id. When it fails it has closed them.
-func (l *links) open(ctx context.Context, d control.Deploy) (conns map[string]member, err error) {
+// Open returns a connection to each other member of an attempt, by id. When it fails it has closed them.
+func (l *links) Open(ctx context.Context, d control.Deploy) (conns map[string]worker.Conn, err error) {
 	ctx, cancel := context.WithTimeoutCause(ctx, linkWithin, errLinkLate)
 	defer cancel()
 	calls := l.expect(d.Attempt)
 	defer l.set(func() { l.mu.calls = nil })
-	o := &opening{conns: map[string]member{}}
+	o := &opening{conns: map[string]worker.Conn{}}
 	g, ctx := errgroup.WithContext(ctx)
 	waiting := map[string]bool{}
 	for _, m := range d.Members {
@@ -154,10 +147,10 @@ func (l *links) open(ctx context.Context, d control.Deploy) (conns map[string]me
 // opening gathers the connections of one attempt.
 type opening struct {
 	mu    sync.Mutex
-	conns map[string]member
+	conns map[string]worker.Conn
 }
 
-func (o *opening) add(id string, c member) {
+func (o *opening) add(id string, c worker.Conn) {
 	o.mu.Lock()
 	defer o.mu.Unlock()
 	o.conns[id] = c

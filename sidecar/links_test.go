@@ -11,6 +11,7 @@ import (
 	"github.com/weirstream/weir/internal/peer"
 	"github.com/weirstream/weir/record"
 	"github.com/weirstream/weir/sidecar/control"
+	"github.com/weirstream/weir/sidecar/internal/worker"
 )
 
 // listening is the port of an instance, served until the test ends; what it refuses arrives in the channel.
@@ -56,9 +57,9 @@ func TestCallsThatNobodyAwaitsAreRefused(t *testing.T) {
 	l := newLinks(b)
 	defer l.close()
 	b.Handle(peer.KindExchange, l.offer)
-	opened := make(chan map[string]member, 1)
+	opened := make(chan map[string]worker.Conn, 1)
 	go func() {
-		conns, err := l.open(t.Context(), control.Deploy{Attempt: 5, Members: []control.Member{{ID: "a"}, {ID: "b"}}})
+		conns, err := l.Open(t.Context(), control.Deploy{Attempt: 5, Members: []control.Member{{ID: "a"}, {ID: "b"}}})
 		if err != nil {
 			t.Error(err)
 		}

@@ -127,10 +127,7 @@ func DumpState(ctx context.Context, s Settings, v *view.View, operators []string
 
 // Lookup implements admin.StateReader. It reads the files of the last checkpoint that this instance knows to be committed, and no table of the job.
 func (j *Job) Lookup(ctx context.Context, operator, key string) (text []byte, err error) {
-	j.mu.Lock()
-	connected := j.mu.connected
-	j.mu.Unlock()
-	if !connected {
+	if !j.status.Connected() {
 		return nil, failure.ErrNoCheckpoint
 	}
 	l := &look{settings: j.settings, catalog: j.catalog}
@@ -163,9 +160,7 @@ func stateError(err error) error {
 // lastCommit is the last checkpoint that this instance knows to be committed. The coordinator knows at once, the others by what it tells
 // them before it collects older ones.
 func (j *Job) lastCommit() (checkpoint.Ref, error) {
-	j.mu.Lock()
-	last := j.mu.committed
-	j.mu.Unlock()
+	last := j.status.LastCommit()
 	if c := j.Status().Checkpoints.Committed; c != nil && record.CheckpointID(c.ID) > last.Checkpoint {
 		last = checkpoint.Ref{Checkpoint: record.CheckpointID(c.ID), Location: c.Manifest}
 	}
@@ -173,13 +168,4 @@ func (j *Job) lastCommit() (checkpoint.Ref, error) {
 		return last, failure.ErrNoCheckpoint
 	}
 	return last, nil
-}
-
-// noteCommit remembers a committed checkpoint, unless a later one is known: who collects older ones tells of it some time after the commit.
-func (j *Job) noteCommit(ref checkpoint.Ref) {
-	j.mu.Lock()
-	defer j.mu.Unlock()
-	if ref.Checkpoint >= j.mu.committed.Checkpoint {
-		j.mu.committed = ref
-	}
 }

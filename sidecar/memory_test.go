@@ -34,13 +34,3 @@ func TestTheLimitOfMemoryReachesTheCache(t *testing.T) {
 		t.Errorf("the status says %+v", m)
 	}
 }
-
-// TestAnEndedAttemptLetsGoOfItsState, for the job remembers the attempt while the next one restores.
-func TestAnEndedAttemptLetsGoOfItsState(t *testing.T) {
-	j := &Job{slot: make(chan struct{}, 1)}
-	j.slot <- struct{}{}
-	w := &ownWorker{job: j, share: &share{job: j}}
-	if w.close(); w.share != nil || len(j.slot) != 0 {
-		t.Errorf("it has %+v still, and %d shares are in the process", w.share, len(j.slot))
-	}
-}

@@ -17,3 +17,11 @@ func TestPositionsOfSourcesThatAreGone(t *testing.T) {
 		t.Errorf("kept are %v", got)
 	}
 }
+
+// TestSamePlacesOfTwoSources of one topic, in whichever order a manifest has them.
+func TestSamePlacesOfTwoSources(t *testing.T) {
+	a, b := record.Position{Source: "a", TopicID: record.TopicID{1}, Offset: 100}, record.Position{Source: "b", TopicID: record.TopicID{1}, Offset: 90}
+	if !samePlaces([]record.Position{b, a}, []record.Position{a, b}) {
+		t.Error("the same positions are taken for others")
+	}
+}

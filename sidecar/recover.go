@@ -4,11 +4,13 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 	"time"
 
 	"github.com/weirstream/weir/checkpoint"
 	"github.com/weirstream/weir/record"
 	"github.com/weirstream/weir/sidecar/internal/failure"
+	"github.com/weirstream/weir/sidecar/internal/plans"
 	"github.com/weirstream/weir/sidecar/internal/settings"
 	"github.com/weirstream/weir/topology"
 	"github.com/weirstream/weir/txsink"
@@ -187,9 +189,9 @@ func (a *attempt) count(ctx context.Context, last *txsink.Witness) error {
 		return err
 	}
 	a.failedBefore = stored > a.number
-	a.number = nextAttempt(max(a.number, stored), a.job.lastAttempt(), a.job.peers.Load().newest())
+	a.number = nextAttempt(max(a.number, stored), a.job.status.Attempt(), a.job.peers.Load().newest())
 	a.run = checkpoint.NewRun(a.number, a.job.owner())
-	a.job.attemptIs(a.number, a.began)
+	a.job.status.SetAttempt(a.number, a.began)
 	return nil
 }
 
@@ -218,4 +220,35 @@ func (a *attempt) newest(ctx context.Context, than record.CheckpointID, fits fun
 		}
 	}
 	return nil, record.Blob{}, nil
+}
+
+// inFlightFits checks what was in flight against the plan. Records that have no place there any more are left behind where that is
+// accepted.
+func (a *attempt) inFlightFits() error {
+	e := &InFlightError{}
+	for _, h := range a.base.inFlight {
+		for _, name := range h.Sources {
+			if plans.SourceIndex(a.plan, name) < 0 {
+				e.Gone = append(e.Gone, "source "+name)
+			}
+		}
+		for _, c := range h.Channels {
+			for _, name := range c.Into {
+				if _, ok := a.plan.Destination(name); !ok {
+					e.Records += c.Records
+					e.Gone = append(e.Gone, name)
+				}
+			}
+		}
+	}
+	if len(e.Gone) == 0 {
+		return nil
+	}
+	slices.Sort(e.Gone)
+	e.Gone = slices.Compact(e.Gone)
+	if !settings.AcceptsLoss(a.job.settings, InFlight) {
+		return e
+	}
+	a.job.settings.Logger.Warn("records that were on their way are left behind, as accepted", "gone", e.Gone, "checkpoint", a.base.checkpoint)
+	return nil
 }

@@ -118,8 +118,8 @@ func (s *remoteShare) fail(err error) {
 	}
 }
 
-// deploy implements worker.
-func (m *remote) deploy(ctx context.Context, d control.Deploy, report func(context.Context, control.Report) error) error {
+// Deploy implements worker.Worker.
+func (m *remote) Deploy(ctx context.Context, d control.Deploy, report func(context.Context, control.Report) error) error {
 	s := &remoteShare{attempt: d.Attempt, report: report, ready: make(chan struct{}), failed: make(chan error, 1)}
 	s.setReady = sync.OnceFunc(func() { close(s.ready) })
 	s.ctx, s.over = context.WithCancel(context.WithoutCancel(ctx))
@@ -146,15 +146,15 @@ func (m *remote) send(msg control.Message) {
 	}
 }
 
-// begin implements worker.
-func (m *remote) begin(first record.Identity) {
+// Begin implements worker.Worker.
+func (m *remote) Begin(first record.Identity) {
 	if s := m.present(); s != nil {
 		m.send(control.Message{Begin: &control.Begin{Attempt: s.attempt, Identity: first}})
 	}
 }
 
-// resume implements worker.
-func (m *remote) resume() {
+// Resume implements worker.Worker.
+func (m *remote) Resume() {
 	if s := m.present(); s != nil {
 		m.send(control.Message{Resume: &control.Resume{Attempt: s.attempt}})
 	}
@@ -166,20 +166,20 @@ func (m *remote) present() *remoteShare {
 	return m.mu.share
 }
 
-// trigger implements worker.
-func (m *remote) trigger(b record.Barrier) {
+// Trigger implements worker.Worker.
+func (m *remote) Trigger(b record.Barrier) {
 	m.send(control.Message{Trigger: &control.Trigger{Barrier: b}})
 }
 
-// committed implements worker.
-func (m *remote) committed(n record.CheckpointID) {
+// Committed implements worker.Worker.
+func (m *remote) Committed(n record.CheckpointID) {
 	if s := m.present(); s != nil {
 		m.send(control.Message{Committed: &control.Committed{Attempt: s.attempt, Checkpoint: n}})
 	}
 }
 
-// run implements worker.
-func (m *remote) run(ctx context.Context) error {
+// Run implements worker.Worker.
+func (m *remote) Run(ctx context.Context) error {
 	select {
 	case err := <-m.present().failed:
 		return err
@@ -190,8 +190,8 @@ func (m *remote) run(ctx context.Context) error {
 	}
 }
 
-// close implements worker.
-func (m *remote) close() {
+// Close implements worker.Worker.
+func (m *remote) Close() {
 	m.mu.Lock()
 	s := m.mu.share
 	m.mu.share = nil

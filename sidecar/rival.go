@@ -113,9 +113,9 @@ func (a *attempt) awaitSilence(ctx context.Context, hint *txsink.Witness) error 
 	if err == nil && checkpoint.RunInstance(m.Run) == a.job.owner() {
 		return nil // the last one at work has held the lease that this process holds now
 	}
-	a.job.setState(admin.Recovering, "looking whether another instance is at work")
+	a.job.status.SetState(admin.Recovering, "looking whether another instance is at work")
 	what, err := moves(ctx, a.txns, watchPeriod(s), a.job.stop)
-	a.job.setState(admin.Recovering, "")
+	a.job.status.SetState(admin.Recovering, "")
 	if err != nil || what == "" {
 		a.job.alone = err == nil
 		return err
@@ -135,8 +135,8 @@ func (a *attempt) awaitStillness(ctx context.Context) error {
 	if checkpoint.RunInstance(last.Run) == a.job.owner() {
 		return nil
 	}
-	a.job.setState(admin.Recovering, "looking whether another instance is at work")
-	defer a.job.setState(admin.Recovering, "")
+	a.job.status.SetState(admin.Recovering, "looking whether another instance is at work")
+	defer a.job.status.SetState(admin.Recovering, "")
 	pulse := watchPulse(ctx, a.txns.Pulse())
 	for end := time.Now().Add(watchPeriod(s)); time.Now().Before(end); {
 		if err := sleep.For(ctx, watchPeriod(s)/looks); err != nil {
@@ -173,7 +173,7 @@ func (a *attempt) rival(ctx context.Context, times int) error {
 		return err
 	}
 	wait := min(watchPeriod(a.job.settings)<<min(times-1, watchDoublings), rivalMax)
-	a.job.setState(admin.Recovering, "another process has taken the transactions over; looking whether it is at work")
+	a.job.status.SetState(admin.Recovering, "another process has taken the transactions over; looking whether it is at work")
 	what, err := watchFrom(ctx, a.txns, states, wait+rand.N(wait), a.job.stop)
 	if err != nil || what == "" {
 		return err

@@ -11,21 +11,23 @@ import (
 	"github.com/weirstream/weir/raftcoord"
 	"github.com/weirstream/weir/sidecar/assign"
 	"github.com/weirstream/weir/sidecar/control"
+	"github.com/weirstream/weir/sidecar/internal/worker"
 	"github.com/weirstream/weir/topology"
 )
 
 // staff finds the workers of an attempt and gives them the subtasks.
 func (a *attempt) staff(ctx context.Context) error {
-	a.workers = []worker{&ownWorker{job: a.job}}
+	a.workers = []worker.Worker{a.job.host.Local(worker.NoLinks{})}
 	a.members = []control.Member{{ID: a.job.settings.Instance}}
 	peers := a.job.peers.Load()
 	if peers != nil {
+		a.workers[0] = a.job.host.Local(peers.links)
 		a.members[0].Address = peers.port.Addr()
 		if err := a.recruit(ctx, peers); err != nil {
 			return err
 		}
 	}
-	in := assign.Input{Subtasks: a.plan.Subtasks, Before: a.job.lastPlaces(), Brokers: a.writtenTo()}
+	in := assign.Input{Subtasks: a.plan.Subtasks, Before: a.job.status.Assignment(), Brokers: a.writtenTo()}
 	for _, m := range a.members {
 		in.Members = append(in.Members, m.ID)
 	}
@@ -33,7 +35,7 @@ func (a *attempt) staff(ctx context.Context) error {
 	for i := range a.members {
 		a.members[i].Subtasks = given[a.members[i].ID]
 	}
-	a.job.remember(a.members, a.plan.Subtasks)
+	a.job.status.SetAssignment(a.members, a.plan.Subtasks)
 	err := a.agree(ctx, raftcoord.NewAttempt{Attempt: a.number, Leader: a.job.settings.Instance, Members: in.Members},
 		raftcoord.Restored{Attempt: a.number, Checkpoint: a.base.checkpoint})
 	if err == nil && peers != nil {
@@ -46,7 +48,7 @@ func (a *attempt) staff(ctx context.Context) error {
 func (a *attempt) recruit(ctx context.Context, c *cluster) error {
 	expected := c.expected()
 	if len(expected) > 0 {
-		a.job.setState(admin.Recovering, "waiting for other instances")
+		a.job.status.SetState(admin.Recovering, "waiting for other instances")
 	}
 	others, err := c.roster.gather(ctx, c.settings.Wait, func(here []*remote) bool { return allHere(expected, presences(here, a.workers)) })
 	if err != nil {
@@ -94,26 +96,6 @@ func (a *attempt) writtenTo() [][]string {
 	return brokers
 }
 
-// remember keeps where each subtask runs, for the next assignment.
-func (j *Job) remember(members []control.Member, subtasks int) {
-	ranIn := make([]string, subtasks)
-	for _, m := range members {
-		for _, s := range m.Subtasks {
-			ranIn[s] = m.ID
-		}
-	}
-	j.mu.Lock()
-	defer j.mu.Unlock()
-	j.mu.ranIn = ranIn
-}
-
-// lastPlaces is the instance that each subtask ran in last, nil where this instance does not know.
-func (j *Job) lastPlaces() []string {
-	j.mu.Lock()
-	defer j.mu.Unlock()
-	return j.mu.ranIn
-}
-
 // agree has the other instances know of a step before it counts, where there are others: a coordinator without most of them can
 // begin nothing and commit nothing.
 func (a *attempt) agree(ctx context.Context, steps ...raftcoord.Command) error {
@@ -143,7 +125,7 @@ func (a *attempt) awaitStop(done <-chan struct{}) {
 		}
 		select {
 		case <-a.job.stop:
-			a.job.setState(admin.Draining, "")
+			a.job.status.SetState(admin.Draining, "")
 			a.coordinator.Stop()
 			return
 		case <-changed:
@@ -154,10 +136,10 @@ func (a *attempt) awaitStop(done <-chan struct{}) {
 }
 
 // presences says who of the instances given is among the workers of an attempt, who wants to leave, and who has another pipeline.
-func presences(all []*remote, workers []worker) []presence {
+func presences(all []*remote, workers []worker.Worker) []presence {
 	here := make([]presence, len(all))
 	for i, m := range all {
-		here[i] = presence{m.id, slices.ContainsFunc(workers, func(w worker) bool { return w == worker(m) }), m.leaves(), m.other}
+		here[i] = presence{m.id, slices.ContainsFunc(workers, func(w worker.Worker) bool { return w == worker.Worker(m) }), m.leaves(), m.other}
 	}
 	return here
 }

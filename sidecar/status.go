@@ -6,7 +6,6 @@ import (
 
 	"github.com/weirstream/weir/admin"
 	"github.com/weirstream/weir/record"
-	"github.com/weirstream/weir/sidecar/control"
 	"github.com/weirstream/weir/sidecar/coordinator"
 	"github.com/weirstream/weir/sidecar/internal/plans"
 	"github.com/weirstream/weir/sidecar/internal/process"
@@ -16,15 +15,15 @@ import (
 
 // Status implements admin.Job: the whole job, as far as this instance knows of the others.
 func (j *Job) Status() admin.Status {
-	c, own := j.peers.Load(), j.lastAttempt()
+	c, own := j.peers.Load(), j.status.Attempt()
 	s := j.Own()
 	if c == nil {
 		return s
 	}
 	if seen := c.follower.seen(); seen != nil {
 		s = s.Within(seen)
-	} else if a := j.attempt(); a != nil {
-		a.fillOthers(&s)
+	} else if a := j.status.Coordinated(); a != nil {
+		c.fillOthers(&s, a.Members())
 	}
 	s.Peers.Lacks = c.standing(own).lacks(&s)
 	return s
@@ -32,44 +31,24 @@ func (j *Job) Status() admin.Status {
 
 // Own implements admin.Job: what this instance does.
 func (j *Job) Own() admin.Status {
-	j.mu.Lock()
-	a, share, state, reason := j.mu.current, j.mu.share, j.mu.state, j.mu.reason
-	number, began, shown := j.mu.attempt, j.mu.began, j.mu.shown
-	j.mu.Unlock()
 	s := admin.Status{
 		Identity: admin.Identity{
 			Job: j.settings.Job, Instance: j.settings.Instance, Version: j.settings.Version, Guarantee: guarantee(j.settings),
 		},
-		State: state, Reason: reason, Started: j.started, Attempt: int64(number), AttemptStarted: began,
-		Warnings: slices.Concat(j.warnings.list(), j.settings.Graph.UnseenFields()),
+		Started: j.started, Warnings: j.settings.Graph.UnseenFields(),
 	}
 	if j.settings.ExactlyOnce() {
 		s.TransactionTimeoutSeconds = j.settings.Timeouts.Transaction.Seconds()
 	}
 	s.Checkpoints.MaxInFlight = settings.MaxInFlight(&j.settings.Checkpoint)
 	s.Checkpoints.IntervalSeconds = j.settings.Checkpoint.Interval.Seconds()
-	j.failures.Fill(&s)
-	if a != nil {
-		a.fillCheckpoints(&s, a.coordinator.Status())
-		if w := a.txns.GroupWarning(); w != "" {
-			s.Warnings = append(s.Warnings, w)
-		}
-	} else if shown != nil { // results get older also while no attempt is there to commit any
-		last := *shown
-		s.Checkpoints.Committed = &last
-	}
-	if share != nil {
-		share.fill(&s)
-	}
-	j.retries.Fill(&s)
+	coordinates := j.status.Fill(&s)
 	j.fillThrottles(&s)
 	j.writes.Fill(&s)
 	s.Memory = admin.Memory{Bytes: process.MemoryInUse(), LimitBytes: j.settings.Memory}
-	j.inFlight.fill(&s)
-	j.risks.fill(&s)
 	if c := j.peers.Load(); c != nil {
-		s.Peers = &admin.Peers{Coordinates: a != nil, Refused: c.refused.counts()}
-		if a != nil {
+		s.Peers = &admin.Peers{Coordinates: coordinates, Refused: c.refused.counts()}
+		if coordinates {
 			all, _ := c.roster.present()
 			s.Peers.Connected = len(all)
 		}
@@ -77,39 +56,56 @@ func (j *Job) Own() admin.Status {
 	return s
 }
 
-func (j *Job) attempt() *attempt {
-	j.mu.Lock()
-	defer j.mu.Unlock()
-	return j.mu.current
+// fillThrottles adds the waits that the brokers' quotas have imposed on this instance.
+func (j *Job) fillThrottles(s *admin.Status) {
+	if !j.status.Connected() {
+		return
+	}
+	for _, t := range j.cluster.Throttles() {
+		s.Throttles = append(s.Throttles, admin.Throttle{
+			Request: t.Request, Quota: t.Quota, Responses: t.Responses, Seconds: t.Total.Seconds(), Broker: t.Broker, Until: t.Until,
+		})
+	}
 }
 
-// fillOthers adds the other instances and what they do.
-func (a *attempt) fillOthers(s *admin.Status) {
+// Members implements status.Coordinated.
+func (a *attempt) Members() (members []admin.Member) {
 	for i, m := range a.members {
 		role := admin.RoleWorker
 		if i == 0 {
 			role = admin.RoleCoordinator
 		}
 		partitions, groups := plans.Owned(a.plan, m.Subtasks)
-		s.Members = append(s.Members, admin.Member{
+		members = append(members, admin.Member{
 			Instance: m.ID, Address: m.Address, Role: role, Since: a.began, Subtasks: m.Subtasks, Partitions: partitions, KeyGroups: groups,
 		})
 	}
-	roster := a.job.peers.Load().roster
-	all, _ := roster.present()
+	return members
+}
+
+// GroupWarning implements status.Coordinated.
+func (a *attempt) GroupWarning() string { return a.txns.GroupWarning() }
+
+// FillCheckpoints implements status.Coordinated.
+func (a *attempt) FillCheckpoints(s *admin.Status) { a.fillCheckpoints(s, a.coordinator.Status()) }
+
+// fillOthers adds the members of the current attempt, their work, and the spare instances.
+func (c *cluster) fillOthers(s *admin.Status, members []admin.Member) {
+	s.Members = append(s.Members, members...)
+	all, _ := c.roster.present()
 	for _, m := range all {
-		if slices.ContainsFunc(a.members, func(in control.Member) bool { return in.ID == m.id }) {
+		if slices.ContainsFunc(members, func(in admin.Member) bool { return in.Instance == m.id }) {
 			m.fill(s)
-		} else {
-			spare := admin.Member{Instance: m.id, Address: m.address, Role: admin.RoleSpare, Since: m.since, Subtasks: []int{}}
-			if m.other {
-				spare.LeftOut = leftOut(a.job.settings.Instance)
-			} else {
-				spare.LeftOut = roster.unfit.reason(m.id)
-				spare.Unable = spare.LeftOut != ""
-			}
-			s.Members = append(s.Members, spare)
+			continue
 		}
+		spare := admin.Member{Instance: m.id, Address: m.address, Role: admin.RoleSpare, Since: m.since, Subtasks: []int{}}
+		if m.other {
+			spare.LeftOut = leftOut(c.job.settings.Instance)
+		} else {
+			spare.LeftOut = c.roster.unfit.reason(m.id)
+			spare.Unable = spare.LeftOut != ""
+		}
+		s.Members = append(s.Members, spare)
 	}
 }
 
@@ -135,66 +131,6 @@ func (a *attempt) fillCheckpoints(s *admin.Status, c coordinator.Status) {
 		s.Transactions = append(s.Transactions, admin.Transaction{
 			TransactionalID: t.Identity.TransactionalID, ProducerID: t.Identity.ProducerID, Epoch: t.Identity.Epoch, Since: t.Since,
 			IdleSeconds: t.Idle.Seconds(),
-		})
-	}
-}
-
-// fill adds what the share does.
-func (s *share) fill(to *admin.Status) {
-	for _, p := range s.consumer.Status() {
-		to.Sources = append(to.Sources, admin.SourcePartition{
-			Source: p.Source, Topic: p.Topic, Partition: p.Partition, Position: p.Fetched, HighWatermark: p.HighWatermark,
-			Records: p.Records, Bytes: p.Bytes,
-		})
-	}
-	for i, o := range s.plan.Outputs {
-		records, bytes := s.writer.Written(i)
-		to.Outputs = append(to.Outputs, admin.Output{Output: o.Name, Topic: o.Topic, Records: records, Bytes: bytes})
-	}
-	to.Retries = s.writer.Stats().Retries()
-	s.fillSubtasks(to)
-	s.states.fill(to)
-}
-
-func (s *share) fillSubtasks(to *admin.Status) {
-	for i, t := range s.subtasks {
-		if t == nil {
-			continue
-		}
-		st := t.Stats()
-		lane, sink := s.consumer.Lane(i), s.writer.Lane(i)
-		prefetch := buffer(lane.Bytes())
-		prefetch.Full = lane.Full()
-		to.Subtasks = append(to.Subtasks, admin.Subtask{
-			Subtask: i, RecordsIn: st.RecordsIn.Load(), RecordsOut: st.RecordsOut.Load(),
-			Dropped: st.Dropped.Load(), DeadLetters: st.DeadLetters.Load(), Prefetch: prefetch, Produce: buffer(sink.Bytes()),
-		})
-	}
-	for e, edge := range s.plan.Edges {
-		for i := range s.plan.Subtasks * s.plan.Subtasks {
-			source, target := i/s.plan.Subtasks, i%s.plan.Subtasks
-			if ch := s.mesh.Channel(e, source, target); ch != nil {
-				to.Channels = append(to.Channels, admin.Channel{
-					Edge: edge.Name, From: source, To: target, Buffer: buffer(ch.Bytes(), int64(s.job.settings.Buffers.Exchange)),
-				})
-			}
-		}
-	}
-}
-
-func buffer(bytes, limit int64) admin.Buffer {
-	return admin.Buffer{Bytes: bytes, LimitBytes: limit, Full: bytes >= limit}
-}
-
-func (s *states) fill(to *admin.Status) {
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	for _, o := range s.open {
-		m := o.Metrics()
-		to.States = append(to.States, admin.OperatorState{
-			Operator: o.operator, Subtask: o.subtask, Entries: m.Entries, Bytes: m.Bytes, LimitBytes: s.settings.State.Cache / int64(s.stores()),
-			DirtyBytes: m.DirtyBytes, FrozenBytes: m.FrozenBytes,
-			Hits: m.Hits, Misses: m.Misses, ChangedBytes: m.Changed, UploadedBytes: m.Uploaded,
 		})
 	}
 }

@@ -54,7 +54,7 @@ func (j *Job) boundStop(ctx context.Context) (context.Context, context.CancelFun
 		case <-ctx.Done():
 			return
 		}
-		if !j.connected() { // nothing is begun that could be completed
+		if !j.status.Connected() { // nothing is begun that could be completed
 			cancel(errStoppedEarly)
 			return
 		}
@@ -67,12 +67,6 @@ func (j *Job) boundStop(ctx context.Context) (context.Context, context.CancelFun
 		}
 	}()
 	return ctx, func() { cancel(nil) }
-}
-
-func (j *Job) connected() bool {
-	j.mu.Lock()
-	defer j.mu.Unlock()
-	return j.mu.connected
 }
 
 func (j *Job) stopping() bool { return process.Shutdown(j.stop).Requested() }

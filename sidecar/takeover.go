@@ -167,7 +167,7 @@ func (o *takeover) addTimes(add func(statestore.Entry) error) error {
 func (o *takeover) tell() {
 	if o.done++; o.done%(1<<12) == 0 && time.Since(o.told) > time.Second {
 		o.told = time.Now()
-		o.attempt.job.setState(admin.Recovering, fmt.Sprintf("taking over state from %s: %d entries so far", o.from, o.done))
+		o.attempt.job.status.SetState(admin.Recovering, fmt.Sprintf("taking over state from %s: %d entries so far", o.from, o.done))
 	}
 }
 

@@ -31,7 +31,7 @@ func (j *Job) topic(ctx context.Context, name string) (*kafka.Topic, error) {
 		case time.Since(begin) > j.settings.Timeouts.Missing:
 			return nil, &TopicGoneError{Topic: name}
 		}
-		j.setState(j.currentState(), fmt.Sprintf("topic %s is gone, looking for it again", name))
+		j.status.SetState(j.status.State(), fmt.Sprintf("topic %s is gone, looking for it again", name))
 		if err := sleep.For(ctx, min(lookForTopic, j.settings.Timeouts.Missing/4)); err != nil {
 			return nil, err
 		}

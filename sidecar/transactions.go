@@ -22,7 +22,7 @@ func (a *attempt) buildTransactions() {
 	a.txns = txsink.NewTransactions(a.job.cluster, txsink.TransactionOptions{
 		Job: s.Job, Slots: s.Checkpoint.Transactions, Outputs: plans.Outputs(a.plan), TopicIDs: ids, Ledger: s.Ledger, Group: s.Group,
 		Timeout: s.Timeouts.Transaction, RequestTimeout: s.Kafka.RequestTimeout, LastOffsets: a.written.take,
-		Tried: a.job.tried, Took: observer{a.job.metrics}.step, Logger: s.Logger,
+		Tried: a.job.status.NoteRetry, Took: observer{a.job.metrics}.step, Logger: s.Logger,
 		GroupHistory: groupHistory{a},
 	})
 	if before := a.job.worked; before != nil {

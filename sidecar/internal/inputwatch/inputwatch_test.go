@@ -1,4 +1,4 @@
-package sidecar
+package inputwatch
 
 import (
 	"errors"
@@ -19,13 +19,13 @@ func TestASavepointMadeAnewHasItsOwnPositions(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	i := &inputs{job: &Job{catalog: catalog}}
+	w := &watcher{Options: Options{Catalog: catalog}}
 	for _, offset := range []int64{10, 20} {
 		saved := saveAt(t, catalog, offset)
-		if err := i.readSaved(t.Context()); err != nil {
+		if err := w.readSaved(t.Context()); err != nil {
 			t.Fatal(err)
 		}
-		if p := i.saved["v1"]; len(p) != 1 || p[0].Offset != offset {
+		if p := w.saved["v1"]; len(p) != 1 || p[0].Offset != offset {
 			t.Errorf("positions %+v, want offset %d", p, offset)
 		}
 		if err := saved.Delete(t.Context()); err != nil {
@@ -52,12 +52,4 @@ func saveAt(t *testing.T, catalog *checkpoint.Catalog, offset int64) *checkpoint
 		t.Fatal(err)
 	}
 	return saved
-}
-
-// TestSamePlacesOfTwoSources of one topic, in whichever order a manifest has them.
-func TestSamePlacesOfTwoSources(t *testing.T) {
-	a, b := record.Position{Source: "a", TopicID: record.TopicID{1}, Offset: 100}, record.Position{Source: "b", TopicID: record.TopicID{1}, Offset: 90}
-	if !samePlaces([]record.Position{b, a}, []record.Position{a, b}) {
-		t.Error("the same positions are taken for others")
-	}
 }

@@ -1,4 +1,4 @@
-package sidecar
+package status
 
 import (
 	"context"
@@ -45,9 +45,9 @@ func (w *warnings) list() []string {
 // unseenFieldsEvery is the time between two checks for fields that no record has had.
 const unseenFieldsEvery = 5 * time.Second
 
-// logUnseenFields logs each field once that expressions read and that no record has had, until stop
+// LogUnseenFields logs each field once that expressions read and that no record has had, until stop
 // is called.
-func logUnseenFields(graph *topology.Graph, logger *slog.Logger) (stop func()) {
+func LogUnseenFields(graph *topology.Graph, logger *slog.Logger) (stop func()) {
 	ctx, cancel := context.WithCancel(context.Background())
 	changing := regexp.MustCompile(`no record of \d+|;.*`)
 	var running sync.WaitGroup

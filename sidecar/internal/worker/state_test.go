@@ -1,4 +1,4 @@
-package sidecar
+package worker
 
 import (
 	"fmt"
@@ -8,6 +8,7 @@ import (
 
 	"github.com/weirstream/weir/checkpoint"
 	"github.com/weirstream/weir/record"
+	"github.com/weirstream/weir/sidecar/internal/settings"
 	"github.com/weirstream/weir/sidecar/internal/statedir"
 	"github.com/weirstream/weir/sidecar/internal/storeio"
 	"github.com/weirstream/weir/statestore"
@@ -15,7 +16,7 @@ import (
 )
 
 // openStates starts the keyed state of one operator in so many subtasks.
-func openStates(t *testing.T, s *Settings, catalog *checkpoint.Catalog, subtasks int, restore []record.StateHandle) *states {
+func openStates(t *testing.T, s *settings.Settings, catalog *checkpoint.Catalog, subtasks int, restore []record.StateHandle) *states {
 	t.Helper()
 	plan := &topology.Plan{Groups: 8, Subtasks: subtasks, Owners: make([]int32, 8), Steps: []topology.Step{{Name: "count", Keyed: true}}}
 	for g := range plan.Owners {
@@ -23,7 +24,7 @@ func openStates(t *testing.T, s *Settings, catalog *checkpoint.Catalog, subtasks
 	}
 	all := &states{settings: s, plan: plan, local: subtasks, run: fmt.Sprintf("run-%d", subtasks), files: catalog, writes: &storeio.Writes{}, restore: restore}
 	all.makeShared()
-	if err := all.gather(); err != nil {
+	if err := all.findLocalFiles(); err != nil {
 		t.Fatal(err)
 	}
 	for i := range subtasks {
@@ -36,7 +37,7 @@ func openStates(t *testing.T, s *Settings, catalog *checkpoint.Catalog, subtasks
 
 // TestFoldersOfFormerSubtasks are there until a checkpoint of the new ones is committed, and gone then; nobody else's folder is.
 func TestFoldersOfFormerSubtasks(t *testing.T) {
-	s := &Settings{Job: "job", State: State{Dir: t.TempDir(), Backend: statestore.Pebble, Cache: 16 << 20}, Logger: slog.Default()}
+	s := &settings.Settings{Job: "job", State: settings.State{Dir: t.TempDir(), Backend: statestore.Pebble, Cache: 16 << 20}, Logger: slog.Default()}
 	store, err := checkpoint.NewDir(t.TempDir())
 	if err != nil {
 		t.Fatal(err)
@@ -82,10 +83,10 @@ func TestFoldersOfFormerSubtasks(t *testing.T) {
 			}
 		}
 	}
-	expect("restored", map[string]bool{after.folder("count", 0): true, after.folder("count", 2): true, scratch: true})
+	expect("restored", map[string]bool{after.dir("count", 0): true, after.dir("count", 2): true, scratch: true})
 	after.committed(2)
-	after.tidying.Wait()
-	expect("committed", map[string]bool{after.folder("count", 0): true, after.folder("count", 1): false, after.folder("count", 2): false, scratch: false, busy: true})
+	after.cleanup.Wait()
+	expect("committed", map[string]bool{after.dir("count", 0): true, after.dir("count", 1): false, after.dir("count", 2): false, scratch: false, busy: true})
 	for i := range 3 {
 		table, err := after.open[0].Store.Table("values")
 		if err != nil {

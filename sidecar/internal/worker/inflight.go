@@ -1,4 +1,4 @@
-package sidecar
+package worker
 
 import (
 	"cmp"
@@ -6,79 +6,26 @@ import (
 	"fmt"
 	"math"
 	"slices"
-	"sync/atomic"
 
-	"github.com/weirstream/weir/admin"
 	"github.com/weirstream/weir/exchange"
 	"github.com/weirstream/weir/record"
-	"github.com/weirstream/weir/sidecar/coordinator"
 	"github.com/weirstream/weir/sidecar/internal/plans"
-	"github.com/weirstream/weir/sidecar/internal/settings"
 	"github.com/weirstream/weir/statestore"
 	"github.com/weirstream/weir/task"
 	"github.com/weirstream/weir/topology"
 )
 
-// inFlight is what the checkpoints that this instance has coordinated stored of records on their way.
-type inFlight struct {
-	// unaligned counts those whose barriers overtook; bytes are those of the last one.
-	unaligned, bytes atomic.Int64
-}
-
-// gathered notes a checkpoint to which all subtasks have contributed.
-func (i *inFlight) gathered(c *coordinator.Complete) {
-	i.bytes.Store(c.InFlightBytes())
-	if c.Unaligned {
-		i.unaligned.Add(1)
-	}
-}
-
-func (i *inFlight) fill(to *admin.Status) {
-	to.Checkpoints.Unaligned, to.Checkpoints.InFlightBytes = i.unaligned.Load(), i.bytes.Load()
-}
-
-// inFlightFits checks what was in flight against the plan. Records that have no place there any more are left behind where that is
-// accepted.
-func (a *attempt) inFlightFits() error {
-	e := &InFlightError{}
-	for _, h := range a.base.inFlight {
-		for _, name := range h.Sources {
-			if plans.SourceIndex(a.plan, name) < 0 {
-				e.Gone = append(e.Gone, "source "+name)
-			}
-		}
-		for _, c := range h.Channels {
-			for _, name := range c.Into {
-				if _, ok := a.plan.Destination(name); !ok {
-					e.Records += c.Records
-					e.Gone = append(e.Gone, name)
-				}
-			}
-		}
-	}
-	if len(e.Gone) == 0 {
-		return nil
-	}
-	slices.Sort(e.Gone)
-	e.Gone = slices.Compact(e.Gone)
-	if !settings.AcceptsLoss(a.job.settings, InFlight) {
-		return e
-	}
-	a.job.settings.Logger.Warn("records that were on their way are left behind, as accepted", "gone", e.Gone, "checkpoint", a.base.checkpoint)
-	return nil
-}
-
 // keepInFlight stores what the barrier of checkpoint n has overtaken in a subtask.
-func (s *share) keepInFlight(ctx context.Context, subtask int, n record.CheckpointID, overtaken []task.Overtaken) (record.InFlight, error) {
-	h := record.InFlight{Subtask: subtask, Format: exchange.FileFormat, Subtasks: s.plan.Subtasks}
-	for _, src := range s.plan.Sources {
+func (dep *Deployment) keepInFlight(ctx context.Context, subtask int, n record.CheckpointID, overtaken []task.Overtaken) (record.InFlight, error) {
+	h := record.InFlight{Subtask: subtask, Format: exchange.FileFormat, Subtasks: dep.plan.Subtasks}
+	for _, src := range dep.plan.Sources {
 		h.Sources = append(h.Sources, src.Name)
 	}
 	var file []byte
 	for _, o := range overtaken {
-		c := record.Channel{From: o.From, To: o.To, Into: s.plan.Destinations(o.Targets), Records: len(o.Records)}
+		c := record.Channel{From: o.From, To: o.To, Into: dep.plan.Destinations(o.Targets), Records: len(o.Records)}
 		if o.Edge != task.NoEdge {
-			c.Edge = s.plan.Edges[o.Edge].Name
+			c.Edge = dep.plan.Edges[o.Edge].Name
 		}
 		var err error
 		if file, err = exchange.AppendRecords(file, uint32(addChannel(&h, c)), o.Records); err != nil { //nolint:gosec // a number of channels
@@ -86,8 +33,8 @@ func (s *share) keepInFlight(ctx context.Context, subtask int, n record.Checkpoi
 		}
 	}
 	what := fmt.Sprintf("what was in flight in subtask %d at checkpoint %d", subtask, n)
-	err := s.job.writes.Write(ctx, what, func(ctx context.Context) (err error) {
-		h.Blob, err = s.job.catalog.Put(ctx, fmt.Sprintf("%s/in-flight-%d-%d", s.deploy.Run, n, subtask), file)
+	err := dep.env.Writes.Write(ctx, what, func(ctx context.Context) (err error) {
+		h.Blob, err = dep.env.Catalog.Put(ctx, fmt.Sprintf("%s/in-flight-%d-%d", dep.deploy.Run, n, subtask), file)
 		return err
 	})
 	return h, err
@@ -109,19 +56,19 @@ func addChannel(h *record.InFlight, c record.Channel) int {
 // replaying gathers what was in flight for the subtasks of this instance. What a subtask had received comes before what others still had
 // for it, so there are two lists.
 type replaying struct {
-	share *share
+	deployment *Deployment
 	// own and others are by subtask.
 	own, others map[int][]task.Restored
 }
 
 // restoreInFlight reads what was in flight at the checkpoint, and returns the part of each subtask of this instance.
-func (s *share) restoreInFlight(ctx context.Context) (map[int][]task.Restored, error) {
-	r := &replaying{s, map[int][]task.Restored{}, map[int][]task.Restored{}}
-	for _, h := range s.deploy.InFlight {
+func (dep *Deployment) restoreInFlight(ctx context.Context) (map[int][]task.Restored, error) {
+	r := &replaying{dep, map[int][]task.Restored{}, map[int][]task.Restored{}}
+	for _, h := range dep.deploy.InFlight {
 		if h.Format != exchange.FileFormat {
 			return nil, fmt.Errorf("what was in flight in subtask %d has format %d: %w", h.Subtask, h.Format, statestore.ErrFormat)
 		}
-		file, err := s.job.catalog.Content(ctx, h.Blob)
+		file, err := dep.env.Catalog.Content(ctx, h.Blob)
 		if err != nil {
 			return nil, err
 		}
@@ -153,7 +100,7 @@ func furtherFirst(a, b task.Restored) int {
 func (r *replaying) file(h record.InFlight, file []byte) error {
 	sources := make([]int32, len(h.Sources))
 	for i, name := range h.Sources {
-		sources[i] = int32(plans.SourceIndex(r.share.plan, name)) //nolint:gosec // there are few
+		sources[i] = int32(plans.SourceIndex(r.deployment.plan, name)) //nolint:gosec // there are few
 	}
 	return exchange.ReadRecords(file, func(number uint32, b *record.Batch) error {
 		if int(number) >= len(h.Channels) {
@@ -173,7 +120,7 @@ func (r *replaying) file(h record.InFlight, file []byte) error {
 			there = append(there, rec)
 		}
 		for _, name := range h.Channels[number].Into {
-			if d, ok := r.share.plan.Destination(name); ok {
+			if d, ok := r.deployment.plan.Destination(name); ok {
 				r.place(h, h.Channels[number], &d, there)
 			}
 		}
@@ -190,10 +137,10 @@ func (r *replaying) place(h record.InFlight, c record.Channel, d *topology.Desti
 	}
 	for i := range records {
 		subtask, sure := d.Subtask(&records[i])
-		if !sure && h.Subtasks == r.share.plan.Subtasks {
+		if !sure && h.Subtasks == r.deployment.plan.Subtasks {
 			subtask = c.To
 		}
-		if r.share.wakers[subtask] == nil {
+		if r.deployment.wakers[subtask] == nil {
 			continue // it is another instance's
 		}
 		list := to[subtask]

@@ -1,4 +1,4 @@
-package sidecar
+package inputwatch
 
 import (
 	"log/slog"
@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/weirstream/weir/record"
+	"github.com/weirstream/weir/sidecar/internal/settings"
 	"github.com/weirstream/weir/sidecar/retention"
 )
 
@@ -40,12 +41,12 @@ func TestWhatTheLogSaysOfInput(t *testing.T) {
 		},
 	} {
 		var out strings.Builder
-		i := &inputs{job: &Job{settings: &Settings{Logger: slog.New(slog.NewTextHandler(&out, nil))}}, told: map[[2]string]told{}}
+		w := &watcher{Options: Options{Settings: &settings.Settings{Logger: slog.New(slog.NewTextHandler(&out, nil))}}, logged: map[[2]string]logged{}}
 		now := time.Now()
 		for n, s := range steps {
 			out.Reset()
 			now = now.Add(s.after)
-			i.tell(retention.Risk{Need: need, Position: record.Position{Source: "views", Topic: "in", Partition: 3, Offset: 120}, Level: s.level, Left: time.Hour}, now)
+			w.logRisk(retention.Risk{Need: need, Position: record.Position{Source: "views", Topic: "in", Partition: 3, Offset: 120}, Level: s.level, Left: time.Hour}, now)
 			if got := out.String(); !strings.Contains(got, s.says) || (got == "") != (s.says == "") || got != "" && !strings.Contains(got, "partition=in-3 position=120") {
 				t.Errorf("need %q, step %d: %q, want %q", need, n, got, s.says)
 			}
@@ -57,8 +58,8 @@ func TestWhatTheLogSaysOfInput(t *testing.T) {
 func TestTheLogSaysWhatIsLeftWhereThatIsKnown(t *testing.T) {
 	for _, known := range []bool{false, true} {
 		var out strings.Builder
-		i := &inputs{job: &Job{settings: &Settings{Logger: slog.New(slog.NewTextHandler(&out, nil))}}, told: map[[2]string]told{}}
-		i.tell(retention.Risk{Level: retention.Near, Known: known}, time.Now())
+		w := &watcher{Options: Options{Settings: &settings.Settings{Logger: slog.New(slog.NewTextHandler(&out, nil))}}, logged: map[[2]string]logged{}}
+		w.logRisk(retention.Risk{Level: retention.Near, Known: known}, time.Now())
 		if strings.Contains(out.String(), "left=") != known {
 			t.Errorf("known %v: %q", known, out.String())
 		}

@@ -1,4 +1,4 @@
-package sidecar
+package worker
 
 import (
 	"context"
@@ -10,6 +10,7 @@ import (
 	"sync"
 
 	"github.com/weirstream/weir/record"
+	"github.com/weirstream/weir/sidecar/internal/settings"
 	"github.com/weirstream/weir/sidecar/internal/statedir"
 	"github.com/weirstream/weir/sidecar/internal/storeio"
 	"github.com/weirstream/weir/statestore"
@@ -19,7 +20,7 @@ import (
 
 // states opens and holds the keyed state of an attempt: one store for each keyed operator and subtask.
 type states struct {
-	settings *Settings
+	settings *settings.Settings
 	plan     *topology.Plan
 	// local is the number of subtasks of this instance.
 	local   int
@@ -34,45 +35,45 @@ type states struct {
 	shared *statestore.Shared
 	mu     sync.Mutex
 	open   []*operatorState
-	// tidying removes old files, once.
-	tidying sync.WaitGroup
+	// cleanup removes old files, once.
+	cleanup sync.WaitGroup
 }
 
-// gather looks for files of the checkpoint that earlier attempts left on this disk, before the first store is opened.
-func (s *states) gather() (err error) {
+// findLocalFiles looks for files of the checkpoint that earlier attempts left on this disk, before the first store is opened.
+func (s *states) findLocalFiles() (err error) {
 	if s.settings.State.Backend == statestore.Memory || len(s.restore) == 0 {
 		return nil
 	}
 	if s.scratch, err = statedir.NewScratch(s.settings); err != nil {
 		return err
 	}
-	s.pool = statestore.NewPool(s.scratch.Dir(), s.folders(), s.restore, s.files)
+	s.pool = statestore.NewPool(s.scratch.Dir(), s.dirs(), s.restore, s.files)
 	return nil
 }
 
-// folders are those of the stores that there are or were, of all subtasks. No other process has any there: see lease. Those in a scratch are
+// dirs are those of the stores that there are or were, of all subtasks. No other process has any there: see lease. Those in a scratch are
 // not among them.
-func (s *states) folders() []string {
-	folders, _ := filepath.Glob(filepath.Join(s.settings.State.Dir, s.settings.Job, "*", "*")) // the pattern is in order
-	return slices.DeleteFunc(folders, func(dir string) bool {
+func (s *states) dirs() []string {
+	dirs, _ := filepath.Glob(filepath.Join(s.settings.State.Dir, s.settings.Job, "*", "*")) // the pattern is in order
+	return slices.DeleteFunc(dirs, func(dir string) bool {
 		return statedir.IsScratch(filepath.Dir(dir)) || !statestore.IsFolder(dir)
 	})
 }
 
-// folder is that of a store.
-func (s *states) folder(operator string, subtask int) string {
+// dir is that of a store.
+func (s *states) dir(operator string, subtask int) string {
 	return filepath.Join(s.settings.State.Dir, s.settings.Job, operator, strconv.Itoa(subtask))
 }
 
-// tidy removes what was only needed to open the stores, and the folders of subtasks that are elsewhere now, or no more. Of some GB that takes seconds,
+// removeUnused removes what was only needed to open the stores, and the folders of subtasks that are elsewhere now, or no more. Of some GB that takes seconds,
 // in which the coordinator must be heard and the status shown.
-func (s *states) tidy(work *statedir.Scratch, open []*operatorState) {
+func (s *states) removeUnused(work *statedir.Scratch, open []*operatorState) {
 	err := work.Close()
 	used := map[string]bool{}
 	for _, o := range open {
-		used[s.folder(o.operator, o.subtask)] = true
+		used[s.dir(o.operator, o.subtask)] = true
 	}
-	for _, dir := range s.folders() {
+	for _, dir := range s.dirs() {
 		if !used[dir] {
 			err = errors.Join(err, statestore.RemoveFolder(dir))
 		}
@@ -101,7 +102,7 @@ func (s *states) store(ctx context.Context, subtask, step int) (task.State, erro
 		}
 	}
 	o := statestore.Options{
-		Backend: s.settings.State.Backend, Dir: s.folder(st.Name, subtask),
+		Backend: s.settings.State.Backend, Dir: s.dir(st.Name, subtask),
 		CacheBytes: s.settings.State.Cache / int64(s.stores()), Groups: s.plan.Groups, Subtask: subtask, Operator: st.Name,
 		Run: s.run, Log: s.settings.Logger, Shared: s.shared, Ahead: s.files,
 	}
@@ -141,14 +142,14 @@ func (s *states) committed(n record.CheckpointID) {
 	s.scratch = nil
 	s.mu.Unlock()
 	if work != nil {
-		s.tidying.Go(func() { s.tidy(work, open) })
+		s.cleanup.Go(func() { s.removeUnused(work, open) })
 	}
 	for _, o := range open {
 		if err := o.Committed(n); err != nil {
 			s.settings.Logger.Warn("local copies of older checkpoints stay for now", "operator", o.operator, "error", err)
 		}
 		if files := o.Discarded(); len(files) > 0 {
-			s.tidying.Go(func() { s.discard(files) })
+			s.cleanup.Go(func() { s.discard(files) })
 		}
 	}
 }
@@ -164,7 +165,7 @@ func (s *states) discard(files []record.Blob) {
 }
 
 func (s *states) close() {
-	s.tidying.Wait() // the next attempt may use the folders
+	s.cleanup.Wait() // the next attempt may use the folders
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	for _, o := range s.open {

@@ -1,4 +1,4 @@
-package sidecar
+package inputwatch
 
 import (
 	"context"
@@ -12,21 +12,37 @@ import (
 
 	"github.com/weirstream/weir/admin"
 	"github.com/weirstream/weir/checkpoint"
+	"github.com/weirstream/weir/internal/kafka"
 	"github.com/weirstream/weir/internal/sleep"
 	"github.com/weirstream/weir/record"
 	"github.com/weirstream/weir/sidecar/internal/failure"
+	"github.com/weirstream/weir/sidecar/internal/settings"
+	"github.com/weirstream/weir/sidecar/internal/statedir"
 	"github.com/weirstream/weir/sidecar/retention"
 	"github.com/weirstream/weir/topology"
 )
 
-// inputs watches, at the coordinator, over the input that a restore reads again: that after the last committed checkpoint, and that after
-// each savepoint.
-type inputs struct {
-	job *Job
+// Options are the dependencies of Start.
+type Options struct {
+	Settings *settings.Settings
+	Kafka    *kafka.Cluster
+	Catalog  *checkpoint.Catalog
+	// Lease tells whether the process is in a crash loop.
+	Lease *statedir.Lease
+	// LastCommit returns the last committed checkpoint, or failure.ErrNoCheckpoint.
+	LastCommit func() (checkpoint.Ref, error)
+	// Report receives the result of each check, and nil when the watcher stops.
+	Report func([]admin.InputRisk)
+}
+
+// watcher checks the input that a restore would read again: the records after the last committed
+// checkpoint and after each savepoint.
+type watcher struct {
+	Options
 	// guard looks at the checkpoint, savedGuard at savepoints, whose topics may be gone.
 	guard, savedGuard *retention.Guard
-	// told is what the log has said of each source of a checkpoint or savepoint.
-	told map[[2]string]told
+	// logged is what the log has said of each source of a checkpoint or savepoint.
+	logged map[[2]string]logged
 	// committed is the checkpoint that a restart would go on from, as the store last told.
 	committed struct {
 		location  string
@@ -36,90 +52,73 @@ type inputs struct {
 	saved map[string][]record.Position
 }
 
-// risks are what the last look has found. Its zero value is ready.
-type risks struct {
-	mu   sync.Mutex
-	list []admin.InputRisk
-}
-
-func (r *risks) set(list []admin.InputRisk) {
-	r.mu.Lock()
-	r.list = list
-	r.mu.Unlock()
-}
-
-func (r *risks) fill(s *admin.Status) {
-	r.mu.Lock()
-	s.Inputs = r.list // which is replaced and never changed
-	r.mu.Unlock()
-}
-
 const (
 	// restartedWithin is how long a process that has died may wait for its next start. Kubernetes takes up to five minutes.
 	restartedWithin = 10 * time.Minute
-	// earlyLook is when a process looks that may not live long. A start has had its first commit by then, as a rule.
-	earlyLook = time.Second
+	// earlyCheck is when a process looks that may not live long. A start has had its first commit by then, as a rule.
+	earlyCheck = time.Second
 )
 
-// watchInputs looks as often as for new partitions, until stop is called. Where processes keep dying, none may live to the second look, which tells
-// who stands still: then the first comes as soon as the checkpoint is known, and their deaths tell.
-func (j *Job) watchInputs(ctx context.Context) (stop func()) {
+// Start checks the input at the partition discovery interval until stop is called. Normally two
+// checks are needed to see that the job makes no progress. In a crash loop no process may live that
+// long, so the first check runs early and the crashes count as the evidence.
+func Start(ctx context.Context, o Options) (stop func()) {
 	ctx, cancel := context.WithCancel(ctx)
 	// An idle job commits the offsets behind new transaction markers only once per idle interval.
-	patience := 2*j.settings.Checkpoint.Interval + j.settings.Checkpoint.IdleInterval
-	i := &inputs{job: j, guard: retention.New(j.cluster, patience), savedGuard: retention.New(j.cluster, 0), told: map[[2]string]told{}}
-	wait := j.settings.Discovery
-	if j.lease.CrashLooping(time.Now(), 2*max(wait, j.settings.Checkpoint.Interval)+restartedWithin) {
-		wait = min(wait, earlyLook)
-		i.guard.Suspect()
+	patience := 2*o.Settings.Checkpoint.Interval + o.Settings.Checkpoint.IdleInterval
+	w := &watcher{Options: o, guard: retention.New(o.Kafka, patience), savedGuard: retention.New(o.Kafka, 0), logged: map[[2]string]logged{}}
+	wait := o.Settings.Discovery
+	if o.Lease.CrashLooping(time.Now(), 2*max(wait, o.Settings.Checkpoint.Interval)+restartedWithin) {
+		wait = min(wait, earlyCheck)
+		w.guard.Suspect()
 	}
 	var watching sync.WaitGroup
 	watching.Go(func() {
 		for sleep.For(ctx, wait) == nil {
-			err := i.look(ctx)
+			err := w.check(ctx)
 			if err == nil {
-				wait = j.settings.Discovery
+				wait = o.Settings.Discovery
 			} else if !errors.Is(err, failure.ErrNoCheckpoint) {
-				wait = min(2*wait, j.settings.Discovery)
+				wait = min(2*wait, o.Settings.Discovery)
 			}
 			if err != nil && ctx.Err() == nil {
-				j.settings.Logger.Debug("how long the input stays in Kafka is not known now", "error", err)
+				o.Settings.Logger.Debug("how long the input stays in Kafka is not known now", "error", err)
 			}
 		}
 	})
 	return func() {
 		cancel()
 		watching.Wait()
-		j.risks.set(nil) // another instance tells from now on
+		o.Report(nil) // another instance tells from now on
 	}
 }
 
-// inputsTimeout bounds one look at the logs.
-const inputsTimeout = 30 * time.Second
+// checkTimeout bounds one look at the logs.
+const checkTimeout = 30 * time.Second
 
-func (i *inputs) look(ctx context.Context) error {
-	ctx, cancel := context.WithTimeout(ctx, inputsTimeout)
+func (w *watcher) check(ctx context.Context) error {
+	ctx, cancel := context.WithTimeout(ctx, checkTimeout)
 	defer cancel()
-	needs, err := i.needs(ctx)
+	needs, err := w.needs(ctx)
 	if err != nil {
 		return err
 	}
 	now := time.Now()
-	found, err := i.guard.Look(ctx, now, needs[:1])
+	found, err := w.guard.Look(ctx, now, needs[:1])
 	if err != nil {
 		return err
 	}
-	saved, err := i.savedGuard.Look(ctx, now, needs[1:])
+	saved, err := w.savedGuard.Look(ctx, now, needs[1:])
 	if err != nil {
-		i.job.settings.Logger.Debug("how long the input of savepoints stays in Kafka is not known now", "error", err)
+		w.Settings.Logger.Debug("how long the input of savepoints stays in Kafka is not known now", "error", err)
 	}
 	found = append(found, saved...)
 	var list []admin.InputRisk
 	for _, r := range found {
-		i.tell(r, now)
+		w.logRisk(r, now)
 		list = append(list, riskOf(r))
 	}
-	i.job.risks.set(list)
+	w.Report(list)
 	return nil
 }
 
@@ -141,27 +140,27 @@ func riskOf(r retention.Risk) admin.InputRisk {
 const storeTimeout = 10 * time.Second
 
 // needs are the last committed checkpoint, with no name, and the savepoints. What the store does not tell now is as it was.
-func (i *inputs) needs(ctx context.Context) ([]retention.Need, error) {
+func (w *watcher) needs(ctx context.Context) ([]retention.Need, error) {
 	ctx, cancel := context.WithTimeout(ctx, storeTimeout)
 	defer cancel()
-	if err := i.readCommitted(ctx); err != nil && i.committed.positions == nil {
+	if err := w.readCommitted(ctx); err != nil && w.committed.positions == nil {
 		return nil, err
 	}
-	if err := i.readSaved(ctx); err != nil {
-		i.job.settings.Logger.Debug("savepoints are not to be read now", "error", err)
+	if err := w.readSaved(ctx); err != nil {
+		w.Settings.Logger.Debug("savepoints are not to be read now", "error", err)
 	}
-	needs := []retention.Need{{Positions: i.read(i.committed.positions)}}
-	for _, name := range slices.Sorted(maps.Keys(i.saved)) {
-		needs = append(needs, retention.Need{Name: name, Positions: i.read(i.saved[name])})
+	needs := []retention.Need{{Positions: w.read(w.committed.positions)}}
+	for _, name := range slices.Sorted(maps.Keys(w.saved)) {
+		needs = append(needs, retention.Need{Name: name, Positions: w.read(w.saved[name])})
 	}
 	return needs, nil
 }
 
 // read are those of some positions whose source the pipeline has. The topics of others may be gone, and are not asked for.
-func (i *inputs) read(all []record.Position) (read []record.Position) {
+func (w *watcher) read(all []record.Position) (read []record.Position) {
 	for _, p := range all {
 		has := func(s topology.SourceNode) bool { return s.Name == p.Source && s.Topic == p.Topic }
-		if slices.ContainsFunc(i.job.settings.Graph.Sources, has) {
+		if slices.ContainsFunc(w.Settings.Graph.Sources, has) {
 			read = append(read, p)
 		}
 	}
@@ -170,33 +169,33 @@ func (i *inputs) read(all []record.Position) (read []record.Position) {
 
 // readCommitted finds out what a restart would go on from. Without transactions that may be any checkpoint that is kept, so the oldest stands
 // for them.
-func (i *inputs) readCommitted(ctx context.Context) error {
-	ref, err := i.job.lastCommit()
-	if err == nil && !i.job.settings.ExactlyOnce() {
+func (w *watcher) readCommitted(ctx context.Context) error {
+	ref, err := w.LastCommit()
+	if err == nil && !w.Settings.ExactlyOnce() {
 		var refs []checkpoint.Ref
-		if refs, err = i.job.catalog.List(ctx); len(refs) > 0 {
+		if refs, err = w.Catalog.List(ctx); len(refs) > 0 {
 			ref = refs[len(refs)-1]
 		}
 	}
-	if err != nil || ref.Location == i.committed.location {
+	if err != nil || ref.Location == w.committed.location {
 		return err
 	}
-	m, err := i.job.catalog.Read(ctx, ref.Location, "")
+	m, err := w.Catalog.Read(ctx, ref.Location, "")
 	if err == nil {
-		i.committed.location, i.committed.positions = ref.Location, m.Positions
+		w.committed.location, w.committed.positions = ref.Location, m.Positions
 	}
 	return err
 }
 
 // readSaved reads each savepoint anew: under the name of one that was deleted there may be another.
-func (i *inputs) readSaved(ctx context.Context) error {
-	names, err := i.job.catalog.Savepoints(ctx)
+func (w *watcher) readSaved(ctx context.Context) error {
+	names, err := w.Catalog.Savepoints(ctx)
 	if err != nil {
 		return err
 	}
 	saved := map[string][]record.Position{}
 	for _, name := range names {
-		s, err := i.job.catalog.Savepoint(ctx, name)
+		s, err := w.Catalog.Savepoint(ctx, name)
 		damaged := (*checkpoint.CorruptError)(nil)
 		switch {
 		case err == nil:
@@ -207,12 +206,12 @@ func (i *inputs) readSaved(ctx context.Context) error {
 			return err
 		}
 	}
-	i.saved = saved
+	w.saved = saved
 	return nil
 }
 
-// told is what the log has said last of a source.
-type told struct {
+// logged is what the log has said last of a source.
+type logged struct {
 	level retention.Level
 	at    time.Time
 }
@@ -221,19 +220,19 @@ type told struct {
 // later, and retention is set in hours and days.
 const remindAfter = 10 * time.Minute
 
-// tell says once what has become worse or is over. What can cost results it goes on saying.
-func (i *inputs) tell(r retention.Risk, now time.Time) {
+// logRisk says once what has become worse or is over. What can cost results it goes on saying.
+func (w *watcher) logRisk(r retention.Risk, now time.Time) {
 	at := [2]string{r.Need, r.Source}
 	if r.Need != "" && r.Level == retention.Urgent {
 		r.Level = retention.Near // there is nothing more to say of a savepoint
 	}
-	before := i.told[at]
+	before := w.logged[at]
 	remind := r.Need == "" && r.Level >= retention.Urgent && now.Sub(before.at) >= remindAfter
 	if r.Level == before.level && !remind {
 		return
 	}
-	i.told[at] = told{r.Level, now}
-	log := i.job.settings.Logger.With("source", r.Source, "partition", fmt.Sprintf("%s-%d", r.Topic, r.Partition), "position", r.Offset, "log_begins", r.First)
+	w.logged[at] = logged{r.Level, now}
+	log := w.Settings.Logger.With("source", r.Source, "partition", fmt.Sprintf("%s-%d", r.Topic, r.Partition), "position", r.Offset, "log_begins", r.First)
 	if r.Need != "" {
 		log = log.With("savepoint", r.Need)
 	}
@@ -241,7 +240,7 @@ func (i *inputs) tell(r retention.Risk, now time.Time) {
 		log = log.With("left", r.Left)
 	}
 	if r.Need != "" {
-		tellOfSavepoint(log, r)
+		logSavepointRisk(log, r)
 		return
 	}
 	switch r.Level {
@@ -260,8 +259,8 @@ func (i *inputs) tell(r retention.Risk, now time.Time) {
 
 const keepLonger = "keep the topic longer (retention.ms, retention.bytes)"
 
-// tellOfSavepoint warns and no more: the job itself goes on, and each savepoint gets too old some day.
-func tellOfSavepoint(log *slog.Logger, r retention.Risk) {
+// logSavepointRisk warns and no more: the job itself goes on, and each savepoint gets too old some day.
+func logSavepointRisk(log *slog.Logger, r retention.Risk) {
 	switch r.Level {
 	case retention.Near:
 		log.Warn("a savepoint can soon be restored with a gap in its input only: make a new one, or " + keepLonger)

@@ -1,10 +1,11 @@
-package sidecar
+package preflight
 
 import (
 	"context"
 	"fmt"
 
 	"github.com/weirstream/weir/internal/kafka"
+	"github.com/weirstream/weir/sidecar/internal/settings"
 	"github.com/weirstream/weir/txsink"
 )
 
@@ -15,7 +16,7 @@ type limitation struct {
 }
 
 // limitations lists the optional broker features that a job with these settings uses.
-func limitations(s *Settings) []limitation {
+func limitations(s *settings.Settings) []limitation {
 	all := []limitation{
 		{[]kafka.Need{kafka.TopicIDs()}, "an input or output topic that is deleted and created again may go unnoticed"},
 		{[]kafka.Need{kafka.LeaderEpochs(), kafka.APIOffsetForLeaderEpoch.Need()},
@@ -37,10 +38,9 @@ func limitations(s *Settings) []limitation {
 
 // negotiate fails if the brokers lack an API that the job cannot do without. It warns once of each
 // safety check or feature that is lost on these brokers.
-func (j *Job) negotiate(ctx context.Context) error {
-	s := j.settings
-	j.cluster.LogThrottles(s.Logger)
-	lacking, err := j.cluster.Lacks(ctx, kafka.APIProduce.Need(), kafka.APIFetch.Need(), kafka.APIListOffsets.Need(),
+func negotiate(ctx context.Context, cluster *kafka.Cluster, s *settings.Settings) error {
+	cluster.LogThrottles(s.Logger)
+	lacking, err := cluster.Lacks(ctx, kafka.APIProduce.Need(), kafka.APIFetch.Need(), kafka.APIListOffsets.Need(),
 		kafka.APIMetadata.Need(), kafka.APIInitProducerID.Need())
 	if err != nil {
 		return err
@@ -49,12 +49,12 @@ func (j *Job) negotiate(ctx context.Context) error {
 		return fmt.Errorf("the job cannot run on this cluster: %w", lacking[0].Unmet())
 	}
 	if s.ExactlyOnce() {
-		if err := txsink.CheckAPIs(ctx, j.cluster); err != nil {
+		if err := txsink.CheckAPIs(ctx, cluster); err != nil {
 			return err
 		}
 	}
 	for _, l := range limitations(s) {
-		if lacking, err = j.cluster.Lacks(ctx, l.needs...); err != nil {
+		if lacking, err = cluster.Lacks(ctx, l.needs...); err != nil {
 			return err
 		}
 		if len(lacking) > 0 {

@@ -1,0 +1,2 @@
+// Package preflight connects to Kafka at startup and checks that the cluster can run the job.
+package preflight

@@ -1,0 +1,66 @@
+package worker
+
+import "github.com/weirstream/weir/admin"
+
+// Fill implements status.Deployment.
+func (dep *Deployment) Fill(to *admin.Status) {
+	for _, p := range dep.consumer.Status() {
+		to.Sources = append(to.Sources, admin.SourcePartition{
+			Source: p.Source, Topic: p.Topic, Partition: p.Partition, Position: p.Fetched, HighWatermark: p.HighWatermark,
+			Records: p.Records, Bytes: p.Bytes,
+		})
+	}
+	for i, o := range dep.plan.Outputs {
+		records, bytes := dep.writer.Written(i)
+		to.Outputs = append(to.Outputs, admin.Output{Output: o.Name, Topic: o.Topic, Records: records, Bytes: bytes})
+	}
+	to.Retries = dep.writer.Stats().Retries()
+	dep.fillSubtasks(to)
+	dep.states.fill(to)
+}
+
+// Retries implements status.Deployment.
+func (dep *Deployment) Retries() map[string]int64 { return dep.writer.Stats().Retries() }
+
+func (dep *Deployment) fillSubtasks(to *admin.Status) {
+	for i, t := range dep.subtasks {
+		if t == nil {
+			continue
+		}
+		st := t.Stats()
+		lane, sink := dep.consumer.Lane(i), dep.writer.Lane(i)
+		prefetch := buffer(lane.Bytes())
+		prefetch.Full = lane.Full()
+		to.Subtasks = append(to.Subtasks, admin.Subtask{
+			Subtask: i, RecordsIn: st.RecordsIn.Load(), RecordsOut: st.RecordsOut.Load(),
+			Dropped: st.Dropped.Load(), DeadLetters: st.DeadLetters.Load(), Prefetch: prefetch, Produce: buffer(sink.Bytes()),
+		})
+	}
+	for e, edge := range dep.plan.Edges {
+		for i := range dep.plan.Subtasks * dep.plan.Subtasks {
+			source, target := i/dep.plan.Subtasks, i%dep.plan.Subtasks
+			if ch := dep.mesh.Channel(e, source, target); ch != nil {
+				to.Channels = append(to.Channels, admin.Channel{
+					Edge: edge.Name, From: source, To: target, Buffer: buffer(ch.Bytes(), int64(dep.env.Settings.Buffers.Exchange)),
+				})
+			}
+		}
+	}
+}
+
+func buffer(bytes, limit int64) admin.Buffer {
+	return admin.Buffer{Bytes: bytes, LimitBytes: limit, Full: bytes >= limit}
+}
+
+func (s *states) fill(to *admin.Status) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	for _, o := range s.open {
+		m := o.Metrics()
+		to.States = append(to.States, admin.OperatorState{
+			Operator: o.operator, Subtask: o.subtask, Entries: m.Entries, Bytes: m.Bytes, LimitBytes: s.settings.State.Cache / int64(s.stores()),
+			DirtyBytes: m.DirtyBytes, FrozenBytes: m.FrozenBytes,
+			Hits: m.Hits, Misses: m.Misses, ChangedBytes: m.Changed, UploadedBytes: m.Uploaded,
+		})
+	}
+}

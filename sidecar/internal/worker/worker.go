@@ -1,0 +1,72 @@
+package worker
+
+import (
+	"context"
+	"net"
+
+	"github.com/weirstream/weir/internal/peer"
+	"github.com/weirstream/weir/record"
+	"github.com/weirstream/weir/sidecar/control"
+)
+
+// Reporter passes the report of a subtask to the coordinator.
+type Reporter = func(context.Context, control.Report) error
+
+// Worker runs subtasks for the coordinator, in this process or in another instance. One goroutine
+// of the coordinator uses it.
+type Worker interface {
+	// Deploy restores the subtasks and returns when they are ready to begin. Their reports go to report
+	// from then on.
+	Deploy(ctx context.Context, d control.Deploy, report Reporter) error
+	// Begin, Resume, Trigger and Committed do not block.
+	Begin(first record.Identity)
+	Resume()
+	Trigger(b record.Barrier)
+	Committed(n record.CheckpointID)
+	// Run returns when ctx ends or a subtask fails. It is called after Deploy.
+	Run(ctx context.Context) error
+	// Close frees the subtasks, after Run or a failed Deploy.
+	Close()
+}
+
+// Conn is a connection to another worker of the attempt.
+type Conn interface {
+	net.Conn
+	// Refuse is the method of peer.Conn.
+	Refuse(peer.Reason, error)
+}
+
+// Links opens the connections over which the workers of an attempt exchange records.
+type Links interface {
+	// Open returns a connection to every other member, by instance ID. On an error it leaves none open.
+	Open(context.Context, control.Deploy) (map[string]Conn, error)
+}
+
+// NoLinks is the Links of a single-instance job.
+type NoLinks struct{}
+
+// Open implements Links.
+func (NoLinks) Open(context.Context, control.Deploy) (map[string]Conn, error) { return nil, nil }
+
+// local is the Worker in the process of the coordinator.
+type local struct {
+	host  *Host
+	links Links
+	*Deployment
+}
+
+// Deploy implements Worker.
+func (w *local) Deploy(ctx context.Context, d control.Deploy, report Reporter) (err error) {
+	w.Deployment, err = w.host.restore(ctx, d, w.links, report)
+	if err == nil {
+		w.host.env.Status.SetDeployment(w.Deployment)
+	}
+	return err
+}
+
+// Close implements Worker.
+func (w *local) Close() {
+	w.host.env.Status.SetDeployment(nil)
+	w.Deployment.Close()
+	w.Deployment = nil // otherwise its state stays in memory during the next attempt
+}
