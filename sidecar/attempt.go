@@ -10,39 +10,22 @@ import (
 	"golang.org/x/sync/errgroup"
 
 	"github.com/weirstream/weir/barrier"
-	"github.com/weirstream/weir/checkpoint"
 	"github.com/weirstream/weir/record"
 	"github.com/weirstream/weir/sidecar/control"
 	"github.com/weirstream/weir/sidecar/coordinator"
 	"github.com/weirstream/weir/sidecar/internal/plans"
-	"github.com/weirstream/weir/sidecar/internal/settings"
+	"github.com/weirstream/weir/sidecar/internal/restore"
 	"github.com/weirstream/weir/sidecar/internal/worker"
-	"github.com/weirstream/weir/topology"
 	"github.com/weirstream/weir/txsink"
 )
 
 // attempt is one run of the job from a restore to its end, as its coordinator sees it. What each instance does of it is a share.
 type attempt struct {
-	job        *Job
-	number     record.Attempt
-	run        string
-	partitions topology.Partitions
-	// outputs are the topics that are written to, the ledger among them.
-	outputs []checkpoint.Topic
-	// ledger is the id of the topic in which checkpoints are committed.
-	ledger record.TopicID
-	plan   *topology.Plan
-	// basic is true if plan lacks the record checks, because a worker does not have them.
-	basic bool
-	// transitions say which stored state each operator continues with.
-	transitions []topology.Transition
-	base        base
-	// failedBefore says that attempts have stored something since the last committed checkpoint was begun.
-	failedBefore bool
-	// restoring says that the attempt begins with a savepoint, and not with a checkpoint.
-	restoring bool
-	// claimed is the savepoint that the job deletes after its next checkpoint.
-	claimed     *checkpoint.Saved
+	job *Job
+	// Point is complete once recovery has succeeded.
+	restore.Point
+	// basic is true if Plan lacks the record checks, because a worker does not have them.
+	basic       bool
 	members     []control.Member
 	workers     []worker.Worker
 	txns        *txsink.Transactions
@@ -63,11 +46,12 @@ type steps struct {
 // newAttempt recovers, and has the workers restore. What it opened is closed by close, also after an error.
 func (j *Job) newAttempt(ctx context.Context) (*attempt, error) {
 	a := &attempt{job: j, began: time.Now(), written: written{by: map[record.Identity][]txsink.LastOffset{}}}
-	if err := a.layOut(ctx); err != nil {
+	var err error
+	if a.Layout, err = j.resolver.LayOut(ctx); err != nil {
 		return a, err
 	}
 	a.buildTransactions()
-	if err := a.recover(ctx); err != nil {
+	if a.Point, err = j.resolver.Resolve(ctx, a.Layout, a.txns, a.began); err != nil {
 		return a, err
 	}
 	settled := time.Now()
@@ -78,29 +62,9 @@ func (j *Job) newAttempt(ctx context.Context) (*attempt, error) {
 		return a, err
 	}
 	staffed := time.Now()
-	err := a.deploy(ctx)
+	err = a.deploy(ctx)
 	a.took = steps{settled.Sub(a.began), staffed.Sub(settled), time.Since(staffed)}
 	return a, err
-}
-
-// layOut asks for the partition counts and makes the plan.
-func (a *attempt) layOut(ctx context.Context) (err error) {
-	s := a.job.settings
-	_ = a.job.cluster.Look(ctx, settings.Topics(s)...) // what is wrong with a topic is said below, for each
-	inputs, _ := s.Graph.Topics()
-	a.partitions = topology.Partitions{}
-	for i, name := range settings.Topics(s) {
-		t, err := a.job.topic(ctx, name)
-		if err != nil {
-			return err
-		}
-		a.partitions[name] = len(t.Partitions)
-		if i >= len(inputs) {
-			a.outputs = append(a.outputs, checkpoint.Topic{Topic: name, ID: record.TopicID(t.ID), Partitions: len(t.Partitions)})
-		}
-	}
-	a.plan, err = topology.NewPlan(a.job.settings.Graph, a.partitions, a.job.settings.Subtasks)
-	return err
 }
 
 // build makes what runs beside the workers.
@@ -109,7 +73,7 @@ func (a *attempt) build() (err error) {
 	a.checkpoints = newCheckpoints(a)
 	a.coordinator, err = coordinator.New(coordinator.Options{
 		Core: barrier.CoordinatorOptions{
-			Attempt: a.number, Subtasks: a.plan.Subtasks, Next: a.base.checkpoint + 1,
+			Attempt: a.Number, Subtasks: a.Plan.Subtasks, Next: a.Base.Checkpoint + 1,
 			Slots: s.Checkpoint.Transactions, MaxInFlight: s.Checkpoint.InFlight,
 		},
 		Interval: s.Checkpoint.Interval, TransactionTimeout: s.Timeouts.Transaction,
@@ -122,17 +86,17 @@ func (a *attempt) build() (err error) {
 // deploy has all workers restore at the same time.
 func (a *attempt) deploy(ctx context.Context) error {
 	d := control.Deploy{
-		Attempt: a.number, Run: a.run, Kafka: a.job.cluster.ID(), Partitions: a.partitions, Subtasks: a.plan.Subtasks, Groups: a.plan.Groups, Plan: plans.Digest(a.plan, a.job.settings.Graph),
-		Checkpoint: a.base.checkpoint, Manifest: a.base.manifest.Name, Positions: a.base.positions, States: a.base.states, Members: a.members,
-		Restoring: a.restoring, InFlight: a.base.inFlight, Alignment: a.job.settings.Checkpoint.Alignment,
+		Attempt: a.Number, Run: a.Run, Kafka: a.job.cluster.ID(), Partitions: a.Partitions, Subtasks: a.Plan.Subtasks, Groups: a.Plan.Groups, Plan: plans.Digest(a.Plan, a.job.settings.Graph),
+		Checkpoint: a.Base.Checkpoint, Manifest: a.Base.Manifest.Name, Positions: a.Base.Positions, States: a.Base.States, Members: a.members,
+		Restoring: a.FromSavepoint, InFlight: a.Base.InFlight, Alignment: a.job.settings.Checkpoint.Alignment,
 		ReportIdle: a.job.settings.Checkpoint.IdleInterval > 0, Checks: !a.basic,
-		CanonicalKeys: a.plan.CanonicalKeys(),
+		CanonicalKeys: a.Plan.CanonicalKeys(),
 	}
-	if a.base.savepoint != nil {
-		d.Savepoint = a.base.savepoint.Name
+	if a.Base.Savepoint != nil {
+		d.Savepoint = a.Base.Savepoint.Name
 	}
 	if len(a.workers) > 1 {
-		if err := a.job.catalog.Announce(ctx, a.run); err != nil {
+		if err := a.job.catalog.Announce(ctx, a.Run); err != nil {
 			return fmt.Errorf("checkpoint.store: %w", err)
 		}
 	}
@@ -143,7 +107,7 @@ func (a *attempt) deploy(ctx context.Context) error {
 	if err := g.Wait(); err != nil || len(a.workers) == 1 {
 		return err
 	}
-	if err := a.job.catalog.Withdraw(ctx, a.run); err != nil {
+	if err := a.job.catalog.Withdraw(ctx, a.Run); err != nil {
 		a.job.settings.Logger.Debug("word of the attempt stays in the store until the next one", "error", err)
 	}
 	return nil
@@ -163,8 +127,8 @@ func (a *attempt) Begin(first record.Identity) {
 		w.Begin(first)
 	}
 	a.job.began(a)
-	if len(a.base.inFlight) > 0 {
-		a.job.settings.Logger.Info("input waits for the records that were on their way at the checkpoint", "attempt", a.number)
+	if len(a.Base.InFlight) > 0 {
+		a.job.settings.Logger.Info("input waits for the records that were on their way at the checkpoint", "attempt", a.Number)
 	}
 }
 
@@ -173,7 +137,7 @@ func (a *attempt) Resume() {
 	for _, w := range a.workers {
 		w.Resume()
 	}
-	a.job.settings.Logger.Info("the records that were on their way are processed", "attempt", a.number)
+	a.job.settings.Logger.Info("the records that were on their way are processed", "attempt", a.Number)
 }
 
 // Trigger implements coordinator.Subtasks.

@@ -13,7 +13,6 @@ import (
 	"github.com/weirstream/weir/internal/seldom"
 	"github.com/weirstream/weir/record"
 	"github.com/weirstream/weir/sidecar/coordinator"
-	"github.com/weirstream/weir/sidecar/internal/plans"
 	"github.com/weirstream/weir/txsink"
 )
 
@@ -33,7 +32,7 @@ type checkpoints struct {
 
 func newCheckpoints(a *attempt) *checkpoints {
 	ctx, cancel := context.WithCancel(context.Background())
-	c := &checkpoints{attempt: a, unread: a.unreadPositions(), latest: make(chan record.CheckpointID, 1), cancel: cancel}
+	c := &checkpoints{attempt: a, unread: a.UnreadPositions(), latest: make(chan record.CheckpointID, 1), cancel: cancel}
 	c.done.Go(func() { c.collect(ctx) })
 	return c
 }
@@ -52,8 +51,8 @@ func (c *checkpoints) Prepare(ctx context.Context, done coordinator.Complete) (m
 	}
 	a.job.status.NoteInFlight(done.InFlightBytes(), done.Unaligned)
 	m := &checkpoint.Manifest{
-		Checkpoint: done.Checkpoint, Attempt: done.Attempt, Run: a.run, Instance: a.job.settings.Instance, Parent: done.Checkpoint - 1, Created: time.Now().UTC(),
-		Transaction: done.Identity, Groups: a.plan.Groups, Plan: a.plan.Blueprint().Text(), Outputs: a.outputs, Savepoint: a.base.savepoint,
+		Checkpoint: done.Checkpoint, Attempt: done.Attempt, Run: a.Run, Instance: a.job.settings.Instance, Parent: done.Checkpoint - 1, Created: time.Now().UTC(),
+		Transaction: done.Identity, Groups: a.Plan.Groups, Plan: a.Plan.Blueprint().Text(), Outputs: a.Outputs, Savepoint: a.Base.Savepoint,
 		Positions: slices.Concat(done.Positions, c.unread), States: done.States, InFlight: done.InFlight,
 	}
 	what := fmt.Sprintf("the manifest of checkpoint %d", done.Checkpoint)
@@ -62,26 +61,6 @@ func (c *checkpoints) Prepare(ctx context.Context, done coordinator.Complete) (m
 		return err
 	})
 	return manifest, err
-}
-
-// unreadPositions are those of sources that the pipeline lacks. One that comes back goes on where it was: outputs and state have what was read of it. An
-// operator that is new by then begins with the records that come, as others do. A source that was renamed does not come back.
-func (a *attempt) unreadPositions() (unread []record.Position) {
-	known, renamed := map[string]bool{}, map[string]bool{}
-	for _, p := range a.base.positions {
-		known[p.Source] = true
-	}
-	for _, s := range a.plan.Sources {
-		if !known[s.Name] {
-			renamed[s.Topic] = true
-		}
-	}
-	for _, p := range a.base.positions {
-		if plans.SourceIndex(a.plan, p.Source) < 0 && !renamed[p.Topic] {
-			unread = append(unread, p)
-		}
-	}
-	return unread
 }
 
 // Committed implements coordinator.Checkpoints.
@@ -126,9 +105,9 @@ func (c *checkpoints) collectUpTo(ctx context.Context, n record.CheckpointID) {
 	for _, w := range c.attempt.workers {
 		w.Committed(n)
 	}
-	c.attempt.letGo(ctx)
+	c.attempt.deleteClaimed(ctx)
 	s := c.attempt.job.settings
-	found, err := c.attempt.job.catalog.Collect(ctx, checkpoint.Retention{Keep: s.Checkpoint.Keep, Committed: n, Run: c.attempt.run}, time.Now())
+	found, err := c.attempt.job.catalog.Collect(ctx, checkpoint.Retention{Keep: s.Checkpoint.Keep, Committed: n, Run: c.attempt.Run}, time.Now())
 	if err != nil && ctx.Err() == nil {
 		c.staying.Warn(s.Logger, "files of older checkpoints stay for now", "error", err)
 	}
@@ -140,4 +119,17 @@ func (c *checkpoints) collectUpTo(ctx context.Context, n record.CheckpointID) {
 func (c *checkpoints) close() {
 	c.cancel()
 	c.done.Wait()
+}
+
+// deleteClaimed deletes a savepoint that was claimed, once a checkpoint without it is committed.
+func (a *attempt) deleteClaimed(ctx context.Context) {
+	if a.Claimed == nil {
+		return
+	}
+	if err := a.Claimed.Delete(ctx); err != nil {
+		a.job.settings.Logger.Warn("the savepoint that was claimed stays for now", "savepoint", a.Claimed.Name, "error", err)
+		return
+	}
+	a.job.settings.Logger.Info("the savepoint is deleted: the job has claimed it, and a checkpoint since", "savepoint", a.Claimed.Name)
+	a.Claimed = nil
 }

@@ -21,10 +21,10 @@ func (h groupHistory) Checkpointed(ctx context.Context) ([][]record.Position, er
 	if err != nil {
 		return nil, err
 	}
-	all := [][]record.Position{h.attempt.base.positions}
+	all := [][]record.Position{h.attempt.Base.Positions}
 	read := 0
 	for _, ref := range refs {
-		if ref.Run == h.attempt.run { // this attempt marks its offsets
+		if ref.Run == h.attempt.Run { // this attempt marks its offsets
 			continue
 		}
 		if read++; read > newestCheckpoints {

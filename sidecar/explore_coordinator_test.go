@@ -6,6 +6,7 @@ import (
 	"github.com/weirstream/weir/raftcoord"
 	"github.com/weirstream/weir/record"
 	"github.com/weirstream/weir/sidecar/assign"
+	"github.com/weirstream/weir/sidecar/internal/restore"
 )
 
 // phase is how far a coordinator has come in its attempt.
@@ -140,7 +141,7 @@ func (w *world) read(i int) {
 	if w.size.bug != bugOwnNumbers {
 		known = append(known, l.view)
 	}
-	l.attempt, l.phase = nextAttempt(known...), staffing
+	l.attempt, l.phase = restore.NextAttempt(known...), staffing
 	n.newest = l.attempt
 	if w.attempts++; w.attempts > w.size.attempts || l.attempt >= maxAttempts {
 		w.exhausted = true

@@ -13,10 +13,13 @@ import (
 	"github.com/weirstream/weir/checkpoint"
 	"github.com/weirstream/weir/consumer"
 	"github.com/weirstream/weir/internal/kafka"
+	"github.com/weirstream/weir/record"
+	"github.com/weirstream/weir/sidecar/internal/duplicate"
 	"github.com/weirstream/weir/sidecar/internal/failure"
 	"github.com/weirstream/weir/sidecar/internal/inputwatch"
 	"github.com/weirstream/weir/sidecar/internal/preflight"
 	"github.com/weirstream/weir/sidecar/internal/process"
+	"github.com/weirstream/weir/sidecar/internal/restore"
 	"github.com/weirstream/weir/sidecar/internal/statedir"
 	"github.com/weirstream/weir/sidecar/internal/status"
 	"github.com/weirstream/weir/sidecar/internal/storeio"
@@ -42,9 +45,10 @@ type Job struct {
 	peers atomic.Pointer[cluster]
 	// host runs the subtasks of this instance. It is set once connect has succeeded.
 	host *worker.Host
-	// lease is held while Run runs; alone says that no other instance was seen at work, sameKafka that the brokers are those of the checkpoints. Run owns all.
-	lease            *statedir.Lease
-	alone, sameKafka bool
+	// lease is held while Run runs. Run owns it, duplicates and resolver.
+	lease      *statedir.Lease
+	duplicates *duplicate.Detector
+	resolver   *restore.Resolver
 	// worked is the last attempt that has come as far as to work, and may have left a transaction open. Run owns it.
 	worked *attempt
 	// ending is what became of the work when Run returned nil.
@@ -160,6 +164,11 @@ func (j *Job) run(ctx context.Context) (err error) {
 	j.host = worker.NewHost(worker.Env{
 		Settings: j.settings, Kafka: j.cluster, Catalog: j.catalog, Writes: j.writes, Lease: j.lease, Metrics: j.metrics, Status: j.status,
 	})
+	j.duplicates = duplicate.NewDetector(duplicate.Options{Settings: j.settings, Catalog: j.catalog, Status: j.status, Shutdown: j.stop, Owner: j.owner})
+	j.resolver = &restore.Resolver{Options: restore.Options{
+		Settings: j.settings, Kafka: j.cluster, Catalog: j.catalog, Lease: j.lease, Status: j.status, Duplicates: j.duplicates,
+		Owner: j.owner, LastAttempt: func() record.Attempt { return j.peers.Load().newest() },
+	}}
 	j.ending = endingDrained
 	if j.settings.Cluster == nil {
 		return j.attempts(ctx)
@@ -189,7 +198,8 @@ func (j *Job) attempts(ctx context.Context) error {
 			if j.stopping() || ctx.Err() != nil {
 				return nil // what ended ctx came after the last commit
 			}
-			pause, j.alone = j.settings.Restart.Min, true // drained for the sake of other workers
+			pause = j.settings.Restart.Min // drained for a rebalance
+			j.duplicates.SetAlone(true)
 			continue
 		}
 		if ctx.Err() != nil {
@@ -200,12 +210,12 @@ func (j *Job) attempts(ctx context.Context) error {
 			err = fmt.Errorf("%w%s", err, cure)
 		}
 		if fenced = timesFenced(fenced, a, err); fenced > 0 && j.settings.ExactlyOnce() {
-			if rival := a.rival(ctx, fenced); rival != nil {
+			if rival := j.duplicates.CheckFenced(ctx, a.txns, fenced); rival != nil {
 				err = fmt.Errorf("%w (%w)", rival, err)
 			}
 		}
 		again := !failure.IsFinal(err)
-		j.status.NoteFailure(a.number, err, again)
+		j.status.NoteFailure(a.Number, err, again)
 		if !again || j.stopping() {
 			a.abandon(ctx)
 			return err
@@ -219,7 +229,7 @@ func (j *Job) attempts(ctx context.Context) error {
 		}
 		if a.committed() {
 			pause = j.settings.Restart.Min
-			j.alone = false // whether somebody else has committed since, the ledger tells
+			j.duplicates.SetAlone(false) // whether somebody else has committed since, the ledger tells
 		}
 		if lost := (*LostMemberError)(nil); errors.As(err, &lost) && a.committed() {
 			continue // which says nothing of those that are left
@@ -290,7 +300,7 @@ func (j *Job) once(ctx context.Context) (*attempt, error) {
 func (j *Job) began(a *attempt) {
 	j.status.SetState(admin.Running, "")
 	process.ReleaseProgramPages()
-	j.settings.Logger.Info("processing", "job", j.settings.Job, "attempt", a.number, "checkpoint", a.base.checkpoint, "subtasks", a.plan.Subtasks,
+	j.settings.Logger.Info("processing", "job", j.settings.Job, "attempt", a.Number, "checkpoint", a.Base.Checkpoint, "subtasks", a.Plan.Subtasks,
 		"settled_in", a.took.settle.Round(time.Millisecond), "staffed_in", a.took.staff.Round(time.Millisecond),
 		"restored_in", a.took.restore.Round(time.Millisecond))
 }

@@ -56,7 +56,3 @@ func restaffing(here []presence, joinAtOnce bool) bool {
 		return p.leaves && p.taken || !p.leaves && !p.taken && !p.other && joinAtOnce
 	})
 }
-
-// nextAttempt is the number of a new attempt: above all that anybody has used, as far as this instance knows. That no two
-// attempts have one number is not its business: the state that the instances share takes only a number above its last.
-func nextAttempt(known ...record.Attempt) record.Attempt { return max(0, slices.Max(known)) + 1 }

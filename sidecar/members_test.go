@@ -67,14 +67,3 @@ func TestWhoIsLeftOutDoesNotTakeTheJobOver(t *testing.T) {
 		}
 	}
 }
-
-func TestAttemptsAreNumberedAboveAllThatIsKnown(t *testing.T) {
-	for _, c := range []struct {
-		known []record.Attempt
-		want  record.Attempt
-	}{{[]record.Attempt{0, 0, 0}, 1}, {[]record.Attempt{3, 7, 5}, 8}, {[]record.Attempt{-1}, 1}} {
-		if got := nextAttempt(c.known...); got != c.want {
-			t.Errorf("%d after %v, want %d", got, c.known, c.want)
-		}
-	}
-}

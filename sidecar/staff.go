@@ -27,7 +27,7 @@ func (a *attempt) staff(ctx context.Context) error {
 			return err
 		}
 	}
-	in := assign.Input{Subtasks: a.plan.Subtasks, Before: a.job.status.Assignment(), Brokers: a.writtenTo()}
+	in := assign.Input{Subtasks: a.Plan.Subtasks, Before: a.job.status.Assignment(), Brokers: a.writtenTo()}
 	for _, m := range a.members {
 		in.Members = append(in.Members, m.ID)
 	}
@@ -35,11 +35,11 @@ func (a *attempt) staff(ctx context.Context) error {
 	for i := range a.members {
 		a.members[i].Subtasks = given[a.members[i].ID]
 	}
-	a.job.status.SetAssignment(a.members, a.plan.Subtasks)
-	err := a.agree(ctx, raftcoord.NewAttempt{Attempt: a.number, Leader: a.job.settings.Instance, Members: in.Members},
-		raftcoord.Restored{Attempt: a.number, Checkpoint: a.base.checkpoint})
+	a.job.status.SetAssignment(a.members, a.Plan.Subtasks)
+	err := a.agree(ctx, raftcoord.NewAttempt{Attempt: a.Number, Leader: a.job.settings.Instance, Members: in.Members},
+		raftcoord.Restored{Attempt: a.Number, Checkpoint: a.Base.Checkpoint})
 	if err == nil && peers != nil {
-		peers.coordinated = a.number
+		peers.coordinated = a.Number
 	}
 	return err
 }
@@ -71,21 +71,21 @@ func (a *attempt) recruit(ctx context.Context, c *cluster) error {
 // useBasicPlan replaces the plan by the one that instances below peer.LevelChecks build too.
 func (a *attempt) useBasicPlan() error {
 	s := a.job.settings
-	s.Logger.Info("an instance runs an older version, so the job runs without the record checks that it lacks", "attempt", a.number)
-	plan, err := topology.NewBasicPlan(s.Graph, a.partitions, a.plan.Subtasks, a.plan.Groups)
+	s.Logger.Info("an instance runs an older version, so the job runs without the record checks that it lacks", "attempt", a.Number)
+	plan, err := topology.NewBasicPlan(s.Graph, a.Partitions, a.Plan.Subtasks, a.Plan.Groups)
 	if err != nil {
 		return err
 	}
-	plan.KeepKeyForms(a.transitions)
-	a.plan = plan
+	plan.KeepKeyForms(a.Transitions)
+	a.Plan = plan
 	return nil
 }
 
 // writtenTo returns the brokers that lead output partitions of each subtask, as the metadata has it. The ledger is in none of them: the
 // coordinator alone writes to it, wherever subtasks run, and when they have written.
 func (a *attempt) writtenTo() [][]string {
-	brokers := make([][]string, a.plan.Subtasks)
-	for _, o := range a.plan.Outputs {
+	brokers := make([][]string, a.Plan.Subtasks)
+	for _, o := range a.Plan.Outputs {
 		for partition, subtask := range o.Owner {
 			addr, _, err := a.job.cluster.Leader(o.Topic, int32(partition)) //nolint:gosec // the number of partitions fits
 			if err == nil {                                                 // without a leader nobody knows, and nobody waits for one here
@@ -118,7 +118,7 @@ func (a *attempt) awaitStop(done <-chan struct{}) {
 		if a.job.peers.Load() != nil {
 			var other bool
 			if other, changed = a.restaff(); other {
-				a.job.settings.Logger.Info("taking a checkpoint to go on with other instances", "attempt", a.number)
+				a.job.settings.Logger.Info("taking a checkpoint to go on with other instances", "attempt", a.Number)
 				a.coordinator.Stop()
 				changed = nil
 			}

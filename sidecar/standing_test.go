@@ -8,6 +8,7 @@ import (
 	"github.com/weirstream/weir/admin"
 	"github.com/weirstream/weir/raftcoord"
 	"github.com/weirstream/weir/sidecar/coordinator"
+	"github.com/weirstream/weir/sidecar/internal/restore"
 )
 
 // TestStanding begins with an instance that has its place, and takes one thing away at a time.
@@ -58,7 +59,7 @@ func TestStanding(t *testing.T) {
 }
 
 func TestWhatWasRestoredIsNoCommitOfTheAttempt(t *testing.T) {
-	a := &attempt{base: base{checkpoint: 3}}
+	a := &attempt{Point: restore.Point{Base: restore.Base{Checkpoint: 3}}}
 	var restored, own admin.Status
 	a.fillCheckpoints(&restored, coordinator.Status{})
 	a.fillCheckpoints(&own, coordinator.Status{Last: coordinator.Committed{Checkpoint: 4}})

@@ -1,12 +1,16 @@
 package sidecar
 
 import (
+	"context"
 	"slices"
 	"time"
 
 	"github.com/weirstream/weir/admin"
+	"github.com/weirstream/weir/checkpoint"
 	"github.com/weirstream/weir/record"
 	"github.com/weirstream/weir/sidecar/coordinator"
+	"github.com/weirstream/weir/sidecar/internal/failure"
+	"github.com/weirstream/weir/sidecar/internal/ops"
 	"github.com/weirstream/weir/sidecar/internal/plans"
 	"github.com/weirstream/weir/sidecar/internal/process"
 	"github.com/weirstream/weir/sidecar/internal/settings"
@@ -75,7 +79,7 @@ func (a *attempt) Members() (members []admin.Member) {
 		if i == 0 {
 			role = admin.RoleCoordinator
 		}
-		partitions, groups := plans.Owned(a.plan, m.Subtasks)
+		partitions, groups := plans.Owned(a.Plan, m.Subtasks)
 		members = append(members, admin.Member{
 			Instance: m.ID, Address: m.Address, Role: role, Since: a.began, Subtasks: m.Subtasks, Partitions: partitions, KeyGroups: groups,
 		})
@@ -119,8 +123,8 @@ func guarantee(s *Settings) string {
 func (a *attempt) fillCheckpoints(s *admin.Status, c coordinator.Status) {
 	if last := c.Last; last.Checkpoint > 0 {
 		s.Checkpoints.Committed = &admin.Committed{ID: int64(last.Checkpoint), Time: last.At, IdleAt: c.IdleAt, Manifest: last.Manifest.Name}
-	} else if a.base.checkpoint > 0 {
-		s.Checkpoints.Committed = &admin.Committed{ID: int64(a.base.checkpoint), Time: a.base.committed, Manifest: a.base.manifest.Name, Restored: true}
+	} else if a.Base.Checkpoint > 0 {
+		s.Checkpoints.Committed = &admin.Committed{ID: int64(a.Base.Checkpoint), Time: a.Base.Committed, Manifest: a.Base.Manifest.Name, Restored: true}
 	}
 	for _, o := range c.Open {
 		s.Checkpoints.InProgress = append(s.Checkpoints.InProgress, admin.InProgress{
@@ -145,3 +149,25 @@ func (o observer) Phase(_ record.CheckpointID, phase string, took time.Duration)
 
 // step is told of the steps of a commit.
 func (o observer) step(s txsink.Step, took time.Duration) { o.metrics.Phase(admin.Phase(s), took) }
+
+// Lookup implements admin.StateReader. It reads the files of the last checkpoint that this instance
+// knows to be committed, and does not touch the tables of the running job.
+func (j *Job) Lookup(ctx context.Context, operator, key string) (text []byte, err error) {
+	if !j.status.Connected() {
+		return nil, failure.ErrNoCheckpoint
+	}
+	return ops.Lookup(ctx, j.settings, j.catalog, j.lastCommit, operator, key)
+}
+
+// lastCommit is the last checkpoint that this instance knows to be committed. The coordinator knows at once, the others by what it tells
+// them before it collects older ones.
+func (j *Job) lastCommit() (checkpoint.Ref, error) {
+	last := j.status.LastCommit()
+	if c := j.Status().Checkpoints.Committed; c != nil && record.CheckpointID(c.ID) > last.Checkpoint {
+		last = checkpoint.Ref{Checkpoint: record.CheckpointID(c.ID), Location: c.Manifest}
+	}
+	if last.Location == "" {
+		return last, failure.ErrNoCheckpoint
+	}
+	return last, nil
+}

@@ -122,7 +122,7 @@ func (j *Job) relinquish(ctx context.Context) {
 // readers back until the next start. A commit that Kafka has decided already stays one.
 func (a *attempt) leave(ctx context.Context) *leftovers {
 	s := a.coordinator.Status()
-	l := &leftovers{checkpoint: max(s.Last.Checkpoint, a.base.checkpoint), waiting: "it"}
+	l := &leftovers{checkpoint: max(s.Last.Checkpoint, a.Base.Checkpoint), waiting: "it"}
 	if len(s.Open) > 0 {
 		l.waiting = fmt.Sprintf("checkpoint %d, in phase %s,", s.Open[0].Checkpoint, s.Open[0].Phase)
 	}

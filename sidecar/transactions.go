@@ -16,11 +16,11 @@ import (
 func (a *attempt) buildTransactions() {
 	s := a.job.settings
 	ids := map[string]record.TopicID{}
-	for _, t := range a.outputs {
+	for _, t := range a.Outputs {
 		ids[t.Topic] = t.ID
 	}
 	a.txns = txsink.NewTransactions(a.job.cluster, txsink.TransactionOptions{
-		Job: s.Job, Slots: s.Checkpoint.Transactions, Outputs: plans.Outputs(a.plan), TopicIDs: ids, Ledger: s.Ledger, Group: s.Group,
+		Job: s.Job, Slots: s.Checkpoint.Transactions, Outputs: plans.Outputs(a.Plan), TopicIDs: ids, Ledger: s.Ledger, Group: s.Group,
 		Timeout: s.Timeouts.Transaction, RequestTimeout: s.Kafka.RequestTimeout, LastOffsets: a.written.take,
 		Tried: a.job.status.NoteRetry, Took: observer{a.job.metrics}.step, Logger: s.Logger,
 		GroupHistory: groupHistory{a},

@@ -1,4 +1,4 @@
-package sidecar
+package restore
 
 import (
 	"bytes"
@@ -11,15 +11,12 @@ import (
 	"github.com/weirstream/weir/record"
 	"github.com/weirstream/weir/sidecar/internal/failure"
 	"github.com/weirstream/weir/sidecar/internal/statedir"
-	"github.com/weirstream/weir/sidecar/internal/storeio"
+	"github.com/weirstream/weir/sidecar/internal/stored"
 	"github.com/weirstream/weir/statestore"
 	"github.com/weirstream/weir/topology"
 	"github.com/weirstream/weir/topology/aggregate"
 	"github.com/weirstream/weir/txsink"
 )
-
-// entries visits the stored state of one operator; dir is a folder for that alone.
-type entries func(ctx context.Context, operator, dir string, visit func(statestore.Entry) error) error
 
 // takeover writes state of before in the form that the attempt's subtasks restore: by their key groups, and in the layout of the pipeline.
 // The files belong to the run of the attempt. When it ends before its first checkpoint, the next one does it again.
@@ -31,7 +28,7 @@ type takeover struct {
 	groups int
 	// taken is when it was stored.
 	taken time.Time
-	visit entries
+	visit stored.Walker
 	// places is scratch memory of convert.
 	places []record.KeyGroup
 	// times is that of all key groups of before, where their keys come together.
@@ -40,17 +37,14 @@ type takeover struct {
 	told  time.Time
 }
 
-// dumpBlock bounds the memory for each subtask that state is written for.
-const dumpBlock = 64 << 10
-
-// clear removes what attempts have left in the store that failed before their first checkpoint. That may be all of the state, each time, and nothing else removes it
+// collectOrphans removes what attempts have left in the store that failed before their first checkpoint. That may be all of the state, each time, and nothing else removes it
 // before this one has had a checkpoint, for which there may be no room. Without transactions nobody knows whether they are over.
-func (a *attempt) clear(ctx context.Context) {
-	if !a.failedBefore || !a.job.settings.ExactlyOnce() {
+func (a *attempt) collectOrphans(ctx context.Context) {
+	if !a.failedBefore || !a.Settings.ExactlyOnce() {
 		return
 	}
 	alone := func(ctx context.Context) error {
-		ctx, cancel := context.WithTimeoutCause(ctx, a.job.settings.Timeouts.Start, failure.ErrStartTimeout)
+		ctx, cancel := context.WithTimeoutCause(ctx, a.Settings.Timeouts.Start, failure.ErrStartTimeout)
 		defer cancel()
 		taken, _, err := a.txns.TakenOver(ctx)
 		if err == nil && taken != txsink.TookNone {
@@ -58,8 +52,8 @@ func (a *attempt) clear(ctx context.Context) {
 		}
 		return err
 	}
-	if err := a.job.catalog.CollectOrphans(ctx, a.run, a.base.manifest.Name, alone); err != nil {
-		a.job.settings.Logger.Warn("files of earlier attempts stay in the checkpoint store for now", "error", err)
+	if err := a.Catalog.CollectOrphans(ctx, a.point.Run, a.point.Base.Manifest.Name, alone); err != nil {
+		a.Settings.Logger.Warn("files of earlier attempts stay in the checkpoint store for now", "error", err)
 	}
 }
 
@@ -77,7 +71,7 @@ func (o *takeover) operator(ctx context.Context, t *topology.Transition) (handle
 	add := func(e statestore.Entry) (err error) {
 		subtask := int(o.attempt.plan.Owners[e.Group])
 		if dumps[subtask] == nil {
-			if dumps[subtask], err = statestore.CreateDump(file(subtask), o.attempt.plan.Groups, dumpBlock); err != nil {
+			if dumps[subtask], err = statestore.CreateDump(file(subtask), o.attempt.plan.Groups, stored.DumpBlock); err != nil {
 				return err
 			}
 		}
@@ -105,7 +99,7 @@ func (o *takeover) operator(ctx context.Context, t *topology.Transition) (handle
 		}
 		var blob record.Blob
 		name := fmt.Sprintf("taken-over-%d.dump", subtask)
-		blob, err = o.attempt.job.catalog.Upload(ctx, fmt.Sprintf("%s/%s/%s", o.attempt.run, t.To, name), file(subtask))
+		blob, err = o.attempt.Catalog.Upload(ctx, fmt.Sprintf("%s/%s/%s", o.attempt.point.Run, t.To, name), file(subtask))
 		handles = append(handles, d.Handle(t.To, subtask, name, blob))
 	}
 	if err != nil {
@@ -120,7 +114,7 @@ func (o *takeover) convert(e *statestore.Entry, m *aggregate.Migration) ([]recor
 		var keep bool
 		var err error
 		if e.Value, keep, err = m.Value(e.Table, e.Group, e.Key, e.Value); err != nil {
-			return nil, &StateValueError{Cause: err}
+			return nil, &failure.StateValueError{Cause: err}
 		}
 		if !keep {
 			return nil, nil
@@ -167,12 +161,12 @@ func (o *takeover) addTimes(add func(statestore.Entry) error) error {
 func (o *takeover) tell() {
 	if o.done++; o.done%(1<<12) == 0 && time.Since(o.told) > time.Second {
 		o.told = time.Now()
-		o.attempt.job.status.SetState(admin.Recovering, fmt.Sprintf("taking over state from %s: %d entries so far", o.from, o.done))
+		o.attempt.Status.SetState(admin.Recovering, fmt.Sprintf("taking over state from %s: %d entries so far", o.from, o.done))
 	}
 }
 
-// adapt returns the state of a checkpoint of this job for the pipeline of now. What stays as it is is restored as it is.
-func (a *attempt) adapt(ctx context.Context, c storedCheckpoint, list []topology.Transition) (handles []record.StateHandle, err error) {
+// migrateState returns the state of a checkpoint of this job for the pipeline of now. What stays as it is is restored as it is.
+func (a *attempt) migrateState(ctx context.Context, c stored.Checkpoint, list []topology.Transition) (handles []record.StateHandle, err error) {
 	a.keepKeyForms(list)
 	var o *takeover
 	defer func() {
@@ -182,7 +176,7 @@ func (a *attempt) adapt(ctx context.Context, c storedCheckpoint, list []topology
 	}()
 	for i := range list {
 		t := &list[i]
-		if t.Empty || t.From == "" || !c.holds(t.From) {
+		if t.Empty || t.From == "" || !c.Holds(t.From) {
 			continue
 		}
 		if t.Migration == nil {
@@ -190,15 +184,15 @@ func (a *attempt) adapt(ctx context.Context, c storedCheckpoint, list []topology
 			continue
 		}
 		if o == nil {
-			s, err := statedir.NewScratch(a.job.settings)
+			s, err := statedir.NewScratch(a.Settings)
 			if err != nil {
 				return nil, err
 			}
-			o = &takeover{attempt: a, scratch: s, from: c.String(), groups: c.Groups, taken: c.Created, visit: a.job.walk(c)}
+			o = &takeover{attempt: a, scratch: s, from: c.String(), groups: c.Groups, taken: c.Created, visit: stored.WalkCheckpoint(c, a.Settings, a.Catalog)}
 		}
 		migrated, err := o.operator(ctx, t)
 		if err != nil {
-			return nil, failure.WrapCheckpoint(err, a.job.settings.Job, c.Checkpoint, c.String())
+			return nil, failure.WrapCheckpoint(err, a.Settings.Job, c.Checkpoint, c.String())
 		}
 		handles = append(handles, migrated...)
 	}
@@ -207,10 +201,10 @@ func (a *attempt) adapt(ctx context.Context, c storedCheckpoint, list []topology
 
 // keepKeyForms makes the attempt's plan compute keys as the restored state has them.
 func (a *attempt) keepKeyForms(list []topology.Transition) {
-	a.transitions = list
+	a.point.Transitions = list
 	a.plan.KeepKeyForms(list)
-	for _, note := range a.job.settings.Graph.KeyFormNotes(list) {
-		a.job.settings.Logger.Info("operator keeps the key form of its state", "operator", note.Operator, "detail", note.Reason)
+	for _, note := range a.Settings.Graph.KeyFormNotes(list) {
+		a.Settings.Logger.Info("operator keeps the key form of its state", "operator", note.Operator, "detail", note.Reason)
 	}
 }
 
@@ -223,17 +217,4 @@ func renamed(all []record.StateHandle, from, to string) (handles []record.StateH
 		}
 	}
 	return handles
-}
-
-// walk visits the state of a checkpoint.
-func (j *Job) walk(c storedCheckpoint) entries { return walkCheckpoint(c, j.settings, j.catalog) }
-
-// walkCache is the memory in which state is put together, of a process beside the job as a rule.
-const walkCache = 64 << 20
-
-func walkCheckpoint(c storedCheckpoint, s *Settings, files storeio.Files) entries {
-	return func(ctx context.Context, operator, dir string, visit func(statestore.Entry) error) error {
-		o := statestore.Options{Dir: dir, CacheBytes: walkCache, Groups: c.Groups, Operator: operator, Run: "walk", Log: s.Logger}
-		return statestore.Walk(ctx, o, c.States, files, visit)
-	}
 }

@@ -1,4 +1,4 @@
-package sidecar
+package ops
 
 import (
 	"cmp"
@@ -6,6 +6,7 @@ import (
 
 	"github.com/weirstream/weir/raftcoord"
 	"github.com/weirstream/weir/record"
+	"github.com/weirstream/weir/sidecar/internal/settings"
 )
 
 // Reformed is what an instance knows of a job whose cluster it is alone now.
@@ -19,7 +20,7 @@ type Reformed struct {
 // Reform makes this instance, which must not run, the whole cluster of the job, after most voters were lost for good: what it
 // has on its disk counts, and the others are refused until their cluster.dir is empty. Nothing of Kafka is needed. It can be
 // repeated when it fails half way.
-func Reform(s *Settings) (Reformed, error) {
+func Reform(s *settings.Settings) (Reformed, error) {
 	c := s.Cluster
 	state, err := raftcoord.Recover(raftcoord.RecoverOptions{
 		Job: s.Job, Instance: s.Instance, Address: cmp.Or(c.Advertise, c.Listen), Dir: c.Dir, Logger: s.Logger,

@@ -1,4 +1,4 @@
-package sidecar
+package stored
 
 import (
 	"context"
@@ -11,9 +11,10 @@ import (
 	"github.com/weirstream/weir/txsink"
 )
 
-// prepared finds the checkpoints after the hint whose manifests are durable, and which may therefore be committed still. Of
-// several runs that tried the same number only the latest can have an open transaction, for each fenced those before.
-func prepared(ctx context.Context, catalog *checkpoint.Catalog, hint *txsink.Witness, logger *slog.Logger) ([]txsink.Witness, error) {
+// Prepared returns the checkpoints after hint whose manifests are durable, and which may therefore
+// still be committed. If several runs tried the same checkpoint number, only the latest can have an
+// open transaction, because each run fenced the earlier ones.
+func Prepared(ctx context.Context, catalog *checkpoint.Catalog, hint *txsink.Witness, logger *slog.Logger) ([]txsink.Witness, error) {
 	var after record.CheckpointID
 	if hint != nil {
 		after = hint.Checkpoint
@@ -42,7 +43,7 @@ func prepared(ctx context.Context, catalog *checkpoint.Catalog, hint *txsink.Wit
 		if err != nil {
 			return nil, err
 		}
-		w, err := witnessOf(m, r.Location)
+		w, err := WitnessOf(m, r.Location)
 		if err != nil {
 			return nil, err
 		}
@@ -52,8 +53,8 @@ func prepared(ctx context.Context, catalog *checkpoint.Catalog, hint *txsink.Wit
 	return found, nil
 }
 
-// witnessOf is the witness that the transaction of a manifest has, or should get.
-func witnessOf(m *checkpoint.Manifest, location string) (txsink.Witness, error) {
+// WitnessOf returns the commit record that belongs in the manifest's transaction.
+func WitnessOf(m *checkpoint.Manifest, location string) (txsink.Witness, error) {
 	content, err := m.Encode()
 	if err != nil {
 		return txsink.Witness{}, err

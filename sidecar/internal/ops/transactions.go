@@ -1,4 +1,4 @@
-package sidecar
+package ops
 
 import (
 	"context"
@@ -10,14 +10,17 @@ import (
 	"github.com/weirstream/weir/checkpoint"
 	"github.com/weirstream/weir/internal/kafka"
 	"github.com/weirstream/weir/record"
+	"github.com/weirstream/weir/sidecar/internal/duplicate"
 	"github.com/weirstream/weir/sidecar/internal/failure"
+	"github.com/weirstream/weir/sidecar/internal/settings"
+	"github.com/weirstream/weir/sidecar/internal/stored"
 	"github.com/weirstream/weir/txsink"
 )
 
-// JobTransactions are the transactions of a job that does not run in this process, for an operator to look at and to end.
+// JobTransactions are the transactions of a job that does not run in this process, for an administrator to inspect and to end.
 // One goroutine uses them.
 type JobTransactions struct {
-	settings *Settings
+	settings *settings.Settings
 	cluster  *kafka.Cluster
 	txns     *txsink.Transactions
 	// catalog is nil where the checkpoint store is not there.
@@ -74,7 +77,7 @@ func (l *TransactionList) Prepared() []record.CheckpointID {
 }
 
 // OpenTransactions connects to Kafka. Topics of the job that are gone are no error: what is open may be all that is left of it.
-func OpenTransactions(ctx context.Context, s Settings) (*JobTransactions, error) {
+func OpenTransactions(ctx context.Context, s settings.Settings) (*JobTransactions, error) {
 	t := &JobTransactions{settings: &s}
 	t.openCatalog()
 	ctx, cancel := context.WithTimeoutCause(ctx, s.Timeouts.Start, failure.ErrStartTimeout)
@@ -169,7 +172,7 @@ func (t *JobTransactions) prepared(ctx context.Context) (*txsink.Witness, []txsi
 	if err != nil || t.catalog == nil {
 		return hint, nil, err
 	}
-	found, err := prepared(ctx, t.catalog, hint, t.settings.Logger)
+	found, err := stored.Prepared(ctx, t.catalog, hint, t.settings.Logger)
 	if s3 := (*checkpoint.S3Error)(nil); errors.As(err, &s3) { // a bucket shows only now whether it is there
 		t.storeErr, err = err, nil
 	}
@@ -177,12 +180,12 @@ func (t *JobTransactions) prepared(ctx context.Context) (*txsink.Witness, []txsi
 }
 
 // Watch is how long Moves looks where a transaction is open.
-func (t *JobTransactions) Watch() time.Duration { return watchPeriod(t.settings) }
+func (t *JobTransactions) Watch() time.Duration { return duplicate.WatchPeriod(t.settings) }
 
 // Moves looks at the transactions for a while and returns what it sees of an instance of the job at work, as a start of the
-// job does; see moves.
+// job does; see duplicate.Activity.
 func (t *JobTransactions) Moves(ctx context.Context) (string, error) {
-	return moves(ctx, t.txns, t.Watch(), nil)
+	return duplicate.Activity(ctx, t.txns, t.Watch(), nil)
 }
 
 // Abort ends every open transaction of the job without effect and returns what there is then. An instance that runs is fenced:

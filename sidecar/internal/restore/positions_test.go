@@ -1,4 +1,4 @@
-package sidecar
+package restore
 
 import (
 	"slices"
@@ -11,9 +11,9 @@ import (
 // TestPositionsOfSourcesThatAreGone stay in checkpoints, but for those that were renamed.
 func TestPositionsOfSourcesThatAreGone(t *testing.T) {
 	position := func(source, topic string) record.Position { return record.Position{Source: source, Topic: topic} }
-	a := &attempt{plan: &topology.Plan{Sources: []topology.Source{{Name: "sales", Topic: "orders"}, {Name: "views", Topic: "views"}}}}
-	a.base.positions = []record.Position{position("orders", "orders"), position("views", "views"), position("clicks", "clicks")}
-	if got := a.unreadPositions(); !slices.Equal(got, a.base.positions[2:]) {
+	a := &Point{Layout: Layout{Plan: &topology.Plan{Sources: []topology.Source{{Name: "sales", Topic: "orders"}, {Name: "views", Topic: "views"}}}}}
+	a.Base.Positions = []record.Position{position("orders", "orders"), position("views", "views"), position("clicks", "clicks")}
+	if got := a.UnreadPositions(); !slices.Equal(got, a.Base.Positions[2:]) {
 		t.Errorf("kept are %v", got)
 	}
 }
@@ -21,7 +21,7 @@ func TestPositionsOfSourcesThatAreGone(t *testing.T) {
 // TestSamePlacesOfTwoSources of one topic, in whichever order a manifest has them.
 func TestSamePlacesOfTwoSources(t *testing.T) {
 	a, b := record.Position{Source: "a", TopicID: record.TopicID{1}, Offset: 100}, record.Position{Source: "b", TopicID: record.TopicID{1}, Offset: 90}
-	if !samePlaces([]record.Position{b, a}, []record.Position{a, b}) {
+	if !samePositions([]record.Position{b, a}, []record.Position{a, b}) {
 		t.Error("the same positions are taken for others")
 	}
 }

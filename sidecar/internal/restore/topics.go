@@ -1,4 +1,4 @@
-package sidecar
+package restore
 
 import (
 	"context"
@@ -11,6 +11,7 @@ import (
 	"github.com/weirstream/weir/internal/kafka"
 	"github.com/weirstream/weir/internal/sleep"
 	"github.com/weirstream/weir/record"
+	"github.com/weirstream/weir/sidecar/internal/failure"
 	"github.com/weirstream/weir/sidecar/internal/plans"
 	"github.com/weirstream/weir/sidecar/internal/settings"
 	"github.com/weirstream/weir/txsink"
@@ -20,19 +21,19 @@ import (
 const lookForTopic = time.Second
 
 // topic waits for a topic that is gone for a while.
-func (j *Job) topic(ctx context.Context, name string) (*kafka.Topic, error) {
+func (r *Resolver) topic(ctx context.Context, name string) (*kafka.Topic, error) {
 	for begin := time.Now(); ; {
-		exists, err := j.cluster.Exists(ctx, name)
+		exists, err := r.Kafka.Exists(ctx, name)
 		switch {
 		case err != nil:
 			return nil, err
 		case exists:
-			return j.cluster.Topic(ctx, name)
-		case time.Since(begin) > j.settings.Timeouts.Missing:
-			return nil, &TopicGoneError{Topic: name}
+			return r.Kafka.Topic(ctx, name)
+		case time.Since(begin) > r.Settings.Timeouts.Missing:
+			return nil, &failure.TopicGoneError{Topic: name}
 		}
-		j.status.SetState(j.status.State(), fmt.Sprintf("topic %s is gone, looking for it again", name))
-		if err := sleep.For(ctx, min(lookForTopic, j.settings.Timeouts.Missing/4)); err != nil {
+		r.Status.SetState(r.Status.State(), fmt.Sprintf("topic %s is gone, looking for it again", name))
+		if err := sleep.For(ctx, min(lookForTopic, r.Settings.Timeouts.Missing/4)); err != nil {
 			return nil, err
 		}
 	}
@@ -45,10 +46,10 @@ func (a *attempt) sameOutputs(m *checkpoint.Manifest) error {
 		if i < 0 {
 			continue // not written to any more
 		}
-		is, logger := a.outputs[i], a.job.settings.Logger
+		is, logger := a.outputs[i], a.Settings.Logger
 		if is.ID.Replaces(was.ID) {
 			err := &txsink.RecreatedError{Topic: is.Topic, Old: was.ID, New: is.ID}
-			if !settings.AcceptsLoss(a.job.settings, is.Topic) {
+			if !settings.AcceptsLoss(a.Settings, is.Topic) {
 				return err
 			}
 			logger.Warn("the results of before are gone, as accepted", "topic", is.Topic, "because", err)
@@ -60,10 +61,10 @@ func (a *attempt) sameOutputs(m *checkpoint.Manifest) error {
 	return nil
 }
 
-// unwitnessed returns the newest checkpoint after the last witness that counts without one, nil where there is none: it was taken without a transaction,
+// newestWithoutCommitRecord returns the newest checkpoint after the last witness that counts without one, nil where there is none: it was taken without a transaction,
 // and counts since it was stored. One whose witness is missing was not committed, unless that was in another ledger.
-func (a *attempt) unwitnessed(ctx context.Context, last *txsink.Witness) (*checkpoint.Manifest, record.Blob, error) {
-	s, after := a.job.settings, record.CheckpointID(0)
+func (a *attempt) newestWithoutCommitRecord(ctx context.Context, last *txsink.Witness) (*checkpoint.Manifest, record.Blob, error) {
+	s, after := a.Settings, record.CheckpointID(0)
 	if last != nil {
 		after = last.Checkpoint
 	}
@@ -95,7 +96,7 @@ func (a *attempt) unwitnessed(ctx context.Context, last *txsink.Witness) (*check
 //   - More checkpoints follow base than can be uncommitted at one time.
 //   - The ledger is empty, although every transaction that ends writes a marker to it.
 func (a *attempt) orOfLostLedger(ctx context.Context, base *checkpoint.Manifest, blob record.Blob) (*checkpoint.Manifest, record.Blob, error) {
-	s, after := a.job.settings, record.CheckpointID(0)
+	s, after := a.Settings, record.CheckpointID(0)
 	if base != nil {
 		after = base.Checkpoint
 	}
@@ -106,7 +107,7 @@ func (a *attempt) orOfLostLedger(ctx context.Context, base *checkpoint.Manifest,
 		return base, blob, err
 	}
 	ledger := kafka.TopicPartition{Topic: s.Ledger}
-	logs, err := a.job.cluster.Extents(ctx, []kafka.TopicPartition{ledger})
+	logs, err := a.Kafka.Extents(ctx, []kafka.TopicPartition{ledger})
 	uncommitted := record.CheckpointID(max(s.Checkpoint.Transactions, s.Checkpoint.InFlight))
 	if err != nil || logs[ledger].End > 0 && m.Checkpoint <= after+uncommitted {
 		return base, blob, err
@@ -115,21 +116,21 @@ func (a *attempt) orOfLostLedger(ctx context.Context, base *checkpoint.Manifest,
 }
 
 // lostLedger says how the ledger of a checkpoint got lost.
-func (a *attempt) lostLedger(ctx context.Context, m *checkpoint.Manifest) (*LostLedgerError, error) {
-	lost := &LostLedgerError{Topic: a.job.settings.Ledger, Newest: m.Checkpoint}
+func (a *attempt) lostLedger(ctx context.Context, m *checkpoint.Manifest) (*failure.LostLedgerError, error) {
+	lost := &failure.LostLedgerError{Topic: a.Settings.Ledger, Newest: m.Checkpoint}
 	var err error
-	if lost.Strange, err = a.strange(ctx, m); lost.Strange {
-		lost.Others = a.others(m)
+	if lost.Strange, err = a.isOtherCluster(ctx, m); lost.Strange {
+		lost.Others = a.lostWithLedger(m)
 	} else if !slices.ContainsFunc(m.Outputs, func(t checkpoint.Topic) bool { return t.Topic == lost.Topic }) {
 		lost.Renamed = true
 	}
 	return lost, err
 }
 
-// others are the outputs of a checkpoint but for the ledger, and its sources, as far as the pipeline still has them.
-func (a *attempt) others(m *checkpoint.Manifest) (names []string) {
+// lostWithLedger are the outputs of a checkpoint but for the ledger, and its sources, as far as the pipeline still has them.
+func (a *attempt) lostWithLedger(m *checkpoint.Manifest) (names []string) {
 	for _, t := range m.Outputs {
-		if t.Topic != a.job.settings.Ledger && slices.ContainsFunc(a.outputs, func(is checkpoint.Topic) bool { return is.Topic == t.Topic }) {
+		if t.Topic != a.Settings.Ledger && slices.ContainsFunc(a.outputs, func(is checkpoint.Topic) bool { return is.Topic == t.Topic }) {
 			names = append(names, t.Topic)
 		}
 	}
@@ -141,8 +142,8 @@ func (a *attempt) others(m *checkpoint.Manifest) (names []string) {
 	return names
 }
 
-// strange says that no topic of a checkpoint is the same now: some have other ids, and the others are missing. One that this user may not look at tells nothing.
-func (a *attempt) strange(ctx context.Context, m *checkpoint.Manifest) (bool, error) {
+// isOtherCluster says that no topic of a checkpoint is the same now: some have other ids, and the others are missing. One that this user may not look at tells nothing.
+func (a *attempt) isOtherCluster(ctx context.Context, m *checkpoint.Manifest) (bool, error) {
 	was := map[string]record.TopicID{}
 	for _, t := range m.Outputs {
 		was[t.Topic] = t.ID
@@ -152,7 +153,7 @@ func (a *attempt) strange(ctx context.Context, m *checkpoint.Manifest) (bool, er
 	}
 	other := false
 	for name, id := range was {
-		exists, err := a.job.cluster.Exists(ctx, name)
+		exists, err := a.Kafka.Exists(ctx, name)
 		if errors.Is(err, kafka.ErrTopicDenied) {
 			continue
 		}
@@ -162,7 +163,7 @@ func (a *attempt) strange(ctx context.Context, m *checkpoint.Manifest) (bool, er
 		if !exists {
 			continue
 		}
-		if t, err := a.job.cluster.Topic(ctx, name); err != nil || !record.TopicID(t.ID).Replaces(id) {
+		if t, err := a.Kafka.Topic(ctx, name); err != nil || !record.TopicID(t.ID).Replaces(id) {
 			return false, err
 		}
 		other = true

@@ -1,4 +1,4 @@
-package sidecar
+package restore
 
 import (
 	"errors"
@@ -7,6 +7,8 @@ import (
 	"testing"
 
 	"github.com/weirstream/weir/record"
+	"github.com/weirstream/weir/sidecar/internal/failure"
+	"github.com/weirstream/weir/sidecar/internal/settings"
 	"github.com/weirstream/weir/topology"
 )
 
@@ -27,14 +29,14 @@ func TestRecordsInFlightNeedTheirPlace(t *testing.T) {
 		{[]string{"views"}, channel("operator sum", "topic counts"), []string{"operator sum"}},
 		{[]string{"views", "clicks"}, channel("operator sum", "topic sums"), []string{"operator sum", "source clicks", "topic sums"}},
 	} {
-		a := &attempt{plan: plan, job: &Job{settings: &Settings{Logger: slog.New(slog.DiscardHandler)}}}
-		a.base.inFlight = []record.InFlight{{Sources: c.sources, Channels: []record.Channel{c.channel}}}
+		a := &attempt{plan: plan, Resolver: &Resolver{Options: Options{Settings: &settings.Settings{Logger: slog.New(slog.DiscardHandler)}}}}
+		a.point.Base.InFlight = []record.InFlight{{Sources: c.sources, Channels: []record.Channel{c.channel}}}
 		err := a.inFlightFits()
-		var gone *InFlightError
+		var gone *failure.InFlightError
 		if errors.As(err, &gone); (gone == nil) != (c.gone == nil) || gone != nil && !slices.Equal(gone.Gone, c.gone) {
 			t.Errorf("%v of %v: %v, want %v gone", c.channel.Into, c.sources, err, c.gone)
 		}
-		if a.job.settings.AcceptLoss = []string{InFlight}; a.inFlightFits() != nil {
+		if a.Settings.AcceptLoss = []string{failure.InFlight}; a.inFlightFits() != nil {
 			t.Errorf("%v is not left behind though that is accepted", c.gone)
 		}
 	}

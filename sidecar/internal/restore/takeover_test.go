@@ -1,4 +1,4 @@
-package sidecar
+package restore
 
 import (
 	"encoding/binary"

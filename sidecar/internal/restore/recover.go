@@ -1,32 +1,21 @@
-package sidecar
+package restore
 
 import (
 	"context"
 	"errors"
 	"fmt"
 	"slices"
-	"time"
 
 	"github.com/weirstream/weir/checkpoint"
 	"github.com/weirstream/weir/record"
+	"github.com/weirstream/weir/sidecar/internal/duplicate"
 	"github.com/weirstream/weir/sidecar/internal/failure"
 	"github.com/weirstream/weir/sidecar/internal/plans"
 	"github.com/weirstream/weir/sidecar/internal/settings"
+	"github.com/weirstream/weir/sidecar/internal/stored"
 	"github.com/weirstream/weir/topology"
 	"github.com/weirstream/weir/txsink"
 )
-
-// base is the checkpoint that an attempt goes on from; all zero for a new job.
-type base struct {
-	checkpoint record.CheckpointID
-	committed  time.Time
-	manifest   record.Blob
-	positions  []record.Position
-	states     []record.StateHandle
-	// savepoint is the one that the job comes from, nil where it began anew.
-	savepoint *checkpoint.Origin
-	inFlight  []record.InFlight
-}
 
 // recover settles what was left behind and finds the checkpoint to go on from. That is the newest one with a witness, or a later one that was taken
 // without a transaction: checkpoint.guarantee may have changed since.
@@ -34,50 +23,50 @@ func (a *attempt) recover(ctx context.Context) error {
 	if err := a.sameKafka(ctx); err != nil {
 		return err
 	}
-	if !a.job.settings.ExactlyOnce() {
+	if !a.Settings.ExactlyOnce() {
 		m, manifest, err := a.newest(ctx, 0, func(*checkpoint.Manifest) bool { return true })
 		if err != nil {
 			return err
 		}
 		if m == nil || m.Transaction.IsZero() { // going further back would only repeat results
-			if err := a.awaitStillness(ctx); err != nil {
+			if err := a.Duplicates.CheckStore(ctx, a.txns); err != nil {
 				return err
 			}
 			if m != nil {
-				a.job.lease.NoteCommit()
+				a.Lease.NoteCommit()
 			} else if err := a.emptyStore(ctx); err != nil {
 				return err
 			}
-			if err := a.count(ctx, nil); err != nil {
+			if err := a.assignNumber(ctx, nil); err != nil {
 				return err
 			}
-			return a.goOn(ctx, m, manifest)
+			return a.chooseBase(ctx, m, manifest)
 		}
 	}
-	last, err := a.settle(ctx)
+	last, err := a.resolveTransactions(ctx)
 	if err != nil {
 		return err
 	}
-	if err := a.count(ctx, last); err != nil {
+	if err := a.assignNumber(ctx, last); err != nil {
 		return err
 	}
-	m, manifest, err := a.unwitnessed(ctx, last)
+	m, manifest, err := a.newestWithoutCommitRecord(ctx, last)
 	if err != nil {
 		return err
 	}
 	if m != nil || last == nil {
-		return a.goOn(ctx, m, manifest)
+		return a.chooseBase(ctx, m, manifest)
 	}
-	m, err = a.job.catalog.Read(ctx, last.Manifest.Name, last.Manifest.Digest)
+	m, err = a.Catalog.Read(ctx, last.Manifest.Name, last.Manifest.Digest)
 	if err != nil {
-		return a.goOnWithout(ctx, last, failure.WrapCheckpoint(err, a.job.settings.Job, last.Checkpoint, last.Manifest.Name))
+		return a.replaceLostCheckpoint(ctx, last, failure.WrapCheckpoint(err, a.Settings.Job, last.Checkpoint, last.Manifest.Name))
 	}
-	return a.goOn(ctx, m, last.Manifest)
+	return a.chooseBase(ctx, m, last.Manifest)
 }
 
 // sameKafka fails where the brokers are of another cluster than the job's newest checkpoint, before anything is done to a job of this name there.
 func (a *attempt) sameKafka(ctx context.Context) error {
-	if a.job.sameKafka {
+	if a.kafkaVerified {
 		return nil
 	}
 	m, _, err := a.newest(ctx, 0, func(*checkpoint.Manifest) bool { return true })
@@ -87,7 +76,7 @@ func (a *attempt) sameKafka(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	if m != nil && !settings.AcceptsLoss(a.job.settings, a.job.settings.Ledger) {
+	if m != nil && !settings.AcceptsLoss(a.Settings, a.Settings.Ledger) {
 		lost, err := a.lostLedger(ctx, m)
 		if err != nil {
 			return err
@@ -96,50 +85,50 @@ func (a *attempt) sameKafka(ctx context.Context) error {
 			return lost
 		}
 	}
-	a.job.sameKafka = true
+	a.kafkaVerified = true
 	return nil
 }
 
 // emptyStore fails where a job without transactions has lost its checkpoints.
 func (a *attempt) emptyStore(ctx context.Context) error {
-	s := a.job.settings
-	if !a.job.lease.HasCommitted() || s.Restore.Savepoint != "" || settings.AcceptsLoss(s, Checkpoints) {
+	s := a.Settings
+	if !a.Lease.HasCommitted() || s.Restore.Savepoint != "" || settings.AcceptsLoss(s, failure.Checkpoints) {
 		return nil
 	}
-	last, err := a.job.catalog.LastAttempt(ctx)
+	last, err := a.Catalog.LastAttempt(ctx)
 	if err != nil || last > 0 {
 		return err
 	}
-	return &EmptyStoreError{Job: s.Job, Store: s.Checkpoint.Store.String()}
+	return &failure.EmptyStoreError{Job: s.Job, Store: s.Checkpoint.Store.String()}
 }
 
-// settlesWithin is how many times kafka.start_timeout the transactions of before may take, which as a rule are ended within a second. A partition may be without a
+// resolveTimeoutFactor is how many times kafka.start_timeout the transactions of before may take, which as a rule are ended within a second. A partition may be without a
 // leader for some time, or the coordinator of a transactional id be loading its log.
-const settlesWithin = 6
+const resolveTimeoutFactor = 6
 
-var errSlowSettling = errors.New("timed out committing or aborting the previous attempt's transactions")
+var errResolveTimeout = errors.New("timed out committing or aborting the previous attempt's transactions")
 
-// settle ends the transactions of before, and returns the witness of the last that was committed, nil where there is none.
+// resolveTransactions ends the transactions of before, and returns the witness of the last that was committed, nil where there is none.
 // Brokers that do not answer end the attempt: another instance may reach them.
-func (a *attempt) settle(ctx context.Context) (*txsink.Witness, error) {
-	ledger, err := a.job.topic(ctx, a.job.settings.Ledger)
+func (a *attempt) resolveTransactions(ctx context.Context) (*txsink.Witness, error) {
+	ledger, err := a.topic(ctx, a.Settings.Ledger)
 	if err != nil {
 		return nil, err
 	}
 	a.ledger = record.TopicID(ledger.ID)
-	start := a.job.settings.Timeouts.Start
+	start := a.Settings.Timeouts.Start
 	asking, cancel := context.WithTimeoutCause(ctx, start, failure.ErrStartTimeout)
 	defer cancel()
 	hint, err := a.txns.Hint(asking)
 	if err != nil {
 		return nil, fmt.Errorf("read the ledger: %w", err)
 	}
-	ctx, cancelSettling := context.WithTimeoutCause(ctx, watchPeriod(a.job.settings)+settlesWithin*start, errSlowSettling)
-	defer cancelSettling()
-	if err := a.awaitSilence(ctx, hint); err != nil {
+	ctx, cancelResolving := context.WithTimeoutCause(ctx, duplicate.WatchPeriod(a.Settings)+resolveTimeoutFactor*start, errResolveTimeout)
+	defer cancelResolving()
+	if err := a.Duplicates.CheckTransactions(ctx, a.txns, hint); err != nil {
 		return nil, err
 	}
-	prepared, err := prepared(ctx, a.job.catalog, hint, a.job.settings.Logger)
+	prepared, err := stored.Prepared(ctx, a.Catalog, hint, a.Settings.Logger)
 	if err != nil {
 		return nil, err
 	}
@@ -150,54 +139,56 @@ func (a *attempt) settle(ctx context.Context) (*txsink.Witness, error) {
 	return last, nil
 }
 
-// goOnFrom makes a checkpoint the base of the attempt.
-func (a *attempt) goOnFrom(ctx context.Context, m *checkpoint.Manifest, manifest record.Blob) error {
-	a.base = base{m.Checkpoint, m.Created, manifest, m.Positions, nil, m.Savepoint, m.InFlight}
+// useCheckpoint makes a checkpoint the base of the attempt.
+func (a *attempt) useCheckpoint(ctx context.Context, m *checkpoint.Manifest, manifest record.Blob) error {
+	a.point.Base = Base{
+		Checkpoint: m.Checkpoint, Committed: m.Created, Manifest: manifest, Positions: m.Positions, Savepoint: m.Savepoint, InFlight: m.InFlight,
+	}
 	if kept := len(m.States)+len(m.InFlight) > 0; kept && m.Groups != a.plan.Groups { // topics have got partitions since; the number of groups was chosen once
-		plan, err := topology.NewPlanWithGroups(a.job.settings.Graph, a.partitions, a.plan.Subtasks, m.Groups)
+		plan, err := topology.NewPlanWithGroups(a.Settings.Graph, a.partitions, a.plan.Subtasks, m.Groups)
 		if err != nil {
-			return &PlanError{Cause: err}
+			return &failure.PlanError{Cause: err}
 		}
 		a.plan = plan
 	}
 	if err := a.sameOutputs(m); err != nil {
 		return err
 	}
-	from := storedCheckpoint{m}
-	list, err := transitionsFrom(a.job.settings, from)
+	from := stored.Checkpoint{Manifest: m}
+	list, err := stored.Transitions(a.Settings, from)
 	if err != nil {
-		return &LostCheckpointError{Job: a.job.settings.Job, Checkpoint: m.Checkpoint, Location: manifest.Name, Cause: err}
+		return &failure.LostCheckpointError{Job: a.Settings.Job, Checkpoint: m.Checkpoint, Location: manifest.Name, Cause: err}
 	}
-	if err := agreed(a.job.settings, from, list); err != nil {
+	if err := stored.CheckLoss(a.Settings, from, list); err != nil {
 		return err
 	}
 	if err := a.inFlightFits(); err != nil {
 		return err
 	}
-	a.clear(ctx)
-	a.base.states, err = a.adapt(ctx, from, list)
+	a.collectOrphans(ctx)
+	a.point.Base.States, err = a.migrateState(ctx, from, list)
 	return err
 }
 
-// count gives the attempt a number above all that the ledger, the store, the other instances and this process know of.
-func (a *attempt) count(ctx context.Context, last *txsink.Witness) error {
+// assignNumber gives the attempt a number above all that the ledger, the store, the other instances and this process know of.
+func (a *attempt) assignNumber(ctx context.Context, last *txsink.Witness) error {
 	if last != nil {
-		a.number = last.Attempt
+		a.point.Number = last.Attempt
 	}
-	stored, err := a.job.catalog.LastAttempt(ctx)
+	inStore, err := a.Catalog.LastAttempt(ctx)
 	if err != nil {
 		return err
 	}
-	a.failedBefore = stored > a.number
-	a.number = nextAttempt(max(a.number, stored), a.job.status.Attempt(), a.job.peers.Load().newest())
-	a.run = checkpoint.NewRun(a.number, a.job.owner())
-	a.job.status.SetAttempt(a.number, a.began)
+	a.failedBefore = inStore > a.point.Number
+	a.point.Number = NextAttempt(max(a.point.Number, inStore), a.Status.Attempt(), a.LastAttempt())
+	a.point.Run = checkpoint.NewRun(a.point.Number, a.Owner())
+	a.Status.SetAttempt(a.point.Number, a.began)
 	return nil
 }
 
 // newest returns the newest checkpoint in the store that can be read, is later than another, and fits; nil where there is none.
 func (a *attempt) newest(ctx context.Context, than record.CheckpointID, fits func(*checkpoint.Manifest) bool) (*checkpoint.Manifest, record.Blob, error) {
-	refs, err := a.job.catalog.List(ctx)
+	refs, err := a.Catalog.List(ctx)
 	if err != nil {
 		return nil, record.Blob{}, err
 	}
@@ -205,17 +196,17 @@ func (a *attempt) newest(ctx context.Context, than record.CheckpointID, fits fun
 		if r.Checkpoint <= than {
 			break
 		}
-		m, err := a.job.catalog.Read(ctx, r.Location, "")
+		m, err := a.Catalog.Read(ctx, r.Location, "")
 		var corrupt *checkpoint.CorruptError
 		if errors.As(err, &corrupt) {
-			a.job.settings.Logger.Warn("a checkpoint is damaged; trying the previous one", "location", r.Location, "error", err)
+			a.Settings.Logger.Warn("a checkpoint is damaged; trying the previous one", "location", r.Location, "error", err)
 			continue
 		}
 		if err != nil {
 			return nil, record.Blob{}, err
 		}
 		if fits(m) {
-			w, err := witnessOf(m, r.Location)
+			w, err := stored.WitnessOf(m, r.Location)
 			return m, w.Manifest, err
 		}
 	}
@@ -225,8 +216,8 @@ func (a *attempt) newest(ctx context.Context, than record.CheckpointID, fits fun
 // inFlightFits checks what was in flight against the plan. Records that have no place there any more are left behind where that is
 // accepted.
 func (a *attempt) inFlightFits() error {
-	e := &InFlightError{}
-	for _, h := range a.base.inFlight {
+	e := &failure.InFlightError{}
+	for _, h := range a.point.Base.InFlight {
 		for _, name := range h.Sources {
 			if plans.SourceIndex(a.plan, name) < 0 {
 				e.Gone = append(e.Gone, "source "+name)
@@ -246,9 +237,9 @@ func (a *attempt) inFlightFits() error {
 	}
 	slices.Sort(e.Gone)
 	e.Gone = slices.Compact(e.Gone)
-	if !settings.AcceptsLoss(a.job.settings, InFlight) {
+	if !settings.AcceptsLoss(a.Settings, failure.InFlight) {
 		return e
 	}
-	a.job.settings.Logger.Warn("records that were on their way are left behind, as accepted", "gone", e.Gone, "checkpoint", a.base.checkpoint)
+	a.Settings.Logger.Warn("records that were on their way are left behind, as accepted", "gone", e.Gone, "checkpoint", a.point.Base.Checkpoint)
 	return nil
 }

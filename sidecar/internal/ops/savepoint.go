@@ -1,4 +1,4 @@
-package sidecar
+package ops
 
 import (
 	"cmp"
@@ -11,7 +11,10 @@ import (
 
 	"github.com/weirstream/weir/checkpoint"
 	"github.com/weirstream/weir/record"
+	"github.com/weirstream/weir/sidecar/internal/failure"
+	"github.com/weirstream/weir/sidecar/internal/settings"
 	"github.com/weirstream/weir/sidecar/internal/statedir"
+	"github.com/weirstream/weir/sidecar/internal/stored"
 	"github.com/weirstream/weir/sidecar/internal/storeio"
 	"github.com/weirstream/weir/statestore"
 )
@@ -29,7 +32,7 @@ const savepointTries = 10
 // CreateSavepoint makes a savepoint of the last committed checkpoint, whether the job runs or not: it disturbs the job by nothing. The
 // ledger says which checkpoint that is; without transactions it is the newest in the store. Where the checkpoint is collected before it
 // could be kept, the next one takes its place.
-func CreateSavepoint(ctx context.Context, s Settings, name string, p Progress) (*checkpoint.Saved, error) {
+func CreateSavepoint(ctx context.Context, s settings.Settings, name string, p Progress) (*checkpoint.Saved, error) {
 	catalog, err := storeio.Open(ctx, &s)
 	if err != nil {
 		return nil, err
@@ -48,7 +51,7 @@ func CreateSavepoint(ctx context.Context, s Settings, name string, p Progress) (
 
 // LastCommitted returns the manifest of the last committed checkpoint of a job, whether it runs or not; *NothingCommittedError where
 // there is none.
-func LastCommitted(ctx context.Context, s Settings, catalog *checkpoint.Catalog) (*checkpoint.Manifest, error) {
+func LastCommitted(ctx context.Context, s settings.Settings, catalog *checkpoint.Catalog) (*checkpoint.Manifest, error) {
 	ref, err := lastCommitted(ctx, &s, catalog)
 	if err != nil {
 		return nil, err
@@ -72,13 +75,13 @@ func newestPlain(ctx context.Context, catalog *checkpoint.Catalog, refs []checkp
 	return nil, nil
 }
 
-func lastCommitted(ctx context.Context, s *Settings, catalog *checkpoint.Catalog) (checkpoint.Ref, error) {
+func lastCommitted(ctx context.Context, s *settings.Settings, catalog *checkpoint.Catalog) (checkpoint.Ref, error) {
 	refs, err := catalog.List(ctx)
 	if err != nil {
 		return checkpoint.Ref{}, err
 	}
 	if len(refs) == 0 {
-		return checkpoint.Ref{}, &NothingCommittedError{Job: s.Job, Store: s.Checkpoint.Store.String()}
+		return checkpoint.Ref{}, &failure.NothingCommittedError{Job: s.Job, Store: s.Checkpoint.Store.String()}
 	}
 	plain, err := newestPlain(ctx, catalog, refs)
 	if err != nil || plain != nil && *plain == refs[0] { // there is no need to ask Kafka
@@ -97,21 +100,21 @@ func lastCommitted(ctx context.Context, s *Settings, catalog *checkpoint.Catalog
 	case plain != nil && (w == nil || plain.Checkpoint > w.Checkpoint):
 		return *plain, nil
 	case w == nil:
-		return checkpoint.Ref{}, &NothingCommittedError{Job: s.Job, Store: s.Checkpoint.Store.String()}
+		return checkpoint.Ref{}, &failure.NothingCommittedError{Job: s.Job, Store: s.Checkpoint.Store.String()}
 	}
 	if refs, err = catalog.List(ctx); err != nil { // again: the checkpoint may be newer than the first list
 		return checkpoint.Ref{}, err
 	}
 	i := slices.IndexFunc(refs, func(r checkpoint.Ref) bool { return r.Location == w.Manifest.Name })
 	if i < 0 {
-		return checkpoint.Ref{}, &LostCheckpointError{Job: s.Job, Checkpoint: w.Checkpoint, Location: w.Manifest.Name, Cause: checkpoint.ErrNotFound}
+		return checkpoint.Ref{}, &failure.LostCheckpointError{Job: s.Job, Checkpoint: w.Checkpoint, Location: w.Manifest.Name, Cause: checkpoint.ErrNotFound}
 	}
 	return refs[i], nil
 }
 
 // export makes one savepoint.
 type export struct {
-	settings *Settings
+	settings *settings.Settings
 	catalog  *checkpoint.Catalog
 	progress Progress
 	scratch  *statedir.Scratch
@@ -150,7 +153,7 @@ func (e *export) savepoint(ctx context.Context, name string, ref checkpoint.Ref)
 	if len(m.InFlight) > 0 {
 		return nil, fmt.Errorf("checkpoint %d: %w", m.Checkpoint, ErrInFlight)
 	}
-	digest, err := witnessOf(m, ref.Location)
+	digest, err := stored.WitnessOf(m, ref.Location)
 	if err != nil {
 		return nil, err
 	}
@@ -168,14 +171,14 @@ func (e *export) savepoint(ctx context.Context, name string, ref checkpoint.Ref)
 			return cmp.Or(cmp.Compare(a.Source, b.Source), cmp.Compare(a.Partition, b.Partition))
 		}),
 	}
-	if s.States, err = e.states(ctx, storedCheckpoint{m}); err != nil {
+	if s.States, err = e.states(ctx, stored.Checkpoint{Manifest: m}); err != nil {
 		return nil, err
 	}
 	return e.writer.Publish(ctx, s)
 }
 
 // states writes the state of all operators, which may take hours, and keeps the checkpoint meanwhile.
-func (e *export) states(ctx context.Context, c storedCheckpoint) ([]checkpoint.SavedState, error) {
+func (e *export) states(ctx context.Context, c stored.Checkpoint) ([]checkpoint.SavedState, error) {
 	ctx, stop := e.pin.Keep(ctx)
 	defer stop()
 	states := []checkpoint.SavedState{}
@@ -215,7 +218,7 @@ type part struct {
 }
 
 // operator writes the state of one operator.
-func (e *export) operator(ctx context.Context, c storedCheckpoint, operator string) (checkpoint.SavedState, error) {
+func (e *export) operator(ctx context.Context, c stored.Checkpoint, operator string) (checkpoint.SavedState, error) {
 	state := checkpoint.SavedState{Operator: operator, Format: statestore.DumpFormat, Files: []record.Blob{}}
 	var p part
 	path := e.scratch.Path("part")
@@ -231,14 +234,14 @@ func (e *export) operator(ctx context.Context, c storedCheckpoint, operator stri
 		state.Files = append(state.Files, blob)
 		return errors.Join(err, os.Remove(path))
 	}
-	err := walkCheckpoint(c, e.settings, e.catalog)(ctx, operator, e.scratch.Path("in"), func(x statestore.Entry) (err error) {
+	err := stored.WalkCheckpoint(c, e.settings, e.catalog)(ctx, operator, e.scratch.Path("in"), func(x statestore.Entry) (err error) {
 		if p.bytes >= savepointFile {
 			if err := finish(); err != nil {
 				return err
 			}
 		}
 		if p.dump == nil {
-			if p.dump, err = statestore.CreateDump(path, c.Groups, dumpBlock); err != nil {
+			if p.dump, err = statestore.CreateDump(path, c.Groups, stored.DumpBlock); err != nil {
 				return err
 			}
 		}

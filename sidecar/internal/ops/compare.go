@@ -1,4 +1,4 @@
-package sidecar
+package ops
 
 import (
 	"context"
@@ -10,6 +10,7 @@ import (
 	"github.com/weirstream/weir/consumer"
 	"github.com/weirstream/weir/record"
 	"github.com/weirstream/weir/sidecar/internal/settings"
+	"github.com/weirstream/weir/sidecar/internal/stored"
 	"github.com/weirstream/weir/topology"
 )
 
@@ -26,29 +27,29 @@ type Comparison struct {
 var ErrAgainst = errors.New("expected checkpoint, for the last one committed, or savepoint:NAME")
 
 // Compare compares the pipeline with what against names: checkpoint, or savepoint:NAME. Only for the former the brokers are asked.
-func Compare(ctx context.Context, s Settings, catalog *checkpoint.Catalog, against string) (*Comparison, error) {
+func Compare(ctx context.Context, s settings.Settings, catalog *checkpoint.Catalog, against string) (*Comparison, error) {
 	var (
-		from      stored
+		from      stored.State
 		positions []record.Position
 	)
 	name, isSavepoint := strings.CutPrefix(against, "savepoint:")
 	switch {
 	case isSavepoint && name != "":
-		saved, err := FindSavepoint(ctx, catalog, name)
+		saved, err := stored.FindSavepoint(ctx, catalog, name)
 		if err != nil {
 			return nil, err
 		}
-		from, positions = storedSavepoint{saved}, saved.Positions
+		from, positions = stored.Savepoint{Saved: saved}, saved.Positions
 	case against == "checkpoint":
 		m, err := LastCommitted(ctx, s, catalog)
 		if err != nil {
 			return nil, err
 		}
-		from, positions = storedCheckpoint{m}, m.Positions
+		from, positions = stored.Checkpoint{Manifest: m}, m.Positions
 	default:
 		return nil, fmt.Errorf("%q: %w", against, ErrAgainst)
 	}
-	list, err := transitionsFrom(&s, from)
+	list, err := stored.Transitions(&s, from)
 	if err != nil {
 		return nil, err
 	}
@@ -57,7 +58,7 @@ func Compare(ctx context.Context, s Settings, catalog *checkpoint.Catalog, again
 		c.Changes = append(c.Changes, t.Changes...)
 	}
 	c.Changes = append(c.Changes, s.Graph.KeyFormNotes(list)...)
-	for _, refusal := range []error{agreed(&s, from, list), consumer.Renamed(settings.Sources(&s), positions)} {
+	for _, refusal := range []error{stored.CheckLoss(&s, from, list), consumer.Renamed(settings.Sources(&s), positions)} {
 		if refusal != nil {
 			c.Refusals = append(c.Refusals, refusal)
 		}

@@ -1,0 +1,171 @@
+package restore
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+
+	"github.com/weirstream/weir/checkpoint"
+	"github.com/weirstream/weir/record"
+	"github.com/weirstream/weir/sidecar/internal/failure"
+	"github.com/weirstream/weir/sidecar/internal/statedir"
+	"github.com/weirstream/weir/sidecar/internal/stored"
+	"github.com/weirstream/weir/txsink"
+)
+
+// chooseBase chooses between the last committed checkpoint, which is nil for a new job, and the savepoint that the settings name.
+func (a *attempt) chooseBase(ctx context.Context, m *checkpoint.Manifest, manifest record.Blob) error {
+	r := a.Settings.Restore
+	if r.Savepoint == "" {
+		if m == nil {
+			return nil
+		}
+		return a.useCheckpoint(ctx, m, manifest)
+	}
+	saved, err := stored.FindSavepoint(ctx, a.Catalog, r.Savepoint)
+	if m != nil && m.Savepoint != nil && (r.Replay != m.Checkpoint || r.Replay == m.Savepoint.Replayed) {
+		claimed := err != nil && errors.Is(err, checkpoint.ErrNotFound) && m.Savepoint.Name == r.Savepoint
+		again := r.Replay != 0 && r.Replay != m.Savepoint.Replayed // and not a restart after that was done
+		if !again && (claimed || err == nil && m.Savepoint.Digest == saved.Digest) {
+			return a.useCheckpointAfterSavepoint(ctx, m, manifest, saved)
+		}
+	}
+	if err != nil {
+		return err
+	}
+	if err := a.newerResults(m, saved); err != nil {
+		if r.Replay == 0 && m.Savepoint != nil && m.Savepoint.Name == r.Savepoint {
+			a.Settings.Logger.Warn("the savepoint was made anew since the job began with one of that name; going on from the last checkpoint", "savepoint", r.Savepoint,
+				"checkpoint", m.Checkpoint)
+			return a.useCheckpoint(ctx, m, manifest)
+		}
+		return err
+	}
+	if m != nil {
+		a.point.Base = Base{Checkpoint: m.Checkpoint, Committed: m.Created, Manifest: manifest}
+	}
+	return a.useSavepoint(ctx, stored.Savepoint{Saved: saved})
+}
+
+// replaceLostCheckpoint goes on from the savepoint that the settings name where the store does not have the last checkpoint, as after a move to another store: if the
+// savepoint was made of that one, or its results since may be written again. Otherwise it returns err, which says what is lost.
+func (a *attempt) replaceLostCheckpoint(ctx context.Context, last *txsink.Witness, err error) error {
+	r := a.Settings.Restore
+	var lost *failure.LostCheckpointError
+	if r.Savepoint == "" || !errors.As(err, &lost) {
+		return err
+	}
+	saved, missing := stored.FindSavepoint(ctx, a.Catalog, r.Savepoint)
+	if missing != nil {
+		return fmt.Errorf("%w; %w", err, missing)
+	}
+	if saved.Manifest != last.Manifest.Digest && r.Replay != last.Checkpoint {
+		lost.Savepoint = r.Savepoint
+		return err
+	}
+	a.Settings.Logger.Warn("the store does not have the last checkpoint, the savepoint takes its place", "checkpoint", last.Checkpoint, "savepoint", r.Savepoint)
+	a.point.Base = Base{Checkpoint: last.Checkpoint, Committed: saved.Taken}
+	return a.useSavepoint(ctx, stored.Savepoint{Saved: saved})
+}
+
+// newerResults fails where the job has results since the savepoint that nobody has agreed to write again. m is its last checkpoint, nil for a
+// new job.
+func (a *attempt) newerResults(m *checkpoint.Manifest, saved *checkpoint.Saved) error {
+	r := a.Settings.Restore
+	if m != nil && r.Replay == m.Checkpoint {
+		return nil
+	}
+	if m != nil && !samePositions(m.Positions, saved.Positions) {
+		fork := saved.Job + "/" + saved.Name
+		if strings.Contains(r.Savepoint, "/") {
+			fork = r.Savepoint
+		}
+		return failure.NewerResults(a.Settings.Job, r.Savepoint, fork, m.Checkpoint, r.Replay)
+	}
+	if r.Replay != 0 {
+		a.Settings.Logger.Warn("--replay does nothing: the job has no results since the savepoint", "replay", r.Replay)
+	}
+	return nil
+}
+
+// samePositions says whether two sets of positions have read the same records, under whatever names of sources.
+func samePositions(a, b []record.Position) bool {
+	type place struct {
+		topic     record.TopicID
+		partition int32
+	}
+	places := func(list []record.Position) map[place][]int64 { // several sources may read a topic
+		m := map[place][]int64{}
+		for _, p := range list {
+			at := place{p.TopicID, p.Partition}
+			m[at] = append(m[at], p.Offset)
+			slices.Sort(m[at])
+		}
+		return m
+	}
+	return maps.EqualFunc(places(a), places(b), slices.Equal[[]int64])
+}
+
+// useSavepoint makes a savepoint the state and the positions of the attempt. The next checkpoint is the one after the job's last.
+func (a *attempt) useSavepoint(ctx context.Context, s stored.Savepoint) (err error) {
+	r, logger := a.Settings.Restore, a.Settings.Logger
+	if err := a.sameOutputs(&checkpoint.Manifest{Checkpoint: s.Checkpoint, Outputs: s.Outputs}); err != nil {
+		return err
+	}
+	list, err := stored.Transitions(a.Settings, s)
+	if err == nil {
+		err = stored.CheckLoss(a.Settings, s, list)
+	}
+	if err != nil {
+		return failure.WrapSavepoint(r.Savepoint, err)
+	}
+	logger.Info("restoring a savepoint", "savepoint", r.Savepoint, "of_job", s.Job, "of_checkpoint", s.Checkpoint, "taken", s.Taken)
+	a.keepKeyForms(list)
+	a.collectOrphans(ctx)
+	work, err := statedir.NewScratch(a.Settings)
+	if err != nil {
+		return err
+	}
+	defer func() { err = errors.Join(err, work.Close()) }()
+	o := &takeover{attempt: a, scratch: work, from: s.String(), groups: s.Groups, taken: s.Taken, visit: s.Walk}
+	for i := range list {
+		t := &list[i]
+		if t.Empty || t.From == "" || !s.Holds(t.From) {
+			continue
+		}
+		handles, err := o.operator(ctx, t)
+		if err != nil {
+			return failure.WrapSavepoint(r.Savepoint, err)
+		}
+		a.point.Base.States = append(a.point.Base.States, handles...)
+	}
+	a.point.Base.Positions, a.point.FromSavepoint = s.Positions, true
+	a.point.Base.Savepoint = &checkpoint.Origin{Name: r.Savepoint, Digest: s.Digest, Replayed: r.Replay}
+	if r.Claim {
+		a.point.Claimed = s.Saved
+	}
+	return nil
+}
+
+// useCheckpointAfterSavepoint goes on from the last checkpoint, which has come from the savepoint of the settings. saved is nil where the job has claimed
+// and deleted that.
+func (a *attempt) useCheckpointAfterSavepoint(ctx context.Context, m *checkpoint.Manifest, manifest record.Blob, saved *checkpoint.Saved) error {
+	r := a.Settings.Restore
+	if r.Claim {
+		a.point.Claimed = saved
+	}
+	origin := *m.Savepoint
+	origin.Name = r.Savepoint // the instances are told this name now
+	m.Savepoint = &origin
+	err := a.useCheckpoint(ctx, m, manifest)
+	if loss := (*failure.StateLossError)(nil); saved != nil && errors.As(err, &loss) {
+		return failure.Restored(r.Savepoint, m.Checkpoint, loss, stored.Fits(a.Settings, stored.Savepoint{Saved: saved}))
+	}
+	if err == nil {
+		a.Settings.Logger.Info("the savepoint was restored before; going on from the last checkpoint", "savepoint", r.Savepoint, "checkpoint", m.Checkpoint)
+	}
+	return err
+}

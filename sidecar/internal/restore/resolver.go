@@ -1,0 +1,146 @@
+package restore
+
+import (
+	"context"
+	"slices"
+	"time"
+
+	"github.com/weirstream/weir/checkpoint"
+	"github.com/weirstream/weir/internal/kafka"
+	"github.com/weirstream/weir/record"
+	"github.com/weirstream/weir/sidecar/internal/duplicate"
+	"github.com/weirstream/weir/sidecar/internal/plans"
+	"github.com/weirstream/weir/sidecar/internal/settings"
+	"github.com/weirstream/weir/sidecar/internal/statedir"
+	"github.com/weirstream/weir/sidecar/internal/status"
+	"github.com/weirstream/weir/topology"
+	"github.com/weirstream/weir/txsink"
+)
+
+// Options are the dependencies of a Resolver.
+type Options struct {
+	Settings   *settings.Settings
+	Kafka      *kafka.Cluster
+	Catalog    *checkpoint.Catalog
+	Lease      *statedir.Lease
+	Status     *status.Tracker
+	Duplicates *duplicate.Detector
+	// Owner returns the ID that this instance, or its cluster, puts into the names of runs.
+	Owner func() string
+	// LastAttempt returns the last attempt number that the cluster agreed on, or 0.
+	LastAttempt func() record.Attempt
+}
+
+// Resolver finds the starting point of each attempt. The coordinating goroutine owns it.
+type Resolver struct {
+	Options
+	// kafkaVerified is true once the brokers are known to be those of the job's checkpoints.
+	kafkaVerified bool
+}
+
+// Layout is the job as planned for the current topics.
+type Layout struct {
+	Partitions topology.Partitions
+	// Outputs are the topics that the job writes to, including the ledger.
+	Outputs []checkpoint.Topic
+	Plan    *topology.Plan
+}
+
+// Base is the checkpoint that an attempt continues from. It is zero for a new job.
+type Base struct {
+	Checkpoint record.CheckpointID
+	Committed  time.Time
+	Manifest   record.Blob
+	Positions  []record.Position
+	States     []record.StateHandle
+	// Savepoint is the savepoint that the job was started from, or nil.
+	Savepoint *checkpoint.Origin
+	InFlight  []record.InFlight
+}
+
+// Point is where an attempt starts.
+type Point struct {
+	// Layout has the key groups and key forms of the restored state in its plan.
+	Layout
+	Number record.Attempt
+	// Run names the files of the attempt in the checkpoint store.
+	Run  string
+	Base Base
+	// Transitions say which stored state each operator continues with.
+	Transitions []topology.Transition
+	// FromSavepoint is true if Base has the state of a savepoint and not of a checkpoint.
+	FromSavepoint bool
+	// Claimed is the savepoint that the job deletes after its next checkpoint, or nil.
+	Claimed *checkpoint.Saved
+}
+
+// attempt is the working state of one call of Resolve.
+type attempt struct {
+	*Resolver
+	partitions topology.Partitions
+	outputs    []checkpoint.Topic
+	plan       *topology.Plan
+	txns       *txsink.Transactions
+	began      time.Time
+	// ledger is the ID of the topic in which checkpoints are committed.
+	ledger record.TopicID
+	// failedBefore is true if other attempts have stored files since the last committed checkpoint.
+	failedBefore bool
+	// point is the result so far, without its Layout.
+	point Point
+}
+
+// LayOut reads the partition counts and makes the plan.
+func (r *Resolver) LayOut(ctx context.Context) (l Layout, err error) {
+	s := r.Settings
+	_ = r.Kafka.Look(ctx, settings.Topics(s)...) // the loop reports the error of each topic
+	inputs, _ := s.Graph.Topics()
+	l.Partitions = topology.Partitions{}
+	for i, name := range settings.Topics(s) {
+		t, err := r.topic(ctx, name)
+		if err != nil {
+			return l, err
+		}
+		l.Partitions[name] = len(t.Partitions)
+		if i >= len(inputs) {
+			l.Outputs = append(l.Outputs, checkpoint.Topic{Topic: name, ID: record.TopicID(t.ID), Partitions: len(t.Partitions)})
+		}
+	}
+	l.Plan, err = topology.NewPlan(s.Graph, l.Partitions, s.Subtasks)
+	return l, err
+}
+
+// Resolve ends the in-doubt transactions in txns and returns the starting point of the attempt that
+// began at the given time. After an error only Point.Number is valid, and it may be 0.
+func (r *Resolver) Resolve(ctx context.Context, l Layout, txns *txsink.Transactions, began time.Time) (Point, error) {
+	a := &attempt{Resolver: r, partitions: l.Partitions, outputs: l.Outputs, plan: l.Plan, txns: txns, began: began}
+	err := a.recover(ctx)
+	l.Plan = a.plan
+	a.point.Layout = l
+	return a.point, err
+}
+
+// UnreadPositions returns the positions of sources that the pipeline no longer has. Checkpoints
+// keep them, so that a source that is added again continues where it stopped: the outputs and the
+// state already include its earlier records. The positions of a renamed source are dropped.
+func (at *Point) UnreadPositions() (unread []record.Position) {
+	known, renamed := map[string]bool{}, map[string]bool{}
+	for _, p := range at.Base.Positions {
+		known[p.Source] = true
+	}
+	for _, s := range at.Plan.Sources {
+		if !known[s.Name] {
+			renamed[s.Topic] = true
+		}
+	}
+	for _, p := range at.Base.Positions {
+		if plans.SourceIndex(at.Plan, p.Source) < 0 && !renamed[p.Topic] {
+			unread = append(unread, p)
+		}
+	}
+	return unread
+}
+
+// NextAttempt returns a number above all known ones. It does not guarantee uniqueness: the Raft
+// state does, by accepting only a number above its last.
+func NextAttempt(known ...record.Attempt) record.Attempt { return max(0, slices.Max(known)) + 1 }

@@ -1,0 +1,61 @@
+package stored
+
+import (
+	"fmt"
+	"slices"
+
+	"github.com/weirstream/weir/sidecar/internal/failure"
+	"github.com/weirstream/weir/sidecar/internal/settings"
+	"github.com/weirstream/weir/topology"
+)
+
+// Transitions returns what happens to each operator when the pipeline of s continues from the
+// stored state. An operator without entries loses nothing.
+func Transitions(s *settings.Settings, from State) ([]topology.Transition, error) {
+	before, err := topology.ParseBlueprint(from.Blueprint())
+	if err != nil {
+		return nil, fmt.Errorf("%s: %w", from, err)
+	}
+	same := func(operator string) bool { return slices.Contains(s.Restore.SameKeys, operator) }
+	list := topology.Compare(before, s.Graph.Blueprint(), same)
+	for _, t := range list {
+		for i := range t.Changes {
+			if t.Changes[i].Loses && !from.Holds(t.From) {
+				t.Changes[i].Loses = false
+				t.Changes[i].Reason += "; nothing is lost, for it has no entry"
+			}
+		}
+	}
+	return list, nil
+}
+
+// CheckLoss returns a *failure.StateLossError if list drops state that --drop-state does not name.
+// It logs the state that is dropped on request.
+func CheckLoss(s *settings.Settings, from State, list []topology.Transition) error {
+	loss := &failure.StateLossError{From: from.String()}
+	for _, t := range list {
+		lost := t.Losses()
+		if len(lost) == 0 {
+			continue
+		}
+		if slices.Contains(s.Restore.DropState, t.Name()) {
+			for _, c := range lost {
+				s.Logger.Warn("state is left behind, as agreed", "what", c.String(), "from", from.String())
+			}
+			continue
+		}
+		failure.AddLoss(loss, &t)
+	}
+	if len(loss.Operators) > 0 {
+		return loss
+	}
+	return nil
+}
+
+// Fits reports whether the pipeline of s can keep all of the stored state.
+func Fits(s *settings.Settings, from State) bool {
+	strict := *s
+	strict.Restore.DropState = nil
+	list, err := Transitions(&strict, from)
+	return err == nil && CheckLoss(&strict, from, list) == nil
+}
