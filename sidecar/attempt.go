@@ -9,25 +9,26 @@ import (
 
 	"golang.org/x/sync/errgroup"
 
+	"github.com/weirstream/weir/admin"
 	"github.com/weirstream/weir/barrier"
 	"github.com/weirstream/weir/record"
 	"github.com/weirstream/weir/sidecar/control"
 	"github.com/weirstream/weir/sidecar/coordinator"
 	"github.com/weirstream/weir/sidecar/internal/plans"
+	"github.com/weirstream/weir/sidecar/internal/process"
 	"github.com/weirstream/weir/sidecar/internal/restore"
 	"github.com/weirstream/weir/sidecar/internal/worker"
 	"github.com/weirstream/weir/txsink"
 )
 
-// attempt is one run of the job from a restore to its end, as its coordinator sees it. What each instance does of it is a share.
+// attempt is one run of the job from a restore to its end, as its coordinator sees it. Each
+// instance's part of it is a worker.Deployment.
 type attempt struct {
-	job *Job
+	services
+	membership membership
 	// Point is complete once recovery has succeeded.
 	restore.Point
-	// basic is true if Plan lacks the record checks, because a worker does not have them.
-	basic       bool
-	members     []control.Member
-	workers     []worker.Worker
+	team        worker.Team
 	txns        *txsink.Transactions
 	written     written
 	checkpoints *checkpoints
@@ -39,37 +40,13 @@ type attempt struct {
 
 // steps are the parts of a start.
 type steps struct {
-	// settle ends what was before, staff finds the workers, restore has them restore.
-	settle, staff, restore time.Duration
-}
-
-// newAttempt recovers, and has the workers restore. What it opened is closed by close, also after an error.
-func (j *Job) newAttempt(ctx context.Context) (*attempt, error) {
-	a := &attempt{job: j, began: time.Now(), written: written{by: map[record.Identity][]txsink.LastOffset{}}}
-	var err error
-	if a.Layout, err = j.resolver.LayOut(ctx); err != nil {
-		return a, err
-	}
-	a.buildTransactions()
-	if a.Point, err = j.resolver.Resolve(ctx, a.Layout, a.txns, a.began); err != nil {
-		return a, err
-	}
-	settled := time.Now()
-	if err := a.staff(ctx); err != nil {
-		return a, err
-	}
-	if err := a.build(); err != nil {
-		return a, err
-	}
-	staffed := time.Now()
-	err = a.deploy(ctx)
-	a.took = steps{settled.Sub(a.began), staffed.Sub(settled), time.Since(staffed)}
-	return a, err
+	// resolve covers recovery, assign the selection of workers, and restore their deployment.
+	resolve, assign, restore time.Duration
 }
 
 // build makes what runs beside the workers.
 func (a *attempt) build() (err error) {
-	s := a.job.settings
+	s := a.settings
 	a.checkpoints = newCheckpoints(a)
 	a.coordinator, err = coordinator.New(coordinator.Options{
 		Core: barrier.CoordinatorOptions{
@@ -77,8 +54,8 @@ func (a *attempt) build() (err error) {
 			Slots: s.Checkpoint.Transactions, MaxInFlight: s.Checkpoint.InFlight,
 		},
 		Interval: s.Checkpoint.Interval, TransactionTimeout: s.Timeouts.Transaction,
-		Transactions: &transactions{a.txns, agreement{agree: a.agree}}, Checkpoints: a.checkpoints, Subtasks: a, Observer: observer{a.job.metrics},
-		Idle: idleOptions(s, a.txns.Pulse(), a.job.status.Warn),
+		Transactions: &transactions{a.txns, agreement{agree: a.membership.Replicate}}, Checkpoints: a.checkpoints, Subtasks: a, Observer: observer{a.metrics},
+		Idle: idleOptions(s, a.txns.Pulse(), a.status.Warn),
 	})
 	return err
 }
@@ -86,36 +63,36 @@ func (a *attempt) build() (err error) {
 // deploy has all workers restore at the same time.
 func (a *attempt) deploy(ctx context.Context) error {
 	d := control.Deploy{
-		Attempt: a.Number, Run: a.Run, Kafka: a.job.cluster.ID(), Partitions: a.Partitions, Subtasks: a.Plan.Subtasks, Groups: a.Plan.Groups, Plan: plans.Digest(a.Plan, a.job.settings.Graph),
-		Checkpoint: a.Base.Checkpoint, Manifest: a.Base.Manifest.Name, Positions: a.Base.Positions, States: a.Base.States, Members: a.members,
-		Restoring: a.FromSavepoint, InFlight: a.Base.InFlight, Alignment: a.job.settings.Checkpoint.Alignment,
-		ReportIdle: a.job.settings.Checkpoint.IdleInterval > 0, Checks: !a.basic,
+		Attempt: a.Number, Run: a.Run, Kafka: a.kafka.ID(), Partitions: a.Partitions, Subtasks: a.Plan.Subtasks, Groups: a.Plan.Groups, Plan: plans.Digest(a.Plan, a.settings.Graph),
+		Checkpoint: a.Base.Checkpoint, Manifest: a.Base.Manifest.Name, Positions: a.Base.Positions, States: a.Base.States, Members: a.team.Members,
+		Restoring: a.FromSavepoint, InFlight: a.Base.InFlight, Alignment: a.settings.Checkpoint.Alignment,
+		ReportIdle: a.settings.Checkpoint.IdleInterval > 0, Checks: !a.team.Basic,
 		CanonicalKeys: a.Plan.CanonicalKeys(),
 	}
 	if a.Base.Savepoint != nil {
 		d.Savepoint = a.Base.Savepoint.Name
 	}
-	if len(a.workers) > 1 {
-		if err := a.job.catalog.Announce(ctx, a.Run); err != nil {
+	if len(a.team.Workers) > 1 {
+		if err := a.catalog.Announce(ctx, a.Run); err != nil {
 			return fmt.Errorf("checkpoint.store: %w", err)
 		}
 	}
 	g, deploying := errgroup.WithContext(ctx)
-	for _, w := range a.workers {
+	for _, w := range a.team.Workers {
 		g.Go(func() error { return w.Deploy(deploying, d, a.report) })
 	}
-	if err := g.Wait(); err != nil || len(a.workers) == 1 {
+	if err := g.Wait(); err != nil || len(a.team.Workers) == 1 {
 		return err
 	}
-	if err := a.job.catalog.Withdraw(ctx, a.Run); err != nil {
-		a.job.settings.Logger.Debug("word of the attempt stays in the store until the next one", "error", err)
+	if err := a.catalog.Withdraw(ctx, a.Run); err != nil {
+		a.settings.Logger.Debug("word of the attempt stays in the store until the next one", "error", err)
 	}
 	return nil
 }
 
 // report takes a subtask's word.
 func (a *attempt) report(ctx context.Context, r control.Report) error {
-	if a.job.settings.ExactlyOnce() && r.Acknowledges() {
+	if a.settings.ExactlyOnce() && r.Acknowledges() {
 		a.written.add(r.Identity, r.Written)
 	}
 	return a.coordinator.Report(ctx, r.Report)
@@ -123,26 +100,26 @@ func (a *attempt) report(ctx context.Context, r control.Report) error {
 
 // Begin implements coordinator.Subtasks.
 func (a *attempt) Begin(first record.Identity) {
-	for _, w := range a.workers {
+	for _, w := range a.team.Workers {
 		w.Begin(first)
 	}
-	a.job.began(a)
+	a.started()
 	if len(a.Base.InFlight) > 0 {
-		a.job.settings.Logger.Info("input waits for the records that were on their way at the checkpoint", "attempt", a.Number)
+		a.settings.Logger.Info("input waits for the records that were on their way at the checkpoint", "attempt", a.Number)
 	}
 }
 
 // Resume implements coordinator.Subtasks.
 func (a *attempt) Resume() {
-	for _, w := range a.workers {
+	for _, w := range a.team.Workers {
 		w.Resume()
 	}
-	a.job.settings.Logger.Info("the records that were on their way are processed", "attempt", a.Number)
+	a.settings.Logger.Info("the records that were on their way are processed", "attempt", a.Number)
 }
 
 // Trigger implements coordinator.Subtasks.
 func (a *attempt) Trigger(b record.Barrier) {
-	for _, w := range a.workers {
+	for _, w := range a.team.Workers {
 		w.Trigger(b)
 	}
 }
@@ -153,9 +130,9 @@ var errDrained = errors.New("drained")
 // work runs until the attempt is drained (nil) or fails.
 func (a *attempt) work(ctx context.Context) error {
 	g, ctx := errgroup.WithContext(ctx)
-	returned := a.job.watchdog.Watch(ctx)
+	returned := a.watchdog.Watch(ctx)
 	defer returned()
-	for _, w := range a.workers {
+	for _, w := range a.team.Workers {
 		g.Go(func() error { return w.Run(ctx) })
 	}
 	g.Go(func() error {
@@ -168,7 +145,7 @@ func (a *attempt) work(ctx context.Context) error {
 	if errors.Is(err, errDrained) {
 		return nil
 	}
-	if failing := a.job.writes.Failure(); failing != nil && errors.Is(err, barrier.ErrExpiring) {
+	if failing := a.writes.Failure(); failing != nil && errors.Is(err, barrier.ErrExpiring) {
 		err = fmt.Errorf("%w: %w", err, failing) // which is what the transaction has waited for
 	}
 	return a.blame(err)
@@ -177,10 +154,10 @@ func (a *attempt) work(ctx context.Context) error {
 // blame names the instance that a checkpoint has waited for until its transaction came near its timeout, where that is a single one.
 func (a *attempt) blame(err error) error {
 	var waiting *coordinator.WaitingError
-	if !errors.As(err, &waiting) || len(a.members) < 2 {
+	if !errors.As(err, &waiting) || len(a.team.Members) < 2 {
 		return err
 	}
-	for _, m := range a.members {
+	for _, m := range a.team.Members {
 		if !slices.ContainsFunc(waiting.Subtasks, func(subtask int) bool { return !slices.Contains(m.Subtasks, subtask) }) {
 			return &SlowMemberError{Instance: m.ID, Cause: err}
 		}
@@ -198,7 +175,16 @@ func (a *attempt) close() {
 	if a.checkpoints != nil {
 		a.checkpoints.close()
 	}
-	for _, w := range a.workers {
+	for _, w := range a.team.Workers {
 		w.Close()
 	}
+}
+
+// started is called when an attempt starts to process.
+func (a *attempt) started() {
+	a.status.SetState(admin.Running, "")
+	process.ReleaseProgramPages()
+	a.settings.Logger.Info("processing", "job", a.settings.Job, "attempt", a.Number, "checkpoint", a.Base.Checkpoint, "subtasks", a.Plan.Subtasks,
+		"settled_in", a.took.resolve.Round(time.Millisecond), "staffed_in", a.took.assign.Round(time.Millisecond),
+		"restored_in", a.took.restore.Round(time.Millisecond))
 }

@@ -43,21 +43,21 @@ func (c *checkpoints) Prepare(ctx context.Context, done coordinator.Complete) (m
 	if other := c.replaced.Load(); other != nil {
 		return record.Blob{}, other
 	}
-	if !a.job.settings.ExactlyOnce() { // else the commit looks
+	if !a.settings.ExactlyOnce() { // else the commit looks
 		recreated := (*txsink.RecreatedError)(nil)
 		if err := a.txns.SameTopics(ctx); errors.As(err, &recreated) {
 			return record.Blob{}, err
 		}
 	}
-	a.job.status.NoteInFlight(done.InFlightBytes(), done.Unaligned)
+	a.status.NoteInFlight(done.InFlightBytes(), done.Unaligned)
 	m := &checkpoint.Manifest{
-		Checkpoint: done.Checkpoint, Attempt: done.Attempt, Run: a.Run, Instance: a.job.settings.Instance, Parent: done.Checkpoint - 1, Created: time.Now().UTC(),
+		Checkpoint: done.Checkpoint, Attempt: done.Attempt, Run: a.Run, Instance: a.settings.Instance, Parent: done.Checkpoint - 1, Created: time.Now().UTC(),
 		Transaction: done.Identity, Groups: a.Plan.Groups, Plan: a.Plan.Blueprint().Text(), Outputs: a.Outputs, Savepoint: a.Base.Savepoint,
 		Positions: slices.Concat(done.Positions, c.unread), States: done.States, InFlight: done.InFlight,
 	}
 	what := fmt.Sprintf("the manifest of checkpoint %d", done.Checkpoint)
-	err = a.job.writes.Write(ctx, what, func(ctx context.Context) (err error) {
-		manifest, err = a.job.catalog.Write(ctx, m)
+	err = a.writes.Write(ctx, what, func(ctx context.Context) (err error) {
+		manifest, err = a.catalog.Write(ctx, m)
 		return err
 	})
 	return manifest, err
@@ -65,7 +65,7 @@ func (c *checkpoints) Prepare(ctx context.Context, done coordinator.Complete) (m
 
 // Committed implements coordinator.Checkpoints.
 func (c *checkpoints) Committed(n record.CheckpointID, manifest record.Blob) {
-	c.attempt.job.status.NoteCommit(checkpoint.Ref{Checkpoint: n, Location: manifest.Name})
+	c.attempt.status.NoteCommit(checkpoint.Ref{Checkpoint: n, Location: manifest.Name})
 	select {
 	case <-c.latest: // superseded
 	default:
@@ -102,12 +102,12 @@ func (c *checkpoints) collect(ctx context.Context) {
 }
 
 func (c *checkpoints) collectUpTo(ctx context.Context, n record.CheckpointID) {
-	for _, w := range c.attempt.workers {
+	for _, w := range c.attempt.team.Workers {
 		w.Committed(n)
 	}
 	c.attempt.deleteClaimed(ctx)
-	s := c.attempt.job.settings
-	found, err := c.attempt.job.catalog.Collect(ctx, checkpoint.Retention{Keep: s.Checkpoint.Keep, Committed: n, Run: c.attempt.Run}, time.Now())
+	s := c.attempt.settings
+	found, err := c.attempt.catalog.Collect(ctx, checkpoint.Retention{Keep: s.Checkpoint.Keep, Committed: n, Run: c.attempt.Run}, time.Now())
 	if err != nil && ctx.Err() == nil {
 		c.staying.Warn(s.Logger, "files of older checkpoints stay for now", "error", err)
 	}
@@ -127,9 +127,9 @@ func (a *attempt) deleteClaimed(ctx context.Context) {
 		return
 	}
 	if err := a.Claimed.Delete(ctx); err != nil {
-		a.job.settings.Logger.Warn("the savepoint that was claimed stays for now", "savepoint", a.Claimed.Name, "error", err)
+		a.settings.Logger.Warn("the savepoint that was claimed stays for now", "savepoint", a.Claimed.Name, "error", err)
 		return
 	}
-	a.job.settings.Logger.Info("the savepoint is deleted: the job has claimed it, and a checkpoint since", "savepoint", a.Claimed.Name)
+	a.settings.Logger.Info("the savepoint is deleted: the job has claimed it, and a checkpoint since", "savepoint", a.Claimed.Name)
 	a.Claimed = nil
 }

@@ -6,31 +6,36 @@ import (
 
 	"github.com/weirstream/weir/checkpoint"
 	"github.com/weirstream/weir/record"
+	"github.com/weirstream/weir/sidecar/internal/restore"
 )
 
 // groupHistory implements txsink.GroupHistory on the checkpoint store.
-type groupHistory struct{ attempt *attempt }
+type groupHistory struct {
+	catalog *checkpoint.Catalog
+	group   string
+	// start is that of the attempt. It is zero until recovery has succeeded.
+	start *restore.Point
+}
 
 // newestCheckpoints limits the manifests that Checkpointed reads.
 const newestCheckpoints = 16
 
 // Checkpointed implements txsink.GroupHistory.
 func (h groupHistory) Checkpointed(ctx context.Context) ([][]record.Position, error) {
-	catalog := h.attempt.job.catalog
-	refs, err := catalog.List(ctx)
+	refs, err := h.catalog.List(ctx)
 	if err != nil {
 		return nil, err
 	}
-	all := [][]record.Position{h.attempt.Base.Positions}
+	all := [][]record.Position{h.start.Base.Positions}
 	read := 0
 	for _, ref := range refs {
-		if ref.Run == h.attempt.Run { // this attempt marks its offsets
+		if ref.Run == h.start.Run { // this attempt marks its offsets
 			continue
 		}
 		if read++; read > newestCheckpoints {
 			break
 		}
-		m, err := catalog.Read(ctx, ref.Location, "")
+		m, err := h.catalog.Read(ctx, ref.Location, "")
 		if corrupt := (*checkpoint.CorruptError)(nil); errors.As(err, &corrupt) {
 			continue // damaged, or collected since the listing
 		}
@@ -44,10 +49,10 @@ func (h groupHistory) Checkpointed(ctx context.Context) ([][]record.Position, er
 
 // NoteForeign implements txsink.GroupHistory.
 func (h groupHistory) NoteForeign(ctx context.Context) error {
-	return h.attempt.job.catalog.NoteForeignGroup(ctx, h.attempt.job.settings.Group)
+	return h.catalog.NoteForeignGroup(ctx, h.group)
 }
 
 // WasForeign implements txsink.GroupHistory.
 func (h groupHistory) WasForeign(ctx context.Context) (bool, error) {
-	return h.attempt.job.catalog.IsForeignGroup(ctx, h.attempt.job.settings.Group)
+	return h.catalog.IsForeignGroup(ctx, h.group)
 }

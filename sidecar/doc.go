@@ -1,22 +1,28 @@
-// Package sidecar wires one instance: it builds the parts of a job from settings and a plan, starts them in order, and
-// begins again from the last committed checkpoint when an attempt fails.
+// Package sidecar runs one instance of a job. It builds the parts of the job from Settings, starts
+// them in order, and restarts from the last committed checkpoint when an attempt fails.
 //
 // # Attempts
 //
-// Job.Run takes the lease of the state folder (lease.go), connects to Kafka, and runs one attempt after another. An attempt
-// (attempt.go) goes:
+// Job.Run locks the state directory and connects to Kafka. While the instance coordinates the job,
+// it runs one attempt after another (supervisor.go). A single instance always coordinates; in a
+// cluster the Raft leader does. The two modes implement the interfaces in mode.go. An attempt has
+// four steps:
 //
-//  1. recover: settle what the attempt before left, learn the last committed checkpoint (recover.go);
-//  2. restore: the state of each keyed operator, and where each partition goes on;
-//  3. run: consumer, writer, subtasks and coordinator in one group. The first error ends all of them.
+//  1. Resolve the in-doubt transactions of the previous attempt and find the last committed
+//     checkpoint (internal/restore).
+//  2. Select the workers and assign the subtasks (workers.go, internal/cluster).
+//  3. Restore the keyed state and the source positions in every worker (internal/worker).
+//  4. Run the workers and the checkpoint coordinator in one group. The first error ends them all.
 //
-// A stop drains: the coordinator sends a final barrier, and its commit ends the attempt without an error. It is bounded
-// (stop.go). Errors that only an operator can mend end the job, and so does another instance at work (rival.go); all others
-// begin another attempt after a pause that grows. What fails to be written to the checkpoint store is no error as long as the
-// transaction is open: it is written again (store_writes.go).
+// No input is read until every transactional ID has an open transaction and all state is restored.
 //
-// # Start and stop
+// # Shutdown and errors
 //
-// Nothing is read before every transactional id has its transaction open and every state is restored. Ending goes the
-// other way round by itself: each part ends when the group's context does, and Run returns when all have.
+// A graceful shutdown drains the attempt: the coordinator sends a final barrier, and its commit
+// ends the attempt without an error. Timeouts.Shutdown bounds that (stop.go).
+//
+// An error that needs an administrator ends the job (internal/failure), and so does another active
+// instance (internal/duplicate). After any other error a new attempt starts, with a growing pause.
+// A failed write to the checkpoint store is retried while its transaction is open
+// (internal/storeio).
 package sidecar

@@ -2,7 +2,6 @@ package sidecar
 
 import (
 	"context"
-	"slices"
 	"time"
 
 	"github.com/weirstream/weir/admin"
@@ -18,20 +17,19 @@ import (
 )
 
 // Status implements admin.Job: the whole job, as far as this instance knows of the others.
-func (j *Job) Status() admin.Status {
-	c, own := j.peers.Load(), j.status.Attempt()
-	s := j.Own()
-	if c == nil {
-		return s
-	}
-	if seen := c.follower.seen(); seen != nil {
-		s = s.Within(seen)
-	} else if a := j.status.Coordinated(); a != nil {
-		c.fillOthers(&s, a.Members())
-	}
-	s.Peers.Lacks = c.standing(own).lacks(&s)
-	return s
+func (j *Job) Status() admin.Status { return j.peers().JobStatus(j.Own) }
+
+// Cluster implements admin.Group.
+func (j *Job) Cluster() (admin.Cluster, bool) { return j.peers().Describe() }
+
+// Remove implements admin.Group. If the removed instance is running, it exits with a message.
+func (j *Job) Remove(ctx context.Context, instance string) (admin.Removal, error) {
+	return j.peers().Remove(ctx, instance)
 }
+
+func (j *Job) peers() peerView { return *j.view.Load() }
+
+func (j *Job) setPeers(v peerView) { j.view.Store(&v) }
 
 // Own implements admin.Job: what this instance does.
 func (j *Job) Own() admin.Status {
@@ -50,13 +48,7 @@ func (j *Job) Own() admin.Status {
 	j.fillThrottles(&s)
 	j.writes.Fill(&s)
 	s.Memory = admin.Memory{Bytes: process.MemoryInUse(), LimitBytes: j.settings.Memory}
-	if c := j.peers.Load(); c != nil {
-		s.Peers = &admin.Peers{Coordinates: coordinates, Refused: c.refused.counts()}
-		if coordinates {
-			all, _ := c.roster.present()
-			s.Peers.Connected = len(all)
-		}
-	}
+	s.Peers = j.peers().Peers(coordinates)
 	return s
 }
 
@@ -65,7 +57,7 @@ func (j *Job) fillThrottles(s *admin.Status) {
 	if !j.status.Connected() {
 		return
 	}
-	for _, t := range j.cluster.Throttles() {
+	for _, t := range j.kafka.Throttles() {
 		s.Throttles = append(s.Throttles, admin.Throttle{
 			Request: t.Request, Quota: t.Quota, Responses: t.Responses, Seconds: t.Total.Seconds(), Broker: t.Broker, Until: t.Until,
 		})
@@ -74,7 +66,7 @@ func (j *Job) fillThrottles(s *admin.Status) {
 
 // Members implements status.Coordinated.
 func (a *attempt) Members() (members []admin.Member) {
-	for i, m := range a.members {
+	for i, m := range a.team.Members {
 		role := admin.RoleWorker
 		if i == 0 {
 			role = admin.RoleCoordinator
@@ -92,26 +84,6 @@ func (a *attempt) GroupWarning() string { return a.txns.GroupWarning() }
 
 // FillCheckpoints implements status.Coordinated.
 func (a *attempt) FillCheckpoints(s *admin.Status) { a.fillCheckpoints(s, a.coordinator.Status()) }
-
-// fillOthers adds the members of the current attempt, their work, and the spare instances.
-func (c *cluster) fillOthers(s *admin.Status, members []admin.Member) {
-	s.Members = append(s.Members, members...)
-	all, _ := c.roster.present()
-	for _, m := range all {
-		if slices.ContainsFunc(members, func(in admin.Member) bool { return in.Instance == m.id }) {
-			m.fill(s)
-			continue
-		}
-		spare := admin.Member{Instance: m.id, Address: m.address, Role: admin.RoleSpare, Since: m.since, Subtasks: []int{}}
-		if m.other {
-			spare.LeftOut = leftOut(c.job.settings.Instance)
-		} else {
-			spare.LeftOut = c.roster.unfit.reason(m.id)
-			spare.Unable = spare.LeftOut != ""
-		}
-		s.Members = append(s.Members, spare)
-	}
-}
 
 func guarantee(s *Settings) string {
 	if s.ExactlyOnce() {

@@ -7,8 +7,6 @@ import (
 	"time"
 
 	"github.com/weirstream/weir/record"
-	"github.com/weirstream/weir/sidecar/internal/process"
-	"github.com/weirstream/weir/txsink"
 )
 
 // errStopTimeout ends an attempt whose last checkpoint is not committed in time.
@@ -16,19 +14,6 @@ var errStopTimeout = errors.New("the time for a stop is over")
 
 // errStoppedEarly ends a start that was asked to stop.
 var errStoppedEarly = errors.New("asked to stop before the job was connected")
-
-// What became of the work of an instance that has stopped in order.
-const (
-	endingDrained = "the last checkpoint is committed"
-	endingLeft    = "a checkpoint is committed, and the other instances go on"
-	endingIdle    = "nothing of the job was in the hands of this instance, and another one coordinates it"
-)
-
-// inOrder ends what runs around an instance's part in the job, after a stop in order. It is what became of the work.
-type inOrder string //nolint:errname // it ends a group as an error does, and is none
-
-// Error says what became of the work.
-func (e inOrder) Error() string { return string(e) }
 
 // Ending says what became of the work, once Run has returned nil.
 func (j *Job) Ending() string { return j.ending }
@@ -69,8 +54,6 @@ func (j *Job) boundStop(ctx context.Context) (context.Context, context.CancelFun
 	return ctx, func() { cancel(nil) }
 }
 
-func (j *Job) stopping() bool { return process.Shutdown(j.stop).Requested() }
-
 // unfinished explains a stop that was not completed.
 func (j *Job) unfinished(err error) error {
 	if known := (*StopError)(nil); errors.As(err, &known) {
@@ -92,29 +75,14 @@ const abandonWithin = 5 * time.Second
 // abandon aborts what is open of a job that ends for good, if Kafka answers: readers should not wait for an operator to decide.
 // Where another instance has taken over, it has ended those transactions, and its own have other identities.
 func (a *attempt) abandon(ctx context.Context) {
-	if a.coordinator == nil || !a.job.settings.ExactlyOnce() || ctx.Err() != nil {
+	if a.coordinator == nil || !a.settings.ExactlyOnce() || ctx.Err() != nil {
 		return
 	}
 	ctx, cancel := context.WithTimeout(ctx, abandonWithin)
 	defer cancel()
 	if err := a.txns.AbortOpen(ctx); err != nil {
-		a.job.settings.Logger.Warn("open transactions could not be aborted; the brokers do that", "within", a.job.settings.Timeouts.Transaction,
+		a.settings.Logger.Warn("open transactions could not be aborted; the brokers do that", "within", a.settings.Timeouts.Transaction,
 			"error", err)
-	}
-}
-
-// relinquish aborts what is open when this instance has lost the right to coordinate and nobody else has it: most of the others are
-// gone, and readers should not wait for them. Where somebody takes over, it settles everything.
-func (j *Job) relinquish(ctx context.Context) {
-	peers := j.peers.Load()
-	if peers == nil || j.worked == nil || !j.settings.ExactlyOnce() || peers.succeeded() {
-		return
-	}
-	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), abandonWithin)
-	defer cancel()
-	if err := j.worked.txns.AbortOpen(ctx); err != nil && !txsink.MayBeFenced(err) { // its successor has aborted them then
-		j.settings.Logger.Warn("open transactions could not be aborted; the next coordinator does that, or the brokers do", "within",
-			j.settings.Timeouts.Transaction, "error", err)
 	}
 }
 
@@ -126,15 +94,15 @@ func (a *attempt) leave(ctx context.Context) *leftovers {
 	if len(s.Open) > 0 {
 		l.waiting = fmt.Sprintf("checkpoint %d, in phase %s,", s.Open[0].Checkpoint, s.Open[0].Phase)
 	}
-	if !a.job.settings.ExactlyOnce() {
+	if !a.settings.ExactlyOnce() {
 		return l
 	}
-	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), a.job.settings.Timeouts.Shutdown/abortShare)
+	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), a.settings.Timeouts.Shutdown/abortShare)
 	defer cancel()
 	l.open = "its open transactions are aborted"
 	if err := a.txns.AbortOpen(ctx); err != nil {
 		l.open = fmt.Sprintf("its open transactions could not be aborted, so readers with read_committed wait for the next start, or %v "+
-			"at most (%v)", a.job.settings.Timeouts.Transaction, err)
+			"at most (%v)", a.settings.Timeouts.Transaction, err)
 	}
 	return l
 }

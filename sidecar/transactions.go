@@ -14,20 +14,17 @@ import (
 
 // buildTransactions makes the transactions, which recovery needs.
 func (a *attempt) buildTransactions() {
-	s := a.job.settings
+	s := a.settings
 	ids := map[string]record.TopicID{}
 	for _, t := range a.Outputs {
 		ids[t.Topic] = t.ID
 	}
-	a.txns = txsink.NewTransactions(a.job.cluster, txsink.TransactionOptions{
+	a.txns = txsink.NewTransactions(a.kafka, txsink.TransactionOptions{
 		Job: s.Job, Slots: s.Checkpoint.Transactions, Outputs: plans.Outputs(a.Plan), TopicIDs: ids, Ledger: s.Ledger, Group: s.Group,
 		Timeout: s.Timeouts.Transaction, RequestTimeout: s.Kafka.RequestTimeout, LastOffsets: a.written.take,
-		Tried: a.job.status.NoteRetry, Took: observer{a.job.metrics}.step, Logger: s.Logger,
-		GroupHistory: groupHistory{a},
+		Tried: a.status.NoteRetry, Took: observer{a.metrics}.step, Logger: s.Logger,
+		GroupHistory: groupHistory{a.catalog, s.Group, &a.Point},
 	})
-	if before := a.job.worked; before != nil {
-		a.txns.InheritGroupWarning(before.txns)
-	}
 }
 
 // written gathers how far the subtasks of all instances wrote in each transaction.

@@ -29,6 +29,20 @@ type Worker interface {
 	Close()
 }
 
+// Team is the workers of an attempt, that of the coordinator first.
+type Team struct {
+	// Workers and Members have the same order.
+	Workers []Worker
+	Members []control.Member
+	// Basic is true if a worker runs an older version that lacks the record checks.
+	Basic bool
+}
+
+// Add appends a worker.
+func (t *Team) Add(w Worker, m control.Member) {
+	t.Workers, t.Members = append(t.Workers, w), append(t.Members, m)
+}
+
 // Conn is a connection to another worker of the attempt.
 type Conn interface {
 	net.Conn

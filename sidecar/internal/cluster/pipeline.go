@@ -1,4 +1,4 @@
-package sidecar
+package cluster
 
 import (
 	"context"
@@ -7,7 +7,9 @@ import (
 
 	"github.com/weirstream/weir/config"
 	"github.com/weirstream/weir/internal/digest"
+	"github.com/weirstream/weir/sidecar/internal/failure"
 	"github.com/weirstream/weir/sidecar/internal/plans"
+	"github.com/weirstream/weir/sidecar/internal/settings"
 	"github.com/weirstream/weir/topology"
 )
 
@@ -16,7 +18,7 @@ import (
 
 // pipelineDigest tells pipelines apart whatever the topics are like: as if each had one partition. Without transactions it is another one, for instances
 // that take turns at coordinating must agree on what counts as committed. So it is with another ledger.
-func pipelineDigest(s *Settings) (string, error) {
+func pipelineDigest(s *settings.Settings) (string, error) {
 	g := s.Graph
 	inputs, outputs := g.Topics()
 	partitions := topology.Partitions{}
@@ -27,7 +29,7 @@ func pipelineDigest(s *Settings) (string, error) {
 	}
 	p, err := topology.NewBasicPlan(g, partitions, 1, 0)
 	if err != nil {
-		return "", &PlanError{Cause: err}
+		return "", &failure.PlanError{Cause: err}
 	}
 	sum := plans.Digest(p, g)
 	switch {
@@ -39,33 +41,33 @@ func pipelineDigest(s *Settings) (string, error) {
 	return sum, nil
 }
 
-// leftOut says why an instance gets no work of a coordinator with another pipeline, and what to do.
-func leftOut(coordinator string) string {
+// otherPipelineReason says why an instance gets no work of a coordinator with another pipeline, and what to do.
+func otherPipelineReason(coordinator string) string {
 	return fmt.Sprintf("its pipeline is not that of %s, which coordinates the job: to change the pipeline or kafka.ledger, restart the other instances with the new "+
 		"file too, one after the other; else restart this one with the file and version of the others", coordinator)
 }
 
-var errYields = errors.New("the job runs with another pipeline than this instance's, and one that has it is there")
+var errTransfer = errors.New("the job runs with another pipeline than this instance's, and one that has it is there")
 
-// yield fails with errYields where another instance should coordinate, lest one that was left out takes the job to its own pipeline.
-func (c *cluster) yield(ctx context.Context) error {
+// transferIfExcluded fails with errTransfer where another instance should coordinate, lest one that was left out takes the job to its own pipeline.
+func (c *Node) transferIfExcluded(ctx context.Context) error {
 	state, own := c.raft.State(), c.port.Instance()
-	if state.Committed+1 != c.yielded {
-		c.yields = 0
+	if state.Committed+1 != c.transferredAt {
+		c.transfers = 0
 	}
-	if tookPart(own, state) || c.yields >= len(c.raft.Status().Servers) {
+	if tookPart(own, state) || c.transfers >= len(c.raft.Status().Servers) {
 		return nil // each of them has had its turn, and none has got anywhere
 	}
 	expected := c.expected()
-	yields := false
-	_, err := c.roster.gather(ctx, c.settings.Wait, func(all []*remote) bool {
-		here := presences(all, nil)
-		yields = yielding(own, state, here)
-		return yields || allHere(expected, here)
+	transfer := false
+	_, err := c.registry.gather(ctx, c.settings.Wait, func(all []*remote) bool {
+		here := memberStatuses(all, nil)
+		transfer = shouldTransfer(own, state, here)
+		return transfer || allConnected(expected, here)
 	})
-	if err == nil && yields {
-		c.yielded, c.yields = state.Committed+1, c.yields+1
-		return errYields
+	if err == nil && transfer {
+		c.transferredAt, c.transfers = state.Committed+1, c.transfers+1
+		return errTransfer
 	}
 	return err
 }

@@ -1,13 +1,15 @@
-package sidecar
+package cluster
 
 import (
 	"context"
 	"testing"
+
+	"github.com/weirstream/weir/sidecar/internal/failure"
 )
 
 // TestAnInstanceThatWakesUpLateDoesNotBlameItsStore: only the second attempt in a row of which it finds no word ends it.
 func TestAnInstanceThatWakesUpLateDoesNotBlameItsStore(t *testing.T) {
-	f, unannounced := newFollower(nil), &OtherStoreError{}
+	f, unannounced := newFollower(nil), &failure.OtherStoreError{}
 	over, cancel := context.WithCancel(t.Context())
 	cancel()
 	f.mayBeLate(over, unannounced) // it is known to be over, and does not count

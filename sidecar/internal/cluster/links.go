@@ -1,4 +1,4 @@
-package sidecar
+package cluster
 
 import (
 	"context"
@@ -15,6 +15,7 @@ import (
 	"github.com/weirstream/weir/internal/peer"
 	"github.com/weirstream/weir/record"
 	"github.com/weirstream/weir/sidecar/control"
+	"github.com/weirstream/weir/sidecar/internal/failure"
 	"github.com/weirstream/weir/sidecar/internal/worker"
 )
 
@@ -126,7 +127,7 @@ func (l *links) Open(ctx context.Context, d control.Deploy) (conns map[string]wo
 		case m.ID > own:
 			g.Go(func() error {
 				if err := o.dial(ctx, l.port, m, d.Attempt); err != nil {
-					return &LinkError{Instance: m.ID, Cause: err}
+					return &failure.LinkError{Instance: m.ID, Cause: err}
 				}
 				return nil
 			})
@@ -181,7 +182,7 @@ func (o *opening) answer(ctx context.Context, calls <-chan *call, waiting map[st
 			delete(waiting, id)
 			o.add(id, c)
 		case <-ctx.Done():
-			return &LinkError{Instance: slices.Min(slices.Collect(maps.Keys(waiting))), Cause: context.Cause(ctx)}
+			return &failure.LinkError{Instance: slices.Min(slices.Collect(maps.Keys(waiting))), Cause: context.Cause(ctx)}
 		}
 	}
 	return nil

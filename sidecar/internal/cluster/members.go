@@ -1,4 +1,4 @@
-package sidecar
+package cluster
 
 import (
 	"slices"
@@ -9,9 +9,10 @@ import (
 
 // Here is what a coordinator decides about who takes part. It depends on nothing but its arguments.
 
-// presence is an instance that is connected to the coordinator. taken says that it takes part in the present attempt, leaves
-// that it wants to leave the job, other that it has another pipeline than the coordinator, and so cannot take part.
-type presence struct {
+// memberStatus describes an instance that is connected to the coordinator. taken is true if it is a
+// worker of the current attempt, leaves if it wants to leave the job, and other if it cannot take
+// part because its pipeline differs from the coordinator's.
+type memberStatus struct {
 	id                   string
 	taken, leaves, other bool
 }
@@ -36,23 +37,24 @@ func expectedMembers(own string, coordinated record.Attempt, state raftcoord.Sta
 // tookPart says whether an instance took part in the last attempt.
 func tookPart(id string, state raftcoord.State) bool { return slices.Contains(state.Participants, id) }
 
-// yielding says whether a new coordinator that took no part in the last attempt should leave the job to one that did: the pipeline that
-// the job runs with is that one's, and another than its own.
-func yielding(own string, state raftcoord.State, here []presence) bool {
-	return !tookPart(own, state) && slices.ContainsFunc(here, func(p presence) bool { return p.other && !p.leaves && tookPart(p.id, state) })
+// shouldTransfer reports whether a new coordinator that was no worker of the last attempt should
+// transfer leadership to one that was. That instance has the pipeline that the job runs, and the
+// coordinator has another.
+func shouldTransfer(own string, state raftcoord.State, here []memberStatus) bool {
+	return !tookPart(own, state) && slices.ContainsFunc(here, func(p memberStatus) bool { return p.other && !p.leaves && tookPart(p.id, state) })
 }
 
-// allHere says whether all that are expected are connected.
-func allHere(expected []string, here []presence) bool {
+// allConnected says whether all that are expected are connected.
+func allConnected(expected []string, here []memberStatus) bool {
 	return !slices.ContainsFunc(expected, func(id string) bool {
-		return !slices.ContainsFunc(here, func(p presence) bool { return p.id == id })
+		return !slices.ContainsFunc(here, func(p memberStatus) bool { return p.id == id })
 	})
 }
 
-// restaffing says whether an attempt should end in order for the sake of other workers: one that takes part wants to leave, or
-// there is a new one that can take part, and joinAtOnce.
-func restaffing(here []presence, joinAtOnce bool) bool {
-	return slices.ContainsFunc(here, func(p presence) bool {
+// needsRebalance reports whether an attempt should end gracefully to change its workers: a worker
+// wants to leave, or joinAtOnce is set and a new instance can take part.
+func needsRebalance(here []memberStatus, joinAtOnce bool) bool {
+	return slices.ContainsFunc(here, func(p memberStatus) bool {
 		return p.leaves && p.taken || !p.leaves && !p.taken && !p.other && joinAtOnce
 	})
 }

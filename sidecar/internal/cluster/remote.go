@@ -1,4 +1,4 @@
-package sidecar
+package cluster
 
 import (
 	"context"
@@ -11,6 +11,7 @@ import (
 	"github.com/weirstream/weir/admin"
 	"github.com/weirstream/weir/record"
 	"github.com/weirstream/weir/sidecar/control"
+	"github.com/weirstream/weir/sidecar/internal/failure"
 )
 
 // remote is the worker of another instance, at the end of a connection.
@@ -32,16 +33,16 @@ type remote struct {
 	cause  error
 	mu     struct {
 		sync.Mutex
-		// share is what the instance does of the present attempt, nil where it has none.
-		share   *remoteShare
-		leaving bool
+		// deployment is the instance's part of the current attempt, or nil.
+		deployment *remoteDeployment
+		leaving    bool
 		// view is what it last showed of itself.
 		view admin.Status
 	}
 }
 
-// remoteShare is what another instance does of an attempt.
-type remoteShare struct {
+// remoteDeployment is the part of an attempt that another instance runs.
+type remoteDeployment struct {
 	attempt record.Attempt
 	// ctx ends with the attempt, by over.
 	ctx    context.Context
@@ -91,7 +92,7 @@ func (m *remote) receive(msg control.Message) error {
 			_ = s.report(s.ctx, *msg.Report) // where that fails the attempt is over
 		}
 	case msg.Failed != nil:
-		s.fail(&RemoteError{Fault: msg.Failed.Fault})
+		s.fail(&failure.RemoteError{Fault: msg.Failed.Fault})
 	case msg.Leave != nil:
 		m.mu.Lock()
 		m.mu.leaving = true
@@ -104,14 +105,14 @@ func (m *remote) receive(msg control.Message) error {
 }
 
 // number is the attempt of a share, 0 for no share.
-func (s *remoteShare) number() record.Attempt {
+func (s *remoteDeployment) number() record.Attempt {
 	if s == nil {
 		return 0
 	}
 	return s.attempt
 }
 
-func (s *remoteShare) fail(err error) {
+func (s *remoteDeployment) fail(err error) {
 	select {
 	case s.failed <- err:
 	default:
@@ -120,11 +121,11 @@ func (s *remoteShare) fail(err error) {
 
 // Deploy implements worker.Worker.
 func (m *remote) Deploy(ctx context.Context, d control.Deploy, report func(context.Context, control.Report) error) error {
-	s := &remoteShare{attempt: d.Attempt, report: report, ready: make(chan struct{}), failed: make(chan error, 1)}
+	s := &remoteDeployment{attempt: d.Attempt, report: report, ready: make(chan struct{}), failed: make(chan error, 1)}
 	s.setReady = sync.OnceFunc(func() { close(s.ready) })
 	s.ctx, s.over = context.WithCancel(context.WithoutCancel(ctx))
 	m.mu.Lock()
-	m.mu.share = s
+	m.mu.deployment = s
 	m.mu.Unlock()
 	m.send(control.Message{Deploy: &d})
 	select {
@@ -133,7 +134,7 @@ func (m *remote) Deploy(ctx context.Context, d control.Deploy, report func(conte
 	case err := <-s.failed:
 		return err
 	case <-m.done:
-		return &LostMemberError{Instance: m.id, Cause: m.cause}
+		return &failure.LostMemberError{Instance: m.id, Cause: m.cause}
 	case <-ctx.Done():
 		return context.Cause(ctx)
 	}
@@ -160,10 +161,10 @@ func (m *remote) Resume() {
 	}
 }
 
-func (m *remote) present() *remoteShare {
+func (m *remote) present() *remoteDeployment {
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	return m.mu.share
+	return m.mu.deployment
 }
 
 // Trigger implements worker.Worker.
@@ -184,7 +185,7 @@ func (m *remote) Run(ctx context.Context) error {
 	case err := <-m.present().failed:
 		return err
 	case <-m.done:
-		return &LostMemberError{Instance: m.id, Cause: m.cause}
+		return &failure.LostMemberError{Instance: m.id, Cause: m.cause}
 	case <-ctx.Done():
 		return context.Cause(ctx)
 	}
@@ -193,8 +194,8 @@ func (m *remote) Run(ctx context.Context) error {
 // Close implements worker.Worker.
 func (m *remote) Close() {
 	m.mu.Lock()
-	s := m.mu.share
-	m.mu.share = nil
+	s := m.mu.deployment
+	m.mu.deployment = nil
 	m.mu.Unlock()
 	if s != nil {
 		s.over()
@@ -209,8 +210,8 @@ func (m *remote) leaves() bool {
 	return m.mu.leaving
 }
 
-// letGo lets the instance leave if it wants to, which it has no share for then.
-func (m *remote) letGo() bool {
+// releaseIfLeaving lets the instance leave if it wants to, which it has no share for then.
+func (m *remote) releaseIfLeaving() bool {
 	if m.leaves() {
 		m.send(control.Message{End: &control.End{Leave: true}})
 		return true

@@ -1,4 +1,4 @@
-package sidecar
+package cluster
 
 import (
 	"cmp"
@@ -13,15 +13,11 @@ import (
 	"github.com/weirstream/weir/raftcoord"
 )
 
-// Cluster implements admin.Group.
-func (j *Job) Cluster() (admin.Cluster, bool) {
-	c := j.peers.Load()
-	if c == nil {
-		return admin.Cluster{}, false
-	}
+// Describe returns the Raft view of the cluster, and true.
+func (c *Node) Describe() (admin.Cluster, bool) {
 	s := c.status()
 	doc := admin.Cluster{
-		Job: j.settings.Job, Instance: s.Instance, Cluster: s.Cluster, Role: strings.ToLower(s.Role), Leader: s.Leader, Term: s.Term,
+		Job: c.opts.Settings.Job, Instance: s.Instance, Cluster: s.Cluster, Role: strings.ToLower(s.Role), Leader: s.Leader, Term: s.Term,
 		LogCommitted: s.Committed, LogApplied: s.Applied,
 		Attempt: int64(s.State.Attempt), Coordinator: s.State.Leader, Participants: s.State.Participants, Committed: int64(s.State.Committed),
 	}
@@ -41,7 +37,7 @@ func (j *Job) Cluster() (admin.Cluster, bool) {
 
 // status is the cluster as this instance sees it. One that wants to be elected knows no leader: Raft may still name the last one,
 // where a heartbeat of it came between its hand-over to this instance and the election.
-func (c *cluster) status() raftcoord.Status {
+func (c *Node) status() raftcoord.Status {
 	s := c.raft.Status()
 	if s.Role == "Candidate" { // the word of raftcoord.Status
 		s.Leader = ""
@@ -49,23 +45,20 @@ func (c *cluster) status() raftcoord.Status {
 	return s
 }
 
-// Remove implements admin.Group. The instance that is removed ends with a line that says so, if it runs.
-func (j *Job) Remove(ctx context.Context, instance string) (admin.Removal, error) {
-	c := j.peers.Load()
-	if c == nil {
-		return admin.Removal{}, admin.NewChangeError(admin.NotReady, "this instance takes part in no cluster yet")
-	}
+// Remove removes an instance from the cluster permanently. Only the coordinator can do that. If the
+// removed instance is running, it exits with a message.
+func (c *Node) Remove(ctx context.Context, instance string) (admin.Removal, error) {
 	select {
 	case c.removing <- struct{}{}: // what another one is about to remove does not count as left
 		defer func() { <-c.removing }()
 	case <-ctx.Done():
 		return admin.Removal{}, admin.NewChangeError(admin.NotReady, "another instance is being removed: try again")
 	}
-	status := c.status()
-	if status.Leader != c.port.Instance() {
+	now := c.status()
+	if now.Leader != c.port.Instance() {
 		return admin.Removal{}, c.notCoordinator(instance)
 	}
-	if _, err := without(status.Servers, instance); err != nil {
+	if _, err := without(now.Servers, instance); err != nil {
 		return admin.Removal{}, err
 	}
 	if err := c.raft.Remove(ctx, instance); err != nil {
@@ -77,12 +70,12 @@ func (j *Job) Remove(ctx context.Context, instance string) (admin.Removal, error
 }
 
 // notRemoved says what is known after a removal that failed.
-func (c *cluster) notRemoved(instance string, err error) error {
+func (c *Node) notRemoved(instance string, err error) error {
 	switch {
 	case errors.Is(err, raftcoord.ErrBusy):
 		return admin.NewChangeError(admin.NotReady, "%v", err)
 	case instance == c.port.Instance() && errors.Is(err, raftcoord.ErrNotLeader):
-		c.succeeded() // so that the next one can be named
+		c.awaitSuccessor() // so that the next one can be named
 		return c.notCoordinator(instance)
 	case errors.Is(err, raftcoord.ErrNotLeader):
 		return c.notCoordinator(instance)
@@ -91,7 +84,7 @@ func (c *cluster) notRemoved(instance string, err error) error {
 }
 
 // notCoordinator names the one to ask instead.
-func (c *cluster) notCoordinator(instance string) error {
+func (c *Node) notCoordinator(instance string) error {
 	_, address := c.raft.Leader()
 	switch leader := c.status().Leader; leader {
 	case "", c.port.Instance():

@@ -1,4 +1,4 @@
-package sidecar
+package cluster
 
 import (
 	"errors"
@@ -9,26 +9,28 @@ import (
 
 	"github.com/weirstream/weir/admin"
 	"github.com/weirstream/weir/sidecar/control"
+	"github.com/weirstream/weir/sidecar/internal/failure"
 )
 
 // An instance that is connected to the coordinator may be unable to work: it does not reach another one, or Kafka, or its disk hangs. No attempt with
 // it gets anywhere then. So where two in a row have failed for its sake, before they committed anything, the next ones go on without it for a while. One
 // failure says little: whoever is killed drags others along.
 
-// leftOutFor is how long that is the first time. It is longer each time that the others have worked without it since, up to leftOutMost: when it comes
-// back, they stand still until it shows whether it can.
-const leftOutFor, leftOutMost = time.Minute, 10 * time.Minute
+// The first exclusion lasts minExclusion. It grows up to maxExclusion each time that the others
+// have made progress without the instance, because they pause whenever it is tried again.
+const minExclusion, maxExclusion = time.Minute, 10 * time.Minute
 
-// unfit are the instances that are left out for a while. Any goroutine may ask.
-type unfit struct {
+// blocklist holds the instances that are excluded for a while. Any goroutine may use it.
+type blocklist struct {
 	mu sync.Mutex
-	of map[string]*spell
+	of map[string]*exclusion
 	// processes are those that were connected last, by instance.
 	processes map[string]string
 }
 
-// spell is a time without an instance. It lasts for nothing at the first failure.
-type spell struct {
+// exclusion is a period in which an instance gets no subtasks. The first failure is only recorded:
+// its period is zero.
+type exclusion struct {
 	until   time.Time
 	lasts   time.Duration
 	because error
@@ -36,33 +38,34 @@ type spell struct {
 	missed bool
 }
 
-// add notes a failure for the sake of an instance, and returns for how long that is left out. Where another one has named it, it may be the other's fault, and
-// next time it may be the other way round: one failure counts for both then.
-func (u *unfit) add(instance, namedBy string, because error) time.Duration {
+// add records a failure that is attributed to instance and returns how long the instance is
+// excluded. If another instance, namedBy, reported the failure, either end of the link may be
+// broken, so the failure counts against both.
+func (u *blocklist) add(instance, namedBy string, because error) time.Duration {
 	u.mu.Lock()
 	defer u.mu.Unlock()
 	if u.of == nil {
-		u.of = map[string]*spell{}
+		u.of = map[string]*exclusion{}
 	}
 	if namedBy != "" && u.of[namedBy] == nil {
-		u.of[namedBy] = &spell{}
+		u.of[namedBy] = &exclusion{}
 	}
 	s := u.of[instance]
 	switch {
 	case s == nil:
-		s = &spell{}
+		s = &exclusion{}
 		u.of[instance] = s
 	case s.lasts == 0:
-		s.lasts = leftOutFor
+		s.lasts = minExclusion
 	case s.missed:
-		s.lasts = min(3*s.lasts, leftOutMost)
+		s.lasts = min(3*s.lasts, maxExclusion)
 	}
 	s.until, s.because, s.missed = time.Now().Add(s.lasts), because, false
 	return s.lasts
 }
 
 // worked notes that an attempt of the members given has committed something.
-func (u *unfit) worked(members []control.Member) {
+func (u *blocklist) worked(members []control.Member) {
 	u.mu.Lock()
 	defer u.mu.Unlock()
 	for id, s := range u.of {
@@ -75,7 +78,7 @@ func (u *unfit) worked(members []control.Member) {
 }
 
 // connected forgets what an earlier process of an instance could not do.
-func (u *unfit) connected(instance, process string) {
+func (u *blocklist) connected(instance, process string) {
 	u.mu.Lock()
 	defer u.mu.Unlock()
 	if u.processes == nil {
@@ -88,7 +91,7 @@ func (u *unfit) connected(instance, process string) {
 }
 
 // reason says why an instance is left out now, "" where it is not.
-func (u *unfit) reason(instance string) string {
+func (u *blocklist) reason(instance string) string {
 	u.mu.Lock()
 	defer u.mu.Unlock()
 	s := u.of[instance]
@@ -98,41 +101,44 @@ func (u *unfit) reason(instance string) string {
 	return fmt.Sprintf("the last attempts with it failed, and it is tried again at %s: %v", s.until.Format(time.TimeOnly), s.because)
 }
 
-// givesWayAfter is after how many attempts in a row that have failed here another instance should coordinate: it may reach Kafka where this one does not.
-const givesWayAfter = 2
+// stepDownAfter is after how many attempts in a row that have failed here another instance should coordinate: it may reach Kafka where this one does not.
+const stepDownAfter = 2
 
-var errGivesWay = errors.New("attempts of this instance get nowhere")
+var errStepDown = errors.New("attempts of this instance get nowhere")
 
-// judge learns from the end of an attempt who is able to work. It fails with errGivesWay where this instance should let another one coordinate.
-func (c *cluster) judge(a *attempt, err error) error {
-	id, namedBy := culprit(c.port.Instance(), err)
-	lost, remote := (*LostMemberError)(nil), (*RemoteError)(nil)
+// AttemptEnded updates the blocklist after an attempt of the given members. committed is true if
+// the attempt committed a checkpoint. AttemptEnded returns an error if this instance should step
+// down.
+func (c *Node) AttemptEnded(members []control.Member, committed bool, err error) error {
+	id, namedBy := suspect(c.port.Instance(), err)
+	lost, remote := (*failure.LostMemberError)(nil), (*failure.RemoteError)(nil)
 	switch {
-	case a.committed():
-		c.roster.unfit.worked(a.members)
+	case committed:
+		c.registry.blocklist.worked(members)
 	case id != "":
-		if lasts := c.roster.unfit.add(id, namedBy, err); lasts > 0 {
+		if lasts := c.registry.blocklist.add(id, namedBy, err); lasts > 0 {
 			c.log().Warn("an instance is left out for a while, since attempts with it fail", "instance", id, "for", lasts, "error", err)
-			time.AfterFunc(lasts, c.roster.announce)
+			time.AfterFunc(lasts, c.registry.announce)
 		}
 	case err != nil && !errors.As(err, &lost) && !errors.As(err, &remote):
-		if c.failed++; c.failed < givesWayAfter {
+		if c.failed++; c.failed < stepDownAfter {
 			return nil
 		}
 		c.failed = 0
-		return fmt.Errorf("%w: %w", errGivesWay, err)
+		return fmt.Errorf("%w: %w", errStepDown, err)
 	}
 	c.failed = 0
 	return nil
 }
 
-// culprit is the instance for whose sake an attempt has failed, "" where that may be nobody or all of them. Of two that do not reach each other it is the one
-// that the other names, as where one hangs, but never the coordinator.
-func culprit(coordinator string, err error) (instance, namedBy string) {
-	var link *LinkError
-	var slow *SlowMemberError
-	var lost *LostMemberError
-	var remote *RemoteError
+// suspect returns the instance that caused an attempt to fail, or "" if none stands out. If two
+// instances cannot reach each other, it is the one that the other reports, but never the
+// coordinator.
+func suspect(coordinator string, err error) (instance, namedBy string) {
+	var link *failure.LinkError
+	var slow *failure.SlowMemberError
+	var lost *failure.LostMemberError
+	var remote *failure.RemoteError
 	switch {
 	case errors.As(err, &link):
 		return link.Instance, ""
@@ -144,11 +150,11 @@ func culprit(coordinator string, err error) (instance, namedBy string) {
 		return "", ""
 	case remote.Fault.Unlinked != "" && remote.Fault.Unlinked != coordinator:
 		return remote.Fault.Unlinked, remote.Fault.Instance
-	case remote.Fault.Unlinked != "", slices.Contains(ofAMachine, admin.Cause(remote.Fault.Cause)):
+	case remote.Fault.Unlinked != "", slices.Contains(machineCauses, admin.Cause(remote.Fault.Cause)):
 		return remote.Fault.Instance, ""
 	}
 	return "", "" // it may have been told something else than the others, which is for people to settle
 }
 
-// ofAMachine are the causes of failures that another machine may not have.
-var ofAMachine = []admin.Cause{admin.CauseKafka, admin.CauseStore, admin.CauseState}
+// machineCauses are the causes of failures that another machine may not have.
+var machineCauses = []admin.Cause{admin.CauseKafka, admin.CauseStore, admin.CauseState}

@@ -1,5 +1,5 @@
 //go:build !race
 
-package sidecar
+package cluster
 
 const raceDetector = false

@@ -1,4 +1,4 @@
-package sidecar
+package cluster
 
 import (
 	"context"
@@ -87,7 +87,7 @@ func TestCallsThatNobodyAwaitsAreRefused(t *testing.T) {
 func TestWhoIsNotInTheClusterGetsNoPart(t *testing.T) {
 	a, _ := listening(t, "a")
 	b, refused := listening(t, "b")
-	r := newRoster(time.Minute, func(id string) bool { return id == "b" }, slog.New(slog.DiscardHandler))
+	r := newRegistry(time.Minute, func(id string) bool { return id == "b" }, slog.New(slog.DiscardHandler))
 	r.open(t.Context())
 	b.Handle(peer.KindControl, r.serve)
 	called(t, a, b, peer.KindControl, 0)

@@ -1,4 +1,4 @@
-package sidecar
+package cluster
 
 import (
 	"slices"
@@ -149,12 +149,12 @@ func (w *world) read(i int) {
 }
 
 // presences are the instances that are connected to coordinator i.
-func (w *world) presences(i int) (here []presence) {
+func (w *world) presences(i int) (here []memberStatus) {
 	l := w.nodes[i].lead
 	for j, r := range l.remotes {
 		if r.present {
 			other := r.changed != w.nodes[i].changed && w.size.bug != bugMixPipelines
-			here = append(here, presence{id: names[j], taken: l.members&(1<<j) != 0, other: other})
+			here = append(here, memberStatus{id: names[j], taken: l.members&(1<<j) != 0, other: other})
 		}
 	}
 	return here
@@ -212,7 +212,7 @@ func (w *world) mayStaff(i int) bool {
 		other := &w.nodes[slices.Index(names[:], id)]
 		return !other.up || other.lead != nil
 	})
-	return allHere(expected, w.presences(i))
+	return allConnected(expected, w.presences(i))
 }
 
 func members(mask uint8) (ids []string) {
@@ -290,7 +290,7 @@ func (w *world) tell(i int) {
 		w.fail(i)
 	case l.checkpoint == w.size.checkpoints:
 		l.phase = resting
-	case restaffing(w.presences(i), true):
+	case needsRebalance(w.presences(i), true):
 		w.fail(i)
 	default:
 		w.trigger(i, l.checkpoint+1)

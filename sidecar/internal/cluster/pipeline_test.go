@@ -1,8 +1,9 @@
-package sidecar
+package cluster
 
 import (
 	"testing"
 
+	"github.com/weirstream/weir/sidecar/internal/settings"
 	"github.com/weirstream/weir/topology"
 )
 
@@ -22,7 +23,7 @@ func TestPipelinesThatDoNotFit(t *testing.T) {
 		if len(faults) > 0 {
 			t.Fatal(faults)
 		}
-		s := &Settings{Job: "j", Graph: g, Ledger: c.ledger}
+		s := &settings.Settings{Job: "j", Graph: g, Ledger: c.ledger}
 		s.Checkpoint.Transactions = 3
 		digest, err := pipelineDigest(s)
 		if err != nil {

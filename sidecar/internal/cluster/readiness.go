@@ -1,4 +1,4 @@
-package sidecar
+package cluster
 
 import (
 	"fmt"
@@ -9,10 +9,11 @@ import (
 	"github.com/weirstream/weir/record"
 )
 
-// standing is what an instance knows of its own place in a job of several. Whoever restarts one after the other waits for it: what the
-// job had before this one was taken down must be there again before the next one is. One that is left out because of its pipeline has its
-// place with its vote: whoever changes the pipeline has to go on, and the last one with the old pipeline hands the job to the others.
-type standing struct {
+// readiness tells whether this instance is fully part of the job. A rolling restart waits for that
+// before it takes down the next instance. An instance that is excluded because of its pipeline is
+// ready once it votes: a pipeline change must be able to continue, and the last instance with the
+// old pipeline hands the job to the others.
+type readiness struct {
 	id string
 	// raft is the cluster as this instance has it in its log.
 	raft raftcoord.Status
@@ -22,13 +23,13 @@ type standing struct {
 	joinAtOnce bool
 }
 
-func (c *cluster) standing(attempt record.Attempt) standing {
-	return standing{c.port.Instance(), c.raft.Status(), attempt, c.settings.JoinAtOnce}
+func (c *Node) readiness(attempt record.Attempt) readiness {
+	return readiness{c.port.Instance(), c.raft.Status(), attempt, c.settings.JoinAtOnce}
 }
 
 // lacks says what is missing until the instance has its place in the job, as that shows itself, and a checkpoint was committed since;
 // "" where nothing is.
-func (s standing) lacks(job *admin.Status) string {
+func (s readiness) lacks(job *admin.Status) string {
 	if lacks := s.lacksVote(); lacks != "" {
 		return lacks
 	}
@@ -52,7 +53,7 @@ func (s standing) lacks(job *admin.Status) string {
 }
 
 // lacksVote says whether the instance has to become a voter, or a member at all. Where as many vote as may, one without a vote is complete.
-func (s standing) lacksVote() string {
+func (s readiness) lacksVote() string {
 	voters, is, votes := 0, false, true
 	for _, of := range s.raft.Servers {
 		if of.Voter {

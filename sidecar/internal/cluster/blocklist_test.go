@@ -1,4 +1,4 @@
-package sidecar
+package cluster
 
 import (
 	"errors"
@@ -11,13 +11,14 @@ import (
 	"github.com/weirstream/weir/barrier"
 	"github.com/weirstream/weir/sidecar/control"
 	"github.com/weirstream/weir/sidecar/internal/failure"
+	"github.com/weirstream/weir/sidecar/internal/settings"
 )
 
 // TestWhoIsLeftOut follows an instance that fails again and again: one failure is none, and it comes back at ever longer intervals.
 func TestWhoIsLeftOut(t *testing.T) {
-	var u unfit
+	var u blocklist
 	cause, others, all := errors.New("the disk hangs"), []control.Member{{ID: "a"}}, []control.Member{{ID: "a"}, {ID: "b"}}
-	for i, want := range []time.Duration{0, leftOutFor, 3 * leftOutFor, 9 * leftOutFor, leftOutMost, leftOutMost} {
+	for i, want := range []time.Duration{0, minExclusion, 3 * minExclusion, 9 * minExclusion, maxExclusion, maxExclusion} {
 		if got := u.add("b", "", cause); got != want {
 			t.Errorf("failure %d: left out for %v, want %v", i+1, got, want)
 		}
@@ -47,14 +48,14 @@ func TestWhoIsLeftOut(t *testing.T) {
 
 // TestTwoThatNameEachOther: the second failure leaves one of them out, whichever is named then.
 func TestTwoThatNameEachOther(t *testing.T) {
-	var u unfit
-	if first, second := u.add("b", "c", errLinkLate), u.add("c", "b", errLinkLate); first != 0 || second != leftOutFor {
+	var u blocklist
+	if first, second := u.add("b", "c", errLinkLate), u.add("c", "b", errLinkLate); first != 0 || second != minExclusion {
 		t.Errorf("left out for %v, then %v", first, second)
 	}
 }
 
 func TestCulprit(t *testing.T) {
-	remote := func(f control.Fault) error { return fmt.Errorf("deploy: %w", &RemoteError{Fault: f}) }
+	remote := func(f control.Fault) error { return fmt.Errorf("deploy: %w", &failure.RemoteError{Fault: f}) }
 	for name, c := range map[string]struct {
 		err  error
 		want string
@@ -65,15 +66,15 @@ func TestCulprit(t *testing.T) {
 		"another savepoint":             {remote(control.Fault{Instance: "b", Cause: string(admin.CauseOther)}), ""},
 		"a fault of the data":           {remote(control.Fault{Instance: "b", Decides: true}), ""},
 		"a rival":                       {remote(control.Fault{Instance: "b", Fenced: true}), ""},
-		"no connection to the other":    {&LinkError{Instance: "b", Cause: errLinkLate}, "b"},
+		"no connection to the other":    {&failure.LinkError{Instance: "b", Cause: errLinkLate}, "b"},
 		"no connection between others":  {remote(control.Fault{Instance: "b", Unlinked: "c"}), "c"},
 		"no connection to this one":     {remote(control.Fault{Instance: "b", Unlinked: "a"}), "b"},
-		"one that is lost":              {&LostMemberError{Instance: "b", Cause: errReplaced}, "b"},
-		"a connection that broke":       {remote(failure.ToFault("b", &LinkError{Instance: "c", Cause: errReplaced})), "c"},
-		"a checkpoint without one":      {&SlowMemberError{Instance: "b", Cause: barrier.ErrExpiring}, "b"},
-		"a checkpoint without this one": {&SlowMemberError{Instance: "a", Cause: barrier.ErrExpiring}, ""},
+		"one that is lost":              {&failure.LostMemberError{Instance: "b", Cause: errReplaced}, "b"},
+		"a connection that broke":       {remote(failure.ToFault("b", &failure.LinkError{Instance: "c", Cause: errReplaced})), "c"},
+		"a checkpoint without one":      {&failure.SlowMemberError{Instance: "b", Cause: barrier.ErrExpiring}, "b"},
+		"a checkpoint without this one": {&failure.SlowMemberError{Instance: "a", Cause: barrier.ErrExpiring}, ""},
 	} {
-		if got, _ := culprit("a", c.err); got != c.want {
+		if got, _ := suspect("a", c.err); got != c.want {
 			t.Errorf("%s: %q, want %q", name, got, c.want)
 		}
 	}
@@ -83,13 +84,13 @@ func TestCulprit(t *testing.T) {
 func TestACoordinatorThatGetsNowhereGivesWay(t *testing.T) {
 	port, _ := listening(t, "a")
 	logger := slog.New(slog.DiscardHandler)
-	c := &cluster{job: &Job{settings: &Settings{Logger: logger}}, port: port, roster: newRoster(0, nil, logger)}
-	own, lost := errors.New("no broker answers"), &LostMemberError{Instance: "b", Cause: errReplaced}
+	c := &Node{opts: Options{Settings: &settings.Settings{Logger: logger}}, port: port, registry: newRegistry(0, nil, logger)}
+	own, lost := errors.New("no broker answers"), &failure.LostMemberError{Instance: "b", Cause: errReplaced}
 	for i, step := range []struct {
 		err  error
 		want bool
-	}{{own, false}, {lost, false}, {own, false}, {&LinkError{Instance: "b", Cause: errLinkLate}, false}, {own, false}, {own, true}, {own, false}, {own, true}} {
-		if got := c.judge(&attempt{}, step.err); errors.Is(got, errGivesWay) != step.want || step.want && !errors.Is(got, own) {
+	}{{own, false}, {lost, false}, {own, false}, {&failure.LinkError{Instance: "b", Cause: errLinkLate}, false}, {own, false}, {own, true}, {own, false}, {own, true}} {
+		if got := c.AttemptEnded(nil, false, step.err); errors.Is(got, errStepDown) != step.want || step.want && !errors.Is(got, own) {
 			t.Errorf("attempt %d: %v", i+1, got)
 		}
 	}

@@ -1,4 +1,4 @@
-package sidecar
+package cluster
 
 import (
 	"slices"
@@ -29,21 +29,21 @@ func TestWhoIsExpected(t *testing.T) {
 
 func TestWhenToGoOnWithOthers(t *testing.T) {
 	for name, c := range map[string]struct {
-		here       []presence
+		here       []memberStatus
 		joinAtOnce bool
 		want       bool
 	}{
 		"nobody":                 {nil, true, false},
-		"all work":               {[]presence{{"a", true, false, false}}, true, false},
-		"a new one":              {[]presence{{"a", true, false, false}, {"b", false, false, false}}, true, true},
-		"a new one that waits":   {[]presence{{"b", false, false, false}}, false, false},
-		"a worker leaves":        {[]presence{{"a", true, true, false}}, false, true},
-		"a spare leaves":         {[]presence{{"a", true, false, false}, {"b", false, true, false}}, true, false},
-		"a spare leaves, or not": {[]presence{{"b", false, true, false}, {"c", false, false, false}}, true, true},
-		"another pipeline":       {[]presence{{"a", true, false, false}, {"b", false, false, true}}, true, false},
-		"it leaves":              {[]presence{{"a", true, false, false}, {"b", false, true, true}}, true, false},
+		"all work":               {[]memberStatus{{"a", true, false, false}}, true, false},
+		"a new one":              {[]memberStatus{{"a", true, false, false}, {"b", false, false, false}}, true, true},
+		"a new one that waits":   {[]memberStatus{{"b", false, false, false}}, false, false},
+		"a worker leaves":        {[]memberStatus{{"a", true, true, false}}, false, true},
+		"a spare leaves":         {[]memberStatus{{"a", true, false, false}, {"b", false, true, false}}, true, false},
+		"a spare leaves, or not": {[]memberStatus{{"b", false, true, false}, {"c", false, false, false}}, true, true},
+		"another pipeline":       {[]memberStatus{{"a", true, false, false}, {"b", false, false, true}}, true, false},
+		"it leaves":              {[]memberStatus{{"a", true, false, false}, {"b", false, true, true}}, true, false},
 	} {
-		if got := restaffing(c.here, c.joinAtOnce); got != c.want {
+		if got := needsRebalance(c.here, c.joinAtOnce); got != c.want {
 			t.Errorf("%s: %t", name, got)
 		}
 	}
@@ -53,16 +53,16 @@ func TestWhoIsLeftOutDoesNotTakeTheJobOver(t *testing.T) {
 	state := raftcoord.State{Attempt: 3, Leader: "b", Participants: []string{"b", "c"}}
 	for name, c := range map[string]struct {
 		own  string
-		here []presence
+		here []memberStatus
 		want bool
 	}{
-		"one with the job's pipeline is there": {"a", []presence{{"c", false, false, true}}, true},
-		"it leaves":                            {"a", []presence{{"c", false, true, true}}, false},
-		"all that are there have the new one":  {"a", []presence{{"c", false, false, false}}, false},
-		"another that was left out":            {"a", []presence{{"d", false, false, true}}, false},
-		"its own is the job's":                 {"c", []presence{{"b", false, false, true}}, false},
+		"one with the job's pipeline is there": {"a", []memberStatus{{"c", false, false, true}}, true},
+		"it leaves":                            {"a", []memberStatus{{"c", false, true, true}}, false},
+		"all that are there have the new one":  {"a", []memberStatus{{"c", false, false, false}}, false},
+		"another that was left out":            {"a", []memberStatus{{"d", false, false, true}}, false},
+		"its own is the job's":                 {"c", []memberStatus{{"b", false, false, true}}, false},
 	} {
-		if got := yielding(c.own, state, c.here); got != c.want {
+		if got := shouldTransfer(c.own, state, c.here); got != c.want {
 			t.Errorf("%s: %t", name, got)
 		}
 	}

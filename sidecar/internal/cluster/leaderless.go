@@ -1,4 +1,4 @@
-package sidecar
+package cluster
 
 import (
 	"fmt"
@@ -9,8 +9,8 @@ import (
 	"github.com/weirstream/weir/internal/seldom"
 )
 
-// headless notes for how long nobody has coordinated the job. It belongs to the follower's goroutine.
-type headless struct {
+// leaderless tracks how long the job has had no coordinator. The follower's goroutine owns it.
+type leaderless struct {
 	since time.Time
 	told  seldom.Log
 }
@@ -20,7 +20,7 @@ const elections = 10
 
 // look is called again and again with the name of the coordinator, "" where there is none. Without most of the voters there never will be
 // one, so it says in log and status what they are, and the way out where they are lost.
-func (h *headless) look(c *cluster, leader string) {
+func (h *leaderless) look(c *Node, leader string) {
 	if leader != "" {
 		h.since = time.Time{}
 		h.told.Over(c.log(), "the job is coordinated again", "by", leader)
@@ -43,8 +43,8 @@ func (h *headless) look(c *cluster, leader string) {
 	}
 	reason := fmt.Sprintf("no instance coordinates the job: %d of the voters %s must be there. Start them; if they are lost for good, with their disks, "+
 		"stop this instance and see weir cluster recover --help", len(voters)/2+1, strings.Join(voters, ", "))
-	if !c.job.stopping() {
-		c.job.status.SetState(admin.Recovering, reason)
+	if !c.opts.Shutdown.Requested() {
+		c.opts.Status.SetState(admin.Recovering, reason)
 	}
 	h.told.Warn(c.log(), reason)
 }

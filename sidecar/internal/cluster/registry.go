@@ -1,4 +1,4 @@
-package sidecar
+package cluster
 
 import (
 	"context"
@@ -14,16 +14,16 @@ import (
 	"github.com/weirstream/weir/sidecar/control"
 )
 
-// roster is what a coordinator knows of the other instances: those that are connected to it.
-type roster struct {
+// registry holds the instances that are connected to this one while it coordinates.
+type registry struct {
 	silence time.Duration
 	// member says whether an instance is in the cluster.
 	member func(instance string) bool
 	logger *slog.Logger
 	// pipeline is the digest of this instance's.
-	pipeline string
-	unfit    unfit
-	mu       struct {
+	pipeline  string
+	blocklist blocklist
+	mu        struct {
 		sync.Mutex
 		// term is the time for which this instance coordinates, nil while it does not.
 		term    context.Context
@@ -33,21 +33,21 @@ type roster struct {
 	}
 }
 
-func newRoster(silence time.Duration, member func(instance string) bool, logger *slog.Logger) *roster {
-	r := &roster{silence: silence, member: member, logger: logger}
+func newRegistry(silence time.Duration, member func(instance string) bool, logger *slog.Logger) *registry {
+	r := &registry{silence: silence, member: member, logger: logger}
 	r.mu.changed = make(chan struct{})
 	r.mu.remotes = map[string]*remote{}
 	return r
 }
 
 // open lets the others connect until ctx ends.
-func (r *roster) open(ctx context.Context) {
+func (r *registry) open(ctx context.Context) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	r.mu.term = ctx
 }
 
-func (r *roster) close() {
+func (r *registry) close() {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	r.mu.term = nil
@@ -58,7 +58,7 @@ var errNoMember = errors.New("it is not in the cluster, or not any more")
 
 // serve is the coordinator's end of the connection to an instance. While this one does not coordinate it ends at once; the other
 // tries again, here or elsewhere.
-func (r *roster) serve(c *peer.Conn) {
+func (r *registry) serve(c *peer.Conn) {
 	r.mu.Lock()
 	ctx := r.mu.term
 	r.mu.Unlock()
@@ -72,7 +72,7 @@ func (r *roster) serve(c *peer.Conn) {
 	}
 	m := newRemote(hello.Instance, hello.Address, control.NewConn(c, r.silence))
 	m.changed, m.other, m.level = r.announce, hello.Pipeline != r.pipeline, hello.Level
-	r.unfit.connected(m.id, hello.Process)
+	r.blocklist.connected(m.id, hello.Process)
 	r.add(m)
 	err := m.serve(ctx)
 	r.remove(m)
@@ -84,7 +84,7 @@ func (r *roster) serve(c *peer.Conn) {
 	}
 }
 
-func (r *roster) add(m *remote) {
+func (r *registry) add(m *remote) {
 	r.mu.Lock()
 	before := r.mu.remotes[m.id]
 	r.mu.remotes[m.id] = m
@@ -96,7 +96,7 @@ func (r *roster) add(m *remote) {
 	r.announce()
 }
 
-func (r *roster) remove(m *remote) {
+func (r *registry) remove(m *remote) {
 	r.mu.Lock()
 	if r.mu.remotes[m.id] == m {
 		delete(r.mu.remotes, m.id)
@@ -105,7 +105,7 @@ func (r *roster) remove(m *remote) {
 	r.announce()
 }
 
-func (r *roster) announce() {
+func (r *registry) announce() {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	close(r.mu.changed)
@@ -113,7 +113,7 @@ func (r *roster) announce() {
 }
 
 // present returns the instances that are connected, by id, and a channel that is closed when that changes.
-func (r *roster) present() ([]*remote, <-chan struct{}) {
+func (r *registry) present() ([]*remote, <-chan struct{}) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	all := slices.Collect(maps.Values(r.mu.remotes))
@@ -123,12 +123,12 @@ func (r *roster) present() ([]*remote, <-chan struct{}) {
 
 // gather returns the instances that take part in the next attempt. It waits until enough says so of those that are connected, at
 // most for the time given. Those that want to leave are let go.
-func (r *roster) gather(ctx context.Context, wait time.Duration, enough func([]*remote) bool) ([]*remote, error) {
+func (r *registry) gather(ctx context.Context, wait time.Duration, enough func([]*remote) bool) ([]*remote, error) {
 	timeout := time.NewTimer(wait)
 	defer timeout.Stop()
 	for {
 		all, changed := r.present()
-		stay := slices.DeleteFunc(all, (*remote).letGo)
+		stay := slices.DeleteFunc(all, (*remote).releaseIfLeaving)
 		if enough(stay) {
 			return stay, nil
 		}
@@ -143,7 +143,7 @@ func (r *roster) gather(ctx context.Context, wait time.Duration, enough func([]*
 }
 
 // endJob tells all why the job ends.
-func (r *roster) endJob(f control.Fault) {
+func (r *registry) endJob(f control.Fault) {
 	all, _ := r.present()
 	for _, m := range all {
 		m.endJob(f)

@@ -1,0 +1,132 @@
+package cluster
+
+import (
+	"context"
+	"crypto/sha256"
+	"encoding/hex"
+	"encoding/json"
+	"slices"
+	"time"
+
+	"github.com/weirstream/weir/admin"
+	"github.com/weirstream/weir/checkpoint"
+	"github.com/weirstream/weir/internal/peer"
+	"github.com/weirstream/weir/raftcoord"
+	"github.com/weirstream/weir/record"
+	"github.com/weirstream/weir/sidecar/control"
+	"github.com/weirstream/weir/sidecar/internal/worker"
+)
+
+// Owner returns the ID of the cluster in the names of runs. All attempts with one owner are
+// numbered in sequence.
+func (c *Node) Owner() string {
+	sum := sha256.Sum256([]byte(c.raft.State().Cluster))
+	return hex.EncodeToString(sum[:])[:checkpoint.InstanceIDLength]
+}
+
+// LastAttempt returns the last attempt number that the instances agreed on.
+func (c *Node) LastAttempt() record.Attempt { return c.raft.State().Attempt }
+
+// SelectWorkers returns this instance and the connected ones that have the same pipeline and are
+// not excluded. It waits up to cluster.wait for the expected members. After an error the team has
+// only this instance.
+func (c *Node) SelectWorkers(ctx context.Context) (worker.Team, error) {
+	var team worker.Team
+	team.Add(c.opts.Host.Local(c.links), control.Member{ID: c.opts.Settings.Instance, Address: c.port.Addr()})
+	expected := c.expected()
+	if len(expected) > 0 {
+		c.opts.Status.SetState(admin.Recovering, "waiting for other instances")
+	}
+	others, err := c.registry.gather(ctx, c.settings.Wait, func(here []*remote) bool { return allConnected(expected, memberStatuses(here, team.Workers)) })
+	if err != nil {
+		return team, err
+	}
+	for _, m := range others {
+		if m.other || c.registry.blocklist.reason(m.id) != "" {
+			continue
+		}
+		team.Add(m, control.Member{ID: m.id, Address: m.address})
+		team.Basic = team.Basic || m.level < peer.LevelChecks
+	}
+	return team, nil
+}
+
+// Register replicates the start of an attempt that this instance coordinates.
+func (c *Node) Register(ctx context.Context, a raftcoord.NewAttempt, from raftcoord.Restored) error {
+	err := c.Replicate(ctx, a, from)
+	if err == nil {
+		c.coordinated = a.Attempt
+	}
+	return err
+}
+
+// Replicate commits steps to the Raft log in order. A coordinator without a quorum can therefore
+// neither begin an attempt nor commit a checkpoint.
+func (c *Node) Replicate(ctx context.Context, steps ...raftcoord.Command) error {
+	for _, s := range steps {
+		if err := c.raft.Apply(ctx, s); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// NeedsRebalance reports whether the attempt of team should end so that other workers can take
+// part. It releases spare instances that want to leave. The channel is closed when the result may
+// change.
+func (c *Node) NeedsRebalance(team worker.Team) (bool, <-chan struct{}) {
+	all, changed := c.registry.present()
+	here := memberStatuses(all, team.Workers)
+	for i, m := range all {
+		if m.other {
+			m.told.Do(func() {
+				c.opts.Settings.Logger.Warn("an instance is left out, the job goes on without it", "instance", m.id, "because", otherPipelineReason(c.opts.Settings.Instance))
+			})
+		}
+		if !here[i].taken {
+			m.releaseIfLeaving()
+		}
+		here[i].other = m.other || c.registry.blocklist.reason(m.id) != ""
+	}
+	return needsRebalance(here, c.settings.JoinAtOnce), changed
+}
+
+// memberStatuses says who of the instances given is among the workers of an attempt, who wants to leave, and who has another pipeline.
+func memberStatuses(all []*remote, workers []worker.Worker) []memberStatus {
+	here := make([]memberStatus, len(all))
+	for i, m := range all {
+		here[i] = memberStatus{m.id, slices.ContainsFunc(workers, func(w worker.Worker) bool { return w == worker.Worker(m) }), m.leaves(), m.other}
+	}
+	return here
+}
+
+// ShareStatus sends the status of the job to the other instances, in the background, until done is
+// closed.
+func (c *Node) ShareStatus(done <-chan struct{}) { go c.sendStatus(done) }
+
+// sendStatus lets the other instances see the job, until done is closed.
+func (c *Node) sendStatus(done <-chan struct{}) {
+	tick := time.NewTicker(statusInterval)
+	defer tick.Stop()
+	for {
+		select {
+		case <-done:
+			return
+		case <-tick.C:
+		}
+		job := c.opts.View.Status()
+		job.Time = time.Now()
+		view, err := json.Marshal(job)
+		if err != nil {
+			continue // a picture is not worth an error
+		}
+		all, _ := c.registry.present()
+		for _, m := range all {
+			m.send(control.Message{View: view})
+		}
+	}
+}
+
+// Leaderless reports whether no instance takes over within the time of two elections, after this
+// one has lost leadership. It does not wait during a shutdown.
+func (c *Node) Leaderless() bool { return !c.awaitSuccessor() }

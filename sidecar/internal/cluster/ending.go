@@ -1,0 +1,14 @@
+package cluster
+
+// Outcomes of a graceful shutdown. EndingDrained is also that of a single-instance job.
+const (
+	EndingDrained = "the last checkpoint is committed"
+	endingLeft    = "a checkpoint is committed, and the other instances go on"
+	endingIdle    = "nothing of the job was in the hands of this instance, and another one coordinates it"
+)
+
+// gracefulStop ends the goroutines of a Node after a graceful shutdown. Its value is the outcome.
+type gracefulStop string //nolint:errname // it ends a group as an error does, and is none
+
+// Error says what became of the work.
+func (e gracefulStop) Error() string { return string(e) }

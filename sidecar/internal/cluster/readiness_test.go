@@ -1,0 +1,57 @@
+package cluster
+
+import (
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/weirstream/weir/admin"
+	"github.com/weirstream/weir/raftcoord"
+)
+
+// TestStanding begins with an instance that has its place, and takes one thing away at a time.
+func TestStanding(t *testing.T) {
+	now := time.Now()
+	for name, c := range map[string]struct {
+		change func(*readiness, *admin.Status)
+		want   string
+	}{
+		"all is there": {func(*readiness, *admin.Status) {}, ""},
+		"no member":    {func(s *readiness, _ *admin.Status) { s.raft.Servers = s.raft.Servers[:1] }, "no member"},
+		"no vote":      {func(s *readiness, _ *admin.Status) { s.raft.Servers[1].Voter = false }, "no vote"},
+		"enough vote": {func(s *readiness, _ *admin.Status) {
+			s.raft.Servers[1].Voter, s.raft.MaxVoters = false, 1
+		}, ""},
+		"a new disk": {func(s *readiness, _ *admin.Status) {
+			s.raft.Servers = append(s.raft.Servers, raftcoord.Server{Instance: "b", Incarnation: "2"})
+		}, "no vote"},
+		"no coordinator":    {func(_ *readiness, j *admin.Status) { j.Members = nil }, "no coordinator"},
+		"an older share":    {func(s *readiness, _ *admin.Status) { s.attempt = 6 }, "in attempt 6, that of the job in 7"},
+		"an older picture":  {func(s *readiness, j *admin.Status) { s.attempt, j.Attempt = 8, 7 }, "in attempt 8, that of the job in 7"},
+		"log behind":        {func(s *readiness, _ *admin.Status) { s.raft.State.Attempt = 6 }, "has attempt 6"},
+		"nothing committed": {func(_ *readiness, j *admin.Status) { j.Checkpoints.Committed = nil }, "no checkpoint"},
+		"only restored":     {func(_ *readiness, j *admin.Status) { j.Checkpoints.Committed.Restored = true }, "no checkpoint"},
+		"a spare":           {func(s *readiness, j *admin.Status) { s.attempt, j.Members[1].Role = 0, admin.RoleSpare }, ""},
+		"a spare, not long": {func(_ *readiness, j *admin.Status) { j.Members[1].Role, j.Members[1].Since = admin.RoleSpare, now }, "no checkpoint"},
+		"left out": {func(s *readiness, j *admin.Status) {
+			s.joinAtOnce, s.attempt, j.Members[1].Role, j.Members[1].LeftOut = true, 0, admin.RoleSpare, "another pipeline"
+		}, ""},
+		"unable": {func(s *readiness, j *admin.Status) {
+			s.attempt, j.Members[1].Role, j.Members[1].Unable, j.Members[1].LeftOut = 0, admin.RoleSpare, true, "its disk hangs"
+		}, "its disk hangs"},
+		"a spare, not wanted": {func(s *readiness, j *admin.Status) { s.joinAtOnce, j.Members[1].Role = true, admin.RoleSpare }, "about to be taken in"},
+	} {
+		t.Run(name, func(t *testing.T) {
+			s := readiness{id: "b", attempt: 7, raft: raftcoord.Status{MaxVoters: 5, Servers: []raftcoord.Server{{Instance: "a", Voter: true}, {Instance: "b", Voter: true}}}}
+			s.raft.State.Attempt = 7
+			job := admin.Status{
+				Attempt: 7, Checkpoints: admin.Checkpoints{Committed: &admin.Committed{Time: now.Add(-time.Second)}},
+				Members: []admin.Member{{Instance: "a", Role: admin.RoleCoordinator}, {Instance: "b", Role: admin.RoleWorker, Since: now.Add(-time.Minute)}},
+			}
+			c.change(&s, &job)
+			if got := s.lacks(&job); (c.want == "") != (got == "") || !strings.Contains(got, c.want) {
+				t.Errorf("%q, want %q", got, c.want)
+			}
+		})
+	}
+}

@@ -1,0 +1,77 @@
+package cluster
+
+import (
+	"maps"
+	"slices"
+	"sync"
+
+	"github.com/weirstream/weir/admin"
+	"github.com/weirstream/weir/internal/peer"
+)
+
+// JobStatus returns the status of the whole job. own returns that of this instance.
+func (c *Node) JobStatus(own func() admin.Status) admin.Status {
+	attempt := c.opts.Status.Attempt()
+	s := own()
+	if seen := c.follower.seen(); seen != nil {
+		s = s.Within(seen)
+	} else if a := c.opts.Status.Coordinated(); a != nil {
+		c.fillOthers(&s, a.Members())
+	}
+	s.Peers.Lacks = c.readiness(attempt).lacks(&s)
+	return s
+}
+
+// Peers describes the connections of this instance. coordinates is true during an attempt that it
+// coordinates.
+func (c *Node) Peers(coordinates bool) *admin.Peers {
+	p := &admin.Peers{Coordinates: coordinates, Refused: c.refused.counts()}
+	if coordinates {
+		all, _ := c.registry.present()
+		p.Connected = len(all)
+	}
+	return p
+}
+
+// fillOthers adds the members of the current attempt, their work, and the spare instances.
+func (c *Node) fillOthers(s *admin.Status, members []admin.Member) {
+	s.Members = append(s.Members, members...)
+	all, _ := c.registry.present()
+	for _, m := range all {
+		if slices.ContainsFunc(members, func(in admin.Member) bool { return in.Instance == m.id }) {
+			m.fill(s)
+			continue
+		}
+		spare := admin.Member{Instance: m.id, Address: m.address, Role: admin.RoleSpare, Since: m.since, Subtasks: []int{}}
+		if m.other {
+			spare.LeftOut = otherPipelineReason(c.opts.Settings.Instance)
+		} else {
+			spare.LeftOut = c.registry.blocklist.reason(m.id)
+			spare.Unable = spare.LeftOut != ""
+		}
+		s.Members = append(s.Members, spare)
+	}
+}
+
+// refusals counts connections that were refused, by reason.
+type refusals struct {
+	mu sync.Mutex
+	of map[string]int64
+}
+
+func (r *refusals) add(reason peer.Reason) {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	if r.of == nil {
+		r.of = map[string]int64{}
+	}
+	r.of[string(reason)]++
+}
+
+func (r *refusals) counts() map[string]int64 {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	counts := map[string]int64{} // also where nobody was refused: for programs that is no null
+	maps.Copy(counts, r.of)
+	return counts
+}

@@ -1,0 +1,102 @@
+package sidecar
+
+import (
+	"context"
+
+	"github.com/weirstream/weir/admin"
+	"github.com/weirstream/weir/raftcoord"
+	"github.com/weirstream/weir/record"
+	"github.com/weirstream/weir/sidecar/control"
+	"github.com/weirstream/weir/sidecar/internal/statedir"
+	"github.com/weirstream/weir/sidecar/internal/worker"
+)
+
+// membership is what the coordinator needs from the set of instances. solo and *cluster.Node
+// implement it.
+type membership interface {
+	// Owner returns the ID in the names of runs. All attempts with one owner are numbered in sequence.
+	Owner() string
+	// LastAttempt returns the last attempt number that was registered, or 0 if none is kept.
+	LastAttempt() record.Attempt
+	// SelectWorkers returns the workers of the next attempt. The caller closes them, also after an
+	// error.
+	SelectWorkers(context.Context) (worker.Team, error)
+	// Register and Replicate return once a quorum knows of the attempt or of the commit steps.
+	Register(context.Context, raftcoord.NewAttempt, raftcoord.Restored) error
+	Replicate(context.Context, ...raftcoord.Command) error
+	// NeedsRebalance reports whether the attempt should drain so that the workers can change. The
+	// channel is closed when the result may change.
+	NeedsRebalance(worker.Team) (bool, <-chan struct{})
+	// ShareStatus keeps the other instances informed until done is closed. It does not block.
+	ShareStatus(done <-chan struct{})
+	// AttemptEnded returns an error if this instance should step down as the coordinator.
+	AttemptEnded(members []control.Member, committed bool, err error) error
+	// Leaderless reports whether this instance has lost leadership and no other has taken over.
+	Leaderless() bool
+}
+
+// peerView is what the admin API needs from the set of instances. noPeers and *cluster.Node
+// implement it.
+type peerView interface {
+	// JobStatus extends the status that own returns to the whole job.
+	JobStatus(own func() admin.Status) admin.Status
+	Peers(coordinates bool) *admin.Peers
+	Describe() (admin.Cluster, bool)
+	Remove(ctx context.Context, instance string) (admin.Removal, error)
+}
+
+// solo is the membership of a single-instance job. The instance is its own quorum.
+type solo struct {
+	instance string
+	lease    *statedir.Lease
+	host     *worker.Host
+}
+
+// Owner implements membership.
+func (s solo) Owner() string { return s.lease.ID() }
+
+// LastAttempt implements membership.
+func (solo) LastAttempt() record.Attempt { return 0 }
+
+// SelectWorkers implements membership.
+func (s solo) SelectWorkers(context.Context) (worker.Team, error) {
+	var team worker.Team
+	team.Add(s.host.Local(worker.NoLinks{}), control.Member{ID: s.instance})
+	return team, nil
+}
+
+// Register implements membership.
+func (solo) Register(context.Context, raftcoord.NewAttempt, raftcoord.Restored) error { return nil }
+
+// Replicate implements membership.
+func (solo) Replicate(context.Context, ...raftcoord.Command) error { return nil }
+
+// NeedsRebalance implements membership.
+func (solo) NeedsRebalance(worker.Team) (bool, <-chan struct{}) { return false, nil }
+
+// ShareStatus implements membership.
+func (solo) ShareStatus(<-chan struct{}) {}
+
+// AttemptEnded implements membership.
+func (solo) AttemptEnded([]control.Member, bool, error) error { return nil }
+
+// Leaderless implements membership.
+func (solo) Leaderless() bool { return false }
+
+// noPeers is the peerView of a single-instance job, and of an instance that has not joined its
+// cluster yet.
+type noPeers struct{}
+
+// JobStatus implements peerView.
+func (noPeers) JobStatus(own func() admin.Status) admin.Status { return own() }
+
+// Peers implements peerView.
+func (noPeers) Peers(bool) *admin.Peers { return nil }
+
+// Describe implements peerView.
+func (noPeers) Describe() (admin.Cluster, bool) { return admin.Cluster{}, false }
+
+// Remove implements peerView.
+func (noPeers) Remove(context.Context, string) (admin.Removal, error) {
+	return admin.Removal{}, admin.NewChangeError(admin.NotReady, "this instance takes part in no cluster yet")
+}

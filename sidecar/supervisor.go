@@ -1,0 +1,195 @@
+package sidecar
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"time"
+
+	"github.com/weirstream/weir/admin"
+	"github.com/weirstream/weir/checkpoint"
+	"github.com/weirstream/weir/record"
+	"github.com/weirstream/weir/sidecar/internal/duplicate"
+	"github.com/weirstream/weir/sidecar/internal/failure"
+	"github.com/weirstream/weir/sidecar/internal/inputwatch"
+	"github.com/weirstream/weir/sidecar/internal/process"
+	"github.com/weirstream/weir/sidecar/internal/restore"
+	"github.com/weirstream/weir/txsink"
+)
+
+// supervisor runs one attempt after another while this instance coordinates the job. The
+// coordinating goroutine owns it.
+type supervisor struct {
+	services
+	membership membership
+	duplicates *duplicate.Detector
+	resolver   *restore.Resolver
+	lastCommit func() (checkpoint.Ref, error)
+	// backOff is the first pause when this instance coordinates again after it has stepped down.
+	backOff time.Duration
+	// worked is the last attempt that started processing. It may have left a transaction open.
+	worked *attempt
+	// left describes an attempt that could not be drained in time.
+	left *leftovers
+}
+
+func newSupervisor(v services, m membership, lastCommit func() (checkpoint.Ref, error)) *supervisor {
+	duplicates := duplicate.NewDetector(duplicate.Options{
+		Settings: v.settings, Catalog: v.catalog, Status: v.status, Shutdown: v.shutdown, Owner: m.Owner,
+	})
+	resolver := &restore.Resolver{Options: restore.Options{
+		Settings: v.settings, Kafka: v.kafka, Catalog: v.catalog, Lease: v.lease, Status: v.status, Duplicates: duplicates,
+		Owner: m.Owner, LastAttempt: m.LastAttempt,
+	}}
+	return &supervisor{services: v, membership: m, duplicates: duplicates, resolver: resolver, lastCommit: lastCommit}
+}
+
+// run runs attempts until one is drained for a shutdown (nil), ctx ends, or an error is final.
+func (s *supervisor) run(ctx context.Context) error {
+	unwatch := inputwatch.Start(ctx, inputwatch.Options{
+		Settings: s.settings, Kafka: s.kafka, Catalog: s.catalog, Lease: s.lease, LastCommit: s.lastCommit, Report: s.status.SetRisks,
+	})
+	defer unwatch()
+	pause, fenced := max(s.settings.Restart.Min, s.backOff), 0
+	s.backOff = 0
+	for {
+		a, err := s.once(ctx)
+		if err == nil {
+			_ = s.membership.AttemptEnded(a.team.Members, a.committed(), nil) // only a failure leads to a step-down
+			if s.shutdown.Requested() || ctx.Err() != nil {
+				return nil // what ended ctx came after the last commit
+			}
+			pause = s.settings.Restart.Min // drained for a rebalance
+			s.duplicates.SetAlone(true)
+			continue
+		}
+		if ctx.Err() != nil {
+			s.relinquish(ctx)
+			return context.Cause(ctx)
+		}
+		if hint := process.FileLimitHint(err); hint != "" {
+			err = fmt.Errorf("%w%s", err, hint)
+		}
+		if fenced = timesFenced(fenced, a, err); fenced > 0 && s.settings.ExactlyOnce() {
+			if other := s.duplicates.CheckFenced(ctx, a.txns, fenced); other != nil {
+				err = fmt.Errorf("%w (%w)", other, err)
+			}
+		}
+		again := !failure.IsFinal(err)
+		s.status.NoteFailure(a.Number, err, again)
+		if !again || s.shutdown.Requested() {
+			a.abandon(ctx)
+			return err
+		}
+		if stepDown := s.membership.AttemptEnded(a.team.Members, a.committed(), err); stepDown != nil {
+			a.abandon(ctx)
+			s.backOff = min(2*pause, s.settings.Restart.Max)
+			return errors.Join(s.pause(ctx, pause, err), stepDown)
+		}
+		if a.committed() {
+			pause = s.settings.Restart.Min
+			s.duplicates.SetAlone(false) // whether somebody else has committed since, the ledger tells
+		}
+		if lost := (*LostMemberError)(nil); errors.As(err, &lost) && a.committed() {
+			continue // which says nothing of those that are left
+		}
+		if err := s.pause(ctx, pause, err); err != nil {
+			a.abandon(ctx)
+			return err
+		}
+		pause = min(2*pause, s.settings.Restart.Max)
+	}
+}
+
+// timesFenced counts how often in a row attempts may have been fenced before they got anywhere.
+func timesFenced(before int, a *attempt, err error) int {
+	switch {
+	case !failure.MayBeFenced(err):
+		return 0
+	case a.committed():
+		return 1
+	}
+	return before + 1
+}
+
+// pause waits before another attempt.
+func (s *supervisor) pause(ctx context.Context, pause time.Duration, cause error) error {
+	s.settings.Logger.Error("the attempt ended, another one follows", "pause", pause, "error", cause)
+	s.status.SetState(admin.Recovering, cause.Error())
+	select {
+	case <-time.After(pause):
+		return nil
+	case <-ctx.Done():
+		return context.Cause(ctx)
+	case <-s.shutdown:
+		return cause
+	}
+}
+
+// once runs one attempt.
+func (s *supervisor) once(ctx context.Context) (*attempt, error) {
+	s.status.SetState(admin.Recovering, "")
+	s.writes.Reset()
+	closing, over := context.WithCancel(ctx)
+	returned := s.watchdog.Watch(closing)
+	defer returned()
+	a, err := s.newAttempt(ctx)
+	defer a.close()
+	defer over()
+	if err != nil {
+		return a, err
+	}
+	s.status.SetCoordinated(a)
+	defer s.status.SetCoordinated(nil)
+	done := make(chan struct{})
+	defer close(done)
+	go a.awaitStop(done)
+	s.membership.ShareStatus(done)
+	s.worked = a
+	err = a.work(ctx)
+	if errors.Is(context.Cause(ctx), errStopTimeout) {
+		s.left = a.leave(ctx)
+	}
+	return a, err
+}
+
+// newAttempt recovers, and has the workers restore. What it opened is closed by close, also after an error.
+func (s *supervisor) newAttempt(ctx context.Context) (*attempt, error) {
+	a := &attempt{services: s.services, membership: s.membership, began: time.Now(), written: written{by: map[record.Identity][]txsink.LastOffset{}}}
+	var err error
+	if a.Layout, err = s.resolver.LayOut(ctx); err != nil {
+		return a, err
+	}
+	a.buildTransactions()
+	if s.worked != nil {
+		a.txns.InheritGroupWarning(s.worked.txns)
+	}
+	if a.Point, err = s.resolver.Resolve(ctx, a.Layout, a.txns, a.began); err != nil {
+		return a, err
+	}
+	resolved := time.Now()
+	if err := a.assignSubtasks(ctx); err != nil {
+		return a, err
+	}
+	if err := a.build(); err != nil {
+		return a, err
+	}
+	assigned := time.Now()
+	err = a.deploy(ctx)
+	a.took = steps{resolved.Sub(a.began), assigned.Sub(resolved), time.Since(assigned)}
+	return a, err
+}
+
+// relinquish aborts what is open when this instance has lost the right to coordinate and nobody else has it: most of the others are
+// gone, and readers should not wait for them. Where somebody takes over, it settles everything.
+func (s *supervisor) relinquish(ctx context.Context) {
+	if s.worked == nil || !s.settings.ExactlyOnce() || !s.membership.Leaderless() {
+		return
+	}
+	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), abandonWithin)
+	defer cancel()
+	if err := s.worked.txns.AbortOpen(ctx); err != nil && !txsink.MayBeFenced(err) { // its successor has aborted them then
+		s.settings.Logger.Warn("open transactions could not be aborted; the next coordinator does that, or the brokers do", "within",
+			s.settings.Timeouts.Transaction, "error", err)
+	}
+}

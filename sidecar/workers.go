@@ -1,0 +1,83 @@
+package sidecar
+
+import (
+	"context"
+
+	"github.com/weirstream/weir/admin"
+	"github.com/weirstream/weir/raftcoord"
+	"github.com/weirstream/weir/sidecar/assign"
+	"github.com/weirstream/weir/topology"
+)
+
+// assignSubtasks selects the workers of the attempt, distributes the subtasks among them, and
+// registers the attempt.
+func (a *attempt) assignSubtasks(ctx context.Context) (err error) {
+	if a.team, err = a.membership.SelectWorkers(ctx); err != nil {
+		return err
+	}
+	if a.team.Basic {
+		if err := a.useBasicPlan(); err != nil {
+			return err
+		}
+	}
+	in := assign.Input{Subtasks: a.Plan.Subtasks, Before: a.status.Assignment(), Brokers: a.writtenTo()}
+	for _, m := range a.team.Members {
+		in.Members = append(in.Members, m.ID)
+	}
+	given := assign.Assign(in)
+	for i := range a.team.Members {
+		a.team.Members[i].Subtasks = given[a.team.Members[i].ID]
+	}
+	a.status.SetAssignment(a.team.Members, a.Plan.Subtasks)
+	return a.membership.Register(ctx, raftcoord.NewAttempt{Attempt: a.Number, Leader: a.settings.Instance, Members: in.Members},
+		raftcoord.Restored{Attempt: a.Number, Checkpoint: a.Base.Checkpoint})
+}
+
+// useBasicPlan replaces the plan by the one that instances below peer.LevelChecks build too.
+func (a *attempt) useBasicPlan() error {
+	s := a.settings
+	s.Logger.Info("an instance runs an older version, so the job runs without the record checks that it lacks", "attempt", a.Number)
+	plan, err := topology.NewBasicPlan(s.Graph, a.Partitions, a.Plan.Subtasks, a.Plan.Groups)
+	if err != nil {
+		return err
+	}
+	plan.KeepKeyForms(a.Transitions)
+	a.Plan = plan
+	return nil
+}
+
+// writtenTo returns the brokers that lead output partitions of each subtask, as the metadata has it. The ledger is in none of them: the
+// coordinator alone writes to it, wherever subtasks run, and when they have written.
+func (a *attempt) writtenTo() [][]string {
+	brokers := make([][]string, a.Plan.Subtasks)
+	for _, o := range a.Plan.Outputs {
+		for partition, subtask := range o.Owner {
+			addr, _, err := a.kafka.Leader(o.Topic, int32(partition)) //nolint:gosec // the number of partitions fits
+			if err == nil {                                           // without a leader nobody knows, and nobody waits for one here
+				brokers[subtask] = append(brokers[subtask], addr)
+			}
+		}
+	}
+	return brokers
+}
+
+// awaitStop drains the attempt for a shutdown or a rebalance. It returns when done is closed.
+func (a *attempt) awaitStop(done <-chan struct{}) {
+	for {
+		rebalance, changed := a.membership.NeedsRebalance(a.team)
+		if rebalance {
+			a.settings.Logger.Info("taking a checkpoint to go on with other instances", "attempt", a.Number)
+			a.coordinator.Stop()
+			changed = nil
+		}
+		select {
+		case <-a.shutdown:
+			a.status.SetState(admin.Draining, "")
+			a.coordinator.Stop()
+			return
+		case <-changed:
+		case <-done:
+			return
+		}
+	}
+}
