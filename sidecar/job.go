@@ -103,8 +103,9 @@ func (j *Job) Stop() { j.stopOnce.Do(func() { close(j.stop) }) }
 // Metrics are what the job reports of itself.
 func (j *Job) Metrics() *admin.Metrics { return j.metrics }
 
-// Run connects, and runs attempts until a stop has drained the job (nil), ctx ends, or an error comes up that no restart can
-// mend. A stop that cannot be completed in time ends with a *StopError. It is called once.
+// Run connects and runs attempts until a graceful shutdown has drained the job (nil), ctx ends, or
+// an error occurs that a restart cannot fix. A shutdown that does not complete in time ends with a
+// *StopError. Run is called once.
 func (j *Job) Run(ctx context.Context) error {
 	err := j.run(ctx)
 	if err != nil && ctx.Err() == nil && j.shutdown.Requested() && !failure.IsFinal(err) {
@@ -122,8 +123,9 @@ func (j *Job) Run(ctx context.Context) error {
 	return err
 }
 
-// Claim takes the state folder for this process, as Run would. It fails with *AnotherInstanceError where another process
-// has it: whoever calls it before Run learns that before a port is in the way. Close gives the folder back.
+// Claim locks the state directory for this process, as Run would. It returns an
+// *AnotherInstanceError if another process holds the lock. Calling it before Run reports that error
+// before a port conflict hides it. Close releases the lock.
 func (j *Job) Claim() (err error) {
 	if j.lease == nil {
 		j.lease, err = statedir.TakeLease(j.settings)
@@ -186,5 +188,6 @@ func (j *Job) runAttempts(ctx context.Context) (err error) {
 	return err
 }
 
-// Hangs delivers an error where the job can only go on in another process. Run does not return then, and Close must not be called.
+// Hangs delivers an error if the job can continue only in another process. Run does not return
+// then, and Close must not be called.
 func (j *Job) Hangs() <-chan error { return j.watchdog }

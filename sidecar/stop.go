@@ -72,8 +72,9 @@ func (j *Job) unfinished(err error) error {
 // abandonWithin bounds the abort of what is open when a job ends for good.
 const abandonWithin = 5 * time.Second
 
-// abandon aborts what is open of a job that ends for good, if Kafka answers: readers should not wait for an operator to decide.
-// Where another instance has taken over, it has ended those transactions, and its own have other identities.
+// abandon aborts the open transactions of a job that ends permanently, so that readers do not wait
+// for an administrator. If another instance has taken over, it has already ended them, and its own
+// transactions have other identities.
 func (a *attempt) abandon(ctx context.Context) {
 	if a.coordinator == nil || !a.settings.ExactlyOnce() || ctx.Err() != nil {
 		return

@@ -153,7 +153,7 @@ func (s *supervisor) once(ctx context.Context) (*attempt, error) {
 	return a, err
 }
 
-// newAttempt recovers, and has the workers restore. What it opened is closed by close, also after an error.
+// newAttempt recovers and deploys the workers. The caller closes the attempt, also after an error.
 func (s *supervisor) newAttempt(ctx context.Context) (*attempt, error) {
 	a := &attempt{services: s.services, membership: s.membership, began: time.Now(), written: written{by: map[record.Identity][]txsink.LastOffset{}}}
 	var err error
@@ -180,8 +180,9 @@ func (s *supervisor) newAttempt(ctx context.Context) (*attempt, error) {
 	return a, err
 }
 
-// relinquish aborts what is open when this instance has lost the right to coordinate and nobody else has it: most of the others are
-// gone, and readers should not wait for them. Where somebody takes over, it settles everything.
+// relinquish aborts the open transactions when this instance has lost leadership and no other has
+// taken over. A majority is gone then, and readers should not wait for it. A successor resolves the
+// transactions itself.
 func (s *supervisor) relinquish(ctx context.Context) {
 	if s.worked == nil || !s.settings.ExactlyOnce() || !s.membership.Leaderless() {
 		return

@@ -12,9 +12,10 @@ import (
 	"github.com/weirstream/weir/sidecar/internal/failure"
 )
 
-// An instance that is connected to the coordinator may be unable to work: it does not reach another one, or Kafka, or its disk hangs. No attempt with
-// it gets anywhere then. So where two in a row have failed for its sake, before they committed anything, the next ones go on without it for a while. One
-// failure says little: whoever is killed drags others along.
+// A connected instance may be unable to work: it cannot reach a peer or Kafka, or its disk hangs.
+// Every attempt with it fails then. An instance that causes two consecutive attempts to fail before
+// their first commit is therefore excluded for a while. One failure proves little, because a killed
+// instance makes others fail too.
 
 // The first exclusion lasts minExclusion. It grows up to maxExclusion each time that the others
 // have made progress without the instance, because they pause whenever it is tried again.
@@ -101,7 +102,8 @@ func (u *blocklist) reason(instance string) string {
 	return fmt.Sprintf("the last attempts with it failed, and it is tried again at %s: %v", s.until.Format(time.TimeOnly), s.because)
 }
 
-// stepDownAfter is after how many attempts in a row that have failed here another instance should coordinate: it may reach Kafka where this one does not.
+// stepDownAfter is the number of consecutive local failures after which another instance should
+// coordinate. It may be able to reach Kafka.
 const stepDownAfter = 2
 
 var errStepDown = errors.New("attempts of this instance get nowhere")

@@ -24,7 +24,7 @@ type follower struct {
 	node       *Node
 	missing    seldom.Log
 	leaderless leaderless
-	// unannounced says that the last share has not found word of its attempt in the store.
+	// unannounced is true if the last run did not find the marker of its attempt in the store.
 	unannounced atomic.Bool
 	// runs counts the goroutines of attemptRuns.
 	runs sync.WaitGroup
@@ -296,7 +296,7 @@ func (f *follower) look(view []byte) error {
 // errInstance marks errors after which this process must not go on, while other instances may.
 var errInstance = errors.New("this instance ends")
 
-// begin starts a share, after the one before has let go of everything.
+// begin starts the run of an attempt, after the previous run has released everything.
 func (f *follower) begin(ctx context.Context, cancel context.CancelCauseFunc, conn *control.Conn, before *attemptRun, d control.Deploy) {
 	t := newAttemptRun(ctx, d.Attempt)
 	f.mu.Lock()
@@ -318,8 +318,9 @@ func (f *follower) begin(ctx context.Context, cancel context.CancelCauseFunc, co
 
 var errLate = errors.New("checkpoint.store has no word of the attempt, which may be over")
 
-// mayBeLate says of the end of a share that it is the first in a row to find no word of its attempt. That proves nothing of the store: a process that was paused goes on
-// with what it was told before, when later attempts have cleared up after that one. What it is told over a new connection is new.
+// mayBeLate reports whether err is the first in a row to find no attempt marker. That does not
+// prove that the store is the wrong one: a process that was paused acts on an old Deploy message,
+// whose marker later attempts have removed. Messages on a new connection are current.
 func (f *follower) mayBeLate(ctx context.Context, err error) bool {
 	if _, unannounced := errors.AsType[*failure.OtherStoreError](err); !unannounced {
 		f.unannounced.Store(false)
@@ -328,7 +329,8 @@ func (f *follower) mayBeLate(ctx context.Context, err error) bool {
 	return ctx.Err() == nil && !f.unannounced.Swap(true)
 }
 
-// failed tells the coordinator why a share has ended, or ends this instance where that is its own fault.
+// failed reports the error of a run to the coordinator, or ends this instance if the error is final
+// and local.
 func (f *follower) failed(cancel context.CancelCauseFunc, attempt record.Attempt, err error) {
 	f.node.opts.Status.NoteFailure(attempt, err, true)
 	if failure.IsFinal(err) && (!failure.NeedsIntervention(err) || failure.IsLocal(err)) {

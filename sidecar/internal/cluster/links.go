@@ -60,7 +60,8 @@ func newLinks(port *peer.Node) *links {
 	return l
 }
 
-// offer passes an incoming connection on to the share of its attempt, for which it waits: the other side may have been quicker.
+// offer hands an incoming connection to the Open call of its attempt. It waits for that call,
+// because the other side may have been faster.
 func (l *links) offer(c *peer.Conn) {
 	over := make(chan struct{})
 	in := &call{c, sync.OnceFunc(func() { close(over) })}

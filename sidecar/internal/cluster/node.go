@@ -66,7 +66,7 @@ type Node struct {
 	unfinished error
 	// removing is full while an instance is being removed.
 	removing chan struct{}
-	// ended gets why the instance's part is over: gracefulStop after a stop in order.
+	// ended receives the reason why this instance ends: a gracefulStop or an error.
 	ended chan error
 }
 
@@ -207,8 +207,8 @@ func (c *Node) has(instance string) bool {
 // led says whether any instance coordinates the job, or does within the time of two elections.
 func (c *Node) led(ctx context.Context) bool { return c.await(ctx.Done()) }
 
-// awaitSuccessor says, after this instance was deposed, whether there is another coordinator, or this one again, within the time of two
-// elections. At a stop it does not wait.
+// awaitSuccessor reports whether any instance, this one included, leads within the time of two
+// elections. It does not wait during a shutdown.
 func (c *Node) awaitSuccessor() bool { return c.await(c.opts.Shutdown) }
 
 // await waits for a coordinator, for the time of two elections unless given is closed first.

@@ -41,7 +41,8 @@ func pipelineDigest(s *settings.Settings) (string, error) {
 	return sum, nil
 }
 
-// otherPipelineReason says why an instance gets no work of a coordinator with another pipeline, and what to do.
+// otherPipelineReason explains why an instance whose pipeline differs from the coordinator's gets
+// no subtasks, and how to fix that.
 func otherPipelineReason(coordinator string) string {
 	return fmt.Sprintf("its pipeline is not that of %s, which coordinates the job: to change the pipeline or kafka.ledger, restart the other instances with the new "+
 		"file too, one after the other; else restart this one with the file and version of the others", coordinator)
@@ -49,7 +50,8 @@ func otherPipelineReason(coordinator string) string {
 
 var errTransfer = errors.New("the job runs with another pipeline than this instance's, and one that has it is there")
 
-// transferIfExcluded fails with errTransfer where another instance should coordinate, lest one that was left out takes the job to its own pipeline.
+// transferIfExcluded returns errTransfer if another instance should coordinate. Otherwise an
+// instance that was excluded for its pipeline would switch the job to that pipeline.
 func (c *Node) transferIfExcluded(ctx context.Context) error {
 	state, own := c.raft.State(), c.port.Instance()
 	if state.Committed+1 != c.transferredAt {

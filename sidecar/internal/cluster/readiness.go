@@ -17,7 +17,7 @@ type readiness struct {
 	id string
 	// raft is the cluster as this instance has it in its log.
 	raft raftcoord.Status
-	// attempt is the last one that this instance has had a share of.
+	// attempt is the last one in which this instance was a worker.
 	attempt record.Attempt
 	// joinAtOnce says that a spare is about to be taken in.
 	joinAtOnce bool

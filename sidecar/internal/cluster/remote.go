@@ -104,7 +104,7 @@ func (m *remote) receive(msg control.Message) error {
 	return nil
 }
 
-// number is the attempt of a share, 0 for no share.
+// number returns the attempt, or 0 for nil.
 func (s *remoteDeployment) number() record.Attempt {
 	if s == nil {
 		return 0
@@ -210,7 +210,8 @@ func (m *remote) leaves() bool {
 	return m.mu.leaving
 }
 
-// releaseIfLeaving lets the instance leave if it wants to, which it has no share for then.
+// releaseIfLeaving permits the instance to leave if it has asked to, and reports whether it has.
+// The instance must not be a worker of the current attempt.
 func (m *remote) releaseIfLeaving() bool {
 	if m.leaves() {
 		m.send(control.Message{End: &control.End{Leave: true}})

@@ -13,7 +13,8 @@ type AnotherInstanceError struct {
 	Name string
 	// Evidence is what was seen of it.
 	Evidence string
-	// Fenced says that it has taken over from this one; Stays that this one cannot take over: both use the same folder, or nothing would fence the other.
+	// Fenced is true if the other instance has taken over from this one. Stays is true if this one
+	// cannot take over: both use the same directory, or nothing would fence the other.
 	Fenced, Stays bool
 }
 
@@ -32,7 +33,7 @@ func (e *AnotherInstanceError) Error() string {
 // OperatorDecides reports that a restart cannot fix the error: an administrator must act.
 func (e *AnotherInstanceError) OperatorDecides() bool { return true }
 
-// StopError says that a stop was not completed in order. Nothing is lost by that.
+// StopError means that a graceful shutdown did not complete. Nothing is lost.
 type StopError struct {
 	// Cause is why the last checkpoint is not committed.
 	Cause error

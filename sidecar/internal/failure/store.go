@@ -14,7 +14,7 @@ import (
 
 // StoreError says what could not be written to the checkpoint store.
 type StoreError struct {
-	// Path is the folder or the URL of the store, What what should have been written.
+	// Path is the directory or URL of the store. What names the data that was not written.
 	Path, What string
 	// State is state.dir where it failed there already, "" where it was the store.
 	State string

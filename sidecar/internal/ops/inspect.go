@@ -109,7 +109,7 @@ func (i *inspector) release(ctx context.Context, pin *checkpoint.Pin) {
 	}
 }
 
-// DumpState calls visit for each key that operators keep in a view, whose folder for work in progress is one of its own.
+// DumpState calls visit for each key of the given operators in v. It works in a scratch directory.
 func DumpState(ctx context.Context, s settings.Settings, v *view.View, operators []string, visit func(*view.Row) error) (err error) {
 	if err := v.Check(operators...); err != nil {
 		return err

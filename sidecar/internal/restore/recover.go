@@ -17,8 +17,9 @@ import (
 	"github.com/weirstream/weir/txsink"
 )
 
-// recover settles what was left behind and finds the checkpoint to go on from. That is the newest one with a witness, or a later one that was taken
-// without a transaction: checkpoint.guarantee may have changed since.
+// recover resolves in-doubt transactions and finds the checkpoint to continue from. That is the
+// newest one with a commit record, or a later one that was taken without a transaction, because
+// checkpoint.guarantee may have changed.
 func (a *attempt) recover(ctx context.Context) error {
 	if err := a.sameKafka(ctx); err != nil {
 		return err
@@ -108,8 +109,9 @@ const resolveTimeoutFactor = 6
 
 var errResolveTimeout = errors.New("timed out committing or aborting the previous attempt's transactions")
 
-// resolveTransactions ends the transactions of before, and returns the witness of the last that was committed, nil where there is none.
-// Brokers that do not answer end the attempt: another instance may reach them.
+// resolveTransactions commits or aborts the previous attempt's transactions and returns the last
+// commit record, or nil. It fails if the brokers do not respond, because another instance may be
+// able to reach them.
 func (a *attempt) resolveTransactions(ctx context.Context) (*txsink.Witness, error) {
 	ledger, err := a.topic(ctx, a.Settings.Ledger)
 	if err != nil {

@@ -25,11 +25,11 @@ type Settings struct {
 	Timeouts Timeouts
 	// Discovery is the time between two looks for new partitions.
 	Discovery time.Duration
-	// AcceptLoss names the sources and topics whose loss is accepted: what only an operator may decide, and has decided.
+	// AcceptLoss names the sources and topics whose loss an administrator has accepted.
 	AcceptLoss []string
 	// Restore says what the job goes on from, and what of its state may be left behind.
 	Restore Restore
-	// TakeOver says that a start need not look whether another instance of the job is at work.
+	// TakeOver skips the check for another active instance at startup.
 	TakeOver bool
 	// Group is the consumer group that shows the job's offsets; Ledger the topic of the witness.
 	Group, Ledger string
@@ -62,7 +62,7 @@ type Timeouts struct {
 	Start time.Duration
 	// Transaction is the time after which the brokers abort a transaction that nobody ends.
 	Transaction time.Duration
-	// Shutdown is for a stop in order, from the signal to the end of Run.
+	// Shutdown bounds a graceful shutdown, from the signal to the end of Run.
 	Shutdown time.Duration
 	// Missing is how long a topic may be gone; 0 means consumer.MissingAfter.
 	Missing time.Duration
@@ -124,7 +124,7 @@ type Clustering struct {
 	Peers  []string
 	DNS    string
 	Expect int
-	// Dir is the folder of Raft's log.
+	// Dir is the directory of Raft's log.
 	Dir string
 	// TLS secures the traffic; nil is plaintext, which beyond loopback must be wanted (Plaintext).
 	TLS       *peer.TLS

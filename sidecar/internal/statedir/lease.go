@@ -23,7 +23,7 @@ import (
 // would empty the directory under the first. The kernel releases the lock when the process ends.
 type Lease struct {
 	file *os.File
-	// id tells whoever holds the lease of one folder from those of others, over restarts.
+	// id identifies the directory across restarts.
 	id string
 	// content is what the file says. Only take, NoteCommit and NoteStop write it.
 	content leaseContent
@@ -38,9 +38,10 @@ type leaseContent struct {
 	// PID and Instance are of the process that took the lease last.
 	PID      int    `json:"pid"`
 	Instance string `json:"instance"`
-	// Committed says that the job has had a checkpoint since there is this folder.
+	// Committed is true if the job has committed a checkpoint since the directory was created.
 	Committed bool `json:"committed,omitempty"`
-	// Starts are when the last processes took the lease, since one has stopped in order: loopDeaths at most, the oldest first.
+	// Starts are the start times of the processes since the last graceful shutdown, oldest first.
+	// At most loopDeaths are kept.
 	Starts []time.Time `json:"starts,omitempty"`
 }
 
@@ -54,7 +55,7 @@ const leaseFile = "instance.lock"
 func TakeLease(s *settings.Settings) (*Lease, error) {
 	l, err := openLease(s)
 	if s.State.Backend == statestore.Memory && err != nil && !errors.As(err, new(*failure.AnotherInstanceError)) {
-		return &Lease{id: newLeaseID()}, nil // it needs no folder, so none need be there
+		return &Lease{id: newLeaseID()}, nil // it needs no directory, so none need be there
 	}
 	return l, err
 }

@@ -11,7 +11,7 @@ import (
 	"github.com/weirstream/weir/sidecar/internal/settings"
 )
 
-// scratchPrefix begins the names of folders for state that is being converted. No operator has such a name, and no other program.
+// scratchPrefix begins the names of directories for state that is being converted. No operator has such a name, and no other program.
 const scratchPrefix = ".weir-scratch-"
 
 // Scratch is a directory for temporary files. Its lock ends with the process, so an abandoned
@@ -38,7 +38,7 @@ func NewScratch(s *settings.Settings) (*Scratch, error) {
 	return &Scratch{dir, lock}, nil
 }
 
-// scratchBelow makes the folder, and removes what processes left beside it that are gone.
+// scratchBelow makes the directory, and removes what processes left beside it that are gone.
 func scratchBelow(parent string) (string, error) {
 	if err := os.MkdirAll(parent, 0o755); err != nil {
 		return "", err
@@ -59,9 +59,9 @@ func lockDirectory(dir string) (*os.File, error) {
 	return f, nil
 }
 
-// sweepScratch removes folders whose process is gone. What cannot be removed stays for the next time.
+// sweepScratch removes directories whose process is gone. What cannot be removed stays for the next time.
 func sweepScratch(parent string) {
-	left, _ := filepath.Glob(filepath.Join(parent, scratchPrefix+"*")) // the pattern is in order
+	left, _ := filepath.Glob(filepath.Join(parent, scratchPrefix+"*")) // the pattern is valid
 	for _, dir := range left {
 		if lock, err := lockDirectory(dir); err == nil {
 			_ = os.RemoveAll(dir)

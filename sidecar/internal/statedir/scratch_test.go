@@ -8,7 +8,7 @@ import (
 	"github.com/weirstream/weir/sidecar/internal/settings"
 )
 
-// TestScratchOfTheDeadIsSwept: a folder whose process is gone has no lock any more; one that is worked in stays.
+// TestScratchOfTheDeadIsSwept: a directory whose process is gone has no lock any more; one that is worked in stays.
 func TestScratchOfTheDeadIsSwept(t *testing.T) {
 	s := &settings.Settings{Job: "job", State: settings.State{Dir: t.TempDir()}}
 	left := filepath.Join(s.State.Dir, s.Job, scratchPrefix+"1")

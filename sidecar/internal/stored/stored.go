@@ -57,7 +57,7 @@ func WalkCheckpoint(c Checkpoint, s *settings.Settings, files storeio.Files) Wal
 // DumpBlock is the block size of state dumps. It bounds the memory for each dump being written.
 const DumpBlock = 64 << 10
 
-// FindSavepoint reads a savepoint by its name, JOB/NAME, or the path of its folder, which begins with a slash or a dot.
+// FindSavepoint reads a savepoint by its name, JOB/NAME, or the path of its directory, which begins with a slash or a dot.
 func FindSavepoint(ctx context.Context, catalog *checkpoint.Catalog, name string) (saved *checkpoint.Saved, err error) {
 	path := strings.TrimPrefix(name, "file://")
 	job, short, other := strings.Cut(name, "/")

@@ -28,7 +28,7 @@ type states struct {
 	files   storeio.Files
 	writes  *storeio.Writes
 	restore []record.StateHandle
-	// pool is where the stores get their files from while they are opened, in the folder scratch.
+	// pool is where the stores get their files from while they are opened, in the directory scratch.
 	pool    *statestore.Pool
 	scratch *statedir.Scratch
 	// shared is what the stores have in common.
@@ -54,7 +54,7 @@ func (s *states) findLocalFiles() (err error) {
 // dirs are those of the stores that there are or were, of all subtasks. No other process has any there: see lease. Those in a scratch are
 // not among them.
 func (s *states) dirs() []string {
-	dirs, _ := filepath.Glob(filepath.Join(s.settings.State.Dir, s.settings.Job, "*", "*")) // the pattern is in order
+	dirs, _ := filepath.Glob(filepath.Join(s.settings.State.Dir, s.settings.Job, "*", "*")) // the pattern is valid
 	return slices.DeleteFunc(dirs, func(dir string) bool {
 		return statedir.IsScratch(filepath.Dir(dir)) || !statestore.IsFolder(dir)
 	})
@@ -65,7 +65,7 @@ func (s *states) dir(operator string, subtask int) string {
 	return filepath.Join(s.settings.State.Dir, s.settings.Job, operator, strconv.Itoa(subtask))
 }
 
-// removeUnused removes what was only needed to open the stores, and the folders of subtasks that are elsewhere now, or no more. Of some GB that takes seconds,
+// removeUnused removes what was only needed to open the stores, and the directories of subtasks that are elsewhere now, or no more. Of some GB that takes seconds,
 // in which the coordinator must be heard and the status shown.
 func (s *states) removeUnused(work *statedir.Scratch, open []*operatorState) {
 	err := work.Close()
@@ -165,7 +165,7 @@ func (s *states) discard(files []record.Blob) {
 }
 
 func (s *states) close() {
-	s.cleanup.Wait() // the next attempt may use the folders
+	s.cleanup.Wait() // the next attempt may use the directories
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	for _, o := range s.open {

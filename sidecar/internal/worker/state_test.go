@@ -35,7 +35,7 @@ func openStates(t *testing.T, s *settings.Settings, catalog *checkpoint.Catalog,
 	return all
 }
 
-// TestFoldersOfFormerSubtasks are there until a checkpoint of the new ones is committed, and gone then; nobody else's folder is.
+// TestFoldersOfFormerSubtasks are there until a checkpoint of the new ones is committed, and gone then; nobody else's directory is.
 func TestFoldersOfFormerSubtasks(t *testing.T) {
 	s := &settings.Settings{Job: "job", State: settings.State{Dir: t.TempDir(), Backend: statestore.Pebble, Cache: 16 << 20}, Logger: slog.Default()}
 	store, err := checkpoint.NewDir(t.TempDir())
