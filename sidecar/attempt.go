@@ -85,7 +85,7 @@ func (a *attempt) deploy(ctx context.Context) error {
 		return err
 	}
 	if err := a.catalog.Withdraw(ctx, a.Run); err != nil {
-		a.settings.Logger.Debug("word of the attempt stays in the store until the next one", "error", err)
+		a.settings.Logger.Debug("could not remove the attempt marker from the checkpoint store; the next attempt removes it", "error", err)
 	}
 	return nil
 }
@@ -105,7 +105,7 @@ func (a *attempt) Begin(first record.Identity) {
 	}
 	a.started()
 	if len(a.Base.InFlight) > 0 {
-		a.settings.Logger.Info("input waits for the records that were on their way at the checkpoint", "attempt", a.Number)
+		a.settings.Logger.Info("input is paused until the in-flight records of the checkpoint are replayed", "attempt", a.Number)
 	}
 }
 
@@ -114,7 +114,7 @@ func (a *attempt) Resume() {
 	for _, w := range a.team.Workers {
 		w.Resume()
 	}
-	a.settings.Logger.Info("the records that were on their way are processed", "attempt", a.Number)
+	a.settings.Logger.Info("in-flight records are replayed; input resumes", "attempt", a.Number)
 }
 
 // Trigger implements coordinator.Subtasks.
@@ -185,6 +185,6 @@ func (a *attempt) started() {
 	a.status.SetState(admin.Running, "")
 	process.ReleaseProgramPages()
 	a.settings.Logger.Info("processing", "job", a.settings.Job, "attempt", a.Number, "checkpoint", a.Base.Checkpoint, "subtasks", a.Plan.Subtasks,
-		"settled_in", a.took.resolve.Round(time.Millisecond), "staffed_in", a.took.assign.Round(time.Millisecond),
+		"resolved_in", a.took.resolve.Round(time.Millisecond), "assigned_in", a.took.assign.Round(time.Millisecond),
 		"restored_in", a.took.restore.Round(time.Millisecond))
 }

@@ -237,8 +237,8 @@ func TestBadChangesAreRefused(t *testing.T) {
 		"another function": {aggregate("amount", "avg(amount)"), "totals.amount: incompatible, it was sum(amount) of type int and is avg(amount) of type int now"},
 		"another type":     {aggregate("last", "last(amount)"), "totals.last: incompatible, it was last(item) of type string and is last(amount) of type int now"},
 		"another key": {func(o *topology.OperatorSpec, _ *topology.Spec) { o.Key = "item" },
-			"totals: incompatible, its state is by customer, and it is keyed by item now. Undo the change, or let that state go; " +
-				"where the new expression yields the same keys, --same-keys=totals keeps it"},
+			"totals: incompatible, its state is by customer, and it is keyed by item now. Undo the change, or drop that state; " +
+				"if the new expression yields the same keys, --same-keys=totals keeps it"},
 		"a field gone": {func(o *topology.OperatorSpec, _ *topology.Spec) { o.Aggregate = o.Aggregate[:4] }, "totals.highest: dropped"},
 		"an operator renamed": {func(o *topology.OperatorSpec, s *topology.Spec) { o.Name, s.Sinks[0].From = "sums", []string{"sums"} },
 			"totals: dropped, the pipeline does not have it; where it was renamed, previously: totals"},

@@ -109,10 +109,10 @@ func (c *checkpoints) collectUpTo(ctx context.Context, n record.CheckpointID) {
 	s := c.attempt.settings
 	found, err := c.attempt.catalog.Collect(ctx, checkpoint.Retention{Keep: s.Checkpoint.Keep, Committed: n, Run: c.attempt.Run}, time.Now())
 	if err != nil && ctx.Err() == nil {
-		c.staying.Warn(s.Logger, "files of older checkpoints stay for now", "error", err)
+		c.staying.Warn(s.Logger, "could not delete the files of older checkpoints", "error", err)
 	}
 	if found.Newer != "" && !s.ExactlyOnce() && s.Cluster == nil {
-		c.replaced.Store(&AnotherInstanceError{Job: s.Job, Evidence: "it has stored checkpoints since, as run " + found.Newer, Fenced: true, Stays: true})
+		c.replaced.Store(&AnotherInstanceError{Job: s.Job, Evidence: "it has stored newer checkpoints, as run " + found.Newer, Fenced: true, Stays: true})
 	}
 }
 
@@ -127,9 +127,9 @@ func (a *attempt) deleteClaimed(ctx context.Context) {
 		return
 	}
 	if err := a.Claimed.Delete(ctx); err != nil {
-		a.settings.Logger.Warn("the savepoint that was claimed stays for now", "savepoint", a.Claimed.Name, "error", err)
+		a.settings.Logger.Warn("could not delete the claimed savepoint", "savepoint", a.Claimed.Name, "error", err)
 		return
 	}
-	a.settings.Logger.Info("the savepoint is deleted: the job has claimed it, and a checkpoint since", "savepoint", a.Claimed.Name)
+	a.settings.Logger.Info("deleted the claimed savepoint, because a later checkpoint is committed", "savepoint", a.Claimed.Name)
 	a.Claimed = nil
 }

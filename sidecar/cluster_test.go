@@ -191,7 +191,7 @@ func TestAStopSaysWhatBecameOfTheWork(t *testing.T) {
 	worker := g.role(admin.RoleWorker)
 	job := worker.job
 	worker.stop()
-	if got := job.Ending(); got != "a checkpoint is committed, and the other instances go on" {
+	if got := job.Ending(); got != "a checkpoint is committed, and the other instances continue" {
 		t.Errorf("a worker has stopped: %s", got)
 	}
 	last := g.role(admin.RoleCoordinator) // as a worker it could still be elected, by the vote of a coordinator that ends
@@ -238,7 +238,7 @@ func TestAStopLeavesTheWorkToOthersThoughOneIsLost(t *testing.T) {
 		return nil
 	})
 	close(lost)
-	if err := <-done; err != nil || !strings.Contains(job.Ending(), "another one coordinates it") {
+	if err := <-done; err != nil || !strings.Contains(job.Ending(), "another instance coordinates the job") {
 		t.Errorf("the coordinator has stopped: %s, error %v", job.Ending(), err)
 	}
 	coordinator.job = nil

@@ -25,7 +25,7 @@ func FromConfig(c *config.Config, version string, logger *slog.Logger) (Settings
 	if instance == "" {
 		var err error
 		if instance, err = os.Hostname(); err != nil {
-			return Settings{}, fmt.Errorf("instance: the host has no name, give one: %w", err)
+			return Settings{}, fmt.Errorf("instance: cannot read the host name, so set this key: %w", err)
 		}
 	}
 	memory := process.MemoryLimit(c, logger)

@@ -161,7 +161,7 @@ func TestUnalignedCheckpointsPassASlowOperator(t *testing.T) {
 			b.awaitCopies()
 			b.stop()
 			b.check()
-			if waited, resumed := log.lines("input waits for the records"), log.lines("on their way are processed"); waited != 1 || resumed != 1 {
+			if waited, resumed := log.lines("input is paused until the in-flight records"), log.lines("in-flight records are replayed"); waited != 1 || resumed != 1 {
 				t.Errorf("input has waited %d times for what was in flight, and gone on %d times", waited, resumed)
 			}
 		})

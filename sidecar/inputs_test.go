@@ -82,8 +82,8 @@ func TestAJobIsToldOfInputThatLeavesKafka(t *testing.T) {
 	b.awaitInput("", admin.InputSafe)
 	b.stop()
 	for line, want := range map[string]int{
-		"input may leave Kafka before the job has processed it": 1, "input after the last committed checkpoint is gone": 1,
-		"the job is ahead of what leaves Kafka again": 1, "savepoint=v1": 2,
+		"retention may delete input before the job has processed it": 1, "input after the last committed checkpoint is gone": 1,
+		"the job is ahead of retention again": 1, "savepoint=v1": 2,
 	} {
 		if got := log.lines(line); got != want {
 			t.Errorf("%d lines say %q, want %d\n%s", got, line, want, &log.text)

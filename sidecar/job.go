@@ -81,7 +81,7 @@ func (j *Job) connect(ctx context.Context) error {
 		return err
 	}
 	j.kafka = brokers
-	j.status.SetState(admin.Starting, "checking topics, rights and settings of the brokers")
+	j.status.SetState(admin.Starting, "checking topics, ACLs and broker settings")
 	if err := preflight.Check(ctx, brokers, s); err != nil {
 		return err
 	}

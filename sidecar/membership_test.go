@@ -113,8 +113,8 @@ func TestInstancesAreTakenOutOfAClusterForGood(t *testing.T) {
 		}
 		return false
 	})
-	leader.remove(stays, admin.NoQuorum, gone.settings.Instance+" has not for")
-	leader.remove(leader, admin.NoQuorum, "2 must answer, and 1 would")
+	leader.remove(stays, admin.NoQuorum, gone.settings.Instance+" has not responded for")
+	leader.remove(leader, admin.NoQuorum, "a quorum of 2, and only 1 reachable")
 	if r := leader.remove(gone, "", ""); r != (admin.Removal{Instance: gone.settings.Instance, Voters: 2, Quorum: 2, Answering: 2}) {
 		t.Errorf("left: %+v", r)
 	}

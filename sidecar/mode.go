@@ -98,5 +98,5 @@ func (noPeers) Describe() (admin.Cluster, bool) { return admin.Cluster{}, false 
 
 // Remove implements peerView.
 func (noPeers) Remove(context.Context, string) (admin.Removal, error) {
-	return admin.Removal{}, admin.NewChangeError(admin.NotReady, "this instance takes part in no cluster yet")
+	return admin.Removal{}, admin.NewChangeError(admin.NotReady, "this instance has not joined a cluster yet")
 }

@@ -75,7 +75,7 @@ func TestAnInstanceWithAnotherPipelineIsLeftOut(t *testing.T) {
 	right, wrong := g.without("right"), g.without("wrong")
 	told := map[*instance]*lines{}
 	for _, m := range g.members {
-		told[m] = &lines{text: "left out"}
+		told[m] = &lines{text: "excluded"}
 		m.settings.Graph, m.settings.Logger = right, slog.New(slog.NewTextHandler(io.MultiWriter(t.Output(), told[m]), nil)).With("at", m.settings.Instance)
 	}
 	g.produce(300)

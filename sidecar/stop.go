@@ -10,10 +10,10 @@ import (
 )
 
 // errStopTimeout ends an attempt whose last checkpoint is not committed in time.
-var errStopTimeout = errors.New("the time for a stop is over")
+var errStopTimeout = errors.New("the graceful shutdown timed out")
 
 // errStoppedEarly ends a start that was asked to stop.
-var errStoppedEarly = errors.New("asked to stop before the job was connected")
+var errStoppedEarly = errors.New("shutdown was requested before the job had connected")
 
 // Ending says what became of the work, once Run has returned nil.
 func (j *Job) Ending() string { return j.ending }
@@ -64,7 +64,7 @@ func (j *Job) unfinished(err error) error {
 		stop.Checkpoint, stop.Open = l.checkpoint, l.open
 		stop.Cause = fmt.Errorf("%s was not committed within shutdown_timeout (%v)", l.waiting, j.settings.Timeouts.Shutdown)
 	} else if errors.Is(err, errStopTimeout) {
-		stop.Cause = fmt.Errorf("the recovery was not done within shutdown_timeout (%v)", j.settings.Timeouts.Shutdown)
+		stop.Cause = fmt.Errorf("the recovery did not finish within shutdown_timeout (%v)", j.settings.Timeouts.Shutdown)
 	}
 	return stop
 }
@@ -82,7 +82,7 @@ func (a *attempt) abandon(ctx context.Context) {
 	ctx, cancel := context.WithTimeout(ctx, abandonWithin)
 	defer cancel()
 	if err := a.txns.AbortOpen(ctx); err != nil {
-		a.settings.Logger.Warn("open transactions could not be aborted; the brokers do that", "within", a.settings.Timeouts.Transaction,
+		a.settings.Logger.Warn("open transactions could not be aborted; the brokers abort them at their timeout", "within", a.settings.Timeouts.Transaction,
 			"error", err)
 	}
 }

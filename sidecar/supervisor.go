@@ -114,7 +114,7 @@ func timesFenced(before int, a *attempt, err error) int {
 
 // pause waits before another attempt.
 func (s *supervisor) pause(ctx context.Context, pause time.Duration, cause error) error {
-	s.settings.Logger.Error("the attempt ended, another one follows", "pause", pause, "error", cause)
+	s.settings.Logger.Error("the attempt failed; restarting", "pause", pause, "error", cause)
 	s.status.SetState(admin.Recovering, cause.Error())
 	select {
 	case <-time.After(pause):
@@ -190,7 +190,7 @@ func (s *supervisor) relinquish(ctx context.Context) {
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), abandonWithin)
 	defer cancel()
 	if err := s.worked.txns.AbortOpen(ctx); err != nil && !txsink.MayBeFenced(err) { // its successor has aborted them then
-		s.settings.Logger.Warn("open transactions could not be aborted; the next coordinator does that, or the brokers do", "within",
+		s.settings.Logger.Warn("open transactions could not be aborted; the next coordinator or the brokers abort them", "within",
 			s.settings.Timeouts.Transaction, "error", err)
 	}
 }

@@ -66,7 +66,7 @@ func (a *attempt) awaitStop(done <-chan struct{}) {
 	for {
 		rebalance, changed := a.membership.NeedsRebalance(a.team)
 		if rebalance {
-			a.settings.Logger.Info("taking a checkpoint to go on with other instances", "attempt", a.Number)
+			a.settings.Logger.Info("taking a checkpoint to rebalance the subtasks", "attempt", a.Number)
 			a.coordinator.Stop()
 			changed = nil
 		}

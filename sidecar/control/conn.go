@@ -34,13 +34,13 @@ type Conn struct {
 }
 
 // ErrSilent ends a connection whose other side is not heard of in time.
-var ErrSilent = errors.New("it has not been heard of")
+var ErrSilent = errors.New("no heartbeat from the peer")
 
 // ErrBehind ends a connection whose other side does not take what is sent.
-var ErrBehind = errors.New("it does not take its messages")
+var ErrBehind = errors.New("the peer does not read its messages")
 
 // ErrMessage is what a side sends that it should not: too much, or what this version does not understand.
-var ErrMessage = errors.New("a message of the coordination")
+var ErrMessage = errors.New("invalid control message")
 
 // NewConn makes a Conn of a connection, which it owns from then on. A side that sends nothing for silence is taken for lost;
 // each side sends more often than that.
@@ -140,7 +140,7 @@ func put(w *bufio.Writer, m Message) error {
 		return err
 	}
 	if len(text) > maxFrame {
-		return fmt.Errorf("a message of the coordination of %d bytes, at most %d are sent", len(text), maxFrame)
+		return fmt.Errorf("control message of %d bytes exceeds the limit of %d", len(text), maxFrame)
 	}
 	_, err = w.Write(append(binary.BigEndian.AppendUint32(nil, uint32(len(text))), text...)) //nolint:gosec // bounded above
 	return err
@@ -167,7 +167,7 @@ func readMessage(r io.Reader) (Message, error) {
 	}
 	size := int64(binary.BigEndian.Uint32(header[:]))
 	if size > maxFrame {
-		return Message{}, fmt.Errorf("%w of %d bytes, at most %d are read", ErrMessage, size, maxFrame)
+		return Message{}, fmt.Errorf("%w of %d bytes: the limit is %d", ErrMessage, size, maxFrame)
 	}
 	text, err := io.ReadAll(io.LimitReader(r, size)) // which takes memory as it reads: the length is only a claim
 	if err != nil {

@@ -59,7 +59,7 @@ func (c *Coordinator) async(ctx context.Context, f func() (barrier.Event, error)
 		if err != nil {
 			e = barrier.Failed{Cause: err}
 		}
-		_ = c.post(ctx, e) // where that fails the attempt is over, and nobody listens
+		_ = c.post(ctx, e) // where that fails the attempt has ended, and nobody listens
 		return nil
 	})
 }
@@ -126,7 +126,7 @@ func (c *Coordinator) store(ctx context.Context, p Complete, show *showing) (man
 			case <-ctx.Done():
 				return context.Cause(ctx)
 			}
-			return wrap(c.opts.Transactions.CommitOffsets(ctx, p.Identity, p.Positions), fmt.Sprintf("show the offsets of checkpoint %d", p.Checkpoint))
+			return wrap(c.opts.Transactions.CommitOffsets(ctx, p.Identity, p.Positions), fmt.Sprintf("commit the consumer group offsets of checkpoint %d", p.Checkpoint))
 		})
 	}
 	err = g.Wait()

@@ -218,7 +218,7 @@ func (c *Coordinator) explain(cause error) error {
 		return cause
 	}
 	if len(c.open) == 0 {
-		return fmt.Errorf("%w: no barrier was sent, since the transaction after it is not open yet", cause)
+		return fmt.Errorf("%w: no barrier was sent, because the next transaction is not open yet", cause)
 	}
 	p := c.open[slices.Min(slices.Collect(maps.Keys(c.open)))]
 	since := time.Since(p.since).Round(100 * time.Millisecond)

@@ -64,7 +64,7 @@ func (c *Node) Remove(ctx context.Context, instance string) (admin.Removal, erro
 	if err := c.raft.Remove(ctx, instance); err != nil {
 		return admin.Removal{}, c.notRemoved(instance, err)
 	}
-	c.log().Warn("an instance was taken out of the cluster for good, as asked", "instance", instance)
+	c.log().Warn("an instance was permanently removed from the cluster on request", "instance", instance)
 	left := c.raft.Status().Servers
 	return removal(instance, left), nil
 }
@@ -80,7 +80,7 @@ func (c *Node) notRemoved(instance string, err error) error {
 	case errors.Is(err, raftcoord.ErrNotLeader):
 		return c.notCoordinator(instance)
 	}
-	return fmt.Errorf("removing instance %s: %w; weir cluster status shows whether it is still there", instance, err)
+	return fmt.Errorf("removing instance %s: %w; weir cluster status shows whether it is still a member", instance, err)
 }
 
 // notCoordinator names the one to ask instead.
@@ -88,8 +88,8 @@ func (c *Node) notCoordinator(instance string) error {
 	_, address := c.raft.Leader()
 	switch leader := c.status().Leader; leader {
 	case "", c.port.Instance():
-		return admin.NewChangeError(admin.NotCoordinator, "no instance coordinates the job now: wait until most of the voters answer, or, when they are "+
-			"lost for good, see weir cluster recover --help")
+		return admin.NewChangeError(admin.NotCoordinator, "no instance coordinates the job now: wait until a majority of the voters is reachable, or, if they are "+
+			"lost permanently, see weir cluster recover --help")
 	default:
 		return admin.NewChangeError(admin.NotCoordinator, "instance %s, at %s, coordinates the job, not this one, %s: run weir cluster remove %s on its machine",
 			leader, address, c.port.Instance(), instance)
@@ -108,8 +108,8 @@ func without(servers []raftcoord.Server, instance string) ([]raftcoord.Server, e
 		return nil, admin.NewChangeError(admin.NoQuorum, "instance %s is the only voter: without it there is no cluster. To end the job, stop it", instance)
 	case after.Answering < after.Quorum:
 		silent := slices.MaxFunc(left, func(a, b raftcoord.Server) int { return cmp.Compare(silence(a), silence(b)) })
-		return nil, admin.NewChangeError(admin.NoQuorum, "without %s there would be %d voters, of which %d must answer, and %d would: %s has not for %v. "+
-			"Bring that one back, or remove it first", instance, after.Voters, after.Quorum, after.Answering, silent.Instance, silent.Lost.Round(time.Second))
+		return nil, admin.NewChangeError(admin.NoQuorum, "without %s there would be %d voters with a quorum of %d, and only %d reachable: %s has not responded for %v. "+
+			"Bring that instance back, or remove it first", instance, after.Voters, after.Quorum, after.Answering, silent.Instance, silent.Lost.Round(time.Second))
 	}
 	return left, nil
 }

@@ -99,14 +99,14 @@ func (u *blocklist) reason(instance string) string {
 	if s == nil || time.Now().After(s.until) {
 		return ""
 	}
-	return fmt.Sprintf("the last attempts with it failed, and it is tried again at %s: %v", s.until.Format(time.TimeOnly), s.because)
+	return fmt.Sprintf("the last attempts with this instance failed; it is excluded until %s: %v", s.until.Format(time.TimeOnly), s.because)
 }
 
 // stepDownAfter is the number of consecutive local failures after which another instance should
 // coordinate. It may be able to reach Kafka.
 const stepDownAfter = 2
 
-var errStepDown = errors.New("attempts of this instance get nowhere")
+var errStepDown = errors.New("two consecutive attempts failed on this coordinator; transferring leadership")
 
 // AttemptEnded updates the blocklist after an attempt of the given members. committed is true if
 // the attempt committed a checkpoint. AttemptEnded returns an error if this instance should step
@@ -119,7 +119,7 @@ func (c *Node) AttemptEnded(members []control.Member, committed bool, err error)
 		c.registry.blocklist.worked(members)
 	case id != "":
 		if lasts := c.registry.blocklist.add(id, namedBy, err); lasts > 0 {
-			c.log().Warn("an instance is left out for a while, since attempts with it fail", "instance", id, "for", lasts, "error", err)
+			c.log().Warn("an instance is temporarily excluded because attempts with it fail", "instance", id, "for", lasts, "error", err)
 			time.AfterFunc(lasts, c.registry.announce)
 		}
 	case err != nil && !errors.As(err, &lost) && !errors.As(err, &remote):

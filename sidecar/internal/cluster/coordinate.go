@@ -80,7 +80,7 @@ func (c *Node) NeedsRebalance(team worker.Team) (bool, <-chan struct{}) {
 	for i, m := range all {
 		if m.other {
 			m.told.Do(func() {
-				c.opts.Settings.Logger.Warn("an instance is left out, the job goes on without it", "instance", m.id, "because", otherPipelineReason(c.opts.Settings.Instance))
+				c.opts.Settings.Logger.Warn("an instance is excluded; the job continues without it", "instance", m.id, "because", otherPipelineReason(c.opts.Settings.Instance))
 			})
 		}
 		if !here[i].taken {

@@ -3,8 +3,8 @@ package cluster
 // Outcomes of a graceful shutdown. EndingDrained is also that of a single-instance job.
 const (
 	EndingDrained = "the last checkpoint is committed"
-	endingLeft    = "a checkpoint is committed, and the other instances go on"
-	endingIdle    = "nothing of the job was in the hands of this instance, and another one coordinates it"
+	endingLeft    = "a checkpoint is committed, and the other instances continue"
+	endingIdle    = "this instance ran no subtasks, and another instance coordinates the job"
 )
 
 // gracefulStop ends the goroutines of a Node after a graceful shutdown. Its value is the outcome.

@@ -48,7 +48,7 @@ const lookAgainForLeader = 50 * time.Millisecond
 
 var (
 	errLeft    = errors.New("this instance has left the job")
-	errIdle    = errors.New("this instance has no part in the job")
+	errIdle    = errors.New("this instance runs no subtasks")
 	errAnother = errors.New("another instance coordinates the job now")
 )
 
@@ -114,10 +114,10 @@ func (f *follower) call(ctx context.Context, leader, address string) (*peer.Conn
 func (f *follower) follow(ctx context.Context, leader, address string) error {
 	raw, err := f.call(ctx, leader, address)
 	if err != nil {
-		f.missing.Warn(f.node.log(), "the coordinator cannot be reached, trying again", "instance", leader, "address", address, "error", err)
+		f.missing.Warn(f.node.log(), "the coordinator is unreachable; retrying", "instance", leader, "address", address, "error", err)
 		return nil
 	}
-	f.missing.Over(f.node.log(), "the coordinator is reached again")
+	f.missing.Over(f.node.log(), "the coordinator is reachable again")
 	f.node.opts.Status.SetFollowing()
 	conn := control.NewConn(raw, f.node.settings.MemberTimeout)
 	f.connected(conn)
@@ -152,8 +152,8 @@ func (f *follower) afterDisconnect(ctx context.Context, leader string, err error
 	if f.current().over() {
 		return nil // it may not have begun to coordinate
 	}
-	f.node.log().Warn("the coordinator is lost, looking for the next", "instance", leader, "because", err)
-	f.node.opts.Status.SetState(admin.Recovering, "the coordinator is lost, looking for the next")
+	f.node.log().Warn("lost the connection to the coordinator; waiting for a new one", "instance", leader, "because", err)
+	f.node.opts.Status.SetState(admin.Recovering, "lost the connection to the coordinator; waiting for a new one")
 	return nil
 }
 
@@ -196,7 +196,7 @@ func (f *follower) leave(cancel context.CancelCauseFunc) {
 		cancel(errIdle)
 		return
 	}
-	f.node.opts.Status.SetState(admin.Draining, "waiting for the coordinator to go on without this instance")
+	f.node.opts.Status.SetState(admin.Draining, "waiting for the coordinator to reassign the subtasks of this instance")
 	f.send(cancel, control.Message{Leave: &control.Leave{}})
 }
 
@@ -276,7 +276,7 @@ func (f *follower) seen() *admin.Status {
 func (f *follower) look(view []byte) error {
 	var s admin.Status
 	if err := json.Unmarshal(view, &s); err != nil {
-		return fmt.Errorf("the coordinator's view of the job: %w", err)
+		return fmt.Errorf("decode the job status from the coordinator: %w", err)
 	}
 	s.ByClockHere(time.Now())
 	own := memberOf(f.node.port.Instance(), &s)
@@ -285,7 +285,7 @@ func (f *follower) look(view []byte) error {
 	f.mu.job, f.mu.leftOut = &s, own.LeftOut
 	f.mu.Unlock()
 	if own.LeftOut != "" && told == "" { // once, whoever coordinates
-		f.node.log().Warn("this instance is left out, the job goes on without it", "because", own.LeftOut)
+		f.node.log().Warn("this instance is excluded; the job continues without it", "because", own.LeftOut)
 	}
 	if own.Role == admin.RoleSpare && f.current().over() {
 		f.node.opts.Status.SetState(admin.Running, "") // there is nothing to restore here
@@ -294,7 +294,7 @@ func (f *follower) look(view []byte) error {
 }
 
 // errInstance marks errors after which this process must not go on, while other instances may.
-var errInstance = errors.New("this instance ends")
+var errInstance = errors.New("this instance cannot continue")
 
 // begin starts the run of an attempt, after the previous run has released everything.
 func (f *follower) begin(ctx context.Context, cancel context.CancelCauseFunc, conn *control.Conn, before *attemptRun, d control.Deploy) {
@@ -316,7 +316,7 @@ func (f *follower) begin(ctx context.Context, cancel context.CancelCauseFunc, co
 	})
 }
 
-var errLate = errors.New("checkpoint.store has no word of the attempt, which may be over")
+var errLate = errors.New("attempt marker not found in checkpoint.store; the attempt may have been superseded")
 
 // mayBeLate reports whether err is the first in a row to find no attempt marker. That does not
 // prove that the store is the wrong one: a process that was paused acts on an old Deploy message,
@@ -353,7 +353,7 @@ type attemptRun struct {
 	}
 }
 
-var errOver = errors.New("the attempt is over")
+var errOver = errors.New("the attempt has ended")
 
 func newAttemptRun(ctx context.Context, n record.Attempt) *attemptRun {
 	t := &attemptRun{attempt: n, done: make(chan struct{})}

@@ -23,7 +23,7 @@ const elections = 10
 func (h *leaderless) look(c *Node, leader string) {
 	if leader != "" {
 		h.since = time.Time{}
-		h.told.Over(c.log(), "the job is coordinated again", "by", leader)
+		h.told.Over(c.log(), "the job has a coordinator again", "by", leader)
 		return
 	}
 	if h.since.IsZero() {
@@ -41,7 +41,7 @@ func (h *leaderless) look(c *Node, leader string) {
 	if len(voters) == 0 {
 		return // it waits for the others to begin with
 	}
-	reason := fmt.Sprintf("no instance coordinates the job: %d of the voters %s must be there. Start them; if they are lost for good, with their disks, "+
+	reason := fmt.Sprintf("no instance coordinates the job: %d of the voters %s must be running. Start them; if they and their disks are lost permanently, "+
 		"stop this instance and see weir cluster recover --help", len(voters)/2+1, strings.Join(voters, ", "))
 	if !c.opts.Shutdown.Requested() {
 		c.opts.Status.SetState(admin.Recovering, reason)

@@ -50,8 +50,8 @@ func (c *call) Close() error {
 const linkWithin = 30 * time.Second
 
 var (
-	errLinkLate   = fmt.Errorf("no connection between the two within %v", linkWithin)
-	errNotAwaited = errors.New("no connection of it is awaited here")
+	errLinkLate   = fmt.Errorf("the two instances did not connect within %v", linkWithin)
+	errNotAwaited = errors.New("this instance expects no such connection")
 )
 
 func newLinks(port *peer.Node) *links {
@@ -76,7 +76,7 @@ func (l *links) offer(c *peer.Conn) {
 		case closed:
 			return
 		case attempt > theirs, attempt == theirs && calls == nil:
-			c.Refuse(peer.ReasonAttempt, fmt.Errorf("attempt %d: %w, where attempt %d is the last", theirs, errNotAwaited, attempt))
+			c.Refuse(peer.ReasonAttempt, fmt.Errorf("attempt %d: %w; its latest attempt is %d", theirs, errNotAwaited, attempt))
 			return
 		case attempt < theirs:
 			calls = nil
@@ -87,7 +87,7 @@ func (l *links) offer(c *peer.Conn) {
 			return
 		case <-changed:
 		case <-late.C:
-			c.Refuse(peer.ReasonAttempt, fmt.Errorf("attempt %d, which did not begin here: %w", theirs, errLinkLate))
+			c.Refuse(peer.ReasonAttempt, fmt.Errorf("attempt %d did not start on this instance: %w", theirs, errLinkLate))
 			return
 		}
 	}

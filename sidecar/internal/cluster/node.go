@@ -139,7 +139,7 @@ func (c *Node) end(err error) {
 }
 
 // errNobodyCoordinates is why an instance cannot complete a stop.
-var errNobodyCoordinates = errors.New("no instance coordinates the job, as most of the voters do not answer")
+var errNobodyCoordinates = errors.New("no instance coordinates the job, because a majority of the voters is unreachable")
 
 // undrained ends a stop of this instance while nobody could take its work over.
 func (c *Node) undrained() error {
@@ -164,7 +164,7 @@ func (c *Node) lead(ctx context.Context, coordinate func(context.Context) error)
 	}
 	err := coordinate(ctx)
 	if ctx.Err() != nil {
-		c.log().Info("this instance does not coordinate the job any more", "because", context.Cause(ctx))
+		c.log().Info("this instance no longer coordinates the job", "because", context.Cause(ctx))
 		return context.Cause(ctx)
 	}
 	if err == nil {

@@ -44,11 +44,11 @@ func pipelineDigest(s *settings.Settings) (string, error) {
 // otherPipelineReason explains why an instance whose pipeline differs from the coordinator's gets
 // no subtasks, and how to fix that.
 func otherPipelineReason(coordinator string) string {
-	return fmt.Sprintf("its pipeline is not that of %s, which coordinates the job: to change the pipeline or kafka.ledger, restart the other instances with the new "+
-		"file too, one after the other; else restart this one with the file and version of the others", coordinator)
+	return fmt.Sprintf("its pipeline differs from that of the coordinator, %s: to change the pipeline or kafka.ledger, restart the other instances with the new "+
+		"file too, one after the other; otherwise restart this one with the file and version of the others", coordinator)
 }
 
-var errTransfer = errors.New("the job runs with another pipeline than this instance's, and one that has it is there")
+var errTransfer = errors.New("this instance has a different pipeline than the job; transferring leadership to an instance with the job's pipeline")
 
 // transferIfExcluded returns errTransfer if another instance should coordinate. Otherwise an
 // instance that was excluded for its pipeline would switch the job to that pipeline.

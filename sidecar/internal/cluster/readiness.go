@@ -35,19 +35,19 @@ func (s readiness) lacks(job *admin.Status) string {
 	}
 	i := slices.IndexFunc(job.Members, func(m admin.Member) bool { return m.Instance == s.id })
 	if i < 0 {
-		return "no coordinator has it among its instances"
+		return "no coordinator lists it as a member"
 	}
 	switch own := job.Members[i]; {
 	case own.Unable:
 		return own.LeftOut
 	case own.Role == admin.RoleSpare && own.LeftOut == "" && s.joinAtOnce:
-		return "it is connected, and about to be taken in"
+		return "it is connected and waits for a rebalance"
 	case own.Role != admin.RoleSpare && int64(s.attempt) != job.Attempt:
-		return fmt.Sprintf("its part is in attempt %d, that of the job in %d", s.attempt, job.Attempt)
+		return fmt.Sprintf("it is in attempt %d, and the job is in attempt %d", s.attempt, job.Attempt)
 	case int64(s.raft.State.Attempt) < job.Attempt:
-		return fmt.Sprintf("its log of Raft is behind: it has attempt %d, and the job is in %d", s.raft.State.Attempt, job.Attempt)
+		return fmt.Sprintf("its Raft log is behind: it has attempt %d, and the job is in %d", s.raft.State.Attempt, job.Attempt)
 	case job.Checkpoints.Committed == nil || job.Checkpoints.Committed.Restored || job.Checkpoints.Committed.CurrentAt().Before(own.Since):
-		return "no checkpoint is committed since it is there"
+		return "no checkpoint has been committed since it joined"
 	}
 	return ""
 }
@@ -65,7 +65,7 @@ func (s readiness) lacksVote() string {
 	}
 	switch {
 	case !is:
-		return "it is no member of the cluster"
+		return "it is not a member of the cluster"
 	case !votes && voters < s.raft.MaxVoters:
 		return "it has no vote in the cluster"
 	}

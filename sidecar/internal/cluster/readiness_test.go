@@ -17,7 +17,7 @@ func TestStanding(t *testing.T) {
 		want   string
 	}{
 		"all is there": {func(*readiness, *admin.Status) {}, ""},
-		"no member":    {func(s *readiness, _ *admin.Status) { s.raft.Servers = s.raft.Servers[:1] }, "no member"},
+		"no member":    {func(s *readiness, _ *admin.Status) { s.raft.Servers = s.raft.Servers[:1] }, "not a member"},
 		"no vote":      {func(s *readiness, _ *admin.Status) { s.raft.Servers[1].Voter = false }, "no vote"},
 		"enough vote": {func(s *readiness, _ *admin.Status) {
 			s.raft.Servers[1].Voter, s.raft.MaxVoters = false, 1
@@ -26,8 +26,8 @@ func TestStanding(t *testing.T) {
 			s.raft.Servers = append(s.raft.Servers, raftcoord.Server{Instance: "b", Incarnation: "2"})
 		}, "no vote"},
 		"no coordinator":    {func(_ *readiness, j *admin.Status) { j.Members = nil }, "no coordinator"},
-		"an older share":    {func(s *readiness, _ *admin.Status) { s.attempt = 6 }, "in attempt 6, that of the job in 7"},
-		"an older picture":  {func(s *readiness, j *admin.Status) { s.attempt, j.Attempt = 8, 7 }, "in attempt 8, that of the job in 7"},
+		"an older share":    {func(s *readiness, _ *admin.Status) { s.attempt = 6 }, "in attempt 6, and the job is in attempt 7"},
+		"an older picture":  {func(s *readiness, j *admin.Status) { s.attempt, j.Attempt = 8, 7 }, "in attempt 8, and the job is in attempt 7"},
 		"log behind":        {func(s *readiness, _ *admin.Status) { s.raft.State.Attempt = 6 }, "has attempt 6"},
 		"nothing committed": {func(_ *readiness, j *admin.Status) { j.Checkpoints.Committed = nil }, "no checkpoint"},
 		"only restored":     {func(_ *readiness, j *admin.Status) { j.Checkpoints.Committed.Restored = true }, "no checkpoint"},
@@ -39,7 +39,7 @@ func TestStanding(t *testing.T) {
 		"unable": {func(s *readiness, j *admin.Status) {
 			s.attempt, j.Members[1].Role, j.Members[1].Unable, j.Members[1].LeftOut = 0, admin.RoleSpare, true, "its disk hangs"
 		}, "its disk hangs"},
-		"a spare, not wanted": {func(s *readiness, j *admin.Status) { s.joinAtOnce, j.Members[1].Role = true, admin.RoleSpare }, "about to be taken in"},
+		"a spare, not wanted": {func(s *readiness, j *admin.Status) { s.joinAtOnce, j.Members[1].Role = true, admin.RoleSpare }, "waits for a rebalance"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			s := readiness{id: "b", attempt: 7, raft: raftcoord.Status{MaxVoters: 5, Servers: []raftcoord.Server{{Instance: "a", Voter: true}, {Instance: "b", Voter: true}}}}

@@ -54,7 +54,7 @@ func (r *registry) close() {
 }
 
 // errNoMember is why an instance is not let in, which the others have not agreed to have.
-var errNoMember = errors.New("it is not in the cluster, or not any more")
+var errNoMember = errors.New("the instance is not a member of the cluster")
 
 // serve is the coordinator's end of the connection to an instance. While this one does not coordinate it ends at once; the other
 // tries again, here or elsewhere.
@@ -80,7 +80,7 @@ func (r *registry) serve(c *peer.Conn) {
 		c.Refuse(peer.ReasonFrame, err)
 	}
 	if ctx.Err() == nil {
-		r.logger.Warn("an instance is not connected any more", "instance", m.id, "because", err)
+		r.logger.Warn("an instance has disconnected", "instance", m.id, "because", err)
 	}
 }
 

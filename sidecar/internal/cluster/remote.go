@@ -54,7 +54,7 @@ type remoteDeployment struct {
 	setReady func()
 }
 
-var errReplaced = errors.New("the instance has connected anew")
+var errReplaced = errors.New("the instance has reconnected")
 
 func newRemote(id, address string, conn *control.Conn) *remote {
 	return &remote{id: id, address: address, since: time.Now(), conn: conn, done: make(chan struct{}), cancel: func(error) {}}
@@ -89,7 +89,7 @@ func (m *remote) receive(msg control.Message) error {
 		s.setReady()
 	case msg.Report != nil:
 		if s.ctx.Err() == nil {
-			_ = s.report(s.ctx, *msg.Report) // where that fails the attempt is over
+			_ = s.report(s.ctx, *msg.Report) // where that fails the attempt has ended
 		}
 	case msg.Failed != nil:
 		s.fail(&failure.RemoteError{Fault: msg.Failed.Fault})
@@ -236,7 +236,7 @@ func (m *remote) endJob(f control.Fault) {
 func (m *remote) look(text []byte) error {
 	var view admin.Status
 	if err := json.Unmarshal(text, &view); err != nil {
-		return fmt.Errorf("the view of instance %s: %w", m.id, err)
+		return fmt.Errorf("decode the status of instance %s: %w", m.id, err)
 	}
 	m.mu.Lock()
 	defer m.mu.Unlock()

@@ -60,7 +60,7 @@ func (d *Detector) CheckTransactions(ctx context.Context, txns *txsink.Transacti
 	if err == nil && checkpoint.RunInstance(m.Run) == d.opts.Owner() {
 		return nil // the last one at work has held the lease that this process holds now
 	}
-	d.opts.Status.SetState(admin.Recovering, "looking whether another instance is at work")
+	d.opts.Status.SetState(admin.Recovering, "checking whether another instance is active")
 	what, err := Activity(ctx, txns, WatchPeriod(s), d.opts.Shutdown)
 	d.opts.Status.SetState(admin.Recovering, "")
 	if err != nil || what == "" {
@@ -83,7 +83,7 @@ func (d *Detector) CheckStore(ctx context.Context, txns *txsink.Transactions) er
 	if checkpoint.RunInstance(last.Run) == d.opts.Owner() {
 		return nil
 	}
-	d.opts.Status.SetState(admin.Recovering, "looking whether another instance is at work")
+	d.opts.Status.SetState(admin.Recovering, "checking whether another instance is active")
 	defer d.opts.Status.SetState(admin.Recovering, "")
 	pulse := watchPulse(ctx, txns.Pulse())
 	for end := time.Now().Add(WatchPeriod(s)); time.Now().Before(end); {
@@ -122,7 +122,7 @@ func (d *Detector) CheckFenced(ctx context.Context, txns *txsink.Transactions, t
 		return err
 	}
 	wait := min(WatchPeriod(d.opts.Settings)<<min(times-1, watchDoublings), fencedWaitMax)
-	d.opts.Status.SetState(admin.Recovering, "another process has taken the transactions over; looking whether it is at work")
+	d.opts.Status.SetState(admin.Recovering, "another process has taken over the transactional IDs; checking whether it is active")
 	what, err := watchFrom(ctx, txns, states, wait+rand.N(wait), d.opts.Shutdown)
 	if err != nil || what == "" {
 		return err

@@ -25,11 +25,11 @@ type LostCheckpointError struct {
 // Error names the place in the store, and says why no earlier checkpoint will do.
 func (e *LostCheckpointError) Error() string {
 	if e.OtherVersion() {
-		return fmt.Sprintf("checkpoint %d is committed, and this version of Weir does not know the form of %s: %v; going back further would write results twice",
+		return fmt.Sprintf("checkpoint %d is committed, and this version of Weir does not support the format of %s: %v; an older checkpoint would write results twice",
 			e.Checkpoint, e.Location, e.Cause)
 	}
 	return fmt.Sprintf("checkpoint %d is committed, but cannot be restored from %s: %v; bring the store back as it was (is its file system mounted?), "+
-		"for going back further would write results twice",
+		"because an older checkpoint would write results twice",
 		e.Checkpoint, e.Location, e.Cause)
 }
 
@@ -68,8 +68,8 @@ type EmptyStoreError struct{ Job, Store string }
 
 // Error says what to look at.
 func (e *EmptyStoreError) Error() string {
-	return fmt.Sprintf("checkpoint.store: %s has nothing of job %s, which has had checkpoints on this machine: is its file system mounted? Otherwise the job begins "+
-		"anew, with empty state", e.Store, e.Job)
+	return fmt.Sprintf("checkpoint.store: %s has nothing of job %s, which has had checkpoints on this machine: is its file system mounted? Otherwise the job starts "+
+		"from scratch, with empty state", e.Store, e.Job)
 }
 
 // OperatorDecides reports that a restart cannot fix the error: an administrator must act.
@@ -91,8 +91,8 @@ type InFlightError struct {
 
 // Error names what is gone, and how the records are processed first.
 func (e *InFlightError) Error() string {
-	return fmt.Sprintf("the checkpoint holds %d records that were on their way in a part of the pipeline that has changed: %s; start the pipeline as it "+
-		"was and stop it in order, which leaves nothing on its way, or let the records go", e.Records, strings.Join(e.Gone, ", "))
+	return fmt.Sprintf("the checkpoint holds %d in-flight records for a part of the pipeline that has changed: %s; start the previous pipeline "+
+		"and shut it down gracefully, which leaves no in-flight records, or drop the records", e.Records, strings.Join(e.Gone, ", "))
 }
 
 // Loss is what may be given up.
@@ -123,11 +123,11 @@ type NothingCommittedError struct{ Job, Store string }
 
 // Error names the store, for the job may run with another one.
 func (e *NothingCommittedError) Error() string {
-	return fmt.Sprintf("job %s has no committed checkpoint in %s, which checkpoint.store names; if it runs with another --checkpoint-store, "+
-		"give the same here", e.Job, e.Store)
+	return fmt.Sprintf("job %s has no committed checkpoint in %s, which checkpoint.store names; if the job runs with another --checkpoint-store, "+
+		"pass the same here", e.Job, e.Store)
 }
 
 // ErrNoCheckpoint means that this instance knows of no committed checkpoint yet.
 var ErrNoCheckpoint = &admin.StateError{
-	Reason: admin.NoCheckpoint, Text: "no checkpoint is committed yet, as far as this instance knows: ask again when the job runs, see weir status",
+	Reason: admin.NoCheckpoint, Text: "no checkpoint is committed yet, as far as this instance knows: retry when the job is running, see weir status",
 }

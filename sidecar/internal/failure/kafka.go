@@ -9,14 +9,14 @@ import (
 )
 
 // ErrStartTimeout is the cause of contexts that kafka.start_timeout ends.
-var ErrStartTimeout = errors.New("the brokers did not answer within kafka.start_timeout")
+var ErrStartTimeout = errors.New("the brokers did not respond within kafka.start_timeout")
 
 // TopicGoneError says that a topic of the job has been deleted and not created again.
 type TopicGoneError struct{ Topic string }
 
 // Error names the topic.
 func (e *TopicGoneError) Error() string {
-	return fmt.Sprintf("topic %s does not exist any more: create it again; if it was an input or output, the next start says what that means", e.Topic)
+	return fmt.Sprintf("topic %s no longer exists: create it again; if it was an input or output, the next start reports what was lost", e.Topic)
 }
 
 // OperatorDecides reports that a restart cannot fix the error: an administrator must act.
@@ -37,16 +37,16 @@ type LostLedgerError struct {
 // Error names the checkpoint that would be gone on from, and what that can lose.
 func (e *LostLedgerError) Error() string {
 	if e.Strange {
-		return fmt.Sprintf("this looks like another Kafka cluster than that of checkpoint %d, the newest in the store: the topics have the names of before, "+
-			"and not one is the same. Correct kafka.brokers; for a second cluster give the job another checkpoint.store. If all topics were "+
-			"deleted and created again, going on writes results from now on, and removes the checkpoints of before", e.Newest)
+		return fmt.Sprintf("this looks like another Kafka cluster than that of checkpoint %d, the newest in the store: the topics have the same names, "+
+			"but none has the same ID. Fix kafka.brokers; for a second cluster give the job another checkpoint.store. If all topics were "+
+			"deleted and created again, continuing writes only new results and removes the earlier checkpoints", e.Newest)
 	}
 	if e.Renamed {
-		return fmt.Sprintf("checkpoint %d, the newest in the store, was not committed in ledger %s, but in one of another name: set kafka.ledger to what it was. "+
-			"Going on from the checkpoint repeats nothing, but can lose its results if it was in progress when the job last ended", e.Newest, e.Topic)
+		return fmt.Sprintf("checkpoint %d, the newest in the store, was not committed in ledger %s, but in one of another name: set kafka.ledger to its previous value. "+
+			"Continuing from the checkpoint repeats nothing, but can lose its results if it was in progress when the job last ended", e.Newest, e.Topic)
 	}
-	return fmt.Sprintf("ledger %s was deleted and created again: nothing tells any more which checkpoints are committed. "+
-		"Going on from checkpoint %d, the newest in the store, repeats nothing, but can lose the results of checkpoints that were in "+
+	return fmt.Sprintf("ledger %s was deleted and created again: it is no longer known which checkpoints are committed. "+
+		"Continuing from checkpoint %d, the newest in the store, repeats nothing, but can lose the results of checkpoints that were in "+
 		"progress when the job last ended", e.Topic, e.Newest)
 }
 

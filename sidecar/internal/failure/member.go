@@ -55,7 +55,7 @@ type SlowMemberError struct {
 
 // Error names the instance, whose own log says more.
 func (e *SlowMemberError) Error() string {
-	return fmt.Sprintf("%v; all of them are those of instance %s, whose log may say why", e.Cause, e.Instance)
+	return fmt.Sprintf("%v; all of these subtasks run on instance %s, whose log may show the cause", e.Cause, e.Instance)
 }
 
 // Unwrap returns the cause.
@@ -69,7 +69,7 @@ type LostMemberError struct {
 
 // Error names the instance and says how that was noticed.
 func (e *LostMemberError) Error() string {
-	return fmt.Sprintf("instance %s is lost: %v; the others go on", e.Instance, e.Cause)
+	return fmt.Sprintf("instance %s is lost: %v; the other instances continue", e.Instance, e.Cause)
 }
 
 // Unwrap returns how it was noticed.
@@ -94,7 +94,7 @@ type OtherPipelineError struct{ Instance string }
 
 // Error names the instance and the fix.
 func (e *OtherPipelineError) Error() string {
-	return fmt.Sprintf("instance %s has another pipeline than the coordinator: all instances of a job run the same file and version", e.Instance)
+	return fmt.Sprintf("instance %s has a different pipeline than the coordinator: all instances of a job must run the same file and version", e.Instance)
 }
 
 // OtherKafkaError says that this instance has its brokers in another Kafka cluster than the coordinator.
@@ -105,7 +105,7 @@ type OtherKafkaError struct {
 
 // Error names both clusters.
 func (e *OtherKafkaError) Error() string {
-	return fmt.Sprintf("kafka.brokers leads to Kafka cluster %s here and to %s at the coordinator: let all instances of the job have the same brokers", e.Own, e.Coordinator)
+	return fmt.Sprintf("kafka.brokers leads to Kafka cluster %s here and to %s at the coordinator: configure the same brokers on all instances of the job", e.Own, e.Coordinator)
 }
 
 // OperatorDecides reports that a restart cannot fix the error: an administrator must act.
@@ -119,8 +119,8 @@ type OtherStoreError struct {
 
 // Error says what is needed.
 func (e *OtherStoreError) Error() string {
-	return fmt.Sprintf("checkpoint.store: %s is another store here than at the coordinator, perhaps a folder of this machine alone, "+
-		"and state in it would be lost with this instance: let it be one place for all instances, a shared folder or a bucket", e.Store)
+	return fmt.Sprintf("checkpoint.store: %s is not the store that the coordinator uses. It may be a local directory, "+
+		"whose state would be lost with this instance: use one store for all instances, a shared directory or a bucket", e.Store)
 }
 
 // OtherSavepointError says that the coordinator and another instance were not told to go on from the same savepoint. Which of them is
@@ -133,6 +133,6 @@ type OtherSavepointError struct {
 
 // Error names the instance and the fix.
 func (e *OtherSavepointError) Error() string {
-	return fmt.Sprintf("instance %s was told to go on from savepoint %q and the coordinator from %q: "+
+	return fmt.Sprintf("instance %s was started from savepoint %q and the coordinator from %q: "+
 		"start all instances with the same --from-savepoint", e.Instance, e.Told, e.Savepoint)
 }

@@ -66,8 +66,8 @@ func (e *NewerResultsError) Error() string {
 	if e.Replay != 0 {
 		named = fmt.Sprintf("--replay=%d does not name the last checkpoint of the job: ", e.Replay)
 	}
-	return named + fmt.Sprintf("job %s has committed other results since savepoint %s, up to checkpoint %d: going on from it would write results twice. "+
-		"Let another job begin with it, --job=NAME --from-savepoint=%s; or have this one write its results again", e.Job, e.Savepoint,
+	return named + fmt.Sprintf("job %s has committed other results since savepoint %s, up to checkpoint %d: restoring it would write results twice. "+
+		"Start another job from it with --job=NAME --from-savepoint=%s, or let this job write its results again", e.Job, e.Savepoint,
 		e.Committed, e.fork)
 }
 
@@ -96,9 +96,9 @@ type RestoredError struct {
 
 // Error names both ways on, and what each of them loses.
 func (e *RestoredError) Error() string {
-	return fmt.Sprintf("savepoint %s was restored before, and the job has gone on since: %s. "+
-		"To go back to the savepoint, add %s: that gives up all state since, reads the input since again, and writes its results a second time. "+
-		"To go on from checkpoint %d instead, add %s: that gives up the state named here, and the savepoint is not used%s",
+	return fmt.Sprintf("savepoint %s was restored before, and the job has continued since: %s. "+
+		"To go back to the savepoint, add %s: that drops all later state, rereads the later input, and writes its results a second time. "+
+		"To continue from checkpoint %d instead, add %s: that drops the state named here, and the savepoint is not used%s",
 		e.Savepoint, e.Loss.what(), e.replay(), e.Committed, e.Loss.Option(), e.Loss.keep())
 }
 

@@ -21,7 +21,7 @@ type StateLossError struct {
 
 // Error names everything that would be lost, and what else can be done.
 func (e *StateLossError) Error() string {
-	return e.what() + ". Undo the change, or let that state go" + e.keep()
+	return e.what() + ". Undo the change, or drop that state" + e.keep()
 }
 
 // what names everything that would be lost.
@@ -30,7 +30,7 @@ func (e *StateLossError) what() string {
 	for _, c := range e.Changes {
 		changes = append(changes, c.String())
 	}
-	return fmt.Sprintf("%s has state that the pipeline would give up: %s", e.From, strings.Join(changes, "; "))
+	return fmt.Sprintf("%s has state that the pipeline would drop: %s", e.From, strings.Join(changes, "; "))
 }
 
 // keep says how state under other keys may be kept, "" where there is none.
@@ -38,7 +38,7 @@ func (e *StateLossError) keep() string {
 	if len(e.keys) == 0 {
 		return ""
 	}
-	return fmt.Sprintf("; where the new expression yields the same keys, --same-keys=%s keeps it", strings.Join(e.keys, ","))
+	return fmt.Sprintf("; if the new expression yields the same keys, --same-keys=%s keeps it", strings.Join(e.keys, ","))
 }
 
 // OperatorDecides reports that a restart cannot fix the error: an administrator must act.
@@ -61,7 +61,7 @@ type StateValueError struct{ Cause error }
 
 // Error names the field, the key and the types.
 func (e *StateValueError) Error() string {
-	return fmt.Sprintf("%v: undo the change of the type, or give the field another name and let its state go", e.Cause)
+	return fmt.Sprintf("%v: undo the type change, or rename the field and drop its state", e.Cause)
 }
 
 // Unwrap returns the cause.

@@ -33,7 +33,7 @@ func (e *StoreError) Error() string {
 	}
 	place := "written to the checkpoint store " + e.Path
 	if e.State != "" {
-		place = "put together in state.dir, " + e.State
+		place = "written in state.dir, " + e.State
 	}
 	return fmt.Sprintf("%s could not be %s%s: %v%s", e.What, place, tried, e.Last, storeHint(e.Last))
 }
@@ -52,11 +52,11 @@ func (e *StoreError) Final() bool {
 func storeHint(err error) string {
 	switch {
 	case errors.Is(err, fs.ErrPermission):
-		return "; give the user of this process the right to write there"
+		return "; give the user of this process write permission there"
 	case errors.Is(err, syscall.ENOSPC), errors.Is(err, syscall.EDQUOT), errors.Is(err, statestore.ErrNoSpace):
 		return "; free some space there"
 	case errors.Is(err, checkpoint.ErrSync), errors.Is(err, statestore.ErrSync):
-		return "; the disk does not keep what it is given, replace it before the next start"
+		return "; fsync failed, so the disk may lose data: replace it before the next start"
 	}
 	return process.FileLimitHint(err)
 }
@@ -64,7 +64,7 @@ func storeHint(err error) string {
 // WrapDirectory adds the configuration key of an unusable directory to err, and the fix if known.
 func WrapDirectory(key string, err error) error {
 	if errors.Is(err, fs.ErrPermission) {
-		return fmt.Errorf("%s: %w; let the user of this process write there, or name another folder", key, err)
+		return fmt.Errorf("%s: %w; give the user of this process write permission, or choose another directory", key, err)
 	}
 	return fmt.Errorf("%s: %w", key, err)
 }

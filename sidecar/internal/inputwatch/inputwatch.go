@@ -82,7 +82,7 @@ func Start(ctx context.Context, o Options) (stop func()) {
 				wait = min(2*wait, o.Settings.Discovery)
 			}
 			if err != nil && ctx.Err() == nil {
-				o.Settings.Logger.Debug("how long the input stays in Kafka is not known now", "error", err)
+				o.Settings.Logger.Debug("could not check the retention of the input", "error", err)
 			}
 		}
 	})
@@ -110,7 +110,7 @@ func (w *watcher) check(ctx context.Context) error {
 	}
 	saved, err := w.savedGuard.Look(ctx, now, needs[1:])
 	if err != nil {
-		w.Settings.Logger.Debug("how long the input of savepoints stays in Kafka is not known now", "error", err)
+		w.Settings.Logger.Debug("could not check the retention of the input of savepoints", "error", err)
 	}
 	found = append(found, saved...)
 	var list []admin.InputRisk
@@ -147,7 +147,7 @@ func (w *watcher) needs(ctx context.Context) ([]retention.Need, error) {
 		return nil, err
 	}
 	if err := w.readSaved(ctx); err != nil {
-		w.Settings.Logger.Debug("savepoints are not to be read now", "error", err)
+		w.Settings.Logger.Debug("could not read the savepoints", "error", err)
 	}
 	needs := []retention.Need{{Positions: w.read(w.committed.positions)}}
 	for _, name := range slices.Sorted(maps.Keys(w.saved)) {
@@ -245,27 +245,27 @@ func (w *watcher) logRisk(r retention.Risk, now time.Time) {
 	}
 	switch r.Level {
 	case retention.Near:
-		log.Warn("input may leave Kafka before the job has processed it: see weir status for what holds the job up, and " + keepLonger)
+		log.Warn("retention may delete input before the job has processed it: see weir status for what delays the job, and " + keepLonger)
 	case retention.Urgent:
-		log.Error("input is about to leave Kafka before the job has processed it, and results would be lost: " + keepLonger +
-			" at once, then see weir status for what holds the job up")
+		log.Error("retention is about to delete input before the job has processed it, and results would be lost: " + keepLonger +
+			" now, then see weir status for what delays the job")
 	case retention.Gone:
 		log.Error("input after the last committed checkpoint is gone: a restart would stop at the gap. Do not restart the job as long as weir status " +
 			"shows it, and " + keepLonger)
 	default:
-		log.Info("the job is ahead of what leaves Kafka again")
+		log.Info("the job is ahead of retention again")
 	}
 }
 
-const keepLonger = "keep the topic longer (retention.ms, retention.bytes)"
+const keepLonger = "raise the retention of the topic (retention.ms, retention.bytes)"
 
 // logSavepointRisk warns and no more: the job itself goes on, and each savepoint gets too old some day.
 func logSavepointRisk(log *slog.Logger, r retention.Risk) {
 	switch r.Level {
 	case retention.Near:
-		log.Warn("a savepoint can soon be restored with a gap in its input only: make a new one, or " + keepLonger)
+		log.Warn("retention will soon delete input that a savepoint needs: create a new savepoint, or " + keepLonger)
 	case retention.Gone:
-		log.Warn("a savepoint can be restored with a gap in its input only: records after it are gone. Make a new one if it is your way back")
+		log.Warn("retention has deleted input that a savepoint needs, so restoring it leaves a gap. Create a new savepoint if you need one for a rollback")
 	default:
 		log.Info("a savepoint can be restored without a gap again")
 	}

@@ -20,19 +20,19 @@ func TestWhatTheLogSaysOfInput(t *testing.T) {
 	}
 	for need, steps := range map[string][]step{
 		"v1": {
-			{0, retention.Near, "level=WARN msg=\"a savepoint can soon be restored with a gap"},
+			{0, retention.Near, "level=WARN msg=\"retention will soon delete input that a savepoint needs"},
 			{time.Hour, retention.Near, ""},
 			{0, retention.Safe, "level=INFO msg=\"a savepoint can be restored without a gap again"}, // kept longer, as advised
-			{0, retention.Gone, "level=WARN msg=\"a savepoint can be restored with a gap"},
+			{0, retention.Gone, "level=WARN msg=\"retention has deleted input that a savepoint needs"},
 			{time.Hour, retention.Gone, ""},
 		},
 		"": {
 			{0, retention.Safe, ""},
-			{0, retention.Near, "level=WARN msg=\"input may leave Kafka"},
+			{0, retention.Near, "level=WARN msg=\"retention may delete input"},
 			{time.Hour, retention.Near, ""},
-			{time.Minute, retention.Urgent, "level=ERROR msg=\"input is about to leave Kafka"},
+			{time.Minute, retention.Urgent, "level=ERROR msg=\"retention is about to delete input"},
 			{time.Minute, retention.Urgent, ""},
-			{remindAfter, retention.Urgent, "level=ERROR msg=\"input is about to leave Kafka"},
+			{remindAfter, retention.Urgent, "level=ERROR msg=\"retention is about to delete input"},
 			{time.Minute, retention.Gone, "level=ERROR msg=\"input after the last committed checkpoint is gone"},
 			{time.Minute, retention.Gone, ""},
 			{remindAfter, retention.Gone, "level=ERROR msg=\"input after the last committed checkpoint is gone"},

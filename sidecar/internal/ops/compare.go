@@ -24,7 +24,7 @@ type Comparison struct {
 }
 
 // ErrAgainst means that what to compare with is named wrong.
-var ErrAgainst = errors.New("expected checkpoint, for the last one committed, or savepoint:NAME")
+var ErrAgainst = errors.New("expected checkpoint (the last committed one) or savepoint:NAME")
 
 // Compare compares the pipeline with what against names: checkpoint, or savepoint:NAME. Only for the former the brokers are asked.
 func Compare(ctx context.Context, s settings.Settings, catalog *checkpoint.Catalog, against string) (*Comparison, error) {

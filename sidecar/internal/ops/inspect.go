@@ -72,7 +72,7 @@ func (i *inspector) inspectLast(ctx context.Context, committed func() (checkpoin
 		if !errors.Is(err, checkpoint.ErrNotFound) || try == inspectTries {
 			return err
 		}
-		i.settings.Logger.Debug("a checkpoint was collected before it was read", "error", err)
+		i.settings.Logger.Debug("a checkpoint was deleted before it could be read", "error", err)
 	}
 }
 
@@ -84,7 +84,7 @@ func (i *inspector) inspect(ctx context.Context, ref checkpoint.Ref, use func(co
 		defer stop()
 		ctx = kept
 	} else if ctx.Err() == nil {
-		i.settings.Logger.Debug("the checkpoint that is read may be collected meanwhile", "checkpoint", ref.Checkpoint, "error", err)
+		i.settings.Logger.Debug("could not pin the checkpoint; it may be deleted while it is read", "checkpoint", ref.Checkpoint, "error", err)
 	}
 	m, err := i.catalog.Read(ctx, ref.Location, "")
 	if err != nil {
@@ -105,7 +105,7 @@ func (i *inspector) release(ctx context.Context, pin *checkpoint.Pin) {
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), storeio.CleanupTimeout)
 	defer cancel()
 	if err := pin.Release(ctx); err != nil {
-		i.settings.Logger.Warn("the checkpoint that was read is kept for some minutes more", "error", err)
+		i.settings.Logger.Warn("could not unpin the checkpoint; it is kept for a few more minutes", "error", err)
 	}
 }
 

@@ -23,8 +23,8 @@ import (
 type Progress func(operator string, entries int64)
 
 // ErrInFlight means that a savepoint would lose the records that an unaligned checkpoint has stored on their way.
-var ErrInFlight = errors.New("records were on their way between subtasks, which a savepoint does not hold: make it when the job has stopped in " +
-	"order (weir stop --savepoint), or set checkpoint.alignment to aligned")
+var ErrInFlight = errors.New("the checkpoint has in-flight records, which a savepoint cannot hold: create the savepoint after a graceful " +
+	"shutdown (weir stop --savepoint), or set checkpoint.alignment to aligned")
 
 // savepointTries bounds how often a savepoint begins again with a newer checkpoint.
 const savepointTries = 10
@@ -38,14 +38,14 @@ func CreateSavepoint(ctx context.Context, s settings.Settings, name string, p Pr
 		return nil, err
 	}
 	if _, err := catalog.SweepSavepoints(ctx, time.Now()); err != nil {
-		return nil, fmt.Errorf("removing what is left of unfinished savepoints: %w", err)
+		return nil, fmt.Errorf("removing the files of unfinished savepoints: %w", err)
 	}
 	for try := 1; ; try++ {
 		saved, err := (&export{settings: &s, catalog: catalog, progress: p}).ofLast(ctx, name)
 		if !errors.Is(err, checkpoint.ErrNotFound) || try == savepointTries {
 			return saved, err
 		}
-		s.Logger.Debug("a checkpoint was collected before it could be kept", "error", err)
+		s.Logger.Debug("a checkpoint was deleted before it could be pinned", "error", err)
 	}
 }
 
@@ -143,7 +143,7 @@ func (e *export) savepoint(ctx context.Context, name string, ref checkpoint.Ref)
 			err = errors.Join(err, e.writer.Abandon(ctx))
 		}
 		if kept := e.pin.Release(ctx); kept != nil {
-			e.settings.Logger.Warn("the checkpoint that was read is kept for some minutes more", "checkpoint", ref.Checkpoint, "error", kept)
+			e.settings.Logger.Warn("could not unpin the checkpoint; it is kept for a few more minutes", "checkpoint", ref.Checkpoint, "error", kept)
 		}
 	}()
 	m, err := e.catalog.Read(ctx, ref.Location, "")

@@ -198,13 +198,13 @@ func (t *JobTransactions) Abort(ctx context.Context) (*TransactionList, error) {
 }
 
 // errNothingPrepared says that there is nothing to commit.
-var errNothingPrepared = errors.New("no checkpoint of the job is prepared and uncommitted: there is nothing that could be committed")
+var errNothingPrepared = errors.New("no checkpoint of the job is prepared and uncommitted: there is nothing to commit")
 
 // Commit commits the prepared checkpoints that can be committed still, as the next start of the job would, ends everything
 // else of the job without effect, and returns what there is then.
 func (t *JobTransactions) Commit(ctx context.Context) (*TransactionList, error) {
 	if t.storeErr != nil {
-		return nil, fmt.Errorf("the checkpoint store tells what may be committed, and is not to be read: %w", t.storeErr)
+		return nil, fmt.Errorf("the checkpoint store cannot be read, so it is unknown what may be committed: %w", t.storeErr)
 	}
 	_, prepared, err := t.prepared(ctx)
 	if err = errors.Join(err, t.storeErr); err != nil {

@@ -22,7 +22,7 @@ func Connect(ctx context.Context, s *settings.Settings) (cluster *kafka.Cluster,
 		again := kafka.Unreachable(err) && ctx.Err() == nil
 		if again && !waiting {
 			waiting = true
-			s.Logger.Warn("no broker is there yet, trying again", "for", s.Timeouts.Start, "error", err)
+			s.Logger.Warn("no broker is reachable yet; retrying", "for", s.Timeouts.Start, "error", err)
 		}
 		return again
 	})

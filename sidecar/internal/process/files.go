@@ -23,9 +23,9 @@ func FileLimitHint(err error) string {
 	}
 	limit, known := FileLimit()
 	if !known {
-		return "; raise the number of files that this process may have open (ulimit -n)"
+		return "; raise the open file limit of this process (ulimit -n)"
 	}
-	return fmt.Sprintf("; this process may have %d files open, connections among them: raise that (%s)", limit, moreFiles)
+	return fmt.Sprintf("; the open file limit of this process is %d, including connections: raise it (%s)", limit, moreFiles)
 }
 
 // FileLimit returns the number of files that this process may have open.
@@ -69,7 +69,7 @@ func (o OpenFiles) Warn(logger *slog.Logger, limit, before int) int {
 	if need <= limit || need <= before {
 		return before
 	}
-	logger.Warn("this process may have fewer files open than the job can come to need as its state grows", "may_open", limit, "need", need,
+	logger.Warn("the open file limit is lower than the job may need as its state grows", "may_open", limit, "need", need,
 		"for_state", o.state(), "stores", o.Stores, "for_connections_and_others", o.rest(), "raise_it_by", moreFiles)
 	return need
 }

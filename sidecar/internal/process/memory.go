@@ -20,7 +20,7 @@ func MemoryLimit(c *config.Config, logger *slog.Logger) config.Size {
 	contained := err == nil && most < 1<<50 // otherwise there is no container, or it may use everything
 	if c.Memory.Limit > 0 {
 		if container := config.Size(most); contained && c.Memory.Limit > container { //nolint:gosec // bounded above
-			logger.Warn("memory.limit is more than the container may use, which ends the process when it takes that; lower the one or raise the other",
+			logger.Warn("memory.limit exceeds the memory limit of the container, so the process may be killed; lower memory.limit or raise the container's limit",
 				"container", container, "memory.limit", c.Memory.Limit)
 		}
 		return c.Memory.Limit
@@ -35,7 +35,7 @@ func MemoryLimit(c *config.Config, logger *slog.Logger) config.Size {
 func withinContainer(c *config.Config, most config.Size, logger *slog.Logger) config.Size {
 	limit := most / 10 * 9
 	if need := c.MemoryNeeded(); c.Origin("state.cache").Layer != "default" && need > limit {
-		logger.Warn("the container may use less memory than the settings can come to need; give it more, or lower state.cache", "container", most,
+		logger.Warn("the memory limit of the container is lower than the settings may need; raise it, or lower state.cache", "container", most,
 			"need", need)
 	}
 	return limit

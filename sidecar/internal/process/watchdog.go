@@ -14,8 +14,8 @@ type HangError struct{}
 
 // Error says what to look at.
 func (*HangError) Error() string {
-	return fmt.Sprintf("the last attempt was over %v ago, and a part of it hangs: a disk, a mounted folder or a volume does not answer. This process can do nothing more, "+
-		"so it ends; nothing is lost", hangsAfter)
+	return fmt.Sprintf("the last attempt ended %v ago, and a part of it hangs: a disk, a mount or a volume does not respond. "+
+		"This process cannot continue and exits; nothing is lost", hangsAfter)
 }
 
 // Watchdog delivers a *HangError when work does not return after its context has ended.

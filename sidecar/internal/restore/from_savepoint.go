@@ -38,7 +38,7 @@ func (a *attempt) chooseBase(ctx context.Context, m *checkpoint.Manifest, manife
 	}
 	if err := a.newerResults(m, saved); err != nil {
 		if r.Replay == 0 && m.Savepoint != nil && m.Savepoint.Name == r.Savepoint {
-			a.Settings.Logger.Warn("the savepoint was made anew since the job began with one of that name; going on from the last checkpoint", "savepoint", r.Savepoint,
+			a.Settings.Logger.Warn("the savepoint was recreated after the job started from it; continuing from the last checkpoint", "savepoint", r.Savepoint,
 				"checkpoint", m.Checkpoint)
 			return a.useCheckpoint(ctx, m, manifest)
 		}
@@ -66,7 +66,7 @@ func (a *attempt) replaceLostCheckpoint(ctx context.Context, last *txsink.Witnes
 		lost.Savepoint = r.Savepoint
 		return err
 	}
-	a.Settings.Logger.Warn("the store does not have the last checkpoint, the savepoint takes its place", "checkpoint", last.Checkpoint, "savepoint", r.Savepoint)
+	a.Settings.Logger.Warn("the store does not have the last checkpoint; restoring the savepoint instead", "checkpoint", last.Checkpoint, "savepoint", r.Savepoint)
 	a.point.Base = Base{Checkpoint: last.Checkpoint, Committed: saved.Taken}
 	return a.useSavepoint(ctx, stored.Savepoint{Saved: saved})
 }
@@ -86,7 +86,7 @@ func (a *attempt) newerResults(m *checkpoint.Manifest, saved *checkpoint.Saved) 
 		return failure.NewerResults(a.Settings.Job, r.Savepoint, fork, m.Checkpoint, r.Replay)
 	}
 	if r.Replay != 0 {
-		a.Settings.Logger.Warn("--replay does nothing: the job has no results since the savepoint", "replay", r.Replay)
+		a.Settings.Logger.Warn("--replay has no effect: the job has no results since the savepoint", "replay", r.Replay)
 	}
 	return nil
 }
@@ -165,7 +165,7 @@ func (a *attempt) useCheckpointAfterSavepoint(ctx context.Context, m *checkpoint
 		return failure.Restored(r.Savepoint, m.Checkpoint, loss, stored.Fits(a.Settings, stored.Savepoint{Saved: saved}))
 	}
 	if err == nil {
-		a.Settings.Logger.Info("the savepoint was restored before; going on from the last checkpoint", "savepoint", r.Savepoint, "checkpoint", m.Checkpoint)
+		a.Settings.Logger.Info("the savepoint was restored before; continuing from the last checkpoint", "savepoint", r.Savepoint, "checkpoint", m.Checkpoint)
 	}
 	return err
 }

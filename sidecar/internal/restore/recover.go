@@ -242,6 +242,6 @@ func (a *attempt) inFlightFits() error {
 	if !settings.AcceptsLoss(a.Settings, failure.InFlight) {
 		return e
 	}
-	a.Settings.Logger.Warn("records that were on their way are left behind, as accepted", "gone", e.Gone, "checkpoint", a.point.Base.Checkpoint)
+	a.Settings.Logger.Warn("dropping in-flight records because of --accept-loss", "gone", e.Gone, "checkpoint", a.point.Base.Checkpoint)
 	return nil
 }

@@ -48,12 +48,12 @@ func (a *attempt) collectOrphans(ctx context.Context) {
 		defer cancel()
 		taken, _, err := a.txns.TakenOver(ctx)
 		if err == nil && taken != txsink.TookNone {
-			err = errors.New("another instance is taking the job over")
+			err = errors.New("another instance is taking over the job")
 		}
 		return err
 	}
 	if err := a.Catalog.CollectOrphans(ctx, a.point.Run, a.point.Base.Manifest.Name, alone); err != nil {
-		a.Settings.Logger.Warn("files of earlier attempts stay in the checkpoint store for now", "error", err)
+		a.Settings.Logger.Warn("could not delete the files of earlier attempts from the checkpoint store", "error", err)
 	}
 }
 
@@ -103,7 +103,7 @@ func (o *takeover) operator(ctx context.Context, t *topology.Transition) (handle
 		handles = append(handles, d.Handle(t.To, subtask, name, blob))
 	}
 	if err != nil {
-		return nil, fmt.Errorf("taking over the state of operator %s from %s: %w", t.To, o.from, err)
+		return nil, fmt.Errorf("migrating the state of operator %s from %s: %w", t.To, o.from, err)
 	}
 	return handles, nil
 }
@@ -161,7 +161,7 @@ func (o *takeover) addTimes(add func(statestore.Entry) error) error {
 func (o *takeover) tell() {
 	if o.done++; o.done%(1<<12) == 0 && time.Since(o.told) > time.Second {
 		o.told = time.Now()
-		o.attempt.Status.SetState(admin.Recovering, fmt.Sprintf("taking over state from %s: %d entries so far", o.from, o.done))
+		o.attempt.Status.SetState(admin.Recovering, fmt.Sprintf("migrating state from %s: %d entries so far", o.from, o.done))
 	}
 }
 

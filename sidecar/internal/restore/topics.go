@@ -32,7 +32,7 @@ func (r *Resolver) topic(ctx context.Context, name string) (*kafka.Topic, error)
 		case time.Since(begin) > r.Settings.Timeouts.Missing:
 			return nil, &failure.TopicGoneError{Topic: name}
 		}
-		r.Status.SetState(r.Status.State(), fmt.Sprintf("topic %s is gone, looking for it again", name))
+		r.Status.SetState(r.Status.State(), fmt.Sprintf("topic %s does not exist; waiting for it", name))
 		if err := sleep.For(ctx, min(lookForTopic, r.Settings.Timeouts.Missing/4)); err != nil {
 			return nil, err
 		}
@@ -52,10 +52,10 @@ func (a *attempt) sameOutputs(m *checkpoint.Manifest) error {
 			if !settings.AcceptsLoss(a.Settings, is.Topic) {
 				return err
 			}
-			logger.Warn("the results of before are gone, as accepted", "topic", is.Topic, "because", err)
+			logger.Warn("output topic was recreated and its earlier records are lost; continuing because of --accept-loss", "topic", is.Topic, "because", err)
 		} else if is.Partitions != was.Partitions {
-			logger.Warn("an output topic has got partitions: records of a key may go to another partition than before, so their order holds "+
-				"from here on only", "topic", is.Topic, "partitions", is.Partitions, "before", was.Partitions, "checkpoint", m.Checkpoint)
+			logger.Warn("the partition count of an output topic has changed: records of a key may go to a different partition, so their order is "+
+				"guaranteed only from here on", "topic", is.Topic, "partitions", is.Partitions, "before", was.Partitions, "checkpoint", m.Checkpoint)
 		}
 	}
 	return nil
@@ -85,7 +85,7 @@ func (a *attempt) newestWithoutCommitRecord(ctx context.Context, last *txsink.Wi
 	if err != nil {
 		return nil, record.Blob{}, err
 	}
-	s.Logger.Warn("the newest checkpoint is taken for committed, as accepted", "checkpoint", m.Checkpoint, "because", lost)
+	s.Logger.Warn("treating the newest checkpoint as committed because of --accept-loss", "checkpoint", m.Checkpoint, "because", lost)
 	return m, manifest, nil
 }
 

@@ -86,7 +86,7 @@ func (l *Lease) take(s *settings.Settings) error {
 	if errors.Is(err, syscall.EWOULDBLOCK) {
 		return &failure.AnotherInstanceError{
 			Job: s.Job, Name: fmt.Sprintf("instance %s, process %d on this machine", content.Instance, content.PID),
-			Evidence: "it uses the folder " + filepath.Dir(l.file.Name()), Stays: true,
+			Evidence: "it uses the directory " + filepath.Dir(l.file.Name()), Stays: true,
 		}
 	}
 	if err != nil {

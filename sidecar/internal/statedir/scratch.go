@@ -29,7 +29,7 @@ func NewScratch(s *settings.Settings) (*Scratch, error) {
 		dir, err = scratchBelow(os.TempDir())
 	}
 	if err != nil {
-		return nil, fmt.Errorf("no folder for state in between: %w", err)
+		return nil, fmt.Errorf("create a scratch directory: %w", err)
 	}
 	lock, err := lockDirectory(dir)
 	if err != nil {

@@ -207,7 +207,7 @@ func (t *Tracker) NoteFailure(n record.Attempt, err error, again bool) {
 // NoteRetry counts a Kafka error after which the request is retried.
 func (t *Tracker) NoteRetry(err error) {
 	t.retries.Record(kafka.CodeOf(err), err)
-	t.logger.Debug("trying again", "error", err)
+	t.logger.Debug("retrying a Kafka request", "error", err)
 }
 
 // Warn logs a warning and keeps it for the status, unless the same text was added before.

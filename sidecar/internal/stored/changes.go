@@ -22,7 +22,7 @@ func Transitions(s *settings.Settings, from State) ([]topology.Transition, error
 		for i := range t.Changes {
 			if t.Changes[i].Loses && !from.Holds(t.From) {
 				t.Changes[i].Loses = false
-				t.Changes[i].Reason += "; nothing is lost, for it has no entry"
+				t.Changes[i].Reason += "; nothing is lost, because the operator has no entries"
 			}
 		}
 	}
@@ -40,7 +40,7 @@ func CheckLoss(s *settings.Settings, from State, list []topology.Transition) err
 		}
 		if slices.Contains(s.Restore.DropState, t.Name()) {
 			for _, c := range lost {
-				s.Logger.Warn("state is left behind, as agreed", "what", c.String(), "from", from.String())
+				s.Logger.Warn("dropping state because of --drop-state", "what", c.String(), "from", from.String())
 			}
 			continue
 		}

@@ -13,7 +13,7 @@ import (
 	"github.com/weirstream/weir/statestore"
 )
 
-var errSlowStore = errors.New("the server of the checkpoint store did not answer within kafka.start_timeout")
+var errSlowStore = errors.New("the checkpoint store did not respond within kafka.start_timeout")
 
 // Open opens the job's part of the checkpoint store, and waits for a server that does not answer yet, for kafka.start_timeout at most.
 func Open(ctx context.Context, s *settings.Settings) (*checkpoint.Catalog, error) {

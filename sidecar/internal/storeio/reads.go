@@ -36,6 +36,6 @@ func (p retryingFiles) Download(ctx context.Context, blob record.Blob, path stri
 		if !errors.As(err, &s3) || s3.Refused || time.Since(began) > downloadTimeout || sleep.For(ctx, pause) != nil {
 			return err
 		}
-		p.failing.Warn(p.logger, "the checkpoint store fails while state is restored, trying again", "file", blob.Name, "error", err)
+		p.failing.Warn(p.logger, "a download from the checkpoint store failed during the restore; retrying", "file", blob.Name, "error", err)
 	}
 }

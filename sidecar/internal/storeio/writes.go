@@ -134,7 +134,7 @@ func (s *Writes) failed(w *failingWrite, err error) {
 	defer s.mu.Unlock()
 	if len(s.mu.failing) == 0 {
 		what, at := s.blame(err)
-		s.logger.Warn(what+" fails, trying again", at, "writing", w.what, "error", err)
+		s.logger.Warn(what+" is failing; retrying", at, "writing", w.what, "error", err)
 	}
 	if w.tries == 0 {
 		s.mu.failing = append(s.mu.failing, w)
@@ -158,7 +158,7 @@ func (s *Writes) succeeded(w *failingWrite) {
 	}
 	if len(s.mu.failing) == 0 {
 		what, at := s.blame(w.last)
-		s.logger.Info(what+" takes what is written again", at, "after", time.Since(w.since).Round(time.Millisecond), "tries", w.tries+1)
+		s.logger.Info(what+" accepts writes again", at, "after", time.Since(w.since).Round(time.Millisecond), "tries", w.tries+1)
 	}
 }
 

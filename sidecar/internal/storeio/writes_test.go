@@ -106,7 +106,7 @@ func TestWhatLastsIsNotTriedAgain(t *testing.T) {
 		final bool
 		cure  string
 	}{
-		{&fs.PathError{Op: "open", Path: "x", Err: syscall.EACCES}, true, "give the user of this process the right"},
+		{&fs.PathError{Op: "open", Path: "x", Err: syscall.EACCES}, true, "give the user of this process write permission"},
 		{fmt.Errorf("%w: broken", task.ErrStateLost), false, ""},
 	} {
 		w, log := newStoreWrites()

@@ -32,7 +32,7 @@ func (dep *Deployment) keepInFlight(ctx context.Context, subtask int, n record.C
 			return h, err
 		}
 	}
-	what := fmt.Sprintf("what was in flight in subtask %d at checkpoint %d", subtask, n)
+	what := fmt.Sprintf("the in-flight records of subtask %d at checkpoint %d", subtask, n)
 	err := dep.env.Writes.Write(ctx, what, func(ctx context.Context) (err error) {
 		h.Blob, err = dep.env.Catalog.Put(ctx, fmt.Sprintf("%s/in-flight-%d-%d", dep.deploy.Run, n, subtask), file)
 		return err
@@ -66,7 +66,7 @@ func (dep *Deployment) restoreInFlight(ctx context.Context) (map[int][]task.Rest
 	r := &replaying{dep, map[int][]task.Restored{}, map[int][]task.Restored{}}
 	for _, h := range dep.deploy.InFlight {
 		if h.Format != exchange.FileFormat {
-			return nil, fmt.Errorf("what was in flight in subtask %d has format %d: %w", h.Subtask, h.Format, statestore.ErrFormat)
+			return nil, fmt.Errorf("the in-flight records of subtask %d have format %d: %w", h.Subtask, h.Format, statestore.ErrFormat)
 		}
 		file, err := dep.env.Catalog.Content(ctx, h.Blob)
 		if err != nil {

@@ -79,7 +79,7 @@ func (s *states) removeUnused(work *statedir.Scratch, open []*operatorState) {
 		}
 	}
 	if err != nil {
-		s.settings.Logger.Warn("files of earlier attempts stay for now", "error", err)
+		s.settings.Logger.Warn("could not delete the local files of earlier attempts", "error", err)
 	}
 }
 
@@ -146,7 +146,7 @@ func (s *states) committed(n record.CheckpointID) {
 	}
 	for _, o := range open {
 		if err := o.Committed(n); err != nil {
-			s.settings.Logger.Warn("local copies of older checkpoints stay for now", "operator", o.operator, "error", err)
+			s.settings.Logger.Warn("could not delete the local copies of older checkpoints", "operator", o.operator, "error", err)
 		}
 		if files := o.Discarded(); len(files) > 0 {
 			s.cleanup.Go(func() { s.discard(files) })
@@ -159,7 +159,7 @@ func (s *states) discard(files []record.Blob) {
 	defer cancel()
 	for _, f := range files {
 		if err := s.files.Discard(ctx, f); err != nil {
-			s.settings.Logger.Warn("a file that nothing refers to stays until the next start", "file", f.Name, "error", err)
+			s.settings.Logger.Warn("could not delete an unreferenced file; the next start deletes it", "file", f.Name, "error", err)
 		}
 	}
 }
