@@ -9,39 +9,26 @@ import (
 
 	"golang.org/x/sync/errgroup"
 
+	"github.com/weirstream/weir/admin"
 	"github.com/weirstream/weir/barrier"
-	"github.com/weirstream/weir/checkpoint"
 	"github.com/weirstream/weir/record"
 	"github.com/weirstream/weir/sidecar/control"
 	"github.com/weirstream/weir/sidecar/coordinator"
-	"github.com/weirstream/weir/topology"
+	"github.com/weirstream/weir/sidecar/internal/plans"
+	"github.com/weirstream/weir/sidecar/internal/process"
+	"github.com/weirstream/weir/sidecar/internal/restore"
+	"github.com/weirstream/weir/sidecar/internal/worker"
 	"github.com/weirstream/weir/txsink"
 )
 
-// attempt is one run of the job from a restore to its end, as its coordinator sees it. What each instance does of it is a share.
+// attempt is one run of the job from a restore to its end, as its coordinator sees it. Each
+// instance's part of it is a worker.Deployment.
 type attempt struct {
-	job        *Job
-	number     record.Attempt
-	run        string
-	partitions topology.Partitions
-	// outputs are the topics that are written to, the ledger among them.
-	outputs []checkpoint.Topic
-	// ledger is the id of the topic in which checkpoints are committed.
-	ledger record.TopicID
-	plan   *topology.Plan
-	// basic is true if plan lacks the record checks, because a worker does not have them.
-	basic bool
-	// transitions say which stored state each operator continues with.
-	transitions []topology.Transition
-	base        base
-	// failedBefore says that attempts have stored something since the last committed checkpoint was begun.
-	failedBefore bool
-	// restoring says that the attempt begins with a savepoint, and not with a checkpoint.
-	restoring bool
-	// claimed is the savepoint that the job deletes after its next checkpoint.
-	claimed     *checkpoint.Saved
-	members     []control.Member
-	workers     []worker
+	services
+	membership membership
+	// Point is complete once recovery has succeeded.
+	restore.Point
+	team        worker.Team
 	txns        *txsink.Transactions
 	written     written
 	checkpoints *checkpoints
@@ -53,65 +40,22 @@ type attempt struct {
 
 // steps are the parts of a start.
 type steps struct {
-	// settle ends what was before, staff finds the workers, restore has them restore.
-	settle, staff, restore time.Duration
-}
-
-// newAttempt recovers, and has the workers restore. What it opened is closed by close, also after an error.
-func (j *Job) newAttempt(ctx context.Context) (*attempt, error) {
-	a := &attempt{job: j, began: time.Now(), written: written{by: map[record.Identity][]txsink.LastOffset{}}}
-	if err := a.layOut(ctx); err != nil {
-		return a, err
-	}
-	a.buildTransactions()
-	if err := a.recover(ctx); err != nil {
-		return a, err
-	}
-	settled := time.Now()
-	if err := a.staff(ctx); err != nil {
-		return a, err
-	}
-	if err := a.build(); err != nil {
-		return a, err
-	}
-	staffed := time.Now()
-	err := a.deploy(ctx)
-	a.took = steps{settled.Sub(a.began), staffed.Sub(settled), time.Since(staffed)}
-	return a, err
-}
-
-// layOut asks for the partition counts and makes the plan.
-func (a *attempt) layOut(ctx context.Context) (err error) {
-	s := a.job.settings
-	_ = a.job.cluster.Look(ctx, s.topics()...) // what is wrong with a topic is said below, for each
-	inputs, _ := s.Graph.Topics()
-	a.partitions = topology.Partitions{}
-	for i, name := range s.topics() {
-		t, err := a.job.topic(ctx, name)
-		if err != nil {
-			return err
-		}
-		a.partitions[name] = len(t.Partitions)
-		if i >= len(inputs) {
-			a.outputs = append(a.outputs, checkpoint.Topic{Topic: name, ID: record.TopicID(t.ID), Partitions: len(t.Partitions)})
-		}
-	}
-	a.plan, err = topology.NewPlan(a.job.settings.Graph, a.partitions, a.job.settings.Subtasks)
-	return err
+	// resolve covers recovery, assign the selection of workers, and restore their deployment.
+	resolve, assign, restore time.Duration
 }
 
 // build makes what runs beside the workers.
 func (a *attempt) build() (err error) {
-	s := a.job.settings
+	s := a.settings
 	a.checkpoints = newCheckpoints(a)
 	a.coordinator, err = coordinator.New(coordinator.Options{
 		Core: barrier.CoordinatorOptions{
-			Attempt: a.number, Subtasks: a.plan.Subtasks, Next: a.base.checkpoint + 1,
+			Attempt: a.Number, Subtasks: a.Plan.Subtasks, Next: a.Base.Checkpoint + 1,
 			Slots: s.Checkpoint.Transactions, MaxInFlight: s.Checkpoint.InFlight,
 		},
 		Interval: s.Checkpoint.Interval, TransactionTimeout: s.Timeouts.Transaction,
-		Transactions: &transactions{a.txns, agreement{agree: a.agree}}, Checkpoints: a.checkpoints, Subtasks: a, Observer: observer{a.job.metrics},
-		Idle: idleOptions(s, a.txns.Pulse(), a.job.warnings.add),
+		Transactions: &transactions{a.txns, agreement{agree: a.membership.Replicate}}, Checkpoints: a.checkpoints, Subtasks: a, Observer: observer{a.metrics},
+		Idle: idleOptions(s, a.txns.Pulse(), a.status.Warn),
 	})
 	return err
 }
@@ -119,36 +63,36 @@ func (a *attempt) build() (err error) {
 // deploy has all workers restore at the same time.
 func (a *attempt) deploy(ctx context.Context) error {
 	d := control.Deploy{
-		Attempt: a.number, Run: a.run, Kafka: a.job.cluster.ID(), Partitions: a.partitions, Subtasks: a.plan.Subtasks, Groups: a.plan.Groups, Plan: digestOf(a.plan, a.job.settings.Graph),
-		Checkpoint: a.base.checkpoint, Manifest: a.base.manifest.Name, Positions: a.base.positions, States: a.base.states, Members: a.members,
-		Restoring: a.restoring, InFlight: a.base.inFlight, Alignment: a.job.settings.Checkpoint.Alignment,
-		ReportIdle: a.job.settings.Checkpoint.IdleInterval > 0, Checks: !a.basic,
-		CanonicalKeys: a.plan.CanonicalKeys(),
+		Attempt: a.Number, Run: a.Run, Kafka: a.kafka.ID(), Partitions: a.Partitions, Subtasks: a.Plan.Subtasks, Groups: a.Plan.Groups, Plan: plans.Digest(a.Plan, a.settings.Graph),
+		Checkpoint: a.Base.Checkpoint, Manifest: a.Base.Manifest.Name, Positions: a.Base.Positions, States: a.Base.States, Members: a.team.Members,
+		Restoring: a.FromSavepoint, InFlight: a.Base.InFlight, Alignment: a.settings.Checkpoint.Alignment,
+		ReportIdle: a.settings.Checkpoint.IdleInterval > 0, Checks: !a.team.Basic,
+		CanonicalKeys: a.Plan.CanonicalKeys(),
 	}
-	if a.base.savepoint != nil {
-		d.Savepoint = a.base.savepoint.Name
+	if a.Base.Savepoint != nil {
+		d.Savepoint = a.Base.Savepoint.Name
 	}
-	if len(a.workers) > 1 {
-		if err := a.job.catalog.Announce(ctx, a.run); err != nil {
+	if len(a.team.Workers) > 1 {
+		if err := a.catalog.Announce(ctx, a.Run); err != nil {
 			return fmt.Errorf("checkpoint.store: %w", err)
 		}
 	}
 	g, deploying := errgroup.WithContext(ctx)
-	for _, w := range a.workers {
-		g.Go(func() error { return w.deploy(deploying, d, a.report) })
+	for _, w := range a.team.Workers {
+		g.Go(func() error { return w.Deploy(deploying, d, a.report) })
 	}
-	if err := g.Wait(); err != nil || len(a.workers) == 1 {
+	if err := g.Wait(); err != nil || len(a.team.Workers) == 1 {
 		return err
 	}
-	if err := a.job.catalog.Withdraw(ctx, a.run); err != nil {
-		a.job.settings.Logger.Debug("word of the attempt stays in the store until the next one", "error", err)
+	if err := a.catalog.Withdraw(ctx, a.Run); err != nil {
+		a.settings.Logger.Debug("could not remove the attempt marker from the checkpoint store; the next attempt removes it", "error", err)
 	}
 	return nil
 }
 
 // report takes a subtask's word.
 func (a *attempt) report(ctx context.Context, r control.Report) error {
-	if a.job.settings.ExactlyOnce() && r.Acknowledges() {
+	if a.settings.ExactlyOnce() && r.Acknowledges() {
 		a.written.add(r.Identity, r.Written)
 	}
 	return a.coordinator.Report(ctx, r.Report)
@@ -156,27 +100,27 @@ func (a *attempt) report(ctx context.Context, r control.Report) error {
 
 // Begin implements coordinator.Subtasks.
 func (a *attempt) Begin(first record.Identity) {
-	for _, w := range a.workers {
-		w.begin(first)
+	for _, w := range a.team.Workers {
+		w.Begin(first)
 	}
-	a.job.began(a)
-	if len(a.base.inFlight) > 0 {
-		a.job.settings.Logger.Info("input waits for the records that were on their way at the checkpoint", "attempt", a.number)
+	a.started()
+	if len(a.Base.InFlight) > 0 {
+		a.settings.Logger.Info("input is paused until the in-flight records of the checkpoint are replayed", "attempt", a.Number)
 	}
 }
 
 // Resume implements coordinator.Subtasks.
 func (a *attempt) Resume() {
-	for _, w := range a.workers {
-		w.resume()
+	for _, w := range a.team.Workers {
+		w.Resume()
 	}
-	a.job.settings.Logger.Info("the records that were on their way are processed", "attempt", a.number)
+	a.settings.Logger.Info("in-flight records are replayed; input resumes", "attempt", a.Number)
 }
 
 // Trigger implements coordinator.Subtasks.
 func (a *attempt) Trigger(b record.Barrier) {
-	for _, w := range a.workers {
-		w.trigger(b)
+	for _, w := range a.team.Workers {
+		w.Trigger(b)
 	}
 }
 
@@ -186,10 +130,10 @@ var errDrained = errors.New("drained")
 // work runs until the attempt is drained (nil) or fails.
 func (a *attempt) work(ctx context.Context) error {
 	g, ctx := errgroup.WithContext(ctx)
-	returned := a.job.watchEnd(ctx)
+	returned := a.watchdog.Watch(ctx)
 	defer returned()
-	for _, w := range a.workers {
-		g.Go(func() error { return w.run(ctx) })
+	for _, w := range a.team.Workers {
+		g.Go(func() error { return w.Run(ctx) })
 	}
 	g.Go(func() error {
 		if err := a.coordinator.Run(ctx); err != nil {
@@ -201,7 +145,7 @@ func (a *attempt) work(ctx context.Context) error {
 	if errors.Is(err, errDrained) {
 		return nil
 	}
-	if failing := a.job.writes.failure(); failing != nil && errors.Is(err, barrier.ErrExpiring) {
+	if failing := a.writes.Failure(); failing != nil && errors.Is(err, barrier.ErrExpiring) {
 		err = fmt.Errorf("%w: %w", err, failing) // which is what the transaction has waited for
 	}
 	return a.blame(err)
@@ -210,12 +154,12 @@ func (a *attempt) work(ctx context.Context) error {
 // blame names the instance that a checkpoint has waited for until its transaction came near its timeout, where that is a single one.
 func (a *attempt) blame(err error) error {
 	var waiting *coordinator.WaitingError
-	if !errors.As(err, &waiting) || len(a.members) < 2 {
+	if !errors.As(err, &waiting) || len(a.team.Members) < 2 {
 		return err
 	}
-	for _, m := range a.members {
+	for _, m := range a.team.Members {
 		if !slices.ContainsFunc(waiting.Subtasks, func(subtask int) bool { return !slices.Contains(m.Subtasks, subtask) }) {
-			return &SlowMemberError{m.ID, err}
+			return &SlowMemberError{Instance: m.ID, Cause: err}
 		}
 	}
 	return err
@@ -231,7 +175,16 @@ func (a *attempt) close() {
 	if a.checkpoints != nil {
 		a.checkpoints.close()
 	}
-	for _, w := range a.workers {
-		w.close()
+	for _, w := range a.team.Workers {
+		w.Close()
 	}
+}
+
+// started is called when an attempt starts to process.
+func (a *attempt) started() {
+	a.status.SetState(admin.Running, "")
+	process.ReleaseProgramPages()
+	a.settings.Logger.Info("processing", "job", a.settings.Job, "attempt", a.Number, "checkpoint", a.Base.Checkpoint, "subtasks", a.Plan.Subtasks,
+		"resolved_in", a.took.resolve.Round(time.Millisecond), "assigned_in", a.took.assign.Round(time.Millisecond),
+		"restored_in", a.took.restore.Round(time.Millisecond))
 }

@@ -32,7 +32,7 @@ type checkpoints struct {
 
 func newCheckpoints(a *attempt) *checkpoints {
 	ctx, cancel := context.WithCancel(context.Background())
-	c := &checkpoints{attempt: a, unread: a.unreadPositions(), latest: make(chan record.CheckpointID, 1), cancel: cancel}
+	c := &checkpoints{attempt: a, unread: a.UnreadPositions(), latest: make(chan record.CheckpointID, 1), cancel: cancel}
 	c.done.Go(func() { c.collect(ctx) })
 	return c
 }
@@ -43,49 +43,29 @@ func (c *checkpoints) Prepare(ctx context.Context, done coordinator.Complete) (m
 	if other := c.replaced.Load(); other != nil {
 		return record.Blob{}, other
 	}
-	if !a.job.settings.ExactlyOnce() { // else the commit looks
+	if !a.settings.ExactlyOnce() { // else the commit looks
 		recreated := (*txsink.RecreatedError)(nil)
 		if err := a.txns.SameTopics(ctx); errors.As(err, &recreated) {
 			return record.Blob{}, err
 		}
 	}
-	a.job.inFlight.gathered(&done)
+	a.status.NoteInFlight(done.InFlightBytes(), done.Unaligned)
 	m := &checkpoint.Manifest{
-		Checkpoint: done.Checkpoint, Attempt: done.Attempt, Run: a.run, Instance: a.job.settings.Instance, Parent: done.Checkpoint - 1, Created: time.Now().UTC(),
-		Transaction: done.Identity, Groups: a.plan.Groups, Plan: a.plan.Blueprint().Text(), Outputs: a.outputs, Savepoint: a.base.savepoint,
+		Checkpoint: done.Checkpoint, Attempt: done.Attempt, Run: a.Run, Instance: a.settings.Instance, Parent: done.Checkpoint - 1, Created: time.Now().UTC(),
+		Transaction: done.Identity, Groups: a.Plan.Groups, Plan: a.Plan.Blueprint().Text(), Outputs: a.Outputs, Savepoint: a.Base.Savepoint,
 		Positions: slices.Concat(done.Positions, c.unread), States: done.States, InFlight: done.InFlight,
 	}
 	what := fmt.Sprintf("the manifest of checkpoint %d", done.Checkpoint)
-	err = a.job.writes.write(ctx, what, func(ctx context.Context) (err error) {
-		manifest, err = a.job.catalog.Write(ctx, m)
+	err = a.writes.Write(ctx, what, func(ctx context.Context) (err error) {
+		manifest, err = a.catalog.Write(ctx, m)
 		return err
 	})
 	return manifest, err
 }
 
-// unreadPositions are those of sources that the pipeline lacks. One that comes back goes on where it was: outputs and state have what was read of it. An
-// operator that is new by then begins with the records that come, as others do. A source that was renamed does not come back.
-func (a *attempt) unreadPositions() (unread []record.Position) {
-	known, renamed := map[string]bool{}, map[string]bool{}
-	for _, p := range a.base.positions {
-		known[p.Source] = true
-	}
-	for _, s := range a.plan.Sources {
-		if !known[s.Name] {
-			renamed[s.Topic] = true
-		}
-	}
-	for _, p := range a.base.positions {
-		if sourceOf(a.plan, p.Source) < 0 && !renamed[p.Topic] {
-			unread = append(unread, p)
-		}
-	}
-	return unread
-}
-
 // Committed implements coordinator.Checkpoints.
 func (c *checkpoints) Committed(n record.CheckpointID, manifest record.Blob) {
-	c.attempt.job.noteCommit(checkpoint.Ref{Checkpoint: n, Location: manifest.Name})
+	c.attempt.status.NoteCommit(checkpoint.Ref{Checkpoint: n, Location: manifest.Name})
 	select {
 	case <-c.latest: // superseded
 	default:
@@ -122,21 +102,34 @@ func (c *checkpoints) collect(ctx context.Context) {
 }
 
 func (c *checkpoints) collectUpTo(ctx context.Context, n record.CheckpointID) {
-	for _, w := range c.attempt.workers {
-		w.committed(n)
+	for _, w := range c.attempt.team.Workers {
+		w.Committed(n)
 	}
-	c.attempt.letGo(ctx)
-	s := c.attempt.job.settings
-	found, err := c.attempt.job.catalog.Collect(ctx, checkpoint.Retention{Keep: s.Checkpoint.Keep, Committed: n, Run: c.attempt.run}, time.Now())
+	c.attempt.deleteClaimed(ctx)
+	s := c.attempt.settings
+	found, err := c.attempt.catalog.Collect(ctx, checkpoint.Retention{Keep: s.Checkpoint.Keep, Committed: n, Run: c.attempt.Run}, time.Now())
 	if err != nil && ctx.Err() == nil {
-		c.staying.Warn(s.Logger, "files of older checkpoints stay for now", "error", err)
+		c.staying.Warn(s.Logger, "could not delete the files of older checkpoints", "error", err)
 	}
 	if found.Newer != "" && !s.ExactlyOnce() && s.Cluster == nil {
-		c.replaced.Store(&AnotherInstanceError{Job: s.Job, Evidence: "it has stored checkpoints since, as run " + found.Newer, Fenced: true, Stays: true})
+		c.replaced.Store(&AnotherInstanceError{Job: s.Job, Evidence: "it has stored newer checkpoints, as run " + found.Newer, Fenced: true, Stays: true})
 	}
 }
 
 func (c *checkpoints) close() {
 	c.cancel()
 	c.done.Wait()
+}
+
+// deleteClaimed deletes a savepoint that was claimed, once a checkpoint without it is committed.
+func (a *attempt) deleteClaimed(ctx context.Context) {
+	if a.Claimed == nil {
+		return
+	}
+	if err := a.Claimed.Delete(ctx); err != nil {
+		a.settings.Logger.Warn("could not delete the claimed savepoint", "savepoint", a.Claimed.Name, "error", err)
+		return
+	}
+	a.settings.Logger.Info("deleted the claimed savepoint, because a later checkpoint is committed", "savepoint", a.Claimed.Name)
+	a.Claimed = nil
 }

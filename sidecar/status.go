@@ -1,154 +1,102 @@
 package sidecar
 
 import (
-	"errors"
-	"io/fs"
-	"os"
-	"slices"
+	"context"
 	"time"
 
 	"github.com/weirstream/weir/admin"
-	"github.com/weirstream/weir/barrier"
 	"github.com/weirstream/weir/checkpoint"
-	"github.com/weirstream/weir/internal/kafka"
 	"github.com/weirstream/weir/record"
-	"github.com/weirstream/weir/sidecar/control"
 	"github.com/weirstream/weir/sidecar/coordinator"
-	"github.com/weirstream/weir/statestore"
-	"github.com/weirstream/weir/task"
-	"github.com/weirstream/weir/topology"
+	"github.com/weirstream/weir/sidecar/internal/failure"
+	"github.com/weirstream/weir/sidecar/internal/ops"
+	"github.com/weirstream/weir/sidecar/internal/plans"
+	"github.com/weirstream/weir/sidecar/internal/process"
+	"github.com/weirstream/weir/sidecar/internal/settings"
 	"github.com/weirstream/weir/txsink"
 )
 
 // Status implements admin.Job: the whole job, as far as this instance knows of the others.
-func (j *Job) Status() admin.Status {
-	c, own := j.peers.Load(), j.lastAttempt()
-	s := j.Own()
-	if c == nil {
-		return s
-	}
-	if seen := c.follower.seen(); seen != nil {
-		s = s.Within(seen)
-	} else if a := j.attempt(); a != nil {
-		a.fillOthers(&s)
-	}
-	s.Peers.Lacks = c.standing(own).lacks(&s)
-	return s
+func (j *Job) Status() admin.Status { return j.peers().JobStatus(j.Own) }
+
+// Cluster implements admin.Group.
+func (j *Job) Cluster() (admin.Cluster, bool) { return j.peers().Describe() }
+
+// Remove implements admin.Group. If the removed instance is running, it exits with a message.
+func (j *Job) Remove(ctx context.Context, instance string) (admin.Removal, error) {
+	return j.peers().Remove(ctx, instance)
 }
+
+func (j *Job) peers() peerView { return *j.view.Load() }
+
+func (j *Job) setPeers(v peerView) { j.view.Store(&v) }
 
 // Own implements admin.Job: what this instance does.
 func (j *Job) Own() admin.Status {
-	j.mu.Lock()
-	a, share, state, reason := j.mu.current, j.mu.share, j.mu.state, j.mu.reason
-	number, began, shown := j.mu.attempt, j.mu.began, j.mu.shown
-	j.mu.Unlock()
 	s := admin.Status{
 		Identity: admin.Identity{
-			Job: j.settings.Job, Instance: j.settings.Instance, Version: j.settings.Version, Guarantee: j.settings.guarantee(),
+			Job: j.settings.Job, Instance: j.settings.Instance, Version: j.settings.Version, Guarantee: guarantee(j.settings),
 		},
-		State: state, Reason: reason, Started: j.started, Attempt: int64(number), AttemptStarted: began,
-		Warnings: slices.Concat(j.warnings.list(), j.settings.Graph.UnseenFields()),
+		Started: j.started, Warnings: j.settings.Graph.UnseenFields(),
 	}
 	if j.settings.ExactlyOnce() {
 		s.TransactionTimeoutSeconds = j.settings.Timeouts.Transaction.Seconds()
 	}
-	s.Checkpoints.MaxInFlight = j.settings.Checkpoint.inFlight()
+	s.Checkpoints.MaxInFlight = settings.MaxInFlight(&j.settings.Checkpoint)
 	s.Checkpoints.IntervalSeconds = j.settings.Checkpoint.Interval.Seconds()
-	j.failures.Fill(&s)
-	if a != nil {
-		a.fillCheckpoints(&s, a.coordinator.Status())
-		if w := a.txns.GroupWarning(); w != "" {
-			s.Warnings = append(s.Warnings, w)
-		}
-	} else if shown != nil { // results get older also while no attempt is there to commit any
-		last := *shown
-		s.Checkpoints.Committed = &last
-	}
-	if share != nil {
-		share.fill(&s)
-	}
-	j.retries.Fill(&s)
+	coordinates := j.status.Fill(&s)
 	j.fillThrottles(&s)
-	j.writes.fill(&s)
-	j.fillMemory(&s)
-	j.inFlight.fill(&s)
-	j.risks.fill(&s)
-	if c := j.peers.Load(); c != nil {
-		s.Peers = &admin.Peers{Coordinates: a != nil, Refused: c.refused.counts()}
-		if a != nil {
-			all, _ := c.roster.present()
-			s.Peers.Connected = len(all)
-		}
-	}
+	j.writes.Fill(&s)
+	s.Memory = admin.Memory{Bytes: process.MemoryInUse(), LimitBytes: j.settings.Memory}
+	s.Peers = j.peers().Peers(coordinates)
 	return s
 }
 
-func (j *Job) attempt() *attempt {
-	j.mu.Lock()
-	defer j.mu.Unlock()
-	return j.mu.current
+// fillThrottles adds the waits that the brokers' quotas have imposed on this instance.
+func (j *Job) fillThrottles(s *admin.Status) {
+	if !j.status.Connected() {
+		return
+	}
+	for _, t := range j.kafka.Throttles() {
+		s.Throttles = append(s.Throttles, admin.Throttle{
+			Request: t.Request, Quota: t.Quota, Responses: t.Responses, Seconds: t.Total.Seconds(), Broker: t.Broker, Until: t.Until,
+		})
+	}
 }
 
-// fillOthers adds the other instances and what they do.
-func (a *attempt) fillOthers(s *admin.Status) {
-	for i, m := range a.members {
+// Members implements status.Coordinated.
+func (a *attempt) Members() (members []admin.Member) {
+	for i, m := range a.team.Members {
 		role := admin.RoleWorker
 		if i == 0 {
 			role = admin.RoleCoordinator
 		}
-		partitions, groups := owned(a.plan, m.Subtasks)
-		s.Members = append(s.Members, admin.Member{
+		partitions, groups := plans.Owned(a.Plan, m.Subtasks)
+		members = append(members, admin.Member{
 			Instance: m.ID, Address: m.Address, Role: role, Since: a.began, Subtasks: m.Subtasks, Partitions: partitions, KeyGroups: groups,
 		})
 	}
-	roster := a.job.peers.Load().roster
-	all, _ := roster.present()
-	for _, m := range all {
-		if slices.ContainsFunc(a.members, func(in control.Member) bool { return in.ID == m.id }) {
-			m.fill(s)
-		} else {
-			spare := admin.Member{Instance: m.id, Address: m.address, Role: admin.RoleSpare, Since: m.since, Subtasks: []int{}}
-			if m.other {
-				spare.LeftOut = leftOut(a.job.settings.Instance)
-			} else {
-				spare.LeftOut = roster.unfit.reason(m.id)
-				spare.Unable = spare.LeftOut != ""
-			}
-			s.Members = append(s.Members, spare)
-		}
-	}
+	return members
 }
 
-func (s *Settings) guarantee() string {
+// GroupWarning implements status.Coordinated.
+func (a *attempt) GroupWarning() string { return a.txns.GroupWarning() }
+
+// FillCheckpoints implements status.Coordinated.
+func (a *attempt) FillCheckpoints(s *admin.Status) { a.fillCheckpoints(s, a.coordinator.Status()) }
+
+func guarantee(s *Settings) string {
 	if s.ExactlyOnce() {
 		return "exactly_once"
 	}
 	return "at_least_once"
 }
 
-// owned returns the partitions of each source that subtasks read, and the number of key groups that they own.
-func owned(p *topology.Plan, subtasks []int) (partitions map[string][]int32, groups int) {
-	partitions = map[string][]int32{}
-	for _, src := range p.Sources {
-		for partition, owner := range src.Owner {
-			if slices.Contains(subtasks, int(owner)) {
-				partitions[src.Name] = append(partitions[src.Name], int32(partition)) //nolint:gosec // the number of partitions fits
-			}
-		}
-	}
-	for _, owner := range p.Owners {
-		if slices.Contains(subtasks, int(owner)) {
-			groups++
-		}
-	}
-	return partitions, groups
-}
-
 func (a *attempt) fillCheckpoints(s *admin.Status, c coordinator.Status) {
 	if last := c.Last; last.Checkpoint > 0 {
 		s.Checkpoints.Committed = &admin.Committed{ID: int64(last.Checkpoint), Time: last.At, IdleAt: c.IdleAt, Manifest: last.Manifest.Name}
-	} else if a.base.checkpoint > 0 {
-		s.Checkpoints.Committed = &admin.Committed{ID: int64(a.base.checkpoint), Time: a.base.committed, Manifest: a.base.manifest.Name, Restored: true}
+	} else if a.Base.Checkpoint > 0 {
+		s.Checkpoints.Committed = &admin.Committed{ID: int64(a.Base.Checkpoint), Time: a.Base.Committed, Manifest: a.Base.Manifest.Name, Restored: true}
 	}
 	for _, o := range c.Open {
 		s.Checkpoints.InProgress = append(s.Checkpoints.InProgress, admin.InProgress{
@@ -159,66 +107,6 @@ func (a *attempt) fillCheckpoints(s *admin.Status, c coordinator.Status) {
 		s.Transactions = append(s.Transactions, admin.Transaction{
 			TransactionalID: t.Identity.TransactionalID, ProducerID: t.Identity.ProducerID, Epoch: t.Identity.Epoch, Since: t.Since,
 			IdleSeconds: t.Idle.Seconds(),
-		})
-	}
-}
-
-// fill adds what the share does.
-func (s *share) fill(to *admin.Status) {
-	for _, p := range s.consumer.Status() {
-		to.Sources = append(to.Sources, admin.SourcePartition{
-			Source: p.Source, Topic: p.Topic, Partition: p.Partition, Position: p.Fetched, HighWatermark: p.HighWatermark,
-			Records: p.Records, Bytes: p.Bytes,
-		})
-	}
-	for i, o := range s.plan.Outputs {
-		records, bytes := s.writer.Written(i)
-		to.Outputs = append(to.Outputs, admin.Output{Output: o.Name, Topic: o.Topic, Records: records, Bytes: bytes})
-	}
-	to.Retries = s.writer.Stats().Retries()
-	s.fillSubtasks(to)
-	s.states.fill(to)
-}
-
-func (s *share) fillSubtasks(to *admin.Status) {
-	for i, t := range s.subtasks {
-		if t == nil {
-			continue
-		}
-		st := t.Stats()
-		lane, sink := s.consumer.Lane(i), s.writer.Lane(i)
-		prefetch := buffer(lane.Bytes())
-		prefetch.Full = lane.Full()
-		to.Subtasks = append(to.Subtasks, admin.Subtask{
-			Subtask: i, RecordsIn: st.RecordsIn.Load(), RecordsOut: st.RecordsOut.Load(),
-			Dropped: st.Dropped.Load(), DeadLetters: st.DeadLetters.Load(), Prefetch: prefetch, Produce: buffer(sink.Bytes()),
-		})
-	}
-	for e, edge := range s.plan.Edges {
-		for i := range s.plan.Subtasks * s.plan.Subtasks {
-			source, target := i/s.plan.Subtasks, i%s.plan.Subtasks
-			if ch := s.mesh.Channel(e, source, target); ch != nil {
-				to.Channels = append(to.Channels, admin.Channel{
-					Edge: edge.Name, From: source, To: target, Buffer: buffer(ch.Bytes(), int64(s.job.settings.Buffers.Exchange)),
-				})
-			}
-		}
-	}
-}
-
-func buffer(bytes, limit int64) admin.Buffer {
-	return admin.Buffer{Bytes: bytes, LimitBytes: limit, Full: bytes >= limit}
-}
-
-func (s *states) fill(to *admin.Status) {
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	for _, o := range s.open {
-		m := o.Metrics()
-		to.States = append(to.States, admin.OperatorState{
-			Operator: o.operator, Subtask: o.subtask, Entries: m.Entries, Bytes: m.Bytes, LimitBytes: s.settings.State.Cache / int64(s.stores()),
-			DirtyBytes: m.DirtyBytes, FrozenBytes: m.FrozenBytes,
-			Hits: m.Hits, Misses: m.Misses, ChangedBytes: m.Changed, UploadedBytes: m.Uploaded,
 		})
 	}
 }
@@ -234,43 +122,24 @@ func (o observer) Phase(_ record.CheckpointID, phase string, took time.Duration)
 // step is told of the steps of a commit.
 func (o observer) step(s txsink.Step, took time.Duration) { o.metrics.Phase(admin.Phase(s), took) }
 
-// causeOf classes the end of an attempt.
-func causeOf(err error) admin.Cause {
-	var (
-		code  *kafka.Error
-		store *StoreError
-		s3    *checkpoint.S3Error
-		lost  *LostCheckpointError
-		loss  *StateLossError
-		value *StateValueError
-		other *AnotherInstanceError
-	)
-	switch {
-	case errors.As(err, &other):
-		return admin.CauseFenced
-	case errors.As(err, &store), errors.As(err, &s3):
-		return admin.CauseStore
-	case errors.Is(err, checkpoint.ErrSync):
-		return admin.CauseStore
-	case errors.As(err, &lost), errors.As(err, &loss), errors.As(err, &value), errors.Is(err, statestore.ErrSync),
-		errors.Is(err, statestore.ErrBroken):
-		return admin.CauseState
-	case operatorDecides(err):
-		return admin.CauseData
-	case errors.Is(err, txsink.ErrFenced):
-		return admin.CauseFenced
-	case errors.Is(err, barrier.ErrCommitUnknown), errors.Is(err, txsink.ErrUndecided):
-		return admin.CauseUndecided
-	case errors.Is(err, barrier.ErrExpiring):
-		return admin.CauseTimeout
-	case errors.Is(err, task.ErrStateLost):
-		return admin.CauseState
-	case errors.Is(err, task.ErrOperator):
-		return admin.CauseOperator
-	case errors.As(err, &code), errors.Is(err, kafka.ErrNoLeader), kafka.Permanent(err), kafka.OfBroker(err):
-		return admin.CauseKafka
-	case errors.As(err, new(*fs.PathError)), errors.As(err, new(*os.LinkError)): // those of state.dir are told apart above
-		return admin.CauseStore
+// Lookup implements admin.StateReader. It reads the files of the last checkpoint that this instance
+// knows to be committed, and does not touch the tables of the running job.
+func (j *Job) Lookup(ctx context.Context, operator, key string) (text []byte, err error) {
+	if !j.status.Connected() {
+		return nil, failure.ErrNoCheckpoint
 	}
-	return admin.CauseOther
+	return ops.Lookup(ctx, j.settings, j.catalog, j.lastCommit, operator, key)
+}
+
+// lastCommit is the last checkpoint that this instance knows to be committed. The coordinator knows at once, the others by what it tells
+// them before it collects older ones.
+func (j *Job) lastCommit() (checkpoint.Ref, error) {
+	last := j.status.LastCommit()
+	if c := j.Status().Checkpoints.Committed; c != nil && record.CheckpointID(c.ID) > last.Checkpoint {
+		last = checkpoint.Ref{Checkpoint: record.CheckpointID(c.ID), Location: c.Manifest}
+	}
+	if last.Location == "" {
+		return last, failure.ErrNoCheckpoint
+	}
+	return last, nil
 }

@@ -7,56 +7,16 @@ import (
 	"time"
 
 	"github.com/weirstream/weir/record"
-	"github.com/weirstream/weir/txsink"
 )
 
 // errStopTimeout ends an attempt whose last checkpoint is not committed in time.
-var errStopTimeout = errors.New("the time for a stop is over")
+var errStopTimeout = errors.New("the graceful shutdown timed out")
 
 // errStoppedEarly ends a start that was asked to stop.
-var errStoppedEarly = errors.New("asked to stop before the job was connected")
-
-// StopError says that a stop was not completed in order. Nothing is lost by that.
-type StopError struct {
-	// Cause is why the last checkpoint is not committed.
-	Cause error
-	// Checkpoint is the last one known to be committed; 0 where none is known.
-	Checkpoint record.CheckpointID
-	// Open tells of the transactions that were left open, "" where none was.
-	Open string
-}
-
-// Error says where the next start goes on, and what became of open transactions.
-func (e *StopError) Error() string {
-	from := "the last committed checkpoint"
-	if e.Checkpoint > 0 {
-		from = fmt.Sprintf("checkpoint %d, or one after it that turns out to be committed", e.Checkpoint)
-	}
-	text := fmt.Sprintf("stopped without a last checkpoint: %v; nothing is lost: the next start goes on from %s", e.Cause, from)
-	if e.Open != "" {
-		text += "; " + e.Open
-	}
-	return text
-}
-
-// What became of the work of an instance that has stopped in order.
-const (
-	endingDrained = "the last checkpoint is committed"
-	endingLeft    = "a checkpoint is committed, and the other instances go on"
-	endingIdle    = "nothing of the job was in the hands of this instance, and another one coordinates it"
-)
-
-// inOrder ends what runs around an instance's part in the job, after a stop in order. It is what became of the work.
-type inOrder string //nolint:errname // it ends a group as an error does, and is none
-
-// Error says what became of the work.
-func (e inOrder) Error() string { return string(e) }
+var errStoppedEarly = errors.New("shutdown was requested before the job had connected")
 
 // Ending says what became of the work, once Run has returned nil.
 func (j *Job) Ending() string { return j.ending }
-
-// Unwrap returns the cause.
-func (e *StopError) Unwrap() error { return e.Cause }
 
 // leftovers describe an attempt that could not be drained.
 type leftovers struct {
@@ -79,7 +39,7 @@ func (j *Job) boundStop(ctx context.Context) (context.Context, context.CancelFun
 		case <-ctx.Done():
 			return
 		}
-		if !j.connected() { // nothing is begun that could be completed
+		if !j.status.Connected() { // nothing is begun that could be completed
 			cancel(errStoppedEarly)
 			return
 		}
@@ -94,21 +54,6 @@ func (j *Job) boundStop(ctx context.Context) (context.Context, context.CancelFun
 	return ctx, func() { cancel(nil) }
 }
 
-func (j *Job) connected() bool {
-	j.mu.Lock()
-	defer j.mu.Unlock()
-	return j.mu.connected
-}
-
-func (j *Job) stopping() bool {
-	select {
-	case <-j.stop:
-		return true
-	default:
-		return false
-	}
-}
-
 // unfinished explains a stop that was not completed.
 func (j *Job) unfinished(err error) error {
 	if known := (*StopError)(nil); errors.As(err, &known) {
@@ -119,7 +64,7 @@ func (j *Job) unfinished(err error) error {
 		stop.Checkpoint, stop.Open = l.checkpoint, l.open
 		stop.Cause = fmt.Errorf("%s was not committed within shutdown_timeout (%v)", l.waiting, j.settings.Timeouts.Shutdown)
 	} else if errors.Is(err, errStopTimeout) {
-		stop.Cause = fmt.Errorf("the recovery was not done within shutdown_timeout (%v)", j.settings.Timeouts.Shutdown)
+		stop.Cause = fmt.Errorf("the recovery did not finish within shutdown_timeout (%v)", j.settings.Timeouts.Shutdown)
 	}
 	return stop
 }
@@ -127,32 +72,18 @@ func (j *Job) unfinished(err error) error {
 // abandonWithin bounds the abort of what is open when a job ends for good.
 const abandonWithin = 5 * time.Second
 
-// abandon aborts what is open of a job that ends for good, if Kafka answers: readers should not wait for an operator to decide.
-// Where another instance has taken over, it has ended those transactions, and its own have other identities.
+// abandon aborts the open transactions of a job that ends permanently, so that readers do not wait
+// for an administrator. If another instance has taken over, it has already ended them, and its own
+// transactions have other identities.
 func (a *attempt) abandon(ctx context.Context) {
-	if a.coordinator == nil || !a.job.settings.ExactlyOnce() || ctx.Err() != nil {
+	if a.coordinator == nil || !a.settings.ExactlyOnce() || ctx.Err() != nil {
 		return
 	}
 	ctx, cancel := context.WithTimeout(ctx, abandonWithin)
 	defer cancel()
 	if err := a.txns.AbortOpen(ctx); err != nil {
-		a.job.settings.Logger.Warn("open transactions could not be aborted; the brokers do that", "within", a.job.settings.Timeouts.Transaction,
+		a.settings.Logger.Warn("open transactions could not be aborted; the brokers abort them at their timeout", "within", a.settings.Timeouts.Transaction,
 			"error", err)
-	}
-}
-
-// relinquish aborts what is open when this instance has lost the right to coordinate and nobody else has it: most of the others are
-// gone, and readers should not wait for them. Where somebody takes over, it settles everything.
-func (j *Job) relinquish(ctx context.Context) {
-	peers := j.peers.Load()
-	if peers == nil || j.worked == nil || !j.settings.ExactlyOnce() || peers.succeeded() {
-		return
-	}
-	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), abandonWithin)
-	defer cancel()
-	if err := j.worked.txns.AbortOpen(ctx); err != nil && !txsink.MayBeFenced(err) { // its successor has aborted them then
-		j.settings.Logger.Warn("open transactions could not be aborted; the next coordinator does that, or the brokers do", "within",
-			j.settings.Timeouts.Transaction, "error", err)
 	}
 }
 
@@ -160,19 +91,19 @@ func (j *Job) relinquish(ctx context.Context) {
 // readers back until the next start. A commit that Kafka has decided already stays one.
 func (a *attempt) leave(ctx context.Context) *leftovers {
 	s := a.coordinator.Status()
-	l := &leftovers{checkpoint: max(s.Last.Checkpoint, a.base.checkpoint), waiting: "it"}
+	l := &leftovers{checkpoint: max(s.Last.Checkpoint, a.Base.Checkpoint), waiting: "it"}
 	if len(s.Open) > 0 {
 		l.waiting = fmt.Sprintf("checkpoint %d, in phase %s,", s.Open[0].Checkpoint, s.Open[0].Phase)
 	}
-	if !a.job.settings.ExactlyOnce() {
+	if !a.settings.ExactlyOnce() {
 		return l
 	}
-	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), a.job.settings.Timeouts.Shutdown/abortShare)
+	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), a.settings.Timeouts.Shutdown/abortShare)
 	defer cancel()
 	l.open = "its open transactions are aborted"
 	if err := a.txns.AbortOpen(ctx); err != nil {
 		l.open = fmt.Sprintf("its open transactions could not be aborted, so readers with read_committed wait for the next start, or %v "+
-			"at most (%v)", a.job.settings.Timeouts.Transaction, err)
+			"at most (%v)", a.settings.Timeouts.Transaction, err)
 	}
 	return l
 }

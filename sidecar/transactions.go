@@ -8,25 +8,23 @@ import (
 	"github.com/weirstream/weir/raftcoord"
 	"github.com/weirstream/weir/record"
 	"github.com/weirstream/weir/sidecar/coordinator"
+	"github.com/weirstream/weir/sidecar/internal/plans"
 	"github.com/weirstream/weir/txsink"
 )
 
 // buildTransactions makes the transactions, which recovery needs.
 func (a *attempt) buildTransactions() {
-	s := a.job.settings
+	s := a.settings
 	ids := map[string]record.TopicID{}
-	for _, t := range a.outputs {
+	for _, t := range a.Outputs {
 		ids[t.Topic] = t.ID
 	}
-	a.txns = txsink.NewTransactions(a.job.cluster, txsink.TransactionOptions{
-		Job: s.Job, Slots: s.Checkpoint.Transactions, Outputs: outputsOf(a.plan), TopicIDs: ids, Ledger: s.Ledger, Group: s.Group,
+	a.txns = txsink.NewTransactions(a.kafka, txsink.TransactionOptions{
+		Job: s.Job, Slots: s.Checkpoint.Transactions, Outputs: plans.Outputs(a.Plan), TopicIDs: ids, Ledger: s.Ledger, Group: s.Group,
 		Timeout: s.Timeouts.Transaction, RequestTimeout: s.Kafka.RequestTimeout, LastOffsets: a.written.take,
-		Tried: a.job.tried, Took: observer{a.job.metrics}.step, Logger: s.Logger,
-		GroupHistory: groupHistory{a},
+		Tried: a.status.NoteRetry, Took: observer{a.metrics}.step, Logger: s.Logger,
+		GroupHistory: groupHistory{a.catalog, s.Group, &a.Point},
 	})
-	if before := a.job.worked; before != nil {
-		a.txns.InheritGroupWarning(before.txns)
-	}
 }
 
 // written gathers how far the subtasks of all instances wrote in each transaction.

@@ -1,0 +1,50 @@
+package cluster
+
+import (
+	"fmt"
+	"strings"
+	"time"
+
+	"github.com/weirstream/weir/admin"
+	"github.com/weirstream/weir/internal/seldom"
+)
+
+// leaderless tracks how long the job has had no coordinator. The follower's goroutine owns it.
+type leaderless struct {
+	since time.Time
+	told  seldom.Log
+}
+
+// elections is how many of them may pass without a coordinator before a person should know: instances that start together need a few.
+const elections = 10
+
+// look is called again and again with the name of the coordinator, "" where there is none. Without most of the voters there never will be
+// one, so it says in log and status what they are, and the way out where they are lost.
+func (h *leaderless) look(c *Node, leader string) {
+	if leader != "" {
+		h.since = time.Time{}
+		h.told.Over(c.log(), "the job has a coordinator again", "by", leader)
+		return
+	}
+	if h.since.IsZero() {
+		h.since = time.Now()
+	}
+	if time.Since(h.since) < elections*(c.settings.Heartbeat+c.settings.Election) {
+		return
+	}
+	var voters []string
+	for _, s := range c.raft.Status().Servers {
+		if s.Voter {
+			voters = append(voters, s.Instance)
+		}
+	}
+	if len(voters) == 0 {
+		return // it waits for the others to begin with
+	}
+	reason := fmt.Sprintf("no instance coordinates the job: %d of the voters %s must be running. Start them; if they and their disks are lost permanently, "+
+		"stop this instance and see weir cluster recover --help", len(voters)/2+1, strings.Join(voters, ", "))
+	if !c.opts.Shutdown.Requested() {
+		c.opts.Status.SetState(admin.Recovering, reason)
+	}
+	h.told.Warn(c.log(), reason)
+}

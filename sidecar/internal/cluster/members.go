@@ -1,0 +1,60 @@
+package cluster
+
+import (
+	"slices"
+
+	"github.com/weirstream/weir/raftcoord"
+	"github.com/weirstream/weir/record"
+)
+
+// Here is what a coordinator decides about who takes part. It depends on nothing but its arguments.
+
+// memberStatus describes an instance that is connected to the coordinator. taken is true if it is a
+// worker of the current attempt, leaves if it wants to leave the job, and other if it cannot take
+// part because its pipeline differs from the coordinator's.
+type memberStatus struct {
+	id                   string
+	taken, leaves, other bool
+}
+
+// expectedMembers are the other instances that a coordinator waits for before an attempt: all servers at the beginning of a
+// job, later those that took part in the last attempt, but for its coordinator, which is gone. One that took no part itself expects all
+// servers again, for it may not be the only one. Who is not expected is welcome all the same. coordinated is the last attempt that this process has coordinated: in further ones those that are connected are
+// all there are.
+func expectedMembers(own string, coordinated record.Attempt, state raftcoord.State, servers []string) []string {
+	var ids []string
+	switch {
+	case state.Attempt == coordinated:
+		return nil
+	case !tookPart(own, state):
+		ids = slices.Clone(servers)
+	default:
+		ids = slices.Clone(state.Participants)
+	}
+	return slices.DeleteFunc(ids, func(id string) bool { return id == own || id == state.Leader })
+}
+
+// tookPart says whether an instance took part in the last attempt.
+func tookPart(id string, state raftcoord.State) bool { return slices.Contains(state.Participants, id) }
+
+// shouldTransfer reports whether a new coordinator that was no worker of the last attempt should
+// transfer leadership to one that was. That instance has the pipeline that the job runs, and the
+// coordinator has another.
+func shouldTransfer(own string, state raftcoord.State, here []memberStatus) bool {
+	return !tookPart(own, state) && slices.ContainsFunc(here, func(p memberStatus) bool { return p.other && !p.leaves && tookPart(p.id, state) })
+}
+
+// allConnected says whether all that are expected are connected.
+func allConnected(expected []string, here []memberStatus) bool {
+	return !slices.ContainsFunc(expected, func(id string) bool {
+		return !slices.ContainsFunc(here, func(p memberStatus) bool { return p.id == id })
+	})
+}
+
+// needsRebalance reports whether an attempt should end gracefully to change its workers: a worker
+// wants to leave, or joinAtOnce is set and a new instance can take part.
+func needsRebalance(here []memberStatus, joinAtOnce bool) bool {
+	return slices.ContainsFunc(here, func(p memberStatus) bool {
+		return p.leaves && p.taken || !p.leaves && !p.taken && !p.other && joinAtOnce
+	})
+}

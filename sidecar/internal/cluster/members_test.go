@@ -1,0 +1,69 @@
+package cluster
+
+import (
+	"slices"
+	"testing"
+
+	"github.com/weirstream/weir/raftcoord"
+	"github.com/weirstream/weir/record"
+)
+
+func TestWhoIsExpected(t *testing.T) {
+	servers := []string{"a", "b", "c", "d"}
+	for name, c := range map[string]struct {
+		coordinated record.Attempt
+		state       raftcoord.State
+		want        []string
+	}{
+		"all others at the beginning":            {-1, raftcoord.State{}, []string{"b", "c", "d"}},
+		"after a coordinator those that it had":  {-1, raftcoord.State{Attempt: 3, Leader: "b", Participants: []string{"a", "b", "d"}}, []string{"d"}},
+		"as spare all but the coordinator":       {2, raftcoord.State{Attempt: 3, Leader: "b", Participants: []string{"b", "c"}}, []string{"c", "d"}},
+		"those that are there in further ones":   {3, raftcoord.State{Attempt: 3, Leader: "a", Participants: servers}, nil},
+		"after a restart those of its last time": {-1, raftcoord.State{Attempt: 3, Leader: "a", Participants: []string{"a", "c"}}, []string{"c"}},
+	} {
+		if got := expectedMembers("a", c.coordinated, c.state, servers); !slices.Equal(got, c.want) {
+			t.Errorf("%s: %v, want %v", name, got, c.want)
+		}
+	}
+}
+
+func TestWhenToGoOnWithOthers(t *testing.T) {
+	for name, c := range map[string]struct {
+		here       []memberStatus
+		joinAtOnce bool
+		want       bool
+	}{
+		"nobody":                 {nil, true, false},
+		"all work":               {[]memberStatus{{"a", true, false, false}}, true, false},
+		"a new one":              {[]memberStatus{{"a", true, false, false}, {"b", false, false, false}}, true, true},
+		"a new one that waits":   {[]memberStatus{{"b", false, false, false}}, false, false},
+		"a worker leaves":        {[]memberStatus{{"a", true, true, false}}, false, true},
+		"a spare leaves":         {[]memberStatus{{"a", true, false, false}, {"b", false, true, false}}, true, false},
+		"a spare leaves, or not": {[]memberStatus{{"b", false, true, false}, {"c", false, false, false}}, true, true},
+		"another pipeline":       {[]memberStatus{{"a", true, false, false}, {"b", false, false, true}}, true, false},
+		"it leaves":              {[]memberStatus{{"a", true, false, false}, {"b", false, true, true}}, true, false},
+	} {
+		if got := needsRebalance(c.here, c.joinAtOnce); got != c.want {
+			t.Errorf("%s: %t", name, got)
+		}
+	}
+}
+
+func TestWhoIsLeftOutDoesNotTakeTheJobOver(t *testing.T) {
+	state := raftcoord.State{Attempt: 3, Leader: "b", Participants: []string{"b", "c"}}
+	for name, c := range map[string]struct {
+		own  string
+		here []memberStatus
+		want bool
+	}{
+		"one with the job's pipeline is there": {"a", []memberStatus{{"c", false, false, true}}, true},
+		"it leaves":                            {"a", []memberStatus{{"c", false, true, true}}, false},
+		"all that are there have the new one":  {"a", []memberStatus{{"c", false, false, false}}, false},
+		"another that was left out":            {"a", []memberStatus{{"d", false, false, true}}, false},
+		"its own is the job's":                 {"c", []memberStatus{{"b", false, false, true}}, false},
+	} {
+		if got := shouldTransfer(c.own, state, c.here); got != c.want {
+			t.Errorf("%s: %t", name, got)
+		}
+	}
+}

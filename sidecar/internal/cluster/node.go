@@ -1,0 +1,244 @@
+package cluster
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"log/slog"
+	"slices"
+	"time"
+
+	"golang.org/x/sync/errgroup"
+
+	"github.com/weirstream/weir/admin"
+	"github.com/weirstream/weir/internal/peer"
+	"github.com/weirstream/weir/raftcoord"
+	"github.com/weirstream/weir/record"
+	"github.com/weirstream/weir/sidecar/internal/failure"
+	"github.com/weirstream/weir/sidecar/internal/process"
+	"github.com/weirstream/weir/sidecar/internal/settings"
+	"github.com/weirstream/weir/sidecar/internal/status"
+	"github.com/weirstream/weir/sidecar/internal/worker"
+)
+
+// View shows an instance and its job. The instances send each other both.
+type View interface {
+	// Own returns the status of this instance.
+	Own() admin.Status
+	// Status returns the status of the whole job.
+	Status() admin.Status
+}
+
+// Options are the dependencies of a Node.
+type Options struct {
+	// Settings must have Cluster set.
+	Settings *settings.Settings
+	Status   *status.Tracker
+	Host     *worker.Host
+	Watchdog process.Watchdog
+	Shutdown process.Shutdown
+	View     View
+}
+
+// Node is the membership of this instance in a cluster. It either coordinates the job or works for
+// the instance that does.
+type Node struct {
+	opts     Options
+	settings *settings.Clustering
+	port     *peer.Node
+	raft     *raftcoord.Node
+	registry *registry
+	links    *links
+	follower *follower
+	refused  refusals
+	// coordinated is the last attempt that this process has coordinated, -1 before. The coordinating goroutine owns it.
+	coordinated record.Attempt
+	// transferredAt is the last committed checkpoint, plus one, at the time when this instance last
+	// transferred leadership to one with another pipeline; 0 before that. transfers counts the
+	// transfers since that checkpoint. The coordinating goroutine owns both.
+	transferredAt record.CheckpointID
+	transfers     int
+	// failed is how many attempts in a row have failed here, and for the sake of nobody else. The coordinating goroutine owns it.
+	failed int
+	// drained says that a stop was carried out while this instance led, unfinished why it could not be. The coordinating goroutine owns
+	// both.
+	drained    bool
+	unfinished error
+	// removing is full while an instance is being removed.
+	removing chan struct{}
+	// ended receives the reason why this instance ends: a gracefulStop or an error.
+	ended chan error
+}
+
+// Join opens the peer port and the Raft log.
+func Join(o Options) (*Node, error) {
+	s := o.Settings.Cluster
+	c := &Node{opts: o, settings: s, coordinated: -1, removing: make(chan struct{}, 1), ended: make(chan error, 1)}
+	pipeline, err := pipelineDigest(o.Settings)
+	if err != nil {
+		return nil, err
+	}
+	port, err := peer.Listen(peer.Options{
+		Listen: s.Listen, Advertise: s.Advertise, Job: o.Settings.Job, Instance: o.Settings.Instance, Build: o.Settings.Version,
+		Pipeline: pipeline, TLS: s.TLS, Plaintext: s.Plaintext, Logger: o.Settings.Logger, Refused: c.refused.add,
+	})
+	if err != nil {
+		return nil, fmt.Errorf("cluster.listen: %w", err)
+	}
+	node, err := raftcoord.Open(raftcoord.Options{
+		Job: o.Settings.Job, Peer: port, Dir: s.Dir, Peers: s.Peers, DNS: s.DNS, Expect: s.Expect,
+		Heartbeat: s.Heartbeat, Election: s.Election, Lease: s.Lease, Logger: o.Settings.Logger,
+	})
+	if err != nil {
+		return nil, errors.Join(fmt.Errorf("cluster.dir: %w", err), port.Close())
+	}
+	c.port, c.raft = port, node
+	c.registry, c.links, c.follower = newRegistry(s.MemberTimeout, c.has, o.Settings.Logger), newLinks(port), newFollower(c)
+	c.registry.pipeline = pipeline
+	port.Handle(peer.KindControl, c.registry.serve)
+	port.Handle(peer.KindExchange, c.links.offer)
+	return c, nil
+}
+
+// Run takes part in the cluster until a graceful shutdown completes, ctx ends, or a final error
+// occurs. It calls coordinate whenever this instance becomes the leader. After a graceful shutdown
+// it returns a description of the outcome and no error.
+func (c *Node) Run(ctx context.Context, coordinate func(context.Context) error) (ending string, err error) {
+	g, ctx := errgroup.WithContext(ctx)
+	stop := context.AfterFunc(ctx, c.links.close)
+	defer stop()
+	serving, shut := context.WithCancel(context.WithoutCancel(ctx)) // the port is open until leadership is handed over
+	g.Go(func() error { return c.port.Serve(serving) })
+	g.Go(func() error {
+		defer shut()
+		return c.raft.Run(ctx, func(ctx context.Context) error { return c.lead(ctx, coordinate) })
+	})
+	g.Go(func() error { return c.follower.run(ctx) })
+	g.Go(func() error {
+		select {
+		case err := <-c.ended:
+			return err
+		case <-ctx.Done():
+			return context.Cause(ctx)
+		}
+	})
+	err = g.Wait()
+	var stopped gracefulStop
+	if errors.As(err, &stopped) {
+		return string(stopped), nil
+	}
+	return EndingDrained, err
+}
+
+// end says that this instance's part is over. The first word counts.
+func (c *Node) end(err error) {
+	select {
+	case c.ended <- err:
+	default:
+	}
+}
+
+// errNobodyCoordinates is why an instance cannot complete a stop.
+var errNobodyCoordinates = errors.New("no instance coordinates the job, because a majority of the voters is unreachable")
+
+// undrained ends a stop of this instance while nobody could take its work over.
+func (c *Node) undrained() error {
+	return &failure.StopError{Cause: errNobodyCoordinates, Checkpoint: c.raft.State().Committed}
+}
+
+// lead coordinates the job while this instance leads. When a stop has drained it, or has met with a failure, it returns for another
+// instance to take over, which the follower waits for; where it is called again nobody has.
+func (c *Node) lead(ctx context.Context, coordinate func(context.Context) error) error {
+	switch {
+	case c.drained:
+		c.end(gracefulStop(EndingDrained))
+		return nil
+	case c.unfinished != nil:
+		c.end(c.unfinished)
+		return c.unfinished
+	}
+	c.registry.open(ctx)
+	defer c.registry.close()
+	if err := c.transferIfExcluded(ctx); err != nil {
+		return err
+	}
+	err := coordinate(ctx)
+	if ctx.Err() != nil {
+		c.log().Info("this instance no longer coordinates the job", "because", context.Cause(ctx))
+		return context.Cause(ctx)
+	}
+	if err == nil {
+		c.drained = true
+		return nil
+	}
+	if errors.Is(err, errStepDown) {
+		return err
+	}
+	if errors.Is(err, raftcoord.ErrNotLeader) || errors.Is(err, raftcoord.ErrUncertain) {
+		return err // the end of ctx is on its way: at a stop the others may be gone already
+	}
+	if c.opts.Shutdown.Requested() && !failure.IsFinal(err) {
+		c.unfinished = err
+		return err
+	}
+	// An instance that is older than the last checkpoint ends alone: newer ones can go on.
+	lost := (*failure.LostCheckpointError)(nil)
+	if alone := failure.IsLocal(err) || errors.As(err, &lost) && lost.OtherVersion(); failure.NeedsIntervention(err) && !alone {
+		c.registry.endJob(failure.ToFault(c.opts.Settings.Instance, err))
+	}
+	c.end(err)
+	return err
+}
+
+// expected are the other instances that should be there when this one begins its next attempt.
+func (c *Node) expected() []string {
+	var servers []string
+	for _, s := range c.raft.Status().Servers {
+		servers = append(servers, s.Instance)
+	}
+	return expectedMembers(c.port.Instance(), c.coordinated, c.raft.State(), servers)
+}
+
+// has says whether an instance is in the cluster.
+func (c *Node) has(instance string) bool {
+	return slices.ContainsFunc(c.raft.Status().Servers, func(s raftcoord.Server) bool { return s.Instance == instance })
+}
+
+// led says whether any instance coordinates the job, or does within the time of two elections.
+func (c *Node) led(ctx context.Context) bool { return c.await(ctx.Done()) }
+
+// awaitSuccessor reports whether any instance, this one included, leads within the time of two
+// elections. It does not wait during a shutdown.
+func (c *Node) awaitSuccessor() bool { return c.await(c.opts.Shutdown) }
+
+// await waits for a coordinator, for the time of two elections unless given is closed first.
+func (c *Node) await(given <-chan struct{}) bool {
+	return c.leads(given, func(leader string) bool { return leader != "" })
+}
+
+// awaitLeaderChange waits until Raft stops reporting lost as the leader. The control connection
+// detects the loss before Raft does.
+func (c *Node) awaitLeaderChange(ctx context.Context, lost string) {
+	c.leads(ctx.Done(), func(leader string) bool { return leader != lost })
+}
+
+// leads waits until who leads, or nobody, is as wanted, for the time of two elections unless given is closed first.
+func (c *Node) leads(given <-chan struct{}, wanted func(leader string) bool) bool {
+	timeout := time.NewTimer(2 * (c.settings.Heartbeat + c.settings.Election))
+	defer timeout.Stop()
+	for {
+		changed := c.raft.Changed()
+		if leader, _ := c.raft.Leader(); wanted(leader) {
+			return true
+		}
+		select {
+		case <-changed:
+		case <-given:
+			return false
+		case <-timeout.C:
+			return false
+		}
+	}
+}
+
+func (c *Node) log() *slog.Logger { return c.opts.Settings.Logger }

@@ -1,0 +1,220 @@
+package restore
+
+import (
+	"bytes"
+	"context"
+	"errors"
+	"fmt"
+	"time"
+
+	"github.com/weirstream/weir/admin"
+	"github.com/weirstream/weir/record"
+	"github.com/weirstream/weir/sidecar/internal/failure"
+	"github.com/weirstream/weir/sidecar/internal/statedir"
+	"github.com/weirstream/weir/sidecar/internal/stored"
+	"github.com/weirstream/weir/statestore"
+	"github.com/weirstream/weir/topology"
+	"github.com/weirstream/weir/topology/aggregate"
+	"github.com/weirstream/weir/txsink"
+)
+
+// takeover writes state of before in the form that the attempt's subtasks restore: by their key groups, and in the layout of the pipeline.
+// The files belong to the run of the attempt. When it ends before its first checkpoint, the next one does it again.
+type takeover struct {
+	attempt *attempt
+	scratch *statedir.Scratch
+	// from names what is taken over, groups is its number of key groups.
+	from   string
+	groups int
+	// taken is when it was stored.
+	taken time.Time
+	visit stored.Walker
+	// places is scratch memory of convert.
+	places []record.KeyGroup
+	// times is that of all key groups of before, where their keys come together.
+	times statestore.Entry
+	done  int64
+	told  time.Time
+}
+
+// collectOrphans removes what attempts have left in the store that failed before their first checkpoint. That may be all of the state, each time, and nothing else removes it
+// before this one has had a checkpoint, for which there may be no room. Without transactions nobody knows whether they are over.
+func (a *attempt) collectOrphans(ctx context.Context) {
+	if !a.failedBefore || !a.Settings.ExactlyOnce() {
+		return
+	}
+	alone := func(ctx context.Context) error {
+		ctx, cancel := context.WithTimeoutCause(ctx, a.Settings.Timeouts.Start, failure.ErrStartTimeout)
+		defer cancel()
+		taken, _, err := a.txns.TakenOver(ctx)
+		if err == nil && taken != txsink.TookNone {
+			err = errors.New("another instance is taking over the job")
+		}
+		return err
+	}
+	if err := a.Catalog.CollectOrphans(ctx, a.point.Run, a.point.Base.Manifest.Name, alone); err != nil {
+		a.Settings.Logger.Warn("could not delete the files of earlier attempts from the checkpoint store", "error", err)
+	}
+}
+
+// operator takes one operator over, and returns its state for the subtasks.
+func (o *takeover) operator(ctx context.Context, t *topology.Transition) (handles []record.StateHandle, err error) {
+	var migration *aggregate.Migration
+	if t.Migration != nil {
+		migration = t.Migration()
+		migration.Since(o.taken, time.Now())
+		o.times.Table, o.times.Value = migration.Clock()
+	}
+	dumps := make([]*statestore.DumpFile, o.attempt.plan.Subtasks)
+	defer func() { err = errors.Join(err, o.scratch.Empty()) }()
+	file := func(subtask int) string { return o.scratch.Path(fmt.Sprintf("out-%d", subtask)) }
+	add := func(e statestore.Entry) (err error) {
+		subtask := int(o.attempt.plan.Owners[e.Group])
+		if dumps[subtask] == nil {
+			if dumps[subtask], err = statestore.CreateDump(file(subtask), o.attempt.plan.Groups, stored.DumpBlock); err != nil {
+				return err
+			}
+		}
+		return dumps[subtask].Add(e)
+	}
+	err = o.visit(ctx, t.From, o.scratch.Path("in"), func(e statestore.Entry) error {
+		o.tell()
+		places, err := o.convert(&e, migration)
+		for _, e.Group = range places {
+			if err := add(e); err != nil {
+				return err
+			}
+		}
+		return err
+	})
+	if err == nil {
+		err = o.addTimes(add)
+	}
+	for subtask, d := range dumps {
+		if d == nil {
+			continue
+		}
+		if err = errors.Join(err, d.Close()); err != nil {
+			continue
+		}
+		var blob record.Blob
+		name := fmt.Sprintf("taken-over-%d.dump", subtask)
+		blob, err = o.attempt.Catalog.Upload(ctx, fmt.Sprintf("%s/%s/%s", o.attempt.point.Run, t.To, name), file(subtask))
+		handles = append(handles, d.Handle(t.To, subtask, name, blob))
+	}
+	if err != nil {
+		return nil, fmt.Errorf("migrating the state of operator %s from %s: %w", t.To, o.from, err)
+	}
+	return handles, nil
+}
+
+// convert gives an entry its new value, and returns the key groups that it belongs to now: none where it does not go on.
+func (o *takeover) convert(e *statestore.Entry, m *aggregate.Migration) ([]record.KeyGroup, error) {
+	if m != nil {
+		var keep bool
+		var err error
+		if e.Value, keep, err = m.Value(e.Table, e.Group, e.Key, e.Value); err != nil {
+			return nil, &failure.StateValueError{Cause: err}
+		}
+		if !keep {
+			return nil, nil
+		}
+	}
+	o.places = append(o.places[:0], e.Group)
+	groups := o.attempt.plan.Groups
+	if groups == o.groups {
+		return o.places, nil
+	}
+	if aggregate.OfKeyGroup(e.Table) {
+		o.places = o.places[:0]
+		if groups%o.groups != 0 { // there are keys of each in any of the new ones
+			o.times = statestore.Entry{Table: e.Table, Value: aggregate.Earlier(o.times.Value, bytes.Clone(e.Value))}
+			return nil, nil
+		}
+		for g := int(e.Group); g < groups; g += o.groups { // which its keys are spread over
+			o.places = append(o.places, record.KeyGroup(g)) //nolint:gosec // there are at most 65536
+		}
+		return o.places, nil
+	}
+	key, err := aggregate.RecordKey(e.Table, e.Key)
+	if err != nil {
+		return nil, err
+	}
+	o.places[0] = record.GroupOf(key, groups)
+	return o.places, nil
+}
+
+// addTimes gives each key group the time that convert has gathered, if any.
+func (o *takeover) addTimes(add func(statestore.Entry) error) error {
+	e := o.times
+	o.times = statestore.Entry{}
+	for g := 0; g < o.attempt.plan.Groups && e.Value != nil; g++ {
+		e.Group = record.KeyGroup(g) //nolint:gosec // there are at most 65536
+		if err := add(e); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// tell says now and then how far it is.
+func (o *takeover) tell() {
+	if o.done++; o.done%(1<<12) == 0 && time.Since(o.told) > time.Second {
+		o.told = time.Now()
+		o.attempt.Status.SetState(admin.Recovering, fmt.Sprintf("migrating state from %s: %d entries so far", o.from, o.done))
+	}
+}
+
+// migrateState returns the state of a checkpoint of this job for the pipeline of now. What stays as it is is restored as it is.
+func (a *attempt) migrateState(ctx context.Context, c stored.Checkpoint, list []topology.Transition) (handles []record.StateHandle, err error) {
+	a.keepKeyForms(list)
+	var o *takeover
+	defer func() {
+		if o != nil {
+			err = errors.Join(err, o.scratch.Close())
+		}
+	}()
+	for i := range list {
+		t := &list[i]
+		if t.Empty || t.From == "" || !c.Holds(t.From) {
+			continue
+		}
+		if t.Migration == nil {
+			handles = append(handles, renamed(c.States, t.From, t.To)...)
+			continue
+		}
+		if o == nil {
+			s, err := statedir.NewScratch(a.Settings)
+			if err != nil {
+				return nil, err
+			}
+			o = &takeover{attempt: a, scratch: s, from: c.String(), groups: c.Groups, taken: c.Created, visit: stored.WalkCheckpoint(c, a.Settings, a.Catalog)}
+		}
+		migrated, err := o.operator(ctx, t)
+		if err != nil {
+			return nil, failure.WrapCheckpoint(err, a.Settings.Job, c.Checkpoint, c.String())
+		}
+		handles = append(handles, migrated...)
+	}
+	return handles, nil
+}
+
+// keepKeyForms makes the attempt's plan compute keys as the restored state has them.
+func (a *attempt) keepKeyForms(list []topology.Transition) {
+	a.point.Transitions = list
+	a.plan.KeepKeyForms(list)
+	for _, note := range a.Settings.Graph.KeyFormNotes(list) {
+		a.Settings.Logger.Info("operator keeps the key form of its state", "operator", note.Operator, "detail", note.Reason)
+	}
+}
+
+// renamed returns the handles of an operator under its new name.
+func renamed(all []record.StateHandle, from, to string) (handles []record.StateHandle) {
+	for _, h := range all {
+		if h.Operator == from {
+			h.Operator = to
+			handles = append(handles, h)
+		}
+	}
+	return handles
+}
