@@ -8,6 +8,7 @@ import (
 
 	"github.com/weirstream/weir/admin"
 	"github.com/weirstream/weir/checkpoint"
+	"github.com/weirstream/weir/internal/backoff"
 	"github.com/weirstream/weir/record"
 	"github.com/weirstream/weir/sidecar/internal/duplicate"
 	"github.com/weirstream/weir/sidecar/internal/failure"
@@ -25,8 +26,8 @@ type supervisor struct {
 	duplicates *duplicate.Detector
 	resolver   *restore.Resolver
 	lastCommit func() (checkpoint.Ref, error)
-	// backOff is the first pause when this instance coordinates again after it has stepped down.
-	backOff time.Duration
+	// restartDelay goes on growing when this instance coordinates again after it has stepped down.
+	restartDelay backoff.Delay
 	// worked is the last attempt that started processing. It may have left a transaction open.
 	worked *attempt
 	// left describes an attempt that could not be drained in time.
@@ -50,8 +51,9 @@ func (s *supervisor) run(ctx context.Context) error {
 		Settings: s.settings, Kafka: s.kafka, Catalog: s.catalog, Lease: s.lease, LastCommit: s.lastCommit, Report: s.status.SetRisks,
 	})
 	defer unwatch()
-	pause, fenced := max(s.settings.Restart.Min, s.backOff), 0
-	s.backOff = 0
+	delay, fenced := s.restartDelay, 0
+	delay.Min, delay.Max = s.settings.Restart.Min, s.settings.Restart.Max
+	s.restartDelay.Reset()
 	for {
 		a, err := s.once(ctx)
 		if err == nil {
@@ -59,7 +61,7 @@ func (s *supervisor) run(ctx context.Context) error {
 			if s.shutdown.Requested() || ctx.Err() != nil {
 				return nil // what ended ctx came after the last commit
 			}
-			pause = s.settings.Restart.Min // drained for a rebalance
+			delay.Reset() // drained for a rebalance
 			s.duplicates.SetAlone(true)
 			continue
 		}
@@ -83,21 +85,21 @@ func (s *supervisor) run(ctx context.Context) error {
 		}
 		if stepDown := s.membership.AttemptEnded(a.team.Members, a.committed(), err); stepDown != nil {
 			a.abandon(ctx)
-			s.backOff = min(2*pause, s.settings.Restart.Max)
+			pause := delay.Next()
+			s.restartDelay = delay
 			return errors.Join(s.pause(ctx, pause, err), stepDown)
 		}
 		if a.committed() {
-			pause = s.settings.Restart.Min
+			delay.Reset()
 			s.duplicates.SetAlone(false) // whether somebody else has committed since, the ledger tells
 		}
 		if lost := (*LostMemberError)(nil); errors.As(err, &lost) && a.committed() {
 			continue // which says nothing of those that are left
 		}
-		if err := s.pause(ctx, pause, err); err != nil {
+		if err := s.pause(ctx, delay.Next(), err); err != nil {
 			a.abandon(ctx)
 			return err
 		}
-		pause = min(2*pause, s.settings.Restart.Max)
 	}
 }
 

@@ -12,6 +12,7 @@ import (
 	"golang.org/x/sync/errgroup"
 
 	"github.com/weirstream/weir/barrier"
+	"github.com/weirstream/weir/internal/backoff"
 	"github.com/weirstream/weir/record"
 	"github.com/weirstream/weir/task"
 )
@@ -110,6 +111,7 @@ func New(o Options) (*Coordinator, error) {
 		events: make(chan barrier.Event, o.Core.Subtasks+8), stop: make(chan struct{}, 1),
 		open: map[record.CheckpointID]*progress{}, shown: none, idle: idleness{interval: idleInterval(&o)},
 	}
+	c.idle.pulse.retry = backoff.Delay{Min: minPulseRetry, Max: maxPulseRetry}
 	c.publish()
 	return c, nil
 }

@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"github.com/weirstream/weir/barrier"
+	"github.com/weirstream/weir/internal/backoff"
 	"github.com/weirstream/weir/record"
 )
 
@@ -46,7 +47,7 @@ type idleness struct {
 	pulse     struct {
 		running, ok bool
 		next        time.Time
-		retry       time.Duration
+		retry       backoff.Delay
 	}
 }
 
@@ -115,11 +116,10 @@ func (c *Coordinator) notePulse(e pulsed) {
 	p := &c.idle.pulse
 	p.running, p.ok = false, e.err == nil
 	if e.err != nil {
-		p.retry = min(max(2*p.retry, minPulseRetry), maxPulseRetry)
-		p.next = time.Now().Add(p.retry)
+		p.next = time.Now().Add(p.retry.Next())
 		return
 	}
-	p.retry = 0
+	p.retry.Reset()
 	// A checkpoint that is open or overdue must show as a growing age.
 	if c.idle.isIdle() && len(c.open) == 0 && time.Since(c.idle.triggered) < c.idle.interval {
 		c.idle.confirmed = e.began

@@ -7,8 +7,8 @@ import (
 	"time"
 
 	"github.com/weirstream/weir/checkpoint"
+	"github.com/weirstream/weir/internal/backoff"
 	"github.com/weirstream/weir/internal/seldom"
-	"github.com/weirstream/weir/internal/sleep"
 	"github.com/weirstream/weir/record"
 )
 
@@ -30,10 +30,11 @@ func RetryDownloads(files Files, logger *slog.Logger) Files {
 // Download implements statestore.Fetcher.
 func (p retryingFiles) Download(ctx context.Context, blob record.Blob, path string) error {
 	began := time.Now()
-	for pause := storePauseMin; ; pause = min(2*pause, storePauseMax) {
+	delay := backoff.Delay{Min: storePauseMin, Max: storePauseMax}
+	for {
 		err := p.Files.Download(ctx, blob, path)
 		var s3 *checkpoint.S3Error
-		if !errors.As(err, &s3) || s3.Refused || time.Since(began) > downloadTimeout || sleep.For(ctx, pause) != nil {
+		if !errors.As(err, &s3) || s3.Refused || time.Since(began) > downloadTimeout || delay.Sleep(ctx) != nil {
 			return err
 		}
 		p.failing.Warn(p.logger, "a download from the checkpoint store failed during the restore; retrying", "file", blob.Name, "error", err)

@@ -14,7 +14,7 @@ import (
 
 	"github.com/weirstream/weir/admin"
 	"github.com/weirstream/weir/checkpoint"
-	"github.com/weirstream/weir/internal/sleep"
+	"github.com/weirstream/weir/internal/backoff"
 	"github.com/weirstream/weir/record"
 	"github.com/weirstream/weir/sidecar/internal/failure"
 	"github.com/weirstream/weir/sidecar/internal/settings"
@@ -109,7 +109,8 @@ const (
 // names the data in messages.
 func (s *Writes) Write(ctx context.Context, what string, try func(context.Context) error) error {
 	w := &failingWrite{what: what, since: time.Now()}
-	for pause := storePauseMin; ; pause = min(2*pause, storePauseMax) {
+	delay := backoff.Delay{Min: storePauseMin, Max: storePauseMax}
+	for {
 		err := try(ctx)
 		switch {
 		case err == nil:
@@ -122,7 +123,7 @@ func (s *Writes) Write(ctx context.Context, what string, try func(context.Contex
 			return &failure.StoreError{Path: s.path, What: w.what, State: s.stateOf(err), Tries: w.tries + 1, Since: w.since, Last: err}
 		}
 		s.failed(w, err)
-		if err := sleep.For(ctx, pause); err != nil {
+		if err := delay.Sleep(ctx); err != nil {
 			return err
 		}
 	}
