@@ -15,7 +15,6 @@ import (
 	"github.com/weirstream/weir/sidecar/control"
 	"github.com/weirstream/weir/sidecar/coordinator"
 	"github.com/weirstream/weir/sidecar/internal/plans"
-	"github.com/weirstream/weir/sidecar/internal/process"
 	"github.com/weirstream/weir/sidecar/internal/restore"
 	"github.com/weirstream/weir/sidecar/internal/worker"
 	"github.com/weirstream/weir/txsink"
@@ -183,7 +182,6 @@ func (a *attempt) close() {
 // started is called when an attempt starts to process.
 func (a *attempt) started() {
 	a.status.SetState(admin.Running, "")
-	process.ReleaseProgramPages()
 	a.settings.Logger.Info("processing", "job", a.settings.Job, "attempt", a.Number, "checkpoint", a.Base.Checkpoint, "subtasks", a.Plan.Subtasks,
 		"resolved_in", a.took.resolve.Round(time.Millisecond), "assigned_in", a.took.assign.Round(time.Millisecond),
 		"restored_in", a.took.restore.Round(time.Millisecond))
