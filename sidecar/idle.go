@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"log/slog"
 
 	"github.com/weirstream/weir/internal/kafka"
 	"github.com/weirstream/weir/sidecar/coordinator"
@@ -12,16 +13,26 @@ import (
 
 // idleOptions lets the coordinator of an attempt skip checkpoints while the job is idle.
 func idleOptions(s *Settings, pulse *txsink.Pulse, warn func(string)) coordinator.Idle {
-	return coordinator.Idle{Interval: s.Checkpoint.IdleInterval, Pulse: func(ctx context.Context) error {
-		err := pulse.Send(ctx)
-		switch {
-		case err == nil || errors.Is(ctx.Err(), context.Canceled):
-		case ctx.Err() == nil && !errors.Is(err, txsink.ErrOtherPulse) && kafka.Classify(kafka.InitProducerID, err) == kafka.Stop:
-			warn(fmt.Sprintf("the job takes every checkpoint while it is idle, because it cannot use the transactional ID %s: %v; "+
-				"set checkpoint.idle_interval to 0 to accept that", pulse.ID(), err))
-		default:
-			s.Logger.Debug("the idle job could not send its pulse and takes checkpoints instead", "error", err)
-		}
-		return err
-	}}
+	return coordinator.Idle{Interval: s.Checkpoint.IdleInterval, Pulse: &loggedPulse{pulse, s.Logger, warn}}
+}
+
+// loggedPulse reports why a pulse fails.
+type loggedPulse struct {
+	pulse  *txsink.Pulse
+	logger *slog.Logger
+	warn   func(string)
+}
+
+// Send implements coordinator.Pulse.
+func (p *loggedPulse) Send(ctx context.Context) error {
+	err := p.pulse.Send(ctx)
+	switch {
+	case err == nil || errors.Is(ctx.Err(), context.Canceled):
+	case ctx.Err() == nil && !errors.Is(err, txsink.ErrOtherPulse) && kafka.Classify(kafka.InitProducerID, err) == kafka.Stop:
+		p.warn(fmt.Sprintf("the job takes every checkpoint while it is idle, because it cannot use the transactional ID %s: %v; "+
+			"set checkpoint.idle_interval to 0 to accept that", p.pulse.ID(), err))
+	default:
+		p.logger.Debug("the idle job could not send its pulse and takes checkpoints instead", "error", err)
+	}
+	return err
 }

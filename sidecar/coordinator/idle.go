@@ -17,9 +17,14 @@ type Idle struct {
 	// Interval is the time between two checkpoints of an idle job. Zero disables skipping. The
 	// coordinator shortens it where transactions would otherwise come near their timeout.
 	Interval time.Duration
-	// Pulse shows other processes that this coordinator is alive, in place of the skipped
-	// checkpoints. The coordinator skips checkpoints only while Pulse succeeds.
-	Pulse func(context.Context) error
+	// Pulse must not be nil unless Interval is zero.
+	Pulse Pulse
+}
+
+// Pulse shows other processes that a coordinator is alive, in place of the skipped checkpoints.
+type Pulse interface {
+	// Send is called by one goroutine at a time. Checkpoints are skipped only while it succeeds.
+	Send(context.Context) error
 }
 
 const (
@@ -106,7 +111,7 @@ func (c *Coordinator) startPulse(ctx context.Context) {
 	c.async(ctx, func() (barrier.Event, error) {
 		bounded, cancel := context.WithTimeout(ctx, pulseTimeout)
 		defer cancel()
-		return pulsed{began: now, err: c.opts.Idle.Pulse(bounded)}, nil
+		return pulsed{began: now, err: c.opts.Idle.Pulse.Send(bounded)}, nil
 	})
 }
 

@@ -42,7 +42,7 @@ func (j *idleJob) Trigger(b record.Barrier) {
 
 func (j *idleJob) Committed(record.CheckpointID, record.Blob) {}
 
-func (j *idleJob) pulse(context.Context) error {
+func (j *idleJob) Send(context.Context) error {
 	j.state.Lock()
 	defer j.state.Unlock()
 	return j.pulseErr
@@ -68,7 +68,7 @@ func startIdle(t *testing.T, interval, timeout time.Duration) *idleJob {
 	j := &idleJob{}
 	c, err := New(Options{
 		Core:     barrier.CoordinatorOptions{Attempt: 3, Subtasks: 2, Next: 1, Slots: 3, MaxInFlight: 2},
-		Interval: interval, TransactionTimeout: timeout, Idle: Idle{Interval: time.Minute, Pulse: j.pulse},
+		Interval: interval, TransactionTimeout: timeout, Idle: Idle{Interval: time.Minute, Pulse: j},
 		Transactions: j, Checkpoints: j, Subtasks: j, Observer: j,
 	})
 	if err != nil {

@@ -34,10 +34,10 @@ func TestReleasedInterfaceIsKept(t *testing.T) {
 // removals are edits of the released source, each with a finding that it must cause.
 var removals = []struct{ file, old, edited, finding string }{
 	{"admin/client.go", "func FetchCluster(", "func GetCluster(", "admin.FetchCluster: removed"},
-	{"internal/cli/cluster.go", "admin.FetchCluster(", "admin.GetCluster(", ""},
-	{"internal/cli/run.go", `cmd.Flags().Bool("take-over",`, `(&cobra.Command{}).Flags().Bool("take-over",`, "flag weir run --take-over: removed"},
-	{"internal/cli/status.go", `"watch", "w"`, `"watch", ""`, "shorthand weir status -w for --watch: removed"},
-	{"internal/cli/cluster.go", ", newClusterRecover())", ")", "command weir cluster recover: removed"},
+	{"cmd/sidecar/cluster.go", "admin.FetchCluster(", "admin.GetCluster(", ""},
+	{"cmd/sidecar/run.go", `cmd.Flags().Bool("take-over",`, `(&cobra.Command{}).Flags().Bool("take-over",`, "flag weir run --take-over: removed"},
+	{"cmd/sidecar/status.go", `"watch", "w"`, `"watch", ""`, "shorthand weir status -w for --watch: removed"},
+	{"cmd/sidecar/cluster.go", ", newClusterRecover())", ")", "command weir cluster recover: removed"},
 	{"config/config.go", `key:"client_id"`, `key:"client"`, "setting kafka.client_id: removed"},
 	{"config/config.go", `enum:"text|json"`, `enum:"text"`, "value .log.format = json: removed"},
 	{"config/pipeline.go", `{"every_update", "on_checkpoint"}`, `{"on_checkpoint"}`, "value .operators.*.emit = every_update: removed"},

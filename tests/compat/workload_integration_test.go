@@ -155,9 +155,10 @@ func (w *workload) verify(t *testing.T, j *job, first int) {
 	copies, dead := countValues(j.read("copies")), countValues(j.read("dead"))
 	bad := 0
 	for _, o := range w.orders[first:] {
-		// The released version copies a bad record too. Refusing to do so corrects a wrong result.
+		// Two branches read each record. The released version copies a bad one and rejects it once.
+		// The current version rejects it on both branches.
 		c, d := copies[o.value], dead[o.value]
-		if o.bad && (c > 1 || d != 1) || !o.bad && (c != 1 || d != 0) {
+		if o.bad && (c > 1 || c+d != 2) || !o.bad && (c != 1 || d != 0) {
 			t.Fatalf("%s has %d copies and %d dead letters", o.value, c, d)
 		}
 		if o.bad {
