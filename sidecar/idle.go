@@ -13,7 +13,7 @@ import (
 
 // idleOptions lets the coordinator of an attempt skip checkpoints while the job is idle.
 func idleOptions(s *Settings, pulse *txsink.Pulse, warn func(string)) coordinator.Idle {
-	return coordinator.Idle{Interval: s.Checkpoint.IdleInterval, Pulse: &loggedPulse{pulse, s.Logger, warn}}
+	return coordinator.Idle{Interval: s.Graph.LimitBarrierGap(s.Checkpoint.IdleInterval), Pulse: &loggedPulse{pulse, s.Logger, warn}}
 }
 
 // loggedPulse reports why a pulse fails.

@@ -11,6 +11,7 @@ import (
 	"github.com/weirstream/weir/sidecar"
 	"github.com/weirstream/weir/statestore"
 	"github.com/weirstream/weir/tests/kafkatest"
+	"github.com/weirstream/weir/topology"
 )
 
 // allowIdle lets a job pause for longer than any test takes.
@@ -135,4 +136,39 @@ func TestMarkersBeforeAStopAreNoGap(t *testing.T) {
 	}
 	b.process(20)
 	b.check()
+}
+
+func TestAProcessingTimeTTLRunsOutWhileTheJobIsIdle(t *testing.T) {
+	t.Parallel()
+	b := newBench(t, kafkatest.Fake(t).Endpoint, statestore.Memory)
+	allowIdle(&b.settings)
+	graph, faults := topology.Compile(topology.Spec{
+		Job: b.settings.Job, Sources: []topology.SourceSpec{{Name: "src", Topic: b.in}},
+		Operators: []topology.OperatorSpec{{Name: "count", From: []string{"src"}, Key: "key", TTL: "3s", TTLTime: "processing",
+			Aggregate: []topology.NamedText{{Name: "count", Text: "count()"}}}},
+		Sinks: []topology.SinkSpec{{Name: "counts", Topic: b.copies, From: []string{"count"}}},
+	})
+	if len(faults) > 0 {
+		t.Fatal(faults)
+	}
+	b.settings.Graph = graph
+	send := func() {
+		b.e.Produce(b.in, kafkatest.Record{Key: []byte("k"), Value: []byte("v")})
+		b.produced++
+		b.awaitCopies()
+	}
+	b.start()
+	send()
+	expired := time.Now().Add(4 * time.Second)
+	b.e.Until("the job to be current after the TTL", func(context.Context) error {
+		if c := b.job.Status().Checkpoints.Committed; c == nil || c.CurrentAt().Before(expired) {
+			return errors.New("not yet")
+		}
+		return nil
+	})
+	send()
+	b.stop()
+	if got := string(b.e.ReadCommitted(b.copies)[1].Value); got != `{"count":1}` {
+		t.Errorf("the record after the TTL gave %s", got)
+	}
 }

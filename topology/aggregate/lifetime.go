@@ -199,8 +199,11 @@ func (c *clock) reached(now time.Time) (reached int64, moved bool) {
 	return reached, moved
 }
 
+// ClockSteps is the number of steps in which the clock passes one TTL.
+const ClockSteps = 100
+
 // step is by how much time goes on at least.
-func (c *clock) step() int64 { return max(1, c.ttl/100) }
+func (c *clock) step() int64 { return max(1, c.ttl/ClockSteps) }
 
 // turn has the time of all key groups go on, by so much and at least to some time, and lets go of what was last used so long before.
 func (c *clock) turn(by, to, before int64) error {
