@@ -21,8 +21,9 @@ type outputConfigs struct {
 // describeTimeout bounds one DescribeConfigs request. The job can run without the response.
 const describeTimeout = 5 * time.Second
 
-// load reads the configuration once. A topic that cannot be described keeps the limits that it has.
-func (o outputConfigs) load(ctx context.Context) {
+// load reads the configuration once, and reports whether it got that of any topic. A topic that
+// cannot be described keeps the limits that it has.
+func (o outputConfigs) load(ctx context.Context) bool {
 	ctx, cancel := context.WithTimeout(ctx, describeTimeout)
 	defer cancel()
 	all, err := o.cluster.TopicSettings(ctx, o.topics, topiclimits.ConfigNames()...)
@@ -32,11 +33,18 @@ func (o outputConfigs) load(ctx context.Context) {
 	for topic, settings := range all {
 		o.limits.Topic(topic).Configure(settings)
 	}
+	return len(all) > 0
 }
 
-// watch reads the configuration again and again until ctx ends.
-func (o outputConfigs) watch(ctx context.Context, every time.Duration) {
-	for sleep.For(ctx, max(every, time.Second)) == nil {
-		o.load(ctx)
+// refreshEvery is the longest time for which a limit that was raised still rejects records.
+const refreshEvery = 5 * time.Second
+
+// watch reads the configuration again and again until ctx ends. After a failure it waits for retry,
+// because the cause is most often a missing ACL, and brokers log each denial.
+func (o outputConfigs) watch(ctx context.Context, retry time.Duration) {
+	for wait := refreshEvery; sleep.For(ctx, wait) == nil; {
+		if wait = refreshEvery; !o.load(ctx) {
+			wait = max(retry, refreshEvery)
+		}
 	}
 }
