@@ -74,7 +74,7 @@ func TestStatusForAPerson(t *testing.T) {
 		"checkpoint 41 committed 800ms ago, 1 of at most 3 in progress",
 		"42 in barrier for 20ms, acknowledged by 1 of 2 subtasks",
 		"transactions 1 open, the oldest for 2s of at most 5m0s",
-		"retries Kafka's error 19 × 12, Kafka's error 7 × 1; 3s ago: no leader",
+		"retries NOT_ENOUGH_REPLICAS (19) × 12, REQUEST_TIMED_OUT (7) × 1; 3s ago: no leader",
 		"restarts kafka × 1",
 		"failure 1m0s ago, attempt 1, kafka: broker gone",
 		"SOURCE TOPIC PARTITIONS RECORDS BYTES LAG",

@@ -118,3 +118,6 @@ const (
 func (c Class) String() string {
 	return [...]string{"ok", "retry", "refresh", "fenced", "witness", "stop"}[c]
 }
+
+// NameOfCode is CodeName for packages that do not import the Kafka client.
+func NameOfCode(code int16) string { return CodeName(sarama.KError(code)) }

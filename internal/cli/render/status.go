@@ -13,13 +13,14 @@ import (
 	"github.com/dustin/go-humanize"
 
 	"github.com/weirstream/weir/admin"
+	"github.com/weirstream/weir/internal/kafka"
 )
 
 // Status writes a picture of a job for a person. before, if not nil, is an earlier picture: with it there are rates.
 func Status(w io.Writer, sc Screen, s admin.Status, before *admin.Status) error {
 	var b strings.Builder
 	line := func(name, format string, args ...any) {
-		fmt.Fprintf(&b, "%-13s %s\n", name, strings.TrimSpace(fmt.Sprintf(format, args...)))
+		fmt.Fprintf(&b, "%-13s %s\n", name, strings.ReplaceAll(strings.TrimSpace(fmt.Sprintf(format, args...)), "\n", "; "))
 	}
 	line("job", "%s, %s, instance %s, weir %s", s.Job, cmp.Or(s.Guarantee, "no guarantee given"), s.Instance, s.Version)
 	line("state", "%s%s, up %s %s", sc.Paint(stateColor(s.State), string(s.State)), attemptText(s), age(s, s.Started), because(s))
@@ -219,8 +220,8 @@ func countsText[K ~string](counts map[K]int64) string {
 	var parts []string
 	for _, n := range names {
 		name := string(n)
-		if _, err := strconv.Atoi(name); err == nil {
-			name = "Kafka's error " + name
+		if code, err := strconv.ParseInt(name, 10, 16); err == nil {
+			name = kafka.NameOfCode(int16(code))
 		}
 		parts = append(parts, fmt.Sprintf("%s × %s", name, humanize.Comma(counts[n])))
 	}
