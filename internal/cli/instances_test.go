@@ -80,7 +80,7 @@ func TestATakeoverIsNoticedBetweenItsTwoRequests(t *testing.T) {
 	if err := first.Signal(syscall.SIGCONT); err != nil {
 		t.Fatal(err)
 	}
-	if status := r.ended(time.Minute); status != exitDecide || strings.Contains(r.logged(), "another one follows") {
+	if status := r.ended(time.Minute); status != exitDecide || strings.Contains(r.logged(), "the attempt failed; restarting") {
 		t.Errorf("the first ended with %d\n%s", status, r.logged())
 	}
 }
@@ -105,7 +105,7 @@ func secondInstance(t *testing.T, r *rig) {
 	if status := r.ended(20 * time.Second); status != exitDecide || !strings.Contains(r.logged(), "it has taken over from this one") {
 		t.Errorf("the first ended with %d\n%s", status, r.logged())
 	}
-	if strings.Contains(r.logged(), "another one follows") {
+	if strings.Contains(r.logged(), "the attempt failed; restarting") {
 		t.Errorf("the first began another attempt:\n%s", r.logged())
 	}
 	r.instance, r.log = tookOver, secondLog

@@ -102,7 +102,7 @@ func TestThePrintedCommandMovesOn(t *testing.T) {
 		"output recreated": {func(r *rig) string { r.recreate("copies"); return "its earlier results are lost" }, 10},
 		"ledger recreated": {func(r *rig) string {
 			r.kafka.DeleteTopic(r.job + "-weir-ledger")
-			return "nothing tells any more which checkpoints are committed"
+			return "it is no longer known which checkpoints are committed"
 		}, 110},
 		"checkpoints lost": {func(r *rig) string {
 			if err := os.RemoveAll(filepath.Join(r.store, r.job)); err != nil {
@@ -172,7 +172,7 @@ func TestAnOutputWithMorePartitions(t *testing.T) {
 	if err := r.instance.Stop(20 * time.Second); err != nil {
 		t.Error(err)
 	}
-	if !strings.Contains(r.logged(), "an output topic has got partitions") {
+	if !strings.Contains(r.logged(), "the partition count of an output topic has changed") {
 		t.Errorf("no warning in\n%s", r.logged())
 	}
 	r.kafka.AddPartitions(r.job+"-copies", 5)

@@ -252,7 +252,7 @@ func TestFault28AFullDiskHoldsCheckpointsBack(t *testing.T) {
 	r.await("a store that takes everything", func(s admin.Status) bool {
 		return s.State == admin.Running && s.Store.Error == "" && len(s.Failures) == 0
 	})
-	if n := strings.Count(r.logged(), "no space left"); n == 0 || n != strings.Count(r.logged(), "takes what is written again") { // one each time
+	if n := strings.Count(r.logged(), "no space left"); n == 0 || n != strings.Count(r.logged(), "accepts writes again") { // one each time
 		t.Errorf("%d lines of log tell of the full disk:\n%s", n, r.logged())
 	}
 	if err := r.instance.Stop(20 * time.Second); err != nil {

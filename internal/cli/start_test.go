@@ -11,7 +11,7 @@ import (
 	"github.com/weirstream/weir/tests/ports"
 )
 
-const waitsForBroker = "no broker is there yet"
+const waitsForBroker = "no broker is reachable yet"
 
 // TestASidecarMayStartBeforeItsBroker: it waits, says so, and goes on by itself.
 func TestASidecarMayStartBeforeItsBroker(t *testing.T) {

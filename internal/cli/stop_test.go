@@ -66,7 +66,7 @@ func TestAStopIsBounded(t *testing.T) {
 				t.Errorf("status %d after %v", status, took)
 			}
 			log := r.logged()
-			for _, want := range []string{"in phase commit", "nothing is lost: the next start goes on from checkpoint ", "shutdown_timeout (6s)", c.open} {
+			for _, want := range []string{"in phase commit", "nothing is lost: the next start resumes from checkpoint ", "shutdown_timeout (6s)", c.open} {
 				if !strings.Contains(log, want) {
 					t.Errorf("%q is missing in\n%s", want, log)
 				}
@@ -112,7 +112,7 @@ func TestStopTellsOfAnEndWithoutTheLastCheckpoint(t *testing.T) {
 		within, text string
 		kill         bool
 	}{
-		"not committed in time": {"2s", "has ended without a graceful shutdown: stopped without a last checkpoint", false},
+		"not committed in time": {"2s", "has ended without a graceful shutdown: stopped without a final checkpoint", false},
 		"killed":                {"1m", "did not report whether its last checkpoint is committed", true},
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -186,7 +186,7 @@ func TestHTTPAnswersBeforeKafka(t *testing.T) {
 	if err := r.instance.Signal(syscall.SIGTERM); err != nil {
 		t.Fatal(err)
 	}
-	if status := r.ended(3 * time.Second); status != exitUndrained || !strings.Contains(r.logged(), "before the job was connected") {
+	if status := r.ended(3 * time.Second); status != exitUndrained || !strings.Contains(r.logged(), "before the job had connected") {
 		t.Errorf("status %d\n%s", status, r.logged())
 	}
 }
