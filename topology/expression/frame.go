@@ -1,7 +1,6 @@
 package expression
 
 import (
-	"encoding/binary"
 	"fmt"
 	"slices"
 
@@ -228,27 +227,19 @@ func text(b []byte) row.Value {
 
 func (s *Scope) value() evaluator {
 	switch s.shape.Format {
-	case format.Int64:
-		return int64Value
 	case format.JSON:
 		s.readsValue = true
 		return jsonValue
 	case format.Row:
 		return nil
 	}
-	return func(f *Frame) (row.Value, error) { return text(f.record.Value), nil }
-}
-
-func int64Value(f *Frame) (row.Value, error) {
-	switch len(f.record.Value) {
-	case 8:
-		return row.OfInt(int64(binary.BigEndian.Uint64(f.record.Value))), nil
-	case 0:
+	codec := s.shape.Format.Codec()
+	return func(f *Frame) (row.Value, error) {
 		if f.record.Value == nil {
 			return row.Value{}, nil
 		}
+		return codec.Decode(f.record.Value)
 	}
-	return row.Value{}, fmt.Errorf("the value has %d bytes, an int64 has 8", len(f.record.Value))
 }
 
 func jsonValue(f *Frame) (row.Value, error) {

@@ -101,11 +101,8 @@ func (p *Program) Constant() bool { return p.literal }
 // attributes are the names that every record has, with their types.
 func (s *Scope) attributes() types.Map {
 	value := types.Type(types.Any)
-	switch s.shape.Format {
-	case format.Raw, format.String:
-		value = types.String
-	case format.Int64:
-		value = types.Int
+	if codec := s.shape.Format.Codec(); codec != nil {
+		value = goType(codec.Type())
 	}
 	return types.Map{
 		"key": types.String, "value": value, "headers": types.TypeOf(map[string]string{}), "timestamp": types.Int,

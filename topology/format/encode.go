@@ -1,7 +1,6 @@
 package format
 
 import (
-	"encoding/binary"
 	"fmt"
 
 	"github.com/weirstream/weir/record"
@@ -15,7 +14,7 @@ type Encoder struct {
 	shape Shape
 	// names are the quoted names of the columns with the punctuation around them, for JSON objects.
 	names  [][]byte
-	encode func(value []byte) ([]byte, error)
+	encode convert
 	// lenient writes null for what JSON has no form for.
 	lenient bool
 	buf     []byte
@@ -33,44 +32,42 @@ func NewRejectEncoder(from Shape) *Encoder {
 // returns nil where the bytes can stay as they are.
 func NewEncoder(from Shape, to Format) (*Encoder, error) {
 	e := &Encoder{shape: from}
-	if from.Format == Row {
-		return e.fromRow(to)
-	}
-	switch {
-	case from.Format == to, to == Raw, to == String && from.Format != Int64:
+	if to == Row && from.Format == Row {
 		return nil, nil
-	case to == JSON && from.Format == String:
-		e.encode = e.quote
-	case from.Format == Int64: // to JSON or to String
-		e.encode = e.decimal
-	case to == Int64 && from.Format == Raw:
-		e.encode = eightBytes
-	case to == Int64:
-		e.encode = e.parse
-	default:
-		return nil, fmt.Errorf("values of format %s have no form in %s; give the source another format", from.Format, to)
+	}
+	if to == Row {
+		return nil, fmt.Errorf("values of format %s cannot become rows", from.Format)
+	}
+	var err error
+	if e.encode, err = to.Codec().encoder(e); e.encode == nil {
+		return nil, err
 	}
 	return e, nil
 }
 
-func (e *Encoder) fromRow(to Format) (*Encoder, error) {
-	columns := e.shape.Fields.Columns
-	switch {
-	case to == JSON:
-		e.nameColumns()
-		e.encode = e.object
-	case len(columns) != 1:
-		return nil, fmt.Errorf("a row of %d columns has no form in %s, only in json", len(columns), to)
-	case to == Int64 && columns[0].Type == row.Int:
-		e.encode = e.slot
-	case to == Int64 && columns[0].Type == row.Any:
-		e.encode = e.columnInt
-	case to == Int64:
-		return nil, fmt.Errorf("column %s is of type %s, and int64 holds an int", columns[0].Name, columns[0].Type)
-	default:
-		e.encode = e.columnText
+// transcode converts with the codec of the stream's format and the codec to.
+func (e *Encoder) transcode(to Codec) convert { return e.through(e.shape.Format.Codec().Decode, to) }
+
+// onlyColumn converts rows of one column to the value of that column.
+func (e *Encoder) onlyColumn(to Codec) (convert, error) {
+	if n := len(e.shape.Fields.Columns); n != 1 {
+		return nil, fmt.Errorf("a row of %d columns has no form in %s, only in json", n, to.Name())
 	}
-	return e, nil
+	return e.through(func(value []byte) (row.Value, error) { return e.shape.Fields.Get(value, 0) }, to), nil
+}
+
+// through converts with decode and the codec to. Null becomes a tombstone, and no other value does.
+func (e *Encoder) through(decode func([]byte) (row.Value, error), to Codec) convert {
+	return func(value []byte) ([]byte, error) {
+		v, err := decode(value)
+		if err != nil || v.IsNull() {
+			return nil, err
+		}
+		if e.buf, err = to.Append(e.buf[:0], v); len(e.buf) == 0 {
+			return []byte{}, err
+		}
+		return e.buf, err
+	}
 }
 
 func (e *Encoder) nameColumns() {
@@ -109,66 +106,7 @@ func Copy(b *record.Batch, text []byte) []byte {
 	return c
 }
 
-func (e *Encoder) quote(value []byte) ([]byte, error) {
-	e.buf = lazyjson.AppendQuoted(e.buf[:0], value)
-	return e.buf, nil
-}
-
-func (e *Encoder) decimal(value []byte) ([]byte, error) {
-	if _, err := eightBytes(value); err != nil {
-		return nil, err
-	}
-	var err error
-	e.buf, err = row.OfInt(int64(binary.BigEndian.Uint64(value))).AppendJSON(e.buf[:0])
-	return e.buf, err
-}
-
-func eightBytes(value []byte) ([]byte, error) {
-	if len(value) != 8 {
-		return nil, fmt.Errorf("the value has %d bytes, an int64 has 8", len(value))
-	}
-	return value, nil
-}
-
-func (e *Encoder) parse(value []byte) ([]byte, error) {
-	v, err := row.ParseText(value, row.Int)
-	if err != nil {
-		return nil, err
-	}
-	return e.putInt(v)
-}
-
-func (e *Encoder) putInt(v row.Value) ([]byte, error) {
-	if v.IsNull() {
-		return nil, nil
-	}
-	v, err := v.As(row.Int)
-	e.buf = binary.BigEndian.AppendUint64(e.buf[:0], uint64(v.Int()))
-	return e.buf, err
-}
-
-// slot is the fast path of counts: the column's bytes are the int64 already.
 func (e *Encoder) slot(value []byte) ([]byte, error) { return e.shape.Fields.Slot(value, 0) }
-
-func (e *Encoder) columnInt(value []byte) ([]byte, error) {
-	v, err := e.shape.Fields.Get(value, 0)
-	if err != nil {
-		return nil, err
-	}
-	return e.putInt(v)
-}
-
-func (e *Encoder) columnText(value []byte) ([]byte, error) {
-	v, err := e.shape.Fields.Get(value, 0)
-	if err != nil || v.IsNull() {
-		return nil, err
-	}
-	e.buf, err = v.AppendText(e.buf[:0])
-	if len(e.buf) == 0 {
-		return []byte{}, err // no text is not the same as none, which is a tombstone
-	}
-	return e.buf, err
-}
 
 func (e *Encoder) object(value []byte) ([]byte, error) {
 	e.buf = e.buf[:0]
@@ -194,14 +132,10 @@ func (e *Encoder) object(value []byte) ([]byte, error) {
 
 // AppendValue appends one value that is not null as the value of a record of format f.
 func AppendValue(dst []byte, v row.Value, f Format) ([]byte, error) {
-	switch f {
-	case JSON:
-		return v.AppendJSON(dst)
-	case Int64:
-		v, err := v.As(row.Int)
-		return binary.BigEndian.AppendUint64(dst, uint64(v.Int())), err
+	if f == Row {
+		return v.AppendText(dst)
 	}
-	return v.AppendText(dst)
+	return f.Codec().Append(dst, v)
 }
 
 // OfType is the format in which a single value of type t is kept.

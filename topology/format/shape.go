@@ -22,19 +22,29 @@ const (
 	Row
 )
 
-var names = [...]string{Raw: "raw", String: "string", Int64: "int64", JSON: "json", Row: "row"}
-
 // String returns the name in a pipeline file.
-func (f Format) String() string { return names[f] }
+func (f Format) String() string {
+	if f == Row {
+		return "row"
+	}
+	return f.Codec().Name()
+}
 
 // Names lists the formats that a topic may have.
-func Names() []string { return names[:Row] }
+func Names() (names []string) {
+	for _, c := range codecs {
+		if c != nil {
+			names = append(names, c.Name())
+		}
+	}
+	return names
+}
 
 // Parse returns the format of a topic called name.
 func Parse(name string) (Format, bool) {
-	for i, n := range Names() {
-		if n == name {
-			return Format(i), true
+	for f, c := range codecs {
+		if c != nil && c.Name() == name {
+			return Format(f), true
 		}
 	}
 	return Raw, false
