@@ -13,6 +13,7 @@ import (
 
 	"github.com/weirstream/weir/internal/nearest"
 	"github.com/weirstream/weir/internal/textfile"
+	"github.com/weirstream/weir/topology"
 )
 
 // document is a pipeline file on its way into a Config: its nodes by key, and what is wrong so far.
@@ -33,6 +34,8 @@ type document struct {
 	oddNames []string
 	// local makes the document ignore the variables of the sections that LoadLocal leaves out.
 	local bool
+	// verbs are the verbs that operators may use.
+	verbs *topology.Registry
 }
 
 // maxFile bounds the size of a pipeline file.

@@ -13,6 +13,7 @@ import (
 
 	"github.com/weirstream/weir/internal/nearest"
 	"github.com/weirstream/weir/internal/textfile"
+	"github.com/weirstream/weir/topology"
 )
 
 // Origin is where the value of a setting comes from.
@@ -37,6 +38,8 @@ type Options struct {
 	File string
 	// Flags are those of the command line, registered by AddFlags; nil where there are none.
 	Flags *pflag.FlagSet
+	// Verbs are the verbs that operators may use; nil stands for the built-in ones.
+	Verbs *topology.Registry
 }
 
 // AddFlags registers the flags of the settings that have one.
@@ -62,7 +65,9 @@ func Load(o Options) (*Config, error) {
 	if err != nil {
 		return nil, err
 	}
-	return Parse(o.File, text, o.Flags)
+	d := parseDocument(o.File, text)
+	d.verbs = o.Verbs
+	return d.config(o.Flags)
 }
 
 func readFile(name string) ([]byte, error) {
@@ -189,7 +194,7 @@ func (l *layers) bind(path, env, flag string) {
 // fileEntry takes a key of the file, and what is below it, into the file's layer.
 func (l *layers) fileEntry(e entry, path string) {
 	at := join(path, e.name)
-	if path == "" && (e.name == "version" || sections()[e.name] != nil) {
+	if path == "" && (e.name == "version" || sections(l.doc.verbs)[e.name] != nil) {
 		return
 	}
 	if at == propertiesPath {

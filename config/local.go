@@ -6,6 +6,8 @@ import (
 	"strings"
 
 	"go.yaml.in/yaml/v3"
+
+	"github.com/weirstream/weir/topology"
 )
 
 // deploymentSections are the parts of a pipeline file that name other machines or credentials, or
@@ -45,7 +47,10 @@ type Local struct {
 // LoadLocal checks a pipeline file as Load does, and prepares it for a trial run. An error in the
 // omitted sections is only a warning if the deployment could resolve it: a missing file, an unset
 // variable, or an incomplete section.
-func LoadLocal(file string) (*Local, error) {
+func LoadLocal(file string) (*Local, error) { return LoadLocalWith(file, nil) }
+
+// LoadLocalWith is LoadLocal for a pipeline that may use the given verbs.
+func LoadLocalWith(file string, verbs *topology.Registry) (*Local, error) {
 	text, err := readFile(file)
 	if err != nil {
 		return nil, err
@@ -54,9 +59,10 @@ func LoadLocal(file string) (*Local, error) {
 	if whole.root == nil {
 		return nil, invalid(whole.faults)
 	}
+	whole.verbs = verbs
 	_, _ = whole.config(nil) // the errors are in whole.faults
 	l := &Local{doc: newDocument(file)}
-	l.doc.root, l.doc.local = whole.root, true
+	l.doc.root, l.doc.local, l.doc.verbs = whole.root, true, verbs
 	for _, section := range deploymentSections {
 		dropSection(l.doc.root, section)
 	}

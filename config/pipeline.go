@@ -10,92 +10,71 @@ import (
 	"go.yaml.in/yaml/v3"
 
 	"github.com/weirstream/weir/topology"
-	"github.com/weirstream/weir/topology/aggregate"
 	"github.com/weirstream/weir/topology/format"
 	"github.com/weirstream/weir/topology/row"
-)
-
-// form is what the value of a pipeline key looks like.
-type form string
-
-const (
-	oneText    form = "text"
-	someTexts  form = "text or list of texts"
-	namedTexts form = "section of texts"
-	anyTexts   form = "text or section of texts"
+	"github.com/weirstream/weir/topology/verb"
 )
 
 // property describes one key of a source, an operator or a sink.
-type property struct {
-	name     string
-	form     form
-	enum     []string
-	required bool
-	// verb marks the keys of which an operator has exactly one.
-	verb    bool
-	meaning string
-}
+type property = verb.Property
 
 func sourceProperties() []property {
 	return []property{
-		{name: "topic", form: oneText, required: true, meaning: "Topic to read."},
-		{name: "format", form: oneText, enum: format.Names(), meaning: "Form of the values; raw by default: bytes of which nothing is known. int64 is eight bytes, big endian."},
-		{name: "fields", form: namedTexts, meaning: "Types of members of JSON values: " + strings.Join(row.TypeNames(), ", ") + ". Expressions are checked against them at start, and the members that an expression names in each record: one of another type is a fault of the record. Without this section expressions may name any member, of any type; with it only those named here."},
-		{name: "start", form: oneText, meaning: "Where a partition is read from that no checkpoint knows: earliest (the default), latest, or a time such as 2026-01-31T00:00:00Z. Partitions that are added later are read from their beginning."},
+		{Name: "topic", Required: true, Doc: "Topic to read."},
+		{Name: "format", Enum: format.Names(), Doc: "Form of the values; raw by default: bytes of which nothing is known. int64 is eight bytes, big endian."},
+		{Name: "fields", Form: verb.Map, Doc: "Types of members of JSON values: " + strings.Join(row.TypeNames(), ", ") + ". Expressions are checked against them at start, and the members that an expression names in each record: one of another type is a fault of the record. Without this section expressions may name any member, of any type; with it only those named here."},
+		{Name: "start", Doc: "Where a partition is read from that no checkpoint knows: earliest (the default), latest, or a time such as 2026-01-31T00:00:00Z. Partitions that are added later are read from their beginning."},
 		onErrorProperty("Holds for everything downstream, until an operator says otherwise."),
 		deadLetterProperty(),
 	}
 }
 
 func onErrorProperty(scope string) property {
-	return property{name: "on_error", form: oneText, enum: topology.Policies(),
-		meaning: "What becomes of a record that cannot be processed: fail (the default) halts the job at it, drop goes on without it, dead_letter writes it to a topic within the same transaction. " + scope}
+	return property{Name: "on_error", Enum: topology.Policies(),
+		Doc: "What becomes of a record that cannot be processed: fail (the default) halts the job at it, drop goes on without it, dead_letter writes it to a topic within the same transaction. " + scope}
 }
 
 func deadLetterProperty() property {
-	return property{name: "dead_letter", form: oneText, meaning: "Topic for what on_error: dead_letter rejects, as it was where it failed: behind a map that is what the map has made of it. Headers weir.error, weir.operator, weir.source, weir.topic, weir.partition and weir.offset tell where the original is."}
+	return property{Name: "dead_letter", Doc: "Topic for what on_error: dead_letter rejects, as it was where it failed: behind a map that is what the map has made of it. Headers weir.error, weir.operator, weir.source, weir.topic, weir.partition and weir.offset tell where the original is."}
 }
 
-func operatorProperties() []property {
-	return []property{
-		{name: "from", form: someTexts, required: true, meaning: "Source or operator to read, or a list of them."},
-		{name: "previously", form: oneText, meaning: "Name that the operator had before; it takes over the state that a checkpoint or savepoint has under that name."},
-		{name: "key", form: oneText, meaning: "Expression of a new key, set before the verb is applied; key keeps the record's. An aggregate needs it. A tombstone for which it yields nothing goes no further."},
-		{name: "filter", form: oneText, verb: true, meaning: "Condition; records for which it is false go no further, and of tombstones all for which it is not true."},
-		{name: "map", form: anyTexts, verb: true, meaning: "Named expressions that make up the new value, or one expression that is it. A single expression that yields null makes a tombstone. Tombstones pass, unless a single expression makes something of them."},
-		{name: "flat_map", form: oneText, verb: true, meaning: "Expression that yields a list; each element becomes the value of a record."},
-		{name: "aggregate", form: namedTexts, verb: true, meaning: "Named functions over the records of a key: " + strings.Join(aggregate.Names(), ", ") + ". count takes a condition or nothing. Null arguments are left out and tombstones passed over."},
-		{name: "emit", form: oneText, enum: []string{"every_update", "on_checkpoint"}, meaning: "When an aggregate hands on its row: for every record (the default), or the last one of each key at a checkpoint."},
-		{name: "ttl", form: oneText, meaning: "How long an aggregate keeps a key after its last record, such as 24h or 7d; forever by default. After that, the next record of the key starts from empty state."},
-		{name: "ttl_time", form: oneText, enum: []string{"event", "processing"}, meaning: "Time that ttl is measured in: event (the default), from the timestamp of one record of the key to that of the next; or processing, from when they are processed."},
-		onErrorProperty("By default as upstream."),
-		deadLetterProperty(),
+// operatorProperties returns the keys of every operator, and those of the verbs.
+func operatorProperties(verbs *topology.Registry) []property {
+	list := []property{
+		{Name: "from", Form: verb.Strings, Required: true, Doc: "Source or operator to read, or a list of them."},
+		{Name: "previously", Doc: "Name that the operator had before; it takes over the state that a checkpoint or savepoint has under that name."},
+		{Name: "key", Doc: "Expression of a new key, set before the verb is applied; key keeps the record's. An aggregate needs it. A tombstone for which it yields nothing goes no further."},
 	}
+	for _, v := range verbs.Verbs() {
+		for _, p := range v.Properties() {
+			p.Required = false // only beside its verb, which topology checks
+			if !slices.ContainsFunc(list, func(known property) bool { return known.Name == p.Name }) {
+				list = append(list, p)
+			}
+		}
+	}
+	return append(list, onErrorProperty("By default as upstream."), deadLetterProperty())
+}
+
+// isVerb reports whether the key of an operator called name selects a verb.
+func isVerb(verbs *topology.Registry, name string) bool {
+	return slices.ContainsFunc(verbs.Verbs(), func(v verb.Verb) bool { return v.Name == name })
 }
 
 func sinkProperties() []property {
 	return []property{
-		{name: "from", form: someTexts, required: true, meaning: "Source or operator to write, or a list of them."},
-		{name: "topic", form: oneText, required: true, meaning: "Topic to write."},
-		{name: "key", form: oneText, meaning: "Expression of the key; the record's by default. A tombstone for which it yields nothing is not written."},
-		{name: "format", form: oneText, enum: format.Names(), meaning: "Form of the values; by default that of the stream, and json for rows."},
+		{Name: "from", Form: verb.Strings, Required: true, Doc: "Source or operator to write, or a list of them."},
+		{Name: "topic", Required: true, Doc: "Topic to write."},
+		{Name: "key", Doc: "Expression of the key; the record's by default. A tombstone for which it yields nothing is not written."},
+		{Name: "format", Enum: format.Names(), Doc: "Form of the values; by default that of the stream, and json for rows."},
 	}
 }
 
 // sections are the parts of a pipeline whose names are the user's own.
-func sections() map[string][]property {
+func sections(verbs *topology.Registry) map[string][]property {
 	return map[string][]property{
-		"sources": sourceProperties(), "operators": operatorProperties(), "sinks": sinkProperties(),
+		"sources": sourceProperties(), "operators": operatorProperties(verbs), "sinks": sinkProperties(),
 	}
-}
-
-// item is a source, an operator or a sink as it is written.
-type item struct {
-	name   string
-	texts  map[string]string
-	lists  map[string][]string
-	named  map[string][]topology.NamedText
-	broken bool
 }
 
 var itemName = regexp.MustCompile(`^[A-Za-z_][A-Za-z0-9_-]*$`)
@@ -104,56 +83,56 @@ var itemName = regexp.MustCompile(`^[A-Za-z_][A-Za-z0-9_-]*$`)
 var identifier = regexp.MustCompile(`^[\pL_][\pL\pN_]*$`)
 
 // items reads one section.
-func (d *document) items(n *yaml.Node, section string, properties []property) []item {
-	var items []item
+func (d *document) items(n *yaml.Node, section string, properties []property) []verb.Arg {
+	var items []verb.Arg
 	for _, e := range d.section(n, section) {
 		path := join(section, e.name)
 		if !itemName.MatchString(e.name) {
 			d.fault(e.key, path, "%q is not a valid name, expected letters, digits, underscore and dash, not starting with a digit", e.name)
 		}
-		items = append(items, d.item(e, path, properties))
+		items = append(items, verb.Arg{Name: e.name, Items: d.keys(e.value, path, properties)})
 	}
 	return items
 }
 
-func (d *document) item(e entry, path string, properties []property) item {
-	it := item{
-		name: e.name, texts: map[string]string{}, lists: map[string][]string{}, named: map[string][]topology.NamedText{},
-	}
+// keys reads a section with the given keys. The result is not nil.
+func (d *document) keys(n *yaml.Node, path string, properties []property) []verb.Arg {
 	var names []string
 	for _, p := range properties {
-		names = append(names, p.name)
+		names = append(names, p.Name)
 	}
-	for _, p := range d.section(e.value, path) {
-		i := slices.Index(names, p.name)
-		if i < 0 {
-			d.unknown(p, path, names)
-			it.broken = true
-			continue
+	args := []verb.Arg{}
+	for _, e := range d.section(n, path) {
+		if i := slices.Index(names, e.name); i >= 0 {
+			args = append(args, d.property(properties[i], e.value, join(path, e.name)))
+		} else {
+			d.unknown(e, path, names)
 		}
-		d.property(&it, properties[i], p.value, join(path, p.name))
 	}
-	return it
+	return args
 }
 
-func (d *document) property(it *item, p property, n *yaml.Node, path string) {
-	before := len(d.faults)
+func (d *document) property(p property, n *yaml.Node, path string) verb.Arg {
+	a := verb.Arg{Name: p.Name}
 	switch {
-	case p.form == someTexts:
-		it.lists[p.name], _ = d.texts(n, path)
-	case p.form == namedTexts, p.form == anyTexts && n.Kind == yaml.MappingNode:
-		it.named[p.name] = d.named(n, path)
-	case p.form == anyTexts:
-		text, _ := d.text(n, path)
-		it.named[p.name] = []topology.NamedText{{Text: text}}
+	case p.Form == verb.Section:
+		a.Items = d.keys(n, path, p.Keys)
+	case p.Form == verb.Strings:
+		texts, _ := d.texts(n, path)
+		for _, text := range texts {
+			a.Items = append(a.Items, verb.Arg{Text: text})
+		}
+	case p.Form == verb.Map, p.Form == verb.StringOrMap && n.Kind == yaml.MappingNode:
+		a.Items = d.named(n, path)
 	default:
-		it.texts[p.name], _ = d.text(n, path)
+		a.Text, _ = d.text(n, path)
 	}
-	it.broken = it.broken || len(d.faults) > before
+	return a
 }
 
-func (d *document) named(n *yaml.Node, path string) []topology.NamedText {
-	var list []topology.NamedText
+// named reads a mapping whose keys are field names. The result is not nil.
+func (d *document) named(n *yaml.Node, path string) []verb.Arg {
+	list := []verb.Arg{}
 	for _, e := range d.section(n, path) {
 		at := join(path, e.name)
 		if problem := fieldNameProblem(e.name); problem != "" {
@@ -166,7 +145,7 @@ func (d *document) named(n *yaml.Node, path string) []topology.NamedText {
 			d.oddNames = append(d.oddNames, e.name)
 		}
 		text, _ := d.text(e.value, at)
-		list = append(list, topology.NamedText{Name: e.name, Text: text})
+		list = append(list, verb.Arg{Name: e.name, Text: text})
 	}
 	return list
 }
@@ -195,7 +174,7 @@ func fieldNameProblem(name string) string {
 func (d *document) pipeline(entries []entry) topology.Spec {
 	var spec topology.Spec
 	for _, e := range entries {
-		properties, ok := sections()[e.name]
+		properties, ok := sections(d.verbs)[e.name]
 		if !ok {
 			continue
 		}
@@ -204,45 +183,60 @@ func (d *document) pipeline(entries []entry) topology.Spec {
 			case "sources":
 				spec.Sources = append(spec.Sources, d.source(it))
 			case "operators":
-				spec.Operators = append(spec.Operators, it.operator())
+				spec.Operators = append(spec.Operators, operatorSpec(it))
 			case "sinks":
-				spec.Sinks = append(spec.Sinks, it.sink())
+				spec.Sinks = append(spec.Sinks, sinkSpec(it))
 			}
 		}
 	}
 	return spec
 }
 
-func (d *document) source(it item) topology.SourceSpec {
-	path := "sources." + it.name + ".start"
-	start, err := topology.ParseStart(it.texts["start"])
+func (d *document) source(it verb.Arg) topology.SourceSpec {
+	path := "sources." + it.Name + ".start"
+	start, err := topology.ParseStart(it.Get("start").Text)
 	if err != nil {
 		d.fault(d.nodes[path], path, "%v", err)
 	}
+	var fields []topology.NamedText
+	for _, f := range it.Get("fields").Items {
+		fields = append(fields, topology.NamedText{Name: f.Name, Text: f.Text})
+	}
 	return topology.SourceSpec{
-		Name: it.name, Topic: it.texts["topic"], Format: it.texts["format"], Fields: it.named["fields"], Start: start,
-		OnError: it.texts["on_error"], DeadLetter: it.texts["dead_letter"],
+		Name: it.Name, Topic: it.Get("topic").Text, Format: it.Get("format").Text, Fields: fields, Start: start,
+		OnError: it.Get("on_error").Text, DeadLetter: it.Get("dead_letter").Text,
 	}
 }
 
-func (it *item) operator() topology.OperatorSpec {
-	return topology.OperatorSpec{
-		Name: it.name, Previously: it.texts["previously"], From: it.lists["from"], Key: it.texts["key"], Filter: it.texts["filter"], Map: it.named["map"],
-		FlatMap: it.texts["flat_map"], Aggregate: it.named["aggregate"], Emit: it.texts["emit"],
-		TTL: it.texts["ttl"], TTLTime: it.texts["ttl_time"],
-		OnError: it.texts["on_error"], DeadLetter: it.texts["dead_letter"],
+func operatorSpec(it verb.Arg) topology.OperatorSpec {
+	o := topology.OperatorSpec{Name: it.Name, From: texts(it.Get("from"))}
+	common := map[string]*string{"previously": &o.Previously, "key": &o.Key, "on_error": &o.OnError, "dead_letter": &o.DeadLetter}
+	for _, a := range it.Items {
+		if field := common[a.Name]; field != nil {
+			*field = a.Text
+		} else if a.Name != "from" {
+			o.Set(a)
+		}
 	}
+	return o
 }
 
-func (it *item) sink() topology.SinkSpec {
+func sinkSpec(it verb.Arg) topology.SinkSpec {
 	return topology.SinkSpec{
-		Name: it.name, Topic: it.texts["topic"], From: it.lists["from"], Key: it.texts["key"], Format: it.texts["format"],
+		Name: it.Name, Topic: it.Get("topic").Text, From: texts(it.Get("from")), Key: it.Get("key").Text, Format: it.Get("format").Text,
 	}
+}
+
+func texts(list verb.Arg) (texts []string) {
+	for _, item := range list.Items {
+		texts = append(texts, item.Text)
+	}
+	return texts
 }
 
 // compile checks the pipeline and says where in the file its faults lie.
 func (d *document) compile(spec topology.Spec) *topology.Graph {
-	graph, faults := topology.Compile(spec)
+	graph, faults := d.verbs.Compile(spec)
 	for _, f := range faults {
 		fault := d.locate(f)
 		if f.Line > 0 {

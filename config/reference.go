@@ -3,6 +3,9 @@ package config
 import (
 	"fmt"
 	"strings"
+
+	"github.com/weirstream/weir/topology"
+	"github.com/weirstream/weir/topology/verb"
 )
 
 const referenceHead = "# Configuration\n" + `
@@ -41,7 +44,10 @@ field, until records get another key. A field that a record lacks is ` + "`nil`"
 `
 
 // Reference writes docs/configuration.md.
-func Reference() string {
+func Reference() string { return ReferenceWith(nil) }
+
+// ReferenceWith is Reference for a binary with the given verbs.
+func ReferenceWith(verbs *topology.Registry) string {
 	var b strings.Builder
 	b.WriteString(referenceHead)
 	section := "-"
@@ -62,8 +68,8 @@ func Reference() string {
 		{"sources", "Sources"}, {"operators", "Operators"}, {"sinks", "Sinks"},
 	} {
 		fmt.Fprintf(&b, "\n### %s\n\n| key | value | meaning |\n|---|---|---|\n", s.title)
-		for _, p := range sections()[s.section] {
-			fmt.Fprintf(&b, "| `%s.NAME.%s`%s | %s | %s |\n", s.section, p.name, p.need(), p.values(), escape(p.meaning))
+		for _, p := range sections(verbs)[s.section] {
+			writeProperty(&b, s.section+".NAME", p, s.section == "operators" && isVerb(verbs, p.Name))
 		}
 	}
 	return b.String()
@@ -113,19 +119,25 @@ func (k *Key) describe() string {
 	return text
 }
 
-func (p *property) need() string {
+// writeProperty writes the table rows of a key of the section at path, and of the keys below it.
+func writeProperty(b *strings.Builder, path string, p property, isVerb bool) {
+	need, values := "", formNames[p.Form]
 	switch {
-	case p.required:
-		return " (needed)"
-	case p.verb:
-		return " (one verb is needed)"
+	case p.Required:
+		need = " (needed)"
+	case isVerb:
+		need = " (one verb is needed)"
 	}
-	return ""
+	if len(p.Enum) > 0 {
+		values = words(p.Enum)
+	}
+	fmt.Fprintf(b, "| `%s.%s`%s | %s | %s |\n", path, p.Name, need, values, escape(p.Doc))
+	for _, key := range p.Keys {
+		writeProperty(b, path+"."+p.Name, key, false)
+	}
 }
 
-func (p *property) values() string {
-	if len(p.enum) > 0 {
-		return words(p.enum)
-	}
-	return string(p.form)
+var formNames = map[verb.Form]string{
+	verb.String: "text", verb.Strings: "text or list of texts", verb.Map: "section of texts",
+	verb.StringOrMap: "text or section of texts", verb.Section: "section",
 }

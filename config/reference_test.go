@@ -10,6 +10,8 @@ import (
 
 	"github.com/santhosh-tekuri/jsonschema/v6"
 	"go.yaml.in/yaml/v3"
+
+	"github.com/weirstream/weir/topology"
 )
 
 var update = flag.Bool("update", false, "write docs/configuration.md and docs/pipeline.schema.json anew")
@@ -55,7 +57,12 @@ func TestEveryKeyIsDescribed(t *testing.T) {
 // pipelineSchema compiles the schema as an editor would.
 func pipelineSchema(t *testing.T) *jsonschema.Schema {
 	t.Helper()
-	text, err := Schema()
+	return schemaWith(t, nil)
+}
+
+func schemaWith(t *testing.T, verbs *topology.Registry) *jsonschema.Schema {
+	t.Helper()
+	text, err := SchemaWith(verbs)
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -5,6 +5,8 @@ import (
 	"strings"
 
 	"github.com/weirstream/weir/internal/duration"
+	"github.com/weirstream/weir/topology"
+	"github.com/weirstream/weir/topology/verb"
 )
 
 // object is a JSON object of a schema.
@@ -12,7 +14,10 @@ type object = map[string]any
 
 // Schema writes docs/pipeline.schema.json: the form of a pipeline file for editors, as JSON Schema. What needs more than one
 // value to be seen, such as the types in an expression, weir validate alone can tell.
-func Schema() ([]byte, error) {
+func Schema() ([]byte, error) { return SchemaWith(nil) }
+
+// SchemaWith is Schema for a binary with the given verbs.
+func SchemaWith(verbs *topology.Registry) ([]byte, error) {
 	root := closed()
 	properties := members(root)
 	properties["version"] = object{"const": 1}
@@ -22,10 +27,14 @@ func Schema() ([]byte, error) {
 	if k, ok := properties["kafka"].(object); ok {
 		members(k)["properties"] = propertiesSchema()
 	}
-	for section, list := range sections() {
+	for section, list := range sections(verbs) {
+		item := sectionSchema(list)
+		if section == "operators" {
+			item = operatorSchema(list, verbs)
+		}
 		properties[section] = object{
 			"type": "object", "additionalProperties": false, "properties": object{mergeKey: mergeSchema()},
-			"patternProperties": object{itemName.String(): itemSchema(section, list)},
+			"patternProperties": object{itemName.String(): item},
 		}
 	}
 	root["patternProperties"] = object{"^" + extensionPrefix: object{"description": "Ignored; a place for YAML anchors."}}
@@ -110,44 +119,55 @@ func (k *Key) valueSchema() object {
 	return text
 }
 
-// itemSchema is the schema of one source, operator or sink.
-func itemSchema(section string, list []property) object {
+// sectionSchema is the schema of a section with the given keys, such as a source.
+func sectionSchema(list []property) object {
 	s := closed()
-	required := []string{}
-	var verbs []any
 	for _, p := range list {
-		members(s)[p.name] = p.schema()
-		if p.required {
-			required = append(required, p.name)
-		}
-		if p.verb {
-			verbs = append(verbs, object{"required": []string{p.name}})
-		}
+		members(s)[p.Name] = propertySchema(p)
 	}
-	rules := object{"required": required}
-	if section == "operators" {
-		rules["oneOf"] = verbs
-	}
-	unlessMerged(s, rules)
+	unlessMerged(s, object{"required": required(list)})
 	return s
 }
 
-func (p *property) schema() object {
+func required(list []property) []string {
+	names := []string{}
+	for _, p := range list {
+		if p.Required {
+			names = append(names, p.Name)
+		}
+	}
+	return names
+}
+
+// operatorSchema is the schema of an operator, which has exactly one verb with its required options.
+func operatorSchema(list []property, verbs *topology.Registry) object {
+	var choices []any
+	for _, v := range verbs.Verbs() {
+		choices = append(choices, object{"required": append([]string{v.Name}, required(v.Options)...)})
+	}
+	s := sectionSchema(list)
+	unlessMerged(s, object{"required": required(list), "oneOf": choices})
+	return s
+}
+
+func propertySchema(p property) object {
 	scalar := object{"type": []string{"string", "number", "boolean"}}
 	named := object{"type": "object", "additionalProperties": scalar, "properties": object{mergeKey: mergeSchema()}}
 	var s object
 	switch {
-	case len(p.enum) > 0:
-		s = orReference(object{"enum": p.enum})
-	case p.form == someTexts:
+	case len(p.Enum) > 0:
+		s = orReference(object{"enum": p.Enum})
+	case p.Form == verb.Strings:
 		s = object{"anyOf": []any{object{"type": "string"}, object{"type": "array", "items": object{"type": "string"}}}}
-	case p.form == namedTexts:
+	case p.Form == verb.Map:
 		s = named
-	case p.form == anyTexts:
+	case p.Form == verb.StringOrMap:
 		s = object{"anyOf": []any{scalar, named}}
+	case p.Form == verb.Section:
+		s = sectionSchema(p.Keys)
 	default:
 		s = scalar
 	}
-	s["description"] = p.meaning
+	s["description"] = p.Doc
 	return s
 }

@@ -17,6 +17,9 @@ type Blueprint struct {
 	Sources   []SourceBlueprint   `json:"sources"`
 	Operators []OperatorBlueprint `json:"operators"`
 	Sinks     []SinkBlueprint     `json:"sinks"`
+
+	// verbs are those of the graph. A parsed blueprint has the built-in ones.
+	verbs *Registry
 }
 
 // SourceBlueprint is a topic that is read.
@@ -31,7 +34,8 @@ type OperatorBlueprint struct {
 	Name string   `json:"name"`
 	From []string `json:"from"`
 	Does string   `json:"does"`
-	// Key is what the records are keyed by, State what the operator keeps for each key; both are empty where it keeps nothing.
+	// Key is what the records are keyed by, and is empty for an operator without state. State
+	// describes the state of an aggregate.
 	Key   string            `json:"key,omitempty"`
 	State *aggregate.Layout `json:"state,omitempty"`
 	// KeyMeans is the key in the words of the sources; earlier versions did not note it.
@@ -40,6 +44,11 @@ type OperatorBlueprint struct {
 	Previously string `json:"previously,omitempty"`
 	// KeyForm is CanonicalKeyForm or 0. Plan.Blueprint sets it where the form matters.
 	KeyForm int `json:"key_form,omitempty"`
+	// StateKind is the verb of any other operator with state, and StateSpec is its verb.State.
+	// StateArgs holds the arguments that must stay the same, by their paths below the operator.
+	StateKind string            `json:"state_kind,omitempty"`
+	StateSpec json.RawMessage   `json:"state_spec,omitempty"`
+	StateArgs map[string]string `json:"state_args,omitempty"`
 }
 
 // SinkBlueprint is a topic that is written.
@@ -52,14 +61,18 @@ type SinkBlueprint struct {
 
 // Blueprint describes g.
 func (g *Graph) Blueprint() *Blueprint {
-	b := &Blueprint{}
+	b := &Blueprint{verbs: g.verbs}
 	for _, s := range g.Sources {
 		b.Sources = append(b.Sources, SourceBlueprint{s.Name, s.Topic, s.Shape.Format.String()})
 	}
 	for _, o := range g.Operators {
-		b.Operators = append(b.Operators, OperatorBlueprint{
+		stored := OperatorBlueprint{
 			Name: o.Name, From: o.From, Does: o.Does, Key: o.KeyedBy, State: o.State, KeyMeans: o.KeyMeans, Previously: o.Previously,
-		})
+		}
+		if o.stateSpec != nil {
+			stored.StateKind, stored.StateSpec, stored.StateArgs = o.Verb, o.stateSpec, o.stateArgs
+		}
+		b.Operators = append(b.Operators, stored)
 	}
 	for i := range g.Sinks {
 		s := &g.Sinks[i]

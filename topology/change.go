@@ -5,22 +5,23 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+	"time"
 
 	"github.com/weirstream/weir/topology/aggregate"
 	"github.com/weirstream/weir/topology/format"
-	"github.com/weirstream/weir/topology/row"
+	"github.com/weirstream/weir/topology/verb"
 )
 
 // Fate is what becomes of an operator, or of a part of its state, when a changed pipeline goes on from a checkpoint or savepoint.
-type Fate string
+type Fate = verb.Fate
 
 // The fates. Dropped and Incompatible lose state, which somebody has to agree to.
 const (
-	Kept         Fate = "kept"
-	Migrated     Fate = "migrated"
-	New          Fate = "new"
-	Dropped      Fate = "dropped"
-	Incompatible Fate = "incompatible"
+	Kept         = verb.Kept
+	Migrated     = verb.Migrated
+	New          = verb.New
+	Dropped      = verb.Dropped
+	Incompatible = verb.Incompatible
 )
 
 // Change says what becomes of an operator, or of one field of its state.
@@ -48,10 +49,15 @@ type Transition struct {
 	From, To string
 	// Changes are one for the operator, and one for each field that does not simply go on.
 	Changes []Change
-	// Migration makes the operator's state of what was kept; nil where that stays as it is. Empty says that nothing of it can go on.
+	// Migration migrates the state of an aggregate, and is nil if that stays as it is. Converter
+	// does the same for every verb.
 	Migration func() *aggregate.Migration
-	Empty     bool
+	// Empty is true if none of the state can continue, and KeyChanged if the key is the reason.
+	Empty, KeyChanged bool
 
+	// tables are those of the operator in the pipeline. migrate is verb.Comparison.Migrate.
+	tables  []verb.TableSpec
+	migrate func(stored, now time.Time) verb.Migration
 	// continues is true if the operator takes over stored state, and keyForm is the form of its keys.
 	continues bool
 	keyForm   int
@@ -83,16 +89,16 @@ func Compare(before, now *Blueprint, sameKeys func(operator string) bool) []Tran
 		o := &now.Operators[i]
 		was := before.operator(o.Name)
 		// Once the state has gone on under its new name, there is none under the old one.
-		if old := before.operator(o.Previously); old != nil && (was == nil || old.State != nil) {
+		if old := before.operator(o.Previously); old != nil && (was == nil || old.HasState()) {
 			if was != nil { // another operator had the name
-				taken[was.Name], replaced[was.Name] = taken[was.Name] || was.State == nil, old.Name
+				taken[was.Name], replaced[was.Name] = taken[was.Name] || !was.HasState(), old.Name
 			}
 			was = old
 		}
 		if was != nil {
 			taken[was.Name] = true
 		}
-		list = append(list, compareOperator(was, o, sameKeys(o.Name), reformatted(before, now, o)))
+		list = append(list, now.verbs.compareOperator(was, o, sameKeys(o.Name), reformatted(before, now, o)))
 	}
 	for i := range before.Operators {
 		o := &before.Operators[i]
@@ -100,8 +106,10 @@ func Compare(before, now *Blueprint, sameKeys func(operator string) bool) []Tran
 			continue
 		}
 		t := Transition{From: o.Name, Empty: true}
-		switch {
-		case o.State == nil:
+		switch _, err := now.verbs.state(o); {
+		case err != nil:
+			t.add("", Dropped, true, "%v", err)
+		case !o.HasState():
 			t.add("", Dropped, false, "the pipeline does not have it, and it had no state")
 		case replaced[o.Name] != "":
 			t.add("", Dropped, true, "the state of %s takes its name over", replaced[o.Name])
@@ -132,55 +140,59 @@ func reformatted(before, now *Blueprint, o *OperatorBlueprint) string {
 }
 
 // compareOperator says what becomes of one operator. reformatted is why its keys are others although they are made in the same way, "" where they are not.
-func compareOperator(was, is *OperatorBlueprint, sameKeys bool, reformatted string) Transition {
+func (r *Registry) compareOperator(was, is *OperatorBlueprint, sameKeys bool, reformatted string) Transition {
 	t := Transition{To: is.Name}
 	if was != nil {
 		t.From = was.Name
 	}
 	switch {
-	case was == nil && is.State == nil:
+	case was == nil && !is.HasState():
 		t.add("", New, false, "it has no state")
 	case was == nil:
 		t.add("", New, false, "it begins without state")
-	case was.State == nil && is.State == nil:
+	case !was.HasState() && !is.HasState():
 		t.add("", Kept, false, "it has no state")
-	case was.State == nil:
+	case !was.HasState():
 		t.add("", New, false, "it had no state, and begins without")
-	case is.State == nil:
+	case !is.HasState():
 		t.Empty = true
+		if _, err := r.state(was); err != nil {
+			t.add("", Dropped, true, "%v", err)
+			break
+		}
 		t.add("", Dropped, true, "it kept state by %s, and keeps none any more", was.Key)
-	case was.State.Form != is.State.Form:
-		t.Empty = true
-		t.add("", Incompatible, true, "another version of Weir wrote its state, in a form that this one does not know")
-	case !was.keyedLike(is) && !sameKeys:
-		t.Empty = true
-		t.add("", Incompatible, true, "its state is by %s, and it is keyed by %s now", keyPhrase(was.Key, was.KeyMeans), keyPhrase(is.Key, is.KeyMeans))
-	case reformatted != "" && !sameKeys:
-		t.Empty = true
-		t.add("", Incompatible, true, "its state is by %s, and %s, which makes other keys", keyPhrase(was.Key, was.KeyMeans), reformatted)
 	default:
-		t.compareState(was, is)
+		t.compareState(r, was, is, sameKeys, reformatted)
 	}
 	return t
 }
 
-// compareState looks at each field. The operator's own line comes first.
-func (t *Transition) compareState(was, is *OperatorBlueprint) {
-	t.continues, t.keyForm = true, was.KeyForm
-	t.add("", Kept, false, "")
-	for _, f := range is.State.Fields {
-		i := slices.IndexFunc(was.State.Fields, func(w aggregate.Field) bool { return w.Name == f.Name })
-		if i < 0 {
-			t.add(f.Name, New, false, "%s begins with the records that come now", f)
-			continue
+// compareState compares two operators that both have state.
+func (t *Transition) compareState(verbs *Registry, was, is *OperatorBlueprint, sameKeys bool, reformatted string) {
+	state, c := verbs.compareStates(was, is)
+	switch {
+	case c.Refusal != "":
+		t.Empty = true
+		t.add("", Incompatible, true, "%s", c.Refusal)
+	case !was.keyedLike(is) && !sameKeys:
+		t.Empty, t.KeyChanged = true, true
+		t.add("", Incompatible, true, "its state is by %s, and it is keyed by %s now", keyPhrase(was.Key, was.KeyMeans), keyPhrase(is.Key, is.KeyMeans))
+	case reformatted != "" && !sameKeys:
+		t.Empty, t.KeyChanged = true, true
+		t.add("", Incompatible, true, "its state is by %s, and %s, which makes other keys", keyPhrase(was.Key, was.KeyMeans), reformatted)
+	default:
+		t.continues, t.keyForm, t.tables, t.migrate = true, was.KeyForm, state.Tables(), c.Migrate
+		t.describeContinued(was, is, c)
+		if c.Migrate != nil && was.State != nil && is.State != nil {
+			t.Migration = func() *aggregate.Migration { return aggregate.NewMigration(was.State, is.State) }
 		}
-		t.compareField(was.State.Fields[i], f)
 	}
-	for _, f := range was.State.Fields {
-		if !slices.ContainsFunc(is.State.Fields, func(n aggregate.Field) bool { return n.Name == f.Name }) {
-			t.add(f.Name, Dropped, true, "the aggregate has no field of this name any more; it was %s", f)
-		}
-	}
+}
+
+// describeContinued adds the changes of an operator that continues with its state. The change of
+// the operator itself comes first.
+func (t *Transition) describeContinued(was, is *OperatorBlueprint, c verb.Comparison) {
+	fate := Kept
 	var reasons []string
 	if was.Name != is.Name {
 		reasons = append(reasons, "it was called "+was.Name)
@@ -188,51 +200,11 @@ func (t *Transition) compareState(was, is *OperatorBlueprint) {
 	if !was.keyedLike(is) {
 		reasons = append(reasons, fmt.Sprintf("%s is said to give the same keys as %s", keyPhrase(is.Key, is.KeyMeans), keyPhrase(was.Key, was.KeyMeans)))
 	}
-	rewrite := func(c Change) bool { return c.Fate == Migrated || c.Loses }
-	if was.State.Bytes() != is.State.Bytes() || slices.ContainsFunc(t.Changes, rewrite) {
-		t.Changes[0].Fate = Migrated
-		t.Migration = func() *aggregate.Migration { return aggregate.NewMigration(was.State, is.State) }
-		reasons = append(reasons, "the state of each key is brought into its new form")
+	if c.Migrate != nil {
+		fate, reasons = Migrated, append(reasons, "the state of each key is brought into its new form")
 	}
-	if r := lifetimeChange(was.State.Life, is.State.Life); r != "" {
-		reasons = append(reasons, r)
+	t.add("", fate, false, "%s", cmp.Or(strings.Join(append(reasons, c.Notes...), "; "), "its state goes on"))
+	for _, f := range c.Fields {
+		t.add(f.Field, f.Fate, f.Fate == Dropped || f.Fate == Incompatible, "%s", f.Reason)
 	}
-	if len(reasons) == 0 {
-		reasons = []string{"its state goes on"}
-	}
-	t.Changes[0].Reason = strings.Join(reasons, "; ")
-}
-
-// lifetimeChange says what becomes of keys that are kept for another time than before.
-func lifetimeChange(was, is *aggregate.Lifetime) string {
-	switch {
-	case was == nil && is == nil, was != nil && is != nil && *was == *is:
-		return ""
-	case was == nil:
-		return fmt.Sprintf("keys have a ttl now, %s, which begins anew for all when the state was stored", is)
-	case is == nil:
-		return fmt.Sprintf("keys are kept for ever now; the ttl was %s", was)
-	}
-	return fmt.Sprintf("the ttl was %s and is %s, also for the keys that there are", was, is)
-}
-
-func (t *Transition) compareField(was, is aggregate.Field) {
-	switch fit := was.Fits(is); {
-	case fit == aggregate.Never:
-		t.add(is.Name, Incompatible, true, "it was %s%s and is %s%s now", was, typed(was), is, typed(is))
-	case fit == aggregate.Checked && is.Type == row.Decimal.String():
-		t.add(is.Name, Migrated, false, "its values become decimals; a float keeps the rounding error that it has, and the start "+
-			"ends where a value is no number")
-	case fit == aggregate.Checked:
-		t.add(is.Name, Migrated, false, "its values have to be of type %s; the start ends where one is not", is.Type)
-	case was.Argument != is.Argument:
-		t.add(is.Name, Kept, false, "what came before counts as %s, what comes now as %s", was, is)
-	}
-}
-
-func typed(f aggregate.Field) string {
-	if f.Type == "" {
-		return ""
-	}
-	return " of type " + f.Type
 }

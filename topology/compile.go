@@ -11,8 +11,11 @@ import (
 )
 
 // Compile checks a spec as a whole and turns it into a graph. It returns all faults at once; with any, the graph is nil.
-func Compile(spec Spec) (*Graph, []Fault) {
-	c := compilation{spec: spec, graph: &Graph{Job: spec.Job}, streams: map[string]*format.Shape{}, reads: map[string][]string{}}
+func Compile(spec Spec) (*Graph, []Fault) { return (*Registry)(nil).Compile(spec) }
+
+// Compile is the function Compile with the verbs of r.
+func (r *Registry) Compile(spec Spec) (*Graph, []Fault) {
+	c := compilation{spec: spec, graph: &Graph{Job: spec.Job, verbs: r}, streams: map[string]*format.Shape{}, reads: map[string][]string{}}
 	c.names()
 	c.sources()
 	c.operators()

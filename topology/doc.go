@@ -1,5 +1,5 @@
-// Package topology turns a pipeline file into a logical graph and that into a physical plan, and holds the operator and
-// state interfaces. Built-in operators live in its sub-packages.
+// Package topology turns a pipeline file into a logical graph and that into a physical plan, and compares it with
+// stored state. Each verb is a package that implements package verb, and a line in verbs.go.
 //
 //	Spec (as written)  --Compile-->  Graph (checked)  --NewPlan-->  Plan (chains, steps, edges, for one number of subtasks)
 //

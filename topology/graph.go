@@ -6,6 +6,7 @@ import (
 	"github.com/weirstream/weir/topology/aggregate"
 	"github.com/weirstream/weir/topology/expression"
 	"github.com/weirstream/weir/topology/format"
+	"github.com/weirstream/weir/topology/verb"
 )
 
 // Graph is a checked pipeline: every name is resolved, every expression compiled. Operators are in topological order.
@@ -14,6 +15,8 @@ type Graph struct {
 	Sources   []SourceNode
 	Operators []OperatorNode
 	Sinks     []SinkNode
+
+	verbs *Registry
 }
 
 // SourceNode is a topic to read.
@@ -38,7 +41,7 @@ type OperatorNode struct {
 	KeyedBy string
 	// KeyMeans is that in the words of the sources, whatever operators have made of them.
 	KeyMeans string
-	// State describes its state, nil where it keeps none.
+	// State describes the state of an aggregate. It is nil for other verbs.
 	State *aggregate.Layout
 	// Previously is a name that the operator had before: it takes over the state of that.
 	Previously string
@@ -49,9 +52,15 @@ type OperatorNode struct {
 	// OnError is nil where the operator goes by what is set upstream.
 	OnError *ErrorPolicy
 
-	// scope and outputs are the scope and the expressions of the verb.
-	scope   *expression.Scope
-	outputs []output
+	// compiled is the verb's result, and expressions are those that the verb compiled in scope.
+	compiled    verb.Compiled
+	scope       *expression.Scope
+	expressions []verbExpression
+	outputs     []output
+	tables      []verb.TableSpec
+	// stateSpec and stateArgs are the fields of OperatorBlueprint.
+	stateSpec []byte
+	stateArgs map[string]string
 }
 
 // SinkNode is a topic to write.

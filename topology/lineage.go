@@ -4,15 +4,16 @@ import (
 	"slices"
 
 	"github.com/weirstream/weir/topology/expression"
+	"github.com/weirstream/weir/topology/verb"
 )
 
-// output is an expression of an operator's verb.
+// output is the lineage of a result of an operator's verb.
 type output struct {
-	// name is the column that the expression yields, or wholeValue.
-	name    string
-	program *expression.Program
-	// distinct is true for the argument of count_distinct, whose results are keys of the state.
-	distinct bool
+	// name is a column, or wholeValue.
+	name     string
+	programs []*expression.Program
+	// readsValue is true if the result may also depend on the bytes of the input value.
+	readsValue bool
 }
 
 // recordKey is the name under which expressions read the key of a record.
@@ -33,9 +34,12 @@ func (g *Graph) keySources(o *OperatorNode) []*expression.Program {
 	}
 	l := lineage{graph: g, visited: map[[2]string]bool{}}
 	l.input(o, recordKey)
-	for _, out := range o.outputs {
-		if out.distinct {
-			l.verb(o, out.program)
+	if !o.compiled.OnlyExpressions {
+		l.input(o, wholeValue)
+	}
+	for _, e := range o.expressions {
+		if !slices.Contains(o.compiled.NotInKeys, verb.Expression(e.program)) {
+			l.verb(o, e.program)
 		}
 	}
 	return slices.DeleteFunc(l.programs, (*expression.Program).SameAsLegacy)
@@ -80,14 +84,23 @@ func (l *lineage) result(stream, name string) {
 	if name == recordKey || name == o.Out.Key.Name {
 		l.input(o, recordKey)
 	}
-	if o.Verb == "filter" {
+	if o.compiled.PassesValues {
 		l.input(o, name)
 		return
 	}
 	field, isField := expression.FieldOf(name)
 	for _, out := range o.outputs {
 		if name == wholeValue || isField && (out.name == field || out.name == wholeValue) {
-			l.verb(o, out.program)
+			l.output(o, out)
 		}
+	}
+}
+
+func (l *lineage) output(o *OperatorNode, out output) {
+	if out.readsValue {
+		l.input(o, wholeValue)
+	}
+	for _, p := range out.programs {
+		l.verb(o, p)
 	}
 }

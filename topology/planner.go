@@ -242,7 +242,7 @@ func (p *planner) operator(o *OperatorNode) {
 		takes = " by " + keyPhrase(o.KeyedBy, o.KeyMeans)
 	}
 	out := p.append(all, Step{Name: o.Name, Does: o.Does, New: p.setUp(o.New, verbValidation, &o.In), Keyed: o.Keyed, Takes: takes})
-	out.shape, out.made = o.Out, all.made || o.Verb != "filter"
+	out.shape, out.made = o.Out, all.made || !o.compiled.PassesValues
 	p.streams[o.Name] = out
 }
 

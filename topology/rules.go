@@ -49,7 +49,9 @@ func (r *rules) choose(wanted func(operator string) bool) {
 	sources := map[string][]*expression.Program{}
 	for i := range r.graph.Operators {
 		o := &r.graph.Operators[i]
-		if sources[o.Name] = r.graph.keySources(o); len(sources[o.Name]) > 0 {
+		// State with a stateSpec always records its form, so that a later change of its expressions
+		// does not take it for form 0.
+		if sources[o.Name] = r.graph.keySources(o); len(sources[o.Name]) > 0 || o.stateSpec != nil {
 			r.canonical = append(r.canonical, o.Name)
 		}
 	}

@@ -3,6 +3,8 @@ package topology
 import (
 	"fmt"
 	"time"
+
+	"github.com/weirstream/weir/topology/verb"
 )
 
 // Spec is a pipeline as it is written: the logical graph before anything is checked. Lists keep the order of the file.
@@ -28,7 +30,7 @@ type SourceSpec struct {
 	OnError, DeadLetter string
 }
 
-// OperatorSpec is one step, with exactly one of the verbs Filter, Map, FlatMap and Aggregate.
+// OperatorSpec is one step, with exactly one verb: Filter, Map, FlatMap, Aggregate, or one in Args.
 type OperatorSpec struct {
 	Name string
 	// Previously is a name that the operator had before, whose state it takes over.
@@ -47,6 +49,8 @@ type OperatorSpec struct {
 	// empty) or processing.
 	TTL, TTLTime        string
 	OnError, DeadLetter string
+	// Args holds the verb and the options that have no field above.
+	Args []verb.Arg
 }
 
 // SinkSpec is a topic to write.

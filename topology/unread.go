@@ -29,10 +29,10 @@ func (c *compilation) unread() {
 	}
 	for _, node := range slices.Backward(c.graph.Operators) {
 		names := c.reads[node.Name]
-		if node.Verb == "filter" {
+		if node.compiled.PassesValues {
 			c.read(node.From, names)
 		}
-		if node.State == nil || slices.Contains(names, wholeValue) {
+		if out := node.compiled.Output; out == nil || !out.Prune || slices.Contains(names, wholeValue) {
 			continue
 		}
 		for i := range node.Out.Fields.Columns {

@@ -14,7 +14,7 @@ func keepingSpec(behind ...OperatorSpec) Spec {
 		Sinks: []SinkSpec{{Name: "out", From: []string{operators[len(operators)-1].Name}, Topic: "out"}}}
 }
 
-func mapping(name, from, text string) OperatorSpec {
+func mapOf(name, from, text string) OperatorSpec {
 	return OperatorSpec{Name: name, From: []string{from}, Map: []NamedText{{Text: text}}}
 }
 
@@ -26,21 +26,21 @@ func TestRowsHaveWhatIsRead(t *testing.T) {
 		spec   Spec
 		unread []string
 	}{
-		"a count":                  {keepingSpec(mapping("out", "latest", "n")), []string{"text", "first"}},
-		"the key":                  {keepingSpec(mapping("out", "latest", "key")), []string{"text", "first"}},
-		"a text":                   {keepingSpec(mapping("out", "latest", `text + "!"`)), []string{"first"}},
+		"a count":                  {keepingSpec(mapOf("out", "latest", "n")), []string{"text", "first"}},
+		"the key":                  {keepingSpec(mapOf("out", "latest", "key")), []string{"text", "first"}},
+		"a text":                   {keepingSpec(mapOf("out", "latest", `text + "!"`)), []string{"first"}},
 		"all in a sink":            {keepingSpec(), nil},
-		"all by name":              {keepingSpec(mapping("out", "latest", "len(value)")), nil},
-		"a part of all":            {keepingSpec(mapping("out", "latest", "value.text")), nil},
-		"what never matters":       {keepingSpec(mapping("out", "latest", `text != "" or true`)), []string{"first"}},
-		"in a closure":             {keepingSpec(mapping("out", "latest", `let a = [1, 2]; map(a, first)`)), []string{"text"}},
-		"another reader":           {keepingSpec(mapping("more", "latest", "first"), mapping("out", "latest", "n")), []string{"text"}},
-		"what is behind a filter":  {keepingSpec(OperatorSpec{Name: "some", From: []string{"latest"}, Filter: `first != "x"`}, mapping("out", "some", "n")), []string{"text"}},
+		"all by name":              {keepingSpec(mapOf("out", "latest", "len(value)")), nil},
+		"a part of all":            {keepingSpec(mapOf("out", "latest", "value.text")), nil},
+		"what never matters":       {keepingSpec(mapOf("out", "latest", `text != "" or true`)), []string{"first"}},
+		"in a closure":             {keepingSpec(mapOf("out", "latest", `let a = [1, 2]; map(a, first)`)), []string{"text"}},
+		"another reader":           {keepingSpec(mapOf("more", "latest", "first"), mapOf("out", "latest", "n")), []string{"text"}},
+		"what is behind a filter":  {keepingSpec(OperatorSpec{Name: "some", From: []string{"latest"}, Filter: `first != "x"`}, mapOf("out", "some", "n")), []string{"text"}},
 		"a sink behind a filter":   {keepingSpec(OperatorSpec{Name: "some", From: []string{"latest"}, Filter: "n > 1"}), nil},
 		"a new key":                {keepingSpec(OperatorSpec{Name: "out", From: []string{"latest"}, Key: "text", Aggregate: []NamedText{{"n", "count()"}}}), []string{"first"}},
 		"streams that become one":  {keepingSpec(twin, OperatorSpec{Name: "out", From: []string{"latest", "twin"}, Map: []NamedText{{Text: "n"}}}), nil},
-		"rows of each checkpoint":  {emittedLater(keepingSpec(mapping("out", "latest", "n"))), []string{"text", "first"}},
-		"dead letters have it all": {withDeadLetters(keepingSpec(mapping("out", "latest", "n"))), nil},
+		"rows of each checkpoint":  {emittedLater(keepingSpec(mapOf("out", "latest", "n"))), []string{"text", "first"}},
+		"dead letters have it all": {withDeadLetters(keepingSpec(mapOf("out", "latest", "n"))), nil},
 	} {
 		g := compile(t, c.spec)
 		var unread []string
@@ -105,7 +105,7 @@ func newKeepingPlan(t *testing.T, g *Graph) *Plan {
 // TestRowsOnTheirWayHaveWhatIsReadNow: a changed pipeline goes on with rows unless it reads what has been left out of them.
 func TestRowsOnTheirWayHaveWhatIsReadNow(t *testing.T) {
 	takes := func(text string) *Plan {
-		return newKeepingPlan(t, compile(t, keepingSpec(mapping("out", "latest", text))))
+		return newKeepingPlan(t, compile(t, keepingSpec(mapOf("out", "latest", text))))
 	}
 	name := func(p *Plan) string {
 		return p.Steps[slices.IndexFunc(p.Steps, func(s Step) bool { return s.Name == "out" })].destination()

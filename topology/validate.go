@@ -47,13 +47,15 @@ func (g *Graph) validation(o *OperatorNode) (key, verb validation) {
 	return validateDropped, validateAll
 }
 
-// verbLeadsToScan reports whether the verb of o scans the value, or is a filter whose only consumer
-// does so under the same on_error policy.
+// verbLeadsToScan reports whether the verb of o scans the value, or passes it on to a single
+// consumer that does so under the same on_error policy. A verb with state cannot leave validation to
+// a consumer, because an invalid record would have changed the state by then.
 func (g *Graph) verbLeadsToScan(o *OperatorNode) bool {
 	if o.scope.ReadsValue() {
 		return true
 	}
-	if o.Verb != "filter" || slices.ContainsFunc(g.Sinks, func(s SinkNode) bool { return slices.Contains(s.From, o.Name) }) {
+	defers := o.compiled.PassesValues && o.compiled.OnlyExpressions && !o.Keyed
+	if !defers || slices.ContainsFunc(g.Sinks, func(s SinkNode) bool { return slices.Contains(s.From, o.Name) }) {
 		return false
 	}
 	consumers := slices.DeleteFunc(slices.Clone(g.Operators), func(next OperatorNode) bool { return !slices.Contains(next.From, o.Name) })

@@ -60,21 +60,16 @@ func (l *linter) operator(o *OperatorSpec, node *OperatorNode) {
 	for _, from := range o.From {
 		members = append(members, l.members[from]...)
 	}
-	if node.Verb == "filter" {
+	if node.compiled.PassesValues {
 		l.members[o.Name] = members
 	}
-	path := "operators." + o.Name
-	list := []NamedText{{path + ".key", o.Key}, {path + ".filter", o.Filter}, {path + ".flat_map", o.FlatMap}}
-	for _, m := range o.Map {
-		if m.Name == "" {
-			list = append(list, NamedText{path + ".map", m.Text})
-		} else {
-			list = append(list, NamedText{path + ".map." + m.Name, m.Text})
+	list := []NamedText{{"operators." + o.Name + ".key", o.Key}}
+	for _, e := range node.expressions {
+		text := e.arg.Text
+		if e.arg.Offset > 0 { // parentheses mark a part of a value as not quoted
+			text = "(" + text + ")"
 		}
-	}
-	for _, a := range o.Aggregate {
-		// The argument with its parentheses is an expression. Keeping them marks it as not quoted.
-		list = append(list, NamedText{path + ".aggregate." + a.Name, a.Text[strings.Index(a.Text, "("):]})
+		list = append(list, NamedText{e.arg.Path, text})
 	}
 	l.expressions(list, &node.In, members)
 }

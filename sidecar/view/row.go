@@ -15,10 +15,14 @@ import (
 //
 // A savepoint has its name under savepoint as well. A key that is no text is under key_base64 instead. last_record is the time of the last
 // record of the key, where the operator keeps that.
+//
+// If an operator shows several tables, or one with composite keys, Value is an object with a member
+// for each table. The member of a table with composite keys is a list of entries. A row of
+// [View.Get] has all entries of the key, and a row of [View.Dump] has one.
 type Row struct {
 	Origin
 	Operator string
-	// Key is the key itself, Value an object with a field for each result.
+	// Key is the key itself, Value a JSON value: for an aggregate, an object with its fields.
 	Key, Value []byte
 	LastRecord time.Time
 

@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"log/slog"
 	"os"
+	"path/filepath"
 	"slices"
 
 	"github.com/weirstream/weir/checkpoint"
@@ -46,6 +47,23 @@ func (s *manifestState) scans(ctx context.Context, operator, dir string, each fu
 	return nil
 }
 
+// scanGroup assembles the subtasks that have the key group, in a temporary directory.
+func (s *manifestState) scanGroup(ctx context.Context, operator string, group record.KeyGroup, each func(scan) error) error {
+	dir, err := os.MkdirTemp("", "weir-state-")
+	if err != nil {
+		return fmt.Errorf("reading composite keys needs a temporary directory; set TMPDIR: %w", err)
+	}
+	defer os.RemoveAll(dir)
+	for _, h := range s.manifest.States {
+		if h.Operator == operator && slices.Contains(h.KeyGroups, group) {
+			if err := s.assemble(ctx, h, filepath.Join(dir, "state"), each); err != nil {
+				return err
+			}
+		}
+	}
+	return nil
+}
+
 func (s *manifestState) assemble(ctx context.Context, h record.StateHandle, dir string, each func(scan) error) (err error) {
 	o := s.options(h.Operator)
 	o.Dir = dir
@@ -77,6 +95,10 @@ func (s savedState) get(ctx context.Context, operator, table string, group recor
 		return nil, false, err
 	}
 	return sorted.Get(ctx, table, group, key)
+}
+
+func (s savedState) scanGroup(ctx context.Context, operator string, _ record.KeyGroup, each func(scan) error) error {
+	return s.scans(ctx, operator, "", each)
 }
 
 func (s savedState) scans(ctx context.Context, operator, _ string, each func(scan) error) error {

@@ -11,7 +11,6 @@ import (
 	"github.com/weirstream/weir/record"
 	"github.com/weirstream/weir/statestore"
 	"github.com/weirstream/weir/topology"
-	"github.com/weirstream/weir/topology/aggregate"
 )
 
 // View is the keyed state of one checkpoint or savepoint. Any goroutine may use it; where it is a checkpoint, somebody has to keep that
@@ -32,6 +31,8 @@ type state interface {
 	// scans calls each with one part of an operator's state after the other, which has all tables of its key groups. dir may be used for work
 	// in progress.
 	scans(ctx context.Context, operator, dir string, each func(scan) error) error
+	// scanGroup calls each with the parts that have entries of a key group.
+	scanGroup(ctx context.Context, operator string, group record.KeyGroup, each func(scan) error) error
 }
 
 // scan goes through a table in the order of key group and key.
@@ -67,91 +68,62 @@ func (v *View) describe(plan []byte) (err error) {
 func (v *View) Operators() []string {
 	var names []string
 	for _, o := range v.blueprint.Operators {
-		if o.State != nil {
+		if o.HasState() {
 			names = append(names, o.Name)
 		}
 	}
 	return names
 }
 
-// Check fails with *OperatorError where one of the operators keeps no state.
+// Check fails with *OperatorError if one of the operators keeps no state, and with
+// *topology.UnknownVerbError if this binary cannot read its state.
 func (v *View) Check(operators ...string) error {
 	for _, name := range operators {
-		if _, err := v.operator(name); err != nil {
+		if _, err := v.reader(name); err != nil {
 			return err
 		}
 	}
 	return nil
 }
 
-func (v *View) operator(name string) (*topology.OperatorBlueprint, error) {
+func (v *View) reader(name string) (*reader, error) {
 	i := slices.IndexFunc(v.blueprint.Operators, func(o topology.OperatorBlueprint) bool { return o.Name == name })
-	if i < 0 || v.blueprint.Operators[i].State == nil {
+	if i < 0 || !v.blueprint.Operators[i].HasState() {
 		return nil, &OperatorError{Operator: name, Stateless: i >= 0, Known: v.Operators(), From: v.Origin}
 	}
-	return &v.blueprint.Operators[i], nil
+	o := &v.blueprint.Operators[i]
+	described, err := v.graph.StoredState(o)
+	if err != nil {
+		return nil, fmt.Errorf("%s: %w", v.Origin, err)
+	}
+	return newReader(v, o, described.Tables()), nil
 }
 
 // Get returns what an operator keeps for a key, given as text: a string as it is, all else as in JSON. It fails with *OperatorError,
 // *KeyError or *AbsentError where there is nothing to show.
 func (v *View) Get(ctx context.Context, operator, key string) (*Row, error) {
-	o, err := v.operator(operator)
+	r, err := v.reader(operator)
 	if err != nil {
 		return nil, err
 	}
-	form := v.graph.KeyForm(o)
-	keys, err := form.Parse(key)
+	keys, err := r.form.Parse(key)
 	if err != nil {
-		return nil, &KeyError{operator, o.Key, err}
+		return nil, &KeyError{operator, r.keyedBy, err}
 	}
 	for _, k := range keys {
-		value, found, err := v.state.get(ctx, operator, aggregate.ValuesTable, record.GroupOf(k, v.groups), k)
-		if err != nil {
-			return nil, fmt.Errorf("state of operator %s in %s: %w", operator, v.Origin, err)
-		}
-		clock, err := v.clock(ctx, o, record.GroupOf(k, v.groups))
-		if err != nil {
-			return nil, err
-		}
-		if found && !o.State.Over(value, clock) {
-			r := &Row{Origin: v.Origin, Operator: operator}
-			return r, r.fill(o.State, form, k, value)
+		if row, err := r.get(ctx, k); row != nil || err != nil {
+			return row, err
 		}
 	}
 	return nil, &AbsentError{operator, key, v.Origin}
 }
 
-// clock is the time by which keys of a key group are over, nil where there is none.
-func (v *View) clock(ctx context.Context, o *topology.OperatorBlueprint, group record.KeyGroup) ([]byte, error) {
-	table := o.State.Clock()
-	if table == "" {
-		return nil, nil
-	}
-	value, _, err := v.state.get(ctx, o.Name, table, group, nil)
-	return value, err
-}
-
-// fill makes the row of a key, in the memory of the one before.
-func (r *Row) fill(l *aggregate.Layout, form topology.KeyForm, key, value []byte) (err error) {
-	r.Key, r.LastRecord = key, l.LastRecord(value)
-	if shown, ok := form.AppendJSON(r.shown[:0], key); ok {
-		r.shown = shown
-	} else {
-		r.shown = nil
-	}
-	if r.Value, err = l.AppendJSON(r.Value[:0], value); err != nil {
-		return fmt.Errorf("key %q of operator %s in %s: %w: %w", key, r.Operator, r.Origin, err, statestore.ErrCorrupt)
-	}
-	return nil
-}
-
-// Dump calls visit for each key of an operator. The row is valid until visit returns. The order is that of subtask, key group and key. dir is a
+// Dump calls visit for each entry of an operator. The row is valid until visit returns. The order is that of subtask, table, key group and key. dir is a
 // folder that is not there yet, in which the state of a checkpoint is put together, one subtask after the other.
 func (v *View) Dump(ctx context.Context, operator, dir string, visit func(*Row) error) error {
-	o, err := v.operator(operator)
+	r, err := v.reader(operator)
 	if err != nil {
 		return err
 	}
-	d := &dump{layout: o.State, form: v.graph.KeyForm(o), row: Row{Origin: v.Origin, Operator: operator}, visit: visit}
-	return v.state.scans(ctx, operator, dir, func(s scan) error { return d.part(ctx, s) })
+	return v.state.scans(ctx, operator, dir, func(s scan) error { return r.dump(ctx, s, visit) })
 }

@@ -12,6 +12,7 @@ import (
 	"github.com/weirstream/weir/topology/format"
 	"github.com/weirstream/weir/topology/row"
 	"github.com/weirstream/weir/topology/step"
+	"github.com/weirstream/weir/topology/verb"
 )
 
 // fold is the operator for any columns.
@@ -227,8 +228,7 @@ func (f *fold) emitGroup(group record.KeyGroup, b *record.Batch) error {
 
 // composite is the key under which count_distinct remembers a value of a key.
 func composite(dst, key []byte, v row.Value, canonical bool) ([]byte, error) {
-	dst = binary.AppendUvarint(dst, uint64(len(key)))
-	dst = append(dst, key...)
+	dst = verb.AppendKey(dst, key, nil)
 	if v.Kind() == row.IsString && !utf8.Valid(v.Text()) { // JSON would have one sign for all that is none
 		return append(append(dst, notText), v.Text()...), nil
 	}

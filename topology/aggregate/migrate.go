@@ -9,6 +9,7 @@ import (
 
 	"github.com/weirstream/weir/record"
 	"github.com/weirstream/weir/topology/row"
+	"github.com/weirstream/weir/topology/verb"
 )
 
 const (
@@ -163,9 +164,9 @@ func RecordKey(table string, key []byte) ([]byte, error) {
 	if !strings.HasPrefix(table, seenTable+".") {
 		return key, nil
 	}
-	length, n := binary.Uvarint(key)
-	if n <= 0 || length > uint64(len(key)-n) {
+	recordKey, _, ok := verb.SplitKey(key)
+	if !ok {
 		return nil, fmt.Errorf("table %s has a key %q without that of a record", table, key)
 	}
-	return key[n : n+int(length)], nil
+	return recordKey, nil
 }

@@ -1,0 +1,109 @@
+package aggregate
+
+import (
+	"fmt"
+	"slices"
+	"time"
+
+	"github.com/weirstream/weir/topology/row"
+	"github.com/weirstream/weir/topology/verb"
+)
+
+// Tables implements verb.State.
+func (l *Layout) Tables() []verb.TableSpec {
+	tables := []verb.TableSpec{{Name: valuesTable, Render: l.render, Unchecked: true}}
+	for _, f := range l.Fields {
+		name := seenTable + "." + f.Name
+		if f.Function == CountDistinct.String() && !slices.ContainsFunc(tables, func(t verb.TableSpec) bool { return t.Name == name }) {
+			tables = append(tables, verb.TableSpec{Name: name, Keys: verb.CompositeKeys, Hidden: true, Unchecked: true})
+		}
+	}
+	if l.Life != nil {
+		tables = append(tables, verb.TableSpec{Name: l.Life.table(), Keys: verb.GroupKey, Merge: Earlier, Unchecked: true})
+	}
+	return tables
+}
+
+func (l *Layout) render(e verb.Entry, group verb.GroupValues) (verb.Rendered, error) {
+	if l.Over(e.Value, group[l.Clock()]) {
+		return verb.Rendered{}, nil
+	}
+	text, err := l.AppendJSON(make([]byte, 0, 32*len(l.Fields)), e.Value)
+	return verb.Rendered{JSON: text, LastRecord: l.LastRecord(e.Value)}, err
+}
+
+// Compare implements verb.Comparer.
+func (l *Layout) Compare(stored verb.State) verb.Comparison {
+	was, ok := stored.(*Layout)
+	if !ok || was.Form != l.Form {
+		return verb.Comparison{Refusal: "another version of Weir wrote its state, in a form that this one does not know"}
+	}
+	c := verb.Comparison{Fields: compareFields(was.Fields, l.Fields)}
+	rewrites := func(f verb.FieldChange) bool { return f.Fate != verb.Kept && f.Fate != verb.New }
+	if was.Bytes() != l.Bytes() || slices.ContainsFunc(c.Fields, rewrites) {
+		c.Migrate = func(stored, now time.Time) verb.Migration { return NewMigration(was, l).start(stored, now) }
+	}
+	if note := lifetimeChange(was.Life, l.Life); note != "" {
+		c.Notes = []string{note}
+	}
+	return c
+}
+
+func (m *Migration) start(stored, now time.Time) verb.Migration {
+	m.Since(stored, now)
+	started := verb.Migration{Value: func(e verb.Entry) ([]byte, bool, error) { return m.Value(e.Table, e.Group, e.Key, e.Value) }}
+	if table, value := m.Clock(); value != nil {
+		started.Initial = verb.GroupValues{table: value}
+	}
+	return started
+}
+
+func compareFields(before, now []Field) (changes []verb.FieldChange) {
+	add := func(f Field, fate verb.Fate, reason string, args ...any) {
+		changes = append(changes, verb.FieldChange{Field: f.Name, Fate: fate, Reason: fmt.Sprintf(reason, args...)})
+	}
+	for _, is := range now {
+		i := slices.IndexFunc(before, func(f Field) bool { return f.Name == is.Name })
+		if i < 0 {
+			add(is, verb.New, "%s begins with the records that come now", is)
+			continue
+		}
+		switch was, fit := before[i], before[i].Fits(is); {
+		case fit == Never:
+			add(is, verb.Incompatible, "it was %s%s and is %s%s now", was, typed(was), is, typed(is))
+		case fit == Checked && is.Type == row.Decimal.String():
+			add(is, verb.Migrated, "its values become decimals; a float keeps the rounding error that it has, and the start "+
+				"ends where a value is no number")
+		case fit == Checked:
+			add(is, verb.Migrated, "its values have to be of type %s; the start ends where one is not", is.Type)
+		case was.Argument != is.Argument:
+			add(is, verb.Kept, "what came before counts as %s, what comes now as %s", was, is)
+		}
+	}
+	for _, was := range before {
+		if !slices.ContainsFunc(now, func(f Field) bool { return f.Name == was.Name }) {
+			add(was, verb.Dropped, "the aggregate has no field of this name any more; it was %s", was)
+		}
+	}
+	return changes
+}
+
+func typed(f Field) string {
+	if f.Type == "" {
+		return ""
+	}
+	return " of type " + f.Type
+}
+
+// lifetimeChange describes the effect of a changed TTL. It returns "" if the TTL is the same.
+func lifetimeChange(was, is *Lifetime) string {
+	switch {
+	case was == nil && is == nil, was != nil && is != nil && *was == *is:
+		return ""
+	case was == nil:
+		return fmt.Sprintf("keys have a ttl now, %s, which begins anew for all when the state was stored", is)
+	case is == nil:
+		return fmt.Sprintf("keys are kept for ever now; the ttl was %s", was)
+	}
+	return fmt.Sprintf("the ttl was %s and is %s, also for the keys that there are", was, is)
+}

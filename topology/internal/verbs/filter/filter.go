@@ -1,0 +1,30 @@
+// Package filter defines the verb filter.
+package filter
+
+import (
+	"github.com/weirstream/weir/topology/row"
+	"github.com/weirstream/weir/topology/step"
+	"github.com/weirstream/weir/topology/verb"
+)
+
+// Verb returns the definition.
+func Verb() verb.Verb {
+	return verb.Verb{
+		Property: verb.Property{Name: "filter", Doc: "Condition; records for which it is false go no further, and of tombstones all for which it is not true."},
+		Compile:  compile,
+	}
+}
+
+func compile(c *verb.Compiler) verb.Compiled {
+	arg := c.Args.Get("filter")
+	condition := c.Expression(arg)
+	if condition != nil && condition.Type() != row.Bool && condition.Type() != row.Any {
+		c.Errorf(arg, "the expression is of type %s, expected a condition", condition.Type())
+	}
+	return verb.Compiled{
+		PassesValues: true, OnlyExpressions: true,
+		New: func(ctx *verb.Context) (verb.Operator, error) {
+			return ctx.Each(&step.Filter{Frame: ctx.Frame, Condition: ctx.Program(condition)}), nil
+		},
+	}
+}

@@ -1,0 +1,37 @@
+// Package flatmap defines the verb flat_map.
+package flatmap
+
+import (
+	"github.com/weirstream/weir/topology/format"
+	"github.com/weirstream/weir/topology/row"
+	"github.com/weirstream/weir/topology/step"
+	"github.com/weirstream/weir/topology/verb"
+)
+
+// Verb returns the definition.
+func Verb() verb.Verb {
+	return verb.Verb{
+		Property: verb.Property{Name: "flat_map", Doc: "Expression that yields a list; each element becomes the value of a record."},
+		Compile:  compile,
+	}
+}
+
+func compile(c *verb.Compiler) verb.Compiled {
+	arg := c.Args.Get("flat_map")
+	list := c.Expression(arg)
+	if list == nil {
+		return verb.Compiled{}
+	}
+	if list.Type() != row.Any {
+		c.Errorf(arg, "the expression is of type %s, expected a list", list.Type())
+	}
+	origin := &verb.Origin{From: []verb.Expression{list}, Means: "each of " + c.Meaning(list)}
+	return verb.Compiled{
+		Output: &verb.Output{Format: format.JSON, Origin: origin}, OnlyExpressions: true,
+		New: func(ctx *verb.Context) (verb.Operator, error) {
+			m := step.NewFlatMap(ctx.Frame, ctx.Program(list), format.JSON, ctx.Reject)
+			m.Validator = ctx.Validator()
+			return m, nil
+		},
+	}
+}

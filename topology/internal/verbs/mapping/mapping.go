@@ -1,0 +1,63 @@
+// Package mapping defines the verb map.
+package mapping
+
+import (
+	"github.com/weirstream/weir/topology/format"
+	"github.com/weirstream/weir/topology/step"
+	"github.com/weirstream/weir/topology/verb"
+)
+
+// Verb returns the definition.
+func Verb() verb.Verb {
+	return verb.Verb{
+		Property: verb.Property{Name: "map", Form: verb.StringOrMap, Doc: "Named expressions that make up the new value, or one expression that is it. A single expression that yields null makes a tombstone. Tombstones pass, unless a single expression makes something of them."},
+		Compile: func(c *verb.Compiler) verb.Compiled {
+			arg := c.Args.Get("map")
+			if len(arg.Items) == 0 {
+				return replace(c, arg)
+			}
+			return project(c, arg.Items)
+		},
+	}
+}
+
+// replace compiles a map to a single expression.
+func replace(c *verb.Compiler, arg verb.Arg) verb.Compiled {
+	value := c.Expression(arg)
+	if value == nil {
+		return verb.Compiled{}
+	}
+	f := format.OfType(value.Type())
+	return verb.Compiled{
+		Output: &verb.Output{Format: f, Origin: origin(c, value)}, OnlyExpressions: true,
+		New: func(ctx *verb.Context) (verb.Operator, error) {
+			return ctx.Each(&step.Replace{Frame: ctx.Frame, Value: ctx.Program(value), Format: f}), nil
+		},
+	}
+}
+
+// project compiles a map to named columns.
+func project(c *verb.Compiler, fields []verb.Arg) verb.Compiled {
+	out := &verb.Output{Format: format.Row}
+	var values []verb.Expression
+	for _, field := range fields {
+		if value := c.Expression(field); value != nil {
+			values = append(values, value)
+			out.Columns = append(out.Columns, verb.Column{Name: field.Name, Type: value.Type(), Origin: origin(c, value)})
+		}
+	}
+	return verb.Compiled{
+		Output: out, OnlyExpressions: true,
+		New: func(ctx *verb.Context) (verb.Operator, error) {
+			p := &step.Project{Frame: ctx.Frame, Schema: ctx.Output}
+			for _, value := range values {
+				p.Values = append(p.Values, ctx.Program(value))
+			}
+			return ctx.Each(p), nil
+		},
+	}
+}
+
+func origin(c *verb.Compiler, e verb.Expression) *verb.Origin {
+	return &verb.Origin{From: []verb.Expression{e}, Means: c.Meaning(e)}
+}

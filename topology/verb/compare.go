@@ -1,0 +1,52 @@
+package verb
+
+import "time"
+
+// Comparer is a State that can continue from stored state with a different description.
+type Comparer interface {
+	State
+	// Compare tells what becomes of stored state, which has the type that Verb.NewState returns.
+	// Weir compares the key and the arguments that are not Changeable itself.
+	Compare(stored State) Comparison
+}
+
+// Comparison is the result of [Comparer.Compare]. The zero value keeps the state as it is.
+type Comparison struct {
+	// Refusal explains why none of the state can continue. It is empty if some can.
+	Refusal string
+	// Fields lists the parts of the state that do not simply continue.
+	Fields []FieldChange
+	// Notes describe the effects of the change on the operator as a whole.
+	Notes []string
+	// Migrate is nil if the stored bytes stay valid. It is required if a field is migrated, dropped
+	// or incompatible. stored is when the state was stored.
+	Migrate func(stored, now time.Time) Migration
+}
+
+// Fate is the compatibility result of an operator or a part of its state.
+type Fate string
+
+// The fates. Dropped and Incompatible lose state, which requires --drop-state.
+const (
+	Kept         Fate = "kept"
+	Migrated     Fate = "migrated"
+	New          Fate = "new"
+	Dropped      Fate = "dropped"
+	Incompatible Fate = "incompatible"
+)
+
+// FieldChange tells what becomes of one part of the state.
+type FieldChange struct {
+	Field  string
+	Fate   Fate
+	Reason string
+}
+
+// Migration rewrites stored state. One goroutine uses it.
+type Migration struct {
+	// Value returns the new value of an entry, which is valid until the next call, and whether the
+	// entry is kept. Entries arrive in the order of their tables' names.
+	Value func(e Entry) (value []byte, keep bool, err error)
+	// Initial gives every key group a value in new tables with GroupKey.
+	Initial GroupValues
+}

@@ -1,0 +1,140 @@
+package verb
+
+import (
+	"strconv"
+	"time"
+	"unicode/utf8"
+
+	"github.com/weirstream/weir/internal/duration"
+	"github.com/weirstream/weir/topology/format"
+	"github.com/weirstream/weir/topology/row"
+)
+
+// Arg is the value of a key in a pipeline file, after variables are replaced.
+type Arg struct {
+	// Name is the key. It is empty for an element of a list and for an absent key.
+	Name string
+	// Text is a scalar.
+	Text string
+	// Items are the elements of a list or the entries of a mapping, in the order of the file.
+	Items []Arg
+
+	// Path locates the value in messages, such as operators.hourly.window.size. Weir sets it.
+	Path string
+	// Offset is the number of characters that Slice has removed from the start of Text.
+	Offset int
+}
+
+// Given reports whether the file has the value.
+func (a Arg) Given() bool { return a.Name != "" || a.Text != "" }
+
+// Get returns the entry of a mapping. For an absent key, only the Path of the result is set.
+func (a Arg) Get(name string) Arg {
+	for _, item := range a.Items {
+		if item.Name == name {
+			return item
+		}
+	}
+	return Arg{Path: a.Path + "." + name}
+}
+
+// Slice returns a with Text[from:to]. Errors in an expression keep their position in the file.
+func (a Arg) Slice(from, to int) Arg {
+	a.Offset += utf8.RuneCountInString(a.Text[:from])
+	a.Text = a.Text[from:to]
+	return a
+}
+
+// Expression is a checked expression. [Context.Program] makes it runnable.
+type Expression interface {
+	Source() string
+	Type() row.Type
+}
+
+// Compiler is what [Verb.Compile] works with. It is valid during that call only.
+type Compiler struct {
+	// Args has the verb's own key and its options as Items.
+	Args Arg
+	// In describes the records that the operator receives.
+	In format.Shape
+	// Expression compiles the text of a. It reports an error and returns nil if that fails.
+	Expression func(a Arg) Expression
+	// Meaning describes an expression in terms of the sources' fields, for [Origin.Means].
+	Meaning func(e Expression) string
+	// Errorf reports a validation error at a. Only the first error of each value is shown.
+	Errorf func(a Arg, format string, args ...any)
+}
+
+// Int reads an integer from least to most. It reports an error and returns least if that fails.
+func (c *Compiler) Int(a Arg, least, most int64) int64 {
+	n, err := strconv.ParseInt(a.Text, 10, 64)
+	if err != nil || n < least || n > most {
+		c.Errorf(a, "%q is not an integer from %d to %d", a.Text, least, most)
+		return least
+	}
+	return n
+}
+
+// Duration reads a duration such as 90s or 7d. It reports an error and returns least if that fails
+// or the duration is shorter.
+func (c *Compiler) Duration(a Arg, least time.Duration) time.Duration {
+	d, err := duration.Parse(a.Text)
+	if err != nil || d < least {
+		c.Errorf(a, "%q is not a duration of at least %v, expected one such as 90s, 24h or 7d", a.Text, least)
+		return least
+	}
+	return d
+}
+
+// Compiled describes one operator. Exactly one of PassesValues and Output must be set.
+type Compiled struct {
+	// New builds the operator for one subtask.
+	New func(ctx *Context) (Operator, error)
+	// PassesValues declares that each result has the unchanged value of an input record.
+	PassesValues bool
+	// Output describes the values that the operator makes.
+	Output *Output
+	// State is nil for an operator without keyed state. An operator with state needs a key in the
+	// pipeline file, and receives each record in the subtask that owns the record's key group.
+	State State
+
+	// Does describes the operator in plans. The default lists the verb and its arguments. Instances
+	// compare it to find out whether they run the same pipeline.
+	Does string
+	// OnlyExpressions declares that the operator neither reads nor stores the bytes of input values,
+	// except through its expressions. Columns that nothing reads may then arrive as null. Without
+	// it, a change of the input's format or columns is incompatible with stored state.
+	OnlyExpressions bool
+	// NotInKeys lists the expressions whose results never become part of a state key. The other
+	// expressions of an operator with state keep the key form that the state was started with.
+	NotInKeys []Expression
+}
+
+// Output describes the values of an operator's results.
+type Output struct {
+	Format format.Format
+	// Columns are the columns of format.Row.
+	Columns []Column
+	// Origin is the origin of a value of any other format.
+	Origin *Origin
+	// Prune lets Weir mark the text columns that nothing downstream reads as Unread in
+	// [Context.Output]. The operator may leave those null.
+	Prune bool
+}
+
+// Column is a column of the rows that an operator makes.
+type Column struct {
+	Name   string
+	Type   row.Type
+	Origin *Origin
+}
+
+// Origin tells what a result is computed from. Weir uses it to detect that the key of an operator
+// downstream has changed. A nil Origin stands for all arguments and the whole input.
+type Origin struct {
+	// From are the expressions that the result depends on.
+	From []Expression
+	// Means describes the computation, with [Compiler.Meaning] for each expression. Checkpoints
+	// store it, so the wording must never change.
+	Means string
+}

@@ -1,0 +1,83 @@
+package verb
+
+import (
+	"time"
+
+	"github.com/weirstream/weir/record"
+	"github.com/weirstream/weir/topology/expression"
+	"github.com/weirstream/weir/topology/row"
+	"github.com/weirstream/weir/topology/step"
+)
+
+// Operator is one step of a chain. Only the goroutine of its subtask calls it. An operator must not
+// change the key of a record: the key property of the pipeline file does that.
+type Operator interface {
+	// Process replaces the records of b by the results, in order. An error ends the attempt, so a
+	// record error goes to Context.Reject instead. The bytes of the records may be overwritten once
+	// the results are passed on: an operator copies what it keeps.
+	Process(b *record.Batch) error
+	// Barrier is called when barrier n has arrived on every input, before the state is frozen. It
+	// appends pending output to b, which arrives empty. If more is true, Barrier is called again when
+	// there is capacity for the next part. No record arrives in between.
+	Barrier(n record.CheckpointID, b *record.Batch) (more bool, err error)
+}
+
+// Func processes one record; see step.Func.
+type Func func(b *record.Batch, r *record.Record) (keep bool, err error)
+
+// Apply implements step.Func.
+func (f Func) Apply(b *record.Batch, r *record.Record) (bool, error) { return f(b, r) }
+
+// Context is what [Compiled.New] builds an operator with. It belongs to one subtask.
+type Context struct {
+	// Each returns an operator that calls f for each record and applies on_error to its errors and
+	// panics. If the operator has state, records without a key are rejected before f sees them.
+	Each func(f step.Func) *step.Each
+	// Program returns the runnable form of an expression, and nil for nil. Programs run in Frame,
+	// after Frame.Load of the record.
+	Program func(e Expression) *expression.Program
+	Frame   *expression.Frame
+	// Table opens one of the tables of [State.Tables].
+	Table func(name string) (Table, error)
+	// Group returns the key group of a record.
+	Group func(r *record.Record) record.KeyGroup
+	// Groups is the number of key groups, and Owns reports whether one belongs to this subtask.
+	Groups int
+	Owns   func(record.KeyGroup) bool
+	// Output is the schema of the rows that the operator makes.
+	Output row.Schema
+	// Now returns the wall-clock time.
+	Now func() time.Time
+	// Reject applies on_error to a record. An error from it ends the attempt.
+	Reject step.Reject
+	// Validator returns the JSON validator, which may be nil, for an operator that does not use
+	// Each. An operator that takes it in New must run it on every record. If New calls neither
+	// Validator nor Each, Weir validates each batch beforehand, which costs a second scan.
+	Validator func() *step.Validator
+}
+
+// Table is keyed state of one operator in one subtask: byte strings by key within a key group. Only
+// the goroutine of the subtask calls it. A returned slice is valid until the next call on the same
+// table or the end of the batch.
+type Table interface {
+	// Upsert returns the value of key for change in place, and marks it as changed. An absent key
+	// gets a zeroed value of size bytes. An existing value keeps its length.
+	Upsert(group record.KeyGroup, key []byte, size int) (value []byte, found bool, err error)
+	// Get returns the value of key for reading.
+	Get(group record.KeyGroup, key []byte) (value []byte, found bool, err error)
+	// Put stores a copy of value.
+	Put(group record.KeyGroup, key, value []byte) error
+	// Delete removes key. Removing an absent key is not an error.
+	Delete(group record.KeyGroup, key []byte) error
+	// Warm prefetches the keys of the first records, so that waits for memory or disk overlap. group
+	// returns the key group of a record that has a key. Warm returns the number of records that it
+	// covered, at least one, and changes nothing.
+	Warm(records []record.Record, group func(*record.Record) record.KeyGroup) int
+	// Expire declares that entries whose value begins with a number (eight bytes, big endian) below
+	// before no longer exist, although the table may still return them. Call it before a barrier is
+	// passed on, with numbers that never decrease.
+	Expire(before int64)
+	// Changed calls f for each existing key of a key group that was changed since the last barrier.
+	// f must not call the table.
+	Changed(group record.KeyGroup, f func(key, value []byte) error) error
+}

@@ -1,0 +1,121 @@
+package verb
+
+import (
+	"encoding/binary"
+	"errors"
+	"fmt"
+	"slices"
+	"time"
+
+	"github.com/weirstream/weir/record"
+)
+
+// State describes the keyed state of one operator. Checkpoints store it as JSON, so it must be a
+// pointer to a struct with exported fields. Stored state continues only if that JSON is unchanged,
+// unless the State is a [Comparer].
+type State interface {
+	// Tables lists every table that the operator opens.
+	Tables() []TableSpec
+}
+
+// Keys tells how the keys of a table relate to the keys of records. It determines where an entry
+// goes when the number of key groups changes.
+type Keys uint8
+
+// The kinds of keys.
+const (
+	// RecordKeys are the keys of records.
+	RecordKeys Keys = iota
+	// CompositeKeys are made by [AppendKey], from the key of a record and a suffix.
+	CompositeKeys
+	// GroupKey is the empty key: the table has one entry for each key group, such as a clock.
+	GroupKey
+)
+
+// TableSpec describes one table.
+type TableSpec struct {
+	Name string
+	Keys Keys
+	// Merge combines the entries of two key groups whose keys come together. A table with GroupKey
+	// requires it. If a key group is only split, each part gets a copy of its entry.
+	Merge func(a, b []byte) []byte
+	// Render returns an entry for "weir state". By default the bytes are shown in base64.
+	Render func(e Entry, group GroupValues) (Rendered, error)
+	// Hidden omits the table from "weir state". Tables with GroupKey are never shown.
+	Hidden bool
+	// Unchecked saves a hash per write. By default, a write fails if its key does not belong to its
+	// key group, and no on_error policy applies to errors of the table. The operator must wrap the
+	// errors of an unchecked table with step.Fatal.
+	Unchecked bool
+}
+
+// Entry is one entry of stored state. Its slices are valid during the call that receives it.
+type Entry struct {
+	Table      string
+	Group      record.KeyGroup
+	Key, Value []byte
+}
+
+// GroupValues holds the values of one key group in the tables with GroupKey, by table name.
+type GroupValues map[string][]byte
+
+// Rendered is an entry as "weir state" shows it.
+type Rendered struct {
+	// JSON is a JSON value on one line. An entry with nil, such as an expired one, is omitted.
+	JSON []byte
+	// LastRecord is the time of the key's last record, or zero if the state does not have it.
+	LastRecord time.Time
+}
+
+// AppendKey appends the composite key of a record's key and a suffix to dst.
+func AppendKey(dst, recordKey, suffix []byte) []byte {
+	dst = binary.AppendUvarint(dst, uint64(len(recordKey)))
+	return append(append(dst, recordKey...), suffix...)
+}
+
+// SplitKey returns the parts of a composite key. It reports false if AppendKey did not make key.
+func SplitKey(key []byte) (recordKey, suffix []byte, ok bool) {
+	length, n := binary.Uvarint(key)
+	if n <= 0 || length > uint64(len(key)-n) {
+		return nil, nil, false
+	}
+	return key[n : n+int(length)], key[n+int(length):], true
+}
+
+// RecordKey returns the key of the records that an entry belongs to, and nil for GroupKey. It fails
+// if the key is not of the table's kind or does not belong to group, one of groups key groups.
+func (t *TableSpec) RecordKey(group record.KeyGroup, key []byte, groups int) ([]byte, error) {
+	recordKey, ok := key, true
+	switch t.Keys {
+	case GroupKey:
+		if len(key) > 0 {
+			return nil, fmt.Errorf("table %s has the key %q, but verb.GroupKey permits only the empty key", t.Name, key)
+		}
+		return nil, nil
+	case CompositeKeys:
+		recordKey, _, ok = SplitKey(key)
+	}
+	if !ok || record.GroupOf(recordKey, groups) != group {
+		return nil, fmt.Errorf("key %q of table %s does not belong to key group %d: expected the key of the record, or "+
+			"verb.AppendKey of it in a table with verb.CompositeKeys", key, t.Name, group)
+	}
+	return recordKey, nil
+}
+
+// CheckTables returns an error if the tables of a State are incomplete.
+func CheckTables(tables []TableSpec) error {
+	if len(tables) == 0 {
+		return errors.New("the state has no tables")
+	}
+	for i, t := range tables {
+		switch {
+		case t.Name == "" || slices.ContainsFunc(tables[:i], func(other TableSpec) bool { return other.Name == t.Name }):
+			return fmt.Errorf("the table name %q is empty or used twice", t.Name)
+		case t.Keys > GroupKey:
+			return fmt.Errorf("table %s has an unknown kind of keys", t.Name)
+		case t.Keys == GroupKey && t.Merge == nil:
+			return fmt.Errorf("table %s has verb.GroupKey but no Merge function", t.Name)
+		}
+	}
+	return nil
+}

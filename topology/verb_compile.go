@@ -1,0 +1,202 @@
+package topology
+
+import (
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+
+	"github.com/weirstream/weir/topology/expression"
+	"github.com/weirstream/weir/topology/format"
+	"github.com/weirstream/weir/topology/row"
+	"github.com/weirstream/weir/topology/verb"
+)
+
+// verbCompilation compiles the verb of one operator.
+type verbCompilation struct {
+	*compilation
+	definition *verb.Verb
+	node       *OperatorNode
+	args       verb.Arg
+	// firstFault is the index of the operator's first entry in compilation.faults.
+	firstFault int
+}
+
+// verbExpression is an expression of an operator's verb.
+type verbExpression struct {
+	arg     verb.Arg
+	program *expression.Program
+}
+
+// verb compiles what the operator does, and reports whether that succeeded.
+func (c *compilation) verb(path string, o OperatorSpec, node *OperatorNode) bool {
+	args := o.args()
+	v := verbCompilation{compilation: c, node: node, definition: c.chooseVerb(path, args)}
+	if v.definition == nil {
+		return false
+	}
+	args = c.dropForeignOptions(path, v.definition, args)
+	node.Verb, v.firstFault = v.definition.Name, len(c.faults)
+	if node.Key = c.keyChange(path, o.Key, &node.In); node.Key != nil {
+		rekeyed(&node.In, node.Key)
+		node.In.Key = row.Column{} // the name of the key that records had before
+	}
+	node.scope = expression.NewScope(node.In)
+	v.args = v.checkSection(verb.Arg{Path: path, Items: args}, v.definition.Properties())
+	node.compiled = v.definition.Compile(&verb.Compiler{
+		Args: v.args, In: node.In, Expression: v.expression, Meaning: v.meaning, Errorf: v.errorf,
+	})
+	if node.Keyed = node.compiled.State != nil; node.Keyed && o.Key == "" {
+		c.fault(path+".key", "is missing, expected what to %s by; key: key keeps the record's key", node.Verb)
+	}
+	if len(c.faults) > v.firstFault {
+		return false
+	}
+	if err := v.complete(o); err != nil {
+		c.fault(path, "the verb %s has a defect: %v", node.Verb, err)
+		return false
+	}
+	return true
+}
+
+// chooseVerb returns the only verb among args. It reports an error and returns nil otherwise.
+func (c *compilation) chooseVerb(path string, args []verb.Arg) *verb.Verb {
+	var names []string
+	for _, a := range args {
+		if v := c.graph.verbs.find(a.Name); v != nil && (v.Form != verb.String || a.Text != "") {
+			names = appendNew(names, a.Name)
+		}
+	}
+	slices.Sort(names)
+	switch len(names) {
+	case 0:
+		c.fault(path, "it does nothing, expected one of %s", strings.Join(c.graph.verbs.names(""), ", "))
+	case 1:
+		return c.graph.verbs.find(names[0])
+	default:
+		c.fault(path, "it has %s, expected one verb; use an operator for each", strings.Join(names, " and "))
+	}
+	return nil
+}
+
+// dropForeignOptions reports the options of other verbs, and returns args without them.
+func (c *compilation) dropForeignOptions(path string, v *verb.Verb, args []verb.Arg) []verb.Arg {
+	return slices.DeleteFunc(args, func(a verb.Arg) bool {
+		owners := c.graph.verbs.names(a.Name)
+		if len(owners) == 0 || slices.Contains(owners, v.Name) {
+			return false
+		}
+		if a.Text != "" || a.Items != nil {
+			c.fault(path+"."+a.Name, "is not an option of %s, expected it beside %s", v.Name, strings.Join(owners, " or "))
+		}
+		return true
+	})
+}
+
+func (v *verbCompilation) hasFault(path string) bool {
+	return slices.ContainsFunc(v.faults[v.firstFault:], func(f Fault) bool { return f.Path == path })
+}
+
+func (v *verbCompilation) errorf(a verb.Arg, message string, args ...any) {
+	if !v.hasFault(a.Path) {
+		v.fault(a.Path, message, args...)
+	}
+}
+
+func (v *verbCompilation) expression(a verb.Arg) verb.Expression {
+	if a.Text == "" && v.hasFault(a.Path) {
+		return nil
+	}
+	program := v.compile(a.Path, v.node.scope, a.Text)
+	if program == nil {
+		if f := &v.faults[len(v.faults)-1]; f.Line == 1 {
+			f.Column += a.Offset
+		}
+		return nil
+	}
+	v.node.expressions = append(v.node.expressions, verbExpression{a, program})
+	return program
+}
+
+// programOf returns the program behind an expression of a verb, and nil for nil.
+func programOf(e verb.Expression) *expression.Program {
+	p, _ := e.(*expression.Program)
+	return p
+}
+
+func (v *verbCompilation) meaning(e verb.Expression) string {
+	if p := programOf(e); p != nil {
+		return meaningOf(&v.node.In, p)
+	}
+	return ""
+}
+
+// complete fills in the node from what the verb has compiled. An error is a defect of the verb.
+func (v *verbCompilation) complete(o OperatorSpec) error {
+	node, compiled := v.node, &v.node.compiled
+	switch {
+	case compiled.New == nil:
+		return fmt.Errorf("its %T has no New function", *compiled)
+	case compiled.PassesValues == (compiled.Output != nil):
+		return fmt.Errorf("its %T needs exactly one of PassesValues and Output", *compiled)
+	case compiled.PassesValues:
+		node.Out = v.yields(o, node, node.In.Format, node.In.Fields)
+		node.makes(maps.Clone(node.In.Made))
+	case (compiled.Output.Format == format.Row) != (len(compiled.Output.Columns) > 0):
+		return fmt.Errorf("its %T needs Columns exactly if its Format is format.Row", *compiled.Output)
+	default:
+		v.output(o, compiled.Output)
+	}
+	if node.Does = compiled.Does; node.Does == "" {
+		node.Does = describeArgs(node.Verb, v.args)
+	}
+	if !compiled.OnlyExpressions {
+		v.reading = append(v.reading, wholeValue)
+	}
+	node.New = node.build
+	if !node.Keyed {
+		return nil
+	}
+	node.KeyedBy, node.KeyMeans = node.Out.KeyedBy(), meaning(&node.In, recordKey)
+	return v.describeState()
+}
+
+// output sets the shape and the lineage of the values that the operator makes.
+func (v *verbCompilation) output(o OperatorSpec, out *verb.Output) {
+	var schema row.Schema
+	made := map[string]string{}
+	for _, c := range out.Columns {
+		schema.Columns = append(schema.Columns, row.Column{Name: c.Name, Type: c.Type})
+		made[c.Name] = v.trace(c.Name, c.Origin)
+	}
+	if out.Format != format.Row {
+		made[wholeValue] = v.trace(wholeValue, out.Origin)
+	}
+	v.node.Out = v.yields(o, v.node, out.Format, schema)
+	v.node.makes(made)
+}
+
+// trace records the lineage of a result and returns its meaning.
+func (v *verbCompilation) trace(name string, origin *verb.Origin) string {
+	out := output{name: name}
+	if origin == nil || origin.Means == "" {
+		origin, out.readsValue = v.anyOrigin(name), !v.node.compiled.OnlyExpressions
+	}
+	for _, e := range origin.From {
+		out.programs = append(out.programs, programOf(e))
+	}
+	v.node.outputs = append(v.node.outputs, out)
+	return origin.Means
+}
+
+// anyOrigin returns the origin of a result that may depend on every argument and the whole input.
+func (v *verbCompilation) anyOrigin(name string) *verb.Origin {
+	origin := &verb.Origin{Means: name + " of " + describeArgs(v.node.Verb, v.args)}
+	for _, e := range v.node.expressions {
+		origin.From = append(origin.From, e.program)
+	}
+	for _, made := range slices.Sorted(maps.Keys(v.node.In.Made)) {
+		origin.Means += "; " + made + " = " + v.node.In.Made[made]
+	}
+	return origin
+}

@@ -1,0 +1,95 @@
+package topology
+
+import (
+	"fmt"
+	"reflect"
+	"slices"
+
+	"github.com/weirstream/weir/topology/aggregate"
+	"github.com/weirstream/weir/topology/internal/verbs/filter"
+	"github.com/weirstream/weir/topology/internal/verbs/flatmap"
+	"github.com/weirstream/weir/topology/internal/verbs/mapping"
+	"github.com/weirstream/weir/topology/verb"
+)
+
+// builtIn lists the verbs of every binary, in the order of the reference page.
+func builtIn() []verb.Verb {
+	return []verb.Verb{
+		filter.Verb(),
+		mapping.Verb(),
+		flatmap.Verb(),
+		aggregate.Verb(),
+	}
+}
+
+// commonKeys are the keys that every operator may have.
+var commonKeys = []string{"from", "previously", "key", "on_error", "dead_letter"}
+
+// Registry holds the verbs of a binary. A nil *Registry has the built-in verbs.
+type Registry struct {
+	added []verb.Verb
+}
+
+// NewRegistry returns the built-in verbs and the added ones. It refuses an incomplete definition
+// and a key that has another meaning already.
+func NewRegistry(added ...verb.Verb) (*Registry, error) {
+	r := &Registry{added: slices.Clone(added)}
+	all := r.Verbs()
+	for i := range all {
+		if err := all[i].Check(); err != nil {
+			return nil, err
+		}
+		for _, p := range all[i].Properties() {
+			if slices.Contains(commonKeys, p.Name) {
+				return nil, fmt.Errorf("verb %q: every operator has the key %s, expected another name", all[i].Name, p.Name)
+			}
+			if j := slices.IndexFunc(all[:i], func(other verb.Verb) bool { return conflicts(&all[i], p, &other) }); j >= 0 {
+				return nil, fmt.Errorf("verb %q: the key %s belongs to the verb %s, expected another name", all[i].Name, p.Name, all[j].Name)
+			}
+		}
+	}
+	return r, nil
+}
+
+// conflicts reports whether other has a key with the name of p, which is a key of v. Identical
+// options do not conflict.
+func conflicts(v *verb.Verb, p verb.Property, other *verb.Verb) bool {
+	return slices.ContainsFunc(other.Properties(), func(q verb.Property) bool {
+		return q.Name == p.Name && (p.Name == v.Name || q.Name == other.Name || !reflect.DeepEqual(p, q))
+	})
+}
+
+// Verbs returns the built-in verbs, followed by the added ones.
+func (r *Registry) Verbs() []verb.Verb {
+	if r == nil {
+		return builtIn()
+	}
+	return append(builtIn(), r.added...)
+}
+
+// find returns the verb called name, or nil.
+func (r *Registry) find(name string) *verb.Verb {
+	all := r.Verbs()
+	if i := slices.IndexFunc(all, func(v verb.Verb) bool { return v.Name == name }); i >= 0 {
+		return &all[i]
+	}
+	return nil
+}
+
+// names returns the names of the verbs that have a key, or of all verbs if key is empty.
+func (r *Registry) names(key string) (names []string) {
+	for _, v := range r.Verbs() {
+		if key == "" || property(v.Properties(), key) != nil {
+			names = append(names, v.Name)
+		}
+	}
+	return names
+}
+
+// property returns the property called name, or nil.
+func property(list []verb.Property, name string) *verb.Property {
+	if i := slices.IndexFunc(list, func(p verb.Property) bool { return p.Name == name }); i >= 0 {
+		return &list[i]
+	}
+	return nil
+}
