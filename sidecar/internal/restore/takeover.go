@@ -1,7 +1,6 @@
 package restore
 
 import (
-	"bytes"
 	"context"
 	"errors"
 	"fmt"
@@ -14,7 +13,7 @@ import (
 	"github.com/weirstream/weir/sidecar/internal/stored"
 	"github.com/weirstream/weir/statestore"
 	"github.com/weirstream/weir/topology"
-	"github.com/weirstream/weir/topology/aggregate"
+	"github.com/weirstream/weir/topology/verb"
 	"github.com/weirstream/weir/txsink"
 )
 
@@ -29,10 +28,6 @@ type takeover struct {
 	// taken is when it was stored.
 	taken time.Time
 	visit stored.Walker
-	// places is scratch memory of convert.
-	places []record.KeyGroup
-	// times is that of all key groups of before, where their keys come together.
-	times statestore.Entry
 	done  int64
 	told  time.Time
 }
@@ -59,36 +54,28 @@ func (a *attempt) collectOrphans(ctx context.Context) {
 
 // operator takes one operator over, and returns its state for the subtasks.
 func (o *takeover) operator(ctx context.Context, t *topology.Transition) (handles []record.StateHandle, err error) {
-	var migration *aggregate.Migration
-	if t.Migration != nil {
-		migration = t.Migration()
-		migration.Since(o.taken, time.Now())
-		o.times.Table, o.times.Value = migration.Clock()
-	}
+	converter := t.Converter(o.groups, o.attempt.plan.Groups, o.taken, time.Now())
 	dumps := make([]*statestore.DumpFile, o.attempt.plan.Subtasks)
 	defer func() { err = errors.Join(err, o.scratch.Empty()) }()
 	file := func(subtask int) string { return o.scratch.Path(fmt.Sprintf("out-%d", subtask)) }
-	add := func(e statestore.Entry) (err error) {
+	add := func(e verb.Entry) (err error) {
 		subtask := int(o.attempt.plan.Owners[e.Group])
 		if dumps[subtask] == nil {
 			if dumps[subtask], err = statestore.CreateDump(file(subtask), o.attempt.plan.Groups, stored.DumpBlock); err != nil {
 				return err
 			}
 		}
-		return dumps[subtask].Add(e)
+		return dumps[subtask].Add(statestore.Entry(e))
 	}
 	err = o.visit(ctx, t.From, o.scratch.Path("in"), func(e statestore.Entry) error {
 		o.tell()
-		places, err := o.convert(&e, migration)
-		for _, e.Group = range places {
-			if err := add(e); err != nil {
-				return err
-			}
-		}
-		return err
+		return converter.Convert(verb.Entry(e), add)
 	})
+	if value := (*topology.MigrationError)(nil); errors.As(err, &value) {
+		err = &failure.StateValueError{Cause: value.Cause}
+	}
 	if err == nil {
-		err = o.addTimes(add)
+		err = converter.Finish(add)
 	}
 	for subtask, d := range dumps {
 		if d == nil {
@@ -106,55 +93,6 @@ func (o *takeover) operator(ctx context.Context, t *topology.Transition) (handle
 		return nil, fmt.Errorf("migrating the state of operator %s from %s: %w", t.To, o.from, err)
 	}
 	return handles, nil
-}
-
-// convert gives an entry its new value, and returns the key groups that it belongs to now: none where it does not go on.
-func (o *takeover) convert(e *statestore.Entry, m *aggregate.Migration) ([]record.KeyGroup, error) {
-	if m != nil {
-		var keep bool
-		var err error
-		if e.Value, keep, err = m.Value(e.Table, e.Group, e.Key, e.Value); err != nil {
-			return nil, &failure.StateValueError{Cause: err}
-		}
-		if !keep {
-			return nil, nil
-		}
-	}
-	o.places = append(o.places[:0], e.Group)
-	groups := o.attempt.plan.Groups
-	if groups == o.groups {
-		return o.places, nil
-	}
-	if aggregate.OfKeyGroup(e.Table) {
-		o.places = o.places[:0]
-		if groups%o.groups != 0 { // there are keys of each in any of the new ones
-			o.times = statestore.Entry{Table: e.Table, Value: aggregate.Earlier(o.times.Value, bytes.Clone(e.Value))}
-			return nil, nil
-		}
-		for g := int(e.Group); g < groups; g += o.groups { // which its keys are spread over
-			o.places = append(o.places, record.KeyGroup(g)) //nolint:gosec // there are at most 65536
-		}
-		return o.places, nil
-	}
-	key, err := aggregate.RecordKey(e.Table, e.Key)
-	if err != nil {
-		return nil, err
-	}
-	o.places[0] = record.GroupOf(key, groups)
-	return o.places, nil
-}
-
-// addTimes gives each key group the time that convert has gathered, if any.
-func (o *takeover) addTimes(add func(statestore.Entry) error) error {
-	e := o.times
-	o.times = statestore.Entry{}
-	for g := 0; g < o.attempt.plan.Groups && e.Value != nil; g++ {
-		e.Group = record.KeyGroup(g) //nolint:gosec // there are at most 65536
-		if err := add(e); err != nil {
-			return err
-		}
-	}
-	return nil
 }
 
 // tell says now and then how far it is.
@@ -179,7 +117,7 @@ func (a *attempt) migrateState(ctx context.Context, c stored.Checkpoint, list []
 		if t.Empty || t.From == "" || !c.Holds(t.From) {
 			continue
 		}
-		if t.Migration == nil {
+		if !t.Rewrites() {
 			handles = append(handles, renamed(c.States, t.From, t.To)...)
 			continue
 		}
