@@ -14,12 +14,15 @@ import (
 	"github.com/weirstream/weir/config"
 	"github.com/weirstream/weir/internal/dev"
 	"github.com/weirstream/weir/sidecar"
+	"github.com/weirstream/weir/topology"
 )
 
 // Program describes the binary that the commands run in.
 type Program struct {
 	// Version and Commit come from the Go build information if they are empty.
 	Version, Commit string
+	// Verbs are the verbs that pipelines may use; nil stands for the built-in ones.
+	Verbs *topology.Registry
 }
 
 type programKey struct{}

@@ -48,7 +48,7 @@ kafka.brokers), the file with the line, or the default. Secrets show as stars.`,
 
 // load reads the configuration of a command that has the flags of the settings.
 func load(cmd *cobra.Command, file string) (*config.Config, error) {
-	c, err := config.Load(config.Options{File: file, Flags: cmd.Flags()})
+	c, err := config.Load(config.Options{File: file, Flags: cmd.Flags(), Verbs: programOf(cmd.Context()).Verbs})
 	if err != nil {
 		return nil, usageError{err}
 	}

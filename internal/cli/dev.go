@@ -67,7 +67,7 @@ Files are UTF-8 or UTF-16. The limits are 1GiB and 10 million lines per file, an
 }
 
 func runDev(cmd *cobra.Command, flags devFlags, output string) error {
-	local, inputs, err := flags.load()
+	local, inputs, err := flags.load(programOf(cmd.Context()).Verbs)
 	if err != nil {
 		return usageError{err}
 	}
@@ -98,14 +98,14 @@ func runDev(cmd *cobra.Command, flags devFlags, output string) error {
 }
 
 // load reads the pipeline file, and the input of each source topic.
-func (f devFlags) load() (*config.Local, map[string]*dev.Input, error) {
+func (f devFlags) load(verbs *topology.Registry) (*config.Local, map[string]*dev.Input, error) {
 	if f.file == "" {
 		return nil, nil, errors.New("which pipeline file? see weir dev --help")
 	}
 	if f.partitions < 1 {
 		return nil, nil, fmt.Errorf("--partitions %d is too few, expected at least 1", f.partitions)
 	}
-	local, err := config.LoadLocal(f.file)
+	local, err := config.LoadLocalWith(f.file, verbs)
 	if err != nil {
 		return nil, nil, err
 	}

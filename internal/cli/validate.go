@@ -7,7 +7,6 @@ import (
 	"strings"
 
 	"github.com/spf13/cobra"
-	"github.com/spf13/pflag"
 
 	"github.com/weirstream/weir/config"
 	"github.com/weirstream/weir/internal/cli/render"
@@ -31,7 +30,7 @@ status. Kafka is not contacted.`,
 		if len(files) == 0 {
 			return usageError{errors.New("which pipeline? name its file; see weir validate --help")}
 		}
-		return validate(cmd.OutOrStdout(), cmd.ErrOrStderr(), files, cmd.Flags(), *output)
+		return validate(cmd.OutOrStdout(), cmd.ErrOrStderr(), files, config.Options{Flags: cmd.Flags(), Verbs: programOf(cmd.Context()).Verbs}, *output)
 	}
 	output = outputFlag(cmd, "text", "json")
 	return cmd
@@ -46,12 +45,13 @@ type checked struct {
 	Warnings []config.Fault `json:"warnings,omitempty"`
 }
 
-func validate(out, errOut io.Writer, files []string, flags *pflag.FlagSet, output string) error {
+func validate(out, errOut io.Writer, files []string, o config.Options, output string) error {
 	var all config.InvalidError
 	var text strings.Builder
 	verdicts := []checked{}
 	for _, file := range files {
-		c, err := config.Load(config.Options{File: file, Flags: flags})
+		o.File = file
+		c, err := config.Load(o)
 		verdict := checked{File: file, Valid: err == nil, Faults: []config.Fault{}}
 		var invalid *config.InvalidError
 		switch {

@@ -33,7 +33,7 @@ var direction = map[string][]string{
 	"config":     {"record", "topology"},
 	"admin":      {},
 	"sidecar":    {everything},
-	".":          {"internal/cli"},
+	".":          {"internal/cli", "topology"},
 	"cmd":        {everything},
 	"examples":   {everything},
 	"tests":      {everything},
