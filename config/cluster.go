@@ -20,17 +20,17 @@ type Cluster struct {
 	Enabled bool
 
 	ID        string   `key:"id" flag:"cluster-id" doc:"Permanent, unique name of this instance within the job. The default is the host name."`
-	Listen    string   `key:"listen" default:"0.0.0.0:8471" flag:"cluster-listen" doc:"Address that the other instances connect to, host:port; one port carries everything."`
-	Advertise string   `key:"advertise" flag:"cluster-advertise" doc:"Address at which the others reach this instance, host:port. Where it is empty: the entry of peers whose host is the id, or begins with the id and a dot; else cluster.listen, with the id for its host where that means every interface."`
-	Peers     []string `key:"peers" doc:"Addresses of all instances that form the cluster, host:port, this one's among them; the same list everywhere. Give this or cluster.dns."`
-	DNS       string   `key:"dns" doc:"Name whose addresses are the instances, name:port, such as a headless service of Kubernetes. Give this or cluster.peers."`
-	Expect    int      `key:"expect" default:"0" min:"0" max:"1000" doc:"Instances that the job is planned for, which also form the cluster at first; the subtasks of the job are as many times parallelism. 0 means one for each of peers; with dns it must be set."`
+	Listen    string   `key:"listen" default:"0.0.0.0:8471" flag:"cluster-listen" doc:"Address that the other instances connect to, host:port; this port carries all cluster traffic."`
+	Advertise string   `key:"advertise" flag:"cluster-advertise" doc:"Address at which the other instances reach this one, host:port. The default is the entry of peers whose host is the id or begins with the id and a dot. Without such an entry it is cluster.listen, with the id in place of a wildcard host."`
+	Peers     []string `key:"peers" doc:"Addresses of all instances that form the cluster, host:port, including this one; use the same list on all instances. Set this or cluster.dns."`
+	DNS       string   `key:"dns" doc:"DNS name that resolves to the instances, name:port, such as a Kubernetes headless service. Set this or cluster.peers."`
+	Expect    int      `key:"expect" default:"0" min:"0" max:"1000" doc:"Number of instances that the job is planned for and that bootstrap the cluster. The job has this number times parallelism subtasks. 0 means the number of peers; with dns it must be set."`
 	Dir       string   `key:"dir" flag:"cluster-dir" doc:"Directory of this instance's Raft log; required. It should survive restarts: an instance that returns without it joins as a new member."`
 	TLS       PeerTLS  `key:"tls"`
-	Plaintext bool     `key:"plaintext" default:"false" doc:"Let instances speak to each other without TLS: anyone who reaches the port can then read and change the job. On loopback that needs no setting."`
+	Plaintext bool     `key:"plaintext" default:"false" doc:"Let instances communicate without TLS: anyone who reaches the port can then read and change the job. Loopback addresses do not need this setting."`
 
 	HeartbeatTimeout time.Duration `key:"heartbeat_timeout" default:"500ms" min:"5ms" max:"1m" doc:"Time without a heartbeat from the coordinator after which a new one is elected."`
-	ElectionTimeout  time.Duration `key:"election_timeout" default:"500ms" min:"5ms" max:"1m" doc:"Time for an election, at least cluster.heartbeat_timeout."`
+	ElectionTimeout  time.Duration `key:"election_timeout" default:"500ms" min:"5ms" max:"1m" doc:"Timeout of an election, at least cluster.heartbeat_timeout."`
 	LeaseTimeout     time.Duration `key:"lease_timeout" default:"500ms" min:"5ms" max:"1m" doc:"Time without contact to a quorum after which the coordinator steps down, at most cluster.heartbeat_timeout."`
 
 	Join          string        `key:"join" default:"at_once" enum:"at_once|next_attempt" doc:"When a new member is assigned subtasks: at_once through an early checkpoint and a restart of the attempt, next_attempt at the next restart after a failure."`
@@ -46,10 +46,10 @@ const (
 
 // PeerTLS secures the connections between instances. The files are PEM.
 type PeerTLS struct {
-	Cert string `key:"cert" doc:"File with this instance's certificate, PEM, for both ends of a connection. weir certs init makes one for trying out."`
-	Key  string `key:"key" doc:"File with its private key, PEM."`
-	CA   string `key:"ca" doc:"File with the authorities that sign the instances' certificates, PEM."`
-	Role string `key:"role" default:"weir" doc:"DNS name that each instance's certificate must carry: one of the same authority without it is refused."`
+	Cert string `key:"cert" doc:"PEM file with this instance's certificate, used as both server and client. weir certs init creates one for testing."`
+	Key  string `key:"key" doc:"PEM file with the private key of that certificate."`
+	CA   string `key:"ca" doc:"PEM file with the certificate authorities that sign the instances' certificates."`
+	Role string `key:"role" default:"weir" doc:"DNS name that each instance's certificate must contain. A certificate from the same authority without this name is refused."`
 }
 
 // Secure says whether instances speak to each other by TLS.

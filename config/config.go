@@ -19,11 +19,11 @@ import (
 // words; secret values are never shown and can be read from the file that KEY_file names; flag is the name of the
 // command line flag; doc ends up in the reference.
 type Config struct {
-	Job         string `key:"job" flag:"job" doc:"Name of the job, used for the consumer group, the transactional IDs and the ledger topic. Letters, digits, dot, dash and underscore. A different name is a different job: it starts with empty state, reads its input from start, and writes all results again."`
-	Instance    string `key:"instance" flag:"instance" doc:"Name of this process in logs and status; the host name where it is empty."`
+	Job         string `key:"job" flag:"job" doc:"Name of the job, used for the consumer group, the transactional IDs and the ledger topic. Letters, digits, dot, dash and underscore. A different name is a different job: it starts with empty state, reads its input from each source's start position, and writes all results again."`
+	Instance    string `key:"instance" flag:"instance" doc:"Name of this process in logs and status; the default is the host name."`
 	Parallelism int    `key:"parallelism" default:"0" min:"0" max:"1024" flag:"parallelism" doc:"Subtasks per instance, each a goroutine that processes a subset of the keys; 0 means one per core. With a cluster section it must be set, to the same value on all instances."`
 
-	ShutdownTimeout time.Duration `key:"shutdown_timeout" default:"25s" min:"1s" flag:"shutdown-timeout" doc:"Time for a graceful stop, which commits the last checkpoint or aborts the open transactions. Keep it below the time until SIGKILL, such as Kubernetes' terminationGracePeriodSeconds of 30 s."`
+	ShutdownTimeout time.Duration `key:"shutdown_timeout" default:"25s" min:"1s" flag:"shutdown-timeout" doc:"Time for a graceful shutdown, which commits the last checkpoint or aborts the open transactions. Keep it below the time until SIGKILL, such as Kubernetes' terminationGracePeriodSeconds of 30 s."`
 
 	Kafka      Kafka      `key:"kafka"`
 	Checkpoint Checkpoint `key:"checkpoint"`
@@ -54,7 +54,7 @@ type Checkpoint struct {
 	Guarantee        string        `key:"guarantee" default:"exactly_once" enum:"exactly_once|at_least_once" doc:"exactly_once writes each checkpoint's results in one transaction; at_least_once uses no transactions, so results are visible at once and may be repeated after a failure."`
 	Alignment        string        `key:"alignment" default:"aligned" enum:"aligned|unaligned" doc:"Barrier handling at an operator with several inputs: aligned blocks an input until the other barriers arrive; unaligned does not wait and stores the in-flight records in the checkpoint, so their results may reach one output a checkpoint later than another."`
 	AlignmentTimeout time.Duration `key:"alignment_timeout" default:"0s" min:"0s" max:"1h" doc:"Time after which an aligned checkpoint becomes unaligned; 0 means never."`
-	Keep             int           `key:"keep" default:"3" min:"2" max:"10000" doc:"Committed checkpoints that are kept."`
+	Keep             int           `key:"keep" default:"3" min:"2" max:"10000" doc:"Number of committed checkpoints to retain."`
 	MaxInFlight      int           `key:"max_in_flight" default:"3" min:"1" max:"16" doc:"Concurrent checkpoints between barrier and commit; with exactly_once, at most transactional_ids minus one. At the limit the next barrier waits, and results continue into the open transaction."`
 	TransactionalID  int           `key:"transactional_ids" default:"3" min:"2" max:"64" doc:"Transactional IDs that the job uses in rotation, so that the next transaction is open before the previous one has ended; three for intervals below 100ms."`
 	S3               S3            `key:"s3"`
@@ -68,7 +68,7 @@ type State struct {
 	Backend  string `key:"backend" default:"pebble" enum:"pebble|memory|fs" flag:"state-backend" doc:"pebble holds more than fits into memory; fs keeps tables in memory and checkpoints them as files; memory puts them into the checkpoint's manifest and is for a few MiB."`
 	Dir      string `key:"dir" default:"/var/lib/weir/state" flag:"state-dir" doc:"Directory of the working state. It may be lost, because checkpoints hold all state; keeping it makes a restart faster."`
 	Snapshot string `key:"snapshot" default:"async" enum:"async|sync" doc:"async continues processing while a checkpoint's state is written, and copies entries that change meanwhile; sync pauses until the state is written. The results are the same."`
-	Cache    Size   `key:"cache" default:"256MiB" min:"1MiB" doc:"Memory for this instance's state tables, beyond which pebble evicts entries to disk. With a memory limit and no value here, the cache gets the remaining memory. Each aggregate needs 1MiB per subtask."`
+	Cache    Size   `key:"cache" default:"256MiB" min:"1MiB" doc:"Memory for this instance's state tables, beyond which pebble evicts entries to disk. With a memory limit and no value here, the cache gets the remaining memory. Each operator with state needs 1MiB per subtask."`
 }
 
 // Exchange bounds what is on its way between subtasks.
@@ -78,14 +78,14 @@ type Exchange struct {
 
 // Restart is the pause between two attempts of a job.
 type Restart struct {
-	Min time.Duration `key:"min_pause" default:"200ms" min:"10ms" doc:"Pause before another attempt after a failure; doubled each time."`
-	Max time.Duration `key:"max_pause" default:"30s" min:"10ms" doc:"Longest pause between two attempts."`
+	Min time.Duration `key:"min_pause" default:"200ms" min:"10ms" doc:"Initial backoff before a restart after a failure; it doubles each time."`
+	Max time.Duration `key:"max_pause" default:"30s" min:"10ms" doc:"Maximum backoff between two attempts."`
 }
 
 // Log says what is logged, and how.
 type Log struct {
-	Level  string `key:"level" default:"info" enum:"debug|info|warn|error" flag:"log-level" doc:"Least severity that is logged."`
-	Format string `key:"format" default:"text" enum:"text|json" flag:"log-format" doc:"Form of a line."`
+	Level  string `key:"level" default:"info" enum:"debug|info|warn|error" flag:"log-level" doc:"Minimum severity that is logged."`
+	Format string `key:"format" default:"text" enum:"text|json" flag:"log-format" doc:"Format of the log lines."`
 }
 
 // Subtasks is the number of subtasks that Parallelism means.

@@ -9,35 +9,35 @@ import (
 // Kafka is the connection to the cluster, and what is read and written at once.
 type Kafka struct {
 	Brokers            []string      `key:"brokers" default:"localhost:9092" flag:"brokers" doc:"Bootstrap brokers, host:port."`
-	ClientID           string        `key:"client_id" default:"weir" doc:"What the brokers' logs and quotas see."`
+	ClientID           string        `key:"client_id" default:"weir" doc:"Client ID in the brokers' logs and quotas."`
 	ClientRack         string        `key:"client_rack" doc:"Rack or availability zone of this instance (Kafka's client.rack). Brokers that have a replica.selector.class then direct fetches to a replica in the same rack."`
-	Group              string        `key:"group" doc:"Consumer group in which ordinary tools see the job's offsets, new ones once a second at most; the job's name where it is empty. Weir never resumes from them. It does not write to a group that has members or offsets of another application."`
-	Ledger             string        `key:"ledger" doc:"Topic of the witness records, compacted, one partition; JOB-weir-ledger where it is empty. Each job needs its own: a transaction of another one would hold up its start."`
-	TransactionTimeout time.Duration `key:"transaction_timeout" default:"5m" min:"10s" max:"24h" doc:"Time after which the brokers abort a transaction that nobody ends. It must cover the checkpoint interval and a recovery, and not exceed the brokers' transaction.max.timeout.ms. At 0.8 of it the job begins again from the last checkpoint; without transactions, where an output has taken nothing for so long."`
+	Group              string        `key:"group" doc:"Consumer group to which the job publishes its offsets for monitoring, at most once a second; the default is the job's name. Weir never resumes from them. It does not write to a group that has members or offsets of another application."`
+	Ledger             string        `key:"ledger" doc:"Commit-log topic, compacted and with one partition; the default is JOB-weir-ledger. Each job needs its own, because another job's open transaction would delay the start."`
+	TransactionTimeout time.Duration `key:"transaction_timeout" default:"5m" min:"10s" max:"24h" doc:"Time after which the brokers abort an open transaction. It must cover the checkpoint interval and a recovery, and not exceed the brokers' transaction.max.timeout.ms. At 80% of it the job restarts from the last checkpoint. Without transactions, the job restarts if an output has accepted no write for that long."`
 	AllowUnverified    bool          `key:"allow_unverified_transactions" default:"false" doc:"Run exactly_once on brokers that do not verify transactional writes (KIP-890): Apache Kafka before 3.6, or transaction.partition.verification.enable=false. A delayed write can then duplicate results, or leave a hanging transaction that blocks read_committed consumers."`
-	PartitionDiscovery time.Duration `key:"partition_discovery" default:"1m" min:"1s" doc:"Time between two looks for new partitions."`
-	StartTimeout       time.Duration `key:"start_timeout" default:"10s" min:"1s" doc:"How long the start waits for brokers and topics, and before them for the server of a checkpoint store in a bucket, before it gives up. They may come up after the job."`
-	DialTimeout        time.Duration `key:"dial_timeout" default:"2s" min:"50ms" doc:"Time for opening a connection."`
-	ControlTimeout     time.Duration `key:"control_timeout" default:"5s" min:"100ms" doc:"Time for the answer to a control or transaction request; a stopped broker is noticed after it."`
-	RequestTimeout     time.Duration `key:"request_timeout" default:"10s" min:"1s" doc:"Time for a produce request on the broker, and for a fetch on top of its wait."`
-	FetchBytes         Size          `key:"fetch_bytes" default:"512KiB" min:"1KiB" max:"1GiB" doc:"What one fetch asks of a partition at most; a larger record batch comes all the same."`
-	FetchWait          time.Duration `key:"fetch_wait" default:"100ms" min:"1ms" max:"30s" doc:"How long a broker may wait for data before it answers a fetch."`
-	Prefetch           Size          `key:"prefetch" default:"4MiB" min:"64KiB" doc:"Memory for what is fetched and waits in one subtask; fetching pauses while more than half of it is taken."`
+	PartitionDiscovery time.Duration `key:"partition_discovery" default:"1m" min:"1s" doc:"Interval between checks for new partitions."`
+	StartTimeout       time.Duration `key:"start_timeout" default:"10s" min:"1s" doc:"How long startup waits for the S3 server of the checkpoint store, and then for brokers and topics. They may start after the job."`
+	DialTimeout        time.Duration `key:"dial_timeout" default:"2s" min:"50ms" doc:"Timeout for opening a connection."`
+	ControlTimeout     time.Duration `key:"control_timeout" default:"5s" min:"100ms" doc:"Timeout for the response to a control or transaction request; an unresponsive broker is detected after this time."`
+	RequestTimeout     time.Duration `key:"request_timeout" default:"10s" min:"1s" doc:"Timeout of a produce request on the broker, and of a fetch in addition to fetch_wait."`
+	FetchBytes         Size          `key:"fetch_bytes" default:"512KiB" min:"1KiB" max:"1GiB" doc:"Maximum bytes per partition in one fetch; a larger record batch is still returned."`
+	FetchWait          time.Duration `key:"fetch_wait" default:"100ms" min:"1ms" max:"30s" doc:"How long a broker may wait for data before it responds to a fetch."`
+	Prefetch           Size          `key:"prefetch" default:"4MiB" min:"64KiB" doc:"Memory per subtask for fetched records that await processing; fetching pauses while more than half of it is in use."`
 	SinkBuffer         Size          `key:"sink_buffer" default:"4MiB" min:"64KiB" doc:"Memory for results of one subtask that are not acknowledged yet; beyond it processing pauses."`
-	BatchRecords       int           `key:"batch_records" default:"2048" min:"1" max:"1000000" doc:"Most records in a batch that is written."`
-	BatchBytes         Size          `key:"batch_bytes" default:"900000" min:"1KiB" max:"1GiB" doc:"Most bytes in a batch that is written, before compression. Weir uses less for a topic whose max.message.bytes is smaller."`
-	Compression        string        `key:"compression" default:"none" enum:"none|gzip|snappy|lz4|zstd" doc:"Compression of what is written."`
+	BatchRecords       int           `key:"batch_records" default:"2048" min:"1" max:"1000000" doc:"Maximum number of records in a produced batch."`
+	BatchBytes         Size          `key:"batch_bytes" default:"900000" min:"1KiB" max:"1GiB" doc:"Maximum size of a produced batch, before compression. Weir uses less for a topic whose max.message.bytes is smaller."`
+	Compression        string        `key:"compression" default:"none" enum:"none|gzip|snappy|lz4|zstd" doc:"Compression codec of produced batches."`
 	TLS                TLS           `key:"tls"`
 	SASL               SASL          `key:"sasl"`
 }
 
 // TLS secures the connections to the brokers.
 type TLS struct {
-	Enable     bool   `key:"enable" default:"false" doc:"Connect by TLS. Any other key of this section switches it on as well, unless this one is given as false."`
-	CA         string `key:"ca" doc:"File with the authorities that sign the brokers' certificates, PEM; the system's where it is empty."`
-	Cert       string `key:"cert" doc:"File with the client's certificate, PEM, for mutual TLS."`
-	Key        string `key:"key" doc:"File with the client's private key, PEM."`
-	ServerName string `key:"server_name" doc:"Name that the brokers' certificates must carry, where it is not the host's."`
+	Enable     bool   `key:"enable" default:"false" doc:"Connect with TLS. Any other key of this section also enables TLS, unless this key is false."`
+	CA         string `key:"ca" doc:"PEM file with the certificate authorities that sign the brokers' certificates; the system's if empty."`
+	Cert       string `key:"cert" doc:"PEM file with the client's certificate, for mutual TLS."`
+	Key        string `key:"key" doc:"PEM file with the client's private key."`
+	ServerName string `key:"server_name" doc:"Name that the brokers' certificates must contain, if it differs from the host name."`
 }
 
 // Secure says whether brokers are spoken to by TLS.
@@ -47,11 +47,11 @@ func (t TLS) Secure() bool {
 
 // SASL authenticates at the brokers.
 type SASL struct {
-	Mechanism  string   `key:"mechanism" enum:"|PLAIN|SCRAM-SHA-256|SCRAM-SHA-512|OAUTHBEARER|AWS_MSK_IAM" doc:"How to authenticate; empty means not at all. AWS_MSK_IAM is IAM access control of Amazon MSK, which also needs kafka.tls.enable."`
-	Username   string   `key:"username" doc:"User, or client id of OAUTHBEARER."`
+	Mechanism  string   `key:"mechanism" enum:"|PLAIN|SCRAM-SHA-256|SCRAM-SHA-512|OAUTHBEARER|AWS_MSK_IAM" doc:"SASL mechanism; empty disables SASL. AWS_MSK_IAM is IAM access control of Amazon MSK, which also needs kafka.tls.enable."`
+	Username   string   `key:"username" doc:"User name, or client ID of OAUTHBEARER."`
 	Password   string   `key:"password" secret:"true" doc:"Password, or client secret of OAUTHBEARER."`
-	TokenURL   string   `key:"token_url" doc:"Where OAUTHBEARER gets its tokens."`
-	Scopes     []string `key:"scopes" doc:"Scopes that OAUTHBEARER asks for."`
+	TokenURL   string   `key:"token_url" doc:"URL of the OAUTHBEARER token endpoint."`
+	Scopes     []string `key:"scopes" doc:"Scopes that OAUTHBEARER requests."`
 	Extensions []string `key:"extensions" doc:"SASL extensions of OAUTHBEARER, each NAME=VALUE. Confluent Cloud needs logicalCluster=lkc-… and identityPoolId=pool-…."`
 	AWS        AWS      `key:"aws"`
 }

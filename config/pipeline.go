@@ -21,29 +21,29 @@ type property = verb.Property
 func sourceProperties() []property {
 	return []property{
 		{Name: "topic", Required: true, Doc: "Topic to read."},
-		{Name: "format", Enum: format.Names(), Doc: "Form of the values; raw by default: bytes of which nothing is known. int64 is eight bytes, big endian."},
-		{Name: "fields", Form: verb.Map, Doc: "Types of members of JSON values: " + strings.Join(row.TypeNames(), ", ") + ". Expressions are checked against them at start, and the members that an expression names in each record: one of another type is a fault of the record. Without this section expressions may name any member, of any type; with it only those named here."},
-		{Name: "start", Doc: "Where a partition is read from that no checkpoint knows: earliest (the default), latest, or a time such as 2026-01-31T00:00:00Z. Partitions that are added later are read from their beginning."},
-		onErrorProperty("Holds for everything downstream, until an operator says otherwise."),
+		{Name: "format", Enum: format.Names(), Doc: "Format of the values. The default, raw, is opaque bytes. int64 is eight bytes, big endian."},
+		{Name: "fields", Form: verb.Map, Doc: "Types of the fields of JSON values: " + strings.Join(row.TypeNames(), ", ") + ". Expressions are type-checked at startup. A record goes to on_error if a field that an expression reads has another type. Without this section, expressions may read any field; with it, only the declared ones."},
+		{Name: "start", Doc: "Start position of a partition that has no offset in a checkpoint: earliest (the default), latest, or a time such as 2026-01-31T00:00:00Z. Partitions that are added later are read from their beginning."},
+		onErrorProperty("Applies to everything downstream, unless an operator overrides it."),
 		deadLetterProperty(),
 	}
 }
 
 func onErrorProperty(scope string) property {
 	return property{Name: "on_error", Enum: topology.Policies(),
-		Doc: "What becomes of a record that cannot be processed: fail (the default) halts the job at it, drop goes on without it, dead_letter writes it to a topic within the same transaction. " + scope}
+		Doc: "Policy for a record that cannot be processed: fail (the default) stops the job, drop skips the record, dead_letter writes it to a topic in the same transaction. " + scope}
 }
 
 func deadLetterProperty() property {
-	return property{Name: "dead_letter", Doc: "Topic for what on_error: dead_letter rejects, as it was where it failed: behind a map that is what the map has made of it. Headers weir.error, weir.operator, weir.source, weir.topic, weir.partition and weir.offset tell where the original is."}
+	return property{Name: "dead_letter", Doc: "Topic for the records that on_error: dead_letter rejects. A record is written as the failing operator received it, so after a map it has the mapped value. The headers weir.error, weir.operator, weir.source, weir.topic, weir.partition and weir.offset identify the error and the original record."}
 }
 
 // operatorProperties returns the keys of every operator, and those of the verbs.
 func operatorProperties(verbs *topology.Registry) []property {
 	list := []property{
 		{Name: "from", Form: verb.Strings, Required: true, Doc: "Source or operator to read, or a list of them."},
-		{Name: "previously", Doc: "Name that the operator had before; it takes over the state that a checkpoint or savepoint has under that name."},
-		{Name: "key", Doc: "Expression of a new key, set before the verb is applied; key keeps the record's. An aggregate needs it. A tombstone for which it yields nothing goes no further."},
+		{Name: "previously", Doc: "Former name of the operator. The operator inherits the state that a checkpoint or savepoint has under that name."},
+		{Name: "key", Doc: "Expression of a new key, set before the verb is applied; key keeps the record's key. Required for a verb with state, such as aggregate. A tombstone is dropped if the expression yields no key."},
 	}
 	for _, v := range verbs.Verbs() {
 		for _, p := range v.Properties() {
@@ -53,7 +53,7 @@ func operatorProperties(verbs *topology.Registry) []property {
 			}
 		}
 	}
-	return append(list, onErrorProperty("By default as upstream."), deadLetterProperty())
+	return append(list, onErrorProperty("The default is the upstream policy."), deadLetterProperty())
 }
 
 // isVerb reports whether the key of an operator called name selects a verb.
@@ -65,8 +65,8 @@ func sinkProperties() []property {
 	return []property{
 		{Name: "from", Form: verb.Strings, Required: true, Doc: "Source or operator to write, or a list of them."},
 		{Name: "topic", Required: true, Doc: "Topic to write."},
-		{Name: "key", Doc: "Expression of the key; the record's by default. A tombstone for which it yields nothing is not written."},
-		{Name: "format", Enum: format.Names(), Doc: "Form of the values; by default that of the stream, and json for rows."},
+		{Name: "key", Doc: "Expression of the key; the default is the record's key. A tombstone is dropped if the expression yields no key."},
+		{Name: "format", Enum: format.Names(), Doc: "Format of the values. The default is the format of the stream, and json for rows."},
 	}
 }
 
@@ -260,7 +260,7 @@ func (d *document) expressionAdvice(path string) string {
 		}
 	}
 	if d.quoted(path) && itemName.MatchString(n.Value) {
-		return fmt.Sprintf(`; YAML removes the quotes: write '"%s"' for the text`, n.Value)
+		return fmt.Sprintf(`; YAML removes the quotes: write '"%s"' for a string`, n.Value)
 	}
 	return ""
 }

@@ -44,16 +44,16 @@ func kafkaProperties() []kafkaProperty {
 		{name: "sasl.oauthbearer.extensions", keys: []string{"kafka.sasl.extensions"}}, // librdkafka's name
 
 		{name: "acks", reason: "results count once all in-sync replicas have them"},
-		{name: "auto.offset.reset", reason: "start of a source says where reading begins, and lost offsets end the job"},
+		{name: "auto.offset.reset", reason: "a source's start sets the initial position, and an offset that is out of range stops the job"},
 		{name: "enable.auto.commit", reason: "offsets are committed with the results"},
 		{name: "enable.idempotence", reason: "each batch has a sequence number, and is written once"},
 		{name: "group.id", reason: "kafka.group names the group"},
 		{name: "isolation.level", reason: "aborted records are never read"},
-		{name: "max.in.flight.requests.per.connection", reason: "the order of batches rests on it"},
-		{name: "transactional.id", reason: "the ids are made of the job's name"},
+		{name: "max.in.flight.requests.per.connection", reason: "the order of batches depends on it"},
+		{name: "transactional.id", reason: "the IDs are derived from the job's name"},
 		{name: "ssl.truststore.type", reason: "certificates are read as PEM"},
 		{name: "ssl.keystore.type", reason: "certificates are read as PEM"},
-		{name: "sasl.jaas.config", reason: "kafka.sasl.username, password, extensions and aws hold what it would"},
+		{name: "sasl.jaas.config", reason: "kafka.sasl.username, password, extensions and aws replace it"},
 	}
 }
 
@@ -143,7 +143,7 @@ func propertiesReference() string {
 			fmt.Fprintf(&b, "| `%s` | %s |\n", p.name, words(p.keys))
 		}
 	}
-	b.WriteString("\nThese are refused, since Weir must own them or has another way:\n\n| property | reason |\n|---|---|\n")
+	b.WriteString("\nThese properties are refused, because Weir controls them or has its own setting:\n\n| property | reason |\n|---|---|\n")
 	for _, p := range kafkaProperties() {
 		if p.reason != "" {
 			fmt.Fprintf(&b, "| `%s` | %s |\n", p.name, p.reason)

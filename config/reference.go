@@ -12,9 +12,9 @@ const referenceHead = "# Configuration\n" + `
 <!-- Written by "go test ./config -run TestReference -update" from the tags of config.Config. -->
 
 A pipeline file is YAML and holds the settings of an instance together with the pipeline. ` + "`weir init`" + ` writes one to
-start from, ` + "`weir validate`" + ` checks it, ` + "`weir config`" + ` shows the values that hold and where each comes from.
+start from, ` + "`weir validate`" + ` checks it, ` + "`weir config`" + ` shows the effective values and their origins.
 
-- A flag comes before the environment, the environment before the file, the file before the default.
+- Flags override the environment, the environment overrides the file, and the file overrides the defaults.
 - The variable of a key is its path in capitals with two underscores between the levels: ` + "`WEIR__KAFKA__BROKERS`" + ` is
   ` + "`kafka.brokers`" + `. Lists are separated by commas. A variable that starts with ` + "`WEIR__`" + ` and names no key is refused.
 - Values may refer to the environment: ` + "`${NAME}`" + `, or ` + "`${NAME:default}`" + ` where the variable may be unset; ` + "`$${`" + ` stands
@@ -24,7 +24,7 @@ start from, ` + "`weir validate`" + ` checks it, ` + "`weir config`" + ` shows t
 - Anchors, aliases and merge keys (` + "`<<: *defaults`" + `) work. Top-level keys that start with ` + "`x-`" + ` are ignored and can hold anchors.
 - YAML tags are refused, except the standard ones such as ` + "`!!str`" + `. Quote an expression that starts with ` + "`!`" + `.
 - The file is UTF-8 or UTF-16, with any line ends, and at most 4MiB. With aliases expanded it may have 200,000 keys and values.
-- An unknown key is refused. Everything that is wrong with a file is reported at once, and the exit status is 2.
+- An unknown key is refused. All errors in a file are reported at once, and the exit status is 2.
 
 [pipeline.schema.json](pipeline.schema.json) describes the file for editors. With the YAML language server, begin a file with
 ` + "`# yaml-language-server: $schema=…/docs/pipeline.schema.json`" + `.
@@ -34,13 +34,13 @@ const pipelineHead = `
 ## Pipeline
 
 Sources, operators and sinks have names of your own: letters, digits, underscore and dash. State and metrics are bound to the
-names of operators: one that gets another name says with ` + "`previously`" + ` which one it had.
+names of operators: a renamed operator gives its former name in ` + "`previously`" + `.
 
 Expressions are written in the language of [expr](https://expr-lang.org/docs/language-definition). They see the record as
 ` + "`key`, `value`, `headers`, `timestamp`" + ` (milliseconds), ` + "`topic`, `partition` and `offset`" + `, and the fields of its value by name: the
-members of a JSON object, or what a ` + "`map` or an `aggregate`" + ` upstream has named. A field that one of these names hides is
-reached as ` + "`value.NAME`" + `, and one whose name is not an identifier, such as ` + "`user-id` or `@timestamp`, as `value[\"NAME\"]`" + `. Behind an ` + "`aggregate`" + ` by a field, the key has the name of that
-field, until records get another key. A field that a record lacks is ` + "`nil`" + `, and the value of a tombstone is. A header without a value is the empty text.
+fields of a JSON object, or those that a ` + "`map` or an `aggregate`" + ` upstream has made. A field that one of these names hides is
+reached as ` + "`value.NAME`" + `, and one whose name is not an identifier, such as ` + "`user-id` or `@timestamp`, as `value[\"NAME\"]`" + `. After an ` + "`aggregate`" + ` by a field, the key has the name of that
+field, until records get another key. A field that a record lacks is ` + "`nil`" + `, and so is the value of a tombstone. A header without a value is the empty string.
 `
 
 // Reference writes docs/configuration.md.
@@ -98,11 +98,24 @@ func (k *Key) values() string {
 	}
 	switch {
 	case k.Max != "":
-		return fmt.Sprintf("%s, %s to %s", k.Type, k.Min, k.Max)
+		return fmt.Sprintf("%s, %s to %s", k.Type.name(), k.Min, k.Max)
 	case k.Min != "":
-		return fmt.Sprintf("%s, at least %s", k.Type, k.Min)
+		return fmt.Sprintf("%s, at least %s", k.Type.name(), k.Min)
 	}
-	return string(k.Type)
+	return k.Type.name()
+}
+
+// name returns the term for t that users read. The values of the constants are part of the Go API.
+func (t Type) name() string {
+	switch t {
+	case Text:
+		return "string"
+	case List:
+		return "list of strings"
+	case Int:
+		return "integer"
+	}
+	return string(t)
 }
 
 func words(list []string) string { return "`" + strings.Join(list, "`, `") + "`" }
@@ -124,9 +137,9 @@ func writeProperty(b *strings.Builder, path string, p property, isVerb bool) {
 	need, values := "", formNames[p.Form]
 	switch {
 	case p.Required:
-		need = " (needed)"
+		need = " (required)"
 	case isVerb:
-		need = " (one verb is needed)"
+		need = " (one verb is required)"
 	}
 	if len(p.Enum) > 0 {
 		values = words(p.Enum)
@@ -138,6 +151,6 @@ func writeProperty(b *strings.Builder, path string, p property, isVerb bool) {
 }
 
 var formNames = map[verb.Form]string{
-	verb.String: "text", verb.Strings: "text or list of texts", verb.Map: "section of texts",
-	verb.StringOrMap: "text or section of texts", verb.Section: "section",
+	verb.String: "string", verb.Strings: "string or list of strings", verb.Map: "map of strings",
+	verb.StringOrMap: "string or map of strings", verb.Section: "section",
 }

@@ -9,18 +9,18 @@ import (
 
 // S3 describes the server of a checkpoint store in a bucket. It means nothing where checkpoint.store is a folder.
 type S3 struct {
-	Endpoint        string        `key:"endpoint" doc:"URL of the server, https://HOST or http://HOST:PORT; Amazon's where it is empty."`
-	Region          string        `key:"region" doc:"Region of the bucket; the server is asked where it is empty, which needs the right s3:GetBucketLocation."`
-	Addressing      string        `key:"addressing" default:"auto" enum:"auto|path|host" doc:"Where requests name the bucket: path is ENDPOINT/BUCKET, host is BUCKET.ENDPOINT; auto means host for Amazon and path for all others."`
+	Endpoint        string        `key:"endpoint" doc:"URL of the server, https://HOST or http://HOST:PORT; the default is Amazon S3."`
+	Region          string        `key:"region" doc:"Region of the bucket; if empty, Weir asks the server, which requires the permission s3:GetBucketLocation."`
+	Addressing      string        `key:"addressing" default:"auto" enum:"auto|path|host" doc:"Addressing style of requests: path is ENDPOINT/BUCKET, host is BUCKET.ENDPOINT; auto means host for Amazon and path for all others."`
 	AccessKey       string        `key:"access_key" secret:"true" doc:"Access key. Without it and credentials_file: the variables AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY, then ~/.aws/credentials, then the role of the pod, container or machine."`
-	SecretKey       string        `key:"secret_key" secret:"true" doc:"Secret key that goes with the access key."`
-	CredentialsFile string        `key:"credentials_file" doc:"File with keys, as Amazon's tools write it, in place of access_key and secret_key. It is read again when it has changed."`
-	Profile         string        `key:"profile" doc:"Section of the credentials file; AWS_PROFILE, else default, where it is empty."`
-	Encryption      string        `key:"encryption" default:"none" enum:"none|AES256|aws:kms" doc:"How the server is asked to encrypt what it stores; none leaves it to the bucket's default."`
-	KMSKey          string        `key:"kms_key" doc:"Id of the key for aws:kms; the bucket's or the account's own where it is empty."`
-	CA              string        `key:"ca" doc:"File with the authorities that sign the server's certificate, PEM; the system's where it is empty."`
-	RequestTimeout  time.Duration `key:"request_timeout" default:"10s" min:"100ms" max:"10m" doc:"How long a request may go without a byte in either direction before it is made again."`
-	UploadRate      Size          `key:"upload_rate" default:"0" min:"0" doc:"Most bytes that this instance uploads in a second; 0 is no limit. It must leave room for what changes in a checkpoint interval."`
+	SecretKey       string        `key:"secret_key" secret:"true" doc:"Secret key that belongs to access_key."`
+	CredentialsFile string        `key:"credentials_file" doc:"AWS credentials file, in place of access_key and secret_key. It is reloaded when it changes."`
+	Profile         string        `key:"profile" doc:"Profile in the credentials file; if empty, AWS_PROFILE or else default."`
+	Encryption      string        `key:"encryption" default:"none" enum:"none|AES256|aws:kms" doc:"Server-side encryption; none uses the bucket's default."`
+	KMSKey          string        `key:"kms_key" doc:"Key ID for aws:kms; if empty, the default key of the bucket or the account."`
+	CA              string        `key:"ca" doc:"PEM file with the certificate authorities that sign the server's certificate; the system's if empty."`
+	RequestTimeout  time.Duration `key:"request_timeout" default:"10s" min:"100ms" max:"10m" doc:"Time without data in either direction after which a request is retried."`
+	UploadRate      Size          `key:"upload_rate" default:"0" min:"0" doc:"Maximum bytes per second that this instance uploads; 0 means no limit. The rate must cover the state that changes in a checkpoint interval."`
 }
 
 // What Amazon allows in the name of a bucket, and what needs no escaping in the path to a store.

@@ -165,7 +165,7 @@ func TestFieldNames(t *testing.T) {
 		t.Errorf("got %s", got)
 	}
 	wantError(t, withOperator("user-id: int", "filter: user-id > 1"), 8, `write value["user-id"]`)
-	wantError(t, withOperator("a: int", `map: {at: "indoor"}`), 8, `write '"indoor"' for the text`)
+	wantError(t, withOperator("a: int", `map: {at: "indoor"}`), 8, `write '"indoor"' for a string`)
 	for name, want := range map[string]string{`""`: "empty", `"a\n"`: "control", `"a "`: "space", strings.Repeat("a", 1001): "longer"} {
 		wantError(t, withOperator("", "map: {"+name+": a}"), 8, want)
 	}

@@ -97,7 +97,7 @@ func ParseBlueprint(text []byte) (*Blueprint, error) {
 	d := json.NewDecoder(bytes.NewReader(text))
 	d.DisallowUnknownFields()
 	if err := d.Decode(b); err != nil {
-		return nil, fmt.Errorf("description of the pipeline: %w: %w", err, ErrVersion)
+		return nil, fmt.Errorf("stored job graph: %w: %w", err, ErrVersion)
 	}
 	for _, o := range b.Operators {
 		if o.KeyForm != 0 && o.KeyForm != CanonicalKeyForm {

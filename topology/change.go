@@ -110,12 +110,12 @@ func Compare(before, now *Blueprint, sameKeys func(operator string) bool) []Tran
 		case err != nil:
 			t.add("", Dropped, true, "%v", err)
 		case !o.HasState():
-			t.add("", Dropped, false, "the pipeline does not have it, and it had no state")
+			t.add("", Dropped, false, "it was removed from the pipeline and had no state")
 		case replaced[o.Name] != "":
-			t.add("", Dropped, true, "the state of %s takes its name over", replaced[o.Name])
+			t.add("", Dropped, true, "the state of %s replaces it under this name", replaced[o.Name])
 		default:
-			t.add("", Dropped, true, "the pipeline does not have it; where it was renamed, previously: %s beside its new name takes the "+
-				"state over", o.Name)
+			t.add("", Dropped, true, "it was removed from the pipeline; if it was renamed, add previously: %s to the new operator "+
+				"to keep the state", o.Name)
 		}
 		list = append(list, t)
 	}
@@ -132,7 +132,7 @@ func reformatted(before, now *Blueprint, o *OperatorBlueprint) string {
 		for _, is := range now.Sources {
 			same := was.Format == is.Format || bytes(was.Format) && bytes(is.Format)
 			if was.Name == is.Name && !same && now.reaches(is.Name, o.From) {
-				return fmt.Sprintf("the format of %s was %s and is %s", is.Name, was.Format, is.Format)
+				return fmt.Sprintf("the format of %s was %s and is now %s", is.Name, was.Format, is.Format)
 			}
 		}
 	}
@@ -149,18 +149,18 @@ func (r *Registry) compareOperator(was, is *OperatorBlueprint, sameKeys bool, re
 	case was == nil && !is.HasState():
 		t.add("", New, false, "it has no state")
 	case was == nil:
-		t.add("", New, false, "it begins without state")
+		t.add("", New, false, "it starts with empty state")
 	case !was.HasState() && !is.HasState():
 		t.add("", Kept, false, "it has no state")
 	case !was.HasState():
-		t.add("", New, false, "it had no state, and begins without")
+		t.add("", New, false, "it had no state and starts with empty state")
 	case !is.HasState():
 		t.Empty = true
 		if _, err := r.state(was); err != nil {
 			t.add("", Dropped, true, "%v", err)
 			break
 		}
-		t.add("", Dropped, true, "it kept state by %s, and keeps none any more", was.Key)
+		t.add("", Dropped, true, "it had state keyed by %s and is now stateless", was.Key)
 	default:
 		t.compareState(r, was, is, sameKeys, reformatted)
 	}
@@ -176,10 +176,10 @@ func (t *Transition) compareState(verbs *Registry, was, is *OperatorBlueprint, s
 		t.add("", Incompatible, true, "%s", c.Refusal)
 	case !was.keyedLike(is) && !sameKeys:
 		t.Empty, t.KeyChanged = true, true
-		t.add("", Incompatible, true, "its state is by %s, and it is keyed by %s now", keyPhrase(was.Key, was.KeyMeans), keyPhrase(is.Key, is.KeyMeans))
+		t.add("", Incompatible, true, "its state is keyed by %s, but the key is now %s", keyPhrase(was.Key, was.KeyMeans), keyPhrase(is.Key, is.KeyMeans))
 	case reformatted != "" && !sameKeys:
 		t.Empty, t.KeyChanged = true, true
-		t.add("", Incompatible, true, "its state is by %s, and %s, which makes other keys", keyPhrase(was.Key, was.KeyMeans), reformatted)
+		t.add("", Incompatible, true, "its state is keyed by %s, and %s, which changes the keys", keyPhrase(was.Key, was.KeyMeans), reformatted)
 	default:
 		t.continues, t.keyForm, t.tables, t.migrate = true, was.KeyForm, state.Tables(), c.Migrate
 		t.describeContinued(was, is, c)
@@ -195,15 +195,15 @@ func (t *Transition) describeContinued(was, is *OperatorBlueprint, c verb.Compar
 	fate := Kept
 	var reasons []string
 	if was.Name != is.Name {
-		reasons = append(reasons, "it was called "+was.Name)
+		reasons = append(reasons, "it was renamed from "+was.Name)
 	}
 	if !was.keyedLike(is) {
-		reasons = append(reasons, fmt.Sprintf("%s is said to give the same keys as %s", keyPhrase(is.Key, is.KeyMeans), keyPhrase(was.Key, was.KeyMeans)))
+		reasons = append(reasons, fmt.Sprintf("%s is declared to give the same keys as %s", keyPhrase(is.Key, is.KeyMeans), keyPhrase(was.Key, was.KeyMeans)))
 	}
 	if c.Migrate != nil {
-		fate, reasons = Migrated, append(reasons, "the state of each key is brought into its new form")
+		fate, reasons = Migrated, append(reasons, "the state of each key is migrated")
 	}
-	t.add("", fate, false, "%s", cmp.Or(strings.Join(append(reasons, c.Notes...), "; "), "its state goes on"))
+	t.add("", fate, false, "%s", cmp.Or(strings.Join(append(reasons, c.Notes...), "; "), "its state is restored"))
 	for _, f := range c.Fields {
 		t.add(f.Field, f.Fate, f.Fate == Dropped || f.Fate == Incompatible, "%s", f.Reason)
 	}

@@ -156,10 +156,10 @@ func TestCompareTellsOfLifetimes(t *testing.T) {
 		fate    Fate
 		says    string
 	}{
-		{nil, ttl("24h", ""), Migrated, "keys have a ttl now, 24h0m0s of event time"},
-		{ttl("24h", ""), nil, Migrated, "keys are kept for ever now; the ttl was 24h0m0s of event time"},
-		{ttl("24h", ""), ttl("1h", "processing"), Migrated, "the ttl was 24h0m0s of event time and is 1h0m0s of processing time"},
-		{ttl("24h", ""), ttl("1440m", "event"), Kept, "its state goes on"},
+		{nil, ttl("24h", ""), Migrated, "keys now have a TTL of 24h0m0s of event time"},
+		{ttl("24h", ""), nil, Migrated, "keys no longer expire; the TTL was 24h0m0s of event time"},
+		{ttl("24h", ""), ttl("1h", "processing"), Migrated, "the TTL was 24h0m0s of event time and is now 1h0m0s of processing time"},
+		{ttl("24h", ""), ttl("1440m", "event"), Kept, "its state is restored"},
 	} {
 		got := Compare(compiled(t, c.was), compiled(t, c.is), func(string) bool { return false })[1].Changes[0]
 		if got.Fate != c.fate || got.Loses || !strings.Contains(got.Reason, c.says) {

@@ -156,7 +156,7 @@ func (d Description) Text() string {
 		for _, s := range c.Steps {
 			fmt.Fprintf(&b, "  %s: %s%s\n", s.Name, s.Does, arrow(s.To))
 			for _, source := range sortedKeys(s.Rejects) {
-				fmt.Fprintf(&b, "    at fault, from %s: %s\n", source, s.Rejects[source])
+				fmt.Fprintf(&b, "    on error, from %s: %s\n", source, s.Rejects[source])
 			}
 		}
 	}
@@ -246,7 +246,7 @@ func (d Description) mermaidLinks(b *strings.Builder) {
 			for _, source := range sortedKeys(s.Rejects) {
 				_, to, _ := strings.Cut(s.Rejects[source], " ")
 				for _, in := range inputs[to+"/"+c.Name] {
-					fmt.Fprintf(b, "  %s -. at fault .-> %s\n", nodeID(s.Name), nodeID(in))
+					fmt.Fprintf(b, "  %s -. on error .-> %s\n", nodeID(s.Name), nodeID(in))
 				}
 			}
 		}

@@ -49,7 +49,7 @@ func (k KeyForm) Parse(text string) ([][]byte, error) {
 	isComposed := isJSON && (value[0] == '{' || value[0] == '[')
 	switch {
 	case k.Composed && !isComposed:
-		return nil, fmt.Errorf(`%q is no list or map, expected one as in JSON: ["a","b"]`, text)
+		return nil, fmt.Errorf(`%q is not a list or map, expected JSON such as ["a","b"]`, text)
 	case k.Type == row.String || !isJSON || value[0] == '"':
 		return [][]byte{literal}, nil
 	}

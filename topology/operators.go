@@ -39,11 +39,11 @@ func (c *compilation) previously(path string, o OperatorSpec) {
 		return
 	}
 	if slices.Contains(c.known, o.Previously) {
-		c.fault(path+".previously", "%s is in the pipeline still, expected a name that is not used any more", o.Previously)
+		c.fault(path+".previously", "%s is still in the pipeline, expected a name that is no longer used", o.Previously)
 	}
 	claims := slices.DeleteFunc(slices.Clone(c.spec.Operators), func(other OperatorSpec) bool { return other.Previously != o.Previously })
 	if claims[0].Name != o.Name {
-		c.fault(path+".previously", "%s takes the state of %s over already", claims[0].Name, o.Previously)
+		c.fault(path+".previously", "%s already inherits the state of %s", claims[0].Name, o.Previously)
 	}
 }
 
@@ -78,7 +78,7 @@ func (c *compilation) cycle(left []OperatorSpec) {
 		names = append(names, o.Name)
 		c.streams[o.Name] = nil
 	}
-	c.fault("operators."+left[0].Name+".from", "the operators %s wait for each other in a circle, expected a way "+
+	c.fault("operators."+left[0].Name+".from", "the operators %s form a cycle, expected a path "+
 		"that leads from sources to sinks", strings.Join(names, ", "))
 }
 
@@ -180,7 +180,7 @@ func (c *compilation) sinks() {
 		}
 		f, known := format.Parse(s.Format)
 		if s.Format != "" && !known {
-			c.fault(path+".format", "%q is no format%s", s.Format, oneOf(s.Format, format.Names()))
+			c.fault(path+".format", "%q is not a format%s", s.Format, oneOf(s.Format, format.Names()))
 		}
 		for i, from := range s.From {
 			at := path + ".from"

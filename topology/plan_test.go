@@ -105,7 +105,7 @@ func TestDescriptionForPrograms(t *testing.T) {
 		}
 	}
 	chart := p.Describe().Mermaid()
-	for _, want := range []string{"flowchart LR\n", "n_views --> n_valid\n", "n_valid -. at fault .-> ", "--> n_topic_page_counts\n"} {
+	for _, want := range []string{"flowchart LR\n", "n_views --> n_valid\n", "n_valid -. on error .-> ", "--> n_topic_page_counts\n"} {
 		if !strings.Contains(chart, want) {
 			t.Errorf("no %q in\n%s", want, chart)
 		}

@@ -69,7 +69,7 @@ func layoutOf(graph *Graph, partitions Partitions, subtasks, groups int) (layout
 	}
 	in, out := count(inputs), count(outputs)
 	if len(missing) > 0 {
-		return layout{}, fmt.Errorf("the number of partitions is not known of topic %s", strings.Join(missing, ", "))
+		return layout{}, fmt.Errorf("the partition count of topic %s is unknown", strings.Join(missing, ", "))
 	}
 	if groups == 0 {
 		return newLayout(in, out, subtasks)
@@ -77,7 +77,7 @@ func layoutOf(graph *Graph, partitions Partitions, subtasks, groups int) (layout
 	for _, t := range outputs {
 		if groups%partitions[t] != 0 {
 			return layout{}, fmt.Errorf("the output topic %s has %d partitions now, and the job's %d key groups cannot be spread "+
-				"over them as Kafka's clients would; give it a count that divides %d, or write to a new topic, or make a savepoint and start from that, which takes all state over into other key groups",
+				"over them as Kafka's clients would; give it a count that divides %d, or write to a new topic, or restore from a savepoint, which redistributes the state over a new number of key groups",
 				t, partitions[t], groups, groups)
 		}
 	}

@@ -47,7 +47,7 @@ func (c *compilation) verb(path string, o OperatorSpec, node *OperatorNode) bool
 		Args: v.args, In: node.In, Expression: v.expression, Meaning: v.meaning, Errorf: v.errorf,
 	})
 	if node.Keyed = node.compiled.State != nil; node.Keyed && o.Key == "" {
-		c.fault(path+".key", "is missing, expected what to %s by; key: key keeps the record's key", node.Verb)
+		c.fault(path+".key", "is missing, expected the expression that %s is keyed by; key: key keeps the record's key", node.Verb)
 	}
 	if len(c.faults) > v.firstFault {
 		return false
@@ -70,11 +70,11 @@ func (c *compilation) chooseVerb(path string, args []verb.Arg) *verb.Verb {
 	slices.Sort(names)
 	switch len(names) {
 	case 0:
-		c.fault(path, "it does nothing, expected one of %s", strings.Join(c.graph.verbs.names(""), ", "))
+		c.fault(path, "has no verb, expected one of %s", strings.Join(c.graph.verbs.names(""), ", "))
 	case 1:
 		return c.graph.verbs.find(names[0])
 	default:
-		c.fault(path, "it has %s, expected one verb; use an operator for each", strings.Join(names, " and "))
+		c.fault(path, "has %s, expected one verb; use an operator for each", strings.Join(names, " and "))
 	}
 	return nil
 }

@@ -110,10 +110,10 @@ func (l *linter) constant(path, source string, u expression.Usage) {
 	case u.Date != "" && u.Date != source:
 		l.warn(path, `%[1]s in this expression is a subtraction, not a date; write "%[1]s"`, u.Date)
 	case u.Date != "":
-		l.warn(path, `%[1]s is evaluated as an expression, a subtraction; write '"%[1]s"' for the text`, source)
+		l.warn(path, `%[1]s is evaluated as an expression, a subtraction; write '"%[1]s"' for a string`, source)
 	case u.Numeric && quoted:
 		l.warn(path, `YAML removes the quotes, so %[1]s is evaluated as a numeric expression; `+
-			`write '"%[1]s"' for the text, or remove the quotes for the number`, source)
+			`write '"%[1]s"' for a string, or remove the quotes for a number`, source)
 	}
 }
 

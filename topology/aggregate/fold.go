@@ -147,13 +147,13 @@ func (f Function) check(v row.Value) error {
 		return nil
 	}
 	if v.Kind() == row.IsFloat && !v.HasLiteral() && !finite(v.Float()) {
-		return fmt.Errorf("%v is no number that can be kept", v.Float())
+		return fmt.Errorf("%v is not a finite number and cannot be stored", v.Float())
 	}
 	if f == Count && v.Kind() != row.IsBool {
-		return fmt.Errorf("%s wants a condition, the value is of type %s", f, v.Kind())
+		return fmt.Errorf("%s expects a condition, but the value is of type %s", f, v.Kind())
 	}
 	if (f == Sum || f == Avg) && !v.IsNumber() {
-		return fmt.Errorf("%s wants a number, the value is of type %s", f, v.Kind())
+		return fmt.Errorf("%s expects a number, but the value is of type %s", f, v.Kind())
 	}
 	return nil
 }

@@ -308,7 +308,7 @@ func (m *mortal) blank(group record.KeyGroup, key []byte, size int) ([]byte, err
 }
 
 func tooShort(key, value []byte) error {
-	return fmt.Errorf("the state of key %q has %d bytes, which is less than a time", key, len(value))
+	return fmt.Errorf("the state of key %q has %d bytes, too few for a timestamp", key, len(value))
 }
 
 func stampOf(value []byte) int64 { return int64(binary.BigEndian.Uint64(value)) } //nolint:gosec // written as an int64

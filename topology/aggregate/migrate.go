@@ -93,7 +93,7 @@ func (m *Migration) Value(table string, group record.KeyGroup, key, value []byte
 	used := m.since
 	if m.from.Life != nil {
 		if len(value) < stampSize {
-			return nil, false, fmt.Errorf("the state of key %q has %d bytes, which is less than a time", key, len(value))
+			return nil, false, fmt.Errorf("the state of key %q has %d bytes, too few for a timestamp", key, len(value))
 		}
 		if stampOf(value) < m.exist[group] { // the store lets go of it when it comes by
 			return nil, false, nil
@@ -166,7 +166,7 @@ func RecordKey(table string, key []byte) ([]byte, error) {
 	}
 	recordKey, _, ok := verb.SplitKey(key)
 	if !ok {
-		return nil, fmt.Errorf("table %s has a key %q without that of a record", table, key)
+		return nil, fmt.Errorf("table %s has the key %q, which does not contain a record key", table, key)
 	}
 	return recordKey, nil
 }

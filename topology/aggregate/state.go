@@ -36,7 +36,7 @@ func (l *Layout) render(e verb.Entry, group verb.GroupValues) (verb.Rendered, er
 func (l *Layout) Compare(stored verb.State) verb.Comparison {
 	was, ok := stored.(*Layout)
 	if !ok || was.Form != l.Form {
-		return verb.Comparison{Refusal: "another version of Weir wrote its state, in a form that this one does not know"}
+		return verb.Comparison{Refusal: "another version of Weir wrote its state in a format that this version cannot read"}
 	}
 	c := verb.Comparison{Fields: compareFields(was.Fields, l.Fields)}
 	rewrites := func(f verb.FieldChange) bool { return f.Fate != verb.Kept && f.Fate != verb.New }
@@ -65,24 +65,24 @@ func compareFields(before, now []Field) (changes []verb.FieldChange) {
 	for _, is := range now {
 		i := slices.IndexFunc(before, func(f Field) bool { return f.Name == is.Name })
 		if i < 0 {
-			add(is, verb.New, "%s begins with the records that come now", is)
+			add(is, verb.New, "%s starts with empty state", is)
 			continue
 		}
 		switch was, fit := before[i], before[i].Fits(is); {
 		case fit == Never:
-			add(is, verb.Incompatible, "it was %s%s and is %s%s now", was, typed(was), is, typed(is))
+			add(is, verb.Incompatible, "it was %s%s and is now %s%s", was, typed(was), is, typed(is))
 		case fit == Checked && is.Type == row.Decimal.String():
-			add(is, verb.Migrated, "its values become decimals; a float keeps the rounding error that it has, and the start "+
-				"ends where a value is no number")
+			add(is, verb.Migrated, "its values become decimals; a float keeps its rounding error, and the restore "+
+				"fails if a value is not a number")
 		case fit == Checked:
-			add(is, verb.Migrated, "its values have to be of type %s; the start ends where one is not", is.Type)
+			add(is, verb.Migrated, "its values must be of type %s; the restore fails if one is not", is.Type)
 		case was.Argument != is.Argument:
-			add(is, verb.Kept, "what came before counts as %s, what comes now as %s", was, is)
+			add(is, verb.Kept, "earlier records were aggregated as %s, new records are aggregated as %s", was, is)
 		}
 	}
 	for _, was := range before {
 		if !slices.ContainsFunc(now, func(f Field) bool { return f.Name == was.Name }) {
-			add(was, verb.Dropped, "the aggregate has no field of this name any more; it was %s", was)
+			add(was, verb.Dropped, "the aggregate no longer has this field; it was %s", was)
 		}
 	}
 	return changes
@@ -101,9 +101,9 @@ func lifetimeChange(was, is *Lifetime) string {
 	case was == nil && is == nil, was != nil && is != nil && *was == *is:
 		return ""
 	case was == nil:
-		return fmt.Sprintf("keys have a ttl now, %s, which begins anew for all when the state was stored", is)
+		return fmt.Sprintf("keys now have a TTL of %s, which starts again for all stored keys", is)
 	case is == nil:
-		return fmt.Sprintf("keys are kept for ever now; the ttl was %s", was)
+		return fmt.Sprintf("keys no longer expire; the TTL was %s", was)
 	}
-	return fmt.Sprintf("the ttl was %s and is %s, also for the keys that there are", was, is)
+	return fmt.Sprintf("the TTL was %s and is now %s, also for stored keys", was, is)
 }

@@ -48,7 +48,7 @@ type value struct {
 	whole []byte // what pack returns
 }
 
-var errForeignBytes = errors.New("some of them belong to no column")
+var errForeignBytes = errors.New("some of them belong to no field")
 
 // load takes a stored value apart. The texts are views into it.
 func (v *value) load(stored []byte) error {
@@ -60,7 +60,7 @@ func (v *value) load(stored []byte) error {
 	for column := range v.functions {
 		size := v.textSize(column)
 		if size > uint64(len(rest)) {
-			return fmt.Errorf("the state has %d bytes, and column %d a text of %d", len(stored), column, size)
+			return fmt.Errorf("the state has %d bytes, but field %d has a string of %d bytes", len(stored), column, size)
 		}
 		v.texts, rest = append(v.texts, rest[:size:size]), rest[size:]
 	}

@@ -20,11 +20,11 @@ import (
 // judges them.
 func Verb() verb.Verb {
 	return verb.Verb{
-		Property: verb.Property{Name: "aggregate", Form: verb.Map, Changeable: true, Doc: "Named functions over the records of a key: " + strings.Join(Names(), ", ") + ". count takes a condition or nothing. Null arguments are left out and tombstones passed over."},
+		Property: verb.Property{Name: "aggregate", Form: verb.Map, Changeable: true, Doc: "Named aggregate functions over the records of a key: " + strings.Join(Names(), ", ") + ". count takes an optional condition. Null arguments and tombstones are ignored."},
 		Options: []verb.Property{
-			{Name: "emit", Enum: []string{"every_update", "on_checkpoint"}, Changeable: true, Doc: "When an aggregate hands on its row: for every record (the default), or the last one of each key at a checkpoint."},
+			{Name: "emit", Enum: []string{"every_update", "on_checkpoint"}, Changeable: true, Doc: "When an aggregate emits its row: after every record (the default), or once per changed key at each checkpoint."},
 			{Name: "ttl", Changeable: true, Doc: "How long an aggregate keeps a key after its last record, such as 24h or 7d; forever by default. After that, the next record of the key starts from empty state."},
-			{Name: "ttl_time", Enum: []string{string(EventTime), string(ProcessingTime)}, Changeable: true, Doc: "Time that ttl is measured in: event (the default), from the timestamp of one record of the key to that of the next; or processing, from when they are processed."},
+			{Name: "ttl_time", Enum: []string{string(EventTime), string(ProcessingTime)}, Changeable: true, Doc: "Time that ttl is measured in: event (the default), which compares the timestamps of a key's records, or processing, which uses the wall clock."},
 		},
 		Compile:  compileVerb,
 		NewState: func() verb.State { return new(Layout) },
@@ -93,19 +93,19 @@ func compileColumn(c *verb.Compiler, arg verb.Arg) (Column, bool) {
 	text := strings.TrimRightFunc(arg.Text, unicode.IsSpace) // a block scalar ends with a newline
 	open := strings.Index(text, "(")
 	if open < 0 || !strings.HasSuffix(text, ")") {
-		c.Errorf(arg, "%q is no aggregate, expected a function of an expression such as sum(amount)", arg.Text)
+		c.Errorf(arg, "%q is not an aggregate, expected a function of an expression such as sum(amount)", arg.Text)
 		return Column{}, false
 	}
 	name := strings.TrimSpace(text[:open])
 	f, known := Parse(name)
 	if !known {
-		c.Errorf(arg, "%q is no aggregate function%s (expected %s)", name, nearest.Hint(name, Names()), strings.Join(Names(), ", "))
+		c.Errorf(arg, "%q is not an aggregate function%s (expected %s)", name, nearest.Hint(name, Names()), strings.Join(Names(), ", "))
 		return Column{}, false
 	}
 	column, argument := Column{Name: arg.Name, Function: f}, arg.Slice(open+1, len(text)-1)
 	if strings.TrimSpace(argument.Text) == "" {
 		if f != Count {
-			c.Errorf(arg, "%s of nothing, expected %s(EXPRESSION)", f, f)
+			c.Errorf(arg, "%s has no argument, expected %s(EXPRESSION)", f, f)
 		}
 		return column, f == Count
 	}

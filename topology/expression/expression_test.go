@@ -102,7 +102,7 @@ func TestFaultsOfRecords(t *testing.T) {
 	r := record.Record{Value: []byte(doc)}
 	for source, want := range map[string]string{
 		`page > 5`: "type string cannot be compared with one of type int", `gone > 5`: "type null", `status && ok`: "want bool",
-		`status % 0`: "by zero", `page - 1`: "no - of", `fromJSON("{\"a\":\"\\q\"}").a`: "fromJSON", `fromJSON("[1e999]")[0]`: "fromJSON",
+		`status % 0`: "by zero", `page - 1`: "- is not defined", `fromJSON("{\"a\":\"\\q\"}").a`: "fromJSON", `fromJSON("[1e999]")[0]`: "fromJSON",
 		`len(gone)`: "len(gone): invalid argument for len (type <nil>)",
 	} {
 		if v, _, err := evaluate(t, format.Shape{Format: format.JSON}, source, r); err == nil || !strings.Contains(err.Error(), want) {

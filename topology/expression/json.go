@@ -48,7 +48,7 @@ func reader(legacy bool) func(params ...any) (any, error) {
 func read(x any, box func(row.Value) (any, error)) (any, error) {
 	text, ok := x.(string)
 	if !ok {
-		return nil, fmt.Errorf("fromJSON expects a text, not %T", x)
+		return nil, fmt.Errorf("fromJSON expects a string, not %T", x)
 	}
 	var checked any // as fields of records are read, a part that is damaged or too large would be null
 	if err := json.Unmarshal([]byte(text), &checked); err != nil {

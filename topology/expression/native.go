@@ -127,7 +127,7 @@ func (c *compiler) nested(n *ast.MemberNode, name string) evaluator {
 			return v, err
 		}
 		if v.Kind() != row.IsJSON || v.Text()[0] != '{' {
-			return row.Value{}, fmt.Errorf("a value of type %s has no member %s", v.Kind(), name)
+			return row.Value{}, fmt.Errorf("a value of type %s has no field %s", v.Kind(), name)
 		}
 		var found [1][]byte
 		if err := lazyjson.Fields(v.Text(), names, found[:]); err != nil {
@@ -188,7 +188,7 @@ func negate(v row.Value) (row.Value, error) {
 	case row.IsDecimal:
 		return decimalUnary("-", v)
 	}
-	return row.Value{}, fmt.Errorf("no negative of a value of type %s", v.Kind())
+	return row.Value{}, fmt.Errorf("a value of type %s cannot be negated", v.Kind())
 }
 
 func (c *compiler) conditional(n *ast.ConditionalNode) evaluator {
@@ -416,7 +416,7 @@ func arithmetic(operator string) func(l, r row.Value) (row.Value, error) {
 }
 
 func noResult(operator string, l, r row.Value) error {
-	return fmt.Errorf("no %s of values of type %s and %s", operator, l.Kind(), r.Kind())
+	return fmt.Errorf("%s is not defined for values of type %s and %s", operator, l.Kind(), r.Kind())
 }
 
 // remainder takes ints, literals such as 200.0 that are whole, and decimals.

@@ -218,7 +218,7 @@ func (s *Scope) refuse(source string, n ast.Node) error {
 		case named && id.Value == "$env":
 			return `$env is not known here, expected a name; a field with another name is value["NAME"]`
 		case named && s.shape.Format == format.JSON && id.Value == s.shape.Key.Name && id.Value != "value":
-			return fmt.Sprintf("%s may be the key or a member of the value, expected key or value.%s", id.Value, id.Value)
+			return fmt.Sprintf("%s may be the key or a field of the value, expected key or value.%s", id.Value, id.Value)
 		}
 		return ""
 	})
@@ -323,7 +323,7 @@ func (s *Scope) fault(err error) error {
 	if name, ok := strings.CutPrefix(message, "unknown name "); ok {
 		message += nearest.Hint(name, s.names())
 		if nearest.Match(name, s.names()) == "" {
-			message += fmt.Sprintf(" (there are %s)", strings.Join(s.names(), ", "))
+			message += fmt.Sprintf(" (known names: %s)", strings.Join(s.names(), ", "))
 		}
 	}
 	return &CompileError{Line: max(at.Line, 1), Column: at.Column + 1, Message: message}

@@ -110,7 +110,7 @@ func (c int64Codec) rowEncoder(e *Encoder) (convert, error) {
 	case columns[0].Type == row.Int: // the fast path of counts: the column's bytes are the int64
 		return e.slot, nil
 	}
-	return nil, fmt.Errorf("column %s is of type %s, and int64 holds an int", columns[0].Name, columns[0].Type)
+	return nil, fmt.Errorf("field %s is of type %s, but int64 holds an int", columns[0].Name, columns[0].Type)
 }
 
 type jsonCodec struct{}
@@ -132,7 +132,7 @@ func (c jsonCodec) encoder(e *Encoder) (convert, error) {
 	case JSON:
 		return nil, nil
 	case Raw:
-		return nil, fmt.Errorf("values of format %s have no form in %s; give the source another format", Raw, JSON)
+		return nil, fmt.Errorf("values of format %s cannot be converted to %s; give the source another format", Raw, JSON)
 	case Row:
 		e.nameColumns()
 		return e.object, nil

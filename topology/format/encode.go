@@ -51,7 +51,7 @@ func (e *Encoder) transcode(to Codec) convert { return e.through(e.shape.Format.
 // onlyColumn converts rows of one column to the value of that column.
 func (e *Encoder) onlyColumn(to Codec) (convert, error) {
 	if n := len(e.shape.Fields.Columns); n != 1 {
-		return nil, fmt.Errorf("a row of %d columns has no form in %s, only in json", n, to.Name())
+		return nil, fmt.Errorf("a row of %d fields cannot be written as %s, only as json", n, to.Name())
 	}
 	return e.through(func(value []byte) (row.Value, error) { return e.shape.Fields.Get(value, 0) }, to), nil
 }

@@ -115,7 +115,7 @@ func (s *scanner) space() {
 func (s *scanner) end() error {
 	s.space()
 	if s.at != len(s.data) {
-		return s.fault("the end of the text")
+		return s.fault("the end of the value")
 	}
 	return nil
 }
@@ -199,7 +199,7 @@ func (s *scanner) object(depth int, member func(key, value []byte)) error {
 	for {
 		s.space()
 		if s.peek() != '"' {
-			return s.fault("a member name")
+			return s.fault("a field name")
 		}
 		key := s.at
 		if err := s.str(); err != nil {

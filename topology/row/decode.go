@@ -49,7 +49,7 @@ func ParseText(text []byte, t Type) (Value, error) {
 		return OfBool(s == "true"), nil
 	}
 	if t == Bool || len(text) == 0 {
-		return Value{}, fmt.Errorf("%q is no %s", text, t)
+		return Value{}, fmt.Errorf("%q is not a valid %s", text, t)
 	}
 	if t == Decimal {
 		return OfText(text).asDecimal()

@@ -39,7 +39,7 @@ func number(raw []byte) (Value, error) {
 }
 
 func floatRangeError(raw []byte) error {
-	return fmt.Errorf("%.60q is no number that fits into 64 bits", raw)
+	return fmt.Errorf("%.60q is not a number that fits into 64 bits", raw)
 }
 
 // isShort reports whether a number with a point has no exponent and at most 15 digits. A float64

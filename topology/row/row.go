@@ -42,7 +42,7 @@ func (s *Schema) FixedSize() int { return s.slot(len(s.Columns)) }
 
 func (s *Schema) slot(i int) int { return (len(s.Columns)+7)/8 + 8*i }
 
-var errCorrupt = errors.New("a row between two operators is damaged: its length does not fit its columns")
+var errCorrupt = errors.New("a row between two operators is corrupt: its length does not match its fields")
 
 // Slot returns the eight bytes of column i as a view, nil where it is null.
 func (s *Schema) Slot(row []byte, i int) ([]byte, error) {

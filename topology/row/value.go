@@ -197,7 +197,7 @@ func FromGo(x any) (Value, error) {
 	}
 	text, err := json.Marshal(x)
 	if err != nil {
-		return Value{}, fmt.Errorf("the result has no JSON form: %w", err)
+		return Value{}, fmt.Errorf("the result cannot be written as JSON: %w", err)
 	}
 	return FromJSON(text)
 }
@@ -239,7 +239,7 @@ func nameAll[K comparable, V any](m map[K]V, name func(K) (string, error)) (any,
 			return nil, err
 		}
 		if _, taken := all[key]; taken {
-			return nil, fmt.Errorf("the result has no JSON form: two of its keys are written as %q", key)
+			return nil, fmt.Errorf("the result cannot be written as JSON: two of its keys are written as %q", key)
 		}
 		if all[key], err = Named(e); err != nil {
 			return nil, err
@@ -322,7 +322,7 @@ func (v Value) AppendJSON(dst []byte) ([]byte, error) {
 
 func appendFloat(dst []byte, f float64) ([]byte, error) {
 	if math.IsNaN(f) || math.IsInf(f, 0) {
-		return nil, fmt.Errorf("JSON has no form for the number %v", f)
+		return nil, fmt.Errorf("the number %v cannot be written as JSON", f)
 	}
 	if f == 0 { // also below zero, which is equal and must not be another key
 		return append(dst, '0'), nil

@@ -10,7 +10,7 @@ import (
 // Verb returns the definition.
 func Verb() verb.Verb {
 	return verb.Verb{
-		Property: verb.Property{Name: "filter", Doc: "Condition; records for which it is false go no further, and of tombstones all for which it is not true."},
+		Property: verb.Property{Name: "filter", Doc: "Condition that a record must meet to pass. A tombstone is dropped unless the condition is true."},
 		Compile:  compile,
 	}
 }
