@@ -234,16 +234,16 @@ func TestBadChangesAreRefused(t *testing.T) {
 		change func(*topology.OperatorSpec, *topology.Spec)
 		says   string
 	}{
-		"another function": {aggregate("amount", "avg(amount)"), "totals.amount: incompatible, it was sum(amount) of type int and is avg(amount) of type int now"},
-		"another type":     {aggregate("last", "last(amount)"), "totals.last: incompatible, it was last(item) of type string and is last(amount) of type int now"},
+		"another function": {aggregate("amount", "avg(amount)"), "totals.amount: incompatible, it was sum(amount) of type int and is now avg(amount) of type int"},
+		"another type":     {aggregate("last", "last(amount)"), "totals.last: incompatible, it was last(item) of type string and is now last(amount) of type int"},
 		"another key": {func(o *topology.OperatorSpec, _ *topology.Spec) { o.Key = "item" },
-			"totals: incompatible, its state is by customer, and it is keyed by item now. Undo the change, or drop that state; " +
+			"totals: incompatible, its state is keyed by customer, but the key is now item. Undo the change, or drop that state; " +
 				"if the new expression yields the same keys, --same-keys=totals keeps it"},
 		"a field gone": {func(o *topology.OperatorSpec, _ *topology.Spec) { o.Aggregate = o.Aggregate[:4] }, "totals.highest: dropped"},
 		"an operator renamed": {func(o *topology.OperatorSpec, s *topology.Spec) { o.Name, s.Sinks[0].From = "sums", []string{"sums"} },
-			"totals: dropped, the pipeline does not have it; where it was renamed, previously: totals"},
+			"totals: dropped, it was removed from the pipeline; if it was renamed, add previously: totals"},
 		"an operator without state": {func(o *topology.OperatorSpec, _ *topology.Spec) { o.Aggregate, o.Key, o.Filter = nil, "", "amount > 5" },
-			"totals: dropped, it kept state by customer, and keeps none any more"},
+			"totals: dropped, it had state keyed by customer and is now stateless"},
 	} {
 		for _, from := range []string{"", "s"} {
 			t.Run(strings.TrimSpace(name+" "+from), func(t *testing.T) {
