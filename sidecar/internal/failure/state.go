@@ -51,7 +51,7 @@ func (e *StateLossError) Option() string { return "--drop-state=" + strings.Join
 func AddLoss(e *StateLossError, t *topology.Transition) {
 	lost := t.Losses()
 	e.Operators, e.Changes = append(e.Operators, t.Name()), append(e.Changes, lost...)
-	if t.Empty && lost[0].Fate == topology.Incompatible {
+	if t.KeyChanged {
 		e.keys = append(e.keys, t.Name())
 	}
 }
