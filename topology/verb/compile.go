@@ -108,6 +108,9 @@ type Compiled struct {
 	// NotInKeys lists the expressions whose results never become part of a state key. The other
 	// expressions of an operator with state keep the key form that the state was started with.
 	NotInKeys []Expression
+	// BarrierGap is the longest time between barriers that the operator needs while no records
+	// arrive. With 0, an idle job uses checkpoint.idle_interval.
+	BarrierGap time.Duration
 }
 
 // Output describes the values of an operator's results.
