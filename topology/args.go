@@ -1,10 +1,6 @@
 package topology
 
 import (
-	"fmt"
-	"slices"
-	"strings"
-
 	"github.com/weirstream/weir/topology/verb"
 )
 
@@ -68,97 +64,4 @@ func (o *OperatorSpec) args() (args []verb.Arg) {
 		args = append(args, a)
 	}
 	return append(args, o.Args...)
-}
-
-// checkSection checks the entries of a section against its keys, and returns a copy with paths.
-func (v *verbCompilation) checkSection(section verb.Arg, keys []verb.Property) verb.Arg {
-	items := section.Items
-	section.Items = nil
-	for _, a := range items {
-		a.Path = section.Path + "." + a.Name
-		switch p := property(keys, a.Name); {
-		case p == nil:
-			v.errorf(a, "unknown key%s", oneOf(a.Name, propertyNames(keys)))
-		case section.Get(a.Name).Given():
-			v.errorf(a, "appears twice, expected once")
-		case p.Form != verb.String || a.Text != "":
-			section.Items = append(section.Items, v.checkValue(a, p))
-		}
-	}
-	for _, p := range keys {
-		if a := section.Get(p.Name); p.Required && !a.Given() {
-			v.errorf(a, "is missing: %s", p.Doc)
-		}
-	}
-	return section
-}
-
-func (v *verbCompilation) checkValue(a verb.Arg, p *verb.Property) verb.Arg {
-	if p.Form == verb.Section {
-		return v.checkSection(a, p.Keys)
-	}
-	if len(p.Enum) > 0 && !slices.Contains(p.Enum, a.Text) {
-		v.errorf(a, "%q is not a valid value%s", a.Text, oneOf(a.Text, p.Enum))
-	}
-	a.Items = slices.Clone(a.Items)
-	for i := range a.Items {
-		switch item := &a.Items[i]; {
-		case p.Form != verb.Strings:
-			item.Path = a.Path + "." + item.Name
-		case len(a.Items) > 1:
-			item.Path = fmt.Sprintf("%s[%d]", a.Path, i)
-		default:
-			item.Path = a.Path
-		}
-	}
-	return a
-}
-
-func propertyNames(list []verb.Property) (names []string) {
-	for _, p := range list {
-		names = append(names, p.Name)
-	}
-	return names
-}
-
-// describeArgs returns the default of verb.Compiled.Does: the verb, its value, and its options.
-func describeArgs(name string, args verb.Arg) string {
-	does := name
-	if own := describeValue(args.Get(name)); own != "" {
-		does += " " + own
-	}
-	options := verb.Arg{Items: slices.DeleteFunc(slices.Clone(args.Items), func(a verb.Arg) bool { return a.Name == name })}
-	if len(options.Items) > 0 {
-		does += "; " + describeValue(options)
-	}
-	return does
-}
-
-func describeValue(a verb.Arg) string {
-	if len(a.Items) == 0 {
-		return a.Text
-	}
-	var parts []string
-	for _, item := range a.Items {
-		text := describeValue(item)
-		if len(item.Items) > 0 {
-			text = "{" + text + "}"
-		}
-		parts = append(parts, strings.TrimPrefix(item.Name+": "+text, ": "))
-	}
-	return strings.Join(parts, ", ")
-}
-
-// fixedArgs adds the values of a section that are not changeable to fixed, by path.
-func fixedArgs(fixed map[string]string, prefix string, section verb.Arg, keys []verb.Property) {
-	for _, a := range section.Items {
-		switch p := property(keys, a.Name); {
-		case p.Changeable:
-		case p.Form == verb.Section:
-			fixed[prefix+a.Name] = "present"
-			fixedArgs(fixed, prefix+a.Name+".", a, p.Keys)
-		default:
-			fixed[prefix+a.Name] = describeValue(a)
-		}
-	}
 }

@@ -69,8 +69,8 @@ func (g *Graph) Blueprint() *Blueprint {
 		stored := OperatorBlueprint{
 			Name: o.Name, From: o.From, Does: o.Does, Key: o.KeyedBy, State: o.State, KeyMeans: o.KeyMeans, Previously: o.Previously,
 		}
-		if o.stateSpec != nil {
-			stored.StateKind, stored.StateSpec, stored.StateArgs = o.Verb, o.stateSpec, o.stateArgs
+		if o.stored.spec != nil {
+			stored.StateKind, stored.StateSpec, stored.StateArgs = o.Verb, o.stored.spec, o.stored.args
 		}
 		b.Operators = append(b.Operators, stored)
 	}

@@ -3,10 +3,10 @@ package topology
 import (
 	"fmt"
 	"slices"
-	"strings"
 
 	"github.com/weirstream/weir/internal/nearest"
 	"github.com/weirstream/weir/topology/format"
+	"github.com/weirstream/weir/topology/internal/args"
 	"github.com/weirstream/weir/topology/row"
 )
 
@@ -42,8 +42,8 @@ type compilation struct {
 	reading []string
 }
 
-func (c *compilation) fault(path, message string, args ...any) {
-	c.faults = append(c.faults, Fault{Path: path, Message: fmt.Sprintf(message, args...)})
+func (c *compilation) fault(path, message string, values ...any) {
+	c.faults = append(c.faults, Fault{Path: path, Message: fmt.Sprintf(message, values...)})
 }
 
 // names finds names that are used twice among sources and operators, and among sinks.
@@ -88,7 +88,7 @@ func (c *compilation) sourceShape(path string, s SourceSpec) (format.Shape, bool
 	f, ok := format.Raw, true
 	if s.Format != "" {
 		if f, ok = format.Parse(s.Format); !ok {
-			c.fault(path+".format", "%q is not a format%s", s.Format, oneOf(s.Format, format.Names()))
+			c.fault(path+".format", "%q is not a format%s", s.Format, args.OneOf(s.Format, format.Names()))
 		}
 	}
 	shape := format.Shape{Format: f}
@@ -98,17 +98,12 @@ func (c *compilation) sourceShape(path string, s SourceSpec) (format.Shape, bool
 	for _, field := range s.Fields {
 		t, known := row.ParseType(field.Text)
 		if !known {
-			c.fault(path+".fields."+field.Name, "%q is not a type%s", field.Text, oneOf(field.Text, row.TypeNames()))
+			c.fault(path+".fields."+field.Name, "%q is not a type%s", field.Text, args.OneOf(field.Text, row.TypeNames()))
 			ok = false
 		}
 		shape.Fields.Columns = append(shape.Fields.Columns, row.Column{Name: field.Name, Type: t})
 	}
 	return shape, ok
-}
-
-// oneOf names the nearest of the possible values, and all of them.
-func oneOf(name string, known []string) string {
-	return nearest.Hint(name, known) + " (expected " + strings.Join(known, ", ") + ")"
 }
 
 // policy reads on_error and dead_letter; nil where neither is given.
@@ -118,7 +113,7 @@ func (c *compilation) policy(path, onError, topic string) *ErrorPolicy {
 	case onError == "" && topic == "":
 		return nil
 	case onError != "" && i < 0:
-		c.fault(path+".on_error", "%q is not an error policy%s", onError, oneOf(onError, Policies()))
+		c.fault(path+".on_error", "%q is not an error policy%s", onError, args.OneOf(onError, Policies()))
 	case Policy(i) == DeadLetter && topic == "":
 		c.fault(path+".dead_letter", "is missing, expected the topic for the records that on_error: dead_letter rejects")
 	case Policy(i) != DeadLetter && topic != "":

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/weirstream/weir/record"
+	"github.com/weirstream/weir/topology/internal/tables"
 	"github.com/weirstream/weir/topology/verb"
 )
 
@@ -72,7 +73,7 @@ func (c *Converter) Convert(e verb.Entry, emit func(verb.Entry) error) error {
 	if c.from == c.to {
 		return emit(e)
 	}
-	table := tableSpec(c.tables, e.Table)
+	table := tables.Find(c.tables, e.Table)
 	if table == nil {
 		return regroupError{fmt.Errorf("the operator does not have the stored table %s", e.Table)}
 	}

@@ -58,9 +58,7 @@ type OperatorNode struct {
 	expressions []verbExpression
 	outputs     []output
 	tables      []verb.TableSpec
-	// stateSpec and stateArgs are the fields of OperatorBlueprint.
-	stateSpec []byte
-	stateArgs map[string]string
+	stored      storedState
 }
 
 // SinkNode is a topic to write.

@@ -8,6 +8,7 @@ import (
 
 	"github.com/weirstream/weir/topology/expression"
 	"github.com/weirstream/weir/topology/format"
+	"github.com/weirstream/weir/topology/internal/args"
 	"github.com/weirstream/weir/topology/row"
 	"github.com/weirstream/weir/topology/step"
 )
@@ -180,7 +181,7 @@ func (c *compilation) sinks() {
 		}
 		f, known := format.Parse(s.Format)
 		if s.Format != "" && !known {
-			c.fault(path+".format", "%q is not a format%s", s.Format, oneOf(s.Format, format.Names()))
+			c.fault(path+".format", "%q is not a format%s", s.Format, args.OneOf(s.Format, format.Names()))
 		}
 		for i, from := range s.From {
 			at := path + ".from"

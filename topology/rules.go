@@ -49,9 +49,9 @@ func (r *rules) choose(wanted func(operator string) bool) {
 	sources := map[string][]*expression.Program{}
 	for i := range r.graph.Operators {
 		o := &r.graph.Operators[i]
-		// State with a stateSpec always records its form, so that a later change of its expressions
+		// State with a StateSpec always records its form, so that a later change of its expressions
 		// does not take it for form 0.
-		if sources[o.Name] = r.graph.keySources(o); len(sources[o.Name]) > 0 || o.stateSpec != nil {
+		if sources[o.Name] = r.graph.keySources(o); len(sources[o.Name]) > 0 || o.stored.spec != nil {
 			r.canonical = append(r.canonical, o.Name)
 		}
 	}

@@ -8,6 +8,7 @@ import (
 
 	"github.com/weirstream/weir/topology/expression"
 	"github.com/weirstream/weir/topology/format"
+	"github.com/weirstream/weir/topology/internal/args"
 	"github.com/weirstream/weir/topology/row"
 	"github.com/weirstream/weir/topology/verb"
 )
@@ -30,19 +31,19 @@ type verbExpression struct {
 
 // verb compiles what the operator does, and reports whether that succeeded.
 func (c *compilation) verb(path string, o OperatorSpec, node *OperatorNode) bool {
-	args := o.args()
-	v := verbCompilation{compilation: c, node: node, definition: c.chooseVerb(path, args)}
+	given := o.args()
+	v := verbCompilation{compilation: c, node: node, definition: c.chooseVerb(path, given)}
 	if v.definition == nil {
 		return false
 	}
-	args = c.dropForeignOptions(path, v.definition, args)
+	given = c.dropForeignOptions(path, v.definition, given)
 	node.Verb, v.firstFault = v.definition.Name, len(c.faults)
 	if node.Key = c.keyChange(path, o.Key, &node.In); node.Key != nil {
 		rekeyed(&node.In, node.Key)
 		node.In.Key = row.Column{} // the name of the key that records had before
 	}
 	node.scope = expression.NewScope(node.In)
-	v.args = v.checkSection(verb.Arg{Path: path, Items: args}, v.definition.Properties())
+	v.args = args.Check(v.errorf, verb.Arg{Path: path, Items: given}, v.definition.Properties())
 	node.compiled = v.definition.Compile(&verb.Compiler{
 		Args: v.args, In: node.In, Expression: v.expression, Meaning: v.meaning, Errorf: v.errorf,
 	})
@@ -59,10 +60,10 @@ func (c *compilation) verb(path string, o OperatorSpec, node *OperatorNode) bool
 	return true
 }
 
-// chooseVerb returns the only verb among args. It reports an error and returns nil otherwise.
-func (c *compilation) chooseVerb(path string, args []verb.Arg) *verb.Verb {
+// chooseVerb returns the only verb among given. It reports an error and returns nil otherwise.
+func (c *compilation) chooseVerb(path string, given []verb.Arg) *verb.Verb {
 	var names []string
-	for _, a := range args {
+	for _, a := range given {
 		if v := c.graph.verbs.find(a.Name); v != nil && (v.Form != verb.String || a.Text != "") {
 			names = appendNew(names, a.Name)
 		}
@@ -79,9 +80,9 @@ func (c *compilation) chooseVerb(path string, args []verb.Arg) *verb.Verb {
 	return nil
 }
 
-// dropForeignOptions reports the options of other verbs, and returns args without them.
-func (c *compilation) dropForeignOptions(path string, v *verb.Verb, args []verb.Arg) []verb.Arg {
-	return slices.DeleteFunc(args, func(a verb.Arg) bool {
+// dropForeignOptions reports the options of other verbs, and returns given without them.
+func (c *compilation) dropForeignOptions(path string, v *verb.Verb, given []verb.Arg) []verb.Arg {
+	return slices.DeleteFunc(given, func(a verb.Arg) bool {
 		owners := c.graph.verbs.names(a.Name)
 		if len(owners) == 0 || slices.Contains(owners, v.Name) {
 			return false
@@ -97,9 +98,9 @@ func (v *verbCompilation) hasFault(path string) bool {
 	return slices.ContainsFunc(v.faults[v.firstFault:], func(f Fault) bool { return f.Path == path })
 }
 
-func (v *verbCompilation) errorf(a verb.Arg, message string, args ...any) {
+func (v *verbCompilation) errorf(a verb.Arg, message string, values ...any) {
 	if !v.hasFault(a.Path) {
-		v.fault(a.Path, message, args...)
+		v.fault(a.Path, message, values...)
 	}
 }
 
@@ -148,7 +149,7 @@ func (v *verbCompilation) complete(o OperatorSpec) error {
 		v.output(o, compiled.Output)
 	}
 	if node.Does = compiled.Does; node.Does == "" {
-		node.Does = describeArgs(node.Verb, v.args)
+		node.Does = args.Describe(node.Verb, v.args)
 	}
 	if !compiled.OnlyExpressions {
 		v.reading = append(v.reading, wholeValue)
@@ -191,7 +192,7 @@ func (v *verbCompilation) trace(name string, origin *verb.Origin) string {
 
 // anyOrigin returns the origin of a result that may depend on every argument and the whole input.
 func (v *verbCompilation) anyOrigin(name string) *verb.Origin {
-	origin := &verb.Origin{Means: name + " of " + describeArgs(v.node.Verb, v.args)}
+	origin := &verb.Origin{Means: name + " of " + args.Describe(v.node.Verb, v.args)}
 	for _, e := range v.node.expressions {
 		origin.From = append(origin.From, e.program)
 	}

@@ -3,10 +3,10 @@ package topology
 import (
 	"errors"
 	"fmt"
-	"slices"
 
 	"github.com/weirstream/weir/record"
 	"github.com/weirstream/weir/topology/expression"
+	"github.com/weirstream/weir/topology/internal/tables"
 	"github.com/weirstream/weir/topology/step"
 	"github.com/weirstream/weir/topology/verb"
 )
@@ -99,7 +99,7 @@ func (v validatedParted) ProcessPart(b *record.Batch, bytes int) ([]record.Recor
 
 // openTable opens a table that the verb's state declares.
 func (o *OperatorNode) openTable(ctx OperatorContext, name string) (Table, error) {
-	spec := tableSpec(o.tables, name)
+	spec := tables.Find(o.tables, name)
 	if spec == nil {
 		return nil, fmt.Errorf("the verb %s opens the table %s, which its State does not list", o.Verb, name)
 	}
@@ -107,65 +107,5 @@ func (o *OperatorNode) openTable(ctx OperatorContext, name string) (Table, error
 	if err != nil || spec.Unchecked {
 		return t, err
 	}
-	return &checkedTable{Table: t, spec: spec, groups: ctx.Groups, owns: ctx.Owns}, nil
-}
-
-// tableSpec returns the table called name, or nil.
-func tableSpec(tables []verb.TableSpec, name string) *verb.TableSpec {
-	if i := slices.IndexFunc(tables, func(t verb.TableSpec) bool { return t.Name == name }); i >= 0 {
-		return &tables[i]
-	}
-	return nil
-}
-
-// checkedTable refuses entries that a restore would put into another key group than their records.
-// Its errors are fatal, so on_error cannot drop a record because the state has failed.
-type checkedTable struct {
-	Table
-	spec   *verb.TableSpec
-	groups int
-	owns   func(record.KeyGroup) bool
-}
-
-func (t *checkedTable) check(group record.KeyGroup, key []byte) error {
-	if _, err := t.spec.RecordKey(group, key, t.groups); err != nil {
-		return err
-	}
-	if !t.owns(group) {
-		return fmt.Errorf("key %q of table %s is in key group %d, which belongs to another subtask", key, t.spec.Name, group)
-	}
-	return nil
-}
-
-// Upsert implements Table.
-func (t *checkedTable) Upsert(group record.KeyGroup, key []byte, size int) (value []byte, found bool, err error) {
-	if err = t.check(group, key); err == nil {
-		value, found, err = t.Table.Upsert(group, key, size)
-	}
-	return value, found, step.Fatal(err)
-}
-
-// Put implements Table.
-func (t *checkedTable) Put(group record.KeyGroup, key, value []byte) error {
-	err := t.check(group, key)
-	if err == nil {
-		err = t.Table.Put(group, key, value)
-	}
-	return step.Fatal(err)
-}
-
-// Get implements Table.
-func (t *checkedTable) Get(group record.KeyGroup, key []byte) ([]byte, bool, error) {
-	value, found, err := t.Table.Get(group, key)
-	return value, found, step.Fatal(err)
-}
-
-// Delete implements Table.
-func (t *checkedTable) Delete(group record.KeyGroup, key []byte) error {
-	return step.Fatal(t.Table.Delete(group, key))
-}
-
-// Changed implements Table.
-func (t *checkedTable) Changed(group record.KeyGroup, f func(key, value []byte) error) error {
-	return step.Fatal(t.Table.Changed(group, f))
+	return tables.Checked(t, spec, ctx.Groups, ctx.Owns), nil
 }

@@ -11,6 +11,7 @@ import (
 	"strings"
 
 	"github.com/weirstream/weir/topology/aggregate"
+	"github.com/weirstream/weir/topology/internal/args"
 	"github.com/weirstream/weir/topology/verb"
 )
 
@@ -20,6 +21,12 @@ const layoutVerb = "aggregate"
 
 // inputArg is the entry of OperatorBlueprint.StateArgs that describes the operator's input.
 const inputArg = "the input"
+
+// storedState holds OperatorBlueprint.StateSpec and OperatorBlueprint.StateArgs.
+type storedState struct {
+	spec []byte
+	args map[string]string
+}
 
 // describeState checks the state of the operator and prepares its part of the blueprint.
 func (v *verbCompilation) describeState() (err error) {
@@ -32,20 +39,20 @@ func (v *verbCompilation) describeState() (err error) {
 		node.State = layout
 		return nil
 	}
-	if node.stateSpec, err = json.Marshal(state); err != nil {
+	if node.stored.spec, err = json.Marshal(state); err != nil {
 		return err
 	}
-	decoded, err := decodeState(v.definition, node.stateSpec)
+	decoded, err := decodeState(v.definition, node.stored.spec)
 	if err != nil {
 		return err
 	}
 	if !reflect.DeepEqual(decoded, state) {
 		return fmt.Errorf("its State %#v reads back from JSON as %#v, expected a pointer to a struct with exported fields", state, decoded)
 	}
-	node.stateArgs = map[string]string{}
-	fixedArgs(node.stateArgs, "", v.args, v.definition.Properties())
+	node.stored.args = map[string]string{}
+	args.Fixed(node.stored.args, "", v.args, v.definition.Properties())
 	if !node.compiled.OnlyExpressions {
-		node.stateArgs[inputArg] = node.In.String()
+		node.stored.args[inputArg] = node.In.String()
 	}
 	return nil
 }
@@ -136,8 +143,8 @@ func needsMigration(f verb.FieldChange) bool { return f.Fate != Kept && f.Fate !
 
 // changedArgs describes the differences between two sets of arguments. It returns "" for none.
 func changedArgs(was, is map[string]string) string {
-	show := func(args map[string]string, path string) string {
-		if text, ok := args[path]; ok {
+	show := func(values map[string]string, path string) string {
+		if text, ok := values[path]; ok {
 			return fmt.Sprintf("%q", text)
 		}
 		return "absent"

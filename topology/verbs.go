@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"github.com/weirstream/weir/topology/aggregate"
+	"github.com/weirstream/weir/topology/internal/args"
 	"github.com/weirstream/weir/topology/internal/verbs/filter"
 	"github.com/weirstream/weir/topology/internal/verbs/flatmap"
 	"github.com/weirstream/weir/topology/internal/verbs/mapping"
@@ -79,17 +80,9 @@ func (r *Registry) find(name string) *verb.Verb {
 // names returns the names of the verbs that have a key, or of all verbs if key is empty.
 func (r *Registry) names(key string) (names []string) {
 	for _, v := range r.Verbs() {
-		if key == "" || property(v.Properties(), key) != nil {
+		if key == "" || args.Property(v.Properties(), key) != nil {
 			names = append(names, v.Name)
 		}
 	}
 	return names
-}
-
-// property returns the property called name, or nil.
-func property(list []verb.Property, name string) *verb.Property {
-	if i := slices.IndexFunc(list, func(p verb.Property) bool { return p.Name == name }); i >= 0 {
-		return &list[i]
-	}
-	return nil
 }

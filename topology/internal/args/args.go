@@ -1,0 +1,120 @@
+// Package args checks and describes the arguments of a verb.
+package args
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/weirstream/weir/internal/nearest"
+	"github.com/weirstream/weir/topology/verb"
+)
+
+// Errorf reports a validation error at an argument.
+type Errorf func(a verb.Arg, format string, values ...any)
+
+// OneOf returns the end of a message about an unknown name: the nearest known name, and all of them.
+func OneOf(name string, known []string) string {
+	return nearest.Hint(name, known) + " (expected " + strings.Join(known, ", ") + ")"
+}
+
+// Check checks the entries of a section against its keys, and returns a copy with paths.
+func Check(errorf Errorf, section verb.Arg, keys []verb.Property) verb.Arg {
+	items := section.Items
+	section.Items = nil
+	for _, a := range items {
+		a.Path = section.Path + "." + a.Name
+		switch p := Property(keys, a.Name); {
+		case p == nil:
+			errorf(a, "unknown key%s", OneOf(a.Name, propertyNames(keys)))
+		case section.Get(a.Name).Given():
+			errorf(a, "appears twice, expected once")
+		case p.Form != verb.String || a.Text != "":
+			section.Items = append(section.Items, checkValue(errorf, a, p))
+		}
+	}
+	for _, p := range keys {
+		if a := section.Get(p.Name); p.Required && !a.Given() {
+			errorf(a, "is missing: %s", p.Doc)
+		}
+	}
+	return section
+}
+
+func checkValue(errorf Errorf, a verb.Arg, p *verb.Property) verb.Arg {
+	if p.Form == verb.Section {
+		return Check(errorf, a, p.Keys)
+	}
+	if len(p.Enum) > 0 && !slices.Contains(p.Enum, a.Text) {
+		errorf(a, "%q is not a valid value%s", a.Text, OneOf(a.Text, p.Enum))
+	}
+	a.Items = slices.Clone(a.Items)
+	for i := range a.Items {
+		switch item := &a.Items[i]; {
+		case p.Form != verb.Strings:
+			item.Path = a.Path + "." + item.Name
+		case len(a.Items) > 1:
+			item.Path = fmt.Sprintf("%s[%d]", a.Path, i)
+		default:
+			item.Path = a.Path
+		}
+	}
+	return a
+}
+
+func propertyNames(list []verb.Property) (names []string) {
+	for _, p := range list {
+		names = append(names, p.Name)
+	}
+	return names
+}
+
+// Describe returns the default of verb.Compiled.Does: the verb, its value, and its options.
+func Describe(name string, args verb.Arg) string {
+	does := name
+	if own := describeValue(args.Get(name)); own != "" {
+		does += " " + own
+	}
+	options := verb.Arg{Items: slices.DeleteFunc(slices.Clone(args.Items), func(a verb.Arg) bool { return a.Name == name })}
+	if len(options.Items) > 0 {
+		does += "; " + describeValue(options)
+	}
+	return does
+}
+
+func describeValue(a verb.Arg) string {
+	if len(a.Items) == 0 {
+		return a.Text
+	}
+	var parts []string
+	for _, item := range a.Items {
+		text := describeValue(item)
+		if len(item.Items) > 0 {
+			text = "{" + text + "}"
+		}
+		parts = append(parts, strings.TrimPrefix(item.Name+": "+text, ": "))
+	}
+	return strings.Join(parts, ", ")
+}
+
+// Fixed adds the values of a section that are not changeable to fixed, by path.
+func Fixed(fixed map[string]string, prefix string, section verb.Arg, keys []verb.Property) {
+	for _, a := range section.Items {
+		switch p := Property(keys, a.Name); {
+		case p.Changeable:
+		case p.Form == verb.Section:
+			fixed[prefix+a.Name] = "present"
+			Fixed(fixed, prefix+a.Name+".", a, p.Keys)
+		default:
+			fixed[prefix+a.Name] = describeValue(a)
+		}
+	}
+}
+
+// Property returns the property called name, or nil.
+func Property(list []verb.Property, name string) *verb.Property {
+	if i := slices.IndexFunc(list, func(p verb.Property) bool { return p.Name == name }); i >= 0 {
+		return &list[i]
+	}
+	return nil
+}

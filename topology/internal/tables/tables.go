@@ -1,0 +1,76 @@
+// Package tables makes the state tables of a verb follow their declarations.
+package tables
+
+import (
+	"fmt"
+	"slices"
+
+	"github.com/weirstream/weir/record"
+	"github.com/weirstream/weir/topology/step"
+	"github.com/weirstream/weir/topology/verb"
+)
+
+// Find returns the table called name, or nil.
+func Find(tables []verb.TableSpec, name string) *verb.TableSpec {
+	if i := slices.IndexFunc(tables, func(t verb.TableSpec) bool { return t.Name == name }); i >= 0 {
+		return &tables[i]
+	}
+	return nil
+}
+
+// Checked returns a table that refuses entries that a restore would put into another key
+// group than their records. Its errors are fatal, so on_error cannot drop a record because the
+// state has failed.
+func Checked(t verb.Table, spec *verb.TableSpec, groups int, owns func(record.KeyGroup) bool) verb.Table {
+	return &checkedTable{Table: t, spec: spec, groups: groups, owns: owns}
+}
+
+type checkedTable struct {
+	verb.Table
+	spec   *verb.TableSpec
+	groups int
+	owns   func(record.KeyGroup) bool
+}
+
+func (t *checkedTable) check(group record.KeyGroup, key []byte) error {
+	if _, err := t.spec.RecordKey(group, key, t.groups); err != nil {
+		return err
+	}
+	if !t.owns(group) {
+		return fmt.Errorf("key %q of table %s is in key group %d, which belongs to another subtask", key, t.spec.Name, group)
+	}
+	return nil
+}
+
+// Upsert implements verb.Table.
+func (t *checkedTable) Upsert(group record.KeyGroup, key []byte, size int) (value []byte, found bool, err error) {
+	if err = t.check(group, key); err == nil {
+		value, found, err = t.Table.Upsert(group, key, size)
+	}
+	return value, found, step.Fatal(err)
+}
+
+// Put implements verb.Table.
+func (t *checkedTable) Put(group record.KeyGroup, key, value []byte) error {
+	err := t.check(group, key)
+	if err == nil {
+		err = t.Table.Put(group, key, value)
+	}
+	return step.Fatal(err)
+}
+
+// Get implements verb.Table.
+func (t *checkedTable) Get(group record.KeyGroup, key []byte) ([]byte, bool, error) {
+	value, found, err := t.Table.Get(group, key)
+	return value, found, step.Fatal(err)
+}
+
+// Delete implements verb.Table.
+func (t *checkedTable) Delete(group record.KeyGroup, key []byte) error {
+	return step.Fatal(t.Table.Delete(group, key))
+}
+
+// Changed implements verb.Table.
+func (t *checkedTable) Changed(group record.KeyGroup, f func(key, value []byte) error) error {
+	return step.Fatal(t.Table.Changed(group, f))
+}
