@@ -93,11 +93,11 @@ func TestThePrintedCommandMovesOn(t *testing.T) {
 		}, 111},
 		"operator renamed": {func(r *rig) string {
 			r.file("  count: {", "  counted: {", "{from: count,", "{from: counted,")
-			return "count: dropped, the pipeline does not have it"
+			return "count: dropped, it was removed from the pipeline"
 		}, 110},
 		"aggregate changed": {func(r *rig) string {
 			r.file("count: count()", "count: count_distinct(key)")
-			return "count.count: incompatible, it was count() and is count_distinct(key)"
+			return "count.count: incompatible, it was count() and is now count_distinct(key)"
 		}, 110},
 		"output recreated": {func(r *rig) string { r.recreate("copies"); return "its earlier results are lost" }, 10},
 		"ledger recreated": {func(r *rig) string {

@@ -30,8 +30,8 @@ func TestSavepointCommands(t *testing.T) {
 	must(exitFine, "\nv1 ", "savepoint", "list", file)
 	must(exitFine, "whole: 1 file,", "savepoint", "inspect", file, "v1")
 	must(exitDecide, "there is no savepoint v2", "savepoint", "inspect", file, "v2")
-	must(exitFine, "count kept its state goes on", "plan", file, "--against", "savepoint:v1")
-	must(exitFine, "count kept its state goes on", "plan", file, "--against", "checkpoint")
+	must(exitFine, "count kept its state is restored", "plan", file, "--against", "savepoint:v1")
+	must(exitFine, "count kept its state is restored", "plan", file, "--against", "checkpoint")
 	must(exitUsage, "savepoint:NAME", "plan", file, "--against", "v1")
 
 	elsewhere := filepath.Join(t.TempDir(), "copy")
@@ -59,7 +59,7 @@ func TestPlanAgainstSaysWhatIsLost(t *testing.T) {
 	}
 	r.file("count: count()", "seen: count()")
 	status, out, errOut := weir(t, "plan", file, "--against=savepoint:v1")
-	for _, want := range []string{"count seen new count() begins with the records that come now", "count count dropped "} {
+	for _, want := range []string{"count seen new count() starts with empty state", "count count dropped "} {
 		if !strings.Contains(squeezed(out), want) {
 			t.Errorf("missing %q in\n%s", want, out)
 		}

@@ -36,7 +36,7 @@ func TestSavepointUnderLoad(t *testing.T) {
 	b.perUser = "users"
 	b.change(file, "  per_user:", "  users:\n    previously: per_user", "from: per_user", "from: users", "last: last(id)", "last: last(id), slowest: max(latency_ms)")
 	plan := strings.Join(strings.Fields(b.weir("plan", file, "--against", "savepoint:stopped")), " ")
-	for _, fate := range []string{"valid kept it has no state", "users migrated it was called per_user", "users slowest new max(latency_ms) begins"} {
+	for _, fate := range []string{"valid kept it has no state", "users migrated it was renamed from per_user", "users slowest new max(latency_ms) starts"} {
 		if !strings.Contains(plan, fate) {
 			t.Errorf("the plan does not say %q: %s", fate, plan)
 		}
@@ -68,13 +68,13 @@ func TestSavepointUnderLoad(t *testing.T) {
 func (b *bed) badChanges() map[string][]string {
 	other := b.kafka.CreateTopic(b.Job+"-other", 1)
 	return map[string][]string{
-		"its state is by user, and it is keyed by page now":                        {"key: user", "key: page"},
-		"per_user.time: incompatible, it was sum(latency_ms)":                      {"sum(latency_ms)", "count_distinct(latency_ms)"},
-		"per_user.time: dropped, the aggregate has no field of this name any more": {"time: sum(latency_ms), ", ""},
-		"per_user: dropped, the pipeline does not have it":                         {"  per_user:", "  users:", "from: per_user", "from: users"},
-		"it kept state by user, and keeps none any more":                           {"key: user", "filter: user != \"\"", "    aggregate:", "    #"},
-		"under the name views: name the source so again":                           {"  views:", "  clicks:", "from: views", "from: clicks"},
-		"but the pipeline names topic " + other:                                    {"topic: " + b.Topics.Input, "topic: " + other},
+		"its state is keyed by user, but the key is now page":            {"key: user", "key: page"},
+		"per_user.time: incompatible, it was sum(latency_ms)":            {"sum(latency_ms)", "count_distinct(latency_ms)"},
+		"per_user.time: dropped, the aggregate no longer has this field": {"time: sum(latency_ms), ", ""},
+		"per_user: dropped, it was removed from the pipeline":            {"  per_user:", "  users:", "from: per_user", "from: users"},
+		"it had state keyed by user and is now stateless":                {"key: user", "filter: user != \"\"", "    aggregate:", "    #"},
+		"under the name views: name the source so again":                 {"  views:", "  clicks:", "from: views", "from: clicks"},
+		"but the pipeline names topic " + other:                          {"topic: " + b.Topics.Input, "topic: " + other},
 	}
 }
 
