@@ -29,6 +29,8 @@ func TestExpressionWarnings(t *testing.T) {
 		{"", `filter: now == "now()"`, ""},
 		{"a: int, b: int, a-b: int", "map: {n: a-b}", `write value["a-b"]`},
 		{"a: int, b: int", "map: {n: a-b}", ""},
+		{"order: any, order.amount: decimal", "map: {n: order.amount + 0.2}", "decimal(order.amount)"},
+		{"host.name: string", `map: {n: 'value["host.name"]'}`, ""},
 	} {
 		got := parse(t, withOperator(c.fields, c.keys)).Warnings
 		if len(got) != min(len(c.want), 1) || !strings.Contains(fmt.Sprint(got), c.want) {

@@ -25,6 +25,7 @@ func Lint(spec Spec, graph *Graph, o LintOptions) []Fault {
 	for _, s := range graph.Sources {
 		if s.Shape.Format == format.JSON {
 			l.members[s.Name] = o.Members[s.Name]
+			l.nestedFields(&s)
 		}
 	}
 	for i := range graph.Operators {
@@ -52,6 +53,17 @@ type linter struct {
 func (l *linter) warn(path, message string, args ...any) {
 	if w := (Fault{Path: path, Message: fmt.Sprintf(message, args...)}); !slices.Contains(l.warnings, w) {
 		l.warnings = append(l.warnings, w)
+	}
+}
+
+// nestedFields warns about a declaration such as order.amount beside order. It declares a top-level
+// field with a dot in its name, so its type does not apply to the nested one.
+func (l *linter) nestedFields(s *SourceNode) {
+	for _, c := range s.Shape.Fields.Columns {
+		if outer, _, dotted := strings.Cut(c.Name, "."); dotted && s.Shape.Fields.Index(outer) >= 0 {
+			l.warn("sources."+s.Name+".fields."+c.Name, "declares a top-level field with a dot in its name, and has no effect on the "+
+				"fields inside %s; convert a nested field where it is used, as in decimal(%s)", outer, c.Name)
+		}
 	}
 }
 
