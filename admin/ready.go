@@ -37,7 +37,7 @@ func (s *Status) Ready(within time.Duration) error {
 func (s *Status) leftOut() string {
 	for _, m := range s.Members {
 		if m.Instance == s.Instance && m.LeftOut != "" {
-			return ", but this instance is left out: " + m.LeftOut
+			return ", but this instance is excluded: " + m.LeftOut
 		}
 	}
 	return ""

@@ -109,7 +109,7 @@ func TestStatusOfAJobOfSeveralInstances(t *testing.T) {
 		"weir-0 coordinator a:1 0 1 64 1,000",
 		"weir-1 worker b:1 1 1 64 500",
 		"weir-2 spare c:1 none 0 0 0",
-		"left out weir-2: restart it",
+		"excluded weir-2: restart it",
 	} {
 		if !strings.Contains(squeezed(got), "\n"+want+"\n") {
 			t.Errorf("missing %q in:\n%s", want, got)

@@ -32,7 +32,7 @@ type target struct {
 // clientFlags adds the flags that newTarget reads.
 func clientFlags(cmd *cobra.Command) {
 	f := cmd.Flags()
-	f.String("token-file", "", "file with the instance's http.token; overrides the pipeline file, "+tokenVariable+" and "+tokenFileVariable)
+	f.String("token-file", "", "file with the instance's http.token; used in place of the pipeline file's token, "+tokenVariable+" and "+tokenFileVariable)
 	f.String("ca-file", "", "PEM file with the authorities that sign the instance's certificate; implies https and overrides http.tls.ca")
 	f.String("tls-server-name", "", "name to expect in the instance's certificate; implies https and overrides http.tls.server_name")
 }

@@ -49,7 +49,7 @@ func Status(w io.Writer, sc Screen, s admin.Status, before *admin.Status) error 
 	}
 	for _, m := range s.Members {
 		if m.LeftOut != "" {
-			line("left out", "%s: %s", m.Instance, m.LeftOut)
+			line("excluded", "%s: %s", m.Instance, m.LeftOut)
 		}
 	}
 	for _, rows := range [][][]string{memberRows(s), sourceRows(s, before), outputRows(s, before), stateRows(s), channelRows(s)} {
