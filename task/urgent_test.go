@@ -20,11 +20,11 @@ func withFillingState(o Options) *Subtask {
 func TestFillingStateAsksForABarrier(t *testing.T) {
 	reports := make(chan Report, 10)
 	s := withFillingState(Options{Attempt: 4, Index: 2, Report: func(_ context.Context, r Report) error {
-			if r.Urgent {
-				reports <- r
-			}
-			return nil
-		}})
+		if r.Urgent {
+			reports <- r
+		}
+		return nil
+	}})
 	s.Written(8)
 	done := make(chan error, 1)
 	go func() { done <- s.reporter.run(t.Context()) }()

@@ -34,14 +34,6 @@ func (r *rules) program(p *expression.Program) *expression.Program {
 	return p
 }
 
-func (r *rules) programs(list []*expression.Program) []*expression.Program {
-	chosen := make([]*expression.Program, len(list))
-	for i, p := range list {
-		chosen[i] = r.program(p)
-	}
-	return chosen
-}
-
 // choose gives key form 1 to the operators for which wanted is true. An operator that shares an
 // expression with one of form 0 gets form 0 too, so its keys stay the same if the other is removed.
 func (r *rules) choose(wanted func(operator string) bool) {

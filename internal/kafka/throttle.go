@@ -92,7 +92,8 @@ func (c *Conn) awaitThrottle(ctx context.Context) error {
 	}
 	wait, cancel := context.WithCancel(ctx)
 	defer cancel()
-	defer context.AfterFunc(c.sock.ctx, cancel)()
+	stop := context.AfterFunc(c.sock.ctx, cancel)
+	defer stop()
 	if c.session.awaitThrottle(wait) != nil && ctx.Err() != nil {
 		return fmt.Errorf("waiting for the end of a quota's throttle time: %w", context.Cause(ctx))
 	}

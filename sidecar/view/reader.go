@@ -145,8 +145,9 @@ func (r *reader) dump(ctx context.Context, s scan, visit func(*Row) error) error
 }
 
 func (r *reader) dumpEntry(t *verb.TableSpec, e verb.Entry, values verb.GroupValues, visit func(*Row) error) error {
-	key, ok := e.Key, true
+	key := e.Key
 	if t.Keys == verb.CompositeKeys {
+		var ok bool
 		if key, _, ok = verb.SplitKey(e.Key); !ok {
 			return r.corrupt(e.Key, errors.New("it is not a composite key"))
 		}
