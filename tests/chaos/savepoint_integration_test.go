@@ -73,7 +73,7 @@ func (b *bed) badChanges() map[string][]string {
 		"per_user.time: dropped, the aggregate no longer has this field": {"time: sum(latency_ms), ", ""},
 		"per_user: dropped, it was removed from the pipeline":            {"  per_user:", "  users:", "from: per_user", "from: users"},
 		"it had state keyed by user and is now stateless":                {"key: user", "filter: user != \"\"", "    aggregate:", "    #"},
-		"under the name views: name the source so again":                 {"  views:", "  clicks:", "from: views", "from: clicks"},
+		"under the name views: use that name for the source again":       {"  views:", "  clicks:", "from: views", "from: clicks"},
 		"but the pipeline names topic " + other:                          {"topic: " + b.Topics.Input, "topic: " + other},
 	}
 }
