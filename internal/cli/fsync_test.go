@@ -19,7 +19,7 @@ func TestFault29AFailedFsyncEndsTheProcess(t *testing.T) {
 	for _, nth := range []int{1, 7, 20} {
 		t.Run(fmt.Sprint(nth), func(t *testing.T) {
 			r := newRig(t)
-			file := r.file()
+			file := r.file("interval: 100ms", "interval: 100ms, idle_interval: 0s") // an idle job would not reach the nth fsync
 			r.produce(100)
 			fault := fmt.Sprintf("inject=fsync,fdatasync:error=EIO:when=%d+", nth)
 			r.startUnder([]string{strace, "-f", "-qq", "-o", filepath.Join(r.dir, "trace"), "-e", "trace=fsync,fdatasync", "-e", fault}, "run", file)
