@@ -17,6 +17,12 @@ export KAFKA_VERSION
 # Settings of a job of yours, as the README has them, are not for the tests.
 unexport $(filter WEIR__%,$(.VARIABLES))
 
+# These targets compile as "make build" does. So they test what ships, and every dependency is compiled only once.
+# "make lint" runs go vet, which would otherwise analyze all dependencies for each of them.
+AS_SHIPPED := test lint bench-guard integration integration-old chaos
+$(AS_SHIPPED): export CGO_ENABLED := 0
+$(AS_SHIPPED): export GOFLAGS := $(GOFLAGS) -trimpath -vet=off
+
 .DEFAULT_GOAL := help
 
 .PHONY: help
@@ -45,7 +51,7 @@ lint: $(LINT) ## golangci-lint, installed into .cache at the first run
 $(LINT):
 	@echo "installing golangci-lint $(LINT_VERSION)"
 	@mkdir -p $(@D)
-	@GOBIN=$(@D) GOFLAGS= $(GO) install github.com/golangci/golangci-lint/v2/cmd/golangci-lint@$(LINT_VERSION)
+	@GOBIN=$(@D) GOFLAGS=-trimpath $(GO) install github.com/golangci/golangci-lint/v2/cmd/golangci-lint@$(LINT_VERSION)
 	@mv $(@D)/golangci-lint $@
 
 INTEGRATION_TESTS = $(shell grep -rhoE --include='*_integration_test.go' '^func Test[A-Za-z0-9]+' . | sed 's/^func //' | sort -u | paste -sd '|')

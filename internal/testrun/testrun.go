@@ -3,6 +3,7 @@ package testrun
 
 import (
 	"os"
+	"path/filepath"
 	"strconv"
 	"testing"
 )
@@ -33,3 +34,17 @@ func Require(t testing.TB, what string, err error) {
 		t.Skipf("this test needs %s: %v", what, err)
 	}
 }
+
+// File returns the path of a file of the module, given relative to its root. It searches upward from
+// the package's directory, because a binary built with -trimpath does not know its source files.
+func File(name string) string {
+	for dir := packageDir; dir != filepath.Dir(dir); dir = filepath.Dir(dir) {
+		if _, err := os.Stat(filepath.Join(dir, "go.mod")); err == nil {
+			return filepath.Join(dir, name)
+		}
+	}
+	return name // whoever opens it reports that it is missing
+}
+
+// packageDir is the working directory at the start, before a test can change it.
+var packageDir, _ = os.Getwd() //nolint:gochecknoglobals // a constant of the process

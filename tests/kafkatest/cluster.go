@@ -8,12 +8,13 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
-	"runtime"
 	"strconv"
 	"strings"
 	"sync"
 	"syscall"
 	"testing"
+
+	"github.com/weirstream/weir/internal/testrun"
 )
 
 // Cluster is a running Apache Kafka of one or three nodes, each broker and controller. Nodes count from 1.
@@ -147,8 +148,7 @@ func (c *Cluster) Tool(class string, args ...string) string {
 type script struct{ env []string }
 
 func (s script) command(name string, args ...any) *exec.Cmd {
-	_, here, _, _ := runtime.Caller(0)
-	cmd := exec.Command(filepath.Join(filepath.Dir(here), "..", "broker", "kafka.sh"), name)
+	cmd := exec.Command(testrun.File("tests/broker/kafka.sh"), name)
 	for _, a := range args {
 		cmd.Args = append(cmd.Args, fmt.Sprint(a))
 	}

@@ -9,12 +9,12 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
-	"runtime"
 	"strings"
 	"testing"
 	"time"
 
 	"github.com/weirstream/weir/internal/instance"
+	"github.com/weirstream/weir/internal/testrun"
 	"github.com/weirstream/weir/tests/ports"
 )
 
@@ -40,8 +40,7 @@ const startTime = 30 * time.Second
 // Start installs the server at the first call on a machine, and starts one.
 func Start(t testing.TB) *Server {
 	t.Helper()
-	_, here, _, _ := runtime.Caller(0)
-	install := exec.Command(filepath.Join(filepath.Dir(here), "versitygw.sh"))
+	install := exec.Command(testrun.File("tests/s3test/versitygw.sh"))
 	install.Stderr = os.Stderr
 	program, err := install.Output()
 	if err != nil {
