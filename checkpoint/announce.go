@@ -2,7 +2,6 @@ package checkpoint
 
 import (
 	"context"
-	"errors"
 )
 
 // Announce leaves word of a run for the other instances, which have to find it in their store: a folder of the same name on another
@@ -14,14 +13,7 @@ func (c *Catalog) Announce(ctx context.Context, run string) error {
 
 // Announced says whether a run is announced in this store.
 func (c *Catalog) Announced(ctx context.Context, run string) (bool, error) {
-	f, err := c.store.Open(ctx, c.announcement(run))
-	if errors.Is(err, ErrNotFound) {
-		return false, nil
-	}
-	if err != nil {
-		return false, err
-	}
-	return true, f.Close()
+	return exists(ctx, c.store, c.announcement(run))
 }
 
 // Withdraw ends what Announce began.

@@ -2,7 +2,6 @@ package checkpoint
 
 import (
 	"context"
-	"errors"
 
 	"github.com/weirstream/weir/internal/digest"
 )
@@ -16,14 +15,7 @@ func (c *Catalog) NoteForeignGroup(ctx context.Context, group string) error {
 
 // IsForeignGroup reports whether NoteForeignGroup was called for a consumer group.
 func (c *Catalog) IsForeignGroup(ctx context.Context, group string) (bool, error) {
-	f, err := c.store.Open(ctx, c.foreignGroupFile(group))
-	if errors.Is(err, ErrNotFound) {
-		return false, nil
-	}
-	if err != nil {
-		return false, err
-	}
-	return true, f.Close()
+	return exists(ctx, c.store, c.foreignGroupFile(group))
 }
 
 // foreignGroupFile returns the name of the record. Only its existence counts: the content is for

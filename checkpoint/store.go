@@ -106,3 +106,15 @@ func validElement(s string) bool {
 	}
 	return true
 }
+
+// exists reports whether a store has a file of that name.
+func exists(ctx context.Context, s Store, name string) (bool, error) {
+	f, err := s.Open(ctx, name)
+	if errors.Is(err, ErrNotFound) {
+		return false, nil
+	}
+	if err != nil {
+		return false, err
+	}
+	return true, f.Close()
+}
