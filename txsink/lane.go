@@ -93,7 +93,7 @@ func (l *Lane) gatherAll(output int, records []record.Record) (held int, err err
 	for i := range records {
 		r := &records[i]
 		g, most, alone := &parts[r.Group%n], wire.Bound(r), false
-		if screens || most+batchOverhead > topicBytes {
+		if screens || most+wire.BatchOverhead > topicBytes {
 			if alone, err = l.screen(limits, r, i); err != nil {
 				return held, err
 			}

@@ -10,14 +10,11 @@ import (
 	"github.com/weirstream/weir/record"
 )
 
-// batchOverhead is the size of a record batch without its records.
-const batchOverhead = 61
-
 // screen checks one record against the limits of its topic. It reports whether the record must be
 // sent in a batch of its own. The error is a *record.RefusedError if the topic does not take it.
 func (l *Lane) screen(limits *topiclimits.Limits, r *record.Record, index int) (alone bool, err error) {
 	alone, refusal := limits.Check(r)
-	if refusal == nil && wire.Bound(r)+batchOverhead > limits.BatchBytes(l.compressor.Codec != wire.None) {
+	if refusal == nil && wire.Bound(r)+wire.BatchOverhead > limits.BatchBytes(l.compressor.Codec != wire.None) {
 		size, err := l.sizeAlone(r)
 		if err != nil {
 			return false, err
@@ -36,7 +33,7 @@ func (l *Lane) screen(limits *topiclimits.Limits, r *record.Record, index int) (
 // sizeAlone returns the size of a batch that holds only r. The topic's limit applies after
 // compression, so the size has to be found out by trial.
 func (l *Lane) sizeAlone(r *record.Record) (int, error) {
-	trial := l.writer.slabs.take(wire.Bound(r) + batchOverhead)
+	trial := l.writer.slabs.take(wire.Bound(r) + wire.BatchOverhead)
 	defer l.writer.slabs.give(trial)
 	trial.Add(r)
 	data, err := trial.Seal(wire.Anonymous(), &l.compressor)

@@ -30,6 +30,9 @@ type Producer struct {
 // Anonymous is a producer whose batches are not recognised when they come again.
 func Anonymous() Producer { return Producer{ID: -1, Epoch: -1, Sequence: -1} }
 
+// BatchOverhead is the size of a record batch without its records.
+const BatchOverhead = atRecords
+
 // Bound is the most that r takes in a record batch: its bytes, with lengths of at most five bytes before each, the same for the
 // record, its offset and the number of headers, ten for its timestamp, and one for attributes.
 func Bound(r *record.Record) int {
