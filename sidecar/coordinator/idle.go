@@ -12,7 +12,8 @@ import (
 // Idle configures how the coordinator skips checkpoints while the job reads no records. Every
 // checkpoint writes a manifest and a marker in each output partition, even an empty one.
 //
-// Skipping only withholds IntervalElapsed from the protocol core, so it cannot affect results.
+// Skipping only withholds IntervalElapsed from the protocol core, so exactly-once does not depend on
+// it. The caller must limit Interval for operators whose clocks advance at barriers.
 type Idle struct {
 	// Interval is the time between two checkpoints of an idle job. Zero disables skipping. The
 	// coordinator shortens it where transactions would otherwise come near their timeout.
