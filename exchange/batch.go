@@ -39,13 +39,17 @@ const (
 	hasHeaders
 	// sameSource says that the record has the source and the partition of the one before.
 	sameSource
-	allFlags = hasKey | hasValue | hasHeaders | sameSource
+	// hasSide and hasStamp occur only in plans with event time or joins.
+	hasSide
+	hasStamp
+	allFlags = hasKey | hasValue | hasHeaders | sameSource | hasSide | hasStamp
 )
 
 // The most that a record takes beside its bytes, and a header.
 const (
 	recordExtra = 1 + 2*binary.MaxVarintLen64 + 6*binary.MaxVarintLen32
 	headerExtra = 2 * binary.MaxVarintLen32
+	stampExtra  = binary.MaxVarintLen64 + binary.MaxVarintLen32
 	// leastRecord and leastHeader are the shortest encodings.
 	leastRecord, leastHeader = 4, 2
 )
@@ -55,7 +59,10 @@ func cut(records []record.Record) (n, headers, size int) {
 	size = 2 * binary.MaxVarintLen32
 	for i := range records {
 		r := &records[i]
-		more := recordExtra + len(r.Key) + len(r.Value)
+		more := recordExtra + len(r.Key) + len(r.Value) + min(int(r.Side), 1)
+		if r.Stamp != nil {
+			more += stampExtra + len(r.Stamp.Origin)
+		}
 		for _, h := range r.Headers {
 			more += headerExtra + len(h.Key) + len(h.Value)
 		}
@@ -113,10 +120,23 @@ func appendRecord(to []byte, r, last *record.Record) []byte {
 			to = appendOptional(appendOptional(to, h.Key), h.Value)
 		}
 	}
+	if r.Side != 0 {
+		to = append(to, r.Side)
+	}
+	if r.Stamp != nil {
+		to = binary.AppendVarint(to, r.Stamp.Due-r.Timestamp)
+		to = append(binary.AppendUvarint(to, uint64(len(r.Stamp.Origin))), r.Stamp.Origin...)
+	}
 	return to
 }
 
 func flagsOf(r, last *record.Record) (flags byte) {
+	if r.Side != 0 {
+		flags |= hasSide
+	}
+	if r.Stamp != nil {
+		flags |= hasStamp
+	}
 	if r.Key != nil {
 		flags |= hasKey
 	}
@@ -197,7 +217,7 @@ type decoder struct {
 // record fills r, in which something may have been before.
 func (d *decoder) record(r, last *record.Record) {
 	flags := d.byte()
-	r.Key, r.Value, r.Headers = nil, nil, nil
+	r.Key, r.Value, r.Headers, r.Side, r.Stamp = nil, nil, nil, 0, nil
 	r.Timestamp, r.Offset = last.Timestamp+d.varint(), last.Offset+d.varint()
 	r.Group = record.KeyGroup(d.int32(int32(last.Group)))
 	r.Partition, r.Source = last.Partition, last.Source
@@ -212,6 +232,12 @@ func (d *decoder) record(r, last *record.Record) {
 	}
 	if flags&hasHeaders != 0 {
 		r.Headers = d.headersOf()
+	}
+	if flags&hasSide != 0 {
+		r.Side = d.byte()
+	}
+	if flags&hasStamp != 0 {
+		r.Stamp = &record.Stamp{Due: r.Timestamp + d.varint(), Origin: string(d.bytes(d.uvarint()))}
 	}
 	if flags&^allFlags != 0 {
 		d.failed = true

@@ -12,6 +12,11 @@ import (
 type Message struct {
 	Batch   *record.Batch
 	Barrier record.Barrier
+	// Watermark holds after the records of Batch if HasWatermark is set. The batch may be empty then.
+	Watermark    record.Watermark
+	HasWatermark bool
+	// onlyWatermark marks an empty batch that SendWatermark has made.
+	onlyWatermark bool
 }
 
 // Channel is an ordered queue of messages from one subtask to another. Send and Full belong to the sender's goroutine,
@@ -101,7 +106,7 @@ func (c *Channel) popped(m Message, left int64) {
 
 // weight is at least one byte for a batch, so that a channel with a small limit still fills up.
 func weight(m Message) int64 {
-	if m.Batch == nil {
+	if m.Batch == nil || m.onlyWatermark {
 		return 0
 	}
 	return int64(max(m.Batch.Bytes, 1))

@@ -10,6 +10,19 @@ import (
 // another one here, and ReadRecords goes on reading the old.
 const FileFormat = 1
 
+// StampedFileFormat is FileFormat with the sides and stamps of records.
+const StampedFileFormat = 2
+
+// FormatOf returns the oldest file format that can hold the records.
+func FormatOf(records []record.Record) int {
+	for i := range records {
+		if records[i].Side != 0 || records[i].Stamp != nil {
+			return StampedFileFormat
+		}
+	}
+	return FileFormat
+}
+
 // AppendRecords appends records of the channel with the given number, as frames like those of a link. It fails where a record is too
 // large for one.
 func AppendRecords(to []byte, number uint32, records []record.Record) ([]byte, error) {

@@ -26,6 +26,8 @@ const (
 	frameCredit
 	// frameAlive says that its sender lives, and nothing else; its channel is 0.
 	frameAlive
+	// frameWatermark is sent only in plans with watermarks, which binaries without it cannot build.
+	frameWatermark
 )
 
 // ErrProtocol is what a peer sends that it should not: the connection is of no use any more.

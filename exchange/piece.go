@@ -11,6 +11,9 @@ type piece struct {
 	headers, size int
 	// last is the batch that the records end, if they do: nobody else has it any more.
 	last *record.Batch
+	// watermark follows the records if hasWatermark is set.
+	watermark    record.Watermark
+	hasWatermark bool
 }
 
 // piece takes the next piece out of a channel to another instance, for the writer of the link; a barrier whether there is credit or not.
@@ -18,13 +21,13 @@ type piece struct {
 func (c *Channel) piece(credit bool) (p piece, ok bool) {
 	c.mu.Lock()
 	m, ok := c.mu.queue.First()
-	if !ok || m.Batch != nil && !credit {
+	if !ok || m.Batch != nil && !m.onlyWatermark && !credit {
 		c.mu.Unlock()
 		return p, false
 	}
 	if m.Batch == nil {
 		p.barrier = m.Barrier
-	} else {
+	} else if !m.onlyWatermark {
 		p.batch = true
 		rest := m.Batch.Records[c.mu.sent:]
 		var n int
@@ -38,6 +41,7 @@ func (c *Channel) piece(credit bool) (p piece, ok bool) {
 		p.last, c.mu.sent = m.Batch, 0
 	}
 	m, left := c.pop()
+	p.watermark, p.hasWatermark = m.Watermark, m.HasWatermark
 	c.mu.Unlock()
 	c.popped(m, left)
 	return p, true

@@ -71,6 +71,12 @@ func (r *linkReader) next() error {
 		return r.barrier(to, body)
 	case frameCredit:
 		return r.credit(to, body)
+	case frameWatermark:
+		w, err := decodeWatermark(body)
+		if err == nil {
+			to.channel.SendWatermark(w)
+		}
+		return err
 	}
 	return fmt.Errorf("%w: a frame of unknown kind %d", ErrProtocol, h.kind)
 }

@@ -103,10 +103,15 @@ func (w *linkWriter) send(h *half) error {
 	if !ok {
 		return nil
 	}
-	if !p.batch {
+	if p.batch {
+		if err := w.records(h, p); err != nil {
+			return err
+		}
+	} else if !p.hasWatermark {
 		w.buf = appendFrame(w.buf, frameBarrier, h.number, maxBarrier(p.barrier), func(to []byte) []byte { return appendBarrier(to, p.barrier) })
-	} else if err := w.records(h, p); err != nil {
-		return err
+	}
+	if p.hasWatermark {
+		w.buf = appendFrame(w.buf, frameWatermark, h.number, maxWatermark, func(to []byte) []byte { return appendWatermark(to, p.watermark) })
 	}
 	if p.last != nil {
 		w.link.mesh.Recycle(p.last)

@@ -20,7 +20,7 @@ type Record struct {
 	// Value is nil for a tombstone.
 	Value   []byte
 	Headers []Header
-	// Timestamp is in milliseconds since the Unix epoch.
+	// Timestamp is in milliseconds since the Unix epoch. In a stream with event time it is that time.
 	Timestamp int64
 	// Offset, Partition and Source name the input record that this one comes from; the results of an operator carry
 	// those of the record that caused them.
@@ -30,6 +30,10 @@ type Record struct {
 	Source int32
 	// Group is the key group of Key, or NoGroup while nobody has computed it. Whoever replaces Key resets it.
 	Group KeyGroup
+	// Side tells an operator with two inputs which of them the record belongs to.
+	Side uint8
+	// Stamp is nil if the record is due at its Timestamp and its origin is its input record.
+	Stamp *Stamp
 }
 
 // Batch is the unit that moves between subtasks. One goroutine owns a batch at a time; sending it passes ownership.
@@ -80,6 +84,9 @@ func (b *Batch) Keep(r *Record) {
 	own := &b.Records[len(b.Records)-1]
 	own.Key, own.Value, own.Headers = b.copyOf(r.Key), b.copyOf(r.Value), nil
 	b.Bytes += Overhead(1, len(r.Headers))
+	if r.Stamp != nil {
+		b.Bytes += int(unsafe.Sizeof(Stamp{})) + len(r.Stamp.Origin)
+	}
 	if len(r.Headers) == 0 {
 		return
 	}

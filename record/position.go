@@ -35,4 +35,6 @@ type Position struct {
 	Offset int64 `json:"offset"`
 	// LeaderEpoch is the epoch of the last record batch read, -1 where none was read.
 	LeaderEpoch int32 `json:"leader_epoch"`
+	// Clock is zero unless the source has event time or is a table.
+	Clock Clock `json:"clock,omitzero"`
 }

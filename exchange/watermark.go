@@ -1,0 +1,44 @@
+package exchange
+
+import (
+	"encoding/binary"
+
+	"github.com/weirstream/weir/record"
+)
+
+// SendWatermark puts w behind everything that was sent so far. It replaces the watermark of the last
+// queued batch if there is one, so watermarks add at most one message per barrier to a channel. Like
+// a barrier, a watermark needs neither capacity nor credit.
+func (c *Channel) SendWatermark(w record.Watermark) {
+	c.mu.Lock()
+	if queue := c.mu.queue.All(); len(queue) > 0 && queue[len(queue)-1].Batch != nil {
+		last := &queue[len(queue)-1]
+		last.Watermark, last.HasWatermark = w, true
+	} else {
+		c.mu.queue.Push(Message{Batch: new(record.Batch), Watermark: w, HasWatermark: true, onlyWatermark: true})
+		c.length.Add(1)
+	}
+	c.mu.Unlock()
+	c.wakeReceiver()
+}
+
+// maxWatermark is the most bytes that a watermark takes in a frame.
+const maxWatermark = 1 + 2*binary.MaxVarintLen64
+
+func appendWatermark(to []byte, w record.Watermark) []byte {
+	var loading byte
+	if w.Loading {
+		loading = 1
+	}
+	return binary.AppendVarint(binary.AppendVarint(append(to, loading), w.Time), w.Greatest)
+}
+
+func decodeWatermark(body []byte) (record.Watermark, error) {
+	d := decoder{body: body}
+	loading := d.byte()
+	w := record.Watermark{Loading: loading == 1, Time: d.varint(), Greatest: d.varint()}
+	if d.failed || d.at < len(body) || loading > 1 {
+		return w, errBody
+	}
+	return w, nil
+}

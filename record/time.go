@@ -1,0 +1,99 @@
+package record
+
+import (
+	"encoding/binary"
+	"math"
+)
+
+// Times are milliseconds since the Unix epoch.
+const (
+	// MinTime and MaxTime bound event times to the years 1 to 9999, so that adding a duration to one
+	// cannot overflow.
+	MinTime, MaxTime int64 = -62135596800000, 253402300799999
+	// Beginning is before every event time and every time that a duration away from one can give.
+	Beginning int64 = -1 << 60
+	// NoTime is the watermark of an input of which nothing is known yet.
+	NoTime int64 = math.MinInt64
+	// EndOfTime is the watermark of an input that holds no other input back.
+	EndOfTime int64 = math.MaxInt64
+)
+
+// Stamp orders a record of a stream with event time among the others. Records share stamps, so a
+// stamp is never changed.
+type Stamp struct {
+	// Due is the time at which operators process the record.
+	Due int64
+	// Origin orders records with the same due time. It is empty if the source, the partition and the
+	// offset of the record do that.
+	Origin string
+}
+
+// Due returns the time at which operators process r. It is greater than the event time, which is
+// r.Timestamp, if the record was behind its partition's watermark.
+func (r *Record) Due() int64 {
+	if r.Stamp != nil {
+		return r.Stamp.Due
+	}
+	return r.Timestamp
+}
+
+// AppendOrigin appends bytes that order r among the records with the same due time. sources are the
+// names behind r.Source.
+func (r *Record) AppendOrigin(dst []byte, sources []string) []byte {
+	if r.Stamp != nil && r.Stamp.Origin != "" {
+		return append(dst, r.Stamp.Origin...)
+	}
+	if r.Source >= 0 {
+		dst = append(dst, sources[r.Source]...)
+	}
+	dst = binary.BigEndian.AppendUint32(append(dst, 0), uint32(r.Partition))
+	return binary.BigEndian.AppendUint64(dst, uint64(r.Offset))
+}
+
+// AppendTime appends eight bytes that sort as the times do.
+func AppendTime(dst []byte, t int64) []byte {
+	return binary.BigEndian.AppendUint64(dst, uint64(t)^1<<63)
+}
+
+// ReadTime returns the time that AppendTime wrote at the start of b.
+func ReadTime(b []byte) int64 { return int64(binary.BigEndian.Uint64(b) ^ 1<<63) }
+
+// Watermark tells how far an input has got. It travels behind the records that it covers.
+type Watermark struct {
+	// Time promises that no record with an earlier due time is still to come.
+	Time int64
+	// Loading is true while a table upstream has not been read to the end that it had at the first
+	// start.
+	Loading bool
+	// Greatest is the greatest event time that the sources upstream have read.
+	Greatest int64
+}
+
+// NoWatermark returns the watermark of an input of which nothing is known yet.
+func NoWatermark() Watermark { return Watermark{Time: NoTime, Loading: true, Greatest: NoTime} }
+
+// LastWatermark returns the watermark of an input that holds no other input back.
+func LastWatermark() Watermark { return Watermark{Time: EndOfTime, Greatest: NoTime} }
+
+// Min returns the watermark of two inputs together.
+func (w Watermark) Min(other Watermark) Watermark {
+	return Watermark{Time: min(w.Time, other.Time), Loading: w.Loading || other.Loading, Greatest: max(w.Greatest, other.Greatest)}
+}
+
+// Raise returns w after the same input has reported next. A watermark never falls.
+func (w Watermark) Raise(next Watermark) Watermark {
+	return Watermark{Time: max(w.Time, next.Time), Loading: w.Loading && next.Loading, Greatest: max(w.Greatest, next.Greatest)}
+}
+
+// Clock is what a checkpoint stores about a partition of a source with event time or of a table.
+type Clock struct {
+	// Timed is true if Watermark and Greatest are set. Either may be NoTime.
+	Timed bool `json:"timed,omitempty"`
+	// Watermark is the partition's watermark, and Greatest is its greatest event time.
+	Watermark int64 `json:"watermark,omitempty"`
+	Greatest  int64 `json:"greatest,omitempty"`
+	// Measured is true if InitialEnd is set.
+	Measured bool `json:"measured,omitempty"`
+	// InitialEnd is the end offset that the partition of a table had at the first start.
+	InitialEnd int64 `json:"initial_end,omitempty"`
+}
