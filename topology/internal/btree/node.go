@@ -1,0 +1,125 @@
+package btree
+
+import (
+	"encoding/binary"
+	"errors"
+)
+
+// Entry is a key with its value.
+type Entry struct{ Key, Value []byte }
+
+// ErrCorrupt means that a stored node cannot be decoded.
+var ErrCorrupt = errors.New("a page of an ordered list in the state is corrupt")
+
+// A node is stored as its kind (1 byte), the number of the next unused node (uvarint, 0 except in
+// the root), and its entries. An entry is the length of the key (uvarint), the key, the length of the
+// value (uvarint) and the value. In an inner node, the value is the number of a child (uvarint), and
+// the key is a lower bound of the child's keys. The key of the first child is not used.
+const (
+	leafNode byte = iota
+	innerNode
+)
+
+// node is a decoded node. Its entries refer to bytes, or to the memory of the caller.
+type node struct {
+	inner   bool
+	next    uint64
+	entries []Entry
+	bytes   []byte
+}
+
+// decode fills n from a copy of stored.
+func (n *node) decode(stored []byte) error {
+	n.bytes, n.entries = append(n.bytes[:0], stored...), n.entries[:0]
+	if len(stored) == 0 || stored[0] > innerNode {
+		return ErrCorrupt
+	}
+	next, size := binary.Uvarint(stored[1:])
+	if size <= 0 {
+		return ErrCorrupt
+	}
+	n.inner, n.next = stored[0] == innerNode, next
+	for rest := n.bytes[1+size:]; len(rest) > 0; {
+		var e Entry
+		var ok bool
+		if e.Key, rest, ok = Cut(rest); ok {
+			e.Value, rest, ok = Cut(rest)
+		}
+		if !ok {
+			return ErrCorrupt
+		}
+		n.entries = append(n.entries, e)
+	}
+	if len(n.entries) == 0 {
+		return ErrCorrupt
+	}
+	return nil
+}
+
+// Cut splits off a field that AppendField wrote. It reports false if b is too short.
+func Cut(b []byte) (field, rest []byte, ok bool) {
+	length, size := binary.Uvarint(b)
+	if size <= 0 || length > uint64(len(b)-size) {
+		return nil, nil, false
+	}
+	end := size + int(length)
+	return b[size:end:end], b[end:], true
+}
+
+// AppendField appends field with its length in front.
+func AppendField(dst, field []byte) []byte {
+	return append(binary.AppendUvarint(dst, uint64(len(field))), field...)
+}
+
+func appendNode(dst []byte, inner bool, next uint64, entries []Entry) []byte {
+	kind := leafNode
+	if inner {
+		kind = innerNode
+	}
+	dst = binary.AppendUvarint(append(dst, kind), next)
+	for _, e := range entries {
+		dst = AppendField(AppendField(dst, e.Key), e.Value)
+	}
+	return dst
+}
+
+// AppendLeaf appends a leaf with the given entries, of which there is at least one.
+func AppendLeaf(dst []byte, entries []Entry) []byte { return appendNode(dst, false, 0, entries) }
+
+// Leaf returns copies of the entries of a stored node, and none for an inner node. It lets a reader
+// of a whole table list the entries of all trees without following their links.
+func Leaf(stored []byte) ([]Entry, error) {
+	var n node
+	if err := n.decode(stored); err != nil || n.inner {
+		return nil, err
+	}
+	return n.entries, nil
+}
+
+// pageBytes is the size above which a node is split. The state copies a whole value for each change.
+const pageBytes = 4 << 10
+
+// split returns the number of entries that go into the first of the nodes that hold entries. An
+// inner node keeps at least two, so that the tree stays shallow with long keys.
+func split(entries []Entry, inner bool) int {
+	total := 0
+	for _, e := range entries {
+		if total += len(e.Key) + len(e.Value); total > 2*pageBytes {
+			break
+		}
+	}
+	least := 1
+	if inner {
+		least = 2
+	}
+	if total <= pageBytes || len(entries) < 2*least {
+		return len(entries)
+	}
+	size := 0
+	for i, e := range entries[:len(entries)-least] {
+		if size += len(e.Key) + len(e.Value); size > min(total/2, pageBytes) && i >= least {
+			return i
+		}
+	}
+	return len(entries) - least
+}

@@ -1,0 +1,275 @@
+// Package queue is a priority queue by time in keyed state. It holds timers, and records that wait
+// for the watermark.
+//
+// New items go to a heap in memory. Flush moves them to a B+ tree for each key group, so an item that
+// leaves before the next barrier never touches the state. A leaf returns to the heap when its first
+// item is next. The memory in use is flushBytes and one leaf for each key group.
+package queue
+
+import (
+	"bytes"
+	"cmp"
+	"slices"
+
+	"github.com/weirstream/weir/record"
+	"github.com/weirstream/weir/topology/internal/btree"
+	"github.com/weirstream/weir/topology/step"
+	"github.com/weirstream/weir/topology/verb"
+)
+
+const (
+	// flushBytes is the size of new items at which Push flushes.
+	flushBytes = 4 << 20
+	// itemOverhead is the memory of an Item in the heap.
+	itemOverhead = 64
+	chunkBytes   = 32 << 10
+)
+
+// Queue is the queue of one operator in one subtask. All its errors are marked by step.Fatal.
+type Queue struct {
+	table verb.Table
+	tree  *btree.Tree
+	// memory holds the items that are not in the state. heads holds the first item of each tree,
+	// without its value.
+	memory, heads heap
+	// summaries are those of the key groups with stored items, and dirty marks the changed ones.
+	summaries map[record.KeyGroup]summary
+	dirty     map[record.KeyGroup]bool
+	// inboxes lists the key groups whose inbox is not empty.
+	inboxes  []record.KeyGroup
+	sequence uint64
+	// bytes is the size of all items, and pushed is the memory of those since the last flush.
+	bytes, pushed int64
+	chunk         []byte
+}
+
+// Open restores the queue in the table called name.
+func Open(ctx *verb.Context, name string) (*Queue, error) {
+	table, err := ctx.Table(name)
+	if err != nil {
+		return nil, err
+	}
+	q := &Queue{table: table, tree: btree.New(table), summaries: map[record.KeyGroup]summary{}, dirty: map[record.KeyGroup]bool{}}
+	for group := range record.KeyGroup(ctx.Groups) {
+		if ctx.Owns(group) {
+			if err := q.restore(group); err != nil {
+				return nil, err
+			}
+		}
+	}
+	return q, nil
+}
+
+func (q *Queue) restore(group record.KeyGroup) error {
+	stored, found, err := q.table.Get(group, []byte{summaryKey})
+	if err != nil || !found {
+		return err
+	}
+	s, err := decodeSummary(stored)
+	if err != nil {
+		return err
+	}
+	q.summaries[group], q.bytes, q.sequence = s, q.bytes+int64(s.bytes), max(q.sequence, s.sequence)
+	if s.inbox > 0 {
+		q.inboxes = append(q.inboxes, group)
+	}
+	return q.readHead(group)
+}
+
+func (q *Queue) treeOf(group record.KeyGroup) *btree.Tree {
+	return q.tree.Select(group, []byte{treePrefix})
+}
+
+// readHead adds the first item of a tree to heads.
+func (q *Queue) readHead(group record.KeyGroup) error {
+	return q.treeOf(group).Scan(nil, func(e btree.Entry) (bool, error) {
+		head, err := itemOf(group, btree.Entry{Key: bytes.Clone(e.Key)})
+		if err == nil {
+			q.heads.push(head)
+		}
+		return false, step.Fatal(err)
+	})
+}
+
+// Bytes returns the size of all items. An item that has replaced a stored one counts twice until
+// its key group is empty.
+func (q *Queue) Bytes() int64 { return q.bytes }
+
+// Sequence returns a number that is greater than those in the stored items, and than those before.
+func (q *Queue) Sequence() uint64 {
+	q.sequence++
+	return q.sequence
+}
+
+// Push adds an item with copies of key, order and value.
+func (q *Queue) Push(time int64, group record.KeyGroup, key, order, value []byte) error {
+	if need := 2*timeSize + len(key) + len(order) + len(value); need > cap(q.chunk)-len(q.chunk) {
+		q.chunk = make([]byte, 0, max(need, chunkBytes))
+	}
+	start := len(q.chunk)
+	q.chunk = append(btree.AppendField(record.AppendTime(q.chunk, time), key), order...)
+	middle := len(q.chunk)
+	q.chunk = append(q.chunk, value...)
+	it := Item{Time: time, Group: group, sort: q.chunk[start:middle:middle], Value: slices.Clip(q.chunk[middle:])}
+	q.memory.push(it)
+	q.bytes += it.size()
+	if q.pushed += it.size() + itemOverhead; q.pushed >= flushBytes {
+		return q.Flush()
+	}
+	return nil
+}
+
+// Ready reports whether Peek and Pop may be called. It is false after a change of the number of key
+// groups, until Absorb has been called often enough.
+func (q *Queue) Ready() bool { return len(q.inboxes) == 0 }
+
+// Absorb moves one leaf of an inbox into the queue.
+func (q *Queue) Absorb() error {
+	group := q.inboxes[0]
+	s := q.summaries[group]
+	if s.inbox--; s.inbox == 0 {
+		q.inboxes = q.inboxes[1:]
+	}
+	q.summaries[group] = s
+	stored, _, err := q.table.Get(group, inboxKey(s.inbox))
+	if err != nil {
+		return step.Fatal(err)
+	}
+	entries, err := btree.Leaf(stored)
+	if err == nil {
+		err = cmp.Or(q.table.Delete(group, inboxKey(s.inbox)), q.load(group, entries))
+	}
+	if q.pushed += int64(len(stored) + len(entries)*itemOverhead); err == nil && q.pushed >= flushBytes {
+		return q.Flush()
+	}
+	return step.Fatal(err)
+}
+
+// load puts entries that were removed from the state into memory.
+func (q *Queue) load(group record.KeyGroup, entries []btree.Entry) error {
+	s := q.summaries[group]
+	for _, e := range entries {
+		it, err := itemOf(group, e)
+		if err != nil {
+			return step.Fatal(err)
+		}
+		q.memory.push(it)
+		s.bytes -= min(s.bytes, uint64(it.size()))
+	}
+	q.summaries[group], q.dirty[group] = s, true
+	return nil
+}
+
+// Next returns the time of the first item, or record.EndOfTime if there is none.
+func (q *Queue) Next() int64 {
+	next := record.EndOfTime
+	if len(q.memory) > 0 {
+		next = q.memory[0].Time
+	}
+	if len(q.heads) > 0 {
+		next = min(next, q.heads[0].Time)
+	}
+	return next
+}
+
+// Peek returns the first item of a queue that is not empty. The pointer is valid until the next call.
+func (q *Queue) Peek() (*Item, error) {
+	for len(q.heads) > 0 && (len(q.memory) == 0 || !q.memory[0].before(&q.heads[0])) {
+		group, heads := q.heads.pop().Group, len(q.heads)
+		entries, err := q.treeOf(group).TakeFirst()
+		if err == nil {
+			err = cmp.Or(q.load(group, entries), q.readHead(group))
+		}
+		if err != nil {
+			return nil, err
+		}
+		if s := q.summaries[group]; len(q.heads) == heads { // what is left was counted twice
+			q.bytes -= int64(s.bytes)
+			q.summaries[group] = summary{}
+		}
+	}
+	return &q.memory[0], nil
+}
+
+// Pop removes the first item of a queue that is not empty. Its memory is never reused.
+func (q *Queue) Pop() (Item, error) {
+	if _, err := q.Peek(); err != nil {
+		return Item{}, err
+	}
+	it := q.memory.pop()
+	q.bytes -= it.size()
+	for len(q.memory) > 0 && !it.before(&q.memory[0]) {
+		same := q.memory.pop()
+		q.bytes -= same.size()
+	}
+	if len(q.memory) == 0 {
+		q.pushed = 0
+	}
+	return it, nil
+}
+
+// Flush moves all items to the state. It must be called before the state is frozen.
+func (q *Queue) Flush() error {
+	items := []Item(q.memory)
+	slices.SortFunc(items, func(a, b Item) int {
+		if a.Group != b.Group {
+			return cmp.Compare(a.Group, b.Group)
+		}
+		return bytes.Compare(a.sort, b.sort)
+	})
+	heads := map[record.KeyGroup]Item{}
+	for _, head := range q.heads {
+		heads[head.Group] = head
+	}
+	var entries []btree.Entry
+	for len(items) > 0 {
+		first := items[0]
+		if head, ok := heads[first.Group]; !ok || first.before(&head) {
+			heads[first.Group] = Item{Time: first.Time, Group: first.Group, sort: bytes.Clone(first.sort)}
+		}
+		entries, items = q.gather(entries[:0], items)
+		if err := q.treeOf(first.Group).Put(entries...); err != nil {
+			return err
+		}
+	}
+	clear(q.memory)
+	q.memory, q.heads, q.pushed = q.memory[:0], q.heads[:0], 0
+	for _, head := range heads {
+		q.heads.push(head)
+	}
+	return q.storeSummaries()
+}
+
+// gather returns the entries of the first key group among sorted items, and the other items.
+func (q *Queue) gather(entries []btree.Entry, items []Item) ([]btree.Entry, []Item) {
+	group := items[0].Group
+	s := q.summaries[group]
+	for ; len(items) > 0 && items[0].Group == group; items = items[1:] {
+		it := &items[0]
+		if len(entries) > 0 && bytes.Equal(entries[len(entries)-1].Key, it.sort) {
+			q.bytes -= it.size()
+			continue
+		}
+		entries = append(entries, btree.Entry{Key: it.sort, Value: it.Value})
+		s.bytes += uint64(it.size())
+	}
+	q.summaries[group], q.dirty[group] = s, true
+	return entries, items
+}
+
+func (q *Queue) storeSummaries() (err error) {
+	for group := range q.dirty {
+		if s := q.summaries[group]; s.bytes == 0 {
+			delete(q.summaries, group)
+			err = q.table.Delete(group, []byte{summaryKey})
+		} else {
+			s.sequence = q.sequence
+			err = q.table.Put(group, []byte{summaryKey}, s.encode())
+		}
+		if err != nil {
+			return step.Fatal(err)
+		}
+	}
+	clear(q.dirty)
+	return nil
+}

@@ -1,0 +1,115 @@
+package queue
+
+import (
+	"fmt"
+	"math/rand/v2"
+	"strings"
+	"testing"
+
+	"github.com/weirstream/weir/internal/memstate"
+	"github.com/weirstream/weir/record"
+	"github.com/weirstream/weir/topology/verb"
+)
+
+func open(t *testing.T, table *memstate.Table, groups int) *Queue {
+	t.Helper()
+	q, err := Open(&verb.Context{
+		Groups: groups, Owns: func(record.KeyGroup) bool { return true }, Table: func(string) (verb.Table, error) { return table, nil },
+	}, "queue")
+	must(t, err)
+	return q
+}
+
+func must(t *testing.T, err error) {
+	t.Helper()
+	if err != nil {
+		t.Fatal(err)
+	}
+}
+
+func regroup(t *testing.T, from *memstate.Table, groups int) *memstate.Table {
+	t.Helper()
+	to, r := memstate.NewTable(), Table("queue").Regroup(groups)
+	emit := func(e verb.Entry) error { return to.Put(e.Group, e.Key, e.Value) }
+	for k, v := range from.Entries {
+		must(t, r.Add(verb.Entry{Group: k.Group, Key: []byte(k.Key), Value: v}, emit))
+	}
+	must(t, r.Finish(emit))
+	return to
+}
+
+type modelItem struct {
+	time       int64
+	key, order string
+}
+
+func TestQueueKeepsTheOrderOfEachKeyAcrossRestoresAndRegrouping(t *testing.T) {
+	for seed := range uint64(10) {
+		random := rand.New(rand.NewPCG(seed, 2))
+		table, groups, model := memstate.NewTable(), 4, map[modelItem]bool{}
+		q := open(t, table, groups)
+		pop := func() {
+			for !q.Ready() {
+				must(t, q.Absorb())
+			}
+			next := q.Next()
+			it, err := q.Pop()
+			must(t, err)
+			key, order := it.Parts()
+			got := modelItem{it.Time, string(key), string(order)}
+			if !model[got] || next != it.Time || string(it.Value) != strings.Repeat(got.order, 60) || it.Group != record.GroupOf(key, groups) {
+				t.Fatalf("seed %d: unexpected item %v, announced for %d", seed, got, next)
+			}
+			delete(model, got)
+			for m := range model {
+				if m.time < got.time || m.time == got.time && m.key == got.key && m.order < got.order {
+					t.Fatalf("seed %d: %v came before %v", seed, got, m)
+				}
+			}
+		}
+		for range 2000 {
+			switch n := random.IntN(200); {
+			case n < 130:
+				m := modelItem{random.Int64N(40) - 20, fmt.Sprint(random.IntN(9)), fmt.Sprint(random.IntN(12))}
+				must(t, q.Push(m.time, record.GroupOf([]byte(m.key), groups), []byte(m.key), []byte(m.order), []byte(strings.Repeat(m.order, 60))))
+				model[m] = true
+			case n < 194 && len(model) > 0:
+				pop()
+			default:
+				must(t, q.Flush())
+				if n == 199 {
+					groups = 1 + random.IntN(6)
+					table = regroup(t, table, groups)
+				}
+				if n >= 197 {
+					q = open(t, table, groups)
+				}
+			}
+		}
+		for len(model) > 0 {
+			pop()
+		}
+		must(t, q.Flush())
+		if q.Next() != record.EndOfTime || q.Bytes() != 0 || len(table.Entries) != 0 {
+			t.Fatalf("seed %d: an empty queue has %d bytes and %d entries", seed, q.Bytes(), len(table.Entries))
+		}
+	}
+}
+
+func TestMemoryIsBoundedWhenManyItemsHaveOneTime(t *testing.T) {
+	q, most := open(t, memstate.NewTable(), 8), 0
+	for i := range 200_000 {
+		key := fmt.Append(nil, i)
+		must(t, q.Push(7, record.GroupOf(key, 8), key, nil, nil))
+		most = max(most, len(q.memory))
+	}
+	must(t, q.Flush())
+	for q.Next() == 7 {
+		_, err := q.Pop()
+		must(t, err)
+		most = max(most, len(q.memory))
+	}
+	if most > flushBytes/itemOverhead {
+		t.Fatalf("%d items were in memory", most)
+	}
+}
