@@ -40,8 +40,8 @@ func (c *Config) CacheWithin(limit Size) Size {
 }
 
 func (c *Config) keyedOperators() (n int) {
-	for _, o := range c.Graph.Operators {
-		if o.Keyed {
+	for _, o := range c.Graph.Blueprint().Operators {
+		if o.HasState() {
 			n++
 		}
 	}

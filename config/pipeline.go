@@ -26,6 +26,10 @@ func sourceProperties() []property {
 		{Name: "start", Doc: "Start position of a partition that has no offset in a checkpoint: earliest (the default), latest, or a time such as 2026-01-31T00:00:00Z. Partitions that are added later are read from their beginning."},
 		onErrorProperty("Applies to everything downstream, unless an operator overrides it."),
 		deadLetterProperty(),
+		topology.TimeProperty(),
+		{Name: "on_late", Enum: topology.Policies(), Doc: "Policy for a record that is too late for a window or a join: fail, drop or dead_letter. There is no default: a source that feeds such an operator must choose."},
+		{Name: "late_topic", Doc: "Topic for the records that on_late: dead_letter rejects. The default is the source's dead_letter topic."},
+		{Name: "table", Enum: []string{"true", "false"}, Doc: "Reads the topic as a table with one row for each key, which a tombstone deletes."},
 	}
 }
 
@@ -44,6 +48,7 @@ func operatorProperties(verbs *topology.Registry) []property {
 		{Name: "from", Form: verb.Strings, Required: true, Doc: "Source or operator to read, or a list of them."},
 		{Name: "previously", Doc: "Former name of the operator. The operator inherits the state that a checkpoint or savepoint has under that name."},
 		{Name: "key", Doc: "Expression of a new key, set before the verb is applied; key keeps the record's key. Required for a verb with state, such as aggregate. A tombstone is dropped if the expression yields no key."},
+		{Name: "table", Enum: []string{"true", "false"}, Doc: "With true, the operators downstream see a table of the last result of each key. With false, they see the changes of a table as a stream of rows and tombstones."},
 	}
 	for _, v := range verbs.Verbs() {
 		for _, p := range v.Properties() {
@@ -204,13 +209,14 @@ func (d *document) source(it verb.Arg) topology.SourceSpec {
 	}
 	return topology.SourceSpec{
 		Name: it.Name, Topic: it.Get("topic").Text, Format: it.Get("format").Text, Fields: fields, Start: start,
-		OnError: it.Get("on_error").Text, DeadLetter: it.Get("dead_letter").Text,
+		OnError: it.Get("on_error").Text, DeadLetter: it.Get("dead_letter").Text, Time: it.Get("time"),
+		OnLate: it.Get("on_late").Text, LateTopic: it.Get("late_topic").Text, Table: it.Get("table").Text,
 	}
 }
 
 func operatorSpec(it verb.Arg) topology.OperatorSpec {
 	o := topology.OperatorSpec{Name: it.Name, From: texts(it.Get("from"))}
-	common := map[string]*string{"previously": &o.Previously, "key": &o.Key, "on_error": &o.OnError, "dead_letter": &o.DeadLetter}
+	common := map[string]*string{"previously": &o.Previously, "key": &o.Key, "table": &o.Table, "on_error": &o.OnError, "dead_letter": &o.DeadLetter}
 	for _, a := range it.Items {
 		if field := common[a.Name]; field != nil {
 			*field = a.Text

@@ -92,6 +92,7 @@ func (c *Config) validateTopics(check checker) {
 	for _, s := range c.Spec.Sources {
 		topic("sources."+s.Name+".topic", s.Topic)
 		topic("sources."+s.Name+".dead_letter", s.DeadLetter)
+		topic("sources."+s.Name+".late_topic", s.LateTopic)
 	}
 	for _, o := range c.Spec.Operators {
 		topic("operators."+o.Name+".dead_letter", o.DeadLetter)

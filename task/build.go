@@ -14,11 +14,22 @@ import (
 // New builds the operators of a subtask.
 func New(o Options) (*Subtask, error) {
 	s := &Subtask{opts: o, positions: o.Positions}
+	if o.Now == nil {
+		s.opts.Now = time.Now
+	}
+	s.stats.detail = &detail{Steps: make([]StepStats, len(o.Plan.Steps))}
 	s.reporter = newReporter(&s.opts)
 	s.activity.awoke = s.reporter.awoke
 	s.pause.untold, s.pause.replayed = o.Paused, s.reporter.replayed
 	s.pause.lasts.Store(o.Paused)
 	buildChains(s)
+	var err error
+	if s.time, err = buildWatermarks(s); err != nil {
+		return nil, err
+	}
+	if s.time != nil {
+		s.stats.clock = s.time.clock
+	}
 	if err := buildSteps(s); err != nil {
 		return nil, err
 	}
@@ -86,7 +97,12 @@ func buildSteps(s *Subtask) error {
 }
 
 func buildStep(s *Subtask, i int, st topology.Step) (err error) {
-	s.steps[i].name = st.Name
+	s.steps[i].name, s.steps[i].watermark = st.Name, record.NoTime
+	s.stats.Steps[i].Watermark.Store(record.NoTime)
+	var sources []string
+	for _, source := range s.opts.Plan.Sources {
+		sources = append(sources, source.Name)
+	}
 	if st.Keyed {
 		if s.steps[i].state, err = s.opts.State(i); err != nil {
 			return err
@@ -103,12 +119,18 @@ func buildStep(s *Subtask, i int, st topology.Step) (err error) {
 			return s.steps[i].state.Table(name)
 		},
 		Owns:       func(g record.KeyGroup) bool { return int(s.opts.Plan.Owners[g]) == s.opts.Index },
-		Now:        time.Now,
+		Now:        s.opts.Now,
+		Sources:    sources,
+		Stamp:      s.stats.clock.Stamp,
+		Late:       func(r *record.Record, cause error) error { return s.reject(i, r, lateError{cause}) },
 		Reject:     func(r *record.Record, cause error) error { return s.reject(i, r, cause) },
 		SourceName: func(source int32) string { return s.opts.Plan.Sources[source].Name },
 		TopicName:  func(source int32) string { return s.opts.Plan.Sources[source].Topic },
 	})
 	s.steps[i].parted, _ = s.steps[i].operator.(topology.Parted)
+	if st.Timed {
+		s.steps[i].timed, _ = s.steps[i].operator.(topology.Timed)
+	}
 	return err
 }
 

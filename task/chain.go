@@ -6,6 +6,7 @@ import (
 
 	"github.com/weirstream/weir/barrier"
 	"github.com/weirstream/weir/exchange"
+	"github.com/weirstream/weir/record"
 	"github.com/weirstream/weir/topology"
 )
 
@@ -32,6 +33,8 @@ type chain struct {
 	// restored in-flight records, and records whose results found no capacity. Their memory is never
 	// reused, because an unaligned barrier shares it with its checkpoint.
 	ahead []Restored
+	// ended is true once the final barrier has passed. No transaction takes results after it.
+	ended bool
 }
 
 // phase is what a chain is doing. A chain goes through the phases in their order, once for each
@@ -96,4 +99,6 @@ type input struct {
 	// edge and from name the channel.
 	edge, from int
 	targets    []topology.Target
+	// watermark is the last one that the channel has delivered.
+	watermark record.Watermark
 }

@@ -74,7 +74,7 @@ func (s *Subtask) proceed(c *chain) error {
 		}
 	}
 	b := cp.barrier
-	c.phase, c.passing = processing, nil
+	c.phase, c.passing, c.ended = processing, nil, b.Final
 	for _, ch := range c.out {
 		ch.Send(exchange.Message{Barrier: b})
 	}
@@ -119,7 +119,10 @@ func (s *Subtask) checkpointOf(b record.Barrier) *checkpoint {
 		}
 	}
 	cp := &checkpoint{id: b.Checkpoint, barrier: b, left: len(s.chains)}
-	for _, p := range s.positions {
+	for at, p := range s.positions {
+		if p.Clock = (record.Clock{}); s.stats.clock != nil {
+			p.Clock = s.stats.clock.Stored(at)
+		}
 		cp.positions = append(cp.positions, p)
 	}
 	s.open = append(s.open, cp)
@@ -137,6 +140,9 @@ func (s *Subtask) passStep(i int, cp *checkpoint) (more bool, err error) {
 		return false, err
 	}
 	if len(st.owed.Records) > 0 {
+		if s.opts.Plan.Steps[i].EventTime {
+			delay(st.owed.Records, st.watermark)
+		}
 		if err := s.emit(i, &st.owed); err != nil {
 			return false, err
 		}

@@ -11,6 +11,7 @@ import (
 
 // process runs one operator and what follows it.
 func (s *Subtask) process(i int, b *record.Batch) error {
+	s.stats.Steps[i].RecordsIn.Add(int64(len(b.Records)))
 	if s.steps[i].parted != nil {
 		return s.processParts(i, b)
 	}
@@ -23,10 +24,12 @@ func (s *Subtask) process(i int, b *record.Batch) error {
 // emit passes the results of step i on.
 func (s *Subtask) emit(i int, b *record.Batch) error {
 	st := &s.opts.Plan.Steps[i]
+	s.stats.Steps[i].RecordsOut.Add(int64(len(b.Records)))
 	return s.deliver(st.Chain, st.Out, b)
 }
 
-// drain takes one message from each input of c that may deliver.
+// drain takes one message from each input of c that may deliver. Timed operators do a part of their
+// work after each batch, so that they keep pace with the input, and once more at the end.
 func (s *Subtask) drain(c *chain) (worked bool, err error) {
 	if c.phase == passingBarrier {
 		return s.passOn(c)
@@ -49,14 +52,23 @@ func (s *Subtask) drain(c *chain) (worked bool, err error) {
 		if err := s.receive(c, i, m); err != nil {
 			return worked, err
 		}
+		if m.Batch != nil && s.time.behind() {
+			if _, err := s.time.advance(s, c); err != nil {
+				return worked, err
+			}
+		}
 	}
-	return worked, nil
+	advanced, err := s.time.advance(s, c)
+	return worked || advanced, err
 }
 
 func (s *Subtask) receive(c *chain, input int, m exchange.Message) error {
 	if m.Batch != nil {
-		if planted.Is(planted.DropBuffered) && planted.Now() {
+		if planted.Is(planted.DropBuffered) && len(m.Batch.Records) > 0 && planted.Now() {
 			m.Batch.Records = m.Batch.Records[1:]
+		}
+		if m.HasWatermark {
+			c.inputs[input].watermark = m.Watermark // no step sees it before the records are through
 		}
 		err := s.deliver(c.index, c.inputs[input].targets, m.Batch)
 		s.opts.Mesh.Recycle(m.Batch)

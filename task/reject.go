@@ -1,6 +1,8 @@
 package task
 
 import (
+	"errors"
+
 	"github.com/weirstream/weir/record"
 	"github.com/weirstream/weir/topology"
 )
@@ -8,8 +10,18 @@ import (
 // reject deals with a record that step i cannot process, by the policy of the source that it comes from.
 func (s *Subtask) reject(i int, r *record.Record, cause error) error {
 	st := &s.opts.Plan.Steps[i]
+	if errors.As(cause, new(lateError)) {
+		s.stats.Steps[i].Late.Add(1)
+		return s.applyPolicy(st.Chain, st.Name, st.Late(r.Source), r, cause)
+	}
 	return s.applyPolicy(st.Chain, st.Name, st.Rejection(r.Source), r, cause)
 }
+
+// lateError marks the cause of a rejection to which on_late applies.
+type lateError struct{ error }
+
+// Unwrap returns the cause.
+func (e lateError) Unwrap() error { return e.error }
 
 // applyPolicy carries out on_error for a record that the operator or sink called name has rejected.
 func (s *Subtask) applyPolicy(chain int, name string, rejection topology.Rejection, r *record.Record, cause error) error {

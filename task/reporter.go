@@ -48,28 +48,29 @@ func (r *reporter) noteWritten(n record.CheckpointID) {
 // run makes checkpoints durable in their order and reports them, and passes on what else the coordinator is to know.
 func (r *reporter) run(ctx context.Context) error {
 	for {
-		select {
-		case cp, more := <-r.handoff:
-			if !more {
-				return nil
-			}
-			if err := r.save(ctx, cp); err != nil {
-				return err
-			}
-		case seen := <-r.urges:
-			if err := r.opts.Report(ctx, Report{Urgent: true, Attempt: r.opts.Attempt, Checkpoint: seen, Subtask: r.opts.Index}); err != nil {
-				return err
-			}
-		case seen := <-r.awoke:
-			if err := r.opts.Report(ctx, Report{Awoke: true, Attempt: r.opts.Attempt, Checkpoint: seen, Subtask: r.opts.Index}); err != nil {
-				return err
-			}
-		case <-r.replayed:
-			if err := r.opts.Report(ctx, Report{Replayed: true, Attempt: r.opts.Attempt, Subtask: r.opts.Index}); err != nil {
-				return err
-			}
+		if more, err := r.next(ctx); !more || err != nil {
+			return err
 		}
 	}
+}
+
+// next waits for one checkpoint or notice and handles it. It returns false once handoff is closed.
+func (r *reporter) next(ctx context.Context) (more bool, err error) {
+	notice := Report{Attempt: r.opts.Attempt, Subtask: r.opts.Index}
+	select {
+	case cp, more := <-r.handoff:
+		if !more {
+			return false, nil
+		}
+		return true, r.save(ctx, cp)
+	case notice.Checkpoint = <-r.urges:
+		notice.Urgent = true
+	case notice.Checkpoint = <-r.awoke:
+		notice.Awoke = true
+	case <-r.replayed:
+		notice.Replayed = true
+	}
+	return true, r.opts.Report(ctx, notice)
 }
 
 // save makes a checkpoint durable and reports it.

@@ -90,6 +90,8 @@ func (e *RecordError) Error() string {
 	fix := fmt.Sprintf("the policy%s is to fail: fix the pipeline, or set on_error to dead_letter or drop", policy)
 	if errors.Is(e.Cause, errDeadLetterRefused) {
 		fix = "fix the dead-letter topic, or name another one"
+	} else if errors.As(e.Cause, new(lateError)) {
+		fix = "on_late of its source is fail: set it to dead_letter or drop; a greater time.disorder helps only records that are read later"
 	}
 	return fmt.Sprintf("%s cannot be processed: %s; %s; the next start comes to this record again", where,
 		clip.Middle(fmt.Sprint(e.Cause), topology.MaxErrorBytes), fix)
@@ -196,6 +198,15 @@ type Options struct {
 	// Report takes what the coordinator is to know. It is called by the snapshot goroutine and may block.
 	Report func(context.Context, Report) error
 	Logger *slog.Logger
+	// JobPositions are the positions of all subtasks in the restored checkpoint, with their clocks.
+	JobPositions []record.Position
+	// ReadAhead is the number of bytes that a partition may read beyond the job's lowest watermark.
+	ReadAhead int64
+	// Bounded declares that no record will be added to the input. The watermark of a partition then
+	// becomes infinite at its end, which closes all windows.
+	Bounded bool
+	// Now is the wall clock; time.Now if it is nil.
+	Now func() time.Time
 }
 
 // Waker lets a subtask sleep until something changed for it.

@@ -1,12 +1,57 @@
 package task
 
-import "sync/atomic"
+import (
+	"sync/atomic"
+
+	"github.com/weirstream/weir/task/internal/sourceclock"
+)
 
 // Stats are counters of one subtask since its start. They may be read by any goroutine.
 type Stats struct {
 	RecordsIn, RecordsOut atomic.Int64
 	// Dropped and DeadLetters count records that an operator could not process, by what became of them.
 	Dropped, DeadLetters atomic.Int64
+	// detail is behind a pointer so that Stats stays comparable.
+	*detail
+}
+
+type detail struct {
+	// Steps has an entry for each step of the plan.
+	Steps []StepStats
+	clock *sourceclock.Clock
+}
+
+// StepStats describes one step in one subtask.
+type StepStats struct {
+	RecordsIn, RecordsOut atomic.Int64
+	// Late counts the records that went to on_late.
+	Late atomic.Int64
+	// Watermark is the time up to which a timed step has emitted its results, or record.NoTime.
+	Watermark atomic.Int64
+	// Buffered is the size in bytes of the records and timers that wait in a timed step.
+	Buffered atomic.Int64
+}
+
+// The clocks of sources and of their partitions.
+type (
+	// SourceStatus describes a source with event time, or a table, in one subtask.
+	SourceStatus = sourceclock.SourceStatus
+	// PartitionStatus describes the clock of one partition.
+	PartitionStatus = sourceclock.PartitionStatus
+)
+
+// BehindBounds returns the upper bounds of the buckets of SourceStatus.Behind, in milliseconds.
+func BehindBounds() []int64 {
+	bounds := sourceclock.BehindBounds()
+	return bounds[:]
+}
+
+// Sources returns a recent picture of the sources with event time and of the tables.
+func (s *Stats) Sources() []SourceStatus {
+	if s.detail == nil || s.clock == nil {
+		return nil
+	}
+	return s.clock.Status()
 }
 
 // Stats returns the subtask's counters.

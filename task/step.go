@@ -15,9 +15,12 @@ type step struct {
 	operator topology.Operator
 	// parted is the operator, where its results may be large.
 	parted topology.Parted
+	// timed is the operator, if it is given watermarks. watermark is the last one behind the step.
+	timed     topology.Timed
+	watermark int64
 	// state is nil for an operator without keyed state.
 	state State
-	// owed holds what the operator emits at a barrier, part the results of one that is parted.
+	// owed holds what the operator emits at a barrier or a watermark, part the results of one that is parted.
 	owed, part record.Batch
 }
 

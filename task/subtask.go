@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"slices"
 	"sync"
+	"time"
 
 	"github.com/weirstream/weir/record"
 )
@@ -38,6 +39,8 @@ type Subtask struct {
 	pause    pause
 	commands commands
 	stats    Stats
+	// time is nil in a plan without watermarks.
+	time *watermarks
 }
 
 // commands are what other goroutines have asked of a subtask since its last turn.
@@ -137,10 +140,7 @@ func (s *Subtask) loop(ctx context.Context) error {
 		if worked || refilled {
 			continue
 		}
-		select {
-		case <-s.opts.Waker:
-		case <-ctx.Done():
-		}
+		s.time.sleep(s.opts.Waker, ctx.Done(), s.opts.Now)
 	}
 	return nil
 }
@@ -152,6 +152,9 @@ func (s *Subtask) turn() (worked bool, err error) {
 	}
 	if worked, err = s.obey(); err != nil || !s.started {
 		return worked, err // subtasks that have begun may have sent something already; there is no transaction for its results yet
+	}
+	if s.time != nil {
+		s.time.alarm = time.Time{}
 	}
 	s.urge()
 	s.pause.tell(s.chains)
@@ -170,7 +173,11 @@ func (s *Subtask) turn() (worked bool, err error) {
 		return worked, nil
 	}
 	did, err := s.read()
-	return worked || did, err
+	if err != nil {
+		return false, err
+	}
+	advanced, err := s.time.advance(s, s.chains[0])
+	return worked || did || advanced, err
 }
 
 // obey carries out what the coordinator asked for.
@@ -209,12 +216,18 @@ func (s *Subtask) obey() (bool, error) {
 
 // read takes one batch from the source and runs it as far as it goes.
 func (s *Subtask) read() (bool, error) {
-	if !s.started || s.final || s.pause.lasts.Load() || s.keyed.full() || !s.chains[0].ready() || s.wouldQueue() {
+	if !s.started || s.final || s.pause.lasts.Load() || s.keyed.full() || !s.chains[0].ready() || s.wouldQueue() || s.time.behind() {
 		return false, nil
 	}
 	b := s.opts.Source.Poll()
 	if b == nil {
 		return false, nil
+	}
+	clock, bytes := s.stats.clock, b.Bytes
+	if clock != nil {
+		if err := clock.Read(b); err != nil {
+			return false, err
+		}
 	}
 	s.advance(b)
 	if len(b.Records) > 0 {
@@ -223,6 +236,9 @@ func (s *Subtask) read() (bool, error) {
 	s.stats.RecordsIn.Add(int64(len(b.Records)))
 	err := s.deliver(0, s.opts.Plan.Sources[b.At.Source].Out, b)
 	s.opts.Source.Release(b)
+	if clock != nil {
+		clock.Done(bytes)
+	}
 	return true, err
 }
 

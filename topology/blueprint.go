@@ -49,6 +49,9 @@ type OperatorBlueprint struct {
 	StateKind string            `json:"state_kind,omitempty"`
 	StateSpec json.RawMessage   `json:"state_spec,omitempty"`
 	StateArgs map[string]string `json:"state_args,omitempty"`
+	// Mirrors names the operators that hold the tables from which this state is made. Their state and
+	// this one can only continue together.
+	Mirrors []string `json:"mirrors,omitempty"`
 }
 
 // SinkBlueprint is a topic that is written.
@@ -64,21 +67,43 @@ func (g *Graph) Blueprint() *Blueprint {
 	b := &Blueprint{verbs: g.verbs}
 	for _, s := range g.Sources {
 		b.Sources = append(b.Sources, SourceBlueprint{s.Name, s.Topic, s.Shape.Format.String()})
+		if s.rows != nil {
+			b.Operators = append(b.Operators, s.rows.blueprint(s.Name, "", []string{s.Name}))
+		}
 	}
-	for _, o := range g.Operators {
-		stored := OperatorBlueprint{
-			Name: o.Name, From: o.From, Does: o.Does, Key: o.KeyedBy, State: o.State, KeyMeans: o.KeyMeans, Previously: o.Previously,
-		}
-		if o.stored.spec != nil {
-			stored.StateKind, stored.StateSpec, stored.StateArgs = o.Verb, o.stored.spec, o.stored.args
-		}
-		b.Operators = append(b.Operators, stored)
+	for i := range g.Operators {
+		b.Operators = g.appendBlueprints(b.Operators, &g.Operators[i])
 	}
 	for i := range g.Sinks {
 		s := &g.Sinks[i]
 		b.Sinks = append(b.Sinks, SinkBlueprint{s.Name, s.Topic, s.From, s.format()})
 	}
 	return b
+}
+
+// appendBlueprints appends the descriptions of o and of its stages.
+func (g *Graph) appendBlueprints(list []OperatorBlueprint, o *OperatorNode) []OperatorBlueprint {
+	if o.order != nil {
+		list = append(list, o.order.blueprint(o.Name, o.Previously, o.From))
+	}
+	stored := OperatorBlueprint{
+		Name: o.Name, From: o.inputs(), Does: o.Does, Key: o.KeyedBy, State: o.State, KeyMeans: o.KeyMeans, Previously: o.Previously,
+	}
+	if o.stored.spec != nil {
+		stored.StateKind, stored.StateSpec, stored.StateArgs = o.Verb, o.stored.spec, o.stored.args
+		if kind := o.compiled.StateKind; kind != "" {
+			stored.StateKind += kindSeparator + kind
+		}
+		stored.Mirrors, _ = g.tablesOf(o)
+	}
+	if list = append(list, stored); o.rows == nil {
+		return list
+	}
+	rows := o.rows.blueprint(o.Name, o.Previously, []string{o.Name})
+	if o.compiled.MakesTable {
+		rows.Mirrors = []string{o.Name}
+	}
+	return append(list, rows)
 }
 
 // Text is the form in which a blueprint is kept.

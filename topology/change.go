@@ -98,8 +98,9 @@ func Compare(before, now *Blueprint, sameKeys func(operator string) bool) []Tran
 		if was != nil {
 			taken[was.Name] = true
 		}
-		list = append(list, now.verbs.compareOperator(was, o, sameKeys(o.Name), reformatted(before, now, o)))
+		list = append(list, now.verbs.compareOperator(was, o, sameKeys(ownerOf(o.Name)), reformatted(before, now, o)))
 	}
+	keepTablesWhole(before, now, list)
 	for i := range before.Operators {
 		o := &before.Operators[i]
 		if taken[o.Name] {
@@ -111,6 +112,8 @@ func Compare(before, now *Blueprint, sameKeys func(operator string) bool) []Tran
 			t.add("", Dropped, true, "%v", err)
 		case !o.HasState():
 			t.add("", Dropped, false, "it was removed from the pipeline and had no state")
+		case ownerOf(o.Name) != o.Name:
+			t.add("", Dropped, true, "%s no longer has this step, whose task was to %s", ownerOf(o.Name), o.Does)
 		case replaced[o.Name] != "":
 			t.add("", Dropped, true, "the state of %s replaces it under this name", replaced[o.Name])
 		default:

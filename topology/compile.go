@@ -21,6 +21,7 @@ func (r *Registry) Compile(spec Spec) (*Graph, []Fault) {
 	c.operators()
 	c.sinks()
 	c.loops()
+	c.requireLatePolicies()
 	if len(c.faults) > 0 {
 		return nil, c.faults
 	}
@@ -76,10 +77,13 @@ func (c *compilation) sources() {
 		if p := c.policy(path, s.OnError, s.DeadLetter); p != nil {
 			node.OnError = *p
 		}
+		c.sourceTime(path, s.Time, &node)
+		c.sourceTable(path, s, &node)
+		node.OnLate = c.latePolicy(path, s)
 		c.graph.Sources = append(c.graph.Sources, node)
 		c.streams[s.Name] = nil
 		if ok {
-			c.streams[s.Name] = &shape
+			c.streams[s.Name] = &node.Shape
 		}
 	}
 }
@@ -179,6 +183,7 @@ func merge(a, b *format.Shape) *format.Shape {
 	}
 	both := *a
 	both.By, both.Made = a.EitherBy(b), either(a, b)
+	both.Timed, both.Table = a.Timed && b.Timed, a.Table || b.Table
 	if a.Key != b.Key {
 		both.Key = row.Column{}
 	}
@@ -207,17 +212,18 @@ func (c *compilation) loops() {
 	}
 	for _, source := range c.spec.Sources {
 		for _, from := range c.spec.Sources {
-			c.deadLoop("sources."+from.Name, from.DeadLetter, source)
+			c.deadLoop("sources."+from.Name+".dead_letter", from.DeadLetter, source)
+			c.deadLoop("sources."+from.Name+".late_topic", from.LateTopic, source)
 		}
 		for _, o := range c.spec.Operators {
-			c.deadLoop("operators."+o.Name, o.DeadLetter, source)
+			c.deadLoop("operators."+o.Name+".dead_letter", o.DeadLetter, source)
 		}
 	}
 }
 
 func (c *compilation) deadLoop(path, topic string, source SourceSpec) {
 	if topic == source.Topic && topic != "" {
-		c.loop(path+".dead_letter", source.Name, topic)
+		c.loop(path, source.Name, topic)
 	}
 }
 

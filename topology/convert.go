@@ -20,6 +20,8 @@ type Converter struct {
 	migration verb.Migration
 	// shared holds the values that Finish gives to every key group.
 	shared verb.GroupValues
+	// regroupers holds the Regrouper of each table with verb.MixedKeys that has had an entry.
+	regroupers map[string]verb.Regrouper
 }
 
 // Rewrites reports whether the stored entries must pass through a Converter even if the number of
@@ -29,7 +31,7 @@ func (t *Transition) Rewrites() bool { return t.migrate != nil }
 // Converter returns the converter from state with from key groups to state with to key groups.
 // stored is when the state was stored.
 func (t *Transition) Converter(from, to int, stored, now time.Time) *Converter {
-	c := &Converter{from: from, to: to, tables: t.tables, shared: verb.GroupValues{}}
+	c := &Converter{from: from, to: to, tables: t.tables, shared: verb.GroupValues{}, regroupers: map[string]verb.Regrouper{}}
 	if t.migrate != nil {
 		c.migration = t.migrate(stored, now)
 		maps.Copy(c.shared, c.migration.Initial)
@@ -81,6 +83,11 @@ func (c *Converter) Convert(e verb.Entry, emit func(verb.Entry) error) error {
 	switch {
 	case err != nil:
 		return regroupError{err}
+	case table.Keys == verb.MixedKeys:
+		if c.regroupers[e.Table] == nil {
+			c.regroupers[e.Table] = table.Regroup(c.to)
+		}
+		return c.regroupers[e.Table].Add(e, emit)
 	case table.Keys != verb.GroupKey:
 		e.Group = record.GroupOf(key, c.to)
 		return emit(e)
@@ -97,6 +104,11 @@ func (c *Converter) Convert(e verb.Entry, emit func(verb.Entry) error) error {
 
 // Finish emits the entries that every key group gets. Call it after the last Convert.
 func (c *Converter) Finish(emit func(verb.Entry) error) error {
+	for _, table := range slices.Sorted(maps.Keys(c.regroupers)) {
+		if err := c.regroupers[table].Finish(emit); err != nil {
+			return err
+		}
+	}
 	for _, table := range slices.Sorted(maps.Keys(c.shared)) {
 		if err := c.repeat(verb.Entry{Table: table, Value: c.shared[table]}, 1, emit); err != nil {
 			return err

@@ -12,6 +12,8 @@ type rejecting struct {
 	step     int
 	shape    format.Shape
 	policies map[int32]ErrorPolicy
+	// late is true if the step also reports late records.
+	late bool
 }
 
 // refusing is a stream that reaches an output, with the policies for the records that the output's
@@ -40,8 +42,13 @@ func (p *planner) refusable(sink string, output int, s *stream) {
 func (p *planner) deadLetters() {
 	routes := deadLetterRoutes{planner: p, chain: -1, edges: map[deadLetterKey]Target{}}
 	for _, r := range p.rejects {
-		rejections := p.rejections(r.policies, func(topic string) []Target { return []Target{routes.fromStep(r, topic)} })
+		route := func(topic string) []Target { return []Target{routes.fromStep(r, topic)} }
+		rejections := p.rejections(r.policies, route)
 		p.plan.Steps[r.step].Rejections = rejections
+		if r.late {
+			lates := p.rejections(p.latePolicies(r.policies), route)
+			p.plan.Steps[r.step].Lates = lates
+		}
 	}
 	for _, r := range p.refusals {
 		rejections := p.rejections(r.policies, func(topic string) []Target {

@@ -31,6 +31,7 @@ type InputDescription struct {
 	Name string `json:"name"`
 	From string `json:"from"`
 	// By is key for records that move to the owner of their key, forward for those that stay in their subtask.
+	// It is watermark for the edge that carries only watermarks.
 	By string   `json:"by"`
 	To []string `json:"to"`
 }
@@ -53,6 +54,8 @@ type StepDescription struct {
 	To    []string `json:"to"`
 	// Rejects gives for each source what becomes of records that cannot be processed, where that is not to fail.
 	Rejects map[string]string `json:"rejects,omitempty"`
+	// Late is Rejects for late records.
+	Late map[string]string `json:"late,omitempty"`
 }
 
 // OutputDescription is a topic that is written.
@@ -91,6 +94,8 @@ func (p *Plan) describeEdge(e int) InputDescription {
 	by := "key"
 	if p.Edges[e].Route == nil {
 		by = "forward"
+	} else if p.Edges[e].JobWatermark {
+		by = "watermark"
 	}
 	return InputDescription{
 		Name: p.Edges[e].Name, From: p.Chains[p.Edges[e].From].Name, By: by, To: p.targets(p.Edges[e].Out),
@@ -110,18 +115,24 @@ func (p *Plan) describeSources() []SourceDescription {
 }
 
 func (p *Plan) describeStep(s Step) StepDescription {
-	d := StepDescription{Name: s.Name, Does: s.Does, Keyed: s.Keyed, To: p.targets(s.Out)}
+	return StepDescription{
+		Name: s.Name, Does: s.Does, Keyed: s.Keyed, To: p.targets(s.Out),
+		Rejects: p.describeRejections(s.Rejections), Late: p.describeRejections(s.Lates),
+	}
+}
+
+func (p *Plan) describeRejections(list []Rejection) (bySource map[string]string) {
 	for source := range p.Sources {
-		r := s.Rejection(int32(source)) //nolint:gosec // some hundreds
+		r := rejectionOf(list, int32(source)) //nolint:gosec // some hundreds
 		if r.Policy == Fail {
 			continue
 		}
-		if d.Rejects == nil {
-			d.Rejects = map[string]string{}
+		if bySource == nil {
+			bySource = map[string]string{}
 		}
-		d.Rejects[p.Sources[source].Name] = strings.Join(append([]string{r.Policy.String()}, p.targets(r.To)...), " ")
+		bySource[p.Sources[source].Name] = strings.Join(append([]string{r.Policy.String()}, p.targets(r.To)...), " ")
 	}
-	return d
+	return bySource
 }
 
 // targets names where records go.
@@ -148,7 +159,8 @@ func (d Description) Text() string {
 		fmt.Fprintf(&b, "\nchain %d %s\n", i, c.Name)
 		for _, in := range c.Inputs {
 			fmt.Fprintf(&b, "  from chain %s, %s%s\n", in.From, map[string]string{
-				"key": "each record to the owner of its key", "forward": "within the subtask"}[in.By], arrow(in.To))
+				"key": "each record to the owner of its key", "forward": "within the subtask",
+				"watermark": "the watermarks of the sources to every subtask"}[in.By], arrow(in.To))
 		}
 		for _, s := range c.Sources {
 			fmt.Fprintf(&b, "  source %s: topic %s, %s%s\n", s.Name, s.Topic, partitions(s.Readers), arrow(s.To))
@@ -157,6 +169,9 @@ func (d Description) Text() string {
 			fmt.Fprintf(&b, "  %s: %s%s\n", s.Name, s.Does, arrow(s.To))
 			for _, source := range sortedKeys(s.Rejects) {
 				fmt.Fprintf(&b, "    on error, from %s: %s\n", source, s.Rejects[source])
+			}
+			for _, source := range sortedKeys(s.Late) {
+				fmt.Fprintf(&b, "    if late, from %s: %s\n", source, s.Late[source])
 			}
 		}
 	}

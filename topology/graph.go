@@ -25,6 +25,13 @@ type SourceNode struct {
 	Start       Start
 	Shape       format.Shape
 	OnError     ErrorPolicy
+	// Time is nil for a source without event time. OnLate is nil if the file does not set it.
+	Time   *Timing
+	OnLate *ErrorPolicy
+
+	extraction timeExtraction
+	// rows is nil unless the source is a table.
+	rows *stageNode
 }
 
 // OperatorNode is one operator of the logical graph.
@@ -59,6 +66,10 @@ type OperatorNode struct {
 	outputs     []output
 	tables      []verb.TableSpec
 	stored      storedState
+	// order is the stage before the verb and rows the one behind it. Either may be nil.
+	order, rows *stageNode
+	// unpacks is true if the results are a table that the operators downstream see as a stream.
+	unpacks bool
 }
 
 // SinkNode is a topic to write.
@@ -129,6 +140,9 @@ func (g *Graph) Topics() (inputs, outputs []string) {
 		inputs = appendNew(inputs, s.Topic)
 		if s.OnError.Policy == DeadLetter {
 			outputs = appendNew(outputs, s.OnError.Topic)
+		}
+		if s.OnLate != nil && s.OnLate.Policy == DeadLetter {
+			outputs = appendNew(outputs, s.OnLate.Topic)
 		}
 	}
 	for _, o := range g.Operators {

@@ -10,6 +10,9 @@ import (
 // Operator is one step of a chain.
 type Operator = verb.Operator
 
+// Timed is an Operator that uses watermarks.
+type Timed = verb.Timed
+
 // Parted is an Operator whose results may be much larger than the records that they come from, as those of an aggregate that keeps long texts are.
 type Parted interface {
 	Operator
@@ -34,8 +37,17 @@ type OperatorContext struct {
 	// SourceName and TopicName give the names behind record.Record.Source.
 	SourceName func(source int32) string
 	TopicName  func(source int32) string
+	// Sources are the names of all sources.
+	Sources []string
+	// Late is Reject for the on_late policy.
+	Late func(r *record.Record, cause error) error
+	// Stamp gives a record of the batch that a source has just delivered its due time, and advances
+	// the watermark of its partition. hasTime is false for a tombstone without an event time.
+	Stamp func(r *record.Record, hasTime bool)
 
 	setup stepSetup
+	// stamps is verb.Context.Stamps.
+	stamps bool
 }
 
 // Table is keyed state of one operator in one subtask.

@@ -204,6 +204,9 @@ func (c *compilation) sinkInput(path string, s SinkSpec, f format.Format, in *fo
 			f = format.JSON
 		}
 	}
+	if in.Table && s.Key != "" && s.Key != recordKey {
+		c.fault(path+".key", "the sink writes a table, whose tombstones would not get the new key; %s", asStream)
+	}
 	encoder, err := format.NewEncoder(*in, f)
 	if err != nil {
 		c.fault(path+".format", "%v", err)

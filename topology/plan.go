@@ -31,6 +31,10 @@ type Source struct {
 	// Owner is the subtask that reads each partition.
 	Owner []int32
 	Out   []Target
+	// Time is nil if the source has no watermark.
+	Time *Timing
+	// Table is true if the topic holds the changes of a table.
+	Table bool
 }
 
 // Chain is a run of operators that pass batches on by a call within one goroutine. A chain has several inputs where
@@ -62,7 +66,16 @@ type Step struct {
 	// Rejections say what becomes of a record that the step cannot process: first of one that comes from no source, as what is emitted at a
 	// checkpoint, and then by source.
 	Rejections []Rejection
+	// Timed is true if the operator implements Timed and is given watermarks.
+	Timed bool
+	// EventTime is true if the results have event time.
+	EventTime bool
+	// Lates are the Rejections of late records.
+	Lates []Rejection
 }
+
+// Late returns what becomes of a late record of the given source.
+func (s *Step) Late(source int32) Rejection { return rejectionOf(s.Lates, source) }
 
 // Rejection is what becomes of a record that a step cannot process.
 type Rejection struct {
@@ -89,6 +102,9 @@ type Edge struct {
 	// Route gives the subtask of each key group. It is nil for a forward edge, which stays in its subtask.
 	Route []int32
 	Out   []Target
+	// JobWatermark marks the edge without records that tells every subtask how far the sources of
+	// the others are.
+	JobWatermark bool
 }
 
 // Output is a topic to write, of a sink or for dead letters. Each partition has exactly one writer: records reach an output

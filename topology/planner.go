@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"github.com/weirstream/weir/topology/format"
+	"github.com/weirstream/weir/topology/verb"
 )
 
 // NewPlan lays the graph of a new job out over the given number of subtasks. partitions must have the count of each of the
@@ -50,6 +51,7 @@ func newPlan(graph *Graph, partitions Partitions, subtasks, groups int, checks b
 	for i := range graph.Sinks {
 		p.sink(&graph.Sinks[i])
 	}
+	p.watermarkEdge()
 	p.deadLetters()
 	return p.plan, nil
 }
@@ -187,6 +189,7 @@ func (p *planner) sources() {
 			origins: []origin{{fromSource, i}}, route: unrouted, shape: s.Shape,
 			policies: map[int32]ErrorPolicy{int32(i): s.OnError, noSource: s.OnError},
 		}
+		p.sourceSteps(i)
 	}
 }
 
@@ -214,6 +217,12 @@ func (s *stream) values() string {
 func (p *planner) append(s *stream, st Step) *stream {
 	st.Chain, st.Along = s.chain, p.route(s.route)
 	st.Takes += s.values()
+	if s.shape.Timed && s.chain > 0 {
+		st.Takes += " with event time"
+	}
+	if s.shape.Table {
+		st.Takes += " as a table"
+	}
 	i := len(p.plan.Steps)
 	p.plan.Steps = append(p.plan.Steps, st)
 	p.connect(s, Target{ToStep, i})
@@ -236,14 +245,29 @@ func (p *planner) operator(o *OperatorNode) {
 		route = mainRoute
 	}
 	all := p.gather(o.Name, in, route)
-	all.shape = o.In
-	takes := ""
-	if o.Keyed {
-		takes = " by " + keyPhrase(o.KeyedBy, o.KeyMeans)
+	if o.order != nil {
+		all, verbValidation = p.stage(o.Name, o.order, all, verbValidation, p.graph.needsStamps(o)), validateNone
 	}
-	out := p.append(all, Step{Name: o.Name, Does: o.Does, New: p.setUp(o.New, verbValidation, &o.In), Keyed: o.Keyed, Takes: takes})
+	all.shape = o.In
+	out := p.append(all, p.verbStep(o, verbValidation))
+	p.rejects[len(p.rejects)-1].late = o.compiled.ReportsLate
 	out.shape, out.made = o.Out, all.made || !o.compiled.PassesValues
-	p.streams[o.Name] = out
+	p.streams[o.Name] = p.results(o, out)
+}
+
+// verbStep returns the step of the verb of o.
+func (p *planner) verbStep(o *OperatorNode, v validation) Step {
+	st := Step{Name: o.Name, Does: o.Does, New: withStamps(p.setUp(o.New, v, &o.In), p.graph.needsStamps(o)), Keyed: o.Keyed}
+	if o.Keyed {
+		st.Takes = " by " + keyPhrase(o.KeyedBy, o.KeyMeans)
+	}
+	// A basic plan sends no watermarks for a pipeline that a binary without them can run.
+	st.Timed = o.usesWatermarks() && (p.checks || o.In.Timed || o.compiled.Time != verb.InOrderWithExpiry)
+	st.EventTime = o.Out.Timed
+	if o.In.Table && o.compiled.Tables == verb.RowByRow {
+		st.New = lift(st.New)
+	}
+	return st
 }
 
 // inputs are the streams that an operator reads, those of one chain as one.
@@ -255,6 +279,7 @@ func (p *planner) inputs(o *OperatorNode) []*stream {
 		if o.OnError != nil {
 			s.policies = override(s.policies, *o.OnError)
 		}
+		s = *p.nameInput(o, from, &s)
 		i := slices.IndexFunc(inputs, func(other *stream) bool { return other.chain == s.chain })
 		if i < 0 {
 			inputs = append(inputs, &s)
@@ -274,7 +299,11 @@ func override(policies map[int32]ErrorPolicy, by ErrorPolicy) map[int32]ErrorPol
 }
 
 func (p *planner) rekey(name string, k *KeyChange, in *stream, v validation) *stream {
-	s := p.append(in, Step{Name: name + ".key", Does: "key " + k.String(), New: p.setUp(k.build, v, &in.shape)})
+	build := p.setUp(k.build, v, &in.shape)
+	if in.shape.Table {
+		build = lift(build)
+	}
+	s := p.append(in, Step{Name: name + ".key", Does: "key " + k.String(), New: build})
 	s.route = unrouted
 	return s
 }

@@ -28,6 +28,12 @@ type SourceSpec struct {
 	Start Start
 	// OnError and DeadLetter hold for everything downstream, until an operator has its own.
 	OnError, DeadLetter string
+	// Time holds the keys of TimeProperty. A source without it has no event time.
+	Time verb.Arg
+	// OnLate is the policy for late records. LateTopic is DeadLetter if it is empty.
+	OnLate, LateTopic string
+	// Table is "true" for a topic that holds the changes of a table.
+	Table string
 }
 
 // OperatorSpec is one step, with exactly one verb: Filter, Map, FlatMap, Aggregate, or one in Args.
@@ -51,6 +57,8 @@ type OperatorSpec struct {
 	OnError, DeadLetter string
 	// Args holds the verb and the options that have no field above.
 	Args []verb.Arg
+	// Table is "true" to make the results a table, and "false" to make the changes of a table a stream.
+	Table string
 }
 
 // SinkSpec is a topic to write.

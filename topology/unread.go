@@ -43,6 +43,6 @@ func (c *compilation) unread() {
 }
 
 func (c *compilation) keepsDeadLetters() bool {
-	return slices.ContainsFunc(c.spec.Sources, func(s SourceSpec) bool { return s.DeadLetter != "" }) ||
+	return slices.ContainsFunc(c.spec.Sources, func(s SourceSpec) bool { return s.DeadLetter != "" || s.LateTopic != "" }) ||
 		slices.ContainsFunc(c.spec.Operators, func(o OperatorSpec) bool { return o.DeadLetter != "" })
 }

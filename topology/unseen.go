@@ -13,6 +13,9 @@ import (
 // field. Any goroutine may call UnseenFields.
 func (g *Graph) UnseenFields() []string {
 	var messages []string
+	for i := range g.Sources {
+		messages = appendUnseen(messages, "sources."+g.Sources[i].Name+".time.from", g.Sources[i].extraction.scope)
+	}
 	for i := range g.Operators {
 		o := &g.Operators[i]
 		messages = appendUnseen(messages, "operators."+o.Name, o.Key.scopeOrNil(), o.scope)

@@ -31,7 +31,8 @@ func (g *Graph) unvalidated(stream string) bool {
 		_, verb := g.validation(o)
 		return verb == validateDropped
 	}
-	return g.isJSONSource(stream)
+	s := g.source(stream)
+	return g.isJSONSource(stream) && s.rows == nil && (s.Time == nil || !s.extraction.scope.ReadsValue())
 }
 
 // validation returns what the key change and the verb of o validate.
@@ -54,7 +55,7 @@ func (g *Graph) verbLeadsToScan(o *OperatorNode) bool {
 	if o.scope.ReadsValue() {
 		return true
 	}
-	defers := o.compiled.PassesValues && o.compiled.OnlyExpressions && !o.Keyed
+	defers := o.compiled.PassesValues && o.compiled.OnlyExpressions && !o.Keyed && o.rows == nil
 	if !defers || slices.ContainsFunc(g.Sinks, func(s SinkNode) bool { return slices.Contains(s.From, o.Name) }) {
 		return false
 	}
@@ -105,8 +106,11 @@ func (ctx *OperatorContext) each(apply step.Func, f *expression.Frame) Operator 
 // a JSON source are validated by the key change, or else by a step that the source's sinks share.
 func (p *planner) sinkStream(name, from string, key *KeyChange) *stream {
 	s, v := p.streams[from], validateNone
-	if p.graph.isJSONSource(from) {
+	if p.graph.isJSONSource(from) && p.graph.unvalidated(from) {
 		v = validateAll
+	}
+	if s.shape.Table {
+		s = p.unpack("sink."+name, s)
 	}
 	if key != nil {
 		return p.rekey(name, key, s, v)

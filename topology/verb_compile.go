@@ -50,6 +50,9 @@ func (c *compilation) verb(path string, o OperatorSpec, node *OperatorNode) bool
 	if node.Keyed = node.compiled.State != nil; node.Keyed && o.Key == "" {
 		c.fault(path+".key", "is missing, expected the expression that %s is keyed by; key: key keeps the record's key", node.Verb)
 	}
+	if len(c.faults) == v.firstFault {
+		v.checkTableUse(path, o)
+	}
 	if len(c.faults) > v.firstFault {
 		return false
 	}
@@ -57,6 +60,7 @@ func (c *compilation) verb(path string, o OperatorSpec, node *OperatorNode) bool
 		c.fault(path, "the verb %s has a defect: %v", node.Verb, err)
 		return false
 	}
+	v.addStages(o)
 	return true
 }
 

@@ -6,6 +6,7 @@ import (
 
 	"github.com/weirstream/weir/record"
 	"github.com/weirstream/weir/topology/expression"
+	"github.com/weirstream/weir/topology/internal/change"
 	"github.com/weirstream/weir/topology/internal/tables"
 	"github.com/weirstream/weir/topology/step"
 	"github.com/weirstream/weir/topology/verb"
@@ -13,32 +14,45 @@ import (
 
 // build builds the operator of the node's verb for one subtask.
 func (o *OperatorNode) build(ctx OperatorContext) (Operator, error) {
-	f, validates := frame(o.scope, ctx), false
-	validator := func() *step.Validator {
-		validates = true
-		return ctx.setup.validator(f)
+	if o.In.Table && o.compiled.Tables == verb.Changes {
+		ctx.Reject = change.RejectRows(ctx.Reject)
 	}
-	operator, err := o.compiled.New(&verb.Context{
-		Frame: f, Output: o.Out.Fields, Groups: ctx.Groups, Owns: ctx.Owns, Now: ctx.Now, Reject: ctx.Reject,
-		Validator: validator,
-		Program:   func(e verb.Expression) *expression.Program { return ctx.setup.rules.program(programOf(e)) },
-		Group:     func(r *record.Record) record.KeyGroup { return EnsureGroup(r, ctx.Groups) },
-		Table:     func(name string) (Table, error) { return o.openTable(ctx, name) },
-		Each: func(apply step.Func) *step.Each {
-			if o.Keyed {
-				apply = keyRequired{apply}
-			}
-			return step.NewEach(validator().Around(apply), ctx.Reject)
-		},
-	})
+	c, validates := ctx.verbContext(o.Verb, o.tables, frame(o.scope, ctx)), false
+	validator := c.Validator
+	c.Output, c.Timed = o.Out.Fields, o.In.Timed
+	c.Validator = func() *step.Validator {
+		validates = true
+		return validator()
+	}
+	c.Each = func(apply step.Func) *step.Each {
+		if o.Keyed {
+			apply = keyRequired{apply}
+		}
+		return step.NewEach(c.Validator().Around(apply), ctx.Reject)
+	}
+	operator, err := o.compiled.New(c)
+	_, timed := operator.(Timed)
 	switch {
 	case err != nil:
 		return nil, err
+	case o.usesWatermarks() && !timed:
+		return nil, fmt.Errorf("the verb %s has a defect: its Compiled.Time requires an operator that implements verb.Timed", o.Verb)
 	case validates || ctx.setup.validation == validateNone:
 		return operator, nil
 	}
 	ctx.setup.validation = validateAll
 	return validateBefore(operator, ctx.each(step.Keep{}, frame(expression.NewScope(o.In), ctx))), nil
+}
+
+// verbContext returns what a verb or a stage with the given tables is built with.
+func (ctx *OperatorContext) verbContext(kind string, specs []verb.TableSpec, f *expression.Frame) *verb.Context {
+	return &verb.Context{
+		Frame: f, Groups: ctx.Groups, Owns: ctx.Owns, Now: ctx.Now, Reject: ctx.Reject, Late: ctx.Late, Sources: ctx.Sources, Stamps: ctx.stamps,
+		Validator: func() *step.Validator { return ctx.setup.validator(f) },
+		Program:   func(e verb.Expression) *expression.Program { return ctx.setup.rules.program(programOf(e)) },
+		Group:     func(r *record.Record) record.KeyGroup { return EnsureGroup(r, ctx.Groups) },
+		Table:     func(name string) (Table, error) { return ctx.openTable(kind, specs, name) },
+	}
 }
 
 // keyRequired rejects records without a key.
@@ -65,10 +79,28 @@ func (k keyRequired) Ahead(records []record.Record) int {
 // validateBefore returns operator with validate in front of it. The result must implement every
 // optional interface that operator implements.
 func validateBefore(operator, validate Operator) Operator {
-	if parted, ok := operator.(Parted); ok {
-		return validatedParted{validatedOperator{operator, validate}, parted}
+	validated := validatedOperator{operator, validate}
+	timed, isTimed := operator.(Timed)
+	switch parted, isParted := operator.(Parted); {
+	case isParted && isTimed:
+		return struct {
+			validatedParted
+			advancer
+		}{validatedParted{validated, parted}, timed}
+	case isParted:
+		return validatedParted{validated, parted}
+	case isTimed:
+		return struct {
+			validatedOperator
+			advancer
+		}{validated, timed}
 	}
-	return validatedOperator{operator, validate}
+	return validated
+}
+
+// advancer is what Timed adds to Operator.
+type advancer interface {
+	Advance(w record.Watermark, b *record.Batch) (verb.Progress, error)
 }
 
 type validatedOperator struct {
@@ -98,10 +130,10 @@ func (v validatedParted) ProcessPart(b *record.Batch, bytes int) ([]record.Recor
 }
 
 // openTable opens a table that the verb's state declares.
-func (o *OperatorNode) openTable(ctx OperatorContext, name string) (Table, error) {
-	spec := tables.Find(o.tables, name)
+func (ctx *OperatorContext) openTable(kind string, specs []verb.TableSpec, name string) (Table, error) {
+	spec := tables.Find(specs, name)
 	if spec == nil {
-		return nil, fmt.Errorf("the verb %s opens the table %s, which its State does not list", o.Verb, name)
+		return nil, fmt.Errorf("the verb %s opens the table %s, which its State does not list", kind, name)
 	}
 	t, err := ctx.State(name)
 	if err != nil || spec.Unchecked {

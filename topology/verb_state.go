@@ -12,12 +12,16 @@ import (
 
 	"github.com/weirstream/weir/topology/aggregate"
 	"github.com/weirstream/weir/topology/internal/args"
+	"github.com/weirstream/weir/topology/internal/stage"
 	"github.com/weirstream/weir/topology/verb"
 )
 
 // layoutVerb is the verb whose state blueprints store as OperatorBlueprint.State, which every
 // version of Weir reads.
 const layoutVerb = "aggregate"
+
+// kindSeparator stands between a verb and its Compiled.StateKind in OperatorBlueprint.StateKind.
+const kindSeparator = "/"
 
 // inputArg is the entry of OperatorBlueprint.StateArgs that describes the operator's input.
 const inputArg = "the input"
@@ -42,7 +46,7 @@ func (v *verbCompilation) describeState() (err error) {
 	if node.stored.spec, err = json.Marshal(state); err != nil {
 		return err
 	}
-	decoded, err := decodeState(v.definition, node.stored.spec)
+	decoded, err := decodeState(v.definition, node.compiled.StateKind, node.stored.spec)
 	if err != nil {
 		return err
 	}
@@ -54,14 +58,21 @@ func (v *verbCompilation) describeState() (err error) {
 	if !node.compiled.OnlyExpressions {
 		node.stored.args[inputArg] = node.In.String()
 	}
+	if _, does := v.graph.tablesOf(node); does != "" {
+		node.stored.args[tableArg] = does
+	}
 	return nil
 }
 
-func decodeState(v *verb.Verb, spec []byte) (verb.State, error) {
-	if v.NewState == nil {
+func decodeState(v *verb.Verb, kind string, spec []byte) (verb.State, error) {
+	newState := v.NewState
+	if kind != "" {
+		newState = v.StateKinds[kind]
+	}
+	if newState == nil {
 		return nil, errors.New("it has state but no NewState function")
 	}
-	state, d := v.NewState(), json.NewDecoder(bytes.NewReader(spec))
+	state, d := newState(), json.NewDecoder(bytes.NewReader(spec))
 	d.DisallowUnknownFields()
 	return state, d.Decode(state)
 }
@@ -101,11 +112,15 @@ func (r *Registry) state(o *OperatorBlueprint) (verb.State, error) {
 	if o.StateKind == "" {
 		return nil, nil
 	}
-	v := r.find(o.StateKind)
+	name, kind, _ := strings.Cut(o.StateKind, kindSeparator)
+	v := r.find(name)
+	if stage.IsKind(o.StateKind) {
+		v = &verb.Verb{Property: verb.Property{Name: o.StateKind}, NewState: func() verb.State { return new(stage.State) }}
+	}
 	if v == nil {
 		return nil, &UnknownVerbError{Operator: o.Name, Verb: o.StateKind}
 	}
-	state, err := decodeState(v, o.StateSpec)
+	state, err := decodeState(v, kind, o.StateSpec)
 	if err != nil {
 		return nil, fmt.Errorf("operator %s has state of another version of the verb %s: %w", o.Name, v.Name, err)
 	}

@@ -7,6 +7,7 @@ import (
 
 	"github.com/weirstream/weir/topology/aggregate"
 	"github.com/weirstream/weir/topology/internal/args"
+	"github.com/weirstream/weir/topology/internal/verbs/deduplicate"
 	"github.com/weirstream/weir/topology/internal/verbs/filter"
 	"github.com/weirstream/weir/topology/internal/verbs/flatmap"
 	"github.com/weirstream/weir/topology/internal/verbs/mapping"
@@ -20,11 +21,12 @@ func builtIn() []verb.Verb {
 		mapping.Verb(),
 		flatmap.Verb(),
 		aggregate.Verb(),
+		deduplicate.Verb(),
 	}
 }
 
 // commonKeys are the keys that every operator may have.
-var commonKeys = []string{"from", "previously", "key", "on_error", "dead_letter"}
+var commonKeys = []string{"from", "previously", "key", "table", "on_error", "dead_letter"}
 
 // Registry holds the verbs of a binary. A nil *Registry has the built-in verbs.
 type Registry struct {

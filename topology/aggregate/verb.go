@@ -47,6 +47,7 @@ func compileVerb(c *verb.Compiler) verb.Compiled {
 	}
 	layout := LayoutOf(columns, c.Args.Get("emit").Text == "on_checkpoint", compileLifetime(c))
 	compiled.State, compiled.Does = layout, describe(c.Args, layout)
+	compiled.EmitsAtBarriers = layout.Time
 	if life := layout.Life; life != nil && life.By == ProcessingTime {
 		// The clock advances only at barriers, so that a replayed record finds the same state.
 		compiled.BarrierGap = life.TTL / ClockSteps

@@ -63,6 +63,11 @@ type Shape struct {
 	// Made says what operators have made of names that expressions may read, "key" and "value" among them, in the words of the sources. What is not in it has the
 	// meaning that it has in a source.
 	Made map[string]string
+	// Timed is true if the records have event times and watermarks.
+	Timed bool
+	// Table is true if the records are the changes of a table. Each value then holds the old and the
+	// new row, and the other fields of the shape describe those rows.
+	Table bool
 }
 
 // KeyedBy names what the records are keyed by.
@@ -99,5 +104,5 @@ func (s *Shape) String() string {
 
 // Same says whether records of s can take the place of records of t.
 func (s *Shape) Same(t *Shape) bool {
-	return s.Format == t.Format && s.Key == t.Key && slices.Equal(s.By, t.By) && maps.Equal(s.Made, t.Made) && slices.Equal(s.Fields.Columns, t.Fields.Columns)
+	return s.Timed == t.Timed && s.Table == t.Table && s.Format == t.Format && s.Key == t.Key && slices.Equal(s.By, t.By) && maps.Equal(s.Made, t.Made) && slices.Equal(s.Fields.Columns, t.Fields.Columns)
 }

@@ -59,7 +59,7 @@ func (e *Each) Part(b *record.Batch, bytes int) (rest []record.Record, err error
 		if cause == nil {
 			break
 		}
-		if err := refuse(e.reject, &b.Records[e.read], cause); err != nil {
+		if err := Refuse(e.reject, &b.Records[e.read], cause); err != nil {
 			return nil, err
 		}
 		e.read++
@@ -130,7 +130,8 @@ func Fatal(err error) error {
 	return fatal{err}
 }
 
-func refuse(reject Reject, r *record.Record, cause error) error {
+// Refuse applies reject to r, unless the cause is marked by Fatal. It returns that cause then.
+func Refuse(reject Reject, r *record.Record, cause error) error {
 	var f fatal
 	if errors.As(cause, &f) {
 		return f.error

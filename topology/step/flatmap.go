@@ -38,7 +38,7 @@ func (m *FlatMap) Process(b *record.Batch) error {
 		before := len(m.out)
 		if cause := m.expand(b, r); cause != nil {
 			m.out = m.out[:before]
-			if err := refuse(m.reject, r, cause); err != nil {
+			if err := Refuse(m.reject, r, cause); err != nil {
 				return err
 			}
 		}

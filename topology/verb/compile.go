@@ -97,6 +97,9 @@ type Compiled struct {
 	// State is nil for an operator without keyed state. An operator with state needs a key in the
 	// pipeline file, and receives each record in the subtask that owns the record's key group.
 	State State
+	// StateKind is the key of State in [Verb.StateKinds], or empty for the type of [Verb.NewState].
+	// State of one kind never continues as another.
+	StateKind string
 
 	// Does describes the operator in plans. The default lists the verb and its arguments. Instances
 	// compare it to find out whether they run the same pipeline.
@@ -111,7 +114,51 @@ type Compiled struct {
 	// BarrierGap is the longest time between barriers that the operator needs while no records
 	// arrive. With 0, an idle job uses checkpoint.idle_interval.
 	BarrierGap time.Duration
+
+	// Time tells how an operator with state uses event time.
+	Time TimeUse
+	// ReportsLate declares that the operator calls [Context.Late]. Its sources then need on_late.
+	ReportsLate bool
+	// EmitsAtBarriers declares that the results depend on when checkpoints are taken, so that they
+	// have no watermark.
+	EmitsAtBarriers bool
+	// Tables tells how the operator reads a table.
+	Tables TableUse
+	// MakesTable declares that each result is the new row of its key in a table, or a tombstone.
+	MakesTable bool
 }
+
+// TimeUse tells how an operator with state uses event time.
+type TimeUse uint8
+
+// The uses.
+const (
+	// InOrder makes Weir buffer the records of a stream with event time. The operator receives the
+	// records of each key in the order of their due times.
+	InOrder TimeUse = iota
+	// InOrderWithExpiry is InOrder for a [Timed] operator that uses watermarks only to remove state.
+	// A source without time gives it estimates, made from the Kafka timestamps. During a rolling
+	// upgrade it may get no watermark at all.
+	InOrderWithExpiry
+	// OnArrival gives a [Timed] operator its records as they arrive.
+	OnArrival
+	// OnArrivalWithExpiry is OnArrival with the estimates of InOrderWithExpiry.
+	OnArrivalWithExpiry
+)
+
+// TableUse tells how an operator reads a table.
+type TableUse uint8
+
+// The uses.
+const (
+	// NoTables makes a table as input a validation error.
+	NoTables TableUse = iota
+	// RowByRow is for an operator without state that has at most one result for each record. Weir
+	// applies it to the old and to the new row of each change.
+	RowByRow
+	// Changes gives the operator each change with the old and the new row in its value.
+	Changes
+)
 
 // Output describes the values of an operator's results.
 type Output struct {

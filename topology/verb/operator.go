@@ -22,6 +22,29 @@ type Operator interface {
 	Barrier(n record.CheckpointID, b *record.Batch) (more bool, err error)
 }
 
+// Timed is an Operator that uses watermarks; see [Compiled.Time].
+type Timed interface {
+	Operator
+	// Advance appends the results that are due before w.Time to b, which arrives empty. It is called
+	// often, also with the same watermark, and should do a few milliseconds of work at most. Records
+	// and barriers may arrive between two calls.
+	Advance(w record.Watermark, b *record.Batch) (Progress, error)
+}
+
+// Progress is the result of [Timed.Advance].
+type Progress struct {
+	// Watermark covers the results so far. No later result may be due before it.
+	Watermark record.Watermark
+	// Fired is the number of buffered records and timers that the call has processed.
+	Fired int
+	// More is true if Advance has more to do with the same watermark.
+	More bool
+	// Alarm is the wall-clock time at which Advance has work, or zero.
+	Alarm time.Time
+	// Buffered is the size of the waiting records and timers in bytes.
+	Buffered int64
+}
+
 // Func processes one record; see step.Func.
 type Func func(b *record.Batch, r *record.Record) (keep bool, err error)
 
@@ -50,6 +73,13 @@ type Context struct {
 	Now func() time.Time
 	// Reject applies on_error to a record. An error from it ends the attempt.
 	Reject step.Reject
+	// Late applies on_late to a record. An error from it ends the attempt.
+	Late step.Reject
+	// Sources are the names behind record.Record.Source.
+	Sources []string
+	// Timed is true if the input has event time. Stamps is true if operators downstream order the
+	// results by their stamps.
+	Timed, Stamps bool
 	// Validator returns the JSON validator, which may be nil, for an operator that does not use
 	// Each. An operator that takes it in New must run it on every record. If New calls neither
 	// Validator nor Each, Weir validates each batch beforehand, which costs a second scan.

@@ -30,7 +30,17 @@ const (
 	CompositeKeys
 	// GroupKey is the empty key: the table has one entry for each key group, such as a clock.
 	GroupKey
+	// MixedKeys are entries that hold data of many record keys of one key group.
+	MixedKeys
 )
+
+// Regrouper moves the entries of a table with MixedKeys to another number of key groups.
+type Regrouper interface {
+	// Add emits the entries that e becomes. Entries arrive in any order.
+	Add(e Entry, emit func(Entry) error) error
+	// Finish emits the remaining entries.
+	Finish(emit func(Entry) error) error
+}
 
 // TableSpec describes one table.
 type TableSpec struct {
@@ -39,6 +49,8 @@ type TableSpec struct {
 	// Merge combines the entries of two key groups whose keys come together. A table with GroupKey
 	// requires it. If a key group is only split, each part gets a copy of its entry.
 	Merge func(a, b []byte) []byte
+	// Regroup returns the Regrouper for a new number of key groups. MixedKeys requires it.
+	Regroup func(groups int) Regrouper
 	// Render returns an entry for "weir state". By default the bytes are shown in base64.
 	Render func(e Entry, group GroupValues) (Rendered, error)
 	// Hidden omits the table from "weir state". Tables with GroupKey are never shown.
@@ -82,8 +94,8 @@ func SplitKey(key []byte) (recordKey, suffix []byte, ok bool) {
 	return key[n : n+int(length)], key[n+int(length):], true
 }
 
-// RecordKey returns the key of the records that an entry belongs to, and nil for GroupKey. It fails
-// if the key is not of the table's kind or does not belong to group, one of groups key groups.
+// RecordKey returns the key of the records that an entry belongs to, and nil for GroupKey and
+// MixedKeys. It fails if the key is not of the table's kind or does not belong to group, one of groups key groups.
 func (t *TableSpec) RecordKey(group record.KeyGroup, key []byte, groups int) ([]byte, error) {
 	recordKey, ok := key, true
 	switch t.Keys {
@@ -91,6 +103,8 @@ func (t *TableSpec) RecordKey(group record.KeyGroup, key []byte, groups int) ([]
 		if len(key) > 0 {
 			return nil, fmt.Errorf("table %s has the key %q, but verb.GroupKey permits only the empty key", t.Name, key)
 		}
+		return nil, nil
+	case MixedKeys:
 		return nil, nil
 	case CompositeKeys:
 		recordKey, _, ok = SplitKey(key)
@@ -111,7 +125,9 @@ func CheckTables(tables []TableSpec) error {
 		switch {
 		case t.Name == "" || slices.ContainsFunc(tables[:i], func(other TableSpec) bool { return other.Name == t.Name }):
 			return fmt.Errorf("the table name %q is empty or used twice", t.Name)
-		case t.Keys > GroupKey:
+		case t.Keys == MixedKeys && t.Regroup == nil:
+			return fmt.Errorf("table %s has verb.MixedKeys but no Regroup function", t.Name)
+		case t.Keys > MixedKeys:
 			return fmt.Errorf("table %s has an unknown kind of keys", t.Name)
 		case t.Keys == GroupKey && t.Merge == nil:
 			return fmt.Errorf("table %s has verb.GroupKey but no Merge function", t.Name)

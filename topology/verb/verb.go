@@ -27,6 +27,8 @@ type Verb struct {
 	// NewState returns a pointer to an empty State, into which Weir decodes the JSON that a
 	// checkpoint stores. It is nil for a verb without state.
 	NewState func() State
+	// StateKinds has a NewState for each further kind of state; see [Compiled.StateKind].
+	StateKinds map[string]func() State
 }
 
 // Form is the YAML structure of a value.

@@ -47,8 +47,8 @@ type Deployment struct {
 	states   *states
 	// conns are the connections to the other members, each of which carries a link of the mesh.
 	conns map[string]Conn
-	// restored are the records that were in flight at the checkpoint, by subtask.
-	restored map[int][]task.Restored
+	// restored are the records that were in flight at the checkpoint.
+	restored *task.Replay
 	// identities are the transactions that checkpoints not yet reported are written in.
 	identities identities
 }
@@ -207,9 +207,9 @@ func (dep *Deployment) addSubtask(ctx context.Context, i int) (err error) {
 	dep.subtasks[i], err = task.New(task.Options{
 		Index: i, Plan: dep.plan, Attempt: dep.deploy.Attempt, Waker: dep.wakers[i], Source: dep.consumer.Lane(i), Sink: dep.writer.Lane(i),
 		State: func(step int) (task.State, error) { return dep.states.store(ctx, i, step) }, Mesh: dep.mesh,
-		Positions: dep.consumer.Positions(i), InFlight: dep.env.Settings.Checkpoint.InFlight,
+		Positions: dep.consumer.Positions(i), JobPositions: dep.deploy.Positions, InFlight: dep.env.Settings.Checkpoint.InFlight,
 		Report: dep.acknowledge, ReportIdle: dep.deploy.ReportIdle, Logger: dep.env.Settings.Logger,
-		Alignment: dep.deploy.Alignment, Restored: dep.restored[i], Paused: len(dep.deploy.InFlight) > 0, Synchronous: dep.env.Settings.State.Synchronous,
+		Alignment: dep.deploy.Alignment, Restored: dep.restored.Restored(i), Paused: len(dep.deploy.InFlight) > 0, Synchronous: dep.env.Settings.State.Synchronous,
 		Keep: func(ctx context.Context, n record.CheckpointID, overtaken []task.Overtaken) (record.InFlight, error) {
 			return dep.keepInFlight(ctx, i, n, overtaken)
 		},

@@ -22,7 +22,7 @@ func compile(c *verb.Compiler) verb.Compiled {
 		c.Errorf(arg, "the expression is of type %s, expected a condition", condition.Type())
 	}
 	return verb.Compiled{
-		PassesValues: true, OnlyExpressions: true,
+		PassesValues: true, OnlyExpressions: true, Tables: verb.RowByRow,
 		New: func(ctx *verb.Context) (verb.Operator, error) {
 			return ctx.Each(&step.Filter{Frame: ctx.Frame, Condition: ctx.Program(condition)}), nil
 		},

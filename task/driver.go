@@ -1,0 +1,28 @@
+package task
+
+import "context"
+
+// Driver runs a subtask in the caller's goroutine, one turn at a time, in place of Run. With a virtual
+// clock in Options.Now, the results depend only on the order of the calls. The sink must call Written
+// from its Barrier, and the Alignment must have no timeout.
+type Driver struct{ s *Subtask }
+
+// Drive returns the driver of s.
+func Drive(s *Subtask) Driver { return Driver{s} }
+
+// Turn does one round of work, stores and reports the checkpoints that it completes, and reports
+// whether it did anything.
+func (d Driver) Turn(ctx context.Context) (worked bool, err error) {
+	worked, err = d.s.turn()
+	for r := d.s.reporter; err == nil && len(r.handoff)+len(r.urges)+len(r.awoke)+len(r.replayed) > 0; worked = true {
+		_, err = r.next(ctx)
+	}
+	return worked, err
+}
+
+// Bound declares that no record will be added to the input; see Options.Bounded.
+func (d Driver) Bound() {
+	if w := d.s.time; w != nil && w.clock != nil {
+		w.clock.Bound()
+	}
+}

@@ -1,0 +1,82 @@
+package sourceclock
+
+import "time"
+
+// BehindBounds are the upper bounds of the buckets of a Histogram, in milliseconds.
+func BehindBounds() [buckets]int64 {
+	return [buckets]int64{0, 100, 1000, 5000, 10_000, 30_000, 60_000, 600_000, 3_600_000, 86_400_000}
+}
+
+const buckets = 10
+
+// Histogram counts how far records lie behind the greatest event time of their partition.
+type Histogram struct {
+	// Counts has a count for each of BehindBounds, and a last one for the rest. It is not cumulative.
+	Counts [buckets + 1]int64
+	// Sum and Most are in milliseconds.
+	Sum  float64
+	Most int64
+}
+
+func (h *Histogram) add(behind int64) {
+	i := 0
+	if behind > 0 {
+		for bounds := BehindBounds(); i < buckets && behind > bounds[i]; {
+			i++
+		}
+		h.Sum, h.Most = h.Sum+float64(behind), max(h.Most, behind)
+	}
+	h.Counts[i]++
+}
+
+// SourceStatus describes a source with event time, or a table, in one subtask.
+type SourceStatus struct {
+	// Source is the index of the source in the plan.
+	Source     int
+	Partitions []PartitionStatus
+	// Raised counts the records that were late only because idleness had raised the watermark.
+	Raised int64
+	Behind Histogram
+}
+
+// PartitionStatus describes the clock of one partition. Times may be record.NoTime or record.EndOfTime.
+type PartitionStatus struct {
+	Partition           int32
+	Watermark, Greatest int64
+	// CaughtUp is true if the partition is read to its end. Paused is true if it is too far ahead.
+	CaughtUp, Idle, Paused, Loading bool
+}
+
+// publish stores a new status, at most twice per tick.
+func (c *Clock) publish(now time.Time) {
+	if now.Sub(c.published) < c.tick/2 {
+		return
+	}
+	c.published = now
+	var all []SourceStatus
+	for i := range c.sources {
+		s := &c.sources[i]
+		if !s.timed() && !s.table {
+			continue
+		}
+		status := SourceStatus{Source: i, Raised: s.raised, Behind: s.behind}
+		for _, p := range c.partitions {
+			if p.source == s {
+				status.Partitions = append(status.Partitions, PartitionStatus{
+					Partition: p.at.Partition, Watermark: p.watermark(), Greatest: p.clock.Greatest,
+					CaughtUp: !p.caughtUp.IsZero(), Idle: p.idle, Paused: p.paused, Loading: p.loading(),
+				})
+			}
+		}
+		all = append(all, status)
+	}
+	c.status.Store(&all)
+}
+
+// Status returns a recent picture of the clock. Any goroutine may call it.
+func (c *Clock) Status() []SourceStatus {
+	if s := c.status.Load(); s != nil {
+		return *s
+	}
+	return nil
+}

@@ -1,0 +1,78 @@
+package task
+
+import (
+	"cmp"
+	"math"
+	"slices"
+
+	"github.com/weirstream/weir/record"
+	"github.com/weirstream/weir/topology"
+)
+
+// Replay distributes the in-flight records of a checkpoint over the subtasks of a plan.
+type Replay struct {
+	plan *topology.Plan
+	runs func(subtask int) bool
+	// own and others are by subtask. What a subtask had received comes before what other instances
+	// still had for it.
+	own, others map[int][]Restored
+}
+
+// NewReplay returns a Replay that keeps the records of the subtasks for which runs is true.
+func NewReplay(plan *topology.Plan, runs func(subtask int) bool) *Replay {
+	return &Replay{plan: plan, runs: runs, own: map[int][]Restored{}, others: map[int][]Restored{}}
+}
+
+// maxRestored bounds the records that are processed at once.
+const maxRestored = 1000
+
+// Add takes records of channel c of the file h. Their Source refers to the plan.
+func (r *Replay) Add(h *record.InFlight, c record.Channel, records []record.Record) {
+	for _, name := range c.Into {
+		if d, ok := r.plan.Destination(name); ok {
+			r.place(h, c, &d, records)
+		}
+	}
+}
+
+// place gives records to the subtasks in which they reach a destination. With other subtasks than those of the checkpoint, or another
+// number of partitions, that need not be the one that they were on their way to.
+func (r *Replay) place(h *record.InFlight, c record.Channel, d *topology.Destination, records []record.Record) {
+	to := r.own
+	if c.To != h.Subtask {
+		to = r.others
+	}
+	for i := range records {
+		subtask, sure := d.Subtask(&records[i])
+		if !sure && h.Subtasks == r.plan.Subtasks {
+			subtask = c.To
+		}
+		if !r.runs(subtask) {
+			continue
+		}
+		list := to[subtask]
+		if last := len(list) - 1; i > 0 && last >= 0 && list[last].Target == d.Target && list[last].From == c.From && len(list[last].Records) < maxRestored {
+			list[last].Records = append(list[last].Records, records[i])
+			continue
+		}
+		to[subtask] = append(list, Restored{Chain: d.Chain, Target: d.Target, From: c.From, Records: []record.Record{records[i]}})
+	}
+}
+
+// Restored returns Options.Restored of a subtask.
+func (r *Replay) Restored(subtask int) []Restored {
+	all := slices.Concat(r.own[subtask], r.others[subtask])
+	slices.SortStableFunc(all, furtherFirst)
+	return all
+}
+
+// furtherFirst orders records by how far they have got, for those are older. With other subtasks than before, one chain may have what several had.
+func furtherFirst(a, b Restored) int {
+	step := func(t topology.Target) int {
+		if t.Kind == topology.ToOutput {
+			return math.MaxInt
+		}
+		return t.Index // steps are in the order in which records pass them
+	}
+	return cmp.Compare(step(b.Target), step(a.Target))
+}

@@ -1,0 +1,266 @@
+package task
+
+import (
+	"cmp"
+	"errors"
+	"slices"
+	"time"
+
+	"github.com/weirstream/weir/exchange"
+	"github.com/weirstream/weir/record"
+	"github.com/weirstream/weir/task/internal/sourceclock"
+	"github.com/weirstream/weir/topology"
+	"github.com/weirstream/weir/topology/verb"
+)
+
+// ClockedSource is what a Source must also implement in a plan with event time or tables.
+type ClockedSource = sourceclock.Input
+
+// AddedPartitionError ends an attempt that meets a new partition of a source with event time.
+type AddedPartitionError = sourceclock.AddedPartitionError
+
+// DefaultReadAhead is Options.ReadAhead if that is 0.
+const DefaultReadAhead = 4 << 20
+
+// watermarks follows the watermarks through the chains of a subtask. Each stream has its own, so a
+// source holds back only the operators that it feeds. Only streams that lead to a timed step count.
+type watermarks struct {
+	// clock is nil if no source has one. Every source then has the last watermark.
+	clock *sourceclock.Clock
+	// sources holds the watermark of each source in this subtask.
+	sources []record.Watermark
+	// chains holds the steps and edges of each chain that take a watermark, in topological order.
+	chains []watermarkChain
+	// others and tell are the channels of the edge with the job's watermark, and told was sent last.
+	others []*record.Watermark
+	tell   []*exchange.Channel
+	told   record.Watermark
+	// alarm is when the subtask must do another turn. It is zero if nothing waits for the wall clock.
+	alarm time.Time
+}
+
+type watermarkChain struct {
+	nodes []*watermarkNode
+	// next is the node at which an interrupted pass continues.
+	next int
+	// more is true while an operator has results that are due.
+	more bool
+}
+
+// watermarkNode is a step, or the sending end of an edge.
+type watermarkNode struct {
+	// in points to the watermarks of the streams that lead here.
+	in  []*record.Watermark
+	out record.Watermark
+	// step is -1 for an edge, which has channels.
+	step     int
+	channels []*exchange.Channel
+	more     bool
+}
+
+// buildWatermarks returns nil for a plan without watermarks.
+func buildWatermarks(s *Subtask) (*watermarks, error) {
+	p := s.opts.Plan
+	if !sourceclock.Needed(p) && !slices.ContainsFunc(p.Steps, func(st topology.Step) bool { return st.Timed }) {
+		return nil, nil
+	}
+	w := &watermarks{sources: make([]record.Watermark, len(p.Sources)), chains: make([]watermarkChain, len(p.Chains)), told: record.NoWatermark()}
+	if sourceclock.Needed(p) {
+		input, ok := s.opts.Source.(ClockedSource)
+		if !ok {
+			return nil, errors.New("the plan has event time or a table, and the source does not implement task.ClockedSource")
+		}
+		w.clock = sourceclock.New(sourceclock.Options{
+			Plan: p, Subtask: s.opts.Index, Stored: s.opts.JobPositions, Start: s.positions, Input: input, Now: s.opts.Now,
+			Budget: cmp.Or(s.opts.ReadAhead, DefaultReadAhead),
+		})
+		if s.opts.Bounded {
+			w.clock.Bound()
+		}
+	}
+	w.connect(s)
+	return w, nil
+}
+
+// leadsToTimed reports whether a timed step is downstream of a target.
+func leadsToTimed(p *topology.Plan, t topology.Target) bool {
+	further := func(t topology.Target) bool { return leadsToTimed(p, t) }
+	switch t.Kind {
+	case topology.ToStep:
+		return p.Steps[t.Index].Timed || slices.ContainsFunc(p.Steps[t.Index].Out, further)
+	case topology.ToEdge:
+		return slices.ContainsFunc(p.Edges[t.Index].Out, further)
+	}
+	return false
+}
+
+// connect makes the nodes and links each to the watermarks before it.
+func (w *watermarks) connect(s *Subtask) {
+	p, nodes := s.opts.Plan, map[topology.Target]*watermarkNode{}
+	add := func(t topology.Target, chain int, n *watermarkNode) {
+		if leadsToTimed(p, t) {
+			n.out, nodes[t], w.chains[chain].nodes = record.NoWatermark(), n, append(w.chains[chain].nodes, n)
+		}
+	}
+	for i, st := range p.Steps {
+		add(topology.Target{Kind: topology.ToStep, Index: i}, st.Chain, &watermarkNode{step: i})
+	}
+	for e, edge := range p.Edges {
+		remote := slices.DeleteFunc(slices.Clone(s.edges[e].out), func(ch *exchange.Channel) bool { return ch == nil })
+		if edge.JobWatermark {
+			w.tell = remote
+		}
+		add(topology.Target{Kind: topology.ToEdge, Index: e}, edge.From, &watermarkNode{step: -1, channels: append(slices.Clip(remote), s.edges[e].local)})
+	}
+	feed := func(from *record.Watermark, targets []topology.Target) {
+		for _, t := range targets {
+			if n := nodes[t]; n != nil {
+				n.in = append(n.in, from)
+			}
+		}
+	}
+	for i, source := range p.Sources {
+		w.sources[i] = record.LastWatermark()
+		feed(&w.sources[i], source.Out)
+	}
+	for t, n := range nodes {
+		if t.Kind == topology.ToStep {
+			feed(&n.out, p.Steps[t.Index].Out)
+		}
+	}
+	for _, c := range s.chains {
+		for i := range c.inputs {
+			in := &c.inputs[i]
+			in.watermark = record.NoWatermark()
+			if feed(&in.watermark, in.targets); p.Edges[in.edge].JobWatermark && in.from != s.opts.Index {
+				w.others = append(w.others, &in.watermark)
+			}
+		}
+	}
+}
+
+func minimum(all []*record.Watermark) record.Watermark {
+	w := record.LastWatermark()
+	for _, one := range all {
+		w = w.Min(*one)
+	}
+	return w
+}
+
+// updateSources advances the clock, and tells the other subtasks.
+func (w *watermarks) updateSources() {
+	if w.clock == nil {
+		return
+	}
+	w.wakeAt(w.clock.Update(minimum(w.others)))
+	for i := range w.sources {
+		w.sources[i] = w.clock.Watermark(i)
+	}
+	if job := w.clock.Job(); job != w.told {
+		w.told = job
+		for _, ch := range w.tell {
+			ch.SendWatermark(job)
+		}
+	}
+}
+
+func (w *watermarks) wakeAt(t time.Time) {
+	if !t.IsZero() && (w.alarm.IsZero() || t.Before(w.alarm)) {
+		w.alarm = t
+	}
+}
+
+// behind reports whether an operator has results that are due. The sources then wait, because more
+// input would only add to the buffers.
+func (w *watermarks) behind() bool {
+	return w != nil && slices.ContainsFunc(w.chains, func(c watermarkChain) bool { return c.more })
+}
+
+// advance moves the watermarks through chain c, and lets each timed operator do one part of its
+// work. A watermark must not pass the records in the replay queue, so the pass stops while there are any.
+func (w *watermarks) advance(s *Subtask, c *chain) (worked bool, err error) {
+	if w == nil || c.ended || !c.ready() || slices.ContainsFunc(c.states, State.Full) {
+		return false, nil
+	}
+	if c.index == 0 {
+		w.updateSources()
+	}
+	pass := &w.chains[c.index]
+	for ; pass.next < len(pass.nodes); pass.next++ {
+		if len(c.ahead) > 0 {
+			return true, nil
+		}
+		did, err := w.advanceNode(s, pass.nodes[pass.next])
+		if worked = worked || did; err != nil {
+			return false, err
+		}
+	}
+	pass.next, pass.more = 0, slices.ContainsFunc(pass.nodes, func(n *watermarkNode) bool { return n.more })
+	return worked || pass.more, nil
+}
+
+func (w *watermarks) advanceNode(s *Subtask, n *watermarkNode) (worked bool, err error) {
+	next := minimum(n.in)
+	if n.step >= 0 && s.steps[n.step].timed != nil {
+		p, err := fire(s, n.step, next)
+		if err != nil {
+			return false, err
+		}
+		next, n.more, worked = p.Watermark, p.More, p.Fired > 0
+		w.wakeAt(p.Alarm)
+	}
+	if next = n.out.Raise(next); next == n.out {
+		return worked, nil
+	}
+	if n.out = next; n.step >= 0 {
+		s.steps[n.step].watermark = next.Time
+		s.stats.Steps[n.step].Watermark.Store(next.Time)
+	}
+	for _, ch := range n.channels {
+		ch.SendWatermark(next)
+	}
+	return true, nil
+}
+
+// fire lets a timed operator emit one part of what is due, and passes that on.
+func fire(s *Subtask, i int, w record.Watermark) (p verb.Progress, err error) {
+	st := &s.steps[i]
+	err = st.call(func(topology.Operator) (err error) {
+		p, err = st.timed.Advance(w, &st.owed)
+		return err
+	})
+	if err != nil {
+		return p, err
+	}
+	s.stats.Steps[i].Buffered.Store(p.Buffered)
+	if p.Fired > 0 || len(st.owed.Records) > 0 {
+		s.activity.read(s.seen) // the results and the changed state need a checkpoint
+		err = s.emit(i, &st.owed)
+		st.owed.Reset()
+	}
+	return p, err
+}
+
+// delay makes records that an operator emits at a barrier due no earlier than its watermark.
+func delay(records []record.Record, watermark int64) {
+	for i := range records {
+		if r := &records[i]; r.Due() < watermark && watermark <= record.MaxTime {
+			r.Stamp = &record.Stamp{Due: watermark}
+		}
+	}
+}
+
+// sleep waits for the waker, the alarm or done.
+func (w *watermarks) sleep(waker Waker, done <-chan struct{}, now func() time.Time) {
+	var alarm <-chan time.Time
+	if w != nil && !w.alarm.IsZero() {
+		timer := time.NewTimer(w.alarm.Sub(now()))
+		defer timer.Stop()
+		alarm = timer.C
+	}
+	select {
+	case <-waker:
+	case <-alarm:
+	case <-done:
+	}
+}

@@ -1,0 +1,115 @@
+package change
+
+import (
+	"bytes"
+
+	"github.com/weirstream/weir/record"
+	"github.com/weirstream/weir/topology/step"
+	"github.com/weirstream/weir/topology/verb"
+)
+
+// Pack returns a change in the memory of b.
+func Pack(b *record.Batch, before, after []byte) []byte {
+	return Append(b.Alloc(Size(before, after))[:0], before, after)
+}
+
+// Unpack is a step.Func that replaces a change by its new row, or by a tombstone.
+type Unpack struct{}
+
+// Apply implements step.Func.
+func (Unpack) Apply(_ *record.Batch, r *record.Record) (keep bool, err error) {
+	_, r.Value, err = Rows(r.Value)
+	return err == nil, err
+}
+
+// lifted applies an operator to both rows of each change.
+type lifted struct {
+	verb.Operator
+	// retracting is true while the operator has an old row.
+	retracting bool
+	out, one   []record.Record
+}
+
+// Lift returns an operator for changes, made of one that build returns for rows. That one has no
+// state and at most one result for each record, and it may change the key. A row without a result
+// counts as absent. An error in an old row is ignored, because it was reported when the row was new.
+func Lift(reject step.Reject, build func(step.Reject) (verb.Operator, error)) (verb.Operator, error) {
+	l := new(lifted)
+	var err error
+	l.Operator, err = build(func(r *record.Record, cause error) error {
+		if l.retracting {
+			return nil
+		}
+		return reject(r, cause)
+	})
+	return l, err
+}
+
+// Process implements verb.Operator.
+func (l *lifted) Process(b *record.Batch) error {
+	in := b.Records
+	l.out = l.out[:0]
+	for i := range in {
+		if err := l.change(b, &in[i]); err != nil {
+			return err
+		}
+	}
+	clear(in)
+	b.Records, l.out = l.out, in
+	return nil
+}
+
+func (l *lifted) change(b *record.Batch, r *record.Record) error {
+	before, after, err := Rows(r.Value)
+	if err != nil {
+		return err
+	}
+	was, err := l.row(b, r, before, true)
+	if err != nil {
+		return err
+	}
+	is, err := l.row(b, r, after, false)
+	if err != nil {
+		return err
+	}
+	if was.Value != nil && (is.Value == nil || !bytes.Equal(was.Key, is.Key)) {
+		was.Value = Pack(b, was.Value, nil)
+		l.out, was.Value = append(l.out, was), nil
+	}
+	if is.Value != nil && !Same(was.Value, is.Value) {
+		is.Value = Pack(b, was.Value, is.Value)
+		l.out = append(l.out, is)
+	}
+	return nil
+}
+
+// row returns the operator's result for one row of r. Its value is nil if there is none.
+func (l *lifted) row(b *record.Batch, r *record.Record, row []byte, retracting bool) (record.Record, error) {
+	if row == nil {
+		return record.Record{}, nil
+	}
+	l.one = append(l.one[:0], *r)
+	l.one[0].Value, l.retracting, b.Records = row, retracting, l.one
+	if err := l.Operator.Process(b); err != nil || len(b.Records) == 0 {
+		return record.Record{}, err
+	}
+	return b.Records[0], nil
+}
+
+// RejectRows returns reject for records that hold changes. The rejected record has the new row, or
+// the old one if the change deletes it.
+func RejectRows(reject step.Reject) step.Reject {
+	return func(r *record.Record, cause error) error {
+		row := *r
+		if r.Value != nil {
+			before, after, err := Rows(r.Value)
+			if err != nil {
+				return err
+			}
+			if row.Value = after; after == nil {
+				row.Value = before
+			}
+		}
+		return reject(&row, cause)
+	}
+}

@@ -1,0 +1,145 @@
+// Package eventtime reads the event time of the records of a source.
+package eventtime
+
+import (
+	"errors"
+	"fmt"
+	"math"
+	"time"
+
+	"github.com/weirstream/weir/internal/clip"
+	"github.com/weirstream/weir/record"
+	"github.com/weirstream/weir/topology/expression"
+	"github.com/weirstream/weir/topology/row"
+)
+
+// Units lists the units of numeric times.
+func Units() []string { return []string{"s", "ms", "us", "ns"} }
+
+// Assigner is a step.Func that replaces the timestamp of a record by its event time.
+type Assigner struct {
+	// From is nil if the event time is the Kafka timestamp.
+	From  *expression.Program
+	Frame *expression.Frame
+	// Unit is one of Units.
+	Unit string
+	// Ahead is how far an event time may lie in the future.
+	Ahead time.Duration
+	Now   func() time.Time
+	// Stamp receives each record that passes. hasTime is false for a tombstone without a time.
+	Stamp func(r *record.Record, hasTime bool)
+	// now caches the wall clock, which is read again before it refuses a record.
+	now int64
+}
+
+var (
+	errNoTimestamp = errors.New("the record has no Kafka timestamp; set time.from to a field that has the event time")
+	errNull        = errors.New("the event time is missing")
+)
+
+// Apply implements step.Func.
+func (a *Assigner) Apply(_ *record.Batch, r *record.Record) (keep bool, err error) {
+	t := r.Timestamp
+	switch {
+	case a.From != nil:
+		if t, err = a.evaluate(r); err != nil && r.Value == nil {
+			a.Stamp(r, false)
+			return true, nil
+		}
+	case t < 0:
+		err = errNoTimestamp
+	}
+	if err == nil {
+		err = a.checkAhead(t, r)
+	}
+	if err != nil {
+		return false, err
+	}
+	r.Timestamp = t
+	a.Stamp(r, true)
+	return true, nil
+}
+
+func (a *Assigner) evaluate(r *record.Record) (t int64, err error) {
+	a.Frame.Load(r)
+	v, err := a.From.Eval(a.Frame)
+	if err == nil {
+		t, err = Parse(v, a.Unit)
+	}
+	if err != nil {
+		return 0, fmt.Errorf("time.from %s: %w", a.From.Source(), err)
+	}
+	return t, nil
+}
+
+// checkAhead refuses a time that would close windows long before their records have come.
+func (a *Assigner) checkAhead(t int64, r *record.Record) error {
+	base, name := r.Timestamp, "the record's Kafka timestamp"
+	if a.From == nil || r.Timestamp < 0 {
+		if t-a.Ahead.Milliseconds() > a.now {
+			a.now = a.Now().UnixMilli()
+		}
+		base, name = a.now, "the wall clock"
+	}
+	if t-a.Ahead.Milliseconds() <= base {
+		return nil
+	}
+	return fmt.Errorf("the event time %s is more than %v after %s, %s; check time.unit, or raise time.ahead", Format(t), a.Ahead, name, Format(base))
+}
+
+// Format returns a time in RFC 3339.
+func Format(t int64) string { return time.UnixMilli(t).UTC().Format(time.RFC3339Nano) }
+
+// Parse returns the time that a number in the given unit or an RFC 3339 string stands for, rounded
+// down to milliseconds.
+func Parse(v row.Value, unit string) (int64, error) {
+	var t int64
+	switch {
+	case v.IsNull():
+		return 0, errNull
+	case v.Kind() == row.IsString:
+		at, err := time.Parse(time.RFC3339, string(v.Text()))
+		if err != nil {
+			return 0, fmt.Errorf("%q is not a time, expected RFC 3339 such as 2026-01-31T08:00:00Z, or a number", clip.Middle(string(v.Text()), 64))
+		}
+		t = at.UnixMilli()
+	case v.Kind() == row.IsInt:
+		t = ofInt(v.Int(), unit)
+	case v.IsNumber():
+		t = ofFloat(v.Float(), unit)
+	default:
+		return 0, fmt.Errorf("a value of type %s is not a time, expected a number or an RFC 3339 string", v.Kind())
+	}
+	if t < record.MinTime || t > record.MaxTime {
+		return 0, fmt.Errorf("the time is outside the years 1 to 9999; check time.unit, which is %s", unit)
+	}
+	return t, nil
+}
+
+func ofInt(n int64, unit string) int64 {
+	switch unit {
+	case "s":
+		return min(max(n, record.MinTime), record.MaxTime) * 1000
+	case "us":
+		return time.UnixMicro(n).UnixMilli()
+	case "ns":
+		return time.Unix(0, n).UnixMilli()
+	}
+	return n
+}
+
+// ofFloat rounds to microseconds first, because 1700000000.123 is slightly less than that as a float.
+func ofFloat(f float64, unit string) int64 {
+	switch unit {
+	case "s":
+		f *= 1e6
+	case "ms":
+		f *= 1e3
+	case "ns":
+		f /= 1e3
+	}
+	if math.IsNaN(f) || math.Abs(f) > 1<<62 {
+		return record.EndOfTime
+	}
+	return ofInt(int64(math.Round(f)), "us")
+}

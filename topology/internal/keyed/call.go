@@ -1,0 +1,126 @@
+package keyed
+
+import (
+	"bytes"
+	"encoding/binary"
+	"time"
+
+	"github.com/weirstream/weir/record"
+)
+
+// Call is one call of a Handler. It is valid during that call only.
+type Call struct {
+	// Key and Group are those of the record or the timer.
+	Key   []byte
+	Group record.KeyGroup
+	// Time is the due time of the record, or the time of the timer.
+	Time int64
+	// Batch provides the memory for results.
+	Batch *record.Batch
+	// Cursor is what the previous call for the same record or timer gave to Resume, or nil.
+	Cursor []byte
+
+	op *Operator
+	// cause is the record of the call, and nil for a timer.
+	cause *record.Record
+	// order is the class and the origin or the tag, if the call comes from the queue.
+	order []byte
+	// emitted counts the results of the record or timer, those before a Resume included.
+	emitted uint32
+	resume  []byte
+}
+
+// Emit adds a result with the key of the call. The value must stay valid as long as Batch does; see
+// format.Copy. The result is due at its timestamp, or at c.Time if that is later.
+func (c *Call) Emit(value []byte, timestamp int64) {
+	r := record.Record{Key: c.Key, Group: c.Group, Source: -1, Partition: -1, Offset: -1}
+	if c.cause != nil {
+		r = *c.cause
+	}
+	r.Value, r.Timestamp = value, timestamp
+	c.EmitRecord(r)
+}
+
+// EmitRecord is Emit for a whole record. A record with another key needs Group set to record.NoGroup.
+func (c *Call) EmitRecord(r record.Record) { c.emit(r, max(r.Timestamp, c.Time)) }
+
+// Pass emits the record of the call with another value, and with its own due time.
+func (c *Call) Pass(value []byte) {
+	r := *c.cause
+	r.Value = value
+	c.emit(r, r.Due())
+}
+
+func (c *Call) emit(r record.Record, due int64) {
+	o := c.op
+	r.Side, r.Stamp = 0, nil
+	if o.ctx.Stamps {
+		r.Stamp = &record.Stamp{Due: due, Origin: c.origin()}
+	}
+	c.emitted++
+	o.out, o.outBytes = append(o.out, r), o.outBytes+len(r.Key)+len(r.Value)
+}
+
+// origin returns the origin of the next result. It sorts by key, and within a key in the order in
+// which the results were emitted. It needs no stored counter, because it names the cause.
+func (c *Call) origin() string {
+	o := c.op
+	b := o.origin[:0]
+	for part := range bytes.SplitSeq(c.Key, []byte{0}) {
+		b = append(append(b, part...), 0, 1)
+	}
+	b[len(b)-1] = 0
+	b = record.AppendTime(b, c.Time)
+	if c.order != nil {
+		b = append(b, c.order...)
+	} else {
+		b = c.cause.AppendOrigin(append(b, recordClass), o.ctx.Sources)
+	}
+	o.origin = binary.BigEndian.AppendUint32(b, c.emitted)
+	return string(o.origin)
+}
+
+// SetTimer asks for a call of Handler.Timer once the watermark is beyond at. That call follows the
+// records that are due at at, and timers of the same time fire in the order of their tags. Setting a
+// timer again has no effect. A timer cannot be removed, so the handler checks its state when it fires.
+// In an operator that is not Ordered, a timer at record.Beginning fires as soon as possible.
+func (c *Call) SetTimer(at int64, tag []byte) error {
+	o := c.op
+	if o.opts.Ordered {
+		at = max(at, c.Time)
+	}
+	o.order = append(append(o.order[:0], timerClass), tag...)
+	return o.queue.Push(at, c.Group, c.Key, o.order, nil)
+}
+
+// SetAlarm is SetTimer for the wall clock, and requires Options.Alarms. In the call that it causes,
+// Time is the watermark on a stream with event time, and otherwise the wall clock.
+func (c *Call) SetAlarm(at time.Time, tag []byte) error {
+	o := c.op
+	o.order = append(append(o.order[:0], alarmClass), tag...)
+	return o.alarms.Push(at.UnixMilli(), c.Group, c.Key, o.order, nil)
+}
+
+// Full reports whether the results so far should be passed on before more are made. A handler with
+// many results for one record or timer then calls Resume and returns.
+func (c *Call) Full() bool { return c.op.outBytes >= partBytes || len(c.op.out) >= partItems }
+
+// Resume asks for the same call again with a Cursor, which must not be empty. A checkpoint may be
+// taken in between. It requires a call from the queue: an event-time timer, or an Ordered record.
+// In an Ordered operator, no other call for the key comes first.
+func (c *Call) Resume(cursor []byte) { c.resume = append(c.resume[:0], cursor...) }
+
+// LastOfStep reports whether no further record of the key has the same due time. It is always true
+// in an operator that is not Ordered.
+func (c *Call) LastOfStep() (bool, error) {
+	q := c.op.queue
+	if !c.op.opts.Ordered || q.Next() != c.Time {
+		return true, nil
+	}
+	next, err := q.Peek()
+	if err != nil {
+		return false, err
+	}
+	key, order := next.Parts()
+	return order[0] != recordClass || !bytes.Equal(key, c.Key), nil
+}

@@ -1,0 +1,188 @@
+// Package keyed runs the logic of an operator with timers, like a KeyedProcessFunction in Flink.
+//
+// An Ordered operator buffers its records in state. Once the watermark has passed, its Handler
+// receives the records and timers of each key by due time and origin, whatever their order of arrival
+// was. Any other operator passes records to its Handler on arrival.
+package keyed
+
+import (
+	"encoding/binary"
+	"errors"
+	"runtime/debug"
+
+	"github.com/weirstream/weir/record"
+	"github.com/weirstream/weir/topology/internal/queue"
+	"github.com/weirstream/weir/topology/step"
+	"github.com/weirstream/weir/topology/verb"
+)
+
+// Handler is the logic of an operator. An error is a record error to which on_error applies, unless
+// it is marked by step.Fatal. The results of a call that fails are discarded, but its changes to the
+// state are not. A handler therefore evaluates expressions first.
+//
+// A handler of an operator that is not Ordered may also implement step.Ahead.
+type Handler interface {
+	// Record handles a record, which has a key and may be a tombstone.
+	Record(c *Call, r *record.Record) error
+	// Timer handles a timer or an alarm.
+	Timer(c *Call, tag []byte) error
+}
+
+// Options choose how an operator schedules its Handler.
+type Options struct {
+	// Ordered requires an input with event time.
+	Ordered bool
+	// Holds, in an operator that is not Ordered, selects records that wait while a table is loading.
+	// They keep their order. Timers wait too.
+	Holds func(r *record.Record) bool
+	// Alarms enables Call.SetAlarm. The state then needs AlarmTable.
+	Alarms bool
+}
+
+// The names of the tables.
+const (
+	queueTable = "queue"
+	alarmTable = "alarms"
+)
+
+// QueueTable describes the table of buffered records and timers, which every operator has.
+func QueueTable() verb.TableSpec { return queue.Table(queueTable) }
+
+// AlarmTable describes the table of wall-clock timers.
+func AlarmTable() verb.TableSpec { return queue.Table(alarmTable) }
+
+// One call of Advance handles at most partItems items, and ends once its results have partBytes.
+// partItems is above the size of a batch, so that the queue shrinks while records arrive.
+const partItems, partBytes = 4096, 1 << 20
+
+// Operator implements verb.Timed and topology.Parted.
+type Operator struct {
+	ctx       *verb.Context
+	opts      Options
+	handler   Handler
+	ahead     step.Ahead
+	validator *step.Validator
+	// alarms is nil without Options.Alarms.
+	queue, alarms *queue.Queue
+	// loading is that of the last watermark.
+	loading bool
+	// newest is the greatest timestamp so far on a stream without event time.
+	newest int64
+	call   Call
+	// out holds the results of the current batch, and outBytes is their size.
+	out      []record.Record
+	outBytes int
+	// stored is the record that a call from the queue receives. The others are scratch memory.
+	stored               record.Record
+	order, value, origin []byte
+}
+
+// New returns the operator. The verb's state must include QueueTable.
+func New(ctx *verb.Context, opts Options, h Handler) (*Operator, error) {
+	o := &Operator{ctx: ctx, opts: opts, handler: h, validator: ctx.Validator(), loading: true, newest: record.NoTime}
+	if !opts.Ordered {
+		o.ahead, _ = h.(step.Ahead)
+	}
+	var err error
+	if o.queue, err = queue.Open(ctx, queueTable); err == nil && opts.Alarms {
+		o.alarms, err = queue.Open(ctx, alarmTable)
+	}
+	return o, err
+}
+
+// Process implements verb.Operator.
+func (o *Operator) Process(b *record.Batch) error {
+	_, err := o.ProcessPart(b, int(^uint(0)>>1))
+	return err
+}
+
+// ProcessPart implements topology.Parted.
+func (o *Operator) ProcessPart(b *record.Batch, bytes int) (rest []record.Record, err error) {
+	in := b.Records
+	o.out, o.outBytes = o.out[:0], 0
+	done := 0
+	for done < len(in) && o.outBytes < bytes {
+		if cause := o.arriveAll(b, in, &done, bytes); cause != nil {
+			if err := o.reject(&in[done], cause); err != nil {
+				return nil, err
+			}
+			done++
+		}
+	}
+	clear(in[:done])
+	if done < len(in) {
+		b.Records, o.out = o.out, nil
+		return in[done:], nil
+	}
+	b.Records, o.out = o.out, in
+	return nil, nil
+}
+
+// arriveAll handles the records from *done on, up to the first error or until there are bytes results.
+func (o *Operator) arriveAll(b *record.Batch, in []record.Record, done *int, bytes int) (err error) {
+	defer recoverTo(&err)
+	for seen := 0; *done < len(in) && o.outBytes < bytes; *done++ {
+		if o.ahead != nil && *done >= seen {
+			seen = *done + o.ahead.Ahead(in[*done:])
+		}
+		if err := o.arrive(b, &in[*done]); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+func recoverTo(err *error) {
+	if p := recover(); p != nil {
+		*err = &step.PanicError{Value: p, Stack: debug.Stack()}
+	}
+}
+
+var errNoKey = errors.New("the record has no key, and an operator with state needs one")
+
+func (o *Operator) arrive(b *record.Batch, r *record.Record) error {
+	c := &o.call
+	c.op, c.Batch, c.cause, c.order, c.Cursor, c.emitted = o, b, r, nil, nil, 0
+	if r.Key == nil {
+		return errNoKey
+	}
+	if err := o.validator.Validate(r); err != nil {
+		return err
+	}
+	c.Key, c.Group, c.Time = r.Key, o.ctx.Group(r), r.Due()
+	o.newest = max(o.newest, r.Timestamp)
+	switch {
+	case o.opts.Ordered:
+		return o.buffer(r, c.Time, r.AppendOrigin(append(o.order[:0], recordClass), o.ctx.Sources))
+	case o.opts.Holds != nil && o.holding() && o.opts.Holds(r):
+		return o.buffer(r, record.Beginning, append(o.order[:0], recordClass))
+	}
+	return o.handler.Record(c, r)
+}
+
+// holding reports whether a record that Options.Holds selects would overtake the table or others.
+func (o *Operator) holding() bool {
+	return o.loading || !o.queue.Ready() || o.queue.Next() == record.Beginning
+}
+
+func (o *Operator) buffer(r *record.Record, at int64, order []byte) error {
+	o.order = binary.BigEndian.AppendUint64(order, o.queue.Sequence())
+	o.value = AppendRecord(appendProgress(o.value[:0], 0, nil), r, o.ctx.Sources)
+	return o.queue.Push(at, o.call.Group, r.Key, o.order, o.value)
+}
+
+// reject discards the results of the failed call and applies on_error.
+func (o *Operator) reject(r *record.Record, cause error) error {
+	kept := len(o.out) - min(int(o.call.emitted), len(o.out))
+	clear(o.out[kept:])
+	o.out = o.out[:kept]
+	return step.Refuse(o.ctx.Reject, r, cause)
+}
+
+// Barrier implements verb.Operator.
+func (o *Operator) Barrier(record.CheckpointID, *record.Batch) (more bool, err error) {
+	if err = o.queue.Flush(); err == nil && o.alarms != nil {
+		err = o.alarms.Flush()
+	}
+	return false, err
+}

@@ -1,0 +1,123 @@
+package keyed
+
+import (
+	"encoding/binary"
+	"errors"
+	"slices"
+
+	"github.com/weirstream/weir/record"
+	"github.com/weirstream/weir/topology/internal/btree"
+	"github.com/weirstream/weir/topology/step"
+)
+
+// The order of an item in the queue begins with its class. For a record, the origin and a sequence
+// number of eight bytes follow. For a timer or an alarm, the tag follows.
+const (
+	recordClass byte = iota
+	timerClass
+	alarmClass
+)
+
+const sequenceSize = 8
+
+var errCorrupt = errors.New("a buffered record or timer in the state is corrupt")
+
+// appendProgress appends the beginning of an item's value: the number of results so far and the
+// cursor. A timer that was never resumed has an empty value instead.
+func appendProgress(dst []byte, emitted uint32, cursor []byte) []byte {
+	return btree.AppendField(binary.AppendUvarint(dst, uint64(emitted)), cursor)
+}
+
+// AppendRecord appends r without its key and its origin. The source is stored by name, because a
+// changed pipeline may number its sources differently.
+func AppendRecord(dst []byte, r *record.Record, sources []string) []byte {
+	var source string
+	if r.Source >= 0 {
+		source = sources[r.Source]
+	}
+	dst = append(binary.AppendUvarint(dst, uint64(len(source))), source...)
+	for _, n := range [...]int64{r.Timestamp, r.Due() - r.Timestamp, int64(r.Partition), r.Offset, int64(r.Side), int64(len(r.Headers))} {
+		dst = binary.AppendVarint(dst, n)
+	}
+	for _, h := range r.Headers {
+		dst = appendOptional(appendOptional(dst, h.Key), h.Value)
+	}
+	return appendOptional(dst, r.Value)
+}
+
+func appendOptional(dst, b []byte) []byte {
+	if b == nil {
+		return append(dst, 0)
+	}
+	return append(binary.AppendUvarint(dst, uint64(len(b))+1), b...)
+}
+
+// ReadRecord returns what AppendRecord wrote, with views into stored. The record has no key. Its
+// source is -1 if the name is not among sources. The error is marked by step.Fatal.
+func ReadRecord(stored []byte, sources []string) (record.Record, error) {
+	d := reader{rest: stored}
+	source := d.bytes(d.uvarint())
+	r := record.Record{Group: record.NoGroup, Timestamp: d.varint()}
+	r.Source = int32(slices.IndexFunc(sources, func(name string) bool { return name == string(source) }))
+	if delay := d.varint(); delay != 0 {
+		r.Stamp = &record.Stamp{Due: r.Timestamp + delay}
+	}
+	r.Partition, r.Offset, r.Side = int32(d.varint()), d.varint(), uint8(d.varint())
+	for headers := d.varint(); headers > 0 && !d.failed; headers-- {
+		r.Headers = append(r.Headers, record.Header{Key: d.optional(), Value: d.optional()})
+	}
+	if r.Value = d.optional(); d.failed || len(d.rest) > 0 {
+		return r, step.Fatal(errCorrupt)
+	}
+	return r, nil
+}
+
+// reader decodes fields. After a field that is cut short, failed is true and all results are zero.
+type reader struct {
+	rest   []byte
+	failed bool
+}
+
+func (d *reader) uvarint() uint64 {
+	v, n := binary.Uvarint(d.rest)
+	if n <= 0 {
+		d.rest, d.failed = nil, true
+		return 0
+	}
+	d.rest = d.rest[n:]
+	return v
+}
+
+func (d *reader) varint() int64 {
+	v := d.uvarint()
+	return int64(v>>1) ^ -int64(v&1)
+}
+
+func (d *reader) bytes(n uint64) []byte {
+	if n > uint64(len(d.rest)) {
+		d.rest, d.failed = nil, true
+		return nil
+	}
+	b := d.rest[:n:n]
+	d.rest = d.rest[n:]
+	return b
+}
+
+func (d *reader) optional() []byte {
+	if n := d.uvarint(); n > 0 {
+		return d.bytes(n - 1)
+	}
+	return nil
+}
+
+// progress reads what appendProgress wrote.
+func (d *reader) progress() (emitted uint32, cursor []byte) {
+	if len(d.rest) == 0 {
+		return 0, nil
+	}
+	emitted = uint32(d.uvarint())
+	if n := d.uvarint(); n > 0 {
+		cursor = d.bytes(n)
+	}
+	return emitted, cursor
+}

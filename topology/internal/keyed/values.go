@@ -1,0 +1,79 @@
+package keyed
+
+import (
+	"bytes"
+	"encoding/base64"
+	"encoding/json"
+	"strings"
+	"unicode/utf8"
+
+	"github.com/weirstream/weir/record"
+	"github.com/weirstream/weir/topology/format"
+	"github.com/weirstream/weir/topology/row"
+)
+
+// Values describes stored values in a verb.State, so that "weir state" can show them and a restore
+// can refuse values of another shape.
+type Values struct {
+	Format string `json:"format"`
+	// Columns are the name and the type of each column of a row.
+	Columns [][2]string `json:"columns,omitempty"`
+}
+
+// ValuesOf describes the values of a shape, or the rows in the changes of a table.
+func ValuesOf(shape *format.Shape) Values {
+	v := Values{Format: shape.Format.String()}
+	if shape.Format == format.Row {
+		for _, c := range shape.Fields.Columns {
+			v.Columns = append(v.Columns, [2]string{c.Name, c.Type.String()})
+		}
+	}
+	return v
+}
+
+// String describes the values in messages. Values with the same text have the same bytes.
+func (v Values) String() string {
+	if len(v.Columns) == 0 {
+		return v.Format + " values"
+	}
+	var columns []string
+	for _, c := range v.Columns {
+		columns = append(columns, c[0]+" "+c[1])
+	}
+	return "the fields " + strings.Join(columns, ", ")
+}
+
+// AppendJSON appends a value as JSON. A value that is not text becomes {"base64": "…"}.
+func (v Values) AppendJSON(dst, value []byte) ([]byte, error) {
+	if value == nil {
+		return append(dst, "null"...), nil
+	}
+	if f, ok := format.Parse(v.Format); ok {
+		decoded, err := f.Codec().Decode(value)
+		if err == nil && (decoded.Kind() != row.IsString || utf8.Valid(value)) {
+			text, err := decoded.AppendJSON(nil)
+			if err != nil {
+				return nil, err
+			}
+			return compact(dst, text)
+		}
+		return append(base64.StdEncoding.AppendEncode(append(dst, `{"base64":"`...), value), `"}`...), nil
+	}
+	shape := format.Shape{Format: format.Row}
+	for _, c := range v.Columns {
+		t, _ := row.ParseType(c[1])
+		shape.Fields.Columns = append(shape.Fields.Columns, row.Column{Name: c[0], Type: t})
+	}
+	r := record.Record{Value: value}
+	if _, err := format.NewRejectEncoder(shape).Apply(new(record.Batch), &r); err != nil {
+		return nil, err
+	}
+	return compact(dst, r.Value)
+}
+
+// compact appends JSON on one line.
+func compact(dst, text []byte) ([]byte, error) {
+	out := bytes.NewBuffer(dst)
+	err := json.Compact(out, text)
+	return out.Bytes(), err
+}

@@ -1,0 +1,147 @@
+package stage
+
+import (
+	"encoding/binary"
+	"errors"
+	"time"
+
+	"github.com/weirstream/weir/record"
+	"github.com/weirstream/weir/topology/internal/change"
+	"github.com/weirstream/weir/topology/internal/keyed"
+	"github.com/weirstream/weir/topology/step"
+	"github.com/weirstream/weir/topology/verb"
+)
+
+const rowsTable = "rows"
+
+// storedRow is the state of a key. It is stored as three varints (partition, offset, due), a byte
+// that is 1 if pending is set, and a change from emitted to row.
+type storedRow struct {
+	// partition, offset and due are those of the last change of a source with event time, and
+	// otherwise -1, -1 and 0.
+	partition, offset, due int64
+	// row is nil for a deleted key that is remembered for its offset.
+	row []byte
+	// pending is true between two changes with the same due time. emitted is the row before the first.
+	pending bool
+	emitted []byte
+}
+
+func (s *storedRow) append(dst []byte) []byte {
+	dst = binary.AppendVarint(binary.AppendVarint(binary.AppendVarint(dst, s.partition), s.offset), s.due)
+	if s.pending {
+		return change.Append(append(dst, 1), s.emitted, s.row)
+	}
+	return change.Append(append(dst, 0), nil, s.row)
+}
+
+var errCorrupt = step.Fatal(errors.New("a row of a table in the state is corrupt"))
+
+func readRow(stored []byte) (s storedRow, err error) {
+	for _, field := range [...]*int64{&s.partition, &s.offset, &s.due} {
+		var n int
+		if *field, n = binary.Varint(stored); n <= 0 || n == len(stored) {
+			return s, errCorrupt
+		}
+		stored = stored[n:]
+	}
+	s.pending = stored[0] == 1
+	if s.emitted, s.row, err = change.Rows(stored[1:]); !s.pending {
+		s.emitted = s.row
+	}
+	return s, err
+}
+
+func (s *State) renderRow(e verb.Entry, _ verb.GroupValues) (verb.Rendered, error) {
+	stored, err := readRow(e.Value)
+	if err != nil || stored.row == nil {
+		return verb.Rendered{}, err
+	}
+	text, err := s.Values.AppendJSON(nil, stored.row)
+	return verb.Rendered{JSON: text}, err
+}
+
+// rows is the handler of the stage Rows.
+type rows struct {
+	table verb.Table
+	// byOffset is true behind a source with event time. Its changes come in the order of their due
+	// times, but within a partition the highest offset must win, as in compaction.
+	byOffset bool
+	// disorder is that of the source. No change is due more than that after one with a higher offset.
+	disorder int64
+	timed    bool
+	buf      []byte
+}
+
+// NewRows returns the operator of the stage Rows behind an operator.
+func NewRows(ctx *verb.Context) (verb.Operator, error) { return newRows(ctx, &rows{}) }
+
+// NewSourceRows returns the operator of the stage Rows behind a source.
+func NewSourceRows(ctx *verb.Context, disorder time.Duration) (verb.Operator, error) {
+	return newRows(ctx, &rows{byOffset: ctx.Timed, disorder: disorder.Milliseconds()})
+}
+
+func newRows(ctx *verb.Context, h *rows) (_ verb.Operator, err error) {
+	if h.table, err = ctx.Table(rowsTable); err != nil {
+		return nil, err
+	}
+	h.timed = ctx.Timed
+	return keyed.New(ctx, keyed.Options{Ordered: ctx.Timed}, h)
+}
+
+func (h *rows) load(c *keyed.Call) (storedRow, error) {
+	stored, found, err := h.table.Get(c.Group, c.Key)
+	if err != nil || !found {
+		return storedRow{partition: -1, offset: -1}, err
+	}
+	return readRow(stored)
+}
+
+// Record implements keyed.Handler.
+func (h *rows) Record(c *keyed.Call, r *record.Record) error {
+	last, err := c.LastOfStep()
+	if err != nil {
+		return err
+	}
+	s, err := h.load(c)
+	if err != nil {
+		return err
+	}
+	if !h.byOffset {
+		s.row, s.partition, s.offset, s.due = r.Value, -1, -1, 0
+	} else if s.partition != int64(r.Partition) || s.offset < r.Offset || c.Time > s.due+h.disorder {
+		s.row, s.partition, s.offset, s.due = r.Value, int64(r.Partition), r.Offset, c.Time
+	}
+	if s.pending = !last; last && !change.Same(s.emitted, s.row) {
+		h.emit(c, r, &s)
+	}
+	if s.row == nil && last {
+		if !h.byOffset {
+			return h.table.Delete(c.Group, c.Key)
+		}
+		if err := c.SetTimer(s.due+h.disorder, nil); err != nil {
+			return err
+		}
+	}
+	h.buf = s.append(h.buf[:0])
+	return h.table.Put(c.Group, c.Key, h.buf)
+}
+
+// emit passes a change on. Its event time is its due time, so no change is ever late.
+func (h *rows) emit(c *keyed.Call, r *record.Record, s *storedRow) {
+	value := change.Pack(c.Batch, s.emitted, s.row)
+	if h.timed && c.Time > r.Timestamp {
+		c.Emit(value, c.Time)
+	} else {
+		c.Pass(value)
+	}
+}
+
+// Timer implements keyed.Handler. It forgets a deleted key once no older change of it can come.
+func (h *rows) Timer(c *keyed.Call, _ []byte) error {
+	s, err := h.load(c)
+	if err != nil || s.row != nil || s.due+h.disorder > c.Time {
+		return err
+	}
+	return h.table.Delete(c.Group, c.Key)
+}

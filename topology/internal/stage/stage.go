@@ -1,0 +1,76 @@
+// Package stage holds the keyed steps that the planner adds around an operator or behind a source.
+// Each has state of its own, under a name such as totals.order, so an operator keeps its state when a
+// stage is added.
+package stage
+
+import (
+	"github.com/weirstream/weir/record"
+	"github.com/weirstream/weir/topology/format"
+	"github.com/weirstream/weir/topology/internal/keyed"
+	"github.com/weirstream/weir/topology/verb"
+)
+
+// The kinds of stages. No verb can have such a name.
+const (
+	// Order buffers records and passes them on in the order of their due times.
+	Order = "stage.order"
+	// Rows stores the rows of a table, and turns new rows and tombstones into changes.
+	Rows = "stage.rows"
+)
+
+// State is the verb.State of a stage.
+type State struct {
+	Kind string `json:"kind"`
+	// Form is the version of the stored bytes.
+	Form int `json:"form"`
+	// Values describes the values that the stage stores.
+	Values keyed.Values `json:"values"`
+	Timed  bool         `json:"timed,omitempty"`
+}
+
+// NewState describes the state of a stage that receives records of the given shape.
+func NewState(kind string, in *format.Shape) *State {
+	return &State{Kind: kind, Form: 1, Values: keyed.ValuesOf(in), Timed: in.Timed}
+}
+
+// IsKind reports whether kind names a stage.
+func IsKind(kind string) bool { return kind == Order || kind == Rows }
+
+// Tables implements verb.State.
+func (s *State) Tables() []verb.TableSpec {
+	tables := []verb.TableSpec{keyed.QueueTable()}
+	if s.Kind == Rows {
+		tables = append(tables, verb.TableSpec{Name: rowsTable, Render: s.renderRow})
+	}
+	return tables
+}
+
+// Compare implements verb.Comparer.
+func (s *State) Compare(stored verb.State) verb.Comparison {
+	was, ok := stored.(*State)
+	switch {
+	case !ok || was.Form != s.Form:
+		return verb.Comparison{Refusal: "another version of Weir wrote its state in a format that this version cannot read"}
+	case was.Values.String() != s.Values.String():
+		return verb.Comparison{Refusal: "it stores " + was.Values.String() + ", and its input now has " + s.Values.String()}
+	case was.Timed && !s.Timed:
+		return verb.Comparison{Refusal: "it holds changes that wait for the watermark, and its input no longer has event time"}
+	}
+	return verb.Comparison{}
+}
+
+// NewOrder returns the operator of the stage Order.
+func NewOrder(ctx *verb.Context) (verb.Operator, error) {
+	return keyed.New(ctx, keyed.Options{Ordered: true}, pass{})
+}
+
+type pass struct{}
+
+// Record implements keyed.Handler.
+func (pass) Record(c *keyed.Call, r *record.Record) error {
+	c.Pass(r.Value)
+	return nil
+}
+
+// Timer implements keyed.Handler.
+func (pass) Timer(*keyed.Call, []byte) error { return nil }

@@ -1,0 +1,133 @@
+// Package deduplicate defines the verb deduplicate.
+package deduplicate
+
+import (
+	"errors"
+	"fmt"
+	"time"
+
+	"github.com/weirstream/weir/record"
+	"github.com/weirstream/weir/topology/internal/eventtime"
+	"github.com/weirstream/weir/topology/internal/keyed"
+	"github.com/weirstream/weir/topology/step"
+	"github.com/weirstream/weir/topology/verb"
+)
+
+// Verb returns the definition.
+func Verb() verb.Verb {
+	return verb.Verb{
+		Property: verb.Property{
+			Name: "deduplicate", Form: verb.Section,
+			Doc: "Drops a record if one with the same key has passed recently. Tombstones pass and are not remembered.",
+			Keys: []verb.Property{{
+				Name: "within", Required: true, Changeable: true,
+				Doc: "How long a record that has passed suppresses others with its key, such as 24h. Duplicates do not extend the period. A source without time is measured by its Kafka timestamps.",
+			}},
+		},
+		Compile:  compile,
+		NewState: func() verb.State { return new(State) },
+	}
+}
+
+// State describes the state. The value of a key in the table "passed" is the time at which its last
+// record passed, as record.AppendTime writes it. Each key has a timer that removes it.
+type State struct {
+	Form int `json:"form"`
+	// Timed is true if the times are due times, and false if they are Kafka timestamps.
+	Timed bool `json:"timed"`
+}
+
+const passedTable, timeSize = "passed", 8
+
+var errCorrupt = step.Fatal(errors.New("the stored time of a key is corrupt"))
+
+// Tables implements verb.State.
+func (*State) Tables() []verb.TableSpec {
+	return []verb.TableSpec{keyed.QueueTable(), {Name: passedTable, Render: render}}
+}
+
+func render(e verb.Entry, _ verb.GroupValues) (verb.Rendered, error) {
+	if len(e.Value) != timeSize {
+		return verb.Rendered{}, errCorrupt
+	}
+	return verb.Rendered{JSON: fmt.Appendf(nil, `{"passed":%q}`, eventtime.Format(record.ReadTime(e.Value)))}, nil
+}
+
+func compile(c *verb.Compiler) verb.Compiled {
+	within := c.Duration(c.Args.Get("deduplicate").Get("within"), time.Millisecond).Milliseconds()
+	timed := c.In.Timed
+	// Only an operator that buffers records stores their values.
+	return verb.Compiled{
+		PassesValues: true, OnlyExpressions: !timed, State: &State{Form: 1, Timed: timed}, Time: verb.OnArrivalWithExpiry,
+		New: func(ctx *verb.Context) (verb.Operator, error) {
+			table, err := ctx.Table(passedTable)
+			if err != nil {
+				return nil, err
+			}
+			return keyed.New(ctx, keyed.Options{Ordered: timed}, &handler{table: table, ctx: ctx, within: within})
+		},
+	}
+}
+
+type handler struct {
+	table  verb.Table
+	ctx    *verb.Context
+	within int64
+	buf    []byte
+}
+
+// expiry returns when a key is removed. Without event time the watermark is an estimate, and a key
+// stays for a second period so that a record behind the estimate still finds it.
+func (h *handler) expiry(passed int64) int64 {
+	if h.ctx.Timed {
+		return passed + h.within - 1
+	}
+	return passed + 2*h.within
+}
+
+func (h *handler) passed(c *keyed.Call) (at int64, found bool, err error) {
+	value, found, err := h.table.Get(c.Group, c.Key)
+	switch {
+	case err != nil || !found:
+		return 0, false, err
+	case len(value) != timeSize:
+		return 0, false, errCorrupt
+	}
+	return record.ReadTime(value), true, nil
+}
+
+// Ahead implements step.Ahead.
+func (h *handler) Ahead(records []record.Record) int { return h.table.Warm(records, h.ctx.Group) }
+
+// Record implements keyed.Handler.
+func (h *handler) Record(c *keyed.Call, r *record.Record) error {
+	if r.Value == nil {
+		c.Pass(nil)
+		return nil
+	}
+	if !h.ctx.Timed && (c.Time < 0 || c.Time > record.MaxTime) {
+		return fmt.Errorf("the record has the Kafka timestamp %d, which is not a time; give the source time.from", c.Time)
+	}
+	last, found, err := h.passed(c)
+	if err != nil || found && c.Time-last < h.within {
+		return err
+	}
+	c.Pass(r.Value)
+	h.buf = record.AppendTime(h.buf[:0], c.Time)
+	if err := h.table.Put(c.Group, c.Key, h.buf); err != nil || found {
+		return err
+	}
+	return c.SetTimer(h.expiry(c.Time), nil)
+}
+
+// Timer implements keyed.Handler. The key may have passed again since, or within may have changed.
+func (h *handler) Timer(c *keyed.Call, _ []byte) error {
+	last, found, err := h.passed(c)
+	switch {
+	case err != nil || !found:
+		return err
+	case h.expiry(last) > c.Time:
+		return c.SetTimer(h.expiry(last), nil)
+	}
+	return h.table.Delete(c.Group, c.Key)
+}

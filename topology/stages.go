@@ -1,0 +1,120 @@
+package topology
+
+import (
+	"encoding/json"
+	"strings"
+
+	"github.com/weirstream/weir/topology/expression"
+	"github.com/weirstream/weir/topology/format"
+	"github.com/weirstream/weir/topology/internal/stage"
+	"github.com/weirstream/weir/topology/verb"
+)
+
+// stageNode is a keyed step that belongs to a source or an operator; see package stage.
+type stageNode struct {
+	// suffix follows the name of the owner in the name of the stage.
+	suffix, does string
+	state        *stage.State
+	// in is the shape of the records that the stage receives.
+	in    format.Shape
+	build func(*verb.Context) (Operator, error)
+}
+
+const orderSuffix, rowsSuffix = ".order", ".rows"
+
+// ownerOf returns the source or operator that a stage belongs to, and any other name unchanged.
+func ownerOf(name string) string {
+	owner, _, _ := strings.Cut(name, ".")
+	return owner
+}
+
+func orderStage(in format.Shape) *stageNode {
+	return &stageNode{
+		suffix: orderSuffix, does: "buffer records until the watermark has passed, and sort them",
+		state: stage.NewState(stage.Order, &in), in: in, build: stage.NewOrder,
+	}
+}
+
+func rowsStage(in format.Shape, build func(*verb.Context) (Operator, error)) *stageNode {
+	in.Table = false
+	return &stageNode{suffix: rowsSuffix, does: "keep the last row of each key", state: stage.NewState(stage.Rows, &in), in: in, build: build}
+}
+
+// operator builds the stage for one subtask.
+func (s *stageNode) operator(ctx OperatorContext) (Operator, error) {
+	f := frame(expression.NewScope(s.in), ctx)
+	c := ctx.verbContext(s.state.Kind, s.state.Tables(), f)
+	c.Timed = s.in.Timed
+	return s.build(c)
+}
+
+// blueprint describes the state of the stage as that of an operator.
+func (s *stageNode) blueprint(owner, previously string, from []string) OperatorBlueprint {
+	spec, _ := json.Marshal(s.state) // nothing in it can fail to be written
+	b := OperatorBlueprint{
+		Name: owner + s.suffix, From: from, Does: s.does, Key: s.in.KeyedBy(), KeyMeans: meaning(&s.in, recordKey),
+		KeyForm: CanonicalKeyForm, StateKind: s.state.Kind, StateSpec: spec,
+	}
+	if previously != "" {
+		b.Previously = previously + s.suffix
+	}
+	return b
+}
+
+// inputs returns the names of the streams that o reads.
+func (o *OperatorNode) inputs() []string { return o.From }
+
+// usesWatermarks reports whether the operator of the verb is given watermarks.
+func (o *OperatorNode) usesWatermarks() bool { return o.Keyed && o.compiled.Time != verb.InOrder }
+
+// addStages gives a compiled operator its stages, and tells what its results are.
+func (v *verbCompilation) addStages(o OperatorSpec) {
+	node, compiled := v.node, &v.node.compiled
+	node.Out.Timed = node.In.Timed && !compiled.EmitsAtBarriers
+	node.Out.Table = node.In.Table && compiled.Tables == verb.RowByRow
+	if node.Keyed && node.In.Timed && (compiled.Time == verb.InOrder || compiled.Time == verb.InOrderWithExpiry) {
+		in := node.In
+		in.By = node.Out.By
+		node.order = orderStage(in)
+		v.reading = append(v.reading, wholeValue)
+	}
+	if compiled.MakesTable || o.Table == "true" && !node.Out.Table {
+		node.rows, node.Out.Table = rowsStage(node.Out, stage.NewRows), true
+		v.read([]string{node.Name}, []string{wholeValue})
+	}
+	if o.Table == "false" && node.Out.Table {
+		node.unpacks, node.Out.Table = true, false
+	}
+}
+
+// ordersResults reports whether a keyed step downstream needs the stamps of a stream.
+func (g *Graph) ordersResults(stream string) bool {
+	for i := range g.Operators {
+		o := &g.Operators[i]
+		for _, name := range o.inputs() {
+			if name == stream && o.In.Timed && (o.Keyed || g.needsStamps(o)) {
+				return true
+			}
+		}
+	}
+	return false
+}
+
+// needsStamps reports whether the results of the verb of o need stamps.
+func (g *Graph) needsStamps(o *OperatorNode) bool {
+	return o.Out.Timed && (o.rows != nil || g.ordersResults(o.Name))
+}
+
+// expires reports whether a stream reaches an operator that removes state by an estimated watermark.
+func (g *Graph) expires(stream string) bool {
+	for i := range g.Operators {
+		o := &g.Operators[i]
+		wants := o.compiled.Time == verb.InOrderWithExpiry || o.compiled.Time == verb.OnArrivalWithExpiry
+		for _, name := range o.inputs() {
+			if name == stream && (wants || g.expires(o.Name)) {
+				return true
+			}
+		}
+	}
+	return false
+}

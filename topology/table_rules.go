@@ -1,0 +1,129 @@
+package topology
+
+import (
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/weirstream/weir/topology/expression"
+	"github.com/weirstream/weir/topology/internal/stage"
+	"github.com/weirstream/weir/topology/verb"
+)
+
+// asStream is the fix for whatever cannot be done with a table.
+const asStream = `to read its changes as a stream, put an operator with filter: "true" and table: false in between`
+
+// boolean checks a key whose value is true or false, and reports whether it is true.
+func (c *compilation) boolean(path, text string) bool {
+	if text != "" && text != "true" && text != "false" {
+		c.fault(path, "%q is not a valid value, expected true or false", text)
+	}
+	return text == "true"
+}
+
+// sourceTable makes a source a table.
+func (c *compilation) sourceTable(path string, s SourceSpec, node *SourceNode) {
+	if !c.boolean(path+".table", s.Table) {
+		return
+	}
+	if s.OnLate != "" {
+		c.fault(path+".on_late", "has no effect on a table, whose changes are never late")
+	}
+	var disorder time.Duration
+	if node.Time != nil {
+		disorder = node.Time.Disorder
+	}
+	node.rows = rowsStage(node.Shape, func(ctx *verb.Context) (Operator, error) { return stage.NewSourceRows(ctx, disorder) })
+	node.Shape.Table = true
+}
+
+// checkTableUse reports what an operator cannot do with its input if that is a table.
+func (v *verbCompilation) checkTableUse(path string, o OperatorSpec) {
+	node := v.node
+	v.boolean(path+".table", o.Table)
+	if !node.In.Table {
+		return
+	}
+	switch use := node.compiled.Tables; {
+	case len(o.From) > 1:
+		v.fault(path+".from", "a table cannot be merged with another input; %s", asStream)
+	case use == verb.NoTables:
+		v.fault(path+".from", "%s is a table, which %s cannot read; %s", o.From[0], node.Verb, asStream)
+	case use == verb.RowByRow && node.Key != nil:
+		v.fault(path+".key", "%s is a table, and a new key could give it several rows for one key; aggregate by the new key, or, %s", o.From[0], asStream)
+	}
+	if node.Key != nil {
+		v.checkRowExpression(path+".key", node.Key.program)
+	}
+	for _, e := range node.expressions {
+		v.checkRowExpression(e.arg.Path, e.program)
+	}
+}
+
+// checkRowExpression refuses an expression over a table that may give another result when the row is
+// taken back than it gave when the row was new.
+func (c *compilation) checkRowExpression(path string, p *expression.Program) {
+	names := slices.DeleteFunc(p.Names(), func(name string) bool { return !expression.Attribute(name) || name == recordKey || name == wholeValue })
+	if expression.Lint(p.Source()).Clock {
+		names = append(names, "now()")
+	}
+	if len(names) > 0 {
+		c.fault(path, "%s is not part of a row, and the input is a table; expected an expression of the key and the value", names[0])
+	}
+}
+
+// tableArg is the entry of OperatorBlueprint.StateArgs that tells what was done to the rows of the
+// tables that the operator reads. An old row could not be taken back after a change of that.
+const tableArg = "the table"
+
+// tablesOf returns the stages that store the tables that o reads, and what is done to their rows.
+func (g *Graph) tablesOf(o *OperatorNode) (stages []string, does string) {
+	var steps []string
+	for _, name := range o.inputs() {
+		before := g.operator(name)
+		switch source := g.source(name); {
+		case source != nil && source.rows != nil, before != nil && before.Out.Table && before.rows != nil:
+			stages, steps = append(stages, name+rowsSuffix), append(steps, "rows")
+		case before != nil && before.Out.Table:
+			further, did := g.tablesOf(before)
+			stages, steps = append(stages, further...), append(steps, did+", then "+before.Does)
+		}
+	}
+	return stages, strings.Join(steps, "; ")
+}
+
+// keepTablesWhole gives up the state on one side of a table if the other side starts empty. A reader
+// that starts empty would take back rows that it never had, and one that continues while the table
+// starts empty would keep rows that nobody takes back.
+func keepTablesWhole(before, now *Blueprint, list []Transition) {
+	find := func(name string) *Transition {
+		return &list[slices.IndexFunc(list, func(t Transition) bool { return t.To == name })]
+	}
+	for changed := true; changed; {
+		changed = false
+		for _, o := range now.Operators {
+			for _, name := range o.Mirrors {
+				switch reader, table := find(o.Name), find(name); {
+				case reader.continues && !table.continues:
+					reader.giveUp("its state is made from %s, which starts empty", name)
+				case table.continues && !reader.continues:
+					table.giveUp("%s starts empty and would miss the stored rows; let it read a new source with the same topic", o.Name)
+				default:
+					continue
+				}
+				changed = true
+			}
+		}
+	}
+	for _, s := range now.Sources {
+		resumes := slices.ContainsFunc(before.Sources, func(was SourceBlueprint) bool { return was.Name == s.Name })
+		if name := s.Name + rowsSuffix; resumes && now.operator(name) != nil && before.operator(name) == nil {
+			find(name).giveUp("the source continues from its offsets, so the table would lack the earlier rows; read the topic with a new source")
+		}
+	}
+}
+
+func (t *Transition) giveUp(reason string, args ...any) {
+	*t = Transition{From: t.From, To: t.To, Empty: true}
+	t.add("", Incompatible, true, reason, args...)
+}
