@@ -48,6 +48,8 @@ var leaves = map[string][]string{
 	"internal/verify":      {},
 	"internal/embedded":    {},
 	"internal/instance":    {},
+	"internal/memstate":    {"record"},
+	"internal/offline":     {"record", "topology", "task", "exchange", "internal/memstate"},
 	"internal/peer":        {"internal/seldom"},
 	"internal/planted":     {"record"},
 	"internal/cli":         {everything},

@@ -1,0 +1,157 @@
+package offline
+
+import (
+	"context"
+	"slices"
+
+	"github.com/weirstream/weir/exchange"
+	"github.com/weirstream/weir/record"
+	"github.com/weirstream/weir/task"
+	"github.com/weirstream/weir/topology"
+)
+
+// attempt is a job between two restarts. It is its own coordinator, with one checkpoint at a time.
+type attempt struct {
+	job      *Job
+	plan     *topology.Plan
+	subtasks []*task.Subtask
+	sinks    []*sink
+	// open is the checkpoint in progress, or nil. next is the ID of the next one.
+	open *checkpoint
+	next record.CheckpointID
+	// replaying counts the subtasks that have restored in-flight records left.
+	replaying int
+}
+
+func newAttempt(j *Job, counts topology.Partitions) (*attempt, error) {
+	o := &j.opts
+	plan, err := topology.NewPlanWithGroups(o.Graph, counts, o.Subtasks, o.Groups)
+	if err != nil {
+		return nil, err
+	}
+	from, err := j.last.restore(plan, j.now)
+	if err != nil {
+		return nil, err
+	}
+	a := &attempt{job: j, plan: plan, next: 1}
+	limit := 1 << 20
+	if o.Random != nil {
+		limit = 1 << (4 * o.Random.IntN(5))
+	}
+	mesh := exchange.NewMesh(exchange.MeshOptions{
+		Edges: len(plan.Edges), Subtasks: plan.Subtasks, Limit: limit, Wake: func(int) {},
+		Forward: func(edge int) bool { return plan.Edges[edge].Route == nil },
+	})
+	replay := task.NewReplay(plan, func(int) bool { return true })
+	if err := from.replay(replay); err != nil {
+		return nil, err
+	}
+	if len(from.inFlight) > 0 {
+		a.replaying = plan.Subtasks
+	}
+	for i := range plan.Subtasks {
+		if err := a.addSubtask(i, from, mesh, replay.Restored(i)); err != nil {
+			return nil, err
+		}
+	}
+	return a, nil
+}
+
+func (a *attempt) addSubtask(i int, from *checkpoint, mesh *exchange.Mesh, restored []task.Restored) (err error) {
+	in, out := newSource(a.job, a.plan, i, from.positions), &sink{plan: a.plan, open: map[string][]record.Record{}}
+	out.subtask, err = task.New(task.Options{
+		Index: i, Plan: a.plan, Attempt: 1, Waker: task.NewWaker(), Source: in, Sink: out, Mesh: mesh, InFlight: 1,
+		Positions: in.start(), JobPositions: from.positions, Restored: restored, Paused: a.replaying > 0,
+		Alignment: task.Alignment{Unaligned: a.job.opts.Unaligned}, ReadAhead: a.job.opts.ReadAhead, Bounded: a.job.bounded, Now: a.job.Now,
+		State:  func(step int) (task.State, error) { return newState(a, a.plan.Steps[step].Name, i, from), nil },
+		Report: a.report,
+		Keep: func(_ context.Context, _ record.CheckpointID, overtaken []task.Overtaken) (record.InFlight, error) {
+			return record.InFlight{}, a.open.keep(a.plan, i, overtaken)
+		},
+	})
+	if err == nil {
+		out.subtask.Begin(record.Identity{})
+		a.subtasks, a.sinks = append(a.subtasks, out.subtask), append(a.sinks, out)
+	}
+	return err
+}
+
+// turn lets a subtask do a turn. With a random schedule, its sink is sometimes full during that turn.
+func (a *attempt) turn(ctx context.Context, i int) (worked bool, err error) {
+	random := a.job.opts.Random
+	a.sinks[i].full = random != nil && random.IntN(3) == 0
+	worked, err = task.Drive(a.subtasks[i]).Turn(ctx)
+	return worked || a.sinks[i].full, err
+}
+
+func (a *attempt) trigger() {
+	if a.open != nil {
+		return
+	}
+	a.open = newCheckpoint(a.plan, a.job.now)
+	for _, s := range a.subtasks {
+		s.Trigger(record.Barrier{Checkpoint: a.next, Attempt: 1})
+	}
+	a.next++
+}
+
+func (a *attempt) report(_ context.Context, r task.Report) error {
+	if r.Replayed {
+		if a.replaying--; a.replaying == 0 {
+			for _, s := range a.subtasks {
+				s.Resume()
+			}
+		}
+	}
+	if !r.Acknowledges() {
+		return nil
+	}
+	a.open.positions = append(a.open.positions, r.Positions...)
+	if a.open.reports++; a.open.reports < len(a.subtasks) {
+		return nil
+	}
+	for _, s := range a.sinks {
+		for topic, records := range s.sealed {
+			a.job.committed[topic] = append(a.job.committed[topic], records...)
+		}
+	}
+	a.job.last, a.open = a.open, nil
+	return nil
+}
+
+// sink implements task.Sink.
+type sink struct {
+	plan    *topology.Plan
+	subtask *task.Subtask
+	full    bool
+	// open holds the results since the last barrier, and sealed those before it.
+	open, sealed map[string][]record.Record
+}
+
+func (*sink) Begin(record.Identity) {}
+func (*sink) Flush()                {}
+func (s *sink) Full() bool          { return s.full }
+
+func (s *sink) Write(output int, records []record.Record) error {
+	o := &s.plan.Outputs[output]
+	for i := range records {
+		r := clone(&records[i])
+		r.Partition, r.Stamp = int32(topology.EnsureGroup(&r, s.plan.Groups))%o.Partitions, nil
+		s.open[o.Topic] = append(s.open[o.Topic], r)
+	}
+	return nil
+}
+
+func (s *sink) Barrier(n record.CheckpointID, _ record.Identity) {
+	s.sealed, s.open = s.open, map[string][]record.Record{}
+	s.subtask.Written(n)
+}
+
+func clone(r *record.Record) record.Record {
+	own := *r
+	own.Key, own.Value, own.Headers = slices.Clone(r.Key), slices.Clone(r.Value), nil
+	for _, h := range r.Headers {
+		own.Headers = append(own.Headers, record.Header{Key: slices.Clone(h.Key), Value: slices.Clone(h.Value)})
+	}
+	return own
+}

@@ -1,0 +1,7 @@
+// Package offline runs a pipeline in one goroutine, without Kafka and with a virtual clock.
+//
+// The subtasks, channels and operators are those of a real job. Topics are slices, state is in maps,
+// and a checkpoint is a copy of both. The caller appends records, moves the clock, takes checkpoints
+// and crashes the job. With Options.Random, the order of the subtasks' turns, the sizes of batches
+// and backpressure vary, and a seed repeats a run exactly.
+package offline

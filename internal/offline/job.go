@@ -1,0 +1,191 @@
+package offline
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"math/rand/v2"
+	"slices"
+	"time"
+
+	"github.com/weirstream/weir/record"
+	"github.com/weirstream/weir/task"
+	"github.com/weirstream/weir/topology"
+)
+
+// Options describe a job.
+type Options struct {
+	Graph *topology.Graph
+	// Partitions has the partition count of each topic. The default is 1.
+	Partitions topology.Partitions
+	// Subtasks is 1 by default. Groups is the number of key groups, which the plan chooses by default.
+	Subtasks, Groups int
+	// Unaligned lets barriers overtake records.
+	Unaligned bool
+	// Start is the first time of the virtual clock.
+	Start time.Time
+	// ReadAhead is task.Options.ReadAhead.
+	ReadAhead int64
+	// Random varies the schedule. It is nil for the fastest one.
+	Random *rand.Rand
+}
+
+// Job is a running pipeline.
+type Job struct {
+	opts Options
+	now  time.Time
+	// inputs holds the records of each partition, by topic.
+	inputs map[string][][]record.Record
+	// stalled marks the partitions that deliver nothing, as with an unreachable broker.
+	stalled map[topicPartition]bool
+	bounded bool
+	// committed holds the results up to last, the last complete checkpoint.
+	committed map[string][]record.Record
+	last      *checkpoint
+	attempt   *attempt
+}
+
+type topicPartition struct {
+	topic     string
+	partition int32
+}
+
+// Start starts a job with empty topics.
+func Start(o Options) (*Job, error) {
+	j := &Job{
+		now: o.Start, inputs: map[string][][]record.Record{}, stalled: map[topicPartition]bool{}, committed: map[string][]record.Record{},
+	}
+	return j, j.Restart(o)
+}
+
+// Options returns the options of the current attempt.
+func (j *Job) Options() Options { return j.opts }
+
+// Plan returns the plan of the current attempt.
+func (j *Job) Plan() *topology.Plan { return j.attempt.plan }
+
+// Stats returns the counters of a subtask of the current attempt.
+func (j *Job) Stats(subtask int) *task.Stats { return j.attempt.subtasks[subtask].Stats() }
+
+// Restart crashes the job and restores its last checkpoint with the given options. Results that were
+// not committed are lost. The graph may differ if no state is lost by that. The number of key groups
+// may differ if the checkpoint has no in-flight records, and stays the same for 0.
+func (j *Job) Restart(o Options) (err error) {
+	o.Subtasks = max(o.Subtasks, 1)
+	if o.Groups == 0 && j.last != nil {
+		o.Groups = j.last.groups
+	}
+	inputs, outputs := o.Graph.Topics()
+	counts := topology.Partitions{}
+	for _, topic := range slices.Concat(inputs, outputs) {
+		counts[topic] = max(o.Partitions[topic], 1)
+	}
+	for _, topic := range inputs {
+		j.inputs[topic] = append(j.inputs[topic], make([][]record.Record, max(0, counts[topic]-len(j.inputs[topic])))...)
+	}
+	j.opts = o
+	j.attempt, err = newAttempt(j, counts)
+	return err
+}
+
+// Append adds r to the partition r.Partition of an input topic, and returns its offset.
+func (j *Job) Append(topic string, r record.Record) (offset int64, err error) {
+	partitions := j.inputs[topic]
+	if r.Partition < 0 || int(r.Partition) >= len(partitions) {
+		return 0, fmt.Errorf("topic %s has %d partitions, and the record is for partition %d", topic, len(partitions), r.Partition)
+	}
+	r.Offset, r.Group = int64(len(partitions[r.Partition])), record.NoGroup
+	partitions[r.Partition] = append(partitions[r.Partition], r)
+	return r.Offset, nil
+}
+
+// Stall makes a partition deliver nothing and never count as read to its end, or ends that.
+func (j *Job) Stall(topic string, partition int32, stalled bool) {
+	j.stalled[topicPartition{topic, partition}] = stalled
+}
+
+// Now returns the virtual clock.
+func (j *Job) Now() time.Time { return j.now }
+
+// SetClock moves the virtual clock. The job notices that in its next turns.
+func (j *Job) SetClock(now time.Time) { j.now = now }
+
+// End declares that no record will be appended. All watermarks then become infinite.
+func (j *Job) End() {
+	j.bounded = true
+	for _, s := range j.attempt.subtasks {
+		task.Drive(s).Bound()
+	}
+}
+
+// Step lets random subtasks do so many turns. It requires Options.Random.
+func (j *Job) Step(ctx context.Context, turns int) error {
+	for range turns {
+		if _, err := j.attempt.turn(ctx, j.opts.Random.IntN(j.opts.Subtasks)); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// Settle runs the job until it has nothing left to do.
+func (j *Job) Settle(ctx context.Context) error { return j.run(ctx, func() bool { return false }) }
+
+func (j *Job) run(ctx context.Context, done func() bool) error {
+	// A turn without work can still resume a partition, so the job rests only after two such rounds.
+	for resting := 0; resting < 2 && !done(); {
+		resting++
+		for i := range j.opts.Subtasks {
+			worked, err := j.attempt.turn(ctx, i)
+			if err != nil {
+				return err
+			}
+			if worked {
+				resting = 0
+			}
+		}
+		if j.opts.Random != nil && resting == 0 && !done() {
+			if err := j.Step(ctx, j.opts.Random.IntN(4)); err != nil {
+				return err
+			}
+		}
+		if ctx.Err() != nil {
+			return context.Cause(ctx)
+		}
+	}
+	return nil
+}
+
+// Trigger starts a checkpoint unless one is in progress. It completes during later turns.
+func (j *Job) Trigger() { j.attempt.trigger() }
+
+// Checkpoint completes the checkpoint in progress, if any, and then takes another one.
+func (j *Job) Checkpoint(ctx context.Context) error {
+	done := func() bool { return j.attempt.open == nil }
+	if err := j.run(ctx, done); err != nil {
+		return err
+	}
+	j.Trigger()
+	if err := j.run(ctx, done); err != nil || done() {
+		return err
+	}
+	return errors.New("the job has stopped working, and its checkpoint is not complete")
+}
+
+// Commit processes all input and commits all results, including those that operators emit at barriers.
+func (j *Job) Commit(ctx context.Context) error {
+	for {
+		if err := j.Settle(ctx); err != nil {
+			return err
+		}
+		if err := j.Checkpoint(ctx); err != nil || len(j.last.inFlight) == 0 {
+			return err
+		}
+	}
+}
+
+// HasInFlight reports whether the last checkpoint has in-flight records.
+func (j *Job) HasInFlight() bool { return j.last != nil && len(j.last.inFlight) > 0 }
+
+// Output returns the committed records of a topic. The records of one key are in the topic's order.
+func (j *Job) Output(topic string) []record.Record { return j.committed[topic] }

@@ -1,0 +1,106 @@
+package offline
+
+import (
+	"slices"
+	"time"
+
+	"github.com/weirstream/weir/record"
+	"github.com/weirstream/weir/topology"
+)
+
+// source implements task.Source and task.ClockedSource for one subtask.
+type source struct {
+	job  *Job
+	plan *topology.Plan
+	// partitions are those of the subtask, and next has the next offset of each.
+	partitions []record.SourcePartition
+	next       map[record.SourcePartition]int64
+	paused     map[record.SourcePartition]bool
+	// lent are the records of the batch that is being processed.
+	lent []record.Record
+}
+
+func newSource(j *Job, plan *topology.Plan, subtask int, stored []record.Position) *source {
+	s := &source{job: j, plan: plan, next: map[record.SourcePartition]int64{}, paused: map[record.SourcePartition]bool{}}
+	for i, planned := range plan.Sources {
+		for number, owner := range planned.Owner {
+			if int(owner) != subtask {
+				continue
+			}
+			at := record.SourcePartition{Source: int32(i), Partition: int32(number)}
+			s.partitions = append(s.partitions, at)
+			if p := slices.IndexFunc(stored, func(p record.Position) bool { return p.Source == planned.Name && p.Partition == at.Partition }); p >= 0 {
+				s.next[at] = stored[p].Offset
+			}
+		}
+	}
+	return s
+}
+
+func (s *source) start() map[record.SourcePartition]record.Position {
+	positions := map[record.SourcePartition]record.Position{}
+	for _, at := range s.partitions {
+		positions[at] = s.Position(at)
+	}
+	return positions
+}
+
+func (s *source) Position(at record.SourcePartition) record.Position {
+	planned := &s.plan.Sources[at.Source]
+	return record.Position{Source: planned.Name, Topic: planned.Topic, Partition: at.Partition, Offset: s.next[at]}
+}
+
+// log returns the records of a partition, and whether it can be reached.
+func (s *source) log(at record.SourcePartition) (records []record.Record, reachable bool) {
+	topic := s.plan.Sources[at.Source].Topic
+	return s.job.inputs[topic][at.Partition], !s.job.stalled[topicPartition{topic, at.Partition}]
+}
+
+const batchRecords = 2048
+
+func (s *source) Poll() *record.Batch {
+	first, most := 0, batchRecords
+	if random := s.job.opts.Random; random != nil {
+		first, most = random.IntN(len(s.partitions)+1), 1<<random.IntN(5)
+	}
+	for i := range s.partitions {
+		at := s.partitions[(first+i)%len(s.partitions)]
+		log, reachable := s.log(at)
+		if log = log[s.next[at]:]; len(log) == 0 || !reachable || s.paused[at] {
+			continue
+		}
+		log = log[:min(len(log), most)]
+		s.next[at] += int64(len(log))
+		b := &record.Batch{At: at, Next: s.next[at]}
+		b.KeepAll(log)
+		for i := range b.Records {
+			b.Records[i].Source = at.Source
+		}
+		s.lent = append(s.lent[:0], b.Records...)
+		return b
+	}
+	return nil
+}
+
+// Release overwrites the bytes of the batch, so that an operator that keeps them is found out.
+func (s *source) Release(b *record.Batch) {
+	for _, r := range s.lent {
+		clear(r.Key)
+		clear(r.Value)
+	}
+	b.Reset()
+}
+
+func (s *source) CaughtUp(at record.SourcePartition) time.Time {
+	if log, reachable := s.log(at); !reachable || s.next[at] < int64(len(log)) {
+		return time.Time{}
+	}
+	return s.job.now
+}
+
+func (s *source) End(at record.SourcePartition) (offset int64, known bool) {
+	log, reachable := s.log(at)
+	return int64(len(log)), reachable
+}
+
+func (s *source) Pause(at record.SourcePartition, paused bool) { s.paused[at] = paused }
