@@ -33,14 +33,20 @@ type Frame struct {
 	observed int64
 	machine  vm.VM
 	env      map[string]any
+	// sides are the frames of the two records of a join.
+	sides []*Frame
 }
 
 // Frame returns a frame for the programs compiled so far. topic names the topic of a source.
 func (s *Scope) Frame(topic func(source int32) string) *Frame {
-	return &Frame{
+	f := &Frame{
 		scope: s, topic: topic, found: make([][]byte, len(s.members)), env: map[string]any{},
 		unseen: slices.Clone(s.watched.fields),
 	}
+	for _, side := range s.sides {
+		f.sides = append(f.sides, side.Frame(topic))
+	}
+	return f
 }
 
 // Load makes r the record that programs see, until the next Load.
@@ -198,6 +204,9 @@ func (f *Frame) columns(box func(row.Value) (any, error)) (any, error) {
 // name returns how the value of a name is had from a record. The attributes hide fields of the same name, which are
 // reached as value.NAME.
 func (s *Scope) name(name string) evaluator {
+	if side, field := SideOf(name); side >= 0 && s.sides != nil {
+		return s.ofSide(side, field)
+	}
 	if name == s.shape.Key.Name && name != "value" && name != "" { // what is emitted at a checkpoint has no topic, partition or offset
 		return s.field(name)
 	}

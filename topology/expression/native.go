@@ -40,6 +40,10 @@ func (c *compiler) compile(n ast.Node) evaluator {
 		return c.read(c.scope.name(n.Value))
 	case *ast.MemberNode:
 		return c.read(c.member(n))
+	case *ast.ChainNode:
+		if c.scope.sides != nil { // every member access of the chain is optional
+			return c.compile(n.Node)
+		}
 	case *ast.ConstantNode:
 		return decimalConstant(n)
 	case *ast.CallNode:
@@ -117,13 +121,13 @@ func (c *compiler) member(n *ast.MemberNode) evaluator {
 // nested reads a member of an object within the record. The machine would have all of the object decoded, and large ints rounded.
 func (c *compiler) nested(n *ast.MemberNode, name string) evaluator {
 	object := c.compile(n.Node)
-	if object == nil || n.Optional {
+	if object == nil || n.Optional && c.scope.sides == nil {
 		return nil
 	}
 	names := []string{name}
 	return func(f *Frame) (row.Value, error) {
 		v, err := object(f)
-		if err != nil {
+		if err != nil || n.Optional && v.IsNull() {
 			return v, err
 		}
 		if v.Kind() != row.IsJSON || v.Text()[0] != '{' {

@@ -100,7 +100,7 @@ func (s *Scope) generate(p *Program, d *decimalTypes, typed ast.Node, env expr.O
 }
 
 func decimalOptions(operands exactOperands) []expr.Option {
-	options := []expr.Option{expr.Patch(decimalCalls{}), expr.Patch(operands)}
+	options := []expr.Option{expr.Patch(qualify{operands.scope}), expr.Patch(decimalCalls{}), expr.Patch(operands)}
 	for name := range valueFunctions {
 		options = append(options, expr.Function(name, boxed(name)))
 	}

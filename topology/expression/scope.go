@@ -44,6 +44,8 @@ type Scope struct {
 	// readsValue is true if an expression names the whole value.
 	readsValue bool
 	watched    fieldWatch
+	// sides are the scopes of the two records of a join, and nil otherwise.
+	sides []*Scope
 }
 
 // NewScope returns a scope for records of the given shape.
@@ -100,6 +102,9 @@ func (p *Program) Constant() bool { return p.literal }
 
 // attributes are the names that every record has, with their types.
 func (s *Scope) attributes() types.Map {
+	if s.sides != nil {
+		return joinAttributes()
+	}
 	value := types.Type(types.Any)
 	if codec := s.shape.Format.Codec(); codec != nil {
 		value = goType(codec.Type())
@@ -126,7 +131,7 @@ func (s *Scope) environment() types.Map {
 	for name, t := range s.attributes() {
 		env[name] = t
 	}
-	if s.shape.Format == format.JSON && len(s.shape.Fields.Columns) == 0 {
+	if s.isOpen() {
 		env[types.Extra] = types.Any
 	}
 	return env
@@ -154,11 +159,12 @@ func (s *Scope) names() []string {
 
 // Compile checks source and makes it ready to run. Its error is a *CompileError.
 func (s *Scope) Compile(source string) (*Program, error) {
-	env := s.environment()
 	tree, err := parser.Parse(source)
 	if err != nil {
 		return nil, s.fault(err)
 	}
+	s.resolveSides(&tree.Node)
+	env := s.environment()
 	s.unhide(tree.Node, env)
 	d, err := newDecimalTypes(s, source, tree.Node)
 	if err != nil {

@@ -47,9 +47,13 @@ func (s *Scope) watch(root ast.Node) {
 	ast.Walk(&root, &c)
 	names := slices.DeleteFunc(c.names, func(name string) bool { return Attribute(name) || slices.Contains(c.variables, name) })
 	for _, name := range append(names, c.members...) {
-		if !slices.ContainsFunc(s.watched.fields, func(w *watchedField) bool { return w.name == name }) {
-			s.watched.fields = append(s.watched.fields, &watchedField{name: name, member: s.member(name)})
-		}
+		s.watchMember(name)
+	}
+}
+
+func (s *Scope) watchMember(name string) {
+	if !slices.ContainsFunc(s.watched.fields, func(w *watchedField) bool { return w.name == name }) {
+		s.watched.fields = append(s.watched.fields, &watchedField{name: name, member: s.member(name)})
 	}
 }
 
