@@ -99,6 +99,11 @@ func (g *Graph) appendBlueprints(list []OperatorBlueprint, o *OperatorNode) []Op
 	if list = append(list, stored); o.rows == nil {
 		return list
 	}
+	if o.merge != nil {
+		merge := o.merge.blueprint(o.Name, o.Previously, []string{o.Name})
+		merge.Mirrors = []string{o.Name}
+		list = append(list, merge)
+	}
 	rows := o.rows.blueprint(o.Name, o.Previously, []string{o.Name})
 	if o.compiled.MakesTable {
 		rows.Mirrors = []string{o.Name}

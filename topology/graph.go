@@ -32,6 +32,8 @@ type SourceNode struct {
 	extraction timeExtraction
 	// rows is nil unless the source is a table.
 	rows *stageNode
+	// preloadSetBy is the first operator that depends on Time.Preload.
+	preloadSetBy string
 }
 
 // OperatorNode is one operator of the logical graph.
@@ -70,6 +72,10 @@ type OperatorNode struct {
 	order, rows *stageNode
 	// unpacks is true if the results are a table that the operators downstream see as a stream.
 	unpacks bool
+	// sides has the left and the right input of a verb with two, and is nil otherwise. merge is the
+	// stage between a foreign-key join and rows.
+	sides []sideNode
+	merge *stageNode
 }
 
 // SinkNode is a topic to write.

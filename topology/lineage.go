@@ -63,6 +63,10 @@ func (l *lineage) verb(o *OperatorNode, p *expression.Program) {
 
 // input follows a name as the verb of o sees it, after the operator's own key change.
 func (l *lineage) input(o *OperatorNode, name string) {
+	if o.sides != nil {
+		l.sides(o, name)
+		return
+	}
 	names := []string{name}
 	if name == recordKey && o.Key != nil {
 		l.programs, names = append(l.programs, o.Key.program), o.Key.program.Inputs()
@@ -70,6 +74,23 @@ func (l *lineage) input(o *OperatorNode, name string) {
 	for _, stream := range o.From {
 		for _, name := range names {
 			l.result(stream, name)
+		}
+	}
+}
+
+// sides is input for an operator with two inputs. Any name but the key counts as both whole records.
+func (l *lineage) sides(o *OperatorNode, name string) {
+	for _, side := range o.sides {
+		names := []string{recordKey}
+		if name != recordKey {
+			names = append(names, wholeValue)
+		} else if side.key != nil {
+			l.programs, names = append(l.programs, side.key.program), append(names, side.key.program.Inputs()...)
+		}
+		for _, stream := range side.from {
+			for _, name := range names {
+				l.result(stream, name)
+			}
 		}
 	}
 }

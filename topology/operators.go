@@ -29,7 +29,7 @@ func (c *compilation) operators() {
 		if c.verb(path, o, node) && in != nil {
 			c.streams[o.Name] = &node.Out
 		}
-		c.read(o.From, c.reading)
+		c.read(node.inputs(), c.reading)
 		c.graph.Operators = append(c.graph.Operators, *node)
 	}
 }
@@ -58,7 +58,7 @@ func (c *compilation) sorted() []OperatorSpec {
 	left := slices.Clone(c.spec.Operators)
 	for len(left) > 0 {
 		i := slices.IndexFunc(left, func(o OperatorSpec) bool {
-			return !slices.ContainsFunc(o.From, func(f string) bool {
+			return !slices.ContainsFunc(c.graph.verbs.inputsOf(o), func(f string) bool {
 				return slices.Contains(c.known, f) && !slices.Contains(done, f)
 			})
 		})

@@ -233,6 +233,10 @@ func (p *planner) append(s *stream, st Step) *stream {
 }
 
 func (p *planner) operator(o *OperatorNode) {
+	if o.sides != nil {
+		p.twoInputs(o)
+		return
+	}
 	in := p.inputs(o)
 	keyValidation, verbValidation := p.graph.validation(o)
 	if o.Key != nil {
@@ -279,13 +283,7 @@ func (p *planner) inputs(o *OperatorNode) []*stream {
 		if o.OnError != nil {
 			s.policies = override(s.policies, *o.OnError)
 		}
-		s = *p.nameInput(o, from, &s)
-		i := slices.IndexFunc(inputs, func(other *stream) bool { return other.chain == s.chain })
-		if i < 0 {
-			inputs = append(inputs, &s)
-			continue
-		}
-		inputs[i] = union([]*stream{inputs[i], &s}, s.chain)
+		inputs = addInput(inputs, p.nameInput(o, from, &s))
 	}
 	return inputs
 }

@@ -2,6 +2,7 @@ package topology
 
 import (
 	"encoding/json"
+	"slices"
 	"strings"
 
 	"github.com/weirstream/weir/topology/expression"
@@ -20,7 +21,7 @@ type stageNode struct {
 	build func(*verb.Context) (Operator, error)
 }
 
-const orderSuffix, rowsSuffix = ".order", ".rows"
+const orderSuffix, rowsSuffix, mergeSuffix = ".order", ".rows", ".merge"
 
 // ownerOf returns the source or operator that a stage belongs to, and any other name unchanged.
 func ownerOf(name string) string {
@@ -62,7 +63,12 @@ func (s *stageNode) blueprint(owner, previously string, from []string) OperatorB
 }
 
 // inputs returns the names of the streams that o reads.
-func (o *OperatorNode) inputs() []string { return o.From }
+func (o *OperatorNode) inputs() []string {
+	if o.sides == nil {
+		return o.From
+	}
+	return slices.Concat(o.From, o.sides[verb.Right].from)
+}
 
 // usesWatermarks reports whether the operator of the verb is given watermarks.
 func (o *OperatorNode) usesWatermarks() bool { return o.Keyed && o.compiled.Time != verb.InOrder }

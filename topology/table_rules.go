@@ -41,6 +41,10 @@ func (c *compilation) sourceTable(path string, s SourceSpec, node *SourceNode) {
 func (v *verbCompilation) checkTableUse(path string, o OperatorSpec) {
 	node := v.node
 	v.boolean(path+".table", o.Table)
+	if node.sides != nil {
+		v.checkSides(path)
+		return
+	}
 	if !node.In.Table {
 		return
 	}

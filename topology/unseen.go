@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"github.com/weirstream/weir/topology/expression"
+	"github.com/weirstream/weir/topology/verb"
 )
 
 // UnseenFields returns a message for each top-level JSON field that an expression reads and that no
@@ -19,6 +20,11 @@ func (g *Graph) UnseenFields() []string {
 	for i := range g.Operators {
 		o := &g.Operators[i]
 		messages = appendUnseen(messages, "operators."+o.Name, o.Key.scopeOrNil(), o.scope)
+		if o.sides != nil {
+			read := o.scope.Sides()
+			messages = appendUnseen(messages, "operators."+o.Name+" (left)", read[verb.Left])
+			messages = appendUnseen(messages, "operators."+o.Name+" (right)", o.sides[verb.Right].scope, read[verb.Right])
+		}
 	}
 	for _, s := range g.Sinks {
 		var scopes []*expression.Scope

@@ -38,7 +38,7 @@ func (g *Graph) unvalidated(stream string) bool {
 // validation returns what the key change and the verb of o validate.
 func (g *Graph) validation(o *OperatorNode) (key, verb validation) {
 	switch {
-	case !slices.ContainsFunc(o.From, g.unvalidated):
+	case o.sides != nil, !slices.ContainsFunc(o.From, g.unvalidated): // the step of each side validates
 		return validateNone, validateNone
 	case o.Key != nil && (o.Key.scope.ReadsValue() || !g.verbLeadsToScan(o)):
 		return validateAll, validateNone
@@ -59,8 +59,8 @@ func (g *Graph) verbLeadsToScan(o *OperatorNode) bool {
 	if !defers || slices.ContainsFunc(g.Sinks, func(s SinkNode) bool { return slices.Contains(s.From, o.Name) }) {
 		return false
 	}
-	consumers := slices.DeleteFunc(slices.Clone(g.Operators), func(next OperatorNode) bool { return !slices.Contains(next.From, o.Name) })
-	if len(consumers) != 1 || consumers[0].OnError != nil || len(consumers[0].From) > 1 {
+	consumers := slices.DeleteFunc(slices.Clone(g.Operators), func(next OperatorNode) bool { return !slices.Contains(next.inputs(), o.Name) })
+	if len(consumers) != 1 || consumers[0].OnError != nil || len(consumers[0].inputs()) > 1 {
 		return false
 	}
 	next := &consumers[0]

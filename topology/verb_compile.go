@@ -38,15 +38,18 @@ func (c *compilation) verb(path string, o OperatorSpec, node *OperatorNode) bool
 	}
 	given = c.dropForeignOptions(path, v.definition, given)
 	node.Verb, v.firstFault = v.definition.Name, len(c.faults)
+	before := node.In
 	if node.Key = c.keyChange(path, o.Key, &node.In); node.Key != nil {
 		rekeyed(&node.In, node.Key)
 		node.In.Key = row.Column{} // the name of the key that records had before
 	}
 	node.scope = expression.NewScope(node.In)
 	v.args = args.Check(v.errorf, verb.Arg{Path: path, Items: given}, v.definition.Properties())
-	node.compiled = v.definition.Compile(&verb.Compiler{
-		Args: v.args, In: node.In, Expression: v.expression, Meaning: v.meaning, Errorf: v.errorf,
-	})
+	compiler := &verb.Compiler{Args: v.args, In: node.In, Expression: v.expression, Meaning: v.meaning, Errorf: v.errorf}
+	if !v.resolveSides(before, compiler) {
+		return false
+	}
+	node.compiled = v.definition.Compile(compiler)
 	if node.Keyed = node.compiled.State != nil; node.Keyed && o.Key == "" {
 		c.fault(path+".key", "is missing, expected the expression that %s is keyed by; key: key keeps the record's key", node.Verb)
 	}
@@ -59,6 +62,9 @@ func (c *compilation) verb(path string, o OperatorSpec, node *OperatorNode) bool
 	if err := v.complete(o); err != nil {
 		c.fault(path, "the verb %s has a defect: %v", node.Verb, err)
 		return false
+	}
+	if node.sides != nil {
+		v.completeSides(path)
 	}
 	v.addStages(o)
 	return true
@@ -130,10 +136,14 @@ func programOf(e verb.Expression) *expression.Program {
 }
 
 func (v *verbCompilation) meaning(e verb.Expression) string {
-	if p := programOf(e); p != nil {
+	switch p := programOf(e); {
+	case p == nil:
+		return ""
+	case v.node.sides != nil:
+		return v.node.sidesMeaning(p)
+	default:
 		return meaningOf(&v.node.In, p)
 	}
-	return ""
 }
 
 // complete fills in the node from what the verb has compiled. An error is a defect of the verb.
@@ -144,6 +154,8 @@ func (v *verbCompilation) complete(o OperatorSpec) error {
 		return fmt.Errorf("its %T has no New function", *compiled)
 	case compiled.PassesValues == (compiled.Output != nil):
 		return fmt.Errorf("its %T needs exactly one of PassesValues and Output", *compiled)
+	case (node.sides != nil) != (compiled.TwoInputs != nil), node.sides != nil && (compiled.PassesValues || !node.Keyed):
+		return fmt.Errorf("its %T needs TwoInputs, with State and Output, exactly if the verb has a second input", *compiled)
 	case compiled.PassesValues:
 		node.Out = v.yields(o, node, node.In.Format, node.In.Fields)
 		node.makes(maps.Clone(node.In.Made))

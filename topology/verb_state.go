@@ -26,6 +26,9 @@ const kindSeparator = "/"
 // inputArg is the entry of OperatorBlueprint.StateArgs that describes the operator's input.
 const inputArg = "the input"
 
+// secondInputArg is inputArg for the second input.
+const secondInputArg = "the second input"
+
 // storedState holds OperatorBlueprint.StateSpec and OperatorBlueprint.StateArgs.
 type storedState struct {
 	spec []byte

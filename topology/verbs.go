@@ -10,6 +10,7 @@ import (
 	"github.com/weirstream/weir/topology/internal/verbs/deduplicate"
 	"github.com/weirstream/weir/topology/internal/verbs/filter"
 	"github.com/weirstream/weir/topology/internal/verbs/flatmap"
+	"github.com/weirstream/weir/topology/internal/verbs/join"
 	"github.com/weirstream/weir/topology/internal/verbs/mapping"
 	"github.com/weirstream/weir/topology/verb"
 )
@@ -22,6 +23,7 @@ func builtIn() []verb.Verb {
 		flatmap.Verb(),
 		aggregate.Verb(),
 		deduplicate.Verb(),
+		join.Verb(),
 	}
 }
 

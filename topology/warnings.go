@@ -7,6 +7,7 @@ import (
 
 	"github.com/weirstream/weir/topology/expression"
 	"github.com/weirstream/weir/topology/format"
+	"github.com/weirstream/weir/topology/verb"
 )
 
 // LintOptions give Lint the facts that a Spec does not hold. Both fields are optional.
@@ -84,6 +85,10 @@ func (l *linter) operator(o *OperatorSpec, node *OperatorNode) {
 		list = append(list, NamedText{e.arg.Path, text})
 	}
 	l.expressions(list, &node.In, members)
+	if node.sides != nil && node.sides[verb.Right].key != nil {
+		right := &node.sides[verb.Right]
+		l.expressions([]NamedText{{"operators." + o.Name + "." + node.Verb + ".key", right.key.String()}}, &right.shape, l.members[right.from[0]])
+	}
 }
 
 // expressions checks the expressions of one operator or sink, each named by its path.

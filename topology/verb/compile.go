@@ -57,6 +57,9 @@ type Compiler struct {
 	Args Arg
 	// In describes the records that the operator receives.
 	In format.Shape
+	// Sides describes the inputs of a verb with two. Its expressions see the names left and right, and
+	// run after expression.Frame.SetSides.
+	Sides [2]Side
 	// Expression compiles the text of a. It reports an error and returns nil if that fails.
 	Expression func(a Arg) Expression
 	// Meaning describes an expression in terms of the sources' fields, for [Origin.Means].
@@ -126,6 +129,8 @@ type Compiled struct {
 	Tables TableUse
 	// MakesTable declares that each result is the new row of its key in a table, or a tombstone.
 	MakesTable bool
+	// TwoInputs is set exactly if the verb has [Verb.Second]. It requires State and Output.
+	TwoInputs *TwoInputs
 }
 
 // TimeUse tells how an operator with state uses event time.

@@ -29,6 +29,8 @@ type Verb struct {
 	NewState func() State
 	// StateKinds has a NewState for each further kind of state; see [Compiled.StateKind].
 	StateKinds map[string]func() State
+	// Second is set for a verb with two inputs, whose Compile must then set [Compiled.TwoInputs].
+	Second *SecondInput
 }
 
 // Form is the YAML structure of a value.
@@ -75,6 +77,8 @@ func (v *Verb) Check() error {
 	case err != nil:
 	case v.Compile == nil:
 		err = errors.New("the Compile function is missing")
+	case v.Second != nil && !slices.ContainsFunc(v.Keys, func(p Property) bool { return p.Name == v.Second.Name && p.Required }):
+		err = errors.New("the name of the second input must be a required key of the verb's section")
 	case v.Required:
 		err = errors.New("the verb's own key cannot be required")
 	}

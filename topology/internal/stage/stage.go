@@ -16,6 +16,8 @@ const (
 	Order = "stage.order"
 	// Rows stores the rows of a table, and turns new rows and tombstones into changes.
 	Rows = "stage.rows"
+	// Merge turns the updates of a foreign-key join into new rows and tombstones.
+	Merge = "stage.merge"
 )
 
 // State is the verb.State of a stage.
@@ -34,13 +36,16 @@ func NewState(kind string, in *format.Shape) *State {
 }
 
 // IsKind reports whether kind names a stage.
-func IsKind(kind string) bool { return kind == Order || kind == Rows }
+func IsKind(kind string) bool { return kind == Order || kind == Rows || kind == Merge }
 
 // Tables implements verb.State.
 func (s *State) Tables() []verb.TableSpec {
 	tables := []verb.TableSpec{keyed.QueueTable()}
 	if s.Kind == Rows {
 		tables = append(tables, verb.TableSpec{Name: rowsTable, Render: s.renderRow})
+	}
+	if s.Kind == Merge {
+		tables = append(tables, verb.TableSpec{Name: mergeTable, Render: s.renderOwners})
 	}
 	return tables
 }

@@ -1,0 +1,82 @@
+package join
+
+import (
+	"github.com/weirstream/weir/record"
+	"github.com/weirstream/weir/topology/internal/btree"
+	"github.com/weirstream/weir/topology/verb"
+)
+
+var sideNames = [2]string{"left", "right"}
+
+func isLeft(r *record.Record) bool { return r.Side == verb.Left }
+
+// envelope is the value of a record between the step of its side and the keyed operator. Its bytes
+// are a byte of flags, the record's own key with its length if ownKeyFlag is set, and the row.
+type envelope struct {
+	// key is the key that the record had before the step, and may be nil.
+	key []byte
+	// row is nil if a table has lost the row.
+	row []byte
+	// nullKey is true if the join key is null. The record's key then only chooses a key group.
+	nullKey bool
+	// moved is stage.Update.Moved.
+	moved bool
+}
+
+const (
+	// ownKeyFlag marks a stored key, and sameKeyFlag one that equals the key of the record.
+	ownKeyFlag = 1 << iota
+	sameKeyFlag
+	rowFlag
+	nullKeyFlag
+	movedFlag
+)
+
+func flag(set bool, bit byte) byte {
+	if set {
+		return bit
+	}
+	return 0
+}
+
+// append appends the envelope for a record with the key joinKey.
+func (e *envelope) append(dst, joinKey []byte) []byte {
+	flags := flag(e.row != nil, rowFlag) | flag(e.nullKey, nullKeyFlag) | flag(e.moved, movedFlag)
+	switch {
+	case e.key == nil:
+		dst = append(dst, flags)
+	case string(e.key) == string(joinKey):
+		dst = append(dst, flags|sameKeyFlag)
+	default:
+		dst = btree.AppendField(append(dst, flags|ownKeyFlag), e.key)
+	}
+	return append(dst, e.row...)
+}
+
+// open returns the envelope of r, with views into r.
+func open(r *record.Record) (envelope, error) {
+	if len(r.Value) == 0 || r.Side > verb.Right {
+		return envelope{}, errCorrupt
+	}
+	flags, rest := r.Value[0], r.Value[1:]
+	e := envelope{nullKey: flags&nullKeyFlag != 0, moved: flags&movedFlag != 0}
+	if flags&sameKeyFlag != 0 {
+		e.key = r.Key
+	}
+	if flags&ownKeyFlag != 0 {
+		var ok bool
+		if e.key, rest, ok = btree.Cut(rest); !ok {
+			return envelope{}, errCorrupt
+		}
+	}
+	if flags&rowFlag != 0 {
+		e.row = rest
+	}
+	return e, nil
+}
+
+// own returns the key and the row, as select sees them.
+func (e *envelope) own() half { return half{Key: e.key, Value: e.row} }
+
+// half is one side of a result. Its Value is nil if the side is absent.
+type half struct{ Key, Value []byte }

@@ -1,0 +1,240 @@
+package join
+
+import (
+	"bytes"
+	"encoding/binary"
+	"fmt"
+
+	"github.com/weirstream/weir/internal/clip"
+	"github.com/weirstream/weir/record"
+	"github.com/weirstream/weir/topology/internal/btree"
+	"github.com/weirstream/weir/topology/internal/keyed"
+	"github.com/weirstream/weir/topology/verb"
+)
+
+// An entry key in a tree of waiting records is the event time and a sequence number of the record's
+// key. Records are processed in order, so the number stands for the origin. Each entry has a timer
+// that removes it, whose tag is the entry key and the side.
+const timeSize, entryKeySize = 8, 16
+
+// waiting is a record that waits for matches. It is stored as a byte that is 1 if matched is set, and
+// the record with its envelope as keyed.AppendRecord writes it.
+type waiting struct {
+	// matched is kept up to date only on a side whose unmatched records have a result.
+	matched bool
+	record  record.Record
+	own     half
+}
+
+func readWaiting(stored, key []byte, sources []string) (w waiting, err error) {
+	if len(stored) == 0 {
+		return w, errCorrupt
+	}
+	if w.record, err = keyed.ReadRecord(stored[1:], sources); err != nil {
+		return w, err
+	}
+	w.record.Key = key
+	e, err := open(&w.record)
+	w.matched, w.own = stored[0] == 1, e.own()
+	return w, err
+}
+
+// counts is stored as three uvarints: the waiting records of each side, and the next sequence number.
+type counts struct {
+	waiting [2]uint64
+	next    uint64
+}
+
+// intervalJoin joins two streams. A record first meets the waiting records of the other side. It then
+// waits until the last time at which a record of the other side can match it.
+type intervalJoin struct {
+	*output
+	trees  *btree.Tree
+	counts verb.Table
+	// marked are the entries that the current record has matched for the first time.
+	marked   []btree.Entry
+	key, buf []byte
+}
+
+func newIntervalJoin(out *output, tables map[string]verb.Table) *intervalJoin {
+	return &intervalJoin{output: out, trees: btree.New(tables[waitingTable]), counts: tables[countsTable]}
+}
+
+func (h *intervalJoin) tree(c *keyed.Call, side uint8) *btree.Tree {
+	return h.trees.SelectKey(c.Group, c.Key, []byte{side})
+}
+
+// span returns the first and the last event time of the records that match r.
+func (h *intervalJoin) span(r *record.Record) (first, last int64) {
+	if isLeft(r) {
+		return r.Timestamp + h.Lower, r.Timestamp + h.Upper
+	}
+	return r.Timestamp - h.Upper, r.Timestamp - h.Lower
+}
+
+// Record implements keyed.Handler.
+func (h *intervalJoin) Record(c *keyed.Call, r *record.Record) error {
+	e, err := open(r)
+	switch {
+	case err != nil:
+		return err
+	case c.Time > r.Timestamp:
+		return h.late(r)
+	case e.nullKey:
+		result := *r
+		result.Key = nil
+		return h.unmatched(c, &result, e.own())
+	}
+	n, err := h.loadCounts(c)
+	if err != nil {
+		return err
+	}
+	_, last := h.span(r)
+	waits := last >= c.Time
+	if waits && c.Cursor == nil && n.waiting[r.Side] >= h.maxPerKey {
+		return fmt.Errorf("the key %q has %d %s records that wait for a match, which is the limit; raise join.max_per_key, "+
+			"shorten join.between, or filter the key out", clip.Middle(string(c.Key), 64), n.waiting[r.Side], sideNames[r.Side])
+	}
+	switch matched, next, err := h.match(c, r, e.own()); {
+	case err != nil:
+		return err
+	case next != nil:
+		c.Resume(next)
+	case waits:
+		return h.wait(c, r, n, matched)
+	case !matched:
+		return h.unmatched(c, r, e.own())
+	}
+	return nil
+}
+
+// match emits the pairs of r with the waiting records of the other side. next is the entry key at
+// which a later call must continue, and nil if all pairs are emitted.
+func (h *intervalJoin) match(c *keyed.Call, r *record.Record, own half) (matched bool, next []byte, err error) {
+	first, last := h.span(r)
+	from, other := c.Cursor, 1-r.Side
+	if from == nil {
+		h.key = record.AppendTime(h.key[:0], first)
+		from = h.key
+	}
+	h.marked = h.marked[:0]
+	tree := h.tree(c, other)
+	err = tree.Scan(from, func(e btree.Entry) (bool, error) {
+		w, err := readWaiting(e.Value, c.Key, nil)
+		if err != nil || w.record.Timestamp > last {
+			return false, err
+		}
+		if matched && c.Full() {
+			next = bytes.Clone(e.Key)
+			return false, nil
+		}
+		if matched = true; !w.matched && h.keepsUnmatched(other) {
+			h.marked = append(h.marked, btree.Entry{Key: bytes.Clone(e.Key), Value: append([]byte{1}, e.Value[1:]...)})
+		}
+		var pair [2]half
+		pair[r.Side], pair[other] = own, w.own
+		result := *r
+		result.Timestamp = max(r.Timestamp, w.record.Timestamp)
+		return true, h.emit(c, &result, pair)
+	})
+	if err == nil && len(h.marked) > 0 {
+		err = tree.Put(h.marked...)
+	}
+	return matched, next, err
+}
+
+func (h *intervalJoin) emit(c *keyed.Call, result *record.Record, pair [2]half) error {
+	value, err := h.rowOrReject(c, result, pair)
+	if value != nil {
+		out := *result
+		out.Value = value
+		c.EmitRecord(out)
+	}
+	return err
+}
+
+// unmatched emits the result of a record without a match, if the type of the join has one.
+func (h *intervalJoin) unmatched(c *keyed.Call, result *record.Record, own half) error {
+	if !h.keepsUnmatched(result.Side) {
+		return nil
+	}
+	var pair [2]half
+	pair[result.Side] = own
+	return h.emit(c, result, pair)
+}
+
+// wait stores r until no match can come any more.
+func (h *intervalJoin) wait(c *keyed.Call, r *record.Record, n counts, matched bool) error {
+	h.key = append(binary.BigEndian.AppendUint64(record.AppendTime(h.key[:0], r.Timestamp), n.next), r.Side)
+	h.buf = keyed.AppendRecord(append(h.buf[:0], flag(matched, 1)), r, h.ctx.Sources)
+	if err := h.tree(c, r.Side).Put(btree.Entry{Key: h.key[:entryKeySize], Value: h.buf}); err != nil {
+		return err
+	}
+	_, last := h.span(r)
+	if err := c.SetTimer(last, h.key); err != nil {
+		return err
+	}
+	n.waiting[r.Side]++
+	n.next++
+	return h.storeCounts(c, n)
+}
+
+// Timer implements keyed.Handler. It removes a waiting record.
+func (h *intervalJoin) Timer(c *keyed.Call, tag []byte) error {
+	if len(tag) != entryKeySize+1 || tag[entryKeySize] > verb.Right {
+		return errCorrupt
+	}
+	key, side := tag[:entryKeySize], tag[entryKeySize]
+	if h.keepsUnmatched(side) {
+		if err := h.expire(c, side, key); err != nil {
+			return err
+		}
+	}
+	if err := h.tree(c, side).Delete(key); err != nil {
+		return err
+	}
+	n, err := h.loadCounts(c)
+	if err != nil {
+		return err
+	}
+	n.waiting[side]--
+	return h.storeCounts(c, n)
+}
+
+// expire emits the result of a waiting record if it has had no match.
+func (h *intervalJoin) expire(c *keyed.Call, side uint8, key []byte) error {
+	stored, _, err := h.tree(c, side).Get(key)
+	if err != nil || len(stored) > 0 && stored[0] == 1 {
+		return err
+	}
+	// The headers of the result refer to the stored bytes, which the tree reuses.
+	w, err := readWaiting(bytes.Clone(stored), c.Key, h.ctx.Sources)
+	if err != nil {
+		return err
+	}
+	w.record.Group, w.record.Timestamp = c.Group, max(c.Time, w.record.Timestamp)
+	return h.unmatched(c, &w.record, w.own)
+}
+
+func (h *intervalJoin) loadCounts(c *keyed.Call) (n counts, err error) {
+	stored, found, err := h.counts.Get(c.Group, c.Key)
+	if err != nil || !found {
+		return n, err
+	}
+	for _, field := range [...]*uint64{&n.waiting[verb.Left], &n.waiting[verb.Right], &n.next} {
+		var size int
+		if *field, size = binary.Uvarint(stored); size <= 0 {
+			return n, errCorrupt
+		}
+		stored = stored[size:]
+	}
+	return n, nil
+}
+
+func (h *intervalJoin) storeCounts(c *keyed.Call, n counts) error {
+	if n.waiting == [2]uint64{} {
+		return h.counts.Delete(c.Group, c.Key)
+	}
+	h.buf = binary.AppendUvarint(binary.AppendUvarint(binary.AppendUvarint(h.buf[:0], n.waiting[verb.Left]), n.waiting[verb.Right]), n.next)
+	return h.counts.Put(c.Group, c.Key, h.buf)
+}

@@ -1,0 +1,242 @@
+// Package join defines the verb join: the interval join of two streams, the lookup of a stream in a
+// table, and the joins of two tables on the primary key and on a foreign key.
+//
+// Each input first passes a stateless step (side.go), which sets the join key and wraps the record's
+// own key and row in an envelope. The envelopes of both sides meet in one keyed operator, whose handler
+// depends on the kind of the join.
+package join
+
+import (
+	"cmp"
+	"fmt"
+	"math"
+	"strings"
+	"time"
+
+	"github.com/weirstream/weir/internal/duration"
+	"github.com/weirstream/weir/topology/format"
+	"github.com/weirstream/weir/topology/internal/keyed"
+	"github.com/weirstream/weir/topology/verb"
+)
+
+// The kinds of joins. State stores these names.
+const (
+	interval   = "interval"
+	latest     = "latest"
+	asOf       = "as_of"
+	primaryKey = "primary key"
+	foreignKey = "foreign key"
+)
+
+// The values of join.type.
+const innerJoin, leftJoin, fullJoin = "inner", "left", "full"
+
+const defaultMaxPerKey = 100_000
+
+// Verb returns the definition. State.Compare judges the changes of all keys.
+func Verb() verb.Verb {
+	keys := []verb.Property{
+		{Name: "with", Required: true, Doc: "The source or operator that is the right side. The operator's from is the left side."},
+		{Name: "key", Doc: "Expression of the join key of a right stream; key: key uses the record's key. A table is always joined on its own key. A null key matches nothing."},
+		{Name: "type", Enum: []string{innerJoin, leftJoin, fullJoin}, Doc: "inner (the default) emits matches only. left also emits left records without a match. full does so for both sides, and needs two streams."},
+		{Name: "between", Form: verb.Strings, Doc: "For two streams: the least and the greatest difference of the right event time minus the left one, both included, such as [0s, 15m] or [-1m, 1m]."},
+		{Name: "at", Enum: []string{latest, asOf}, Doc: "For a stream and a table: latest (the default) waits until the table is loaded and then uses its current row. as_of uses the row that was valid at the record's event time."},
+		{Name: "preload", Enum: []string{"true", "false"}, Doc: "With at: as_of, true makes the rows that the table has at the first start valid from the beginning of time."},
+		{Name: "select", Form: verb.Map, Doc: "Named expressions over left and right that become the fields of the result, which is {left, right} by default. A field of an absent side is null."},
+		{Name: "max_per_key", Doc: "For two streams: the most records of one key and side that wait for a match; 100000 by default. A further record goes to on_error."},
+	}
+	for i := range keys {
+		keys[i].Changeable = true
+	}
+	return verb.Verb{
+		Property: verb.Property{
+			Name: "join", Form: verb.Section, Keys: keys,
+			Doc: "Joins two streams within a time interval, a stream with a table, or two tables. The operator's key is the join key of the left side.",
+		},
+		Second:   &verb.SecondInput{Name: "with"},
+		Compile:  compile,
+		NewState: func() verb.State { return new(State) },
+	}
+}
+
+// join is a compiled join.
+type join struct {
+	State
+	sides     [2]verb.Side
+	columns   []verb.Expression
+	maxPerKey uint64
+}
+
+// compiler checks the arguments of one join.
+type compiler struct {
+	*verb.Compiler
+	args verb.Arg
+	join *join
+}
+
+func compile(vc *verb.Compiler) verb.Compiled {
+	args := vc.Args.Get("join")
+	j := &join{sides: vc.Sides, State: State{
+		Form: 1, Type: cmp.Or(args.Get("type").Text, innerJoin),
+		Values: [2]keyed.Values{keyed.ValuesOf(&vc.Sides[verb.Left].Shape), keyed.ValuesOf(&vc.Sides[verb.Right].Shape)},
+	}}
+	c := compiler{Compiler: vc, args: args, join: j}
+	two := &verb.TwoInputs{NewSide: j.newSide}
+	switch left, right := &j.sides[verb.Left], &j.sides[verb.Right]; {
+	case left.Shape.Table && right.Shape.Table:
+		c.twoTables(two)
+	case right.Shape.Table:
+		c.streamAndTable(two)
+	case left.Shape.Table:
+		c.Errorf(args.Get("with"), "%s is a stream and %s is a table; expected the stream in from and the table in join.with", right.Name, left.Name)
+	default:
+		c.twoStreams(two)
+	}
+	return verb.Compiled{
+		New: j.newOperator, Output: c.output(), State: &j.State, TwoInputs: two, Time: verb.OnArrival,
+		ReportsLate: j.Kind == interval || j.Kind == asOf, MakesTable: j.makesTable(),
+	}
+}
+
+// refuse reports each of the named keys that the join has.
+func (c *compiler) refuse(what string, names ...string) {
+	for _, name := range names {
+		if a := c.args.Get(name); a.Given() {
+			c.Errorf(a, "has no effect in a join of %s", what)
+		}
+	}
+}
+
+// requireTime reports a side without event time.
+func (c *compiler) requireTime(at verb.Arg) {
+	for _, side := range c.join.sides {
+		if !side.Shape.Timed {
+			c.Errorf(at, "needs event time on both sides, and %s has none; set time on its sources, and do not use emit: on_checkpoint before the join", side.Name)
+		}
+	}
+}
+
+func (c *compiler) twoStreams(two *verb.TwoInputs) {
+	j, between := c.join, c.args.Get("between")
+	j.Kind, j.Ordered, j.maxPerKey, two.Timed = interval, true, defaultMaxPerKey, true
+	c.refuse("two streams; to look rows up in a topic, give its source table: true", "at", "preload")
+	if a := c.args.Get("max_per_key"); a.Given() {
+		j.maxPerKey = uint64(c.Int(a, 1, math.MaxInt32))
+	}
+	if !between.Given() {
+		c.Errorf(between, "is missing: %s and %s are streams, so a join needs a time interval such as [0s, 15m]; "+
+			"to look rows up in a topic, give its source table: true", j.sides[verb.Left].Name, j.sides[verb.Right].Name)
+		return
+	}
+	if key := c.args.Get("key"); !key.Given() {
+		c.Errorf(key, "is missing, expected the expression that %s is joined by; key: key keeps the record's key", j.sides[verb.Right].Name)
+	}
+	if len(between.Items) != 2 {
+		c.Errorf(between, "expected two durations, such as [0s, 15m] or [-1m, 1m]")
+		return
+	}
+	var valid [2]bool
+	j.Lower, valid[0] = c.bound(between.Items[0])
+	j.Upper, valid[1] = c.bound(between.Items[1])
+	if valid[0] && valid[1] && j.Lower > j.Upper {
+		c.Errorf(between, "the lower bound is above the upper one, expected [%s, %s]", between.Items[1].Text, between.Items[0].Text)
+	}
+	c.requireTime(between)
+}
+
+// bound reads a signed duration in milliseconds.
+func (c *compiler) bound(a verb.Arg) (ms int64, ok bool) {
+	d, err := duration.Parse(a.Text)
+	if ok = err == nil && d%time.Millisecond == 0; !ok {
+		c.Errorf(a, "%q is not a duration of whole milliseconds, expected one such as 0s, 15m or -1h", a.Text)
+	}
+	return d.Milliseconds(), ok
+}
+
+// checkRightTable reports what no join with a table on the right can do.
+func (c *compiler) checkRightTable() {
+	right := &c.join.sides[verb.Right]
+	c.refuse("a table, and "+right.Name+" is one", "between", "max_per_key")
+	if right.Key != nil {
+		c.Errorf(c.args.Get("key"), "%s is a table, which is joined on its own key; remove join.key, or aggregate the table by the new key first", right.Name)
+	}
+	if c.join.Type == fullJoin {
+		c.Errorf(c.args.Get("type"), "full needs two streams, and %s is a table; expected inner or left", right.Name)
+	}
+}
+
+func (c *compiler) streamAndTable(two *verb.TwoInputs) {
+	c.checkRightTable()
+	j, at, preload := c.join, c.args.Get("at"), c.args.Get("preload")
+	preloads := at.Text != asOf || preload.Text == "true"
+	two.Timed, two.Preload = j.sides[verb.Left].Shape.Timed, &preloads
+	if at.Text == asOf {
+		j.Kind, j.Ordered = asOf, true
+		c.requireTime(at)
+		return
+	}
+	j.Kind, two.Watermarks[verb.Right] = latest, true
+	if preload.Given() {
+		c.Errorf(preload, "has no effect without at: as_of, because at: latest always loads the table first")
+	}
+}
+
+func (c *compiler) twoTables(two *verb.TwoInputs) {
+	c.checkRightTable()
+	c.refuse("two tables", "at", "preload")
+	j := c.join
+	j.Kind, j.Ordered = primaryKey, j.sides[verb.Left].Shape.Timed && j.sides[verb.Right].Shape.Timed
+	if two.Timed = j.Ordered; j.sides[verb.Left].Key != nil {
+		j.Kind, two.ByLeftKey = foreignKey, true
+	}
+}
+
+// output compiles select.
+func (c *compiler) output() *verb.Output {
+	selected := c.args.Get("select")
+	fields := selected.Items
+	if len(fields) == 0 {
+		fields = []verb.Arg{{Name: "left", Text: "left", Path: selected.Path}, {Name: "right", Text: "right", Path: selected.Path}}
+	}
+	out := &verb.Output{Format: format.Row}
+	var described []string
+	for _, field := range fields {
+		if e := c.Expression(field); e != nil {
+			c.join.columns, described = append(c.join.columns, e), append(described, fmt.Sprintf("%s: %s", field.Name, e.Source()))
+			out.Columns = append(out.Columns, verb.Column{
+				Name: field.Name, Type: e.Type(), Origin: &verb.Origin{From: []verb.Expression{e}, Means: c.Meaning(e)},
+			})
+		}
+	}
+	if c.join.makesTable() {
+		c.join.Select = strings.Join(described, ", ")
+	}
+	return out
+}
+
+// newOperator builds the keyed operator.
+func (j *join) newOperator(ctx *verb.Context) (verb.Operator, error) {
+	tables := map[string]verb.Table{}
+	for _, spec := range j.ownTables() {
+		table, err := ctx.Table(spec.Name)
+		if err != nil {
+			return nil, err
+		}
+		tables[spec.Name] = table
+	}
+	out, opts := newOutput(ctx, j), keyed.Options{Ordered: j.Ordered}
+	var h keyed.Handler
+	switch j.Kind {
+	case interval:
+		h = newIntervalJoin(out, tables)
+	case primaryKey:
+		h = &primaryKeyJoin{output: out, rows: [2]verb.Table{tables[leftTable], tables[rightTable]}}
+	case foreignKey:
+		h = newForeignKeyJoin(out, tables)
+	default:
+		h, opts.Holds = &lookupJoin{output: out, rows: tables[rightTable]}, isLeft
+	}
+	readable := *ctx
+	readable.Reject = out.unwrapping(ctx.Reject)
+	return keyed.New(&readable, opts, h)
+}

@@ -1,0 +1,47 @@
+package join
+
+import (
+	"github.com/weirstream/weir/record"
+	"github.com/weirstream/weir/topology/internal/keyed"
+	"github.com/weirstream/weir/topology/verb"
+)
+
+// lookupJoin joins a stream with the current row of a table. With at: as_of the operator is ordered
+// and tables come first, so the current row is the one that is valid at the record's event time.
+type lookupJoin struct {
+	*output
+	rows verb.Table
+}
+
+// Ahead implements step.Ahead.
+func (h *lookupJoin) Ahead(records []record.Record) int { return h.rows.Warm(records, h.ctx.Group) }
+
+// Record implements keyed.Handler.
+func (h *lookupJoin) Record(c *keyed.Call, r *record.Record) error {
+	e, err := open(r)
+	switch {
+	case err != nil:
+		return err
+	case !isLeft(r):
+		return store(c, h.rows, e.row)
+	case h.Kind == asOf && c.Time > r.Timestamp:
+		return h.late(r)
+	}
+	result, pair := *r, [2]half{verb.Left: e.own()}
+	if e.nullKey {
+		result.Key = nil
+	} else if pair[verb.Right], err = load(c, h.rows); err != nil {
+		return err
+	}
+	if pair[verb.Right].Value == nil && h.Type == innerJoin {
+		return nil
+	}
+	value, err := h.row(c, &result, pair)
+	if err == nil {
+		passAs(c, r, &result, value)
+	}
+	return err
+}
+
+// Timer implements keyed.Handler.
+func (*lookupJoin) Timer(*keyed.Call, []byte) error { return nil }

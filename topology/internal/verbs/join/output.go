@@ -1,0 +1,129 @@
+package join
+
+import (
+	"fmt"
+
+	"github.com/weirstream/weir/record"
+	"github.com/weirstream/weir/topology/format"
+	"github.com/weirstream/weir/topology/internal/eventtime"
+	"github.com/weirstream/weir/topology/internal/keyed"
+	"github.com/weirstream/weir/topology/step"
+	"github.com/weirstream/weir/topology/verb"
+)
+
+// output computes the results of a join, and reports its rejected records. All handlers embed it.
+type output struct {
+	*join
+	ctx     *verb.Context
+	project step.Project
+	// result and halves are the records that select sees.
+	result record.Record
+	halves [2]record.Record
+}
+
+func newOutput(ctx *verb.Context, j *join) *output {
+	o := &output{join: j, ctx: ctx, project: step.Project{Frame: ctx.Frame, Schema: ctx.Output}}
+	for _, e := range j.columns {
+		o.project.Values = append(o.project.Values, ctx.Program(e))
+	}
+	return o
+}
+
+// row evaluates select. result has the key and the timestamp of the result.
+func (o *output) row(c *keyed.Call, result *record.Record, pair [2]half) ([]byte, error) {
+	var sides [2]*record.Record
+	for i, h := range pair {
+		if h.Value != nil {
+			o.halves[i].Key, o.halves[i].Value, sides[i] = h.Key, h.Value, &o.halves[i]
+		}
+	}
+	o.ctx.Frame.SetSides(sides[verb.Left], sides[verb.Right])
+	o.result.Key, o.result.Timestamp, o.result.Value = result.Key, result.Timestamp, []byte{}
+	if _, err := o.project.Apply(c.Batch, &o.result); err != nil {
+		return nil, fmt.Errorf("select.%w", err)
+	}
+	return o.result.Value, nil
+}
+
+// rowOrReject is row for a record that has many results, or whose state change must stay. If select
+// fails, it applies on_error to this pair alone and returns nil. The dead letter is {left, right}.
+func (o *output) rowOrReject(c *keyed.Call, result *record.Record, pair [2]half) ([]byte, error) {
+	value, cause := o.row(c, result, pair)
+	if cause == nil {
+		return value, nil
+	}
+	dead := *result
+	dead.Value = []byte(`{"left":`)
+	for i, after := range [2]string{`,"right":`, "}"} {
+		text, err := o.Values[i].AppendJSON(dead.Value, pair[i].Value)
+		if err != nil {
+			return nil, step.Fatal(err)
+		}
+		dead.Value = append(text, after...)
+	}
+	return nil, step.Fatal(step.Refuse(o.ctx.Reject, &dead, cause))
+}
+
+// tableRow is rowOrReject for two tables. It returns nil if the join has no row for the pair.
+func (o *output) tableRow(c *keyed.Call, result *record.Record, pair [2]half) ([]byte, error) {
+	if pair[verb.Left].Value == nil || pair[verb.Right].Value == nil && o.Type == innerJoin {
+		return nil, nil
+	}
+	return o.rowOrReject(c, result, pair)
+}
+
+// unwrapping returns reject for records with envelopes. The rejected record has its own key and value,
+// and a row becomes JSON.
+func (o *output) unwrapping(reject step.Reject) step.Reject {
+	return func(r *record.Record, cause error) error {
+		if r.Value == nil { // a timer
+			return reject(r, cause)
+		}
+		e, err := open(r)
+		if err != nil {
+			return err
+		}
+		own := *r
+		if own.Key, own.Value, own.Side = e.key, e.row, 0; e.key != nil {
+			own.Group = record.NoGroup
+		}
+		if e.row != nil && o.sides[r.Side].Shape.Format == format.Row {
+			if own.Value, err = o.Values[r.Side].AppendJSON(nil, e.row); err != nil {
+				return err
+			}
+		}
+		return reject(&own, cause)
+	}
+}
+
+// late applies on_late to a record with an envelope.
+func (o *output) late(r *record.Record) error {
+	cause := fmt.Errorf("the record is late: its event time %s is before %s, the watermark of its partition; raise time.disorder to accept it",
+		eventtime.Format(r.Timestamp), eventtime.Format(r.Due()))
+	return step.Fatal(o.unwrapping(o.ctx.Late)(r, cause))
+}
+
+// passAs is c.Pass with the key and the key group of result. r is the record of the call.
+func passAs(c *keyed.Call, r, result *record.Record, value []byte) {
+	key, group := r.Key, r.Group
+	r.Key, r.Group = result.Key, result.Group
+	c.Pass(value)
+	r.Key, r.Group = key, group
+}
+
+// load returns the row of the call's key in a table. It is valid until the next call on that table.
+func load(c *keyed.Call, rows verb.Table) (half, error) {
+	value, found, err := rows.Get(c.Group, c.Key)
+	if err != nil || !found {
+		return half{}, err
+	}
+	return half{Key: c.Key, Value: present(value)}, nil
+}
+
+// store sets the row of the call's key in a table, or deletes it for nil.
+func store(c *keyed.Call, rows verb.Table, row []byte) error {
+	if row == nil {
+		return rows.Delete(c.Group, c.Key)
+	}
+	return rows.Put(c.Group, c.Key, row)
+}

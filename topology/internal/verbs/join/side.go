@@ -1,0 +1,150 @@
+package join
+
+import (
+	"bytes"
+	"strconv"
+
+	"github.com/weirstream/weir/record"
+	"github.com/weirstream/weir/topology/expression"
+	"github.com/weirstream/weir/topology/format"
+	"github.com/weirstream/weir/topology/internal/change"
+	"github.com/weirstream/weir/topology/row"
+	"github.com/weirstream/weir/topology/step"
+	"github.com/weirstream/weir/topology/verb"
+)
+
+// sideStep is the stateless step of one input. It sets the join key and the side of each record, and
+// replaces the value by an envelope.
+type sideStep struct {
+	*step.Each
+	ctx  *verb.Context
+	side uint8
+	// key is nil if records keep their key.
+	key *expression.Program
+	// prefix begins the origins of the results. It is nil if the join is not ordered.
+	prefix []byte
+	out    []record.Record
+	// row is a change with one of its rows as the value.
+	row record.Record
+	buf []byte
+}
+
+// newSide implements verb.TwoInputs.NewSide.
+func (j *join) newSide(ctx *verb.Context, side int, input string) (verb.Operator, error) {
+	s := &sideStep{ctx: ctx, side: uint8(side), key: ctx.Program(j.sides[side].Key)}
+	apply, reject, class := s.streamRecord, ctx.Reject, byte(1)
+	if j.sides[side].Shape.Table { // tables come before streams
+		apply, reject, class = s.tableChange, change.RejectRows(reject), 0
+	}
+	if j.Ordered {
+		s.prefix = append(append([]byte{class}, input...), 0)
+	}
+	s.Each = step.NewEach(ctx.Validator().Around(verb.Func(func(b *record.Batch, r *record.Record) (bool, error) {
+		return false, apply(b, r)
+	})), reject)
+	return s, nil
+}
+
+// Process implements verb.Operator. A change of a foreign key has two results, so all results are
+// collected beside the batch.
+func (s *sideStep) Process(b *record.Batch) error {
+	s.out = s.out[:0]
+	if err := s.Each.Process(b); err != nil {
+		return err
+	}
+	b.Records, s.out = s.out, b.Records
+	return nil
+}
+
+// Advance implements verb.Timed for the table of a join with at: latest. That table holds the stream
+// back while it loads, and never by its time.
+func (*sideStep) Advance(w record.Watermark, _ *record.Batch) (verb.Progress, error) {
+	w.Time = record.EndOfTime
+	return verb.Progress{Watermark: w}, nil
+}
+
+func (s *sideStep) streamRecord(b *record.Batch, r *record.Record) error {
+	if r.Value == nil {
+		return nil
+	}
+	key, err := s.joinKey(b, r)
+	if err == nil {
+		s.send(b, r, key, envelope{row: r.Value})
+	}
+	return err
+}
+
+// tableChange sends the new row to its join key, and removes the old row if that had another one. A
+// row whose key fails counts as absent. The error is reported only when the row is new.
+func (s *sideStep) tableChange(b *record.Batch, r *record.Record) error {
+	before, after, err := change.Rows(r.Value)
+	if err != nil {
+		return err
+	}
+	if s.key == nil {
+		s.send(b, r, r.Key, envelope{row: after})
+		return nil
+	}
+	oldKey, was, _ := s.rowKey(b, r, before)
+	newKey, is, err := s.rowKey(b, r, after)
+	moved := was && is && !change.Same(oldKey, newKey)
+	if was && (moved || !is) {
+		s.send(b, r, oldKey, envelope{moved: moved})
+	}
+	if is {
+		s.send(b, r, newKey, envelope{row: after, moved: moved})
+	}
+	return err
+}
+
+// rowKey returns the join key of one row of a change, and whether the row takes part in the join.
+func (s *sideStep) rowKey(b *record.Batch, r *record.Record, value []byte) (key []byte, present bool, err error) {
+	if value == nil {
+		return nil, false, nil
+	}
+	s.row = *r
+	s.row.Value = value
+	key, err = s.joinKey(b, &s.row)
+	return key, err == nil, err
+}
+
+// joinKey returns the bytes that step.Rekey would give, and nil for null.
+func (s *sideStep) joinKey(b *record.Batch, r *record.Record) ([]byte, error) {
+	if s.key == nil {
+		return r.Key, nil
+	}
+	s.ctx.Frame.Load(r)
+	v, err := s.key.Eval(s.ctx.Frame)
+	switch {
+	case err != nil || v.IsNull():
+		return nil, err
+	case v.Kind() == row.IsString:
+		return present(v.Text()), nil
+	case s.key.Canonical():
+		s.buf, err = v.AppendCanonical(s.buf[:0])
+	default:
+		s.buf, err = v.AppendJSON(s.buf[:0])
+	}
+	return format.Copy(b, s.buf), err
+}
+
+// send adds a result for r. A record with a null join key is routed by its own key or its partition,
+// so that such records do not all meet in one subtask.
+func (s *sideStep) send(b *record.Batch, r *record.Record, key []byte, e envelope) {
+	out := *r
+	if e.key, e.nullKey = r.Key, key == nil; e.nullKey {
+		if key = r.Key; key == nil {
+			key = format.Copy(b, strconv.AppendInt(s.buf[:0], int64(r.Partition), 10))
+		}
+	}
+	if r.Key == nil || !bytes.Equal(key, r.Key) {
+		out.Key, out.Group = key, record.NoGroup
+	}
+	s.buf = e.append(s.buf[:0], key)
+	out.Value, out.Side = format.Copy(b, s.buf), s.side
+	if s.prefix != nil { // the side comes last, and only separates the two copies of a self-join
+		s.buf = append(r.AppendOrigin(append(s.buf[:0], s.prefix...), s.ctx.Sources), s.side)
+		out.Stamp = &record.Stamp{Due: r.Due(), Origin: string(s.buf)}
+	}
+	s.out = append(s.out, out)
+}

@@ -1,0 +1,152 @@
+package join
+
+import (
+	"errors"
+	"fmt"
+	"time"
+
+	"github.com/weirstream/weir/topology/format"
+	"github.com/weirstream/weir/topology/internal/btree"
+	"github.com/weirstream/weir/topology/internal/eventtime"
+	"github.com/weirstream/weir/topology/internal/keyed"
+	"github.com/weirstream/weir/topology/step"
+	"github.com/weirstream/weir/topology/verb"
+)
+
+// The tables of the joins.
+const (
+	// leftTable and rightTable hold the row of each key of a table, as it is.
+	leftTable, rightTable = "left", "right"
+	// referrersTable holds, for each foreign key, a tree of the left rows by their primary keys.
+	referrersTable = "referrers"
+	// waitingTable holds, for each key of an interval join, a tree for each side; see waiting.
+	waitingTable = "waiting"
+	// countsTable holds the counts of each key of an interval join.
+	countsTable = "counts"
+)
+
+var errCorrupt = step.Fatal(errors.New("a record in the state of a join is corrupt"))
+
+// State describes the state of a join. The queue of package keyed holds records with envelopes.
+type State struct {
+	// Form is the version of the stored bytes.
+	Form int    `json:"form"`
+	Kind string `json:"kind"`
+	Type string `json:"type"`
+	// Ordered is true if records are processed in the order of their due times.
+	Ordered bool `json:"ordered,omitempty"`
+	// Lower and Upper are join.between in milliseconds.
+	Lower int64 `json:"lower,omitempty"`
+	Upper int64 `json:"upper,omitempty"`
+	// Values describes the values of the left and the right side.
+	Values [2]keyed.Values `json:"values"`
+	// Select is join.select if the result is a table, whose stored rows were computed with it.
+	Select string `json:"select,omitempty"`
+}
+
+func (s *State) makesTable() bool { return s.Kind == primaryKey || s.Kind == foreignKey }
+
+// keepsUnmatched reports whether a record of a side has a result without a match.
+func (s *State) keepsUnmatched(side uint8) bool {
+	return s.Type == fullJoin || s.Type == leftJoin && side == verb.Left
+}
+
+// Tables implements verb.State.
+func (s *State) Tables() []verb.TableSpec { return append(s.ownTables(), keyed.QueueTable()) }
+
+func (s *State) ownTables() []verb.TableSpec {
+	right := verb.TableSpec{Name: rightTable, Render: s.renderRow(verb.Right)}
+	switch s.Kind {
+	case interval:
+		return []verb.TableSpec{
+			{Name: waitingTable, Keys: verb.CompositeKeys, Render: renderTree(s.appendWaiting)}, {Name: countsTable, Hidden: true},
+		}
+	case primaryKey:
+		return []verb.TableSpec{{Name: leftTable, Render: s.renderRow(verb.Left)}, right}
+	case foreignKey:
+		return []verb.TableSpec{{Name: referrersTable, Keys: verb.CompositeKeys, Render: renderTree(s.appendReferrer)}, right}
+	}
+	return []verb.TableSpec{right}
+}
+
+// Compare implements verb.Comparer.
+func (s *State) Compare(stored verb.State) verb.Comparison {
+	var c verb.Comparison
+	switch was, ok := stored.(*State); {
+	case !ok || was.Form != s.Form:
+		c.Refusal = "another version of Weir wrote its state in a format that this version cannot read"
+	case was.Kind != s.Kind:
+		c.Refusal = fmt.Sprintf("it was a join of the kind %q and is now one of the kind %q", was.Kind, s.Kind)
+	case was.Ordered != s.Ordered:
+		c.Refusal = "one of its tables has gained or lost event time"
+	case was.between() != s.between():
+		c.Refusal = fmt.Sprintf("join.between was %s and is now %s", was.between(), s.between())
+	case was.Type != s.Type && s.Kind != latest && s.Kind != asOf:
+		c.Refusal = fmt.Sprintf("join.type was %s and is now %s", was.Type, s.Type)
+	case was.Select != s.Select:
+		c.Refusal = fmt.Sprintf("join.select was {%s} and is now {%s}, and the stored rows of its table would not change", was.Select, s.Select)
+	}
+	return c
+}
+
+func (s *State) between() string {
+	return fmt.Sprintf("[%v, %v]", time.Duration(s.Lower)*time.Millisecond, time.Duration(s.Upper)*time.Millisecond)
+}
+
+type renderFunc = func(verb.Entry, verb.GroupValues) (verb.Rendered, error)
+
+func (s *State) renderRow(side int) renderFunc {
+	return func(e verb.Entry, _ verb.GroupValues) (verb.Rendered, error) {
+		text, err := s.Values[side].AppendJSON(nil, present(e.Value))
+		return verb.Rendered{JSON: text}, err
+	}
+}
+
+// renderTree shows a leaf of a tree as a list of its entries, and omits the other nodes.
+func renderTree(appendEntry func([]byte, btree.Entry) ([]byte, error)) renderFunc {
+	return func(e verb.Entry, _ verb.GroupValues) (verb.Rendered, error) {
+		entries, err := btree.Leaf(e.Value)
+		if err != nil || len(entries) == 0 {
+			return verb.Rendered{}, err
+		}
+		text := []byte{'['}
+		for _, entry := range entries {
+			if text, err = appendEntry(text, entry); err != nil {
+				return verb.Rendered{}, err
+			}
+			text = append(text, ',')
+		}
+		text[len(text)-1] = ']'
+		return verb.Rendered{JSON: text}, nil
+	}
+}
+
+func (s *State) appendWaiting(dst []byte, e btree.Entry) ([]byte, error) {
+	w, err := readWaiting(e.Value, nil, nil)
+	if err != nil {
+		return nil, err
+	}
+	dst = fmt.Appendf(dst, `{"time":%q,`, eventtime.Format(w.record.Timestamp))
+	if s.keepsUnmatched(w.record.Side) {
+		dst = fmt.Appendf(dst, `"matched":%t,`, w.matched)
+	}
+	dst, err = s.Values[w.record.Side].AppendJSON(fmt.Appendf(dst, "%q:", sideNames[w.record.Side]), w.own.Value)
+	return append(dst, '}'), err
+}
+
+func (s *State) appendReferrer(dst []byte, e btree.Entry) ([]byte, error) {
+	dst, err := keyed.Values{Format: format.String.String()}.AppendJSON(append(dst, `{"key":`...), present(e.Key))
+	if err != nil {
+		return nil, err
+	}
+	dst, err = s.Values[verb.Left].AppendJSON(append(dst, `,"left":`...), present(e.Value))
+	return append(dst, '}'), err
+}
+
+// present returns stored bytes as a value that is not nil, which would be a tombstone.
+func present(stored []byte) []byte {
+	if stored == nil {
+		return []byte{}
+	}
+	return stored
+}

@@ -1,0 +1,153 @@
+package join
+
+import (
+	"bytes"
+
+	"github.com/weirstream/weir/record"
+	"github.com/weirstream/weir/topology/format"
+	"github.com/weirstream/weir/topology/internal/btree"
+	"github.com/weirstream/weir/topology/internal/keyed"
+	"github.com/weirstream/weir/topology/internal/stage"
+	"github.com/weirstream/weir/topology/verb"
+)
+
+// primaryKeyJoin joins the rows of two tables that have the same key.
+type primaryKeyJoin struct {
+	*output
+	rows [2]verb.Table
+}
+
+// Record implements keyed.Handler.
+func (h *primaryKeyJoin) Record(c *keyed.Call, r *record.Record) error {
+	e, err := open(r)
+	if err != nil {
+		return err
+	}
+	if err := store(c, h.rows[r.Side], e.row); err != nil {
+		return err
+	}
+	if last, err := c.LastOfStep(); err != nil || !last {
+		return err
+	}
+	var pair [2]half
+	pair[r.Side] = e.own()
+	if pair[1-r.Side], err = load(c, h.rows[1-r.Side]); err != nil {
+		return err
+	}
+	value, err := h.tableRow(c, r, pair)
+	if err == nil {
+		c.Pass(value)
+	}
+	return err
+}
+
+// Timer implements keyed.Handler.
+func (*primaryKeyJoin) Timer(*keyed.Call, []byte) error { return nil }
+
+// foreignKeyJoin is keyed by the foreign key. It keeps the right row and the left rows that refer to
+// it, and sends each result as a stage.Update to the primary key of the left row.
+type foreignKeyJoin struct {
+	*output
+	right      verb.Table
+	referrers  *btree.Tree
+	owner, buf []byte
+}
+
+func newForeignKeyJoin(out *output, tables map[string]verb.Table) *foreignKeyJoin {
+	return &foreignKeyJoin{output: out, right: tables[rightTable], referrers: btree.New(tables[referrersTable])}
+}
+
+// Record implements keyed.Handler.
+func (h *foreignKeyJoin) Record(c *keyed.Call, r *record.Record) error {
+	e, err := open(r)
+	switch {
+	case err != nil:
+		return err
+	case isLeft(r):
+		return h.leftChange(c, r, &e)
+	case c.Cursor != nil:
+		return h.fanOut(c, r, c.Cursor)
+	}
+	if err := store(c, h.right, e.row); err != nil {
+		return err
+	}
+	return h.fanOut(c, r, nil)
+}
+
+// Timer implements keyed.Handler. It continues a fan-out of a join that is not ordered. The tag is
+// the timestamp of the change and the next primary key.
+func (h *foreignKeyJoin) Timer(c *keyed.Call, tag []byte) error {
+	if len(tag) < timeSize {
+		return errCorrupt
+	}
+	return h.fanOut(c, &record.Record{Timestamp: record.ReadTime(tag), Source: -1, Partition: -1, Offset: -1}, tag[timeSize:])
+}
+
+func (h *foreignKeyJoin) leftChange(c *keyed.Call, r *record.Record, e *envelope) (err error) {
+	pair, update := [2]half{verb.Left: e.own()}, stage.Update{Ends: e.row == nil, Moved: e.moved}
+	if e.nullKey { // its owner is the empty one
+		return h.send(c, r, pair, update)
+	}
+	if tree := h.referrers.SelectKey(c.Group, c.Key, nil); update.Ends {
+		err = tree.Delete(e.key)
+	} else {
+		err = tree.Put(btree.Entry{Key: e.key, Value: e.row})
+	}
+	if err != nil {
+		return err
+	}
+	if pair[verb.Right], err = load(c, h.right); err != nil {
+		return err
+	}
+	update.Owner = h.ownerOf(c)
+	return h.send(c, r, pair, update)
+}
+
+// ownerOf returns stage.Update.Owner for the key of the call. It is never empty.
+func (h *foreignKeyJoin) ownerOf(c *keyed.Call) []byte {
+	h.owner = append(append(h.owner[:0], 1), c.Key...)
+	return h.owner
+}
+
+// fanOut joins the current right row with the left rows from the primary key from on. It leaves the
+// rest to a later call once the results of this one are large.
+func (h *foreignKeyJoin) fanOut(c *keyed.Call, r *record.Record, from []byte) error {
+	right, err := load(c, h.right)
+	if err != nil {
+		return err
+	}
+	var next []byte
+	update, sent := stage.Update{Owner: h.ownerOf(c)}, false
+	err = h.referrers.SelectKey(c.Group, c.Key, nil).Scan(from, func(e btree.Entry) (bool, error) {
+		if sent && c.Full() {
+			next = bytes.Clone(e.Key)
+			return false, nil
+		}
+		sent = true
+		return true, h.send(c, r, [2]half{{Key: present(e.Key), Value: present(e.Value)}, right}, update)
+	})
+	switch {
+	case err != nil || next == nil:
+		return err
+	case h.Ordered:
+		c.Resume(next)
+		return nil
+	}
+	return c.SetTimer(record.Beginning, append(record.AppendTime(nil, r.Timestamp), next...))
+}
+
+// send emits the update with the result of a pair. r is the change that causes it.
+func (h *foreignKeyJoin) send(c *keyed.Call, r *record.Record, pair [2]half, update stage.Update) (err error) {
+	result := *r
+	result.Key, result.Group = format.Copy(c.Batch, pair[verb.Left].Key), record.NoGroup
+	if update.Row, err = h.tableRow(c, &result, pair); err != nil {
+		return err
+	}
+	h.buf = update.Append(h.buf[:0])
+	if result.Value = format.Copy(c.Batch, h.buf); h.Ordered {
+		passAs(c, r, &result, result.Value)
+	} else {
+		c.EmitRecord(result)
+	}
+	return nil
+}

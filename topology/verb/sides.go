@@ -1,0 +1,46 @@
+package verb
+
+import "github.com/weirstream/weir/topology/format"
+
+// The indexes of the two inputs of a verb with [Verb.Second]. Left is the input that from names.
+const (
+	Left = iota
+	Right
+)
+
+// SecondInput tells where the section of a verb describes its second input. The entry "key" of that
+// section, if the verb has it, is the key expression of the second input.
+type SecondInput struct {
+	// Name is the key that names a source or an operator. It must be required.
+	Name string
+}
+
+// Side describes one input of a verb with two.
+type Side struct {
+	// Name is the source or operator. It lists all names if from has several.
+	Name string
+	// Shape describes the records as they come from there, with their own keys.
+	Shape format.Shape
+	// Key is the key expression, and nil if the records keep their key.
+	Key Expression
+}
+
+// TwoInputs is the part of [Compiled] for a verb with two inputs. Weir changes no key for such a
+// verb. Each input passes a stateless step of the verb, and the results of those steps meet in the
+// keyed operator. Weir cannot read those results, so the operator must make a record readable before
+// it rejects it.
+type TwoInputs struct {
+	// NewSide builds the step for the source or operator called input. The step must run
+	// ctx.Validator on every record, and set the key and record.Record.Side. ctx.Frame runs [Side.Key].
+	NewSide func(ctx *Context, side int, input string) (Operator, error)
+	// Watermarks is true for each side whose step implements [Timed].
+	Watermarks [2]bool
+	// Timed is true if the keyed operator and its results have event time.
+	Timed bool
+	// Preload tells whether the initial content of the tables behind the second input is valid from
+	// the beginning of time. It is nil if the operator works either way.
+	Preload *bool
+	// ByLeftKey declares that the results have the keys that the left records had before their step.
+	// Their values are then updates for the stage that merges the results of a foreign-key join.
+	ByLeftKey bool
+}
