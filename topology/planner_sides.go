@@ -52,7 +52,7 @@ func (p *planner) side(o *OperatorNode, side int, from string) *stream {
 		Name: name, Does: "key " + key + " as the " + sideNames[side] + " input", Timed: o.compiled.TwoInputs.Watermarks[side],
 		New: p.setUp(o.buildSide(side, from), v, &node.shape),
 	})
-	if node.key != nil {
+	if node.key != nil || !node.shape.Table { // the step also gives a key to a record without one
 		out.route = unrouted
 	}
 	return out

@@ -153,12 +153,14 @@ func (v *verbCompilation) completeSides(path string) {
 	}
 }
 
-// preload sets Timing.Preload of the table sources with event time behind a stream. It reports an
+// preload sets Timing.Preload of the sources with event time whose rows make up a table. It reports an
 // error if an earlier operator needs the opposite.
 func (v *verbCompilation) preload(path, stream string, wanted bool) {
 	if o := v.graph.operator(stream); o != nil {
 		for _, name := range o.inputs() {
-			v.preload(path, name, wanted)
+			if in := v.streams[name]; in != nil && in.Table && o.Out.Table {
+				v.preload(path, name, wanted)
+			}
 		}
 		return
 	}

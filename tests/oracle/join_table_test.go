@@ -266,3 +266,22 @@ func joinRenderState(t *testing.T, job *offline.Job) rows {
 	}
 	return shown.sorted()
 }
+
+func TestJoinBehindAJoinTakesResultsWithoutAKey(t *testing.T) {
+	forSeeds(t, 4, func(t *testing.T, random *rand.Rand) {
+		events := generate(random, stream{source: "a", partitions: 3, count: 60, step: 6, disorder: 5, keys: 9, fields: joinFields(4)})
+		changes := generate(random, stream{source: "b", partitions: 1, count: 20, step: 6, disorder: 5, keys: 4, table: true, fields: joinFields(1)})
+		job := runWithFaults(t, random, fmt.Sprintf(`
+sources:
+  a: {topic: a, %[1]s, on_late: drop}
+  b: {topic: b, %[1]s, table: true}
+operators:
+  once: {from: a, key: on, join: {with: b, type: left, at: as_of, select: {id: left.id, price: left.price}}}
+  twice: {from: once, key: key, join: {with: b, type: left, at: as_of, %s}}
+sinks:
+  out: {from: twice, topic: out}
+`, joinTyped+joinTime(true, 5), joinSelect), changes, events)
+		onTime := slices.DeleteFunc(inOrder(events), event.late)
+		expect(t, "results", joinOutput(t, job, "out"), joinLookups(onTime, "left", func(e event) joinTable { return joinTableAt(changes, e.time) }))
+	})
+}
