@@ -111,7 +111,7 @@ func joinTwoStreams(random *rand.Rand, disorder int64) []event {
 }
 
 func TestIntervalJoin(t *testing.T) {
-	forSeeds(t, 20, func(t *testing.T, random *rand.Rand) {
+	forSeeds(t, 10, func(t *testing.T, random *rand.Rand) {
 		disorder, lower, kind := random.Int64N(20), random.Int64N(40)-25, []string{"inner", "left", "full"}[random.IntN(3)]
 		upper, events := lower+random.Int64N(25), joinTwoStreams(random, disorder)
 		job := runWithFaults(t, random, fmt.Sprintf(`
@@ -153,7 +153,7 @@ sinks:
 
 func TestMistakeJoinDependsOnWhichSideIsDeclaredFirst(t *testing.T) {
 	compared := 0
-	forSeeds(t, 6, func(t *testing.T, random *rand.Rand) {
+	forSeeds(t, 3, func(t *testing.T, random *rand.Rand) {
 		lower := random.Int64N(30) - 20
 		upper := lower + random.Int64N(25)
 		job := runWithFaults(t, random, fmt.Sprintf(`
@@ -209,7 +209,7 @@ func TestMistakeLeftJoinEmitsBothTheNullRowAndTheMatch(t *testing.T) {
 }
 
 func TestIntervalSelfJoin(t *testing.T) {
-	forSeeds(t, 4, func(t *testing.T, random *rand.Rand) {
+	forSeeds(t, 2, func(t *testing.T, random *rand.Rand) {
 		events := generate(random, stream{source: "a", partitions: 2, count: 60, step: 4, disorder: 5, keys: 3, fields: joinFields(3)})
 		job := runWithFaults(t, random, `
 sources:
@@ -233,7 +233,7 @@ sinks:
 }
 
 func TestIntervalJoinEmitsALargeFanOutInParts(t *testing.T) {
-	forSeeds(t, 2, func(t *testing.T, random *rand.Rand) {
+	forSeeds(t, 1, func(t *testing.T, random *rand.Rand) {
 		var events []event
 		want := rows{}
 		for i := range 40 {

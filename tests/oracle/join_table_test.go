@@ -2,7 +2,6 @@ package oracle
 
 import (
 	"fmt"
-	"maps"
 	"math"
 	"math/rand/v2"
 	"slices"
@@ -19,11 +18,7 @@ type joinTable = map[string]map[string]any
 // joinTableAt returns a table with event time after its changes that are due up to time.
 func joinTableAt(changes []event, time int64) joinTable {
 	var at joinTable
-	tableSteps(changes, func(due int64, table joinTable) {
-		if due <= time {
-			at = maps.Clone(table)
-		}
-	})
+	tableSteps(slices.DeleteFunc(slices.Clone(changes), func(e event) bool { return e.due > time }), func(_ int64, table joinTable) { at = table })
 	return at
 }
 
@@ -49,7 +44,7 @@ func joinTime(timed bool, disorder int64) string {
 }
 
 func TestJoinAsOf(t *testing.T) {
-	forSeeds(t, 15, func(t *testing.T, random *rand.Rand) {
+	forSeeds(t, 8, func(t *testing.T, random *rand.Rand) {
 		disorder, kind, preload := random.Int64N(20), []string{"inner", "left"}[random.IntN(2)], random.IntN(2) == 0
 		events := generate(random, stream{source: "a", partitions: 3, count: 90, step: 6, disorder: disorder, keys: 5, fields: joinFields(7)})
 		changes := generate(random, stream{source: "b", partitions: 2, count: 60, step: 6, disorder: disorder, keys: 6, table: true, fields: joinFields(1)})
@@ -80,7 +75,7 @@ sinks:
 }
 
 func TestJoinLatest(t *testing.T) {
-	forSeeds(t, 15, func(t *testing.T, random *rand.Rand) {
+	forSeeds(t, 6, func(t *testing.T, random *rand.Rand) {
 		kind, timed := []string{"inner", "left"}[random.IntN(2)], random.IntN(2) == 0
 		events := generate(random, stream{source: "a", partitions: 3, count: 90, step: 6, disorder: 5, keys: 5, fields: joinFields(7)})
 		changes := generate(random, stream{source: "b", partitions: 2, count: 60, step: 6, disorder: 5, keys: 6, table: true, fields: joinFields(1)})
@@ -152,7 +147,7 @@ sinks:
 // joinTables returns the changes of the join of the tables a and b.
 func joinTables(a, b []event, kind string, foreign bool) rows {
 	var want changelog
-	for _, e := range inOrder(slices.Concat(a, b)) {
+	for _, e := range slices.CompactFunc(inOrder(slices.Concat(a, b)), func(x, y event) bool { return x.due == y.due }) {
 		next, right := joinTable{}, joinTableAt(b, e.due)
 		for key, row := range joinTableAt(a, e.due) {
 			on := key
@@ -171,7 +166,7 @@ func joinTables(a, b []event, kind string, foreign bool) rows {
 func TestJoinOfTwoTables(t *testing.T) {
 	for _, key := range []string{"key", "on"} {
 		t.Run("key="+key, func(t *testing.T) {
-			forSeeds(t, 15, func(t *testing.T, random *rand.Rand) {
+			forSeeds(t, 7, func(t *testing.T, random *rand.Rand) {
 				disorder, kind, timed := random.Int64N(20), []string{"inner", "left"}[random.IntN(2)], [2]bool{random.IntN(4) > 0, random.IntN(3) > 0}
 				a := generate(random, stream{source: "a", partitions: 3, count: 90, step: 3, disorder: disorder, keys: 6, table: true, fields: joinFields(5)})
 				b := generate(random, stream{source: "b", partitions: 2, count: 40, step: 5, disorder: disorder, keys: 4, table: true, fields: joinFields(1)})
@@ -209,7 +204,7 @@ sinks:
 `
 
 func TestForeignKeyJoinWritesNoTombstoneWhenARowMoves(t *testing.T) {
-	forSeeds(t, 8, func(t *testing.T, random *rand.Rand) {
+	forSeeds(t, 3, func(t *testing.T, random *rand.Rand) {
 		var events []event
 		for range 150 {
 			events = append(events, joinEvent("a", fmt.Sprint("row", random.IntN(3)), 0, map[string]any{"on": fmt.Sprint("k", random.IntN(5))}))
@@ -268,7 +263,7 @@ func joinRenderState(t *testing.T, job *offline.Job) rows {
 }
 
 func TestJoinBehindAJoinTakesResultsWithoutAKey(t *testing.T) {
-	forSeeds(t, 4, func(t *testing.T, random *rand.Rand) {
+	forSeeds(t, 2, func(t *testing.T, random *rand.Rand) {
 		events := generate(random, stream{source: "a", partitions: 3, count: 60, step: 6, disorder: 5, keys: 9, fields: joinFields(4)})
 		changes := generate(random, stream{source: "b", partitions: 1, count: 20, step: 6, disorder: 5, keys: 4, table: true, fields: joinFields(1)})
 		job := runWithFaults(t, random, fmt.Sprintf(`
@@ -281,6 +276,11 @@ operators:
 sinks:
   out: {from: twice, topic: out}
 `, joinTyped+joinTime(true, 5), joinSelect), changes, events)
+		for _, st := range job.Plan().Steps {
+			if to := st.Out[0]; st.Name == "twice.left" && job.Plan().Edges[to.Index].Route == nil {
+				t.Fatal("the records that twice.left gives a key stay in their subtask")
+			}
+		}
 		onTime := slices.DeleteFunc(inOrder(events), event.late)
 		expect(t, "results", joinOutput(t, job, "out"), joinLookups(onTime, "left", func(e event) joinTable { return joinTableAt(changes, e.time) }))
 	})

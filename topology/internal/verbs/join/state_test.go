@@ -1,0 +1,42 @@
+package join
+
+import (
+	"encoding/hex"
+	"encoding/json"
+	"reflect"
+	"testing"
+
+	"github.com/weirstream/weir/record"
+	"github.com/weirstream/weir/topology/internal/btree"
+	"github.com/weirstream/weir/topology/internal/keyed"
+	"github.com/weirstream/weir/topology/verb"
+)
+
+// Envelopes are stored in state and in checkpoints, so their bytes must stay the same.
+func TestEnvelopeBytes(t *testing.T) {
+	for want, e := range map[string]envelope{
+		"0676":     {key: []byte("k"), row: []byte("v")},
+		"05017076": {key: []byte("p"), row: []byte("v")},
+		"0c":       {row: []byte{}, nullKey: true},
+		"110170":   {key: []byte("p"), moved: true},
+	} {
+		r := record.Record{Key: []byte("k"), Value: e.append(nil, []byte("k"))}
+		if got := hex.EncodeToString(r.Value); got != want {
+			t.Errorf("%+v is written as %s, want %s", e, got, want)
+		}
+		if got, err := open(&r); err != nil || !reflect.DeepEqual(got, e) {
+			t.Errorf("%+v reads back as %+v, %v", e, got, err)
+		}
+	}
+}
+
+func FuzzRenderWaiting(f *testing.F) {
+	r := record.Record{Source: -1, Side: verb.Right, Value: (&envelope{key: []byte("p"), row: []byte(`{"a":1}`)}).append(nil, nil)}
+	f.Add(keyed.AppendRecord([]byte{1}, &r, nil))
+	s := State{Kind: interval, Type: fullJoin, Values: [2]keyed.Values{{Format: "string"}, {Format: "json"}}}
+	f.Fuzz(func(t *testing.T, stored []byte) {
+		if text, err := s.appendWaiting(nil, btree.Entry{Value: stored}); err == nil && !json.Valid(text) {
+			t.Errorf("the entry is shown as %s", text)
+		}
+	})
+}
