@@ -183,6 +183,7 @@ func merge(a, b *format.Shape) *format.Shape {
 	}
 	both := *a
 	both.By, both.Made = a.EitherBy(b), either(a, b)
+	both.Objects = commonObjects(a, b)
 	both.Timed, both.Table = a.Timed && b.Timed, a.Table || b.Table
 	if a.Key != b.Key {
 		both.Key = row.Column{}
@@ -199,6 +200,19 @@ func merge(a, b *format.Shape) *format.Shape {
 		return nil
 	}
 	return &both
+}
+
+// commonObjects returns the objects that both shapes have. One whose members differ may have any.
+func commonObjects(a, b *format.Shape) map[string]row.Schema {
+	objects := map[string]row.Schema{}
+	for path, members := range a.Objects {
+		if other, ok := b.Objects[path]; ok && slices.Equal(members.Columns, other.Columns) {
+			objects[path] = members
+		} else if ok {
+			objects[path] = row.Schema{}
+		}
+	}
+	return objects
 }
 
 // loops refuses a sink or dead letters that go to a topic which a source reads: the job would feed itself for ever.

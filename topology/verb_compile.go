@@ -158,6 +158,7 @@ func (v *verbCompilation) complete(o OperatorSpec) error {
 		return fmt.Errorf("its %T needs TwoInputs, with State and Output, exactly if the verb has a second input", *compiled)
 	case compiled.PassesValues:
 		node.Out = v.yields(o, node, node.In.Format, node.In.Fields)
+		node.Out.Objects = node.In.Objects
 		node.makes(maps.Clone(node.In.Made))
 	case (compiled.Output.Format == format.Row) != (len(compiled.Output.Columns) > 0):
 		return fmt.Errorf("its %T needs Columns exactly if its Format is format.Row", *compiled.Output)
@@ -190,7 +191,22 @@ func (v *verbCompilation) output(o OperatorSpec, out *verb.Output) {
 		made[wholeValue] = v.trace(wholeValue, out.Origin)
 	}
 	v.node.Out = v.yields(o, v.node, out.Format, schema)
+	v.node.Out.Objects = v.objects(out.Columns)
 	v.node.makes(made)
+}
+
+// objects returns format.Shape.Objects for the columns that are copies of known objects.
+func (v *verbCompilation) objects(columns []verb.Column) map[string]row.Schema {
+	objects := map[string]row.Schema{}
+	for _, c := range columns {
+		if o := c.Origin; o != nil && len(o.From) == 1 && programOf(o.From[0]) != nil && o.Means == v.meaning(o.From[0]) {
+			maps.Copy(objects, programOf(o.From[0]).Objects(c.Name))
+		}
+	}
+	if len(objects) == 0 {
+		return nil
+	}
+	return objects
 }
 
 // trace records the lineage of a result and returns its meaning.

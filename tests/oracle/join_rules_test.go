@@ -161,3 +161,21 @@ sinks:
 		}
 	}
 }
+
+func TestOperatorsBehindAJoinKnowTheTypesOfItsSides(t *testing.T) {
+	const joins = `pairs: {from: s, key: on, join: {with: table, type: left}}
+  unknown: {from: pairs, filter: right.address.city == nil}
+  again: {from: unknown, key: left.id, join: {with: table, type: left}}
+  orders: {from: again, map: {order: left.left, n: left.left.n * 2}}
+  j: {from: orders, key: order.on, aggregate: {total: sum(order.price), tripled: last(order.price * 3), n: sum(n)}}`
+	job := start(t, joinRules(joins), 1, nil)
+	for _, price := range []any{"0.10", joinPrice(1e18 + 21)} {
+		send(t, job, event{source: "s", fields: map[string]any{"id": "x", "on": "k", "price": price, "n": 1}})
+	}
+	job.End()
+	must(t, job.Commit(t.Context()))
+	expect(t, "totals", output(t, job, "out").last(), rows{"k": {`{"n":4,"total":10000000000000000.31,"tripled":30000000000000000.63}`}})
+	if _, err := parse(joinRules(strings.Replace(joins, "sum(order.price)", "sum(order.prise)", 1))); err == nil || !strings.Contains(err.Error(), "did you mean order.price?") {
+		t.Errorf("a mistyped field gives %v", err)
+	}
+}

@@ -106,6 +106,8 @@ func (d *decimalTypes) declared(n ast.Node) row.Type {
 			return row.Int
 		case Attribute(name):
 			return row.Any
+		case d.scope.qualified[name].object != "":
+			return d.scope.qualified[name].kind
 		case name == shape.Key.Name && shape.Fields.Index(name) < 0:
 			return shape.Key.Type
 		}

@@ -119,8 +119,9 @@ func (f *Frame) member(i int) ([]byte, error) {
 
 // binding is one name that the machine needs.
 type binding struct {
-	name string
-	load func(*Frame) (any, error)
+	// reads is the name of the record behind name.
+	name, reads string
+	load        func(*Frame) (any, error)
 }
 
 // bindings finds the names of the environment that n uses.
@@ -131,7 +132,7 @@ func (s *Scope) bindings(n ast.Node, legacy bool) []binding {
 	env := s.environment()
 	for _, name := range c.names {
 		if _, known := env[name]; known || s.shape.Format == format.JSON {
-			list = append(list, binding{name, s.loader(name, goValue(legacy))})
+			list = append(list, binding{name, s.recordName(name), s.loader(name, goValue(legacy))})
 		}
 	}
 	return list
@@ -204,8 +205,11 @@ func (f *Frame) columns(box func(row.Value) (any, error)) (any, error) {
 // name returns how the value of a name is had from a record. The attributes hide fields of the same name, which are
 // reached as value.NAME.
 func (s *Scope) name(name string) evaluator {
-	if side, field := SideOf(name); side >= 0 && s.sides != nil {
-		return s.ofSide(side, field)
+	if m, isMember := s.qualified[name]; isMember {
+		return s.objectField(m)
+	}
+	if side := slices.Index(sideNames[:], name); side >= 0 && s.sides != nil {
+		return ofSide(side, s.sides[side].wholeValue())
 	}
 	if name == s.shape.Key.Name && name != "value" && name != "" { // what is emitted at a checkpoint has no topic, partition or offset
 		return s.field(name)

@@ -41,7 +41,7 @@ func (c *compiler) compile(n ast.Node) evaluator {
 	case *ast.MemberNode:
 		return c.read(c.member(n))
 	case *ast.ChainNode:
-		if c.scope.sides != nil { // every member access of the chain is optional
+		if c.scope.hasObjects() { // every member access of the chain is optional
 			return c.compile(n.Node)
 		}
 	case *ast.ConstantNode:
@@ -121,7 +121,7 @@ func (c *compiler) member(n *ast.MemberNode) evaluator {
 // nested reads a member of an object within the record. The machine would have all of the object decoded, and large ints rounded.
 func (c *compiler) nested(n *ast.MemberNode, name string) evaluator {
 	object := c.compile(n.Node)
-	if object == nil || n.Optional && c.scope.sides == nil {
+	if object == nil || n.Optional && !c.scope.hasObjects() {
 		return nil
 	}
 	names := []string{name}

@@ -61,7 +61,10 @@ func followsRules(n ast.Node) bool {
 func (s *Scope) build(d *decimalTypes, typed ast.Node, env expr.Option) (*Program, error) {
 	p := &Program{source: d.source, result: d.resultType(typed), composed: isComposed(typed), decimals: d.used(typed)}
 	p.sameAsLegacy = p.decimals || p.result != row.Any && ast.Find(typed, followsRules) == nil
-	p.inputs = inputsOf(typed)
+	p.inputs, p.objects = inputsOf(typed), s.objectsAt(typed)
+	for i, name := range p.inputs {
+		p.inputs[i] = s.recordName(name)
+	}
 	if !p.decimals {
 		legacy := *p
 		legacy.isLegacy = true

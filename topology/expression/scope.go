@@ -46,10 +46,16 @@ type Scope struct {
 	watched    fieldWatch
 	// sides are the scopes of the two records of a join, and nil otherwise.
 	sides []*Scope
+	// qualified holds the members of known objects by their names, such as left.total.
+	qualified map[string]objectMember
 }
 
 // NewScope returns a scope for records of the given shape.
-func NewScope(shape format.Shape) *Scope { return &Scope{shape: shape} }
+func NewScope(shape format.Shape) *Scope {
+	s := &Scope{shape: shape}
+	s.declareObjects()
+	return s
+}
 
 // Program is a compiled expression. It may be used by the frames of its scope, from several goroutines.
 type Program struct {
@@ -67,6 +73,8 @@ type Program struct {
 	literal bool
 	// inputs are the result of Inputs.
 	inputs []string
+	// objects are the known objects in the result; see Objects.
+	objects map[string]row.Schema
 	// decimals is true if a part of the expression is a decimal.
 	decimals bool
 	// legacy is the program under the legacy rules, and isLegacy marks that one; see Legacy.
@@ -92,7 +100,7 @@ func (p *Program) Source() string { return p.source }
 // Names are those of the record that the expression uses.
 func (p *Program) Names() (names []string) {
 	for _, b := range p.names {
-		names = append(names, b.name)
+		names = append(names, b.reads)
 	}
 	return names
 }
@@ -127,6 +135,9 @@ func (s *Scope) environment() types.Map {
 	}
 	for _, c := range s.shape.Fields.Columns {
 		env[c.Name] = goType(c.Type)
+	}
+	for name, m := range s.qualified {
+		env[name] = goType(m.kind)
 	}
 	for name, t := range s.attributes() {
 		env[name] = t
@@ -163,7 +174,7 @@ func (s *Scope) Compile(source string) (*Program, error) {
 	if err != nil {
 		return nil, s.fault(err)
 	}
-	s.resolveSides(&tree.Node)
+	ast.Walk(&tree.Node, qualify{s})
 	env := s.environment()
 	s.unhide(tree.Node, env)
 	d, err := newDecimalTypes(s, source, tree.Node)
