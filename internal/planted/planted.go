@@ -38,6 +38,14 @@ const (
 	StaleBase
 	// RemoveShared removes the files of a checkpoint with it, whoever else needs them.
 	RemoveShared
+	// ForgetWatermark restores a partition without its watermark.
+	ForgetWatermark
+	// FireEarly processes what is due at the watermark, although more of that time may come.
+	FireEarly
+	// LoseTimers leaves the newest timers and buffered records out of a checkpoint.
+	LoseTimers
+	// WindowEndInclusive counts a record at the end of a window into that window.
+	WindowEndInclusive
 )
 
 // Is says whether bug b is planted in this binary.

@@ -21,7 +21,7 @@ const module = "github.com/weirstream/weir/"
 // needs no arrow: task declares the interfaces that it calls, and sidecar joins them with what implements them.
 var direction = map[string][]string{
 	"record":     {},
-	"topology":   {"record"},
+	"topology":   {"record", "internal/planted"},
 	"barrier":    {"record", "internal/planted"},
 	"statestore": {"record", "internal/planted"},
 	"checkpoint": {"record", "internal/planted"},

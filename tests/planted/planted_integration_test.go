@@ -93,3 +93,18 @@ func TestPlantedBugsOfStateAreFound(t *testing.T) {
 		}
 	}
 }
+
+// TestPlantedBugsOfEventTimeAreFound by the tests with random input, with the seeds that CI uses.
+func TestPlantedBugsOfEventTimeAreFound(t *testing.T) {
+	binary := filepath.Join(t.TempDir(), "oracle")
+	if out, err := exec.Command("go", "test", "-c", "-tags", "planted", "-o", binary, "../oracle").CombinedOutput(); err != nil {
+		t.Fatalf("building the oracle tests: %v\n%s", err, out)
+	}
+	for _, bug := range []string{"forget_watermark", "fire_early", "lose_timers", "window_end_inclusive"} {
+		run := exec.Command(binary, "-test.failfast", "-test.skip", "^TestMistake")
+		run.Dir, run.Env = "../oracle", append(os.Environ(), "WEIR_PLANTED="+bug)
+		if out, err := run.CombinedOutput(); err == nil || !strings.Contains(string(out), "/seed=") {
+			t.Errorf("%s is not found by a random input: %v\n%s", bug, err, out)
+		}
+	}
+}

@@ -1,6 +1,9 @@
 package sourceclock
 
-import "github.com/weirstream/weir/record"
+import (
+	"github.com/weirstream/weir/internal/planted"
+	"github.com/weirstream/weir/record"
+)
 
 // storedClocks are the clocks of a checkpoint.
 type storedClocks struct {
@@ -30,6 +33,9 @@ func newStoredClocks(positions []record.Position) storedClocks {
 // operator that has closed windows up to there.
 func (s storedClocks) of(source *source, number int32) record.Clock {
 	clock := s.clocks[partitionName{source.name, number}]
+	if planted.Is(planted.ForgetWatermark) {
+		clock.Watermark, clock.Greatest = record.NoTime, record.NoTime
+	}
 	if clock.Timed && source.timed() {
 		return clock
 	}

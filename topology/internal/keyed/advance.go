@@ -3,6 +3,7 @@ package keyed
 import (
 	"time"
 
+	"github.com/weirstream/weir/internal/planted"
 	"github.com/weirstream/weir/record"
 	"github.com/weirstream/weir/topology/internal/queue"
 	"github.com/weirstream/weir/topology/step"
@@ -36,6 +37,9 @@ func (o *Operator) Advance(w record.Watermark, b *record.Batch) (p verb.Progress
 
 // limit returns the time before which items are due.
 func (o *Operator) limit(w record.Watermark) int64 {
+	if planted.Is(planted.FireEarly) && w.Time < record.EndOfTime {
+		w.Time++
+	}
 	switch {
 	case o.opts.Ordered:
 		return w.Time

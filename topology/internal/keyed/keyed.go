@@ -10,6 +10,7 @@ import (
 	"errors"
 	"runtime/debug"
 
+	"github.com/weirstream/weir/internal/planted"
 	"github.com/weirstream/weir/record"
 	"github.com/weirstream/weir/topology/internal/queue"
 	"github.com/weirstream/weir/topology/step"
@@ -181,6 +182,9 @@ func (o *Operator) reject(r *record.Record, cause error) error {
 
 // Barrier implements verb.Operator.
 func (o *Operator) Barrier(record.CheckpointID, *record.Batch) (more bool, err error) {
+	if planted.Is(planted.LoseTimers) {
+		return false, nil
+	}
 	if err = o.queue.Flush(); err == nil && o.alarms != nil {
 		err = o.alarms.Flush()
 	}
