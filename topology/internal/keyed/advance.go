@@ -30,7 +30,10 @@ func (o *Operator) Advance(w record.Watermark, b *record.Batch) (p verb.Progress
 		err = o.ring(b, w, &p)
 	}
 	b.Records, o.out = o.out, spare
-	p.Watermark = record.Watermark{Time: min(w.Time, o.queue.Next()), Loading: w.Loading || p.More, Greatest: w.Greatest}
+	p.Watermark = record.Watermark{Time: w.Time, Loading: w.Loading || p.More, Greatest: w.Greatest}
+	if next := o.queue.Next(); o.ctx.Timed || next == record.Beginning || p.More {
+		p.Watermark.Time = min(w.Time, next)
+	}
 	p.Buffered += o.queue.Bytes()
 	return p, err
 }
