@@ -34,6 +34,10 @@ func (c *collector) Describe(to chan<- *prometheus.Desc) {
 func (c *collector) Collect(to chan<- prometheus.Metric) {
 	status := picture(c.job.Own())
 	for i, s := range c.table {
+		if s.histograms != nil {
+			s.histograms(&status, func(h Histogram, labels ...string) { to <- histogramMetric(c.descs[i], h, labels) })
+			continue
+		}
 		kind := prometheus.GaugeValue
 		if s.counter {
 			kind = prometheus.CounterValue
@@ -46,6 +50,20 @@ func (c *collector) Collect(to chan<- prometheus.Metric) {
 			to <- m
 		})
 	}
+}
+
+func histogramMetric(desc *prometheus.Desc, h Histogram, labels []string) prometheus.Metric {
+	buckets, count := map[float64]uint64{}, uint64(0)
+	for i, n := range h.Counts {
+		if count += uint64(max(n, 0)); i < len(h.BoundsSeconds) {
+			buckets[h.BoundsSeconds[i]] = count
+		}
+	}
+	m, err := prometheus.NewConstHistogram(desc, count, h.SumSeconds, buckets, labels...)
+	if err != nil {
+		return prometheus.NewInvalidMetric(desc, err)
+	}
+	return m
 }
 
 // group makes one value from all items of a status that have the same labels.

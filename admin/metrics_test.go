@@ -173,6 +173,8 @@ This page is generated from package admin: `+"`go test ./admin -run TestMetricsR
 		kind := "gauge"
 		if s.counter {
 			kind = "counter"
+		} else if s.histograms != nil {
+			kind = "histogram"
 		}
 		fmt.Fprintf(&b, "| `%s` | %s | %s | %s |\n", s.name, kind, strings.Join(s.labels, ", "), s.help)
 	}

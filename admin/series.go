@@ -9,6 +9,8 @@ type series struct {
 	labels     []string
 	// read emits the values of s, each with the values of the labels.
 	read func(s *Status, emit emit)
+	// histograms replaces read in a histogram.
+	histograms func(s *Status, emit func(h Histogram, labels ...string))
 }
 
 type emit func(value float64, labels ...string)
@@ -17,7 +19,7 @@ type emit func(value float64, labels ...string)
 // sinks, operators, edges and topics) or from short lists, never from data; partitions and subtasks are added up.
 func table() []series {
 	return slices.Concat(jobSeries(), clusterSeries(), checkpointSeries(), sourceSeries(), inputSeries(), outputSeries(), subtaskSeries(), channelSeries(),
-		stateSeries(), throttleSeries())
+		stateSeries(), operatorSeries(), clockSeries(), throttleSeries())
 }
 
 func jobSeries() []series {

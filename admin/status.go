@@ -69,6 +69,9 @@ type Status struct {
 	Subtasks []Subtask         `json:"subtasks"`
 	Channels []Channel         `json:"channels"`
 	States   []OperatorState   `json:"states"`
+	// Operators are the steps of the plan. Clocks are the sources with event time and the tables.
+	Operators []Operator    `json:"operators,omitempty"`
+	Clocks    []SourceClock `json:"clocks,omitempty"`
 
 	// Inputs say how long the input stays in Kafka that a restore would read again. Only the coordinator looks, once a minute or so.
 	Inputs []InputRisk `json:"inputs,omitempty"`
@@ -156,6 +159,12 @@ func (s *Status) AddShare(of *Status) {
 	s.Sources, s.Subtasks = append(s.Sources, of.Sources...), append(s.Subtasks, of.Subtasks...)
 	s.Channels, s.States = append(s.Channels, of.Channels...), append(s.States, of.States...)
 	s.addWarnings(of.Warnings)
+	for _, o := range of.Operators {
+		s.AddOperator(o)
+	}
+	for _, c := range of.Clocks {
+		s.AddClock(c)
+	}
 	for _, o := range of.Outputs {
 		i := slices.IndexFunc(s.Outputs, func(have Output) bool { return have.Output == o.Output && have.Topic == o.Topic })
 		if i < 0 {
@@ -384,6 +393,7 @@ func (s *Status) derive(now time.Time) {
 		p := &s.Sources[i]
 		p.Lag = max(0, p.HighWatermark-p.Position)
 	}
+	s.deriveTime()
 	s.Checkpoints.InProgress, s.Transactions = some(s.Checkpoints.InProgress), some(s.Transactions)
 	s.Sources, s.Outputs, s.Subtasks = some(s.Sources), some(s.Outputs), some(s.Subtasks)
 	s.Channels, s.States, s.Failures = some(s.Channels), some(s.States), some(s.Failures)

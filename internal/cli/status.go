@@ -39,7 +39,10 @@ is 0 if the job responds, whatever its state, and 1 otherwise.
 
 Retries are Kafka requests that were sent again. A few are normal, such as COORDINATOR_LOAD_IN_PROGRESS (14) and
 COORDINATOR_NOT_AVAILABLE (15) while a coordinator starts. A key has several state entries if the operator stores several
-values for it, as count_distinct does.`,
+values for it, as count_distinct does.
+
+With event time or tables, the lines that begin with "watermark" tell which partition each operator waits for, why, and
+what to do. They answer why a window does not close.`,
 		Example: `  weir status
   weir status pipeline.yaml --watch
   weir status --address 127.0.0.1:8470 --output json`,

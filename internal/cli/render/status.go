@@ -42,6 +42,14 @@ func Status(w io.Writer, sc Screen, s admin.Status, before *admin.Status) error 
 	for _, warning := range s.Warnings {
 		line("warning", "%s", sc.Paint(Yellow, warning))
 	}
+	for _, text := range waitLines(sc, s) {
+		line("watermark", "%s", text)
+	}
+	for _, c := range s.Clocks {
+		if c.Advice != "" {
+			line("late", "%s", sc.Paint(Yellow, c.Advice))
+		}
+	}
 	for _, r := range s.Inputs {
 		if r.Level != admin.InputSafe {
 			line("input", "%s", inputText(sc, r))
@@ -52,16 +60,24 @@ func Status(w io.Writer, sc Screen, s admin.Status, before *admin.Status) error 
 			line("excluded", "%s: %s", m.Instance, m.LeftOut)
 		}
 	}
-	for _, rows := range [][][]string{memberRows(s), sourceRows(s, before), outputRows(s, before), stateRows(s), channelRows(s)} {
+	err := tables(&b, memberRows(s), sourceRows(s, before), clockRows(s), operatorRows(s), outputRows(s, before), stateRows(s), channelRows(s))
+	if err == nil {
+		_, err = io.WriteString(w, b.String())
+	}
+	return err
+}
+
+// tables writes each table that has rows, after an empty line.
+func tables(b *strings.Builder, all ...[][]string) error {
+	for _, rows := range all {
 		if len(rows) > 1 {
 			b.WriteString("\n")
 		}
-		if err := Table(&b, rows); err != nil {
+		if err := Table(b, rows); err != nil {
 			return err
 		}
 	}
-	_, err := io.WriteString(w, b.String())
-	return err
+	return nil
 }
 
 // inputText says which input leaves Kafka too early.

@@ -1,10 +1,16 @@
 package worker
 
-import "github.com/weirstream/weir/admin"
+import (
+	"github.com/weirstream/weir/admin"
+	"github.com/weirstream/weir/consumer"
+	"github.com/weirstream/weir/sidecar/internal/status"
+	"github.com/weirstream/weir/task"
+)
 
 // Fill implements status.Deployment.
 func (dep *Deployment) Fill(to *admin.Status) {
-	for _, p := range dep.consumer.Status() {
+	partitions := dep.consumer.Status()
+	for _, p := range partitions {
 		to.Sources = append(to.Sources, admin.SourcePartition{
 			Source: p.Source, Topic: p.Topic, Partition: p.Partition, Position: p.Fetched, HighWatermark: p.HighWatermark,
 			Records: p.Records, Bytes: p.Bytes,
@@ -16,7 +22,28 @@ func (dep *Deployment) Fill(to *admin.Status) {
 	}
 	to.Retries = dep.writer.Stats().Retries()
 	dep.fillSubtasks(to)
+	dep.fillOperators(to, partitions)
 	dep.states.fill(to)
+}
+
+func (dep *Deployment) fillOperators(to *admin.Status, partitions []consumer.PartitionStatus) {
+	type name struct {
+		source    string
+		partition int32
+	}
+	backlogs := make(map[name]status.Backlog, len(partitions))
+	for _, p := range partitions {
+		backlogs[name{p.Source, p.Partition}] = status.Backlog{
+			Lag: max(0, p.HighWatermark-p.Fetched), OpenTransaction: 0 <= p.LastStable && p.LastStable <= p.Fetched && p.Fetched < p.HighWatermark,
+		}
+	}
+	var stats []*task.Stats
+	for _, t := range dep.subtasks {
+		if t != nil {
+			stats = append(stats, t.Stats())
+		}
+	}
+	status.FillOperators(to, dep.plan, stats, func(source string, partition int32) status.Backlog { return backlogs[name{source, partition}] })
 }
 
 // Retries implements status.Deployment.

@@ -1,0 +1,104 @@
+package admin
+
+// operatorSeries are the metrics of the steps of the plan.
+func operatorSeries() []series {
+	labels := []string{"operator"}
+	all := group[Operator]{items: func(s *Status) []Operator { return s.Operators }, labels: func(o Operator) []string { return []string{o.Operator} }}
+	timed := func(value func(Operator) int64) func(*Status, emit) {
+		return func(s *Status, emit emit) {
+			for _, o := range s.Operators {
+				if o.Watermark.State != "" || value(o) > 0 {
+					emit(float64(value(o)), o.Operator)
+				}
+			}
+		}
+	}
+	return []series{
+		{name: "weir_operator_records_in_total", counter: true, labels: labels, help: "Records that a step of the plan has received.",
+			read: all.sum(func(o Operator) int64 { return o.RecordsIn })},
+		{name: "weir_operator_records_out_total", counter: true, labels: labels, help: "Records that a step of the plan has emitted.",
+			read: all.sum(func(o Operator) int64 { return o.RecordsOut })},
+		{name: "weir_operator_late_records_total", counter: true, labels: labels, help: "Records that were too late for the operator and went to on_late.",
+			read: timed(func(o Operator) int64 { return o.Late })},
+		{name: "weir_operator_buffered_bytes", labels: labels, help: "Size of the records and timers that wait in the operator's state.",
+			read: timed(func(o Operator) int64 { return o.BufferedBytes })},
+		{name: "weir_operator_watermark_seconds", labels: labels,
+			help: "Lowest watermark of the operator in this instance, since the Unix epoch. Absent while it is not a time.",
+			read: func(s *Status, emit emit) {
+				for _, o := range s.Operators {
+					emitWatermark(emit, o.Watermark, o.Operator)
+				}
+			}},
+	}
+}
+
+func emitWatermark(emit emit, w Watermark, label string) {
+	if w.Time != nil {
+		emit(float64(w.Time.UnixMilli())/1000, label)
+	}
+}
+
+// clockSeries are the metrics of sources with event time and of tables.
+func clockSeries() []series {
+	labels := []string{"source"}
+	each := func(read func(*SourceClock, emit)) func(*Status, emit) {
+		return func(s *Status, emit emit) {
+			for i := range s.Clocks {
+				read(&s.Clocks[i], emit)
+			}
+		}
+	}
+	return []series{
+		{name: "weir_source_watermark_seconds", labels: labels,
+			help: "Lowest watermark of the partitions that this instance reads, since the Unix epoch. Absent while it is not a time.",
+			read: each(func(c *SourceClock, emit emit) { emitWatermark(emit, c.Watermark, c.Source) })},
+		{name: "weir_source_watermark_partition", labels: labels, help: "Number of the partition with the lowest watermark in this instance.",
+			read: each(func(c *SourceClock, emit emit) {
+				if c.HeldBy != nil {
+					emit(float64(*c.HeldBy), c.Source)
+				}
+			})},
+		{name: "weir_source_partition_conditions", labels: []string{"source", "condition"},
+			help: "Partitions of a source with event time or of a table that are idle, paused, loading, lagging, behind an open_transaction, or have no_watermark.",
+			read: each(emitConditions)},
+		{name: "weir_source_idle_delayed_records_total", counter: true, labels: labels,
+			help: "Records that were behind a watermark that idleness had raised. Their results may differ in a replay.",
+			read: each(func(c *SourceClock, emit emit) { emit(float64(c.DelayedByIdleness), c.Source) })},
+		{name: "weir_source_disorder_seconds", labels: labels,
+			help: "How far records were behind the greatest event time of their partition. Set time.disorder to cover them.",
+			histograms: func(s *Status, emit func(Histogram, ...string)) {
+				for _, c := range s.Clocks {
+					if len(c.Behind.Counts) > 0 {
+						emit(c.Behind, c.Source)
+					}
+				}
+			}},
+	}
+}
+
+func emitConditions(c *SourceClock, emit emit) {
+	counts := map[string]float64{}
+	for _, p := range c.Partitions {
+		for _, name := range p.Conditions() {
+			counts[name]++
+		}
+	}
+	for _, name := range conditionNames() {
+		emit(counts[name], c.Source, name)
+	}
+}
+
+func conditionNames() []string {
+	return []string{"idle", "paused", "loading", "lagging", "open_transaction", "no_watermark"}
+}
+
+// Conditions returns the values of the metrics label condition that apply to the partition.
+func (p PartitionClock) Conditions() (list []string) {
+	names, lagging := conditionNames(), !p.CaughtUp && !p.OpenTransaction && p.Lag > 0
+	for i, applies := range []bool{p.Idle, p.Paused, p.Loading, lagging, p.OpenTransaction, p.Watermark.State == WatermarkNone} {
+		if applies {
+			list = append(list, names[i])
+		}
+	}
+	return list
+}

@@ -1,0 +1,95 @@
+package render
+
+import (
+	"cmp"
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+
+	"github.com/dustin/go-humanize"
+
+	"github.com/weirstream/weir/admin"
+	"github.com/weirstream/weir/internal/spans"
+)
+
+// waitLines returns what the operators wait for, with one line for all that wait for the same.
+func waitLines(sc Screen, s admin.Status) (lines []string) {
+	var waits []admin.Wait
+	operators := map[admin.Wait][]string{}
+	for _, o := range s.Operators {
+		if o.Wait == nil {
+			continue
+		}
+		if operators[*o.Wait] == nil {
+			waits = append(waits, *o.Wait)
+		}
+		operators[*o.Wait] = append(operators[*o.Wait], o.Operator)
+	}
+	for _, w := range waits {
+		text := w.Text
+		if !w.Reason.Ordinary() {
+			text = sc.Paint(Yellow, text)
+		}
+		lines = append(lines, strings.Join(operators[w], ", ")+": "+text)
+	}
+	return lines
+}
+
+// operatorRows lists the steps of the plan. The columns about time appear only if a step has them.
+func operatorRows(s admin.Status) [][]string {
+	rows := [][]string{{"OPERATOR", "IN", "OUT"}}
+	timed := func(o admin.Operator) bool { return o.Watermark.State != "" || o.BufferedBytes > 0 }
+	wide := slices.ContainsFunc(s.Operators, timed)
+	if wide {
+		rows[0] = append(rows[0], "LATE", "BUFFERED", "WATERMARK", "HELD BY")
+	}
+	for _, o := range s.Operators {
+		row := []string{o.Operator, humanize.Comma(o.RecordsIn), humanize.Comma(o.RecordsOut)}
+		watermark, heldBy := "-", "-"
+		if o.Watermark.State != "" {
+			watermark = o.Watermark.String()
+		}
+		if w := o.Wait; w != nil && w.Partition >= 0 {
+			heldBy = fmt.Sprintf("%s partition %d", w.Source, w.Partition)
+		}
+		if timed(o) {
+			row = append(row, humanize.Comma(o.Late), Size(o.BufferedBytes), watermark, heldBy)
+		} else if wide {
+			row = append(row, "-", "-", "-", "-")
+		}
+		rows = append(rows, row)
+	}
+	return rows
+}
+
+// clockRows lists the sources with event time and the tables.
+func clockRows(s admin.Status) [][]string {
+	rows := [][]string{{"TIME OF", "WATERMARK", "HELD BY", "MAX DISORDER", "DELAYED BY IDLENESS", "PARTITIONS"}}
+	for _, c := range s.Clocks {
+		heldBy, disorder := "-", "-"
+		if c.HeldBy != nil {
+			heldBy = fmt.Sprintf("partition %d", *c.HeldBy)
+		}
+		if c.Time != nil {
+			disorder = humanize.Ftoa(c.Behind.MaxSeconds) + "s"
+		}
+		rows = append(rows, []string{c.Source, c.Watermark.String(), heldBy, disorder, humanize.Comma(c.DelayedByIdleness), conditionsText(c)})
+	}
+	return rows
+}
+
+// conditionsText lists the partitions in each condition, such as "idle 0-2; lagging 5".
+func conditionsText(c admin.SourceClock) string {
+	partitions := map[string][]int{}
+	for _, p := range c.Partitions {
+		for _, name := range p.Conditions() {
+			partitions[name] = append(partitions[name], int(p.Partition))
+		}
+	}
+	var parts []string
+	for _, name := range slices.Sorted(maps.Keys(partitions)) {
+		parts = append(parts, strings.ReplaceAll(name, "_", " ")+" "+spans.Text(partitions[name]))
+	}
+	return cmp.Or(strings.Join(parts, "; "), "-")
+}

@@ -1,0 +1,82 @@
+package status
+
+import (
+	"slices"
+
+	"github.com/weirstream/weir/admin"
+	"github.com/weirstream/weir/task"
+	"github.com/weirstream/weir/topology"
+)
+
+// Backlog is what the consumer knows about the unread part of a partition.
+type Backlog struct {
+	// Lag is the number of offsets that are not fetched yet.
+	Lag int64
+	// OpenTransaction is true if the next offset to fetch belongs to an open transaction.
+	OpenTransaction bool
+}
+
+// FillOperators adds the operators and the source clocks of some subtasks of a plan to s.
+func FillOperators(s *admin.Status, plan *topology.Plan, subtasks []*task.Stats, backlog func(source string, partition int32) Backlog) {
+	feeding := feedingSources(plan)
+	for _, stats := range subtasks {
+		for i := range stats.Steps {
+			step := &stats.Steps[i]
+			o := admin.Operator{
+				Operator: plan.Steps[i].Name, RecordsIn: step.RecordsIn.Load(), RecordsOut: step.RecordsOut.Load(),
+				Late: step.Late.Load(), BufferedBytes: step.Buffered.Load(),
+			}
+			if plan.Steps[i].Timed && len(feeding[i]) > 0 {
+				o.Watermark, o.Sources = admin.WatermarkOf(step.Watermark.Load()), feeding[i]
+			}
+			s.AddOperator(o)
+		}
+		for _, source := range stats.Sources() {
+			s.AddClock(clockOf(&plan.Sources[source.Source], &source, backlog))
+		}
+	}
+}
+
+func hasEventTime(s *topology.Source) bool { return s.Time != nil && !s.Time.Estimated }
+
+// feedingSources returns for each step the sources with event time and the tables upstream of it.
+func feedingSources(plan *topology.Plan) [][]string {
+	feeding := make([][]string, len(plan.Steps))
+	var visit func(source string, targets []topology.Target)
+	visit = func(source string, targets []topology.Target) {
+		for _, t := range targets {
+			if t.Kind == topology.ToEdge {
+				visit(source, plan.Edges[t.Index].Out)
+			} else if t.Kind == topology.ToStep && !slices.Contains(feeding[t.Index], source) {
+				feeding[t.Index] = append(feeding[t.Index], source)
+				visit(source, plan.Steps[t.Index].Out)
+			}
+		}
+	}
+	for i := range plan.Sources {
+		if s := &plan.Sources[i]; hasEventTime(s) || s.Table {
+			visit(s.Name, s.Out)
+		}
+	}
+	return feeding
+}
+
+func clockOf(source *topology.Source, from *task.SourceStatus, backlog func(string, int32) Backlog) admin.SourceClock {
+	c := admin.SourceClock{Source: source.Name, Table: source.Table, PartitionCount: len(source.Owner), DelayedByIdleness: from.Raised}
+	if t := source.Time; hasEventTime(source) {
+		c.Time = &admin.SourceTime{DisorderSeconds: t.Disorder.Seconds(), IdleSeconds: t.Idle.Seconds(), FollowClock: t.FollowClock}
+		behind := from.Behind
+		c.Behind = admin.Histogram{Counts: behind.Counts[:], SumSeconds: behind.Sum / 1000, MaxSeconds: float64(behind.Most) / 1000}
+		for _, bound := range task.BehindBounds() {
+			c.Behind.BoundsSeconds = append(c.Behind.BoundsSeconds, float64(bound)/1000)
+		}
+	}
+	for _, p := range from.Partitions {
+		b := backlog(source.Name, p.Partition)
+		c.Partitions = append(c.Partitions, admin.PartitionClock{
+			Partition: p.Partition, Watermark: admin.WatermarkOf(p.Watermark), Greatest: admin.WatermarkOf(p.Greatest),
+			CaughtUp: p.CaughtUp, Idle: p.Idle, Paused: p.Paused, Loading: p.Loading, OpenTransaction: b.OpenTransaction, Lag: b.Lag,
+		})
+	}
+	return c
+}
