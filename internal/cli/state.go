@@ -125,8 +125,13 @@ func newStateGet() *cobra.Command {
 		Use:   "get FILE OPERATOR KEY",
 		Short: "Show an operator's state for a key",
 		Long: `Shows what an operator keeps for a key, as a line of JSON that says which checkpoint it is of. KEY is the text of the
-record's key: a string as it is, all else as in JSON, such as '["ann","/a"]' for two fields. Only what may have the key
-is read, however large the state is. The exit status is 1 if the operator keeps nothing for the key.`,
+record's key: a string as it is, all else as in JSON, such as '["ann","/a"]' for two fields. The exit status is 1 if the
+operator keeps nothing for the key.
+
+OPERATOR may be a table source, or a stage such as totals.order, which holds the records that wait for the watermark.
+For an aggregate or a table, only what may have the key is read, however large the state is. To find windows, the
+sides of joins, buffered records and timers, the state of one subtask is assembled in the directory for temporary
+files. A key with more than 16 MiB of those needs weir state dump.`,
 		Example: `  weir state get pipeline.yaml per_page /a
   weir state get pipeline.yaml per_page /a --savepoint before-the-change`,
 		Args: arguments(cobra.RangeArgs(2, 3)),
@@ -158,18 +163,19 @@ func newStateDump() *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "dump FILE",
 		Short: "Show the state of all keys",
-		Long: `Shows what operators keep, with a line of JSON for each key, as weir state get does. The lines come in no particular order.
+		Long: `Shows what operators keep, with a line of JSON for each key, as weir state get does. Each window,
+buffered record and timer has a line of its own. The lines come in no particular order.
 The state of one subtask at a time is put together in state.dir, or in the directory for temporary files; that of a savepoint needs no space.`,
 		Example: `  weir state dump pipeline.yaml > state.jsonl
   weir state dump pipeline.yaml --operator per_page --savepoint before-the-change`,
 		Args: arguments(cobra.MaximumNArgs(1)),
 	}
-	operators := cmd.Flags().StringSlice("operator", nil, "only that of these operators")
+	operators := cmd.Flags().StringSlice("operator", nil, "only that of these operators or tables, with their stages")
 	return s.bind(cmd, func(ctx context.Context, v *view.View) error {
 		if len(*operators) == 0 {
 			*operators = v.Operators()
 		}
-		return s.dump(ctx, v, *operators)
+		return s.dump(ctx, v, v.WithStages(*operators))
 	})
 }
 

@@ -55,11 +55,17 @@ func (e *KeyError) Unwrap() error { return e.Cause }
 type AbsentError struct {
 	Operator, Key string
 	From          Origin
+	// buffer is the stage in which the operator's records wait, if it has one.
+	buffer string
 }
 
 // Error names the checkpoint or savepoint.
 func (e *AbsentError) Error() string {
-	return fmt.Sprintf("operator %s keeps nothing for key %q in %s", e.Operator, e.Key, e.From)
+	text := fmt.Sprintf("operator %s keeps nothing for key %q in %s", e.Operator, e.Key, e.From)
+	if e.buffer != "" {
+		text += "; records that wait for the watermark are in " + e.buffer
+	}
+	return text
 }
 
 // String names the checkpoint or savepoint for people.

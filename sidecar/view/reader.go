@@ -6,6 +6,7 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"strings"
 
 	"github.com/weirstream/weir/record"
 	"github.com/weirstream/weir/statestore"
@@ -13,9 +14,6 @@ import (
 	"github.com/weirstream/weir/topology/lazyjson"
 	"github.com/weirstream/weir/topology/verb"
 )
-
-// maxKeyBytes limits the rendered entries of one key in a table with composite keys.
-const maxKeyBytes = 16 << 20
 
 // reader turns the state of one operator into rows. One goroutine uses it.
 type reader struct {
@@ -28,7 +26,9 @@ type reader struct {
 }
 
 func newReader(v *View, o *topology.OperatorBlueprint, tables []verb.TableSpec) *reader {
-	r := &reader{view: v, keyedBy: o.Key, form: v.graph.KeyForm(o), row: Row{Origin: v.Origin, Operator: o.Name}}
+	owner := *o // a stage that is keyed like its operator has the same keys
+	owner.Name, _, _ = strings.Cut(o.Name, ".")
+	r := &reader{view: v, keyedBy: o.Key, form: v.graph.KeyForm(&owner), row: Row{Origin: v.Origin, Operator: o.Name}}
 	for _, t := range tables {
 		if t.Keys == verb.GroupKey {
 			r.perGroup = append(r.perGroup, t)
@@ -37,84 +37,6 @@ func newReader(v *View, o *topology.OperatorBlueprint, tables []verb.TableSpec) 
 		}
 	}
 	return r
-}
-
-// get returns the row of a key, or nil if the key has no entry to show.
-func (r *reader) get(ctx context.Context, key []byte) (*Row, error) {
-	group, values := record.GroupOf(key, r.view.groups), verb.GroupValues{}
-	for _, t := range r.perGroup {
-		value, found, err := r.view.state.get(ctx, r.row.Operator, t.Name, group, nil)
-		if err != nil {
-			return nil, r.readError(err)
-		}
-		if found {
-			values[t.Name] = value
-		}
-	}
-	r.begin(key)
-	for i := range r.shown {
-		find := r.findOne
-		if r.shown[i].Keys == verb.CompositeKeys {
-			find = r.findAll
-		}
-		entries, err := find(ctx, &r.shown[i], verb.Entry{Table: r.shown[i].Name, Group: group, Key: key}, values)
-		if err != nil {
-			return nil, err
-		}
-		r.add(&r.shown[i], entries)
-	}
-	if len(r.row.Value) == 0 {
-		return nil, nil
-	}
-	return &r.row, nil
-}
-
-func (r *reader) readError(err error) error {
-	return fmt.Errorf("state of operator %s in %s: %w", r.row.Operator, r.view.Origin, err)
-}
-
-// findOne returns the JSON of the entry with the key of e, or nil.
-func (r *reader) findOne(ctx context.Context, t *verb.TableSpec, e verb.Entry, values verb.GroupValues) ([]byte, error) {
-	value, found, err := r.view.state.get(ctx, r.row.Operator, e.Table, e.Group, e.Key)
-	if err != nil {
-		return nil, r.readError(err)
-	}
-	if !found {
-		return nil, nil
-	}
-	e.Value = value
-	return r.render(t, e, values)
-}
-
-// findAll returns the JSON of the entries whose composite keys begin with the key of of, separated
-// by commas. Stored state has no index of key prefixes, so findAll scans the table.
-func (r *reader) findAll(ctx context.Context, t *verb.TableSpec, of verb.Entry, values verb.GroupValues) (list []byte, err error) {
-	prefix := verb.AppendKey(nil, of.Key, nil)
-	err = r.view.state.scanGroup(ctx, r.row.Operator, of.Group, func(s scan) error {
-		for e, err := range s(ctx, t.Name) {
-			if err != nil || e.Group > of.Group {
-				return err
-			}
-			if e.Group < of.Group || !bytes.HasPrefix(e.Key, prefix) {
-				continue
-			}
-			text, err := r.render(t, verb.Entry(e), values)
-			if err != nil {
-				return err
-			}
-			if len(list) > 0 && text != nil {
-				list = append(list, ',')
-			}
-			if list = append(list, text...); len(list) > maxKeyBytes {
-				return fmt.Errorf("key %q has more than %d MiB of entries; use weir state dump", of.Key, maxKeyBytes>>20)
-			}
-		}
-		return nil
-	})
-	if err != nil {
-		return nil, r.readError(err)
-	}
-	return list, nil
 }
 
 // dump calls visit for each entry of one part of the state.
@@ -145,20 +67,42 @@ func (r *reader) dump(ctx context.Context, s scan, visit func(*Row) error) error
 }
 
 func (r *reader) dumpEntry(t *verb.TableSpec, e verb.Entry, values verb.GroupValues, visit func(*Row) error) error {
+	show := func(text []byte, err error) error {
+		if err != nil || text == nil {
+			return err
+		}
+		r.add(t, text)
+		return visit(&r.row)
+	}
+	if t.Keys == verb.RecordKeys {
+		r.begin(e.Key)
+		return show(r.render(t, e, values))
+	}
+	parts, err := r.parts(t, e, values)
+	for i := 0; i < len(parts) && err == nil; i++ {
+		r.begin(parts[i].Key)
+		err = show(r.renderPart(parts[i]))
+	}
+	return err
+}
+
+// parts divides an entry of a table with composite or mixed keys by record key. Without
+// TableSpec.Parts, an entry with mixed keys appears under its stored key.
+func (r *reader) parts(t *verb.TableSpec, e verb.Entry, values verb.GroupValues) ([]verb.Part, error) {
 	key := e.Key
 	if t.Keys == verb.CompositeKeys {
 		var ok bool
 		if key, _, ok = verb.SplitKey(e.Key); !ok {
-			return r.corrupt(e.Key, errors.New("it is not a composite key"))
+			return nil, r.corrupt(e.Key, errors.New("it is not a composite key"))
 		}
+	} else if t.Parts != nil {
+		parts, err := t.Parts(e, values)
+		if err != nil {
+			return nil, r.corrupt(e.Key, err)
+		}
+		return parts, nil
 	}
-	r.begin(key)
-	text, err := r.render(t, e, values)
-	if err != nil || text == nil {
-		return err
-	}
-	r.add(t, text)
-	return visit(&r.row)
+	return []verb.Part{{Key: key, Render: func() (verb.Rendered, error) { return renderEntry(t, e, values) }}}, nil
 }
 
 // begin starts the row of a key, in the memory of the previous row.
@@ -185,7 +129,7 @@ func (r *reader) add(t *verb.TableSpec, entries []byte) {
 		value[len(value)-1] = ','
 	}
 	value = append(lazyjson.AppendQuoted(value, []byte(t.Name)), ':')
-	if t.Keys == verb.CompositeKeys {
+	if t.Keys != verb.RecordKeys {
 		value = append(append(append(value, '['), entries...), ']')
 	} else {
 		value = append(value, entries...)
@@ -195,12 +139,13 @@ func (r *reader) add(t *verb.TableSpec, entries []byte) {
 
 // render returns the JSON of an entry, or nil to omit it. It advances the row's LastRecord.
 func (r *reader) render(t *verb.TableSpec, e verb.Entry, values verb.GroupValues) ([]byte, error) {
-	if t.Render == nil {
-		return renderBytes(t, e)
-	}
-	rendered, err := t.Render(e, values)
+	return r.renderPart(verb.Part{Key: e.Key, Render: func() (verb.Rendered, error) { return renderEntry(t, e, values) }})
+}
+
+func (r *reader) renderPart(p verb.Part) ([]byte, error) {
+	rendered, err := p.Render()
 	if err != nil {
-		return nil, r.corrupt(e.Key, err)
+		return nil, r.corrupt(p.Key, err)
 	}
 	if rendered.LastRecord.After(r.row.LastRecord) {
 		r.row.LastRecord = rendered.LastRecord
@@ -208,12 +153,16 @@ func (r *reader) render(t *verb.TableSpec, e verb.Entry, values verb.GroupValues
 	return rendered.JSON, nil
 }
 
-func renderBytes(t *verb.TableSpec, e verb.Entry) ([]byte, error) {
+func renderEntry(t *verb.TableSpec, e verb.Entry, values verb.GroupValues) (verb.Rendered, error) {
+	if t.Render != nil {
+		return t.Render(e, values)
+	}
 	fields := map[string][]byte{"base64": append([]byte{}, e.Value...)}
 	if t.Keys == verb.CompositeKeys {
 		_, fields["suffix_base64"], _ = verb.SplitKey(e.Key)
 	}
-	return json.Marshal(fields)
+	text, err := json.Marshal(fields)
+	return verb.Rendered{JSON: text}, err
 }
 
 func (r *reader) corrupt(key []byte, cause error) error {

@@ -16,9 +16,10 @@ import (
 // A savepoint has its name under savepoint as well. A key that is no text is under key_base64 instead. last_record is the time of the last
 // record of the key, where the operator keeps that.
 //
-// If an operator shows several tables, or one with composite keys, Value is an object with a member
-// for each table. The member of a table with composite keys is a list of entries. A row of
-// [View.Get] has all entries of the key, and a row of [View.Dump] has one.
+// If an operator shows several tables, or one with composite or mixed keys, Value is an object with
+// a member for each table. The member of such a table is a list of entries. A row of [View.Get] has
+// all entries of the key, and a row of [View.Dump] has one. If the results of an operator with state
+// are a table, a row of [View.Get] has the key's row in that table under row.
 type Row struct {
 	Origin
 	Operator string
@@ -26,7 +27,8 @@ type Row struct {
 	Key, Value []byte
 	LastRecord time.Time
 
-	shown []byte // the key as JSON, nil where it has none
+	result []byte // the member row, or nil
+	shown  []byte // the key as JSON, nil where it has none
 }
 
 // Origin says which state is read.
@@ -54,6 +56,9 @@ func (r *Row) AppendJSON(dst []byte) []byte {
 		dst = append(dst, '"')
 	}
 	dst = appendTime(dst, "last_record", r.LastRecord)
+	if r.result != nil {
+		dst = append(append(dst, `,"row":`...), r.result...)
+	}
 	return append(append(append(dst, `,"value":`...), r.Value...), '}')
 }
 

@@ -51,7 +51,7 @@ func (s *manifestState) scans(ctx context.Context, operator, dir string, each fu
 func (s *manifestState) scanGroup(ctx context.Context, operator string, group record.KeyGroup, each func(scan) error) error {
 	dir, err := os.MkdirTemp("", "weir-state-")
 	if err != nil {
-		return fmt.Errorf("reading composite keys needs a temporary directory; set TMPDIR: %w", err)
+		return fmt.Errorf("this lookup needs a temporary directory; set TMPDIR: %w", err)
 	}
 	defer os.RemoveAll(dir)
 	for _, h := range s.manifest.States {

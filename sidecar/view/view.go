@@ -6,11 +6,13 @@ import (
 	"iter"
 	"log/slog"
 	"slices"
+	"strings"
 
 	"github.com/weirstream/weir/checkpoint"
 	"github.com/weirstream/weir/record"
 	"github.com/weirstream/weir/statestore"
 	"github.com/weirstream/weir/topology"
+	"github.com/weirstream/weir/topology/verb"
 )
 
 // View is the keyed state of one checkpoint or savepoint. Any goroutine may use it; where it is a checkpoint, somebody has to keep that
@@ -86,7 +88,29 @@ func (v *View) Check(operators ...string) error {
 	return nil
 }
 
+// The names of an operator's stages end in these.
+const orderSuffix, rowsSuffix = ".order", ".rows"
+
+func (v *View) hasState(name string) bool { return slices.Contains(v.Operators(), name) }
+
+// WithStages replaces each name by those under which the operator or source keeps state, such as
+// totals.order and totals. A name without any state stays, so that Check can report it.
+func (v *View) WithStages(names []string) (all []string) {
+	for _, name := range names {
+		own := slices.DeleteFunc(v.Operators(), func(o string) bool { return o != name && !strings.HasPrefix(o, name+".") })
+		if len(own) == 0 {
+			own = []string{name}
+		}
+		all = append(all, slices.DeleteFunc(own, func(o string) bool { return slices.Contains(all, o) })...)
+	}
+	return all
+}
+
+// reader returns the reader of an operator. A table without other state stands for its rows.
 func (v *View) reader(name string) (*reader, error) {
+	if !v.hasState(name) && v.hasState(name+rowsSuffix) {
+		name += rowsSuffix
+	}
 	i := slices.IndexFunc(v.blueprint.Operators, func(o topology.OperatorBlueprint) bool { return o.Name == name })
 	if i < 0 || !v.blueprint.Operators[i].HasState() {
 		return nil, &OperatorError{Operator: name, Stateless: i >= 0, Known: v.Operators(), From: v.Origin}
@@ -106,16 +130,50 @@ func (v *View) Get(ctx context.Context, operator, key string) (*Row, error) {
 	if err != nil {
 		return nil, err
 	}
+	row, err := r.getText(ctx, key)
+	if err == nil && r.row.Operator == operator && v.hasState(operator+rowsSuffix) {
+		row, err = v.withResult(ctx, row, operator, key)
+	}
+	if row != nil || err != nil {
+		return row, err
+	}
+	absent := &AbsentError{Operator: operator, Key: key, From: v.Origin}
+	if v.hasState(operator + orderSuffix) {
+		absent.buffer = operator + orderSuffix
+	}
+	return nil, absent
+}
+
+// getText is get for a key that is given as text.
+func (r *reader) getText(ctx context.Context, key string) (*Row, error) {
 	keys, err := r.form.Parse(key)
 	if err != nil {
-		return nil, &KeyError{operator, r.keyedBy, err}
+		return nil, &KeyError{r.row.Operator, r.keyedBy, err}
 	}
 	for _, k := range keys {
 		if row, err := r.get(ctx, k); row != nil || err != nil {
 			return row, err
 		}
 	}
-	return nil, &AbsentError{operator, key, v.Origin}
+	return nil, nil
+}
+
+// withResult adds the key's row in the table of the operator's results to own, which may be nil.
+func (v *View) withResult(ctx context.Context, own *Row, operator, key string) (*Row, error) {
+	r, err := v.reader(operator + rowsSuffix)
+	if err != nil {
+		return nil, err
+	}
+	r.shown = slices.DeleteFunc(r.shown, func(t verb.TableSpec) bool { return t.Keys != verb.RecordKeys })
+	result, err := r.getText(ctx, key)
+	if result == nil || err != nil {
+		return own, err
+	}
+	if own == nil {
+		own = &Row{Origin: v.Origin, Operator: operator, Key: result.Key, Value: []byte("null"), shown: result.shown}
+	}
+	own.result = result.Value
+	return own, nil
 }
 
 // Dump calls visit for each entry of an operator. The row is valid until visit returns. The order is that of subtask, table, key group and key. dir is a

@@ -53,6 +53,12 @@ type TableSpec struct {
 	Regroup func(groups int) Regrouper
 	// Render returns an entry for "weir state". By default the bytes are shown in base64.
 	Render func(e Entry, group GroupValues) (Rendered, error)
+	// Parts replaces Render in a table with MixedKeys. It divides an entry into the parts that
+	// "weir state" shows under their record keys.
+	Parts func(e Entry, group GroupValues) ([]Part, error)
+	// Marker, if set, is a key that the table has in every key group with something to show. It
+	// spares lookups the scan of a table with CompositeKeys or MixedKeys in the other key groups.
+	Marker []byte
 	// Hidden omits the table from "weir state". Tables with GroupKey are never shown.
 	Hidden bool
 	// Unchecked saves a hash per write. By default, a write fails if its key does not belong to its
@@ -77,6 +83,13 @@ type Rendered struct {
 	JSON []byte
 	// LastRecord is the time of the key's last record, or zero if the state does not have it.
 	LastRecord time.Time
+}
+
+// Part is the share of one record key in an entry. It is valid as long as the entry is.
+type Part struct {
+	Key []byte
+	// Render is called only for the parts that are shown.
+	Render func() (Rendered, error)
 }
 
 // AppendKey appends the composite key of a record's key and a suffix to dst.

@@ -9,7 +9,7 @@ import (
 	"github.com/weirstream/weir/topology/verb"
 )
 
-// Table describes the table of a queue.
+// Table describes the table of a queue, which "weir state" omits.
 func Table(name string) verb.TableSpec {
 	return verb.TableSpec{
 		Name: name, Keys: verb.MixedKeys, Hidden: true, Unchecked: true,
@@ -17,6 +17,30 @@ func Table(name string) verb.TableSpec {
 			return &regrouper{table: name, groups: groups, summaries: map[record.KeyGroup]summary{}}
 		},
 	}
+}
+
+// ShownTable is Table for a queue whose items "weir state" shows. render returns an item as JSON.
+func ShownTable(name string, render func(*Item) ([]byte, error)) verb.TableSpec {
+	t := Table(name)
+	t.Hidden, t.Marker = false, []byte{summaryKey}
+	t.Parts = func(e verb.Entry, _ verb.GroupValues) ([]verb.Part, error) { return parts(e, render) }
+	return t
+}
+
+func parts(e verb.Entry, render func(*Item) ([]byte, error)) ([]verb.Part, error) {
+	items, err := Items(e)
+	if err != nil {
+		return nil, err
+	}
+	list := make([]verb.Part, len(items))
+	for i := range items {
+		list[i].Key, _ = items[i].Parts()
+		list[i].Render = func() (verb.Rendered, error) {
+			text, err := render(&items[i])
+			return verb.Rendered{JSON: text}, err
+		}
+	}
+	return list, nil
 }
 
 // Items returns the items in a stored entry of a queue's table.
