@@ -12,6 +12,7 @@ import (
 
 	"github.com/dustin/go-humanize"
 
+	"github.com/weirstream/weir/admin"
 	"github.com/weirstream/weir/checkpoint"
 	"github.com/weirstream/weir/internal/cli/render"
 	"github.com/weirstream/weir/record"
@@ -173,10 +174,32 @@ func positionRows(m *checkpoint.Manifest) [][]string {
 	positions := slices.SortedFunc(slices.Values(m.Positions), func(a, b record.Position) int {
 		return cmp.Or(cmp.Compare(a.Source, b.Source), cmp.Compare(a.Partition, b.Partition))
 	})
+	clocks := slices.ContainsFunc(positions, func(p record.Position) bool { return p.Clock != record.Clock{} })
+	if clocks {
+		rows[0] = append(rows[0], "WATERMARK", "GREATEST TIME", "TABLE")
+	}
 	for _, p := range positions {
-		rows = append(rows, []string{p.Source, p.Topic, fmt.Sprint(p.Partition), fmt.Sprint(p.Offset), fmt.Sprint(p.LeaderEpoch), p.TopicID.String()})
+		row := []string{p.Source, p.Topic, fmt.Sprint(p.Partition), fmt.Sprint(p.Offset), fmt.Sprint(p.LeaderEpoch), p.TopicID.String()}
+		if clocks {
+			row = append(row, clockCells(p)...)
+		}
+		rows = append(rows, row)
 	}
 	return rows
+}
+
+// clockCells returns the watermark of a position, its greatest event time, and whether its table is loaded.
+func clockCells(p record.Position) []string {
+	cells := []string{"-", "-", "-"}
+	if p.Clock.Timed {
+		cells[0], cells[1] = admin.WatermarkOf(p.Clock.Watermark).String(), admin.WatermarkOf(p.Clock.Greatest).String()
+	}
+	if p.Clock.Measured && max(p.Offset, 0) < p.Clock.InitialEnd {
+		cells[2] = fmt.Sprintf("loading up to offset %d", p.Clock.InitialEnd)
+	} else if p.Clock.Measured {
+		cells[2] = "loaded"
+	}
+	return cells
 }
 
 // inFlightRows has what was on its way between subtasks.

@@ -22,6 +22,7 @@ func newPlan(ask partitionsOf) *cobra.Command {
 		Short: "Show how a pipeline is laid out over subtasks",
 		Long: `Shows the physical plan: the chains that each subtask runs, how records move between subtasks, and who reads
 and writes which partitions. The partition counts come from the brokers, unless --partitions gives them all.
+For a pipeline with event time or tables it also lists the exceptions: the parts whose results can depend on timing.
 
 With --against it shows instead what becomes of each operator and its state when the job resumes from a savepoint, or from its last
 committed checkpoint: kept, migrated, new, dropped or incompatible. The exit status is 3 if a start would be refused: because state would be
@@ -55,22 +56,42 @@ lost, or because a source or topic has another name.`,
 		if err != nil {
 			return err
 		}
-		return writePlan(cmd.OutOrStdout(), plan.Describe(), *output)
+		return writePlan(cmd.OutOrStdout(), plan.Describe(), c.Graph.Exceptions(c.Spec), *output)
 	}
 	output = outputFlag(cmd, "text", "mermaid", "json")
 	return cmd
 }
 
-func writePlan(w io.Writer, d topology.Description, output string) error {
+func writePlan(w io.Writer, d topology.Description, exceptions []topology.Exception, output string) error {
 	switch output {
 	case "json":
-		return writeJSON(w, d)
+		return writeJSON(w, struct {
+			topology.Description
+			Exceptions []topology.Exception `json:"exceptions,omitzero"`
+		}{d, exceptions})
 	case "mermaid":
 		_, err := io.WriteString(w, d.Mermaid())
 		return err
 	}
-	_, err := io.WriteString(w, d.Text())
+	_, err := io.WriteString(w, d.Text()+exceptionsText(exceptions))
 	return err
+}
+
+// exceptionsText is empty for a pipeline with neither event time nor tables.
+func exceptionsText(list []topology.Exception) string {
+	if list == nil {
+		return ""
+	}
+	const promise = "\nThe same input gives the same results for each key, whatever the timing"
+	if len(list) == 0 {
+		return promise + ". The pipeline has no exceptions.\n"
+	}
+	var b strings.Builder
+	b.WriteString(promise + ", with these exceptions:\n")
+	for _, e := range list {
+		fmt.Fprintf(&b, "  %s: %s\n", e.Path, e.Text)
+	}
+	return b.String()
 }
 
 func parsePartitions(given []string) (topology.Partitions, error) {
