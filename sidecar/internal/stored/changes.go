@@ -3,6 +3,7 @@ package stored
 import (
 	"fmt"
 	"slices"
+	"strings"
 
 	"github.com/weirstream/weir/sidecar/internal/failure"
 	"github.com/weirstream/weir/sidecar/internal/settings"
@@ -10,7 +11,8 @@ import (
 )
 
 // Transitions returns what happens to each operator when the pipeline of s continues from the
-// stored state. An operator without entries loses nothing.
+// stored state. An operator without entries loses nothing. A new table that would lack earlier
+// rows has no stored state, and still counts as a loss.
 func Transitions(s *settings.Settings, from State) ([]topology.Transition, error) {
 	before, err := topology.ParseBlueprint(from.Blueprint())
 	if err != nil {
@@ -20,7 +22,7 @@ func Transitions(s *settings.Settings, from State) ([]topology.Transition, error
 	list := topology.Compare(before, s.Graph.Blueprint(), same)
 	for _, t := range list {
 		for i := range t.Changes {
-			if t.Changes[i].Loses && !from.Holds(t.From) {
+			if t.Changes[i].Loses && t.From != "" && !from.Holds(t.From) {
 				t.Changes[i].Loses = false
 				t.Changes[i].Reason += "; nothing is lost, because the operator has no entries"
 			}
@@ -30,7 +32,8 @@ func Transitions(s *settings.Settings, from State) ([]topology.Transition, error
 }
 
 // CheckLoss returns a *failure.StateLossError if list drops state that --drop-state does not name.
-// It logs the state that is dropped on request.
+// The name of an operator or source covers its stages, such as totals.order. CheckLoss logs the
+// state that is dropped on request.
 func CheckLoss(s *settings.Settings, from State, list []topology.Transition) error {
 	loss := &failure.StateLossError{From: from.String()}
 	for _, t := range list {
@@ -38,7 +41,8 @@ func CheckLoss(s *settings.Settings, from State, list []topology.Transition) err
 		if len(lost) == 0 {
 			continue
 		}
-		if slices.Contains(s.Restore.DropState, t.Name()) {
+		owner, _, _ := strings.Cut(t.Name(), ".")
+		if slices.Contains(s.Restore.DropState, t.Name()) || slices.Contains(s.Restore.DropState, owner) {
 			for _, c := range lost {
 				s.Logger.Warn("dropping state because of --drop-state", "what", c.String(), "from", from.String())
 			}
