@@ -47,6 +47,8 @@ type Consumer struct {
 	noMetadata, noLeader, outOfRange seldom.Log
 	// noFollower reports partitions that return from a follower to the leader.
 	noFollower seldom.Log
+	// noLeaderEnd reports failures of askLeaders.
+	noLeaderEnd seldom.Log
 	// barrier is when the next one is due, nil where nobody has told.
 	barrier atomic.Pointer[time.Time]
 }
@@ -58,6 +60,9 @@ type partition struct {
 	source string
 	lane   *Lane
 	start  record.Position
+	// progress and flow are shared between the holder and the subtask.
+	progress progress
+	flow     flow
 	// The holder, a fetcher, owns the following; nobody else touches them while it holds the partition.
 	next     int64
 	epoch    int32
@@ -247,6 +252,7 @@ func (c *Consumer) add(source int32, start record.Position) *partition {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	c.mu.parts, c.mu.byAt[at] = append(c.mu.parts, p), p
+	p.lane.added.Add(1)
 	return p
 }
 

@@ -25,6 +25,10 @@ type fetched struct {
 	// from is the offset that was asked for, next the one after all that was fetched, and epoch that of the last record batch.
 	from, next int64
 	epoch      int32
+	// fromEpoch is the leader epoch of the record before from.
+	fromEpoch int32
+	// rewound is flow.rewound at the time of the fetch.
+	rewound int
 	// bytes is the memory that it keeps alive. views says that the whole response belongs to it, for the sake of however few records.
 	bytes int64
 	views bool
@@ -67,7 +71,7 @@ func (p *partition) resume(d *wire.Decompressor) error {
 
 // split takes the record batches out of all. They can grow a hundredfold when they are decompressed: what the lane has no room for is the rest, and waits as it came.
 func (p *partition) split(all []byte, d *wire.Decompressor) (f *fetched, err error) {
-	p.rest, f = nil, &fetched{partition: p, from: p.next}
+	p.rest, f = nil, &fetched{partition: p, from: p.next, fromEpoch: p.epoch}
 	for data := all; len(data) > 0; {
 		b, before := new(wire.Batch), data
 		if *b, data, err = wire.Next(data); err != nil {
@@ -112,7 +116,8 @@ func (f *fetched) add(b *wire.Batch, d *wire.Decompressor) error {
 
 // push hands f on, as all that was fetched up to the partition's offset.
 func (p *partition) push(f *fetched) {
-	f.next, f.epoch = p.next, p.epoch
+	f.next, f.epoch, f.rewound = p.next, p.epoch, p.flow.rewound
+	p.progress.unpolled.Add(1)
 	f.bytes += int64(fetchOverhead)
 	p.stats.fetched.Store(p.next)
 	p.lane.push(f)
@@ -145,7 +150,7 @@ func (f *fetched) readSome(out *record.Batch) (err error) {
 	bytes -= rs.Bytes()
 	f.partition.stats.bytes.Add(int64(bytes))
 	out.Bytes += bytes + record.Overhead(len(out.Records)-had, rs.Headers-headers)
-	out.LeaderEpoch = b.LeaderEpoch
+	out.LeaderEpoch, f.fromEpoch = b.LeaderEpoch, b.LeaderEpoch
 	f.dropRead(out, had)
 	if n := len(out.Records); n > had {
 		f.from = out.Records[n-1].Offset + 1

@@ -16,6 +16,12 @@
 // metadata and gives the partition to the fetcher of its leader. So there is no moment at which two fetchers read the
 // same partition, whatever the metadata says.
 //
+// # Event time
+//
+// A Lane implements task.ClockedSource. CaughtUp and End read atomics that the holder writes after
+// and before it pushes a response. Pause sets fetched records aside up to a limit. Beyond the limit
+// the subtask discards them and asks the holder to rewind the partition.
+//
 // # What stops
 //
 // Offsets that are gone, a topic deleted and created again, and partitions that disappear end Run with an error that

@@ -42,6 +42,7 @@ func (f *fetcher) kick() {
 }
 
 func (f *fetcher) give(p *partition) {
+	p.flow.holder.Store(f)
 	f.mu.Lock()
 	f.mu.held = append(f.mu.held, p)
 	f.mu.Unlock()
@@ -58,6 +59,9 @@ func (f *fetcher) holding() []*partition {
 func (f *fetcher) leave(left map[*partition]bool) {
 	if len(left) == 0 {
 		return
+	}
+	for p := range left {
+		p.progress.caughtUp.Store(nil)
 	}
 	f.mu.Lock()
 	var kept []*partition
@@ -105,7 +109,7 @@ func (f *fetcher) run(ctx context.Context) error {
 // resume hands on what was fetched before, where there is room for it now. Damage shows again when it is fetched from there.
 func (f *fetcher) resume() {
 	for _, p := range f.holding() {
-		if p.rest != nil && !p.lane.Full() {
+		if p.applyRewind(); p.rest != nil && !p.lane.Full() && !p.flow.stopped() {
 			if err := p.resume(&f.decompressor); err != nil {
 				p.undecodable++
 			}
@@ -125,13 +129,13 @@ func (f *fetcher) leaveDeposed() {
 	f.leave(left)
 }
 
-// wanted returns the held partitions whose lane has room, and whether some were left out. A broker fills its response from
+// wanted returns the held partitions that are not paused and whose lane has room, and whether some were left out. A broker fills its response from
 // the front of the request, and where the subtask is slow the first partition may fill its lane: so those come first that have waited longest for records.
 func (f *fetcher) wanted() (parts []*partition, paused bool) {
 	held := f.holding()
 	slices.SortStableFunc(held, func(a, b *partition) int { return a.served.Compare(b.served) })
 	for _, p := range held {
-		if p.lane.Full() || p.rest != nil {
+		if p.lane.Full() || p.rest != nil || p.flow.stopped() {
 			paused = true
 			continue
 		}
@@ -166,6 +170,7 @@ const retryPause = 20 * time.Millisecond
 
 // fetch makes one request and hands on what comes. Only errors that end the consumer are returned.
 func (f *fetcher) fetch(ctx context.Context, parts []*partition, maxWait time.Duration) error {
+	sent := time.Now()
 	resp, err := f.request(ctx, parts, maxWait)
 	if err != nil {
 		return f.failed(ctx, parts, err)
@@ -181,14 +186,16 @@ func (f *fetcher) fetch(ctx context.Context, parts []*partition, maxWait time.Du
 		if got != nil {
 			bytes += len(got.Records)
 		}
-		if f.reroute(p, got) {
+		if p.noteEnd(got); f.reroute(p, got) {
 			left[p] = true
 			continue
 		}
 		class, err := f.take(ctx, p, got)
 		switch class {
 		case kafka.OK:
+			p.noteCaughtUp(got, &sent)
 		case kafka.Retry:
+			p.noteCaughtUp(nil, nil)
 			pause = true
 		case kafka.Refresh:
 			left[p] = true

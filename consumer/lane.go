@@ -18,13 +18,21 @@ type Lane struct {
 	bytes atomic.Int64
 	// size is the length of the queue.
 	size atomic.Int64
+	// added counts the partitions of the lane.
+	added atomic.Int64
 	// The following belong to the subtask's goroutine. reading is what it takes its batches from, spare one that it has given back, and damaged says that
 	// nothing may be read any more: a later batch would leave records out.
 	reading *fetched
 	out     outstanding
 	spare   *record.Batch
 	damaged bool
-	mu      struct {
+	// known is the subtask's own index of the partitions.
+	known map[record.SourcePartition]*partition
+	// resumed holds fetches that were set aside and come before the queue. asideBytes is the size of
+	// those that are still set aside; bytes does not include it.
+	resumed    fifo.Queue[*fetched]
+	asideBytes int64
+	mu         struct {
 		sync.Mutex
 		queue fifo.Queue[*fetched]
 	}
@@ -59,6 +67,7 @@ func (l *Lane) Poll() *record.Batch {
 	o := outstanding{batch: b, records: len(b.Records)}
 	if !more {
 		o.ends, l.reading = f, nil
+		f.partition.progress.unpolled.Add(-1)
 	}
 	l.out = o
 	return b
@@ -66,14 +75,16 @@ func (l *Lane) Poll() *record.Batch {
 
 // next begins with what was fetched next, if there is anything.
 func (l *Lane) next() bool {
-	if l.size.Load() == 0 {
-		return false
+	l.reading, _ = l.resumed.Pop()
+	for l.reading == nil && l.size.Load() > 0 {
+		l.mu.Lock()
+		f, _ := l.mu.queue.Pop()
+		l.mu.Unlock()
+		if l.size.Add(-1); l.admit(f) {
+			l.reading = f
+		}
 	}
-	l.mu.Lock()
-	defer l.mu.Unlock()
-	l.reading, _ = l.mu.queue.Pop()
-	l.size.Add(-1)
-	return true
+	return l.reading != nil
 }
 
 // Release gives a batch back that came from Poll. Its records must not be used any more, nor the bytes that they refer to. It is called
@@ -98,7 +109,12 @@ func (l *Lane) free(f *fetched) {
 	for _, b := range f.memory {
 		reuse.GiveBack(b)
 	}
-	if left := l.bytes.Add(-f.bytes); !l.full(left) && l.full(left+f.bytes) {
+	l.vacate(f.bytes)
+}
+
+// vacate gives room back, and wakes the fetchers if the lane is no longer full.
+func (l *Lane) vacate(bytes int64) {
+	if left := l.bytes.Add(-bytes); !l.full(left) && l.full(left+bytes) {
 		l.consumer.kickAll()
 	}
 }

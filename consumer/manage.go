@@ -25,6 +25,9 @@ func (c *Consumer) Run(ctx context.Context) error {
 		}
 	})
 	g.Go(func() error { return c.manage(ctx, g) })
+	if c.cluster.Rack() != "" {
+		g.Go(func() error { return c.pollLeaders(ctx) })
+	}
 	return g.Wait()
 }
 

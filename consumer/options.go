@@ -51,7 +51,7 @@ const (
 	DefaultFetchBytes = 512 << 10
 	DefaultMaxWait    = 100 * time.Millisecond
 	DefaultDiscovery  = time.Minute
-	// pausedWait is the MaxWait while some partition is left out because its lane is full: once there is room, it must not wait
+	// pausedWait is the MaxWait while some partition is left out because it is paused or its lane is full: afterwards it must not wait
 	// for the others' data.
 	pausedWait = 5 * time.Millisecond
 	// littleBytes is what a response has at least that the next fetch does not wait after.

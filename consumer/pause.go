@@ -1,0 +1,112 @@
+package consumer
+
+import (
+	"sync/atomic"
+
+	"github.com/weirstream/weir/record"
+)
+
+// flow is the state of pausing for one partition.
+type flow struct {
+	paused atomic.Bool
+	// rewind asks the holder to fetch again from an earlier offset. The holder resets it to nil.
+	rewind atomic.Pointer[rewind]
+	// holder is the fetcher that got the partition last.
+	holder atomic.Pointer[fetcher]
+	// rewound is the number of the last rewind that was carried out. It belongs to the holder.
+	rewound int
+	// requested counts the rewinds that the subtask has asked for, and aside holds the fetches that
+	// wait for the end of the pause. Both belong to the subtask.
+	requested int
+	aside     []*fetched
+}
+
+// rewind is the position of the first record that was discarded.
+type rewind struct {
+	offset int64
+	epoch  int32
+	// number is flow.requested at the time of the request.
+	number int
+}
+
+// stopped reports whether the partition must not be fetched.
+func (f *flow) stopped() bool { return f.paused.Load() || f.rewind.Load() != nil }
+
+// Pause stops or resumes the fetching and the delivery of a partition. The subtask's goroutine
+// calls it while it holds no batch.
+//
+// Records that are already fetched are set aside, so that they leave the lane's room to the other
+// partitions. A lane sets aside at most Options.Prefetch bytes of records. It discards the others,
+// and they are fetched again after the pause.
+func (l *Lane) Pause(at record.SourcePartition, paused bool) {
+	p := l.partition(at)
+	if p == nil || p.flow.paused.Swap(paused) == paused {
+		return
+	}
+	if paused {
+		l.withdraw(p)
+		return
+	}
+	for _, f := range p.flow.aside {
+		f.rewound = p.flow.requested // f comes before any fetch that was discarded
+		l.asideBytes -= f.bytes
+		l.bytes.Add(f.bytes)
+		l.resumed.Push(f)
+	}
+	p.flow.aside = nil
+	if holder := p.flow.holder.Load(); holder != nil {
+		holder.kick()
+	}
+	l.consumer.opts.Wake(l.subtask)
+}
+
+// withdraw sets aside the fetches of p that are ahead of the queue. next handles those in the queue.
+func (l *Lane) withdraw(p *partition) {
+	if f := l.reading; f != nil && f.partition == p {
+		l.reading = nil
+		l.admit(f)
+	}
+	for range l.resumed.Len() {
+		if f, _ := l.resumed.Pop(); f.partition == p {
+			l.admit(f)
+		} else {
+			l.resumed.Push(f)
+		}
+	}
+}
+
+// admit reports whether f may be read now. Otherwise it sets f aside or discards it.
+func (l *Lane) admit(f *fetched) bool {
+	p := f.partition
+	switch {
+	case f.rewound != p.flow.requested: // f comes after a fetch that was discarded
+	case !p.flow.paused.Load():
+		return true
+	case len(f.batches) == 0 || l.asideBytes+f.bytes <= l.limit:
+		p.flow.aside = append(p.flow.aside, f)
+		l.asideBytes += f.bytes
+		l.vacate(f.bytes)
+		return false
+	default:
+		p.flow.requested++
+		p.flow.rewind.Store(&rewind{f.from, f.fromEpoch, p.flow.requested})
+	}
+	p.progress.unpolled.Add(-1)
+	l.free(f)
+	return false
+}
+
+// applyRewind moves the fetch offset back if the subtask has asked for it. The holder calls it
+// between two fetches.
+func (p *partition) applyRewind() {
+	for to := p.flow.rewind.Load(); to != nil; to = p.flow.rewind.Load() {
+		if to.epoch != p.epoch { // the discarded fetches may have skipped a truncation
+			p.proved = unproved
+		}
+		p.next, p.epoch, p.rest = to.offset, to.epoch, nil
+		p.stats.fetched.Store(p.next)
+		p.flow.rewound = to.number
+		p.progress.caughtUp.Store(nil) // before the rewind is reset, which lets CaughtUp read it
+		p.flow.rewind.CompareAndSwap(to, nil)
+	}
+}

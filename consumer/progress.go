@@ -1,0 +1,169 @@
+package consumer
+
+import (
+	"context"
+	"sync/atomic"
+	"time"
+
+	"github.com/IBM/sarama"
+
+	"github.com/weirstream/weir/internal/kafka"
+	"github.com/weirstream/weir/internal/sleep"
+	"github.com/weirstream/weir/internal/wire"
+	"github.com/weirstream/weir/record"
+)
+
+const (
+	// staleSlack is how long a fetch counts as recent, beyond the waits that the options allow.
+	staleSlack = 2 * time.Second
+	// leaderPoll is the time between two requests for the leader's high watermark of the partitions
+	// that are read from a follower.
+	leaderPoll = 250 * time.Millisecond
+)
+
+// progress tells the subtask how far a partition is from its end.
+type progress struct {
+	// caughtUp is the send time of the last request that proved the end to be reached, or nil. The
+	// holder stores it after it has pushed the records, so readers load it before unpolled.
+	caughtUp atomic.Pointer[time.Time]
+	// unpolled counts the fetches that are in the lane or set aside.
+	unpolled atomic.Int64
+	// end is the last stable offset. It is valid once endKnown is true.
+	end      atomic.Int64
+	endKnown atomic.Bool
+	// watched is true once the subtask has called CaughtUp.
+	watched atomic.Bool
+	// atFollower is true if the last response came from a follower. leaderEnd is then kept current.
+	atFollower atomic.Bool
+	leaderEnd  atomic.Pointer[leaderEnd]
+}
+
+// leaderEnd is the high watermark of a leader, and the send time of the request for it.
+type leaderEnd struct {
+	offset int64
+	sent   time.Time
+}
+
+// CaughtUp returns the send time of a recent fetch that reached the high watermark of a partition,
+// if all its records have been polled. It returns zero otherwise, and also while the partition is
+// paused or the lane is full. It belongs to the goroutine of the lane's subtask.
+func (l *Lane) CaughtUp(at record.SourcePartition) time.Time {
+	p := l.partition(at)
+	if p == nil {
+		return time.Time{}
+	}
+	if !p.progress.watched.Load() {
+		p.progress.watched.Store(true)
+	}
+	if p.flow.stopped() || p.deposed.Load() || l.damaged || l.Full() {
+		return time.Time{}
+	}
+	o := &l.consumer.opts
+	sent := p.progress.caughtUp.Load()
+	if sent == nil || p.progress.unpolled.Load() > 0 || time.Since(*sent) > 2*o.MaxWait+o.Linger+staleSlack {
+		return time.Time{}
+	}
+	return *sent
+}
+
+// End returns the last stable offset of a partition. It is known before the first record is polled.
+// End belongs to the goroutine of the lane's subtask.
+func (l *Lane) End(at record.SourcePartition) (offset int64, known bool) {
+	p := l.partition(at)
+	if p == nil || !p.progress.endKnown.Load() {
+		return 0, false
+	}
+	return p.progress.end.Load(), true
+}
+
+// partition returns a partition of the lane, or nil if it has no start offset yet. It takes the
+// consumer's lock only after a partition was added.
+func (l *Lane) partition(at record.SourcePartition) *partition {
+	if p := l.known[at]; p != nil || l.added.Load() == int64(len(l.known)) {
+		return p
+	}
+	l.known = map[record.SourcePartition]*partition{}
+	l.consumer.mu.Lock()
+	defer l.consumer.mu.Unlock()
+	for _, p := range l.consumer.mu.parts {
+		if p.lane == l {
+			l.known[p.at] = p
+		}
+	}
+	return l.known[at]
+}
+
+// noteEnd stores the last stable offset of a response, before its records are pushed. A follower
+// may be behind the leader that redirected to it, so its responses cannot lower the offset.
+func (p *partition) noteEnd(got *wire.Fetched) {
+	if got == nil || got.Code != 0 || got.LastStable < 0 {
+		return
+	}
+	if !p.replica.following || got.LastStable > p.progress.end.Load() {
+		p.progress.end.Store(got.LastStable)
+	}
+	p.progress.endKnown.Store(true)
+}
+
+// noteCaughtUp stores whether a response has reached the end, after its records are pushed. An open
+// transaction keeps the fetch offset below the high watermark.
+func (p *partition) noteCaughtUp(got *wire.Fetched, sent *time.Time) {
+	p.progress.atFollower.Store(p.replica.following)
+	if got == nil || got.Code != 0 || got.HighWatermark < 0 || p.next < got.HighWatermark {
+		sent = nil
+	} else if p.replica.following {
+		sent = nil
+		if end := p.progress.leaderEnd.Load(); end != nil && p.next >= end.offset {
+			sent = &end.sent
+		}
+	}
+	if before := p.progress.caughtUp.Swap(sent); before == nil && sent != nil && p.progress.watched.Load() {
+		p.lane.consumer.opts.Wake(p.lane.subtask)
+	}
+}
+
+// pollLeaders asks the leaders for the ends of the watched partitions that followers serve, until
+// ctx ends. A lagging follower responds as if no records arrived, so only the leader knows the end.
+func (c *Consumer) pollLeaders(ctx context.Context) error {
+	for {
+		if err := sleep.For(ctx, leaderPoll); err != nil {
+			return err
+		}
+		if parts := c.watchedAtFollowers(); len(parts) > 0 {
+			c.askLeaders(ctx, parts)
+		}
+	}
+}
+
+func (c *Consumer) watchedAtFollowers() map[kafka.TopicPartition][]*partition {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	parts := map[kafka.TopicPartition][]*partition{}
+	for _, p := range c.mu.parts {
+		if p.progress.watched.Load() && p.progress.atFollower.Load() {
+			tp := kafka.TopicPartition{Topic: p.topic, Partition: p.at.Partition}
+			parts[tp] = append(parts[tp], p)
+		}
+	}
+	return parts
+}
+
+// askLeaders updates leaderEnd. After a failure the old values go stale, and no partition is idle.
+func (c *Consumer) askLeaders(ctx context.Context, parts map[kafka.TopicPartition][]*partition) {
+	asking, cancel := context.WithTimeout(ctx, askTimeout)
+	defer cancel()
+	tps := make([]kafka.TopicPartition, 0, len(parts))
+	for tp := range parts {
+		tps = append(tps, tp)
+	}
+	sent := time.Now()
+	ends, err := c.cluster.ListOffsets(asking, tps, kafka.Latest, sarama.ReadUncommitted)
+	if err != nil && ctx.Err() == nil {
+		c.noLeaderEnd.Warn(c.opts.Logger, "cannot get the end offsets from the leaders; partitions that are read from followers do not become idle", "error", err)
+	}
+	for tp, offset := range ends {
+		for _, p := range parts[tp] {
+			p.progress.leaderEnd.Store(&leaderEnd{offset, sent})
+		}
+	}
+}
