@@ -6,15 +6,22 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"slices"
 	"time"
 
 	"github.com/weirstream/weir/internal/digest"
 	"github.com/weirstream/weir/record"
 )
 
-// ManifestVersion is the newest version of the manifest. It is written where a checkpoint has records in flight; every other one is written as
-// plainVersion, which does not know them, and both are read.
+// ManifestVersion is the version of a manifest with in-flight records. A manifest is written in the
+// oldest version that can hold its content, so that older binaries can read it.
 const ManifestVersion = 4
+
+// ClockedManifestVersion adds the clocks of positions, and in-flight files with stamped records.
+const ClockedManifestVersion = 5
+
+// plainInFlight is the only format of in-flight files that ManifestVersion may name.
+const plainInFlight = 1
 
 // plainVersion is the oldest that is read. Those before had SHA-256 digests.
 const plainVersion = 3
@@ -59,10 +66,19 @@ type Manifest struct {
 
 // version is the oldest that knows what m has.
 func (m *Manifest) version() int {
+	stamped := func(f record.InFlight) bool { return f.Format > plainInFlight }
+	if HasClocks(m.Positions) || slices.ContainsFunc(m.InFlight, stamped) {
+		return ClockedManifestVersion
+	}
 	if len(m.InFlight) > 0 {
 		return ManifestVersion
 	}
 	return plainVersion
+}
+
+// HasClocks reports whether a position belongs to a source with event time or to a table.
+func HasClocks(positions []record.Position) bool {
+	return slices.ContainsFunc(positions, func(p record.Position) bool { return p.Clock != record.Clock{} })
 }
 
 // Origin names a savepoint that a job was restored from.
@@ -105,7 +121,7 @@ func Decode(content []byte) (*Manifest, error) {
 	if err := json.Unmarshal(content, &version); err != nil {
 		return nil, err
 	}
-	if version.Version < plainVersion || version.Version > ManifestVersion {
+	if version.Version < plainVersion || version.Version > ClockedManifestVersion {
 		return nil, fmt.Errorf("version %d: %w", version.Version, ErrVersion)
 	}
 	var e envelope
@@ -173,6 +189,7 @@ func (m *Manifest) checkPositions(f *faults) {
 		at := place{p.Source, p.Partition}
 		f.add(p.Source == "" || p.Topic == "", "position without a source or a topic")
 		f.add(p.Partition < 0 || p.Offset < 0 || p.LeaderEpoch < -1, "position of %s/%d: negative figures", p.Source, p.Partition)
+		f.add(p.Clock.InitialEnd < 0, "position of %s/%d: negative initial end offset", p.Source, p.Partition)
 		f.add(seen[at], "position of %s/%d: given twice", p.Source, p.Partition)
 		seen[at] = true
 	}

@@ -40,8 +40,38 @@ func inFlight(id record.CheckpointID) *checkpoint.Manifest {
 	return m
 }
 
+// clocked returns the positions of a source with event time, of an empty partition, and of a table.
+func clocked() []record.Position {
+	return []record.Position{
+		{Source: "in", Topic: "t", Offset: 17, Clock: record.Clock{Timed: true, Watermark: 1_770_000_000_000, Greatest: 1_770_000_005_000}},
+		{Source: "in", Topic: "t", Partition: 1, Clock: record.Clock{Timed: true, Watermark: record.NoTime, Greatest: record.NoTime}},
+		{Source: "rows", Topic: "r", Offset: 3, Clock: record.Clock{Measured: true, InitialEnd: 9}},
+	}
+}
+
+// timed is inFlight with clocks and stamped records.
+func timed(id record.CheckpointID) *checkpoint.Manifest {
+	m := inFlight(id)
+	m.Positions, m.InFlight[0].Format = clocked(), 2
+	return m
+}
+
+func TestClocksOrStampsAloneNeedVersion5(t *testing.T) {
+	clocks, stamps := sample(9), inFlight(9)
+	clocks.Positions, stamps.InFlight[0].Format = clocked(), 2
+	for _, m := range []*checkpoint.Manifest{clocks, stamps} {
+		content, err := m.Encode()
+		if err != nil || !bytes.HasPrefix(content, []byte(`{"version":5,`)) {
+			t.Fatalf("written as %s, %v", content, err)
+		}
+		if _, err := checkpoint.Decode(bytes.Replace(content, []byte(`"version":5`), []byte(`"version":4`), 1)); err == nil {
+			t.Errorf("version 4 is read with the content of %s", content)
+		}
+	}
+}
+
 func TestManifestReadsBack(t *testing.T) {
-	for _, want := range []*checkpoint.Manifest{sample(9), inFlight(9)} {
+	for _, want := range []*checkpoint.Manifest{sample(9), inFlight(9), timed(9)} {
 		content, err := want.Encode()
 		if err != nil {
 			t.Fatal(err)
@@ -56,7 +86,7 @@ func TestManifestReadsBack(t *testing.T) {
 // TestManifestOnDisk holds what each version looks like: released versions never change. Where nothing is in flight the first one is
 // written.
 func TestManifestOnDisk(t *testing.T) {
-	for file, m := range map[string]*checkpoint.Manifest{"manifest-v3.json": sample(9), "manifest-v4.json": inFlight(9)} {
+	for file, m := range map[string]*checkpoint.Manifest{"manifest-v3.json": sample(9), "manifest-v4.json": inFlight(9), "manifest-v5.json": timed(9)} {
 		want, err := os.ReadFile("testdata/" + file)
 		if err != nil {
 			t.Fatal(err)
@@ -181,7 +211,7 @@ func TestUnknownVersion(t *testing.T) {
 		t.Fatal(err)
 	}
 	for _, other := range []string{ // the first has SHA-256 digests
-		`{"version":1,"sha256":"","manifest":{}}`, strings.Replace(string(content), `"version":3`, `"version":5`, 1),
+		`{"version":1,"sha256":"","manifest":{}}`, strings.Replace(string(content), `"version":3`, `"version":6`, 1),
 	} {
 		if _, err := checkpoint.Decode([]byte(other)); !errors.Is(err, checkpoint.ErrVersion) {
 			t.Errorf("%.12s…: %v, want ErrVersion", other, err)

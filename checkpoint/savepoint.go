@@ -10,8 +10,11 @@ import (
 	"github.com/weirstream/weir/record"
 )
 
-// SavepointVersion is the version of the savepoints that this version of Weir writes. All versions that were ever released are read.
+// SavepointVersion is the version of a savepoint without clocks. All released versions are read.
 const SavepointVersion = 2
+
+// ClockedSavepointVersion adds the clocks of positions. It is written only if a position has one.
+const ClockedSavepointVersion = 3
 
 // Savepoint is the state of a job at one committed checkpoint, in a form that depends on no back end, parallelism or other file of the
 // job. It is kept until somebody deletes it. On disk it is a folder with savepoint.json, which has the same envelope as a manifest,
@@ -60,6 +63,14 @@ type savepointEnvelope struct {
 	Savepoint json.RawMessage `json:"savepoint"`
 }
 
+// version returns the oldest version that can hold s.
+func (s *Savepoint) version() int {
+	if HasClocks(s.Positions) {
+		return ClockedSavepointVersion
+	}
+	return SavepointVersion
+}
+
 // Encode returns the savepoint as it is stored, or every fault of it.
 func (s *Savepoint) Encode() ([]byte, error) {
 	if err := s.Validate(); err != nil {
@@ -69,7 +80,7 @@ func (s *Savepoint) Encode() ([]byte, error) {
 	if err != nil {
 		return nil, err
 	}
-	return fmt.Appendf(nil, "{\"version\":%d,\"blake3\":\"%s\",\"savepoint\":%s}\n", SavepointVersion, digest.Of(body), body), nil
+	return fmt.Appendf(nil, "{\"version\":%d,\"blake3\":\"%s\",\"savepoint\":%s}\n", s.version(), digest.Of(body), body), nil
 }
 
 // DecodeSavepoint reads what Encode wrote, and nothing else.
@@ -78,7 +89,7 @@ func DecodeSavepoint(content []byte) (*Savepoint, error) {
 	if err := json.Unmarshal(content, &version); err != nil {
 		return nil, err
 	}
-	if version.Version != SavepointVersion {
+	if version.Version < SavepointVersion || version.Version > ClockedSavepointVersion {
 		return nil, fmt.Errorf("version %d of a savepoint: %w", version.Version, ErrVersion)
 	}
 	var e savepointEnvelope
@@ -91,6 +102,9 @@ func DecodeSavepoint(content []byte) (*Savepoint, error) {
 	s := new(Savepoint)
 	if err := strict(e.Savepoint, s); err != nil {
 		return nil, err
+	}
+	if e.Version != s.version() {
+		return nil, fmt.Errorf("the savepoint is marked as version %d, but its content is that of version %d", e.Version, s.version())
 	}
 	return s, s.Validate()
 }

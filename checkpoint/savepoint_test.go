@@ -1,11 +1,13 @@
 package checkpoint_test
 
 import (
+	"bytes"
 	"context"
 	"errors"
 	"io"
 	"os"
 	"path/filepath"
+	"reflect"
 	"slices"
 	"strings"
 	"sync"
@@ -403,5 +405,24 @@ func TestSavepointIsReadStrictly(t *testing.T) {
 		if _, err := checkpoint.DecodeSavepoint([]byte(strings.Replace(string(content), change[0], change[1], 1))); err == nil {
 			t.Errorf("taken with %s in place of %s", change[1], change[0])
 		}
+	}
+}
+
+// TestSavepointWithClocksOnDisk holds version 3, which never changes.
+func TestSavepointWithClocksOnDisk(t *testing.T) {
+	s := sampleSavepoint()
+	s.Name, s.Job, s.Positions = "s", "job", clocked()
+	want, err := os.ReadFile("testdata/savepoint-v3.json")
+	if err != nil {
+		t.Fatal(err)
+	}
+	if got, err := s.Encode(); err != nil || !bytes.Equal(got, want) {
+		t.Errorf("written as\n%s(%v), want\n%s", got, err, want)
+	}
+	if got, err := checkpoint.DecodeSavepoint(want); err != nil || !reflect.DeepEqual(*got, s) {
+		t.Errorf("read as %+v, %v", got, err)
+	}
+	if _, err := checkpoint.DecodeSavepoint(bytes.Replace(want, []byte(`"version":3`), []byte(`"version":2`), 1)); err == nil {
+		t.Error("version 2 is read with clocks")
 	}
 }

@@ -6,6 +6,7 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"slices"
 	"time"
 
 	"github.com/IBM/sarama"
@@ -39,6 +40,10 @@ func encodeWitness(w Witness) ([]byte, error) {
 	w.Version = ledgerVersion
 	if len(w.Positions) > mostPositions {
 		w.Positions = []record.Position{}
+	}
+	w.Positions = slices.Clone(w.Positions)
+	for i := range w.Positions {
+		w.Positions[i].Clock = record.Clock{} // ledgerVersion has no clocks; the manifest has them
 	}
 	return json.Marshal(w)
 }

@@ -102,3 +102,16 @@ func TestAWitnessOfManyPartitionsFits(t *testing.T) {
 		}
 	}
 }
+
+func TestAWitnessHasNoClocks(t *testing.T) {
+	plain, clocked := sample(), sample()
+	plain.Positions = []record.Position{{Source: "in", Offset: 3}}
+	clocked.Positions = []record.Position{{Source: "in", Offset: 3, Clock: record.Clock{Timed: true, Watermark: 5}}}
+	want, _ := encodeWitness(plain)
+	if got, err := encodeWitness(clocked); err != nil || string(got) != string(want) {
+		t.Errorf("written as %s (%v), want %s", got, err, want)
+	}
+	if !clocked.Positions[0].Clock.Timed {
+		t.Error("the caller's positions have lost their clock")
+	}
+}
