@@ -78,7 +78,7 @@ func (a *attempt) newerResults(m *checkpoint.Manifest, saved *checkpoint.Saved) 
 	if m != nil && r.Replay == m.Checkpoint {
 		return nil
 	}
-	if m != nil && !samePositions(m.Positions, saved.Positions) {
+	if m != nil && !sameResults(m, saved.Savepoint) {
 		fork := saved.Job + "/" + saved.Name
 		if strings.Contains(r.Savepoint, "/") {
 			fork = r.Savepoint
@@ -89,6 +89,17 @@ func (a *attempt) newerResults(m *checkpoint.Manifest, saved *checkpoint.Saved) 
 		a.Settings.Logger.Warn("--replay has no effect: the job has no results since the savepoint", "replay", r.Replay)
 	}
 	return nil
+}
+
+// sameResults reports whether the job has certainly written no results between a savepoint and the
+// checkpoint m. With event time or tables, equal offsets do not prove that: a window can close, or a
+// join can release held records, while no input arrives.
+func sameResults(m *checkpoint.Manifest, saved *checkpoint.Savepoint) bool {
+	clocked := checkpoint.HasClocks(m.Positions) || checkpoint.HasClocks(saved.Positions)
+	if clocked && (m.Job != saved.Job || m.Checkpoint != saved.Checkpoint) {
+		return false
+	}
+	return samePositions(m.Positions, saved.Positions)
 }
 
 // samePositions says whether two sets of positions have read the same records, under whatever names of sources.

@@ -123,6 +123,9 @@ func (r *Resolver) Resolve(ctx context.Context, l Layout, txns *txsink.Transacti
 // UnreadPositions returns the positions of sources that the pipeline no longer has. Checkpoints
 // keep them, so that a source that is added again continues where it stopped: the outputs and the
 // state already include its earlier records. The positions of a renamed source are dropped.
+//
+// The watermark is not kept, because the job's watermark moves on without the source. A source that
+// is added again starts at the watermark that the job has reached by then.
 func (at *Point) UnreadPositions() (unread []record.Position) {
 	known, renamed := map[string]bool{}, map[string]bool{}
 	for _, p := range at.Base.Positions {
@@ -135,6 +138,7 @@ func (at *Point) UnreadPositions() (unread []record.Position) {
 	}
 	for _, p := range at.Base.Positions {
 		if plans.SourceIndex(at.Plan, p.Source) < 0 && !renamed[p.Topic] {
+			p.Clock = record.Clock{Measured: p.Clock.Measured, InitialEnd: p.Clock.InitialEnd}
 			unread = append(unread, p)
 		}
 	}
