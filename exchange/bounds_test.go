@@ -372,6 +372,7 @@ func FuzzFrames(f *testing.F) {
 		return append([]byte{kind, number, byte(len(body) >> 8), byte(len(body))}, body...)
 	}
 	f.Add(append(seed(frameBatch, 1, body(records(2, 3))), seed(frameBarrier, 1, appendBarrier(nil, record.Barrier{Checkpoint: 1}))...))
+	f.Add(append(seed(frameBatch, 1, body(batchOf(stampedRecords()...))), seed(frameWatermark, 1, appendWatermark(nil, record.NoWatermark()))...))
 	f.Add(seed(frameCredit, 4, []byte{100}))
 	f.Fuzz(func(t *testing.T, input []byte) {
 		var stream []byte

@@ -155,6 +155,12 @@ func someRecord(t *rapid.T) record.Record {
 		Offset: rapid.Int64Range(0, math.MaxInt64).Draw(t, "offset"), Partition: rapid.Int32().Draw(t, "partition"),
 		Source: rapid.Int32Range(-1, 3).Draw(t, "source"), Group: record.KeyGroup(rapid.Int32Range(-1, 1000).Draw(t, "group")),
 	}
+	if rapid.Bool().Draw(t, "sided") {
+		r.Side = 1
+	}
+	if rapid.Bool().Draw(t, "stamped") {
+		r.Stamp = &record.Stamp{Due: rapid.Int64().Draw(t, "due"), Origin: string(some.Draw(t, "origin"))}
+	}
 	for range rapid.IntRange(0, 2).Draw(t, "headers") {
 		r.Headers = append(r.Headers, record.Header{Key: some.Draw(t, "header"), Value: some.Draw(t, "text")})
 	}
@@ -360,6 +366,8 @@ func TestWhatIsAgainstTheProtocolEndsTheLink(t *testing.T) {
 		"a key group that is not":    {frameOf(frameBatch, 1, body(batchOf(record.Record{Group: 1001}))), "key group 1001"},
 		"a key group below all":      {frameOf(frameBatch, 1, body(batchOf(record.Record{Group: -2}))), "key group -2"},
 		"headers that are not there": {frameOf(frameBatch, 1, append([]byte{1, 3, sameSource | hasValue, 0, 0, 0, 100}, make([]byte, 100)...)), "does not hold"},
+		"a cut watermark":            {frameOf(frameWatermark, 1, []byte{0, 2}), "does not hold"},
+		"a watermark the other way":  {frameOf(frameWatermark, 4, appendWatermark(nil, record.Watermark{})), "channel 4"},
 		"a barrier with a remainder": {frameOf(frameBarrier, 1, append(appendBarrier(nil, record.Barrier{}), 1)), "does not hold"},
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -414,6 +422,7 @@ func FuzzBatch(f *testing.F) {
 	f.Add(body(records(3, 5)))
 	f.Add(body(batchOf(record.Record{Group: record.NoGroup, Headers: []record.Header{{Key: []byte("k")}, {Value: []byte{}}}})))
 	f.Add([]byte{1, 0, 0})
+	f.Add(body(batchOf(stampedRecords()...)))
 	f.Fuzz(func(t *testing.T, from []byte) {
 		b, err := decoded(from)
 		if err != nil {

@@ -1,0 +1,152 @@
+package exchange
+
+import (
+	"bytes"
+	"os"
+	"reflect"
+	"testing"
+
+	"pgregory.net/rapid"
+
+	"github.com/weirstream/weir/record"
+)
+
+func stampedRecords() []record.Record {
+	const at = 1_700_000_000_000
+	return []record.Record{
+		{Key: []byte("k"), Value: []byte("v"), Timestamp: at, Offset: 9, Partition: 2, Source: 1, Group: 77, Stamp: &record.Stamp{Due: at + 5000}},
+		{Timestamp: at + 1, Source: -1, Group: 3, Side: 1, Stamp: &record.Stamp{Due: record.Beginning, Origin: "k\x00\x01"}},
+		{Timestamp: at + 2, Offset: 10, Partition: 2, Source: 1, Group: record.NoGroup, Side: 1},
+		{Timestamp: at + 3, Offset: 11, Partition: 2, Source: 1, Headers: []record.Header{{Key: []byte("h")}}},
+	}
+}
+
+// TestStampedFileFormat holds format 2 of in-flight files, which never changes.
+func TestStampedFileFormat(t *testing.T) {
+	want := stampedRecords()
+	file, err := os.ReadFile("testdata/in-flight-v2.bin")
+	if err != nil {
+		t.Fatal(err)
+	}
+	if written, err := AppendRecords(nil, 5, want); err != nil || !bytes.Equal(written, file) {
+		t.Errorf("written as %x (%v), want %x", written, err, file)
+	}
+	var got []record.Record
+	err = ReadRecords(file, func(_ uint32, b *record.Batch) error {
+		got = append(got, b.Records...)
+		return nil
+	})
+	if err != nil || !reflect.DeepEqual(got, want) {
+		t.Errorf("read as %+v, %v", got, err)
+	}
+	for i, format := range []int{2, 2, 2, 1} {
+		if got := FormatOf(want[i : i+1]); got != format {
+			t.Errorf("record %d needs format %d, want %d", i, got, format)
+		}
+	}
+}
+
+func TestWatermarksCoalesceButNotAcrossABarrier(t *testing.T) {
+	c := NewChannel(1, func() {}, func() {})
+	for at := range int64(100) {
+		if at == 50 {
+			c.Send(Message{Barrier: record.Barrier{Checkpoint: 1}})
+		}
+		c.SendWatermark(record.Watermark{Time: at})
+	}
+	if c.Full() {
+		t.Error("watermarks fill the channel")
+	}
+	var got []int64
+	for m, ok := c.Receive(); ok; m, ok = c.Receive() {
+		got = append(got, m.Watermark.Time)
+	}
+	if want := []int64{49, 0, 99}; !reflect.DeepEqual(got, want) {
+		t.Errorf("received %v, want %v with the barrier as 0", got, want)
+	}
+}
+
+func TestAWatermarkNeedsNoCredit(t *testing.T) {
+	left, right := linked(t, 1)
+	out, in := left.mesh.Channel(0, 0, 1), right.mesh.Channel(0, 0, 1)
+	left.send(0, 0, 1, Message{Batch: records(1, 1)}, Message{Barrier: record.Barrier{Checkpoint: 3}})
+	want := record.Watermark{Time: -7, Loading: true, Greatest: record.NoTime}
+	out.SendWatermark(want)
+	right.await(func() bool { return in.length.Load() == 3 }) // the batch has used up the credit
+	var last Message
+	for range 3 {
+		last, _ = in.Receive()
+	}
+	if !last.HasWatermark || last.Watermark != want {
+		t.Errorf("the last message is %+v", last)
+	}
+}
+
+// TestAWatermarkNeverPassesARecord sends batches of several frames with little credit, and lets
+// barriers overtake. Offsets count the records, and a watermark is the number of records before it.
+func TestAWatermarkNeverPassesARecord(t *testing.T) {
+	rapid.Check(t, func(rt *rapid.T) {
+		t.Run("", func(t *testing.T) {
+			left, right := linked(t, rapid.SampledFrom([]int{1, 50_000, 1 << 20}).Draw(rt, "limit"))
+			out, in := left.mesh.Channel(0, 0, 1), right.mesh.Channel(0, 0, 1)
+			var sent int64
+			var barriers record.CheckpointID
+			for _, size := range rapid.SliceOfN(rapid.IntRange(-200, 400), 1, 10).Draw(rt, "sizes") {
+				if size <= 0 {
+					barriers++
+					out.Send(Message{Barrier: record.Barrier{Checkpoint: barriers}})
+					out.Overtake(barriers)
+				} else {
+					b := records(size, 200)
+					for i := range b.Records {
+						b.Records[i].Offset, sent = sent, sent+1
+					}
+					out.Send(Message{Batch: b})
+				}
+				out.SendWatermark(record.Watermark{Time: sent})
+			}
+			out.SendWatermark(record.LastWatermark())
+			receiveUpToTheLastWatermark(t, right, in, sent)
+		})
+	})
+}
+
+func receiveUpToTheLastWatermark(t *testing.T, s *side, in *Channel, sent int64) {
+	t.Helper()
+	var received, watermark int64
+	for watermark != record.EndOfTime {
+		s.await(func() bool { return !in.Empty() })
+		m, _ := in.Receive()
+		if m.Batch == nil {
+			continue
+		}
+		for _, r := range m.Batch.Records {
+			if r.Offset != received {
+				t.Fatalf("offset %d arrives after %d records", r.Offset, received)
+			}
+			received++
+		}
+		if !m.HasWatermark {
+			continue
+		}
+		if m.Watermark.Time < watermark || min(m.Watermark.Time, sent) > received {
+			t.Fatalf("watermark %d arrives after watermark %d and %d of %d records", m.Watermark.Time, watermark, received, sent)
+		}
+		watermark = m.Watermark.Time
+	}
+}
+
+func FuzzWatermark(f *testing.F) {
+	f.Add(appendWatermark(nil, record.NoWatermark()))
+	f.Add(appendWatermark(nil, record.LastWatermark()))
+	f.Fuzz(func(t *testing.T, body []byte) {
+		w, err := decodeWatermark(body)
+		if err != nil {
+			return
+		}
+		written := appendWatermark(nil, w)
+		if again, err := decodeWatermark(written); err != nil || again != w || len(written) > maxWatermark {
+			t.Errorf("%+v became %+v in %d bytes (%v)", w, again, len(written), err)
+		}
+	})
+}
