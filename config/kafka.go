@@ -22,7 +22,8 @@ type Kafka struct {
 	RequestTimeout     time.Duration `key:"request_timeout" default:"10s" min:"1s" doc:"Timeout of a produce request on the broker, and of a fetch in addition to fetch_wait."`
 	FetchBytes         Size          `key:"fetch_bytes" default:"512KiB" min:"1KiB" max:"1GiB" doc:"Maximum bytes per partition in one fetch; a larger record batch is still returned."`
 	FetchWait          time.Duration `key:"fetch_wait" default:"100ms" min:"1ms" max:"30s" doc:"How long a broker may wait for data before it responds to a fetch."`
-	Prefetch           Size          `key:"prefetch" default:"4MiB" min:"64KiB" doc:"Memory per subtask for fetched records that await processing; fetching pauses while more than half of it is in use."`
+	Prefetch           Size          `key:"prefetch" default:"4MiB" min:"64KiB" doc:"Memory per subtask for fetched records that await processing; fetching pauses while more than half of it is in use. With event time or tables, as much again may hold the records of paused partitions."`
+	ReadAhead          Size          `key:"read_ahead" default:"4MiB" min:"64KiB" doc:"How much a partition may read beyond the lowest watermark of the job, or while a table loads, before it pauses. It bounds the records that wait in state during a backfill. Only pipelines with event time or tables use it."`
 	SinkBuffer         Size          `key:"sink_buffer" default:"4MiB" min:"64KiB" doc:"Memory for results of one subtask that are not acknowledged yet; beyond it processing pauses."`
 	BatchRecords       int           `key:"batch_records" default:"2048" min:"1" max:"1000000" doc:"Maximum number of records in a produced batch."`
 	BatchBytes         Size          `key:"batch_bytes" default:"900000" min:"1KiB" max:"1GiB" doc:"Maximum size of a produced batch, before compression. Weir uses less for a topic whose max.message.bytes is smaller."`

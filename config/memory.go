@@ -1,5 +1,11 @@
 package config
 
+import (
+	"slices"
+
+	"github.com/weirstream/weir/topology"
+)
+
 // Memory bounds what the instance takes.
 type Memory struct {
 	Limit Size `key:"limit" default:"0" min:"0" flag:"memory-limit" doc:"Memory limit of the whole instance, such as 1.5GiB. Fetch buffers, produce buffers and the state cache are bounded to stay below it; a limit that is too small for the other settings is refused. 0 means 90% of the container's limit, and no limit outside a container."`
@@ -21,11 +27,19 @@ const (
 func (c *Config) buffers() Size {
 	subtasks := Size(c.Subtasks())
 	all := subtasks * (fetchOver*c.Kafka.Prefetch + sinkOver*c.Kafka.SinkBuffer)
+	if c.pausesPartitions() {
+		all += subtasks * c.Kafka.Prefetch
+	}
 	if c.Graph != nil { // records change their subtask at most before each keyed operator and each sink
 		edges := Size(c.keyedOperators() + len(c.Spec.Sinks))
 		all += edges * subtasks * Size(c.JobSubtasks()-1) * c.Exchange.Buffer
 	}
 	return runtimeMemory + all
+}
+
+// pausesPartitions reports whether the consumer may set the records of paused partitions aside.
+func (c *Config) pausesPartitions() bool {
+	return c.Graph != nil && slices.ContainsFunc(c.Graph.Sources, func(s topology.SourceNode) bool { return s.Time != nil || s.Shape.Table })
 }
 
 // MemoryNeeded is the least limit of memory that the settings fit into.

@@ -2,6 +2,7 @@ package consumer
 
 import (
 	"context"
+	"slices"
 	"sync/atomic"
 	"time"
 
@@ -74,6 +75,16 @@ func (l *Lane) End(at record.SourcePartition) (offset int64, known bool) {
 		return 0, false
 	}
 	return p.progress.end.Load(), true
+}
+
+// AtEnd reports whether the last fetch of each partition has reached its end, and the subtasks have
+// released all records. Any goroutine may call it.
+func (c *Consumer) AtEnd() bool {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	return !slices.ContainsFunc(c.mu.parts, func(p *partition) bool {
+		return p.flow.stopped() || p.progress.caughtUp.Load() == nil || p.progress.unpolled.Load() > 0 || p.lane.bytes.Load() > 0
+	})
 }
 
 // partition returns a partition of the lane, or nil if it has no start offset yet. It takes the

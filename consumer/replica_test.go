@@ -11,6 +11,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/weirstream/weir/internal/kafka"
+	"github.com/weirstream/weir/record"
 )
 
 // racks is a fixture in which broker 0 leads both partitions, and directs fetches that name a rack
@@ -124,5 +125,27 @@ func TestAPartitionReturnsToTheLeader(t *testing.T) {
 	}
 	if p.replica = (readReplica{following: true, broker: 7}); !c.followerOutOfSync(p) || !p.replica.expired() {
 		t.Error("a follower that is out of sync and has no lease is kept")
+	}
+}
+
+func TestAFollowerIsCaughtUpOnceTheLeaderConfirmsTheEnd(t *testing.T) {
+	t.Parallel()
+	r := newRacks(t, 1, nil)
+	r.produce(t, sarama.CompressionNone, 5)
+	c, err := New(t.Context(), r.cluster, r.options(nil))
+	if err != nil {
+		t.Fatal(err)
+	}
+	r.run(t, c)
+	r.read(t, c, map[int32]int64{0: 5, 1: 5})
+	lane, at := c.Lane(0), record.SourcePartition{}
+	if got := lane.CaughtUp(at); !got.IsZero() {
+		t.Errorf("caught up at %v before the leader was asked", got)
+	}
+	for lane.CaughtUp(at).IsZero() {
+		<-r.woken
+	}
+	if end := lane.partition(at).progress.leaderEnd.Load(); end == nil || end.offset != 5 || r.fromLeader.Load() > 0 {
+		t.Errorf("the leader's end is %+v, after %d fetches from the leader", end, r.fromLeader.Load())
 	}
 }

@@ -135,6 +135,10 @@ func (a *attempt) work(ctx context.Context) error {
 		g.Go(func() error { return w.Run(ctx) })
 	}
 	g.Go(func() error {
+		a.watchPartitions(ctx)
+		return nil
+	})
+	g.Go(func() error {
 		if err := a.coordinator.Run(ctx); err != nil {
 			return err
 		}

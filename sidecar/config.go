@@ -7,6 +7,7 @@ import (
 
 	"github.com/weirstream/weir/checkpoint"
 	"github.com/weirstream/weir/config"
+	"github.com/weirstream/weir/internal/bounded"
 	"github.com/weirstream/weir/internal/kafka"
 	"github.com/weirstream/weir/internal/peer"
 	"github.com/weirstream/weir/internal/wire"
@@ -44,10 +45,12 @@ func FromConfig(c *config.Config, version string, logger *slog.Logger) (Settings
 		Buffers: Buffers{
 			Prefetch: int(c.Kafka.Prefetch), FetchBytes: int32(c.Kafka.FetchBytes), FetchWait: c.Kafka.FetchWait, Exchange: int(c.Exchange.Buffer),
 			Sink: int(c.Kafka.SinkBuffer), BatchRecords: c.Kafka.BatchRecords, BatchBytes: int(c.Kafka.BatchBytes), Compression: codec,
+			ReadAhead: int64(c.Kafka.ReadAhead),
 		},
 		Restart: Restart{Min: c.Restart.Min, Max: c.Restart.Max},
 
 		AllowUnverified: c.Kafka.AllowUnverified,
+		Bounded:         os.Getenv(bounded.Variable) == "1" && !c.Cluster.Enabled,
 	}
 	if c.Checkpoint.Guarantee == "at_least_once" {
 		s.Checkpoint.Transactions = 0

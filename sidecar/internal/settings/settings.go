@@ -35,6 +35,9 @@ type Settings struct {
 	Group, Ledger string
 	// AllowUnverified permits exactly-once on brokers that do not verify transactional writes.
 	AllowUnverified bool
+	// Bounded declares that no record will be added to the input, so its end closes all windows. It
+	// is for trial runs of a single instance, whose checkpoints are thrown away.
+	Bounded bool
 
 	// Cluster makes this process one of several instances; nil is a job of one.
 	Cluster    *Clustering
@@ -105,6 +108,9 @@ type Buffers struct {
 	// BatchRecords and BatchBytes bound a record batch that is written.
 	BatchRecords, BatchBytes int
 	Compression              wire.Codec
+	// ReadAhead is how much a partition may read beyond the job's lowest watermark before it pauses.
+	// Zero means task.DefaultReadAhead.
+	ReadAhead int64
 }
 
 // Restart is the pause before another attempt: from Min, doubled each time up to Max, and Min again after an attempt that

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"runtime"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"golang.org/x/sync/errgroup"
@@ -51,6 +52,8 @@ type Deployment struct {
 	restored *task.Replay
 	// identities are the transactions that checkpoints not yet reported are written in.
 	identities identities
+	// triggered is the last checkpoint whose barrier was injected, or 0.
+	triggered atomic.Int64
 }
 
 // Spec returns the message from which the deployment was restored.
@@ -173,11 +176,14 @@ func (dep *Deployment) buildConsumer(ctx context.Context) (err error) {
 }
 
 // owner is the subtask of a partition if it is one of this instance; a partition that the plan did not know, added since, goes
-// by its number.
+// by its number. Nobody reads an added partition of a source with event time: the coordinator starts
+// a new attempt for it.
 func (dep *Deployment) owner(source, partition int32) int {
 	subtask := int(partition) % dep.plan.Subtasks
 	if owners := dep.plan.Sources[source].Owner; int(partition) < len(owners) {
 		subtask = int(owners[partition])
+	} else if plans.HasEventTime(&dep.plan.Sources[source]) {
+		return consumer.Elsewhere
 	}
 	if dep.wakers[subtask] == nil {
 		return consumer.Elsewhere
@@ -210,6 +216,7 @@ func (dep *Deployment) addSubtask(ctx context.Context, i int) (err error) {
 		Positions: dep.consumer.Positions(i), JobPositions: dep.deploy.Positions, InFlight: dep.env.Settings.Checkpoint.InFlight,
 		Report: dep.acknowledge, ReportIdle: dep.deploy.ReportIdle, Logger: dep.env.Settings.Logger,
 		Alignment: dep.deploy.Alignment, Restored: dep.restored.Restored(i), Paused: len(dep.deploy.InFlight) > 0, Synchronous: dep.env.Settings.State.Synchronous,
+		ReadAhead: dep.env.Settings.Buffers.ReadAhead, Bounded: dep.env.Settings.Bounded,
 		Keep: func(ctx context.Context, n record.CheckpointID, overtaken []task.Overtaken) (record.InFlight, error) {
 			return dep.keepInFlight(ctx, i, n, overtaken)
 		},
@@ -252,6 +259,7 @@ func (dep *Deployment) Resume() {
 
 // Trigger injects a barrier.
 func (dep *Deployment) Trigger(b record.Barrier) {
+	dep.triggered.Store(int64(b.Checkpoint))
 	dep.identities.set(b.Checkpoint+1, b.Next)
 	dep.consumer.ExpectBarrier(time.Now().Add(dep.env.Settings.Checkpoint.Interval)) // wrong after one out of turn, which costs a linger
 	for _, i := range dep.local {
@@ -277,6 +285,9 @@ func (dep *Deployment) Run(ctx context.Context) error {
 		dep.outputConfigs().watch(ctx, dep.env.Settings.Discovery)
 		return nil
 	})
+	if dep.env.Settings.Bounded {
+		g.Go(func() error { return dep.announceEnd(ctx) })
+	}
 	for _, i := range dep.local {
 		g.Go(func() error { return dep.subtasks[i].Run(ctx) })
 	}

@@ -1,0 +1,109 @@
+package worker
+
+import (
+	"context"
+	"slices"
+	"time"
+
+	"github.com/weirstream/weir/internal/bounded"
+	"github.com/weirstream/weir/internal/sleep"
+	"github.com/weirstream/weir/record"
+	"github.com/weirstream/weir/sidecar/control"
+	"github.com/weirstream/weir/task"
+	"github.com/weirstream/weir/topology"
+)
+
+// endPoll is the time between two checks for the end of a bounded input.
+const endPoll = 5 * time.Millisecond
+
+// announceEnd logs bounded.Finished once all results of a bounded input are committed. That is so
+// when the input is read, the last watermark has passed the timed steps, and no step has done
+// anything during a whole checkpoint after that. The last condition covers the records that no
+// watermark accounts for, such as changes of a table without event time.
+func (dep *Deployment) announceEnd(ctx context.Context) error {
+	ending := endingSteps(dep.plan)
+	for {
+		if err := sleep.For(ctx, endPoll); err != nil {
+			return err
+		}
+		if !dep.consumer.AtEnd() || !dep.reachedEndOfTime(ending) {
+			continue
+		}
+		before := dep.stepCounters()
+		if err := dep.awaitNewCheckpoint(ctx); err != nil {
+			return err
+		}
+		if slices.Equal(before, dep.stepCounters()) {
+			dep.env.Settings.Logger.Info(bounded.Finished)
+			return nil
+		}
+	}
+}
+
+// endingSteps returns the timed steps whose watermark becomes infinite. Behind a source with an
+// estimated watermark it does not, because timers there do not fire beyond the newest record.
+func endingSteps(p *topology.Plan) (steps []int) {
+	estimated := map[topology.Target]bool{}
+	var mark func([]topology.Target)
+	mark = func(targets []topology.Target) {
+		for _, t := range targets {
+			if estimated[t] {
+				continue
+			}
+			if estimated[t] = true; t.Kind == topology.ToStep {
+				mark(p.Steps[t.Index].Out)
+			} else if t.Kind == topology.ToEdge {
+				mark(p.Edges[t.Index].Out)
+			}
+		}
+	}
+	for _, s := range p.Sources {
+		if s.Time != nil && s.Time.Estimated {
+			mark(s.Out)
+		}
+	}
+	for i := range p.Steps {
+		if p.Steps[i].Timed && !estimated[topology.Target{Kind: topology.ToStep, Index: i}] {
+			steps = append(steps, i)
+		}
+	}
+	return steps
+}
+
+func (dep *Deployment) reachedEndOfTime(steps []int) bool {
+	for _, i := range dep.local {
+		for _, step := range steps {
+			if dep.subtasks[i].Stats().Steps[step].Watermark.Load() != record.EndOfTime {
+				return false
+			}
+		}
+	}
+	return true
+}
+
+// stepCounters returns values that change whenever a step takes, emits or releases a record.
+func (dep *Deployment) stepCounters() (counters []int64) {
+	for _, i := range dep.local {
+		steps := dep.subtasks[i].Stats().Steps
+		for j := range steps {
+			counters = append(counters, steps[j].RecordsIn.Load(), steps[j].RecordsOut.Load(), steps[j].Buffered.Load())
+		}
+	}
+	return counters
+}
+
+// awaitNewCheckpoint asks for a barrier and waits until its checkpoint is committed.
+func (dep *Deployment) awaitNewCheckpoint(ctx context.Context) error {
+	last := max(dep.deploy.Checkpoint, record.CheckpointID(dep.triggered.Load()))
+	for dep.env.Status.LastCommit().Checkpoint <= last {
+		// The coordinator ignores the request once it has sent a barrier after last.
+		request := task.Report{Urgent: true, Attempt: dep.deploy.Attempt, Checkpoint: last}
+		if err := dep.report(ctx, control.Report{Report: request}); err != nil {
+			return err
+		}
+		if err := sleep.For(ctx, endPoll); err != nil {
+			return err
+		}
+	}
+	return nil
+}
