@@ -35,7 +35,8 @@ func newDev() *cobra.Command {
 		Use:   "dev FILE --input SOURCE=PATH...",
 		Short: "Try a pipeline on files, without Kafka",
 		Long: `Checks a pipeline, runs it on an in-process broker until it has read its inputs, and prints its output.
-Warnings and the reason for each dead letter go to standard error, with file and line.
+The end of the input closes all windows. Warnings and the reason for each dead letter and late record go
+to standard error, with file and line.
 
 --input reads one value per line. In a .tsv file, a key and a tab come first. JSON values may be
 pretty-printed, and a .json file may hold an array of them.

@@ -68,21 +68,27 @@ func text(b []byte) *string {
 	return &s
 }
 
-// writeDeadLetters writes one line per dead letter, with its input line and the reason.
+// writeDeadLetters writes one line per dead letter or late record, with its input line and the reason.
 func writeDeadLetters(w io.Writer, spec topology.Spec, o dev.Options, results map[string][]embedded.Record) {
-	dead := map[string]bool{}
+	dead, late := map[string]bool{}, map[string]bool{}
 	for _, s := range spec.Sources {
-		dead[s.DeadLetter] = true
+		dead[s.DeadLetter], late[s.LateTopic] = true, true
 	}
 	for _, op := range spec.Operators {
 		dead[op.DeadLetter] = true
 	}
 	for _, topic := range o.Outputs {
 		for _, r := range results[topic] {
-			if d, ok := o.Explain(r); ok && dead[topic] {
-				fmt.Fprintf(w, "dead letter: %s: %s (operator %s, topic %s)\n",
-					cmp.Or(d.Place, "no single input record"), oneLine(d.Reason), oneLine(d.Operator), topic)
+			d, ok := o.Explain(r)
+			if !ok || !dead[topic] && !late[topic] {
+				continue
 			}
+			kind := "dead letter" // in a topic that takes both kinds, the reason tells them apart
+			if !dead[topic] {
+				kind = "late record"
+			}
+			fmt.Fprintf(w, "%s: %s: %s (operator %s, topic %s)\n",
+				kind, cmp.Or(d.Place, "no single input record"), oneLine(d.Reason), oneLine(d.Operator), topic)
 		}
 	}
 }

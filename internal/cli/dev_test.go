@@ -8,6 +8,9 @@ import (
 	"testing"
 
 	"github.com/weirstream/weir/config"
+	"github.com/weirstream/weir/internal/dev"
+	"github.com/weirstream/weir/internal/embedded"
+	"github.com/weirstream/weir/topology"
 )
 
 // devFiles writes a pipeline with the given operators and an input file, and returns their paths.
@@ -62,6 +65,29 @@ func TestDevNamesTheInputLine(t *testing.T) {
 	status, _, errOut = weir(t, "dev", pipeline, "--input", "in="+input, "--partitions", "2")
 	if status != exitDecide || !strings.Contains(errOut, "weir: "+input+":7: the job ended") {
 		t.Errorf("status %d\n%s", status, errOut)
+	}
+}
+
+func TestDevEndsWithAnInfiniteWatermark(t *testing.T) {
+	const operators, records = "  last: {from: in, key: id, deduplicate: {within: 1h}}\n", `{"id":"a","at":9000} {"id":"a","at":2000} {"id":"b","at":3000}`
+	for source, want := range map[string]string{
+		"time: {from: at, disorder: 1m}": "out  a  {\"id\":\"a\",\"at\":2000}\nout  b  {\"id\":\"b\",\"at\":3000}\n",
+		"":                               "out  a  {\"id\":\"a\",\"at\":9000}\nout  b  {\"id\":\"b\",\"at\":3000}\n",
+	} {
+		pipeline, input := devFiles(t, source, operators, "in.jsonl", strings.ReplaceAll(records, " ", "\n"))
+		if status, out, errOut := weir(t, "dev", pipeline, "--input", "in="+input); status != exitFine || out != want {
+			t.Errorf("source {%s}: status %d\n%s%s", source, status, out, errOut)
+		}
+	}
+}
+
+func TestDevExplainsLateRecords(t *testing.T) {
+	spec := topology.Spec{Sources: []topology.SourceSpec{{OnLate: "dead_letter", LateTopic: "late"}}}
+	r := embedded.Record{Headers: []embedded.Header{{Key: "weir.error", Value: []byte("why")}, {Key: "weir.operator", Value: []byte("hourly")}}}
+	var out strings.Builder
+	writeDeadLetters(&out, spec, dev.Options{Outputs: []string{"late", "out"}}, map[string][]embedded.Record{"late": {r}, "out": {r}})
+	if want := "late record: no single input record: why (operator hourly, topic late)\n"; out.String() != want {
+		t.Errorf("got %q, want %q", out.String(), want)
 	}
 }
 

@@ -1,6 +1,7 @@
 package dev
 
 import (
+	"bytes"
 	"context"
 	"errors"
 	"fmt"
@@ -12,6 +13,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/weirstream/weir/internal/bounded"
 	"github.com/weirstream/weir/internal/embedded"
 	"github.com/weirstream/weir/internal/instance"
 )
@@ -49,7 +51,7 @@ func env(b *embedded.Broker, dir string) []string {
 		"WEIR__KAFKA__BROKERS=" + strings.Join(b.Brokers(), ","), "WEIR__KAFKA__TRANSACTION_TIMEOUT=5m",
 		"WEIR__CHECKPOINT__STORE=file://" + dir + "/checkpoints", "WEIR__CHECKPOINT__INTERVAL=1s",
 		"WEIR__STATE__DIR=" + dir + "/state", "WEIR__HTTP__LISTEN=127.0.0.1:0",
-		"WEIR__LOG__LEVEL=info", "WEIR__LOG__FORMAT=text",
+		"WEIR__LOG__LEVEL=info", "WEIR__LOG__FORMAT=text", bounded.Variable + "=1",
 	}
 }
 
@@ -89,7 +91,7 @@ func (o Options) runJob(ctx context.Context, b *embedded.Broker, dir string) ([]
 	return warnings, errors.Join(err, j.instance.Close())
 }
 
-// await waits until the instance runs and has committed all input, and returns its warnings.
+// await waits until the instance runs and has committed all results, and returns its warnings.
 func (j *job) await(ctx context.Context) ([]string, error) {
 	ctx, cancel := context.WithTimeoutCause(ctx, j.Within, fmt.Errorf("the inputs were not read within %v, --within allows more", j.Within))
 	defer cancel()
@@ -104,7 +106,7 @@ func (j *job) await(ctx context.Context) ([]string, error) {
 			return nil, errors.Join(context.Cause(ctx), statusErr)
 		case <-ticker.C:
 		}
-		if !j.consumed() || !j.listens() {
+		if !j.consumed() || !j.finished() {
 			continue
 		}
 		// The query fails if the instance is exiting, and Exited then delivers the cause.
@@ -127,15 +129,14 @@ func (j *job) consumed() bool {
 // loggedAddress matches the log attribute with the address of the HTTP API.
 var loggedAddress = regexp.MustCompile(` address=http://(127\.0\.0\.1:\d+)\s`)
 
-// listens reports whether the instance has logged the address of its HTTP API, and stores it.
-func (j *job) listens() bool {
-	if j.address == "" {
-		log, _ := os.ReadFile(j.log) // the next tick tries again
-		if m := loggedAddress.FindSubmatch(log); m != nil {
-			j.address = string(m[1])
-		}
+// finished reports whether the instance has logged that the results of the last watermark are
+// committed. It also stores the address of the HTTP API.
+func (j *job) finished() bool {
+	log, _ := os.ReadFile(j.log) // the next tick tries again
+	if m := loggedAddress.FindSubmatch(log); m != nil {
+		j.address = string(m[1])
 	}
-	return j.address != ""
+	return j.address != "" && bytes.Contains(log, []byte(` msg="`+bounded.Finished+`"`))
 }
 
 // namedRecord matches the offset, topic and partition of a record in a job's error message.
