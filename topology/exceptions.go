@@ -83,6 +83,7 @@ func (e *exceptions) operator(o *OperatorNode, spec *OperatorSpec) {
 	e.addIf(o.compiled.EmitsAtBarriers || spec.Emit == "on_checkpoint", "emit_on_checkpoint", path+".emit",
 		"The intermediate rows depend on when checkpoints are taken. The last row of each key does not.")
 	e.clock(path+".key", spec.Key)
+	e.clock(path+".join.key", join.Get("key").Text)
 	for _, x := range o.expressions {
 		e.clock(x.arg.Path, x.program.Source())
 	}
