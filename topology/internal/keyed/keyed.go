@@ -45,11 +45,12 @@ const (
 	alarmTable = "alarms"
 )
 
-// QueueTable describes the table of buffered records and timers, which every operator has.
-func QueueTable() verb.TableSpec { return queue.Table(queueTable) }
+// QueueTable describes the table of buffered records and timers, which every operator has. inputs
+// describe the records by their Side for "weir state", and may be omitted.
+func QueueTable(inputs ...Input) verb.TableSpec { return shownTable(queueTable, inputs) }
 
 // AlarmTable describes the table of wall-clock timers.
-func AlarmTable() verb.TableSpec { return queue.Table(alarmTable) }
+func AlarmTable() verb.TableSpec { return shownTable(alarmTable, nil) }
 
 // One call of Advance handles at most partItems items, and ends once its results have partBytes.
 // partItems is above the size of a batch, so that the queue shrinks while records arrive.

@@ -26,11 +26,13 @@ type State struct {
 	// Values describes the values that the stage stores.
 	Values keyed.Values `json:"values"`
 	Timed  bool         `json:"timed,omitempty"`
+	// Changes is true if each buffered value holds the old and the new row of a table.
+	Changes bool `json:"changes,omitempty"`
 }
 
 // NewState describes the state of a stage that receives records of the given shape.
 func NewState(kind string, in *format.Shape) *State {
-	return &State{Kind: kind, Form: 1, Values: keyed.ValuesOf(in), Timed: in.Timed}
+	return &State{Kind: kind, Form: 1, Values: keyed.ValuesOf(in), Timed: in.Timed, Changes: in.Table}
 }
 
 // IsKind reports whether kind names a stage.
@@ -38,7 +40,8 @@ func IsKind(kind string) bool { return kind == Order || kind == Rows }
 
 // Tables implements verb.State.
 func (s *State) Tables() []verb.TableSpec {
-	tables := []verb.TableSpec{keyed.QueueTable()}
+	tables := []verb.TableSpec{keyed.QueueTable(keyed.Input{Values: s.Values, Changes: s.Changes})}
+	tables[0].Hidden = !s.Timed // without event time, a stage buffers nothing
 	if s.Kind == Rows {
 		tables = append(tables, verb.TableSpec{Name: rowsTable, Render: s.renderRow})
 	}
@@ -53,6 +56,8 @@ func (s *State) Compare(stored verb.State) verb.Comparison {
 		return verb.Comparison{Refusal: "another version of Weir wrote its state in a format that this version cannot read"}
 	case was.Values.String() != s.Values.String():
 		return verb.Comparison{Refusal: "it stores " + was.Values.String() + ", and its input now has " + s.Values.String()}
+	case was.Changes != s.Changes:
+		return verb.Comparison{Refusal: "it holds records that wait for the watermark, and its input has changed between a stream and a table"}
 	case was.Timed && !s.Timed:
 		return verb.Comparison{Refusal: "it holds changes that wait for the watermark, and its input no longer has event time"}
 	}
