@@ -24,6 +24,9 @@ type Options struct {
 	Unaligned bool
 	// Start is the first time of the virtual clock.
 	Start time.Time
+	// IdleByWaiting makes idleness depend on Job.Wait alone. SetClock then makes no partition idle,
+	// and Restart does not restart the idle period.
+	IdleByWaiting bool
 	// ReadAhead is task.Options.ReadAhead.
 	ReadAhead int64
 	// Random varies the schedule. It is nil for the fastest one.
@@ -38,7 +41,12 @@ type Job struct {
 	inputs map[string][][]record.Record
 	// stalled marks the partitions that deliver nothing, as with an unreachable broker.
 	stalled map[topicPartition]bool
-	bounded bool
+	// held counts the records at the end of each partition that cannot be read yet.
+	held map[topicPartition]int
+	// waited is the sum of all waits, and appended has its value at each partition's last record.
+	waited   time.Duration
+	appended map[topicPartition]time.Duration
+	bounded  bool
 	// committed holds the results up to last, the last complete checkpoint.
 	committed map[string][]record.Record
 	last      *checkpoint
@@ -54,6 +62,7 @@ type topicPartition struct {
 func Start(o Options) (*Job, error) {
 	j := &Job{
 		now: o.Start, inputs: map[string][][]record.Record{}, stalled: map[topicPartition]bool{}, committed: map[string][]record.Record{},
+		held: map[topicPartition]int{}, appended: map[topicPartition]time.Duration{},
 	}
 	return j, j.Restart(o)
 }
@@ -84,6 +93,10 @@ func (j *Job) Restart(o Options) (err error) {
 		j.inputs[topic] = append(j.inputs[topic], make([][]record.Record, max(0, counts[topic]-len(j.inputs[topic])))...)
 	}
 	j.opts = o
+	if o.IdleByWaiting { // a subtask counts idleness from the time at which it is built
+		defer j.SetClock(j.now)
+		j.now = o.Start
+	}
 	j.attempt, err = newAttempt(j, counts)
 	return err
 }
@@ -96,6 +109,7 @@ func (j *Job) Append(topic string, r record.Record) (offset int64, err error) {
 	}
 	r.Offset, r.Group = int64(len(partitions[r.Partition])), record.NoGroup
 	partitions[r.Partition] = append(partitions[r.Partition], r)
+	j.appended[topicPartition{topic, r.Partition}] = j.waited
 	return r.Offset, nil
 }
 

@@ -66,7 +66,8 @@ func (s *source) Poll() *record.Batch {
 	for i := range s.partitions {
 		at := s.partitions[(first+i)%len(s.partitions)]
 		log, reachable := s.log(at)
-		if log = log[s.next[at]:]; len(log) == 0 || !reachable || s.paused[at] {
+		readable := len(log) - s.job.held[topicPartition{s.plan.Sources[at.Source].Topic, at.Partition}]
+		if log = log[s.next[at]:readable]; len(log) == 0 || !reachable || s.paused[at] {
 			continue
 		}
 		log = log[:min(len(log), most)]
@@ -95,7 +96,7 @@ func (s *source) CaughtUp(at record.SourcePartition) time.Time {
 	if log, reachable := s.log(at); !reachable || s.next[at] < int64(len(log)) {
 		return time.Time{}
 	}
-	return s.job.now
+	return s.fetched(at)
 }
 
 func (s *source) End(at record.SourcePartition) (offset int64, known bool) {

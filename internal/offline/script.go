@@ -1,0 +1,39 @@
+package offline
+
+import (
+	"time"
+
+	"github.com/weirstream/weir/record"
+)
+
+// AppendHeld is Append for a record that the job cannot read before Deliver is called. The record
+// counts as lag meanwhile, and as part of a table's initial content.
+func (j *Job) AppendHeld(topic string, r record.Record) (offset int64, err error) {
+	if offset, err = j.Append(topic, r); err == nil {
+		j.held[topicPartition{topic, r.Partition}]++
+	}
+	return offset, err
+}
+
+// Deliver lets the job read the oldest held record of a partition.
+func (j *Job) Deliver(topic string, partition int32) {
+	at := topicPartition{topic, partition}
+	j.held[at] = max(j.held[at]-1, 0)
+}
+
+// Wait moves the virtual clock forward by d, which counts towards the idleness of every partition.
+func (j *Job) Wait(d time.Duration) {
+	j.now = j.now.Add(d)
+	j.waited += d
+}
+
+// fetched returns the time of the last fetch of a partition that is read to its end. With
+// Options.IdleByWaiting that fetch seems old until the partition has been waited for long enough.
+func (s *source) fetched(at record.SourcePartition) time.Time {
+	j, planned := s.job, &s.plan.Sources[at.Source]
+	quiet := j.waited - j.appended[topicPartition{planned.Topic, at.Partition}]
+	if j.opts.IdleByWaiting && planned.Time != nil && quiet < planned.Time.Idle {
+		return j.opts.Start
+	}
+	return j.now
+}
