@@ -42,19 +42,20 @@ var direction = map[string][]string{
 // leaves says the same of the packages under internal. One that is not listed imports nothing of the project and may be
 // imported by all; one that is listed may be imported only by those who name it in direction, or by those with everything.
 var leaves = map[string][]string{
-	"internal/kafka":       {"internal/wire"},
-	"internal/wire":        {"record"},
-	"internal/topiclimits": {"record"},
-	"internal/verify":      {},
-	"internal/embedded":    {},
-	"internal/instance":    {},
-	"internal/memstate":    {"record"},
-	"internal/offline":     {"record", "topology", "task", "exchange", "internal/memstate"},
-	"internal/peer":        {"internal/seldom"},
-	"internal/planted":     {"record"},
-	"internal/cli":         {everything},
-	"internal/demo":        {"internal/embedded", "internal/instance", "internal/verify"},
-	"internal/dev":         {"internal/embedded", "internal/instance"},
+	"internal/kafka":        {"internal/wire"},
+	"internal/wire":         {"record"},
+	"internal/topiclimits":  {"record"},
+	"internal/verify":       {},
+	"internal/embedded":     {},
+	"internal/instance":     {},
+	"internal/memstate":     {"record"},
+	"internal/offline":      {"record", "topology", "task", "exchange", "internal/memstate"},
+	"internal/pipelinetest": {"record", "topology", "config", "task", "internal/offline"},
+	"internal/peer":         {"internal/seldom"},
+	"internal/planted":      {"record"},
+	"internal/cli":          {everything},
+	"internal/demo":         {"internal/embedded", "internal/instance", "internal/verify"},
+	"internal/dev":          {"internal/embedded", "internal/instance"},
 }
 
 // homes are the packages that a driver is confined to.

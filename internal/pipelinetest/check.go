@@ -1,0 +1,131 @@
+package pipelinetest
+
+import (
+	"context"
+	"fmt"
+	"regexp"
+	"strings"
+	"time"
+)
+
+// Options select tests and tell how to run them.
+type Options struct {
+	// Run matches the names of the tests to run. It is nil for all tests.
+	Run *regexp.Regexp
+	// Crash repeats each test with a checkpoint, a crash and a restore after every record.
+	Crash bool
+}
+
+func (o Options) selects(t *test) bool { return o.Run == nil || o.Run.MatchString(t.name) }
+
+// Result is the result of one test. Its texts have no control characters but tabs and line ends.
+type Result struct {
+	File, Name string
+	Line       int
+	Elapsed    time.Duration
+	// Failures is empty if the test passed. Each starts with FILE:LINE and may have several lines.
+	Failures []string
+	// Note tells why a difference in the run with crashes was accepted, if there was one.
+	Note string
+}
+
+// Run runs the selected tests. It returns an error only if ctx ends.
+func (f *File) Run(ctx context.Context, o Options) (results []Result, err error) {
+	for _, t := range f.tests {
+		if !o.selects(t) {
+			continue
+		}
+		begin := time.Now()
+		r := Result{File: printable(f.path), Name: printable(t.name), Line: t.line}
+		if err := f.check(ctx, t, o.Crash, &r); ctx.Err() != nil {
+			return results, context.Cause(ctx)
+		} else if err != nil {
+			r.Failures = append(r.Failures, located(f.path, t.line, "the test cannot run: %v", err))
+		}
+		r.Elapsed = time.Since(begin)
+		results = append(results, r)
+	}
+	return results, nil
+}
+
+// first runs a test in the mode that its expectations describe. If the job is to fail, the results
+// of all records before the failure are committed.
+func (f *File) first(ctx context.Context, t *test) (*trial, *outcome, error) {
+	timeline, err := newTimeline(ctx, f.pipeline, t)
+	if err != nil {
+		return nil, nil, err
+	}
+	tr, m := &trial{test: t, path: f.path, pipeline: f.pipeline, timeline: timeline}, plain
+	if t.fails != "" {
+		m = checkpointing
+	}
+	out, err := tr.execute(ctx, m)
+	return tr, out, err
+}
+
+func (f *File) check(ctx context.Context, t *test, crash bool, r *Result) error {
+	tr, out, err := f.first(ctx, t)
+	if err != nil {
+		return err
+	}
+	failure := tr.checkFailure(out)
+	for i := range t.steps {
+		// After an unexpected failure of the job, missing records tell nothing new.
+		if failure != "" && out.failure != nil && i > out.failedStep {
+			break
+		}
+		r.Failures = append(r.Failures, tr.checkStep(&t.steps[i], out.received[i])...)
+	}
+	if failure != "" {
+		r.Failures = append(r.Failures, failure)
+	}
+	if crash && len(r.Failures) == 0 {
+		r.Failures, r.Note, err = tr.checkCrashes(ctx, out)
+	}
+	return err
+}
+
+// checkFailure returns a message unless the job failed, or did not fail, as the test demands.
+func (t *trial) checkFailure(out *outcome) string {
+	switch {
+	case out.failure == nil && t.fails != "":
+		return located(t.path, t.failsLine, "the job did not fail, expected an error with %q", t.fails)
+	case out.failure != nil && t.fails == "":
+		return located(t.path, out.failedLine, "the job failed: %v", out.failure)
+	case out.failure != nil && !strings.Contains(out.failure.Error(), t.fails):
+		return located(t.path, t.failsLine, "the job's error does not contain %q: %v", t.fails, out.failure)
+	}
+	return ""
+}
+
+// checkCrashes compares a run with crashes and rescaling with want. A difference is accepted if it
+// has a cause that the guarantees exclude: the timing of checkpoints, or the order in which subtasks
+// run. In both cases a further run must show that the crashes themselves change nothing.
+func (t *trial) checkCrashes(ctx context.Context, want *outcome) (failures []string, note string, err error) {
+	rescaled, err := t.execute(ctx, rescaling)
+	if err != nil || len(t.compareRuns(want, rescaled, false)) == 0 {
+		return nil, "", err
+	}
+	if want, err = t.execute(ctx, checkpointing); err != nil {
+		return nil, "", err
+	}
+	if failures = t.compareRuns(want, rescaled, false); len(failures) == 0 {
+		return nil, "the output depends on when checkpoints happen; it was compared with a run that has the same checkpoints", nil
+	}
+	crashed, err := t.execute(ctx, crashing)
+	if err != nil {
+		return nil, "", err
+	}
+	if serial := t.compareRuns(want, crashed, false); len(serial) > 0 {
+		return serial, "", nil
+	}
+	sameFailure := t.checkFailure(rescaled) == ""
+	if sameFailure && t.pipeline.dependsOnSchedule() || len(t.compareRuns(want, rescaled, true)) == 0 {
+		return nil, "the order of records depends on the parallelism; the output was compared at parallelism 1", nil
+	}
+	return failures, "", nil
+}
+
+func located(path string, line int, message string, args ...any) string {
+	return printable(fmt.Sprintf("%s:%d: ", path, line) + fmt.Sprintf(message, args...))
+}

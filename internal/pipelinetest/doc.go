@@ -1,0 +1,9 @@
+// Package pipelinetest runs the YAML tests of "weir test" on package offline.
+//
+// Load parses a file into tests, which are lists of steps. A run executes the steps and keeps what
+// each output topic received between two expect steps. That outcome is compared with the
+// expectations, or with the outcome of a run with crashes, or is written back into the file.
+//
+// The job reads the records of a step one at a time, in the order of the file. Results that depend
+// on the order of arrival are therefore the same in every run. docs/testing.md describes the format.
+package pipelinetest

@@ -1,0 +1,106 @@
+package pipelinetest
+
+import (
+	"fmt"
+	"slices"
+
+	"github.com/weirstream/weir/config"
+	"github.com/weirstream/weir/topology"
+	"github.com/weirstream/weir/topology/format"
+)
+
+// pipeline is the pipeline under test.
+type pipeline struct {
+	spec  topology.Spec
+	verbs *topology.Registry
+	// graph is for looking things up. Each attempt of a job compiles its own.
+	graph   *topology.Graph
+	outputs []*output
+}
+
+// output is a topic that the pipeline writes.
+type output struct {
+	// name is that of the topic's first sink, or else the topic.
+	name, topic string
+	// formats are those that the topic's values may have.
+	formats []format.Format
+}
+
+func loadPipeline(name string, verbs *topology.Registry) (*pipeline, error) {
+	local, err := config.LoadLocalWith(name, verbs)
+	if err != nil {
+		return nil, err
+	}
+	p := &pipeline{spec: local.Config.Spec, verbs: verbs, graph: local.Config.Graph}
+	for _, sink := range p.graph.Sinks {
+		o := p.addOutput(sink.Name, sink.Topic)
+		for _, in := range sink.Inputs {
+			o.formats = append(o.formats, in.Format)
+		}
+	}
+	_, topics := p.graph.Topics()
+	for _, topic := range topics {
+		name := topic
+		if other := p.output(topic); other != nil && other.topic != topic {
+			name = topicPrefix + topic
+		}
+		// A rejected record has the format in which an operator received it.
+		if o := p.addOutput(name, topic); len(o.formats) == 0 {
+			o.formats = []format.Format{format.JSON, format.String, format.Int64}
+		}
+	}
+	return p, nil
+}
+
+// topicPrefix marks the name of a topic, in case a sink for another topic has that name.
+const topicPrefix = "topic/"
+
+func (p *pipeline) addOutput(name, topic string) *output {
+	if o := p.output(topicPrefix + topic); o != nil {
+		return o
+	}
+	p.outputs = append(p.outputs, &output{name: name, topic: topic})
+	return p.outputs[len(p.outputs)-1]
+}
+
+// output returns the output with the name of a sink or of a topic, or nil.
+func (p *pipeline) output(name string) *output {
+	if i := slices.IndexFunc(p.graph.Sinks, func(s topology.SinkNode) bool { return s.Name == name }); i >= 0 {
+		name = p.graph.Sinks[i].Topic
+	}
+	if i := slices.IndexFunc(p.outputs, func(o *output) bool { return o.topic == name || topicPrefix+o.topic == name }); i >= 0 {
+		return p.outputs[i]
+	}
+	return nil
+}
+
+func (p *pipeline) outputNames() (names []string) {
+	for _, o := range p.outputs {
+		names = append(names, o.name)
+	}
+	return names
+}
+
+// compile returns a new graph, so that memory which a verb allocates when it compiles is lost in a
+// crash, as it is in a real one.
+func (p *pipeline) compile(spec topology.Spec) (*topology.Graph, error) {
+	graph, faults := p.verbs.Compile(spec)
+	if len(faults) > 0 {
+		return nil, fmt.Errorf("compiling the pipeline: %v", faults[0])
+	}
+	return graph, nil
+}
+
+// dependsOnSchedule reports whether a keyed operator without event time can get several records for
+// one input record, by way of different subtasks. Their order then depends on the parallelism.
+func (p *pipeline) dependsOnSchedule() bool {
+	multiplies := map[string]bool{}
+	for _, o := range p.graph.Operators {
+		several := len(o.From) > 1 || o.Verb == "join" || slices.ContainsFunc(o.From, func(name string) bool { return multiplies[name] })
+		if several && o.Keyed && !o.In.Timed {
+			return true
+		}
+		multiplies[o.Name] = several || o.In.Table || !slices.Contains([]string{"filter", "map", "deduplicate"}, o.Verb)
+	}
+	return false
+}
