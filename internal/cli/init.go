@@ -4,11 +4,16 @@ import (
 	_ "embed"
 	"errors"
 	"fmt"
+	"io"
 	"io/fs"
 	"os"
+	"path/filepath"
+	"strings"
 	"syscall"
 
 	"github.com/spf13/cobra"
+
+	"github.com/weirstream/weir/internal/pipelinetest"
 )
 
 // starter is the pipeline that init writes.
@@ -16,11 +21,17 @@ import (
 //go:embed starter.yaml
 var starter []byte
 
+// starterTests are the tests of starter.
+//
+//go:embed starter_tests.yaml
+var starterTests string
+
 func newInit() *cobra.Command {
 	return &cobra.Command{
 		Use:   "init [FILE]",
 		Short: "Write a commented pipeline file to start from",
-		Long:  "Writes a pipeline with comments, pipeline.yaml unless another file is named. An existing file is never overwritten.",
+		Long: `Writes a pipeline with comments, pipeline.yaml unless another file is named. An existing file is never overwritten.
+Tests for weir test are written beside it, as pipeline_test.yaml.`,
 		Example: `  weir init pipeline.yaml
   weir validate pipeline.yaml`,
 		Args: arguments(cobra.MaximumNArgs(1)),
@@ -32,10 +43,24 @@ func newInit() *cobra.Command {
 			if err := writeNew(file, starter); err != nil {
 				return err
 			}
+			writeStarterTests(cmd.ErrOrStderr(), file)
 			_, err := fmt.Fprintf(cmd.OutOrStdout(), "wrote %s; next: weir validate %s\n", file, file)
 			return err
 		},
 	}
+}
+
+// writeStarterTests writes the tests beside the pipeline file. Scripts rely on the standard output
+// and the exit status of weir init, so neither depends on the tests.
+func writeStarterTests(w io.Writer, pipeline string) {
+	file := strings.TrimSuffix(pipeline, filepath.Ext(pipeline)) + pipelinetest.Suffix
+	text := fmt.Appendf(nil, "# Run these tests with weir test. docs/testing.md describes the format.\npipeline: %q\n\n%s",
+		filepath.Base(pipeline), starterTests)
+	if err := writeNew(file, text); err != nil {
+		writeWarning(w, "no tests were written: "+err.Error())
+		return
+	}
+	fmt.Fprintf(w, "wrote %s; run it with: %s\n", file, commandLine([]string{"weir", "test", file}))
 }
 
 // writeNew writes a file that must not exist yet.

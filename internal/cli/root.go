@@ -34,8 +34,8 @@ administrator must decide how to continue, 4 stopped as asked, but without a las
 	root.SetFlagErrorFunc(func(cmd *cobra.Command, err error) error {
 		return usageError{fmt.Errorf("%w; see %s --help", err, cmd.CommandPath())}
 	})
-	root.AddCommand(newValidate(), newConfig(), newPlan(sidecar.Partitions), newInit(), newDemo(), newDev(), newRun(), newStatus(), newStop(),
-		newCheckpoint(), newSavepoint(), newState(), newTxn(), newCluster(), newCerts(), newVersion())
+	root.AddCommand(newValidate(), newConfig(), newPlan(sidecar.Partitions), newInit(), newDemo(), newDev(), newTest(), newRun(), newStatus(),
+		newStop(), newCheckpoint(), newSavepoint(), newState(), newTxn(), newCluster(), newCerts(), newVersion())
 	return root
 }
 
