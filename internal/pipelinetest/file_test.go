@@ -45,6 +45,8 @@ func TestMistakesAreNamed(t *testing.T) {
 		{test + "inputs: {}\n---\ntests: []", "a second document"},
 		{test + "inputs: \xff", ":3: the line is not valid UTF-8"},
 		{"tests:\n\t- name: a", ":2: invalid YAML: the line is indented with a tab"},
+		{"```yaml\ntests: []\n```", ":1: invalid YAML: the line is a Markdown code fence"},
+		{"pipeline:\u00a0pipeline.yaml\ntests: []", ":1: invalid YAML: the line contains a no-break space"},
 		{"tests: &a [*a]", "an alias contains itself"},
 		{bomb, "with its aliases expanded"},
 		{strings.Repeat("#", maxFile+1), "larger than 4MiB"},

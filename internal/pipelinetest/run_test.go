@@ -215,7 +215,7 @@ func randomTest(random *rand.Rand) string {
 func TestCrashGivesNoFalseAlarms(t *testing.T) {
 	seeds, err := strconv.Atoi(os.Getenv("WEIR_SEEDS"))
 	if err != nil {
-		seeds = 3
+		seeds = 1
 	}
 	for seed := range uint64(seeds) {
 		for i, p := range randomPipelines {

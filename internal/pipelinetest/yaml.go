@@ -113,13 +113,31 @@ func (d *document) syntax(err error, lines []string) {
 		line, _ = strconv.Atoi(m[1]) // digits only
 		message = m[2]
 	}
-	for i := max(line-1, 0); i < min(line+1, len(lines)); i++ {
-		if text := strings.TrimLeft(lines[i], " -"); strings.HasPrefix(text, "\t") || strings.HasPrefix(text, "\u00a0") {
-			line, message = i+1, "the line is indented with a tab or a no-break space; indent with spaces"
+	// The parser may notice a mistake a line late, or report the line before it.
+	for i := max(line-2, 0); i < min(line+1, len(lines)); i++ {
+		if cause := syntaxCause(lines[i]); cause != "" {
+			line, message = i+1, cause
 			break
 		}
 	}
 	d.fault(line, "invalid YAML: %s", message)
+}
+
+// syntaxCause returns a common mistake in a line that the parser's message does not name, or "".
+func syntaxCause(line string) string {
+	text := strings.TrimLeft(line, " -")
+	if end := strings.IndexAny(text, `#"'`); end >= 0 {
+		text = text[:end]
+	}
+	switch {
+	case strings.HasPrefix(text, "\t"):
+		return "the line is indented with a tab; indent with spaces"
+	case strings.HasPrefix(text, "```"):
+		return "the line is a Markdown code fence; remove it"
+	case strings.Contains(text, "\u00a0"):
+		return "the line contains a no-break space; replace it with an ordinary space"
+	}
+	return ""
 }
 
 var standardTags = []string{"", nullTag, "!!str", "!!int", "!!float", "!!bool", "!!timestamp", "!!map", "!!seq", "!!merge"}
