@@ -10,6 +10,7 @@ import (
 	"errors"
 	"runtime/debug"
 
+	"github.com/weirstream/weir/internal/planted"
 	"github.com/weirstream/weir/record"
 	"github.com/weirstream/weir/topology/internal/queue"
 	"github.com/weirstream/weir/topology/step"
@@ -45,11 +46,12 @@ const (
 	alarmTable = "alarms"
 )
 
-// QueueTable describes the table of buffered records and timers, which every operator has.
-func QueueTable() verb.TableSpec { return queue.Table(queueTable) }
+// QueueTable describes the table of buffered records and timers, which every operator has. inputs
+// describe the records by their Side for "weir state", and may be omitted.
+func QueueTable(inputs ...Input) verb.TableSpec { return shownTable(queueTable, inputs) }
 
 // AlarmTable describes the table of wall-clock timers.
-func AlarmTable() verb.TableSpec { return queue.Table(alarmTable) }
+func AlarmTable() verb.TableSpec { return shownTable(alarmTable, nil) }
 
 // One call of Advance handles at most partItems items, and ends once its results have partBytes.
 // partItems is above the size of a batch, so that the queue shrinks while records arrive.
@@ -181,6 +183,9 @@ func (o *Operator) reject(r *record.Record, cause error) error {
 
 // Barrier implements verb.Operator.
 func (o *Operator) Barrier(record.CheckpointID, *record.Batch) (more bool, err error) {
+	if planted.Is(planted.LoseTimers) {
+		return false, nil
+	}
 	if err = o.queue.Flush(); err == nil && o.alarms != nil {
 		err = o.alarms.Flush()
 	}
