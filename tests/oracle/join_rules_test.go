@@ -160,6 +160,9 @@ sinks:
 			t.Errorf("%s is shown as %s, want %s", table, got, want)
 		}
 	}
+	if got := strings.Join(shown["pairs queue"], " "); !strings.Contains(got, `"side":1,"value":{"on":"k","t":5}`) {
+		t.Errorf("the buffered records are shown as %s", got)
+	}
 }
 
 func TestOperatorsBehindAJoinKnowTheTypesOfItsSides(t *testing.T) {

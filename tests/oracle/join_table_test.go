@@ -10,6 +10,7 @@ import (
 
 	"github.com/weirstream/weir/internal/offline"
 	"github.com/weirstream/weir/topology"
+	"github.com/weirstream/weir/topology/verb"
 )
 
 // joinTable holds the rows of a table by key.
@@ -256,10 +257,25 @@ func joinRenderState(t *testing.T, job *offline.Job) rows {
 					must(t, err)
 					shown[o.Name+" "+e.Table] = append(shown[o.Name+" "+e.Table], string(rendered.JSON))
 				}
+				if table.Name == e.Table && table.Parts != nil {
+					shown[o.Name+" "+e.Table] = append(shown[o.Name+" "+e.Table], joinRenderParts(t, table, e)...)
+				}
 			}
 		}
 	}
 	return shown.sorted()
+}
+
+func joinRenderParts(t *testing.T, table verb.TableSpec, e verb.Entry) (shown []string) {
+	t.Helper()
+	parts, err := table.Parts(e, nil)
+	must(t, err)
+	for _, part := range parts {
+		rendered, err := part.Render()
+		must(t, err)
+		shown = append(shown, string(rendered.JSON))
+	}
+	return shown
 }
 
 func TestJoinBehindAJoinTakesResultsWithoutAKey(t *testing.T) {

@@ -69,6 +69,11 @@ func readUpdate(b []byte) (Update, error) {
 	return u, nil
 }
 
+func updatedRow(value []byte) ([]byte, error) {
+	u, err := readUpdate(value)
+	return u.Row, err
+}
+
 // owners is the state of a primary key. It is stored as openMoves (varint), followed by the last
 // update of each owner with its length.
 type owners struct {

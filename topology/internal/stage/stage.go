@@ -42,7 +42,11 @@ func IsKind(kind string) bool { return kind == Order || kind == Rows || kind == 
 
 // Tables implements verb.State.
 func (s *State) Tables() []verb.TableSpec {
-	tables := []verb.TableSpec{keyed.QueueTable(keyed.Input{Values: s.Values, Changes: s.Changes})}
+	in := keyed.Input{Values: s.Values, Changes: s.Changes}
+	if s.Kind == Merge {
+		in.Row = updatedRow
+	}
+	tables := []verb.TableSpec{keyed.QueueTable(in)}
 	tables[0].Hidden = !s.Timed // without event time, a stage buffers nothing
 	if s.Kind == Rows {
 		tables = append(tables, verb.TableSpec{Name: rowsTable, Render: s.renderRow})

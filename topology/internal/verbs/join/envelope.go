@@ -75,6 +75,11 @@ func open(r *record.Record) (envelope, error) {
 	return e, nil
 }
 
+func wrappedRow(value []byte) ([]byte, error) {
+	e, err := open(&record.Record{Value: value})
+	return e.row, err
+}
+
 // own returns the key and the row, as select sees them.
 func (e *envelope) own() half { return half{Key: e.key, Value: e.row} }
 

@@ -98,7 +98,7 @@ func (s *sideStep) tableChange(b *record.Batch, r *record.Record) error {
 }
 
 // rowKey returns the join key of one row of a change, and whether the row takes part in the join.
-func (s *sideStep) rowKey(b *record.Batch, r *record.Record, value []byte) (key []byte, present bool, err error) {
+func (s *sideStep) rowKey(b *record.Batch, r *record.Record, value []byte) (key []byte, takesPart bool, err error) {
 	if value == nil {
 		return nil, false, nil
 	}

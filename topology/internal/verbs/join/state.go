@@ -52,7 +52,10 @@ func (s *State) keepsUnmatched(side uint8) bool {
 }
 
 // Tables implements verb.State.
-func (s *State) Tables() []verb.TableSpec { return append(s.ownTables(), keyed.QueueTable()) }
+func (s *State) Tables() []verb.TableSpec {
+	return append(s.ownTables(), keyed.QueueTable(
+		keyed.Input{Values: s.Values[verb.Left], Row: wrappedRow}, keyed.Input{Values: s.Values[verb.Right], Row: wrappedRow}))
+}
 
 func (s *State) ownTables() []verb.TableSpec {
 	right := verb.TableSpec{Name: rightTable, Render: s.renderRow(verb.Right)}
