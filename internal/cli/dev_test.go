@@ -75,7 +75,7 @@ func TestDevEndsWithAnInfiniteWatermark(t *testing.T) {
 		"":                               "out  a  {\"id\":\"a\",\"at\":9000}\nout  b  {\"id\":\"b\",\"at\":3000}\n",
 	} {
 		pipeline, input := devFiles(t, source, operators, "in.jsonl", strings.ReplaceAll(records, " ", "\n"))
-		if status, out, errOut := weir(t, "dev", pipeline, "--input", "in="+input); status != exitFine || out != want {
+		if status, out, errOut := weir(t, "dev", pipeline, "--input", "in="+input); status != exitFine || out != want || errOut != "" {
 			t.Errorf("source {%s}: status %d\n%s%s", source, status, out, errOut)
 		}
 	}

@@ -77,7 +77,7 @@ func Run(ctx context.Context, o Options) (*Result, error) {
 }
 
 // topicConfig makes a topic keep all records and accept the largest input record.
-var topicConfig = map[string]string{"retention.bytes": "-1", "max.message.bytes": strconv.Itoa(embedded.MaxBatch)}
+var topicConfig = map[string]string{"retention.bytes": "-1", "retention.ms": "-1", "max.message.bytes": strconv.Itoa(embedded.MaxBatch)}
 
 // fill creates all topics and writes the inputs.
 func (o Options) fill(ctx context.Context, b *embedded.Broker) error {
