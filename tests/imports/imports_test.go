@@ -54,7 +54,7 @@ var leaves = map[string][]string{
 	"internal/planted":     {"record"},
 	"internal/cli":         {everything},
 	"internal/demo":        {"internal/embedded", "internal/instance", "internal/verify"},
-	"internal/dev":         {"internal/embedded", "internal/instance"},
+	"internal/dev":         {"internal/bounded", "internal/embedded", "internal/instance"},
 }
 
 // homes are the packages that a driver is confined to.
