@@ -148,7 +148,7 @@ func (s *Status) explainPause(p sourcedPartition, holds string) *Wait {
 	if table, found := s.firstPartition(func(other sourcedPartition) bool { return other.Loading }); found && !p.of.Table {
 		return table.wait(WaitLoading, "%s: it is paused. %s", holds, loadingText(table))
 	}
-	behind, found := s.firstPartition(func(other sourcedPartition) bool { return other.of.Time != nil && !other.CaughtUp && !other.Paused })
+	behind, found := s.firstPartition(func(other sourcedPartition) bool { return other.of.Time != nil && !other.Idle && !other.Paused })
 	if !found {
 		return p.wait(WaitPaused, "%s: it is paused until the other partitions catch up.", holds)
 	}

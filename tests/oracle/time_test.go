@@ -256,3 +256,27 @@ func TestABarrierPassesWhileManyTimersFire(t *testing.T) {
 	wait(t, job, 0)
 	expectNoState(t, job, "pass")
 }
+
+func TestAQuietPartitionPausesOnlyTheSourcesThatWaitForIt(t *testing.T) {
+	const n = 10_000
+	for other, pauses := range map[string]bool{"[a, b]": true, "b": false} {
+		job, err := offline.Start(offline.Options{Start: wallClock, ReadAhead: 64 << 10, Graph: compile(t, `
+sources:
+  a: {topic: a, format: json, time: {from: t, disorder: 0s, idle: never}}
+  b: {topic: b, format: json, time: {from: t, disorder: 0s, idle: never}}
+operators:
+  one: {from: a, key: id, deduplicate: {within: 1ms}}
+  other: {from: `+other+`, key: id, deduplicate: {within: 1ms}}
+sinks:
+  out: {from: [one, other], topic: out}
+`)})
+		must(t, err)
+		for i := range int64(n) {
+			send(t, job, at(0, i))
+		}
+		must(t, job.Settle(t.Context()))
+		if read := job.Stats(0).RecordsIn.Load(); (read < n) != pauses {
+			t.Errorf("from: %s: %d of %d records were read while b has none", other, read, n)
+		}
+	}
+}

@@ -2,8 +2,8 @@
 //
 // The watermark of a partition is its greatest event time minus the disorder, so it depends only on
 // the records before it. Idleness can raise it. A partition pauses once it has read a budget of bytes
-// beyond the lowest watermark of the job's partitions with lag. A partition that is read to its end
-// makes nobody pause: waiting for it gains nothing, and its watermark may be following the others.
+// beyond the job's lowest watermark. An idle partition makes nobody pause, because its watermark may
+// be following the others.
 package sourceclock
 
 import (
@@ -67,6 +67,9 @@ type source struct {
 	disorder int64
 	// loads is true for a table whose initial content others wait for.
 	table, loads bool
+	// meetsAll is true if each other source with event time feeds an operator together with this one.
+	// Only then does a partition without lag make others pause: it holds their results back anyway.
+	meetsAll bool
 	// initial is the stamp of preloaded rows.
 	initial   *record.Stamp
 	watermark record.Watermark
@@ -98,6 +101,7 @@ func New(o Options) *Clock {
 		if s.loads = s.table && (!s.timed() || s.time.Preload); s.time != nil {
 			s.disorder = s.time.Disorder.Milliseconds()
 		}
+		s.meetsAll = meetsAll(o.Plan, i)
 		if s.timed() || s.loads {
 			c.tick = min(c.tick, 100*time.Millisecond)
 		}
@@ -216,7 +220,7 @@ func (c *Clock) update(p *partition, greatest int64) {
 		p.checkIdle(greatest)
 	}
 	w := record.Watermark{Time: p.watermark(), Loading: p.loading(), Greatest: record.NoTime}
-	if s.watermark = s.watermark.Min(w); !s.timed() || !p.caughtUp.IsZero() {
+	if s.watermark = s.watermark.Min(w); !s.timed() || p.idle || !s.meetsAll && !p.caughtUp.IsZero() {
 		w.Time = record.EndOfTime
 	}
 	c.own = c.own.Min(w)
@@ -226,7 +230,7 @@ func (c *Clock) update(p *partition, greatest int64) {
 func (c *Clock) Watermark(source int) record.Watermark { return c.sources[source].watermark }
 
 // Job returns what the other subtasks need to know, as of the last Update. Time is the lowest
-// watermark of the partitions with lag. Unlike a real watermark, it can fall.
+// watermark of the partitions that others wait for. Unlike a real watermark, it can fall.
 func (c *Clock) Job() record.Watermark { return c.own }
 
 // Stored returns what a checkpoint keeps of a partition.

@@ -104,8 +104,8 @@ func (p *partition) count(bytes, budget int64) {
 	p.ahead.Push(span{p.watermark(), bytes})
 }
 
-// tooFarAhead reports whether the partition should pause. job.Time is the lowest watermark of the
-// partitions with lag. A stream also pauses while a table loads, because a join would buffer it.
+// tooFarAhead reports whether the partition should pause. job.Time is the job's lowest
+// watermark. A stream also pauses while a table loads, because a join would buffer it.
 func (p *partition) tooFarAhead(job record.Watermark, budget int64) bool {
 	waits := job.Loading && !p.source.table
 	for first, ok := p.ahead.First(); ok && !waits && (!p.source.timed() || first.watermark <= job.Time); first, ok = p.ahead.First() {
