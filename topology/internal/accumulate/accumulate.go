@@ -1,0 +1,297 @@
+// Package accumulate compiles aggregate functions and keeps their accumulators as bytes.
+//
+// Accumulators are commutative and mergeable: a result depends neither on the order in which values
+// are added nor on how they are divided among accumulators that are merged.
+//
+// The accumulator of a list of fields is the slot of each field, followed by the tails of the fields
+// in the same order. A slot has a fixed size. If the function has a tail, the last four bytes of the
+// slot are the length of that tail. All numbers are big endian, and zeroed slots are empty. The type
+// that implements a function describes its slot and its tail. These bytes are part of checkpoints.
+package accumulate
+
+import (
+	"encoding/binary"
+	"errors"
+	"fmt"
+
+	"github.com/weirstream/weir/topology/lazyjson"
+	"github.com/weirstream/weir/topology/row"
+	"github.com/weirstream/weir/topology/step"
+)
+
+// ErrOverflow is the error of a sum that is too large for an int or a float.
+var ErrOverflow = errors.New("the sum does not fit into 64 bits")
+
+var errCorrupt = step.Fatal(errors.New("the accumulator of an aggregate in the state is corrupt"))
+
+// cell is the accumulator of one field. A function changes the slot in place. It may change the tail
+// in place too, or replace it by memory of its own, but it never appends to it.
+type cell struct{ slot, tail []byte }
+
+// function implements a Function for one field.
+type function interface {
+	// add adds a value that is not null. weight is 1, or -1 to retract the value.
+	add(c *cell, v row.Value, order []byte, weight int64) error
+	merge(c *cell, other cell) error
+	result(c cell) (row.Value, error)
+}
+
+const countSize, lengthSize = 8, 4
+
+func readInt(b []byte) int64 { return int64(binary.BigEndian.Uint64(b)) }
+
+func putInt(b []byte, n int64) { binary.BigEndian.PutUint64(b, uint64(n)) }
+
+func addInt(b []byte, n int64) { putInt(b, readInt(b)+n) }
+
+// field is a function with the place of its slot, which is from start to end without the length.
+type field struct {
+	function
+	name       string
+	start, end int
+	hasTail    bool
+}
+
+// Accumulators works on the accumulators of a list of fields. It belongs to one goroutine.
+type Accumulators struct {
+	fields   []field
+	size     int
+	ordered  bool
+	distinct []int
+	// cells and others are the parts of the accumulators of the current call.
+	cells, others []cell
+	// packed is the last accumulator that a call has returned in memory of its own.
+	packed, spare []byte
+}
+
+// New returns the Accumulators of fields.
+func New(fields Fields) (*Accumulators, error) {
+	a := &Accumulators{cells: make([]cell, len(fields)), others: make([]cell, len(fields))}
+	for i, described := range fields {
+		kind, known := Parse(described.Function)
+		if !known {
+			return nil, fmt.Errorf("field %s has the function %q, which this version of Weir does not know", described.Name, described.Function)
+		}
+		f, size, err := newFunction(kind, described)
+		if err != nil {
+			return nil, fmt.Errorf("field %s: %w", described.Name, err)
+		}
+		_, fixed := f.(counter)
+		a.fields = append(a.fields, field{function: f, name: described.Name, start: a.size, end: a.size + size, hasTail: !fixed})
+		if a.size += size; !fixed {
+			a.size += lengthSize
+		}
+		if a.ordered = a.ordered || kind.Ordered(); kind == CountDistinct {
+			a.distinct = append(a.distinct, i)
+		}
+	}
+	return a, nil
+}
+
+func newFunction(kind Function, f Field) (_ function, slotSize int, err error) {
+	isDecimal := f.Type == row.Decimal.String()
+	switch kind {
+	case Count, CountDistinct:
+		return counter{supplied: kind == CountDistinct}, countSize, nil
+	case Sum, Avg:
+		if isDecimal {
+			return &decimalSum{average: kind == Avg, total: exact{decimal: true}, term: exact{decimal: true}}, countSize, nil
+		}
+		return &sum{average: kind == Avg}, sumSize, nil
+	case Stddev:
+		return newDeviation(isDecimal), countSize, nil
+	case Min, Max:
+		return &extreme{greatest: kind == Max}, row.FixedSize, nil
+	case First, Last:
+		return &edge{last: kind == Last}, row.FixedSize, nil
+	case ApproxDistinct:
+		return new(cardinality), 0, nil
+	}
+	parameter, err := parseParameter(kind, f.Parameter)
+	if kind == Collect {
+		return &collection{limit: int64(parameter)}, countSize, err
+	}
+	return &percentile{percent: parameter}, countSize, err
+}
+
+// Size returns the length of an empty accumulator, which consists of zeros.
+func (a *Accumulators) Size() int { return a.size }
+
+// Ordered reports whether Add needs the order of the records.
+func (a *Accumulators) Ordered() bool { return a.ordered }
+
+// Distinct returns the indexes of the count_distinct fields.
+func (a *Accumulators) Distinct() []int { return a.distinct }
+
+// Empty returns an empty accumulator, which is valid like a result of Add.
+func (a *Accumulators) Empty() []byte {
+	a.packed = append(a.packed[:0], make([]byte, a.size)...)
+	return a.packed
+}
+
+// Count returns the count of a count_distinct field.
+func (a *Accumulators) Count(acc []byte, column int) int64 {
+	return readInt(acc[a.fields[column].start:])
+}
+
+// SetCount sets the count of a count_distinct field. The caller keeps the values of such a field.
+func (a *Accumulators) SetCount(acc []byte, column int, n int64) {
+	putInt(acc[a.fields[column].start:], n)
+}
+
+// Add adds the values of Arguments.Eval to acc. order returns the position of the record as bytes. If
+// order is nil, the record follows all earlier ones.
+//
+// A result of the same length is acc, changed in place. Any other result is valid until the next call
+// of Add, Retract, Merge or Empty, to which it may be passed. Errors are marked by step.Fatal.
+func (a *Accumulators) Add(acc []byte, values []row.Value, order func() []byte) ([]byte, error) {
+	var position []byte
+	if a.ordered && order != nil {
+		position = order()
+	}
+	return a.add(acc, values, position, 1)
+}
+
+// Retract undoes an Add of values. The values must be null for functions other than count, sum, avg
+// and stddev. The result is like that of Add.
+func (a *Accumulators) Retract(acc []byte, values []row.Value) ([]byte, error) {
+	return a.add(acc, values, nil, -1)
+}
+
+func (a *Accumulators) add(acc []byte, values []row.Value, order []byte, weight int64) ([]byte, error) {
+	if err := a.split(acc, a.cells); err != nil {
+		return nil, err
+	}
+	for i := range a.fields {
+		if values[i].IsNull() {
+			continue
+		}
+		if err := a.fields[i].add(&a.cells[i], values[i], order, weight); err != nil {
+			return nil, step.Fatal(err)
+		}
+	}
+	return a.join(acc), nil
+}
+
+// Merge adds the values of src to dst. The result is like that of Add.
+func (a *Accumulators) Merge(dst, src []byte) ([]byte, error) {
+	if err := a.split(dst, a.cells); err != nil {
+		return nil, err
+	}
+	if err := a.split(src, a.others); err != nil {
+		return nil, err
+	}
+	for i := range a.fields {
+		if err := a.fields[i].merge(&a.cells[i], a.others[i]); err != nil {
+			return nil, step.Fatal(err)
+		}
+	}
+	return a.join(dst), nil
+}
+
+// split sets cells to views into acc.
+func (a *Accumulators) split(acc []byte, cells []cell) error {
+	if len(acc) < a.size {
+		return errCorrupt
+	}
+	rest := acc[a.size:]
+	for i := range a.fields {
+		f := &a.fields[i]
+		if cells[i].slot = acc[f.start:f.end]; !f.hasTail {
+			continue
+		}
+		n := uint64(binary.BigEndian.Uint32(acc[f.end:]))
+		if n > uint64(len(rest)) {
+			return errCorrupt
+		}
+		cells[i].tail, rest = rest[:n:n], rest[n:]
+	}
+	if len(rest) > 0 {
+		return errCorrupt
+	}
+	return nil
+}
+
+// join returns acc with the tails of a.cells.
+func (a *Accumulators) join(acc []byte) []byte {
+	moved := false
+	for i := range a.fields {
+		if f, n := &a.fields[i], uint32(len(a.cells[i].tail)); f.hasTail && n != binary.BigEndian.Uint32(acc[f.end:]) {
+			binary.BigEndian.PutUint32(acc[f.end:], n)
+			moved = true
+		}
+	}
+	if !moved {
+		for i, rest := 0, acc[a.size:]; len(rest) > 0; i++ {
+			rest = rest[copy(rest, a.cells[i].tail):]
+		}
+		return acc
+	}
+	a.spare = append(a.spare[:0], acc[:a.size]...)
+	for i := range a.cells {
+		a.spare = append(a.spare, a.cells[i].tail...)
+	}
+	if len(a.spare) == len(acc) {
+		copy(acc, a.spare)
+		return acc
+	}
+	a.packed, a.spare = a.spare, a.packed
+	return a.packed
+}
+
+// Results sets the first elements of dst to the results of the fields. They are views into acc and a,
+// valid until the next call. An error that is not marked by step.Fatal is a result out of range.
+func (a *Accumulators) Results(acc []byte, dst []row.Value) (err error) {
+	if err := a.split(acc, a.cells); err != nil {
+		return err
+	}
+	for i := range a.fields {
+		if dst[i], err = a.fields[i].result(a.cells[i]); err != nil {
+			return fmt.Errorf("%s: %w", a.fields[i].name, err)
+		}
+	}
+	return nil
+}
+
+// AppendJSON appends the results as an object. A result that is out of range is {"error": "…"}.
+func (a *Accumulators) AppendJSON(dst, acc []byte) ([]byte, error) {
+	if err := a.split(acc, a.cells); err != nil {
+		return nil, err
+	}
+	dst = append(dst, '{')
+	for i, f := range a.fields {
+		if i > 0 {
+			dst = append(dst, ',')
+		}
+		dst = append(lazyjson.AppendQuoted(dst, []byte(f.name)), ':')
+		v, err := f.result(a.cells[i])
+		switch {
+		case errors.Is(err, errCorrupt):
+			return nil, err
+		case err != nil:
+			dst = append(lazyjson.AppendQuoted(append(dst, `{"error":`...), []byte(err.Error())), '}')
+		default:
+			if dst, err = v.AppendJSON(dst); err != nil {
+				return nil, err
+			}
+		}
+	}
+	return append(dst, '}'), nil
+}
+
+// counter implements count and count_distinct. The slot is the count, and there is no tail.
+type counter struct{ supplied bool }
+
+func (f counter) add(c *cell, v row.Value, _ []byte, weight int64) error {
+	if !f.supplied && v.Bool() {
+		addInt(c.slot, weight)
+	}
+	return nil
+}
+
+func (counter) merge(c *cell, other cell) error {
+	addInt(c.slot, readInt(other.slot))
+	return nil
+}
+
+func (counter) result(c cell) (row.Value, error) { return row.OfInt(readInt(c.slot)), nil }

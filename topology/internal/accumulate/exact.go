@@ -1,0 +1,148 @@
+package accumulate
+
+import (
+	"bytes"
+	"encoding/binary"
+	"math"
+	"math/big"
+
+	"github.com/weirstream/weir/topology/row"
+)
+
+// exact is a number that is never rounded: digits × 2^exponent, or digits × 10^exponent if decimal is
+// set. It is stored as the exponent (2 bytes), the sign (1 byte), the number of 8-byte words (1 byte)
+// and the magnitude in these words. Zero with exponent 0 may also be stored as no bytes at all.
+type exact struct {
+	decimal  bool
+	digits   big.Int
+	exponent int
+	scratch  big.Int
+}
+
+// A sum of squares of floats has at most 4,300 bits, so its words can be counted in one byte.
+const exactHeader, wordSize, wordBits = 4, 8, 64
+
+// load reads a stored number and returns the bytes after it.
+func (x *exact) load(b []byte) (rest []byte, err error) {
+	if len(b) == 0 {
+		x.digits.SetInt64(0)
+		x.exponent = 0
+		return nil, nil
+	}
+	if len(b) < exactHeader || len(b) < exactHeader+wordSize*int(b[3]) {
+		return nil, errCorrupt
+	}
+	end := exactHeader + wordSize*int(b[3])
+	x.exponent = int(int16(binary.BigEndian.Uint16(b)))
+	if x.digits.SetBytes(b[exactHeader:end]); b[2] != 0 {
+		x.digits.Neg(&x.digits)
+	}
+	return b[end:], nil
+}
+
+func (x *exact) append(dst []byte) []byte {
+	words, sign := (x.digits.BitLen()+wordBits-1)/wordBits, byte(0)
+	if x.digits.Sign() < 0 {
+		sign = 1
+	}
+	dst = append(binary.BigEndian.AppendUint16(dst, uint16(x.exponent)), sign, byte(words))
+	dst = append(dst, make([]byte, words*wordSize)...)
+	x.digits.FillBytes(dst[len(dst)-words*wordSize:])
+	return dst
+}
+
+// set sets x to a decimal, an int or the float of any other number.
+func (x *exact) set(v row.Value) {
+	switch x.exponent = 0; v.Kind() {
+	case row.IsInt:
+		x.digits.SetInt64(v.Int())
+	case row.IsDecimal:
+		x.setDecimal(v.Text())
+	default:
+		const mantissaBits = 53
+		fraction, exponent := math.Frexp(v.Float())
+		x.digits.SetInt64(int64(fraction * (1 << mantissaBits)))
+		x.exponent = exponent - mantissaBits
+	}
+}
+
+func (x *exact) setDecimal(plain []byte) {
+	unsigned, negative := bytes.CutPrefix(plain, []byte("-"))
+	whole, fraction, _ := bytes.Cut(unsigned, []byte("."))
+	x.exponent = -len(fraction)
+	const digitsInInt64 = 18
+	if len(whole)+len(fraction) > digitsInInt64 {
+		x.digits.SetString(string(whole)+string(fraction), 10)
+	} else {
+		var n int64
+		for _, c := range unsigned {
+			if c != '.' {
+				n = n*10 + int64(c-'0')
+			}
+		}
+		x.digits.SetInt64(n)
+	}
+	if negative {
+		x.digits.Neg(&x.digits)
+	}
+}
+
+// power returns the radix to the power of n, valid until the next call.
+func (x *exact) power(n int) *big.Int {
+	if x.decimal {
+		return x.scratch.Exp(big.NewInt(10), big.NewInt(int64(n)), nil)
+	}
+	return x.scratch.Lsh(x.scratch.SetInt64(1), uint(n))
+}
+
+// rescale changes the exponent. The value must be a multiple of the radix to that power.
+func (x *exact) rescale(exponent int) {
+	switch by := x.exponent - exponent; {
+	case by > 0 && !x.decimal:
+		x.digits.Lsh(&x.digits, uint(by))
+	case by > 0:
+		x.digits.Mul(&x.digits, x.power(by))
+	case by < 0:
+		x.digits.Quo(&x.digits, x.power(-by))
+	}
+	x.exponent = exponent
+}
+
+// add adds y, or subtracts it if weight is negative. It may change the exponent of y.
+func (x *exact) add(y *exact, weight int64) {
+	least := min(x.exponent, y.exponent)
+	x.rescale(least)
+	if y.rescale(least); weight < 0 {
+		x.digits.Sub(&x.digits, &y.digits)
+	} else {
+		x.digits.Add(&x.digits, &y.digits)
+	}
+}
+
+func (x *exact) square() {
+	x.digits.Set(x.scratch.Mul(&x.digits, &x.digits))
+	x.exponent *= 2
+}
+
+// quotient returns x / divisor, rounded once to precision bits.
+func (x *exact) quotient(divisor *big.Int, precision uint) *big.Float {
+	x.rescale(min(x.exponent, 0))
+	scaled := new(big.Int).Mul(divisor, x.power(-x.exponent))
+	return new(big.Float).SetPrec(precision).Quo(new(big.Float).SetInt(&x.digits), new(big.Float).SetInt(scaled))
+}
+
+// appendPlain appends a decimal number whose exponent is not positive.
+func (x *exact) appendPlain(dst []byte) []byte {
+	if x.digits.Sign() < 0 {
+		dst = append(dst, '-')
+	}
+	digits := x.scratch.Abs(&x.digits).Append(nil, 10)
+	if missing := 1 - x.exponent - len(digits); missing > 0 {
+		digits = append(bytes.Repeat([]byte("0"), missing), digits...)
+	}
+	point := len(digits) + x.exponent
+	if dst = append(dst, digits[:point]...); x.exponent < 0 {
+		dst = append(append(dst, '.'), digits[point:]...)
+	}
+	return dst
+}

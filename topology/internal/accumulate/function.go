@@ -1,0 +1,91 @@
+package accumulate
+
+import (
+	"fmt"
+	"math"
+	"slices"
+
+	"github.com/weirstream/weir/topology/row"
+)
+
+// Function is an aggregate function.
+type Function uint8
+
+// The functions. Package aggregate exports their numbers.
+const (
+	Count Function = iota
+	Sum
+	Min
+	Max
+	Avg
+	First
+	Last
+	CountDistinct
+	ApproxDistinct
+	Percentile
+	Stddev
+	Collect
+)
+
+var names = [...]string{
+	Count: "count", Sum: "sum", Min: "min", Max: "max", Avg: "avg", First: "first", Last: "last",
+	CountDistinct: "count_distinct", ApproxDistinct: "approx_distinct", Percentile: "percentile",
+	Stddev: "stddev", Collect: "collect",
+}
+
+// String returns the name in a pipeline file.
+func (f Function) String() string { return names[f] }
+
+// Names lists the functions.
+func Names() []string { return slices.Clone(names[:]) }
+
+// Parse returns the function called name.
+func Parse(name string) (Function, bool) {
+	i := slices.Index(names[:], name)
+	return Function(max(i, 0)), i >= 0
+}
+
+// Ordered reports whether the result depends on the order of the records.
+func (f Function) Ordered() bool { return f == First || f == Last || f == Collect }
+
+func (f Function) numeric() bool { return f == Sum || f == Avg || f == Percentile || f == Stddev }
+
+// Accepts reports whether the function takes arguments of type t, and describes those that it takes.
+func (f Function) Accepts(t row.Type) (ok bool, want string) {
+	switch {
+	case f == Count:
+		return t == row.Bool || t == row.Any, "a condition"
+	case f.numeric():
+		return t == row.Int || t == row.Float || t == row.Decimal || t == row.Any, "a number"
+	}
+	return true, ""
+}
+
+// Result returns the type of the result for an argument of type t.
+func (f Function) Result(t row.Type) row.Type {
+	switch {
+	case f == Count, f == CountDistinct, f == ApproxDistinct:
+		return row.Int
+	case f == Avg && t != row.Decimal, f == Percentile, f == Stddev:
+		return row.Float
+	case f == Collect:
+		return row.Any
+	}
+	return t
+}
+
+func finite(f float64) bool { return !math.IsNaN(f) && !math.IsInf(f, 0) }
+
+// check returns an error if the function cannot take v.
+func (f Function) check(v row.Value) error {
+	switch {
+	case v.IsNull():
+	case v.Kind() == row.IsFloat && !v.HasLiteral() && !finite(v.Float()):
+		return fmt.Errorf("%v is not a finite number and cannot be stored", v.Float())
+	case f == Count && v.Kind() != row.IsBool:
+		return fmt.Errorf("%s expects a condition, but the value is of type %s", f, v.Kind())
+	case f.numeric() && !v.IsNumber():
+		return fmt.Errorf("%s expects a number, but the value is of type %s", f, v.Kind())
+	}
+	return nil
+}

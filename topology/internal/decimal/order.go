@@ -1,0 +1,26 @@
+package decimal
+
+import "encoding/binary"
+
+// AppendOrdered appends bytes whose order is the numeric order of JSON numbers. All spellings of a
+// number give the same bytes, and no result is a prefix of another. It reports false if the number
+// cannot be parsed.
+func AppendOrdered(dst, number []byte) ([]byte, bool) {
+	var digits scratch
+	p, err := split(number, &digits)
+	if err != nil {
+		return dst, false
+	}
+	if dst = append(dst, byte(p.sign()+1)); p.sign() == 0 {
+		return dst, true
+	}
+	p, start := p.reduced(), len(dst)
+	dst = binary.BigEndian.AppendUint32(dst, uint32(int64(p.magnitude())+1<<31))
+	dst = append(append(dst, p.digits...), 0)
+	if p.negative {
+		for i := start; i < len(dst); i++ {
+			dst[i] = ^dst[i]
+		}
+	}
+	return dst, true
+}
