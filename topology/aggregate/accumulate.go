@@ -2,15 +2,16 @@ package aggregate
 
 import (
 	"encoding/binary"
-	"errors"
 	"math"
 
 	"github.com/weirstream/weir/record"
+	"github.com/weirstream/weir/topology/internal/accumulate"
 	"github.com/weirstream/weir/topology/row"
 	"github.com/weirstream/weir/topology/step"
+	"github.com/weirstream/weir/topology/verb"
 )
 
-var errOverflow = errors.New("the sum does not fit into 64 bits")
+var errOverflow = accumulate.ErrOverflow
 
 // addTo folds the argument of a column, which is not null, into the value at work.
 func (f *fold) addTo(column int, group record.KeyGroup, key []byte) error {
@@ -18,6 +19,9 @@ func (f *fold) addTo(column int, group record.KeyGroup, key []byte) error {
 	function := f.opts.Columns[column].Function
 	if f.value.decimal[column] && (function == Sum || function == Avg) {
 		return f.value.addDecimal(column, v)
+	}
+	if function.isSummary() {
+		return f.value.addToSummary(column, f.args[column:column+1])
 	}
 	switch function {
 	case Count:
@@ -36,7 +40,7 @@ func (f *fold) addTo(column int, group record.KeyGroup, key []byte) error {
 		binary.BigEndian.PutUint64(acc[countSize:], math.Float64bits(total))
 		return nil
 	case CountDistinct:
-		return f.distinct(f.seen[column], acc, group, key, v, f.opts.Columns[column].Argument.Canonical())
+		return f.distinct(column, acc, group, key)
 	}
 	f.value.choose(column, v)
 	return nil
@@ -72,11 +76,11 @@ func sum(acc []byte, v row.Value) error {
 	return nil
 }
 
-func (f *fold) distinct(seen Table, acc []byte, group record.KeyGroup, key []byte, v row.Value, canonical bool) (err error) {
-	if f.buf, err = composite(f.buf[:0], key, v, canonical); err != nil {
+func (f *fold) distinct(column int, acc []byte, group record.KeyGroup, key []byte) (err error) {
+	if f.buf, err = f.arguments.AppendDistinct(verb.AppendKey(f.buf[:0], key, nil), column, f.args[column]); err != nil {
 		return err
 	}
-	_, found, err := seen.Upsert(group, f.buf, 1)
+	_, found, err := f.seen[column].Upsert(group, f.buf, 1)
 	if err == nil && !found {
 		increment(acc)
 	}
@@ -89,8 +93,8 @@ func (v *value) choose(column int, by row.Value) {
 	if !old.IsNull() && (function == First || function == Min && !less(by, old) || function == Max && !less(old, by)) {
 		return
 	}
-	if (function == Min || function == Max) && by.HasLiteral() && !by.Inexact() {
-		by = row.OfFloat(by.Float()) // every reader of form 1 can order a float
+	if function == Min || function == Max {
+		by = accumulate.Comparable(by) // every reader of form 1 can order a float
 	}
 	v.set(column, by)
 }

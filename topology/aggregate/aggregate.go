@@ -1,5 +1,5 @@
 // Package aggregate holds the keyed operator that folds records into one row per key: count, sum, min, max, avg, first,
-// last, count_distinct, several at once.
+// last, count_distinct, approx_distinct, percentile, stddev, collect, several at once.
 //
 // All that a key has lies in one value, which the state hands out for change in place: accumulators of a fixed size, and behind them the text that is
 // first, last, least or greatest. Only the values that count_distinct has seen are in a table of their own. Null arguments are left out, as in SQL;
@@ -33,13 +33,15 @@ type Column struct {
 	Function Function
 	// Argument is nil for count().
 	Argument *expression.Program
+	// Parameter is the number after the argument of percentile and collect, and otherwise empty.
+	Parameter string
 }
 
 // Schema returns the columns of the resulting rows.
 func Schema(columns []Column) row.Schema {
 	var s row.Schema
 	for _, c := range columns {
-		s.Columns = append(s.Columns, row.Column{Name: c.Name, Type: c.Function.result(c.Argument)})
+		s.Columns = append(s.Columns, row.Column{Name: c.Name, Type: c.shared().Type()})
 	}
 	return s
 }
@@ -63,6 +65,9 @@ type Options struct {
 	Lifetime *Lifetime
 	Owns     func(record.KeyGroup) bool
 	Now      func() time.Time
+	// Timed is true if the input has event time, and each key's records arrive in the order of their
+	// due times. A Lifetime by event time then follows the watermark alone.
+	Timed bool
 	// Reject applies the on_error policy.
 	Reject step.Reject
 	// Validator is nil if the records need no validation.

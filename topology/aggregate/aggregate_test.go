@@ -95,6 +95,9 @@ func newBenchOn(t testing.TB, tables map[string]*memory, o Options, columns ...s
 			t.Fatalf("no function %s", name)
 		}
 		column := Column{Name: name, Function: f}
+		if f == Percentile || f == Collect {
+			argument, column.Parameter, _ = strings.Cut(argument, ", ")
+		}
 		if argument != "" {
 			p, err := scope.Compile(argument)
 			if err != nil {
@@ -200,9 +203,9 @@ func TestTextAndMixedTypes(t *testing.T) {
 
 // TestBytesThatAreNoTextAreDistinct, such as keys that are numbers of eight bytes.
 func TestBytesThatAreNoTextAreDistinct(t *testing.T) {
-	seen := map[string]bool{}
+	seen, arguments := map[string]bool{}, newBench(t, false, "count_distinct(v)").op.fold.arguments
 	for _, text := range []string{"\x00\x80", "\x00\x81", "\xff", "\ufffd", ""} {
-		key, err := composite(nil, []byte("k"), row.OfString(text), true)
+		key, err := arguments.AppendDistinct(nil, 0, row.OfString(text))
 		if err != nil || seen[string(key)] {
 			t.Errorf("%q passes for another: %q, %v", text, key, err)
 		}

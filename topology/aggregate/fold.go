@@ -6,19 +6,19 @@ import (
 	"fmt"
 	"math"
 	"slices"
-	"unicode/utf8"
 
 	"github.com/weirstream/weir/record"
 	"github.com/weirstream/weir/topology/format"
+	"github.com/weirstream/weir/topology/internal/accumulate"
 	"github.com/weirstream/weir/topology/row"
 	"github.com/weirstream/weir/topology/step"
-	"github.com/weirstream/weir/topology/verb"
 )
 
 // fold is the operator for any columns.
 type fold struct {
-	opts  Options
-	table Table
+	opts      Options
+	table     Table
+	arguments *accumulate.Arguments
 	// order is the order in which columns take a record: those that can refuse it come first, so that a refused record
 	// has changed nothing.
 	order []int
@@ -41,6 +41,10 @@ func (f *fold) open() (err error) {
 		return err
 	}
 	f.value.shape = LayoutOf(f.opts.Columns, f.opts.OnCheckpoint, nil).shape()
+	if f.value.invalid != nil {
+		return f.value.invalid
+	}
+	var columns accumulate.Columns
 	f.seen = make([]Table, len(f.opts.Columns))
 	for i, c := range f.opts.Columns {
 		if c.Function == CountDistinct {
@@ -48,10 +52,10 @@ func (f *fold) open() (err error) {
 				return err
 			}
 		}
-		f.order = append(f.order, i)
+		f.order, columns = append(f.order, i), append(columns, c.shared())
 	}
 	slices.SortStableFunc(f.order, func(a, b int) int { return f.opts.Columns[a].Function.rank() - f.opts.Columns[b].Function.rank() })
-	f.args = make([]row.Value, len(f.order))
+	f.arguments = accumulate.NewArguments(columns, f.opts.Frame)
 	f.results = make([]row.Value, len(f.order))
 	return nil
 }
@@ -75,7 +79,8 @@ func (f *fold) Apply(b *record.Batch, r *record.Record) (bool, error) {
 	if r.Key == nil {
 		return false, errNoKey
 	}
-	if err := f.arguments(r); err != nil {
+	var err error
+	if f.args, err = f.arguments.Eval(r); err != nil {
 		return false, err
 	}
 	group := f.opts.Group(r)
@@ -113,50 +118,8 @@ func (f *fold) store(group record.KeyGroup, key, stored []byte) error {
 	return f.table.Put(group, key, whole)
 }
 
-// arguments runs the expressions, and checks what can be checked before anything is changed.
-func (f *fold) arguments(r *record.Record) error {
-	f.opts.Frame.Load(r)
-	for i, c := range f.opts.Columns {
-		if c.Argument == nil {
-			f.args[i] = row.OfBool(true)
-			continue
-		}
-		v, err := c.Argument.Eval(f.opts.Frame)
-		if err == nil {
-			err = c.Function.check(v)
-		}
-		if err == nil { // of what is kept a later row is made, too late to refuse the record
-			v, err = v.As(c.Argument.Type())
-		}
-		if err == nil && v.Kind() == row.IsDecimal && !f.value.decimal[i] {
-			v, err = row.FromJSON(v.Text()) // only decimal columns store decimals
-		}
-		if err != nil {
-			return fmt.Errorf("%s: %w", c.Name, err)
-		}
-		f.args[i] = v
-	}
-	return nil
-}
-
 // finite says that a float is a number, for which every format has a form.
 func finite(f float64) bool { return !math.IsNaN(f) && !math.IsInf(f, 0) }
-
-func (f Function) check(v row.Value) error {
-	if v.IsNull() {
-		return nil
-	}
-	if v.Kind() == row.IsFloat && !v.HasLiteral() && !finite(v.Float()) {
-		return fmt.Errorf("%v is not a finite number and cannot be stored", v.Float())
-	}
-	if f == Count && v.Kind() != row.IsBool {
-		return fmt.Errorf("%s expects a condition, but the value is of type %s", f, v.Kind())
-	}
-	if (f == Sum || f == Avg) && !v.IsNumber() {
-		return fmt.Errorf("%s expects a number, but the value is of type %s", f, v.Kind())
-	}
-	return nil
-}
 
 // add folds the arguments into the value at work. What is stored stays as it was, for a record that is refused.
 func (f *fold) add(group record.KeyGroup, r *record.Record) error {
@@ -176,12 +139,15 @@ func (f *fold) add(group record.KeyGroup, r *record.Record) error {
 
 // row builds the row of the value at work in the memory of b.
 func (f *fold) row(b *record.Batch) ([]byte, error) {
+	var err error
 	for i, c := range f.opts.Schema.Columns {
-		if !c.Unread {
-			f.results[i] = f.value.result(i)
+		if c.Unread {
+			continue
+		}
+		if f.results[i], err = f.value.output(i); err != nil {
+			return nil, err
 		}
 	}
-	var err error
 	if f.buf, err = f.opts.Schema.Append(f.buf[:0], f.results); err != nil {
 		return nil, err
 	}
@@ -225,21 +191,6 @@ func (f *fold) emitGroup(group record.KeyGroup, b *record.Batch) error {
 		return nil
 	})
 }
-
-// composite is the key under which count_distinct remembers a value of a key.
-func composite(dst, key []byte, v row.Value, canonical bool) ([]byte, error) {
-	dst = verb.AppendKey(dst, key, nil)
-	if v.Kind() == row.IsString && !utf8.Valid(v.Text()) { // JSON would have one sign for all that is none
-		return append(append(dst, notText), v.Text()...), nil
-	}
-	if canonical {
-		return v.AppendCanonical(dst)
-	}
-	return v.AppendJSON(dst)
-}
-
-// notText stands before bytes that are not UTF-8. No JSON begins with it.
-const notText = 0xff
 
 // less orders any two values: numbers by size, strings and composed values by their bytes, unlike kinds by kind.
 func less(a, b row.Value) bool {

@@ -1,7 +1,7 @@
 package aggregate
 
 import (
-	"github.com/weirstream/weir/topology/expression"
+	"github.com/weirstream/weir/topology/internal/accumulate"
 	"github.com/weirstream/weir/topology/row"
 )
 
@@ -10,59 +10,35 @@ type Function uint8
 
 // The functions.
 const (
-	Count Function = iota
-	Sum
-	Min
-	Max
-	Avg
-	First
-	Last
-	CountDistinct
+	Count          = Function(accumulate.Count)
+	Sum            = Function(accumulate.Sum)
+	Min            = Function(accumulate.Min)
+	Max            = Function(accumulate.Max)
+	Avg            = Function(accumulate.Avg)
+	First          = Function(accumulate.First)
+	Last           = Function(accumulate.Last)
+	CountDistinct  = Function(accumulate.CountDistinct)
+	ApproxDistinct = Function(accumulate.ApproxDistinct)
+	Percentile     = Function(accumulate.Percentile)
+	Stddev         = Function(accumulate.Stddev)
+	Collect        = Function(accumulate.Collect)
 )
 
-var names = [...]string{
-	Count: "count", Sum: "sum", Min: "min", Max: "max", Avg: "avg", First: "first", Last: "last",
-	CountDistinct: "count_distinct",
-}
-
 // String returns the name in a pipeline file.
-func (f Function) String() string { return names[f] }
+func (f Function) String() string { return accumulate.Function(f).String() }
 
 // Names lists the functions.
-func Names() []string { return names[:] }
+func Names() []string { return accumulate.Names() }
 
 // Parse returns the function called name.
 func Parse(name string) (Function, bool) {
-	for i, n := range names {
-		if n == name {
-			return Function(i), true
-		}
-	}
-	return Count, false
+	f, ok := accumulate.Parse(name)
+	return Function(f), ok
 }
 
 // Accepts says whether arguments of type t can be folded, and what is wanted if not.
 func (f Function) Accepts(t row.Type) (ok bool, want string) {
-	switch f {
-	case Count:
-		return t == row.Bool || t == row.Any, "a condition"
-	case Sum, Avg:
-		return t == row.Int || t == row.Float || t == row.Decimal || t == row.Any, "a number"
-	}
-	return true, ""
-}
-
-// result is the type of what f yields.
-func (f Function) result(argument *expression.Program) row.Type {
-	switch f {
-	case Count, CountDistinct:
-		return row.Int
-	case Avg:
-		if argument.Type() != row.Decimal {
-			return row.Float
-		}
-	}
-	return argument.Type()
+	return accumulate.Function(f).Accepts(t)
 }
 
 const (
@@ -72,10 +48,10 @@ const (
 
 // size is the number of bytes of an accumulator.
 func (f Function) size() int {
-	switch f {
-	case Count, CountDistinct:
+	switch {
+	case f == Count, f == CountDistinct, f.isSummary():
 		return countSize
-	case Avg:
+	case f == Avg:
 		return avgSize
 	}
 	return row.FixedSize

@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"strings"
 
+	"github.com/weirstream/weir/topology/internal/accumulate"
 	"github.com/weirstream/weir/topology/row"
 )
 
@@ -13,6 +14,8 @@ import (
 //	count, count_distinct    how many (8 bytes)
 //	avg                      how many (8 bytes), and their sum as a float (8 bytes)
 //	avg of decimals          how many (8 bytes), and the length of the text of their sum (8 bytes)
+//	approx_distinct, percentile, stddev, collect
+//	                         the length of the text (8 bytes), which is an accumulator of package accumulate
 //	the others               kind of the value (1 byte; row.Kind), and the int, the bits of the float, or the length of the text (8 bytes)
 //
 // and then the texts, in the order of the fields. The values that count_distinct has seen are the keys of table "distinct.FIELD": length of the
@@ -37,10 +40,12 @@ type Field struct {
 	// Argument is the expression, "" for count(); Type is its type.
 	Argument string `json:"argument,omitempty"`
 	Type     string `json:"type,omitempty"`
+	// Parameter is the number after the argument of percentile and collect.
+	Parameter string `json:"parameter,omitempty"`
 }
 
 // String is the field as in a pipeline file.
-func (f Field) String() string { return f.Function + "(" + f.Argument + ")" }
+func (f Field) String() string { return accumulate.Field(f).String() }
 
 func (f Field) isDecimal() bool { return f.Type == row.Decimal.String() }
 
@@ -48,11 +53,7 @@ func (f Field) isDecimal() bool { return f.Type == row.Decimal.String() }
 func LayoutOf(columns []Column, onCheckpoint bool, life *Lifetime) *Layout {
 	l := &Layout{Form: CurrentForm, Time: onCheckpoint, Life: life}
 	for _, c := range columns {
-		f := Field{Name: c.Name, Function: c.Function.String()}
-		if c.Argument != nil {
-			f.Argument, f.Type = c.Argument.Source(), c.Argument.Type().String()
-		}
-		l.Fields = append(l.Fields, f)
+		l.Fields = append(l.Fields, Field(c.shared().Field()))
 	}
 	return l
 }
@@ -90,6 +91,9 @@ func (f Field) Fits(now Field) Fit {
 	function, known := Parse(f.Function)
 	if !known || f.Function != now.Function {
 		return Never
+	}
+	if function.isSummary() {
+		return f.fitsSummary(function, now)
 	}
 	if f.isDecimal() != now.isDecimal() {
 		return f.fitsDecimal(function)

@@ -15,6 +15,7 @@ import (
 // What time it is has to be the same when records are read again after a restart, so neither kind looks at the clock on the wall for a record:
 //
 //   - By event time a key is over for a record that is TTL or more younger than the last one of the key. That depends on these two records alone.
+//     An input with event time is measured in due times. A record without a Kafka timestamp leaves the time of its key as it is.
 //   - By processing time the clock stands still between two barriers. At a barrier it goes on, if by a hundredth of TTL or more, and by less than TTL: no
 //     key is over that was in use until then. After a restart it goes on
 //     from there, so it counts only while the job runs: after an outage no key is over that was not before.
@@ -67,6 +68,10 @@ type clock struct {
 	times  []groupTime
 	// now is the time of the record at work; by event time only.
 	now int64
+	// watermark is the last one that the operator was given, and record.EndOfTime if it gets none.
+	watermark int64
+	// earliest is the first due time since the last barrier, for an input with event time.
+	earliest int64
 	// inputs is how far each partition of a source has got; by event time only. Time follows the one that is behind, see reached.
 	inputs []inputTime
 	// touched is when the key at work was last used.
@@ -85,7 +90,7 @@ type groupTime struct{ now, since int64 }
 func newClock(o Options) (*clock, error) {
 	c := &clock{
 		opts: o, ttl: o.Lifetime.TTL.Milliseconds(), event: o.Lifetime.By == EventTime, times: make([]groupTime, o.Groups),
-		went: o.Now(), stored: true,
+		went: o.Now(), stored: true, watermark: record.EndOfTime, earliest: none,
 	}
 	var err error
 	if c.table, err = o.Open(o.Lifetime.table()); err != nil {
@@ -133,6 +138,9 @@ func (c *clock) at(group record.KeyGroup) int64 {
 
 // advance lets time go on at a barrier, and lets go of what is over by then.
 func (c *clock) advance() error {
+	if c.event && c.opts.Timed {
+		return c.followWatermark()
+	}
 	now := c.opts.Now()
 	if !c.begun {
 		c.begun, c.went = true, now
@@ -149,10 +157,10 @@ func (c *clock) advance() error {
 		return nil
 	}
 	reached, moved := c.reached(now)
-	if !moved || min(reached, now.UnixMilli())-c.least().now < c.step() {
+	if reached = min(reached, now.UnixMilli(), c.watermark); !moved || !c.isStep(reached) {
 		return nil
 	}
-	return c.turn(0, min(reached, now.UnixMilli()), 2*c.ttl) // for records that come late
+	return c.turn(0, reached, 2*c.ttl) // for records that come late
 }
 
 // inputTime is how far a partition of a source has got.
@@ -167,6 +175,7 @@ type inputTime struct {
 const none = math.MaxInt64
 
 // idleAfter is how long time waits for a partition that brings nothing: it may have no leader, and be read on from where it was.
+// A watermark holds the clock for longer, until the partition is read to its end.
 const idleAfter = time.Minute
 
 // input is the entry of the partition that a record comes from. Those of one follow each other as a rule.
@@ -245,10 +254,17 @@ type timed struct {
 
 // Apply implements step.Func.
 func (t *timed) Apply(b *record.Batch, r *record.Record) (bool, error) {
-	t.clock.now = r.Timestamp
-	t.input = t.clock.input(r, t.input)
-	in := &t.clock.inputs[t.input]
-	in.earliest = min(in.earliest, r.Timestamp)
+	switch c := t.clock; {
+	case c.opts.Timed:
+		c.now = r.Due()
+		c.earliest = min(c.earliest, c.now)
+	case r.Timestamp < 0:
+		c.now = undated
+	default:
+		c.now, t.input = r.Timestamp, c.input(r, t.input)
+		in := &c.inputs[t.input]
+		in.earliest = min(in.earliest, r.Timestamp)
+	}
 	return t.Func.Apply(b, r)
 }
 
@@ -283,13 +299,26 @@ func (m *mortal) Upsert(group record.KeyGroup, key []byte, size int) (value []by
 	if m.keys { // else a late record does not find what its key had before it began anew
 		now = m.clock.at(group)
 	}
-	if found && (now-stamp >= m.clock.ttl || stamp < since) {
-		found = false
-		if value, err = m.blank(group, key, stampSize+size); err != nil {
-			return nil, false, err
+	switch {
+	case stamp != undated || now == undated:
+	case m.keys:
+		stamp = max(now, since)
+		err = m.clock.markDated(group, key, stamp)
+	default:
+		if stamp, err = m.datedAt(group, key); err == nil {
+			value, _, err = m.Table.Upsert(group, key, stampSize+size)
 		}
 	}
-	stamp = max(stamp, now, since)
+	if err == nil && found && (now != undated && now-stamp >= m.clock.ttl || stamp < since) {
+		found = false
+		value, err = m.blank(group, key, stampSize+size)
+	}
+	if err != nil {
+		return nil, false, err
+	}
+	if !found || now != undated || !m.keys {
+		stamp = max(stamp, now, since)
+	}
 	binary.BigEndian.PutUint64(value, uint64(stamp)) //nolint:gosec // and read as an int64
 	if m.keys {
 		m.clock.touched = stamp

@@ -56,7 +56,8 @@ func drawFunctions(t *rapid.T, of []string, label string) []string {
 // TestStateGoesOnInAnotherLayout changes random aggregates into others. A field of before must go on as if nothing had happened, a new
 // one as if the records of before had never been.
 func TestStateGoesOnInAnotherLayout(t *testing.T) {
-	numbers := []string{"count()", "sum(v)", "min(v)", "max(v)", "avg(v)", "first(v)", "last(v)", "count_distinct(v)"}
+	numbers := []string{"count()", "sum(v)", "min(v)", "max(v)", "avg(v)", "first(v)", "last(v)", "count_distinct(v)",
+		"approx_distinct(v)", "percentile(v, 50)", "stddev(v)", "collect(v, 3)"}
 	texts := []string{"count()", "min(v)", "max(v)", "first(v)", "last(v)", "count_distinct(v)"}
 	rapid.Check(t, func(rt *rapid.T) {
 		functions, values := numbers, []string{"1", "2", "-7", "0.5", "null"}
@@ -104,7 +105,11 @@ func (b *bench) value(key string, column int) string {
 	if err := b.op.fold.value.load(stored); err != nil {
 		b.t.Fatal(err)
 	}
-	text, err := b.op.fold.value.result(column).AppendJSON(nil)
+	result, err := b.op.fold.value.output(column)
+	if err != nil {
+		b.t.Fatal(err)
+	}
+	text, err := result.AppendJSON(nil)
 	if err != nil {
 		b.t.Fatal(err)
 	}

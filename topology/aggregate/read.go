@@ -28,7 +28,11 @@ func (l *Layout) AppendJSON(dst, stored []byte) ([]byte, error) {
 			dst = append(dst, ',')
 		}
 		dst = append(lazyjson.AppendQuoted(dst, []byte(f.Name)), ':')
-		dst = appendResult(dst, v.result(i))
+		result, err := v.output(i)
+		if err != nil {
+			return nil, err
+		}
+		dst = appendResult(dst, result)
 	}
 	return append(dst, '}'), nil
 }

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 
+	"github.com/weirstream/weir/topology/internal/accumulate"
 	"github.com/weirstream/weir/topology/row"
 )
 
@@ -14,6 +15,9 @@ type shape struct {
 	places    []int
 	// decimal is true for the columns whose argument is a decimal.
 	decimal []bool
+	// summaries has the implementation of each summary column. invalid is the error of one without.
+	summaries []*accumulate.Accumulators
+	invalid   error
 	// size is that of a value without texts.
 	size int
 }
@@ -28,6 +32,11 @@ func (l *Layout) shape() *shape {
 		s.functions, s.places = append(s.functions, function), append(s.places, s.size)
 		s.decimal = append(s.decimal, f.isDecimal())
 		s.size += function.size()
+		var summary *accumulate.Accumulators
+		if function.isSummary() && s.invalid == nil {
+			summary, s.invalid = accumulate.New(accumulate.Fields{accumulate.Field(f)})
+		}
+		s.summaries = append(s.summaries, summary)
 	}
 	return s
 }
@@ -52,6 +61,9 @@ var errForeignBytes = errors.New("some of them belong to no field")
 
 // load takes a stored value apart. The texts are views into it.
 func (v *value) load(stored []byte) error {
+	if v.invalid != nil {
+		return v.invalid
+	}
 	if len(stored) < v.size {
 		return fmt.Errorf("the state has %d bytes, want %d", len(stored), v.size)
 	}
@@ -75,6 +87,8 @@ func (v *value) textSize(column int) uint64 {
 	switch function := v.functions[column]; {
 	case function.keeps(), function == Sum:
 		return row.TextSize(v.accumulator(v.fixed, column))
+	case function.isSummary():
+		return binary.BigEndian.Uint64(v.accumulator(v.fixed, column))
 	case function == Avg && v.decimal[column]:
 		return binary.BigEndian.Uint64(v.accumulator(v.fixed, column)[countSize:])
 	}
@@ -102,7 +116,7 @@ func (v *value) pack() []byte {
 	return v.whole
 }
 
-// result is that of a column.
+// result returns the result of a column that is not a summary.
 func (v *value) result(column int) row.Value {
 	return v.functions[column].read(v.accumulator(v.fixed, column), v.texts[column])
 }

@@ -76,12 +76,17 @@ func (f Function) Result(t row.Type) row.Type {
 
 func finite(f float64) bool { return !math.IsNaN(f) && !math.IsInf(f, 0) }
 
+// maxDeviating bounds the arguments of stddev, so that its result always fits into a float.
+const maxDeviating = 1e308
+
 // check returns an error if the function cannot take v.
 func (f Function) check(v row.Value) error {
 	switch {
 	case v.IsNull():
 	case v.Kind() == row.IsFloat && !v.HasLiteral() && !finite(v.Float()):
 		return fmt.Errorf("%v is not a finite number and cannot be stored", v.Float())
+	case f == Stddev && math.Abs(v.Float()) > maxDeviating && v.IsNumber():
+		return fmt.Errorf("%s expects a number from %v to %v", f, -maxDeviating, maxDeviating)
 	case f == Count && v.Kind() != row.IsBool:
 		return fmt.Errorf("%s expects a condition, but the value is of type %s", f, v.Kind())
 	case f.numeric() && !v.IsNumber():

@@ -2,7 +2,6 @@ package accumulate
 
 import (
 	"encoding/binary"
-	"errors"
 	"fmt"
 	"math/big"
 	"math/bits"
@@ -213,8 +212,6 @@ func (f *deviation) merge(c *cell, other cell) error {
 	return f.addTerms(c, 1)
 }
 
-var errDeviation = errors.New("the standard deviation does not fit into a float")
-
 // result returns the root of (n × Σx² − (Σx)²) / (n × (n − 1)).
 func (f *deviation) result(c cell) (row.Value, error) {
 	count := readInt(c.slot)
@@ -232,8 +229,5 @@ func (f *deviation) result(c cell) (row.Value, error) {
 	}
 	variance := f.squares.quotient(n.Mul(n, big.NewInt(count-1)), 2*wordBits)
 	result, _ := variance.Sqrt(variance).Float64()
-	if !finite(result) {
-		return row.Value{}, errDeviation
-	}
 	return row.OfFloat(result), nil
 }

@@ -1,0 +1,30 @@
+package aggregate
+
+import (
+	"testing"
+	"time"
+)
+
+func TestRecordsWithoutATimestampResetNothing(t *testing.T) {
+	o := Options{Lifetime: &Lifetime{TTL: testTTL * time.Millisecond, By: EventTime}, Now: time.Now, Owns: ownsAll}
+	b := newBenchOn(t, map[string]*memory{}, o, "count()", "count_distinct(v)")
+	const start = 1e12
+	for i, c := range []struct {
+		at          int64
+		value, want string
+	}{
+		{-1, "1", "1 1"},
+		{-1, "2", "2 2"},
+		{-1, "2", "3 2"},
+		{start, "1", "4 2"},
+		{-1, "1", "5 2"},
+		{start + testTTL - 1, "1", "6 2"},
+		{-1, "1", "7 2"},
+		{start + 2*testTTL - 1, "1", "1 1"}, // the record before has not prolonged the key
+		{start + 2*testTTL, "2", "2 2"},     // the value of the undated key has expired with the key
+	} {
+		if got := b.feedAt(c.at, "k", `{"v":`+c.value+`}`); got != c.want {
+			t.Errorf("record %d: %s, want %s", i, got, c.want)
+		}
+	}
+}

@@ -1,0 +1,142 @@
+// Package retract implements the verb aggregate for an input that is a table. Each change takes the
+// old row out of its group and adds the new one, so the results always describe the current rows.
+package retract
+
+import (
+	"encoding/binary"
+	"errors"
+
+	"github.com/weirstream/weir/topology/format"
+	"github.com/weirstream/weir/topology/internal/accumulate"
+	"github.com/weirstream/weir/topology/internal/btree"
+	"github.com/weirstream/weir/topology/internal/change"
+	"github.com/weirstream/weir/topology/internal/keyed"
+	"github.com/weirstream/weir/topology/row"
+	"github.com/weirstream/weir/topology/step"
+	"github.com/weirstream/weir/topology/verb"
+)
+
+// Kind is the verb.Compiled.StateKind of State.
+const Kind = "table"
+
+// asStream is the fix for whatever cannot be done with a table.
+const asStream = `to aggregate its changes as a stream, put an operator with filter: "true" and table: false in between`
+
+// Compile compiles the verb aggregate for a table.
+func Compile(c *verb.Compiler) verb.Compiled {
+	aggregates := c.Args.Get("aggregate")
+	columns := accumulate.Compile(c, aggregates)
+	check(c, columns)
+	shape := format.Shape{Format: format.Row}
+	for _, column := range columns {
+		shape.Fields.Columns = append(shape.Fields.Columns, row.Column{Name: column.Name, Type: column.Type()})
+	}
+	timed := c.In.Timed
+	return verb.Compiled{
+		Output: &verb.Output{Format: format.Row, Columns: columns.Output(c)},
+		State:  &State{Form: 1, Timed: timed, Fields: columns.Fields(), Results: keyed.ValuesOf(&shape)}, StateKind: Kind,
+		Does: "aggregate " + accumulate.Describe(aggregates) + ", retracting old rows",
+		// Only an operator that buffers records stores their values.
+		OnlyExpressions: !timed, Time: verb.OnArrival, Tables: verb.Changes, MakesTable: true,
+		New: func(ctx *verb.Context) (verb.Operator, error) {
+			h, err := newHandler(ctx, columns)
+			if err != nil {
+				return nil, err
+			}
+			return keyed.New(ctx, keyed.Options{Ordered: timed}, h)
+		},
+	}
+}
+
+// check reports the functions and options that cannot be used with a table.
+func check(c *verb.Compiler, columns accumulate.Columns) {
+	for _, column := range columns {
+		switch f, arg := column.Function, c.Args.Get("aggregate").Get(column.Name); {
+		case f == accumulate.ApproxDistinct:
+			c.Errorf(arg, "the input is a table, and %s cannot retract a row that changes; use count_distinct", f)
+		case f.Ordered():
+			c.Errorf(arg, "the input is a table, whose rows have no order for %s; use min or max, or, %s", f, asStream)
+		}
+	}
+	if emit := c.Args.Get("emit"); emit.Given() && emit.Text != "every_update" {
+		c.Errorf(emit, "the input is a table, and its aggregate emits every change; remove emit, or, %s", asStream)
+	}
+	for _, name := range []string{"ttl", "ttl_time"} {
+		if arg := c.Args.Get(name); arg.Given() {
+			c.Errorf(arg, "the input is a table, and a group is kept for as long as it has rows; remove %s, or, %s", name, asStream)
+		}
+	}
+}
+
+// State describes the state. The table "groups" has a group for each key, and the table "counted" has
+// a btree for each key and each counted field.
+type State struct {
+	Form int `json:"form"`
+	// Timed is true if changes wait for the watermark.
+	Timed  bool              `json:"timed,omitempty"`
+	Fields accumulate.Fields `json:"fields"`
+	// Results describes the stored result of a group.
+	Results keyed.Values `json:"results"`
+}
+
+const groupsTable, countedTable = "groups", "counted"
+
+// Tables implements verb.State.
+func (s *State) Tables() []verb.TableSpec {
+	return []verb.TableSpec{
+		keyed.QueueTable(), {Name: groupsTable, Render: s.render}, {Name: countedTable, Keys: verb.CompositeKeys, Hidden: true},
+	}
+}
+
+func (s *State) render(e verb.Entry, _ verb.GroupValues) (verb.Rendered, error) {
+	g, err := readGroup(e.Value)
+	if err != nil {
+		return verb.Rendered{}, err
+	}
+	text, err := s.Results.AppendJSON(nil, g.result)
+	return verb.Rendered{JSON: text}, err
+}
+
+// Compare implements verb.Comparer.
+func (s *State) Compare(stored verb.State) verb.Comparison {
+	was, ok := stored.(*State)
+	switch {
+	case !ok || was.Form != s.Form:
+		return verb.Comparison{Refusal: "another version of Weir wrote its state in a format that this version cannot read"}
+	case was.Timed != s.Timed:
+		return verb.Comparison{Refusal: "its input has gained or lost event time"}
+	}
+	if changed := s.Fields.Changes(was.Fields); changed != "" {
+		return verb.Comparison{Refusal: changed + ", and an aggregate over a table must retract each row as it was added"}
+	}
+	return verb.Comparison{}
+}
+
+// group is the state of a key. It is stored as the number of rows (varint), the accumulator as
+// btree.AppendField writes it, and the result as the new row of a change.
+type group struct {
+	rows        int64
+	accumulator []byte
+	// result is the last row that was emitted, or nil.
+	result []byte
+}
+
+var errCorrupt = step.Fatal(errors.New("a group of an aggregate in the state is corrupt"))
+
+func (g *group) append(dst []byte) []byte {
+	return change.Append(btree.AppendField(binary.AppendVarint(dst, g.rows), g.accumulator), nil, g.result)
+}
+
+// readGroup returns a group with views into stored.
+func readGroup(stored []byte) (g group, err error) {
+	rows, n := binary.Varint(stored)
+	if n <= 0 {
+		return g, errCorrupt
+	}
+	accumulator, rest, ok := btree.Cut(stored[n:])
+	if !ok {
+		return g, errCorrupt
+	}
+	_, result, err := change.Rows(rest)
+	return group{rows, accumulator, result}, err
+}
