@@ -299,14 +299,9 @@ func (m *mortal) Upsert(group record.KeyGroup, key []byte, size int) (value []by
 	if m.keys { // else a late record does not find what its key had before it began anew
 		now = m.clock.at(group)
 	}
-	switch {
-	case stamp != undated || now == undated:
-	case m.keys:
-		stamp = max(now, since)
-		err = m.clock.markDated(group, key, stamp)
-	default:
-		if stamp, err = m.datedAt(group, key); err == nil {
-			value, _, err = m.Table.Upsert(group, key, stampSize+size)
+	if stamp == undated && now != undated {
+		if stamp, err = m.date(group, key, max(now, since)); err == nil {
+			value, _, err = m.Table.Upsert(group, key, stampSize+size) // date may have called the table
 		}
 	}
 	if err == nil && found && (now != undated && now-stamp >= m.clock.ttl || stamp < since) {

@@ -52,9 +52,12 @@ func (c *clock) markDated(group record.KeyGroup, key []byte, at int64) error {
 	return nil
 }
 
-// datedAt returns the time of markDated for the key of a count_distinct value, and a time that has
-// expired if the store has removed the note.
-func (m *mortal) datedAt(group record.KeyGroup, key []byte) (int64, error) {
+// date returns when an undated entry counts as used, now that its key has a time. For a count_distinct
+// value that is the time of markDated, or a time that has expired if the store has removed the note.
+func (m *mortal) date(group record.KeyGroup, key []byte, now int64) (int64, error) {
+	if m.keys {
+		return now, m.clock.markDated(group, key, now)
+	}
 	recordKey, _, _ := verb.SplitKey(key)
 	note, found, err := m.Table.Get(group, verb.AppendKey(nil, recordKey, nil))
 	if err != nil || !found || len(note) < stampSize {
