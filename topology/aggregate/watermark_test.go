@@ -3,6 +3,8 @@ package aggregate
 import (
 	"testing"
 	"time"
+
+	"github.com/weirstream/weir/record"
 )
 
 func TestRecordsWithoutATimestampResetNothing(t *testing.T) {
@@ -25,6 +27,22 @@ func TestRecordsWithoutATimestampResetNothing(t *testing.T) {
 	} {
 		if got := b.feedAt(c.at, "k", `{"v":`+c.value+`}`); got != c.want {
 			t.Errorf("record %d: %s, want %s", i, got, c.want)
+		}
+	}
+}
+
+func TestAChangedKeyOutlivesTheBarrierThatEmitsIt(t *testing.T) {
+	o := Options{Lifetime: &Lifetime{TTL: testTTL * time.Millisecond, By: EventTime}, Now: time.Now, Owns: ownsAll, Timed: true, OnCheckpoint: true}
+	b := newBenchOn(t, map[string]*memory{}, o, "count()")
+	const start = 1e12
+	b.feedAt(start, "k", "{}")
+	if _, err := b.op.Advance(record.Watermark{Time: start + 5*testTTL}, nil); err != nil {
+		t.Fatal(err)
+	}
+	for i, want := range []bool{false, true} {
+		_, err := b.op.Barrier(record.CheckpointID(i+1), new(record.Batch))
+		if expired := b.tables[valuesTable].before > start; err != nil || expired != want {
+			t.Errorf("at barrier %d the key has expired: %t, %v", i+1, expired, err)
 		}
 	}
 }

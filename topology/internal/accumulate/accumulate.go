@@ -13,6 +13,7 @@ import (
 	"encoding/binary"
 	"errors"
 	"fmt"
+	"slices"
 
 	"github.com/weirstream/weir/topology/lazyjson"
 	"github.com/weirstream/weir/topology/row"
@@ -58,6 +59,8 @@ type Accumulators struct {
 	size     int
 	ordered  bool
 	distinct []int
+	// onlyCounts is true if every field is a count. Add and Merge then need no cells.
+	onlyCounts bool
 	// cells and others are the parts of the accumulators of the current call.
 	cells, others []cell
 	// packed is the last accumulator that a call has returned in memory of its own.
@@ -85,6 +88,7 @@ func New(fields Fields) (*Accumulators, error) {
 			a.distinct = append(a.distinct, i)
 		}
 	}
+	a.onlyCounts = !slices.ContainsFunc(fields, func(f Field) bool { return f.Function != Count.String() })
 	return a, nil
 }
 
@@ -159,6 +163,14 @@ func (a *Accumulators) Retract(acc []byte, values []row.Value) ([]byte, error) {
 }
 
 func (a *Accumulators) add(acc []byte, values []row.Value, order []byte, weight int64) ([]byte, error) {
+	if a.onlyCounts && len(acc) == a.size {
+		for i := range a.fields {
+			if values[i].Bool() {
+				addInt(acc[i*countSize:], weight)
+			}
+		}
+		return acc, nil
+	}
 	if err := a.split(acc, a.cells); err != nil {
 		return nil, err
 	}
@@ -175,6 +187,12 @@ func (a *Accumulators) add(acc []byte, values []row.Value, order []byte, weight 
 
 // Merge adds the values of src to dst. The result is like that of Add.
 func (a *Accumulators) Merge(dst, src []byte) ([]byte, error) {
+	if a.onlyCounts && len(dst) == a.size && len(src) == a.size {
+		for at := 0; at < a.size; at += countSize {
+			addInt(dst[at:], readInt(src[at:]))
+		}
+		return dst, nil
+	}
 	if err := a.split(dst, a.cells); err != nil {
 		return nil, err
 	}
