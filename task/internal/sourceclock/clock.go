@@ -8,6 +8,7 @@ package sourceclock
 
 import (
 	"fmt"
+	"slices"
 	"sync/atomic"
 	"time"
 
@@ -143,8 +144,11 @@ func (c *Clock) Read(b *record.Batch) error {
 	if c.current, p.offset = p, b.Next; len(b.Records) == 0 {
 		return nil
 	}
-	p.delivered = c.opts.Now()
-	if t := p.source.time; t != nil && t.Estimated {
+	t := p.source.time
+	if t != nil && t.Estimated && !slices.ContainsFunc(b.Records, func(r record.Record) bool { return r.Timestamp >= 0 }) {
+		return nil // records without a timestamp do not keep a partition from becoming idle
+	}
+	if p.delivered = c.opts.Now(); t != nil && t.Estimated {
 		latest := p.delivered.Add(t.Ahead).UnixMilli()
 		for i := range b.Records {
 			if at := b.Records[i].Timestamp; at >= 0 && at <= latest {

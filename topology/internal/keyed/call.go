@@ -56,6 +56,8 @@ func (c *Call) emit(r record.Record, due int64) {
 	r.Side, r.Stamp = 0, nil
 	if o.ctx.Stamps {
 		r.Stamp = &record.Stamp{Due: due, Origin: c.origin()}
+	} else if o.ctx.Timed && due > r.Timestamp { // the verb behind an order stage may read the due time
+		r.Stamp = &record.Stamp{Due: due}
 	}
 	c.emitted++
 	o.out, o.outBytes = append(o.out, r), o.outBytes+len(r.Key)+len(r.Value)
