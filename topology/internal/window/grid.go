@@ -1,0 +1,89 @@
+package window
+
+import "time"
+
+// grid numbers fixed windows. Neither start nor end ever falls from one number to the next.
+type grid struct {
+	Spec
+	// zone is nil if the windows follow UTC.
+	zone *time.Location
+	// origin is the wall time at which window 0 starts, unless the windows are months.
+	origin int64
+	// recent is the last result of windowsOf. Neighbouring records mostly share it.
+	recent span
+}
+
+// span tells that the times from from up to but not including to are in the windows first to last.
+type span struct {
+	from, to    int64
+	first, last int64
+	// closes is the end of the window first.
+	closes int64
+}
+
+// firstMonday is 1970-01-05.
+const firstMonday = 4 * day
+
+// averageMonth is the length of a Gregorian month in milliseconds.
+const averageMonth = 2_629_746_000
+
+func newGrid(s Spec) (g *grid, err error) {
+	g = &grid{Spec: s, origin: s.Offset}
+	if s.Zone == "" {
+		return g, nil
+	}
+	if !s.Months && s.Every%week == 0 {
+		g.origin += firstMonday
+	}
+	g.zone, err = loadZone(s.Zone)
+	return g, err
+}
+
+func (g *grid) start(window int64) int64 { return g.at(window * g.Every) }
+func (g *grid) end(window int64) int64   { return g.at(window*g.Every + g.Size) }
+
+// at returns the time that is n milliseconds or months after the start of window 0.
+func (g *grid) at(n int64) int64 {
+	wall := g.origin + n
+	if g.Months {
+		wall = time.Date(1970, time.Month(1+g.OffsetMonths+n), 1, 0, 0, 0, 0, time.UTC).UnixMilli() + g.Offset
+	}
+	if g.zone == nil {
+		return wall
+	}
+	return instant(g.zone, wall)
+}
+
+// after returns the first window i for which at(i*Every+shift) is after t.
+func (g *grid) after(t, shift int64) int64 {
+	n := t - g.origin
+	if g.Months {
+		n = n/averageMonth - g.OffsetMonths
+	}
+	i := (n - shift) / g.Every // an estimate, which is off by a few windows at most
+	for g.at(i*g.Every+shift) > t {
+		i--
+	}
+	for g.at(i*g.Every+shift) <= t {
+		i++
+	}
+	return i
+}
+
+// firstOpen returns the first window that ends after t.
+func (g *grid) firstOpen(t int64) int64 { return g.after(t, g.Size) }
+
+// windowsOf returns the windows that contain t. The result is valid until the next call.
+func (g *grid) windowsOf(t int64) *span {
+	if t < g.recent.from || t >= g.recent.to {
+		g.locate(t)
+	}
+	return &g.recent
+}
+
+func (g *grid) locate(t int64) {
+	s := &g.recent
+	s.first, s.last = g.firstOpen(t), g.after(t, 0)-1
+	s.closes = g.end(s.first)
+	s.from, s.to = max(g.end(s.first-1), g.start(s.last)), min(s.closes, g.start(s.last+1))
+}

@@ -1,0 +1,61 @@
+package window
+
+import (
+	"archive/zip"
+	_ "embed" // for zoneRules
+	"errors"
+	"fmt"
+	"io/fs"
+	"strings"
+	"time"
+
+	"github.com/weirstream/weir/internal/nearest"
+)
+
+// zoneRules is the IANA Time Zone Database (public domain) as Go distributes it. time.LoadLocation
+// prefers the files of the host, with which two instances of a job could disagree about a window.
+//
+//go:generate cp $GOROOT/lib/time/zoneinfo.zip zoneinfo.zip
+//go:embed zoneinfo.zip
+var zoneRules string
+
+// loadZone returns the embedded rules of a time zone.
+func loadZone(name string) (*time.Location, error) {
+	if name == "Local" {
+		return nil, errors.New(`"Local" depends on the machine, expected an IANA time zone such as Europe/Berlin or UTC`)
+	}
+	archive, err := zip.NewReader(strings.NewReader(zoneRules), int64(len(zoneRules)))
+	if err != nil {
+		return nil, fmt.Errorf("read the embedded time zones: %w", err)
+	}
+	rules, err := fs.ReadFile(archive, name)
+	if err != nil {
+		var names []string
+		for _, f := range archive.File {
+			names = append(names, f.Name)
+		}
+		return nil, fmt.Errorf("%q is not a time zone%s, expected an IANA name such as Europe/Berlin or UTC", name, nearest.Hint(name, names))
+	}
+	return time.LoadLocationFromTZData(name, rules)
+}
+
+// instant returns the first time at which the clocks of zone show wall or later. wall counts the
+// milliseconds from 1970-01-01 00:00 on those clocks. A skipped wall time gives the moment of the
+// change, and a repeated one gives its first occurrence.
+func instant(zone *time.Location, wall int64) int64 {
+	// No zone is a whole day ahead of UTC, so the clocks show less than wall at the start.
+	for from := wall - day; ; {
+		at := time.UnixMilli(from).In(zone)
+		_, seconds := at.Zone()
+		_, next := at.ZoneBounds()
+		t := max(from, wall-int64(seconds)*1000)
+		if next.IsZero() || t < next.UnixMilli() {
+			return t
+		}
+		// On the last day of a leap year, ZoneBounds may return an end that has passed already.
+		if next.UnixMilli() <= from {
+			return t
+		}
+		from = next.UnixMilli()
+	}
+}
