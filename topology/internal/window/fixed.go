@@ -27,7 +27,7 @@ type fixed struct {
 }
 
 // warmAhead is the number of cells that are prefetched together.
-const warmAhead = 64
+const warmAhead = 32
 
 // The tag of a timer is the number of a window (record.AppendTime) and the kind. The tag of a pane's
 // timer ends with the number of the pane's further windows (uvarint). A window's timer thus fires

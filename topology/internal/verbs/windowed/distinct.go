@@ -1,0 +1,153 @@
+package windowed
+
+import (
+	"crypto/sha256"
+	"encoding/binary"
+	"errors"
+
+	"github.com/weirstream/weir/topology/internal/btree"
+	"github.com/weirstream/weir/topology/internal/window"
+	"github.com/weirstream/weir/topology/step"
+	"github.com/weirstream/weir/topology/verb"
+)
+
+// The names of a field's tables are these prefixes and the name of the field.
+const distinctPrefix, unionPrefix = "distinct.", "union."
+
+// The first byte of a key in the trees. The value itself follows plainKey. The SHA-256 hash of a
+// value of more than maxPlain bytes follows hashedKey. Nothing follows sizeKey.
+const (
+	sizeKey byte = iota
+	plainKey
+	hashedKey
+)
+
+const maxPlain = 64
+
+var errCorrupt = step.Fatal(errors.New("a window of an aggregate in the state is corrupt"))
+
+// distinct keeps the values of one count_distinct field.
+//
+// Each pane has a tree of its values, without payload. Counts of panes cannot be added, so hopping
+// windows also keep the union of each key's sealed panes. That tree maps a value to the last window
+// in which it counts (varint), and sizeKey to the number of values (varint). A value thus costs the
+// same whatever the number of its windows is.
+type distinct struct {
+	column int
+	// union is nil unless results are merged from several panes.
+	panes, union *btree.Tree
+	// inResult is the size of the union when the current result was begun.
+	inResult  int64
+	name, key []byte
+}
+
+func openDistinct(ctx *verb.Context, column int, name string, merges bool) (*distinct, error) {
+	table, err := ctx.Table(distinctPrefix + name)
+	d := &distinct{column: column, panes: btree.New(table)}
+	if err == nil && merges {
+		table, err = ctx.Table(unionPrefix + name)
+		d.union = btree.New(table)
+	}
+	return d, err
+}
+
+// choose selects the trees of a pane and of its key.
+func (d *distinct) choose(p *window.Pane) {
+	d.name = p.AppendName(d.name[:0])
+	if d.panes.SelectKey(p.Group, p.Key, d.name); d.union != nil {
+		d.union.SelectKey(p.Group, p.Key, nil)
+	}
+}
+
+// add adds a value to a pane, and reports whether it is new there.
+func (d *distinct) add(p *window.Pane, value []byte) (added bool, err error) {
+	if len(value) > maxPlain {
+		sum := sha256.Sum256(value)
+		d.key = append(append(d.key[:0], hashedKey), sum[:]...)
+	} else {
+		d.key = append(append(d.key[:0], plainKey), value...)
+	}
+	d.choose(p)
+	if _, found, err := d.panes.Get(d.key); err != nil || found {
+		return false, err
+	}
+	return true, d.panes.Put(btree.Entry{Key: d.key})
+}
+
+// inUnion returns the number that the union has for key.
+func (d *distinct) inUnion(key []byte) (n int64, found bool, err error) {
+	stored, found, err := d.union.Get(key)
+	if err != nil || !found {
+		return 0, false, err
+	}
+	n, size := binary.Varint(stored)
+	if size <= 0 {
+		return 0, false, errCorrupt
+	}
+	return n, true, nil
+}
+
+// resize changes the stored size of the union.
+func (d *distinct) resize(delta int64) error {
+	key := []byte{sizeKey}
+	size, _, err := d.inUnion(key)
+	switch {
+	case err != nil || delta == 0:
+		return err
+	case size+delta == 0:
+		return d.union.Delete(key)
+	}
+	return d.union.Put(btree.Entry{Key: key, Value: binary.AppendVarint(nil, size+delta)})
+}
+
+// seal adds the values of a pane to the union.
+func (d *distinct) seal(p *window.Pane) error {
+	d.choose(p)
+	var added int64
+	last := binary.AppendVarint(nil, p.Last)
+	err := d.panes.Scan(nil, func(e btree.Entry) (bool, error) {
+		until, found, err := d.inUnion(e.Key)
+		if err != nil || found && until >= p.Last {
+			return true, err
+		}
+		if !found {
+			added++
+		}
+		return true, d.union.Put(btree.Entry{Key: e.Key, Value: last})
+	})
+	if err != nil {
+		return err
+	}
+	return d.resize(added)
+}
+
+// beginResult notes the size of the union, before the window's finished panes are dropped.
+func (d *distinct) beginResult(p *window.Pane) (err error) {
+	if d.union != nil {
+		d.choose(p)
+		d.inResult, _, err = d.inUnion([]byte{sizeKey})
+	}
+	return err
+}
+
+// drop removes the values of a pane. They leave the union unless a later pane has them too.
+func (d *distinct) drop(p *window.Pane) error {
+	if d.choose(p); d.union != nil {
+		var removed int64
+		err := d.panes.Scan(nil, func(e btree.Entry) (bool, error) {
+			until, found, err := d.inUnion(e.Key)
+			if err != nil || !found || until > p.Last {
+				return true, err
+			}
+			removed++
+			return true, d.union.Delete(e.Key)
+		})
+		if err == nil {
+			err = d.resize(-removed)
+		}
+		if err != nil {
+			return err
+		}
+	}
+	return d.panes.DeleteRange(nil, nil)
+}

@@ -1,0 +1,131 @@
+package windowed
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/weirstream/weir/topology/internal/accumulate"
+	"github.com/weirstream/weir/topology/internal/window"
+	"github.com/weirstream/weir/topology/verb"
+)
+
+const form = 1
+
+// State describes the state of a windowed aggregate. The cell of a pane is an accumulator of Fields.
+// Each count_distinct field has further tables; see distinct.
+type State struct {
+	Form   int               `json:"form"`
+	Window window.Options    `json:"window"`
+	Fields accumulate.Fields `json:"fields"`
+}
+
+// Tables implements verb.State.
+func (s *State) Tables() []verb.TableSpec {
+	tables := s.Window.Tables(func(dst, cell []byte) ([]byte, error) {
+		a, err := accumulate.New(s.Fields)
+		if err != nil {
+			return nil, err
+		}
+		return a.AppendJSON(dst, cell)
+	})
+	for _, f := range s.Fields {
+		if f.Function != accumulate.CountDistinct.String() {
+			continue
+		}
+		tables = append(tables, verb.TableSpec{Name: distinctPrefix + f.Name, Keys: verb.CompositeKeys, Hidden: true, Unchecked: true})
+		if s.Window.Merges() {
+			tables = append(tables, verb.TableSpec{Name: unionPrefix + f.Name, Keys: verb.CompositeKeys, Hidden: true, Unchecked: true})
+		}
+	}
+	return tables
+}
+
+// Compare implements verb.Comparer. Weir names the keys of window that have changed.
+func (s *State) Compare(stored verb.State) verb.Comparison {
+	was, ok := stored.(*State)
+	switch {
+	case !ok || was.Form != s.Form:
+		return verb.Comparison{Refusal: "another version of Weir wrote its state in a format that this version cannot read"}
+	case was.Window.Spec != s.Window.Spec:
+		return verb.Comparison{Refusal: "its open windows do not fit the new definition"}
+	case was.Window.Provisional != s.Window.Provisional:
+		return verb.Comparison{Refusal: fmt.Sprintf("emit was %s and is now %s", was.emit(), s.emit())}
+	}
+	sources, changes := compareFields(was.Fields, s.Fields)
+	c := verb.Comparison{Fields: changes}
+	moved := len(was.Fields) != len(sources)
+	for i, source := range sources {
+		moved = moved || source != i
+	}
+	if moved {
+		c.Migrate = func(_, _ time.Time) verb.Migration { return s.migration(was, sources) }
+	}
+	return c
+}
+
+func (s *State) emit() string {
+	if s.Window.Provisional {
+		return everyUpdate
+	}
+	return onClose
+}
+
+// compareFields returns, for each field of now, the index of the stored field that it continues or -1.
+func compareFields(before, now accumulate.Fields) (sources []int, changes []verb.FieldChange) {
+	add := func(f accumulate.Field, fate verb.Fate, reason string, args ...any) {
+		changes = append(changes, verb.FieldChange{Field: f.Name, Fate: fate, Reason: fmt.Sprintf(reason, args...)})
+	}
+	for _, is := range now {
+		i := indexOf(before, is.Name)
+		switch {
+		case i < 0:
+			add(is, verb.New, "%s starts with empty state, so in the open windows it covers only the records from now on", is)
+		case before[i].Function != is.Function || before[i].Type != is.Type || before[i].Parameter != is.Parameter:
+			add(is, verb.Incompatible, "it was %s and is now %s", typed(before[i]), typed(is))
+			i = -1
+		case before[i].Argument != is.Argument:
+			add(is, verb.Kept, "earlier records were aggregated as %s, new records are aggregated as %s", before[i], is)
+		}
+		sources = append(sources, i)
+	}
+	for _, was := range before {
+		if indexOf(now, was.Name) < 0 {
+			add(was, verb.Dropped, "the aggregate no longer has this field; it was %s", was)
+		}
+	}
+	return sources, changes
+}
+
+func indexOf(fields accumulate.Fields, name string) int {
+	return slices.IndexFunc(fields, func(f accumulate.Field) bool { return f.Name == name })
+}
+
+func typed(f accumulate.Field) string {
+	if f.Type == "" {
+		return f.String()
+	}
+	return f.String() + " of type " + f.Type
+}
+
+// migration rewrites the accumulators, and drops the values of the fields that do not continue.
+func (s *State) migration(was *State, sources []int) verb.Migration {
+	from, fromErr := accumulate.New(was.Fields)
+	to, toErr := accumulate.New(s.Fields)
+	project := func(dst, cell []byte) ([]byte, error) { return to.Project(dst, from, cell, sources) }
+	return verb.Migration{Value: func(e verb.Entry) ([]byte, bool, error) {
+		if err := cmp.Or(fromErr, toErr); err != nil {
+			return nil, false, err
+		}
+		for _, prefix := range []string{distinctPrefix, unionPrefix} {
+			if name, ok := strings.CutPrefix(e.Table, prefix); ok {
+				i := indexOf(s.Fields, name)
+				return e.Value, i >= 0 && sources[i] >= 0, nil
+			}
+		}
+		value, err := window.RewriteCells(e, project)
+		return value, err == nil, err
+	}}
+}

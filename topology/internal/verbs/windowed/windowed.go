@@ -1,0 +1,85 @@
+// Package windowed adds windows to the verb aggregate.
+package windowed
+
+import (
+	"maps"
+	"slices"
+
+	"github.com/weirstream/weir/topology/format"
+	"github.com/weirstream/weir/topology/internal/accumulate"
+	"github.com/weirstream/weir/topology/internal/window"
+	"github.com/weirstream/weir/topology/verb"
+)
+
+const stateKind = "window"
+
+// The values of the option emit.
+const (
+	everyUpdate  = "every_update"
+	onCheckpoint = "on_checkpoint"
+	onClose      = "on_close"
+)
+
+// Extend returns the verb aggregate with the option window. An operator without a window is compiled
+// by v as before.
+func Extend(v verb.Verb) verb.Verb {
+	v.Options = append(slices.Clone(v.Options), window.Property())
+	for i := range v.Options {
+		if p := &v.Options[i]; p.Name == "emit" {
+			p.Enum = append(slices.Clip(p.Enum), onClose)
+			p.Doc = "When an aggregate emits its row. Without a window: after every record (every_update, the default), or once per changed key at each checkpoint (on_checkpoint). " +
+				"With a window: once when the window closes (on_close, the default), or provisionally after every record (every_update)."
+		}
+	}
+	kinds := map[string]func() verb.State{stateKind: func() verb.State { return new(State) }}
+	maps.Copy(kinds, v.StateKinds)
+	running := v.Compile
+	v.StateKinds, v.Compile = kinds, func(c *verb.Compiler) verb.Compiled {
+		if c.Args.Get(window.Option).Given() {
+			return compile(c)
+		}
+		if emit := c.Args.Get("emit"); emit.Text == onClose {
+			c.Errorf(emit, "on_close needs a window; add one, such as window: {size: 1h}, or use every_update or on_checkpoint")
+		}
+		return running(c)
+	}
+	return v
+}
+
+func compile(c *verb.Compiler) verb.Compiled {
+	checkArguments(c)
+	columns := accumulate.Compile(c, c.Args.Get("aggregate"))
+	state := &State{
+		Form: form, Fields: columns.Fields(),
+		Window: window.Options{Spec: window.Compile(c), Provisional: c.Args.Get("emit").Text == everyUpdate},
+	}
+	return verb.Compiled{
+		Output: &verb.Output{Format: format.Row, Columns: append(window.Columns(), columns.Output(c)...), Prune: true},
+		State:  state, StateKind: stateKind, Time: verb.OnArrival, ReportsLate: true,
+		OnlyExpressions: !state.Window.Ordered(), NotInKeys: columns.NotInKeys(),
+		New: func(ctx *verb.Context) (verb.Operator, error) {
+			contents, err := newContents(ctx, columns, state)
+			if err != nil {
+				return nil, err
+			}
+			return window.New(ctx, state.Window, contents)
+		},
+	}
+}
+
+// checkArguments reports what an aggregate may have only without a window.
+func checkArguments(c *verb.Compiler) {
+	if emit := c.Args.Get("emit"); emit.Text == onCheckpoint {
+		c.Errorf(emit, "on_checkpoint cannot be used with a window; use on_close for final rows or every_update for provisional ones")
+	}
+	for _, name := range []string{"ttl", "ttl_time"} {
+		if a := c.Args.Get(name); a.Given() {
+			c.Errorf(a, "cannot be used with a window, whose state is removed when it closes; remove %s", name)
+		}
+	}
+	for _, a := range c.Args.Get("aggregate").Items {
+		if a.Name == window.StartColumn || a.Name == window.EndColumn {
+			c.Errorf(a, "every row of a window has the field %s already; choose another name", a.Name)
+		}
+	}
+}
