@@ -1,0 +1,160 @@
+package top
+
+import (
+	"bytes"
+	"fmt"
+	"strconv"
+
+	"github.com/weirstream/weir/record"
+	"github.com/weirstream/weir/topology/expression"
+	"github.com/weirstream/weir/topology/format"
+	"github.com/weirstream/weir/topology/internal/btree"
+	"github.com/weirstream/weir/topology/internal/keyed"
+	"github.com/weirstream/weir/topology/row"
+	"github.com/weirstream/weir/topology/verb"
+)
+
+// ranking ranks rows and makes the result. Every kind of top operator has one.
+type ranking struct {
+	ctx      *verb.Context
+	n        int
+	terms    []term
+	programs []*expression.Program
+	values   keyed.Values
+	tree     *btree.Tree
+	// list is the JSON list so far, without its closing bracket.
+	list, buf []byte
+}
+
+func newRanking(ctx *verb.Context, n int, terms []term, values keyed.Values) (*ranking, error) {
+	table, err := ctx.Table(rowsTable)
+	r := &ranking{ctx: ctx, n: n, terms: terms, values: values, tree: btree.New(table)}
+	for _, t := range terms {
+		r.programs = append(r.programs, ctx.Program(t.expression))
+	}
+	return r, err
+}
+
+// appendRank appends bytes that sort as by orders the rows, best first. No rank is the beginning of
+// another. It refuses a row that is too large whatever its rank is, so that the order of arrival
+// does not decide which rows are refused.
+func (k *ranking) appendRank(dst []byte, r *record.Record) ([]byte, error) {
+	k.ctx.Frame.Load(r)
+	start := len(dst)
+	for i, p := range k.programs {
+		v, err := p.Eval(k.ctx.Frame)
+		if err == nil {
+			dst, err = appendTerm(dst, v, k.terms[i].descending)
+		}
+		if err != nil {
+			return nil, fmt.Errorf("by %s: %w", p.Source(), err)
+		}
+	}
+	if size, limit := len(r.Value)+len(dst)-start, min(maxRowBytes, maxListBytes/k.n); size > limit {
+		return nil, fmt.Errorf("the row and its values of by have %d bytes, and the limit for n: %d is %d; lower n, or remove fields with map", size, k.n, limit)
+	}
+	return dst, nil
+}
+
+// addToList appends a row to the next result.
+func (k *ranking) addToList(text []byte) {
+	separator := byte(',')
+	if len(k.list) == 0 {
+		separator = '['
+	}
+	k.list = append(append(k.list, separator), text...)
+}
+
+// result returns a row of the leading values and the list, which must not be empty, and starts a new list.
+func (k *ranking) result(c *keyed.Call, leading ...row.Value) ([]byte, error) {
+	k.list = append(k.list, ']')
+	list, err := row.FromJSON(k.list)
+	if k.list = k.list[:0]; err == nil {
+		k.buf, err = k.ctx.Output.Append(k.buf[:0], append(leading, list))
+	}
+	return format.Copy(c.Batch, k.buf), err
+}
+
+// The first byte of a term. A descending term has all its bytes inverted, so nullTerm sorts after
+// the others in both directions.
+const (
+	falseTerm byte = iota + 1
+	trueTerm
+	negativeTerm
+	zeroTerm
+	positiveTerm
+	stringTerm
+	composedTerm
+	nullTerm = 0xff
+)
+
+// appendTerm appends one value of a rank. Booleans sort before numbers, strings, and lists and objects.
+func appendTerm(dst []byte, v row.Value, descending bool) ([]byte, error) {
+	start := len(dst)
+	switch v.Kind() {
+	case row.Null:
+		return append(dst, nullTerm), nil
+	case row.IsBool:
+		if dst = append(dst, falseTerm); v.Bool() {
+			dst[start] = trueTerm
+		}
+	case row.IsString:
+		dst = appendEscaped(append(dst, stringTerm), v.Text())
+	case row.IsJSON:
+		text, err := v.AppendCanonical(nil)
+		if err != nil {
+			return nil, err
+		}
+		dst = appendEscaped(append(dst, composedTerm), text)
+	default:
+		var buf [32]byte
+		text, err := v.AppendJSON(buf[:0])
+		if err != nil {
+			return nil, err
+		}
+		dst = appendNumber(dst, text)
+	}
+	if descending {
+		invert(dst[start:])
+	}
+	return dst, nil
+}
+
+// appendNumber appends a JSON number as its sign, its decimal exponent and its significant digits.
+// Integers, floats and decimals thus compare exactly.
+func appendNumber(dst, text []byte) []byte {
+	text, negative := bytes.CutPrefix(text, []byte{'-'})
+	var exponent int64
+	if e := bytes.IndexAny(text, "eE"); e >= 0 {
+		exponent, _ = strconv.ParseInt(string(text[e+1:]), 10, 62) // the nearest limit if it is out of range
+		text = text[:e]
+	}
+	whole, fraction, _ := bytes.Cut(text, []byte{'.'})
+	var buf [32]byte
+	digits := bytes.TrimLeft(append(append(buf[:0], whole...), fraction...), "0")
+	if len(digits) == 0 {
+		return append(dst, zeroTerm)
+	}
+	start := len(dst)
+	dst = record.AppendTime(append(dst, positiveTerm), exponent+int64(len(digits)-len(fraction)))
+	if dst = append(append(dst, bytes.TrimRight(digits, "0")...), 0); negative {
+		dst[start] = negativeTerm
+		invert(dst[start+1:])
+	}
+	return dst
+}
+
+// appendEscaped appends text so that it keeps its order and is not the beginning of another text.
+func appendEscaped(dst, text []byte) []byte {
+	for part := range bytes.SplitSeq(text, []byte{0}) {
+		dst = append(append(dst, part...), 0, 1)
+	}
+	dst[len(dst)-1] = 0
+	return dst
+}
+
+func invert(b []byte) {
+	for i := range b {
+		b[i] = ^b[i]
+	}
+}

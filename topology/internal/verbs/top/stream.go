@@ -1,0 +1,192 @@
+package top
+
+import (
+	"bytes"
+	"encoding/binary"
+	"fmt"
+	"slices"
+
+	"github.com/weirstream/weir/record"
+	"github.com/weirstream/weir/topology/internal/btree"
+	"github.com/weirstream/weir/topology/internal/keyed"
+	"github.com/weirstream/weir/topology/internal/window"
+	"github.com/weirstream/weir/topology/row"
+	"github.com/weirstream/weir/topology/step"
+	"github.com/weirstream/weir/topology/verb"
+)
+
+// A cell has the number of rows in its tree and the number of rows that were ever put there, each as
+// a big-endian uint64. The cutoff follows: the first bytes of the best key that was removed, padded
+// with zeros. It is valid once the two numbers differ.
+const (
+	addedAt, cutoffAt = 8, 16
+	cutoffSize        = 48
+	cellSize          = cutoffAt + cutoffSize
+)
+
+func renderCell(dst, cell []byte) ([]byte, error) {
+	if len(cell) != cellSize {
+		return nil, errCorrupt
+	}
+	return fmt.Appendf(dst, `{"rows":%d}`, binary.BigEndian.Uint64(cell)), nil
+}
+
+// lists keeps the best rows of the panes of a stream. It implements window.Contents.
+type lists struct {
+	*ranking
+	// slack is the number of rows beyond n that a tree may have before it is cut back to n.
+	slack int
+	// key and value are those of the record of the last Read. admitted tells whether Add stored it.
+	key, value []byte
+	admitted   bool
+	// best has the best rows of the merged panes, in order.
+	best    []btree.Entry
+	scratch []byte
+}
+
+// EmptySize implements window.Contents.
+func (*lists) EmptySize() int { return cellSize }
+
+// Read implements window.Contents.
+func (l *lists) Read(c *keyed.Call, r *record.Record) (err error) {
+	if l.key, err = l.appendRank(l.key[:0], r); err != nil {
+		return err
+	}
+	l.scratch = c.Origin(l.scratch[:0])
+	l.key, l.value = appendEscaped(record.AppendTime(l.key, c.Time), l.scratch), r.Value
+	return nil
+}
+
+func (l *lists) treeOf(p *window.Pane) *btree.Tree {
+	l.scratch = p.AppendName(l.scratch[:0])
+	return l.tree.SelectKey(p.Group, p.Key, l.scratch)
+}
+
+// Add implements window.Contents.
+func (l *lists) Add(p *window.Pane, cell []byte) ([]byte, error) {
+	if len(cell) != cellSize {
+		return nil, errCorrupt
+	}
+	count, added := binary.BigEndian.Uint64(cell), binary.BigEndian.Uint64(cell[addedAt:])
+	if l.admitted = count == added || bytes.Compare(l.key[:min(len(l.key), cutoffSize)], cell[cutoffAt:]) <= 0; !l.admitted {
+		return nil, nil
+	}
+	text, err := l.values.AppendJSON(nil, l.value)
+	if err != nil {
+		return nil, step.Fatal(err)
+	}
+	// Records without event time may share their time and their origin.
+	l.key = binary.BigEndian.AppendUint64(l.key, added)
+	tree := l.treeOf(p)
+	if err := tree.Put(btree.Entry{Key: l.key, Value: text}); err != nil {
+		return nil, err
+	}
+	if count++; count > uint64(l.n+l.slack) {
+		count, err = uint64(l.n), l.cut(tree, cell[cutoffAt:])
+	}
+	binary.BigEndian.PutUint64(cell, count)
+	binary.BigEndian.PutUint64(cell[addedAt:], added+1)
+	return nil, err
+}
+
+// cut removes all rows after the first n, and updates the cutoff.
+func (l *lists) cut(tree *btree.Tree, cutoff []byte) error {
+	seen := 0
+	err := tree.Scan(nil, func(e btree.Entry) (bool, error) {
+		if seen++; seen > l.n {
+			l.scratch = append(l.scratch[:0], e.Key...)
+		}
+		return seen <= l.n, nil
+	})
+	if err != nil {
+		return err
+	}
+	if seen <= l.n {
+		return errCorrupt
+	}
+	clear(cutoff[copy(cutoff, l.scratch):])
+	return tree.DeleteRange(l.scratch, nil)
+}
+
+// Seal implements window.Contents.
+func (*lists) Seal(*window.Pane, []byte) error { return nil }
+
+// Merge implements window.Contents.
+func (l *lists) Merge(p *window.Pane, _ []byte) error {
+	before := len(l.best)
+	err := l.treeOf(p).Scan(nil, func(e btree.Entry) (bool, error) {
+		if before == l.n && bytes.Compare(e.Key, l.best[before-1].Key) > 0 {
+			return false, nil
+		}
+		l.best = append(l.best, btree.Entry{Key: bytes.Clone(e.Key), Value: bytes.Clone(e.Value)})
+		return len(l.best) < before+l.n, nil
+	})
+	if before > 0 && len(l.best) > before {
+		slices.SortFunc(l.best, func(a, b btree.Entry) int { return bytes.Compare(a.Key, b.Key) })
+		l.best = slices.Delete(l.best, min(l.n, len(l.best)), len(l.best))
+	}
+	return err
+}
+
+// Result implements window.Contents.
+func (l *lists) Result(c *keyed.Call, start, end int64) ([]byte, error) {
+	return l.merged(c, row.OfInt(start), row.OfInt(end))
+}
+
+func (l *lists) merged(c *keyed.Call, leading ...row.Value) ([]byte, error) {
+	if len(l.best) == 0 {
+		return nil, errCorrupt
+	}
+	for _, e := range l.best {
+		l.addToList(e.Value)
+	}
+	l.reset()
+	return l.result(c, leading...)
+}
+
+func (l *lists) reset() { l.best = slices.Delete(l.best, 0, len(l.best)) }
+
+// Drop implements window.Contents.
+func (l *lists) Drop(p *window.Pane, _ []byte) error { return l.treeOf(p).DeleteRange(nil, nil) }
+
+// running is the handler for a stream without a window. Each key has one pane, which never closes.
+type running struct {
+	lists
+	cells verb.Table
+}
+
+// Ahead implements step.Ahead.
+func (h *running) Ahead(records []record.Record) int { return h.cells.Warm(records, h.ctx.Group) }
+
+// Record implements keyed.Handler.
+func (h *running) Record(c *keyed.Call, r *record.Record) error {
+	if r.Value == nil {
+		return nil
+	}
+	if err := h.Read(c, r); err != nil {
+		return err
+	}
+	cell, _, err := h.cells.Upsert(c.Group, c.Key, cellSize)
+	if err != nil {
+		return step.Fatal(err)
+	}
+	p := window.Pane{Group: c.Group, Key: c.Key}
+	if _, err := h.Add(&p, cell); err != nil || !h.admitted {
+		return err
+	}
+	if err := h.Merge(&p, cell); err != nil {
+		return err
+	}
+	if !slices.ContainsFunc(h.best, func(e btree.Entry) bool { return bytes.Equal(e.Key, h.key) }) {
+		h.reset()
+		return nil
+	}
+	value, err := h.merged(c)
+	if err == nil {
+		c.Emit(value, c.Time)
+	}
+	return err
+}
+
+// Timer implements keyed.Handler. The handler sets no timers.
+func (*running) Timer(*keyed.Call, []byte) error { return errCorrupt }

@@ -1,0 +1,129 @@
+package top
+
+import (
+	"bytes"
+	"crypto/sha256"
+	"encoding/binary"
+
+	"github.com/weirstream/weir/record"
+	"github.com/weirstream/weir/topology/internal/btree"
+	"github.com/weirstream/weir/topology/internal/change"
+	"github.com/weirstream/weir/topology/internal/keyed"
+	"github.com/weirstream/weir/topology/step"
+)
+
+// retracting is the handler for a table. It keeps every row, because any of them may move up when a
+// better one is taken back.
+type retracting struct {
+	*ranking
+	// key and text are those of the row at work.
+	key, text []byte
+	// first is the least key that the current change has touched.
+	first, value []byte
+}
+
+// identityBytes is the length up to which the text of a row is part of its key.
+const identityBytes = 256
+
+// appendIdentity appends what tells rows of the same rank apart. A change has only the old row and
+// not its origin, so the row itself must decide.
+func appendIdentity(dst, text []byte) []byte {
+	if len(text) <= identityBytes {
+		return append(dst, text...)
+	}
+	sum := sha256.Sum256(text)
+	return append(append(dst, text[:identityBytes]...), sum[:]...)
+}
+
+func readCounted(value []byte) (count uint64, text []byte, err error) {
+	count, n := binary.Uvarint(value)
+	if n <= 0 || count == 0 {
+		return 0, nil, errCorrupt
+	}
+	return count, value[n:], nil
+}
+
+// Record implements keyed.Handler. An old row that cannot be ranked was rejected when it was new. If
+// the new row is rejected, the old one is still taken back.
+func (h *retracting) Record(c *keyed.Call, r *record.Record) error {
+	before, after, err := change.Rows(r.Value)
+	if err != nil {
+		return err
+	}
+	h.tree.SelectKey(c.Group, c.Key, nil)
+	h.first = h.first[:0]
+	if before != nil && h.read(r, before) == nil {
+		err = h.count(-1)
+	}
+	if err == nil && after != nil {
+		if cause := h.read(r, after); cause != nil {
+			err = step.Fatal(h.ctx.Reject(r, cause))
+		} else {
+			err = h.count(1)
+		}
+	}
+	if err != nil || len(h.first) == 0 {
+		return err
+	}
+	return h.emit(c)
+}
+
+func (h *retracting) read(r *record.Record, value []byte) (err error) {
+	one := *r
+	one.Value = value
+	if h.key, err = h.appendRank(h.key[:0], &one); err != nil {
+		return err
+	}
+	h.text, err = h.values.AppendJSON(h.text[:0], value)
+	h.key = appendIdentity(h.key, h.text)
+	return err
+}
+
+// count changes the number of rows that equal the row at work.
+func (h *retracting) count(delta int64) error {
+	if len(h.first) == 0 || bytes.Compare(h.key, h.first) < 0 {
+		h.first = append(h.first[:0], h.key...)
+	}
+	var count uint64
+	stored, found, err := h.tree.Get(h.key)
+	if err == nil && found {
+		count, _, err = readCounted(stored)
+	}
+	if err != nil {
+		return err
+	}
+	if delta += int64(count); delta <= 0 {
+		return h.tree.Delete(h.key)
+	}
+	h.value = append(binary.AppendUvarint(h.value[:0], uint64(delta)), h.text...)
+	return h.tree.Put(btree.Entry{Key: h.key, Value: h.value})
+}
+
+// emit emits the list, or a tombstone if no row is left. It skips a change below the list.
+func (h *retracting) emit(c *keyed.Call) error {
+	room, below := uint64(h.n), false
+	h.list = h.list[:0]
+	err := h.tree.Scan(nil, func(e btree.Entry) (bool, error) {
+		count, text, err := readCounted(e.Value)
+		for range min(count, room) {
+			h.addToList(text)
+			room--
+		}
+		below = room == 0 && bytes.Compare(e.Key, h.first) < 0
+		return room > 0, err
+	})
+	if err != nil || below {
+		return err
+	}
+	var value []byte
+	if len(h.list) > 0 {
+		value, err = h.result(c)
+	}
+	if err == nil {
+		c.Emit(value, c.Time)
+	}
+	return err
+}
+
+// Timer implements keyed.Handler. The handler sets no timers.
+func (*retracting) Timer(*keyed.Call, []byte) error { return errCorrupt }

@@ -1,0 +1,157 @@
+// Package top defines the verb top, which keeps the best rows of each key.
+package top
+
+import (
+	"bytes"
+	"errors"
+	"strings"
+	"unicode"
+
+	"github.com/weirstream/weir/topology/format"
+	"github.com/weirstream/weir/topology/internal/btree"
+	"github.com/weirstream/weir/topology/internal/keyed"
+	"github.com/weirstream/weir/topology/internal/window"
+	"github.com/weirstream/weir/topology/row"
+	"github.com/weirstream/weir/topology/step"
+	"github.com/weirstream/weir/topology/verb"
+)
+
+const (
+	name    = "top"
+	maxRows = 1000
+	// A row may have maxRowBytes, and n rows may have maxListBytes. Both count the input value and
+	// the results of by.
+	maxRowBytes, maxListBytes = 1 << 20, 16 << 20
+)
+
+// Verb returns the definition.
+func Verb() verb.Verb {
+	return verb.Verb{
+		Property: verb.Property{
+			Name: name, Form: verb.Section,
+			Doc: "Keeps the best rows of each key, and emits them as the list top: when the window closes, or without a window whenever the list changes. Over a table, the result is a table.",
+			Keys: []verb.Property{
+				{Name: "n", Required: true, Doc: "Number of rows in the list, from 1 to 1000."},
+				{Name: "by", Form: verb.Strings, Required: true, Doc: "Expressions that rank the rows, each followed by asc (the default) or desc, such as [revenue desc, name]. Nulls come last."},
+			},
+		},
+		Options:  []verb.Property{window.Property()},
+		Compile:  compile,
+		NewState: func() verb.State { return new(State) },
+	}
+}
+
+// State describes the state.
+//
+// The table "rows" has a tree for each pane, or for each key if there is no window. Over a stream, it
+// maps the rank of a row (see ranking.appendRank), its due time, its origin and a sequence number to
+// the row as JSON. Each tree has a cell; see cellSize. Over a table, a tree maps the rank and
+// appendIdentity of a row to the number of such rows (uvarint) and the row.
+type State struct {
+	Form   int             `json:"form"`
+	Window *window.Options `json:"window,omitempty"`
+	// Table is true if the input is a table, and Timed is true if it has event time.
+	Table bool `json:"table,omitempty"`
+	Timed bool `json:"timed,omitempty"`
+}
+
+const rowsTable, listsTable = "rows", "lists"
+
+var errCorrupt = step.Fatal(errors.New("a list of top in the state is corrupt"))
+
+// Tables implements verb.State.
+func (s *State) Tables() []verb.TableSpec {
+	rows := verb.TableSpec{Name: rowsTable, Keys: verb.CompositeKeys, Unchecked: true, Render: func(e verb.Entry, _ verb.GroupValues) (verb.Rendered, error) {
+		text, err := s.renderRows(nil, e.Value)
+		return verb.Rendered{JSON: text}, err
+	}}
+	switch {
+	case s.Window != nil:
+		rows.Render = s.Window.RenderByPane(s.renderRows)
+		return append(s.Window.Tables(renderCell), rows)
+	case s.Table:
+		return []verb.TableSpec{keyed.QueueTable(), rows}
+	}
+	return []verb.TableSpec{keyed.QueueTable(), rows, {Name: listsTable, Unchecked: true, Hidden: true}}
+}
+
+// renderRows appends the rows in a node of a tree, and returns nil for an inner node.
+func (s *State) renderRows(dst, node []byte) ([]byte, error) {
+	entries, err := btree.Leaf(node)
+	if err != nil || len(entries) == 0 {
+		return nil, err
+	}
+	var rows [][]byte
+	for _, e := range entries {
+		count, text := uint64(1), e.Value
+		if s.Table {
+			if count, text, err = readCounted(e.Value); err != nil {
+				return nil, err
+			}
+		}
+		for range min(count, maxRows) {
+			rows = append(rows, text)
+		}
+	}
+	return append(append(append(dst, `{"candidates":[`...), bytes.Join(rows, []byte{','})...), "]}"...), nil
+}
+
+// term is one element of by.
+type term struct {
+	expression verb.Expression
+	descending bool
+}
+
+func compileTerm(c *verb.Compiler, a verb.Arg) term {
+	var t term
+	text := strings.TrimRightFunc(a.Text, unicode.IsSpace)
+	if space := strings.LastIndexFunc(text, unicode.IsSpace); space >= 0 {
+		if word := strings.ToLower(text[space+1:]); word == "asc" || word == "desc" {
+			a, t.descending = a.Slice(0, space), word == "desc"
+		}
+	}
+	t.expression = c.Expression(a)
+	return t
+}
+
+func compile(c *verb.Compiler) verb.Compiled {
+	n, by := int(c.Int(c.Args.Get(name).Get("n"), 1, maxRows)), c.Args.Get(name).Get("by")
+	if len(by.Items) == 0 {
+		c.Errorf(by, "is empty, expected expressions such as [revenue desc, name]")
+	}
+	var terms []term
+	for _, a := range by.Items {
+		terms = append(terms, compileTerm(c, a))
+	}
+	state := &State{Form: 1, Table: c.In.Table, Timed: c.In.Timed}
+	output := &verb.Output{Format: format.Row}
+	if c.Args.Get(window.Option).Given() {
+		state.Window, output.Columns = &window.Options{Spec: window.Compile(c)}, window.Columns()
+	}
+	output.Columns = append(output.Columns, verb.Column{Name: name, Type: row.Any})
+	values := keyed.ValuesOf(&c.In)
+	return verb.Compiled{
+		Output: output, State: state, Time: verb.OnArrival, ReportsLate: state.Window != nil, Tables: verb.Changes, MakesTable: state.Table,
+		New: func(ctx *verb.Context) (verb.Operator, error) {
+			r, err := newRanking(ctx, n, terms, values)
+			if err != nil {
+				return nil, err
+			}
+			return state.operator(ctx, r)
+		},
+	}
+}
+
+func (s *State) operator(ctx *verb.Context, r *ranking) (verb.Operator, error) {
+	switch {
+	case s.Window != nil:
+		return window.New(ctx, *s.Window, &lists{ranking: r, slack: r.n})
+	case s.Table:
+		return keyed.New(ctx, keyed.Options{Ordered: s.Timed}, &retracting{ranking: r})
+	}
+	cells, err := ctx.Table(listsTable)
+	if err != nil {
+		return nil, err
+	}
+	return keyed.New(ctx, keyed.Options{Ordered: s.Timed}, &running{lists: lists{ranking: r}, cells: cells})
+}
