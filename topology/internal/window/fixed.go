@@ -21,13 +21,9 @@ type fixed struct {
 	provisional bool
 	// sealed is nil unless results are merged from several panes.
 	sealed *btree.Tree
-	// shadows are records whose keys are those of cells, for Table.Warm.
-	shadows         [warmAhead]record.Record
-	shadowKeys, buf []byte
+	ahead  lookahead
+	buf    []byte
 }
-
-// warmAhead is the number of cells that are prefetched together.
-const warmAhead = 32
 
 // The tag of a timer is the number of a window (record.AppendTime) and the kind. The tag of a pane's
 // timer ends with the number of the pane's further windows (uvarint). A window's timer thus fires
@@ -47,36 +43,33 @@ func newFixed(s store, o Options) (h *fixed, err error) {
 	return h, err
 }
 
-// Ahead implements step.Ahead.
-func (h *fixed) Ahead(records []record.Record) int {
-	shadows, keys := h.shadows[:min(len(records), warmAhead)], h.shadowKeys[:0]
-	for i := range shadows {
-		r, from := &records[i], len(keys)
-		if r.Key == nil {
-			shadows[i].Key = nil
-			continue
-		}
-		s := h.grid.windowsOf(r.Timestamp)
-		p := Pane{Key: r.Key, First: s.first, Last: s.last}
-		keys = p.appendKey(keys)
-		shadows[i].Key, shadows[i].Group = keys[from:], h.ctx.Group(r)
-	}
-	h.shadowKeys = keys
-	return h.cells.Warm(shadows, func(r *record.Record) record.KeyGroup { return r.Group })
-}
-
 // Record implements keyed.Handler.
 func (h *fixed) Record(c *keyed.Call, r *record.Record) error {
 	if r.Value == nil {
 		return nil
 	}
 	s := h.grid.windowsOf(r.Timestamp)
+	if h.provisional || c.Time >= s.closes {
+		return h.addToOpen(c, r, s)
+	}
+	if err := h.contents.Read(c, r); err != nil {
+		return err
+	}
+	h.pane = Pane{Group: c.Group, Key: c.Key, First: s.first, Last: s.last}
+	return h.addToPane(c, h.ahead.keyOf(r))
+}
+
+// addToOpen is Record for a record that may be late, or that has provisional rows.
+func (h *fixed) addToOpen(c *keyed.Call, r *record.Record, s *span) error {
 	first, last := s.first, s.last
 	if c.Cursor != nil {
 		first = record.ReadTime(c.Cursor)
 	} else if c.Time >= s.closes {
 		open := h.grid.firstOpen(c.Time)
-		late := &lateError{time: r.Timestamp, watermark: c.Time, start: h.grid.start(first), end: s.closes, missed: min(open, last+1) - first, of: last + 1 - first}
+		late := &lateError{
+			time: r.Timestamp, watermark: c.Time, start: h.grid.start(first), end: s.closes,
+			missed: min(open, last+1) - first, of: last + 1 - first,
+		}
 		if err := h.ctx.Late(r, late); err != nil || open > last {
 			return step.Fatal(err)
 		}
@@ -88,16 +81,18 @@ func (h *fixed) Record(c *keyed.Call, r *record.Record) error {
 	if h.provisional {
 		return h.updateEach(c, r, first, last)
 	}
-	return h.addTo(c, first, last)
+	h.choose(c, first, last)
+	return h.addToPane(c, h.key)
 }
 
-func (h *fixed) addTo(c *keyed.Call, first, last int64) error {
-	h.choose(c, first, last)
-	if created, err := h.add(); err != nil || !created {
+// addToPane adds the record to the pane at work, whose cell has the given key.
+func (h *fixed) addToPane(c *keyed.Call, key []byte) error {
+	if created, err := h.add(key); err != nil || !created {
 		return err
 	}
-	h.buf = binary.AppendUvarint(append(record.AppendTime(h.buf[:0], first), paneTimer), uint64(last-first))
-	return c.SetTimer(h.grid.end(first)-1, h.buf)
+	p := &h.pane
+	h.buf = binary.AppendUvarint(append(record.AppendTime(h.buf[:0], p.First), paneTimer), uint64(p.Last-p.First))
+	return c.SetTimer(h.grid.end(p.First)-1, h.buf)
 }
 
 // updateEach adds a record to each of its windows, which have one pane each, and emits their rows.
@@ -107,7 +102,8 @@ func (h *fixed) updateEach(c *keyed.Call, r *record.Record, first, last int64) e
 			c.Resume(record.AppendTime(h.buf[:0], i))
 			return nil
 		}
-		if err := h.addTo(c, i, i); err != nil {
+		h.choose(c, i, i)
+		if err := h.addToPane(c, h.key); err != nil {
 			return err
 		}
 		if err := h.emitProvisional(c, r, h.grid.start(i), h.grid.end(i)); err != nil {

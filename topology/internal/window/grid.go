@@ -19,6 +19,8 @@ type span struct {
 	first, last int64
 	// closes is the end of the window first.
 	closes int64
+	// name is the name of the pane of those windows.
+	name []byte
 }
 
 // firstMonday is 1970-01-05.
@@ -84,6 +86,6 @@ func (g *grid) windowsOf(t int64) *span {
 func (g *grid) locate(t int64) {
 	s := &g.recent
 	s.first, s.last = g.firstOpen(t), g.after(t, 0)-1
-	s.closes = g.end(s.first)
+	s.closes, s.name = g.end(s.first), (&Pane{First: s.first, Last: s.last}).AppendName(s.name[:0])
 	s.from, s.to = max(g.end(s.first-1), g.start(s.last)), min(s.closes, g.start(s.last+1))
 }

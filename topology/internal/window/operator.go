@@ -99,15 +99,16 @@ func (s *store) choose(c *keyed.Call, first, last int64) {
 	s.key = s.pane.appendKey(s.key[:0])
 }
 
-// add adds the record that the contents have read to the pane, and reports whether the pane is new.
-func (s *store) add() (created bool, err error) {
-	cell, found, err := s.cells.Upsert(s.pane.Group, s.key, s.emptySize)
+// add adds the record that the contents have read to the pane, whose cell has the given key. It
+// reports whether the pane is new.
+func (s *store) add(key []byte) (created bool, err error) {
+	cell, found, err := s.cells.Upsert(s.pane.Group, key, s.emptySize)
 	if err != nil {
 		return false, step.Fatal(err)
 	}
 	replacement, err := s.contents.Add(&s.pane, cell)
 	if err == nil && replacement != nil {
-		err = step.Fatal(s.cells.Put(s.pane.Group, s.key, replacement))
+		err = step.Fatal(s.cells.Put(s.pane.Group, key, replacement))
 	}
 	return !found, err
 }

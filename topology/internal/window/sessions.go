@@ -39,7 +39,7 @@ func (h *sessions) Record(c *keyed.Call, r *record.Record) error {
 		return err
 	}
 	h.choose(c, 0, 0)
-	if _, err := h.add(); err != nil || !h.provisional {
+	if _, err := h.add(h.key); err != nil || !h.provisional {
 		return err
 	}
 	return h.emitProvisional(c, r, start, end)

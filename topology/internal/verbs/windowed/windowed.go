@@ -62,6 +62,9 @@ func compile(c *verb.Compiler) verb.Compiled {
 			if err != nil {
 				return nil, err
 			}
+			if onlyCounts(columns) {
+				return window.New(ctx, state.Window, counts{contents})
+			}
 			return window.New(ctx, state.Window, contents)
 		},
 	}

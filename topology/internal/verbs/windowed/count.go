@@ -1,0 +1,42 @@
+package windowed
+
+import (
+	"encoding/binary"
+
+	"github.com/weirstream/weir/record"
+	"github.com/weirstream/weir/topology/internal/accumulate"
+	"github.com/weirstream/weir/topology/internal/keyed"
+	"github.com/weirstream/weir/topology/internal/window"
+)
+
+// counts is contents for count() alone, which needs no expression. Its state is the same.
+type counts struct{ *contents }
+
+// countSize is the size of the accumulator, which is the count.
+const countSize = 8
+
+func onlyCounts(columns accumulate.Columns) bool {
+	return len(columns) == 1 && columns[0].Function == accumulate.Count && columns[0].Argument == nil
+}
+
+// Read implements window.Contents.
+func (counts) Read(*keyed.Call, *record.Record) error { return nil }
+
+// Add implements window.Contents.
+func (counts) Add(_ *window.Pane, cell []byte) ([]byte, error) { return nil, addCount(cell, 1) }
+
+// Merge implements window.Contents.
+func (w counts) Merge(p *window.Pane, cell []byte) error {
+	if len(w.merged) == 0 || len(cell) != countSize {
+		return w.contents.Merge(p, cell)
+	}
+	return addCount(w.merged, binary.BigEndian.Uint64(cell))
+}
+
+func addCount(cell []byte, n uint64) error {
+	if len(cell) != countSize {
+		return errCorrupt
+	}
+	binary.BigEndian.PutUint64(cell, binary.BigEndian.Uint64(cell)+n)
+	return nil
+}

@@ -1,0 +1,48 @@
+package window
+
+import (
+	"github.com/weirstream/weir/record"
+	"github.com/weirstream/weir/topology/verb"
+)
+
+// warmAhead is the number of cells that are prefetched together.
+const warmAhead = 32
+
+// lookahead has the keys of the cells that the next records change, unless they are late.
+type lookahead struct {
+	records []record.Record
+	// shadows stand for the records in Table.Warm, with the keys of their cells.
+	shadows [warmAhead]record.Record
+	keys    []byte
+	// next is the index of the first record that keyOf has not passed.
+	next int
+}
+
+// Ahead implements step.Ahead.
+func (h *fixed) Ahead(records []record.Record) int {
+	a := &h.ahead
+	records = records[:min(len(records), warmAhead)]
+	keys := a.keys[:0]
+	for i := range records {
+		r, shadow, from := &records[i], &a.shadows[i], len(keys)
+		if r.Key == nil {
+			shadow.Key = nil
+			continue
+		}
+		if shadow.Group = r.Group; r.Group == record.NoGroup {
+			shadow.Group = h.ctx.Group(r)
+		}
+		keys = verb.AppendKey(keys, r.Key, h.grid.windowsOf(r.Timestamp).name)
+		shadow.Key = keys[from:]
+	}
+	a.records, a.keys, a.next = records, keys, 0
+	return h.cells.Warm(a.shadows[:len(records)], func(r *record.Record) record.KeyGroup { return r.Group })
+}
+
+// keyOf returns the key of the cell of r, which is one of the records of the last Ahead.
+func (a *lookahead) keyOf(r *record.Record) []byte {
+	for &a.records[a.next] != r {
+		a.next++
+	}
+	return a.shadows[a.next].Key
+}
