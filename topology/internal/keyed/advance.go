@@ -3,6 +3,7 @@ package keyed
 import (
 	"time"
 
+	"github.com/weirstream/weir/internal/planted"
 	"github.com/weirstream/weir/record"
 	"github.com/weirstream/weir/topology/internal/queue"
 	"github.com/weirstream/weir/topology/step"
@@ -29,13 +30,19 @@ func (o *Operator) Advance(w record.Watermark, b *record.Batch) (p verb.Progress
 		err = o.ring(b, w, &p)
 	}
 	b.Records, o.out = o.out, spare
-	p.Watermark = record.Watermark{Time: min(w.Time, o.queue.Next()), Loading: w.Loading || p.More, Greatest: w.Greatest}
+	p.Watermark = record.Watermark{Time: w.Time, Loading: w.Loading || p.More, Greatest: w.Greatest}
+	if next := o.queue.Next(); o.ctx.Timed || next == record.Beginning || p.More {
+		p.Watermark.Time = min(w.Time, next)
+	}
 	p.Buffered += o.queue.Bytes()
 	return p, err
 }
 
 // limit returns the time before which items are due.
 func (o *Operator) limit(w record.Watermark) int64 {
+	if planted.Is(planted.FireEarly) && w.Time < record.EndOfTime {
+		w.Time++
+	}
 	switch {
 	case o.opts.Ordered:
 		return w.Time
