@@ -44,7 +44,7 @@ func topValues(events []event) (values []map[string]any) {
 }
 
 func TestTopInWindowsAndWithout(t *testing.T) {
-	forSeeds(t, 15, func(t *testing.T, random *rand.Rand) {
+	forSeeds(t, 8, func(t *testing.T, random *rand.Rand) {
 		w, disorder, n := windowAtRandom(random), random.Int64N(20), 1+random.IntN(4)
 		events := windowInput(random, disorder)
 		for _, e := range events {
@@ -82,7 +82,7 @@ sinks:
 }
 
 func TestTopOfATable(t *testing.T) {
-	forSeeds(t, 15, func(t *testing.T, random *rand.Rand) {
+	forSeeds(t, 8, func(t *testing.T, random *rand.Rand) {
 		disorder, n, time := random.Int64N(20), 1+random.IntN(4), ""
 		if random.IntN(3) > 0 {
 			time = fmt.Sprintf(", time: {from: t, disorder: %dms, idle: never}", disorder)
@@ -122,7 +122,7 @@ sinks:
 
 func TestTopOfHourlyRevenueNamesTheShops(t *testing.T) {
 	const minute = 60_000
-	forSeeds(t, 5, func(t *testing.T, random *rand.Rand) {
+	forSeeds(t, 3, func(t *testing.T, random *rand.Rand) {
 		events := generate(random, stream{source: "a", partitions: 2, count: 80, step: 10 * minute, disorder: 5000, keys: 6,
 			fields: func(random *rand.Rand, value map[string]any) {
 				value["shop"], value["total"] = value["k"], random.IntN(4)

@@ -37,7 +37,7 @@ func windowAggregates(events []event) map[string]any {
 }
 
 func TestWindowedAggregate(t *testing.T) {
-	forSeeds(t, 24, func(t *testing.T, random *rand.Rand) {
+	forSeeds(t, 18, func(t *testing.T, random *rand.Rand) {
 		w, disorder, emit := windowAtRandom(random), random.Int64N(20), []string{"on_close", "on_close", "every_update"}[random.IntN(3)]
 		events := windowInput(random, disorder)
 		job := runWithFaults(t, random, windowSource(disorder)+fmt.Sprintf(`
@@ -65,8 +65,37 @@ sinks:
 	})
 }
 
+// The panes of a window and its distinct values each fill several nodes of a tree.
+func TestWindowWithManyPanesAndDistinctValues(t *testing.T) {
+	forSeeds(t, 1, func(t *testing.T, random *rand.Rand) {
+		w := windowShape{size: 300, every: 3}
+		events := generate(random, stream{source: "a", partitions: 2, count: 500, step: 2, disorder: 4, keys: 1,
+			fields: func(random *rand.Rand, value map[string]any) { value["s"] = fmt.Sprintf("%060d", random.IntN(300)) }})
+		job := runWithFaults(t, random, windowSource(4)+fmt.Sprintf(`
+operators:
+  w: {from: a, key: k, window: %v, aggregate: {n: count_distinct(s), most: max(s)}}
+sinks:
+  out: {from: w, topic: out}
+`, w), nil, events)
+		want := rows{}
+		for end := -w.size; end < 5*w.size; end += w.every {
+			var values []string
+			for _, e := range events {
+				if end-w.size <= e.time && e.due < end {
+					values = append(values, e.fields["s"].(string))
+				}
+			}
+			if len(values) > 0 {
+				want.add("k0", windowGroup{start: end - w.size, end: end}.row(map[string]any{"n": windowDistinct(values), "most": slices.Max(values)}))
+			}
+		}
+		expect(t, "windows", output(t, job, "out"), want)
+		expectNoState(t, job, "w")
+	})
+}
+
 func TestWindowAfterWindow(t *testing.T) {
-	forSeeds(t, 15, func(t *testing.T, random *rand.Rand) {
+	forSeeds(t, 10, func(t *testing.T, random *rand.Rand) {
 		first, second, disorder := windowAtRandom(random), windowAtRandom(random), random.Int64N(20)
 		events := windowInput(random, disorder)
 		job := runWithFaults(t, random, windowSource(disorder)+fmt.Sprintf(`

@@ -146,6 +146,18 @@ func TestWindowClosesWhenTheWatermarkReachesItsEnd(t *testing.T) {
 		"so its window [1970-01-01T00:00:00Z, 1970-01-01T00:00:01Z) had closed")
 }
 
+func TestWindowSkipsTombstones(t *testing.T) {
+	for window, want := range map[string][3]int64{"{size: 1s}": {0, 1000, 1}, "{size: 1mo, zone: UTC}": {0, 31 * 86_400_000, 1}, "{gap: 1s}": {5, 1005, 1}} {
+		job := start(t, strings.Replace(windowPipeline("aggregate: {n: count()}, window: "+window), "key: k,", "key: key,", 1), 1, nil)
+		send(t, job, event{source: "a", key: "k"})
+		windowSend(t, job, 5, nil)
+		send(t, job, event{source: "a", key: "k"})
+		expect(t, window, windowFinish(t, job), windowRows(want))
+		windowExpectReasons(t, job, "late")
+		windowExpectReasons(t, job, "dead")
+	}
+}
+
 func TestWindowThatOverflowsDoesNotStopLaterOnes(t *testing.T) {
 	const most = math.MaxInt64
 	for keys, want := range map[string]rows{
@@ -284,7 +296,7 @@ func windowShown(t *testing.T, job *offline.Job, g *topology.Graph) (shown strin
 	must(t, err)
 	for _, table := range state.Tables() {
 		for _, e := range job.State()["w"] {
-			if e.Table == table.Name && !table.Hidden {
+			if e.Table == table.Name && table.Render != nil {
 				r, err := table.Render(e, nil)
 				must(t, err)
 				shown += string(r.JSON) + "\n"

@@ -25,7 +25,7 @@ func (h *fixed) Ahead(records []record.Record) int {
 	keys := a.keys[:0]
 	for i := range records {
 		r, shadow, from := &records[i], &a.shadows[i], len(keys)
-		if r.Key == nil {
+		if r.Key == nil || r.Value == nil { // a tombstone may have no event time
 			shadow.Key = nil
 			continue
 		}

@@ -1,6 +1,10 @@
 package window
 
-import "time"
+import (
+	"time"
+
+	"github.com/weirstream/weir/internal/planted"
+)
 
 // grid numbers fixed windows. Neither start nor end ever falls from one number to the next.
 type grid struct {
@@ -88,4 +92,7 @@ func (g *grid) locate(t int64) {
 	s.first, s.last = g.firstOpen(t), g.after(t, 0)-1
 	s.closes, s.name = g.end(s.first), (&Pane{First: s.first, Last: s.last}).AppendName(s.name[:0])
 	s.from, s.to = max(g.end(s.first-1), g.start(s.last)), min(s.closes, g.start(s.last+1))
+	if planted.Is(planted.WindowEndInclusive) {
+		s.to, s.closes = s.to+1, s.closes+1
+	}
 }

@@ -67,10 +67,11 @@ func readBounds(stored []byte) (start, end int64, err error) {
 // RenderFunc appends stored bytes as a JSON value on one line.
 type RenderFunc func(dst, stored []byte) ([]byte, error)
 
-// Tables returns the tables of the operator. "weir state" shows each cell with render.
-func (o *Options) Tables(render RenderFunc) []verb.TableSpec {
-	r := o.renderer(render)
-	tables := []verb.TableSpec{keyed.QueueTable(), {Name: cellsTable, Keys: verb.CompositeKeys, Unchecked: true, Render: r.named}}
+// Tables returns the tables of the operator. "weir state" shows each cell with render, and buffered
+// records as input describes them.
+func (o *Options) Tables(input keyed.Values, render RenderFunc) []verb.TableSpec {
+	r, queue := o.renderer(render), keyed.QueueTable(keyed.Input{Values: input})
+	tables := []verb.TableSpec{queue, {Name: cellsTable, Keys: verb.CompositeKeys, Unchecked: true, Render: r.named}}
 	switch {
 	case o.Sessions():
 		tables = append(tables, verb.TableSpec{Name: sessionsTable, Unchecked: true, Render: renderBounds})

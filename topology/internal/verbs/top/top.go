@@ -53,6 +53,8 @@ type State struct {
 	// Table is true if the input is a table, and Timed is true if it has event time.
 	Table bool `json:"table,omitempty"`
 	Timed bool `json:"timed,omitempty"`
+	// Input describes the input rows.
+	Input keyed.Values `json:"input"`
 }
 
 const rowsTable, listsTable = "rows", "lists"
@@ -65,14 +67,15 @@ func (s *State) Tables() []verb.TableSpec {
 		text, err := s.renderRows(nil, e.Value)
 		return verb.Rendered{JSON: text}, err
 	}}
+	queue := keyed.QueueTable(keyed.Input{Values: s.Input, Changes: s.Table})
 	switch {
 	case s.Window != nil:
 		rows.Render = s.Window.RenderByPane(s.renderRows)
-		return append(s.Window.Tables(renderCell), rows)
+		return append(s.Window.Tables(s.Input, renderCell), rows)
 	case s.Table:
-		return []verb.TableSpec{keyed.QueueTable(), rows}
+		return []verb.TableSpec{queue, rows}
 	}
-	return []verb.TableSpec{keyed.QueueTable(), rows, {Name: listsTable, Unchecked: true, Hidden: true}}
+	return []verb.TableSpec{queue, rows, {Name: listsTable, Unchecked: true, Hidden: true}}
 }
 
 // renderRows appends the rows in a node of a tree, and returns nil for an inner node.
@@ -123,17 +126,16 @@ func compile(c *verb.Compiler) verb.Compiled {
 	for _, a := range by.Items {
 		terms = append(terms, compileTerm(c, a))
 	}
-	state := &State{Form: 1, Table: c.In.Table, Timed: c.In.Timed}
+	state := &State{Form: 1, Table: c.In.Table, Timed: c.In.Timed, Input: keyed.ValuesOf(&c.In)}
 	output := &verb.Output{Format: format.Row}
 	if c.Args.Get(window.Option).Given() {
 		state.Window, output.Columns = &window.Options{Spec: window.Compile(c)}, window.Columns()
 	}
 	output.Columns = append(output.Columns, verb.Column{Name: name, Type: row.Any})
-	values := keyed.ValuesOf(&c.In)
 	return verb.Compiled{
 		Output: output, State: state, Time: verb.OnArrival, ReportsLate: state.Window != nil, Tables: verb.Changes, MakesTable: state.Table,
 		New: func(ctx *verb.Context) (verb.Operator, error) {
-			r, err := newRanking(ctx, n, terms, values)
+			r, err := newRanking(ctx, n, terms, state.Input)
 			if err != nil {
 				return nil, err
 			}

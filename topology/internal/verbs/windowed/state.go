@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/weirstream/weir/topology/internal/accumulate"
+	"github.com/weirstream/weir/topology/internal/keyed"
 	"github.com/weirstream/weir/topology/internal/window"
 	"github.com/weirstream/weir/topology/verb"
 )
@@ -20,11 +21,13 @@ type State struct {
 	Form   int               `json:"form"`
 	Window window.Options    `json:"window"`
 	Fields accumulate.Fields `json:"fields"`
+	// Input describes buffered records. It is zero unless the operator is ordered.
+	Input keyed.Values `json:"input,omitzero"`
 }
 
 // Tables implements verb.State.
 func (s *State) Tables() []verb.TableSpec {
-	tables := s.Window.Tables(func(dst, cell []byte) ([]byte, error) {
+	tables := s.Window.Tables(s.Input, func(dst, cell []byte) ([]byte, error) {
 		a, err := accumulate.New(s.Fields)
 		if err != nil {
 			return nil, err

@@ -7,6 +7,7 @@ import (
 
 	"github.com/weirstream/weir/topology/format"
 	"github.com/weirstream/weir/topology/internal/accumulate"
+	"github.com/weirstream/weir/topology/internal/keyed"
 	"github.com/weirstream/weir/topology/internal/window"
 	"github.com/weirstream/weir/topology/verb"
 )
@@ -52,6 +53,9 @@ func compile(c *verb.Compiler) verb.Compiled {
 	state := &State{
 		Form: form, Fields: columns.Fields(),
 		Window: window.Options{Spec: window.Compile(c), Provisional: c.Args.Get("emit").Text == everyUpdate},
+	}
+	if state.Window.Ordered() {
+		state.Input = keyed.ValuesOf(&c.In)
 	}
 	return verb.Compiled{
 		Output: &verb.Output{Format: format.Row, Columns: append(window.Columns(), columns.Output(c)...), Prune: true},
