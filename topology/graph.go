@@ -104,6 +104,8 @@ type SinkInput struct {
 type KeyChange struct {
 	scope   *expression.Scope
 	program *expression.Program
+	// carry is nil unless the former key becomes a column.
+	carry *keyCarry
 }
 
 // String returns the expression.

@@ -116,7 +116,7 @@ func (c *compilation) compile(path string, scope *expression.Scope, source strin
 
 func (k *KeyChange) build(ctx OperatorContext) (Operator, error) {
 	f := frame(k.scope, ctx)
-	return ctx.each(&step.Rekey{Frame: f, Key: ctx.setup.rules.program(k.program)}, f), nil
+	return ctx.each(k.carry.around(&step.Rekey{Frame: f, Key: ctx.setup.rules.program(k.program)}, f), f), nil
 }
 
 // frame returns a frame that knows the names of topics.

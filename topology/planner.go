@@ -304,6 +304,9 @@ func (p *planner) rekey(name string, k *KeyChange, in *stream, v validation) *st
 		build = lift(build)
 	}
 	s := p.append(in, Step{Name: name + ".key", Does: "key " + k.String(), New: build})
+	if k.carry != nil {
+		s.shape.Fields = k.carry.to
+	}
 	s.route = unrouted
 	return s
 }

@@ -39,6 +39,9 @@ func (c *compilation) verb(path string, o OperatorSpec, node *OperatorNode) bool
 	given = c.dropForeignOptions(path, v.definition, given)
 	node.Verb, v.firstFault = v.definition.Name, len(c.faults)
 	if node.Key = c.keyChange(path, o.Key, &node.In); node.Key != nil {
+		if v.definition.CarriesKey {
+			c.carryKey(path, node.Key, &node.In)
+		}
 		rekeyed(&node.In, node.Key)
 		node.In.Key = row.Column{} // the name of the key that records had before
 	}

@@ -11,6 +11,8 @@ import (
 	"github.com/weirstream/weir/topology/internal/verbs/filter"
 	"github.com/weirstream/weir/topology/internal/verbs/flatmap"
 	"github.com/weirstream/weir/topology/internal/verbs/mapping"
+	"github.com/weirstream/weir/topology/internal/verbs/top"
+	"github.com/weirstream/weir/topology/internal/verbs/windowed"
 	"github.com/weirstream/weir/topology/verb"
 )
 
@@ -20,8 +22,9 @@ func builtIn() []verb.Verb {
 		filter.Verb(),
 		mapping.Verb(),
 		flatmap.Verb(),
-		aggregate.Verb(),
+		windowed.Extend(aggregate.Verb()),
 		deduplicate.Verb(),
+		top.Verb(),
 	}
 }
 

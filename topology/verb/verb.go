@@ -29,6 +29,9 @@ type Verb struct {
 	NewState func() State
 	// StateKinds has a NewState for each further kind of state; see [Compiled.StateKind].
 	StateKinds map[string]func() State
+	// CarriesKey is for a verb that shows whole input rows. If the operator changes the key of rows
+	// whose former key has a name, that key becomes a further column of [Compiler.In].
+	CarriesKey bool
 }
 
 // Form is the YAML structure of a value.

@@ -35,9 +35,10 @@ func Verb() verb.Verb {
 				{Name: "by", Form: verb.Strings, Required: true, Doc: "Expressions that rank the rows, each followed by asc (the default) or desc, such as [revenue desc, name]. Nulls come last."},
 			},
 		},
-		Options:  []verb.Property{window.Property()},
-		Compile:  compile,
-		NewState: func() verb.State { return new(State) },
+		Options:    []verb.Property{window.Property()},
+		Compile:    compile,
+		CarriesKey: true,
+		NewState:   func() verb.State { return new(State) },
 	}
 }
 
