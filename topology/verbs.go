@@ -12,6 +12,8 @@ import (
 	"github.com/weirstream/weir/topology/internal/verbs/flatmap"
 	"github.com/weirstream/weir/topology/internal/verbs/join"
 	"github.com/weirstream/weir/topology/internal/verbs/mapping"
+	"github.com/weirstream/weir/topology/internal/verbs/top"
+	"github.com/weirstream/weir/topology/internal/verbs/windowed"
 	"github.com/weirstream/weir/topology/verb"
 )
 
@@ -21,9 +23,10 @@ func builtIn() []verb.Verb {
 		filter.Verb(),
 		mapping.Verb(),
 		flatmap.Verb(),
-		aggregate.Verb(),
+		windowed.Extend(aggregate.Verb()),
 		deduplicate.Verb(),
 		join.Verb(),
+		top.Verb(),
 	}
 }
 

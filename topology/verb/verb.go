@@ -31,6 +31,9 @@ type Verb struct {
 	StateKinds map[string]func() State
 	// Second is set for a verb with two inputs, whose Compile must then set [Compiled.TwoInputs].
 	Second *SecondInput
+	// CarriesKey is for a verb that shows whole input rows. If the operator changes the key of rows
+	// whose former key has a name, that key becomes a further column of [Compiler.In].
+	CarriesKey bool
 }
 
 // Form is the YAML structure of a value.
