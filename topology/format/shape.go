@@ -55,6 +55,10 @@ type Shape struct {
 	Format Format
 	// Fields are the columns of a row, or the members of JSON values whose type the source declares.
 	Fields row.Schema
+	// Objects describes the columns of a row that hold a JSON object or null, such as the sides of a
+	// join: the members of each, by the name of the column or by a path below it. An object without
+	// members may have any.
+	Objects map[string]row.Schema
 	// Key is the name by which expressions reach the record's key, after a step that set it from a field of that name.
 	// Its Name is empty where there is no such name. Where values are JSON it may be a member's as well, and says nothing by itself.
 	Key row.Column
@@ -104,5 +108,8 @@ func (s *Shape) String() string {
 
 // Same says whether records of s can take the place of records of t.
 func (s *Shape) Same(t *Shape) bool {
+	if !maps.EqualFunc(s.Objects, t.Objects, func(a, b row.Schema) bool { return slices.Equal(a.Columns, b.Columns) }) {
+		return false
+	}
 	return s.Timed == t.Timed && s.Table == t.Table && s.Format == t.Format && s.Key == t.Key && slices.Equal(s.By, t.By) && maps.Equal(s.Made, t.Made) && slices.Equal(s.Fields.Columns, t.Fields.Columns)
 }

@@ -22,6 +22,8 @@ type Input struct {
 	Values Values
 	// Changes is true if each value holds the old and the new row of a table.
 	Changes bool
+	// Row, if set, returns the row inside a value that is wrapped in another way.
+	Row func(value []byte) ([]byte, error)
 }
 
 // shownTable describes a table of buffered records and timers.
@@ -73,6 +75,12 @@ func renderRecord(stored []byte, inputs []Input) ([]byte, error) {
 
 // appendMembers appends the member value, or the members old and new of a change.
 func (in Input) appendMembers(dst, value []byte) ([]byte, error) {
+	if in.Row != nil {
+		var err error
+		if value, err = in.Row(value); err != nil {
+			return nil, err
+		}
+	}
 	if !in.Changes {
 		return in.appendValue(append(dst, `,"value":`...), value)
 	}
