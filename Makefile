@@ -121,6 +121,11 @@ bench: ## CPU per record against the bare wire loop, start and memory, on a real
 	tests/broker/kafka.sh fetch
 	$(GO) test -count=1 -timeout 20m -tags bench -v -run 'TestBench|TestIdle' ./tests/bench
 
+.PHONY: bench-time
+bench-time: ## windowed counts against the running count, and the memory of a backfill; the machine should be idle
+	tests/broker/kafka.sh fetch
+	$(GO) test -count=1 -timeout 30m -tags bench -v -run 'TestWindows|TestBackfill' ./tests/bench
+
 GUARDED = $(shell grep -rl --include=*_test.go '^func BenchmarkGuard' . | xargs -n1 dirname | sort -u)
 .PHONY: bench-guard
 bench-guard: ## what a record costs on each hot path, against the least that it can; fails where a change has doubled it

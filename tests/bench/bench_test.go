@@ -46,6 +46,8 @@ type rig struct {
 	limit, weir string
 	in          string
 	n           int
+	// source holds further keys of the source, each after a comma.
+	source string
 }
 
 func newRig(t *testing.T) *rig {
@@ -113,6 +115,7 @@ const countOperator = `operators: {count: {from: in, key: key, aggregate: {count
 type figures struct {
 	us, allocs float64
 	commits    int64
+	peakMiB    float64
 }
 
 // add takes a turn into the mean.
@@ -129,7 +132,7 @@ func (r *rig) job(name, interval, operators, from, format string) figures {
 	port := freePort(r.t)
 	jobName := r.e.CreateTopic("job", 1)
 	file := filepath.Join(dir, name+".yaml")
-	text := fmt.Sprintf(pipeline, jobName, r.e.Brokers()[0], interval, dir, dir, port, r.in, operators, from, r.topic("out"), format)
+	text := fmt.Sprintf(pipeline, jobName, r.e.Brokers()[0], interval, dir, dir, port, r.in+r.source, operators, from, r.topic("out"), format)
 	if err := os.WriteFile(file, []byte(text), 0o600); err != nil {
 		r.t.Fatal(err)
 	}
@@ -186,7 +189,7 @@ func (r *rig) measure(pid int, address string) figures {
 			to = p
 			to.mallocs = mallocs(address)
 			d := float64(to.records - from.records)
-			return figures{us: (to.cpu - from.cpu) * 1e6 / d, allocs: (to.mallocs - from.mallocs) / d, commits: to.commits - from.commits}
+			return figures{us: (to.cpu - from.cpu) * 1e6 / d, allocs: (to.mallocs - from.mallocs) / d, commits: to.commits - from.commits, peakMiB: peakMiB(pid)}
 		}
 	}
 }
