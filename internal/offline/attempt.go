@@ -21,6 +21,8 @@ type attempt struct {
 	next record.CheckpointID
 	// replaying counts the subtasks that have restored in-flight records left.
 	replaying int
+	// full and stalls are what all states report during the current turn.
+	full, stalls bool
 }
 
 func newAttempt(j *Job, counts topology.Partitions) (*attempt, error) {
@@ -29,7 +31,7 @@ func newAttempt(j *Job, counts topology.Partitions) (*attempt, error) {
 	if err != nil {
 		return nil, err
 	}
-	from, err := j.last.restore(plan, j.now)
+	from, err := j.last.restore(plan, j.now, o.DropState)
 	if err != nil {
 		return nil, err
 	}
@@ -76,12 +78,15 @@ func (a *attempt) addSubtask(i int, from *checkpoint, mesh *exchange.Mesh, resto
 	return err
 }
 
-// turn lets a subtask do a turn. With a random schedule, its sink is sometimes full during that turn.
+// turn lets a subtask do a turn. With a random schedule, its sink or its state is sometimes full
+// during that turn.
 func (a *attempt) turn(ctx context.Context, i int) (worked bool, err error) {
 	random := a.job.opts.Random
 	a.sinks[i].full = random != nil && random.IntN(3) == 0
+	a.full = random != nil && random.IntN(8) == 0
+	a.stalls = a.full && random.IntN(2) == 0
 	worked, err = task.Drive(a.subtasks[i]).Turn(ctx)
-	return worked || a.sinks[i].full, err
+	return worked || a.sinks[i].full || a.full, err
 }
 
 func (a *attempt) trigger() {

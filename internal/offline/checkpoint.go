@@ -68,7 +68,7 @@ func (c *checkpoint) replay(to *task.Replay) error {
 }
 
 // restore returns c as the plan takes it over. A nil c is the empty beginning.
-func (c *checkpoint) restore(plan *topology.Plan, now time.Time) (*checkpoint, error) {
+func (c *checkpoint) restore(plan *topology.Plan, now time.Time, dropState bool) (*checkpoint, error) {
 	if c == nil {
 		return new(checkpoint), nil
 	}
@@ -82,8 +82,11 @@ func (c *checkpoint) restore(plan *topology.Plan, now time.Time) (*checkpoint, e
 	next := *c
 	next.states = map[string][]verb.Entry{}
 	for _, t := range topology.Compare(before, plan.Blueprint(), func(string) bool { return false }) {
-		if losses := t.Losses(); len(losses) > 0 {
+		if losses := t.Losses(); len(losses) > 0 && !dropState {
 			return nil, fmt.Errorf("the pipeline would lose state: %v", losses[0])
+		}
+		if t.Empty {
+			continue
 		}
 		if next.states[t.To], err = convert(c.states[t.From], t.Converter(c.groups, plan.Groups, c.taken, now)); err != nil {
 			return nil, err
@@ -141,8 +144,8 @@ func (s *state) table(name string) *memstate.Table {
 func (s *state) Table(name string) (topology.Table, error) { return s.table(name), nil }
 func (*state) Tidy() error                                 { return nil }
 func (*state) Refill() (bool, error)                       { return false, nil }
-func (*state) Full() bool                                  { return false }
-func (*state) Stalls() bool                                { return false }
+func (s *state) Full() bool                                { return s.attempt.full }
+func (s *state) Stalls() bool                              { return s.attempt.stalls }
 func (*state) Filling() bool                               { return false }
 
 // Freeze copies the state into the open checkpoint.

@@ -29,6 +29,8 @@ type Options struct {
 	IdleByWaiting bool
 	// ReadAhead is task.Options.ReadAhead.
 	ReadAhead int64
+	// DropState lets Restart give up the state that a changed pipeline cannot use.
+	DropState bool
 	// Random varies the schedule. It is nil for the fastest one.
 	Random *rand.Rand
 }

@@ -1,0 +1,35 @@
+package offline
+
+import (
+	"errors"
+	"time"
+
+	"github.com/weirstream/weir/record"
+	"github.com/weirstream/weir/topology/verb"
+)
+
+// Saved is a checkpoint in a form that can be written as JSON.
+type Saved struct {
+	Blueprint string
+	Groups    int
+	Taken     time.Time
+	Positions []record.Position
+	// States holds the entries of each operator.
+	States map[string][]verb.Entry
+}
+
+// Save returns the last checkpoint, which must have no in-flight records.
+func (j *Job) Save() (Saved, error) {
+	c := j.last
+	if c == nil || j.HasInFlight() {
+		return Saved{}, errors.New("the job has no checkpoint without in-flight records")
+	}
+	return Saved{Blueprint: c.blueprint, Groups: c.groups, Taken: c.taken, Positions: c.positions, States: c.states}, nil
+}
+
+// Restore is Restart from a saved checkpoint. The input topics must have the records up to its
+// positions.
+func (j *Job) Restore(s Saved, o Options) error {
+	j.last = &checkpoint{blueprint: s.Blueprint, groups: s.Groups, taken: s.Taken, positions: s.Positions, states: s.States}
+	return j.Restart(o)
+}
