@@ -62,6 +62,9 @@ func (p *partition) stamp(r *record.Record, hasTime bool) {
 	switch {
 	case s.time.Preload && r.Offset < p.clock.InitialEnd:
 		r.Stamp = s.initial
+	case !hasTime && p.clock.Greatest == record.NoTime:
+		// The Kafka timestamp may be later than the event times that follow, whose rows must stay.
+		r.Stamp = &record.Stamp{Due: max(p.clock.Watermark, record.Beginning+1)}
 	case r.Timestamp < p.clock.Watermark:
 		r.Stamp = &record.Stamp{Due: p.clock.Watermark}
 		if p.clock.Greatest == record.NoTime || p.clock.Watermark > p.clock.Greatest-s.disorder {
