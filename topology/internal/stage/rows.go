@@ -67,7 +67,8 @@ type rows struct {
 	// byOffset is true behind a source with event time. Its changes come in the order of their due
 	// times, but within a partition the highest offset must win, as in compaction.
 	byOffset bool
-	// disorder is that of the source. No change is due more than that after one with a higher offset.
+	// disorder is the greatest that the source has had. No change is due more than that after one
+	// with a higher offset.
 	disorder int64
 	timed    bool
 	buf      []byte
@@ -78,7 +79,14 @@ func NewRows(ctx *verb.Context) (verb.Operator, error) { return newRows(ctx, &ro
 
 // NewSourceRows returns the operator of the stage Rows behind a source.
 func NewSourceRows(ctx *verb.Context, disorder time.Duration) (verb.Operator, error) {
-	return newRows(ctx, &rows{byOffset: ctx.Timed, disorder: disorder.Milliseconds()})
+	h := &rows{byOffset: ctx.Timed}
+	if h.byOffset {
+		var err error
+		if h.disorder, err = greatestDisorder(ctx, disorder.Milliseconds()); err != nil {
+			return nil, err
+		}
+	}
+	return newRows(ctx, h)
 }
 
 func newRows(ctx *verb.Context, h *rows) (_ verb.Operator, err error) {

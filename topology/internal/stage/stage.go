@@ -51,6 +51,9 @@ func (s *State) Tables() []verb.TableSpec {
 	if s.Kind == Rows {
 		tables = append(tables, verb.TableSpec{Name: rowsTable, Render: s.renderRow})
 	}
+	if s.Kind == Rows && s.Timed {
+		tables = append(tables, verb.TableSpec{Name: disorderTable, Keys: verb.GroupKey, Merge: greater})
+	}
 	if s.Kind == Merge {
 		tables = append(tables, verb.TableSpec{Name: mergeTable, Render: s.renderOwners})
 	}
