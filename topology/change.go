@@ -100,6 +100,8 @@ func Compare(before, now *Blueprint, sameKeys func(operator string) bool) []Tran
 		}
 		list = append(list, now.verbs.compareOperator(was, o, sameKeys(ownerOf(o.Name)), reformatted(before, now, o)))
 	}
+	refuseOtherTables(before, now, list)
+	keepTimeClosed(before, now, list)
 	keepTablesWhole(before, now, list)
 	for i := range before.Operators {
 		o := &before.Operators[i]

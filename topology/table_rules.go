@@ -76,6 +76,47 @@ func (c *compilation) checkRowExpression(path string, p *expression.Program) {
 	}
 }
 
+// refusePreloadedStreams reports each operator that measures time and reads the rows of a preloaded
+// table as a stream. Those rows are all due at record.Beginning, whatever their event times are.
+func (c *compilation) refusePreloadedStreams() {
+	if len(c.faults) > 0 {
+		return
+	}
+	for i := range c.graph.Operators {
+		o := &c.graph.Operators[i]
+		if !o.usesWatermarks() || !o.In.Timed {
+			continue
+		}
+		for _, name := range o.inputs() {
+			if s := c.preloadedBehind(name); s != nil && !c.streams[name].Table {
+				c.fault("operators."+o.Name+".from", "%s preloads the table %s (at: latest always does), so its first rows have no place "+
+					"in time when %s passes them on as a stream; read the topic with a second source", s.preloadSetBy, s.Name, name)
+			}
+		}
+	}
+}
+
+// preloadedBehind returns a preloaded table whose due times the records of a stream have, or nil.
+func (c *compilation) preloadedBehind(stream string) *SourceNode {
+	o := c.graph.operator(stream)
+	if o == nil {
+		if s := c.graph.source(stream); s.Time != nil && s.Time.Preload {
+			return s
+		}
+		return nil
+	}
+	inputs := o.From
+	if o.compiled.MakesTable { // the result of a lookup has the due time of its stream
+		inputs = o.inputs()
+	}
+	for _, name := range inputs {
+		if s := c.preloadedBehind(name); s != nil {
+			return s
+		}
+	}
+	return nil
+}
+
 // tableArg is the entry of OperatorBlueprint.StateArgs that tells what was done to the rows of the
 // tables that the operator reads. An old row could not be taken back after a change of that.
 const tableArg = "the table"
@@ -96,13 +137,33 @@ func (g *Graph) tablesOf(o *OperatorNode) (stages []string, does string) {
 	return stages, strings.Join(steps, "; ")
 }
 
+// refuseOtherTables gives up the state of a reader that has moved to another stored table.
+func refuseOtherTables(before, now *Blueprint, list []Transition) {
+	for i := range list {
+		reader := &list[i]
+		if !reader.continues {
+			continue
+		}
+		were, are := before.operator(reader.From).Mirrors, now.operator(reader.To).Mirrors
+		for side := range min(len(were), len(are)) {
+			if table := transitionTo(list, are[side]); table.continues && table.From != were[side] {
+				reader.giveUp("its state is made from %s, and it now reads %s", were[side], table.To)
+				break
+			}
+		}
+	}
+}
+
+// transitionTo returns the transition of an operator of the pipeline.
+func transitionTo(list []Transition, name string) *Transition {
+	return &list[slices.IndexFunc(list, func(t Transition) bool { return t.To == name })]
+}
+
 // keepTablesWhole gives up the state on one side of a table if the other side starts empty. A reader
 // that starts empty would take back rows that it never had, and one that continues while the table
 // starts empty would keep rows that nobody takes back.
 func keepTablesWhole(before, now *Blueprint, list []Transition) {
-	find := func(name string) *Transition {
-		return &list[slices.IndexFunc(list, func(t Transition) bool { return t.To == name })]
-	}
+	find := func(name string) *Transition { return transitionTo(list, name) }
 	for changed := true; changed; {
 		changed = false
 		for _, o := range now.Operators {
@@ -119,10 +180,20 @@ func keepTablesWhole(before, now *Blueprint, list []Transition) {
 			}
 		}
 	}
+	refuseIncompleteTables(before, now, list)
+}
+
+// refuseIncompleteTables reports a table that starts empty behind a source or an operator that continues.
+func refuseIncompleteTables(before, now *Blueprint, list []Transition) {
+	for _, t := range list {
+		if name := t.To + rowsSuffix; t.continues && now.operator(name) != nil && transitionTo(list, name).From == "" {
+			transitionTo(list, name).giveUp("%s continues with its state, so the table would lack its earlier results; make the table with a new operator", t.To)
+		}
+	}
 	for _, s := range now.Sources {
 		resumes := slices.ContainsFunc(before.Sources, func(was SourceBlueprint) bool { return was.Name == s.Name })
 		if name := s.Name + rowsSuffix; resumes && now.operator(name) != nil && before.operator(name) == nil {
-			find(name).giveUp("the source continues from its offsets, so the table would lack the earlier rows; read the topic with a new source")
+			transitionTo(list, name).giveUp("the source continues from its offsets, so the table would lack the earlier rows; read the topic with a new source")
 		}
 	}
 }

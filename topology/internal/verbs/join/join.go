@@ -171,7 +171,7 @@ func (c *compiler) streamAndTable(two *verb.TwoInputs) {
 	preloads := at.Text != asOf || preload.Text == "true"
 	two.Timed, two.Preload = j.sides[verb.Left].Shape.Timed, &preloads
 	if at.Text == asOf {
-		j.Kind, j.Ordered = asOf, true
+		j.Kind, j.Ordered, j.Preload = asOf, true, preloads
 		c.requireTime(at)
 		return
 	}

@@ -38,6 +38,8 @@ type State struct {
 	// Lower and Upper are join.between in milliseconds.
 	Lower int64 `json:"lower,omitempty"`
 	Upper int64 `json:"upper,omitempty"`
+	// Preload is join.preload.
+	Preload bool `json:"preload,omitempty"`
 	// Values describes the values of the left and the right side.
 	Values [2]keyed.Values `json:"values"`
 	// Select is join.select if the result is a table, whose stored rows were computed with it.
@@ -45,6 +47,9 @@ type State struct {
 }
 
 func (s *State) makesTable() bool { return s.Kind == primaryKey || s.Kind == foreignKey }
+
+// Closes reports whether the join forgets records or rows once the watermark has passed them.
+func (s *State) Closes() bool { return s.Kind == interval || s.Kind == asOf }
 
 // keepsUnmatched reports whether a record of a side has a result without a match.
 func (s *State) keepsUnmatched(side uint8) bool {
@@ -82,6 +87,8 @@ func (s *State) Compare(stored verb.State) verb.Comparison {
 		c.Refusal = fmt.Sprintf("it was a join of the kind %q and is now one of the kind %q", was.Kind, s.Kind)
 	case was.Ordered != s.Ordered:
 		c.Refusal = "one of its tables has gained or lost event time"
+	case s.Preload && !was.Preload:
+		c.Refusal = "join.preload is new, and applies only to the first start of the table's source"
 	case was.between() != s.between():
 		c.Refusal = fmt.Sprintf("join.between was %s and is now %s", was.between(), s.between())
 	case was.Type != s.Type && s.Kind != latest && s.Kind != asOf:

@@ -120,7 +120,7 @@ func (h *retracting) emit(c *keyed.Call) error {
 		value, err = h.result(c)
 	}
 	if err == nil {
-		c.Emit(value, c.Time)
+		c.Pass(value)
 	}
 	return err
 }

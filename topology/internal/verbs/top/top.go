@@ -79,6 +79,9 @@ func (s *State) Tables() []verb.TableSpec {
 	return []verb.TableSpec{queue, rows, {Name: listsTable, Unchecked: true, Hidden: true}}
 }
 
+// Closes reports whether the operator has windows, which close with the watermark.
+func (s *State) Closes() bool { return s.Window != nil }
+
 // renderRows appends the rows in a node of a tree, and returns nil for an inner node.
 func (s *State) renderRows(dst, node []byte) ([]byte, error) {
 	entries, err := btree.Leaf(node)

@@ -46,6 +46,9 @@ func (s *State) Tables() []verb.TableSpec {
 	return tables
 }
 
+// Closes reports that windows close with the watermark.
+func (*State) Closes() bool { return true }
+
 // Compare implements verb.Comparer. Weir names the keys of window that have changed.
 func (s *State) Compare(stored verb.State) verb.Comparison {
 	was, ok := stored.(*State)

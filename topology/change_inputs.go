@@ -1,0 +1,56 @@
+package topology
+
+import "slices"
+
+// closer is a verb.State of an operator that may treat a span of time as complete, such as a window.
+type closer interface {
+	// Closes reports whether a record that is due before the operator's watermark gives wrong results.
+	Closes() bool
+}
+
+// keepTimeClosed gives up the state of a window or a join that reads a further stream which existed
+// before. That stream has a watermark of its own, so its records could reopen closed windows without
+// being late. Records that wait in an operator upstream could also be missed, or counted twice. A new
+// source is safe, because it starts at the highest watermark.
+func keepTimeClosed(before, now *Blueprint, list []Transition) {
+	// stored maps each source and operator that continues to its name in the checkpoint.
+	stored, existed := map[string]string{}, map[string]string{}
+	for _, s := range before.Sources {
+		stored[s.Name], existed[s.Name] = s.Name, s.Name
+	}
+	for _, t := range list {
+		if t.continues {
+			stored[t.To], existed[t.From] = t.From, t.From
+		}
+	}
+	for i := range list {
+		t := &list[i]
+		if !t.continues {
+			continue
+		}
+		is := now.operator(t.To)
+		state, _ := now.verbs.state(is) // the operator would not continue after an error
+		if c, ok := state.(closer); !ok || !c.Closes() {
+			continue
+		}
+		were := before.feeders(before.operator(t.From), existed)
+		for _, name := range now.feeders(is, stored) {
+			if !slices.Contains(were, stored[name]) {
+				t.giveUp("it now reads %s, whose watermark may be behind or ahead of its own; read the topic with a new source", name)
+				break
+			}
+		}
+	}
+}
+
+// feeders returns the nearest sources and operators upstream of o that are keys of known.
+func (b *Blueprint) feeders(o *OperatorBlueprint, known map[string]string) (names []string) {
+	for _, name := range o.From {
+		if _, ok := known[name]; ok {
+			names = append(names, name)
+		} else if upstream := b.operator(name); upstream != nil {
+			names = append(names, b.feeders(upstream, known)...)
+		}
+	}
+	return names
+}
