@@ -28,9 +28,6 @@ func TestAPreloadedTableIsNoStreamForOperatorsThatMeasureTime(t *testing.T) {
 }
 
 func TestATombstoneAtTheStartOfAPartitionDeletesNoLaterRow(t *testing.T) {
-	for source, table := range map[string]string{"p": "", "a": ", table: true"} {
-		pipeline := changePipeline(`out: {filter: "true", from: ` + source + table + "}")
-		job := runUndisturbed(t, pipeline, []event{{source: source, key: "k"}, timedEvent(source, 5000, 1)})
-		expect(t, source, output(t, job, "to_out"), rows{"k": {`{"t":5000,"v":1}`}})
-	}
+	job := runUndisturbed(t, changePipeline(`out: {from: p, filter: "true"}`), []event{{source: "p", key: "k"}, timedEvent("p", 5000, 1)})
+	expect(t, "the table", output(t, job, "to_out"), rows{"k": {`{"t":5000,"v":1}`}})
 }

@@ -62,7 +62,7 @@ func (p *partition) stamp(r *record.Record, hasTime bool) {
 	switch {
 	case s.time.Preload && r.Offset < p.clock.InitialEnd:
 		r.Stamp = s.initial
-	case !hasTime && p.clock.Greatest == record.NoTime:
+	case s.table && !hasTime && p.clock.Greatest == record.NoTime:
 		// The Kafka timestamp may be later than the event times that follow, whose rows must stay.
 		r.Stamp = &record.Stamp{Due: max(p.clock.Watermark, record.Beginning+1)}
 	case r.Timestamp < p.clock.Watermark:
