@@ -50,40 +50,6 @@ func (it *Item) before(other *Item) bool {
 	return bytes.Compare(it.sort, other.sort) < 0
 }
 
-// heap is a binary min-heap. container/heap would allocate for each item.
-type heap []Item
-
-func (h *heap) push(it Item) {
-	*h = append(*h, it)
-	items, i := *h, len(*h)-1
-	for parent := (i - 1) / 2; i > 0 && it.before(&items[parent]); i, parent = parent, (parent-1)/2 {
-		items[i] = items[parent]
-	}
-	items[i] = it
-}
-
-func (h *heap) pop() Item {
-	items := *h
-	first, last := items[0], items[len(items)-1]
-	items[len(items)-1] = Item{}
-	items = items[:len(items)-1]
-	*h = items
-	i := 0
-	for child := 1; child < len(items); i, child = child, 2*child+1 {
-		if child+1 < len(items) && items[child+1].before(&items[child]) {
-			child++
-		}
-		if !items[child].before(&last) {
-			break
-		}
-		items[i] = items[child]
-	}
-	if i < len(items) {
-		items[i] = last
-	}
-	return first
-}
-
 // The keys of a queue's table, in each key group.
 const (
 	// treePrefix begins the keys of the nodes of the tree.

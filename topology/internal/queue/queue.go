@@ -3,7 +3,7 @@
 //
 // New items go to a heap in memory. Flush moves them to a B+ tree for each key group, so an item that
 // leaves before the next barrier never touches the state. A leaf returns to the heap when its first
-// item is next. The memory in use is flushBytes and one leaf for each key group.
+// item is next. If the heap exceeds memoryBytes, the half that is due last goes to the trees early.
 package queue
 
 import (
@@ -18,11 +18,15 @@ import (
 )
 
 const (
-	// flushBytes is the size of new items at which Push flushes.
-	flushBytes = 4 << 20
-	// itemOverhead is the memory of an Item in the heap.
-	itemOverhead = 64
+	// memoryBytes bounds the items in memory, apart from one leaf for each key group.
+	memoryBytes = 16 << 20
+	// pinnedBytes bounds the memory of which those items may keep parts alive.
+	pinnedBytes = 2 * memoryBytes
+	// itemOverhead is the memory of an Item and its slot.
+	itemOverhead = 80
 	chunkBytes   = 32 << 10
+	// leafBytes is about the memory of the items of one leaf.
+	leafBytes = 16 << 10
 )
 
 // Queue is the queue of one operator in one subtask. All its errors are marked by step.Fatal.
@@ -38,9 +42,11 @@ type Queue struct {
 	// inboxes lists the key groups whose inbox is not empty.
 	inboxes  []record.KeyGroup
 	sequence uint64
-	// bytes is the size of all items, and pushed is the memory of those since the last flush.
-	bytes, pushed int64
-	chunk         []byte
+	// bytes is the size of all items, and inMemory is the memory of those in the heap.
+	bytes, inMemory int64
+	// allocated is the memory that items have got since they were last moved or flushed.
+	allocated int64
+	chunk     []byte
 }
 
 // Open restores the queue in the table called name.
@@ -103,18 +109,48 @@ func (q *Queue) Sequence() uint64 {
 
 // Push adds an item with copies of key, order and value.
 func (q *Queue) Push(time int64, group record.KeyGroup, key, order, value []byte) error {
-	if need := 2*timeSize + len(key) + len(order) + len(value); need > cap(q.chunk)-len(q.chunk) {
-		q.chunk = make([]byte, 0, max(need, chunkBytes))
-	}
+	q.reserve(2*timeSize + len(key) + len(order) + len(value))
 	start := len(q.chunk)
 	q.chunk = append(btree.AppendField(record.AppendTime(q.chunk, time), key), order...)
+	it := q.finish(Item{Time: time, Group: group}, start, value)
+	q.memory.push(it)
+	q.bytes, q.inMemory = q.bytes+it.size(), q.inMemory+it.size()+itemOverhead
+	return q.shrink()
+}
+
+// reserve makes room for so many bytes in the chunk.
+func (q *Queue) reserve(bytes int) {
+	if bytes > cap(q.chunk)-len(q.chunk) {
+		q.chunk = make([]byte, 0, max(bytes, chunkBytes))
+		q.allocated += int64(cap(q.chunk))
+	}
+}
+
+// finish returns it with a copy of value, and with the bytes of the chunk from start on as its key.
+func (q *Queue) finish(it Item, start int, value []byte) Item {
 	middle := len(q.chunk)
 	q.chunk = append(q.chunk, value...)
-	it := Item{Time: time, Group: group, sort: q.chunk[start:middle:middle], Value: slices.Clip(q.chunk[middle:])}
-	q.memory.push(it)
-	q.bytes += it.size()
-	if q.pushed += it.size() + itemOverhead; q.pushed >= flushBytes {
-		return q.Flush()
+	it.sort, it.Value = q.chunk[start:middle:middle], slices.Clip(q.chunk[middle:])
+	return it
+}
+
+// shrink keeps the memory within its bounds. The leaves that Peek has loaded do not count, or many
+// key groups would have each leaf written back before its next item is due.
+func (q *Queue) shrink() error {
+	if q.inMemory > memoryBytes+int64(q.heads.len())*leafBytes {
+		if err := q.flush(q.memory.middle()); err != nil {
+			return err
+		}
+	}
+	if q.allocated < pinnedBytes+q.inMemory {
+		return nil
+	}
+	q.allocated = 0
+	for _, s := range q.memory.slots {
+		it := &q.memory.items[s.item]
+		q.reserve(int(it.size()))
+		q.chunk = append(q.chunk, it.sort...)
+		*it = q.finish(*it, len(q.chunk)-len(it.sort), it.Value)
 	}
 	return nil
 }
@@ -139,8 +175,8 @@ func (q *Queue) Absorb() error {
 	if err == nil {
 		err = cmp.Or(q.table.Delete(group, inboxKey(s.inbox)), q.load(group, entries))
 	}
-	if q.pushed += int64(len(stored) + len(entries)*itemOverhead); err == nil && q.pushed >= flushBytes {
-		return q.Flush()
+	if err == nil {
+		err = q.shrink()
 	}
 	return step.Fatal(err)
 }
@@ -154,6 +190,7 @@ func (q *Queue) load(group record.KeyGroup, entries []btree.Entry) error {
 			return step.Fatal(err)
 		}
 		q.memory.push(it)
+		q.inMemory, q.allocated = q.inMemory+it.size()+itemOverhead, q.allocated+it.size()
 		s.bytes -= min(s.bytes, uint64(it.size()))
 	}
 	q.summaries[group], q.dirty[group] = s, true
@@ -163,19 +200,19 @@ func (q *Queue) load(group record.KeyGroup, entries []btree.Entry) error {
 // Next returns the time of the first item, or record.EndOfTime if there is none.
 func (q *Queue) Next() int64 {
 	next := record.EndOfTime
-	if len(q.memory) > 0 {
-		next = q.memory[0].Time
+	if q.memory.len() > 0 {
+		next = q.memory.slots[0].time
 	}
-	if len(q.heads) > 0 {
-		next = min(next, q.heads[0].Time)
+	if q.heads.len() > 0 {
+		next = min(next, q.heads.slots[0].time)
 	}
 	return next
 }
 
 // Peek returns the first item of a queue that is not empty. The pointer is valid until the next call.
 func (q *Queue) Peek() (*Item, error) {
-	for len(q.heads) > 0 && (len(q.memory) == 0 || !q.memory[0].before(&q.heads[0])) {
-		group, heads := q.heads.pop().Group, len(q.heads)
+	for q.heads.len() > 0 && (q.memory.len() == 0 || !q.memory.first().before(q.heads.first())) {
+		group, heads := q.heads.pop().Group, q.heads.len()
 		entries, err := q.treeOf(group).TakeFirst()
 		if err == nil {
 			err = cmp.Or(q.load(group, entries), q.readHead(group))
@@ -183,12 +220,12 @@ func (q *Queue) Peek() (*Item, error) {
 		if err != nil {
 			return nil, err
 		}
-		if s := q.summaries[group]; len(q.heads) == heads { // what is left was counted twice
+		if s := q.summaries[group]; q.heads.len() == heads { // what is left was counted twice
 			q.bytes -= int64(s.bytes)
 			q.summaries[group] = summary{}
 		}
 	}
-	return &q.memory[0], nil
+	return q.memory.first(), nil
 }
 
 // Pop removes the first item of a queue that is not empty. Its memory is never reused.
@@ -196,21 +233,27 @@ func (q *Queue) Pop() (Item, error) {
 	if _, err := q.Peek(); err != nil {
 		return Item{}, err
 	}
-	it := q.memory.pop()
-	q.bytes -= it.size()
-	for len(q.memory) > 0 && !it.before(&q.memory[0]) {
-		same := q.memory.pop()
-		q.bytes -= same.size()
+	for {
+		it := q.memory.pop()
+		q.bytes, q.inMemory = q.bytes-it.size(), q.inMemory-it.size()-itemOverhead
+		if q.memory.len() == 0 || it.before(q.memory.first()) {
+			return it, nil
+		}
 	}
-	if len(q.memory) == 0 {
-		q.pushed = 0
-	}
-	return it, nil
 }
 
 // Flush moves all items to the state. It must be called before the state is frozen.
 func (q *Queue) Flush() error {
-	items := []Item(q.memory)
+	q.allocated = 0
+	return q.flush(record.NoTime)
+}
+
+// flush moves the items from a time on to the state.
+func (q *Queue) flush(from int64) error {
+	items := q.memory.take(make([]Item, 0, q.memory.len()), from)
+	for i := range items {
+		q.inMemory -= items[i].size() + itemOverhead
+	}
 	slices.SortFunc(items, func(a, b Item) int {
 		if a.Group != b.Group {
 			return cmp.Compare(a.Group, b.Group)
@@ -218,7 +261,7 @@ func (q *Queue) Flush() error {
 		return bytes.Compare(a.sort, b.sort)
 	})
 	heads := map[record.KeyGroup]Item{}
-	for _, head := range q.heads {
+	for _, head := range q.heads.take(nil, record.NoTime) {
 		heads[head.Group] = head
 	}
 	var entries []btree.Entry
@@ -232,8 +275,6 @@ func (q *Queue) Flush() error {
 			return err
 		}
 	}
-	clear(q.memory)
-	q.memory, q.heads, q.pushed = q.memory[:0], q.heads[:0], 0
 	for _, head := range heads {
 		q.heads.push(head)
 	}

@@ -75,6 +75,10 @@ func TestQueueKeepsTheOrderOfEachKeyAcrossRestoresAndRegrouping(t *testing.T) {
 				model[m] = true
 			case n < 194 && len(model) > 0:
 				pop()
+			case n < 196 && q.memory.len() > 0: // as if the memory were full
+				must(t, q.flush(q.memory.middle()))
+				q.allocated = pinnedBytes + memoryBytes
+				must(t, q.shrink())
 			default:
 				must(t, q.Flush())
 				if n == 199 {
@@ -98,18 +102,18 @@ func TestQueueKeepsTheOrderOfEachKeyAcrossRestoresAndRegrouping(t *testing.T) {
 
 func TestMemoryIsBoundedWhenManyItemsHaveOneTime(t *testing.T) {
 	q, most := open(t, memstate.NewTable(), 8), 0
-	for i := range 200_000 {
+	for i := range 250_000 {
 		key := fmt.Append(nil, i)
 		must(t, q.Push(7, record.GroupOf(key, 8), key, nil, nil))
-		most = max(most, len(q.memory))
+		most = max(most, q.memory.len())
 	}
 	must(t, q.Flush())
 	for q.Next() == 7 {
 		_, err := q.Pop()
 		must(t, err)
-		most = max(most, len(q.memory))
+		most = max(most, q.memory.len())
 	}
-	if most > flushBytes/itemOverhead {
+	if most > memoryBytes/itemOverhead {
 		t.Fatalf("%d items were in memory", most)
 	}
 }
