@@ -22,6 +22,7 @@ func (r *Registry) Compile(spec Spec) (*Graph, []Fault) {
 	c.sinks()
 	c.loops()
 	c.requireLatePolicies()
+	c.refusePreloadedStreams()
 	if len(c.faults) > 0 {
 		return nil, c.faults
 	}
