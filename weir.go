@@ -1,5 +1,6 @@
 // Package weir is the entry point for programs that embed Weir, a stateful stream processor for
-// Kafka. Such a program calls [Main] and gets every command of the weir binary.
+// Kafka. Such a program calls [Main] and gets every command of the weir binary. [WithFunc]
+// adds a Go function with keyed state and timers; see docs/go.md.
 package weir
 
 import (
@@ -10,6 +11,7 @@ import (
 
 	"github.com/weirstream/weir/internal/cli"
 	"github.com/weirstream/weir/topology"
+	"github.com/weirstream/weir/topology/invoke"
 	"github.com/weirstream/weir/topology/verb"
 )
 
@@ -21,7 +23,8 @@ type Option struct {
 // program collects the options.
 type program struct {
 	cli.Program
-	verbs []verb.Verb
+	verbs     []verb.Verb
+	functions []invoke.Function
 }
 
 // WithVerb adds a verb to the built-in ones, for every command. Main exits with status 2 if the
@@ -41,21 +44,38 @@ func WithVersion(version, commit string) Option {
 // Call it from the main function, without other work that has side effects: "weir dev" and
 // "weir demo" start the same executable again.
 func Main(options ...Option) {
-	os.Exit(run(options, os.Args[1:], os.Stdout, os.Stderr)) //nolint:revive // Main stands in for main
+	os.Exit(Run(context.Background(), os.Args[1:], os.Stdout, os.Stderr, options...)) //nolint:revive // Main stands in for main
 }
 
 // exitUsage is the exit status for a wrong command line or configuration.
 const exitUsage = 2
 
-func run(options []Option, args []string, out, errOut io.Writer) int {
-	var p program
+// Run is Main for a Go test: it runs one command, such as "test" with a file, and returns the exit
+// status. The commands "dev" and "demo" need [Main].
+func Run(ctx context.Context, args []string, out, errOut io.Writer, options ...Option) int {
+	p, err := newProgram(options)
+	if err != nil {
+		fmt.Fprintln(errOut, "weir:", err)
+		return exitUsage
+	}
+	return cli.Run(ctx, p.Program, args, out, errOut)
+}
+
+// Verbs returns the verbs and functions of a program with the given options, for config.Load.
+func Verbs(options ...Option) (*topology.Registry, error) {
+	p, err := newProgram(options)
+	return p.Verbs, err
+}
+
+func newProgram(options []Option) (p program, err error) {
 	for _, o := range options {
 		o.apply(&p)
 	}
-	var err error
 	if p.Verbs, err = topology.NewRegistry(p.verbs...); err != nil {
-		fmt.Fprintln(errOut, "weir: weir.WithVerb:", err)
-		return exitUsage
+		return p, fmt.Errorf("weir.WithVerb: %w", err)
 	}
-	return cli.Run(context.Background(), p.Program, args, out, errOut)
+	if p.Verbs, err = p.Verbs.WithFunctions(p.functions...); err != nil {
+		return p, fmt.Errorf("weir.WithFunc: %w", err)
+	}
+	return p, nil
 }

@@ -26,7 +26,7 @@ func TestWithVerb(t *testing.T) {
 		{[]Option{WithVerb(complete), WithVerb(complete)}, 2, "belongs to the verb max_size"},
 	} {
 		var out strings.Builder
-		status := run(c.options, []string{"plan", "testdata/max-size.yaml", "--partitions", "events=1,small-events=1"}, &out, &out)
+		status := Run(t.Context(), []string{"plan", "testdata/max-size.yaml", "--partitions", "events=1,small-events=1"}, &out, &out, c.options...)
 		if status != c.status || !strings.Contains(out.String(), c.want) {
 			t.Errorf("status %d, want %d and %q in:\n%s", status, c.status, c.want, &out)
 		}

@@ -169,9 +169,12 @@ func (c *compilation) once(path string, before []string, name string) {
 }
 
 func (c *compilation) input(path, name string) *format.Shape {
-	if !slices.Contains(c.known, name) {
+	switch {
+	case slices.Contains(c.known, name), c.streams[name] != nil:
+	case slices.Contains(c.known, ownerOf(name)):
+		c.unknownBranch(path, name)
+	default:
 		c.fault(path, "there is no source or operator called %q%s", name, nearest.Hint(name, c.known))
-		return nil
 	}
 	return c.streams[name]
 }

@@ -72,6 +72,8 @@ type OperatorNode struct {
 	order, rows *stageNode
 	// unpacks is true if the results are a table that the operators downstream see as a stream.
 	unpacks bool
+	// isBranch is true for the node of a branch, which the pipeline file does not list.
+	isBranch bool
 	// sides has the left and the right input of a verb with two, and is nil otherwise. merge is the
 	// stage between a foreign-key join and rows.
 	sides []sideNode

@@ -105,6 +105,10 @@ func (l *lineage) result(stream, name string) {
 	if name == recordKey || name == o.Out.Key.Name {
 		l.input(o, recordKey)
 	}
+	if o.compiled.KeyMeans != "" { // the new key and the value may both derive from the whole record
+		l.input(o, recordKey)
+		l.input(o, wholeValue)
+	}
 	if o.compiled.PassesValues {
 		l.input(o, name)
 		return

@@ -9,6 +9,7 @@ import (
 
 	"github.com/weirstream/weir/topology/expression"
 	"github.com/weirstream/weir/topology/format"
+	"github.com/weirstream/weir/topology/row"
 )
 
 // State by key goes on under the same key alone. A key expression may stay as it is and yield other keys, where an operator before it makes something else of a
@@ -94,6 +95,17 @@ func (o *OperatorNode) makes(made map[string]string) {
 		}
 	}
 	o.Out.Made = made
+}
+
+// forgetKey removes what is known of the key of the results, if the verb may change it.
+func (o *OperatorNode) forgetKey() {
+	if o.compiled.KeyMeans == "" {
+		return
+	}
+	if o.Out.Fields.Index(o.Out.Key.Name) < 0 && o.Out.Key.Name != wholeValue {
+		delete(o.Out.Made, o.Out.Key.Name)
+	}
+	o.Out.By, o.Out.Key, o.Out.Made[recordKey] = nil, row.Column{}, o.compiled.KeyMeans
 }
 
 // orElse is between the meanings of a name where records come on several ways.

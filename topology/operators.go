@@ -31,6 +31,9 @@ func (c *compilation) operators() {
 		}
 		c.read(node.inputs(), c.reading)
 		c.graph.Operators = append(c.graph.Operators, *node)
+		if c.streams[o.Name] != nil {
+			c.addBranches(node)
+		}
 	}
 }
 
@@ -59,6 +62,9 @@ func (c *compilation) sorted() []OperatorSpec {
 	for len(left) > 0 {
 		i := slices.IndexFunc(left, func(o OperatorSpec) bool {
 			return !slices.ContainsFunc(c.graph.verbs.inputsOf(o), func(f string) bool {
+				if !slices.Contains(c.known, f) {
+					f = ownerOf(f) // a branch
+				}
 				return slices.Contains(c.known, f) && !slices.Contains(done, f)
 			})
 		})

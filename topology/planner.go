@@ -237,6 +237,10 @@ func (p *planner) operator(o *OperatorNode) {
 		p.twoInputs(o)
 		return
 	}
+	if o.isBranch {
+		p.branch(o)
+		return
+	}
 	in := p.inputs(o)
 	keyValidation, verbValidation := p.graph.validation(o)
 	if o.Key != nil {
@@ -256,7 +260,11 @@ func (p *planner) operator(o *OperatorNode) {
 	out := p.append(all, p.verbStep(o, verbValidation))
 	p.rejects[len(p.rejects)-1].late = o.compiled.ReportsLate
 	out.shape, out.made = o.Out, all.made || !o.compiled.PassesValues
-	p.streams[o.Name] = p.results(o, out)
+	if o.compiled.KeyMeans != "" {
+		out.route = unrouted
+	}
+	out.shape.Table = out.shape.Table && len(o.compiled.Branches) == 0
+	p.streams[o.Name] = p.results(o, p.mainOutput(o, out))
 }
 
 // verbStep returns the step of the verb of o.

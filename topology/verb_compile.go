@@ -48,7 +48,10 @@ func (c *compilation) verb(path string, o OperatorSpec, node *OperatorNode) bool
 	}
 	node.scope = expression.NewScope(node.In)
 	v.args = args.Check(v.errorf, verb.Arg{Path: path, Items: given}, v.definition.Properties())
-	compiler := &verb.Compiler{Args: v.args, In: node.In, Expression: v.expression, Meaning: v.meaning, Errorf: v.errorf}
+	compiler := &verb.Compiler{
+		Args: v.args, In: node.In, Expression: v.expression, Meaning: v.meaning, Errorf: v.errorf,
+		HasKey: o.Key != "", Identified: c.graph.identifies(o.From, map[string]bool{}),
+	}
 	if !v.resolveSides(before, compiler) {
 		return false
 	}
@@ -56,7 +59,7 @@ func (c *compilation) verb(path string, o OperatorSpec, node *OperatorNode) bool
 	if node.Keyed = node.compiled.State != nil; node.Keyed && o.Key == "" {
 		c.fault(path+".key", "is missing, expected the expression that %s is keyed by; key: key keeps the record's key", node.Verb)
 	}
-	if len(c.faults) == v.firstFault {
+	if v.checkBranches(); len(c.faults) == v.firstFault {
 		v.checkTableUse(path, o)
 	}
 	if len(c.faults) > v.firstFault {
@@ -69,6 +72,7 @@ func (c *compilation) verb(path string, o OperatorSpec, node *OperatorNode) bool
 	if node.sides != nil {
 		v.completeSides(path)
 	}
+	node.forgetKey()
 	v.addStages(o)
 	return true
 }
@@ -159,6 +163,8 @@ func (v *verbCompilation) complete(o OperatorSpec) error {
 		return fmt.Errorf("its %T needs exactly one of PassesValues and Output", *compiled)
 	case (node.sides != nil) != (compiled.TwoInputs != nil), node.sides != nil && (compiled.PassesValues || !node.Keyed):
 		return fmt.Errorf("its %T needs TwoInputs, with State and Output, exactly if the verb has a second input", *compiled)
+	case compiled.KeyMeans != "" && compiled.PassesValues, node.sides != nil && (compiled.KeyMeans != "" || compiled.Branches != nil):
+		return fmt.Errorf("its %T needs Output for KeyMeans, and one input for KeyMeans and Branches", *compiled)
 	case compiled.PassesValues:
 		node.Out = v.yields(o, node, node.In.Format, node.In.Fields)
 		node.Out.Objects = node.In.Objects

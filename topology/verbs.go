@@ -12,21 +12,25 @@ import (
 	"github.com/weirstream/weir/topology/internal/verbs/flatmap"
 	"github.com/weirstream/weir/topology/internal/verbs/join"
 	"github.com/weirstream/weir/topology/internal/verbs/mapping"
+	"github.com/weirstream/weir/topology/internal/verbs/process"
 	"github.com/weirstream/weir/topology/internal/verbs/top"
 	"github.com/weirstream/weir/topology/internal/verbs/windowed"
+	"github.com/weirstream/weir/topology/invoke"
 	"github.com/weirstream/weir/topology/verb"
 )
 
 // builtIn lists the verbs of every binary, in the order of the reference page.
-func builtIn() []verb.Verb {
+func builtIn(functions []invoke.Function) []verb.Verb {
+	aggregation := windowed.Extend(aggregate.Verb())
 	return []verb.Verb{
 		filter.Verb(),
 		mapping.Verb(),
 		flatmap.Verb(),
-		windowed.Extend(aggregate.Verb()),
+		aggregation,
 		deduplicate.Verb(),
 		join.Verb(),
 		top.Verb(),
+		process.Verb(functions, &aggregation),
 	}
 }
 
@@ -35,7 +39,8 @@ var commonKeys = []string{"from", "previously", "key", "table", "on_error", "dea
 
 // Registry holds the verbs of a binary. A nil *Registry has the built-in verbs.
 type Registry struct {
-	added []verb.Verb
+	added     []verb.Verb
+	functions []invoke.Function
 }
 
 // NewRegistry returns the built-in verbs and the added ones. It refuses an incomplete definition
@@ -70,9 +75,9 @@ func conflicts(v *verb.Verb, p verb.Property, other *verb.Verb) bool {
 // Verbs returns the built-in verbs, followed by the added ones.
 func (r *Registry) Verbs() []verb.Verb {
 	if r == nil {
-		return builtIn()
+		return builtIn(nil)
 	}
-	return append(builtIn(), r.added...)
+	return append(builtIn(r.functions), r.added...)
 }
 
 // find returns the verb called name, or nil.

@@ -31,8 +31,10 @@ func Lint(spec Spec, graph *Graph, o LintOptions) []Fault {
 	}
 	for i := range graph.Operators {
 		node := &graph.Operators[i]
-		at := slices.IndexFunc(spec.Operators, func(o OperatorSpec) bool { return o.Name == node.Name })
-		l.operator(&spec.Operators[at], node)
+		if !node.isBranch {
+			at := slices.IndexFunc(spec.Operators, func(o OperatorSpec) bool { return o.Name == node.Name })
+			l.operator(&spec.Operators[at], node)
+		}
 	}
 	for i, sink := range graph.Sinks {
 		for j := range sink.Inputs {

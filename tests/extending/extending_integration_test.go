@@ -33,7 +33,8 @@ func TestTheDocumentedVerb(t *testing.T) {
 	for topic, partitions := range map[string]int32{"views": 2, "first-views": 2, "wider": 3} {
 		must(t, broker.CreateTopic(topic, partitions, nil))
 	}
-	j := &job{t: t, binary: build(t), broker: broker, dir: t.TempDir()}
+	const page = "extending.md"
+	j := &job{t: t, page: page, binary: build(t, printed(t, page, "go")), broker: broker, dir: t.TempDir()}
 	file := j.pipeline("first")
 
 	j.expect(0, "fine", "validate", file)
@@ -68,17 +69,17 @@ func TestTheDocumentedVerb(t *testing.T) {
 }
 
 // printed returns the first code block of a language in the page.
-func printed(t *testing.T, language string) string {
-	block := regexp.MustCompile("(?s)```" + language + "\n(.*?)```").FindStringSubmatch(read(t, "../../docs/extending.md"))
+func printed(t *testing.T, page, language string) string {
+	block := regexp.MustCompile("(?s)```" + language + "\n(.*?)```").FindStringSubmatch(read(t, "../../docs/"+page))
 	if block == nil {
 		t.Fatalf("the page has no %s block", language)
 	}
 	return block[1]
 }
 
-// build builds the printed program in a module of its own. The module requires the versions that
+// build builds a program in a module of its own. The module requires the versions that
 // Weir requires, so the module cache has them all.
-func build(t *testing.T) string {
+func build(t *testing.T, program string) string {
 	root, err := filepath.Abs("../..")
 	must(t, err)
 	const weir = "github.com/weirstream/weir"
@@ -86,7 +87,7 @@ func build(t *testing.T) string {
 	requirements := strings.Replace(read(t, "../../go.mod"), "module "+weir, "module example.com/quota", 1)
 	write(t, filepath.Join(dir, "go.mod"), fmt.Sprintf("%s\nrequire %s v0.0.0\n\nreplace %[2]s => %q\n", requirements, weir, root))
 	write(t, filepath.Join(dir, "go.sum"), read(t, "../../go.sum"))
-	write(t, filepath.Join(dir, "main.go"), printed(t, "go"))
+	write(t, filepath.Join(dir, "main.go"), program)
 	cmd := exec.Command("go", "build")
 	cmd.Dir, cmd.Env = dir, append(os.Environ(), "GOPROXY=off", "GOWORK=off")
 	if out, err := cmd.CombinedOutput(); err != nil {
@@ -96,9 +97,9 @@ func build(t *testing.T) string {
 }
 
 type job struct {
-	t           *testing.T
-	binary, dir string
-	broker      *embedded.Broker
+	t                 *testing.T
+	page, binary, dir string
+	broker            *embedded.Broker
 }
 
 // pipeline writes the printed pipeline with settings and with pairs of replacements.
@@ -112,7 +113,7 @@ state: {dir: "%[3]s/state-%[1]s"}
 http: {listen: %[4]q}
 `, name, j.broker.Brokers()[0], j.dir, ports.Free(j.t))
 	file := filepath.Join(j.t.TempDir(), "pipeline.yaml")
-	write(j.t, file, settings+strings.NewReplacer(replacements...).Replace(printed(j.t, "yaml")))
+	write(j.t, file, settings+strings.NewReplacer(replacements...).Replace(printed(j.t, j.page, "yaml")))
 	return file
 }
 

@@ -33,7 +33,7 @@ var direction = map[string][]string{
 	"config":     {"record", "topology"},
 	"admin":      {},
 	"sidecar":    {everything},
-	".":          {"internal/cli", "topology"},
+	".":          {"internal/cli", "record", "topology"},
 	"cmd":        {everything},
 	"examples":   {everything},
 	"tests":      {everything},

@@ -57,6 +57,11 @@ type Compiler struct {
 	Args Arg
 	// In describes the records that the operator receives.
 	In format.Shape
+	// HasKey is true if the operator has the property key.
+	HasKey bool
+	// Identified is true if the topic, partition and offset of a record tell it from all others that
+	// the operator receives, also in a replay.
+	Identified bool
 	// Sides describes the inputs of a verb with two. Its expressions see the names left and right, and
 	// run after expression.Frame.SetSides.
 	Sides [2]Side
@@ -129,6 +134,12 @@ type Compiled struct {
 	Tables TableUse
 	// MakesTable declares that each result is the new row of its key in a table, or a tombstone.
 	MakesTable bool
+	// KeyMeans is set if the operator may change the keys of its results, and describes the new keys.
+	// Checkpoints store it, so the wording must never change. It requires Output and one input.
+	KeyMeans string
+	// Branches are the names, in Text, of further outputs. A result goes to the main output if its
+	// record.Record.Side is 0, and otherwise to Branches[Side-1]. It requires one input.
+	Branches []Arg
 	// TwoInputs is set exactly if the verb has [Verb.Second]. It requires State and Output.
 	TwoInputs *TwoInputs
 }

@@ -10,7 +10,7 @@ import (
 )
 
 // Operator is one step of a chain. Only the goroutine of its subtask calls it. An operator must not
-// change the key of a record: the key property of the pipeline file does that.
+// change the key of a record, unless it declares [Compiled.KeyMeans].
 type Operator interface {
 	// Process replaces the records of b by the results, in order. An error ends the attempt, so a
 	// record error goes to Context.Reject instead. The bytes of the records may be overwritten once
@@ -77,6 +77,8 @@ type Context struct {
 	Late step.Reject
 	// Sources are the names behind record.Record.Source.
 	Sources []string
+	// Topic returns the topic of one of the Sources.
+	Topic func(source int32) string
 	// Timed is true if the input has event time. Stamps is true if operators downstream order the
 	// results by their stamps.
 	Timed, Stamps bool

@@ -44,6 +44,19 @@ func (c *Call) Emit(value []byte, timestamp int64) {
 // EmitRecord is Emit for a whole record. A record with another key needs Group set to record.NoGroup.
 func (c *Call) EmitRecord(r record.Record) { c.emit(r, max(r.Timestamp, c.Time)) }
 
+// EmitTo is EmitRecord for an operator with verb.Compiled.Branches.
+func (c *Call) EmitTo(side uint8, r record.Record) {
+	c.EmitRecord(r)
+	c.op.out[len(c.op.out)-1].Side = side
+}
+
+// Ended reports whether the input of an Ordered operator has ended, which makes every timer due. It
+// then returns the greatest event time that the sources have read.
+func (c *Call) Ended() (greatest int64, ended bool) {
+	w := c.op.watermark
+	return w.Greatest, c.op.opts.Ordered && w.Time == record.EndOfTime
+}
+
 // Pass emits the record of the call with another value, and with its own due time.
 func (c *Call) Pass(value []byte) {
 	r := *c.cause

@@ -66,8 +66,8 @@ type Operator struct {
 	validator *step.Validator
 	// alarms is nil without Options.Alarms.
 	queue, alarms *queue.Queue
-	// loading is that of the last watermark.
-	loading bool
+	// watermark is the last one that Advance has received.
+	watermark record.Watermark
 	// newest is the greatest timestamp so far on a stream without event time.
 	newest int64
 	call   Call
@@ -81,7 +81,7 @@ type Operator struct {
 
 // New returns the operator. The verb's state must include QueueTable.
 func New(ctx *verb.Context, opts Options, h Handler) (*Operator, error) {
-	o := &Operator{ctx: ctx, opts: opts, handler: h, validator: ctx.Validator(), loading: true, newest: record.NoTime}
+	o := &Operator{ctx: ctx, opts: opts, handler: h, validator: ctx.Validator(), watermark: record.NoWatermark(), newest: record.NoTime}
 	if !opts.Ordered {
 		o.ahead, _ = h.(step.Ahead)
 	}
@@ -164,7 +164,7 @@ func (o *Operator) arrive(b *record.Batch, r *record.Record) error {
 
 // holding reports whether a record that Options.Holds selects would overtake the table or others.
 func (o *Operator) holding() bool {
-	return o.loading || !o.queue.Ready() || o.queue.Next() == record.Beginning
+	return o.watermark.Loading || !o.queue.Ready() || o.queue.Next() == record.Beginning
 }
 
 func (o *Operator) buffer(r *record.Record, at int64, order []byte) error {

@@ -1,0 +1,175 @@
+package weir
+
+import (
+	"fmt"
+	"maps"
+	"slices"
+	"strconv"
+	"time"
+
+	"github.com/weirstream/weir/record"
+	"github.com/weirstream/weir/topology/invoke"
+	"github.com/weirstream/weir/topology/step"
+)
+
+// WithFunc registers a function that a pipeline file runs with "process: name". E is the type of the
+// input values, S that of a key's state, and R that of the results. All three are converted by
+// encoding/json. A number in an interface value is a json.Number, which keeps its digits.
+//
+// Weir calls fn for each record and each timer, in order within a key. Subtasks call it concurrently.
+// State, timers and results count exactly once, and only if fn returns nil. After an error or a panic,
+// the event goes to on_error. An event may be repeated after a restart; see [Context.ID].
+//
+// Main exits with status 2 if fn is nil, or if the name is invalid or taken.
+func WithFunc[E, S, R any](name string, fn func(c *Context[S, R], e Event[E]) error) Option {
+	f := invoke.Function{Name: name}
+	if fn != nil {
+		f.New = func() invoke.Func { return untyped(name, fn) }
+	}
+	return Option{func(p *program) { p.functions = append(p.functions, f) }}
+}
+
+// Event is a record or a timer.
+type Event[E any] struct {
+	// Key is empty for a record without a key, which only an operator without key receives.
+	Key string
+	// Value is nil for a timer and for a tombstone.
+	Value *E
+	// Timer is the name of the timer that is due, and empty for a record.
+	Timer string
+	// Time is the record's event time, or else its Kafka timestamp, or the time of the timer.
+	Time time.Time
+}
+
+// Tombstone reports whether the event is a record without a value.
+func (e Event[E]) Tombstone() bool { return e.Value == nil && e.Timer == "" }
+
+// Result is a record for [Context.EmitResult].
+type Result[R any] struct {
+	Value R
+	// Tombstone makes a record without a value.
+	Tombstone bool
+	// Key replaces the key of the event, unless it is empty.
+	Key string
+	// Headers are added to those of the event, and replace those with the same name.
+	Headers map[string]string
+	// To is one of the operator's branches, or empty for its main output.
+	To string
+}
+
+// Context gives a function the state and the timers of the event's key, and takes its results. It is
+// valid until the function returns, and not safe for concurrent use. If a method gets a value that
+// has no JSON form or exceeds a limit of package invoke, the event fails as if the function had
+// returned an error.
+type Context[S, R any] struct {
+	event    *invoke.Event
+	effects  *invoke.Effects
+	state    S
+	hasState bool
+	encoder  encoder
+}
+
+// State returns the state of the key, or the zero value and false. A change to the returned value is
+// stored only by SetState.
+func (c *Context[S, R]) State() (state S, ok bool) { return c.state, c.hasState }
+
+// SetState replaces the state of the key. A value whose JSON is null clears it.
+func (c *Context[S, R]) SetState(state S) {
+	c.state = state
+	c.effects.State = c.encoder.encode("the state", &c.state)
+	c.hasState = string(c.effects.State) != "null"
+}
+
+// ClearState deletes the state of the key. Its timers remain.
+func (c *Context[S, R]) ClearState() {
+	var zero S
+	c.state, c.hasState, c.effects.State = zero, false, []byte("null")
+}
+
+// Emit sends a value with the key of the event to the operator's main output.
+func (c *Context[S, R]) Emit(value R) { c.EmitResult(Result[R]{Value: value}) }
+
+// EmitResult is Emit with a key, headers or a branch.
+func (c *Context[S, R]) EmitResult(r Result[R]) {
+	if len(c.effects.Results) > invoke.MaxResults { // the event has failed already
+		return
+	}
+	result := invoke.Result{To: r.To}
+	if !r.Tombstone {
+		value := r.Value
+		result.Value = c.encoder.encode("a result", &value)
+	}
+	if r.Key != "" {
+		result.Key = []byte(r.Key)
+	}
+	if len(r.Headers) > 0 {
+		for _, name := range slices.Sorted(maps.Keys(r.Headers)) {
+			result.Headers = append(result.Headers, record.Header{Key: []byte(name), Value: []byte(r.Headers[name])})
+		}
+	}
+	c.effects.Results = append(c.effects.Results, result)
+}
+
+// Now returns the clock on which timers run. If the input has event time, that is the time at which
+// the event is due, which is after Event.Time for a late record. Otherwise it is the wall clock.
+func (c *Context[S, R]) Now() time.Time { return time.UnixMilli(c.event.Now).UTC() }
+
+// SetTimer asks for an event with the given name at a time, in whole milliseconds. It replaces the
+// key's timer with that name. A time in the past fires as soon as possible. A timer that is set while
+// another is handled is at least a millisecond after that one.
+func (c *Context[S, R]) SetTimer(name string, at time.Time) {
+	c.effects.Timers = append(c.effects.Timers, invoke.Timer{Name: name, At: at.UnixMilli()})
+}
+
+// CancelTimer removes the key's timer with the given name, if there is one.
+func (c *Context[S, R]) CancelTimer(name string) {
+	c.effects.Timers = append(c.effects.Timers, invoke.Timer{Name: name, Cancel: true})
+}
+
+// ID returns an idempotency key for effects outside Weir, as "topic/partition/offset". It is empty
+// for a timer, and unless the record has come from its source on a single path of filter, map and
+// deduplicate operators.
+func (c *Context[S, R]) ID() string {
+	e := c.event
+	if e.Topic == "" {
+		return ""
+	}
+	return e.Topic + "/" + strconv.Itoa(int(e.Partition)) + "/" + strconv.FormatInt(e.Offset, 10)
+}
+
+// Header returns the last header of the record with the given name.
+func (c *Context[S, R]) Header(name string) (value string, ok bool) {
+	for _, h := range slices.Backward(c.event.Headers) {
+		if string(h.Key) == name {
+			return string(h.Value), true
+		}
+	}
+	return "", false
+}
+
+// untyped returns fn for one subtask.
+func untyped[E, S, R any](name string, fn func(*Context[S, R], Event[E]) error) invoke.Func {
+	c, decodeValue, decodeState := new(Context[S, R]), decoderOf[E](), decoderOf[S]()
+	return func(in *invoke.Event, effects *invoke.Effects) error {
+		var zero S
+		c.event, c.effects, c.state, c.hasState = in, effects, zero, in.State != nil
+		c.encoder.reset()
+		if c.hasState {
+			if err := decodeState(in.State, &c.state); err != nil {
+				// The program is at fault. With on_error, every record of the key would be rejected.
+				return step.Fatal(fmt.Errorf("function %s cannot read the stored state of key %.80q; its state type must accept what earlier versions wrote: %w", name, in.Key, err))
+			}
+		}
+		e := Event[E]{Key: string(in.Key), Timer: in.Timer, Time: time.UnixMilli(in.Time).UTC()}
+		if in.Value != nil {
+			e.Value = new(E)
+			if err := decodeValue(in.Value, e.Value); err != nil {
+				return fmt.Errorf("function %s cannot read the value: %w", name, err)
+			}
+		}
+		if err := fn(c, e); err != nil {
+			return err
+		}
+		return c.encoder.err
+	}
+}

@@ -1,0 +1,101 @@
+package topology
+
+import (
+	"regexp"
+	"slices"
+	"strings"
+
+	"github.com/weirstream/weir/record"
+	"github.com/weirstream/weir/topology/internal/args"
+	"github.com/weirstream/weir/topology/step"
+	"github.com/weirstream/weir/topology/verb"
+)
+
+// A branch is a node of the graph, called OPERATOR.BRANCH, that selects results of its operator by
+// their record.Record.Side.
+
+const maxBranches = 64
+
+var branchName = regexp.MustCompile(`^[A-Za-z_][A-Za-z0-9_-]*$`)
+
+// stepSuffixes follow the name of an operator in the names of its stages and steps.
+var stepSuffixes = []string{"changes", "from", "key", "left", "main", "merge", "number", "order", "reject", "right", "rows"}
+
+// checkBranches reports the names that a branch cannot have.
+func (v *verbCompilation) checkBranches() {
+	var names []string
+	for _, a := range v.node.compiled.Branches {
+		switch {
+		case !branchName.MatchString(a.Text):
+			v.errorf(a, "%q is not a valid name, expected letters, digits, underscore and dash, not starting with a digit", a.Text)
+		case slices.Contains(stepSuffixes, a.Text):
+			v.errorf(a, "%s.%s is reserved for a step of the operator, expected a name other than %s", v.node.Name, a.Text, strings.Join(stepSuffixes, ", "))
+		case slices.Contains(names, a.Text):
+			v.errorf(a, "%s is listed twice", a.Text)
+		case len(names) == maxBranches:
+			v.errorf(a, "an operator has at most %d branches", maxBranches)
+		}
+		names = append(names, a.Text)
+	}
+}
+
+// addBranches adds the branches of a compiled operator to the graph.
+func (c *compilation) addBranches(o *OperatorNode) {
+	shape := o.Out
+	shape.Table = false // table: true applies to the main output
+	for i, a := range o.compiled.Branches {
+		node := OperatorNode{
+			Name: o.Name + "." + a.Text, From: []string{o.Name}, Verb: "branch", Does: "take the branch " + a.Text,
+			In: shape, Out: shape, New: selectSide(uint8(i + 1)), compiled: verb.Compiled{PassesValues: true}, isBranch: true,
+		}
+		c.streams[node.Name] = &shape
+		c.graph.Operators = append(c.graph.Operators, node)
+	}
+}
+
+// unknownBranch reports a name of the form OPERATOR.BRANCH that no operator has declared.
+func (c *compilation) unknownBranch(path, name string) {
+	owner, branch, _ := strings.Cut(name, ".")
+	if c.streams[owner] == nil { // a fault of the operator leaves its branches unknown
+		return
+	}
+	var names []string
+	if o := c.graph.operator(owner); o != nil {
+		for _, a := range o.compiled.Branches {
+			names = append(names, a.Text)
+		}
+	}
+	if len(names) == 0 {
+		c.fault(path, "there is no source or operator called %q, and %s has no branches", name, owner)
+		return
+	}
+	c.fault(path, "%s has no branch %q%s", owner, branch, args.OneOf(branch, names))
+}
+
+func selectSide(side uint8) func(OperatorContext) (Operator, error) {
+	return func(ctx OperatorContext) (Operator, error) {
+		return step.NewEach(verb.Func(func(_ *record.Batch, r *record.Record) (bool, error) {
+			selected := r.Side == side
+			r.Side = 0
+			return selected, nil
+		}), ctx.Reject), nil
+	}
+}
+
+// allResults returns the key in planner.streams of an operator's results for all its outputs.
+func allResults(operator string) string { return operator + "." }
+
+// mainOutput returns the results of o that go to no branch.
+func (p *planner) mainOutput(o *OperatorNode, all *stream) *stream {
+	if len(o.compiled.Branches) == 0 {
+		return all
+	}
+	p.streams[allResults(o.Name)] = all
+	return p.append(all, Step{Name: o.Name + ".main", Does: "take the results without a branch", New: selectSide(0)})
+}
+
+// branch plans the node of a branch.
+func (p *planner) branch(o *OperatorNode) {
+	s := p.append(p.streams[allResults(o.From[0])], Step{Name: o.Name, Does: o.Does, New: o.New, EventTime: o.Out.Timed})
+	p.streams[o.Name] = p.results(o, s)
+}

@@ -1,0 +1,47 @@
+package topology
+
+import (
+	"fmt"
+	"slices"
+
+	"github.com/weirstream/weir/topology/invoke"
+)
+
+// WithFunctions returns a registry in which the verb process can also run the given functions.
+func (r *Registry) WithFunctions(functions ...invoke.Function) (*Registry, error) {
+	var with Registry
+	if r != nil {
+		with = Registry{added: r.added, functions: slices.Clone(r.functions)}
+	}
+	for _, f := range functions {
+		switch {
+		case !branchName.MatchString(f.Name):
+			return nil, fmt.Errorf("%q is not a valid function name, expected letters, digits, underscore and dash, not starting with a digit", f.Name)
+		case f.New == nil:
+			return nil, fmt.Errorf("the function %s is nil", f.Name)
+		case slices.ContainsFunc(with.functions, func(other invoke.Function) bool { return other.Name == f.Name }):
+			return nil, fmt.Errorf("the function %s is registered twice", f.Name)
+		}
+		with.functions = append(with.functions, f)
+	}
+	return &with, nil
+}
+
+// identifies reports whether each record of the streams has a topic, partition and offset that no
+// other has and that a replay repeats. topics collects the topics that lead to the streams.
+func (g *Graph) identifies(streams []string, topics map[string]bool) bool {
+	for _, name := range streams {
+		if s := g.source(name); s != nil {
+			if s.rows != nil || topics[s.Topic] {
+				return false
+			}
+			topics[s.Topic] = true
+			continue
+		}
+		o := g.operator(name)
+		if o == nil || o.rows != nil || !slices.Contains([]string{"filter", "map", "deduplicate"}, o.Verb) || !g.identifies(o.From, topics) {
+			return false
+		}
+	}
+	return true
+}

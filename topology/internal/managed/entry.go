@@ -1,0 +1,105 @@
+package managed
+
+import (
+	"errors"
+
+	"github.com/weirstream/weir/record"
+	"github.com/weirstream/weir/topology/invoke"
+	"github.com/weirstream/weir/topology/step"
+)
+
+// entry is everything that is stored for a key. In form 1 its bytes are:
+//
+//	ttl clock (1 byte), and unless that is noTTL the time of the last use
+//	number of wake-ups (1 byte), and the time of each
+//	number of timers (1 byte), and for each: time, chained (1 byte), name length (1 byte), name
+//	the JSON of the state, which is empty if the key has none
+//
+// A time has eight bytes, as record.AppendTime writes them.
+type entry struct {
+	// clock is the clock of used. Unless it is noTTL, the key has a queue item for its expiry.
+	clock ttlClock
+	used  int64
+	// wakeups are the times of the key's queue items for timers, the earliest last.
+	wakeups []int64
+	// timers are sorted by time and name.
+	timers []timer
+	state  []byte
+}
+
+type timer struct {
+	name string
+	at   int64
+	// chained is true if the invocation for a timer has set this one.
+	chained bool
+}
+
+const timeSize = 8
+
+var errCorrupt = step.Fatal(errors.New("the stored state or the timers of a key are corrupt"))
+
+func (e *entry) empty() bool {
+	return e.clock == noTTL && len(e.wakeups) == 0 && len(e.timers) == 0 && e.state == nil
+}
+
+func (e *entry) appendTo(dst []byte) []byte {
+	if dst = append(dst, byte(e.clock)); e.clock != noTTL {
+		dst = record.AppendTime(dst, e.used)
+	}
+	dst = append(dst, byte(len(e.wakeups)))
+	for _, at := range e.wakeups {
+		dst = record.AppendTime(dst, at)
+	}
+	dst = append(dst, byte(len(e.timers)))
+	for _, t := range e.timers {
+		var chained byte
+		if t.chained {
+			chained = 1
+		}
+		dst = append(append(record.AppendTime(dst, t.at), chained, byte(len(t.name))), t.name...)
+	}
+	return append(dst, e.state...)
+}
+
+// decode replaces e by a stored entry. The state is a view into stored.
+func (e *entry) decode(stored []byte) error {
+	d := decoder{rest: stored}
+	e.reset()
+	if e.clock = ttlClock(d.take(1)[0]); e.clock != noTTL {
+		e.used = d.time()
+	}
+	for range d.take(1)[0] {
+		e.wakeups = append(e.wakeups, d.time())
+	}
+	for range d.take(1)[0] {
+		at, chained := d.time(), d.take(1)[0] != 0
+		e.timers = append(e.timers, timer{at: at, chained: chained, name: string(d.take(int(d.take(1)[0])))})
+	}
+	if d.short || e.clock > processingTTL || len(e.timers) > invoke.MaxTimers {
+		return errCorrupt
+	}
+	if len(d.rest) > 0 {
+		e.state = d.rest
+	}
+	return nil
+}
+
+func (e *entry) reset() { *e = entry{wakeups: e.wakeups[:0], timers: e.timers[:0]} }
+
+// decoder reads fields. A field that is cut short reads as zeros and sets short.
+type decoder struct {
+	rest  []byte
+	short bool
+}
+
+func (d *decoder) take(n int) []byte {
+	if n > len(d.rest) {
+		d.rest, d.short = nil, true
+		return make([]byte, n)
+	}
+	field := d.rest[:n]
+	d.rest = d.rest[n:]
+	return field
+}
+
+func (d *decoder) time() int64 { return record.ReadTime(d.take(timeSize)) }

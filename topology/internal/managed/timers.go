@@ -1,0 +1,98 @@
+package managed
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"time"
+	"unicode/utf8"
+
+	"github.com/weirstream/weir/record"
+	"github.com/weirstream/weir/topology/invoke"
+)
+
+// The queue cannot remove an item. So timers are kept in the entry of their key, and the queue only
+// has wake-ups. A key needs a new wake-up only if it has none at or before its first timer.
+
+// exactWakeups is the number of a key's wake-ups that are placed at the time of a timer. Each further
+// one is placed halfway to it. That bounds the wake-ups of a key whose timers get earlier and earlier
+// to about 50, the logarithm of the range of times.
+const exactWakeups = 4
+
+// changeTimers applies all changes, or none.
+func (s *Store) changeTimers(e *invoke.Event, changes []invoke.Timer) error {
+	if len(changes) == 0 {
+		return nil
+	}
+	earliest, chained := s.now, e.Timer != ""
+	if chained { // a timer that set itself for the same time would never end
+		earliest = e.Time + 1
+	}
+	timers := append(s.timers[:0], s.entry.timers...)
+	for _, change := range changes {
+		if err := checkTimer(change); err != nil {
+			return err
+		}
+		timers = slices.DeleteFunc(timers, func(t timer) bool { return t.name == change.Name })
+		if at := max(change.At, earliest); !change.Cancel && at <= record.MaxTime {
+			timers = append(timers, timer{name: change.Name, at: at, chained: chained})
+		}
+	}
+	if len(timers) > invoke.MaxTimers {
+		return fmt.Errorf("the key would have %d timers, expected at most %d", len(timers), invoke.MaxTimers)
+	}
+	slices.SortFunc(timers, func(a, b timer) int { return cmp.Or(cmp.Compare(a.at, b.at), cmp.Compare(a.name, b.name)) })
+	s.entry.timers, s.timers = timers, s.entry.timers
+	return nil
+}
+
+func checkTimer(t invoke.Timer) error {
+	switch {
+	case t.Name == "" || len(t.Name) > invoke.MaxTimerName || !utf8.ValidString(t.Name):
+		return fmt.Errorf("%.40q is not a valid timer name, expected 1 to %d bytes of UTF-8", t.Name, invoke.MaxTimerName)
+	case !t.Cancel && (t.At < record.MinTime || t.At > record.MaxTime):
+		return fmt.Errorf("the time of timer %q is not in the years 1 to 9999", t.Name)
+	}
+	return nil
+}
+
+func (s *Store) scheduleWakeup() error {
+	e := &s.entry
+	if len(e.timers) == 0 {
+		return nil
+	}
+	at, n := e.timers[0].at, len(e.wakeups)
+	if n > 0 && e.wakeups[n-1] <= at {
+		return nil
+	}
+	if n >= exactWakeups && at > s.now {
+		at -= (at - s.now) / 2
+	}
+	e.wakeups = append(e.wakeups, at)
+	if s.spec.Timed {
+		return s.call.SetTimer(at, nil)
+	}
+	return s.call.SetAlarm(time.UnixMilli(at), nil)
+}
+
+// fireTimers fires the timers of the earliest time, if that has come. Later ones get another wake-up,
+// so a key that catches up on many timers does not delay a barrier.
+func (s *Store) fireTimers(fire func(name string, at int64) error) error {
+	e, reached := &s.entry, s.call.Time
+	e.wakeups = slices.DeleteFunc(e.wakeups, func(at int64) bool { return at <= reached })
+	if len(e.timers) == 0 || e.timers[0].at > reached {
+		return nil
+	}
+	greatest, ended := s.call.Ended()
+	for at := e.timers[0].at; len(e.timers) > 0 && e.timers[0].at == at; {
+		t := e.timers[0]
+		e.timers = slices.Delete(e.timers, 0, 1)
+		if ended && t.chained && at > greatest { // a periodic timer would fire for ever
+			continue
+		}
+		if err := fire(t.name, at); err != nil {
+			return err
+		}
+	}
+	return nil
+}

@@ -1,0 +1,105 @@
+package managed
+
+import (
+	"time"
+
+	"github.com/weirstream/weir/record"
+	"github.com/weirstream/weir/topology/invoke"
+)
+
+// ttlClock is the time that a TTL is measured in. It is also the tag of the queue item that removes
+// expired state. A key has one such item, which is queued again if the key was used meanwhile.
+type ttlClock byte
+
+const (
+	noTTL ttlClock = iota
+	eventTTL
+	processingTTL
+)
+
+func (s *State) ttlClock() ttlClock {
+	switch {
+	case s.TTL == 0:
+		return noTTL
+	case s.ProcessingTTL:
+		return processingTTL
+	}
+	return eventTTL
+}
+
+// ttlTime returns the time of an event on the clock of the TTL, and reports whether it has one.
+// Without event time, only records with a Kafka timestamp have a time on the clock eventTTL.
+func (s *Store) ttlTime(e *invoke.Event) (int64, bool) {
+	switch {
+	case s.spec.TTL == 0:
+		return 0, false
+	case s.spec.ProcessingTTL:
+		return s.ctx.Now().UnixMilli(), true
+	case s.spec.Timed:
+		return s.now, true
+	}
+	return e.Time, e.Timer == "" && e.Time >= 0 && e.Time <= record.MaxTime
+}
+
+func (s *Store) expired(e *invoke.Event) bool {
+	now, ok := s.ttlTime(e)
+	return ok && s.entry.clock == s.spec.ttlClock() && now-s.entry.used >= s.spec.TTL
+}
+
+// renew restarts the TTL after a record, and after a timer that has created the state.
+func (s *Store) renew(e *invoke.Event) error {
+	clock, created := s.spec.ttlClock(), e.State == nil
+	if clock == noTTL || s.entry.state == nil || e.Timer != "" && !created {
+		return nil
+	}
+	now, ok := s.ttlTime(e)
+	switch {
+	case !ok && e.Timer == "":
+		return nil
+	case !ok:
+		now = s.now
+	}
+	if s.entry.clock == clock {
+		s.entry.used = max(s.entry.used, now)
+		return nil
+	}
+	s.entry.clock, s.entry.used = clock, now
+	return s.scheduleExpiry()
+}
+
+// expiry returns the time of the queue item that removes the state.
+func (s *Store) expiry() int64 {
+	switch {
+	case s.spec.ProcessingTTL:
+		return s.entry.used + s.spec.TTL
+	case s.spec.Timed: // the item follows the records and timers of its time
+		return s.entry.used + s.spec.TTL - 1
+	}
+	return s.entry.used + 2*s.spec.TTL // the watermark is an estimate, and records may be behind it
+}
+
+func (s *Store) scheduleExpiry() error {
+	tag := []byte{byte(s.entry.clock)}
+	if s.spec.ProcessingTTL {
+		return s.call.SetAlarm(time.UnixMilli(s.expiry()), tag)
+	}
+	return s.call.SetTimer(s.expiry(), tag)
+}
+
+// expire handles the queue item of a TTL, which an earlier pipeline may have configured.
+func (s *Store) expire(clock ttlClock) error {
+	e, now := &s.entry, s.call.Time
+	if clock == processingTTL {
+		now = s.ctx.Now().UnixMilli()
+	}
+	switch {
+	case clock != e.clock:
+	case clock != s.spec.ttlClock() || e.state == nil:
+		e.clock = noTTL
+	case s.expiry() > now:
+		return s.scheduleExpiry()
+	default:
+		e.clock, e.state = noTTL, nil
+	}
+	return nil
+}

@@ -1,0 +1,70 @@
+package process
+
+import (
+	"fmt"
+
+	"github.com/weirstream/weir/record"
+	"github.com/weirstream/weir/topology/internal/keyed"
+	"github.com/weirstream/weir/topology/internal/managed"
+	"github.com/weirstream/weir/topology/invoke"
+	"github.com/weirstream/weir/topology/step"
+)
+
+// handler runs a function with state and timers.
+type handler struct {
+	invoker
+	store *managed.Store
+}
+
+// Ahead implements step.Ahead.
+func (h *handler) Ahead(records []record.Record) int { return h.store.Ahead(records) }
+
+// Record implements keyed.Handler.
+func (h *handler) Record(c *keyed.Call, r *record.Record) error {
+	if err := h.events.Read(&h.event, c.Batch, r); err != nil {
+		return err
+	}
+	if err := h.store.Load(c); err != nil {
+		return err
+	}
+	if err := h.handle(c, r); err != nil {
+		return err
+	}
+	return h.store.Save()
+}
+
+// Timer implements keyed.Handler. A timer whose invocation fails goes to on_error and is removed.
+func (h *handler) Timer(c *keyed.Call, tag []byte) error {
+	if err := h.store.Load(c); err != nil {
+		return err
+	}
+	err := h.store.Wake(tag, func(name string, at int64) error {
+		h.event = invoke.Event{Key: c.Key, Timer: name, Time: at}
+		cause := record.Record{Key: c.Key, Group: c.Group, Timestamp: c.Time, Source: -1, Partition: -1, Offset: -1}
+		if err := h.handle(c, &cause); err != nil {
+			return step.Fatal(step.Refuse(h.ctx.Reject, &cause, fmt.Errorf("timer %q: %w", name, err)))
+		}
+		return nil
+	})
+	if err != nil {
+		return err
+	}
+	return h.store.Save()
+}
+
+// handle invokes the function for h.event, and applies all its effects or none.
+func (h *handler) handle(c *keyed.Call, cause *record.Record) error {
+	h.store.Describe(&h.event)
+	if err := h.invoke(); err != nil {
+		return err
+	}
+	if err := h.store.Apply(&h.event, &h.effects); err != nil {
+		return err
+	}
+	for i := range h.effects.Results {
+		r := h.branches.Record(c.Batch, cause, &h.effects.Results[i])
+		r.Timestamp = c.Time // the due time, so that the result of a late record is not late
+		c.EmitTo(r.Side, r)
+	}
+	return nil
+}

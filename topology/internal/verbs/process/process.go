@@ -1,0 +1,102 @@
+// Package process defines the verb process, which runs a Go function of the program.
+package process
+
+import (
+	"runtime/debug"
+	"slices"
+
+	"github.com/weirstream/weir/topology/format"
+	"github.com/weirstream/weir/topology/internal/args"
+	"github.com/weirstream/weir/topology/internal/keyed"
+	"github.com/weirstream/weir/topology/internal/managed"
+	"github.com/weirstream/weir/topology/invoke"
+	"github.com/weirstream/weir/topology/step"
+	"github.com/weirstream/weir/topology/verb"
+)
+
+// Verb returns the definition for a program with the given functions. The verb shares the options
+// ttl and ttl_time with aggregate.
+func Verb(functions []invoke.Function, aggregate *verb.Verb) verb.Verb {
+	return verb.Verb{
+		Property: verb.Property{
+			Name: "process",
+			Doc:  "Name of a Go function that the program has registered with weir.WithFunc. With key, the function has state and timers, and ttl and ttl_time apply to its state.",
+		},
+		Options:  []verb.Property{managed.BranchesProperty(), *args.Property(aggregate.Options, "ttl"), *args.Property(aggregate.Options, "ttl_time")},
+		Compile:  func(c *verb.Compiler) verb.Compiled { return compile(c, find(c, functions)) },
+		NewState: func() verb.State { return new(managed.State) },
+	}
+}
+
+// find returns the function that the operator names. It reports an error if there is none.
+func find(c *verb.Compiler, functions []invoke.Function) invoke.Function {
+	name := c.Args.Get("process")
+	var names []string
+	for _, f := range functions {
+		names = append(names, f.Name)
+	}
+	switch i := slices.Index(names, name.Text); {
+	case i >= 0:
+		return functions[i]
+	case len(names) == 0:
+		c.Errorf(name, "this binary has no functions; build one whose main function calls weir.Main(weir.WithFunc(%q, fn)), as docs/go.md describes", name.Text)
+	default:
+		c.Errorf(name, "%q is not a registered function%s", name.Text, args.OneOf(name.Text, names))
+	}
+	return invoke.Function{}
+}
+
+func compile(c *verb.Compiler, f invoke.Function) verb.Compiled {
+	in, identified, branches := c.In, c.Identified, c.Args.Get("branches").Items
+	compiled := verb.Compiled{
+		Output:   &verb.Output{Format: format.JSON, Origin: &verb.Origin{Means: "value of process " + f.Name}},
+		KeyMeans: "key of process " + f.Name, Branches: branches,
+	}
+	state := managed.NewState(c)
+	if c.HasKey {
+		compiled.State, compiled.Time = state, state.TimeUse()
+	} else if state.TTL != 0 {
+		c.Errorf(c.Args.Get("ttl"), "has no effect without key, because the function then has no state")
+	}
+	hasKey := c.HasKey
+	compiled.New = func(ctx *verb.Context) (verb.Operator, error) {
+		events, err := managed.NewEvents(ctx, in, identified)
+		if err != nil {
+			return nil, err
+		}
+		v := invoker{ctx: ctx, function: f.New(), events: events, branches: branches}
+		if !hasKey {
+			return &stateless{invoker: v, validator: ctx.Validator()}, nil
+		}
+		store, err := managed.Open(ctx, state)
+		if err != nil {
+			return nil, err
+		}
+		return keyed.New(ctx, state.Options(), &handler{invoker: v, store: store})
+	}
+	return compiled
+}
+
+// invoker calls the function in one subtask.
+type invoker struct {
+	ctx      *verb.Context
+	function invoke.Func
+	events   *managed.Events
+	branches managed.Branches
+	event    invoke.Event
+	effects  invoke.Effects
+}
+
+// invoke calls the function for v.event and checks its results. It returns a panic as an error.
+func (v *invoker) invoke() (err error) {
+	defer func() {
+		if p := recover(); p != nil {
+			err = &step.PanicError{Value: p, Stack: debug.Stack()}
+		}
+	}()
+	v.effects = invoke.Effects{Results: v.effects.Results[:0], Timers: v.effects.Timers[:0]}
+	if err := v.function(&v.event, &v.effects); err != nil {
+		return err
+	}
+	return v.branches.Check(v.effects.Results)
+}

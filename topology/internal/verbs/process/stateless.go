@@ -1,0 +1,68 @@
+package process
+
+import (
+	"math"
+
+	"github.com/weirstream/weir/record"
+	"github.com/weirstream/weir/topology/internal/managed"
+	"github.com/weirstream/weir/topology/step"
+)
+
+// stateless runs a function in an operator without key. It implements topology.Parted.
+type stateless struct {
+	invoker
+	validator *step.Validator
+	out       []record.Record
+}
+
+// Process implements verb.Operator.
+func (s *stateless) Process(b *record.Batch) error {
+	_, err := s.ProcessPart(b, math.MaxInt)
+	return err
+}
+
+// ProcessPart implements topology.Parted.
+func (s *stateless) ProcessPart(b *record.Batch, bytes int) (rest []record.Record, err error) {
+	in, out, done := b.Records, s.out[:0], 0
+	for ; done < len(in) && bytes > 0; done++ {
+		r := &in[done]
+		if cause := s.handle(b, r); cause != nil {
+			if err := step.Refuse(s.ctx.Reject, r, cause); err != nil {
+				return nil, err
+			}
+			continue
+		}
+		for i := range s.effects.Results {
+			result := s.branches.Record(b, r, &s.effects.Results[i])
+			out, bytes = append(out, result), bytes-len(result.Key)-len(result.Value)
+		}
+	}
+	clear(in[:done])
+	if done < len(in) {
+		b.Records, s.out = out, nil
+		return in[done:], nil
+	}
+	b.Records, s.out = out, in
+	return nil, nil
+}
+
+func (s *stateless) handle(b *record.Batch, r *record.Record) error {
+	if err := s.validator.Validate(r); err != nil {
+		return err
+	}
+	if err := s.events.Read(&s.event, b, r); err != nil {
+		return err
+	}
+	if s.event.Now = r.Due(); !s.ctx.Timed {
+		s.event.Now = s.ctx.Now().UnixMilli()
+	}
+	if err := s.invoke(); err != nil {
+		return err
+	}
+	return step.Fatal(managed.RefuseState(&s.effects)) // the pipeline is at fault, not the record
+}
+
+// Barrier implements verb.Operator.
+func (*stateless) Barrier(record.CheckpointID, *record.Batch) (more bool, err error) {
+	return false, nil
+}

@@ -1,0 +1,71 @@
+// Package invoke is the contract between Weir and a function that a pipeline runs. Values and state
+// are JSON here. Programs use the typed form, weir.WithFunc.
+package invoke
+
+import "github.com/weirstream/weir/record"
+
+// The limits. An invocation that exceeds one fails.
+const (
+	// MaxStateBytes limits the JSON of one key's state.
+	MaxStateBytes = 1 << 20
+	// MaxTimers limits the pending timers of one key, and MaxTimerName the bytes of a timer's name.
+	MaxTimers, MaxTimerName = 64, 128
+	// MaxResults and MaxResultBytes limit the results of one invocation.
+	MaxResults, MaxResultBytes = 10_000, 16 << 20
+)
+
+// Function is a function that a pipeline file can name.
+type Function struct {
+	Name string
+	// New returns the function for one operator in one subtask. Only one goroutine calls the result.
+	New func() Func
+}
+
+// Func handles one event. Weir applies the effects, which arrive empty, only if it returns nil. The
+// event is valid during the call, and the bytes of the effects must stay valid until the next call.
+type Func func(e *Event, effects *Effects) error
+
+// Event is a record or a timer, with the state of its key. Times are epoch milliseconds.
+type Event struct {
+	// Key is nil for a record without one.
+	Key []byte
+	// Value is nil for a tombstone and for a timer.
+	Value   []byte
+	Headers []record.Header
+	// Timer is the name of the timer, and empty for a record.
+	Timer string
+	// Time is the time of the record or of the timer. Now is the clock on which timers run.
+	Time, Now int64
+	// Topic, Partition and Offset identify the event. Topic is empty if they do not.
+	Topic     string
+	Partition int32
+	Offset    int64
+	// State is nil if the key has none.
+	State []byte
+}
+
+// Effects is what one invocation does.
+type Effects struct {
+	// State is the JSON of the new state. nil keeps the state, and the JSON null deletes it.
+	State   []byte
+	Results []Result
+	// Timers are applied in order.
+	Timers []Timer
+}
+
+// Result is a record that a function emits.
+type Result struct {
+	// Key is nil to keep the key of the event. Value is nil for a tombstone.
+	Key, Value []byte
+	// Headers are added to those of the event, and replace those with the same name.
+	Headers []record.Header
+	// To is a branch, or empty for the operator's main output.
+	To string
+}
+
+// Timer sets, replaces or cancels the timer with a name.
+type Timer struct {
+	Name   string
+	At     int64
+	Cancel bool
+}
