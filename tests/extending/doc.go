@@ -1,2 +1,3 @@
-// Package extending builds the program of docs/extending.md as a separate module and runs it.
+// Package extending builds the programs of docs/extending.md and docs/go.md as separate modules and
+// runs them.
 package extending
