@@ -2,6 +2,7 @@ package config
 
 import (
 	"encoding/json"
+	"slices"
 	"strings"
 
 	"github.com/weirstream/weir/internal/duration"
@@ -155,6 +156,8 @@ func propertySchema(p property) object {
 	named := object{"type": "object", "additionalProperties": scalar, "properties": object{mergeKey: mergeSchema()}}
 	var s object
 	switch {
+	case slices.Equal(p.Enum, []string{"true", "false"}): // YAML reads these as booleans unless they are quoted
+		s = orReference(object{"enum": []any{true, false, "true", "false"}})
 	case len(p.Enum) > 0:
 		s = orReference(object{"enum": p.Enum})
 	case p.Form == verb.Strings:

@@ -224,6 +224,9 @@ func (c *Clock) update(p *partition, greatest int64) {
 		p.checkIdle(greatest)
 	}
 	w := record.Watermark{Time: p.watermark(), Loading: p.loading(), Greatest: record.NoTime}
+	if p.finished && s.timed() { // periodic timers end at the greatest event time of a bounded input
+		w.Greatest = p.clock.Greatest
+	}
 	if s.watermark = s.watermark.Min(w); !s.timed() || p.idle || !s.meetsAll && !p.caughtUp.IsZero() {
 		w.Time = record.EndOfTime
 	}
