@@ -163,6 +163,8 @@ func (s *Status) explainCaughtUp(p sourcedPartition, holds string) *Wait {
 	}
 	empty, disorder, idle := p.Greatest.Time == nil, exactly(t.DisorderSeconds), exactly(t.IdleSeconds)
 	switch {
+	case !empty && p.Greatest.Time.Year() == 1970:
+		return p.wait(WaitData, "%s: its greatest event time is %s. If the records have seconds since the epoch, set %s.unit to s.", holds, p.Greatest, key)
 	case empty && idle == 0:
 		return p.wait(WaitNoRecord, "%s: it has had no record, and idle is never. Write a record to it, or set %s.idle to a duration such as 10s.", holds, key)
 	case empty && !p.Idle:

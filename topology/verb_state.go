@@ -10,6 +10,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/weirstream/weir/internal/duration"
 	"github.com/weirstream/weir/topology/aggregate"
 	"github.com/weirstream/weir/topology/internal/args"
 	"github.com/weirstream/weir/topology/internal/stage"
@@ -174,9 +175,18 @@ func changedArgs(was, is map[string]string) string {
 	maps.Copy(all, is)
 	var changes []string
 	for _, path := range sortedKeys(all) {
-		if before, now := show(was, path), show(is, path); before != now {
+		if before, now := show(was, path), show(is, path); before != now && !sameDurations(was[path], is[path]) {
 			changes = append(changes, fmt.Sprintf("%s was %s and is now %s", path, before, now))
 		}
 	}
 	return strings.Join(changes, ", ")
+}
+
+// sameDurations reports whether two arguments are equal durations, or lists of them, such as 1m and 60s.
+func sameDurations(was, is string) bool {
+	return slices.EqualFunc(strings.Split(was, ", "), strings.Split(is, ", "), func(a, b string) bool {
+		before, badBefore := duration.Parse(a)
+		now, badNow := duration.Parse(b)
+		return badBefore == nil && badNow == nil && before == now
+	})
 }

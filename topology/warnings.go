@@ -28,12 +28,17 @@ func Lint(spec Spec, graph *Graph, o LintOptions) []Fault {
 			l.members[s.Name] = o.Members[s.Name]
 			l.nestedFields(&s)
 		}
+		if p := s.extraction.program; p != nil && expression.Lint(p.Source()).Clock {
+			l.warn("sources."+s.Name+".time.from", "now() reads the wall clock, so a replay puts records into other windows; "+
+				"use a field, or leave time.from out to use the Kafka timestamp")
+		}
 	}
 	for i := range graph.Operators {
 		node := &graph.Operators[i]
 		if !node.isBranch {
 			at := slices.IndexFunc(spec.Operators, func(o OperatorSpec) bool { return o.Name == node.Name })
 			l.operator(&spec.Operators[at], node)
+			l.rankedUpdates(graph, spec, node)
 		}
 	}
 	for i, sink := range graph.Sinks {
@@ -67,6 +72,24 @@ func (l *linter) nestedFields(s *SourceNode) {
 			l.warn("sources."+s.Name+".fields."+c.Name, "declares a top-level field with a dot in its name, and has no effect on the "+
 				"fields inside %s; convert a nested field where it is used, as in decimal(%s)", outer, c.Name)
 		}
+	}
+}
+
+// rankedUpdates warns about a top whose input has a row for each update of an aggregate.
+func (l *linter) rankedUpdates(graph *Graph, spec Spec, node *OperatorNode) {
+	if node.Verb != "top" || node.In.Table {
+		return
+	}
+	for _, o := range spec.Operators {
+		windowed := slices.ContainsFunc(o.Args, func(a verb.Arg) bool { return a.Name == "window" })
+		if !slices.Contains(node.From, o.Name) || graph.operator(o.Name).Verb != layoutVerb || windowed && o.Emit != "every_update" {
+			continue
+		}
+		fix := "add table: true to it, so that a new row replaces the old one"
+		if windowed {
+			fix = "rank its final rows instead"
+		}
+		l.warn("operators."+node.Name+".from", "%s emits a row for each update, so top can list one of its keys several times; %s", o.Name, fix)
 	}
 }
 

@@ -6,6 +6,7 @@
 package keyed
 
 import (
+	"cmp"
 	"encoding/binary"
 	"errors"
 	"runtime/debug"
@@ -38,6 +39,8 @@ type Options struct {
 	Holds func(r *record.Record) bool
 	// Alarms enables Call.SetAlarm. The state then needs AlarmTable.
 	Alarms bool
+	// NoKey replaces the error for a record without a key.
+	NoKey error
 }
 
 // The names of the tables.
@@ -146,7 +149,7 @@ func (o *Operator) arrive(b *record.Batch, r *record.Record) error {
 	c := &o.call
 	c.op, c.Batch, c.cause, c.order, c.Cursor, c.emitted = o, b, r, nil, nil, 0
 	if r.Key == nil {
-		return errNoKey
+		return cmp.Or(o.opts.NoKey, errNoKey)
 	}
 	if err := o.validator.Validate(r); err != nil {
 		return err

@@ -89,12 +89,15 @@ func NewSourceRows(ctx *verb.Context, disorder time.Duration) (verb.Operator, er
 	return newRows(ctx, h)
 }
 
+var errNoKey = errors.New("the record has no key, and table: true needs one for each row; " +
+	"to take the key from a field, read the topic as a stream, and give an operator key and table: true")
+
 func newRows(ctx *verb.Context, h *rows) (_ verb.Operator, err error) {
 	if h.table, err = ctx.Table(rowsTable); err != nil {
 		return nil, err
 	}
 	h.timed = ctx.Timed
-	return keyed.New(ctx, keyed.Options{Ordered: ctx.Timed}, h)
+	return keyed.New(ctx, keyed.Options{Ordered: ctx.Timed, NoKey: errNoKey}, h)
 }
 
 func (h *rows) load(c *keyed.Call) (storedRow, error) {

@@ -1,6 +1,8 @@
 package windowed
 
 import (
+	"fmt"
+
 	"github.com/weirstream/weir/record"
 	"github.com/weirstream/weir/topology/format"
 	"github.com/weirstream/weir/topology/internal/accumulate"
@@ -136,6 +138,9 @@ func (w *contents) Result(c *keyed.Call, start, end int64) (value []byte, err er
 	}
 	w.results[0], w.results[1] = row.OfInt(start), row.OfInt(end)
 	if err := w.accumulators.Results(acc, w.results[leadingColumns:]); err != nil {
+		if all, failed := w.accumulators.AppendJSON(nil, acc); failed == nil { // a dead letter keeps them
+			err = fmt.Errorf("%w; the window's results are %s", err, all)
+		}
 		return nil, err
 	}
 	for i := range w.results {
