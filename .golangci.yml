@@ -3,7 +3,7 @@ version: "2"
 
 run:
   build-tags: [integration, failpoint]
-  timeout: 5m
+  timeout: 15m
 
 linters:
   default: none
