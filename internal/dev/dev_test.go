@@ -12,6 +12,7 @@ import (
 
 	"go.uber.org/goleak"
 
+	"github.com/weirstream/weir/internal/bounded"
 	"github.com/weirstream/weir/internal/embedded"
 )
 
@@ -21,10 +22,10 @@ func TestMain(m *testing.M) {
 		_, _ = os.Stdout.WriteString("no such operator\n")
 		os.Exit(2)
 	}
-	if os.Getenv("WEIR_TEST_ROLE") == "idle" { // a job that never commits
+	if os.Getenv("WEIR_TEST_ROLE") == "idle" { // a job that never commits an offset
 		stop := make(chan os.Signal, 1)
 		signal.Notify(stop, syscall.SIGTERM)
-		_, _ = os.Stdout.WriteString("level=INFO address=http://127.0.0.1:1\n")
+		_, _ = os.Stdout.WriteString("level=INFO address=http://127.0.0.1:1\nlevel=INFO msg=\"" + bounded.Finished + "\"\n")
 		<-stop
 		os.Exit(0)
 	}
@@ -61,7 +62,7 @@ func TestExplainUsesOnlyTheHeadersOfThisJob(t *testing.T) {
 	}
 }
 
-func TestEmptyInputNeedsNoCheckpoint(t *testing.T) {
+func TestEmptyInputNeedsNoCommittedOffset(t *testing.T) {
 	in, err := Read(File{Path: os.DevNull}, 1)
 	if err != nil || !slices.Equal(in.Warnings, []string{os.DevNull + ": the file has no records"}) {
 		t.Fatalf("input %+v, error %v", in, err)
