@@ -7,9 +7,10 @@ import (
 
 // Times are milliseconds since the Unix epoch.
 const (
-	// MinTime and MaxTime bound event times to the years 1 to 9999, so that adding a duration to one
-	// cannot overflow.
-	MinTime, MaxTime int64 = -62135596800000, 253402300799999
+	// MinTime is the start of the year 1. No event time is earlier.
+	MinTime int64 = -62135596800000
+	// MaxTime is the end of the year 9999. No event time is later, so adding a duration cannot overflow.
+	MaxTime int64 = 253402300799999
 	// Beginning is before every event time and every time that a duration away from one can give.
 	Beginning int64 = -1 << 60
 	// NoTime is the watermark of an input of which nothing is known yet.

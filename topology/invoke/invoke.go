@@ -8,10 +8,14 @@ import "github.com/weirstream/weir/record"
 const (
 	// MaxStateBytes limits the JSON of one key's state.
 	MaxStateBytes = 1 << 20
-	// MaxTimers limits the pending timers of one key, and MaxTimerName the bytes of a timer's name.
-	MaxTimers, MaxTimerName = 64, 128
-	// MaxResults and MaxResultBytes limit the results of one invocation.
-	MaxResults, MaxResultBytes = 10_000, 16 << 20
+	// MaxTimers limits the pending timers of one key.
+	MaxTimers = 64
+	// MaxTimerName limits the bytes of a timer's name.
+	MaxTimerName = 128
+	// MaxResults limits the number of results of one invocation.
+	MaxResults = 10_000
+	// MaxResultBytes limits the size of the results of one invocation.
+	MaxResultBytes = 16 << 20
 )
 
 // Function is a function that a pipeline file can name.

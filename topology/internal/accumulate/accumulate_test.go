@@ -194,9 +194,9 @@ func TestPercentile(t *testing.T) {
 			t.Errorf("rank %d is %v, want %v", rank, got[i].Float(), want)
 		}
 	}
-	a, values = of(row.Float, "percentile 100"), nil
-	for i := range maxBins + 100 {
-		values = append(values, row.OfFloat(math.Pow(1.1, float64(i))))
+	a, values = of(row.Float, "percentile 100"), make([]row.Value, maxBins+100)
+	for i := range values {
+		values[i] = row.OfFloat(math.Pow(1.1, float64(i)))
 	}
 	if acc := fold(random, a, values); len(acc) != a.Size()+maxBins*binSize || !bytes.Equal(acc, fold(random, a, values)) {
 		t.Errorf("a full sketch has %d bytes, or depends on the order", len(acc))

@@ -138,7 +138,7 @@ func (o *Operator) arriveAll(b *record.Batch, in []record.Record, done *int, byt
 }
 
 func recoverTo(err *error) {
-	if p := recover(); p != nil {
+	if p := recover(); p != nil { //nolint:revive // callers defer this function
 		*err = &step.PanicError{Value: p, Stack: debug.Stack()}
 	}
 }
