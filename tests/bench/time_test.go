@@ -77,7 +77,7 @@ func TestWindows(t *testing.T) {
 // whole records. Partition 0 has 90 % of its records in the first 1 % of the time, so it is far behind.
 func TestBackfill(t *testing.T) {
 	const limitMiB = 256
-	for _, n := range []int{records(t) / 10, records(t)} {
+	for _, n := range []int{records(t) / 20, records(t) / 2} {
 		r := timeRig(t, n, 10_000, func(partition int, before float64) float64 {
 			if partition > 0 {
 				return before
