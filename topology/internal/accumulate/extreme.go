@@ -5,6 +5,7 @@ import (
 	"cmp"
 	"strconv"
 
+	"github.com/weirstream/weir/topology/internal/btree"
 	"github.com/weirstream/weir/topology/internal/decimal"
 	"github.com/weirstream/weir/topology/row"
 )
@@ -33,9 +34,9 @@ func AppendOrdered(dst []byte, v row.Value) []byte {
 	case row.IsBool:
 		return append(dst, boolClass, byte(v.Int()))
 	case row.IsString:
-		return appendTerminated(append(dst, stringClass), v.Text())
+		return btree.AppendTerminated(append(dst, stringClass), v.Text())
 	case row.IsJSON:
-		return appendTerminated(append(dst, jsonClass), v.Text())
+		return btree.AppendTerminated(append(dst, jsonClass), v.Text())
 	}
 	var buf [32]byte
 	digits := v.Text()
@@ -50,16 +51,7 @@ func AppendOrdered(dst []byte, v row.Value) []byte {
 		}
 		dst, _ = decimal.AppendOrdered(dst, digits)
 	}
-	return appendTerminated(append(dst, byte(v.Kind())), v.Text())
-}
-
-// appendTerminated appends text with each zero byte as 0 1, and then 0 0.
-func appendTerminated(dst, text []byte) []byte {
-	for part := range bytes.SplitSeq(text, []byte{0}) {
-		dst = append(append(dst, part...), 0, 1)
-	}
-	dst[len(dst)-1] = 0
-	return dst
+	return btree.AppendTerminated(append(dst, byte(v.Kind())), v.Text())
 }
 
 // extreme implements min and max. The slot is what row.Value.PutFixed writes, and the tail is the text.

@@ -1,6 +1,7 @@
 package btree
 
 import (
+	"bytes"
 	"encoding/binary"
 	"errors"
 )
@@ -64,6 +65,16 @@ func Cut(b []byte) (field, rest []byte, ok bool) {
 	}
 	end := size + int(length)
 	return b[size:end:end], b[end:], true
+}
+
+// AppendTerminated appends text so that it keeps its order and is not the beginning of another text:
+// each zero byte becomes 0 1, and 0 0 follows. The result is part of stored keys.
+func AppendTerminated(dst, text []byte) []byte {
+	for part := range bytes.SplitSeq(text, []byte{0}) {
+		dst = append(append(dst, part...), 0, 1)
+	}
+	dst[len(dst)-1] = 0
+	return dst
 }
 
 // AppendField appends field with its length in front.

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/weirstream/weir/record"
+	"github.com/weirstream/weir/topology/internal/btree"
 )
 
 // Call is one call of a Handler. It is valid during that call only.
@@ -80,12 +81,7 @@ func (c *Call) emit(r record.Record, due int64) {
 // which the results were emitted. It needs no stored counter, because it names the cause.
 func (c *Call) origin() string {
 	o := c.op
-	b := o.origin[:0]
-	for part := range bytes.SplitSeq(c.Key, []byte{0}) {
-		b = append(append(b, part...), 0, 1)
-	}
-	b[len(b)-1] = 0
-	b = record.AppendTime(b, c.Time)
+	b := record.AppendTime(btree.AppendTerminated(o.origin[:0], c.Key), c.Time)
 	if c.order != nil {
 		b = append(b, c.order...)
 	} else {

@@ -99,13 +99,13 @@ func appendTerm(dst []byte, v row.Value, descending bool) ([]byte, error) {
 			dst[start] = trueTerm
 		}
 	case row.IsString:
-		dst = appendEscaped(append(dst, stringTerm), v.Text())
+		dst = btree.AppendTerminated(append(dst, stringTerm), v.Text())
 	case row.IsJSON:
 		text, err := v.AppendCanonical(nil)
 		if err != nil {
 			return nil, err
 		}
-		dst = appendEscaped(append(dst, composedTerm), text)
+		dst = btree.AppendTerminated(append(dst, composedTerm), text)
 	default:
 		var buf [32]byte
 		text, err := v.AppendJSON(buf[:0])
@@ -141,15 +141,6 @@ func appendNumber(dst, text []byte) []byte {
 		dst[start] = negativeTerm
 		invert(dst[start+1:])
 	}
-	return dst
-}
-
-// appendEscaped appends text so that it keeps its order and is not the beginning of another text.
-func appendEscaped(dst, text []byte) []byte {
-	for part := range bytes.SplitSeq(text, []byte{0}) {
-		dst = append(append(dst, part...), 0, 1)
-	}
-	dst[len(dst)-1] = 0
 	return dst
 }
 

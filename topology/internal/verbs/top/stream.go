@@ -53,7 +53,7 @@ func (l *lists) Read(c *keyed.Call, r *record.Record) (err error) {
 		return err
 	}
 	l.scratch = c.Origin(l.scratch[:0])
-	l.key, l.value = appendEscaped(record.AppendTime(l.key, c.Time), l.scratch), r.Value
+	l.key, l.value = btree.AppendTerminated(record.AppendTime(l.key, c.Time), l.scratch), r.Value
 	return nil
 }
 
