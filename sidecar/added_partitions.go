@@ -6,7 +6,6 @@ import (
 
 	"github.com/weirstream/weir/consumer"
 	"github.com/weirstream/weir/internal/sleep"
-	"github.com/weirstream/weir/sidecar/internal/plans"
 )
 
 // watchPartitions drains the attempt when a source with event time has more partitions than the
@@ -15,7 +14,7 @@ import (
 func (a *attempt) watchPartitions(ctx context.Context) {
 	var topics []string
 	for i := range a.Plan.Sources {
-		if s := &a.Plan.Sources[i]; plans.HasEventTime(s) {
+		if s := &a.Plan.Sources[i]; s.Time.IsEventTime() {
 			topics = append(topics, s.Topic)
 		}
 	}

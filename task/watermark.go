@@ -84,14 +84,7 @@ func buildWatermarks(s *Subtask) (*watermarks, error) {
 
 // leadsToTimed reports whether a timed step is downstream of a target.
 func leadsToTimed(p *topology.Plan, t topology.Target) bool {
-	further := func(t topology.Target) bool { return leadsToTimed(p, t) }
-	switch t.Kind {
-	case topology.ToStep:
-		return p.Steps[t.Index].Timed || slices.ContainsFunc(p.Steps[t.Index].Out, further)
-	case topology.ToEdge:
-		return slices.ContainsFunc(p.Edges[t.Index].Out, further)
-	}
-	return false
+	return slices.ContainsFunc(p.Downstream(t), func(step int) bool { return p.Steps[step].Timed })
 }
 
 // connect makes the nodes and links each to the watermarks before it.

@@ -1,6 +1,10 @@
 package topology
 
-import "github.com/weirstream/weir/record"
+import (
+	"slices"
+
+	"github.com/weirstream/weir/record"
+)
 
 // Plan is the physical plan of a job: what each subtask runs, and how records move between subtasks. Every subtask runs
 // every chain, on its own share of the partitions and key groups. Sources, Steps, Edges and Outputs refer to each other
@@ -153,6 +157,26 @@ const (
 type Target struct {
 	Kind  TargetKind
 	Index int
+}
+
+// Downstream returns the indexes of the steps that targets lead to, directly or through other steps
+// and edges. Each step is listed once, in ascending order.
+func (p *Plan) Downstream(targets ...Target) []int {
+	var steps []int
+	var visit func([]Target)
+	visit = func(targets []Target) {
+		for _, t := range targets {
+			if t.Kind == ToEdge {
+				visit(p.Edges[t.Index].Out)
+			} else if t.Kind == ToStep && !slices.Contains(steps, t.Index) {
+				steps = append(steps, t.Index)
+				visit(p.Steps[t.Index].Out)
+			}
+		}
+	}
+	visit(targets)
+	slices.Sort(steps)
+	return steps
 }
 
 // EnsureGroup computes the key group of r if nobody has. Records without a key follow the partition they came from.

@@ -46,6 +46,9 @@ type Timing struct {
 	Estimated bool
 }
 
+// IsEventTime reports whether results depend on the watermark. It is false for a nil Timing.
+func (t *Timing) IsEventTime() bool { return t != nil && !t.Estimated }
+
 const defaultAhead, defaultIdle = time.Hour, 10 * time.Second
 
 // estimatedTiming is that of a source without event time that feeds an operator with expiry.

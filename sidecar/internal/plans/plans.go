@@ -40,9 +40,6 @@ func SourceIndex(p *topology.Plan, name string) int {
 	return slices.IndexFunc(p.Sources, func(s topology.Source) bool { return s.Name == name })
 }
 
-// HasEventTime reports whether the results depend on the watermarks of a source's partitions.
-func HasEventTime(s *topology.Source) bool { return s.Time != nil && !s.Time.Estimated }
-
 // Owned returns the partitions of each source that subtasks read, and the number of key groups that they own.
 func Owned(p *topology.Plan, subtasks []int) (partitions map[string][]int32, groups int) {
 	partitions = map[string][]int32{}

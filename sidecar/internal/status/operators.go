@@ -1,8 +1,6 @@
 package status
 
 import (
-	"slices"
-
 	"github.com/weirstream/weir/admin"
 	"github.com/weirstream/weir/task"
 	"github.com/weirstream/weir/topology"
@@ -37,25 +35,14 @@ func FillOperators(s *admin.Status, plan *topology.Plan, subtasks []*task.Stats,
 	}
 }
 
-func hasEventTime(s *topology.Source) bool { return s.Time != nil && !s.Time.Estimated }
-
 // feedingSources returns for each step the sources with event time and the tables upstream of it.
 func feedingSources(plan *topology.Plan) [][]string {
 	feeding := make([][]string, len(plan.Steps))
-	var visit func(source string, targets []topology.Target)
-	visit = func(source string, targets []topology.Target) {
-		for _, t := range targets {
-			if t.Kind == topology.ToEdge {
-				visit(source, plan.Edges[t.Index].Out)
-			} else if t.Kind == topology.ToStep && !slices.Contains(feeding[t.Index], source) {
-				feeding[t.Index] = append(feeding[t.Index], source)
-				visit(source, plan.Steps[t.Index].Out)
-			}
-		}
-	}
 	for i := range plan.Sources {
-		if s := &plan.Sources[i]; hasEventTime(s) || s.Table {
-			visit(s.Name, s.Out)
+		if s := &plan.Sources[i]; s.Time.IsEventTime() || s.Table {
+			for _, step := range plan.Downstream(s.Out...) {
+				feeding[step] = append(feeding[step], s.Name)
+			}
 		}
 	}
 	return feeding
@@ -63,7 +50,7 @@ func feedingSources(plan *topology.Plan) [][]string {
 
 func clockOf(source *topology.Source, from *task.SourceStatus, backlog func(string, int32) Backlog) admin.SourceClock {
 	c := admin.SourceClock{Source: source.Name, Table: source.Table, PartitionCount: len(source.Owner), DelayedByIdleness: from.Raised}
-	if t := source.Time; hasEventTime(source) {
+	if t := source.Time; t.IsEventTime() {
 		c.Time = &admin.SourceTime{DisorderSeconds: t.Disorder.Seconds(), IdleSeconds: t.Idle.Seconds(), FollowClock: t.FollowClock}
 		behind := from.Behind
 		c.Behind = admin.Histogram{Counts: behind.Counts[:], SumSeconds: behind.Sum / 1000, MaxSeconds: float64(behind.Most) / 1000}

@@ -43,27 +43,14 @@ func (dep *Deployment) announceEnd(ctx context.Context) error {
 // endingSteps returns the timed steps whose watermark becomes infinite. Behind a source with an
 // estimated watermark it does not, because timers there do not fire beyond the newest record.
 func endingSteps(p *topology.Plan) (steps []int) {
-	estimated := map[topology.Target]bool{}
-	var mark func([]topology.Target)
-	mark = func(targets []topology.Target) {
-		for _, t := range targets {
-			if estimated[t] {
-				continue
-			}
-			if estimated[t] = true; t.Kind == topology.ToStep {
-				mark(p.Steps[t.Index].Out)
-			} else if t.Kind == topology.ToEdge {
-				mark(p.Edges[t.Index].Out)
-			}
-		}
-	}
+	var estimated []int
 	for _, s := range p.Sources {
 		if s.Time != nil && s.Time.Estimated {
-			mark(s.Out)
+			estimated = append(estimated, p.Downstream(s.Out...)...)
 		}
 	}
 	for i := range p.Steps {
-		if p.Steps[i].Timed && !estimated[topology.Target{Kind: topology.ToStep, Index: i}] {
+		if p.Steps[i].Timed && !slices.Contains(estimated, i) {
 			steps = append(steps, i)
 		}
 	}

@@ -182,7 +182,7 @@ func (dep *Deployment) owner(source, partition int32) int {
 	subtask := int(partition) % dep.plan.Subtasks
 	if owners := dep.plan.Sources[source].Owner; int(partition) < len(owners) {
 		subtask = int(owners[partition])
-	} else if plans.HasEventTime(&dep.plan.Sources[source]) {
+	} else if dep.plan.Sources[source].Time.IsEventTime() {
 		return consumer.Elsewhere
 	}
 	if dep.wakers[subtask] == nil {

@@ -80,7 +80,7 @@ type source struct {
 }
 
 // timed reports whether the source has event time.
-func (s *source) timed() bool { return s.time != nil && !s.time.Estimated }
+func (s *source) timed() bool { return s.time.IsEventTime() }
 
 // Needed reports whether a plan has a source with a clock.
 func Needed(plan *topology.Plan) bool {
