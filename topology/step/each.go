@@ -76,11 +76,7 @@ func (e *Each) Part(b *record.Batch, bytes int) (rest []record.Record, err error
 
 // run goes on until the end of the batch, until there is no room, or to the first record at fault, a panic included.
 func (e *Each) run(b *record.Batch) (cause error) {
-	defer func() {
-		if p := recover(); p != nil {
-			cause = &PanicError{Value: p, Stack: debug.Stack()}
-		}
-	}()
+	defer Recover(&cause)
 	for ; e.read < len(b.Records) && e.room > 0; e.read++ {
 		if e.ahead != nil && e.read >= e.seen {
 			e.seen = e.read + e.ahead.Ahead(b.Records[e.read:])
@@ -114,6 +110,13 @@ type PanicError struct {
 
 // Error implements error.
 func (e *PanicError) Error() string { return fmt.Sprintf("panic: %v", e.Value) }
+
+// Recover stops a panic and stores it in *err as a *PanicError. The caller must defer it directly.
+func Recover(err *error) {
+	if p := recover(); p != nil { //nolint:revive // callers defer this function
+		*err = &PanicError{Value: p, Stack: debug.Stack()}
+	}
+}
 
 // fatal marks an error that no record is to blame for.
 type fatal struct{ error }

@@ -2,7 +2,6 @@ package step
 
 import (
 	"fmt"
-	"runtime/debug"
 
 	"github.com/weirstream/weir/record"
 	"github.com/weirstream/weir/topology/expression"
@@ -49,11 +48,7 @@ func (m *FlatMap) Process(b *record.Batch) error {
 }
 
 func (m *FlatMap) expand(b *record.Batch, r *record.Record) (err error) {
-	defer func() {
-		if p := recover(); p != nil {
-			err = &PanicError{Value: p, Stack: debug.Stack()}
-		}
-	}()
+	defer Recover(&err)
 	if err := m.Validator.Validate(r); err != nil {
 		return err
 	}

@@ -115,7 +115,7 @@ func (o *Operator) fire(it *queue.Item) error {
 
 // handle calls the handler for the item in o.call, whose record is stored if it has one.
 func (o *Operator) handle(stored []byte) (err error) {
-	defer recoverTo(&err)
+	defer step.Recover(&err)
 	c := &o.call
 	if c.cause = nil; c.order[0] != recordClass {
 		return o.handler.Timer(c, c.order[1:])

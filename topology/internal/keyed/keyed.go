@@ -9,7 +9,6 @@ import (
 	"cmp"
 	"encoding/binary"
 	"errors"
-	"runtime/debug"
 
 	"github.com/weirstream/weir/internal/planted"
 	"github.com/weirstream/weir/record"
@@ -125,7 +124,7 @@ func (o *Operator) ProcessPart(b *record.Batch, bytes int) (rest []record.Record
 
 // arriveAll handles the records from *done on, up to the first error or until there are bytes results.
 func (o *Operator) arriveAll(b *record.Batch, in []record.Record, done *int, bytes int) (err error) {
-	defer recoverTo(&err)
+	defer step.Recover(&err)
 	for seen := 0; *done < len(in) && o.outBytes < bytes; *done++ {
 		if o.ahead != nil && *done >= seen {
 			seen = *done + o.ahead.Ahead(in[*done:])
@@ -135,12 +134,6 @@ func (o *Operator) arriveAll(b *record.Batch, in []record.Record, done *int, byt
 		}
 	}
 	return nil
-}
-
-func recoverTo(err *error) {
-	if p := recover(); p != nil { //nolint:revive // callers defer this function
-		*err = &step.PanicError{Value: p, Stack: debug.Stack()}
-	}
 }
 
 var errNoKey = errors.New("the record has no key, and an operator with state needs one")

@@ -1,8 +1,6 @@
 package retract
 
 import (
-	"runtime/debug"
-
 	"github.com/weirstream/weir/record"
 	"github.com/weirstream/weir/topology/format"
 	"github.com/weirstream/weir/topology/internal/accumulate"
@@ -137,11 +135,7 @@ func (h *handler) apply(c *keyed.Call, r *record.Record, value []byte, weight in
 }
 
 func (h *handler) evaluate(r *record.Record, value []byte) (values []row.Value, err error) {
-	defer func() {
-		if p := recover(); p != nil {
-			err = &step.PanicError{Value: p, Stack: debug.Stack()}
-		}
-	}()
+	defer step.Recover(&err)
 	h.row = *r
 	h.row.Value = value
 	return h.arguments.Eval(&h.row)

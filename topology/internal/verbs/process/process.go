@@ -2,7 +2,6 @@
 package process
 
 import (
-	"runtime/debug"
 	"slices"
 
 	"github.com/weirstream/weir/topology/format"
@@ -89,11 +88,7 @@ type invoker struct {
 
 // invoke calls the function for v.event and checks its results. It returns a panic as an error.
 func (v *invoker) invoke() (err error) {
-	defer func() {
-		if p := recover(); p != nil {
-			err = &step.PanicError{Value: p, Stack: debug.Stack()}
-		}
-	}()
+	defer step.Recover(&err)
 	v.effects = invoke.Effects{Results: v.effects.Results[:0], Timers: v.effects.Timers[:0]}
 	if err := v.function(&v.event, &v.effects); err != nil {
 		return err
