@@ -145,8 +145,11 @@ func (r *Registry) compareStates(was, is *OperatorBlueprint) (verb.State, verb.C
 		c.Refusal = isErr.Error()
 	case was.stateVerb() != is.stateVerb():
 		c.Refusal = fmt.Sprintf("its state belongs to the verb %s, and its verb is now %s", was.stateVerb(), is.stateVerb())
-	case changed != "" && compares && comparer.Compare(stored).Refusal != "":
-		c.Refusal = comparer.Compare(stored).Refusal + "; " + changed
+	case changed != "" && compares:
+		if c.Refusal = comparer.Compare(stored).Refusal; c.Refusal != "" {
+			c.Refusal += "; "
+		}
+		c.Refusal += changed
 	case changed != "":
 		c.Refusal = changed
 	case compares:

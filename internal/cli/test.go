@@ -13,6 +13,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/weirstream/weir/config"
+	"github.com/weirstream/weir/internal/cli/render"
 	"github.com/weirstream/weir/internal/pipelinetest"
 )
 
@@ -143,9 +144,9 @@ func (f testFlags) summarize(w io.Writer, suites []pipelinetest.Suite) error {
 		}
 	}
 	if tests > 0 {
-		fmt.Fprintf(w, "%d of %s passed\n", tests-failed, pipelinetest.Count(tests, "test"))
+		fmt.Fprintf(w, "%d of %s passed\n", tests-failed, render.Count(tests, "test"))
 	}
-	notRun := fmt.Errorf("the tests of %s did not run", pipelinetest.Count(broken, "file"))
+	notRun := fmt.Errorf("the tests of %s did not run", render.Count(broken, "file"))
 	switch {
 	case invalid:
 		return usageError{notRun}
@@ -154,7 +155,7 @@ func (f testFlags) summarize(w io.Writer, suites []pipelinetest.Suite) error {
 	case tests == 0:
 		return usageError{fmt.Errorf("--run %q matches the name of no test", f.run)}
 	case failed > 0:
-		return fmt.Errorf("%s failed", pipelinetest.Count(failed, "test"))
+		return fmt.Errorf("%s failed", render.Count(failed, "test"))
 	}
 	return nil
 }

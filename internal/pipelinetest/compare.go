@@ -160,7 +160,7 @@ func (t *trial) checkStep(s *step, received map[*output][]record.Record) (failur
 		}
 		failures = append(failures,
 			located(t.path, line, "%s: expected %s, received %d%s (- expected, + received)",
-				cmp.Or(x.entry.name, o.name), Count(len(x.records), "record"), len(got), when)+
+				cmp.Or(x.entry.name, o.name), counted(len(x.records), "record"), len(got), when)+
 				diff(pairs,
 					func(p pair) string { return oneLine(x.records[p.want].node) },
 					func(p pair) string { return t.describe(x, p, &got[p.got]) }))
@@ -216,8 +216,8 @@ func (t *trial) inFull(records []record.Record, o *output, anyOrder bool) (keys,
 	return keysOf(records), lines
 }
 
-// Count returns a number with its noun, such as "1 test" or "2 tests".
-func Count(n int, noun string) string {
+// counted returns a number with its noun, such as "1 record" or "2 records".
+func counted(n int, noun string) string {
 	if n != 1 {
 		noun += "s"
 	}

@@ -36,7 +36,7 @@ func (l *Layout) render(e verb.Entry, group verb.GroupValues) (verb.Rendered, er
 func (l *Layout) Compare(stored verb.State) verb.Comparison {
 	was, ok := stored.(*Layout)
 	if !ok || was.Form != l.Form {
-		return verb.Comparison{Refusal: "another version of Weir wrote its state in a format that this version cannot read"}
+		return verb.Comparison{Refusal: verb.UnknownFormat}
 	}
 	c := verb.Comparison{Fields: compareFields(was.Fields, l.Fields)}
 	rewrites := func(f verb.FieldChange) bool { return f.Fate != verb.Kept && f.Fate != verb.New }

@@ -23,6 +23,9 @@ type Comparison struct {
 	Migrate func(stored, now time.Time) Migration
 }
 
+// UnknownFormat is the Refusal for stored state whose format version a verb does not know.
+const UnknownFormat = "another version of Weir wrote its state in a format that this version cannot read"
+
 // Fate is the compatibility result of an operator or a part of its state.
 type Fate string
 

@@ -9,6 +9,7 @@ import (
 	"cmp"
 	"encoding/binary"
 	"errors"
+	"math"
 
 	"github.com/weirstream/weir/internal/planted"
 	"github.com/weirstream/weir/record"
@@ -96,7 +97,7 @@ func New(ctx *verb.Context, opts Options, h Handler) (*Operator, error) {
 
 // Process implements verb.Operator.
 func (o *Operator) Process(b *record.Batch) error {
-	_, err := o.ProcessPart(b, int(^uint(0)>>1))
+	_, err := o.ProcessPart(b, math.MaxInt)
 	return err
 }
 

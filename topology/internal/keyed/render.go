@@ -100,7 +100,7 @@ func (in Input) appendValue(dst, value []byte) ([]byte, error) {
 	case in.Values.Format != "" || value == nil:
 		return in.Values.AppendJSON(dst, value)
 	case !utf8.Valid(value) || strings.ContainsFunc(string(value), binary):
-		return append(base64.StdEncoding.AppendEncode(append(dst, `{"base64":"`...), value), `"}`...), nil
+		return appendBinary(dst, value), nil
 	case json.Valid(value):
 		return compact(dst, value)
 	}

@@ -57,7 +57,7 @@ func (v Values) AppendJSON(dst, value []byte) ([]byte, error) {
 			}
 			return compact(dst, text)
 		}
-		return append(base64.StdEncoding.AppendEncode(append(dst, `{"base64":"`...), value), `"}`...), nil
+		return appendBinary(dst, value), nil
 	}
 	shape := format.Shape{Format: format.Row}
 	for _, c := range v.Columns {
@@ -76,4 +76,9 @@ func compact(dst, text []byte) ([]byte, error) {
 	out := bytes.NewBuffer(dst)
 	err := json.Compact(out, text)
 	return out.Bytes(), err
+}
+
+// appendBinary appends a value that is not text as a JSON object.
+func appendBinary(dst, value []byte) []byte {
+	return append(base64.StdEncoding.AppendEncode(append(dst, `{"base64":"`...), value), `"}`...)
 }

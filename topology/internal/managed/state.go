@@ -85,7 +85,7 @@ func (s *State) Compare(stored verb.State) verb.Comparison {
 	was, ok := stored.(*State)
 	switch {
 	case !ok || was.Form != s.Form:
-		return verb.Comparison{Refusal: "another version of Weir wrote its state in a format that this version cannot read"}
+		return verb.Comparison{Refusal: verb.UnknownFormat}
 	case was.Timed && !s.Timed:
 		return verb.Comparison{Refusal: "its timers ran on event time and would now run on the wall clock"}
 	case !was.Timed && s.Timed:

@@ -65,7 +65,7 @@ func (s *State) Compare(stored verb.State) verb.Comparison {
 	was, ok := stored.(*State)
 	switch {
 	case !ok || was.Form != s.Form:
-		return verb.Comparison{Refusal: "another version of Weir wrote its state in a format that this version cannot read"}
+		return verb.Comparison{Refusal: verb.UnknownFormat}
 	case was.Values.String() != s.Values.String():
 		return verb.Comparison{Refusal: "it stores " + was.Values.String() + ", and its input now has " + s.Values.String()}
 	case was.Changes != s.Changes:

@@ -82,7 +82,7 @@ func (s *State) Compare(stored verb.State) verb.Comparison {
 	var c verb.Comparison
 	switch was, ok := stored.(*State); {
 	case !ok || was.Form != s.Form:
-		c.Refusal = "another version of Weir wrote its state in a format that this version cannot read"
+		c.Refusal = verb.UnknownFormat
 	case was.Kind != s.Kind:
 		c.Refusal = fmt.Sprintf("it was a join of the kind %q and is now one of the kind %q", was.Kind, s.Kind)
 	case was.Ordered != s.Ordered:

@@ -54,7 +54,7 @@ func (s *State) Compare(stored verb.State) verb.Comparison {
 	was, ok := stored.(*State)
 	switch {
 	case !ok || was.Form != s.Form:
-		return verb.Comparison{Refusal: "another version of Weir wrote its state in a format that this version cannot read"}
+		return verb.Comparison{Refusal: verb.UnknownFormat}
 	case was.Window.Spec != s.Window.Spec:
 		return verb.Comparison{Refusal: "its open windows do not fit the new definition"}
 	case was.Window.Provisional != s.Window.Provisional:
