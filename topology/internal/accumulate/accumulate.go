@@ -129,7 +129,8 @@ func (a *Accumulators) Distinct() []int { return a.distinct }
 
 // Empty returns an empty accumulator, which is valid like a result of Add.
 func (a *Accumulators) Empty() []byte {
-	a.packed = append(a.packed[:0], make([]byte, a.size)...)
+	a.packed = slices.Grow(a.packed[:0], a.size)[:a.size]
+	clear(a.packed)
 	return a.packed
 }
 
