@@ -21,14 +21,14 @@ const module = "github.com/weirstream/weir/"
 // needs no arrow: task declares the interfaces that it calls, and sidecar joins them with what implements them.
 var direction = map[string][]string{
 	"record":     {},
-	"topology":   {"record", "internal/planted"},
+	"topology":   {"record", "internal/planted", "internal/service"},
 	"barrier":    {"record", "internal/planted"},
 	"statestore": {"record", "internal/planted"},
 	"checkpoint": {"record", "internal/planted"},
 	"consumer":   {"record", "internal/kafka", "internal/wire"},
 	"exchange":   {"record"},
 	"txsink":     {"record", "barrier", "internal/kafka", "internal/wire", "internal/planted", "internal/topiclimits"},
-	"task":       {"record", "barrier", "topology", "exchange", "internal/planted"},
+	"task":       {"record", "barrier", "topology", "exchange", "internal/planted", "internal/service"},
 	"raftcoord":  {"record", "barrier", "internal/peer"},
 	"config":     {"record", "topology"},
 	"admin":      {},
@@ -44,6 +44,7 @@ var direction = map[string][]string{
 var leaves = map[string][]string{
 	"internal/kafka":        {"internal/wire"},
 	"internal/wire":         {"record"},
+	"internal/service":      {"record", "internal/certs"},
 	"internal/topiclimits":  {"record"},
 	"internal/verify":       {},
 	"internal/embedded":     {},

@@ -1,0 +1,103 @@
+// Package service calls a user's service over HTTP. It holds the messages of the protocol, their two
+// encodings, and a client that classifies failures. docs/protocol.md is the specification.
+package service
+
+import "github.com/weirstream/weir/record"
+
+// Version is the version of the protocol.
+const Version = 1
+
+// The limits of a call.
+const (
+	// MaxCallBytes is the size of keys, state and events at which a call takes no further event.
+	MaxCallBytes = 1 << 20
+	// MaxReplyBytes limits the body of a reply.
+	MaxReplyBytes = 32 << 20
+)
+
+// Call is a request. Times are epoch milliseconds, and values and state are JSON.
+type Call struct {
+	// Operator is the name of the operator, or of the sink that delivers.
+	Operator string
+	// Now is the wall clock. It is 0, and not sent, if timers run on event time.
+	Now int64
+	// Raw is true if the values of the events are raw bytes instead of JSON.
+	Raw     bool
+	Entries []Entry
+}
+
+// Entry is one key with its state and its events.
+type Entry struct {
+	// Key is nil for a record without one, and State is nil if the key has none.
+	Key, State []byte
+	Events     []Event
+}
+
+// Event is a record or a timer.
+type Event struct {
+	ID   ID
+	Time int64
+	// Due is the time of the event on the clock of the timers. It is sent if it is after Time.
+	Due int64
+	// Value is nil for a tombstone and for a timer.
+	Value []byte
+	// Timer is the name of the timer, and empty for a record.
+	Timer   string
+	Headers []record.Header
+}
+
+// ID is an idempotency key, which is sent as "topic/partition/offset" followed by Suffix.
+type ID struct {
+	// Topic is empty if the event has no ID.
+	Topic     string
+	Partition int32
+	Offset    int64
+	// Suffix has a slash and an index for each flat_map that the record has passed.
+	Suffix string
+}
+
+// Reply is the service's response to a Call. Its bytes belong to the Reply and are valid until it is
+// used for another call.
+type Reply struct {
+	// Outcomes has one element for each entry of the call.
+	Outcomes []Outcome
+}
+
+// Outcome is what the service has done with one entry.
+type Outcome struct {
+	// State is nil to keep the state, and the JSON null to delete it.
+	State   []byte
+	Results []Result
+	Timers  []Timer
+	// Rejections are sorted by Of, and name each event at most once.
+	Rejections []Rejection
+	// Handled is the number of the entry's first events that the outcome covers. It is 0 if the
+	// service has not stated it, and the outcome then covers all events.
+	Handled int
+}
+
+// Result is a record that the service emits.
+type Result struct {
+	// Key is nil to keep the key of the event. Value is nil for a tombstone.
+	Key, Value []byte
+	Headers    []record.Header
+	// To is a branch, or empty for the main output.
+	To string
+	// Of is the index of a handled event. The decoder fills in the default, which is the last one.
+	Of int
+}
+
+// Timer sets, replaces or cancels the timer with a name.
+type Timer struct {
+	Name   string
+	At     int64
+	Cancel bool
+}
+
+// Rejection sends a handled event to on_error.
+type Rejection struct {
+	Of    int
+	Error string
+	// Unexpected is true if the handler has failed, instead of refusing the event on purpose.
+	Unexpected bool
+}
