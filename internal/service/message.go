@@ -13,9 +13,15 @@ const (
 	MaxCallBytes = 1 << 20
 	// MaxReplyBytes limits the body of a reply.
 	MaxReplyBytes = 32 << 20
+	// MaxReplyItems limits the sum of the results, headers, timers and rejections in a reply. An item
+	// can take 2 bytes in the body and 96 in memory, so MaxReplyBytes alone is not enough.
+	MaxReplyItems = 500_000
+	// MaxRejectionBytes is the length to which the text of a rejection is shortened.
+	MaxRejectionBytes = 4 << 10
 )
 
-// Call is a request. Times are epoch milliseconds, and values and state are JSON.
+// Call is a request. Times are epoch milliseconds, and values and state are JSON. The encoders do
+// not validate that JSON.
 type Call struct {
 	// Operator is the name of the operator, or of the sink that delivers.
 	Operator string
@@ -61,6 +67,8 @@ type ID struct {
 type Reply struct {
 	// Outcomes has one element for each entry of the call.
 	Outcomes []Outcome
+
+	memory replyMemory
 }
 
 // Outcome is what the service has done with one entry.

@@ -44,7 +44,7 @@ var direction = map[string][]string{
 var leaves = map[string][]string{
 	"internal/kafka":        {"internal/wire"},
 	"internal/wire":         {"record"},
-	"internal/service":      {"record", "internal/certs"},
+	"internal/service":      {"record", "topology/lazyjson"},
 	"internal/topiclimits":  {"record"},
 	"internal/verify":       {},
 	"internal/embedded":     {},
@@ -189,7 +189,7 @@ func checkOurs(pkg, imported string) string {
 	case !known:
 		return "package " + owner + " has no rule: add it to direction"
 	case unit(imported) == "tests" && owner != "tests":
-	case unit(imported) == owner, slices.Contains(may, everything), slices.Contains(may, unit(imported)):
+	case unit(imported) == owner, slices.Contains(may, everything), slices.Contains(may, unit(imported)), slices.Contains(may, imported):
 		return ""
 	case strings.HasPrefix(imported, "internal/") && !reserved:
 		return ""

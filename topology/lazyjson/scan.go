@@ -299,3 +299,10 @@ func Value(data []byte) ([]byte, error) {
 	}
 	return Trim(data), nil
 }
+
+// Skip validates the value that starts at data[at], and returns the index of the byte after it.
+func Skip(data []byte, at int) (end int, err error) {
+	s := scanner{data: data, at: at}
+	err = s.value(0)
+	return s.at, err
+}

@@ -1,0 +1,88 @@
+package service
+
+import (
+	"slices"
+	"sync"
+	"time"
+)
+
+// The upper bounds of the histogram buckets.
+var (
+	// BatchBounds are numbers of events.
+	BatchBounds = [...]float64{1, 2, 5, 10, 20, 50, 100, 200, 500, 1000, 5000}
+	// LatencyBounds are seconds.
+	LatencyBounds = [...]float64{.00025, .001, .0025, .005, .01, .025, .05, .1, .25, .5, 1, 2.5, 10, 30}
+)
+
+// Stats counts the calls to one service. The zero value is ready, and any goroutine may use it.
+type Stats struct {
+	mu     sync.Mutex // guards counts
+	counts Counts
+}
+
+// Counts is the content of Stats at one time.
+type Counts struct {
+	// Calls and Events count the attempts that had events, including the failed ones.
+	Calls, Events int64
+	Retries       int64
+	// Failures has the failed calls by Kind, including calls with no keys.
+	Failures [Failed + 1]int64
+	// Batches and Latencies count the Calls by bucket. The last bucket is above all bounds.
+	Batches   [len(BatchBounds) + 1]int64
+	Latencies [len(LatencyBounds) + 1]int64
+	// Waited is the total duration of the Calls.
+	Waited time.Duration
+	// Unavailable is the latest failure of an outage that began at Since. It is nil without an outage.
+	Unavailable *Error
+	Since       time.Time
+}
+
+// Counts returns the current counts.
+func (s *Stats) Counts() Counts {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	return s.counts
+}
+
+// Retried counts a call that repeats events of a failed one.
+func (s *Stats) Retried() {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	s.counts.Retries++
+}
+
+// SetUnavailable begins an outage, or replaces the cause of the current one.
+func (s *Stats) SetUnavailable(cause *Error) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if s.counts.Unavailable == nil {
+		s.counts.Since = time.Now()
+	}
+	s.counts.Unavailable = cause
+}
+
+// SetAvailable ends the outage, if there is one.
+func (s *Stats) SetAvailable() {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	s.counts.Unavailable, s.counts.Since = nil, time.Time{}
+}
+
+// called counts a call. failure is nil if it has succeeded.
+func (s *Stats) called(events int, took time.Duration, failure *Error) {
+	batch, _ := slices.BinarySearch(BatchBounds[:], float64(events))
+	latency, _ := slices.BinarySearch(LatencyBounds[:], took.Seconds())
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	c := &s.counts
+	if failure != nil {
+		c.Failures[failure.Kind]++
+	}
+	if events > 0 {
+		c.Calls++
+		c.Events += int64(events)
+		c.Batches[batch]++
+		c.Latencies[latency]++
+		c.Waited += took
+	}
+}

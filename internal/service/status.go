@@ -1,0 +1,58 @@
+package service
+
+import (
+	"errors"
+	"io"
+	"net/http"
+	"strconv"
+	"strings"
+	"time"
+)
+
+const (
+	// MaxRetryAfter limits the pause that a service can ask for.
+	MaxRetryAfter = 5 * time.Minute
+	// maxErrorBodyBytes is how much is read of the body of a failure.
+	maxErrorBodyBytes = 4 << 10
+)
+
+// statusError returns the failure for a response with an unwanted status.
+func statusError(resp *http.Response, secrets []string) *Error {
+	kind, hint := classifyStatus(resp.StatusCode)
+	text := strings.TrimSpace("status "+strconv.Itoa(resp.StatusCode)+" "+http.StatusText(resp.StatusCode)) + hint
+	// The body of status 101 is the connection itself, to which the timeout does not apply.
+	if resp.StatusCode >= http.StatusOK {
+		body, _ := io.ReadAll(io.LimitReader(resp.Body, maxErrorBodyBytes))
+		if start := excerpt(string(body), secrets); start != "" {
+			text += ": " + start
+		}
+	}
+	return &Error{Kind: kind, RetryAfter: retryAfter(resp.Header.Get("Retry-After"), time.Now()), Cause: errors.New(text)}
+}
+
+func classifyStatus(status int) (kind Kind, hint string) {
+	switch {
+	case status == http.StatusTooManyRequests, status == http.StatusBadGateway, status == http.StatusServiceUnavailable:
+		return NotNow, ""
+	case status == http.StatusUnauthorized, status == http.StatusForbidden:
+		return Misconfigured, " (check headers and header_files)"
+	case status == http.StatusNotFound:
+		return Misconfigured, " (check the path in url)"
+	case status/100 == 3:
+		return Misconfigured, " (redirects are not followed; set url to the final address)"
+	case status/100 == 2:
+		return Failed, " (expected 200)"
+	}
+	return Failed, ""
+}
+
+// retryAfter reads a number of seconds or an HTTP date. It returns 0 for anything else.
+func retryAfter(value string, now time.Time) time.Duration {
+	if seconds, err := strconv.ParseUint(value, 10, 32); err == nil || errors.Is(err, strconv.ErrRange) {
+		return min(time.Duration(seconds)*time.Second, MaxRetryAfter)
+	}
+	if at, err := http.ParseTime(value); err == nil {
+		return min(max(at.Sub(now), 0), MaxRetryAfter)
+	}
+	return 0
+}
