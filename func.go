@@ -126,15 +126,15 @@ func (c *Context[S, R]) CancelTimer(name string) {
 	c.effects.Timers = append(c.effects.Timers, invoke.Timer{Name: name, Cancel: true})
 }
 
-// ID returns an idempotency key for effects outside Weir, as "topic/partition/offset". It is empty
-// for a timer, and unless the record has come from its source on a single path of filter, map and
-// deduplicate operators.
+// ID returns an idempotency key for effects outside Weir, as "topic/partition/offset" followed by
+// an index for each flat_map. It is empty for a timer, and unless the record has come from its source
+// on a single path of filter, map, flat_map and deduplicate operators.
 func (c *Context[S, R]) ID() string {
 	e := c.event
 	if e.Topic == "" {
 		return ""
 	}
-	return e.Topic + "/" + strconv.Itoa(int(e.Partition)) + "/" + strconv.FormatInt(e.Offset, 10)
+	return e.Topic + "/" + strconv.Itoa(int(e.Partition)) + "/" + strconv.FormatInt(e.Offset, 10) + e.Suffix
 }
 
 // Header returns the last header of the record with the given name.

@@ -126,7 +126,12 @@ func buildStep(s *Subtask, i int, st topology.Step) (err error) {
 		Reject:     func(r *record.Record, cause error) error { return s.reject(i, r, cause) },
 		SourceName: func(source int32) string { return s.opts.Plan.Sources[source].Name },
 		TopicName:  func(source int32) string { return s.opts.Plan.Sources[source].Topic },
+		Wake:       s.opts.Waker.Wake,
+		NoRetries:  s.opts.NoRetries,
 	})
+	if st.Async && err == nil {
+		attachAsync(s, i)
+	}
 	s.steps[i].parted, _ = s.steps[i].operator.(topology.Parted)
 	if st.Timed {
 		s.steps[i].timed, _ = s.steps[i].operator.(topology.Timed)

@@ -8,6 +8,7 @@ import (
 	"github.com/weirstream/weir/exchange"
 	"github.com/weirstream/weir/record"
 	"github.com/weirstream/weir/topology"
+	"github.com/weirstream/weir/topology/verb"
 )
 
 // chain is the runtime of one chain: where its records come from, and what must have capacity
@@ -35,6 +36,8 @@ type chain struct {
 	ahead []Restored
 	// ended is true once the final barrier has passed. No transaction takes results after it.
 	ended bool
+	// async is the operator of the first step, if that is asynchronous.
+	async verb.Async
 }
 
 // phase is what a chain is doing. A chain goes through the phases in their order, once for each
@@ -64,6 +67,8 @@ const (
 	// blockedByState means that a state waits for an earlier snapshot to be persisted. That needs
 	// nothing of the chain, which has passed the snapshot's barrier.
 	blockedByState
+	// blockedByCalls means that the asynchronous step has as many unfinished records as it may have.
+	blockedByCalls
 )
 
 // blocked returns why c may not process records now. Every reason to wait belongs here.
@@ -75,6 +80,8 @@ func (c *chain) blocked() blocker {
 		return blockedByBackpressure
 	case slices.ContainsFunc(c.states, State.Stalls):
 		return blockedByState
+	case c.asyncFull():
+		return blockedByCalls
 	}
 	return notBlocked
 }

@@ -53,7 +53,7 @@ func (s *Subtask) pass(c *chain, b record.Barrier) error {
 
 // passOn goes on with the barrier that c is letting through, if there is room again.
 func (s *Subtask) passOn(c *chain) (worked bool, err error) {
-	if !c.hasCapacity() {
+	if !c.hasCapacity() || c.awaitsReplies() {
 		return false, nil
 	}
 	return true, s.proceed(c)
@@ -61,6 +61,9 @@ func (s *Subtask) passOn(c *chain) (worked bool, err error) {
 
 // proceed does as much of pass as there is room for.
 func (s *Subtask) proceed(c *chain) error {
+	if c.awaitsReplies() {
+		return nil
+	}
 	cp := c.passing
 	for c.step < len(c.steps) {
 		more, err := s.passStep(c.steps[c.step], cp)

@@ -37,9 +37,17 @@
 // After a restore of such records no source is read until all subtasks have processed theirs (Options.Paused). Otherwise the channels would fill behind
 // them, the next checkpoint would have both, and a job that fails again and again would store more each time.
 //
+// # Asynchronous steps
+//
+// A step that calls a service (verb.Async) is the first of a chain of its own (async.go). Each turn
+// polls it before the chain takes records. An aligned barrier waits in front of it until all replies
+// are applied. An unaligned barrier stores the unanswered records as in-flight data, while the step
+// continues to work on them for the next checkpoint.
+//
 // # Goroutines
 //
 //   - Subtask.Run: the loop, owner of the chains, steps and edges.
 //   - reporter.run: writes frozen state out, in order, waits until the sink has everything acknowledged, reports.
 //     It gets each checkpoint through a channel whose capacity is the number of checkpoints in flight.
+//   - Those of asynchronous steps, which Run waits for before it returns.
 package task

@@ -1,6 +1,9 @@
 package task
 
-import "context"
+import (
+	"context"
+	"slices"
+)
 
 // Driver runs a subtask in the caller's goroutine, one turn at a time, in place of Run. With a virtual
 // clock in Options.Now, the results depend only on the order of the calls. The sink must call Written
@@ -26,3 +29,10 @@ func (d Driver) Bound() {
 		w.clock.Bound()
 	}
 }
+
+// Waiting reports whether an asynchronous step has unfinished work. The Waker then tells when another
+// turn is useful.
+func (d Driver) Waiting() bool { return slices.ContainsFunc(d.s.chains, (*chain).asyncBusy) }
+
+// Close ends the goroutines of the asynchronous steps.
+func (d Driver) Close() { closeAsync(d.s.chains) }

@@ -29,7 +29,9 @@ type edge struct {
 // they are copies, and in the way of the next barrier.
 func (s *Subtask) wouldQueue() bool {
 	p := s.opts.Plan
-	return p.Subtasks == 1 && slices.ContainsFunc(p.Edges, func(e topology.Edge) bool { return e.From == 0 && !s.chains[e.To].hasCapacity() })
+	return p.Subtasks == 1 && slices.ContainsFunc(p.Edges, func(e topology.Edge) bool {
+		return e.From == 0 && (!s.chains[e.To].hasCapacity() || s.chains[e.To].asyncFull())
+	})
 }
 
 // route sends the records of b to the subtasks that own their key groups; its own share runs on at once.

@@ -207,6 +207,8 @@ type Options struct {
 	Bounded bool
 	// Now is the wall clock; time.Now if it is nil.
 	Now func() time.Time
+	// NoRetries ends the attempt if a service is unavailable, instead of waiting for it.
+	NoRetries bool
 }
 
 // Waker lets a subtask sleep until something changed for it.

@@ -3,6 +3,7 @@ package task
 import (
 	"sync/atomic"
 
+	"github.com/weirstream/weir/internal/service"
 	"github.com/weirstream/weir/task/internal/sourceclock"
 )
 
@@ -30,6 +31,10 @@ type StepStats struct {
 	Watermark atomic.Int64
 	// Buffered is the size in bytes of the records and timers that wait in a timed step.
 	Buffered atomic.Int64
+	// Waiting is the number of records and timers that an asynchronous step has not finished.
+	Waiting atomic.Int64
+	// Service is nil unless the step calls a service.
+	Service *service.Stats
 }
 
 // The clocks of sources and of their partitions.

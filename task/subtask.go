@@ -93,6 +93,7 @@ func (s *Subtask) Written(n record.CheckpointID) { s.reporter.noteWritten(n) }
 func (s *Subtask) Run(ctx context.Context) error {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
+	defer closeAsync(s.chains)
 	s.ended = ctx.Done()
 	saved := make(chan error, 1)
 	go func() {
@@ -162,6 +163,13 @@ func (s *Subtask) turn() (worked bool, err error) {
 	for i := len(s.chains) - 1; i > 0; i-- {
 		if c := s.chains[i]; first && c.phase != passingBarrier && !c.resultsAhead() {
 			continue
+		}
+		if !first {
+			polled, err := poll(s, s.chains[i])
+			if err != nil {
+				return false, err
+			}
+			worked = worked || polled
 		}
 		did, err := s.drain(s.chains[i])
 		if err != nil {

@@ -1,6 +1,9 @@
 package topology
 
-import "time"
+import (
+	"slices"
+	"time"
+)
 
 // LimitBarrierGap returns gap, or less if an operator needs barriers more often than that while no
 // records arrive; see verb.Compiled.BarrierGap.
@@ -11,4 +14,9 @@ func (g *Graph) LimitBarrierGap(gap time.Duration) time.Duration {
 		}
 	}
 	return gap
+}
+
+// HasAsync reports whether an operator makes barriers wait for I/O; see verb.Async.
+func (g *Graph) HasAsync() bool {
+	return slices.ContainsFunc(g.Operators, func(o OperatorNode) bool { return o.compiled.Async })
 }

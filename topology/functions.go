@@ -26,22 +26,3 @@ func (r *Registry) WithFunctions(functions ...invoke.Function) (*Registry, error
 	}
 	return &with, nil
 }
-
-// identifies reports whether each record of the streams has a topic, partition and offset that no
-// other has and that a replay repeats. topics collects the topics that lead to the streams.
-func (g *Graph) identifies(streams []string, topics map[string]bool) bool {
-	for _, name := range streams {
-		if s := g.source(name); s != nil {
-			if s.rows != nil || topics[s.Topic] {
-				return false
-			}
-			topics[s.Topic] = true
-			continue
-		}
-		o := g.operator(name)
-		if o == nil || o.rows != nil || !slices.Contains([]string{"filter", "map", "deduplicate"}, o.Verb) || !g.identifies(o.From, topics) {
-			return false
-		}
-	}
-	return true
-}

@@ -74,6 +74,8 @@ type OperatorNode struct {
 	unpacks bool
 	// isBranch is true for the node of a branch, which the pipeline file does not list.
 	isBranch bool
+	// numbered is true if an operator downstream needs the index of each result; see identity.
+	numbered bool
 	// sides has the left and the right input of a verb with two, and is nil otherwise. merge is the
 	// stage between a foreign-key join and rows.
 	sides []sideNode

@@ -44,6 +44,9 @@ type OperatorContext struct {
 	// Stamp gives a record of the batch that a source has just delivered its due time, and advances
 	// the watermark of its partition. hasTime is false for a tombstone without an event time.
 	Stamp func(r *record.Record, hasTime bool)
+	// Wake and NoRetries are those of verb.Context.
+	Wake      func()
+	NoRetries bool
 
 	setup stepSetup
 	// stamps is verb.Context.Stamps.

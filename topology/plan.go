@@ -76,6 +76,9 @@ type Step struct {
 	EventTime bool
 	// Lates are the Rejections of late records.
 	Lates []Rejection
+	// Async is true if the operator implements verb.Async. The step is then the first of its chain,
+	// and the only one that the chain's inputs lead to.
+	Async bool
 }
 
 // Late returns what becomes of a late record of the given source.

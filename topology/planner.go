@@ -252,7 +252,7 @@ func (p *planner) operator(o *OperatorNode) {
 	if o.Keyed {
 		route = mainRoute
 	}
-	all := p.gather(o.Name, in, route)
+	all := p.gather(o.Name, in, route, o.compiled.Async)
 	if o.order != nil {
 		all, verbValidation = p.stage(o.Name, o.order, all, verbValidation, p.graph.needsStamps(o)), validateNone
 	}
@@ -275,7 +275,7 @@ func (p *planner) verbStep(o *OperatorNode, v validation) Step {
 	}
 	// A basic plan sends no watermarks for a pipeline that a binary without them can run.
 	st.Timed = o.usesWatermarks() && (p.checks || o.In.Timed || o.compiled.Time != verb.InOrderWithExpiry)
-	st.EventTime = o.Out.Timed
+	st.EventTime, st.Async = o.Out.Timed, o.compiled.Async
 	if o.In.Table && o.compiled.Tables == verb.RowByRow {
 		st.New = lift(st.New)
 	}
@@ -318,9 +318,9 @@ func (p *planner) rekey(name string, k *KeyChange, in *stream, v validation) *st
 }
 
 // gather brings streams together in one chain, by the given route where that is one. A stream that lies right already
-// stays where it is.
-func (p *planner) gather(name string, inputs []*stream, route int) *stream {
-	if len(inputs) == 1 {
+// stays where it is, unless the consumer needs a chain that it does not share.
+func (p *planner) gather(name string, inputs []*stream, route int, ownChain bool) *stream {
+	if len(inputs) == 1 && !ownChain {
 		if route == unrouted {
 			route = inputs[0].route
 		}

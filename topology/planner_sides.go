@@ -19,7 +19,7 @@ func (p *planner) twoInputs(o *OperatorNode) {
 			st.Takes += " as a table"
 		}
 	}
-	all := *p.gather(o.Name, inputs, mainRoute)
+	all := *p.gather(o.Name, inputs, mainRoute, false)
 	all.shape = format.Shape{Timed: o.In.Timed} // the verb makes the records that it rejects readable
 	out := p.append(&all, st)
 	p.rejects[len(p.rejects)-1].late = o.compiled.ReportsLate

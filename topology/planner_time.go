@@ -56,7 +56,7 @@ func withStamps(build func(OperatorContext) (Operator, error), stamps bool) func
 
 // results adds the steps behind the verb of o.
 func (p *planner) results(o *OperatorNode, s *stream) *stream {
-	if !o.Keyed && o.compiled.Tables != verb.RowByRow && p.graph.needsStamps(o) {
+	if !o.Keyed && o.compiled.Tables != verb.RowByRow && (o.numbered || p.graph.needsStamps(o)) {
 		s = p.append(s, stampStep(o.Name+".number", "number the results of each record", func() stamper { return new(numberer).origin }))
 	}
 	if o.rows != nil {

@@ -71,7 +71,9 @@ func (o *OperatorNode) inputs() []string {
 }
 
 // usesWatermarks reports whether the operator of the verb is given watermarks.
-func (o *OperatorNode) usesWatermarks() bool { return o.Keyed && o.compiled.Time != verb.InOrder }
+func (o *OperatorNode) usesWatermarks() bool {
+	return o.compiled.Async || o.Keyed && o.compiled.Time != verb.InOrder
+}
 
 // addStages gives a compiled operator its stages, and tells what its results are.
 func (v *verbCompilation) addStages(o OperatorSpec) {

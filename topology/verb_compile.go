@@ -48,9 +48,10 @@ func (c *compilation) verb(path string, o OperatorSpec, node *OperatorNode) bool
 	}
 	node.scope = expression.NewScope(node.In)
 	v.args = args.Check(v.errorf, verb.Arg{Path: path, Items: given}, v.definition.Properties())
+	id := c.graph.identify(o.From, map[string]bool{})
 	compiler := &verb.Compiler{
-		Args: v.args, In: node.In, Expression: v.expression, Meaning: v.meaning, Errorf: v.errorf,
-		HasKey: o.Key != "", Identified: c.graph.identifies(o.From, map[string]bool{}),
+		Name: node.Name, Args: v.args, In: node.In, Expression: v.expression, Meaning: v.meaning, Errorf: v.errorf,
+		HasKey: o.Key != "", Identified: id.unique, Indexes: len(id.flatMaps),
 	}
 	if !v.resolveSides(before, compiler) {
 		return false
@@ -71,6 +72,9 @@ func (c *compilation) verb(path string, o OperatorSpec, node *OperatorNode) bool
 	}
 	if node.sides != nil {
 		v.completeSides(path)
+	}
+	if node.compiled.UsesIDs {
+		c.graph.number(id)
 	}
 	node.forgetKey()
 	v.addStages(o)

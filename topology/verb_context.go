@@ -32,11 +32,14 @@ func (o *OperatorNode) build(ctx OperatorContext) (Operator, error) {
 	}
 	operator, err := o.compiled.New(c)
 	_, timed := operator.(Timed)
+	_, async := operator.(verb.Async)
 	switch {
 	case err != nil:
 		return nil, err
 	case o.usesWatermarks() && !timed:
 		return nil, fmt.Errorf("the verb %s has a defect: its Compiled.Time requires an operator that implements verb.Timed", o.Verb)
+	case o.compiled.Async && (!async || !validates || o.order != nil || o.sides != nil):
+		return nil, fmt.Errorf("the verb %s has a defect: it does not meet the conditions of Compiled.Async", o.Verb)
 	case validates || ctx.setup.validation == validateNone:
 		return operator, nil
 	}
@@ -48,7 +51,7 @@ func (o *OperatorNode) build(ctx OperatorContext) (Operator, error) {
 func (ctx *OperatorContext) verbContext(kind string, specs []verb.TableSpec, f *expression.Frame) *verb.Context {
 	return &verb.Context{
 		Frame: f, Groups: ctx.Groups, Owns: ctx.Owns, Now: ctx.Now, Reject: ctx.Reject, Late: ctx.Late, Sources: ctx.Sources, Stamps: ctx.stamps,
-		Topic:     ctx.TopicName,
+		Topic: ctx.TopicName, Wake: ctx.Wake, NoRetries: ctx.NoRetries,
 		Validator: func() *step.Validator { return ctx.setup.validator(f) },
 		Program:   func(e verb.Expression) *expression.Program { return ctx.setup.rules.program(programOf(e)) },
 		Group:     func(r *record.Record) record.KeyGroup { return EnsureGroup(r, ctx.Groups) },

@@ -7,6 +7,7 @@ import (
 
 	"github.com/weirstream/weir/topology/aggregate"
 	"github.com/weirstream/weir/topology/internal/args"
+	"github.com/weirstream/weir/topology/internal/verbs/call"
 	"github.com/weirstream/weir/topology/internal/verbs/deduplicate"
 	"github.com/weirstream/weir/topology/internal/verbs/filter"
 	"github.com/weirstream/weir/topology/internal/verbs/flatmap"
@@ -31,6 +32,7 @@ func builtIn(functions []invoke.Function) []verb.Verb {
 		join.Verb(),
 		top.Verb(),
 		process.Verb(functions, &aggregation),
+		call.Verb(&aggregation),
 	}
 }
 

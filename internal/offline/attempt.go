@@ -23,6 +23,8 @@ type attempt struct {
 	replaying int
 	// full and stalls are what all states report during the current turn.
 	full, stalls bool
+	// waker is shared by all subtasks.
+	waker task.Waker
 }
 
 func newAttempt(j *Job, counts topology.Partitions) (*attempt, error) {
@@ -35,7 +37,7 @@ func newAttempt(j *Job, counts topology.Partitions) (*attempt, error) {
 	if err != nil {
 		return nil, err
 	}
-	a := &attempt{job: j, plan: plan, next: 1}
+	a := &attempt{job: j, plan: plan, next: 1, waker: task.NewWaker()}
 	limit := 1 << 20
 	if o.Random != nil {
 		limit = 1 << (4 * o.Random.IntN(5))
@@ -62,7 +64,7 @@ func newAttempt(j *Job, counts topology.Partitions) (*attempt, error) {
 func (a *attempt) addSubtask(i int, from *checkpoint, mesh *exchange.Mesh, restored []task.Restored) (err error) {
 	in, out := newSource(a.job, a.plan, i, from.positions), &sink{plan: a.plan, open: map[string][]record.Record{}}
 	out.subtask, err = task.New(task.Options{
-		Index: i, Plan: a.plan, Attempt: 1, Waker: task.NewWaker(), Source: in, Sink: out, Mesh: mesh, InFlight: 1,
+		Index: i, Plan: a.plan, Attempt: 1, Waker: a.waker, Source: in, Sink: out, Mesh: mesh, InFlight: 1, NoRetries: !a.job.opts.Retries,
 		Positions: in.start(), JobPositions: from.positions, Restored: restored, Paused: a.replaying > 0,
 		Alignment: task.Alignment{Unaligned: a.job.opts.Unaligned}, ReadAhead: a.job.opts.ReadAhead, Bounded: a.job.bounded, Now: a.job.Now,
 		State:  func(step int) (task.State, error) { return newState(a, a.plan.Steps[step].Name, i, from), nil },
@@ -87,6 +89,29 @@ func (a *attempt) turn(ctx context.Context, i int) (worked bool, err error) {
 	a.stalls = a.full && random.IntN(2) == 0
 	worked, err = task.Drive(a.subtasks[i]).Turn(ctx)
 	return worked || a.sinks[i].full || a.full, err
+}
+
+// waiting reports whether a subtask needs a reply from a service.
+func (a *attempt) waiting() bool {
+	return slices.ContainsFunc(a.subtasks, func(s *task.Subtask) bool { return task.Drive(s).Waiting() })
+}
+
+// awaitReply waits until a service may have replied.
+func (a *attempt) awaitReply(ctx context.Context) {
+	select {
+	case <-a.waker:
+	case <-ctx.Done():
+	}
+}
+
+// close ends the calls of the attempt, which may be nil.
+func (a *attempt) close() {
+	if a == nil {
+		return
+	}
+	for _, s := range a.subtasks {
+		task.Drive(s).Close()
+	}
 }
 
 func (a *attempt) trigger() {

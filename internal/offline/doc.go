@@ -3,5 +3,5 @@
 // The subtasks, channels and operators are those of a real job. Topics are slices, state is in maps,
 // and a checkpoint is a copy of both. The caller appends records, moves the clock, takes checkpoints
 // and crashes the job. With Options.Random, the order of the subtasks' turns, the sizes of batches
-// and backpressure vary, and a seed repeats a run exactly.
+// and backpressure vary, and a seed repeats a run exactly, unless the pipeline calls a service.
 package offline

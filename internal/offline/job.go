@@ -33,6 +33,8 @@ type Options struct {
 	DropState bool
 	// Random varies the schedule. It is nil for the fastest one.
 	Random *rand.Rand
+	// Retries makes the job wait for an unavailable service. By default the job fails.
+	Retries bool
 }
 
 // Job is a running pipeline.
@@ -99,9 +101,13 @@ func (j *Job) Restart(o Options) (err error) {
 		defer j.SetClock(j.now)
 		j.now = o.Start
 	}
+	j.Close()
 	j.attempt, err = newAttempt(j, counts)
 	return err
 }
+
+// Close ends the job's calls to services. A pipeline without the verb call does not need it.
+func (j *Job) Close() { j.attempt.close() }
 
 // Append adds r to the partition r.Partition of an input topic, and returns its offset.
 func (j *Job) Append(topic string, r record.Record) (offset int64, err error) {
@@ -134,9 +140,15 @@ func (j *Job) End() {
 	}
 }
 
-// Step lets random subtasks do so many turns. It requires Options.Random.
+// Step lets random subtasks do so many turns. It requires Options.Random. A turn is much faster than a
+// call to a service, so some turns first give the replies a moment to arrive.
 func (j *Job) Step(ctx context.Context, turns int) error {
 	for range turns {
+		if j.attempt.waiting() && j.opts.Random.IntN(3) == 0 {
+			moment, cancel := context.WithTimeout(ctx, time.Millisecond)
+			j.attempt.awaitReply(moment)
+			cancel()
+		}
 		if _, err := j.attempt.turn(ctx, j.opts.Random.IntN(j.opts.Subtasks)); err != nil {
 			return err
 		}
@@ -164,6 +176,10 @@ func (j *Job) run(ctx context.Context, done func() bool) error {
 			if err := j.Step(ctx, j.opts.Random.IntN(4)); err != nil {
 				return err
 			}
+		}
+		if resting == 2 && !done() && j.attempt.waiting() {
+			j.attempt.awaitReply(ctx)
+			resting = 0
 		}
 		if ctx.Err() != nil {
 			return context.Cause(ctx)

@@ -69,6 +69,7 @@ func (t *trial) execute(ctx context.Context, m mode) (*outcome, error) {
 	if err != nil {
 		return nil, err
 	}
+	defer r.job.Close()
 	out, seen := &outcome{received: map[int]map[*output][]record.Record{}}, map[*output]int{}
 	for i := range t.steps {
 		if s := &t.steps[i]; s.kind == expectStep {

@@ -148,7 +148,7 @@ func TestProcessValuesAndHeaders(t *testing.T) {
 		{processPipeline("format: string", "process: f"), []byte(`a"`), `"a\""`, "a/0/0"},
 		{processPipeline("format: raw", "process: f"), []byte{255}, `"/w=="`, "a/0/0"},
 		{rowsOf("map: {x: n}"), []byte(digits), `{"x":9007199254740993}`, "a/0/0"},
-		{rowsOf("flat_map: '[1]'"), []byte(digits), "1", ""},
+		{rowsOf("flat_map: '[1]'"), []byte(digits), "1", "a/0/0/0"},
 	} {
 		job := processStart(t, c.pipeline, echo)
 		headers := []record.Header{{Key: []byte("h"), Value: []byte("1")}, {Key: []byte("kept"), Value: []byte("2")}}

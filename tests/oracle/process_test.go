@@ -44,13 +44,14 @@ func processCompile(t testing.TB, pipeline string, options ...weir.Option) *topo
 // processWithFaults is runWithFaults for a compiled pipeline whose source a has three partitions.
 func processWithFaults(t *testing.T, random *rand.Rand, graph *topology.Graph, events []event) *offline.Job {
 	t.Helper()
-	o := offline.Options{Graph: graph, Partitions: topology.Partitions{"a": 3}, Start: wallClock, Random: random, Groups: 6}
+	o := offline.Options{Graph: graph, Partitions: topology.Partitions{"a": 3}, Start: wallClock, Random: random, Groups: 6, Retries: true}
 	vary := func() {
 		o.Subtasks, o.Unaligned, o.ReadAhead = 1+random.IntN(4), random.IntN(2) == 0, 1<<(4+4*random.IntN(4))
 	}
 	vary()
 	job, err := offline.Start(o)
 	must(t, err)
+	t.Cleanup(job.Close)
 	disturb := func() {
 		must(t, job.Step(t.Context(), random.IntN(12)))
 		if n := random.IntN(10); n < 4 {
@@ -183,7 +184,13 @@ func (m *processModel) record(e event) bool {
 }
 
 func TestProcessOnEventTime(t *testing.T) {
-	forSeeds(t, 20, func(t *testing.T, random *rand.Rand) {
+	scriptOnEventTime(t, 20, func(*testing.T, *rand.Rand) string { return "process: script" })
+}
+
+// scriptOnEventTime compares a verb that behaves like processScript with processModel.
+func scriptOnEventTime(t *testing.T, seeds int, verb func(*testing.T, *rand.Rand) string) {
+	t.Helper()
+	forSeeds(t, seeds, func(t *testing.T, random *rand.Rand) {
 		disorder, ttl, option := random.Int64N(20), int64(0), ""
 		s := stream{source: "a", partitions: 3, count: 150, start: -100, step: 8, disorder: disorder, keys: 4}
 		if random.IntN(2) == 0 {
@@ -200,13 +207,13 @@ sources:
 operators:
   moved: {from: p.moved, key: key, aggregate: {n: count()}}
   windows: {from: [p, p.fired], key: key, window: {size: 1ms}, aggregate: {n: count()}}
-  p: {from: a, key: k, process: script, branches: [fired, moved], on_error: dead_letter, dead_letter: dead%s}
+  p: {from: a, key: k, %s, branches: [fired, moved], on_error: dead_letter, dead_letter: dead%s}
 sinks:
   out: {from: p, topic: out}
   fired: {from: p.fired, topic: fired}
   moved: {from: moved, topic: moved}
   windows: {from: windows, topic: windows}
-`, disorder, option), weir.WithFunc("script", processScript)), events)
+`, disorder, verb(t, random), option), weir.WithFunc("script", processScript)), events)
 
 		out, fired, dead, moved, models, greatest := rows{}, rows{}, rows{}, rows{}, map[string]*processModel{}, int64(math.MinInt64)
 		for _, e := range inOrder(events) {
@@ -239,18 +246,24 @@ func TestProcessWithoutKey(t *testing.T) {
 		c.EmitResult(weir.Result[string]{To: "other", Value: e.Value.ID + "z"})
 		return nil
 	}
-	forSeeds(t, 5, func(t *testing.T, random *rand.Rand) {
+	splitWithoutKey(t, 5, func(*testing.T, *rand.Rand) string { return "process: split" }, weir.WithFunc("split", split))
+}
+
+// splitWithoutKey checks a verb that emits one result and two more to a branch.
+func splitWithoutKey(t *testing.T, seeds int, verb func(*testing.T, *rand.Rand) string, options ...weir.Option) {
+	t.Helper()
+	forSeeds(t, seeds, func(t *testing.T, random *rand.Rand) {
 		events := generate(random, stream{source: "a", partitions: 3, count: 80, step: 2, disorder: 5, keys: 3})
 		job := processWithFaults(t, random, processCompile(t, `
 sources:
   a: {topic: a, format: json, time: {from: t, disorder: 5ms, idle: never}}
 operators:
-  p: {from: a, process: split, branches: other}
+  p: {from: a, `+verb(t, random)+`, branches: other}
   seen: {from: p.other, key: key, aggregate: {v: last(value)}}
 sinks:
   out: {from: p, topic: out}
   seen: {from: seen, topic: seen}
-`, weir.WithFunc("split", split)), events)
+`, options...), events)
 		out, seen := rows{}, rows{}
 		for _, e := range inOrder(events) {
 			out.add(e.key, e.id()+"x")

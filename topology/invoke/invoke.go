@@ -44,6 +44,8 @@ type Event struct {
 	Topic     string
 	Partition int32
 	Offset    int64
+	// Suffix completes that ID with a slash and an index for each flat_map that the record has passed.
+	Suffix string
 	// State is nil if the key has none.
 	State []byte
 }

@@ -53,15 +53,20 @@ type Expression interface {
 
 // Compiler is what [Verb.Compile] works with. It is valid during that call only.
 type Compiler struct {
+	// Name is the name of the operator.
+	Name string
 	// Args has the verb's own key and its options as Items.
 	Args Arg
 	// In describes the records that the operator receives.
 	In format.Shape
 	// HasKey is true if the operator has the property key.
 	HasKey bool
-	// Identified is true if the topic, partition and offset of a record tell it from all others that
-	// the operator receives, also in a replay.
+	// Identified is true if the topic, partition, offset and indexes of a record tell it from all
+	// others that the operator receives, also in a replay.
 	Identified bool
+	// Indexes is the number of flat_map operators that an identified record has passed. With
+	// [Compiled.UsesIDs], its origin ends with an index of four bytes, big endian, for each.
+	Indexes int
 	// Sides describes the inputs of a verb with two. Its expressions see the names left and right, and
 	// run after expression.Frame.SetSides.
 	Sides [2]Side
@@ -140,6 +145,11 @@ type Compiled struct {
 	// Branches are the names, in Text, of further outputs. A result goes to the main output if its
 	// record.Record.Side is 0, and otherwise to Branches[Side-1]. It requires one input.
 	Branches []Arg
+	// UsesIDs makes Weir number the results of flat_map upstream; see [Compiler.Indexes].
+	UsesIDs bool
+	// Async declares that the operator implements [Async]. It requires one input, and New must take
+	// [Context.Validator]. An operator with state also needs a Time that gives it records on arrival.
+	Async bool
 	// TwoInputs is set exactly if the verb has [Verb.Second]. It requires State and Output.
 	TwoInputs *TwoInputs
 }

@@ -82,6 +82,10 @@ type Context struct {
 	// Timed is true if the input has event time. Stamps is true if operators downstream order the
 	// results by their stamps.
 	Timed, Stamps bool
+	// Wake makes the subtask poll an [Async] operator. Any goroutine may call it.
+	Wake func()
+	// NoRetries asks an [Async] operator to fail where it would wait for an outage to end, as in a test.
+	NoRetries bool
 	// Validator returns the JSON validator, which may be nil, for an operator that does not use
 	// Each. An operator that takes it in New must run it on every record. If New calls neither
 	// Validator nor Each, Weir validates each batch beforehand, which costs a second scan.

@@ -122,6 +122,15 @@ type Restart struct {
 // ExactlyOnce says that results are written in transactions.
 func (s *Settings) ExactlyOnce() bool { return s.Checkpoint.Transactions > 0 }
 
+// Alignment returns Checkpoint.Alignment, with a timeout if the pipeline needs one.
+func (s *Settings) Alignment() task.Alignment {
+	a := s.Checkpoint.Alignment
+	if a.Timeout <= 0 && !a.Unaligned && s.Graph.HasAsync() {
+		a.Timeout = task.AsyncAlignmentTimeout
+	}
+	return a
+}
+
 // Clustering says how the instances of a job find each other.
 type Clustering struct {
 	// Listen is the address of the port for the others, Advertise how they reach it.

@@ -26,14 +26,14 @@ func (dep *Deployment) announceEnd(ctx context.Context) error {
 		if err := sleep.For(ctx, endPoll); err != nil {
 			return err
 		}
-		if !dep.consumer.AtEnd() || !dep.reachedEndOfTime(ending) {
+		if !dep.consumer.AtEnd() || !dep.reachedEndOfTime(ending) || dep.awaitsService() {
 			continue
 		}
 		before := dep.stepCounters()
 		if err := dep.awaitNewCheckpoint(ctx); err != nil {
 			return err
 		}
-		if slices.Equal(before, dep.stepCounters()) {
+		if slices.Equal(before, dep.stepCounters()) && !dep.awaitsService() {
 			dep.env.Settings.Logger.Info(bounded.Finished)
 			return nil
 		}
@@ -66,6 +66,19 @@ func (dep *Deployment) reachedEndOfTime(steps []int) bool {
 		}
 	}
 	return true
+}
+
+// awaitsService reports whether a step has records that its service has not answered.
+func (dep *Deployment) awaitsService() bool {
+	for _, i := range dep.local {
+		steps := dep.subtasks[i].Stats().Steps
+		for j := range steps {
+			if steps[j].Waiting.Load() > 0 {
+				return true
+			}
+		}
+	}
+	return false
 }
 
 // stepCounters returns values that change whenever a step takes, emits or releases a record.

@@ -71,7 +71,7 @@ func (o *Operator) fireAll(b *record.Batch, q *queue.Queue, limit int64, fired *
 	c := &o.call
 	c.op, c.Batch = o, b
 	for ; q.Next() < limit; *fired++ {
-		if *fired >= partItems || c.Full() {
+		if *fired >= partItems || c.Full() || o.opts.Paused != nil && o.opts.Paused() {
 			return true, nil
 		}
 		it, err := q.Pop()

@@ -41,6 +41,8 @@ type Options struct {
 	Alarms bool
 	// NoKey replaces the error for a record without a key.
 	NoKey error
+	// Paused, if set, reports whether the handler takes nothing from the queue for now.
+	Paused func() bool
 }
 
 // The names of the tables.
@@ -78,8 +80,8 @@ type Operator struct {
 	out      []record.Record
 	outBytes int
 	// stored is the record that a call from the queue receives. The others are scratch memory.
-	stored               record.Record
-	order, value, origin []byte
+	stored                      record.Record
+	order, value, origin, later []byte
 }
 
 // New returns the operator. The verb's state must include QueueTable.

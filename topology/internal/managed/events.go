@@ -2,6 +2,8 @@ package managed
 
 import (
 	"encoding/base64"
+	"encoding/binary"
+	"strconv"
 
 	"github.com/weirstream/weir/record"
 	"github.com/weirstream/weir/topology/format"
@@ -16,38 +18,81 @@ type Events struct {
 	raw     bool
 	// topics has the topic of each source. It is nil if offsets do not identify the records.
 	topics []string
-	buf    []byte
+	// indexes is verb.Compiler.Indexes.
+	indexes int
+	buf     []byte
 }
 
-// NewEvents returns the converter for an input; see verb.Compiler.Identified.
-func NewEvents(ctx *verb.Context, in format.Shape, identified bool) (_ *Events, err error) {
-	e := &Events{raw: in.Format == format.Raw}
-	for i := 0; identified && i < len(ctx.Sources); i++ {
+// Input describes the records that an operator receives.
+type Input struct {
+	Shape      format.Shape
+	identified bool
+	indexes    int
+}
+
+// InputOf returns the input of the operator that c compiles, which must set verb.Compiled.UsesIDs.
+func InputOf(c *verb.Compiler) Input {
+	return Input{Shape: c.In, identified: c.Identified, indexes: c.Indexes}
+}
+
+// NewEvents returns the converter for an input.
+func NewEvents(ctx *verb.Context, in Input) (_ *Events, err error) {
+	e := &Events{raw: in.Shape.Format == format.Raw, indexes: in.indexes}
+	for i := 0; in.identified && i < len(ctx.Sources); i++ {
 		e.topics = append(e.topics, ctx.Topic(int32(i)))
 	}
 	if !e.raw {
-		e.encoder, err = format.NewEncoder(in, format.JSON)
+		e.encoder, err = format.NewEncoder(in.Shape, format.JSON)
 	}
 	return e, err
 }
 
 // Read sets event to r, without state. Raw bytes become a JSON string in base64.
-func (e *Events) Read(event *invoke.Event, b *record.Batch, r *record.Record) error {
-	*event = invoke.Event{Key: r.Key, Value: r.Value, Headers: r.Headers, Time: r.Timestamp, Partition: r.Partition, Offset: r.Offset}
-	if r.Source >= 0 && int(r.Source) < len(e.topics) {
-		event.Topic = e.topics[r.Source]
-	}
-	switch {
-	case r.Value == nil:
-	case e.raw:
+func (e *Events) Read(event *invoke.Event, b *record.Batch, r *record.Record) (err error) {
+	*event = invoke.Event{Key: r.Key, Headers: r.Headers, Time: r.Timestamp, Partition: r.Partition, Offset: r.Offset}
+	event.Topic, event.Suffix = e.Identify(r)
+	if e.raw && r.Value != nil {
 		e.buf = append(base64.StdEncoding.AppendEncode(append(e.buf[:0], '"'), r.Value), '"')
 		event.Value = e.buf
-	case e.encoder != nil:
-		encoded := record.Record{Value: r.Value}
-		if _, err := e.encoder.Apply(b, &encoded); err != nil {
-			return err
-		}
-		event.Value = encoded.Value
+		return nil
 	}
-	return nil
+	event.Value, err = e.Value(b, r)
+	return err
 }
+
+// Converts reports whether Value differs from the value of the record.
+func (e *Events) Converts() bool { return e.encoder != nil }
+
+// Value returns the value of r as JSON, in the memory of r or b. It returns raw bytes unchanged.
+func (e *Events) Value(b *record.Batch, r *record.Record) ([]byte, error) {
+	if r.Value == nil || e.encoder == nil {
+		return r.Value, nil
+	}
+	encoded := record.Record{Value: r.Value}
+	_, err := e.encoder.Apply(b, &encoded)
+	return encoded.Value, err
+}
+
+const indexSize = 4
+
+// Identify returns the parts of the idempotency key of r that r lacks. The topic is empty if r has no
+// such key.
+func (e *Events) Identify(r *record.Record) (topic, suffix string) {
+	if r.Source < 0 || int(r.Source) >= len(e.topics) {
+		return "", ""
+	}
+	if e.indexes == 0 {
+		return e.topics[r.Source], ""
+	}
+	if r.Stamp == nil || len(r.Stamp.Origin) < e.indexes*indexSize {
+		return "", ""
+	}
+	e.buf = e.buf[:0]
+	for rest := r.Stamp.Origin[len(r.Stamp.Origin)-e.indexes*indexSize:]; rest != ""; rest = rest[indexSize:] {
+		e.buf = strconv.AppendUint(append(e.buf, '/'), uint64(binary.BigEndian.Uint32([]byte(rest[:indexSize]))), 10)
+	}
+	return e.topics[r.Source], string(e.buf)
+}
+
+// Numbered reports whether Identify needs the origin of a record.
+func (e *Events) Numbered() bool { return e.indexes > 0 }

@@ -11,14 +11,6 @@ import (
 	"github.com/weirstream/weir/topology/verb"
 )
 
-// BranchesProperty describes the option that declares branches.
-func BranchesProperty() verb.Property {
-	return verb.Property{
-		Name: "branches", Form: verb.Strings, Changeable: true,
-		Doc: "Names of the further outputs to which a function may send results. Operators and sinks read one with from: OPERATOR.BRANCH.",
-	}
-}
-
 // Branches are the declared branches of an operator.
 type Branches []verb.Arg
 

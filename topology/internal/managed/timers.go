@@ -75,24 +75,40 @@ func (s *Store) scheduleWakeup() error {
 	return s.call.SetAlarm(time.UnixMilli(at), nil)
 }
 
+// TakeTimer removes the loaded key's first timer if the time of the call has reached it. It skips a
+// timer that would keep a job from ending; see ended.
+func (s *Store) TakeTimer() (name string, at int64, ok bool) {
+	e, reached := &s.entry, s.call.Time
+	e.wakeups = slices.DeleteFunc(e.wakeups, func(at int64) bool { return at <= reached })
+	for len(e.timers) > 0 && e.timers[0].at <= reached {
+		t := e.timers[0]
+		if e.timers = slices.Delete(e.timers, 0, 1); !s.ended(t) {
+			return t.name, t.at, true
+		}
+	}
+	return "", 0, false
+}
+
+// ended reports whether a timer has set t beyond the end of the input. If such timers fired, a
+// periodic timer would fire for ever.
+func (s *Store) ended(t timer) bool {
+	greatest, ended := s.call.Ended()
+	return ended && t.chained && t.at > greatest
+}
+
 // fireTimers fires the timers of the earliest time, if that has come. Later ones get another wake-up,
 // so a key that catches up on many timers does not delay a barrier.
 func (s *Store) fireTimers(fire func(name string, at int64) error) error {
-	e, reached := &s.entry, s.call.Time
-	e.wakeups = slices.DeleteFunc(e.wakeups, func(at int64) bool { return at <= reached })
-	if len(e.timers) == 0 || e.timers[0].at > reached {
-		return nil
-	}
-	greatest, ended := s.call.Ended()
-	for at := e.timers[0].at; len(e.timers) > 0 && e.timers[0].at == at; {
-		t := e.timers[0]
-		e.timers = slices.Delete(e.timers, 0, 1)
-		if ended && t.chained && at > greatest { // a periodic timer would fire for ever
-			continue
+	for {
+		name, at, ok := s.TakeTimer()
+		if !ok {
+			return nil
 		}
-		if err := fire(t.name, at); err != nil {
+		if err := fire(name, at); err != nil {
 			return err
 		}
+		if next, ok := s.FirstTimer(); !ok || next != at {
+			return nil
+		}
 	}
-	return nil
 }

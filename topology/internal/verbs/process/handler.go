@@ -21,6 +21,9 @@ func (h *handler) Ahead(records []record.Record) int { return h.store.Ahead(reco
 
 // Record implements keyed.Handler.
 func (h *handler) Record(c *keyed.Call, r *record.Record) error {
+	if h.events.Numbered() {
+		c.Detach(r)
+	}
 	if err := h.events.Read(&h.event, c.Batch, r); err != nil {
 		return err
 	}

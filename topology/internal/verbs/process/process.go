@@ -4,7 +4,6 @@ package process
 import (
 	"slices"
 
-	"github.com/weirstream/weir/topology/format"
 	"github.com/weirstream/weir/topology/internal/args"
 	"github.com/weirstream/weir/topology/internal/keyed"
 	"github.com/weirstream/weir/topology/internal/managed"
@@ -21,7 +20,7 @@ func Verb(functions []invoke.Function, aggregate *verb.Verb) verb.Verb {
 			Name: "process",
 			Doc:  "Name of a Go function that the program has registered with weir.WithFunc. With key, the function has state and timers, and ttl and ttl_time apply to its state.",
 		},
-		Options:  []verb.Property{managed.BranchesProperty(), *args.Property(aggregate.Options, "ttl"), *args.Property(aggregate.Options, "ttl_time")},
+		Options:  managed.Options(aggregate),
 		Compile:  func(c *verb.Compiler) verb.Compiled { return compile(c, find(c, functions)) },
 		NewState: func() verb.State { return new(managed.State) },
 	}
@@ -46,20 +45,11 @@ func find(c *verb.Compiler, functions []invoke.Function) invoke.Function {
 }
 
 func compile(c *verb.Compiler, f invoke.Function) verb.Compiled {
-	in, identified, branches := c.In, c.Identified, c.Args.Get("branches").Items
-	compiled := verb.Compiled{
-		Output:   &verb.Output{Format: format.JSON, Origin: &verb.Origin{Means: "value of process " + f.Name}},
-		KeyMeans: "key of process " + f.Name, Branches: branches,
-	}
-	state := managed.NewState(c)
-	if c.HasKey {
-		compiled.State, compiled.Time = state, state.TimeUse()
-	} else if state.TTL != 0 {
-		c.Errorf(c.Args.Get("ttl"), "has no effect without key, because the function then has no state")
-	}
+	in, branches := managed.InputOf(c), c.Args.Get("branches").Items
+	compiled, state := managed.Compile(c, "process "+f.Name)
 	hasKey := c.HasKey
 	compiled.New = func(ctx *verb.Context) (verb.Operator, error) {
-		events, err := managed.NewEvents(ctx, in, identified)
+		events, err := managed.NewEvents(ctx, in)
 		if err != nil {
 			return nil, err
 		}

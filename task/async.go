@@ -1,0 +1,89 @@
+package task
+
+import (
+	"slices"
+	"time"
+
+	"github.com/weirstream/weir/internal/service"
+	"github.com/weirstream/weir/topology"
+	"github.com/weirstream/weir/topology/verb"
+)
+
+// AsyncAlignmentTimeout is the default of Alignment.Timeout in a plan with an asynchronous step. An
+// aligned barrier waits for such a step, and a slow service must not keep a transaction open.
+const AsyncAlignmentTimeout = time.Second
+
+// attachAsync makes the operator of step i the asynchronous one of its chain. The planner has put it
+// at the start of that chain.
+func attachAsync(s *Subtask, i int) {
+	c := s.chains[s.opts.Plan.Steps[i].Chain]
+	c.async, _ = s.steps[i].operator.(verb.Async)
+	if caller, ok := c.async.(interface{ ServiceStats() *service.Stats }); ok {
+		s.stats.Steps[i].Service = caller.ServiceStats()
+	}
+}
+
+// asyncFull reports whether the asynchronous step of c takes no records.
+func (c *chain) asyncFull() bool { return c.async != nil && c.async.Full() }
+
+// asyncBusy reports whether the asynchronous step of c has unfinished work.
+func (c *chain) asyncBusy() bool { return c.async != nil && c.async.Waiting() > 0 }
+
+// awaitsReplies reports whether an aligned barrier waits in front of the asynchronous step of c.
+func (c *chain) awaitsReplies() bool {
+	return c.phase == passingBarrier && c.step == 0 && !c.passing.hurried && c.asyncBusy()
+}
+
+// asyncTarget returns the target that leads to the asynchronous step of c.
+func (c *chain) asyncTarget() topology.Target {
+	return topology.Target{Kind: topology.ToStep, Index: c.steps[0]}
+}
+
+// mayPoll reports whether the asynchronous step of c may change its state and emit results. Records
+// in the replay queue that have passed the step already are older than those results.
+func (c *chain) mayPoll() bool {
+	switch {
+	case c.async == nil, c.ended, c.phase != processing && !c.awaitsReplies():
+		return false
+	case len(c.ahead) > 0 && c.ahead[0].Target != c.asyncTarget():
+		return false
+	}
+	return c.hasCapacity() && !slices.ContainsFunc(c.states, State.Stalls)
+}
+
+// poll passes on the results that the asynchronous step of c has ready.
+func poll(s *Subtask, c *chain) (worked bool, err error) {
+	if !c.mayPoll() {
+		return false, nil
+	}
+	i := c.steps[0]
+	st := &s.steps[i]
+	err = st.call(func(topology.Operator) (err error) {
+		worked, err = c.async.Poll(&st.owed)
+		return err
+	})
+	if err == nil && worked {
+		s.activity.read(s.seen) // the results and the changed state need a checkpoint
+		err = s.emit(i, &st.owed)
+		st.owed.Reset()
+	}
+	s.stats.Steps[i].Waiting.Store(int64(c.async.Waiting()))
+	return worked, err
+}
+
+// overtakeAsync adds the unfinished records of the asynchronous step of c to a checkpoint. They are
+// older than those in the replay queue and the inputs, so the caller adds these afterwards.
+func (cp *checkpoint) overtakeAsync(c *chain, subtask int) {
+	if c.asyncBusy() {
+		cp.overtake(Overtaken{NoEdge, subtask, subtask, []topology.Target{c.asyncTarget()}, c.async.Pending()})
+	}
+}
+
+// closeAsync ends the work of all asynchronous steps. Replies that arrive later are dropped.
+func closeAsync(chains []*chain) {
+	for _, c := range chains {
+		if c.async != nil {
+			c.async.Close()
+		}
+	}
+}

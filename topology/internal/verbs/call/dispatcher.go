@@ -1,0 +1,207 @@
+package call
+
+import (
+	"context"
+	"slices"
+	"sync"
+
+	"github.com/weirstream/weir/internal/service"
+	"github.com/weirstream/weir/record"
+	"github.com/weirstream/weir/topology/format"
+	"github.com/weirstream/weir/topology/internal/managed"
+	"github.com/weirstream/weir/topology/verb"
+)
+
+// handler is the part of the operator that depends on whether it has a key. Its errors end the attempt
+// unless they are an invalidOutcome.
+type handler interface {
+	// open prepares the entry for e.first, which is the oldest item of its key. It may finish a wake-up
+	// instead, and marks it as done then. e.state need only be valid until the next call.
+	open(e *entry) error
+	// apply applies all of an outcome, or nothing.
+	apply(e *entry, o *service.Outcome) error
+}
+
+// dispatcher runs the lanes of one operator in one subtask. It implements most of verb.Async.
+type dispatcher struct {
+	*settings
+	ctx     *verb.Context
+	handler handler
+	events  *managed.Events
+	client  *service.Client
+	stats   service.Stats
+
+	all []*lane
+	// laneOf has the lane of each key group that has had an item, and assigned counts those groups.
+	laneOf   []*lane
+	assigned int
+	breaker  breaker
+	// noPartial is true if the service has announced "partial" and then omitted "handled".
+	noPartial bool
+
+	// watermark is the last one of the input. hold is the least item.hold, unless stale is true.
+	watermark record.Watermark
+	hold      int64
+	stale     bool
+
+	calls   context.Context //nolint:containedctx // it ends the flights, which outlive the methods
+	cancel  context.CancelFunc
+	flights sync.WaitGroup
+}
+
+func newDispatcher(ctx *verb.Context, s *settings, h handler, keyed bool) (d *dispatcher, err error) {
+	d = &dispatcher{settings: s, ctx: ctx, handler: h, laneOf: make([]*lane, ctx.Groups), watermark: record.NoWatermark(), stale: true}
+	if d.events, err = managed.NewEvents(ctx, s.input); err != nil {
+		return nil, err
+	}
+	for range s.lanes {
+		l := newLane(s.batch, keyed)
+		l.request.call.Operator, l.request.call.Raw = s.operator, s.input.Shape.Format == format.Raw
+		d.all = append(d.all, l)
+	}
+	d.client = service.NewClient(s.endpoint, s.lanes, &d.stats)
+	d.calls, d.cancel = context.WithCancel(context.Background())
+	return d, nil
+}
+
+// ServiceStats returns the counters of the calls.
+func (d *dispatcher) ServiceStats() *service.Stats { return &d.stats }
+
+// accept adds a record that has its key group. No result of it is due before the time earliest.
+func (d *dispatcher) accept(b *record.Batch, r *record.Record, earliest int64) error {
+	if !d.events.Converts() {
+		d.enqueue(r, earliest)
+		return nil
+	}
+	value, err := d.events.Value(b, r)
+	if err == nil {
+		it := d.enqueue(r, earliest)
+		it.value = d.laneOf[r.Group].backlog.copyFor(it, value)
+	}
+	return err
+}
+
+// enqueue adds an item to the lane of its key group. Lanes take new key groups in turn, because the
+// groups of a subtask may all have the same remainder.
+func (d *dispatcher) enqueue(r *record.Record, earliest int64) *item {
+	if d.laneOf[r.Group] == nil {
+		d.laneOf[r.Group] = d.all[d.assigned%len(d.all)]
+		d.assigned++
+	}
+	if d.watermark.Loading {
+		earliest = record.NoTime
+	}
+	d.hold = min(d.hold, earliest)
+	return d.laneOf[r.Group].backlog.add(r, earliest)
+}
+
+// holdBack returns w, or less if an item waits.
+func (d *dispatcher) holdBack(w record.Watermark) record.Watermark {
+	if d.stale {
+		d.hold, d.stale = record.EndOfTime, false
+		for _, l := range d.all {
+			d.hold = min(d.hold, l.backlog.hold())
+		}
+	}
+	w.Time, w.Loading = min(w.Time, d.hold), w.Loading || d.hold == record.NoTime
+	return w
+}
+
+// Waiting implements verb.Async.
+func (d *dispatcher) Waiting() (items int) {
+	for _, l := range d.all {
+		items += len(l.backlog.items)
+	}
+	return items
+}
+
+// Full implements verb.Async. The backlogs may hold two calls for each lane.
+func (d *dispatcher) Full() bool {
+	bytes := 0
+	for _, l := range d.all {
+		bytes += l.backlog.bytes
+	}
+	return d.Waiting() >= 2*d.lanes*d.batch || bytes >= 2*d.lanes*service.MaxCallBytes
+}
+
+// Pending implements verb.Async.
+func (d *dispatcher) Pending() []record.Record {
+	records := make([]record.Record, 0, d.Waiting())
+	for _, l := range d.all {
+		for _, it := range l.backlog.items {
+			records = append(records, it.record)
+		}
+	}
+	return records
+}
+
+// Close implements verb.Async.
+func (d *dispatcher) Close() {
+	d.cancel()
+	d.flights.Wait()
+	d.client.Close()
+}
+
+// poll finishes the flights that have landed and starts new ones.
+func (d *dispatcher) poll() (worked bool, err error) {
+	for i, l := range d.all {
+		if l.flight != idle && l.landed.Load() {
+			err = d.land(l)
+		}
+		// The first lane probes without work, so that the status shows a wrong address at once.
+		if err == nil && l.flight == idle && (len(l.backlog.items) > 0 || i == 0 && !l.probed && !d.ctx.NoRetries) {
+			err = d.launch(l)
+		}
+		if err != nil {
+			return false, err
+		}
+		worked, l.changed = worked || l.changed, false
+	}
+	d.stale = d.stale || worked
+	return worked, nil
+}
+
+// launch starts the next flight of an idle lane.
+func (d *dispatcher) launch(l *lane) error {
+	if !l.probed {
+		d.takeOff(l, probing)
+		return nil
+	}
+	r := &l.request
+	if err := r.build(&l.backlog, &l.limits, d.handler); err != nil {
+		return err
+	}
+	if r.finished {
+		r.scanned, l.changed = l.backlog.sweep(r.scanned), true
+	}
+	if len(r.entries) == 0 {
+		return nil
+	}
+	r.complete(d.events)
+	if !d.ctx.Timed {
+		r.call.Now = d.ctx.Now().UnixMilli()
+	}
+	if l.retries {
+		d.stats.Retried()
+	}
+	l.number = d.breaker.start()
+	d.takeOff(l, calling)
+	return nil
+}
+
+func (d *dispatcher) takeOff(l *lane, kind flight) {
+	pause := l.pause
+	l.flight, l.pause = kind, 0
+	l.landed.Store(false)
+	d.flights.Go(func() {
+		l.fly(d.calls, d.client, kind, pause)
+		d.ctx.Wake()
+	})
+}
+
+// updateStatus reports the service as available once no lane has an outage.
+func (d *dispatcher) updateStatus() {
+	if !slices.ContainsFunc(d.all, func(l *lane) bool { return l.down }) {
+		d.stats.SetAvailable()
+	}
+}

@@ -1,0 +1,51 @@
+package call
+
+import (
+	"errors"
+
+	"github.com/weirstream/weir/internal/service"
+	"github.com/weirstream/weir/topology/internal/managed"
+	"github.com/weirstream/weir/topology/invoke"
+	"github.com/weirstream/weir/topology/step"
+)
+
+// convert sets effects to those of an outcome, and checks the results of each event.
+func convert(effects *invoke.Effects, o *service.Outcome, branches managed.Branches) error {
+	*effects = invoke.Effects{State: o.State, Results: effects.Results[:0], Timers: effects.Timers[:0]}
+	for _, t := range o.Timers {
+		effects.Timers = append(effects.Timers, invoke.Timer(t))
+	}
+	start := 0
+	for i := range o.Results {
+		r := &o.Results[i]
+		effects.Results = append(effects.Results, invoke.Result{Key: r.Key, Value: r.Value, Headers: r.Headers, To: r.To})
+		if i+1 < len(o.Results) && o.Results[i+1].Of == r.Of {
+			continue
+		}
+		if err := branches.Check(effects.Results[start:]); err != nil {
+			return invalidOutcome{err}
+		}
+		start = i + 1
+	}
+	return nil
+}
+
+// finish applies on_error to the rejected records of an entry, and marks the covered ones as done.
+func finish(e *entry, o *service.Outcome, reject step.Reject) error {
+	for _, r := range o.Rejections {
+		if err := reject(&e.items[r.Of].record, rejection(r)); err != nil {
+			return err
+		}
+	}
+	for _, it := range e.items[:covered(e, o)] {
+		it.done = true
+	}
+	return nil
+}
+
+func rejection(r service.Rejection) error {
+	if r.Error == "" {
+		return errors.New("the service has rejected the event")
+	}
+	return errors.New(r.Error)
+}

@@ -1,0 +1,154 @@
+package call
+
+import (
+	"errors"
+	"fmt"
+
+	"github.com/weirstream/weir/internal/clip"
+	"github.com/weirstream/weir/internal/service"
+)
+
+// invalidOutcome is an outcome that exceeds a limit or names an unknown branch. Its entry counts as a
+// failed call.
+type invalidOutcome struct{ error }
+
+// Unwrap returns the cause.
+func (e invalidOutcome) Unwrap() error { return e.error }
+
+// maxCause limits the bytes of a handler's error in the status.
+const maxCause = 300
+
+// land finishes the flight of l.
+func (d *dispatcher) land(l *lane) error {
+	kind := l.flight
+	l.flight = idle
+	if kind == calling {
+		defer l.backlog.sweep(l.request.scanned)
+	}
+	failure, failed := errors.AsType[*service.Error](l.err)
+	switch {
+	case l.err != nil && !failed:
+		return l.err
+	case failed && (kind == probing || failure.Kind != service.Failed):
+		return d.outage(l, failure)
+	case failed:
+		return d.narrow(l, failure)
+	case kind == calling:
+		return d.applyReply(l)
+	}
+	if l.probed = true; len(l.backlog.items) == 0 {
+		l.recovered()
+		d.updateStatus()
+	}
+	return nil
+}
+
+// outage makes l wait and then try again. It blames no event.
+func (d *dispatcher) outage(l *lane, cause *service.Error) error {
+	if d.ctx.NoRetries {
+		return fmt.Errorf("the service at %s is unavailable: %w", d.endpoint, cause)
+	}
+	l.probed, l.retries, l.down, l.pause = false, true, true, max(l.delay.Next(), cause.RetryAfter)
+	d.stats.SetUnavailable(cause)
+	return nil
+}
+
+// narrow follows a failure that an event of the call may have caused.
+func (d *dispatcher) narrow(l *lane, cause error) error {
+	r := &l.request
+	isolated := l.limits.failed(len(r.entries), r.count)
+	if l.probed, l.retries = false, true; r.count == 1 && !d.ctx.NoRetries {
+		l.pause = l.delay.Next()
+	}
+	if !isolated {
+		return nil
+	}
+	if !d.breaker.blame(1, &l.refused) {
+		return d.outage(l, brokenRelease(cause.Error()))
+	}
+	l.limits, l.pause, l.changed = newLimits(d.batch), 0, true
+	text := fmt.Sprintf("the call has failed %d times with this event alone: %v", maxStrikes, cause)
+	return d.handler.apply(&r.entries[0], &service.Outcome{Rejections: []service.Rejection{{Error: text}}})
+}
+
+func brokenRelease(last string) *service.Error {
+	return &service.Error{Kind: service.Failed, Cause: fmt.Errorf(
+		"%d or more events in a row have failed, the last with %q; fix the service, or make it reject such events on purpose",
+		outageEvents, clip.Middle(last, maxCause))}
+}
+
+// applyReply applies the outcomes of a call that the service has answered.
+func (d *dispatcher) applyReply(l *lane) error {
+	r, outcomes := &l.request, l.reply.Outcomes
+	if d.lacksHandled(r, outcomes) {
+		d.noPartial, l.retries = true, true
+		return nil
+	}
+	handled, failed, last := tally(r, outcomes)
+	if failed == handled && !d.breaker.blame(failed, &l.refused) {
+		return d.outage(l, brokenRelease(last))
+	}
+	var invalid error
+	for i := range r.entries {
+		switch err := d.handler.apply(&r.entries[i], &outcomes[i]); {
+		case err == nil:
+			if l.changed = true; unexpected(&outcomes[i]) < covered(&r.entries[i], &outcomes[i]) {
+				d.breaker.handled(l.number)
+			}
+		case errors.Is(err, errNeedsKey):
+			return d.outage(l, &service.Error{Kind: service.Misconfigured, Cause: err})
+		case errors.As(err, new(invalidOutcome)):
+			invalid = fmt.Errorf("keys[%d] of the reply: %w", i, err)
+		default:
+			return err
+		}
+	}
+	if invalid != nil {
+		return d.narrow(l, invalid)
+	}
+	l.limits.succeeded(handled, l.took > d.endpoint.Timeout/3)
+	l.recovered()
+	d.updateStatus()
+	return nil
+}
+
+// lacksHandled reports whether an entry with several due times has an outcome from a service that
+// does not stop at timers. That happens if the service was replaced after the last probe.
+func (d *dispatcher) lacksHandled(r *request, outcomes []service.Outcome) bool {
+	for i := 0; d.ctx.Timed && i < len(outcomes); i++ {
+		if e := &r.entries[i]; outcomes[i].Handled == 0 && e.count > 1 && e.first.record.Due() != e.last.record.Due() {
+			return true
+		}
+	}
+	return false
+}
+
+// tally returns the number of events that the outcomes cover, the number of those that have failed
+// unexpectedly, and an error of these.
+func tally(r *request, outcomes []service.Outcome) (handled, failed int, last string) {
+	for i := range outcomes {
+		o := &outcomes[i]
+		handled, failed = handled+covered(&r.entries[i], o), failed+unexpected(o)
+		if n := len(o.Rejections); n > 0 {
+			last = o.Rejections[n-1].Error
+		}
+	}
+	return handled, failed, last
+}
+
+// covered returns the number of the entry's events that an outcome covers.
+func covered(e *entry, o *service.Outcome) int {
+	if o.Handled > 0 {
+		return o.Handled
+	}
+	return e.events()
+}
+
+func unexpected(o *service.Outcome) (events int) {
+	for _, r := range o.Rejections {
+		if r.Unexpected {
+			events++
+		}
+	}
+	return events
+}

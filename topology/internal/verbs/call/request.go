@@ -1,0 +1,158 @@
+package call
+
+import (
+	"unsafe"
+
+	"github.com/weirstream/weir/internal/service"
+	"github.com/weirstream/weir/topology/internal/managed"
+)
+
+// entry is one key of a request, with either records or one timer.
+type entry struct {
+	// first is the first item of the key in the backlog.
+	first *item
+	// items are the records. They are linked from first to last until the request is complete.
+	items []*item
+	last  *item
+	count int
+	// state is a copy of the key's state.
+	state []byte
+	// timer is the name of the timer, timerAt its time, and firedAt the time of its results.
+	timer            string
+	timerAt, firedAt int64
+	// horizon is the greatest due time of a further record.
+	horizon int64
+	// closed is true if the entry takes no further record.
+	closed bool
+}
+
+// events returns the number of the entry's events.
+func (e *entry) events() int { return max(e.count, 1) }
+
+// request is a call with the items that it is made of. A lane reuses its memory for each call.
+type request struct {
+	call    service.Call
+	entries []entry
+	// scanned is the number of the backlog's first items among which those of the request are.
+	scanned int
+	// size estimates the bytes of the call.
+	size, count int
+	// finished is true if an item was done without a call.
+	finished bool
+
+	// byKey has the index of each key's entry. Its keys are views into items.
+	byKey  map[string]int
+	states []byte
+	items  []*item
+	events []service.Event
+}
+
+// eventOverhead is about the size of an event without its value and its headers.
+const eventOverhead = 100
+
+// build makes a request of the first items of a backlog, which may be done without a call.
+func (r *request) build(b *backlog, l *limits, h handler) error {
+	r.reset()
+	for ; r.scanned < len(b.items) && r.count < l.events; r.scanned++ {
+		it := b.items[r.scanned]
+		key := unsafe.String(unsafe.SliceData(it.record.Key), len(it.record.Key)) //nolint:gosec // the bytes never change
+		if i, ok := r.byKey[key]; ok {
+			if !r.extend(&r.entries[i], it) {
+				break
+			}
+			continue
+		}
+		if len(r.entries) == l.entries {
+			continue
+		}
+		e := entry{first: it}
+		if err := h.open(&e); err != nil {
+			return err
+		}
+		if it.done {
+			r.finished = true
+			continue
+		}
+		if !r.add(&e) {
+			break
+		}
+		if r.byKey != nil {
+			r.byKey[key] = len(r.entries) - 1
+		}
+	}
+	return nil
+}
+
+func (r *request) reset() {
+	clear(r.byKey)
+	clear(r.entries)
+	clear(r.items)
+	clear(r.events)
+	clear(r.call.Entries)
+	r.entries, r.states, r.items, r.events, r.call.Entries = r.entries[:0], r.states[:0], r.items[:0], r.events[:0], r.call.Entries[:0]
+	r.scanned, r.size, r.count, r.finished = 0, 0, 0, false
+}
+
+// fits counts an event of the given size, unless the call would get too large. The first always fits.
+func (r *request) fits(size int) bool {
+	if size += eventOverhead; r.count > 0 && r.size+size > service.MaxCallBytes {
+		return false
+	}
+	r.size, r.count = r.size+size, r.count+1
+	return true
+}
+
+func sizeOf(it *item) int {
+	size := len(it.value)
+	for _, h := range it.record.Headers {
+		size += len(h.Key) + len(h.Value)
+	}
+	return size
+}
+
+// add appends an opened entry, and reports whether the call had space for it.
+func (r *request) add(e *entry) bool {
+	if !r.fits(len(e.first.record.Key) + len(e.state) + sizeOf(e.first)) {
+		return false
+	}
+	if e.state != nil {
+		r.states = append(r.states, e.state...)
+		e.state = r.states[len(r.states)-len(e.state):]
+	}
+	if e.closed = e.timer != ""; !e.closed {
+		e.last, e.count = e.first, 1
+	}
+	r.entries = append(r.entries, *e)
+	return true
+}
+
+// extend adds it to the entry of its key if it may join. It reports false if the call is full.
+func (r *request) extend(e *entry, it *item) bool {
+	if e.closed = e.closed || isWakeup(&it.record) || it.record.Due() > e.horizon; e.closed {
+		return true
+	}
+	if !r.fits(sizeOf(it)) {
+		return false
+	}
+	e.last.next, e.last, e.count = it, it, e.count+1
+	return true
+}
+
+// complete fills in the entries of the call.
+func (r *request) complete(events *managed.Events) {
+	for i := range r.entries {
+		e, firstEvent, firstItem := &r.entries[i], len(r.events), len(r.items)
+		if e.timer != "" {
+			r.events = append(r.events, service.Event{Time: e.timerAt, Due: e.timerAt, Timer: e.timer})
+		}
+		for it, n := e.first, 0; n < e.count; it, n = it.next, n+1 {
+			rec := &it.record
+			id := service.ID{Partition: rec.Partition, Offset: rec.Offset}
+			id.Topic, id.Suffix = events.Identify(rec)
+			r.events = append(r.events, service.Event{ID: id, Time: rec.Timestamp, Due: rec.Due(), Value: it.value, Headers: rec.Headers})
+			r.items = append(r.items, it)
+		}
+		e.items = r.items[firstItem:]
+		r.call.Entries = append(r.call.Entries, service.Entry{Key: e.first.record.Key, State: e.state, Events: r.events[firstEvent:]})
+	}
+}

@@ -1,0 +1,262 @@
+package call
+
+import (
+	"bytes"
+	"fmt"
+	"math"
+	"slices"
+	"time"
+
+	"github.com/weirstream/weir/internal/service"
+	"github.com/weirstream/weir/record"
+	"github.com/weirstream/weir/topology/internal/keyed"
+	"github.com/weirstream/weir/topology/internal/managed"
+	"github.com/weirstream/weir/topology/invoke"
+	"github.com/weirstream/weir/topology/step"
+	"github.com/weirstream/weir/topology/verb"
+)
+
+// stateful is the operator with key.
+type stateful struct {
+	*dispatcher
+	keyed *keyed.Operator
+	store *managed.Store
+	// call is valid during Poll.
+	call    *keyed.Call
+	effects invoke.Effects
+	// emitted counts the results of each event of an entry.
+	emitted []uint32
+}
+
+func newStateful(ctx *verb.Context, s *settings, state *managed.State) (_ verb.Async, err error) {
+	o := new(stateful)
+	if o.store, err = managed.Open(ctx, state); err != nil {
+		return nil, err
+	}
+	options := state.Options()
+	options.Paused = func() bool { return o.Full() }
+	if o.keyed, err = keyed.New(ctx, options, o); err != nil {
+		return nil, err
+	}
+	o.dispatcher, err = newDispatcher(ctx, s, o, true)
+	return o, err
+}
+
+// Process implements verb.Operator. It returns the wake-ups among in-flight records to their queues.
+func (o *stateful) Process(b *record.Batch) error {
+	err := o.keyed.Later(b, func(c *keyed.Call) (err error) {
+		for i := 0; i < len(b.Records) && err == nil; i++ {
+			if r := &b.Records[i]; isWakeup(r) {
+				err = o.requeue(c, r)
+			}
+		}
+		return err
+	})
+	if err != nil {
+		return err
+	}
+	b.Records = slices.DeleteFunc(b.Records, func(r record.Record) bool { return r.Side >= alarmSide })
+	return o.keyed.Process(b)
+}
+
+func (o *stateful) requeue(c *keyed.Call, r *record.Record) error {
+	c.ForTimer(r.Key, o.ctx.Group(r), r.Timestamp, "")
+	switch {
+	case r.Side == timerSide:
+		return c.SetTimer(r.Timestamp, r.Value)
+	case o.ctx.Timed: // the time of the wake-up is a watermark
+		return c.SetAlarm(o.ctx.Now(), r.Value)
+	}
+	return c.SetAlarm(time.UnixMilli(r.Timestamp), r.Value)
+}
+
+// Barrier implements verb.Operator.
+func (o *stateful) Barrier(n record.CheckpointID, b *record.Batch) (more bool, err error) {
+	return o.keyed.Barrier(n, b)
+}
+
+// Advance implements verb.Timed.
+func (o *stateful) Advance(w record.Watermark, b *record.Batch) (verb.Progress, error) {
+	o.watermark = w
+	p, err := o.keyed.Advance(w, b)
+	p.Watermark = o.holdBack(p.Watermark)
+	return p, err
+}
+
+// Poll implements verb.Async.
+func (o *stateful) Poll(b *record.Batch) (worked bool, err error) {
+	err = o.keyed.Later(b, func(c *keyed.Call) (err error) {
+		o.call = c
+		worked, err = o.poll()
+		return err
+	})
+	return worked, err
+}
+
+// Ahead implements step.Ahead.
+func (o *stateful) Ahead(records []record.Record) int { return o.store.Ahead(records) }
+
+// Record implements keyed.Handler.
+func (o *stateful) Record(c *keyed.Call, r *record.Record) error {
+	c.Detach(r)
+	r.Group = c.Group
+	return o.accept(c.Batch, r, o.earliest(c))
+}
+
+// Timer implements keyed.Handler.
+func (o *stateful) Timer(c *keyed.Call, tag []byte) error {
+	wakeup := record.Record{Key: c.Key, Value: tag, Group: c.Group, Timestamp: c.Time, Side: timerSide, Source: -1, Partition: -1, Offset: -1}
+	if c.IsAlarm() {
+		wakeup.Side = alarmSide
+	}
+	o.enqueue(&wakeup, o.earliest(c))
+	return nil
+}
+
+// earliest returns the watermark that the results of c are not behind.
+func (o *stateful) earliest(c *keyed.Call) int64 {
+	if o.ctx.Timed {
+		return c.Time
+	}
+	return o.watermark.Time
+}
+
+// timersUntil returns the greatest time of a timer that fires before r.
+func (o *stateful) timersUntil(r *record.Record) int64 {
+	switch {
+	case o.ctx.Timed && r.Side != timerSide:
+		return r.Due() - 1
+	case o.ctx.Timed, isWakeup(r) && len(r.Value) == 0:
+		return r.Timestamp
+	}
+	return math.MinInt64
+}
+
+// load reads the state of the key of r for a timer with the given time and name.
+func (o *stateful) load(r *record.Record, at int64, timer string) error {
+	o.call.ForTimer(r.Key, r.Group, at, timer)
+	return o.store.Load(o.call)
+}
+
+func (o *stateful) open(e *entry) error {
+	r := &e.first.record
+	if err := o.load(r, r.Due(), ""); err != nil {
+		return err
+	}
+	for at, ok := o.store.FirstTimer(); ok && at <= o.timersUntil(r); at, ok = o.store.FirstTimer() {
+		if err := o.openTimer(e, at); err != nil || e.timer != "" {
+			return err
+		}
+	}
+	if isWakeup(r) {
+		e.first.done = true
+		if err := o.store.Wake(r.Value, nil); err != nil { // no timer is due
+			return err
+		}
+		return o.store.Save()
+	}
+	event := invoke.Event{Time: r.Timestamp}
+	o.store.Describe(&event)
+	if e.state, e.horizon = event.State, o.store.Horizon(&event); o.ctx.Timed && (o.noPartial || !o.client.Partial()) {
+		e.horizon = min(e.horizon, r.Due())
+	}
+	return nil
+}
+
+// openTimer makes e the entry for the key's first timer, whose time is at. If the store skips the
+// timers of that time instead, openTimer saves the key and loads it again for e.first.
+func (o *stateful) openTimer(e *entry, at int64) error {
+	r := &e.first.record
+	if e.firedAt = r.Timestamp; o.ctx.Timed {
+		e.firedAt = at
+	}
+	if err := o.load(r, e.firedAt, ""); err != nil {
+		return err
+	}
+	if name, at, ok := o.store.TakeTimer(); ok { // the key is not saved, so the timer stays until the reply
+		event := invoke.Event{Timer: name, Time: at}
+		o.store.Describe(&event)
+		e.timer, e.timerAt, e.state = name, at, event.State
+		return nil
+	}
+	if err := o.store.Save(); err != nil {
+		return err
+	}
+	return o.load(r, r.Due(), "")
+}
+
+func (o *stateful) apply(e *entry, outcome *service.Outcome) error {
+	if err := convert(&o.effects, outcome, o.branches); err != nil {
+		return err
+	}
+	if e.timer != "" {
+		return o.applyTimer(e, outcome)
+	}
+	latest, accepted := latestAccepted(e, outcome)
+	o.call.ForRecord(latest, 0)
+	if err := o.store.Load(o.call); err != nil {
+		return err
+	}
+	// Rejected records do not restart the TTL, also where the service returns the state as it came.
+	if accepted || outcome.State != nil && !bytes.Equal(outcome.State, e.state) || len(outcome.Timers) > 0 {
+		if err := o.save(e, &invoke.Event{Time: latest.Timestamp}); err != nil {
+			return err
+		}
+	}
+	o.emitted = append(o.emitted[:0], make([]uint32, e.count)...)
+	for i := range outcome.Results {
+		of := outcome.Results[i].Of
+		o.call.ForRecord(&e.items[of].record, o.emitted[of])
+		o.emit(&e.items[of].record, &o.effects.Results[i])
+		o.emitted[of]++
+	}
+	return finish(e, outcome, o.ctx.Reject)
+}
+
+// latestAccepted returns the covered record with the greatest due time that is not rejected, and
+// reports whether there is one. It returns the first record otherwise.
+func latestAccepted(e *entry, o *service.Outcome) (latest *record.Record, found bool) {
+	latest, rejected := &e.first.record, o.Rejections
+	for i, it := range e.items[:covered(e, o)] {
+		if len(rejected) > 0 && rejected[0].Of == i {
+			rejected = rejected[1:]
+		} else if !found || it.record.Due() >= latest.Due() {
+			latest, found = &it.record, true
+		}
+	}
+	return latest, found
+}
+
+func (o *stateful) applyTimer(e *entry, outcome *service.Outcome) error {
+	r := &e.first.record
+	if err := o.load(r, e.firedAt, e.timer); err != nil {
+		return err
+	}
+	o.store.RemoveTimer(e.timer)
+	if err := o.save(e, &invoke.Event{Timer: e.timer, Time: e.timerAt}); err != nil {
+		return err
+	}
+	cause := record.Record{Key: r.Key, Group: r.Group, Timestamp: e.firedAt, Source: -1, Partition: -1, Offset: -1}
+	for i := range o.effects.Results {
+		o.emit(&cause, &o.effects.Results[i])
+	}
+	if len(outcome.Rejections) == 0 {
+		return nil
+	}
+	return o.ctx.Reject(&cause, fmt.Errorf("timer %q: %w", e.timer, rejection(outcome.Rejections[0])))
+}
+
+// save applies the state and the timers of o.effects to the loaded key.
+func (o *stateful) save(e *entry, event *invoke.Event) error {
+	o.store.Continue(event, e.state != nil)
+	if err := o.store.Apply(event, &o.effects); err != nil {
+		return step.Refuse(func(_ *record.Record, cause error) error { return invalidOutcome{cause} }, nil, err)
+	}
+	return o.store.Save()
+}
+
+func (o *stateful) emit(cause *record.Record, result *invoke.Result) {
+	r := o.branches.Record(o.call.Batch, cause, result)
+	r.Timestamp = o.call.Time // the due time, so that the result of a late record is not late
+	o.call.EmitTo(r.Side, r)
+}

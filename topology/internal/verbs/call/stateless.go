@@ -1,0 +1,59 @@
+package call
+
+import (
+	"errors"
+
+	"github.com/weirstream/weir/internal/service"
+	"github.com/weirstream/weir/record"
+	"github.com/weirstream/weir/topology/invoke"
+	"github.com/weirstream/weir/topology/step"
+	"github.com/weirstream/weir/topology/verb"
+)
+
+// stateless is the operator without key. Each record is an entry of its own.
+type stateless struct {
+	*dispatcher
+	*step.Each
+	effects invoke.Effects
+	// out receives the results during Poll.
+	out *record.Batch
+}
+
+var errNeedsKey = errors.New("the reply has state or timers, which requires key in the operator; key: key keeps the record's key")
+
+func newStateless(ctx *verb.Context, s *settings) (_ verb.Async, err error) {
+	o := new(stateless)
+	o.Each = ctx.Each(verb.Func(func(b *record.Batch, r *record.Record) (bool, error) {
+		r.Group = ctx.Group(r)
+		return false, o.accept(b, r, o.watermark.Time)
+	}))
+	o.dispatcher, err = newDispatcher(ctx, s, o, false)
+	return o, err
+}
+
+// Advance implements verb.Timed.
+func (o *stateless) Advance(w record.Watermark, _ *record.Batch) (verb.Progress, error) {
+	o.watermark = w
+	return verb.Progress{Watermark: o.holdBack(w)}, nil
+}
+
+// Poll implements verb.Async.
+func (o *stateless) Poll(b *record.Batch) (worked bool, err error) {
+	o.out = b
+	return o.poll()
+}
+
+func (*stateless) open(*entry) error { return nil }
+
+func (o *stateless) apply(e *entry, outcome *service.Outcome) error {
+	if len(outcome.Timers) > 0 || outcome.State != nil && string(outcome.State) != "null" {
+		return errNeedsKey
+	}
+	if err := convert(&o.effects, outcome, o.branches); err != nil {
+		return err
+	}
+	for i := range o.effects.Results {
+		o.out.Records = append(o.out.Records, o.branches.Record(o.out, &e.first.record, &o.effects.Results[i]))
+	}
+	return finish(e, outcome, o.ctx.Reject)
+}

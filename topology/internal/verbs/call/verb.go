@@ -1,0 +1,67 @@
+package call
+
+import (
+	"slices"
+
+	"github.com/weirstream/weir/internal/service"
+	"github.com/weirstream/weir/topology/internal/args"
+	"github.com/weirstream/weir/topology/internal/endpoint"
+	"github.com/weirstream/weir/topology/internal/managed"
+	"github.com/weirstream/weir/topology/verb"
+)
+
+const (
+	defaultBatch, maxBatch = 500, 10_000
+	defaultLanes, maxLanes = 4, 64
+)
+
+// Verb returns the definition. The verb shares the options ttl and ttl_time with aggregate.
+func Verb(aggregate *verb.Verb) verb.Verb {
+	keys := append(endpoint.Properties(),
+		verb.Property{Name: "batch", Doc: "Most events in one call, from 1 to 10000; 500 by default. Weir never waits to fill a call."},
+		verb.Property{Name: "lanes", Doc: "Most calls that one subtask has in flight, from 1 to 64; 4 by default."},
+	)
+	return verb.Verb{
+		Property: verb.Property{
+			Name: "call", Form: verb.Section, Keys: keys, Changeable: true,
+			Doc: "Sends the records to a service over HTTP and emits its results. With key, the service has state and timers, and ttl and ttl_time apply to that state.",
+		},
+		Options:  managed.Options(aggregate),
+		Compile:  compile,
+		NewState: func() verb.State { return new(managed.State) },
+	}
+}
+
+// settings are what the pipeline file says about one operator.
+type settings struct {
+	operator     string
+	endpoint     service.Endpoint
+	batch, lanes int
+	input        managed.Input
+	branches     managed.Branches
+}
+
+func compile(c *verb.Compiler) verb.Compiled {
+	section := c.Args.Get("call")
+	compiled, state := managed.Compile(c, "call")
+	s := &settings{
+		operator: c.Name, endpoint: endpoint.Parse(c, section), input: managed.InputOf(c), branches: compiled.Branches,
+		batch: count(c, section.Get("batch"), defaultBatch, maxBatch), lanes: count(c, section.Get("lanes"), defaultLanes, maxLanes),
+	}
+	// Each instance has its own service, so instances that differ in the section run the same pipeline.
+	options := slices.DeleteFunc(slices.Clone(c.Args.Items), func(a verb.Arg) bool { return a.Name == "call" })
+	compiled.Does, compiled.Async = args.Describe("call the service", verb.Arg{Items: options}), true
+	if c.HasKey {
+		compiled.New = func(ctx *verb.Context) (verb.Operator, error) { return newStateful(ctx, s, state) }
+	} else {
+		compiled.New = func(ctx *verb.Context) (verb.Operator, error) { return newStateless(ctx, s) }
+	}
+	return compiled
+}
+
+func count(c *verb.Compiler, a verb.Arg, byDefault, most int64) int {
+	if !a.Given() {
+		return int(byDefault)
+	}
+	return int(c.Int(a, 1, most))
+}
