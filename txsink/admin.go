@@ -104,47 +104,6 @@ func stateOf(x sarama.TransactionState) TransactionState {
 	return s
 }
 
-// Takeover is how many of an attempt's transactional ids somebody else has taken.
-type Takeover int
-
-// An instance that starts takes all of them, one after the other, before it opens a transaction. Some may be the attempt's own, too: the answer got lost
-// with a coordinator that moved, and the next one does not know that it was asked before.
-const (
-	TookNone Takeover = iota
-	TookSome
-	TookAll
-)
-
-// TakenOver says for how many of the slots somebody else has got identities since this attempt got its last ones. A broker that aborts a transaction for its
-// age (CompleteAbort) gives out a new epoch as well, which counts for nothing. No other call may be under way.
-func (t *Transactions) TakenOver(ctx context.Context) (Takeover, []TransactionState, error) {
-	states, err := t.States(ctx)
-	if err != nil {
-		return TookNone, nil, err
-	}
-	taken, used := 0, 0
-	for i := range t.slots {
-		s := &t.slots[i]
-		if s.last.IsZero() {
-			continue
-		}
-		used++
-		if slices.ContainsFunc(states, func(now TransactionState) bool {
-			works := now.State == "Empty" || now.State == "CompleteCommit" || now.Open()
-			return s.id == now.TransactionalID && s.last != now.Identity && works
-		}) {
-			taken++
-		}
-	}
-	switch taken {
-	case 0:
-		return TookNone, states, nil
-	case used:
-		return TookAll, states, nil
-	}
-	return TookSome, states, nil
-}
-
 // AbortAll takes every transactional id of the job over, which aborts what is open: an instance that still runs is fenced and
 // starts another attempt. A prepared checkpoint that could have been committed is lost with it, and processed again. It
 // returns when the markers are written, with the last committed checkpoint, nil where there is none. Where the ledger topic

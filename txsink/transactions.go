@@ -89,6 +89,9 @@ type slot struct {
 	// last is the identity that Kafka gave out last; fresh says that no transaction was opened with it.
 	last  record.Identity
 	fresh bool
+	// contested is the identity that the last conditional InitProducerId named, unless the response
+	// had the next epoch. Then it is zero. See TookBack.
+	contested record.Identity
 	// opened says that a transaction was opened under the id by this attempt; it may have ended since.
 	opened bool
 	// repairs says that the open transaction puts a missing marker somewhere (repairOne), and must not be aborted.
@@ -166,6 +169,9 @@ func (t *Transactions) initialise(ctx context.Context, s *slot, from record.Iden
 	req := &sarama.InitProducerIDRequest{
 		Version: 4, TransactionalID: &s.id, TransactionTimeout: t.opts.Timeout, ProducerID: from.ProducerID, ProducerEpoch: from.Epoch,
 	}
+	if from != noIdentity {
+		s.contested = from
+	}
 	op := "get the next identity of " + s.id
 	err := s.coordinator.Do(ctx, kafka.InitProducerID, op, t.triedInTime, func(b *sarama.Broker) (sarama.KError, error) {
 		resp, err := b.InitProducerID(req)
@@ -178,6 +184,9 @@ func (t *Transactions) initialise(ctx context.Context, s *slot, from record.Iden
 		if resp.Err == sarama.ErrNoError {
 			s.last = record.Identity{TransactionalID: s.id, ProducerID: resp.ProducerID, Epoch: resp.ProducerEpoch}
 			s.fresh = true
+			if resp.ProducerID != from.ProducerID || resp.ProducerEpoch == from.Epoch+1 {
+				s.contested = record.Identity{}
+			}
 		}
 		return resp.Err, nil
 	})

@@ -16,6 +16,8 @@ func TestTransactionsOnThreeNodes(t *testing.T) {
 
 func TestAdministrationOnKafka(t *testing.T) { acceptAdministration(t, kafkatest.Start(t).Endpoint) }
 
+func TestALateInitProducerIDOnKafka(t *testing.T) { acceptLateInit(t, kafkatest.Start(t).Endpoint) }
+
 func TestGroupOnKafka(t *testing.T) {
 	e := kafkatest.Start(t).Endpoint
 	newGroupStand(t, e).wantShown(-1) // the first group of a cluster waits for __consumer_offsets to be made, longer than a commit would

@@ -15,11 +15,12 @@ import (
 )
 
 // elsewhere writes a pipeline file of the same job with a state folder of its own, as on another machine.
-func (r *rig) elsewhere(name string) string {
+// replace is as for file.
+func (r *rig) elsewhere(name string, replace ...string) string {
 	r.t.Helper()
 	state := r.state
 	r.state = filepath.Join(r.dir, "state-"+name)
-	file := r.file("parallelism: 2", "parallelism: 2\ninstance: "+name)
+	file := r.file(append(replace, "parallelism: 2", "parallelism: 2\ninstance: "+name)...)
 	other := filepath.Join(r.dir, name+".yaml")
 	if err := os.Rename(file, other); err != nil {
 		r.t.Fatal(err)

@@ -112,18 +112,19 @@ const storePolls = 10
 // may have been fenced the given number of times in a row. It waits for an instance that holds the
 // transactional IDs and is still restoring state.
 func (d *Detector) CheckFenced(ctx context.Context, txns *txsink.Transactions, times int) error {
-	taken, states, err := txns.TakenOver(ctx)
-	for end := time.Now().Add(watchMin); err == nil && mayBeTaking(taken, states) && !d.opts.Shutdown.Requested() && time.Now().Before(end); {
-		if err = sleep.For(ctx, pollInterval); err == nil {
-			taken, states, err = txns.TakenOver(ctx)
-		}
-	}
-	if err != nil || taken != txsink.TookAll {
+	taken, states, err := d.awaitTakeover(ctx, txns)
+	if err != nil || !complete(taken) {
 		return err
 	}
 	wait := min(WatchPeriod(d.opts.Settings)<<min(times-1, watchDoublings), fencedWaitMax)
+	wait += rand.N(wait)
+	if taken == txsink.TookBack {
+		// The successor's attempt may have failed. It then spends this time in awaitTakeover and
+		// in the pause before its next attempt.
+		wait += watchMin + d.opts.Settings.Restart.Min
+	}
 	d.opts.Status.SetState(admin.Recovering, "another process has taken over the transactional IDs; checking whether it is active")
-	what, err := watchFrom(ctx, txns, states, wait+rand.N(wait), d.opts.Shutdown)
+	what, err := watchFrom(ctx, txns, states, wait, d.opts.Shutdown)
 	if err != nil || what == "" {
 		return err
 	}
@@ -134,12 +135,20 @@ func (d *Detector) CheckFenced(ctx context.Context, txns *txsink.Transactions, t
 	return d.anotherInstance(m, what, true)
 }
 
-// mayBeTaking says that another instance may be about to have all transactional ids. Its first request for one with an open transaction only aborts
-// that, and until its second this looks like an abort for age.
-func mayBeTaking(taken txsink.Takeover, states []txsink.TransactionState) bool {
-	aborted := func(s txsink.TransactionState) bool { return s.State == "CompleteAbort" }
-	return taken == txsink.TookSome || taken == txsink.TookNone && slices.ContainsFunc(states, aborted)
+// awaitTakeover gives a takeover that may be under way watchMin to reach all transactional IDs. No
+// state of the IDs rules one out: see txsink.TookNone.
+func (d *Detector) awaitTakeover(ctx context.Context, txns *txsink.Transactions) (txsink.Takeover, []txsink.TransactionState, error) {
+	taken, states, err := txns.TakenOver(ctx)
+	for end := time.Now().Add(watchMin); err == nil && !complete(taken) && !d.opts.Shutdown.Requested() && time.Now().Before(end); {
+		if err = sleep.For(ctx, pollInterval); err == nil {
+			taken, states, err = txns.TakenOver(ctx)
+		}
+	}
+	return taken, states, err
 }
+
+// complete reports whether a takeover has reached all transactional IDs.
+func complete(t txsink.Takeover) bool { return t == txsink.TookAll || t == txsink.TookBack }
 
 // anotherInstance names the other instance by the manifest that was committed last, where that is its.
 func (d *Detector) anotherInstance(m *checkpoint.Manifest, evidence string, fenced bool) error {

@@ -1,0 +1,64 @@
+package txsink
+
+import (
+	"context"
+
+	"github.com/weirstream/weir/record"
+)
+
+// Takeover is how many of an attempt's transactional IDs another process has taken.
+type Takeover int
+
+// A starting instance takes all IDs before it opens a transaction.
+const (
+	// TookNone does not rule out a takeover that has just begun. The successor first commits the
+	// prepared checkpoints, and its first InitProducerId for an open transaction only aborts it.
+	TookNone Takeover = iota
+	// TookSome may be the attempt's own doing: the response to InitProducerId was lost with a
+	// coordinator that moved, and the next coordinator does not recognize the retry.
+	TookSome
+	// TookAll means that every ID has an epoch that this attempt did not ask for.
+	TookAll
+	// TookBack is TookAll, except that this attempt may since have fenced its successor on some IDs.
+	// The cause is a conditional InitProducerId that arrives after the takeover. Kafka aborts an open
+	// transaction before it compares the request's epoch, and kfake accepts any older epoch.
+	TookBack
+)
+
+// TakenOver reports how many slots another process has taken since this attempt got their last
+// identities. No other call may be under way.
+func (t *Transactions) TakenOver(ctx context.Context) (Takeover, []TransactionState, error) {
+	states, err := t.States(ctx)
+	if err != nil {
+		return TookNone, nil, err
+	}
+	var used, taken, back int
+	for i := range t.slots {
+		s, now := &t.slots[i], states[i]
+		if s.last.IsZero() {
+			continue
+		}
+		used++
+		switch {
+		case !s.contested.IsZero() && now.State != Absent && now.Identity != s.contested:
+			back++
+		case now.heldByOtherThan(s.last):
+			taken++
+		}
+	}
+	switch {
+	case taken+back == 0:
+		return TookNone, states, nil
+	case taken+back < used:
+		return TookSome, states, nil
+	case back > 0:
+		return TookBack, states, nil
+	}
+	return TookAll, states, nil
+}
+
+// heldByOtherThan reports whether a producer other than own has the ID. CompleteAbort does not
+// count, because a broker that aborts a transaction at its timeout also raises the epoch.
+func (s TransactionState) heldByOtherThan(own record.Identity) bool {
+	return s.Identity != own && (s.State == "Empty" || s.State == "CompleteCommit" || s.Open())
+}
