@@ -2,10 +2,13 @@ package cli
 
 import (
 	"strings"
+	"syscall"
 	"testing"
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"github.com/weirstream/weir/internal/instance"
 )
 
 // step matches a request to kfake. Steps run on kfake's goroutine.
@@ -89,21 +92,42 @@ func describes(id string) step {
 }
 
 // TestALateInitProducerIDDoesNotUndoATakeover delays the InitProducerId that follows a commit until
-// the successor has fenced all IDs. The request then fences the successor on one ID.
+// the successor has fenced all IDs. The request then fences the successor on one ID. The first
+// instance is paused until the successor's attempt has failed, so it finds no activity at first.
 func TestALateInitProducerIDDoesNotUndoATakeover(t *testing.T) {
 	r := newRig(t)
-	var id string
+	var (
+		id     string
+		first  *instance.Instance
+		opened bool
+	)
+	signalFirst := func(s syscall.Signal) {
+		if err := first.Signal(s); err != nil {
+			t.Error(err)
+		}
+	}
 	nextEpoch := func(req kmsg.Request) bool {
 		init, ok := req.(*kmsg.InitProducerIDRequest)
-		if ok && init.ProducerID >= 0 && init.TransactionalID != nil {
-			id = *init.TransactionalID
+		if !ok || init.ProducerID < 0 || init.TransactionalID == nil {
+			return false
 		}
-		return id != ""
+		id, first = *init.TransactionalID, r.instance
+		signalFirst(syscall.SIGSTOP)
+		return true
 	}
 	opens := func(req kmsg.Request) bool {
 		add, ok := req.(*kmsg.AddPartitionsToTxnRequest)
-		return ok && add.TransactionalID == id
+		ok = ok && add.TransactionalID == id
+		opened = opened || ok
+		return ok
 	}
+	r.fake.ControlKey(int16(kmsg.DescribeTransactions), func(kmsg.Request) (kmsg.Response, error, bool) {
+		if opened { // the successor asks who has fenced it
+			r.fake.DropControl()
+			signalFirst(syscall.SIGCONT)
+		}
+		return nil, nil, false
+	})
 	r.takeOverWhile(nextEpoch, opens, func(kmsg.Request) bool { return true })
 }
 
