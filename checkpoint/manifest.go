@@ -20,6 +20,9 @@ const ManifestVersion = 4
 // ClockedManifestVersion adds the clocks of positions, and in-flight files with stamped records.
 const ClockedManifestVersion = 5
 
+// CursorManifestVersion adds the cursors of sinks that deliver.
+const CursorManifestVersion = 6
+
 // plainInFlight is the only format of in-flight files that ManifestVersion may name.
 const plainInFlight = 1
 
@@ -62,10 +65,16 @@ type Manifest struct {
 	Savepoint *Origin `json:"savepoint,omitempty"`
 	// InFlight are the records that barriers have overtaken, since version 4.
 	InFlight []record.InFlight `json:"in_flight,omitempty"`
+	// Cursors are the next offsets to deliver from the topics of sinks, since version 6. Source is the
+	// name of the sink.
+	Cursors []record.Position `json:"cursors,omitempty"`
 }
 
 // version is the oldest that knows what m has.
 func (m *Manifest) version() int {
+	if len(m.Cursors) > 0 {
+		return CursorManifestVersion
+	}
 	stamped := func(f record.InFlight) bool { return f.Format > plainInFlight }
 	if HasClocks(m.Positions) || slices.ContainsFunc(m.InFlight, stamped) {
 		return ClockedManifestVersion
@@ -121,7 +130,7 @@ func Decode(content []byte) (*Manifest, error) {
 	if err := json.Unmarshal(content, &version); err != nil {
 		return nil, err
 	}
-	if version.Version < plainVersion || version.Version > ClockedManifestVersion {
+	if version.Version < plainVersion || version.Version > CursorManifestVersion {
 		return nil, fmt.Errorf("version %d: %w", version.Version, ErrVersion)
 	}
 	var e envelope
@@ -173,19 +182,20 @@ func (m *Manifest) Validate() error {
 	f.add(!ok || attempt != m.Attempt, "run %q does not belong to attempt %d", m.Run, m.Attempt)
 	f.add(m.Parent < 0 || m.Parent >= m.Checkpoint, "parent %d: must be before checkpoint %d", m.Parent, m.Checkpoint)
 	f.add(m.Groups < 1 || m.Groups > 1<<16, "%d key groups: must be between 1 and 65536", m.Groups)
-	m.checkPositions(&f)
+	checkPositions(&f, m.Positions)
+	checkPositions(&f, m.Cursors)
 	m.checkStates(&f)
 	m.checkInFlight(&f)
 	return errors.Join(f...)
 }
 
-func (m *Manifest) checkPositions(f *faults) {
+func checkPositions(f *faults, positions []record.Position) {
 	type place struct {
 		source    string
 		partition int32
 	}
 	seen := map[place]bool{}
-	for _, p := range m.Positions {
+	for _, p := range positions {
 		at := place{p.Source, p.Partition}
 		f.add(p.Source == "" || p.Topic == "", "position without a source or a topic")
 		f.add(p.Partition < 0 || p.Offset < 0 || p.LeaderEpoch < -1, "position of %s/%d: negative figures", p.Source, p.Partition)

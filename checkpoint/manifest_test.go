@@ -86,7 +86,8 @@ func TestManifestReadsBack(t *testing.T) {
 // TestManifestOnDisk holds what each version looks like: released versions never change. Where nothing is in flight the first one is
 // written.
 func TestManifestOnDisk(t *testing.T) {
-	for file, m := range map[string]*checkpoint.Manifest{"manifest-v3.json": sample(9), "manifest-v4.json": inFlight(9), "manifest-v5.json": timed(9)} {
+	for file, m := range map[string]*checkpoint.Manifest{"manifest-v3.json": sample(9), "manifest-v4.json": inFlight(9), "manifest-v5.json": timed(9),
+		"manifest-v6.json": delivering(9)} {
 		want, err := os.ReadFile("testdata/" + file)
 		if err != nil {
 			t.Fatal(err)
@@ -95,6 +96,16 @@ func TestManifestOnDisk(t *testing.T) {
 			t.Fatalf("%s is written as\n%s(%v), it was\n%s", file, got, err, want)
 		}
 	}
+}
+
+func cursors() []record.Position {
+	return []record.Position{{Source: "mail", Topic: "mails", TopicID: record.TopicID{7}, Partition: 1, Offset: 41, LeaderEpoch: 2}}
+}
+
+func delivering(id record.CheckpointID) *checkpoint.Manifest {
+	m := sample(id)
+	m.Cursors = cursors()
+	return m
 }
 
 func TestAVersionHasItsContent(t *testing.T) {
@@ -211,7 +222,7 @@ func TestUnknownVersion(t *testing.T) {
 		t.Fatal(err)
 	}
 	for _, other := range []string{ // the first has SHA-256 digests
-		`{"version":1,"sha256":"","manifest":{}}`, strings.Replace(string(content), `"version":3`, `"version":6`, 1),
+		`{"version":1,"sha256":"","manifest":{}}`, strings.Replace(string(content), `"version":3`, `"version":7`, 1),
 	} {
 		if _, err := checkpoint.Decode([]byte(other)); !errors.Is(err, checkpoint.ErrVersion) {
 			t.Errorf("%.12s…: %v, want ErrVersion", other, err)

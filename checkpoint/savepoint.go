@@ -16,6 +16,9 @@ const SavepointVersion = 2
 // ClockedSavepointVersion adds the clocks of positions. It is written only if a position has one.
 const ClockedSavepointVersion = 3
 
+// CursorSavepointVersion adds the cursors of sinks that deliver. It is written only if there is one.
+const CursorSavepointVersion = 4
+
 // Savepoint is the state of a job at one committed checkpoint, in a form that depends on no back end, parallelism or other file of the
 // job. It is kept until somebody deletes it. On disk it is a folder with savepoint.json, which has the same envelope as a manifest,
 //
@@ -45,6 +48,8 @@ type Savepoint struct {
 	Outputs   []Topic           `json:"outputs,omitempty"`
 	Positions []record.Position `json:"positions"`
 	States    []SavedState      `json:"states"`
+	// Cursors are those of the checkpoint, since version 4.
+	Cursors []record.Position `json:"cursors,omitempty"`
 }
 
 // SavedState is the state of one operator.
@@ -65,6 +70,9 @@ type savepointEnvelope struct {
 
 // version returns the oldest version that can hold s.
 func (s *Savepoint) version() int {
+	if len(s.Cursors) > 0 {
+		return CursorSavepointVersion
+	}
 	if HasClocks(s.Positions) {
 		return ClockedSavepointVersion
 	}
@@ -89,7 +97,7 @@ func DecodeSavepoint(content []byte) (*Savepoint, error) {
 	if err := json.Unmarshal(content, &version); err != nil {
 		return nil, err
 	}
-	if version.Version < SavepointVersion || version.Version > ClockedSavepointVersion {
+	if version.Version < SavepointVersion || version.Version > CursorSavepointVersion {
 		return nil, fmt.Errorf("version %d of a savepoint: %w", version.Version, ErrVersion)
 	}
 	var e savepointEnvelope
@@ -117,7 +125,8 @@ func (s *Savepoint) Validate() error {
 	f.add(s.Checkpoint < 1, "checkpoint %d: must be at least 1", s.Checkpoint)
 	f.add(s.Groups < 1 || s.Groups > 1<<16, "%d key groups: must be between 1 and 65536", s.Groups)
 	f.add(len(s.Plan) == 0, "no description of the pipeline")
-	(&Manifest{Positions: s.Positions}).checkPositions(&f)
+	checkPositions(&f, s.Positions)
+	checkPositions(&f, s.Cursors)
 	seen := map[string]bool{}
 	for _, st := range s.States {
 		f.add(st.Operator == "" || seen[st.Operator], "state of operator %q: given twice, or not named", st.Operator)

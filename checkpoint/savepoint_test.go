@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"context"
 	"errors"
+	"fmt"
 	"io"
 	"os"
 	"path/filepath"
@@ -408,21 +409,24 @@ func TestSavepointIsReadStrictly(t *testing.T) {
 	}
 }
 
-// TestSavepointWithClocksOnDisk holds version 3, which never changes.
-func TestSavepointWithClocksOnDisk(t *testing.T) {
-	s := sampleSavepoint()
-	s.Name, s.Job, s.Positions = "s", "job", clocked()
-	want, err := os.ReadFile("testdata/savepoint-v3.json")
-	if err != nil {
-		t.Fatal(err)
-	}
-	if got, err := s.Encode(); err != nil || !bytes.Equal(got, want) {
-		t.Errorf("written as\n%s(%v), want\n%s", got, err, want)
-	}
-	if got, err := checkpoint.DecodeSavepoint(want); err != nil || !reflect.DeepEqual(*got, s) {
-		t.Errorf("read as %+v, %v", got, err)
-	}
-	if _, err := checkpoint.DecodeSavepoint(bytes.Replace(want, []byte(`"version":3`), []byte(`"version":2`), 1)); err == nil {
-		t.Error("version 2 is read with clocks")
+// TestSavepointOnDisk holds the versions with clocks and with cursors, which never change.
+func TestSavepointOnDisk(t *testing.T) {
+	for version, cursors := range map[int][]record.Position{3: nil, 4: cursors()} {
+		s := sampleSavepoint()
+		s.Name, s.Job, s.Positions, s.Cursors = "s", "job", clocked(), cursors
+		want, err := os.ReadFile(fmt.Sprintf("testdata/savepoint-v%d.json", version))
+		if err != nil {
+			t.Fatal(err)
+		}
+		if got, err := s.Encode(); err != nil || !bytes.Equal(got, want) {
+			t.Errorf("written as\n%s(%v), want\n%s", got, err, want)
+		}
+		if got, err := checkpoint.DecodeSavepoint(want); err != nil || !reflect.DeepEqual(*got, s) {
+			t.Errorf("read as %+v, %v", got, err)
+		}
+		older := bytes.Replace(want, fmt.Appendf(nil, `"version":%d`, version), fmt.Appendf(nil, `"version":%d`, version-1), 1)
+		if _, err := checkpoint.DecodeSavepoint(older); err == nil {
+			t.Errorf("version %d is read with the content of version %d", version-1, version)
+		}
 	}
 }
