@@ -97,7 +97,7 @@ func (f *fetcher) run(ctx context.Context) error {
 		}
 		maxWait := f.consumer.opts.MaxWait
 		if paused || len(parts) < asked {
-			maxWait = min(maxWait, pausedWait)
+			maxWait = min(maxWait, f.consumer.opts.PausedWait)
 		}
 		if err := f.fetch(ctx, parts, maxWait); err != nil {
 			return err

@@ -34,6 +34,8 @@ type Options struct {
 	FetchBytes int32
 	// MaxWait is how long a broker may wait for data before it answers a fetch.
 	MaxWait time.Duration
+	// PausedWait limits MaxWait while a partition is left out of the fetch; 5ms if it is 0.
+	PausedWait time.Duration
 	// Linger is how long the next fetch waits where one has brought something, but little. A request costs a broker as much as hundreds of records.
 	Linger time.Duration
 	// Discovery is the time between two looks for new partitions.
@@ -75,6 +77,9 @@ func (o *Options) setDefaults() {
 	}
 	if o.MaxWait == 0 {
 		o.MaxWait = DefaultMaxWait
+	}
+	if o.PausedWait == 0 {
+		o.PausedWait = pausedWait
 	}
 	if o.Discovery == 0 {
 		o.Discovery = DefaultDiscovery
