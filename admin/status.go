@@ -73,6 +73,9 @@ type Status struct {
 	Operators []Operator    `json:"operators,omitempty"`
 	Clocks    []SourceClock `json:"clocks,omitempty"`
 
+	// Deliveries are the partitions of the sinks that deliver.
+	Deliveries []Delivery `json:"deliveries,omitempty"`
+
 	// Inputs say how long the input stays in Kafka that a restore would read again. Only the coordinator looks, once a minute or so.
 	Inputs []InputRisk `json:"inputs,omitempty"`
 
@@ -158,6 +161,7 @@ type Peers struct {
 func (s *Status) AddShare(of *Status) {
 	s.Sources, s.Subtasks = append(s.Sources, of.Sources...), append(s.Subtasks, of.Subtasks...)
 	s.Channels, s.States = append(s.Channels, of.Channels...), append(s.States, of.States...)
+	s.Deliveries = append(s.Deliveries, of.Deliveries...)
 	s.addWarnings(of.Warnings)
 	for _, o := range of.Operators {
 		s.AddOperator(o)

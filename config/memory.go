@@ -16,6 +16,9 @@ const (
 	runtimeMemory = 64 << 20
 	// fetchOver and sinkOver are how many times its bound a buffer may take: an answer is read and decompressed before it is counted.
 	fetchOver, sinkOver = 3, 2
+	// deliverOver is the memory of a sink that delivers, in units of kafka.prefetch: the fetches, the
+	// copies that wait for a call, and the calls.
+	deliverOver = fetchOver + 4
 	// stateParts of eight are what state takes for each eight of its cache: the tables, half as much for what a snapshot still holds of them, and
 	// an eighth for blocks of files.
 	stateParts = 8 + 4 + 1
@@ -33,6 +36,7 @@ func (c *Config) buffers() Size {
 	if c.Graph != nil { // records change their subtask at most before each keyed operator and each sink
 		edges := Size(c.keyedOperators() + len(c.Spec.Sinks))
 		all += edges * subtasks * Size(c.JobSubtasks()-1) * c.Exchange.Buffer
+		all += Size(len(c.Graph.Delivering())) * deliverOver * c.Kafka.Prefetch
 	}
 	return runtimeMemory + all
 }

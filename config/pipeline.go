@@ -72,6 +72,7 @@ func sinkProperties() []property {
 		{Name: "topic", Required: true, Doc: "Topic to write."},
 		{Name: "key", Doc: "Expression of the key; the default is the record's key. A tombstone is dropped if the expression yields no key."},
 		{Name: "format", Enum: format.Names(), Doc: "Format of the values. The default is the format of the stream, and json for rows."},
+		topology.DeliverProperty(),
 	}
 }
 
@@ -230,6 +231,7 @@ func operatorSpec(it verb.Arg) topology.OperatorSpec {
 func sinkSpec(it verb.Arg) topology.SinkSpec {
 	return topology.SinkSpec{
 		Name: it.Name, Topic: it.Get("topic").Text, From: texts(it.Get("from")), Key: it.Get("key").Text, Format: it.Get("format").Text,
+		Deliver: it.Get("deliver"),
 	}
 }
 

@@ -14,6 +14,7 @@ import (
 	"github.com/weirstream/weir/record"
 	"github.com/weirstream/weir/sidecar/control"
 	"github.com/weirstream/weir/sidecar/coordinator"
+	"github.com/weirstream/weir/sidecar/internal/deliver"
 	"github.com/weirstream/weir/sidecar/internal/plans"
 	"github.com/weirstream/weir/sidecar/internal/restore"
 	"github.com/weirstream/weir/sidecar/internal/worker"
@@ -30,6 +31,7 @@ type attempt struct {
 	team        worker.Team
 	txns        *txsink.Transactions
 	written     written
+	cursors     *deliver.Cursors
 	checkpoints *checkpoints
 	coordinator *coordinator.Coordinator
 	began       time.Time
@@ -46,6 +48,7 @@ type steps struct {
 // build makes what runs beside the workers.
 func (a *attempt) build() (err error) {
 	s := a.settings
+	a.cursors = deliver.NewCursors(a.Base.Cursors)
 	a.checkpoints = newCheckpoints(a)
 	a.coordinator, err = coordinator.New(coordinator.Options{
 		Core: barrier.CoordinatorOptions{
@@ -66,7 +69,7 @@ func (a *attempt) deploy(ctx context.Context) error {
 		Checkpoint: a.Base.Checkpoint, Manifest: a.Base.Manifest.Name, Positions: a.Base.Positions, States: a.Base.States, Members: a.team.Members,
 		Restoring: a.FromSavepoint, InFlight: a.Base.InFlight, Alignment: a.settings.Alignment(),
 		ReportIdle: a.settings.Checkpoint.IdleInterval > 0, Checks: !a.team.Basic,
-		CanonicalKeys: a.Plan.CanonicalKeys(),
+		CanonicalKeys: a.Plan.CanonicalKeys(), Cursors: a.Base.Cursors,
 	}
 	if a.Base.Savepoint != nil {
 		d.Savepoint = a.Base.Savepoint.Name
@@ -94,6 +97,7 @@ func (a *attempt) report(ctx context.Context, r control.Report) error {
 	if a.settings.ExactlyOnce() && r.Acknowledges() {
 		a.written.add(r.Identity, r.Written)
 	}
+	a.cursors.Update(r.Cursors)
 	return a.coordinator.Report(ctx, r.Report)
 }
 

@@ -12,6 +12,7 @@ import (
 
 	"github.com/weirstream/weir/internal/kafka"
 	"github.com/weirstream/weir/statestore"
+	"github.com/weirstream/weir/tests/delivertest"
 	"github.com/weirstream/weir/tests/kafkatest"
 )
 
@@ -57,9 +58,20 @@ func TestFault38ARightLostMidTransaction(t *testing.T) {
 	b.check()
 }
 
+// refuseDeliver checks that a job which may not read its output does not start with deliver.
+func refuseDeliver(t *testing.T, few bench) {
+	b := &deliverBench{&few, delivertest.Start(t)}
+	b.settings.Graph = b.graph("copies", true)
+	b.start()
+	if err := <-b.done; err == nil || !strings.Contains(err.Error(), b.copies+": the Read ACL on the topic is missing") {
+		t.Errorf("Run returned %v", err)
+	}
+}
+
 // TestAnotherProducersTransactionStopsNoJob where it is open in an output that the job's user may write and not read.
 func TestAnotherProducersTransactionStopsNoJob(t *testing.T) {
 	s, b := fewRights(t)
+	refuseDeliver(t, *b)
 	b.produce(500)
 	b.start()
 	b.awaitCopies()

@@ -60,6 +60,8 @@ type SinkBlueprint struct {
 	Topic  string   `json:"topic"`
 	From   []string `json:"from"`
 	Format string   `json:"format"`
+	// Deliver is true if the sink delivers. The endpoint may change, and is not stored.
+	Deliver bool `json:"deliver,omitempty"`
 }
 
 // Blueprint describes g.
@@ -76,7 +78,7 @@ func (g *Graph) Blueprint() *Blueprint {
 	}
 	for i := range g.Sinks {
 		s := &g.Sinks[i]
-		b.Sinks = append(b.Sinks, SinkBlueprint{s.Name, s.Topic, s.From, s.format()})
+		b.Sinks = append(b.Sinks, SinkBlueprint{s.Name, s.Topic, s.From, s.format(), s.Deliver != nil})
 	}
 	return b
 }

@@ -88,6 +88,8 @@ type SinkNode struct {
 	From        []string
 	// Inputs are what the sink does to each stream of From.
 	Inputs []SinkInput
+	// Deliver is nil unless the records of the topic are posted to a service.
+	Deliver *Delivery
 }
 
 // format names the form of what is written: that of each stream, where they differ.

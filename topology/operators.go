@@ -199,6 +199,7 @@ func (c *compilation) sinks() {
 				c.sinkInput(path, s, f, in, &node)
 			}
 		}
+		node.Deliver = c.delivery(path, s.Deliver, &node)
 		c.graph.Sinks = append(c.graph.Sinks, node)
 	}
 }

@@ -69,6 +69,8 @@ type SinkSpec struct {
 	Key string
 	// Format is that of the stream where it is empty; rows become json.
 	Format string
+	// Deliver holds the keys of DeliverProperty.
+	Deliver verb.Arg
 }
 
 // NamedText is an expression, or a type, under a name.

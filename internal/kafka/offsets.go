@@ -25,6 +25,12 @@ const (
 	Earliest = sarama.OffsetOldest
 )
 
+// The isolation levels of ListOffsets, for packages that do not import sarama.
+const (
+	ReadCommitted   = sarama.ReadCommitted
+	ReadUncommitted = sarama.ReadUncommitted
+)
+
 // ListOffsets returns, for each partition, its first or last offset or the first one at or after a time (-1 where there is
 // none). With sarama.ReadCommitted the last offset is the last stable one. It asks again while leaders move, until ctx
 // ends.

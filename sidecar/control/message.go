@@ -56,6 +56,8 @@ type Deploy struct {
 	Restoring bool   `json:"restoring,omitempty"`
 	// InFlight is what was on its way between subtasks at that checkpoint.
 	InFlight []record.InFlight `json:"in_flight,omitempty"`
+	// Cursors has an entry for each partition of each sink that delivers.
+	Cursors []record.Position `json:"cursors,omitempty"`
 	// Alignment is the coordinator's: subtasks that differ in it would wait for each other.
 	Alignment task.Alignment `json:"alignment"`
 	// ReportIdle asks the subtasks to report when they are idle. An instance that does not know this
@@ -116,6 +118,8 @@ type Report struct {
 	// Identity is the transaction of the checkpoint, Written how far the subtask wrote to each output partition in it.
 	Identity record.Identity
 	Written  []txsink.LastOffset
+	// Cursors are those of the sink partitions that belong to the subtask.
+	Cursors []record.Position `json:",omitempty"`
 }
 
 // Failed says that the share of an attempt has ended.

@@ -90,6 +90,8 @@ type pipeline struct {
 	Users, Text int
 	// Light leaves two of the three outputs out.
 	Light bool
+	// Deliver is the URL to which the totals of users are delivered, or "".
+	Deliver string
 }
 
 // newBed starts a job and its load, and waits for the first commit.

@@ -64,7 +64,7 @@ operators:
 {{- end}}
 
 sinks:
-  user_totals: {from: {{if .Text}}totals{{else}}per_user{{end}}, topic: {{.Topics.ByUser}}, format: json}
+  user_totals: {from: {{if .Text}}totals{{else}}per_user{{end}}, topic: {{.Topics.ByUser}}, format: json{{if .Deliver}}, deliver: {url: "{{.Deliver}}"}{{end}}}
 {{- if .Topics.Passed}}
   valid_views: {from: valid, topic: {{.Topics.Passed}}, format: json}
 {{- end}}

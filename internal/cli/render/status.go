@@ -60,7 +60,7 @@ func Status(w io.Writer, sc Screen, s admin.Status, before *admin.Status) error 
 			line("excluded", "%s: %s", m.Instance, m.LeftOut)
 		}
 	}
-	err := tables(&b, memberRows(s), sourceRows(s, before), clockRows(s), operatorRows(s), outputRows(s, before), stateRows(s), channelRows(s))
+	err := tables(&b, memberRows(s), sourceRows(s, before), clockRows(s), operatorRows(s), outputRows(s, before), deliveryRows(s), stateRows(s), channelRows(s))
 	if err == nil {
 		_, err = io.WriteString(w, b.String())
 	}

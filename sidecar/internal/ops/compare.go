@@ -29,8 +29,8 @@ var ErrAgainst = errors.New("expected checkpoint (the last committed one) or sav
 // Compare compares the pipeline with what against names: checkpoint, or savepoint:NAME. Only for the former the brokers are asked.
 func Compare(ctx context.Context, s settings.Settings, catalog *checkpoint.Catalog, against string) (*Comparison, error) {
 	var (
-		from      stored.State
-		positions []record.Position
+		from               stored.State
+		positions, cursors []record.Position
 	)
 	name, isSavepoint := strings.CutPrefix(against, "savepoint:")
 	switch {
@@ -39,13 +39,13 @@ func Compare(ctx context.Context, s settings.Settings, catalog *checkpoint.Catal
 		if err != nil {
 			return nil, err
 		}
-		from, positions = stored.Savepoint{Saved: saved}, saved.Positions
+		from, positions, cursors = stored.Savepoint{Saved: saved}, saved.Positions, saved.Cursors
 	case against == "checkpoint":
 		m, err := LastCommitted(ctx, s, catalog)
 		if err != nil {
 			return nil, err
 		}
-		from, positions = stored.Checkpoint{Manifest: m}, m.Positions
+		from, positions, cursors = stored.Checkpoint{Manifest: m}, m.Positions, m.Cursors
 	default:
 		return nil, fmt.Errorf("%q: %w", against, ErrAgainst)
 	}
@@ -53,6 +53,7 @@ func Compare(ctx context.Context, s settings.Settings, catalog *checkpoint.Catal
 	if err != nil {
 		return nil, err
 	}
+	list = append(list, stored.CursorTransitions(&s, cursors)...)
 	c := &Comparison{Against: from.String()}
 	for _, t := range list {
 		c.Changes = append(c.Changes, t.Changes...)

@@ -45,6 +45,9 @@ func awaitReady(ctx context.Context, cluster *kafka.Cluster, s *settings.Setting
 		Inputs: inputs, Outputs: outputs, Ledger: s.Ledger, TransactionTimeout: s.Timeouts.Transaction, Transactional: s.ExactlyOnce(),
 		AllowUnverified: s.AllowUnverified,
 	}
+	for _, sink := range s.Graph.Delivering() {
+		o.ReadBack = append(o.ReadBack, sink.Topic)
+	}
 	var unready *txsink.UnreadyError
 	told := false
 	err := kafka.Repeat(ctx, "check the cluster", func() error {

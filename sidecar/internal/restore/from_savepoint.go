@@ -45,7 +45,7 @@ func (a *attempt) chooseBase(ctx context.Context, m *checkpoint.Manifest, manife
 		return err
 	}
 	if m != nil {
-		a.point.Base = Base{Checkpoint: m.Checkpoint, Committed: m.Created, Manifest: manifest}
+		a.point.Base = Base{Checkpoint: m.Checkpoint, Committed: m.Created, Manifest: manifest, Cursors: m.Cursors}
 	}
 	return a.useSavepoint(ctx, stored.Savepoint{Saved: saved})
 }
@@ -126,9 +126,10 @@ func (a *attempt) useSavepoint(ctx context.Context, s stored.Savepoint) (err err
 	if err := a.sameOutputs(&checkpoint.Manifest{Checkpoint: s.Checkpoint, Outputs: s.Outputs}); err != nil {
 		return err
 	}
+	a.addSavedCursors(s.Cursors)
 	list, err := stored.Transitions(a.Settings, s)
 	if err == nil {
-		err = stored.CheckLoss(a.Settings, s, list)
+		err = a.checkLoss(s, list)
 	}
 	if err != nil {
 		return failure.WrapSavepoint(r.Savepoint, err)

@@ -145,6 +145,7 @@ func (a *attempt) resolveTransactions(ctx context.Context) (*txsink.Witness, err
 func (a *attempt) useCheckpoint(ctx context.Context, m *checkpoint.Manifest, manifest record.Blob) error {
 	a.point.Base = Base{
 		Checkpoint: m.Checkpoint, Committed: m.Created, Manifest: manifest, Positions: m.Positions, Savepoint: m.Savepoint, InFlight: m.InFlight,
+		Cursors: m.Cursors,
 	}
 	if kept := len(m.States)+len(m.InFlight) > 0; kept && m.Groups != a.plan.Groups { // topics have got partitions since; the number of groups was chosen once
 		plan, err := topology.NewPlanWithGroups(a.Settings.Graph, a.partitions, a.plan.Subtasks, m.Groups)
@@ -161,7 +162,7 @@ func (a *attempt) useCheckpoint(ctx context.Context, m *checkpoint.Manifest, man
 	if err != nil {
 		return &failure.LostCheckpointError{Job: a.Settings.Job, Checkpoint: m.Checkpoint, Location: manifest.Name, Cause: err}
 	}
-	if err := stored.CheckLoss(a.Settings, from, list); err != nil {
+	if err := a.checkLoss(from, list); err != nil {
 		return err
 	}
 	if err := a.inFlightFits(); err != nil {

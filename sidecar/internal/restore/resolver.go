@@ -46,7 +46,7 @@ type Layout struct {
 	Plan    *topology.Plan
 }
 
-// Base is the checkpoint that an attempt continues from. It is zero for a new job.
+// Base is the checkpoint that an attempt continues from. Its Checkpoint is 0 for a new job.
 type Base struct {
 	Checkpoint record.CheckpointID
 	Committed  time.Time
@@ -56,6 +56,8 @@ type Base struct {
 	// Savepoint is the savepoint that the job was started from, or nil.
 	Savepoint *checkpoint.Origin
 	InFlight  []record.InFlight
+	// Cursors has an entry for each partition of each sink that delivers, also in a new job.
+	Cursors []record.Position
 }
 
 // Point is where an attempt starts.
@@ -115,6 +117,9 @@ func (r *Resolver) LayOut(ctx context.Context) (l Layout, err error) {
 func (r *Resolver) Resolve(ctx context.Context, l Layout, txns *txsink.Transactions, began time.Time) (Point, error) {
 	a := &attempt{Resolver: r, partitions: l.Partitions, outputs: l.Outputs, plan: l.Plan, txns: txns, began: began}
 	err := a.recover(ctx)
+	if err == nil {
+		err = a.placeCursors(ctx)
+	}
 	l.Plan = a.plan
 	a.point.Layout = l
 	return a.point, err

@@ -19,7 +19,8 @@ const endPoll = 5 * time.Millisecond
 // announceEnd logs bounded.Finished once all results of a bounded input are committed. That is so
 // when the input is read, the last watermark has passed the timed steps, and no step has done
 // anything during a whole checkpoint after that. The last condition covers the records that no
-// watermark accounts for, such as changes of a table without event time.
+// watermark accounts for, such as changes of a table without event time. It then waits for
+// the sinks that deliver.
 func (dep *Deployment) announceEnd(ctx context.Context) error {
 	ending := endingSteps(dep.plan)
 	for {
@@ -34,10 +35,14 @@ func (dep *Deployment) announceEnd(ctx context.Context) error {
 			return err
 		}
 		if slices.Equal(before, dep.stepCounters()) && !dep.awaitsService() {
-			dep.env.Settings.Logger.Info(bounded.Finished)
-			return nil
+			break
 		}
 	}
+	if err := dep.deliveries.AwaitEnd(ctx, dep.env.Kafka); err != nil {
+		return err
+	}
+	dep.env.Settings.Logger.Info(bounded.Finished)
+	return nil
 }
 
 // endingSteps returns the timed steps whose watermark becomes infinite. Behind a source with an

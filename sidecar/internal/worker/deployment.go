@@ -19,6 +19,7 @@ import (
 	"github.com/weirstream/weir/internal/topiclimits"
 	"github.com/weirstream/weir/record"
 	"github.com/weirstream/weir/sidecar/control"
+	"github.com/weirstream/weir/sidecar/internal/deliver"
 	"github.com/weirstream/weir/sidecar/internal/failure"
 	"github.com/weirstream/weir/sidecar/internal/plans"
 	"github.com/weirstream/weir/sidecar/internal/settings"
@@ -52,6 +53,8 @@ type Deployment struct {
 	restored *task.Replay
 	// identities are the transactions that checkpoints not yet reported are written in.
 	identities identities
+	// deliveries reads the topics of the sinks that deliver.
+	deliveries *deliver.Group
 	// triggered is the last checkpoint whose barrier was injected, or 0.
 	triggered atomic.Int64
 }
@@ -234,12 +237,17 @@ func (dep *Deployment) acknowledge(ctx context.Context, r task.Report) error {
 	m.Phase(admin.PhaseFreeze, r.Freeze)
 	m.Phase(admin.PhasePersist, r.Persist)
 	m.Phase(admin.PhaseWrite, r.Write)
-	full := control.Report{Report: r}
+	full := control.Report{Report: r, Cursors: dep.deliveries.Snapshot(ctx, r.Checkpoint, r.Subtask)}
 	if dep.env.Settings.ExactlyOnce() {
 		full.Identity = dep.identities.get(r.Checkpoint)
 		full.Written = dep.writer.LastOffsets(r.Subtask, full.Identity)
 	}
 	return dep.report(ctx, full)
+}
+
+// endIdleness makes an idle job take a checkpoint after checkpoint n.
+func (dep *Deployment) endIdleness(ctx context.Context, n record.CheckpointID) error {
+	return dep.report(ctx, control.Report{Report: task.Report{Awoke: true, Attempt: dep.deploy.Attempt, Checkpoint: n}})
 }
 
 // Begin starts the subtasks, which write to the transaction first.
@@ -260,6 +268,9 @@ func (dep *Deployment) Resume() {
 // Trigger injects a barrier.
 func (dep *Deployment) Trigger(b record.Barrier) {
 	dep.triggered.Store(int64(b.Checkpoint))
+	if b.Final {
+		dep.deliveries.Stop(b.Checkpoint)
+	}
 	dep.identities.set(b.Checkpoint+1, b.Next)
 	dep.consumer.ExpectBarrier(time.Now().Add(dep.env.Settings.Checkpoint.Interval)) // wrong after one out of turn, which costs a linger
 	for _, i := range dep.local {
@@ -281,6 +292,7 @@ func (dep *Deployment) Run(ctx context.Context) error {
 	g, ctx := errgroup.WithContext(ctx)
 	g.Go(func() error { return dep.consumer.Run(ctx) })
 	g.Go(func() error { return dep.writer.Run(ctx) })
+	g.Go(func() error { return dep.deliveries.Run(ctx, dep.endIdleness) })
 	g.Go(func() error {
 		dep.outputConfigs().watch(ctx, dep.env.Settings.Discovery)
 		return nil

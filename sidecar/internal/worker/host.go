@@ -12,6 +12,7 @@ import (
 	"github.com/weirstream/weir/internal/topiclimits"
 	"github.com/weirstream/weir/record"
 	"github.com/weirstream/weir/sidecar/control"
+	"github.com/weirstream/weir/sidecar/internal/deliver"
 	"github.com/weirstream/weir/sidecar/internal/failure"
 	"github.com/weirstream/weir/sidecar/internal/process"
 	"github.com/weirstream/weir/sidecar/internal/settings"
@@ -100,6 +101,7 @@ func (h *Host) restore(ctx context.Context, d control.Deploy, links Links, repor
 		return dep, err
 	}
 	dep.buildMesh()
+	dep.deliveries = deliver.NewGroup(h.env.Settings, d.Cursors, d.Subtasks, dep.local)
 	dep.states = &states{
 		settings: h.env.Settings, plan: dep.plan, local: len(dep.local), run: d.Run, writes: h.env.Writes, restore: d.States,
 		files: storeio.RetryDownloads(h.env.Catalog, h.env.Settings.Logger),

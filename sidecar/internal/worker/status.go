@@ -24,6 +24,7 @@ func (dep *Deployment) Fill(to *admin.Status) {
 	dep.fillSubtasks(to)
 	dep.fillOperators(to, partitions)
 	dep.states.fill(to)
+	dep.deliveries.Fill(to)
 }
 
 func (dep *Deployment) fillOperators(to *admin.Status, partitions []consumer.PartitionStatus) {

@@ -19,6 +19,8 @@ import (
 // Options say what a job is going to use.
 type Options struct {
 	Inputs, Outputs []string
+	// ReadBack are the Outputs that the job also reads.
+	ReadBack []string
 	// Ledger is the topic of the witness, which Check creates where it is absent.
 	Ledger             string
 	TransactionTimeout time.Duration
@@ -133,7 +135,11 @@ func (p *checker) wanted() []topicWanted {
 		all = append(all, topicWanted{t, "input", []kafka.Right{kafka.Read}})
 	}
 	for _, t := range p.opts.Outputs {
-		all = append(all, topicWanted{t, "output", []kafka.Right{kafka.Write}})
+		acls := []kafka.Right{kafka.Write}
+		if slices.Contains(p.opts.ReadBack, t) {
+			acls = append(acls, kafka.Read)
+		}
+		all = append(all, topicWanted{t, "output", acls})
 	}
 	if p.opts.Transactional {
 		all = append(all, topicWanted{p.opts.Ledger, "ledger", []kafka.Right{kafka.Read, kafka.Write}})

@@ -1,0 +1,32 @@
+package render
+
+import (
+	"fmt"
+	"maps"
+	"slices"
+
+	"github.com/dustin/go-humanize"
+
+	"github.com/weirstream/weir/admin"
+)
+
+// deliveryRows has a row for each sink that delivers. The warnings tell why a partition is blocked.
+func deliveryRows(s admin.Status) [][]string {
+	bySink := map[string][]admin.Delivery{}
+	for _, d := range s.Deliveries {
+		bySink[d.Sink] = append(bySink[d.Sink], d)
+	}
+	rows := [][]string{{"DELIVER", "TOPIC", "RECORDS", "LAG", "BLOCKED"}}
+	for _, sink := range slices.Sorted(maps.Keys(bySink)) {
+		var records, lag, blocked int64
+		partitions := bySink[sink]
+		for _, d := range partitions {
+			records, lag = records+d.Records, lag+d.Lag
+			if d.Error != "" {
+				blocked++
+			}
+		}
+		rows = append(rows, []string{sink, partitions[0].Topic, humanize.Comma(records), humanize.Comma(lag), fmt.Sprintf("%d of %d", blocked, len(partitions))})
+	}
+	return rows
+}

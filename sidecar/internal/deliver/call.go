@@ -1,0 +1,52 @@
+package deliver
+
+import (
+	"encoding/binary"
+	"encoding/json"
+	"strconv"
+	"unicode/utf8"
+
+	"github.com/weirstream/weir/internal/service"
+	"github.com/weirstream/weir/record"
+	"github.com/weirstream/weir/topology"
+	"github.com/weirstream/weir/topology/format"
+)
+
+// newCall returns a call with the first of records, and with as many more as fit. The values of a
+// call are either all JSON or all raw, so it ends before a record of the other kind.
+func newCall(sink *topology.SinkNode, records []record.Record) *service.Call {
+	call := &service.Call{Operator: sink.Name}
+	size := 0
+	for i := range records {
+		r := &records[i]
+		value, raw := encodeValue(sink.Deliver.Format, r.Value)
+		size += len(r.Key) + len(value)
+		for _, h := range r.Headers {
+			size += len(h.Key) + len(h.Value)
+		}
+		if i > 0 && (raw != call.Raw || size > service.MaxCallBytes) {
+			break
+		}
+		id := service.ID{Topic: sink.Topic, Partition: r.Partition, Offset: r.Offset}
+		event := service.Event{ID: id, Time: r.Timestamp, Value: value, Headers: r.Headers}
+		call.Raw, call.Entries = raw, append(call.Entries, service.Entry{Key: r.Key, Events: []service.Event{event}})
+	}
+	return call
+}
+
+// encodeValue returns a value of format f as JSON. It returns the value itself and true if f is raw
+// or the value does not have the format, as one of another producer may not.
+func encodeValue(f format.Format, value []byte) (encoded []byte, raw bool) {
+	switch {
+	case value == nil:
+		return nil, f == format.Raw
+	case f == format.JSON && utf8.Valid(value) && json.Valid(value):
+		return value, false
+	case f == format.String && utf8.Valid(value):
+		text, _ := json.Marshal(string(value)) // a string cannot fail
+		return text, false
+	case f == format.Int64 && len(value) == 8:
+		return strconv.AppendInt(nil, int64(binary.BigEndian.Uint64(value)), 10), false //nolint:gosec // two's complement
+	}
+	return value, true
+}

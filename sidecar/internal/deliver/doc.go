@@ -1,0 +1,22 @@
+// Package deliver posts the committed records of a sink's topic to a service. docs/deliver.md
+// describes the behavior.
+//
+// # Cursors
+//
+// A cursor is the next offset to deliver from one partition. Package restore places the cursors of
+// an attempt. Each partition belongs to one subtask, and so to one instance. The subtask's
+// acknowledgement of a checkpoint carries its cursors (Group.Snapshot), and the coordinator writes
+// them into the manifest (Cursors). A cursor passes only committed records, so it is valid in any
+// checkpoint and needs no barrier.
+//
+// # Goroutines
+//
+// A Group has one reader for each sink. A reader runs a consumer, one goroutine for each partition,
+// and one that measures the lag. It has its own connections to Kafka, because a broker answers the
+// requests of a connection in order and the sources must not wait for it.
+//
+// # Failures
+//
+// No failure of the service or of a reader ends the attempt. A reader retries and shows the cause
+// in the status. A partition whose records are gone or unreadable is halted until the next attempt.
+package deliver

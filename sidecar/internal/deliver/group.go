@@ -1,0 +1,156 @@
+package deliver
+
+import (
+	"context"
+	"slices"
+	"sync"
+	"time"
+
+	"golang.org/x/sync/errgroup"
+
+	"github.com/weirstream/weir/internal/kafka"
+	"github.com/weirstream/weir/internal/sleep"
+	"github.com/weirstream/weir/record"
+	"github.com/weirstream/weir/sidecar/internal/settings"
+)
+
+const (
+	// maxStopWait limits how long the final checkpoint waits for calls in flight. So does a fifth of
+	// the shutdown timeout.
+	maxStopWait = 2 * time.Second
+	// endPoll is the time between two checks of AwaitEnd.
+	endPoll = 10 * time.Millisecond
+)
+
+// Group delivers the partitions that belong to the subtasks of one instance, for one attempt. Any
+// goroutine may use it. In a pipeline without deliver it does nothing.
+type Group struct {
+	readers   []*reader
+	bySubtask map[int][]*partition
+	stopWait  time.Duration
+	// acknowledged has an element after the service has acknowledged records.
+	acknowledged chan struct{}
+	// stop is closed by Stop, and stopped once no call is in flight any more.
+	stop, stopped chan struct{}
+	mu            struct {
+		sync.Mutex
+		// snapshot is the latest checkpoint that has taken cursors, and final that of Stop or 0.
+		snapshot, final record.CheckpointID
+	}
+}
+
+// NewGroup returns the readers of the local subtasks. cursors and subtasks are those of the whole
+// job. NewGroup does no I/O.
+func NewGroup(s *settings.Settings, cursors []record.Position, subtasks int, local []int) *Group {
+	g := &Group{
+		bySubtask: map[int][]*partition{}, stopWait: min(maxStopWait, s.Timeouts.Shutdown/5),
+		acknowledged: make(chan struct{}, 1), stop: make(chan struct{}), stopped: make(chan struct{}),
+	}
+	for _, sink := range s.Graph.Delivering() {
+		r := newReader(s, sink, g.acknowledged)
+		for i, c := range cursors {
+			if owner := i % subtasks; c.Topic == sink.Topic && slices.Contains(local, owner) {
+				g.bySubtask[owner] = append(g.bySubtask[owner], r.add(c))
+			}
+		}
+		if len(r.partitions) > 0 {
+			g.readers = append(g.readers, r)
+		}
+	}
+	return g
+}
+
+// Run delivers until ctx ends or Stop is called. It calls unsaved when the service has acknowledged
+// records that only a checkpoint after n can store. It fails only if unsaved does.
+func (g *Group) Run(ctx context.Context, unsaved func(ctx context.Context, n record.CheckpointID) error) error {
+	defer close(g.stopped)
+	if len(g.readers) == 0 {
+		return nil
+	}
+	all, calls := errgroup.WithContext(ctx)
+	reading, cancel := context.WithCancel(calls)
+	for _, r := range g.readers {
+		all.Go(func() error {
+			r.run(reading, calls)
+			return nil
+		})
+	}
+	all.Go(func() error {
+		defer cancel()
+		return g.reportUnsaved(ctx, unsaved)
+	})
+	return all.Wait()
+}
+
+// reportUnsaved calls unsaved at most once between two checkpoints. A cursor that has passed only
+// transaction markers does not count: each checkpoint writes markers, so the job would never idle.
+func (g *Group) reportUnsaved(ctx context.Context, unsaved func(context.Context, record.CheckpointID) error) error {
+	reported := record.CheckpointID(-1)
+	for {
+		select {
+		case <-ctx.Done():
+			return nil
+		case <-g.stop:
+			return nil
+		case <-g.acknowledged:
+		}
+		g.mu.Lock()
+		n := g.mu.snapshot
+		g.mu.Unlock()
+		if n == reported {
+			continue
+		}
+		if err := unsaved(ctx, n); err != nil {
+			return err
+		}
+		reported = n
+	}
+}
+
+// Stop starts no further call, because n is the last checkpoint of the attempt. It does not block.
+func (g *Group) Stop(n record.CheckpointID) {
+	g.mu.Lock()
+	defer g.mu.Unlock()
+	if g.mu.final == 0 {
+		g.mu.final = n
+		close(g.stop)
+	}
+}
+
+// Snapshot returns the cursors of a subtask for checkpoint n. For the last checkpoint it first waits
+// a limited time for the calls in flight, so that the next attempt does not repeat them.
+func (g *Group) Snapshot(ctx context.Context, n record.CheckpointID, subtask int) (cursors []record.Position) {
+	g.mu.Lock()
+	g.mu.snapshot = max(g.mu.snapshot, n)
+	final := g.mu.final == n
+	g.mu.Unlock()
+	if final && len(g.bySubtask[subtask]) > 0 {
+		select {
+		case <-g.stopped:
+		case <-time.After(g.stopWait):
+		case <-ctx.Done():
+		}
+	}
+	for _, p := range g.bySubtask[subtask] {
+		cursors = append(cursors, p.progress().cursor)
+	}
+	return cursors
+}
+
+// AwaitEnd waits until each partition has delivered all that it holds now, or is stuck.
+func (g *Group) AwaitEnd(ctx context.Context, cluster *kafka.Cluster) error {
+	for _, r := range g.readers {
+		ends, err := cluster.ListOffsets(ctx, r.topicPartitions(), kafka.Latest, kafka.ReadUncommitted)
+		if err != nil {
+			return err
+		}
+		for _, p := range r.partitions {
+			for now := p.progress(); now.cursor.Offset < ends[topicPartition(now.cursor)] && !now.problem.lasts(); now = p.progress() {
+				if err := sleep.For(ctx, endPoll); err != nil {
+					return err
+				}
+			}
+		}
+	}
+	return nil
+}
