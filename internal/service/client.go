@@ -22,7 +22,8 @@ type encoding struct {
 }
 
 var (
-	jsonEncoding = &encoding{"application/json", appendJSON, decodeJSON}
+	jsonEncoding     = &encoding{"application/json", appendJSON, decodeJSON}
+	protobufEncoding = &encoding{"application/x-protobuf", appendProtobuf, decodeProtobuf}
 )
 
 // Client calls one service. It is safe for concurrent use.
@@ -69,8 +70,12 @@ func (c *Client) Probe(ctx context.Context, operator string) error {
 }
 
 // Do makes one attempt, and validates the reply against the call. It returns an *Error, or the error
-// of ctx. It does not use the memory of call after it has returned.
+// of ctx. If the service answers Protobuf with status 415, Do repeats the call in JSON and keeps to
+// JSON until the next Probe. It does not use the memory of call after it has returned.
 func (c *Client) Do(ctx context.Context, call *Call, reply *Reply) error {
+	if c.protobuf.Load() {
+		return c.attempt(ctx, call, protobufEncoding, reply)
+	}
 	return c.attempt(ctx, call, jsonEncoding, reply)
 }
 
@@ -117,6 +122,10 @@ func (c *Client) exchange(ctx context.Context, call *Call, enc *encoding, reply 
 	case reply == nil && resp.StatusCode/100 == 2:
 		_, _ = io.CopyN(io.Discard, resp.Body, maxIgnoredBytes)
 		return nil
+	case resp.StatusCode == http.StatusUnsupportedMediaType && enc == protobufEncoding:
+		c.protobuf.Store(false)
+		_ = resp.Body.Close()
+		return c.exchange(ctx, call, jsonEncoding, reply)
 	case resp.StatusCode != http.StatusOK:
 		return statusError(resp, req.secrets())
 	}
@@ -134,7 +143,7 @@ func (c *Client) exchange(ctx context.Context, call *Call, enc *encoding, reply 
 // such as text/html, which counts as none.
 func replyEncoding(resp *http.Response, ofRequest *encoding) *encoding {
 	name, _, _ := strings.Cut(resp.Header.Get("Content-Type"), ";")
-	for _, enc := range []*encoding{jsonEncoding} {
+	for _, enc := range []*encoding{jsonEncoding, protobufEncoding} {
 		if strings.EqualFold(strings.TrimSpace(name), enc.contentType) {
 			return enc
 		}

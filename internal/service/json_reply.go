@@ -85,11 +85,7 @@ func (d *jsonDecoder) result() error {
 		return errors.New(`has no field "value", expected a result such as {"value":{"total":350}}`)
 	}
 	r.Value = valueOrTombstone(r.Value)
-	if err := d.memory.checkRoom(); err != nil {
-		return err
-	}
-	d.memory.results = append(d.memory.results, r)
-	return nil
+	return addItem(d.memory, &d.memory.results, r)
 }
 
 func (d *jsonDecoder) resultField(r *Result, name string) (err error) {
@@ -137,11 +133,7 @@ func (d *jsonDecoder) header(name []byte) error {
 	if err != nil {
 		return at("["+quote(string(name))+"]", err)
 	}
-	if err := d.memory.checkRoom(); err != nil {
-		return err
-	}
-	d.memory.headers = append(d.memory.headers, record.Header{Key: name, Value: value})
-	return nil
+	return addItem(d.memory, &d.memory.headers, record.Header{Key: name, Value: value})
 }
 
 func (d *jsonDecoder) timer(name []byte) (err error) {
@@ -151,11 +143,7 @@ func (d *jsonDecoder) timer(name []byte) (err error) {
 			return at("["+quote(t.Name)+"]", err)
 		}
 	}
-	if err := d.memory.checkRoom(); err != nil {
-		return err
-	}
-	d.memory.timers = append(d.memory.timers, t)
-	return nil
+	return addItem(d.memory, &d.memory.timers, t)
 }
 
 func (d *jsonDecoder) rejection() error {
@@ -179,9 +167,5 @@ func (d *jsonDecoder) rejection() error {
 	if r.Of < 0 {
 		return errors.New(`has no field "of", expected the index of the rejected event`)
 	}
-	if err := d.memory.checkRoom(); err != nil {
-		return err
-	}
-	d.memory.rejections = append(d.memory.rejections, r)
-	return nil
+	return addItem(d.memory, &d.memory.rejections, r)
 }

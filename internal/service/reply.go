@@ -90,11 +90,12 @@ func (r *Reply) reset() {
 	m.protobuf, m.partial = false, false
 }
 
-// checkRoom returns an error if the reply cannot take another item.
-func (m *replyMemory) checkRoom() error {
+// addItem appends to one of the lists of m, within MaxReplyItems.
+func addItem[T any](m *replyMemory, list *[]T, item T) error {
 	if len(m.results)+len(m.headers)+len(m.timers)+len(m.rejections) >= MaxReplyItems {
 		return errTooManyItems
 	}
+	*list = append(*list, item)
 	return nil
 }
 
