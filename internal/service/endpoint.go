@@ -4,6 +4,7 @@ import (
 	"errors"
 	"net/url"
 	"strconv"
+	"strings"
 	"time"
 )
 
@@ -67,6 +68,9 @@ func ParseURL(text string) (*url.URL, error) {
 		return nil, errors.New("must start with http:// or https://")
 	case u.Hostname() == "":
 		return nil, errors.New("has no host, expected a URL such as http://127.0.0.1:8080/totals")
+	case strings.Contains(u.EscapedPath(), "@"):
+		// A slash in a password turns the user info into a host and a path, which are printed.
+		return nil, errors.New("has an @ after a slash; write a slash in a password as %2F, and an @ in a path as %40")
 	case u.Fragment != "":
 		return nil, errors.New("has a #, which must be written as %23")
 	}

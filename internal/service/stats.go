@@ -30,8 +30,8 @@ type Counts struct {
 	// Batches and Latencies count the Calls by bucket. The last bucket is above all bounds.
 	Batches   [len(BatchBounds) + 1]int64
 	Latencies [len(LatencyBounds) + 1]int64
-	// Waited is the total duration of the Calls.
-	Waited time.Duration
+	// Waited is the total duration of the Calls, and Slowest is the longest.
+	Waited, Slowest time.Duration
 	// Unavailable is the latest failure of an outage that began at Since. It is nil without an outage.
 	Unavailable *Error
 	Since       time.Time
@@ -83,6 +83,6 @@ func (s *Stats) called(events int, took time.Duration, failure *Error) {
 		c.Events += int64(events)
 		c.Batches[batch]++
 		c.Latencies[latency]++
-		c.Waited += took
+		c.Waited, c.Slowest = c.Waited+took, max(c.Slowest, took)
 	}
 }
