@@ -30,6 +30,8 @@ type document struct {
 	// unresolved holds the errors that another machine may not have: unset variables, unreadable
 	// files, and settings that do not fit together but that the environment could complete.
 	unresolved []Fault
+	// unsetSecrets are the paths of the entries of secret mappings whose variables are not set.
+	unsetSecrets []string
 	// oddNames are the field names in the file that are not identifiers, such as user-id.
 	oddNames []string
 	// local makes the document ignore the variables of the sections that LoadLocal leaves out.

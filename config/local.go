@@ -46,7 +46,8 @@ type Local struct {
 
 // LoadLocal checks a pipeline file as Load does, and prepares it for a trial run. An error in the
 // omitted sections is only a warning if the deployment could resolve it: a missing file, an unset
-// variable, or an incomplete section.
+// variable, or an incomplete section. A header for a service whose variable or file is missing is
+// left out, with a warning.
 func LoadLocal(file string) (*Local, error) { return LoadLocalWith(file, nil) }
 
 // LoadLocalWith is LoadLocal for a pipeline that may use the given verbs.
@@ -66,6 +67,7 @@ func LoadLocalWith(file string, verbs *topology.Registry) (*Local, error) {
 	for _, section := range deploymentSections {
 		dropSection(l.doc.root, section)
 	}
+	l.warnings = whole.dropAbsentSecrets()
 	l.Config, _ = l.doc.config(nil) // the errors are in l.doc.faults
 	if faults := l.waive(whole); len(faults) > 0 {
 		return nil, invalid(faults)
@@ -82,7 +84,7 @@ func LoadLocalWith(file string, verbs *topology.Registry) (*Local, error) {
 // waive turns errors of the whole file into warnings where possible, and returns the other errors.
 func (l *Local) waive(whole *document) []Fault {
 	faults := slices.Clone(l.doc.faults)
-	l.warnings = whole.environmentWarnings()
+	l.warnings = append(whole.environmentWarnings(), l.warnings...)
 	for _, f := range inFileOrder(whole.faults) {
 		switch {
 		case slices.Contains(l.doc.faults, f):

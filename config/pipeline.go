@@ -123,6 +123,10 @@ func (d *document) property(p property, n *yaml.Node, path string) verb.Arg {
 	switch {
 	case p.Form == verb.Section:
 		a.Items = d.keys(n, path, p.Keys)
+	case p.Secret && p.Form == verb.Map:
+		a.Items = d.secrets(n, path)
+	case p.Secret:
+		a.Text, _ = d.secretText(n, path)
 	case p.Form == verb.Strings:
 		texts, _ := d.texts(n, path)
 		for _, text := range texts {

@@ -179,7 +179,7 @@ func (v *verbCompilation) complete(o OperatorSpec) error {
 		v.output(o, compiled.Output)
 	}
 	if node.Does = compiled.Does; node.Does == "" {
-		node.Does = args.Describe(node.Verb, v.args)
+		node.Does = v.describe()
 	}
 	if !compiled.OnlyExpressions {
 		v.reading = append(v.reading, wholeValue)
@@ -190,6 +190,11 @@ func (v *verbCompilation) complete(o OperatorSpec) error {
 	}
 	node.KeyedBy, node.KeyMeans = node.Out.KeyedBy(), meaning(&node.In, recordKey)
 	return v.describeState()
+}
+
+// describe returns the verb with those of its arguments that may be printed and stored.
+func (v *verbCompilation) describe() string {
+	return args.Describe(v.node.Verb, args.WithoutSecrets(v.args, v.definition.Properties()))
 }
 
 // output sets the shape and the lineage of the values that the operator makes.
@@ -237,7 +242,7 @@ func (v *verbCompilation) trace(name string, origin *verb.Origin) string {
 
 // anyOrigin returns the origin of a result that may depend on every argument and the whole input.
 func (v *verbCompilation) anyOrigin(name string) *verb.Origin {
-	origin := &verb.Origin{Means: name + " of " + args.Describe(v.node.Verb, v.args)}
+	origin := &verb.Origin{Means: name + " of " + v.describe()}
 	for _, e := range v.node.expressions {
 		origin.From = append(origin.From, e.program)
 	}

@@ -68,6 +68,9 @@ type Property struct {
 	// Changeable lets an operator keep its state when this value, or one below it, changes. A
 	// change of any other key of a verb with state is refused.
 	Changeable bool
+	// Secret marks a String or a Map whose values may hold credentials. Weir leaves them out of plans,
+	// checkpoints and its own messages; the verb must do the same. It requires Changeable.
+	Secret bool
 }
 
 // Properties returns the verb's own key and its options.
@@ -108,6 +111,8 @@ func checkProperties(list []Property) error {
 			return fmt.Errorf("key %s has Keys, which requires the form Section", p.Name)
 		case len(p.Enum) > 0 && p.Form != String:
 			return fmt.Errorf("key %s has an Enum, which requires the form String", p.Name)
+		case p.Secret && (!p.Changeable || len(p.Enum) > 0 || p.Form != String && p.Form != Map):
+			return fmt.Errorf("key %s is Secret, which requires Changeable, no Enum, and the form String or Map", p.Name)
 		}
 		if err := checkProperties(p.Keys); err != nil {
 			return fmt.Errorf("in %s: %w", p.Name, err)

@@ -82,6 +82,21 @@ func Describe(name string, args verb.Arg) string {
 	return does
 }
 
+// WithoutSecrets returns a copy of a checked section without the keys that are secret.
+func WithoutSecrets(section verb.Arg, keys []verb.Property) verb.Arg {
+	items := section.Items
+	section.Items = nil
+	for _, a := range items {
+		switch p := Property(keys, a.Name); {
+		case p.Form == verb.Section:
+			section.Items = append(section.Items, WithoutSecrets(a, p.Keys))
+		case !p.Secret:
+			section.Items = append(section.Items, a)
+		}
+	}
+	return section
+}
+
 func describeValue(a verb.Arg) string {
 	if len(a.Items) == 0 {
 		return a.Text

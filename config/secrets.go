@@ -1,0 +1,77 @@
+package config
+
+import (
+	"errors"
+	"io/fs"
+	"os"
+	"regexp"
+	"slices"
+	"strings"
+
+	"go.yaml.in/yaml/v3"
+
+	"github.com/weirstream/weir/topology/verb"
+)
+
+// secrets reads a mapping with secret values. The result is not nil. A typing mistake can turn a value
+// into a key, as in {Authorization:Bearer abc}, so the errors do not name such keys.
+func (d *document) secrets(n *yaml.Node, path string) []verb.Arg {
+	list := []verb.Arg{}
+	for i := 0; n.Kind == yaml.MappingNode && i+1 < len(n.Content); i += 2 {
+		if key := n.Content[i]; n.Content[i+1].Tag == "!!null" || strings.ContainsAny(key.Value, ": \t\n") {
+			d.fault(key, path, "entry %d is not NAME: VALUE; put a space after the colon, and quote a value that contains a comma", i/2+1)
+			return list
+		}
+	}
+	for _, e := range d.section(n, path) {
+		at, unresolved := join(path, e.name), len(d.unresolved)
+		if text, ok := d.secretText(e.value, at); ok {
+			list = append(list, verb.Arg{Name: e.name, Text: text})
+		} else if len(d.unresolved) > unresolved {
+			d.unsetSecrets = append(d.unsetSecrets, at)
+		}
+	}
+	return list
+}
+
+// secretText is text with errors that quote no part of the value.
+func (d *document) secretText(n *yaml.Node, path string) (string, bool) {
+	if _, err := expand(n.Value); errors.Is(err, errVariable) {
+		d.fault(n, path, "has an invalid variable reference, %v", errVariable)
+		return "", false
+	}
+	return d.text(n, path)
+}
+
+var headerFilePath = regexp.MustCompile(`^(operators\.[^.]+\.call|sinks\.[^.]+\.deliver)\.header_files\.`)
+
+// dropAbsentSecrets removes the entries whose secrets this machine lacks from a document that has been
+// read. It returns a warning for each missing file; an unset variable is in d.unresolved already.
+func (d *document) dropAbsentSecrets() (warnings []Fault) {
+	absent := map[*yaml.Node]bool{}
+	for path, n := range d.nodes {
+		if slices.Contains(d.unsetSecrets, path) {
+			absent[n] = true
+		} else if headerFilePath.MatchString(path) && namesMissingFile(n) {
+			absent[n] = true
+			warnings = append(warnings, Fault{Place: d.name, Line: n.Line, Key: path, Message: "the file does not exist, so a trial run omits the header"})
+		}
+	}
+	for _, n := range d.nodes {
+		for i := len(n.Content) - 2; n.Kind == yaml.MappingNode && i >= 0; i -= 2 {
+			if absent[n.Content[i+1]] {
+				n.Content = slices.Delete(n.Content, i, i+2)
+			}
+		}
+	}
+	return inFileOrder(warnings)
+}
+
+func namesMissingFile(n *yaml.Node) bool {
+	name, err := expand(n.Value)
+	if err != nil || name == "" {
+		return false
+	}
+	_, err = os.Stat(name)
+	return errors.Is(err, fs.ErrNotExist)
+}
