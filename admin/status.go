@@ -72,6 +72,8 @@ type Status struct {
 	// Operators are the steps of the plan. Clocks are the sources with event time and the tables.
 	Operators []Operator    `json:"operators,omitempty"`
 	Clocks    []SourceClock `json:"clocks,omitempty"`
+	// Services are the operators and sinks that call a service.
+	Services []Service `json:"services,omitempty"`
 
 	// Deliveries are the partitions of the sinks that deliver.
 	Deliveries []Delivery `json:"deliveries,omitempty"`
@@ -168,6 +170,9 @@ func (s *Status) AddShare(of *Status) {
 	}
 	for _, c := range of.Clocks {
 		s.AddClock(c)
+	}
+	for _, service := range of.Services {
+		s.AddService(service)
 	}
 	for _, o := range of.Outputs {
 		i := slices.IndexFunc(s.Outputs, func(have Output) bool { return have.Output == o.Output && have.Topic == o.Topic })

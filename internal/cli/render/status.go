@@ -42,6 +42,9 @@ func Status(w io.Writer, sc Screen, s admin.Status, before *admin.Status) error 
 	for _, warning := range s.Warnings {
 		line("warning", "%s", sc.Paint(Yellow, warning))
 	}
+	for _, text := range outageLines(sc, s) {
+		line("service", "%s", text)
+	}
 	for _, text := range waitLines(sc, s) {
 		line("watermark", "%s", text)
 	}
@@ -60,7 +63,8 @@ func Status(w io.Writer, sc Screen, s admin.Status, before *admin.Status) error 
 			line("excluded", "%s: %s", m.Instance, m.LeftOut)
 		}
 	}
-	err := tables(&b, memberRows(s), sourceRows(s, before), clockRows(s), operatorRows(s), outputRows(s, before), deliveryRows(s), stateRows(s), channelRows(s))
+	err := tables(&b, memberRows(s), sourceRows(s, before), clockRows(s), operatorRows(s), serviceRows(s),
+		outputRows(s, before), deliveryRows(s), stateRows(s), channelRows(s))
 	if err == nil {
 		_, err = io.WriteString(w, b.String())
 	}

@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"github.com/weirstream/weir/admin"
+	"github.com/weirstream/weir/sidecar/internal/status"
 )
 
 // stuckAfter is how long a problem lasts before the status warns of it.
@@ -29,9 +30,10 @@ func (p *problem) followedBy(cause error, refused string) *problem {
 
 func (p *problem) lasts() bool { return p != nil && time.Since(p.since) >= stuckAfter }
 
-// Fill adds the partitions to s, and a warning for each sink that is stuck.
+// Fill adds the calls and the partitions to s, and a warning for each sink that is stuck.
 func (g *Group) Fill(s *admin.Status) {
 	for _, r := range g.readers {
+		status.AddService(s, r.sink.Name, &r.stats)
 		var stuck []admin.Delivery
 		for _, p := range r.partitions {
 			now := p.progress()

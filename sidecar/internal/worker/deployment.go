@@ -297,6 +297,10 @@ func (dep *Deployment) Run(ctx context.Context) error {
 		dep.outputConfigs().watch(ctx, dep.env.Settings.Discovery)
 		return nil
 	})
+	g.Go(func() error {
+		dep.logOutages(ctx)
+		return nil
+	})
 	if dep.env.Settings.Bounded {
 		g.Go(func() error { return dep.announceEnd(ctx) })
 	}

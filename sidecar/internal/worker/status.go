@@ -23,6 +23,7 @@ func (dep *Deployment) Fill(to *admin.Status) {
 	to.Retries = dep.writer.Stats().Retries()
 	dep.fillSubtasks(to)
 	dep.fillOperators(to, partitions)
+	dep.fillServices(to)
 	dep.states.fill(to)
 	dep.deliveries.Fill(to)
 }
@@ -38,13 +39,17 @@ func (dep *Deployment) fillOperators(to *admin.Status, partitions []consumer.Par
 			Lag: max(0, p.HighWatermark-p.Fetched), OpenTransaction: 0 <= p.LastStable && p.LastStable <= p.Fetched && p.Fetched < p.HighWatermark,
 		}
 	}
-	var stats []*task.Stats
+	status.FillOperators(to, dep.plan, dep.subtaskStats(), func(source string, partition int32) status.Backlog { return backlogs[name{source, partition}] })
+}
+
+// subtaskStats returns the counters of the subtasks of this instance.
+func (dep *Deployment) subtaskStats() (stats []*task.Stats) {
 	for _, t := range dep.subtasks {
 		if t != nil {
 			stats = append(stats, t.Stats())
 		}
 	}
-	status.FillOperators(to, dep.plan, stats, func(source string, partition int32) status.Backlog { return backlogs[name{source, partition}] })
+	return stats
 }
 
 // Retries implements status.Deployment.

@@ -1,0 +1,46 @@
+package admin
+
+import (
+	"strings"
+	"testing"
+)
+
+func calls(outages ...Outage) Service {
+	return Service{
+		Operator: "totals", Calls: 3, Events: 12, Retries: 1, Failures: map[CallFailure]int64{CallMisconfigured: 2}, Outages: outages,
+		Batches: BatchSizes{Bounds: []float64{1}, Counts: []int64{2, 1}},
+		Latency: Histogram{BoundsSeconds: []float64{0.5}, Counts: []int64{3, 0}, SumSeconds: 0.25},
+	}
+}
+
+func TestServicesAddUp(t *testing.T) {
+	short, long := Outage{"weir-0", 2, CallNotNow, "refused"}, Outage{"weir-0", 7, CallMisconfigured, "status 401"}
+	other := Outage{"weir-1", 3, CallNotNow, "refused"}
+	first := calls(short)
+	s := healthy()
+	s.AddService(first)
+	s.AddService(calls(long))
+	s.AddShare(&Status{Services: []Service{calls(other)}})
+	if got := s.Services[0].Outages; len(got) != 2 || got[0] != long || got[1] != other {
+		t.Errorf("outages = %v, want the longest of each instance", got)
+	}
+	if first.Failures[CallMisconfigured] != 2 || first.Batches.Counts[0] != 2 || first.Outages[0] != short {
+		t.Errorf("adding has changed the first part: %+v", first)
+	}
+	body := scrape(t, &Server{opts: Options{Job: jobWith(s), Metrics: NewMetrics()}})
+	for _, line := range []string{
+		`weir_service_calls_total{operator="totals"} 9`,
+		`weir_service_events_total{operator="totals"} 36`,
+		`weir_service_retries_total{operator="totals"} 3`,
+		`weir_service_failures_total{kind="misconfigured",operator="totals"} 6`,
+		`weir_service_failures_total{kind="failed",operator="totals"} 0`,
+		`weir_service_unavailable_seconds{operator="totals"} 7`,
+		`weir_service_batch_events_bucket{operator="totals",le="1"} 6`,
+		`weir_service_batch_events_sum{operator="totals"} 36`,
+		`weir_service_call_duration_seconds_sum{operator="totals"} 0.75`,
+	} {
+		if !strings.Contains(body, "\n"+line+"\n") {
+			t.Errorf("missing: %s", line)
+		}
+	}
+}

@@ -1,0 +1,50 @@
+package render
+
+import (
+	"fmt"
+	"time"
+
+	"github.com/dustin/go-humanize"
+
+	"github.com/weirstream/weir/admin"
+)
+
+// outageLines returns a line for each instance that cannot use a service.
+func outageLines(sc Screen, s admin.Status) (lines []string) {
+	for _, service := range s.Services {
+		for _, o := range service.Outages {
+			state, where := sc.Paint(Yellow, "unavailable"), ""
+			if o.Kind == admin.CallMisconfigured {
+				state = sc.Paint(Red, "configuration problem")
+			}
+			if len(s.Members) > 0 {
+				where = " at " + o.Instance
+			}
+			lines = append(lines, fmt.Sprintf("%s: %s%s for %s: %s", service.Operator, state, where, seconds(o.Seconds).Round(time.Second), o.Error))
+		}
+	}
+	return lines
+}
+
+// serviceRows lists the operators and sinks that call a service.
+func serviceRows(s admin.Status) [][]string {
+	rows := [][]string{{"SERVICE OF", "CALLS", "EVENTS", "MEAN BATCH", "MEAN LATENCY", "RETRIES", "FAILURES"}}
+	for _, c := range s.Services {
+		batch, latency := "-", "-"
+		if calls := float64(c.Calls); calls > 0 {
+			batch = fmt.Sprintf("%.1f", float64(c.Events)/calls)
+			latency = seconds(c.Latency.SumSeconds / calls).Round(10 * time.Microsecond).String()
+		}
+		failures := map[admin.CallFailure]int64{}
+		for kind, n := range c.Failures {
+			if n > 0 {
+				failures[kind] = n
+			}
+		}
+		rows = append(rows, []string{c.Operator, humanize.Comma(c.Calls), humanize.Comma(c.Events), batch, latency,
+			humanize.Comma(c.Retries), countsText(failures)})
+	}
+	return rows
+}
+
+func seconds(n float64) time.Duration { return time.Duration(n * float64(time.Second)) }

@@ -1,0 +1,85 @@
+package status
+
+import (
+	"log/slog"
+	"time"
+
+	"github.com/weirstream/weir/admin"
+	"github.com/weirstream/weir/internal/service"
+	"github.com/weirstream/weir/task"
+	"github.com/weirstream/weir/topology"
+)
+
+// FillServices adds the calls that the operators of some subtasks have made to s.
+func FillServices(s *admin.Status, plan *topology.Plan, subtasks []*task.Stats) {
+	for _, stats := range subtasks {
+		for i := range stats.Steps {
+			if calls := stats.Steps[i].Service; calls != nil {
+				AddService(s, plan.Steps[i].Name, calls)
+			}
+		}
+	}
+}
+
+// AddService adds the calls of an operator or a delivering sink to s, whose Instance must be set.
+func AddService(s *admin.Status, name string, stats *service.Stats) {
+	kinds := [...]admin.CallFailure{
+		service.NotNow: admin.CallNotNow, service.Misconfigured: admin.CallMisconfigured, service.Failed: admin.CallFailed,
+	}
+	c := stats.Counts()
+	part := admin.Service{
+		Operator: name, Calls: c.Calls, Events: c.Events, Retries: c.Retries, Failures: map[admin.CallFailure]int64{},
+		Batches: admin.BatchSizes{Bounds: service.BatchBounds[:], Counts: c.Batches[:]},
+		Latency: admin.Histogram{
+			BoundsSeconds: service.LatencyBounds[:], Counts: c.Latencies[:], SumSeconds: c.Waited.Seconds(), MaxSeconds: c.Slowest.Seconds(),
+		},
+	}
+	for kind, n := range c.Failures {
+		part.Failures[kinds[kind]] = n
+	}
+	if cause := c.Unavailable; cause != nil {
+		part.Outages = []admin.Outage{{Instance: s.Instance, Seconds: time.Since(c.Since).Seconds(), Kind: kinds[cause.Kind], Error: cause.Error()}}
+	}
+	s.AddService(part)
+}
+
+// outageLogInterval is the least time between two warnings about one service.
+const outageLogInterval = 30 * time.Second
+
+// OutageLog logs when a service becomes unavailable and available again. One goroutine uses it.
+type OutageLog struct {
+	logger *slog.Logger
+	// warned has the time of the last warning about each service.
+	warned map[string]time.Time
+	// began has the start of each outage that was logged and has not ended.
+	began map[string]time.Time
+}
+
+// NewOutageLog returns an OutageLog that knows of no outage.
+func NewOutageLog(logger *slog.Logger) *OutageLog {
+	return &OutageLog{logger: logger, warned: map[string]time.Time{}, began: map[string]time.Time{}}
+}
+
+// Observe takes the services of this instance as they are at now.
+func (l *OutageLog) Observe(services []admin.Service, now time.Time) {
+	for _, s := range services {
+		began, logged := l.began[s.Operator]
+		switch {
+		case len(s.Outages) == 0 && logged:
+			delete(l.began, s.Operator)
+			l.logger.Info("the service is available again", "operator", s.Operator, "after", now.Sub(began).Round(time.Second))
+		case len(s.Outages) > 0 && now.Sub(l.warned[s.Operator]) >= outageLogInterval:
+			l.warn(s.Operator, s.Outages[0], now)
+		}
+	}
+}
+
+func (l *OutageLog) warn(operator string, o admin.Outage, now time.Time) {
+	lasted := time.Duration(o.Seconds * float64(time.Second))
+	l.warned[operator], l.began[operator] = now, now.Add(-lasted)
+	message := "the service is unavailable; Weir keeps trying"
+	if o.Kind == admin.CallMisconfigured {
+		message = "the service is unavailable because of a configuration problem; Weir keeps trying"
+	}
+	l.logger.Warn(message, "operator", operator, "for", lasted.Round(time.Second), "error", o.Error)
+}
