@@ -2,6 +2,8 @@ module github.com/weirstream/weir
 
 go 1.26.0
 
+ignore node_modules
+
 require (
 	github.com/DataDog/sketches-go v1.4.8
 	github.com/IBM/sarama v1.61.1

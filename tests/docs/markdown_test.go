@@ -65,7 +65,7 @@ func sourceFiles(t *testing.T) []string {
 		if err != nil || name == "." {
 			return err
 		}
-		ignored := strings.HasPrefix(d.Name(), ".") || slices.Contains([]string{"bin", "bench-results"}, name)
+		ignored := strings.HasPrefix(d.Name(), ".") || slices.Contains([]string{"bin", "bench-results", "node_modules"}, name)
 		switch {
 		case ignored && d.IsDir():
 			return fs.SkipDir

@@ -32,6 +32,7 @@ var direction = map[string][]string{
 	"raftcoord":  {"record", "barrier", "internal/peer"},
 	"config":     {"record", "topology"},
 	"admin":      {},
+	"sdk":        {},
 	"sidecar":    {everything},
 	".":          {"internal/cli", "record", "topology"},
 	"cmd":        {everything},
@@ -137,7 +138,7 @@ func violations(tree fs.FS) ([]string, error) {
 		switch {
 		case err != nil:
 			return err
-		case d.IsDir() && name != "." && (strings.HasPrefix(d.Name(), ".") || d.Name() == "testdata"):
+		case d.IsDir() && name != "." && (strings.HasPrefix(d.Name(), ".") || d.Name() == "testdata" || d.Name() == "node_modules"):
 			return fs.SkipDir
 		case d.IsDir(), !strings.HasSuffix(name, ".go"), strings.HasSuffix(name, "_test.go"):
 			return nil

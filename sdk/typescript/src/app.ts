@@ -1,0 +1,81 @@
+// The registry of a service's functions.
+
+import type { IncomingMessage, ServerResponse } from "node:http";
+
+import { Router } from "./http.js";
+import type { Log } from "./reply.js";
+import { type CallFunction, callRoute, type DeliverFunction, deliverRoute, type Route } from "./routes.js";
+import { serve, type ServeOptions, type Service } from "./server.js";
+
+/** The settings of all functions of an App. */
+export interface AppOptions {
+  /** With a token, each request needs the header "Authorization: Bearer TOKEN". */
+  token?: string;
+  /** The default is 32 MiB. */
+  maxRequestBytes?: number;
+  /** Receives each unexpected exception. The default is console.error. */
+  log?: (message: string, error: unknown) => void;
+}
+
+/** The settings of one function. */
+export interface CallOptions {
+  /** An async function runs for up to this number of keys of a call at once. The default is 64. */
+  concurrency?: number;
+}
+
+/** The functions of a service, each at a path. */
+export class App {
+  readonly #router: Router;
+  readonly #log: Log;
+
+  constructor(options: AppOptions = {}) {
+    const { token, maxRequestBytes = 32 << 20 } = options;
+    // An unset environment variable must not turn the check off.
+    if ("token" in options && (!token || token !== token.trim())) {
+      throw new Error("the token must not be empty, nor start or end with white space");
+    }
+    this.#log = options.log ?? ((message, error) => console.error("%s:", message, error));
+    this.#router = new Router(token, maxRequestBytes, this.#log);
+  }
+
+  /** Registers the function of an operator with call. The events of a key arrive in order. */
+  call<E = unknown, S = unknown, R = unknown>(
+    path: string,
+    fn: CallFunction<E, S, R>,
+    { concurrency = 64 }: CallOptions = {},
+  ): this {
+    if (!Number.isInteger(concurrency) || concurrency < 1) throw new RangeError("concurrency must be at least 1");
+    return this.#add(path, fn, callRoute(fn as CallFunction, concurrency, this.#log));
+  }
+
+  /**
+   * Registers the function of a sink with deliver, which gets one record at a time. After an
+   * exception, Weir sends all records of the call again. event.id identifies a repeat.
+   */
+  deliver<E = unknown>(path: string, fn: DeliverFunction<E>): this {
+    return this.#add(path, fn, deliverRoute(fn as DeliverFunction, this.#log));
+  }
+
+  /** A request listener for node:http, and a middleware for Express. */
+  readonly handler = (request: IncomingMessage, response: ServerResponse, next?: () => void): void => {
+    this.#router.handle(request, response, next);
+  };
+
+  /**
+   * Starts the built-in server. SIGTERM and SIGINT close it, and then end the process unless the
+   * program has its own listener for the signal.
+   */
+  serve(options: ServeOptions = {}): Promise<Service> {
+    return serve(this.handler, options);
+  }
+
+  #add(path: string, fn: unknown, route: Route): this {
+    if (!path.startsWith("/")) throw new Error(`the path ${path} must start with a slash`);
+    if (this.#router.routes.has(path)) throw new Error(`the path ${path} has a function already`);
+    if (typeof fn !== "function" || fn.constructor.name.endsWith("GeneratorFunction")) {
+      throw new TypeError("expected a function that does not yield; send results with ctx.emit");
+    }
+    this.#router.routes.set(path, route);
+    return this;
+  }
+}

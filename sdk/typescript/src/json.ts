@@ -1,0 +1,70 @@
+// JSON that never rounds an integer, and refuses the values that JSON.stringify would change.
+
+import { randomUUID } from "node:crypto";
+
+const LONG_NUMBER = /[:,[]\s*-?\d{16}|^-?\d{16}/;
+const STRING_OR_NUMBER = /"[^"\\]*(?:\\.[^"\\]*)*"|-?\d[\d.eE+-]*/g;
+const INTEGER = /^-?\d+$/;
+
+/** Parses JSON. An integer beyond Number.MAX_SAFE_INTEGER becomes a bigint. */
+export function decode(text: string): unknown {
+  const value: unknown = JSON.parse(text);
+  if (!LONG_NUMBER.test(text)) return value;
+  // A reviver in Node.js 20 cannot see a number's digits. So each such integer becomes a string
+  // with a prefix that no input can contain.
+  const prefix = randomUUID();
+  const marked = text.replace(STRING_OR_NUMBER, (token) =>
+    INTEGER.test(token) && !Number.isSafeInteger(Number(token)) ? `"${prefix}${token}"` : token,
+  );
+  return JSON.parse(marked, (_, v: unknown) =>
+    typeof v === "string" && v.startsWith(prefix) ? BigInt(v.slice(prefix.length)) : v,
+  );
+}
+
+/** Reports whether the result of JSON.parse has a number that may be a rounded integer. */
+export function hasUnsafeNumber(value: unknown): boolean {
+  if (typeof value === "number") return Math.abs(value) > Number.MAX_SAFE_INTEGER;
+  return typeof value === "object" && value !== null && Object.values(value).some(hasUnsafeNumber);
+}
+
+/** Returns the JSON of a value. Members that are undefined are left out. */
+export function encode(value: unknown): string {
+  switch (typeof value) {
+    case "string":
+      return JSON.stringify(value);
+    case "number":
+      return encodeNumber(value);
+    case "bigint":
+    case "boolean":
+      return String(value);
+    case "object":
+      return value === null ? "null" : encodeObject(value);
+    default:
+      throw new TypeError(`${typeof value} has no JSON form`);
+  }
+}
+
+function encodeNumber(value: number): string {
+  if (!Number.isFinite(value)) throw new RangeError(`${value} has no JSON form`);
+  // From 1e21 on, a number has an exponent, so no reader takes it for an exact integer.
+  if (Math.abs(value) > Number.MAX_SAFE_INTEGER && Math.abs(value) < 1e21) {
+    throw new RangeError("an integer beyond 2^53 - 1 may have been rounded; compute with bigint");
+  }
+  return String(value);
+}
+
+function encodeObject(value: object): string {
+  if (Array.isArray(value)) return `[${Array.from(value, encode).join(",")}]`;
+  if (value instanceof Date) return `"${value.toISOString()}"`; // throws for an invalid date
+  const { toJSON } = value as { toJSON?: unknown };
+  if (typeof toJSON === "function") return encode(toJSON.call(value));
+  const kind = Object.prototype.toString.call(value);
+  if (kind !== "[object Object]") {
+    throw new TypeError(`${kind.slice(8, -1)} has no JSON form; use plain objects and arrays`);
+  }
+  let members = "";
+  for (const [name, member] of Object.entries(value)) {
+    if (member !== undefined) members += `,${JSON.stringify(name)}:${encode(member)}`;
+  }
+  return `{${members.slice(1)}}`;
+}

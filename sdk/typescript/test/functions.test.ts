@@ -1,0 +1,93 @@
+// The behavior that is particular to JavaScript, and so not in the recorded calls.
+
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import { setImmediate } from "node:timers/promises";
+
+import { App, type CallFunction, type CallOptions, type Context } from "weir-sdk";
+
+import { callOf, post } from "./client.js";
+
+async function send(app: App, body: string): Promise<string> {
+  const service = await app.serve({ port: 0 });
+  return (await post(`${service.address}/f`, body).finally(() => service.close())).body;
+}
+
+function run<E, S>(fn: CallFunction<E, S>, body = callOf([1]), options?: CallOptions): Promise<string> {
+  return send(new App().call("/f", fn, options), body);
+}
+
+await test("a value that JSON would change fails its event and is logged", async () => {
+  const values = [2 ** 53, undefined, [undefined], new Array(1), new Map(), new Date(NaN), () => 1, Promise.resolve()];
+  const logged: string[] = [];
+  const app = new App({ log: (message) => logged.push(message) });
+  app.call<number>("/f", (ctx, event) => ctx.emit(values[event.value ?? 0]));
+  assert.doesNotMatch(await send(app, callOf([...values.keys()])), /"emit"/);
+  assert.deepEqual(logged, Array<string>(values.length).fill("the function failed on the record t/0/1"));
+});
+
+await test("only integers beyond the safe range are bigints", async () => {
+  const seen: unknown[] = [];
+  const text = '[9007199254740991, 9007199254740992,-9007199254740993,1234567890123456.5,1e300,"\\":9007199254740993"]';
+  await run((_, event) => void seen.push(event.value), callOf([text]));
+  assert.deepEqual(seen, [[2 ** 53 - 1, 2n ** 53n, -(2n ** 53n) - 1n, 1234567890123456.5, 1e300, '":9007199254740993']]);
+});
+
+await test("the next event of a call reads state as the next call would", async () => {
+  const seen: unknown[] = [];
+  const store = (ctx: Context): void => {
+    seen.push(ctx.state);
+    ctx.state = { at: new Date(0), n: 5n, gone: undefined };
+    ctx.setTimer("a", new Date(7));
+  };
+  assert.match(await run(store, callOf([1, 2])), /"timers":{"a":7}/);
+  assert.deepEqual(seen, [null, { at: "1970-01-01T00:00:00.000Z", n: 5 }]);
+});
+
+await test("a context ends with its event", async () => {
+  const contexts: Context[] = [];
+  await run((ctx: Context) => void contexts.push(ctx));
+  const [ctx] = contexts;
+  assert.ok(ctx);
+  assert.throws(() => ctx.emit(1), /has returned/);
+  assert.throws(() => ctx.setTimer("a", 1), /has returned/);
+  assert.throws(() => (ctx.state = 1), /has returned/);
+});
+
+await test("async keys overlap up to the bound", async () => {
+  const running = new Set<unknown>();
+  let most = 0;
+  const lookup: CallFunction = async (ctx, event) => {
+    assert.ok(!running.has(event.key));
+    most = Math.max(most, running.add(event.key).size);
+    for (let i = Number(event.key); i < 10; i++) await setImmediate(); // so that later keys finish first
+    running.delete(event.key);
+    ctx.emit(event.value);
+  };
+  const keys = Array.from({ length: 10 }, (_, i) => [i, i + 100]);
+  const reply = await run(lookup, callOf(...keys), { concurrency: 3 });
+  const entries = keys.map((values) => ({ emit: values.map((value, of) => ({ value, of })) }));
+  assert.deepEqual(JSON.parse(reply), { keys: entries });
+  assert.equal(most, 3);
+});
+
+await test("deliver keeps the order and stops at an exception", async () => {
+  const seen: unknown[] = [];
+  const app = new App({ log: () => seen.push("logged") }).deliver<number>("/f", async ({ value }) => {
+    for (let i = value ?? 0; i < 5; i++) await setImmediate();
+    assert.notEqual(value, 3);
+    seen.push(value);
+  });
+  assert.match(await send(app, callOf([1], [2], [3], [4])), /failed on the record/);
+  assert.deepEqual(seen, [1, 2, "logged"]);
+});
+
+await test("mistakes in the setup are refused", () => {
+  const nothing = (): void => undefined;
+  const app = new App().call("/f", nothing);
+  assert.throws(() => app.deliver("/f", nothing), /already/);
+  assert.throws(() => app.call("g", nothing), /slash/);
+  assert.throws(() => app.call("/g", nothing, { concurrency: 0 }), /concurrency/);
+  assert.throws(() => app.deliver("/g", function* () { yield 1; }), /yield/);
+  assert.throws(() => new App({ token: undefined }), /token/);
+});
