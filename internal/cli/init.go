@@ -27,15 +27,24 @@ var starter []byte
 var starterTests string
 
 func newInit() *cobra.Command {
-	return &cobra.Command{
+	var lang string
+	cmd := &cobra.Command{
 		Use:   "init [FILE]",
 		Short: "Write a commented pipeline file to start from",
 		Long: `Writes a pipeline with comments, pipeline.yaml unless another file is named. An existing file is never overwritten.
-Tests for weir test are written beside it, as pipeline_test.yaml.`,
+Tests for weir test are written beside it, as pipeline_test.yaml.
+
+With --lang, the argument is a directory, by default the current one. It gets a service with state and a timer,
+a pipeline that calls the service, and tests. A service in Python or TypeScript includes a copy of the SDK.
+A service in Go needs only the standard library.`,
 		Example: `  weir init pipeline.yaml
-  weir validate pipeline.yaml`,
+  weir validate pipeline.yaml
+  weir init --lang python shop`,
 		Args: arguments(cobra.MaximumNArgs(1)),
 		RunE: func(cmd *cobra.Command, args []string) error {
+			if cmd.Flags().Changed("lang") {
+				return initService(cmd.OutOrStdout(), lang, filepath.Join(args...))
+			}
 			file := "pipeline.yaml"
 			if len(args) == 1 {
 				file = args[0]
@@ -48,6 +57,8 @@ Tests for weir test are written beside it, as pipeline_test.yaml.`,
 			return err
 		},
 	}
+	cmd.Flags().StringVar(&lang, "lang", "", "also write a service in this language: python, typescript or go")
+	return cmd
 }
 
 // writeStarterTests writes the tests beside the pipeline file. Scripts rely on the standard output
@@ -73,7 +84,7 @@ func writeNew(file string, text []byte) error {
 		return usageError{fmt.Errorf("the directory of %s does not exist; create it first, or name another file", file)}
 	}
 	if err != nil {
-		return fmt.Errorf("the pipeline file cannot be written: %w", err)
+		return fmt.Errorf("the file cannot be written: %w", err)
 	}
 	_, err = f.Write(text)
 	return errors.Join(err, f.Close())
