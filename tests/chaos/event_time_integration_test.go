@@ -131,34 +131,14 @@ func (s *shop) weir(job string, args ...string) {
 }
 
 // startJob creates the output topics of a job and starts its instances.
-func (s *shop) startJob(job string, instances, parallelism, partitions int, alignment string, flags ...string) (started []*instance.Instance) {
+func (s *shop) startJob(job string, instances, parallelism, partitions int, alignment string, flags ...string) []*instance.Instance {
 	for _, output := range eventTimeOutputs {
 		s.kafka.CreateExactTopic(s.name+"-"+job+"-"+output, partitions)
 	}
 	s.kafka.CreateExactTopic(s.name+"-"+job+"-weir-ledger", 1, "cleanup.policy=compact")
-	var peers []string
-	for range instances {
-		peers = append(peers, ports.Free(s.t))
-	}
-	for i, peer := range peers {
-		dir := filepath.Join(s.dir, fmt.Sprint(job, i))
-		env := append(s.env(job, alignment), "WEIR__STATE__DIR="+dir, "WEIR__HTTP__LISTEN="+ports.Free(s.t), fmt.Sprint("WEIR__PARALLELISM=", parallelism))
-		if instances > 1 {
-			env = append(env, fmt.Sprint("WEIR__CLUSTER__ID=weir-", i), "WEIR__CLUSTER__LISTEN="+peer, "WEIR__CLUSTER__DIR="+dir+"-raft",
-				"WEIR__CLUSTER__PEERS="+strings.Join(peers, ","), "WEIR__CLUSTER__MEMBER_TIMEOUT=2s")
-		}
-		in, err := instance.New(dir+".log", env, append([]string{s.program, "run", eventTimePipeline}, flags...)...)
-		s.must(err)
-		s.must(in.Start())
-		s.t.Cleanup(func() {
-			if _ = in.Kill(); s.t.Failed() {
-				s.t.Logf("the end of the log of %s %d:\n%s", job, i, in.LastLines())
-			}
-			in.Close()
-		})
-		started = append(started, in)
-	}
-	return started
+	return startInstances(s.t, filepath.Join(s.dir, job), instances, func(int) []string {
+		return append(s.env(job, alignment), "WEIR__HTTP__LISTEN="+ports.Free(s.t), fmt.Sprint("WEIR__PARALLELISM=", parallelism))
+	}, append([]string{s.program, "run", eventTimePipeline}, flags...)...)
 }
 
 // feed writes five seconds of event time. Some orders are repeated, late or never paid.

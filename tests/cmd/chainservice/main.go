@@ -1,0 +1,124 @@
+// Command chainservice is the service of the chaos tests of the verb call. Its results are random, and
+// each names the one before it. So the output shows any state that was lost, repeated or invented.
+//
+// Usage: chainservice ADDRESS. A POST to /fault/KIND returns once a call has met that fault.
+package main
+
+import (
+	"encoding/json"
+	"fmt"
+	"log"
+	"math/rand/v2"
+	"net/http"
+	"os"
+	"sync/atomic"
+	"time"
+
+	"github.com/weirstream/weir/tests/servicetest"
+)
+
+// link is the state of a key, and each of its results.
+type link struct {
+	ID, Previous, Token string
+	// Fired is the timer that has caused the link, and Armed the one that is pending after it.
+	Fired, Armed string
+}
+
+func chain(in *servicetest.Invocation) (err error) {
+	var l link
+	if err := json.Unmarshal(in.State, &l); err != nil {
+		return err
+	}
+	l.ID, l.Previous, l.Token, l.Fired = in.ID, l.Token, fmt.Sprintf("%016x", rand.Uint64()), in.Timer
+	if in.Timer != "" {
+		l.Armed = ""
+	} else if l.Armed == "" && rand.IntN(20) == 0 {
+		l.Armed, in.Timers[l.Token] = l.Token, new(in.Now+rand.Int64N(300))
+	}
+	in.Results = []servicetest.Result{{Value: l}}
+	in.State, err = json.Marshal(l)
+	return err
+}
+
+// fault waits for a call with keys, and then affects all requests for a short time.
+type fault struct {
+	kind string
+	// met receives a value from the first call, which also sets until.
+	met   chan struct{}
+	until atomic.Int64
+}
+
+const faultLasts = 100 * time.Millisecond
+
+type faults struct{ current atomic.Pointer[fault] }
+
+func (f *faults) arm(w http.ResponseWriter, r *http.Request) {
+	armed := &fault{kind: r.PathValue("kind"), met: make(chan struct{})}
+	f.current.Store(armed)
+	select {
+	case <-armed.met:
+		w.WriteHeader(http.StatusNoContent)
+	case <-r.Context().Done():
+		f.current.Store(nil)
+	}
+}
+
+func (f *faults) intercept(w http.ResponseWriter, r *http.Request, c *servicetest.Call) bool {
+	for _, k := range c.Keys {
+		for _, e := range k.Events {
+			if string(e.Value) == `"poison"` {
+				http.Error(w, "poison", http.StatusInternalServerError)
+				return true
+			}
+		}
+	}
+	armed := f.current.Load()
+	if armed == nil {
+		return false
+	}
+	if len(c.Keys) > 0 && armed.until.CompareAndSwap(0, time.Now().Add(faultLasts).UnixNano()) {
+		close(armed.met)
+	}
+	return time.Now().UnixNano() < armed.until.Load() && misbehave(armed.kind, w, r, len(c.Keys))
+}
+
+// misbehave reports whether it has answered the call.
+func misbehave(kind string, w http.ResponseWriter, r *http.Request, keys int) bool {
+	forged := servicetest.Outcome{State: []byte(`{"Token":"forged"}`), Emit: []servicetest.Result{{Value: link{Token: "forged"}}}}
+	outcomes := make([]servicetest.Outcome, keys+1)
+	for i := range outcomes {
+		outcomes[i] = forged
+	}
+	tooMany, _ := json.Marshal(map[string]any{"keys": outcomes})
+	plausible, _ := json.Marshal(map[string]any{"keys": outcomes[:keys]})
+	switch kind {
+	case "slow":
+		time.Sleep(rand.N(1500 * time.Millisecond))
+		return false
+	case "hang":
+		<-r.Context().Done()
+	case "truncate":
+		_, _ = w.Write(plausible[:len(plausible)-1])
+	case "count":
+		_, _ = w.Write(tooMany)
+	case "garbage":
+		_, _ = fmt.Fprintf(w, "<html>\x00\xff%x", rand.Uint64())
+	case "endless":
+		for _, err := w.Write(plausible); err == nil; _, err = fmt.Fprintf(w, "%65536s", "") { //nolint:revive // the loop is in its header
+		}
+	case "error":
+		w.WriteHeader(http.StatusInternalServerError)
+		_, _ = w.Write(plausible)
+	default:
+		panic(http.ErrAbortHandler)
+	}
+	return true
+}
+
+func main() {
+	f, mux := new(faults), http.NewServeMux()
+	mux.HandleFunc("POST /fault/{kind}", f.arm)
+	mux.Handle("POST /chain", servicetest.Service{Func: chain, Intercept: f.intercept})
+	server := http.Server{Addr: os.Args[1], Handler: mux, ReadHeaderTimeout: time.Minute}
+	log.Fatal(server.ListenAndServe())
+}
