@@ -7,7 +7,7 @@ import (
 
 // Driver runs a subtask in the caller's goroutine, one turn at a time, in place of Run. With a virtual
 // clock in Options.Now, the results depend only on the order of the calls. The sink must call Written
-// from its Barrier, and the Alignment must have no timeout.
+// from its Barrier. A timeout of the Alignment must be too long to end by itself; see Expire.
 type Driver struct{ s *Subtask }
 
 // Drive returns the driver of s.
@@ -34,5 +34,13 @@ func (d Driver) Bound() {
 // turn is useful.
 func (d Driver) Waiting() bool { return slices.ContainsFunc(d.s.chains, (*chain).asyncBusy) }
 
-// Close ends the goroutines of the asynchronous steps.
-func (d Driver) Close() { closeAsync(d.s.chains) }
+// Expire ends the alignment timeout of the barriers that the subtask has seen.
+func (d Driver) Expire() { d.s.commands.expire(d.s.seen) }
+
+// Close ends the goroutines and timers of the subtask.
+func (d Driver) Close() {
+	closeAsync(d.s.chains)
+	for _, cp := range d.s.open {
+		cp.stopPatience()
+	}
+}

@@ -19,6 +19,8 @@ type attempt struct {
 	// open is the checkpoint in progress, or nil. next is the ID of the next one.
 	open *checkpoint
 	next record.CheckpointID
+	// expired is the value of next at the last call of expire.
+	expired record.CheckpointID
 	// replaying counts the subtasks that have restored in-flight records left.
 	replaying int
 	// full and stalls are what all states report during the current turn.
@@ -66,7 +68,7 @@ func (a *attempt) addSubtask(i int, from *checkpoint, mesh *exchange.Mesh, resto
 	out.subtask, err = task.New(task.Options{
 		Index: i, Plan: a.plan, Attempt: 1, Waker: a.waker, Source: in, Sink: out, Mesh: mesh, InFlight: 1, NoRetries: !a.job.opts.Retries,
 		Positions: in.start(), JobPositions: from.positions, Restored: restored, Paused: a.replaying > 0,
-		Alignment: task.Alignment{Unaligned: a.job.opts.Unaligned}, ReadAhead: a.job.opts.ReadAhead, Bounded: a.job.bounded, Now: a.job.Now,
+		Alignment: a.job.opts.alignment(), ReadAhead: a.job.opts.ReadAhead, Bounded: a.job.bounded, Now: a.job.Now,
 		State:  func(step int) (task.State, error) { return newState(a, a.plan.Steps[step].Name, i, from), nil },
 		Report: a.report,
 		Keep: func(_ context.Context, _ record.CheckpointID, overtaken []task.Overtaken) (record.InFlight, error) {
@@ -87,8 +89,24 @@ func (a *attempt) turn(ctx context.Context, i int) (worked bool, err error) {
 	a.sinks[i].full = random != nil && random.IntN(3) == 0
 	a.full = random != nil && random.IntN(8) == 0
 	a.stalls = a.full && random.IntN(2) == 0
+	if a.job.opts.Expires && random.IntN(8) == 0 {
+		task.Drive(a.subtasks[i]).Expire()
+	}
 	worked, err = task.Drive(a.subtasks[i]).Turn(ctx)
 	return worked || a.sinks[i].full || a.full, err
+}
+
+// expire ends the alignment timeout of the open checkpoint in all subtasks. One whose barrier has become
+// unaligned waits for that in the others. expire reports whether it was still to do.
+func (a *attempt) expire() bool {
+	if a.open == nil || a.expired == a.next {
+		return false
+	}
+	a.expired = a.next
+	for _, s := range a.subtasks {
+		task.Drive(s).Expire()
+	}
+	return true
 }
 
 // waiting reports whether a subtask needs a reply from a service.

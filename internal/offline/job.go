@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"math"
 	"math/rand/v2"
 	"slices"
 	"time"
@@ -22,6 +23,8 @@ type Options struct {
 	Subtasks, Groups int
 	// Unaligned lets barriers overtake records.
 	Unaligned bool
+	// Expires gives aligned barriers a timeout, which ends at a random turn. It requires Random.
+	Expires bool
 	// Start is the first time of the virtual clock.
 	Start time.Time
 	// IdleByWaiting makes idleness depend on Job.Wait alone. SetClock then makes no partition idle,
@@ -35,6 +38,13 @@ type Options struct {
 	Random *rand.Rand
 	// Retries makes the job wait for an unavailable service. By default the job fails.
 	Retries bool
+}
+
+func (o *Options) alignment() task.Alignment {
+	if o.Expires && !o.Unaligned {
+		return task.Alignment{Timeout: math.MaxInt64}
+	}
+	return task.Alignment{Unaligned: o.Unaligned}
 }
 
 // Job is a running pipeline.
@@ -176,6 +186,9 @@ func (j *Job) run(ctx context.Context, done func() bool) error {
 			if err := j.Step(ctx, j.opts.Random.IntN(4)); err != nil {
 				return err
 			}
+		}
+		if resting == 2 && j.opts.Expires && j.attempt.expire() {
+			resting = 0
 		}
 		if resting == 2 && !done() && j.attempt.waiting() {
 			j.attempt.awaitReply(ctx)

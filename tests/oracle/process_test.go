@@ -2,6 +2,7 @@ package oracle
 
 import (
 	"cmp"
+	"encoding/json"
 	"errors"
 	"fmt"
 	"maps"
@@ -16,6 +17,7 @@ import (
 	"github.com/weirstream/weir"
 	"github.com/weirstream/weir/config"
 	"github.com/weirstream/weir/internal/offline"
+	"github.com/weirstream/weir/record"
 	"github.com/weirstream/weir/topology"
 )
 
@@ -46,7 +48,8 @@ func processWithFaults(t *testing.T, random *rand.Rand, graph *topology.Graph, e
 	t.Helper()
 	o := offline.Options{Graph: graph, Partitions: topology.Partitions{"a": 3}, Start: wallClock, Random: random, Groups: 6, Retries: true}
 	vary := func() {
-		o.Subtasks, o.Unaligned, o.ReadAhead = 1+random.IntN(4), random.IntN(2) == 0, 1<<(4+4*random.IntN(4))
+		o.Subtasks, o.Unaligned, o.ReadAhead = 1+random.IntN(4), random.IntN(3) == 0, 1<<(4+4*random.IntN(4))
+		o.Expires = random.IntN(3) > 0
 	}
 	vary()
 	job, err := offline.Start(o)
@@ -233,10 +236,40 @@ sinks:
 		expect(t, "timers", output(t, job, "fired"), fired)
 		expect(t, "counts by the new key", output(t, job, "moved"), moved)
 		expect(t, "dead letters", output(t, job, "dead").sorted(), dead.sorted())
+		expect(t, "windows of the results", processWindows(t, job), countsByTime(job.Output("out"), job.Output("fired")))
 		if ttl > 0 {
 			expectNoState(t, job, "p")
 		}
 	})
+}
+
+// processWindows returns the time and the count of each row of the topic windows.
+func processWindows(t *testing.T, job *offline.Job) rows {
+	t.Helper()
+	counts := rows{}
+	for _, r := range job.Output("windows") {
+		var row struct{ N int64 }
+		must(t, json.Unmarshal(r.Value, &row))
+		counts.add(string(r.Key), [2]int64{r.Timestamp, row.N})
+	}
+	return counts
+}
+
+// countsByTime returns what processWindows must give if no result is behind its operator's watermark.
+func countsByTime(results ...[]record.Record) rows {
+	byKey, counts := map[string]map[int64]int64{}, rows{}
+	for _, r := range slices.Concat(results...) {
+		if byKey[string(r.Key)] == nil {
+			byKey[string(r.Key)] = map[int64]int64{}
+		}
+		byKey[string(r.Key)][r.Timestamp]++
+	}
+	for key, byTime := range byKey {
+		for _, at := range slices.Sorted(maps.Keys(byTime)) {
+			counts.add(key, [2]int64{at, byTime[at]})
+		}
+	}
+	return counts
 }
 
 func TestProcessWithoutKey(t *testing.T) {
