@@ -126,6 +126,13 @@ bench-time: ## windowed counts against the running count, and the memory of a ba
 	tests/broker/kafka.sh fetch
 	$(GO) test -count=1 -timeout 30m -tags bench -v -run 'TestWindows|TestBackfill' ./tests/bench
 
+QUIX_VERSION := 3.28.1
+.PHONY: bench-call
+bench-call: ## a keyed count with aggregate, process, call to the Python SDK, and Quix Streams; the machine should be idle
+	tests/broker/kafka.sh fetch
+	python3 -m venv $(CACHE)/quix && $(CACHE)/quix/bin/pip install -q quixstreams==$(QUIX_VERSION)
+	BENCH_PYTHON=$(CACHE)/quix/bin/python $(GO) test -count=1 -timeout 20m -tags bench -v -run TestCalls ./tests/bench
+
 GUARDED = $(shell grep -rl --include=*_test.go '^func BenchmarkGuard' . | xargs -n1 dirname | sort -u)
 .PHONY: bench-guard
 bench-guard: ## what a record costs on each hot path, against the least that it can; fails where a change has doubled it

@@ -48,6 +48,8 @@ type rig struct {
 	n           int
 	// source holds further keys of the source, each after a comma.
 	source string
+	// service is the process that the job calls, or 0.
+	service int
 }
 
 func newRig(t *testing.T) *rig {
@@ -116,11 +118,14 @@ type figures struct {
 	us, allocs float64
 	commits    int64
 	peakMiB    float64
+	// serviceUs is the CPU per record of rig.service.
+	serviceUs float64
 }
 
 // add takes a turn into the mean.
 func (f *figures) add(turn figures) {
 	f.us += turn.us / turns
+	f.serviceUs += turn.serviceUs / turns
 	f.allocs += turn.allocs / turns
 	f.commits += turn.commits
 }
@@ -171,6 +176,8 @@ type point struct {
 	cpu     float64
 	mallocs float64
 	commits int64
+	// serviceCPU is that of rig.service.
+	serviceCPU float64
 }
 
 func (r *rig) measure(pid int, address string) figures {
@@ -178,6 +185,7 @@ func (r *rig) measure(pid int, address string) figures {
 	var from, to point
 	for deadline := time.Now().Add(3 * time.Minute); ; time.Sleep(50 * time.Millisecond) {
 		p, ok := read(pid, address)
+		p.serviceCPU, _ = used(r.service)
 		switch {
 		case time.Now().After(deadline):
 			r.t.Fatalf("only %d of %d records after 3 minutes", p.records, r.n)
@@ -189,7 +197,10 @@ func (r *rig) measure(pid int, address string) figures {
 			to = p
 			to.mallocs = mallocs(address)
 			d := float64(to.records - from.records)
-			return figures{us: (to.cpu - from.cpu) * 1e6 / d, allocs: (to.mallocs - from.mallocs) / d, commits: to.commits - from.commits, peakMiB: peakMiB(pid)}
+			return figures{
+				us: (to.cpu - from.cpu) * 1e6 / d, serviceUs: (to.serviceCPU - from.serviceCPU) * 1e6 / d,
+				allocs: (to.mallocs - from.mallocs) / d, commits: to.commits - from.commits, peakMiB: peakMiB(pid),
+			}
 		}
 	}
 }
