@@ -25,6 +25,7 @@ CASES = [
     for file in sorted((HERE / "../../protocol/calls").glob("*.json"))
     for case in json.loads(file.read_bytes())
 ]
+[FULL_REQUEST] = [case["request"] for case in CASES if case["name"] == "every field at once"]
 OPTIONS = {"token": "secret", "max_request_bytes": 1 << 16}
 HEADERS = {"Content-Type": "application/json; charset=utf-8", "Authorization": "Bearer secret"}
 PROBE = '{"version":1,"keys":[]}'
@@ -36,6 +37,15 @@ logging.getLogger("werkzeug").setLevel(logging.ERROR)
 def canonical(value):
     """Return text in which, unlike in Python, 0 differs from false."""
     return json.dumps(value, sort_keys=True)
+
+
+def mutations(value):
+    """Yield copies of a JSON value in which one part is replaced."""
+    yield from (None, True, -1, 0.5, 10**30, "", "\ud800", [], [None], {}, {"a": 1})
+    if isinstance(value, dict):
+        yield from ({**value, k: m} for k in value for m in mutations(value[k]))
+    elif isinstance(value, list):
+        yield from ([m] for m in mutations(value[0]))
 
 
 class Rules:
@@ -99,6 +109,10 @@ class TestBuiltIn(Rules, unittest.TestCase):
         cls.addClassCleanup(process.communicate)
         cls.addClassCleanup(process.terminate)
         cls.port = int(process.stderr.readline().removeprefix(b"listening on http://127.0.0.1:"))
+
+    def test_each_part_of_a_request_may_have_any_type(self):
+        statuses = {self.post("/plain/call", json.dumps(r))[0] for r in mutations(FULL_REQUEST)}
+        self.assertEqual(statuses, {200, 400})
 
     def test_a_body_needs_a_length(self):
         self.assertEqual(self.post("/plain/call", None, **{"Content-Length": "-1"})[0], 411)

@@ -3,6 +3,7 @@
 import asyncio
 import io
 import json
+import sys
 import unittest
 from datetime import datetime, timezone
 from decimal import Decimal
@@ -73,6 +74,12 @@ class TestFunctions(unittest.TestCase):
 
     def test_a_returned_value_is_not_lost_silently(self):
         self.assertIn("ctx.emit", self.failure(lambda ctx, event: {"total": 1}))
+
+    def test_sys_exit_fails_only_its_event(self):
+        async def leave(ctx, event):
+            sys.exit(1)
+
+        self.assertIn("SystemExit", self.failure(leave, 1, 2))
 
     def test_a_context_ends_with_its_event(self):
         contexts = []

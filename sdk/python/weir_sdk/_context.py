@@ -86,7 +86,7 @@ class Context(Generic[S]):
         text = str(value) if type(value) is int else self._codec.encode(value)
         if key is not None or headers is not None or to is not None:
             text += _routing(key, headers, to)
-        size = self._size + byte_length(text)
+        size = self._size + (len(text) if text.isascii() else byte_length(text))
         if size > MAX_RESULT_BYTES or len(results) == MAX_RESULTS:
             raise ValueError(
                 f"the results of one event exceed {MAX_RESULTS} records or {MAX_RESULT_BYTES} bytes"

@@ -105,7 +105,7 @@ class Outcome:
             self._timers = {}
         self._timers.update(changes)
 
-    def reject(self, ctx: Context[Any], event: Event[Any], error: Exception) -> None:
+    def reject(self, ctx: Context[Any], event: Event[Any], error: BaseException) -> None:
         """Send an event to on_error."""
         if isinstance(error, Reject):
             text, flag = str(error) or "rejected", ""

@@ -10,6 +10,9 @@ from ._json import Codec
 from ._reply import Outcome, Reply, describe, log
 from ._request import CallError, Entry, Event, parse
 
+# sys.exit in a function would end only its thread, or the event loop that all calls need.
+_FAILURES = (Exception, SystemExit)
+
 
 @dataclass(frozen=True)
 class Route:
@@ -45,7 +48,7 @@ class CallRoute(Route):
                     break
                 try:
                     outcome.commit(ctx, function(ctx, event))
-                except Exception as error:
+                except _FAILURES as error:
                     outcome.reject(ctx, event, error)
             reply.entries[i] = outcome.finish()
         return reply.body()
@@ -70,7 +73,7 @@ class CallRoute(Route):
                     break
                 try:
                     outcome.commit(ctx, await self.function(ctx, event))
-                except Exception as error:
+                except _FAILURES as error:
                     outcome.reject(ctx, event, error)
             reply.entries[i] = outcome.finish()
 
@@ -84,7 +87,7 @@ class DeliverRoute(Route):
                 returned = self.function(event)
                 if inspect.isawaitable(returned):
                     raise TypeError("the function returned an awaitable; declare it with async def")
-            except Exception as error:
+            except _FAILURES as error:
                 raise _undelivered(event, error) from None
         return b'{"keys":[]}'
 
@@ -92,7 +95,7 @@ class DeliverRoute(Route):
         for event in self._events(body):
             try:
                 await self.function(event)
-            except Exception as error:
+            except _FAILURES as error:
                 raise _undelivered(event, error) from None
         return b'{"keys":[]}'
 
@@ -101,6 +104,6 @@ class DeliverRoute(Route):
         return [event for _, events in entries for event in events]
 
 
-def _undelivered(event: Event[Any], error: Exception) -> CallError:
+def _undelivered(event: Event[Any], error: BaseException) -> CallError:
     log.error("the function failed on %s", describe(event), exc_info=error)
     return CallError(500, f"the function failed on {describe(event)}: {type(error).__name__}")

@@ -4,7 +4,13 @@ import type { IncomingMessage, ServerResponse } from "node:http";
 
 import { Router } from "./http.js";
 import type { Log } from "./reply.js";
-import { type CallFunction, callRoute, type DeliverFunction, deliverRoute, type Route } from "./routes.js";
+import {
+  type CallFunction,
+  callRoute,
+  type DeliverFunction,
+  deliverRoute,
+  type Route,
+} from "./routes.js";
 import { serve, type ServeOptions, type Service } from "./server.js";
 
 /** The settings of all functions of an App. */
@@ -44,7 +50,8 @@ export class App {
     fn: CallFunction<E, S, R>,
     { concurrency = 64 }: CallOptions = {},
   ): this {
-    if (!Number.isInteger(concurrency) || concurrency < 1) throw new RangeError("concurrency must be at least 1");
+    if (!Number.isInteger(concurrency) || concurrency < 1)
+      throw new RangeError("concurrency must be at least 1");
     return this.#add(path, fn, callRoute(fn as CallFunction, concurrency, this.#log));
   }
 
@@ -57,7 +64,11 @@ export class App {
   }
 
   /** A request listener for node:http, and a middleware for Express. */
-  readonly handler = (request: IncomingMessage, response: ServerResponse, next?: () => void): void => {
+  readonly handler = (
+    request: IncomingMessage,
+    response: ServerResponse,
+    next?: () => void,
+  ): void => {
     this.#router.handle(request, response, next);
   };
 

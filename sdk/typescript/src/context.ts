@@ -94,7 +94,9 @@ export class Effects implements Context {
     const text = encode(value) + (options === undefined ? "" : routing(options));
     const size = this.size + Buffer.byteLength(text);
     if (size > MAX_RESULT_BYTES || this.results.length === MAX_RESULTS) {
-      throw new RangeError(`the results of one event exceed ${MAX_RESULTS} records or ${MAX_RESULT_BYTES} bytes`);
+      throw new RangeError(
+        `the results of one event exceed ${MAX_RESULTS} records or ${MAX_RESULT_BYTES} bytes`,
+      );
     }
     this.size = size;
     this.results.push(`{"value":${text},"of":${this.#index}}`);
@@ -123,7 +125,9 @@ export class Effects implements Context {
 
   #checkOpen(): void {
     if (this.ended) {
-      throw new Error("the function has returned, so its context can no longer be used; is an await missing?");
+      throw new Error(
+        "the function has returned, so its context can no longer be used; is an await missing?",
+      );
     }
   }
 }
@@ -131,17 +135,21 @@ export class Effects implements Context {
 /** Returns the optional members of a result, each after a comma. */
 function routing({ key, headers, to, ...unknown }: EmitOptions): string {
   const [misspelled] = Object.keys(unknown);
-  if (misspelled !== undefined) throw new TypeError(`emit has no option ${misspelled}; use key, headers or to`);
+  if (misspelled !== undefined)
+    throw new TypeError(`emit has no option ${misspelled}; use key, headers or to`);
   let text = "";
   if (key instanceof Uint8Array) text += `,"key_base64":"${Buffer.from(key).toString("base64")}"`;
   else if (key !== undefined) text += `,"key":${quote("the key of a result", key)}`;
-  const members = Object.entries(headers ?? {}).map(([k, v]) => `${quote("a header", k)}:${quote("a header", v)}`);
+  const members = Object.entries(headers ?? {}).map(
+    ([k, v]) => `${quote("a header", k)}:${quote("a header", v)}`,
+  );
   if (members.length > 0) text += `,"headers":{${members.join(",")}}`;
   if (to !== undefined) text += `,"to":${quote("the name of a branch", to)}`;
   return text;
 }
 
 function quote(what: string, text: unknown): string {
-  if (typeof text !== "string" || LONE_SURROGATE.test(text)) throw new TypeError(`${what} must be a well-formed string`);
+  if (typeof text !== "string" || LONE_SURROGATE.test(text))
+    throw new TypeError(`${what} must be a well-formed string`);
   return JSON.stringify(text);
 }

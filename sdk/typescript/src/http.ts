@@ -39,14 +39,21 @@ export class Router {
   async #run(request: IncomingMessage, route: Route | undefined): Promise<string> {
     this.#authorize(request.headers.authorization ?? "");
     if (!route) {
-      throw new CallError(404, `no function has this path; use one of: ${[...this.routes.keys()].join(", ")}`);
+      throw new CallError(
+        404,
+        `no function has this path; use one of: ${[...this.routes.keys()].join(", ")}`,
+      );
     }
     if (request.method !== "POST") throw new CallError(405, "the method must be POST");
-    if (request.headers["content-type"]?.split(";", 1)[0]?.trim().toLowerCase() !== "application/json") {
+    if (
+      request.headers["content-type"]?.split(";", 1)[0]?.trim().toLowerCase() !== "application/json"
+    ) {
       throw new CallError(415, "the Content-Type must be application/json");
     }
     this.#checkSize(Number(request.headers["content-length"] ?? 0));
-    return route(parse(request.readableEnded ? parsedBody(request) : decodeBody(await this.#read(request))));
+    return route(
+      parse(request.readableEnded ? parsedBody(request) : decodeBody(await this.#read(request))),
+    );
   }
 
   #authorize(header: string): void {
@@ -58,7 +65,8 @@ export class Router {
   }
 
   #checkSize(size: number): void {
-    if (size > this.#limit) throw new CallError(413, `the body exceeds ${this.#limit} bytes; raise maxRequestBytes`);
+    if (size > this.#limit)
+      throw new CallError(413, `the body exceeds ${this.#limit} bytes; raise maxRequestBytes`);
   }
 
   async #read(request: IncomingMessage): Promise<Buffer> {
@@ -79,7 +87,9 @@ export class Router {
   #fail(response: ServerResponse, error: unknown): void {
     if (!(error instanceof CallError)) this.#log("a call failed", error);
     const { status, message } =
-      error instanceof CallError ? error : { status: 500, message: "the call failed; see the service's log" };
+      error instanceof CallError
+        ? error
+        : { status: 500, message: "the call failed; see the service's log" };
     send(response, status, JSON.stringify({ error: message }));
   }
 }
@@ -97,7 +107,10 @@ function parsedBody(request: IncomingMessage): unknown {
   const { body } = request as { body?: unknown };
   if (typeof body === "string" || body instanceof Uint8Array) return decodeBody(body);
   if (hasUnsafeNumber(body)) {
-    throw new CallError(500, "a body parser may have rounded a number beyond 2^53; mount Weir's handler before it");
+    throw new CallError(
+      500,
+      "a body parser may have rounded a number beyond 2^53; mount Weir's handler before it",
+    );
   }
   return body;
 }
@@ -106,7 +119,10 @@ function send(response: ServerResponse, status: number, body: string): void {
   if (response.headersSent) return; // a middleware has answered, after a timeout for example
   if (status === 401) response.setHeader("www-authenticate", "Bearer");
   if (status === 405) response.setHeader("allow", "POST");
-  response.writeHead(status, { "content-type": "application/json", "content-length": Buffer.byteLength(body) });
+  response.writeHead(status, {
+    "content-type": "application/json",
+    "content-length": Buffer.byteLength(body),
+  });
   response.end(body);
 }
 

@@ -44,7 +44,8 @@ export class Outcome {
     if (this.#reply.size > MAX_REPLY_BYTES) {
       throw new CallError(500, `the reply exceeds ${MAX_REPLY_BYTES} bytes; lower call.batch`);
     }
-    if (this.#reply.eventTime && this.#due && now > Math.min(...this.#due.values())) return undefined;
+    if (this.#reply.eventTime && this.#due && now > Math.min(...this.#due.values()))
+      return undefined;
     return new Effects(this.#handled, now, this.#state);
   }
 

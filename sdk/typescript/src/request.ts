@@ -76,7 +76,8 @@ function parseEntry(fields: unknown, place: string, now: number | undefined, raw
   }
   let binaryKey: Uint8Array | undefined;
   if (key === null && "key_base64" in fields) {
-    if (!isBase64(fields.key_base64)) throw new CallError(400, `${place}.key_base64: expected base64`);
+    if (!isBase64(fields.key_base64))
+      throw new CallError(400, `${place}.key_base64: expected base64`);
     binaryKey = Buffer.from(fields.key_base64, "base64");
   }
   const events = fields.events.map((item: unknown, i) => {
@@ -102,16 +103,30 @@ interface EventFields {
 function problemOf(item: unknown, raw: boolean): string | undefined {
   if (!isObject(item)) return "expected an object";
   // A producer can give a record any 64-bit timestamp.
-  if (!(isInteger(item.time) || typeof item.time === "bigint") || ("due" in item && !isInteger(item.due))) {
+  if (
+    !(isInteger(item.time) || typeof item.time === "bigint") ||
+    ("due" in item && !isInteger(item.due))
+  ) {
     return "time and due must be integers";
+  }
+  const binary = item.headers_base64 ?? NONE;
+  if (binary !== NONE && !(isObject(binary) && Object.values(binary).every(isBase64))) {
+    return "headers_base64 must be an object of base64 strings";
   }
   if (!("value" in item)) {
     return typeof item.timer === "string" ? undefined : "expected a value or the name of a timer";
   }
-  return raw && item.value !== null && !isBase64(item.value) ? "a raw value must be base64" : undefined;
+  return raw && item.value !== null && !isBase64(item.value)
+    ? "a raw value must be base64"
+    : undefined;
 }
 
-function toEvent(f: EventFields, key: string | null, binaryKey: Uint8Array | undefined, raw: boolean): Event {
+function toEvent(
+  f: EventFields,
+  key: string | null,
+  binaryKey: Uint8Array | undefined,
+  raw: boolean,
+): Event {
   const kind = f.value === undefined ? "timer" : f.value === null ? "tombstone" : "record";
   return {
     kind,
@@ -127,7 +142,9 @@ function toEvent(f: EventFields, key: string | null, binaryKey: Uint8Array | und
 }
 
 function decodeHeaders(headers: Record<string, string>): Record<string, Uint8Array> {
-  return Object.fromEntries(Object.entries(headers).map(([name, v]) => [name, Buffer.from(v, "base64")]));
+  return Object.fromEntries(
+    Object.entries(headers).map(([name, v]) => [name, Buffer.from(v, "base64")]),
+  );
 }
 
 function isObject(value: unknown): value is Fields {

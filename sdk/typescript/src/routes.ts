@@ -47,7 +47,8 @@ export function callRoute(fn: CallFunction, concurrency: number, log: Log): Rout
 export function deliverRoute(fn: DeliverFunction, log: Log): Route {
   return async ({ entries }) => {
     for (const { event } of entries.flatMap((entry) => entry.events)) {
-      if (event.kind === "timer") throw new CallError(400, "this path is for deliver, which has no timers");
+      if (event.kind === "timer")
+        throw new CallError(400, "this path is for deliver, which has no timers");
       try {
         await fn(event);
       } catch (error) {

@@ -51,10 +51,16 @@ export async function serve(listener: RequestListener, options: ServeOptions): P
   return { address, close };
 }
 
-async function listen(server: Server, { host = "127.0.0.1", port = 8080, socket }: ServeOptions): Promise<string> {
+async function listen(
+  server: Server,
+  { host = "127.0.0.1", port = 8080, socket }: ServeOptions,
+): Promise<string> {
   if (socket !== undefined) await removeStale(socket);
   await once(server.listen(socket === undefined ? { host, port } : { path: socket }), "listening");
-  return socket ?? `http://${host.includes(":") ? `[${host}]` : host}:${(server.address() as AddressInfo).port}`;
+  return (
+    socket ??
+    `http://${host.includes(":") ? `[${host}]` : host}:${(server.address() as AddressInfo).port}`
+  );
 }
 
 /** Removes the socket file of a killed process. Any other file stays, and listening fails. */

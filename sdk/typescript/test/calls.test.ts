@@ -37,7 +37,9 @@ async function check(url: string, c: Case): Promise<void> {
   assert.equal(status, c.status ?? 200, body);
   if (c.error) return assert.ok((parse(body) as { error: string }).error.includes(c.error), body);
   const reply = parse(body) as { keys: { reject?: { error?: string; unexpected?: boolean }[] }[] };
-  for (const rejection of reply.keys.flatMap((entry) => entry.reject ?? []).filter((r) => r.unexpected)) {
+  for (const rejection of reply.keys
+    .flatMap((entry) => entry.reject ?? [])
+    .filter((r) => r.unexpected)) {
     assert.ok(rejection.error);
     delete rejection.error;
   }
@@ -70,6 +72,15 @@ async function checkStatuses(url: string): Promise<void> {
   }
 }
 
+/** Yields copies of a JSON value in which one part is replaced. */
+function* mutations(value: unknown): Generator {
+  yield* [null, true, -1, 0.5, `#${10n ** 30n}`, "", "\ud800", [], [null], {}, { a: 1 }];
+  if (typeof value !== "object" || value === null) return;
+  for (const [name, part] of Object.entries(value)) {
+    for (const m of mutations(part)) yield Array.isArray(value) ? [m] : { ...value, [name]: m };
+  }
+}
+
 async function startExpress(t: TestContext, ...before: RequestHandler[]): Promise<string> {
   const api = express().use("/weir", ...before, app.handler);
   api.post("/weir/own", (_, response) => void response.send("own"));
@@ -85,6 +96,13 @@ await test("the built-in server", async (t) => {
   assert.match(service.address, /^http:\/\/127\.0\.0\.1:/);
   await checkAll(t, service.address, cases);
   await checkStatuses(service.address);
+  await t.test("each part of a request may have any type", async () => {
+    const statuses = new Set<number | undefined>();
+    for (const request of mutations(cases.find((c) => c.name === "every field at once")?.request)) {
+      statuses.add((await post(`${service.address}/plain/call`, stringify(request))).status);
+    }
+    assert.deepEqual(statuses, new Set([200, 400]));
+  });
 });
 
 await test("Express", async (t) => {
@@ -95,7 +113,11 @@ await test("Express", async (t) => {
 });
 
 await test("Express after express.raw", async (t) => {
-  await checkAll(t, await startExpress(t, express.raw({ type: "*/*" })), cases.filter((c) => c.body !== ""));
+  await checkAll(
+    t,
+    await startExpress(t, express.raw({ type: "*/*" })),
+    cases.filter((c) => c.body !== ""),
+  );
 });
 
 await test("Express after express.json, which rounds long integers", async (t) => {

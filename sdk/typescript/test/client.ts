@@ -4,8 +4,15 @@ import { text } from "node:stream/consumers";
 
 /** Posts JSON. An option replaces the default of the same name. */
 export async function post(url: string, body: string | Buffer, options: RequestOptions = {}) {
-  const headers = { "content-type": "application/json; charset=utf-8", authorization: "Bearer secret" };
-  const sent = request(url, { method: "POST", ...options, headers: { ...headers, ...options.headers } });
+  const headers = {
+    "content-type": "application/json; charset=utf-8",
+    authorization: "Bearer secret",
+  };
+  const sent = request(url, {
+    method: "POST",
+    ...options,
+    headers: { ...headers, ...options.headers },
+  });
   const [response] = (await once(sent.end(body), "response")) as [IncomingMessage];
   return { status: response.statusCode, body: await text(response) };
 }

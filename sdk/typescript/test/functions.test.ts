@@ -13,24 +13,66 @@ async function send(app: App, body: string): Promise<string> {
   return (await post(`${service.address}/f`, body).finally(() => service.close())).body;
 }
 
-function run<E, S>(fn: CallFunction<E, S>, body = callOf([1]), options?: CallOptions): Promise<string> {
+function run<E, S>(
+  fn: CallFunction<E, S>,
+  body = callOf([1]),
+  options?: CallOptions,
+): Promise<string> {
   return send(new App().call("/f", fn, options), body);
 }
 
 await test("a value that JSON would change fails its event and is logged", async () => {
-  const values = [2 ** 53, undefined, [undefined], new Array(1), new Map(), new Date(NaN), () => 1, Promise.resolve()];
+  const values = [
+    2 ** 53,
+    undefined,
+    [undefined],
+    new Array(1),
+    new Map(),
+    new Date(NaN),
+    () => 1,
+    Promise.resolve(),
+  ];
   const logged: string[] = [];
   const app = new App({ log: (message) => logged.push(message) });
   app.call<number>("/f", (ctx, event) => ctx.emit(values[event.value ?? 0]));
   assert.doesNotMatch(await send(app, callOf([...values.keys()])), /"emit"/);
-  assert.deepEqual(logged, Array<string>(values.length).fill("the function failed on the record t/0/1"));
+  assert.deepEqual(
+    logged,
+    Array<string>(values.length).fill("the function failed on the record t/0/1"),
+  );
 });
 
 await test("only integers beyond the safe range are bigints", async () => {
   const seen: unknown[] = [];
-  const text = '[9007199254740991, 9007199254740992,-9007199254740993,1234567890123456.5,1e300,"\\":9007199254740993"]';
+  const text =
+    '[9007199254740991, 9007199254740992,-9007199254740993,1234567890123456.5,1e300,"\\":9007199254740993"]';
   await run((_, event) => void seen.push(event.value), callOf([text]));
-  assert.deepEqual(seen, [[2 ** 53 - 1, 2n ** 53n, -(2n ** 53n) - 1n, 1234567890123456.5, 1e300, '":9007199254740993']]);
+  assert.deepEqual(seen, [
+    [2 ** 53 - 1, 2n ** 53n, -(2n ** 53n) - 1n, 1234567890123456.5, 1e300, '":9007199254740993'],
+  ]);
+});
+
+await test("random values pass through unchanged", async () => {
+  let seed = 1;
+  const random = (n: number): number => (seed = (seed * 48271) % 2147483647) % n;
+  const times = (n: number, part: (i: number) => string): string[] =>
+    Array.from({ length: random(n) }, (_, i) => part(i));
+  const integer = (): string =>
+    ["", "-"][random(2)] + "1" + times(30, () => String(random(10))).join("");
+  const string = (): string =>
+    JSON.stringify(
+      times(6, () => ['"', "\\", ":", ",", "[", "é"][random(7)] ?? integer()).join(""),
+    );
+  const array = (): string => `[${times(4, value).join()}]`;
+  const object = (): string =>
+    `{${times(4, (i) => `"k${i}${string().slice(1)}:${value()}`).join()}}`;
+  const value = (): string => ([string, array, object][random(5)] ?? integer)();
+  const values = Array.from({ length: 1000 }, value);
+  const reply = await run((ctx, event) => ctx.emit(event.value), callOf(values));
+  assert.equal(
+    reply,
+    `{"keys":[{"emit":[${values.map((v, i) => `{"value":${v},"of":${i}}`).join()}]}]}`,
+  );
 });
 
 await test("the next event of a call reads state as the next call would", async () => {
@@ -73,11 +115,14 @@ await test("async keys overlap up to the bound", async () => {
 
 await test("deliver keeps the order and stops at an exception", async () => {
   const seen: unknown[] = [];
-  const app = new App({ log: () => seen.push("logged") }).deliver<number>("/f", async ({ value }) => {
-    for (let i = value ?? 0; i < 5; i++) await setImmediate();
-    assert.notEqual(value, 3);
-    seen.push(value);
-  });
+  const app = new App({ log: () => seen.push("logged") }).deliver<number>(
+    "/f",
+    async ({ value }) => {
+      for (let i = value ?? 0; i < 5; i++) await setImmediate();
+      assert.notEqual(value, 3);
+      seen.push(value);
+    },
+  );
   assert.match(await send(app, callOf([1], [2], [3], [4])), /failed on the record/);
   assert.deepEqual(seen, [1, 2, "logged"]);
 });
@@ -88,6 +133,12 @@ await test("mistakes in the setup are refused", () => {
   assert.throws(() => app.deliver("/f", nothing), /already/);
   assert.throws(() => app.call("g", nothing), /slash/);
   assert.throws(() => app.call("/g", nothing, { concurrency: 0 }), /concurrency/);
-  assert.throws(() => app.deliver("/g", function* () { yield 1; }), /yield/);
+  assert.throws(
+    () =>
+      app.deliver("/g", function* () {
+        yield 1;
+      }),
+    /yield/,
+  );
   assert.throws(() => new App({ token: undefined }), /token/);
 });

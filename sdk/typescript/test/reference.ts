@@ -25,7 +25,8 @@ function operations(ctx: Context): Record<string, (...args: never[]) => unknown>
     emit_invalid: (kind: string) => ctx.emit(invalid(kind)),
     set_invalid: (kind: string) => (ctx.state = invalid(kind)),
     set_text: (n: number) => (ctx.state = "é".repeat(n)),
-    emit_texts: (count: number, n: number) => Array.from({ length: count }, () => ctx.emit("é".repeat(n))),
+    emit_texts: (count: number, n: number) =>
+      Array.from({ length: count }, () => ctx.emit("é".repeat(n))),
     timers: (length: number) => Array.from({ length }, (_, i) => ctx.setTimer(String(i), 5000)),
   };
 }
@@ -48,7 +49,9 @@ function describe(ctx: Context, event: Event): object {
     ...(value instanceof Uint8Array ? { bytes: hex(value) } : { value: value ?? undefined }),
     tombstone: event.kind === "tombstone" || undefined,
     headers: unlessEmpty(Object.entries(event.headers)),
-    binary_headers: unlessEmpty(Object.entries(event.binaryHeaders).map(([name, v]) => [name, hex(v)])),
+    binary_headers: unlessEmpty(
+      Object.entries(event.binaryHeaders).map(([name, v]) => [name, hex(v)]),
+    ),
     binary_key: event.binaryKey && hex(event.binaryKey),
   };
 }
