@@ -2,7 +2,7 @@
 version: "2"
 
 run:
-  build-tags: [integration, failpoint]
+  build-tags: [integration, failpoint, sdk]
   timeout: 15m
 
 linters:

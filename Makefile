@@ -19,7 +19,7 @@ unexport $(filter WEIR__%,$(.VARIABLES))
 
 # These targets compile as "make build" does. So they test what ships, and every dependency is compiled only once.
 # "make lint" runs go vet, which would otherwise analyze all dependencies for each of them.
-AS_SHIPPED := test lint bench-guard integration integration-old chaos
+AS_SHIPPED := test lint sdk bench-guard integration integration-old chaos
 $(AS_SHIPPED): export CGO_ENABLED := 0
 $(AS_SHIPPED): export GOFLAGS := $(GOFLAGS) -trimpath -vet=off
 
@@ -53,6 +53,12 @@ $(LINT):
 	@mkdir -p $(@D)
 	@GOBIN=$(@D) GOFLAGS=-trimpath $(GO) install github.com/golangci/golangci-lint/v2/cmd/golangci-lint@$(LINT_VERSION)
 	@mv $(@D)/golangci-lint $@
+
+.PHONY: sdk
+sdk: ## the Python and TypeScript SDKs: linters, tests, installation, examples; needs Python 3.11, Node.js 20, Java 17 and Maven
+	sdk/check.sh & checks=$$!; \
+	$(GO) test -count=1 -timeout 15m -tags sdk -run '^TestService' ./tests/docs; pages=$$?; \
+	wait $$checks && exit $$pages
 
 INTEGRATION_TESTS = $(shell grep -rhoE --include='*_integration_test.go' '^func Test[A-Za-z0-9]+' . | sed 's/^func //' | sort -u | paste -sd '|')
 
