@@ -22,7 +22,7 @@ func callFailures() []CallFailure { return []CallFailure{CallNotNow, CallMisconf
 
 // Service describes the calls of an operator with call, or of a sink with deliver.
 type Service struct {
-	// Operator is the name of the operator or the sink.
+	// Operator is the name of the operator, or SINK.deliver.
 	Operator string `json:"operator"`
 	// Calls and Events count the attempts that had events, including the failed ones.
 	Calls   int64 `json:"calls"`

@@ -1,6 +1,7 @@
 package sidecar_test
 
 import (
+	"bytes"
 	"context"
 	"fmt"
 	"net/http"
@@ -146,6 +147,23 @@ func TestDeliverStartsAtTheEndAndLosesNothingAfterThat(t *testing.T) {
 	}
 }
 
+// Another producer writes an aborted record, an invalid one, and more than the reader may buffer.
+func TestDeliverPostsTheCommittedRecordsOfOtherProducers(t *testing.T) {
+	t.Parallel()
+	b := newDeliverBench(t, kafkatest.Fake(t).Endpoint)
+	b.processUndelivered(10)
+	other := b.e.Transactional("other")
+	other.Begin().Write(b.copies, kafkatest.Record{Value: []byte("aborted")}).Abort()
+	other.Begin().Write(b.copies, kafkatest.Record{Value: []byte("\xff")}).Commit()
+	large := kafkatest.Record{Value: bytes.Repeat([]byte("x"), b.settings.Buffers.Prefetch/2)}
+	b.e.Produce(b.copies, slices.Repeat([]kafkatest.Record{large}, 8)...)
+	want := b.e.ReadCommitted(b.copies)
+	want[slices.IndexFunc(want, func(r kafkatest.Record) bool { return r.Value[0] == 0xff })].Value = []byte("/w==")
+	b.start()
+	b.awaitExactly(want)
+	b.stop()
+}
+
 func TestAHangingServiceHoldsUpOnlyTheDelivery(t *testing.T) {
 	t.Parallel()
 	b := newDeliverBench(t, kafkatest.Fake(t).Endpoint)
@@ -162,7 +180,9 @@ func TestAHangingServiceHoldsUpOnlyTheDelivery(t *testing.T) {
 		b.produce(100)
 		b.awaitCopies()
 	}
-	b.awaitStatus("the lag", func(s admin.Status) bool { return len(s.Deliveries) == 2 && s.Deliveries[0].Lag+s.Deliveries[1].Lag >= 200 })
+	b.awaitStatus("the lag", func(s admin.Status) bool {
+		return len(s.Deliveries) == 2 && s.Deliveries[0].Lag+s.Deliveries[1].Lag >= 200
+	})
 	b.stop()
 	b.service.Answer(nil)
 	close(release)
@@ -234,6 +254,9 @@ func TestAnIdleJobStoresAnAdvancedCursor(t *testing.T) {
 	b.start()
 	b.awaitCopies()
 	awaitIdle(b.e, b.job)
+	b.awaitStatus("the outage", func(s admin.Status) bool {
+		return len(s.Services) == 1 && s.Services[0].Operator == "copies.deliver" && s.Services[0].Retries > 0 && len(s.Services[0].Outages) == 1
+	})
 	b.service.Answer(nil)
 	b.awaitDelivered()
 	results := b.e.ReadCommitted(b.copies)
