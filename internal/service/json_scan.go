@@ -8,6 +8,7 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+	"unicode/utf8"
 
 	"github.com/weirstream/weir/internal/clip"
 	"github.com/weirstream/weir/internal/nearest"
@@ -22,8 +23,11 @@ type jsonScanner struct {
 	text *[]byte
 }
 
+// spaces has a bit for each character of white space.
+const spaces uint64 = 1<<' ' | 1<<'\t' | 1<<'\r' | 1<<'\n'
+
 func (s *jsonScanner) advance(to int) {
-	for to < len(s.data) && s.data[to] <= ' ' && strings.IndexByte(" \t\r\n", s.data[to]) >= 0 {
+	for to < len(s.data) && s.data[to] <= ' ' && spaces>>s.data[to]&1 != 0 {
 		to++
 	}
 	s.at = to
@@ -90,6 +94,9 @@ func (s *jsonScanner) str() ([]byte, error) {
 	if !s.sees('"') {
 		return nil, s.mismatch("a string")
 	}
+	if text, ok := s.plainString(); ok {
+		return text, nil
+	}
 	quoted, err := s.value()
 	if err != nil {
 		return nil, err
@@ -100,6 +107,21 @@ func (s *jsonScanner) str() ([]byte, error) {
 	start := len(*s.text)
 	*s.text, err = lazyjson.Unquote(*s.text, quoted)
 	return since(*s.text, start), err
+}
+
+// plainString reads the next string if it is ASCII without escape sequences, as most names are.
+func (s *jsonScanner) plainString() (text []byte, ok bool) {
+	text = s.data[s.at+1:]
+	for i, c := range text {
+		if c == '"' {
+			s.advance(s.at + i + 2)
+			return text[:i:i], true
+		}
+		if c < ' ' || c == '\\' || c >= utf8.RuneSelf {
+			break
+		}
+	}
+	return nil, false
 }
 
 func (s *jsonScanner) boolean() (bool, error) {
@@ -128,6 +150,9 @@ func (s *jsonScanner) integer(least, most int64, want string) (int64, error) {
 // parseInteger returns the exact value of valid JSON such as 12, 12.0 or 1.2e1. It reports false for
 // anything but a whole number in the range of int64.
 func parseInteger(text []byte) (int64, bool) {
+	if n, ok := parseDigits(text); ok {
+		return n, true
+	}
 	text, negative := bytes.CutPrefix(text, []byte("-"))
 	if text[0] < '0' || text[0] > '9' {
 		return 0, false
@@ -144,6 +169,18 @@ func parseInteger(text []byte) (int64, bool) {
 		return int64(-n), ok && n <= -math.MinInt64
 	}
 	return int64(n), ok && n <= math.MaxInt64
+}
+
+// parseDigits is the fast path of parseInteger: only digits, and too few to overflow.
+func parseDigits(text []byte) (n int64, ok bool) {
+	const maxDigits = 18
+	for _, c := range text {
+		if c < '0' || c > '9' {
+			return 0, false
+		}
+		n = n*10 + int64(c-'0')
+	}
+	return n, len(text) <= maxDigits
 }
 
 // leadingDigits returns the number that the first count digits of a decimal form, padded with zeros.
@@ -227,7 +264,10 @@ func (s *jsonScanner) fields(known []string, field func(name string) error) erro
 		if i > 0 && s.word(null) {
 			return nil
 		}
-		return at(known[i], field(known[i]))
+		if err := field(known[i]); err != nil {
+			return at(known[i], err)
+		}
+		return nil
 	})
 }
 

@@ -3,7 +3,9 @@ package service
 import (
 	"bytes"
 	"encoding/json"
+	"errors"
 	"os"
+	"path/filepath"
 	"strings"
 	"testing"
 	"unicode/utf8"
@@ -154,5 +156,39 @@ func TestJSONFollowsOpenAPI(t *testing.T) {
 		if validate("Outcome", []byte(outcome)) == nil {
 			t.Errorf("the schema accepts %s, which the decoder refuses: %s", outcome, invalidOutcomes[outcome])
 		}
+	}
+}
+
+// The SDKs give these replies, so Weir must accept them.
+func TestRecordedCalls(t *testing.T) {
+	files, err := filepath.Glob(protocolDir + "calls/*.json")
+	must(t, err)
+	validate, replies := openAPI(t), 0
+	for _, file := range files {
+		var cases []struct {
+			Name, Path     string
+			Request, Reply json.RawMessage
+		}
+		text, err := os.ReadFile(file)
+		must(t, err)
+		must(t, json.Unmarshal(text, &cases))
+		for _, c := range cases {
+			var request struct{ Keys []struct{ Events []struct{} } }
+			if c.Reply == nil || c.Request == nil || c.Path == "/deliver" {
+				continue
+			}
+			must(t, json.Unmarshal(c.Request, &request))
+			var events []int
+			for _, entry := range request.Keys {
+				events = append(events, len(entry.Events))
+			}
+			if err := errors.Join(decodeJSON(c.Reply, callOf(events...), new(Reply)), validate("Reply", c.Reply)); err != nil {
+				t.Errorf("%s: %s: %v", filepath.Base(file), c.Name, err)
+			}
+			replies++
+		}
+	}
+	if replies == 0 {
+		t.Error("no recorded reply was found")
 	}
 }
