@@ -18,8 +18,9 @@
 // job can change both through a checkpoint.
 //
 // Stored state can also be read without a job. Walk visits every entry of a checkpoint in order,
-// for savepoints and state migration. Find looks up one key of a checkpoint in place, and Sorted
-// does the same for a savepoint. DumpFile writes a snapshot file, which the API calls a dump.
+// for savepoints and state migration. Find and package lookup read keys of a checkpoint in place,
+// and Sorted does the same for a savepoint. DumpFile writes a snapshot file, which the API calls a
+// dump.
 //
 // # Why the background needs no lock
 //

@@ -103,6 +103,7 @@ func open(dir string, o Config, readOnly bool) (*DB, error) {
 	}
 	d.many = multiget.New(options, tableFiles{o.FS, dir, shared.files, damaged})
 	options.ReadOnly, options.DisableAutomaticCompactions = readOnly && len(left) == 0, readOnly
+	options.DisableTableStats = readOnly // only compactions need them
 	err = recovering(func() error {
 		if err := failed.Load(); err != nil {
 			return *err
@@ -183,22 +184,28 @@ func recovering(failed, call func() error) (err error) {
 // Get looks up one key. The value is valid until the next call. Only one goroutine may call Get.
 func (d *DB) Get(table uint32, group record.KeyGroup, key []byte) ([]byte, bool, error) {
 	d.key = append(layout.AppendPrefix(d.key[:0], table, group), key...)
+	grown, value, found, err := d.get(d.value[:0], d.key)
+	d.value = grown
+	return value, found, err
+}
+
+// get appends the value of a database key to buffer, and returns both. Any goroutine may call it.
+func (d *DB) get(buffer, key []byte) (grown, value []byte, found bool, err error) {
 	d.blobs.Readers.RLock()
 	defer d.blobs.Readers.RUnlock()
 	var held io.Closer // the entry, until the value is copied
-	grown, value, found, err := d.blobs.Get(d.value[:0], d.key, func() (entry []byte, err error) {
-		if entry, held, err = d.db.Get(d.key); errors.Is(err, pebble.ErrNotFound) {
+	grown, value, found, err = d.blobs.Get(buffer, key, func() (entry []byte, err error) {
+		if entry, held, err = d.db.Get(key); errors.Is(err, pebble.ErrNotFound) {
 			return nil, nil
 		} else if err != nil {
 			return nil, fmt.Errorf("reading the state database: %w", err)
 		}
 		return entry, nil
 	})
-	d.value = grown
 	if held != nil {
 		err = errors.Join(err, held.Close())
 	}
-	return value, found, err
+	return grown, value, found, err
 }
 
 // scan calls f for each key from lower on, below upper.
@@ -223,10 +230,15 @@ func (d *DB) scan(lower, upper []byte, f func(key, value []byte) error) (err err
 // Scan calls f for the entries of one key group of a table in order, starting at the key from. It
 // omits keys that are only in pending SSTables.
 func (d *DB) Scan(table uint32, group record.KeyGroup, from []byte, f func(key, value []byte) error) error {
+	return d.scanValues(append(layout.AppendPrefix(nil, table, group), from...), layout.UpperBound(table, group), f)
+}
+
+// scanValues is scan with the operator's keys and values in place of the database's.
+func (d *DB) scanValues(lower, upper []byte, f func(key, value []byte) error) error {
 	d.blobs.Readers.RLock()
 	defer d.blobs.Readers.RUnlock()
 	var buffer, value []byte
-	return d.scan(append(layout.AppendPrefix(nil, table, group), from...), layout.UpperBound(table, group), func(key, entry []byte) (err error) {
+	return d.scan(lower, upper, func(key, entry []byte) (err error) {
 		var found bool
 		buffer, value, found, err = d.blobs.Get(buffer[:0], key, func() ([]byte, error) { return entry, nil })
 		if !found {

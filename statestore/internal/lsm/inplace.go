@@ -51,30 +51,6 @@ func (f *inPlace) table(name string) (record.Blob, bool) {
 
 const inPlaceDir = "/db"
 
-// Find looks up one key in a stored database, reading only the blocks that it needs. base is a
-// result of layout.DatabasesOf. exists is false if the database does not have the table or the key.
-func Find(ctx context.Context, base record.StateHandle, o Config, files Files, table string, group record.KeyGroup, key []byte) (
-	value []byte, exists bool, err error) {
-	db, err := openInPlace(ctx, base, o, files)
-	if err != nil {
-		return nil, false, err
-	}
-	defer func() { err = errors.Join(err, db.Close()) }()
-	names, err := db.TableNames(o.Groups)
-	if err != nil {
-		return nil, false, inPlaceError(err)
-	}
-	id := slices.Index(names, table)
-	if id < 0 {
-		return nil, false, nil
-	}
-	value, exists, err = db.Get(uint32(id), group, key) //nolint:gosec // tables are few
-	if err != nil {
-		return nil, false, inPlaceError(err)
-	}
-	return value, exists, nil
-}
-
 // openInPlace opens the database of a handle for reading, without downloading its SSTables.
 func openInPlace(ctx context.Context, base record.StateHandle, o Config, files Files) (*DB, error) {
 	f := &inPlace{FS: vfs.NewMem(), ctx: ctx, files: files}

@@ -1,0 +1,105 @@
+package snapfile
+
+import (
+	"bytes"
+	"encoding/binary"
+	"fmt"
+	"hash/crc32"
+	"io"
+
+	"github.com/weirstream/weir/record"
+	"github.com/weirstream/weir/statestore/internal/layout"
+)
+
+// Page is a run of whole blocks of a snapshot file, as stored. It never has the file's last block.
+// Only ReadPages and CheckPage make one, so its checksums and block lengths are valid.
+type Page []byte
+
+// ReadPages divides a snapshot file into pages, and calls visit with each and its offset in the
+// file. A page ends with the block that brings it to size bytes. visit may keep the page.
+func ReadPages(r io.Reader, groups, size int, visit func(offset int64, p Page) error) error {
+	in, err := readHeader(r, groups)
+	if err != nil {
+		return err
+	}
+	var block bytes.Buffer
+	var page Page
+	for offset := int64(fileHeader); ; {
+		head, err := in.Peek(blockHeader)
+		if err != nil {
+			return layout.AsTruncated(err)
+		}
+		header := [blockHeader]byte(head)
+		if err := readBlock(in, &block); err != nil {
+			return err
+		}
+		last := block.Len() > 0 && block.Bytes()[0] == 0 // an empty table name
+		if !last {
+			page = append(append(page, header[:]...), block.Bytes()...)
+		}
+		if len(page) >= size || last && len(page) > 0 {
+			if err := visit(offset, bytes.Clone(page)); err != nil {
+				return err
+			}
+			offset, page = offset+int64(len(page)), page[:0]
+		}
+		if last {
+			return nil
+		}
+	}
+}
+
+// CheckPage verifies a page that was read again from its file.
+func CheckPage(b []byte) (Page, error) {
+	for rest := b; len(rest) > 0; {
+		if len(rest) < blockHeader || int64(binary.BigEndian.Uint32(rest)) > int64(len(rest)-blockHeader) {
+			return nil, layout.AsTruncated(io.ErrUnexpectedEOF)
+		}
+		end := Page(rest).blockEnd(0)
+		if crc32.Checksum(rest[blockHeader:end], castagnoli) != binary.BigEndian.Uint32(rest[4:]) {
+			return nil, fmt.Errorf("checksum mismatch in a snapshot file block: %w", layout.ErrCorrupt)
+		}
+		rest = rest[end:]
+	}
+	return b, nil
+}
+
+// blockEnd returns the end of the block that begins at start.
+func (p Page) blockEnd(start int) int {
+	return start + blockHeader + int(binary.BigEndian.Uint32(p[start:]))
+}
+
+// Block is the entries of one table and key group in a Page.
+type Block struct {
+	Table []byte
+	Group record.KeyGroup
+	// Start and End are the offsets in the page of the first entry and of the next block.
+	Start, End int
+}
+
+// Block returns the block that begins at an offset: 0, or the End of the previous block.
+func (p Page) Block(offset, groups int) (Block, error) {
+	end := p.blockEnd(offset)
+	c := cursor{rest: p[offset+blockHeader : end]}
+	table := c.bytes(c.uvarint())
+	group := c.uvarint()
+	if c.bad || len(table) == 0 || group >= uint64(groups) {
+		return Block{}, fmt.Errorf("malformed block header in a snapshot file: %w", layout.ErrCorrupt)
+	}
+	return Block{Table: table, Group: record.KeyGroup(group), Start: end - len(c.rest), End: end}, nil
+}
+
+// Entry returns the entry of block b at an offset in the page, and the offset of the next entry.
+// value is nil for a deleted key.
+func (p Page) Entry(b *Block, offset int) (key, value []byte, next int, err error) {
+	c := cursor{rest: p[offset:b.End]}
+	keyLength, valueLength := c.uvarint(), c.uvarint()
+	key = c.bytes(keyLength)
+	if valueLength > 0 {
+		value = c.bytes(valueLength - 1)
+	}
+	if c.bad {
+		return nil, nil, 0, c.end()
+	}
+	return key, value, b.End - len(c.rest), nil
+}

@@ -1,0 +1,24 @@
+// Package lookup reads keys of checkpoints in place, from the checkpoint store. It never touches
+// the tables of a running job.
+//
+// The state of a subtask is a list of snapshot files, as a rule deltas, over Pebble databases. A
+// read tries the snapshot files from the newest on, and then the database of the key group. Stored
+// files never change, and consecutive checkpoints share most of them. A Cache therefore keeps what
+// it learns about a file for as long as an open State names that file:
+//
+//   - A snapshot file is unsorted. It is read once, divided into pages, and each page gets a hash
+//     index of five bytes per entry (index.go).
+//   - A database stays open, with a block cache (database.go).
+//   - Pages and ranges of database files are in one LRU cache (ranges.go).
+//
+// # Memory
+//
+// An eighth of a Cache's memory, and at least 4 MiB, is Pebble's block cache. Indexes take up to
+// three quarters of the remainder, and the LRU cache has what they leave. A page for whose index
+// there is no room is searched entry by entry. Each open database needs some memory besides.
+//
+// # Trap
+//
+// Nothing here keeps a checkpoint from being collected. A read that needs a deleted file fails with
+// the error of Files.
+package lookup

@@ -1,0 +1,208 @@
+package lookup
+
+import (
+	"bytes"
+	"context"
+	"errors"
+	"hash/maphash"
+	"io"
+	"math"
+
+	"github.com/weirstream/weir/record"
+	"github.com/weirstream/weir/statestore/internal/snapfile"
+)
+
+// pageSize is the size at which a page ends, with its current block.
+const pageSize = 32 << 10
+
+// snapshotFile is a delta, or the whole state of a subtask with the fs or memory backend.
+type snapshotFile struct {
+	cache    *Cache
+	operator Operator
+	// blob is the file in the store. It is zero for a file inside a handle, which is in inline.
+	blob   record.Blob
+	inline []byte
+	pages  *lazy[pageList]
+}
+
+// pageList is what a pass over a snapshot file has learned.
+type pageList struct {
+	seed  maphash.Seed
+	pages []page
+	// reserved is the memory of the indexes.
+	reserved int64
+}
+
+type page struct {
+	span
+	// All entries are of the key groups from low to high.
+	low, high record.KeyGroup
+	// index is nil if there was no room for it.
+	index *index
+}
+
+func (f *snapshotFile) load(ctx context.Context) (*pageList, error) {
+	return f.pages.get(ctx, f.readPages)
+}
+
+func (f *snapshotFile) open(ctx context.Context) (io.ReadCloser, error) {
+	if f.blob.Name == "" {
+		return io.NopCloser(bytes.NewReader(f.inline)), nil
+	}
+	return f.cache.files.Open(ctx, f.blob)
+}
+
+// readPages reads the whole file, indexes its pages and caches them.
+func (f *snapshotFile) readPages(ctx context.Context) (*pageList, error) {
+	in, err := f.open(ctx)
+	if err != nil {
+		return nil, err
+	}
+	list := &pageList{seed: maphash.MakeSeed()}
+	var entries []located
+	err = snapfile.ReadPages(in, f.operator.Groups, pageSize, func(offset int64, data snapfile.Page) (err error) {
+		p := page{span: span{offset, int64(len(data))}, low: math.MaxUint16}
+		if entries, err = f.locate(entries[:0], list.seed, &p, data); err != nil {
+			return err
+		}
+		if size := indexBytes(len(entries)); indexable(len(data)) && f.cache.ranges.reserve(size) {
+			p.index = newIndex(entries, len(data))
+			list.reserved += size
+		}
+		list.pages = append(list.pages, p)
+		if f.blob.Name != "" {
+			f.cache.ranges.put(f.blob.Name, p.span, data)
+		}
+		return context.Cause(ctx)
+	})
+	if err = errors.Join(err, in.Close()); err != nil {
+		f.cache.ranges.unreserve(list.reserved)
+		return nil, err
+	}
+	return list, nil
+}
+
+// locate appends the entries of a page, and notes its key groups in p.
+func (f *snapshotFile) locate(entries []located, seed maphash.Seed, p *page, data snapfile.Page) ([]located, error) {
+	for start := 0; start < len(data); {
+		b, err := data.Block(start, f.operator.Groups)
+		if err != nil {
+			return nil, err
+		}
+		p.low, p.high = min(p.low, b.Group), max(p.high, b.Group)
+		h, prefixOf := newHasher(seed, string(b.Table), b.Group), f.operator.prefixOf(string(b.Table))
+		for at := b.Start; at < b.End; {
+			key, _, next, err := data.Entry(&b, at)
+			if err != nil {
+				return nil, err
+			}
+			entries, at = append(entries, located{h.hash(prefixOf(key)), uint32(at)}), next //nolint:gosec // see indexable
+		}
+		start = b.End
+	}
+	return entries, nil
+}
+
+// close frees the indexes. No read may be in progress.
+func (f *snapshotFile) close() {
+	if list := f.pages.value.Load(); list != nil {
+		f.cache.ranges.unreserve(list.reserved)
+	}
+}
+
+// query selects the entries of a table and key group that have one prefix.
+type query struct {
+	table  string
+	group  record.KeyGroup
+	prefix []byte
+}
+
+// search calls visit for the entries of q, page by page from the last one, until visit has returned
+// false. Within a page the entries come in the order of writing, and all are visited. value is nil
+// for a deleted key. visit may get entries with other prefixes too.
+func (f *snapshotFile) search(ctx context.Context, q *query, visit func(page int, key, value []byte) (more bool)) error {
+	list, err := f.load(ctx)
+	if err != nil {
+		return err
+	}
+	hash := newHasher(list.seed, q.table, q.group).hash(q.prefix)
+	more := true
+	var offsets []int
+	for i := len(list.pages) - 1; i >= 0 && more; i-- {
+		p := &list.pages[i]
+		if q.group < p.low || q.group > p.high {
+			continue
+		}
+		if offsets = nil; p.index != nil {
+			if offsets = p.index.appendOffsets(nil, hash); offsets == nil {
+				continue
+			}
+		}
+		data, err := f.read(ctx, p)
+		if err == nil {
+			err = f.searchPage(data, q, offsets, func(key, value []byte) { more = visit(i, key, value) && more })
+		}
+		if err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// searchPage visits the entries of q's table and key group at the given offsets, or all of them if
+// offsets is nil.
+func (f *snapshotFile) searchPage(data snapfile.Page, q *query, offsets []int, visit func(key, value []byte)) error {
+	all := offsets == nil
+	for start := 0; start < len(data) && (all || len(offsets) > 0); {
+		b, err := data.Block(start, f.operator.Groups)
+		if err != nil {
+			return err
+		}
+		start = b.End
+		wanted := b.Group == q.group && string(b.Table) == q.table
+		for at := b.Start; all && wanted && at < b.End; {
+			if at, err = visitEntry(data, &b, at, visit); err != nil {
+				return err
+			}
+		}
+		for ; len(offsets) > 0 && offsets[0] < b.End; offsets = offsets[1:] {
+			if !wanted {
+				continue
+			}
+			if _, err = visitEntry(data, &b, offsets[0], visit); err != nil {
+				return err
+			}
+		}
+	}
+	return nil
+}
+
+func visitEntry(data snapfile.Page, b *snapfile.Block, offset int, visit func(key, value []byte)) (next int, err error) {
+	key, value, next, err := data.Entry(b, offset)
+	if err == nil {
+		visit(key, value)
+	}
+	return next, err
+}
+
+// read returns the content of a page, from the cache if it is there.
+func (f *snapshotFile) read(ctx context.Context, p *page) (snapfile.Page, error) {
+	if f.blob.Name == "" {
+		return f.inline[p.offset : p.offset+p.size], nil
+	}
+	if data := f.cache.ranges.get(f.blob.Name, p.span); data != nil {
+		return data, nil
+	}
+	if err := context.Cause(ctx); err != nil {
+		return nil, err
+	}
+	data, err := readRange(ctx, f.cache.files, f.blob, p.span)
+	if err != nil {
+		return nil, err
+	}
+	checked, err := snapfile.CheckPage(data)
+	if err == nil {
+		f.cache.ranges.put(f.blob.Name, p.span, checked)
+	}
+	return checked, err
+}
