@@ -249,6 +249,19 @@ func (c *Catalog) OpenAt(ctx context.Context, blob record.Blob) (File, error) {
 	return f, missing(blob, err)
 }
 
+// ReadRange fills p from an offset of a file that a manifest refers to. In a bucket that takes one
+// request, where OpenAt and ReadAt take two.
+func (c *Catalog) ReadRange(ctx context.Context, blob record.Blob, p []byte, offset int64) (err error) {
+	var f File
+	if s3, ok := c.store.(*S3); ok && ValidName(blob.Name) {
+		f = &parts{store: s3, ctx: ctx, name: blob.Name, size: blob.Size}
+	} else if f, err = c.OpenAt(ctx, blob); err != nil {
+		return err
+	}
+	_, err = io.ReadFull(io.NewSectionReader(f, offset, int64(len(p))), p)
+	return errors.Join(missing(blob, err), f.Close())
+}
+
 // missing says of a file that a manifest refers to, and which is not there, that the checkpoint is damaged.
 func missing(blob record.Blob, err error) error {
 	if errors.Is(err, ErrNotFound) {

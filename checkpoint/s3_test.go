@@ -417,3 +417,25 @@ func TestS3LateSight(t *testing.T) {
 		t.Errorf("the same content again: %v after %d looks", err, looks)
 	}
 }
+
+func TestReadRangeTakesOneRequest(t *testing.T) {
+	s := newS3Server(t)
+	c := newCatalog(t, s.open(t, s.options()))
+	blob, err := c.Put(t.Context(), checkpoint.NewRun(1, "test")+"/file", []byte("abcdef"))
+	if err != nil {
+		t.Fatal(err)
+	}
+	var requests atomic.Int64
+	s.fault = func(http.ResponseWriter, *http.Request) bool { return requests.Add(1) < 0 }
+	got := make([]byte, 4)
+	if err := c.ReadRange(t.Context(), blob, got, 2); err != nil || string(got) != "cdef" || requests.Load() != 1 {
+		t.Errorf("got %q, %v after %d requests", got, err, requests.Load())
+	}
+	if err := c.ReadRange(t.Context(), blob, got, 3); !errors.Is(err, io.ErrUnexpectedEOF) {
+		t.Errorf("a range beyond the end: %v", err)
+	}
+	blob.Name += "-collected"
+	if err := c.ReadRange(t.Context(), blob, got, 0); !errors.Is(err, checkpoint.ErrNotFound) {
+		t.Errorf("a file that is not there: %v", err)
+	}
+}

@@ -5,6 +5,7 @@ import (
 	"io"
 	"log/slog"
 	"sync"
+	"sync/atomic"
 
 	"github.com/weirstream/weir/record"
 	"github.com/weirstream/weir/statestore/internal/lsm"
@@ -33,7 +34,7 @@ type Cache struct {
 	snapshots shared[*snapshotFile]
 	databases shared[*database]
 	// inUse counts the users of each file in ranges.
-	inUse shared[struct{}]
+	inUse shared[*fileUse]
 }
 
 // leastBlocks is the least size of Pebble's block cache.
@@ -52,9 +53,15 @@ func (c *Cache) Bytes() int64 { return c.ranges.bytes() }
 // Close releases the cache. Every State must be closed first.
 func (c *Cache) Close() { c.pebble.Close() }
 
+// fileUse is what the users of a stored file share.
+type fileUse struct {
+	// prefetched is true once the whole file was read into the cache.
+	prefetched atomic.Bool
+}
+
 // retain notes a user of a file.
-func (c *Cache) retain(name string) {
-	c.inUse.acquire(name, func() struct{} { return struct{}{} })
+func (c *Cache) retain(name string) *fileUse {
+	return c.inUse.acquire(name, func() *fileUse { return new(fileUse) })
 }
 
 // release drops the cached ranges of a file when its last user is gone.

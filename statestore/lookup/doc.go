@@ -9,7 +9,7 @@
 //   - A snapshot file is unsorted. It is read once, divided into pages, and each page gets a hash
 //     index of five bytes per entry (index.go).
 //   - A database stays open, with a block cache (database.go).
-//   - Pages and ranges of database files are in one LRU cache (ranges.go).
+//   - Pages, also those of database files, are in one LRU cache (ranges.go).
 //
 // # Memory
 //

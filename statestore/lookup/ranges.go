@@ -123,16 +123,21 @@ func (c *rangeCache) remove(e *list.Element) {
 	}
 }
 
+// rangeReader is implemented by Files that can read a range faster than through OpenAt.
+type rangeReader interface {
+	ReadRange(ctx context.Context, blob record.Blob, p []byte, offset int64) error
+}
+
 // readRange reads a range of a stored file. It keeps no file open.
 func readRange(ctx context.Context, files Files, blob record.Blob, s span) ([]byte, error) {
+	data := make([]byte, s.size)
+	if r, ok := files.(rangeReader); ok {
+		return data, layout.AsTruncated(r.ReadRange(ctx, blob, data, s.offset))
+	}
 	f, err := files.OpenAt(ctx, blob)
 	if err != nil {
 		return nil, err
 	}
-	data := make([]byte, s.size)
-	n, err := f.ReadAt(data, s.offset)
-	if n == len(data) && errors.Is(err, io.EOF) {
-		err = nil
-	}
+	_, err = io.ReadFull(io.NewSectionReader(f, s.offset, s.size), data)
 	return data, errors.Join(layout.AsTruncated(err), f.Close())
 }

@@ -12,7 +12,7 @@ import (
 	"github.com/weirstream/weir/statestore/internal/snapfile"
 )
 
-// pageSize is the size at which a page ends, with its current block.
+// pageSize is the size of a page. A page of a snapshot file continues to the end of its last block.
 const pageSize = 32 << 10
 
 // snapshotFile is a delta, or the whole state of a subtask with the fs or memory backend.

@@ -36,6 +36,8 @@ type State struct {
 	sources   map[record.KeyGroup][]source
 	snapshots []*snapshotFile
 	databases []*database
+	// uses has all files, by name.
+	uses map[string]*fileUse
 	// releases give back what the State shares with others.
 	releases []func()
 }
@@ -51,7 +53,7 @@ type source struct {
 // Open returns the state of an operator among the handles of a checkpoint. It reads no file. Open
 // the next checkpoint before closing this one, so that the cache keeps their common files.
 func (c *Cache) Open(o Operator, handles []record.StateHandle) (*State, error) {
-	s := &State{cache: c, operator: o, sources: map[record.KeyGroup][]source{}}
+	s := &State{cache: c, operator: o, sources: map[record.KeyGroup][]source{}, uses: map[string]*fileUse{}}
 	for _, h := range handles {
 		if h.Operator != o.Name {
 			continue
@@ -68,7 +70,7 @@ func (c *Cache) Open(o Operator, handles []record.StateHandle) (*State, error) {
 // add adds the files of one subtask.
 func (s *State) add(h record.StateHandle) {
 	for _, blob := range h.Blobs {
-		s.cache.retain(blob.Name)
+		s.uses[blob.Name] = s.cache.retain(blob.Name)
 		s.releases = append(s.releases, func() { s.cache.release(blob.Name) })
 	}
 	base, deltas := layout.SplitHandle(h)
@@ -133,14 +135,14 @@ func (s *State) Close() {
 const loadsAtOnce = 4
 
 // Preload indexes the snapshot files and opens the databases, which reads would otherwise do on
-// demand. It continues after a failure, and returns the first.
+// demand. If the databases fit into half of the cache, it also reads their files. It continues
+// after a failure, and returns the first.
 func (s *State) Preload(ctx context.Context) error {
 	var g errgroup.Group
 	g.SetLimit(loadsAtOnce)
+	fits := s.databaseBytes() <= s.cache.ranges.limit/2
 	for _, d := range s.databases {
-		if !d.stored.loaded() {
-			g.Go(func() error { _, err := d.load(ctx); return err })
-		}
+		g.Go(func() error { return s.preloadDatabase(ctx, d, fits) })
 	}
 	for _, f := range s.snapshots {
 		if !f.pages.loaded() {
@@ -148,6 +150,28 @@ func (s *State) Preload(ctx context.Context) error {
 		}
 	}
 	return g.Wait()
+}
+
+func (s *State) databaseBytes() (bytes int64) {
+	for _, d := range s.databases {
+		for _, blob := range d.handle.Blobs {
+			bytes += blob.Size
+		}
+	}
+	return bytes
+}
+
+func (s *State) preloadDatabase(ctx context.Context, d *database, prefetch bool) error {
+	for _, blob := range d.handle.Blobs {
+		if use := s.uses[blob.Name]; prefetch && !use.prefetched.Load() {
+			if err := (cachedFile{s.cache, blob}).prefetch(ctx); err != nil {
+				return err
+			}
+			use.prefetched.Store(true)
+		}
+	}
+	_, err := d.load(ctx)
+	return err
 }
 
 // Get returns the value of a key, which the caller must not change.
