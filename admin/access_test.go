@@ -25,9 +25,14 @@ type anyState struct{}
 
 func (anyState) Lookup(context.Context, string, string) ([]byte, error) { return []byte("{}"), nil }
 
+func (anyState) LookupKeys(context.Context, string, []string) ([]byte, error) {
+	return []byte("{}"), nil
+}
+
 func TestAccess(t *testing.T) {
 	const local, pod, right = "127.0.0.1:8470", "192.0.2.1:8470", "Bearer " + testToken
 	protected := []string{"DELETE " + jobPath, "DELETE " + instancesPath + "weir-2", "GET " + statePath + "count/a", "GET " + profilePath}
+	protected = append(protected, "POST "+statePath+"count")
 	open := []string{"GET /healthz", "GET /readyz", "GET /metrics", "GET " + jobPath, "GET " + clusterPath}
 	for _, c := range []struct {
 		name, token, from, to, host, site, authorization string
@@ -61,7 +66,7 @@ func TestAccess(t *testing.T) {
 			for want, routes := range map[*int][]string{&c.want: protected, new(200): open} {
 				for _, route := range routes {
 					method, path, _ := strings.Cut(route, " ")
-					r, w := httptest.NewRequestWithContext(arrivedAt(t, c.to), method, path, nil), httptest.NewRecorder()
+					r, w := httptest.NewRequestWithContext(arrivedAt(t, c.to), method, path, strings.NewReader(`{"keys":["a"]}`)), httptest.NewRecorder()
 					r.RemoteAddr, r.Host = c.from+":5000", c.host
 					r.Header.Set("Sec-Fetch-Site", c.site)
 					r.Header.Set("Authorization", c.authorization)

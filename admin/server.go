@@ -25,9 +25,10 @@ const (
 	readHeaderTimeout = 5 * time.Second
 	readTimeout       = 10 * time.Second
 	writeTimeout      = 30 * time.Second
+	idleTimeout       = 2 * time.Minute
 	shutdownTimeout   = 3 * time.Second
 	maxHeaderBytes    = 16 << 10
-	// maxConnections bounds the files that callers from other machines can take from the job. None stays open after its answer.
+	// maxConnections bounds the files that callers from other machines can take from the job.
 	maxConnections = 256
 )
 
@@ -61,6 +62,8 @@ type Server struct {
 	listener net.Listener
 	http     *http.Server
 	farewell farewell
+
+	connections connections
 }
 
 // Listen binds the address, so that one that is taken is found at start. Run must follow.
@@ -90,8 +93,8 @@ func Listen(ctx context.Context, o Options) (*Server, error) {
 	s.http = &http.Server{
 		Handler: s.handler(), ReadHeaderTimeout: readHeaderTimeout, ReadTimeout: readTimeout, WriteTimeout: writeTimeout,
 		MaxHeaderBytes: maxHeaderBytes, ErrorLog: slog.NewLogLogger(o.Logger.Handler(), slog.LevelDebug),
+		IdleTimeout: idleTimeout, ConnState: s.connections.note, DisableGeneralOptionsHandler: true,
 	}
-	s.http.SetKeepAlivesEnabled(false)
 	return s, nil
 }
 
@@ -137,10 +140,10 @@ func (s *Server) handler() http.Handler {
 	mux.HandleFunc("DELETE "+instancesPath+"{instance}", s.group(s.removeInstance))
 	mux.HandleFunc("GET "+profilePath+"{name...}", s.profile)
 	if s.opts.State != nil {
-		mux.HandleFunc("GET "+statePath+"{operator}/{key...}", s.lookup(newLookups(s.opts.Metrics)))
+		s.stateRoutes(mux)
 	}
 	mux.Handle("GET /metrics", s.opts.Metrics.handler(s.opts.Job))
-	return mux
+	return closeByDefault(mux)
 }
 
 // verdict answers 200, or 503 with the reason.

@@ -4,6 +4,7 @@ import (
 	"context"
 	"encoding/json"
 	"errors"
+	"fmt"
 	"net/http"
 	"time"
 
@@ -12,9 +13,11 @@ import (
 
 const statePath = "/api/v1/state/"
 
-// A look-up may read much of the checkpoint store, which the job writes to as well.
+// Limits of lookups.
 const (
-	lookupsAtOnce = 4
+	// lookupsAtOnce bounds the memory of replies. Another request waits for up to lookupWait.
+	lookupsAtOnce = 32
+	lookupWait    = time.Second
 	lookupTimeout = 10 * time.Second
 )
 
@@ -44,23 +47,31 @@ const (
 	OnlyLocal StateReason = "only_local"
 	// BadToken: the server has a token, and the request has none or another.
 	BadToken StateReason = "unauthorized"
+	// BadRequest: the body of a multi-key read is malformed.
+	BadRequest StateReason = "bad_request"
+	// TooLarge: the request or its reply exceeds a limit.
+	TooLarge StateReason = "too_large"
+	// Unavailable: the committed checkpoint cannot be read just now.
+	Unavailable StateReason = "unavailable"
 )
 
 func stateReasons() []StateReason {
-	return []StateReason{UnknownOperator, BadKey, NoEntry, NoCheckpoint, Busy, OnlyLocal, BadToken}
+	return []StateReason{UnknownOperator, BadKey, NoEntry, NoCheckpoint, Busy, OnlyLocal, BadToken, BadRequest, TooLarge, Unavailable}
 }
 
 func (r StateReason) status() int {
 	switch r {
 	case UnknownOperator, NoEntry:
 		return http.StatusNotFound
-	case BadKey:
+	case BadKey, BadRequest:
 		return http.StatusBadRequest
+	case TooLarge:
+		return http.StatusRequestEntityTooLarge
 	case OnlyLocal:
 		return http.StatusForbidden
 	case BadToken:
 		return http.StatusUnauthorized
-	case NoCheckpoint, Busy:
+	case NoCheckpoint, Busy, Unavailable:
 	}
 	return http.StatusServiceUnavailable
 }
@@ -74,6 +85,16 @@ type StateError struct {
 
 // Error returns Text.
 func (e *StateError) Error() string { return e.Text }
+
+// NoEntryError is a StateError with the reason NoEntry, and the checkpoint that lacks the key.
+type NoEntryError struct {
+	*StateError
+	Checkpoint int64     `json:"checkpoint"`
+	Taken      time.Time `json:"taken"`
+}
+
+// Unwrap returns the StateError.
+func (e *NoEntryError) Unwrap() error { return e.StateError }
 
 // lookups bounds and counts what is asked of the state.
 type lookups struct {
@@ -93,37 +114,88 @@ func newLookups(m *Metrics) *lookups {
 	return &lookups{running: make(chan struct{}, lookupsAtOnce), count: m.lookups}
 }
 
-func (s *Server) lookup(l *lookups) http.HandlerFunc {
-	return func(w http.ResponseWriter, r *http.Request) {
-		text, err := s.find(l, r)
-		result, status := "found", http.StatusOK
-		if err != nil {
-			result, status = "failed", http.StatusInternalServerError
-			refusal := &StateError{Text: err.Error()}
-			if errors.As(err, &refusal) {
-				result, status = string(refusal.Reason), refusal.Reason.status()
-			}
-			text, _ = json.Marshal(refusal) // two strings can always be written
-		}
-		l.count.WithLabelValues(result).Inc()
-		s.writeStatus(w, status, "application/json", append(text, '\n'))
+// stateRoutes adds the routes that read keyed state.
+func (s *Server) stateRoutes(mux *http.ServeMux) {
+	l := newLookups(s.opts.Metrics)
+	mux.HandleFunc("GET "+statePath+"{operator}/{key...}", s.lookup(l, func(r *http.Request) (read, error) {
+		return func(ctx context.Context) ([]byte, error) {
+			return s.opts.State.Lookup(ctx, r.PathValue("operator"), r.PathValue("key"))
+		}, nil
+	}))
+	if state, ok := s.opts.State.(KeysReader); ok {
+		mux.HandleFunc("POST "+statePath+"{operator}", s.lookup(l, func(r *http.Request) (read, error) {
+			keys, err := readKeys(r.Body)
+			return func(ctx context.Context) ([]byte, error) { return state.LookupKeys(ctx, r.PathValue("operator"), keys) }, err
+		}))
 	}
 }
 
-func (s *Server) find(l *lookups, r *http.Request) ([]byte, error) {
-	if refusal := s.authorize(r, "reading keyed state"); refusal != nil {
-		if refusal.Reason == Unauthorized {
-			return nil, &StateError{BadToken, refusal.Text}
+// read is a lookup that a request asks for.
+type read func(context.Context) ([]byte, error)
+
+// lookup returns the handler of a route whose requests parse decodes.
+func (s *Server) lookup(l *lookups, parse func(*http.Request) (read, error)) http.HandlerFunc {
+	return func(w http.ResponseWriter, r *http.Request) {
+		if err := s.authorizeLookup(r); err != nil {
+			s.answerLookup(w, l, nil, err)
+			return
 		}
-		return nil, &StateError{OnlyLocal, refusal.Text}
+		s.connections.keepAlive(w)
+		do, err := parse(r)
+		if err == nil {
+			err = l.begin(r.Context())
+		}
+		if err != nil {
+			s.answerLookup(w, l, nil, err)
+			return
+		}
+		defer l.end() // after the reply has left memory
+		ctx, cancel := context.WithTimeout(r.Context(), lookupTimeout)
+		defer cancel()
+		text, err := do(ctx)
+		s.answerLookup(w, l, text, err)
 	}
+}
+
+func (s *Server) authorizeLookup(r *http.Request) error {
+	refusal := s.authorize(r, "reading keyed state")
+	switch {
+	case refusal == nil:
+		return nil
+	case refusal.Reason == Unauthorized:
+		return &StateError{BadToken, refusal.Text}
+	}
+	return &StateError{OnlyLocal, refusal.Text}
+}
+
+// begin waits until fewer than lookupsAtOnce are running.
+func (l *lookups) begin(ctx context.Context) error {
 	select {
 	case l.running <- struct{}{}:
-		defer func() { <-l.running }()
-	default:
-		return nil, &StateError{Busy, "too many concurrent state lookups: retry the request"}
+		return nil
+	case <-time.After(lookupWait):
+	case <-ctx.Done():
 	}
-	ctx, cancel := context.WithTimeout(r.Context(), lookupTimeout)
-	defer cancel()
-	return s.opts.State.Lookup(ctx, r.PathValue("operator"), r.PathValue("key"))
+	return &StateError{Busy, fmt.Sprintf("too many concurrent state lookups, the limit is %d: retry the request", lookupsAtOnce)}
+}
+
+func (l *lookups) end() { <-l.running }
+
+// answerLookup counts the result of a lookup and sends it.
+func (s *Server) answerLookup(w http.ResponseWriter, l *lookups, text []byte, err error) {
+	result, status := "found", http.StatusOK
+	if err != nil {
+		result, status = "failed", http.StatusInternalServerError
+		refusal := &StateError{Text: err.Error()}
+		if errors.As(err, &refusal) {
+			result, status = string(refusal.Reason), refusal.Reason.status()
+		}
+		var body any = refusal
+		if absent := (*NoEntryError)(nil); errors.As(err, &absent) {
+			body = absent
+		}
+		text, _ = json.Marshal(body) // strings, a number and a time that was read from JSON
+	}
+	l.count.WithLabelValues(result).Inc()
+	s.writeStatus(w, status, "application/json", append(text, '\n'))
 }

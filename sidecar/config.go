@@ -40,7 +40,10 @@ func FromConfig(c *config.Config, version string, logger *slog.Logger) (Settings
 			Transactions: c.Checkpoint.TransactionalID, IdleInterval: c.Checkpoint.IdleInterval,
 			Alignment: task.Alignment{Unaligned: c.Checkpoint.Alignment == config.Unaligned, Timeout: c.Checkpoint.AlignmentTimeout},
 		},
-		State:  State{Backend: statestore.Backend(c.State.Backend), Dir: c.State.Dir, Cache: int64(c.CacheWithin(memory)), Synchronous: c.State.Snapshot == "sync"},
+		State: State{
+			Backend: statestore.Backend(c.State.Backend), Dir: c.State.Dir, Cache: int64(c.CacheWithin(memory)), ReadCache: int64(c.State.ReadCache),
+			Synchronous: c.State.Snapshot == "sync",
+		},
 		Memory: int64(memory),
 		Buffers: Buffers{
 			Prefetch: int(c.Kafka.Prefetch), FetchBytes: int32(c.Kafka.FetchBytes), FetchWait: c.Kafka.FetchWait, Exchange: int(c.Exchange.Buffer),

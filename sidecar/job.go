@@ -16,6 +16,7 @@ import (
 	"github.com/weirstream/weir/sidecar/internal/failure"
 	"github.com/weirstream/weir/sidecar/internal/preflight"
 	"github.com/weirstream/weir/sidecar/internal/process"
+	"github.com/weirstream/weir/sidecar/internal/reads"
 	"github.com/weirstream/weir/sidecar/internal/statedir"
 	"github.com/weirstream/weir/sidecar/internal/status"
 	"github.com/weirstream/weir/sidecar/internal/storeio"
@@ -34,6 +35,8 @@ type Job struct {
 	ending string
 	// left describes an attempt that could not be drained in time. Run owns it.
 	left *leftovers
+	// reads answers lookups of state. It is set once the checkpoint store is open.
+	reads *reads.Reader
 }
 
 // services are the parts of an instance that outlive attempts.
@@ -73,6 +76,7 @@ func (j *Job) connect(ctx context.Context) error {
 	if j.catalog, err = storeio.Open(ctx, s); err != nil {
 		return err
 	}
+	j.reads = reads.New(s, j.catalog, j.lastCommit)
 	j.status.SetState(admin.Starting, "connecting to Kafka at "+strings.Join(s.Kafka.Brokers, ", "))
 	ctx, cancel := context.WithTimeoutCause(ctx, s.Timeouts.Start, failure.ErrStartTimeout)
 	defer cancel()
@@ -89,9 +93,12 @@ func (j *Job) connect(ctx context.Context) error {
 	return nil
 }
 
-// Close closes the connections to Kafka, after Run.
+// Close closes the connections to Kafka and ends lookups of state, after Run.
 func (j *Job) Close() {
 	j.unclaim()
+	if j.reads != nil {
+		j.reads.Close()
+	}
 	if j.kafka != nil {
 		j.kafka.Close()
 	}

@@ -19,3 +19,10 @@ func TestAnIdleJobOnKafka(t *testing.T) {
 	acceptIdle(t, e, 2)
 	acceptIdle(t, e, 0)
 }
+
+func TestReadsOnKafka(t *testing.T) {
+	acceptReads(t, kafkatest.Start(t).Endpoint, func(g *ensemble, _ []*stateClient) func() {
+		g.produce(100)
+		return func() {}
+	})
+}

@@ -9,7 +9,6 @@ import (
 	"github.com/weirstream/weir/record"
 	"github.com/weirstream/weir/sidecar/coordinator"
 	"github.com/weirstream/weir/sidecar/internal/failure"
-	"github.com/weirstream/weir/sidecar/internal/ops"
 	"github.com/weirstream/weir/sidecar/internal/plans"
 	"github.com/weirstream/weir/sidecar/internal/process"
 	"github.com/weirstream/weir/sidecar/internal/settings"
@@ -122,13 +121,21 @@ func (o observer) Phase(_ record.CheckpointID, phase string, took time.Duration)
 // step is told of the steps of a commit.
 func (o observer) step(s txsink.Step, took time.Duration) { o.metrics.Phase(admin.Phase(s), took) }
 
-// Lookup implements admin.StateReader. It reads the files of the last checkpoint that this instance
-// knows to be committed, and does not touch the tables of the running job.
+// Lookup implements admin.StateReader. It reads the files of a committed checkpoint, and does not
+// touch the tables of the running job.
 func (j *Job) Lookup(ctx context.Context, operator, key string) (text []byte, err error) {
 	if !j.status.Connected() {
 		return nil, failure.ErrNoCheckpoint
 	}
-	return ops.Lookup(ctx, j.settings, j.catalog, j.lastCommit, operator, key)
+	return j.reads.Lookup(ctx, operator, key)
+}
+
+// LookupKeys implements admin.KeysReader, in the way of Lookup.
+func (j *Job) LookupKeys(ctx context.Context, operator string, keys []string) (text []byte, err error) {
+	if !j.status.Connected() {
+		return nil, failure.ErrNoCheckpoint
+	}
+	return j.reads.LookupKeys(ctx, operator, keys)
 }
 
 // lastCommit is the last checkpoint that this instance knows to be committed. The coordinator knows at once, the others by what it tells

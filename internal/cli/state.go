@@ -2,12 +2,14 @@ package cli
 
 import (
 	"bufio"
+	"cmp"
 	"context"
 	"encoding/base64"
 	"errors"
 	"fmt"
 	"io"
 	"os/signal"
+	"slices"
 	"syscall"
 
 	"github.com/dustin/go-humanize"
@@ -122,40 +124,52 @@ func (s *stateCommand) verdict(err error) error {
 func newStateGet() *cobra.Command {
 	var s stateCommand
 	cmd := &cobra.Command{
-		Use:   "get FILE OPERATOR KEY",
-		Short: "Show an operator's state for a key",
+		Use:   "get FILE OPERATOR KEY...",
+		Short: "Show an operator's state for some keys",
 		Long: `Shows what an operator keeps for a key, as a line of JSON that says which checkpoint it is of. KEY is the text of the
-record's key: a string as it is, all else as in JSON, such as '["ann","/a"]' for two fields. The exit status is 1 if the
-operator keeps nothing for the key.
+record's key: a string as it is, all else as in JSON, such as '["ann","/a"]' for two fields. Several keys are read from
+one checkpoint, and each has a line. The exit status is 1 if the operator keeps nothing for one of the keys.
 
 OPERATOR may be a table source, or a stage such as totals.order, which holds the records that wait for the watermark.
-For an aggregate or a table, only what may have the key is read, however large the state is. To find windows, the
-sides of joins, buffered records and timers, the state of one subtask is assembled in the directory for temporary
-files. A key with more than 16 MiB of those needs weir state dump.`,
+A key with more than 16 MiB of windows, join sides, buffered records or timers needs weir state dump.`,
 		Example: `  weir state get pipeline.yaml per_page /a
-  weir state get pipeline.yaml per_page /a --savepoint before-the-change`,
-		Args: arguments(cobra.RangeArgs(2, 3)),
+  weir state get pipeline.yaml per_page /a /b --savepoint before-the-change`,
+		Args: arguments(cobra.MinimumNArgs(2)),
 	}
-	binary := cmd.Flags().Bool("base64", false, "KEY is base64, for one that is no text: what weir state dump shows as key_base64")
+	binary := cmd.Flags().Bool("base64", false, "each KEY is base64, for one that is no text: what weir state dump shows as key_base64")
 	return s.bind(cmd, func(ctx context.Context, v *view.View) error {
-		if len(s.names) != 2 {
+		if len(s.names) < 2 {
 			return usageError{errors.New("which operator and key? weir state get FILE OPERATOR KEY")}
 		}
-		key := s.names[1]
-		if *binary {
-			decoded, err := base64.StdEncoding.DecodeString(key)
+		keys := slices.Clone(s.names[1:])
+		for i := 0; *binary && i < len(keys); i++ {
+			decoded, err := base64.StdEncoding.DecodeString(keys[i])
 			if err != nil {
-				return usageError{fmt.Errorf("--base64: %w", err)}
+				return usageError{fmt.Errorf("--base64: key %q: %w", keys[i], err)}
 			}
-			key = string(decoded)
+			keys[i] = string(decoded)
 		}
-		row, err := v.Get(ctx, s.names[0], key)
-		if err != nil {
-			return err
-		}
-		_, err = stdout{cmd.OutOrStdout()}.Write(append(row.AppendJSON(nil), '\n'))
-		return err
+		return s.get(ctx, v, s.names[0], keys)
 	})
+}
+
+// get prints nothing until it has read all keys, because a read may begin again with a newer
+// checkpoint.
+func (s *stateCommand) get(ctx context.Context, v *view.View, operator string, keys []string) error {
+	var lines []byte
+	var absent []error
+	err := v.GetEach(ctx, operator, keys, func(i int, row *view.Row) error {
+		if row == nil {
+			absent = append(absent, v.Absent(operator, keys[i]))
+		} else {
+			lines = append(row.AppendJSON(lines), '\n')
+		}
+		return nil
+	})
+	if err == nil && lines != nil {
+		_, err = stdout{s.cmd.OutOrStdout()}.Write(lines)
+	}
+	return cmp.Or(err, errors.Join(absent...))
 }
 
 func newStateDump() *cobra.Command {

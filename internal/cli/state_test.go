@@ -31,7 +31,10 @@ func TestStateCommands(t *testing.T) {
 	must(exitFailed, `operator count keeps nothing for key "k77" in checkpoint`, "get", file, "count", "k77")
 	must(exitUsage, "did you mean count?", "get", file, "counts", "k3")
 	must(exitUsage, "did you mean count?", "dump", file, "--operator", "count,counts")
-	must(exitUsage, "which operator and key?", "get", "-f", file, "count", "k3", "k4")
+	must(exitUsage, "which operator and key?", "get", file, "count")
+	if out := must(exitFailed, `key "k77"`, "get", "-f", file, "count", "k4", "k77", "k3"); !strings.HasSuffix(out, ten+"\n") || strings.Count(out, "\n") != 2 {
+		t.Errorf("two keys with state and one without:\n%s", out)
+	}
 	must(exitUsage, "exclude each other", "get", file, "count", "k3", "--savepoint=v1", "--checkpoint=1")
 	must(exitDecide, "the store has no checkpoint 99999", "dump", file, "--checkpoint=99999")
 	must(exitDecide, "there is no savepoint v1", "dump", file, "--savepoint=v1")

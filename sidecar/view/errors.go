@@ -1,11 +1,15 @@
 package view
 
 import (
+	"errors"
 	"fmt"
 	"strings"
 
 	"github.com/weirstream/weir/internal/nearest"
 )
+
+// ErrTooLarge means that the entries of one key exceed the limit of a lookup.
+var ErrTooLarge = errors.New("too much state for one lookup")
 
 // OperatorError says that there is no state of an operator.
 type OperatorError struct {

@@ -3,8 +3,8 @@ package view
 import (
 	"bytes"
 	"context"
-	"errors"
 	"fmt"
+	"slices"
 
 	"github.com/weirstream/weir/record"
 	"github.com/weirstream/weir/topology/verb"
@@ -13,19 +13,105 @@ import (
 // maxKeyBytes limits the rendered entries of one key in a table that has several for each key.
 const maxKeyBytes = 16 << 20
 
-// lookup collects the entries of one record key.
-type lookup struct {
+// finder looks up keys of one operator. One goroutine uses it.
+type finder struct {
+	own *keyReader
+	// results reads the table of the operator's results. It is nil if there is none.
+	results *keyReader
+}
+
+func (v *View) finder(ctx context.Context, operator string) (*finder, error) {
+	own, err := v.keyReader(ctx, operator)
+	if err != nil {
+		return nil, err
+	}
+	f := &finder{own: own}
+	if own.row.Operator != operator || !v.hasState(operator+rowsSuffix) {
+		return f, nil
+	}
+	if f.results, err = v.keyReader(ctx, operator+rowsSuffix); err != nil {
+		f.close()
+		return nil, err
+	}
+	f.results.shown = slices.DeleteFunc(f.results.shown, func(t verb.TableSpec) bool { return t.Keys != verb.RecordKeys })
+	return f, nil
+}
+
+func (f *finder) close() {
+	f.own.done()
+	if f.results != nil {
+		f.results.done()
+	}
+}
+
+// find returns the row of a key that is given as text, or nil.
+func (f *finder) find(ctx context.Context, key string) (*Row, error) {
+	if err := context.Cause(ctx); err != nil {
+		return nil, err
+	}
+	own, err := f.own.getText(ctx, key)
+	if err != nil || f.results == nil {
+		return own, err
+	}
+	result, err := f.results.getText(ctx, key)
+	if result == nil || err != nil {
+		return own, err
+	}
+	if own == nil {
+		own = &Row{Origin: result.Origin, Operator: f.own.row.Operator, Key: result.Key, Value: []byte("null"), shown: result.shown}
+	}
+	own.result = result.Value
+	return own, nil
+}
+
+// keyReader is a reader with access to single keys.
+type keyReader struct {
 	*reader
+	entries keyed
+	done    func()
+}
+
+func (v *View) keyReader(ctx context.Context, operator string) (*keyReader, error) {
+	r, err := v.reader(operator)
+	if err != nil {
+		return nil, err
+	}
+	entries, done, err := v.state.keys(ctx, r.row.Operator, r.tables)
+	if err != nil {
+		return nil, r.readError(err)
+	}
+	return &keyReader{r, entries, done}, nil
+}
+
+func (r *reader) readError(err error) error {
+	return fmt.Errorf("state of operator %s in %s: %w", r.row.Operator, r.view.Origin, err)
+}
+
+// getText is get for a key that is given as text.
+func (r *keyReader) getText(ctx context.Context, key string) (*Row, error) {
+	keys, err := r.form.Parse(key)
+	if err != nil {
+		return nil, &KeyError{r.row.Operator, r.keyedBy, err}
+	}
+	for _, k := range keys {
+		if row, err := r.get(ctx, k); row != nil || err != nil {
+			return row, err
+		}
+	}
+	return nil, nil
+}
+
+// keyLookup collects the entries of one record key.
+type keyLookup struct {
+	*keyReader
 	key    []byte
 	group  record.KeyGroup
 	values verb.GroupValues
-	// found has the JSON for each table of reader.shown. Several entries are separated by commas.
-	found [][]byte
 }
 
 // get returns the row of a key, or nil if the key has no entry to show.
-func (r *reader) get(ctx context.Context, key []byte) (*Row, error) {
-	l := lookup{reader: r, key: key, group: record.GroupOf(key, r.view.groups), values: verb.GroupValues{}, found: make([][]byte, len(r.shown))}
+func (r *keyReader) get(ctx context.Context, key []byte) (*Row, error) {
+	l := keyLookup{keyReader: r, key: key, group: record.GroupOf(key, r.view.groups), values: verb.GroupValues{}}
 	for _, t := range r.perGroup {
 		value, found, err := l.read(ctx, t.Name, nil)
 		if err != nil {
@@ -36,21 +122,12 @@ func (r *reader) get(ctx context.Context, key []byte) (*Row, error) {
 		}
 	}
 	r.begin(key)
-	var scanned []int
 	for i := range r.shown {
-		needsScan, err := l.find(ctx, i)
+		text, err := l.find(ctx, &r.shown[i])
 		if err != nil {
 			return nil, err
 		}
-		if needsScan {
-			scanned = append(scanned, i)
-		}
-	}
-	if err := l.scanTables(ctx, scanned); err != nil {
-		return nil, err
-	}
-	for i := range r.shown {
-		r.add(&r.shown[i], l.found[i])
+		r.add(&r.shown[i], text)
 	}
 	if len(r.row.Value) == 0 {
 		return nil, nil
@@ -58,89 +135,62 @@ func (r *reader) get(ctx context.Context, key []byte) (*Row, error) {
 	return &r.row, nil
 }
 
-func (l *lookup) read(ctx context.Context, table string, key []byte) (value []byte, found bool, err error) {
-	if value, found, err = l.view.state.get(ctx, l.row.Operator, table, l.group, key); err != nil {
+// read returns a copy of a value, because a verb's Render may change or keep it.
+func (l *keyLookup) read(ctx context.Context, table string, key []byte) (value []byte, found bool, err error) {
+	if value, found, err = l.entries.Get(ctx, table, l.group, key); err != nil {
 		err = l.readError(err)
 	}
-	return value, found, err
+	return bytes.Clone(value), found, err
 }
 
-func (l *lookup) readError(err error) error {
-	return fmt.Errorf("state of operator %s in %s: %w", l.row.Operator, l.view.Origin, err)
-}
-
-// find does what a point lookup can do for table i, and reports whether the table must be scanned.
-func (l *lookup) find(ctx context.Context, i int) (needsScan bool, err error) {
-	t := &l.shown[i]
-	if t.Keys != verb.RecordKeys {
-		if t.Marker == nil {
-			return true, nil
+// find returns the JSON of the key's entries in a table, separated by commas.
+func (l *keyLookup) find(ctx context.Context, t *verb.TableSpec) ([]byte, error) {
+	if t.Keys == verb.RecordKeys {
+		value, found, err := l.read(ctx, t.Name, l.key)
+		if !found || err != nil {
+			return nil, err
 		}
-		_, needsScan, err = l.read(ctx, t.Name, t.Marker)
-		return needsScan, err
+		return l.render(t, verb.Entry{Table: t.Name, Group: l.group, Key: l.key, Value: value}, l.values)
 	}
-	value, found, err := l.read(ctx, t.Name, l.key)
-	if found && err == nil {
-		l.found[i], err = l.render(t, verb.Entry{Table: t.Name, Group: l.group, Key: l.key, Value: value}, l.values)
+	if t.Marker != nil {
+		if _, found, err := l.read(ctx, t.Name, t.Marker); !found || err != nil {
+			return nil, err
+		}
 	}
-	return false, err
+	return l.scan(ctx, t)
 }
 
-// scanTables scans the key group in the given tables, because stored state has no index of key
-// prefixes. The state is assembled once for all of them.
-func (l *lookup) scanTables(ctx context.Context, tables []int) error {
-	if len(tables) == 0 {
-		return nil
+// scan is find for a table with composite or mixed keys. With mixed keys it reads the whole key group.
+func (l *keyLookup) scan(ctx context.Context, t *verb.TableSpec) (text []byte, err error) {
+	var prefix []byte
+	if t.Keys == verb.CompositeKeys {
+		prefix = verb.AppendKey(nil, l.key, nil)
 	}
-	err := l.view.state.scanGroup(ctx, l.row.Operator, l.group, func(s scan) error {
-		for _, i := range tables {
-			if err := l.scanTable(ctx, s, i); err != nil {
-				return err
+	err = l.entries.Scan(ctx, t.Name, l.group, prefix, func(key, value []byte) error {
+		parts, err := l.parts(t, verb.Entry{Table: t.Name, Group: l.group, Key: key, Value: value}, l.values)
+		for i := 0; i < len(parts) && err == nil; i++ {
+			if bytes.Equal(parts[i].Key, l.key) {
+				text, err = l.appendPart(text, parts[i])
 			}
 		}
-		return nil
+		return err
 	})
-	if errors.Is(err, context.DeadlineExceeded) {
-		err = fmt.Errorf("this lookup reads the state of a whole subtask; use weir state get, which has no time limit: %w", err)
-	}
 	if err != nil {
-		return l.readError(err)
+		return nil, l.readError(err)
 	}
-	return nil
+	return text, nil
 }
 
-func (l *lookup) scanTable(ctx context.Context, s scan, i int) error {
-	t := &l.shown[i]
-	for e, err := range s(ctx, t.Name) {
-		if err != nil || e.Group > l.group {
-			return err
-		}
-		if e.Group < l.group {
-			continue
-		}
-		parts, err := l.parts(t, verb.Entry(e), l.values)
-		for j := 0; j < len(parts) && err == nil; j++ {
-			if bytes.Equal(parts[j].Key, l.key) {
-				err = l.collect(i, parts[j])
-			}
-		}
-		if err != nil {
-			return err
-		}
-	}
-	return nil
-}
-
-func (l *lookup) collect(i int, p verb.Part) error {
+func (l *keyLookup) appendPart(list []byte, p verb.Part) ([]byte, error) {
 	text, err := l.renderPart(p)
 	if err != nil || text == nil {
-		return err
+		return list, err
 	}
-	if len(l.found[i]) > 0 {
-		l.found[i] = append(l.found[i], ',')
+	if len(list) > 0 {
+		list = append(list, ',')
 	}
-	if l.found[i] = append(l.found[i], text...); len(l.found[i]) > maxKeyBytes {
-		return fmt.Errorf("key %q has more than %d MiB of entries; use weir state dump", l.key, maxKeyBytes>>20)
+	if list = append(list, text...); len(list) > maxKeyBytes {
+		return nil, fmt.Errorf("%w: key %q has more than %d MiB of entries; use weir state dump", ErrTooLarge, l.key, maxKeyBytes>>20)
 	}
-	return nil
+	return list, nil
 }

@@ -22,13 +22,15 @@ type reader struct {
 	form    topology.KeyForm
 	// shown are the tables that rows come from, and perGroup those with verb.GroupKey.
 	shown, perGroup []verb.TableSpec
-	row             Row
+	// tables are all tables of the operator.
+	tables []verb.TableSpec
+	row    Row
 }
 
 func newReader(v *View, o *topology.OperatorBlueprint, tables []verb.TableSpec) *reader {
 	owner := *o // a stage that is keyed like its operator has the same keys
 	owner.Name, _, _ = strings.Cut(o.Name, ".")
-	r := &reader{view: v, keyedBy: o.Key, form: v.graph.KeyForm(&owner), row: Row{Origin: v.Origin, Operator: o.Name}}
+	r := &reader{view: v, keyedBy: o.Key, form: v.graph.KeyForm(&owner), tables: tables, row: Row{Origin: v.Origin, Operator: o.Name}}
 	for _, t := range tables {
 		if t.Keys == verb.GroupKey {
 			r.perGroup = append(r.perGroup, t)

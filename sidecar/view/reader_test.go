@@ -1,6 +1,7 @@
 package view
 
 import (
+	"bytes"
 	"context"
 	"iter"
 	"slices"
@@ -15,13 +16,26 @@ import (
 // entryList is stored state with one key group.
 type entryList []statestore.Entry
 
-func (l entryList) get(_ context.Context, _, table string, _ record.KeyGroup, key []byte) ([]byte, bool, error) {
+func (l entryList) keys(context.Context, string, []verb.TableSpec) (keyed, func(), error) {
+	return l, func() {}, nil
+}
+
+func (l entryList) Get(_ context.Context, table string, group record.KeyGroup, key []byte) ([]byte, bool, error) {
 	for _, e := range l {
-		if e.Table == table && string(e.Key) == string(key) {
+		if e.Table == table && e.Group == group && string(e.Key) == string(key) {
 			return e.Value, true, nil
 		}
 	}
 	return nil, false, nil
+}
+
+func (l entryList) Scan(_ context.Context, table string, group record.KeyGroup, prefix []byte, visit func(key, value []byte) error) (err error) {
+	for _, e := range l {
+		if err == nil && e.Table == table && e.Group == group && bytes.HasPrefix(e.Key, prefix) {
+			err = visit(e.Key, e.Value)
+		}
+	}
+	return err
 }
 
 func (l entryList) scan(_ context.Context, table string) iter.Seq2[statestore.Entry, error] {
@@ -35,10 +49,6 @@ func (l entryList) scan(_ context.Context, table string) iter.Seq2[statestore.En
 }
 
 func (l entryList) scans(_ context.Context, _, _ string, each func(scan) error) error {
-	return each(l.scan)
-}
-
-func (l entryList) scanGroup(_ context.Context, _ string, _ record.KeyGroup, each func(scan) error) error {
 	return each(l.scan)
 }
 
@@ -61,11 +71,12 @@ func TestRowsOfSeveralTables(t *testing.T) {
 		{Name: "last"}, {Name: "index", Hidden: true}, {Name: "clock", Keys: verb.GroupKey},
 		{Name: "panes", Keys: verb.CompositeKeys, Render: unexpired},
 	})
+	keys := &keyReader{reader: r, entries: stored}
 	const want = `{"last":{"base64":"aGk="},"panes":[2,3]}`
-	if row, err := r.get(t.Context(), []byte("a")); err != nil || string(row.Value) != want {
+	if row, err := keys.get(t.Context(), []byte("a")); err != nil || string(row.Value) != want {
 		t.Errorf("got %+v, %v, want %s", row, err, want)
 	}
-	if row, err := r.get(t.Context(), []byte("c")); row != nil || err != nil {
+	if row, err := keys.get(t.Context(), []byte("c")); row != nil || err != nil {
 		t.Errorf("an expired key: %+v, %v", row, err)
 	}
 	var rows []string

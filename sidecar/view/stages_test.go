@@ -12,6 +12,7 @@ import (
 	"github.com/weirstream/weir/internal/offline"
 	"github.com/weirstream/weir/record"
 	"github.com/weirstream/weir/statestore"
+	"github.com/weirstream/weir/topology/verb"
 )
 
 // jobState is the state of an offline job. It counts the scans of lookups.
@@ -20,17 +21,22 @@ type jobState struct {
 	scanned   int
 }
 
-func (s *jobState) get(ctx context.Context, operator, table string, group record.KeyGroup, key []byte) ([]byte, bool, error) {
-	return slices.DeleteFunc(slices.Clone(s.operators[operator]), func(e statestore.Entry) bool { return e.Group != group }).get(ctx, "", table, group, key)
+func (s *jobState) keys(_ context.Context, operator string, _ []verb.TableSpec) (keyed, func(), error) {
+	return countedScans{s.operators[operator], &s.scanned}, func() {}, nil
 }
 
 func (s *jobState) scans(_ context.Context, operator, _ string, each func(scan) error) error {
 	return each(s.operators[operator].scan)
 }
 
-func (s *jobState) scanGroup(_ context.Context, operator string, _ record.KeyGroup, each func(scan) error) error {
-	s.scanned++
-	return each(s.operators[operator].scan)
+type countedScans struct {
+	entryList
+	count *int
+}
+
+func (c countedScans) Scan(ctx context.Context, table string, group record.KeyGroup, prefix []byte, visit func(key, value []byte) error) error {
+	*c.count++
+	return c.entryList.Scan(ctx, table, group, prefix, visit)
 }
 
 const stagesPipeline = `version: 1

@@ -1,18 +1,20 @@
 package view
 
 import (
+	"bytes"
 	"cmp"
 	"context"
 	"errors"
 	"fmt"
 	"log/slog"
 	"os"
-	"path/filepath"
 	"slices"
 
 	"github.com/weirstream/weir/checkpoint"
 	"github.com/weirstream/weir/record"
 	"github.com/weirstream/weir/statestore"
+	"github.com/weirstream/weir/statestore/lookup"
+	"github.com/weirstream/weir/topology/verb"
 )
 
 // manifestState is the state of a checkpoint.
@@ -29,8 +31,35 @@ func (s *manifestState) options(operator string) statestore.Options {
 // assemblyCache is the memory in which the state of one subtask is put together.
 const assemblyCache = 64 << 20
 
-func (s *manifestState) get(ctx context.Context, operator, table string, group record.KeyGroup, key []byte) ([]byte, bool, error) {
-	return statestore.Find(ctx, s.options(operator), s.manifest.States, s.files, table, group, key)
+// keyCache is the memory of one call of View.GetEach on a view that is not Cached.
+const keyCache = 64 << 20
+
+func (s *manifestState) keys(ctx context.Context, operator string, tables []verb.TableSpec) (keyed, func(), error) {
+	cache := lookup.NewCache(ctx, s.files, keyCache, cmp.Or(s.logger, slog.Default()))
+	state, err := s.open(cache, operator, tables)
+	if err != nil {
+		cache.Close()
+		return nil, nil, err
+	}
+	return state, func() { state.Close(); cache.Close() }, nil
+}
+
+func (s *manifestState) open(cache *lookup.Cache, operator string, tables []verb.TableSpec) (*lookup.State, error) {
+	o := lookup.Operator{Name: operator, Groups: s.manifest.Groups, Prefixes: map[string]func([]byte) []byte{}}
+	for _, t := range tables {
+		if t.Keys == verb.CompositeKeys {
+			o.Prefixes[t.Name] = compositePrefix
+		} else if t.Keys == verb.MixedKeys {
+			o.Prefixes[t.Name] = func([]byte) []byte { return nil }
+		}
+	}
+	return cache.Open(o, s.manifest.States)
+}
+
+// compositePrefix returns a composite key without its suffix.
+func compositePrefix(key []byte) []byte {
+	_, suffix, _ := verb.SplitKey(key)
+	return key[:len(key)-len(suffix)]
 }
 
 // scans puts together in dir what one subtask after the other has stored, each in the place of the one before.
@@ -42,23 +71,6 @@ func (s *manifestState) scans(ctx context.Context, operator, dir string, each fu
 		}
 		if err := s.assemble(ctx, h, dir, each); err != nil {
 			return fmt.Errorf("state of operator %s in subtask %d: %w", operator, h.Subtask, err)
-		}
-	}
-	return nil
-}
-
-// scanGroup assembles the subtasks that have the key group, in a temporary directory.
-func (s *manifestState) scanGroup(ctx context.Context, operator string, group record.KeyGroup, each func(scan) error) error {
-	dir, err := os.MkdirTemp("", "weir-state-")
-	if err != nil {
-		return fmt.Errorf("this lookup needs a temporary directory; set TMPDIR: %w", err)
-	}
-	defer os.RemoveAll(dir)
-	for _, h := range s.manifest.States {
-		if h.Operator == operator && slices.Contains(h.KeyGroups, group) {
-			if err := s.assemble(ctx, h, filepath.Join(dir, "state"), each); err != nil {
-				return err
-			}
 		}
 	}
 	return nil
@@ -89,16 +101,25 @@ func (s savedState) open(ctx context.Context, operator string) (*statestore.Sort
 	return statestore.OpenSorted(ctx, s.Groups, s.States[i].Files, s.Open)
 }
 
-func (s savedState) get(ctx context.Context, operator, table string, group record.KeyGroup, key []byte) ([]byte, bool, error) {
+func (s savedState) keys(ctx context.Context, operator string, _ []verb.TableSpec) (keyed, func(), error) {
 	sorted, err := s.open(ctx, operator)
-	if err != nil {
-		return nil, false, err
-	}
-	return sorted.Get(ctx, table, group, key)
+	return savedKeys{sorted}, func() {}, err
 }
 
-func (s savedState) scanGroup(ctx context.Context, operator string, _ record.KeyGroup, each func(scan) error) error {
-	return s.scans(ctx, operator, "", each)
+// savedKeys reads keys of a savepoint.
+type savedKeys struct{ *statestore.Sorted }
+
+// Scan implements keyed.
+func (s savedKeys) Scan(ctx context.Context, table string, group record.KeyGroup, prefix []byte, visit func(key, value []byte) error) error {
+	for e, err := range s.Sorted.Scan(ctx, table) {
+		if err == nil && e.Group == group && bytes.HasPrefix(e.Key, prefix) {
+			err = visit(e.Key, e.Value)
+		}
+		if err != nil || e.Group > group {
+			return err
+		}
+	}
+	return nil
 }
 
 func (s savedState) scans(ctx context.Context, operator, _ string, each func(scan) error) error {

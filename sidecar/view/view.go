@@ -28,13 +28,20 @@ type View struct {
 
 // state is how a checkpoint or savepoint keeps its entries.
 type state interface {
-	// get looks a key up in a table of an operator.
-	get(ctx context.Context, operator, table string, group record.KeyGroup, key []byte) (value []byte, found bool, err error)
+	// keys returns the entries of an operator with the given tables. The caller calls done after its
+	// last read.
+	keys(ctx context.Context, operator string, tables []verb.TableSpec) (entries keyed, done func(), err error)
 	// scans calls each with one part of an operator's state after the other, which has all tables of its key groups. dir may be used for work
 	// in progress.
 	scans(ctx context.Context, operator, dir string, each func(scan) error) error
-	// scanGroup calls each with the parts that have entries of a key group.
-	scanGroup(ctx context.Context, operator string, group record.KeyGroup, each func(scan) error) error
+}
+
+// keyed finds entries of one operator.
+type keyed interface {
+	Get(ctx context.Context, table string, group record.KeyGroup, key []byte) (value []byte, found bool, err error)
+	// Scan visits the entries of a key group whose keys begin with prefix, in order. The prefix is
+	// that of a record key in a table with verb.CompositeKeys, and empty with verb.MixedKeys.
+	Scan(ctx context.Context, table string, group record.KeyGroup, prefix []byte, visit func(key, value []byte) error) error
 }
 
 // scan goes through a table in the order of key group and key.
@@ -42,8 +49,11 @@ type scan func(ctx context.Context, table string) iter.Seq2[statestore.Entry, er
 
 // OfCheckpoint looks into a checkpoint with files in a catalog.
 func OfCheckpoint(m *checkpoint.Manifest, files Files, g *topology.Graph, logger *slog.Logger) (*View, error) {
-	v := &View{Origin: Origin{Checkpoint: m.Checkpoint, Taken: m.Created}, graph: g, groups: m.Groups}
-	v.state = &manifestState{manifest: m, files: files, logger: logger}
+	return ofManifest(m, &manifestState{manifest: m, files: files, logger: logger}, g)
+}
+
+func ofManifest(m *checkpoint.Manifest, s state, g *topology.Graph) (*View, error) {
+	v := &View{Origin: Origin{Checkpoint: m.Checkpoint, Taken: m.Created}, graph: g, groups: m.Groups, state: s}
 	return v, v.describe([]byte(m.Plan))
 }
 
@@ -125,55 +135,43 @@ func (v *View) reader(name string) (*reader, error) {
 
 // Get returns what an operator keeps for a key, given as text: a string as it is, all else as in JSON. It fails with *OperatorError,
 // *KeyError or *AbsentError where there is nothing to show.
-func (v *View) Get(ctx context.Context, operator, key string) (*Row, error) {
-	r, err := v.reader(operator)
+func (v *View) Get(ctx context.Context, operator, key string) (row *Row, err error) {
+	err = v.GetEach(ctx, operator, []string{key}, func(_ int, found *Row) error {
+		if row = found; row == nil {
+			return v.Absent(operator, key)
+		}
+		return nil
+	})
+	return row, err
+}
+
+// GetEach is Get for several keys. It calls visit with the index of each key and its row, which is
+// nil if the operator keeps nothing for the key. The row is valid until the next call of visit.
+func (v *View) GetEach(ctx context.Context, operator string, keys []string, visit func(i int, row *Row) error) error {
+	f, err := v.finder(ctx, operator)
 	if err != nil {
-		return nil, err
+		return err
 	}
-	row, err := r.getText(ctx, key)
-	if err == nil && r.row.Operator == operator && v.hasState(operator+rowsSuffix) {
-		row, err = v.withResult(ctx, row, operator, key)
+	defer f.close()
+	for i, key := range keys {
+		row, err := f.find(ctx, key)
+		if err == nil {
+			err = visit(i, row)
+		}
+		if err != nil {
+			return err
+		}
 	}
-	if row != nil || err != nil {
-		return row, err
-	}
+	return nil
+}
+
+// Absent returns the error of Get for a key for which an operator keeps nothing.
+func (v *View) Absent(operator, key string) *AbsentError {
 	absent := &AbsentError{Operator: operator, Key: key, From: v.Origin}
 	if v.hasState(operator + orderSuffix) {
 		absent.buffer = operator + orderSuffix
 	}
-	return nil, absent
-}
-
-// getText is get for a key that is given as text.
-func (r *reader) getText(ctx context.Context, key string) (*Row, error) {
-	keys, err := r.form.Parse(key)
-	if err != nil {
-		return nil, &KeyError{r.row.Operator, r.keyedBy, err}
-	}
-	for _, k := range keys {
-		if row, err := r.get(ctx, k); row != nil || err != nil {
-			return row, err
-		}
-	}
-	return nil, nil
-}
-
-// withResult adds the key's row in the table of the operator's results to own, which may be nil.
-func (v *View) withResult(ctx context.Context, own *Row, operator, key string) (*Row, error) {
-	r, err := v.reader(operator + rowsSuffix)
-	if err != nil {
-		return nil, err
-	}
-	r.shown = slices.DeleteFunc(r.shown, func(t verb.TableSpec) bool { return t.Keys != verb.RecordKeys })
-	result, err := r.getText(ctx, key)
-	if result == nil || err != nil {
-		return own, err
-	}
-	if own == nil {
-		own = &Row{Origin: v.Origin, Operator: operator, Key: result.Key, Value: []byte("null"), shown: result.shown}
-	}
-	own.result = result.Value
-	return own, nil
+	return absent
 }
 
 // Dump calls visit for each entry of an operator. The row is valid until visit returns. The order is that of subtask, table, key group and key. dir is a

@@ -5,7 +5,6 @@ import (
 	"errors"
 	"time"
 
-	"github.com/weirstream/weir/admin"
 	"github.com/weirstream/weir/checkpoint"
 	"github.com/weirstream/weir/record"
 	"github.com/weirstream/weir/sidecar/internal/failure"
@@ -125,35 +124,4 @@ func DumpState(ctx context.Context, s settings.Settings, v *view.View, operators
 		}
 	}
 	return nil
-}
-
-// Lookup returns the state of one key as JSON, from the checkpoint that committed returns.
-func Lookup(ctx context.Context, s *settings.Settings, catalog *checkpoint.Catalog, committed func() (checkpoint.Ref, error),
-	operator, key string,
-) (text []byte, err error) {
-	i := &inspector{settings: s, catalog: catalog}
-	err = i.inspectLast(ctx, committed, func(ctx context.Context, v *view.View) error {
-		row, err := v.Get(ctx, operator, key)
-		if err == nil {
-			text = row.AppendJSON(nil)
-		}
-		return err
-	})
-	return text, stateError(err)
-}
-
-// stateError gives the errors of a look-up their reasons.
-func stateError(err error) error {
-	var operator *view.OperatorError
-	var key *view.KeyError
-	var absent *view.AbsentError
-	switch {
-	case errors.As(err, &operator):
-		return &admin.StateError{Reason: admin.UnknownOperator, Text: err.Error()}
-	case errors.As(err, &key):
-		return &admin.StateError{Reason: admin.BadKey, Text: err.Error()}
-	case errors.As(err, &absent):
-		return &admin.StateError{Reason: admin.NoEntry, Text: err.Error()}
-	}
-	return err
 }

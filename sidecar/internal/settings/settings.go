@@ -93,6 +93,8 @@ type State struct {
 	Dir     string
 	// Cache is the memory for tables of the whole instance.
 	Cache int64
+	// ReadCache is the memory for lookups of committed state. 0 means 64 MiB.
+	ReadCache int64
 	// Synchronous has processing stand still while a snapshot is written.
 	Synchronous bool
 }

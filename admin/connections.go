@@ -1,0 +1,41 @@
+package admin
+
+import (
+	"net"
+	"net/http"
+	"sync/atomic"
+)
+
+// maxKeptConnections is the number of open connections above which none is kept alive. The
+// connection pools of services thus leave room for probes and scrapers.
+const maxKeptConnections = maxConnections / 2
+
+// connections counts the open connections of a server.
+type connections struct{ open atomic.Int64 }
+
+// note is the server's ConnState.
+func (c *connections) note(_ net.Conn, state http.ConnState) {
+	switch state {
+	case http.StateNew:
+		c.open.Add(1)
+	case http.StateClosed, http.StateHijacked:
+		c.open.Add(-1)
+	case http.StateActive, http.StateIdle:
+	}
+}
+
+// closeByDefault closes the connection after each response, unless the handler calls keepAlive.
+// A client without access therefore cannot hold connections.
+func closeByDefault(next http.Handler) http.Handler {
+	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		w.Header().Set("Connection", "close")
+		next.ServeHTTP(w, r)
+	})
+}
+
+// keepAlive lets an authorized client use its connection again, if there is room.
+func (c *connections) keepAlive(w http.ResponseWriter) {
+	if c.open.Load() <= maxKeptConnections {
+		w.Header().Del("Connection")
+	}
+}
