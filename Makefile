@@ -144,6 +144,11 @@ GUARDED = $(shell grep -rl --include=*_test.go '^func BenchmarkGuard' . | xargs 
 bench-guard: ## what a record costs on each hot path, against the least that it can; fails where a change has doubled it
 	$(GO) test -p 1 -run '^$$' -bench '^BenchmarkGuard' -benchtime 1s $(GUARDED)
 
+.PHONY: bench-reads
+bench-reads: ## latency of state reads at an instance that does not own the keys, under load; the machine should be idle
+	tests/broker/kafka.sh fetch
+	$(GO) test -count=1 -timeout 10m -tags bench -v -run TestReads ./tests/bench
+
 .PHONY: bench-writers
 bench-writers: ## what the first writes of a transaction cost with 1, 3 and 8 instances, on three brokers
 	tests/broker/kafka.sh fetch
