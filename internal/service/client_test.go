@@ -405,3 +405,12 @@ func TestErrorsHideEchoedSecrets(t *testing.T) {
 		}
 	}
 }
+
+func TestRejectionsHideEchoedSecrets(t *testing.T) {
+	url := serve(t, answer(`{"keys":[{"reject":[{"of":0,"error":"shop refuses token-HUSH\nfor ann"}]}]}`))
+	var reply Reply
+	must(t, connect(t, Endpoint{URL: url, Headers: map[string]string{"X-Key": "Bearer token-HUSH", "X-Team": "shop"}}).Do(t.Context(), callOf(1), &reply))
+	if got := reply.Outcomes[0].Rejections[0].Error; got != "shop refuses ***\nfor ann" {
+		t.Errorf("error = %q", got)
+	}
+}

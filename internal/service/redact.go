@@ -13,6 +13,8 @@ const (
 	secretWindow = 6
 	// minSecretBytes is the length below which a value, such as "1", matches too much to be hidden.
 	minSecretBytes = 3
+	// minTokenBytes is minSecretBytes for the text of a rejection, which should stay as written.
+	minTokenBytes = 8
 )
 
 // excerpt returns the start of text on one line, with *** in place of the secrets.
@@ -37,6 +39,19 @@ func excerpt(text string, secrets []string) string {
 		space = blank
 	}
 	return b.String()
+}
+
+// hideInRejections replaces the whole words of secrets in the rejections, whose texts go to dead
+// letters, the log and the status.
+func (r *Reply) hideInRejections(secrets []string) {
+	for token := range strings.FieldsSeq(strings.Join(secrets, " ")) {
+		for i := 0; i < len(r.Outcomes) && len(token) >= minTokenBytes; i++ {
+			for j := range r.Outcomes[i].Rejections {
+				text := &r.Outcomes[i].Rejections[j].Error
+				*text = strings.ReplaceAll(*text, token, "***")
+			}
+		}
+	}
 }
 
 // findSecrets marks the bytes of text that are part of a secret.
