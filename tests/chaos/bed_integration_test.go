@@ -114,6 +114,10 @@ func idleBed(t *testing.T, seed uint64, set ...func(*pipeline)) *bed {
 	for _, f := range set {
 		f(&b.pipeline)
 	}
+	// The build comes first: beside three brokers under load it gets less than one core.
+	var err error
+	b.program, err = buildWeir()
+	b.must(err)
 	b.startKafka()
 	b.createTopics()
 	return b
@@ -178,12 +182,9 @@ func (b *bed) startJob() {
 	}
 }
 
-// prepareJob builds the program and prepares the instances without starting them.
+// prepareJob prepares the instances without starting them.
 func (b *bed) prepareJob() {
 	file := b.writePipeline()
-	var err error
-	b.program, err = buildWeir()
-	b.must(err)
 	for i := range max(1, len(b.Peers)) {
 		b.members = append(b.members, b.newMember(i, b.program, file))
 	}
