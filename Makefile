@@ -61,6 +61,9 @@ sdk: ## the Python and TypeScript SDKs: linters, tests, installation, examples; 
 	wait $$checks && exit $$pages
 
 INTEGRATION_TESTS = $(shell grep -rhoE --include='*_integration_test.go' '^func Test[A-Za-z0-9]+' . | sed 's/^func //' | sort -u | paste -sd '|')
+INTEGRATION_PACKAGES = $(shell grep -rl --include='*_integration_test.go' '^//go:build integration' . | xargs -n1 dirname | sort -u)
+# go test starts packages in the order given. These come first, so that the run does not end with one of them alone.
+SLOWEST := ./tests/planted ./txsink ./sidecar ./tests/compat ./consumer
 
 # Only the tests that need Kafka or another server: the others of their packages are part of "make test". Three run at a time, packages first and
 # then those of tests/chaos with a broker in common: each of them waits for most of its time, and fills two cores only where it has three brokers.
@@ -68,7 +71,7 @@ INTEGRATION_TESTS = $(shell grep -rhoE --include='*_integration_test.go' '^func 
 integration: ## the tests on a real Apache Kafka and a real S3 server, which are fetched at the first run; KAFKA_VERSION= chooses the release
 	tests/broker/kafka.sh fetch
 	tests/s3test/versitygw.sh
-	$(GO) test -count=1 -p 3 -parallel 3 -timeout 20m -tags integration -run '^($(INTEGRATION_TESTS))$$' $(filter-out ./tests/chaos,$(shell grep -rl --include='*_integration_test.go' '^//go:build integration' . | xargs -n1 dirname | sort -u))
+	$(GO) test -count=1 -p 3 -parallel 3 -timeout 20m -tags integration -run '^($(INTEGRATION_TESTS))$$' $(SLOWEST) $(filter-out $(SLOWEST) ./tests/chaos,$(INTEGRATION_PACKAGES))
 	$(GO) test -count=1 -parallel 3 -v -timeout 40m -tags integration ./tests/chaos
 
 # Each release starts only once or twice here, so its class archive would cost more than it saves.
