@@ -24,7 +24,7 @@ func (echoKeys) LookupKeys(_ context.Context, operator string, keys []string) ([
 	return fmt.Appendf(nil, "%s %q", operator, keys), nil
 }
 
-func send(t *testing.T, client *http.Client, method, url, body string) (*http.Response, string) {
+func send(t *testing.T, client *http.Client, method, url, body string) (closed bool, reply string) {
 	t.Helper()
 	req, err := http.NewRequestWithContext(t.Context(), method, url, strings.NewReader(body))
 	if err != nil {
@@ -39,7 +39,7 @@ func send(t *testing.T, client *http.Client, method, url, body string) (*http.Re
 	if err != nil {
 		t.Fatal(err)
 	}
-	return resp, fmt.Sprintf("%d %s", resp.StatusCode, text)
+	return resp.Close, fmt.Sprintf("%d %s", resp.StatusCode, text)
 }
 
 func TestMultiKeyRequests(t *testing.T) {
@@ -84,8 +84,8 @@ func TestOnlyAuthorizedReadsKeepTheirConnection(t *testing.T) {
 		s := &Server{opts: Options{Job: jobWith(healthy()), Metrics: NewMetrics(), State: echoKeys{}, Token: c.token}}
 		s.connections.open.Store(c.open)
 		server := httptest.NewServer(s.handler())
-		if resp, _ := send(t, server.Client(), http.MethodGet, server.URL+c.path, ""); resp.Close == c.kept {
-			t.Errorf("%+v: the connection is kept: %v", c, !resp.Close)
+		if closed, _ := send(t, server.Client(), http.MethodGet, server.URL+c.path, ""); closed == c.kept {
+			t.Errorf("%+v: the connection is kept: %v", c, !closed)
 		}
 		server.Close()
 	}

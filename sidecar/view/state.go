@@ -47,10 +47,12 @@ func (s *manifestState) keys(ctx context.Context, operator string, tables []verb
 func (s *manifestState) open(cache *lookup.Cache, operator string, tables []verb.TableSpec) (*lookup.State, error) {
 	o := lookup.Operator{Name: operator, Groups: s.manifest.Groups, Prefixes: map[string]func([]byte) []byte{}}
 	for _, t := range tables {
-		if t.Keys == verb.CompositeKeys {
+		switch t.Keys {
+		case verb.CompositeKeys:
 			o.Prefixes[t.Name] = compositePrefix
-		} else if t.Keys == verb.MixedKeys {
+		case verb.MixedKeys:
 			o.Prefixes[t.Name] = func([]byte) []byte { return nil }
+		case verb.RecordKeys, verb.GroupKey:
 		}
 	}
 	return cache.Open(o, s.manifest.States)

@@ -23,7 +23,7 @@ func FuzzPages(f *testing.F) {
 		stored := slices.Insert(file.Bytes(), fileHeader, slices.Concat(block, block)...)
 		var want, got []string
 		_ = Read(bytes.NewReader(stored), groups, func(e Entry) error { // the total is wrong, at least
-			want = append(want, fmt.Sprint(e.Table, e.Group, e.Key, e.Value, e.Deleted))
+			want = append(want, fmt.Sprintf("%q %d %q %q %t", e.Table, e.Group, e.Key, e.Value, e.Deleted))
 			return nil
 		})
 		_ = ReadPages(bytes.NewReader(stored), groups, 16, func(offset int64, p Page) (err error) {
@@ -48,7 +48,7 @@ func appendEntries(list []string, p Page, groups int) ([]string, error) {
 		for at := b.Start; err == nil && at < b.End; {
 			var key, value []byte
 			if key, value, at, err = p.Entry(&b, at); err == nil {
-				list = append(list, fmt.Sprint(string(b.Table), b.Group, key, value, value == nil))
+				list = append(list, fmt.Sprintf("%q %d %q %q %t", b.Table, b.Group, key, value, value == nil))
 			}
 		}
 		if err != nil {
