@@ -90,7 +90,9 @@ func (j *chainJob) feed(n, poison int) {
 func (j *chainJob) inject(kind string) int {
 	for deadline := time.Now().Add(3 * recovery); time.Now().Before(deadline); {
 		i, met := j.random.IntN(len(j.services)), make(chan bool, 1)
-		go func() { met <- j.request(http.MethodPost, j.serviceAt[i]+"/fault/"+kind, 500*time.Millisecond, nil) == nil }()
+		go func() {
+			met <- j.request(http.MethodPost, j.serviceAt[i]+"/fault/"+kind, 500*time.Millisecond, nil) == nil
+		}()
 		for waiting := true; waiting; {
 			j.feed(40, -1)
 			select {
