@@ -31,7 +31,8 @@ type dispatcher struct {
 	client  *service.Client
 	stats   service.Stats
 
-	all []*lane
+	all  []*lane
+	pool pool
 	// laneOf has the lane of each key group that has had an item, and assigned counts those groups.
 	laneOf   []*lane
 	assigned int
@@ -55,7 +56,7 @@ func newDispatcher(ctx *verb.Context, s *settings, h handler, keyed bool) (d *di
 		return nil, err
 	}
 	for range s.lanes {
-		l := newLane(s.batch, keyed)
+		l := newLane(&d.pool, s.batch, keyed)
 		l.request.call.Operator, l.request.call.Raw = s.operator, s.input.Shape.Format == format.Raw
 		d.all = append(d.all, l)
 	}
@@ -68,22 +69,20 @@ func newDispatcher(ctx *verb.Context, s *settings, h handler, keyed bool) (d *di
 func (d *dispatcher) ServiceStats() *service.Stats { return &d.stats }
 
 // accept adds a record that has its key group. No result of it is due before the time earliest.
-func (d *dispatcher) accept(b *record.Batch, r *record.Record, earliest int64) error {
-	if !d.events.Converts() {
-		d.enqueue(r, earliest)
-		return nil
+func (d *dispatcher) accept(b *record.Batch, r *record.Record, earliest int64) (err error) {
+	var value []byte
+	if d.events.Converts() {
+		if value, err = d.events.Value(b, r); err != nil {
+			return err
+		}
 	}
-	value, err := d.events.Value(b, r)
-	if err == nil {
-		it := d.enqueue(r, earliest)
-		it.value = d.laneOf[r.Group].backlog.copyFor(it, value)
-	}
-	return err
+	d.enqueue(r, value, earliest)
+	return nil
 }
 
 // enqueue adds an item to the lane of its key group. Lanes take new key groups in turn, because the
 // groups of a subtask may all have the same remainder.
-func (d *dispatcher) enqueue(r *record.Record, earliest int64) *item {
+func (d *dispatcher) enqueue(r *record.Record, value []byte, earliest int64) {
 	if d.laneOf[r.Group] == nil {
 		d.laneOf[r.Group] = d.all[d.assigned%len(d.all)]
 		d.assigned++
@@ -92,7 +91,7 @@ func (d *dispatcher) enqueue(r *record.Record, earliest int64) *item {
 		earliest = record.NoTime
 	}
 	d.hold = min(d.hold, earliest)
-	return d.laneOf[r.Group].backlog.add(r, earliest)
+	d.laneOf[r.Group].backlog.add(r, value, earliest)
 }
 
 // holdBack returns w, or less if an item waits.
@@ -126,13 +125,13 @@ func (d *dispatcher) Full() bool {
 
 // Pending implements verb.Async.
 func (d *dispatcher) Pending() []record.Record {
-	records := make([]record.Record, 0, d.Waiting())
+	var own record.Batch // which is never reset
 	for _, l := range d.all {
 		for _, it := range l.backlog.items {
-			records = append(records, it.record)
+			own.Keep(&it.record)
 		}
 	}
-	return records
+	return own.Records
 }
 
 // Close implements verb.Async.

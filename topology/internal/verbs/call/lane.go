@@ -48,8 +48,8 @@ const (
 	calling
 )
 
-func newLane(batch int, keyed bool) *lane {
-	l := &lane{limits: newLimits(batch), delay: backoff.Delay{Min: minPause, Max: maxPause, Jitter: true}}
+func newLane(p *pool, batch int, keyed bool) *lane {
+	l := &lane{backlog: backlog{pool: p}, limits: newLimits(batch), delay: backoff.Delay{Min: minPause, Max: maxPause, Jitter: true}}
 	if keyed {
 		l.request.byKey = map[string]int{}
 	}

@@ -55,7 +55,7 @@ func (r *request) build(b *backlog, l *limits, h handler) error {
 	r.reset()
 	for ; r.scanned < len(b.items) && r.count < l.events; r.scanned++ {
 		it := b.items[r.scanned]
-		key := unsafe.String(unsafe.SliceData(it.record.Key), len(it.record.Key)) //nolint:gosec // the bytes never change
+		key := unsafe.String(unsafe.SliceData(it.record.Key), len(it.record.Key)) //nolint:gosec // byKey is not used once the item is done
 		if i, ok := r.byKey[key]; ok {
 			if !r.extend(&r.entries[i], it) {
 				break

@@ -109,7 +109,7 @@ func (o *stateful) Timer(c *keyed.Call, tag []byte) error {
 	if c.IsAlarm() {
 		wakeup.Side = alarmSide
 	}
-	o.enqueue(&wakeup, o.earliest(c))
+	o.enqueue(&wakeup, nil, o.earliest(c))
 	return nil
 }
 

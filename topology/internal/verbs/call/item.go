@@ -1,0 +1,85 @@
+package call
+
+import (
+	"slices"
+	"unsafe"
+
+	"github.com/weirstream/weir/record"
+)
+
+// item is a record that waits for its reply, or a wake-up. Once it is done, its memory stays valid
+// until the operator gets the next record or watermark.
+type item struct {
+	record record.Record
+	// value is the value of the record as the service gets it.
+	value []byte
+	// hold is the greatest watermark that may leave the operator while the item waits.
+	hold int64
+	done bool
+	// next is the next item of the same entry in the request that is being built.
+	next *item
+	// bytes and headers are the memory of record and value.
+	bytes   []byte
+	headers []record.Header
+}
+
+// A wake-up is an item of package keyed's queues that has become due. Its record has the key, the
+// time, the tag as the value, and one of these sides, which no input record has.
+const (
+	timerSide uint8 = 255 - iota
+	alarmSide
+)
+
+func isWakeup(r *record.Record) bool { return r.Side >= alarmSide }
+
+// set makes it a copy of r; see backlog.add.
+func (it *item) set(r *record.Record, value []byte) {
+	size := len(r.Key) + len(r.Value) + len(value) + 1 // the copy of empty bytes must not be nil
+	for _, h := range r.Headers {
+		size += len(h.Key) + len(h.Value)
+	}
+	it.record, it.bytes, it.headers = *r, slices.Grow(it.bytes[:0], size), it.headers[:0]
+	it.record.Key, it.record.Value, it.record.Headers = it.keep(r.Key), it.keep(r.Value), nil
+	if it.value = it.record.Value; value != nil {
+		it.value = it.keep(value)
+	}
+	for _, h := range r.Headers {
+		it.headers = append(it.headers, record.Header{Key: it.keep(h.Key), Value: it.keep(h.Value)})
+		it.record.Headers = slices.Clip(it.headers)
+	}
+}
+
+func (it *item) keep(view []byte) []byte {
+	if view == nil {
+		return nil
+	}
+	it.bytes = append(it.bytes, view...)
+	return slices.Clip(it.bytes[len(it.bytes)-len(view):])
+}
+
+// size returns the memory of the item.
+func (it *item) size() int {
+	return int(unsafe.Sizeof(*it)) + cap(it.bytes) + record.Overhead(0, cap(it.headers))
+}
+
+// pool holds the unused items of an operator. Reusing them spares most garbage collections.
+type pool struct{ items []*item }
+
+// An item is reused only up to this size, and the pool keeps at most maxPooled of them.
+const maxReused, maxPooled = 2 << 10, 8192
+
+func (p *pool) take() *item {
+	n := len(p.items)
+	if n == 0 {
+		return new(item)
+	}
+	it := p.items[n-1]
+	p.items[n-1], p.items = nil, p.items[:n-1]
+	return it
+}
+
+func (p *pool) give(it *item) {
+	if it.next = nil; it.size() <= maxReused && len(p.items) < maxPooled {
+		p.items = append(p.items, it)
+	}
+}
