@@ -7,6 +7,7 @@ import (
 	"strconv"
 	"time"
 
+	"github.com/weirstream/weir/internal/typedjson"
 	"github.com/weirstream/weir/record"
 	"github.com/weirstream/weir/topology/invoke"
 	"github.com/weirstream/weir/topology/step"
@@ -66,7 +67,11 @@ type Context[S, R any] struct {
 	effects  *invoke.Effects
 	state    S
 	hasState bool
-	encoder  encoder
+	// result is the value that is being encoded, which a local variable would move to the heap.
+	result  R
+	encoder encoder
+	states  *typedjson.Encoder[S]
+	results *typedjson.Encoder[R]
 }
 
 // State returns the state of the key, or the zero value and false. A change to the returned value is
@@ -76,7 +81,7 @@ func (c *Context[S, R]) State() (state S, ok bool) { return c.state, c.hasState 
 // SetState replaces the state of the key. A value whose JSON is null clears it.
 func (c *Context[S, R]) SetState(state S) {
 	c.state = state
-	c.effects.State = c.encoder.encode("the state", &c.state)
+	c.effects.State = encode(&c.encoder, c.states, "the state", &c.state)
 	c.hasState = string(c.effects.State) != "null"
 }
 
@@ -96,8 +101,8 @@ func (c *Context[S, R]) EmitResult(r Result[R]) {
 	}
 	result := invoke.Result{To: r.To}
 	if !r.Tombstone {
-		value := r.Value
-		result.Value = c.encoder.encode("a result", &value)
+		c.result = r.Value
+		result.Value = encode(&c.encoder, c.results, "a result", &c.result)
 	}
 	if r.Key != "" {
 		result.Key = []byte(r.Key)
@@ -149,7 +154,8 @@ func (c *Context[S, R]) Header(name string) (value string, ok bool) {
 
 // untyped returns fn for one subtask.
 func untyped[E, S, R any](name string, fn func(*Context[S, R], Event[E]) error) invoke.Func {
-	c, decodeValue, decodeState := new(Context[S, R]), decoderOf[E](), decoderOf[S]()
+	c := &Context[S, R]{states: typedjson.NewEncoder[S](), results: typedjson.NewEncoder[R]()}
+	decodeValue, decodeState := typedjson.Decoder[E](), typedjson.Decoder[S]()
 	return func(in *invoke.Event, effects *invoke.Effects) error {
 		var zero S
 		c.event, c.effects, c.state, c.hasState = in, effects, zero, in.State != nil

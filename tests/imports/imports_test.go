@@ -34,7 +34,7 @@ var direction = map[string][]string{
 	"admin":      {},
 	"sdk":        {},
 	"sidecar":    {everything},
-	".":          {"internal/cli", "record", "topology"},
+	".":          {"internal/cli", "internal/typedjson", "record", "topology"},
 	"cmd":        {everything},
 	"examples":   {everything},
 	"tests":      {everything},
@@ -44,6 +44,7 @@ var direction = map[string][]string{
 // imported by all; one that is listed may be imported only by those who name it in direction, or by those with everything.
 var leaves = map[string][]string{
 	"internal/kafka":        {"internal/wire"},
+	"internal/typedjson":    {"topology"},
 	"internal/wire":         {"record"},
 	"internal/service":      {"record", "topology/lazyjson"},
 	"internal/topiclimits":  {"record"},

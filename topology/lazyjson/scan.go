@@ -278,8 +278,11 @@ func Members(data []byte, f func(name, value []byte) error) error {
 		if inner != nil {
 			return
 		}
-		var name []byte
-		if name, inner = Unquote(nil, quoted); inner == nil {
+		name := quoted[1 : len(quoted)-1 : len(quoted)-1]
+		if bytes.IndexByte(name, '\\') >= 0 {
+			name, inner = Unquote(nil, quoted)
+		}
+		if inner == nil {
 			inner = f(name, value)
 		}
 	})
