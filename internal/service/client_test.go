@@ -8,7 +8,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"log"
+	"log/slog"
 	"net"
 	"net/http"
 	"net/http/httptest"
@@ -103,7 +103,8 @@ func connect(t *testing.T, e Endpoint) *Client {
 
 func do(t *testing.T, c *Client) error { return c.Do(t.Context(), callOf(1), new(Reply)) }
 
-func wantFailure(t *testing.T, err error, kind Kind, text string) *Error {
+// wantFailure checks the kind and the text of err, and returns its RetryAfter.
+func wantFailure(t *testing.T, err error, kind Kind, text string) time.Duration {
 	t.Helper()
 	var failure *Error
 	if !errors.As(err, &failure) || failure.Kind != kind || !strings.Contains(err.Error(), text) {
@@ -112,7 +113,7 @@ func wantFailure(t *testing.T, err error, kind Kind, text string) *Error {
 	if len(err.Error()) > 500 || strings.ContainsAny(err.Error(), "\r\n\x1b") {
 		t.Fatalf("not one short line: %q", err)
 	}
-	return failure
+	return failure.RetryAfter
 }
 
 func TestStatusDecidesTheKind(t *testing.T) {
@@ -125,8 +126,8 @@ func TestStatusDecidesTheKind(t *testing.T) {
 				w.Header().Set("Retry-After", "7")
 				http.Error(w, "line one\n\x1bline two"+strings.Repeat("é", 9000), status)
 			})})
-			if f := wantFailure(t, do(t, c), kind, fmt.Sprint("status ", status)); f.RetryAfter != 7*time.Second {
-				t.Errorf("RetryAfter = %v", f.RetryAfter)
+			if pause := wantFailure(t, do(t, c), kind, fmt.Sprint("status ", status)); pause != 7*time.Second {
+				t.Errorf("RetryAfter = %v", pause)
 			}
 			wantFailure(t, c.Post(t.Context(), callOf(2, 1)), kind, ": line one line twoé")
 			if n := c.stats.Counts(); n.Calls != 2 || n.Events != 4 || n.Failures[kind] != 2 || n.Batches[0] != 1 || n.Batches[2] != 1 {
@@ -256,7 +257,7 @@ func TestCallThatEndsTheServiceIsBlamed(t *testing.T) {
 
 // With -race, this test fails if a buffer is reused while net/http still sends it.
 func TestEarlyAnswersDoNotMixBodies(t *testing.T) {
-	c := connect(t, Endpoint{URL: serve(t, func(w http.ResponseWriter, r *http.Request) {
+	c := connect(t, Endpoint{URL: serve(t, func(w http.ResponseWriter, _ *http.Request) {
 		w.WriteHeader(http.StatusServiceUnavailable)
 	})})
 	call := callOf(1)
@@ -337,7 +338,7 @@ func TestTLS(t *testing.T) {
 	must(t, err)
 	server.TLS.ClientCAs, server.TLS.ClientAuth = server.TLS.RootCAs, tls.RequireAndVerifyClientCert
 	server.TLS.MaxVersion = tls.VersionTLS12 // refuses within the handshake, and thus without a race
-	server.Config.ErrorLog = log.New(io.Discard, "", 0)
+	server.Config.ErrorLog = slog.NewLogLogger(slog.DiscardHandler, slog.LevelError)
 	server.StartTLS()
 	defer server.Close()
 	must(t, do(t, connect(t, Endpoint{URL: server.URL, TLS: good})))

@@ -49,7 +49,7 @@ func (c *Client) newRequest(call *Call, enc *encoding) (*request, *Error) {
 	if parent := call.traceparent(); parent != nil {
 		header.Set("Traceparent", string(parent))
 	}
-	body := requestBodies.Get().(*[]byte) //nolint:errcheck // the pool has one type
+	body := requestBodies.Get().(*[]byte)
 	*body = enc.encode((*body)[:0], call)
 	return &request{client: c, configured: configured, header: header, body: body}, nil
 }
