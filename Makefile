@@ -56,9 +56,9 @@ $(LINT):
 
 .PHONY: sdk
 sdk: ## the Python and TypeScript SDKs: linters, tests, installation, examples; needs Python 3.11, Node.js 20, Java 17 and Maven
-	sdk/check.sh & checks=$$!; \
-	$(GO) test -count=1 -timeout 15m -tags sdk -run '^TestService' ./tests/docs; pages=$$?; \
-	wait $$checks && exit $$pages
+	sdk/check.sh python install & python=$$!; sdk/check.sh typescript & typescript=$$!; \
+	$(GO) test -count=1 -timeout 15m -tags sdk -run '^TestService' ./tests/docs; failed=$$?; \
+	wait $$python || failed=1; wait $$typescript || failed=1; exit $$failed
 
 INTEGRATION_TESTS = $(shell grep -rhoE --include='*_integration_test.go' '^func Test[A-Za-z0-9]+' . | sed 's/^func //' | sort -u | paste -sd '|')
 INTEGRATION_PACKAGES = $(shell grep -rl --include='*_integration_test.go' '^//go:build integration' . | xargs -n1 dirname | sort -u)
