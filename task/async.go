@@ -73,7 +73,7 @@ func poll(s *Subtask, c *chain) (worked bool, err error) {
 
 // overtakeAsync adds the unfinished records of the asynchronous step of c to a checkpoint. They are
 // older than those in the replay queue and the inputs, so the caller adds these afterwards.
-func (cp *checkpoint) overtakeAsync(c *chain, subtask int) {
+func overtakeAsync(cp *checkpoint, c *chain, subtask int) {
 	if c.asyncBusy() {
 		cp.overtake(Overtaken{NoEdge, subtask, subtask, []topology.Target{c.asyncTarget()}, c.async.Pending()})
 	}

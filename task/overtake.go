@@ -69,7 +69,7 @@ func (s *Subtask) overtake(cp *checkpoint) error {
 	cp.hurried = true
 	for _, c := range s.chains[1:] {
 		if c.passing == cp {
-			cp.overtakeAsync(c, s.opts.Index)
+			overtakeAsync(cp, c, s.opts.Index)
 			if err := s.proceed(c); err != nil {
 				return err
 			}
@@ -81,7 +81,7 @@ func (s *Subtask) overtake(cp *checkpoint) error {
 		if !passes {
 			continue
 		}
-		cp.overtakeAsync(c, s.opts.Index)
+		overtakeAsync(cp, c, s.opts.Index)
 		for _, r := range c.ahead {
 			cp.overtake(Overtaken{NoEdge, r.From, s.opts.Index, []topology.Target{r.Target}, slices.Clone(r.Records)})
 		}

@@ -37,7 +37,7 @@ type (
 		Upper   upper
 		Raw     json.RawMessage
 		Skipped int `json:"-"`
-		hidden  int
+		hidden  int //nolint:unused // decoders must skip it
 	}
 	optional struct {
 		N int    `json:"n,omitempty"`

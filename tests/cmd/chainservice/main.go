@@ -7,7 +7,6 @@ package main
 import (
 	"encoding/json"
 	"fmt"
-	"log"
 	"math/rand/v2"
 	"net/http"
 	"os"
@@ -104,7 +103,8 @@ func misbehave(kind string, w http.ResponseWriter, r *http.Request, keys int) bo
 	case "garbage":
 		_, _ = fmt.Fprintf(w, "<html>\x00\xff%x", rand.Uint64())
 	case "endless":
-		for _, err := w.Write(plausible); err == nil; _, err = fmt.Fprintf(w, "%65536s", "") { //nolint:revive // the loop is in its header
+		for _, err := w.Write(plausible); err == nil; {
+			_, err = fmt.Fprintf(w, "%65536s", "")
 		}
 	case "error":
 		w.WriteHeader(http.StatusInternalServerError)
@@ -120,5 +120,6 @@ func main() {
 	mux.HandleFunc("POST /fault/{kind}", f.arm)
 	mux.Handle("POST /chain", servicetest.Service{Func: chain, Intercept: f.intercept})
 	server := http.Server{Addr: os.Args[1], Handler: mux, ReadHeaderTimeout: time.Minute}
-	log.Fatal(server.ListenAndServe())
+	fmt.Fprintln(os.Stderr, server.ListenAndServe())
+	os.Exit(1)
 }

@@ -13,7 +13,7 @@ import (
 )
 
 // handler is the part of the operator that depends on whether it has a key. Its errors end the attempt
-// unless they are an invalidOutcome.
+// unless they are an outcomeError.
 type handler interface {
 	// open prepares the entry for e.first, which is the oldest item of its key. It may finish a wake-up
 	// instead, and marks it as done then. e.state need only be valid until the next call.

@@ -23,7 +23,7 @@ func convert(effects *invoke.Effects, o *service.Outcome, branches managed.Branc
 			continue
 		}
 		if err := branches.Check(effects.Results[start:]); err != nil {
-			return invalidOutcome{err}
+			return outcomeError{err}
 		}
 		start = i + 1
 	}

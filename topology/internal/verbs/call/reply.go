@@ -8,12 +8,12 @@ import (
 	"github.com/weirstream/weir/internal/service"
 )
 
-// invalidOutcome is an outcome that exceeds a limit or names an unknown branch. Its entry counts as a
+// outcomeError is an outcome that exceeds a limit or names an unknown branch. Its entry counts as a
 // failed call.
-type invalidOutcome struct{ error }
+type outcomeError struct{ error }
 
 // Unwrap returns the cause.
-func (e invalidOutcome) Unwrap() error { return e.error }
+func (e outcomeError) Unwrap() error { return e.error }
 
 // maxCause limits the bytes of a handler's error in the status.
 const maxCause = 300
@@ -97,7 +97,7 @@ func (d *dispatcher) applyReply(l *lane) error {
 			}
 		case errors.Is(err, errNeedsKey):
 			return d.outage(l, &service.Error{Kind: service.Misconfigured, Cause: err})
-		case errors.As(err, new(invalidOutcome)):
+		case errors.As(err, new(outcomeError)):
 			invalid = fmt.Errorf("keys[%d] of the reply: %w", i, err)
 		default:
 			return err

@@ -250,7 +250,7 @@ func (o *stateful) applyTimer(e *entry, outcome *service.Outcome) error {
 func (o *stateful) save(e *entry, event *invoke.Event) error {
 	o.store.Continue(event, e.state != nil)
 	if err := o.store.Apply(event, &o.effects); err != nil {
-		return step.Refuse(func(_ *record.Record, cause error) error { return invalidOutcome{cause} }, nil, err)
+		return step.Refuse(func(_ *record.Record, cause error) error { return outcomeError{cause} }, nil, err)
 	}
 	return o.store.Save()
 }
