@@ -12,9 +12,9 @@ import (
 	"time"
 )
 
-// TestCalls runs one keyed count in four ways: with aggregate, with a Go function, with a service that
-// uses the Python SDK, and with Quix Streams. BENCH_PYTHON names an interpreter that has Quix Streams.
-// All processes of a run share one core.
+// TestCalls runs one keyed count with aggregate, a Go function, a service in Go, a service with the
+// Python SDK, and Quix Streams. BENCH_PYTHON names an interpreter that has Quix Streams. All
+// processes of a run share one core.
 func TestCalls(t *testing.T) {
 	r := timeRig(t, records(t)/3, 10_000, func(_ int, before float64) float64 { return before })
 	r.source, r.weir = ", format: json", filepath.Join(t.TempDir(), "counters")
@@ -22,48 +22,51 @@ func TestCalls(t *testing.T) {
 	count := func(name, verb string) figures {
 		return r.job(name, "1s", "operators: {count: {from: in, key: key, "+verb+"}}", "count", "json")
 	}
-	port := strconv.Itoa(freePort(t))
-	service := r.python("with_sdk.py", port)
-	var aggregate, process, call figures
+	goPort, pythonPort := strconv.Itoa(freePort(t)), strconv.Itoa(freePort(t))
+	inGo, inPython := r.beside(r.weir, "serve", "127.0.0.1:"+goPort), r.beside(os.Getenv("BENCH_PYTHON"), "counters/with_sdk.py", pythonPort)
+	call := func(name, port string, service int) figures {
+		r.service = service
+		return count(name, `call: {url: "http://127.0.0.1:`+port+`/count"}`)
+	}
+	var aggregate, process, toGo, toPython figures
 	for range turns {
 		aggregate.add(count("aggregate", "aggregate: {count: count()}"))
 		process.add(count("process", "process: count"))
-		r.service = service.Pid
-		call.add(count("call", `call: {url: "http://127.0.0.1:`+port+`/count"}`))
-		r.service = 0
+		toGo.add(call("go", goPort, inGo))
+		toPython.add(call("python", pythonPort, inPython))
 	}
 	quix := r.quix()
-	fmt.Printf("µs of CPU per record: aggregate %.2f, process %.2f, call %.2f in Weir and %.2f in Python, Quix Streams %.2f\n",
-		aggregate.us, process.us, call.us, call.serviceUs, quix)
-	r.line("call", call.us, 2)
+	fmt.Printf("µs of CPU per record: aggregate %.2f, process %.2f, call to Go %.2f + %.2f, call to Python %.2f + %.2f, Quix Streams %.2f\n",
+		aggregate.us, process.us, toGo.us, toGo.serviceUs, toPython.us, toPython.serviceUs, quix)
+	r.line("call", toGo.us, 2)
 	r.line("process", process.us/aggregate.us, 2)
-	r.line("python-to-quix", (call.us+call.serviceUs)/quix, 1.0/3)
+	r.line("python-to-quix", (toPython.us+toPython.serviceUs)/quix, 1.0/3)
 }
 
-// python starts a script of the directory counters, which runs until the test ends.
-func (r *rig) python(script string, args ...string) *os.Process {
+// beside starts a command on Weir's core and returns its process ID. It runs until the test ends.
+func (r *rig) beside(command ...string) int {
 	r.t.Helper()
-	cmd := exec.CommandContext(r.t.Context(), "taskset", append([]string{"-c", "0", os.Getenv("BENCH_PYTHON"), "counters/" + script}, args...)...)
+	cmd := exec.CommandContext(r.t.Context(), "taskset", append([]string{"-c", "0"}, command...)...)
 	cmd.Env, cmd.Stdout, cmd.Stderr = append(os.Environ(), "PYTHONPATH=../../sdk/python"), os.Stderr, os.Stderr
 	if err := cmd.Start(); err != nil {
 		r.t.Fatal(err)
 	}
 	r.t.Cleanup(func() { _ = cmd.Wait() }) // the end of the test has killed it
-	return cmd.Process
+	return cmd.Process.Pid
 }
 
 // quix returns the µs of CPU per result of Quix Streams, between 10 % and 60 % of the topic.
 func (r *rig) quix() float64 {
 	r.t.Helper()
 	out := r.topic("quix")
-	process := r.python("with_quix.py", r.e.Brokers()[0], r.in, out, r.t.TempDir())
+	pid := r.beside(os.Getenv("BENCH_PYTHON"), "counters/with_quix.py", r.e.Brokers()[0], r.in, out, r.t.TempDir())
 	var from point
 	for deadline := time.Now().Add(5 * time.Minute); time.Now().Before(deadline); time.Sleep(100 * time.Millisecond) {
 		var now point
 		for _, o := range r.e.Offsets(out) {
 			now.records += o.High
 		}
-		now.cpu, _ = used(process.Pid)
+		now.cpu, _ = used(pid)
 		if from.records == 0 && now.records >= int64(r.n)/10 {
 			from = now
 		} else if now.records >= int64(r.n)*6/10 {

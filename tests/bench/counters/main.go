@@ -1,8 +1,14 @@
-// Command counters is Weir with a keyed count as a Go function. The Python files beside it are the same
-// count with the SDK and with Quix Streams. TestCalls in tests/bench runs them.
+// Command counters is Weir with a keyed count as a Go function. "counters serve ADDRESS" is the same
+// count as a service, and the Python files have it with the SDK and with Quix Streams. TestCalls in
+// tests/bench runs them.
 package main
 
-import "github.com/weirstream/weir"
+import (
+	"fmt"
+	"os"
+
+	"github.com/weirstream/weir"
+)
 
 type view struct {
 	Status int `json:"status"`
@@ -19,4 +25,10 @@ func count(c *weir.Context[int64, total], _ weir.Event[view]) error {
 	return nil
 }
 
-func main() { weir.Main(weir.WithFunc("count", count)) }
+func main() {
+	if len(os.Args) == 3 && os.Args[1] == "serve" {
+		fmt.Fprintln(os.Stderr, serve(os.Args[2]))
+		os.Exit(1)
+	}
+	weir.Main(weir.WithFunc("count", count))
+}
