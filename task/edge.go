@@ -30,7 +30,8 @@ type edge struct {
 func (s *Subtask) wouldQueue() bool {
 	p := s.opts.Plan
 	return p.Subtasks == 1 && slices.ContainsFunc(p.Edges, func(e topology.Edge) bool {
-		return e.From == 0 && (!s.chains[e.To].hasCapacity() || s.chains[e.To].asyncFull())
+		to := s.chains[e.To]
+		return e.From == 0 && (!to.hasCapacity() || to.asyncFull() || to.awaitsReplies())
 	})
 }
 

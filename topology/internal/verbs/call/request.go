@@ -41,7 +41,9 @@ type request struct {
 	finished bool
 
 	// byKey has the index of each key's entry. Its keys are views into items.
-	byKey  map[string]int
+	byKey map[string]int
+	// opened is the entry that the handler prepares. A local variable would move to the heap.
+	opened entry
 	states []byte
 	items  []*item
 	events []service.Event
@@ -65,15 +67,15 @@ func (r *request) build(b *backlog, l *limits, h handler) error {
 		if len(r.entries) == l.entries {
 			continue
 		}
-		e := entry{first: it}
-		if err := h.open(&e); err != nil {
+		r.opened = entry{first: it}
+		if err := h.open(&r.opened); err != nil {
 			return err
 		}
 		if it.done {
 			r.finished = true
 			continue
 		}
-		if !r.add(&e) {
+		if !r.add(&r.opened) {
 			break
 		}
 		if r.byKey != nil {
