@@ -37,6 +37,7 @@ func (c *Config) validate(l *layers) {
 		least := c.Checkpoint.leastTimeout()
 		check(c.Kafka.TransactionTimeout >= least, "kafka.transaction_timeout", "%s is too short for a checkpoint interval of %s: with %d transactional ids "+
 			"a transaction stays open for that many intervals; expected at least %s", c.Kafka.TransactionTimeout, c.Checkpoint.Interval, c.Checkpoint.TransactionalID, least)
+		c.validateOutage(check)
 	}
 	check(c.Restart.Max >= c.Restart.Min, "restart.max_pause", "%s is less than restart.min_pause, expected at least %s",
 		c.Restart.Max, c.Restart.Min)
@@ -46,6 +47,18 @@ func (c *Config) validate(l *layers) {
 	c.validateSecurity(check)
 	c.validateTopics(check)
 	c.validateCluster(l, check)
+}
+
+// validateOutage checks that transactions commit in time while a service does not answer. Each
+// checkpoint then takes the alignment timeout.
+func (c *Config) validateOutage(check checker) {
+	if c.Graph == nil || !c.Graph.HasAsync() || c.Checkpoint.Alignment == Unaligned {
+		return
+	}
+	slow := c.Checkpoint
+	slow.Interval = c.Graph.AlignmentTimeout(slow.AlignmentTimeout)
+	check(c.Kafka.TransactionTimeout >= slow.leastTimeout(), "kafka.transaction_timeout", "%s is too short for barriers that wait %s for a service; "+
+		"expected at least %s, or a shorter checkpoint.alignment_timeout", c.Kafka.TransactionTimeout, slow.Interval, slow.leastTimeout())
 }
 
 // leastTimeout is that of transactions which are old enough for a commit when their turn comes, and leave time for a recovery. Each is opened as soon as its

@@ -2,16 +2,11 @@ package task
 
 import (
 	"slices"
-	"time"
 
 	"github.com/weirstream/weir/internal/service"
 	"github.com/weirstream/weir/topology"
 	"github.com/weirstream/weir/topology/verb"
 )
-
-// AsyncAlignmentTimeout is the default of Alignment.Timeout in a plan with an asynchronous step. An
-// aligned barrier waits for such a step, and a slow service must not keep a transaction open.
-const AsyncAlignmentTimeout = time.Second
 
 // attachAsync makes the operator of step i the asynchronous one of its chain. The planner has put it
 // at the start of that chain.

@@ -16,7 +16,16 @@ func (g *Graph) LimitBarrierGap(gap time.Duration) time.Duration {
 	return gap
 }
 
-// HasAsync reports whether an operator makes barriers wait for I/O; see verb.Async.
+// AlignmentTimeout returns the configured timeout of aligned barriers, or a second if that is 0 and an
+// operator makes barriers wait for I/O; see verb.Async. A slow service must not keep a transaction open.
+func (g *Graph) AlignmentTimeout(configured time.Duration) time.Duration {
+	if configured <= 0 && g.HasAsync() {
+		return time.Second
+	}
+	return configured
+}
+
+// HasAsync reports whether an operator makes barriers wait for I/O.
 func (g *Graph) HasAsync() bool {
 	return slices.ContainsFunc(g.Operators, func(o OperatorNode) bool { return o.compiled.Async })
 }

@@ -127,9 +127,7 @@ func (s *Settings) ExactlyOnce() bool { return s.Checkpoint.Transactions > 0 }
 // Alignment returns Checkpoint.Alignment, with a timeout if the pipeline needs one.
 func (s *Settings) Alignment() task.Alignment {
 	a := s.Checkpoint.Alignment
-	if a.Timeout <= 0 && !a.Unaligned && s.Graph.HasAsync() {
-		a.Timeout = task.AsyncAlignmentTimeout
-	}
+	a.Timeout = s.Graph.AlignmentTimeout(a.Timeout)
 	return a
 }
 
