@@ -3,6 +3,7 @@ package oracle
 import (
 	"context"
 	"encoding/json"
+	"errors"
 	"fmt"
 	"math/rand/v2"
 	"net/http"
@@ -127,14 +128,18 @@ func TestCallIsolatesAPoisonRecord(t *testing.T) {
 	}
 }
 
-// TestCallWaitsOutABrokenRelease has every event fail until the service is replaced.
+// TestCallWaitsOutABrokenRelease has a release that rejects bad input on purpose, works for a few
+// events, and fails for all others.
 func TestCallWaitsOutABrokenRelease(t *testing.T) {
 	t.Parallel()
 	var broken atomic.Bool
 	broken.Store(true)
 	requests := make(chan struct{}, 1000)
 	job := callStart(t, "key: key, "+serve(t, servicetest.Service{Func: func(in *servicetest.Invocation) error {
-		if broken.Load() {
+		if string(in.Value) == `"poison"` {
+			return errors.New("bad input")
+		}
+		if broken.Load() && !strings.HasSuffix(in.ID, "77") {
 			return servicetest.ErrBug
 		}
 		return callCount(in)
@@ -142,12 +147,12 @@ func TestCallWaitsOutABrokenRelease(t *testing.T) {
 		requests <- struct{}{}
 		return false
 	}}, ", lanes: 1"), offline.Options{Retries: true})
-	counts := callAppend(t, job, 2000, nil)
+	counts := callAppend(t, job, 2000, func(i int) bool { return i == 5 })
 	settleUntil(t, job, requests, 7)
 	broken.Store(false)
 	must(t, job.Commit(t.Context()))
 	expect(t, "counts", output(t, job, "out"), counts)
-	expect(t, "dead letters", output(t, job, "dead"), rows{})
+	expect(t, "dead letters", output(t, job, "dead"), rows{"k5": {`"poison"`}})
 }
 
 // TestCallBlamesAtMostNineEventsInARow uses a job that fails where a real one would wait.

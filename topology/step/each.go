@@ -133,6 +133,24 @@ func Fatal(err error) error {
 	return fatal{err}
 }
 
+// stopError marks an error that another attempt would only repeat.
+type stopError struct{ error }
+
+// Unwrap returns the error itself.
+func (e stopError) Unwrap() error { return e.error }
+
+// OperatorDecides makes the job stop instead of restarting.
+func (stopError) OperatorDecides() bool { return true }
+
+// Stop is Fatal for an error that needs a person, such as a defect of the program. The job stops
+// instead of starting another attempt.
+func Stop(err error) error {
+	if err == nil {
+		return nil
+	}
+	return fatal{stopError{err}}
+}
+
 // Refuse applies reject to r, unless the cause is marked by Fatal. It returns that cause then.
 func Refuse(reject Reject, r *record.Record, cause error) error {
 	var f fatal

@@ -183,7 +183,6 @@ func (d *dispatcher) launch(l *lane) error {
 	if l.retries {
 		d.stats.Retried()
 	}
-	l.number = d.breaker.start()
 	d.takeOff(l, calling)
 	return nil
 }

@@ -24,8 +24,6 @@ type lane struct {
 	landed atomic.Bool
 	err    error
 	took   time.Duration
-	// number is the breaker's number of the call, and refused belongs to breaker.blame.
-	number, refused uint64
 
 	limits limits
 	// probed is true if a call with no keys has succeeded since the last failure.
@@ -70,6 +68,6 @@ func (l *lane) fly(ctx context.Context, client *service.Client, kind flight, pau
 
 // recovered notes a call whose reply is applied.
 func (l *lane) recovered() {
-	l.retries, l.down, l.refused = false, false, 0
+	l.retries, l.down = false, false
 	l.delay.Reset()
 }

@@ -45,32 +45,28 @@ func (l *limits) succeeded(events int, slow bool) {
 	}
 }
 
-// breaker keeps a broken release of the service from sending a whole topic to on_error. It numbers
-// the calls of all lanes in the order in which they start.
+// tally counts the events of a call. An event that the service has rejected on purpose is in neither
+// count: a broken release may well check its input before it fails.
+type tally struct {
+	// failed events have been isolated or rejected as unexpected. accepted ones were not rejected.
+	failed, accepted int
+}
+
+// breaker keeps a broken release of the service from sending a whole topic to on_error. All lanes share it.
 type breaker struct {
-	// blamed counts the events that have gone to on_error since the service last handled one.
-	blamed int
-	// started is the number of the last call, and proof that of the newest one with a handled event.
-	started, proof uint64
+	// excess is the number by which failed events outnumber accepted ones, since the last call that had
+	// only accepted ones. So a release that still works for a few events is an outage too.
+	excess int
 }
 
-// start returns the number of a new call.
-func (b *breaker) start() uint64 {
-	b.started++
-	return b.started
+// allows reports whether the failed events of a call may go to on_error.
+func (b *breaker) allows(t tally) bool {
+	return t.failed == 0 || b.excess+t.failed-t.accepted < outageEvents
 }
 
-// handled notes that the service has handled an event of a call.
-func (b *breaker) handled(call uint64) { b.blamed, b.proof = 0, max(b.proof, call) }
-
-// blame reports whether the failed events of a call without any handled event may go to on_error.
-// *refused belongs to the lane, and is 0 unless blame has refused the lane's previous call. A call
-// that has started and succeeded since then shows that the service works, however many events fail.
-func (b *breaker) blame(events int, refused *uint64) bool {
-	if b.blamed+events >= outageEvents && (*refused == 0 || b.proof <= *refused) {
-		*refused = b.started
-		return false
+// note counts a call whose events are finished.
+func (b *breaker) note(t tally) {
+	if b.excess = max(b.excess+t.failed-t.accepted, 0); t.failed == 0 && t.accepted > 0 {
+		b.excess = 0
 	}
-	b.blamed, *refused = b.blamed+events, 0
-	return true
 }

@@ -66,22 +66,27 @@ func TestLimitsGrowOnlyAfterQuickCalls(t *testing.T) {
 	}
 }
 
-func TestBreakerNeedsASuccessThatStartedAfterItsRefusal(t *testing.T) {
+func TestBreaker(t *testing.T) {
 	var b breaker
-	var refused uint64
-	earlier := b.start()
-	if b.start(); b.blame(outageEvents, &refused) {
-		t.Fatal("ten events were blamed at once")
-	}
-	b.handled(earlier) // the old release has answered this call
-	if b.start(); b.blame(outageEvents, &refused) {
-		t.Fatal("a call from before the refusal counts as proof")
-	}
-	b.handled(b.start())
-	if b.start(); !b.blame(outageEvents, &refused) {
-		t.Fatal("the events are not blamed although the service works")
-	}
-	if b.start(); b.blame(1, &refused) {
-		t.Fatal("the proof counts twice")
+	for i, c := range []struct {
+		tally
+		allowed bool
+	}{
+		{tally{failed: 10}, false},
+		{tally{failed: 495, accepted: 5}, false},
+		{tally{failed: 15, accepted: 485}, true},
+		{tally{failed: 9}, true},
+		{tally{}, true}, // only rejections on purpose
+		{tally{failed: 1}, false},
+		{tally{accepted: 1}, true},
+		{tally{failed: 300}, false},
+		{tally{failed: 9}, true},
+	} {
+		if b.allows(c.tally) != c.allowed {
+			t.Fatalf("call %d: %+v is allowed: %v", i, c.tally, !c.allowed)
+		}
+		if c.allowed {
+			b.note(c.tally)
+		}
 	}
 }

@@ -6,6 +6,7 @@ import (
 
 	"github.com/weirstream/weir/internal/clip"
 	"github.com/weirstream/weir/internal/service"
+	"github.com/weirstream/weir/topology/step"
 )
 
 // outcomeError is an outcome that exceeds a limit or names an unknown branch. Its entry counts as a
@@ -46,7 +47,7 @@ func (d *dispatcher) land(l *lane) error {
 // outage makes l wait and then try again. It blames no event.
 func (d *dispatcher) outage(l *lane, cause *service.Error) error {
 	if d.ctx.NoRetries {
-		return fmt.Errorf("the service at %s is unavailable: %w", d.endpoint, cause)
+		return step.Stop(fmt.Errorf("the service at %s is unavailable: %w", d.endpoint, cause))
 	}
 	l.probed, l.retries, l.down, l.pause = false, true, true, max(l.delay.Next(), cause.RetryAfter)
 	d.stats.SetUnavailable(cause)
@@ -63,18 +64,19 @@ func (d *dispatcher) narrow(l *lane, cause error) error {
 	if !isolated {
 		return nil
 	}
-	if !d.breaker.blame(1, &l.refused) {
+	if !d.breaker.allows(tally{failed: 1}) {
 		return d.outage(l, brokenRelease(cause.Error()))
 	}
+	d.breaker.note(tally{failed: 1})
 	l.limits, l.pause, l.changed = newLimits(d.batch), 0, true
 	text := fmt.Sprintf("the call has failed %d times with this event alone: %v", maxStrikes, cause)
 	return d.handler.apply(&r.entries[0], &service.Outcome{Rejections: []service.Rejection{{Error: text}}})
 }
 
-func brokenRelease(last string) *service.Error {
+func brokenRelease(example string) *service.Error {
 	return &service.Error{Kind: service.Failed, Cause: fmt.Errorf(
-		"%d or more events in a row have failed, the last with %q; fix the service, or make it reject such events on purpose",
-		outageEvents, clip.Middle(last, maxCause))}
+		"%d or more events have failed, more than have succeeded, with errors such as %q; fix the service, or make it reject such events on purpose",
+		outageEvents, clip.Middle(example, maxCause))}
 }
 
 // applyReply applies the outcomes of a call that the service has answered.
@@ -84,17 +86,20 @@ func (d *dispatcher) applyReply(l *lane) error {
 		d.noPartial, l.retries = true, true
 		return nil
 	}
-	handled, failed, last := tally(r, outcomes)
-	if failed == handled && !d.breaker.blame(failed, &l.refused) {
-		return d.outage(l, brokenRelease(last))
+	var all, applied tally
+	for i := range outcomes {
+		all.add(&r.entries[i], &outcomes[i])
 	}
+	if !d.breaker.allows(all) {
+		return d.outage(l, brokenRelease(firstUnexpected(outcomes)))
+	}
+	defer func() { d.breaker.note(applied) }()
 	var invalid error
 	for i := range r.entries {
 		switch err := d.handler.apply(&r.entries[i], &outcomes[i]); {
 		case err == nil:
-			if l.changed = true; unexpected(&outcomes[i]) < covered(&r.entries[i], &outcomes[i]) {
-				d.breaker.handled(l.number)
-			}
+			l.changed = true
+			applied.add(&r.entries[i], &outcomes[i])
 		case errors.Is(err, errNeedsKey):
 			return d.outage(l, &service.Error{Kind: service.Misconfigured, Cause: err})
 		case errors.As(err, new(outcomeError)):
@@ -106,7 +111,7 @@ func (d *dispatcher) applyReply(l *lane) error {
 	if invalid != nil {
 		return d.narrow(l, invalid)
 	}
-	l.limits.succeeded(handled, l.took > d.endpoint.Timeout/3)
+	l.limits.succeeded(r.count, l.took > d.endpoint.Timeout/3)
 	l.recovered()
 	d.updateStatus()
 	return nil
@@ -123,17 +128,14 @@ func (d *dispatcher) lacksHandled(r *request, outcomes []service.Outcome) bool {
 	return false
 }
 
-// tally returns the number of events that the outcomes cover, the number of those that have failed
-// unexpectedly, and an error of these.
-func tally(r *request, outcomes []service.Outcome) (handled, failed int, last string) {
-	for i := range outcomes {
-		o := &outcomes[i]
-		handled, failed = handled+covered(&r.entries[i], o), failed+unexpected(o)
-		if n := len(o.Rejections); n > 0 {
-			last = o.Rejections[n-1].Error
+// add counts the events that an outcome covers.
+func (t *tally) add(e *entry, o *service.Outcome) {
+	t.accepted += covered(e, o) - len(o.Rejections)
+	for _, r := range o.Rejections {
+		if r.Unexpected {
+			t.failed++
 		}
 	}
-	return handled, failed, last
 }
 
 // covered returns the number of the entry's events that an outcome covers.
@@ -144,11 +146,13 @@ func covered(e *entry, o *service.Outcome) int {
 	return e.events()
 }
 
-func unexpected(o *service.Outcome) (events int) {
-	for _, r := range o.Rejections {
-		if r.Unexpected {
-			events++
+func firstUnexpected(outcomes []service.Outcome) string {
+	for i := range outcomes {
+		for _, r := range outcomes[i].Rejections {
+			if r.Unexpected {
+				return r.Error
+			}
 		}
 	}
-	return events
+	return ""
 }
