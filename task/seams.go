@@ -207,7 +207,7 @@ type Options struct {
 	Bounded bool
 	// Now is the wall clock; time.Now if it is nil.
 	Now func() time.Time
-	// NoRetries ends the attempt if a service is unavailable, instead of waiting for it.
+	// NoRetries stops the job if a service is unavailable, instead of waiting for it.
 	NoRetries bool
 }
 

@@ -68,6 +68,15 @@ func TestDevNamesTheInputLine(t *testing.T) {
 	}
 }
 
+func TestDevNamesAServiceThatIsDown(t *testing.T) {
+	const socket = "no-such.sock"
+	pipeline, input := devFiles(t, "", "  last: {from: in, call: {socket: '"+socket+"'}}\n", "in.jsonl", "{}\n")
+	status, _, errOut := weir(t, "dev", pipeline, "--input", "in="+input)
+	if status != exitDecide || !strings.Contains(errOut, "the service at unix:"+socket+" is unavailable") {
+		t.Errorf("status %d\n%s", status, errOut)
+	}
+}
+
 func TestDevEndsWithAnInfiniteWatermark(t *testing.T) {
 	const operators, records = "  last: {from: in, key: id, deduplicate: {within: 1h}}\n", `{"id":"a","at":9000} {"id":"a","at":2000} {"id":"b","at":3000}`
 	for source, want := range map[string]string{

@@ -80,8 +80,10 @@ func (o Options) runJob(ctx context.Context, b *embedded.Broker, dir string) ([]
 		return nil, errors.Join(err, j.instance.Close())
 	}
 	warnings, err := j.await(ctx)
-	if stopErr := j.instance.Stop(stopWithin); err == nil { // otherwise the first error is the cause
-		err = stopErr
+	if err == nil {
+		err = j.instance.Stop(stopWithin)
+	} else {
+		_ = j.instance.Kill() // it may have exited, and a graceful stop could wait for a service
 	}
 	// Positions in the copy of the pipeline file mean nothing to the user.
 	position := regexp.MustCompile(regexp.QuoteMeta(pipeline) + `(:\d+)*`)

@@ -2,6 +2,7 @@ package oracle
 
 import (
 	"encoding/json"
+	"errors"
 	"fmt"
 	"math"
 	"strings"
@@ -209,8 +210,9 @@ func TestProcessStopsIfTheProgramIsAtFault(t *testing.T) {
 	} {
 		_, err := job.Append("a", record.Record{Key: []byte("k"), Value: []byte("{}")})
 		must(t, err)
-		if err := job.Commit(t.Context()); err == nil || !strings.Contains(err.Error(), want) {
-			t.Errorf("error %v, want %q", err, want)
+		var stops interface{ OperatorDecides() bool }
+		if err := job.Commit(t.Context()); !errors.As(err, &stops) || !stops.OperatorDecides() || !strings.Contains(err.Error(), want) {
+			t.Errorf("error %v, want one that stops the job with %q", err, want)
 		}
 	}
 }

@@ -219,7 +219,7 @@ func (dep *Deployment) addSubtask(ctx context.Context, i int) (err error) {
 		Positions: dep.consumer.Positions(i), JobPositions: dep.deploy.Positions, InFlight: dep.env.Settings.Checkpoint.InFlight,
 		Report: dep.acknowledge, ReportIdle: dep.deploy.ReportIdle, Logger: dep.env.Settings.Logger,
 		Alignment: dep.deploy.Alignment, Restored: dep.restored.Restored(i), Paused: len(dep.deploy.InFlight) > 0, Synchronous: dep.env.Settings.State.Synchronous,
-		ReadAhead: dep.env.Settings.Buffers.ReadAhead, Bounded: dep.env.Settings.Bounded,
+		ReadAhead: dep.env.Settings.Buffers.ReadAhead, Bounded: dep.env.Settings.Bounded, NoRetries: dep.env.Settings.Bounded,
 		Keep: func(ctx context.Context, n record.CheckpointID, overtaken []task.Overtaken) (record.InFlight, error) {
 			return dep.keepInFlight(ctx, i, n, overtaken)
 		},

@@ -59,7 +59,7 @@ func (s *stateless) handle(b *record.Batch, r *record.Record) error {
 	if err := s.invoke(); err != nil {
 		return err
 	}
-	return step.Fatal(managed.RefuseState(&s.effects)) // the pipeline is at fault, not the record
+	return step.Stop(managed.RefuseState(&s.effects)) // the pipeline is at fault, not the record
 }
 
 // Barrier implements verb.Operator.
