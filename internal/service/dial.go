@@ -70,11 +70,11 @@ func (t TLS) load() (*tls.Config, error) {
 	if t.CAFile != "" {
 		pem, err := readFile(t.CAFile, maxPEMBytes)
 		if err != nil {
-			return nil, fmt.Errorf("tls.ca_file: %w", err)
+			return nil, fmt.Errorf("tls.ca: %w", err)
 		}
 		config.RootCAs = x509.NewCertPool()
 		if !config.RootCAs.AppendCertsFromPEM(pem) {
-			return nil, fmt.Errorf("tls.ca_file: %s has no PEM certificate", t.CAFile)
+			return nil, fmt.Errorf("tls.ca: %s has no PEM certificate", t.CAFile)
 		}
 	}
 	if t.CertFile != "" {
@@ -90,15 +90,15 @@ func (t TLS) load() (*tls.Config, error) {
 func (t TLS) loadPair() (tls.Certificate, error) {
 	cert, err := readFile(t.CertFile, maxPEMBytes)
 	if err != nil {
-		return tls.Certificate{}, fmt.Errorf("tls.cert_file: %w", err)
+		return tls.Certificate{}, fmt.Errorf("tls.cert: %w", err)
 	}
 	key, err := readFile(t.KeyFile, maxPEMBytes)
 	if err != nil {
-		return tls.Certificate{}, fmt.Errorf("tls.key_file: %w", err)
+		return tls.Certificate{}, fmt.Errorf("tls.key: %w", err)
 	}
 	pair, err := tls.X509KeyPair(cert, key)
 	if err != nil {
-		return pair, fmt.Errorf("tls.cert_file and tls.key_file: %w", err)
+		return pair, fmt.Errorf("tls.cert and tls.key: %w", err)
 	}
 	return pair, nil
 }

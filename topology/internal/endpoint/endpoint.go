@@ -22,9 +22,9 @@ func Properties() []verb.Property {
 		{Name: "headers", Form: verb.Map, Changeable: true, Secret: true, Doc: "HTTP headers of each call, by name. Weir never prints or stores the values."},
 		{Name: "header_files", Form: verb.Map, Changeable: true, Secret: true, Doc: "Files that contain the values of HTTP headers, by header name. A changed file applies to the next call."},
 		{Name: "tls", Form: verb.Section, Changeable: true, Doc: "Settings for an `https` URL. The files are read for each new connection.", Keys: []verb.Property{
-			{Name: "ca_file", Changeable: true, Doc: "The PEM file of the authorities to trust, in place of the system's."},
-			{Name: "cert_file", Changeable: true, Doc: "The PEM file of the client certificate."},
-			{Name: "key_file", Changeable: true, Doc: "The PEM file of the client certificate's key."},
+			{Name: "ca", Changeable: true, Doc: "The PEM file of the authorities to trust, in place of the system's."},
+			{Name: "cert", Changeable: true, Doc: "The PEM file of the client certificate."},
+			{Name: "key", Changeable: true, Doc: "The PEM file of the client certificate's key."},
 			{Name: "server_name", Changeable: true, Doc: "The name to expect in the service's certificate. The default is the host of `url`."},
 		}},
 	}
@@ -82,16 +82,16 @@ func parseHeaders(c *verb.Compiler, mapping verb.Arg, seen map[string]bool) map[
 
 func parseTLS(c *verb.Compiler, section verb.Arg, url string) service.TLS {
 	t := service.TLS{
-		CAFile: section.Get("ca_file").Text, ServerName: section.Get("server_name").Text,
-		CertFile: section.Get("cert_file").Text, KeyFile: section.Get("key_file").Text,
+		CAFile: section.Get("ca").Text, ServerName: section.Get("server_name").Text,
+		CertFile: section.Get("cert").Text, KeyFile: section.Get("key").Text,
 	}
 	switch {
 	case t != service.TLS{} && !strings.HasPrefix(strings.ToLower(url), "https:"):
 		c.Errorf(section, "has no effect unless url starts with https://; change url or remove tls")
 	case t.CertFile != "" && t.KeyFile == "":
-		c.Errorf(section.Get("key_file"), "is missing, expected the key for cert_file")
+		c.Errorf(section.Get("key"), "is missing, expected the key for cert")
 	case t.CertFile == "" && t.KeyFile != "":
-		c.Errorf(section.Get("cert_file"), "is missing, expected the certificate for key_file")
+		c.Errorf(section.Get("cert"), "is missing, expected the certificate for key")
 	}
 	return t
 }

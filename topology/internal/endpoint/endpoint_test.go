@@ -36,7 +36,7 @@ func parse(t *testing.T, keys string) (e service.Endpoint, faults string) {
 
 func TestParse(t *testing.T) {
 	got, faults := parse(t, `url: "https://ann:HUSH@shop:8443/totals?k=HUSH", socket: s.sock, timeout: 2s, headers: {A: " HUSH\n"},
-		header_files: {B: b.txt}, tls: {ca_file: ca, cert_file: cert, key_file: key, server_name: name}`)
+		header_files: {B: b.txt}, tls: {ca: ca, cert: cert, key: key, server_name: name}`)
 	want := service.Endpoint{
 		URL: "https://ann:HUSH@shop:8443/totals?k=HUSH", Socket: "s.sock", Timeout: 2 * time.Second,
 		Headers: map[string]string{"A": "HUSH"}, HeaderFiles: map[string]string{"B": "b.txt"},
@@ -67,9 +67,9 @@ func TestErrorsNameThePlaceAndNoSecret(t *testing.T) {
 		`socket: s, headers: {content-length: 1}`:             "is a header that Weir controls",
 		`socket: s, headers: {a: HUSH}, header_files: {A: f}`: "call.header_files.A: appears twice",
 		`socket: s, header_files: {A: ""}`:                    "expected the file",
-		`url: "http://shop", tls: {ca_file: ca}`:              "call.tls: has no effect",
-		`url: "https://shop", tls: {cert_file: cert}`:         "call.tls.key_file: is missing",
-		`url: "https://shop", tls: {key_file: key}`:           "call.tls.cert_file: is missing",
+		`url: "http://shop", tls: {ca: ca}`:              "call.tls: has no effect",
+		`url: "https://shop", tls: {cert: cert}`:         "call.tls.key: is missing",
+		`url: "https://shop", tls: {key: key}`:           "call.tls.cert: is missing",
 	} {
 		if e, faults := parse(t, keys); !strings.Contains(faults, want) || strings.Contains(faults+e.String(), "HUSH") {
 			t.Errorf("%s: got %s (%s), want %s", keys, faults, e, want)
