@@ -24,7 +24,7 @@ type Progress func(operator string, entries int64)
 
 // ErrInFlight means that a savepoint would lose the records that an unaligned checkpoint has stored on their way.
 var ErrInFlight = errors.New("the checkpoint has in-flight records, which a savepoint cannot hold: create the savepoint after a graceful " +
-	"shutdown (weir stop --savepoint), or set checkpoint.alignment to aligned")
+	"shutdown (weir stop --savepoint), or set checkpoint.alignment to aligned; with call, the service must also be answering")
 
 // savepointTries bounds how often a savepoint begins again with a newer checkpoint.
 const savepointTries = 10
