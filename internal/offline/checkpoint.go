@@ -27,15 +27,15 @@ type checkpoint struct {
 	positions []record.Position
 	// states holds the entries of each operator.
 	states   map[string][]verb.Entry
-	inFlight []inFlight
+	inFlight []InFlight
 	// reports counts the subtasks that have acknowledged the checkpoint.
 	reports int
 }
 
-// inFlight holds the overtaken records of one channel, in the format of a real checkpoint.
-type inFlight struct {
-	record.InFlight
-	file []byte
+// InFlight holds the overtaken records of one channel, in the format of a real checkpoint.
+type InFlight struct {
+	Handle record.InFlight
+	File   []byte
 }
 
 func newCheckpoint(plan *topology.Plan, now time.Time) *checkpoint {
@@ -49,15 +49,15 @@ func (c *checkpoint) keep(plan *topology.Plan, subtask int, overtaken []task.Ove
 			return err
 		}
 		channel := record.Channel{From: o.From, To: o.To, Into: plan.Destinations(o.Targets)}
-		c.inFlight = append(c.inFlight, inFlight{record.InFlight{Subtask: subtask, Subtasks: plan.Subtasks, Channels: []record.Channel{channel}}, file})
+		c.inFlight = append(c.inFlight, InFlight{record.InFlight{Subtask: subtask, Subtasks: plan.Subtasks, Channels: []record.Channel{channel}}, file})
 	}
 	return nil
 }
 
 func (c *checkpoint) replay(to *task.Replay) error {
 	for _, f := range c.inFlight {
-		err := exchange.ReadRecords(f.file, func(_ uint32, b *record.Batch) error {
-			to.Add(&f.InFlight, f.Channels[0], b.Records)
+		err := exchange.ReadRecords(f.File, func(_ uint32, b *record.Batch) error {
+			to.Add(&f.Handle, f.Handle.Channels[0], b.Records)
 			return nil
 		})
 		if err != nil {

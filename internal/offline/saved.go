@@ -15,21 +15,22 @@ type Saved struct {
 	Taken     time.Time
 	Positions []record.Position
 	// States holds the entries of each operator.
-	States map[string][]verb.Entry
+	States   map[string][]verb.Entry
+	InFlight []InFlight `json:",omitempty"`
 }
 
-// Save returns the last checkpoint, which must have no in-flight records.
+// Save returns the last checkpoint.
 func (j *Job) Save() (Saved, error) {
 	c := j.last
-	if c == nil || j.HasInFlight() {
-		return Saved{}, errors.New("the job has no checkpoint without in-flight records")
+	if c == nil {
+		return Saved{}, errors.New("the job has no checkpoint")
 	}
-	return Saved{Blueprint: c.blueprint, Groups: c.groups, Taken: c.taken, Positions: c.positions, States: c.states}, nil
+	return Saved{Blueprint: c.blueprint, Groups: c.groups, Taken: c.taken, Positions: c.positions, States: c.states, InFlight: c.inFlight}, nil
 }
 
 // Restore is Restart from a saved checkpoint. The input topics must have the records up to its
 // positions.
 func (j *Job) Restore(s Saved, o Options) error {
-	j.last = &checkpoint{blueprint: s.Blueprint, groups: s.Groups, taken: s.Taken, positions: s.Positions, states: s.States}
+	j.last = &checkpoint{blueprint: s.Blueprint, groups: s.Groups, taken: s.Taken, positions: s.Positions, states: s.States, inFlight: s.InFlight}
 	return j.Restart(o)
 }

@@ -82,19 +82,20 @@ func TestCallWithoutKey(t *testing.T) {
 	splitWithoutKey(t, 10, func(t *testing.T, random *rand.Rand) string { return serveRandomly(t, random, split) })
 }
 
-// TestCallOnTheWallClock counts each key's records, and reports the count after a quiet minute.
-func TestCallOnTheWallClock(t *testing.T) {
-	count := func(in *servicetest.Invocation) error {
-		var n int
-		_ = json.Unmarshal(in.State, &n)
-		if in.Timer != "" {
-			in.Results, in.State = []servicetest.Result{{To: "quiet", Value: n}}, []byte("null")
-			return nil
-		}
-		in.Results, in.State = []servicetest.Result{{Value: processRow{"id": in.ID, "n": n}}}, fmt.Append(nil, n+1)
-		in.Timers["quiet"] = new(in.Now + 60_000)
+// countUntilQuiet counts each key's records, and reports the count after a quiet minute.
+func countUntilQuiet(in *servicetest.Invocation) error {
+	var n int
+	_ = json.Unmarshal(in.State, &n)
+	if in.Timer != "" {
+		in.Results, in.State = []servicetest.Result{{To: "quiet", Value: n}}, []byte("null")
 		return nil
 	}
+	in.Results, in.State = []servicetest.Result{{Value: processRow{"id": in.ID, "n": n}}}, fmt.Append(nil, n+1)
+	in.Timers["quiet"] = new(in.Now + 60_000)
+	return nil
+}
+
+func TestCallOnTheWallClock(t *testing.T) {
 	forSeeds(t, 10, func(t *testing.T, random *rand.Rand) {
 		events := generate(random, stream{source: "a", partitions: 1, count: 120, step: 2, keys: 9})
 		job := processWithFaults(t, random, compile(t, fmt.Sprintf(`
@@ -105,7 +106,7 @@ operators:
 sinks:
   out: {from: p, topic: out}
   quiet: {from: p.quiet, topic: quiet}
-`, serveRandomly(t, random, count))), events)
+`, serveRandomly(t, random, countUntilQuiet))), events)
 		out, quiet := rows{}, rows{}
 		for _, e := range events {
 			out.add(e.key, processRow{"id": fmt.Sprintf("a/0/%d", e.offset), "n": len(out[e.key])})

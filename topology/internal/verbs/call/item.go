@@ -24,7 +24,8 @@ type item struct {
 }
 
 // A wake-up is an item of package keyed's queues that has become due. Its record has the key, the
-// time, the tag as the value, and one of these sides, which no input record has.
+// time, the tag as the value, and one of these sides, which no input record has. Checkpoints store
+// such records, so the numbers never change.
 const (
 	timerSide uint8 = 255 - iota
 	alarmSide
