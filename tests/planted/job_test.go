@@ -63,6 +63,10 @@ type job struct {
 	// outages is how often all instances were killed; commits has whoever waits for it know that a transaction is about to be committed.
 	outages int
 	commits chan struct{}
+	// stateDirs are those of a cluster's instances that lose them once.
+	stateDirs []string
+	// store is the job's directory in the checkpoint store.
+	store string
 }
 
 // newJob prepares a job that so many instances of the binary run, all with the same bug.
@@ -84,6 +88,7 @@ func newJob(t *testing.T, binary string, instances int, bug string) *job {
 func (j *job) prepare(t *testing.T, binary string, instances int, bug string) {
 	dir := t.TempDir()
 	file, text := filepath.Join(dir, "pipeline.yaml"), fmt.Appendf(nil, pipeline, name, j.cluster.Brokers()[0], dir, ids)
+	j.store = filepath.Join(dir, "checkpoints", name)
 	var peers []string
 	if instances > 1 {
 		for range instances {
@@ -100,6 +105,9 @@ func (j *job) prepare(t *testing.T, binary string, instances int, bug string) {
 		if instances > 1 {
 			env = append(env, "WEIR__CLUSTER__ID="+filepath.Base(own), "WEIR__CLUSTER__LISTEN="+peers[i],
 				"WEIR__CLUSTER__DIR="+filepath.Join(own, "raft"), "WEIR__STATE__DIR="+filepath.Join(own, "state"))
+			if bug == "" || bug == "remove_shared" {
+				j.stateDirs = append(j.stateDirs, filepath.Join(own, "state"))
+			}
 		}
 		in, err := instance.New(own+".log", env, binary, "run", file)
 		if err != nil {
@@ -183,6 +191,9 @@ func start(in *instance.Instance) error { return in.Start() }
 // torment does something about every other second: it kills all instances, or one of several, or stops one for a while so that the
 // others go on without it.
 func (j *job) torment(ctx context.Context) error {
+	if err := j.loseStateDirs(ctx); err != nil {
+		return err
+	}
 	for sleep.For(ctx, time.Second+time.Duration(rand.IntN(1000))*time.Millisecond) == nil {
 		err := j.ended()
 		one := rand.IntN(len(j.instances))
@@ -200,6 +211,31 @@ func (j *job) torment(ctx context.Context) error {
 		}
 	}
 	return nil
+}
+
+// loseStateDirs makes all instances restore from the checkpoint store, after checkpoints have been
+// collected. Random kills seldom do that, because an instance has a copy of its own files.
+func (j *job) loseStateDirs(ctx context.Context) error {
+	if len(j.stateDirs) == 0 {
+		return nil
+	}
+	for !j.hasCollected() {
+		if sleep.For(ctx, 50*time.Millisecond) != nil {
+			return nil
+		}
+	}
+	err := j.each((*instance.Instance).Kill)
+	for _, dir := range j.stateDirs {
+		err = errors.Join(err, os.RemoveAll(dir))
+	}
+	j.kills++
+	return errors.Join(err, j.each(start))
+}
+
+// hasCollected reports whether the store has checkpoints, but none of the first four.
+func (j *job) hasCollected() bool {
+	stored, _ := filepath.Glob(filepath.Join(j.store, "chk-*"))
+	return len(stored) > 0 && filepath.Base(stored[0]) >= "chk-0000000005"
 }
 
 // kill kills instances and starts them again. When all are killed it is amid a commit every other time, and their transactions are ended while they are

@@ -65,7 +65,11 @@ func find(t *testing.T, binary string, instances int, bug string) {
 	const budget = 8
 	for run := range budget {
 		j := newJob(t, binary, instances, bug)
-		v, err := j.check(t.Context(), 8*time.Second, 15*time.Second)
+		feed := 8 * time.Second
+		if len(j.stateDirs) > 0 { // their loss comes after about ten checkpoints, and ends the run
+			feed = time.Minute
+		}
+		v, err := j.check(t.Context(), feed, 15*time.Second)
 		if v.Unfinished() && errors.Is(err, context.DeadlineExceeded) && !errors.As(err, new(*exec.ExitError)) {
 			t.Logf("%d instances: run %d was not over in time, which tells nothing: %v", instances, run+1, err)
 			continue
@@ -101,7 +105,7 @@ func TestPlantedBugsOfEventTimeAreFound(t *testing.T) {
 		t.Fatalf("building the oracle tests: %v\n%s", err, out)
 	}
 	for _, bug := range []string{"forget_watermark", "fire_early", "lose_timers", "window_end_inclusive"} {
-		run := exec.Command(binary, "-test.failfast", "-test.skip", "^TestMistake")
+		run := exec.Command(binary, "-test.failfast", "-test.skip", "^(TestMistake|TestCall|TestIDs|TestStored)")
 		run.Dir, run.Env = "../oracle", append(os.Environ(), "WEIR_PLANTED="+bug)
 		if out, err := run.CombinedOutput(); err == nil || !strings.Contains(string(out), "/seed=") {
 			t.Errorf("%s is not found by a random input: %v\n%s", bug, err, out)
