@@ -173,7 +173,8 @@ func (j *chainJob) judge() (dead []kafkatest.Record) {
 	last := map[string]chainLink{}
 	j.await(func() string {
 		dead = j.kafka.ReadCommitted(j.name + "-dead")
-		want, timers := j.idsWithout(input, dead), 0
+		rejected := j.rejected(dead)
+		want, timers := j.idsWithout(input, rejected), 0
 		clear(last)
 		for _, r := range j.kafka.ReadCommitted(j.name + "-links") {
 			var l chainLink
@@ -192,7 +193,7 @@ func (j *chainJob) judge() (dead []kafkatest.Record) {
 			want[key] = want[key][1:]
 		}
 		for key, ids := range want {
-			if len(ids) > 0 || last[key].Armed != "" {
+			if armed := last[key].Armed; len(ids) > 0 || armed != "" && !rejected[armed] {
 				return fmt.Sprintf("key %s lacks the results of %d records, or of the timer %q", key, len(ids), last[key].Armed)
 			}
 		}
@@ -203,20 +204,30 @@ func (j *chainJob) judge() (dead []kafkatest.Record) {
 	return dead
 }
 
-// idsWithout returns the IDs of each key's records that have no dead letter.
-func (j *chainJob) idsWithout(input, dead []kafkatest.Record) map[string][]string {
-	rejected, ids := map[string]bool{}, map[string][]string{}
+// rejected returns the IDs of the records and the names of the timers that have a dead letter. Three
+// faults in a row may meet an event that is alone in its call.
+func (j *chainJob) rejected(dead []kafkatest.Record) map[string]bool {
+	rejected := map[string]bool{}
 	for _, r := range dead {
 		headers := map[string]string{}
 		for _, h := range r.Headers {
 			headers[string(h.Key)] = string(h.Value)
 		}
-		id := headers["weir.topic"] + "/" + headers["weir.partition"] + "/" + headers["weir.offset"]
+		var id string
+		if _, err := fmt.Sscanf(headers["weir.error"], "timer %q", &id); err != nil {
+			id = headers["weir.topic"] + "/" + headers["weir.partition"] + "/" + headers["weir.offset"]
+		}
 		if rejected[id] {
 			j.t.Fatalf("%s has two dead letters", id)
 		}
 		rejected[id] = true
 	}
+	return rejected
+}
+
+// idsWithout returns the IDs of each key's records that are not rejected.
+func (j *chainJob) idsWithout(input []kafkatest.Record, rejected map[string]bool) map[string][]string {
+	ids := map[string][]string{}
 	for _, r := range input {
 		if id := fmt.Sprintf("%s-events/%d/%d", j.name, r.Partition, r.Offset); !rejected[id] {
 			ids[string(r.Key)] = append(ids[string(r.Key)], id)

@@ -11,6 +11,8 @@ import (
 	"sync/atomic"
 	"testing"
 
+	"go.uber.org/goleak"
+
 	"github.com/weirstream/weir/internal/offline"
 	"github.com/weirstream/weir/record"
 	"github.com/weirstream/weir/tests/servicetest"
@@ -218,6 +220,22 @@ func TestCallTakesCheckpointsDuringAnOutage(t *testing.T) {
 			expect(t, "dead letters", output(t, job, "dead"), rows{})
 		})
 	}
+}
+
+func TestCallLeavesNoGoroutineWhileItsServiceHangs(t *testing.T) {
+	requests := make(chan struct{}, 100)
+	job := callStart(t, "key: key, "+serve(t, servicetest.Service{Intercept: func(_ http.ResponseWriter, r *http.Request, c *servicetest.Call) bool {
+		if len(c.Keys) > 0 {
+			requests <- struct{}{}
+			<-r.Context().Done()
+		}
+		return len(c.Keys) > 0
+	}}, ", timeout: 1h"), offline.Options{})
+	before := goleak.IgnoreCurrent()
+	callAppend(t, job, 100, nil)
+	settleUntil(t, job, requests, 4)
+	job.Close()
+	goleak.VerifyNone(t, before)
 }
 
 func TestCallLimitsTheSizeOfACall(t *testing.T) {
