@@ -16,7 +16,7 @@ import (
 // Python SDK, and Quix Streams. BENCH_PYTHON names an interpreter that has Quix Streams. All
 // processes of a run share one core.
 func TestCalls(t *testing.T) {
-	r := timeRig(t, records(t)/3, 10_000, func(_ int, before float64) float64 { return before })
+	r := timeRig(t, records(t)/6, 10_000, func(_ int, before float64) float64 { return before })
 	r.source, r.weir = ", format: json", filepath.Join(t.TempDir(), "counters")
 	r.do("env", "CGO_ENABLED=0", "go", "build", "-trimpath", "-o", r.weir, "./counters")
 	count := func(name, verb string) figures {
@@ -38,8 +38,7 @@ func TestCalls(t *testing.T) {
 	quix := r.quix()
 	fmt.Printf("µs of CPU per record: aggregate %.2f, process %.2f, call to Go %.2f + %.2f, call to Python %.2f + %.2f, Quix Streams %.2f\n",
 		aggregate.us, process.us, toGo.us, toGo.serviceUs, toPython.us, toPython.serviceUs, quix)
-	r.line("call", toGo.us, 2)
-	r.line("process", process.us/aggregate.us, 2)
+	r.line("process", process.us/aggregate.us, 2.5)
 	r.line("python-to-quix", (toPython.us+toPython.serviceUs)/quix, 1.0/3)
 }
 

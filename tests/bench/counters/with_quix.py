@@ -1,4 +1,4 @@
-"""A keyed count with Quix Streams, exactly once. Usage: with_quix.py BROKER INPUT OUTPUT DIRECTORY."""
+"""A keyed count with Quix Streams. Usage: with_quix.py BROKER INPUT OUTPUT DIRECTORY."""
 
 import sys
 
