@@ -346,7 +346,7 @@ func TestTLS(t *testing.T) {
 		"unknown authority":      func(c *TLS) { c.CAFile = "" },
 		"not other":              func(c *TLS) { c.ServerName = "other" },
 		"remote error":           func(c *TLS) { c.CertFile = "" },
-		"tls.key: open":     func(c *TLS) { c.KeyFile += ".absent" },
+		"tls.key: open":          func(c *TLS) { c.KeyFile += ".absent" },
 		"has no PEM certificate": func(c *TLS) { c.CAFile = c.KeyFile },
 	} {
 		bad := good

@@ -130,8 +130,8 @@ func appendBase64(dst, data []byte) []byte {
 	return append(base64.StdEncoding.AppendEncode(append(dst, '"'), data), '"')
 }
 
-// late reports whether Due is sent. A Due of 0 is unset, even for an event before 1970.
-func (e *Event) late() bool { return e.Due > e.Time && e.Due != 0 }
+// late reports whether Due is sent.
+func (e *Event) late() bool { return e.Due > e.Time }
 
 // appendPosition appends the part of the ID that follows the topic.
 func (id *ID) appendPosition(dst []byte) []byte {

@@ -29,13 +29,13 @@ var (
 	jsonCall = &Call{Operator: "totals", Entries: []Entry{
 		{Key: []byte("a\"n"), State: []byte("100"), Events: []Event{
 			{ID: ID{"orders", 2, 41, ""}, Time: 5, Due: 5, Value: []byte("\ufeff" + `{"cents":250}`)},
-			{ID: ID{"other", 0, 7, "/1"}, Time: -5, Due: 9, Headers: headers("a", "old", "b", "\xff", "a", "new", "\xff", "")},
+			{ID: ID{"other", 0, 7, "/1"}, Time: -5, Due: 0, Headers: headers("a", "old", "b", "\xff", "a", "new", "\xff", "")},
 		}},
 		{Key: []byte{0xff}, Events: []Event{{Time: 6, Timer: "idle"}}},
 	}}
 	rawCall = &Call{Operator: "totals", Now: 8, Raw: true, Entries: []Entry{
 		{Events: []Event{{Value: []byte{0, 1}}, {Value: []byte{}}, {}}},
-		{Key: []byte{}, Events: []Event{{Time: -1, Value: []byte("x")}}},
+		{Key: []byte{}, Events: []Event{{Time: -1, Due: -1, Value: []byte("x")}}},
 	}}
 )
 
@@ -43,7 +43,7 @@ func TestJSONOfACall(t *testing.T) {
 	for call, want := range map[*Call]string{
 		jsonCall: `{"version":1,"operator":"totals","keys":[{"key":"a\"n","state":100,"events":[` +
 			`{"id":"orders/2/41","time":5,"value":{"cents":250}},` +
-			`{"id":"other/0/7/1","time":-5,"due":9,"value":null,"headers":{"a":"new","` + "\ufffd" + `":""},"headers_base64":{"b":"/w=="}}]},` +
+			`{"id":"other/0/7/1","time":-5,"due":0,"value":null,"headers":{"a":"new","` + "\ufffd" + `":""},"headers_base64":{"b":"/w=="}}]},` +
 			`{"key":null,"key_base64":"/w==","state":null,"events":[{"time":6,"timer":"idle"}]}]}`,
 		rawCall: `{"version":1,"operator":"totals","now":8,"raw":true,"keys":[{"key":null,"state":null,"events":[` +
 			`{"time":0,"value":"AAE="},{"time":0,"value":""},{"time":0,"value":null}]},` +

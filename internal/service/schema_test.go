@@ -45,7 +45,7 @@ func TestProtobufOfACall(t *testing.T) {
 	d, long := descriptor(t, "Call"), strings.Repeat("1", 20_000)
 	for call, text := range map[*Call]string{
 		jsonCall: `keys {key: 'a"n' state: "100" events {id: "orders/2/41" time: 5 value: '{"cents":250}'}
-			events {id: "other/0/7/1" time: -5 due: 9 headers {name: "b" value: "\xff"} headers {name: "a" value: "new"} headers {name: "\ufffd"}}}
+			events {id: "other/0/7/1" time: -5 due: 0 headers {name: "b" value: "\xff"} headers {name: "a" value: "new"} headers {name: "\ufffd"}}}
 			keys {key: "\xff" events {time: 6 timer: "idle"}}`,
 		rawCall: `now: 8 raw: true keys {events {value: "\0\1"} events {value: ""} events {}} keys {key: "" events {time: -1 value: "x"}}`,
 		{Operator: "totals", Entries: []Entry{{Events: []Event{{Value: []byte(long)}, {Value: []byte(long[:130])}}}}}: `keys {

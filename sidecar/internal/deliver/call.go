@@ -28,7 +28,7 @@ func newCall(sink *topology.SinkNode, records []record.Record) *service.Call {
 			break
 		}
 		id := service.ID{Topic: sink.Topic, Partition: r.Partition, Offset: r.Offset}
-		event := service.Event{ID: id, Time: r.Timestamp, Value: value, Headers: r.Headers}
+		event := service.Event{ID: id, Time: r.Timestamp, Due: r.Timestamp, Value: value, Headers: r.Headers}
 		call.Raw, call.Entries = raw, append(call.Entries, service.Entry{Key: r.Key, Events: []service.Event{event}})
 	}
 	return call
