@@ -220,7 +220,9 @@ func (j *job) loseStateDirs(ctx context.Context) error {
 		return nil
 	}
 	for !j.hasCollected() {
-		if sleep.For(ctx, 50*time.Millisecond) != nil {
+		select {
+		case <-time.After(50 * time.Millisecond):
+		case <-ctx.Done():
 			return nil
 		}
 	}

@@ -67,9 +67,9 @@ func TestErrorsNameThePlaceAndNoSecret(t *testing.T) {
 		`socket: s, headers: {content-length: 1}`:             "is a header that Weir controls",
 		`socket: s, headers: {a: HUSH}, header_files: {A: f}`: "call.header_files.A: appears twice",
 		`socket: s, header_files: {A: ""}`:                    "expected the file",
-		`url: "http://shop", tls: {ca: ca}`:              "call.tls: has no effect",
-		`url: "https://shop", tls: {cert: cert}`:         "call.tls.key: is missing",
-		`url: "https://shop", tls: {key: key}`:           "call.tls.cert: is missing",
+		`url: "http://shop", tls: {ca: ca}`:                   "call.tls: has no effect",
+		`url: "https://shop", tls: {cert: cert}`:              "call.tls.key: is missing",
+		`url: "https://shop", tls: {key: key}`:                "call.tls.cert: is missing",
 	} {
 		if e, faults := parse(t, keys); !strings.Contains(faults, want) || strings.Contains(faults+e.String(), "HUSH") {
 			t.Errorf("%s: got %s (%s), want %s", keys, faults, e, want)
