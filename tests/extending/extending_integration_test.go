@@ -102,18 +102,17 @@ type job struct {
 	broker            *embedded.Broker
 }
 
-// pipeline writes the printed pipeline with settings and with pairs of replacements.
+// pipeline writes the printed pipeline as the job name, with settings and pairs of replacements.
 func (j *job) pipeline(name string, replacements ...string) string {
-	settings := fmt.Sprintf(`version: 1
-job: %s
-parallelism: 2
-kafka: {brokers: [%q]}
+	settings := fmt.Sprintf(`parallelism: 2
+kafka: {brokers: [%[2]q]}
 checkpoint: {interval: 100ms, store: "file://%[3]s/store"}
 state: {dir: "%[3]s/state-%[1]s"}
 http: {listen: %[4]q}
 `, name, j.broker.Brokers()[0], j.dir, ports.Free(j.t))
 	file := filepath.Join(j.t.TempDir(), "pipeline.yaml")
-	write(j.t, file, settings+strings.NewReplacer(replacements...).Replace(printed(j.t, j.page, "yaml")))
+	text := regexp.MustCompile(`(?m)^job: .*`).ReplaceAllLiteralString(printed(j.t, j.page, "yaml"), "job: "+name)
+	write(j.t, file, settings+strings.NewReplacer(replacements...).Replace(text))
 	return file
 }
 
