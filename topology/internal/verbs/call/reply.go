@@ -75,7 +75,7 @@ func (d *dispatcher) narrow(l *lane, cause error) error {
 
 func brokenRelease(example string) *service.Error {
 	return &service.Error{Kind: service.Failed, Cause: fmt.Errorf(
-		"%d or more events have failed, more than have succeeded, with errors such as %q; fix the service, or make it reject such events on purpose",
+		"failed events outnumber successful ones by %d or more, so Weir holds them back; one error is %q; fix the service, or make it reject such events on purpose",
 		outageEvents, clip.Middle(example, maxCause))}
 }
 
