@@ -75,10 +75,9 @@ func (dep *Deployment) reachedEndOfTime(steps []int) bool {
 
 // awaitsService reports whether a step has records that its service has not answered.
 func (dep *Deployment) awaitsService() bool {
-	for _, i := range dep.local {
-		steps := dep.subtasks[i].Stats().Steps
-		for j := range steps {
-			if steps[j].Waiting.Load() > 0 {
+	for _, stats := range dep.subtaskStats() {
+		for i := range stats.Steps {
+			if stats.Steps[i].Waiting.Load() > 0 {
 				return true
 			}
 		}

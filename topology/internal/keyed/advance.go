@@ -102,7 +102,7 @@ func (o *Operator) fire(it *queue.Item) error {
 	if cause := o.handle(d.rest); cause != nil {
 		c.emitted -= before
 		if c.cause == nil {
-			o.stored = record.Record{Key: key, Group: it.Group, Timestamp: c.Time, Source: -1, Partition: -1, Offset: -1}
+			o.stored = c.Blank()
 		}
 		return o.reject(&o.stored, cause)
 	}

@@ -31,10 +31,16 @@ type Call struct {
 	resume  []byte
 }
 
+// Blank returns a record with the key and the time of the call, no value and no source. It stands for
+// a timer where a record is needed.
+func (c *Call) Blank() record.Record {
+	return record.Record{Key: c.Key, Group: c.Group, Timestamp: c.Time, Source: -1, Partition: -1, Offset: -1}
+}
+
 // Emit adds a result with the key of the call. The value must stay valid as long as Batch does; see
 // format.Copy. The result is due at its timestamp, or at c.Time if that is later.
 func (c *Call) Emit(value []byte, timestamp int64) {
-	r := record.Record{Key: c.Key, Group: c.Group, Source: -1, Partition: -1, Offset: -1}
+	r := c.Blank()
 	if c.cause != nil {
 		r = *c.cause
 	}

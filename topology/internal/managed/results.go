@@ -7,6 +7,7 @@ import (
 
 	"github.com/weirstream/weir/record"
 	"github.com/weirstream/weir/topology/format"
+	"github.com/weirstream/weir/topology/internal/keyed"
 	"github.com/weirstream/weir/topology/invoke"
 	"github.com/weirstream/weir/topology/verb"
 )
@@ -40,6 +41,14 @@ func (b Branches) Check(results []invoke.Result) error {
 		return fmt.Errorf("the results of one event exceed the limit of %d records or %d bytes", invoke.MaxResults, invoke.MaxResultBytes)
 	}
 	return nil
+}
+
+// Emit is Record for an operator with key. The result gets the due time of c, so that the result of a
+// late record is not late.
+func (b Branches) Emit(c *keyed.Call, cause *record.Record, result *invoke.Result) {
+	r := b.Record(c.Batch, cause, result)
+	r.Timestamp = c.Time
+	c.EmitTo(r.Side, r)
 }
 
 // Record returns a checked result as a record in the memory of batch. The record inherits from cause.

@@ -55,7 +55,7 @@ func (o *stateful) Process(b *record.Batch) error {
 	if err != nil {
 		return err
 	}
-	b.Records = slices.DeleteFunc(b.Records, func(r record.Record) bool { return r.Side >= alarmSide })
+	b.Records = slices.DeleteFunc(b.Records, func(r record.Record) bool { return isWakeup(&r) })
 	return o.keyed.Process(b)
 }
 
@@ -105,7 +105,8 @@ func (o *stateful) Record(c *keyed.Call, r *record.Record) error {
 
 // Timer implements keyed.Handler.
 func (o *stateful) Timer(c *keyed.Call, tag []byte) error {
-	wakeup := record.Record{Key: c.Key, Value: tag, Group: c.Group, Timestamp: c.Time, Side: timerSide, Source: -1, Partition: -1, Offset: -1}
+	wakeup := c.Blank()
+	wakeup.Value, wakeup.Side = tag, timerSide
 	if c.IsAlarm() {
 		wakeup.Side = alarmSide
 	}
@@ -207,7 +208,7 @@ func (o *stateful) apply(e *entry, outcome *service.Outcome) error {
 	for i := range outcome.Results {
 		of := outcome.Results[i].Of
 		o.call.ForRecord(&e.items[of].record, o.emitted[of])
-		o.emit(&e.items[of].record, &o.effects.Results[i])
+		o.branches.Emit(o.call, &e.items[of].record, &o.effects.Results[i])
 		o.emitted[of]++
 	}
 	return finish(e, outcome, o.ctx.Reject)
@@ -228,17 +229,16 @@ func latestAccepted(e *entry, o *service.Outcome) (latest *record.Record, found 
 }
 
 func (o *stateful) applyTimer(e *entry, outcome *service.Outcome) error {
-	r := &e.first.record
-	if err := o.load(r, e.firedAt, e.timer); err != nil {
+	if err := o.load(&e.first.record, e.firedAt, e.timer); err != nil {
 		return err
 	}
 	o.store.RemoveTimer(e.timer)
 	if err := o.save(e, &invoke.Event{Timer: e.timer, Time: e.timerAt}); err != nil {
 		return err
 	}
-	cause := record.Record{Key: r.Key, Group: r.Group, Timestamp: e.firedAt, Source: -1, Partition: -1, Offset: -1}
+	cause := o.call.Blank()
 	for i := range o.effects.Results {
-		o.emit(&cause, &o.effects.Results[i])
+		o.branches.Emit(o.call, &cause, &o.effects.Results[i])
 	}
 	if len(outcome.Rejections) == 0 {
 		return nil
@@ -253,10 +253,4 @@ func (o *stateful) save(e *entry, event *invoke.Event) error {
 		return step.Refuse(func(_ *record.Record, cause error) error { return outcomeError{cause} }, nil, err)
 	}
 	return o.store.Save()
-}
-
-func (o *stateful) emit(cause *record.Record, result *invoke.Result) {
-	r := o.branches.Record(o.call.Batch, cause, result)
-	r.Timestamp = o.call.Time // the due time, so that the result of a late record is not late
-	o.call.EmitTo(r.Side, r)
 }

@@ -43,7 +43,7 @@ func (h *handler) Timer(c *keyed.Call, tag []byte) error {
 	}
 	err := h.store.Wake(tag, func(name string, at int64) error {
 		h.event = invoke.Event{Key: c.Key, Timer: name, Time: at}
-		cause := record.Record{Key: c.Key, Group: c.Group, Timestamp: c.Time, Source: -1, Partition: -1, Offset: -1}
+		cause := c.Blank()
 		if err := h.handle(c, &cause); err != nil {
 			return step.Fatal(step.Refuse(h.ctx.Reject, &cause, fmt.Errorf("timer %q: %w", name, err)))
 		}
@@ -65,9 +65,7 @@ func (h *handler) handle(c *keyed.Call, cause *record.Record) error {
 		return err
 	}
 	for i := range h.effects.Results {
-		r := h.branches.Record(c.Batch, cause, &h.effects.Results[i])
-		r.Timestamp = c.Time // the due time, so that the result of a late record is not late
-		c.EmitTo(r.Side, r)
+		h.branches.Emit(c, cause, &h.effects.Results[i])
 	}
 	return nil
 }
