@@ -21,7 +21,7 @@ const module = "github.com/weirstream/weir/"
 // needs no arrow: task declares the interfaces that it calls, and sidecar joins them with what implements them.
 var direction = map[string][]string{
 	"record":     {},
-	"topology":   {"record", "internal/planted", "internal/service"},
+	"topology":   {"record", "internal/planted", "internal/schema", "internal/service"},
 	"barrier":    {"record", "internal/planted"},
 	"statestore": {"record", "internal/planted"},
 	"checkpoint": {"record", "internal/planted"},
@@ -30,7 +30,7 @@ var direction = map[string][]string{
 	"txsink":     {"record", "barrier", "internal/kafka", "internal/wire", "internal/planted", "internal/topiclimits"},
 	"task":       {"record", "barrier", "topology", "exchange", "internal/planted", "internal/service"},
 	"raftcoord":  {"record", "barrier", "internal/peer"},
-	"config":     {"record", "topology"},
+	"config":     {"record", "topology", "internal/schema"},
 	"admin":      {},
 	"sdk":        {},
 	"sidecar":    {everything},
@@ -47,6 +47,7 @@ var leaves = map[string][]string{
 	"internal/typedjson":    {"topology"},
 	"internal/wire":         {"record"},
 	"internal/service":      {"record", "topology/lazyjson"},
+	"internal/schema":       {"record", "topology/lazyjson"},
 	"internal/topiclimits":  {"record"},
 	"internal/verify":       {},
 	"internal/embedded":     {},

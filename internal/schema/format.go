@@ -1,0 +1,84 @@
+package schema
+
+// The limits of every decoder and encoder.
+const (
+	// MaxDepth is the deepest nesting of records, lists and maps. Operators accept JSON of 200 levels.
+	MaxDepth = 100
+	// MaxDecodedBytes is the size of the largest JSON text that one payload may become.
+	MaxDecodedBytes = 64 << 20
+	// MaxSchemaBytes is the size of the largest schema, together with its references.
+	MaxSchemaBytes = 8 << 20
+)
+
+// Format is Avro, Protobuf or JSON Schema.
+type Format interface {
+	// Parse reads a schema. It never opens a file or a connection.
+	Parse(Source) (Schema, error)
+	// Derive returns the text of a schema for values of type t. name is the full name of its record,
+	// such as weir.shop.Orders. Fields that t gains later must keep the schema compatible. earlier is
+	// the subject's latest message or nil, and gives the numbers of Protobuf fields.
+	Derive(name string, t *Type, earlier Message) (string, error)
+}
+
+// Source is the text of a schema with the schemas that it refers to.
+type Source struct {
+	// Name is the name by which another schema refers to this one, such as an import path.
+	Name, Text string
+	// References holds all direct and indirect references, each once and after those that it needs.
+	// Their own References are empty.
+	References []Source
+}
+
+// Schema is a parsed schema. Any goroutine may use a Schema and its messages.
+type Schema interface {
+	// Named returns the message with the given full or unambiguous short name. The empty name means
+	// the first message of a Protobuf file, and the whole schema in other formats.
+	Named(name string) (Message, error)
+	// At returns the message with the given Protobuf message indexes. Other formats ignore them.
+	At(indexes []int) (Message, error)
+}
+
+// Message is the type of a payload.
+type Message interface {
+	// Name is the full name that subject name strategies use. It may be empty.
+	Name() string
+	// Indexes are the Protobuf message indexes, and nil in other formats.
+	Indexes() []int
+	// Type describes the JSON form.
+	Type() *Type
+	// NewDecoder returns a decoder of payloads that were written with this message.
+	NewDecoder(DecodeOptions) (Decoder, error)
+	// NewEncoder returns an encoder of payloads of this message.
+	NewEncoder() (Encoder, error)
+	// Conflicts tells why a reader with this message cannot read what was written with writer, a
+	// message of the same format. Each reason begins with the path of a field.
+	Conflicts(writer Message) []string
+	// Refuses tells why no value of type t, or not every one, can be encoded: a required field that t
+	// lacks, a field that the message lacks, or a field of another type. Each reason begins with the
+	// path of a field. Any fits every type, and a nullable type fits one that is not; the encoder
+	// checks those for each value.
+	Refuses(t *Type) []string
+}
+
+// DecodeOptions shape the JSON that a Decoder writes.
+type DecodeOptions struct {
+	// Reader is nil, or the message of the same format that expressions were checked against. A field
+	// that only Reader has gets its default, and one that Reader has renamed gets the new name. A
+	// field that only the writer has is kept.
+	Reader Message
+	// Fields lists the top-level fields to write, and is nil for all. The others are skipped.
+	Fields []string
+}
+
+// Decoder turns payloads into JSON. It belongs to one goroutine.
+type Decoder interface {
+	// Decode appends valid, compact JSON to dst. An error means that the payload is corrupt.
+	Decode(dst, payload []byte) ([]byte, error)
+}
+
+// Encoder turns JSON into payloads. It belongs to one goroutine.
+type Encoder interface {
+	// Encode appends the payload of value, which is valid JSON, to dst. It never rounds a decimal or
+	// drops a field. An error names the field.
+	Encode(dst, value []byte) ([]byte, error)
+}

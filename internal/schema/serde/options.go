@@ -1,0 +1,61 @@
+// Package serde reads and writes the keys or values of one topic with schemas. It handles the
+// framing, the subjects, and the schemas that come from a registry or from files.
+package serde
+
+// The names of the formats in a pipeline file.
+const (
+	Avro       = "avro"
+	Protobuf   = "protobuf"
+	JSONSchema = "json_schema"
+)
+
+// Formats lists the names of the formats.
+func Formats() []string { return []string{Avro, Protobuf, JSONSchema} }
+
+// The subject name strategies.
+const (
+	TopicStrategy       = "topic"
+	RecordStrategy      = "record"
+	TopicRecordStrategy = "topic_record"
+)
+
+// The framings, which tell where a record has the ID of its schema.
+const (
+	PrefixFraming = "prefix"
+	HeaderFraming = "header"
+	NoFraming     = "none"
+)
+
+// Options are the section schema or key_schema of a source or a sink, with the topic and format.
+type Options struct {
+	// Format is one of Formats. A reader without one takes that of each record's schema.
+	Format string
+	Topic  string
+	// Key is true for the keys of the topic.
+	Key bool
+	// Subject overrides the subject that Strategy gives. Strategy is TopicStrategy if it is empty.
+	Subject, Strategy string
+	// Records are full names of records or messages. They name the subjects of the record strategies
+	// and select messages of a Protobuf file. A sink has one at most.
+	Records []string
+	// Version is a version of the subject, or "latest". If it is empty, a source takes the latest,
+	// and a sink without File derives its schema.
+	Version string
+	// File is the path of a local schema.
+	File string
+	// Framing is empty for the default: PrefixFraming with a registry, and NoFraming without one. A
+	// source with a registry accepts both the prefix and the header.
+	Framing string
+	// TypeField names a field that a source adds to each value. It holds the record's full name.
+	TypeField string
+}
+
+// OptionError is a mistake in the options, or a schema that does not fit them.
+type OptionError struct {
+	// Option is the key within the section, such as version. It is empty for the whole section.
+	Option  string
+	Message string
+}
+
+// Error implements error.
+func (e *OptionError) Error() string { return e.Message }
