@@ -1,0 +1,149 @@
+package logical
+
+import (
+	"fmt"
+	"math"
+	"math/bits"
+)
+
+// maxExponent caps the exponent of a parsed number. It is far beyond the length of any value, so a
+// capped number is still too large or too precise.
+const maxExponent = 1 << 40
+
+// number is the text of a decimal number, taken apart. Its value is the digits of whole and then
+// fraction, times ten to the power of exponent. The digits have no leading or trailing zeros.
+type number struct {
+	negative        bool
+	whole, fraction []byte
+	exponent        int64
+	// scale is the number of digits after the point as written, with trailing zeros.
+	scale int64
+}
+
+// IsNumber reports whether a valid JSON value is a number.
+func IsNumber(value []byte) bool { return len(value) > 0 && (value[0] == '-' || isDigit(value[0])) }
+
+func isDigit(c byte) bool { return c-'0' <= 9 }
+
+func cutDigits(text []byte) (digits, rest []byte) {
+	n := 0
+	for n < len(text) && isDigit(text[n]) {
+		n++
+	}
+	return text[:n], text[n:]
+}
+
+func cutSign(text []byte) (negative bool, rest []byte) {
+	if len(text) > 0 && (text[0] == '-' || text[0] == '+') {
+		return text[0] == '-', text[1:]
+	}
+	return false, text
+}
+
+func parseNumber(text []byte) (n number, ok bool) {
+	n.negative, text = cutSign(text)
+	n.whole, text = cutDigits(text)
+	if len(text) > 0 && text[0] == '.' {
+		n.fraction, text = cutDigits(text[1:])
+	}
+	if len(text) > 0 {
+		if n.exponent, ok = parseExponent(text); !ok {
+			return n, false
+		}
+	}
+	ok = n.digits() > 0
+	n.exponent -= int64(len(n.fraction))
+	n.scale = -n.exponent
+	n.trimZeros()
+	return n, ok
+}
+
+func parseExponent(text []byte) (exponent int64, ok bool) {
+	if text[0] != 'e' && text[0] != 'E' {
+		return 0, false
+	}
+	negative, text := cutSign(text[1:])
+	digits, rest := cutDigits(text)
+	for _, c := range digits {
+		exponent = min(exponent*10+int64(c-'0'), maxExponent)
+	}
+	if negative {
+		exponent = -exponent
+	}
+	return exponent, len(digits) > 0 && len(rest) == 0
+}
+
+func (n *number) trimZeros() {
+	for len(n.fraction) > 0 && n.fraction[len(n.fraction)-1] == '0' {
+		n.fraction, n.exponent = n.fraction[:len(n.fraction)-1], n.exponent+1
+	}
+	for len(n.fraction) == 0 && len(n.whole) > 0 && n.whole[len(n.whole)-1] == '0' {
+		n.whole, n.exponent = n.whole[:len(n.whole)-1], n.exponent+1
+	}
+	for len(n.whole) > 0 && n.whole[0] == '0' {
+		n.whole = n.whole[1:]
+	}
+	for len(n.whole) == 0 && len(n.fraction) > 0 && n.fraction[0] == '0' {
+		n.fraction = n.fraction[1:]
+	}
+	if n.digits() == 0 {
+		n.negative, n.exponent = false, 0
+	}
+}
+
+// digits returns the number of significant digits, which is 0 for zero.
+func (n *number) digits() int64 { return int64(len(n.whole) + len(n.fraction)) }
+
+// scaled returns the absolute value of n times ten to the power of scale. The caller has checked
+// that this is a whole number of at most 2*MaxDigits digits.
+func (n *number) scaled(scale int) (m magnitude) {
+	for _, c := range n.whole {
+		m.appendDigit(c - '0')
+	}
+	for _, c := range n.fraction {
+		m.appendDigit(c - '0')
+	}
+	for range n.exponent + int64(scale) {
+		m.appendDigit(0)
+	}
+	return m
+}
+
+// ParseInt returns a whole number that fits into a signed int of size bits. The number may have a
+// point or an exponent, as 1.0 and 1e3 have.
+func ParseInt(value []byte, size int) (int64, error) {
+	abs, negative, err := parseWhole(value)
+	limit := uint64(1) << (size - 1)
+	switch {
+	case err != nil:
+		return 0, err
+	case abs > limit || abs == limit && !negative:
+		return 0, fmt.Errorf("%s does not fit into an int of %d bits", Show(value), size)
+	case negative:
+		return -int64(abs), nil
+	}
+	return int64(abs), nil
+}
+
+// ParseUint is ParseInt for an unsigned int.
+func ParseUint(value []byte, size int) (uint64, error) {
+	abs, negative, err := parseWhole(value)
+	if err == nil && (negative || bits.Len64(abs) > size) {
+		return 0, fmt.Errorf("%s does not fit into an unsigned int of %d bits", Show(value), size)
+	}
+	return abs, err
+}
+
+func parseWhole(value []byte) (abs uint64, negative bool, err error) {
+	const maxUintDigits = 20
+	n, ok := parseNumber(value)
+	if !ok || n.exponent < 0 {
+		return 0, false, Mismatch("a whole number", value)
+	}
+	if n.digits()+n.exponent <= maxUintDigits {
+		if m := n.scaled(0); m.size <= 1 {
+			return m.words[0], n.negative, nil
+		}
+	}
+	return math.MaxUint64, false, fmt.Errorf("%s does not fit into 64 bits", Show(value))
+}
