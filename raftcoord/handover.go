@@ -14,15 +14,32 @@ import (
 // ErrHandOver means that nobody could take the leadership over: no other voter answers, or none has caught up.
 var ErrHandOver = errors.New("leadership could not be handed over")
 
+// HandOverError is an error with which the lead function of Run names the next leader. If To cannot
+// take over, the other voters are tried.
+type HandOverError struct {
+	// To is the ID of an instance.
+	To    string
+	Cause error
+}
+
+// Error returns the cause and the instance.
+func (e *HandOverError) Error() string { return fmt.Sprintf("%v to %s", e.Cause, e.To) }
+
+// Unwrap returns the cause.
+func (e *HandOverError) Unwrap() error { return e.Cause }
+
 // TransferLeadership makes another instance the leader: one that answers, tried in turn. It returns nil when this one does not
 // lead any more; the ctx of lead ends at about the same time, and lead may still be running. It fails with ErrNotLeader where this
 // instance did not lead, with ErrHandOver, or with the end of ctx.
-func (n *Node) TransferLeadership(ctx context.Context) error {
+func (n *Node) TransferLeadership(ctx context.Context) error { return n.transfer(ctx, n.successors()) }
+
+// transfer hands the leadership to the first of successors that takes it.
+func (n *Node) transfer(ctx context.Context, successors []raft.Server) error {
 	if n.raft.State() != raft.Leader {
 		return ErrNotLeader
 	}
 	failed := []error{ErrHandOver}
-	for _, s := range n.successors() {
+	for _, s := range successors {
 		err := n.request(ctx, func() raft.Future { return n.raft.LeadershipTransferToServer(s.ID, s.Address) })
 		switch {
 		case err == nil, n.raft.State() != raft.Leader:
@@ -53,9 +70,24 @@ func (n *Node) successors() []raft.Server {
 	return servers
 }
 
-// resign hands the leadership of a term over, and returns when the term, whose ctx it gets, has ended.
-func (n *Node) resign(ctx context.Context) error {
-	if err := n.TransferLeadership(ctx); err != nil && !errors.Is(err, ErrNotLeader) {
+// successorsAfter returns the successors. If cause is a *HandOverError, its instance is the first.
+func (n *Node) successorsAfter(cause error) []raft.Server {
+	servers := n.successors()
+	named, ok := errors.AsType[*HandOverError](cause)
+	if !ok {
+		return servers
+	}
+	i := slices.IndexFunc(servers, func(s raft.Server) bool { return instanceOf(s.ID) == named.To })
+	if i < 0 {
+		return servers
+	}
+	return slices.Concat(servers[i:i+1], servers[:i], servers[i+1:])
+}
+
+// resign hands the leadership over after lead has returned cause. It returns when ctx, which is the
+// term's, has ended.
+func (n *Node) resign(ctx context.Context, cause error) error {
+	if err := n.transfer(ctx, n.successorsAfter(cause)); err != nil && !errors.Is(err, ErrNotLeader) {
 		return err
 	}
 	timeout := time.NewTimer(askTimeout)

@@ -3,6 +3,7 @@ package raftcoord
 import (
 	"context"
 	"errors"
+	"fmt"
 	"os"
 	"path/filepath"
 	"strings"
@@ -274,6 +275,21 @@ func TestLeadershipGoesToOneThatTakesPart(t *testing.T) {
 		if next := in.successors()[0]; next.ID != last.ID {
 			t.Errorf("the first to try is %s, and %s takes part", next.ID, last.ID)
 		}
+	}
+}
+
+func TestLeadershipGoesToTheInstanceThatLeadNames(t *testing.T) {
+	c := patient(t)
+	leader, in := c.leader()
+	last := instanceOf(in.successors()[1].ID)
+	in.resign <- fmt.Errorf("wrapped: %w", &HandOverError{To: last, Cause: errors.New("transferring leadership")})
+	next := leader
+	c.eventually("another leader", func() bool {
+		next, _ = c.leader()
+		return next != leader
+	})
+	if next != last {
+		t.Errorf("%s leads, want %s", next, last)
 	}
 }
 

@@ -154,7 +154,7 @@ func (n *Node) serve(ctx context.Context, lead func(context.Context) error) {
 		} else {
 			n.log.Warn("this instance does not coordinate the job any more; another one should take over", "error", err)
 		}
-		if err := n.resign(ctx); err != nil {
+		if err := n.resign(ctx, err); err != nil {
 			n.log.Info("no instance took over the leadership", "error", err)
 			_ = sleep.For(ctx, leadAgain)
 		}

@@ -37,7 +37,9 @@ func (c *Node) SelectWorkers(ctx context.Context) (worker.Team, error) {
 	if len(expected) > 0 {
 		c.opts.Status.SetState(admin.Recovering, "waiting for other instances")
 	}
-	others, err := c.registry.gather(ctx, c.settings.Wait, func(here []*remote) bool { return allConnected(expected, memberStatuses(here, team.Workers)) })
+	wait := c.settings.Wait - c.waited
+	c.waited = 0
+	others, err := c.registry.gather(ctx, wait, func(here []*remote) bool { return allConnected(expected, memberStatuses(here, team.Workers)) })
 	if err != nil {
 		return team, err
 	}

@@ -37,13 +37,6 @@ func expectedMembers(own string, coordinated record.Attempt, state raftcoord.Sta
 // tookPart says whether an instance took part in the last attempt.
 func tookPart(id string, state raftcoord.State) bool { return slices.Contains(state.Participants, id) }
 
-// shouldTransfer reports whether a new coordinator that was no worker of the last attempt should
-// transfer leadership to one that was. That instance has the pipeline that the job runs, and the
-// coordinator has another.
-func shouldTransfer(own string, state raftcoord.State, here []memberStatus) bool {
-	return !tookPart(own, state) && slices.ContainsFunc(here, func(p memberStatus) bool { return p.other && !p.leaves && tookPart(p.id, state) })
-}
-
 // allConnected says whether all that are expected are connected.
 func allConnected(expected []string, here []memberStatus) bool {
 	return !slices.ContainsFunc(expected, func(id string) bool {

@@ -48,22 +48,3 @@ func TestWhenToGoOnWithOthers(t *testing.T) {
 		}
 	}
 }
-
-func TestWhoIsLeftOutDoesNotTakeTheJobOver(t *testing.T) {
-	state := raftcoord.State{Attempt: 3, Leader: "b", Participants: []string{"b", "c"}}
-	for name, c := range map[string]struct {
-		own  string
-		here []memberStatus
-		want bool
-	}{
-		"one with the job's pipeline is there": {"a", []memberStatus{{"c", false, false, true}}, true},
-		"it leaves":                            {"a", []memberStatus{{"c", false, true, true}}, false},
-		"all that are there have the new one":  {"a", []memberStatus{{"c", false, false, false}}, false},
-		"another that was left out":            {"a", []memberStatus{{"d", false, false, true}}, false},
-		"its own is the job's":                 {"c", []memberStatus{{"b", false, false, true}}, false},
-	} {
-		if got := shouldTransfer(c.own, state, c.here); got != c.want {
-			t.Errorf("%s: %t", name, got)
-		}
-	}
-}

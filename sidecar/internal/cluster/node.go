@@ -53,11 +53,10 @@ type Node struct {
 	refused  refusals
 	// coordinated is the last attempt that this process has coordinated, -1 before. The coordinating goroutine owns it.
 	coordinated record.Attempt
-	// transferredAt is the last committed checkpoint, plus one, at the time when this instance last
-	// transferred leadership to one with another pipeline; 0 before that. transfers counts the
-	// transfers since that checkpoint. The coordinating goroutine owns both.
-	transferredAt record.CheckpointID
-	transfers     int
+	// waited is the part of cluster.wait that this leader has spent before its first attempt. The
+	// coordinating goroutine owns waited and transfers.
+	waited    time.Duration
+	transfers transfers
 	// failed is how many attempts in a row have failed here, and for the sake of nobody else. The coordinating goroutine owns it.
 	failed int
 	// drained says that a stop was carried out while this instance led, unfinished why it could not be. The coordinating goroutine owns

@@ -1,8 +1,6 @@
 package cluster
 
 import (
-	"context"
-	"errors"
 	"fmt"
 
 	"github.com/weirstream/weir/config"
@@ -46,30 +44,4 @@ func pipelineDigest(s *settings.Settings) (string, error) {
 func otherPipelineReason(coordinator string) string {
 	return fmt.Sprintf("its pipeline differs from that of the coordinator, %s: to change the pipeline or kafka.ledger, restart the other instances with the new "+
 		"file too, one after the other; otherwise restart this one with the file and version of the others", coordinator)
-}
-
-var errTransfer = errors.New("this instance has a different pipeline than the job; transferring leadership to an instance with the job's pipeline")
-
-// transferIfExcluded returns errTransfer if another instance should coordinate. Otherwise an
-// instance that was excluded for its pipeline would switch the job to that pipeline.
-func (c *Node) transferIfExcluded(ctx context.Context) error {
-	state, own := c.raft.State(), c.port.Instance()
-	if state.Committed+1 != c.transferredAt {
-		c.transfers = 0
-	}
-	if tookPart(own, state) || c.transfers >= len(c.raft.Status().Servers) {
-		return nil // each of them has had its turn, and none has got anywhere
-	}
-	expected := c.expected()
-	transfer := false
-	_, err := c.registry.gather(ctx, c.settings.Wait, func(all []*remote) bool {
-		here := memberStatuses(all, nil)
-		transfer = shouldTransfer(own, state, here)
-		return transfer || allConnected(expected, here)
-	})
-	if err == nil && transfer {
-		c.transferredAt, c.transfers = state.Committed+1, c.transfers+1
-		return errTransfer
-	}
-	return err
 }

@@ -121,6 +121,10 @@ func (r *registry) present() ([]*remote, <-chan struct{}) {
 	return all, r.mu.changed
 }
 
+// recheckInterval is how often gather evaluates its condition without a change of the connections.
+// Raft reports failed heartbeats only when asked.
+const recheckInterval = 20 * time.Millisecond
+
 // gather returns the instances that take part in the next attempt. It waits until enough says so of those that are connected, at
 // most for the time given. Those that want to leave are let go.
 func (r *registry) gather(ctx context.Context, wait time.Duration, enough func([]*remote) bool) ([]*remote, error) {
@@ -134,6 +138,7 @@ func (r *registry) gather(ctx context.Context, wait time.Duration, enough func([
 		}
 		select {
 		case <-changed:
+		case <-time.After(recheckInterval):
 		case <-timeout.C:
 			return stay, nil
 		case <-ctx.Done():
