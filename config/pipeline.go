@@ -23,7 +23,7 @@ func sourceProperties() []property {
 		{Name: "topic", Required: true, Doc: "Topic to read."},
 		{Name: "format", Enum: format.Names(), Doc: "Format of the values. The default, raw, is opaque bytes. int64 is eight bytes, big endian."},
 		{Name: "fields", Form: verb.Map, Doc: "Types of the fields of JSON values: " + strings.Join(row.TypeNames(), ", ") + ". Expressions are type-checked at startup. A record goes to on_error if a field that an expression reads has another type. Without this section, expressions may read any field; with it, only the declared ones."},
-		{Name: "start", Doc: "Start position of a partition that has no offset in a checkpoint: earliest (the default), latest, or a time such as 2026-01-31T00:00:00Z. Partitions that are added later are read from their beginning."},
+		startProperty(),
 		onErrorProperty("Applies to everything downstream, unless an operator overrides it."),
 		deadLetterProperty(),
 		topology.TimeProperty(),
@@ -121,7 +121,7 @@ func (d *document) keys(n *yaml.Node, path string, properties []property) []verb
 func (d *document) property(p property, n *yaml.Node, path string) verb.Arg {
 	a := verb.Arg{Name: p.Name}
 	switch {
-	case p.Form == verb.Section:
+	case p.Form == verb.Section, p.Keys != nil && n.Kind == yaml.MappingNode:
 		a.Items = d.keys(n, path, p.Keys)
 	case p.Secret && p.Form == verb.Map:
 		a.Items = d.secrets(n, path)
@@ -203,11 +203,7 @@ func (d *document) pipeline(entries []entry) topology.Spec {
 }
 
 func (d *document) source(it verb.Arg) topology.SourceSpec {
-	path := "sources." + it.Name + ".start"
-	start, err := topology.ParseStart(it.Get("start").Text)
-	if err != nil {
-		d.fault(d.nodes[path], path, "%v", err)
-	}
+	start := d.start("sources."+it.Name+".start", it.Get("start"))
 	var fields []topology.NamedText
 	for _, f := range it.Get("fields").Items {
 		fields = append(fields, topology.NamedText{Name: f.Name, Text: f.Text})

@@ -164,6 +164,8 @@ func propertySchema(p property) object {
 		s = object{"anyOf": []any{object{"type": "string"}, object{"type": "array", "items": object{"type": "string"}}}}
 	case p.Form == verb.Map:
 		s = named
+	case p.Form == verb.StringOrMap && p.Keys != nil:
+		s = object{"anyOf": []any{scalar, sectionSchema(p.Keys)}}
 	case p.Form == verb.StringOrMap:
 		s = object{"anyOf": []any{scalar, named}}
 	case p.Form == verb.Section:

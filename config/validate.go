@@ -46,6 +46,7 @@ func (c *Config) validate(l *layers) {
 	c.validateMemory(check)
 	c.validateSecurity(check)
 	c.validateTopics(check)
+	c.validateStartGroups(check)
 	c.validateCluster(l, check)
 }
 

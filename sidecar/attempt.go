@@ -66,7 +66,7 @@ func (a *attempt) build() (err error) {
 func (a *attempt) deploy(ctx context.Context) error {
 	d := control.Deploy{
 		Attempt: a.Number, Run: a.Run, Kafka: a.kafka.ID(), Partitions: a.Partitions, Subtasks: a.Plan.Subtasks, Groups: a.Plan.Groups, Plan: plans.Digest(a.Plan, a.settings.Graph),
-		Checkpoint: a.Base.Checkpoint, Manifest: a.Base.Manifest.Name, Positions: a.Base.Positions, States: a.Base.States, Members: a.team.Members,
+		Checkpoint: a.Base.Checkpoint, Manifest: a.Base.Manifest.Name, Positions: a.StartPositions(), States: a.Base.States, Members: a.team.Members,
 		Restoring: a.FromSavepoint, InFlight: a.Base.InFlight, Alignment: a.settings.Alignment(),
 		ReportIdle: a.settings.Checkpoint.IdleInterval > 0, Checks: !a.team.Basic,
 		CanonicalKeys: a.Plan.CanonicalKeys(), Cursors: a.Base.Cursors,

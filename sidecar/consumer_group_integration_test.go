@@ -14,6 +14,7 @@ import (
 func TestConsumerGroupsOnKafka(t *testing.T) {
 	e := kafkatest.Start(t).Endpoint
 	acceptConsumerGroups(t, e)
+	t.Run("AStartAtItsOffsets", func(t *testing.T) { acceptGroupStart(t, e) })
 	t.Run("AMemberOfTheConsumerProtocol", func(t *testing.T) {
 		if kafkatest.ReleaseBefore(t, 4, 0) {
 			t.Skip("KIP-848 needs Kafka 4.0")

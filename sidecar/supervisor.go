@@ -40,7 +40,7 @@ func newSupervisor(v services, m membership, lastCommit func() (checkpoint.Ref, 
 	})
 	resolver := &restore.Resolver{Options: restore.Options{
 		Settings: v.settings, Kafka: v.kafka, Catalog: v.catalog, Lease: v.lease, Status: v.status, Duplicates: duplicates,
-		Owner: m.Owner, LastAttempt: m.LastAttempt,
+		Shutdown: v.shutdown, Owner: m.Owner, LastAttempt: m.LastAttempt,
 	}}
 	return &supervisor{services: v, membership: m, duplicates: duplicates, resolver: resolver, lastCommit: lastCommit}
 }

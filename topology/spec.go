@@ -84,6 +84,11 @@ type Start struct {
 	Latest bool
 	// At is the time of the first record to read.
 	At time.Time
+	// Group names a consumer group whose committed offsets are the start. Latest and At are then zero.
+	Group string
+	// Otherwise is "earliest" or "latest", for the partitions in which Group has no offset. If it is
+	// empty, such a partition is an error.
+	Otherwise string
 }
 
 // ParseStart reads earliest, latest or a time in RFC 3339.
@@ -101,9 +106,13 @@ func ParseStart(text string) (Start, error) {
 	return Start{At: at}, nil
 }
 
-// String returns the form that ParseStart reads.
+// String returns the form that ParseStart reads, or a phrase that names Group.
 func (s Start) String() string {
 	switch {
+	case s.Otherwise != "":
+		return "the offsets of group " + s.Group + ", otherwise " + s.Otherwise
+	case s.Group != "":
+		return "the offsets of group " + s.Group
 	case s.Latest:
 		return "latest"
 	case s.At.IsZero():

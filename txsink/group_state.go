@@ -2,7 +2,6 @@ package txsink
 
 import (
 	"context"
-	"errors"
 
 	"github.com/IBM/sarama"
 
@@ -36,36 +35,10 @@ func (t *Transactions) readGroup(ctx context.Context) (state groupState, err err
 	return state, err
 }
 
-var errGroupNotDescribed = errors.New("the DescribeGroups response does not describe the group")
-
 func (g *groupState) readMembers(b *sarama.Broker, group string) (sarama.KError, error) {
-	resp, err := b.DescribeGroups(&sarama.DescribeGroupsRequest{Version: 5, Groups: []string{group}})
-	if err != nil {
-		return 0, err
-	}
-	if len(resp.Groups) != 1 {
-		return 0, errGroupNotDescribed
-	}
-	described := resp.Groups[0]
-	if described.Err == sarama.ErrGroupIDNotFound || described.Err == sarama.ErrNoError && described.State == "Dead" {
-		return g.readListing(b, group)
-	}
-	g.members, g.joined = len(described.Members) > 0, described.ProtocolType != ""
-	return described.Err, nil
-}
-
-// readListing looks for a group that DescribeGroups does not know. DescribeGroups reports a group
-// of the consumer protocol (KIP-848) as dead even if it has members. ListGroups includes it.
-func (g *groupState) readListing(b *sarama.Broker, group string) (sarama.KError, error) {
-	resp, err := b.ListGroups(&sarama.ListGroupsRequest{Version: 4})
-	if err != nil {
-		return 0, err
-	}
-	if protocol, listed := resp.Groups[group]; listed && protocol != "" {
-		state := resp.GroupsData[group].GroupState
-		g.members, g.joined = state != "Empty" && state != "Dead", true
-	}
-	return resp.Err, nil
+	m, code, err := kafka.ReadMembership(b, group)
+	g.members, g.joined = m.Active, m.Joined
+	return code, err
 }
 
 // readOffsets reads the committed offsets of all topics. It does not wait for open transactions.

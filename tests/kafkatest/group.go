@@ -27,6 +27,7 @@ func (e *Endpoint) byTopicName() *kgo.Client {
 	versions := kversion.Stable()
 	versions.SetMaxKeyVersion(kmsg.OffsetCommit.Int16(), 8)
 	versions.SetMaxKeyVersion(kmsg.OffsetFetch.Int16(), 7)
+	versions.SetMaxKeyVersion(kmsg.TxnOffsetCommit.Int16(), 3)
 	return e.open(kgo.MaxVersions(versions))
 }
 
@@ -103,4 +104,37 @@ func (e *Endpoint) JoinGroup(group, topic string, opts ...kgo.Opt) (leave func()
 		return nil
 	})
 	return leave
+}
+
+// AddOffset adds a group's offset to the open transaction, which must have written a record.
+func (x *Txn) AddOffset(group string, o GroupOffset) *Txn {
+	x.e.t.Helper()
+	client := x.e.byTopicName()
+	defer client.Close()
+	x.e.Until("a transactional commit to group "+group, func(ctx context.Context) error {
+		producer, epoch, err := x.c.ProducerID(ctx)
+		if err != nil {
+			return err
+		}
+		add := kmsg.NewPtrAddOffsetsToTxnRequest()
+		add.TransactionalID, add.ProducerID, add.ProducerEpoch, add.Group = x.id, producer, epoch, group
+		added, err := add.RequestWith(ctx, client)
+		if err == nil {
+			err = kerr.ErrorForCode(added.ErrorCode)
+		}
+		if err != nil {
+			return err
+		}
+		req := kmsg.NewPtrTxnOffsetCommitRequest()
+		req.TransactionalID, req.ProducerID, req.ProducerEpoch, req.Group = x.id, producer, epoch, group
+		req.Topics = []kmsg.TxnOffsetCommitRequestTopic{{Topic: o.Topic, Partitions: []kmsg.TxnOffsetCommitRequestTopicPartition{
+			{Partition: o.Partition, Offset: o.Offset, LeaderEpoch: o.LeaderEpoch},
+		}}}
+		resp, err := req.RequestWith(ctx, client)
+		if err != nil {
+			return err
+		}
+		return kerr.ErrorForCode(resp.Topics[0].Partitions[0].ErrorCode)
+	})
+	return x
 }

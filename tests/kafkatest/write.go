@@ -58,8 +58,9 @@ func (e *Endpoint) Produce(topic string, records ...Record) {
 // Txn is a transactional producer with an id of its own. Several of them, used in turns, interleave their transactions in a
 // partition.
 type Txn struct {
-	e *Endpoint
-	c *kgo.Client
+	e  *Endpoint
+	c  *kgo.Client
+	id string
 }
 
 // Transactional opens a producer; it is closed, and what it left open aborted, when the test ends. Opening it fences an older
@@ -68,7 +69,7 @@ func (e *Endpoint) Transactional(id string) *Txn {
 	e.t.Helper()
 	c := e.open(kgo.TransactionalID(id), kgo.TransactionTimeout(Patience))
 	e.t.Cleanup(c.Close)
-	return &Txn{e: e, c: c}
+	return &Txn{e: e, c: c, id: id}
 }
 
 // Begin opens a transaction.

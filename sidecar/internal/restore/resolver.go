@@ -10,6 +10,7 @@ import (
 	"github.com/weirstream/weir/record"
 	"github.com/weirstream/weir/sidecar/internal/duplicate"
 	"github.com/weirstream/weir/sidecar/internal/plans"
+	"github.com/weirstream/weir/sidecar/internal/process"
 	"github.com/weirstream/weir/sidecar/internal/settings"
 	"github.com/weirstream/weir/sidecar/internal/statedir"
 	"github.com/weirstream/weir/sidecar/internal/status"
@@ -25,6 +26,8 @@ type Options struct {
 	Lease      *statedir.Lease
 	Status     *status.Tracker
 	Duplicates *duplicate.Detector
+	// Shutdown ends the wait for a consumer group.
+	Shutdown process.Shutdown
 	// Owner returns the ID that this instance, or its cluster, puts into the names of runs.
 	Owner func() string
 	// LastAttempt returns the last attempt number that the cluster agreed on, or 0.
@@ -68,6 +71,8 @@ type Point struct {
 	// Run names the files of the attempt in the checkpoint store.
 	Run  string
 	Base Base
+	// GroupOffsets are the positions of the new sources that start at a consumer group's offsets.
+	GroupOffsets []record.Position
 	// Transitions say which stored state each operator continues with.
 	Transitions []topology.Transition
 	// FromSavepoint is true if Base has the state of a savepoint and not of a checkpoint.
@@ -117,6 +122,9 @@ func (r *Resolver) LayOut(ctx context.Context) (l Layout, err error) {
 func (r *Resolver) Resolve(ctx context.Context, l Layout, txns *txsink.Transactions, began time.Time) (Point, error) {
 	a := &attempt{Resolver: r, partitions: l.Partitions, outputs: l.Outputs, plan: l.Plan, txns: txns, began: began}
 	err := a.recover(ctx)
+	if err == nil {
+		err = a.startAtGroups(ctx)
+	}
 	if err == nil {
 		err = a.placeCursors(ctx)
 	}

@@ -1,0 +1,50 @@
+package config
+
+import (
+	"slices"
+	"strings"
+
+	"github.com/weirstream/weir/topology"
+	"github.com/weirstream/weir/topology/verb"
+)
+
+func startProperty() property {
+	return property{
+		Name: "start", Form: verb.StringOrMap,
+		Doc: "Start position of a source that has no offsets in a checkpoint: earliest (the default), latest, a time such as 2026-01-31T00:00:00Z, or {group: NAME}. Partitions that are added later are read from their beginning.",
+		Keys: []property{
+			{Name: "group", Required: true, Doc: "Consumer group whose committed offsets are the start. The job waits until the group has no members."},
+			{Name: "otherwise", Enum: fallbackStarts(), Doc: "Start of a partition in which the group has no offset: earliest or latest. Without this key, such a partition is an error."},
+		},
+	}
+}
+
+func fallbackStarts() []string { return []string{"earliest", "latest"} }
+
+// start reads the start of a source, which is at path.
+func (d *document) start(path string, a verb.Arg) topology.Start {
+	if a.Items == nil {
+		start, err := topology.ParseStart(a.Text)
+		if err != nil {
+			d.fault(d.nodes[path], path, "%v, or {group: NAME}", err)
+		}
+		return start
+	}
+	start := topology.Start{Group: a.Get("group").Text, Otherwise: a.Get("otherwise").Text}
+	if strings.TrimSpace(start.Group) == "" {
+		d.fault(d.nodes[path], path+".group", "is missing, expected the consumer group whose offsets are the start")
+	}
+	if at := path + ".otherwise"; start.Otherwise != "" && !slices.Contains(fallbackStarts(), start.Otherwise) {
+		d.fault(d.nodes[at], at, "%q is not a start for partitions without an offset, expected earliest or latest", start.Otherwise)
+	}
+	return start
+}
+
+// validateStartGroups refuses a start at the job's own group. The job publishes no offsets in a
+// group that another application has used, so its lag could not be monitored.
+func (c *Config) validateStartGroups(check checker) {
+	for _, s := range c.Spec.Sources {
+		check(s.Start.Group == "" || s.Start.Group != c.ConsumerGroup(), "sources."+s.Name+".start.group",
+			"%s is also the group in which this job publishes its offsets; set kafka.group to a new name, such as %[1]s-weir", s.Start.Group)
+	}
+}
