@@ -35,6 +35,8 @@ type Config struct {
 	Log        Log        `key:"log"`
 	Cluster    Cluster    `key:"cluster"`
 
+	SchemaRegistry SchemaRegistry `key:"schema_registry"`
+
 	// Spec is the pipeline as written, Graph the same checked and compiled.
 	Spec  topology.Spec
 	Graph *topology.Graph

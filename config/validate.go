@@ -45,6 +45,7 @@ func (c *Config) validate(l *layers) {
 	c.validateCache(check)
 	c.validateMemory(check)
 	c.validateSecurity(check)
+	c.SchemaRegistry.validate(check)
 	c.validateTopics(check)
 	c.validateStartGroups(check)
 	c.validateCluster(l, check)

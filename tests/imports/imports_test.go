@@ -50,7 +50,7 @@ var leaves = map[string][]string{
 	"internal/schema":       {"record", "topology/lazyjson"},
 	"internal/topiclimits":  {"record"},
 	"internal/verify":       {},
-	"internal/embedded":     {},
+	"internal/embedded":     {"internal/schema"},
 	"internal/instance":     {},
 	"internal/memstate":     {"record"},
 	"internal/offline":      {"record", "topology", "task", "exchange", "internal/memstate"},
@@ -77,6 +77,7 @@ var homes = map[string][]string{
 	"github.com/expr-lang/expr":          {"topology/expression"},
 	"github.com/twmb/franz-go/pkg/kfake": {"internal/embedded", "tests"},
 	"github.com/twmb/franz-go/pkg/kerr":  {"internal/embedded", "internal/kafka", "tests"},
+	"github.com/twmb/franz-go/pkg/sr":    {"internal/embedded", "internal/schema/registry", "tests"},
 	"github.com/aws":                     {"internal/kafka"},
 	"github.com/twmb/franz-go":           {"internal/embedded", "tests"},
 }

@@ -1,0 +1,156 @@
+// Package registry is the client of a schema registry with Confluent's REST API.
+//
+// A call does not retry, apart from trying each URL once. Its error is in one of three classes:
+// [ErrNotFound] and [*RefusedError] are answers of the registry itself, and [Unavailable] reports
+// all other failures. Only the registry's own error codes count as answers. A proxy's 404 page or
+// a rejected password says nothing about a schema, and must never turn records into dead letters.
+package registry
+
+import (
+	"context"
+	"crypto/tls"
+	"errors"
+	"fmt"
+	"net/http"
+	"net/url"
+	"strings"
+	"sync/atomic"
+	"time"
+
+	"github.com/twmb/franz-go/pkg/sr"
+
+	"github.com/weirstream/weir/internal/schema"
+)
+
+const (
+	defaultTimeout = 10 * time.Second
+	// maxResponseBytes leaves room for the escapes of the largest schema in a JSON string.
+	maxResponseBytes = 2 * schema.MaxSchemaBytes
+)
+
+// Options configure a Client.
+type Options struct {
+	// URLs are the base URLs of the servers of one registry. Each must pass CheckURL.
+	URLs []string
+	// Username and Password are for basic authentication. Token is a bearer token.
+	Username, Password, Token string
+	// TLS is for https URLs, and nil for the system's defaults.
+	TLS *tls.Config
+	// Timeout limits each request. Zero means 10 seconds.
+	Timeout time.Duration
+}
+
+// Client calls a registry, with at most 16 requests in flight to each server. Any goroutine may use
+// it.
+type Client struct {
+	urls      []string
+	servers   []*sr.Client
+	transport *http.Transport
+	secrets   []string
+	// preferred is the index of the server that answered last.
+	preferred atomic.Int32
+}
+
+// CheckURL returns an error if text is not the base URL of a registry. The error never quotes text,
+// which may contain a password.
+func CheckURL(text string) error {
+	u, err := url.Parse(text)
+	switch {
+	case strings.Contains(text, "@"):
+		return errors.New("contains credentials, expected them in username and password")
+	case err != nil, u.Hostname() == "", !strings.HasPrefix(text, "http://") && !strings.HasPrefix(text, "https://"):
+		return errors.New("is not a valid URL, expected http://HOST:PORT or https://HOST:PORT with an optional path")
+	case strings.ContainsAny(text, "?#"):
+		return errors.New("has a query or a fragment, expected only a host, a port and a path")
+	}
+	return nil
+}
+
+// New returns a client. It does not connect.
+func New(o Options) (*Client, error) {
+	if len(o.URLs) == 0 {
+		return nil, errors.New("the schema registry has no URL")
+	}
+	if o.Timeout == 0 {
+		o.Timeout = defaultTimeout
+	}
+	c := &Client{urls: o.URLs, secrets: []string{o.Password, o.Token}, transport: &http.Transport{
+		Proxy: http.ProxyFromEnvironment, TLSClientConfig: o.TLS, MaxIdleConnsPerHost: 16,
+		IdleConnTimeout: 30 * time.Second, MaxResponseHeaderBytes: 64 << 10,
+	}}
+	common := []sr.ClientOpt{sr.UserAgent("weir"), sr.BearerToken(o.Token), sr.HTTPClient(&http.Client{
+		Transport: boundedTransport{c.transport}, Timeout: o.Timeout, CheckRedirect: sameServer,
+	})}
+	if o.Username != "" {
+		common = append(common, sr.BasicAuth(o.Username, o.Password))
+	}
+	for _, u := range o.URLs {
+		if err := CheckURL(u); err != nil {
+			return nil, fmt.Errorf("the URL of the schema registry %w", err)
+		}
+		server, err := sr.NewClient(append([]sr.ClientOpt{sr.URLs(u)}, common...)...)
+		if err != nil {
+			return nil, err
+		}
+		c.servers = append(c.servers, server)
+	}
+	return c, nil
+}
+
+// URL returns the URLs of the registry, separated by commas. They contain no credentials.
+func (c *Client) URL() string { return strings.Join(c.urls, ",") }
+
+// Close closes idle connections. The client stays usable.
+func (c *Client) Close() { c.transport.CloseIdleConnections() }
+
+// call sends a request to one server after another until one of them answers. ErrNotFound is the
+// result only if no other server knows better, because a replica may lag.
+func call[T response](ctx context.Context, c *Client, method, path string, body any) (T, error) {
+	var result error
+	first := int(c.preferred.Load())
+	for i := range c.servers {
+		at := (first + i) % len(c.servers)
+		var into T
+		err := c.servers[at].Do(ctx, method, path, body, &into)
+		if err == nil && !into.complete() {
+			err = errForeignResponse
+		}
+		if err == nil {
+			c.preferred.Store(int32(at))
+			return into, nil
+		}
+		if err = c.classify(c.urls[at], err); !errors.Is(result, ErrNotFound) {
+			result = err
+		}
+		if _, refused := errors.AsType[*RefusedError](result); refused {
+			break
+		}
+	}
+	var none T
+	return none, result
+}
+
+// response is the body of a successful request.
+type response interface {
+	// complete reports whether the body has the members that every registry sends.
+	complete() bool
+}
+
+// sameServer follows only redirects that keep the credentials at the configured server.
+func sameServer(next *http.Request, via []*http.Request) error {
+	if first := via[0].URL; len(via) > 5 || next.URL.Host != first.Host || next.URL.Scheme != first.Scheme {
+		return http.ErrUseLastResponse
+	}
+	return nil
+}
+
+// boundedTransport limits the size of response bodies, after decompression.
+type boundedTransport struct{ next http.RoundTripper }
+
+func (t boundedTransport) RoundTrip(r *http.Request) (*http.Response, error) {
+	resp, err := t.next.RoundTrip(r)
+	if err == nil {
+		resp.Body = http.MaxBytesReader(nil, resp.Body, maxResponseBytes)
+	}
+	return resp, err
+}

@@ -1,0 +1,281 @@
+package serde
+
+import (
+	"encoding/binary"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"slices"
+
+	"github.com/weirstream/weir/internal/schema"
+	"github.com/weirstream/weir/internal/schema/registry"
+	"github.com/weirstream/weir/record"
+)
+
+// maxKeptIDs is the number of IDs beyond which a Decoder keeps only those of the current batch.
+const maxKeptIDs = 256
+
+// noNumber differs from every schema ID in a prefix.
+const noNumber = -1
+
+var errNoSchema = errors.New("there is no schema for the record; set schema_registry.url")
+
+// Decoder turns the keys or the values of records into JSON. It belongs to one goroutine.
+type Decoder struct {
+	reader *Reader
+	key    bool
+	fields []string
+	wake   func()
+
+	// fixed is the writer schema of all records if the reader looks up no IDs.
+	fixed *knownSchema
+	known map[registry.ID]*knownSchema
+	// last is the entry of known that was used last, and lastID is its key. lastNumber is the
+	// unsigned number in lastID, or noNumber.
+	last       *knownSchema
+	lastID     registry.ID
+	lastNumber int64
+	// batch counts the calls of Ready, and lastReady is the last one that returned true.
+	batch, lastReady uint64
+	indexes          []int
+}
+
+// knownSchema is a writer schema with the decoders of its messages.
+type knownSchema struct {
+	*writerSchema
+	messages []*messageDecoder
+	// firstBatch and lastBatch are calls of Ready that saw the ID.
+	firstBatch, lastBatch uint64
+}
+
+type messageDecoder struct {
+	indexes []int
+	decoder schema.Decoder
+	// typeMember is the JSON member of Options.TypeField, or nil.
+	typeMember []byte
+	// err is the error of every record of this message.
+	err error
+}
+
+// NewDecoder returns a decoder of the given top-level fields, or of all if fields is nil. wake is
+// called from another goroutine when Ready may have become true. It must not block.
+func (r *Reader) NewDecoder(fields []string, wake func()) *Decoder {
+	d := &Decoder{reader: r, key: r.options.Key, fields: fields, wake: wake, lastNumber: noNumber}
+	switch {
+	case r.writers != nil:
+		d.known = map[registry.ID]*knownSchema{}
+	case len(r.schemas) > 0:
+		d.fixed = &knownSchema{writerSchema: &writerSchema{schema: r.schemas[0], format: r.options.Format}}
+	default:
+		d.fixed = &knownSchema{writerSchema: &writerSchema{err: errNoSchema}}
+	}
+	return d
+}
+
+// Ready reports whether Decode can deal with all records without waiting. It never blocks. It
+// starts the lookups of unknown IDs, which retry until the registry answers and then call wake.
+// The schemas of these records stay available until the next call.
+func (d *Decoder) Ready(records []record.Record) bool {
+	if d.fixed != nil {
+		return true
+	}
+	d.batch++
+	d.last, d.lastNumber = nil, noNumber
+	ready := true
+	for i := range records {
+		r := &records[i]
+		data := d.data(r)
+		if data == nil || len(r.Headers) == 0 && d.hasLastPrefix(data) {
+			continue
+		}
+		if id, _, err := d.frame(r, data); err == nil && !d.load(parseID(id)) {
+			ready = false
+		}
+	}
+	if ready {
+		d.lastReady = d.batch
+	}
+	if len(d.known) > maxKeptIDs {
+		d.forgetEarlierBatches()
+	}
+	return ready
+}
+
+func (d *Decoder) data(r *record.Record) []byte {
+	if d.key {
+		return r.Key
+	}
+	return r.Value
+}
+
+func (d *Decoder) hasLastPrefix(data []byte) bool {
+	return len(data) >= numberSize && data[0] == numberMagic && int64(binary.BigEndian.Uint32(data[1:])) == d.lastNumber
+}
+
+// frame returns the bytes of r that begin with the schema ID: a header, or else data.
+func (d *Decoder) frame(r *record.Record, data []byte) (id []byte, inHeader bool, err error) {
+	if header := schemaHeader(r.Headers, d.key); header != nil {
+		if idSize(header, true) == 0 {
+			return nil, true, errHeaderID
+		}
+		return header, true, nil
+	}
+	if idSize(data, false) == 0 {
+		return nil, false, errNoID
+	}
+	return data, false, nil
+}
+
+// load makes the schema of id available, and reports whether that was possible without waiting.
+func (d *Decoder) load(id registry.ID) bool {
+	if d.last != nil && id == d.lastID {
+		return true
+	}
+	k := d.known[id]
+	// "Not found" stays valid until a batch has used it. Otherwise a batch with many unknown IDs
+	// would never be ready, because the first answer expires before the last one arrives.
+	if k == nil || k.firstBatch <= d.lastReady && k.lastBatch != d.batch && k.expired() {
+		delete(d.known, id)
+		w := d.reader.writers.get(id, d)
+		if w == nil {
+			return false
+		}
+		k = &knownSchema{writerSchema: w, firstBatch: d.batch}
+		d.known[id] = k
+	}
+	k.lastBatch = d.batch
+	d.remember(id, k)
+	return true
+}
+
+func (d *Decoder) remember(id registry.ID, k *knownSchema) {
+	d.last, d.lastID, d.lastNumber = k, id, noNumber
+	if !id.IsGUID {
+		d.lastNumber = int64(uint32(id.Number))
+	}
+}
+
+func (d *Decoder) forgetEarlierBatches() {
+	for id, k := range d.known {
+		if k.lastBatch != d.batch {
+			delete(d.known, id)
+		}
+	}
+}
+
+// Decode appends the key or the value of r, which is not nil, to dst as JSON. r must be one of the
+// records for which the last call of Ready returned true. Any error is a record error.
+func (d *Decoder) Decode(dst []byte, r *record.Record) ([]byte, error) {
+	m, payload, err := d.open(r)
+	if err != nil {
+		return dst, err
+	}
+	if m.err != nil {
+		return dst, m.err
+	}
+	out, err := m.decoder.Decode(dst, payload)
+	if err != nil {
+		return dst, err
+	}
+	if m.typeMember != nil && out[len(dst)] == '{' {
+		if out = out[:len(out)-1]; len(out) > len(dst)+1 {
+			out = append(out, ',')
+		}
+		out = append(append(out, m.typeMember...), '}')
+	}
+	return out, nil
+}
+
+// open returns the decoder and the payload of r.
+func (d *Decoder) open(r *record.Record) (*messageDecoder, []byte, error) {
+	data := d.data(r)
+	if len(r.Headers) == 0 && d.hasLastPrefix(data) {
+		return d.message(d.last, data[numberSize:])
+	}
+	if !d.reader.framed {
+		return d.bare(data)
+	}
+	id, inHeader, err := d.frame(r, data)
+	if err != nil {
+		return nil, nil, err
+	}
+	m, rest, err := d.message(d.schemaOf(parseID(id)), id[idSize(id, inHeader):])
+	if inHeader {
+		return m, data, err
+	}
+	return m, rest, err
+}
+
+func (d *Decoder) bare(payload []byte) (*messageDecoder, []byte, error) {
+	k := d.fixed
+	if k.err != nil {
+		return nil, nil, k.err
+	}
+	if k.messages == nil {
+		k.messages = append(k.messages, d.newMessageDecoder(d.reader.messages[0]))
+	}
+	return k.messages[0], payload, nil
+}
+
+func (d *Decoder) schemaOf(id registry.ID) *knownSchema {
+	switch {
+	case d.fixed != nil:
+		return d.fixed
+	case d.last != nil && id == d.lastID:
+		return d.last
+	}
+	k := d.known[id]
+	if k == nil {
+		// An error would make a dead letter of a record that may be intact.
+		panic("serde: Decode was called for a record that Ready has not accepted")
+	}
+	d.remember(id, k)
+	return k
+}
+
+// message returns the decoder for b, the bytes after the schema ID, and b without message indexes.
+func (d *Decoder) message(k *knownSchema, b []byte) (*messageDecoder, []byte, error) {
+	if k.err != nil {
+		return nil, nil, k.err
+	}
+	d.indexes = d.indexes[:0]
+	if k.format == Protobuf {
+		var err error
+		if d.indexes, b, err = readIndexes(d.indexes, b); err != nil {
+			return nil, nil, err
+		}
+	}
+	for _, m := range k.messages {
+		if slices.Equal(m.indexes, d.indexes) {
+			return m, b, nil
+		}
+	}
+	indexes := slices.Clone(d.indexes)
+	writer, err := k.schema.At(indexes)
+	if err != nil {
+		return nil, nil, err
+	}
+	m := d.newMessageDecoder(writer)
+	m.indexes = indexes
+	k.messages = append(k.messages, m)
+	return m, b, nil
+}
+
+func (d *Decoder) newMessageDecoder(writer schema.Message) *messageDecoder {
+	m := &messageDecoder{}
+	m.decoder, m.err = writer.NewDecoder(schema.DecodeOptions{Reader: d.reader.messageFor(writer), Fields: d.fields})
+	field := d.reader.options.TypeField
+	switch {
+	case field == "":
+	case writer.Type().Field(field) != nil:
+		m.err = fmt.Errorf("the record's schema has a field %s, which is also the type_field of the source", field)
+	case d.fields == nil || slices.Contains(d.fields, field):
+		m.typeMember = slices.Concat(jsonString(field), []byte{':'}, jsonString(writer.Name()))
+	}
+	return m
+}
+
+func jsonString(s string) []byte {
+	text, _ := json.Marshal(s) // a string always has a JSON form
+	return text
+}
