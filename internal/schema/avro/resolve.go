@@ -1,0 +1,81 @@
+package avro
+
+import "slices"
+
+// maxResolutionWork bounds the types, fields and branches that are looked at to compare two
+// schemas. Their product can be far larger than either.
+const maxResolutionWork = 1 << 22
+
+// pair is a writer's type and a reader's type.
+type pair struct{ writer, reader *node }
+
+// The degrees to which a reader's type matches a writer's, from worst to best.
+const (
+	noMatch = iota
+	promotedMatch
+	shortNameMatch
+	aliasMatch
+	exactMatch
+)
+
+// counterpart returns the alternative of reader that reads writer, which is no union, or nil.
+func counterpart(writer, reader *node) (best *node) {
+	bestDegree := noMatch
+	for _, candidate := range reader.alternatives() {
+		if degree := matchOf(writer, candidate); degree > bestDegree {
+			best, bestDegree = candidate, degree
+		}
+	}
+	return best
+}
+
+func matchOf(writer, reader *node) int {
+	switch {
+	case promotes(writer.kind, reader.kind):
+		return promotedMatch
+	case writer.kind != reader.kind || writer.kind == kindFixed && writer.width != reader.width:
+		return noMatch
+	case writer.name == reader.name:
+		return exactMatch
+	case slices.Contains(reader.aliases, writer.name):
+		return aliasMatch
+	case shortName(writer.name) == shortName(reader.name):
+		return shortNameMatch
+	}
+	return noMatch
+}
+
+func promotes(from, to kind) bool {
+	return kindInt <= from && from < to && to <= kindDouble ||
+		from == kindString && to == kindBytes || from == kindBytes && to == kindString
+}
+
+// matchFields pairs the fields of two records. It returns the reader's field for each field of
+// writer, or nil, and the reader's fields that writer lacks. A name counts before an alias.
+func matchFields(writer, reader *node) (matched, missing []*field) {
+	matched = make([]*field, len(writer.fields))
+	for i, f := range writer.fields {
+		matched[i] = reader.field(f.name)
+	}
+	for _, f := range reader.fields {
+		found := writer.field(f.name) != nil
+		for _, alias := range f.aliases {
+			if i, ok := writer.positions[alias]; ok && !found && matched[i] == nil {
+				matched[i], found = f, true
+			}
+		}
+		if !found {
+			missing = append(missing, f)
+		}
+	}
+	return matched, missing
+}
+
+// resolutionWork returns what it costs to compare the two types, without the types within them.
+func (p pair) resolutionWork() int {
+	work := 1 + len(p.writer.fields) + len(p.writer.symbols) + len(p.writer.branches)
+	if p.reader != nil {
+		work += len(p.reader.fields) + len(p.reader.branches)
+	}
+	return work
+}
