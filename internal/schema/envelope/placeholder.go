@@ -1,0 +1,76 @@
+package envelope
+
+import (
+	"bytes"
+	"encoding/base64"
+	"encoding/hex"
+	"errors"
+	"slices"
+	"strconv"
+	"strings"
+
+	"github.com/weirstream/weir/topology/lazyjson"
+)
+
+const (
+	// placeholder is Debezium's default for a large value that an update has left unchanged, and that
+	// the database therefore has not logged.
+	placeholder = "__debezium_unavailable_value"
+	// placeholderUUID is the UUID of version 3 that Debezium makes from placeholder.
+	placeholderUUID = "b68a35a7-17ad-35b3-af2a-ae46edb4545a"
+)
+
+var errUnavailable = errors.New("the value is the placeholder of Debezium for an unchanged large (TOAST) value: " +
+	"set REPLICA IDENTITY FULL on the table, use ReselectColumnsPostProcessor, or add the column to column.exclude.list")
+
+// placeholderStrings are the placeholders of text, binary, UUID and hstore columns, as JSON.
+var placeholderStrings = []string{
+	strconv.Quote(placeholder),
+	strconv.Quote(base64.StdEncoding.EncodeToString([]byte(placeholder))),
+	strconv.Quote(hex.EncodeToString([]byte(placeholder))),
+	strconv.Quote(placeholderUUID),
+	strconv.Quote(`{"` + placeholder + `":"` + placeholder + `"}`),
+}
+
+// isPlaceholder reports whether the value of a column stands for one that Debezium does not have.
+func isPlaceholder(value []byte) bool {
+	switch {
+	case len(value) <= len(placeholder):
+		return false
+	case value[0] == '[':
+		return isPlaceholderArray(value)
+	case value[0] == '{':
+		var member [1][]byte
+		return lazyjson.Fields(value, []string{placeholder}, member[:]) == nil && isPlaceholderString(member[0])
+	}
+	return isPlaceholderString(value)
+}
+
+func isPlaceholderString(value []byte) bool {
+	return slices.ContainsFunc(placeholderStrings, func(s string) bool { return s == string(value) })
+}
+
+// isPlaceholderArray recognizes an array of one placeholder, and an array with one element for each
+// byte of placeholder. Those elements may be numbers, decimals or times, so the test is that they
+// repeat exactly where the bytes do.
+func isPlaceholderArray(value []byte) bool {
+	var elements [len(placeholder)][]byte
+	count := 0
+	err := lazyjson.Elements(value, func(element []byte) error {
+		if count < len(elements) {
+			elements[count] = element
+		}
+		count++
+		return nil
+	})
+	if err != nil || count != len(elements) {
+		return count == 1 && isPlaceholderString(elements[0])
+	}
+	for i, element := range elements {
+		first := slices.IndexFunc(elements[:], func(other []byte) bool { return bytes.Equal(other, element) })
+		if first != strings.IndexByte(placeholder, placeholder[i]) {
+			return false
+		}
+	}
+	return true
+}
