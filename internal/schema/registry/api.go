@@ -22,6 +22,8 @@ const (
 // Latest stands for the highest version of a subject.
 const Latest = -1
 
+const guidPath = "/schemas/guids/"
+
 // Schema is the content of a schema.
 type Schema struct {
 	Text string `json:"schema"`
@@ -55,7 +57,7 @@ func (e Entry) complete() bool { return e.Text != "" }
 func (c *Client) ByID(ctx context.Context, id ID) (Entry, error) {
 	path := "/schemas/ids/"
 	if id.IsGUID {
-		path = "/schemas/guids/"
+		path = guidPath
 	}
 	return call[Entry](ctx, c, http.MethodGet, path+id.String(), nil)
 }

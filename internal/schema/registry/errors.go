@@ -67,7 +67,7 @@ func (c *Client) classify(base string, err error) error {
 	switch {
 	case status == http.StatusNotFound && isNotFoundCode(code):
 		return ErrNotFound
-	case answer.Method != http.MethodPost || code == 0:
+	case answer.Method != http.MethodPost || !hasErrorCode(answer.Raw):
 	case status == http.StatusConflict, status == http.StatusUnprocessableEntity:
 		return &RefusedError{Incompatible: status == http.StatusConflict, Message: c.quote(answer.Message)}
 	}
@@ -76,6 +76,15 @@ func (c *Client) classify(base string, err error) error {
 
 func isNotFoundCode(code int) bool {
 	return code == sr.ErrSchemaNotFound.Code || code == sr.ErrSubjectNotFound.Code || code == sr.ErrVersionNotFound.Code
+}
+
+// hasErrorCode reports whether body is an error in the registry's form. Apicurio's code for an
+// incompatible schema is 0.
+func hasErrorCode(body []byte) bool {
+	var e struct {
+		Code *int `json:"error_code"`
+	}
+	return json.Unmarshal(body, &e) == nil && e.Code != nil
 }
 
 // transportCause removes the method and the URL from err.
@@ -104,9 +113,11 @@ func (c *Client) describe(answer *sr.ResponseError) string {
 		return fmt.Sprintf("%s for %s %s; check the credentials in schema_registry and their permissions", status, answer.Method, answer.URL)
 	case answer.StatusCode < http.StatusBadRequest:
 		return status + "; redirects to another server are not followed, so set schema_registry.url to that server"
+	case answer.StatusCode == http.StatusNotFound && strings.Contains(answer.URL, guidPath):
+		return fmt.Sprintf("%s for %s; a record has a GUID in its header, which this server does not support", status, answer.URL)
 	case answer.StatusCode == http.StatusNotFound:
 		return fmt.Sprintf("%s for %s without a registry's error code; check the path of schema_registry.url", status, answer.URL)
-	case answer.ErrorCode != 0:
+	case hasErrorCode(answer.Raw):
 		return fmt.Sprintf("%s, error %d: %s", status, answer.ErrorCode, c.quote(answer.Message))
 	}
 	return status

@@ -4,6 +4,7 @@ import (
 	"fmt"
 
 	"github.com/weirstream/weir/internal/schema"
+	"github.com/weirstream/weir/internal/schema/avro"
 	"github.com/weirstream/weir/internal/schema/registry"
 )
 
@@ -14,7 +15,9 @@ type format struct {
 	name, registryType string
 }
 
-var formats = []format{}
+var formats = []format{
+	{avro.Format, Avro, registry.Avro},
+}
 
 func formatNamed(name string) (format, error) {
 	for _, f := range formats {

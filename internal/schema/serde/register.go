@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"reflect"
 	"strings"
 
 	"github.com/weirstream/weir/internal/schema"
@@ -60,7 +61,7 @@ func (w *Writer) propose(ctx context.Context, d *draft) error {
 	if errors.Is(err, registry.ErrNotFound) {
 		err = r.Check(ctx, w.subject, s)
 	} else if err == nil {
-		w.entry.Store(&entry)
+		return w.adopt(ctx, entry)
 	}
 	return w.explain(ctx, err)
 }
@@ -82,10 +83,49 @@ func (w *Writer) Register(ctx context.Context) error {
 		if err != nil {
 			return w.explain(ctx, err)
 		}
-		w.entry.Store(&entry)
+		if err := w.adopt(ctx, entry); err != nil {
+			return err
+		}
 	}
 	_, err := w.frame()
 	return err
+}
+
+// adopt makes entry the schema whose ID records get. Apicurio 2 compares only the text of schemas,
+// so its entry may have other references than the draft, and consumers would misread the records.
+func (w *Writer) adopt(ctx context.Context, entry registry.Entry) error {
+	if len(w.draft.root.References) > 0 {
+		same, err := w.catalog.describes(ctx, entry.ID, w.message)
+		if err != nil {
+			return err
+		}
+		if !same {
+			return optionErrorf("file", "version %d of subject %s has the same text as %s but other references, and the schema "+
+				"registry takes both for one schema; change the text of the file too", entry.Version, w.subject, w.options.File)
+		}
+	}
+	w.entry.Store(&entry)
+	return nil
+}
+
+// describes reports whether the schema with the given ID has a message like m.
+func (c *Catalog) describes(ctx context.Context, id int32, m schema.Message) (bool, error) {
+	entry, err := c.registry.ByID(ctx, registry.ID{Number: id})
+	if errors.Is(err, registry.ErrNotFound) {
+		return false, c.registry.Unavailablef("it does not show the new schema %d yet", id)
+	}
+	if err != nil {
+		return false, err
+	}
+	parsed, err := c.parse(ctx, entry.Schema, "")
+	if registry.Unavailable(err) {
+		return false, err
+	}
+	if err != nil {
+		return false, optionErrorf("file", "the registered schema %d cannot be used: %v", id, err)
+	}
+	other, err := parsed.schema.At(m.Indexes())
+	return err == nil && reflect.DeepEqual(other.Type(), m.Type()) && len(Conflicts("FULL", m, other)) == 0, nil
 }
 
 // explain turns a refusal into an OptionError, and returns any other err as it is.
@@ -104,8 +144,9 @@ func (w *Writer) explain(ctx context.Context, err error) error {
 // conflicts names the fields that conflict with the newest incompatible version, or returns "".
 func (w *Writer) conflicts(ctx context.Context) string {
 	level, err := w.catalog.registry.Level(ctx, w.subject)
-	if err != nil {
-		level = "FULL" // the level may be unreadable, and only selects the reasons to show
+	if err != nil || level == "NONE" {
+		// The level only selects the reasons to show. Apicurio says NONE if the global level applies.
+		level = "FULL"
 	}
 	for v, err := range w.catalog.history(ctx, w.options.Format, w.subject) {
 		if err != nil {
