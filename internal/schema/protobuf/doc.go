@@ -1,0 +1,12 @@
+// Package protobuf is the Protobuf format: proto2, proto3 and editions up to 2023.
+//
+// Package protocompile parses schemas. Payloads are read and written here, by a plan that is
+// compiled once from the descriptors. The decoder makes two passes over each message. The first
+// notes where the wanted fields are, and the second writes them in the order of their declaration.
+// Equal messages therefore give equal JSON, however their writers ordered or split the fields.
+//
+// An absent field is its default. It is null if it has presence and declares no default. An enum is
+// the name of its value, or its number as a string if the schema has no name for it. A map is an
+// object sorted by key. Unknown fields and extensions are skipped. The type shape lists the messages
+// that are not objects in JSON.
+package protobuf

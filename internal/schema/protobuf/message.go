@@ -1,0 +1,143 @@
+package protobuf
+
+import (
+	"errors"
+	"fmt"
+	"iter"
+	"slices"
+	"strings"
+	"sync"
+
+	"google.golang.org/protobuf/reflect/protoreflect"
+
+	"github.com/weirstream/weir/internal/clip"
+	"github.com/weirstream/weir/internal/schema"
+)
+
+// maxListBytes is the size of the longest path or list of names in an error.
+const maxListBytes = 300
+
+// file implements schema.Schema.
+type file struct{ descriptor protoreflect.FileDescriptor }
+
+// Named implements schema.Schema.
+func (f *file) Named(name string) (schema.Message, error) {
+	if f.descriptor.Messages().Len() == 0 {
+		return nil, errors.New("the schema declares no message")
+	}
+	if name == "" {
+		return f.At(nil)
+	}
+	name = strings.TrimPrefix(name, ".")
+	var all, matches []string
+	var match protoreflect.MessageDescriptor
+	for _, m := range appendMessages(nil, f.descriptor.Messages()) {
+		full := string(m.FullName())
+		if full == name {
+			return newMessage(m), nil
+		}
+		if all = append(all, full); strings.HasSuffix(full, "."+name) {
+			match, matches = m, append(matches, full)
+		}
+	}
+	switch len(matches) {
+	case 0:
+		return nil, fmt.Errorf("the schema has no message %s; it has %s", name, list(all))
+	case 1:
+		return newMessage(match), nil
+	}
+	return nil, fmt.Errorf("the name %s is ambiguous; use one of %s", name, list(matches))
+}
+
+func list(names []string) string { return clip.Middle(strings.Join(names, ", "), maxListBytes) }
+
+// appendMessages appends messages and all that are nested in them, except for map entries.
+func appendMessages(dst []protoreflect.MessageDescriptor, messages protoreflect.MessageDescriptors) []protoreflect.MessageDescriptor {
+	for _, m := range declared(messages) {
+		dst = appendMessages(append(dst, m), m.Messages())
+	}
+	return dst
+}
+
+// declared returns the messages that are not map entries.
+func declared(messages protoreflect.MessageDescriptors) []protoreflect.MessageDescriptor {
+	return slices.DeleteFunc(slices.Collect(each(messages)), protoreflect.MessageDescriptor.IsMapEntry)
+}
+
+// each iterates over one of the lists of package protoreflect.
+func each[T any](list interface {
+	Len() int
+	Get(int) T
+}) iter.Seq[T] {
+	return func(yield func(T) bool) {
+		for i := range list.Len() {
+			if !yield(list.Get(i)) {
+				return
+			}
+		}
+	}
+}
+
+// At implements schema.Schema. No indexes mean the first message.
+func (f *file) At(indexes []int) (schema.Message, error) {
+	if len(indexes) == 0 {
+		indexes = []int{0}
+	}
+	var m protoreflect.MessageDescriptor
+	messages := f.descriptor.Messages()
+	for _, i := range indexes {
+		if m = messageAt(messages, i); m == nil {
+			return nil, fmt.Errorf("the schema has no message with the indexes %s", clip.Middle(fmt.Sprint(indexes), maxListBytes))
+		}
+		messages = m.Messages()
+	}
+	return newMessage(m), nil
+}
+
+// messageAt returns the message with index i, or nil. A payload is never a map entry, so an index
+// that selects one comes from a writer that counts only the messages in the .proto text.
+func messageAt(messages protoreflect.MessageDescriptors, i int) protoreflect.MessageDescriptor {
+	if i < 0 || i >= messages.Len() {
+		return nil
+	}
+	if m := messages.Get(i); !m.IsMapEntry() {
+		return m
+	}
+	if inText := declared(messages); i < len(inText) {
+		return inText[i]
+	}
+	return nil
+}
+
+// message implements schema.Message.
+type message struct {
+	descriptor protoreflect.MessageDescriptor
+	typ        func() *schema.Type
+}
+
+func newMessage(descriptor protoreflect.MessageDescriptor) *message {
+	return &message{descriptor, sync.OnceValue(func() *schema.Type { return typeOf(descriptor) })}
+}
+
+// descriptorOf returns nil unless m is a Protobuf message.
+func descriptorOf(m schema.Message) protoreflect.MessageDescriptor {
+	if m, ok := m.(*message); ok {
+		return m.descriptor
+	}
+	return nil
+}
+
+// Name implements schema.Message.
+func (m *message) Name() string { return string(m.descriptor.FullName()) }
+
+// Type implements schema.Message.
+func (m *message) Type() *schema.Type { return m.typ() }
+
+// Indexes implements schema.Message.
+func (m *message) Indexes() (indexes []int) {
+	for d := protoreflect.Descriptor(m.descriptor); d.Parent() != nil; d = d.Parent() {
+		indexes = append(indexes, d.Index())
+	}
+	slices.Reverse(indexes)
+	return indexes
+}

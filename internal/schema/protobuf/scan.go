@@ -1,0 +1,106 @@
+package protobuf
+
+import (
+	"fmt"
+	"slices"
+
+	"google.golang.org/protobuf/encoding/protowire"
+)
+
+// part is one occurrence of a field. Its value is payload[start:end]. The zero part is an empty
+// value, which reads as the zero of every type.
+type part struct {
+	start, end int32
+	// next is 1 + the index in decoder.parts of the field's next occurrence, or 0.
+	next   int32
+	packed bool
+}
+
+// slot holds the occurrences of a field, or the member of a oneof that is set.
+type slot struct {
+	part
+	// last is the next value that leads to the last part. For a oneof it is 1 + the member's index.
+	last int32
+}
+
+// isSet relies on the tag that precedes every value.
+func (s *slot) isSet() bool { return s.start != 0 }
+
+// following returns the occurrence after p.
+func (d *decoder) following(p part) (part, bool) {
+	if p.next == 0 {
+		return part{}, false
+	}
+	return d.parts[p.next-1], true
+}
+
+// scan finds the planned fields of a message, whose parts are merged. It pushes their slots onto
+// d.slots and returns them. They stay readable when d.slots grows.
+func (d *decoder) scan(p *plan, at part, depth int) ([]slot, error) {
+	base := len(d.slots)
+	d.slots = slices.Grow(d.slots, p.slots)[:base+p.slots]
+	slots := d.slots[base:]
+	clear(slots)
+	for more := true; more; at, more = d.following(at) {
+		if err := d.scanPart(p, slots, d.payload[:at.end], int(at.start), depth); err != nil {
+			return nil, err
+		}
+	}
+	return slots, nil
+}
+
+func (d *decoder) scanPart(p *plan, slots []slot, data []byte, at, depth int) error {
+	for at < len(data) {
+		tag, start := varint(data, at)
+		if start < 0 {
+			return errTruncated
+		}
+		if !validTag(tag) {
+			return errBadTag
+		}
+		start, end, next, err := extent(data, start, tag, depth)
+		if i := p.index(tag >> 3); i >= 0 {
+			if err == nil {
+				err = d.note(p, slots, i, protowire.Type(tag&7), part{start: int32(start), end: int32(end)})
+			}
+			if err != nil {
+				return within("."+p.fields[i].name, err)
+			}
+		}
+		if err != nil {
+			return err
+		}
+		at = next
+	}
+	return nil
+}
+
+// note adds an occurrence to the slot of field i. A value of another wire type is an error, though
+// Protobuf would skip it: the schema is the writer's, and a skipped amount would read as zero.
+func (d *decoder) note(p *plan, slots []slot, i int, wire protowire.Type, at part) error {
+	f, s := &p.fields[i], &slots[i]
+	if wire != f.wire {
+		if at.packed = wire == protowire.BytesType && f.list && isNumeric(f.wire); !at.packed {
+			return fmt.Errorf("the payload has wire type %d where the schema has %d", wire, f.wire)
+		}
+	}
+	if f.oneof != 0 {
+		if member := int(slots[f.oneof].last) - 1; member >= 0 && member != i {
+			slots[member] = slot{}
+		}
+		slots[f.oneof].last = int32(i + 1)
+	}
+	if !s.isSet() || !f.list && f.message == nil {
+		s.part = at
+		return nil
+	}
+	d.parts = append(d.parts, at)
+	link := int32(len(d.parts))
+	if s.last == 0 {
+		s.next = link
+	} else {
+		d.parts[s.last-1].next = link
+	}
+	s.last = link
+	return nil
+}
