@@ -22,6 +22,7 @@ func New(o Options) (*Subtask, error) {
 	s.activity.awoke = s.reporter.awoke
 	s.pause.untold, s.pause.replayed = o.Paused, s.reporter.replayed
 	s.pause.lasts.Store(o.Paused)
+	s.gate = newGate(o.Source, o.Plan)
 	buildChains(s)
 	var err error
 	if s.time, err = buildWatermarks(s); err != nil {
@@ -32,6 +33,9 @@ func New(o Options) (*Subtask, error) {
 	}
 	if err := buildSteps(s); err != nil {
 		return nil, err
+	}
+	if s.gate != nil {
+		s.opts.Source = s.gate
 	}
 	return s, nil
 }
@@ -131,6 +135,9 @@ func buildStep(s *Subtask, i int, st topology.Step) (err error) {
 	})
 	if st.Async && err == nil {
 		attachAsync(s, i)
+	}
+	if st.Gated {
+		s.gate.steps[i], _ = s.steps[i].operator.(topology.Gated)
 	}
 	s.steps[i].parted, _ = s.steps[i].operator.(topology.Parted)
 	if st.Timed {

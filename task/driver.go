@@ -30,9 +30,11 @@ func (d Driver) Bound() {
 	}
 }
 
-// Waiting reports whether an asynchronous step has unfinished work. The Waker then tells when another
-// turn is useful.
-func (d Driver) Waiting() bool { return slices.ContainsFunc(d.s.chains, (*chain).asyncBusy) }
+// Waiting reports whether an asynchronous step has unfinished work, or a gated step holds a batch
+// back. The Waker then tells when another turn is useful.
+func (d Driver) Waiting() bool {
+	return d.s.gate.holds() || slices.ContainsFunc(d.s.chains, (*chain).asyncBusy)
+}
 
 // Expire ends the alignment timeout of the barriers that the subtask has seen.
 func (d Driver) Expire() { d.s.commands.expire(d.s.seen) }

@@ -41,6 +41,8 @@ type Subtask struct {
 	stats    Stats
 	// time is nil in a plan without watermarks.
 	time *watermarks
+	// gate is nil in a plan without gated steps.
+	gate *gate
 }
 
 // commands are what other goroutines have asked of a subtask since its last turn.

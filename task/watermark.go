@@ -71,7 +71,7 @@ func buildWatermarks(s *Subtask) (*watermarks, error) {
 			return nil, errors.New("the plan has event time or a table, and the source does not implement task.ClockedSource")
 		}
 		w.clock = sourceclock.New(sourceclock.Options{
-			Plan: p, Subtask: s.opts.Index, Stored: s.opts.JobPositions, Start: s.positions, Input: input, Now: s.opts.Now,
+			Plan: p, Subtask: s.opts.Index, Stored: s.opts.JobPositions, Start: s.positions, Input: s.gate.clocked(input), Now: s.opts.Now,
 			Budget: cmp.Or(s.opts.ReadAhead, DefaultReadAhead),
 		})
 		if s.opts.Bounded {

@@ -21,6 +21,14 @@ type Parted interface {
 	ProcessPart(b *record.Batch, bytes int) (rest []record.Record, err error)
 }
 
+// Gated is an Operator behind a source that may need something before it can process a batch.
+type Gated interface {
+	Operator
+	// Ready reports whether Process can take the records. It never blocks. After false, the operator
+	// calls OperatorContext.Wake when it is worth asking again.
+	Ready(records []record.Record) bool
+}
+
 // OperatorContext is what an operator is built with.
 type OperatorContext struct {
 	// Groups is the number of key groups of the job.

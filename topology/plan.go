@@ -79,6 +79,8 @@ type Step struct {
 	// Async is true if the operator implements verb.Async. The step is then the first of its chain,
 	// and the only one that the chain's inputs lead to.
 	Async bool
+	// Gated is true if the operator implements Gated. Only sources lead to the step.
+	Gated bool
 }
 
 // Late returns what becomes of a late record of the given source.

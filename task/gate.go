@@ -1,0 +1,71 @@
+package task
+
+import (
+	"slices"
+	"time"
+
+	"github.com/weirstream/weir/record"
+	"github.com/weirstream/weir/topology"
+)
+
+// gate is a Source that holds a batch back until the steps that read it are ready, such as one that
+// waits for a schema. The subtask has not seen that batch, so barriers pass and keep the offsets
+// before it.
+type gate struct {
+	Source
+	plan *topology.Plan
+	// steps has the operator of each step that is gated, and nil for the others.
+	steps []topology.Gated
+	held  *record.Batch
+}
+
+// newGate returns nil for a plan without gated steps.
+func newGate(source Source, plan *topology.Plan) *gate {
+	if !slices.ContainsFunc(plan.Steps, func(st topology.Step) bool { return st.Gated }) {
+		return nil
+	}
+	return &gate{Source: source, plan: plan, steps: make([]topology.Gated, len(plan.Steps))}
+}
+
+// Poll implements Source.
+func (g *gate) Poll() *record.Batch {
+	if g.held == nil {
+		g.held = g.Source.Poll()
+	}
+	b := g.held
+	if b == nil {
+		return nil
+	}
+	for _, t := range g.plan.Sources[b.At.Source].Out {
+		if t.Kind == topology.ToStep && g.steps[t.Index] != nil && !g.steps[t.Index].Ready(b.Records) {
+			return nil
+		}
+	}
+	g.held = nil
+	return b
+}
+
+// holds reports whether a batch is waiting. It is false for a nil gate.
+func (g *gate) holds() bool { return g != nil && g.held != nil }
+
+// clocked returns the source behind g for the source clock. It returns source for a nil gate.
+func (g *gate) clocked(source ClockedSource) ClockedSource {
+	if g == nil {
+		return source
+	}
+	return gatedClock{source, g}
+}
+
+type gatedClock struct {
+	ClockedSource
+	gate *gate
+}
+
+// CaughtUp implements ClockedSource. The partition of a held batch has lag. If it became idle, its
+// watermark would pass the held records.
+func (c gatedClock) CaughtUp(at record.SourcePartition) time.Time {
+	if c.gate.holds() && c.gate.held.At == at {
+		return time.Time{}
+	}
+	return c.ClockedSource.CaughtUp(at)
+}
