@@ -68,7 +68,7 @@ type SinkBlueprint struct {
 func (g *Graph) Blueprint() *Blueprint {
 	b := &Blueprint{verbs: g.verbs}
 	for _, s := range g.Sources {
-		b.Sources = append(b.Sources, SourceBlueprint{s.Name, s.Topic, s.Shape.Format.String()})
+		b.Sources = append(b.Sources, SourceBlueprint{s.Name, s.Topic, s.format()})
 		if s.rows != nil {
 			b.Operators = append(b.Operators, s.rows.blueprint(s.Name, "", []string{s.Name}))
 		}

@@ -7,6 +7,7 @@ import (
 	"github.com/weirstream/weir/internal/nearest"
 	"github.com/weirstream/weir/topology/format"
 	"github.com/weirstream/weir/topology/internal/args"
+	"github.com/weirstream/weir/topology/internal/schemas"
 	"github.com/weirstream/weir/topology/row"
 )
 
@@ -14,8 +15,14 @@ import (
 func Compile(spec Spec) (*Graph, []Fault) { return (*Registry)(nil).Compile(spec) }
 
 // Compile is the function Compile with the verbs of r.
-func (r *Registry) Compile(spec Spec) (*Graph, []Fault) {
-	c := compilation{spec: spec, graph: &Graph{Job: spec.Job, verbs: r}, streams: map[string]*format.Shape{}, reads: map[string][]string{}}
+func (r *Registry) Compile(spec Spec) (*Graph, []Fault) { return r.compile(spec, &schemas.Resolver{}) }
+
+func (r *Registry) compile(spec Spec, resolver *schemas.Resolver) (*Graph, []Fault) {
+	c := compilation{
+		spec: spec, graph: &Graph{Job: spec.Job, verbs: r, catalog: resolver.Catalog}, schemas: resolver,
+		streams: map[string]*format.Shape{}, reads: map[string][]string{},
+	}
+	resolver.Errorf = c.errorf
 	c.names()
 	c.sources()
 	c.operators()
@@ -27,6 +34,7 @@ func (r *Registry) Compile(spec Spec) (*Graph, []Fault) {
 		return nil, c.faults
 	}
 	c.unread()
+	c.skipUnreadFields()
 	return c.graph, nil
 }
 
@@ -35,6 +43,8 @@ type compilation struct {
 	spec   Spec
 	graph  *Graph
 	faults []Fault
+	// schemas loads the schemas of sources and sinks.
+	schemas *schemas.Resolver
 	// streams are the shapes of sources and operators done so far; nil where a fault leaves the shape unknown, so that
 	// one fault does not cause others downstream.
 	streams map[string]*format.Shape
@@ -78,6 +88,7 @@ func (c *compilation) sources() {
 		if p := c.policy(path, s.OnError, s.DeadLetter); p != nil {
 			node.OnError = *p
 		}
+		ok = c.sourceDecoding(path, s, &node) && ok
 		c.sourceTime(path, s.Time, &node)
 		c.sourceTable(path, s, &node)
 		node.OnLate = c.latePolicy(path, s)
@@ -90,12 +101,7 @@ func (c *compilation) sources() {
 }
 
 func (c *compilation) sourceShape(path string, s SourceSpec) (format.Shape, bool) {
-	f, ok := format.Raw, true
-	if s.Format != "" {
-		if f, ok = format.Parse(s.Format); !ok {
-			c.fault(path+".format", "%q is not a format%s", s.Format, args.OneOf(s.Format, format.Names()))
-		}
-	}
+	f, ok := c.format(path, s.Format)
 	shape := format.Shape{Format: f}
 	if len(s.Fields) > 0 && f != format.JSON && ok {
 		c.fault(path+".fields", "format %s has no fields, expected format: json", f)

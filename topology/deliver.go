@@ -57,6 +57,9 @@ func (c *compilation) delivery(path string, given verb.Arg, sink *SinkNode) *Del
 			compiler.Errorf(given, "the sink writes values of several formats (%s), expected one: set the sink's format", sink.format())
 		}
 	}
+	if sink.encoding.HasSchema() {
+		compiler.Errorf(given, "Weir does not deliver records with schemas, expected a second sink with format: json")
+	}
 	for _, other := range c.graph.Delivering() {
 		if other.Topic == sink.Topic {
 			compiler.Errorf(given, "sink %s already delivers all records of %s, expected another topic", other.Name, sink.Topic)

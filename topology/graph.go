@@ -3,9 +3,12 @@ package topology
 import (
 	"strings"
 
+	"github.com/weirstream/weir/internal/schema/serde"
 	"github.com/weirstream/weir/topology/aggregate"
 	"github.com/weirstream/weir/topology/expression"
 	"github.com/weirstream/weir/topology/format"
+	"github.com/weirstream/weir/topology/internal/decode"
+	"github.com/weirstream/weir/topology/internal/encode"
 	"github.com/weirstream/weir/topology/verb"
 )
 
@@ -17,6 +20,8 @@ type Graph struct {
 	Sinks     []SinkNode
 
 	verbs *Registry
+	// catalog is nil if the graph was compiled without schemas.
+	catalog *serde.Catalog
 }
 
 // SourceNode is a topic to read.
@@ -29,6 +34,8 @@ type SourceNode struct {
 	Time   *Timing
 	OnLate *ErrorPolicy
 
+	// decoding is nil if the records need no decoding.
+	decoding   *decode.Source
 	extraction timeExtraction
 	// rows is nil unless the source is a table.
 	rows *stageNode
@@ -90,10 +97,15 @@ type SinkNode struct {
 	Inputs []SinkInput
 	// Deliver is nil unless the records of the topic are posted to a service.
 	Deliver *Delivery
+
+	encoding *encode.Sink
 }
 
 // format names the form of what is written: that of each stream, where they differ.
 func (s *SinkNode) format() string {
+	if name := s.encoding.ValueSchema(); name != "" {
+		return name
+	}
 	var names []string
 	for _, in := range s.Inputs {
 		names = appendNew(names, in.Format.String())
@@ -106,10 +118,13 @@ type SinkInput struct {
 	// Key is nil where the record's key stays.
 	Key   *KeyChange
 	Shape format.Shape
-	// Format is that of the records in the topic.
+	// Format is that of the records in the topic. It is JSON if a schema then encodes them.
 	Format format.Format
 	// Encode says whether values change their format.
 	Encode bool
+
+	// attributes is nil if the sink sets no header, timestamp or partition.
+	attributes *encode.Attributes
 }
 
 // KeyChange gives records a new key.

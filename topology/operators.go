@@ -2,13 +2,11 @@ package topology
 
 import (
 	"errors"
-	"fmt"
 	"slices"
 	"strings"
 
 	"github.com/weirstream/weir/topology/expression"
 	"github.com/weirstream/weir/topology/format"
-	"github.com/weirstream/weir/topology/internal/args"
 	"github.com/weirstream/weir/topology/row"
 	"github.com/weirstream/weir/topology/step"
 )
@@ -171,54 +169,4 @@ func isName(source string) bool {
 		}
 	}
 	return source != ""
-}
-
-// sinks compiles the sinks.
-func (c *compilation) sinks() {
-	for _, s := range c.spec.Sinks {
-		path := "sinks." + s.Name
-		node := SinkNode{Name: s.Name, Topic: s.Topic, From: s.From}
-		c.read(s.From, []string{wholeValue})
-		if s.Topic == "" {
-			c.fault(path+".topic", "is missing, expected the topic to write")
-		}
-		if len(s.From) == 0 {
-			c.fault(path+".from", "is missing, expected the name of a source or an operator")
-		}
-		f, known := format.Parse(s.Format)
-		if s.Format != "" && !known {
-			c.fault(path+".format", "%q is not a format%s", s.Format, args.OneOf(s.Format, format.Names()))
-		}
-		for i, from := range s.From {
-			at := path + ".from"
-			if len(s.From) > 1 {
-				at = fmt.Sprintf("%s[%d]", at, i)
-			}
-			c.once(at, s.From[:i], from)
-			if in := c.input(at, from); in != nil && (known || s.Format == "") {
-				c.sinkInput(path, s, f, in, &node)
-			}
-		}
-		node.Deliver = c.delivery(path, s.Deliver, &node)
-		c.graph.Sinks = append(c.graph.Sinks, node)
-	}
-}
-
-func (c *compilation) sinkInput(path string, s SinkSpec, f format.Format, in *format.Shape, node *SinkNode) {
-	if s.Format == "" {
-		f = in.Format
-		if f == format.Row {
-			f = format.JSON
-		}
-	}
-	if in.Table && s.Key != "" && s.Key != recordKey {
-		c.fault(path+".key", "the sink writes a table, whose tombstones would not get the new key; %s", asStream)
-	}
-	encoder, err := format.NewEncoder(*in, f)
-	if err != nil {
-		c.fault(path+".format", "%v", err)
-	}
-	node.Inputs = append(node.Inputs, SinkInput{
-		Key: c.keyChange(path, s.Key, in), Shape: *in, Format: f, Encode: encoder != nil,
-	})
 }

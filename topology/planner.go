@@ -129,6 +129,8 @@ type stream struct {
 	shape   format.Shape
 	// made says that an operator wrote the values, or some of them, and not a producer of a topic.
 	made bool
+	// partial names the only fields that the values have, if a source has skipped the others.
+	partial string
 	// route is the partition count of the route by which each record lies with the owner of its key group, mainRoute, or
 	// unrouted.
 	route int
@@ -198,9 +200,9 @@ func (p *planner) sources() {
 func (s *stream) values() string {
 	if s.shape.Format != format.Row {
 		if s.made {
-			return " (" + s.shape.String() + ")"
+			return " (" + s.shape.String() + ")" + s.partial
 		}
-		return ""
+		return s.partial
 	}
 	var columns []string
 	for _, c := range s.shape.Fields.Columns {
@@ -260,6 +262,9 @@ func (p *planner) operator(o *OperatorNode) {
 	out := p.append(all, p.verbStep(o, verbValidation))
 	p.rejects[len(p.rejects)-1].late = o.compiled.ReportsLate
 	out.shape, out.made = o.Out, all.made || !o.compiled.PassesValues
+	if !o.compiled.PassesValues {
+		out.partial = ""
+	}
 	if o.compiled.KeyMeans != "" {
 		out.route = unrouted
 	}
@@ -343,7 +348,7 @@ func union(inputs []*stream, chain int) *stream {
 	all := &stream{chain: chain, shape: inputs[0].shape, route: inputs[0].route, policies: map[int32]ErrorPolicy{}}
 	for _, s := range inputs {
 		all.origins = append(all.origins, s.origins...)
-		all.made = all.made || s.made
+		all.made, all.partial = all.made || s.made, all.partial+s.partial
 		for source, policy := range s.policies {
 			all.policies[source] = stricter(all.policies, source, policy)
 		}

@@ -3,7 +3,9 @@ package topology
 import (
 	"slices"
 
+	"github.com/weirstream/weir/record"
 	"github.com/weirstream/weir/topology/format"
+	"github.com/weirstream/weir/topology/internal/encode"
 	"github.com/weirstream/weir/topology/step"
 )
 
@@ -17,13 +19,48 @@ func (p *planner) sink(k *SinkNode) {
 		}
 		in := k.Inputs[i]
 		s := p.sinkStream(name, from, in.Key)
+		if in.attributes != nil {
+			s = p.attributes(name, in.attributes, s)
+		}
 		s = p.move("sink "+name, s, p.routeTo(k.Topic))
-		if in.Encode {
+		if k.encoding.HasSchema() {
+			s = p.append(s, schemaStep(name+".encode", k, &in))
+		} else if in.Encode {
 			s = p.append(s, encodeStep(name+".encode", in.Shape, in.Format))
 		}
 		p.connect(s, Target{ToOutput, output})
 		p.refusable(k.Name, output, s)
 	}
+}
+
+// attributes adds the step that sets the headers, the timestamp and the partition of a sink's records.
+func (p *planner) attributes(name string, a *encode.Attributes, s *stream) *stream {
+	s = p.append(s, Step{Name: name + ".attributes", Does: a.Does(), New: func(ctx OperatorContext) (Operator, error) {
+		var first record.KeyGroup // each subtask begins at a group of its own
+		for int(first) < ctx.Groups-1 && !ctx.Owns(first) {
+			first++
+		}
+		return step.NewEach(a.New(frame(a.Scope, ctx), ctx.Groups, first), ctx.Reject), nil
+	}})
+	if a.Repartitions() {
+		s.route = unrouted
+	}
+	return s
+}
+
+func schemaStep(name string, k *SinkNode, in *SinkInput) Step {
+	does := "write " + in.Shape.Format.String() + " as " + k.format()
+	if f := k.encoding.KeyFormat; f != "" {
+		does += ", keys as " + f
+	}
+	return Step{Name: name, Does: does, New: func(ctx OperatorContext) (Operator, error) {
+		convert, err := format.NewEncoder(in.Shape, in.Format)
+		if err != nil {
+			return nil, err
+		}
+		encoder, err := k.encoding.NewSchemaEncoder(convert, ctx.Groups)
+		return step.NewEach(encoder, ctx.Reject), err
+	}}
 }
 
 func encodeStep(name string, from format.Shape, to format.Format) Step {

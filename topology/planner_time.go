@@ -19,6 +19,9 @@ func (p *planner) sourceSteps(i int) {
 	}
 	s, unchecked := p.streams[node.Name], validateNone
 	s.shape.Table = false
+	if node.decoding != nil {
+		s = p.decodeStep(node, s)
+	}
 	if p.graph.isJSONSource(node.Name) {
 		unchecked = validateAll
 	}

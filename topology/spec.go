@@ -34,6 +34,8 @@ type SourceSpec struct {
 	OnLate, LateTopic string
 	// Table is "true" for a topic that holds the changes of a table.
 	Table string
+	// Decoding holds the keys of DecodingProperties.
+	Decoding []verb.Arg
 }
 
 // OperatorSpec is one step, with exactly one verb: Filter, Map, FlatMap, Aggregate, or one in Args.
@@ -71,6 +73,8 @@ type SinkSpec struct {
 	Format string
 	// Deliver holds the keys of DeliverProperty.
 	Deliver verb.Arg
+	// Encoding holds the keys of EncodingProperties.
+	Encoding []verb.Arg
 }
 
 // NamedText is an expression, or a type, under a name.

@@ -23,7 +23,7 @@ func (c *compilation) boolean(path, text string) bool {
 
 // sourceTable makes a source a table.
 func (c *compilation) sourceTable(path string, s SourceSpec, node *SourceNode) {
-	if !c.boolean(path+".table", s.Table) {
+	if implied := s.Table == "" && node.decoding.IsTable(); !c.boolean(path+".table", s.Table) && !implied {
 		return
 	}
 	if s.OnLate != "" {

@@ -22,7 +22,9 @@ const (
 )
 
 func (g *Graph) isJSONSource(stream string) bool {
-	return slices.ContainsFunc(g.Sources, func(s SourceNode) bool { return s.Name == stream && s.Shape.Format == format.JSON })
+	return slices.ContainsFunc(g.Sources, func(s SourceNode) bool {
+		return s.Name == stream && s.Shape.Format == format.JSON && !s.decoding.DecodesValues()
+	})
 }
 
 // unvalidated reports whether a stream may carry values of a JSON source that no step has validated.

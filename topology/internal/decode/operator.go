@@ -1,0 +1,136 @@
+package decode
+
+import (
+	"fmt"
+
+	"github.com/weirstream/weir/internal/schema/serde"
+	"github.com/weirstream/weir/record"
+	"github.com/weirstream/weir/topology/format"
+	"github.com/weirstream/weir/topology/internal/schemas"
+	"github.com/weirstream/weir/topology/lazyjson"
+	"github.com/weirstream/weir/topology/row"
+	"github.com/weirstream/weir/topology/step"
+)
+
+// Operator decodes the records of one subtask. It implements topology.Gated.
+type Operator struct {
+	*step.Each
+	source *Source
+	// values and keys are nil for a format without schemas, and envelope is nil without an envelope.
+	values, keys *serde.Decoder
+	// decoded, unwrapped and canonical hold the intermediate forms of one key or value.
+	decoded, unwrapped, canonical []byte
+}
+
+// New returns the operator of one subtask. It calls wake when a schema has arrived.
+func (s *Source) New(reject step.Reject, wake func()) (o *Operator, err error) {
+	o = &Operator{source: s}
+	o.Each = step.NewEach(o, reject)
+	if o.values, err = s.value.decoder(s.Fields, wake); err != nil {
+		return nil, err
+	}
+	if o.keys, err = s.key.decoder(nil, wake); err != nil {
+		return nil, err
+	}
+	return o, err
+}
+
+func (p *part) decoder(fields []string, wake func()) (d *serde.Decoder, err error) {
+	if p.reader != nil {
+		d = p.reader.NewDecoder(fields, wake)
+	} else if schemas.IsFormat(p.format) {
+		err = step.Stop(schemas.ErrUnresolved)
+	}
+	return d, err
+}
+
+// Ready reports whether the schemas of all records are known, and starts the lookups of the others.
+func (o *Operator) Ready(records []record.Record) bool {
+	keys := o.keys == nil || o.keys.Ready(records)
+	return (o.values == nil || o.values.Ready(records)) && keys
+}
+
+// Apply implements step.Func. After an error r is unchanged, so its dead letter is the original.
+func (o *Operator) Apply(b *record.Batch, r *record.Record) (keep bool, err error) {
+	key, value := r.Key, r.Value
+	if value != nil && o.source.DecodesValues() {
+		if value, keep, err = o.value(b, r); !keep {
+			return false, err
+		}
+	}
+	if key != nil && o.source.DecodesKeys() {
+		if key, err = o.key(b, r); err != nil {
+			return false, fmt.Errorf("key: %w", err)
+		}
+		r.Group = record.NoGroup
+	}
+	if r.Key, r.Value = key, value; len(r.Headers) > 0 {
+		r.Headers = schemas.WithoutIDs(r.Headers, o.keys != nil, o.values != nil)
+	}
+	return true, nil
+}
+
+// value returns the JSON of r's value, or nil for a tombstone.
+func (o *Operator) value(b *record.Batch, r *record.Record) (value []byte, keep bool, err error) {
+	value = r.Value
+	if o.values != nil {
+		if value, err = o.values.Decode(o.decoded[:0], r); err != nil {
+			return nil, false, err
+		}
+		o.decoded = value
+	}
+	if string(value) == "null" {
+		return nil, true, nil
+	}
+	return format.Copy(b, value), true, nil
+}
+
+// key returns the text of r's key, or nil for null.
+func (o *Operator) key(b *record.Batch, r *record.Record) ([]byte, error) {
+	v, err := o.keyValue(r)
+	switch {
+	case err != nil, v.IsNull():
+		return nil, err
+	case v.Kind() == row.IsString:
+		return format.Copy(b, v.Text()), nil
+	}
+	if o.canonical, err = v.AppendCanonical(o.canonical[:0]); err != nil {
+		return nil, err
+	}
+	return format.Copy(b, o.canonical), nil
+}
+
+func (o *Operator) keyValue(r *record.Record) (v row.Value, err error) {
+	var text []byte
+	switch {
+	case o.source.key.format == "int64":
+		return format.Int64.Codec().Decode(r.Key)
+	case o.keys != nil:
+		text, err = o.keys.Decode(o.decoded[:0], r)
+	default:
+		if text, err = lazyjson.Value(r.Key); err != nil {
+			return v, fmt.Errorf("%w; for keys that are plain text, set key_format: string", err)
+		}
+	}
+	if err != nil {
+		return v, err
+	}
+	return row.FromJSON(onlyMember(text))
+}
+
+// onlyMember returns the member of an object that has exactly one, and any other valid JSON as it
+// is. The key {"id":17} of a table thus equals the field customer_id of a record that refers to it.
+func onlyMember(text []byte) []byte {
+	if text[0] != '{' {
+		return text
+	}
+	members, last := 0, text
+	_ = lazyjson.Members(text, func(_, value []byte) error { // text is valid
+		members, last = members+1, value
+		return nil
+	})
+	if members != 1 {
+		return text
+	}
+	return last
+}

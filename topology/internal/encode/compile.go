@@ -1,0 +1,222 @@
+// Package encode gives the records of a sink their headers, timestamp and partition, and encodes
+// their keys and values with schemas.
+package encode
+
+import (
+	"context"
+	"regexp"
+	"slices"
+	"strings"
+
+	"github.com/weirstream/weir/internal/schema"
+	"github.com/weirstream/weir/internal/schema/serde"
+	"github.com/weirstream/weir/topology/internal/args"
+	"github.com/weirstream/weir/topology/internal/schemas"
+	"github.com/weirstream/weir/topology/verb"
+)
+
+// Properties returns the keys of a sink that this package reads.
+func Properties() []verb.Property {
+	return []verb.Property{
+		{Name: "schema", Form: verb.Section, Keys: schemas.SinkKeys(), Doc: "Schema of the values, for the formats avro, protobuf and json_schema."},
+		{Name: "key_format", Enum: schemas.KeyFormats(), Doc: "Format of the keys. The default, raw, writes the text of the key."},
+		{Name: "key_schema", Form: verb.Section, Keys: schemas.SinkKeys(), Doc: "Schema of the keys."},
+		{Name: "headers", Form: verb.Map, Doc: "Expression of each header to set. It replaces the record's headers of that name, and null removes them."},
+		{Name: "timestamp", Doc: "Expression of the Kafka timestamp: milliseconds since the Unix epoch, or an RFC 3339 string. The default is the record's timestamp."},
+		{
+			Name: "partitioner", Enum: []string{murmur2, crc32Partitioner, roundRobin},
+			Doc: "murmur2 (the default) partitions keys as the Java client does, and crc32 as librdkafka does. round_robin ignores keys and spreads records over all partitions.",
+		},
+	}
+}
+
+// Sink describes how the records of a sink are written.
+type Sink struct {
+	// KeyFormat and Partitioner are empty for the defaults.
+	KeyFormat, Partitioner string
+
+	value, key part
+}
+
+// part describes the keys or the values.
+type part struct {
+	schemas.Part
+	options serde.Options
+	// writer is nil if the format has no schemas, or if they are not loaded.
+	writer *serde.Writer
+	// known is the type of the stream.
+	known *schema.Type
+}
+
+// Compile checks the keys of a sink. given has them as Items, and the path of the sink.
+func Compile(r *schemas.Resolver, topic, format string, given verb.Arg) *Sink {
+	get := func(name string) verb.Arg { return schemas.Get(given, name) }
+	s := &Sink{KeyFormat: r.Enum(get("key_format"), Properties()), Partitioner: r.Enum(get("partitioner"), Properties())}
+	if s.KeyFormat == "raw" || s.KeyFormat == "string" {
+		s.KeyFormat = ""
+	}
+	if s.Partitioner == murmur2 {
+		s.Partitioner = ""
+	}
+	s.value.Part = schemas.Part{Topic: topic, Format: format, Section: get("schema")}
+	s.key.Part = schemas.Part{Topic: topic, Format: s.KeyFormat, Key: true, Section: get("key_schema")}
+	s.value.options, _ = r.Options(&s.value.Part, schemas.SinkKeys())
+	s.key.options, _ = r.Options(&s.key.Part, schemas.SinkKeys())
+	return s
+}
+
+// ValueSchema returns the format of the values if it has schemas, and "" otherwise.
+func (s *Sink) ValueSchema() string { return s.value.options.Format }
+
+// HasSchema reports whether the keys or the values have a format with schemas.
+func (s *Sink) HasSchema() bool { return s.value.options.Format != "" || s.key.options.Format != "" }
+
+// Load derives or loads the schemas for a stream with the given types, and checks them against the
+// registry. job and sink name a derived schema.
+func (s *Sink) Load(r *schemas.Resolver, job, sink string, key, value *schema.Type) {
+	name := "weir." + identifier(job) + "." + identifier(sink)
+	s.value.load(r, name, value)
+	s.key.load(r, name+"_key", key)
+}
+
+var notInName = regexp.MustCompile(`[^A-Za-z0-9_]`)
+
+// identifier returns name in a form that all formats accept.
+func identifier(name string) string {
+	if name = notInName.ReplaceAllString(name, "_"); name == "" || name[0] >= '0' && name[0] <= '9' {
+		return "_" + name
+	}
+	return name
+}
+
+// derives reports whether Weir makes the schema.
+func (p *part) derives() bool { return p.options.File == "" && p.options.Version == "" }
+
+func (p *part) load(r *schemas.Resolver, name string, t *schema.Type) {
+	if p.known = t; p.options.Format == "" {
+		return
+	}
+	t, ok := p.withFields(r, t)
+	switch {
+	case !ok || !r.Active():
+		return
+	case p.derives():
+		if t = p.derivable(r, t); t == nil {
+			return
+		}
+	case p.Key:
+		t = &schema.Type{} // a key is text, which may stand for any type
+	}
+	var err error
+	p.writer, err = r.Catalog.Writer(r.Context, p.options, name, t)
+	r.Report(p.Section, err)
+}
+
+// withFields returns t with the types of schema.fields. They make a record of an unknown type.
+func (p *part) withFields(r *schemas.Resolver, t *schema.Type) (_ *schema.Type, ok bool) {
+	fields := p.Section.Get("fields")
+	if !fields.Given() {
+		return t, true
+	}
+	if !p.derives() {
+		r.Errorf(fields, "has no effect with version or file, which give the whole schema")
+		return nil, false
+	}
+	closed := t.Kind == schema.Record && r.Active()
+	record := &schema.Type{Kind: schema.Record, Fields: slices.Clone(t.Fields)}
+	ok = true
+	for _, a := range fields.Items {
+		ok = setField(r, record, a, closed) && ok
+	}
+	return record, ok
+}
+
+// setField gives a field of record the type that a names. Only an open record gains fields.
+func setField(r *schemas.Resolver, record *schema.Type, a verb.Arg, closed bool) (ok bool) {
+	t, err := schemas.ParseType(a.Text)
+	if err != nil {
+		r.Errorf(a, "%v", err)
+		return false
+	}
+	t.Nullable = true
+	name := a.Name
+	for record.Field(name) == nil { // a name with dots may be a path
+		outer, rest, _ := strings.Cut(name, ".")
+		i := fieldIndex(record, outer)
+		if i < 0 || record.Fields[i].Type.Kind != schema.Record {
+			break
+		}
+		inner := *record.Fields[i].Type
+		inner.Fields = slices.Clone(inner.Fields)
+		record.Fields[i].Type = &inner
+		record, name = &inner, rest
+	}
+	switch i := fieldIndex(record, name); {
+	case i >= 0:
+		record.Fields[i].Type = t
+	case closed:
+		r.Errorf(a, "the stream has no field %q%s", a.Name, args.OneOf(name, fieldNames(record)))
+		return false
+	default:
+		record.Fields = append(record.Fields, schema.Field{Name: name, Type: t})
+	}
+	return true
+}
+
+func fieldIndex(record *schema.Type, name string) int {
+	return slices.Index(fieldNames(record), name)
+}
+
+func fieldNames(record *schema.Type) (names []string) {
+	for _, f := range record.Fields {
+		names = append(names, f.Name)
+	}
+	return names
+}
+
+// derivable returns the type that a schema is derived from, or nil after it has reported an error.
+func (p *part) derivable(r *schemas.Resolver, t *schema.Type) *schema.Type {
+	if p.Key && t.Kind == schema.Any {
+		t = &schema.Type{Kind: schema.String}
+	}
+	if t.Kind != schema.Any && t.Kind != schema.Record && p.options.Format == serde.Protobuf {
+		name := map[bool]string{true: "key", false: "value"}[p.Key]
+		t = &schema.Type{Kind: schema.Record, Fields: []schema.Field{{Name: name, Type: t}}}
+		if !p.Key {
+			r.Errorf(p.Section, "a Protobuf message needs named fields, expected a map such as {value: value} before the sink")
+			return nil
+		}
+	}
+	// Registries do not compare scales, so a guess that is corrected later would corrupt amounts.
+	if path, found := unscaledDecimal(t); found && p.options.Format == serde.Avro {
+		path = strings.TrimPrefix(path, ".")
+		if path == "" {
+			path = "NAME"
+		}
+		r.Errorf(p.Section, `an Avro decimal needs a precision and a scale, expected fields: {%s: "decimal(18,2)"} or the like here`, path)
+		return nil
+	}
+	return t
+}
+
+// unscaledDecimal returns the path of a decimal without a precision in t.
+func unscaledDecimal(t *schema.Type) (path string, found bool) {
+	if t.Element != nil {
+		return unscaledDecimal(t.Element)
+	}
+	for _, f := range t.Fields {
+		if path, found := unscaledDecimal(f.Type); found {
+			return "." + f.Name + path, true
+		}
+	}
+	return "", t.Kind == schema.Decimal && t.Precision == 0
+}
+
+// Register registers the schemas that the registry does not have yet.
+func (s *Sink) Register(ctx context.Context, r *schemas.Resolver) {
+	for _, p := range []*part{&s.key, &s.value} {
+		if p.writer != nil && r.Err == nil {
+			r.Report(p.Section, p.writer.Register(ctx))
+		}
+	}
+}

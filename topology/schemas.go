@@ -1,0 +1,69 @@
+package topology
+
+import (
+	"context"
+	"slices"
+
+	"github.com/weirstream/weir/internal/schema/serde"
+	"github.com/weirstream/weir/topology/format"
+	"github.com/weirstream/weir/topology/internal/decode"
+	"github.com/weirstream/weir/topology/internal/encode"
+	"github.com/weirstream/weir/topology/internal/schemas"
+	"github.com/weirstream/weir/topology/verb"
+)
+
+// DecodingProperties describes the keys of a source whose values are in SourceSpec.Decoding.
+func DecodingProperties() []verb.Property { return decode.Properties() }
+
+// EncodingProperties describes the keys of a sink whose values are in SinkSpec.Encoding.
+func EncodingProperties() []verb.Property { return encode.Properties() }
+
+// CompileWithSchemas is Compile with the schemas of sources and sinks, which Compile leaves unknown.
+// Only this graph can run, after RegisterSchemas. An error means that a schema could not be loaded
+// for a reason outside the pipeline. Programs call it through config.Config.LoadSchemas.
+func (r *Registry) CompileWithSchemas(ctx context.Context, spec Spec, catalog *serde.Catalog) (*Graph, []Fault, error) {
+	resolver := &schemas.Resolver{Context: ctx, Catalog: catalog}
+	graph, faults := r.compile(spec, resolver)
+	if resolver.Err != nil {
+		return nil, nil, resolver.Err
+	}
+	return graph, faults, nil
+}
+
+// UsesSchemas reports whether a source or a sink has a format with schemas.
+func (g *Graph) UsesSchemas() bool {
+	return slices.ContainsFunc(g.Sources, func(s SourceNode) bool { return s.decoding.HasSchema() }) ||
+		slices.ContainsFunc(g.Sinks, func(s SinkNode) bool { return s.encoding.HasSchema() })
+}
+
+// RegisterSchemas registers the schemas of the sinks. The results mean the same as those of
+// CompileWithSchemas.
+func (g *Graph) RegisterSchemas(ctx context.Context) ([]Fault, error) {
+	var c compilation
+	resolver := &schemas.Resolver{Errorf: c.errorf}
+	for _, s := range g.Sinks {
+		s.encoding.Register(ctx, resolver)
+	}
+	return c.faults, resolver.Err
+}
+
+// SchemaProblems tells why sources wait for the schema registry, if they do. Any goroutine may call it.
+func (g *Graph) SchemaProblems() []string {
+	if g.catalog == nil {
+		return nil
+	}
+	if problem := g.catalog.Problem(); problem != "" {
+		return []string{problem}
+	}
+	return nil
+}
+
+// errorf reports the first error at the path of a.
+func (c *compilation) errorf(a verb.Arg, message string, values ...any) {
+	if !slices.ContainsFunc(c.faults, func(f Fault) bool { return f.Path == a.Path }) {
+		c.fault(a.Path, message, values...)
+	}
+}
+
+// FormatNames lists the formats that the values of a topic may have.
+func FormatNames() []string { return append(format.Names(), serde.Formats()...) }

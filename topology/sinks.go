@@ -1,0 +1,183 @@
+package topology
+
+import (
+	"fmt"
+	"reflect"
+	"slices"
+	"strings"
+
+	"github.com/weirstream/weir/internal/schema"
+	"github.com/weirstream/weir/topology/expression"
+	"github.com/weirstream/weir/topology/format"
+	"github.com/weirstream/weir/topology/internal/args"
+	"github.com/weirstream/weir/topology/internal/encode"
+	"github.com/weirstream/weir/topology/internal/schemas"
+	"github.com/weirstream/weir/topology/row"
+	"github.com/weirstream/weir/topology/verb"
+)
+
+// sinks compiles the sinks.
+func (c *compilation) sinks() {
+	for _, s := range c.spec.Sinks {
+		path, faults := "sinks."+s.Name, len(c.faults)
+		node := SinkNode{Name: s.Name, Topic: s.Topic, From: s.From}
+		node.encoding = encode.Compile(c.schemas, s.Topic, s.Format, verb.Arg{Path: path, Items: s.Encoding})
+		c.read(s.From, []string{wholeValue})
+		if s.Topic == "" {
+			c.fault(path+".topic", "is missing, expected the topic to write")
+		}
+		if len(s.From) == 0 {
+			c.fault(path+".from", "is missing, expected the name of a source or an operator")
+		}
+		f, known := c.format(path, s.Format)
+		for i, from := range s.From {
+			at := path + ".from"
+			if len(s.From) > 1 {
+				at = fmt.Sprintf("%s[%d]", at, i)
+			}
+			c.once(at, s.From[:i], from)
+			if in := c.input(at, from); in != nil && known {
+				c.sinkInput(path, s, f, in, &node)
+			}
+		}
+		if len(c.faults) == faults && len(node.Inputs) == len(s.From) {
+			c.sinkSchemas(path, &node)
+		}
+		node.Deliver = c.delivery(path, s.Deliver, &node)
+		c.graph.Sinks = append(c.graph.Sinks, node)
+	}
+}
+
+func (c *compilation) sinkInput(path string, s SinkSpec, f format.Format, in *format.Shape, node *SinkNode) {
+	if s.Format == "" {
+		f = in.Format
+		if f == format.Row {
+			f = format.JSON
+		}
+	}
+	if in.Table && s.Key != "" && s.Key != recordKey {
+		c.fault(path+".key", "the sink writes a table, whose tombstones would not get the new key; %s", asStream)
+	}
+	if in.Table && !node.encoding.KeepsKeysTogether() {
+		c.fault(path+".partitioner", "the sink writes a table, whose rows of one key must stay in one partition; expected murmur2 or crc32")
+	}
+	encoder, err := format.NewEncoder(*in, f)
+	if err != nil {
+		c.fault(path+".format", "%v", err)
+	}
+	input := SinkInput{Key: c.keyChange(path, s.Key, in), Shape: *in, Format: f, Encode: encoder != nil}
+	keyed := *in
+	if input.Key != nil {
+		keyed.Key = row.Column{} // the name of the former key
+	}
+	input.attributes = node.encoding.CompileAttributes(verb.Arg{Path: path, Items: s.Encoding}, keyed,
+		func(a verb.Arg, scope *expression.Scope) *expression.Program { return c.compile(a.Path, scope, a.Text) })
+	if input.attributes.TimestampType() == row.Bool {
+		c.fault(path+".timestamp", "the expression is not a time, expected milliseconds or an RFC 3339 string")
+	}
+	node.Inputs = append(node.Inputs, input)
+}
+
+// format reads the key format of a source or a sink. The formats with schemas are JSON inside the job.
+func (c *compilation) format(path, name string) (f format.Format, ok bool) {
+	if schemas.IsFormat(name) {
+		return format.JSON, true
+	}
+	if f, ok = format.Parse(name); !ok && name != "" {
+		c.fault(path+".format", "%q is not a format%s", name, args.OneOf(name, FormatNames()))
+		return f, false
+	}
+	return f, true
+}
+
+// sinkSchemas loads the schemas of a sink, for the types that all its inputs have.
+func (c *compilation) sinkSchemas(path string, node *SinkNode) {
+	var keys, values []*schema.Type
+	for i, from := range node.From {
+		in, sources := &node.Inputs[i], c.graph.sourcesOf(from)
+		keys = append(keys, keyType(in, sources))
+		values = append(values, schemas.TypeOf(&in.Shape, func(field string) *schema.Type { return inherited(sources, meaningAt(&in.Shape, field)) }))
+	}
+	value := common(values)
+	if value == nil && node.encoding.ValueSchema() != "" && c.schemas.Active() {
+		c.fault(path+".from", "the streams have different fields, and a sink has one schema; align them with a map, or use a sink for each")
+		return
+	}
+	node.encoding.Load(c.schemas, c.spec.Job, node.Name, orAny(common(keys)), orAny(value))
+}
+
+// keyType returns the type of the keys that a sink gets from one stream.
+func keyType(in *SinkInput, sources []*SourceNode) *schema.Type {
+	means, t := meaning(&in.Shape, recordKey), in.Shape.Key.Type
+	if in.Key != nil {
+		means, t = meaningOf(&in.Shape, in.Key.program), in.Key.program.Type()
+	}
+	known := inherited(sources, means)
+	if known == nil {
+		return schemas.OfRowType(t)
+	}
+	key := *known
+	key.Nullable = false
+	return &key
+}
+
+// meaningAt is meaning for a path into an object.
+func meaningAt(in *format.Shape, path string) string {
+	if _, made := in.Made[path]; made {
+		return meaning(in, path)
+	}
+	outer, rest, nested := strings.Cut(path, ".")
+	if !nested {
+		return meaning(in, path)
+	}
+	return meaning(in, outer) + "." + rest
+}
+
+// inherited returns the type that the schemas of sources give a meaning that is a field or the key.
+// It returns nil for any other meaning, and if the sources disagree.
+func inherited(sources []*SourceNode, means string) *schema.Type {
+	var types []*schema.Type
+	for _, s := range sources {
+		var t *schema.Type
+		switch {
+		case s.decoding == nil:
+		case means == decodedKey:
+			t = s.decoding.KeyType
+		case means != recordKey:
+			t = schemas.At(s.decoding.ValueType, strings.TrimPrefix(strings.TrimSuffix(means, asDecimal), wholeValue+"."))
+		}
+		types = append(types, t)
+	}
+	return common(types)
+}
+
+// common returns the type that all of types are, or nil.
+func common(types []*schema.Type) *schema.Type {
+	if len(types) == 0 || slices.ContainsFunc(types, func(t *schema.Type) bool { return !reflect.DeepEqual(t, types[0]) }) {
+		return nil
+	}
+	return types[0]
+}
+
+func orAny(t *schema.Type) *schema.Type {
+	if t == nil {
+		return &schema.Type{}
+	}
+	return t
+}
+
+// sourcesOf returns the sources whose records reach a stream.
+func (g *Graph) sourcesOf(stream string) (sources []*SourceNode) {
+	o := g.operator(stream)
+	if o == nil {
+		return []*SourceNode{g.source(stream)}
+	}
+	for _, name := range o.inputs() {
+		for _, s := range g.sourcesOf(name) {
+			if !slices.Contains(sources, s) {
+				sources = append(sources, s)
+			}
+		}
+	}
+	return sources
+}

@@ -1,0 +1,104 @@
+package topology
+
+import (
+	"slices"
+	"strings"
+
+	"github.com/weirstream/weir/topology/expression"
+	"github.com/weirstream/weir/topology/internal/decode"
+	"github.com/weirstream/weir/topology/internal/schemas"
+	"github.com/weirstream/weir/topology/row"
+	"github.com/weirstream/weir/topology/verb"
+)
+
+// decodedKey is the meaning of a key that a source has decoded. Checkpoints store it.
+const decodedKey = "decoded key"
+
+// sourceDecoding compiles the schemas, the key format and the envelope of a source. It reports
+// whether the fields of the source are known.
+func (c *compilation) sourceDecoding(path string, s SourceSpec, node *SourceNode) (ok bool) {
+	spec, faults := decode.Spec{Topic: s.Topic, Format: s.Format, Args: verb.Arg{Path: path, Items: s.Decoding}}, len(c.faults)
+	for _, column := range node.Shape.Fields.Columns {
+		if column.Type == row.Decimal {
+			spec.Decimals = append(spec.Decimals, column.Name)
+		}
+	}
+	if node.decoding = decode.Compile(c.schemas, spec); node.decoding.DecodesKeys() {
+		node.Shape.Made = map[string]string{recordKey: decodedKey}
+	}
+	if node.decoding.DecodesValues() && schemas.IsFormat(s.Format) {
+		if node.decoding.ValueType == nil {
+			node.Shape.Fields = row.Schema{} // beside the declared fields there are unknown ones
+		}
+		schemas.Declare(&node.Shape, node.decoding.ValueType)
+	}
+	return len(c.faults) == faults
+}
+
+// format names the format of the values in the topic.
+func (s *SourceNode) format() string {
+	if s.decoding.DecodesValues() {
+		return s.decoding.Format()
+	}
+	return s.Shape.Format.String()
+}
+
+// skipUnreadFields lets each source with a schema decode only the fields that are read.
+func (c *compilation) skipUnreadFields() {
+	if c.keepsDeadLetters() {
+		return // a dead letter has the value as the operator got it
+	}
+	for _, s := range c.graph.Sources {
+		if !s.decoding.CanSkip() || s.rows != nil {
+			continue
+		}
+		read := fieldsRead{names: []string{}}
+		read.scope(s.extraction.scope)
+		if read.stream(c.graph, s.Name); !read.whole {
+			slices.Sort(read.names)
+			s.decoding.Fields = slices.Compact(read.names)
+		}
+	}
+}
+
+// fieldsRead collects the fields that operators read of a stream's JSON values. A value that is
+// stored counts as read whole, because a later pipeline may read more of it.
+type fieldsRead struct {
+	names []string
+	whole bool
+}
+
+func (f *fieldsRead) scope(s *expression.Scope) {
+	if s != nil {
+		names, whole := s.Members()
+		f.names, f.whole = append(f.names, names...), f.whole || whole
+	}
+}
+
+func (f *fieldsRead) stream(g *Graph, name string) {
+	f.whole = f.whole || slices.ContainsFunc(g.Sinks, func(s SinkNode) bool { return slices.Contains(s.From, name) })
+	for i := range g.Operators {
+		o := &g.Operators[i]
+		if f.whole || !slices.Contains(o.inputs(), name) {
+			continue
+		}
+		passes := o.compiled.PassesValues
+		f.whole = !o.isBranch && !o.compiled.OnlyExpressions || o.sides != nil || o.order != nil || passes && o.rows != nil
+		f.scope(o.Key.scopeOrNil())
+		if f.scope(o.scope); passes {
+			f.stream(g, o.Name)
+		}
+	}
+}
+
+// decodeStep leads the stream of a source through its decoder.
+func (p *planner) decodeStep(node *SourceNode, s *stream) *stream {
+	d := node.decoding
+	s = p.append(s, Step{Name: node.Name + ".decode", Does: d.Does(), Gated: d.HasSchema(), New: func(ctx OperatorContext) (Operator, error) {
+		return d.New(ctx.Reject, ctx.Wake)
+	}})
+	if d.Fields != nil {
+		s.partial = " with the fields [" + strings.Join(d.Fields, " ") + "] of " + node.Name
+	}
+	return s
+}
