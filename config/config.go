@@ -10,6 +10,7 @@ import (
 	"runtime"
 	"time"
 
+	"github.com/weirstream/weir/internal/schema/serde"
 	"github.com/weirstream/weir/topology"
 )
 
@@ -46,6 +47,9 @@ type Config struct {
 	Warnings []Fault
 
 	origins map[string]Origin
+	doc     *document
+	// catalog is nil until LoadSchemas.
+	catalog *serde.Catalog
 }
 
 // Checkpoint says how often, where to and with which guarantee.

@@ -85,7 +85,7 @@ func Parse(name string, text []byte, flags *pflag.FlagSet) (*Config, error) {
 
 // config builds and validates the configuration from the document, the environment and the flags.
 func (d *document) config(flags *pflag.FlagSet) (*Config, error) {
-	c := &Config{origins: map[string]Origin{}}
+	c := &Config{origins: map[string]Origin{}, doc: d}
 	if d.root == nil {
 		return c, invalid(d.faults)
 	}

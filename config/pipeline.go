@@ -10,7 +10,6 @@ import (
 	"go.yaml.in/yaml/v3"
 
 	"github.com/weirstream/weir/topology"
-	"github.com/weirstream/weir/topology/format"
 	"github.com/weirstream/weir/topology/row"
 	"github.com/weirstream/weir/topology/verb"
 )
@@ -19,9 +18,9 @@ import (
 type property = verb.Property
 
 func sourceProperties() []property {
-	return []property{
+	return append([]property{
 		{Name: "topic", Required: true, Doc: "Topic to read."},
-		{Name: "format", Enum: format.Names(), Doc: "Format of the values. The default, raw, is opaque bytes. int64 is eight bytes, big endian."},
+		{Name: "format", Enum: topology.FormatNames(), Doc: "Format of the values. The default, raw, is opaque bytes. int64 is eight bytes, big endian."},
 		{Name: "fields", Form: verb.Map, Doc: "Types of the fields of JSON values: " + strings.Join(row.TypeNames(), ", ") + ". Expressions are type-checked at startup. A record goes to on_error if a field that an expression reads has another type. Without this section, expressions may read any field; with it, only the declared ones."},
 		startProperty(),
 		onErrorProperty("Applies to everything downstream, unless an operator overrides it."),
@@ -30,7 +29,7 @@ func sourceProperties() []property {
 		{Name: "on_late", Enum: topology.Policies(), Doc: "Policy for a record that is too late for a window or a join: fail, drop or dead_letter. There is no default: a source that feeds such an operator must choose."},
 		{Name: "late_topic", Doc: "Topic for the records that on_late: dead_letter rejects. The default is the source's dead_letter topic."},
 		{Name: "table", Enum: []string{"true", "false"}, Doc: "Reads the topic as a table with one row for each key, which a tombstone deletes."},
-	}
+	}, topology.DecodingProperties()...)
 }
 
 func onErrorProperty(scope string) property {
@@ -67,13 +66,13 @@ func isVerb(verbs *topology.Registry, name string) bool {
 }
 
 func sinkProperties() []property {
-	return []property{
+	return append([]property{
 		{Name: "from", Form: verb.Strings, Required: true, Doc: "Source or operator to write, or a list of them."},
 		{Name: "topic", Required: true, Doc: "Topic to write."},
 		{Name: "key", Doc: "Expression of the key; the default is the record's key. A tombstone is dropped if the expression yields no key."},
-		{Name: "format", Enum: format.Names(), Doc: "Format of the values. The default is the format of the stream, and json for rows."},
+		{Name: "format", Enum: topology.FormatNames(), Doc: "Format of the values. The default is the format of the stream, and json for rows."},
 		topology.DeliverProperty(),
-	}
+	}, topology.EncodingProperties()...)
 }
 
 // sections are the parts of a pipeline whose names are the user's own.
@@ -195,7 +194,7 @@ func (d *document) pipeline(entries []entry) topology.Spec {
 			case "operators":
 				spec.Operators = append(spec.Operators, operatorSpec(it))
 			case "sinks":
-				spec.Sinks = append(spec.Sinks, sinkSpec(it))
+				spec.Sinks = append(spec.Sinks, d.sink(it))
 			}
 		}
 	}
@@ -212,6 +211,7 @@ func (d *document) source(it verb.Arg) topology.SourceSpec {
 		Name: it.Name, Topic: it.Get("topic").Text, Format: it.Get("format").Text, Fields: fields, Start: start,
 		OnError: it.Get("on_error").Text, DeadLetter: it.Get("dead_letter").Text, Time: it.Get("time"),
 		OnLate: it.Get("on_late").Text, LateTopic: it.Get("late_topic").Text, Table: it.Get("table").Text,
+		Decoding: d.schemaKeys(it, topology.DecodingProperties()),
 	}
 }
 
@@ -228,10 +228,10 @@ func operatorSpec(it verb.Arg) topology.OperatorSpec {
 	return o
 }
 
-func sinkSpec(it verb.Arg) topology.SinkSpec {
+func (d *document) sink(it verb.Arg) topology.SinkSpec {
 	return topology.SinkSpec{
 		Name: it.Name, Topic: it.Get("topic").Text, From: texts(it.Get("from")), Key: it.Get("key").Text, Format: it.Get("format").Text,
-		Deliver: it.Get("deliver"),
+		Deliver: it.Get("deliver"), Encoding: d.schemaKeys(it, topology.EncodingProperties()),
 	}
 }
 
@@ -245,6 +245,12 @@ func texts(list verb.Arg) (texts []string) {
 // compile checks the pipeline and says where in the file its faults lie.
 func (d *document) compile(spec topology.Spec) *topology.Graph {
 	graph, faults := d.verbs.Compile(spec)
+	d.report(faults)
+	return graph
+}
+
+// report adds the faults of a compilation, with their positions.
+func (d *document) report(faults []topology.Fault) {
 	for _, f := range faults {
 		fault := d.locate(f)
 		if f.Line > 0 {
@@ -252,7 +258,6 @@ func (d *document) compile(spec topology.Spec) *topology.Graph {
 		}
 		d.faults = append(d.faults, fault)
 	}
-	return graph
 }
 
 // expressionAdvice returns the fix for a common mistake in the expression at path, which does not

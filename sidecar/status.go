@@ -36,7 +36,7 @@ func (j *Job) Own() admin.Status {
 		Identity: admin.Identity{
 			Job: j.settings.Job, Instance: j.settings.Instance, Version: j.settings.Version, Guarantee: guarantee(j.settings),
 		},
-		Started: j.started, Warnings: j.settings.Graph.UnseenFields(),
+		Started: j.started, Warnings: append(j.settings.Graph.SchemaProblems(), j.settings.Graph.UnseenFields()...),
 	}
 	if j.settings.ExactlyOnce() {
 		s.TransactionTimeoutSeconds = j.settings.Timeouts.Transaction.Seconds()

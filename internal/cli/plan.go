@@ -42,6 +42,9 @@ lost, or because a source or topic has another name.`,
 		if err != nil {
 			return err
 		}
+		if err := loadSchemas(cmd.Context(), c); err != nil {
+			return err
+		}
 		if *against != "" {
 			return planAgainst(cmd, c, file, *against, *output)
 		}

@@ -51,6 +51,12 @@ then: the next start resumes from the last committed checkpoint.`,
 		if err := errors.Join(knownLosses(c, *acceptLoss), state(&settings)); err != nil {
 			return err
 		}
+		defer c.CloseSchemas()
+		if err := awaitSchemas(cmd.Context(), c, &settings); errors.Is(err, errStopped) {
+			return nil
+		} else if err != nil {
+			return err
+		}
 		return runJob(cmd.Context(), c, settings)
 	}
 	return cmd
@@ -126,11 +132,10 @@ func supervise(ctx context.Context, c *config.Config, job *sidecar.Job, stop *st
 	g, ctx := errgroup.WithContext(ctx)
 	tellEnd := func(context.Context) {}
 	if c.HTTP.Listen != "off" {
-		server, err := listen(ctx, c, job, stop.logger)
+		server, err := listen(ctx, c, served(c, job), stop.logger)
 		if err != nil {
 			return err
 		}
-		stop.logger.Info("health, metrics and status", "address", server.URL())
 		g.Go(func() error { return server.Run(ctx) })
 		tellEnd = server.TellEnd
 	}
@@ -146,23 +151,30 @@ func supervise(ctx context.Context, c *config.Config, job *sidecar.Job, stop *st
 	return g.Wait()
 }
 
-// listen binds the HTTP server of a job.
-func listen(ctx context.Context, c *config.Config, job *sidecar.Job, logger *slog.Logger) (server *admin.Server, err error) {
-	o := admin.Options{
-		Listen: c.HTTP.Listen, Token: c.HTTP.Token, Job: job, State: job, Metrics: job.Metrics(), Logger: logger,
-		ReadyWithin: max(admin.DefaultReadyWithin, readyIntervals*c.Checkpoint.Interval),
-	}
+// served returns the options with which the HTTP server shows and controls a job.
+func served(c *config.Config, job *sidecar.Job) admin.Options {
+	o := admin.Options{Job: job, State: job, Metrics: job.Metrics()}
 	if c.Cluster.Enabled {
 		o.Group = job
 	} else {
 		o.Stop = job.Stop
 	}
+	return o
+}
+
+// listen completes o from the configuration, and binds the HTTP server.
+func listen(ctx context.Context, c *config.Config, o admin.Options, logger *slog.Logger) (server *admin.Server, err error) {
+	o.Listen, o.Token, o.Logger = c.HTTP.Listen, c.HTTP.Token, logger
+	o.ReadyWithin = max(admin.DefaultReadyWithin, readyIntervals*c.Checkpoint.Interval)
 	if c.HTTP.TLS.Cert != "" {
 		if o.TLS, err = certs.ServerConfig(c.HTTP.TLS.Cert, c.HTTP.TLS.Key, logger); err != nil {
 			return nil, fmt.Errorf("http.tls: %w", err)
 		}
 	}
-	return admin.Listen(ctx, o)
+	if server, err = admin.Listen(ctx, o); err == nil {
+		logger.Info("health, metrics and status", "address", server.URL())
+	}
+	return server, err
 }
 
 // readyIntervals is the number of checkpoint intervals without a commit from which on a job is not ready.

@@ -18,11 +18,12 @@ func newValidate() *cobra.Command {
 		Short: "Check pipeline files without running them",
 		Long: `Checks pipeline files: keys, values, names, expressions and their types. All errors are reported at once, one
 per line, with their positions. Warnings about likely mistakes go to standard error and do not change the exit
-status. Kafka is not contacted.`,
+status. Kafka is not contacted. The schema registry is, unless --offline is given, and nothing is registered.`,
 		Example: `  weir init pipeline.yaml
   weir validate pipeline.yaml`,
 	}
 	named := cmd.Flags().StringArrayP("file", "f", nil, "pipeline file, instead of an argument")
+	offline := cmd.Flags().Bool("offline", false, "load no schemas, and so check no types against them")
 	config.AddFlags(cmd.Flags())
 	var output *string
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
@@ -30,7 +31,16 @@ status. Kafka is not contacted.`,
 		if len(files) == 0 {
 			return usageError{errors.New("which pipeline? name its file; see weir validate --help")}
 		}
-		return validate(cmd.OutOrStdout(), cmd.ErrOrStderr(), files, config.Options{Flags: cmd.Flags(), Verbs: programOf(cmd.Context()).Verbs}, *output)
+		return validate(cmd.OutOrStdout(), cmd.ErrOrStderr(), files, *output, func(file string) (*config.Config, error) {
+			c, err := load(cmd, file)
+			if err == nil && !*offline {
+				err = loadSchemas(cmd.Context(), c)
+			}
+			if config.RegistryUnavailable(err) {
+				err = fmt.Errorf("%w; --offline checks the file without its schemas", err)
+			}
+			return c, err
+		})
 	}
 	output = outputFlag(cmd, "text", "json")
 	return cmd
@@ -45,13 +55,12 @@ type checked struct {
 	Warnings []config.Fault `json:"warnings,omitempty"`
 }
 
-func validate(out, errOut io.Writer, files []string, o config.Options, output string) error {
+func validate(out, errOut io.Writer, files []string, output string, load func(file string) (*config.Config, error)) error {
 	var all config.InvalidError
 	var text strings.Builder
 	verdicts := []checked{}
 	for _, file := range files {
-		o.File = file
-		c, err := config.Load(o)
+		c, err := load(file)
 		verdict := checked{File: file, Valid: err == nil, Faults: []config.Fault{}}
 		var invalid *config.InvalidError
 		switch {

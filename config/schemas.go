@@ -1,0 +1,77 @@
+package config
+
+import (
+	"context"
+	"log/slog"
+	"path/filepath"
+	"slices"
+
+	"github.com/weirstream/weir/internal/schema/registry"
+	"github.com/weirstream/weir/internal/schema/serde"
+	"github.com/weirstream/weir/topology/verb"
+)
+
+// LoadSchemas loads the schemas of sources and sinks, and compiles the pipeline again with their
+// types. It replaces Graph and Warnings. Load contacts no registry, so a pipeline with schemas needs
+// LoadSchemas and RegisterSchemas before it can run, and CloseSchemas afterwards. They do nothing for
+// other pipelines. A mistake in the pipeline is an *InvalidError; see also RegistryUnavailable.
+func (c *Config) LoadSchemas(ctx context.Context, logger *slog.Logger) error {
+	if !c.Graph.UsesSchemas() {
+		return nil
+	}
+	if c.catalog == nil {
+		client, err := c.SchemaRegistry.Client()
+		if err != nil {
+			return err
+		}
+		c.catalog = serde.NewCatalog(client, logger)
+	}
+	graph, faults, err := c.doc.verbs.CompileWithSchemas(ctx, c.Spec, c.catalog)
+	if err != nil {
+		return err
+	}
+	if c.doc.report(faults); len(faults) > 0 {
+		return invalid(c.doc.faults)
+	}
+	c.Graph = graph
+	c.Warnings = append(c.doc.environmentWarnings(), c.doc.lint(c, nil)...)
+	return nil
+}
+
+// RegisterSchemas registers the schemas of the sinks. Its errors are those of LoadSchemas.
+func (c *Config) RegisterSchemas(ctx context.Context) error {
+	faults, err := c.Graph.RegisterSchemas(ctx)
+	if c.doc.report(faults); len(faults) > 0 {
+		return invalid(c.doc.faults)
+	}
+	return err
+}
+
+// CloseSchemas ends the lookups of schemas that a job has started.
+func (c *Config) CloseSchemas() {
+	if c.catalog != nil {
+		c.catalog.Close()
+	}
+}
+
+// RegistryUnavailable reports whether an error of LoadSchemas or RegisterSchemas may pass, so that
+// the call is worth repeating.
+func RegistryUnavailable(err error) bool { return registry.Unavailable(err) }
+
+// schemaKeys returns the given keys of a source or a sink. A relative path of a schema file starts at
+// the directory of the pipeline file.
+func (d *document) schemaKeys(it verb.Arg, keys []property) (given []verb.Arg) {
+	for _, a := range it.Items {
+		i := slices.IndexFunc(keys, func(p property) bool { return p.Name == a.Name })
+		if i < 0 {
+			continue
+		}
+		for j, item := range a.Items {
+			if keys[i].Form == verb.Section && item.Name == "file" && item.Text != "" && !filepath.IsAbs(item.Text) {
+				a.Items[j].Text = filepath.Join(filepath.Dir(d.name), item.Text)
+			}
+		}
+		given = append(given, a)
+	}
+	return given
+}

@@ -1,0 +1,119 @@
+package cli
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"log/slog"
+	"sync/atomic"
+	"time"
+
+	"github.com/weirstream/weir/admin"
+	"github.com/weirstream/weir/config"
+	"github.com/weirstream/weir/internal/backoff"
+	"github.com/weirstream/weir/internal/seldom"
+	"github.com/weirstream/weir/sidecar"
+)
+
+// loadSchemas gives c the types of its schemas, for a command that runs no job.
+func loadSchemas(ctx context.Context, c *config.Config) error {
+	defer c.CloseSchemas()
+	return asUsage(c.LoadSchemas(ctx, slog.New(slog.DiscardHandler)))
+}
+
+// asUsage marks a mistake in the pipeline file as a usage error.
+func asUsage(err error) error {
+	if errors.As(err, new(*config.InvalidError)) {
+		return usageError{err}
+	}
+	return err
+}
+
+// awaitSchemas loads and registers the schemas of a job. While the registry is unavailable, it tries
+// again and serves the status, so that a supervisor does not restart the process. It returns
+// errStopped after a signal.
+func awaitSchemas(ctx context.Context, c *config.Config, settings *sidecar.Settings) error {
+	if !c.Graph.UsesSchemas() {
+		return nil
+	}
+	ctx, stop := interruptible(ctx)
+	defer stop()
+	prepare := func() error {
+		err := c.LoadSchemas(ctx, settings.Logger)
+		if err == nil {
+			settings.Graph, err = c.Graph, c.RegisterSchemas(ctx)
+		}
+		if ctx.Err() != nil {
+			return errStopped
+		}
+		return asUsage(err)
+	}
+	err := prepare()
+	if !config.RegistryUnavailable(err) {
+		return err
+	}
+	job := &waitingJob{started: time.Now(), identity: admin.Identity{
+		Job: c.Job, Instance: settings.Instance, Version: settings.Version, Guarantee: c.Checkpoint.Guarantee,
+	}}
+	job.waitsFor(err, settings.Logger)
+	end, serveErr := job.serve(ctx, c, stop, settings.Logger)
+	if serveErr != nil {
+		return serveErr
+	}
+	defer end()
+	for delay := (backoff.Delay{Min: c.Restart.Min, Max: maxRegistryPause, Jitter: true}); config.RegistryUnavailable(err); err = prepare() {
+		job.waitsFor(err, settings.Logger)
+		_ = delay.Sleep(ctx) // prepare notices the end of ctx
+	}
+	return err
+}
+
+// maxRegistryPause is the longest time between two attempts to load the schemas.
+const maxRegistryPause = 5 * time.Second
+
+// waitingJob is the admin.Job of an instance that does not have its schemas yet.
+type waitingJob struct {
+	identity admin.Identity
+	started  time.Time
+	reason   atomic.Pointer[string]
+	log      seldom.Log
+}
+
+// waitsFor shows and logs why the schemas are missing.
+func (j *waitingJob) waitsFor(cause error, logger *slog.Logger) {
+	reason := fmt.Sprintf("waiting for the schemas of the pipeline: %v", cause)
+	j.reason.Store(&reason)
+	j.log.Warn(logger, "waiting for the schemas of the pipeline", "error", cause)
+}
+
+// Own implements admin.Job.
+func (j *waitingJob) Own() admin.Status {
+	return admin.Status{Identity: j.identity, State: admin.Starting, Started: j.started, Reason: *j.reason.Load()}
+}
+
+// Status implements admin.Job.
+func (j *waitingJob) Status() admin.Status { return j.Own() }
+
+// serve answers HTTP requests until its result is called, which frees the address for the job.
+func (j *waitingJob) serve(ctx context.Context, c *config.Config, stop func(), logger *slog.Logger) (end func(), err error) {
+	if c.HTTP.Listen == "off" {
+		return func() {}, nil
+	}
+	o := admin.Options{Job: j, Metrics: admin.NewMetrics()}
+	if !c.Cluster.Enabled {
+		o.Stop = stop
+	}
+	server, err := listen(ctx, c, o, logger)
+	if err != nil {
+		return nil, err
+	}
+	ctx, cancel := context.WithCancel(ctx)
+	ended := make(chan error, 1)
+	go func() { ended <- server.Run(ctx) }()
+	return func() {
+		cancel()
+		if err := <-ended; err != nil {
+			logger.Warn("the HTTP server has failed", "error", err)
+		}
+	}, nil
+}
