@@ -137,6 +137,9 @@ func (d *decoder) record(dst []byte, s *step, depth int) []byte {
 	dst = append(dst, '{')
 	for i := range s.members {
 		m := &s.members[i]
+		if m.skipsSized && d.skipShort() {
+			continue
+		}
 		if m.step == nil {
 			d.skip(m.typ, depth)
 		} else if dst = append(d.value(append(dst, m.label...), m.step, depth), ','); len(dst) > d.limit+1 {
@@ -170,6 +173,8 @@ func (d *decoder) collection(dst []byte, s *step, depth int) []byte {
 	}
 	return closeWith(dst, brackets[1])
 }
+
+func (n *node) isSized() bool { return n.kind == kindString || n.kind == kindBytes }
 
 func (n *node) hasEmptyElements() bool { return n.kind == kindArray && n.element.width == 0 }
 
@@ -234,8 +239,10 @@ func appendDuration(dst, data []byte) []byte {
 // skip steps over a value. It checks the structure and the limits, but not the content.
 func (d *decoder) skip(n *node, depth int) {
 	switch {
-	case n.kind == kindString || n.kind == kindBytes:
-		d.sized()
+	case n.isSized():
+		if !d.skipShort() {
+			d.sized()
+		}
 	case n.width != variableWidth:
 		d.take(n.width)
 	case n.kind <= kindLong || n.kind == kindEnum:

@@ -34,6 +34,8 @@ type member struct {
 	label string
 	// step is nil if the field is skipped.
 	step *step
+	// skipsSized tells that the field is a string or bytes, and is skipped.
+	skipsSized bool
 }
 
 // planner compiles steps. It makes one step for each pair of types, which ends recursion.
@@ -174,9 +176,9 @@ func (p *planner) record(s *step, reader *node, wanted func(name string) bool) {
 			name, typ = matched[i].name, matched[i].typ
 		}
 		if wanted(name) {
-			s.members = append(s.members, member{f, quote(name) + ":", p.step(f.typ, typ)})
+			s.members = append(s.members, member{field: f, label: quote(name) + ":", step: p.step(f.typ, typ)})
 		} else if f.typ.width != 0 {
-			s.members = append(s.members, member{field: f})
+			s.members = append(s.members, member{field: f, skipsSized: f.typ.isSized()})
 		}
 	}
 	for _, f := range missing {

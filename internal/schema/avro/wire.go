@@ -90,6 +90,21 @@ func (c *cursor) sized() []byte {
 	return c.data[c.at-int(size) : c.at]
 }
 
+// skipShort steps over a string or bytes whose length has one byte, and reports whether it did. Most
+// skipped fields are like that, and the compiler inlines this method.
+func (c *cursor) skipShort() bool {
+	if c.at >= len(c.data) {
+		return false
+	}
+	// The high bit continues the length, and the low bit is its sign.
+	b := c.data[c.at]
+	if end := c.at + 1 + int(b>>1); b&0x81 == 0 && end <= len(c.data) {
+		c.at = end
+		return true
+	}
+	return false
+}
+
 // block is the position within an array or a map.
 type block struct {
 	// left is the number of unread elements of the current block.
