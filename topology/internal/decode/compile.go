@@ -4,19 +4,18 @@ package decode
 
 import (
 	"cmp"
+	"strconv"
 	"strings"
 
 	"github.com/weirstream/weir/internal/schema"
+	"github.com/weirstream/weir/internal/schema/envelope"
 	"github.com/weirstream/weir/internal/schema/serde"
 	"github.com/weirstream/weir/topology/internal/schemas"
 	"github.com/weirstream/weir/topology/verb"
 )
 
-// The values of the key envelope.
-const (
-	Debezium = "debezium"
-	Connect  = "connect"
-)
+// maxScale is the greatest number of digits after the point of a decimal.
+const maxScale = 100
 
 // Properties returns the keys of a source that Compile reads.
 func Properties() []verb.Property {
@@ -27,6 +26,11 @@ func Properties() []verb.Property {
 			Doc: "Format of the keys, which are decoded to text. The default is raw, or the format of the values with envelope: debezium.",
 		},
 		{Name: "key_schema", Form: verb.Section, Keys: schemas.Without(schemas.SourceKeys(), "type_field"), Doc: "Schema of the keys."},
+		{
+			Name: "envelope", Enum: envelope.Kinds(),
+			Doc: "debezium reads change events as a table of their rows. connect unwraps the {schema, payload} of Kafka Connect's JSON converter.",
+		},
+		{Name: "decimals", Form: verb.Map, Doc: "Scale of each field that Debezium writes as a base64 decimal in JSON without a schema."},
 	}
 }
 
@@ -35,12 +39,13 @@ type Source struct {
 	// ValueType and KeyType are nil unless a schema gives them. With an envelope, ValueType is the
 	// type of a row.
 	ValueType, KeyType *schema.Type
-	// Envelope is Debezium, Connect or empty.
+	// Envelope is one of envelope.Kinds, or empty.
 	Envelope string
 	// Fields lists the only top-level fields that the pipeline reads. It is nil for all.
 	Fields []string
 
 	value, key part
+	unwrapping envelope.Options
 }
 
 // part describes the keys or the values.
@@ -63,13 +68,14 @@ type Spec struct {
 // decoding.
 func Compile(r *schemas.Resolver, spec Spec) *Source {
 	get := func(name string) verb.Arg { return schemas.Get(spec.Args, name) }
-	s := &Source{}
+	s := &Source{Envelope: r.Enum(get("envelope"), Properties())}
 	s.value.format, s.key.format = spec.Format, r.Enum(get("key_format"), Properties())
-	if s.Envelope == Debezium {
+	if s.Envelope == envelope.Debezium {
 		s.key.format = cmp.Or(s.key.format, spec.Format)
 	}
 	s.ValueType = s.value.load(r, &schemas.Part{Topic: spec.Topic, Format: spec.Format, Section: get("schema")})
 	s.KeyType = s.key.load(r, &schemas.Part{Topic: spec.Topic, Format: s.key.format, Key: true, Section: get("key_schema")})
+	s.compileEnvelope(r, spec, get)
 	if !s.DecodesValues() && !s.DecodesKeys() {
 		return nil
 	}
@@ -93,6 +99,36 @@ func (p *part) load(r *schemas.Resolver, of *schemas.Part) *schema.Type {
 	return p.reader.Type()
 }
 
+func (s *Source) compileEnvelope(r *schemas.Resolver, spec Spec, get func(string) verb.Arg) {
+	switch {
+	case s.Envelope == envelope.Connect && spec.Format != "json":
+		r.Errorf(get("envelope"), "only JSON has the envelope of Kafka Connect, expected format: json")
+	case s.Envelope == envelope.Debezium && spec.Format != "json" && !schemas.IsFormat(spec.Format):
+		r.Errorf(get("envelope"), "needs format: json, avro, protobuf or json_schema")
+	case s.Envelope != "" && get("schema").Get("type_field").Given():
+		r.Errorf(get("schema").Get("type_field"), "has no effect with an envelope")
+	case s.Envelope != envelope.Debezium && get("decimals").Given():
+		r.Errorf(get("decimals"), "has no effect without envelope: debezium")
+	case s.Envelope != "" && s.ValueType != nil:
+		var err error
+		if s.ValueType, err = envelope.Type(s.Envelope, s.ValueType); err != nil {
+			r.Errorf(get("envelope"), "%v", err)
+		}
+	}
+	s.unwrapping = envelope.Options{Decimals: scales(r, get("decimals")), Declared: spec.Decimals}
+}
+
+func scales(r *schemas.Resolver, decimals verb.Arg) map[string]int {
+	scales := map[string]int{}
+	for _, a := range decimals.Items {
+		n, err := strconv.Atoi(a.Text)
+		if scales[a.Name] = n; err != nil || n < 0 || n > maxScale {
+			r.Errorf(schemas.Get(decimals, a.Name), "%q is not a scale, expected the number of digits after the point, from 0 to %d", a.Text, maxScale)
+		}
+	}
+	return scales
+}
+
 // DecodesValues reports whether the values become valid JSON. It is false for a nil Source.
 func (s *Source) DecodesValues() bool {
 	return s != nil && (s.Envelope != "" || schemas.IsFormat(s.value.format))
@@ -110,7 +146,7 @@ func (s *Source) HasSchema() bool {
 }
 
 // IsTable reports whether the records are the changes of a table. It is false for a nil Source.
-func (s *Source) IsTable() bool { return s != nil && s.Envelope == Debezium }
+func (s *Source) IsTable() bool { return s != nil && s.Envelope == envelope.Debezium }
 
 // CanSkip reports whether Fields has an effect. It is false for a nil Source.
 func (s *Source) CanSkip() bool {

@@ -3,6 +3,7 @@ package decode
 import (
 	"fmt"
 
+	"github.com/weirstream/weir/internal/schema/envelope"
 	"github.com/weirstream/weir/internal/schema/serde"
 	"github.com/weirstream/weir/record"
 	"github.com/weirstream/weir/topology/format"
@@ -18,6 +19,7 @@ type Operator struct {
 	source *Source
 	// values and keys are nil for a format without schemas, and envelope is nil without an envelope.
 	values, keys *serde.Decoder
+	envelope     *envelope.Unwrapper
 	// decoded, unwrapped and canonical hold the intermediate forms of one key or value.
 	decoded, unwrapped, canonical []byte
 }
@@ -26,11 +28,18 @@ type Operator struct {
 func (s *Source) New(reject step.Reject, wake func()) (o *Operator, err error) {
 	o = &Operator{source: s}
 	o.Each = step.NewEach(o, reject)
-	if o.values, err = s.value.decoder(s.Fields, wake); err != nil {
+	fields := s.Fields
+	if s.Envelope != "" {
+		fields = envelope.Fields(s.Envelope)
+	}
+	if o.values, err = s.value.decoder(fields, wake); err != nil {
 		return nil, err
 	}
 	if o.keys, err = s.key.decoder(nil, wake); err != nil {
 		return nil, err
+	}
+	if s.Envelope != "" {
+		o.envelope, err = envelope.New(s.Envelope, s.unwrapping)
 	}
 	return o, err
 }
@@ -79,6 +88,13 @@ func (o *Operator) value(b *record.Batch, r *record.Record) (value []byte, keep 
 		}
 		o.decoded = value
 	}
+	if o.envelope != nil {
+		var action envelope.Action
+		if value, action, err = o.envelope.Value(o.unwrapped[:0], value); err != nil || action != envelope.Keep {
+			return nil, err == nil && action == envelope.Tombstone, err
+		}
+		o.unwrapped = value
+	}
 	if string(value) == "null" {
 		return nil, true, nil
 	}
@@ -107,6 +123,11 @@ func (o *Operator) keyValue(r *record.Record) (v row.Value, err error) {
 		return format.Int64.Codec().Decode(r.Key)
 	case o.keys != nil:
 		text, err = o.keys.Decode(o.decoded[:0], r)
+	case o.envelope != nil:
+		if text, err = o.envelope.Key(o.decoded[:0], r.Key); err == nil && lazyjson.Fields(text, nil, nil) != nil {
+			return row.OfText(r.Key), nil // the connector writes its keys as strings
+		}
+		text = lazyjson.Trim(text)
 	default:
 		if text, err = lazyjson.Value(r.Key); err != nil {
 			return v, fmt.Errorf("%w; for keys that are plain text, set key_format: string", err)
