@@ -133,7 +133,7 @@ func (c *Context[S, R]) CancelTimer(name string) {
 
 // ID returns an idempotency key for effects outside Weir, as "topic/partition/offset" followed by
 // an index for each flat_map. It is empty for a timer, and unless the record has come from its source
-// on a single path of filter, map, flat_map and deduplicate operators.
+// on a single path of filter, map, set, route, flat_map and deduplicate operators.
 func (c *Context[S, R]) ID() string {
 	e := c.event
 	if e.Topic == "" {

@@ -150,7 +150,7 @@ func (d *document) named(n *yaml.Node, path string) []verb.Arg {
 			d.fault(e.key, at, "has no value; inside {...}, put a space after each colon and quote an expression that contains a comma")
 			continue
 		}
-		if !identifier.MatchString(e.name) && e.name != "" {
+		if !identifier.MatchString(e.name) && e.name != "" && !strings.HasSuffix(path, ".set") { // set has paths
 			d.oddNames = append(d.oddNames, e.name)
 		}
 		text, _ := d.text(e.value, at)

@@ -145,6 +145,11 @@ func operatorSchema(list []property, verbs *topology.Registry) object {
 	var choices []any
 	for _, v := range verbs.Verbs() {
 		choices = append(choices, object{"required": append([]string{v.Name}, required(v.Options)...)})
+		for _, p := range v.Options {
+			if p.Selects {
+				choices = append(choices, object{"required": []string{p.Name}, "not": object{"required": []string{v.Name}}})
+			}
+		}
 	}
 	s := sectionSchema(list)
 	unlessMerged(s, object{"required": required(list), "oneOf": choices})

@@ -42,14 +42,42 @@ func (v *verbCompilation) checkBranches() {
 // addBranches adds the branches of a compiled operator to the graph.
 func (c *compilation) addBranches(o *OperatorNode) {
 	shape := o.Out
-	shape.Table = false // table: true applies to the main output
+	shape.Table = shape.Table && o.passesTable() // table: true applies to the main output
+	compiled := verb.Compiled{PassesValues: true}
+	if o.compiled.Tables == verb.RowByRow { // a record has one result at most, which needs no number
+		compiled.Tables = verb.RowByRow
+	}
 	for i, a := range o.compiled.Branches {
 		node := OperatorNode{
 			Name: o.Name + "." + a.Text, From: []string{o.Name}, Verb: "branch", Does: "take the branch " + a.Text,
-			In: shape, Out: shape, New: selectSide(uint8(i + 1)), compiled: verb.Compiled{PassesValues: true}, isBranch: true,
+			In: shape, Out: shape, New: selectSide(uint8(i + 1)), compiled: compiled, isBranch: true, unpacks: o.unpacks,
 		}
 		c.streams[node.Name] = &shape
 		c.graph.Operators = append(c.graph.Operators, node)
+	}
+}
+
+// requireReaders reports the outputs of verb.Compiled.NeedReaders that nothing reads.
+func (c *compilation) requireReaders() {
+	if len(c.faults) > 0 { // the reader may be the operator at fault
+		return
+	}
+	var read []string
+	for i := range c.graph.Operators {
+		if o := &c.graph.Operators[i]; !o.isBranch {
+			read = append(read, o.inputs()...)
+		}
+	}
+	for i := range c.graph.Sinks {
+		read = append(read, c.graph.Sinks[i].From...)
+	}
+	for i := range c.graph.Operators {
+		o := &c.graph.Operators[i]
+		for _, need := range o.compiled.NeedReaders {
+			if name := strings.TrimSuffix(o.Name+"."+need.Output.Text, "."); !slices.Contains(read, name) {
+				c.fault(need.Output.Path, "nothing reads %s, so its records would be lost; add a sink or an operator with from: %[1]s, or %s", name, need.Otherwise)
+			}
+		}
 	}
 }
 

@@ -30,6 +30,7 @@ func (r *Registry) compile(spec Spec, resolver *schemas.Resolver) (*Graph, []Fau
 	c.loops()
 	c.requireLatePolicies()
 	c.refusePreloadedStreams()
+	c.requireReaders()
 	if len(c.faults) > 0 {
 		return nil, c.faults
 	}

@@ -37,7 +37,7 @@ const maxTruncatedBytes = 64 << 10
 func (p *Plan) DeadLetter(name string, r *record.Record, cause error) record.Record {
 	dead := *r
 	dead.Key, dead.Value = slices.Clone(r.Key), slices.Clone(r.Value)
-	dead.Headers = nil
+	dead.Headers, dead.Side = nil, 0
 	for _, h := range r.Headers {
 		dead.Headers = append(dead.Headers, record.Header{Key: slices.Clone(h.Key), Value: slices.Clone(h.Value)})
 	}

@@ -29,7 +29,7 @@ func (g *Graph) identifyOne(stream string, topics map[string]bool) identity {
 		return identity{unique: unique}
 	}
 	o := g.operator(stream)
-	if o == nil || o.rows != nil || !slices.Contains([]string{"filter", "map", "deduplicate", "flat_map"}, o.Verb) {
+	if o == nil || o.rows != nil || !slices.Contains([]string{"filter", "map", "set", "route", "branch", "deduplicate", "flat_map"}, o.Verb) {
 		return identity{}
 	}
 	id := g.identify(o.From, topics)

@@ -109,9 +109,8 @@ func (l *lineage) result(stream, name string) {
 		l.input(o, recordKey)
 		l.input(o, wholeValue)
 	}
-	if o.compiled.PassesValues {
+	if o.keepsFields() {
 		l.input(o, name)
-		return
 	}
 	field, isField := expression.FieldOf(name)
 	for _, out := range o.outputs {

@@ -9,6 +9,7 @@ import (
 
 	"github.com/weirstream/weir/topology/expression"
 	"github.com/weirstream/weir/topology/format"
+	"github.com/weirstream/weir/topology/internal/edit"
 	"github.com/weirstream/weir/topology/row"
 )
 
@@ -35,7 +36,7 @@ const asDecimal = " as decimal"
 
 // meaningOf is what an expression over a stream stands for.
 func meaningOf(in *format.Shape, p *expression.Program) string {
-	m := inSourceTerms(in, p)
+	m := inSourceTerms(in, p) + edit.Describe(in.Made, p.Paths()...)
 	if p.UsesDecimals() && !strings.Contains(m, asDecimal) {
 		m += asDecimal
 	}

@@ -139,7 +139,7 @@ func (c *compilation) yields(o OperatorSpec, node *OperatorNode, f format.Format
 	if node.Key != nil {
 		out.By = []string{node.Key.String()}
 	}
-	if f != format.JSON || !node.compiled.PassesValues || node.Key == nil { // else the values have the field still
+	if f != format.JSON || !node.keepsFields() || node.Key == nil { // else the values have the field still
 		out.Key = c.keyColumn(o, node)
 	}
 	return out

@@ -268,7 +268,7 @@ func (p *planner) operator(o *OperatorNode) {
 	if o.compiled.KeyMeans != "" {
 		out.route = unrouted
 	}
-	out.shape.Table = out.shape.Table && len(o.compiled.Branches) == 0
+	out.shape.Table = out.shape.Table && (len(o.compiled.Branches) == 0 || o.passesTable())
 	p.streams[o.Name] = p.results(o, p.mainOutput(o, out))
 }
 

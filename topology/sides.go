@@ -6,6 +6,7 @@ import (
 
 	"github.com/weirstream/weir/topology/expression"
 	"github.com/weirstream/weir/topology/format"
+	"github.com/weirstream/weir/topology/internal/edit"
 	"github.com/weirstream/weir/topology/internal/stage"
 	"github.com/weirstream/weir/topology/verb"
 )
@@ -111,10 +112,10 @@ func (o *OperatorNode) sidesMeaning(p *expression.Program) string {
 
 // fieldMeans describes a field of the side, or all fields if field is empty.
 func (s *sideNode) fieldMeans(field string) string {
-	if field != "" && (field != wholeValue || s.shape.Format != format.Row) {
-		return meaning(&s.shape, field)
+	if field != "" && field != wholeValue {
+		return meaning(&s.shape, field) + edit.Describe(s.shape.Made, []string{field})
 	}
-	means := meaning(&s.shape, wholeValue)
+	means := meaning(&s.shape, wholeValue) + edit.Describe(s.shape.Made, nil)
 	if s.shape.Format == format.Row {
 		for _, c := range s.shape.Fields.Columns {
 			means += "; " + c.Name + " = " + meaning(&s.shape, c.Name)

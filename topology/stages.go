@@ -75,11 +75,14 @@ func (o *OperatorNode) usesWatermarks() bool {
 	return o.compiled.Async || o.Keyed && o.compiled.Time != verb.InOrder
 }
 
+// passesTable reports whether the verb of o turns the changes of a table into changes of a table.
+func (o *OperatorNode) passesTable() bool { return o.In.Table && o.compiled.Tables == verb.RowByRow }
+
 // addStages gives a compiled operator its stages, and tells what its results are.
 func (v *verbCompilation) addStages(o OperatorSpec) {
 	node, compiled := v.node, &v.node.compiled
 	node.Out.Timed = node.In.Timed && !compiled.EmitsAtBarriers
-	node.Out.Table = node.In.Table && compiled.Tables == verb.RowByRow
+	node.Out.Table = node.passesTable()
 	if node.Keyed && node.In.Timed && (compiled.Time == verb.InOrder || compiled.Time == verb.InOrderWithExpiry) {
 		in := node.In
 		in.By = node.Out.By

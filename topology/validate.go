@@ -57,7 +57,7 @@ func (g *Graph) verbLeadsToScan(o *OperatorNode) bool {
 	if o.scope.ReadsValue() {
 		return true
 	}
-	defers := o.compiled.PassesValues && o.compiled.OnlyExpressions && !o.Keyed && o.rows == nil
+	defers := o.compiled.PassesValues && o.compiled.OnlyExpressions && !o.Keyed && o.rows == nil && o.compiled.Branches == nil
 	if !defers || slices.ContainsFunc(g.Sinks, func(s SinkNode) bool { return slices.Contains(s.From, o.Name) }) {
 		return false
 	}

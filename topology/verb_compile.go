@@ -9,6 +9,7 @@ import (
 	"github.com/weirstream/weir/topology/expression"
 	"github.com/weirstream/weir/topology/format"
 	"github.com/weirstream/weir/topology/internal/args"
+	"github.com/weirstream/weir/topology/internal/edit"
 	"github.com/weirstream/weir/topology/row"
 	"github.com/weirstream/weir/topology/verb"
 )
@@ -92,6 +93,9 @@ func (c *compilation) chooseVerb(path string, given []verb.Arg) *verb.Verb {
 	slices.Sort(names)
 	switch len(names) {
 	case 0:
+		if v := c.graph.verbs.selectedBy(given); v != nil {
+			return v
+		}
 		c.fault(path, "has no verb, expected one of %s", strings.Join(c.graph.verbs.names(""), ", "))
 	case 1:
 		return c.graph.verbs.find(names[0])
@@ -173,6 +177,8 @@ func (v *verbCompilation) complete(o OperatorSpec) error {
 		node.Out = v.yields(o, node, node.In.Format, node.In.Fields)
 		node.Out.Objects = node.In.Objects
 		node.makes(maps.Clone(node.In.Made))
+	case len(compiled.Output.Edits) > 0:
+		v.edited(o, compiled.Output.Edits)
 	case (compiled.Output.Format == format.Row) != (len(compiled.Output.Columns) > 0):
 		return fmt.Errorf("its %T needs Columns exactly if its Format is format.Row", *compiled.Output)
 	default:
@@ -211,6 +217,30 @@ func (v *verbCompilation) output(o OperatorSpec, out *verb.Output) {
 	v.node.Out = v.yields(o, v.node, out.Format, schema)
 	v.node.Out.Objects = v.objects(out.Columns)
 	v.node.makes(made)
+}
+
+// edited sets the shape and the lineage of values that keep the fields which are not edited.
+func (v *verbCompilation) edited(o OperatorSpec, edits []verb.Edit) {
+	node, made := v.node, edit.Note(v.node.In.Made, edits, v.meaning)
+	fields, objects := edit.Shape(&node.In, edits)
+	node.Out = v.yields(o, node, node.In.Format, fields)
+	node.Out.Objects = objects
+	for _, e := range edits {
+		if len(e.Path) == 1 && !expression.Attribute(e.Path[0]) {
+			delete(made, e.Path[0])
+		}
+		if e.Value == nil {
+			node.scope.Expect(e.Path[0])
+		} else {
+			node.outputs = append(node.outputs, output{name: e.Path[0], programs: []*expression.Program{programOf(e.Value)}})
+		}
+	}
+	node.makes(made)
+}
+
+// keepsFields reports whether the results of o have the fields of its input, unless those are edited.
+func (o *OperatorNode) keepsFields() bool {
+	return o.compiled.PassesValues || o.compiled.Output != nil && len(o.compiled.Output.Edits) > 0
 }
 
 // objects returns format.Shape.Objects for the columns that are copies of known objects.

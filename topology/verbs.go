@@ -14,6 +14,8 @@ import (
 	"github.com/weirstream/weir/topology/internal/verbs/join"
 	"github.com/weirstream/weir/topology/internal/verbs/mapping"
 	"github.com/weirstream/weir/topology/internal/verbs/process"
+	"github.com/weirstream/weir/topology/internal/verbs/route"
+	"github.com/weirstream/weir/topology/internal/verbs/set"
 	"github.com/weirstream/weir/topology/internal/verbs/top"
 	"github.com/weirstream/weir/topology/internal/verbs/windowed"
 	"github.com/weirstream/weir/topology/invoke"
@@ -26,7 +28,9 @@ func builtIn(functions []invoke.Function) []verb.Verb {
 	return []verb.Verb{
 		filter.Verb(),
 		mapping.Verb(),
+		set.Verb(),
 		flatmap.Verb(),
+		route.Verb(),
 		aggregation,
 		deduplicate.Verb(),
 		join.Verb(),
@@ -87,6 +91,18 @@ func (r *Registry) find(name string) *verb.Verb {
 	all := r.Verbs()
 	if i := slices.IndexFunc(all, func(v verb.Verb) bool { return v.Name == name }); i >= 0 {
 		return &all[i]
+	}
+	return nil
+}
+
+// selectedBy returns the verb that has one of the given keys as an option that selects it, or nil.
+func (r *Registry) selectedBy(given []verb.Arg) *verb.Verb {
+	for _, v := range r.Verbs() {
+		for _, a := range given {
+			if p := args.Property(v.Options, a.Name); p != nil && p.Selects {
+				return &v
+			}
+		}
 	}
 	return nil
 }

@@ -35,7 +35,9 @@ func Lint(spec Spec, graph *Graph, o LintOptions) []Fault {
 	}
 	for i := range graph.Operators {
 		node := &graph.Operators[i]
-		if !node.isBranch {
+		if node.isBranch {
+			l.members[node.Name] = l.members[node.From[0]]
+		} else {
 			at := slices.IndexFunc(spec.Operators, func(o OperatorSpec) bool { return o.Name == node.Name })
 			l.operator(&spec.Operators[at], node)
 			l.rankedUpdates(graph, spec, node)
@@ -98,7 +100,7 @@ func (l *linter) operator(o *OperatorSpec, node *OperatorNode) {
 	for _, from := range o.From {
 		members = append(members, l.members[from]...)
 	}
-	if node.compiled.PassesValues {
+	if node.keepsFields() {
 		l.members[o.Name] = members
 	}
 	list := []NamedText{{"operators." + o.Name + ".key", o.Key}}

@@ -73,6 +73,7 @@ type Program struct {
 	literal bool
 	// inputs are the result of Inputs.
 	inputs []string
+	paths  [][]string
 	// objects are the known objects in the result; see Objects.
 	objects map[string]row.Schema
 	// decimals is true if a part of the expression is a decimal.
@@ -174,6 +175,7 @@ func (s *Scope) Compile(source string) (*Program, error) {
 	if err != nil {
 		return nil, s.fault(err)
 	}
+	paths := pathsOf(tree.Node)
 	ast.Walk(&tree.Node, qualify{s})
 	env := s.environment()
 	s.unhide(tree.Node, env)
@@ -198,6 +200,7 @@ func (s *Scope) Compile(source string) (*Program, error) {
 	if err != nil {
 		return nil, s.fault(err)
 	}
+	p.paths = paths
 	return p, nil
 }
 

@@ -51,6 +51,13 @@ func (s *Scope) watch(root ast.Node) {
 	}
 }
 
+// Expect adds a top-level JSON member to those that UnseenFields reports, although no expression reads it.
+func (s *Scope) Expect(name string) {
+	if s.shape.Format == format.JSON {
+		s.watchMember(name)
+	}
+}
+
 func (s *Scope) watchMember(name string) {
 	if !slices.ContainsFunc(s.watched.fields, func(w *watchedField) bool { return w.name == name }) {
 		s.watched.fields = append(s.watched.fields, &watchedField{name: name, member: s.member(name)})

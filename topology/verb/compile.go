@@ -145,6 +145,8 @@ type Compiled struct {
 	// Branches are the names, in Text, of further outputs. A result goes to the main output if its
 	// record.Record.Side is 0, and otherwise to Branches[Side-1]. It requires one input.
 	Branches []Arg
+	// NeedReaders lists the outputs that the pipeline must read, because their records would be lost.
+	NeedReaders []NeedReader
 	// UsesIDs makes Weir number the results of flat_map upstream; see [Compiler.Indexes].
 	UsesIDs bool
 	// Async declares that the operator implements [Async]. It requires one input, and New must take
@@ -152,6 +154,14 @@ type Compiled struct {
 	Async bool
 	// TwoInputs is set exactly if the verb has [Verb.Second]. It requires State and Output.
 	TwoInputs *TwoInputs
+}
+
+// NeedReader makes it a validation error if no operator or sink reads an output.
+type NeedReader struct {
+	// Output is one of [Compiled.Branches], or has no Text for the main output.
+	Output Arg
+	// Otherwise tells the user how to do without a reader.
+	Otherwise string
 }
 
 // TimeUse tells how an operator with state uses event time.
@@ -196,6 +206,17 @@ type Output struct {
 	// Prune lets Weir mark the text columns that nothing downstream reads as Unread in
 	// [Context.Output]. The operator may leave those null.
 	Prune bool
+	// Edits declares that each result is the input value, a row or a JSON object, with these fields
+	// changed. Weir then derives the format, the columns and the origins. The paths must not overlap.
+	Edits []Edit
+}
+
+// Edit sets or drops one field.
+type Edit struct {
+	// Path has the name of a field of the value, and then the names of the members below it.
+	Path []string
+	// Value is nil if the field is dropped.
+	Value Expression
 }
 
 // Column is a column of the rows that an operator makes.

@@ -71,6 +71,8 @@ type Property struct {
 	// Secret marks a String or a Map whose values may hold credentials. Weir leaves them out of plans,
 	// checkpoints and its own messages; the verb must do the same. It requires Changeable.
 	Secret bool
+	// Selects marks an option that selects its verb in an operator without a verb, as drop selects set.
+	Selects bool
 }
 
 // Properties returns the verb's own key and its options.

@@ -31,8 +31,9 @@ type lifted struct {
 }
 
 // Lift returns an operator for changes, made of one that build returns for rows. That one has no
-// state and at most one result for each record, and it may change the key. A row without a result
-// counts as absent. An error in an old row is ignored, because it was reported when the row was new.
+// state and at most one result for each record, and it may change the key or choose a branch. A row
+// without a result counts as absent. An error in an old row is ignored, because it was reported when
+// the row was new.
 func Lift(reject step.Reject, build func(step.Reject) (verb.Operator, error)) (verb.Operator, error) {
 	l := new(lifted)
 	var err error
@@ -72,7 +73,7 @@ func (l *lifted) change(b *record.Batch, r *record.Record) error {
 	if err != nil {
 		return err
 	}
-	if was.Value != nil && (is.Value == nil || !bytes.Equal(was.Key, is.Key)) {
+	if was.Value != nil && (is.Value == nil || was.Side != is.Side || !bytes.Equal(was.Key, is.Key)) {
 		was.Value = Pack(b, was.Value, nil)
 		l.out, was.Value = append(l.out, was), nil
 	}

@@ -1,0 +1,50 @@
+package edit
+
+import (
+	"maps"
+	"slices"
+	"strings"
+
+	"github.com/weirstream/weir/topology/verb"
+)
+
+// mark precedes the path of an edited field in format.Shape.Made. No column starts with a space.
+const mark = " "
+
+// Note returns a copy of format.Shape.Made with an entry for each edit. Entries are by path, so that
+// a new mask for customer.email leaves the meaning of the key customer.id unchanged.
+func Note(made map[string]string, edits []verb.Edit, meaning func(verb.Expression) string) map[string]string {
+	out := map[string]string{}
+	maps.Copy(out, made)
+	for _, e := range edits {
+		maps.DeleteFunc(out, func(name, _ string) bool {
+			earlier, isEdit := edited(name)
+			return isEdit && Path(e.Path).Contains(earlier)
+		})
+		means := "dropped"
+		if e.Value != nil {
+			means = "set to (" + meaning(e.Value) + ")"
+		}
+		out[mark+Path(e.Path).String()] = means
+	}
+	return out
+}
+
+// edited returns the path of an entry that Note has made.
+func edited(name string) (Path, bool) {
+	text, isEdit := strings.CutPrefix(name, mark)
+	path, err := ParsePath(text)
+	return path, isEdit && err == nil
+}
+
+// Describe returns the edits in made that affect the fields at paths, as a suffix for the meaning of
+// an expression. It is empty if there are none. Checkpoints store it, so the wording must never change.
+func Describe(made map[string]string, paths ...[]string) (suffix string) {
+	for _, name := range slices.Sorted(maps.Keys(made)) {
+		path, isEdit := edited(name)
+		if isEdit && slices.ContainsFunc(paths, func(read []string) bool { return path.Overlaps(read) }) {
+			suffix += ", with" + name + " " + made[name]
+		}
+	}
+	return suffix
+}

@@ -1,0 +1,97 @@
+package edit
+
+import (
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+
+	"github.com/weirstream/weir/internal/nearest"
+	"github.com/weirstream/weir/topology/expression"
+	"github.com/weirstream/weir/topology/format"
+	"github.com/weirstream/weir/topology/row"
+	"github.com/weirstream/weir/topology/verb"
+)
+
+// members returns the known members of the object at a path. Without any, it may have any member.
+func members(s *format.Shape, object Path) row.Schema {
+	if len(object) == 0 {
+		return s.Fields
+	}
+	return s.Objects[strings.Join(object, ".")]
+}
+
+// Check returns an error if the shape rules out an edit of the field at path.
+func Check(in *format.Shape, path Path, drops bool) error {
+	for depth, name := range path {
+		known := members(in, path[:depth])
+		i, dotted := known.Index(name), strings.Join(path[depth:], ".")
+		switch {
+		case len(known.Columns) == 0:
+			return nil
+		case i < 0 && known.Index(dotted) >= 0:
+			return fmt.Errorf("there is no field %s; write %s for the field with a dot in its name", path[:depth+1], slices.Concat(path[:depth], Path{dotted}))
+		case i < 0 && drops:
+			return unknownField(in, path[:depth+1], known)
+		case i >= 0 && depth+1 < len(path) && known.Columns[i].Type != row.Any:
+			return fmt.Errorf("%s is of type %s, expected an object", path[:depth+1], known.Columns[i].Type)
+		}
+	}
+	return nil
+}
+
+func unknownField(in *format.Shape, path Path, known row.Schema) error {
+	var names []string
+	for _, c := range known.Columns {
+		names = append(names, c.Name)
+	}
+	fix := "expected one of " + strings.Join(names, ", ")
+	if in.Format == format.JSON && len(path) == 1 {
+		fix += ", or a declaration in the fields of the source"
+	}
+	return fmt.Errorf("there is no field %s%s (%s)", path, nearest.Hint(path[len(path)-1], names), fix)
+}
+
+// Shape returns format.Shape.Fields and format.Shape.Objects after the edits.
+func Shape(in *format.Shape, edits []verb.Edit) (row.Schema, map[string]row.Schema) {
+	out := &format.Shape{Fields: in.Fields, Objects: map[string]row.Schema{}}
+	maps.Copy(out.Objects, in.Objects)
+	for _, e := range edits {
+		name := strings.Join(e.Path, ".")
+		maps.DeleteFunc(out.Objects, func(object string, _ row.Schema) bool { return object == name || strings.HasPrefix(object, name+".") })
+		for depth := range e.Path {
+			if len(members(in, e.Path[:depth]).Columns) == 0 {
+				break // a declaration would rule out the other members
+			}
+			declare(out, e, depth)
+		}
+	}
+	if len(out.Objects) == 0 {
+		return out.Fields, nil
+	}
+	return out.Fields, out.Objects
+}
+
+// declare updates the object that holds the name at one depth of an edit's path.
+func declare(out *format.Shape, e verb.Edit, depth int) {
+	object, column := Path(e.Path[:depth]), row.Column{Name: e.Path[depth]}
+	known, isLeaf := members(out, object), depth+1 == len(e.Path)
+	if p, ok := e.Value.(*expression.Program); ok && isLeaf {
+		column.Type = p.Type()
+		maps.Copy(out.Objects, p.Objects(strings.Join(e.Path, ".")))
+	}
+	known.Columns = slices.Clone(known.Columns)
+	switch i := known.Index(column.Name); {
+	case i < 0:
+		known.Columns = append(known.Columns, column)
+	case isLeaf && e.Value == nil:
+		known.Columns = slices.Delete(known.Columns, i, i+1)
+	default:
+		known.Columns[i] = column
+	}
+	if depth == 0 {
+		out.Fields = known
+	} else {
+		out.Objects[strings.Join(object, ".")] = known
+	}
+}
