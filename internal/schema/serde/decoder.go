@@ -2,12 +2,9 @@ package serde
 
 import (
 	"encoding/binary"
-	"encoding/json"
 	"errors"
-	"fmt"
 	"slices"
 
-	"github.com/weirstream/weir/internal/schema"
 	"github.com/weirstream/weir/internal/schema/registry"
 	"github.com/weirstream/weir/record"
 )
@@ -46,15 +43,6 @@ type knownSchema struct {
 	messages []*messageDecoder
 	// firstBatch and lastBatch are calls of Ready that saw the ID.
 	firstBatch, lastBatch uint64
-}
-
-type messageDecoder struct {
-	indexes []int
-	decoder schema.Decoder
-	// typeMember is the JSON member of Options.TypeField, or nil.
-	typeMember []byte
-	// err is the error of every record of this message.
-	err error
 }
 
 // NewDecoder returns a decoder of the given top-level fields, or of all if fields is nil. wake is
@@ -170,20 +158,7 @@ func (d *Decoder) Decode(dst []byte, r *record.Record) ([]byte, error) {
 	if err != nil {
 		return dst, err
 	}
-	if m.err != nil {
-		return dst, m.err
-	}
-	out, err := m.decoder.Decode(dst, payload)
-	if err != nil {
-		return dst, err
-	}
-	if m.typeMember != nil && out[len(dst)] == '{' {
-		if out = out[:len(out)-1]; len(out) > len(dst)+1 {
-			out = append(out, ',')
-		}
-		out = append(append(out, m.typeMember...), '}')
-	}
-	return out, nil
+	return m.decode(dst, payload)
 }
 
 // open returns the decoder and the payload of r.
@@ -212,7 +187,7 @@ func (d *Decoder) bare(payload []byte) (*messageDecoder, []byte, error) {
 		return nil, nil, k.err
 	}
 	if k.messages == nil {
-		k.messages = append(k.messages, d.newMessageDecoder(d.reader.messages[0]))
+		k.messages = append(k.messages, d.reader.newMessageDecoder(d.reader.messages[0], d.fields))
 	}
 	return k.messages[0], payload, nil
 }
@@ -255,27 +230,8 @@ func (d *Decoder) message(k *knownSchema, b []byte) (*messageDecoder, []byte, er
 	if err != nil {
 		return nil, nil, err
 	}
-	m := d.newMessageDecoder(writer)
+	m := d.reader.newMessageDecoder(writer, d.fields)
 	m.indexes = indexes
 	k.messages = append(k.messages, m)
 	return m, b, nil
-}
-
-func (d *Decoder) newMessageDecoder(writer schema.Message) *messageDecoder {
-	m := &messageDecoder{}
-	m.decoder, m.err = writer.NewDecoder(schema.DecodeOptions{Reader: d.reader.messageFor(writer), Fields: d.fields})
-	field := d.reader.options.TypeField
-	switch {
-	case field == "":
-	case writer.Type().Field(field) != nil:
-		m.err = fmt.Errorf("the record's schema has a field %s, which is also the type_field of the source", field)
-	case d.fields == nil || slices.Contains(d.fields, field):
-		m.typeMember = slices.Concat(jsonString(field), []byte{':'}, jsonString(writer.Name()))
-	}
-	return m
-}
-
-func jsonString(s string) []byte {
-	text, _ := json.Marshal(s) // a string always has a JSON form
-	return text
 }

@@ -20,6 +20,8 @@ const (
 	maxCachedBytes = 4 * schema.MaxSchemaBytes
 )
 
+var errNoEvidence = errors.New("it seems to be empty or the wrong one")
+
 // writerSchema is the result of a lookup. It never changes.
 type writerSchema struct {
 	schema schema.Schema
@@ -151,14 +153,24 @@ func (s *writerSchemas) try(ctx context.Context, id registry.ID) (*writerSchema,
 	if err != nil {
 		return nil, err
 	}
-	w, err := c.parse(ctx, entry.Schema, s.options.Format)
-	switch {
-	case registry.Unavailable(err):
-		return nil, err
-	case err != nil:
-		return &writerSchema{err: fmt.Errorf("the schema with ID %s cannot be used: %w", id, err)}, nil
+	return s.accept(ctx, id, entry.Schema)
+}
+
+// accept parses the schema of id. Another registry has other schemas under the same IDs, so accept
+// checks the registry too. A landmark that is merely gone does not hold up a usable schema.
+func (s *writerSchemas) accept(ctx context.Context, id registry.ID, found registry.Schema) (*writerSchema, error) {
+	w, unusable := s.catalog.parse(ctx, found, s.options.Format)
+	if registry.Unavailable(unusable) {
+		return nil, unusable
 	}
-	s.offerLandmark(landmark{id, entry.Text})
+	err := s.checkRegistry(ctx, id)
+	switch {
+	case err != nil && (unusable != nil || !errors.Is(err, errNoEvidence)):
+		return nil, err
+	case unusable != nil:
+		return &writerSchema{err: fmt.Errorf("the schema with ID %s cannot be used: %w", id, unusable)}, nil
+	}
+	s.offerLandmark(landmark{id, found.Text})
 	return w, nil
 }
 
@@ -183,24 +195,29 @@ func (s *writerSchemas) offerLandmark(l landmark) {
 	}
 }
 
-// checkRegistry returns an error unless the registry shows that it is the one of this topic.
-func (s *writerSchemas) checkRegistry(ctx context.Context, unknown registry.ID) error {
+// checkRegistry returns an error unless the registry shows that it is the one of this topic. id is
+// the ID whose lookup is waiting.
+func (s *writerSchemas) checkRegistry(ctx context.Context, id registry.ID) error {
 	s.mu.Lock()
 	l := s.landmark
 	s.mu.Unlock()
 	if l.text == "" {
-		return s.checkSubjects(ctx, unknown)
+		return s.checkSubjects(ctx, id)
 	}
 	r := s.catalog.registry
 	entry, err := r.ByID(ctx, l.id)
-	if errors.Is(err, registry.ErrNotFound) || err == nil && entry.Text != l.text {
-		return r.Unavailablef("it does not know schema ID %s of topic %s, and has lost schema %s, which it had earlier; "+
-			"restore its data, or restart Weir if that schema was deleted on purpose", unknown, s.options.Topic, l.id)
+	switch {
+	case errors.Is(err, registry.ErrNotFound):
+		return r.Unavailablef("%w: it has no usable schema for ID %s of topic %s, and has lost schema %s, which it had earlier; "+
+			"restore its data, or restart Weir if that schema was deleted on purpose", errNoEvidence, id, s.options.Topic, l.id)
+	case err == nil && entry.Text != l.text:
+		return r.Unavailablef("its schema %s has changed, so its IDs may not be those of topic %s; "+
+			"restore its data, or restart Weir if the change is harmless", l.id, s.options.Topic)
 	}
 	return err
 }
 
-func (s *writerSchemas) checkSubjects(ctx context.Context, unknown registry.ID) error {
+func (s *writerSchemas) checkSubjects(ctx context.Context, id registry.ID) error {
 	if len(s.subjects) == 0 {
 		return nil
 	}
@@ -210,6 +227,6 @@ func (s *writerSchemas) checkSubjects(ctx context.Context, unknown registry.ID) 
 			return err
 		}
 	}
-	return r.Unavailablef("it knows neither schema ID %s of topic %s nor subject %s; check schema_registry.url, "+
-		"or set subject to the one that the producers use", unknown, s.options.Topic, s.subjects[0])
+	return r.Unavailablef("%w: it has no usable schema for ID %s of topic %s, and no subject %s; check schema_registry.url, "+
+		"or set subject to the one that the producers use", errNoEvidence, id, s.options.Topic, s.subjects[0])
 }

@@ -124,8 +124,8 @@ func (c *Catalog) describes(ctx context.Context, id int32, m schema.Message) (bo
 	if err != nil {
 		return false, optionErrorf("file", "the registered schema %d cannot be used: %v", id, err)
 	}
-	other, err := parsed.schema.At(m.Indexes())
-	return err == nil && reflect.DeepEqual(other.Type(), m.Type()) && len(Conflicts("FULL", m, other)) == 0, nil
+	other := Counterpart(parsed.schema, m.Name())
+	return other != nil && reflect.DeepEqual(other.Type(), m.Type()) && len(Conflicts("FULL", m, other)) == 0, nil
 }
 
 // explain turns a refusal into an OptionError, and returns any other err as it is.

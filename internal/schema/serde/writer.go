@@ -136,7 +136,7 @@ func (w *Writer) derive(ctx context.Context, name string, t *schema.Type) error 
 	if err != nil && !errors.Is(err, registry.ErrNotFound) {
 		return err
 	}
-	if f.name == Protobuf && latest.Version > 1 {
+	if latest.Version > 1 {
 		if found, err := w.findDerived(ctx, f, name, t); found || err != nil {
 			return err
 		}
@@ -148,8 +148,8 @@ func (w *Writer) derive(ctx context.Context, name string, t *schema.Type) error 
 	return w.propose(ctx, &draft{root: s})
 }
 
-// findDerived searches the subject for a schema that was derived from t. The text of a Protobuf
-// schema depends on the version before it, so an older pipeline would not derive its old text again.
+// findDerived searches the subject for a schema that was derived from t. A derived schema depends on
+// the version before it, so an older pipeline would not derive its old text from the latest one.
 func (w *Writer) findDerived(ctx context.Context, f format, name string, t *schema.Type) (bool, error) {
 	for v, err := range w.catalog.history(ctx, f.name, w.subject) {
 		if err != nil {

@@ -1,0 +1,80 @@
+package serde
+
+import (
+	"encoding/json"
+	"fmt"
+	"slices"
+
+	"github.com/weirstream/weir/internal/schema"
+)
+
+// messageDecoder decodes the payloads of one writer message, and adds Options.TypeField.
+type messageDecoder struct {
+	indexes []int
+	decoder schema.Decoder
+	// err is the error of every record of this message.
+	err error
+
+	// typeField is empty if the field is not wanted. members holds its JSON member for each name.
+	typeField string
+	members   map[string][]byte
+	name      string
+	// union is the decoder if the name differs between payloads.
+	union brancher
+}
+
+// brancher is a decoder of a top-level Avro union.
+type brancher interface {
+	// Branch returns the full name of the last decoded record.
+	Branch() string
+}
+
+func (r *Reader) newMessageDecoder(writer schema.Message, fields []string) *messageDecoder {
+	m := &messageDecoder{name: writer.Name()}
+	m.decoder, m.err = writer.NewDecoder(schema.DecodeOptions{Reader: r.messageFor(writer), Fields: fields})
+	field := r.options.TypeField
+	switch {
+	case field == "":
+	case writer.Type().Field(field) != nil:
+		m.err = fmt.Errorf("the record's schema has a field %s, which is also the type_field of the source", field)
+	case fields == nil || slices.Contains(fields, field):
+		m.typeField, m.members = field, map[string][]byte{}
+		m.union, _ = m.decoder.(brancher)
+	}
+	return m
+}
+
+func (m *messageDecoder) decode(dst, payload []byte) ([]byte, error) {
+	if m.err != nil {
+		return dst, m.err
+	}
+	out, err := m.decoder.Decode(dst, payload)
+	if err != nil {
+		return dst, err
+	}
+	if m.typeField == "" || out[len(dst)] != '{' {
+		return out, nil
+	}
+	if out = out[:len(out)-1]; len(out) > len(dst)+1 {
+		out = append(out, ',')
+	}
+	return append(append(out, m.typeMember()...), '}'), nil
+}
+
+func (m *messageDecoder) typeMember() []byte {
+	name := m.name
+	if m.union != nil {
+		name = m.union.Branch()
+	}
+	member := m.members[name]
+	if member == nil {
+		member = slices.Concat(jsonString(m.typeField), []byte{':'}, jsonString(name))
+		m.members[name] = member
+	}
+	return member
+}
+
+func jsonString(s string) []byte {
+	text, _ := json.Marshal(s) // a string always has a JSON form
+	return text
+}
