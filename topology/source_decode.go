@@ -53,7 +53,7 @@ func (c *compilation) skipUnreadFields() {
 			continue
 		}
 		read := fieldsRead{names: []string{}}
-		read.scope(s.extraction.scope)
+		read.add(s.extraction.program)
 		if read.stream(c.graph, s.Name); !read.whole {
 			slices.Sort(read.names)
 			s.decoding.Fields = slices.Compact(read.names)
@@ -68,10 +68,16 @@ type fieldsRead struct {
 	whole bool
 }
 
-func (f *fieldsRead) scope(s *expression.Scope) {
-	if s != nil {
-		names, whole := s.Members()
-		f.names, f.whole = append(f.names, names...), f.whole || whole
+// add adds the fields of an expression, which may be nil.
+func (f *fieldsRead) add(p *expression.Program) {
+	if p == nil {
+		return
+	}
+	for _, input := range p.Inputs() {
+		if name, isField := expression.FieldOf(input); isField {
+			f.names = append(f.names, name)
+		}
+		f.whole = f.whole || input == wholeValue
 	}
 }
 
@@ -84,8 +90,13 @@ func (f *fieldsRead) stream(g *Graph, name string) {
 		}
 		passes := o.compiled.PassesValues
 		f.whole = !o.isBranch && !o.compiled.OnlyExpressions || o.sides != nil || o.order != nil || passes && o.rows != nil
-		f.scope(o.Key.scopeOrNil())
-		if f.scope(o.scope); passes {
+		if o.Key != nil {
+			f.add(o.Key.program)
+		}
+		for _, e := range o.expressions {
+			f.add(e.program)
+		}
+		if passes {
 			f.stream(g, o.Name)
 		}
 	}

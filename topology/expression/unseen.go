@@ -47,7 +47,7 @@ func (s *Scope) watch(root ast.Node) {
 	ast.Walk(&root, &c)
 	names := slices.DeleteFunc(c.names, func(name string) bool { return Attribute(name) || slices.Contains(c.variables, name) })
 	for _, name := range append(names, c.members...) {
-		s.watchMember(name)
+		s.watchMember(s.recordName(name))
 	}
 }
 

@@ -90,7 +90,7 @@ func recordOf(shape *format.Shape, prefix string, members row.Schema, inherited 
 		path, t := prefix+c.Name, OfRowType(c.Type)
 		if inner := shape.Objects[path]; len(inner.Columns) > 0 && c.Type == row.Any {
 			t = recordOf(shape, path+".", inner, inherited)
-		} else if known := inherited(path); known != nil && RowType(known) == c.Type {
+		} else if known := inherited(path); known != nil && (RowType(known) == c.Type || c.Type == row.Any) {
 			t = known
 		}
 		record.Fields = append(record.Fields, schema.Field{Name: c.Name, Type: nullable(t)})
