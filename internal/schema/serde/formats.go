@@ -5,6 +5,7 @@ import (
 
 	"github.com/weirstream/weir/internal/schema"
 	"github.com/weirstream/weir/internal/schema/avro"
+	"github.com/weirstream/weir/internal/schema/jsonschema"
 	"github.com/weirstream/weir/internal/schema/protobuf"
 	"github.com/weirstream/weir/internal/schema/registry"
 )
@@ -19,6 +20,7 @@ type format struct {
 var formats = []format{
 	{avro.Format, Avro, registry.Avro},
 	{protobuf.Format, Protobuf, registry.Protobuf},
+	{jsonschema.Format, JSONSchema, registry.JSON},
 }
 
 func formatNamed(name string) (format, error) {
