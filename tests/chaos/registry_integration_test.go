@@ -1,0 +1,131 @@
+//go:build integration
+
+package chaos
+
+import (
+	"context"
+	"encoding/binary"
+	"fmt"
+	"math/rand/v2"
+	"net/http"
+	"path/filepath"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/twmb/avro"
+	"github.com/twmb/franz-go/pkg/sr"
+
+	"github.com/weirstream/weir/admin"
+	"github.com/weirstream/weir/internal/embedded"
+	"github.com/weirstream/weir/internal/testrun"
+	"github.com/weirstream/weir/tests/kafkatest"
+	"github.com/weirstream/weir/tests/ports"
+)
+
+// TestARegistryOutageOnlyCausesLag takes the registry down for longer than the transaction timeout,
+// while records of a schema arrive that the job does not know. OUTAGE sets the number of seconds.
+func TestARegistryOutageOnlyCausesLag(t *testing.T) {
+	t.Parallel()
+	must := func(err error) {
+		t.Helper()
+		if err != nil {
+			t.Fatal(err)
+		}
+	}
+	kafka, name, dir, address := kafkatest.Start(t), fmt.Sprintf("registry-%08x", rand.Uint32()), t.TempDir(), ports.Free(t)
+	weir, err := buildWeir()
+	must(err)
+	registry, err := embedded.StartRegistry()
+	must(err)
+	defer registry.Close()
+	web := &http.Client{Transport: &http.Transport{DisableKeepAlives: true}}
+	client, err := sr.NewClient(sr.URLs(registry.URL()), sr.HTTPClient(web))
+	must(err)
+	for _, topic := range []string{"-in", "-out", "-dead"} {
+		kafka.CreateExactTopic(name+topic, 2)
+	}
+	kafka.CreateExactTopic(name+"-weir-ledger", 1, "cleanup.policy=compact")
+
+	const accounts, round = 5, 500
+	register := func(more string) (produce func()) {
+		text := `{"type":"record","name":"Payment","fields":[{"name":"account","type":"long"},{"name":"cents","type":"long"}` + more + `]}`
+		s, err := client.CreateSchema(t.Context(), name+"-in-value", sr.Schema{Schema: text})
+		must(err)
+		return func() {
+			records := make([]kafkatest.Record, round)
+			for i := range records {
+				records[i].Partition = int32(i % 2)
+				records[i].Value, err = avro.MustParse(text).AppendEncode(binary.BigEndian.AppendUint32([]byte{0}, uint32(s.ID)), map[string]any{"account": i % accounts, "cents": 3})
+				must(err)
+			}
+			kafka.Produce(name+"-in", records...)
+		}
+	}
+	first := register("")
+	job := startProcess(t, filepath.Join(dir, "weir.log"), []string{
+		"JOB=" + name, "BROKER=" + kafka.Brokers()[0], "REGISTRY=" + registry.URL(), "DIR=" + dir, "WEIR__STATE__DIR=" + dir + "/state", "WEIR__HTTP__LISTEN=" + address,
+	}, weir, "run", "registry.yaml")
+	await := func(what string, ok func(admin.Status) bool) (s admin.Status) {
+		t.Helper()
+		kafka.Until(what, func(ctx context.Context) (err error) {
+			if s, err = admin.Fetch(ctx, web, address); err == nil && !ok(s) {
+				err = fmt.Errorf("the job is %s (%s), with the warnings %q", s.State, s.Reason, s.Warnings)
+			}
+			return err
+		})
+		return s
+	}
+	results := func(n int) (out []kafkatest.Record) {
+		t.Helper()
+		kafka.Until(fmt.Sprint(n, " results"), func(context.Context) error {
+			if out = kafka.ReadCommitted(name + "-out"); len(out) != n {
+				return fmt.Errorf("there are %d", len(out))
+			}
+			return nil
+		})
+		return out
+	}
+	namesRegistry := func(s admin.Status) bool { return strings.Contains(fmt.Sprint(s.Reason, s.Warnings), registry.URL()) }
+	first()
+	results(round)
+
+	second := register(`,{"name":"note","type":"string","default":""}`)
+	registry.SetAvailable(false)
+	second()
+	before := await("a warning about the registry", namesRegistry)
+	t.Log(before.Warnings)
+	end := time.Now().Add(time.Duration(testrun.Number(t, "OUTAGE", 11)) * time.Second)
+	time.Sleep(time.Until(end)) // the outage
+	after := await("a checkpoint during the outage", func(s admin.Status) bool {
+		return namesRegistry(s) && s.Checkpoints.Committed != nil && s.Checkpoints.Committed.Time.After(end)
+	})
+	results(round)
+	registry.SetAvailable(true)
+	results(2 * round)
+	if s := await("the end of the warning", func(s admin.Status) bool { return !namesRegistry(s) }); s.Attempt != before.Attempt || after.Attempt != before.Attempt {
+		t.Errorf("the outage caused a restart: %+v", s.Failures)
+	}
+
+	registry.SetAvailable(false)
+	first()
+	must(job.Kill())
+	must(job.Start())
+	t.Log(await("a start that waits", func(s admin.Status) bool { return s.State == admin.Starting && namesRegistry(s) }).Reason)
+	registry.SetAvailable(true)
+	out := results(3 * round)
+	s, err := client.SchemaByID(t.Context(), int(binary.BigEndian.Uint32(out[0].Value[1:])))
+	must(err)
+	written, counts := avro.MustParse(s.Schema), map[string]int64{}
+	for _, r := range out {
+		var got map[string]any
+		_, err := written.Decode(r.Value[5:], &got)
+		must(err)
+		if counts[string(r.Key)]++; got["n"] != counts[string(r.Key)] || got["cents"] != 3*counts[string(r.Key)] {
+			t.Fatalf("result %d of account %s is %v", counts[string(r.Key)], r.Key, got)
+		}
+	}
+	if dead := kafka.ReadCommitted(name + "-dead"); len(dead) > 0 {
+		t.Errorf("there are %d dead letters", len(dead))
+	}
+}
