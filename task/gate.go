@@ -8,7 +8,7 @@ import (
 	"github.com/weirstream/weir/topology"
 )
 
-// gate is a Source that holds a batch back until the steps that read it are ready, such as one that
+// gate is a Source that holds a batch back until the step that reads it is ready, such as one that
 // waits for a schema. The subtask has not seen that batch, so barriers pass and keep the offsets
 // before it.
 type gate struct {
@@ -36,13 +36,19 @@ func (g *gate) Poll() *record.Batch {
 	if b == nil {
 		return nil
 	}
-	for _, t := range g.plan.Sources[b.At.Source].Out {
-		if t.Kind == topology.ToStep && g.steps[t.Index] != nil && !g.steps[t.Index].Ready(b.Records) {
-			return nil
-		}
+	if op := g.behind(b.At.Source); op != nil && !op.Ready(b.Records) {
+		return nil
 	}
 	g.held = nil
 	return b
+}
+
+// behind returns the gated operator that takes the records of a source, or nil.
+func (g *gate) behind(source int32) topology.Gated {
+	if out := g.plan.Sources[source].Out; len(out) == 1 && out[0].Kind == topology.ToStep {
+		return g.steps[out[0].Index]
+	}
+	return nil
 }
 
 // holds reports whether a batch is waiting. It is false for a nil gate.

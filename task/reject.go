@@ -10,11 +10,15 @@ import (
 // reject deals with a record that step i cannot process, by the policy of the source that it comes from.
 func (s *Subtask) reject(i int, r *record.Record, cause error) error {
 	st := &s.opts.Plan.Steps[i]
+	rejection := st.Rejection(r.Source)
 	if errors.As(cause, new(lateError)) {
 		s.stats.Steps[i].Late.Add(1)
-		return s.applyPolicy(st.Chain, st.Name, st.Late(r.Source), r, cause)
+		rejection = st.Late(r.Source)
 	}
-	return s.applyPolicy(st.Chain, st.Name, st.Rejection(r.Source), r, cause)
+	if st.Partial && rejection.Policy == topology.DeadLetter {
+		r = s.gate.behind(r.Source).Complete(r)
+	}
+	return s.applyPolicy(st.Chain, st.Name, rejection, r, cause)
 }
 
 // lateError marks the cause of a rejection to which on_late applies.

@@ -27,6 +27,9 @@ type Gated interface {
 	// Ready reports whether Process can take the records. It never blocks. After false, the operator
 	// calls OperatorContext.Wake when it is worth asking again.
 	Ready(records []record.Record) bool
+	// Complete returns r with the fields that Process has skipped. r comes from the last batch, whose
+	// bytes must still be valid.
+	Complete(r *record.Record) *record.Record
 }
 
 // OperatorContext is what an operator is built with.

@@ -79,8 +79,11 @@ type Step struct {
 	// Async is true if the operator implements verb.Async. The step is then the first of its chain,
 	// and the only one that the chain's inputs lead to.
 	Async bool
-	// Gated is true if the operator implements Gated. Only sources lead to the step.
+	// Gated is true if the operator implements Gated. The step is then the only target of a source.
 	Gated bool
+	// Partial is true if the step's input may lack fields that a source has skipped. A dead letter then
+	// needs Gated.Complete.
+	Partial bool
 }
 
 // Late returns what becomes of a late record of the given source.

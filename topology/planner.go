@@ -218,7 +218,7 @@ func (s *stream) values() string {
 // append adds a step behind s and returns the stream of its results.
 func (p *planner) append(s *stream, st Step) *stream {
 	st.Chain, st.Along = s.chain, p.route(s.route)
-	st.Takes += s.values()
+	st.Takes, st.Partial = st.Takes+s.values(), s.partial != ""
 	if s.shape.Timed && s.chain > 0 {
 		st.Takes += " with event time"
 	}

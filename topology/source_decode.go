@@ -45,18 +45,15 @@ func (s *SourceNode) format() string {
 
 // skipUnreadFields lets each source with a schema decode only the fields that are read.
 func (c *compilation) skipUnreadFields() {
-	if c.keepsDeadLetters() {
-		return // a dead letter has the value as the operator got it
-	}
 	for _, s := range c.graph.Sources {
 		if !s.decoding.CanSkip() || s.rows != nil {
 			continue
 		}
-		read := fieldsRead{names: []string{}}
+		read := fieldsRead{names: []string{}, deadLetters: c.keepsDeadLetters()}
 		read.add(s.extraction.program)
 		if read.stream(c.graph, s.Name); !read.whole {
 			slices.Sort(read.names)
-			s.decoding.Fields = slices.Compact(read.names)
+			s.decoding.Fields, s.decoding.Completes = slices.Compact(read.names), read.deadLetters
 		}
 	}
 }
@@ -66,6 +63,9 @@ func (c *compilation) skipUnreadFields() {
 type fieldsRead struct {
 	names []string
 	whole bool
+	// deadLetters is true if a rejected record needs all its fields. Only the chain of the sources can
+	// decode them afterwards, so a value that may leave that chain counts as read whole.
+	deadLetters bool
 }
 
 // add adds the fields of an expression, which may be nil.
@@ -89,7 +89,8 @@ func (f *fieldsRead) stream(g *Graph, name string) {
 			continue
 		}
 		passes := o.compiled.PassesValues
-		f.whole = !o.isBranch && !o.compiled.OnlyExpressions || o.sides != nil || o.order != nil || passes && o.rows != nil
+		stores := !o.isBranch && !o.compiled.OnlyExpressions || o.sides != nil || o.order != nil || passes && o.rows != nil
+		f.whole = stores || f.deadLetters && (o.Keyed || o.compiled.Async || len(o.From) > 1)
 		if o.Key != nil {
 			f.add(o.Key.program)
 		}

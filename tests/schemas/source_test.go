@@ -127,6 +127,18 @@ sinks: {out: {from: m, topic: out}}`, offline.Options{}).run(values(append(bad, 
 	}
 }
 
+func TestADeadLetterHasTheSkippedFields(t *testing.T) {
+	r := newRig(t)
+	write := r.avro("in-value", orderSchema(""))
+	corrupt := bytes.Replace(write(order(0, "3", noon)), []byte("Oslo"), []byte("Osl\xff"), 1)
+	j := r.start(`
+sources: {in: {topic: in, format: avro, on_error: dead_letter, dead_letter: dead}}
+operators: {f: {from: in, filter: id < 9}, m: {from: f, map: {rest: 7 % id}}}
+sinks: {out: {from: m, topic: out}}`, offline.Options{}).run(values(write(order(9, "1", noon)), write(order(0, "2", noon)), corrupt, write(order(4, "1", noon)))...)
+	j.want("out", `{"rest":3}`)
+	j.want("dead", `{"id":0,"total":2.00,"at":"2026-01-31T12:00:00.000001Z","buyer":{"city":"Oslo","credit":0.10},"tags":["a"]}`, string(corrupt))
+}
+
 func TestKeysAreEqualWhateverTheirSchemaID(t *testing.T) {
 	r := newRig(t)
 	key := `{"type":"record","name":"Key","fields":[{"name":"id","type":"%s"}]}`
@@ -195,7 +207,8 @@ func TestOnlyFieldsThatNothingStoresAreSkipped(t *testing.T) {
 		{"table: true", "o: {from: in, map: {a: id}}", all},
 		{"", "f: {from: in, filter: id > 1, table: true}, o: {from: f, map: {a: id}}", all},
 		{"time: {disorder: 1s}", "o: {from: in, key: id, aggregate: {n: count()}}", all},
-		{"on_error: dead_letter, dead_letter: dead", "o: {from: in, map: {a: id}}", all},
+		{"on_error: dead_letter, dead_letter: dead", "r: {from: in, route: {big: total > 9, _rest: true}}, o: {from: r.big, map: {a: id}}", "[id, total]"},
+		{"on_error: dead_letter, dead_letter: dead", "o: {from: in, key: id, aggregate: {n: count()}}", all},
 	} {
 		g := r.graph(fmt.Sprintf("sources: {in: {topic: in, format: avro, %s}}\noperators: {%s}\nsinks: {out: {from: o, topic: out}}", c[0], c[1]))
 		plan, err := topology.NewPlan(g, topology.Partitions{"in": 1, "out": 1, "dead": 1}, 1)

@@ -43,6 +43,8 @@ type Source struct {
 	Envelope string
 	// Fields lists the only top-level fields that the pipeline reads. It is nil for all.
 	Fields []string
+	// Completes is true if dead letters need the other fields too; see Operator.Complete.
+	Completes bool
 
 	value, key part
 	unwrapping envelope.Options

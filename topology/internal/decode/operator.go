@@ -1,7 +1,9 @@
 package decode
 
 import (
+	"cmp"
 	"fmt"
+	"slices"
 
 	"github.com/weirstream/weir/internal/schema/envelope"
 	"github.com/weirstream/weir/internal/schema/serde"
@@ -20,6 +22,10 @@ type Operator struct {
 	// values and keys are nil for a format without schemas, and envelope is nil without an envelope.
 	values, keys *serde.Decoder
 	envelope     *envelope.Unwrapper
+	// whole decodes all fields, and batch holds the records before decoding. Both are nil unless the
+	// source Completes.
+	whole *serde.Decoder
+	batch []record.Record
 	// decoded, unwrapped and canonical hold the intermediate forms of one key or value.
 	decoded, unwrapped, canonical []byte
 }
@@ -38,6 +44,9 @@ func (s *Source) New(reject step.Reject, wake func()) (o *Operator, err error) {
 	if o.keys, err = s.key.decoder(nil, wake); err != nil {
 		return nil, err
 	}
+	if s.Completes {
+		o.whole = s.value.reader.NewDecoder(nil, wake)
+	}
 	if s.Envelope != "" {
 		o.envelope, err = envelope.New(s.Envelope, s.unwrapping)
 	}
@@ -55,8 +64,29 @@ func (p *part) decoder(fields []string, wake func()) (d *serde.Decoder, err erro
 
 // Ready reports whether the schemas of all records are known, and starts the lookups of the others.
 func (o *Operator) Ready(records []record.Record) bool {
-	keys := o.keys == nil || o.keys.Ready(records)
-	return (o.values == nil || o.values.Ready(records)) && keys
+	ready := true
+	for _, d := range [...]*serde.Decoder{o.keys, o.values, o.whole} {
+		ready = (d == nil || d.Ready(records)) && ready
+	}
+	if o.whole != nil {
+		o.batch = append(o.batch[:0], records...)
+	}
+	return ready
+}
+
+// Complete returns r with all fields of its value. If a skipped field is corrupt, the value has the
+// bytes of the topic instead.
+func (o *Operator) Complete(r *record.Record) *record.Record {
+	i, found := slices.BinarySearchFunc(o.batch, r.Offset, func(r record.Record, offset int64) int { return cmp.Compare(r.Offset, offset) })
+	if !found || r.Value == nil {
+		return r
+	}
+	complete := *r
+	var err error
+	if complete.Value, err = o.whole.Decode(nil, &o.batch[i]); err != nil {
+		complete.Value, complete.Headers = o.batch[i].Value, o.batch[i].Headers
+	}
+	return &complete
 }
 
 // Apply implements step.Func. After an error r is unchanged, so its dead letter is the original.
