@@ -359,3 +359,6 @@ func (c *Consumer) sameTopic(ctx context.Context, p *partition) error {
 	}
 	return nil
 }
+
+// TopicID returns the ID of the topic of a source, or zero if the brokers report none.
+func (c *Consumer) TopicID(source int) record.TopicID { return c.ids[source] }

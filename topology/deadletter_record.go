@@ -46,6 +46,9 @@ func (p *Plan) DeadLetter(name string, r *record.Record, cause error) record.Rec
 		source := p.Sources[r.Source]
 		about = append(about, [2]string{"weir.source", source.Name}, [2]string{"weir.topic", source.Topic},
 			[2]string{"weir.partition", fmt.Sprint(r.Partition)}, [2]string{"weir.offset", fmt.Sprint(r.Offset)})
+		if !source.TopicID.IsZero() {
+			about = append(about, [2]string{"weir.topic_id", source.TopicID.String()}, [2]string{"weir.job", p.Job})
+		}
 	}
 	for _, h := range about {
 		dead.Headers = append(dead.Headers, record.Header{Key: []byte(h[0]), Value: []byte(h[1])})

@@ -30,6 +30,8 @@ type Plan struct {
 // Source is a topic to read. Sources belong to chain 0.
 type Source struct {
 	Name, Topic string
+	// TopicID goes into dead letters. The job sets it before it runs the plan; zero means unknown.
+	TopicID record.TopicID
 	// Start is where a partition is read from that no checkpoint knows.
 	Start Start
 	// Owner is the subtask that reads each partition.

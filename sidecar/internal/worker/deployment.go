@@ -175,7 +175,13 @@ func (dep *Deployment) buildConsumer(ctx context.Context) (err error) {
 		Prefetch: set.Buffers.Prefetch, FetchBytes: set.Buffers.FetchBytes, MaxWait: set.Buffers.FetchWait, Linger: linger, Discovery: set.Discovery,
 		UnheardAfter: unreachableTimeout(set), MissingAfter: set.Timeouts.Missing, Logger: set.Logger,
 	})
-	return err
+	if err != nil {
+		return err
+	}
+	for i := range dep.plan.Sources {
+		dep.plan.Sources[i].TopicID = dep.consumer.TopicID(i)
+	}
+	return nil
 }
 
 // owner is the subtask of a partition if it is one of this instance; a partition that the plan did not know, added since, goes
