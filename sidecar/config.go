@@ -31,7 +31,7 @@ func FromConfig(c *config.Config, version string, logger *slog.Logger) (Settings
 	}
 	memory := process.MemoryLimit(c, logger)
 	s := Settings{
-		Job: c.Job, Instance: instance, Version: version, Kafka: connection(c),
+		Job: c.Job, Instance: instance, Version: version, Kafka: Connection(c),
 		Timeouts:  Timeouts{Start: c.Kafka.StartTimeout, Transaction: c.Kafka.TransactionTimeout, Shutdown: c.ShutdownTimeout},
 		Discovery: c.Kafka.PartitionDiscovery,
 		Group:     c.ConsumerGroup(), Ledger: c.LedgerTopic(), Graph: c.Graph, Subtasks: c.JobSubtasks(), Logger: logger,
@@ -79,7 +79,8 @@ func clustering(c *config.Cluster) *Clustering {
 	return s
 }
 
-func connection(c *config.Config) kafka.Options {
+// Connection returns how a configuration reaches Kafka.
+func Connection(c *config.Config) kafka.Options {
 	return kafka.Options{
 		Brokers: c.Kafka.Brokers, ClientID: c.Kafka.ClientID, Rack: c.Kafka.ClientRack,
 		TLS: kafka.TLS{

@@ -13,7 +13,7 @@ import (
 func Partitions(ctx context.Context, c *config.Config, topics []string) (topology.Partitions, error) {
 	ctx, cancel := context.WithTimeout(ctx, c.Kafka.StartTimeout)
 	defer cancel()
-	cluster, err := kafka.Open(ctx, connection(c), topics...)
+	cluster, err := kafka.Open(ctx, Connection(c), topics...)
 	if err != nil {
 		return nil, err
 	}

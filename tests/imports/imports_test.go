@@ -55,6 +55,8 @@ var leaves = map[string][]string{
 	"internal/memstate":     {"record"},
 	"internal/offline":      {"record", "topology", "task", "exchange", "internal/memstate"},
 	"internal/pipelinetest": {"record", "topology", "config", "task", "internal/offline"},
+	"internal/scan":         {"record", "internal/kafka"},
+	"internal/dlq":          {"record", "topology", "internal/kafka", "internal/scan"},
 	"internal/peer":         {"internal/seldom"},
 	"internal/planted":      {"record"},
 	"internal/cli":          {everything},
@@ -78,8 +80,10 @@ var homes = map[string][]string{
 	"github.com/twmb/franz-go/pkg/kfake": {"internal/embedded", "tests"},
 	"github.com/twmb/franz-go/pkg/kerr":  {"internal/embedded", "internal/kafka", "tests"},
 	"github.com/twmb/franz-go/pkg/sr":    {"internal/embedded", "internal/schema/registry", "tests"},
+	"github.com/twmb/franz-go/pkg/kerr":  {"internal/embedded", "internal/kafka", "internal/scan", "internal/dlq", "tests"},
 	"github.com/aws":                     {"internal/kafka"},
-	"github.com/twmb/franz-go":           {"internal/embedded", "tests"},
+	// Commands that read and write outside a job need a whole client, which the record path is not.
+	"github.com/twmb/franz-go": {"internal/embedded", "internal/kafka", "internal/scan", "internal/dlq", "tests"},
 }
 
 const everything = "*"

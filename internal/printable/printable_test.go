@@ -1,0 +1,30 @@
+package printable
+
+import (
+	"encoding/json"
+	"strings"
+	"testing"
+	"unicode/utf8"
+)
+
+func TestText(t *testing.T) {
+	got := Text("ä \"a\"\x1b[2J\n\xff\u009b\u202e\x7f")
+	if want := `ä "a"\x1b[2J\n\xff\u009b\u202e\x7f`; got != want {
+		t.Errorf("got %s, want %s", got, want)
+	}
+}
+
+func FuzzEscapes(f *testing.F) {
+	f.Add("a\x1b\u009b\u202e\x7f\xff😀\\")
+	f.Fuzz(func(t *testing.T, s string) {
+		if got := Text(s); strings.ContainsFunc(got, unsafe) || !utf8.ValidString(got) {
+			t.Errorf("Text gives %q", got)
+		}
+		s = strings.ToValidUTF8(s, "")
+		text, _ := json.Marshal(s)
+		var back string
+		if err := json.Unmarshal(JSON(text), &back); err != nil || back != s || strings.ContainsFunc(string(JSON(text)), unsafe) {
+			t.Errorf("JSON gives %q: %v", JSON(text), err)
+		}
+	})
+}
