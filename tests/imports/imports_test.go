@@ -78,7 +78,6 @@ var homes = map[string][]string{
 	"github.com/cockroachdb/apd":         {"topology/internal/decimal"},
 	"github.com/expr-lang/expr":          {"topology/expression"},
 	"github.com/twmb/franz-go/pkg/kfake": {"internal/embedded", "tests"},
-	"github.com/twmb/franz-go/pkg/kerr":  {"internal/embedded", "internal/kafka", "tests"},
 	"github.com/twmb/franz-go/pkg/sr":    {"internal/embedded", "internal/schema/registry", "tests"},
 	"github.com/twmb/franz-go/pkg/kerr":  {"internal/embedded", "internal/kafka", "internal/scan", "internal/dlq", "tests"},
 	"github.com/aws":                     {"internal/kafka"},

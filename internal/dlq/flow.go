@@ -1,0 +1,218 @@
+package dlq
+
+import (
+	"fmt"
+	"maps"
+	"regexp"
+	"slices"
+	"strings"
+
+	"github.com/weirstream/weir/topology"
+)
+
+// flow tells from the plan of a pipeline what an input record has done before it failed. It
+// assumes the worst of every step that it does not know.
+type flow struct {
+	graph *topology.Graph
+	plan  *topology.Plan
+	// traits has an entry for each step of the plan.
+	traits []traits
+}
+
+// traits describe a step.
+type traits struct {
+	// remembers is true if a record that passes leaves a trace in state or at a service.
+	remembers bool
+	// expands is true if a record may have several results.
+	expands bool
+	// atomic is true if a record that the step rejects leaves no trace and has no result.
+	atomic bool
+	// preserves is true if results have the key, value and headers of their record.
+	preserves bool
+	// chooses is true if a result goes on to only one of the step's targets.
+	chooses bool
+}
+
+func newFlow(g *topology.Graph) (*flow, error) {
+	partitions := topology.Partitions{}
+	inputs, outputs := g.Topics()
+	for _, topic := range slices.Concat(inputs, outputs) {
+		partitions[topic] = 1
+	}
+	plan, err := topology.NewPlan(g, partitions, 1)
+	if err != nil {
+		return nil, err
+	}
+	f := &flow{graph: g, plan: plan}
+	for i := range plan.Steps {
+		f.traits = append(f.traits, f.traitsOf(&plan.Steps[i]))
+	}
+	return f, nil
+}
+
+func (f *flow) traitsOf(s *topology.Step) traits {
+	if i := slices.IndexFunc(f.graph.Operators, func(o topology.OperatorNode) bool { return o.Name == s.Name }); i >= 0 {
+		return traitsOfVerb(&f.graph.Operators[i])
+	}
+	owner, suffix, _ := strings.Cut(s.Name, ".")
+	switch {
+	case slices.Contains([]string{"time", "order", "main", "number"}, suffix), suffix == "key" && s.Does == "key key":
+		return traits{atomic: true, preserves: true}
+	case s.Keyed:
+		// The rows of a source are checked before they are stored.
+		isSource := slices.ContainsFunc(f.graph.Sources, func(n topology.SourceNode) bool { return n.Name == owner })
+		return traits{remembers: true, expands: true, atomic: isSource}
+	}
+	return traits{atomic: true}
+}
+
+func traitsOfVerb(o *topology.OperatorNode) traits {
+	switch o.Verb {
+	case "filter", "branch", "route":
+		return traits{atomic: true, preserves: true, chooses: o.Verb == "route"}
+	case "map", "set":
+		return traits{atomic: true}
+	case "flat_map":
+		return traits{atomic: true, expands: true}
+	case "process", "deduplicate":
+		return traits{remembers: true, expands: true, atomic: true}
+	case "aggregate":
+		// A window with provisional rows can fail after it has added the record.
+		return traits{remembers: true, expands: true, atomic: o.State != nil || !strings.Contains(o.Does, "every_update")}
+	}
+	return traits{remembers: true, expands: true}
+}
+
+// failure is the rejection of a record by a step or a sink.
+type failure struct {
+	step string
+	late lateness
+}
+
+type lateness uint8
+
+const (
+	notLate lateness = iota
+	// whollyLate means that the step has not used the record.
+	whollyLate
+	// partlyLate means that the record has counted in some of its windows.
+	partlyLate
+)
+
+var missedWindows = regexp.MustCompile(`, so (\d+) of its (\d+) windows had closed`)
+
+func failureOf(l *letter) failure {
+	if !strings.HasPrefix(l.message, "the record is late: ") {
+		return failure{l.step, notLate}
+	}
+	if m := missedWindows.FindStringSubmatch(l.message); m != nil && m[1] != m[2] {
+		return failure{l.step, partlyLate}
+	}
+	return failure{l.step, whollyLate}
+}
+
+// named returns the steps and outputs that a dead letter may mean by name. A sink and an operator
+// can have the same name.
+func (f *flow) named(name string) (nodes []topology.Target) {
+	names := []string{name}
+	owner, _, _ := strings.Cut(name, ".")
+	for i := range f.graph.Operators {
+		if o := &f.graph.Operators[i]; o.Previously != "" && o.Previously == owner {
+			names = append(names, o.Name+name[len(owner):])
+		}
+	}
+	for i := range f.plan.Steps {
+		if slices.Contains(names, f.plan.Steps[i].Name) {
+			nodes = append(nodes, topology.Target{Kind: topology.ToStep, Index: i})
+		}
+	}
+	for i, out := range f.plan.Outputs {
+		if slices.ContainsFunc(out.Refusals, func(r topology.Refusal) bool { return r.Sink == name }) {
+			nodes = append(nodes, topology.Target{Kind: topology.ToOutput, Index: i})
+		}
+	}
+	return nodes
+}
+
+// maxReadings limits the combinations of ambiguous names that are examined.
+const maxReadings = 64
+
+// processed returns why a record of topic may have had an effect in spite of its failures. It
+// returns "" if the record has had none.
+func (f *flow) processed(topic string, failures []failure) string {
+	readings := []map[topology.Target]bool{{}}
+	for _, fail := range failures {
+		nodes := slices.DeleteFunc(f.named(fail.step), func(n topology.Target) bool { return f.walk(topic, nil, nil).copies[n] == 0 })
+		if len(nodes) == 0 || len(nodes)*len(readings) > maxReadings {
+			return fmt.Sprintf("the pipeline has no single step %s behind topic %s, so the path of the record is unknown", fail.step, topic)
+		}
+		var next []map[topology.Target]bool
+		for _, node := range nodes {
+			for _, r := range readings {
+				r = maps.Clone(r)
+				stopped, seen := r[node]
+				r[node] = f.stops(node, fail.late) && (stopped || !seen)
+				next = append(next, r)
+			}
+		}
+		readings = next
+	}
+	for _, failed := range readings {
+		if effect := f.walk(topic, failed, f.notChosen(topic, failed)).effect; effect != "" {
+			return effect
+		}
+	}
+	return ""
+}
+
+// stops reports whether a record that node has rejected has left no trace there.
+func (f *flow) stops(node topology.Target, late lateness) bool {
+	if node.Kind == topology.ToOutput {
+		return true
+	}
+	step := &f.plan.Steps[node.Index]
+	if late != notLate && step.Lates != nil {
+		return late == whollyLate
+	}
+	return f.traits[node.Index].atomic
+}
+
+// notChosen returns the branches of routes that a record cannot have taken, because it has failed
+// behind another branch.
+func (f *flow) notChosen(topic string, failed map[topology.Target]bool) (closed []topology.Target) {
+	copies := f.walk(topic, nil, nil).copies
+	for i, t := range f.traits {
+		if !t.chooses || copies[topology.Target{Kind: topology.ToStep, Index: i}] != 1 {
+			continue
+		}
+		branches := f.plan.Steps[i].Out
+		for j := range branches {
+			without := f.walk(topic, nil, branches[j:j+1]).copies
+			if slices.ContainsFunc(slices.Collect(maps.Keys(failed)), func(n topology.Target) bool { return without[n] == 0 }) {
+				closed = slices.Concat(closed, branches[:j], branches[j+1:])
+			}
+		}
+	}
+	return closed
+}
+
+// preserved reports whether the dead letters of a step have the key, value and headers of their
+// input record in topic.
+func (f *flow) preserved(topic, step string) bool {
+	w, nodes := f.walk(topic, nil, nil), f.named(step)
+	return slices.ContainsFunc(nodes, func(n topology.Target) bool { return w.copies[n] > 0 }) &&
+		!slices.ContainsFunc(nodes, func(n topology.Target) bool { return w.changed[n] })
+}
+
+// table returns a source or an operator that keeps the last record of each key of topic, or "".
+func (f *flow) table(topic string) string {
+	w := f.walk(topic, nil, nil)
+	for i := range f.plan.Steps {
+		owner, suffix, _ := strings.Cut(f.plan.Steps[i].Name, ".")
+		computed := slices.ContainsFunc(f.graph.Operators, func(o topology.OperatorNode) bool { return o.Name == owner && o.Keyed })
+		if suffix == "rows" && !computed && w.copies[topology.Target{Kind: topology.ToStep, Index: i}] > 0 {
+			return owner
+		}
+	}
+	return ""
+}

@@ -1,0 +1,108 @@
+package dlq
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"slices"
+	"strings"
+)
+
+// The risks that a user can accept.
+const (
+	// Duplicates means that the job may process a record for the second time.
+	Duplicates = "duplicates"
+	// Overwrites means that an old row may replace a newer one.
+	Overwrites = "overwrites"
+	// Late means that the record is probably behind the watermark.
+	Late = "late"
+	// Copies means that a dead letter is sent in place of an input record that is gone.
+	Copies = "copies"
+)
+
+// Risks returns the names of all risks.
+func Risks() []string { return []string{Duplicates, Overwrites, Late, Copies} }
+
+// Risk is a possible harm of redriving some dead letters.
+type Risk struct {
+	Name     string `json:"name"`
+	Accepted bool   `json:"accepted"`
+	// Cause is the ID of the cause of the dead letters, and Count is their number.
+	Cause  string `json:"cause"`
+	Count  int    `json:"count"`
+	Reason string `json:"reason"`
+}
+
+// assess adds the risks of the pending dead letters to the report. They are sorted by origin.
+func (r *run) assess(ctx context.Context) {
+	counts, byTopic, byFailures := map[Risk]int{}, map[string][]Risk{}, map[string]string{}
+	for rest := r.pending; len(rest) > 0; {
+		origin, n := rest[0].origin, 1
+		for n < len(rest) && rest[n].origin == origin {
+			n++
+		}
+		siblings := rest[:n]
+		if rest = rest[n:]; r.target(origin) != origin.Topic {
+			continue
+		}
+		if _, known := byTopic[origin.Topic]; !known {
+			byTopic[origin.Topic] = r.risksOfTopic(ctx, origin.Topic)
+		}
+		risks := byTopic[origin.Topic]
+		if reason := r.processed(byFailures, siblings); reason != "" {
+			risks = append(slices.Clip(risks), Risk{Name: Duplicates, Reason: reason})
+		}
+		for _, risk := range risks {
+			for i := range siblings {
+				risk.Cause = siblings[i].kind.cause
+				counts[risk]++
+			}
+		}
+	}
+	for risk, count := range counts {
+		risk.Count, risk.Accepted = count, slices.Contains(r.Accept, risk.Name)
+		r.report.Risks = append(r.report.Risks, risk)
+	}
+	slices.SortFunc(r.report.Risks, func(a, b Risk) int {
+		return cmp.Or(cmp.Compare(a.Name, b.Name), cmp.Compare(a.Cause, b.Cause), cmp.Compare(a.Reason, b.Reason))
+	})
+}
+
+// processed is flow.processed for the dead letters of one origin. cache has earlier answers.
+func (r *run) processed(cache map[string]string, siblings []pending) string {
+	var failures []failure
+	for i := range siblings {
+		if f := siblings[i].kind.failure; !slices.Contains(failures, f) {
+			failures = append(failures, f)
+		}
+	}
+	topic := siblings[0].origin.Topic
+	key := fmt.Sprintf("%s %#v", topic, failures)
+	reason, known := cache[key]
+	if !known {
+		reason = r.flow.processed(topic, failures)
+		cache[key] = reason
+	}
+	return reason
+}
+
+// risksOfTopic returns the risks of writing any old record to an input topic.
+func (r *run) risksOfTopic(ctx context.Context, topic string) (risks []Risk) {
+	const older = "so an old record can replace a newer one with the same key"
+	policy := r.settings(ctx, topic)[cleanupPolicy]
+	switch table := r.flow.table(topic); {
+	case table != "":
+		risks = append(risks, Risk{Name: Overwrites, Reason: table + " is a table, " + older})
+	case strings.Contains(policy, "compact"):
+		risks = append(risks, Risk{Name: Overwrites, Reason: "topic " + topic + " is compacted, " + older})
+	case policy == "":
+		risks = append(risks, Risk{Name: Overwrites, Reason: "topic " + topic + " may be compacted, " + older + "; DescribeConfigs on it would tell"})
+	}
+	for i := range r.Graph.Sources {
+		if s := &r.Graph.Sources[i]; s.Topic == topic && s.OnLate != nil {
+			reason := fmt.Sprintf("the record keeps its event time, so it will probably be late, and source %s has on_late: %s", s.Name, s.OnLate.Policy)
+			risks = append(risks, Risk{Name: Late, Reason: reason})
+		}
+	}
+	return risks
+}

@@ -1,0 +1,86 @@
+package dlq
+
+import (
+	"slices"
+
+	"github.com/weirstream/weir/topology"
+)
+
+// many stands for any number of copies above one.
+const many = 2
+
+// walk follows one input record through a plan, as if every filter let it pass.
+type walk struct {
+	*flow
+	// failed has the nodes that rejected the record, with true where that left no trace.
+	failed map[topology.Target]bool
+	// closed are the nodes that the record does not enter.
+	closed []topology.Target
+
+	// copies is how many results of the record may arrive at each node: 0, 1 or many.
+	copies map[topology.Target]int
+	// changed is true for the nodes at which a result may differ from the record.
+	changed map[topology.Target]bool
+	// effect describes the first lasting effect that was found.
+	effect string
+}
+
+func (f *flow) walk(topic string, failed map[topology.Target]bool, closed []topology.Target) *walk {
+	w := &walk{flow: f, failed: failed, closed: closed, copies: map[topology.Target]int{}, changed: map[topology.Target]bool{}}
+	for _, s := range f.plan.Sources {
+		if s.Topic == topic {
+			w.send(s.Out, 1, false)
+		}
+	}
+	return w
+}
+
+// send adds n copies at each target. A node is visited again only if its state changes, which
+// happens at most three times.
+func (w *walk) send(targets []topology.Target, n int, changed bool) {
+	for _, t := range targets {
+		before, wasChanged := w.copies[t], w.changed[t]
+		if slices.Contains(w.closed, t) {
+			continue
+		}
+		w.copies[t], w.changed[t] = min(before+n, many), wasChanged || changed
+		if (w.copies[t] != before || w.changed[t] != wasChanged) && w.passing(t, w.copies[t]) > 0 {
+			w.pass(t, w.passing(t, w.copies[t])-w.passing(t, before))
+		}
+	}
+}
+
+// passing returns how many copies leave a node at which some arrive. A failure accounts for one
+// copy, so it says nothing about many.
+func (w *walk) passing(t topology.Target, arriving int) int {
+	switch {
+	case arriving == 0, arriving == 1 && w.failed[t]:
+		return 0
+	case t.Kind == topology.ToStep && w.traits[t.Index].expands:
+		return many
+	}
+	return arriving
+}
+
+func (w *walk) pass(t topology.Target, n int) {
+	switch t.Kind {
+	case topology.ToEdge:
+		w.send(w.plan.Edges[t.Index].Out, n, w.changed[t])
+	case topology.ToOutput:
+		w.note("topic " + w.plan.Outputs[t.Index].Topic + " may already have a result of the record")
+	case topology.ToStep:
+		step, traits := &w.plan.Steps[t.Index], w.traits[t.Index]
+		if traits.remembers && step.Async {
+			w.note("the service of " + step.Name + " may already have processed the record, and would get it with a new ID")
+		} else if traits.remembers {
+			w.note(step.Name + " may already have the record in its state")
+		}
+		w.send(step.Out, n, w.changed[t] || !traits.preserves)
+	}
+}
+
+func (w *walk) note(effect string) {
+	if w.effect == "" {
+		w.effect = effect
+	}
+}
