@@ -390,7 +390,7 @@ func TestDerive(t *testing.T) {
 	for want, field := range map[string]schema.Field{
 		"field a[]: the type is not known": {Name: "a", Type: &schema.Type{Kind: schema.List, Element: &schema.Type{}}},
 		"field d: an Avro decimal needs":   {Name: "d", Type: of(schema.Decimal, 0)},
-		"field a-b: Avro allows only":      {Name: "a-b", Type: of(schema.Int, 0)},
+		"field a-b: names in Avro":         {Name: "a-b", Type: of(schema.Int, 0)},
 	} {
 		_, err := Format.Derive("R", &schema.Type{Kind: schema.Record, Fields: []schema.Field{field}}, nil)
 		wantError(t, field.Name, err, want)

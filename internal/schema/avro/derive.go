@@ -11,7 +11,7 @@ import (
 	"github.com/weirstream/weir/internal/schema"
 )
 
-const nameRule = "Avro allows only the letters A to Z, digits and _, and no digit at the start"
+const nameRule = "names in Avro have only the letters A to Z, digits and _, and no digit at the start"
 
 var (
 	validName = regexp.MustCompile(`^[A-Za-z_][A-Za-z0-9_]*$`)
