@@ -19,7 +19,7 @@ import (
 // members payload and ts, and those that set nothing, are what `kcat -J` writes.
 var envelopeMembers = map[string]string{
 	"key": "key", "key_base64": "key", "value": "value", "value_base64": "value", "payload": "value",
-	"timestamp": "timestamp", "ts": "timestamp", "headers": "headers", "partition": "partition",
+	"timestamp": "timestamp", "ts": "timestamp", "headers": "headers", "headers_base64": "headers", "partition": "partition",
 	"topic": "", "offset": "", "tstype": "", "broker": "", "key_schema_id": "", "value_schema_id": "",
 }
 
@@ -90,6 +90,13 @@ func setPart(r *embedded.Record, m member) (err error) {
 		r.Timestamp, err = parseTimestamp(string(bytesOf(m.value)))
 	case "headers":
 		r.Headers, err = parseHeaders(m.value)
+	case "headers_base64":
+		r.Headers, err = parseHeaders(m.value)
+		for i, h := range r.Headers {
+			if h.Value != nil && err == nil {
+				r.Headers[i].Value, err = base64.StdEncoding.DecodeString(string(h.Value))
+			}
+		}
 	case "partition":
 		n, bad := strconv.ParseInt(string(bytesOf(m.value)), 10, 32)
 		if bad != nil || n < 0 || n >= MaxPartitions {

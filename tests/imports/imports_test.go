@@ -57,6 +57,8 @@ var leaves = map[string][]string{
 	"internal/pipelinetest": {"record", "topology", "config", "task", "internal/offline"},
 	"internal/scan":         {"record", "internal/kafka"},
 	"internal/dlq":          {"record", "topology", "internal/kafka", "internal/scan"},
+	"internal/tail":         {"record", "topology", "internal/scan", "internal/schema"},
+	"internal/scaffold":     {"topology", "config", "internal/scan", "internal/schema", "internal/tail"},
 	"internal/peer":         {"internal/seldom"},
 	"internal/planted":      {"record"},
 	"internal/cli":          {everything},

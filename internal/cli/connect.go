@@ -1,0 +1,51 @@
+package cli
+
+import (
+	"fmt"
+
+	"github.com/spf13/cobra"
+
+	"github.com/weirstream/weir/config"
+	"github.com/weirstream/weir/internal/schema/registry"
+	"github.com/weirstream/weir/internal/schema/serde"
+)
+
+// connectionFlags adds the flags of a command that can read a topic without a pipeline file.
+func connectionFlags(cmd *cobra.Command) {
+	cmd.Flags().String("brokers", "", "bootstrap brokers, host:port; WEIR__KAFKA__ variables give TLS and SASL")
+	cmd.Flags().String("schema-registry", "", "URL of the schema registry; WEIR__SCHEMA_REGISTRY__ variables give its credentials")
+}
+
+// noPipeline stands in for the pipeline file where only flags and the environment give settings.
+const noPipeline = "{version: 1, job: none, sources: {a: {topic: a}}, sinks: {b: {from: a, topic: b}}}"
+
+// loadConnection returns the configuration of a command with connectionFlags. file may be empty.
+func loadConnection(cmd *cobra.Command, file string) (c *config.Config, err error) {
+	url, _ := cmd.Flags().GetString("schema-registry") // connectionFlags has added it
+	if err := registry.CheckURL(url); url != "" && err != nil {
+		return nil, usageError{fmt.Errorf("--schema-registry %w", err)}
+	}
+	text := noPipeline
+	if url != "" { // credentials in the environment are valid only beside a URL
+		text = fmt.Sprintf("{schema_registry: {url: %q}, %s", url, text[1:])
+	}
+	if file != "" {
+		c, err = load(cmd, file)
+	} else {
+		c, err = config.Parse("settings", []byte(text), cmd.Flags())
+	}
+	if err == nil && url != "" {
+		c.SchemaRegistry.URL = []string{url}
+	}
+	return c, err
+}
+
+// openSchemas returns the schemas of the registry of c, or nil if c has none.
+func openSchemas(c *config.Config) (catalog *serde.Catalog, closeIt func(), err error) {
+	client, err := c.SchemaRegistry.Client()
+	if client == nil || err != nil {
+		return nil, func() {}, err
+	}
+	catalog = serde.NewCatalog(client, nil)
+	return catalog, catalog.Close, nil
+}

@@ -1,0 +1,71 @@
+package scan
+
+import (
+	"cmp"
+	"context"
+	"slices"
+)
+
+// MaxLast limits the records that Last finds. It needs 16 bytes for each in each partition.
+const MaxLast = 10_000
+
+// stamp is the offset and the timestamp of a record.
+type stamp struct{ offset, millis int64 }
+
+// Last returns the ends of spans that hold the last n committed records. Between partitions, the
+// timestamps decide.
+func (c *Client) Last(ctx context.Context, t *Topic, spans []Span, n int) ([]Span, error) {
+	found, err := c.lastOfEach(ctx, t, spans, n)
+	if err != nil {
+		return nil, err
+	}
+	last := make([]Span, len(spans))
+	for p, s := range spans {
+		last[p] = Span{s.To, s.To}
+	}
+	for range n {
+		newest := -1
+		for p, stamps := range found {
+			if len(stamps) > 0 && (newest < 0 || stamps[0].millis > found[newest][0].millis) {
+				newest = p
+			}
+		}
+		if newest < 0 {
+			break
+		}
+		last[newest].From, found[newest] = found[newest][0].offset, found[newest][1:]
+	}
+	return last, nil
+}
+
+// lastOfEach returns the last n records of each partition, the highest offset first. Offsets are no
+// count of records, so it reads backwards in growing steps.
+func (c *Client) lastOfEach(ctx context.Context, t *Topic, spans []Span, n int) ([][]stamp, error) {
+	found, unread := make([][]stamp, len(spans)), slices.Clone(spans)
+	trim := func(p int) {
+		slices.SortFunc(found[p], func(a, b stamp) int { return cmp.Compare(b.offset, a.offset) })
+		found[p] = found[p][:min(n, len(found[p]))]
+	}
+	for size := int64(n) + 1; ; size = min(4*size, 1<<40) {
+		step, more := make([]Span, len(spans)), false
+		for p, s := range unread {
+			if trim(p); len(found[p]) < n && s.From < s.To {
+				step[p], more = Span{max(s.From, s.To-size), s.To}, true
+				unread[p].To = step[p].From
+			}
+		}
+		if !more {
+			return found, nil
+		}
+		err := c.Each(ctx, t, step, func(r *Record) error {
+			p := int(r.Partition)
+			if found[p] = append(found[p], stamp{r.Offset, r.Timestamp.UnixMilli()}); len(found[p]) > 2*n {
+				trim(p)
+			}
+			return nil
+		})
+		if err != nil {
+			return nil, err
+		}
+	}
+}
