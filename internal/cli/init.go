@@ -27,7 +27,8 @@ var starter []byte
 var starterTests string
 
 func newInit() *cobra.Command {
-	var lang string
+	var lang, topic string
+	var output *string
 	cmd := &cobra.Command{
 		Use:   "init [FILE]",
 		Short: "Write a commented pipeline file to start from",
@@ -36,18 +37,28 @@ Tests for weir test are written beside it, as pipeline_test.yaml.
 
 With --lang, the argument is a directory, by default the current one. It gets a service with state and a timer,
 a pipeline that calls the service, and tests. A service in Python or TypeScript includes a copy of the SDK.
-A service in Go needs only the standard library.`,
+A service in Go needs only the standard library.
+
+With --from-topic, the pipeline reads that topic and has the fields of its schema, or those of its last 1,000
+JSON records. No value of a record and no credential is written to the file.`,
 		Example: `  weir init pipeline.yaml
   weir validate pipeline.yaml
-  weir init --lang python shop`,
+  weir init --lang python shop
+  weir init orders.yaml --from-topic orders --brokers localhost:9092`,
 		Args: arguments(cobra.MaximumNArgs(1)),
 		RunE: func(cmd *cobra.Command, args []string) error {
+			if err := checkInitFlags(cmd, topic); err != nil {
+				return usageError{err}
+			}
 			if cmd.Flags().Changed("lang") {
 				return initService(cmd.OutOrStdout(), lang, filepath.Join(args...))
 			}
 			file := "pipeline.yaml"
 			if len(args) == 1 {
 				file = args[0]
+			}
+			if topic != "" {
+				return initFromTopic(cmd, topic, file, *output == "json")
 			}
 			if err := writeNew(file, starter); err != nil {
 				return err
@@ -58,7 +69,22 @@ A service in Go needs only the standard library.`,
 		},
 	}
 	cmd.Flags().StringVar(&lang, "lang", "", "also write a service in this language: python, typescript or go")
+	cmd.Flags().StringVar(&topic, "from-topic", "", "write a pipeline with the fields of this topic")
+	connectionFlags(cmd)
+	output = outputFlag(cmd, "text", "json")
 	return cmd
+}
+
+func checkInitFlags(cmd *cobra.Command, topic string) error {
+	for _, name := range []string{"from-topic", "brokers", "schema-registry", "output"} {
+		if cmd.Flags().Changed(name) && topic == "" {
+			return fmt.Errorf("--%s has no effect without a topic in --from-topic", name)
+		}
+	}
+	if topic != "" && cmd.Flags().Changed("lang") {
+		return errors.New("both --lang and --from-topic choose the pipeline, expected one of them")
+	}
+	return nil
 }
 
 // writeStarterTests writes the tests beside the pipeline file. Scripts rely on the standard output
