@@ -7,6 +7,7 @@ import (
 	"testing"
 
 	"github.com/weirstream/weir/record"
+	"github.com/weirstream/weir/topology"
 )
 
 // chain returns a pipeline that leads from the JSON source a through the operators o0, o1 and so on
@@ -156,5 +157,25 @@ func TestAChangedSetIsRefusedThroughLaterOperators(t *testing.T) {
 	must(t, job.Commit(t.Context()))
 	if err := restartAs(t, job, pipeline("upper(id)")); err == nil || !strings.Contains(err.Error(), "upper(id)") {
 		t.Errorf("the restart gives %v, want an error that names the new key", err)
+	}
+}
+
+func TestTheKeyOfAMaskIsNeitherShownNorStored(t *testing.T) {
+	const secret = "a-secret-key"
+	t.Setenv("MASK_KEY", secret)
+	pipeline := chain("", `set: {u: 'hmacSHA256(u, secretEnv("MASK_KEY")) + upper(x)'}`, "key: u, aggregate: {n: count()}")
+	graph := compile(t, pipeline)
+	plan, err := topology.NewPlan(graph, topology.Partitions{"a": 1, "out": 1, "dead": 1}, 1)
+	must(t, err)
+	job := start(t, pipeline, 1, nil)
+	send(t, job, event{source: "a", key: "k", fields: map[string]any{"u": "ann"}})
+	must(t, job.Commit(t.Context()))
+	for _, text := range []string{graph.Blueprint().Text(), fmt.Sprintf("%+v", plan.Steps), fmt.Sprintf("%s", job.Output("dead")[0].Headers)} {
+		if strings.Contains(text, secret) || !strings.Contains(text, "MASK_KEY") {
+			t.Errorf("want the name of the variable and not its value in %s", text)
+		}
+	}
+	if _, err := parse(chain("", `set: {u: 'hmacSHA256(u, "${MASK_KEY}")'}`)); err == nil || strings.Contains(err.Error(), secret) {
+		t.Errorf("a key in the text of an expression gives %v, want an error without the key", err)
 	}
 }

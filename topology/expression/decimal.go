@@ -7,6 +7,7 @@ import (
 	"strconv"
 
 	"github.com/weirstream/weir/topology/internal/decimal"
+	"github.com/weirstream/weir/topology/internal/function"
 	"github.com/weirstream/weir/topology/row"
 )
 
@@ -16,8 +17,19 @@ const decimalName, exactName, halfUpName, halfEvenName = "$decimal", "$exact", "
 var valueFunctions = map[string]func(x, y row.Value) (row.Value, error){
 	decimalName:  func(x, _ row.Value) (row.Value, error) { return x.As(row.Decimal) },
 	exactName:    exact,
-	halfUpName:   func(x, places row.Value) (row.Value, error) { return round(x, places, decimal.HalfUp) },
-	halfEvenName: func(x, places row.Value) (row.Value, error) { return round(x, places, decimal.HalfEven) },
+	halfUpName:   rounding("round", decimal.HalfUp),
+	halfEvenName: rounding("roundHalfEven", decimal.HalfEven),
+}
+
+// rounding returns the function called name.
+func rounding(name string, mode decimal.Rounding) func(x, places row.Value) (row.Value, error) {
+	return func(x, places row.Value) (row.Value, error) {
+		v, err := round(x, places, mode)
+		if err != nil {
+			return v, fmt.Errorf("%s: %w", name, err)
+		}
+		return v, nil
+	}
 }
 
 // exact converts a number to a decimal and leaves other values unchanged.
@@ -47,16 +59,14 @@ func boxed(name string) func(params ...any) (any, error) {
 }
 
 func round(x, places row.Value, mode decimal.Rounding) (row.Value, error) {
-	x, err := x.As(row.Decimal)
-	if err != nil || x.IsNull() {
-		return x, err
+	if x.IsNull() {
+		return x, nil
 	}
 	n, err := places.As(row.Int)
 	if err != nil || n.IsNull() {
 		return row.Value{}, fmt.Errorf("the number of places is of type %s, want int", places.Kind())
 	}
-	digits, err := decimal.Round(x.Text(), n.Int(), mode)
-	return row.OfDecimal(digits), err
+	return function.Round(x, n.Int(), mode)
 }
 
 // decimalOperators are the arithmetic operators on the digits of two decimals.

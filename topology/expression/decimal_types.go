@@ -20,6 +20,7 @@ type decimalTypes struct {
 	source string
 	// variables are the names that let binds to decimals.
 	variables []string
+	library   library
 }
 
 // newDecimalTypes takes the parsed expression. Its error names a call with the wrong arguments.
@@ -27,8 +28,12 @@ func newDecimalTypes(s *Scope, source string, root ast.Node) (*decimalTypes, err
 	if err := checkCalls(source, root); err != nil {
 		return nil, err
 	}
+	calls, err := bindLibrary(source, root)
+	if err != nil {
+		return nil, err
+	}
 	ast.Walk(&root, decimalCalls{})
-	d := &decimalTypes{scope: s, source: source}
+	d := &decimalTypes{scope: s, source: source, library: calls}
 	for {
 		next := ast.Find(root, func(n ast.Node) bool {
 			let, ok := n.(*ast.VariableDeclaratorNode)
@@ -49,7 +54,7 @@ func checkCalls(source string, root ast.Node) error {
 			return "decimal takes one argument, a number or a string"
 		case name == "roundHalfEven" && len(arguments) != 2:
 			return "roundHalfEven takes two arguments, a number and the places after the point"
-		case strings.HasPrefix(name, "$") && name != "$env":
+		case isInternal(name) && name != "$env":
 			return fmt.Sprintf("there is no function %s", name)
 		}
 		return ""

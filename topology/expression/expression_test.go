@@ -103,7 +103,7 @@ func TestFaultsOfRecords(t *testing.T) {
 	for source, want := range map[string]string{
 		`page > 5`: "type string cannot be compared with one of type int", `gone > 5`: "type null", `status && ok`: "want bool",
 		`status % 0`: "by zero", `page - 1`: "- is not defined", `fromJSON("{\"a\":\"\\q\"}").a`: "fromJSON", `fromJSON("[1e999]")[0]`: "fromJSON",
-		`len(gone)`: "len(gone): invalid argument for len (type <nil>)",
+		`len(gone)`: "len(gone): len: argument 1 is of type null, want string or list or object",
 	} {
 		if v, _, err := evaluate(t, format.Shape{Format: format.JSON}, source, r); err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("%s = %s, %v; want an error with %q", source, show(v), err, want)
@@ -185,7 +185,7 @@ func TestFaultsOfExpressions(t *testing.T) {
 		{"page != \"\" &&\n  stats > 5", 2, 3, "did you mean status?"},
 		{``, 1, 1, "unexpected token EOF"},
 		{`upper(status)`, 1, 7, "cannot use int as argument"},
-		{`nope(page)`, 1, 1, "unknown name nope"},
+		{`nope(page)`, 1, 1, "there is no function nope"},
 		{`status > 1 and $env["status"] == 200`, 1, 16, `value["NAME"]`},
 	} {
 		_, err := NewScope(shape).Compile(c.source)

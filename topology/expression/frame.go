@@ -9,6 +9,7 @@ import (
 
 	"github.com/weirstream/weir/record"
 	"github.com/weirstream/weir/topology/format"
+	"github.com/weirstream/weir/topology/internal/function"
 	"github.com/weirstream/weir/topology/lazyjson"
 	"github.com/weirstream/weir/topology/row"
 )
@@ -33,6 +34,8 @@ type Frame struct {
 	observed int64
 	machine  vm.VM
 	env      map[string]any
+	// stack holds the arguments of the library calls that are being evaluated.
+	stack []function.Arg
 	// sides are the frames of the two records of a join.
 	sides []*Frame
 }
@@ -85,14 +88,9 @@ func (p *Program) run(f *Frame) (row.Value, error) {
 	}
 	x, err := f.machine.Run(program, f.env)
 	if err != nil {
-		return row.Value{}, fmt.Errorf("%s: %w", p.source, p.plain(err))
+		return row.Value{}, fmt.Errorf("%s: %w", p.source, p.explain(f, err))
 	}
 	return row.FromGo(x)
-}
-
-// plain drops the drawing of the source from a machine's error.
-func (p *Program) plain(err error) error {
-	return (&Scope{}).fault(err)
 }
 
 // scan validates the value and finds the scope's members, once for each record.
@@ -147,7 +145,7 @@ type collector struct {
 // Visit implements ast.Visitor.
 func (c *collector) Visit(n *ast.Node) {
 	id, ok := (*n).(*ast.IdentifierNode)
-	if !ok || valueFunctions[id.Value] != nil {
+	if !ok || isInternal(id.Value) {
 		return
 	}
 	for _, name := range c.names {

@@ -30,7 +30,7 @@ func (orderMembers) Visit(node *ast.Node) {
 func ordered(params ...any) (any, error) {
 	function, members := params[0].(string), reflect.ValueOf(params[1])
 	if members.Kind() != reflect.Map {
-		return nil, fmt.Errorf("%s expects a map, not %s", function, members.Kind())
+		return nil, fmt.Errorf("%s expects an object, not %s", function, typeName(fmt.Sprintf("%T", params[1])))
 	}
 	keys := members.MapKeys()
 	slices.SortFunc(keys, compareKeys)

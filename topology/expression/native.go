@@ -16,7 +16,8 @@ import (
 
 // compiler turns a checked expression into closures. Every method returns nil for what only expr's machine can run.
 type compiler struct {
-	scope *Scope
+	scope   *Scope
+	library library
 	// legacy selects the legacy rules; see Program.Legacy.
 	legacy bool
 }
@@ -85,9 +86,12 @@ func (c *compiler) read(e evaluator) evaluator {
 	}
 }
 
-// function calls one of valueFunctions.
+// function calls one of valueFunctions or of the library.
 func (c *compiler) function(n *ast.CallNode) evaluator {
 	name, arguments := callee(n)
+	if bound := c.library[name]; bound != nil {
+		return c.libraryCall(bound, arguments)
+	}
 	apply := valueFunctions[name]
 	if apply == nil {
 		return nil

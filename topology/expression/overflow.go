@@ -89,7 +89,7 @@ func call(function string, arguments ...ast.Node) *ast.CallNode {
 func sum(params ...any) (total any, err error) {
 	list := reflect.ValueOf(params[0])
 	if list.Kind() != reflect.Slice {
-		return nil, fmt.Errorf("sum expects a list, not %s", list.Kind())
+		return nil, fmt.Errorf("sum expects a list, not %s", typeName(fmt.Sprintf("%T", params[0])))
 	}
 	total = 0
 	for i := 0; i < list.Len() && err == nil; i++ {

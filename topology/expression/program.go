@@ -12,7 +12,8 @@ import (
 
 // Legacy returns the program under the rules of key form 0: floats are rounded as they are read,
 // string() is Go's %v, strings are sliced by bytes, and keys are not made canonical. State that was
-// keyed under these rules can be found only under them. A program with decimals is its own Legacy.
+// keyed under these rules can be found only under them. A program with decimals, or with a function
+// that the first release lacked, is its own Legacy.
 func (p *Program) Legacy() *Program {
 	if p.legacy == nil {
 		return p
@@ -60,12 +61,13 @@ func followsRules(n ast.Node) bool {
 // All names in env have the type any.
 func (s *Scope) build(d *decimalTypes, typed ast.Node, env expr.Option) (*Program, error) {
 	p := &Program{source: d.source, result: d.resultType(typed), composed: isComposed(typed), decimals: d.used(typed)}
-	p.sameAsLegacy = p.decimals || p.result != row.Any && ast.Find(typed, followsRules) == nil
+	isNew := p.decimals || len(d.library) > 0
+	p.sameAsLegacy = isNew || p.result != row.Any && ast.Find(typed, followsRules) == nil
 	p.inputs, p.objects = inputsOf(typed), s.objectsAt(typed)
 	for i, name := range p.inputs {
 		p.inputs[i] = s.recordName(name)
 	}
-	if !p.decimals {
+	if !isNew {
 		legacy := *p
 		legacy.isLegacy = true
 		p.legacy = &legacy
@@ -84,10 +86,12 @@ func (s *Scope) generate(p *Program, d *decimalTypes, typed ast.Node, env expr.O
 	if p.machine, err = expr.Compile(p.source, options...); err != nil {
 		return err
 	}
-	if p.careful, err = expr.Compile(p.source, append(options, carefulOptions(p.decimals)...)...); err != nil {
+	options = append(options, carefulOptions(p.decimals)...)
+	if p.careful, err = expr.Compile(p.source, options...); err != nil {
 		return err
 	}
-	if p.decimals || readsJSON(typed) { // these make numbers that the record need not have
+	p.sites = sitesOf(p.source, typed, options)
+	if p.decimals || readsJSON(typed) || d.library.makesObjects() { // these make numbers that the record need not have
 		p.machine = p.careful
 	}
 	// The closures know no types either: expr takes `n in 1..5` apart for an int, which nil is not.
@@ -95,7 +99,7 @@ func (s *Scope) generate(p *Program, d *decimalTypes, typed ast.Node, env expr.O
 	if err != nil {
 		return err
 	}
-	c := compiler{scope: s, legacy: p.isLegacy}
+	c := compiler{scope: s, library: d.library, legacy: p.isLegacy}
 	p.native = c.compile(plain.Node())
 	p.names = s.bindings(typed, p.isLegacy)
 	p.literal = len(p.names) == 0
@@ -103,7 +107,7 @@ func (s *Scope) generate(p *Program, d *decimalTypes, typed ast.Node, env expr.O
 }
 
 func decimalOptions(operands exactOperands) []expr.Option {
-	options := []expr.Option{expr.Patch(qualify{operands.scope}), expr.Patch(decimalCalls{}), expr.Patch(operands)}
+	options := append(operands.library.options(operands.checking), expr.Patch(qualify{operands.scope}), expr.Patch(decimalCalls{}), expr.Patch(operands))
 	for name := range valueFunctions {
 		options = append(options, expr.Function(name, boxed(name)))
 	}

@@ -68,6 +68,7 @@ type Program struct {
 	machine *vm.Program
 	// careful is the same for records with numbers that expr cannot calculate with. It takes longer.
 	careful *vm.Program
+	sites   map[file.Location]site
 	// names are the names that the machine needs, with how each is had from a record.
 	names   []binding
 	literal bool
@@ -189,6 +190,9 @@ func (s *Scope) Compile(source string) (*Program, error) {
 	if err == nil {
 		err = s.refuse(source, typed.Node())
 	}
+	if err == nil {
+		err = d.checkArguments(typed.Node())
+	}
 	if err != nil {
 		return nil, s.fault(err)
 	}
@@ -233,8 +237,8 @@ func (s *Scope) refuse(source string, n ast.Node) error {
 			id, called = call.Callee.(*ast.IdentifierNode)
 		}
 		switch {
-		case called && valueFunctions[id.Value] == nil:
-			return fmt.Sprintf("there is no function %s", id.Value)
+		case called && (!isInternal(id.Value) || id.Value == "$env"):
+			return unknownFunction(id.Value)
 		case named && id.Value == "$env":
 			return `$env is not known here, expected a name; a field with another name is value["NAME"]`
 		case named && s.shape.Format == format.JSON && id.Value == s.shape.Key.Name && id.Value != "value":
@@ -339,7 +343,7 @@ func (s *Scope) fault(err error) error {
 	if !errors.As(err, &at) {
 		return &CompileError{Line: 1, Column: 1, Message: err.Error()}
 	}
-	message := at.Message
+	message := inOwnTerms(at.Message)
 	if name, ok := strings.CutPrefix(message, "unknown name "); ok {
 		message += nearest.Hint(name, s.names())
 		if nearest.Match(name, s.names()) == "" {

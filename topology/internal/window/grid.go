@@ -4,6 +4,7 @@ import (
 	"time"
 
 	"github.com/weirstream/weir/internal/planted"
+	"github.com/weirstream/weir/topology/internal/zone"
 )
 
 // grid numbers fixed windows. Neither start nor end ever falls from one number to the next.
@@ -41,7 +42,7 @@ func newGrid(s Spec) (g *grid, err error) {
 	if !s.Months && s.Every%week == 0 {
 		g.origin += firstMonday
 	}
-	g.zone, err = loadZone(s.Zone)
+	g.zone, err = zone.Load(s.Zone)
 	return g, err
 }
 
@@ -57,7 +58,7 @@ func (g *grid) at(n int64) int64 {
 	if g.zone == nil {
 		return wall
 	}
-	return instant(g.zone, wall)
+	return zone.Instant(g.zone, wall)
 }
 
 // after returns the first window i for which at(i*Every+shift) is after t.

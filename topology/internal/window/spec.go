@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"github.com/weirstream/weir/internal/duration"
+	"github.com/weirstream/weir/topology/internal/zone"
 	"github.com/weirstream/weir/topology/row"
 	"github.com/weirstream/weir/topology/verb"
 )
@@ -178,14 +179,14 @@ func (s *Spec) compileOffset(c *verb.Compiler, a verb.Arg) {
 }
 
 func (s *Spec) compileZone(c *verb.Compiler, arg verb.Arg) {
-	zone := arg.Get("zone")
-	if s.Zone = zone.Text; s.Zone == "" {
+	name := arg.Get("zone")
+	if s.Zone = name.Text; s.Zone == "" {
 		return
 	}
-	if _, err := loadZone(s.Zone); err != nil {
-		c.Errorf(zone, "%v", err)
+	if _, err := zone.Load(s.Zone); err != nil {
+		c.Errorf(name, "%v", err)
 	} else if !s.Months && (s.Size%day != 0 || s.Every%day != 0) {
-		c.Errorf(zone, "requires size and every in whole days, weeks or months, because a change of the clocks skips or repeats hours; "+
+		c.Errorf(name, "requires size and every in whole days, weeks or months, because a change of the clocks skips or repeats hours; "+
 			"for shorter windows, remove zone and align them with offset, such as offset: 30m")
 	}
 }

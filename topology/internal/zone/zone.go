@@ -1,4 +1,5 @@
-package window
+// Package zone has the rules of time zones for windows and expressions.
+package zone
 
 import (
 	"archive/zip"
@@ -7,20 +8,35 @@ import (
 	"fmt"
 	"io/fs"
 	"strings"
+	"sync"
 	"time"
 
 	"github.com/weirstream/weir/internal/nearest"
 )
 
 // zoneRules is the IANA Time Zone Database (public domain) as Go distributes it. time.LoadLocation
-// prefers the files of the host, with which two instances of a job could disagree about a window.
+// prefers the files of the host, with which two instances of a job could disagree about a result.
 //
 //go:generate cp $GOROOT/lib/time/zoneinfo.zip zoneinfo.zip
 //go:embed zoneinfo.zip
 var zoneRules string
 
-// loadZone returns the embedded rules of a time zone.
-func loadZone(name string) (*time.Location, error) {
+// loaded caches the zones that exist, by name. An expression may take the name from each record.
+var loaded sync.Map
+
+// Load returns the embedded rules of a time zone.
+func Load(name string) (*time.Location, error) {
+	if zone, ok := loaded.Load(name); ok {
+		return zone.(*time.Location), nil
+	}
+	zone, err := read(name)
+	if err == nil {
+		loaded.Store(name, zone)
+	}
+	return zone, err
+}
+
+func read(name string) (*time.Location, error) {
 	if name == "Local" {
 		return nil, errors.New(`"Local" depends on the machine, expected an IANA time zone such as Europe/Berlin or UTC`)
 	}
@@ -39,10 +55,11 @@ func loadZone(name string) (*time.Location, error) {
 	return time.LoadLocationFromTZData(name, rules)
 }
 
-// instant returns the first time at which the clocks of zone show wall or later. wall counts the
+// Instant returns the first time at which the clocks of zone show wall or later. wall counts the
 // milliseconds from 1970-01-01 00:00 on those clocks. A skipped wall time gives the moment of the
 // change, and a repeated one gives its first occurrence.
-func instant(zone *time.Location, wall int64) int64 {
+func Instant(zone *time.Location, wall int64) int64 {
+	const day = 24 * 60 * 60 * 1000
 	// No zone is a whole day ahead of UTC, so the clocks show less than wall at the start.
 	for from := wall - day; ; {
 		at := time.UnixMilli(from).In(zone)

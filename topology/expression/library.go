@@ -1,0 +1,223 @@
+package expression
+
+import (
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/expr-lang/expr"
+	"github.com/expr-lang/expr/ast"
+	"github.com/expr-lang/expr/builtin"
+	"github.com/expr-lang/expr/file"
+
+	"github.com/weirstream/weir/internal/nearest"
+	"github.com/weirstream/weir/topology/internal/function"
+	"github.com/weirstream/weir/topology/row"
+)
+
+// library holds the calls of package function in one expression, by their internal names. Only a
+// call is renamed, so a field may have the name of a function.
+type library map[string]*function.Call
+
+// decimalFunctions are the other functions that Weir adds; see decimalCalls.
+var decimalFunctions = []string{"decimal", "roundHalfEven"}
+
+// isInternal reports whether name is one that Weir gives to a function.
+func isInternal(name string) bool { return strings.HasPrefix(name, "$") }
+
+// siteName returns the internal name for a call by name, and "" for any other node.
+func siteName(n ast.Node) string {
+	if c, ok := n.(*ast.CallNode); ok {
+		if id, named := c.Callee.(*ast.IdentifierNode); named {
+			return fmt.Sprintf("$%s@%d", id.Value, id.Location().From)
+		}
+	}
+	return ""
+}
+
+// bindLibrary compiles the calls of a parsed expression.
+func bindLibrary(source string, root ast.Node) (l library, err error) {
+	l = library{}
+	ast.Find(root, func(n ast.Node) bool {
+		name, arguments := callee(n)
+		if err != nil || siteName(n) == "" || isSecret(name) || slices.Contains(decimalFunctions, name) {
+			return false
+		}
+		if f := function.Find(name); f == nil {
+			err = errors.New(unknownFunction(name))
+		} else {
+			l[siteName(n)], err = f.Bind(operandsOf(arguments))
+		}
+		if err != nil {
+			err = callError(source, n, err)
+		}
+		return false
+	})
+	return l, err
+}
+
+func operandsOf(arguments []ast.Node) []function.Operand {
+	operands := make([]function.Operand, len(arguments))
+	for i, n := range arguments {
+		operands[i] = function.Operand{Constant: literalOf(n), Secret: secretOf(n)}
+	}
+	return operands
+}
+
+// literalOf returns the value of a string or an int literal, and null for any other node.
+func literalOf(n ast.Node) row.Value {
+	switch n := n.(type) {
+	case *ast.StringNode:
+		return row.OfString(n.Value)
+	case *ast.IntegerNode:
+		return row.OfInt(int64(n.Value))
+	case *ast.UnaryNode:
+		if digits, ok := n.Node.(*ast.IntegerNode); ok && n.Operator == "-" {
+			return row.OfInt(-int64(digits.Value))
+		}
+	}
+	return row.Value{}
+}
+
+func isSecret(name string) bool { return name == function.SecretEnv || name == function.SecretFile }
+
+// secretOf returns the secret that n stands for, or nil.
+func secretOf(n ast.Node) *function.Secret {
+	if name, arguments := callee(n); isSecret(name) && len(arguments) == 1 {
+		if where, ok := arguments[0].(*ast.StringNode); ok {
+			return &function.Secret{From: name, Name: where.Value}
+		}
+	}
+	return nil
+}
+
+// callError places an error of a call at the argument that it names, or else at the call.
+func callError(source string, n ast.Node, err error) error {
+	if at, ok := errors.AsType[*function.ArgumentError](err); ok {
+		_, arguments := callee(n)
+		n = arguments[at.Index]
+	}
+	return (&file.Error{Location: n.Location(), Message: err.Error()}).Bind(file.NewSource(source))
+}
+
+// Visit implements ast.Visitor. It renames the calls, and removes the secrets, which they hold already.
+func (l library) Visit(node *ast.Node) {
+	name := siteName(*node)
+	if l[name] == nil {
+		return
+	}
+	_, arguments := callee(*node)
+	for i := range arguments {
+		if secretOf(arguments[i]) != nil {
+			ast.Patch(&arguments[i], &ast.NilNode{})
+		}
+	}
+	ast.Patch(node, call(name, arguments...))
+}
+
+// options returns the calls for expr. Only the checker gets their types, because any result may be null.
+func (l library) options(typed bool) []expr.Option {
+	options := []expr.Option{expr.Patch(l)}
+	for name, c := range l {
+		var signatures []any
+		if typed {
+			signatures = append(signatures, signatureOf(c.Result))
+		}
+		options = append(options, expr.Function(name, boxedCall(c), signatures...))
+	}
+	return options
+}
+
+func signatureOf(result function.Result) any {
+	switch result {
+	case function.Bool:
+		return new(func(...any) bool)
+	case function.Int:
+		return new(func(...any) int)
+	case function.String:
+		return new(func(...any) string)
+	case function.Strings:
+		return new(func(...any) []string)
+	}
+	return new(func(...any) map[string]any)
+}
+
+// boxedCall adapts a call to the machine.
+func boxedCall(c *function.Call) func(params ...any) (any, error) {
+	return func(params ...any) (_ any, err error) {
+		args := make([]function.Arg, len(params))
+		for i, x := range params {
+			if args[i].Value, err = row.FromGo(x); err != nil {
+				return nil, fmt.Errorf("%s: argument %d: %w", c.Name, i+1, err)
+			}
+		}
+		v, err := c.Apply(args)
+		return v.Exact(), err
+	}
+}
+
+// makesObjects reports whether a call returns an object, which may hold numbers that expr does not know.
+func (l library) makesObjects() bool {
+	for _, c := range l {
+		if c.Result == function.Object {
+			return true
+		}
+	}
+	return false
+}
+
+// checkArguments refuses an argument of a checked expression whose type its parameter does not take.
+func (d *decimalTypes) checkArguments(root ast.Node) (err error) {
+	kinds := map[row.Type]row.Kind{row.Bool: row.IsBool, row.Int: row.IsInt, row.Float: row.IsFloat, row.String: row.IsString, row.Decimal: row.IsDecimal}
+	ast.Find(root, func(n ast.Node) bool {
+		name, arguments := callee(n)
+		for i := 0; i < len(arguments) && d.library[name] != nil && err == nil; i++ {
+			kind, known := kinds[d.resultType(arguments[i])]
+			if isComposed(arguments[i]) && !misjudged(arguments[i]) {
+				kind, known = row.IsJSON, true
+			}
+			if wrong := d.library[name].Check(i, kind); known && wrong != nil {
+				err = callError(d.source, n, wrong)
+			}
+		}
+		return false
+	})
+	return err
+}
+
+// unknownFunction returns the message for a call of a function that does not exist.
+func unknownFunction(name string) string {
+	if isSecret(name) {
+		return function.ErrMisplacedSecret.Error()
+	}
+	known := slices.Concat(decimalFunctions, builtin.Names)
+	for _, g := range function.All() {
+		for _, f := range g.Functions {
+			known = append(known, f.Name)
+		}
+	}
+	return "there is no function " + name + nearest.Hint(name, known)
+}
+
+// libraryCall evaluates the arguments onto the frame's stack, and applies the call to them.
+func (c *compiler) libraryCall(bound *function.Call, arguments []ast.Node) evaluator {
+	operands := make([]evaluator, len(arguments))
+	for i, n := range arguments {
+		if operands[i] = c.compile(n); operands[i] == nil {
+			return nil
+		}
+	}
+	return func(f *Frame) (row.Value, error) {
+		base := len(f.stack)
+		defer func() { f.stack = f.stack[:base] }()
+		for _, operand := range operands {
+			v, err := operand(f)
+			if err != nil {
+				return v, err
+			}
+			f.stack = append(f.stack, function.Arg{Value: v})
+		}
+		return bound.Apply(f.stack[base:])
+	}
+}

@@ -1,0 +1,154 @@
+// Package function holds the functions that Weir adds to the expression language. [All] is the table
+// that defines them, from which docs/functions.md is generated. The functions are deterministic.
+// Their results become keys and stored state, so a result must never change.
+package function
+
+import (
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/weirstream/weir/topology/row"
+)
+
+// MaxResult limits the size of a result in bytes.
+const MaxResult = 16 << 20
+
+var errTooLarge = fmt.Errorf("the result is larger than %d MiB", MaxResult>>20)
+
+// Result is the type of a function's result, unless that is null.
+type Result string
+
+// The types of results.
+const (
+	Bool    Result = "bool"
+	Int     Result = "int"
+	String  Result = "string"
+	Strings Result = "list of strings"
+	Object  Result = "object"
+)
+
+// Function defines one function.
+type Function struct {
+	Name   string
+	Result Result
+	// Doc describes the result. Example is an expression, and Gives is its result as JSON.
+	Doc, Example, Gives string
+
+	params []param
+	// apply gets arguments of the kinds that their parameters accept.
+	apply func(args []Arg) (row.Value, error)
+	// takesNull is true if apply gets null arguments. Otherwise a null argument gives null.
+	takesNull bool
+	// check is an optional check of a call at the start. Arguments that are not constant are null.
+	check func(args []Arg) error
+}
+
+// param is a parameter of a function.
+type param struct {
+	name string
+	// kinds are the kinds of the values that it accepts, which want describes. Nil accepts all.
+	kinds []row.Kind
+	want  string
+	// prepare compiles an argument into Arg.prepared. It runs at the start for a constant.
+	prepare func(v row.Value) (any, error)
+	// An optional parameter may be left out. A repeated one is the last, and takes further arguments.
+	optional, repeated bool
+	// secret is true for a parameter that takes a call of secretEnv or secretFile.
+	secret bool
+}
+
+func anything(name string) param { return param{name: name} }
+
+func text(name string) param {
+	return param{name: name, kinds: []row.Kind{row.IsString}, want: "a string"}
+}
+
+// compiled returns a parameter for a string that compile checks and converts.
+func compiled[T any](name string, compile func(string) (T, error)) param {
+	const maxBytes = 4096
+	p := text(name)
+	p.prepare = func(v row.Value) (any, error) {
+		if len(v.Text()) > maxBytes {
+			return nil, fmt.Errorf("it has %d bytes, expected at most %d", len(v.Text()), maxBytes)
+		}
+		return compile(string(v.Text()))
+	}
+	return p
+}
+
+var numbers = []row.Kind{row.IsInt, row.IsFloat, row.IsLargeInt, row.IsDecimal}
+
+// integer returns a parameter for a whole number from least to most, which it prepares as an int64.
+func integer(name string, least, most int64) param {
+	return param{name: name, kinds: numbers, want: "an int", prepare: func(v row.Value) (any, error) {
+		n, err := v.As(row.Decimal) // a computed float converts to an int only in this way
+		if err == nil {
+			n, err = n.As(row.Int)
+		}
+		if err != nil || n.Int() < least || n.Int() > most {
+			return nil, fmt.Errorf("expected an int from %d to %d", least, most)
+		}
+		return n.Int(), nil
+	}}
+}
+
+func optional(p param) param { p.optional = true; return p }
+func repeated(p param) param { p.repeated = true; return p }
+
+// Find returns the function called name, or nil.
+func Find(name string) *Function {
+	for _, g := range All() {
+		if i := slices.IndexFunc(g.Functions, func(f Function) bool { return f.Name == name }); i >= 0 {
+			return &g.Functions[i]
+		}
+	}
+	return nil
+}
+
+// Signature returns a call with the names of the parameters, such as formatTime(time, pattern, [zone]).
+func (f *Function) Signature() string {
+	names := make([]string, len(f.params))
+	for i, p := range f.params {
+		if names[i] = p.name; p.repeated {
+			names[i] += "..."
+		}
+		if p.optional {
+			names[i] = "[" + names[i] + "]"
+		}
+	}
+	return f.Name + "(" + strings.Join(names, ", ") + ")"
+}
+
+// param returns the parameter of argument i.
+func (f *Function) param(i int) *param { return &f.params[min(i, len(f.params)-1)] }
+
+// ArgumentError is an error in one argument of a call.
+type ArgumentError struct {
+	// Index counts from 0.
+	Index int
+	Cause error
+}
+
+// Error implements error.
+func (e *ArgumentError) Error() string { return e.Cause.Error() }
+
+// Unwrap returns the cause.
+func (e *ArgumentError) Unwrap() error { return e.Cause }
+
+// inArgument marks err as an error in argument i. It returns nil for nil.
+func inArgument(i int, err error) error {
+	if err == nil {
+		return nil
+	}
+	return &ArgumentError{i, err}
+}
+
+// explain puts the names of the function and of the argument in front of err.
+func (f *Function) explain(err error) error {
+	if at, ok := errors.AsType[*ArgumentError](err); ok {
+		return fmt.Errorf("%s: argument %d (%s): %w", f.Name, at.Index+1, f.param(at.Index).name, err)
+	}
+	return fmt.Errorf("%s: %w", f.Name, err)
+}

@@ -1,0 +1,105 @@
+package function
+
+import (
+	"errors"
+	"fmt"
+	"net/netip"
+	"net/url"
+	"slices"
+	"strings"
+
+	"github.com/weirstream/weir/topology/row"
+)
+
+// The errors quote neither a URL nor an address, which may hold credentials or personal data.
+var (
+	errURL     = errors.New("the text is not a URL")
+	errEscape  = errors.New("a % is not followed by two hexadecimal digits")
+	errAddress = errors.New("the text is not an IP address; isIP tests for one")
+)
+
+func urlParameter() param {
+	p := text("url")
+	p.prepare = func(v row.Value) (any, error) {
+		address, _, _ := strings.Cut(string(v.Text()), "#") // an invalid fragment does no harm
+		u, err := url.Parse(address)
+		if err != nil {
+			return nil, errURL
+		}
+		return u, nil
+	}
+	return p
+}
+
+func urlHost(args []Arg) (row.Value, error) {
+	if host := args[0].prepared.(*url.URL).Hostname(); host != "" {
+		return row.OfString(strings.ToLower(host)), nil
+	}
+	return row.Value{}, nil
+}
+
+func urlPath(args []Arg) (row.Value, error) {
+	return row.OfString(args[0].prepared.(*url.URL).Path), nil
+}
+
+func urlQuery(args []Arg) (row.Value, error) {
+	for pair := range strings.SplitSeq(args[0].prepared.(*url.URL).RawQuery, "&") {
+		name, value, _ := strings.Cut(pair, "=")
+		if name, err := url.QueryUnescape(name); err == nil && pair != "" && name == string(args[1].Text()) {
+			return unescape(value)
+		}
+	}
+	return row.Value{}, nil
+}
+
+func unescape(text string) (row.Value, error) {
+	plain, err := url.QueryUnescape(text)
+	if err != nil {
+		return row.Value{}, inArgument(0, errEscape)
+	}
+	return row.OfString(plain), nil
+}
+
+func urlDecode(args []Arg) (row.Value, error) { return unescape(string(args[0].Text())) }
+
+func urlEncode(args []Arg) (row.Value, error) {
+	return row.OfString(strings.ReplaceAll(url.QueryEscape(string(args[0].Text())), "+", "%20")), nil
+}
+
+// parseAddress reads an address without its zone. An IPv4-mapped address counts as IPv4.
+func parseAddress(text string) (netip.Addr, error) {
+	address, err := netip.ParseAddr(text)
+	if err != nil {
+		return address, errAddress
+	}
+	return address.WithZone("").Unmap(), nil
+}
+
+func parseCIDR(text string) (netip.Prefix, error) {
+	prefix, err := netip.ParsePrefix(text)
+	if err != nil || prefix.Addr().Is4In6() {
+		return prefix, fmt.Errorf("%s is not a network, expected one such as 10.0.0.0/8 or 2001:db8::/32", quote([]byte(text)))
+	}
+	return prefix, nil
+}
+
+func isIP(args []Arg) (row.Value, error) {
+	_, err := parseAddress(string(args[0].Text()))
+	return row.OfBool(args[0].Kind() == row.IsString && err == nil), nil
+}
+
+func inCIDR(args []Arg) (row.Value, error) {
+	address, _ := args[0].prepared.(netip.Addr) // no network contains the zero address of a null
+	return row.OfBool(slices.ContainsFunc(args[1:], func(a Arg) bool {
+		network, _ := a.prepared.(netip.Prefix)
+		return network.Contains(address)
+	})), nil
+}
+
+func maskIP(args []Arg) (row.Value, error) {
+	address, bits := args[0].prepared.(netip.Addr), args[1].prepared.(int64)
+	if address.Is6() {
+		bits = args[2].prepared.(int64)
+	}
+	return row.OfString(netip.PrefixFrom(address, int(bits)).Masked().Addr().String()), nil
+}

@@ -1,0 +1,159 @@
+package function
+
+import (
+	"bytes"
+	"errors"
+	"fmt"
+	"regexp"
+	"regexp/syntax"
+	"strconv"
+
+	"github.com/weirstream/weir/topology/lazyjson"
+	"github.com/weirstream/weir/topology/row"
+)
+
+// maxMatches limits the matches of one call. The positions of all groups are held for each.
+const maxMatches = 100_000
+
+func regexParam() param {
+	return compiled("pattern", func(pattern string) (*regexp.Regexp, error) {
+		re, err := regexp.Compile(pattern)
+		if invalid, ok := errors.AsType[*syntax.Error](err); ok {
+			return nil, fmt.Errorf("not a regular expression: %s in %s", invalid.Code, quote([]byte(invalid.Expr)))
+		}
+		return re, err
+	})
+}
+
+func groupParam() param {
+	return param{name: "group", kinds: []row.Kind{row.IsInt, row.IsString}, want: "the number or the name of a group", optional: true}
+}
+
+// groupIndex returns the index of the group with the given name or number, or -1.
+func groupIndex(re *regexp.Regexp, name string) int {
+	if n, err := strconv.Atoi(name); err == nil && n >= 0 && n <= re.NumSubexp() && strconv.Itoa(n) == name {
+		return n
+	}
+	return re.SubexpIndex(name)
+}
+
+// groupOf returns the group that a call extracts. The default is the first, or else the whole match.
+func groupOf(args []Arg) (int, error) {
+	re := args[1].prepared.(*regexp.Regexp)
+	if len(args) < 3 {
+		return min(re.NumSubexp(), 1), nil
+	}
+	name, _ := args[2].AppendText(nil) // an int or a string cannot fail
+	if i := groupIndex(re, string(name)); i >= 0 {
+		return i, nil
+	}
+	return 0, inArgument(2, fmt.Errorf("the pattern has no group %s", quote(name)))
+}
+
+// withConstants returns a Function.check that runs if the pattern and the third argument are constants.
+func withConstants(check func(args []Arg) error) func([]Arg) error {
+	return func(args []Arg) error {
+		if len(args) < 3 || args[1].IsNull() || args[2].IsNull() {
+			return nil
+		}
+		return check(args)
+	}
+}
+
+func checkGroup(args []Arg) error {
+	_, err := groupOf(args)
+	return err
+}
+
+func regexExtract(args []Arg) (row.Value, error) {
+	group, err := groupOf(args)
+	if err != nil {
+		return row.Value{}, err
+	}
+	match := args[1].prepared.(*regexp.Regexp).FindSubmatchIndex(args[0].Text())
+	return submatch(args[0].Text(), match, group), nil
+}
+
+// submatch returns the text of a group, and null if the group has no part in a match.
+func submatch(text []byte, match []int, group int) row.Value {
+	if match == nil || match[2*group] < 0 {
+		return row.Value{}
+	}
+	return row.OfText(text[match[2*group]:match[2*group+1]:match[2*group+1]])
+}
+
+func allMatches(args []Arg) ([][]int, error) {
+	matches := args[1].prepared.(*regexp.Regexp).FindAllSubmatchIndex(args[0].Text(), maxMatches+1)
+	if len(matches) > maxMatches {
+		return nil, inArgument(0, fmt.Errorf("the pattern matches more than %d times", maxMatches))
+	}
+	return matches, nil
+}
+
+func regexExtractAll(args []Arg) (row.Value, error) {
+	group, err := groupOf(args)
+	if err != nil {
+		return row.Value{}, err
+	}
+	matches, err := allMatches(args)
+	var parts [][]byte
+	for _, match := range matches {
+		if part := submatch(args[0].Text(), match, group); !part.IsNull() {
+			parts = append(parts, part.Text())
+		}
+	}
+	return listOf(parts), err
+}
+
+func regexSplit(args []Arg) (row.Value, error) {
+	matches, err := allMatches(args)
+	text, from := args[0].Text(), 0
+	var parts [][]byte
+	for _, match := range matches {
+		if match[1] > 0 && match[0] < len(text) { // an empty match at either end splits nothing
+			parts, from = append(parts, text[from:match[0]]), match[1]
+		}
+	}
+	return listOf(append(parts, text[from:])), err
+}
+
+func listOf(parts [][]byte) row.Value {
+	list := []byte{'['}
+	for i, part := range parts {
+		if i > 0 {
+			list = append(list, ',')
+		}
+		list = lazyjson.AppendQuoted(list, part)
+	}
+	return composed(append(list, ']'))
+}
+
+// reference finds $$, ${NAME} and $NAME in a replacement.
+var reference = regexp.MustCompile(`\$(?:\$|\{([\pL\p{Nd}_]+)\}|([\pL\p{Nd}_]+))`)
+
+// checkReplacement refuses a reference to an unknown group, which would be replaced by nothing.
+func checkReplacement(args []Arg) error {
+	for _, m := range reference.FindAllSubmatch(args[2].Text(), -1) {
+		if name := string(m[1]) + string(m[2]); name != "" && groupIndex(args[1].prepared.(*regexp.Regexp), name) < 0 {
+			return inArgument(2, fmt.Errorf("the pattern has no group %s; write $$ for a dollar sign, "+
+				"and in a pipeline file $${1}x for group 1 before a letter", quote([]byte(name))))
+		}
+	}
+	return nil
+}
+
+func regexReplace(args []Arg) (row.Value, error) {
+	re, text, replacement := args[1].prepared.(*regexp.Regexp), args[0].Text(), args[2].Text()
+	matches, err := allMatches(args)
+	if err != nil {
+		return row.Value{}, err
+	}
+	out, from, references := make([]byte, 0, len(text)), 0, bytes.Count(replacement, []byte("$"))
+	for _, match := range matches {
+		if len(out)+references*(match[1]-match[0]) > MaxResult {
+			return row.Value{}, errTooLarge
+		}
+		out, from = re.Expand(append(out, text[from:match[0]]...), replacement, text, match), match[1]
+	}
+	return row.OfText(append(out, text[from:]...)), nil
+}

@@ -1,0 +1,102 @@
+package function
+
+import (
+	"errors"
+	"fmt"
+	"regexp"
+	"strings"
+	"time"
+
+	"github.com/ncruces/go-strftime"
+
+	"github.com/weirstream/weir/topology/row"
+)
+
+// The letters of the directives that formatTime and parseTime take.
+const (
+	parsedDirectives    = "YymdejHIMSpLfNaAbBFTz%"
+	formattedDirectives = parsedDirectives + "GVusZ"
+)
+
+var directive = regexp.MustCompile(`(?s)%[-:]?.?`)
+
+// lettersOf returns the letters of a pattern's directives, and fails for those that are not allowed.
+func lettersOf(pattern, allowed string) (letters string, err error) {
+	for _, d := range directive.FindAllString(pattern, -1) {
+		letter := d[len(d)-1:]
+		plain := len(d) == 2 || d == "%:z" || len(d) == 3 && d[1] == '-' && strings.Contains("mdjHIMS", letter)
+		if !plain || !strings.Contains(allowed, letter) {
+			return "", fmt.Errorf("%s is not a directive, expected one of %%%s", d, strings.Join(strings.Split(allowed, ""), " %"))
+		}
+		letters += letter
+	}
+	if letters == "" {
+		return "", errors.New("it has no directive, expected a strftime pattern such as %Y-%m-%d")
+	}
+	return letters, nil
+}
+
+func checkFormat(pattern string) (string, error) {
+	_, err := lettersOf(pattern, formattedDirectives)
+	return pattern, err
+}
+
+func formatTime(args []Arg) (row.Value, error) {
+	t, err := timeOf(args[0].Value, time.Millisecond, preparedOr(args, 2, time.UTC))
+	if err != nil {
+		return row.Value{}, err
+	}
+	return row.OfText(strftime.AppendFormat(nil, args[1].prepared.(string), t)), nil
+}
+
+// timePattern is a checked pattern of parseTime.
+type timePattern struct {
+	// variants are tried in order.
+	variants  []string
+	hasOffset bool
+}
+
+// fraction finds seconds with a fraction. Without the fraction in the pattern, the parser takes any
+// number of digits there.
+var fraction = regexp.MustCompile(`(%[ST])[.,]%[LfN]`)
+
+func compileTimePattern(pattern string) (*timePattern, error) {
+	letters, err := lettersOf(pattern, parsedDirectives)
+	if err != nil {
+		return nil, err
+	}
+	if !strings.ContainsAny(letters, "YyF") {
+		return nil, errors.New("it has no year, expected %Y, %y or %F")
+	}
+	p := &timePattern{variants: []string{fraction.ReplaceAllString(pattern, "$1")}, hasOffset: strings.Contains(letters, "z")}
+	if p.hasOffset {
+		p.variants = append(p.variants, strings.ReplaceAll(p.variants[0], "%z", "%:z"))
+	}
+	// The library translates to a Go layout, in which a literal or two directives can merge into another directive.
+	sample := strftime.Format(pattern, time.Date(2031, time.October, 27, 19, 48, 56, 0, time.UTC))
+	if t, ok := p.parse(sample); !ok || strftime.Format(pattern, t) != sample {
+		return nil, errors.New("it is ambiguous; a pattern cannot have literal digits or names, and a fraction must follow %S and a point")
+	}
+	return p, nil
+}
+
+func (p *timePattern) parse(text string) (time.Time, bool) {
+	for _, pattern := range p.variants {
+		if t, err := strftime.Parse(pattern, text); err == nil {
+			return t, true
+		}
+	}
+	return time.Time{}, false
+}
+
+func parseTime(args []Arg) (row.Value, error) {
+	pattern := args[1].prepared.(*timePattern)
+	t, ok := pattern.parse(string(args[0].Text()))
+	if !ok {
+		return row.Value{}, inArgument(0, fmt.Errorf("%s is not a time of the pattern %s", quote(args[0].Text()), quote(args[1].Text())))
+	}
+	if !pattern.hasOffset {
+		t = localTo(preparedOr(args, 2, time.UTC), t)
+	}
+	return row.OfInt(t.UnixMilli()), inArgument(0, checkRange(t))
+}
