@@ -234,11 +234,18 @@ func (e exactOperands) Visit(node *ast.Node) {
 		for i := range arguments {
 			e.exact(&arguments[i])
 		}
+	case (name == halfUpName || name == halfEvenName) && isField(arguments[0]): // rounding converts it, also if it is tiny
 	case valueFunctions[name] != nil:
 		e.exact(&arguments[0])
 	default:
 		e.exact(node)
 	}
+}
+
+func isField(n ast.Node) bool {
+	_, isName := n.(*ast.IdentifierNode)
+	_, isMember := n.(*ast.MemberNode)
+	return isName || isMember
 }
 
 // exact makes nodes yield decimals where they would yield other numbers.

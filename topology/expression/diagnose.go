@@ -34,10 +34,25 @@ func sitesOf(source string, root ast.Node, options []expr.Option) map[file.Locat
 			sites[b.Location()] = site{b.Name, sync.OnceValues(func() (*vm.Program, error) {
 				return expr.Compile(source, slices.Concat(checks, options)...)
 			})}
+			addElements(sites, b)
 		}
 		return false
 	})
 	return sites
+}
+
+// addElements adds the places of # in a call, where a loop over an object fails. Inner calls come first.
+func addElements(sites map[file.Location]site, b *ast.BuiltinNode) {
+	ast.Find(b, func(n ast.Node) bool {
+		if _, isElement := n.(*ast.PointerNode); isElement && sites[n.Location()].name == "" && hasPredicate(b) {
+			sites[n.Location()] = sites[b.Location()]
+		}
+		return false
+	})
+}
+
+func hasPredicate(b *ast.BuiltinNode) bool {
+	return slices.ContainsFunc(b.Arguments, func(n ast.Node) bool { _, is := n.(*ast.PredicateNode); return is })
 }
 
 // wantedTypes returns the types that the parameters of one of expr's functions take. The last entry

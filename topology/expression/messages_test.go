@@ -35,6 +35,7 @@ func TestErrorsNameTheFunctionAndTheArgument(t *testing.T) {
 		`lower(s) + replace(s, s, n)`:     "error: replace: argument 3 is of type int, want string",
 		`map(l, upper(#))`:                "error: upper: argument 1 is of type float, want string",
 		`let x = o; sum(x, #)`:            "error: sum: argument 1 is of type object, want list",
+		`filter(o, upper(#) == "A")`:      "error: filter: argument 1 is of type object, want list",
 		`abs(s)`:                          "error: abs: argument 1 is of type string, want number",
 		`int(t)`:                          `error: int: the string "a float64 map" is not a number of that type`,
 		`len(s) + z`:                      "error: + is not defined for values of type int and null",

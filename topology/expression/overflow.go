@@ -75,6 +75,7 @@ func (checkInts) Visit(node *ast.Node) {
 		list := n.Arguments[0]
 		if len(n.Arguments) == 2 {
 			list = &ast.BuiltinNode{Name: "map", Arguments: n.Arguments}
+			list.SetLocation(n.Location())
 		}
 		ast.Patch(node, call(sumName, list))
 	}
