@@ -122,6 +122,12 @@ func (m *draft) earlierField(name string) protoreflect.FieldDescriptor {
 	return m.earlier.Fields().ByName(protoreflect.Name(name))
 }
 
+// wasOptional reports whether a field had presence. Apicurio refuses a version that changes that.
+func (m *draft) wasOptional(name string) bool {
+	f := m.earlierField(name)
+	return f != nil && f.HasPresence()
+}
+
 // number returns the earlier number of a field, or one that no field has had.
 func (m *draft) number(name string) protowire.Number {
 	if f := m.earlierField(name); f != nil {
@@ -209,7 +215,7 @@ func (d *deriver) keepUnused(m *draft) (err error) {
 func (d *deriver) field(m *draft, f schema.Field) (string, error) {
 	switch {
 	case !protoreflect.Name(f.Name).IsValid():
-		return "", errors.New(nameRule + "; rename the field")
+		return "", errors.New("rename the field: " + nameRule)
 	case isUnknown(f.Type):
 		return "", errUnknownType
 	}
@@ -219,7 +225,7 @@ func (d *deriver) field(m *draft, f schema.Field) (string, error) {
 		t, layout = t.Element, "repeated %s"
 	case t.Kind == schema.Map && !isUnknown(t.Element):
 		t, layout = t.Element, "map<string, %s>"
-	case t.Nullable && isScalar(t) && derivedTypes[t.Kind].file == "":
+	case (t.Nullable || m.wasOptional(f.Name)) && isScalar(t) && derivedTypes[t.Kind].file == "":
 		layout = "optional %s"
 	}
 	name, err := d.typeName(m, f.Name, t)

@@ -32,7 +32,9 @@ type plan struct {
 	// dense and sparse give 1 + the index in fields for a field number, or 0.
 	dense  []int32
 	sparse map[uint64]int32
-	byName map[string]int
+	// shortNumbers has a bit for each number in fields whose tag has one byte.
+	shortNumbers uint16
+	byName       map[string]int
 	// byNumber holds the indexes of the writer's fields in the order of their numbers.
 	byNumber []int
 }
@@ -151,6 +153,7 @@ func (p *plan) add(f field, writer protoreflect.FieldDescriptor, firstOneof int)
 		p.byName = map[string]int{}
 	}
 	p.byName[f.name], p.byNumber = i, append(p.byNumber, i)
+	p.shortNumbers |= 1 << f.number
 	if f.number < denseNumbers {
 		p.dense = append(p.dense, make([]int32, max(int(f.number)+1-len(p.dense), 0))...)
 		p.dense[f.number] = int32(i + 1)

@@ -50,7 +50,7 @@ func (d *decoder) scan(p *plan, at part, depth int) ([]slot, error) {
 }
 
 func (d *decoder) scanPart(p *plan, slots []slot, data []byte, at, depth int) error {
-	for at < len(data) {
+	for at = p.skipShort(data, at); at < len(data); {
 		tag, start := varint(data, at)
 		if start < 0 {
 			return errTruncated
@@ -70,9 +70,29 @@ func (d *decoder) scanPart(p *plan, slots []slot, data []byte, at, depth int) er
 		if err != nil {
 			return err
 		}
-		at = next
+		at = p.skipShort(data, next)
 	}
 	return nil
+}
+
+// skipShort is the fast path for unwanted fields whose tag and length or varint have one byte each.
+// It returns the index of the first other field.
+func (p *plan) skipShort(data []byte, at int) int {
+	for at+1 < len(data) {
+		tag, first := data[at], data[at+1]
+		if (tag|first) >= 0x80 || tag < 1<<3 || p.shortNumbers>>(tag>>3)&1 != 0 {
+			break
+		}
+		switch wire, end := protowire.Type(tag&7), at+2+int(first); {
+		case wire == protowire.BytesType && end <= len(data):
+			at = end
+		case wire == protowire.VarintType:
+			at += 2
+		default:
+			return at
+		}
+	}
+	return at
 }
 
 // note adds an occurrence to the slot of field i. A value of another wire type is an error, though

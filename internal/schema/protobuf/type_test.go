@@ -107,8 +107,8 @@ func TestDeriveNeverReusesANumber(t *testing.T) {
 	var text string
 	for _, typ := range []*schema.Type{
 		record("a", i, "sub", record("x", i, "y", i), "old", record("z", i), "c", i),
-		record("sub", record("y", i), "a", i),
-		record("c", i, "sub", record("x", i, "y", i), "a", nullable(of(schema.Int))),
+		record("sub", record("y", i), "a", nullable(of(schema.Int))),
+		record("c", i, "sub", record("x", i, "y", i), "a", i),
 	} {
 		text = must(Format.Derive("M", typ, earlier))
 		if earlier != nil && first(text).Conflicts(earlier) != nil {
@@ -143,7 +143,7 @@ func TestDeriveErrors(t *testing.T) {
 	i := of(schema.Int)
 	for want, typ := range map[string]*schema.Type{
 		"field a.b: the type is not known":       record("a", record("b", of(schema.Any))),
-		"field a-b: Protobuf allows only":        record("a-b", i),
+		"field a-b: rename the field":            record("a-b", i),
 		"field a: a list or a map cannot":        record("a", holding(schema.List, holding(schema.List, i))),
 		"userId":                                 record("user_id", i, "userId", i),
 		"the fields of the stream are not known": nil,
