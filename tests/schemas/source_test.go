@@ -185,6 +185,8 @@ func TestEnvelopes(t *testing.T) {
 		`"parameters":{"scale":"2"}}]},"payload":{"total":"B88="}}`
 	r.start("sources: {in: {topic: in, format: json, envelope: connect}}\nsinks: {out: {from: in, topic: out}}", offline.Options{}).
 		run(keyed("k", wrapped)).want("out", `k {"total":19.99}`)
+	r.start("sources: {in: {topic: in, format: json, envelope: debezium, decimals: {total: -2}}}\nsinks: {out: {from: in, topic: out}}", offline.Options{}).
+		run(keyed("k", `{"after":{"total":"B88="},"op":"c"}`)).want("out", `k {"total":199900}`)
 	event := `{"before":null,"after":%s,"source":{},"op":"%s"}`
 	r.start("sources: {in: {topic: in, format: json, envelope: debezium, decimals: {total: 2}}}\nsinks: {out: {from: in, topic: out}}", offline.Options{}).
 		run(keyed(`{"id":1}`, fmt.Sprintf(event, `{"total":"B88="}`, "r")), keyed("plain", fmt.Sprintf(event, "{}", "c"))).

@@ -14,7 +14,7 @@ import (
 	"github.com/weirstream/weir/topology/verb"
 )
 
-// maxScale is the greatest number of digits after the point of a decimal.
+// maxScale bounds the scale of a decimal. A negative scale, as Oracle has, appends zeros.
 const maxScale = 100
 
 // Properties returns the keys of a source that Compile reads.
@@ -124,8 +124,8 @@ func scales(r *schemas.Resolver, decimals verb.Arg) map[string]int {
 	scales := map[string]int{}
 	for _, a := range decimals.Items {
 		n, err := strconv.Atoi(a.Text)
-		if scales[a.Name] = n; err != nil || n < 0 || n > maxScale {
-			r.Errorf(schemas.Get(decimals, a.Name), "%q is not a scale, expected the number of digits after the point, from 0 to %d", a.Text, maxScale)
+		if scales[a.Name] = n; err != nil || n < -maxScale || n > maxScale {
+			r.Errorf(schemas.Get(decimals, a.Name), "%q is not a scale, expected the number of digits after the point, from %d to %d", a.Text, -maxScale, maxScale)
 		}
 	}
 	return scales
