@@ -33,7 +33,7 @@ type actual struct {
 }
 
 func (e *expected) matches(r actual, start int64) bool {
-	if e.timestamp != nil && e.timestamp.at(start) != r.Timestamp {
+	if e.timestamp != nil && e.timestamp.at(start) != r.Timestamp || e.partition != nil && *e.partition != r.Partition {
 		return false
 	}
 	for _, want := range e.headers {

@@ -191,11 +191,25 @@ func (p *parser) parseSettings(fields map[string]entry) {
 	}
 	if e := fields["partitions"]; e.given() {
 		for _, count := range p.entries(e.value, "partitions") {
-			if source := p.source(count); source != nil {
-				t.partitions[source.Topic] = int(p.integer(count, 1, maxPartitions, ""))
-			}
+			t.partitions[p.topic(count)] = int(p.integer(count, 1, maxPartitions, ""))
 		}
 	}
+}
+
+// topic returns the topic of the source, or else of the output, that the key of e names.
+func (p *parser) topic(e entry) string {
+	var names []string
+	for _, s := range p.pipeline.graph.Sources {
+		if s.Name == e.name {
+			return s.Topic
+		}
+		names = append(names, s.Name)
+	}
+	if o := p.pipeline.output(e.name); o != nil {
+		return o.topic
+	}
+	p.unknown(e, "a source or a sink of the pipeline", append(names, p.pipeline.outputNames()...))
+	return ""
 }
 
 func (p *parser) parseSteps(parent *yaml.Node, steps entry) {

@@ -3,7 +3,6 @@ package pipelinetest
 import (
 	"encoding/base64"
 	"encoding/binary"
-	"slices"
 	"strconv"
 	"strings"
 	"time"
@@ -32,6 +31,7 @@ type expected struct {
 	// values has an encoding for each format of the topic in which the value can be written.
 	values    []value
 	timestamp *instant
+	partition *int32
 	headers   []record.Header
 }
 
@@ -55,16 +55,15 @@ func (i *instant) at(start int64) int64 {
 	return i.ms
 }
 
-var recordKeys = []string{"key", "value", "timestamp", "headers", "key_base64", "value_text", "value_base64", "headers_base64"}
+var recordKeys = []string{"key", "value", "timestamp", "headers", "partition", "key_base64", "value_text", "value_base64", "headers_base64"}
 
 func (p *parser) parseInput(n *yaml.Node, source *topology.SourceNode) input {
-	fields := p.fields(n, "a record", append(slices.Clip(recordKeys), "partition")...)
+	fields := p.fields(n, "a record", recordKeys...)
 	in := input{line: n.Line, source: source, timestamp: p.parseTime(fields["timestamp"])}
 	in.record.Key, in.record.Headers = p.parseKey(fields), p.parseHeaders(fields)
-	count := int32(max(p.test.partitions[source.Topic], 1)) //nolint:gosec // at most maxPartitions
-	in.record.Partition = p.integer(fields["partition"], 0, count-1, "; the test's key partitions sets the count of "+source.Name)
+	in.record.Partition = p.parsePartition(fields["partition"], source.Name, source.Topic)
 	if !fields["partition"].given() && in.record.Key != nil {
-		in.record.Partition = int32(record.GroupOf(in.record.Key, int(count)))
+		in.record.Partition = int32(record.GroupOf(in.record.Key, max(p.test.partitions[source.Topic], 1)))
 	}
 	if values := p.parseValue(n, fields, []format.Format{source.Shape.Format}); len(values) > 0 {
 		in.record.Value = values[0].bytes
@@ -74,10 +73,20 @@ func (p *parser) parseInput(n *yaml.Node, source *topology.SourceNode) input {
 
 func (p *parser) parseExpected(n *yaml.Node, o *output) expected {
 	fields := p.fields(n, "an expected record", recordKeys...)
-	return expected{
+	x := expected{
 		node: n, key: p.parseKey(fields), values: p.parseValue(n, fields, o.formats),
 		timestamp: p.parseTime(fields["timestamp"]), headers: p.parseHeaders(fields),
 	}
+	if e := fields["partition"]; e.given() {
+		x.partition = new(p.parsePartition(e, o.name, o.topic))
+	}
+	return x
+}
+
+// parsePartition reads a partition of the topic of the source or output called name.
+func (p *parser) parsePartition(e entry, name, topic string) int32 {
+	count := int32(max(p.test.partitions[topic], 1)) //nolint:gosec // at most maxPartitions
+	return p.integer(e, 0, count-1, "; the test's key partitions sets the count of "+name)
 }
 
 // oneOf returns the entry that is given among several forms of the same thing.

@@ -17,7 +17,8 @@ import (
 	"github.com/weirstream/weir/topology/format"
 )
 
-// recordNode returns r as a test file lists it, with the timestamp and headers that like has.
+// recordNode returns r as a test file lists it, with the timestamp, partition and headers
+// that like has.
 func recordNode(r *record.Record, o *output, like *expected, start int64) *yaml.Node {
 	n := &yaml.Node{Kind: yaml.MappingNode, Style: yaml.FlowStyle}
 	if r.Key != nil {
@@ -28,6 +29,9 @@ func recordNode(r *record.Record, o *output, like *expected, start int64) *yaml.
 	add(n, "value"+suffix, v)
 	if like.timestamp != nil {
 		add(n, "timestamp", timeNode(r.Timestamp, like.timestamp.relative, start))
+	}
+	if like.partition != nil {
+		add(n, "partition", plainNode(strconv.Itoa(int(r.Partition))))
 	}
 	addHeaders(n, r.Headers, like.headers)
 	return n
