@@ -14,7 +14,7 @@ import (
 // that would skip input. A * matches any name.
 var deploymentSections = [][]string{
 	{"cluster"}, {"http"}, {"kafka", "tls"}, {"kafka", "sasl"}, {"kafka", "properties"}, {"checkpoint", "s3"},
-	{"sources", "*", "start"},
+	{"sources", "*", "start"}, {registrySection},
 }
 
 // inDeployment reports whether the key at path belongs to one of deploymentSections.
@@ -30,11 +30,12 @@ func inDeployment(path string) bool {
 func (d *document) ignores(path string) bool { return d.local && inDeployment(path) }
 
 // Local is a pipeline for a trial run on this machine. It lacks the sections cluster, http,
-// kafka.tls, kafka.sasl, kafka.properties and checkpoint.s3, and the start of each source.
+// kafka.tls, kafka.sasl, kafka.properties, checkpoint.s3 and schema_registry, and the start of each
+// source.
 type Local struct {
 	// Config is the configuration without those sections. Positions refer to the original file.
 	Config *Config
-	// File is a pipeline file with that configuration.
+	// File is a pipeline file with that configuration. Its paths of schema files are absolute.
 	File []byte
 	// Env clears the variables of those sections when it is appended to a process's environment.
 	Env []string
@@ -42,6 +43,9 @@ type Local struct {
 	doc *document
 	// warnings are those about the environment and the omitted sections.
 	warnings []Fault
+	// registry is the omitted section schema_registry, and registryFaults are the errors in it.
+	registry       SchemaRegistry
+	registryFaults []Fault
 }
 
 // LoadLocal checks a pipeline file as Load does, and prepares it for a trial run. An error in the
@@ -61,8 +65,8 @@ func LoadLocalWith(file string, verbs *topology.Registry) (*Local, error) {
 		return nil, invalid(whole.faults)
 	}
 	whole.verbs = verbs
-	_, _ = whole.config(nil) // the errors are in whole.faults
-	l := &Local{doc: newDocument(file)}
+	deployed, _ := whole.config(nil) // the errors are in whole.faults
+	l := &Local{doc: newDocument(file), registry: deployed.SchemaRegistry, registryFaults: registryFaults(whole.faults)}
 	l.doc.root, l.doc.local, l.doc.verbs = whole.root, true, verbs
 	for _, section := range deploymentSections {
 		dropSection(l.doc.root, section)
@@ -74,6 +78,9 @@ func LoadLocalWith(file string, verbs *topology.Registry) (*Local, error) {
 	}
 	for _, name := range variables(slices.DeleteFunc(Keys(), func(k Key) bool { return !inDeployment(k.Path) })) {
 		l.Env = append(l.Env, name+"=")
+	}
+	if err := l.anchorSchemaFiles(); err != nil {
+		return nil, err
 	}
 	if l.File, err = yaml.Marshal(l.doc.root); err != nil {
 		return nil, fmt.Errorf("copying the pipeline file: %w", err)

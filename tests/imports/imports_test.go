@@ -54,16 +54,17 @@ var leaves = map[string][]string{
 	"internal/instance":     {},
 	"internal/memstate":     {"record"},
 	"internal/offline":      {"record", "topology", "task", "exchange", "internal/memstate"},
-	"internal/pipelinetest": {"record", "topology", "config", "task", "internal/offline"},
 	"internal/scan":         {"record", "internal/kafka"},
 	"internal/dlq":          {"record", "topology", "internal/kafka", "internal/scan"},
 	"internal/tail":         {"record", "topology", "internal/scan", "internal/schema"},
 	"internal/scaffold":     {"topology", "config", "internal/scan", "internal/schema", "internal/tail"},
+	"internal/pipelinetest": {"record", "topology", "config", "task", "internal/offline", "internal/trialschema"},
+	"internal/trialschema":  {"record", "topology", "config", "internal/embedded", "internal/schema"},
 	"internal/peer":         {"internal/seldom"},
 	"internal/planted":      {"record"},
 	"internal/cli":          {everything},
 	"internal/demo":         {"internal/embedded", "internal/instance", "internal/verify"},
-	"internal/dev":          {"internal/bounded", "internal/embedded", "internal/instance"},
+	"internal/dev":          {"record", "internal/bounded", "internal/embedded", "internal/instance", "internal/trialschema"},
 }
 
 // homes are the packages that a driver is confined to.

@@ -18,14 +18,19 @@ const MaxReferences = 1000
 // does not delete a schema that is referred to, so its data is incomplete. Any error that is not
 // [Unavailable] means that the schema is unusable.
 func (c *Client) Source(ctx context.Context, s Schema) (schema.Source, error) {
-	ctx = sr.WithParams(ctx, sr.ShowDeleted)
 	return Resolve(s, func(r Reference) (Schema, error) {
-		entry, err := c.Version(ctx, r.Subject, r.Version)
-		if errors.Is(err, ErrNotFound) {
-			err = c.Unavailablef("it lacks version %d of subject %s, to which another schema refers", r.Version, r.Subject)
-		}
+		entry, err := c.Referenced(ctx, r)
 		return entry.Schema, err
 	})
+}
+
+// Referenced returns the version that r refers to, even if it is soft-deleted.
+func (c *Client) Referenced(ctx context.Context, r Reference) (Entry, error) {
+	entry, err := c.Version(sr.WithParams(ctx, sr.ShowDeleted), r.Subject, r.Version)
+	if errors.Is(err, ErrNotFound) {
+		err = c.Unavailablef("it lacks version %d of subject %s, to which another schema refers", r.Version, r.Subject)
+	}
+	return entry, err
 }
 
 // Resolve returns s with its direct and indirect references, which it gets from fetch. Of several

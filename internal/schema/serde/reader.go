@@ -225,13 +225,7 @@ func (r *Reader) messageFor(writer schema.Message) schema.Message {
 	return r.messages[0]
 }
 
-func (r *Reader) names() string {
-	var names []string
-	for _, m := range r.messages {
-		names = append(names, m.Name())
-	}
-	return strings.Join(names, ", ")
-}
+func (r *Reader) names() string { return strings.Join(r.Records(), ", ") }
 
 // describe computes r.typ.
 func (r *Reader) describe() error {

@@ -16,7 +16,9 @@ type Writer struct {
 	catalog *Catalog
 	options Options
 	framing string
+	// message is part of schema.
 	message schema.Message
+	schema  schema.Schema
 	// subject is empty if the registry has no part in writing.
 	subject string
 	// draft is the schema to register, and nil if the registry had it at the start.
@@ -81,6 +83,7 @@ func (w *Writer) choose(s schema.Schema, origin string, t *schema.Type) error {
 		name = events[0].Name()
 	}
 	var err error
+	w.schema = s
 	if w.message, err = s.Named(name); err != nil {
 		return optionErrorf("record", "%s: %v", origin, err)
 	}
@@ -179,6 +182,7 @@ func (w *Writer) deriveAfter(f format, name string, t *schema.Type, earlier sche
 	}
 	s, err := f.Parse(schema.Source{Text: text})
 	if err == nil {
+		w.schema = s
 		w.message, err = s.Named("")
 	}
 	if err != nil {

@@ -52,7 +52,8 @@ type Source struct {
 
 // part describes the keys or the values.
 type part struct {
-	format string
+	format  string
+	options serde.Options
 	// reader is nil if the format has no schemas, or if they are not loaded.
 	reader *serde.Reader
 }
@@ -91,7 +92,7 @@ func (p *part) load(r *schemas.Resolver, of *schemas.Part) *schema.Type {
 		keys = schemas.Without(keys, "type_field")
 	}
 	options, ok := r.Options(of, keys)
-	if !ok || !r.Active() {
+	if p.options = options; !ok || !r.Active() {
 		return nil
 	}
 	var err error

@@ -1,0 +1,68 @@
+package config
+
+import (
+	"fmt"
+	"path/filepath"
+	"slices"
+	"strings"
+
+	"go.yaml.in/yaml/v3"
+
+	"github.com/weirstream/weir/internal/schema/registry"
+	"github.com/weirstream/weir/topology/verb"
+)
+
+const registrySection = "schema_registry"
+
+// registryFaults returns the faults in the section schema_registry.
+func registryFaults(faults []Fault) []Fault {
+	return slices.DeleteFunc(slices.Clone(faults), func(f Fault) bool { return !strings.HasPrefix(f.Key, registrySection+".") })
+}
+
+// HasRegistry reports whether the file or the environment configures a schema registry, even if
+// this machine lacks some of its settings.
+func (l *Local) HasRegistry() bool { return len(l.registry.URL) > 0 || len(l.registryFaults) > 0 }
+
+// Registry returns a client of the configured schema registry, or nil if there is none. Settings
+// that this machine lacks are an *InvalidError.
+func (l *Local) Registry() (*registry.Client, error) {
+	if len(l.registryFaults) > 0 {
+		return nil, invalid(slices.Clone(l.registryFaults))
+	}
+	return l.registry.Client()
+}
+
+// UseRegistry makes Config and Env use the schema registry at url.
+func (l *Local) UseRegistry(url string) {
+	l.Config.SchemaRegistry.URL = []string{url}
+	l.Env = append(l.Env, (&Key{Path: registrySection + ".url"}).Environment()+"="+url)
+}
+
+// Fault returns an error with the position of the key at path, or of its nearest parent.
+func (l *Local) Fault(path, message string) Fault { return l.doc.locate(located(path, message)) }
+
+// anchorSchemaFiles makes the paths of schema files absolute, for a copy of the file elsewhere.
+func (l *Local) anchorSchemaFiles() error {
+	owners := map[string][]verb.Arg{}
+	for _, s := range l.Config.Spec.Sources {
+		owners["sources."+s.Name] = s.Decoding
+	}
+	for _, s := range l.Config.Spec.Sinks {
+		owners["sinks."+s.Name] = s.Encoding
+	}
+	for owner, keys := range owners {
+		for _, section := range []string{"schema", "key_schema"} {
+			file, at := verb.Arg{Items: keys}.Get(section).Get("file").Text, owner+"."+section+".file"
+			if file == "" {
+				continue
+			}
+			path, err := filepath.Abs(file)
+			if err != nil {
+				return fmt.Errorf("%s: %w", at, err)
+			}
+			n := l.doc.nodes[at]
+			n.Value, n.Tag, n.Style = variable.ReplaceAllString(path, "$$$0"), "!!str", yaml.DoubleQuotedStyle
+		}
+	}
+	return nil
+}

@@ -1,0 +1,35 @@
+package decode
+
+import (
+	"github.com/weirstream/weir/internal/schema/serde"
+	"github.com/weirstream/weir/topology/lazyjson"
+	"github.com/weirstream/weir/topology/row"
+)
+
+// Options implements topology.SourceNode.SchemaOptions. s may be nil.
+func (s *Source) Options() (key, value serde.Options) {
+	if s == nil {
+		return key, value
+	}
+	// An envelope accepts keys that are not JSON.
+	if key = s.key.options; s.key.format == "int64" || s.key.format == "json" && s.Envelope == "" {
+		key = serde.Options{Format: s.key.format, Key: true}
+	}
+	return key, s.value.options
+}
+
+// KeyText returns the text of a key that has been decoded to JSON. The text of null is nil.
+func KeyText(json []byte) ([]byte, error) {
+	text, err := lazyjson.Value(json)
+	if err != nil {
+		return nil, err
+	}
+	v, err := row.FromJSON(onlyMember(text))
+	switch {
+	case err != nil, v.IsNull():
+		return nil, err
+	case v.Kind() == row.IsString:
+		return append([]byte{}, v.Text()...), nil
+	}
+	return v.AppendCanonical(nil)
+}

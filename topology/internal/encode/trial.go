@@ -1,0 +1,20 @@
+package encode
+
+import (
+	"github.com/weirstream/weir/internal/schema"
+	"github.com/weirstream/weir/internal/schema/serde"
+)
+
+// Options implements topology.SinkNode.SchemaOptions.
+func (s *Sink) Options() (key, value serde.Options) {
+	if s.plainKey() {
+		return serde.Options{Format: s.KeyFormat, Key: true}, s.value.options
+	}
+	return s.key.options, s.value.options
+}
+
+// Writers implements topology.SinkNode.SchemaWriters.
+func (s *Sink) Writers() (key, value *serde.Writer) { return s.key.writer, s.value.writer }
+
+// KeyJSON returns the JSON value of type t that the text of a key stands for.
+func KeyJSON(key []byte, t *schema.Type) ([]byte, error) { return appendKeyJSON(nil, key, t) }
