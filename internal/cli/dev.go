@@ -19,6 +19,7 @@ import (
 	"github.com/weirstream/weir/config"
 	"github.com/weirstream/weir/internal/dev"
 	"github.com/weirstream/weir/internal/duration"
+	"github.com/weirstream/weir/internal/trialschema"
 	"github.com/weirstream/weir/topology"
 )
 
@@ -26,6 +27,8 @@ import (
 type devFlags struct {
 	file            string
 	inputs, records []string
+	schemas         []string
+	showSchema      string
 	partitions      int32
 	within          time.Duration
 }
@@ -45,6 +48,9 @@ pretty-printed, and a .json file may hold an array of them.
   {"key":"k","value":{"a":1},"timestamp":"2026-01-31T00:00:00Z","headers":{"h":"v"},"partition":0}
 Only value is required. A string stands for its content, and "value":null is a tombstone.
 
+With a schema or a key_format, values are JSON and keys are text, in inputs and in results. A schema
+comes from schema.file, from --schema, or from the configured registry, which is only read.
+
 Files are UTF-8 or UTF-16. The limits are 1GiB and 10 million lines per file, and 16MiB per record.`,
 		Example: `  weir dev examples/page-views/pipeline.yaml --input views=examples/page-views/views.jsonl`,
 		Args:    arguments(cobra.MaximumNArgs(1)),
@@ -54,6 +60,8 @@ Files are UTF-8 or UTF-16. The limits are 1GiB and 10 million lines per file, an
 	f.StringVarP(&o.file, "file", "f", "", "pipeline file, instead of the argument")
 	f.StringArrayVar(&o.inputs, "input", nil, "file with the values of a source, SOURCE=PATH")
 	f.StringArrayVar(&o.records, "records", nil, "file with whole records of a source, SOURCE=PATH")
+	f.StringArrayVar(&o.schemas, "schema", nil, "schema file to use instead of the registry, NAME=PATH or NAME.key=PATH")
+	f.StringVar(&o.showSchema, "show-schema", "", "print the schema that a sink derives and exit, SINK or SINK.key")
 	f.Int32Var(&o.partitions, "partitions", 1, "partitions of each topic; results keep their order only for each key")
 	f.Var(duration.NewFlag(&o.within, time.Minute), "within", "how long the pipeline may take")
 	var output *string
@@ -68,19 +76,37 @@ Files are UTF-8 or UTF-16. The limits are 1GiB and 10 million lines per file, an
 }
 
 func runDev(cmd *cobra.Command, flags devFlags, output string) error {
-	local, inputs, err := flags.load(programOf(cmd.Context()).Verbs)
+	local, err := flags.loadPipeline(programOf(cmd.Context()).Verbs)
 	if err != nil {
 		return usageError{err}
 	}
+	schemas, err := flags.startSchemas(cmd.Context(), local)
+	if err != nil {
+		return err
+	}
+	defer schemas.Close()
+	if flags.showSchema != "" {
+		return writeDerivedSchema(cmd.OutOrStdout(), schemas, flags.showSchema)
+	}
+	return flags.run(cmd, local, schemas, output)
+}
+
+// run runs the pipeline on the input files, and writes the results.
+func (f devFlags) run(cmd *cobra.Command, local *config.Local, schemas *trialschema.Schemas, output string) error {
 	c := local.Config
+	inputs, err := f.readInputs(c.Spec.Sources, schemas)
+	if err != nil {
+		return usageError{err}
+	}
 	shown := writeFileWarnings(cmd.ErrOrStderr(), local, inputs)
 	exe, err := os.Executable()
 	if err != nil {
 		return fmt.Errorf("finding this program to run it again: %w", err)
 	}
 	o := dev.Options{
-		Pipeline: local.File, Name: flags.file, Env: local.Env, Command: []string{exe, "run"}, Status: devStatus,
-		Group: c.ConsumerGroup(), Ledger: c.LedgerTopic(), Inputs: inputs, Partitions: flags.partitions, Within: flags.within,
+		Pipeline: local.File, Name: f.file, Env: local.Env, Command: []string{exe, "run"}, Status: devStatus,
+		Group: c.ConsumerGroup(), Ledger: c.LedgerTopic(), Inputs: inputs, Partitions: f.partitions, Within: f.within,
+		Schemas: schemas,
 	}
 	_, o.Outputs = c.Graph.Topics()
 	ctx, stop := interruptible(cmd.Context())
@@ -92,44 +118,44 @@ func runDev(cmd *cobra.Command, flags devFlags, output string) error {
 	if err != nil {
 		return err
 	}
-	err = writeResults(cmd.OutOrStdout(), o.Outputs, result.Records, output)
+	err = writeResults(cmd.OutOrStdout(), c.Spec, o.Outputs, result.Records, output)
 	writeDeadLetters(cmd.ErrOrStderr(), c.Spec, o, result.Records)
 	writeWarnings(cmd.ErrOrStderr(), result.Warnings, shown)
 	return err
 }
 
-// load reads the pipeline file, and the input of each source topic.
-func (f devFlags) load(verbs *topology.Registry) (*config.Local, map[string]*dev.Input, error) {
+func (f devFlags) loadPipeline(verbs *topology.Registry) (*config.Local, error) {
 	if f.file == "" {
-		return nil, nil, errors.New("which pipeline file? see weir dev --help")
+		return nil, errors.New("which pipeline file? see weir dev --help")
 	}
 	if f.partitions < 1 {
-		return nil, nil, fmt.Errorf("--partitions %d is too few, expected at least 1", f.partitions)
+		return nil, fmt.Errorf("--partitions %d is too few, expected at least 1", f.partitions)
 	}
-	local, err := config.LoadLocalWith(f.file, verbs)
+	return config.LoadLocalWith(f.file, verbs)
+}
+
+// readInputs reads the input of each source topic.
+func (f devFlags) readInputs(sources []topology.SourceSpec, schemas *trialschema.Schemas) (map[string]*dev.Input, error) {
+	files, err := f.inputFiles(sources, schemas)
 	if err != nil {
-		return nil, nil, err
-	}
-	files, err := f.inputFiles(local.Config.Spec.Sources)
-	if err != nil {
-		return nil, nil, err
+		return nil, err
 	}
 	inputs := map[string]*dev.Input{}
-	for _, s := range local.Config.Spec.Sources {
+	for _, s := range sources {
 		file, given := files[s.Topic]
 		if !given {
 			inputs[s.Topic] = &dev.Input{}
 		} else if inputs[s.Topic] == nil {
 			if inputs[s.Topic], err = dev.Read(file, f.partitions); err != nil {
-				return nil, nil, err
+				return nil, err
 			}
 		}
 	}
-	return local, inputs, nil
+	return inputs, nil
 }
 
 // inputFiles returns the file that --input or --records names for each topic.
-func (f devFlags) inputFiles(sources []topology.SourceSpec) (map[string]dev.File, error) {
+func (f devFlags) inputFiles(sources []topology.SourceSpec, schemas *trialschema.Schemas) (map[string]dev.File, error) {
 	var names []string
 	for _, s := range sources {
 		names = append(names, s.Name)
@@ -154,7 +180,8 @@ func (f devFlags) inputFiles(sources []topology.SourceSpec) (map[string]dev.File
 		if other, taken := files[topic]; taken {
 			return nil, fmt.Errorf("%s %s: topic %s already has the records of %s; put both into one file", flag, argument, topic, other.Path)
 		}
-		files[topic] = dev.File{Path: path, JSON: sources[i].Format == "json", Envelopes: envelopes}
+		encoder := schemas.Encoder(name)
+		files[topic] = dev.File{Path: path, JSON: sources[i].Format == "json" || encoder.TakesJSON(), Envelopes: envelopes, Encoder: encoder}
 	}
 	return files, nil
 }

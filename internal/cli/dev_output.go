@@ -9,6 +9,7 @@ import (
 	"strconv"
 	"strings"
 	"text/tabwriter"
+	"time"
 	"unicode"
 	"unicode/utf8"
 
@@ -16,6 +17,7 @@ import (
 	"github.com/weirstream/weir/internal/dev"
 	"github.com/weirstream/weir/internal/embedded"
 	"github.com/weirstream/weir/topology"
+	"github.com/weirstream/weir/topology/verb"
 )
 
 // result is a record that the pipeline wrote, for programs.
@@ -24,26 +26,73 @@ type result struct {
 	Key     *string           `json:"key"`
 	Value   *string           `json:"value"`
 	Headers map[string]string `json:"headers,omitempty"`
+	// Timestamp and Partition are present if a sink of the topic sets them.
+	Timestamp string `json:"timestamp,omitempty"`
+	Partition *int32 `json:"partition,omitempty"`
 }
 
-func writeResults(w io.Writer, topics []string, results map[string][]embedded.Record, output string) error {
+// attributes tells what the sinks of a topic set beside the key and the value.
+type attributes struct {
+	headers              []string
+	timestamp, partition bool
+}
+
+func attributesOf(spec topology.Spec, topic string) (a attributes) {
+	for _, s := range spec.Sinks {
+		if s.Topic != topic {
+			continue
+		}
+		keys := verb.Arg{Items: s.Encoding}
+		for _, h := range keys.Get("headers").Items {
+			a.headers = append(a.headers, h.Name)
+		}
+		a.timestamp = a.timestamp || keys.Get("timestamp").Given()
+		a.partition = a.partition || keys.Get("partitioner").Given()
+	}
+	return a
+}
+
+func (a attributes) result(topic string, r *embedded.Record) result {
+	line := result{Topic: topic, Key: text(r.Key), Value: text(r.Value), Headers: map[string]string{}}
+	for _, h := range r.Headers {
+		line.Headers[h.Key] = *text(append([]byte{}, h.Value...))
+	}
+	if a.timestamp {
+		line.Timestamp = r.Timestamp.UTC().Format(time.RFC3339Nano)
+	}
+	if a.partition {
+		line.Partition = &r.Partition
+	}
+	return line
+}
+
+// column returns the attributes of r for the end of its line. It is empty if there are none.
+func (a attributes) column(r *embedded.Record) string {
+	var b strings.Builder
+	if a.timestamp {
+		b.WriteString("  timestamp=" + r.Timestamp.UTC().Format(time.RFC3339Nano))
+	}
+	if a.partition {
+		fmt.Fprintf(&b, "  partition=%d", r.Partition)
+	}
+	for _, h := range r.Headers {
+		if slices.Contains(a.headers, h.Key) {
+			fmt.Fprintf(&b, "  headers.%s=%s", oneLine(h.Key), readable(h.Value))
+		}
+	}
+	return b.String()
+}
+
+func writeResults(w io.Writer, spec topology.Spec, topics []string, results map[string][]embedded.Record, output string) error {
 	table := tabwriter.NewWriter(w, 0, 0, 2, ' ', 0)
 	for _, topic := range topics {
+		set := attributesOf(spec, topic)
 		for _, r := range results[topic] {
-			if output == "json" {
-				line := result{Topic: topic, Key: text(r.Key), Value: text(r.Value)}
-				for _, h := range r.Headers {
-					if line.Headers == nil {
-						line.Headers = map[string]string{}
-					}
-					line.Headers[h.Key] = *text(append([]byte{}, h.Value...))
-				}
-				if err := json.NewEncoder(w).Encode(line); err != nil {
-					return err
-				}
-				continue
+			if output != "json" {
+				fmt.Fprintf(table, "%s\t%s\t%s%s\n", topic, readable(r.Key), readable(r.Value), set.column(&r))
+			} else if err := json.NewEncoder(w).Encode(set.result(topic, &r)); err != nil {
+				return err
 			}
-			fmt.Fprintf(table, "%s\t%s\t%s\n", topic, readable(r.Key), readable(r.Value))
 		}
 	}
 	return table.Flush()

@@ -91,10 +91,11 @@ func runTests(cmd *cobra.Command, flags testFlags, paths []string) error {
 }
 
 func (f testFlags) runFile(ctx context.Context, w io.Writer, path string, o pipelinetest.Options) ([]pipelinetest.Result, error) {
-	file, err := pipelinetest.Load(path, programOf(ctx).Verbs)
+	file, err := pipelinetest.Load(ctx, path, programOf(ctx).Verbs)
 	if err != nil {
 		return nil, err
 	}
+	defer file.Close()
 	if f.update {
 		changed, err := file.Update(ctx, o)
 		if err != nil {

@@ -15,6 +15,7 @@ import (
 	"golang.org/x/sync/errgroup"
 
 	"github.com/weirstream/weir/internal/embedded"
+	"github.com/weirstream/weir/internal/trialschema"
 )
 
 // Options of a run.
@@ -28,6 +29,8 @@ type Options struct {
 	Inputs map[string]*Input
 	// Outputs are the topics to return.
 	Outputs []string
+	// Schemas decodes the records of the outputs. It may be nil.
+	Schemas *trialschema.Schemas
 	// Partitions is the number of partitions of each topic. An input may name more.
 	Partitions int32
 	// Command runs an instance with the pipeline file that is appended to it.
@@ -102,10 +105,10 @@ func (o Options) fill(ctx context.Context, b *embedded.Broker) error {
 
 func (o Options) results(ctx context.Context, b *embedded.Broker) (map[string][]embedded.Record, error) {
 	all := make([][]embedded.Record, len(o.Outputs))
-	g, ctx := errgroup.WithContext(ctx)
+	g, reading := errgroup.WithContext(ctx)
 	for i, topic := range o.Outputs {
 		g.Go(func() (err error) {
-			all[i], err = b.ReadCommitted(ctx, topic)
+			all[i], err = b.ReadCommitted(reading, topic)
 			return err
 		})
 	}
@@ -114,6 +117,7 @@ func (o Options) results(ctx context.Context, b *embedded.Broker) (map[string][]
 	}
 	results := map[string][]embedded.Record{}
 	for i, topic := range o.Outputs {
+		o.decode(ctx, topic, all[i])
 		results[topic] = all[i]
 	}
 	return results, nil

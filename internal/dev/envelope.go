@@ -8,11 +8,13 @@ import (
 	"fmt"
 	"slices"
 	"strconv"
+	"strings"
 	"time"
 	"unicode/utf8"
 
 	"github.com/weirstream/weir/internal/embedded"
 	"github.com/weirstream/weir/internal/nearest"
+	"github.com/weirstream/weir/internal/trialschema"
 )
 
 // envelopeMembers maps each member of an envelope to the part of the record that it sets. The
@@ -27,7 +29,7 @@ var envelopeMembers = map[string]string{
 // where Kafka's default partitioner would put it.
 func (in *Input) addEnvelopes(pieces []piece, partitions int32) error {
 	for _, p := range pieces {
-		r, err := parseEnvelope(p.text)
+		r, raw, err := parseEnvelope(p.text)
 		switch {
 		case err != nil:
 			return in.errorf(p.line, "%w", err)
@@ -37,7 +39,7 @@ func (in *Input) addEnvelopes(pieces []piece, partitions int32) error {
 		default:
 			r.Partition = in.nextPartition(partitions)
 		}
-		if err := in.add(p.line, r); err != nil {
+		if err := in.add(p.line, r, raw); err != nil {
 			return err
 		}
 	}
@@ -45,11 +47,11 @@ func (in *Input) addEnvelopes(pieces []piece, partitions int32) error {
 }
 
 // parseEnvelope returns the record of an envelope. Its partition is -1 if the envelope has none.
-func parseEnvelope(text []byte) (embedded.Record, error) {
-	r := embedded.Record{Partition: -1}
+func parseEnvelope(text []byte) (r embedded.Record, raw trialschema.Raw, err error) {
+	r.Partition = -1
 	members, err := objectMembers(text)
 	if err != nil {
-		return r, fmt.Errorf(`expected a record such as {"key":"k","value":{"a":1}}: %w`, err)
+		return r, raw, fmt.Errorf(`expected a record such as {"key":"k","value":{"a":1}}: %w`, err)
 	}
 	setBy := map[string]string{}
 	for _, m := range members {
@@ -57,20 +59,33 @@ func parseEnvelope(text []byte) (embedded.Record, error) {
 		switch {
 		case !known:
 			names := []string{"key", "value", "timestamp", "headers", "partition", "key_base64", "value_base64"}
-			return r, fmt.Errorf("unknown member %q%s (expected key, value, timestamp, headers, partition); "+
+			return r, raw, fmt.Errorf("unknown member %q%s (expected key, value, timestamp, headers, partition); "+
 				"use --input for a file of plain values", m.name, nearest.Hint(m.name, names))
 		case part != "" && setBy[part] != "":
-			return r, fmt.Errorf("both %s and %s set the %s; remove one", setBy[part], m.name, part)
+			return r, raw, fmt.Errorf("both %s and %s set the %s; remove one", setBy[part], m.name, part)
 		}
 		setBy[part] = m.name
 		if err := setPart(&r, m); err != nil {
-			return r, fmt.Errorf("%s: %w", m.name, err)
+			return r, raw, fmt.Errorf("%s: %w", m.name, err)
 		}
 	}
 	if setBy["value"] == "" {
-		return r, errors.New(`the record has no value; write "value":null for a tombstone`)
+		return r, raw, errors.New(`the record has no value; write "value":null for a tombstone`)
 	}
-	return r, nil
+	return r, rawParts(members), nil
+}
+
+// rawParts tells which parts of a record an envelope has as bytes of the topic: those in base64, and
+// the strings of kcat, which writes payload instead of value.
+func rawParts(members []member) (raw trialschema.Raw) {
+	kcat := slices.ContainsFunc(members, func(m member) bool { return m.name == "payload" })
+	for _, m := range members {
+		if strings.HasSuffix(m.name, "_base64") || kcat && m.value[0] == '"' {
+			part := envelopeMembers[m.name]
+			raw.Key, raw.Value = raw.Key || part == "key", raw.Value || part == "value"
+		}
+	}
+	return raw
 }
 
 func setPart(r *embedded.Record, m member) (err error) {

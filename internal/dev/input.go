@@ -11,6 +11,7 @@ import (
 
 	"github.com/weirstream/weir/internal/embedded"
 	"github.com/weirstream/weir/internal/textfile"
+	"github.com/weirstream/weir/internal/trialschema"
 )
 
 // The limits of an input file. All its records are held in memory.
@@ -25,10 +26,12 @@ const (
 // File describes an input file.
 type File struct {
 	Path string
-	// JSON reports whether the source has format json.
+	// JSON reports whether the values are written as JSON.
 	JSON bool
 	// Envelopes reports whether the file holds whole records as JSON objects instead of values.
 	Envelopes bool
+	// Encoder gives the records the formats of the source. It may be nil.
+	Encoder *trialschema.Encoder
 }
 
 // Input holds the records of an input file. The zero value is an empty input.
@@ -37,7 +40,10 @@ type Input struct {
 	Warnings []string
 
 	path    string
+	encoder *trialschema.Encoder
 	records []embedded.Record
+	// sample holds the first values, before they were encoded.
+	sample [][]byte
 	// lines holds the line on which each record starts, by partition and offset.
 	lines [][]int
 }
@@ -72,7 +78,7 @@ func parse(f File, data []byte, partitions int32) (*Input, error) {
 	if bytes.Count(text, []byte("\n")) > maxRecords {
 		return nil, fmt.Errorf("%s: the file has more than %d lines; use a sample of it", f.Path, maxRecords)
 	}
-	in := &Input{path: f.Path, lines: make([][]int, partitions)}
+	in := &Input{path: f.Path, encoder: f.Encoder, lines: make([][]int, partitions)}
 	extension := strings.ToLower(filepath.Ext(f.Path))
 	var pieces []piece
 	switch {
@@ -124,7 +130,7 @@ func withoutFence(text []byte) []byte {
 
 func (in *Input) addValues(pieces []piece, partitions int32) error {
 	for _, p := range pieces {
-		if err := in.add(p.line, embedded.Record{Partition: in.nextPartition(partitions), Value: p.text}); err != nil {
+		if err := in.add(p.line, embedded.Record{Partition: in.nextPartition(partitions), Value: p.text}, trialschema.Raw{}); err != nil {
 			return err
 		}
 	}
@@ -134,7 +140,13 @@ func (in *Input) addValues(pieces []piece, partitions int32) error {
 // nextPartition assigns records to partitions round-robin.
 func (in *Input) nextPartition(partitions int32) int32 { return int32(len(in.records)) % partitions }
 
-func (in *Input) add(line int, r embedded.Record) error {
+func (in *Input) add(line int, r embedded.Record, raw trialschema.Raw) error {
+	if len(in.sample) < sampleSize {
+		in.sample = append(in.sample, r.Value)
+	}
+	if err := encode(in.encoder, &r, raw); err != nil {
+		return in.errorf(line, "%w", err)
+	}
 	size := len(r.Key) + len(r.Value)
 	for _, h := range r.Headers {
 		size += len(h.Key) + len(h.Value)
@@ -172,9 +184,9 @@ const sampleSize = 1000
 // Members returns the top-level member names of the JSON objects among the first 1,000 values.
 func (in *Input) Members() []string {
 	members := map[string]json.RawMessage{}
-	for _, r := range in.records[:min(len(in.records), sampleSize)] {
+	for _, value := range in.sample {
 		var object map[string]json.RawMessage
-		if json.Unmarshal(r.Value, &object) == nil {
+		if json.Unmarshal(value, &object) == nil {
 			maps.Copy(members, object)
 		}
 	}

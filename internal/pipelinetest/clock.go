@@ -79,8 +79,13 @@ func (l *timeline) readEventTimes(ctx context.Context, p *pipeline, s topology.S
 	const year = 365 * 24 * 3600 * 1000
 	inputs := slices.DeleteFunc(t.inputs(), func(in *input) bool { return in.source.Name != s.Name || in.timestamp != nil })
 	sink := topology.SinkSpec{Name: s.Name + "_times", Topic: "times", From: []string{s.Name}}
-	alone := topology.SourceSpec{Name: s.Name, Topic: "records", Format: s.Format, Fields: s.Fields, Time: s.Time, OnError: "drop"}
-	graph, err := p.compile(topology.Spec{Job: p.spec.Job, Sources: []topology.SourceSpec{alone}, Sinks: []topology.SinkSpec{sink}})
+	if s.Topic == sink.Topic { // the source keeps its topic, which names its subjects
+		sink.Topic += "-out"
+	}
+	alone := topology.SourceSpec{
+		Name: s.Name, Topic: s.Topic, Format: s.Format, Fields: s.Fields, Decoding: s.Decoding, Time: s.Time, OnError: "drop", Table: "false",
+	}
+	graph, err := p.compile(ctx, topology.Spec{Job: p.spec.Job, Sources: []topology.SourceSpec{alone}, Sinks: []topology.SinkSpec{sink}})
 	if err != nil {
 		return err
 	}

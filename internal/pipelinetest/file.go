@@ -2,10 +2,8 @@ package pipelinetest
 
 import (
 	"cmp"
+	"context"
 	"errors"
-	"io/fs"
-	"os"
-	"path/filepath"
 	"slices"
 	"time"
 
@@ -70,16 +68,28 @@ type expectation struct {
 // maxWait bounds the sum of a test's advance steps.
 const maxWait = 36500 * 24 * time.Hour
 
-// Load reads a test file and its pipeline. Errors in either are a *config.InvalidError.
-func Load(path string, verbs *topology.Registry) (*File, error) {
+// Load reads a test file and its pipeline. Errors in either are a *config.InvalidError. The
+// caller must close the file.
+func Load(ctx context.Context, path string, verbs *topology.Registry) (*File, error) {
 	data, err := textfile.Read(path, maxFile)
 	if err != nil {
 		d := document{path: path}
 		d.fault(0, "the file cannot be read: %v", cmp.Or(errors.Unwrap(err), err))
 		return nil, d.err()
 	}
-	return parse(path, data, func(name string) (*pipeline, error) { return loadPipeline(name, verbs) })
+	f, err := parse(path, data, func(name string, files schemaFiles) (*pipeline, error) { return loadPipeline(ctx, name, verbs, files) })
+	if err != nil && f != nil {
+		f.Close()
+		return nil, err
+	}
+	return f, err
 }
+
+// Close stops the embedded schema registry, if the pipeline has one.
+func (f *File) Close() { f.pipeline.schemas.Close() }
+
+// loader returns the pipeline in the file called name.
+type loader func(name string, files schemaFiles) (*pipeline, error)
 
 // parser turns a document into tests.
 type parser struct {
@@ -92,7 +102,8 @@ type parser struct {
 	ended   bool
 }
 
-func parse(path string, data []byte, load func(name string) (*pipeline, error)) (*File, error) {
+// parse returns a File as soon as the pipeline is loaded, also with an error.
+func parse(path string, data []byte, load loader) (*File, error) {
 	p := &parser{document: document{path: path}}
 	f := &File{path: path, data: data, lines: p.lines(data)}
 	if err := p.err(); err != nil {
@@ -102,14 +113,15 @@ func parse(path string, data []byte, load func(name string) (*pipeline, error)) 
 	if root == nil {
 		return nil, p.err()
 	}
-	top := p.fields(root, "a test file", "pipeline", "tests")
+	top := p.fields(root, "a test file", "pipeline", "schemas", "tests")
 	if !top["tests"].given() || len(p.items(top["tests"])) == 0 {
 		p.fault(root.Line, "the file has no tests, expected the key tests with a list")
 	}
+	files, lines := p.parseSchemas(top["schemas"])
 	if err := p.err(); err != nil {
 		return nil, err
 	}
-	if err := p.loadPipeline(top["pipeline"], load); err != nil {
+	if err := p.loadPipeline(top["pipeline"], files, lines, load); err != nil {
 		return nil, err
 	}
 	f.pipeline = p.pipeline
@@ -122,24 +134,6 @@ func parse(path string, data []byte, load func(name string) (*pipeline, error)) 
 		f.tests, names[t.name] = append(f.tests, t), t.line
 	}
 	return f, p.err()
-}
-
-func (p *parser) loadPipeline(e entry, load func(name string) (*pipeline, error)) (err error) {
-	name, line := "pipeline.yaml", 1
-	if text, ok := p.scalar(e); ok {
-		name, line = filepath.FromSlash(text), e.key.Line
-	}
-	if !filepath.IsAbs(name) {
-		name = filepath.Join(filepath.Dir(p.path), name)
-	}
-	if p.pipeline, err = load(name); err == nil {
-		return nil
-	}
-	if _, missing := os.Stat(name); errors.Is(missing, fs.ErrNotExist) {
-		p.fault(line, "the pipeline %s does not exist; set the key pipeline to its path, relative to this file", name)
-		return p.err()
-	}
-	return err
 }
 
 func (p *parser) parseTest(n *yaml.Node) *test {

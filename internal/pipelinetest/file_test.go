@@ -52,21 +52,21 @@ func TestMistakesAreNamed(t *testing.T) {
 		{strings.Repeat("#", maxFile+1), "larger than 4MiB"},
 	} {
 		must(t, os.WriteFile(path, []byte(c[0]), 0o600))
-		if _, err := Load(path, nil); !errors.As(err, new(*config.InvalidError)) || !strings.Contains(err.Error(), c[1]) {
+		if _, err := Load(t.Context(), path, nil); !errors.As(err, new(*config.InvalidError)) || !strings.Contains(err.Error(), c[1]) {
 			t.Errorf("%.100q: %v, want %s", c[0], err, c[1])
 		}
 	}
 }
 
 func FuzzParse(f *testing.F) {
-	p, err := loadPipeline("testdata/formats/pipeline.yaml", nil)
+	p, err := loadPipeline(f.Context(), "testdata/formats/pipeline.yaml", nil, nil)
 	must(f, err)
 	seed, err := os.ReadFile("testdata/formats/pipeline_test.yaml")
 	must(f, err)
 	f.Add(seed)
 	f.Add([]byte(strings.NewReplacer("in:", "json:", "out:", "json_out:").Replace(version("<", ">"))))
 	f.Fuzz(func(t *testing.T, data []byte) {
-		file, err := parse("a_test.yaml", data, func(string) (*pipeline, error) { return p, nil })
+		file, err := parse("a_test.yaml", data, func(string, schemaFiles) (*pipeline, error) { return p, nil })
 		if err != nil {
 			if !errors.As(err, new(*config.InvalidError)) {
 				t.Fatalf("error without a position: %v", err)

@@ -1,18 +1,21 @@
 package pipelinetest
 
 import (
-	"fmt"
+	"context"
 	"slices"
 
 	"github.com/weirstream/weir/config"
+	"github.com/weirstream/weir/internal/trialschema"
+	"github.com/weirstream/weir/record"
 	"github.com/weirstream/weir/topology"
 	"github.com/weirstream/weir/topology/format"
 )
 
 // pipeline is the pipeline under test.
 type pipeline struct {
-	spec  topology.Spec
-	verbs *topology.Registry
+	spec    topology.Spec
+	verbs   *topology.Registry
+	schemas *trialschema.Schemas
 	// graph is for looking things up. Each attempt of a job compiles its own.
 	graph   *topology.Graph
 	outputs []*output
@@ -26,12 +29,17 @@ type output struct {
 	formats []format.Format
 }
 
-func loadPipeline(name string, verbs *topology.Registry) (*pipeline, error) {
+// loadPipeline reads a pipeline with its schemas, which the caller must close.
+func loadPipeline(ctx context.Context, name string, verbs *topology.Registry, files schemaFiles) (*pipeline, error) {
 	local, err := config.LoadLocalWith(name, verbs)
 	if err != nil {
 		return nil, err
 	}
-	p := &pipeline{spec: local.Config.Spec, verbs: verbs, graph: local.Config.Graph}
+	schemas, err := trialschema.Start(ctx, local, trialschema.Options{Files: files, Advice: "schemas: {%s: FILE} in the test file"})
+	if err != nil {
+		return nil, err
+	}
+	p := &pipeline{spec: local.Config.Spec, verbs: verbs, schemas: schemas, graph: local.Config.Graph}
 	for _, sink := range p.graph.Sinks {
 		o := p.addOutput(sink.Name, sink.Topic)
 		for _, in := range sink.Inputs {
@@ -83,12 +91,16 @@ func (p *pipeline) outputNames() (names []string) {
 
 // compile returns a new graph, so that memory which a verb allocates when it compiles is lost in a
 // crash, as it is in a real one.
-func (p *pipeline) compile(spec topology.Spec) (*topology.Graph, error) {
-	graph, faults := p.verbs.Compile(spec)
-	if len(faults) > 0 {
-		return nil, fmt.Errorf("compiling the pipeline: %v", faults[0])
+func (p *pipeline) compile(ctx context.Context, spec topology.Spec) (*topology.Graph, error) {
+	return p.schemas.Compile(ctx, p.verbs, spec)
+}
+
+// decode returns the records of a topic in the form in which a test file lists them.
+func (p *pipeline) decode(ctx context.Context, topic string, records []record.Record) (plain []record.Record) {
+	for _, r := range records {
+		plain = append(plain, p.schemas.Decode(ctx, topic, r))
 	}
-	return graph, nil
+	return plain
 }
 
 // dependsOnSchedule reports whether a keyed operator without event time can get several records for

@@ -10,6 +10,7 @@ import (
 	"go.yaml.in/yaml/v3"
 
 	"github.com/weirstream/weir/internal/duration"
+	"github.com/weirstream/weir/internal/trialschema"
 	"github.com/weirstream/weir/record"
 	"github.com/weirstream/weir/topology"
 	"github.com/weirstream/weir/topology/format"
@@ -67,6 +68,10 @@ func (p *parser) parseInput(n *yaml.Node, source *topology.SourceNode) input {
 	}
 	if values := p.parseValue(n, fields, []format.Format{source.Shape.Format}); len(values) > 0 {
 		in.record.Value = values[0].bytes
+	}
+	raw := trialschema.Raw{Key: !fields["key"].given(), Value: !fields["value"].given()}
+	if err := p.pipeline.schemas.Encoder(source.Name).Encode(&in.record, raw); err != nil {
+		p.fault(n.Line, "%s: %v", source.Name, err)
 	}
 	return in
 }

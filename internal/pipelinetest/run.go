@@ -60,7 +60,7 @@ type position struct {
 
 // execute runs the steps. A failure of the job is part of the outcome, and not an error.
 func (t *trial) execute(ctx context.Context, m mode) (*outcome, error) {
-	graph, err := t.pipeline.compile(t.pipeline.spec)
+	graph, err := t.pipeline.compile(ctx, t.pipeline.spec)
 	if err != nil {
 		return nil, err
 	}
@@ -76,7 +76,7 @@ func (t *trial) execute(ctx context.Context, m mode) (*outcome, error) {
 			out.received[i] = map[*output][]record.Record{}
 			for _, o := range t.pipeline.outputs {
 				all := r.job.Output(o.topic)
-				out.received[i][o], seen[o] = all[seen[o]:], len(all)
+				out.received[i][o], seen[o] = t.pipeline.decode(ctx, o.topic, all[seen[o]:]), len(all)
 			}
 		} else if out.failure == nil {
 			if out.failure = r.step(ctx, s); out.failure != nil {
@@ -160,7 +160,7 @@ func (r *run) disturb(ctx context.Context) (err error) {
 	}
 	if r.mode >= crashing {
 		o := r.job.Options()
-		if o.Graph, err = r.pipeline.compile(r.pipeline.spec); err != nil {
+		if o.Graph, err = r.pipeline.compile(ctx, r.pipeline.spec); err != nil {
 			return err
 		}
 		if parallelism := [...]int{3, 2, 4, 1}; r.mode == rescaling {

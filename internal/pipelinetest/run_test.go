@@ -41,8 +41,9 @@ func results(t *testing.T, path string, o Options, verbs ...verb.Verb) []Result 
 	t.Helper()
 	registry, err := topology.NewRegistry(verbs...)
 	must(t, err)
-	f, err := Load(path, registry)
+	f, err := Load(t.Context(), path, registry)
 	must(t, err)
+	defer f.Close()
 	all, err := f.Run(t.Context(), o)
 	must(t, err)
 	return all

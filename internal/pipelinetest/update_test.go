@@ -12,9 +12,10 @@ import (
 func update(t *testing.T, path string) string {
 	t.Helper()
 	for again := range 2 {
-		f, err := Load(path, nil)
+		f, err := Load(t.Context(), path, nil)
 		must(t, err)
 		changed, err := f.Update(t.Context(), Options{})
+		f.Close()
 		must(t, err)
 		if changed && again == 1 {
 			t.Error("the second update changed the file")
@@ -124,7 +125,7 @@ func TestUpdateLeavesWhatItCannotRewrite(t *testing.T) {
 		"tests:\n- name: a\n  inputs: {in: [value: 1]}\n  expect: {out: [&r {value: 2}]}\nx-uses: *r":              "would be invalid",
 		"tests:\n- name: the job fails\n  inputs: {in: [value_text: x]}\n  expect: {out: [{value: 2}]}\nx-uses: 1": "<nil>",
 	} {
-		f, err := Load(write(t, copying, text), nil)
+		f, err := Load(t.Context(), write(t, copying, text), nil)
 		must(t, err)
 		changed, err := f.Update(t.Context(), Options{})
 		if got, _ := os.ReadFile(f.path); changed || string(got) != text || !strings.Contains(fmt.Sprint(err), want) {
