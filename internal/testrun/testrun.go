@@ -22,6 +22,10 @@ func Number(t testing.TB, name string, otherwise uint64) uint64 {
 	return n
 }
 
+// Long reports whether the variable LONG asks for every variant of a test. Without it, a slow test
+// runs each fault once and leaves out the combinations.
+func Long() bool { return os.Getenv("LONG") != "" }
+
 // Require skips the test if the machine lacks what it needs, as err tells. With the variable CI set
 // the test fails instead, because a skip would go unnoticed there.
 func Require(t testing.TB, what string, err error) {

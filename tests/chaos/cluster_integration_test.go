@@ -120,7 +120,8 @@ func (b *bed) pause(m *member, d time.Duration) {
 	b.must(m.Signal(syscall.SIGCONT))
 }
 
-// memberFaults are those of a job of several instances. The rest of Kafka's are faults of it too.
+// memberFaults are those of a job of several instances. The long form adds all faults of Kafka. The
+// short form adds two, and leaves the others to TestAtRandom.
 func memberFaults() []fault {
 	all := []fault{
 		{"coordinator killed", 4, func(b *bed) { b.restart(b.early(admin.RoleCoordinator)) }},
@@ -149,8 +150,12 @@ func memberFaults() []fault {
 	for _, f := range faults() {
 		switch f.name {
 		case "job killed", "job killed twice, the second time while it recovers", "job ended and started", "job paused", "broker and job killed":
-		default:
+		case "broker killed", "cut off from Kafka":
 			all = append(all, f)
+		default:
+			if testrun.Long() {
+				all = append(all, f)
+			}
 		}
 	}
 	return all

@@ -25,15 +25,20 @@ func rows(p failpoint.Point) string {
 	}[p]
 }
 
-// TestAtFailpoints lets the job kill itself at each failpoint, at the first pass and at a later one. Most of its state is on disk only, from where it is gone
-// after every other failpoint, and comes back from the checkpoint store.
+// TestAtFailpoints lets the job kill itself at each failpoint, at the first pass or at a later one;
+// the long form does both. Most of the state is only on disk. After every other failpoint the disk
+// is lost, and the state comes back from the checkpoint store.
 func TestAtFailpoints(t *testing.T) {
 	t.Parallel()
 	b := newBed(t, testrun.Number(t, "SEED", 1), large)
 	b.awaitLarge()
 	for round := range testrun.Number(t, "ROUNDS", 1) {
 		for i, p := range failpoint.Points() {
-			for _, after := range []int{0, b.later(p)} {
+			passes := []int{0, b.later(p)}
+			if !testrun.Long() {
+				passes = passes[i/2%2:][:1]
+			}
+			for _, after := range passes {
 				b.killItself(p, after, (i+int(round))%2 == 1)
 			}
 		}

@@ -18,10 +18,14 @@ import (
 func TestRescaleUnderLoad(t *testing.T) {
 	t.Parallel()
 	b := newBed(t, testrun.Number(t, "SEED", 1), large)
-	for _, next := range []struct {
+	steps := []struct {
 		subtasks int
 		backend  string
-	}{{1, "fs"}, {1, "pebble"}, {3, "pebble"}, {2, "pebble"}, {5, "pebble"}, {2, "pebble"}} {
+	}{{1, "fs"}, {1, "pebble"}, {3, "pebble"}, {2, "pebble"}, {5, "pebble"}, {2, "pebble"}}
+	if !testrun.Long() {
+		steps = steps[:4]
+	}
+	for _, next := range steps {
 		env := []string{
 			fmt.Sprintf("WEIR__PARALLELISM=%d", next.subtasks), fmt.Sprintf("WEIR__STATE__CACHE=%dMiB", 2*next.subtasks), "WEIR__STATE__BACKEND=" + next.backend,
 		}

@@ -263,7 +263,8 @@ func (b *bed) halfOpen(address string, n int) {
 }
 
 // TestStrangersAreRefused has peers without a certificate, without the role, with frames of 2 GiB, and with 10,000 half-open
-// connections come to each instance of a job under load.
+// connections come to the coordinator of a job under load. The workers get the last two only in the
+// long form.
 func TestStrangersAreRefused(t *testing.T) {
 	// An attempt must not end because of them. That it ends because two cores are too busy with strangers, brokers and three instances to hear
 	// a heartbeat in half a second is another matter.
@@ -273,7 +274,7 @@ func TestStrangersAreRefused(t *testing.T) {
 	t.Setenv("GOGC", "25") // what is in use is bounded, not what the collector leaves for later
 	b := newBed(t, testrun.Number(t, "SEED", 1), several(t, 3), secured(t))
 	l := b.followLedger()
-	b.with(admin.RoleCoordinator)
+	coordinator := b.with(admin.RoleCoordinator)
 	b.awaitCommit("start")
 	b.resumed(l, 0, time.Now()) // the reader of the ledger has come as far
 	few := taken{goroutines: 50, files: 50, memory: 64 << 20}
@@ -290,6 +291,9 @@ func TestStrangersAreRefused(t *testing.T) {
 		})
 		few.refused = map[peer.Reason]float64{peer.ReasonTLS: 1}
 		b.attack(l, m, m.id+", without the role", few, func() { b.withoutRole(address) })
+		if m != coordinator && !testrun.Long() {
+			continue
+		}
 		huge := taken{goroutines: 50, files: 50, memory: 256 << 20, refused: map[peer.Reason]float64{peer.ReasonAttempt: 1, peer.ReasonFrame: 3}}
 		b.attack(l, m, m.id+", frames of 2 GiB", huge, func() { b.sendHuge(m, address) })
 		const n = 10_000
