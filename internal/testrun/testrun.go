@@ -26,6 +26,14 @@ func Number(t testing.TB, name string, otherwise uint64) uint64 {
 // runs each fault once and leaves out the combinations.
 func Long() bool { return os.Getenv("LONG") != "" }
 
+// OnlyLong skips the test unless Long is true. coveredBy names the check that always runs.
+func OnlyLong(t testing.TB, coveredBy string) {
+	t.Helper()
+	if !Long() {
+		t.Skipf("needs LONG=1; without it, see %s", coveredBy)
+	}
+}
+
 // Require skips the test if the machine lacks what it needs, as err tells. With the variable CI set
 // the test fails instead, because a skip would go unnoticed there.
 func Require(t testing.TB, what string, err error) {

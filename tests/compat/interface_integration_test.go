@@ -8,6 +8,8 @@ import (
 	"slices"
 	"strings"
 	"testing"
+
+	"github.com/weirstream/weir/internal/testrun"
 )
 
 func TestReleasedInterfaceIsKept(t *testing.T) {
@@ -49,6 +51,7 @@ var removals = []struct{ file, old, edited, finding string }{
 
 // testRemovals checks the checks. It edits the released source, whose layout never changes.
 func testRemovals(t *testing.T, released *tree, want surface) {
+	testrun.OnlyLong(t, "TestAPICheckFollowsAliases and the test of the probe")
 	broken, dir := &tree{dir: released.dir, replaced: map[string]string{}}, t.TempDir()
 	for _, r := range removals {
 		original, edited := filepath.Join(released.dir, r.file), filepath.Join(dir, r.file)

@@ -77,19 +77,18 @@ func printed(t *testing.T, page, language string) string {
 	return block[1]
 }
 
-// build builds a program in a module of its own. The module requires the versions that
-// Weir requires, so the module cache has them all.
+// build builds a program in a module of its own, which shares a workspace with Weir. A replace
+// directive would give Weir a version, and all its packages would be compiled again.
 func build(t *testing.T, program string) string {
 	root, err := filepath.Abs("../..")
 	must(t, err)
-	const weir = "github.com/weirstream/weir"
 	dir := t.TempDir()
-	requirements := strings.Replace(read(t, "../../go.mod"), "module "+weir, "module example.com/quota", 1)
-	write(t, filepath.Join(dir, "go.mod"), fmt.Sprintf("%s\nrequire %s v0.0.0\n\nreplace %[2]s => %q\n", requirements, weir, root))
-	write(t, filepath.Join(dir, "go.sum"), read(t, "../../go.sum"))
+	goVersion := regexp.MustCompile(`(?m)^go .*`).FindString(read(t, "../../go.mod"))
+	write(t, filepath.Join(dir, "go.mod"), "module example.com/quota\n\n"+goVersion+"\n")
+	write(t, filepath.Join(dir, "go.work"), fmt.Sprintf("%s\n\nuse .\nuse %q\n", goVersion, root))
 	write(t, filepath.Join(dir, "main.go"), program)
 	cmd := exec.Command("go", "build")
-	cmd.Dir, cmd.Env = dir, append(os.Environ(), "GOPROXY=off", "GOWORK=off")
+	cmd.Dir, cmd.Env = dir, append(os.Environ(), "GOPROXY=off", "GOWORK="+filepath.Join(dir, "go.work"))
 	if out, err := cmd.CombinedOutput(); err != nil {
 		t.Fatalf("go build: %v\n%s", err, out)
 	}

@@ -183,6 +183,9 @@ func (r *registry) get(s settings) (script, error) {
 	if dir := os.Getenv("WEIR_TEST_CLUSTERS"); dir != "" && s.plain() && !s.private {
 		return script{s.env(filepath.Join(dir, fmt.Sprintf("nodes-%d", s.nodes)))}, nil
 	}
+	if len(s.listeners) == 0 {
+		s.listeners = []string{proxyListener} // so that Start and Proxied share a cluster
+	}
 	r.Lock()
 	defer r.Unlock()
 	key := fmt.Sprintf("%x", sha256.Sum256([]byte(strings.Join(s.env(s.folder), "\x00"))))

@@ -6,6 +6,8 @@ import (
 	"context"
 	"fmt"
 	"testing"
+
+	"github.com/weirstream/weir/internal/testrun"
 )
 
 func TestEndpointOnKafka(t *testing.T) {
@@ -13,6 +15,7 @@ func TestEndpointOnKafka(t *testing.T) {
 }
 
 func TestNodesComeAndGo(t *testing.T) {
+	testrun.OnlyLong(t, "TestAtRandom in tests/chaos")
 	c := Start(t, Nodes(3))
 	topic := c.CreateTopic("nodes", 1)
 	c.Produce(topic, Record{Value: []byte("before")})

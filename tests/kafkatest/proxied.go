@@ -6,6 +6,9 @@ import (
 	"github.com/weirstream/weir/tests/faultproxy"
 )
 
+// proxyListener is the listener that advertises the address of a fault proxy.
+const proxyListener = "FAULTY:PLAINTEXT:PROXY"
+
 // ProxiedCluster is a cluster with a fault proxy before each node. The Endpoint's own client, and the nodes among themselves,
 // do not pass through them.
 type ProxiedCluster struct {
@@ -17,9 +20,7 @@ type ProxiedCluster struct {
 // Proxied starts a cluster with a fault proxy before each node. The proxies end with the test.
 func Proxied(t testing.TB, opts ...Option) *ProxiedCluster {
 	t.Helper()
-	c := &ProxiedCluster{Cluster: Start(t, append(opts, func(s *settings) {
-		s.listeners = append(s.listeners, "FAULTY:PLAINTEXT:PROXY")
-	})...)}
+	c := &ProxiedCluster{Cluster: Start(t, append(opts, func(s *settings) { s.listeners = append(s.listeners, proxyListener) })...)}
 	behind := c.addresses("FAULTY")
 	for i, at := range c.addresses("PROXY") {
 		p, err := faultproxy.Listen(at, behind[i])

@@ -11,7 +11,7 @@ import (
 )
 
 func TestWritesPassTheProxies(t *testing.T) {
-	c := Proxied(t, Nodes(3))
+	c := Proxied(t)
 	topic := c.CreateTopic("proxied", 1)
 	through := newEndpoint(t, c.ProxyBrokers())
 	through.Produce(topic, value(0, "one"))

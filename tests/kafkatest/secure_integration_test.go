@@ -20,9 +20,12 @@ import (
 	"github.com/twmb/franz-go/pkg/sasl/oauth"
 	"github.com/twmb/franz-go/pkg/sasl/plain"
 	"github.com/twmb/franz-go/pkg/sasl/scram"
+
+	"github.com/weirstream/weir/internal/testrun"
 )
 
 func TestSecureListeners(t *testing.T) {
+	testrun.OnlyLong(t, "TestLoginsAndCertificates in internal/kafka")
 	s := Secure(t)
 	topic := s.CreateTopic("secure", 1)
 	trust := func(ca string) *tls.Config { return &tls.Config{RootCAs: pool(t, ca), ServerName: "localhost"} }

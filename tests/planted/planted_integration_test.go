@@ -12,6 +12,8 @@ import (
 	"strings"
 	"testing"
 	"time"
+
+	"github.com/weirstream/weir/internal/testrun"
 )
 
 // build returns a weir, with the bugs to choose from where tags say so.
@@ -44,15 +46,19 @@ func TestNothingIsFoundWithoutABug(t *testing.T) {
 }
 
 // TestPlantedBugsAreFound gives each bug a budget of runs with one instance, and of runs with three; the check must be red in one of
-// each. Bugs of the checkpoint store need only one of the two: a lone instance does not miss what it has a copy of.
+// each. Bugs of the checkpoint store need only one of the two: a lone instance does not miss what it has a copy of. The
+// short form uses only the first number of instances that a bug lists.
 func TestPlantedBugsAreFound(t *testing.T) {
 	binary := build(t, "planted")
 	for bug, among := range map[string][]int{
-		"commit_before_durable": {1, 3}, "skip_alignment": {1, 3}, "drop_buffered": {1, 3}, "reuse_local_store": {1, 3}, "ignore_fencing": {1, 3},
+		"commit_before_durable": {1, 3}, "skip_alignment": {3, 1}, "drop_buffered": {1, 3}, "reuse_local_store": {1, 3}, "ignore_fencing": {1, 3},
 		"invalid_state_is_success": {1, 3}, "lose_delta": {1, 3}, "write_ahead": {1, 3}, "stale_base": {1}, "remove_shared": {3},
 	} {
 		t.Run(bug, func(t *testing.T) {
 			t.Parallel()
+			if !testrun.Long() {
+				among = among[:1]
+			}
 			for _, instances := range among {
 				find(t, binary, instances, bug)
 			}
@@ -62,7 +68,7 @@ func TestPlantedBugsAreFound(t *testing.T) {
 
 func find(t *testing.T, binary string, instances int, bug string) {
 	t.Helper()
-	const budget = 8
+	const budget = 16 // some bugs show in only about every other run
 	for run := range budget {
 		j := newJob(t, binary, instances, bug)
 		feed := 8 * time.Second
