@@ -251,7 +251,7 @@ func TestAStopLeavesTheWorkToOthersThoughOneIsLost(t *testing.T) {
 // TestAStoreOfItsOwnEndsAnInstance, and not the others: they go on without it.
 func TestAStoreOfItsOwnEndsAnInstance(t *testing.T) {
 	t.Parallel()
-	g := newEnsemble(t, kafkatest.Fake(t).Endpoint, 3, 3)
+	g := newEnsemble(t, kafkatest.Fake(t).Endpoint, 3, 3).steady()
 	g.startAll()
 	worker := g.role(admin.RoleWorker)
 	worker.stop()
@@ -269,7 +269,7 @@ func TestAStoreOfItsOwnEndsAnInstance(t *testing.T) {
 // TestBrokersOfAnotherClusterEndAnInstance, and not the others, though there are topics of the same names.
 func TestBrokersOfAnotherClusterEndAnInstance(t *testing.T) {
 	t.Parallel()
-	g := newEnsemble(t, kafkatest.Fake(t).Endpoint, 3, 3)
+	g := newEnsemble(t, kafkatest.Fake(t).Endpoint, 3, 3).steady()
 	g.startAll()
 	worker := g.role(admin.RoleWorker)
 	worker.stop()
@@ -291,7 +291,7 @@ func TestBrokersOfAnotherClusterEndAnInstance(t *testing.T) {
 // TestAnInstanceThatCannotKeepStateIsLeftOut, as where its disk is full or damaged.
 func TestAnInstanceThatCannotKeepStateIsLeftOut(t *testing.T) {
 	t.Parallel()
-	g := newEnsemble(t, kafkatest.Fake(t).Endpoint, 3, 3)
+	g := newEnsemble(t, kafkatest.Fake(t).Endpoint, 3, 3).steady()
 	g.startAll()
 	worker := g.role(admin.RoleWorker)
 	worker.stop()
@@ -406,7 +406,7 @@ func TestASpareIsReady(t *testing.T) {
 // TestAnErrorThatAnOperatorDecidesEndsAllInstances: a record that no instance can process, where the policy is to fail.
 func TestAnErrorThatAnOperatorDecidesEndsAllInstances(t *testing.T) {
 	t.Parallel()
-	g := newEnsemble(t, kafkatest.Fake(t).Endpoint, 3, 3)
+	g := newEnsemble(t, kafkatest.Fake(t).Endpoint, 3, 3).steady()
 	graph, faults := topology.Compile(topology.Spec{
 		Job:       g.settings.Job,
 		Sources:   []topology.SourceSpec{{Name: "src", Topic: g.in, Format: "json"}},

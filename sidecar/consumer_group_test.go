@@ -212,7 +212,7 @@ func TestLaggingUnmarkedOffsetsAreAdopted(t *testing.T) {
 // TestTheNextCoordinatorJudgesTheGroupAlike fails over once with an own and once with a foreign group.
 func TestTheNextCoordinatorJudgesTheGroupAlike(t *testing.T) {
 	t.Parallel()
-	g := newEnsemble(t, kafkatest.Fake(t).Endpoint, 3, 3)
+	g := newEnsemble(t, kafkatest.Fake(t).Endpoint, 3, 3).steady()
 	g.produce(20)
 	g.startAll()
 	g.awaitCopies()

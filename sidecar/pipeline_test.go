@@ -71,7 +71,7 @@ func (l *lines) count() int {
 // TestAnInstanceWithAnotherPipelineIsLeftOut, also when the coordinator is lost: the others go on as if it were not there.
 func TestAnInstanceWithAnotherPipelineIsLeftOut(t *testing.T) {
 	t.Parallel()
-	g := newEnsemble(t, kafkatest.Fake(t).Endpoint, 3, 3)
+	g := newEnsemble(t, kafkatest.Fake(t).Endpoint, 3, 3).steady()
 	right, wrong := g.without("right"), g.without("wrong")
 	told := map[*instance]*lines{}
 	for _, m := range g.members {
