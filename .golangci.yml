@@ -3,7 +3,7 @@ version: "2"
 
 run:
   build-tags: [integration, failpoint, sdk]
-  timeout: 15m
+  timeout: 60m # .ci/run gives it the lowest priority
 
 linters:
   default: none

@@ -6,7 +6,7 @@ BIN := bin/weir
 VERSION ?= $(shell git describe --tags --always --dirty 2>/dev/null || echo unknown)
 COMMIT ?= $(shell git rev-parse HEAD 2>/dev/null || echo unknown)
 
-CACHE := $(CURDIR)/.cache
+CACHE := $(or $(WEIR_CACHE),$(CURDIR)/.cache)
 LINT_VERSION := v2.15.0
 LINT := $(CACHE)/bin/golangci-lint-$(LINT_VERSION)
 
@@ -19,7 +19,7 @@ unexport $(filter WEIR__%,$(.VARIABLES))
 
 # These targets compile as "make build" does. So they test what ships, and every dependency is compiled only once.
 # "make lint" runs go vet, which would otherwise analyze all dependencies for each of them.
-AS_SHIPPED := test lint sdk bench-guard integration integration-old chaos
+AS_SHIPPED := test lint sdk bench-guard integration-packages integration-chaos integration-old chaos
 $(AS_SHIPPED): export CGO_ENABLED := 0
 $(AS_SHIPPED): export GOFLAGS := $(GOFLAGS) -trimpath -vet=off
 
@@ -63,16 +63,26 @@ sdk: ## the Python and TypeScript SDKs: linters, tests, installation, examples; 
 INTEGRATION_TESTS = $(shell grep -rhoE --include='*_integration_test.go' '^func Test[A-Za-z0-9]+' . | sed 's/^func //' | sort -u | paste -sd '|')
 INTEGRATION_PACKAGES = $(shell grep -rl --include='*_integration_test.go' '^//go:build integration' . | xargs -n1 dirname | sort -u)
 # go test starts packages in the order given. These come first, so that the run does not end with one of them alone.
-SLOWEST := ./tests/planted ./txsink ./sidecar ./tests/compat ./consumer
+SLOWEST := ./txsink ./tests/planted ./sidecar ./tests/compat ./tests/docs ./consumer
 
 # Only the tests that need Kafka or another server: the others of their packages are part of "make test". Three run at a time, packages first and
 # then those of tests/chaos with a broker in common: each of them waits for most of its time, and fills two cores only where it has three brokers.
-.PHONY: integration
-integration: ## the tests on a real Apache Kafka and a real S3 server, which are fetched at the first run; KAFKA_VERSION= chooses the release
+.PHONY: integration integration-packages integration-chaos
+integration: ## the tests on a real Apache Kafka and a real S3 server, which are fetched at the first run; KAFKA_VERSION= chooses the release, LONG=1 the long form
+	$(MAKE) --no-print-directory --keep-going --jobs=1 integration-packages integration-chaos
+
+# These tests build programs of their own, which link faster without debug information.
+INTEGRATION_TEST = GOFLAGS='$(GOFLAGS) -ldflags=-s' $(GO) test -count=1 -parallel 3 -tags integration
+integration-packages: servers
+	$(INTEGRATION_TEST) -p 3 -timeout 20m -run '^($(INTEGRATION_TESTS))$$' $(SLOWEST) $(filter-out $(SLOWEST) ./tests/chaos,$(INTEGRATION_PACKAGES))
+
+integration-chaos: servers
+	$(INTEGRATION_TEST) -v -timeout 40m ./tests/chaos
+
+.PHONY: servers
+servers:
 	tests/broker/kafka.sh fetch
 	tests/s3test/versitygw.sh
-	$(GO) test -count=1 -p 3 -parallel 3 -timeout 20m -tags integration -run '^($(INTEGRATION_TESTS))$$' $(SLOWEST) $(filter-out $(SLOWEST) ./tests/chaos,$(INTEGRATION_PACKAGES))
-	$(GO) test -count=1 -parallel 3 -v -timeout 40m -tags integration ./tests/chaos
 
 # Each release starts only once or twice here, so its class archive would cost more than it saves.
 # The two runs overlap, but the downloads do not: Maven does not lock its local repository.
@@ -92,7 +102,7 @@ SEED ?= 1
 .PHONY: chaos
 chaos: ## a long run of faults against a job on three brokers; FAULTS=, SEED= and ONLY=word choose how many and which, ALIGNMENT=unaligned how barriers align
 	tests/broker/kafka.sh fetch
-	FAULTS=$(FAULTS) SEED=$(SEED) ONLY=$(ONLY) ALIGNMENT=$(ALIGNMENT) BROKERS=3 ROUNDS=5 $(GO) test -count=1 -parallel 1 -v -timeout 12h -tags integration ./tests/chaos
+	FAULTS=$(FAULTS) SEED=$(SEED) ONLY=$(ONLY) ALIGNMENT=$(ALIGNMENT) BROKERS=3 ROUNDS=5 LONG=1 $(GO) test -count=1 -parallel 1 -v -timeout 12h -tags integration ./tests/chaos
 
 ROUNDS ?= 200
 .PHONY: sim
