@@ -10,6 +10,7 @@ import (
 	"github.com/weirstream/weir/topology/expression"
 	"github.com/weirstream/weir/topology/format"
 	"github.com/weirstream/weir/topology/internal/args"
+	"github.com/weirstream/weir/topology/internal/edit"
 	"github.com/weirstream/weir/topology/internal/encode"
 	"github.com/weirstream/weir/topology/internal/schemas"
 	"github.com/weirstream/weir/topology/row"
@@ -123,6 +124,9 @@ func keyType(in *SinkInput, sources []*SourceNode) *schema.Type {
 
 // meaningAt is meaning for a path into an object.
 func meaningAt(in *format.Shape, path string) string {
+	if means, replaced := edit.Replaced(in.Made, strings.Split(path, ".")); replaced {
+		return means
+	}
 	if _, made := in.Made[path]; made {
 		return meaning(in, path)
 	}

@@ -31,6 +31,21 @@ func TestADerivedSchemaKeepsTheTypesOfCopiedFields(t *testing.T) {
 	}
 }
 
+func TestADerivedSchemaFollowsSet(t *testing.T) {
+	r := newRig(t)
+	in := r.avro("in-value", orderSchema(""))
+	out := r.start(`
+sources: {in: {topic: in, format: avro}}
+operators:
+  split: {from: in, route: {small: id < 5, _: true}}
+  o: {from: split.small, set: {at: 'formatTime(at, "%b")', seen: at, buyer.city: len(buyer.city)}, drop: [tags, id]}
+sinks: {out: {from: o, topic: out, format: avro}}`, offline.Options{}).run(values(in(order(1, "19.90", noon)))...).Output("out")
+	want := fields{"at": "Jan", "seen": noon, "buyer": fields{"city": 4, "credit": amount("0.10")}, "total": amount("19.90")}
+	if got := r.readAvro(out[0].Value); fmt.Sprint(got) != fmt.Sprint(want) {
+		t.Errorf("got %v, want %v", got, want)
+	}
+}
+
 func TestAFieldThatAppearsLaterIsLeftOutUntilARestart(t *testing.T) {
 	for _, schema := range []string{"{}", "{subject: in-value, version: latest}"} {
 		r := newRig(t)

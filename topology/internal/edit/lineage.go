@@ -11,6 +11,8 @@ import (
 // mark precedes the path of an edited field in format.Shape.Made. No column starts with a space.
 const mark = " "
 
+const setTo = "set to ("
+
 // Note returns a copy of format.Shape.Made with an entry for each edit. Entries are by path, so that
 // a new mask for customer.email leaves the meaning of the key customer.id unchanged.
 func Note(made map[string]string, edits []verb.Edit, meaning func(verb.Expression) string) map[string]string {
@@ -23,7 +25,7 @@ func Note(made map[string]string, edits []verb.Edit, meaning func(verb.Expressio
 		})
 		means := "dropped"
 		if e.Value != nil {
-			means = "set to (" + meaning(e.Value) + ")"
+			means = setTo + meaning(e.Value) + ")"
 		}
 		out[mark+Path(e.Path).String()] = means
 	}
@@ -47,4 +49,16 @@ func Describe(made map[string]string, paths ...[]string) (suffix string) {
 		}
 	}
 	return suffix
+}
+
+// Replaced returns the meaning of the field at path, and reports whether an edit has replaced that
+// field or an object around it. The meaning of a plain copy is the path of the original.
+func Replaced(made map[string]string, path Path) (means string, replaced bool) {
+	for depth := len(path); depth > 0; depth-- {
+		if note, ok := made[mark+path[:depth].String()]; ok {
+			means = strings.TrimSuffix(strings.TrimPrefix(note, setTo), ")")
+			return strings.Join(append([]string{means}, path[depth:]...), "."), true
+		}
+	}
+	return "", false
 }
