@@ -54,7 +54,7 @@ func checkCalls(source string, root ast.Node) error {
 			return "decimal takes one argument, a number or a string"
 		case name == "roundHalfEven" && len(arguments) != 2:
 			return "roundHalfEven takes two arguments, a number and the places after the point"
-		case isInternal(name) && name != "$env":
+		case strings.HasPrefix(name, "$") && name != "$env":
 			return fmt.Sprintf("there is no function %s", name)
 		}
 		return ""

@@ -23,8 +23,11 @@ type library map[string]*function.Call
 // decimalFunctions are the other functions that Weir adds; see decimalCalls.
 var decimalFunctions = []string{"decimal", "roundHalfEven"}
 
-// isInternal reports whether name is one that Weir gives to a function.
-func isInternal(name string) bool { return strings.HasPrefix(name, "$") }
+// isInternal reports whether name is that of one of valueFunctions or of a library call. Other names
+// with a dollar sign may be fields.
+func isInternal(name string) bool {
+	return valueFunctions[name] != nil || strings.HasPrefix(name, "$") && strings.Contains(name, "@")
+}
 
 // siteName returns the internal name for a call by name, and "" for any other node.
 func siteName(n ast.Node) string {
@@ -190,6 +193,9 @@ func (d *decimalTypes) checkArguments(root ast.Node) (err error) {
 func unknownFunction(name string) string {
 	if isSecret(name) {
 		return function.ErrMisplacedSecret.Error()
+	}
+	if _, exists := builtin.Index[name]; exists {
+		return "the field " + name + " hides the function of that name"
 	}
 	known := slices.Concat(decimalFunctions, builtin.Names)
 	for _, g := range function.All() {

@@ -89,6 +89,7 @@ func TestFunctions(t *testing.T) {
 		`toEpoch("2263-01-01", "ns")`:          "error: toEpoch: argument 1 (time): an int holds nanoseconds only",
 		`parseTime("2026-02-30", "%F")`:        `error: parseTime: argument 1 (text): "2026-02-30" is not a time`,
 		`regexSplit(s, re)`:                    "error: regexSplit: argument 2 (pattern): not a regular expression: missing closing )",
+		`regexSplit(s, repeat("()", 101))`:     "error: regexSplit: argument 2 (pattern): it has 101 groups",
 		`sprintf("%s %d", s, p)`:               "error: sprintf: argument 3 (value): the number has a fraction",
 		`sprintf("%d", s)`:                     "error: sprintf: argument 2 (value): the value is of type string, want a number for %d",
 		`merge(o, l)`:                          "error: merge: argument 2 (object): the value is of type list, want an object",
@@ -141,7 +142,7 @@ func TestNullsAndTypesOfFunctions(t *testing.T) {
 }
 
 func TestFieldsMayHaveTheNamesOfFunctions(t *testing.T) {
-	names := []string{function.SecretEnv, function.SecretFile}
+	names := []string{function.SecretEnv, function.SecretFile, "$sha256", "$type"}
 	for _, g := range function.All() {
 		for _, f := range g.Functions {
 			names = append(names, f.Name)

@@ -237,7 +237,7 @@ func (s *Scope) refuse(source string, n ast.Node) error {
 			id, called = call.Callee.(*ast.IdentifierNode)
 		}
 		switch {
-		case called && (!isInternal(id.Value) || id.Value == "$env"):
+		case called && !isInternal(id.Value):
 			return unknownFunction(id.Value)
 		case named && id.Value == "$env":
 			return `$env is not known here, expected a name; a field with another name is value["NAME"]`

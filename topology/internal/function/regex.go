@@ -12,14 +12,17 @@ import (
 	"github.com/weirstream/weir/topology/row"
 )
 
-// maxMatches limits the matches of one call. The positions of all groups are held for each.
-const maxMatches = 100_000
+// A call holds the positions of all groups for each match.
+const maxMatches, maxGroups = 100_000, 100
 
 func regexParam() param {
 	return compiled("pattern", func(pattern string) (*regexp.Regexp, error) {
 		re, err := regexp.Compile(pattern)
 		if invalid, ok := errors.AsType[*syntax.Error](err); ok {
 			return nil, fmt.Errorf("not a regular expression: %s in %s", invalid.Code, quote([]byte(invalid.Expr)))
+		}
+		if err == nil && re.NumSubexp() > maxGroups {
+			return nil, fmt.Errorf("it has %d groups, expected at most %d", re.NumSubexp(), maxGroups)
 		}
 		return re, err
 	})

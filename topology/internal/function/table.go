@@ -47,7 +47,7 @@ func times() Group {
 
 func texts() Group {
 	extracting := []param{text("text"), regexParam(), groupParam()}
-	return Group{"Text", "A `pattern` has [RE2 syntax](https://github.com/google/re2/wiki/Syntax) and may match 100,000 times. Put it in backquotes, or double\n" +
+	return Group{"Text", "A `pattern` has [RE2 syntax](https://github.com/google/re2/wiki/Syntax) and up to 100 groups, and may match 100,000 times. Put it in backquotes, or double\n" +
 		"each backslash. A `group` is a number or a name. The default is group 1, or the whole match if there are no groups.", []Function{{
 		Name: "regexExtract", params: extracting, Result: String, apply: regexExtract, check: withConstants(checkGroup),
 		Doc: "A group of the first match, or null", Example: `regexExtract("ann@example.com", "@(.+)")`, Gives: `"example.com"`,
