@@ -81,6 +81,38 @@ func (c *compilation) requireReaders() {
 	}
 }
 
+// refuseRejoinedTables reports a topic that gets several outputs of an operator that splits a table.
+// A row that moves is deleted in one of them, and that tombstone could follow the new row.
+func (c *compilation) refuseRejoinedTables() {
+	if len(c.faults) > 0 {
+		return
+	}
+	first := map[[2]string]string{} // the first stream, by topic and splitting operator
+	for _, sink := range c.graph.Sinks {
+		for _, from := range sink.From {
+			for _, splitter := range c.graph.splittersOf(from) {
+				way := [2]string{sink.Topic, splitter}
+				if other, taken := first[way]; taken {
+					c.fault("sinks."+sink.Name+".from", "%s and %s are parts of the table that %s splits, and a tombstone of one could delete "+
+						"a row of the other in %s; use a topic for each, or one branch for both", other, from, splitter, sink.Topic)
+					break
+				}
+				first[way] = from
+			}
+		}
+	}
+}
+
+// splittersOf returns the operators with branches through which a stream gets the rows of a table.
+func (g *Graph) splittersOf(stream string) (names []string) {
+	for o := g.operator(stream); o != nil && len(o.From) == 1 && o.compiled.Tables == verb.RowByRow; o = g.operator(o.From[0]) {
+		if o.passesTable() && len(o.compiled.Branches) > 0 {
+			names = append(names, o.Name)
+		}
+	}
+	return names
+}
+
 // unknownBranch reports a name of the form OPERATOR.BRANCH that no operator has declared.
 func (c *compilation) unknownBranch(path, name string) {
 	owner, branch, _ := strings.Cut(name, ".")

@@ -31,6 +31,7 @@ func (r *Registry) compile(spec Spec, resolver *schemas.Resolver) (*Graph, []Fau
 	c.requireLatePolicies()
 	c.refusePreloadedStreams()
 	c.requireReaders()
+	c.refuseRejoinedTables()
 	if len(c.faults) > 0 {
 		return nil, c.faults
 	}

@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"math/rand/v2"
 	"slices"
+	"strings"
 	"testing"
 )
 
@@ -95,4 +96,20 @@ sinks:
 		expect(t, "ids", output(t, job, "ids"), ids)
 		expect(t, "count", output(t, job, "count"), counts)
 	})
+}
+
+func TestBranchesOfATableCannotShareATopic(t *testing.T) {
+	const pipeline = `
+sources:
+  a: {topic: a, format: json, table: %t}
+operators:
+  r: {from: a, route: {big: n > 3}}
+  marked: {from: r.big, set: {big: true}}
+sinks:
+  out: {from: [r, marked], topic: out}
+`
+	compile(t, fmt.Sprintf(pipeline, false))
+	if _, err := parse(fmt.Sprintf(pipeline, true)); err == nil || !strings.Contains(err.Error(), "r and marked are parts of the table that r splits") {
+		t.Errorf("got %v", err)
+	}
 }
