@@ -42,8 +42,14 @@ fetch_client() (
 	flock 9
 	[ ! -e "$venv/complete" ] || exit 0
 	echo "registry.sh: installing Confluent's Python client into $venv" >&2
-	python3 -m venv --clear "$venv" || fail "install Python 3.11 or newer with its venv module"
-	"$venv/bin/pip" install -q --disable-pip-version-check --no-compile --no-deps -r "$here/requirements.txt" >&2
+	python3 -m venv --clear --without-pip "$venv" || fail "install Python 3.11 or newer with its venv module"
+	# Installing pip takes almost as long as installing the client, so the system's pip goes first.
+	pip=(python3 -m pip --python "$venv/bin/python")
+	if ! "${pip[@]}" --version >/dev/null 2>&1; then
+		"$venv/bin/python" -m ensurepip >&2
+		pip=("$venv/bin/python" -m pip)
+	fi
+	"${pip[@]}" install -q --disable-pip-version-check --no-compile --no-deps -r "$here/requirements.txt" >&2
 	touch "$venv/complete"
 ) 9>"$cache/confluent.lock"
 
