@@ -88,5 +88,8 @@ func readSchemaFile(path string) (string, error) {
 	if err != nil {
 		return "", fmt.Errorf("the schema file cannot be read: %w", err)
 	}
+	if text, err = textfile.Decode(text); err != nil {
+		return "", fmt.Errorf("%s: %w", path, err)
+	}
 	return string(text), nil
 }

@@ -6,6 +6,7 @@ import (
 	"net/http"
 	"os"
 	"path/filepath"
+	"strings"
 	"testing"
 
 	"github.com/weirstream/weir/internal/schema/serde"
@@ -59,6 +60,20 @@ func TestLocalFilesWithReferences(t *testing.T) {
 		skipping.expect(framed, chainValue)
 		skipping.expect(record.Record{Value: []byte("x")}, "error: has no schema ID")
 	})
+}
+
+func TestFilesFromWindowsGiveTheSameSchema(t *testing.T) {
+	r, text := newRig(t), "\n"+avroRecord("A", "n:long")+"\n"
+	id := r.register("orders-value", text)
+	for _, saved := range []string{
+		"\ufeff" + strings.ReplaceAll(text, "\n", "\r\n"),
+		"\xff\xfe" + strings.Join(strings.Split(text, ""), "\x00") + "\x00",
+	} {
+		o := serde.Options{Format: serde.Avro, Topic: "orders", File: writeFiles(t, "a.avsc", saved)}
+		if got, want := write(t, r.Catalog, o, nil, `{"n":1}`).Value, prefixed(id, "\x02").Value; !bytes.Equal(got, want) {
+			t.Errorf("%q: wrote %x, want %x", saved, got, want)
+		}
+	}
 }
 
 func TestLocalFileMistakes(t *testing.T) {
