@@ -99,7 +99,8 @@ func (w *writer) transact(ctx context.Context, records []*scan.Record) error {
 	ctx, cancel := context.WithTimeout(ctx, transactionTimeout)
 	defer cancel()
 	// The client retries a record that it has sent for as long as it is open.
-	defer context.AfterFunc(ctx, w.close)()
+	stop := context.AfterFunc(ctx, w.close)
+	defer stop()
 	if err := w.client.BeginTransaction(); err != nil {
 		return fmt.Errorf("begin a transaction: %w", err)
 	}

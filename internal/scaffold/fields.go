@@ -74,8 +74,9 @@ func (s *seen) addNumber(text []byte) {
 }
 
 var (
-	wordStart   = regexp.MustCompile(`([a-z0-9])([A-Z])`)
-	moneyWord   = regexp.MustCompile(`(^|[^a-z])(amount|amt|balance|charge|cost|discount|fee|money|payment|price|refund|revenue|salary|(sub)?total|tax|vat)s?($|[^a-z])`)
+	wordStart = regexp.MustCompile(`([a-z0-9])([A-Z])`)
+	moneyWord = regexp.MustCompile(`(^|[^a-z])(amount|amt|balance|charge|cost|discount|fee|money|payment|` +
+		`price|refund|revenue|salary|(sub)?total|tax|vat)s?($|[^a-z])`)
 	notAnAmount = regexp.MustCompile(`(^|[^a-z])(at|cents|code|count|date|id|items|ms|no|number|time|type)$`)
 )
 
