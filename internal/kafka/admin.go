@@ -129,6 +129,23 @@ func (c *Cluster) createVia(ctx context.Context, id int32, topic string, req *sa
 	return err
 }
 
+// ErrTopicExists is the error code for the creation of a topic that exists.
+const ErrTopicExists = sarama.ErrTopicAlreadyExists
+
+// AwaitTopic waits until a new topic has a leader, whichever broker is asked next.
+func (c *Cluster) AwaitTopic(ctx context.Context, topic string) error {
+	return Repeat(ctx, "wait for its leader", func() error {
+		if err := c.KnownToAll(ctx, topic); err != nil {
+			return err
+		}
+		if err := c.Look(ctx, topic); err != nil {
+			return err
+		}
+		_, _, err := c.Leader(topic, 0)
+		return err
+	}, func(err error) bool { return !Permanent(err) })
+}
+
 // Right is something that may be done to a topic, numbered as in Kafka's protocol
 // (org.apache.kafka.common.acl.AclOperation).
 type Right uint8

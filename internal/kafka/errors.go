@@ -78,7 +78,7 @@ func meaning(code sarama.KError) string {
 func remedy(code sarama.KError) string {
 	switch code {
 	case sarama.ErrUnknownTopicOrPartition:
-		return "; create the topic, or correct its name"
+		return "; create the topic with weir topics create FILE, or correct its name"
 	case sarama.ErrTopicAuthorizationFailed:
 		return "; grant this user ACLs for Read on input topics, Write on output topics, " +
 			"Read and Write on the ledger, and Describe and DescribeConfigs on all of them"

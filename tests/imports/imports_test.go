@@ -62,6 +62,7 @@ var leaves = map[string][]string{
 	"internal/trialschema":  {"record", "topology", "config", "internal/embedded", "internal/schema"},
 	"internal/peer":         {"internal/seldom"},
 	"internal/planted":      {"record"},
+	"internal/provision":    {"topology", "internal/kafka"},
 	"internal/cli":          {everything},
 	"internal/demo":         {"internal/embedded", "internal/instance", "internal/verify"},
 	"internal/dev":          {"record", "internal/bounded", "internal/embedded", "internal/instance", "internal/trialschema"},

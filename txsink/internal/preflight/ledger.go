@@ -25,7 +25,7 @@ func (p *checker) createLedger(ctx context.Context) {
 		p.ledgerFailed = true
 		return
 	}
-	if err := awaitTopic(ctx, p.cluster, p.opts.Ledger); err != nil {
+	if err := p.cluster.AwaitTopic(ctx, p.opts.Ledger); err != nil {
 		p.unusable("ledger", p.opts.Ledger, err)
 		p.ledgerFailed = true
 	}
@@ -91,20 +91,6 @@ func (p *checker) defaultReplicas(ctx context.Context) int {
 		}
 	}
 	return 0
-}
-
-// awaitTopic waits until a new topic has a leader, whichever broker is asked next.
-func awaitTopic(ctx context.Context, c *kafka.Cluster, topic string) error {
-	return kafka.Repeat(ctx, "wait for its leader", func() error {
-		if err := c.KnownToAll(ctx, topic); err != nil {
-			return err
-		}
-		if err := c.Look(ctx, topic); err != nil {
-			return err
-		}
-		_, _, err := c.Leader(topic, 0)
-		return err
-	}, func(err error) bool { return !kafka.Permanent(err) })
 }
 
 // checkLedger refuses a topic that could not serve as ledger: with several partitions there is no order of the witnesses,

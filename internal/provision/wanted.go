@@ -1,0 +1,67 @@
+package provision
+
+import (
+	"slices"
+
+	"github.com/weirstream/weir/topology"
+)
+
+// The roles of a topic.
+const (
+	input      = "input"
+	sink       = "sink"
+	deadLetter = "dead_letter"
+	late       = "late"
+)
+
+// wanted returns the topics that g names, each once and Missing.
+func wanted(g *topology.Graph) (topics []Topic) {
+	inputs, outputs := g.Topics()
+	for _, name := range slices.Concat(inputs, outputs) {
+		t := Topic{Name: name, Role: input, State: Missing, Config: map[string]string{}}
+		if !slices.Contains(inputs, name) {
+			t.Role = outputRole(g, name)
+		}
+		if holdsOnlyTables(g, name) {
+			t.Config["cleanup.policy"] = "compact"
+		}
+		topics = append(topics, t)
+	}
+	return topics
+}
+
+func outputRole(g *topology.Graph, topic string) string {
+	switch {
+	case takesDeadLetters(g, topic):
+		return deadLetter
+	case takesLateRecords(g, topic):
+		return late
+	}
+	return sink
+}
+
+func takesDeadLetters(g *topology.Graph, topic string) bool {
+	return slices.ContainsFunc(g.Sources, func(s topology.SourceNode) bool { return s.OnError.Topic == topic }) ||
+		slices.ContainsFunc(g.Operators, func(o topology.OperatorNode) bool { return o.OnError != nil && o.OnError.Topic == topic })
+}
+
+func takesLateRecords(g *topology.Graph, topic string) bool {
+	return slices.ContainsFunc(g.Sources, func(s topology.SourceNode) bool { return s.OnLate != nil && s.OnLate.Topic == topic })
+}
+
+// holdsOnlyTables reports whether compaction cannot remove a record that the pipeline needs. A sink
+// that delivers needs every change, because it reads its topic back.
+func holdsOnlyTables(g *topology.Graph, topic string) bool {
+	for _, s := range g.Sources {
+		if s.Topic == topic && !s.Shape.Table {
+			return false
+		}
+	}
+	isStream := func(in topology.SinkInput) bool { return !in.Shape.Table }
+	for _, s := range g.Sinks {
+		if s.Topic == topic && (s.Deliver != nil || slices.ContainsFunc(s.Inputs, isStream)) {
+			return false
+		}
+	}
+	return outputRole(g, topic) == sink
+}
