@@ -6,6 +6,8 @@ import (
 	"slices"
 	"strings"
 	"time"
+
+	"github.com/weirstream/weir/internal/subscription"
 )
 
 // Wait tells why the watermark of an operator is not further, and so why its windows stay open.
@@ -157,7 +159,7 @@ func (s *Status) explainPause(p sourcedPartition, holds string) *Wait {
 
 // explainCaughtUp explains a partition that is read to its end.
 func (s *Status) explainCaughtUp(p sourcedPartition, holds string) *Wait {
-	t, key := p.of.Time, "sources."+p.of.Source+".time"
+	t, key := p.of.Time, "sources."+subscription.SourceOf(p.of.Source)+".time"
 	if t == nil {
 		return p.wait(WaitData, "%s, which is estimated from Kafka timestamps. Give the source a time section to control it.", holds)
 	}
@@ -202,7 +204,7 @@ func (s *Status) lateAdvice(c *SourceClock) string {
 	if i < 0 || c.Time == nil || c.Table {
 		return ""
 	}
-	o, key := s.Operators[i], "sources."+c.Source+".time"
+	o, key := s.Operators[i], "sources."+subscription.SourceOf(c.Source)+".time"
 	var fixes []string
 	if enough := c.Behind.covering(); enough > c.Time.DisorderSeconds {
 		fixes = append(fixes, fmt.Sprintf("Set %s.disorder to %v instead of %v to cover 99.9%% of the records of %s; results then wait that long.",

@@ -19,7 +19,8 @@ type property = verb.Property
 
 func sourceProperties() []property {
 	return append([]property{
-		{Name: "topic", Required: true, Doc: "Topic to read."},
+		{Name: "topic", Doc: "Topic to read. A source needs this key or topic_pattern."},
+		{Name: "topic_pattern", Doc: "Regular expression (RE2) that selects the topics to read by their whole name. Topics that appear later are read from their beginning."},
 		{Name: "format", Enum: topology.FormatNames(), Doc: "Format of the values. The default, raw, is opaque bytes. int64 is eight bytes, big endian."},
 		{Name: "fields", Form: verb.Map, Doc: "Types of the fields of JSON values: " + strings.Join(row.TypeNames(), ", ") + ". Expressions are type-checked at startup. A record goes to on_error if a field that an expression reads has another type. Without this section, expressions may read any field; with it, only the declared ones."},
 		startProperty(),
@@ -208,7 +209,7 @@ func (d *document) source(it verb.Arg) topology.SourceSpec {
 		fields = append(fields, topology.NamedText{Name: f.Name, Text: f.Text})
 	}
 	return topology.SourceSpec{
-		Name: it.Name, Topic: it.Get("topic").Text, Format: it.Get("format").Text, Fields: fields, Start: start,
+		Name: it.Name, Topic: it.Get("topic").Text, TopicPattern: it.Get("topic_pattern").Text, Format: it.Get("format").Text, Fields: fields, Start: start,
 		OnError: it.Get("on_error").Text, DeadLetter: it.Get("dead_letter").Text, Time: it.Get("time"),
 		OnLate: it.Get("on_late").Text, LateTopic: it.Get("late_topic").Text, Table: it.Get("table").Text,
 		Decoding: d.schemaKeys(it, topology.DecodingProperties()),

@@ -115,6 +115,11 @@ func (c *Config) validateTopics(check checker) {
 	for _, s := range c.Spec.Sinks {
 		topic("sinks."+s.Name+".topic", s.Topic)
 	}
+	for i := 0; c.Graph != nil && i < len(c.Graph.Sources); i++ {
+		s := &c.Graph.Sources[i]
+		check(s.TopicPattern == "" || !s.Reads(c.LedgerTopic()), "sources."+s.Name+".topic_pattern",
+			"matches %s, the job's ledger (commit-log) topic; narrow the pattern, or change kafka.ledger", c.LedgerTopic())
+	}
 	check(c.Kafka.Ledger == "" || isResourceName(c.Kafka.Ledger), "kafka.ledger", "%q is not a valid topic name, "+
 		"expected letters, digits, dot, dash and underscore", c.Kafka.Ledger)
 }

@@ -124,7 +124,9 @@ func (c *Consumer) findMissing(ctx context.Context) error {
 			since = time.Now()
 			c.missingSince[s.Topic] = since
 		}
-		if time.Since(since) > c.opts.MissingAfter {
+		if gone := time.Since(since) > c.opts.MissingAfter; gone && s.Discovered {
+			return fmt.Errorf("source %s: topic %s has been gone since %s", s.Name, s.Topic, since.Format(time.TimeOnly))
+		} else if gone {
 			return &MissingError{Source: s.Name, Topic: s.Topic, Since: since}
 		}
 	}

@@ -16,6 +16,9 @@ type Source struct {
 	Start int64
 	// AcceptLoss says that positions which the topic does not have any more may be left behind.
 	AcceptLoss bool
+	// Discovered is true if a pattern selected the topic. Its deletion then ends Run with an error
+	// that permits another attempt, which no longer has the topic.
+	Discovered bool
 }
 
 // Options are what a consumer is built from.

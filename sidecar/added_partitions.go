@@ -3,8 +3,10 @@ package sidecar
 import (
 	"cmp"
 	"context"
+	"slices"
 
 	"github.com/weirstream/weir/consumer"
+	"github.com/weirstream/weir/internal/seldom"
 	"github.com/weirstream/weir/internal/sleep"
 )
 
@@ -29,6 +31,25 @@ func (a *attempt) watchPartitions(ctx context.Context) {
 				a.coordinator.Stop()
 				return
 			}
+		}
+	}
+}
+
+// watchTopics drains the attempt when a pattern matches a topic that the plan lacks. The next attempt
+// reads that topic from its beginning.
+func (a *attempt) watchTopics(ctx context.Context) {
+	s := a.settings
+	var failing seldom.Log
+	for s.Graph.HasPatterns() && sleep.For(ctx, cmp.Or(s.Discovery, consumer.DefaultDiscovery)) == nil {
+		existing, err := a.kafka.TopicNames(ctx)
+		if err != nil && ctx.Err() == nil {
+			failing.Warn(s.Logger, "cannot look for new topics, trying again", "error", err)
+		}
+		added := slices.DeleteFunc(s.Graph.Inputs(existing), func(topic string) bool { return a.Partitions[topic] > 0 })
+		if len(added) > 0 {
+			s.Logger.Info("taking a checkpoint to add topics that match a pattern", "attempt", a.Number, "topics", len(added), "first", added[0])
+			a.coordinator.Stop()
+			return
 		}
 	}
 }

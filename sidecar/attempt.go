@@ -143,6 +143,10 @@ func (a *attempt) work(ctx context.Context) error {
 		return nil
 	})
 	g.Go(func() error {
+		a.watchTopics(ctx)
+		return nil
+	})
+	g.Go(func() error {
 		if err := a.coordinator.Run(ctx); err != nil {
 			return err
 		}

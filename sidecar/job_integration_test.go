@@ -14,6 +14,8 @@ func TestFault35NewPartitionsOnKafka(t *testing.T) {
 	acceptNewPartitions(t, kafkatest.Start(t).Endpoint)
 }
 
+func TestPatternOnKafka(t *testing.T) { acceptPattern(t, kafkatest.Start(t).Endpoint) }
+
 func TestAnIdleJobOnKafka(t *testing.T) {
 	e := kafkatest.Start(t).Endpoint
 	acceptIdle(t, e, 2)

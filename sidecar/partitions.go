@@ -5,6 +5,7 @@ import (
 
 	"github.com/weirstream/weir/config"
 	"github.com/weirstream/weir/internal/kafka"
+	"github.com/weirstream/weir/sidecar/internal/inputs"
 	"github.com/weirstream/weir/topology"
 )
 
@@ -27,4 +28,17 @@ func Partitions(ctx context.Context, c *config.Config, topics []string) (topolog
 		partitions[name] = len(t.Partitions)
 	}
 	return partitions, nil
+}
+
+// InputTopics returns the topics that the sources of a configuration name, and those that their
+// patterns match on its brokers. It fails if the job could not start with those matches.
+func InputTopics(ctx context.Context, c *config.Config) ([]string, error) {
+	ctx, cancel := context.WithTimeout(ctx, c.Kafka.StartTimeout)
+	defer cancel()
+	cluster, err := kafka.Open(ctx, Connection(c))
+	if err != nil {
+		return nil, err
+	}
+	defer cluster.Close()
+	return inputs.Discover(ctx, cluster, c.Graph, c.LedgerTopic())
 }

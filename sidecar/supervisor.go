@@ -61,7 +61,7 @@ func (s *supervisor) run(ctx context.Context) error {
 			if s.shutdown.Requested() || ctx.Err() != nil {
 				return nil // what ended ctx came after the last commit
 			}
-			delay.Reset() // drained for a rebalance or for added partitions
+			delay.Reset() // drained for a rebalance or for added partitions or topics
 			s.duplicates.SetAlone(true)
 			continue
 		}

@@ -42,6 +42,7 @@ func (a *attempt) useBasicPlan() error {
 		return err
 	}
 	plan.KeepKeyForms(a.Transitions)
+	plan.KeepSourceNames(a.Base.Positions)
 	a.Plan = plan
 	return nil
 }

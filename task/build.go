@@ -7,6 +7,7 @@ import (
 
 	"github.com/weirstream/weir/barrier"
 	"github.com/weirstream/weir/exchange"
+	"github.com/weirstream/weir/internal/subscription"
 	"github.com/weirstream/weir/record"
 	"github.com/weirstream/weir/topology"
 )
@@ -128,7 +129,7 @@ func buildStep(s *Subtask, i int, st topology.Step) (err error) {
 		Stamp:      s.stats.clock.Stamp,
 		Late:       func(r *record.Record, cause error) error { return s.reject(i, r, lateError{cause}) },
 		Reject:     func(r *record.Record, cause error) error { return s.reject(i, r, cause) },
-		SourceName: func(source int32) string { return s.opts.Plan.Sources[source].Name },
+		SourceName: func(source int32) string { return subscription.SourceOf(sources[source]) },
 		TopicName:  func(source int32) string { return s.opts.Plan.Sources[source].Topic },
 		Wake:       s.opts.Waker.Wake,
 		NoRetries:  s.opts.NoRetries,

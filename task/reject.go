@@ -3,6 +3,7 @@ package task
 import (
 	"errors"
 
+	"github.com/weirstream/weir/internal/subscription"
 	"github.com/weirstream/weir/record"
 	"github.com/weirstream/weir/topology"
 )
@@ -47,5 +48,5 @@ func recordError(plan *topology.Plan, name string, r *record.Record, cause error
 		return &RecordError{Operator: name, Cause: cause}
 	}
 	src := &plan.Sources[r.Source]
-	return &RecordError{Operator: name, Source: src.Name, Topic: src.Topic, Partition: r.Partition, Offset: r.Offset, Cause: cause}
+	return &RecordError{Operator: name, Source: subscription.SourceOf(src.Name), Topic: src.Topic, Partition: r.Partition, Offset: r.Offset, Cause: cause}
 }

@@ -27,6 +27,8 @@ type SourceBlueprint struct {
 	Name   string `json:"name"`
 	Topic  string `json:"topic"`
 	Format string `json:"format"`
+	// TopicPattern selects the topics if Topic is empty.
+	TopicPattern string `json:"topic_pattern,omitempty"`
 }
 
 // OperatorBlueprint is one operator.
@@ -68,7 +70,7 @@ type SinkBlueprint struct {
 func (g *Graph) Blueprint() *Blueprint {
 	b := &Blueprint{verbs: g.verbs}
 	for _, s := range g.Sources {
-		b.Sources = append(b.Sources, SourceBlueprint{s.Name, s.Topic, s.format()})
+		b.Sources = append(b.Sources, SourceBlueprint{s.Name, s.Topic, s.format(), s.TopicPattern})
 		if s.rows != nil {
 			b.Operators = append(b.Operators, s.rows.blueprint(s.Name, "", []string{s.Name}))
 		}

@@ -28,6 +28,7 @@ func (r *Registry) compile(spec Spec, resolver *schemas.Resolver) (*Graph, []Fau
 	c.operators()
 	c.sinks()
 	c.loops()
+	c.patternLoops()
 	c.requireLatePolicies()
 	c.refusePreloadedStreams()
 	c.requireReaders()
@@ -84,9 +85,7 @@ func (c *compilation) sources() {
 		path := "sources." + s.Name
 		shape, ok := c.sourceShape(path, s)
 		node := SourceNode{Name: s.Name, Topic: s.Topic, Start: s.Start, Shape: shape}
-		if s.Topic == "" {
-			c.fault(path+".topic", "is missing, expected the topic to read")
-		}
+		c.sourceTopics(path, s, &node)
 		if p := c.policy(path, s.OnError, s.DeadLetter); p != nil {
 			node.OnError = *p
 		}

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/weirstream/weir/internal/clip"
+	"github.com/weirstream/weir/internal/subscription"
 	"github.com/weirstream/weir/record"
 )
 
@@ -44,7 +45,7 @@ func (p *Plan) DeadLetter(name string, r *record.Record, cause error) record.Rec
 	about := [][2]string{{errorHeader, clip.Middle(cause.Error(), MaxErrorBytes)}, {"weir.operator", name}}
 	if r.Source >= 0 && int(r.Source) < len(p.Sources) {
 		source := p.Sources[r.Source]
-		about = append(about, [2]string{"weir.source", source.Name}, [2]string{"weir.topic", source.Topic},
+		about = append(about, [2]string{"weir.source", subscription.SourceOf(source.Name)}, [2]string{"weir.topic", source.Topic},
 			[2]string{"weir.partition", fmt.Sprint(r.Partition)}, [2]string{"weir.offset", fmt.Sprint(r.Offset)})
 		if !source.TopicID.IsZero() {
 			about = append(about, [2]string{"weir.topic_id", source.TopicID.String()}, [2]string{"weir.job", p.Job})

@@ -4,6 +4,7 @@ import (
 	"strings"
 
 	"github.com/weirstream/weir/internal/schema/serde"
+	"github.com/weirstream/weir/internal/subscription"
 	"github.com/weirstream/weir/topology/aggregate"
 	"github.com/weirstream/weir/topology/expression"
 	"github.com/weirstream/weir/topology/format"
@@ -30,12 +31,15 @@ type SourceNode struct {
 	Start       Start
 	Shape       format.Shape
 	OnError     ErrorPolicy
+	// TopicPattern selects the topics if Topic is empty.
+	TopicPattern string
 	// Time is nil for a source without event time. OnLate is nil if the file does not set it.
 	Time   *Timing
 	OnLate *ErrorPolicy
 
 	// decoding is nil if the records need no decoding.
 	decoding   *decode.Source
+	pattern    *subscription.Pattern
 	extraction timeExtraction
 	// rows is nil unless the source is a table.
 	rows *stageNode
@@ -163,10 +167,12 @@ type ErrorPolicy struct {
 	Topic  string
 }
 
-// Topics lists the topics of g, inputs first, each once.
+// Topics lists the topics of g, inputs first, each once. Inputs adds the topics of patterns.
 func (g *Graph) Topics() (inputs, outputs []string) {
 	for _, s := range g.Sources {
-		inputs = appendNew(inputs, s.Topic)
+		if s.TopicPattern == "" {
+			inputs = appendNew(inputs, s.Topic)
+		}
 		if s.OnError.Policy == DeadLetter {
 			outputs = appendNew(outputs, s.OnError.Topic)
 		}

@@ -27,7 +27,8 @@ type Plan struct {
 	rules *rules
 }
 
-// Source is a topic to read. Sources belong to chain 0.
+// Source is a topic to read. Sources belong to chain 0. A pattern has one Source for each topic,
+// called SOURCE/TOPIC.
 type Source struct {
 	Name, Topic string
 	// TopicID goes into dead letters. The job sets it before it runs the plan; zero means unknown.

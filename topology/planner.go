@@ -11,7 +11,7 @@ import (
 )
 
 // NewPlan lays the graph of a new job out over the given number of subtasks. partitions must have the count of each of the
-// graph's topics.
+// graph's topics. A source with a pattern reads each topic in partitions that matches.
 func NewPlan(graph *Graph, partitions Partitions, subtasks int) (*Plan, error) {
 	return NewPlanWithGroups(graph, partitions, subtasks, 0)
 }
@@ -57,7 +57,8 @@ func newPlan(graph *Graph, partitions Partitions, subtasks, groups int, checks b
 }
 
 func layoutOf(graph *Graph, partitions Partitions, subtasks, groups int) (layout, error) {
-	inputs, outputs := graph.Topics()
+	_, outputs := graph.Topics()
+	inputs := graph.Inputs(partitions.Topics())
 	var missing []string
 	count := func(topics []string) (counts []int) {
 		for _, t := range topics {
@@ -93,6 +94,8 @@ type planner struct {
 	layout     layout
 	plan       *Plan
 	streams    map[string]*stream
+	// nodes has the graph's source for each source of the plan.
+	nodes []*SourceNode
 	// edges are those that lead to a chain of their own, for reuse by a second consumer of the same records.
 	edges map[edgeKey]*stream
 	// rejects are the steps whose records a policy may send to a dead-letter topic.
@@ -179,19 +182,6 @@ func (p *planner) connect(s *stream, t Target) {
 		if !slices.Contains(*out, t) {
 			*out = append(*out, t)
 		}
-	}
-}
-
-func (p *planner) sources() {
-	for i, s := range p.graph.Sources {
-		p.plan.Sources = append(p.plan.Sources, Source{
-			Name: s.Name, Topic: s.Topic, Start: s.Start, Owner: p.layout.owners(p.partitions[s.Topic]),
-		})
-		p.streams[s.Name] = &stream{
-			origins: []origin{{fromSource, i}}, route: unrouted, shape: s.Shape,
-			policies: map[int32]ErrorPolicy{int32(i): s.OnError, noSource: s.OnError},
-		}
-		p.sourceSteps(i)
 	}
 }
 

@@ -11,12 +11,7 @@ import (
 )
 
 // sourceSteps adds the steps that give a source event time and make it a table.
-func (p *planner) sourceSteps(i int) {
-	node, source := &p.graph.Sources[i], &p.plan.Sources[i]
-	source.Time, source.Table = node.Time, node.rows != nil
-	if node.Time == nil && p.checks && p.graph.expires(node.Name) {
-		source.Time = estimatedTiming()
-	}
+func (p *planner) sourceSteps(node *SourceNode) {
 	s, unchecked := p.streams[node.Name], validateNone
 	s.shape.Table = false
 	if node.decoding != nil {
@@ -148,7 +143,7 @@ func (p *planner) watermarkEdge() {
 // latePolicies returns on_late by source, for the sources in policies.
 func (p *planner) latePolicies(policies map[int32]ErrorPolicy) map[int32]ErrorPolicy {
 	late := map[int32]ErrorPolicy{}
-	for i, s := range p.graph.Sources {
+	for i, s := range p.nodes {
 		if _, reaches := policies[int32(i)]; reaches && s.OnLate != nil {
 			late[int32(i)] = *s.OnLate
 			late[noSource] = stricter(late, noSource, *s.OnLate)

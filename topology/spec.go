@@ -20,6 +20,8 @@ type Spec struct {
 type SourceSpec struct {
 	Name  string
 	Topic string
+	// TopicPattern is a regular expression that selects topics by their whole name, instead of Topic.
+	TopicPattern string
 	// Format is raw where it is empty.
 	Format string
 	// Fields declares the types of members of JSON values; other members are of any type.

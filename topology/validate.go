@@ -81,7 +81,7 @@ type stepSetup struct {
 func (p *planner) setUp(build func(OperatorContext) (Operator, error), v validation, in *format.Shape) func(OperatorContext) (Operator, error) {
 	setup := stepSetup{rules: p.plan.rules, validation: v}
 	if in.Made[wholeValue] == "" { // values that an operator made still carry the index of their source
-		for _, s := range p.graph.Sources {
+		for _, s := range p.nodes {
 			setup.objects = append(setup.objects, len(s.Shape.Fields.Columns) > 0)
 		}
 	}

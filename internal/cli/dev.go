@@ -1,10 +1,12 @@
 package cli
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
 	"io"
+	"maps"
 	"net/http"
 	"os"
 	"os/signal"
@@ -19,6 +21,7 @@ import (
 	"github.com/weirstream/weir/config"
 	"github.com/weirstream/weir/internal/dev"
 	"github.com/weirstream/weir/internal/duration"
+	"github.com/weirstream/weir/internal/subscription"
 	"github.com/weirstream/weir/internal/trialschema"
 	"github.com/weirstream/weir/topology"
 )
@@ -42,7 +45,8 @@ The end of the input closes all windows. Warnings and the reason for each dead l
 to standard error, with file and line.
 
 --input reads one value per line. In a .tsv file, a key and a tab come first. JSON values may be
-pretty-printed, and a .json file may hold an array of them.
+pretty-printed, and a .json file may hold an array of them. For a source with topic_pattern, write
+SOURCE/TOPIC=PATH for each topic.
 
 --records reads whole records, one JSON object each, and also the output of kcat -J:
   {"key":"k","value":{"a":1},"timestamp":"2026-01-31T00:00:00Z","headers":{"h":"v"},"partition":0}
@@ -94,7 +98,7 @@ func runDev(cmd *cobra.Command, flags devFlags, output string) error {
 // run runs the pipeline on the input files, and writes the results.
 func (f devFlags) run(cmd *cobra.Command, local *config.Local, schemas *trialschema.Schemas, output string) error {
 	c := local.Config
-	inputs, err := f.readInputs(c.Spec.Sources, schemas)
+	inputs, err := f.readInputs(c, schemas)
 	if err != nil {
 		return usageError{err}
 	}
@@ -135,18 +139,16 @@ func (f devFlags) loadPipeline(verbs *topology.Registry) (*config.Local, error) 
 }
 
 // readInputs reads the input of each source topic.
-func (f devFlags) readInputs(sources []topology.SourceSpec, schemas *trialschema.Schemas) (map[string]*dev.Input, error) {
-	files, err := f.inputFiles(sources, schemas)
+func (f devFlags) readInputs(c *config.Config, schemas *trialschema.Schemas) (map[string]*dev.Input, error) {
+	files, err := f.inputFiles(c, schemas)
 	if err != nil {
 		return nil, err
 	}
 	inputs := map[string]*dev.Input{}
-	for _, s := range sources {
-		file, given := files[s.Topic]
-		if !given {
-			inputs[s.Topic] = &dev.Input{}
-		} else if inputs[s.Topic] == nil {
-			if inputs[s.Topic], err = dev.Read(file, f.partitions); err != nil {
+	for _, topic := range c.Graph.Inputs(slices.Collect(maps.Keys(files))) {
+		inputs[topic] = &dev.Input{}
+		if file, given := files[topic]; given {
+			if inputs[topic], err = dev.Read(file, f.partitions); err != nil {
 				return nil, err
 			}
 		}
@@ -155,7 +157,8 @@ func (f devFlags) readInputs(sources []topology.SourceSpec, schemas *trialschema
 }
 
 // inputFiles returns the file that --input or --records names for each topic.
-func (f devFlags) inputFiles(sources []topology.SourceSpec, schemas *trialschema.Schemas) (map[string]dev.File, error) {
+func (f devFlags) inputFiles(c *config.Config, schemas *trialschema.Schemas) (map[string]dev.File, error) {
+	sources := c.Spec.Sources
 	var names []string
 	for _, s := range sources {
 		names = append(names, s.Name)
@@ -171,17 +174,26 @@ func (f devFlags) inputFiles(sources []topology.SourceSpec, schemas *trialschema
 			flag = "--records"
 		}
 		name, path, found := strings.Cut(argument, "=")
+		name, topic := subscription.Split(name)
 		i := slices.Index(names, name)
 		if !found || i < 0 {
 			return nil, fmt.Errorf("%s %s names no source of the pipeline, expected SOURCE=PATH with one of %s",
 				flag, argument, strings.Join(names, ", "))
 		}
-		topic := sources[i].Topic
+		if topic = cmp.Or(topic, sources[i].Topic); !c.Graph.Sources[i].Reads(topic) {
+			return nil, fmt.Errorf("%s %s names no topic of the source, expected %s/TOPIC=PATH with a topic that matches %s",
+				flag, argument, name, cmp.Or(sources[i].TopicPattern, sources[i].Topic))
+		}
 		if other, taken := files[topic]; taken {
 			return nil, fmt.Errorf("%s %s: topic %s already has the records of %s; put both into one file", flag, argument, topic, other.Path)
 		}
 		encoder := schemas.Encoder(name)
 		files[topic] = dev.File{Path: path, JSON: sources[i].Format == "json" || encoder.TakesJSON(), Envelopes: envelopes, Encoder: encoder}
+	}
+	for _, s := range c.Graph.Sources {
+		if s.TopicPattern != "" && len(s.Matching(slices.Collect(maps.Keys(files)))) == 0 {
+			return nil, fmt.Errorf("source %s has a topic pattern and needs a topic, as in --input %[1]s/TOPIC=PATH; the file may be empty", s.Name)
+		}
 	}
 	return files, nil
 }
@@ -191,9 +203,13 @@ func (f devFlags) inputFiles(sources []topology.SourceSpec, schemas *trialschema
 func writeFileWarnings(w io.Writer, local *config.Local, inputs map[string]*dev.Input) []config.Fault {
 	members := map[string][]string{}
 	var ofInputs []string
-	for _, s := range local.Config.Spec.Sources {
-		members[s.Name] = inputs[s.Topic].Members()
-		ofInputs = append(ofInputs, inputs[s.Topic].Warnings...)
+	for _, s := range local.Config.Graph.Sources {
+		for _, topic := range slices.Sorted(maps.Keys(inputs)) {
+			if s.Reads(topic) {
+				members[s.Name] = append(members[s.Name], inputs[topic].Members()...)
+				ofInputs = append(ofInputs, inputs[topic].Warnings...)
+			}
+		}
 	}
 	warnings := local.Warnings(members)
 	for _, f := range warnings {

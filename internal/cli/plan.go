@@ -4,12 +4,14 @@ import (
 	"context"
 	"fmt"
 	"io"
+	"slices"
 	"strconv"
 	"strings"
 
 	"github.com/spf13/cobra"
 
 	"github.com/weirstream/weir/config"
+	"github.com/weirstream/weir/sidecar"
 	"github.com/weirstream/weir/topology"
 )
 
@@ -110,9 +112,26 @@ func parsePartitions(given []string) (topology.Partitions, error) {
 	return partitions, nil
 }
 
+// plannedInputs asks the brokers for the topics of patterns, unless each pattern matches a given topic.
+func plannedInputs(ctx context.Context, c *config.Config, given topology.Partitions) ([]string, error) {
+	unmatched := func(s topology.SourceNode) bool { return s.TopicPattern != "" && len(s.Matching(given.Topics())) == 0 }
+	if !slices.ContainsFunc(c.Graph.Sources, unmatched) {
+		return c.Graph.Inputs(given.Topics()), nil
+	}
+	inputs, err := sidecar.InputTopics(ctx, c)
+	if err != nil {
+		return nil, fmt.Errorf("the topics of a pattern are unknown, give them with --partitions TOPIC=COUNT: %w", err)
+	}
+	return inputs, nil
+}
+
 // complete asks the brokers for the counts that are not given.
 func complete(ctx context.Context, c *config.Config, partitions topology.Partitions, ask partitionsOf) error {
-	inputs, outputs := c.Graph.Topics()
+	inputs, err := plannedInputs(ctx, c, partitions)
+	if err != nil {
+		return err
+	}
+	_, outputs := c.Graph.Topics()
 	var missing []string
 	for _, t := range append(inputs, outputs...) {
 		if partitions[t] == 0 {

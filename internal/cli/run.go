@@ -19,7 +19,9 @@ import (
 	"github.com/weirstream/weir/admin"
 	"github.com/weirstream/weir/config"
 	"github.com/weirstream/weir/internal/certs"
+	"github.com/weirstream/weir/internal/subscription"
 	"github.com/weirstream/weir/sidecar"
+	"github.com/weirstream/weir/topology"
 )
 
 func newRun() *cobra.Command {
@@ -62,7 +64,7 @@ then: the next start resumes from the last committed checkpoint.`,
 	return cmd
 }
 
-// knownLosses checks that each name is one of a source, an output topic or the ledger.
+// knownLosses checks that each name is one of a source, SOURCE/TOPIC, an output topic or the ledger.
 func knownLosses(c *config.Config, names []string) error {
 	_, known := c.Graph.Topics()
 	known = append(known, c.LedgerTopic())
@@ -70,7 +72,9 @@ func knownLosses(c *config.Config, names []string) error {
 		known = append(known, s.Name)
 	}
 	for _, n := range names {
-		if !slices.Contains(known, n) && n != sidecar.InFlight && n != sidecar.Checkpoints {
+		source, topic := subscription.Split(n)
+		ofPattern := slices.ContainsFunc(c.Graph.Sources, func(s topology.SourceNode) bool { return s.Name == source && s.Reads(topic) })
+		if !ofPattern && !slices.Contains(known, n) && n != sidecar.InFlight && n != sidecar.Checkpoints {
 			return usageError{fmt.Errorf("--accept-loss %s: the pipeline has no such source or output topic, expected one of %s; --drop-state is for operators", n,
 				strings.Join(known, ", "))}
 		}

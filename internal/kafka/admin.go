@@ -84,6 +84,21 @@ func settingsOf(resp *sarama.DescribeConfigsResponse, kind string) (map[string]S
 	return all, errors.Join(errs...)
 }
 
+// TopicNames lists the topics that this user may describe, without Kafka's internal topics.
+func (c *Cluster) TopicNames(ctx context.Context) (names []string, _ error) {
+	req := &sarama.MetadataRequest{Version: 11}
+	resp, err := AnyBroker(ctx, c, func(b *sarama.Broker) (*sarama.MetadataResponse, error) { return b.GetMetadata(req) })
+	if err != nil {
+		return nil, fmt.Errorf("list the topics: %w", err)
+	}
+	for _, t := range resp.Topics {
+		if !t.IsInternal && (t.Err == sarama.ErrNoError || t.Err == sarama.ErrLeaderNotAvailable) {
+			names = append(names, t.Name)
+		}
+	}
+	return names, nil
+}
+
 // NewTopic is a topic to create. Replicas -1 leaves the replication factor to the brokers.
 type NewTopic struct {
 	Name       string

@@ -17,7 +17,8 @@ import (
 // Options describe a job.
 type Options struct {
 	Graph *topology.Graph
-	// Partitions has the partition count of each topic. The default is 1.
+	// Partitions has the partition count of each topic. The default is 1. Patterns match only the
+	// topics in it.
 	Partitions topology.Partitions
 	// Subtasks is 1 by default. Groups is the number of key groups, which the plan chooses by default.
 	Subtasks, Groups int
@@ -98,7 +99,8 @@ func (j *Job) Restart(o Options) (err error) {
 	if o.Groups == 0 && j.last != nil {
 		o.Groups = j.last.groups
 	}
-	inputs, outputs := o.Graph.Topics()
+	inputs := o.Graph.Inputs(o.Partitions.Topics())
+	_, outputs := o.Graph.Topics()
 	counts := topology.Partitions{}
 	for _, topic := range slices.Concat(inputs, outputs) {
 		counts[topic] = max(o.Partitions[topic], 1)

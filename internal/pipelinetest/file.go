@@ -10,6 +10,7 @@ import (
 	"go.yaml.in/yaml/v3"
 
 	"github.com/weirstream/weir/internal/duration"
+	"github.com/weirstream/weir/internal/subscription"
 	"github.com/weirstream/weir/internal/textfile"
 	"github.com/weirstream/weir/topology"
 )
@@ -270,12 +271,21 @@ func (p *parser) parseAdvance(e entry) step {
 	return step{kind: advanceStep, line: e.key.Line, advance: d}
 }
 
-// source returns the source that the key of e names, or nil after an error.
+// source returns the source that the key of e names, or nil after an error. The key of a source with
+// a pattern is SOURCE/TOPIC, and the result then has that topic.
 func (p *parser) source(e entry) *topology.SourceNode {
+	name, topic := subscription.Split(e.name)
 	var names []string
-	for i, s := range p.pipeline.graph.Sources {
-		if s.Name == e.name {
-			return &p.pipeline.graph.Sources[i]
+	for _, s := range p.pipeline.graph.Sources {
+		switch {
+		case s.Name == e.name && s.TopicPattern == "":
+			return &s
+		case s.Name == name && s.Reads(topic):
+			s.Topic, p.test.partitions[topic] = topic, max(p.test.partitions[topic], 1)
+			return &s
+		case s.Name == name && s.TopicPattern != "":
+			p.fault(e.key.Line, "source %s has a topic pattern, expected %[1]s/TOPIC with a topic that matches %s", name, s.TopicPattern)
+			return nil
 		}
 		names = append(names, s.Name)
 	}

@@ -44,7 +44,14 @@ type Topic struct {
 
 // Plan returns the topics of g, with the settings that the missing ones would get.
 func Plan(ctx context.Context, cluster *kafka.Cluster, g *topology.Graph, o Options) ([]Topic, error) {
-	topics := wanted(g)
+	var existing []string
+	if g.HasPatterns() {
+		var err error
+		if existing, err = cluster.TopicNames(ctx); err != nil {
+			return nil, err
+		}
+	}
+	topics := wanted(g, existing)
 	for i := range topics {
 		if err := topics[i].lookUp(ctx, cluster); err != nil {
 			return nil, err

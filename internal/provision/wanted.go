@@ -14,9 +14,10 @@ const (
 	late       = "late"
 )
 
-// wanted returns the topics that g names, each once and Missing.
-func wanted(g *topology.Graph) (topics []Topic) {
-	inputs, outputs := g.Topics()
+// wanted returns the topics that g names and those of existing that it matches, each once and Missing.
+func wanted(g *topology.Graph, existing []string) (topics []Topic) {
+	inputs := g.Inputs(existing)
+	_, outputs := g.Topics()
 	for _, name := range slices.Concat(inputs, outputs) {
 		t := Topic{Name: name, Role: input, State: Missing, Config: map[string]string{}}
 		if !slices.Contains(inputs, name) {
@@ -53,7 +54,7 @@ func takesLateRecords(g *topology.Graph, topic string) bool {
 // that delivers needs every change, because it reads its topic back.
 func holdsOnlyTables(g *topology.Graph, topic string) bool {
 	for _, s := range g.Sources {
-		if s.Topic == topic && !s.Shape.Table {
+		if s.Reads(topic) && !s.Shape.Table {
 			return false
 		}
 	}

@@ -16,10 +16,10 @@ import (
 	"github.com/weirstream/weir/internal/sleep"
 	"github.com/weirstream/weir/record"
 	"github.com/weirstream/weir/sidecar/internal/failure"
+	"github.com/weirstream/weir/sidecar/internal/inputs"
 	"github.com/weirstream/weir/sidecar/internal/settings"
 	"github.com/weirstream/weir/sidecar/internal/statedir"
 	"github.com/weirstream/weir/sidecar/retention"
-	"github.com/weirstream/weir/topology"
 )
 
 // Options are the dependencies of Start.
@@ -159,8 +159,7 @@ func (w *watcher) needs(ctx context.Context) ([]retention.Need, error) {
 // read are those of some positions whose source the pipeline has. The topics of others may be gone, and are not asked for.
 func (w *watcher) read(all []record.Position) (read []record.Position) {
 	for _, p := range all {
-		has := func(s topology.SourceNode) bool { return s.Name == p.Source && s.Topic == p.Topic }
-		if slices.ContainsFunc(w.Settings.Graph.Sources, has) {
+		if inputs.Continues(w.Settings.Graph, p) {
 			read = append(read, p)
 		}
 	}

@@ -7,8 +7,8 @@ import (
 	"strings"
 
 	"github.com/weirstream/weir/checkpoint"
-	"github.com/weirstream/weir/consumer"
 	"github.com/weirstream/weir/record"
+	"github.com/weirstream/weir/sidecar/internal/inputs"
 	"github.com/weirstream/weir/sidecar/internal/settings"
 	"github.com/weirstream/weir/sidecar/internal/stored"
 	"github.com/weirstream/weir/topology"
@@ -59,7 +59,7 @@ func Compare(ctx context.Context, s settings.Settings, catalog *checkpoint.Catal
 		c.Changes = append(c.Changes, t.Changes...)
 	}
 	c.Changes = append(c.Changes, s.Graph.KeyFormNotes(list)...)
-	for _, refusal := range []error{stored.CheckLoss(&s, from, list), consumer.Renamed(settings.Sources(&s), positions)} {
+	for _, refusal := range []error{stored.CheckLoss(&s, from, list), inputs.CheckStoredNames(&s, positions)} {
 		if refusal != nil {
 			c.Refusals = append(c.Refusals, refusal)
 		}

@@ -7,6 +7,7 @@ import (
 
 	"github.com/weirstream/weir/internal/kafka"
 	"github.com/weirstream/weir/sidecar/internal/failure"
+	"github.com/weirstream/weir/sidecar/internal/inputs"
 	"github.com/weirstream/weir/sidecar/internal/settings"
 	"github.com/weirstream/weir/txsink"
 )
@@ -37,12 +38,25 @@ func Check(ctx context.Context, cluster *kafka.Cluster, s *settings.Settings) er
 	return awaitReady(ctx, cluster, s)
 }
 
+// inputTopics returns the topics to read. It retries while the brokers do not respond.
+func inputTopics(ctx context.Context, cluster *kafka.Cluster, s *settings.Settings) (topics []string, err error) {
+	err = kafka.Repeat(ctx, "match the topic patterns", func() (err error) {
+		topics, err = inputs.Discover(ctx, cluster, s.Graph, s.Ledger)
+		return err
+	}, func(err error) bool { return !failure.IsFinal(err) })
+	return topics, err
+}
+
 // awaitReady checks topics, ACLs and broker settings. It retries after transient errors, because
 // brokers may be restarting.
 func awaitReady(ctx context.Context, cluster *kafka.Cluster, s *settings.Settings) error {
-	inputs, outputs := s.Graph.Topics()
+	read, err := inputTopics(ctx, cluster, s)
+	if err != nil {
+		return err
+	}
+	_, outputs := s.Graph.Topics()
 	o := txsink.PreflightOptions{
-		Inputs: inputs, Outputs: outputs, Ledger: s.Ledger, TransactionTimeout: s.Timeouts.Transaction, Transactional: s.ExactlyOnce(),
+		Inputs: read, Outputs: outputs, Ledger: s.Ledger, TransactionTimeout: s.Timeouts.Transaction, Transactional: s.ExactlyOnce(),
 		AllowUnverified: s.AllowUnverified,
 	}
 	for _, sink := range s.Graph.Delivering() {
@@ -50,7 +64,7 @@ func awaitReady(ctx context.Context, cluster *kafka.Cluster, s *settings.Setting
 	}
 	var unready *txsink.UnreadyError
 	told := false
-	err := kafka.Repeat(ctx, "check the cluster", func() error {
+	err = kafka.Repeat(ctx, "check the cluster", func() error {
 		warnings, err := txsink.Preflight(ctx, cluster, o)
 		if !errors.As(err, &unready) {
 			for _, w := range warnings {

@@ -134,6 +134,9 @@ func (a *attempt) useSavepoint(ctx context.Context, s stored.Savepoint) (err err
 	if err != nil {
 		return failure.WrapSavepoint(r.Savepoint, err)
 	}
+	if err := a.adoptPositions(ctx, s.Positions); err != nil {
+		return err
+	}
 	logger.Info("restoring a savepoint", "savepoint", r.Savepoint, "of_job", s.Job, "of_checkpoint", s.Checkpoint, "taken", s.Taken)
 	a.keepKeyForms(list)
 	a.collectOrphans(ctx)

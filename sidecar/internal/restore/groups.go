@@ -2,20 +2,16 @@ package restore
 
 import (
 	"context"
-	"errors"
 	"maps"
 	"slices"
 
-	"github.com/weirstream/weir/consumer"
+	"github.com/weirstream/weir/internal/subscription"
 	"github.com/weirstream/weir/record"
 	"github.com/weirstream/weir/sidecar/internal/groupstart"
+	"github.com/weirstream/weir/sidecar/internal/inputs"
 	"github.com/weirstream/weir/sidecar/internal/settings"
 	"github.com/weirstream/weir/topology"
 )
-
-// errStaleLayout asks for another attempt. The group may have read a partition that the plan lacks,
-// and the job would later read that partition from its beginning.
-var errStaleLayout = errors.New("the job's topics changed while it read the offsets of a consumer group")
 
 // StartPositions returns the positions at which the workers start.
 func (at *Point) StartPositions() []record.Position {
@@ -27,10 +23,6 @@ func (a *attempt) startAtGroups(ctx context.Context) error {
 	sources := a.newGroupSources()
 	if len(sources) == 0 {
 		return nil
-	}
-	// The workers would not notice a renamed source, because it has positions under the new name.
-	if err := consumer.Renamed(settings.Sources(a.Settings), a.point.Base.Positions); err != nil {
-		return err
 	}
 	reader := groupstart.Reader{
 		Kafka: a.Kafka, Timeout: a.Settings.Timeouts.Start, Shutdown: a.Shutdown, Logger: a.Settings.Logger,
@@ -46,6 +38,8 @@ func (a *attempt) startAtGroups(ctx context.Context) error {
 		}
 		a.point.GroupOffsets = append(a.point.GroupOffsets, positions...)
 	}
+	// The group may have read a partition that the plan lacks. The job would later read that
+	// partition from its beginning.
 	now, err := a.LayOut(ctx)
 	if err == nil && !maps.Equal(now.Partitions, a.partitions) {
 		return errStaleLayout
@@ -55,13 +49,13 @@ func (a *attempt) startAtGroups(ctx context.Context) error {
 
 // newGroupSources returns the sources that start at a group and have no positions in the base.
 func (a *attempt) newGroupSources() (list []groupstart.Source) {
-	for _, s := range a.plan.Sources {
-		resumes := func(p record.Position) bool { return p.Source == s.Name && p.Topic == s.Topic }
-		if s.Start.Group != "" && !slices.ContainsFunc(a.point.Base.Positions, resumes) {
-			list = append(list, groupstart.Source{
-				Name: s.Name, Start: s.Start, Topics: []topology.Source{s}, AcceptLoss: settings.AcceptsLoss(a.Settings, s.Name),
-			})
+	resuming := inputs.Resuming(a.Settings.Graph, a.point.Base.Positions)
+	for _, s := range a.Settings.Graph.Sources {
+		if s.Start.Group == "" || resuming[s.Name] {
+			continue
 		}
+		topics := slices.DeleteFunc(slices.Clone(a.plan.Sources), func(t topology.Source) bool { return subscription.SourceOf(t.Name) != s.Name })
+		list = append(list, groupstart.Source{Name: s.Name, Start: s.Start, Topics: topics, AcceptLoss: settings.AcceptsLoss(a.Settings, s.Name)})
 	}
 	return list
 }

@@ -79,6 +79,9 @@ type Point struct {
 	FromSavepoint bool
 	// Claimed is the savepoint that the job deletes after its next checkpoint, or nil.
 	Claimed *checkpoint.Saved
+
+	// deleted are the sources of Base.Positions whose topics no longer exist.
+	deleted map[string]bool
 }
 
 // attempt is the working state of one call of Resolve.
@@ -100,11 +103,20 @@ type attempt struct {
 // LayOut reads the partition counts and makes the plan.
 func (r *Resolver) LayOut(ctx context.Context) (l Layout, err error) {
 	s := r.Settings
-	_ = r.Kafka.Look(ctx, settings.Topics(s)...) // the loop reports the error of each topic
-	inputs, _ := s.Graph.Topics()
+	inputs, err := r.inputTopics(ctx)
+	if err != nil {
+		return l, err
+	}
+	topics := slices.Concat(inputs, settings.Written(s))
+	_ = r.Kafka.Look(ctx, topics...) // the loop reports the error of each topic
+	named, _ := s.Graph.Topics()
 	l.Partitions = topology.Partitions{}
-	for i, name := range settings.Topics(s) {
-		t, err := r.topic(ctx, name)
+	for i, name := range topics {
+		lookUp := r.topic
+		if i < len(inputs) && !slices.Contains(named, name) {
+			lookUp = r.Kafka.Topic // if a matching topic has just been deleted, the next attempt omits it
+		}
+		t, err := lookUp(ctx, name)
 		if err != nil {
 			return l, err
 		}
@@ -135,7 +147,8 @@ func (r *Resolver) Resolve(ctx context.Context, l Layout, txns *txsink.Transacti
 
 // UnreadPositions returns the positions of sources that the pipeline no longer has. Checkpoints
 // keep them, so that a source that is added again continues where it stopped: the outputs and the
-// state already include its earlier records. The positions of a renamed source are dropped.
+// state already include its earlier records. The positions of a renamed source or a deleted topic
+// are dropped.
 //
 // The watermark is not kept, because the job's watermark moves on without the source. A source that
 // is added again starts at the watermark that the job has reached by then.
@@ -150,7 +163,7 @@ func (at *Point) UnreadPositions() (unread []record.Position) {
 		}
 	}
 	for _, p := range at.Base.Positions {
-		if plans.SourceIndex(at.Plan, p.Source) < 0 && !renamed[p.Topic] {
+		if plans.SourceIndex(at.Plan, p.Source) < 0 && !renamed[p.Topic] && !at.deleted[p.Source] {
 			p.Clock = record.Clock{Measured: p.Clock.Measured, InitialEnd: p.Clock.InitialEnd}
 			unread = append(unread, p)
 		}

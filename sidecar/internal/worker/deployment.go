@@ -21,6 +21,7 @@ import (
 	"github.com/weirstream/weir/sidecar/control"
 	"github.com/weirstream/weir/sidecar/internal/deliver"
 	"github.com/weirstream/weir/sidecar/internal/failure"
+	"github.com/weirstream/weir/sidecar/internal/inputs"
 	"github.com/weirstream/weir/sidecar/internal/plans"
 	"github.com/weirstream/weir/sidecar/internal/settings"
 	"github.com/weirstream/weir/task"
@@ -100,6 +101,7 @@ func (dep *Deployment) makePlan() (err error) {
 		return &failure.PlanError{Cause: err}
 	}
 	dep.plan.SetCanonicalKeys(d.CanonicalKeys)
+	dep.plan.KeepSourceNames(d.Positions)
 	if plans.Digest(dep.plan, dep.env.Settings.Graph) != d.Plan {
 		return &failure.OtherPipelineError{Instance: dep.env.Settings.Instance}
 	}
@@ -171,7 +173,8 @@ func (dep *Deployment) buildConsumer(ctx context.Context) (err error) {
 	asking, cancel := context.WithTimeoutCause(ctx, set.Timeouts.Start, failure.ErrStartTimeout)
 	defer cancel()
 	dep.consumer, err = consumer.New(asking, dep.env.Kafka, consumer.Options{
-		Sources: settings.Sources(set), Positions: dep.deploy.Positions, Subtasks: dep.plan.Subtasks, Wake: dep.wake, Owner: dep.owner,
+		Sources: inputs.ForConsumer(set, dep.plan.Sources, dep.deploy.Positions), Positions: dep.deploy.Positions,
+		Subtasks: dep.plan.Subtasks, Wake: dep.wake, Owner: dep.owner,
 		Prefetch: set.Buffers.Prefetch, FetchBytes: set.Buffers.FetchBytes, MaxWait: set.Buffers.FetchWait, Linger: linger, Discovery: set.Discovery,
 		UnheardAfter: unreachableTimeout(set), MissingAfter: set.Timeouts.Missing, Logger: set.Logger,
 	})

@@ -2,13 +2,14 @@ package sourceclock
 
 import (
 	"github.com/weirstream/weir/internal/planted"
+	"github.com/weirstream/weir/internal/subscription"
 	"github.com/weirstream/weir/record"
 )
 
 // storedClocks are the clocks of a checkpoint.
 type storedClocks struct {
 	clocks map[partitionName]record.Clock
-	// lowest is the watermark of each source with event time.
+	// lowest is the watermark of each source with event time, over all its topics.
 	lowest map[string]int64
 }
 
@@ -21,16 +22,17 @@ func newStoredClocks(positions []record.Position) storedClocks {
 	s := storedClocks{clocks: map[partitionName]record.Clock{}, lowest: map[string]int64{}}
 	for _, p := range positions {
 		s.clocks[partitionName{p.Source, p.Partition}] = p.Clock
-		if low, known := s.lowest[p.Source]; p.Clock.Timed && (!known || p.Clock.Watermark < low) {
-			s.lowest[p.Source] = p.Clock.Watermark
+		name := subscription.SourceOf(p.Source)
+		if low, known := s.lowest[name]; p.Clock.Timed && (!known || p.Clock.Watermark < low) {
+			s.lowest[name] = p.Clock.Watermark
 		}
 	}
 	return s
 }
 
-// of returns the clock with which a partition starts. An added partition starts at the watermark of
-// its source. An added source starts at the highest watermark of any source, because it may feed an
-// operator that has closed windows up to there.
+// of returns the clock with which a partition starts. An added partition or topic starts at the
+// watermark of its source. An added source starts at the highest watermark of any source, because it
+// may feed an operator that has closed windows up to there.
 func (s storedClocks) of(source *source, number int32) record.Clock {
 	clock := s.clocks[partitionName{source.name, number}]
 	if planted.Is(planted.ForgetWatermark) {
@@ -43,7 +45,7 @@ func (s storedClocks) of(source *source, number int32) record.Clock {
 	if !source.timed() {
 		return clock
 	}
-	if low, known := s.lowest[source.name]; known {
+	if low, known := s.lowest[subscription.SourceOf(source.name)]; known {
 		clock.Watermark, clock.Measured = low, true
 		return clock
 	}

@@ -92,6 +92,10 @@ func (p *part) load(r *schemas.Resolver, of *schemas.Part) *schema.Type {
 		keys = schemas.Without(keys, "type_field")
 	}
 	options, ok := r.Options(of, keys)
+	if ok && of.Topic == "" && options.Subject == "" && options.File == "" && options.Strategy != serde.RecordStrategy {
+		r.Errorf(of.Section, "needs subject, file or strategy: record, because the source has no single topic to name the subject after")
+		return nil
+	}
 	if p.options = options; !ok || !r.Active() {
 		return nil
 	}

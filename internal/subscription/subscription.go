@@ -1,0 +1,62 @@
+// Package subscription has the rules for sources that select their topics by a pattern.
+//
+// The plan has one source for each matching topic, called SOURCE/TOPIC. Checkpoints, in-flight
+// files and buffered records refer to sources by that name, and records with equal times are ordered
+// by it. So nothing that is stored depends on when a topic was discovered.
+package subscription
+
+import (
+	"fmt"
+	"regexp"
+	"strings"
+)
+
+const (
+	// MaxTopics limits the topics that one pattern matches.
+	MaxTopics = 500
+	// maxPattern limits a pattern, in bytes.
+	maxPattern = 4096
+)
+
+// Pattern selects topics by their whole name. The nil Pattern matches nothing.
+type Pattern struct{ re *regexp.Regexp }
+
+// Compile parses a regular expression in the syntax of RE2.
+func Compile(text string) (*Pattern, error) {
+	if len(text) > maxPattern {
+		return nil, fmt.Errorf("it is longer than %d bytes", maxPattern)
+	}
+	re, err := regexp.Compile(text)
+	if err != nil {
+		return nil, err
+	}
+	re.Longest() // if any match covers the whole name, the leftmost longest one does
+	return &Pattern{re}, nil
+}
+
+// Matches reports whether p matches the whole name of a topic. It never matches the internal topics
+// of Kafka, or the ledger of any job that has the default name.
+func (p *Pattern) Matches(topic string) bool {
+	if p == nil || topic == "" || strings.HasPrefix(topic, "__") || strings.HasSuffix(topic, "-weir-ledger") {
+		return false
+	}
+	return len(p.re.FindString(topic)) == len(topic)
+}
+
+// separator occurs neither in the name of a source nor in that of a topic.
+const separator = "/"
+
+// Name returns the name of the plan's source for one topic of a pattern.
+func Name(source, topic string) string { return source + separator + topic }
+
+// Split is the inverse of Name. For any other name, it returns that name and "".
+func Split(name string) (source, topic string) {
+	source, topic, _ = strings.Cut(name, separator)
+	return source, topic
+}
+
+// SourceOf returns the name that a source of the plan has in the pipeline file.
+func SourceOf(name string) string {
+	source, _ := Split(name)
+	return source
+}

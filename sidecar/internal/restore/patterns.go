@@ -1,0 +1,68 @@
+package restore
+
+import (
+	"context"
+	"errors"
+	"time"
+
+	"github.com/weirstream/weir/internal/sleep"
+	"github.com/weirstream/weir/record"
+	"github.com/weirstream/weir/sidecar/internal/failure"
+	"github.com/weirstream/weir/sidecar/internal/inputs"
+	"github.com/weirstream/weir/sidecar/internal/settings"
+)
+
+// errStaleLayout asks for another attempt, because the plan lacks a topic or a partition.
+var errStaleLayout = errors.New("the job's topics changed while the attempt was starting")
+
+// inputTopics returns the topics to read. It waits for a pattern without a match as it would for a
+// missing topic.
+func (r *Resolver) inputTopics(ctx context.Context) ([]string, error) {
+	s := r.Settings
+	for begin := time.Now(); ; {
+		topics, err := inputs.Discover(ctx, r.Kafka, s.Graph, s.Ledger)
+		if e, ok := errors.AsType[*inputs.PatternError](err); !ok || !e.NoMatch || time.Since(begin) > s.Timeouts.Missing {
+			return topics, err
+		}
+		r.Status.SetState(r.Status.State(), err.Error())
+		if err := sleep.For(ctx, min(lookForTopic, s.Timeouts.Missing/4)); err != nil {
+			return nil, err
+		}
+	}
+}
+
+// adoptPositions fits the sources of the plan to the positions that the attempt continues from. It
+// fails if a pattern matches a topic that has positions and no longer exists.
+func (a *attempt) adoptPositions(ctx context.Context, positions []record.Position) error {
+	a.plan.KeepSourceNames(positions)
+	a.point.deleted = map[string]bool{}
+	for _, p := range positions {
+		if a.partitions[p.Topic] > 0 || a.point.deleted[p.Source] || !inputs.Continues(a.Settings.Graph, p) {
+			continue
+		}
+		if err := a.confirmDeleted(ctx, p.Topic, len(a.point.deleted) == 0); err != nil {
+			return err
+		}
+		if !settings.AcceptsLoss(a.Settings, p.Source) {
+			return &inputs.DeletedError{Source: p.Source, Topic: p.Topic}
+		}
+		a.Settings.Logger.Warn("forgetting a deleted topic because of --accept-loss", "source", p.Source, "topic", p.Topic)
+		a.point.deleted[p.Source] = true
+	}
+	return inputs.CheckNames(a.Settings, a.plan.Sources, positions)
+}
+
+// confirmDeleted fails unless a topic is gone. The list of topics may have come from a broker that
+// lags, and it omits the topics that this user may no longer see. One wait is enough for all topics.
+func (a *attempt) confirmDeleted(ctx context.Context, topic string, wait bool) error {
+	if wait {
+		if _, err := a.topic(ctx, topic); err != nil && !errors.As(err, new(*failure.TopicGoneError)) {
+			return err
+		}
+	}
+	exists, err := a.Kafka.Exists(ctx, topic)
+	if exists {
+		return errStaleLayout
+	}
+	return err
+}
