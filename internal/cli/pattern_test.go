@@ -51,6 +51,7 @@ func TestCommandsWithPatterns(t *testing.T) {
 	e := kafkatest.Fake(t).Endpoint
 	e.CreateExactTopic("orders.eu", 3)
 	e.CreateExactTopic("users-1", 1)
+	e.Produce("users-1", kafkatest.Record{Key: []byte("ann"), Value: []byte(`{"plan":"free"}`)})
 	t.Setenv("WEIR__KAFKA__BROKERS", e.Brokers()[0])
 	const inputs = "dev p.yaml -o json --input orders/orders.eu=good.jsonl --input orders/orders.us=bad.jsonl"
 	for _, c := range []struct {
@@ -65,6 +66,8 @@ func TestCommandsWithPatterns(t *testing.T) {
 		{"topics create p.yaml", exitFine, []string{"orders.eu input", "placed sink 3"}},
 		{"plan p.yaml", exitFine, []string{"source orders/orders.eu: topic orders.eu"}},
 		{"plan p.yaml --partitions orders.us=2,users-7=1", exitFine, []string{"source users/users-7"}},
+		{"tail p.yaml users/users-1", exitFine, []string{`{"plan":"free"}`}},
+		{"tail p.yaml users", exitUsage, []string{"users/TOPIC"}},
 		{"run p.yaml --accept-loss orders/users-1", exitUsage, []string{"no such source"}},
 	} {
 		status, out, errOut := weir(t, strings.Fields(c.command)...)

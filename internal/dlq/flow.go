@@ -33,10 +33,11 @@ type traits struct {
 	chooses bool
 }
 
-func newFlow(g *topology.Graph) (*flow, error) {
+// newFlow plans g. Its patterns read the topics of existing that they match.
+func newFlow(g *topology.Graph, existing ...string) (*flow, error) {
 	partitions := topology.Partitions{}
-	inputs, outputs := g.Topics()
-	for _, topic := range slices.Concat(inputs, outputs) {
+	_, outputs := g.Topics()
+	for _, topic := range slices.Concat(g.Inputs(existing), outputs) {
 		partitions[topic] = 1
 	}
 	plan, err := topology.NewPlan(g, partitions, 1)

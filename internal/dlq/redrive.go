@@ -8,6 +8,7 @@ import (
 
 	"github.com/weirstream/weir/internal/kafka"
 	"github.com/weirstream/weir/internal/scan"
+	"github.com/weirstream/weir/topology"
 )
 
 // Options configure a redrive.
@@ -78,10 +79,6 @@ func (q *Queue) Redrive(ctx context.Context, o Options) (*Report, error) {
 		Queue: q, Options: o, topics: map[string]*scan.Topic{}, configs: map[string]kafka.Settings{}, kinds: map[kind]*kind{},
 		report: &Report{DryRun: o.DryRun, Records: map[string]int{}, Skipped: []Skipped{}, Risks: []Risk{}},
 	}
-	var err error
-	if r.flow, err = newFlow(q.Graph); err != nil {
-		return nil, err
-	}
 	if err := r.collect(ctx); err != nil {
 		return nil, err
 	}
@@ -123,8 +120,18 @@ func (r *run) collect(ctx context.Context) error {
 	return err
 }
 
+// describeInputs finds the input topics, and plans the flow of their records.
 func (r *run) describeInputs(ctx context.Context) (err error) {
-	names, _ := r.Graph.Topics()
+	var existing []string
+	if r.Graph.HasPatterns() {
+		if existing, err = r.Client.Cluster.TopicNames(ctx); err != nil {
+			return err
+		}
+	}
+	if r.flow, err = newFlow(r.Graph, existing...); err != nil {
+		return err
+	}
+	names := r.Graph.Inputs(existing)
 	if r.To != "" {
 		names = append(names, r.To)
 	}
@@ -162,12 +169,7 @@ func (r *run) admit(l *letter, cause string) {
 }
 
 func (r *run) reads(topic string) bool {
-	for i := range r.Graph.Sources {
-		if r.Graph.Sources[i].Topic == topic {
-			return true
-		}
-	}
-	return false
+	return slices.ContainsFunc(r.flow.plan.Sources, func(s topology.Source) bool { return s.Topic == topic })
 }
 
 func (r *run) kindOf(l *letter, cause string) *kind {

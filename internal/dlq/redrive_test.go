@@ -142,6 +142,22 @@ func TestRedriveWritesTheInputRecord(t *testing.T) {
 	b.redrive(Options{}, "1 now, 2 before", "bb")
 }
 
+func TestRedriveToATopicOfAPattern(t *testing.T) {
+	b := newBed(t, "", filterA, sinkA)
+	var faults []topology.Fault
+	b.graph, faults = topology.Compile(topology.Spec{
+		Job:       "j",
+		Sources:   []topology.SourceSpec{{Name: "in", TopicPattern: "in|retry", Format: "json", OnError: "dead_letter", DeadLetter: "dead"}},
+		Operators: []topology.OperatorSpec{{Name: "a", From: []string{"in"}, Filter: "x > 0"}},
+		Sinks:     []topology.SinkSpec{{Name: "out", Topic: "out", From: []string{"a"}}},
+	})
+	if len(faults) > 0 {
+		t.Fatal(faults)
+	}
+	b.reject("a", "bad", b.input("a")...)
+	b.redrive(Options{}, "1 now, 0 before", "a")
+}
+
 func TestSelectionByCause(t *testing.T) {
 	b := newBed(t, "", filterA, sinkA)
 	in := b.input("a", "b", "c", "d", "e")

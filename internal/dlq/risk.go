@@ -99,7 +99,7 @@ func (r *run) risksOfTopic(ctx context.Context, topic string) (risks []Risk) {
 		risks = append(risks, Risk{Name: Overwrites, Reason: "topic " + topic + " may be compacted, " + older + "; DescribeConfigs on it would tell"})
 	}
 	for i := range r.Graph.Sources {
-		if s := &r.Graph.Sources[i]; s.Topic == topic && s.OnLate != nil {
+		if s := &r.Graph.Sources[i]; s.Reads(topic) && s.OnLate != nil {
 			reason := fmt.Sprintf("the record keeps its event time, so it will probably be late, and source %s has on_late: %s", s.Name, s.OnLate.Policy)
 			risks = append(risks, Risk{Name: Late, Reason: reason})
 		}

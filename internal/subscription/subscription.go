@@ -34,13 +34,15 @@ func Compile(text string) (*Pattern, error) {
 	return &Pattern{re}, nil
 }
 
-// Matches reports whether p matches the whole name of a topic. It never matches the internal topics
-// of Kafka, or the ledger of any job that has the default name.
+// Matches reports whether p matches the whole name of a topic. It never matches an internal topic.
 func (p *Pattern) Matches(topic string) bool {
-	if p == nil || topic == "" || strings.HasPrefix(topic, "__") || strings.HasSuffix(topic, "-weir-ledger") {
-		return false
-	}
-	return len(p.re.FindString(topic)) == len(topic)
+	return p != nil && topic != "" && !isInternal(topic) && len(p.re.FindString(topic)) == len(topic)
+}
+
+// isInternal reports whether a topic belongs to Kafka, or holds the commits or the redrive progress
+// of any job.
+func isInternal(topic string) bool {
+	return strings.HasPrefix(topic, "__") || strings.HasSuffix(topic, "-weir-ledger") || strings.HasSuffix(topic, "-weir-redrive")
 }
 
 // separator occurs neither in the name of a source nor in that of a topic.

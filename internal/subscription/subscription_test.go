@@ -19,6 +19,7 @@ func TestMatches(t *testing.T) {
 		{`\Qa.b`, "a.b", true},
 		{`.*`, "__consumer_offsets", false},
 		{`orders.*`, "orders-weir-ledger", false},
+		{`orders.*`, "orders-weir-redrive", false},
 		{`.*`, "", false},
 	} {
 		p, err := Compile(c.pattern)

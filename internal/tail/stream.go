@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"github.com/weirstream/weir/internal/schema/serde"
+	"github.com/weirstream/weir/internal/subscription"
 	"github.com/weirstream/weir/topology"
 	"github.com/weirstream/weir/topology/verb"
 )
@@ -21,8 +22,14 @@ func OfTopic(topic string) Stream { return newStream(topic, "", nil) }
 func Named(spec *topology.Spec, g *topology.Graph, name string) (Stream, error) {
 	var names []string
 	var streams []Stream
-	for _, s := range spec.Sources {
-		names, streams = append(names, s.Name), append(streams, newStream(s.Topic, s.Format, s.Decoding))
+	for i, s := range spec.Sources {
+		if topic := strings.TrimPrefix(name, subscription.Name(s.Name, "")); s.TopicPattern == "" {
+			names, streams = append(names, s.Name), append(streams, newStream(s.Topic, s.Format, s.Decoding))
+		} else if g.Sources[i].Reads(topic) {
+			names, streams = append(names, subscription.Name(s.Name, topic)), append(streams, newStream(topic, s.Format, s.Decoding))
+		} else if name == s.Name {
+			return Stream{}, fmt.Errorf("source %s has a topic pattern, expected %[1]s/TOPIC", name)
+		}
 	}
 	for i, s := range spec.Sinks {
 		names, streams = append(names, s.Name), append(streams, newStream(s.Topic, cmp.Or(s.Format, formatOf(&g.Sinks[i])), s.Encoding))
