@@ -112,7 +112,7 @@ func TestTopicsCreateOnEmptyBrokers(t *testing.T) {
 func TestAMissingTopicNamesTheCommand(t *testing.T) {
 	t.Setenv("KAFKA", kafkatest.Fake(t).Brokers()[0])
 	file := starterFile(t)
-	t.Setenv("WEIR__CHECKPOINT__STORE", t.TempDir())
+	t.Setenv("WEIR__CHECKPOINT__STORE", "file://"+t.TempDir())
 	t.Setenv("WEIR__STATE__DIR", t.TempDir())
 	t.Setenv("WEIR__HTTP__LISTEN", "127.0.0.1:0")
 	if status, _, errOut := weir(t, "run", file); status == exitFine || !strings.Contains(errOut, "weir topics create") {
