@@ -9,7 +9,7 @@ import (
 	"github.com/weirstream/weir/tests/kafkatest"
 )
 
-// patternFiles writes a pipeline with two patterns, its test and its inputs into the current directory.
+// patternFiles writes a pipeline with patterns, its test and its inputs into the current directory.
 func patternFiles(t *testing.T) {
 	t.Helper()
 	t.Setenv(asCommand, "1")
@@ -19,21 +19,26 @@ func patternFiles(t *testing.T) {
 job: j
 sources:
   orders: {topic_pattern: 'orders\..*', format: json, fields: {n: int}, on_error: dead_letter, dead_letter: dead}
+  ticks: {topic_pattern: 'ticks.*', format: json, time: {from: at, unit: ms, disorder: 0s}}
   users: {topic_pattern: 'users-[0-9]+', format: json, table: true}
 operators:
   placed: {from: orders, map: {n: n, at: topic}}
   plans: {from: users, key: plan, aggregate: {users: count()}}
 sinks:
   placed: {from: placed, topic: placed}
+  ticks: {from: ticks, topic: copies}
   plans: {from: plans, topic: plans}
 `,
 		"p_test.yaml": `pipeline: p.yaml
 tests:
   - name: the topics are one table
+    partitions: {ticks/ticks: 2}
     steps:
       - send: {users/users-1: [{key: ann, value: {plan: free}}]}
       - send: {users/users-2: [{key: ann, value: {plan: paid}}], orders/orders.eu: [{value: {n: 1}}]}
+      - send: {ticks/ticks: [{value: {at: 1000}, partition: 1}]}
       - expect:
+          ticks: [{value: {at: 1000}}]
           placed: [{value: {n: 1, at: orders.eu}}]
           plans: [{key: free, value: {users: 1}}, {key: free, value: null}, {key: paid, value: {users: 1}}]
 `,
@@ -50,10 +55,11 @@ func TestCommandsWithPatterns(t *testing.T) {
 	patternFiles(t)
 	e := kafkatest.Fake(t).Endpoint
 	e.CreateExactTopic("orders.eu", 3)
+	e.CreateExactTopic("ticks", 1)
 	e.CreateExactTopic("users-1", 1)
 	e.Produce("users-1", kafkatest.Record{Key: []byte("ann"), Value: []byte(`{"plan":"free"}`)})
 	t.Setenv("WEIR__KAFKA__BROKERS", e.Brokers()[0])
-	const inputs = "dev p.yaml -o json --input orders/orders.eu=good.jsonl --input orders/orders.us=bad.jsonl"
+	const inputs = "dev p.yaml -o json --input ticks/ticks=empty.jsonl --input orders/orders.eu=good.jsonl --input orders/orders.us=bad.jsonl"
 	for _, c := range []struct {
 		command string
 		status  int
@@ -65,7 +71,7 @@ func TestCommandsWithPatterns(t *testing.T) {
 		{"test p_test.yaml --crash", exitFine, []string{"1 of 1"}},
 		{"topics create p.yaml", exitFine, []string{"orders.eu input", "placed sink 3"}},
 		{"plan p.yaml", exitFine, []string{"source orders/orders.eu: topic orders.eu"}},
-		{"plan p.yaml --partitions orders.us=2,users-7=1", exitFine, []string{"source users/users-7"}},
+		{"plan p.yaml --partitions orders.us=2,users-7=1,ticks=1", exitFine, []string{"source users/users-7"}},
 		{"tail p.yaml users/users-1", exitFine, []string{`{"plan":"free"}`}},
 		{"tail p.yaml users", exitUsage, []string{"users/TOPIC"}},
 		{"run p.yaml --accept-loss orders/users-1", exitUsage, []string{"no such source"}},

@@ -1,6 +1,7 @@
 package pipelinetest
 
 import (
+	"cmp"
 	"context"
 	"slices"
 	"time"
@@ -79,7 +80,8 @@ func (l *timeline) readEventTimes(ctx context.Context, p *pipeline, s topology.S
 	const year = 365 * 24 * 3600 * 1000
 	inputs := slices.DeleteFunc(t.inputs(), func(in *input) bool { return in.source.Name != s.Name || in.timestamp != nil })
 	sink := topology.SinkSpec{Name: s.Name + "_times", Topic: "times", From: []string{s.Name}}
-	if s.Topic == sink.Topic { // the source keeps its topic, which names its subjects
+	s.Topic = cmp.Or(s.Topic, "records") // a source with a pattern has none
+	if s.Topic == sink.Topic {           // the source keeps its topic, which names its subjects
 		sink.Topic += "-out"
 	}
 	alone := topology.SourceSpec{

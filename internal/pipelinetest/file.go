@@ -195,8 +195,11 @@ func (p *parser) parseSettings(fields map[string]entry) {
 func (p *parser) topic(e entry) string {
 	var names []string
 	for _, s := range p.pipeline.graph.Sources {
-		if s.Name == e.name {
-			return s.Topic
+		if s.Name == subscription.SourceOf(e.name) {
+			if source := p.source(e); source != nil {
+				return source.Topic
+			}
+			return ""
 		}
 		names = append(names, s.Name)
 	}
