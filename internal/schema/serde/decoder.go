@@ -41,6 +41,8 @@ type Decoder struct {
 type knownSchema struct {
 	*writerSchema
 	messages []*messageDecoder
+	// first is the one of messages without indexes or with the indexes [0], or nil.
+	first *messageDecoder
 	// firstBatch and lastBatch are calls of Ready that saw the ID.
 	firstBatch, lastBatch uint64
 }
@@ -154,6 +156,11 @@ func (d *Decoder) forgetEarlierBatches() {
 // Decode appends the key or the value of r, which is not nil, to dst as JSON. r must be one of the
 // records for which the last call of Ready returned true. Any error is a record error.
 func (d *Decoder) Decode(dst []byte, r *record.Record) ([]byte, error) {
+	if data := d.data(r); len(r.Headers) == 0 && d.hasLastPrefix(data) {
+		if m, payload := d.last.usual(data[numberSize:]); m != nil {
+			return m.decode(dst, payload)
+		}
+	}
 	m, payload, err := d.open(r)
 	if err != nil {
 		return dst, err
@@ -161,12 +168,21 @@ func (d *Decoder) Decode(dst []byte, r *record.Record) ([]byte, error) {
 	return m.decode(dst, payload)
 }
 
+// usual is the shortcut of Decoder.message for a schema's first message. It returns nil if b has
+// another message or the decoder does not exist yet.
+func (k *knownSchema) usual(b []byte) (*messageDecoder, []byte) {
+	switch {
+	case k.first == nil || k.first.indexes == nil:
+		return k.first, b
+	case len(b) > 0 && b[0] == 0:
+		return k.first, b[1:]
+	}
+	return nil, nil
+}
+
 // open returns the decoder and the payload of r.
 func (d *Decoder) open(r *record.Record) (*messageDecoder, []byte, error) {
 	data := d.data(r)
-	if len(r.Headers) == 0 && d.hasLastPrefix(data) {
-		return d.message(d.last, data[numberSize:])
-	}
 	if !d.reader.framed {
 		return d.bare(data)
 	}
@@ -225,7 +241,7 @@ func (d *Decoder) message(k *knownSchema, b []byte) (*messageDecoder, []byte, er
 			return m, b, nil
 		}
 	}
-	indexes := slices.Clone(d.indexes)
+	indexes := append([]int(nil), d.indexes...)
 	writer, err := k.schema.At(indexes)
 	if err != nil {
 		return nil, nil, err
@@ -233,5 +249,8 @@ func (d *Decoder) message(k *knownSchema, b []byte) (*messageDecoder, []byte, er
 	m := d.reader.newMessageDecoder(writer, d.fields)
 	m.indexes = indexes
 	k.messages = append(k.messages, m)
+	if indexes == nil || slices.Equal(indexes, []int{0}) {
+		k.first = m
+	}
 	return m, b, nil
 }

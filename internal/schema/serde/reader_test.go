@@ -100,6 +100,9 @@ func TestProtobufMessagesOfOneFile(t *testing.T) {
 	if got := outline(s.typ); got != "id items? reason? kind" {
 		t.Errorf("the fields are %s", got)
 	}
+	for range 2 {
+		s.expect(prefixed(id, "\x00\x0a\x01x"), `{"sku":"x","kind":"shop.Item"}`)
+	}
 	s.expect(prefixed(id, "\x02\x02\x08\x01"), `{"id":1,"items":[],"kind":"shop.Created"}`)
 	s.expect(prefixed(id, "\x02\x04\x12\x01x"), `{"id":0,"reason":"x","kind":"shop.Cancelled"}`)
 	s.expect(prefixed(id, "\x04\x02\x00"), `{"text":"","kind":"shop.Created.Note"}`)
