@@ -40,9 +40,11 @@ demo: build ## a job that is killed again and again, and the proof that nothing 
 
 # Many tests wait for most of their time, so that two cores have room for more than two.
 AT_ONCE = $(shell n=$$(getconf _NPROCESSORS_ONLN); echo $$((n > 4 ? n : 4)))
+# These start first. They mostly wait, so the run would otherwise end with idle processors, and the linker would compete with their deadlines.
+LONGEST := ./sidecar ./internal/cli ./tests/sim ./checkpoint
 .PHONY: test
 test: ## all tests that need nothing but Go (under 5 minutes)
-	$(GO) test -p $(AT_ONCE) -parallel $(AT_ONCE) -timeout 10m ./...
+	$(GO) test -p $(AT_ONCE) -parallel $(AT_ONCE) -timeout 10m $(LONGEST) ./...
 
 .PHONY: lint
 lint: $(LINT) ## golangci-lint, installed into .cache at the first run
