@@ -166,7 +166,7 @@ func TestGroupStartRefusals(t *testing.T) {
 		{"only in counts", "latest", func(f fake, h handover) { f.CommitGroupOffsets(h.group, kafkatest.GroupOffset{Topic: h.counts}) }},
 		{"-3: add otherwise", "", func(_ fake, h handover) { h.commit(1, 1, 1) }},
 		{"the partition ends at 5", "latest", func(_ fake, h handover) { h.commit(1, 6, 1, 1) }},
-		{"the Describe ACL on that group", "", func(f fake, h handover) { denyGroups(f) }},
+		{"the Describe ACL on that group", "", func(f fake, _ handover) { denyGroups(f) }},
 	} {
 		t.Run(c.want, func(t *testing.T) {
 			t.Parallel()
