@@ -2,6 +2,11 @@
 // framing, the subjects, and the schemas that come from a registry or from files.
 package serde
 
+import "errors"
+
+// ErrSkipped is what [Decoder.Decode] returns for a record that Options.SkipOthers leaves out.
+var ErrSkipped = errors.New("the record has a type that the source skips")
+
 // The names of the formats in a pipeline file.
 const (
 	Avro       = "avro"
@@ -38,6 +43,8 @@ type Options struct {
 	// Records are full names of records or messages. They name the subjects of the record strategies
 	// and select messages of a Protobuf file. A sink has one at most.
 	Records []string
+	// SkipOthers makes a source return ErrSkipped, and no record error, for a record of another type.
+	SkipOthers bool
 	// Version is a version of the subject, or "latest". If it is empty, a source takes the latest,
 	// and a sink without File derives its schema.
 	Version string
