@@ -8,8 +8,9 @@ import (
 	"github.com/weirstream/weir/topology/verb"
 )
 
-// UnseenFields returns a message for each top-level JSON field that an expression reads and that no
-// record has had so far, in any plan of g in this process. A message begins with the path of the
+// UnseenFields returns a message for each field that no record has had so far, in any plan of g in
+// this process. It covers the top-level JSON fields that expressions read, and the nested fields
+// that an operator drops or computes from their old values. A message begins with the path of the
 // operator or sink, contains a count of records that grows, and disappears once a record has the
 // field. Any goroutine may call UnseenFields.
 func (g *Graph) UnseenFields() []string {

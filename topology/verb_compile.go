@@ -229,9 +229,10 @@ func (v *verbCompilation) edited(o OperatorSpec, edits []verb.Edit) {
 		if len(e.Path) == 1 && !expression.Attribute(e.Path[0]) {
 			delete(made, e.Path[0])
 		}
-		if e.Value == nil {
-			node.scope.Expect(e.Path[0])
-		} else {
+		if edit.NeedsField(e) {
+			node.scope.ExpectPath(edit.Path(e.Path).String(), e.Path)
+		}
+		if e.Value != nil {
 			node.outputs = append(node.outputs, output{name: e.Path[0], programs: []*expression.Program{programOf(e.Value)}})
 		}
 	}

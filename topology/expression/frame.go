@@ -32,8 +32,11 @@ type Frame struct {
 	// records that were searched for them.
 	unseen   []*watchedField
 	observed int64
-	machine  vm.VM
-	env      map[string]any
+	// unseenPaths and searched are the same for nested fields.
+	unseenPaths []*watchedPath
+	searched    int64
+	machine     vm.VM
+	env         map[string]any
 	// stack holds the arguments of the library calls that are being evaluated.
 	stack []function.Arg
 	// sides are the frames of the two records of a join.
@@ -44,7 +47,7 @@ type Frame struct {
 func (s *Scope) Frame(topic func(source int32) string) *Frame {
 	f := &Frame{
 		scope: s, topic: topic, found: make([][]byte, len(s.members)), env: map[string]any{},
-		unseen: slices.Clone(s.watched.fields),
+		unseen: slices.Clone(s.watched.fields), unseenPaths: slices.Clone(s.watched.paths),
 	}
 	for _, side := range s.sides {
 		f.sides = append(f.sides, side.Frame(topic))

@@ -15,8 +15,9 @@ import (
 // fieldWatch records which of the JSON members that a scope reads have occurred in a record. All
 // frames of the scope share it.
 type fieldWatch struct {
-	// fields is complete once the scope's expressions are compiled.
+	// fields and paths are complete once the scope's expressions are compiled.
 	fields []*watchedField
+	paths  []*watchedPath
 	// records is a lower bound of the number of records that frames have scanned.
 	records atomic.Int64
 	// sample has the member names of the first record that lacked a field.
@@ -100,11 +101,16 @@ func (f *Frame) observe() {
 	if f.observed++; f.observed == 1 && len(f.unseen) > 0 {
 		watch.sample.CompareAndSwap(nil, memberNames(f.record.Value))
 	}
+	countRecord(&watch.records, f.observed)
+}
+
+// countRecord adds the nth record of a frame to a shared count.
+func countRecord(records *atomic.Int64, nth int64) {
 	switch {
-	case f.observed <= countEvery:
-		watch.records.Add(1)
-	case f.observed%countEvery == 0:
-		watch.records.Add(countEvery)
+	case nth <= countEvery:
+		records.Add(1)
+	case nth%countEvery == 0:
+		records.Add(countEvery)
 	}
 }
 
@@ -133,7 +139,7 @@ type UnseenField struct {
 func (s *Scope) UnseenFields() []UnseenField {
 	records, sample := s.watched.records.Load(), s.watched.sample.Load()
 	if records == 0 || sample == nil {
-		return nil
+		return s.unseenPaths()
 	}
 	var unseen []UnseenField
 	for _, w := range s.watched.fields {
@@ -141,7 +147,7 @@ func (s *Scope) UnseenFields() []UnseenField {
 			unseen = append(unseen, UnseenField{w.name, records, advice(w.name, *sample)})
 		}
 	}
-	return unseen
+	return append(unseen, s.unseenPaths()...)
 }
 
 func advice(name string, members []string) string {

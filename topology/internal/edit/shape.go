@@ -21,8 +21,17 @@ func members(s *format.Shape, object Path) row.Schema {
 	return s.Objects[strings.Join(object, ".")]
 }
 
-// Check returns an error if the shape rules out an edit of the field at path.
-func Check(in *format.Shape, path Path, drops bool) error {
+// NeedsField reports whether an edit is pointless unless some input has its field. That holds for a
+// drop, and for a nested field whose new value is computed from the old one, as in a mask.
+func NeedsField(e verb.Edit) bool {
+	p, _ := e.Value.(*expression.Program)
+	return e.Value == nil || p != nil && len(e.Path) > 1 &&
+		slices.ContainsFunc(p.Paths(), func(read []string) bool { return Path(e.Path).Contains(read) })
+}
+
+// Check returns an error if the shape rules out an edit of the field at path. needed is the result
+// of NeedsField.
+func Check(in *format.Shape, path Path, needed bool) error {
 	for depth, name := range path {
 		known := members(in, path[:depth])
 		i, dotted := known.Index(name), strings.Join(path[depth:], ".")
@@ -31,7 +40,7 @@ func Check(in *format.Shape, path Path, drops bool) error {
 			return nil
 		case i < 0 && known.Index(dotted) >= 0:
 			return fmt.Errorf("there is no field %s; write %s for the field with a dot in its name", path[:depth+1], slices.Concat(path[:depth], Path{dotted}))
-		case i < 0 && drops:
+		case i < 0 && needed:
 			return unknownField(in, path[:depth+1], known)
 		case i >= 0 && depth+1 < len(path) && known.Columns[i].Type != row.Any:
 			return fmt.Errorf("%s is of type %s, expected an object", path[:depth+1], known.Columns[i].Type)

@@ -59,6 +59,7 @@ func (e *editor) Apply(b *record.Batch, r *record.Record) (keep bool, err error)
 // evaluate fills e.values.
 func (e *editor) evaluate(r *record.Record) error {
 	e.frame.Load(r)
+	e.frame.Observe()
 	for i, p := range e.programs {
 		if p == nil {
 			continue

@@ -55,7 +55,7 @@ func compile(c *verb.Compiler) verb.Compiled {
 func appendEdit(c *verb.Compiler, edits []verb.Edit, a verb.Arg, text string, value verb.Expression) []verb.Edit {
 	path, err := edit.ParsePath(text)
 	if err == nil {
-		err = edit.Check(&c.In, path, value == nil)
+		err = edit.Check(&c.In, path, edit.NeedsField(verb.Edit{Path: path, Value: value}))
 	}
 	if err != nil {
 		c.Errorf(a, "%v", err)

@@ -1,0 +1,113 @@
+package expression
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+	"sync/atomic"
+
+	"github.com/weirstream/weir/internal/nearest"
+	"github.com/weirstream/weir/topology/format"
+	"github.com/weirstream/weir/topology/lazyjson"
+	"github.com/weirstream/weir/topology/row"
+)
+
+// watchedPath is a nested field that an operator expects in some record. All frames share it.
+type watchedPath struct {
+	name string
+	path []string
+	// outer returns the JSON text of the top-level field, or nil.
+	outer func(*Frame) []byte
+	seen  atomic.Bool
+	// gap describes the deepest object on the path that has lacked the next name.
+	gap atomic.Pointer[gap]
+	// records is a lower bound of the number of records without the field.
+	records atomic.Int64
+}
+
+// gap is an object with the given members, which lacks the name at one depth of a path.
+type gap struct {
+	depth   int
+	members []string
+}
+
+// ExpectPath is Expect for a field at any depth, which UnseenFields calls name. The operator must
+// call Frame.Observe.
+func (s *Scope) ExpectPath(name string, path []string) {
+	s.Expect(path[0])
+	if len(path) > 1 {
+		s.watched.paths = append(s.watched.paths, &watchedPath{name: name, path: path, outer: s.textOf(path[0])})
+	}
+}
+
+// textOf returns a reader of a top-level field. The reader gives nil for an invalid row.
+func (s *Scope) textOf(name string) func(*Frame) []byte {
+	if s.shape.Format == format.JSON {
+		member := s.member(name)
+		return func(f *Frame) []byte { return f.found[member] }
+	}
+	column := s.shape.Fields.Index(name)
+	return func(f *Frame) []byte {
+		if column < 0 {
+			return nil
+		}
+		if v, err := s.shape.Fields.Get(f.record.Value, column); err == nil && v.Kind() == row.IsJSON {
+			return v.Text()
+		}
+		return nil
+	}
+}
+
+// Observe looks for the expected fields in the loaded record, which is not a tombstone. It does
+// nothing once the frame has seen them all.
+func (f *Frame) Observe() {
+	if len(f.unseen)+len(f.unseenPaths) == 0 || f.scope.shape.Format == format.JSON && f.scan() != nil {
+		return
+	}
+	f.searched++
+	f.unseenPaths = slices.DeleteFunc(f.unseenPaths, func(w *watchedPath) bool {
+		if w.seen.Load() || w.search(w.outer(f)) {
+			w.seen.Store(true)
+			return true
+		}
+		countRecord(&w.records, f.searched)
+		return false
+	})
+}
+
+// search reports whether the text of the top-level field has the rest of the path.
+func (w *watchedPath) search(object []byte) bool {
+	for depth := 1; depth < len(w.path); depth++ {
+		var found [1][]byte
+		if len(object) == 0 || object[0] != '{' || lazyjson.Fields(object, w.path[depth:depth+1], found[:]) != nil {
+			return false
+		}
+		if found[0] == nil {
+			if old := w.gap.Load(); old == nil || old.depth < depth || old.depth == depth && len(old.members) == 0 && len(object) > len("{}") {
+				w.gap.CompareAndSwap(old, &gap{depth, *memberNames(object)})
+			}
+			return false
+		}
+		object = found[0]
+	}
+	return true
+}
+
+// unseenPaths leaves out a path whose top-level field has never been an object, because no value
+// can have escaped its edit.
+func (s *Scope) unseenPaths() (unseen []UnseenField) {
+	for _, w := range s.watched.paths {
+		g, records := w.gap.Load(), w.records.Load()
+		if g == nil || records == 0 || w.seen.Load() {
+			continue
+		}
+		advice := "check its spelling"
+		if match := nearest.Match(w.path[g.depth], g.members); match != "" {
+			meant := slices.Clone(w.path)
+			meant[g.depth] = match
+			advice = fmt.Sprintf("did you mean %q?", strings.Join(meant, "."))
+		}
+		unseen = append(unseen, UnseenField{w.name, records, "a field with another name passes unchanged, " + advice})
+	}
+	return unseen
+}
