@@ -62,16 +62,6 @@ func (format) Parse(source schema.Source) (schema.Schema, error) {
 	return &file{descriptor}, nil
 }
 
-// Imports returns the paths that a schema imports. It leaves out those that Parse knows without a
-// reference, such as google/protobuf/timestamp.proto.
-func Imports(text string) ([]string, error) {
-	parsed, err := read(unnamed, text)
-	if err != nil {
-		return nil, err
-	}
-	return slices.DeleteFunc(parsed.FileDescriptorProto().GetDependency(), isStandard), nil
-}
-
 func compile(name string, texts map[string]string) (protoreflect.FileDescriptor, error) {
 	resolve := func(path string) (protocompile.SearchResult, error) {
 		text, ok := texts[path]

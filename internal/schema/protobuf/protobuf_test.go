@@ -77,9 +77,6 @@ func TestTextAndDescriptorsMix(t *testing.T) {
 	root := proto3 + `import "a/leaf.proto"; message Root { a.Leaf leaf = 1; }`
 	leaves := []string{leaf, serialized(first(leaf), nil)}
 	for _, root := range []string{root, serialized(first(root, schema.Source{Name: "a/leaf.proto", Text: leaf}), nil)} {
-		if got := must(Imports(root)); !slices.Equal(got, []string{"a/leaf.proto"}) {
-			t.Errorf("imports %q", got)
-		}
 		for _, leaf := range leaves {
 			m := first(root, schema.Source{Name: "a/leaf.proto", Text: leaf})
 			payload := must(encoded(m, `{"leaf":{"m":{"k":1},"d":1.5}}`))
@@ -87,9 +84,6 @@ func TestTextAndDescriptorsMix(t *testing.T) {
 				t.Error(got)
 			}
 		}
-	}
-	if got := must(Imports(leaf)); len(got) != 0 {
-		t.Errorf("standard imports %q", got)
 	}
 }
 

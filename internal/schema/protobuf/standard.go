@@ -69,5 +69,3 @@ func isBuiltIn(file string) bool {
 	_, err := protocompile.WithStandardImports(protocompile.ResolverFunc(nothing)).FindFileByPath(file)
 	return err == nil
 }
-
-func isStandard(file string) bool { return standardFiles[file] != "" || isBuiltIn(file) }
