@@ -69,7 +69,7 @@ func (r *rig) killRedrives(file string, processes int) {
 	time.Sleep(rand.N(10 * time.Millisecond)) // picks the point of the kill
 	kill()
 	for range processes {
-		<-ended
+		r.t.Log("the redrive has ended:", <-ended)
 	}
 }
 
