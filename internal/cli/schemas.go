@@ -38,7 +38,32 @@ func awaitSchemas(ctx context.Context, c *config.Config, settings *sidecar.Setti
 	}
 	ctx, stop := interruptible(ctx)
 	defer stop()
-	prepare := func() error {
+	job := &waitingJob{started: time.Now(), identity: admin.Identity{
+		Job: c.Job, Instance: settings.Instance, Version: settings.Version, Guarantee: c.Checkpoint.Guarantee,
+	}}
+	job.reason.Store(new(waitingForSchemas + " from the schema registry"))
+	loaded := make(chan error, 1)
+	go func() { loaded <- job.load(ctx, c, settings) }()
+	select {
+	case err := <-loaded:
+		return err
+	case <-time.After(serveAfter):
+	}
+	end, err := job.serve(ctx, c, stop, settings.Logger)
+	if err != nil {
+		stop()
+		<-loaded
+		return err
+	}
+	defer end()
+	return <-loaded
+}
+
+// load tries to load and register the schemas until the registry answers.
+func (j *waitingJob) load(ctx context.Context, c *config.Config, settings *sidecar.Settings) error {
+	delay := backoff.Delay{Min: c.Restart.Min, Max: maxRegistryPause, Jitter: true}
+	var log seldom.Log
+	for {
 		err := c.LoadSchemas(ctx, settings.Logger)
 		if err == nil {
 			settings.Graph, err = c.Graph, c.RegisterSchemas(ctx)
@@ -46,27 +71,20 @@ func awaitSchemas(ctx context.Context, c *config.Config, settings *sidecar.Setti
 		if ctx.Err() != nil {
 			return errStopped
 		}
-		return asUsage(err)
+		if !config.RegistryUnavailable(err) {
+			return asUsage(err)
+		}
+		j.reason.Store(new(fmt.Sprintf("%s: %v", waitingForSchemas, err)))
+		log.Warn(settings.Logger, waitingForSchemas, "error", err)
+		_ = delay.Sleep(ctx) // the next round notices the end of ctx
 	}
-	err := prepare()
-	if !config.RegistryUnavailable(err) {
-		return err
-	}
-	job := &waitingJob{started: time.Now(), identity: admin.Identity{
-		Job: c.Job, Instance: settings.Instance, Version: settings.Version, Guarantee: c.Checkpoint.Guarantee,
-	}}
-	job.waitsFor(err, settings.Logger)
-	end, serveErr := job.serve(ctx, c, stop, settings.Logger)
-	if serveErr != nil {
-		return serveErr
-	}
-	defer end()
-	for delay := (backoff.Delay{Min: c.Restart.Min, Max: maxRegistryPause, Jitter: true}); config.RegistryUnavailable(err); err = prepare() {
-		job.waitsFor(err, settings.Logger)
-		_ = delay.Sleep(ctx) // prepare notices the end of ctx
-	}
-	return err
 }
+
+const waitingForSchemas = "waiting for the schemas of the pipeline"
+
+// serveAfter is how long a start may wait for schemas without a status. It spares a normal start a
+// second HTTP server.
+const serveAfter = 2 * time.Second
 
 // maxRegistryPause is the longest time between two attempts to load the schemas.
 const maxRegistryPause = 5 * time.Second
@@ -76,14 +94,6 @@ type waitingJob struct {
 	identity admin.Identity
 	started  time.Time
 	reason   atomic.Pointer[string]
-	log      seldom.Log
-}
-
-// waitsFor shows and logs why the schemas are missing.
-func (j *waitingJob) waitsFor(cause error, logger *slog.Logger) {
-	reason := fmt.Sprintf("waiting for the schemas of the pipeline: %v", cause)
-	j.reason.Store(&reason)
-	j.log.Warn(logger, "waiting for the schemas of the pipeline", "error", cause)
 }
 
 // Own implements admin.Job.
