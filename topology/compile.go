@@ -33,6 +33,7 @@ func (r *Registry) compile(spec Spec, resolver *schemas.Resolver) (*Graph, []Fau
 	c.refusePreloadedStreams()
 	c.requireReaders()
 	c.refuseRejoinedTables()
+	c.checkTimeComparisons()
 	if len(c.faults) > 0 {
 		return nil, c.faults
 	}

@@ -2,6 +2,7 @@ package topology
 
 import (
 	"context"
+	"fmt"
 	"slices"
 
 	"github.com/weirstream/weir/internal/schema/serde"
@@ -47,15 +48,28 @@ func (g *Graph) RegisterSchemas(ctx context.Context) ([]Fault, error) {
 	return c.faults, resolver.Err
 }
 
-// SchemaProblems tells why sources wait for the schema registry, if they do. Any goroutine may call it.
+// SchemaProblems tells why sources wait for the schema registry, and which sinks leave a field out.
+// Any goroutine may call it.
 func (g *Graph) SchemaProblems() []string {
 	if g.catalog == nil {
 		return nil
 	}
 	if problem := g.catalog.Problem(); problem != "" {
-		return []string{problem}
+		return append([]string{problem}, g.LeftOutFields()...)
 	}
-	return nil
+	return g.LeftOutFields()
+}
+
+// LeftOutFields returns a message for each sink that has left out a field that its schema lacks. Any
+// goroutine may call it.
+func (g *Graph) LeftOutFields() (messages []string) {
+	for _, s := range g.Sinks {
+		if name := s.encoding.LeftOut(); name != "" {
+			messages = append(messages, fmt.Sprintf("sinks.%s: the field %q is not written, because the sink's schema lacks it; "+
+				"if the source's schema has gained it, restart the job", s.Name, name))
+		}
+	}
+	return messages
 }
 
 // errorf reports the first error at the path of a.

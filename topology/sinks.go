@@ -2,15 +2,11 @@ package topology
 
 import (
 	"fmt"
-	"reflect"
-	"slices"
-	"strings"
 
 	"github.com/weirstream/weir/internal/schema"
 	"github.com/weirstream/weir/topology/expression"
 	"github.com/weirstream/weir/topology/format"
 	"github.com/weirstream/weir/topology/internal/args"
-	"github.com/weirstream/weir/topology/internal/edit"
 	"github.com/weirstream/weir/topology/internal/encode"
 	"github.com/weirstream/weir/topology/internal/schemas"
 	"github.com/weirstream/weir/topology/row"
@@ -94,10 +90,10 @@ func (c *compilation) format(path, name string) (f format.Format, ok bool) {
 // sinkSchemas loads the schemas of a sink, for the types that all its inputs have.
 func (c *compilation) sinkSchemas(path string, node *SinkNode) {
 	var keys, values []*schema.Type
-	for i, from := range node.From {
-		in, sources := &node.Inputs[i], c.graph.sourcesOf(from)
-		keys = append(keys, keyType(in, sources))
-		values = append(values, schemas.TypeOf(&in.Shape, func(field string) *schema.Type { return inherited(sources, meaningAt(&in.Shape, field)) }))
+	for i := range node.From {
+		in, from := &node.Inputs[i], node.From[i:i+1]
+		keys = append(keys, c.graph.sinkKeyType(in, from))
+		values = append(values, schemas.TypeOf(&in.Shape, func(path string) *schema.Type { return c.graph.fieldType(from, path) }))
 	}
 	value := common(values)
 	if value == nil && node.encoding.ValueSchema() != "" && c.schemas.Active() {
@@ -107,13 +103,12 @@ func (c *compilation) sinkSchemas(path string, node *SinkNode) {
 	node.encoding.Load(c.schemas, c.spec.Job, node.Name, orAny(common(keys)), orAny(value))
 }
 
-// keyType returns the type of the keys that a sink gets from one stream.
-func keyType(in *SinkInput, sources []*SourceNode) *schema.Type {
-	means, t := meaning(&in.Shape, recordKey), in.Shape.Key.Type
+// sinkKeyType returns the type of the keys that a sink gets from one stream.
+func (g *Graph) sinkKeyType(in *SinkInput, from []string) *schema.Type {
+	known, t := g.keyType(from), in.Shape.Key.Type
 	if in.Key != nil {
-		means, t = meaningOf(&in.Shape, in.Key.program), in.Key.program.Type()
+		known, t = g.nameType(from, in.Key.String()), in.Key.program.Type()
 	}
-	known := inherited(sources, means)
 	if known == nil {
 		return schemas.OfRowType(t)
 	}
@@ -122,66 +117,9 @@ func keyType(in *SinkInput, sources []*SourceNode) *schema.Type {
 	return &key
 }
 
-// meaningAt is meaning for a path into an object.
-func meaningAt(in *format.Shape, path string) string {
-	if means, replaced := edit.Replaced(in.Made, strings.Split(path, ".")); replaced {
-		return means
-	}
-	if _, made := in.Made[path]; made {
-		return meaning(in, path)
-	}
-	outer, rest, nested := strings.Cut(path, ".")
-	if !nested {
-		return meaning(in, path)
-	}
-	return meaning(in, outer) + "." + rest
-}
-
-// inherited returns the type that the schemas of sources give a meaning that is a field or the key.
-// It returns nil for any other meaning, and if the sources disagree.
-func inherited(sources []*SourceNode, means string) *schema.Type {
-	var types []*schema.Type
-	for _, s := range sources {
-		var t *schema.Type
-		switch {
-		case s.decoding == nil:
-		case means == decodedKey:
-			t = s.decoding.KeyType
-		case means != recordKey:
-			t = schemas.At(s.decoding.ValueType, strings.TrimPrefix(strings.TrimSuffix(means, asDecimal), wholeValue+"."))
-		}
-		types = append(types, t)
-	}
-	return common(types)
-}
-
-// common returns the type that all of types are, or nil.
-func common(types []*schema.Type) *schema.Type {
-	if len(types) == 0 || slices.ContainsFunc(types, func(t *schema.Type) bool { return !reflect.DeepEqual(t, types[0]) }) {
-		return nil
-	}
-	return types[0]
-}
-
 func orAny(t *schema.Type) *schema.Type {
 	if t == nil {
 		return &schema.Type{}
 	}
 	return t
-}
-
-// sourcesOf returns the sources whose records reach a stream.
-func (g *Graph) sourcesOf(stream string) (sources []*SourceNode) {
-	o := g.operator(stream)
-	if o == nil {
-		return []*SourceNode{g.source(stream)}
-	}
-	for _, name := range o.inputs() {
-		for _, s := range g.sourcesOf(name) {
-			if !slices.Contains(sources, s) {
-				sources = append(sources, s)
-			}
-		}
-	}
-	return sources
 }

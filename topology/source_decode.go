@@ -11,9 +11,6 @@ import (
 	"github.com/weirstream/weir/topology/verb"
 )
 
-// decodedKey is the meaning of a key that a source has decoded. Checkpoints store it.
-const decodedKey = "decoded key"
-
 // sourceDecoding compiles the schemas, the key format and the envelope of a source. It reports
 // whether the fields of the source are known.
 func (c *compilation) sourceDecoding(path string, s SourceSpec, node *SourceNode) (ok bool) {
@@ -24,7 +21,7 @@ func (c *compilation) sourceDecoding(path string, s SourceSpec, node *SourceNode
 		}
 	}
 	if node.decoding = decode.Compile(c.schemas, spec); node.decoding.DecodesKeys() {
-		node.Shape.Made = map[string]string{recordKey: decodedKey}
+		node.Shape.Made = map[string]string{recordKey: node.decoding.KeyMeans()}
 	}
 	if node.decoding.DecodesValues() && schemas.IsFormat(s.Format) {
 		if node.decoding.ValueType == nil {

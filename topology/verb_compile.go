@@ -151,14 +151,18 @@ func programOf(e verb.Expression) *expression.Program {
 }
 
 func (v *verbCompilation) meaning(e verb.Expression) string {
-	switch p := programOf(e); {
+	return v.node.meaningOf(programOf(e))
+}
+
+// meaningOf describes an expression of the verb in terms of the sources. It returns "" for nil.
+func (o *OperatorNode) meaningOf(p *expression.Program) string {
+	switch {
 	case p == nil:
 		return ""
-	case v.node.sides != nil:
-		return v.node.sidesMeaning(p)
-	default:
-		return meaningOf(&v.node.In, p)
+	case o.sides != nil:
+		return o.sidesMeaning(p)
 	}
+	return meaningOf(&o.In, p)
 }
 
 // complete fills in the node from what the verb has compiled. An error is a defect of the verb.

@@ -46,6 +46,25 @@ sinks: {out: {from: o, topic: out, format: avro}}`, offline.Options{}).run(value
 	}
 }
 
+func TestTypesPassThroughJoinsAndAggregates(t *testing.T) {
+	r := newRig(t)
+	in := r.avro("in-value", orderSchema(""))
+	j := r.start(`
+sources:
+  in: {topic: in, format: avro}
+  rates: {topic: rates, format: json, table: true}
+operators:
+  last: {from: in, key: at, aggregate: {amount: last(total), credit: max(buyer.credit), n: count()}}
+  named: {from: last, filter: at >= "2026-01-01T00:00:00.000000Z"}
+  flat: {from: named, map: {at: at, amount: amount, credit: credit}}
+  both: {from: flat, key: key, join: {with: rates, type: left, at: latest}}
+  joined: {from: both, map: {at: left.at, total: left.amount, credit: left.credit}}
+sinks: {out: {from: joined, topic: out, format: avro}}`, offline.Options{}).run(values(in(order(1, "19.90", noon)))...)
+	if got := fmt.Sprint(r.readAvro(j.Output("out")[0].Value)); got != fmt.Sprint(fields{"at": noon, "total": amount("19.9"), "credit": amount("0.1")}) {
+		t.Errorf("got %s", got)
+	}
+}
+
 func TestAFieldThatAppearsLaterIsLeftOutUntilARestart(t *testing.T) {
 	for _, schema := range []string{"{}", "{subject: in-value, version: latest}"} {
 		r := newRig(t)
@@ -54,6 +73,9 @@ func TestAFieldThatAppearsLaterIsLeftOutUntilARestart(t *testing.T) {
 		j := r.start(pipeline, offline.Options{})
 		next := values(r.avro("in-value", orderSchema(withChannel))(order(1, "1", noon)))
 		o := j.run(next...).Options()
+		if problems := fmt.Sprint(o.Graph.SchemaProblems()); !strings.Contains(problems, `"channel" is not written`) {
+			t.Errorf("schema %s: the problems are %s", schema, problems)
+		}
 		o.Graph = r.graph(pipeline)
 		must(t, j.Restart(o))
 		out := j.run(next...).Output("out")

@@ -66,6 +66,7 @@ func TestExpressionsAreCheckedAgainstTheSchema(t *testing.T) {
 	r.avro("in-value", orderSchema(""))
 	for condition, want := range map[string]string{
 		"totl > 1": "did you mean total", `id == "1"`: "mismatched types", `buyer.town == "x"`: "buyer.town", "buyer.city > 1": "mismatched types",
+		`at >= "2026-01-01T01:00:00+01:00"`: `as in "2026-01-01T00:00:00.000000Z"`, `id > 1 && "2026-01-01" < value.at`: "toMillis",
 	} {
 		pipeline := "sources: {in: {topic: in, format: avro}}\noperators:\n  f:\n    from: in\n    filter: " + condition + "\nsinks: {out: {from: f, topic: out}}"
 		_, err := r.parse(pipeline)
@@ -91,7 +92,7 @@ func TestMistakesNameTheKey(t *testing.T) {
 		{"format: json, decimals: {a: 2}", "", "has no effect without envelope"},
 		{"format: json, envelope: debezium, decimals: {a: x}", "", "sources.in.decimals.a"},
 		{"format: json", "format: avro", "no schema can be derived"},
-		{"format: json, fields: {a: decimal}", "format: avro", `fields: {a: "decimal(18,2)"}`},
+		{"format: json, fields: {a: decimal, b: decimal}", "format: avro", `fields: {a: "decimal(18,2)", b: `},
 		{"format: avro", "format: avro, schema: {fields: {totl: int}}", "did you mean total"},
 		{"format: avro", "format: avro, schema: {fields: {total: decimal(12,2)}}", "YAML needs the quotes"},
 		{"format: avro", "format: avro, schema: {version: 1, fields: {id: int}}", "has no effect with version"},
@@ -155,6 +156,28 @@ sinks: {text: {from: n, topic: text}, out: {from: n, topic: out, key_format: avr
 			t.Errorf("the key %s is in group %d", got, out.Group)
 		}
 	}
+}
+
+func TestAKeySchemaThatGainsAFieldDoesNotSplitState(t *testing.T) {
+	r := newRig(t)
+	key := `{"type":"record","name":"Key","fields":[{"name":"id","type":"long"}%s]}`
+	pipeline := `
+sources: {in: {topic: in, key_format: avro, key_schema: {%s}, on_error: dead_letter, dead_letter: dead}}
+operators: {n: {from: in, key: key, aggregate: {n: count()}}}
+sinks: {out: {from: n, topic: out}}`
+	k1 := r.avro("in-key", fmt.Sprintf(key, ""))
+	j := r.start(fmt.Sprintf(pipeline, ""), offline.Options{})
+	k2 := r.avro("in-key", fmt.Sprintf(key, `,{"name":"region","type":["null","string"],"default":null}`))
+	with := func(key []byte) record.Record { return record.Record{Key: key, Value: []byte("x")} }
+	o := j.run(with(k1(fields{"id": 17})), with(k2(fields{"id": 17})), with(k2(fields{"id": 17, "region": "eu"}))).Options()
+	if cause := header(j.Output("dead")[0], "weir.error"); !strings.Contains(cause[0], "region") {
+		t.Errorf("the cause is %s", cause)
+	}
+	o.Graph = r.graph(fmt.Sprintf(pipeline, "version: 1"))
+	must(t, j.Restart(o))
+	j.run(with(k2(fields{"id": 17}))).want("out", `17 {"n":1}`, `17 {"n":2}`, `17 {"n":3}`)
+	o.Graph = r.graph(fmt.Sprintf(pipeline, ""))
+	wantError(t, j.Restart(o), "{id region}")
 }
 
 func TestPlainKeyFormats(t *testing.T) {

@@ -4,6 +4,7 @@ package decode
 
 import (
 	"cmp"
+	"slices"
 	"strconv"
 	"strings"
 
@@ -145,6 +146,22 @@ func (s *Source) DecodesValues() bool {
 func (s *Source) DecodesKeys() bool {
 	return s != nil && s.key.format != "" && s.key.format != "raw" && s.key.format != "string"
 }
+
+// KeyMeans describes the decoded keys. Checkpoints store it, so that state is refused when a key
+// schema has gained or lost a field.
+func (s *Source) KeyMeans() string {
+	if !s.compositeKey() {
+		return "decoded key"
+	}
+	var names []string
+	for _, f := range s.KeyType.Fields {
+		names = append(names, f.Name)
+	}
+	slices.Sort(names)
+	return "decoded key {" + strings.Join(names, " ") + "}"
+}
+
+func (s *Source) compositeKey() bool { return s.KeyType != nil && len(s.KeyType.Fields) > 1 }
 
 // HasSchema reports whether the keys or the values have a format with schemas. It is false for a nil
 // Source.

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"slices"
 
+	"github.com/weirstream/weir/internal/schema"
 	"github.com/weirstream/weir/internal/schema/envelope"
 	"github.com/weirstream/weir/internal/schema/serde"
 	"github.com/weirstream/weir/record"
@@ -146,27 +147,70 @@ func (o *Operator) key(b *record.Batch, r *record.Record) ([]byte, error) {
 	return format.Copy(b, o.canonical), nil
 }
 
-func (o *Operator) keyValue(r *record.Record) (v row.Value, err error) {
-	var text []byte
+func (o *Operator) keyValue(r *record.Record) (row.Value, error) {
 	switch {
 	case o.source.key.format == "int64":
 		return format.Int64.Codec().Decode(r.Key)
 	case o.keys != nil:
-		text, err = o.keys.Decode(o.decoded[:0], r)
+		return o.schemaKey(r)
 	case o.envelope != nil:
-		if text, err = o.envelope.Key(o.decoded[:0], r.Key); err == nil && lazyjson.Fields(text, nil, nil) != nil {
-			return row.OfText(r.Key), nil // the connector writes its keys as strings
-		}
-		text = lazyjson.Trim(text)
-	default:
-		if text, err = lazyjson.Value(r.Key); err != nil {
-			return v, fmt.Errorf("%w; for keys that are plain text, set key_format: string", err)
-		}
+		return o.envelopeKey(r.Key)
 	}
+	text, err := lazyjson.Value(r.Key)
 	if err != nil {
-		return v, err
+		return row.Value{}, fmt.Errorf("%w; for keys that are plain text, set key_format: string", err)
 	}
 	return row.FromJSON(onlyMember(text))
+}
+
+// envelopeKey also accepts a key that is not JSON, which a connector with a StringConverter writes.
+func (o *Operator) envelopeKey(key []byte) (row.Value, error) {
+	text, err := o.envelope.Key(o.decoded[:0], key)
+	if err != nil {
+		return row.Value{}, err
+	}
+	if isJSON := lazyjson.Fields(text, nil, nil) == nil; !isJSON {
+		return row.OfText(key), nil
+	}
+	return row.FromJSON(onlyMember(lazyjson.Trim(text)))
+}
+
+func (o *Operator) schemaKey(r *record.Record) (row.Value, error) {
+	text, err := o.keys.Decode(o.decoded[:0], r)
+	if err != nil {
+		return row.Value{}, err
+	}
+	if o.decoded = text; text[0] == '{' && o.source.KeyType.Kind == schema.Record {
+		if text, err = appendKeyFields(o.unwrapped[:0], text, o.source.KeyType); err != nil {
+			return row.Value{}, err
+		}
+		o.unwrapped = text
+	}
+	if !o.source.compositeKey() {
+		text = onlyMember(text)
+	}
+	return row.FromJSON(text)
+}
+
+// appendKeyFields appends a key with the fields of t. A field of a newer schema would split the state
+// of a key in two, so it is left out if it is null, and is an error otherwise.
+func appendKeyFields(dst, key []byte, t *schema.Type) ([]byte, error) {
+	dst = append(dst, '{')
+	start := len(dst)
+	err := lazyjson.Members(key, func(name, value []byte) error {
+		switch known := t.Field(string(name)) != nil; {
+		case !known && string(value) == "null":
+			return nil
+		case !known:
+			return fmt.Errorf("it has the field %s, which the source's key schema lacks; restart the job with the new schema, "+
+				"which needs new state for everything that is kept by this key", name)
+		case len(dst) > start:
+			dst = append(dst, ',')
+		}
+		dst = append(append(lazyjson.AppendQuoted(dst, name), ':'), value...)
+		return nil
+	})
+	return append(dst, '}'), err
 }
 
 // onlyMember returns the member of an object that has exactly one, and any other valid JSON as it

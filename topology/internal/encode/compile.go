@@ -3,10 +3,12 @@
 package encode
 
 import (
+	"cmp"
 	"context"
 	"regexp"
 	"slices"
 	"strings"
+	"sync/atomic"
 
 	"github.com/weirstream/weir/internal/schema"
 	"github.com/weirstream/weir/internal/schema/serde"
@@ -36,6 +38,7 @@ type Sink struct {
 	KeyFormat, Partitioner string
 
 	value, key part
+	leftOut    atomic.Pointer[string]
 }
 
 // part describes the keys or the values.
@@ -188,28 +191,34 @@ func (p *part) derivable(r *schemas.Resolver, t *schema.Type) *schema.Type {
 		}
 	}
 	// Registries do not compare scales, so a guess that is corrected later would corrupt amounts.
-	if path, found := unscaledDecimal(t); found && p.options.Format == serde.Avro {
-		path = strings.TrimPrefix(path, ".")
-		if path == "" {
-			path = "NAME"
-		}
-		r.Errorf(p.Section, `an Avro decimal needs a precision and a scale, expected fields: {%s: "decimal(18,2)"} or the like here`, path)
+	if entries := unscaledDecimals("", t); entries != nil && p.options.Format == serde.Avro {
+		r.Errorf(p.Section, "an Avro decimal needs a precision and a scale, expected fields: {%s} or the like here", strings.Join(entries, ", "))
 		return nil
 	}
 	return t
 }
 
-// unscaledDecimal returns the path of a decimal without a precision in t.
-func unscaledDecimal(t *schema.Type) (path string, found bool) {
+// unscaledDecimals returns an entry of schema.fields for each decimal without a precision in t.
+func unscaledDecimals(path string, t *schema.Type) (entries []string) {
 	if t.Element != nil {
-		return unscaledDecimal(t.Element)
+		return unscaledDecimals(path, t.Element)
 	}
 	for _, f := range t.Fields {
-		if path, found := unscaledDecimal(f.Type); found {
-			return "." + f.Name + path, true
-		}
+		entries = append(entries, unscaledDecimals(strings.TrimPrefix(path+"."+f.Name, "."), f.Type)...)
 	}
-	return "", t.Kind == schema.Decimal && t.Precision == 0
+	if t.Kind == schema.Decimal && t.Precision == 0 {
+		entries = append(entries, cmp.Or(path, "NAME")+`: "decimal(18,2)"`)
+	}
+	return entries
+}
+
+// LeftOut returns the name of a field that records had and that was not written, or "". Any
+// goroutine may call it.
+func (s *Sink) LeftOut() string {
+	if name := s.leftOut.Load(); name != nil {
+		return *name
+	}
+	return ""
 }
 
 // Register registers the schemas that the registry does not have yet.

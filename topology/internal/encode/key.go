@@ -29,11 +29,11 @@ func appendKeyJSON(dst, key []byte, t *schema.Type) ([]byte, error) {
 		dst, err := appendKeyJSON(dst, key, t.Fields[0].Type)
 		return append(dst, '}'), err
 	}
-	value, err := lazyjson.Value(key)
+	value, isJSON := lazyjson.Trim(key), lazyjson.Fields(key, nil, nil) == nil
 	switch {
-	case schemas.RowType(t) == row.String, t.Kind == schema.Any && (err != nil || value[0] == '"' || value[0] == 'n'):
+	case schemas.RowType(t) == row.String, t.Kind == schema.Any && (!isJSON || value[0] == '"' || value[0] == 'n'):
 		return lazyjson.AppendQuoted(dst, key), nil
-	case err != nil:
+	case !isJSON:
 		return nil, fmt.Errorf("%q does not fit the schema; a key with several fields is an object, such as key: '{\"a\": a, \"b\": b}'",
 			clip.Middle(string(key), maxShownKey))
 	}

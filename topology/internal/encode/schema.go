@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"slices"
 
+	"github.com/weirstream/weir/internal/clip"
 	"github.com/weirstream/weir/internal/schema"
 	"github.com/weirstream/weir/internal/schema/serde"
 	"github.com/weirstream/weir/record"
@@ -97,7 +98,7 @@ func (e *SchemaEncoder) value(b *record.Batch, value []byte) ([]byte, error) {
 	if e.sink.value.derives() {
 		known = e.sink.value.writer.Type()
 	}
-	e.text = appendKnown(e.text[:0], lazyjson.Trim(value), known)
+	e.text = e.sink.appendKnown(e.text[:0], lazyjson.Trim(value), known)
 	return e.encode(b, e.values, e.text)
 }
 
@@ -111,7 +112,7 @@ func (e *SchemaEncoder) encode(b *record.Batch, with *serde.Encoder, text []byte
 }
 
 // appendKnown appends a valid JSON value without the fields that the records in t lack.
-func appendKnown(dst, value []byte, t *schema.Type) []byte {
+func (s *Sink) appendKnown(dst, value []byte, t *schema.Type) []byte {
 	start := len(dst) + 1
 	separate := func() {
 		if len(dst) > start {
@@ -123,7 +124,7 @@ func appendKnown(dst, value []byte, t *schema.Type) []byte {
 		dst = append(dst, '[')
 		_ = lazyjson.Elements(value, func(element []byte) error { // value is valid
 			separate()
-			dst = appendKnown(dst, element, t.Element)
+			dst = s.appendKnown(dst, element, t.Element)
 			return nil
 		})
 		return append(dst, ']')
@@ -136,7 +137,9 @@ func appendKnown(dst, value []byte, t *schema.Type) []byte {
 			}
 			if inner != nil {
 				separate()
-				dst = appendKnown(append(lazyjson.AppendQuoted(dst, name), ':'), member, inner)
+				dst = s.appendKnown(append(lazyjson.AppendQuoted(dst, name), ':'), member, inner)
+			} else if s.leftOut.Load() == nil {
+				s.leftOut.Store(new(clip.Middle(string(name), maxShownKey)))
 			}
 			return nil
 		})

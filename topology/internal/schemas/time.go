@@ -1,0 +1,35 @@
+package schemas
+
+import (
+	"fmt"
+	"strings"
+	"time"
+
+	"github.com/weirstream/weir/internal/schema"
+)
+
+// TimeMismatch tells why the text of the field at path cannot be compared with a constant, or with a
+// field of type other. It returns "" if the comparison is right, or if t is nil or no timestamp.
+func TimeMismatch(path string, t *schema.Type, constant string, other *schema.Type) string {
+	const otherwise = "compare toMillis() of both sides"
+	switch {
+	case t == nil || t.Kind != schema.Timestamp:
+		return ""
+	case constant == "" && other != nil && other.Kind == schema.Timestamp && other.Scale != t.Scale:
+		return fmt.Sprintf("%s is compared as text with a timestamp that has %d digits after the seconds instead of %d; %s", path, other.Scale, t.Scale, otherwise)
+	case constant == "":
+		return ""
+	}
+	layout := "2006-01-02T15:04:05." + strings.Repeat("0", t.Scale) + "Z"
+	at, err := time.Parse(time.RFC3339, constant)
+	if err != nil {
+		at, err = time.Parse(time.DateOnly, constant)
+	}
+	if err != nil {
+		at = time.Date(2026, time.January, 31, 0, 0, 0, 0, time.UTC)
+	}
+	if same := at.UTC().Format(layout); same != constant {
+		return fmt.Sprintf("%s is compared as text with %q, expected the same form, as in %q; or %s", path, constant, same, otherwise)
+	}
+	return ""
+}
