@@ -38,6 +38,8 @@ type document struct {
 	local bool
 	// verbs are the verbs that operators may use.
 	verbs *topology.Registry
+	// skipSecrets is Options.SkipSecrets.
+	skipSecrets bool
 }
 
 // maxFile bounds the size of a pipeline file.

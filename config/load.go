@@ -40,6 +40,8 @@ type Options struct {
 	Flags *pflag.FlagSet
 	// Verbs are the verbs that operators may use; nil stands for the built-in ones.
 	Verbs *topology.Registry
+	// SkipSecrets is topology.Spec.SkipSecrets, for a program that processes no records.
+	SkipSecrets bool
 }
 
 // AddFlags registers the flags of the settings that have one.
@@ -66,7 +68,7 @@ func Load(o Options) (*Config, error) {
 		return nil, err
 	}
 	d := parseDocument(o.File, text)
-	d.verbs = o.Verbs
+	d.verbs, d.skipSecrets = o.Verbs, o.SkipSecrets
 	return d.config(o.Flags)
 }
 
@@ -104,7 +106,7 @@ func (d *document) config(flags *pflag.FlagSet) (*Config, error) {
 	}
 	c.Cluster.resolve(l)
 	c.Spec = d.pipeline(entries)
-	c.Spec.Job = c.Job
+	c.Spec.Job, c.Spec.SkipSecrets = c.Job, d.skipSecrets
 	c.Graph = d.compile(c.Spec)
 	first := len(d.faults)
 	c.validate(l)

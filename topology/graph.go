@@ -23,6 +23,8 @@ type Graph struct {
 	verbs *Registry
 	// catalog is nil if the graph was compiled without schemas.
 	catalog *serde.Catalog
+	// lacksSecrets is true if Spec.SkipSecrets has left a secret unread.
+	lacksSecrets bool
 }
 
 // SourceNode is a topic to read.

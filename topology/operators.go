@@ -105,8 +105,12 @@ func (c *compilation) keyChange(path, source string, in *format.Shape) *KeyChang
 
 // compile compiles one expression, nil with a fault.
 func (c *compilation) compile(path string, scope *expression.Scope, source string) *expression.Program {
+	if c.spec.SkipSecrets {
+		scope.SkipSecrets()
+	}
 	program, err := scope.Compile(source)
 	if err == nil {
+		c.graph.lacksSecrets = c.graph.lacksSecrets || scope.LacksSecrets()
 		c.reading = append(c.reading, program.Names()...)
 		return program
 	}

@@ -53,7 +53,16 @@ func newPlan(graph *Graph, partitions Partitions, subtasks, groups int, checks b
 	}
 	p.watermarkEdge()
 	p.deadLetters()
+	if graph.lacksSecrets {
+		for i := range p.plan.Steps {
+			p.plan.Steps[i].New = refuseWithoutSecrets
+		}
+	}
 	return p.plan, nil
+}
+
+func refuseWithoutSecrets(OperatorContext) (Operator, error) {
+	return nil, errors.New("the pipeline was loaded without the secrets of its expressions, so it cannot run")
 }
 
 func layoutOf(graph *Graph, partitions Partitions, subtasks, groups int) (layout, error) {

@@ -14,6 +14,9 @@ type Spec struct {
 	Sources   []SourceSpec
 	Operators []OperatorSpec
 	Sinks     []SinkSpec
+	// SkipSecrets leaves the secrets of expressions unread. A graph that needs one can then be
+	// planned and described, but Step.New returns an error.
+	SkipSecrets bool
 }
 
 // SourceSpec is a topic to read.

@@ -46,9 +46,22 @@ kafka.brokers), the file with the line, or the default. Secrets show as stars.`,
 	return cmd
 }
 
+// needsSecrets is the annotation of the commands for which load reads the secrets of expressions.
+const needsSecrets = "needs-secrets"
+
+// requireSecrets makes load fail for cmd if an expression's secret is missing.
+func requireSecrets(cmd *cobra.Command) {
+	if cmd.Annotations == nil {
+		cmd.Annotations = map[string]string{}
+	}
+	cmd.Annotations[needsSecrets] = "true"
+}
+
 // load reads the configuration of a command that has the flags of the settings.
 func load(cmd *cobra.Command, file string) (*config.Config, error) {
-	c, err := config.Load(config.Options{File: file, Flags: cmd.Flags(), Verbs: programOf(cmd.Context()).Verbs})
+	c, err := config.Load(config.Options{
+		File: file, Flags: cmd.Flags(), Verbs: programOf(cmd.Context()).Verbs, SkipSecrets: cmd.Annotations[needsSecrets] == "",
+	})
 	if err != nil {
 		return nil, usageError{err}
 	}

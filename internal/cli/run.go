@@ -40,6 +40,7 @@ then: the next start resumes from the last committed checkpoint.`,
 	acceptLoss := cmd.Flags().StringSlice("accept-loss", nil, "continue although the job reported data loss in these sources or topics")
 	state := stateFlags(cmd)
 	config.AddFlags(cmd.Flags())
+	requireSecrets(cmd)
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
 		c, _, err := loadNamed(cmd, args)
 		if err != nil {

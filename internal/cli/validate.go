@@ -25,6 +25,7 @@ status. Kafka is not contacted. The schema registry is, unless --offline is give
 	named := cmd.Flags().StringArrayP("file", "f", nil, "pipeline file, instead of an argument")
 	offline := cmd.Flags().Bool("offline", false, "load no schemas, and so check no types against them")
 	config.AddFlags(cmd.Flags())
+	requireSecrets(cmd)
 	var output *string
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
 		files := append(args, *named...)

@@ -28,7 +28,7 @@ func newDecimalTypes(s *Scope, source string, root ast.Node) (*decimalTypes, err
 	if err := checkCalls(source, root); err != nil {
 		return nil, err
 	}
-	calls, err := bindLibrary(source, root)
+	calls, err := s.bindLibrary(source, root)
 	if err != nil {
 		return nil, err
 	}

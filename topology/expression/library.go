@@ -40,7 +40,7 @@ func siteName(n ast.Node) string {
 }
 
 // bindLibrary compiles the calls of a parsed expression.
-func bindLibrary(source string, root ast.Node) (l library, err error) {
+func (s *Scope) bindLibrary(source string, root ast.Node) (l library, err error) {
 	l = library{}
 	ast.Find(root, func(n ast.Node) bool {
 		name, arguments := callee(n)
@@ -50,7 +50,7 @@ func bindLibrary(source string, root ast.Node) (l library, err error) {
 		if f := function.Find(name); f == nil {
 			err = errors.New(unknownFunction(name))
 		} else {
-			l[siteName(n)], err = f.Bind(operandsOf(arguments))
+			l[siteName(n)], err = f.Bind(s.operandsOf(arguments))
 		}
 		if err != nil {
 			err = callError(source, n, err)
@@ -60,10 +60,13 @@ func bindLibrary(source string, root ast.Node) (l library, err error) {
 	return l, err
 }
 
-func operandsOf(arguments []ast.Node) []function.Operand {
+func (s *Scope) operandsOf(arguments []ast.Node) []function.Operand {
 	operands := make([]function.Operand, len(arguments))
 	for i, n := range arguments {
 		operands[i] = function.Operand{Constant: literalOf(n), Secret: secretOf(n)}
+		if secret := operands[i].Secret; secret != nil && s.skipsSecrets {
+			secret.Skip, s.lacksSecrets = true, true
+		}
 	}
 	return operands
 }
@@ -82,6 +85,12 @@ func literalOf(n ast.Node) row.Value {
 	}
 	return row.Value{}
 }
+
+// SkipSecrets makes Compile leave the secrets of secretEnv and secretFile unread.
+func (s *Scope) SkipSecrets() { s.skipsSecrets = true }
+
+// LacksSecrets reports whether Compile has skipped a secret. The programs must then not be evaluated.
+func (s *Scope) LacksSecrets() bool { return s.lacksSecrets }
 
 func isSecret(name string) bool { return name == function.SecretEnv || name == function.SecretFile }
 

@@ -48,6 +48,8 @@ type Scope struct {
 	sides []*Scope
 	// qualified holds the members of known objects by their names, such as left.total.
 	qualified map[string]objectMember
+	// skipsSecrets and lacksSecrets belong to SkipSecrets and LacksSecrets.
+	skipsSecrets, lacksSecrets bool
 }
 
 // NewScope returns a scope for records of the given shape.

@@ -30,6 +30,8 @@ var (
 type Secret struct {
 	// From is SecretEnv or SecretFile, and Name is the variable or the file.
 	From, Name string
+	// Skip leaves the key unread. The call can then be checked and described, but must not be applied.
+	Skip bool
 }
 
 // signer returns the HMAC of a message. It keeps its key where no formatting verb can reach it.
@@ -38,6 +40,9 @@ type signer func(message []byte) []byte
 // load reads the key. Its errors do not quote the name, which is the key itself after a mistake
 // such as secretEnv("${NAME}").
 func (s *Secret) load() (signer, error) {
+	if s.Skip {
+		return func([]byte) []byte { panic("hmacSHA256 was compiled without its secret") }, nil
+	}
 	key, err := s.read()
 	switch {
 	case err != nil:
