@@ -133,10 +133,22 @@ func descriptors(t *testing.T, text string, references map[string]string) []byte
 		for i := range f.Imports().Len() {
 			add(f.Imports().Get(i))
 		}
-		set.File = append(set.File, protodesc.ToFileDescriptorProto(f))
+		file := protodesc.ToFileDescriptorProto(f)
+		dropJSONNames(file.GetMessageType())
+		set.File = append(set.File, file)
 	}
 	add(files[0])
 	data, err := proto.Marshal(&set)
 	check(t, err)
 	return data
+}
+
+// dropJSONNames removes the JSON names, which the descriptors in generated Python code lack.
+func dropJSONNames(messages []*descriptorpb.DescriptorProto) {
+	for _, m := range messages {
+		for _, f := range m.GetField() {
+			f.JsonName = nil
+		}
+		dropJSONNames(m.GetNestedType())
+	}
 }

@@ -29,7 +29,7 @@ job: ${ORDERS}
 parallelism: 1
 http: {listen: "off"}
 checkpoint: {interval: 100ms, store: "file://${DIR}/checkpoints"}
-state: {backend: memory}
+state: {backend: memory, dir: "${DIR}/state"}
 kafka: {brokers: "${BROKERS}", start_timeout: 1m}
 schema_registry: {url: "${REGISTRY}", timeout: 1m}
 sources:

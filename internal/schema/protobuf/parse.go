@@ -121,11 +121,10 @@ func read(path, text string) (parser.Result, error) {
 	}
 	// Every declaration has a semicolon or a brace, which base64 lacks.
 	if data, err := base64.StdEncoding.DecodeString(strings.TrimSpace(text)); err == nil && len(data) > 0 {
-		descriptor := &descriptorpb.FileDescriptorProto{}
-		if proto.Unmarshal(data, descriptor) != nil {
-			return nil, fmt.Errorf("%s is neither .proto text nor a FileDescriptorProto in base64", path)
+		descriptor, err := readDescriptor(path, data)
+		if err != nil {
+			return nil, err
 		}
-		descriptor.Name = &path
 		return parser.ResultWithoutAST(descriptor), nil
 	}
 	if err := checkNesting(text); err != nil {
