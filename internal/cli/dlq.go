@@ -119,10 +119,12 @@ The progress is kept in the compacted topic JOB-weir-redrive.
 The command refuses, with exit status 3, unless --accept names each risk that applies or --to names another topic:
 
   duplicates   another branch, a stateful operator or a service may have processed the record already
+  dropped      deduplicate or a table has seen the record and will drop it; use --to instead
   overwrites   the topic is compacted or read as a table, so an old row can replace a newer one
   late         the record keeps its event time, so on_late will probably apply to it
 
 --accept copies sends a dead letter in place of an input record that is gone, if the pipeline has not changed it.
+--again also writes the records that count as redriven. It needs --to, and starts over if it is repeated.
 The exit status is 1 if some selected dead letters could not be redriven.`,
 		Example: `  weir dlq redrive pipeline.yaml --dry-run
   weir dlq redrive pipeline.yaml --cause 3f9a1c07e2
@@ -130,6 +132,7 @@ The exit status is 1 if some selected dead letters could not be redriven.`,
 	}
 	cmd.Flags().StringSliceVar(&o.Causes, "cause", nil, "only the dead letters with these causes, by their IDs in weir dlq list")
 	cmd.Flags().StringVar(&o.To, "to", "", "write the records to this topic instead; they then count as redriven")
+	cmd.Flags().BoolVar(&o.Again, "again", false, "also write the records that count as redriven; needs --to with a topic that the job does not read")
 	cmd.Flags().StringSliceVar(&o.Accept, "accept", nil, "risks to accept: "+strings.Join(dlq.Risks(), ", "))
 	cmd.Flags().BoolVar(&o.DryRun, "dry-run", false, "report what would be written, and write nothing")
 	cmd.Flags().IntVar(&o.Batch, "batch", dlq.MaxBatch, "dead letters per transaction")
@@ -141,9 +144,9 @@ The exit status is 1 if some selected dead letters could not be redriven.`,
 			return err
 		}
 		if *d.output == "json" {
-			return errors.Join(outcome(report, err), writePrintableJSON(d.out, report))
+			return errors.Join(outcome(report, o.Again, err), writePrintableJSON(d.out, report))
 		}
-		return errors.Join(outcome(report, err), writeRedrive(d.out, report, o.To))
+		return errors.Join(outcome(report, o.Again, err), writeRedrive(d.out, report, o.To))
 	})
 }
 
@@ -166,17 +169,21 @@ func checkRedrive(cmd *cobra.Command, c *config.Config, o *dlq.Options) error {
 		return fmt.Errorf("--batch %d is out of range, expected 1 to %d", o.Batch, dlq.MaxBatch)
 	case slices.Contains(append(written, c.LedgerTopic(), dlq.ProgressTopic(c.Job)), o.To):
 		return fmt.Errorf("--to %s is a topic that the job writes, expected another", o.To)
+	case o.Again && (o.To == "" || slices.Contains(c.Graph.Inputs([]string{o.To}), o.To)):
+		return errors.New("--again can write a record twice, so it needs --to with a topic that the job does not read")
 	}
 	return nil
 }
 
 // outcome returns the error that decides the exit status of a redrive.
-func outcome(r *dlq.Report, err error) error {
+func outcome(r *dlq.Report, again bool, err error) error {
 	skipped := 0
 	for _, s := range r.Skipped {
 		skipped += s.Count
 	}
 	switch risks := r.Unaccepted(); {
+	case err != nil && again:
+		return fmt.Errorf("%w; with --again, another run repeats the records that were written, so give it an empty topic", err)
 	case err != nil:
 		return fmt.Errorf("%w; running the command again continues without repeating a record", err)
 	case len(risks) > 0:

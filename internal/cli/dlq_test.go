@@ -141,6 +141,8 @@ func TestRedriveSaysWhatIsWrong(t *testing.T) {
 		{"--cause=", exitUsage, "--cause is empty"},
 		{"--to dead", exitUsage, "a topic that the job writes"},
 		{"--to absent", exitFailed, "topic absent does not exist"},
+		{"--again", exitUsage, "it needs --to"},
+		{"--again --to " + r.job + "-in", exitUsage, "a topic that the job does not read"},
 		{"--topic other", exitUsage, "expected dead"},
 	} {
 		status, out, errOut := weir(t, append([]string{"dlq", "redrive", file}, strings.Fields(c.flags)...)...)

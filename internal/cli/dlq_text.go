@@ -106,8 +106,11 @@ func writeRedrive(w io.Writer, r *dlq.Report, to string) error {
 }
 
 func riskNoun(name string) string {
-	if name == dlq.Late {
+	switch name {
+	case dlq.Late:
 		return "lateness"
+	case dlq.Dropped:
+		return "being dropped"
 	}
 	return name
 }

@@ -31,6 +31,8 @@ type traits struct {
 	preserves bool
 	// chooses is true if a result goes on to only one of the step's targets.
 	chooses bool
+	// dropsRepeats is true if a record that has passed has no result the second time.
+	dropsRepeats bool
 }
 
 // newFlow plans g. Its patterns read the topics of existing that they match.
@@ -62,7 +64,8 @@ func (f *flow) traitsOf(s *topology.Step) traits {
 	case s.Keyed:
 		// The rows of a source are checked before they are stored.
 		isSource := slices.ContainsFunc(f.graph.Sources, func(n topology.SourceNode) bool { return n.Name == owner })
-		return traits{remembers: true, expands: true, atomic: isSource}
+		// A table emits nothing for an unchanged row.
+		return traits{remembers: true, expands: true, atomic: isSource, dropsRepeats: suffix == "rows" && !f.aggregates(owner)}
 	}
 	return traits{atomic: true}
 }
@@ -75,13 +78,22 @@ func traitsOfVerb(o *topology.OperatorNode) traits {
 		return traits{atomic: true}
 	case "flat_map":
 		return traits{atomic: true, expands: true}
-	case "process", "deduplicate":
+	case "deduplicate":
+		return traits{atomic: true, dropsRepeats: true}
+	case "process":
 		return traits{remembers: true, expands: true, atomic: true}
 	case "aggregate":
 		// A window with provisional rows can fail after it has added the record.
 		return traits{remembers: true, expands: true, atomic: o.State != nil || !strings.Contains(o.Does, "every_update")}
 	}
 	return traits{remembers: true, expands: true}
+}
+
+// aggregates reports whether the named operator computes its results from all records of a key.
+func (f *flow) aggregates(name string) bool {
+	return slices.ContainsFunc(f.graph.Operators, func(o topology.OperatorNode) bool {
+		return o.Name == name && (o.Verb == "aggregate" || o.Verb == "top")
+	})
 }
 
 // failure is the rejection of a record by a step or a sink.
@@ -195,6 +207,24 @@ func (f *flow) notChosen(topic string, failed map[topology.Target]bool) (closed 
 		}
 	}
 	return closed
+}
+
+// dropper returns a source or an operator that a record of topic has passed on its way to the named
+// step, and that drops a repeated record. It returns "" if there is none.
+func (f *flow) dropper(topic, step string) string {
+	copies, failed := f.walk(topic, nil, nil).copies, f.named(step)
+	for i, t := range f.traits {
+		if !t.dropsRepeats || copies[topology.Target{Kind: topology.ToStep, Index: i}] == 0 {
+			continue
+		}
+		behind := f.newWalk(nil, nil)
+		behind.send(f.plan.Steps[i].Out, 1, false)
+		if slices.ContainsFunc(failed, func(n topology.Target) bool { return behind.copies[n] > 0 }) {
+			owner, _, _ := strings.Cut(f.plan.Steps[i].Name, ".")
+			return owner
+		}
+	}
+	return ""
 }
 
 // preserved reports whether the dead letters of a step have the key, value and headers of their

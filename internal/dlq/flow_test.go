@@ -33,6 +33,7 @@ const (
 	filterA    = "a: {from: in, filter: x > 0}"
 	filterB    = "b: {from: in, filter: y > 0}"
 	countA     = "a: {from: in, key: k, aggregate: {n: sum(x)}}"
+	dedupA     = "a: {from: in, key: k, deduplicate: {within: 24h}}"
 	mapAfterA  = ", b: {from: a, map: {y: '1'}}"
 	sinkA      = "out: {from: a, topic: out}"
 	sinkB      = "other: {from: b, topic: other}"
@@ -118,5 +119,25 @@ func TestFlow(t *testing.T) {
 				t.Errorf("a table is %v", got)
 			}
 		})
+	}
+}
+
+func TestDropper(t *testing.T) {
+	for _, c := range []struct{ name, source, operators, sinks, failed, want string }{
+		{"behind deduplicate", "", dedupA + mapAfterA, sinkB, "b", "a"},
+		{"a sink behind deduplicate", timed, dedupA + mapAfterA, sinkB, "other", "a"},
+		{"deduplicate itself", "", dedupA, sinkA, "a", ""},
+		{"its key", "", dedupA, sinkA, "a.key", ""},
+		{"another branch", "", dedupA + "," + filterB, twoSinks, "b", ""},
+		{"behind a table", ", table: true", filterA, sinkA, "a", "in"},
+		{"behind an aggregate's table", "", "a: {from: in, key: k, aggregate: {n: count()}, table: true}" + mapAfterA, sinkB, "b", ""},
+	} {
+		f, err := newFlow(compile(t, c.source, c.operators, c.sinks))
+		if err != nil {
+			t.Fatal(err)
+		}
+		if got := f.dropper("in", c.failed); got != c.want {
+			t.Errorf("%s: got %q, want %q", c.name, got, c.want)
+		}
 	}
 }

@@ -17,6 +17,9 @@ type Options struct {
 	Causes []string
 	// To is the topic to write. If it is empty, each record goes to its input topic.
 	To string
+	// Again also selects the dead letters that count as redriven. A run that is repeated then writes
+	// its records again, so To must be a topic that the job does not read.
+	Again bool
 	// Accept has names from [Risks].
 	Accept []string
 	// DryRun reads everything and writes nothing.
@@ -55,6 +58,8 @@ type kind struct {
 	cause, topic string
 	failure      failure
 	preserved    bool
+	// dropper is the result of flow.dropper.
+	dropper string
 }
 
 // run is one redrive.
@@ -149,7 +154,7 @@ func (r *run) admit(l *letter, cause string) {
 	case l.origin.Topic == "":
 		r.report.skip(noOrigin, l.at)
 		return
-	case r.done.covers(l.at, l.origin):
+	case !r.Again && r.done.covers(l.at, l.origin):
 		r.report.Before++
 		return
 	case !r.reads(l.origin.Topic):
@@ -179,7 +184,7 @@ func (r *run) kindOf(l *letter, cause string) *kind {
 	}
 	k := r.kinds[key]
 	if k == nil {
-		k = &kind{key.cause, key.topic, key.failure, r.flow.preserved(key.topic, l.step)}
+		k = &kind{key.cause, key.topic, key.failure, r.flow.preserved(key.topic, l.step), r.flow.dropper(key.topic, l.step)}
 		if len(r.kinds) < 2*maxCauses {
 			r.kinds[key] = k
 		}

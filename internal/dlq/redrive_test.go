@@ -200,6 +200,18 @@ func TestBranches(t *testing.T) {
 	}
 }
 
+func TestRecordThatDeduplicateHasSeen(t *testing.T) {
+	b := newBed(t, "", dedupA+mapAfterA, sinkB)
+	in := b.input("a", "b", "c")
+	b.reject("b", "bad", in[0], in[0], in[1])
+	b.redrive(Options{Accept: []string{Duplicates}}, "0 now, 0 before, refused: dropped", "")
+	b.redrive(Options{Accept: []string{Dropped}}, "3 now, 0 before", "ab")
+	b.redrive(Options{To: "retry"}, "0 now, 3 before", "ab")
+	b.reject("b", "bad", in[2])
+	b.redrive(Options{To: "retry", Again: true}, "4 now, 0 before", "ababc")
+	b.redrive(Options{}, "0 now, 4 before", "ababc")
+}
+
 func TestOldRecordsAreARisk(t *testing.T) {
 	b := newBed(t, timed, hopping+"}", sinkA, "cleanup.policy=compact")
 	b.reject("a.key", "bad", b.input("a")...)

@@ -12,6 +12,8 @@ import (
 const (
 	// Duplicates means that the job may process a record for the second time.
 	Duplicates = "duplicates"
+	// Dropped means that an operator has seen the record, and will drop it as a repetition.
+	Dropped = "dropped"
 	// Overwrites means that an old row may replace a newer one.
 	Overwrites = "overwrites"
 	// Late means that the record is probably behind the watermark.
@@ -21,7 +23,7 @@ const (
 )
 
 // Risks returns the names of all risks.
-func Risks() []string { return []string{Duplicates, Overwrites, Late, Copies} }
+func Risks() []string { return []string{Duplicates, Dropped, Overwrites, Late, Copies} }
 
 // Risk is a possible harm of redriving some dead letters.
 type Risk struct {
@@ -52,8 +54,8 @@ func (r *run) assess(ctx context.Context) {
 		if reason := r.processed(byFailures, siblings); reason != "" {
 			risks = append(slices.Clip(risks), Risk{Name: Duplicates, Reason: reason})
 		}
-		for _, risk := range risks {
-			for i := range siblings {
+		for i := range siblings {
+			for _, risk := range slices.Concat(risks, siblings[i].kind.risks()) {
 				risk.Cause = siblings[i].kind.cause
 				counts[risk]++
 			}
@@ -66,6 +68,15 @@ func (r *run) assess(ctx context.Context) {
 	slices.SortFunc(r.report.Risks, func(a, b Risk) int {
 		return cmp.Or(cmp.Compare(a.Name, b.Name), cmp.Compare(a.Cause, b.Cause), cmp.Compare(a.Reason, b.Reason))
 	})
+}
+
+// risks returns the risks that depend only on the place of the failure.
+func (k *kind) risks() []Risk {
+	if k.dropper == "" {
+		return nil
+	}
+	return []Risk{{Name: Dropped, Reason: fmt.Sprintf("%s has seen the record and will drop it, yet it would count as redriven; "+
+		"write it to another topic with --to, and add a source for that topic that bypasses %[1]s", k.dropper)}}
 }
 
 // processed is flow.processed for the dead letters of one origin. cache has earlier answers.

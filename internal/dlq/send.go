@@ -25,6 +25,8 @@ type sender struct {
 	*run
 	// writer is nil in a dry run.
 	writer *writer
+	// sent has the positions that are not written again: run.done, or with Again those of this run.
+	sent *progress
 	// limits has the size limit of each target topic.
 	limits map[string]int
 	// missed are the dead letters to copy because a fetch did not find their input record.
@@ -38,7 +40,10 @@ type sender struct {
 
 // send writes the input records of the pending dead letters, in the order of their offsets.
 func (r *run) send(ctx context.Context) (err error) {
-	s := &sender{run: r, limits: map[string]int{}}
+	s := &sender{run: r, sent: r.done, limits: map[string]int{}}
+	if r.Again {
+		s.sent = newProgress()
+	}
 	var expired, retained []pending
 	for _, p := range r.pending {
 		if target := r.target(p.origin); s.limits[target] == 0 {
@@ -157,7 +162,7 @@ func (p *pending) stemsFrom(r *scan.Record, id record.TopicID) bool {
 
 // add puts the input record of p into the next transaction, unless it has been written before.
 func (s *sender) add(p *pending, origin Position, original *scan.Record) {
-	if !s.done.has(origin) && !s.done.has(p.at) {
+	if !s.sent.has(origin) && !s.sent.has(p.at) {
 		out := s.outgoing(p, original)
 		size := detach(out)
 		if size+batchOverhead > s.limits[out.Topic] {
@@ -167,7 +172,7 @@ func (s *sender) add(p *pending, origin Position, original *scan.Record) {
 		s.records, s.bytes = append(s.records, out), s.bytes+size
 		s.mark(origin)
 	}
-	if p.origin.TopicID.IsZero() && !s.done.has(p.at) {
+	if p.origin.TopicID.IsZero() && !s.sent.has(p.at) {
 		s.mark(p.at)
 	}
 	s.letters++
@@ -186,7 +191,7 @@ func detach(r *scan.Record) int {
 }
 
 func (s *sender) mark(p Position) {
-	s.done.add(p)
+	s.sent.add(p)
 	s.marks = append(s.marks, p)
 }
 

@@ -25,8 +25,12 @@ type walk struct {
 	effect string
 }
 
+func (f *flow) newWalk(failed map[topology.Target]bool, closed []topology.Target) *walk {
+	return &walk{flow: f, failed: failed, closed: closed, copies: map[topology.Target]int{}, changed: map[topology.Target]bool{}}
+}
+
 func (f *flow) walk(topic string, failed map[topology.Target]bool, closed []topology.Target) *walk {
-	w := &walk{flow: f, failed: failed, closed: closed, copies: map[topology.Target]int{}, changed: map[topology.Target]bool{}}
+	w := f.newWalk(failed, closed)
 	for _, s := range f.plan.Sources {
 		if s.Topic == topic {
 			w.send(s.Out, 1, false)
