@@ -120,7 +120,7 @@ The command refuses, with exit status 3, unless --accept names each risk that ap
 
   duplicates   another branch, a stateful operator or a service may have processed the record already
   dropped      deduplicate or a table has seen the record and will drop it; use --to instead
-  overwrites   the topic is compacted or read as a table, so an old row can replace a newer one
+  overwrites   the record or its result reaches a compacted topic or a table, where it can replace a newer row
   late         the record keeps its event time, so on_late will probably apply to it
 
 --accept copies sends a dead letter in place of an input record that is gone, if the pipeline has not changed it.

@@ -235,15 +235,38 @@ func (f *flow) preserved(topic, step string) bool {
 		!slices.ContainsFunc(nodes, func(n topology.Target) bool { return w.changed[n] })
 }
 
-// table returns a source or an operator that keeps the last record of each key of topic, or "".
+// unaggregated follows a record of topic up to the aggregates. The result of an aggregate is never
+// an old row, because it also reflects the later records of the key.
+func (f *flow) unaggregated(topic string) *walk {
+	var closed []topology.Target
+	for i := range f.plan.Steps {
+		if f.aggregates(f.plan.Steps[i].Name) {
+			closed = append(closed, topology.Target{Kind: topology.ToStep, Index: i})
+		}
+	}
+	return f.walk(topic, nil, closed)
+}
+
+// table returns a source or an operator that keeps the last unaggregated result of each key of
+// topic, or "".
 func (f *flow) table(topic string) string {
-	w := f.walk(topic, nil, nil)
+	w := f.unaggregated(topic)
 	for i := range f.plan.Steps {
 		owner, suffix, _ := strings.Cut(f.plan.Steps[i].Name, ".")
-		computed := slices.ContainsFunc(f.graph.Operators, func(o topology.OperatorNode) bool { return o.Name == owner && o.Keyed })
-		if suffix == "rows" && !computed && w.copies[topology.Target{Kind: topology.ToStep, Index: i}] > 0 {
+		if suffix == "rows" && w.copies[topology.Target{Kind: topology.ToStep, Index: i}] > 0 {
 			return owner
 		}
 	}
 	return ""
+}
+
+// outputs returns the topics that get unaggregated results of the records of topic.
+func (f *flow) outputs(topic string) (topics []string) {
+	w := f.unaggregated(topic)
+	for i := range f.plan.Outputs {
+		if w.copies[topology.Target{Kind: topology.ToOutput, Index: i}] > 0 {
+			topics = append(topics, f.plan.Outputs[i].Topic)
+		}
+	}
+	return topics
 }

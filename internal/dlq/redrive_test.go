@@ -219,6 +219,23 @@ func TestOldRecordsAreARisk(t *testing.T) {
 	b.redrive(Options{Accept: []string{Late, Overwrites}}, "1 now, 0 before", "a")
 }
 
+func TestOldResultsAreARisk(t *testing.T) {
+	const refused, written = "0 now, 0 before, refused: overwrites", "1 now, 0 before"
+	for _, c := range []struct{ name, operator, policy, summary string }{
+		{"a compacted output", "filter: x > 0", "compact", refused},
+		{"an ordinary output", "filter: x > 0", "delete", written},
+		{"the table of a keyed operator", "key: k, deduplicate: {within: 1s}, table: true", "delete", refused},
+		{"an aggregate", "key: k, aggregate: {n: sum(x)}, table: true", "compact", written},
+	} {
+		t.Run(c.name, func(t *testing.T) {
+			b := newBed(t, "", "a: {from: in, "+c.operator+"}", sinkA)
+			b.CreateExactTopic("out", 1, "cleanup.policy="+c.policy)
+			b.reject("a", "bad", b.input("a")...)
+			b.redrive(Options{DryRun: true}, c.summary, "")
+		})
+	}
+}
+
 func TestRecreatedInput(t *testing.T) {
 	for _, legacy := range []bool{false, true} {
 		t.Run(fmt.Sprint("legacy=", legacy), func(t *testing.T) {

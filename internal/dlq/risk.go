@@ -3,9 +3,12 @@ package dlq
 import (
 	"cmp"
 	"context"
+	"errors"
 	"fmt"
 	"slices"
 	"strings"
+
+	"github.com/weirstream/weir/internal/scan"
 )
 
 // The risks that a user can accept.
@@ -99,15 +102,8 @@ func (r *run) processed(cache map[string]string, siblings []pending) string {
 
 // risksOfTopic returns the risks of writing any old record to an input topic.
 func (r *run) risksOfTopic(ctx context.Context, topic string) (risks []Risk) {
-	const older = "so an old record can replace a newer one with the same key"
-	policy := r.settings(ctx, topic)[cleanupPolicy]
-	switch table := r.flow.table(topic); {
-	case table != "":
-		risks = append(risks, Risk{Name: Overwrites, Reason: table + " is a table, " + older})
-	case strings.Contains(policy, "compact"):
-		risks = append(risks, Risk{Name: Overwrites, Reason: "topic " + topic + " is compacted, " + older})
-	case policy == "":
-		risks = append(risks, Risk{Name: Overwrites, Reason: "topic " + topic + " may be compacted, " + older + "; DescribeConfigs on it would tell"})
+	if reason := r.overwrites(ctx, topic); reason != "" {
+		risks = append(risks, Risk{Name: Overwrites, Reason: reason})
 	}
 	for i := range r.Graph.Sources {
 		if s := &r.Graph.Sources[i]; s.Reads(topic) && s.OnLate != nil {
@@ -116,4 +112,28 @@ func (r *run) risksOfTopic(ctx context.Context, topic string) (risks []Risk) {
 		}
 	}
 	return risks
+}
+
+// overwrites returns why an old record of an input topic may replace a newer one, or "".
+func (r *run) overwrites(ctx context.Context, input string) (reason string) {
+	const older = "so an old record can replace a newer one with the same key"
+	if table := r.flow.table(input); table != "" {
+		return table + " is a table, " + older
+	}
+	for _, topic := range append([]string{input}, r.flow.outputs(input)...) {
+		policy := r.settings(ctx, topic)[cleanupPolicy]
+		if strings.Contains(policy, "compact") {
+			return "topic " + topic + " is compacted, " + older
+		}
+		if policy == "" && reason == "" && !r.absent(ctx, topic) {
+			reason = "topic " + topic + " may be compacted, " + older + "; DescribeConfigs on it would tell"
+		}
+	}
+	return reason
+}
+
+// absent reports whether a topic is known not to exist.
+func (r *run) absent(ctx context.Context, topic string) bool {
+	_, err := r.Client.Describe(ctx, topic)
+	return errors.Is(err, scan.ErrNoTopic)
 }
