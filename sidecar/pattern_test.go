@@ -185,6 +185,23 @@ func TestPatternStartsAtAGroup(t *testing.T) {
 	r.stop()
 }
 
+func TestGroupStartDoesNotSkipAWholeTopic(t *testing.T) {
+	t.Parallel()
+	r := fakeRegions(t, allRegions+", start: {group: old, otherwise: latest}")
+	for _, region := range []string{"a", "empty", "unread"} {
+		r.create(region, 2)
+	}
+	r.write("a", 1, 1)
+	r.send("a", 0, 2)
+	r.send("unread", 0, 3)
+	r.e.CommitGroupOffsets("old", kafkatest.GroupOffset{Topic: r.in + ".a"})
+	_ = r.refusedWith("has no offsets in " + r.in + ".unread, so")
+	r.e.CommitGroupOffsets("old", kafkatest.GroupOffset{Topic: r.in + ".unread"})
+	r.start()
+	r.await()
+	r.stop()
+}
+
 // The records m:5, z:7 and m:9 wait in the state while the sources of the plan change.
 func TestTopicBecomesAPatternWithEventTime(t *testing.T) {
 	t.Parallel()

@@ -49,6 +49,11 @@ func incompleteError(s *Source, missing []kafka.TopicPartition) error {
 		list(missing), s.Name)
 }
 
+func unreadError(s *Source, topics []string) error {
+	return newError(s, "has no offsets in %s, so otherwise: latest would skip all records there: narrow sources.%s.topic_pattern, "+
+		"use otherwise: earliest, or give the group offsets with kafka-consumer-groups.sh --reset-offsets", list(topics), s.Name)
+}
+
 func rangeError(s *Source, p kafka.TopicPartition, offset int64, log kafka.Extent) error {
 	problem := fmt.Sprintf("starts at %d, so records were deleted before the group read them", log.First)
 	if offset > log.End {

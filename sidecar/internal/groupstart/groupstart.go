@@ -84,6 +84,9 @@ func (r *Reader) Positions(ctx context.Context, s *Source) ([]record.Position, e
 		if err != nil {
 			return nil, fmt.Errorf("source %s: %w", s.Name, err)
 		}
+		if err := r.checkUnread(ctx, s, group.Offsets, ends); err != nil {
+			return nil, err
+		}
 		maps.Copy(group.Offsets, ends)
 	}
 	r.Logger.Info("starting at the offsets of a consumer group", "source", s.Name, "group", s.Start.Group,
@@ -154,6 +157,33 @@ func (r *Reader) checkRange(ctx context.Context, s *Source, offsets map[kafka.To
 		if offset, committed := offsets[p]; committed && (offset < logs[p].First || offset > logs[p].End) {
 			return rangeError(s, p, offset, logs[p])
 		}
+	}
+	return nil
+}
+
+// checkUnread fails if a start at ends would skip the records of a topic in which the group has no
+// offset at all. A pattern can match such a topic by mistake, or because the group never read it.
+func (r *Reader) checkUnread(ctx context.Context, s *Source, offsets, ends map[kafka.TopicPartition]int64) error {
+	read := map[string]bool{}
+	for p := range offsets {
+		read[p.Topic] = true
+	}
+	unread := slices.DeleteFunc(s.partitions(), func(p kafka.TopicPartition) bool { return read[p.Topic] })
+	if len(unread) == 0 {
+		return nil
+	}
+	logs, err := r.Kafka.Extents(ctx, unread)
+	if err != nil {
+		return fmt.Errorf("source %s: %w", s.Name, err)
+	}
+	var skipped []string
+	for _, p := range unread {
+		if logs[p].First < ends[p] {
+			skipped = append(skipped, p.Topic)
+		}
+	}
+	if len(skipped) > 0 {
+		return unreadError(s, slices.Compact(skipped))
 	}
 	return nil
 }

@@ -37,7 +37,7 @@ func check(s *topology.SourceNode, matches int, ledger string) error {
 		e.problem = "matches the job's ledger " + ledger + ": narrow the pattern"
 	case matches == 0:
 		e.NoMatch, e.problem = true, "matches no topic: create one, correct the pattern (a regular expression for the whole name), "+
-			"or grant this user the Read ACL on the topics"
+			"or grant this user the Read ACL on the topics (Kafka hides a topic from a user without Describe, which Read includes)"
 	case matches > subscription.MaxTopics:
 		e.problem = fmt.Sprintf("matches %d topics, and the limit is %d: narrow the pattern", matches, subscription.MaxTopics)
 	default:
