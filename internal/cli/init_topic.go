@@ -32,6 +32,11 @@ func initFromTopic(cmd *cobra.Command, topic, file string, asJSON bool) error {
 	if err := writeNew(file, text); err != nil {
 		return err
 	}
+	for _, w := range []*scaffold.Warning{source.OmittedWarning(), source.UnfitWarning()} {
+		if w != nil {
+			writeWarning(cmd.ErrOrStderr(), w.Problem+"; "+w.Fix)
+		}
+	}
 	if asJSON {
 		return writePrintableJSON(cmd.OutOrStdout(), map[string]any{"file": file, "source": source})
 	}

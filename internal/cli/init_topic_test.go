@@ -3,6 +3,7 @@ package cli
 import (
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 	"testing"
 
@@ -59,5 +60,21 @@ func TestInitFromTopic(t *testing.T) {
 	b.want("init "+file+" --from-topic avro --schema-registry "+b.registry.URL(), exitFine, "...")
 	if text, _ := os.ReadFile(file); strings.Contains(string(text), "private") || !strings.Contains(string(text), "credentials came from") {
 		t.Errorf("with a token:\n%s", text)
+	}
+}
+
+func TestInitFromTopicWarns(t *testing.T) {
+	b := newTopicBed(t)
+	b.CreateExactTopic("mixed", 1)
+	for _, value := range append(slices.Repeat([]string{`{"a":1}`}, 10), `{"a":1,"rare":2}`, "[1]", "not JSON") {
+		b.Produce("mixed", kafkatest.Record{Value: []byte(value)})
+	}
+	file := filepath.Join(t.TempDir(), "p.yaml")
+	status, _, errOut := weir(t, "init", file, "--from-topic", "mixed", "--brokers", b.Brokers()[0])
+	text, _ := os.ReadFile(file)
+	for _, want := range []string{"the map drops 1 of 2 fields", "give the sink from: input", "in 2 of 13 sampled records", "on_error to drop"} {
+		if status != exitFine || !strings.Contains(errOut, want) || !strings.Contains(string(text), want) {
+			t.Errorf("status %d, want %q in both\n%s\n%s", status, want, errOut, text)
+		}
 	}
 }

@@ -33,7 +33,11 @@ type Source struct {
 	Omitted int `json:"omitted"`
 	// Sampled counts the records that were read.
 	Sampled int `json:"sampled"`
+	// Unfit counts the sampled values that do not have the format of the others.
+	Unfit int `json:"unfit"`
 
+	// expected describes the values that are not unfit.
+	expected string
 	// values and keys locate the schemas of formats that have one.
 	values, keys serde.Options
 }
@@ -81,19 +85,23 @@ func Describe(ctx context.Context, catalog *serde.Catalog, topic string, sample 
 }
 
 func mostlyFramed(records []*scan.Record, key bool) bool {
-	framed := 0
+	return 2*countFramed(records, key) > len(records)
+}
+
+func countFramed(records []*scan.Record, key bool) (framed int) {
 	for _, r := range records {
 		if tail.Framed(r, key) {
 			framed++
 		}
 	}
-	return 2*framed > len(records)
+	return framed
 }
 
 func (s *Source) fromSchema(ctx context.Context, catalog *serde.Catalog, sample []*scan.Record) (err error) {
 	if catalog == nil {
 		return fmt.Errorf("the values of topic %s have schema IDs; give the registry with --schema-registry", s.Topic)
 	}
+	s.Unfit, s.expected = len(sample)-countFramed(sample, false), "values with a schema ID"
 	var t *schema.Type
 	if s.values, t, err = findSchema(ctx, catalog, serde.Options{Topic: s.Topic}, sample); err != nil {
 		return err
@@ -189,10 +197,10 @@ func (s *Source) fromSample(ctx context.Context, sample []*scan.Record) error {
 	}
 	switch {
 	case 2*len(objects) > len(sample):
-		s.Format = "json"
+		s.Format, s.Unfit, s.expected = "json", len(sample)-len(objects), "JSON objects"
 		return s.fromObjects(objects)
 	case 2*forms[tail.JSON] > len(sample):
-		s.Format = "json"
+		s.Format, s.Unfit, s.expected = "json", len(sample)-forms[tail.JSON], "JSON"
 	case forms[tail.Binary] == 0:
 		s.Format = "string"
 	default:
@@ -216,9 +224,12 @@ func (s *Source) fromObjects(objects [][]byte) error {
 		if err != nil {
 			return err
 		}
+		s.expected += " in a " + s.Envelope + " envelope"
 		var rows [][]byte
 		for _, object := range objects {
-			if row, action, err := unwrapper.Value(nil, object); err == nil && action == envelope.Keep && row[0] == '{' {
+			if row, action, err := unwrapper.Value(nil, object); err != nil {
+				s.Unfit++
+			} else if action == envelope.Keep && row[0] == '{' {
 				rows = append(rows, row)
 			}
 		}

@@ -40,6 +40,18 @@ func TestInferredTypes(t *testing.T) {
 	}
 }
 
+func TestUnfitValues(t *testing.T) {
+	const change = `{"op":"c","source":{},"before":null,"after":{"id":1}}`
+	for _, c := range []struct {
+		usual, odd string
+		want       int
+	}{{`{"a":1}`, `{}`, 0}, {`{"a":1}`, "1", 1}, {"[1]", "{}", 0}, {"[1]", "text", 1}, {"text", "{}", 0}, {change, `{"id":1}`, 1}} {
+		if s := describe(t, c.usual, c.usual, c.odd); s.Unfit != c.want || (s.UnfitWarning() != nil) != (c.want > 0) {
+			t.Errorf("%s among %s: %d unfit, warning %v", c.odd, c.usual, s.Unfit, s.UnfitWarning())
+		}
+	}
+}
+
 // FuzzFieldNames checks that the pipeline is valid and copies the field, unless it leaves it out.
 func FuzzFieldNames(f *testing.F) {
 	kept := []string{

@@ -4,6 +4,7 @@ import (
 	"bytes"
 	_ "embed"
 	"errors"
+	"fmt"
 	"regexp"
 	"slices"
 	"strconv"
@@ -27,6 +28,31 @@ type Connection struct {
 	Brokers, Registry []string
 	// Secured is true if further settings came from the environment.
 	Secured bool
+}
+
+// Warning is a way in which the pipeline loses or fails on data of the sample.
+type Warning struct{ Problem, Fix string }
+
+// OmittedWarning returns the warning about the fields that the pipeline's map drops, or nil.
+func (s *Source) OmittedWarning() *Warning {
+	if s.Omitted == 0 || len(s.Fields) == 0 {
+		return nil
+	}
+	return &Warning{
+		fmt.Sprintf("the map drops %d of %d fields, because their names are rare, unusable or may be data", s.Omitted, s.Omitted+len(s.Fields)),
+		"add them to the pipeline, or copy whole records: remove operators, and give the sink from: input",
+	}
+}
+
+// UnfitWarning returns the warning about the values that the pipeline cannot read, or nil.
+func (s *Source) UnfitWarning() *Warning {
+	if s.Unfit == 0 {
+		return nil
+	}
+	return &Warning{
+		fmt.Sprintf("expected %s, but found something else in %d of %d sampled records, so the job can fail", s.expected, s.Unfit, s.Sampled),
+		"set the source's on_error to drop, or to dead_letter with a topic in dead_letter",
+	}
 }
 
 // Pipeline returns a pipeline file that copies the fields of s to another topic.
