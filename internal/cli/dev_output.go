@@ -16,6 +16,7 @@ import (
 	"github.com/weirstream/weir/config"
 	"github.com/weirstream/weir/internal/dev"
 	"github.com/weirstream/weir/internal/embedded"
+	"github.com/weirstream/weir/internal/printable"
 	"github.com/weirstream/weir/topology"
 	"github.com/weirstream/weir/topology/verb"
 )
@@ -98,11 +99,18 @@ func writeResults(w io.Writer, spec topology.Spec, topics []string, results map[
 	return table.Flush()
 }
 
+// readable returns bytes for the text output. Invalid UTF-8 and text with a C0 control character are
+// in hexadecimal. Other characters that a terminal may act on are escaped as in weir tail.
 func readable(b []byte) string {
-	if t := text(b); t != nil {
-		return *t
+	switch {
+	case b == nil:
+		return "-"
+	case !utf8.Valid(b) || slices.ContainsFunc(b, func(c byte) bool { return c < ' ' }):
+		return *text(b)
+	case json.Valid(b):
+		return string(printable.JSON(b))
 	}
-	return "-"
+	return printable.Text(string(b))
 }
 
 // text returns bytes as text, in hexadecimal where they are none, and nil for nil.
