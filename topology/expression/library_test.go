@@ -186,6 +186,9 @@ func TestSecrets(t *testing.T) {
 			t.Errorf("%s shows the secret: %s", source, outcome(source, "{}"))
 		}
 	}
+	if got := outcome(`hmacSHA256("a", secretFile("missing"))`, "{}"); !strings.Contains(got, "starts at the working directory") {
+		t.Errorf("a missing file with a relative path gives %s", got)
+	}
 	expectOutcome(t, `secretEnv("KEY")`, "{}", "compile: a secret can only be")
 	expectOutcome(t, `hmacSHA256(secretEnv("KEY"), secretEnv("KEY"))`, "{}", "compile: hmacSHA256: argument 1 (x): a secret can only be")
 }

@@ -9,6 +9,7 @@ import (
 	"io"
 	"io/fs"
 	"os"
+	"path/filepath"
 )
 
 // The names of the calls that stand for a secret. They are not functions, because a secret never
@@ -69,7 +70,11 @@ func (s *Secret) read() ([]byte, error) {
 	}
 	key, err := readStart(s.Name)
 	if inner, ok := errors.AsType[*fs.PathError](err); ok {
-		return nil, fmt.Errorf("the file that secretFile names cannot be read: %w", inner.Err)
+		hint := ""
+		if !filepath.IsAbs(s.Name) {
+			hint = "; a relative path starts at the working directory, not at the pipeline file"
+		}
+		return nil, fmt.Errorf("the file that secretFile names cannot be read: %w%s", inner.Err, hint)
 	}
 	if line, ends := bytes.CutSuffix(key, []byte("\n")); ends {
 		key = bytes.TrimSuffix(line, []byte("\r"))
