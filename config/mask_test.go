@@ -2,6 +2,7 @@ package config
 
 import (
 	"errors"
+	"fmt"
 	"log/slog"
 	"os"
 	"strings"
@@ -25,6 +26,31 @@ func TestMisspelledMaskWithASchema(t *testing.T) {
 		err := c.LoadSchemas(t.Context(), slog.New(slog.DiscardHandler))
 		if c.CloseSchemas(); !errors.As(err, new(*InvalidError)) || !strings.Contains(err.Error(), want) {
 			t.Errorf("%s: %v, want %q", keys, err, want)
+		}
+	}
+}
+
+func TestSecretsInTheTextOfExpressions(t *testing.T) {
+	const secret = "s3cret"
+	for name, value := range map[string]string{"MASK_KEY": secret, "PEPPER": secret, "N": "10", "KEY_DIR": t.TempDir()} {
+		t.Setenv(name, value)
+	}
+	if err := os.WriteFile(os.Getenv("KEY_DIR")+"/k", []byte(secret), 0o600); err != nil {
+		t.Fatal(err)
+	}
+	for keys, name := range map[string]string{
+		`map: sha256(a + "${MASK_KEY}")`:                         "MASK_KEY",
+		`map: a + "${PEPPER}" | xxhash()`:                        "PEPPER",
+		`filter: a == "${MASK_KEY:s3cret}"`:                      "MASK_KEY",
+		"key: a\naggregate:\n  n: last(sha256(a + '${PEPPER}'))": "PEPPER",
+		`filter: hashBucket(a, ${N}) < ${N} && b == "${PEPPER}"`: "",
+		`map: sha256(a + "$${MASK_KEY}")`:                        "",
+		`map: hmacSHA256(a, secretFile("${KEY_DIR}/k"))`:         "",
+	} {
+		got := parse(t, withOperator("", keys)).Warnings
+		if text := fmt.Sprint(got); len(got) != min(len(name), 1) || strings.Contains(text, secret) ||
+			name != "" && !strings.Contains(text, `hmacSHA256(x, secretEnv("`+name+`"))`) {
+			t.Errorf("%s: warnings %v, want one for %q", keys, got, name)
 		}
 	}
 }

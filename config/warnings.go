@@ -14,7 +14,7 @@ import (
 // topology.LintOptions.Members.
 func (d *document) lint(c *Config, members map[string][]string) []Fault {
 	var warnings []Fault
-	for _, w := range topology.Lint(c.Spec, c.Graph, topology.LintOptions{Quoted: d.quoted, Members: members}) {
+	for _, w := range topology.Lint(c.Spec, c.Graph, topology.LintOptions{Quoted: d.quoted, Written: d.written, Members: members}) {
 		warnings = append(warnings, d.locate(w))
 	}
 	return inFileOrder(warnings)
@@ -25,6 +25,14 @@ func (d *document) lint(c *Config, members map[string][]string) []Fault {
 func (d *document) quoted(path string) bool {
 	n := d.nodes[path]
 	return n != nil && n.Style&(yaml.SingleQuotedStyle|yaml.DoubleQuotedStyle) != 0 && !variable.MatchString(n.Value)
+}
+
+// written returns the value at path with its variables not yet replaced.
+func (d *document) written(path string) string {
+	if n := d.nodes[path]; n != nil {
+		return n.Value
+	}
+	return ""
 }
 
 // environmentWarnings finds variables that would set a key if their underscores were doubled, such

@@ -25,6 +25,8 @@ type Graph struct {
 	catalog *serde.Catalog
 	// lacksSecrets is true if Spec.SkipSecrets has left a secret unread.
 	lacksSecrets bool
+	// expressionPaths has the path of every expression in the pipeline file.
+	expressionPaths []string
 }
 
 // SourceNode is a topic to read.

@@ -110,6 +110,7 @@ func (c *compilation) compile(path string, scope *expression.Scope, source strin
 	}
 	program, err := scope.Compile(source)
 	if err == nil {
+		c.graph.expressionPaths = append(c.graph.expressionPaths, path)
 		c.graph.lacksSecrets = c.graph.lacksSecrets || scope.LacksSecrets()
 		c.reading = append(c.reading, program.Names()...)
 		return program

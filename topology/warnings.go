@@ -10,10 +10,12 @@ import (
 	"github.com/weirstream/weir/topology/verb"
 )
 
-// LintOptions give Lint the facts that a Spec does not hold. Both fields are optional.
+// LintOptions give Lint the facts that a Spec does not hold. All fields are optional.
 type LintOptions struct {
 	// Quoted reports whether the expression at a path is written in YAML quotes.
 	Quoted func(path string) bool
+	// Written returns the value at a path before its environment variables are replaced.
+	Written func(path string) string
 	// Members lists, by source name, top-level members that sample JSON values have. They count
 	// as fields in addition to the declared ones.
 	Members map[string][]string
@@ -49,6 +51,9 @@ func Lint(spec Spec, graph *Graph, o LintOptions) []Fault {
 			l.expressions(key, &sink.Inputs[j].Shape, l.members[sink.From[j]])
 		}
 	}
+	if o.Written != nil {
+		l.secretVariables(graph)
+	}
 	return l.warnings
 }
 
@@ -63,6 +68,16 @@ type linter struct {
 func (l *linter) warn(path, message string, args ...any) {
 	if w := (Fault{Path: path, Message: fmt.Sprintf(message, args...)}); !slices.Contains(l.warnings, w) {
 		l.warnings = append(l.warnings, w)
+	}
+}
+
+// secretVariables warns about secrets that become part of the text of an expression.
+func (l *linter) secretVariables(graph *Graph) {
+	for _, path := range graph.expressionPaths {
+		for _, name := range expression.SecretVariables(l.options.Written(path)) {
+			l.warn(path, "the value of ${%[1]s} becomes part of the expression, which plans, checkpoints and dead letters show; "+
+				"if it is a secret, use hmacSHA256(x, secretEnv(%[1]q))", name)
+		}
 	}
 }
 
