@@ -54,3 +54,16 @@ func TestSecretsInTheTextOfExpressions(t *testing.T) {
 		}
 	}
 }
+
+func TestConstantsInSet(t *testing.T) {
+	for keys, want := range map[string]string{
+		`set: {card: "***"}`:      `write '"***"' for a string`,
+		`set: {card: "<hidden>"}`: `write '"<hidden>"' for a string`,
+		"set: {card: null}":       "write nil to set the field to null, or list it in drop",
+		"set:\n  card:":           "write nil",
+	} {
+		if got := faults(t, withOperator("", keys)); len(got) != 1 || !strings.Contains(got[0].Message, want) {
+			t.Errorf("%s: errors %v, want only %q", keys, got, want)
+		}
+	}
+}

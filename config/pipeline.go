@@ -150,6 +150,10 @@ func (d *document) named(n *yaml.Node, path string) []verb.Arg {
 		} else if e.value.Tag == "!!null" && n.Style&yaml.FlowStyle != 0 && e.value.Value == "" {
 			d.fault(e.key, at, "has no value; inside {...}, put a space after each colon and quote an expression that contains a comma")
 			continue
+		} else if e.value.Tag == "!!null" && strings.HasSuffix(path, ".set") {
+			d.fault(e.value, at, "has no expression; write nil to set the field to null, or list it in drop to remove it")
+			list = append(list, verb.Arg{Name: e.name, Text: "nil"}) // the verb has nothing more to report
+			continue
 		}
 		if !identifier.MatchString(e.name) && e.name != "" && !strings.HasSuffix(path, ".set") { // set has paths
 			d.oddNames = append(d.oddNames, e.name)
@@ -261,6 +265,9 @@ func (d *document) report(faults []topology.Fault) {
 	}
 }
 
+// placeholder matches text such as *** or <hidden>, which starts as no expression can.
+var placeholder = regexp.MustCompile(`^([*<#?][^"'\\\n]*|[-.]+)$`)
+
 // expressionAdvice returns the fix for a common mistake in the expression at path, which does not
 // compile. It returns "" if it recognizes none.
 func (d *document) expressionAdvice(path string) string {
@@ -273,7 +280,7 @@ func (d *document) expressionAdvice(path string) string {
 			return fmt.Sprintf("; write value[%q] to read the field %s", name, name)
 		}
 	}
-	if d.quoted(path) && itemName.MatchString(n.Value) {
+	if d.quoted(path) && (itemName.MatchString(n.Value) || placeholder.MatchString(n.Value)) {
 		return fmt.Sprintf(`; YAML removes the quotes: write '"%s"' for a string`, n.Value)
 	}
 	return ""

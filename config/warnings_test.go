@@ -29,6 +29,9 @@ func TestExpressionWarnings(t *testing.T) {
 		{"", `filter: now == "now()"`, ""},
 		{"a: int, b: int, a-b: int", "map: {n: a-b}", `write value["a-b"]`},
 		{"a: int, b: int", "map: {n: a-b}", ""},
+		{"", "set: {key: sha256(key)}", "p.yaml:8: operators.op.set.key: sets a field called key"},
+		{"", "set: {value.key: sha256(key)}", ""},
+		{"", "set: {key: sha256(value.key)}", ""},
 		{"order: any, order.amount: decimal", "map: {n: order.amount + 0.2}", "decimal(order.amount)"},
 		{"host.name: string", `map: {n: 'value["host.name"]'}`, ""},
 	} {

@@ -125,11 +125,22 @@ func (l *linter) operator(o *OperatorSpec, node *OperatorNode) {
 			text = "(" + text + ")"
 		}
 		list = append(list, NamedText{e.arg.Path, text})
+		if node.Verb == "set" && e.arg.Name == "key" {
+			l.fieldCalledKey(e.arg, &node.In, members)
+		}
 	}
 	l.expressions(list, &node.In, members)
 	if node.sides != nil && node.sides[verb.Right].key != nil {
 		right := &node.sides[verb.Right]
 		l.expressions([]NamedText{{"operators." + o.Name + "." + node.Verb + ".key", right.key.String()}}, &right.shape, l.members[right.from[0]])
+	}
+}
+
+// fieldCalledKey warns about set: {key: ...}, unless the values are known to have such a field.
+func (l *linter) fieldCalledKey(a verb.Arg, in *format.Shape, members []string) {
+	if in.Fields.Index(a.Name) < 0 && !slices.Contains(members, a.Name) && !slices.Contains(expression.Lint(a.Text).Members, a.Name) {
+		l.warn(a.Path, "sets a field called key in the value, and the record's key stays unchanged; "+
+			"use the operator's key, beside set, to change the record's key, or write value.key for the field")
 	}
 }
 
