@@ -18,17 +18,32 @@ var (
 	errAddress = errors.New("the text is not an IP address; isIP tests for one")
 )
 
-func urlParameter() param {
+// urlParameter returns a parameter that parse prepares.
+func urlParameter(parse func(string) (*url.URL, error)) param {
 	p := text("url")
 	p.prepare = func(v row.Value) (any, error) {
 		address, _, _ := strings.Cut(string(v.Text()), "#") // an invalid fragment does no harm
-		u, err := url.Parse(address)
+		u, err := parse(address)
 		if err != nil {
 			return nil, errURL
 		}
 		return u, nil
 	}
 	return p
+}
+
+// parseWithoutPath is url.Parse for a caller that reads only the host or the query. It accepts
+// invalid escapes in the path and the user's name.
+func parseWithoutPath(address string) (*url.URL, error) {
+	u, err := url.Parse(address)
+	if !errors.As(err, new(url.EscapeError)) {
+		return u, err
+	}
+	start, query, _ := strings.Cut(address, "?")
+	if u, err = url.Parse(strings.ReplaceAll(start, "%", "%25") + "?" + query); err != nil || strings.Contains(u.Host, "%") {
+		return nil, errURL
+	}
+	return u, nil
 }
 
 func urlHost(args []Arg) (row.Value, error) {

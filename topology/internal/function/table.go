@@ -1,6 +1,9 @@
 package function
 
-import "math"
+import (
+	"math"
+	"net/url"
+)
 
 // Group is a section of the reference page.
 type Group struct {
@@ -16,7 +19,8 @@ func All() []Group { return []Group{times(), texts(), hashes(), objects(), netwo
 func times() Group {
 	return Group{"Times", "A `time` is epoch milliseconds, or a string such as `2026-01-31T08:00:00Z`, `2026-01-31 08:00:00` or `2026-01-31`, in the\n" +
 		"years 1 to 9999. Results in milliseconds are rounded down. A `zone` is an IANA name, and UTC by default. A string without an\n" +
-		"offset is local to it. A repeated local time is its first occurrence, and a skipped one is the moment of the change.\n\n" +
+		"offset is local to it. A repeated local time is its first occurrence, and a skipped one is the moment of the change.\n" +
+		"An offset is `Z`, `+01:00`, `+0100` or `+01`.\n\n" +
 		"A `pattern` has the strftime directives `%Y %y %m %d %e %j %H %I %M %S %p %a %A %b %B %F %T %z %:z %%`. `%L`, `%f` and `%N` are\n" +
 		"3, 6 and 9 digits of a second. `%-d` has no leading zero. `formatTime` also takes `%G %V %u %s %Z`.", []Function{{
 		Name: "toMillis", params: []param{timeParam("time"), zoneParam()}, Result: Int, apply: toMillis,
@@ -123,13 +127,13 @@ func objects() Group {
 func networks() Group {
 	address := compiled("ip", parseAddress)
 	return Group{"URLs and IP addresses", "A `url` may be relative. An IPv4-mapped IPv6 address counts as IPv4.", []Function{{
-		Name: "urlHost", params: []param{urlParameter()}, Result: String, apply: urlHost,
+		Name: "urlHost", params: []param{urlParameter(parseWithoutPath)}, Result: String, apply: urlHost,
 		Doc: "The host in lower case, without the port, or null", Example: `urlHost("https://Example.com:8443/a")`, Gives: `"example.com"`,
 	}, {
-		Name: "urlPath", params: []param{urlParameter()}, Result: String, apply: urlPath,
+		Name: "urlPath", params: []param{urlParameter(url.Parse)}, Result: String, apply: urlPath,
 		Doc: "The decoded path", Example: `urlPath("https://example.com/a%20b?q=1")`, Gives: `"/a b"`,
 	}, {
-		Name: "urlQuery", params: []param{urlParameter(), text("name")}, Result: String, apply: urlQuery,
+		Name: "urlQuery", params: []param{urlParameter(parseWithoutPath), text("name")}, Result: String, apply: urlQuery,
 		Doc: "The first value of a query parameter, decoded, or null", Example: `urlQuery("/find?q=green+tea", "q")`, Gives: `"green tea"`,
 	}, {
 		Name: "urlEncode", params: []param{text("text")}, Result: String, apply: urlEncode,

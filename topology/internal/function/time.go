@@ -56,11 +56,14 @@ func checkRange(t time.Time) error {
 	return nil
 }
 
-// parseRFC3339 also reads a date, and a time without an offset. Both are local to the zone in.
+// parseRFC3339 also reads the offsets +0100 and +01. A date, and a time without an offset, are local
+// to the zone in.
 func parseRFC3339(text []byte, in *time.Location) (time.Time, error) {
 	s := strings.Replace(strings.ToUpper(string(text)), " ", "T", 1)
-	if t, err := time.Parse(time.RFC3339, s); err == nil {
-		return t, nil
+	for _, layout := range [...]string{time.RFC3339, "2006-01-02T15:04:05Z0700", "2006-01-02T15:04:05Z07"} {
+		if t, err := time.Parse(layout, s); err == nil {
+			return t, nil
+		}
 	}
 	for _, layout := range [...]string{time.DateOnly, "2006-01-02T15:04:05"} {
 		if wall, err := time.Parse(layout, s); err == nil {
