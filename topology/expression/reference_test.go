@@ -19,7 +19,8 @@ const referenceHead = `<!-- Generated from topology/internal/function/table.go: 
 [Expressions](pipelines.md#expressions) have these functions, the [decimal functions](pipelines.md#decimals) such as ´round(x, n)´, and
 [those of expr](https://expr-lang.org/docs/language-definition).
 
-A null argument gives null, unless a function says otherwise. Any other unusable argument is a
+A null argument gives null, unless a function says otherwise. That holds only for the functions on this page: in those of expr,
+such as lower and trim, null is a record error. Any other unusable argument is a
 [record error](pipelines.md#record-errors), or a validation error if it is a constant pattern, unit, zone or network. Those have at
 most 4 KiB, and a result has at most 16 MiB. ´[zone]´ is optional, and ´name...´ may be repeated. A field may have the name of a function.
 `
