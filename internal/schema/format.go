@@ -53,6 +53,9 @@ type Message interface {
 	// Conflicts tells why a reader with this message cannot read what was written with writer, a
 	// message of the same format. Each reason begins with the path of a field.
 	Conflicts(writer Message) []string
+	// Resembles reports whether writer may be this message under another name: the two share a field,
+	// and there are no conflicts apart from the name.
+	Resembles(writer Message) bool
 	// Refuses tells why no value of type t, or not every one, can be encoded: a required field that t
 	// lacks, a field that the message lacks, or a field of another type. Each reason begins with the
 	// path of a field. Any fits every type, and a nullable type fits one that is not; the encoder

@@ -85,9 +85,17 @@ func (p *planner) root(writer, reader *node, fields []string) *step {
 		return p.step(writer, reader)
 	}
 	s := &step{writer: writer, form: kindRecord}
-	if types, ok := p.resolve(writer, reader); ok {
-		p.record(s, types.reader, func(name string) bool { return fields == nil || slices.Contains(fields, name) })
+	types, ok := p.resolve(writer, reader)
+	if !ok {
+		return s
 	}
+	wanted := func(name string) bool { return fields == nil || slices.Contains(fields, name) }
+	if types.reader != nil {
+		p.record(s, types.reader, wanted)
+		return s
+	}
+	p.record(s, p.renamed(writer, reader), wanted)
+	s.name = writer.name
 	return s
 }
 
@@ -98,7 +106,7 @@ func (p *planner) resolve(writer, reader *node) (pair, bool) {
 	}
 	if reader != nil && writer.kind != kindUnion {
 		p.work += len(reader.branches)
-		reader = counterpart(writer, reader)
+		reader = decodedAs(writer, reader)
 	}
 	types := pair{writer, reader}
 	if p.steps[types] == nil {

@@ -29,6 +29,19 @@ func counterpart(writer, reader *node) (best *node) {
 	return best
 }
 
+// decodedAs is counterpart for a decoder, which also follows the aliases of the writer.
+func decodedAs(writer, reader *node) *node {
+	if found := counterpart(writer, reader); found != nil || len(writer.aliases) == 0 {
+		return found
+	}
+	for _, r := range reader.alternatives() {
+		if r.kind == writer.kind && (r.kind != kindFixed || r.width == writer.width) && slices.Contains(writer.aliases, r.name) {
+			return r
+		}
+	}
+	return nil
+}
+
 func matchOf(writer, reader *node) int {
 	switch {
 	case promotes(writer.kind, reader.kind):

@@ -20,6 +20,15 @@ func (m *message) Conflicts(writer schema.Message) []string {
 	return c.schemas("", all{w.selected}, all{m.selected}, 0)
 }
 
+// Resembles implements schema.Message. A title is optional, so a schema without one resembles all.
+func (m *message) Resembles(writer schema.Message) bool {
+	if m.Name() == "" || writer.Name() == "" {
+		return true
+	}
+	shared := slices.ContainsFunc(m.Type().Fields, func(f schema.Field) bool { return writer.Type().Field(f.Name) != nil })
+	return shared && len(m.Conflicts(writer)) == 0
+}
+
 // comparison walks over two schemas. The open keys of reader are those of pairs.
 type comparison struct{ writer, reader *walker }
 

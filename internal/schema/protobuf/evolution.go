@@ -133,6 +133,23 @@ func (m *message) Conflicts(writer schema.Message) []string {
 	return c.reasons
 }
 
+// Resembles implements schema.Message. Unrelated messages use the same numbers, so a shared number
+// must have the same name too.
+func (m *message) Resembles(writer schema.Message) bool {
+	other, shared := descriptorOf(writer), false
+	if other == nil {
+		return false
+	}
+	for r := range each(m.descriptor.Fields()) {
+		w := other.Fields().ByNumber(r.Number())
+		if w != other.Fields().ByName(r.Name()) {
+			return false
+		}
+		shared = shared || w != nil
+	}
+	return shared && len(m.Conflicts(writer)) == 0
+}
+
 // rootPath is the path of the whole value in a reason.
 const rootPath = "the value"
 

@@ -154,7 +154,8 @@ func (d *Decoder) forgetEarlierBatches() {
 }
 
 // Decode appends the key or the value of r, which is not nil, to dst as JSON. r must be one of the
-// records for which the last call of Ready returned true. Any error is a record error.
+// records for which the last call of Ready returned true. Any error other than [ErrSkipped] is
+// a record error.
 func (d *Decoder) Decode(dst []byte, r *record.Record) ([]byte, error) {
 	if data := d.data(r); len(r.Headers) == 0 && d.hasLastPrefix(data) {
 		if m, payload := d.last.usual(data[numberSize:]); m != nil {
@@ -203,7 +204,7 @@ func (d *Decoder) bare(payload []byte) (*messageDecoder, []byte, error) {
 		return nil, nil, k.err
 	}
 	if k.messages == nil {
-		k.messages = append(k.messages, d.reader.newMessageDecoder(d.reader.messages[0], d.fields))
+		k.messages = append(k.messages, d.reader.newMessageDecoder(k, d.reader.messages[0], d.fields))
 	}
 	return k.messages[0], payload, nil
 }
@@ -246,7 +247,7 @@ func (d *Decoder) message(k *knownSchema, b []byte) (*messageDecoder, []byte, er
 	if err != nil {
 		return nil, nil, err
 	}
-	m := d.reader.newMessageDecoder(writer, d.fields)
+	m := d.reader.newMessageDecoder(k, writer, d.fields)
 	m.indexes = indexes
 	k.messages = append(k.messages, m)
 	if indexes == nil || slices.Equal(indexes, []int{0}) {

@@ -21,6 +21,10 @@ type messageDecoder struct {
 	name      string
 	// union is the decoder if the name differs between payloads.
 	union brancher
+
+	// admit returns the error for a payload of an unwanted type. It is nil unless the writer is an Avro
+	// union.
+	admit func(payload []byte) error
 }
 
 // brancher is a decoder of a top-level Avro union.
@@ -29,8 +33,13 @@ type brancher interface {
 	Branch() string
 }
 
-func (r *Reader) newMessageDecoder(writer schema.Message, fields []string) *messageDecoder {
+func (r *Reader) newMessageDecoder(k *knownSchema, writer schema.Message, fields []string) *messageDecoder {
 	m := &messageDecoder{name: writer.Name()}
+	if m.admit = r.branchFilter(k, writer); m.admit == nil {
+		if m.err = r.admit(k, writer); m.err != nil {
+			return m
+		}
+	}
 	m.decoder, m.err = writer.NewDecoder(schema.DecodeOptions{Reader: r.messageFor(writer), Fields: fields})
 	field := r.options.TypeField
 	switch {
@@ -47,6 +56,11 @@ func (r *Reader) newMessageDecoder(writer schema.Message, fields []string) *mess
 func (m *messageDecoder) decode(dst, payload []byte) ([]byte, error) {
 	if m.err != nil {
 		return dst, m.err
+	}
+	if m.admit != nil {
+		if err := m.admit(payload); err != nil {
+			return dst, err
+		}
 	}
 	out, err := m.decoder.Decode(dst, payload)
 	if err != nil {

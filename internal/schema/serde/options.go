@@ -41,7 +41,7 @@ type Options struct {
 	// Subject overrides the subject that Strategy gives. Strategy is TopicStrategy if it is empty.
 	Subject, Strategy string
 	// Records are full names of records or messages. They name the subjects of the record strategies
-	// and select messages of a Protobuf file. A sink has one at most.
+	// and select messages of a Protobuf file. A source accepts no other type. A sink has one at most.
 	Records []string
 	// SkipOthers makes a source return ErrSkipped, and no record error, for a record of another type.
 	SkipOthers bool

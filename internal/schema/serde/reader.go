@@ -16,6 +16,9 @@ type Reader struct {
 	// messages are the event types that expressions are checked against, and typ is their union.
 	messages []schema.Message
 	typ      *schema.Type
+	// types are the messages, with the branches in place of an Avro union. Without types, the reader
+	// accepts every record.
+	types []schema.Message
 	// schemas hold the messages.
 	schemas []schema.Schema
 	// writers is nil if there is no registry or no schema ID. The writer schema is then schemas[0].
@@ -49,6 +52,7 @@ func (c *Catalog) Reader(ctx context.Context, o Options) (*Reader, error) {
 	if err := r.describe(); err != nil {
 		return nil, err
 	}
+	r.types = withBranches(r.messages)
 	return r, nil
 }
 
@@ -215,14 +219,6 @@ func (r *Reader) named(name string) schema.Message {
 		}
 	}
 	return nil
-}
-
-// messageFor returns the reader message for payloads of writer, or nil if there is none.
-func (r *Reader) messageFor(writer schema.Message) schema.Message {
-	if m := r.named(writer.Name()); m != nil || len(r.messages) != 1 {
-		return m
-	}
-	return r.messages[0]
 }
 
 func (r *Reader) names() string { return strings.Join(r.Records(), ", ") }

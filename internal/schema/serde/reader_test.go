@@ -77,7 +77,12 @@ func TestSeveralAvroEventTypes(t *testing.T) {
 			}
 			s.expect(prefixed(a, "\x02\x04\x02x"), `{"id":1,"total":2,"by":"x","kind":"shop.Created"}`)
 			s.expect(prefixed(b, "\x02\x04"), `{"id":1,"by":2,"kind":"shop.Cancelled"}`)
-			s.expect(prefixed(r.register("later", avroRecord("shop.Ping")), ""), `{"kind":"shop.Ping"}`)
+			ping := prefixed(r.register("later", avroRecord("shop.Ping")), "")
+			if c.options.Records != nil {
+				s.expect(ping, "error: has the type shop.Ping")
+				return
+			}
+			s.expect(ping, `{"kind":"shop.Ping"}`)
 			s.expect(prefixed(r.register("clash", avroRecord("shop.Odd", "kind:long")), "\x02"), "error: also the type_field")
 		})
 	}
@@ -109,9 +114,8 @@ func TestProtobufMessagesOfOneFile(t *testing.T) {
 	s.expect(prefixed(id, "\x02\x06"), "error: ")
 	s.expect(prefixed(id, ""), "error: indexes")
 
-	// Field 2 of Cancelled must not be read as field 2 of the only named record.
 	one := open(t, r.Catalog, serde.Options{Format: serde.Protobuf, Records: []string{"Created"}})
-	one.expect(prefixed(id, "\x02\x04\x12\x01x"), `{"id":0,"reason":"x"}`)
+	one.expect(prefixed(id, "\x02\x04\x12\x01x"), "error: has the type shop.Cancelled")
 
 	_, err := r.Reader(t.Context(), serde.Options{Format: serde.Protobuf, Topic: "orders", Framing: serde.NoFraming})
 	expectOptionError(t, err, "record", "shop.Created, shop.Cancelled")
