@@ -56,6 +56,8 @@ type Message interface {
 	// Resembles reports whether writer may be this message under another name: the two share a field,
 	// and there are no conflicts apart from the name.
 	Resembles(writer Message) bool
+	// Missing returns the top-level fields that get no value from the payloads of writer.
+	Missing(writer Message) []string
 	// Refuses tells why no value of type t, or not every one, can be encoded: a required field that t
 	// lacks, a field that the message lacks, or a field of another type. Each reason begins with the
 	// path of a field. Any fits every type, and a nullable type fits one that is not; the encoder
@@ -66,8 +68,8 @@ type Message interface {
 // DecodeOptions shape the JSON that a Decoder writes.
 type DecodeOptions struct {
 	// Reader is nil, or the message of the same format that expressions were checked against. A field
-	// that only Reader has gets its default, and one that Reader has renamed gets the new name. A
-	// field that only the writer has is kept.
+	// that only Reader has gets its default, and one that either side has renamed gets Reader's
+	// name. A field that only the writer has is kept.
 	Reader Message
 	// Fields lists the top-level fields to write, and is nil for all. The others are skipped.
 	Fields []string

@@ -38,6 +38,19 @@ func (m *message) Resembles(writer schema.Message) bool {
 	return c.resembles(other.selected, m.selected)
 }
 
+// Missing implements schema.Message.
+func (m *message) Missing(writer schema.Message) (names []string) {
+	other, ok := writer.(*message)
+	if !ok || !other.selected.isObject() {
+		return nil
+	}
+	_, missing := decodedFields(other.selected, m.selected)
+	for _, f := range missing {
+		names = append(names, f.name)
+	}
+	return names
+}
+
 // resembles compares two types as if they had the same name.
 func (c *comparison) resembles(writer, reader *node) bool {
 	if writer.isObject() && reader.isObject() {

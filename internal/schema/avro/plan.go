@@ -177,7 +177,7 @@ func (p *planner) record(s *step, reader *node, wanted func(name string) bool) {
 		reader = &node{name: s.writer.name}
 	}
 	s.name = reader.name
-	matched, missing := matchFields(s.writer, reader)
+	matched, missing := decodedFields(s.writer, reader)
 	for i, f := range s.writer.fields {
 		name, typ := f.name, (*node)(nil)
 		if matched[i] != nil {

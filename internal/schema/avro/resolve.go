@@ -84,6 +84,25 @@ func matchFields(writer, reader *node) (matched, missing []*field) {
 	return matched, missing
 }
 
+// decodedFields is matchFields for a decoder, which also follows the aliases of the writer. A
+// producer may rename a field after the reader has loaded its schema.
+func decodedFields(writer, reader *node) (matched, missing []*field) {
+	matched, missing = matchFields(writer, reader)
+	open := make(map[string]*field, len(missing))
+	for _, f := range missing {
+		open[f.name] = f
+	}
+	for i, f := range writer.fields {
+		for _, alias := range f.aliases {
+			if matched[i] == nil {
+				matched[i] = open[alias]
+				delete(open, alias)
+			}
+		}
+	}
+	return matched, slices.DeleteFunc(missing, func(f *field) bool { return open[f.name] == nil })
+}
+
 // resolutionWork returns what it costs to compare the two types, without the types within them.
 func (p pair) resolutionWork() int {
 	work := 1 + len(p.writer.fields) + len(p.writer.symbols) + len(p.writer.branches)

@@ -29,6 +29,16 @@ func (m *message) Resembles(writer schema.Message) bool {
 	return shared && len(m.Conflicts(writer)) == 0
 }
 
+// Missing implements schema.Message.
+func (m *message) Missing(writer schema.Message) (names []string) {
+	for _, f := range m.Type().Fields {
+		if writer.Type().Field(f.Name) == nil {
+			names = append(names, f.Name)
+		}
+	}
+	return names
+}
+
 // comparison walks over two schemas. The open keys of reader are those of pairs.
 type comparison struct{ writer, reader *walker }
 

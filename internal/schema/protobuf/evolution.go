@@ -150,6 +150,20 @@ func (m *message) Resembles(writer schema.Message) bool {
 	return shared && len(m.Conflicts(writer)) == 0
 }
 
+// Missing implements schema.Message.
+func (m *message) Missing(writer schema.Message) (names []string) {
+	other := descriptorOf(writer)
+	if other == nil {
+		return nil
+	}
+	for _, fields := range matchFields(messagePair{other, m.descriptor}) {
+		if fields.writer == nil {
+			names = append(names, nameOf(fields))
+		}
+	}
+	return names
+}
+
 // rootPath is the path of the whole value in a reason.
 const rootPath = "the value"
 

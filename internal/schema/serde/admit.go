@@ -88,10 +88,15 @@ func (r *Reader) messageFor(writer schema.Message) schema.Message {
 }
 
 // admit returns the error of all records of writer, which is a message of k or a branch of one.
-func (r *Reader) admit(k *knownSchema, writer schema.Message) error {
+// fields are the decoded fields.
+func (r *Reader) admit(k *knownSchema, writer schema.Message, fields []string) error {
+	if t := r.typeOf(writer); t != nil {
+		r.warnOfRemoved(k.id, t, writer, fields)
+		return nil
+	}
 	o := r.options
 	switch {
-	case len(r.types) == 0, r.typeOf(writer) != nil:
+	case len(r.types) == 0:
 		return nil
 	case len(o.Records) == 0 && (o.TypeField != "" || o.Key):
 		// The pipeline can tell the types of values apart, and a key of any type becomes text.
@@ -137,7 +142,7 @@ func (r *Reader) otherType(name string) error {
 
 // branchFilter returns a function that applies admit to the branch of a payload, or nil if writer
 // is no Avro union. The function leaves a corrupt payload to the decoder.
-func (r *Reader) branchFilter(k *knownSchema, writer schema.Message) func(payload []byte) error {
+func (r *Reader) branchFilter(k *knownSchema, writer schema.Message, fields []string) func(payload []byte) error {
 	union, ok := writer.(avroMessage)
 	// unseen holds each branch until its first payload.
 	unseen := branchesOf(writer)
@@ -151,7 +156,7 @@ func (r *Reader) branchFilter(k *knownSchema, writer schema.Message) func(payloa
 			return nil
 		}
 		if unseen[i] != nil {
-			errs[i], unseen[i] = r.admit(k, unseen[i]), nil
+			errs[i], unseen[i] = r.admit(k, unseen[i], fields), nil
 		}
 		return errs[i]
 	}

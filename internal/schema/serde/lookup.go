@@ -24,6 +24,7 @@ var errNoEvidence = errors.New("it seems to be empty or the wrong one")
 
 // writerSchema is the result of a lookup. It never changes.
 type writerSchema struct {
+	id     registry.ID
 	schema schema.Schema
 	format string
 	// bytes is the size of the schema's text with its references.
@@ -171,6 +172,7 @@ func (s *writerSchemas) accept(ctx context.Context, id registry.ID, found regist
 		return &writerSchema{err: fmt.Errorf("the schema with ID %s cannot be used: %w", id, unusable)}, nil
 	}
 	s.offerLandmark(landmark{id, found.Text})
+	w.id = id
 	return w, nil
 }
 

@@ -35,8 +35,8 @@ type brancher interface {
 
 func (r *Reader) newMessageDecoder(k *knownSchema, writer schema.Message, fields []string) *messageDecoder {
 	m := &messageDecoder{name: writer.Name()}
-	if m.admit = r.branchFilter(k, writer); m.admit == nil {
-		if m.err = r.admit(k, writer); m.err != nil {
+	if m.admit = r.branchFilter(k, writer, fields); m.admit == nil {
+		if m.err = r.admit(k, writer, fields); m.err != nil {
 			return m
 		}
 	}

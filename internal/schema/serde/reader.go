@@ -23,6 +23,7 @@ type Reader struct {
 	schemas []schema.Schema
 	// writers is nil if there is no registry or no schema ID. The writer schema is then schemas[0].
 	writers *writerSchemas
+	removed removedFields
 }
 
 // Reader loads the reader schemas of a source. Its error is an [*OptionError], or one for which
@@ -140,6 +141,7 @@ func (r *Reader) loadSubject(ctx context.Context, c *Catalog) error {
 		if err != nil {
 			return err
 		}
+		r.removed.loaded(earlier.Entry)
 		if len(o.Records) == 0 {
 			r.addNew(earlier.schema)
 		} else if missing = r.addFound(earlier.schema, missing); len(missing) == 0 {
@@ -156,6 +158,7 @@ func (r *Reader) chosenVersion(ctx context.Context, c *Catalog, subject string) 
 	v, err := c.chosenVersion(ctx, r.options, subject, missingSubjectFixes)
 	if err == nil && r.writers != nil {
 		r.writers.offerLandmark(landmark{registry.ID{Number: v.ID}, v.Text})
+		r.removed.loaded(v.Entry)
 	}
 	return v, err
 }
