@@ -8,6 +8,7 @@ import (
 	"net/url"
 	"slices"
 	"strconv"
+	"strings"
 
 	"github.com/twmb/franz-go/pkg/sr"
 )
@@ -81,6 +82,19 @@ func (c *Client) Versions(ctx context.Context, subject string) ([]int, error) {
 	slices.Sort(versions)
 	slices.Reverse(versions)
 	return versions, err
+}
+
+type subjectList []string
+
+func (s subjectList) complete() bool { return s != nil }
+
+// Subjects returns the subjects that begin with prefix, in sorted order.
+func (c *Client) Subjects(ctx context.Context, prefix string) ([]string, error) {
+	subjects, err := call[subjectList](sr.WithParams(ctx, sr.SubjectPrefix(prefix)), c, http.MethodGet, "/subjects", nil)
+	// Some registries ignore the prefix.
+	subjects = slices.DeleteFunc(subjects, func(s string) bool { return !strings.HasPrefix(s, prefix) })
+	slices.Sort(subjects)
+	return subjects, err
 }
 
 // Find returns the version of a subject that equals s. It needs no permission to write.

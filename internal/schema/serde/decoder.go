@@ -111,7 +111,7 @@ func (d *Decoder) frame(r *record.Record, data []byte) (id []byte, inHeader bool
 		return header, true, nil
 	}
 	if idSize(data, false) == 0 {
-		return nil, false, errNoID
+		return nil, false, missingID(data, d.key)
 	}
 	return data, false, nil
 }

@@ -1,9 +1,11 @@
 package serde
 
 import (
+	"bytes"
 	"fmt"
 	"os"
 	"path/filepath"
+	"unicode/utf8"
 
 	"github.com/weirstream/weir/internal/schema"
 	"github.com/weirstream/weir/internal/schema/registry"
@@ -90,6 +92,12 @@ func readSchemaFile(path string) (string, error) {
 	}
 	if text, err = textfile.Decode(text); err != nil {
 		return "", fmt.Errorf("%s: %w", path, err)
+	}
+	line := 0
+	for part := range bytes.Lines(text) {
+		if line++; !utf8.Valid(part) {
+			return "", fmt.Errorf("%s: line %d is not valid UTF-8; save the file as UTF-8", path, line)
+		}
 	}
 	return string(text), nil
 }

@@ -1,9 +1,12 @@
 package serde
 
 import (
+	"bytes"
 	"encoding/binary"
+	"encoding/json"
 	"errors"
 	"fmt"
+	"strings"
 
 	"github.com/weirstream/weir/internal/schema"
 	"github.com/weirstream/weir/internal/schema/registry"
@@ -25,9 +28,23 @@ const (
 var (
 	errNoID = errors.New("the record has no schema ID, neither in a header nor as a prefix of a zero byte and four more; " +
 		"for bare payloads set framing: none")
-	errHeaderID = errors.New("the schema ID header is corrupt, expected the byte 1 and a GUID of 16 bytes")
-	errIndexes  = errors.New("the Protobuf message indexes after the schema ID are corrupt")
+	errJSONValue = errors.New("the record has no schema ID, and its value looks like JSON; for plain JSON set format: json")
+	errJSONKey   = errors.New("the record has no schema ID, and its key looks like JSON; for plain JSON set key_format: json")
+	errHeaderID  = errors.New("the schema ID header is corrupt, expected the byte 1 and a GUID of 16 bytes")
+	errIndexes   = errors.New("the Protobuf message indexes after the schema ID are corrupt")
 )
+
+// missingID returns the error for a key or a value without a schema ID.
+func missingID(data []byte, key bool) error {
+	text := bytes.TrimSpace(data)
+	switch {
+	case len(text) == 0 || !strings.ContainsRune(`{["`, rune(text[0])) || !json.Valid(text):
+		return errNoID
+	case key:
+		return errJSONKey
+	}
+	return errJSONValue
+}
 
 // IsSchemaHeader reports whether name is that of the header with the schema ID of the key or, if
 // key is false, of the value.

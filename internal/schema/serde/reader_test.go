@@ -1,6 +1,7 @@
 package serde_test
 
 import (
+	"net/http"
 	"testing"
 
 	"github.com/weirstream/weir/internal/schema/registry"
@@ -38,7 +39,8 @@ func TestFramings(t *testing.T) {
 	s.expect(withHeader("__value_schema_id", header, "\x00\x00\x00\x00\x01\x02"), "error: ")
 	s.expect(withHeader("__value_schema_id", header[:9], "\x02"), "error: header is corrupt")
 	s.expect(withHeader("__value_schema_id", append([]byte{1}, make([]byte, 16)...), "\x02"), "error: no schema with ID 00000000-0000-")
-	s.expect(record.Record{Value: []byte(`{"id":1}`)}, "error: has no schema ID")
+	s.expect(record.Record{Value: []byte(`{"id":1}`)}, "error: looks like JSON; for plain JSON set format: json")
+	s.expect(record.Record{Value: []byte("{\x02")}, "error: framing: none")
 	s.expect(record.Record{Value: []byte{}}, "error: has no schema ID")
 
 	bare := open(t, r.Catalog, serde.Options{Format: serde.Avro, Framing: serde.NoFraming, Version: "1"})
@@ -150,6 +152,7 @@ func TestReaderMistakes(t *testing.T) {
 		{serde.Options{TypeField: "id"}, "type_field", "already has"},
 		{serde.Options{TypeField: "kind", Key: true}, "type_field", "not a record"},
 		{serde.Options{File: "absent.avsc"}, "file", "absent.avsc"},
+		{serde.Options{File: writeFiles(t, "latin1.avsc", "{\n\"doc\":\"M\xfcller\"}")}, "file", "line 2 is not valid UTF-8; save the file as UTF-8"},
 		{serde.Options{File: t.TempDir()}, "file", "not a regular file"},
 	} {
 		c.options.Format, c.options.Topic = serde.Avro, "orders"
@@ -160,6 +163,25 @@ func TestReaderMistakes(t *testing.T) {
 	expectOptionError(t, err, "", "its format is avro, expected protobuf")
 	_, err = withoutRegistry(t).Reader(t.Context(), avroOptions)
 	expectOptionError(t, err, "", "schema_registry.url", "file")
+}
+
+func TestMissingSubjectNamesTheRecordsOfTheTopic(t *testing.T) {
+	r := newRig(t)
+	for _, subject := range []string{"orders-shop.Sent", "orders-shop.Paid", "orders-key", "orders-eu-value", "other-shop.Lost"} {
+		r.register(subject, orderV1)
+	}
+	o := serde.Options{Format: serde.Avro, Topic: "orders"}
+	_, err := r.Reader(t.Context(), o)
+	expectOptionError(t, err, "", "has no subject orders-value", "strategy: topic_record", "record: [shop.Paid, shop.Sent]")
+
+	r.intercept(func(w http.ResponseWriter, req *http.Request) bool {
+		if req.URL.Path == "/subjects" {
+			w.WriteHeader(http.StatusForbidden)
+		}
+		return req.URL.Path == "/subjects"
+	})
+	_, err = r.Reader(t.Context(), o)
+	expectOptionError(t, err, "", "has no subject orders-value")
 }
 
 func warmBatch(t testing.TB) (*source, []record.Record) {

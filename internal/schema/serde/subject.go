@@ -9,6 +9,7 @@ import (
 	"strconv"
 	"strings"
 
+	"github.com/weirstream/weir/internal/clip"
 	"github.com/weirstream/weir/internal/schema"
 	"github.com/weirstream/weir/internal/schema/registry"
 )
@@ -143,7 +144,27 @@ func (c *Catalog) chosenVersion(ctx context.Context, o Options, subject, fixes s
 	case len(versions) > 0:
 		return r, optionErrorf("version", "subject %s has no version %d; its latest is %d", subject, version, versions[0])
 	}
-	return r, optionErrorf("", "schema registry %s has no subject %s; %s", c.registry.URL(), subject, fixes)
+	return r, optionErrorf("", "schema registry %s has no subject %s; %s%s", c.registry.URL(), subject, fixes, c.recordsHint(ctx, o))
+}
+
+// recordsHint names the records that have subjects of o.Topic under TopicRecordStrategy. It is
+// empty if there are none, or if the registry does not list its subjects.
+func (c *Catalog) recordsHint(ctx context.Context, o Options) string {
+	if o.Topic == "" {
+		return ""
+	}
+	subjects, _ := c.registry.Subjects(ctx, o.Topic+"-")
+	var records []string
+	for _, subject := range subjects {
+		// Another hyphen means a topic with a longer name.
+		if name := subject[len(o.Topic)+1:]; name != "key" && name != "value" && !strings.Contains(name, "-") {
+			records = append(records, name)
+		}
+	}
+	if len(records) == 0 {
+		return ""
+	}
+	return fmt.Sprintf("; with strategy: topic_record, the topic has subjects for record: [%s]", clip.Middle(strings.Join(records, ", "), maxNameBytes))
 }
 
 // history yields the versions of a subject, the newest first. It skips versions that do not parse
