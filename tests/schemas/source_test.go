@@ -200,6 +200,15 @@ operators: {m: {from: in, map: {event: event, cents: cents, city: city}}}
 sinks: {out: {from: m, topic: out}}`, offline.Options{}).
 		run(values(paid(fields{"id": 1, "cents": 5}), sent(fields{"id": 1, "city": "Oslo"}))...).
 		want("out", `{"event":"shop.Paid","cents":5,"city":null}`, `{"event":"shop.Sent","cents":null,"city":"Oslo"}`)
+	refunded := r.avro("in-shop.Refunded", `{"type":"record","name":"shop.Refunded","fields":[{"name":"id","type":"long"},{"name":"cents","type":"long"}]}`)
+	for others, dead := range map[string]int{"error": 1, "skip": 0} {
+		j := r.start("sources: {in: {topic: in, format: avro, on_error: dead_letter, dead_letter: dead, "+
+			"schema: {strategy: topic_record, record: shop.Paid, others: "+others+"}}}\nsinks: {out: {from: in, topic: out}}", offline.Options{}).
+			run(values(refunded(fields{"id": 1, "cents": 2}), paid(fields{"id": 1, "cents": 5}))...)
+		if j.want("out", `{"id":1,"cents":5}`); len(j.Output("dead")) != dead {
+			t.Errorf("others: %s gives %d dead letters", others, len(j.Output("dead")))
+		}
+	}
 }
 
 func TestEnvelopes(t *testing.T) {

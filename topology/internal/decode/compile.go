@@ -26,7 +26,7 @@ func Properties() []verb.Property {
 			Name: "key_format", Enum: schemas.KeyFormats(),
 			Doc: "Format of the keys, which are decoded to text. The default is raw, or the format of the values with envelope: debezium.",
 		},
-		{Name: "key_schema", Form: verb.Section, Keys: schemas.Without(schemas.SourceKeys(), "type_field"), Doc: "Schema of the keys."},
+		{Name: "key_schema", Form: verb.Section, Keys: schemas.SourceKeyKeys(), Doc: "Schema of the keys."},
 		{
 			Name: "envelope", Enum: envelope.Kinds(),
 			Doc: "debezium reads change events as a table of their rows. connect unwraps the {schema, payload} of Kafka Connect's JSON converter.",
@@ -90,7 +90,7 @@ func Compile(r *schemas.Resolver, spec Spec) *Source {
 func (p *part) load(r *schemas.Resolver, of *schemas.Part) *schema.Type {
 	keys := schemas.SourceKeys()
 	if of.Key {
-		keys = schemas.Without(keys, "type_field")
+		keys = schemas.SourceKeyKeys()
 	}
 	options, ok := r.Options(of, keys)
 	if ok && of.Topic == "" && options.Subject == "" && options.File == "" && options.Strategy != serde.RecordStrategy {

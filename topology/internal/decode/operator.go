@@ -2,6 +2,7 @@ package decode
 
 import (
 	"cmp"
+	"errors"
 	"fmt"
 	"slices"
 
@@ -114,7 +115,9 @@ func (o *Operator) Apply(b *record.Batch, r *record.Record) (keep bool, err erro
 func (o *Operator) value(b *record.Batch, r *record.Record) (value []byte, keep bool, err error) {
 	value = r.Value
 	if o.values != nil {
-		if value, err = o.values.Decode(o.decoded[:0], r); err != nil {
+		if value, err = o.values.Decode(o.decoded[:0], r); errors.Is(err, serde.ErrSkipped) {
+			return nil, false, nil
+		} else if err != nil {
 			return nil, false, err
 		}
 		o.decoded = value

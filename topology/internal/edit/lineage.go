@@ -50,15 +50,3 @@ func Describe(made map[string]string, paths ...[]string) (suffix string) {
 	}
 	return suffix
 }
-
-// Replaced returns the meaning of the field at path, and reports whether an edit has replaced that
-// field or an object around it. The meaning of a plain copy is the path of the original.
-func Replaced(made map[string]string, path Path) (means string, replaced bool) {
-	for depth := len(path); depth > 0; depth-- {
-		if note, ok := made[mark+path[:depth].String()]; ok {
-			means = strings.TrimSuffix(strings.TrimPrefix(note, setTo), ")")
-			return strings.Join(append([]string{means}, path[depth:]...), "."), true
-		}
-	}
-	return "", false
-}

@@ -39,7 +39,13 @@ func SourceKeys() []verb.Property {
 	return append(commonKeys(
 		"Version of the subject that expressions are checked against; latest by default.",
 		"Place of the schema ID. With a registry, a source accepts both the prefix and the header. Without one, the default is none, and prefix skips the ID."),
+		verb.Property{Name: "others", Enum: []string{"error", "skip"}, Doc: "What becomes of a record of another type than the source's: a record error (the default), or skip."},
 		verb.Property{Name: "type_field", Doc: "Name of a field that is added to each value. It holds the full name of the record, which tells event types apart."})
+}
+
+// SourceKeyKeys returns the keys of the section key_schema of a source.
+func SourceKeyKeys() []verb.Property {
+	return slices.DeleteFunc(SourceKeys(), func(p verb.Property) bool { return p.Name == "others" || p.Name == "type_field" })
 }
 
 // SinkKeys returns the keys of the section schema of a sink.
@@ -105,6 +111,7 @@ func (r *Resolver) Options(p *Part, keys []verb.Property) (o serde.Options, ok b
 	o = serde.Options{
 		Format: p.Format, Topic: p.Topic, Key: p.Key, Subject: text("subject"), Strategy: text("strategy"),
 		Version: text("version"), File: text("file"), Framing: text("framing"), TypeField: text("type_field"),
+		SkipOthers: text("others") == "skip",
 	}
 	for _, name := range p.Section.Get("record").Items {
 		o.Records = append(o.Records, name.Text)
@@ -118,11 +125,6 @@ func (p *Part) FormatKey() string {
 		return "key_format"
 	}
 	return "format"
-}
-
-// Without returns keys without the one called name.
-func Without(keys []verb.Property, name string) []verb.Property {
-	return slices.DeleteFunc(keys, func(p verb.Property) bool { return p.Name == name })
 }
 
 // Get returns the entry of a section with its path.
