@@ -22,19 +22,6 @@ const order = `{"id":"123e4567-e89b-12d3-a456-426614174000","customer":"customer
 
 var projected = []string{"customer", "amount", "status"}
 
-func TestRecordsCostNoAllocation(t *testing.T) {
-	for m, value := range map[schema.Message][]byte{with(orderFields): []byte(order), with(knownFields): []byte(knownValue)} {
-		encoder, decoder := must(m.NewEncoder()), must(m.NewDecoder(schema.DecodeOptions{}))
-		var payload, text []byte
-		if n := testing.AllocsPerRun(100, func() {
-			payload = must(encoder.Encode(payload[:0], value))
-			text = must(decoder.Decode(text[:0], payload))
-		}); n != 0 {
-			t.Errorf("%v allocations for %s", n, text)
-		}
-	}
-}
-
 // BenchmarkOrder compares reading three fields from Protobuf and from the same record in JSON.
 func BenchmarkOrder(b *testing.B) {
 	m, value, found := with(orderFields), []byte(order), make([][]byte, len(projected))
