@@ -10,7 +10,7 @@ import (
 	"github.com/weirstream/weir/topology"
 )
 
-// The purchase has 15 fields and 440 bytes as JSON.
+// The purchase has 15 fields and 414 bytes as JSON.
 const (
 	purchase = `{"id":81726354,"reference":"123e4567-e89b-12d3-a456-426614174000","customer":"customer-104729",` +
 		`"email":"customer-104729@example.com","status":"PAID","cents":124995,"currency":"EUR","created":"2026-01-31T13:45:00.123Z",` +
