@@ -114,7 +114,7 @@ func (d *document) config(flags *pflag.FlagSet) (*Config, error) {
 	if len(d.faults) > 0 {
 		return c, invalid(d.faults)
 	}
-	c.Warnings = append(d.environmentWarnings(), d.lint(c, nil)...)
+	c.Warnings = d.warnings(c)
 	return c, nil
 }
 

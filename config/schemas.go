@@ -34,7 +34,7 @@ func (c *Config) LoadSchemas(ctx context.Context, logger *slog.Logger) error {
 		return invalid(c.doc.faults)
 	}
 	c.Graph = graph
-	c.Warnings = append(c.doc.environmentWarnings(), c.doc.lint(c, nil)...)
+	c.Warnings = c.doc.warnings(c)
 	return nil
 }
 

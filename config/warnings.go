@@ -10,6 +10,11 @@ import (
 	"github.com/weirstream/weir/topology"
 )
 
+// warnings returns Config.Warnings.
+func (d *document) warnings(c *Config) []Fault {
+	return append(d.environmentWarnings(), d.lint(c, nil)...)
+}
+
 // lint returns the warnings about the expressions of c, in the order of the file. members is
 // topology.LintOptions.Members.
 func (d *document) lint(c *Config, members map[string][]string) []Fault {

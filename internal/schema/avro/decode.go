@@ -150,7 +150,7 @@ func (d *decoder) record(dst []byte, s *step, depth int) []byte {
 			return dst
 		}
 	}
-	return closeWith(append(dst, s.defaults...), '}')
+	return logical.CloseWith(append(dst, s.defaults...), '}')
 }
 
 func (d *decoder) collection(dst []byte, s *step, depth int) []byte {
@@ -171,20 +171,12 @@ func (d *decoder) collection(dst []byte, s *step, depth int) []byte {
 			d.fail(errTooLarge)
 		}
 	}
-	return closeWith(dst, brackets[1])
+	return logical.CloseWith(dst, brackets[1])
 }
 
 func (n *node) isSized() bool { return n.kind == kindString || n.kind == kindBytes }
 
 func (n *node) hasEmptyElements() bool { return n.kind == kindArray && n.element.width == 0 }
-
-// closeWith ends an object or an array whose members are each followed by a comma.
-func closeWith(dst []byte, bracket byte) []byte {
-	if dst[len(dst)-1] == ',' {
-		dst = dst[:len(dst)-1]
-	}
-	return append(dst, bracket)
-}
 
 // annotated appends a value of a logical type.
 func (d *decoder) annotated(dst []byte, s *step) []byte {
@@ -233,7 +225,7 @@ func appendDuration(dst, data []byte) []byte {
 		dst = append(append(append(dst, '"'), name...), '"', ':')
 		dst = append(strconv.AppendUint(dst, uint64(binary.LittleEndian.Uint32(data[4*i:])), 10), ',')
 	}
-	return closeWith(dst, '}')
+	return logical.CloseWith(dst, '}')
 }
 
 // skip steps over a value. It checks the structure and the limits, but not the content.

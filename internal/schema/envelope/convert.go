@@ -1,7 +1,6 @@
 package envelope
 
 import (
-	"bytes"
 	"errors"
 	"fmt"
 
@@ -59,7 +58,7 @@ func (c *converter) convert(dst, value []byte) ([]byte, error) {
 		dst, err = c.member(dst, name, member)
 		return err
 	})
-	return closeWith(dst, '}'), err
+	return logical.CloseWith(dst, '}'), err
 }
 
 // member appends a member of a struct or a map, and a comma.
@@ -93,7 +92,7 @@ func (c *converter) array(dst, value []byte) ([]byte, error) {
 		dst = append(dst, ',')
 		return err
 	})
-	return closeWith(dst, ']'), err
+	return logical.CloseWith(dst, ']'), err
 }
 
 // pair converts an entry of a map whose keys are not strings. Connect writes it as [key, value].
@@ -107,7 +106,7 @@ func (c *converter) pair(dst, entry []byte) ([]byte, error) {
 		dst, next = append(dst, ','), c.element
 		return err
 	})
-	return closeWith(dst, ']'), err
+	return logical.CloseWith(dst, ']'), err
 }
 
 func (c *converter) appendTime(dst, value []byte) ([]byte, error) {
@@ -121,11 +120,6 @@ func (c *converter) appendTime(dst, value []byte) ([]byte, error) {
 	}
 	count, err := logical.ParseTimestamp(value, c.scale)
 	return logical.AppendTimestamp(dst, count, c.scale), err
-}
-
-// closeWith ends an object or an array whose members are each followed by a comma.
-func closeWith(dst []byte, bracket byte) []byte {
-	return append(bytes.TrimSuffix(dst, []byte{','}), bracket)
 }
 
 // fieldError is an error within the field at path.

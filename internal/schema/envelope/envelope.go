@@ -9,6 +9,7 @@ import (
 	"strings"
 
 	"github.com/weirstream/weir/internal/schema"
+	"github.com/weirstream/weir/internal/schema/logical"
 	"github.com/weirstream/weir/topology/lazyjson"
 )
 
@@ -121,7 +122,7 @@ func (u *Unwrapper) appendRow(dst, row []byte, c *converter) ([]byte, error) {
 		dst, err = c.member(dst, name, value)
 		return err
 	})
-	return closeWith(dst, '}'), err
+	return logical.CloseWith(dst, '}'), err
 }
 
 // Key appends the JSON of a key to dst, without the envelope of Connect if it has one. A connector

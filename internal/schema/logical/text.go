@@ -125,3 +125,11 @@ func ParseUUID(value []byte) (id [16]byte, err error) {
 	}
 	return id, nil
 }
+
+// CloseWith ends an object or an array whose members are each followed by a comma.
+func CloseWith(dst []byte, bracket byte) []byte {
+	if last := len(dst) - 1; dst[last] == ',' {
+		dst = dst[:last]
+	}
+	return append(dst, bracket)
+}

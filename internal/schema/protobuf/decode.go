@@ -91,15 +91,7 @@ func (d *decoder) record(dst []byte, p *plan, slots []slot, depth int) (_ []byte
 		}
 		dst = append(dst, ',')
 	}
-	return closeWith(dst, '}'), nil
-}
-
-// closeWith ends an object or an array. The bracket replaces the comma after the last value.
-func closeWith(dst []byte, bracket byte) []byte {
-	if last := len(dst) - 1; dst[last] == ',' {
-		dst = dst[:last]
-	}
-	return append(dst, bracket)
+	return logical.CloseWith(dst, '}'), nil
 }
 
 func (d *decoder) field(dst []byte, f *field, s *slot, depth int) ([]byte, error) {
@@ -154,7 +146,7 @@ func (d *decoder) array(dst []byte, f *field, at part, depth int) (_ []byte, err
 			return nil, errTooLarge
 		}
 	}
-	return closeWith(dst, ']'), nil
+	return logical.CloseWith(dst, ']'), nil
 }
 
 func (d *decoder) packed(dst []byte, f *field, data []byte) ([]byte, error) {
@@ -193,7 +185,7 @@ func (d *decoder) object(dst []byte, p *plan, at part, depth int) (_ []byte, err
 		}
 	}
 	d.entries = d.entries[:base]
-	return closeWith(dst, '}'), nil
+	return logical.CloseWith(dst, '}'), nil
 }
 
 func (d *decoder) entry(dst []byte, key, value *field, e entry, depth int) (_ []byte, err error) {

@@ -10,13 +10,14 @@ import (
 
 	"github.com/weirstream/weir/internal/schema"
 	"github.com/weirstream/weir/internal/schema/envelope"
+	"github.com/weirstream/weir/internal/schema/logical"
 	"github.com/weirstream/weir/internal/schema/serde"
 	"github.com/weirstream/weir/topology/internal/schemas"
 	"github.com/weirstream/weir/topology/verb"
 )
 
 // maxScale bounds the scale of a decimal. A negative scale, as Oracle has, appends zeros.
-const maxScale = 100
+const maxScale = logical.MaxDigits
 
 // Properties returns the keys of a source that Compile reads.
 func Properties() []verb.Property {

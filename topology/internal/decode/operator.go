@@ -138,16 +138,21 @@ func (o *Operator) value(b *record.Batch, r *record.Record) (value []byte, keep 
 // key returns the text of r's key, or nil for null.
 func (o *Operator) key(b *record.Batch, r *record.Record) ([]byte, error) {
 	v, err := o.keyValue(r)
-	switch {
-	case err != nil, v.IsNull():
+	if err != nil || v.IsNull() {
 		return nil, err
-	case v.Kind() == row.IsString:
-		return format.Copy(b, v.Text()), nil
 	}
-	if o.canonical, err = v.AppendCanonical(o.canonical[:0]); err != nil {
+	if o.canonical, err = appendKeyText(o.canonical[:0], v); err != nil {
 		return nil, err
 	}
 	return format.Copy(b, o.canonical), nil
+}
+
+// appendKeyText appends the text of a key that is not null: a string itself, or canonical JSON.
+func appendKeyText(dst []byte, v row.Value) ([]byte, error) {
+	if v.Kind() == row.IsString {
+		return append(dst, v.Text()...), nil
+	}
+	return v.AppendCanonical(dst)
 }
 
 func (o *Operator) keyValue(r *record.Record) (row.Value, error) {

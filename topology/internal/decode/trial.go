@@ -25,11 +25,8 @@ func KeyText(json []byte) ([]byte, error) {
 		return nil, err
 	}
 	v, err := row.FromJSON(onlyMember(text))
-	switch {
-	case err != nil, v.IsNull():
+	if err != nil || v.IsNull() {
 		return nil, err
-	case v.Kind() == row.IsString:
-		return append([]byte{}, v.Text()...), nil
 	}
-	return v.AppendCanonical(nil)
+	return appendKeyText([]byte{}, v)
 }

@@ -183,12 +183,11 @@ func (p *part) derivable(r *schemas.Resolver, t *schema.Type) *schema.Type {
 		t = &schema.Type{Kind: schema.String}
 	}
 	if t.Kind != schema.Any && t.Kind != schema.Record && p.options.Format == serde.Protobuf {
-		name := map[bool]string{true: "key", false: "value"}[p.Key]
-		t = &schema.Type{Kind: schema.Record, Fields: []schema.Field{{Name: name, Type: t}}}
 		if !p.Key {
 			r.Errorf(p.Section, "a Protobuf message needs named fields, expected a map such as {value: value} before the sink")
 			return nil
 		}
+		t = &schema.Type{Kind: schema.Record, Fields: []schema.Field{{Name: "key", Type: t}}}
 	}
 	// Registries do not compare scales, so a guess that is corrected later would corrupt amounts.
 	if entries := unscaledDecimals("", t); entries != nil && p.options.Format == serde.Avro {

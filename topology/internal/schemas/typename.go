@@ -8,11 +8,12 @@ import (
 	"strings"
 
 	"github.com/weirstream/weir/internal/schema"
+	"github.com/weirstream/weir/internal/schema/logical"
 	"github.com/weirstream/weir/topology/internal/args"
 )
 
 // maxPrecision is the number of digits that a decimal of Weir may have on both sides of the point.
-const maxPrecision = 200
+const maxPrecision = 2 * logical.MaxDigits
 
 // simpleTypes are the type names without parameters.
 func simpleTypes() map[string]schema.Type {
