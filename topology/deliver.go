@@ -58,7 +58,7 @@ func (c *compilation) delivery(path string, given verb.Arg, sink *SinkNode) *Del
 		}
 	}
 	if sink.encoding.HasSchema() {
-		compiler.Errorf(given, "Weir does not deliver records with schemas, expected a second sink with format: json")
+		compiler.Errorf(given, "Weir does not deliver records with schemas; move deliver to a second sink with format: json")
 	}
 	for _, other := range c.graph.Delivering() {
 		if other.Topic == sink.Topic {

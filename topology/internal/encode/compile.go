@@ -191,7 +191,7 @@ func (p *part) derivable(r *schemas.Resolver, t *schema.Type) *schema.Type {
 	}
 	// Registries do not compare scales, so a guess that is corrected later would corrupt amounts.
 	if entries := unscaledDecimals("", t); entries != nil && p.options.Format == serde.Avro {
-		r.Errorf(p.Section, "an Avro decimal needs a precision and a scale, expected fields: {%s} or the like here", strings.Join(entries, ", "))
+		r.Errorf(p.Section, "an Avro decimal needs a precision and a scale; give them in this section, as in fields: {%s}", strings.Join(entries, ", "))
 		return nil
 	}
 	return t
