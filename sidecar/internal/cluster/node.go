@@ -3,7 +3,6 @@ package cluster
 import (
 	"context"
 	"errors"
-	"fmt"
 	"log/slog"
 	"slices"
 	"time"
@@ -69,36 +68,6 @@ type Node struct {
 	ended chan error
 }
 
-// Join opens the peer port and the Raft log.
-func Join(o Options) (*Node, error) {
-	s := o.Settings.Cluster
-	c := &Node{opts: o, settings: s, coordinated: -1, removing: make(chan struct{}, 1), ended: make(chan error, 1)}
-	pipeline, err := pipelineDigest(o.Settings)
-	if err != nil {
-		return nil, err
-	}
-	port, err := peer.Listen(peer.Options{
-		Listen: s.Listen, Advertise: s.Advertise, Job: o.Settings.Job, Instance: o.Settings.Instance, Build: o.Settings.Version,
-		Pipeline: pipeline, TLS: s.TLS, Plaintext: s.Plaintext, Logger: o.Settings.Logger, Refused: c.refused.add,
-	})
-	if err != nil {
-		return nil, fmt.Errorf("cluster.listen: %w", err)
-	}
-	node, err := raftcoord.Open(raftcoord.Options{
-		Job: o.Settings.Job, Peer: port, Dir: s.Dir, Peers: s.Peers, DNS: s.DNS, Expect: s.Expect,
-		Heartbeat: s.Heartbeat, Election: s.Election, Lease: s.Lease, Logger: o.Settings.Logger,
-	})
-	if err != nil {
-		return nil, errors.Join(fmt.Errorf("cluster.dir: %w", err), port.Close())
-	}
-	c.port, c.raft = port, node
-	c.registry, c.links, c.follower = newRegistry(s.MemberTimeout, c.has, o.Settings.Logger), newLinks(port), newFollower(c)
-	c.registry.pipeline = pipeline
-	port.Handle(peer.KindControl, c.registry.serve)
-	port.Handle(peer.KindExchange, c.links.offer)
-	return c, nil
-}
-
 // Run takes part in the cluster until a graceful shutdown completes, ctx ends, or a final error
 // occurs. It calls coordinate whenever this instance becomes the leader. After a graceful shutdown
 // it returns a description of the outcome and no error.
@@ -143,59 +112,6 @@ var errNobodyCoordinates = errors.New("no instance coordinates the job, because 
 // undrained ends a stop of this instance while nobody could take its work over.
 func (c *Node) undrained() error {
 	return &failure.StopError{Cause: errNobodyCoordinates, Checkpoint: c.raft.State().Committed}
-}
-
-// lead coordinates the job while this instance leads. When a stop has drained it, or has met with a failure, it returns for another
-// instance to take over, which the follower waits for; where it is called again nobody has.
-func (c *Node) lead(ctx context.Context, coordinate func(context.Context) error) error {
-	switch {
-	case c.drained:
-		c.end(gracefulStop(EndingDrained))
-		return nil
-	case c.unfinished != nil:
-		c.end(c.unfinished)
-		return c.unfinished
-	}
-	c.registry.open(ctx)
-	defer c.registry.close()
-	if err := c.transferIfExcluded(ctx); err != nil {
-		return err
-	}
-	err := coordinate(ctx)
-	if ctx.Err() != nil {
-		c.log().Info("this instance no longer coordinates the job", "because", context.Cause(ctx))
-		return context.Cause(ctx)
-	}
-	if err == nil {
-		c.drained = true
-		return nil
-	}
-	if errors.Is(err, errStepDown) {
-		return err
-	}
-	if errors.Is(err, raftcoord.ErrNotLeader) || errors.Is(err, raftcoord.ErrUncertain) {
-		return err // the end of ctx is on its way: at a stop the others may be gone already
-	}
-	if c.opts.Shutdown.Requested() && !failure.IsFinal(err) {
-		c.unfinished = err
-		return err
-	}
-	// An instance that is older than the last checkpoint ends alone: newer ones can go on.
-	lost := (*failure.LostCheckpointError)(nil)
-	if alone := failure.IsLocal(err) || errors.As(err, &lost) && lost.OtherVersion(); failure.NeedsIntervention(err) && !alone {
-		c.registry.endJob(failure.ToFault(c.opts.Settings.Instance, err))
-	}
-	c.end(err)
-	return err
-}
-
-// expected are the other instances that should be there when this one begins its next attempt.
-func (c *Node) expected() []string {
-	var servers []string
-	for _, s := range c.raft.Status().Servers {
-		servers = append(servers, s.Instance)
-	}
-	return expectedMembers(c.port.Instance(), c.coordinated, c.raft.State(), servers)
 }
 
 // has says whether an instance is in the cluster.

@@ -1,0 +1,62 @@
+package cluster
+
+import (
+	"context"
+	"errors"
+
+	"github.com/weirstream/weir/raftcoord"
+	"github.com/weirstream/weir/sidecar/internal/failure"
+)
+
+// lead coordinates the job while this instance leads. When a stop has drained it, or has met with a failure, it returns for another
+// instance to take over, which the follower waits for; where it is called again nobody has.
+func (c *Node) lead(ctx context.Context, coordinate func(context.Context) error) error {
+	switch {
+	case c.drained:
+		c.end(gracefulStop(EndingDrained))
+		return nil
+	case c.unfinished != nil:
+		c.end(c.unfinished)
+		return c.unfinished
+	}
+	c.registry.open(ctx)
+	defer c.registry.close()
+	if err := c.transferIfExcluded(ctx); err != nil {
+		return err
+	}
+	err := coordinate(ctx)
+	if ctx.Err() != nil {
+		c.log().Info("this instance no longer coordinates the job", "because", context.Cause(ctx))
+		return context.Cause(ctx)
+	}
+	if err == nil {
+		c.drained = true
+		return nil
+	}
+	if errors.Is(err, errStepDown) {
+		return err
+	}
+	if errors.Is(err, raftcoord.ErrNotLeader) || errors.Is(err, raftcoord.ErrUncertain) {
+		return err // the end of ctx is on its way: at a stop the others may be gone already
+	}
+	if c.opts.Shutdown.Requested() && !failure.IsFinal(err) {
+		c.unfinished = err
+		return err
+	}
+	// An instance that is older than the last checkpoint ends alone: newer ones can go on.
+	lost := (*failure.LostCheckpointError)(nil)
+	if alone := failure.IsLocal(err) || errors.As(err, &lost) && lost.OtherVersion(); failure.NeedsIntervention(err) && !alone {
+		c.registry.endJob(failure.ToFault(c.opts.Settings.Instance, err))
+	}
+	c.end(err)
+	return err
+}
+
+// expected are the other instances that should be there when this one begins its next attempt.
+func (c *Node) expected() []string {
+	var servers []string
+	for _, s := range c.raft.Status().Servers {
+		servers = append(servers, s.Instance)
+	}
+	return expectedMembers(c.port.Instance(), c.coordinated, c.raft.State(), servers)
+}
