@@ -2,7 +2,7 @@
 version: "2"
 
 run:
-  build-tags: [integration, failpoint, sdk]
+  build-tags: [integration, failpoint, sdk, deploy]
   timeout: 60m # .ci/run gives it the lowest priority
 
 linters:

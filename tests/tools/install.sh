@@ -1,0 +1,88 @@
+#!/usr/bin/env bash
+# Prints the path of each program named, and installs it first if necessary.
+#
+#   tests/tools/install.sh helm kubectl
+#
+# With micromamba, a pinned version from conda-forge goes into the cache. Without micromamba, the
+# program must be on the PATH. Chromium and Prometheus come from the PATH or from Debian.
+#
+# Environment: WEIR_CACHE is the directory of downloads (default: .cache in the project).
+set -euo pipefail
+
+here=$(cd "$(dirname "${BASH_SOURCE[0]}")" && pwd)
+cache=${WEIR_CACHE:-$here/../../.cache}
+mkdir -p "$cache/tools"
+tools=$(cd "$cache/tools" && pwd)
+
+fail() {
+	echo "install.sh: $*" >&2
+	exit 1
+}
+
+# from_conda PROGRAM PACKAGE VERSION
+from_conda() {
+	local prefix=$tools/$2-$3
+	if [ ! -e "$prefix.done" ] && ! command -v micromamba >/dev/null; then
+		command -v "$1" || fail "$1 is missing: put it on the PATH, or install micromamba"
+		return
+	fi
+	(
+		flock 9
+		[ -e "$prefix.done" ] && exit
+		echo "install.sh: installing $2 $3" >&2
+		rm -rf "$prefix"
+		micromamba create --quiet --yes --prefix "$prefix" --override-channels --channel conda-forge "$2=$3" >&2
+		touch "$prefix.done"
+	) 9>"$tools/conda.lock"
+	echo "$prefix/bin/$1"
+}
+
+# from_debian PROGRAM PACKAGE unpacks one package. Installing it would start its server.
+from_debian() {
+	local prefix=$tools/debian-$2
+	command -v "$1" && return
+	command -v apt-get >/dev/null || fail "$1 is missing: put it on the PATH"
+	(
+		flock 9
+		[ -e "$prefix.done" ] && exit
+		echo "install.sh: unpacking Debian's $2" >&2
+		rm -rf "$prefix" && mkdir "$prefix" && cd "$prefix"
+		{ apt-get download -q "$2" || { apt-get update -q && apt-get download -q "$2"; }; } >&2
+		dpkg-deb --extract ./*.deb . && rm ./*.deb
+		touch "$prefix.done"
+	) 9>"$tools/debian.lock"
+	echo "$prefix/usr/bin/$1"
+}
+
+browser() {
+	command -v chromium || command -v chromium-browser || command -v google-chrome
+}
+
+chromium_path() {
+	browser && return
+	[ "$(id -u)" = 0 ] && command -v apt-get >/dev/null || fail "chromium is missing: put it on the PATH"
+	(
+		flock 9
+		browser >/dev/null && exit
+		echo "install.sh: installing Debian's chromium" >&2
+		{ apt-get update -q && apt-get install -y -q --no-install-recommends chromium fonts-dejavu-core; } >&2
+	) 9>"$tools/debian.lock"
+	browser
+}
+
+for program; do
+	case $program in
+	actionlint) from_conda "$program" actionlint 1.7.12 ;;
+	chromium) chromium_path ;;
+	crane) from_conda "$program" crane 0.21.6 ;;
+	docker-compose) from_conda "$program" docker-compose 5.5.1 ;;
+	etcd) from_conda "$program" etcd 3.4.16 ;;
+	goreleaser) from_conda "$program" goreleaser 2.11.2 ;;
+	helm) from_conda "$program" kubernetes-helm 4.2.0 ;;
+	kube-apiserver | kube-controller-manager) from_conda "$program" kubernetes-server 1.34.3 ;;
+	kubectl) from_conda "$program" kubernetes-client 1.34.3 ;;
+	prometheus | promtool) from_debian "$program" prometheus ;;
+	syft) from_conda "$program" syft 1.44.0 ;;
+	*) fail "unknown program $program: add it to tests/tools/install.sh" ;;
+	esac
+done
