@@ -46,7 +46,10 @@ type Status struct {
 	// Time is when the picture was taken.
 	Time time.Time `json:"time"`
 	Identity
-	State State `json:"state"`
+	// Revision is a short digest of the pipeline that the job runs. It is absent while an instance of
+	// a cluster knows no coordinator, and under a coordinator whose version does not report it.
+	Revision string `json:"revision,omitempty"`
+	State    State  `json:"state"`
 	// Reason says why the job failed, or what it waits for; empty where there is nothing to say.
 	Reason string `json:"reason,omitempty"`
 	// Attempt is the number of the present run of the job, from one restore to the next.
@@ -135,6 +138,9 @@ type Member struct {
 	Instance string `json:"instance"`
 	Address  string `json:"address"`
 	Role     Role   `json:"role"`
+	// Revision is a short digest of the instance's pipeline. Version is that of its binary.
+	Revision string `json:"revision,omitempty"`
+	Version  string `json:"version,omitempty"`
 	// Since is when the attempt began that it takes part in, or a spare was connected.
 	Since time.Time `json:"since,omitzero"`
 	// Subtasks are those that it runs in the present attempt; Partitions what they read, by source, and KeyGroups how many key

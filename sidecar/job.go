@@ -29,6 +29,8 @@ type Job struct {
 	started  time.Time
 	stop     chan struct{}
 	stopOnce sync.Once
+	// revision is that of this instance's pipeline.
+	revision string
 	// view is noPeers until the instance has joined a cluster.
 	view atomic.Pointer[peerView]
 	// ending is the outcome of a graceful shutdown.
@@ -64,6 +66,7 @@ func New(s Settings) *Job {
 		settings: &s, metrics: admin.NewMetrics(), status: status.NewTracker(s.Logger), writes: storeio.NewWrites(&s),
 		watchdog: process.NewWatchdog(), shutdown: j.stop,
 	}
+	j.revision, _ = Revision(s) // Run reports a pipeline that cannot be planned
 	j.setPeers(noPeers{})
 	return j
 }

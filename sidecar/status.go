@@ -11,12 +11,22 @@ import (
 	"github.com/weirstream/weir/sidecar/internal/failure"
 	"github.com/weirstream/weir/sidecar/internal/plans"
 	"github.com/weirstream/weir/sidecar/internal/process"
+	"github.com/weirstream/weir/sidecar/internal/revision"
 	"github.com/weirstream/weir/sidecar/internal/settings"
 	"github.com/weirstream/weir/txsink"
 )
 
+// Revision returns the revision of the pipeline in s, as the status shows it. It does not use Kafka.
+func Revision(s Settings) (string, error) { return revision.Of(&s) }
+
 // Status implements admin.Job: the whole job, as far as this instance knows of the others.
-func (j *Job) Status() admin.Status { return j.peers().JobStatus(j.Own) }
+func (j *Job) Status() admin.Status {
+	s := j.peers().JobStatus(j.Own)
+	if j.settings.Cluster != nil && len(s.Members) == 0 {
+		s.Revision = "" // the job may run another pipeline than this instance has
+	}
+	return s
+}
 
 // Cluster implements admin.Group.
 func (j *Job) Cluster() (admin.Cluster, bool) { return j.peers().Describe() }
@@ -36,7 +46,7 @@ func (j *Job) Own() admin.Status {
 		Identity: admin.Identity{
 			Job: j.settings.Job, Instance: j.settings.Instance, Version: j.settings.Version, Guarantee: guarantee(j.settings),
 		},
-		Started: j.started, Warnings: append(j.settings.Graph.SchemaProblems(), j.settings.Graph.UnseenFields()...),
+		Revision: j.revision, Started: j.started, Warnings: append(j.settings.Graph.SchemaProblems(), j.settings.Graph.UnseenFields()...),
 	}
 	if j.settings.ExactlyOnce() {
 		s.TransactionTimeoutSeconds = j.settings.Timeouts.Transaction.Seconds()

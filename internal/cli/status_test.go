@@ -100,15 +100,17 @@ func TestStatusOfAJobOfSeveralInstances(t *testing.T) {
 	s.Members = []admin.Member{
 		{Instance: "weir-0", Address: "a:1", Role: admin.RoleCoordinator, Subtasks: []int{0}, Partitions: map[string][]int32{"views": {0}}, KeyGroups: 64},
 		{Instance: "weir-1", Address: "b:1", Role: admin.RoleWorker, Subtasks: []int{1}, Partitions: map[string][]int32{"views": {1}}, KeyGroups: 64},
-		{Instance: "weir-2", Address: "c:1", Role: admin.RoleSpare, LeftOut: "restart it"},
+		{Instance: "weir-2", Address: "c:1", Role: admin.RoleSpare, LeftOut: "restart it", Revision: "5e1f", Version: "1.1"},
 	}
+	s.Revision, s.Members[0].Revision, s.Members[0].Version = "9a0c", "9a0c", "1.0"
 	_, got, _ := weir(t, "status", "--address", answering(t, s))
 	for _, want := range []string{
 		"42 in barrier for 20ms, acknowledged by 1 of 2 subtasks, waiting for weir-1",
-		"INSTANCE ROLE ADDRESS SUBTASKS PARTITIONS KEY GROUPS RECORDS",
-		"weir-0 coordinator a:1 0 1 64 1,000",
-		"weir-1 worker b:1 1 1 64 500",
-		"weir-2 spare c:1 none 0 0 0",
+		"INSTANCE ROLE ADDRESS SUBTASKS PARTITIONS KEY GROUPS RECORDS REVISION VERSION",
+		"revision 9a0c",
+		"weir-0 coordinator a:1 0 1 64 1,000 9a0c 1.0",
+		"weir-1 worker b:1 1 1 64 500 ? ?",
+		"weir-2 spare c:1 none 0 0 0 5e1f 1.1",
 		"excluded weir-2: restart it",
 	} {
 		if !strings.Contains(squeezed(got), "\n"+want+"\n") {

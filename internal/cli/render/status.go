@@ -24,6 +24,9 @@ func Status(w io.Writer, sc Screen, s admin.Status, before *admin.Status) error 
 	}
 	line("job", "%s, %s, instance %s, weir %s", s.Job, cmp.Or(s.Guarantee, "no guarantee given"), s.Instance, s.Version)
 	line("state", "%s%s, up %s %s", sc.Paint(stateColor(s.State), string(s.State)), attemptText(s), age(s, s.Started), because(s))
+	if s.Revision != "" {
+		line("revision", "%s", s.Revision)
+	}
 	line("checkpoint", "%s", checkpointText(s))
 	for _, p := range s.Checkpoints.InProgress {
 		line("", "%d in %s for %s, acknowledged by %d of %d subtasks%s%s", p.ID, p.Phase, age(s, p.Since), len(p.Acknowledged), len(s.Subtasks),
@@ -154,7 +157,7 @@ func waitedFor(s admin.Status, p admin.InProgress) string {
 
 // memberRows lists the instances of a job of several.
 func memberRows(s admin.Status) [][]string {
-	rows := [][]string{{"INSTANCE", "ROLE", "ADDRESS", "SUBTASKS", "PARTITIONS", "KEY GROUPS", "RECORDS"}}
+	rows := [][]string{{"INSTANCE", "ROLE", "ADDRESS", "SUBTASKS", "PARTITIONS", "KEY GROUPS", "RECORDS", "REVISION", "VERSION"}}
 	for _, m := range s.Members {
 		var partitions int
 		var records int64
@@ -168,7 +171,7 @@ func memberRows(s admin.Status) [][]string {
 		}
 		subtasks := strings.Trim(fmt.Sprint(m.Subtasks), "[]")
 		rows = append(rows, []string{m.Instance, string(m.Role), m.Address, cmp.Or(subtasks, "none"), humanize.Comma(int64(partitions)),
-			humanize.Comma(int64(m.KeyGroups)), humanize.Comma(records)})
+			humanize.Comma(int64(m.KeyGroups)), humanize.Comma(records), cmp.Or(m.Revision, "?"), cmp.Or(m.Version, "?")})
 	}
 	return rows
 }

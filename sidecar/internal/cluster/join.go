@@ -6,13 +6,14 @@ import (
 
 	"github.com/weirstream/weir/internal/peer"
 	"github.com/weirstream/weir/raftcoord"
+	"github.com/weirstream/weir/sidecar/internal/revision"
 )
 
 // Join opens the peer port and the Raft log.
 func Join(o Options) (*Node, error) {
 	s := o.Settings.Cluster
 	c := &Node{opts: o, settings: s, coordinated: -1, removing: make(chan struct{}, 1), ended: make(chan error, 1)}
-	pipeline, err := pipelineDigest(o.Settings)
+	pipeline, err := revision.Digest(o.Settings)
 	if err != nil {
 		return nil, err
 	}

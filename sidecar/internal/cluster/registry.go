@@ -12,6 +12,7 @@ import (
 
 	"github.com/weirstream/weir/internal/peer"
 	"github.com/weirstream/weir/sidecar/control"
+	"github.com/weirstream/weir/sidecar/internal/revision"
 )
 
 // registry holds the instances that are connected to this one while it coordinates.
@@ -72,6 +73,7 @@ func (r *registry) serve(c *peer.Conn) {
 	}
 	m := newRemote(hello.Instance, hello.Address, control.NewConn(c, r.silence))
 	m.changed, m.other, m.level = r.announce, hello.Pipeline != r.pipeline, hello.Level
+	m.revision, m.version = revision.Short(hello.Pipeline), hello.Build
 	r.blocklist.connected(m.id, hello.Process)
 	r.add(m)
 	err := m.serve(ctx)

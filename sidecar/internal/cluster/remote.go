@@ -23,8 +23,9 @@ type remote struct {
 	// other says that the instance has another pipeline than this one; told is for saying so once.
 	other bool
 	told  sync.Once
-	// level is that of its hello.
-	level int
+	// level, revision and version are from its hello.
+	level             int
+	revision, version string
 	// changed is called when the instance wants to leave.
 	changed func()
 	// cancel ends the connection, done is closed when it has ended, with cause set.

@@ -35,14 +35,21 @@ func (c *Node) Peers(coordinates bool) *admin.Peers {
 
 // fillOthers adds the members of the current attempt, their work, and the spare instances.
 func (c *Node) fillOthers(s *admin.Status, members []admin.Member) {
-	s.Members = append(s.Members, members...)
+	s.Members = members
+	for i := range s.Members {
+		s.Members[i].Revision = s.Revision
+	}
+	s.Members[0].Version = s.Version
 	all, _ := c.registry.present()
 	for _, m := range all {
-		if slices.ContainsFunc(members, func(in admin.Member) bool { return in.Instance == m.id }) {
+		if i := slices.IndexFunc(members, func(in admin.Member) bool { return in.Instance == m.id }); i >= 0 {
+			s.Members[i].Revision, s.Members[i].Version = m.revision, m.version
 			m.fill(s)
 			continue
 		}
-		spare := admin.Member{Instance: m.id, Address: m.address, Role: admin.RoleSpare, Since: m.since, Subtasks: []int{}}
+		spare := admin.Member{
+			Instance: m.id, Address: m.address, Role: admin.RoleSpare, Revision: m.revision, Version: m.version, Since: m.since, Subtasks: []int{},
+		}
 		if m.other {
 			spare.LeftOut = otherPipelineReason(c.opts.Settings.Instance)
 		} else {

@@ -1,4 +1,4 @@
-package cluster
+package revision
 
 import (
 	"testing"
@@ -25,7 +25,7 @@ func TestPipelinesThatDoNotFit(t *testing.T) {
 		}
 		s := &settings.Settings{Job: "j", Graph: g, Ledger: c.ledger}
 		s.Checkpoint.Transactions = 3
-		digest, err := pipelineDigest(s)
+		digest, err := Of(s)
 		if err != nil {
 			t.Fatal(err)
 		}
