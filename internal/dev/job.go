@@ -61,8 +61,6 @@ type job struct {
 	broker   *embedded.Broker
 	instance *instance.Instance
 	log      string
-	// address is that of the instance's HTTP API. It is empty until the instance has logged it.
-	address string
 }
 
 // runJob runs an instance in dir until it has committed all input, and returns its warnings.
@@ -113,7 +111,7 @@ func (j *job) await(ctx context.Context) ([]string, error) {
 		}
 		// The query fails if the instance is exiting, and Exited then delivers the cause.
 		var status Status
-		if status, statusErr = j.Status(ctx, j.address); statusErr == nil && status.Running {
+		if status, statusErr = j.Status(ctx, j.instance.Address()); statusErr == nil && status.Running {
 			return status.Warnings, nil
 		}
 	}
@@ -128,17 +126,11 @@ func (j *job) consumed() bool {
 	return true
 }
 
-// loggedAddress matches the log attribute with the address of the HTTP API.
-var loggedAddress = regexp.MustCompile(` address=http://(127\.0\.0\.1:\d+)\s`)
-
 // finished reports whether the instance has logged that the results of the last watermark are
-// committed. It also stores the address of the HTTP API.
+// committed.
 func (j *job) finished() bool {
 	log, _ := os.ReadFile(j.log) // the next tick tries again
-	if m := loggedAddress.FindSubmatch(log); m != nil {
-		j.address = string(m[1])
-	}
-	return j.address != "" && bytes.Contains(log, []byte(` msg="`+bounded.Finished+`"`))
+	return j.instance.Address() != "" && bytes.Contains(log, []byte(` msg="`+bounded.Finished+`"`))
 }
 
 // namedRecord matches the offset, topic and partition of a record in a job's error message.

@@ -5,9 +5,11 @@ import (
 	"bytes"
 	"errors"
 	"fmt"
+	"io"
 	"os"
 	"os/exec"
 	"slices"
+	"sync/atomic"
 	"syscall"
 	"time"
 )
@@ -18,7 +20,9 @@ type Instance struct {
 	command []string
 	env     []string
 	log     *os.File
-	process *exec.Cmd
+	// logStart is the offset in log at which the output of the process started last begins.
+	logStart atomic.Int64
+	process  *exec.Cmd
 	// exited delivers how the process ended, once; it is nil while there is none.
 	exited chan error
 }
@@ -37,6 +41,11 @@ func (i *Instance) Close() error { return i.log.Close() }
 
 // Start starts the process. None may be running. env is added to its environment for this time only.
 func (i *Instance) Start(env ...string) error {
+	end, err := i.log.Seek(0, io.SeekCurrent)
+	if err != nil {
+		return fmt.Errorf("log of the instance: %w", err)
+	}
+	i.logStart.Store(end)
 	i.process = exec.Command(i.command[0], i.command[1:]...) //nolint:noctx // its life is ended by Stop and Kill
 	i.process.Env, i.process.Stdout, i.process.Stderr = slices.Concat(i.env, env), i.log, i.log
 	i.process.SysProcAttr = ofItsOwnGroup()
