@@ -21,9 +21,10 @@ func newDemo() *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "demo",
 		Short: "See a job survive being killed, and the proof that nothing is lost or duplicated",
-		Long: `Generates page views, runs a pipeline on them in a process that is killed with SIGKILL every few seconds, and
-compares what a read_committed reader sees with a plain fold over the input. Nothing else is needed: broker and
-views are inside this process, unless --brokers names a cluster.`,
+		Long: `Generates page views and orders, and runs a pipeline with aggregates, a join and a window on them. The job's process
+is killed with SIGKILL every few seconds. A checker compares what a read_committed reader sees with a plain fold
+over the input. The demo prints the address of the job's web page. It uses an embedded broker, unless --brokers
+names a cluster.`,
 		Example: `  weir demo
   weir demo --duration 20s --rate 10000 --kill-every 2s
   weir demo --brokers localhost:9092`,
@@ -66,7 +67,11 @@ func runDemo(cmd *cobra.Command, o demo.Options) error {
 	defer stop()
 	r, err := demo.Run(ctx, o)
 	if r.Verdict.Input > 0 {
-		fmt.Fprintf(o.Out, "\n%v\n%d times the process was killed with SIGKILL\n", r.Verdict, r.Kills)
+		fmt.Fprintf(o.Out, "\n%v\n", r.Verdict)
+		if r.Sales.Windows > 0 {
+			fmt.Fprintln(o.Out, r.Sales)
+		}
+		fmt.Fprintf(o.Out, "%d times the process was killed with SIGKILL\n", r.Kills)
 	}
 	if r.Dir != "" {
 		fmt.Fprintf(o.Out, "pipeline file, checkpoints and log: %s\n", r.Dir)
@@ -74,7 +79,7 @@ func runDemo(cmd *cobra.Command, o demo.Options) error {
 	if ctx.Err() != nil {
 		return errors.Join(errInterrupted, err)
 	}
-	if err == nil && !r.Verdict.OK() {
+	if err == nil && !r.OK() {
 		err = errors.New("the results are wrong")
 	}
 	return err

@@ -38,6 +38,7 @@ func TestDemoProvesExactlyOnce(t *testing.T) {
 	t.Setenv(asCommand, "1")
 	status, out, errOut := weir(t, "demo", "--duration", "6s", "--kill-every", "1200ms", "--rate", "3000")
 	if status != exitFine || !strings.Contains(out, "exactly once: ") || !strings.Contains(out, " 0 lost, 0 duplicated") ||
+		!strings.Contains(out, " windows, 0 lost, 0 duplicated, 0 wrong") || !strings.HasPrefix(out, "watch the job at http://127.0.0.1:") ||
 		strings.Contains(out, "\n0 times the process") {
 		t.Errorf("status %d\n%s%s", status, out, errOut)
 	}

@@ -1,8 +1,8 @@
 // Package demo is weir demo: a job that is killed again and again while an independent check watches its output.
 //
-// It generates page views, runs the pipeline in a child process, ends that with SIGKILL every few seconds, and compares
-// what a read_committed reader sees with a plain fold over the input (package verify). Broker and views are in this process
-// (package embedded), unless a cluster is given.
+// The demo generates page views and orders, runs the pipeline in a child process, and kills that
+// process every few seconds. Packages verify and sales compare what a read_committed reader sees
+// with a plain fold over the input. The broker is embedded in this process, unless a cluster is given.
 package demo
 
 import (
@@ -10,8 +10,10 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"maps"
 	"os"
 	"path/filepath"
+	"slices"
 	"time"
 
 	"golang.org/x/sync/errgroup"
@@ -19,6 +21,7 @@ import (
 	"github.com/weirstream/weir/internal/embedded"
 	"github.com/weirstream/weir/internal/instance"
 	"github.com/weirstream/weir/internal/verify"
+	"github.com/weirstream/weir/internal/verify/sales"
 )
 
 // Options of a demo.
@@ -39,13 +42,20 @@ type Options struct {
 
 // Result of a demo.
 type Result struct {
+	// Verdict is about the page views, and Sales about the join and the window.
 	Verdict verify.Verdict
+	Sales   sales.Verdict
 	Kills   int64
 	// Dir is the instance's folder, where it was kept.
 	Dir string
 }
 
+// OK reports whether all results are right.
+func (r Result) OK() bool { return r.Verdict.OK() && r.Sales.OK() }
+
 const (
+	// poison is the share of page views that are not JSON and become dead letters.
+	poison      = 0.0005
 	drainWithin = time.Minute
 	stopWithin  = 20 * time.Second
 	replication = 3
@@ -59,11 +69,11 @@ func Run(ctx context.Context, o Options) (r Result, err error) {
 		return r, err
 	}
 	defer stop()
-	p := pipeline{Job: fmt.Sprintf("weir-demo-%x", time.Now().UnixNano()&0xffffffff), Brokers: brokers}
-	if p.Dir, err = os.MkdirTemp("", "weir-demo-"); err != nil {
+	dir, err := os.MkdirTemp("", "weir-demo-")
+	if err != nil {
 		return r, fmt.Errorf("directory for the instance: %w", err)
 	}
-	p.Topics = topicsOf(p.Job)
+	p := newPipeline(fmt.Sprintf("weir-demo-%x", time.Now().UnixNano()&0xffffffff), brokers, dir)
 	conf := verify.Config("weir-demo")
 	if err := verify.CreateTopics(brokers, conf, replication, p.partitions()); err != nil {
 		return r, errors.Join(err, os.RemoveAll(p.Dir))
@@ -71,7 +81,7 @@ func Run(ctx context.Context, o Options) (r Result, err error) {
 	r, err = run(ctx, o, p)
 	if ctx.Err() != nil {
 		r, err = Result{}, nil
-	} else if err != nil || !r.Verdict.OK() {
+	} else if err != nil || !r.OK() {
 		o.Keep = true // to find out why
 	}
 	if o.Keep {
@@ -98,25 +108,43 @@ func (p pipeline) cleanUp(o Options) error {
 	if len(o.Brokers) == 0 {
 		return nil
 	}
-	t := p.Topics
-	return verify.DeleteTopics(p.Brokers, verify.Config("weir-demo"), t.Input, t.Passed, t.ByUser, t.ByPage, t.Ledger)
+	return verify.DeleteTopics(p.Brokers, verify.Config("weir-demo"), slices.Collect(maps.Keys(p.partitions()))...)
 }
 
-// run has the instance run, be killed and checked.
+// run starts the instance and its web page, and checks the instance.
 func run(ctx context.Context, o Options, p pipeline) (r Result, err error) {
 	file, err := p.write()
 	if err != nil {
 		return r, err
 	}
+	orders, err := sales.Start(p.Brokers, verify.Config("weir-demo"), p.Sales, partitions)
+	if err != nil {
+		return r, err
+	}
+	defer func() { err = errors.Join(err, orders.Close()) }()
 	i, err := instance.New(filepath.Join(p.Dir, "weir.log"), nil, append(o.Command, file)...)
 	if err != nil {
 		return r, err
 	}
-	v := &victim{Instance: i}
-	view := newView(o, &v.kills)
-	if err := v.Start(); err != nil {
-		return r, errors.Join(err, v.Close())
+	defer func() { err = errors.Join(err, i.Stop(stopWithin), i.Close()) }()
+	web, err := servePage(ctx, i.Address)
+	if err != nil {
+		return r, err
 	}
+	defer func() { err = errors.Join(err, web.close()) }()
+	if err := i.Start(); err != nil {
+		return r, err
+	}
+	fmt.Fprintf(o.Out, "watch the job at %s\n", web.url)
+	return check(ctx, o, p, &victim{Instance: i}, orders)
+}
+
+// check feeds the running instance, kills it again and again, and judges its output.
+func check(ctx context.Context, o Options, p pipeline, v *victim, orders *sales.Check) (r Result, err error) {
+	view := newView(o, &v.kills)
+	defer view.end()
+	views := verify.DefaultWorkload()
+	views.Poison = poison
 	g, checking := errgroup.WithContext(ctx)
 	g.Go(func() error {
 		tormenting, cancel := context.WithTimeout(checking, o.Duration)
@@ -125,11 +153,14 @@ func run(ctx context.Context, o Options, p pipeline) (r Result, err error) {
 	})
 	g.Go(func() (err error) {
 		r.Verdict, err = verify.Run(checking, verify.Plan{Brokers: p.Brokers, Config: verify.Config("weir-demo"), Topics: p.Topics,
-			Workload: verify.DefaultWorkload(), Rate: o.Rate, Duration: o.Duration, Drain: drainWithin, OnPoll: view.progress})
+			Workload: views, Rate: o.Rate, Duration: o.Duration, Drain: drainWithin, OnPoll: view.progress})
 		return err
 	})
-	err = errors.Join(g.Wait(), v.Stop(stopWithin), v.Close())
-	view.end()
+	g.Go(func() (err error) {
+		r.Sales, err = orders.Run(checking, o.Duration, drainWithin)
+		return err
+	})
+	err = g.Wait()
 	r.Kills = v.kills.Load()
 	return r, err
 }

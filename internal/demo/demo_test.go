@@ -94,7 +94,7 @@ func TestDemoWithoutBrokersLeavesNothing(t *testing.T) {
 }
 
 func TestPipelineFileNamesEverything(t *testing.T) {
-	p := pipeline{Job: "j", Brokers: []string{"a:1", "b:2"}, Dir: t.TempDir(), Topics: topicsOf("j")}
+	p := newPipeline("j", []string{"a:1", "b:2"}, t.TempDir())
 	path, err := p.write()
 	if err != nil {
 		t.Fatal(err)

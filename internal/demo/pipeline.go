@@ -6,8 +6,10 @@ import (
 	"os"
 	"path/filepath"
 	"text/template"
+	"time"
 
 	"github.com/weirstream/weir/internal/verify"
+	"github.com/weirstream/weir/internal/verify/sales"
 )
 
 //go:embed pipeline.yaml
@@ -19,19 +21,37 @@ type pipeline struct {
 	Brokers []string
 	Dir     string
 	Topics  verify.Topics
+	Sales   sales.Topics
 }
 
-// topicsOf names the topics of a job.
-func topicsOf(job string) verify.Topics {
-	return verify.Topics{Input: job + "-views", Passed: job + "-valid-views", ByUser: job + "-user-totals", ByPage: job + "-page-totals",
-		Ledger: job + "-weir-ledger"}
+// newPipeline names the topics after the job.
+func newPipeline(job string, brokers []string, dir string) pipeline {
+	return pipeline{
+		Job: job, Brokers: brokers, Dir: dir,
+		Topics: verify.Topics{
+			Input: job + "-views", Passed: job + "-valid-views", ByUser: job + "-user-totals", ByPage: job + "-page-totals",
+			DeadLetters: job + "-dead-letters", Ledger: job + "-weir-ledger",
+		},
+		Sales: sales.Topics{Products: job + "-products", Orders: job + "-orders", Sales: job + "-sales"},
+	}
 }
+
+// WindowSize is the size of the windows that the check expects.
+func (pipeline) WindowSize() time.Duration { return sales.WindowSize }
+
+// Disorder is how far the generated orders are out of order.
+func (pipeline) Disorder() time.Duration { return sales.Disorder }
 
 const partitions = 4
 
+// partitions returns the topics in the form of verify.CreateTopics.
 func (p pipeline) partitions() map[string]int32 {
-	t := p.Topics
-	return map[string]int32{t.Input: partitions, t.Passed: partitions, t.ByUser: partitions, t.ByPage: partitions, t.Ledger: 0}
+	t, s := p.Topics, p.Sales
+	all := map[string]int32{t.Ledger: 0, t.DeadLetters: 1}
+	for _, topic := range []string{t.Input, t.Passed, t.ByUser, t.ByPage, s.Products, s.Orders, s.Sales} {
+		all[topic] = partitions
+	}
+	return all
 }
 
 // write writes the pipeline file into the pipeline's folder and returns its path.

@@ -1,4 +1,4 @@
-# The pipeline of weir demo: valid page views, and running totals by user and by page.
+# The pipeline of weir demo: running totals of page views, and sales by category in windows.
 version: 1
 job: {{.Job}}
 
@@ -16,6 +16,17 @@ sources:
   views:
     topic: {{.Topics.Input}}
     format: json
+    on_error: dead_letter
+    dead_letter: {{.Topics.DeadLetters}}
+  products:
+    topic: {{.Sales.Products}}
+    format: json
+    table: true
+  orders:
+    topic: {{.Sales.Orders}}
+    format: json
+    time: {from: at, disorder: {{.Disorder}}, idle: never}
+    on_late: drop
 
 operators:
   valid:
@@ -29,8 +40,18 @@ operators:
     from: valid
     key: page
     aggregate: {views: count(), time: sum(latency_ms), last: last(id)}
+  categorized:
+    from: orders
+    key: product
+    join: {with: products, select: {category: right.category, cents: left.cents}}
+  per_category:
+    from: categorized
+    key: category
+    window: {size: {{.WindowSize}}}
+    aggregate: {orders: count(), cents: sum(cents)}
 
 sinks:
+  sales: {from: per_category, topic: {{.Sales.Sales}}, format: json}
   valid_views: {from: valid, topic: {{.Topics.Passed}}, format: json}
   user_totals: {from: per_user, topic: {{.Topics.ByUser}}, format: json}
   page_totals: {from: per_page, topic: {{.Topics.ByPage}}, format: json}

@@ -19,14 +19,20 @@ type Feeder struct {
 	failed             chan error
 }
 
-// NewFeeder connects to the cluster.
-func NewFeeder(brokers []string, conf *sarama.Config, topic string) (*Feeder, error) {
+// Idempotent returns a copy of conf for a producer that writes each record once and in order, also
+// while brokers restart.
+func Idempotent(conf *sarama.Config) *sarama.Config {
 	c := *conf
 	c.Producer.RequiredAcks, c.Producer.Idempotent, c.Net.MaxOpenRequests = sarama.WaitForAll, true, 1
 	c.Producer.Retry.Max, c.Producer.Retry.Backoff = 300, 200*time.Millisecond
 	c.Producer.Return.Successes, c.Producer.Return.Errors = true, true
 	c.Producer.Flush.Frequency, c.Producer.Flush.MaxMessages = 5*time.Millisecond, 1000
-	producer, err := sarama.NewAsyncProducer(brokers, &c)
+	return &c
+}
+
+// NewFeeder connects to the cluster.
+func NewFeeder(brokers []string, conf *sarama.Config, topic string) (*Feeder, error) {
+	producer, err := sarama.NewAsyncProducer(brokers, Idempotent(conf))
 	if err != nil {
 		return nil, fmt.Errorf("connecting to %v: %w", brokers, err)
 	}

@@ -1,0 +1,49 @@
+package demo
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"net"
+	"net/http"
+	"net/http/httputil"
+	"time"
+)
+
+// page serves the instance's web page and API at one address for the whole demo. The instance takes
+// a new port at each start, because another process could take a fixed one between two starts.
+type page struct {
+	url    string
+	server *http.Server
+	served chan error
+}
+
+// servePage forwards requests to the host and port that address returns at that moment.
+func servePage(ctx context.Context, address func() string) (*page, error) {
+	l, err := new(net.ListenConfig).Listen(ctx, "tcp", "127.0.0.1:0")
+	if err != nil {
+		return nil, fmt.Errorf("listen for the demo's web page: %w", err)
+	}
+	p := &page{url: "http://" + l.Addr().String() + "/", served: make(chan error, 1)}
+	p.server = &http.Server{ReadHeaderTimeout: 5 * time.Second, Handler: &httputil.ReverseProxy{
+		// The Host header stays as it is: the instance refuses restricted routes under a foreign name.
+		Rewrite:      func(r *httputil.ProxyRequest) { r.Out.URL.Scheme, r.Out.URL.Host = "http", address() },
+		Transport:    &http.Transport{DisableKeepAlives: true},
+		ErrorHandler: restarting,
+	}}
+	go func() { p.served <- p.server.Serve(l) }()
+	return p, nil
+}
+
+func restarting(w http.ResponseWriter, _ *http.Request, _ error) {
+	w.Header().Set("Refresh", "1")
+	http.Error(w, "the demo has killed the instance, and it is starting again", http.StatusServiceUnavailable)
+}
+
+func (p *page) close() error {
+	err := p.server.Close()
+	if served := <-p.served; !errors.Is(served, http.ErrServerClosed) {
+		err = errors.Join(err, served)
+	}
+	return err
+}
