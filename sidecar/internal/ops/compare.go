@@ -26,40 +26,57 @@ type Comparison struct {
 // ErrAgainst means that what to compare with is named wrong.
 var ErrAgainst = errors.New("expected checkpoint (the last committed one) or savepoint:NAME")
 
-// Compare compares the pipeline with what against names: checkpoint, or savepoint:NAME. Only for the former the brokers are asked.
+// Compare compares the pipeline with what against names: checkpoint, or savepoint:NAME. Only for the
+// former the brokers are asked. If a rollback to this pipeline is requested, its savepoint takes the
+// place of the checkpoint, as it does at a start.
 func Compare(ctx context.Context, s settings.Settings, catalog *checkpoint.Catalog, against string) (*Comparison, error) {
-	var (
-		from               stored.State
-		positions, cursors []record.Position
-	)
-	name, isSavepoint := strings.CutPrefix(against, "savepoint:")
-	switch {
-	case isSavepoint && name != "":
+	if name, ok := strings.CutPrefix(against, "savepoint:"); ok && name != "" {
 		saved, err := stored.FindSavepoint(ctx, catalog, name)
 		if err != nil {
 			return nil, err
 		}
-		from, positions, cursors = stored.Savepoint{Saved: saved}, saved.Positions, saved.Cursors
-	case against == "checkpoint":
-		m, err := LastCommitted(ctx, s, catalog)
-		if err != nil {
-			return nil, err
-		}
-		from, positions, cursors = stored.Checkpoint{Manifest: m}, m.Positions, m.Cursors
-	default:
+		return compare(&s, stored.Savepoint{Saved: saved}, saved.Positions, saved.Cursors)
+	}
+	if against != "checkpoint" {
 		return nil, fmt.Errorf("%q: %w", against, ErrAgainst)
 	}
-	list, err := stored.Transitions(&s, from)
+	last, err := LastCommitted(ctx, s, catalog)
 	if err != nil {
 		return nil, err
 	}
-	list = append(list, stored.CursorTransitions(&s, cursors)...)
+	saved, err := stored.RollbackSavepoint(ctx, &s, catalog, last)
+	if err != nil {
+		return nil, err
+	}
+	if saved != nil {
+		return CompareRollback(&s, saved, last)
+	}
+	return CompareCheckpoint(&s, last)
+}
+
+// CompareCheckpoint compares the pipeline with a checkpoint.
+func CompareCheckpoint(s *settings.Settings, m *checkpoint.Manifest) (*Comparison, error) {
+	return compare(s, stored.Checkpoint{Manifest: m}, m.Positions, m.Cursors)
+}
+
+// CompareRollback compares the pipeline with a savepoint that replaces last, the last committed
+// checkpoint.
+func CompareRollback(s *settings.Settings, saved *checkpoint.Saved, last *checkpoint.Manifest) (*Comparison, error) {
+	return compare(s, stored.Savepoint{Saved: saved}, saved.Positions, stored.MergeCursors(last.Cursors, saved.Cursors))
+}
+
+func compare(s *settings.Settings, from stored.State, positions, cursors []record.Position) (*Comparison, error) {
+	list, err := stored.Transitions(s, from)
+	if err != nil {
+		return nil, err
+	}
+	list = append(list, stored.CursorTransitions(s, cursors)...)
 	c := &Comparison{Against: from.String()}
 	for _, t := range list {
 		c.Changes = append(c.Changes, t.Changes...)
 	}
 	c.Changes = append(c.Changes, s.Graph.KeyFormNotes(list)...)
-	for _, refusal := range []error{stored.CheckLoss(&s, from, list), inputs.CheckStoredNames(&s, positions)} {
+	for _, refusal := range []error{stored.CheckLoss(s, from, list), inputs.CheckStoredNames(s, positions)} {
 		if refusal != nil {
 			c.Refusals = append(c.Refusals, refusal)
 		}

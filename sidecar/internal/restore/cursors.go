@@ -19,17 +19,6 @@ func (a *attempt) checkLoss(from stored.State, list []topology.Transition) error
 	return stored.CheckLoss(a.Settings, from, slices.Concat(list, stored.CursorTransitions(a.Settings, a.point.Base.Cursors)))
 }
 
-// addSavedCursors adds the cursors of a savepoint for the topics that the job's last checkpoint has
-// none of. A restore does not rewind the sink's topic, so the job's own cursors stay true.
-func (a *attempt) addSavedCursors(saved []record.Position) {
-	own := a.point.Base.Cursors
-	for _, c := range saved {
-		if !slices.ContainsFunc(own, func(o record.Position) bool { return o.Topic == c.Topic }) {
-			a.point.Base.Cursors = append(a.point.Base.Cursors, c)
-		}
-	}
-}
-
 // placeCursors gives each partition of each sink that delivers a cursor, and drops all others. It
 // runs before the attempt writes. So the checkpoint that commits a result also holds a cursor that
 // is not after that result.

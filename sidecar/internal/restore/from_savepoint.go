@@ -16,15 +16,23 @@ import (
 	"github.com/weirstream/weir/txsink"
 )
 
-// chooseBase chooses between the last committed checkpoint, which is nil for a new job, and the savepoint that the settings name.
+// chooseBase chooses between a rollback request, the savepoint that the settings name, and the last
+// committed checkpoint m, which is nil for a new job.
 func (a *attempt) chooseBase(ctx context.Context, m *checkpoint.Manifest, manifest record.Blob) error {
-	r := a.Settings.Restore
-	if r.Savepoint == "" {
-		if m == nil {
-			return nil
-		}
-		return a.useCheckpoint(ctx, m, manifest)
+	switch requested, err := a.rollBack(ctx, m, manifest); {
+	case requested || err != nil:
+		return err
+	case a.Settings.Restore.Savepoint != "":
+		return a.savepointOrCheckpoint(ctx, m, manifest)
+	case m == nil:
+		return nil
 	}
+	return a.useCheckpoint(ctx, m, manifest)
+}
+
+// savepointOrCheckpoint restores the savepoint that the settings name, unless that was done before.
+func (a *attempt) savepointOrCheckpoint(ctx context.Context, m *checkpoint.Manifest, manifest record.Blob) error {
+	r := a.Settings.Restore
 	saved, err := stored.FindSavepoint(ctx, a.Catalog, r.Savepoint)
 	if m != nil && m.Savepoint != nil && (r.Replay != m.Checkpoint || r.Replay == m.Savepoint.Replayed) {
 		claimed := err != nil && errors.Is(err, checkpoint.ErrNotFound) && m.Savepoint.Name == r.Savepoint
@@ -32,6 +40,11 @@ func (a *attempt) chooseBase(ctx context.Context, m *checkpoint.Manifest, manife
 		if !again && (claimed || err == nil && m.Savepoint.Digest == saved.Digest) {
 			return a.useCheckpointAfterSavepoint(ctx, m, manifest, saved)
 		}
+	}
+	if a.flagsPrecedeRollback(m) {
+		a.Settings.Logger.Warn("ignoring --from-savepoint, because the job was rolled back since; continuing from the last checkpoint",
+			"savepoint", r.Savepoint, "checkpoint", m.Checkpoint)
+		return a.useCheckpoint(ctx, m, manifest)
 	}
 	if err != nil {
 		return err
@@ -120,24 +133,35 @@ func samePositions(a, b []record.Position) bool {
 	return maps.EqualFunc(places(a), places(b), slices.Equal[[]int64])
 }
 
-// useSavepoint makes a savepoint the state and the positions of the attempt. The next checkpoint is the one after the job's last.
-func (a *attempt) useSavepoint(ctx context.Context, s stored.Savepoint) (err error) {
-	r, logger := a.Settings.Restore, a.Settings.Logger
+// useSavepoint restores the savepoint that the settings name.
+func (a *attempt) useSavepoint(ctx context.Context, s stored.Savepoint) error {
+	r := a.Settings.Restore
+	a.point.FromSavepoint = true
+	a.point.Base.Savepoint = &checkpoint.Origin{Name: r.Savepoint, Digest: s.Digest, Replayed: r.Replay}
+	if r.Claim {
+		a.point.Claimed = s.Saved
+	}
+	return a.restoreSavepoint(ctx, s, r.Savepoint)
+}
+
+// restoreSavepoint makes a savepoint the state and the positions of the attempt. The next checkpoint
+// is the one after the job's last. name is for messages.
+func (a *attempt) restoreSavepoint(ctx context.Context, s stored.Savepoint, name string) (err error) {
 	if err := a.sameOutputs(&checkpoint.Manifest{Checkpoint: s.Checkpoint, Outputs: s.Outputs}); err != nil {
 		return err
 	}
-	a.addSavedCursors(s.Cursors)
+	a.point.Base.Cursors = stored.MergeCursors(a.point.Base.Cursors, s.Cursors)
 	list, err := stored.Transitions(a.Settings, s)
 	if err == nil {
 		err = a.checkLoss(s, list)
 	}
 	if err != nil {
-		return failure.WrapSavepoint(r.Savepoint, err)
+		return failure.WrapSavepoint(name, err)
 	}
 	if err := a.adoptPositions(ctx, s.Positions); err != nil {
 		return err
 	}
-	logger.Info("restoring a savepoint", "savepoint", r.Savepoint, "of_job", s.Job, "of_checkpoint", s.Checkpoint, "taken", s.Taken)
+	a.Settings.Logger.Info("restoring a savepoint", "savepoint", name, "of_job", s.Job, "of_checkpoint", s.Checkpoint, "taken", s.Taken)
 	a.keepKeyForms(list)
 	a.collectOrphans(ctx)
 	work, err := statedir.NewScratch(a.Settings)
@@ -153,15 +177,11 @@ func (a *attempt) useSavepoint(ctx context.Context, s stored.Savepoint) (err err
 		}
 		handles, err := o.operator(ctx, t)
 		if err != nil {
-			return failure.WrapSavepoint(r.Savepoint, err)
+			return failure.WrapSavepoint(name, err)
 		}
 		a.point.Base.States = append(a.point.Base.States, handles...)
 	}
-	a.point.Base.Positions, a.point.FromSavepoint = s.Positions, true
-	a.point.Base.Savepoint = &checkpoint.Origin{Name: r.Savepoint, Digest: s.Digest, Replayed: r.Replay}
-	if r.Claim {
-		a.point.Claimed = s.Saved
-	}
+	a.point.Base.Positions = s.Positions
 	return nil
 }
 

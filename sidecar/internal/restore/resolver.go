@@ -75,7 +75,7 @@ type Point struct {
 	GroupOffsets []record.Position
 	// Transitions say which stored state each operator continues with.
 	Transitions []topology.Transition
-	// FromSavepoint is true if Base has the state of a savepoint and not of a checkpoint.
+	// FromSavepoint is true if Base has the state of the savepoint that the settings name.
 	FromSavepoint bool
 	// Claimed is the savepoint that the job deletes after its next checkpoint, or nil.
 	Claimed *checkpoint.Saved

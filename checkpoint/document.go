@@ -1,0 +1,92 @@
+package checkpoint
+
+import (
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io"
+
+	"github.com/weirstream/weir/internal/digest"
+)
+
+// documentVersion is the version of upgrade records, rollback requests and replay records.
+const documentVersion = 1
+
+// maxDocument bounds such a file in bytes. A replay record has about 150 bytes per partition.
+const maxDocument = 64 << 20
+
+// document is the content of a small file in the store.
+type document interface {
+	// validate reports every fault of the document.
+	validate() error
+}
+
+// documentEnvelope is a document on disk: {"version":1,"blake3":"<of content>","content":{…}}.
+type documentEnvelope struct {
+	Version int             `json:"version"`
+	Digest  string          `json:"blake3"`
+	Content json.RawMessage `json:"content"`
+}
+
+func encodeDocument(d document) ([]byte, error) {
+	if err := d.validate(); err != nil {
+		return nil, err
+	}
+	body, err := json.Marshal(d)
+	if err != nil {
+		return nil, err
+	}
+	return fmt.Appendf(nil, "{\"version\":%d,\"blake3\":\"%s\",\"content\":%s}\n", documentVersion, digest.Of(body), body), nil
+}
+
+func decodeDocument(content []byte, d document) error {
+	var version struct{ Version int }
+	if err := json.Unmarshal(content, &version); err != nil {
+		return err
+	}
+	if version.Version != documentVersion {
+		return fmt.Errorf("version %d: %w", version.Version, ErrVersion)
+	}
+	var e documentEnvelope
+	if err := strict(content, &e); err != nil {
+		return err
+	}
+	if got := digest.Of(e.Content); got != e.Digest {
+		return fmt.Errorf("its digest is %s, %s was written", got, e.Digest)
+	}
+	if err := strict(e.Content, d); err != nil {
+		return err
+	}
+	return d.validate()
+}
+
+// ErrUnreadable means that an upgrade record, a rollback request or a replay record is damaged, or
+// has an unknown version.
+var ErrUnreadable = errors.New("cannot be read")
+
+func (c *Catalog) writeDocument(ctx context.Context, name string, d document) error {
+	content, err := encodeDocument(d)
+	if err == nil {
+		_, err = c.store.Create(ctx, name, content)
+	}
+	if err != nil {
+		return fmt.Errorf("storing %s: %w", name, err)
+	}
+	return nil
+}
+
+func (c *Catalog) readDocument(ctx context.Context, name string, d document) error {
+	f, err := c.store.Open(ctx, name)
+	if err != nil {
+		return err
+	}
+	content, err := io.ReadAll(io.LimitReader(f, maxDocument))
+	if err = errors.Join(err, f.Close()); err != nil {
+		return fmt.Errorf("reading %s: %w", name, err)
+	}
+	if err := decodeDocument(content, d); err != nil {
+		return fmt.Errorf("%s in the checkpoint store %w: %w", name, ErrUnreadable, err)
+	}
+	return nil
+}
