@@ -28,7 +28,7 @@ func (r Reason) status() int {
 		return http.StatusForbidden
 	case Unauthorized:
 		return http.StatusUnauthorized
-	case NotReady:
+	case NotReady, Undrained:
 	}
 	return http.StatusServiceUnavailable
 }

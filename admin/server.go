@@ -9,6 +9,7 @@ import (
 	"log/slog"
 	"net"
 	"net/http"
+	"sync/atomic"
 	"time"
 
 	"golang.org/x/net/netutil"
@@ -43,6 +44,8 @@ type Options struct {
 	State StateReader
 	// Stop has the job end in order; nil where the instance can only speak for itself.
 	Stop func()
+	// Handover is nil while there is no job to hand over.
+	Handover Handover
 	// Metrics are those that the job's parts report to.
 	Metrics *Metrics
 	// ReadyWithin is the age of the last commit from which on the job is not ready. 0 means DefaultReadyWithin.
@@ -64,6 +67,8 @@ type Server struct {
 	farewell farewell
 
 	connections connections
+	// handoverWaiters counts the requests that wait on the open handover route.
+	handoverWaiters atomic.Int64
 }
 
 // Listen binds the address, so that one that is taken is found at start. Run must follow.
@@ -136,6 +141,8 @@ func (s *Server) handler() http.Handler {
 	mux.HandleFunc("GET /readyz", s.verdict(func(st *Status) error { return st.Ready(s.opts.ReadyWithin) }))
 	mux.HandleFunc("GET "+jobPath, s.job)
 	mux.HandleFunc("DELETE "+jobPath, s.stop)
+	mux.HandleFunc("POST "+handoverPath, s.startHandover)
+	mux.HandleFunc("GET "+handoverPath, s.watchHandover)
 	mux.HandleFunc("GET "+clusterPath, s.group(showCluster))
 	mux.HandleFunc("DELETE "+instancesPath+"{instance}", s.group(s.removeInstance))
 	mux.HandleFunc("GET "+profilePath+"{name...}", s.profile)

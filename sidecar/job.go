@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"strings"
-	"sync"
 	"sync/atomic"
 	"time"
 
@@ -14,6 +13,7 @@ import (
 	"github.com/weirstream/weir/internal/kafka"
 	"github.com/weirstream/weir/sidecar/internal/cluster"
 	"github.com/weirstream/weir/sidecar/internal/failure"
+	"github.com/weirstream/weir/sidecar/internal/ops"
 	"github.com/weirstream/weir/sidecar/internal/preflight"
 	"github.com/weirstream/weir/sidecar/internal/process"
 	"github.com/weirstream/weir/sidecar/internal/reads"
@@ -26,9 +26,8 @@ import (
 // Job is one instance of a job.
 type Job struct {
 	services
-	started  time.Time
-	stop     chan struct{}
-	stopOnce sync.Once
+	started   time.Time
+	departure *departure
 	// revision is that of this instance's pipeline.
 	revision string
 	// view is noPeers until the instance has joined a cluster.
@@ -37,7 +36,7 @@ type Job struct {
 	ending string
 	// left describes an attempt that could not be drained in time. Run owns it.
 	left *leftovers
-	// reads answers lookups of state. It is set once the checkpoint store is open.
+	// reads answers lookups of state. It is set once connect has succeeded.
 	reads *reads.Reader
 }
 
@@ -61,10 +60,10 @@ func New(s Settings) *Job {
 	if s.Timeouts.Missing == 0 {
 		s.Timeouts.Missing = consumer.MissingAfter
 	}
-	j := &Job{started: time.Now(), stop: make(chan struct{})}
+	j := &Job{started: time.Now(), departure: newDeparture()}
 	j.services = services{
 		settings: &s, metrics: admin.NewMetrics(), status: status.NewTracker(s.Logger), writes: storeio.NewWrites(&s),
-		watchdog: process.NewWatchdog(), shutdown: j.stop,
+		watchdog: process.NewWatchdog(), shutdown: j.departure.begun,
 	}
 	j.revision, _ = Revision(s) // Run reports a pipeline that cannot be planned
 	j.setPeers(noPeers{})
@@ -79,7 +78,6 @@ func (j *Job) connect(ctx context.Context) error {
 	if j.catalog, err = storeio.Open(ctx, s); err != nil {
 		return err
 	}
-	j.reads = reads.New(s, j.catalog, j.lastCommit)
 	j.status.SetState(admin.Starting, "connecting to Kafka at "+strings.Join(s.Kafka.Brokers, ", "))
 	ctx, cancel := context.WithTimeoutCause(ctx, s.Timeouts.Start, failure.ErrStartTimeout)
 	defer cancel()
@@ -92,6 +90,8 @@ func (j *Job) connect(ctx context.Context) error {
 	if err := preflight.Check(ctx, brokers, s); err != nil {
 		return err
 	}
+	ledger := ops.NewCommitPoller(s, brokers, j.catalog)
+	j.reads = reads.New(s, j.catalog, func() (checkpoint.Ref, error) { return j.commitForReads(ledger) })
 	j.status.SetConnected()
 	return nil
 }
@@ -108,7 +108,10 @@ func (j *Job) Close() {
 }
 
 // Stop asks for a last checkpoint, after whose commit Run returns nil. Any goroutine may call it, repeatedly.
-func (j *Job) Stop() { j.stopOnce.Do(func() { close(j.stop) }) }
+func (j *Job) Stop() {
+	j.departure.markExit()
+	j.departure.begin()
+}
 
 // Metrics are what the job reports of itself.
 func (j *Job) Metrics() *admin.Metrics { return j.metrics }
@@ -121,6 +124,7 @@ func (j *Job) Run(ctx context.Context) error {
 	if err != nil && ctx.Err() == nil && j.shutdown.Requested() && !failure.IsFinal(err) {
 		err = j.unfinished(err)
 	}
+	err = j.depart(ctx, err)
 	undrained := (*StopError)(nil)
 	switch {
 	case err == nil:

@@ -35,7 +35,7 @@ func (j *Job) boundStop(ctx context.Context) (context.Context, context.CancelFun
 	drain := j.settings.Timeouts.Shutdown - j.settings.Timeouts.Shutdown/abortShare
 	go func() {
 		select {
-		case <-j.stop:
+		case <-j.shutdown:
 		case <-ctx.Done():
 			return
 		}

@@ -1,0 +1,96 @@
+package admin
+
+import (
+	"context"
+	"errors"
+	"net/http"
+	"time"
+)
+
+const (
+	handoverPath = "/api/v1/handover"
+	// maxHandoverWaiters bounds the requests that wait on the open route. They hold connections,
+	// and the probes need some of maxConnections.
+	maxHandoverWaiters = 16
+)
+
+// Handover makes an instance give away its subtasks and leadership while the process stays up.
+type Handover interface {
+	// StartHandover begins the handover, unless it has begun. It does not block.
+	StartHandover()
+	// AwaitHandover waits until the instance has left the job, and describes the outcome. It returns
+	// an error if the instance has left without a final checkpoint, or if ctx ends first.
+	AwaitHandover(ctx context.Context) (outcome string, err error)
+	// HandoverTimeout returns the longest time that a handover takes.
+	HandoverTimeout() time.Duration
+}
+
+// HandedOver is the response of the handover routes.
+type HandedOver struct {
+	Job      string `json:"job"`
+	Instance string `json:"instance"`
+	// Outcome tells what became of the subtasks.
+	Outcome string `json:"outcome"`
+}
+
+// Undrained is the Reason of a handover that has ended without a final checkpoint.
+const Undrained Reason = "undrained"
+
+// handoverGrace is how much longer than a handover a request waits. It covers a GET that arrives
+// before the POST.
+const handoverGrace = 5 * time.Second
+
+// startHandover serves the POST route.
+func (s *Server) startHandover(w http.ResponseWriter, r *http.Request) {
+	if refusal := s.authorize(r, "a handover"); refusal != nil {
+		s.answer(w, nil, refusal)
+		return
+	}
+	if s.opts.Handover != nil {
+		s.opts.Logger.Info("handover requested over HTTP", "client", r.RemoteAddr)
+		s.opts.Handover.StartHandover()
+	}
+	s.awaitHandover(w, r)
+}
+
+// watchHandover serves the GET route, which is open and changes nothing.
+func (s *Server) watchHandover(w http.ResponseWriter, r *http.Request) {
+	defer s.handoverWaiters.Add(-1)
+	if s.handoverWaiters.Add(1) > maxHandoverWaiters {
+		s.answer(w, nil, NewChangeError(NotReady, "%d requests already wait for a handover: try again", maxHandoverWaiters))
+		return
+	}
+	s.awaitHandover(w, r)
+}
+
+func (s *Server) awaitHandover(w http.ResponseWriter, r *http.Request) {
+	h := s.opts.Handover
+	if h == nil {
+		s.answer(w, nil, NewChangeError(NotReady, "the job has not started yet, so this instance has nothing to hand over"))
+		return
+	}
+	wait := h.HandoverTimeout() + handoverGrace
+	// The error is that of a ResponseWriter without deadlines.
+	_ = http.NewResponseController(w).SetWriteDeadline(time.Now().Add(wait + writeTimeout))
+	ctx, cancel := context.WithTimeout(r.Context(), wait)
+	defer cancel()
+	outcome, err := h.AwaitHandover(ctx)
+	switch {
+	case err == nil:
+		own := s.opts.Job.Own()
+		s.answer(w, HandedOver{Job: own.Job, Instance: own.Instance, Outcome: outcome}, nil)
+	case ctx.Err() != nil && errors.Is(err, ctx.Err()):
+		s.answer(w, nil, NewChangeError(NotReady, "no handover was completed within %v; weir handover starts one", wait))
+	default:
+		s.answer(w, nil, NewChangeError(Undrained, "%v", err))
+	}
+}
+
+// HandOver asks the instance at address, see Fetch, to give away its subtasks and leadership, and
+// waits until it has. If the instance has left without a final checkpoint, the error is a
+// *ChangeError with the reason Undrained.
+func HandOver(ctx context.Context, client *http.Client, address string) (HandedOver, error) {
+	var done HandedOver
+	_, err := ask(ctx, client, http.MethodPost, address, handoverPath, &done)
+	return done, err
+}

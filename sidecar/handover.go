@@ -1,0 +1,106 @@
+package sidecar
+
+import (
+	"context"
+	"errors"
+	"sync"
+	"time"
+
+	"github.com/weirstream/weir/admin"
+	"github.com/weirstream/weir/checkpoint"
+	"github.com/weirstream/weir/sidecar/internal/ops"
+)
+
+// A handover is a graceful shutdown after which Run waits for Stop. The instance has left the
+// cluster by then, so lookups of state learn of later commits from the ledger.
+
+// departure tracks how an instance leaves its job.
+type departure struct {
+	// begun is closed by StartHandover and by Stop. exit is closed by Stop only.
+	begun, exit     chan struct{}
+	begin, markExit func()
+	// done is closed when the instance has left the job. err is set before.
+	done chan struct{}
+	err  error
+}
+
+func newDeparture() *departure {
+	d := &departure{begun: make(chan struct{}), exit: make(chan struct{}), done: make(chan struct{})}
+	d.begin = sync.OnceFunc(func() { close(d.begun) })
+	d.markExit = sync.OnceFunc(func() { close(d.exit) })
+	return d
+}
+
+// isHandover reports whether the instance leaves and the process stays up.
+func (d *departure) isHandover() bool { return closed(d.begun) && !closed(d.exit) }
+
+func closed(c <-chan struct{}) bool {
+	select {
+	case <-c:
+		return true
+	default:
+		return false
+	}
+}
+
+// StartHandover implements admin.Handover. The instance leaves the job as after Stop, but Run
+// returns only after Stop. Status and Lookup keep working meanwhile.
+func (j *Job) StartHandover() { j.departure.begin() }
+
+// AwaitHandover implements admin.Handover. It also returns if Run ends for another reason.
+func (j *Job) AwaitHandover(ctx context.Context) (outcome string, err error) {
+	select {
+	case <-j.departure.done:
+		return j.ending, j.departure.err
+	case <-ctx.Done():
+		return "", ctx.Err()
+	}
+}
+
+// HandoverTimeout implements admin.Handover.
+func (j *Job) HandoverTimeout() time.Duration { return j.settings.Timeouts.Shutdown }
+
+// depart publishes err, the result of the job. After a handover it waits for Stop. It returns the
+// result of Run.
+func (j *Job) depart(ctx context.Context, err error) error {
+	d := j.departure
+	if d.isHandover() && errors.Is(err, errStoppedEarly) {
+		err, j.ending = nil, "this instance had not started to process"
+	}
+	_, undrained := errors.AsType[*StopError](err)
+	stays := d.isHandover() && (err == nil || undrained)
+	if stays {
+		j.noteHandover(err)
+	}
+	d.err = err
+	close(d.done)
+	if !stays {
+		return err
+	}
+	select {
+	case <-d.exit:
+		return err
+	case <-ctx.Done():
+		return context.Cause(ctx)
+	}
+}
+
+func (j *Job) noteHandover(err error) {
+	outcome := j.ending
+	if err != nil {
+		outcome = err.Error()
+	}
+	j.setPeers(noPeers{})
+	j.status.SetState(admin.Draining, "this instance has handed over and waits for SIGTERM; "+outcome)
+	j.settings.Logger.Info("this instance has handed over and waits for SIGTERM", "outcome", outcome)
+}
+
+// commitForReads returns the checkpoint that lookups of state should use.
+func (j *Job) commitForReads(ledger *ops.CommitPoller) (checkpoint.Ref, error) {
+	if closed(j.departure.done) {
+		if ref, err := ledger.Last(); err == nil {
+			return ref, nil
+		}
+	}
+	return j.lastCommit()
+}
