@@ -5,10 +5,8 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"os/signal"
 	"slices"
 	"strings"
-	"syscall"
 
 	"github.com/spf13/cobra"
 
@@ -53,7 +51,7 @@ func (d *dlqCommand) bind(cmd *cobra.Command, check func() error, do func(contex
 		if err := errors.Join(d.chooseTopics(), check()); err != nil {
 			return usageError{err}
 		}
-		ctx, stop := signal.NotifyContext(cmd.Context(), syscall.SIGTERM, syscall.SIGINT)
+		ctx, stop := interruptible(cmd.Context())
 		defer stop()
 		client, err := scan.Open(ctx, sidecar.Connection(d.conf))
 		if err != nil {

@@ -152,13 +152,13 @@ func supervise(ctx context.Context, c *config.Config, job *sidecar.Job, stop *st
 		}
 		return err
 	})
-	g.Go(func() error { return stop.obey(ctx, job) })
+	g.Go(func() error { return stop.obey(ctx, job.Stop) })
 	return g.Wait()
 }
 
 // served returns the options with which the HTTP server shows and controls a job.
 func served(c *config.Config, job *sidecar.Job) admin.Options {
-	o := admin.Options{Job: job, State: job, Metrics: job.Metrics()}
+	o := admin.Options{Job: job, State: job, Handover: job, Metrics: job.Metrics()}
 	if c.Cluster.Enabled {
 		o.Group = job
 	} else {
@@ -187,31 +187,3 @@ const readyIntervals = 3
 
 // errStopped ends the parts around a job that was drained.
 var errStopped = errors.New("stopped")
-
-// errHurried ends the process at a second signal.
-var errHurried = errors.New("ended by a second signal before the last checkpoint was committed; nothing is lost: the next start resumes from " +
-	"the last committed checkpoint")
-
-// stopper drains a job at the first signal and ends it at the second.
-type stopper struct {
-	signals <-chan os.Signal
-	// hurried is closed at the second signal.
-	hurried chan struct{}
-	logger  *slog.Logger
-}
-
-func (s *stopper) obey(ctx context.Context, job *sidecar.Job) error {
-	for first := true; ; first = false {
-		select {
-		case <-ctx.Done():
-			return nil
-		case sig := <-s.signals:
-			if !first {
-				close(s.hurried)
-				return errHurried
-			}
-			s.logger.Info("taking a last checkpoint; another signal ends the process at once", "signal", sig.String())
-			job.Stop()
-		}
-	}
-}

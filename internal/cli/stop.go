@@ -7,7 +7,6 @@ import (
 	"fmt"
 	"io"
 	"os"
-	"os/signal"
 	"strings"
 	"syscall"
 	"time"
@@ -54,7 +53,7 @@ stop a job with several instances, or one that a supervisor restarts, stop each 
 		if err != nil {
 			return err
 		}
-		ctx, stop := signal.NotifyContext(cmd.Context(), syscall.SIGTERM, syscall.SIGINT)
+		ctx, stop := interruptible(cmd.Context())
 		defer stop()
 		var settings sidecar.Settings
 		if *name != "" { // what is wrong with them is better known before the end of the job

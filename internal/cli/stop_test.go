@@ -1,6 +1,7 @@
 package cli
 
 import (
+	"context"
 	"errors"
 	"fmt"
 	"io"
@@ -97,11 +98,14 @@ func TestASecondSignalEndsAtOnce(t *testing.T) {
 	}
 	r.await("the stop under way", func(s admin.Status) bool { return s.State == admin.Draining })
 	begin := time.Now()
-	if err := r.instance.Signal(syscall.SIGTERM); err != nil {
-		t.Fatal(err)
-	}
+	r.kafka.Until("a signal after repeatWindow", func(context.Context) error {
+		if strings.Contains(r.logged(), "second signal") {
+			return nil
+		}
+		return errors.Join(errors.New("the process still drains"), r.instance.Signal(syscall.SIGTERM))
+	})
 	status := r.ended(20 * time.Second)
-	if took := time.Since(begin); status != exitUndrained || took > 15*time.Second || !strings.Contains(r.logged(), "second signal") {
+	if took := time.Since(begin); status != exitUndrained || took > 15*time.Second {
 		t.Errorf("status %d after %v\n%s", status, took, r.logged())
 	}
 }

@@ -1,0 +1,46 @@
+package cli
+
+import (
+	"context"
+	"errors"
+	"log/slog"
+	"os"
+	"time"
+)
+
+// errHurried ends the process at a second signal.
+var errHurried = errors.New("ended by a second signal before the last checkpoint was committed; nothing is lost: the next start resumes from " +
+	"the last committed checkpoint")
+
+// repeatWindow is the time after the first signal in which further signals count as copies of it.
+// The program timeout signals its child and then the child's process group. Wrappers such as npm
+// and sudo forward a signal that the terminal has already sent to the whole group.
+const repeatWindow = time.Second
+
+// stopper drains a job at the first signal and ends it at the second.
+type stopper struct {
+	signals <-chan os.Signal
+	// hurried is closed at the second signal.
+	hurried chan struct{}
+	logger  *slog.Logger
+}
+
+// obey calls drain at the first signal. It returns errHurried at the second, or nil when ctx ends.
+func (s *stopper) obey(ctx context.Context, drain func()) error {
+	var first time.Time
+	for {
+		select {
+		case <-ctx.Done():
+			return nil
+		case sig := <-s.signals:
+			if first.IsZero() {
+				s.logger.Info("taking a last checkpoint; another signal ends the process at once", "signal", sig.String())
+				drain()
+				first = time.Now()
+			} else if time.Since(first) >= repeatWindow {
+				close(s.hurried)
+				return errHurried
+			}
+		}
+	}
+}
