@@ -22,6 +22,10 @@ type Plan struct {
 	Rate     int
 	Duration time.Duration
 	Count    int
+	// EndOfInput ends the feeding early when it is closed. It may be nil.
+	EndOfInput <-chan struct{}
+	// Unaligned allows the effects of one view to commit in different transactions, see Verifier.
+	Unaligned bool
 	// Drain bounds the time from the last view to its last effect.
 	Drain time.Duration
 	// Restart, where it is set, is about how often the readers pause for a moment and start again.
@@ -37,6 +41,9 @@ func Run(ctx context.Context, p Plan) (Verdict, error) {
 		return Verdict{}, err
 	}
 	c.OnPoll = p.OnPoll
+	if p.Unaligned {
+		c.Unaligned()
+	}
 	v, err := p.check(ctx, c)
 	return v, errors.Join(err, c.Close())
 }
@@ -62,6 +69,15 @@ func (p Plan) feed(ctx context.Context) error {
 	if p.Duration == 0 && p.Count == 0 {
 		return nil
 	}
+	ctx, end := context.WithCancel(ctx)
+	defer end()
+	go func(done <-chan struct{}) {
+		select {
+		case <-p.EndOfInput:
+			end()
+		case <-done:
+		}
+	}(ctx.Done())
 	if p.Duration > 0 {
 		var cancel context.CancelFunc
 		ctx, cancel = context.WithTimeout(ctx, p.Duration)

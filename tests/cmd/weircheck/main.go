@@ -4,7 +4,7 @@
 //	weircheck -brokers localhost:9092 -input views -passed passed -by-user by-user -by-page by-page -duration 1h -restart 20s
 //
 // It exits with 0 where every effect is there once, with 1 where not, with 2 on bad usage. Without -duration and -count it
-// feeds nothing and judges what is there.
+// feeds nothing and judges what is there. SIGTERM or SIGINT ends the input, and a second signal exits without a verdict.
 package main
 
 import (
@@ -24,10 +24,11 @@ import (
 
 func main() {
 	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM)
-	defer stop()
+	context.AfterFunc(ctx, stop)
 	os.Exit(run(ctx, os.Args[1:], os.Stdout, os.Stderr))
 }
 
+// run feeds until ctx ends at the latest, and then waits for the remaining results.
 func run(ctx context.Context, args []string, stdout, stderr io.Writer) int {
 	p, err := parse(args, stderr)
 	switch {
@@ -37,14 +38,18 @@ func run(ctx context.Context, args []string, stdout, stderr io.Writer) int {
 		fmt.Fprintln(stderr, "weircheck:", err)
 		return 2
 	}
+	if err := awaitLedger(ctx, p); err != nil {
+		fmt.Fprintln(stderr, "weircheck:", err)
+		return 1
+	}
 	if p.Duration > 0 || p.Count > 0 {
 		if err := verify.Empty(p.Brokers, p.Config, p.Topics.Input); err != nil {
 			fmt.Fprintln(stderr, "weircheck:", err)
 			return 2
 		}
 	}
-	p.OnPoll = reporter(stderr)
-	v, err := verify.Run(ctx, p)
+	p.OnPoll, p.EndOfInput = reporter(stderr), ctx.Done()
+	v, err := verify.Run(context.WithoutCancel(ctx), p)
 	fmt.Fprintln(stdout, v)
 	if err != nil {
 		fmt.Fprintln(stderr, "weircheck:", err)
@@ -53,6 +58,26 @@ func run(ctx context.Context, args []string, stdout, stderr io.Writer) int {
 		return 1
 	}
 	return 0
+}
+
+// awaitLedger waits up to p.Drain until the job has created its ledger topic.
+func awaitLedger(ctx context.Context, p verify.Plan) error {
+	if p.Topics.Ledger == "" {
+		return nil
+	}
+	ctx, cancel := context.WithTimeout(ctx, p.Drain)
+	defer cancel()
+	for {
+		tail, err := verify.NewTail(p.Brokers, p.Config, p.Topics.Ledger)
+		if err == nil {
+			return tail.Close()
+		}
+		select {
+		case <-ctx.Done():
+			return fmt.Errorf("cannot read the ledger topic %s; start the job first: %w", p.Topics.Ledger, err)
+		case <-time.After(200 * time.Millisecond):
+		}
+	}
 }
 
 func parse(args []string, stderr io.Writer) (verify.Plan, error) {
@@ -66,6 +91,7 @@ func parse(args []string, stderr io.Writer) (verify.Plan, error) {
 	f.StringVar(&p.Topics.ByPage, "by-page", "", "`topic` of the totals by page")
 	f.StringVar(&p.Topics.DeadLetters, "dead-letters", "", "`topic` of what is no view")
 	f.StringVar(&p.Topics.Ledger, "ledger", "", "ledger `topic` of the job")
+	f.BoolVar(&p.Unaligned, "unaligned", false, "allow unaligned checkpoints, which a pipeline with call can take")
 	f.IntVar(&p.Rate, "rate", 1000, "views a second to feed; 0: as fast as possible")
 	f.IntVar(&p.Count, "count", 0, "views to feed; 0: no bound")
 	f.DurationVar(&p.Duration, "duration", 0, "how long to feed; 0: no bound")

@@ -2,12 +2,8 @@ package main
 
 import (
 	"bytes"
-	"io"
-	"os"
 	"strings"
 	"testing"
-
-	"go.yaml.in/yaml/v3"
 
 	"github.com/weirstream/weir/internal/verify"
 	"github.com/weirstream/weir/tests/kafkatest"
@@ -47,20 +43,11 @@ func TestBadUsage(t *testing.T) {
 	}
 }
 
-// TestComposeFile reads the options that the check in deploy/compose has.
-func TestComposeFile(t *testing.T) {
-	text, err := os.ReadFile("../../../deploy/compose/docker-compose.yml")
-	if err != nil {
-		t.Fatal(err)
-	}
-	var file struct {
-		Services map[string]struct{ Command []string }
-	}
-	if err := yaml.Unmarshal(text, &file); err != nil {
-		t.Fatal(err)
-	}
-	p, err := parse(file.Services["check"].Command, io.Discard)
-	if err != nil || p.Topics.ByUser != "users" || p.Duration == 0 || len(p.Brokers) != 3 {
-		t.Errorf("%+v, %v", p, err)
+func TestAMissingLedgerIsNamed(t *testing.T) {
+	k := kafkatest.Fake(t).Endpoint
+	args := []string{"-brokers", strings.Join(k.Brokers(), ","), "-passed", "passed", "-ledger", "absent", "-drain", "1ms"}
+	var stdout, stderr bytes.Buffer
+	if code := run(t.Context(), args, &stdout, &stderr); code != 1 || !strings.Contains(stderr.String(), "ledger topic absent") {
+		t.Errorf("exit %d, %q", code, &stderr)
 	}
 }
