@@ -1,18 +1,29 @@
-# The job of docker-compose.yml: page views, counted and summed by user and by page, and the valid ones passed on.
-# Each instance gets its cluster.id and its address for HTTP from the environment.
+# The job of docker-compose.yml. service.py totals the page views of each user, and an aggregate
+# totals those of each page. Each instance gets cluster.id and SERVICE from its environment.
 version: 1
 job: page-views
 
 kafka:
-  brokers: ["kafka-0:9092", "kafka-1:9092", "kafka-2:9092"]
+  brokers: ["kafka:9092"]
   transaction_timeout: 1m
 
 checkpoint:
-  interval: 1s
+  interval: 500ms
   store: file:///var/lib/weir/checkpoints # one volume for all instances
 
 state:
   dir: /var/lib/weir/own/state
+
+http:
+  listen: 0.0.0.0:8470
+
+parallelism: 2
+
+cluster:
+  listen: 0.0.0.0:8471
+  dir: /var/lib/weir/own/raft
+  peers: ["weir-0:8471", "weir-1:8471", "weir-2:8471"]
+  plaintext: true # the network is private; anywhere else, set cluster.tls
 
 sources:
   views:
@@ -28,7 +39,7 @@ operators:
   per_user:
     from: valid
     key: user
-    aggregate: {views: count(), time: sum(latency_ms), last: last(id)}
+    call: {url: "http://${SERVICE:service-0:8080}/totals"}
   per_page:
     from: valid
     key: page
@@ -38,11 +49,3 @@ sinks:
   user_totals: {from: per_user, topic: users, format: json}
   page_totals: {from: per_page, topic: pages, format: json}
   valid_views: {from: valid, topic: valid, format: json}
-
-parallelism: 2
-
-cluster:
-  dir: /var/lib/weir/own/raft
-  peers: ["weir-0:8471", "weir-1:8471", "weir-2:8471"]
-  # The network of the compose file is its own. Anywhere else: weir certs init, and cluster.tls.
-  plaintext: true

@@ -381,7 +381,8 @@ status | brokers)
 	;;
 tool)
 	fetch
-	run_java "$@"
+	java_command
+	exec "${java[@]}" "$@" # signals must reach the JVM
 	;;
 *) usage ;;
 esac

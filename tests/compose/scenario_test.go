@@ -1,0 +1,237 @@
+//go:build deploy
+
+package compose
+
+import (
+	"encoding/json"
+	"fmt"
+	"net/http"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/weirstream/weir/admin"
+	"github.com/weirstream/weir/tests/ports"
+)
+
+var (
+	members  = []string{"weir-0", "weir-1", "weir-2"}
+	services = []string{"service-0", "service-1", "service-2"}
+)
+
+const pipeline = "/etc/weir/pipeline.yaml"
+
+// stack is deploy/compose on some engine.
+type stack struct {
+	engine
+	t *testing.T
+	// published has the address of each member's HTTP port.
+	published map[string]string
+}
+
+// TestExactlyOnce follows deploy/compose/README.md. The checker writes input during all steps.
+func TestExactlyOnce(t *testing.T) {
+	t.Parallel()
+	s := &stack{engine: selectEngine(t), t: t, published: map[string]string{}}
+	t.Cleanup(s.down)
+	for _, step := range []struct {
+		name string
+		run  func()
+	}{
+		{"start", s.start},
+		{"kill the coordinator", func() { s.killMember(admin.RoleCoordinator) }},
+		{"kill a worker", func() { s.killMember(admin.RoleWorker) }},
+		{"kill a service", s.killService},
+		{"end a service from inside", s.terminateService},
+		{"upgrade from a savepoint", s.upgrade},
+		{"verdict", s.verdict},
+	} {
+		began := time.Now()
+		step.run()
+		t.Logf("%s: %.1f s", step.name, time.Since(began).Seconds())
+	}
+}
+
+func (s *stack) start() {
+	for i, name := range members {
+		s.published[name] = ports.Free(s.t)
+		s.Set(fmt.Sprint("PORT_", i), strings.TrimPrefix(s.published[name], "127.0.0.1:"))
+	}
+	s.Set("RATE", "300")
+	s.Set("PIPELINE", "")
+	s.Set("SAVEPOINT", "")
+	must(s.t, s.Up())
+	must(s.t, s.Up("check"))
+	s.awaitProgress(members)
+	for _, name := range members {
+		await(s.t, func() error { return expect(s, name, state{State: running, Health: healthy}) })
+	}
+}
+
+func (s *stack) killMember(role admin.Role) {
+	var victim string
+	await(s.t, func() error {
+		status, err := s.working(members)
+		i := slices.IndexFunc(status.Members, func(m admin.Member) bool { return m.Role == role })
+		if err != nil || i < 0 {
+			return fmt.Errorf("found no %s: %w", role, err)
+		}
+		victim = status.Members[i].Instance
+		return nil
+	})
+	must(s.t, s.Kill(victim))
+	s.awaitProgress(slices.DeleteFunc(slices.Clone(members), func(name string) bool { return name == victim }))
+	must(s.t, expect(s, victim, state{State: exited, ExitCode: killed}))
+	must(s.t, s.Up(victim))
+	s.awaitProgress(members)
+}
+
+func (s *stack) killService() {
+	must(s.t, s.Kill("service-1"))
+	await(s.t, func() error {
+		status, err := s.status("weir-1")
+		if slices.ContainsFunc(status.Services, func(service admin.Service) bool { return len(service.Outages) > 0 }) {
+			return nil
+		}
+		return fmt.Errorf("weir-1 reports no outage of its service: %w", err)
+	})
+	must(s.t, s.Up("service-1"))
+	s.awaitProgress(members)
+}
+
+// terminateService leaves the restart to the restart policy.
+func (s *stack) terminateService() {
+	must(s.t, s.Terminate("service-2"))
+	await(s.t, func() error { return logged(s, "service-2", "listening on", 2) })
+	s.awaitProgress(members)
+}
+
+func (s *stack) upgrade() {
+	must(s.t, s.Stop(members...))
+	for _, name := range members {
+		now, err := s.State(name)
+		must(s.t, err)
+		s.t.Logf("%s: %+v", name, now)
+	}
+	s.run("savepoint", "create", pipeline, "before-v2")
+	s.Set("PIPELINE", "pipeline-v2.yaml")
+	s.Set("SAVEPOINT", "before-v2")
+	if plan := s.run("plan", pipeline, "--against", "savepoint:before-v2"); !strings.Contains(plan, "slowest") {
+		s.t.Errorf("the plan does not name the new field:\n%s", plan)
+	}
+	must(s.t, s.Up(members...))
+	s.awaitProgress(members)
+	if !slices.ContainsFunc(members, func(name string) bool { return logged(s, name, "restoring a savepoint", 1) == nil }) {
+		s.t.Error("no member has restored the savepoint")
+	}
+}
+
+func (s *stack) verdict() {
+	must(s.t, s.Stop("check"))
+	must(s.t, expect(s, "check", state{State: exited}))
+	log, err := s.Logs("check")
+	must(s.t, err)
+	_, verdict, found := strings.Cut(log, "exactly once: ")
+	if !found {
+		s.t.Fatal("the checker has printed no verdict")
+	}
+	s.t.Log("exactly once:", verdict)
+	if totals := s.run("state", "dump", pipeline, "--operator", "pages"); !strings.Contains(totals, `"slowest":`) {
+		s.t.Errorf("the state lacks the new field:\n%.500s", totals)
+	}
+}
+
+// run runs a command of weir in a new container.
+func (s *stack) run(command ...string) string {
+	s.t.Helper()
+	out, err := s.Run("weir-0", command...)
+	must(s.t, err)
+	return out
+}
+
+func (s *stack) status(member string) (status admin.Status, err error) {
+	client := http.Client{Timeout: 10 * time.Second, Transport: &http.Transport{DisableKeepAlives: true}}
+	response, err := client.Get("http://" + s.published[member] + "/api/v1/job")
+	if err != nil {
+		return status, err
+	}
+	defer response.Body.Close()
+	err = json.NewDecoder(response.Body).Decode(&status)
+	return status, err
+}
+
+// working returns the job's status. It fails unless exactly the given members run subtasks, all
+// their services answer, and the current attempt has committed.
+func (s *stack) working(want []string) (admin.Status, error) {
+	status, err := s.status(want[0])
+	if err != nil {
+		return status, err
+	}
+	var have []string
+	for _, m := range status.Members {
+		if len(m.Subtasks) > 0 {
+			have = append(have, m.Instance)
+		}
+	}
+	slices.Sort(have)
+	last := status.Checkpoints.Committed
+	if status.State != admin.Running || !slices.Equal(have, want) || last == nil || last.Restored ||
+		len(status.Services) != 1 || len(status.Services[0].Outages) > 0 {
+		return status, fmt.Errorf("the job is %s (%s) on %v, expected commits on %v", status.State, status.Reason, have, want)
+	}
+	return status, nil
+}
+
+// awaitProgress waits until the given members have called their services and committed again.
+func (s *stack) awaitProgress(want []string) {
+	s.t.Helper()
+	var first admin.Status
+	await(s.t, func() error {
+		now, err := s.working(want)
+		if err != nil {
+			return err
+		}
+		if first.Services == nil || first.Attempt != now.Attempt {
+			first = now
+		}
+		if now.Checkpoints.Committed.ID <= first.Checkpoints.Committed.ID || now.Services[0].Events <= first.Services[0].Events {
+			return fmt.Errorf("no progress since checkpoint %d", first.Checkpoints.Committed.ID)
+		}
+		return nil
+	})
+}
+
+// down prints the ends of the logs after a failure, and removes everything.
+func (s *stack) down() {
+	if s.t.Failed() {
+		for _, name := range slices.Concat([]string{"kafka", "topics", "check"}, members, services) {
+			log, _ := s.Logs(name) // the service may not have started
+			s.t.Logf("log of %s:\n%s", name, log[max(0, len(log)-6000):])
+		}
+	}
+	if err := s.Down(); err != nil {
+		s.t.Error(err)
+	}
+}
+
+// expect fails unless a container is in a state. Docker keeps the health of a stopped container.
+func expect(e engine, service string, want state) error {
+	got, err := e.State(service)
+	if got.State == exited {
+		got.Health = ""
+	}
+	if err == nil && got != want {
+		err = fmt.Errorf("%s is %+v, expected %+v", service, got, want)
+	}
+	return err
+}
+
+// logged fails unless the log of a container has a text at least n times.
+func logged(e engine, service, text string, n int) error {
+	log, err := e.Logs(service)
+	if got := strings.Count(log, text); err == nil && got < n {
+		err = fmt.Errorf("%s has logged %q %d times, expected %d", service, text, got, n)
+	}
+	return err
+}

@@ -1,0 +1,2 @@
+#!/usr/bin/env bash
+exec "$BROKER_SCRIPT" tool org.apache.kafka.tools.BrokerApiVersionsCommand "$@"
