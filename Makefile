@@ -100,6 +100,27 @@ integration-old: ## kill-and-count on the oldest Kafka that exactly_once support
 	KAFKA_VERSION=$(REFUSED_KAFKA) $(TEST_ON_OLD_KAFKA) -run '^TestKafkaBefore36' ./tests/chaos ./txsink; refused=$$?; \
 	wait $$oldest && exit $$refused
 
+.PHONY: compose-test release-test
+compose-test release-test: export CGO_ENABLED := 0
+compose-test release-test: export GOFLAGS := $(GOFLAGS) -trimpath -vet=off
+compose-test: ## deploy/compose under kills and an upgrade, as local processes; COMPOSE_ENGINE=docker uses containers
+	$(GO) test -count=1 -v -timeout 20m -tags deploy ./tests/compose
+
+release-test: ## builds this platform's archive, deb and image, and runs the demo from them; checks the unit and the workflows
+	$(GO) test -count=1 -v -timeout 20m -tags deploy ./tests/release
+
+# GORELEASER has options for goreleaser, and DIST must be the directory that its configuration names.
+DIST := dist
+.PHONY: dist release
+dist: override GORELEASER += --snapshot
+dist: ## archives, debs, SBOMs and the image for all platforms, in dist/
+release: ## the same for the tag at HEAD; creates a draft on GitHub, and pushes the image to IMAGE if that is set
+dist release:
+	tools=$$(tests/tools/install.sh goreleaser syft crane | sed 's|/[^/]*$$||' | paste -sd: -) && \
+	export PATH="$$tools:$$PATH" VERSION='$(VERSION)' COMMIT='$(COMMIT)' && \
+	goreleaser release --clean $(GORELEASER) && deploy/image/build.sh '$(DIST)' && \
+	if [ $@ = release ] && [ -n "$$IMAGE" ]; then crane push '$(DIST)/image' "$$IMAGE:$$VERSION"; fi
+
 FAULTS ?= 150
 SEED ?= 1
 .PHONY: chaos
@@ -188,4 +209,4 @@ bench-restore: ## how long state is out of service after a restart and a change 
 
 .PHONY: clean
 clean: ## remove what was built; .cache stays
-	rm -rf bin
+	rm -rf bin dist

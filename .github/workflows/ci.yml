@@ -1,0 +1,42 @@
+name: CI
+
+on:
+  push:
+    branches: [main]
+  pull_request:
+  workflow_call:
+
+permissions:
+  contents: read
+
+jobs:
+  test:
+    runs-on: ubuntu-24.04
+    timeout-minutes: 90
+    steps:
+      - uses: actions/checkout@v4
+        with: {fetch-depth: 0, persist-credentials: false} # tests/compat builds the first release
+      - uses: actions/setup-go@v5
+        with: {go-version: "1.26", check-latest: true}
+      - uses: actions/setup-java@v4
+        with: {distribution: temurin, java-version: "17"}
+      - uses: actions/setup-python@v5
+        with: {python-version: "3.11"}
+      - uses: actions/setup-node@v4
+        with: {node-version: "20"}
+      - uses: mamba-org/setup-micromamba@v2
+        with: {init-shell: none}
+      # .ci/run lists the make targets. Some tests mount file systems, which needs root.
+      - run: sudo --preserve-env env "PATH=$PATH" .ci/run
+
+  containers:
+    runs-on: ubuntu-24.04
+    timeout-minutes: 30
+    steps:
+      - uses: actions/checkout@v4
+        with: {persist-credentials: false}
+      - uses: actions/setup-go@v5
+        with: {go-version: "1.26", check-latest: true}
+      - uses: mamba-org/setup-micromamba@v2
+        with: {init-shell: none}
+      - run: make compose-test COMPOSE_ENGINE=docker
