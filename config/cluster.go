@@ -13,7 +13,7 @@ import (
 )
 
 // Cluster makes several instances one job. In a Config that was read without fault, with Enabled set, ID, Advertise and Expect
-// hold what their defaults come to.
+// hold what their defaults come to. Advertise stays empty if an ephemeral instance must find its IP address.
 type Cluster struct {
 	// Enabled says that the section is there, or a variable or flag of it; the job is one of a single instance otherwise, and
 	// the rest means nothing.
@@ -21,13 +21,19 @@ type Cluster struct {
 
 	ID        string   `key:"id" flag:"cluster-id" doc:"Permanent, unique name of this instance within the job. The default is the host name."`
 	Listen    string   `key:"listen" default:"0.0.0.0:8471" flag:"cluster-listen" doc:"Address that the other instances connect to, host:port; this port carries all cluster traffic."`
-	Advertise string   `key:"advertise" flag:"cluster-advertise" doc:"Address at which the other instances reach this one, host:port. The default is the entry of peers whose host is the id or begins with the id and a dot. Without such an entry it is cluster.listen, with the id in place of a wildcard host."`
-	Peers     []string `key:"peers" doc:"Addresses of all instances that form the cluster, host:port, including this one; use the same list on all instances. Set this or cluster.dns."`
-	DNS       string   `key:"dns" doc:"DNS name that resolves to the instances, name:port, such as a Kubernetes headless service. Set this or cluster.peers."`
-	Expect    int      `key:"expect" default:"0" min:"0" max:"1000" doc:"Number of instances that the job is planned for and that bootstrap the cluster. The job has this number times parallelism subtasks. 0 means the number of peers; with dns it must be set."`
-	Dir       string   `key:"dir" flag:"cluster-dir" doc:"Directory of this instance's Raft log; required. It should survive restarts: an instance that returns without it joins as a new member."`
+	Advertise string   `key:"advertise" flag:"cluster-advertise" doc:"Address at which the other instances reach this one, host:port. The default is the entry of peers whose host is the id or begins with the id and a dot. Without such an entry it is cluster.listen, with the id in place of a wildcard host. An ephemeral instance replaces a wildcard host with the local IP address of its Kafka connection."`
+	Peers     []string `key:"peers" doc:"Addresses of all instances that form the cluster, host:port, including this one; use the same list on all instances. Set this, cluster.dns or cluster.ephemeral."`
+	DNS       string   `key:"dns" doc:"DNS name that resolves to the instances, name:port, such as a Kubernetes headless service. Set this, cluster.peers or cluster.ephemeral."`
+	Expect    int      `key:"expect" default:"0" min:"0" max:"1000" doc:"Number of instances that the job is planned for and that bootstrap the cluster. The job has this number times parallelism subtasks. 0 means the number of peers; with dns or ephemeral it must be set. An ephemeral cluster starts with any number of instances."`
+	Dir       string   `key:"dir" flag:"cluster-dir" doc:"Directory of this instance's Raft log; required, except that an ephemeral instance defaults to .raft/JOB in state.dir. It should survive restarts: an instance that returns without it joins as a new member."`
 	TLS       PeerTLS  `key:"tls"`
 	Plaintext bool     `key:"plaintext" default:"false" doc:"Let instances communicate without TLS: anyone who reaches the port can then read and change the job. Loopback addresses do not need this setting."`
+
+	Ephemeral    bool          `key:"ephemeral" default:"false" doc:"For instances without a stable name or disk, such as the pods of a Deployment. They find each other through cluster.group, leave the cluster when they stop, and form a new cluster if the majority is lost."`
+	Group        string        `key:"group" doc:"Kafka consumer group in which ephemeral instances publish their addresses. It needs the Read ACL. The default is JOB-weir-members."`
+	GroupTimeout time.Duration `key:"group_timeout" default:"6s" min:"100ms" max:"5m" doc:"Session timeout in cluster.group, at least the brokers' group.min.session.timeout.ms. After the loss of all instances, their replacements wait this long."`
+	RemoveAfter  time.Duration `key:"remove_after" default:"10s" min:"100ms" max:"1h" doc:"Time without a response after which the leader removes an ephemeral instance from the cluster."`
+	ReformAfter  time.Duration `key:"reform_after" default:"30s" min:"100ms" max:"1h" doc:"Time for which cluster.group must lack a majority of the voters before the remaining ephemeral instances form a new cluster."`
 
 	HeartbeatTimeout time.Duration `key:"heartbeat_timeout" default:"500ms" min:"5ms" max:"1m" doc:"Time without a heartbeat from the coordinator after which a new one is elected."`
 	ElectionTimeout  time.Duration `key:"election_timeout" default:"500ms" min:"5ms" max:"1m" doc:"Timeout of an election, at least cluster.heartbeat_timeout."`
@@ -56,7 +62,7 @@ type PeerTLS struct {
 func (t PeerTLS) Secure() bool { return t.Cert != "" || t.Key != "" || t.CA != "" }
 
 // resolve finds out whether there is a cluster, and fills in what follows from other values.
-func (c *Cluster) resolve(l *layers) {
+func (c *Cluster) resolve(l *layers, job, stateDir string) {
 	c.Enabled = l.given("cluster")
 	if !c.Enabled {
 		return
@@ -64,6 +70,10 @@ func (c *Cluster) resolve(l *layers) {
 	if c.ID == "" {
 		// Without a host name the id stays empty, which validate tells.
 		c.ID, _ = os.Hostname()
+	}
+	if c.Ephemeral {
+		c.resolveEphemeral(job, stateDir)
+		return
 	}
 	c.Expect = cmp.Or(c.Expect, len(c.Peers))
 	c.Advertise = cmp.Or(c.Advertise, c.ownPeer(), c.ownListen())
@@ -117,13 +127,25 @@ func (c *Config) validateCluster(l *layers, check checker) {
 		return
 	}
 	c.Cluster.validateAddresses(check)
-	c.Cluster.validateMembers(check)
+	if c.Cluster.Ephemeral {
+		c.validateEphemeral(check)
+	} else {
+		c.validatePermanent(check)
+	}
 	c.Cluster.validateTimes(check)
 	c.Cluster.validateSecurity(l, check)
 	// The plan is that of whoever coordinates, which must not change with its machine.
 	check(c.Parallelism > 0, "parallelism", "is missing, expected the number of subtasks of each instance: the default depends on the cores of the "+
 		"machine, and the instances of a cluster must agree")
 	check(c.Cluster.Dir != "", "cluster.dir", "is missing, expected the directory of the Raft log")
+}
+
+// validatePermanent checks a cluster whose instances keep their names and disks.
+func (c *Config) validatePermanent(check checker) {
+	c.Cluster.validateMembers(check)
+	for _, key := range []string{"cluster.group", "cluster.group_timeout", "cluster.remove_after", "cluster.reform_after"} {
+		check(c.Origin(key).Layer == "default", key, "applies only to ephemeral instances, expected cluster.ephemeral: true")
+	}
 	check(c.State.Backend == "memory" || !within(c.Cluster.Dir, c.State.Dir), "cluster.dir", "%s is in state.dir, which each start "+
 		"empties; expected a directory outside it", c.Cluster.Dir)
 }
@@ -153,7 +175,7 @@ func isDialable(address string) bool {
 
 func (c *Cluster) validateMembers(check checker) {
 	peers := len(c.Peers)
-	check(peers > 0 || c.DNS != "", "cluster.peers", "is missing, expected the addresses of all instances, or cluster.dns")
+	check(peers > 0 || c.DNS != "", "cluster.peers", "is missing, expected the addresses of all instances, or cluster.dns, or cluster.ephemeral: true")
 	check(peers == 0 || c.DNS == "", "cluster.dns", "conflicts with cluster.peers, expected one of them")
 	check(c.DNS == "" || IsAddress(c.DNS), "cluster.dns", "%q is not a valid address, expected name:port", c.DNS)
 	for i, p := range c.Peers {

@@ -104,7 +104,7 @@ func (d *document) config(flags *pflag.FlagSet) (*Config, error) {
 	if c.Origin("kafka.tls.enable").Layer != "default" && !c.Kafka.TLS.Enable {
 		c.Kafka.TLS = TLS{} // what is given beside it counts for nothing, as with Kafka's own clients
 	}
-	c.Cluster.resolve(l)
+	c.Cluster.resolve(l, c.Job, c.State.Dir)
 	c.Spec = d.pipeline(entries)
 	c.Spec.Job, c.Spec.SkipSecrets = c.Job, d.skipSecrets
 	c.Graph = d.compile(c.Spec)

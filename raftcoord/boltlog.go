@@ -26,8 +26,10 @@ var (
 // openWithin bounds the wait for whoever has the file open; the directory's lock comes before it, so that is nobody.
 const openWithin = time.Second
 
+const logFile = "log.db"
+
 func openBoltLog(dir string) (*boltLog, error) {
-	path := filepath.Join(dir, "log.db")
+	path := filepath.Join(dir, logFile)
 	db, err := bbolt.Open(path, 0o600, &bbolt.Options{Timeout: openWithin, NoFreelistSync: true, FreelistType: bbolt.FreelistMapType})
 	if err != nil {
 		return nil, fmt.Errorf("Raft log in %s: %w", path, err)

@@ -26,6 +26,10 @@ func (c *contact) note(data any) {
 		}
 	case raft.ResumedHeartbeatObservation:
 		delete(c.mu.since, o.PeerID)
+	case raft.PeerObservation:
+		if o.Removed {
+			delete(c.mu.since, o.Peer.ID)
+		}
 	case raft.LeaderObservation: // what an earlier leadership heard is old
 		c.mu.since = make(map[raft.ServerID]time.Time)
 	}

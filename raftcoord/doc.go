@@ -27,10 +27,15 @@
 // (stream.go), so nobody takes the new one for the old, whose votes it has forgotten; it joins as new, and the leader removes
 // the old one (membership.go).
 //
+// An ephemeral instance (Options.Group) has no list of peers. It finds the others in a Kafka consumer
+// group (roster.go, discovery.go), leaves the cluster when it stops (departure.go), and discards its
+// log where another instance would need an administrator (ephemeral.go).
+//
 // Servers are called where they were last heard from (addresses.go). Raft's configuration has addresses too, but only a leader
 // changes those, and there may be none because all instances have moved.
 //
 // Goroutines of a Node, besides hashicorp/raft's own: Run's, which follows Raft's word on who leads; one that runs lead; one
 // that finds the cluster (formation); one that hears of changes (observe); one that watches the disk (watch); and a short one
-// for each question of a peer.
+// for each question of a peer. An ephemeral instance also has one that removes silent servers, and
+// two for the group.
 package raftcoord

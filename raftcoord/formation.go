@@ -134,6 +134,11 @@ func (n *Node) askAll(ctx context.Context, q question) ([]reply, error) {
 		n.asking.Warn(n.log, "the peers are not known", "dns", n.opts.DNS, "error", err)
 		return nil, nil
 	}
+	return n.askEach(ctx, addresses, q)
+}
+
+// askEach is askAll for the given addresses.
+func (n *Node) askEach(ctx context.Context, addresses []string, q question) ([]reply, error) {
 	var mu sync.Mutex
 	var replies []reply
 	var refusals []error

@@ -56,11 +56,16 @@ func (i identity) server() raft.ServerID {
 
 // validInstance refuses ids that could be mistaken for more than an id in serverAddress.
 func validInstance(id string) error {
-	if !regexp.MustCompile(`^[A-Za-z0-9._-]{1,200}$`).MatchString(id) {
+	if !isName(id) {
 		return fmt.Errorf("%q: %w", id, errInstanceID)
 	}
 	return nil
 }
+
+var namePattern = regexp.MustCompile(`^[A-Za-z0-9._-]{1,200}$`)
+
+// isName reports whether text has 1 to 200 letters, digits, dots, dashes and underscores.
+func isName(text string) bool { return namePattern.MatchString(text) }
 
 // instanceOf returns the instance of a server.
 func instanceOf(id raft.ServerID) string {

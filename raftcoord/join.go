@@ -24,6 +24,8 @@ type question struct {
 	// Join asks the leader to let the asker in. Form asks for a promise to take no part in another's forming for promiseTime.
 	Join bool `json:"join"`
 	Form bool `json:"form"`
+	// Leave asks the leader to remove the asker. Only ephemeral instances send it.
+	Leave bool `json:"leave,omitempty"`
 }
 
 // reply answers a question.
@@ -37,6 +39,8 @@ type reply struct {
 	// Promised is the answer to Form, Joined the answer to Join: the asker is in the cluster.
 	Promised bool `json:"promised"`
 	Joined   bool `json:"joined"`
+	// Left is the answer to Leave: the asker is not in the cluster.
+	Left bool `json:"left,omitempty"`
 	// Refused says why the asker is not wanted, for good.
 	Refused string `json:"refused"`
 }
@@ -51,6 +55,8 @@ func (n *Node) ask(ctx context.Context, hostPort string, q question) (reply, err
 		return reply{}, err
 	}
 	defer conn.Close()
+	stop := context.AfterFunc(ctx, func() { _ = conn.Close() })
+	defer stop()
 	if err := conn.SetDeadline(time.Now().Add(askTimeout)); err != nil {
 		return reply{}, err
 	}
@@ -104,6 +110,9 @@ func (n *Node) replyTo(q question) reply {
 	if q.Form {
 		r.Promised = n.promises.give(q.Server, r.Cluster, time.Now())
 	}
+	if q.Leave {
+		r.Left = n.dismiss(raft.ServerID(q.Server)) == nil
+	}
 	if q.Join {
 		var refusal *RefusedError
 		err := n.admit(q)
@@ -117,8 +126,19 @@ func (n *Node) replyTo(q question) reply {
 	return r
 }
 
-// admit lets an applicant in, where this server is the leader. One application is worked on at a time.
+// admit lets an applicant in, where this server is the leader.
 func (n *Node) admit(q question) error {
+	return n.reconfigure(func(e electorate) ([]change, error) {
+		return e.admit(applicant{
+			ID: raft.ServerID(q.Server), Address: serverAddress(raft.ServerID(q.Server), q.Address),
+			Fresh: q.Fresh, CaughtUp: q.Applied+caughtUp >= n.raft.CommitIndex(),
+		})
+	})
+}
+
+// reconfigure makes the changes that decide returns, if this server is the leader. One call runs at
+// a time.
+func (n *Node) reconfigure(decide func(electorate) ([]change, error)) error {
 	select {
 	case n.admitting <- struct{}{}:
 		defer func() { <-n.admitting }()
@@ -128,13 +148,7 @@ func (n *Node) admit(q question) error {
 	if n.raft.State() != raft.Leader {
 		return ErrNotLeader
 	}
-	servers := n.servers()
-	e := electorate{servers: servers, maxVoters: n.opts.MaxVoters, lost: n.contact.lostFor, lostAfter: n.opts.LostAfter}
-	a := applicant{
-		ID: raft.ServerID(q.Server), Address: serverAddress(raft.ServerID(q.Server), q.Address),
-		Fresh: q.Fresh, CaughtUp: q.Applied+caughtUp >= n.raft.CommitIndex(),
-	}
-	changes, err := e.admit(a)
+	changes, err := decide(electorate{servers: n.servers(), maxVoters: n.opts.MaxVoters, lost: n.contact.lostFor, lostAfter: n.opts.LostAfter})
 	if err != nil {
 		return err
 	}

@@ -39,6 +39,7 @@ type Node struct {
 	contact   *contact
 	addresses *addressBook
 	promises  promises
+	departure departure
 	// answering is held for reading while Raft owes an answer, and for writing from the stop on.
 	answering sync.RWMutex
 	admitting chan struct{}
@@ -75,12 +76,15 @@ func open(opts Options, logs func(dir string) (logStore, error)) (*Node, error) 
 		opts: opts, log: opts.Logger, contact: newContact(), addresses: newAddressBook(), admitting: make(chan struct{}, 1),
 		leading: make(chan bool, 16), fatal: make(chan error, 1),
 	}
-	n.mu.changed = make(chan struct{})
+	n.mu.changed, n.departure.left = make(chan struct{}), make(chan struct{})
 	n.machine = newMachine(n.announce, n.fail)
 	n.machine.configured = n.noteMembership
 	var err error
 	if n.lock, err = lockDir(opts.Dir); err != nil {
 		return nil, err
+	}
+	if err := clearDiscarded(opts); err != nil {
+		return nil, errors.Join(err, n.lock.Close())
 	}
 	store, err := logs(opts.Dir)
 	if err != nil {
@@ -172,6 +176,9 @@ func (n *Node) State() State { return n.machine.current() }
 
 // Leader returns the instance that leads and its address, host:port; both are empty where this one knows none.
 func (n *Node) Leader() (instance, address string) {
+	if n.Left() {
+		return "", ""
+	}
 	raftAddress, id := n.raft.LeaderWithID()
 	return instanceOf(id), hostPortOf(raftAddress)
 }

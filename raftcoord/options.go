@@ -19,9 +19,15 @@ type Options struct {
 	// Dir holds the log; one process at a time uses it.
 	Dir string
 	// Peers are addresses of instances, host:port; this instance's own may be among them. DNS is a name whose addresses are
-	// instances, host:port, looked up again and again. One of the two is set.
+	// instances, host:port, looked up again and again. One of the two is set, or Group.
 	Peers []string
 	DNS   string
+	// Group makes the instance ephemeral: it finds the others in the group, leaves the cluster when it
+	// stops, and is removed when it has been silent for LostAfter. Expect does not apply.
+	Group Group
+	// ReformAfter is how long Group must lack a majority of the voters before the remaining instances
+	// form a new cluster; 30 s where zero.
+	ReformAfter time.Duration
 	// Expect is how many instances the first cluster consists of; the number of Peers where zero. It must be more than half of
 	// those that may start at the same time, or they could form two.
 	Expect int
@@ -43,10 +49,13 @@ func (o Options) withDefaults() Options {
 	o.Lease = cmp.Or(o.Lease, 500*time.Millisecond)
 	o.MaxVoters = cmp.Or(o.MaxVoters, 5)
 	o.LostAfter = cmp.Or(o.LostAfter, 10*time.Second)
+	o.ReformAfter = cmp.Or(o.ReformAfter, 30*time.Second)
 	o.DiskTimeout = cmp.Or(o.DiskTimeout, 10*time.Second)
 	o.Logger = cmp.Or(o.Logger, slog.New(slog.DiscardHandler))
 	return o
 }
+
+func (o Options) ephemeral() bool { return o.Group != nil }
 
 // validate reports every fault.
 func (o Options) validate() error {
@@ -57,9 +66,10 @@ func (o Options) validate() error {
 		}
 	}
 	fault(o.Dir == "", "no directory for Raft")
-	fault((len(o.Peers) == 0) == (o.DNS == ""), "a cluster needs either a list of peers or a DNS name")
+	fault(!o.ephemeral() && (len(o.Peers) == 0) == (o.DNS == ""), "a cluster needs either a list of peers or a DNS name")
+	fault(o.ephemeral() && (len(o.Peers) > 0 || o.DNS != ""), "a cluster with a group has no list of peers and no DNS name")
 	fault(o.DNS != "" && o.Expect < 1, "with a DNS name the expected number of instances must be set")
-	fault(o.Expect < 0 || o.DNS == "" && o.Expect > len(o.Peers), "%d instances are expected of %d peers", o.Expect, len(o.Peers))
+	fault(o.Expect < 0 || !o.ephemeral() && o.DNS == "" && o.Expect > len(o.Peers), "%d instances are expected of %d peers", o.Expect, len(o.Peers))
 	fault(o.MaxVoters < 1, "at most %d voters: must be at least 1", o.MaxVoters)
 	fault(o.Lease > o.Heartbeat, "lease of %v: must be at most the heartbeat timeout, %v", o.Lease, o.Heartbeat)
 	for _, address := range append([]string{o.DNS}, o.Peers...) {

@@ -32,25 +32,41 @@ const leadAgain = time.Second
 //
 // Run returns nil after ctx has ended, else why this instance cannot take part any more: ErrDisk, ErrFormat, or a
 // *RefusedError. The process should end then; after ErrDisk Raft may still hang in a write.
+// An ephemeral instance leaves the cluster when ctx ends, and may also return ErrRejoin.
 func (n *Node) Run(ctx context.Context, lead func(context.Context) error) error {
-	inner, cancel := context.WithCancel(ctx)
-	defer cancel()
+	if n.opts.ephemeral() {
+		return n.runEphemeral(ctx, lead)
+	}
+	err := n.takePart(ctx, lead, n.form)
+	if err == nil {
+		n.leave()
+	}
+	return n.finish(err)
+}
+
+// takePart follows Raft until ctx ends or something is fatal. Meanwhile find keeps this server in a
+// cluster, and the chores run.
+func (n *Node) takePart(ctx context.Context, lead, find func(context.Context) error, chores ...func(context.Context)) error {
+	ctx, cancel := context.WithCancel(ctx)
 	var running sync.WaitGroup
+	defer running.Wait()
+	defer cancel()
 	running.Go(func() {
-		if err := n.form(inner); err != nil {
+		if err := find(ctx); err != nil {
 			n.fail(err)
 		}
 	})
-	running.Go(func() { n.watchDisk(inner) })
-	err := n.follow(inner, lead)
-	cancel()
-	running.Wait()
+	for _, chore := range append(chores, n.watchDisk) {
+		running.Go(func() { chore(ctx) })
+	}
+	return n.follow(ctx, lead)
+}
+
+// finish closes the Node after Run has ended with err.
+func (n *Node) finish(err error) error {
 	if errors.Is(err, ErrDisk) {
 		go func() { _ = n.shutDown(context.Background()) }() // it may wait for the disk for ever
 		return err
-	}
-	if err == nil {
-		n.leave()
 	}
 	return errors.Join(err, n.Close())
 }
@@ -114,7 +130,9 @@ func (n *Node) follow(ctx context.Context, lead func(context.Context) error) err
 			}
 			n.announce()
 		case err := <-n.fatal:
-			n.log.Error("this instance cannot take part in the cluster any more", "error", err)
+			if !errors.Is(err, ErrRejoin) {
+				n.log.Error("this instance cannot take part in the cluster any more", "error", err)
+			}
 			_ = n.stream.Close() // whatever Raft hangs in: without connections it leads nobody
 			return err
 		case <-ctx.Done():

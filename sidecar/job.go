@@ -11,6 +11,7 @@ import (
 	"github.com/weirstream/weir/checkpoint"
 	"github.com/weirstream/weir/consumer"
 	"github.com/weirstream/weir/internal/kafka"
+	"github.com/weirstream/weir/raftcoord"
 	"github.com/weirstream/weir/sidecar/internal/cluster"
 	"github.com/weirstream/weir/sidecar/internal/failure"
 	"github.com/weirstream/weir/sidecar/internal/ops"
@@ -189,8 +190,21 @@ func (j *Job) runAttempts(ctx context.Context) (err error) {
 		j.left = s.left
 		return err
 	}
+	advertise, err := cluster.OwnAddress(ctx, j.settings, j.kafka)
+	if err != nil {
+		return err
+	}
+	for {
+		if err := j.runMember(ctx, host, advertise); !errors.Is(err, raftcoord.ErrRejoin) || ctx.Err() != nil {
+			return err
+		}
+	}
+}
+
+// runMember runs one membership in a cluster. An ephemeral instance may have several in a row.
+func (j *Job) runMember(ctx context.Context, host *worker.Host, advertise string) error {
 	node, err := cluster.Join(cluster.Options{
-		Settings: j.settings, Status: j.status, Host: host, Watchdog: j.watchdog, Shutdown: j.shutdown, View: j,
+		Settings: j.settings, Status: j.status, Host: host, Watchdog: j.watchdog, Shutdown: j.shutdown, View: j, Advertise: advertise,
 	})
 	if err != nil {
 		return err
@@ -199,6 +213,10 @@ func (j *Job) runAttempts(ctx context.Context) (err error) {
 	s := newSupervisor(j.services, node, j.lastCommit)
 	j.ending, err = node.Run(ctx, s.run)
 	j.left = s.left
+	if errors.Is(err, raftcoord.ErrRejoin) {
+		j.settings.Logger.Warn("this instance has discarded its Raft log", "because", err)
+		j.status.SetState(admin.Recovering, err.Error())
+	}
 	return err
 }
 

@@ -77,6 +77,13 @@ func (s *supervisor) run(ctx context.Context) error {
 				err = fmt.Errorf("%w (%w)", other, err)
 			}
 		}
+		if s.duplicates.Yields(ctx, a.txns, err) {
+			s.status.NoteFailure(a.Number, err, true)
+			if err := s.duplicates.AwaitAlone(ctx, a.txns); err != nil {
+				return err
+			}
+			continue
+		}
 		again := !failure.IsFinal(err)
 		s.status.NoteFailure(a.Number, err, again)
 		if !again || s.shutdown.Requested() {

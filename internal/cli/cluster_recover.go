@@ -45,6 +45,9 @@ before it acts; without a terminal it needs --yes.`,
 		if !c.Cluster.Enabled {
 			return usageError{fmt.Errorf("%s has no cluster section: the job has a single instance and needs no recovery", file)}
 		}
+		if c.Cluster.Ephemeral {
+			return usageError{fmt.Errorf("%s sets cluster.ephemeral: the instances form a new cluster by themselves after cluster.reform_after", file)}
+		}
 		r := recovery{conf: c, job: sameJob(cmd, file), in: cmd.InOrStdin(), out: cmd.OutOrStdout()}
 		return r.run(cmd.Context(), *yes, newLogger(c.Log, cmd.ErrOrStderr()))
 	}

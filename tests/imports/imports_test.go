@@ -29,7 +29,7 @@ var direction = map[string][]string{
 	"exchange":   {"record"},
 	"txsink":     {"record", "barrier", "internal/kafka", "internal/wire", "internal/planted", "internal/topiclimits"},
 	"task":       {"record", "barrier", "topology", "exchange", "internal/planted", "internal/service"},
-	"raftcoord":  {"record", "barrier", "internal/peer"},
+	"raftcoord":  {"record", "barrier", "internal/peer", "internal/rendezvous"},
 	"config":     {"record", "topology", "internal/schema"},
 	"admin":      {},
 	"sdk":        {},
@@ -62,6 +62,7 @@ var leaves = map[string][]string{
 	"internal/trialschema":  {"record", "topology", "config", "internal/embedded", "internal/schema"},
 	"internal/peer":         {"internal/seldom"},
 	"internal/planted":      {"record"},
+	"internal/rendezvous":   {"internal/kafka"},
 	"internal/provision":    {"topology", "internal/kafka"},
 	"internal/cli":          {everything},
 	"internal/demo":         {"internal/embedded", "internal/instance", "internal/verify"},
@@ -83,10 +84,10 @@ var homes = map[string][]string{
 	"github.com/expr-lang/expr":          {"topology/expression"},
 	"github.com/twmb/franz-go/pkg/kfake": {"internal/embedded", "tests"},
 	"github.com/twmb/franz-go/pkg/sr":    {"internal/embedded", "internal/schema/registry", "tests"},
-	"github.com/twmb/franz-go/pkg/kerr":  {"internal/embedded", "internal/kafka", "internal/scan", "internal/dlq", "tests"},
+	"github.com/twmb/franz-go/pkg/kerr":  {"internal/embedded", "internal/kafka", "internal/scan", "internal/dlq", "internal/rendezvous", "tests"},
 	"github.com/aws":                     {"internal/kafka"},
 	// Commands that read and write outside a job need a whole client, which the record path is not.
-	"github.com/twmb/franz-go": {"internal/embedded", "internal/kafka", "internal/scan", "internal/dlq", "tests"},
+	"github.com/twmb/franz-go": {"internal/embedded", "internal/kafka", "internal/scan", "internal/dlq", "internal/rendezvous", "tests"},
 }
 
 const everything = "*"

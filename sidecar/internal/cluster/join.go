@@ -1,12 +1,18 @@
 package cluster
 
 import (
+	"cmp"
+	"context"
 	"errors"
 	"fmt"
+	"net"
 
+	"github.com/weirstream/weir/internal/kafka"
 	"github.com/weirstream/weir/internal/peer"
+	"github.com/weirstream/weir/internal/rendezvous"
 	"github.com/weirstream/weir/raftcoord"
 	"github.com/weirstream/weir/sidecar/internal/revision"
+	"github.com/weirstream/weir/sidecar/internal/settings"
 )
 
 // Join opens the peer port and the Raft log.
@@ -18,16 +24,13 @@ func Join(o Options) (*Node, error) {
 		return nil, err
 	}
 	port, err := peer.Listen(peer.Options{
-		Listen: s.Listen, Advertise: s.Advertise, Job: o.Settings.Job, Instance: o.Settings.Instance, Build: o.Settings.Version,
+		Listen: s.Listen, Advertise: cmp.Or(s.Advertise, o.Advertise), Job: o.Settings.Job, Instance: o.Settings.Instance, Build: o.Settings.Version,
 		Pipeline: pipeline, TLS: s.TLS, Plaintext: s.Plaintext, Logger: o.Settings.Logger, Refused: c.refused.add,
 	})
 	if err != nil {
 		return nil, fmt.Errorf("cluster.listen: %w", err)
 	}
-	node, err := raftcoord.Open(raftcoord.Options{
-		Job: o.Settings.Job, Peer: port, Dir: s.Dir, Peers: s.Peers, DNS: s.DNS, Expect: s.Expect,
-		Heartbeat: s.Heartbeat, Election: s.Election, Lease: s.Lease, Logger: o.Settings.Logger,
-	})
+	node, err := raftcoord.Open(raftOptions(o.Settings, port))
 	if err != nil {
 		return nil, errors.Join(fmt.Errorf("cluster.dir: %w", err), port.Close())
 	}
@@ -37,4 +40,38 @@ func Join(o Options) (*Node, error) {
 	port.Handle(peer.KindControl, c.registry.serve)
 	port.Handle(peer.KindExchange, c.links.offer)
 	return c, nil
+}
+
+func raftOptions(job *settings.Settings, port *peer.Node) raftcoord.Options {
+	s := job.Cluster
+	o := raftcoord.Options{
+		Job: job.Job, Peer: port, Dir: s.Dir, Peers: s.Peers, DNS: s.DNS, Expect: s.Expect,
+		Heartbeat: s.Heartbeat, Election: s.Election, Lease: s.Lease, Logger: job.Logger,
+	}
+	if s.Ephemeral {
+		o.Group = rendezvous.New(rendezvous.Options{Kafka: job.Kafka, Name: s.Group, Job: job.Job, Session: s.GroupTimeout, Logger: job.Logger})
+		o.LostAfter, o.ReformAfter = s.RemoveAfter, s.ReformAfter
+	}
+	return o
+}
+
+// OwnAddress returns the address that an ephemeral instance advertises if cluster.advertise is not
+// set: the local IP address of its Kafka connection, with the port of cluster.listen. It returns ""
+// for other instances.
+func OwnAddress(ctx context.Context, job *settings.Settings, brokers *kafka.Cluster) (string, error) {
+	s := job.Cluster
+	listen, port, err := net.SplitHostPort(s.Listen)
+	if !s.Ephemeral || s.Advertise != "" || err != nil || listen != "" && !net.ParseIP(listen).IsUnspecified() {
+		return "", nil //nolint:nilerr // Join reports an invalid address
+	}
+	host, err := brokers.LocalHost(ctx)
+	if err != nil {
+		return "", fmt.Errorf("cluster.advertise: find the IP address of this instance: %w", err)
+	}
+	address := net.JoinHostPort(host, port)
+	if net.ParseIP(host).IsLoopback() {
+		job.Logger.Warn("this instance reaches Kafka through loopback, so it advertises a loopback address; "+
+			"set cluster.advertise if other instances run on other machines", "address", address)
+	}
+	return address, nil
 }

@@ -26,6 +26,9 @@ func (h *leaderless) look(c *Node, leader string) {
 		h.told.Over(c.log(), "the job has a coordinator again", "by", leader)
 		return
 	}
+	if c.raft.Left() {
+		return
+	}
 	if h.since.IsZero() {
 		h.since = time.Now()
 	}
@@ -43,6 +46,10 @@ func (h *leaderless) look(c *Node, leader string) {
 	}
 	reason := fmt.Sprintf("no instance coordinates the job: %d of the voters %s must be running. Start them; if they and their disks are lost permanently, "+
 		"stop this instance and see weir cluster recover --help", len(voters)/2+1, strings.Join(voters, ", "))
+	if c.settings.Ephemeral {
+		reason = fmt.Sprintf("no instance coordinates the job: %d of the voters %s must be running. If they are gone, the remaining instances "+
+			"form a new cluster after cluster.reform_after (%v)", len(voters)/2+1, strings.Join(voters, ", "), c.settings.ReformAfter)
+	}
 	if !c.opts.Shutdown.Requested() {
 		c.opts.Status.SetState(admin.Recovering, reason)
 	}

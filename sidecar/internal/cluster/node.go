@@ -37,6 +37,8 @@ type Options struct {
 	Watchdog process.Watchdog
 	Shutdown process.Shutdown
 	View     View
+	// Advertise is the result of OwnAddress.
+	Advertise string
 }
 
 // Node is the membership of this instance in a cluster. It either coordinates the job or works for

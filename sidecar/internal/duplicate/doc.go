@@ -11,6 +11,9 @@
 // Two instances that start together may fence each other during recovery. Both then wait for a
 // random, growing time until one of them starts processing.
 //
+// An ephemeral cluster does not end in either case. It waits until the other one is no longer
+// active (Yields, AwaitAlone), because two such clusters merge by themselves.
+//
 // Without transactions nothing is fenced, and two instances would write all results twice. They
 // detect each other by the checkpoints that they store (CheckStore). If both start together, one
 // ends when its checkpoint garbage collection finds the newer run of the other.

@@ -139,6 +139,14 @@ type Clustering struct {
 	Peers  []string
 	DNS    string
 	Expect int
+	// Ephemeral instances find each other in the consumer group Group, whose session timeout is
+	// GroupTimeout. Without Advertise they use the local address of their Kafka connection.
+	Ephemeral    bool
+	Group        string
+	GroupTimeout time.Duration
+	// RemoveAfter is how long an ephemeral instance may be silent before the leader removes it.
+	// ReformAfter is how long Group may lack a majority of the voters before a new cluster forms.
+	RemoveAfter, ReformAfter time.Duration
 	// Dir is the directory of Raft's log.
 	Dir string
 	// TLS secures the traffic; nil is plaintext, which beyond loopback must be wanted (Plaintext).

@@ -1,0 +1,43 @@
+package config
+
+import (
+	"cmp"
+	"path/filepath"
+)
+
+// resolveEphemeral fills in the defaults of an ephemeral instance.
+func (c *Cluster) resolveEphemeral(job, stateDir string) {
+	c.Group = cmp.Or(c.Group, job+"-weir-members")
+	if c.Dir == "" && stateDir != "" {
+		c.Dir = filepath.Join(stateDir, ".raft", job)
+	}
+	if c.Advertise == "" && isDialable(c.Listen) {
+		c.Advertise = c.Listen
+	}
+}
+
+// validateEphemeral checks a cluster whose instances have no stable name or disk.
+func (c *Config) validateEphemeral(check checker) {
+	const conflict = "conflicts with cluster.ephemeral, expected one of them: ephemeral instances find each other through cluster.group"
+	s := &c.Cluster
+	check(len(s.Peers) == 0, "cluster.peers", conflict)
+	check(s.DNS == "", "cluster.dns", conflict)
+	check(s.Expect > 0, "cluster.expect", "is missing, expected the usual number of instances: the job has that number times parallelism subtasks")
+	check(s.Group != c.ConsumerGroup(), "cluster.group", "%q is the group of the job's offsets, expected another name", s.Group)
+	check(c.Job == "" || !within(s.Dir, filepath.Join(c.State.Dir, c.Job)), "cluster.dir", "%s is in the job's state directory, which each start "+
+		"empties; expected a directory outside it, or no value", s.Dir)
+	check(c.Checkpoint.Guarantee == "exactly_once", "checkpoint.guarantee", "is %s, expected exactly_once with cluster.ephemeral: two clusters "+
+		"can exist for a moment, and only transactions fence one of them", c.Checkpoint.Guarantee)
+	c.validateSharedStore(check)
+}
+
+// validateSharedStore refuses the stores that are known to end with an instance. Whether a
+// directory is really shared shows when the second instance joins.
+func (c *Config) validateSharedStore(check checker) {
+	const shared = "expected s3://BUCKET/PREFIX, or file:///PATH on a volume that all instances share"
+	if c.Origin("checkpoint.store").Layer == "default" {
+		check(false, "checkpoint.store", "is missing, and the default directory is lost with an ephemeral instance; "+shared)
+		return
+	}
+	check(!within(c.Checkpoint.Dir(), c.State.Dir), "checkpoint.store", "%s is in state.dir, which is lost with an ephemeral instance; "+shared, c.Checkpoint.Store)
+}

@@ -1,0 +1,175 @@
+package raftcoord
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"sync"
+	"time"
+
+	"github.com/hashicorp/raft"
+
+	"github.com/weirstream/weir/internal/sleep"
+)
+
+const (
+	// leaveEvery is the time between two requests of a server that leaves.
+	leaveEvery = 10 * time.Millisecond
+	// leaveGrace is how long a leaving server keeps a leadership that it gets. Its predecessor may
+	// be leaving too, and the two would otherwise pass the leadership back and forth.
+	leaveGrace = 10 * leaveEvery
+)
+
+// departure is the state of an ephemeral server's exit from its cluster.
+type departure struct {
+	// round is held for a round of discovery and for Leave, so that a server does not join and
+	// leave at the same time. It guards appliedAt.
+	round sync.Mutex
+	// appliedAt is the leader that this server last asked for a place.
+	appliedAt string
+	// left is closed when the server has left.
+	left chan struct{}
+}
+
+// errLast means that no other server could continue the cluster.
+var errLast = errors.New("this is the last server of the cluster")
+
+// Leave removes an ephemeral instance from its cluster and from the group, so that its vote no
+// longer counts. A leader transfers leadership first. Leave takes at most three seconds, and Run
+// calls it when its context ends. It does nothing if the instance is not ephemeral or is the last
+// server; Left tells the cases apart.
+func (n *Node) Leave(ctx context.Context) error {
+	if err := n.depart(ctx); !errors.Is(err, errLast) {
+		return err
+	}
+	return nil
+}
+
+// Left reports whether this instance has left its cluster. It knows no leader from then on.
+func (n *Node) Left() bool {
+	select {
+	case <-n.departure.left:
+		return true
+	default:
+		return false
+	}
+}
+
+func (n *Node) depart(ctx context.Context) error {
+	if !n.opts.ephemeral() {
+		return nil
+	}
+	n.departure.round.Lock()
+	defer n.departure.round.Unlock()
+	if n.Left() {
+		return nil
+	}
+	ctx, cancel := context.WithTimeout(ctx, askTimeout)
+	defer cancel()
+	for patience := time.Duration(0); ; patience = leaveGrace {
+		err := n.requestRemoval(ctx, patience)
+		if err == nil {
+			break
+		}
+		if errors.Is(err, errLast) || sleep.For(ctx, leaveEvery) != nil {
+			return fmt.Errorf("leave the cluster: %w", err)
+		}
+	}
+	close(n.departure.left)
+	n.announce()
+	n.log.Info("this instance has left the cluster")
+	return nil
+}
+
+// requestRemoval returns nil once this server is not in the cluster. A leader transfers leadership
+// after patience, and returns an error.
+func (n *Node) requestRemoval(ctx context.Context, patience time.Duration) error {
+	own := n.self().server()
+	_, member := n.membership()
+	_, leader := n.Leader()
+	switch {
+	case !slices.ContainsFunc(n.servers(), func(s raft.Server) bool { return s.ID != own }) && member:
+		return errLast
+	case n.raft.State() == raft.Leader:
+		_ = sleep.For(ctx, patience)
+		return cmp.Or(n.TransferLeadership(ctx), ErrUncertain)
+	case !member:
+		// The leader may have added this server without having replicated that yet.
+		_ = n.askRemoval(ctx, cmp.Or(leader, n.departure.appliedAt)) // it removes a silent server anyway
+		return nil
+	case leader == "":
+		leader = n.findLeader(ctx)
+	}
+	return n.askRemoval(ctx, leader)
+}
+
+// findLeader asks the other members of the group for the leader's address, because a removed server
+// gets no heartbeats. It returns "" if they know none.
+func (n *Node) findLeader(ctx context.Context) string {
+	r, _ := newRoster(n.opts.Group.View())
+	own := n.cluster()
+	replies, _ := n.askEach(ctx, r.addresses(func(l listing) bool { return l.Cluster == own && l.Address != n.opts.Peer.Addr() }), n.question())
+	led, _ := oldestLed(replies)
+	return led.Leader
+}
+
+func (n *Node) askRemoval(ctx context.Context, leader string) error {
+	if leader == "" {
+		return ErrNotLeader
+	}
+	q := n.question()
+	q.Leave = true
+	r, err := n.ask(ctx, leader, q)
+	if err == nil && !r.Left {
+		return ErrNotLeader
+	}
+	return err
+}
+
+// dismiss removes a server at its own request.
+func (n *Node) dismiss(id raft.ServerID) error {
+	return n.reconfigure(func(e electorate) ([]change, error) { return e.dismiss(id), nil })
+}
+
+// removeSilent removes the servers that have not answered for Options.LostAfter, whenever this
+// server leads. It returns when ctx ends.
+func (n *Node) removeSilent(ctx context.Context) {
+	for sleep.For(ctx, n.opts.LostAfter/20) == nil {
+		if n.raft.State() != raft.Leader {
+			continue
+		}
+		if err := n.reconfigure(func(e electorate) ([]change, error) { return e.expired(), nil }); err != nil {
+			n.log.Info("cannot remove a silent instance from the cluster yet", "error", err)
+		}
+	}
+}
+
+// dismiss returns the changes that remove a server. If the voters that remain would lack a quorum,
+// the silent ones are removed first, while the leaving server's vote still counts.
+func (e electorate) dismiss(id raft.ServerID) (changes []change) {
+	rest := slices.DeleteFunc(slices.Clone(e.servers), func(s raft.Server) bool { return s.ID == id })
+	if len(rest) == len(e.servers) {
+		return nil
+	}
+	for _, s := range rest {
+		if s.Suffrage == raft.Voter && e.lost(s.ID) > 0 {
+			changes = append(changes, change{remove, s.ID, ""})
+		}
+	}
+	if 2*len(changes) < voters(rest) {
+		changes = nil
+	}
+	return append(changes, change{remove, id, ""})
+}
+
+// expired returns the changes that remove the servers that have been silent for too long.
+func (e electorate) expired() (changes []change) {
+	for _, s := range e.servers {
+		if e.lost(s.ID) >= e.lostAfter {
+			changes = append(changes, change{remove, s.ID, ""})
+		}
+	}
+	return changes
+}

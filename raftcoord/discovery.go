@@ -1,0 +1,207 @@
+package raftcoord
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/hashicorp/raft"
+
+	"github.com/weirstream/weir/internal/seldom"
+	"github.com/weirstream/weir/internal/sleep"
+)
+
+// ErrRejoin means that an ephemeral instance has given up its cluster and discarded its log. The
+// caller opens a new Node, which joins as a new server.
+var ErrRejoin = errors.New("this instance joins again as a new member")
+
+// discovery does for an ephemeral instance what form does for the others. It has three rules:
+//
+//   - A server without a cluster joins the oldest one that has a leader. If no member of the group
+//     belongs to a cluster, the group's leader bootstraps one.
+//   - A server without a leader gives up its cluster if the group has lacked a majority of its
+//     voters for Options.ReformAfter. When all have done so, the first rule forms a new cluster.
+//   - A server gives up its cluster for one that has a leader, if that cluster is older or the
+//     server's own has no leader.
+//
+// The group's metadata only says whom to ask. A server believes in another cluster only after an
+// answer on the peer port, which checks certificates.
+type discovery struct {
+	*Node
+	// Each timer runs while its condition holds.
+	leaderless, noQuorum, outranked, refused timer
+	invalid                                  seldom.Log
+}
+
+// timer measures for how long a condition has held without interruption.
+type timer struct{ since time.Time }
+
+// exceeds notes whether the condition holds now, and reports whether it has held for limit.
+func (t *timer) exceeds(holds bool, limit time.Duration) bool {
+	if !holds {
+		t.since = time.Time{}
+		return false
+	}
+	if t.since.IsZero() {
+		t.since = time.Now()
+	}
+	return time.Since(t.since) >= limit
+}
+
+// discover runs until ctx ends, or returns why this server cannot continue.
+func (n *Node) discover(ctx context.Context) error {
+	d := &discovery{Node: n}
+	for sleep.For(ctx, askEvery) == nil {
+		n.departure.round.Lock()
+		err := d.round(ctx)
+		n.departure.round.Unlock()
+		if err != nil && ctx.Err() == nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// publish lists this server in the group.
+func (n *Node) publish() {
+	n.opts.Group.Publish(listing{Server: string(n.self().server()), Address: n.opts.Peer.Addr(), Cluster: n.cluster()}.encode())
+}
+
+func (d *discovery) round(ctx context.Context) error {
+	if d.Left() {
+		return nil
+	}
+	d.publish()
+	r, invalid := newRoster(d.opts.Group.View())
+	if invalid != nil {
+		d.invalid.Warn(d.log, "ignoring a member of the consumer group of the instances", "error", invalid)
+	}
+	server, member := d.membership()
+	_, leader := d.Leader()
+	lonely := d.leaderless.exceeds(leader == "", d.opts.Heartbeat+d.opts.Election)
+	if d.noQuorum.exceeds(d.bound() && leader == "" && r.lacksQuorum(d.servers()), d.opts.ReformAfter) {
+		return fmt.Errorf("%w: the consumer group has lacked a majority of the voters for %v", ErrRejoin, d.opts.ReformAfter)
+	}
+	if !d.bound() {
+		return d.enter(ctx, r)
+	}
+	if err := d.survey(ctx, r, lonely || !member); err != nil {
+		return err
+	}
+	if member && d.needsChange(server) {
+		return d.apply(ctx, leader)
+	}
+	return nil
+}
+
+// needsChange reports whether the configuration lacks this server's address, or a vote that it
+// could have.
+func (d *discovery) needsChange(own raft.Server) bool {
+	return own.Address != serverAddress(own.ID, d.opts.Peer.Addr()) || own.Suffrage != raft.Voter && voters(d.servers()) < d.opts.MaxVoters
+}
+
+func voters(servers []raft.Server) (count int) {
+	for _, s := range servers {
+		if s.Suffrage == raft.Voter {
+			count++
+		}
+	}
+	return count
+}
+
+// enter joins or bootstraps a cluster.
+func (d *discovery) enter(ctx context.Context, r roster) error {
+	replies, err := d.askEach(ctx, r.addresses(d.isOther), d.inquiry())
+	if err != nil {
+		return err
+	}
+	if led, ok := oldestLed(replies); ok {
+		if err := d.adopt(led.Cluster); err != nil {
+			return err
+		}
+		return d.apply(ctx, led.Leader)
+	}
+	// A member may have joined a cluster since it last published.
+	exists := slices.ContainsFunc(replies, func(r reply) bool { return r.Cluster != "" })
+	if now, _ := newRoster(d.opts.Group.View()); !exists && r.stable && now.mayBootstrap(d.self().server()) {
+		return d.bootstrapAlone(ctx)
+	}
+	if d.leaderless.exceeds(true, lonelyAfter+d.opts.LostAfter) {
+		d.waiting.Warn(d.log, "waiting for a cluster with a leader", "group_members", len(r.listings))
+	}
+	return nil
+}
+
+// inquiry asks only for the cluster and its leader. It names no cluster, because the servers of
+// another one would refuse it.
+func (d *discovery) inquiry() question {
+	q := d.question()
+	q.Cluster = ""
+	return q
+}
+
+func (d *discovery) isOther(l listing) bool { return l.Address != d.opts.Peer.Addr() }
+
+// oldestLed returns the reply of the oldest cluster that has a leader.
+func oldestLed(replies []reply) (reply, bool) {
+	led := slices.DeleteFunc(slices.Clone(replies), func(r reply) bool { return r.Cluster == "" || r.Leader == "" })
+	if len(led) == 0 {
+		return reply{}, false
+	}
+	return slices.MinFunc(led, func(a, b reply) int { return strings.Compare(a.Cluster, b.Cluster) }), true
+}
+
+// bootstrapAlone forms a cluster of this server. The others join it one by one, so its quorum never
+// depends on a server that has not answered.
+func (d *discovery) bootstrapAlone(ctx context.Context) error {
+	if err := d.adopt(newClusterID(time.Now())); err != nil || d.bound() {
+		return err
+	}
+	d.log.Info("this instance forms the cluster", "cluster", d.self().Cluster)
+	own := d.firstConfiguration([]reply{{Server: string(d.self().server()), Address: d.opts.Peer.Addr()}})
+	if err := d.request(ctx, func() raft.Future { return d.raft.BootstrapCluster(own) }); err != nil {
+		return err
+	}
+	d.publish()
+	_ = d.stand() // otherwise the heartbeat timeout starts the election
+	return nil
+}
+
+// survey asks the members of other clusters for their leader. If adrift is set, it also asks those
+// of this cluster, because nobody tells a server that it was removed.
+func (d *discovery) survey(ctx context.Context, r roster, adrift bool) error {
+	own := d.cluster()
+	others := r.addresses(func(l listing) bool { return d.isOther(l) && l.Cluster != "" && (adrift || l.Cluster != own) })
+	replies, err := d.askEach(ctx, others, d.inquiry())
+	if err != nil {
+		return err
+	}
+	led, found := oldestLed(replies)
+	// A process that resumes from a pause still names its old leader, for up to two heartbeat timeouts.
+	if d.outranked.exceeds(found && led.Cluster != own && (adrift || led.Cluster < own), 3*d.opts.Heartbeat) {
+		return fmt.Errorf("%w: cluster %s merges into cluster %s", ErrRejoin, own, led.Cluster)
+	}
+	if adrift && found && led.Cluster == own {
+		return d.apply(ctx, led.Leader)
+	}
+	return nil
+}
+
+// apply asks the leader for a place in the cluster. A server that was removed starts over. A new
+// server is refused if its instance ID is in use. That is final only once the leader has had the
+// time to remove a dead predecessor.
+func (d *discovery) apply(ctx context.Context, leader string) error {
+	fresh := d.question().Fresh
+	d.departure.appliedAt = leader
+	err := d.joinAt(ctx, leader)
+	if err != nil && !fresh {
+		return fmt.Errorf("%w: the leader has removed server %s", ErrRejoin, d.self().server())
+	}
+	if d.refused.exceeds(err != nil, d.opts.LostAfter+askTimeout) {
+		return err
+	}
+	return nil
+}
