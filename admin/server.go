@@ -42,6 +42,8 @@ type Options struct {
 	Group Group
 	// State shows keyed state; nil where there is none to show.
 	State StateReader
+	// Savepoints lists the job's savepoints; nil leaves the route out.
+	Savepoints SavepointLister
 	// Stop has the job end in order; nil where the instance can only speak for itself.
 	Stop func()
 	// Handover is nil while there is no job to hand over.
@@ -148,6 +150,9 @@ func (s *Server) handler() http.Handler {
 	mux.HandleFunc("GET "+profilePath+"{name...}", s.profile)
 	if s.opts.State != nil {
 		s.stateRoutes(mux)
+	}
+	if s.opts.Savepoints != nil {
+		mux.HandleFunc("GET "+savepointsPath, s.savepoints())
 	}
 	mux.Handle("GET /metrics", s.opts.Metrics.handler(s.opts.Job))
 	return closeByDefault(mux)

@@ -91,6 +91,8 @@ type Status struct {
 	Memory Memory `json:"memory"`
 	// Store is the checkpoint store.
 	Store Store `json:"store"`
+	// SavepointSchedule is absent without savepoints.every.
+	SavepointSchedule *SavepointSchedule `json:"savepoint_schedule,omitempty"`
 
 	Incidents
 }

@@ -23,7 +23,9 @@ import (
 type Catalog struct {
 	store Store
 	job   string
-	mu    struct {
+	// second is the store of scheduled savepoints, if that is another one.
+	second Store
+	mu     struct {
 		sync.Mutex
 		// swept is when Collect last had the store swept.
 		swept time.Time
@@ -45,7 +47,13 @@ func NewCatalog(store Store, job string) (*Catalog, error) {
 }
 
 // Of returns the catalog of another job in the same store.
-func (c *Catalog) Of(job string) (*Catalog, error) { return NewCatalog(c.store, job) }
+func (c *Catalog) Of(job string) (*Catalog, error) {
+	other, err := NewCatalog(c.store, job)
+	if err == nil {
+		other.second = c.second
+	}
+	return other, err
+}
 
 // Ref names a manifest without having read it.
 type Ref struct {

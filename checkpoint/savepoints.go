@@ -14,6 +14,7 @@ import (
 	"time"
 
 	"github.com/weirstream/weir/internal/digest"
+	"github.com/weirstream/weir/internal/failpoint"
 	"github.com/weirstream/weir/record"
 )
 
@@ -116,6 +117,7 @@ func (s *Saved) Delete(ctx context.Context) error {
 	if err := s.store.Remove(ctx, s.Folder+"/"+savepointFile); err != nil {
 		return err
 	}
+	failpoint.Pass(failpoint.SavepointUnlisted)
 	for _, st := range s.States {
 		for _, b := range st.Files {
 			if err := s.store.Remove(ctx, s.Folder+"/"+b.Name); err != nil {
@@ -131,6 +133,11 @@ func (c *Catalog) DiscardSavepoint(ctx context.Context, name string) error {
 	if !validElement(name) {
 		return fmt.Errorf("%q is no name of a savepoint of job %s", name, c.job)
 	}
+	if c.second != nil && IsScheduled(name) {
+		if _, err := c.ownSavepoint(ctx, name); errors.Is(err, ErrNotFound) {
+			return c.secondCatalog().DiscardSavepoint(ctx, name)
+		}
+	}
 	return c.store.Remove(ctx, c.savepointsFolder()+"/"+name+"/"+savepointFile)
 }
 
@@ -138,6 +145,15 @@ func (c *Catalog) savepointsFolder() string { return c.job + "/" + savepointFold
 
 // Savepoint reads a savepoint of the job by its name; errors are those of ReadSavepoint.
 func (c *Catalog) Savepoint(ctx context.Context, name string) (*Saved, error) {
+	saved, err := c.ownSavepoint(ctx, name)
+	if errors.Is(err, ErrNotFound) && c.second != nil && IsScheduled(name) {
+		return c.secondCatalog().ownSavepoint(ctx, name)
+	}
+	return saved, err
+}
+
+// ownSavepoint is Savepoint without the second store.
+func (c *Catalog) ownSavepoint(ctx context.Context, name string) (*Saved, error) {
 	if !validElement(name) {
 		return nil, fmt.Errorf("%q cannot be a savepoint: %w", name, ErrName)
 	}
@@ -150,7 +166,16 @@ func (c *Catalog) Savepoints(ctx context.Context) ([]string, error) {
 	if err != nil {
 		return nil, fmt.Errorf("listing the savepoints of %s: %w", c.job, err)
 	}
-	return c.savepointsAmong(files), nil
+	names := c.savepointsAmong(files)
+	if c.second != nil {
+		more, err := c.secondCatalog().Savepoints(ctx)
+		if err != nil {
+			return nil, fmt.Errorf("savepoints.store: %w", err)
+		}
+		names = append(names, slices.DeleteFunc(more, func(name string) bool { return !IsScheduled(name) })...)
+	}
+	slices.Sort(names)
+	return slices.Compact(names), nil
 }
 
 func (c *Catalog) savepointsAmong(files []string) (names []string) {
@@ -175,7 +200,7 @@ type SavepointWriter struct {
 
 // WriteSavepoint begins a savepoint of the checkpoint that pin keeps. A name that is taken is refused with ErrExists.
 func (c *Catalog) WriteSavepoint(ctx context.Context, name string, pin *Pin) (*SavepointWriter, error) {
-	switch _, err := c.Savepoint(ctx, name); {
+	switch _, err := c.ownSavepoint(ctx, name); {
 	case err == nil:
 		return nil, fmt.Errorf("savepoint %s: %w", name, ErrExists)
 	case !errors.Is(err, ErrNotFound):
@@ -205,10 +230,12 @@ func (w *SavepointWriter) Publish(ctx context.Context, s Savepoint) (*Saved, err
 		return nil, err
 	}
 	folder := w.catalog.savepointsFolder() + "/" + w.name
+	failpoint.Pass(failpoint.SavepointFilesStored)
 	w.tried = true
 	if _, err := w.catalog.store.Create(ctx, folder+"/"+savepointFile, content); err != nil {
 		return nil, fmt.Errorf("savepoint %s: %w", w.name, err)
 	}
+	failpoint.Pass(failpoint.SavepointPublished)
 	w.files = nil
 	return &Saved{Savepoint: &s, Digest: digest.Of(content), Folder: folder, store: w.catalog.store}, nil
 }
@@ -216,7 +243,7 @@ func (w *SavepointWriter) Publish(ctx context.Context, s Savepoint) (*Saved, err
 // Abandon removes what was added, unless the savepoint is published. Where the store does not tell, the next sweep does it.
 func (w *SavepointWriter) Abandon(ctx context.Context) error {
 	if w.tried && len(w.files) > 0 {
-		s, err := w.catalog.Savepoint(ctx, w.name)
+		s, err := w.catalog.ownSavepoint(ctx, w.name)
 		if err == nil && s.has(w.pin.token) || err != nil && !errors.Is(err, ErrNotFound) {
 			return err
 		}
@@ -230,6 +257,11 @@ func (w *SavepointWriter) Abandon(ctx context.Context) error {
 
 // SweepSavepoints removes the files of savepoints that were never finished, or not deleted to the end, by processes that are gone.
 func (c *Catalog) SweepSavepoints(ctx context.Context, now time.Time) (removed int, err error) {
+	return c.sweepSavepoints(ctx, now, func(string) bool { return true })
+}
+
+// sweepSavepoints is SweepSavepoints for the savepoints whose names match.
+func (c *Catalog) sweepSavepoints(ctx context.Context, now time.Time, match func(name string) bool) (removed int, err error) {
 	// In this order: whoever makes a savepoint has its pin before the first file, and lets go of it when the savepoint is published.
 	files, err := c.store.List(ctx, c.savepointsFolder())
 	if err != nil {
@@ -244,7 +276,7 @@ func (c *Catalog) SweepSavepoints(ctx context.Context, now time.Time) (removed i
 	}
 	named := map[string]bool{}
 	for _, name := range files {
-		if parts := partsOf(name); len(parts) == 3 {
+		if parts := partsOf(name); len(parts) == 3 && match(parts[0]) {
 			named[parts[0]] = true
 		}
 	}
@@ -255,7 +287,7 @@ func (c *Catalog) SweepSavepoints(ctx context.Context, now time.Time) (removed i
 	held := c.pinsAmong(readers, now)
 	for _, name := range files {
 		parts := partsOf(name)
-		if len(parts) != 3 || held.tokens[parts[1]] || needed[name] || unknown[parts[0]] {
+		if len(parts) != 3 || !named[parts[0]] || held.tokens[parts[1]] || needed[name] || unknown[parts[0]] {
 			continue
 		}
 		if err := c.store.Remove(ctx, name); err != nil {
@@ -271,7 +303,7 @@ func (c *Catalog) SweepSavepoints(ctx context.Context, now time.Time) (removed i
 func (c *Catalog) savedFiles(ctx context.Context, names []string) (needed, unknown map[string]bool, err error) {
 	needed, unknown = map[string]bool{}, map[string]bool{}
 	for _, name := range names {
-		s, err := c.Savepoint(ctx, name)
+		s, err := c.ownSavepoint(ctx, name)
 		switch corrupt := (*CorruptError)(nil); {
 		case errors.Is(err, ErrNotFound): // deleted just now
 			continue

@@ -28,6 +28,7 @@ type Config struct {
 
 	Kafka      Kafka      `key:"kafka"`
 	Checkpoint Checkpoint `key:"checkpoint"`
+	Savepoints Savepoints `key:"savepoints"`
 	State      State      `key:"state"`
 	Memory     Memory     `key:"memory"`
 	Exchange   Exchange   `key:"exchange"`

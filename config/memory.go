@@ -38,6 +38,9 @@ func (c *Config) buffers() Size {
 		all += edges * subtasks * Size(c.JobSubtasks()-1) * c.Exchange.Buffer
 		all += Size(len(c.Graph.Delivering())) * deliverOver * c.Kafka.Prefetch
 	}
+	if c.Savepoints.Every > 0 {
+		all += savepointMemory
+	}
 	return runtimeMemory + all
 }
 

@@ -39,17 +39,18 @@ func (c *Checkpoint) Bucket() (bucket, prefix string, ok bool) {
 // Dir is the folder of the checkpoints, where they are in one.
 func (c *Checkpoint) Dir() string { return strings.TrimPrefix(c.Store, "file://") }
 
-func (c *Checkpoint) validateStore(check checker) {
+// validateLocation checks Store, which is the value of key. It reports whether that names a bucket.
+func (c *Checkpoint) validateLocation(check checker, key string) bool {
 	bucket, prefix, ok := c.Bucket()
 	if !ok {
 		dir, ok := strings.CutPrefix(c.Store, "file://")
-		check(ok && strings.HasPrefix(dir, "/"), "checkpoint.store", "%q is no store, expected file:///PATH or s3://BUCKET/PREFIX", c.Store)
-		return
+		check(ok && strings.HasPrefix(dir, "/"), key, "%q is no store, expected file:///PATH or s3://BUCKET/PREFIX", c.Store)
+		return false
 	}
-	check(bucketName.MatchString(bucket) && len(bucket) <= 63, "checkpoint.store", "%q is no name of a bucket, expected 3 to 63 small letters, digits, dots and dashes", bucket)
-	check(bucketFolder.MatchString(prefix) && len(prefix) <= 200, "checkpoint.store", "%q is no prefix, expected names of letters, digits, dot, dash, "+
+	check(bucketName.MatchString(bucket) && len(bucket) <= 63, key, "%q is no name of a bucket, expected 3 to 63 small letters, digits, dots and dashes", bucket)
+	check(bucketFolder.MatchString(prefix) && len(prefix) <= 200, key, "%q is no prefix, expected names of letters, digits, dot, dash, "+
 		"underscore and =, separated by slashes", prefix)
-	c.S3.validate(check)
+	return true
 }
 
 func (s *S3) validate(check checker) {

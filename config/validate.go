@@ -80,7 +80,10 @@ func IsAddress(text string) bool {
 type checker func(ok bool, path, message string, args ...any)
 
 func (c *Config) validatePlaces(check checker) {
-	c.Checkpoint.validateStore(check)
+	if c.Checkpoint.validateLocation(check, "checkpoint.store") {
+		c.Checkpoint.S3.validate(check)
+	}
+	c.validateSavepoints(check)
 	check(c.State.Backend == "memory" || c.State.Dir != "", "state.dir", "is empty, expected a directory")
 	c.validateHTTP(check)
 }

@@ -44,7 +44,7 @@ func FromConfig(c *config.Config, version string, logger *slog.Logger) (Settings
 			Backend: statestore.Backend(c.State.Backend), Dir: c.State.Dir, Cache: int64(c.CacheWithin(memory)), ReadCache: int64(c.State.ReadCache),
 			Synchronous: c.State.Snapshot == "sync",
 		},
-		Memory: int64(memory),
+		Memory: int64(memory), Savepoints: savepointSchedule(c),
 		Buffers: Buffers{
 			Prefetch: int(c.Kafka.Prefetch), FetchBytes: int32(c.Kafka.FetchBytes), FetchWait: c.Kafka.FetchWait, Exchange: int(c.Exchange.Buffer),
 			Sink: int(c.Kafka.SinkBuffer), BatchRecords: c.Kafka.BatchRecords, BatchBytes: int(c.Kafka.BatchBytes), Compression: codec,

@@ -12,6 +12,7 @@ import (
 	"github.com/weirstream/weir/consumer"
 	"github.com/weirstream/weir/internal/kafka"
 	"github.com/weirstream/weir/raftcoord"
+	"github.com/weirstream/weir/sidecar/internal/backup"
 	"github.com/weirstream/weir/sidecar/internal/cluster"
 	"github.com/weirstream/weir/sidecar/internal/failure"
 	"github.com/weirstream/weir/sidecar/internal/ops"
@@ -47,6 +48,7 @@ type services struct {
 	metrics  *admin.Metrics
 	status   *status.Tracker
 	writes   *storeio.Writes
+	backups  *backup.Scheduler
 	watchdog process.Watchdog
 	shutdown process.Shutdown
 	// lease is held while Run runs.
@@ -67,6 +69,7 @@ func New(s Settings) *Job {
 		watchdog: process.NewWatchdog(), shutdown: j.departure.begun,
 	}
 	j.revision, _ = Revision(s) // Run reports a pipeline that cannot be planned
+	j.backups = backup.NewScheduler(&s, j.lastCommit)
 	j.setPeers(noPeers{})
 	return j
 }
@@ -175,6 +178,7 @@ func (j *Job) run(ctx context.Context) (err error) {
 	if err := j.connect(ctx); err != nil {
 		return err
 	}
+	defer j.backups.Wait()
 	return j.runAttempts(ctx)
 }
 

@@ -30,6 +30,8 @@ type (
 var (
 	// ErrAgainst means that the argument of Compare names neither the checkpoint nor a savepoint.
 	ErrAgainst = ops.ErrAgainst
+	// ErrReservedName means that the name of a savepoint has the form of a scheduled one.
+	ErrReservedName = ops.ErrReservedName
 	// ErrInFlight means that a savepoint would lose the in-flight records of an unaligned checkpoint.
 	ErrInFlight = ops.ErrInFlight
 )

@@ -56,6 +56,7 @@ func (j *Job) Own() admin.Status {
 	coordinates := j.status.Fill(&s)
 	j.fillThrottles(&s)
 	j.writes.Fill(&s)
+	j.backups.Fill(&s)
 	s.Memory = admin.Memory{Bytes: process.MemoryInUse(), LimitBytes: j.settings.Memory}
 	s.Peers = j.peers().Peers(coordinates)
 	return s

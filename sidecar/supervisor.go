@@ -51,6 +51,8 @@ func (s *supervisor) run(ctx context.Context) error {
 		Settings: s.settings, Kafka: s.kafka, Catalog: s.catalog, Lease: s.lease, LastCommit: s.lastCommit, Report: s.status.SetRisks,
 	})
 	defer unwatch()
+	stopBackups := s.backups.Start(ctx)
+	defer stopBackups()
 	delay, fenced := s.restartDelay, 0
 	delay.Min, delay.Max = s.settings.Restart.Min, s.settings.Restart.Max
 	s.restartDelay.Reset()

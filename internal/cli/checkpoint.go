@@ -35,7 +35,11 @@ func openCatalog(c *config.Config) (*checkpoint.Catalog, error) {
 	if err != nil {
 		return nil, fmt.Errorf("there is no checkpoint store: %w; the job has not run yet, or checkpoint.store names another directory", err)
 	}
-	return checkpoint.NewCatalog(store, c.Job)
+	catalog, err := checkpoint.NewCatalog(store, c.Job)
+	if second := sidecar.SavepointLocation(c); err == nil && second != nil {
+		err = catalog.FindScheduledIn(*second)
+	}
+	return catalog, err
 }
 
 // noCheckpoint says where there is none.

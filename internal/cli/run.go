@@ -158,7 +158,7 @@ func supervise(ctx context.Context, c *config.Config, job *sidecar.Job, stop *st
 
 // served returns the options with which the HTTP server shows and controls a job.
 func served(c *config.Config, job *sidecar.Job) admin.Options {
-	o := admin.Options{Job: job, State: job, Handover: job, Metrics: job.Metrics()}
+	o := admin.Options{Job: job, State: job, Handover: job, Savepoints: job, Metrics: job.Metrics()}
 	if c.Cluster.Enabled {
 		o.Group = job
 	} else {

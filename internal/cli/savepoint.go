@@ -119,6 +119,9 @@ func createSavepoint(ctx context.Context, cmd *cobra.Command, settings sidecar.S
 		p.Show(fmt.Sprintf("savepoint %s: operator %s, %s", name, operator, humanize.Comma(entries)+" entries"))
 	})
 	p.End()
+	if errors.Is(err, sidecar.ErrReservedName) {
+		return nil, usageError{err}
+	}
 	if errors.Is(err, checkpoint.ErrExists) {
 		return nil, usageError{fmt.Errorf("there is a savepoint %s already: give another name, or delete it", name)}
 	}
@@ -145,7 +148,7 @@ func newSavepointList() *cobra.Command {
 			case ctx.Err() != nil:
 				return ctx.Err()
 			case err != nil:
-				list = append(list, savepointLine{Name: name, Damaged: err.Error()})
+				list = append(list, savepointLine{Name: name, Scheduled: checkpoint.IsScheduled(name), Damaged: err.Error()})
 			default:
 				list = append(list, lineOf(saved))
 			}

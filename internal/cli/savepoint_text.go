@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 	"io"
+	"path"
 	"slices"
 	"strings"
 	"time"
@@ -19,6 +20,8 @@ import (
 // savepointLine is one savepoint in a list.
 type savepointLine struct {
 	Name string `json:"name"`
+	// Scheduled is true if the retention of scheduled savepoints applies.
+	Scheduled bool `json:"scheduled"`
 	// Damaged says why the savepoint cannot be used; the rest is empty then.
 	Damaged    string              `json:"damaged,omitempty"`
 	Job        string              `json:"job,omitempty"`
@@ -32,10 +35,19 @@ type savepointLine struct {
 	Folder     string              `json:"folder,omitempty"`
 }
 
+func (l savepointLine) kind() string {
+	if l.Scheduled {
+		return "scheduled"
+	}
+	return "manual"
+}
+
 func lineOf(s *checkpoint.Saved) savepointLine {
 	l := savepointLine{
-		Name: s.Name, Job: s.Job, Checkpoint: s.Checkpoint, Taken: s.Taken, Created: s.Created, Weir: s.Weir, Folder: s.Folder,
+		Job: s.Job, Checkpoint: s.Checkpoint, Taken: s.Taken, Created: s.Created, Weir: s.Weir, Folder: s.Folder,
 	}
+	l.Name = path.Base(s.Folder) // the name that finds it, also after its directory was renamed
+	l.Scheduled = checkpoint.IsScheduled(l.Name)
 	for _, st := range s.States {
 		l.Entries += st.Entries
 	}
@@ -57,16 +69,16 @@ func writeSavepoints(w io.Writer, list []savepointLine) error {
 		_, err := fmt.Fprintln(w, "The store has no savepoint of this job.")
 		return err
 	}
-	rows := [][]string{{"SAVEPOINT", "CHECKPOINT", "TAKEN", "ENTRIES", "FILES", "SIZE", "WEIR"}}
+	rows := [][]string{{"SAVEPOINT", "CHECKPOINT", "TAKEN", "ENTRIES", "FILES", "SIZE", "WEIR", "KIND"}}
 	var damage []string
 	for _, l := range list {
 		if l.Damaged != "" {
-			rows = append(rows, []string{l.Name, "DAMAGED", "", "", "", "", ""})
+			rows = append(rows, []string{l.Name, "DAMAGED", "", "", "", "", "", l.kind()})
 			damage = append(damage, l.Damaged)
 			continue
 		}
 		rows = append(rows, []string{l.Name, fmt.Sprint(l.Checkpoint), l.Taken.Local().Format(time.DateTime), humanize.Comma(l.Entries),
-			fmt.Sprint(l.Files), render.Size(l.Bytes), l.Weir})
+			fmt.Sprint(l.Files), render.Size(l.Bytes), l.Weir, l.kind()})
 	}
 	if err := render.Table(w, rows); err != nil {
 		return err

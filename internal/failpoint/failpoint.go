@@ -34,7 +34,17 @@ const (
 	Restored Point = "restored"
 )
 
-// Points returns all moments.
+// The moments in the life of a savepoint.
+const (
+	// SavepointFilesStored is when the files of a savepoint are in the store, and savepoint.json is not.
+	SavepointFilesStored Point = "savepoint-files-stored"
+	// SavepointPublished is when savepoint.json is in the store, and the pins are not released.
+	SavepointPublished Point = "savepoint-published"
+	// SavepointUnlisted is when a deletion has removed savepoint.json, and none of the files.
+	SavepointUnlisted Point = "savepoint-unlisted"
+)
+
+// Points returns the moments of checkpoints and recoveries.
 func Points() []Point {
 	return []Point{
 		BarriersOut, FileUnpublished, StateStored, WritesAcknowledged, AllAcknowledged, ManifestWritten, WitnessWritten,

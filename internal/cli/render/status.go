@@ -34,6 +34,9 @@ func Status(w io.Writer, sc Screen, s admin.Status, before *admin.Status) error 
 	}
 	line("transactions", "%s", transactionsText(s))
 	line("store", "%s", storeText(s))
+	if s.SavepointSchedule != nil {
+		line("savepoints", "%s", scheduleText(sc, s.SavepointSchedule))
+	}
 	line("retries", "%s%s", countsText(s.Retries), lastRetry(s))
 	for _, t := range s.Throttles {
 		line("throttled", "%s", t.Text(s.Time))

@@ -42,6 +42,7 @@ type Settings struct {
 	// Cluster makes this process one of several instances; nil is a job of one.
 	Cluster    *Clustering
 	Checkpoint Checkpointing
+	Savepoints SavepointSchedule
 	State      State
 	// Memory is what the instance may take, in bytes, 0 where nothing bounds it.
 	Memory  int64
@@ -85,6 +86,17 @@ type Checkpointing struct {
 	Alignment task.Alignment
 	// Transactions is the number of transactional ids; 0 means at least once.
 	Transactions int
+}
+
+// SavepointSchedule configures scheduled savepoints.
+type SavepointSchedule struct {
+	// Every is the time between two savepoints. Zero means no schedule.
+	Every time.Duration
+	// Keep is the number of savepoints to retain. MaxAge also limits their age, unless it is zero.
+	Keep   int
+	MaxAge time.Duration
+	// Store is nil if the savepoints go to the checkpoint store.
+	Store *checkpoint.Location
 }
 
 // State says where keyed state lives.

@@ -43,13 +43,18 @@ func (c Checkpoint) Holds(operator string) bool {
 // Walker visits the stored entries of one operator. dir is a path that only this call uses.
 type Walker func(ctx context.Context, operator, dir string, visit func(statestore.Entry) error) error
 
-// walkCache is the memory in which state is put together, of a process beside the job as a rule.
-const walkCache = 64 << 20
+// WalkCache is the memory in which state is put together, of a process beside the job as a rule.
+const WalkCache = 64 << 20
 
 // WalkCheckpoint returns the Walker of a checkpoint.
 func WalkCheckpoint(c Checkpoint, s *settings.Settings, files storeio.Files) Walker {
+	return WalkCheckpointWithin(c, s, files, WalkCache)
+}
+
+// WalkCheckpointWithin is WalkCheckpoint with a state cache of the given size.
+func WalkCheckpointWithin(c Checkpoint, s *settings.Settings, files storeio.Files, cacheBytes int64) Walker {
 	return func(ctx context.Context, operator, dir string, visit func(statestore.Entry) error) error {
-		o := statestore.Options{Dir: dir, CacheBytes: walkCache, Groups: c.Groups, Operator: operator, Run: "walk", Log: s.Logger}
+		o := statestore.Options{Dir: dir, CacheBytes: cacheBytes, Groups: c.Groups, Operator: operator, Run: "walk", Log: s.Logger}
 		return statestore.Walk(ctx, o, c.States, files, visit)
 	}
 }

@@ -23,7 +23,11 @@ func Open(ctx context.Context, s *settings.Settings) (*checkpoint.Catalog, error
 	if err != nil {
 		return nil, storeError(err)
 	}
-	return checkpoint.NewCatalog(store, s.Job)
+	catalog, err := checkpoint.NewCatalog(store, s.Job)
+	if err == nil && s.Savepoints.Store != nil {
+		err = catalog.FindScheduledIn(*s.Savepoints.Store)
+	}
+	return catalog, err
 }
 
 // storeError names the key of a store that cannot be opened.

@@ -1,0 +1,29 @@
+package render
+
+import (
+	"fmt"
+	"time"
+
+	"github.com/weirstream/weir/admin"
+)
+
+// scheduleText describes the scheduled savepoints.
+func scheduleText(sc Screen, p *admin.SavepointSchedule) string {
+	seconds := func(s float64) time.Duration { return time.Duration(s * float64(time.Second)).Round(time.Second) }
+	text := fmt.Sprintf("every %v to %s", seconds(p.IntervalSeconds), p.Store)
+	if p.Newest != "" {
+		text += fmt.Sprintf(", newest %s, %v old", p.Newest, seconds(p.AgeSeconds))
+	} else if p.Active {
+		text += ", none yet"
+	}
+	if p.Creating != "" {
+		text += ", creating " + p.Creating
+	}
+	if p.Failures > 0 {
+		text += ", " + Count(int(p.Failures), "failure")
+	}
+	if p.Error != "" {
+		text += "; " + sc.Paint(Red, "failing") + ": " + p.Error
+	}
+	return text
+}

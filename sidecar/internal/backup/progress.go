@@ -1,0 +1,53 @@
+package backup
+
+import (
+	"sync"
+	"time"
+
+	"github.com/weirstream/weir/admin"
+)
+
+// progress is what the status shows of a term. Any goroutine may use it.
+type progress struct {
+	mu                        sync.Mutex
+	newest, creating, failure string
+	// current is the last time at which newest held the last committed checkpoint.
+	current time.Time
+}
+
+// setNewest records the newest savepoint. For the same savepoint, current only advances.
+func (p *progress) setNewest(name string, current time.Time) {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	if name != p.newest || current.After(p.current) {
+		p.newest, p.current = name, current
+	}
+}
+
+// setNone records that the store has no scheduled savepoint. The age goes on growing.
+func (p *progress) setNone() {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	p.newest = ""
+}
+
+func (p *progress) setCreating(name string) {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	p.creating = name
+}
+
+func (p *progress) setError(err error) {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	if p.failure = ""; err != nil {
+		p.failure = err.Error()
+	}
+}
+
+func (p *progress) fill(s *admin.SavepointSchedule) {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	s.Active, s.Newest, s.Creating, s.Error = true, p.newest, p.creating, p.failure
+	s.AgeSeconds = max(0, time.Since(p.current).Seconds())
+}
