@@ -121,6 +121,15 @@ dist release:
 	goreleaser release --clean $(GORELEASER) && deploy/image/build.sh '$(DIST)' && \
 	if [ $@ = release ] && [ -n "$$IMAGE" ]; then crane push '$(DIST)/image' "$$IMAGE:$$VERSION"; fi
 
+.PHONY: monitoring-test kubernetes-test
+monitoring-test kubernetes-test: export CGO_ENABLED := 0
+monitoring-test kubernetes-test: export GOFLAGS := $(GOFLAGS) -trimpath -vet=off
+monitoring-test: ## the alert rules and the dashboard, on a Prometheus that scrapes running jobs
+	$(GO) test -count=1 -timeout 10m -tags deploy ./tests/monitoring
+
+kubernetes-test: ## the Helm chart and the sidecar patch, on a real kube-apiserver
+	$(GO) test -count=1 -timeout 15m -parallel 4 -tags deploy ./tests/kubernetes
+
 FAULTS ?= 150
 SEED ?= 1
 .PHONY: chaos

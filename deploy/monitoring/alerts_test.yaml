@@ -1,0 +1,404 @@
+# Run with: promtool test rules alerts_test.yaml
+#
+# Instances a and b form the job orders. Instance c is the job views, in the same scrape job.
+rule_files: [alerts.yaml]
+evaluation_interval: 1m
+tests:
+  - name: the coordinator of orders stops committing, while views is idle
+    interval: 1m
+    input_series:
+      - &a {series: 'weir_info{job="pods", instance="a", weir_job="orders"}', values: 1x60}
+      - &b {series: 'weir_info{job="pods", instance="b", weir_job="orders"}', values: 1x60}
+      - &c {series: 'weir_info{job="pods", instance="c", weir_job="views"}', values: 1x60}
+      - {series: 'weir_checkpoint_interval_seconds{job="pods", instance="a"}', values: 1x60}
+      - {series: 'weir_checkpoint_interval_seconds{job="pods", instance="c"}', values: 1x60}
+      - {series: 'weir_checkpoint_age_seconds{job="pods", instance="a"}', values: 1x9 30+60x20}
+      - {series: 'weir_checkpoint_age_seconds{job="pods", instance="c"}', values: 0.5x60}
+    alert_rule_test:
+      - {alertname: WeirResultsLate, eval_time: 10m, exp_alerts: []}
+      - alertname: WeirResultsLate
+        eval_time: 12m
+        exp_alerts:
+          - exp_labels: {severity: critical, job: pods, weir_job: orders}
+            exp_annotations:
+              summary: Job orders has stopped committing.
+              runbook_url: https://github.com/weirstream/weir/blob/main/docs/runbook.md#checkpoints-do-not-complete
+      - {alertname: WeirNoCoordinator, eval_time: 12m, exp_alerts: []}
+
+  - name: a former coordinator is cut off, and views has a long interval
+    interval: 1m
+    input_series:
+      - *a
+      - *b
+      - *c
+      - {series: 'weir_checkpoint_interval_seconds{job="pods", instance="a"}', values: 1x60}
+      - {series: 'weir_checkpoint_interval_seconds{job="pods", instance="b"}', values: 1x60}
+      - {series: 'weir_checkpoint_interval_seconds{job="pods", instance="c"}', values: 600x60}
+      - {series: 'weir_checkpoint_age_seconds{job="pods", instance="a"}', values: 0+60x20}
+      - {series: 'weir_checkpoint_age_seconds{job="pods", instance="b"}', values: 1x20}
+      - {series: 'weir_checkpoint_age_seconds{job="pods", instance="c"}', values: 590x20}
+    alert_rule_test:
+      - {alertname: WeirResultsLate, eval_time: 15m, exp_alerts: []}
+
+  - name: orders fails over, and later loses its majority
+    interval: 1m
+    input_series:
+      - *a
+      - *b
+      - *c
+      - {series: 'weir_checkpoint_age_seconds{job="pods", instance="a"}', values: 1x4 stale}
+      - {series: 'weir_checkpoint_age_seconds{job="pods", instance="b"}', values: _x6 1x9 stale}
+      - {series: 'weir_checkpoint_age_seconds{job="pods", instance="c"}', values: 1x60}
+    alert_rule_test:
+      - {alertname: WeirNoCoordinator, eval_time: 12m, exp_alerts: []}
+      - alertname: WeirNoCoordinator
+        eval_time: 22m
+        exp_alerts:
+          - exp_labels: {severity: critical, job: pods, weir_job: orders}
+            exp_annotations:
+              summary: Job orders has no coordinator with a committed checkpoint.
+              runbook_url: https://github.com/weirstream/weir/blob/main/docs/runbook.md#the-cluster-has-lost-its-majority
+      - {alertname: WeirJobDown, eval_time: 22m, exp_alerts: []}
+
+  - name: orders goes down one instance after the other, views is rolled, and x is another program
+    interval: 1m
+    input_series:
+      - {series: 'weir_info{job="pods", instance="a", weir_job="orders"}', values: 1x4 stale}
+      - {series: 'up{job="pods", instance="a"}', values: 1x4 0x40}
+      - {series: 'weir_info{job="pods", instance="b", weir_job="orders"}', values: 1x19 stale}
+      - {series: 'up{job="pods", instance="b"}', values: 1x19 stale}
+      - {series: 'weir_info{job="pods", instance="c", weir_job="views"}', values: 1x4 stale}
+      - {series: 'up{job="pods", instance="c"}', values: 1x4 0 stale}
+      - {series: 'weir_info{job="pods", instance="d", weir_job="views"}', values: _x6 1x40}
+      - {series: 'up{job="pods", instance="d"}', values: _x6 1x40}
+      - {series: 'up{job="pods", instance="x"}', values: 0x40}
+    alert_rule_test:
+      - {alertname: WeirInstanceDown, eval_time: 8m, exp_alerts: []}
+      - alertname: WeirInstanceDown
+        eval_time: 30m
+        exp_alerts:
+          - exp_labels: {severity: warning, job: pods, weir_job: orders, instance: a}
+            exp_annotations:
+              summary: Instance a of job orders does not answer.
+              runbook_url: https://github.com/weirstream/weir/blob/main/docs/runbook.md#a-cluster-member-is-lost
+      - {alertname: WeirJobDown, eval_time: 15m, exp_alerts: []}
+      - alertname: WeirJobDown
+        eval_time: 30m
+        exp_alerts:
+          - exp_labels: {severity: critical, job: pods, weir_job: orders}
+            exp_annotations:
+              summary: No instance of job orders answers.
+              runbook_url: https://github.com/weirstream/weir/blob/main/docs/runbook.md#runbook
+
+  - name: a job with the same name runs in another namespace
+    interval: 1m
+    input_series:
+      - {series: 'weir_info{job="pods", instance="a", weir_job="orders", namespace="live"}', values: 1x4 stale}
+      - {series: 'weir_info{job="pods", instance="b", weir_job="orders", namespace="trial"}', values: 1x20}
+    alert_rule_test:
+      - alertname: WeirJobDown
+        eval_time: 10m
+        exp_alerts:
+          - exp_labels: {severity: critical, job: pods, weir_job: orders, namespace: live}
+            exp_annotations:
+              summary: No instance of job orders answers.
+              runbook_url: https://github.com/weirstream/weir/blob/main/docs/runbook.md#runbook
+
+  - name: instance a is in a crash loop, b restarts once, and x is another program
+    interval: 1m
+    input_series:
+      - {series: 'weir_info{job="pods", instance="a", weir_job="orders"}', values: 1x14 stale}
+      - *b
+      - {series: 'process_start_time_seconds{job="pods", instance="a"}', values: 0x9 1+1x4 stale}
+      - {series: 'process_start_time_seconds{job="pods", instance="b"}', values: 0x9 1x20}
+      - {series: 'process_start_time_seconds{job="pods", instance="x"}', values: 0+1x20}
+    alert_rule_test:
+      - {alertname: WeirProcessRestarting, eval_time: 11m, exp_alerts: []}
+      - alertname: WeirProcessRestarting
+        eval_time: 16m
+        exp_alerts:
+          - exp_labels: {severity: warning, job: pods, weir_job: orders, instance: a}
+            exp_annotations:
+              summary: Instance a of job orders keeps restarting.
+              runbook_url: https://github.com/weirstream/weir/blob/main/docs/runbook.md#runbook
+
+  - name: both instances count two failures, and later the failures continue
+    interval: 1m
+    input_series:
+      - *a
+      - *b
+      - *c
+      - {series: 'weir_restarts_total{job="pods", instance="a", cause="kafka"}', values: 0x4 1 2x23 3+1x10}
+      - {series: 'weir_restarts_total{job="pods", instance="b", cause="kafka"}', values: 0x4 1 2x23 3+1x10}
+      - {series: 'weir_restarts_total{job="pods", instance="c", cause="kafka"}', values: 9x60}
+    alert_rule_test:
+      - {alertname: WeirAttemptsFailing, eval_time: 15m, exp_alerts: []}
+      - alertname: WeirAttemptsFailing
+        eval_time: 36m
+        exp_alerts:
+          - exp_labels: {severity: warning, job: pods, weir_job: orders, cause: kafka}
+            exp_annotations:
+              summary: Attempts of job orders keep failing with cause kafka.
+              runbook_url: https://github.com/weirstream/weir/blob/main/docs/runbook.md#runbook
+
+  - name: a transaction of orders stays open, and views has a long interval
+    interval: 1m
+    input_series:
+      - *a
+      - *b
+      - *c
+      - {series: 'weir_transaction_oldest_seconds{job="pods", instance="a"}', values: 2x9 60+60x3}
+      - {series: 'weir_transaction_oldest_seconds{job="pods", instance="c"}', values: 170x20}
+      - {series: 'weir_transaction_timeout_seconds{job="pods", instance="a"}', values: 300x20}
+      - {series: 'weir_transaction_timeout_seconds{job="pods", instance="c"}', values: 300x20}
+      - {series: 'weir_transactions_open{job="pods", instance="a"}', values: 3x20}
+      - {series: 'weir_transactions_open{job="pods", instance="c"}', values: 3x20}
+      - {series: 'weir_checkpoint_interval_seconds{job="pods", instance="a"}', values: 1x20}
+      - {series: 'weir_checkpoint_interval_seconds{job="pods", instance="c"}', values: 60x20}
+    alert_rule_test:
+      - {alertname: WeirTransactionNearTimeout, eval_time: 11m, exp_alerts: []}
+      - alertname: WeirTransactionNearTimeout
+        eval_time: 12m
+        exp_alerts:
+          - exp_labels: {severity: critical, job: pods, weir_job: orders}
+            exp_annotations:
+              summary: A transaction of job orders nears its timeout.
+              runbook_url: https://github.com/weirstream/weir/blob/main/docs/runbook.md#checkpoints-do-not-complete
+
+  - name: the store fails briefly, and later for good
+    interval: 1m
+    input_series:
+      - *a
+      - *b
+      - *c
+      - {series: 'weir_store_failing_seconds{job="pods", instance="b"}', values: 0 20 0x5 40+60x5}
+      - {series: 'weir_store_failing_seconds{job="pods", instance="a"}', values: 0x20}
+      - {series: 'weir_store_failing_seconds{job="pods", instance="c"}', values: 0x20}
+    alert_rule_test:
+      - {alertname: WeirStoreFailing, eval_time: 1m, exp_alerts: []}
+      - alertname: WeirStoreFailing
+        eval_time: 8m
+        exp_alerts:
+          - exp_labels: {severity: critical, job: pods, weir_job: orders, instance: b}
+            exp_annotations:
+              summary: Instance b of job orders cannot write to the checkpoint store.
+              runbook_url: https://github.com/weirstream/weir/blob/main/docs/runbook.md#checkpoints-do-not-complete
+
+  - name: checkpoints queue up briefly, and later for good
+    interval: 1m
+    input_series:
+      - *a
+      - *b
+      - *c
+      - {series: 'weir_checkpoints_in_progress{job="pods", instance="a"}', values: 3x4 1 3x20}
+      - {series: 'weir_checkpoints_in_progress{job="pods", instance="b"}', values: 0x30}
+      - {series: 'weir_checkpoints_in_progress{job="pods", instance="c"}', values: 0x30}
+      - {series: 'weir_checkpoints_in_progress_limit{job="pods", instance="a"}', values: 3x30}
+      - {series: 'weir_checkpoints_in_progress_limit{job="pods", instance="b"}', values: 3x30}
+      - {series: 'weir_checkpoints_in_progress_limit{job="pods", instance="c"}', values: 3x30}
+    alert_rule_test:
+      - {alertname: WeirCheckpointsQueued, eval_time: 12m, exp_alerts: []}
+      - alertname: WeirCheckpointsQueued
+        eval_time: 17m
+        exp_alerts:
+          - exp_labels: {severity: warning, job: pods, weir_job: orders}
+            exp_annotations:
+              summary: Checkpoints of job orders wait for earlier commits.
+              runbook_url: https://github.com/weirstream/weir/blob/main/docs/runbook.md#checkpoints-do-not-complete
+
+  - name: instance a stays at its memory limit, b has a peak, and c has no limit
+    interval: 1m
+    input_series:
+      - *a
+      - *b
+      - *c
+      - {series: 'weir_memory_bytes{job="pods", instance="a"}', values: 97x30}
+      - {series: 'weir_memory_bytes{job="pods", instance="b"}', values: 99x5 80x30}
+      - {series: 'weir_memory_bytes{job="pods", instance="c"}', values: 500x30}
+      - {series: 'weir_memory_limit_bytes{job="pods", instance="a"}', values: 100x30}
+      - {series: 'weir_memory_limit_bytes{job="pods", instance="b"}', values: 100x30}
+    alert_rule_test:
+      - {alertname: WeirMemoryShort, eval_time: 5m, exp_alerts: []}
+      - alertname: WeirMemoryShort
+        eval_time: 16m
+        exp_alerts:
+          - exp_labels: {severity: warning, job: pods, weir_job: orders, instance: a}
+            exp_annotations:
+              summary: Instance a of job orders is near its memory limit.
+              runbook_url: https://github.com/weirstream/weir/blob/main/docs/deploying.md#memory-and-open-files
+
+  - name: the lag of orders grows while its partition moves, and views catches up
+    interval: 1m
+    input_series:
+      - *a
+      - *b
+      - *c
+      - {series: 'weir_source_lag_max_records{job="pods", instance="a", source="in"}', values: 0x10 2000+2000x7 stale}
+      - {series: 'weir_source_lag_max_records{job="pods", instance="b", source="in"}', values: 0x18 18000+2000x20}
+      - {series: 'weir_source_lag_max_records{job="pods", instance="c", source="in"}', values: 900000-9000x40}
+    alert_rule_test:
+      - {alertname: WeirLagGrowing, eval_time: 20m, exp_alerts: []}
+      - alertname: WeirLagGrowing
+        eval_time: 27m
+        exp_alerts:
+          - exp_labels: {severity: warning, job: pods, weir_job: orders, source: in}
+            exp_annotations:
+              summary: Source in of job orders falls behind.
+              runbook_url: https://github.com/weirstream/weir/blob/main/docs/runbook.md#the-job-falls-behind
+
+  - name: orders gets a burst and keeps its lag, and idle views lags by a few markers
+    interval: 1m
+    input_series:
+      - *a
+      - *b
+      - *c
+      - {series: 'weir_source_lag_max_records{job="pods", instance="a", source="in"}', values: 0x10 50000x40}
+      - {series: 'weir_source_lag_max_records{job="pods", instance="c", source="in"}', values: 0+1x50}
+    alert_rule_test:
+      - {alertname: WeirLagGrowing, eval_time: 27m, exp_alerts: []}
+
+  - name: the retention risk rises
+    interval: 1m
+    input_series:
+      - *a
+      - *b
+      - *c
+      - {series: 'weir_source_retention_risk{job="pods", instance="a", topic="in"}', values: 0 1 2 3}
+      - {series: 'weir_source_retention_risk{job="pods", instance="c", topic="in"}', values: 0x3}
+    alert_rule_test:
+      - {alertname: WeirInputExpiring, eval_time: 0m, exp_alerts: []}
+      - alertname: WeirInputExpiring
+        eval_time: 1m
+        exp_alerts:
+          - exp_labels: {severity: warning, job: pods, weir_job: orders, topic: in}
+            exp_annotations:
+              summary: Retention may delete records of topic in before job orders reads them.
+              runbook_url: https://github.com/weirstream/weir/blob/main/docs/runbook.md#input-is-about-to-expire
+      - {alertname: WeirInputLossImminent, eval_time: 1m, exp_alerts: []}
+      - {alertname: WeirInputExpiring, eval_time: 2m, exp_alerts: []}
+      - alertname: WeirInputLossImminent
+        eval_time: 2m
+        exp_alerts:
+          - exp_labels: {severity: critical, job: pods, weir_job: orders, topic: in}
+            exp_annotations:
+              summary: Retention is about to delete, or has deleted, records of topic in that job orders needs.
+              runbook_url: https://github.com/weirstream/weir/blob/main/docs/runbook.md#input-is-about-to-expire
+      - alertname: WeirInputLossImminent
+        eval_time: 3m
+        exp_alerts:
+          - exp_labels: {severity: critical, job: pods, weir_job: orders, topic: in}
+            exp_annotations:
+              summary: Retention is about to delete, or has deleted, records of topic in that job orders needs.
+              runbook_url: https://github.com/weirstream/weir/blob/main/docs/runbook.md#input-is-about-to-expire
+
+  - name: a counter restarts, then a dead letter, then a dropped record
+    interval: 1m
+    input_series:
+      - *a
+      - *b
+      - *c
+      - {series: 'weir_dead_letters_total{job="pods", instance="a"}', values: 7x3 0x5 1x30}
+      - {series: 'weir_records_dropped_total{job="pods", instance="a"}', values: 0x40}
+      - {series: 'weir_dead_letters_total{job="pods", instance="b"}', values: 0x40}
+      - {series: 'weir_records_dropped_total{job="pods", instance="b"}', values: 0x24 1x10}
+    alert_rule_test:
+      - {alertname: WeirRecordsRejected, eval_time: 6m, exp_alerts: []}
+      - alertname: WeirRecordsRejected
+        eval_time: 11m
+        exp_alerts:
+          - exp_labels: {severity: warning, job: pods, weir_job: orders}
+            exp_annotations:
+              summary: Job orders drops records or writes dead letters.
+              runbook_url: https://github.com/weirstream/weir/blob/main/docs/pipelines.md#record-errors
+      - {alertname: WeirRecordsRejected, eval_time: 20m, exp_alerts: []}
+      - alertname: WeirRecordsRejected
+        eval_time: 26m
+        exp_alerts:
+          - exp_labels: {severity: warning, job: pods, weir_job: orders}
+            exp_annotations:
+              summary: Job orders drops records or writes dead letters.
+              runbook_url: https://github.com/weirstream/weir/blob/main/docs/pipelines.md#record-errors
+
+  - name: orders stays above its quota, and views exceeds it once
+    interval: 1m
+    input_series:
+      - *a
+      - *b
+      - *c
+      - {series: 'weir_kafka_throttle_seconds_total{job="pods", instance="b", request="produce"}', values: 0+5x30}
+      - {series: 'weir_kafka_throttle_seconds_total{job="pods", instance="c", request="fetch"}', values: 1 9x30}
+    alert_rule_test:
+      - {alertname: WeirKafkaThrottled, eval_time: 5m, exp_alerts: []}
+      - alertname: WeirKafkaThrottled
+        eval_time: 20m
+        exp_alerts:
+          - exp_labels: {severity: warning, job: pods, weir_job: orders, request: produce}
+            exp_annotations:
+              summary: A broker quota delays produce requests of job orders.
+              runbook_url: https://github.com/weirstream/weir/blob/main/docs/deploying.md#quotas-and-racks
+
+  - name: the service beside a restarts, and the one beside b stays down
+    interval: 1m
+    input_series:
+      - *a
+      - *b
+      - *c
+      - {series: 'weir_service_unavailable_seconds{job="pods", instance="a", operator="totals"}', values: 0 40 0x10}
+      - {series: 'weir_service_unavailable_seconds{job="pods", instance="b", operator="totals"}', values: 0+60x10}
+    alert_rule_test:
+      - {alertname: WeirServiceUnavailable, eval_time: 1m, exp_alerts: []}
+      - alertname: WeirServiceUnavailable
+        eval_time: 3m
+        exp_alerts:
+          - exp_labels: {severity: critical, job: pods, weir_job: orders, instance: b, operator: totals}
+            exp_annotations:
+              summary: Instance b of job orders cannot reach the service of totals.
+              runbook_url: https://github.com/weirstream/weir/blob/main/docs/runbook.md#a-service-is-unavailable
+
+  - name: a service keeps refusing a delivered record
+    interval: 1m
+    input_series:
+      - *a
+      - *b
+      - *c
+      - {series: 'weir_deliver_blocked_seconds{job="pods", instance="b", sink="mail"}', values: 0+60x10}
+      - {series: 'weir_deliver_blocked_seconds{job="pods", instance="a", sink="mail"}', values: 0x10}
+      - {series: 'weir_deliver_blocked_seconds{job="pods", instance="c", sink="mail"}', values: 0x10}
+    alert_rule_test:
+      - {alertname: WeirDeliveryBlocked, eval_time: 4m, exp_alerts: []}
+      - alertname: WeirDeliveryBlocked
+        eval_time: 6m
+        exp_alerts:
+          - exp_labels: {severity: warning, job: pods, weir_job: orders, sink: mail}
+            exp_annotations:
+              summary: Sink mail of job orders cannot deliver a record.
+              runbook_url: https://github.com/weirstream/weir/blob/main/docs/deliver.md#failures
+
+  - name: savepoints of orders start to fail, and views has no schedule
+    interval: 1m
+    input_series:
+      - *a
+      - *b
+      - *c
+      - {series: 'weir_savepoint_age_seconds{job="pods", instance="a"}', values: 0+60x9 0+60x50}
+      - {series: 'weir_savepoint_interval_seconds{job="pods", instance="a"}', values: 600x60}
+      - {series: 'weir_savepoint_interval_seconds{job="pods", instance="b"}', values: 600x60}
+      - {series: 'weir_savepoint_failures_total{job="pods", instance="a"}', values: 0x19 1x9 2x30}
+      - {series: 'weir_savepoint_age_seconds{job="pods", instance="c"}', values: 90000+60x60}
+    alert_rule_test:
+      - {alertname: WeirSavepointsFailing, eval_time: 19m, exp_alerts: []}
+      - alertname: WeirSavepointsFailing
+        eval_time: 21m
+        exp_alerts:
+          - exp_labels: {severity: warning, job: pods, weir_job: orders}
+            exp_annotations:
+              summary: A scheduled savepoint of job orders has failed.
+              runbook_url: https://github.com/weirstream/weir/blob/main/docs/savepoints.md#savepoints
+      - {alertname: WeirSavepointStale, eval_time: 35m, exp_alerts: []}
+      - alertname: WeirSavepointStale
+        eval_time: 47m
+        exp_alerts:
+          - exp_labels: {severity: warning, job: pods, weir_job: orders}
+            exp_annotations:
+              summary: Job orders has missed a scheduled savepoint.
+              runbook_url: https://github.com/weirstream/weir/blob/main/docs/savepoints.md#savepoints
