@@ -2,6 +2,7 @@ package rendezvous
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -117,7 +118,7 @@ func (g *Group) Run(ctx context.Context) error {
 	defer g.update(func(v *View) { *v = View{} })
 	delay := backoff.Delay{Min: 20 * time.Millisecond, Max: time.Second}
 	for ctx.Err() == nil {
-		err := g.generation(ctx, m, delay.Reset)
+		err := g.generation(ctx, m)
 		if errors.Is(err, kerr.UnknownMemberID) {
 			m.id = ""
 		}
@@ -126,27 +127,24 @@ func (g *Group) Run(ctx context.Context) error {
 		if err == nil || ctx.Err() != nil {
 			continue
 		}
-		if refused := g.refusal(err); refused != nil && !m.joined {
+		refused := g.refusal(err)
+		if refused != nil && !m.joined {
 			return refused
 		}
-		g.warn(err)
+		if needsRejoin(err) {
+			delay.Reset() // a new member ID expires if it is not used soon
+		} else {
+			g.failing.Warn(g.opts.Logger, "the consumer group of the instances is unavailable; retrying", "group", g.opts.Name,
+				"error", cmp.Or(refused, err))
+		}
 		_ = delay.Sleep(ctx) // the loop checks ctx
 	}
 	return nil
 }
 
-func (g *Group) warn(err error) {
-	if refused := g.refusal(err); refused != nil {
-		err = refused
-	}
-	if !needsRejoin(err) {
-		g.failing.Warn(g.opts.Logger, "the consumer group of the instances is unavailable; retrying", "group", g.opts.Name, "error", err)
-	}
-}
-
-// generation joins the group and stays in one generation. It calls stable once the members are
-// known. It returns nil if the metadata has changed.
-func (g *Group) generation(ctx context.Context, m *member, stable func()) error {
+// generation joins the group and stays in one generation. It returns nil if the metadata has
+// changed.
+func (g *Group) generation(ctx context.Context, m *member) error {
 	if m.id == "" {
 		members, err := m.describe(ctx)
 		if err == nil {
@@ -164,7 +162,6 @@ func (g *Group) generation(ctx context.Context, m *member, stable func()) error 
 	}
 	g.update(func(v *View) { *v = View{Members: members, Connected: true, Stable: len(g.published) == 0} })
 	g.failing.Over(g.opts.Logger, "the consumer group of the instances is available again", "group", g.opts.Name)
-	stable()
 	return g.sendHeartbeats(ctx, m)
 }
 

@@ -1,0 +1,389 @@
+package raftcoord
+
+import (
+	"context"
+	"errors"
+	"os"
+	"path/filepath"
+	"slices"
+	"sync"
+	"testing"
+	"time"
+
+	"github.com/hashicorp/raft"
+
+	"github.com/weirstream/weir/internal/rendezvous"
+	"github.com/weirstream/weir/tests/ports"
+)
+
+// broker is a consumer group in memory, whose oldest member leads it.
+type broker struct {
+	sync.Mutex
+	members []*groupMember
+	// down makes all members lose their connection, and see an empty group.
+	down bool
+}
+
+// groupMember implements Group. The broker's lock guards its fields.
+type groupMember struct {
+	*broker
+	metadata []byte
+	// lingers keeps the member in the group after its end, like one whose session has not expired.
+	lingers bool
+	// side is that of a split: a member sees only those on its own side.
+	side int
+}
+
+func (b *broker) with(change func()) {
+	b.Lock()
+	defer b.Unlock()
+	change()
+}
+
+func (m *groupMember) Run(ctx context.Context) error {
+	m.with(func() { m.members = append(m.members, m) })
+	<-ctx.Done()
+	m.with(func() {
+		m.members = slices.DeleteFunc(m.members, func(o *groupMember) bool { return o == m && !m.lingers })
+	})
+	return nil
+}
+
+func (m *groupMember) Publish(metadata []byte) { m.with(func() { m.metadata = metadata }) }
+
+func (m *groupMember) View() (v rendezvous.View) {
+	m.Lock()
+	defer m.Unlock()
+	if m.down || !slices.Contains(m.members, m) {
+		return v
+	}
+	for _, o := range m.members {
+		if o.side == m.side {
+			v.Members = append(v.Members, o.metadata)
+		}
+	}
+	v.Connected, v.Stable = true, true
+	return v
+}
+
+// pods is a cluster of ephemeral instances.
+type pods struct {
+	*cluster
+	broker
+	created int
+	// side is that of the next pods.
+	side int
+}
+
+const reformAfter = 300 * time.Millisecond
+
+// newPods starts size instances and waits until all vote.
+func newPods(t *testing.T, size int, removeAfter time.Duration) *pods {
+	p := &pods{cluster: newCluster(t, 0)}
+	p.change = func(o *Options) {
+		o.Group, o.LostAfter, o.ReformAfter = &groupMember{broker: &p.broker, side: p.side}, removeAfter, reformAfter
+	}
+	p.add(size)
+	p.settled()
+	return p
+}
+
+func (p *pods) add(count int) (ids []string) {
+	for range count {
+		ids = append(ids, id(p.created))
+		p.start(id(p.created), ports.Free(p.t))
+		p.created++
+	}
+	return ids
+}
+
+// crash kills an instance, which stays in the group until expire.
+func (p *pods) crash(id string) {
+	m := p.instances[id].opts.Group.(*groupMember)
+	p.with(func() { m.lingers = true })
+	in := p.instances[id]
+	delete(p.instances, id)
+	in.stopServing()
+	<-in.served
+	in.fail(errors.New("killed")) // Run ends without leaving
+	<-in.done
+	in.cancel()
+}
+
+func (p *pods) expire() {
+	p.with(func() { p.members = slices.DeleteFunc(p.members, func(m *groupMember) bool { return m.lingers }) })
+}
+
+// reopen does what the owner of a Node does after ErrRejoin.
+func (p *pods) reopen() {
+	for id, in := range p.instances {
+		select {
+		case err := <-in.done:
+			if !errors.Is(err, ErrRejoin) {
+				p.t.Fatalf("%s ended: %v", id, err)
+			}
+			in.cancel()
+			in.stopServing()
+			<-in.served
+			p.start(id, in.port.Addr())
+		default:
+		}
+	}
+}
+
+// settled waits until exactly the running instances vote in one cluster, and returns its ID.
+func (p *pods) settled() (cluster string) {
+	p.t.Helper()
+	p.eventually("one cluster of the running instances", func() bool {
+		p.reopen()
+		cluster = ""
+		for _, in := range p.instances {
+			s := in.Status()
+			stranger := slices.ContainsFunc(s.Servers, func(s Server) bool {
+				other := p.instances[s.Instance]
+				return other == nil || !s.Voter || other.self().Incarnation != s.Incarnation
+			})
+			if s.Leader == "" || len(s.Servers) != len(p.instances) || stranger || cluster != "" && s.Cluster != cluster {
+				return false
+			}
+			cluster = s.Cluster
+		}
+		return true
+	})
+	return cluster
+}
+
+// rounds waits until an instance has looked at the group for longer than ReformAfter.
+func (p *pods) rounds(id string) {
+	<-time.After(2 * reformAfter) // what must not happen has no event to wait for
+	select {
+	case err := <-p.instances[id].done:
+		p.t.Fatalf("%s ended: %v", id, err)
+	default:
+	}
+}
+
+func TestEphemeralLeadersLeaveAndTheClusterStays(t *testing.T) {
+	p := newPods(t, 3, time.Hour)
+	before, attempt := p.settled(), p.attempts(2)
+	for range 3 {
+		p.add(1)
+		p.settled()
+		leader, _ := p.leader()
+		p.stop(leader)
+		if after := p.settled(); after != before {
+			t.Fatalf("cluster %s became %s", before, after)
+		}
+	}
+	p.allAt(attempt)
+}
+
+func TestEphemeralInstancesLeaveAtTheSameTime(t *testing.T) {
+	p := newPods(t, 5, time.Hour)
+	before := p.settled()
+	leader, _ := p.leader()
+	stays := p.other(leader)
+	for id, in := range p.instances {
+		if id != stays {
+			in.cancel()
+		}
+	}
+	for id := range p.instances {
+		if id != stays {
+			p.stop(id)
+		}
+	}
+	if after := p.settled(); after != before {
+		t.Errorf("cluster %s became %s", before, after)
+	}
+}
+
+func TestLeaveEndsTheMembershipBeforeTheProcess(t *testing.T) {
+	p := newPods(t, 2, time.Hour)
+	leader, in := p.leader()
+	if err := in.Leave(t.Context()); err != nil || !in.Left() {
+		t.Fatalf("left: %t, %v", in.Left(), err)
+	}
+	last := p.instances[p.other(leader)]
+	p.eventually("one server, and one member of the group", func() bool {
+		return len(last.Status().Servers) == 1 && len(last.opts.Group.View().Members) == 1
+	})
+	if err := last.Leave(t.Context()); err != nil || last.Left() {
+		t.Errorf("the last server left: %t, %v", last.Left(), err)
+	}
+}
+
+func TestASilentInstanceIsRemovedAndRejoinsFromItsOldDirectory(t *testing.T) {
+	p := newPods(t, 3, 200*time.Millisecond)
+	leader, _ := p.leader()
+	victim := p.other(leader)
+	address, old := p.instances[victim].port.Addr(), p.instances[victim].self().Incarnation
+	p.crash(victim)
+	p.settled()
+	p.start(victim, address)
+	p.settled()
+	if p.instances[victim].self().Incarnation == old {
+		t.Error("a removed server is back")
+	}
+}
+
+func TestARemovedInstanceThatRunsRejoins(t *testing.T) {
+	p := newPods(t, 3, time.Hour)
+	leader, in := p.leader()
+	victim := p.other(leader)
+	old := p.instances[victim].self().Incarnation
+	if err := in.Remove(t.Context(), victim); err != nil {
+		t.Fatal(err)
+	}
+	p.settled()
+	if p.instances[victim].self().Incarnation == old {
+		t.Error("a removed server is back")
+	}
+}
+
+func TestARestartOnTheOldDirectoryRestoresTheQuorum(t *testing.T) {
+	p := newPods(t, 1, time.Hour)
+	before, attempt, address := p.settled(), p.attempts(1), p.instances[id(0)].port.Addr()
+	p.crash(id(0))
+	p.start(id(0), address)
+	if after := p.settled(); after != before {
+		t.Errorf("cluster %s became %s", before, after)
+	}
+	p.allAt(attempt)
+}
+
+func TestReplacementsWaitForTheSessionsOfDeadInstances(t *testing.T) {
+	p := newPods(t, 2, time.Hour)
+	before := p.settled()
+	p.crash(id(0))
+	p.crash(id(1))
+	fresh := p.add(2)
+	p.rounds(fresh[0])
+	if s := p.instances[fresh[0]].Status(); s.Cluster != "" {
+		t.Errorf("a cluster was formed while the group listed another: %+v", s)
+	}
+	p.expire()
+	if p.settled() == before {
+		t.Error("the cluster has its old ID")
+	}
+}
+
+func TestAMinorityFormsANewClusterOnlyIfTheGroupLacksTheOthers(t *testing.T) {
+	p := newPods(t, 3, time.Hour)
+	before := p.settled()
+	p.crash(id(0))
+	p.crash(id(1))
+	p.add(1)
+	p.eventually("no leader", func() bool { return p.instances[id(2)].Status().Leader == "" })
+	p.rounds(id(2)) // the group lists them
+	p.with(func() { p.down = true })
+	p.expire()
+	p.rounds(id(2)) // the group is unknown
+	p.with(func() { p.down = false })
+	if p.settled() == before {
+		t.Error("the cluster has its old ID")
+	}
+}
+
+func TestTwoClustersMergeIntoTheOlder(t *testing.T) {
+	p := newPods(t, 2, time.Hour)
+	older := p.settled()
+	p.side = 1
+	fresh := p.add(3)
+	p.eventually("a second cluster", func() bool { return len(p.instances[fresh[2]].Status().Servers) == 3 })
+	p.side = 0
+	p.with(func() {
+		for _, m := range p.members {
+			m.side = 0
+		}
+	})
+	if after := p.settled(); after != older {
+		t.Errorf("cluster %s remains, want %s", after, older)
+	}
+}
+
+func TestFalseMetadataDoesNotDissolveACluster(t *testing.T) {
+	p := newPods(t, 1, time.Hour)
+	p.with(func() {
+		older := listing{Server: "liar/1", Address: ports.Free(t), Cluster: "0"}
+		p.members = append([]*groupMember{{metadata: []byte("\x00\x01")}, {metadata: older.encode()}}, p.members...)
+	})
+	before := p.settled()
+	p.add(1)
+	if after := p.settled(); after != before {
+		t.Errorf("cluster %s became %s", before, after)
+	}
+}
+
+func TestDiscardingDeletesOnlyTheFilesOfRaft(t *testing.T) {
+	p := newPods(t, 1, time.Hour)
+	p.attempts(1)
+	if err := p.instances[id(0)].raft.Snapshot().Error(); err != nil {
+		t.Fatal(err)
+	}
+	p.crash(id(0))
+	p.expire()
+	dir := filepath.Join(p.dir, "renamed")
+	foreign := filepath.Join(dir, "log", "syslog")
+	if err := errors.Join(os.Rename(filepath.Join(p.dir, id(0)), dir), os.WriteFile(foreign, nil, 0o600)); err != nil {
+		t.Fatal(err)
+	}
+	in := p.start("renamed", ports.Free(t))
+	p.settled()
+	if _, err := os.Stat(foreign); err != nil || in.State().Attempt != 0 {
+		t.Errorf("attempt %d is left; the other file: %v", in.State().Attempt, err)
+	}
+}
+
+func TestDismissKeepsAQuorum(t *testing.T) {
+	for _, c := range []struct {
+		servers, silent, want []raft.ServerID
+	}{
+		{[]raft.ServerID{"a", "b"}, nil, nil},
+		{[]raft.ServerID{"a", "leaves"}, nil, []raft.ServerID{"leaves"}},
+		{[]raft.ServerID{"a", "b", "leaves"}, []raft.ServerID{"b"}, []raft.ServerID{"b", "leaves"}},
+		{[]raft.ServerID{"a", "b", "c", "leaves"}, []raft.ServerID{"b"}, []raft.ServerID{"leaves"}},
+	} {
+		e := electorate{lost: func(id raft.ServerID) time.Duration { return time.Duration(slices.Index(c.silent, id) + 1) }}
+		for _, id := range c.servers {
+			e.servers = append(e.servers, raft.Server{ID: id, Suffrage: raft.Voter})
+		}
+		var removed []raft.ServerID
+		for _, change := range e.dismiss("leaves") {
+			removed = append(removed, change.id)
+		}
+		if !slices.Equal(removed, c.want) {
+			t.Errorf("%+v: removed %v", c, removed)
+		}
+	}
+}
+
+// Instances of different versions read each other's listings.
+const goldenListing = `{"server":"pod-1/00ff","address":"[fd00::1]:8471","cluster":"01a2"}`
+
+func TestListingFormat(t *testing.T) {
+	want := listing{Server: "pod-1/00ff", Address: "[fd00::1]:8471", Cluster: "01a2"}
+	got, err := decodeListing([]byte(`{"later":1,` + goldenListing[1:]))
+	if err != nil || got != want || string(want.encode()) != goldenListing {
+		t.Errorf("decoded %+v, %v; encoded %s", got, err, want.encode())
+	}
+}
+
+func FuzzListing(f *testing.F) {
+	for _, seed := range []string{goldenListing, "", "null", `{"server":"a/b","address":"0.0.0.0:1"}`, `{"server":"a@b/c","address":"h:1"}`} {
+		f.Add([]byte(seed))
+	}
+	f.Fuzz(func(t *testing.T, data []byte) {
+		r, invalid := newRoster(rendezvous.View{Members: [][]byte{data}, Connected: true, Stable: true})
+		if (invalid == nil) != (len(r.listings) == 1) {
+			t.Fatalf("%+v with error %v", r, invalid)
+		}
+		for _, l := range r.listings {
+			again, err := decodeListing(l.encode())
+			server, address := splitAddress(serverAddress(raft.ServerID(l.Server), l.Address))
+			if err != nil || again != l || string(server) != l.Server || address != l.Address {
+				t.Fatalf("%+v became %+v, %v, and %s at %s", l, again, err, server, address)
+			}
+		}
+	})
+}

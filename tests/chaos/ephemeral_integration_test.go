@@ -1,0 +1,217 @@
+//go:build integration
+
+package chaos
+
+import (
+	"context"
+	"fmt"
+	"net/http"
+	"path/filepath"
+	"slices"
+	"sync"
+	"syscall"
+	"testing"
+	"time"
+
+	"github.com/weirstream/weir/admin"
+	"github.com/weirstream/weir/internal/testrun"
+	"github.com/weirstream/weir/tests/ports"
+)
+
+// deployment runs a job as a Kubernetes Deployment would: each pod has a new name, a new address and
+// an empty disk. bed.members holds the running pods, oldest first.
+type deployment struct {
+	*bed
+	file    string
+	created int
+	phases  []phase
+}
+
+// phase is a part of the test, and the longest commit gap that it may cause.
+type phase struct {
+	name       string
+	began, end time.Time
+	limit      time.Duration
+}
+
+// rollGapLimit holds on a loaded machine. A roll that loses the quorum exceeds it, because the
+// sessions in the group and cluster.reform_after must pass.
+const rollGapLimit = 10 * time.Second
+
+// TestDeployment replaces, adds, removes and kills ephemeral instances under load. LONG=1 uses the
+// default timeouts, and adds the faults that mostly wait.
+func TestDeployment(t *testing.T) {
+	t.Parallel()
+	seed := testrun.Number(t, "SEED", 1)
+	d := &deployment{bed: idleBed(t, seed)}
+	d.file = d.writePipeline()
+	d.startFeed(seed)
+	d.add(3)
+	d.with(admin.RoleCoordinator)
+
+	d.roll("roll: start, wait until ready, terminate", func() {
+		d.add(1)
+		d.with(admin.RoleCoordinator)
+		d.terminate(d.members[0])
+	})
+	d.roll("roll: terminate, start", func() {
+		d.terminate(d.members[0])
+		d.add(1)
+		d.with(admin.RoleCoordinator)
+	})
+	d.roll("roll of sidecars: start, wait for HTTP only, terminate", func() {
+		d.awaitHTTP(d.add(1)[0])
+		d.terminate(d.members[0])
+	})
+	d.phase("scale from 3 to 5", rollGapLimit, func() { d.add(2) })
+	d.phase("scale from 5 to 2, without the coordinator", rollGapLimit, func() {
+		coordinator := d.with(admin.RoleCoordinator)
+		d.terminate(append(d.except(coordinator)[:2], coordinator)...)
+	})
+	d.phase("all killed and replaced", 2*recovery, func() {
+		d.killPods(d.members...)
+		d.add(3)
+	})
+	if testrun.Long() {
+		d.longFaults()
+	}
+	d.judge()
+	d.checkGaps()
+}
+
+func (d *deployment) longFaults() {
+	d.phase("coordinator paused until it is removed", rollGapLimit, func() {
+		paused := d.with(admin.RoleCoordinator)
+		d.signalPods(syscall.SIGSTOP, paused)
+		d.awaitServers(d.except(paused)[0], 2)
+		d.signalPods(syscall.SIGCONT, paused)
+	})
+	d.phase("two of three killed and replaced", 2*recovery, func() {
+		d.killPods(d.members[:2]...)
+		d.add(2)
+		d.with(admin.RoleCoordinator) // cluster.reform_after is longer than awaitCommit waits
+	})
+	d.phase("all paused and replaced, then resumed", 2*recovery, func() {
+		paused := d.members
+		d.signalPods(syscall.SIGSTOP, paused...)
+		d.members = nil
+		d.add(2)
+		d.with(admin.RoleCoordinator)
+		d.signalPods(syscall.SIGCONT, paused...)
+		d.members = append(d.members, paused...)
+	})
+}
+
+// add starts new pods.
+func (d *deployment) add(count int) []*member {
+	d.t.Helper()
+	for range count {
+		m := d.newMember(d.created, d.program, d.file)
+		m.http = ports.Free(d.t)
+		env := []string{
+			"WEIR__CLUSTER__EPHEMERAL=true", "WEIR__CLUSTER__EXPECT=3", "WEIR__CLUSTER__ID=" + m.id, "WEIR__CLUSTER__LISTEN=" + ports.Free(d.t),
+			"WEIR__STATE__DIR=" + filepath.Join(d.Dir, m.id), "WEIR__HTTP__LISTEN=" + m.http,
+		}
+		if !testrun.Long() {
+			env = append(env, "WEIR__CLUSTER__MEMBER_TIMEOUT=2s", "WEIR__CLUSTER__REFORM_AFTER=5s")
+		}
+		d.must(m.Start(env...))
+		d.created++
+		d.members = append(d.members, m)
+	}
+	return d.members[len(d.members)-count:]
+}
+
+// except returns the running pods but the given ones.
+func (d *deployment) except(pods ...*member) []*member {
+	return slices.DeleteFunc(slices.Clone(d.members), func(m *member) bool { return slices.Contains(pods, m) })
+}
+
+// terminate sends SIGTERM to pods at the same time. Each must exit with status 0.
+func (d *deployment) terminate(pods ...*member) {
+	var stopping sync.WaitGroup
+	for _, m := range pods {
+		stopping.Go(func() {
+			if err := m.Stop(recovery); err != nil {
+				d.t.Errorf("%s: %v", m.id, err)
+			}
+		})
+	}
+	stopping.Wait()
+	d.members = d.except(pods...)
+}
+
+func (d *deployment) killPods(pods ...*member) {
+	d.t.Helper()
+	for _, m := range pods {
+		d.must(m.Kill())
+	}
+	d.faults.jobs += len(pods)
+	d.members = d.except(pods...)
+}
+
+func (d *deployment) signalPods(s syscall.Signal, pods ...*member) {
+	d.t.Helper()
+	for _, m := range pods {
+		d.must(m.Signal(s))
+	}
+}
+
+func (d *deployment) awaitHTTP(m *member) {
+	d.t.Helper()
+	d.kafka.Until("the HTTP port of "+m.id, func(ctx context.Context) error {
+		_, err := m.status(ctx)
+		return err
+	})
+}
+
+// awaitServers waits until the Raft configuration of a pod has count servers.
+func (d *deployment) awaitServers(m *member, count int) {
+	d.t.Helper()
+	d.kafka.Until(fmt.Sprintf("%d servers in Raft", count), func(ctx context.Context) error {
+		c, err := admin.FetchCluster(ctx, http.DefaultClient, m.http)
+		if err == nil && len(c.Servers) != count {
+			err = fmt.Errorf("%s has %+v", m.id, c.Servers)
+		}
+		return err
+	})
+}
+
+// roll calls replace once for each pod.
+func (d *deployment) roll(name string, replace func()) {
+	d.t.Helper()
+	d.phase(name, rollGapLimit, func() {
+		for range len(d.members) {
+			replace()
+			d.awaitCommit(name)
+		}
+	})
+}
+
+// phase runs change, and waits until exactly the running pods form the cluster and commit.
+func (d *deployment) phase(name string, limit time.Duration, change func()) {
+	d.t.Helper()
+	began := time.Now()
+	change()
+	d.awaitCommit(name)
+	d.awaitServers(d.with(admin.RoleCoordinator), len(d.members))
+	d.phases = append(d.phases, phase{name, began, time.Now(), limit})
+}
+
+// checkGaps logs the longest time between two commit records that ended in each phase.
+func (d *deployment) checkGaps() {
+	commits := d.kafka.ReadCommitted(d.Topics.Ledger)
+	for _, p := range d.phases {
+		var longest time.Duration
+		var at time.Time
+		for i, c := range commits[1:] {
+			if gap := c.Time.Sub(commits[i].Time); c.Time.After(p.began) && c.Time.Before(p.end) && gap > longest {
+				longest, at = gap, c.Time
+			}
+		}
+		d.t.Logf("%s: took %.0fs, longest commit gap %.2fs, until %s", p.name, p.end.Sub(p.began).Seconds(), longest.Seconds(), at.Format("15:04:05.000"))
+		if longest == 0 || longest > p.limit {
+			d.t.Errorf("%s: the longest commit gap is %v, want at most %v", p.name, longest, p.limit)
+		}
+	}
+}
