@@ -6,7 +6,6 @@ import (
 	"errors"
 	"fmt"
 	"slices"
-	"sync"
 	"time"
 
 	"github.com/hashicorp/raft"
@@ -22,50 +21,12 @@ const (
 	leaveGrace = 10 * leaveEvery
 )
 
-// departure is the state of an ephemeral server's exit from its cluster.
-type departure struct {
-	// round is held for a round of discovery and for Leave, so that a server does not join and
-	// leave at the same time. It guards appliedAt.
-	round sync.Mutex
-	// appliedAt is the leader that this server last asked for a place.
-	appliedAt string
-	// left is closed when the server has left.
-	left chan struct{}
-}
-
 // errLast means that no other server could continue the cluster.
 var errLast = errors.New("this is the last server of the cluster")
 
-// Leave removes an ephemeral instance from its cluster and from the group, so that its vote no
-// longer counts. A leader transfers leadership first. Leave takes at most three seconds, and Run
-// calls it when its context ends. It does nothing if the instance is not ephemeral or is the last
-// server; Left tells the cases apart.
-func (n *Node) Leave(ctx context.Context) error {
-	if err := n.depart(ctx); !errors.Is(err, errLast) {
-		return err
-	}
-	return nil
-}
-
-// Left reports whether this instance has left its cluster. It knows no leader from then on.
-func (n *Node) Left() bool {
-	select {
-	case <-n.departure.left:
-		return true
-	default:
-		return false
-	}
-}
-
+// depart removes this server from its cluster, so that its vote no longer counts. A leader transfers
+// leadership first. Discovery must have ended.
 func (n *Node) depart(ctx context.Context) error {
-	if !n.opts.ephemeral() {
-		return nil
-	}
-	n.departure.round.Lock()
-	defer n.departure.round.Unlock()
-	if n.Left() {
-		return nil
-	}
 	ctx, cancel := context.WithTimeout(ctx, askTimeout)
 	defer cancel()
 	for patience := time.Duration(0); ; patience = leaveGrace {
@@ -77,8 +38,6 @@ func (n *Node) depart(ctx context.Context) error {
 			return fmt.Errorf("leave the cluster: %w", err)
 		}
 	}
-	close(n.departure.left)
-	n.announce()
 	n.log.Info("this instance has left the cluster")
 	return nil
 }
@@ -97,7 +56,7 @@ func (n *Node) requestRemoval(ctx context.Context, patience time.Duration) error
 		return cmp.Or(n.TransferLeadership(ctx), ErrUncertain)
 	case !member:
 		// The leader may have added this server without having replicated that yet.
-		_ = n.askRemoval(ctx, cmp.Or(leader, n.departure.appliedAt)) // it removes a silent server anyway
+		_ = n.askRemoval(ctx, cmp.Or(leader, n.appliedAt)) // it removes a silent server anyway
 		return nil
 	case leader == "":
 		leader = n.findLeader(ctx)

@@ -1,6 +1,7 @@
 package raftcoord
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -55,10 +56,7 @@ func (t *timer) exceeds(holds bool, limit time.Duration) bool {
 func (n *Node) discover(ctx context.Context) error {
 	d := &discovery{Node: n}
 	for sleep.For(ctx, askEvery) == nil {
-		n.departure.round.Lock()
-		err := d.round(ctx)
-		n.departure.round.Unlock()
-		if err != nil && ctx.Err() == nil {
+		if err := d.round(ctx); err != nil && ctx.Err() == nil {
 			return err
 		}
 	}
@@ -71,9 +69,6 @@ func (n *Node) publish() {
 }
 
 func (d *discovery) round(ctx context.Context) error {
-	if d.Left() {
-		return nil
-	}
 	d.publish()
 	r, invalid := newRoster(d.opts.Group.View())
 	if invalid != nil {
@@ -195,7 +190,7 @@ func (d *discovery) survey(ctx context.Context, r roster, adrift bool) error {
 // time to remove a dead predecessor.
 func (d *discovery) apply(ctx context.Context, leader string) error {
 	fresh := d.question().Fresh
-	d.departure.appliedAt = leader
+	d.appliedAt = cmp.Or(leader, d.appliedAt)
 	err := d.joinAt(ctx, leader)
 	if err != nil && !fresh {
 		return fmt.Errorf("%w: the leader has removed server %s", ErrRejoin, d.self().server())

@@ -37,5 +37,5 @@
 // Goroutines of a Node, besides hashicorp/raft's own: Run's, which follows Raft's word on who leads; one that runs lead; one
 // that finds the cluster (formation); one that hears of changes (observe); one that watches the disk (watch); and a short one
 // for each question of a peer. An ephemeral instance also has one that removes silent servers, and
-// two for the group.
+// one for the group.
 package raftcoord

@@ -27,7 +27,8 @@ func (n *Node) runEphemeral(ctx context.Context, lead func(context.Context) erro
 	return n.finish(err)
 }
 
-// joinGroup keeps this instance in the group until it has left the cluster, or quit is called.
+// joinGroup keeps this instance in the group until quit is called, which is after it has left the
+// cluster.
 func (n *Node) joinGroup(ctx context.Context) (quit func()) {
 	ctx, cancel := context.WithCancel(context.WithoutCancel(ctx))
 	n.publish()
@@ -35,13 +36,6 @@ func (n *Node) joinGroup(ctx context.Context) (quit func()) {
 	running.Go(func() {
 		if err := n.opts.Group.Run(ctx); err != nil {
 			n.fail(err)
-		}
-	})
-	running.Go(func() {
-		defer cancel()
-		select {
-		case <-n.departure.left:
-		case <-ctx.Done():
 		}
 	})
 	return func() {

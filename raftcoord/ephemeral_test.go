@@ -198,21 +198,6 @@ func TestEphemeralInstancesLeaveAtTheSameTime(t *testing.T) {
 	}
 }
 
-func TestLeaveEndsTheMembershipBeforeTheProcess(t *testing.T) {
-	p := newPods(t, 2, time.Hour)
-	leader, in := p.leader()
-	if err := in.Leave(t.Context()); err != nil || !in.Left() {
-		t.Fatalf("left: %t, %v", in.Left(), err)
-	}
-	last := p.instances[p.other(leader)]
-	p.eventually("one server, and one member of the group", func() bool {
-		return len(last.Status().Servers) == 1 && len(last.opts.Group.View().Members) == 1
-	})
-	if err := last.Leave(t.Context()); err != nil || last.Left() {
-		t.Errorf("the last server left: %t, %v", last.Left(), err)
-	}
-}
-
 func TestASilentInstanceIsRemovedAndRejoinsFromItsOldDirectory(t *testing.T) {
 	p := newPods(t, 3, 200*time.Millisecond)
 	leader, _ := p.leader()

@@ -39,7 +39,8 @@ type Node struct {
 	contact   *contact
 	addresses *addressBook
 	promises  promises
-	departure departure
+	// appliedAt is the leader that discovery last asked for a place. Only discovery writes it.
+	appliedAt string
 	// answering is held for reading while Raft owes an answer, and for writing from the stop on.
 	answering sync.RWMutex
 	admitting chan struct{}
@@ -76,7 +77,7 @@ func open(opts Options, logs func(dir string) (logStore, error)) (*Node, error) 
 		opts: opts, log: opts.Logger, contact: newContact(), addresses: newAddressBook(), admitting: make(chan struct{}, 1),
 		leading: make(chan bool, 16), fatal: make(chan error, 1),
 	}
-	n.mu.changed, n.departure.left = make(chan struct{}), make(chan struct{})
+	n.mu.changed = make(chan struct{})
 	n.machine = newMachine(n.announce, n.fail)
 	n.machine.configured = n.noteMembership
 	var err error
@@ -176,9 +177,6 @@ func (n *Node) State() State { return n.machine.current() }
 
 // Leader returns the instance that leads and its address, host:port; both are empty where this one knows none.
 func (n *Node) Leader() (instance, address string) {
-	if n.Left() {
-		return "", ""
-	}
 	raftAddress, id := n.raft.LeaderWithID()
 	return instanceOf(id), hostPortOf(raftAddress)
 }

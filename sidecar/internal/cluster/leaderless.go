@@ -26,9 +26,6 @@ func (h *leaderless) look(c *Node, leader string) {
 		h.told.Over(c.log(), "the job has a coordinator again", "by", leader)
 		return
 	}
-	if c.raft.Left() {
-		return
-	}
 	if h.since.IsZero() {
 		h.since = time.Now()
 	}
