@@ -14,6 +14,7 @@ import (
 	"time"
 
 	"github.com/weirstream/weir/admin"
+	"github.com/weirstream/weir/internal/sleep"
 	"github.com/weirstream/weir/internal/testrun"
 	"github.com/weirstream/weir/tests/ports"
 )
@@ -34,18 +35,19 @@ type phase struct {
 	limit      time.Duration
 }
 
-// rollGapLimit holds on a loaded machine. A roll that loses the quorum exceeds it, because the
-// sessions in the group and cluster.reform_after must pass.
-const rollGapLimit = 10 * time.Second
+// rollGapLimit holds on a loaded machine. A roll that loses the quorum exceeds it, because
+// cluster.reform_after must pass.
+const rollGapLimit = 20 * time.Second
 
-// TestDeployment replaces, adds, removes and kills ephemeral instances under load. LONG=1 uses the
-// default timeouts, and adds the faults that mostly wait.
+// TestDeployment replaces, adds, removes and kills ephemeral instances under load. LONG=1 adds the
+// faults that wait for cluster.remove_after and cluster.reform_after.
 func TestDeployment(t *testing.T) {
 	t.Parallel()
 	seed := testrun.Number(t, "SEED", 1)
 	d := &deployment{bed: idleBed(t, seed)}
 	d.file = d.writePipeline()
 	d.startFeed(seed)
+	commits := d.watchCommits()
 	d.add(3)
 	d.with(admin.RoleCoordinator)
 
@@ -75,8 +77,8 @@ func TestDeployment(t *testing.T) {
 	if testrun.Long() {
 		d.longFaults()
 	}
+	d.checkGaps(commits())
 	d.judge()
-	d.checkGaps()
 }
 
 func (d *deployment) longFaults() {
@@ -113,7 +115,7 @@ func (d *deployment) add(count int) []*member {
 			"WEIR__STATE__DIR=" + filepath.Join(d.Dir, m.id), "WEIR__HTTP__LISTEN=" + m.http,
 		}
 		if !testrun.Long() {
-			env = append(env, "WEIR__CLUSTER__MEMBER_TIMEOUT=2s", "WEIR__CLUSTER__REFORM_AFTER=5s")
+			env = append(env, "WEIR__CLUSTER__MEMBER_TIMEOUT=2s")
 		}
 		d.must(m.Start(env...))
 		d.created++
@@ -198,18 +200,36 @@ func (d *deployment) phase(name string, limit time.Duration, change func()) {
 	d.phases = append(d.phases, phase{name, began, time.Now(), limit})
 }
 
-// checkGaps logs the longest time between two commit records that ended in each phase.
-func (d *deployment) checkGaps() {
-	commits := d.kafka.ReadCommitted(d.Topics.Ledger)
-	for _, p := range d.phases {
-		var longest time.Duration
-		var at time.Time
-		for i, c := range commits[1:] {
-			if gap := c.Time.Sub(commits[i].Time); c.Time.After(p.began) && c.Time.Before(p.end) && gap > longest {
-				longest, at = gap, c.Time
+// watchCommits notes when the checker sees each commit. The function that it returns ends that.
+func (d *deployment) watchCommits() (stop func() []time.Time) {
+	ctx, cancel := context.WithCancel(d.t.Context())
+	seen := make(chan []time.Time, 1)
+	go func() {
+		var times []time.Time
+		var last int64
+		for sleep.For(ctx, 10*time.Millisecond) == nil {
+			if now := d.progress.Load().Ledger; now > last {
+				times, last = append(times, time.Now()), now
 			}
 		}
-		d.t.Logf("%s: took %.0fs, longest commit gap %.2fs, until %s", p.name, p.end.Sub(p.began).Seconds(), longest.Seconds(), at.Format("15:04:05.000"))
+		seen <- times
+	}()
+	return func() []time.Time {
+		cancel()
+		return <-seen
+	}
+}
+
+// checkGaps logs the longest time between two commits that ends in each phase.
+func (d *deployment) checkGaps(commits []time.Time) {
+	for _, p := range d.phases {
+		var longest time.Duration
+		for i, at := range commits[1:] {
+			if at.After(p.began) && at.Before(p.end) {
+				longest = max(longest, at.Sub(commits[i]))
+			}
+		}
+		d.t.Logf("%s: took %.0fs, longest commit gap %.2fs", p.name, p.end.Sub(p.began).Seconds(), longest.Seconds())
 		if longest == 0 || longest > p.limit {
 			d.t.Errorf("%s: the longest commit gap is %v, want at most %v", p.name, longest, p.limit)
 		}

@@ -29,7 +29,8 @@ func expectedMembers(own string, coordinated record.Attempt, state raftcoord.Sta
 	case !tookPart(own, state):
 		ids = slices.Clone(servers)
 	default:
-		ids = slices.Clone(state.Participants)
+		// A worker that has left the cluster does not come back.
+		ids = slices.DeleteFunc(slices.Clone(state.Participants), func(id string) bool { return !slices.Contains(servers, id) })
 	}
 	return slices.DeleteFunc(ids, func(id string) bool { return id == own || id == state.Leader })
 }
