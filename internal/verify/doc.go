@@ -17,4 +17,5 @@
 //   - Tail reads topics with read_committed, keeping the boundaries of transactions and the last stable offsets.
 //   - Verifier is the comparison. It is pure, and holds only what is not settled yet.
 //   - Check ties Tail and Verifier together, up to a Verdict.
+//   - Recording holds all topics of a job that was rolled back, and judges both of its histories.
 package verify

@@ -43,6 +43,8 @@ type Verifier struct {
 	// another, and a checkpoint's positions may be ahead of its results; never the other way round.
 	Unaligned bool
 
+	// rewind names the checkpoints that are left out, if any.
+	rewind Rewind
 	has    [branches]bool
 	want   uint8 // a bit for each branch with an effect of every valid view
 	users  map[string]*user

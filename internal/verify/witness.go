@@ -100,6 +100,9 @@ func (v *Verifier) judgeWitnesses(d *Verdict) {
 		if i > 0 {
 			before = v.witnesses[i-1]
 		}
+		if before.checkpoint == v.rewind.Savepoint {
+			before.checkpoint = v.rewind.Until
+		}
 		if w.checkpoint != before.checkpoint+1 || w.attempt < before.attempt {
 			d.find(&d.Contradicted, "ledger: checkpoint %d of attempt %d comes after %d of attempt %d", w.checkpoint, w.attempt,
 				before.checkpoint, before.attempt)
