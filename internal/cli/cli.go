@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"io"
 	"regexp"
+	"slices"
 	"strings"
 
 	"github.com/spf13/cobra"
@@ -62,10 +63,24 @@ func report(w io.Writer, err error, args []string) {
 		command = args[0]
 	}
 	if option := override(command, err); option != "" {
-		text += "\nweir: to continue anyway: " + commandLine(append([]string{"weir"}, append(args, option)...))
+		text += "\nweir: to continue anyway: " + commandLine(withOption(args, option))
 	}
 	// Where the error cannot be written either, the exit status is left to tell.
 	_, _ = fmt.Fprintln(w, text)
+}
+
+// withOption returns the command line with one more option. It omits the arguments of a command
+// after --, which may hold secrets.
+func withOption(args []string, option string) []string {
+	dash := slices.Index(args, "--")
+	if dash < 0 {
+		dash = len(args)
+	}
+	line := slices.Concat([]string{"weir"}, args[:dash], []string{option}, args[dash:min(dash+2, len(args))])
+	if len(args) > dash+2 {
+		line = append(line, "...")
+	}
+	return line
 }
 
 var plainWord = regexp.MustCompile(`^[A-Za-z0-9_./:=,@%+-]+$`)

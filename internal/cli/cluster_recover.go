@@ -1,20 +1,16 @@
 package cli
 
 import (
-	"bufio"
 	"context"
-	"errors"
 	"fmt"
 	"io"
 	"log/slog"
 	"net"
-	"os"
 	"strings"
 	"sync"
 	"time"
 
 	"github.com/spf13/cobra"
-	"golang.org/x/term"
 
 	"github.com/weirstream/weir/config"
 	"github.com/weirstream/weir/sidecar"
@@ -72,7 +68,7 @@ func (r recovery) run(ctx context.Context, yes bool, logger *slog.Logger) error 
 		return err
 	}
 	if !yes {
-		if err := r.confirm(); err != nil {
+		if err := confirmByName(ctx, r.in, r.out, "Force a new cluster? Type the name of the instance", r.conf.Cluster.ID); err != nil {
 			return err
 		}
 	}
@@ -129,27 +125,6 @@ func (r recovery) others(ctx context.Context) (there []string) {
 	}
 	return there
 }
-
-// confirm asks on a terminal.
-func (r recovery) confirm() error {
-	if f, ok := r.in.(*os.File); !ok || !term.IsTerminal(int(f.Fd())) {
-		return unconfirmed{errors.New("nothing is changed yet")}
-	}
-	if err := r.print("\nForce a new cluster? Type the name of the instance, %s: ", r.conf.Cluster.ID); err != nil {
-		return err
-	}
-	answer, err := bufio.NewReader(io.LimitReader(r.in, maxAnswer)).ReadString('\n')
-	if err != nil && !errors.Is(err, io.EOF) {
-		return fmt.Errorf("reading the answer: %w", err)
-	}
-	if strings.TrimSpace(answer) != r.conf.Cluster.ID {
-		return unconfirmed{errors.New("not confirmed, nothing is changed")}
-	}
-	return nil
-}
-
-// maxAnswer bounds what is typed; names of instances are shorter.
-const maxAnswer = 1024
 
 // next says what was done, and what comes next.
 func (r recovery) next(f sidecar.Reformed) error {

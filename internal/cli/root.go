@@ -35,7 +35,8 @@ administrator must decide how to continue, 4 stopped as asked, but without a las
 		return usageError{fmt.Errorf("%w; see %s --help", err, cmd.CommandPath())}
 	})
 	root.AddCommand(newValidate(), newConfig(), newPlan(sidecar.Partitions), newInit(), newDemo(), newDev(), newTest(), newRun(), newStatus(),
-		newStop(), newHandover(), newCheckpoint(), newSavepoint(), newState(), newTopics(), newTxn(), newDLQ(), newTail(), newCluster(), newCerts(), newVersion())
+		newStop(), newHandover(), newCheckpoint(), newSavepoint(), newUpgrade(), newRollback(),
+		newState(), newTopics(), newTxn(), newDLQ(), newTail(), newCluster(), newCerts(), newVersion())
 	return root
 }
 

@@ -1,0 +1,113 @@
+package render
+
+import (
+	"fmt"
+	"io"
+	"strings"
+	"time"
+
+	"github.com/weirstream/weir/sidecar/upgrade"
+)
+
+// UpgradePlan says what an upgrade changes.
+func UpgradePlan(w io.Writer, u *upgrade.Upgrade) {
+	switch {
+	case u.Unchanged:
+		fmt.Fprintf(w, "Job %s already runs %s. There is no roll to watch, and no savepoint is taken.\n", u.Job, u.To)
+	case u.Resumed:
+		fmt.Fprintf(w, "Resuming the upgrade of job %s from %s to %s.\n", u.Job, u.From, u.To)
+	default:
+		fmt.Fprintf(w, "Upgrade of job %s, %s, from %s to %s.\n", u.Job, Count(u.Instances, "instance"), u.From, u.To)
+	}
+}
+
+// WayBack names the savepoint of an upgrade and the command that returns to it.
+func WayBack(w io.Writer, u *upgrade.Upgrade, command string) {
+	if u.Savepoint != nil {
+		fmt.Fprintf(w, "The way back is %s. With the file that the job ran before, run:\n  %s\n", savepointText(u.Savepoint), command)
+	}
+}
+
+func savepointText(s *upgrade.Savepoint) string {
+	return fmt.Sprintf("savepoint %s (checkpoint %d, %s)", s.Name, s.Checkpoint, s.Taken.UTC().Format(time.RFC3339))
+}
+
+// RollbackPlan says what a rollback would write twice.
+func RollbackPlan(w io.Writer, r *upgrade.Rollback) error {
+	fmt.Fprintf(w, "Rollback of job %s to %s and %s.\n\nThis input is processed again, and its results are written twice:\n\n",
+		r.Job, r.To, savepointText(r.Savepoint))
+	if err := Table(w, repeatedInputRows(r, true)); err != nil {
+		return err
+	}
+	fmt.Fprintf(w, "\nThese figures are as of checkpoint %d. They grow until the old release runs.\n\n", r.Until)
+	if err := Table(w, repeatedOutputRows(r)); err != nil {
+		return err
+	}
+	fmt.Fprint(w, "\nOffsets include transaction markers and other producers' records. A rollback deletes no record.\n")
+	for _, name := range r.Calls {
+		fmt.Fprintf(w, "Operator %s calls its service again for this input.\n", name)
+	}
+	if r.CanContinue {
+		fmt.Fprint(w, "\nThe old pipeline can also continue from the current state. If that state is right, roll the old\n"+
+			"release out without this command: that repeats nothing.\n")
+	}
+	return nil
+}
+
+func repeatedInputRows(r *upgrade.Rollback, retention bool) [][]string {
+	rows := [][]string{{"SOURCE", "PARTITION", "FROM", "UP TO", "OFFSETS", "RETAINED"}}
+	for _, in := range r.Inputs {
+		last, retained := fmt.Sprint(in.To-1), "yes"
+		if in.To == in.From {
+			last = "-"
+		}
+		if in.Gone {
+			retained = "NO"
+		}
+		rows = append(rows, []string{in.Source, fmt.Sprintf("%s-%d", in.Topic, in.Partition), fmt.Sprint(in.From), last, fmt.Sprint(in.To - in.From), retained})
+	}
+	if !retention {
+		for i, row := range rows {
+			rows[i] = row[:len(row)-1]
+		}
+	}
+	return rows
+}
+
+func repeatedOutputRows(r *upgrade.Rollback) [][]string {
+	rows := [][]string{{"OUTPUT TOPIC", "OFFSETS SINCE", "RESULTS"}}
+	for _, o := range r.Outputs {
+		offsets, results := "unknown", "written again"
+		if o.Offsets != nil {
+			offsets = fmt.Sprint(*o.Offsets)
+		}
+		if o.Delivered {
+			results = "written again, and delivered again under new IDs"
+		} else if !o.Rewritten {
+			results = "not written by the old pipeline"
+		}
+		rows = append(rows, []string{o.Topic, offsets, results})
+	}
+	return rows
+}
+
+// RolledBack says what a rollback has written twice.
+func RolledBack(w io.Writer, r *upgrade.Rollback) error {
+	fmt.Fprintf(w, "Job %s runs %s from %s.\nThe results of this input, up to checkpoint %d, are written twice:\n\n",
+		r.Job, r.To, savepointText(r.Savepoint), r.Until)
+	return Table(w, repeatedInputRows(r, false))
+}
+
+// ManualRollback gives the procedure for a binary that does not know rollback requests. job is the
+// pipeline file with its flags, quoted for a shell.
+func ManualRollback(w io.Writer, r *upgrade.Rollback, job string) {
+	fmt.Fprint(w, strings.Join([]string{
+		"",
+		"The first release does not know rollback requests, so the job must stop:",
+		"1. Stop all instances.",
+		"2. Run this command again, because --replay must name the last checkpoint.",
+		"3. Start every instance with the old binary:",
+		fmt.Sprintf("     weir run %s --from-savepoint=%s --replay=%d", job, r.Savepoint.Name, r.Until),
+		"",
+	}, "\n"))
+}

@@ -1,0 +1,194 @@
+package cli
+
+import (
+	"bytes"
+	"context"
+	"encoding/json"
+	"fmt"
+	"net/http"
+	"net/http/httptest"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+	"sync"
+	"testing"
+
+	"github.com/twmb/franz-go/pkg/kgo"
+	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"github.com/weirstream/weir/admin"
+	"github.com/weirstream/weir/sidecar/upgrade"
+	"github.com/weirstream/weir/tests/ports"
+)
+
+// rollRig is a job of one instance in this process, whose pipeline and version a test changes.
+type rollRig struct {
+	*rig
+	listen string
+	// crash ends the instance without a last checkpoint.
+	crash func()
+}
+
+func newRollRig(t *testing.T) *rollRig {
+	r := &rollRig{rig: newRig(t), listen: ports.Free(t), crash: func() {}}
+	t.Cleanup(func() { r.crash() })
+	return r
+}
+
+// pipeline writes a pipeline file with its own name.
+func (r *rollRig) pipeline(name string, replace ...string) string {
+	r.t.Helper()
+	file := filepath.Join(r.dir, name)
+	if err := os.Rename(r.file(append(replace, "127.0.0.1:0", r.listen)...), file); err != nil {
+		r.t.Fatal(err)
+	}
+	return file
+}
+
+// restart replaces the instance, and waits until the new one has committed n more records.
+func (r *rollRig) restart(version, file string, n int) {
+	r.t.Helper()
+	r.crash()
+	r.produce(n)
+	ctx, cancel := context.WithCancel(context.Background())
+	var running sync.WaitGroup
+	running.Go(func() { Run(ctx, Program{Version: version}, []string{"run", file}, r.t.Output(), r.t.Output()) })
+	r.crash = func() {
+		cancel()
+		running.Wait()
+	}
+	r.kafka.Until("a copy of every record", func(context.Context) error {
+		if distinct, _ := r.copies(); distinct < r.produced {
+			return fmt.Errorf("%d of %d", distinct, r.produced)
+		}
+		return nil
+	})
+}
+
+func (r *rollRig) copies() (distinct, repeated int) {
+	all, seen := r.kafka.ReadCommitted(r.job+"-copies"), map[string]bool{}
+	for _, record := range all {
+		seen[string(record.Value)] = true
+	}
+	return len(seen), len(all) - len(seen)
+}
+
+func (r *rollRig) wantRepeated(want int) {
+	r.t.Helper()
+	if _, got := r.copies(); got != want {
+		r.t.Fatalf("%d records are repeated, want %d", got, want)
+	}
+}
+
+// says runs a command of the given version, checks its status and output, and returns stdout.
+func (r *rollRig) says(version string, args []string, status int, texts ...string) []byte {
+	r.t.Helper()
+	var out, errOut bytes.Buffer
+	got := Run(r.t.Context(), Program{Version: version}, args, &out, &errOut)
+	all := squeezed(out.String() + errOut.String())
+	if got != status || slices.ContainsFunc(texts, func(text string) bool { return !strings.Contains(all, text) }) || strings.Contains(all, "hunter2") {
+		r.t.Fatalf("weir %v: status %d, want %d with %q:\n%s%s", args, got, status, texts, &out, &errOut)
+	}
+	return out.Bytes()
+}
+
+func decoded[T any](t *testing.T, text []byte) (doc T) {
+	t.Helper()
+	if err := json.Unmarshal(text, &doc); err != nil {
+		t.Fatalf("%v in %s", err, text)
+	}
+	return doc
+}
+
+func TestUpgradeAndRollbackOfOneInstance(t *testing.T) {
+	r := newRollRig(t)
+	before, after := r.pipeline("old.yaml"), r.pipeline("new.yaml", "count: count()", "count: count(), again: count()", ", format: int64", "")
+	bad := r.pipeline("bad.yaml", "count: count()", "seen: count()")
+	says := func(line string, status int, texts ...string) []byte {
+		t.Helper()
+		args := strings.Fields(line)
+		args[1] = map[string]string{"OLD": before, "NEW": after, "BAD": bad}[args[1]]
+		return r.says("v1", args, status, texts...)
+	}
+	r.restart("v1", before, 100)
+	says("rollback OLD", exitDecide, "has no recorded upgrade")
+	says("upgrade OLD -- echo rolled", exitFine, "already runs", "rolled")
+	says("upgrade BAD -- echo hunter2", exitDecide, "nothing is changed", "--drop-state=count -- echo ...")
+	says("upgrade BAD --drop-state=count --dry-run", exitFine, "dry run")
+	says("upgrade NEW helm upgrade", exitUsage, "put -- before")
+	says("upgrade NEW -- no-such-program", exitUsage, "cannot be started")
+	r.says("v1", []string{"savepoint", "list", before}, exitFine, "has no savepoint")
+
+	first := decoded[upgrade.Upgrade](t, says("upgrade NEW -o json -- false hunter2", exitFailed, "false: exit status 1", "weir rollback OLD.yaml"))
+	says("upgrade NEW --timeout=1ms", exitFailed, "Resuming", "Start the roll now", "not complete after --timeout")
+	r.restart("v1", after, 40)
+	if again := decoded[upgrade.Upgrade](t, says("upgrade NEW -o json", exitFine)); *again.Savepoint != *first.Savepoint || again.Committed == 0 {
+		t.Fatalf("the upgrade began as %+v and ended as %+v", first, again)
+	}
+
+	r.crash() // a rollback must work for a job that is down
+	says("rollback NEW", exitDecide, "name the file that the job ran before")
+	says("rollback OLD", exitDecide, "-in-0 50 69 20 yes", "-in-1 50 69 20 yes", "They grow", "written again", "--yes")
+	says("rollback OLD --yes --timeout=1ms", exitFailed, "the request holds until")
+	says("upgrade NEW", exitDecide, "weir rollback --cancel")
+	says("rollback OLD --cancel", exitFine, "is withdrawn")
+	says("rollback OLD --cancel", exitFine, "no pending rollback request")
+	says("rollback OLD --yes --timeout=1ms", exitFailed, "The rollback is requested until")
+	r.restart("v1", after, 20)
+	r.wantRepeated(0)
+	r.restart("v1", before, 10)
+	says("rollback OLD", exitFine, "is not restored again", "-in-0 50 79 30", "-in-1 50 79 30")
+	r.restart("v1", before, 10)
+	r.wantRepeated(60)
+
+	if next := decoded[upgrade.Upgrade](t, says("upgrade NEW -o json --timeout=1ms", exitFailed)); next.Resumed || *next.Savepoint == *first.Savepoint {
+		t.Errorf("an upgrade after the rollback is %+v", next)
+	}
+}
+
+func TestUpgradeAndRollbackOfTheBinary(t *testing.T) {
+	r := newRollRig(t)
+	file := r.pipeline("same.yaml")
+	r.restart("v1", file, 100)
+	r.says("v2", []string{"upgrade", file, "--timeout=1ms"}, exitFailed, "on Weir v1 to revision", "on Weir v2.")
+	r.restart("v2", file, 40)
+	r.says("v2", []string{"upgrade", file}, exitFine, "Resuming", "Every instance has")
+	r.says("v2", []string{"rollback", file, "--yes", "--timeout=1ms"}, exitFailed, "that repeats nothing")
+	r.restart("v2", file, 10)
+	r.wantRepeated(0)
+	r.restart("v1", file, 10)
+	r.says("v2", []string{"rollback", file}, exitFine, "on Weir v1 from savepoint")
+	r.wantRepeated(50)
+}
+
+func TestRollbackToTheFirstReleaseAndWithoutInput(t *testing.T) {
+	r := newRollRig(t)
+	file := r.pipeline("same.yaml")
+	r.restart("v2", file, 100)
+	firstRelease := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
+		s := admin.Status{SchemaVersion: admin.SchemaVersion, Identity: admin.Identity{Job: r.job, Version: "v1"}, State: admin.Running}
+		if err := json.NewEncoder(w).Encode(s); err != nil {
+			t.Error(err)
+		}
+	}))
+	defer firstRelease.Close()
+	r.says("v2", []string{"upgrade", file, "--address", firstRelease.URL, "--timeout=1ms"}, exitFailed, "from the first release")
+	r.restart("v2", file, 40)
+	r.crash()
+	plan := decoded[upgrade.Rollback](t, r.says("v2", []string{"rollback", file, "--dry-run", "-o", "json"}, exitFine))
+	r.says("v2", []string{"rollback", file, "--yes"}, exitDecide,
+		fmt.Sprintf("weir run %s --from-savepoint=%s --replay=%d", file, plan.Savepoint.Name, plan.Until))
+
+	client, err := kgo.NewClient(kgo.SeedBrokers(r.kafka.Brokers()...))
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer client.Close()
+	retention := kmsg.NewPtrDeleteRecordsRequest()
+	retention.Topics = []kmsg.DeleteRecordsRequestTopic{{Topic: r.job + "-in", Partitions: []kmsg.DeleteRecordsRequestTopicPartition{{Offset: 60}}}}
+	if _, err := retention.RequestWith(t.Context(), client); err != nil {
+		t.Fatal(err)
+	}
+	r.says("v2", []string{"rollback", file, "--yes"}, exitDecide, "-in-0 50 69 20 NO", "no longer has offset 50", "--accept-loss=in")
+}

@@ -1,0 +1,107 @@
+package upgrade
+
+import (
+	"context"
+	"errors"
+
+	"github.com/weirstream/weir/admin"
+	"github.com/weirstream/weir/checkpoint"
+	"github.com/weirstream/weir/internal/kafka"
+	"github.com/weirstream/weir/sidecar/internal/failure"
+	"github.com/weirstream/weir/sidecar/internal/ops"
+	"github.com/weirstream/weir/sidecar/internal/settings"
+)
+
+// Job is a job that runs in other processes.
+type Job struct {
+	// Settings have the pipeline that the job is to run.
+	Settings settings.Settings
+	Catalog  *checkpoint.Catalog
+	// Addresses fetch the job's status. Each call may reach another instance.
+	Addresses []func(context.Context) (admin.Status, error)
+	// Instances is the number of instances after the roll. If it is 0, the number before the upgrade
+	// is used, or cluster.expect if that is lower.
+	Instances int
+}
+
+// RefusedError means that nothing was changed, and that an administrator must decide what to do.
+type RefusedError struct{ Reason string }
+
+// Error returns the reason.
+func (e *RefusedError) Error() string { return e.Reason }
+
+// OperatorDecides reports that another try cannot fix the error.
+func (e *RefusedError) OperatorDecides() bool { return true }
+
+// commitTries bounds the reads of the last checkpoint, which a running job may delete at any time.
+const commitTries = 10
+
+func (j *Job) lastCommitted(ctx context.Context) (*checkpoint.Manifest, error) {
+	for try := 1; ; try++ {
+		m, err := ops.LastCommitted(ctx, j.Settings, j.Catalog)
+		if !errors.Is(err, checkpoint.ErrNotFound) || try == commitTries {
+			return m, err
+		}
+	}
+}
+
+// instancesAfter returns the number of instances that complete a roll.
+func (j *Job) instancesAfter(before int) int {
+	if j.Instances > 0 {
+		return j.Instances
+	}
+	if c := j.Settings.Cluster; c != nil && c.Expect > 0 {
+		return min(before, c.Expect)
+	}
+	return before
+}
+
+// withKafka calls use with a connection, for kafka.start_timeout at most.
+func (j *Job) withKafka(ctx context.Context, use func(context.Context, *kafka.Cluster) error) error {
+	ctx, cancel := context.WithTimeoutCause(ctx, j.Settings.Timeouts.Start, failure.ErrStartTimeout)
+	defer cancel()
+	brokers, err := kafka.Open(ctx, j.Settings.Kafka)
+	if err != nil {
+		return err
+	}
+	defer brokers.Close()
+	return use(ctx, brokers)
+}
+
+// partitionsOf returns the partitions of a topic, or none if the topic does not exist.
+func partitionsOf(ctx context.Context, brokers *kafka.Cluster, topic string) (list []kafka.TopicPartition, err error) {
+	if exists, err := brokers.Exists(ctx, topic); err != nil || !exists {
+		return nil, err
+	}
+	t, err := brokers.Topic(ctx, topic)
+	if err != nil {
+		return nil, err
+	}
+	for p := range t.Partitions {
+		list = append(list, kafka.TopicPartition{Topic: topic, Partition: int32(p)})
+	}
+	return list, nil
+}
+
+// stableOffsets returns the sum of the last stable offsets of each output topic in m.
+func (j *Job) stableOffsets(ctx context.Context, m *checkpoint.Manifest) (map[string]int64, error) {
+	sums := map[string]int64{}
+	return sums, j.withKafka(ctx, func(ctx context.Context, brokers *kafka.Cluster) error {
+		var all []kafka.TopicPartition
+		for _, t := range m.Outputs {
+			if t.Topic == j.Settings.Ledger {
+				continue
+			}
+			partitions, err := partitionsOf(ctx, brokers, t.Topic)
+			if err != nil {
+				return err
+			}
+			all = append(all, partitions...)
+		}
+		offsets, err := brokers.ListOffsets(ctx, all, kafka.Latest, kafka.ReadCommitted)
+		for p, offset := range offsets {
+			sums[p.Topic] += offset
+		}
+		return err
+	})
+}

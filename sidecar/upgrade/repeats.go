@@ -1,0 +1,136 @@
+package upgrade
+
+import (
+	"cmp"
+	"context"
+	"slices"
+
+	"github.com/weirstream/weir/checkpoint"
+	"github.com/weirstream/weir/internal/kafka"
+	"github.com/weirstream/weir/record"
+	"github.com/weirstream/weir/sidecar/internal/inputs"
+	"github.com/weirstream/weir/topology"
+)
+
+// Input is the part of an input partition that a rollback reads again: the offsets from From up to,
+// but not including, To.
+type Input struct {
+	Source    string `json:"source"`
+	Topic     string `json:"topic"`
+	Partition int32  `json:"partition"`
+	From      int64  `json:"from"`
+	To        int64  `json:"to"`
+	// Gone is true if Kafka no longer has the record at From.
+	Gone bool `json:"gone,omitempty"`
+
+	// added is true if the savepoint has no position in the partition.
+	added bool
+}
+
+// Output is a topic that has results since the savepoint.
+type Output struct {
+	Topic string `json:"topic"`
+	// Offsets is the growth of the topic since the savepoint, or nil if it is not known. It includes
+	// transaction markers, aborted records and the records of other producers.
+	Offsets *int64 `json:"offsets,omitempty"`
+	// Rewritten is false if the old pipeline does not write the topic.
+	Rewritten bool `json:"rewritten"`
+	// Delivered is true if the results that are written again are also posted to a service.
+	Delivered bool `json:"delivered,omitempty"`
+}
+
+// inputsBetween returns the input that g reads again if it returns from the positions now to saved.
+func inputsBetween(g *topology.Graph, saved, now []record.Position) []Input {
+	list := []Input{}
+	for _, p := range saved {
+		if inputs.Continues(g, p) {
+			list = append(list, Input{Source: p.Source, Topic: p.Topic, Partition: p.Partition, From: p.Offset, To: max(p.Offset, reached(now, p))})
+		}
+	}
+	for _, p := range now {
+		known := slices.ContainsFunc(saved, func(s record.Position) bool { return s.Source == p.Source && s.Partition == p.Partition })
+		if !known && inputs.Continues(g, p) {
+			list = append(list, Input{Source: p.Source, Topic: p.Topic, Partition: p.Partition, To: p.Offset, added: true})
+		}
+	}
+	slices.SortFunc(list, func(a, b Input) int {
+		return cmp.Or(cmp.Compare(a.Source, b.Source), cmp.Compare(a.Partition, b.Partition))
+	})
+	return list
+}
+
+// reached returns the offset of p's source and partition in now. If the source was renamed, it is
+// the greatest offset of any source in that partition.
+func reached(now []record.Position, p record.Position) (offset int64) {
+	for _, n := range now {
+		if n.Topic != p.Topic || n.Partition != p.Partition {
+			continue
+		}
+		if n.Source == p.Source {
+			return n.Offset
+		}
+		offset = max(offset, n.Offset)
+	}
+	return offset
+}
+
+// checkRetention sets Gone for the inputs that Kafka no longer has completely.
+func (j *Job) checkRetention(ctx context.Context, list []Input) error {
+	return j.withKafka(ctx, func(ctx context.Context, brokers *kafka.Cluster) error {
+		var all []kafka.TopicPartition
+		seen := map[string]bool{}
+		for _, in := range list {
+			if seen[in.Topic] {
+				continue
+			}
+			partitions, err := partitionsOf(ctx, brokers, in.Topic)
+			if err != nil {
+				return err
+			}
+			all, seen[in.Topic] = append(all, partitions...), true
+		}
+		logs, err := brokers.Extents(ctx, all)
+		for i := range list {
+			in := &list[i]
+			log, exists := logs[kafka.TopicPartition{Topic: in.Topic, Partition: in.Partition}]
+			in.Gone = !in.added && (!exists || log.First > in.From || log.End < in.From)
+		}
+		return err
+	})
+}
+
+// outputsSince describes the topics that the job writes now or wrote before the upgrade.
+func (j *Job) outputsSince(ctx context.Context, u *checkpoint.Upgrade, last *checkpoint.Manifest) ([]Output, error) {
+	now, err := j.stableOffsets(ctx, last)
+	if err != nil {
+		return nil, err
+	}
+	_, rewritten := j.Settings.Graph.Topics()
+	topics := slices.Clone(rewritten)
+	for topic := range now {
+		topics = append(topics, topic)
+	}
+	slices.Sort(topics)
+	list := []Output{}
+	for _, topic := range slices.Compact(topics) {
+		o := Output{Topic: topic, Rewritten: slices.Contains(rewritten, topic)}
+		o.Delivered = slices.ContainsFunc(j.Settings.Graph.Delivering(), func(s *topology.SinkNode) bool { return s.Topic == topic })
+		before, known := u.Written[topic]
+		if end, written := now[topic]; known && written && end >= before {
+			grown := end - before
+			o.Offsets = &grown
+		}
+		list = append(list, o)
+	}
+	return list, nil
+}
+
+// callsOf returns the operators that call a service.
+func callsOf(g *topology.Graph) (names []string) {
+	for i := range g.Operators {
+		if o := &g.Operators[i]; o.Verb == "call" {
+			names = append(names, o.Name)
+		}
+	}
+	return names
+}

@@ -1,0 +1,257 @@
+package upgrade
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"time"
+
+	"github.com/weirstream/weir/checkpoint"
+	"github.com/weirstream/weir/internal/subscription"
+	"github.com/weirstream/weir/sidecar/internal/ops"
+	"github.com/weirstream/weir/sidecar/internal/revision"
+	"github.com/weirstream/weir/sidecar/internal/settings"
+	"github.com/weirstream/weir/sidecar/internal/stored"
+)
+
+// Stage says how far a rollback is.
+type Stage string
+
+// The stages of a rollback.
+const (
+	// Planned means that no request is pending.
+	Planned Stage = "planned"
+	// Manual means that the old binary does not know requests.
+	Manual Stage = "manual"
+	// Requested means that a request is pending.
+	Requested Stage = "requested"
+	// Restored means that the job has committed a checkpoint that comes from the savepoint.
+	Restored Stage = "restored"
+	// Complete means that every instance has the old release, too.
+	Complete Stage = "complete"
+)
+
+// Rollback is the return to the savepoint of an upgrade.
+type Rollback struct {
+	Job       string             `json:"job"`
+	Stage     Stage              `json:"stage"`
+	To        checkpoint.Release `json:"to"`
+	Savepoint *Savepoint         `json:"savepoint"`
+	// Expires is the end of the pending request.
+	Expires time.Time `json:"expires,omitzero"`
+	// Until is the last checkpoint whose results are written twice. Until and Inputs are final from
+	// the stage Restored on. Before, they grow while the job runs.
+	Until  int64   `json:"until_checkpoint"`
+	Inputs []Input `json:"inputs"`
+	// Outputs describe the topics before the restore.
+	Outputs []Output `json:"outputs,omitempty"`
+	// Calls are the operators that call a service again for the input.
+	Calls []string `json:"calls,omitempty"`
+	// CanContinue is true if the old pipeline can also continue from the last checkpoint.
+	CanContinue bool `json:"can_continue"`
+	// Refusals are the errors with which the job would stop at the savepoint.
+	Refusals []error `json:"-"`
+
+	job     *Job
+	upgrade *checkpoint.Upgrade
+	saved   *checkpoint.Saved
+	last    *checkpoint.Manifest
+}
+
+// PlanRollback finds the newest upgrade from the pipeline in the settings, and what a return to its
+// savepoint writes twice. If savepoint is not empty, it selects the upgrade. The job need not run.
+func (j *Job) PlanRollback(ctx context.Context, savepoint string) (r *Rollback, err error) {
+	r = &Rollback{Job: j.Settings.Job, Stage: Planned, Calls: callsOf(j.Settings.Graph), job: j}
+	if r.upgrade, err = j.upgradeToUndo(ctx, savepoint); err != nil {
+		return nil, err
+	}
+	if r.saved, err = stored.ExactSavepoint(ctx, j.Catalog, r.upgrade.Savepoint, r.upgrade.Digest); err != nil {
+		return nil, err
+	}
+	r.To, r.Savepoint = r.upgrade.From, savepointOf(r.saved)
+	switch r.To.Revision {
+	case "":
+		r.Stage = Manual
+	case r.upgrade.To.Revision: // only the version tells the old instances from the new ones
+	default:
+		r.To.Version = ""
+	}
+	if err := r.refresh(ctx); err != nil || r.Stage == Restored {
+		return r, err
+	}
+	return r, r.preview(ctx)
+}
+
+// upgradeToUndo returns the newest upgrade from the pipeline in the settings. The first release
+// reports no revision, so an upgrade from it matches any pipeline if it is the newest or is named.
+func (j *Job) upgradeToUndo(ctx context.Context, savepoint string) (*checkpoint.Upgrade, error) {
+	own, err := revision.Of(&j.Settings)
+	if err != nil {
+		return nil, err
+	}
+	var newest *checkpoint.Upgrade
+	u, err := j.Catalog.FindUpgrade(ctx, func(u *checkpoint.Upgrade) bool {
+		if savepoint != "" && u.Savepoint != savepoint {
+			return false
+		}
+		if newest == nil {
+			newest = u
+		}
+		return u.From.Revision == own || u.From.Revision == "" && u == newest
+	})
+	switch {
+	case err != nil || u != nil:
+		return u, err
+	case newest != nil:
+		return nil, &RefusedError{fmt.Sprintf("the file has revision %s, but savepoint %s is from %s: name the file that the job ran before that upgrade",
+			own, newest.Savepoint, newest.From)}
+	case savepoint != "":
+		return nil, &RefusedError{fmt.Sprintf("weir upgrade has not taken savepoint %s; weir run --from-savepoint restores any savepoint", savepoint)}
+	}
+	return nil, &RefusedError{fmt.Sprintf("job %s has no recorded upgrade; weir run --from-savepoint restores any savepoint", j.Settings.Job)}
+}
+
+// refresh reads how far the rollback is. It reads the request before the checkpoint, because another
+// command removes a request once it is spent.
+func (r *Rollback) refresh(ctx context.Context) error {
+	request, err := r.job.Catalog.Rollback(ctx)
+	if err != nil && !errors.Is(err, checkpoint.ErrUnreadable) {
+		return err
+	}
+	if r.last, err = r.job.lastCommitted(ctx); err != nil || r.Stage == Manual {
+		return err
+	}
+	r.Stage, r.Expires = Planned, time.Time{}
+	if request != nil && request.Pending(r.last, time.Now()) && request.Digest == r.saved.Digest {
+		r.Stage, r.Expires = Requested, request.Expires
+		return nil
+	}
+	origin := r.last.Savepoint
+	if origin == nil || origin.Digest != r.saved.Digest {
+		return nil
+	}
+	replay, err := r.job.Catalog.Replay(ctx, origin.Replayed)
+	if errors.Is(err, checkpoint.ErrNotFound) {
+		return nil // weir run --from-savepoint has restored it, perhaps into the new pipeline
+	}
+	if err != nil {
+		return err
+	}
+	r.Stage, r.Until, r.Outputs, r.CanContinue = Restored, int64(replay.Checkpoint), nil, false
+	r.Inputs = inputsBetween(r.job.Settings.Graph, r.saved.Positions, replay.Positions)
+	return nil
+}
+
+// preview finds what the rollback would write twice now, and why the job would refuse it.
+func (r *Rollback) preview(ctx context.Context) (err error) {
+	j := r.job
+	r.Until, r.Inputs = int64(r.last.Checkpoint), inputsBetween(j.Settings.Graph, r.saved.Positions, r.last.Positions)
+	if err := j.checkRetention(ctx, r.Inputs); err != nil {
+		return fmt.Errorf("reading the offsets of the input topics: %w", err)
+	}
+	if r.Outputs, err = j.outputsSince(ctx, r.upgrade, r.last); err != nil {
+		return fmt.Errorf("reading the offsets of the output topics: %w", err)
+	}
+	rewind, err := ops.CompareRollback(&j.Settings, r.saved, r.last)
+	if err != nil {
+		return err
+	}
+	r.Refusals = rewind.Refusals
+	for _, in := range r.Inputs {
+		if in.Gone && !settings.AcceptsLoss(&j.Settings, in.Source) {
+			r.Refusals = append(r.Refusals, &goneError{in})
+			break
+		}
+	}
+	strict := j.Settings
+	strict.Restore.DropState, strict.AcceptLoss = nil, nil
+	forward, err := ops.CompareCheckpoint(&strict, r.last)
+	r.CanContinue = err == nil && len(forward.Refusals) == 0
+	return nil
+}
+
+// goneError means that Kafka has deleted input that a rollback needs.
+type goneError struct{ Input }
+
+// Error names the partition.
+func (e *goneError) Error() string {
+	return fmt.Sprintf("Kafka no longer has offset %d of %s-%d, so the state would lack the deleted records", e.From, e.Topic, e.Partition)
+}
+
+// Loss returns the argument of --accept-loss.
+func (e *goneError) Loss() string { return subscription.SourceOf(e.Source) }
+
+// Request verifies the savepoint, and stores a request that expires after lifetime. It does nothing
+// unless the stage is Planned.
+func (r *Rollback) Request(ctx context.Context, lifetime time.Duration) error {
+	if r.Stage != Planned {
+		return nil
+	}
+	if err := r.saved.Verify(ctx); err != nil {
+		return fmt.Errorf("savepoint %s cannot be restored: %w", r.saved.Name, err)
+	}
+	// The confirmation and the check may have taken long. Another command may have acted meanwhile.
+	if err := r.refresh(ctx); err != nil || r.Stage != Planned {
+		return err
+	}
+	if err := r.job.noRollback(ctx, r.last); err != nil {
+		return err
+	}
+	if err := r.job.Catalog.RemoveRollback(ctx); err != nil {
+		return err
+	}
+	now := time.Now().UTC().Truncate(time.Second)
+	request := &checkpoint.Rollback{
+		Created: now, Expires: now.Add(lifetime), For: r.To, Savepoint: r.saved.Name, Digest: r.saved.Digest, Origin: r.last.Savepoint,
+	}
+	if err := r.job.Catalog.RequestRollback(ctx, request); err != nil {
+		return err
+	}
+	r.Stage, r.Expires = Requested, request.Expires
+	return nil
+}
+
+// Await returns when the job has committed a checkpoint that comes from the savepoint, and every
+// instance has the old release.
+func (r *Rollback) Await(ctx context.Context, progress Progress) error {
+	if _, err := r.job.await(ctx, goal{r.To, r.job.instancesAfter(r.upgrade.Instances)}, r.unrestored, progress); err != nil {
+		return err
+	}
+	r.Stage = Complete
+	return nil
+}
+
+// unrestored says why the old release, which runs, does not continue from the savepoint. It returns
+// "" if it does.
+func (r *Rollback) unrestored(ctx context.Context) (string, error) {
+	if err := r.refresh(ctx); err != nil {
+		return "cannot read the last checkpoint: " + err.Error(), nil //nolint:nilerr // the next poll tries again
+	}
+	switch r.Stage {
+	case Planned:
+		return "", errors.New("the job has not restored the savepoint, and the request has expired or was withdrawn")
+	case Requested:
+		return fmt.Sprintf("the job started with %s before the request; restart one instance to restore the savepoint", r.To), nil
+	}
+	return "", nil
+}
+
+// Cancel removes the job's rollback request. It returns the request if it was pending, and nil
+// otherwise. An attempt that has restored the savepoint already may still commit.
+func (j *Job) Cancel(ctx context.Context) (*checkpoint.Rollback, error) {
+	request, err := j.Catalog.Rollback(ctx)
+	if err != nil && !errors.Is(err, checkpoint.ErrUnreadable) {
+		return nil, err
+	}
+	if err := j.Catalog.RemoveRollback(ctx); err != nil || request == nil {
+		return nil, err
+	}
+	last, err := j.lastCommitted(ctx)
+	if err != nil {
+		return nil, fmt.Errorf("the request is removed, but it is not known whether it took effect: %w", err)
+	}
+	if !request.Pending(last, time.Now()) {
+		return nil, nil
+	}
+	return request, nil
+}

@@ -1,0 +1,215 @@
+package upgrade
+
+import (
+	"context"
+	"crypto/rand"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/weirstream/weir/admin"
+	"github.com/weirstream/weir/checkpoint"
+	"github.com/weirstream/weir/internal/sleep"
+	"github.com/weirstream/weir/sidecar/internal/failure"
+	"github.com/weirstream/weir/sidecar/internal/ops"
+	"github.com/weirstream/weir/sidecar/internal/revision"
+	"github.com/weirstream/weir/sidecar/internal/stored"
+)
+
+// Savepoint identifies the savepoint of an upgrade.
+type Savepoint struct {
+	Name       string    `json:"name"`
+	Checkpoint int64     `json:"checkpoint"`
+	Taken      time.Time `json:"taken"`
+}
+
+func savepointOf(s *checkpoint.Saved) *Savepoint {
+	return &Savepoint{s.Name, int64(s.Checkpoint), s.Taken}
+}
+
+// Upgrade is a change of a job's pipeline, its binary, or both.
+type Upgrade struct {
+	Job  string             `json:"job"`
+	From checkpoint.Release `json:"from"`
+	To   checkpoint.Release `json:"to"`
+	// Instances is the number of instances before the upgrade.
+	Instances int `json:"instances"`
+	// Comparison says what the new pipeline does with the state. If it has refusals, From and To are
+	// not set, and the upgrade must not continue.
+	Comparison *ops.Comparison `json:"comparison"`
+	// Resumed is true if an earlier command has recorded the upgrade.
+	Resumed bool `json:"resumed"`
+	// Unchanged is true if all instances have the release already, and no upgrade to it is recorded.
+	Unchanged bool `json:"unchanged"`
+	// Savepoint is nil until the upgrade is recorded.
+	Savepoint *Savepoint `json:"savepoint,omitempty"`
+	// Committed is a checkpoint of the new release. It is 0 until the roll is complete.
+	Committed int64 `json:"committed,omitempty"`
+
+	job  *Job
+	last *checkpoint.Manifest
+}
+
+// PlanUpgrade compares the pipeline with the job's state, and finds out what the job runs. version
+// is that of the binary which the instances must have. If it is empty, an unchanged pipeline means
+// an upgrade to the version in the settings, and a changed one may have any version.
+func (j *Job) PlanUpgrade(ctx context.Context, version string) (u *Upgrade, err error) {
+	u = &Upgrade{Job: j.Settings.Job, job: j}
+	if u.last, err = j.lastCommitted(ctx); err != nil {
+		return nil, err
+	}
+	if err := j.noRollback(ctx, u.last); err != nil {
+		return nil, err
+	}
+	if u.Comparison, err = ops.CompareCheckpoint(&j.Settings, u.last); err != nil || len(u.Comparison.Refusals) > 0 {
+		return u, err
+	}
+	if u.To.Revision, err = revision.Of(&j.Settings); err != nil {
+		return nil, err
+	}
+	u.To.Version = version
+	all, silent := j.running(ctx)
+	if err := u.resume(ctx, all); err != nil || u.Resumed {
+		return u, err
+	}
+	if silent != nil {
+		return nil, silent
+	}
+	u.startFrom(all)
+	return u, nil
+}
+
+// noRollback fails while a rollback request is pending.
+func (j *Job) noRollback(ctx context.Context, last *checkpoint.Manifest) error {
+	r, err := j.Catalog.Rollback(ctx)
+	if errors.Is(err, checkpoint.ErrUnreadable) {
+		return &RefusedError{err.Error() + "; weir rollback --cancel removes it"}
+	}
+	if err != nil || r == nil || !r.Pending(last, time.Now()) {
+		return err
+	}
+	return &RefusedError{fmt.Sprintf("a rollback to savepoint %s is requested for %s until %s: complete it, or withdraw it with weir rollback --cancel",
+		r.Savepoint, r.For, r.Expires.Format(time.RFC3339))}
+}
+
+// startFrom completes From and To for a job with the given instances, the coordinator first.
+func (u *Upgrade) startFrom(all []admin.Member) {
+	u.Instances, u.From = len(all), checkpoint.Release{Revision: all[0].Revision, Version: all[0].Version}
+	if u.From.Revision != u.To.Revision {
+		return
+	}
+	if u.To.Version == "" {
+		u.To.Version = u.job.Settings.Version
+	}
+	switch i := slices.IndexFunc(all, func(m admin.Member) bool { return m.Version != u.To.Version }); {
+	case i < 0:
+		u.Unchanged = true
+	case all[i].Version == "":
+		u.From = checkpoint.Release{}
+	default:
+		u.From.Version = all[i].Version
+	}
+}
+
+// abandonedAfter is the age at which an upgrade whose roll has not begun gets a new savepoint.
+const abandonedAfter = time.Hour
+
+// resume adopts the newest record if it is of the same upgrade and its savepoint is still the way
+// back. all is empty if the job does not answer.
+func (u *Upgrade) resume(ctx context.Context, all []admin.Member) error {
+	r, err := u.job.Catalog.FindUpgrade(ctx, func(*checkpoint.Upgrade) bool { return true })
+	if err != nil || r == nil || r.To.Revision != u.To.Revision || !underWay(r, u.last, all) {
+		return err
+	}
+	saved, err := stored.ExactSavepoint(ctx, u.job.Catalog, r.Savepoint, r.Digest)
+	if errors.As(err, new(*failure.SavepointError)) {
+		return nil
+	}
+	if err != nil {
+		return err
+	}
+	// Without a version, the same file means the same upgrade only if the same binary asks again.
+	if u.To.Version == "" && saved.Weir == u.job.Settings.Version || u.To.Version != "" && u.To.Version == r.To.Version {
+		u.From, u.To, u.Instances, u.Savepoint, u.Resumed = r.From, r.To, r.Instances, savepointOf(saved), true
+	}
+	return nil
+}
+
+// underWay reports whether a recorded upgrade was neither rolled back, replaced nor abandoned.
+func underWay(r *checkpoint.Upgrade, last *checkpoint.Manifest, all []admin.Member) bool {
+	if last.Savepoint != nil && last.Savepoint.Digest == r.Digest {
+		return false
+	}
+	if len(all) == 0 {
+		return true
+	}
+	begun := slices.ContainsFunc(all, goal{release: r.To}.has)
+	running := all[0].Revision
+	return (running == r.From.Revision || running == r.To.Revision) && (begun || time.Since(r.Created) < abandonedAfter)
+}
+
+// Record takes the savepoint and stores the upgrade. It does nothing for an upgrade that is resumed
+// or unchanged.
+func (u *Upgrade) Record(ctx context.Context, progress ops.Progress) error {
+	if u.Resumed || u.Unchanged {
+		return nil
+	}
+	j := u.job
+	written, err := j.stableOffsets(ctx, u.last)
+	if err != nil {
+		return fmt.Errorf("reading the offsets of the output topics: %w", err)
+	}
+	now := time.Now().UTC()
+	name := "upgrade-" + ops.SavepointName(now) + "-" + strings.ToLower(rand.Text()[:4])
+	saved, err := j.createSavepoint(ctx, name, progress)
+	if err != nil {
+		return fmt.Errorf("taking the savepoint: %w", err)
+	}
+	if err := u.stillFrom(ctx); err != nil {
+		return fmt.Errorf("savepoint %s is not recorded as the way back: %w", name, err)
+	}
+	err = j.Catalog.RecordUpgrade(ctx, &checkpoint.Upgrade{
+		Created: now, From: u.From, To: u.To, Savepoint: name, Digest: saved.Digest, Instances: u.Instances, Written: written,
+	})
+	if err == nil {
+		u.Savepoint = savepointOf(saved)
+	}
+	return err
+}
+
+// A checkpoint with in-flight records cannot become a savepoint, but a later one may have none.
+const (
+	alignedTries = 10
+	alignedPause = 3 * time.Second
+)
+
+func (j *Job) createSavepoint(ctx context.Context, name string, progress ops.Progress) (*checkpoint.Saved, error) {
+	for try := 1; ; try++ {
+		saved, err := ops.CreateSavepoint(ctx, j.Settings, name, progress)
+		if !errors.Is(err, ops.ErrInFlight) || try == alignedTries {
+			return saved, err
+		}
+		if err := sleep.For(ctx, min(j.Settings.Checkpoint.Interval, alignedPause)); err != nil {
+			return nil, err
+		}
+	}
+}
+
+// stillFrom fails if another revision has taken over, because the savepoint may then have its state.
+func (u *Upgrade) stillFrom(ctx context.Context) error {
+	all, err := u.job.running(ctx)
+	if err == nil && u.From.Revision != "" && all[0].Revision != u.From.Revision {
+		return fmt.Errorf("the job changed to revision %s meanwhile; run weir upgrade before the roll", all[0].Revision)
+	}
+	return err
+}
+
+// Await returns when every instance has the new release, and the job has committed a checkpoint
+// with it.
+func (u *Upgrade) Await(ctx context.Context, progress Progress) (err error) {
+	nothingElse := func(context.Context) (string, error) { return "", nil }
+	u.Committed, err = u.job.await(ctx, goal{u.To, u.job.instancesAfter(u.Instances)}, nothingElse, progress)
+	return err
+}

@@ -1,0 +1,154 @@
+package upgrade
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+	"sync"
+	"time"
+
+	"github.com/weirstream/weir/admin"
+	"github.com/weirstream/weir/checkpoint"
+	"github.com/weirstream/weir/internal/sleep"
+)
+
+// pollInterval is the time between two status requests to an address.
+const pollInterval = 200 * time.Millisecond
+
+// members returns the instances of a job, the coordinator first. It returns none if the instance
+// that reported s does not know which pipeline the job runs.
+func members(s *admin.Status) []admin.Member {
+	if s.Peers != nil || s.State == admin.Starting && s.Revision == "" {
+		return s.Members
+	}
+	return []admin.Member{{Instance: s.Instance, Revision: s.Revision, Version: s.Version}}
+}
+
+// status asks all addresses, and returns the answer about the newest attempt. It fails if no address
+// answers.
+func (j *Job) status(ctx context.Context) (*admin.Status, error) {
+	answers, errs := make([]admin.Status, len(j.Addresses)), make([]error, len(j.Addresses))
+	var asking sync.WaitGroup
+	for i, fetch := range j.Addresses {
+		asking.Go(func() { answers[i], errs[i] = fetch(ctx) })
+	}
+	asking.Wait()
+	var best *admin.Status
+	for i := range answers {
+		s := &answers[i]
+		if errs[i] == nil && (best == nil || knowsMore(s, best)) {
+			best = s
+		}
+	}
+	if best == nil {
+		return nil, errors.Join(errs...)
+	}
+	return best, nil
+}
+
+// knowsMore reports whether a is a more current picture of the job than b.
+func knowsMore(a, b *admin.Status) bool {
+	if a.Attempt != b.Attempt {
+		return a.Attempt > b.Attempt
+	}
+	return len(members(b)) == 0 || a.Peers != nil && a.Peers.Coordinates
+}
+
+// coordinatorWait bounds the wait for a job that answers and has no coordinator.
+const coordinatorWait = 30 * time.Second
+
+// running returns the instances of the job, the coordinator first.
+func (j *Job) running(ctx context.Context) ([]admin.Member, error) {
+	for began := time.Now(); ; {
+		s, err := j.status(ctx)
+		if err != nil {
+			return nil, err
+		}
+		if all := members(s); len(all) > 0 {
+			return all, nil
+		}
+		if time.Since(began) > coordinatorWait {
+			return nil, fmt.Errorf("the job's revision is not known after %v: %s", coordinatorWait, stateOf(s))
+		}
+		if err := sleep.For(ctx, pollInterval); err != nil {
+			return nil, err
+		}
+	}
+}
+
+// stateOf says why an instance cannot show a running job.
+func stateOf(s *admin.Status) string {
+	if s.State == admin.Running {
+		return fmt.Sprintf("instance %s has no status from a coordinator", s.Instance)
+	}
+	return strings.TrimSuffix(fmt.Sprintf("instance %s is %s: %s", s.Instance, s.State, s.Reason), ": ")
+}
+
+// goal is the end of a roll.
+type goal struct {
+	release   checkpoint.Release
+	instances int
+}
+
+// has reports whether an instance has the release. An instance of the first release reports no
+// version, and never has it.
+func (g goal) has(m admin.Member) bool {
+	return m.Version != "" && g.release.Matches(m.Revision, m.Version)
+}
+
+// missing describes how far the roll is. It returns "" if the roll is complete.
+func (g goal) missing(s *admin.Status) string {
+	all := members(s)
+	if len(all) == 0 {
+		return stateOf(s)
+	}
+	var others []string
+	for _, m := range all {
+		if !g.has(m) {
+			others = append(others, m.Instance)
+		}
+	}
+	slices.Sort(others)
+	count := fmt.Sprintf("%d of %d instances have %s", len(all)-len(others), max(len(all), g.instances), g.release)
+	switch c := s.Checkpoints.Committed; {
+	case len(others) > 0 && s.Revision != g.release.Revision:
+		return fmt.Sprintf("%s; the job runs %s; waiting for %s", count, checkpoint.Release{Revision: s.Revision}, strings.Join(others, ", "))
+	case len(others) > 0:
+		return fmt.Sprintf("%s; waiting for %s", count, strings.Join(others, ", "))
+	case len(all) < g.instances:
+		return count + "; waiting for the others to connect"
+	case s.State != admin.Running:
+		return count + "; " + stateOf(s)
+	case c == nil || c.Restored:
+		return count + "; waiting for a checkpoint"
+	}
+	return ""
+}
+
+// Progress receives a line of text whenever the state of a roll changes.
+type Progress func(string)
+
+// await polls until the roll is complete and also returns "". It returns the last committed
+// checkpoint. Addresses that do not answer are no error, because a roll restarts every instance.
+func (j *Job) await(ctx context.Context, g goal, also func(context.Context) (missing string, err error), progress Progress) (int64, error) {
+	for last := "no status yet"; ; {
+		var missing string
+		s, err := j.status(ctx)
+		if err != nil {
+			missing, _, _ = strings.Cut(err.Error(), "\n")
+		} else if missing = g.missing(s); missing == "" {
+			if missing, err = also(ctx); err != nil || missing == "" {
+				return s.Checkpoints.Committed.ID, err
+			}
+		}
+		if missing != last && ctx.Err() == nil {
+			progress(missing)
+			last = missing
+		}
+		if sleep.For(ctx, pollInterval) != nil {
+			return 0, fmt.Errorf("%w: %s", context.Cause(ctx), last)
+		}
+	}
+}
