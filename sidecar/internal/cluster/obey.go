@@ -1,0 +1,126 @@
+package cluster
+
+import (
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"time"
+
+	"github.com/weirstream/weir/admin"
+	"github.com/weirstream/weir/record"
+	"github.com/weirstream/weir/sidecar/control"
+	"github.com/weirstream/weir/sidecar/internal/failure"
+	"github.com/weirstream/weir/sidecar/internal/worker"
+)
+
+// handle carries out what the coordinator says.
+func (f *follower) handle(ctx context.Context, cancel context.CancelCauseFunc, conn *control.Conn, m control.Message) error {
+	t := f.current()
+	if !m.Concerns(t.number()) {
+		return nil
+	}
+	switch {
+	case m.Deploy != nil:
+		t.end(errOver)
+		f.begin(ctx, cancel, conn, t, *m.Deploy)
+	case m.Begin != nil:
+		t.with(func(s *worker.Deployment) {
+			s.Begin(m.Begin.Identity)
+			f.node.opts.Status.SetState(admin.Running, "")
+			f.node.log().Info("processing for the coordinator", "attempt", s.Spec().Attempt, "checkpoint", s.Spec().Checkpoint, "subtasks", s.Subtasks())
+		})
+	case m.Resume != nil:
+		t.with((*worker.Deployment).Resume)
+	case m.Trigger != nil:
+		t.with(func(s *worker.Deployment) { s.Trigger(m.Trigger.Barrier) })
+	case m.Committed != nil:
+		t.with(func(s *worker.Deployment) { s.Committed(m.Committed.Checkpoint) })
+	case m.End != nil && m.End.Job != nil:
+		return &failure.RemoteError{Fault: *m.End.Job}
+	case m.End != nil && m.End.Leave:
+		return errLeft
+	case m.End != nil:
+		t.end(errOver)
+		if f.node.opts.Shutdown.Requested() {
+			return errLeft
+		}
+	case m.View != nil:
+		return f.look(m.View)
+	}
+	return nil
+}
+
+// seen returns what the coordinator last showed of the job, nil where this instance follows none.
+func (f *follower) seen() *admin.Status {
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	return f.mu.job
+}
+
+func (f *follower) look(view []byte) error {
+	var s admin.Status
+	if err := json.Unmarshal(view, &s); err != nil {
+		return fmt.Errorf("decode the job status from the coordinator: %w", err)
+	}
+	s.ByClockHere(time.Now())
+	own := memberOf(f.node.port.Instance(), &s)
+	f.mu.Lock()
+	told := f.mu.leftOut
+	f.mu.job, f.mu.leftOut = &s, own.LeftOut
+	f.mu.Unlock()
+	if own.LeftOut != "" && told == "" { // once, whoever coordinates
+		f.node.log().Warn("this instance is excluded; the job continues without it", "because", own.LeftOut)
+	}
+	if own.Role == admin.RoleSpare && f.current().over() {
+		f.node.opts.Status.SetState(admin.Running, "") // there is nothing to restore here
+	}
+	return nil
+}
+
+// errInstance marks errors after which this process must not go on, while other instances may.
+var errInstance = errors.New("this instance cannot continue")
+
+// begin starts the run of an attempt, after the previous run has released everything.
+func (f *follower) begin(ctx context.Context, cancel context.CancelCauseFunc, conn *control.Conn, before *attemptRun, d control.Deploy) {
+	t := newAttemptRun(ctx, d.Attempt)
+	f.mu.Lock()
+	f.mu.current = t
+	f.mu.Unlock()
+	f.runs.Go(func() {
+		defer close(t.done)
+		defer t.cancel(errOver)
+		before.wait()
+		t.run(f.node, d, conn, func(err error) {
+			if f.mayBeLate(t.ctx, err) {
+				cancel(errLate)
+			} else if err != nil && t.ctx.Err() == nil {
+				f.failed(cancel, d.Attempt, err)
+			}
+		})
+	})
+}
+
+var errLate = errors.New("attempt marker not found in checkpoint.store; the attempt may have been superseded")
+
+// mayBeLate reports whether err is the first in a row to find no attempt marker. That does not
+// prove that the store is the wrong one: a process that was paused acts on an old Deploy message,
+// whose marker later attempts have removed. Messages on a new connection are current.
+func (f *follower) mayBeLate(ctx context.Context, err error) bool {
+	if _, unannounced := errors.AsType[*failure.OtherStoreError](err); !unannounced {
+		f.unannounced.Store(false)
+		return false
+	}
+	return ctx.Err() == nil && !f.unannounced.Swap(true)
+}
+
+// failed reports the error of a run to the coordinator, or ends this instance if the error is final
+// and local.
+func (f *follower) failed(cancel context.CancelCauseFunc, attempt record.Attempt, err error) {
+	f.node.opts.Status.NoteFailure(attempt, err, true)
+	if failure.IsFinal(err) && (!failure.NeedsIntervention(err) || failure.IsLocal(err)) {
+		cancel(fmt.Errorf("%w: %w", errInstance, err))
+		return
+	}
+	f.send(cancel, control.Message{Failed: &control.Failed{Attempt: attempt, Fault: failure.ToFault(f.node.port.Instance(), err)}})
+}
