@@ -42,6 +42,8 @@ type Cluster struct {
 	Join          string        `key:"join" default:"at_once" enum:"at_once|next_attempt" doc:"When a new member is assigned subtasks: at_once through an early checkpoint and a restart of the attempt, next_attempt at the next restart after a failure."`
 	Wait          time.Duration `key:"wait" default:"3s" min:"0s" max:"10m" doc:"How long a new coordinator waits for members that it expects, before it starts without them."`
 	MemberTimeout time.Duration `key:"member_timeout" default:"1s" min:"50ms" max:"10m" doc:"Time without a heartbeat after which a member is considered lost and its subtasks are reassigned."`
+
+	ServiceTimeout time.Duration `key:"service_timeout" default:"10s" min:"0s" max:"1h" doc:"Time after which an instance that cannot reach the service of a call or deliver gives its subtasks to instances that can. 0s disables this and the probes."`
 }
 
 // The values of Cluster.Join.

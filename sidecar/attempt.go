@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+	"sync/atomic"
 	"time"
 
 	"golang.org/x/sync/errgroup"
@@ -37,6 +38,8 @@ type attempt struct {
 	began       time.Time
 	// took are the times that the steps up to the first record have taken.
 	took steps
+	// draining is true once drain was called.
+	draining atomic.Bool
 }
 
 // steps are the parts of a start.
@@ -146,6 +149,7 @@ func (a *attempt) work(ctx context.Context) error {
 		a.watchTopics(ctx)
 		return nil
 	})
+	g.Go(func() error { return a.watchDrain(ctx) })
 	g.Go(func() error {
 		if err := a.coordinator.Run(ctx); err != nil {
 			return err
@@ -154,6 +158,9 @@ func (a *attempt) work(ctx context.Context) error {
 	})
 	err := g.Wait()
 	if errors.Is(err, errDrained) {
+		for _, w := range a.team.Workers {
+			w.Drained()
+		}
 		return nil
 	}
 	if failing := a.writes.Failure(); failing != nil && errors.Is(err, barrier.ErrExpiring) {

@@ -102,16 +102,11 @@ func (m *instance) stop() {
 	m.job = nil
 }
 
-// stopAll stops one after the other. The last one has no majority any more, which it may not have noticed.
+// stopAll stops one instance after the other.
 func (g *ensemble) stopAll() {
 	g.t.Helper()
-	for i, m := range g.members {
-		var stop *sidecar.StopError
-		if i < len(g.members)-1 {
-			m.stop()
-		} else if err := m.ends(); err != nil && !errors.As(err, &stop) {
-			g.t.Errorf("%s: Run returned %v after a stop", m.settings.Instance, err)
-		}
+	for _, m := range g.members {
+		m.stop()
 	}
 }
 

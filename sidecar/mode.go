@@ -27,6 +27,8 @@ type membership interface {
 	// NeedsRebalance reports whether the attempt should drain so that the workers can change. The
 	// channel is closed when the result may change.
 	NeedsRebalance(worker.Team) (bool, <-chan struct{})
+	// DrainBlocked reports whether the attempt should be aborted because it cannot be drained.
+	DrainBlocked(worker.Team) bool
 	// ShareStatus keeps the other instances informed until done is closed. It does not block.
 	ShareStatus(done <-chan struct{})
 	// AttemptEnded returns an error if this instance should step down as the coordinator.
@@ -73,6 +75,9 @@ func (solo) Replicate(context.Context, ...raftcoord.Command) error { return nil 
 
 // NeedsRebalance implements membership.
 func (solo) NeedsRebalance(worker.Team) (bool, <-chan struct{}) { return false, nil }
+
+// DrainBlocked implements membership.
+func (solo) DrainBlocked(worker.Team) bool { return false }
 
 // ShareStatus implements membership.
 func (solo) ShareStatus(<-chan struct{}) {}

@@ -71,6 +71,12 @@ func (s *supervisor) run(ctx context.Context) error {
 			s.relinquish(ctx)
 			return context.Cause(ctx)
 		}
+		if errors.Is(err, errDrainBlocked) && !s.shutdown.Requested() {
+			s.settings.Logger.Warn("aborting the attempt to reassign its subtasks", "attempt", a.Number, "because", err)
+			_ = s.membership.AttemptEnded(a.team.Members, a.committed(), nil) // no instance is to blame
+			a.abandon(ctx)
+			continue
+		}
 		if hint := process.FileLimitHint(err); hint != "" {
 			err = fmt.Errorf("%w%s", err, hint)
 		}

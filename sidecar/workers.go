@@ -24,12 +24,16 @@ func (a *attempt) assignSubtasks(ctx context.Context) (err error) {
 	for _, m := range a.team.Members {
 		in.Members = append(in.Members, m.ID)
 	}
+	members := in.Members
+	if a.team.CoordinatorExcluded {
+		in.Members = members[1:]
+	}
 	given := assign.Assign(in)
 	for i := range a.team.Members {
 		a.team.Members[i].Subtasks = given[a.team.Members[i].ID]
 	}
 	a.status.SetAssignment(a.team.Members, a.Plan.Subtasks)
-	return a.membership.Register(ctx, raftcoord.NewAttempt{Attempt: a.Number, Leader: a.settings.Instance, Members: in.Members},
+	return a.membership.Register(ctx, raftcoord.NewAttempt{Attempt: a.Number, Leader: a.settings.Instance, Members: members},
 		raftcoord.Restored{Attempt: a.Number, Checkpoint: a.Base.Checkpoint})
 }
 
@@ -68,13 +72,13 @@ func (a *attempt) awaitStop(done <-chan struct{}) {
 		rebalance, changed := a.membership.NeedsRebalance(a.team)
 		if rebalance {
 			a.settings.Logger.Info("taking a checkpoint to rebalance the subtasks", "attempt", a.Number)
-			a.coordinator.Stop()
+			a.drain()
 			changed = nil
 		}
 		select {
 		case <-a.shutdown:
 			a.status.SetState(admin.Draining, "")
-			a.coordinator.Stop()
+			a.drain()
 			return
 		case <-changed:
 		case <-done:

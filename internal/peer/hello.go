@@ -18,8 +18,11 @@ const Version uint16 = 6
 const (
 	// LevelChecks adds the plans with record checks (control.Deploy.Checks).
 	LevelChecks = 1
+	// LevelHandover adds control.End.Drained, control.Ended and control.Services. Each connection
+	// uses them if both of its ends have the level.
+	LevelHandover = 2
 	// level is that of this binary.
-	level = LevelChecks
+	level = LevelHandover
 )
 
 const (

@@ -1,6 +1,7 @@
 package service
 
 import (
+	"cmp"
 	"context"
 	"crypto/tls"
 	"crypto/x509"
@@ -33,6 +34,23 @@ func newTransport(e Endpoint, conns int) *http.Transport {
 		MaxResponseHeaderBytes: maxReplyHeaderBytes,
 		WriteBufferSize:        writeBufferBytes,
 	}
+}
+
+// Reach opens a connection to the service and closes it without a request.
+func (e Endpoint) Reach(ctx context.Context) error {
+	u, err := e.target()
+	if err != nil {
+		return err
+	}
+	dial, port := e.dial, "80"
+	if u.Scheme == "https" {
+		dial, port = e.dialTLS, "443"
+	}
+	conn, err := dial(ctx, "tcp", net.JoinHostPort(u.Hostname(), cmp.Or(u.Port(), port)))
+	if err == nil {
+		_ = conn.Close() // the service was reached
+	}
+	return err
 }
 
 // dial needs its own timeout, because net/http lets a dial outlive the request that started it.

@@ -24,6 +24,9 @@ type Message struct {
 	Report *Report `json:"report,omitempty"`
 	Failed *Failed `json:"failed,omitempty"`
 	Leave  *Leave  `json:"leave,omitempty"`
+	// The worker sends Ended and Services only to a coordinator with peer.LevelHandover.
+	Ended    *Ended    `json:"ended,omitempty"`
+	Services *Services `json:"services,omitempty"`
 	// View is what the sender shows of itself, or the coordinator of the job, as JSON that only their views read.
 	View json.RawMessage `json:"view,omitempty"`
 }
@@ -105,6 +108,29 @@ type End struct {
 	Job *Fault `json:"job,omitempty"`
 	// Leave answers a Leave: the worker has no share any more.
 	Leave bool `json:"leave,omitempty"`
+	// Drained is true if the final checkpoint of the attempt is committed. A worker that stays
+	// replies with Ended.
+	Drained bool `json:"drained,omitempty"`
+}
+
+// Ended confirms an End with Drained.
+type Ended struct{}
+
+// Services lists the services that a worker cannot reach. The worker sends it first on each
+// connection, and again after each change.
+type Services struct {
+	Outages []Outage `json:"outages,omitempty"`
+}
+
+// Outage is a service that an instance cannot reach.
+type Outage struct {
+	// Name and Call are those of topology.Service.
+	Name string `json:"name"`
+	Call bool   `json:"call,omitempty"`
+	// Error is that of the last probe.
+	Error string `json:"error"`
+	// Lasting is true once the outage is older than the instance's cluster.service_timeout.
+	Lasting bool `json:"lasting,omitempty"`
 }
 
 // Ready says that the share of an attempt is restored and connected to the others.
@@ -202,7 +228,7 @@ func decode(text []byte) (Message, error) {
 
 func known(part string) bool {
 	switch part {
-	case "deploy", "begin", "resume", "trigger", "committed", "end", "ready", "report", "failed", "leave", "view":
+	case "deploy", "begin", "resume", "trigger", "committed", "end", "ready", "report", "failed", "leave", "ended", "services", "view":
 		return true
 	}
 	return false

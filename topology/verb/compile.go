@@ -1,6 +1,7 @@
 package verb
 
 import (
+	"context"
 	"strconv"
 	"time"
 	"unicode/utf8"
@@ -149,6 +150,9 @@ type Compiled struct {
 	NeedReaders []NeedReader
 	// UsesIDs makes Weir number the results of flat_map upstream; see [Compiler.Indexes].
 	UsesIDs bool
+	// Probe, unless it is nil, returns an error if a service that the operator needs is unreachable.
+	// An instance of a cluster calls it every second, and gives its subtasks away if it keeps failing.
+	Probe func(context.Context) error
 	// Async declares that the operator implements [Async]. It requires one input, and New must take
 	// [Context.Validator]. An operator with state also needs a Time that gives it records on arrival.
 	Async bool

@@ -112,6 +112,8 @@ var errStepDown = errors.New("two consecutive attempts failed on this coordinato
 // the attempt committed a checkpoint. AttemptEnded returns an error if this instance should step
 // down.
 func (c *Node) AttemptEnded(members []control.Member, committed bool, err error) error {
+	c.needsMajority.Store(false)
+	c.registry.announce()
 	id, namedBy := suspect(c.port.Instance(), err)
 	lost, remote := (*failure.LostMemberError)(nil), (*failure.RemoteError)(nil)
 	switch {

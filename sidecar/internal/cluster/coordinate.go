@@ -39,17 +39,19 @@ func (c *Node) SelectWorkers(ctx context.Context) (worker.Team, error) {
 	}
 	wait := c.settings.Wait - c.waited
 	c.waited = 0
-	others, err := c.registry.gather(ctx, wait, func(here []*remote) bool { return allConnected(expected, memberStatuses(here, team.Workers)) })
+	others, err := c.gatherWorkers(ctx, wait, func(here []*remote) bool { return allConnected(expected, memberStatuses(here, team.Workers)) })
 	if err != nil {
 		return team, err
 	}
+	services := c.services(others)
 	for _, m := range others {
-		if m.other || c.registry.blocklist.reason(m.id) != "" {
+		if m.other || c.registry.blocklist.reason(m.id) != "" || services.excludes(m.id) {
 			continue
 		}
 		team.Add(m, control.Member{ID: m.id, Address: m.address})
 		team.Basic = team.Basic || m.level < peer.LevelChecks
 	}
+	team.CoordinatorExcluded = services.excludes(c.port.Instance()) && len(team.Members) > 1
 	return team, nil
 }
 
@@ -74,8 +76,7 @@ func (c *Node) Replicate(ctx context.Context, steps ...raftcoord.Command) error 
 }
 
 // NeedsRebalance reports whether the attempt of team should end so that other workers can take
-// part. It releases spare instances that want to leave. The channel is closed when the result may
-// change.
+// part. The channel is closed when the result may change.
 func (c *Node) NeedsRebalance(team worker.Team) (bool, <-chan struct{}) {
 	all, changed := c.registry.present()
 	here := memberStatuses(all, team.Workers)
@@ -85,12 +86,9 @@ func (c *Node) NeedsRebalance(team worker.Team) (bool, <-chan struct{}) {
 				c.opts.Settings.Logger.Warn("an instance is excluded; the job continues without it", "instance", m.id, "because", otherPipelineReason(c.opts.Settings.Instance))
 			})
 		}
-		if !here[i].taken {
-			m.releaseIfLeaving()
-		}
-		here[i].other = m.other || c.registry.blocklist.reason(m.id) != ""
+		here[i].other = m.other || c.registry.blocklist.reason(m.id) != "" || m.lacksService()
 	}
-	return needsRebalance(here, c.settings.JoinAtOnce), changed
+	return needsRebalance(here, c.settings.JoinAtOnce) || c.losesMajority(all) || c.servicesNeedRebalance(team, all), changed
 }
 
 // memberStatuses says who of the instances given is among the workers of an attempt, who wants to leave, and who has another pipeline.

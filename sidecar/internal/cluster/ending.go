@@ -2,9 +2,11 @@ package cluster
 
 // Outcomes of a graceful shutdown. EndingDrained is also that of a single-instance job.
 const (
-	EndingDrained = "the last checkpoint is committed"
-	endingLeft    = "a checkpoint is committed, and the other instances continue"
-	endingIdle    = "this instance ran no subtasks, and another instance coordinates the job"
+	EndingDrained   = "the last checkpoint is committed"
+	endingLeft      = "a checkpoint is committed, and the other instances continue"
+	endingIdle      = "this instance ran no subtasks, and another instance coordinates the job"
+	endingSettled   = "this instance ran no subtasks, and all records that it has processed are committed"
+	endingUndrained = "another instance coordinates the job, and resumes from the last committed checkpoint"
 )
 
 // gracefulStop ends the goroutines of a Node after a graceful shutdown. Its value is the outcome.

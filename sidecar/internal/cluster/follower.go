@@ -20,6 +20,8 @@ type follower struct {
 	node       *Node
 	missing    seldom.Log
 	leaderless leaderless
+	// toldOfDrains is true if the coordinator sets End.Drained. It is constant during a connection.
+	toldOfDrains bool
 	// unannounced is true if the last run did not find the marker of its attempt in the store.
 	unannounced atomic.Bool
 	// runs counts the goroutines of attemptRuns.
@@ -43,8 +45,6 @@ func newFollower(c *Node) *follower { return &follower{node: c} }
 const lookAgainForLeader = 50 * time.Millisecond
 
 var (
-	errLeft    = errors.New("this instance has left the job")
-	errIdle    = errors.New("this instance runs no subtasks")
 	errAnother = errors.New("another instance coordinates the job now")
 )
 
@@ -57,20 +57,10 @@ func (f *follower) run(ctx context.Context) error {
 		changed := f.node.raft.Changed()
 		leader, address := f.node.raft.Leader()
 		f.leaderless.look(f.node, leader)
-		if leader != "" && leader == lost && f.node.opts.Shutdown.Requested() {
-			f.node.awaitLeaderChange(ctx, lost)
-			lost = ""
-			continue
-		}
-		if leader != f.node.port.Instance() && f.node.opts.Shutdown.Requested() {
-			if leader == "" && f.node.led(ctx) {
+		if leader != f.node.port.Instance() && f.node.opts.Shutdown.Requested() { // to call again would look like a new member
+			if !f.node.stopUnconnected(ctx, leader, lost) {
+				lost = ""
 				continue
-			}
-			// Nothing of the job is in this instance's hands; to call again would look like a new member.
-			if leader == "" {
-				f.node.end(f.node.undrained())
-			} else {
-				f.node.end(gracefulStop(endingIdle))
 			}
 			<-ctx.Done()
 			return context.Cause(ctx)
@@ -120,6 +110,10 @@ func (f *follower) follow(ctx context.Context, leader, address string) error {
 	inner, cancel := context.WithCancelCause(ctx)
 	var watching sync.WaitGroup
 	watching.Go(func() { f.watch(inner, cancel, leader) })
+	f.toldOfDrains = raw.Peer().Level >= peer.LevelHandover
+	if f.toldOfDrains {
+		watching.Go(func() { f.reportServices(inner, cancel) })
+	}
 	err = conn.Run(inner, func(m control.Message) error { return f.handle(inner, cancel, conn, m) })
 	cancel(err)
 	if errors.Is(err, control.ErrMessage) {
@@ -133,12 +127,10 @@ func (f *follower) follow(ctx context.Context, leader, address string) error {
 // afterDisconnect says what the end of a connection means: nil where another coordinator, or the same one again, is to be looked for.
 func (f *follower) afterDisconnect(ctx context.Context, leader string, err error) error {
 	var remote *failure.RemoteError
+	var left gracefulStop
 	switch {
-	case errors.Is(err, errLeft):
-		f.node.end(gracefulStop(endingLeft))
-		return nil
-	case errors.Is(err, errIdle):
-		f.node.end(gracefulStop(endingIdle))
+	case errors.As(err, &left):
+		f.node.end(left)
 		return nil
 	case errors.As(err, &remote), errors.Is(err, errInstance): // the job has ended, or this process must
 		return err
@@ -167,6 +159,7 @@ func (f *follower) watch(ctx context.Context, cancel context.CancelCauseFunc, le
 	stop := f.node.opts.Shutdown
 	show := time.NewTicker(statusInterval)
 	defer show.Stop()
+	var unreleased <-chan time.Time
 	for {
 		changed := f.node.raft.Changed()
 		if now, _ := f.node.raft.Leader(); now != "" && now != leader {
@@ -177,7 +170,12 @@ func (f *follower) watch(ctx context.Context, cancel context.CancelCauseFunc, le
 		case <-changed:
 		case <-stop:
 			stop = nil
+			unreleased = time.After(f.node.opts.Settings.Timeouts.Shutdown / 2)
 			f.leave(cancel)
+		case <-unreleased: // a coordinator that hangs must not make the stop of a spare fail
+			if f.current().over() {
+				cancel(gracefulStop(endingIdle))
+			}
 		case <-show.C:
 			f.sendStatus(cancel)
 		case <-ctx.Done():
@@ -186,14 +184,28 @@ func (f *follower) watch(ctx context.Context, cancel context.CancelCauseFunc, le
 	}
 }
 
-// leave asks the coordinator to go on without this instance, which it need not do where there is nothing to go on with.
+// leave asks the coordinator to continue without this instance. A spare asks too, because a
+// checkpoint may need its vote. An older coordinator does not consider that.
 func (f *follower) leave(cancel context.CancelCauseFunc) {
-	if f.current().over() {
-		cancel(errIdle)
+	if f.current().over() && !f.toldOfDrains {
+		cancel(gracefulStop(endingIdle))
 		return
 	}
 	f.node.opts.Status.SetState(admin.Draining, "waiting for the coordinator to reassign the subtasks of this instance")
 	f.send(cancel, control.Message{Leave: &control.Leave{}})
+}
+
+// reportServices sends the outages of this instance's services until ctx ends.
+func (f *follower) reportServices(ctx context.Context, cancel context.CancelCauseFunc) {
+	for {
+		outages, changed := f.node.probes.Outages()
+		f.send(cancel, control.Message{Services: &control.Services{Outages: outages}})
+		select {
+		case <-changed:
+		case <-ctx.Done():
+			return
+		}
+	}
 }
 
 func (f *follower) send(cancel context.CancelCauseFunc, m control.Message) {

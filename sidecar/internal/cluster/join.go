@@ -11,6 +11,7 @@ import (
 	"github.com/weirstream/weir/internal/peer"
 	"github.com/weirstream/weir/internal/rendezvous"
 	"github.com/weirstream/weir/raftcoord"
+	"github.com/weirstream/weir/sidecar/internal/probe"
 	"github.com/weirstream/weir/sidecar/internal/revision"
 	"github.com/weirstream/weir/sidecar/internal/settings"
 )
@@ -36,6 +37,7 @@ func Join(o Options) (*Node, error) {
 	}
 	c.port, c.raft = port, node
 	c.registry, c.links, c.follower = newRegistry(s.MemberTimeout, c.has, o.Settings.Logger), newLinks(port), newFollower(c)
+	c.probes = probe.New(o.Settings.Graph.Services(), s.ServiceTimeout, o.Settings.Logger)
 	c.registry.pipeline = pipeline
 	port.Handle(peer.KindControl, c.registry.serve)
 	port.Handle(peer.KindExchange, c.links.offer)

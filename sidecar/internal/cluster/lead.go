@@ -11,26 +11,30 @@ import (
 // lead coordinates the job while this instance leads. When a stop has drained it, or has met with a failure, it returns for another
 // instance to take over, which the follower waits for; where it is called again nobody has.
 func (c *Node) lead(ctx context.Context, coordinate func(context.Context) error) error {
-	switch {
-	case c.drained:
-		c.end(gracefulStop(EndingDrained))
+	if result := c.resigned.Load(); result != nil {
+		c.end(*result)
 		return nil
-	case c.unfinished != nil:
-		c.end(c.unfinished)
-		return c.unfinished
+	}
+	if c.stopsSettled() {
+		c.end(gracefulStop(endingSettled))
+		return nil
 	}
 	c.registry.open(ctx)
 	defer c.registry.close()
-	if err := c.transferIfExcluded(ctx); err != nil {
+	stopReleasing := c.releaseSpares()
+	defer stopReleasing()
+	err := c.transferIfExcluded(ctx)
+	if err == nil {
+		err = coordinate(ctx)
+	} else if !errors.Is(err, errStopping) {
 		return err
 	}
-	err := coordinate(ctx)
 	if ctx.Err() != nil {
 		c.log().Info("this instance no longer coordinates the job", "because", context.Cause(ctx))
 		return context.Cause(ctx)
 	}
-	if err == nil {
-		c.drained = true
+	if err == nil || c.stopsSettled() && !failure.IsFinal(err) {
+		c.resign(ctx, gracefulStop(EndingDrained))
 		return nil
 	}
 	if errors.Is(err, errStepDown) {
@@ -40,7 +44,7 @@ func (c *Node) lead(ctx context.Context, coordinate func(context.Context) error)
 		return err // the end of ctx is on its way: at a stop the others may be gone already
 	}
 	if c.opts.Shutdown.Requested() && !failure.IsFinal(err) {
-		c.unfinished = err
+		c.resign(ctx, err)
 		return err
 	}
 	// An instance that is older than the last checkpoint ends alone: newer ones can go on.

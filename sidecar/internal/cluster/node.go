@@ -5,6 +5,7 @@ import (
 	"errors"
 	"log/slog"
 	"slices"
+	"sync/atomic"
 	"time"
 
 	"golang.org/x/sync/errgroup"
@@ -14,6 +15,7 @@ import (
 	"github.com/weirstream/weir/raftcoord"
 	"github.com/weirstream/weir/record"
 	"github.com/weirstream/weir/sidecar/internal/failure"
+	"github.com/weirstream/weir/sidecar/internal/probe"
 	"github.com/weirstream/weir/sidecar/internal/process"
 	"github.com/weirstream/weir/sidecar/internal/settings"
 	"github.com/weirstream/weir/sidecar/internal/status"
@@ -51,6 +53,7 @@ type Node struct {
 	registry *registry
 	links    *links
 	follower *follower
+	probes   *probe.Monitor
 	refused  refusals
 	// coordinated is the last attempt that this process has coordinated, -1 before. The coordinating goroutine owns it.
 	coordinated record.Attempt
@@ -60,10 +63,10 @@ type Node struct {
 	transfers transfers
 	// failed is how many attempts in a row have failed here, and for the sake of nobody else. The coordinating goroutine owns it.
 	failed int
-	// drained says that a stop was carried out while this instance led, unfinished why it could not be. The coordinating goroutine owns
-	// both.
-	drained    bool
-	unfinished error
+	// resigned is the result of a shutdown that began while this instance led, or nil.
+	resigned atomic.Pointer[error]
+	// needsMajority is true from the selection of an attempt's workers until that attempt ends.
+	needsMajority atomic.Bool
 	// removing is full while an instance is being removed.
 	removing chan struct{}
 	// ended receives the reason why this instance ends: a gracefulStop or an error.
@@ -74,6 +77,8 @@ type Node struct {
 // occurs. It calls coordinate whenever this instance becomes the leader. After a graceful shutdown
 // it returns a description of the outcome and no error.
 func (c *Node) Run(ctx context.Context, coordinate func(context.Context) error) (ending string, err error) {
+	stopProbes := c.probes.Start(ctx, c.registry.announce)
+	defer stopProbes()
 	g, ctx := errgroup.WithContext(ctx)
 	stop := context.AfterFunc(ctx, c.links.close)
 	defer stop()

@@ -21,6 +21,8 @@ func (f *follower) handle(ctx context.Context, cancel context.CancelCauseFunc, c
 		return nil
 	}
 	switch {
+	case m.Deploy != nil && f.node.stopsSettled(): // the attempt cannot begin without this instance
+		return gracefulStop(endingIdle)
 	case m.Deploy != nil:
 		t.end(errOver)
 		f.begin(ctx, cancel, conn, t, *m.Deploy)
@@ -36,17 +38,33 @@ func (f *follower) handle(ctx context.Context, cancel context.CancelCauseFunc, c
 		t.with(func(s *worker.Deployment) { s.Trigger(m.Trigger.Barrier) })
 	case m.Committed != nil:
 		t.with(func(s *worker.Deployment) { s.Committed(m.Committed.Checkpoint) })
-	case m.End != nil && m.End.Job != nil:
-		return &failure.RemoteError{Fault: *m.End.Job}
-	case m.End != nil && m.End.Leave:
-		return errLeft
 	case m.End != nil:
-		t.end(errOver)
-		if f.node.opts.Shutdown.Requested() {
-			return errLeft
-		}
+		return f.ended(conn, t, m.End)
 	case m.View != nil:
 		return f.look(m.View)
+	}
+	return nil
+}
+
+// ended handles the End message for the run t. It returns a gracefulStop if this instance may leave.
+func (f *follower) ended(conn *control.Conn, t *attemptRun, end *control.End) error {
+	switch {
+	case end.Job != nil:
+		return &failure.RemoteError{Fault: *end.Job}
+	case end.Leave:
+		return gracefulStop(endingIdle)
+	}
+	t.end(errOver)
+	if end.Drained {
+		f.node.opts.Host.Settle()
+	}
+	switch stops := f.node.opts.Shutdown.Requested(); {
+	case stops && (f.node.opts.Host.Settled() || !f.toldOfDrains):
+		return gracefulStop(endingLeft)
+	case stops:
+		return gracefulStop(endingUndrained)
+	case end.Drained:
+		return conn.Send(control.Message{Ended: &control.Ended{}})
 	}
 	return nil
 }
@@ -74,6 +92,9 @@ func (f *follower) look(view []byte) error {
 	}
 	if own.Role == admin.RoleSpare && f.current().over() {
 		f.node.opts.Status.SetState(admin.Running, "") // there is nothing to restore here
+		if c := s.Checkpoints.Committed; c != nil && !c.Restored && s.Attempt > int64(f.current().number()) {
+			f.node.opts.Host.Settle()
+		}
 	}
 	return nil
 }

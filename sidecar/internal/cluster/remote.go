@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/weirstream/weir/admin"
+	"github.com/weirstream/weir/internal/peer"
 	"github.com/weirstream/weir/record"
 	"github.com/weirstream/weir/sidecar/control"
 	"github.com/weirstream/weir/sidecar/internal/failure"
@@ -26,7 +27,7 @@ type remote struct {
 	// level, revision and version are from its hello.
 	level             int
 	revision, version string
-	// changed is called when the instance wants to leave.
+	// changed is called when the instance wants to leave, or reports on its services.
 	changed func()
 	// cancel ends the connection, done is closed when it has ended, with cause set.
 	cancel context.CancelCauseFunc
@@ -37,6 +38,11 @@ type remote struct {
 		// deployment is the instance's part of the current attempt, or nil.
 		deployment *remoteDeployment
 		leaving    bool
+		// confirmed is closed when the instance has received the last End with Drained. It is nil
+		// while no confirmation is due.
+		confirmed chan struct{}
+		// services is the last report of the instance, or nil.
+		services *control.Services
 		// view is what it last showed of itself.
 		view admin.Status
 	}
@@ -53,6 +59,8 @@ type remoteDeployment struct {
 	failed chan error
 	// setReady closes ready, once.
 	setReady func()
+	// drained is true once the final checkpoint is committed. The coordinating goroutine owns it.
+	drained bool
 }
 
 var errReplaced = errors.New("the instance has reconnected")
@@ -97,6 +105,13 @@ func (m *remote) receive(msg control.Message) error {
 	case msg.Leave != nil:
 		m.mu.Lock()
 		m.mu.leaving = true
+		m.mu.Unlock()
+		m.changed()
+	case msg.Ended != nil:
+		m.confirm()
+	case msg.Services != nil:
+		m.mu.Lock()
+		m.mu.services = msg.Services
 		m.mu.Unlock()
 		m.changed()
 	case msg.View != nil:
@@ -192,16 +207,66 @@ func (m *remote) Run(ctx context.Context) error {
 	}
 }
 
-// Close implements worker.Worker.
+// Drained implements worker.Worker.
+func (m *remote) Drained() { m.present().drained = m.level >= peer.LevelHandover }
+
+// Close implements worker.Worker. It queues End under the lock, so that End precedes a release.
 func (m *remote) Close() {
 	m.mu.Lock()
+	defer m.mu.Unlock()
 	s := m.mu.deployment
-	m.mu.deployment = nil
-	m.mu.Unlock()
-	if s != nil {
-		s.over()
-		m.send(control.Message{End: &control.End{Attempt: s.attempt}})
+	if s == nil {
+		return
 	}
+	s.over()
+	if m.mu.deployment = nil; s.drained {
+		m.mu.confirmed = make(chan struct{})
+	}
+	if err := m.conn.Send(control.Message{End: &control.End{Attempt: s.attempt, Drained: s.drained}}); err != nil {
+		m.cancel(err)
+	}
+}
+
+func (m *remote) confirm() {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	if m.mu.confirmed != nil {
+		close(m.mu.confirmed)
+		m.mu.confirmed = nil
+	}
+}
+
+// awaitConfirmation waits until the instance knows that its last attempt is drained, or is gone.
+// The end of the term would discard the message.
+func (m *remote) awaitConfirmation(ctx context.Context) {
+	m.mu.Lock()
+	confirmed := m.mu.confirmed
+	m.mu.Unlock()
+	if confirmed == nil {
+		return
+	}
+	select {
+	case <-confirmed:
+	case <-m.done:
+	case <-ctx.Done():
+	}
+}
+
+// awaitsReport reports whether the first report on the instance's services is on its way.
+func (m *remote) awaitsReport() bool {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	return m.mu.services == nil && m.level >= peer.LevelHandover
+}
+
+// outages returns the services that the instance cannot reach. An older version reports none.
+func (m *remote) outages() outages {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	if m.mu.services == nil {
+		return nil
+	}
+	return m.mu.services.Outages
 }
 
 // leaves says whether the instance wants to leave.

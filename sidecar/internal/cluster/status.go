@@ -58,6 +58,7 @@ func (c *Node) fillOthers(s *admin.Status, members []admin.Member) {
 		}
 		s.Members = append(s.Members, spare)
 	}
+	c.fillOutages(s.Members, all)
 }
 
 // refusals counts connections that were refused, by reason.

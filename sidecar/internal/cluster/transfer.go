@@ -33,7 +33,7 @@ func (c *Node) transferIfExcluded(ctx context.Context) error {
 	if len(expected) > 0 {
 		c.opts.Status.SetState(admin.Recovering, "waiting for other instances")
 	}
-	all, err := c.registry.gather(ctx, c.settings.Wait, func(all []*remote) bool {
+	all, err := c.gather(ctx, c.settings.Wait, func(all []*remote) bool {
 		here := memberStatuses(all, nil)
 		if next := c.transfers.next(state, here); next != "" && c.transfers.to[next] == 0 {
 			return true

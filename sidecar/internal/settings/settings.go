@@ -171,6 +171,9 @@ type Clustering struct {
 	// Wait is how long a new coordinator waits for the members that it expects, MemberTimeout after how long a silent one is
 	// taken for lost.
 	Wait, MemberTimeout time.Duration
+	// ServiceTimeout is how long an instance keeps its subtasks while a service is unreachable. With
+	// 0 it always does.
+	ServiceTimeout time.Duration
 }
 
 // Restore says what a job goes on from: its last checkpoint, or a savepoint. It does the latter once: checkpoints remember the savepoint

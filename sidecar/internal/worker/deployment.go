@@ -33,6 +33,8 @@ import (
 // consumer, writer, state and channels.
 type Deployment struct {
 	env Env
+	// uncommitted is that of the Host.
+	uncommitted *atomic.Bool
 	// slot is that of the Host. Close empties it.
 	slot   <-chan struct{}
 	limits *topiclimits.Registry
@@ -261,6 +263,7 @@ func (dep *Deployment) endIdleness(ctx context.Context, n record.CheckpointID) e
 
 // Begin starts the subtasks, which write to the transaction first.
 func (dep *Deployment) Begin(first record.Identity) {
+	dep.uncommitted.Store(true)
 	dep.identities.set(dep.deploy.Checkpoint+1, first)
 	for _, i := range dep.local {
 		dep.subtasks[i].Begin(first)

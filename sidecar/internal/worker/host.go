@@ -3,6 +3,7 @@ package worker
 import (
 	"context"
 	"fmt"
+	"sync/atomic"
 	"time"
 
 	"github.com/weirstream/weir/admin"
@@ -41,10 +42,19 @@ type Host struct {
 	slot chan struct{}
 	// filesNeeded is the number of files in the last warning. The holder of slot owns it.
 	filesNeeded int
+	// uncommitted is true from Deployment.Begin until Settle.
+	uncommitted atomic.Bool
 }
 
 // NewHost returns a Host without a deployment.
 func NewHost(env Env) *Host { return &Host{env: env, slot: make(chan struct{}, 1)} }
+
+// Settled reports whether all records that this process has processed are committed.
+func (h *Host) Settled() bool { return !h.uncommitted.Load() }
+
+// Settle records that the last attempt of this process was drained, or that a later attempt has
+// committed its records.
+func (h *Host) Settle() { h.uncommitted.Store(false) }
 
 // Local returns a Worker for one attempt that this instance coordinates.
 func (h *Host) Local(links Links) Worker { return &local{host: h, links: links} }
@@ -81,6 +91,7 @@ func (h *Host) restore(ctx context.Context, d control.Deploy, links Links, repor
 	}
 	h.env.Status.NoteCommit(checkpoint.Ref{Checkpoint: d.Checkpoint, Location: d.Manifest})
 	dep := &Deployment{env: h.env, slot: h.slot, limits: &h.limits, deploy: d, report: report, identities: identities{of: map[record.CheckpointID]record.Identity{}}}
+	dep.uncommitted = &h.uncommitted
 	if err := dep.makePlan(); err != nil {
 		return dep, err
 	}

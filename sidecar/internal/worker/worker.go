@@ -25,6 +25,8 @@ type Worker interface {
 	Committed(n record.CheckpointID)
 	// Run returns when ctx ends or a subtask fails. It is called after Deploy.
 	Run(ctx context.Context) error
+	// Drained reports that the final checkpoint is committed. It is called between Run and Close.
+	Drained()
 	// Close frees the subtasks, after Run or a failed Deploy.
 	Close()
 }
@@ -36,6 +38,8 @@ type Team struct {
 	Members []control.Member
 	// Basic is true if a worker runs an older version that lacks the record checks.
 	Basic bool
+	// CoordinatorExcluded is true if the first worker gets no subtasks.
+	CoordinatorExcluded bool
 }
 
 // Add appends a worker.
@@ -77,6 +81,9 @@ func (w *local) Deploy(ctx context.Context, d control.Deploy, report Reporter) (
 	}
 	return err
 }
+
+// Drained implements Worker.
+func (w *local) Drained() { w.host.Settle() }
 
 // Close implements Worker.
 func (w *local) Close() {

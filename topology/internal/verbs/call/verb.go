@@ -1,6 +1,7 @@
 package call
 
 import (
+	"context"
 	"slices"
 
 	"github.com/weirstream/weir/internal/service"
@@ -51,12 +52,20 @@ func compile(c *verb.Compiler) verb.Compiled {
 	// Each instance has its own service, so instances that differ in the section run the same pipeline.
 	options := slices.DeleteFunc(slices.Clone(c.Args.Items), func(a verb.Arg) bool { return a.Name == "call" })
 	compiled.Does, compiled.Async = args.Describe("call the service", verb.Arg{Items: options}), true
+	compiled.Probe = s.probe
 	if c.HasKey {
 		compiled.New = func(ctx *verb.Context) (verb.Operator, error) { return newStateful(ctx, s, state) }
 	} else {
 		compiled.New = func(ctx *verb.Context) (verb.Operator, error) { return newStateless(ctx, s) }
 	}
 	return compiled
+}
+
+// probe makes a call with no keys on a new connection.
+func (s *settings) probe(ctx context.Context) error {
+	client := service.NewClient(s.endpoint, 1, nil)
+	defer client.Close()
+	return client.Probe(ctx, s.operator)
 }
 
 func count(c *verb.Compiler, a verb.Arg, byDefault, most int64) int {

@@ -1,0 +1,38 @@
+package sidecar
+
+import (
+	"context"
+	"errors"
+	"time"
+)
+
+// errDrainBlocked ends an attempt whose final barrier waits for an unreachable service. The next
+// attempt restores the last checkpoint, so it repeats the unanswered records.
+var errDrainBlocked = errors.New("the final checkpoint waits for an unreachable service")
+
+// drainPatience is how long a drain may take before an unreachable service ends it. Without
+// unanswered records it succeeds in spite of the outage.
+const drainPatience = time.Second
+
+// drain asks for a final checkpoint, after which the job restarts or this instance stops.
+func (a *attempt) drain() {
+	a.draining.Store(true)
+	a.coordinator.Stop()
+}
+
+// watchDrain returns errDrainBlocked if a drain cannot complete, and nil when ctx ends.
+func (a *attempt) watchDrain(ctx context.Context) error {
+	tick := time.NewTicker(drainPatience)
+	defer tick.Stop()
+	for {
+		overdue := a.draining.Load() // at the next tick
+		select {
+		case <-ctx.Done():
+			return nil
+		case <-tick.C:
+		}
+		if overdue && a.membership.DrainBlocked(a.team) {
+			return errDrainBlocked
+		}
+	}
+}

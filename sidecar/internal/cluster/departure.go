@@ -1,0 +1,136 @@
+package cluster
+
+import (
+	"context"
+	"errors"
+	"slices"
+	"sync"
+	"time"
+)
+
+// A checkpoint needs a Raft majority, and instances that stop take their votes with them. Three
+// rules let a whole cluster stop without losing its last checkpoint:
+//
+//  1. Every connected instance asks before it leaves. If the remaining voters would be no majority,
+//     the coordinator drains the attempt before it releases a spare.
+//  2. No attempt begins unless the voters that stay are a majority.
+//  3. The coordinator tells the workers that an attempt is drained. They are settled from then until
+//     the next attempt begins, and a settled instance needs no coordinator to stop.
+
+// errStopping ends the wait for workers of a coordinator that has nothing to drain.
+var errStopping = errors.New("shutdown was requested before the attempt began")
+
+// stopsSettled reports whether a shutdown is requested and all records that this instance has
+// processed are committed.
+func (c *Node) stopsSettled() bool { return c.opts.Shutdown.Requested() && c.opts.Host.Settled() }
+
+// gather is registry.gather, except that it returns errStopping if stopsSettled becomes true.
+func (c *Node) gather(ctx context.Context, wait time.Duration, enough func([]*remote) bool) ([]*remote, error) {
+	all, err := c.registry.gather(ctx, wait, func(here []*remote) bool { return c.stopsSettled() || enough(here) })
+	if err == nil && c.stopsSettled() {
+		return nil, errStopping
+	}
+	return all, err
+}
+
+// gatherWorkers is gather for an attempt. It also waits for a majority that stays, and for the
+// instances' first reports on their services. If that majority is gone, this instance loses its
+// leadership meanwhile. The wait is bounded because a voter need not be connected.
+func (c *Node) gatherWorkers(ctx context.Context, wait time.Duration, enough func([]*remote) bool) ([]*remote, error) {
+	c.needsMajority.Store(true)
+	canBegin := func(here []*remote) bool {
+		return c.majorityStays(here) && !slices.ContainsFunc(here, (*remote).awaitsReport)
+	}
+	all, err := c.gather(ctx, wait, enough)
+	if err != nil || canBegin(all) {
+		return all, err
+	}
+	return c.gather(ctx, c.settings.MemberTimeout+2*c.settings.Lease, canBegin)
+}
+
+// majorityStays reports whether this instance and those of here that do not leave are a majority of
+// the voters.
+func (c *Node) majorityStays(here []*remote) bool {
+	voters, staying := 0, 0
+	for _, s := range c.raft.Status().Servers {
+		if !s.Voter {
+			continue
+		}
+		voters++
+		if s.Instance == c.port.Instance() || slices.ContainsFunc(here, func(m *remote) bool { return m.id == s.Instance && !m.leaves() }) {
+			staying++
+		}
+	}
+	return staying > voters/2
+}
+
+// losesMajority reports whether the attempt must be drained before the leaving instances may go.
+func (c *Node) losesMajority(here []*remote) bool {
+	return slices.ContainsFunc(here, (*remote).leaves) && !c.majorityStays(here)
+}
+
+// releaseSpares lets instances without subtasks leave as soon as no attempt needs their votes. It
+// runs until the returned function is called.
+func (c *Node) releaseSpares() (stop func()) {
+	done := make(chan struct{})
+	var running sync.WaitGroup
+	running.Go(func() {
+		for {
+			all, changed := c.registry.present()
+			for _, m := range all {
+				// The first condition comes first, so that the others are evaluated with m leaving.
+				if m.leaves() && m.present() == nil && (!c.needsMajority.Load() || c.majorityStays(all)) {
+					m.releaseIfLeaving()
+				}
+			}
+			select {
+			case <-changed:
+			case <-done:
+				return
+			}
+		}
+	})
+	return func() {
+		close(done)
+		running.Wait()
+		c.needsMajority.Store(false)
+	}
+}
+
+// resign ends the term of a coordinator that stops. result is a gracefulStop or a failure. If
+// other instances stay, this one remains until one of them has taken over.
+func (c *Node) resign(ctx context.Context, result error) {
+	all, _ := c.registry.present()
+	for _, m := range all {
+		m.awaitConfirmation(ctx)
+	}
+	c.resigned.Store(&result)
+	if all, _ = c.registry.present(); !slices.ContainsFunc(all, func(m *remote) bool { return !m.leaves() }) {
+		c.end(result)
+	}
+}
+
+// stopUnconnected ends an instance that stops while it neither leads nor has a connection to the
+// leader. It returns false if the leader may have changed, and must be called again then. lost is
+// the leader whose connection has ended.
+func (c *Node) stopUnconnected(ctx context.Context, leader, lost string) bool {
+	resigned, settled := c.resigned.Load() != nil, c.opts.Host.Settled()
+	switch {
+	case settled && !resigned:
+		c.end(gracefulStop(endingSettled))
+	case leader != "" && leader == lost:
+		c.awaitLeaderChange(ctx, lost)
+		return false
+	case leader == "" && c.led(ctx):
+		return false
+	case leader == "" && settled:
+		c.end(gracefulStop(EndingDrained))
+	case leader == "":
+		c.end(c.undrained())
+	case settled:
+		c.end(gracefulStop(endingLeft))
+	default:
+		c.end(gracefulStop(endingUndrained))
+	}
+	return true
+}

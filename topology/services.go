@@ -1,0 +1,28 @@
+package topology
+
+import "context"
+
+// Service is a service that a pipeline sends records to.
+type Service struct {
+	// Name is that of the operator, or SINK.deliver.
+	Name string
+	// Call is true if barriers wait for the service's replies, and false for a sink's service.
+	Call bool
+	// Probe returns an error if the service is unreachable. It sends no records.
+	Probe func(context.Context) error
+}
+
+// Services returns the services of the operators and sinks.
+func (g *Graph) Services() (services []Service) {
+	for i := range g.Operators {
+		if o := &g.Operators[i]; o.compiled.Probe != nil && !o.isBranch {
+			services = append(services, Service{Name: o.Name, Call: true, Probe: o.compiled.Probe})
+		}
+	}
+	for _, s := range g.Sinks {
+		if s.Deliver != nil { // which need not accept a request without records
+			services = append(services, Service{Name: s.Name + ".deliver", Probe: s.Deliver.Endpoint.Reach})
+		}
+	}
+	return services
+}
