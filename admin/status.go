@@ -93,6 +93,8 @@ type Status struct {
 	Store Store `json:"store"`
 	// SavepointSchedule is absent without savepoints.every.
 	SavepointSchedule *SavepointSchedule `json:"savepoint_schedule,omitempty"`
+	// Tracing is that of this instance. It is absent if tracing is off.
+	Tracing *Tracing `json:"tracing,omitempty"`
 
 	Incidents
 }
@@ -233,7 +235,7 @@ func (s *Status) Within(job *Status) Status {
 	all := *job
 	all.Sources = slices.Clone(job.Sources) // which derive completes
 	all.Identity, all.Started, all.Incidents, all.Store, all.Peers = s.Identity, s.Started, s.Incidents, s.Store, s.Peers
-	all.Memory = s.Memory
+	all.Memory, all.Tracing = s.Memory, s.Tracing
 	all.addWarnings(s.Warnings)
 	if s.State != Running {
 		all.State, all.Reason = s.State, s.Reason

@@ -35,6 +35,7 @@ type Config struct {
 	Restart    Restart    `key:"restart"`
 	HTTP       HTTP       `key:"http"`
 	Log        Log        `key:"log"`
+	Tracing    Tracing    `key:"tracing"`
 	Cluster    Cluster    `key:"cluster"`
 
 	SchemaRegistry SchemaRegistry `key:"schema_registry"`

@@ -14,6 +14,7 @@ const (
 	Text     Type = "text"
 	Bool     Type = "true or false"
 	Int      Type = "number"
+	Fraction Type = "number from 0 to 1"
 	Duration Type = "duration"
 	Bytes    Type = "size"
 	List     Type = "list of texts"
@@ -87,6 +88,8 @@ func typeOf(t reflect.Type) Type {
 		return Bool
 	case reflect.Int:
 		return Int
+	case reflect.Float64:
+		return Fraction
 	case reflect.Slice:
 		return List
 	}

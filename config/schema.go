@@ -110,6 +110,8 @@ func (k *Key) valueSchema() object {
 		return orReference(object{"type": "boolean"})
 	case k.Type == Int:
 		return orReference(object{"type": "integer"})
+	case k.Type == Fraction:
+		return orReference(object{"type": "number", "minimum": 0, "maximum": 1})
 	case k.Type == Duration:
 		return orReference(object{"type": "string", "pattern": duration.Pattern})
 	case k.Type == Bytes:

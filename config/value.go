@@ -53,6 +53,13 @@ func (k *Key) parse(text string, into reflect.Value) error {
 		}
 		into.SetBool(b)
 		return nil
+	case float64:
+		f, err := strconv.ParseFloat(text, 64)
+		if err != nil || !(f >= 0 && f <= 1) {
+			return fmt.Errorf("%q is not a number from 0 to 1, expected one such as 0.01", text)
+		}
+		into.SetFloat(f)
+		return nil
 	}
 	n, err := k.number(text)
 	if err != nil {

@@ -18,6 +18,7 @@ import (
 	"github.com/weirstream/weir/sidecar/internal/deliver"
 	"github.com/weirstream/weir/sidecar/internal/plans"
 	"github.com/weirstream/weir/sidecar/internal/restore"
+	"github.com/weirstream/weir/sidecar/internal/spans"
 	"github.com/weirstream/weir/sidecar/internal/worker"
 	"github.com/weirstream/weir/txsink"
 )
@@ -34,6 +35,7 @@ type attempt struct {
 	written     written
 	cursors     *deliver.Cursors
 	checkpoints *checkpoints
+	spans       *spans.Checkpoints
 	coordinator *coordinator.Coordinator
 	began       time.Time
 	// took are the times that the steps up to the first record have taken.
@@ -53,13 +55,14 @@ func (a *attempt) build() (err error) {
 	s := a.settings
 	a.cursors = deliver.NewCursors(a.Base.Cursors)
 	a.checkpoints = newCheckpoints(a)
+	a.spans = spans.NewCheckpoints(s.Tracer, a.Number, observer{a.metrics})
 	a.coordinator, err = coordinator.New(coordinator.Options{
 		Core: barrier.CoordinatorOptions{
 			Attempt: a.Number, Subtasks: a.Plan.Subtasks, Next: a.Base.Checkpoint + 1,
 			Slots: s.Checkpoint.Transactions, MaxInFlight: s.Checkpoint.InFlight,
 		},
 		Interval: s.Checkpoint.Interval, TransactionTimeout: s.Timeouts.Transaction,
-		Transactions: &transactions{a.txns, agreement{agree: a.membership.Replicate}}, Checkpoints: a.checkpoints, Subtasks: a, Observer: observer{a.metrics},
+		Transactions: &transactions{a.txns, agreement{agree: a.membership.Replicate}}, Checkpoints: a.checkpoints, Subtasks: a, Observer: a.spans,
 		Idle: idleOptions(s, a.txns.Pulse(), a.status.Warn),
 	})
 	return err
@@ -157,6 +160,7 @@ func (a *attempt) work(ctx context.Context) error {
 		return errDrained
 	})
 	err := g.Wait()
+	a.spans.Abandon(a.coordinator.Status().Open)
 	if errors.Is(err, errDrained) {
 		for _, w := range a.team.Workers {
 			w.Drained()

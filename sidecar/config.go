@@ -10,6 +10,7 @@ import (
 	"github.com/weirstream/weir/internal/bounded"
 	"github.com/weirstream/weir/internal/kafka"
 	"github.com/weirstream/weir/internal/peer"
+	"github.com/weirstream/weir/internal/tracing"
 	"github.com/weirstream/weir/internal/wire"
 	"github.com/weirstream/weir/sidecar/internal/process"
 	"github.com/weirstream/weir/statestore"
@@ -63,6 +64,13 @@ func FromConfig(c *config.Config, version string, logger *slog.Logger) (Settings
 	}
 	if c.Cluster.Enabled {
 		s.Instance, s.Cluster = c.Cluster.ID, clustering(&c.Cluster)
+	}
+	traces, err := c.TracingOptions(s.Instance, version)
+	if err != nil {
+		return Settings{}, fmt.Errorf("tracing: %w", err)
+	}
+	if traces != nil {
+		s.Tracer = tracing.New(*traces, logger)
 	}
 	return s, nil
 }

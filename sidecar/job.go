@@ -175,6 +175,8 @@ func (j *Job) run(ctx context.Context) (err error) {
 	}
 	stopLogging := status.LogUnseenFields(j.settings.Graph, j.settings.Logger)
 	defer stopLogging()
+	stopTracing := j.settings.Tracer.Start()
+	defer stopTracing()
 	if err := j.connect(ctx); err != nil {
 		return err
 	}

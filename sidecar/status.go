@@ -57,6 +57,10 @@ func (j *Job) Own() admin.Status {
 	j.fillThrottles(&s)
 	j.writes.Fill(&s)
 	j.backups.Fill(&s)
+	if t := j.settings.Tracer; t != nil {
+		s.Tracing = new(admin.Tracing)
+		s.Tracing.Exported, s.Tracing.Dropped = t.Counts()
+	}
 	s.Memory = admin.Memory{Bytes: process.MemoryInUse(), LimitBytes: j.settings.Memory}
 	s.Peers = j.peers().Peers(coordinates)
 	return s

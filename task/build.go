@@ -133,6 +133,7 @@ func buildStep(s *Subtask, i int, st topology.Step) (err error) {
 		TopicName:  func(source int32) string { return s.opts.Plan.Sources[source].Topic },
 		Wake:       s.opts.Waker.Wake,
 		NoRetries:  s.opts.NoRetries,
+		Tracer:     s.opts.Tracer,
 	})
 	if st.Async && err == nil {
 		attachAsync(s, i)

@@ -9,6 +9,7 @@ import (
 
 	"github.com/weirstream/weir/exchange"
 	"github.com/weirstream/weir/internal/clip"
+	"github.com/weirstream/weir/internal/tracing"
 	"github.com/weirstream/weir/record"
 	"github.com/weirstream/weir/topology"
 )
@@ -209,6 +210,8 @@ type Options struct {
 	Now func() time.Time
 	// NoRetries stops the job if a service is unavailable, instead of waiting for it.
 	NoRetries bool
+	// Tracer records the calls to services. It is nil if tracing is off.
+	Tracer *tracing.Tracer
 }
 
 // Waker lets a subtask sleep until something changed for it.

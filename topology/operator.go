@@ -3,6 +3,7 @@ package topology
 import (
 	"time"
 
+	"github.com/weirstream/weir/internal/tracing"
 	"github.com/weirstream/weir/record"
 	"github.com/weirstream/weir/topology/verb"
 )
@@ -55,9 +56,10 @@ type OperatorContext struct {
 	// Stamp gives a record of the batch that a source has just delivered its due time, and advances
 	// the watermark of its partition. hasTime is false for a tombstone without an event time.
 	Stamp func(r *record.Record, hasTime bool)
-	// Wake and NoRetries are those of verb.Context.
+	// Wake, NoRetries and Tracer are those of verb.Context.
 	Wake      func()
 	NoRetries bool
+	Tracer    *tracing.Tracer
 
 	setup stepSetup
 	// stamps is verb.Context.Stamps.

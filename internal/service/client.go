@@ -9,6 +9,8 @@ import (
 	"strings"
 	"sync/atomic"
 	"time"
+
+	"github.com/weirstream/weir/internal/tracing"
 )
 
 // maxIgnoredBytes is how much of an ignored body is read, so that its connection can be reused.
@@ -34,6 +36,7 @@ type Client struct {
 	invalid   error
 	transport *http.Transport
 	stats     *Stats
+	tracer    *tracing.Tracer
 	// protobuf and partial are what the service has stated in its reply to the last probe.
 	protobuf, partial atomic.Bool
 }
@@ -89,7 +92,8 @@ func (c *Client) attempt(ctx context.Context, call *Call, enc *encoding, reply *
 	start := time.Now()
 	limited, cancel := context.WithTimeout(ctx, c.endpoint.Timeout)
 	defer cancel()
-	failure := c.exchange(limited, call, enc, reply)
+	span, traceparent := c.startSpan(call)
+	failure := c.exchange(limited, call, traceparent, enc, reply)
 	if failure != nil && ctx.Err() != nil {
 		return ctx.Err()
 	}
@@ -98,6 +102,9 @@ func (c *Client) attempt(ctx context.Context, call *Call, enc *encoding, reply *
 		events += len(call.Entries[i].Events)
 	}
 	c.stats.called(events, time.Since(start), failure)
+	if span != nil {
+		c.endSpan(span, start, call, events, failure)
+	}
 	if failure == nil {
 		return nil
 	}
@@ -107,8 +114,8 @@ func (c *Client) attempt(ctx context.Context, call *Call, enc *encoding, reply *
 	return failure
 }
 
-func (c *Client) exchange(ctx context.Context, call *Call, enc *encoding, reply *Reply) *Error {
-	req, failure := c.newRequest(call, enc)
+func (c *Client) exchange(ctx context.Context, call *Call, traceparent []byte, enc *encoding, reply *Reply) *Error {
+	req, failure := c.newRequest(call, traceparent, enc)
 	if failure != nil {
 		return failure
 	}
@@ -125,7 +132,7 @@ func (c *Client) exchange(ctx context.Context, call *Call, enc *encoding, reply 
 	case resp.StatusCode == http.StatusUnsupportedMediaType && enc == protobufEncoding:
 		c.protobuf.Store(false)
 		_ = resp.Body.Close()
-		return c.exchange(ctx, call, jsonEncoding, reply)
+		return c.exchange(ctx, call, traceparent, jsonEncoding, reply)
 	case resp.StatusCode != http.StatusOK:
 		return statusError(resp, req.secrets())
 	}

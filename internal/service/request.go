@@ -34,7 +34,7 @@ type progress struct {
 	connected, reused, written, answered atomic.Bool
 }
 
-func (c *Client) newRequest(call *Call, enc *encoding) (*request, *Error) {
+func (c *Client) newRequest(call *Call, traceparent []byte, enc *encoding) (*request, *Error) {
 	if c.invalid != nil {
 		return nil, &Error{Kind: Misconfigured, Cause: fmt.Errorf("url %w", c.invalid)}
 	}
@@ -46,8 +46,8 @@ func (c *Client) newRequest(call *Call, enc *encoding) (*request, *Error) {
 	for name, values := range configured {
 		header[name] = values
 	}
-	if parent := call.traceparent(); parent != nil {
-		header.Set("Traceparent", string(parent))
+	if traceparent != nil {
+		header.Set("Traceparent", string(traceparent))
 	}
 	body := requestBodies.Get().(*[]byte)
 	*body = enc.encode((*body)[:0], call)

@@ -85,6 +85,7 @@ var homes = map[string][]string{
 	"github.com/twmb/franz-go/pkg/kfake": {"internal/embedded", "tests"},
 	"github.com/twmb/franz-go/pkg/sr":    {"internal/embedded", "internal/schema/registry", "tests"},
 	"github.com/twmb/franz-go/pkg/kerr":  {"internal/embedded", "internal/kafka", "internal/scan", "internal/dlq", "internal/rendezvous", "tests"},
+	"go.opentelemetry.io":                {"tests"},
 	"github.com/aws":                     {"internal/kafka"},
 	// Commands that read and write outside a job need a whole client, which the record path is not.
 	"github.com/twmb/franz-go": {"internal/embedded", "internal/kafka", "internal/scan", "internal/dlq", "internal/rendezvous", "tests"},

@@ -3,6 +3,7 @@ package verb
 import (
 	"time"
 
+	"github.com/weirstream/weir/internal/tracing"
 	"github.com/weirstream/weir/record"
 	"github.com/weirstream/weir/topology/expression"
 	"github.com/weirstream/weir/topology/row"
@@ -86,6 +87,8 @@ type Context struct {
 	Wake func()
 	// NoRetries asks an [Async] operator to fail where it would wait for an outage to end, as in a test.
 	NoRetries bool
+	// Tracer records the calls of the built-in verbs. It is nil if tracing is off.
+	Tracer *tracing.Tracer
 	// Validator returns the JSON validator, which may be nil, for an operator that does not use
 	// Each. An operator that takes it in New must run it on every record. If New calls neither
 	// Validator nor Each, Weir validates each batch beforehand, which costs a second scan.

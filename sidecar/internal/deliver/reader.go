@@ -79,6 +79,7 @@ func (r *reader) prefetch() int {
 // run delivers until ctx ends. It then waits for the calls in flight, which only calls cancels.
 func (r *reader) run(ctx, calls context.Context) {
 	r.client = service.NewClient(r.sink.Deliver.Endpoint, maxCalls, &r.stats)
+	r.client.Trace(r.settings.Tracer)
 	defer r.client.Close()
 	delay := backoff.Delay{Min: minRetry, Max: maxRetry, Jitter: true}
 	for {

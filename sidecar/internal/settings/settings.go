@@ -7,6 +7,7 @@ import (
 	"github.com/weirstream/weir/checkpoint"
 	"github.com/weirstream/weir/internal/kafka"
 	"github.com/weirstream/weir/internal/peer"
+	"github.com/weirstream/weir/internal/tracing"
 	"github.com/weirstream/weir/internal/wire"
 	"github.com/weirstream/weir/record"
 	"github.com/weirstream/weir/statestore"
@@ -58,6 +59,8 @@ type Settings struct {
 	// Restart bounds the pause between two attempts.
 	Restart Restart
 	Logger  *slog.Logger
+	// Tracer is nil if tracing is off. The job starts and stops it.
+	Tracer *tracing.Tracer
 }
 
 // Timeouts bound how long the job waits for others.

@@ -228,7 +228,7 @@ func (dep *Deployment) addSubtask(ctx context.Context, i int) (err error) {
 		Index: i, Plan: dep.plan, Attempt: dep.deploy.Attempt, Waker: dep.wakers[i], Source: dep.consumer.Lane(i), Sink: dep.writer.Lane(i),
 		State: func(step int) (task.State, error) { return dep.states.store(ctx, i, step) }, Mesh: dep.mesh,
 		Positions: dep.consumer.Positions(i), JobPositions: dep.deploy.Positions, InFlight: dep.env.Settings.Checkpoint.InFlight,
-		Report: dep.acknowledge, ReportIdle: dep.deploy.ReportIdle, Logger: dep.env.Settings.Logger,
+		Report: dep.acknowledge, ReportIdle: dep.deploy.ReportIdle, Logger: dep.env.Settings.Logger, Tracer: dep.env.Settings.Tracer,
 		Alignment: dep.deploy.Alignment, Restored: dep.restored.Restored(i), Paused: len(dep.deploy.InFlight) > 0, Synchronous: dep.env.Settings.State.Synchronous,
 		ReadAhead: dep.env.Settings.Buffers.ReadAhead, Bounded: dep.env.Settings.Bounded, NoRetries: dep.env.Settings.Bounded,
 		Keep: func(ctx context.Context, n record.CheckpointID, overtaken []task.Overtaken) (record.InFlight, error) {

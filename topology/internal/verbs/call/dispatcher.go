@@ -61,6 +61,7 @@ func newDispatcher(ctx *verb.Context, s *settings, h handler, keyed bool) (d *di
 		d.all = append(d.all, l)
 	}
 	d.client = service.NewClient(s.endpoint, s.lanes, &d.stats)
+	d.client.Trace(ctx.Tracer)
 	d.calls, d.cancel = context.WithCancel(context.Background())
 	return d, nil
 }

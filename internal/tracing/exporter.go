@@ -1,0 +1,81 @@
+package tracing
+
+import (
+	"bytes"
+	"compress/gzip"
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"maps"
+	"net/http"
+)
+
+// maxResponseBytes bounds what is read of a collector's response, and its headers.
+const maxResponseBytes = 64 << 10
+
+// exporter makes the requests to a collector. One goroutine uses it.
+type exporter struct {
+	opts Options
+	// transport follows no redirects, which could lead the headers to another server.
+	transport http.RoundTripper
+	close     func()
+	// zip is nil until the first compressed request.
+	zip *gzip.Writer
+}
+
+func newExporter(o Options) *exporter {
+	t := &http.Transport{
+		Proxy: http.ProxyFromEnvironment, TLSClientConfig: o.TLS, TLSHandshakeTimeout: o.Timeout, MaxConnsPerHost: 1,
+		MaxResponseHeaderBytes: maxResponseBytes, DisableCompression: true,
+	}
+	return &exporter{opts: o, transport: t, close: t.CloseIdleConnections}
+}
+
+// export sends spans, and returns how many the collector has accepted. Its errors do not quote the
+// response, which may repeat a secret header.
+func (e *exporter) export(ctx context.Context, spans []*Span) (accepted int, err error) {
+	ctx, cancel := context.WithTimeout(ctx, e.opts.Timeout)
+	defer cancel()
+	req, err := e.request(ctx, encodeRequest(e.opts.Resource, spans))
+	if err != nil {
+		return 0, err
+	}
+	resp, err := e.transport.RoundTrip(req)
+	if err != nil {
+		return 0, fmt.Errorf("%s: %w", e.opts.URL, err)
+	}
+	defer resp.Body.Close()
+	body, _ := io.ReadAll(io.LimitReader(resp.Body, maxResponseBytes)) // the status has decided already
+	if resp.StatusCode/100 != 2 {
+		return 0, fmt.Errorf("%s answered with status %d", e.opts.URL, resp.StatusCode)
+	}
+	if rejected := int(min(rejectedSpans(body), uint64(len(spans)))); rejected > 0 {
+		return len(spans) - rejected, fmt.Errorf("%s rejected %d of %d spans", e.opts.URL, rejected, len(spans))
+	}
+	return len(spans), nil
+}
+
+func (e *exporter) request(ctx context.Context, body []byte) (*http.Request, error) {
+	header := http.Header{"User-Agent": {"weir"}}
+	maps.Copy(header, e.opts.Header)
+	header.Set("Content-Type", "application/x-protobuf")
+	if e.opts.Gzip {
+		var zipped bytes.Buffer
+		if e.zip == nil {
+			e.zip = gzip.NewWriter(nil)
+		}
+		e.zip.Reset(&zipped)
+		_, err := e.zip.Write(body)
+		if err := errors.Join(err, e.zip.Close()); err != nil {
+			return nil, err
+		}
+		body = zipped.Bytes()
+		header.Set("Content-Encoding", "gzip")
+	}
+	req, err := http.NewRequestWithContext(ctx, http.MethodPost, e.opts.URL, bytes.NewReader(body))
+	if err == nil {
+		req.Header = header
+	}
+	return req, err
+}
