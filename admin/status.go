@@ -154,7 +154,7 @@ type Member struct {
 	KeyGroups  int                `json:"key_groups"`
 	// LeftOut says why a spare cannot be taken in, and what to do; empty where it can.
 	LeftOut string `json:"left_out,omitempty"`
-	// Unable says that it is left out for a while, since attempts with it fail.
+	// Unable says that it is left out because attempts with it fail, or its revision cannot run.
 	Unable bool `json:"unable,omitempty"`
 }
 
@@ -167,7 +167,28 @@ type Peers struct {
 	Refused map[string]int64 `json:"refused"`
 	// Lacks says what is missing until this instance has taken its place among the others; empty once it has.
 	Lacks string `json:"lacks,omitempty"`
+	// Check is absent while the job runs the revision of this instance.
+	Check RevisionCheck `json:"revision_check,omitzero"`
 }
+
+// RevisionCheck says whether the revision of an instance could take over the job.
+type RevisionCheck struct {
+	Result CheckResult `json:"result"`
+	// Error is why the check failed, or why it has no result yet.
+	Error string `json:"error,omitempty"`
+}
+
+// CheckResult is the outcome of a RevisionCheck.
+type CheckResult string
+
+// The outcomes. An instance is not ready while its check is pending or has failed.
+const (
+	CheckPending CheckResult = "pending"
+	CheckPassed  CheckResult = "passed"
+	CheckFailed  CheckResult = "failed"
+	// CheckSuperseded is a failed check of an instance whose revision the job ran before a roll.
+	CheckSuperseded CheckResult = "superseded"
+)
 
 // AddShare adds what another instance does.
 func (s *Status) AddShare(of *Status) {

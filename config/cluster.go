@@ -40,6 +40,7 @@ type Cluster struct {
 	LeaseTimeout     time.Duration `key:"lease_timeout" default:"500ms" min:"5ms" max:"1m" doc:"Time without contact to a quorum after which the coordinator steps down, at most cluster.heartbeat_timeout."`
 
 	Join          string        `key:"join" default:"at_once" enum:"at_once|next_attempt" doc:"When a new member is assigned subtasks: at_once through an early checkpoint and a restart of the attempt, next_attempt at the next restart after a failure."`
+	JoinDelay     time.Duration `key:"join_delay" default:"3s" min:"0s" max:"10m" doc:"With join: at_once, how long a new member waits for further joins or a leave, so that one restart serves them all."`
 	Wait          time.Duration `key:"wait" default:"3s" min:"0s" max:"10m" doc:"How long a new coordinator waits for members that it expects, before it starts without them."`
 	MemberTimeout time.Duration `key:"member_timeout" default:"1s" min:"50ms" max:"10m" doc:"Time without a heartbeat after which a member is considered lost and its subtasks are reassigned."`
 

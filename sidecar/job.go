@@ -32,6 +32,8 @@ type Job struct {
 	departure *departure
 	// revision is that of this instance's pipeline.
 	revision string
+	// deferred is nil unless the instance has joined its cluster without a topic that it needs.
+	deferred *preflight.Deferred
 	// view is noPeers until the instance has joined a cluster.
 	view atomic.Pointer[peerView]
 	// ending is the outcome of a graceful shutdown.
@@ -91,7 +93,7 @@ func (j *Job) connect(ctx context.Context) error {
 	}
 	j.kafka = brokers
 	j.status.SetState(admin.Starting, "checking topics, ACLs and broker settings")
-	if err := preflight.Check(ctx, brokers, s); err != nil {
+	if j.deferred, err = preflight.Check(ctx, brokers, j.catalog, s); err != nil {
 		return err
 	}
 	ledger := ops.NewCommitPoller(s, brokers, j.catalog)
@@ -211,13 +213,14 @@ func (j *Job) runAttempts(ctx context.Context) (err error) {
 func (j *Job) runMember(ctx context.Context, host *worker.Host, advertise string) error {
 	node, err := cluster.Join(cluster.Options{
 		Settings: j.settings, Status: j.status, Host: host, Watchdog: j.watchdog, Shutdown: j.shutdown, View: j, Advertise: advertise,
+		Check: j.checkRevision,
 	})
 	if err != nil {
 		return err
 	}
 	j.setPeers(node)
 	s := newSupervisor(j.services, node, j.lastCommit)
-	j.ending, err = node.Run(ctx, s.run)
+	j.ending, err = node.Run(ctx, j.afterPreflight(s.run))
 	j.left = s.left
 	if errors.Is(err, raftcoord.ErrRejoin) {
 		j.settings.Logger.Warn("this instance has discarded its Raft log", "because", err)

@@ -29,6 +29,8 @@ type membership interface {
 	NeedsRebalance(worker.Team) (bool, <-chan struct{})
 	// DrainBlocked reports whether the attempt should be aborted because it cannot be drained.
 	DrainBlocked(worker.Team) bool
+	// TransferIfOutvoted returns an error if the next attempt belongs to another revision.
+	TransferIfOutvoted(context.Context) error
 	// ShareStatus keeps the other instances informed until done is closed. It does not block.
 	ShareStatus(done <-chan struct{})
 	// AttemptEnded returns an error if this instance should step down as the coordinator.
@@ -78,6 +80,9 @@ func (solo) NeedsRebalance(worker.Team) (bool, <-chan struct{}) { return false, 
 
 // DrainBlocked implements membership.
 func (solo) DrainBlocked(worker.Team) bool { return false }
+
+// TransferIfOutvoted implements membership.
+func (solo) TransferIfOutvoted(context.Context) error { return nil }
 
 // ShareStatus implements membership.
 func (solo) ShareStatus(<-chan struct{}) {}

@@ -130,13 +130,14 @@ func TestThePipelineChangesOneInstanceAfterTheOther(t *testing.T) {
 			for _, m := range g.members {
 				m.ready()
 			}
-			for range g.members {
+			for i := range g.members {
 				m := g.next(first, before)
 				m.stop()
 				g.produce(100)
 				m.settings.Graph = after
 				m.start()
 				m.ready()
+				g.awaitRevision([]*topology.Graph{before, after, after}[i], max(2, i+1))
 				g.awaitCopies()
 			}
 			for _, m := range g.role(admin.RoleCoordinator).job.Status().Members {
@@ -157,46 +158,6 @@ func TestThePipelineChangesOneInstanceAfterTheOther(t *testing.T) {
 			}
 			g.stopAll()
 		})
-	}
-}
-
-// TestAChangeThatLosesStateEndsTheJobWithItsCoordinator, and not before: as long as an instance has the old pipeline the job runs.
-func TestAChangeThatLosesStateEndsTheJobWithItsCoordinator(t *testing.T) {
-	t.Parallel()
-	g := newEnsemble(t, kafkatest.Fake(t).Endpoint, 3, 3)
-	before := g.settings.Graph
-	spec := topology.Spec{
-		Job:     g.settings.Job,
-		Sources: []topology.SourceSpec{{Name: "src", Topic: g.in, Format: "raw"}},
-		Sinks:   []topology.SinkSpec{{Name: "copies", Topic: g.copies, From: []string{"src"}}},
-	}
-	after, faults := topology.Compile(spec)
-	if len(faults) > 0 {
-		t.Fatal(faults)
-	}
-	g.produce(100)
-	g.startAll()
-	g.awaitCopies()
-	for range 2 {
-		m := g.next(admin.RoleCoordinator, before)
-		m.stop()
-		m.settings.Graph = after
-		m.start()
-		m.ready()
-		g.produce(100)
-		g.awaitCopies()
-	}
-	g.next(admin.RoleCoordinator, before).stop()
-	for _, m := range g.members {
-		if m.job == nil {
-			continue
-		}
-		err := <-m.done
-		m.job = nil
-		var decides interface{ OperatorDecides() bool }
-		if !errors.As(err, &decides) || !decides.OperatorDecides() || !strings.Contains(err.Error(), "count") {
-			t.Errorf("%s ended with %v", m.settings.Instance, err)
-		}
 	}
 }
 

@@ -11,13 +11,9 @@ import (
 	"github.com/weirstream/weir/sidecar/internal/failure"
 	"github.com/weirstream/weir/sidecar/internal/plans"
 	"github.com/weirstream/weir/sidecar/internal/process"
-	"github.com/weirstream/weir/sidecar/internal/revision"
 	"github.com/weirstream/weir/sidecar/internal/settings"
 	"github.com/weirstream/weir/txsink"
 )
-
-// Revision returns the revision of the pipeline in s, as the status shows it. It does not use Kafka.
-func Revision(s Settings) (string, error) { return revision.Of(&s) }
 
 // Status implements admin.Job: the whole job, as far as this instance knows of the others.
 func (j *Job) Status() admin.Status {

@@ -57,6 +57,9 @@ func (s *supervisor) run(ctx context.Context) error {
 	delay.Min, delay.Max = s.settings.Restart.Min, s.settings.Restart.Max
 	s.restartDelay.Reset()
 	for {
+		if err := s.membership.TransferIfOutvoted(ctx); err != nil {
+			return err
+		}
 		a, err := s.once(ctx)
 		if err == nil {
 			_ = s.membership.AttemptEnded(a.team.Members, a.committed(), nil) // only a failure leads to a step-down

@@ -21,8 +21,11 @@ const (
 	// LevelHandover adds control.End.Drained, control.Ended and control.Services. Each connection
 	// uses them if both of its ends have the level.
 	LevelHandover = 2
+	// LevelRevisions adds the check whether a revision can take over (admin.Peers.Check), and spares
+	// beyond the number of subtasks.
+	LevelRevisions = 3
 	// level is that of this binary.
-	level = LevelHandover
+	level = LevelRevisions
 )
 
 const (

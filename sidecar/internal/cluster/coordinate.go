@@ -28,8 +28,8 @@ func (c *Node) Owner() string {
 func (c *Node) LastAttempt() record.Attempt { return c.raft.State().Attempt }
 
 // SelectWorkers returns this instance and the connected ones that have the same pipeline and are
-// not excluded. It waits up to cluster.wait for the expected members. After an error the team has
-// only this instance.
+// not excluded, one per subtask at most. It waits up to cluster.wait for the expected members. After
+// an error the team has only this instance.
 func (c *Node) SelectWorkers(ctx context.Context) (worker.Team, error) {
 	var team worker.Team
 	team.Add(c.opts.Host.Local(c.links), control.Member{ID: c.opts.Settings.Instance, Address: c.port.Addr()})
@@ -43,9 +43,16 @@ func (c *Node) SelectWorkers(ctx context.Context) (worker.Team, error) {
 	if err != nil {
 		return team, err
 	}
-	services := c.services(others)
+	services, here, limit := c.services(others), c.candidates(others, nil), c.opts.Settings.Subtasks-1
+	for i, m := range others {
+		here[i].other = here[i].other || services.excludes(m.id)
+	}
+	if services.excludes(c.port.Instance()) {
+		limit++
+	}
+	picked := pickWorkers(here, c.raft.State(), limit)
 	for _, m := range others {
-		if m.other || c.registry.blocklist.reason(m.id) != "" || services.excludes(m.id) {
+		if !slices.Contains(picked, m.id) {
 			continue
 		}
 		team.Add(m, control.Member{ID: m.id, Address: m.address})
@@ -57,17 +64,25 @@ func (c *Node) SelectWorkers(ctx context.Context) (worker.Team, error) {
 
 // Register replicates the start of an attempt that this instance coordinates.
 func (c *Node) Register(ctx context.Context, a raftcoord.NewAttempt, from raftcoord.Restored) error {
-	err := c.Replicate(ctx, a, from)
-	if err == nil {
-		c.coordinated = a.Attempt
+	if err := c.registerRevision(ctx, c.revision, a); err != nil {
+		return err
 	}
-	return err
+	if err := c.Replicate(ctx, from); err != nil {
+		return err
+	}
+	c.coordinated = a.Attempt
+	return nil
 }
 
 // Replicate commits steps to the Raft log in order. A coordinator without a quorum can therefore
 // neither begin an attempt nor commit a checkpoint.
 func (c *Node) Replicate(ctx context.Context, steps ...raftcoord.Command) error {
 	for _, s := range steps {
+		if p, ok := s.(raftcoord.Prepared); ok {
+			if err := c.proveRevision(ctx, p); err != nil {
+				return err
+			}
+		}
 		if err := c.raft.Apply(ctx, s); err != nil {
 			return err
 		}
@@ -76,19 +91,56 @@ func (c *Node) Replicate(ctx context.Context, steps ...raftcoord.Command) error 
 }
 
 // NeedsRebalance reports whether the attempt of team should end so that other workers can take
-// part. The channel is closed when the result may change.
+// part, or another revision can take over. The channel is closed when the result may change.
 func (c *Node) NeedsRebalance(team worker.Team) (bool, <-chan struct{}) {
 	all, changed := c.registry.present()
-	here := memberStatuses(all, team.Workers)
+	here := c.candidates(all, team.Workers)
+	var joined []time.Time
+	mixed := false
 	for i, m := range all {
 		if m.other {
+			mixed = true
 			m.told.Do(func() {
-				c.opts.Settings.Logger.Warn("an instance is excluded; the job continues without it", "instance", m.id, "because", otherPipelineReason(c.opts.Settings.Instance))
+				c.log().Warn("an instance is excluded; the job continues without it", "instance", m.id, "because", otherPipelineReason(c.opts.Settings.Instance))
 			})
 		}
-		here[i].other = m.other || c.registry.blocklist.reason(m.id) != "" || m.lacksService()
+		here[i].other = here[i].other || m.lacksService()
+		if !here[i].taken && !here[i].leaves && !here[i].other {
+			joined = append(joined, m.since)
+		}
 	}
-	return needsRebalance(here, c.settings.JoinAtOnce) || c.losesMajority(all) || c.servicesNeedRebalance(team, all), changed
+	workers := len(team.Workers)
+	if team.CoordinatorExcluded {
+		workers--
+	}
+	admits, wait := c.settings.JoinAtOnce && workers < c.opts.Settings.Subtasks, c.joinWait(workers, joined)
+	if mixed || admits && wait > 0 {
+		c.registry.announceAfter(rebalanceInterval)
+	}
+	_, outvoted := c.outvoted(c.survey(all))
+	return outvoted || needsRebalance(here, admits && wait <= 0) || c.losesMajority(all) || c.servicesNeedRebalance(team, all), changed
+}
+
+// rebalanceInterval is how often a coordinator repeats a decision that depends on the time or on
+// Raft's votes and heartbeats.
+const rebalanceInterval = 100 * time.Millisecond
+
+// joinWait returns how much longer the instances that joined at the given times wait for further
+// ones. They do not wait if every subtask, or every entry of cluster.peers, has an instance.
+func (c *Node) joinWait(workers int, joined []time.Time) time.Duration {
+	if n := workers + len(joined); len(joined) == 0 || n >= c.opts.Settings.Subtasks || n == len(c.settings.Peers) {
+		return 0
+	}
+	return time.Until(joinDeadline(joined, c.settings.JoinDelay))
+}
+
+// candidates is memberStatuses, and also marks excluded instances as unable to take part.
+func (c *Node) candidates(all []*remote, workers []worker.Worker) []memberStatus {
+	here := memberStatuses(all, workers)
+	for i, m := range all {
+		here[i].other = m.other || c.registry.blocklist.reason(m.id) != ""
+	}
+	return here
 }
 
 // memberStatuses says who of the instances given is among the workers of an attempt, who wants to leave, and who has another pipeline.

@@ -13,7 +13,8 @@ import (
 type phase uint8
 
 const (
-	rolling phase = iota
+	choosing phase = iota
+	rolling
 	fencing
 	reading
 	staffing
@@ -49,9 +50,9 @@ type report struct {
 // went may still arrive.
 type remoteEnd struct {
 	present, linked bool
-	// changed is what the instance said of its pipeline.
-	changed bool
-	up      []mail
+	// changed and refused are what the instance said of its pipeline.
+	changed, refused bool
+	up               []mail
 }
 
 // next is the step that coordinator i could take, if it need not wait.
@@ -59,6 +60,8 @@ func (w *world) next(i int) (kind, bool) {
 	l := w.nodes[i].lead
 	agrees := w.raft.leader != i || w.majority() // a leader alone waits, until it gives up
 	switch l.phase {
+	case choosing:
+		return stepChoose, agrees && w.mayChoose(i)
 	case rolling:
 		return stepRoll, true
 	case fencing:
@@ -82,6 +85,8 @@ func (w *world) next(i int) (kind, bool) {
 func (w *world) coordinate(s step) {
 	i, l := s.i, w.nodes[s.i].lead
 	switch s.kind {
+	case stepChoose:
+		w.choose(i)
 	case stepRoll:
 		w.roll(l)
 	case stepFence:
@@ -100,6 +105,7 @@ func (w *world) coordinate(s step) {
 			w.fail(i)
 			return
 		}
+		w.raft.record.Proven = w.size.mixed()
 		l.phase = committing
 	case stepEndTxn:
 		if !w.endTxn(w.manifest(l.checkpoint, l.attempt)) {
@@ -131,6 +137,10 @@ func (w *world) roll(l *lead) {
 func (w *world) read(i int) {
 	n := &w.nodes[i]
 	l, last := n.lead, w.kafka.last()
+	if n.changed && w.size.unfit {
+		n.refused, l.phase = true, choosing
+		return
+	}
 	if w.size.bug != bugReadBeforeFence {
 		l.base = w.manifest(last.checkpoint, last.attempt)
 	}
@@ -169,18 +179,16 @@ func (w *world) staff(i int) {
 	}
 	in := assign.Input{Subtasks: w.size.subtasks, Members: []string{names[i]}, Before: n.ranIn[:w.size.subtasks]}
 	l.members = 1 << i
-	for _, p := range w.presences(i) {
-		if p.other {
-			continue
-		}
-		in.Members = append(in.Members, p.id)
-		l.members |= 1 << slices.Index(names[:], p.id)
+	for _, id := range pickWorkers(w.presences(i), w.raft.state(), w.size.subtasks-1) {
+		in.Members = append(in.Members, id)
+		l.members |= 1 << slices.Index(names[:], id)
 	}
 	if w.size.bug != bugNoAgreement && !w.raft.begin(i, l) {
 		l.members = 0
 		w.fail(i)
 		return
 	}
+	w.beginRevision(i)
 	n.coordinated, l.view = l.attempt, l.attempt
 	d := &deployment{attempt: l.attempt, base: l.base, changed: n.changed}
 	for id, subtasks := range assign.Assign(in) {
@@ -204,15 +212,20 @@ func (w *world) staff(i int) {
 // enough for one that cannot come.
 func (w *world) mayStaff(i int) bool {
 	n := &w.nodes[i]
-	state := raftcoord.State{Attempt: w.raft.attempt, Participants: members(w.raft.participants)}
-	if w.raft.head != nobody {
-		state.Leader = names[w.raft.head]
-	}
-	expected := slices.DeleteFunc(expectedMembers(names[i], n.coordinated, state, names[:w.size.instances]), func(id string) bool {
+	expected := slices.DeleteFunc(expectedMembers(names[i], n.coordinated, w.raft.state(), names[:w.size.instances]), func(id string) bool {
 		other := &w.nodes[slices.Index(names[:], id)]
 		return !other.up || other.lead != nil
 	})
 	return allConnected(expected, w.presences(i))
+}
+
+// state is the consensus as the product has it.
+func (c *consensus) state() raftcoord.State {
+	state := raftcoord.State{Attempt: c.attempt, Participants: members(c.participants)}
+	if c.head != nobody {
+		state.Leader = names[c.head]
+	}
+	return state
 }
 
 func members(mask uint8) (ids []string) {
@@ -290,7 +303,7 @@ func (w *world) tell(i int) {
 		w.fail(i)
 	case l.checkpoint == w.size.checkpoints:
 		l.phase = resting
-	case needsRebalance(w.presences(i), true):
+	case needsRebalance(w.presences(i), len(members(l.members)) < w.size.subtasks), w.outvoted(i):
 		w.fail(i)
 	default:
 		w.trigger(i, l.checkpoint+1)
@@ -305,5 +318,5 @@ func (w *world) fail(i int) {
 			w.send(i, j, mail{kind: mailEnd, attempt: l.attempt})
 		}
 	}
-	l.members, l.ready, l.phase = 0, 0, rolling
+	l.members, l.ready, l.phase = 0, 0, w.size.firstPhase()
 }

@@ -4,6 +4,7 @@ import (
 	"slices"
 
 	"github.com/weirstream/weir/record"
+	"github.com/weirstream/weir/sidecar/internal/revision"
 )
 
 // brokers is what Kafka does about transactions, as far as instances can get into each other's way. How a transaction is
@@ -87,6 +88,7 @@ type consensus struct {
 	leader, head int
 	attempt      record.Attempt
 	participants uint8
+	record       revision.Record
 }
 
 // begin begins an attempt, if i leads and its number is above all before.
@@ -107,6 +109,7 @@ func (c *consensus) apply(i int, attempt record.Attempt) bool {
 func (w *world) key(b []byte) []byte {
 	b = append(b, w.kafka.generation, byte(len(w.kafka.commits)), byte(w.raft.leader), byte(w.raft.head), byte(w.raft.attempt),
 		w.raft.participants, w.attempts, w.spent.crashes, w.spent.cuts, w.spent.elections, byte(len(w.store)))
+	b = append(append(b, w.raft.record.Current+w.raft.record.Previous...), flag(w.raft.record.Proven), w.transfers, flag(w.tookOver))
 	b = append(append(b, w.kafka.open[:]...), w.kafka.visible[:]...)
 	for _, c := range w.kafka.commits {
 		b = append(b, c.checkpoint, c.generation, byte(c.attempt))
@@ -125,7 +128,7 @@ func (m manifest) key(b []byte) []byte {
 }
 
 func (n *node) key(b []byte) []byte {
-	b = append(b, flag(n.up), flag(n.changed), byte(n.newest), byte(n.coordinated), byte(n.tenure), byte(n.conn.to), flag(n.conn.dead), byte(len(n.waiting)))
+	b = append(b, flag(n.up), flag(n.changed), flag(n.refused), byte(n.newest), byte(n.coordinated), byte(n.tenure), byte(n.conn.to), flag(n.conn.dead), byte(len(n.waiting)))
 	b = keyOf(b, n.conn.down)
 	b = n.share.key(b)
 	for _, h := range n.waiting {
@@ -147,7 +150,7 @@ func (l *lead) key(b []byte) []byte {
 		b = append(b, byte(r.attempt), r.position)
 	}
 	for _, r := range l.remotes {
-		b = keyOf(append(b, flag(r.present), flag(r.linked), flag(r.changed)), r.up)
+		b = keyOf(append(b, flag(r.present), flag(r.linked), flag(r.changed), flag(r.refused)), r.up)
 	}
 	return b
 }

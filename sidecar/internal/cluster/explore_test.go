@@ -94,6 +94,11 @@ func small(f faults) size {
 	return size{instances: 2, subtasks: 2, checkpoints: 2, attempts: 2 + f.crashes + f.cuts + 2*f.elections, faults: f}
 }
 
+// rolled is a world in which two of three instances start with a new pipeline.
+func rolled(f faults, unfit bool) size {
+	return size{instances: 3, subtasks: 2, checkpoints: 1, attempts: 3, faults: f, upgraded: 2, unfit: unfit}
+}
+
 var sizes = []struct {
 	name string
 	size
@@ -105,6 +110,9 @@ var sizes = []struct {
 	{"a crash of one of three", size{instances: 3, subtasks: 2, checkpoints: 1, attempts: 3, faults: faults{crashes: 1}}},
 	{"the pipeline changes", small(faults{crashes: 2}).changes()},
 	{"the pipeline of one of three changes", size{instances: 3, subtasks: 2, checkpoints: 1, attempts: 3, faults: faults{crashes: 1}}.changes()},
+	{"most have a new pipeline, and one crashes", rolled(faults{crashes: 1}, false)},
+	{"most have a new pipeline", rolled(faults{}, false)},
+	{"most have a new pipeline that cannot run", rolled(faults{}, true)},
 	{"a connection of three breaks", size{instances: 3, subtasks: 3, checkpoints: 1, attempts: 3, faults: faults{cuts: 1}}},
 }
 
@@ -141,6 +149,9 @@ func TestExplorationFindsBugs(t *testing.T) {
 		"start a share before the last has let go": small(faults{cuts: 1}).with(bugNoWait),
 		"go on without a lost instance":            small(faults{crashes: 1}).with(bugKeepLost),
 		"commit before all have reported":          small(faults{}).with(bugEarlyCommit),
+		"keep no record of the revision":           rolled(faults{crashes: 1}, false).with(bugForgetRevision),
+		"choose before the others connect":         rolled(faults{}, false).with(bugChooseAtOnce),
+		"transfer to an unfit revision":            rolled(faults{}, true).with(bugIgnoreUnfit),
 		"give work to another pipeline":            small(faults{crashes: 1}).changes().with(bugMixPipelines),
 	} {
 		t.Run(name, func(t *testing.T) {

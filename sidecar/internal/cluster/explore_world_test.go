@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"github.com/weirstream/weir/record"
+	"github.com/weirstream/weir/sidecar/internal/revision"
 )
 
 // This file is the world that the exploration moves through: instances, the connections between them, and what they share.
@@ -35,6 +36,9 @@ const (
 	bugKeepLost
 	bugEarlyCommit
 	bugMixPipelines
+	bugForgetRevision
+	bugChooseAtOnce
+	bugIgnoreUnfit
 )
 
 // faults are how often each kind of fault may happen on one path: an instance crashes; a connection breaks; another leader is
@@ -48,6 +52,10 @@ type size struct {
 	faults                faults
 	// changing says that an instance which crashes comes back with another pipeline than those that never did.
 	changing bool
+	// upgraded instances have the new pipeline from the start, when the old one has made the last
+	// checkpoint. unfit says that every attempt with the new pipeline fails to restore.
+	upgraded int
+	unfit    bool
 	bug      bug
 }
 
@@ -55,7 +63,8 @@ type kind uint8
 
 const (
 	// What a coordinator does, in order.
-	stepRoll kind = iota
+	stepChoose kind = iota
+	stepRoll
 	stepFence
 	stepRead
 	stepStaff
@@ -84,7 +93,7 @@ const (
 	stepCutCoordinator
 )
 
-var kindNames = [...]string{"rolls forward", "fences", "reads the ledger", "staffs", "writes the manifest", "agrees on prepared",
+var kindNames = [...]string{"chooses a revision", "rolls forward", "fences", "reads the ledger", "staffs", "writes the manifest", "agrees on prepared",
 	"ends the transaction", "agrees on committed", "restores", "works", "has let go", "sends", "hears", "connects", "leaves for another",
 	"notices", "misses", "is elected", "learns that it is deposed", "restarts", "CRASHES", "IS ELECTED BESIDE ANOTHER", "LOSES ITS CONNECTION",
 	"LOSES A WORKER"}
@@ -103,6 +112,8 @@ type node struct {
 	up bool
 	// changed says that it has the new pipeline.
 	changed bool
+	// refused says that an attempt of this process has failed to restore.
+	refused bool
 	// lead is what it coordinates, nil where it does not. It may be deposed and not know.
 	lead *lead
 	// newest is the newest attempt that this process has heard of, coordinated the last that it coordinated itself, -1 at first.
@@ -132,8 +143,11 @@ type world struct {
 	raft  consensus
 	store []manifest
 	// owners says which instance ran a subtask in an attempt, by its number from 1.
-	owners    [maxAttempts][maxSubtasks]int8
-	attempts  uint8
+	owners   [maxAttempts][maxSubtasks]int8
+	attempts uint8
+	// transfers counts the leadership transfers. tookOver says that the new pipeline has begun an attempt.
+	transfers uint8
+	tookOver  bool
 	spent     faults
 	exhausted bool
 	violation error
@@ -143,6 +157,10 @@ func newWorld(s *size) *world {
 	w := &world{size: s, raft: consensus{leader: nobody, head: nobody}}
 	for i := range s.instances {
 		w.nodes[i] = fresh()
+		w.nodes[i].changed = i < s.upgraded
+	}
+	if s.mixed() {
+		w.raft.record = revision.Record{Current: revisionOf(false), Proven: true}
 	}
 	return w
 }
@@ -284,7 +302,7 @@ func (w *world) fate(s step) {
 			w.spent.elections++
 		}
 		w.raft.leader = s.i
-		n.lead = &lead{view: w.raft.attempt}
+		n.lead = &lead{view: w.raft.attempt, phase: w.size.firstPhase()}
 	case stepLearn:
 		if w.raft.leader == s.i { // a leader without a majority gives up
 			w.raft.leader = nobody
@@ -295,7 +313,7 @@ func (w *world) fate(s step) {
 		w.crash(s.i)
 	case stepRestart:
 		*n = fresh()
-		n.changed = w.size.changing
+		n.changed = w.size.changing || s.i < w.size.upgraded
 	}
 }
 
@@ -305,7 +323,7 @@ func (w *world) connect(i, j int) {
 		w.lose(i, j)
 	}
 	w.nodes[j].conn = conn{to: i}
-	w.nodes[i].lead.remotes[j] = remoteEnd{present: true, linked: true, changed: w.nodes[j].changed}
+	w.nodes[i].lead.remotes[j] = remoteEnd{present: true, linked: true, changed: w.nodes[j].changed, refused: w.nodes[j].refused}
 }
 
 // hangUp is the worker's end of its connection.

@@ -110,6 +110,7 @@ func (f *follower) follow(ctx context.Context, leader, address string) error {
 	inner, cancel := context.WithCancelCause(ctx)
 	var watching sync.WaitGroup
 	watching.Go(func() { f.watch(inner, cancel, leader) })
+	watching.Go(func() { f.node.watchRevision(inner, raw.Peer().Pipeline, func() { f.sendStatus(cancel) }) })
 	f.toldOfDrains = raw.Peer().Level >= peer.LevelHandover
 	if f.toldOfDrains {
 		watching.Go(func() { f.reportServices(inner, cancel) })

@@ -23,11 +23,14 @@ func (c *Node) lead(ctx context.Context, coordinate func(context.Context) error)
 	defer c.registry.close()
 	stopReleasing := c.releaseSpares()
 	defer stopReleasing()
-	err := c.transferIfExcluded(ctx)
+	err := c.beginTerm(ctx)
 	if err == nil {
 		err = coordinate(ctx)
 	} else if !errors.Is(err, errStopping) {
 		return err
+	}
+	if cannotRun(err) && !failure.IsLocal(err) && ctx.Err() == nil {
+		err = c.handBack(ctx, err)
 	}
 	if ctx.Err() != nil {
 		c.log().Info("this instance no longer coordinates the job", "because", context.Cause(ctx))
@@ -35,9 +38,9 @@ func (c *Node) lead(ctx context.Context, coordinate func(context.Context) error)
 	}
 	if err == nil || c.stopsSettled() && !failure.IsFinal(err) {
 		c.resign(ctx, gracefulStop(EndingDrained))
-		return nil
+		return c.TransferIfOutvoted(ctx)
 	}
-	if errors.Is(err, errStepDown) {
+	if errors.Is(err, errStepDown) || errors.Is(err, errTransfer) {
 		return err
 	}
 	if errors.Is(err, raftcoord.ErrNotLeader) || errors.Is(err, raftcoord.ErrUncertain) {
@@ -49,7 +52,7 @@ func (c *Node) lead(ctx context.Context, coordinate func(context.Context) error)
 	}
 	// An instance that is older than the last checkpoint ends alone: newer ones can go on.
 	lost := (*failure.LostCheckpointError)(nil)
-	if alone := failure.IsLocal(err) || errors.As(err, &lost) && lost.OtherVersion(); failure.NeedsIntervention(err) && !alone {
+	if alone := failure.IsLocal(err) || errors.As(err, &lost) && lost.OtherVersion(); cannotRun(err) && !alone {
 		c.registry.endJob(failure.ToFault(c.opts.Settings.Instance, err))
 	}
 	c.end(err)

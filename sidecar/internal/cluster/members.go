@@ -2,6 +2,7 @@ package cluster
 
 import (
 	"slices"
+	"time"
 
 	"github.com/weirstream/weir/raftcoord"
 	"github.com/weirstream/weir/record"
@@ -51,4 +52,33 @@ func needsRebalance(here []memberStatus, joinAtOnce bool) bool {
 	return slices.ContainsFunc(here, func(p memberStatus) bool {
 		return p.leaves && p.taken || !p.leaves && !p.taken && !p.other && joinAtOnce
 	})
+}
+
+// pickWorkers returns up to limit instances that can take part. Workers of the last attempt have
+// priority, because they hold the state. The others remain spares.
+func pickWorkers(here []memberStatus, state raftcoord.State, limit int) []string {
+	var former, others []string
+	for _, m := range here {
+		switch {
+		case m.other:
+		case tookPart(m.id, state):
+			former = append(former, m.id)
+		default:
+			others = append(others, m.id)
+		}
+	}
+	all := append(former, others...)
+	return all[:min(len(all), limit)]
+}
+
+// maxJoinDelays bounds the wait of the first of a series of joins, in multiples of the delay.
+const maxJoinDelays = 4
+
+// joinDeadline returns when one rebalance admits the instances that joined at the given times.
+func joinDeadline(joined []time.Time, delay time.Duration) time.Time {
+	quiet := slices.MaxFunc(joined, time.Time.Compare).Add(delay)
+	if latest := slices.MinFunc(joined, time.Time.Compare).Add(maxJoinDelays * delay); latest.Before(quiet) {
+		return latest
+	}
+	return quiet
 }

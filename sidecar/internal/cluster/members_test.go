@@ -3,6 +3,7 @@ package cluster
 import (
 	"slices"
 	"testing"
+	"time"
 
 	"github.com/weirstream/weir/raftcoord"
 	"github.com/weirstream/weir/record"
@@ -46,6 +47,25 @@ func TestWhenToGoOnWithOthers(t *testing.T) {
 	} {
 		if got := needsRebalance(c.here, c.joinAtOnce); got != c.want {
 			t.Errorf("%s: %t", name, got)
+		}
+	}
+}
+
+func TestWorkersKeepTheirPlaceAheadOfSpares(t *testing.T) {
+	here := []memberStatus{{id: "a"}, {id: "b", other: true}, {id: "c"}, {id: "d"}}
+	state := raftcoord.State{Participants: []string{"b", "d"}}
+	for limit, want := range [][]string{nil, {"d"}, {"d", "a"}, {"d", "a", "c"}, {"d", "a", "c"}} {
+		if got := pickWorkers(here, state, limit); !slices.Equal(got, want) {
+			t.Errorf("%d of them: %v, want %v", limit, got, want)
+		}
+	}
+}
+
+func TestASeriesOfJoinsEnds(t *testing.T) {
+	at := func(second int64) time.Time { return time.Unix(second, 0) }
+	for want, joined := range map[int64][]time.Time{3: {at(0)}, 5: {at(2), at(0)}, 12: {at(0), at(11)}} {
+		if got := joinDeadline(joined, 3*time.Second); !got.Equal(at(want)) {
+			t.Errorf("joins at %v are admitted at %d, want %d", joined, got.Unix(), want)
 		}
 	}
 }

@@ -41,6 +41,8 @@ type Options struct {
 	View     View
 	// Advertise is the result of OwnAddress.
 	Advertise string
+	// Check returns an error if the pipeline of this instance could not continue the job.
+	Check func(context.Context) error
 }
 
 // Node is the membership of this instance in a cluster. It either coordinates the job or works for
@@ -58,9 +60,12 @@ type Node struct {
 	// coordinated is the last attempt that this process has coordinated, -1 before. The coordinating goroutine owns it.
 	coordinated record.Attempt
 	// waited is the part of cluster.wait that this leader has spent before its first attempt. The
-	// coordinating goroutine owns waited and transfers.
-	waited    time.Duration
-	transfers transfers
+	// coordinating goroutine owns it.
+	waited time.Duration
+	// revision is that of this instance's pipeline.
+	revision string
+	check    revisionCheck
+	offers   offers
 	// failed is how many attempts in a row have failed here, and for the sake of nobody else. The coordinating goroutine owns it.
 	failed int
 	// resigned is the result of a shutdown that began while this instance led, or nil.

@@ -1,10 +1,41 @@
 package cluster
 
-import "fmt"
+import (
+	"fmt"
+	"slices"
+
+	"github.com/weirstream/weir/admin"
+	"github.com/weirstream/weir/internal/peer"
+)
 
 // otherPipelineReason explains why an instance whose pipeline differs from the coordinator's gets
 // no subtasks, and how to fix that.
 func otherPipelineReason(coordinator string) string {
-	return fmt.Sprintf("its pipeline differs from that of the coordinator, %s: to change the pipeline or kafka.ledger, restart the other instances with the new "+
-		"file too, one after the other; otherwise restart this one with the file and version of the others", coordinator)
+	return fmt.Sprintf("its pipeline differs from that of the coordinator, %s: a revision takes over once most instances have it; "+
+		"if no roll is under way, restart this instance with the file and version of the others", coordinator)
+}
+
+// unfitReason explains why a revision does not take over.
+func unfitReason(revision, cause string) string {
+	return fmt.Sprintf("its revision %s cannot take over the job: %s", revision, cause)
+}
+
+// spareReason returns why the connected instance m has no subtasks, or "" if it may get some. unable
+// is true if m must not report ready. all are the connected instances, and full is true if every
+// subtask has an instance of its own.
+func (c *Node) spareReason(m *remote, all []*remote, full bool) (reason string, unable bool) {
+	if m.other {
+		failed := func(o *remote) bool { return o.revision == m.revision && o.verdict().Result == admin.CheckFailed }
+		if i := slices.IndexFunc(all, failed); i >= 0 {
+			return unfitReason(m.revision, all[i].verdict().Error), true
+		}
+		return otherPipelineReason(c.opts.Settings.Instance), false
+	}
+	if reason = c.registry.blocklist.reason(m.id); reason != "" {
+		return reason, true
+	}
+	if full && m.level < peer.LevelRevisions { // without a reason it would wait for subtasks before it is ready
+		return "the job has no more subtasks", false
+	}
+	return "", false
 }

@@ -3,6 +3,7 @@ package cluster
 import (
 	"fmt"
 	"slices"
+	"strings"
 
 	"github.com/weirstream/weir/admin"
 	"github.com/weirstream/weir/raftcoord"
@@ -10,9 +11,8 @@ import (
 )
 
 // readiness tells whether this instance is fully part of the job. A rolling restart waits for that
-// before it takes down the next instance. An instance that is excluded because of its pipeline is
-// ready once it votes: a pipeline change must be able to continue, and the last instance with the
-// old pipeline hands the job to the others.
+// before it takes down the next instance. An instance with another revision than the job is ready
+// once it votes and its revision could take over. A roll therefore continues only in that case.
 type readiness struct {
 	id string
 	// raft is the cluster as this instance has it in its log.
@@ -21,10 +21,18 @@ type readiness struct {
 	attempt record.Attempt
 	// joinAtOnce says that a spare is about to be taken in.
 	joinAtOnce bool
+	// enough is the number of workers from which on a spare is ready without subtasks. A Deployment
+	// then stops an old pod while the new one waits, and one restart serves both.
+	enough   int
+	revision string
+	check    verdict
 }
 
 func (c *Node) readiness(attempt record.Attempt) readiness {
-	return readiness{c.port.Instance(), c.raft.Status(), attempt, c.settings.JoinAtOnce}
+	return readiness{
+		id: c.port.Instance(), raft: c.raft.Status(), attempt: attempt, joinAtOnce: c.settings.JoinAtOnce,
+		enough: min(c.settings.Expect, c.opts.Settings.Subtasks), revision: c.revision, check: c.check.verdict(),
+	}
 }
 
 // lacks says what is missing until the instance has its place in the job, as that shows itself, and a checkpoint was committed since;
@@ -40,7 +48,11 @@ func (s readiness) lacks(job *admin.Status) string {
 	switch own := job.Members[i]; {
 	case own.Unable:
 		return own.LeftOut
-	case own.Role == admin.RoleSpare && own.LeftOut == "" && s.joinAtOnce:
+	case own.LeftOut != "" && s.check.Result == admin.CheckFailed:
+		return unfitReason(s.revision, s.check.Error)
+	case own.LeftOut != "" && s.check.Result == admin.CheckPending:
+		return strings.TrimSuffix("it checks whether its revision can take over the job: "+s.check.Error, ": ")
+	case own.Role == admin.RoleSpare && own.LeftOut == "" && s.joinAtOnce && workers(job) < s.enough:
 		return "it is connected and waits for a rebalance"
 	case own.Role != admin.RoleSpare && int64(s.attempt) != job.Attempt:
 		return fmt.Sprintf("it is in attempt %d, and the job is in attempt %d", s.attempt, job.Attempt)
@@ -50,6 +62,16 @@ func (s readiness) lacks(job *admin.Status) string {
 		return "no checkpoint has been committed since it joined"
 	}
 	return ""
+}
+
+// workers counts the instances that run subtasks.
+func workers(job *admin.Status) (n int) {
+	for _, m := range job.Members {
+		if m.Role != admin.RoleSpare {
+			n++
+		}
+	}
+	return n
 }
 
 // lacksVote says whether the instance has to become a voter, or a member at all. Where as many vote as may, one without a vote is complete.

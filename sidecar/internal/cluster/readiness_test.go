@@ -36,13 +36,20 @@ func TestStanding(t *testing.T) {
 		"left out": {func(s *readiness, j *admin.Status) {
 			s.joinAtOnce, s.attempt, j.Members[1].Role, j.Members[1].LeftOut = true, 0, admin.RoleSpare, "another pipeline"
 		}, ""},
+		"a spare beyond the expected instances": {func(s *readiness, j *admin.Status) {
+			s.joinAtOnce, s.enough, j.Members[1].Role = true, 1, admin.RoleSpare
+		}, ""},
+		"another revision, unchecked": {otherRevision(admin.CheckPending), "it checks whether"},
+		"another revision, unfit":     {otherRevision(admin.CheckFailed), "cannot take over the job: the cause"},
+		"another revision, fit":       {otherRevision(admin.CheckPassed), ""},
+		"the revision of before":      {otherRevision(admin.CheckSuperseded), ""},
 		"unable": {func(s *readiness, j *admin.Status) {
 			s.attempt, j.Members[1].Role, j.Members[1].Unable, j.Members[1].LeftOut = 0, admin.RoleSpare, true, "its disk hangs"
 		}, "its disk hangs"},
 		"a spare, not wanted": {func(s *readiness, j *admin.Status) { s.joinAtOnce, j.Members[1].Role = true, admin.RoleSpare }, "waits for a rebalance"},
 	} {
 		t.Run(name, func(t *testing.T) {
-			s := readiness{id: "b", attempt: 7, raft: raftcoord.Status{MaxVoters: 5, Servers: []raftcoord.Server{{Instance: "a", Voter: true}, {Instance: "b", Voter: true}}}}
+			s := readiness{id: "b", attempt: 7, enough: 2, raft: raftcoord.Status{MaxVoters: 5, Servers: []raftcoord.Server{{Instance: "a", Voter: true}, {Instance: "b", Voter: true}}}}
 			s.raft.State.Attempt = 7
 			job := admin.Status{
 				Attempt: 7, Checkpoints: admin.Checkpoints{Committed: &admin.Committed{Time: now.Add(-time.Second)}},
@@ -53,5 +60,11 @@ func TestStanding(t *testing.T) {
 				t.Errorf("%q, want %q", got, c.want)
 			}
 		})
+	}
+}
+
+func otherRevision(result admin.CheckResult) func(*readiness, *admin.Status) {
+	return func(s *readiness, j *admin.Status) {
+		s.check, j.Members[1].Role, j.Members[1].LeftOut = verdict{Result: result, Error: "the cause"}, admin.RoleSpare, "another pipeline"
 	}
 }

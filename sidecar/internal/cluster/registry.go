@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/weirstream/weir/internal/peer"
+	"github.com/weirstream/weir/raftcoord"
 	"github.com/weirstream/weir/sidecar/control"
 	"github.com/weirstream/weir/sidecar/internal/revision"
 )
@@ -31,13 +32,17 @@ type registry struct {
 		remotes map[string]*remote
 		// changed is closed, and replaced, when somebody comes, leaves or goes.
 		changed chan struct{}
+		// seen are the members that have connected during the term.
+		seen map[string]bool
+		// alarm calls announce. It is nil until announceAfter sets it.
+		alarm *time.Timer
 	}
 }
 
 func newRegistry(silence time.Duration, member func(instance string) bool, logger *slog.Logger) *registry {
 	r := &registry{silence: silence, member: member, logger: logger}
 	r.mu.changed = make(chan struct{})
-	r.mu.remotes = map[string]*remote{}
+	r.mu.remotes, r.mu.seen = map[string]*remote{}, map[string]bool{}
 	return r
 }
 
@@ -46,6 +51,7 @@ func (r *registry) open(ctx context.Context) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	r.mu.term = ctx
+	clear(r.mu.seen)
 }
 
 func (r *registry) close() {
@@ -89,7 +95,7 @@ func (r *registry) serve(c *peer.Conn) {
 func (r *registry) add(m *remote) {
 	r.mu.Lock()
 	before := r.mu.remotes[m.id]
-	r.mu.remotes[m.id] = m
+	r.mu.remotes[m.id], r.mu.seen[m.id] = m, true
 	r.mu.Unlock()
 	if before != nil {
 		before.end(errReplaced)
@@ -112,6 +118,40 @@ func (r *registry) announce() {
 	defer r.mu.Unlock()
 	close(r.mu.changed)
 	r.mu.changed = make(chan struct{})
+}
+
+// announceAfter calls announce after d, in place of an earlier such request.
+func (r *registry) announceAfter(d time.Duration) {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	if r.mu.alarm != nil {
+		r.mu.alarm.Stop()
+	}
+	r.mu.alarm = time.AfterFunc(d, r.announce)
+}
+
+// missing counts the servers other than own that are not connected. Those that answer Raft's
+// heartbeats and have not connected during this term are connecting, and the rest are absent.
+func (r *registry) missing(own string, servers []raftcoord.Server, connected []*remote) (connecting, absent int) {
+	answers := map[string]bool{} // an instance has two servers while a new disk replaces an old one
+	for _, s := range servers {
+		answers[s.Instance] = answers[s.Instance] || s.Lost == 0
+	}
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	maps.DeleteFunc(r.mu.seen, func(id string, _ bool) bool { _, member := answers[id]; return !member })
+	delete(answers, own)
+	for _, m := range connected {
+		delete(answers, m.id)
+	}
+	for id, alive := range answers {
+		if justCame := r.mu.remotes[id] != nil; justCame || alive && !r.mu.seen[id] {
+			connecting++
+		} else {
+			absent++
+		}
+	}
+	return connecting, absent
 }
 
 // present returns the instances that are connected, by id, and a channel that is closed when that changes.

@@ -27,7 +27,7 @@ type remote struct {
 	// level, revision and version are from its hello.
 	level             int
 	revision, version string
-	// changed is called when the instance wants to leave, or reports on its services.
+	// changed is called when the instance wants to leave, or reports on its services or its revision.
 	changed func()
 	// cancel ends the connection, done is closed when it has ended, with cause set.
 	cancel context.CancelCauseFunc
@@ -304,9 +304,13 @@ func (m *remote) look(text []byte) error {
 	if err := json.Unmarshal(text, &view); err != nil {
 		return fmt.Errorf("decode the status of instance %s: %w", m.id, err)
 	}
+	before := m.verdict()
 	m.mu.Lock()
-	defer m.mu.Unlock()
 	m.mu.view = view
+	m.mu.Unlock()
+	if m.verdict() != before {
+		m.changed()
+	}
 	return nil
 }
 

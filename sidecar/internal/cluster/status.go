@@ -25,7 +25,7 @@ func (c *Node) JobStatus(own func() admin.Status) admin.Status {
 // Peers describes the connections of this instance. coordinates is true during an attempt that it
 // coordinates.
 func (c *Node) Peers(coordinates bool) *admin.Peers {
-	p := &admin.Peers{Coordinates: coordinates, Refused: c.refused.counts()}
+	p := &admin.Peers{Coordinates: coordinates, Refused: c.refused.counts(), Check: admin.RevisionCheck(c.check.verdict())}
 	if coordinates {
 		all, _ := c.registry.present()
 		p.Connected = len(all)
@@ -50,12 +50,7 @@ func (c *Node) fillOthers(s *admin.Status, members []admin.Member) {
 		spare := admin.Member{
 			Instance: m.id, Address: m.address, Role: admin.RoleSpare, Revision: m.revision, Version: m.version, Since: m.since, Subtasks: []int{},
 		}
-		if m.other {
-			spare.LeftOut = otherPipelineReason(c.opts.Settings.Instance)
-		} else {
-			spare.LeftOut = c.registry.blocklist.reason(m.id)
-			spare.Unable = spare.LeftOut != ""
-		}
+		spare.LeftOut, spare.Unable = c.spareReason(m, all, len(members) >= c.opts.Settings.Subtasks)
 		s.Members = append(s.Members, spare)
 	}
 	c.fillOutages(s.Members, all)

@@ -5,14 +5,12 @@ import (
 	"errors"
 	"fmt"
 	"log/slog"
-	"slices"
 	"sync"
 	"testing"
 	"time"
 
 	"github.com/weirstream/weir/admin"
 	"github.com/weirstream/weir/raftcoord"
-	"github.com/weirstream/weir/record"
 	"github.com/weirstream/weir/sidecar/internal/settings"
 	"github.com/weirstream/weir/sidecar/internal/status"
 	"github.com/weirstream/weir/tests/ports"
@@ -27,10 +25,11 @@ type testInstance struct {
 	stop     func()
 }
 
-type emptyView struct{}
+// peersView shows only how an instance and the others get along.
+type peersView struct{ node *Node }
 
-func (emptyView) Own() admin.Status    { return admin.Status{} }
-func (emptyView) Status() admin.Status { return admin.Status{} }
+func (v *peersView) Own() admin.Status    { return admin.Status{Peers: v.node.Peers(false)} }
+func (v *peersView) Status() admin.Status { return v.Own() }
 
 func newTestInstances(t *testing.T) (all []*testInstance) {
 	peers := []string{ports.Free(t), ports.Free(t), ports.Free(t)}
@@ -61,10 +60,12 @@ func (in *testInstance) start(topic string, coordinates func(context.Context, *t
 		in.t.Fatal(faults)
 	}
 	s.Graph = graph
-	node, err := Join(Options{Settings: &s, Status: status.NewTracker(s.Logger), View: emptyView{}})
+	view := new(peersView)
+	node, err := Join(Options{Settings: &s, Status: status.NewTracker(s.Logger), View: view, Check: func(context.Context) error { return nil }})
 	if err != nil {
 		in.t.Fatal(err)
 	}
+	view.node = node
 	ctx, cancel := context.WithCancel(context.Background())
 	var running sync.WaitGroup
 	in.node, in.stop = node, func() { cancel(); running.Wait() }
@@ -83,10 +84,10 @@ func (in *testInstance) start(topic string, coordinates func(context.Context, *t
 	})
 }
 
-// TestRestartedWorkersDoNotChangeThePipeline restarts both workers of the last attempt with a new
-// pipeline and gives one of them the leadership. They must return it to the previous coordinator
-// while that runs, and must not wait for it once it has stopped.
-func TestRestartedWorkersDoNotChangeThePipeline(t *testing.T) {
+// TestARestartedWorkerDoesNotChangeThePipeline restarts a worker of the last attempt with a new
+// pipeline and gives it the leadership. It must return the leadership at a tie, and must not wait
+// for the previous coordinator once that has stopped.
+func TestARestartedWorkerDoesNotChangeThePipeline(t *testing.T) {
 	all := newTestInstances(t)
 	terms := make(chan *testInstance, 100)
 	report := func(_ context.Context, in *testInstance) error {
@@ -108,11 +109,10 @@ func TestRestartedWorkersDoNotChangeThePipeline(t *testing.T) {
 		})
 	}
 	<-terms
-	for _, in := range workers {
-		in.stop()
-		in.start("new", report)
-		in.awaitLeader()
-	}
+	workers[0].stop()
+	workers[0].start("new", report)
+	workers[0].awaitLeader()
+	workers[1].stop()
 	for len(terms) == 0 && old.node.raft.TransferLeadership(t.Context()) != nil {
 		time.Sleep(10 * time.Millisecond) // a busy machine has caused an election
 	}
@@ -120,6 +120,7 @@ func TestRestartedWorkersDoNotChangeThePipeline(t *testing.T) {
 		t.Fatalf("%s coordinates with the new pipeline while %s runs", next.settings.Instance, old.settings.Instance)
 	}
 	old.stop()
+	workers[1].start("new", report)
 	for <-terms == old {
 		t.Log("the old coordinator had another term")
 	}
@@ -132,45 +133,16 @@ func (in *testInstance) awaitLeader() {
 	}
 }
 
-func TestWhoGetsTheLeadership(t *testing.T) {
-	state := raftcoord.State{Attempt: 3, Leader: "b", Participants: []string{"b", "c"}}
-	for name, c := range map[string]struct {
-		here []memberStatus
-		want string
-	}{
-		"a worker with another pipeline":   {[]memberStatus{{id: "b"}, {id: "c", other: true}}, "c"},
-		"not one that leaves":              {[]memberStatus{{id: "c", leaves: true, other: true}}, ""},
-		"not one with the same pipeline":   {[]memberStatus{{id: "c"}}, ""},
-		"not one that was excluded itself": {[]memberStatus{{id: "d", other: true}}, ""},
-	} {
-		if got := new(transfers).next(state, c.here); got != c.want {
-			t.Errorf("%s: %q, want %q", name, got, c.want)
+func TestOffersToAnUnprovenRevisionPause(t *testing.T) {
+	var o offers
+	now := time.Now()
+	for range maxOffers {
+		if o.exhausted("new", now) {
+			t.Fatalf("exhausted after %d offers", o.count)
 		}
+		o.add("new", now)
 	}
-}
-
-func TestTransfersReachEveryWorkerAndEnd(t *testing.T) {
-	state := raftcoord.State{Attempt: 3, Leader: "b", Participants: []string{"b", "c", "d"}}
-	var counted transfers
-	turns := func(committed int, ids ...string) (got []string) {
-		state.Committed = record.CheckpointID(committed)
-		counted.resetAfterCommit(state.Committed)
-		var here []memberStatus
-		for _, id := range ids {
-			here = append(here, memberStatus{id: id, other: true})
-		}
-		for next := counted.next(state, here); counted.add(next, 3); next = counted.next(state, here) {
-			got = append(got, next)
-		}
-		return got
-	}
-	for _, c := range []struct{ got, want []string }{
-		{turns(7, "b", "c"), []string{"b", "c", "b"}},
-		{turns(7, "b", "c", "d"), []string{"d"}},
-		{turns(8, "c"), []string{"c", "c", "c"}},
-	} {
-		if !slices.Equal(c.got, c.want) {
-			t.Errorf("transfers to %v, want %v", c.got, c.want)
-		}
+	if !o.exhausted("new", now) || o.exhausted("another", now) || o.exhausted("new", now.Add(offerPause)) {
+		t.Error("the pause must apply to one revision, and must end")
 	}
 }

@@ -30,14 +30,6 @@ func Connect(ctx context.Context, s *settings.Settings) (cluster *kafka.Cluster,
 	return cluster, err
 }
 
-// Check verifies that the brokers have the APIs, topics, ACLs and settings that the job needs.
-func Check(ctx context.Context, cluster *kafka.Cluster, s *settings.Settings) error {
-	if err := negotiate(ctx, cluster, s); err != nil {
-		return err
-	}
-	return awaitReady(ctx, cluster, s)
-}
-
 // inputTopics returns the topics to read. It retries while the brokers do not respond.
 func inputTopics(ctx context.Context, cluster *kafka.Cluster, s *settings.Settings) (topics []string, err error) {
 	err = kafka.Repeat(ctx, "match the topic patterns", func() (err error) {

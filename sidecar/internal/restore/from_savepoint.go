@@ -158,7 +158,7 @@ func (a *attempt) restoreSavepoint(ctx context.Context, s stored.Savepoint, name
 	if err != nil {
 		return failure.WrapSavepoint(name, err)
 	}
-	if err := a.adoptPositions(ctx, s.Positions); err != nil {
+	if err := a.adoptPositions(ctx, s.Positions); err != nil || a.dryRun {
 		return err
 	}
 	a.Settings.Logger.Info("restoring a savepoint", "savepoint", name, "of_job", s.Job, "of_checkpoint", s.Checkpoint, "taken", s.Taken)

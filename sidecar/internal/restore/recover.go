@@ -165,7 +165,7 @@ func (a *attempt) useCheckpoint(ctx context.Context, m *checkpoint.Manifest, man
 	if err := a.checkLoss(from, list); err != nil {
 		return err
 	}
-	if err := a.adoptPositions(ctx, m.Positions); err != nil {
+	if err := a.adoptPositions(ctx, m.Positions); err != nil || a.dryRun {
 		return err
 	}
 	if err := a.inFlightFits(); err != nil {

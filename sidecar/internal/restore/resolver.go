@@ -96,6 +96,8 @@ type attempt struct {
 	ledger record.TopicID
 	// failedBefore is true if other attempts have stored files since the last committed checkpoint.
 	failedBefore bool
+	// dryRun is true in Check. The attempt then ends before its first write.
+	dryRun bool
 	// point is the result so far, without its Layout.
 	point Point
 }

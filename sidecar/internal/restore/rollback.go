@@ -21,8 +21,10 @@ func (a *attempt) rollBack(ctx context.Context, m *checkpoint.Manifest, manifest
 	}
 	a.Settings.Logger.Warn("rolling back on request; the results since the savepoint are written again", "savepoint", saved.Name,
 		"of_checkpoint", saved.Checkpoint, "last_checkpoint", m.Checkpoint)
-	if err := a.Catalog.RecordReplay(ctx, m); err != nil {
-		return true, err
+	if !a.dryRun {
+		if err := a.Catalog.RecordReplay(ctx, m); err != nil {
+			return true, err
+		}
 	}
 	a.point.Base = Base{Checkpoint: m.Checkpoint, Committed: m.Created, Manifest: manifest, Cursors: m.Cursors}
 	// An instance may still have --from-savepoint from an earlier restore. The origin keeps that name,

@@ -1,4 +1,3 @@
-// Package revision identifies the pipelines of a job.
 package revision
 
 import (

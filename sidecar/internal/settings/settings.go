@@ -171,6 +171,8 @@ type Clustering struct {
 	Heartbeat, Election, Lease time.Duration
 	// JoinAtOnce says that a new member is taken in by a quick checkpoint and a new attempt, and not only when one begins anyway.
 	JoinAtOnce bool
+	// JoinDelay is how long such a member waits for further ones, so that one restart admits them all.
+	JoinDelay time.Duration
 	// Wait is how long a new coordinator waits for the members that it expects, MemberTimeout after how long a silent one is
 	// taken for lost.
 	Wait, MemberTimeout time.Duration

@@ -1,0 +1,110 @@
+package revision
+
+import (
+	"cmp"
+	"slices"
+)
+
+// Fitness is the result of an instance's check whether its revision can continue the job.
+type Fitness uint8
+
+// The results of the check.
+const (
+	Unchecked Fitness = iota
+	Fit
+	Unfit
+)
+
+// Instance is the leader, or an instance that is connected to it and is not leaving.
+type Instance struct {
+	ID, Revision string
+	Fitness      Fitness
+	// CanLead is true for a voter that is not excluded.
+	CanLead bool
+}
+
+// Cluster is what a leader knows when it chooses.
+type Cluster struct {
+	Record
+	// Leader is the ID of the leader. It is the first of Instances, unless it is leaving.
+	Leader    string
+	Instances []Instance
+	// Connecting counts the members that answer the leader, but have yet to connect or to become
+	// able to work. Absent counts the other members that are not connected.
+	Connecting, Absent int
+}
+
+// Choose returns the instance that should coordinate. It returns the zero value if the leader is
+// leaving and no other instance can lead. A revision needs an instance that can lead, and the first
+// rule that applies decides:
+//
+//  1. A revision takes over if most instances have it, and its check has passed. If it is the
+//     previous revision, absent members count against it, so that a loss cannot undo a roll.
+//  2. The current revision stays, unless it is unfit and not yet proven.
+//  3. An unproven revision returns the job to the previous one.
+//  4. The revision with the most instances runs, among those that are not unfit.
+//  5. The leader stays, and finds out whether it can run the job.
+func Choose(c Cluster) Instance {
+	groups := slices.DeleteFunc(c.groups(), func(g group) bool { return g.leader.ID == "" || g.unfit })
+	for _, rule := range []func(group) bool{
+		c.takesOver,
+		func(g group) bool { return g.revision == c.Current },
+		func(g group) bool { return c.HasState(g.revision) },
+		func(group) bool { return true },
+	} {
+		if i := slices.IndexFunc(groups, rule); i >= 0 {
+			return groups[i].leader
+		}
+	}
+	if len(c.Instances) > 0 && c.Instances[0].ID == c.Leader {
+		return c.Instances[0]
+	}
+	return Instance{}
+}
+
+// Settled reports whether no member that connects later can outvote the result of Choose.
+func (c Cluster) Settled() bool {
+	chosen, members := Choose(c).Revision, len(c.Instances)+c.Connecting+c.Absent
+	return slices.ContainsFunc(c.groups(), func(g group) bool {
+		return g.revision == chosen && !g.unfit && (c.takesOver(g) && 2*g.size > members || chosen == c.Current && 2*g.size >= members)
+	})
+}
+
+func (c Cluster) takesOver(g group) bool {
+	voices := len(c.Instances) + c.Connecting
+	if c.Proven && g.revision == c.Previous {
+		voices += c.Absent
+	}
+	return g.checked && 2*g.size > voices
+}
+
+// group is the instances of one revision.
+type group struct {
+	revision string
+	size     int
+	// leader would coordinate. It is the zero value if no instance can.
+	leader Instance
+	// checked is true if an instance has passed the check, or if the leader can simply try. One failed
+	// check makes the revision unfit, unless it has made the last checkpoint.
+	checked, unfit bool
+}
+
+// groups returns the revisions by falling size. Among equals, that of the leader is the first.
+func (c Cluster) groups() (all []group) {
+	for _, in := range c.Instances {
+		i := slices.IndexFunc(all, func(g group) bool { return g.revision == in.Revision })
+		if i < 0 {
+			i, all = len(all), append(all, group{revision: in.Revision})
+		}
+		g := &all[i]
+		g.size++
+		g.checked = g.checked || in.Fitness == Fit || in.ID == c.Leader
+		g.unfit = g.unfit || in.Fitness == Unfit && !c.HasState(in.Revision)
+		better := in.Fitness == Fit && g.leader.Fitness != Fit && g.leader.ID != c.Leader
+		if in.CanLead && (g.leader.ID == "" || better) {
+			g.leader = in
+		}
+	}
+	slices.SortStableFunc(all, func(a, b group) int { return cmp.Compare(b.size, a.size) })
+	return all
+}

@@ -1,0 +1,69 @@
+package revision
+
+import (
+	"encoding/json"
+
+	"github.com/weirstream/weir/raftcoord"
+	"github.com/weirstream/weir/record"
+)
+
+// Record says which revision a cluster has chosen. The zero value means that none is known.
+type Record struct {
+	// Current is the chosen revision.
+	Current string `json:"current"`
+	// Proven is true once Current has prepared a checkpoint.
+	Proven bool `json:"proven,omitempty"`
+	// Previous is the last proven revision before Current, or "".
+	Previous string `json:"previous,omitempty"`
+}
+
+// With returns the record after a choice of the given revision.
+func (r Record) With(chosen string) Record {
+	switch {
+	case chosen == r.Current:
+		return r
+	case r.Proven:
+		return Record{Current: chosen, Previous: r.Current}
+	case r.HasState(chosen):
+		return Record{Current: chosen, Proven: true}
+	}
+	return Record{Current: chosen, Previous: r.Previous}
+}
+
+// Runs reports whether the given revision is current and proven.
+func (r Record) Runs(revision string) bool { return r.Proven && r.Current == revision }
+
+// HasState reports whether the given revision has made the last checkpoint.
+func (r Record) HasState(revision string) bool {
+	return r.Runs(revision) || !r.Proven && r.Previous == revision
+}
+
+// entryID is the key of the record in raftcoord.State.Members. Format 2 of the Raft log admits no
+// new command or field, but its table of members has no other use. No instance can have this ID.
+const entryID = "/revision"
+
+// entry is the stored form of a Record.
+type entry struct {
+	Record
+	// Attempt is the last attempt that the record covers.
+	Attempt record.Attempt `json:"attempt"`
+}
+
+// Command returns the Raft command that stores r. The record is valid until an attempt after the
+// given one is registered.
+func (r Record) Command(attempt record.Attempt) raftcoord.Command {
+	text, _ := json.Marshal(entry{r, attempt}) // strings and numbers cannot fail
+	return raftcoord.SetMember{Member: raftcoord.Member{ID: entryID, Address: entryID, Version: string(text)}}
+}
+
+// Stored returns the record in s. It returns the zero value after an attempt of a coordinator whose
+// version keeps no record.
+func Stored(s raftcoord.State) Record {
+	for _, m := range s.Members {
+		var e entry
+		if m.ID == entryID && json.Unmarshal([]byte(m.Version), &e) == nil && e.Attempt >= s.Attempt {
+			return e.Record
+		}
+	}
+	return Record{}
+}

@@ -1,0 +1,32 @@
+package sidecar
+
+import (
+	"context"
+
+	"github.com/weirstream/weir/sidecar/internal/failure"
+	"github.com/weirstream/weir/sidecar/internal/restore"
+	"github.com/weirstream/weir/sidecar/internal/revision"
+)
+
+// Revision returns the revision of the pipeline in s, as the status shows it. It does not use Kafka.
+func Revision(s Settings) (string, error) { return revision.Of(&s) }
+
+// checkRevision returns an error if the pipeline of this instance could not continue the job.
+func (j *Job) checkRevision(ctx context.Context) error {
+	if err := j.deferred.Retry(ctx); err != nil {
+		return err
+	}
+	ctx, cancel := context.WithTimeoutCause(ctx, j.settings.Timeouts.Start, failure.ErrStartTimeout)
+	defer cancel()
+	return restore.Check(ctx, *j.settings, j.kafka, j.catalog)
+}
+
+// afterPreflight returns a function that calls coordinate once the deferred checks have passed.
+func (j *Job) afterPreflight(coordinate func(context.Context) error) func(context.Context) error {
+	return func(ctx context.Context) error {
+		if err := j.deferred.Retry(ctx); err != nil {
+			return err
+		}
+		return coordinate(ctx)
+	}
+}
