@@ -14,7 +14,9 @@ import (
 	"time"
 
 	"github.com/weirstream/weir/admin"
+	"github.com/weirstream/weir/tests/delivertest"
 	"github.com/weirstream/weir/tests/kafkatest"
+	"github.com/weirstream/weir/tests/ports"
 	"github.com/weirstream/weir/tests/servicetest"
 	"github.com/weirstream/weir/topology"
 	"github.com/weirstream/weir/topology/verb"
@@ -222,4 +224,19 @@ func TestAJobWithoutAnyServiceWaits(t *testing.T) {
 	g.setService(m, true)
 	g.awaitWorkers(m)
 	g.checkCounts()
+}
+
+// TestDeliveriesMoveToAnInstanceWithTheService starts one instance whose service refuses
+// connections.
+func TestDeliveriesMoveToAnInstanceWithTheService(t *testing.T) {
+	t.Parallel()
+	g := newEnsemble(t, kafkatest.Fake(t).Endpoint, 2, 2)
+	working := &deliverBench{g.bench, delivertest.Start(t)}
+	absent := &deliverBench{g.bench, &delivertest.Service{URL: "http://" + ports.Free(t)}}
+	for i, b := range []*deliverBench{working, absent} {
+		g.members[i].settings.Graph, g.members[i].settings.Cluster.ServiceTimeout = b.graph("copies", true), time.Second
+	}
+	g.produce(100)
+	g.startAll()
+	working.awaitDelivered()
 }

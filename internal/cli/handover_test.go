@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/weirstream/weir/admin"
+	"github.com/weirstream/weir/tests/ports"
 )
 
 // TestHandoverAsAPreStopHook runs the command as Kubernetes does: without a shell or arguments, and
@@ -37,16 +38,32 @@ func TestHandoverAsAPreStopHook(t *testing.T) {
 		t.Fatalf("%v: %s", err, out)
 	}
 	r.await("an idle instance", func(s admin.Status) bool { return s.State == admin.Draining && len(s.Transactions) == 0 })
-	for _, path := range []string{"/healthz", "/api/v1/handover"} {
-		resp, err := r.client.Get(address + path)
-		if err != nil || resp.Body.Close() != nil || resp.StatusCode != http.StatusOK {
-			t.Errorf("%s after the handover: %v, %v", path, resp, err)
-		}
-	}
+	r.wantOK("/healthz")
+	r.wantOK("/api/v1/handover")
 	if err := r.instance.Signal(syscall.SIGTERM); err != nil {
 		t.Fatal(err)
 	}
 	if status := r.ended(20 * time.Second); status != exitFine {
 		t.Errorf("status %d\n%s", status, r.logged())
+	}
+}
+
+// TestAnInstanceIsHealthyWithoutItsService is what lets a native sidecar start before the service.
+func TestAnInstanceIsHealthyWithoutItsService(t *testing.T) {
+	r := newRig(t)
+	r.start("run", r.file(`aggregate: {count: count()}`, `call: {url: "http://`+ports.Free(t)+`"}`, `, format: int64`, ``))
+	r.await("an outage", func(s admin.Status) bool { return len(s.Services) > 0 && len(s.Services[0].Outages) > 0 })
+	r.wantOK("/healthz")
+}
+
+func (r *rig) wantOK(path string) {
+	r.t.Helper()
+	address, err := r.address()
+	if err != nil {
+		r.t.Fatal(err)
+	}
+	resp, err := r.client.Get(address + path)
+	if err != nil || resp.Body.Close() != nil || resp.StatusCode != http.StatusOK {
+		r.t.Errorf("%s: %v, %v", path, resp, err)
 	}
 }

@@ -11,7 +11,6 @@ import (
 	"math/rand/v2"
 	"net/http"
 	"os"
-	"os/exec"
 	"path/filepath"
 	"slices"
 	"strings"
@@ -368,13 +367,8 @@ func (b *bed) judge() {
 	if len(b.members) > 1 {
 		b.with(admin.RoleCoordinator) // one that is asked to stop before it has begun ends at once, with status 4
 	}
-	for i, m := range b.members {
-		err := m.Stop(recovery)
-		var exit *exec.ExitError
-		if few := 2*(len(b.members)-i) <= len(b.members); few && errors.As(err, &exit) && exit.ExitCode() == undrained {
-			continue // without most of the others it cannot take a last checkpoint
-		}
-		if err != nil {
+	for _, m := range b.members {
+		if err := m.Stop(recovery); err != nil { // which includes any exit status but 0
 			b.t.Error(m.id, err)
 		}
 	}
@@ -382,9 +376,6 @@ func (b *bed) judge() {
 	b.judgeState()
 	b.must(b.checker.Close())
 }
-
-// undrained is the exit status of a stop without a last checkpoint.
-const undrained = 4
 
 // settling is how long markers may take after a transaction has ended, far less than its timeout.
 const settling = 15 * time.Second

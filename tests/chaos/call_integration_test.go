@@ -317,3 +317,6 @@ func TestAStopDuringAnOutageLosesNothing(t *testing.T) {
 		t.Errorf("%d dead letters", len(dead))
 	}
 }
+
+// undrained is the exit status of a stop without a last checkpoint.
+const undrained = 4

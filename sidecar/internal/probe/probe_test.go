@@ -1,0 +1,56 @@
+package probe
+
+import (
+	"context"
+	"errors"
+	"log/slog"
+	"sync/atomic"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"github.com/weirstream/weir/topology"
+)
+
+func TestAnOutageBecomesLastingAndEnds(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		var down atomic.Bool
+		var changes atomic.Int64
+		m := New([]topology.Service{{Name: "totals", Probe: func(context.Context) error {
+			if down.Load() {
+				return errors.New("refused")
+			}
+			return nil
+		}}}, 10*time.Second, slog.New(slog.DiscardHandler))
+		stop := m.Start(t.Context(), func() { changes.Add(1) })
+		defer stop()
+		time.Sleep(maxInterval / 2) // so that the steps fall between the probes
+		for i, step := range []struct {
+			down    bool
+			after   time.Duration
+			lasting bool
+		}{{false, 0, false}, {true, 9 * time.Second, false}, {true, time.Second, true}, {false, time.Second, false}, {true, time.Second, false}} {
+			down.Store(step.down)
+			time.Sleep(step.after)
+			got, _ := m.Outages()
+			if (len(got) == 1) != step.down || step.down && got[0].Lasting != step.lasting || changes.Load() != int64(i+1) {
+				t.Errorf("step %d: outages %+v after %d changes", i, got, changes.Load())
+			}
+		}
+	})
+}
+
+func TestAServiceThatHangsDoesNotDelayTheStart(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		m := New([]topology.Service{{Name: "totals", Probe: func(ctx context.Context) error {
+			<-ctx.Done()
+			return ctx.Err()
+		}}}, 10*time.Second, slog.New(slog.DiscardHandler))
+		began := time.Now()
+		stop := m.Start(t.Context(), func() {})
+		defer stop()
+		if got, _ := m.Outages(); len(got) != 1 || time.Since(began) != maxInterval {
+			t.Errorf("outages %+v after %v", got, time.Since(began))
+		}
+	})
+}
