@@ -191,12 +191,24 @@ func (n *Node) settle(ctx context.Context) error {
 	return n.Apply(ctx, SetCluster{cluster})
 }
 
-// watchDisk ends this instance's part when a write to the log hangs.
+// watchDisk ends this instance's part when a write to the log hangs. It takes two looks in a row,
+// because a write also looks old when the process resumes from a pause.
 func (n *Node) watchDisk(ctx context.Context) {
+	var overdue repeated
 	for sleep.For(ctx, n.opts.DiskTimeout/4) == nil {
-		if hung := n.store.oldest(time.Now()); hung > n.opts.DiskTimeout {
+		if hung := n.store.oldest(time.Now()); overdue.again(hung > n.opts.DiskTimeout) {
 			n.fail(fmt.Errorf("%w: a write to %s has not returned for %v", ErrDisk, n.opts.Dir, hung.Round(time.Millisecond)))
 			return
 		}
 	}
+}
+
+// repeated remembers whether a condition held at the last look.
+type repeated bool
+
+// again reports whether the condition holds now and held at the last look.
+func (r *repeated) again(holds bool) bool {
+	held := bool(*r)
+	*r = repeated(holds)
+	return held && holds
 }

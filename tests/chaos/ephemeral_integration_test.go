@@ -39,18 +39,26 @@ type phase struct {
 // cluster.reform_after must pass.
 const rollGapLimit = 20 * time.Second
 
-// TestDeployment replaces, adds, removes and kills ephemeral instances under load. LONG=1 adds the
-// faults that wait for cluster.remove_after and cluster.reform_after.
-func TestDeployment(t *testing.T) {
-	t.Parallel()
+// newDeployment starts three pods under load. finish judges the results and the commit gaps.
+func newDeployment(t *testing.T) (d *deployment, finish func()) {
 	seed := testrun.Number(t, "SEED", 1)
-	d := &deployment{bed: idleBed(t, seed)}
+	d = &deployment{bed: idleBed(t, seed)}
 	d.file = d.writePipeline()
 	d.startFeed(seed)
 	commits := d.watchCommits()
 	d.add(3)
 	d.with(admin.RoleCoordinator)
+	d.awaitCommit("start")
+	return d, func() {
+		d.checkGaps(commits())
+		d.judge()
+	}
+}
 
+// TestDeployment replaces, adds, removes and kills ephemeral instances under load.
+func TestDeployment(t *testing.T) {
+	t.Parallel()
+	d, finish := newDeployment(t)
 	d.roll("roll: start, wait until ready, terminate", func() {
 		d.add(1)
 		d.with(admin.RoleCoordinator)
@@ -74,14 +82,16 @@ func TestDeployment(t *testing.T) {
 		d.killPods(d.members...)
 		d.add(3)
 	})
-	if testrun.Long() {
-		d.longFaults()
-	}
-	d.checkGaps(commits())
-	d.judge()
+	finish()
 }
 
-func (d *deployment) longFaults() {
+// TestDeploymentFaults has the faults that wait for cluster.remove_after and cluster.reform_after.
+func TestDeploymentFaults(t *testing.T) {
+	if !testrun.Long() {
+		t.Skip("it waits for the default timeouts; set LONG=1")
+	}
+	t.Parallel()
+	d, finish := newDeployment(t)
 	d.phase("coordinator paused until it is removed", rollGapLimit, func() {
 		paused := d.with(admin.RoleCoordinator)
 		d.signalPods(syscall.SIGSTOP, paused)
@@ -91,7 +101,6 @@ func (d *deployment) longFaults() {
 	d.phase("two of three killed and replaced", 2*recovery, func() {
 		d.killPods(d.members[:2]...)
 		d.add(2)
-		d.with(admin.RoleCoordinator) // cluster.reform_after is longer than awaitCommit waits
 	})
 	d.phase("all paused and replaced, then resumed", 2*recovery, func() {
 		paused := d.members
@@ -102,6 +111,7 @@ func (d *deployment) longFaults() {
 		d.signalPods(syscall.SIGCONT, paused...)
 		d.members = append(d.members, paused...)
 	})
+	finish()
 }
 
 // add starts new pods.
@@ -195,8 +205,8 @@ func (d *deployment) phase(name string, limit time.Duration, change func()) {
 	d.t.Helper()
 	began := time.Now()
 	change()
-	d.awaitCommit(name)
 	d.awaitServers(d.with(admin.RoleCoordinator), len(d.members))
+	d.awaitCommit(name)
 	d.phases = append(d.phases, phase{name, began, time.Now(), limit})
 }
 

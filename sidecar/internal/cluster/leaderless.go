@@ -39,6 +39,9 @@ func (h *leaderless) look(c *Node, leader string) {
 		}
 	}
 	if len(voters) == 0 {
+		if c.settings.Ephemeral && !c.opts.Shutdown.Requested() {
+			c.opts.Status.SetState(admin.Starting, "looking for the cluster in the consumer group "+c.settings.Group)
+		}
 		return // it waits for the others to begin with
 	}
 	reason := fmt.Sprintf("no instance coordinates the job: %d of the voters %s must be running. Start them; if they and their disks are lost permanently, "+
