@@ -1,0 +1,111 @@
+{{/* Refusals of values that the schema allows, but that would lose data or stop the job. */}}
+
+{{- define "weir.check" -}}
+{{- if not .Values.image }}
+  {{- fail "image is missing: set it to your Weir image, with a tag or digest" }}
+{{- end }}
+{{- if gt (len (include "weir.name" .)) 52 }}
+  {{- fail "the release name is too long for a StatefulSet: use at most 47 characters" }}
+{{- end }}
+{{- if has "--take-over" (default list .Values.args) }}
+  {{- fail "args has --take-over, with which restarted instances would fence each other forever: remove it" }}
+{{- end }}
+{{- if and .Values.prometheusRule.enabled (not .Values.serviceMonitor.enabled) }}
+  {{- fail "prometheusRule selects the targets of the ServiceMonitor: set serviceMonitor.enabled=true" }}
+{{- end }}
+{{- include "weir.checkPipeline" . }}
+{{- include "weir.checkStore" . }}
+{{- include "weir.checkMode" . }}
+{{- include "weir.checkEnv" . }}
+{{- include "weir.checkRunning" . }}
+{{- end }}
+
+{{- define "weir.checkPipeline" -}}
+{{- /* A ConfigMap holds UTF-8, and U+0085 becomes a space on its way there. */}}
+{{- range $name, $text := merge (dict "pipeline" .Values.pipeline) (default dict .Values.files) }}
+  {{- if regexMatch `[\x00\x7f-\x9f\x{fffd}]` $text }}
+    {{- fail (printf "%s is not UTF-8, or has a control character: convert the file, or escape the character" $name) }}
+  {{- end }}
+{{- end }}
+{{- with include "weir.setting" (list . "Error") }}
+  {{- fail "pipeline is not the text of a pipeline file: pass it with --set-file pipeline=FILE, and check it with weir validate" }}
+{{- end }}
+{{- if not (fromYaml .Values.pipeline) }}
+  {{- fail "pipeline is missing: pass it with --set-file pipeline=FILE" }}
+{{- end }}
+{{- end }}
+
+{{- define "weir.checkStore" -}}
+{{- if and .Values.store.url .Values.store.existingClaim }}
+  {{- fail "store.url conflicts with store.existingClaim: set one of them" }}
+{{- end }}
+{{- if not (include "weir.sharedStore" .) }}
+  {{- if ne .Values.mode "single" }}
+    {{- fail (printf "mode %s needs a checkpoint store that all pods share: set store.url to s3://BUCKET/PREFIX, or store.existingClaim to a ReadWriteMany claim" .Values.mode) }}
+  {{- end }}
+  {{- $store := include "weir.setting" (list . "checkpoint.store") }}
+  {{- if not (regexMatch "^$|/var/lib/weir}?/checkpoints$" $store) }}
+    {{- fail "checkpoint.store of the pipeline is not on the pod's volume: remove it, or set store.url or store.existingClaim" }}
+  {{- end }}
+{{- end }}
+{{- end }}
+
+{{- define "weir.checkMode" -}}
+{{- if and .Values.expect (ne .Values.mode "deployment") }}
+  {{- fail "expect applies only to mode deployment: remove it" }}
+{{- end }}
+{{- if eq .Values.mode "single" }}
+  {{- if gt (int .Values.replicas) 1 }}
+    {{- fail "mode single runs one instance: for several replicas, set mode to statefulset or deployment, with a shared store" }}
+  {{- end }}
+  {{- if hasKey (fromYaml .Values.pipeline) "cluster" }}
+    {{- fail "the pipeline has a cluster section: remove it, or set mode to statefulset or deployment" }}
+  {{- end }}
+{{- else }}
+  {{- if and (eq .Values.mode "statefulset") (lt (int .Values.replicas) 3) }}
+    {{- fail "mode statefulset needs at least 3 replicas to keep a majority while one restarts: raise replicas, or choose another mode" }}
+  {{- end }}
+  {{- if not (include "weir.setting" (list . "parallelism")) }}
+    {{- fail "a cluster needs the number of subtasks per instance: set parallelism in the pipeline" }}
+  {{- end }}
+  {{- range list "peers" "dns" "advertise" "ephemeral" "plaintext" "dir" }}
+    {{- if include "weir.setting" (list $ (print "cluster." .)) }}
+      {{- fail (printf "the chart forms the cluster: remove cluster.%s from the pipeline" .) }}
+    {{- end }}
+  {{- end }}
+{{- end }}
+{{- end }}
+
+{{- define "weir.checkEnv" -}}
+{{- $owned := list "WEIR__CHECKPOINT__STORE" }}
+{{- range include "weir.env" . | fromYamlArray }}{{ $owned = append $owned .name }}{{ end }}
+{{- $secrets := list }}
+{{- range list "kafka.sasl.password" "kafka.sasl.aws.secret_key" "kafka.sasl.aws.session_token" "checkpoint.s3.secret_key" "http.token" "schema_registry.password" "schema_registry.token" }}
+  {{- if not (regexMatch "^$|^\\$\\{\\w+:?\\}$" (include "weir.setting" (list $ .))) }}
+    {{- fail (printf "%s would be stored in a ConfigMap: use %s_file with secretFiles, or ${NAME} with env" . .) }}
+  {{- end }}
+  {{- $secrets = append $secrets (print "WEIR__" (replace "." "__" . | upper)) }}
+{{- end }}
+{{- range .Values.env }}
+  {{- if has .name $owned }}
+    {{- fail (printf "env has %s, which the chart sets: remove it" .name) }}
+  {{- end }}
+  {{- if and .value (has .name $secrets) }}
+    {{- fail (printf "env has the secret %s as a value: use valueFrom.secretKeyRef" .name) }}
+  {{- end }}
+{{- end }}
+{{- end }}
+
+{{/* Refuses changes that a rolling update cannot make. */}}
+{{- define "weir.checkRunning" -}}
+{{- $name := include "weir.name" . }}
+{{- with or (lookup "apps/v1" "StatefulSet" .Release.Namespace $name) (lookup "apps/v1" "Deployment" .Release.Namespace $name) }}
+  {{- $mode := dig "metadata" "labels" "weir/mode" $.Values.mode . }}
+  {{- if ne $mode $.Values.mode }}
+    {{- fail (printf "the release runs in mode %s, and old and new pods would fence each other: uninstall it first, and keep its checkpoint store" $mode) }}
+  {{- end }}
+  {{- if and (eq $mode "statefulset") (lt (int $.Values.replicas) (int .spec.replicas)) }}
+    {{- fail "the departed instances would keep their votes: first scale the StatefulSet down one pod at a time, and run weir cluster remove for each" }}
+  {{- end }}
+{{- end }}
+{{- end }}

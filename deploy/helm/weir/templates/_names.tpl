@@ -1,0 +1,47 @@
+{{/* Names, labels, and facts that follow from the values. */}}
+
+{{- define "weir.name" -}}
+{{ .Release.Name }}{{ if not (contains "weir" .Release.Name) }}-weir{{ end }}
+{{- end }}
+
+{{- define "weir.selector" -}}
+app.kubernetes.io/name: weir
+app.kubernetes.io/instance: {{ toJson .Release.Name }}
+{{- end }}
+
+{{- define "weir.labels" -}}
+{{ include "weir.selector" . }}
+app.kubernetes.io/managed-by: {{ .Release.Service }}
+{{- end }}
+
+{{/* The data of the pipeline's ConfigMap. JSON keeps each text on one line, so none can end the YAML. */}}
+{{- define "weir.files" -}}
+{{ set (deepCopy (default dict .Values.files)) "pipeline.yaml" .Values.pipeline | toJson }}
+{{- end }}
+
+{{- define "weir.checksum" -}}
+{{ include "weir.files" . | sha256sum }}
+{{- end }}
+
+{{- define "weir.configMap" -}}
+{{ include "weir.name" . }}-{{ include "weir.checksum" . | trunc 10 }}
+{{- end }}
+
+{{/* The value of a key of the pipeline, or nothing. The argument is (list $ "kafka.sasl.password"). */}}
+{{- define "weir.setting" -}}
+{{- $value := fromYaml (first .).Values.pipeline }}
+{{- range splitList "." (last .) }}
+  {{- if kindIs "map" $value }}{{ $value = get $value . }}{{ else }}{{ $value = "" }}{{ end }}
+{{- end }}
+{{- if $value }}{{ $value }}{{ end }}
+{{- end }}
+
+{{/* "true" if the checkpoint store does not depend on one pod's volume. */}}
+{{- define "weir.sharedStore" -}}
+{{- $inPipeline := hasPrefix "s3://" (include "weir.setting" (list . "checkpoint.store")) }}
+{{- if or .Values.store.url .Values.store.existingClaim $inPipeline }}true{{ end }}
+{{- end }}
+
+{{- define "weir.scheme" -}}
+{{ if include "weir.setting" (list . "http.tls.cert") }}https{{ else }}http{{ end }}
+{{- end }}

@@ -1,0 +1,11 @@
+{{- if and .Values.podDisruptionBudget.enabled (ne .Values.mode "single") }}
+apiVersion: policy/v1
+kind: PodDisruptionBudget
+metadata:
+  name: {{ include "weir.name" . }}
+  labels: {{- include "weir.labels" . | nindent 4 }}
+spec:
+  maxUnavailable: 1
+  selector:
+    matchLabels: {{- include "weir.selector" . | nindent 6 }}
+{{- end }}

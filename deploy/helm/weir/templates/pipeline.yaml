@@ -1,0 +1,26 @@
+{{- /*
+Each version of the pipeline has an immutable ConfigMap of its own, so a pod that restarts during a
+roll reads the file that it started with. An earlier version stays while a pod uses it.
+*/}}
+{{- $versions := dict (include "weir.configMap" .) (include "weir.files" .) }}
+{{- range $pod := get (lookup "v1" "Pod" .Release.Namespace "") "items" | default list }}
+  {{- range $pod.spec.volumes }}
+    {{- $used := dig "configMap" "name" "" . }}
+    {{- if and (regexMatch (printf "^%s-[0-9a-f]{10}$" (include "weir.name" $)) $used) (not (hasKey $versions $used)) }}
+      {{- $old := lookup "v1" "ConfigMap" $.Release.Namespace $used }}
+      {{- if eq (dig "metadata" "labels" "app.kubernetes.io/instance" "" $old) $.Release.Name }}
+        {{- $_ := set $versions $used (toJson $old.data) }}
+      {{- end }}
+    {{- end }}
+  {{- end }}
+{{- end }}
+{{- range $name, $files := $versions }}
+---
+apiVersion: v1
+kind: ConfigMap
+metadata:
+  name: {{ $name }}
+  labels: {{- include "weir.labels" $ | nindent 4 }}
+immutable: true
+data: {{ $files }}
+{{- end }}

@@ -1,0 +1,61 @@
+{{- if .Values.upgradeCheck.enabled }}
+{{- $name := print (include "weir.name" .) "-check" }}
+# Helm runs hooks before it changes the release, so the check needs its own copy of the pipeline.
+apiVersion: v1
+kind: ConfigMap
+metadata:
+  name: {{ $name }}
+  labels: {{- include "weir.labels" . | nindent 4 }}
+  annotations:
+    helm.sh/hook: pre-upgrade
+    helm.sh/hook-weight: "-1"
+    helm.sh/hook-delete-policy: before-hook-creation,hook-succeeded
+data: {{ include "weir.files" . }}
+---
+apiVersion: batch/v1
+kind: Job
+metadata:
+  name: {{ $name }}
+  labels: {{- include "weir.labels" . | nindent 4 }}
+  annotations:
+    helm.sh/hook: pre-upgrade
+    helm.sh/hook-delete-policy: before-hook-creation,hook-succeeded
+spec:
+  # Status 1 may pass, as when a broker restarts. An invalid or incompatible pipeline is final.
+  backoffLimit: 1
+  podFailurePolicy:
+    rules:
+      - {action: FailJob, onExitCodes: {operator: In, values: [2, 3]}}
+  activeDeadlineSeconds: {{ int .Values.upgradeCheck.timeoutSeconds }}
+  ttlSecondsAfterFinished: 86400
+  template:
+    metadata:
+      # The other name keeps the pod out of the Service and the PodDisruptionBudget.
+      labels: {{ merge (dict "app.kubernetes.io/name" "weir-check" "app.kubernetes.io/instance" .Release.Name) (default dict .Values.podLabels) | toJson }}
+      annotations: {{ default dict .Values.podAnnotations | toJson }}
+    spec:
+      {{- include "weir.podSettings" . | nindent 6 }}
+      restartPolicy: Never
+      {{- if and (eq .Values.mode "single") (or .Values.store.existingClaim (not (include "weir.sharedStore" .))) }}
+      # Two pods can share a ReadWriteOnce volume only on one node.
+      affinity:
+        podAffinity:
+          requiredDuringSchedulingIgnoredDuringExecution:
+            - topologyKey: kubernetes.io/hostname
+              labelSelector:
+                matchLabels: {{- include "weir.selector" . | nindent 18 }}
+      {{- else if get (default dict .Values.affinity) "nodeAffinity" }}
+      affinity: {{ pick .Values.affinity "nodeAffinity" | toJson }}
+      {{- end }}
+      containers:
+        - {{ include "weir.container" . | indent 10 | trim }}
+          args: [plan, /etc/weir/pipeline.yaml, --against, checkpoint]
+      volumes:
+        - {name: pipeline, configMap: {name: {{ $name }}}}
+        {{- if include "weir.sharedStore" . }}
+        - {name: data, emptyDir: {}}
+        {{- else }}
+        - {name: data, persistentVolumeClaim: {claimName: data-{{ include "weir.name" . }}-0}}
+        {{- end }}
+        {{- include "weir.volumes" . | nindent 8 }}
+{{- end }}

@@ -1,0 +1,93 @@
+# See docs/kubernetes.md. values.schema.json refuses unknown keys.
+
+# The image with its tag or digest. Required.
+image: ""
+imagePullPolicy: IfNotPresent
+# Each entry is {name: SECRET}.
+imagePullSecrets: []
+
+# The text of the pipeline file: --set-file pipeline=pipeline.yaml. Required.
+pipeline: ""
+# Text files beside the pipeline, by name: --set-file 'files.order\.avsc=order.avsc'.
+files: {}
+# Further flags of weir run, such as --from-savepoint=NAME.
+args: []
+
+# single:      one instance with a volume.
+# statefulset: a cluster of at least three instances, each with a volume.
+# deployment:  a cluster of ephemeral instances, which can be scaled freely.
+mode: single
+replicas: 1
+# cluster.expect in the mode deployment; 0 means replicas. Pods beyond the subtasks are spares.
+expect: 0
+
+# The checkpoint store. Either key overrides checkpoint.store of the pipeline.
+store:
+  # s3://BUCKET/PREFIX
+  url: ""
+  # A PersistentVolumeClaim. A cluster needs the access mode ReadWriteMany.
+  existingClaim: ""
+
+# Each pod's volume for working state. In the mode deployment, size limits an emptyDir.
+volume:
+  size: 10Gi
+  storageClass: ""
+
+# A Secret with tls.crt, tls.key and ca.crt for the connections between instances. If it is empty,
+# the chart generates a certificate that is valid for ten years, and keeps it across upgrades.
+peerTLSSecret: ""
+
+# As in a container. Refer to a variable in the pipeline with ${NAME}.
+env: []
+envFrom: []
+# Names of Secrets. Each key becomes the file /etc/weir-secrets/SECRET/KEY.
+secretFiles: []
+# An existing ServiceAccount, for example one with a cloud role for S3 or MSK.
+serviceAccountName: ""
+
+# memory.limit defaults to 90% of the memory limit.
+resources:
+  requests: {cpu: 500m, memory: 1Gi}
+  limits: {memory: 1Gi}
+
+# The chart sets shutdown_timeout to ten seconds less.
+terminationGracePeriodSeconds: 40
+
+podSecurityContext:
+  runAsNonRoot: true
+  runAsUser: 65532
+  runAsGroup: 65532
+  fsGroup: 65532
+  fsGroupChangePolicy: OnRootMismatch
+  seccompProfile: {type: RuntimeDefault}
+
+podLabels: {}
+podAnnotations: {}
+nodeSelector: {}
+tolerations: []
+affinity: {}
+priorityClassName: ""
+# The pods of a cluster are spread over the values of these node labels.
+spread:
+  topologyKeys: [kubernetes.io/hostname, topology.kubernetes.io/zone]
+  whenUnsatisfiable: ScheduleAnyway
+
+# Lets a node drain evict one instance of a cluster at a time.
+podDisruptionBudget:
+  enabled: true
+
+# Before an upgrade, a Job runs weir plan --against checkpoint with the new image and pipeline.
+upgradeCheck:
+  enabled: true
+  timeoutSeconds: 240
+
+# These two need the Prometheus operator. labels must match the selectors of your Prometheus.
+serviceMonitor:
+  enabled: false
+  labels: {}
+  interval: 15s
+  # For a pipeline with http.tls.
+  tlsConfig: {}
+prometheusRule:
+  enabled: false
+  labels: {}
