@@ -112,7 +112,10 @@ func (g goal) missing(s *admin.Status) string {
 	}
 	slices.Sort(others)
 	count := fmt.Sprintf("%d of %d instances have %s", len(all)-len(others), max(len(all), g.instances), g.release)
+	unable := slices.IndexFunc(all, func(m admin.Member) bool { return m.Unable && g.has(m) })
 	switch c := s.Checkpoints.Committed; {
+	case unable >= 0:
+		return fmt.Sprintf("%s; %s cannot run it: %s", count, all[unable].Instance, all[unable].LeftOut)
 	case len(others) > 0 && s.Revision != g.release.Revision:
 		return fmt.Sprintf("%s; the job runs %s; waiting for %s", count, checkpoint.Release{Revision: s.Revision}, strings.Join(others, ", "))
 	case len(others) > 0:

@@ -29,6 +29,8 @@ func TestWhatARollStillLacks(t *testing.T) {
 	restored.Checkpoints.Committed.Restored = true
 	recovering := clusterOf(1, "a/new/v2", "b/new/v2")
 	recovering.State, recovering.Instance = admin.Recovering, "a"
+	unable := clusterOf(1, "a/old/v1", "b/new/v2")
+	unable.Members[1].Unable, unable.Members[1].LeftOut = true, "a topic is missing"
 	g := goal{checkpoint.Release{Revision: "new"}, 2}
 	for want, s := range map[string]admin.Status{
 		"1 of 2 instances have revision new; the job runs revision old; waiting for a": clusterOf(1, "a/old/v1", "b/new/v1"),
@@ -37,6 +39,7 @@ func TestWhatARollStillLacks(t *testing.T) {
 		"1 of 2 instances have revision new; waiting for the others to connect":        clusterOf(1, "a/new/v2"),
 		"2 of 2 instances have revision new; waiting for a checkpoint":                 restored,
 		"2 of 2 instances have revision new; instance a is recovering":                 recovering,
+		"1 of 2 instances have revision new; b cannot run it: a topic is missing":      unable,
 		"": clusterOf(1, "a/new/v1", "b/new/v2"),
 	} {
 		if got := g.missing(&s); got != want {
