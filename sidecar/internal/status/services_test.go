@@ -1,4 +1,4 @@
-package status
+package status_test
 
 import (
 	"log/slog"
@@ -12,6 +12,7 @@ import (
 	"github.com/weirstream/weir/admin"
 	"github.com/weirstream/weir/internal/cli/render"
 	"github.com/weirstream/weir/internal/service"
+	"github.com/weirstream/weir/sidecar/internal/status"
 )
 
 func TestStatusShowsAConfigurationProblem(t *testing.T) {
@@ -26,11 +27,13 @@ func TestStatusShowsAConfigurationProblem(t *testing.T) {
 
 	show := func() string {
 		follower := admin.Status{Identity: admin.Identity{Instance: "weir-1"}}
-		AddService(&follower, "totals", &stats)
+		status.AddService(&follower, "totals", &stats)
 		job := admin.Status{Members: []admin.Member{{Instance: "weir-0"}, {Instance: "weir-1"}}}
 		job.AddShare(&follower)
 		var b strings.Builder
-		must(t, render.Status(&b, render.Screen{}, job, nil))
+		if err := render.Status(&b, render.Screen{}, job, nil); err != nil {
+			t.Fatal(err)
+		}
 		return b.String()
 	}
 	for _, want := range []string{
@@ -48,7 +51,7 @@ func TestStatusShowsAConfigurationProblem(t *testing.T) {
 
 func TestOutageLogIsRateLimited(t *testing.T) {
 	var text strings.Builder
-	log := NewOutageLog(slog.New(slog.NewTextHandler(&text, nil)))
+	log := status.NewOutageLog(slog.New(slog.NewTextHandler(&text, nil)))
 	now := time.Now()
 	observe := func(seconds int, down func(second int) bool) (warnings, recoveries int) {
 		text.Reset()
