@@ -3,6 +3,7 @@ package task
 import (
 	"errors"
 	"fmt"
+	"sync/atomic"
 	"time"
 
 	"github.com/weirstream/weir/barrier"
@@ -19,6 +20,7 @@ func New(o Options) (*Subtask, error) {
 		s.opts.Now = time.Now
 	}
 	s.stats.detail = &detail{Steps: make([]StepStats, len(o.Plan.Steps))}
+	s.probe.obstacles = make([]atomic.Int32, len(o.Plan.Chains))
 	s.reporter = newReporter(&s.opts)
 	s.activity.awoke = s.reporter.awoke
 	s.pause.untold, s.pause.replayed = o.Paused, s.reporter.replayed
@@ -103,6 +105,7 @@ func buildSteps(s *Subtask) error {
 
 func buildStep(s *Subtask, i int, st topology.Step) (err error) {
 	s.steps[i].name, s.steps[i].watermark = st.Name, record.NoTime
+	s.steps[i].probe, s.steps[i].index = &s.probe, i
 	s.stats.Steps[i].Watermark.Store(record.NoTime)
 	var sources []string
 	for _, source := range s.opts.Plan.Sources {

@@ -15,6 +15,8 @@ func (s *Subtask) reject(i int, r *record.Record, cause error) error {
 	if errors.As(cause, new(lateError)) {
 		s.stats.Steps[i].Late.Add(1)
 		rejection = st.Late(r.Source)
+	} else {
+		s.stats.Steps[i].Rejected.Add(1)
 	}
 	if st.Partial && rejection.Policy == topology.DeadLetter {
 		r = s.gate.behind(r.Source).Complete(r)

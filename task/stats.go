@@ -25,6 +25,8 @@ type detail struct {
 // StepStats describes one step in one subtask.
 type StepStats struct {
 	RecordsIn, RecordsOut atomic.Int64
+	// Rejected counts the records that went to on_error.
+	Rejected atomic.Int64
 	// Late counts the records that went to on_late.
 	Late atomic.Int64
 	// Watermark is the time up to which a timed step has emitted its results, or record.NoTime.

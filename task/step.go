@@ -13,6 +13,9 @@ import (
 type step struct {
 	name     string
 	operator topology.Operator
+	// probe is told the index of the step at each call.
+	probe *Probe
+	index int
 	// parted is the operator, where its results may be large.
 	parted topology.Parted
 	// timed is the operator, if it is given watermarks. watermark is the last one behind the step.
@@ -31,6 +34,7 @@ func (st *step) call(f func(topology.Operator) error) (err error) {
 			err = fmt.Errorf("%w %s: panic: %v\n%s", ErrOperator, st.name, p, debug.Stack())
 		}
 	}()
+	st.probe.enter(st.index)
 	if err = f(st.operator); err != nil {
 		err = fmt.Errorf("%w %s: %w", ErrOperator, st.name, err)
 	}

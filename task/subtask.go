@@ -39,6 +39,7 @@ type Subtask struct {
 	pause    pause
 	commands commands
 	stats    Stats
+	probe    Probe
 	// time is nil in a plan without watermarks.
 	time *watermarks
 	// gate is nil in a plan without gated steps.
@@ -132,7 +133,11 @@ func (s *Subtask) loop(ctx context.Context) error {
 		if err != nil {
 			return err
 		}
-		if worked && turn%flushTurns != 0 {
+		busy := worked && turn%flushTurns != 0
+		if !busy || s.probe.obstructed {
+			s.probe.noteObstacles(s)
+		}
+		if busy {
 			continue
 		}
 		s.opts.Sink.Flush()
@@ -143,6 +148,7 @@ func (s *Subtask) loop(ctx context.Context) error {
 		if worked || refilled {
 			continue
 		}
+		s.probe.enter(Sleeping)
 		s.time.sleep(s.opts.Waker, ctx.Done(), s.opts.Now)
 	}
 	return nil
@@ -229,6 +235,7 @@ func (s *Subtask) read() (bool, error) {
 	if !s.started || s.final || s.pause.lasts.Load() || s.keyed.full() || !s.chains[0].ready() || s.wouldQueue() || s.time.behind() {
 		return false, nil
 	}
+	s.probe.enter(Reading)
 	b := s.opts.Source.Poll()
 	if b == nil {
 		return false, nil
