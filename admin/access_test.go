@@ -32,8 +32,8 @@ func (anyState) LookupKeys(context.Context, string, []string) ([]byte, error) {
 func TestAccess(t *testing.T) {
 	const local, pod, right = "127.0.0.1:8470", "192.0.2.1:8470", "Bearer " + testToken
 	protected := []string{"DELETE " + jobPath, "DELETE " + instancesPath + "weir-2", "GET " + statePath + "count/a", "GET " + profilePath}
-	protected = append(protected, "POST "+statePath+"count")
-	open := []string{"GET /healthz", "GET /readyz", "GET /metrics", "GET " + jobPath, "GET " + clusterPath}
+	protected = append(protected, "POST "+statePath+"count", "GET /api/v1/dead-letters")
+	open := []string{"GET /", "GET /healthz", "GET /readyz", "GET /metrics", "GET " + jobPath, "GET " + clusterPath}
 	for _, c := range []struct {
 		name, token, from, to, host, site, authorization string
 		want                                             int

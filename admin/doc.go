@@ -8,9 +8,9 @@
 //
 // A job of several instances implements Group too: it shows the cluster that they form, and takes instances out of it.
 //
-// Probes, metrics and the status documents are open to every client. Reading keyed state, taking
-// profiles, stopping the job and removing an instance need Options.Token or, if the server has no
-// token, a local client. access.go has the rules.
+// The web page, probes, metrics and the status documents are open to every client. Reading keyed
+// state or dead letters, taking profiles, stopping the job and removing an instance need
+// Options.Token or, if the server has no token, a local client. access.go has the rules.
 //
 // The status has its version, SchemaVersion. Names in it are never changed or reused; new ones may be added.
 package admin

@@ -44,6 +44,8 @@ type Options struct {
 	State StateReader
 	// Savepoints lists the job's savepoints; nil leaves the route out.
 	Savepoints SavepointLister
+	// DeadLetters shows the latest dead letters. If it is nil, the list is empty.
+	DeadLetters DeadLetterReader
 	// Stop has the job end in order; nil where the instance can only speak for itself.
 	Stop func()
 	// Handover is nil while there is no job to hand over.
@@ -61,7 +63,7 @@ type Options struct {
 	Logger *slog.Logger
 }
 
-// Server answers /healthz, /readyz, /metrics, /api/v1/job, /api/v1/cluster and /api/v1/state.
+// Server serves the web page, /healthz, /readyz, /metrics and the routes below /api/v1.
 type Server struct {
 	opts     Options
 	listener net.Listener
@@ -154,6 +156,7 @@ func (s *Server) handler() http.Handler {
 	if s.opts.Savepoints != nil {
 		mux.HandleFunc("GET "+savepointsPath, s.savepoints())
 	}
+	s.pageRoutes(mux)
 	mux.Handle("GET /metrics", s.opts.Metrics.handler(s.opts.Job))
 	return closeByDefault(mux)
 }
@@ -188,6 +191,7 @@ func (s *Server) write(w http.ResponseWriter, kind string, text []byte) {
 func (s *Server) writeStatus(w http.ResponseWriter, status int, kind string, text []byte) {
 	w.Header().Set("Content-Type", kind)
 	w.Header().Set("Cache-Control", "no-store")
+	w.Header().Set("X-Content-Type-Options", "nosniff")
 	if status == http.StatusUnauthorized {
 		w.Header().Set("WWW-Authenticate", `Bearer realm="weir"`)
 	}

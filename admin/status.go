@@ -78,6 +78,12 @@ type Status struct {
 	// Services are the operators and sinks that call a service.
 	Services []Service `json:"services,omitempty"`
 
+	// Graph is the pipeline, and Loads tell how hard its nodes work.
+	Graph *Graph `json:"graph,omitempty"`
+	Loads []Load `json:"loads,omitempty"`
+	// Diagnosis names what holds the job back. The server fills it in.
+	Diagnosis *Diagnosis `json:"diagnosis,omitempty"`
+
 	// Deliveries are the partitions of the sinks that deliver.
 	Deliveries []Delivery `json:"deliveries,omitempty"`
 
@@ -199,6 +205,9 @@ func (s *Status) AddShare(of *Status) {
 	for _, o := range of.Operators {
 		s.AddOperator(o)
 	}
+	for _, l := range of.Loads {
+		s.AddLoad(l)
+	}
 	for _, c := range of.Clocks {
 		s.AddClock(c)
 	}
@@ -237,6 +246,9 @@ func (s *Status) ByClockHere(now time.Time) {
 	for i := range s.Checkpoints.InProgress {
 		moments = append(moments, &s.Checkpoints.InProgress[i].Since)
 	}
+	for i := range s.Checkpoints.History {
+		moments = append(moments, &s.Checkpoints.History[i].Time)
+	}
 	for i := range s.Transactions {
 		moments = append(moments, &s.Transactions[i].Since)
 	}
@@ -257,6 +269,9 @@ func (s *Status) Within(job *Status) Status {
 	all.Sources = slices.Clone(job.Sources) // which derive completes
 	all.Identity, all.Started, all.Incidents, all.Store, all.Peers = s.Identity, s.Started, s.Incidents, s.Store, s.Peers
 	all.Memory, all.Tracing = s.Memory, s.Tracing
+	if all.Graph == nil { // a coordinator of an earlier release passes neither on
+		all.Graph, all.Loads = s.Graph, s.Loads
+	}
 	all.addWarnings(s.Warnings)
 	if s.State != Running {
 		all.State, all.Reason = s.State, s.Reason
@@ -270,6 +285,8 @@ type Checkpoints struct {
 	Committed *Committed `json:"committed,omitempty"`
 	// InProgress are those between trigger and commit, oldest first.
 	InProgress []InProgress `json:"in_progress"`
+	// History has the latest checkpoints that the coordinator's process has committed, oldest first.
+	History []PastCheckpoint `json:"history,omitempty"`
 	// MaxInFlight is the number in progress at which the next barrier waits for a commit.
 	MaxInFlight int `json:"max_in_flight,omitempty"`
 	// IntervalSeconds is the time between two triggers.
@@ -380,6 +397,8 @@ type Subtask struct {
 	// Dropped and DeadLetters are records that an operator could not process, by what became of them.
 	Dropped     int64 `json:"dropped"`
 	DeadLetters int64 `json:"dead_letters"`
+	// Busy is the share of the last seconds in which the subtask worked, from 0 to 1.
+	Busy float64 `json:"busy,omitempty"`
 	// Prefetch holds what was fetched and not processed, Produce what was processed and not acknowledged.
 	Prefetch Buffer `json:"prefetch"`
 	Produce  Buffer `json:"produce"`
@@ -434,6 +453,8 @@ func (s *Status) derive(now time.Time) {
 		p.Lag = max(0, p.HighWatermark-p.Position)
 	}
 	s.deriveTime()
+	spreadBackpressure(s)
+	s.Diagnosis = diagnose(s)
 	s.Checkpoints.InProgress, s.Transactions = some(s.Checkpoints.InProgress), some(s.Transactions)
 	s.Sources, s.Outputs, s.Subtasks = some(s.Sources), some(s.Outputs), some(s.Subtasks)
 	s.Channels, s.States, s.Failures = some(s.Channels), some(s.States), some(s.Failures)

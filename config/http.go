@@ -16,7 +16,7 @@ import (
 // HTTP configures the server for probes, metrics and the API, and the commands that call it.
 type HTTP struct {
 	Listen string  `key:"listen" default:"127.0.0.1:8470" flag:"http-listen" doc:"Address of probes, metrics and the API, host:port; off disables the server."`
-	Token  string  `key:"token" secret:"true" doc:"Bearer token that every client must send to read keyed state, take profiles, stop the job or remove an instance; 16 to 1024 ASCII characters without spaces. Without it these routes accept only requests from 127.0.0.1 or ::1 to a loopback address. Probes, metrics and status never need it."`
+	Token  string  `key:"token" secret:"true" doc:"Bearer token that every client must send to read keyed state or dead letters, take profiles, stop the job or remove an instance; 16 to 1024 ASCII characters without spaces. Without it these routes accept only requests from 127.0.0.1 or ::1 to a loopback address. Probes, metrics and status never need it."`
 	TLS    HTTPTLS `key:"tls"`
 }
 

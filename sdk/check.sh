@@ -41,9 +41,9 @@ check_python() {
 check_typescript() {
 	node_tools
 	ln -s "$node/node_modules" node_modules
-	for project in sdk/typescript sdk/typescript/test; do node_modules/.bin/tsc -p "$project"; done
+	for project in sdk/typescript sdk/typescript/test admin/internal/page; do node_modules/.bin/tsc -p "$project"; done
 	mv sdk/eslint.config.js .
-	node_modules/.bin/eslint sdk/typescript examples/carts
+	node_modules/.bin/eslint sdk/typescript examples/carts admin/internal/page
 	node --test --test-reporter=dot sdk/typescript/test/dist/*.test.js
 }
 
@@ -85,7 +85,7 @@ trap 'rm -rf "$work"' EXIT
 for part; do
 	echo "== sdk: $part"
 	mkdir "$work/$part"
-	tar -C "$root" -c --exclude=dist --exclude=node_modules package.json LICENSE sdk deploy/compose examples internal/cli/starters tests/bench/counters tests/registry |
+	tar -C "$root" -c --exclude=dist --exclude=node_modules package.json LICENSE sdk admin/internal/page deploy/compose examples internal/cli/starters tests/bench/counters tests/registry |
 		tar -C "$work/$part" -x
 	cd "$work/$part"
 	"check_$part"

@@ -8,4 +8,6 @@ export default defineConfig(
   ts.configs.recommendedTypeChecked,
   { languageOptions: { parserOptions: { projectService: true } } },
   { rules: { eqeqeq: "error" } },
+  // tsc checks the web page's names against the types of the DOM.
+  { files: ["admin/internal/page/**"], rules: { "no-undef": "off" } },
 );

@@ -55,7 +55,7 @@ func (a *attempt) build() (err error) {
 	s := a.settings
 	a.cursors = deliver.NewCursors(a.Base.Cursors)
 	a.checkpoints = newCheckpoints(a)
-	a.spans = spans.NewCheckpoints(s.Tracer, a.Number, observer{a.metrics})
+	a.spans = spans.NewCheckpoints(s.Tracer, a.Number, observer{a.metrics, a.status})
 	a.coordinator, err = coordinator.New(coordinator.Options{
 		Core: barrier.CoordinatorOptions{
 			Attempt: a.Number, Subtasks: a.Plan.Subtasks, Next: a.Base.Checkpoint + 1,

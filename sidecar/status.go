@@ -9,9 +9,11 @@ import (
 	"github.com/weirstream/weir/record"
 	"github.com/weirstream/weir/sidecar/coordinator"
 	"github.com/weirstream/weir/sidecar/internal/failure"
+	"github.com/weirstream/weir/sidecar/internal/load"
 	"github.com/weirstream/weir/sidecar/internal/plans"
 	"github.com/weirstream/weir/sidecar/internal/process"
 	"github.com/weirstream/weir/sidecar/internal/settings"
+	"github.com/weirstream/weir/sidecar/internal/status"
 	"github.com/weirstream/weir/txsink"
 )
 
@@ -43,6 +45,7 @@ func (j *Job) Own() admin.Status {
 			Job: j.settings.Job, Instance: j.settings.Instance, Version: j.settings.Version, Guarantee: guarantee(j.settings),
 		},
 		Revision: j.revision, Started: j.started, Warnings: append(j.settings.Graph.SchemaProblems(), j.settings.Graph.UnseenFields()...),
+		Graph: load.Describe(j.settings.Graph),
 	}
 	if j.settings.ExactlyOnce() {
 		s.TransactionTimeoutSeconds = j.settings.Timeouts.Transaction.Seconds()
@@ -121,11 +124,15 @@ func (a *attempt) fillCheckpoints(s *admin.Status, c coordinator.Status) {
 	}
 }
 
-// observer passes phases on to the metrics.
-type observer struct{ metrics *admin.Metrics }
+// observer passes phases on to the metrics and to the history of checkpoints.
+type observer struct {
+	metrics *admin.Metrics
+	status  *status.Tracker
+}
 
 // Phase implements coordinator.Observer.
-func (o observer) Phase(_ record.CheckpointID, phase string, took time.Duration) {
+func (o observer) Phase(n record.CheckpointID, phase string, took time.Duration) {
+	o.status.NotePhase(n, admin.Phase(phase), took)
 	o.metrics.Phase(admin.Phase(phase), took)
 }
 

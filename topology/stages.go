@@ -70,6 +70,9 @@ func (o *OperatorNode) inputs() []string {
 	return slices.Concat(o.From, o.sides[verb.Right].from)
 }
 
+// Inputs returns the streams that the operator reads: From, and then the right side of a join.
+func (o *OperatorNode) Inputs() []string { return slices.Clone(o.inputs()) }
+
 // usesWatermarks reports whether the operator of the verb is given watermarks.
 func (o *OperatorNode) usesWatermarks() bool {
 	return o.compiled.Async || o.Keyed && o.compiled.Time != verb.InOrder

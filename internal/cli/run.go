@@ -19,6 +19,7 @@ import (
 	"github.com/weirstream/weir/admin"
 	"github.com/weirstream/weir/config"
 	"github.com/weirstream/weir/internal/certs"
+	"github.com/weirstream/weir/internal/dlq"
 	"github.com/weirstream/weir/internal/subscription"
 	"github.com/weirstream/weir/sidecar"
 	"github.com/weirstream/weir/topology"
@@ -159,6 +160,7 @@ func supervise(ctx context.Context, c *config.Config, job *sidecar.Job, stop *st
 // served returns the options with which the HTTP server shows and controls a job.
 func served(c *config.Config, job *sidecar.Job) admin.Options {
 	o := admin.Options{Job: job, State: job, Handover: job, Savepoints: job, Metrics: job.Metrics()}
+	o.DeadLetters = dlq.NewRecent(sidecar.Connection(c), c.Graph)
 	if c.Cluster.Enabled {
 		o.Group = job
 	} else {
@@ -177,7 +179,7 @@ func listen(ctx context.Context, c *config.Config, o admin.Options, logger *slog
 		}
 	}
 	if server, err = admin.Listen(ctx, o); err == nil {
-		logger.Info("health, metrics and status", "address", server.URL())
+		logger.Info("serving the web page, probes, metrics and status", "address", server.URL())
 	}
 	return server, err
 }

@@ -55,7 +55,7 @@ var leaves = map[string][]string{
 	"internal/memstate":     {"record"},
 	"internal/offline":      {"record", "topology", "task", "exchange", "internal/memstate"},
 	"internal/scan":         {"record", "internal/kafka"},
-	"internal/dlq":          {"record", "topology", "internal/kafka", "internal/scan"},
+	"internal/dlq":          {"admin", "record", "topology", "internal/kafka", "internal/scan"},
 	"internal/tail":         {"record", "topology", "internal/scan", "internal/schema"},
 	"internal/scaffold":     {"topology", "config", "internal/scan", "internal/schema", "internal/tail"},
 	"internal/pipelinetest": {"record", "topology", "config", "task", "internal/offline", "internal/trialschema"},

@@ -14,6 +14,7 @@ import (
 
 	"github.com/weirstream/weir/admin"
 	"github.com/weirstream/weir/internal/kafka"
+	"github.com/weirstream/weir/internal/printable"
 )
 
 // Status writes a picture of a job for a person. before, if not nil, is an earlier picture: with it there are rates.
@@ -24,6 +25,9 @@ func Status(w io.Writer, sc Screen, s admin.Status, before *admin.Status) error 
 	}
 	line("job", "%s, %s, instance %s, weir %s", s.Job, cmp.Or(s.Guarantee, "no guarantee given"), s.Instance, s.Version)
 	line("state", "%s%s, up %s %s", sc.Paint(stateColor(s.State), string(s.State)), attemptText(s), age(s, s.Started), because(s))
+	if d := s.Diagnosis; d != nil && d.Level != admin.Healthy && s.State == admin.Running {
+		line("diagnosis", "%s %s", sc.Paint(Yellow, printable.Text(d.Text)), d.Advice)
+	}
 	if s.Revision != "" {
 		line("revision", "%s", s.Revision)
 	}

@@ -41,6 +41,7 @@ type Tracker struct {
 	retries  admin.Retries
 	risks    risks
 	warnings warnings
+	history  history
 	// unaligned counts the unaligned checkpoints that this instance has coordinated. inFlightBytes is
 	// the size of the in-flight records of the last checkpoint.
 	unaligned, inFlightBytes atomic.Int64
@@ -240,6 +241,7 @@ func (t *Tracker) Fill(s *admin.Status) (coordinates bool) {
 	t.retries.Fill(s)
 	s.Checkpoints.Unaligned, s.Checkpoints.InFlightBytes = t.unaligned.Load(), t.inFlightBytes.Load()
 	t.risks.fill(s)
+	s.Checkpoints.History = t.history.list()
 	return coordinated != nil
 }
 

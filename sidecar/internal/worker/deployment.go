@@ -22,6 +22,7 @@ import (
 	"github.com/weirstream/weir/sidecar/internal/deliver"
 	"github.com/weirstream/weir/sidecar/internal/failure"
 	"github.com/weirstream/weir/sidecar/internal/inputs"
+	"github.com/weirstream/weir/sidecar/internal/load"
 	"github.com/weirstream/weir/sidecar/internal/plans"
 	"github.com/weirstream/weir/sidecar/internal/settings"
 	"github.com/weirstream/weir/task"
@@ -58,6 +59,8 @@ type Deployment struct {
 	identities identities
 	// deliveries reads the topics of the sinks that deliver.
 	deliveries *deliver.Group
+	// meter is nil until Run has started.
+	meter atomic.Pointer[load.Meter]
 	// triggered is the last checkpoint whose barrier was injected, or 0.
 	triggered atomic.Int64
 }
@@ -313,6 +316,7 @@ func (dep *Deployment) Run(ctx context.Context) error {
 		dep.logOutages(ctx)
 		return nil
 	})
+	g.Go(func() error { return dep.runMeter(ctx) })
 	if dep.env.Settings.Bounded {
 		g.Go(func() error { return dep.announceEnd(ctx) })
 	}

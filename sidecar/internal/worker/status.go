@@ -24,6 +24,9 @@ func (dep *Deployment) Fill(to *admin.Status) {
 	dep.fillSubtasks(to)
 	dep.fillOperators(to, partitions)
 	dep.fillServices(to)
+	if meter := dep.meter.Load(); meter != nil {
+		meter.Fill(to)
+	}
 	dep.states.fill(to)
 	dep.deliveries.Fill(to)
 }

@@ -1,0 +1,124 @@
+// The parts of the HTTP API that the page reads. Package admin documents the fields.
+declare namespace Weir {
+  interface Status {
+    time: string;
+    job: string;
+    instance: string;
+    version: string;
+    revision?: string;
+    guarantee?: string;
+    state: string;
+    attempt: number;
+    started: string;
+    diagnosis: Diagnosis;
+    graph?: Graph;
+    loads?: Load[];
+    checkpoints: Checkpoints;
+    members?: Member[];
+    sources: Partition[];
+    subtasks: { subtask: number; busy?: number; dropped: number; dead_letters: number }[];
+    states: { operator: string; entries: number; bytes: number }[];
+    operators?: Step[];
+    clocks?: Clock[];
+    services?: Service[];
+    deliveries?: { sink: string; partition: number; lag: number; error?: string }[];
+    warnings?: string[];
+    failures: { time: string; attempt: number; cause: string; error: string }[];
+    last_retry?: { time: string; code: string; error: string };
+    store: { failing_since?: string; error?: string };
+    memory: { bytes: number; limit_bytes?: number };
+  }
+
+  interface Diagnosis { level: "ok" | "warning" | "error"; text: string; advice?: string; node?: string }
+
+  interface Graph { nodes: Node[]; edges: Edge[] }
+
+  interface Node {
+    id: string;
+    name: string;
+    kind: "source" | "operator" | "sink" | "dead_letters";
+    verb?: string;
+    keyed?: boolean;
+    topic?: string;
+    table?: boolean;
+  }
+
+  interface Edge { from: string; to: string; kind: "records" | "errors" | "late"; branch?: string }
+
+  interface Load {
+    node: string;
+    subtasks: number;
+    records_in: number;
+    records_out: number;
+    in_per_second: number;
+    out_per_second: number;
+    rejected?: number;
+    late?: number;
+    busy: number;
+    backpressured: number;
+    service_wait?: number;
+    kafka_wait?: number;
+    state_wait?: number;
+  }
+
+  interface Checkpoints {
+    committed?: { id: number; age_seconds: number };
+    in_progress: { id: number; phase: string; since: string; acknowledged: number[] }[];
+    history?: Checkpoint[];
+    interval_seconds?: number;
+  }
+
+  interface Checkpoint {
+    id: number;
+    attempt: number;
+    time: string;
+    barrier_seconds: number;
+    manifest_seconds: number;
+    commit_seconds: number;
+    total_seconds: number;
+  }
+
+  interface Member {
+    instance: string;
+    address?: string;
+    role: string;
+    subtasks: number[];
+    partitions?: Record<string, number[]>;
+    key_groups?: number;
+    revision?: string;
+    version?: string;
+    left_out?: string;
+  }
+
+  interface Partition { source: string; topic: string; partition: number; position: number; high_watermark: number; lag: number }
+
+  interface Watermark { state: "none" | "beginning" | "time" | "end"; time?: string }
+
+  interface Step { operator: string; watermark?: Watermark; buffered_bytes?: number; wait?: { text: string } }
+
+  interface Clock { source: string; watermark?: Watermark; time?: object; advice?: string }
+
+  interface Service {
+    operator: string;
+    calls: number;
+    retries: number;
+    latency: { sum_seconds: number; max_seconds: number };
+    outages?: { instance: string; error: string }[];
+  }
+
+  interface Savepoint { name: string; checkpoint: number; created?: string; bytes: number; scheduled: boolean; damaged?: string }
+
+  interface Excerpt { text: string; base64?: boolean; bytes: number; truncated?: boolean }
+
+  interface DeadLetter {
+    position: string;
+    origin?: string;
+    timestamp?: string;
+    operator: string;
+    error: string;
+    key: Excerpt | null;
+    value: Excerpt | null;
+  }
+
+  interface Access { allowed: boolean; reason?: string }
+}

@@ -1,0 +1,72 @@
+// Shows which job this is, its state and the diagnosis, and whether the instance answers.
+import { html, show } from "./dom.js";
+import { clock, duration, secondsBetween } from "./format.js";
+
+/** How long the page says that the instance has restarted. */
+const restartNoticeSeconds = 30;
+
+const signs = { ok: "✓", warning: "!", error: "✕" };
+
+/** @type {Weir.Status | undefined} */
+let last;
+/** The start of a process that replaced another while the page was open. */
+let restarted = "";
+/** The subject of the last announcement to screen readers. */
+let announced = "";
+
+/** @param {Weir.Status} s */
+export function showHeader(s) {
+  if (last && last.instance === s.instance && last.started !== s.started) restarted = s.started;
+  last = s;
+  document.title = `${s.diagnosis.level === "ok" ? "" : "⚠ "}${s.job} · Weir`;
+  show("job", s.job);
+  showIdentity(s, s.state);
+  showDiagnosis(s.diagnosis, s.state);
+  show("notices", ...notices(s).map((text) => html("p", { class: "notice" }, text)));
+  document.body.classList.remove("stale");
+}
+
+/** @param {string | undefined} answer is the error of a proxy, if one answered. */
+export function showUnreachable(answer) {
+  if (last) showIdentity(last, "unreachable");
+  showDiagnosis({
+    level: "error",
+    text: `The instance is unreachable${answer ? ` (${answer})` : ""}.`,
+    advice: `${last ? `The figures are from ${clock(last.time)}. ` : ""}The page keeps trying.`,
+  }, "unreachable");
+  document.body.classList.add("stale");
+}
+
+/** @param {Weir.Status} s @param {string} state */
+function showIdentity(s, state) {
+  const level = { running: "ok", failed: "error", unreachable: "error" }[state] ?? "warning";
+  const facts = [
+    s.guarantee?.replaceAll("_", " "), s.attempt > 0 && `attempt ${s.attempt}`, s.instance,
+    `up ${duration(secondsBetween(s.started, s.time))}`,
+  ];
+  show("identity", html("span", { id: "state", class: `badge ${level}` }, state), html("span", { class: "muted" }, facts.filter(Boolean).join(" · ")));
+}
+
+/** @param {Weir.Diagnosis} d @param {string} state */
+function showDiagnosis(d, state) {
+  show("diagnosis", html("p", { class: `diagnosis ${d.node ? "error" : d.level}` },
+    html("span", { class: "sign", "aria-hidden": "true" }, signs[d.level]),
+    html("span", {}, html("strong", {}, d.text), " ", d.advice)));
+  // The figures in the text change every second, which is too often to read aloud.
+  const subject = [state, d.level, d.node].join();
+  if (subject !== announced) show("announcement", d.text);
+  announced = subject;
+}
+
+/** @param {Weir.Status} s */
+function notices(s) {
+  const all = [];
+  if (restarted === s.started && secondsBetween(restarted, s.time) < restartNoticeSeconds) {
+    all.push(`The instance restarted at ${clock(restarted)}. Its counters start again from zero.`);
+  }
+  const measured = s.loads?.[0]?.subtasks ?? 0;
+  if (s.members && s.state === "running" && measured < s.subtasks.length) {
+    all.push(`Rates cover ${measured} of ${s.subtasks.length} subtasks. Instances of an earlier release do not report theirs.`);
+  }
+  return all;
+}

@@ -1,0 +1,63 @@
+// Shows the counts of rejected records and, with access, the latest dead letters.
+import { changes, session } from "./access.js";
+import * as api from "./api.js";
+import { html, note, show, table } from "./dom.js";
+import { bytes, count, dateTime, exact, sum, unknown } from "./format.js";
+
+/** Each request makes the instance read from Kafka, so the page asks only while there is news. */
+const pauseMillis = 5000;
+
+/** @type {Weir.Status | undefined} */
+let last;
+/** The process, attempt and count of dead letters that were seen last. */
+let seen = "";
+/** The list is final once it was read after the commit of this checkpoint. */
+let settledAt = 0;
+let [wanted, due] = [true, 0];
+
+/** @param {Weir.Status} s */
+export function showLetters(s) {
+  last = s;
+  const [dead, dropped] = [sum(s.subtasks.map((t) => t.dead_letters)), sum(s.subtasks.map((t) => t.dropped))];
+  show("rejected", `In this attempt: ${count(dead, "dead letter")}, ${exact(dropped)} dropped`);
+  const committed = s.checkpoints.committed?.id ?? 0;
+  const now = [s.started, s.attempt, dead].join();
+  if (now !== seen) [seen, wanted, settledAt] = [now, true, dead && committed + s.checkpoints.in_progress.length + 1];
+  if (!s.graph?.nodes.some((n) => n.kind === "dead_letters")) show("letters", note("The pipeline has no dead-letter topic."));
+  else if (!session.allowed) show("letters", note("Locked."));
+  else if (wanted && performance.now() >= due) void load(committed < settledAt);
+}
+
+/** @param {boolean} again */
+async function load(again) {
+  [wanted, due] = [again, Infinity];
+  try {
+    const letters = await api.deadLetters(session.token);
+    if (session.allowed) showList(letters);
+  } catch (error) {
+    wanted = true;
+    if (error instanceof api.Refusal) show("letters", note(error.message));
+  }
+  due = performance.now() + pauseMillis;
+}
+
+/** @param {Weir.DeadLetter[]} letters */
+function showList(letters) {
+  const rows = letters.map((l) => [
+    html("span", {}, l.timestamp ? dateTime(l.timestamp) : unknown, html("span", { class: "muted line" }, l.origin ?? l.position)),
+    l.operator, l.error, excerpt(l.key), excerpt(l.value),
+  ]);
+  show("letters", rows.length > 0 ? table(["Record", "Step", "Error|data", "Key|data", "Value|data"], rows) : note("No committed dead letters."));
+}
+
+/** @param {Weir.Excerpt | null} e */
+function excerpt(e) {
+  if (!e) return html("span", { class: "muted" }, "null");
+  const remarks = [e.base64 && "base64", e.truncated && `start of ${bytes(e.bytes)}`].filter(Boolean).join(", ");
+  return html("span", {}, e.text, remarks && html("span", { class: "muted line" }, remarks));
+}
+
+changes.addEventListener("change", () => {
+  [wanted, due] = [true, 0];
+  if (last) showLetters(last);
+});

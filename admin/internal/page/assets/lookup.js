@@ -1,0 +1,46 @@
+// Looks up the state of one key in the last committed checkpoint.
+import { changes, session } from "./access.js";
+import * as api from "./api.js";
+import { byId, html, note, show } from "./dom.js";
+import { clipped, dateTime, indented } from "./format.js";
+
+const maxCharacters = 200_000;
+
+const operator = byId("lookup-operator", HTMLSelectElement);
+const key = byId("lookup-key", HTMLInputElement);
+
+/** Counts the lookups, so that a slow answer does not replace a later one. */
+let lookups = 0;
+
+/** @param {Weir.Status} s */
+export function showLookup(s) {
+  if (!s.graph) return;
+  const names = s.graph.nodes.filter((n) => n.keyed || n.table).map((n) => n.name);
+  show("lookup-operator", ...names.map((name) => html("option", { value: name }, name)));
+}
+
+async function lookUp() {
+  if (!session.allowed) return note("Locked.");
+  try {
+    // The key goes into the body, so it reaches no access log.
+    const text = await api.request(`state/${encodeURIComponent(operator.value)}`, { token: session.token, body: JSON.stringify({ keys: [key.value] }) });
+    const { checkpoint, taken, entries } = /** @type {{checkpoint: number, taken: string, entries: unknown[]}} */ (api.parse(text));
+    const where = `checkpoint ${checkpoint} of ${dateTime(taken)}`;
+    if (!entries[0]) return note(`The key has no state in ${where}.`);
+    const entry = text.slice(text.indexOf("[", text.indexOf('"entries":')) + 1, text.lastIndexOf("]"));
+    return html("div", {}, note(`From ${where}:`), html("pre", { class: "data scrolls tall", tabindex: 0, role: "region", "aria-label": "State" }, clipped(indented(entry.slice(0, maxCharacters + 1)), maxCharacters)));
+  } catch (error) {
+    return note(`The lookup failed: ${api.explain(error)}`);
+  }
+}
+
+byId("lookup-form", HTMLFormElement).addEventListener("submit", (event) => {
+  event.preventDefault();
+  const mine = ++lookups;
+  void lookUp().then((result) => mine === lookups && show("lookup-result", result));
+});
+
+changes.addEventListener("change", () => {
+  lookups++;
+  show("lookup-result");
+});

@@ -1,0 +1,50 @@
+// Polls the status and passes it to the views.
+import * as access from "./access.js";
+import * as api from "./api.js";
+import { showCheckpoints } from "./checkpoints.js";
+import { byId } from "./dom.js";
+import { showErrors } from "./errors.js";
+import { showFigures } from "./figures.js";
+import { showHeader, showUnreachable } from "./header.js";
+import { showInstances } from "./instances.js";
+import { showLag } from "./lag.js";
+import { showLetters } from "./letters.js";
+import { showLookup } from "./lookup.js";
+import { showPipeline } from "./pipeline.js";
+import { showSavepoints } from "./savepoints.js";
+
+const pollMillis = 1000;
+const views = [
+  showHeader, showFigures, showPipeline, showLag, showCheckpoints, showInstances, showErrors, showSavepoints,
+  access.checkAccess, showLetters, showLookup,
+];
+
+let paused = false;
+
+async function refresh() {
+  let status;
+  try {
+    status = await api.status();
+  } catch (error) {
+    if (!paused) showUnreachable(error instanceof api.Refusal ? error.message : undefined);
+    return;
+  }
+  if (!paused) for (const view of views) view(status);
+}
+
+async function poll() {
+  try {
+    if (!paused && !document.hidden) await refresh();
+  } finally {
+    setTimeout(() => void poll(), pollMillis);
+  }
+}
+
+const pause = byId("pause", HTMLButtonElement);
+pause.addEventListener("click", () => {
+  paused = !paused;
+  pause.textContent = paused ? "Resume" : "Pause";
+  pause.classList.toggle("active", paused);
+});
+
+void poll();

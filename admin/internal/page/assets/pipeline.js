@@ -1,0 +1,102 @@
+// Shows the graph and the details of the selected node, and handles selection.
+import { byId, html, note, show } from "./dom.js";
+import { bytes, count, dateTime, duration, exact, percent, sum } from "./format.js";
+import { drawGraph } from "./graph.js";
+import { kindOf, lagOf, loadOf, owns, watermarkOf } from "./node.js";
+
+const container = byId("graph", HTMLElement);
+
+/** @type {Weir.Status | undefined} */
+let last;
+/** The ID of the node that the user has selected. Without one, the details are of the bottleneck. */
+let selected = "";
+
+/** @param {Weir.Status} s */
+export function showPipeline(s) {
+  const newBottleneck = s.diagnosis.node !== last?.diagnosis.node;
+  last = s;
+  show("graph", s.graph ? drawGraph(s, s.graph, container.clientWidth, selected) : note("The pipeline is not loaded yet."));
+  const node = s.graph?.nodes.find((n) => n.id === (selected || s.diagnosis.node));
+  show("node", node && details(s, node));
+  if (newBottleneck && !container.contains(document.activeElement)) revealBottleneck();
+}
+
+/** Scrolls a wide graph sideways to the bottleneck. The page itself does not move. */
+function revealBottleneck() {
+  const [node, frame] = [container.querySelector(".bottleneck")?.getBoundingClientRect(), container.getBoundingClientRect()];
+  if (node && (node.left < frame.left || node.right > frame.right)) container.scrollLeft += node.left - frame.left - frame.width / 2;
+}
+
+/** @param {Weir.Status} s @param {Weir.Node} n */
+function details(s, n) {
+  const facts = [...loadFacts(s, n), ...stateFacts(s, n), ...serviceFacts(s, n)].filter(([, value]) => value);
+  const wait = s.operators?.find((o) => owns(n, o.operator) && o.wait)?.wait?.text;
+  return html("div", { class: "details" },
+    html("h3", {}, n.name, " ", html("span", { class: "muted" }, kindOf(n))),
+    html("dl", {}, ...facts.map(([name, value]) => html("div", {}, html("dt", {}, name), html("dd", {}, value || "")))),
+    wait && html("p", { class: "muted" }, wait));
+}
+
+/** A fact without a value is left out. @typedef {[string, string | false | 0 | undefined]} Fact */
+
+/** @param {Weir.Status} s @param {Weir.Node} n @returns {Fact[]} */
+function loadFacts(s, n) {
+  const l = loadOf(s, n);
+  if (!l) return [["Topic", n.topic]];
+  return [
+    ["Topic", n.topic],
+    ["Records in", n.kind === "operator" && exact(l.records_in)],
+    ["Records out", exact(l.records_out)],
+    ["Lag", n.kind === "source" && exact(lagOf(s, n))],
+    ["Rejected", l.rejected && exact(l.rejected)],
+    ["Late", l.late && exact(l.late)],
+    ["Busy", percent(l.busy)],
+    ["Backpressured", percent(l.backpressured)],
+    ["Waits for service", l.service_wait && percent(l.service_wait)],
+    ["Waits for Kafka", l.kafka_wait && percent(l.kafka_wait)],
+    ["Waits for state", l.state_wait && percent(l.state_wait)],
+  ];
+}
+
+/** @param {Weir.Status} s @param {Weir.Node} n @returns {Fact[]} */
+function stateFacts(s, n) {
+  const states = s.states.filter((state) => owns(n, state.operator));
+  const buffered = sum((s.operators ?? []).filter((o) => owns(n, o.operator)).map((o) => o.buffered_bytes ?? 0));
+  const watermark = watermarkOf(s, n)?.time;
+  return [
+    ["Watermark", watermark && dateTime(watermark)],
+    ["State in memory", states.length > 0 && bytes(sum(states.map((state) => state.bytes)))],
+    ["Buffered", buffered && bytes(buffered)],
+  ];
+}
+
+/** @param {Weir.Status} s @param {Weir.Node} n @returns {Fact[]} */
+function serviceFacts(s, n) {
+  const service = s.services?.find(({ operator }) => operator === (n.kind === "sink" ? `${n.name}.deliver` : n.id));
+  if (!service) return [];
+  const undelivered = sum((s.deliveries ?? []).filter((d) => d.sink === n.name).map((d) => d.lag));
+  return [
+    ["Calls", `${exact(service.calls)}, ${exact(service.retries)} retried`],
+    ["Call latency", service.calls && `${duration(service.latency.sum_seconds / service.calls)} mean, ${duration(service.latency.max_seconds)} max`],
+    ["Not delivered", n.kind === "sink" && count(undelivered, "offset")],
+  ];
+}
+
+/** @param {string} id */
+function select(id) {
+  selected = id === selected ? "" : id;
+  if (last) showPipeline(last);
+}
+
+/** @param {Event} event */
+const nodeAt = ({ target }) => (target instanceof Element && target.closest("[data-node]")?.getAttribute("data-node")) || "";
+
+container.addEventListener("click", (event) => select(nodeAt(event)));
+container.addEventListener("keydown", (event) => {
+  if (event.key === "Escape") select("");
+  if ((event.key === "Enter" || event.key === " ") && nodeAt(event)) {
+    event.preventDefault();
+    select(nodeAt(event));
+  }
+});
+addEventListener("resize", () => last && showPipeline(last));

@@ -1,0 +1,80 @@
+package admin
+
+import (
+	"context"
+	"net/http"
+	"time"
+
+	"github.com/weirstream/weir/admin/internal/page"
+)
+
+// deadLettersTimeout is shorter than the time to write the answer.
+const deadLettersTimeout = 15 * time.Second
+
+// DeadLetterReader is what the server asks for dead letters. Any goroutine may call it.
+type DeadLetterReader interface {
+	// Latest returns a bounded list of the job's latest committed dead letters, newest first.
+	Latest(ctx context.Context) ([]DeadLetter, error)
+}
+
+// DeadLetter is a record of a dead-letter topic. Its error, key and value are users' data, so it is
+// never part of the Status.
+type DeadLetter struct {
+	// Position is that of the dead letter, as TOPIC/PARTITION/OFFSET. Origin is that of the input
+	// record, if a single one was the cause.
+	Position string `json:"position"`
+	Origin   string `json:"origin,omitempty"`
+	// Timestamp is that of the record, and not the time of the failure.
+	Timestamp time.Time `json:"timestamp,omitzero"`
+	Operator  string    `json:"operator"`
+	Error     string    `json:"error"`
+	// Key and Value are nil if the record has none.
+	Key   *Excerpt `json:"key"`
+	Value *Excerpt `json:"value"`
+}
+
+// Excerpt is the beginning of a key or a value.
+type Excerpt struct {
+	// Text is in base64 if Base64 is true, which it is for bytes that are not UTF-8.
+	Text   string `json:"text"`
+	Base64 bool   `json:"base64,omitempty"`
+	// Bytes is the whole size. Truncated is true if Text has only a part.
+	Bytes     int  `json:"bytes"`
+	Truncated bool `json:"truncated,omitempty"`
+}
+
+// pageRoutes adds the web page and the routes that exist for it.
+func (s *Server) pageRoutes(mux *http.ServeMux) {
+	page.Register(mux)
+	mux.HandleFunc("GET /api/v1/access", s.access)
+	mux.HandleFunc("GET /api/v1/dead-letters", s.deadLetters)
+}
+
+// access tells whether the request could use a restricted route, so that the page can ask for the
+// token before it is refused.
+func (s *Server) access(w http.ResponseWriter, r *http.Request) {
+	refusal := s.authorize(r, "this request")
+	doc := struct {
+		Allowed bool   `json:"allowed"`
+		Reason  Reason `json:"reason,omitempty"`
+	}{Allowed: refusal == nil}
+	if refusal != nil {
+		doc.Reason = refusal.Reason
+	}
+	s.answer(w, doc, nil)
+}
+
+func (s *Server) deadLetters(w http.ResponseWriter, r *http.Request) {
+	if refusal := s.authorize(r, "reading dead letters"); refusal != nil {
+		s.answer(w, nil, refusal)
+		return
+	}
+	var list []DeadLetter
+	var err error
+	if s.opts.DeadLetters != nil {
+		ctx, cancel := context.WithTimeout(r.Context(), deadLettersTimeout)
+		defer cancel()
+		list, err = s.opts.DeadLetters.Latest(ctx)
+	}
+	s.answer(w, map[string][]DeadLetter{"dead_letters": some(list)}, err)
+}

@@ -1,0 +1,174 @@
+package load
+
+import (
+	"context"
+	"math"
+	"slices"
+	"sync"
+	"time"
+
+	"github.com/weirstream/weir/admin"
+	"github.com/weirstream/weir/task"
+	"github.com/weirstream/weir/topology"
+)
+
+const (
+	// sampleInterval divides no usual checkpoint interval, so samples fall into all its phases.
+	sampleInterval = 97 * time.Millisecond
+	// A window is the current period and those before it, about five seconds in all.
+	periodSamples, windowPeriods = 10, 5
+	// leastSamples keeps a few samples at the start from showing as a large share.
+	leastSamples = 2 * periodSamples
+)
+
+// Probe is what a Meter reads of a task.Probe.
+type Probe interface {
+	Activity() int
+	Obstacle(chain int) task.Obstacle
+}
+
+// Subtask is a subtask of this instance.
+type Subtask struct {
+	Index int
+	Steps []task.StepStats
+	Probe Probe
+}
+
+// Traffic counts the records that an instance has read, by source, and written, by topic.
+type Traffic struct{ Read, Written map[string]int64 }
+
+// Meter measures the load of the nodes in the subtasks of one instance. Any goroutine may call Fill.
+type Meter struct {
+	nodes    []node
+	plan     *topology.Plan
+	subtasks []Subtask
+	traffic  func() Traffic
+
+	mu      sync.Mutex // guards periods
+	periods []*period
+}
+
+// period holds consecutive samples, and the counters at its start.
+type period struct {
+	start   time.Time
+	counts  []counts
+	samples int
+	// tallies has an element for each subtask.
+	tallies []tally
+}
+
+// counts are the records of one node.
+type counts struct{ in, out, rejected, late int64 }
+
+// NewMeter returns a meter whose window starts now.
+func NewMeter(g *topology.Graph, plan *topology.Plan, subtasks []Subtask, traffic func() Traffic) *Meter {
+	m := &Meter{nodes: nodesOf(Describe(g), plan), plan: plan, subtasks: subtasks, traffic: traffic}
+	m.beginPeriod()
+	return m
+}
+
+// Run takes samples until ctx ends.
+func (m *Meter) Run(ctx context.Context) {
+	tick := time.NewTicker(sampleInterval)
+	defer tick.Stop()
+	for {
+		select {
+		case <-ctx.Done():
+			return
+		case <-tick.C:
+		}
+		if m.sample() == periodSamples {
+			m.beginPeriod()
+		}
+	}
+}
+
+// sample adds a sample to the current period, and returns their number.
+func (m *Meter) sample() int {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	p := m.periods[len(m.periods)-1]
+	for i, s := range m.subtasks {
+		p.tallies[i].sample(s.Probe)
+	}
+	p.samples++
+	return p.samples
+}
+
+func (m *Meter) beginPeriod() {
+	p := &period{start: time.Now(), counts: m.count()}
+	for range m.subtasks {
+		p.tallies = append(p.tallies, newTally(m.plan))
+	}
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	m.periods = append(m.periods[max(0, len(m.periods)-windowPeriods):], p)
+}
+
+// count reads the counters of each node.
+func (m *Meter) count() []counts {
+	traffic, all := m.traffic(), make([]counts, len(m.nodes))
+	for i := range m.nodes {
+		n, c := &m.nodes[i], &all[i]
+		if n.Kind == admin.SourceNode {
+			c.in, c.out = traffic.Read[n.Name], traffic.Read[n.Name]
+		} else if n.writes() {
+			c.in, c.out = traffic.Written[n.Topic], traffic.Written[n.Topic]
+		}
+		for _, s := range m.subtasks {
+			c.add(n, s.Steps)
+		}
+	}
+	return all
+}
+
+func (c *counts) add(n *node, steps []task.StepStats) {
+	if n.Kind == admin.OperatorNode {
+		c.in, c.out = c.in+steps[n.in].RecordsIn.Load(), c.out+steps[n.out].RecordsOut.Load()
+	}
+	for _, i := range n.steps {
+		c.rejected, c.late = c.rejected+steps[i].Rejected.Load(), c.late+steps[i].Late.Load()
+	}
+}
+
+// window returns the sum of the periods.
+func (m *Meter) window() period {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	sum := period{start: m.periods[0].start, counts: m.periods[0].counts}
+	for range m.subtasks {
+		sum.tallies = append(sum.tallies, newTally(m.plan))
+	}
+	for _, p := range m.periods {
+		sum.samples += p.samples
+		for i := range p.tallies {
+			sum.tallies[i].add(p.tallies[i])
+		}
+	}
+	return sum
+}
+
+// Fill adds the load of each node to s, and sets Busy in its subtasks.
+func (m *Meter) Fill(s *admin.Status) {
+	w := m.window()
+	seconds := max(time.Since(w.start).Seconds(), sampleInterval.Seconds())
+	rate := func(records int64) float64 { return math.Round(float64(records)/seconds*100) / 100 }
+	share := func(samples int) float64 {
+		return math.Round(float64(samples)/float64(max(w.samples, leastSamples))*100) / 100
+	}
+	for i, c := range m.count() {
+		n := &m.nodes[i]
+		s.AddLoad(admin.Load{
+			Node: n.ID, RecordsIn: c.in, RecordsOut: c.out, Rejected: c.rejected, Late: c.late,
+			InPerSecond: rate(c.in - w.counts[i].in), OutPerSecond: rate(c.out - w.counts[i].out),
+		})
+		for _, t := range w.tallies {
+			s.AddLoad(t.load(n, share))
+		}
+	}
+	for i, subtask := range m.subtasks {
+		if at := slices.IndexFunc(s.Subtasks, func(t admin.Subtask) bool { return t.Subtask == subtask.Index }); at >= 0 {
+			s.Subtasks[at].Busy = share(w.tallies[i].busy())
+		}
+	}
+}

@@ -1,0 +1,81 @@
+package load
+
+import (
+	"github.com/weirstream/weir/admin"
+	"github.com/weirstream/weir/task"
+	"github.com/weirstream/weir/topology"
+)
+
+// tally counts the samples of one subtask.
+type tally struct {
+	reading int
+	// steps counts the samples that found each step at work, and chains the obstacles of each chain.
+	steps  []int
+	chains [][task.PendingCalls + 1]int
+}
+
+func newTally(plan *topology.Plan) tally {
+	return tally{steps: make([]int, len(plan.Steps)), chains: make([][task.PendingCalls + 1]int, len(plan.Chains))}
+}
+
+func (t *tally) sample(p Probe) {
+	if activity := p.Activity(); activity == task.Reading {
+		t.reading++
+	} else if activity != task.Sleeping {
+		t.steps[activity]++
+	}
+	for chain := range t.chains {
+		t.chains[chain][p.Obstacle(chain)]++
+	}
+}
+
+func (t *tally) add(other tally) {
+	t.reading += other.reading
+	for i, n := range other.steps {
+		t.steps[i] += n
+	}
+	for chain, obstacles := range other.chains {
+		for o, n := range obstacles {
+			t.chains[chain][o] += n
+		}
+	}
+}
+
+func (t *tally) busy() int {
+	busy := t.reading
+	for _, n := range t.steps {
+		busy += n
+	}
+	return busy
+}
+
+// load returns the shares of a node in this subtask. All sources share the time of reading, and all
+// sinks share one buffer, so each is given the whole of it.
+func (t *tally) load(n *node, share func(samples int) float64) admin.Load {
+	l, busy := admin.Load{Node: n.ID, Subtasks: 1}, 0
+	for _, step := range n.steps {
+		busy += t.steps[step]
+	}
+	if n.Kind == admin.SourceNode {
+		busy += t.reading
+	}
+	l.Busy = share(busy)
+	if n.writes() {
+		for _, obstacles := range t.chains {
+			l.KafkaWait = max(l.KafkaWait, share(obstacles[task.FullSink]))
+		}
+	}
+	for _, chain := range n.chains {
+		obstacles := t.chains[chain]
+		if n.Kind != admin.SourceNode || chain == 0 {
+			l.Backpressured = share(obstacles[task.FullSink] + obstacles[task.FullChannel])
+		}
+		if n.Keyed || n.Table {
+			l.StateWait = max(l.StateWait, share(obstacles[task.StalledState]))
+		}
+	}
+	if n.calls > 0 {
+		l.ServiceWait = share(t.chains[n.calls][task.PendingCalls])
+	}
+	return l
+}
