@@ -109,6 +109,12 @@ compose-test: ## deploy/compose under kills and an upgrade, as local processes; 
 release-test: ## builds this platform's archive, deb and image, and runs the demo from them; checks the unit and the workflows
 	$(GO) test -count=1 -v -timeout 20m -tags deploy ./tests/release
 
+.PHONY: web-test
+web-test: export CGO_ENABLED := 0
+web-test: export GOFLAGS := $(GOFLAGS) -trimpath -vet=off
+web-test: ## the web page in Chromium, against running jobs; SCREENSHOTS=/ABSOLUTE/DIR keeps pictures
+	$(GO) test -count=1 -timeout 15m -tags deploy ./tests/web
+
 # GORELEASER has options for goreleaser, and DIST must be the directory that its configuration names.
 DIST := dist
 .PHONY: dist release
