@@ -312,6 +312,19 @@ func TestAFailureIsShownAndRetried(t *testing.T) {
 	})
 }
 
+func TestAnUnmountedCheckpointStoreIsNotCreated(t *testing.T) {
+	withJob(t, hourly(1), func(t *testing.T, j *job) {
+		j.commit()
+		dir := j.settings.Checkpoint.Store.Dir
+		j.must(errors.Join(os.RemoveAll(dir), os.Mkdir(dir, 0o755)))
+		status, _ := j.coordinate()
+		pass(time.Minute)
+		if entries, err := os.ReadDir(dir); err != nil || len(entries) > 0 || status().Failures == 0 {
+			t.Errorf("the mount point has %v, %v; status %+v", entries, err, status())
+		}
+	})
+}
+
 func TestADeletedCheckpointIsReplacedByALaterOne(t *testing.T) {
 	withJob(t, hourly(1), func(t *testing.T, j *job) {
 		j.must(os.Remove(filepath.Join(j.settings.Checkpoint.Store.Dir, j.commit().Location)))

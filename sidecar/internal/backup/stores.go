@@ -19,7 +19,7 @@ type stores struct {
 // open opens the stores that are not open yet.
 func (s *stores) open(ctx context.Context, set *settings.Settings) (err error) {
 	if s.source == nil {
-		if s.source, err = s.catalog(ctx, set, set.Checkpoint.Store); err != nil {
+		if s.source, err = s.checkpoints(ctx, set); err != nil {
 			return fmt.Errorf("checkpoint.store: %w", err)
 		}
 	}
@@ -33,6 +33,20 @@ func (s *stores) open(ctx context.Context, set *settings.Settings) (err error) {
 	return nil
 }
 
+// checkpoints opens the checkpoint store. It creates no directory: on an unmounted volume, that would
+// let the job write checkpoints below the mount point.
+func (s *stores) checkpoints(ctx context.Context, set *settings.Settings) (*checkpoint.Catalog, error) {
+	if set.Checkpoint.Store.S3 != nil {
+		return s.catalog(ctx, set, set.Checkpoint.Store)
+	}
+	store, err := checkpoint.OpenDir(set.Checkpoint.Store.Dir)
+	if err != nil {
+		return nil, err
+	}
+	return checkpoint.NewCatalog(store, set.Job)
+}
+
+// catalog opens a store for writing, and creates its directory.
 func (s *stores) catalog(ctx context.Context, set *settings.Settings, l checkpoint.Location) (*checkpoint.Catalog, error) {
 	ctx, cancel := context.WithTimeout(ctx, set.Timeouts.Start)
 	defer cancel()
