@@ -9,6 +9,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/weirstream/weir/admin"
 	"github.com/weirstream/weir/checkpoint"
 	"github.com/weirstream/weir/sidecar"
 	"github.com/weirstream/weir/statestore"
@@ -115,5 +116,33 @@ func TestAScheduledSavepointStartsAJobWithoutRepeatedResults(t *testing.T) {
 	b.check()
 	if _, err := sidecar.CreateSavepoint(t.Context(), b.settings, "scheduled-20000101T000000Z", nil); !errors.Is(err, sidecar.ErrReservedName) {
 		t.Errorf("a reserved name: %v", err)
+	}
+}
+
+func TestTheNextCoordinatorContinuesTheSchedule(t *testing.T) {
+	t.Parallel()
+	g := newEnsemble(t, kafkatest.Fake(t).Endpoint, 3, 3)
+	for _, m := range g.members {
+		m.settings.Savepoints = sidecar.SavepointSchedule{Every: time.Hour, Keep: 3}
+	}
+	g.startAll()
+	// newest waits until the instance shows a savepoint. A worker shows that of its coordinator.
+	newest := func(m *instance) (name string) {
+		g.e.Until("a scheduled savepoint in the status", func(context.Context) error {
+			schedule := m.job.Status().SavepointSchedule
+			if name = schedule.Newest; name == "" {
+				return fmt.Errorf("schedule %+v", schedule)
+			}
+			return nil
+		})
+		return name
+	}
+	first := newest(g.role(admin.RoleWorker))
+	g.role(admin.RoleCoordinator).crash()
+	g.produce(100)
+	g.awaitCopies()
+	second := newest(g.role(admin.RoleCoordinator))
+	if names, err := g.catalog().Savepoints(t.Context()); err != nil || len(names) != 1 || second != first {
+		t.Errorf("%s was followed by %s; the store has %v, %v", first, second, names, err)
 	}
 }
