@@ -52,7 +52,7 @@ func (s readiness) lacks(job *admin.Status) string {
 		return unfitReason(s.revision, s.check.Error)
 	case own.LeftOut != "" && s.check.Result == admin.CheckPending:
 		return strings.TrimSuffix("it checks whether its revision can take over the job: "+s.check.Error, ": ")
-	case own.Role == admin.RoleSpare && own.LeftOut == "" && s.joinAtOnce && workers(job) < s.enough:
+	case own.Role == admin.RoleSpare && own.LeftOut == "" && s.joinAtOnce && workers(job) < min(s.enough, subtasks(job)):
 		return "it is connected and waits for a rebalance"
 	case own.Role != admin.RoleSpare && int64(s.attempt) != job.Attempt:
 		return fmt.Sprintf("it is in attempt %d, and the job is in attempt %d", s.attempt, job.Attempt)
@@ -70,6 +70,15 @@ func workers(job *admin.Status) (n int) {
 		if m.Role != admin.RoleSpare {
 			n++
 		}
+	}
+	return n
+}
+
+// subtasks counts the subtasks of the job. They follow the coordinator's cluster.expect and
+// parallelism, which differ from this instance's during a roll that changes them.
+func subtasks(job *admin.Status) (n int) {
+	for _, m := range job.Members {
+		n += len(m.Subtasks)
 	}
 	return n
 }

@@ -39,6 +39,9 @@ func TestStanding(t *testing.T) {
 		"a spare beyond the expected instances": {func(s *readiness, j *admin.Status) {
 			s.joinAtOnce, s.enough, j.Members[1].Role = true, 1, admin.RoleSpare
 		}, ""},
+		"a spare that expects more instances than the job has subtasks": {func(s *readiness, j *admin.Status) {
+			s.joinAtOnce, j.Members[0].Subtasks, j.Members[1].Role = true, []int{0}, admin.RoleSpare
+		}, ""},
 		"another revision, unchecked": {otherRevision(admin.CheckPending), "it checks whether"},
 		"another revision, unfit":     {otherRevision(admin.CheckFailed), "cannot take over the job: the cause"},
 		"another revision, fit":       {otherRevision(admin.CheckPassed), ""},
@@ -53,7 +56,7 @@ func TestStanding(t *testing.T) {
 			s.raft.State.Attempt = 7
 			job := admin.Status{
 				Attempt: 7, Checkpoints: admin.Checkpoints{Committed: &admin.Committed{Time: now.Add(-time.Second)}},
-				Members: []admin.Member{{Instance: "a", Role: admin.RoleCoordinator}, {Instance: "b", Role: admin.RoleWorker, Since: now.Add(-time.Minute)}},
+				Members: []admin.Member{{Instance: "a", Role: admin.RoleCoordinator, Subtasks: []int{0, 1}}, {Instance: "b", Role: admin.RoleWorker, Since: now.Add(-time.Minute)}},
 			}
 			c.change(&s, &job)
 			if got := s.lacks(&job); (c.want == "") != (got == "") || !strings.Contains(got, c.want) {
