@@ -89,6 +89,8 @@ func (k *kubelet) spawn(name string, run func() error) {
 	k.running.Go(func() {
 		if err := run(); err != nil && k.t.Context().Err() == nil {
 			k.t.Errorf("%s: %v", name, err)
+		} else if err != nil && k.t.Failed() {
+			k.t.Logf("%s: %v", name, err) // for example the answer of a probe that never passed
 		}
 	})
 }

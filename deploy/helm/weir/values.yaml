@@ -18,7 +18,8 @@ args: []
 # deployment:  a cluster of ephemeral instances, which can be scaled freely.
 mode: single
 replicas: 1
-# cluster.expect in the mode deployment; 0 means replicas. Pods beyond the subtasks are spares.
+# cluster.expect in the mode deployment; 0 means replicas, so that scaling rolls all pods.
+# Pods beyond expect times parallelism are spares.
 expect: 0
 
 # The checkpoint store. Either key overrides checkpoint.store of the pipeline.
