@@ -3,7 +3,9 @@
 package compose
 
 import (
+	"cmp"
 	"encoding/json"
+	"errors"
 	"fmt"
 	"net/http"
 	"slices"
@@ -75,7 +77,7 @@ func (s *stack) killMember(role admin.Role) {
 		status, err := s.working(members)
 		i := slices.IndexFunc(status.Members, func(m admin.Member) bool { return m.Role == role })
 		if err != nil || i < 0 {
-			return fmt.Errorf("found no %s: %w", role, err)
+			return cmp.Or(err, fmt.Errorf("the job has no %s", role))
 		}
 		victim = status.Members[i].Instance
 		return nil
@@ -94,7 +96,7 @@ func (s *stack) killService() {
 		if slices.ContainsFunc(status.Services, func(service admin.Service) bool { return len(service.Outages) > 0 }) {
 			return nil
 		}
-		return fmt.Errorf("weir-1 reports no outage of its service: %w", err)
+		return cmp.Or(err, errors.New("weir-1 reports no outage of its service"))
 	})
 	must(s.t, s.Up("service-1"))
 	s.awaitProgress(members)

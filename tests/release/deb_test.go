@@ -26,9 +26,10 @@ func testDeb(t *testing.T, dist string) {
 	for _, script := range []string{"postinst", "prerm", "postrm"} {
 		run(t, "sh", "-n", filepath.Join(control, script))
 	}
-	binary := filepath.Join(root, "usr/bin/weir")
-	testUnit(t, string(read(t, filepath.Join(root, "lib/systemd/system/weir@.service"))), root)
-	runDemo(t, binary)
+	runDemo(t, filepath.Join(root, "usr/bin/weir"))
+	t.Run("unit", func(t *testing.T) {
+		testUnit(t, string(read(t, filepath.Join(root, "lib/systemd/system/weir@.service"))), root)
+	})
 }
 
 // testUnit checks the unit against systemd, and against the binary below root.
@@ -49,8 +50,8 @@ func testUnit(t *testing.T, unit, root string) {
 	if final, success := setting("RestartPreventExitStatus"), setting("SuccessExitStatus"); final != "2 3" || success != "4" {
 		t.Errorf("the unit does not restart after %q, and takes %q for success", final, success)
 	}
-	help := run(t, start[0], "config", testrun.File("examples/page-views/pipeline.yaml"))
-	shutdown, err := time.ParseDuration(regexp.MustCompile(`shutdown_timeout\W+(\w+)|$`).FindStringSubmatch(help)[1])
+	defaults := run(t, start[0], "config", testrun.File("examples/page-views/pipeline.yaml"))
+	shutdown, err := time.ParseDuration(regexp.MustCompile(`shutdown_timeout\W+(\w+)|$`).FindStringSubmatch(defaults)[1])
 	must(t, err)
 	if stop, err := time.ParseDuration(setting("TimeoutStopSec") + "s"); err != nil || stop <= shutdown {
 		t.Errorf("TimeoutStopSec is %v, expected more than shutdown_timeout, %v: %v", stop, shutdown, err)

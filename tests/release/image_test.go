@@ -4,6 +4,7 @@ package release
 
 import (
 	"archive/tar"
+	"cmp"
 	"crypto/x509"
 	"encoding/json"
 	"errors"
@@ -86,9 +87,7 @@ func compareConfiguration(t *testing.T, image manifest, stage *dockerfile.Stage)
 func compareFiles(t *testing.T, files map[string]*tar.Header, stage *dockerfile.Stage) {
 	want := map[string]string{"/tmp": "0:0", "/var/lib/weir/checkpoints": stage.User, "/var/lib/weir/own": stage.User}
 	for _, c := range stage.Copies {
-		if want[c.Target] = c.Owner; c.Owner == "" {
-			want[c.Target] = "0:0"
-		}
+		want[c.Target] = cmp.Or(c.Owner, "0:0")
 	}
 	delete(want, "/")
 	for name, owner := range want {
