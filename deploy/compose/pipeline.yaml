@@ -17,13 +17,19 @@ state:
 http:
   listen: 0.0.0.0:8470
 
-parallelism: 2
+parallelism: 1
 
 cluster:
   listen: 0.0.0.0:8471
   dir: /var/lib/weir/own/raft
   peers: ["weir-0:8471", "weir-1:8471", "weir-2:8471"]
   plaintext: true # the network is private; anywhere else, set cluster.tls
+  # All containers share one machine. With the defaults, a busy machine causes needless elections.
+  heartbeat_timeout: 3s
+  election_timeout: 3s
+  lease_timeout: 3s
+  member_timeout: 5s
+  service_timeout: 5s
 
 sources:
   views:

@@ -5,7 +5,6 @@ package compose
 import (
 	"cmp"
 	"encoding/json"
-	"errors"
 	"fmt"
 	"net/http"
 	"slices"
@@ -60,7 +59,7 @@ func (s *stack) start() {
 		s.published[name] = ports.Free(s.t)
 		s.Set(fmt.Sprint("PORT_", i), strings.TrimPrefix(s.published[name], "127.0.0.1:"))
 	}
-	s.Set("RATE", "300")
+	s.Set("RATE", "100")
 	s.Set("PIPELINE", "")
 	s.Set("SAVEPOINT", "")
 	must(s.t, s.Up())
@@ -89,15 +88,10 @@ func (s *stack) killMember(role admin.Role) {
 	s.awaitProgress(members)
 }
 
+// killService keeps a service down until its member has given its subtasks to the others.
 func (s *stack) killService() {
 	must(s.t, s.Kill("service-1"))
-	await(s.t, func() error {
-		status, err := s.status("weir-1")
-		if slices.ContainsFunc(status.Services, func(service admin.Service) bool { return len(service.Outages) > 0 }) {
-			return nil
-		}
-		return cmp.Or(err, errors.New("weir-1 reports no outage of its service"))
-	})
+	s.awaitProgress([]string{"weir-0", "weir-2"})
 	must(s.t, s.Up("service-1"))
 	s.awaitProgress(members)
 }
@@ -112,9 +106,7 @@ func (s *stack) terminateService() {
 func (s *stack) upgrade() {
 	must(s.t, s.Stop(members...))
 	for _, name := range members {
-		now, err := s.State(name)
-		must(s.t, err)
-		s.t.Logf("%s: %+v", name, now)
+		must(s.t, expect(s, name, state{State: exited})) // status 0: the last checkpoint is committed
 	}
 	s.run("savepoint", "create", pipeline, "before-v2")
 	s.Set("PIPELINE", "pipeline-v2.yaml")
@@ -180,27 +172,32 @@ func (s *stack) working(want []string) (admin.Status, error) {
 	last := status.Checkpoints.Committed
 	if status.State != admin.Running || !slices.Equal(have, want) || last == nil || last.Restored ||
 		len(status.Services) != 1 || len(status.Services[0].Outages) > 0 {
-		return status, fmt.Errorf("the job is %s (%s) on %v, expected commits on %v", status.State, status.Reason, have, want)
+		return status, fmt.Errorf("the job is %s (%s) on %v with the checkpoint %+v, expected new commits on %v",
+			status.State, status.Reason, have, last, want)
 	}
 	return status, nil
 }
 
-// awaitProgress waits until the given members have called their services and committed again.
+// awaitProgress waits until the given members have called their services, and have committed a
+// checkpoint that began after those calls.
 func (s *stack) awaitProgress(want []string) {
 	s.t.Helper()
-	var first admin.Status
+	var attempt, events, target int64
 	await(s.t, func() error {
 		now, err := s.working(want)
 		if err != nil {
 			return err
 		}
-		if first.Services == nil || first.Attempt != now.Attempt {
-			first = now
+		committed := now.Checkpoints.Committed.ID
+		switch {
+		case now.Attempt != attempt:
+			attempt, events, target = now.Attempt, now.Services[0].Events, 0
+		case target == 0 && now.Services[0].Events > events:
+			target = committed + int64(len(now.Checkpoints.InProgress)) + 1
+		case target > 0 && committed >= target:
+			return nil
 		}
-		if now.Checkpoints.Committed.ID <= first.Checkpoints.Committed.ID || now.Services[0].Events <= first.Services[0].Events {
-			return fmt.Errorf("no progress since checkpoint %d", first.Checkpoints.Committed.ID)
-		}
-		return nil
+		return fmt.Errorf("attempt %d makes no progress after checkpoint %d", attempt, committed)
 	})
 }
 
