@@ -61,6 +61,7 @@ type Deployment struct {
 	deliveries *deliver.Group
 	// meter is nil until Run has started.
 	meter atomic.Pointer[load.Meter]
+	ends  logEnds
 	// triggered is the last checkpoint whose barrier was injected, or 0.
 	triggered atomic.Int64
 }
@@ -317,6 +318,7 @@ func (dep *Deployment) Run(ctx context.Context) error {
 		return nil
 	})
 	g.Go(func() error { return dep.runMeter(ctx) })
+	g.Go(func() error { return dep.watchLogEnds(ctx) })
 	if dep.env.Settings.Bounded {
 		g.Go(func() error { return dep.announceEnd(ctx) })
 	}

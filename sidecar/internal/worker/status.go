@@ -12,8 +12,8 @@ func (dep *Deployment) Fill(to *admin.Status) {
 	partitions := dep.consumer.Status()
 	for _, p := range partitions {
 		to.Sources = append(to.Sources, admin.SourcePartition{
-			Source: p.Source, Topic: p.Topic, Partition: p.Partition, Position: p.Fetched, HighWatermark: p.HighWatermark,
-			Records: p.Records, Bytes: p.Bytes,
+			Source: p.Source, Topic: p.Topic, Partition: p.Partition, Position: p.Fetched,
+			HighWatermark: dep.ends.atLeast(p.Topic, p.Partition, p.HighWatermark), Records: p.Records, Bytes: p.Bytes,
 		})
 	}
 	for i, o := range dep.plan.Outputs {

@@ -1,0 +1,67 @@
+package worker
+
+import (
+	"context"
+	"slices"
+	"sync/atomic"
+	"time"
+
+	"github.com/weirstream/weir/internal/kafka"
+	"github.com/weirstream/weir/internal/sleep"
+)
+
+const (
+	// logEndsInterval is the time between two requests for the ends of the input under backpressure.
+	logEndsInterval = 2 * time.Second
+	// logEndsTimeout is long, because a request that times out cuts a shared connection.
+	logEndsTimeout = time.Minute
+)
+
+// logEnds holds the high watermarks of the input while fetching is paused. The consumer learns them
+// only from fetch responses, so the lag of a job that is held back would otherwise stop growing.
+// They are used for the status alone. The zero value is ready.
+type logEnds struct {
+	offsets atomic.Pointer[map[kafka.TopicPartition]int64]
+}
+
+// atLeast returns the listed end of a partition if that is beyond the fetched one.
+func (e *logEnds) atLeast(topic string, partition int32, fetched int64) int64 {
+	if offsets := e.offsets.Load(); offsets != nil {
+		if end, listed := (*offsets)[kafka.TopicPartition{Topic: topic, Partition: partition}]; listed {
+			return max(end, fetched)
+		}
+	}
+	return fetched
+}
+
+// watchLogEnds lists the ends of the input whenever a prefetch buffer is full, until ctx ends. It
+// returns nil.
+func (dep *Deployment) watchLogEnds(ctx context.Context) error {
+	for sleep.For(ctx, logEndsInterval) == nil {
+		if !slices.ContainsFunc(dep.local, func(i int) bool { return dep.consumer.Lane(i).Full() }) {
+			dep.ends.offsets.Store(nil)
+			continue
+		}
+		var partitions []kafka.TopicPartition
+		for _, p := range dep.consumer.Status() {
+			partitions = append(partitions, kafka.TopicPartition{Topic: p.Topic, Partition: p.Partition})
+		}
+		listing, cancel := context.WithTimeout(ctx, logEndsTimeout)
+		offsets, err := dep.env.Kafka.ListOffsets(listing, distinct(partitions), kafka.Latest, kafka.ReadUncommitted)
+		cancel()
+		if err == nil { // the consumer reports trouble with the brokers
+			dep.ends.offsets.Store(&offsets)
+		}
+	}
+	return nil
+}
+
+// distinct removes the repetitions that arise when several sources read one topic.
+func distinct(partitions []kafka.TopicPartition) []kafka.TopicPartition {
+	seen := map[kafka.TopicPartition]bool{}
+	return slices.DeleteFunc(partitions, func(p kafka.TopicPartition) bool {
+		repeated := seen[p]
+		seen[p] = true
+		return repeated
+	})
+}
