@@ -15,6 +15,7 @@ import (
 	"time"
 
 	"github.com/chromedp/cdproto/emulation"
+	"github.com/chromedp/cdproto/input"
 	"github.com/chromedp/cdproto/log"
 	"github.com/chromedp/cdproto/network"
 	"github.com/chromedp/cdproto/runtime"
@@ -82,7 +83,7 @@ func (b *browser) observe(event any) {
 	case *runtime.EventConsoleAPICalled:
 		b.problems = append(b.problems, "a call of console."+e.Type.String())
 	case *log.EventEntryAdded:
-		if e.Entry.Level == log.LevelError && !(b.offline && e.Entry.Source == log.SourceNetwork) {
+		if e.Entry.Level == log.LevelError && (!b.offline || e.Entry.Source != log.SourceNetwork) {
 			b.problems = append(b.problems, e.Entry.Text+" "+e.Entry.URL)
 		}
 	case *network.EventRequestWillBeSent:
@@ -171,6 +172,12 @@ func (b *browser) press(keys string) {
 	b.run(chromedp.KeyEvent(keys))
 }
 
+// submit enters a text into the focused field, and presses Enter.
+func (b *browser) submit(text string) {
+	b.t.Helper()
+	b.run(input.InsertText(text), chromedp.KeyEvent(kb.Enter))
+}
+
 func (b *browser) resize(width, height int64) {
 	b.t.Helper()
 	b.run(chromedp.EmulateViewport(width, height))
@@ -203,12 +210,10 @@ func (b *browser) screenshot(name string) {
 	if dir == "" {
 		return
 	}
-	var window, whole []byte
-	b.run(chromedp.CaptureScreenshot(&window), chromedp.FullScreenshot(&whole, 100))
-	for file, png := range map[string][]byte{name + ".png": window, name + "-whole.png": whole} {
-		if err := os.WriteFile(filepath.Join(dir, file), png, 0o600); err != nil {
-			b.t.Fatal(err)
-		}
+	var png []byte
+	b.run(chromedp.FullScreenshot(&png, 100))
+	if err := os.WriteFile(filepath.Join(dir, name+".png"), png, 0o600); err != nil {
+		b.t.Fatal(err)
 	}
 }
 

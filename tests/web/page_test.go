@@ -13,6 +13,12 @@ import (
 // positiveRate matches a rate above zero.
 const positiveRate = `(0\.[1-9]|[1-9][\d.]*K?)/s`
 
+// lagGrowsWithoutFetch is true once a partition shows two lags at one position.
+const lagGrowsWithoutFetch = `[...document.querySelectorAll("#lag-table tbody tr")].some((row) => {
+	const [source, partition, lag, position] = [...row.cells].map((cell) => cell.textContent);
+	return ((window.lags ??= {})[[source, partition, position]] ??= lag) !== lag;
+})`
+
 // One job goes through all phases, because starting a job and a browser takes most of the time.
 func TestPageOfARunningJob(t *testing.T) {
 	t.Parallel()
@@ -60,9 +66,9 @@ func asksForToken(b *browser) {
 	b.await(texts("#rejected"), "1 dead letter,")
 	b.is(`document.body.textContent.includes("hacked")`, "false")
 	b.tabTo("#token")
-	b.press("not-the-right-token" + kb.Enter)
+	b.submit("not-the-right-token")
 	b.await(texts("#access, #letters"), `does not match.*\|Locked\.$`)
-	b.press(token + kb.Enter)
+	b.submit(token)
 	b.await(texts("#access"), "^Unlocked")
 	b.is(`localStorage.length + sessionStorage.length + document.cookie + location.search + `+element("#token")+".value", "0")
 }
@@ -73,11 +79,11 @@ func keepsRecordsText(b *browser) {
 	b.tabTo("#lookup-operator")
 	b.press("f")
 	b.tabTo("#lookup-key")
-	b.press(hostileKey + kb.Enter)
+	b.submit(hostileKey)
 	b.await(texts("#lookup-result pre"), `"balance": `+balance)
 	b.await("JSON.parse("+texts("#lookup-result pre")+").key", "^"+literal(hostileKey)+"$")
 	b.is(`window.hacked + " " + `+number("main script, main img, #records svg"), "undefined 0")
-	b.press("?" + kb.Enter)
+	b.submit("?")
 	b.await(texts("#lookup-result"), `^The key has no state in checkpoint \d+`)
 }
 
@@ -89,6 +95,7 @@ func showsSlowService(b *browser) {
 	b.await(texts(".node .condition"), `^(Backpressured \d+%\|){3}Bottleneck(\|Busy \d+%){4}$`)
 	b.await(number(".bottleneck .icon:not([d='']), .backpressured .icon:not([d=''])"), "^4$")
 	b.await(texts("#lag-table tbody tr:first-child td"), `^orders\|\d+\|[1-9][\d,]{2,}\|`)
+	b.await(lagGrowsWithoutFetch, "true")
 	b.await(texts("#node"), "^fraud_check call.*Waits for service.*Call latency")
 	b.is(`document.activeElement.dataset.node`, "fraud_check")
 
