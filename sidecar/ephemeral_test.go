@@ -118,6 +118,31 @@ func TestEphemeralInstancesAreReplacedOneByOne(t *testing.T) {
 	d.checkAttempts()
 }
 
+func TestEphemeralInstancesHandOverAndStopTogether(t *testing.T) {
+	d := newDeployment(t)
+	for range 4 {
+		d.startPod()
+	}
+	leader := d.leads(4)
+	d.processes(200)
+	leader.job.StartHandover()
+	if _, err := leader.job.AwaitHandover(t.Context()); err != nil {
+		t.Fatal(err)
+	}
+	rest := d.others(leader)
+	rest[0].cluster("three servers", func(c admin.Cluster) bool { return len(c.Servers) == 3 })
+	leader.stop()
+	d.leads(3)
+	d.processes(200)
+	for _, m := range rest {
+		m.job.Stop()
+	}
+	for _, m := range rest {
+		m.stop()
+	}
+	d.check()
+}
+
 func TestTwoEphemeralClustersMerge(t *testing.T) {
 	d := newDeployment(t)
 	first := d.startPod()

@@ -3,6 +3,7 @@
 package chaos
 
 import (
+	"bytes"
 	"context"
 	"fmt"
 	"net/http"
@@ -13,8 +14,9 @@ import (
 	"testing"
 	"time"
 
+	"github.com/twmb/franz-go/pkg/kgo"
+
 	"github.com/weirstream/weir/admin"
-	"github.com/weirstream/weir/internal/sleep"
 	"github.com/weirstream/weir/internal/testrun"
 	"github.com/weirstream/weir/tests/ports"
 )
@@ -45,13 +47,12 @@ func newDeployment(t *testing.T) (d *deployment, finish func()) {
 	d = &deployment{bed: idleBed(t, seed)}
 	d.file = d.writePipeline()
 	d.startFeed(seed)
-	commits := d.watchCommits()
 	d.add(3)
 	d.with(admin.RoleCoordinator)
 	d.awaitCommit("start")
 	return d, func() {
-		d.checkGaps(commits())
 		d.judge()
+		d.checkGaps(d.commitTimes())
 	}
 }
 
@@ -210,24 +211,27 @@ func (d *deployment) phase(name string, limit time.Duration, change func()) {
 	d.phases = append(d.phases, phase{name, began, time.Now(), limit})
 }
 
-// watchCommits notes when the checker sees each commit. The function that it returns ends that.
-func (d *deployment) watchCommits() (stop func() []time.Time) {
-	ctx, cancel := context.WithCancel(d.t.Context())
-	seen := make(chan []time.Time, 1)
-	go func() {
-		var times []time.Time
-		var last int64
-		for sleep.For(ctx, 10*time.Millisecond) == nil {
-			if now := d.progress.Load().Ledger; now > last {
-				times, last = append(times, time.Now()), now
+// commitTimes returns the times of the commit markers in the ledger. The broker sets them, so a
+// checker that lags does not distort them.
+func (d *deployment) commitTimes() (times []time.Time) {
+	d.t.Helper()
+	end := d.kafka.Offsets(d.Topics.Ledger)[0].High
+	client, err := kgo.NewClient(kgo.SeedBrokers(d.kafka.Brokers()...), kgo.ConsumeTopics(d.Topics.Ledger), kgo.KeepControlRecords())
+	d.must(err)
+	defer client.Close()
+	ctx, cancel := context.WithTimeout(d.t.Context(), recovery)
+	defer cancel()
+	commitMarker := []byte{0, 0, 0, 1} // the key: version 0, type 1
+	for next := int64(0); next < end; {
+		fetches := client.PollFetches(ctx)
+		d.must(fetches.Err())
+		for r := range fetches.RecordsAll() {
+			if next = r.Offset + 1; r.Attrs.IsControl() && bytes.Equal(r.Key, commitMarker) {
+				times = append(times, r.Timestamp)
 			}
 		}
-		seen <- times
-	}()
-	return func() []time.Time {
-		cancel()
-		return <-seen
 	}
+	return times
 }
 
 // checkGaps logs the longest time between two commits that ends in each phase.

@@ -33,13 +33,12 @@ func (c *Node) LastAttempt() record.Attempt { return c.raft.State().Attempt }
 func (c *Node) SelectWorkers(ctx context.Context) (worker.Team, error) {
 	var team worker.Team
 	team.Add(c.opts.Host.Local(c.links), control.Member{ID: c.opts.Settings.Instance, Address: c.port.Addr()})
-	expected := c.expected()
-	if len(expected) > 0 {
+	if len(c.expected()) > 0 {
 		c.opts.Status.SetState(admin.Recovering, "waiting for other instances")
 	}
 	wait := c.settings.Wait - c.waited
 	c.waited = 0
-	others, err := c.gatherWorkers(ctx, wait, func(here []*remote) bool { return allConnected(expected, memberStatuses(here, team.Workers)) })
+	others, err := c.gatherWorkers(ctx, wait, func(here []*remote) bool { return allConnected(c.expected(), memberStatuses(here, team.Workers)) })
 	if err != nil {
 		return team, err
 	}

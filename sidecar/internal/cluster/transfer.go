@@ -55,8 +55,7 @@ func (c *Node) ranLastAttempt(state raftcoord.State) bool {
 // revision. If the revisions differ, it also waits for members that do not answer: after a restart
 // of all instances, the last one to start may decide the majority.
 func (c *Node) awaitMembers(ctx context.Context, state raftcoord.State) ([]*remote, error) {
-	expected := c.expected()
-	if len(expected) > 0 {
+	if len(c.expected()) > 0 {
 		c.opts.Status.SetState(admin.Recovering, "waiting for other instances")
 	}
 	return c.gather(ctx, c.settings.Wait, func(all []*remote) bool {
@@ -69,7 +68,7 @@ func (c *Node) awaitMembers(ctx context.Context, state raftcoord.State) ([]*remo
 		case view.Connecting > 0:
 			return false
 		case !slices.ContainsFunc(all, func(m *remote) bool { return m.other }):
-			return allConnected(expected, memberStatuses(all, nil))
+			return allConnected(c.expected(), memberStatuses(all, nil))
 		case view.Current == "":
 			return view.Absent == 0 || guessRevision(state, all) != ""
 		}
