@@ -175,7 +175,7 @@ func (d *discovery) survey(ctx context.Context, r roster, adrift bool) error {
 		return err
 	}
 	led, found := oldestLed(replies)
-	// A process that resumes from a pause still names its old leader, for up to two heartbeat timeouts.
+	// After a pause a process still names its old leader, for up to two heartbeat timeouts.
 	if d.outranked.exceeds(found && led.Cluster != own && (adrift || led.Cluster < own), 3*d.opts.Heartbeat) {
 		return fmt.Errorf("%w: cluster %s merges into cluster %s", ErrRejoin, own, led.Cluster)
 	}

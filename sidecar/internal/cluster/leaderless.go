@@ -41,6 +41,7 @@ func (h *leaderless) look(c *Node, leader string) {
 	if len(voters) == 0 {
 		if c.settings.Ephemeral && !c.opts.Shutdown.Requested() {
 			c.opts.Status.SetState(admin.Starting, "looking for the cluster in the consumer group "+c.settings.Group)
+			h.since = time.Time{} // the first election of a new cluster is no loss of its majority
 		}
 		return // it waits for the others to begin with
 	}
