@@ -139,6 +139,26 @@ func busyProcessor(s *Status) *Diagnosis {
 		percent(l.Busy), len(busy), len(s.Subtasks))
 }
 
+// heldSources explains backpressure that no single wait or subtask accounts for.
+func heldSources(s *Status) *Diagnosis {
+	occupied := func(l Load) float64 { return min(1, l.Busy+l.wait()) }
+	l := greatest(s, occupied)
+	if sourceBackpressure(s) < waitShare || occupied(l) == 0 {
+		return nil
+	}
+	return bottleneck(s, l.Node, "", "it computes or waits %s of the time, and the sources are backpressured.", percent(occupied(l)))
+}
+
+// sourceBackpressure returns the greatest backpressure of a source.
+func sourceBackpressure(s *Status) (share float64) {
+	for _, n := range nodesOf(s) {
+		if n.Kind == SourceNode {
+			share = max(share, loadOf(s, n.ID).Backpressured)
+		}
+	}
+	return share
+}
+
 // isLarge allows for the records of two checkpoints, which become visible all at once.
 func isLarge(s *Status, lag int64, perSecond float64) bool {
 	return lag >= largeLag && float64(lag) > perSecond*(largeLagSeconds+2*s.Checkpoints.IntervalSeconds)

@@ -39,7 +39,7 @@ const maxCauseBytes = 300
 func diagnose(s *Status) *Diagnosis {
 	for _, find := range []func(*Status) *Diagnosis{
 		notRunning, failingStore, unavailableService, blockedDelivery, expiringInput,
-		longestWait, busyProcessor, overdueCheckpoint, slowDelivery, slowFetch,
+		longestWait, busyProcessor, heldSources, overdueCheckpoint, slowDelivery, slowFetch,
 	} {
 		if d := find(s); d != nil {
 			return d

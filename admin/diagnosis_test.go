@@ -46,6 +46,8 @@ func TestDiagnosis(t *testing.T) {
 		{"idle", changes{func(s *Status) { s.Loads = []Load{{Node: "in", Subtasks: 2}} }}, Healthy, "", "waiting for input"},
 		{"a peer of an earlier release", changes{func(s *Status) { s.Loads[in].Subtasks = 1 }}, Healthy, "", "in the 1 of 2 subtasks"},
 		{"a short wait", changes{func(s *Status) { s.Loads[score].ServiceWait = 0.3 }}, Healthy, "", "No bottleneck"},
+		{"backpressure of mixed causes", changes{func(s *Status) { s.Loads[in].Backpressured, s.Loads[score].ServiceWait = 0.6, 0.4 }},
+			Degraded, "score", "computes or waits 50% of the time"},
 		{"a slow service", changes{slowService, lagging}, Degraded, "score", "The bottleneck is score: it waits for its service 96% of the time."},
 		{"a service that is down", changes{slowService, func(s *Status) {
 			s.Services = []Service{{Operator: "score", Outages: []Outage{{Instance: "b", Seconds: 12.3, Error: "status 503:\nlater"}}}}

@@ -108,12 +108,7 @@ func (l Load) wait() float64 { return max(l.ServiceWait, l.KafkaWait, l.StateWai
 // stop its sources before the channels on the way are full, and those nodes would then look idle.
 // It changes no array that s may share.
 func spreadBackpressure(s *Status) {
-	stopped := 0.0
-	for _, n := range nodesOf(s) {
-		if n.Kind == SourceNode {
-			stopped = max(stopped, loadOf(s, n.ID).Backpressured)
-		}
-	}
+	stopped := sourceBackpressure(s)
 	if stopped == 0 {
 		return
 	}
