@@ -74,8 +74,8 @@ func newShop(t *testing.T) *shop {
 	for i := range 50 {
 		broker.Produce("customers", kafkatest.Record{Partition: kafkatest.ByKey, Key: fmt.Appendf(nil, "c%d", i), Value: []byte(`{"tier":"gold"}`)})
 	}
-	service := httptest.NewServer(servicetest.Service{Func: check, Intercept: func(_ http.ResponseWriter, r *http.Request, _ *servicetest.Call) bool {
-		return s.slowService.Load() && sleep.For(r.Context(), time.Second) != nil
+	service := httptest.NewServer(servicetest.Service{Func: check, Partial: true, Intercept: func(_ http.ResponseWriter, r *http.Request, _ *servicetest.Call) bool {
+		return s.slowService.Load() && sleep.For(r.Context(), 2*time.Second) != nil
 	}})
 	t.Cleanup(service.Close)
 	s.produce(broker.Brokers())
