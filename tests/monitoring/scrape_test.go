@@ -4,7 +4,6 @@ package monitoring
 
 import (
 	"encoding/json"
-	"errors"
 	"fmt"
 	"net/url"
 	"regexp"
@@ -44,30 +43,20 @@ func TestQueriesOnRunningJobs(t *testing.T) {
 	p := startPrometheus(t, targets) // first, because it discovers its targets only after 5 s
 	startJobs(t, targets)
 
-	programs.Until(t, "data in every panel", func() error { return checkPanels(p, d) })
-	programs.Until(t, "series for every rule", func() (err error) {
-		for _, r := range readRules(t) {
-			if wrong := p.checkNames(r.Expr); wrong != nil {
-				err = errors.Join(err, fmt.Errorf("%s: %w", r.Alert, wrong))
-			}
+	for _, panel := range d.Panels {
+		for _, target := range panel.Targets {
+			programs.Until(t, "data in panel "+panel.Title, func() error {
+				return p.checkPanel(interpolate(target.Expr, "orders"), target.LegendFormat)
+			})
 		}
-		return err
-	})
+	}
+	for _, r := range readRules(t) {
+		programs.Until(t, "series for "+r.Alert, func() error { return p.checkNames(r.Expr) })
+	}
 	programs.Until(t, "rules that are healthy and quiet", func() error { return checkQuiet(p) })
 	t.Run("variables", func(t *testing.T) { testVariables(t, p, d) })
 	t.Run("jobs stay apart", func(t *testing.T) { testJobsStayApart(t, p, d) })
 	t.Run("mistakes are found", func(t *testing.T) { testMistakesAreFound(t, p) })
-}
-
-func checkPanels(p prometheus, d dashboard) error {
-	for _, panel := range d.Panels {
-		for _, target := range panel.Targets {
-			if wrong := p.checkPanel(interpolate(target.Expr, "orders"), target.LegendFormat); wrong != nil {
-				return fmt.Errorf("panel %q: %w", panel.Title, wrong)
-			}
-		}
-	}
-	return nil
 }
 
 // checkQuiet returns an error if a rule fails, or if an alert is pending or fires. Only the
