@@ -11,7 +11,7 @@
 //	pipeline keys, routes, JSON, metrics  testdata/probe, a program that uses the exported API
 //	JSON output of commands               both binaries, reading the same store and broker
 //	checkpoints, savepoints               the current binary continues a job of the released one
-//	peer protocol                         a rolling upgrade of three instances under load
+//	peer protocol                         a roll of three instances under load, and back
 //
 // Additions always pass. A hidden flag or command counts as removed. A difference that breaks no
 // user, such as a higher format version constant, goes into testdata/accepted.txt with its reason.
