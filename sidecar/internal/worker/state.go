@@ -103,7 +103,7 @@ func (s *states) store(ctx context.Context, subtask, step int) (task.State, erro
 	}
 	o := statestore.Options{
 		Backend: s.settings.State.Backend, Dir: s.dir(st.Name, subtask),
-		CacheBytes: s.settings.State.Cache / int64(s.stores()), Groups: s.plan.Groups, Subtask: subtask, Operator: st.Name,
+		CacheBytes: s.cacheOfEach(), Groups: s.plan.Groups, Subtask: subtask, Operator: st.Name,
 		Run: s.run, Log: s.settings.Logger, Shared: s.shared, Ahead: s.files,
 	}
 	fetch := statestore.Fetcher(s.files)
@@ -120,6 +120,13 @@ func (s *states) store(ctx context.Context, subtask, step int) (task.State, erro
 	s.mu.Unlock()
 	return state, nil
 }
+
+// minCache is the smallest cache with which a store opens.
+const minCache = 1 << 20
+
+// cacheOfEach divides state.cache among the stores. The setting is validated for the planned
+// subtasks, and an instance that has taken over those of others exceeds it rather than fail.
+func (s *states) cacheOfEach() int64 { return max(s.settings.State.Cache/int64(s.stores()), minCache) }
 
 // stores is the number of stores that share the cache.
 func (s *states) stores() int {

@@ -104,3 +104,20 @@ func TestFoldersOfFormerSubtasks(t *testing.T) {
 		t.Error(err)
 	}
 }
+
+func TestTheSmallestCacheSurvivesAFailover(t *testing.T) {
+	s := &settings.Settings{Job: "job", State: settings.State{Dir: t.TempDir(), Backend: statestore.Pebble, Cache: minCache}, Logger: slog.Default()}
+	store, err := checkpoint.NewDir(t.TempDir())
+	if err != nil {
+		t.Fatal(err)
+	}
+	catalog, err := checkpoint.NewCatalog(store, s.Job)
+	if err != nil {
+		t.Fatal(err)
+	}
+	all := openStates(t, s, catalog, 3, nil)
+	defer all.close()
+	if len(all.open) != 3 {
+		t.Errorf("%d stores are open, want those of 3 subtasks", len(all.open))
+	}
+}
