@@ -19,7 +19,8 @@ unexport $(filter WEIR__%,$(.VARIABLES))
 
 # These targets compile as "make build" does. So they test what ships, and every dependency is compiled only once.
 # "make lint" runs go vet, which would otherwise analyze all dependencies for each of them.
-AS_SHIPPED := test lint sdk bench-guard integration-packages integration-chaos integration-old chaos
+DEPLOY_TESTS := compose-test kubernetes-test web-test monitoring-test release-test
+AS_SHIPPED := test lint sdk bench-guard integration-packages integration-chaos integration-old chaos $(DEPLOY_TESTS)
 $(AS_SHIPPED): export CGO_ENABLED := 0
 $(AS_SHIPPED): export GOFLAGS := $(GOFLAGS) -trimpath -vet=off
 
@@ -43,7 +44,7 @@ AT_ONCE = $(shell n=$$(getconf _NPROCESSORS_ONLN); echo $$((n > 4 ? n : 4)))
 # These start first. They mostly wait, so the run would otherwise end with idle processors, and the linker would compete with their deadlines.
 LONGEST := ./sidecar ./internal/cli ./tests/sim ./checkpoint
 .PHONY: test
-test: ## all tests that need nothing but Go (under 5 minutes)
+test: ## all tests that need nothing but Go
 	$(GO) test -p $(AT_ONCE) -parallel $(AT_ONCE) -timeout 10m $(LONGEST) ./...
 
 .PHONY: lint
@@ -100,20 +101,25 @@ integration-old: ## kill-and-count on the oldest Kafka that exactly_once support
 	KAFKA_VERSION=$(REFUSED_KAFKA) $(TEST_ON_OLD_KAFKA) -run '^TestKafkaBefore36' ./tests/chaos ./txsink; refused=$$?; \
 	wait $$oldest && exit $$refused
 
-.PHONY: compose-test release-test
-compose-test release-test: export CGO_ENABLED := 0
-compose-test release-test: export GOFLAGS := $(GOFLAGS) -trimpath -vet=off
+.PHONY: deploy-test $(DEPLOY_TESTS)
+deploy-test: ## the next five targets, three at a time; they install their tools with micromamba and apt
+	$(MAKE) --no-print-directory --keep-going --jobs=3 --output-sync $(DEPLOY_TESTS)
+
+DEPLOY_TEST = $(GO) test -count=1 -v -timeout 20m -parallel 4 -tags deploy
 compose-test: ## deploy/compose under kills and an upgrade, as local processes; COMPOSE_ENGINE=docker uses containers
-	$(GO) test -count=1 -v -timeout 20m -tags deploy ./tests/compose
+	$(DEPLOY_TEST) ./tests/compose
+
+kubernetes-test: ## the Helm chart and the sidecar patch, on a real kube-apiserver
+	$(DEPLOY_TEST) ./tests/kubernetes
+
+web-test: ## the web page in Chromium, against running jobs; SCREENSHOTS=/ABSOLUTE/DIR keeps pictures
+	$(DEPLOY_TEST) ./tests/web
+
+monitoring-test: ## the alert rules and the dashboard, on a Prometheus that scrapes running jobs
+	$(DEPLOY_TEST) ./tests/monitoring
 
 release-test: ## builds this platform's archive, deb and image, and runs the demo from them; checks the unit and the workflows
-	$(GO) test -count=1 -v -timeout 20m -tags deploy ./tests/release
-
-.PHONY: web-test
-web-test: export CGO_ENABLED := 0
-web-test: export GOFLAGS := $(GOFLAGS) -trimpath -vet=off
-web-test: ## the web page in Chromium, against running jobs; SCREENSHOTS=/ABSOLUTE/DIR keeps pictures
-	$(GO) test -count=1 -timeout 15m -tags deploy ./tests/web
+	$(DEPLOY_TEST) ./tests/release
 
 # GORELEASER has options for goreleaser, and DIST must be the directory that its configuration names.
 DIST := dist
@@ -126,15 +132,6 @@ dist release:
 	export PATH="$$tools:$$PATH" VERSION='$(VERSION)' COMMIT='$(COMMIT)' && \
 	goreleaser release --clean $(GORELEASER) && deploy/image/build.sh '$(DIST)' && \
 	if [ $@ = release ] && [ -n "$$IMAGE" ]; then crane push '$(DIST)/image' "$$IMAGE:$$VERSION"; fi
-
-.PHONY: monitoring-test kubernetes-test
-monitoring-test kubernetes-test: export CGO_ENABLED := 0
-monitoring-test kubernetes-test: export GOFLAGS := $(GOFLAGS) -trimpath -vet=off
-monitoring-test: ## the alert rules and the dashboard, on a Prometheus that scrapes running jobs
-	$(GO) test -count=1 -timeout 10m -tags deploy ./tests/monitoring
-
-kubernetes-test: ## the Helm chart and the sidecar patch, on a real kube-apiserver
-	$(GO) test -count=1 -timeout 15m -parallel 4 -tags deploy ./tests/kubernetes
 
 FAULTS ?= 150
 SEED ?= 1
