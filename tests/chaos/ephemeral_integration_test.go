@@ -201,12 +201,16 @@ func (d *deployment) roll(name string, replace func()) {
 	})
 }
 
-// phase runs change, and waits until exactly the running pods form the cluster and commit.
+// phase runs change, and waits until exactly the running pods form the cluster, run
+// subtasks and commit.
 func (d *deployment) phase(name string, limit time.Duration, change func()) {
 	d.t.Helper()
 	began := time.Now()
 	change()
-	d.awaitServers(d.with(admin.RoleCoordinator), len(d.members))
+	allWork := func(s admin.Status) bool {
+		return s.Peers != nil && s.Peers.Lacks == "" && !slices.ContainsFunc(s.Members, func(m admin.Member) bool { return m.Role == admin.RoleSpare })
+	}
+	d.awaitServers(d.find(admin.RoleCoordinator, allWork), len(d.members))
 	d.awaitCommit(name)
 	d.phases = append(d.phases, phase{name, began, time.Now(), limit})
 }
