@@ -6,6 +6,10 @@ import (
 	"bufio"
 	"encoding/json"
 	"io"
+	"net/http"
+	"net/http/httptest"
+	"net/http/httputil"
+	"net/url"
 	"os"
 	"os/exec"
 	"strings"
@@ -50,8 +54,30 @@ func startApicurio(t *testing.T) func() (string, error) {
 	_, out := child(t, "./registry.sh", "serve")
 	return sync.OnceValues(func() (string, error) {
 		line, err := out.ReadString('\n')
-		return strings.TrimSpace(line), err
+		if err != nil {
+			return "", err
+		}
+		target, err := url.Parse(strings.TrimSpace(line))
+		if err != nil {
+			return "", err
+		}
+		return oneAtATime(t, target), nil
 	})
+}
+
+// oneAtATime returns the URL of a proxy that passes requests to target one after the other. The
+// in-memory database of Apicurio answers concurrent registrations with status 500: their IDs
+// collide, or their locks time out.
+func oneAtATime(t *testing.T, target *url.URL) string {
+	var mu sync.Mutex
+	proxy := httputil.NewSingleHostReverseProxy(target)
+	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		mu.Lock()
+		defer mu.Unlock()
+		proxy.ServeHTTP(w, r)
+	}))
+	t.Cleanup(server.Close)
+	return server.URL
 }
 
 // python is the process of client.py. It serves one request at a time.
