@@ -63,8 +63,11 @@ func (s *supervisor) run(ctx context.Context) error {
 		a, err := s.once(ctx)
 		if err == nil {
 			_ = s.membership.AttemptEnded(a.team.Members, a.committed(), nil) // only a failure leads to a step-down
-			if s.shutdown.Requested() || ctx.Err() != nil {
-				return nil // what ended ctx came after the last commit
+			if s.shutdown.Requested() {
+				return nil // even if ctx has ended: that came after the last commit
+			}
+			if ctx.Err() != nil {
+				return context.Cause(ctx)
 			}
 			delay.Reset() // drained for a rebalance or for added partitions or topics
 			s.duplicates.SetAlone(true)
@@ -80,14 +83,8 @@ func (s *supervisor) run(ctx context.Context) error {
 			a.abandon(ctx)
 			continue
 		}
-		if hint := process.FileLimitHint(err); hint != "" {
-			err = fmt.Errorf("%w%s", err, hint)
-		}
-		if fenced = timesFenced(fenced, a, err); fenced > 0 && s.settings.ExactlyOnce() {
-			if other := s.duplicates.CheckFenced(ctx, a.txns, fenced); other != nil {
-				err = fmt.Errorf("%w (%w)", other, err)
-			}
-		}
+		fenced = timesFenced(fenced, a, err)
+		err = s.explain(ctx, a, err, fenced)
 		if s.duplicates.Yields(ctx, a.txns, err) {
 			s.status.NoteFailure(a.Number, err, true)
 			if err := s.duplicates.AwaitAlone(ctx, a.txns); err != nil {
@@ -119,6 +116,20 @@ func (s *supervisor) run(ctx context.Context) error {
 			return err
 		}
 	}
+}
+
+// explain adds the likely cause to the error of an attempt: the limit of open files, or another
+// job with the same name.
+func (s *supervisor) explain(ctx context.Context, a *attempt, err error, fenced int) error {
+	if hint := process.FileLimitHint(err); hint != "" {
+		err = fmt.Errorf("%w%s", err, hint)
+	}
+	if fenced > 0 && s.settings.ExactlyOnce() {
+		if other := s.duplicates.CheckFenced(ctx, a.txns, fenced); other != nil {
+			return fmt.Errorf("%w (%w)", other, err)
+		}
+	}
+	return err
 }
 
 // timesFenced counts how often in a row attempts may have been fenced before they got anywhere.

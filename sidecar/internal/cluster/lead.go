@@ -36,6 +36,11 @@ func (c *Node) lead(ctx context.Context, coordinate func(context.Context) error)
 		c.log().Info("this instance no longer coordinates the job", "because", context.Cause(ctx))
 		return context.Cause(ctx)
 	}
+	return c.endTerm(ctx, err)
+}
+
+// endTerm decides what follows when coordinating has ended with err while this instance still leads.
+func (c *Node) endTerm(ctx context.Context, err error) error {
 	if err == nil || c.stopsSettled() && !failure.IsFinal(err) {
 		c.resign(ctx, gracefulStop(EndingDrained))
 		return c.TransferIfOutvoted(ctx)
