@@ -104,9 +104,9 @@ func (p *pods) crash(id string) {
 	in := p.instances[id]
 	delete(p.instances, id)
 	in.stopServing()
-	<-in.served
+	served := <-in.served
 	in.fail(errors.New("killed")) // Run ends without leaving
-	<-in.done
+	p.t.Logf("%s ends as by a crash: %v", id, errors.Join(<-in.done, served))
 	in.cancel()
 }
 
@@ -124,7 +124,7 @@ func (p *pods) reopen() {
 			}
 			in.cancel()
 			in.stopServing()
-			<-in.served
+			p.t.Logf("%s opens again: %v", id, errors.Join(err, <-in.served))
 			p.start(id, in.port.Addr())
 		default:
 		}

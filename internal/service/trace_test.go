@@ -26,7 +26,8 @@ func TestASampledCallIsTheParentOfTheServicesSpans(t *testing.T) {
 	call.Entries[0].Key = []byte("HUSH")
 	call.Entries[0].Events[0].Headers = []record.Header{{Key: []byte("traceparent"), Value: []byte(parent)}}
 	wantFailure(t, c.Do(t.Context(), call, new(Reply)), Failed, "HUSH")
-	defer tracer.Start()()
+	stop := tracer.Start()
+	defer stop()
 	for deadline := time.Now().Add(time.Minute); len(collector.Named("call totals")) == 0; time.Sleep(10 * time.Millisecond) {
 		if time.Now().After(deadline) {
 			t.Fatal("the span has not arrived")

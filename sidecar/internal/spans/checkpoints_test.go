@@ -25,7 +25,8 @@ func TestOverlappingAndAbandonedCheckpoints(t *testing.T) {
 	c.Phase(1, "commit", time.Millisecond)
 	c.Phase(1, "total", time.Second)
 	c.Abandon([]coordinator.Open{{Checkpoint: 1, Phase: "commit"}, {Checkpoint: 2, Phase: "manifest", Since: time.Now()}})
-	defer tracer.Start()()
+	stop := tracer.Start()
+	defer stop()
 	for deadline := time.Now().Add(time.Minute); len(collector.Named("checkpoint")) < 2; time.Sleep(10 * time.Millisecond) {
 		if time.Now().After(deadline) {
 			t.Fatal("the spans have not arrived")
