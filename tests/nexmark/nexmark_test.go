@@ -1,0 +1,106 @@
+package nexmark
+
+import (
+	"math/rand/v2"
+	"reflect"
+	"slices"
+	"testing"
+	"time"
+
+	"github.com/weirstream/weir/config"
+	"github.com/weirstream/weir/internal/offline"
+	"github.com/weirstream/weir/internal/testrun"
+	"github.com/weirstream/weir/record"
+	"github.com/weirstream/weir/topology"
+)
+
+// TestQueries runs every pipeline without Kafka, with checkpoints, crashes and changes of the
+// parallelism. SEED and EVENTS choose another input.
+func TestQueries(t *testing.T) {
+	seed, n := testrun.Number(t, "SEED", 1), int(testrun.Number(t, "EVENTS", 6000))
+	events := Generate(Options{Seed: seed, Events: n, Rate: min(n/60, 10_000), Partitions: 3})
+	for i, q := range Queries() {
+		t.Run(q.Name, func(t *testing.T) {
+			t.Parallel()
+			want := q.Expected(events)
+			if len(want) == 0 {
+				t.Fatal("the input gives no result to compare")
+			}
+			result := q.NewResult()
+			for _, r := range runWithCrashes(t, q, events, rand.New(rand.NewPCG(seed, uint64(i)))) {
+				result.Add(r.Key, r.Value)
+			}
+			got, err := result.Rows()
+			must(t, err)
+			must(t, want.Diff(got))
+		})
+	}
+}
+
+func runWithCrashes(t *testing.T, q Query, events *Events, random *rand.Rand) []record.Record {
+	c, err := config.Load(config.Options{File: "../../examples/nexmark/" + q.Name + ".yaml"})
+	must(t, err)
+	for _, w := range c.Warnings {
+		t.Error(w)
+	}
+	o := offline.Options{Graph: c.Graph, Partitions: topology.Partitions{}, Start: time.UnixMilli(start).AddDate(0, 0, 1), Random: random, Groups: 6}
+	for _, topic := range q.Inputs {
+		o.Partitions[topic] = events.Partitions
+	}
+	job, err := offline.Start(o)
+	must(t, err)
+	for _, topic := range q.Inputs {
+		for r := range events.Records(topic) {
+			_, err := job.Append(topic, record.Record{Partition: r.Partition, Key: r.Key, Value: r.Value, Timestamp: r.Time})
+			must(t, err)
+		}
+	}
+	for range 4 {
+		o.Subtasks, o.Unaligned = 1+random.IntN(3), random.IntN(2) == 0
+		must(t, job.Restart(o))
+		must(t, job.Step(t.Context(), 100))
+		must(t, job.Checkpoint(t.Context()))
+		must(t, job.Step(t.Context(), 20))
+	}
+	must(t, job.Commit(t.Context()))
+	return job.Output(ResultsTopic)
+}
+
+func must(t *testing.T, err error) {
+	t.Helper()
+	if err != nil {
+		t.Fatal(err)
+	}
+}
+
+func TestGeneratorRepeatsAndKeepsTheProportions(t *testing.T) {
+	o := Options{Seed: 7, Events: 5000, Rate: 10_000, Partitions: 4}
+	e := Generate(o)
+	if got := []int{len(e.Persons), len(e.Auctions), len(e.Bids)}; !slices.Equal(got, []int{104, 304, 4604}) {
+		t.Errorf("persons, auctions and bids: %v", got)
+	}
+	if !reflect.DeepEqual(e, Generate(o)) {
+		t.Error("one seed gave two inputs")
+	}
+	if o.Seed++; reflect.DeepEqual(e, Generate(o)) {
+		t.Error("two seeds gave one input")
+	}
+	for _, topic := range []string{PersonsTopic, AuctionsTopic, BidsTopic} {
+		last := make([]int64, o.Partitions)
+		for r := range e.Records(topic) {
+			last[r.Partition] = r.Time
+		}
+		if slices.Min(last) != e.watermark+disorder {
+			t.Errorf("the partitions of %s end at %v, and some lack the closing event", topic, last)
+		}
+	}
+}
+
+func TestDiffSeesLossAndRepetition(t *testing.T) {
+	want := Rows{"a": 2, "b": 1}
+	for _, got := range []Rows{{"a": 1, "b": 1}, {"a": 3, "b": 1}, {"a": 2}, {"a": 2, "b": 1, "c": 1}} {
+		if want.Diff(got) == nil {
+			t.Errorf("%v passed for %v", got, want)
+		}
+	}
+}
