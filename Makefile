@@ -166,6 +166,11 @@ bench-peers: ## Weir against Kafka Streams, Flink and Go programs without a fram
 	$(GO) build -o bin/bench-peers ./tests/bench/peers
 	bin/bench-peers -w '$(W)' -repeat $(REPEAT) $(PEERS)
 
+.PHONY: bench-nexmark
+bench-nexmark: ## Nexmark on Weir and Flink SQL, into bench-results/; Q=5 is one query, SYSTEMS=weir skips Flink; the machine should be idle
+	tests/broker/kafka.sh fetch
+	$(GO) test -count=1 -timeout 6h -tags bench -v ./tests/bench/nexmark
+
 CHECKPOINTS ?= 10000
 .PHONY: soak
 soak: ## many checkpoints one after the other, and a look at what must not grow with their number

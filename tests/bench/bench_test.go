@@ -18,6 +18,8 @@ import (
 	"testing"
 	"time"
 
+	"github.com/weirstream/weir/tests/bench/proc"
+
 	"github.com/weirstream/weir/admin"
 	"github.com/weirstream/weir/tests/kafkatest"
 )
@@ -185,7 +187,7 @@ func (r *rig) measure(pid int, address string) figures {
 	var from, to point
 	for deadline := time.Now().Add(3 * time.Minute); ; time.Sleep(50 * time.Millisecond) {
 		p, ok := read(pid, address)
-		p.serviceCPU, _ = used(r.service)
+		p.serviceCPU, _ = proc.Used(r.service)
 		switch {
 		case time.Now().After(deadline):
 			r.t.Fatalf("only %d of %d records after 3 minutes", p.records, r.n)
@@ -205,9 +207,6 @@ func (r *rig) measure(pid int, address string) figures {
 	}
 }
 
-// ticks is the unit of /proc/PID/stat.
-const ticks = 100
-
 func read(pid int, address string) (p point, ok bool) {
 	resp, err := http.Get(address + "/api/v1/job")
 	if err != nil {
@@ -224,20 +223,8 @@ func read(pid int, address string) (p point, ok bool) {
 	if s.Checkpoints.Committed != nil {
 		p.commits = s.Checkpoints.Committed.ID
 	}
-	p.cpu, ok = used(pid)
+	p.cpu, ok = proc.Used(pid)
 	return p, ok
-}
-
-// used is the time that a process has spent on processors, in seconds.
-func used(pid int) (seconds float64, ok bool) {
-	stat, err := os.ReadFile(fmt.Sprintf("/proc/%d/stat", pid))
-	if err != nil {
-		return 0, false
-	}
-	f := strings.Fields(string(stat[strings.LastIndexByte(string(stat), ')')+2:]))
-	user, _ := strconv.ParseFloat(f[11], 64)
-	system, _ := strconv.ParseFloat(f[12], 64)
-	return (user + system) / ticks, true
 }
 
 // mallocs reads the count of allocations from the Go runtime's metrics.

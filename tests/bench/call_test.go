@@ -10,6 +10,8 @@ import (
 	"strconv"
 	"testing"
 	"time"
+
+	"github.com/weirstream/weir/tests/bench/proc"
 )
 
 // TestCalls runs one keyed count with aggregate, a Go function, a service in Go, a service with the
@@ -65,7 +67,7 @@ func (r *rig) quix() float64 {
 		for _, o := range r.e.Offsets(out) {
 			now.records += o.High
 		}
-		now.cpu, _ = used(pid)
+		now.cpu, _ = proc.Used(pid)
 		if from.records == 0 && now.records >= int64(r.n)/10 {
 			from = now
 		} else if now.records >= int64(r.n)*6/10 {

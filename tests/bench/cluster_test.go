@@ -14,6 +14,8 @@ import (
 	"testing"
 	"time"
 
+	"github.com/weirstream/weir/tests/bench/proc"
+
 	"github.com/weirstream/weir/tests/kafkatest"
 )
 
@@ -92,7 +94,7 @@ func (r *rig) staged(name string) string {
 func at(all []*running) (records int64, cpu float64) {
 	for _, m := range all {
 		records += sourceRecords(m.address)
-		p, _ := used(m.cmd.Process.Pid)
+		p, _ := proc.Used(m.cmd.Process.Pid)
 		cpu += p
 	}
 	return records, cpu

@@ -8,6 +8,8 @@ import (
 	"os"
 	"path/filepath"
 	"time"
+
+	"github.com/weirstream/weir/tests/bench/proc"
 )
 
 // bench runs workloads on one broker.
@@ -159,7 +161,7 @@ func (b *bench) provide(ctx context.Context, in string, w workload) error {
 }
 
 func (b *bench) session(ctx context.Context, w workload) (session, error) {
-	s := session{Workload: w.id, Title: w.title, Records: w.records, Keys: w.keys, Began: time.Now().UTC().Truncate(time.Second), Machine: machine(),
+	s := session{Workload: w.id, Title: w.title, Records: w.records, Keys: w.keys, Began: time.Now().UTC().Truncate(time.Second), Machine: proc.Machine(),
 		Versions: append(b.versions(ctx, b.root), "the broker with G1 and rare pauses"), Installed: map[string]float64{}}
 	if b.inMemory {
 		s.Versions = append(s.Versions, "the broker's logs in memory")
@@ -191,11 +193,11 @@ func (b *bench) one(ctx context.Context, in string, c cell) (result, error) {
 			return r, err
 		}
 	}
-	rest := brokerCore // for the broker and the load
+	rest := proc.BrokerCore // for the broker and the load
 	if c.shared {
-		rest = allCores
+		rest = proc.AllCores
 	}
-	if err := errors.Join(os.Mkdir(j.dir, 0o755), b.create(ctx, j.out, c.partitions()), pin(ctx, b.pid, rest), pin(ctx, os.Getpid(), rest)); err != nil {
+	if err := errors.Join(os.Mkdir(j.dir, 0o755), b.create(ctx, j.out, c.partitions()), proc.Pin(ctx, b.pid, rest), proc.Pin(ctx, os.Getpid(), rest)); err != nil {
 		return r, err
 	}
 	measure := b.preloaded
@@ -207,12 +209,12 @@ func (b *bench) one(ctx context.Context, in string, c cell) (result, error) {
 	case c.grown:
 		j.in, measure = app+"-in", b.grown
 	}
-	began, before := time.Now(), stolen()
+	began, before := time.Now(), proc.Stolen()
 	if fault := measure(ctx, c, j, &r); fault != nil {
 		r.Void = fault.Error()
 	}
-	r.Stolen = (stolen() - before) / time.Since(began).Seconds()
-	return r, errors.Join(ctx.Err(), pin(ctx, b.pid, brokerCore), pin(ctx, os.Getpid(), allCores), b.remove(ctx, app))
+	r.Stolen = (proc.Stolen() - before) / time.Since(began).Seconds()
+	return r, errors.Join(ctx.Err(), proc.Pin(ctx, b.pid, proc.BrokerCore), proc.Pin(ctx, os.Getpid(), proc.AllCores), b.remove(ctx, app))
 }
 
 // preloaded measures a cell whose input waits for it.
@@ -234,7 +236,7 @@ func (b *bench) conclude(ctx context.Context, c cell, j job, r *result, w watche
 	if fault != nil {
 		return fault
 	}
-	if err := pin(ctx, os.Getpid(), allCores); err != nil {
+	if err := proc.Pin(ctx, os.Getpid(), proc.AllCores); err != nil {
 		return err
 	}
 	o := newOracle(c.workload)

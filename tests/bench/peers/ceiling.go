@@ -6,6 +6,8 @@ import (
 	"fmt"
 	"os"
 	"time"
+
+	"github.com/weirstream/weir/tests/bench/proc"
 )
 
 // ceiling is workload W0: what the broker gives to a client that does nothing else, on the core that systems have.
@@ -27,7 +29,7 @@ func (b *bench) extremes(ctx context.Context, topic string, w workload, r *repor
 		return err
 	}
 	defer b.leave()
-	if err := errors.Join(b.create(ctx, topic, w.partitions()), pin(ctx, os.Getpid(), systemCore)); err != nil {
+	if err := errors.Join(b.create(ctx, topic, w.partitions()), proc.Pin(ctx, os.Getpid(), proc.SystemCore)); err != nil {
 		return err
 	}
 	writing, written, err := b.extreme("writing", func() (int64, error) { return b.flood(ctx, topic, w) })
@@ -38,23 +40,23 @@ func (b *bench) extremes(ctx context.Context, topic string, w workload, r *repor
 	if err == nil {
 		err = errors.Join(r.add(writing), r.add(reading))
 	}
-	return errors.Join(err, pin(ctx, os.Getpid(), allCores), b.remove(ctx, topic))
+	return errors.Join(err, proc.Pin(ctx, os.Getpid(), proc.AllCores), b.remove(ctx, topic))
 }
 
 // extreme measures this process and the broker while it does something with records, and returns how many those were.
 func (b *bench) extreme(name string, do func() (int64, error)) (result, int64, error) {
 	one := result{System: name, Load: load(), At: time.Now().UTC().Truncate(time.Second)}
-	system, _ := used(os.Getpid())
-	broker, _ := used(b.pid)
-	machine, began := busy(), time.Now()
+	system, _ := proc.Used(os.Getpid())
+	broker, _ := proc.Used(b.pid)
+	machine, began := proc.Busy(), time.Now()
 	records, err := do()
 	if err != nil {
 		return one, 0, err
 	}
 	seconds, n := time.Since(began).Seconds(), float64(records)
-	now, _ := used(os.Getpid())
-	of, _ := used(b.pid)
+	now, _ := proc.Used(os.Getpid())
+	of, _ := proc.Used(b.pid)
 	one.figures = figures{CPU: (now - system) * 1e6 / n, BrokerCPU: (of - broker) * 1e6 / n, Rate: n / seconds,
-		Others: (busy() - machine - (now - system) - (of - broker)) / seconds}
+		Others: (proc.Busy() - machine - (now - system) - (of - broker)) / seconds}
 	return one, records, nil
 }

@@ -8,6 +8,8 @@ import (
 	"path/filepath"
 	"slices"
 	"time"
+
+	"github.com/weirstream/weir/tests/bench/proc"
 )
 
 // outage is what it costs that a process is killed, in seconds from then.
@@ -131,7 +133,7 @@ func (m *members) lose(ctx context.Context) error {
 // survived fails where a process has ended that was not killed: its loss would be in the outage.
 func (m *members) survived() error {
 	for i, p := range m.all {
-		if _, running := used(p.cmd.Process.Pid); !running && (i != m.victim || m.instances == 1) {
+		if _, running := proc.Used(p.cmd.Process.Pid); !running && (i != m.victim || m.instances == 1) {
 			return fmt.Errorf("process %d has ended by itself", i)
 		}
 	}

@@ -5,6 +5,8 @@ import (
 	"context"
 	"slices"
 	"time"
+
+	"github.com/weirstream/weir/tests/bench/proc"
 )
 
 const (
@@ -69,17 +71,17 @@ func (b *bench) paced(ctx context.Context, c cell, j job, r *result) error {
 	s := newStream(c.workload, func(partition int32, due, now time.Time) {
 		if from.IsZero() {
 			from = now
-			before, _ = used(p.cmd.Process.Pid)
-			brokerBefore, _ = used(b.pid)
+			before, _ = proc.Used(p.cmd.Process.Pid)
+			brokerBefore, _ = proc.Used(b.pid)
 		}
 		l.take(partition, due, now)
 	})
 	err = p.during(ctx, func(ctx context.Context) error { return s.flow(ctx, j) })
-	cpu, _ := used(p.cmd.Process.Pid)
-	broker, _ := used(b.pid)
+	cpu, _ := proc.Used(p.cmd.Process.Pid)
+	broker, _ := proc.Used(b.pid)
 	seconds := time.Since(from).Seconds()
 	r.Offered, r.Late = float64(cmp.Or(c.rate, pace)), s.late.Seconds()*1000
-	r.PeakMB, r.Cores, r.BrokerCores = peakMB(p.cmd.Process.Pid), (cpu-before)/seconds, (broker-brokerBefore)/seconds
+	r.PeakMB, r.Cores, r.BrokerCores = proc.PeakMB(p.cmd.Process.Pid), (cpu-before)/seconds, (broker-brokerBefore)/seconds
 	if err := p.end(err); err != nil {
 		return err
 	}

@@ -8,6 +8,8 @@ import (
 	"slices"
 	"strings"
 	"time"
+
+	"github.com/weirstream/weir/tests/bench/proc"
 )
 
 const (
@@ -75,7 +77,7 @@ func (o options) peak(c cell) (float64, error) {
 	if err != nil {
 		return 0, fmt.Errorf("workload %s tells the load for %s, and is to be measured first: %w", c.loaded, c.id, err)
 	}
-	if r.Machine != machine() {
+	if r.Machine != proc.Machine() {
 		return 0, fmt.Errorf("the results of workload %s are of another machine, %s: measure it here first", c.loaded, r.Machine)
 	}
 	rows := r.rows()

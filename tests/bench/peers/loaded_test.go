@@ -3,6 +3,8 @@ package main
 import (
 	"testing"
 	"time"
+
+	"github.com/weirstream/weir/tests/bench/proc"
 )
 
 // TestLoad has a system get four fifths of what it can do for 30 s, the last 20 of which count.
@@ -12,7 +14,7 @@ func TestLoad(t *testing.T) {
 	if _, err := o.peak(cell{workload: w, system: weir, interval: time.Second}); err == nil {
 		t.Error("a peak was found where nothing has been measured")
 	}
-	r := report{session: session{Workload: "2", Machine: machine()}, dir: o.out}
+	r := report{session: session{Workload: "2", Machine: proc.Machine()}, dir: o.out}
 	for _, rate := range []float64{40_000, 50_000, 200_000} {
 		if err := r.add(result{System: weir.name, figures: figures{Rate: rate}}); err != nil {
 			t.Fatal(err)

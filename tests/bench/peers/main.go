@@ -13,6 +13,8 @@ import (
 	"strings"
 	"syscall"
 	"time"
+
+	"github.com/weirstream/weir/tests/bench/proc"
 )
 
 // options are the flags.
@@ -162,5 +164,5 @@ func (o options) open(ctx context.Context) (*bench, error) {
 	if err != nil {
 		return nil, errors.Join(err, os.RemoveAll(dir), os.RemoveAll(logs))
 	}
-	return &bench{options: o, built: programs, broker: kafka, gate: gate{path: o.lock}, dir: dir, logs: logs}, pin(ctx, kafka.pid, brokerCore)
+	return &bench{options: o, built: programs, broker: kafka, gate: gate{path: o.lock}, dir: dir, logs: logs}, proc.Pin(ctx, kafka.pid, proc.BrokerCore)
 }

@@ -4,12 +4,15 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"net"
 	"os"
 	"os/exec"
 	"path/filepath"
 	"strings"
 	"sync"
 	"time"
+
+	"github.com/weirstream/weir/tests/bench/proc"
 
 	"github.com/weirstream/weir/internal/sleep"
 )
@@ -46,7 +49,7 @@ func (p *process) during(ctx context.Context, work func(context.Context) error) 
 	defer cancel(nil)
 	watching.Go(func() {
 		for sleep.For(ctx, 250*time.Millisecond) == nil {
-			if _, running := used(p.cmd.Process.Pid); !running {
+			if _, running := proc.Used(p.cmd.Process.Pid); !running {
 				cancel(errEnded)
 			}
 		}
@@ -60,7 +63,7 @@ const resting = 0.3
 // awaitRest returns when the process has rested for so long.
 func (p *process) awaitRest(ctx context.Context, span time.Duration) error {
 	err := awaitBelow(ctx, span, resting, func() float64 {
-		seconds, _ := used(p.cmd.Process.Pid)
+		seconds, _ := proc.Used(p.cmd.Process.Pid)
 		return seconds
 	})
 	if err != nil {
@@ -96,10 +99,19 @@ func (b *bench) profile(c cell, pid int) {
 		return
 	}
 	file := filepath.Join(b.perf, fmt.Sprintf("w%s-%s.data", c.id, c.interval))
-	cmd := exec.Command("taskset", "-c", brokerCore, "perf", "record", "-F", "499", "-g", "-o", file, "-p", fmt.Sprint(pid))
+	cmd := exec.Command("taskset", "-c", proc.BrokerCore, "perf", "record", "-F", "499", "-g", "-o", file, "-p", fmt.Sprint(pid))
 	if err := cmd.Start(); err != nil {
 		fmt.Fprintln(os.Stderr, "peers: no profile:", err)
 		return
 	}
 	go func() { _ = cmd.Wait() }() // it ends with the process that it watches
+}
+
+// freePort is one that a program may listen at.
+func freePort(ctx context.Context) (int, error) {
+	l, err := new(net.ListenConfig).Listen(ctx, "tcp", "127.0.0.1:0")
+	if err != nil {
+		return 0, err
+	}
+	return l.Addr().(*net.TCPAddr).Port, l.Close()
 }

@@ -7,6 +7,8 @@ import (
 	"slices"
 	"time"
 
+	"github.com/weirstream/weir/tests/bench/proc"
+
 	"github.com/weirstream/weir/internal/sleep"
 )
 
@@ -46,7 +48,7 @@ func (b *bench) watch(ctx context.Context, p *process, c cell, j job) (w watched
 		quiet, done = 10*time.Second+quiet, func(sum int64) bool { return sum > 0 }
 	}
 	for last := time.Now(); ; {
-		cpu, running := used(pid)
+		cpu, running := proc.Used(pid)
 		ends, err := b.committed(ctx, j.out)
 		if err != nil {
 			return w, errors.Join(err, context.Cause(ctx))
@@ -55,11 +57,11 @@ func (b *bench) watch(ctx context.Context, p *process, c cell, j job) (w watched
 		for _, end := range ends {
 			sum += end
 		}
-		w.peakMB = max(w.peakMB, peakMB(pid))
+		w.peakMB = max(w.peakMB, proc.PeakMB(pid))
 		// A transaction without results still leaves a marker in each partition, and those are no progress.
 		if sum > before+int64(len(ends)) {
-			of, _ := used(b.pid)
-			m := moment{at: now.Sub(p.began), committed: sum, ends: ends, system: cpu, broker: of, machine: busy(), durable: sent.look(b.durable(c, j))}
+			of, _ := proc.Used(b.pid)
+			m := moment{at: now.Sub(p.began), committed: sum, ends: ends, system: cpu, broker: of, machine: proc.Busy(), durable: sent.look(b.durable(c, j))}
 			w.moments, last = append(w.moments, m), now
 			if sum >= c.records {
 				// Asking costs the system time, so that it is not done earlier, and later checkpoints are empty.

@@ -6,6 +6,8 @@ import (
 	"slices"
 	"sync/atomic"
 	"time"
+
+	"github.com/weirstream/weir/tests/bench/proc"
 )
 
 const (
@@ -195,9 +197,9 @@ func (w workload) compression() string {
 // cores are those of the system under test.
 func (w workload) cores() string {
 	if w.shared {
-		return allCores
+		return proc.AllCores
 	}
-	return systemCore
+	return proc.SystemCore
 }
 
 // cache is the memory for the state of a system that has the rest on disk, in bytes.

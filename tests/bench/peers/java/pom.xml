@@ -9,6 +9,7 @@
   <modules>
     <module>streams</module>
     <module>flink</module>
+    <module>sql</module>
   </modules>
   <properties>
     <build>${user.dir}/target</build>

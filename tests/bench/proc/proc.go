@@ -1,10 +1,10 @@
-package main
+// Package proc reads the CPU time and the memory of processes on Linux, and pins processes to cores.
+package proc
 
 import (
 	"bytes"
 	"context"
 	"fmt"
-	"net"
 	"os"
 	"os/exec"
 	"strconv"
@@ -13,13 +13,13 @@ import (
 
 // The system under test has a core to itself. Broker, monitor and load share the other.
 const (
-	systemCore = "0"
-	brokerCore = "1"
-	allCores   = "0,1"
+	SystemCore = "0"
+	BrokerCore = "1"
+	AllCores   = "0,1"
 )
 
-// pin confines a process, with all its threads, to cores.
-func pin(ctx context.Context, pid int, cores string) error {
+// Pin confines a process, with all its threads, to cores.
+func Pin(ctx context.Context, pid int, cores string) error {
 	if out, err := exec.CommandContext(ctx, "taskset", "-acp", cores, strconv.Itoa(pid)).CombinedOutput(); err != nil {
 		return fmt.Errorf("pin process %d to cores %s: %w: %s", pid, cores, err, bytes.TrimSpace(out))
 	}
@@ -29,9 +29,14 @@ func pin(ctx context.Context, pid int, cores string) error {
 // ticks of /proc are hundredths of a second.
 const ticks = 100
 
-// used is the processor time of a process in seconds. It has ended where running is false.
-func used(pid int) (seconds float64, running bool) {
-	stat, err := os.ReadFile(fmt.Sprintf("/proc/%d/stat", pid))
+// Used is the processor time of a process in seconds. It has ended where running is false.
+func Used(pid int) (seconds float64, running bool) {
+	return usedBy(fmt.Sprintf("/proc/%d", pid))
+}
+
+// usedBy is Used for the directory of a process or a thread.
+func usedBy(dir string) (seconds float64, running bool) {
+	stat, err := os.ReadFile(dir + "/stat")
 	if err != nil {
 		return 0, false
 	}
@@ -48,14 +53,14 @@ func times() []string {
 	return strings.Fields(string(stat[:bytes.IndexByte(stat, '\n')]))[1:]
 }
 
-// busy is the processor time of the whole machine in seconds.
-func busy() float64 {
+// Busy is the processor time of the whole machine in seconds.
+func Busy() float64 {
 	t := times()
 	return sum(t[:3]) + sum(t[5:7])
 }
 
-// stolen is the time for which the host of a virtual machine has kept its processors waiting, in seconds.
-func stolen() float64 { return sum(times()[7:8]) }
+// Stolen is the time for which the host of a virtual machine has kept its processors waiting, in seconds.
+func Stolen() float64 { return sum(times()[7:8]) }
 
 func sum(fields []string) (seconds float64) {
 	for _, s := range fields {
@@ -65,14 +70,14 @@ func sum(fields []string) (seconds float64) {
 	return seconds
 }
 
-// peakMB is the most memory that a process had resident, native memory included.
-func peakMB(pid int) float64 {
+// PeakMB is the most memory that a process had resident, native memory included.
+func PeakMB(pid int) float64 {
 	status, _ := os.ReadFile(fmt.Sprintf("/proc/%d/status", pid)) // one that has ended has none
-	return kilobytes(status, "VmHWM:") * 1024 / 1e6
+	return Kilobytes(status, "VmHWM:") * 1024 / 1e6
 }
 
-// kilobytes is the value of a field in what /proc says of memory.
-func kilobytes(text []byte, field string) float64 {
+// Kilobytes is the value of a field in what /proc says of memory.
+func Kilobytes(text []byte, field string) float64 {
 	for l := range strings.Lines(string(text)) {
 		if v, ok := strings.CutPrefix(l, field); ok {
 			kb, _ := strconv.ParseFloat(strings.TrimSpace(strings.TrimSuffix(strings.TrimSpace(v), "kB")), 64)
@@ -82,17 +87,8 @@ func kilobytes(text []byte, field string) float64 {
 	return 0
 }
 
-// freePort is one that a program may listen at.
-func freePort(ctx context.Context) (int, error) {
-	l, err := new(net.ListenConfig).Listen(ctx, "tcp", "127.0.0.1:0")
-	if err != nil {
-		return 0, err
-	}
-	return l.Addr().(*net.TCPAddr).Port, l.Close()
-}
-
-// machine describes this one.
-func machine() string {
+// Machine describes the processors, the memory and the kernel of this machine.
+func Machine() string {
 	cpu, _ := os.ReadFile("/proc/cpuinfo")
 	model := "unknown processor"
 	for l := range strings.Lines(string(cpu)) {
@@ -102,6 +98,6 @@ func machine() string {
 	}
 	memory, _ := os.ReadFile("/proc/meminfo")
 	kernel, _ := os.ReadFile("/proc/sys/kernel/osrelease")
-	return fmt.Sprintf("%d cores (%s), %.0f GB, Linux %s", strings.Count(string(cpu), "processor\t"), model, kilobytes(memory, "MemTotal:")*1024/1e9,
+	return fmt.Sprintf("%d cores (%s), %.0f GB, Linux %s", strings.Count(string(cpu), "processor\t"), model, Kilobytes(memory, "MemTotal:")*1024/1e9,
 		bytes.TrimSpace(kernel))
 }

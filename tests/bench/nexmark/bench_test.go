@@ -1,0 +1,221 @@
+//go:build bench
+
+package nexmark
+
+import (
+	"fmt"
+	"io/fs"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/weirstream/weir/internal/testrun"
+	"github.com/weirstream/weir/tests/bench/proc"
+	"github.com/weirstream/weir/tests/kafkatest"
+	"github.com/weirstream/weir/tests/nexmark"
+)
+
+const (
+	partitions = 4
+	// interval is the time between checkpoints, and Flink's mini-batch latency.
+	interval = 5 * time.Second
+	// patience bounds one run.
+	patience = 15 * time.Minute
+)
+
+// system runs one job at a time.
+type system interface {
+	// start runs q as the consumer group name, with the results going to the topic of that name.
+	start(t *testing.T, q nexmark.Query, name string) job
+}
+
+// job is a query that a system is running.
+type job struct {
+	pid int
+	// inputs are the topics that the job reads.
+	inputs []string
+	// used returns the CPU seconds since the start of the job.
+	used func() float64
+	// stop ends the job and returns the size of its last checkpoint in bytes.
+	stop func() int64
+}
+
+// rig is a broker that holds the input.
+type rig struct {
+	kafka  *kafkatest.Cluster
+	events *nexmark.Events
+	runs   int
+}
+
+func TestNexmark(t *testing.T) {
+	n := int(testrun.Number(t, "EVENTS", 2_000_000))
+	var systems []system
+	names := chosen("SYSTEMS", "weir,flink-heap,flink-rocksdb")
+	r := newRig(t, n)
+	for _, name := range names {
+		switch name {
+		case "weir":
+			systems = append(systems, newWeir(t, r.kafka.Brokers()[0]))
+		case "flink-heap", "flink-rocksdb":
+			systems = append(systems, &flink{owner: t, rig: r, rocksDB: name == "flink-rocksdb"})
+		default:
+			t.Fatalf("SYSTEMS: unknown system %q", name)
+		}
+	}
+	must(t, proc.Pin(t.Context(), os.Getpid(), proc.BrokerCore))
+	all := loadResults(t, n)
+	for i, s := range systems {
+		for _, q := range queries() {
+			if names[i] == "flink-rocksdb" && stateless(q) {
+				continue
+			}
+			t.Run(names[i]+"/"+q.Name, func(t *testing.T) {
+				got := r.measure(t, s, q)
+				t.Logf("%.2f µs per event, %.0f MB of memory, a checkpoint of %.1f MB", got.Micros, got.PeakMB, got.CheckpointMB)
+				all.set(t, q.Name, names[i], got)
+			})
+		}
+	}
+	fmt.Print(all.table())
+}
+
+func chosen(variable, otherwise string) []string {
+	if value := os.Getenv(variable); value != "" {
+		otherwise = value
+	}
+	return strings.Split(otherwise, ",")
+}
+
+func queries() []nexmark.Query {
+	return slices.DeleteFunc(nexmark.Queries(), func(q nexmark.Query) bool {
+		return os.Getenv("Q") != "" && !slices.Contains(chosen("Q", ""), q.Name[1:])
+	})
+}
+
+func newRig(t *testing.T, events int) *rig {
+	t.Setenv("WEIR_BROKER_JIT", "4")
+	t.Setenv("WEIR_BROKER_HEAP", "1g")
+	r := &rig{
+		kafka:  kafkatest.Start(t, kafkatest.Nodes(1), kafkatest.Private(), kafkatest.Properties("log.retention.ms=-1", "log.segment.delete.delay.ms=500")),
+		events: nexmark.Generate(nexmark.Options{Seed: 1, Events: events, Rate: 10_000, Partitions: partitions}),
+	}
+	for _, topic := range []string{nexmark.PersonsTopic, nexmark.AuctionsTopic, nexmark.BidsTopic, nexmark.LabelsTopic} {
+		t.Log("writing", topic)
+		r.kafka.CreateExactTopic(topic, partitions)
+		r.write(t, topic)
+	}
+	must(t, proc.Pin(t.Context(), r.kafka.Pid(1), proc.BrokerCore))
+	return r
+}
+
+// measure runs a query until the committed output is the expected one.
+func (r *rig) measure(t *testing.T, s system, q nexmark.Query) result {
+	want := q.Expected(r.events)
+	j, name := r.start(t, s, q)
+	var got result
+	defer func() {
+		if t.Failed() {
+			j.stop()
+		}
+	}()
+	r.awaitOffsets(t, j, name)
+	// Results of the last watermark may take another checkpoint or two.
+	for tries := 0; ; tries++ {
+		awaitRest(j)
+		got = result{Micros: j.used() * 1e6 / float64(r.eventsOf(q)), PeakMB: proc.PeakMB(j.pid)}
+		err := want.Diff(r.read(t, q, name))
+		if err == nil {
+			break
+		} else if tries == 3 {
+			t.Fatal(err)
+		}
+		time.Sleep(interval)
+	}
+	got.CheckpointMB = float64(j.stop()) / 1e6
+	return got
+}
+
+func (r *rig) start(t *testing.T, s system, q nexmark.Query) (j job, name string) {
+	r.runs++
+	name = fmt.Sprintf("%s-run%d", q.Name, r.runs)
+	r.kafka.CreateExactTopic(name, partitions)
+	t.Cleanup(func() { r.kafka.DeleteTopic(name) })
+	return s.start(t, q, name), name
+}
+
+// eventsOf counts the persons, auctions and bids that a query reads.
+func (r *rig) eventsOf(q nexmark.Query) (n int) {
+	sizes := map[string]int{nexmark.PersonsTopic: len(r.events.Persons), nexmark.AuctionsTopic: len(r.events.Auctions), nexmark.BidsTopic: len(r.events.Bids)}
+	for _, topic := range q.Inputs {
+		n += sizes[topic]
+	}
+	return n
+}
+
+// awaitOffsets waits until the job has committed the end of all its inputs to its consumer group.
+func (r *rig) awaitOffsets(t *testing.T, j job, group string) {
+	var total int64
+	for _, topic := range j.inputs {
+		for _, o := range r.kafka.Offsets(topic) {
+			total += o.High
+		}
+	}
+	for deadline := time.Now().Add(patience); ; time.Sleep(200 * time.Millisecond) {
+		left := total
+		for _, o := range r.kafka.GroupOffsets(group) {
+			left -= o.Offset
+		}
+		if _, running := proc.Used(j.pid); left == 0 {
+			return
+		} else if !running || time.Now().After(deadline) {
+			t.Fatalf("%d of %d records are not committed; the process is running: %v", left, total, running)
+		}
+	}
+}
+
+// awaitRest returns when the job uses less than a fifth of its core, or after two intervals.
+func awaitRest(j job) {
+	const span = 250 * time.Millisecond
+	for range 2 * interval / span {
+		before := j.used()
+		time.Sleep(span)
+		if j.used()-before < span.Seconds()/5 {
+			return
+		}
+	}
+}
+
+// sizeOf returns the bytes of the files below dir.
+func sizeOf(dir string) (bytes int64) {
+	_ = filepath.WalkDir(dir, func(_ string, d fs.DirEntry, err error) error {
+		if err == nil && d.Type().IsRegular() {
+			if info, err := d.Info(); err == nil {
+				bytes += info.Size()
+			}
+		}
+		return nil // a file may be deleted meanwhile
+	})
+	return bytes
+}
+
+func run(t *testing.T, command ...string) []byte {
+	t.Helper()
+	cmd := exec.CommandContext(t.Context(), command[0], command[1:]...)
+	cmd.Stderr = os.Stderr
+	out, err := cmd.Output()
+	if err != nil {
+		t.Fatalf("%s: %v\n%s", cmd, err, out)
+	}
+	return out
+}
+
+func must(t *testing.T, err error) {
+	t.Helper()
+	if err != nil {
+		t.Fatal(err)
+	}
+}

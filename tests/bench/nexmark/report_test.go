@@ -1,0 +1,136 @@
+//go:build bench
+
+package nexmark
+
+import (
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io/fs"
+	"math"
+	"os"
+	"path/filepath"
+	"strings"
+	"testing"
+
+	"github.com/weirstream/weir/internal/testrun"
+	"github.com/weirstream/weir/tests/bench/proc"
+	"github.com/weirstream/weir/tests/nexmark"
+)
+
+// result is the cost of a run whose output was right.
+type result struct {
+	Micros       float64 `json:"cpu_us_per_event"`
+	PeakMB       float64 `json:"peak_mb"`
+	CheckpointMB float64 `json:"checkpoint_mb"`
+}
+
+// results holds the latest result of each query and system.
+type results struct {
+	// path lacks the extension.
+	path    string
+	Machine string                       `json:"machine"`
+	Queries map[string]map[string]result `json:"queries"`
+}
+
+func loadResults(t *testing.T, events int) *results {
+	all := &results{path: testrun.File(fmt.Sprint("bench-results/nexmark-", events)), Queries: map[string]map[string]result{}}
+	if text, err := os.ReadFile(all.path + ".json"); !errors.Is(err, fs.ErrNotExist) {
+		must(t, errors.Join(err, json.Unmarshal(text, all)))
+	}
+	all.Machine = proc.Machine()
+	must(t, os.MkdirAll(filepath.Dir(all.path), 0o750))
+	return all
+}
+
+func (all *results) set(t *testing.T, query, system string, r result) {
+	if all.Queries[query] == nil {
+		all.Queries[query] = map[string]result{}
+	}
+	all.Queries[query][system] = r
+	text, err := json.MarshalIndent(all, "", " ")
+	must(t, err)
+	for extension, content := range map[string]string{".json": string(text), ".md": all.table(), ".svg": all.plot()} {
+		must(t, os.WriteFile(all.path+extension, []byte(content), 0o600))
+	}
+}
+
+// pair is Weir and Flink's cheaper state backend on one query.
+type pair struct {
+	query       string
+	weir, flink result
+	rocksDB     bool
+}
+
+func (p pair) ratio() float64 { return p.flink.Micros / p.weir.Micros }
+
+func (all *results) pairs() (pairs []pair) {
+	for _, q := range nexmark.Queries() {
+		of := all.Queries[q.Name]
+		p := pair{query: q.Name, weir: of["weir"], flink: of["flink-heap"]}
+		if rocks, ran := of["flink-rocksdb"]; ran && (p.flink.Micros == 0 || rocks.Micros < p.flink.Micros) {
+			p.flink, p.rocksDB = rocks, true
+		}
+		if p.weir.Micros > 0 && p.flink.Micros > 0 {
+			pairs = append(pairs, p)
+		}
+	}
+	return pairs
+}
+
+func geometricMean(pairs []pair, of func(pair) float64) float64 {
+	var sum float64
+	for _, p := range pairs {
+		sum += math.Log(of(p))
+	}
+	return math.Exp(sum / float64(len(pairs)))
+}
+
+func (all *results) table() string {
+	pairs := all.pairs()
+	if len(pairs) == 0 {
+		return ""
+	}
+	var b strings.Builder
+	b.WriteString("| Query | µs per event: Weir | Flink | Flink ÷ Weir | Peak MB: Weir | Flink | Checkpoint MB: Weir | Flink |\n|---|--:|--:|--:|--:|--:|--:|--:|\n")
+	for _, p := range pairs {
+		if p.rocksDB {
+			p.query += " (RocksDB)"
+		}
+		fmt.Fprintf(&b, "| %s | %.2f | %.2f | %.1f | %.0f | %.0f | %.1f | %.1f |\n",
+			p.query, p.weir.Micros, p.flink.Micros, p.ratio(), p.weir.PeakMB, p.flink.PeakMB, p.weir.CheckpointMB, p.flink.CheckpointMB)
+	}
+	fmt.Fprintf(&b, "| Geometric mean | %.2f | %.2f | **%.1f** | %.0f | %.0f | | |\n",
+		geometricMean(pairs, func(p pair) float64 { return p.weir.Micros }), geometricMean(pairs, func(p pair) float64 { return p.flink.Micros }),
+		geometricMean(pairs, pair.ratio),
+		geometricMean(pairs, func(p pair) float64 { return p.weir.PeakMB }), geometricMean(pairs, func(p pair) float64 { return p.flink.PeakMB }))
+	return b.String()
+}
+
+// plot draws one column per query, with a line where both systems cost the same.
+func (all *results) plot() string {
+	const left, step, bottom, height = 50.0, 31.0, 230.0, 180.0
+	pairs, most := all.pairs(), 1.0
+	for _, p := range pairs {
+		most = max(most, p.ratio())
+	}
+	var b strings.Builder
+	text := func(x, y float64, anchor, s string) {
+		fmt.Fprintf(&b, `<text x="%.0f" y="%.0f" text-anchor="%s">%s</text>`+"\n", x, y, anchor, s)
+	}
+	b.WriteString(`<svg xmlns="http://www.w3.org/2000/svg" viewBox="0 0 780 255" font-family="sans-serif" font-size="12" fill="#24292f">` + "\n" +
+		`<rect width="100%" height="100%" fill="#fff"/>` + "\n")
+	text(left, 20, "start", "Nexmark: Weir's events per CPU second, as a multiple of Flink SQL's")
+	for i, p := range pairs {
+		x, h, color := left+step*float64(i), height*p.ratio()/most, "#0969da"
+		if p.ratio() < 1 {
+			color = "#bc4c00"
+		}
+		fmt.Fprintf(&b, `<rect x="%.0f" y="%.1f" width="23" height="%.1f" fill="%s"/>`+"\n", x, bottom-h, h, color)
+		text(x+11, bottom-max(h, height/most)-4, "middle", fmt.Sprintf("%.1f", p.ratio()))
+		text(x+11, bottom+15, "middle", p.query)
+	}
+	fmt.Fprintf(&b, `<path d="M%.0f %.1fH770" stroke="#24292f" stroke-dasharray="3"/>`+"\n", left-4, bottom-height/most)
+	text(left-8, bottom-height/most+4, "end", "equal")
+	return b.String() + "</svg>\n"
+}
