@@ -20,6 +20,13 @@ const Records = 1 << 16
 // call that does not count. The ratio is reported as x-limit.
 func Check(b *testing.B, bound float64, limit, path func()) {
 	b.Helper()
+	CheckTurns(b, Records, bound, limit, path)
+}
+
+// CheckTurns is Check for turns of the given number of records. An expensive path needs short turns,
+// because the median of a few long ones is not steady.
+func CheckTurns(b *testing.B, records int, bound float64, limit, path func()) {
+	b.Helper()
 	limit()
 	path()
 	var limits, paths []time.Duration
@@ -30,10 +37,10 @@ func Check(b *testing.B, bound float64, limit, path func()) {
 	least, took := median(limits), median(paths)
 	ratio := float64(took) / float64(least)
 	b.ReportMetric(ratio, "x-limit")
-	b.ReportMetric(float64(took)/Records, "ns/record")
+	b.ReportMetric(float64(took)/float64(records), "ns/record")
 	if ratio > bound {
 		b.Errorf("a record costs %.1f times the limit (%d ns to %d), and should stay below %.1f: find the change with a profile, "+
-			"or say in the commit why it is worth that", ratio, took/Records, least/Records, bound)
+			"or say in the commit why it is worth that", ratio, int(took)/records, int(least)/records, bound)
 	}
 }
 

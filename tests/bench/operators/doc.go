@@ -1,0 +1,6 @@
+// Package operators holds the guards of the window and the join, which `make bench-guard` runs.
+//
+// Each guard passes raw records through a real subtask with real state and takes a checkpoint after
+// each turn. Its limit is a plain Go program with maps that computes the same results. The limit uses
+// no code of Weir, so an improvement elsewhere cannot make a guard fail.
+package operators

@@ -1,0 +1,91 @@
+package synthetic
+
+import (
+	"sync/atomic"
+	"time"
+
+	"github.com/weirstream/weir/record"
+	"github.com/weirstream/weir/topology"
+)
+
+// Start is an event time in the past, in milliseconds, at which an Input may begin.
+const Start = 1_700_000_000_000
+
+// Input describes the records of all partitions.
+type Input struct {
+	// Batch is the number of records in a batch.
+	Batch int
+	// Fill sets the key, value and timestamp of r. Its source, partition and offset are set.
+	Fill func(r *record.Record)
+}
+
+// source implements task.Source and task.ClockedSource. It reads its partitions in turn.
+type source struct {
+	Input
+	plan       *topology.Plan
+	partitions []record.SourcePartition
+	// next has the next offset of each partition, and paused marks those that may not be read.
+	next   map[record.SourcePartition]int64
+	paused map[record.SourcePartition]bool
+	turn   int
+	batch  record.Batch
+	// offered is the number of batches that may still be read.
+	offered atomic.Int64
+}
+
+func newSource(o Options) *source {
+	s := &source{Input: o.Input, plan: o.Plan, next: map[record.SourcePartition]int64{}, paused: map[record.SourcePartition]bool{}}
+	for i, planned := range o.Plan.Sources {
+		for partition, owner := range planned.Owner {
+			if int(owner) == o.Index {
+				s.partitions = append(s.partitions, record.SourcePartition{Source: int32(i), Partition: int32(partition)})
+			}
+		}
+	}
+	return s
+}
+
+func (s *source) start() map[record.SourcePartition]record.Position {
+	positions := map[record.SourcePartition]record.Position{}
+	for _, at := range s.partitions {
+		positions[at] = s.Position(at)
+	}
+	return positions
+}
+
+func (s *source) Position(at record.SourcePartition) record.Position {
+	planned := &s.plan.Sources[at.Source]
+	return record.Position{Source: planned.Name, Topic: planned.Topic, Partition: at.Partition}
+}
+
+func (s *source) Poll() *record.Batch {
+	if s.offered.Load() == 0 {
+		return nil
+	}
+	for range s.partitions {
+		at := s.partitions[s.turn%len(s.partitions)]
+		if s.turn++; !s.paused[at] {
+			s.offered.Add(-1)
+			return s.read(at)
+		}
+	}
+	return nil
+}
+
+func (s *source) read(at record.SourcePartition) *record.Batch {
+	b, first := &s.batch, s.next[at]
+	for i := range s.Batch {
+		b.Records = append(b.Records, record.Record{Source: at.Source, Partition: at.Partition, Offset: first + int64(i), Group: record.NoGroup})
+		r := &b.Records[i]
+		s.Fill(r)
+		b.Bytes += len(r.Key) + len(r.Value)
+	}
+	b.At, b.Next = at, first+int64(s.Batch)
+	s.next[at] = b.Next
+	return b
+}
+
+func (*source) Release(b *record.Batch)                        { b.Reset() }
+func (*source) CaughtUp(record.SourcePartition) time.Time      { return time.Time{} }
+func (*source) End(record.SourcePartition) (int64, bool)       { return 0, false }
+func (s *source) Pause(at record.SourcePartition, paused bool) { s.paused[at] = paused }
