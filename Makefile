@@ -156,7 +156,7 @@ PAUSE ?= 30
 .PHONY: cluster
 cluster: ## three instances on a real Kafka: kills, a pause, a rolling restart, and how long there was no commit
 	tests/broker/kafka.sh fetch
-	KILLS=$(KILLS) STATE_MB=$(STATE_MB) RATE=$(RATE) PAUSE=$(PAUSE) $(GO) test -count=1 -parallel 1 -v -timeout 2h -tags integration -run 'TestFailover|TestFault15|TestRollingRestart' ./tests/chaos
+	KILLS=$(KILLS) STATE_MB=$(STATE_MB) RATE=$(RATE) PAUSE=$(PAUSE) LONG=1 $(GO) test -count=1 -parallel 1 -v -timeout 2h -tags integration -run 'TestFailover|TestFault15|TestRollingRestart' ./tests/chaos
 
 W ?=
 REPEAT ?= 3

@@ -165,6 +165,7 @@ func (b *bed) strike(l *ledger, m *member, what func()) time.Duration {
 
 // TestFailover measures how long no commit comes when an instance of three is killed, KILLS times.
 func TestFailover(t *testing.T) {
+	testrun.OnlyLong(t, "TestClusterAtRandom")
 	t.Parallel()
 	b, l := clustered(t)
 	took := map[admin.Role][]time.Duration{}
@@ -247,6 +248,7 @@ func (b *bed) successor(m *member) (id string) {
 
 // TestRollingRestart restarts each of three instances in order, the coordinator last, and measures the gaps between commits.
 func TestRollingRestart(t *testing.T) {
+	testrun.OnlyLong(t, "TestDeployment and TestClusterAtRandom")
 	t.Parallel()
 	b, l := clustered(t)
 	began := time.Now()

@@ -19,6 +19,7 @@ import (
 // TestScheduledSavepointsSurviveKills kills a job while it creates and deletes scheduled savepoints
 // in a bucket. After each kill all listed savepoints must be whole.
 func TestScheduledSavepointsSurviveKills(t *testing.T) {
+	testrun.OnlyLong(t, "TestTheNextCoordinatorContinuesTheSchedule in sidecar")
 	t.Parallel()
 	server := s3test.Start(t)
 	b := idleBed(t, testrun.Number(t, "SEED", 1), func(p *pipeline) { p.Light = true })

@@ -28,6 +28,7 @@ func build(t *testing.T, tags string) string {
 }
 
 func TestNothingIsFoundWithoutABug(t *testing.T) {
+	testrun.OnlyLong(t, "tests/chaos, which uses the same checker")
 	binary := build(t, "")
 	for _, instances := range []int{1, 3} {
 		t.Run(strconv.Itoa(instances), func(t *testing.T) {
@@ -47,7 +48,7 @@ func TestNothingIsFoundWithoutABug(t *testing.T) {
 
 // TestPlantedBugsAreFound gives each bug a budget of runs with one instance, and of runs with three; the check must be red in one of
 // each. Bugs of the checkpoint store need only one of the two: a lone instance does not miss what it has a copy of. The
-// short form uses only the first number of instances that a bug lists.
+// short form plants two bugs, and uses only the first number of instances that they list.
 func TestPlantedBugsAreFound(t *testing.T) {
 	binary := build(t, "planted")
 	for bug, among := range map[string][]int{
@@ -55,6 +56,9 @@ func TestPlantedBugsAreFound(t *testing.T) {
 		"invalid_state_is_success": {1, 3}, "lose_delta": {1, 3}, "write_ahead": {1, 3}, "stale_base": {1}, "remove_shared": {3},
 	} {
 		t.Run(bug, func(t *testing.T) {
+			if bug != "commit_before_durable" && bug != "skip_alignment" {
+				testrun.OnlyLong(t, "commit_before_durable and skip_alignment")
+			}
 			t.Parallel()
 			if !testrun.Long() {
 				among = among[:1]
