@@ -36,6 +36,10 @@ type Record struct {
 	Stamp *Stamp
 }
 
+// PartialSide is the Side of a partial result, which stands for several records of its key on their
+// way to an aggregate. Only that aggregate can read its Value.
+const PartialSide uint8 = 128
+
 // Batch is the unit that moves between subtasks. One goroutine owns a batch at a time; sending it passes ownership.
 type Batch struct {
 	Records []Record

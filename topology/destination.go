@@ -52,6 +52,9 @@ func (p *Plan) Destinations(targets []Target) (names []string) {
 // Destination finds a destination by its name; ok is false where the pipeline does not have it, or has it where nothing is ever on its way:
 // chain 0 takes what the sources read, and nothing else.
 func (p *Plan) Destination(name string) (d Destination, ok bool) {
+	if strings.HasPrefix(name, partialsPrefix) {
+		return p.partialsDestination(name)
+	}
 	d = Destination{Name: name, plan: p}
 	if strings.HasPrefix(name, stepPrefix) {
 		i := slices.IndexFunc(p.Steps, func(s Step) bool { return fits(name, s.destination()) })

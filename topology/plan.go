@@ -87,6 +87,12 @@ type Step struct {
 	// Partial is true if the step's input may lack fields that a source has skipped. A dead letter then
 	// needs Gated.Complete.
 	Partial bool
+	// Combiner is true if the step pre-aggregates the input of the step that it leads to.
+	Combiner bool
+
+	// partials precedes the step's name as a Destination of partial results. It is empty if the
+	// operator merges none.
+	partials string
 }
 
 // Late returns what becomes of a late record of the given source.

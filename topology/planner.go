@@ -249,6 +249,7 @@ func (p *planner) operator(o *OperatorNode) {
 			in[i] = p.rekey(o.Name, o.Key, in[i], keyValidation)
 		}
 	}
+	p.combine(o, in, verbValidation)
 	route := unrouted
 	if o.Keyed {
 		route = mainRoute
@@ -279,7 +280,7 @@ func (p *planner) verbStep(o *OperatorNode, v validation) Step {
 	}
 	// A basic plan sends no watermarks for a pipeline that a binary without them can run.
 	st.Timed = o.usesWatermarks() && (p.checks || o.In.Timed || o.compiled.Time != verb.InOrderWithExpiry)
-	st.EventTime, st.Async = o.Out.Timed, o.compiled.Async
+	st.EventTime, st.Async, st.partials = o.Out.Timed, o.compiled.Async, o.partials()
 	if o.passesTable() {
 		st.New = lift(st.New)
 	}

@@ -63,6 +63,7 @@ func (c *compilation) verb(path string, o OperatorSpec, node *OperatorNode) bool
 	}
 	if v.checkBranches(); len(c.faults) == v.firstFault {
 		v.checkTableUse(path, o)
+		v.checkCombiner()
 	}
 	if len(c.faults) > v.firstFault {
 		return false

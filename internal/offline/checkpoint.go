@@ -48,7 +48,7 @@ func (c *checkpoint) keep(plan *topology.Plan, subtask int, overtaken []task.Ove
 		if err != nil {
 			return err
 		}
-		channel := record.Channel{From: o.From, To: o.To, Into: plan.Destinations(o.Targets)}
+		channel := record.Channel{From: o.From, To: o.To, Into: plan.DestinationsOf(o.Targets, o.Records)}
 		c.inFlight = append(c.inFlight, InFlight{record.InFlight{Subtask: subtask, Subtasks: plan.Subtasks, Channels: []record.Channel{channel}}, file})
 	}
 	return nil
@@ -72,10 +72,10 @@ func (c *checkpoint) restore(plan *topology.Plan, now time.Time, dropState bool)
 	if c == nil {
 		return new(checkpoint), nil
 	}
-	if len(c.inFlight) > 0 && (c.groups != plan.Groups || c.blueprint != plan.Blueprint().Text()) {
-		return nil, errors.New("a checkpoint with in-flight records needs the same pipeline and the same number of key groups")
-	}
 	before, err := topology.ParseBlueprint([]byte(c.blueprint))
+	if err == nil {
+		err = c.checkInFlight(before, plan)
+	}
 	if err != nil {
 		return nil, err
 	}
@@ -93,6 +93,21 @@ func (c *checkpoint) restore(plan *topology.Plan, now time.Time, dropState bool)
 		}
 	}
 	return &next, nil
+}
+
+// checkInFlight returns an error if the plan has no place for an in-flight record.
+func (c *checkpoint) checkInFlight(before *topology.Blueprint, plan *topology.Plan) error {
+	if len(c.inFlight) > 0 && (c.groups != plan.Groups || !slices.Equal(before.Sources, plan.Blueprint().Sources)) {
+		return errors.New("a checkpoint with in-flight records needs the same sources and the same number of key groups")
+	}
+	for _, f := range c.inFlight {
+		for _, name := range f.Handle.Channels[0].Into {
+			if _, ok := plan.Destination(name); !ok {
+				return fmt.Errorf("the checkpoint holds in-flight records for a part of the pipeline that has changed: %s", name)
+			}
+		}
+	}
+	return nil
 }
 
 func convert(entries []verb.Entry, converter *topology.Converter) (converted []verb.Entry, err error) {

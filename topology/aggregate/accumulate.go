@@ -13,9 +13,10 @@ import (
 
 var errOverflow = accumulate.ErrOverflow
 
-// addTo folds the argument of a column, which is not null, into the value at work.
-func (f *fold) addTo(column int, group record.KeyGroup, key []byte) error {
-	acc, v := f.value.accumulator(f.value.fixed, column), f.args[column]
+// addTo folds v, which is not null, into a column of the value at work. For count_distinct and the
+// summaries, v must be the column's element of f.args.
+func (f *fold) addTo(column int, v row.Value, group record.KeyGroup, key []byte) error {
+	acc := f.value.accumulator(f.value.fixed, column)
 	function := f.opts.Columns[column].Function
 	if f.value.decimal[column] && (function == Sum || function == Avg) {
 		return f.value.addDecimal(column, v)

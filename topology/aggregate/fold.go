@@ -79,6 +79,9 @@ func (f *fold) Apply(b *record.Batch, r *record.Record) (bool, error) {
 	if r.Key == nil {
 		return false, errNoKey
 	}
+	if r.Side == record.PartialSide {
+		return false, f.merge(r)
+	}
 	var err error
 	if f.args, err = f.arguments.Eval(r); err != nil {
 		return false, err
@@ -130,7 +133,7 @@ func (f *fold) add(group record.KeyGroup, r *record.Record) error {
 		if f.args[i].IsNull() {
 			continue
 		}
-		if err := f.addTo(i, group, r.Key); err != nil {
+		if err := f.addTo(i, f.args[i], group, r.Key); err != nil {
 			return fmt.Errorf("%s: %w", f.opts.Columns[i].Name, err)
 		}
 	}

@@ -10,6 +10,7 @@ import (
 	"github.com/weirstream/weir/internal/duration"
 	"github.com/weirstream/weir/topology/format"
 	"github.com/weirstream/weir/topology/internal/accumulate"
+	"github.com/weirstream/weir/topology/internal/combine"
 	"github.com/weirstream/weir/topology/internal/retract"
 	"github.com/weirstream/weir/topology/verb"
 )
@@ -23,6 +24,7 @@ func Verb() verb.Verb {
 			{Name: "emit", Enum: []string{"every_update", "on_checkpoint"}, Changeable: true, Doc: "When an aggregate emits its row: after every record (the default), or once per changed key at each checkpoint."},
 			{Name: "ttl", Changeable: true, Doc: "How long an aggregate keeps a key after its last record, such as 24h or 7d; forever by default. After that, the next record of the key starts from empty state."},
 			{Name: "ttl_time", Enum: []string{string(EventTime), string(ProcessingTime)}, Changeable: true, Doc: "Time that ttl is measured in: event (the default), which compares the timestamps of a key's records, or processing, which uses the wall clock."},
+			combine.Property(),
 		},
 		Compile:    compileVerb,
 		NewState:   func() verb.State { return new(Layout) },
@@ -32,6 +34,7 @@ func Verb() verb.Verb {
 
 func compileVerb(c *verb.Compiler) verb.Compiled {
 	if c.In.Table {
+		combine.Refuse(c, "the input is a table, whose old rows are retracted one by one; remove it")
 		return retract.Compile(c)
 	}
 	shared := accumulate.Compile(c, c.Args.Get("aggregate"))
@@ -44,7 +47,7 @@ func compileVerb(c *verb.Compiler) verb.Compiled {
 	}
 	layout := LayoutOf(columns, c.Args.Get("emit").Text == "on_checkpoint", compileLifetime(c))
 	compiled.State, compiled.Does = layout, describe(c.Args, layout)
-	compiled.EmitsAtBarriers = layout.Time
+	compiled.EmitsAtBarriers, compiled.Combiner = layout.Time, compileCombiner(c, shared, layout)
 	if life := layout.Life; life != nil && life.By == ProcessingTime {
 		// The clock advances only at barriers, so that a replayed record finds the same state.
 		compiled.BarrierGap = life.TTL / ClockSteps
@@ -75,6 +78,9 @@ func describe(args verb.Arg, layout *Layout) string {
 	}
 	if layout.Life != nil {
 		does += ", kept for " + args.Get("ttl").Text
+	}
+	if args.Get(combine.Option).Text == "true" {
+		does += ", pre-aggregated"
 	}
 	return does
 }

@@ -18,9 +18,10 @@ type Validator struct {
 	DroppedOnly bool
 }
 
-// Validate checks the value of r. A tombstone is valid, and so is every record for a nil Validator.
+// Validate checks the value of r. A tombstone and a partial result are valid, and so is every record
+// for a nil Validator.
 func (v *Validator) Validate(r *record.Record) error {
-	if v == nil {
+	if v == nil || r.Side == record.PartialSide {
 		return nil
 	}
 	if err := v.Frame.Scan(r); err != nil || r.Value == nil {

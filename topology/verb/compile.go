@@ -158,6 +158,24 @@ type Compiled struct {
 	Async bool
 	// TwoInputs is set exactly if the verb has [Verb.Second]. It requires State and Output.
 	TwoInputs *TwoInputs
+	// Combiner is set if the operator merges partial results. It requires State and one input, and New
+	// must take [Context.Validator].
+	Combiner *Combiner
+}
+
+// Combiner describes pre-aggregation: a step before the exchange replaces several records of a key by
+// one partial result, whose Side is record.PartialSide.
+type Combiner struct {
+	// New builds that step. It has no state and rejects no record.
+	New func(ctx *Context) (Operator, error)
+	// Enabled adds the step to the plan. Without it, the operator still merges the partial results that
+	// a checkpoint holds as in-flight records.
+	Enabled bool
+	// Form is equal for operators that can merge each other's partial results. Checkpoints store its
+	// digest, so the wording must never change.
+	Form string
+	// MayFail says why merging may fail, if it may. Enabled then requires on_error: fail.
+	MayFail string
 }
 
 // NeedReader makes it a validation error if no operator or sink reads an output.

@@ -124,7 +124,13 @@ func (m *Meter) count() []counts {
 
 func (c *counts) add(n *node, steps []task.StepStats) {
 	if n.Kind == admin.OperatorNode {
-		c.in, c.out = c.in+steps[n.in].RecordsIn.Load(), c.out+steps[n.out].RecordsOut.Load()
+		c.out += steps[n.out].RecordsOut.Load()
+		if len(n.combiners) == 0 {
+			c.in += steps[n.in].RecordsIn.Load()
+		}
+	}
+	for _, i := range n.combiners {
+		c.in += steps[i].RecordsIn.Load()
 	}
 	for _, i := range n.steps {
 		c.rejected, c.late = c.rejected+steps[i].Rejected.Load(), c.late+steps[i].Late.Load()

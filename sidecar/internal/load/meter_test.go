@@ -77,6 +77,17 @@ func TestEachStepBelongsToOneNode(t *testing.T) {
 	}
 }
 
+func TestPreAggregatedOperatorCountsRecordsAndNotPartialResults(t *testing.T) {
+	g, plan := compile(t)
+	steps, nodes := make([]task.StepStats, len(plan.Steps)), nodesOf(Describe(g), plan)
+	steps[stepNamed(plan, "totals.combine")].RecordsIn.Store(1000)
+	steps[stepNamed(plan, "totals")].RecordsIn.Store(3)
+	var c counts
+	if c.add(&nodes[slices.IndexFunc(nodes, func(n node) bool { return n.ID == "totals" })], steps); c.in != 1000 {
+		t.Errorf("the operator has received %d records, want 1000", c.in)
+	}
+}
+
 // stuck is a subtask whose state does not change.
 type stuck struct {
 	activity  int

@@ -14,6 +14,8 @@ type node struct {
 	// steps are all its steps. in and out are those that count its records, or -1.
 	steps   []int
 	in, out int
+	// combiners count its input instead of in, which receives their partial results.
+	combiners []int
 	// chains are those whose obstacles are the node's. The last one holds its results.
 	chains []int
 	// calls is the chain of its asynchronous step, or 0.
@@ -33,6 +35,9 @@ func nodesOf(g *admin.Graph, plan *topology.Plan) []node {
 	for i, step := range plan.Steps {
 		if n := ownerOf(byID, step.Name, i); n != nil {
 			n.steps = append(n.steps, i)
+			if step.Combiner {
+				n.combiners = append(n.combiners, i)
+			}
 			if step.Async {
 				n.calls = step.Chain
 			}

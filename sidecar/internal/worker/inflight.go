@@ -20,7 +20,7 @@ func (dep *Deployment) keepInFlight(ctx context.Context, subtask int, n record.C
 	}
 	var file []byte
 	for _, o := range overtaken {
-		c := record.Channel{From: o.From, To: o.To, Into: dep.plan.Destinations(o.Targets), Records: len(o.Records)}
+		c := record.Channel{From: o.From, To: o.To, Into: dep.plan.DestinationsOf(o.Targets, o.Records), Records: len(o.Records)}
 		if o.Edge != task.NoEdge {
 			c.Edge = dep.plan.Edges[o.Edge].Name
 		}

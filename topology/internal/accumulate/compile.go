@@ -49,6 +49,15 @@ func call(function, argument, parameter string) string {
 // Fields describes Columns in stored state.
 type Fields []Field
 
+// Form returns a text that is equal for fields whose accumulators can be merged. It leaves out the
+// arguments, which may change while the state continues. Checkpoints store its digest.
+func (fs Fields) Form() (form string) {
+	for _, f := range fs {
+		form += fmt.Sprintf("%q=%s(%s,%s);", f.Name, f.Function, f.Type, f.Parameter)
+	}
+	return form
+}
+
 // Changes describes the first difference from stored fields. It returns "" if there is none.
 func (fs Fields) Changes(stored Fields) string {
 	for _, is := range fs {

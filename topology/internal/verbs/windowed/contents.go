@@ -23,6 +23,9 @@ type contents struct {
 	call   *keyed.Call
 	values []row.Value
 	order  func() []byte
+	// partial is the value of the last Read, if isPartial is true.
+	partial   []byte
+	isPartial bool
 	// merged is the accumulator of the next result. It is empty until the first Merge.
 	merged  []byte
 	results []row.Value
@@ -60,6 +63,9 @@ func (w *contents) EmptySize() int { return w.accumulators.Size() }
 
 // Read implements window.Contents.
 func (w *contents) Read(c *keyed.Call, r *record.Record) (err error) {
+	if w.readPartial(r) {
+		return nil
+	}
 	w.call = c
 	w.values, err = w.arguments.Eval(r)
 	return err
@@ -67,6 +73,9 @@ func (w *contents) Read(c *keyed.Call, r *record.Record) (err error) {
 
 // Add implements window.Contents.
 func (w *contents) Add(p *window.Pane, cell []byte) ([]byte, error) {
+	if w.isPartial {
+		return w.addPartial(cell)
+	}
 	acc, err := w.accumulators.Add(cell, w.values, w.order)
 	if err != nil {
 		return nil, err

@@ -20,10 +20,18 @@ func onlyCounts(columns accumulate.Columns) bool {
 }
 
 // Read implements window.Contents.
-func (counts) Read(*keyed.Call, *record.Record) error { return nil }
+func (w counts) Read(_ *keyed.Call, r *record.Record) error {
+	w.readPartial(r)
+	return nil
+}
 
 // Add implements window.Contents.
-func (counts) Add(_ *window.Pane, cell []byte) ([]byte, error) { return nil, addCount(cell, 1) }
+func (w counts) Add(_ *window.Pane, cell []byte) ([]byte, error) {
+	if w.isPartial {
+		return w.addPartial(cell)
+	}
+	return nil, addCount(cell, 1)
+}
 
 // Merge implements window.Contents.
 func (w counts) Merge(p *window.Pane, cell []byte) error {

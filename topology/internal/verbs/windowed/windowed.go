@@ -60,7 +60,7 @@ func compile(c *verb.Compiler) verb.Compiled {
 	return verb.Compiled{
 		Output: &verb.Output{Format: format.Row, Columns: append(window.Columns(), columns.Output(c)...), Prune: true},
 		State:  state, StateKind: stateKind, Time: verb.OnArrival, ReportsLate: true,
-		OnlyExpressions: !state.Window.Ordered(), NotInKeys: columns.NotInKeys(),
+		OnlyExpressions: !state.Window.Ordered(), NotInKeys: columns.NotInKeys(), Combiner: compileCombiner(c, columns, state),
 		New: func(ctx *verb.Context) (verb.Operator, error) {
 			contents, err := newContents(ctx, columns, state)
 			if err != nil {

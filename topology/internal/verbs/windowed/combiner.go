@@ -1,0 +1,108 @@
+package windowed
+
+import (
+	"encoding/json"
+	"slices"
+
+	"github.com/weirstream/weir/record"
+	"github.com/weirstream/weir/topology/internal/accumulate"
+	"github.com/weirstream/weir/topology/internal/combine"
+	"github.com/weirstream/weir/topology/internal/window"
+	"github.com/weirstream/weir/topology/row"
+	"github.com/weirstream/weir/topology/verb"
+)
+
+// compileCombiner returns nil if the operator cannot merge partial results.
+func compileCombiner(c *verb.Compiler, columns accumulate.Columns, s *State) *verb.Combiner {
+	switch {
+	case s.Window.Sessions():
+		combine.Refuse(c, "sessions need the time of every record; use fixed windows, or remove it")
+	case s.Window.Provisional:
+		combine.Refuse(c, "emit: every_update gives a row for every record; use on_close, or remove it")
+	case slices.ContainsFunc(columns, func(c accumulate.Column) bool { return c.Function == accumulate.CountDistinct }):
+		combine.Refuse(c, "count_distinct needs every value; use approx_distinct, or remove it")
+	default:
+		spec, _ := json.Marshal(s.Window.Spec) // nothing in it can fail to be written
+		return &verb.Combiner{
+			Form: "window 1 " + string(spec) + s.Fields.Form(), Enabled: c.Args.Get(combine.Option).Text != "false",
+			New: func(ctx *verb.Context) (verb.Operator, error) { return newCombiner(ctx, columns, s) },
+		}
+	}
+	return nil
+}
+
+// folder implements combine.Folder. A partial result is an accumulator, like the cell of a pane. Its
+// record is one of those in it, so it has a time in the pane and is not late.
+type folder struct {
+	window.Panes
+	sources      []string
+	arguments    *accumulate.Arguments
+	accumulators *accumulate.Accumulators
+	// record and values are those of the last Read. order is position as a function value.
+	record *record.Record
+	values []row.Value
+	order  func() []byte
+	// partial is empty until the first Add.
+	partial, buf []byte
+}
+
+func newCombiner(ctx *verb.Context, columns accumulate.Columns, s *State) (_ verb.Operator, err error) {
+	f := &folder{sources: ctx.Sources, arguments: columns.Bind(ctx)}
+	f.order = f.position
+	if f.Panes, err = window.NewPanes(s.Window.Spec); err != nil {
+		return nil, err
+	}
+	if f.accumulators, err = accumulate.New(s.Fields); err != nil {
+		return nil, err
+	}
+	return combine.New(f, ctx.Validator()), nil
+}
+
+// position returns the same bytes as contents.position.
+func (f *folder) position() []byte {
+	f.buf = f.record.AppendOrigin(record.AppendTime(f.buf[:0], f.record.Due()), f.sources)
+	return f.buf
+}
+
+// Read implements combine.Folder.
+func (f *folder) Read(r *record.Record) (err error) {
+	f.record = r
+	f.values, err = f.arguments.Eval(r)
+	return err
+}
+
+// Add implements combine.Folder.
+func (f *folder) Add() (size int, err error) {
+	if len(f.partial) == 0 {
+		f.partial = append(f.partial, f.accumulators.Empty()...)
+	}
+	acc, err := f.accumulators.Add(f.partial, f.values, f.order)
+	if len(acc) != len(f.partial) {
+		f.partial = append(f.partial[:0], acc...)
+	}
+	return len(acc), err
+}
+
+// Take implements combine.Folder.
+func (f *folder) Take() []byte {
+	partial := f.partial
+	f.partial = partial[:0]
+	return partial
+}
+
+// readPartial reports whether r is a partial result, and keeps it for the next Add.
+func (w *contents) readPartial(r *record.Record) bool {
+	if w.isPartial = r.Side == record.PartialSide; w.isPartial {
+		w.partial = r.Value
+	}
+	return w.isPartial
+}
+
+// addPartial is Add for a partial result.
+func (w *contents) addPartial(cell []byte) ([]byte, error) {
+	acc, err := w.accumulators.Merge(cell, w.partial)
+	if len(acc) == len(cell) {
+		return nil, err
+	}
+	return acc, err
+}
