@@ -418,6 +418,8 @@ type Channel struct {
 	From int    `json:"from"`
 	To   int    `json:"to"`
 	Buffer
+	// Sum is set if the entry adds up several channels; see CondenseChannels. From and To are -1 then.
+	Sum *ChannelSum `json:"sum,omitempty"`
 }
 
 // OperatorState is the keyed state of an operator in one subtask.

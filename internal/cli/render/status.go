@@ -350,14 +350,11 @@ func channelRows(s admin.Status) [][]string {
 	}
 	sums := map[string]sum{}
 	for _, c := range s.Channels {
-		t := sums[c.Edge]
-		if c.Full {
-			t.full++
-		}
-		if c.Bytes > t.fullest.Bytes {
+		t, counts := sums[c.Edge], c.Counts()
+		if c.Sum == nil && c.Bytes > t.fullest.Bytes {
 			t.fullest = c
 		}
-		sums[c.Edge] = sum{t.channels + 1, t.full, t.bytes + c.Bytes, t.limit + c.LimitBytes, t.fullest}
+		sums[c.Edge] = sum{t.channels + counts.Channels, t.full + counts.Full, t.bytes + c.Bytes, t.limit + c.LimitBytes, t.fullest}
 	}
 	for _, name := range slices.Sorted(maps.Keys(sums)) {
 		e := sums[name]

@@ -167,6 +167,7 @@ func (c *Node) sendStatus(done <-chan struct{}) {
 		}
 		job := c.opts.View.Status()
 		job.Time = time.Now()
+		job.CondenseChannels()
 		view, err := json.Marshal(job)
 		if err != nil {
 			continue // a picture is not worth an error

@@ -225,7 +225,9 @@ func (f *follower) send(cancel context.CancelCauseFunc, m control.Message) {
 const statusInterval = time.Second
 
 func (f *follower) sendStatus(cancel context.CancelCauseFunc) {
-	view, err := json.Marshal(f.node.opts.View.Own())
+	own := f.node.opts.View.Own()
+	own.CondenseChannels()
+	view, err := json.Marshal(own)
 	if err != nil {
 		return // a picture is not worth an error
 	}
