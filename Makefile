@@ -161,7 +161,7 @@ cluster: ## three instances on a real Kafka: kills, a pause, a rolling restart, 
 W ?=
 REPEAT ?= 3
 .PHONY: bench-peers
-bench-peers: ## Weir against Kafka Streams, Flink and Go programs without a framework, into bench-results/; W=1 is one workload; the machine should be idle
+bench-peers: ## Weir against Kafka Streams, Flink and a franz-go program, into bench-results/; W=1 is one workload; the machine should be idle
 	tests/broker/kafka.sh fetch
 	$(GO) build -o bin/bench-peers ./tests/bench/peers
 	bin/bench-peers -w '$(W)' -repeat $(REPEAT) $(PEERS)

@@ -102,9 +102,7 @@ func (o options) missing(w workload, had []result) (all []cell) {
 // workload measures what is left of one and publishes what came out, even where it is cut off.
 func (b *bench) workload(ctx context.Context, t task) (err error) {
 	r := &report{session: t.about, results: t.had, dir: b.out}
-	if t.systems == nil && t.steps == nil {
-		err = b.ceiling(ctx, t.workload, r)
-	} else if len(t.cells) > 0 {
+	if len(t.cells) > 0 {
 		err = b.systems(ctx, t, r)
 	}
 	if len(r.results) == 0 {
@@ -193,11 +191,7 @@ func (b *bench) one(ctx context.Context, in string, c cell) (result, error) {
 			return r, err
 		}
 	}
-	rest := proc.BrokerCore // for the broker and the load
-	if c.shared {
-		rest = proc.AllCores
-	}
-	if err := errors.Join(os.Mkdir(j.dir, 0o755), b.create(ctx, j.out, c.partitions()), proc.Pin(ctx, b.pid, rest), proc.Pin(ctx, os.Getpid(), rest)); err != nil {
+	if err := errors.Join(os.Mkdir(j.dir, 0o755), b.create(ctx, j.out, c.partitions()), proc.Pin(ctx, b.pid, proc.BrokerCore), proc.Pin(ctx, os.Getpid(), proc.BrokerCore)); err != nil {
 		return r, err
 	}
 	measure := b.preloaded
@@ -214,7 +208,7 @@ func (b *bench) one(ctx context.Context, in string, c cell) (result, error) {
 		r.Void = fault.Error()
 	}
 	r.Stolen = (proc.Stolen() - before) / time.Since(began).Seconds()
-	return r, errors.Join(ctx.Err(), proc.Pin(ctx, b.pid, proc.BrokerCore), proc.Pin(ctx, os.Getpid(), proc.AllCores), b.remove(ctx, app))
+	return r, errors.Join(ctx.Err(), proc.Pin(ctx, os.Getpid(), proc.AllCores), b.remove(ctx, app))
 }
 
 // preloaded measures a cell whose input waits for it.
@@ -242,9 +236,6 @@ func (b *bench) conclude(ctx context.Context, c cell, j job, r *result, w watche
 	o := newOracle(c.workload)
 	if counts, ok := o.(*countOracle); ok {
 		counts.cut = w.cut // nothing else is cut short
-		if c.work == lastOnly {
-			counts.follow(w.moments)
-		}
 	}
 	if err := b.judge(ctx, j.out, o); err != nil {
 		return err
@@ -258,8 +249,5 @@ func (b *bench) conclude(ctx context.Context, c cell, j job, r *result, w watche
 		r.Done = float64(w.moments[len(w.moments)-1].committed) / float64(c.records)
 	}
 	r.figures, err = steady(w.moments, c.start(), c.interval)
-	if c.program == runsLimit {
-		r.Interval = 0 // it commits nothing
-	}
 	return err
 }

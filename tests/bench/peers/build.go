@@ -18,7 +18,7 @@ import (
 
 // built is where the programs are.
 type built struct {
-	weir, limit, franz, plain string
+	weir, franz string
 	// runs is the Weir that is measured.
 	runs string
 	// jvm is the folder with a folder for each module of java/.
@@ -28,16 +28,11 @@ type built struct {
 // build makes the programs from root, the project's folder, and puts them below dir. A Weir that is to be profiled has symbols as well,
 // which make its file larger and nothing else.
 func build(ctx context.Context, root, dir string, profiled bool) (*built, error) {
-	b := &built{
-		weir: filepath.Join(dir, "weir"), limit: filepath.Join(dir, "limit"), franz: filepath.Join(dir, "franz"), plain: filepath.Join(dir, "plain"),
-		jvm: filepath.Join(dir, "java"),
-	}
+	b := &built{weir: filepath.Join(dir, "weir"), franz: filepath.Join(dir, "franz"), jvm: filepath.Join(dir, "java")}
 	b.runs = b.weir
 	err := errors.Join(
 		compile(ctx, root, b.weir, "./cmd/weir", "-s -w"),
-		compile(ctx, root, b.limit, "./tests/bench/limit", "-s -w"),
-		compile(ctx, root, b.franz, "./tests/bench/peers/franz", "-s -w"),
-		compile(ctx, root, b.plain, "./tests/bench/peers/plain", "-s -w"))
+		compile(ctx, root, b.franz, "./tests/bench/peers/franz", "-s -w"))
 	if profiled {
 		b.runs += "-profiled"
 		err = errors.Join(err, compile(ctx, root, b.runs, "./cmd/weir", ""))
@@ -76,7 +71,7 @@ func (b *built) installed(ctx context.Context, p program) (mb float64, err error
 		runtime, javaErr := size(filepath.Join(java, "lib"))
 		return libraries + runtime, errors.Join(err, javaErr)
 	default:
-		return size(map[program]string{runsWeir: b.weir, runsLimit: b.limit, runsFranz: b.franz, runsPlain: b.plain}[p])
+		return size(map[program]string{runsWeir: b.weir, runsFranz: b.franz}[p])
 	}
 }
 
@@ -142,7 +137,6 @@ func linked(file string, modules ...string) (all []string) {
 func (b *built) versions(ctx context.Context, root string) (all []string) {
 	all = append(all, "Weir "+sources(ctx, root), runtime.Version())
 	all = append(all, linked(b.franz, "github.com/twmb/franz-go")...)
-	all = append(all, linked(b.plain, "github.com/IBM/sarama", "github.com/cockroachdb/pebble/v2")...)
 	if v, err := exec.CommandContext(ctx, "java", "-version").CombinedOutput(); err == nil {
 		line, _, _ := bytes.Cut(v, []byte("\n"))
 		all = append(all, "Java "+strings.ReplaceAll(string(line), `"`, ""))

@@ -16,18 +16,14 @@ const (
 )
 
 // producer writes as Kafka's Java client does, into a partition by murmur2 of the key. Batches may be larger than its own.
-func (b *broker) producer(topic string, compression kgo.CompressionCodec) (*kgo.Client, error) {
+func (b *broker) producer(topic string) (*kgo.Client, error) {
 	return kgo.NewClient(kgo.SeedBrokers(b.addr), kgo.DefaultProduceTopic(topic), kgo.RecordPartitioner(kgo.StickyKeyPartitioner(nil)),
-		kgo.ProducerBatchMaxBytes(batchBytes), kgo.ProducerLinger(linger), kgo.MaxBufferedRecords(50_000), kgo.ProducerBatchCompression(compression))
+		kgo.ProducerBatchMaxBytes(batchBytes), kgo.ProducerLinger(linger), kgo.MaxBufferedRecords(50_000), kgo.ProducerBatchCompression(kgo.NoCompression()))
 }
 
 // fill writes the input of a workload.
 func (b *broker) fill(ctx context.Context, topic string, w workload) error {
-	compression := kgo.NoCompression()
-	if w.lz4 {
-		compression = kgo.Lz4Compression()
-	}
-	client, err := b.producer(topic, compression)
+	client, err := b.producer(topic)
 	if err != nil {
 		return err
 	}

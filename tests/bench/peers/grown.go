@@ -38,7 +38,7 @@ func (b *bench) grown(ctx context.Context, c cell, j job, r *result) error {
 	if err := b.create(ctx, j.in, c.partitions(), fmt.Sprint("retention.bytes=", kept), "segment.bytes=16777216", "file.delete.delay.ms=1000"); err != nil {
 		return err
 	}
-	client, err := b.producer(j.in, kgo.NoCompression())
+	client, err := b.producer(j.in)
 	if err != nil {
 		return err
 	}

@@ -2,7 +2,6 @@ package main
 
 import (
 	"encoding/binary"
-	"fmt"
 
 	"github.com/twmb/franz-go/pkg/kgo"
 )
@@ -14,17 +13,11 @@ type input struct {
 	// noise is what large values are cut out of, so that a state store cannot compress them.
 	noise []byte
 	cuts  draw
-	// others are the keys by which records are put together first, where there are two; their own comes second.
-	others *draw
 }
 
 func newInput(w workload) *input {
 	in := &input{keys: newDraw(w)}
-	if w.work == rekeying {
-		in.others = newDraw(w)
-		in.others.state = 1 << 32
-	}
-	if w.large() {
+	if w.work == keeping {
 		const enough = 1 << 20 // more than a block of any store
 		for range enough {
 			in.noise = append(in.noise, ' '+byte(in.cuts.random()%95)) // text, which all systems take
@@ -41,10 +34,6 @@ func (in *input) next() *kgo.Record {
 	}
 	at := in.cuts.random() % uint64(len(in.noise)-largeBytes)
 	value := in.noise[at : at+largeBytes]
-	if in.others != nil { // both keys are in the value, and the record's own says nothing
-		value = append(fmt.Appendf(make([]byte, 0, largeBytes), "%08d%08d", in.others.next(), key), value[16:]...)
-		key = uint64(number)
-	}
 	return &kgo.Record{Key: binary.BigEndian.AppendUint64(nil, key), Value: value}
 }
 

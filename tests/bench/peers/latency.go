@@ -12,8 +12,6 @@ import (
 const (
 	// pace is how many records are sent each second as a rule, whatever comes back.
 	pace = 20_000
-	// slowPace is for three processes on one core that keep their state on disk.
-	slowPace = 5_000
 	// shortest is the least number of records, for a JVM takes its time to start.
 	shortest = 15 * pace
 )

@@ -47,7 +47,7 @@ func run(ctx context.Context, args []string) error {
 	flags.Float64Var(&o.scale, "scale", 1, "share of the records, to try something out")
 	flags.BoolVar(&o.add, "add", false, "go on with the results that are there until each system has run -repeat times, instead of beginning anew")
 	flags.BoolVar(&o.redraw, "redraw", false, "measure nothing, write tables and plots from the results in -out")
-	flags.BoolVar(&o.inMemory, "logs-in-memory", false, "the broker keeps its logs in /dev/shm, as if it had a disk of its own; W1 needs 6 GB there, 1-rare and W6 18")
+	flags.BoolVar(&o.inMemory, "logs-in-memory", false, "the broker keeps its logs in /dev/shm, as if it had a disk of its own; W1 needs 8 GB there, 2-rare and W6 18")
 	flags.StringVar(&o.lock, "lock", "", "file to lock while systems are measured, where others measure on this machine as well")
 	flags.StringVar(&o.perf, "perf", "", "folder for profiles of Weir, made with perf")
 	if err := flags.Parse(args); err != nil {
@@ -134,7 +134,7 @@ func (o options) redrawn(all []workload) error {
 
 // measures says whether there is anything to do in a workload.
 func (o options) measures(w workload) bool {
-	return w.systems == nil && w.steps == nil || len(o.missing(w, nil)) > 0
+	return len(o.missing(w, nil)) > 0
 }
 
 func (o options) wanted(s system) bool {

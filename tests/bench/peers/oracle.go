@@ -5,8 +5,6 @@ import (
 	"encoding/binary"
 	"errors"
 	"fmt"
-	"sort"
-	"strconv"
 
 	"github.com/twmb/franz-go/pkg/kgo"
 )
@@ -110,14 +108,11 @@ func (o *copyOracle) verdict() error {
 	return fmt.Errorf("%d records lost, %d doubled, %d out of order, %d that were never written", o.lost, o.doubled, o.late, o.strange)
 }
 
-// countOracle wants the counts 1, 2, 3 and so on of each key, up to the number of its records in the input. Where only the last ones are
-// written, some are left out.
+// countOracle wants the counts 1, 2, 3 and so on of each key, up to the number of its records in the input.
 type countOracle struct {
 	w workload
 	// cut says that the system was ended before all records were done: the last counts of a key may not have come then.
 	cut bool
-	// moments are those of the run where follow was called.
-	moments []moment
 	// seen is the last count of each key.
 	seen  []uint32
 	fault error
@@ -127,46 +122,16 @@ func (o *countOracle) see(r *kgo.Record) {
 	if o.fault != nil {
 		return
 	}
-	key, err := o.w.key(r)
-	if err != nil || len(r.Value) != 8 || key >= uint64(o.w.keys) {
+	if len(r.Key) != 8 || len(r.Value) != 8 || binary.BigEndian.Uint64(r.Key) >= uint64(o.w.keys) {
 		o.fault = fmt.Errorf("offset %d of partition %d is no count of a key", r.Offset, r.Partition)
 		return
 	}
+	key := binary.BigEndian.Uint64(r.Key)
 	count, before := binary.BigEndian.Uint64(r.Value), uint64(o.seen[key])
-	switch {
-	case o.w.work == lastOnly && count > before:
-		o.covers(r, int64(count-before))
-	case count != before+1:
+	if count != before+1 {
 		o.fault = fmt.Errorf("offset %d of partition %d: key %d has count %d after %d", r.Offset, r.Partition, key, count, before)
 	}
 	o.seen[key] = uint32(count)
-}
-
-// follow replaces the number of results that each moment had by the number of records that these account for.
-func (o *countOracle) follow(moments []moment) {
-	for i := range moments {
-		moments[i].committed = 0
-	}
-	o.moments = moments
-}
-
-// covers adds the records that a result accounts for to all moments that had it.
-func (o *countOracle) covers(r *kgo.Record, records int64) {
-	first := sort.Search(len(o.moments), func(i int) bool { return o.moments[i].ends[r.Partition] > r.Offset })
-	for i := first; i < len(o.moments); i++ {
-		o.moments[i].committed += records
-	}
-}
-
-// key is that of a result: a number, in digits where it was part of a value.
-func (w workload) key(r *kgo.Record) (uint64, error) {
-	switch {
-	case len(r.Key) != 8:
-		return 0, errors.New("a key has eight bytes")
-	case w.work == rekeying:
-		return strconv.ParseUint(string(r.Key), 10, 64)
-	}
-	return binary.BigEndian.Uint64(r.Key), nil
 }
 
 func (o *countOracle) verdict() error {

@@ -13,11 +13,8 @@ func output(w workload) (all []*kgo.Record) {
 	in, counts := newInput(w), map[uint64]uint64{}
 	for range w.records {
 		r := in.next()
-		if w.work == rekeying {
-			r.Key = r.Value[8:16]
-		}
 		if w.counts() {
-			key, _ := w.key(r)
+			key := binary.BigEndian.Uint64(r.Key)
 			counts[key]++
 			r.Value = binary.BigEndian.AppendUint64(nil, counts[key])
 		}
@@ -29,9 +26,7 @@ func output(w workload) (all []*kgo.Record) {
 func TestOracle(t *testing.T) {
 	for name, w := range map[string]workload{
 		"copy": {work: copying, records: 1000, keys: 100}, "count": {work: counting, records: 1000, keys: 100},
-		"skewed": {work: counting, records: 1000, keys: 100, skewed: true},
-		"rekey":  {work: rekeying, records: 1000, keys: 100, skewed: true},
-		"grown":  {work: keeping, records: 1000, keys: 100, grown: true},
+		"grown": {work: keeping, records: 1000, keys: 100, grown: true},
 	} {
 		for fault, spoil := range map[string]func([]*kgo.Record) []*kgo.Record{
 			"":               func(all []*kgo.Record) []*kgo.Record { return all },
@@ -73,35 +68,6 @@ func TestACountThatWasCutShort(t *testing.T) {
 		}
 		if err := o.verdict(); (err == nil) != (fault == "") {
 			t.Errorf("%q: %v", fault, err)
-		}
-	}
-}
-
-// TestOnlyTheLastCounts may leave out counts before the last one of a key, whose records are those of the moment that had the next.
-func TestOnlyTheLastCounts(t *testing.T) {
-	w := workload{work: lastOnly, records: 1000, keys: 100}
-	all, last := output(w), map[string]int{}
-	for i, r := range all {
-		last[string(r.Key)] = i
-		r.Offset = int64(i)
-	}
-	var few []*kgo.Record
-	for i, r := range all {
-		if i%2 == 0 || last[string(r.Key)] == i {
-			few = append(few, r)
-		}
-	}
-	for fault, some := range map[string][]*kgo.Record{"": few, "lost the last": few[:len(few)-1], "doubled": append(few[:len(few):len(few)], few[0])} {
-		o, moments := newOracle(w).(*countOracle), []moment{{ends: []int64{500}, committed: 7}, {ends: []int64{1000}}}
-		o.follow(moments)
-		for _, r := range some {
-			o.see(r)
-		}
-		if err := o.verdict(); (err == nil) != (fault == "") {
-			t.Errorf("%q: %v", fault, err)
-		}
-		if first, sum := moments[0].committed, moments[1].committed; fault == "" && (first < 250 || first > 500 || sum != 1000) {
-			t.Errorf("%d and %d of 1000 records", first, sum)
 		}
 	}
 }

@@ -24,8 +24,6 @@ func (c cell) guess() time.Duration {
 		each = time.Second / pace
 	case c.grown:
 		return time.Minute + time.Duration(c.records)*50*time.Microsecond
-	case c.work == rekeying && c.program != runsWeir:
-		each = 50 * time.Microsecond
 	case c.onDisk():
 		each = 15 * time.Microsecond
 	case c.counts():

@@ -30,7 +30,7 @@ func (b *bench) start(ctx context.Context, c cell, j job) (*process, error) {
 	if err != nil {
 		return nil, err
 	}
-	p := &process{began: time.Now(), cmd: exec.CommandContext(ctx, "taskset", append([]string{"-c", c.cores()}, args...)...)}
+	p := &process{began: time.Now(), cmd: exec.CommandContext(ctx, "taskset", append([]string{"-c", proc.SystemCore}, args...)...)}
 	p.cmd.Dir, p.cmd.Stdout, p.cmd.Stderr = j.dir, &p.said, &p.said
 	if err := p.cmd.Start(); err != nil {
 		return nil, err

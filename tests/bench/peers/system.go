@@ -37,18 +37,14 @@ type program string
 
 const (
 	runsWeir    program = "weir"
-	runsLimit   program = "limit"
 	runsFranz   program = "franz"
-	runsPlain   program = "plain"
 	runsStreams program = "streams"
 	runsFlink   program = "flink"
 )
 
 var (
 	weir          = system{name: "Weir", program: runsWeir}
-	bare          = system{name: "bare wire loop", program: runsLimit}
 	franz         = system{name: "franz-go", program: runsFranz}
-	plain         = system{name: "Go program", program: runsPlain}
 	streams       = system{name: "Kafka Streams", program: runsStreams}
 	streamsRocks  = system{name: "Kafka Streams, RocksDB", program: runsStreams}
 	streamsMemory = system{name: "Kafka Streams, in memory", program: runsStreams, memory: true}
@@ -133,10 +129,10 @@ func (j job) more(i int) string { return fmt.Sprint(j.out, "-", i) }
 
 const pipeline = `version: 1
 job: %s
-kafka: {brokers: ["%s"], compression: %s}
+kafka: {brokers: ["%s"], compression: none}
 checkpoint: {interval: %s, store: "file://%s"}
 state: {dir: %s/state}
-parallelism: %d
+parallelism: 1
 http: {listen: "127.0.0.1:%d"}
 log: {level: warn}
 `
@@ -151,21 +147,10 @@ sinks:
 operators: {count: {from: in, key: key, aggregate: {count: count()}}}
 sinks: {out: {from: count, topic: %s, format: int64}}
 `,
-	lastOnly: `sources: {in: {topic: %s}}
-operators: {count: {from: in, key: key, aggregate: {count: count()}, emit: on_checkpoint}}
-sinks: {out: {from: count, topic: %s, format: int64}}
-`,
 	keeping: `sources: {in: {topic: %s, format: string}}
 operators:
   latest: {from: in, key: key, aggregate: {n: count(), profile: last(value)}}
   changes: {from: latest, map: n}
-sinks: {out: {from: changes, topic: %s, format: int64}}
-`,
-	rekeying: `sources: {in: {topic: %s, format: string}}
-operators:
-  customers: {from: in, key: "value[0:8]", aggregate: {n: count(), order: last(value)}}
-  products: {from: customers, key: "order[8:16]", aggregate: {n: count(), order: last(order)}}
-  changes: {from: products, map: n}
 sinks: {out: {from: changes, topic: %s, format: int64}}
 `,
 }
@@ -173,7 +158,7 @@ sinks: {out: {from: changes, topic: %s, format: int64}}
 // pipeline writes what Weir is to do, and returns the file.
 func (j job) pipeline(c cell) (string, error) {
 	file := filepath.Join(j.dir, "pipeline.yaml")
-	text := fmt.Sprintf(pipeline, j.app, j.broker, c.compression(), c.interval, j.store, j.dir, c.parallelism(), j.port) + fmt.Sprintf(works[c.work], j.in, j.out)
+	text := fmt.Sprintf(pipeline, j.app, j.broker, c.interval, j.store, j.dir, j.port) + fmt.Sprintf(works[c.work], j.in, j.out)
 	for i := 1; i < c.sinks; i++ {
 		text += fmt.Sprintf("  out%d: {from: in, topic: %s, format: raw}\n", i, j.more(i))
 	}
@@ -199,14 +184,8 @@ func (b *built) words(c cell, j job) ([]string, error) {
 			args = append([]string{"env", fmt.Sprint("WEIR__STATE__CACHE=", cmp.Or(c.tables, c.cache()))}, args...)
 		}
 		return args, err
-	case runsLimit:
-		return []string{b.limit, string(c.work), "-brokers", j.broker, "-topic", j.in, "-to", j.out, "-records", fmt.Sprint(c.records)}, nil
 	case runsFranz:
-		return []string{b.franz, "-brokers", j.broker, "-in", j.in, "-out", j.out, "-app", j.app, "-instance", fmt.Sprint(j.instance),
-			"-interval", c.interval.String(), fmt.Sprint("-lz4=", c.lz4)}, nil
-	case runsPlain:
-		return []string{b.plain, "-brokers", j.broker, "-in", j.in, "-out", j.out, "-app", j.app, "-dir", filepath.Join(j.dir, "state"),
-			"-cache", fmt.Sprint(c.cache()), "-interval", c.interval.String()}, nil
+		return []string{b.franz, "-brokers", j.broker, "-in", j.in, "-out", j.out, "-app", j.app, "-interval", c.interval.String()}, nil
 	case runsStreams:
 		return b.java("streams", "StreamsPeer", c, j), nil
 	case runsFlink:
@@ -235,11 +214,7 @@ func (b *built) java(module, class string, c cell, j job) []string {
 		"--add-opens=java.base/java.lang=ALL-UNNAMED", "--add-opens=java.base/java.util=ALL-UNNAMED", "--add-opens=java.base/java.nio=ALL-UNNAMED",
 		"-cp", filepath.Join(b.jvm, module, "lib", "*"), class,
 		"brokers=" + j.broker, "in=" + j.in, "out=" + j.out, "app=" + j.app, "dir=" + j.dir, "work=" + string(c.work), "store=" + store,
-		fmt.Sprint("interval=", c.interval.Milliseconds()), fmt.Sprint("port=", j.port),
-		fmt.Sprint("parallelism=", c.parallelism()), "checkpoints=" + j.store, "compression=" + c.compression(),
-	}
-	if c.shared {
-		args = append(args, "x.num.stream.threads=2")
+		fmt.Sprint("interval=", c.interval.Milliseconds()), fmt.Sprint("port=", j.port), "checkpoints=" + j.store,
 	}
 	if c.grown && module == "flink" { // it does not keep up, and barriers would wait behind full buffers
 		args = append(args, "flink.taskmanager.network.memory.buffer-debloat.enabled=true", "flink.taskmanager.network.memory.buffer-debloat.target=50ms")

@@ -46,12 +46,6 @@ func (s session) possible() []column {
 		return all
 	}
 	switch s.Workload[0] {
-	case '0':
-		return []column{
-			cpu, broker, rate,
-			{"the client's core is busy, %", func(r result) float64 { return r.CPU * r.Rate / 1e4 }, 0, 0},
-			{"the broker's, %", func(r result) float64 { return r.BrokerCPU * r.Rate / 1e4 }, 0, 0},
-		}
 	case '6':
 		rate.digits, rate.better = 1, 0
 		return []column{
@@ -232,9 +226,9 @@ func weirAt(rows []*row, interval int64) *row {
 	return rows[at]
 }
 
-// beats says whether another system is better than Weir. The bare wire loop is no system to use, and 0 no figure.
+// beats says whether another system is better than Weir. A figure of 0 was not measured.
 func (c column) beats(system, weirs *row) bool {
-	if weirs == nil || len(system.good) == 0 || system.system == bare.name || strings.HasPrefix(system.system, weir.name) {
+	if weirs == nil || len(system.good) == 0 || strings.HasPrefix(system.system, weir.name) {
 		return false
 	}
 	theirs, ours := system.spread(c).median, weirs.spread(c).median

@@ -16,10 +16,8 @@ import (
 type moment struct {
 	// at counts from the start of the process.
 	at time.Duration
-	// committed is how many records have results, ends is where the partitions of the output end. Where some records have no result of their own the former
-	// is a number of results until the oracle has read them.
+	// committed is how many records have results.
 	committed int64
-	ends      []int64
 	// system, broker and machine are seconds on processors so far.
 	system, broker, machine float64
 	// durable is how many bytes have gone into checkpoints, where that is measured.
@@ -30,7 +28,7 @@ type moment struct {
 type watched struct {
 	moments []moment
 	peakMB  float64
-	// taken are the checkpoints from the start to the last result, none where only silence tells which one that is.
+	// taken are the checkpoints from the start to the last result.
 	taken checkpoints
 	// cut says that the run was ended before all records were done.
 	cut bool
@@ -43,10 +41,6 @@ func (b *bench) watch(ctx context.Context, p *process, c cell, j job) (w watched
 	defer cancel()
 	pid := p.cmd.Process.Pid
 	quiet, before := max(time.Second, 2*c.interval), int64(0)
-	done := func(sum int64) bool { return sum >= c.records }
-	if c.work == lastOnly { // some records have no result, so that silence alone tells
-		quiet, done = 10*time.Second+quiet, func(sum int64) bool { return sum > 0 }
-	}
 	for last := time.Now(); ; {
 		cpu, running := proc.Used(pid)
 		ends, err := b.committed(ctx, j.out)
@@ -61,7 +55,7 @@ func (b *bench) watch(ctx context.Context, p *process, c cell, j job) (w watched
 		// A transaction without results still leaves a marker in each partition, and those are no progress.
 		if sum > before+int64(len(ends)) {
 			of, _ := proc.Used(b.pid)
-			m := moment{at: now.Sub(p.began), committed: sum, ends: ends, system: cpu, broker: of, machine: proc.Busy(), durable: sent.look(b.durable(c, j))}
+			m := moment{at: now.Sub(p.began), committed: sum, system: cpu, broker: of, machine: proc.Busy(), durable: sent.look(b.durable(c, j))}
 			w.moments, last = append(w.moments, m), now
 			if sum >= c.records {
 				// Asking costs the system time, so that it is not done earlier, and later checkpoints are empty.
@@ -70,7 +64,7 @@ func (b *bench) watch(ctx context.Context, p *process, c cell, j job) (w watched
 		}
 		before = sum
 		switch {
-		case done(sum) && (!running && c.work != lastOnly || now.Sub(last) > quiet):
+		case sum >= c.records && (!running || now.Sub(last) > quiet):
 			return w, nil
 		case running && (w.suffices(c.workload, now.Sub(p.began)) || c.over != nil && c.over.Load()):
 			w.cut = true

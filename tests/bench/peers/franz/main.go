@@ -24,25 +24,16 @@ func run(ctx context.Context, args []string) error {
 	brokers := fs.String("brokers", "", "bootstrap broker")
 	in := fs.String("in", "", "topic to read")
 	out := fs.String("out", "", "topic to write")
-	app := fs.String("app", "", "consumer group and, with the instance, transactional id")
-	instance := fs.String("instance", "0", "number of this process among those of the group")
-	timeout := fs.Duration("session", 0, "time after which a lost process is given up, with its transaction; 0 is the library's default")
-	lz4 := fs.Bool("lz4", false, "compress what is written")
+	app := fs.String("app", "", "consumer group and transactional ID")
 	interval := fs.Duration("interval", time.Second, "time between two commits")
 	if err := fs.Parse(args); err != nil {
 		return err
 	}
 	options := []kgo.Opt{
-		kgo.SeedBrokers(*brokers), kgo.ConsumerGroup(*app), kgo.TransactionalID(*app + "-" + *instance), kgo.ConsumeTopics(*in), kgo.DefaultProduceTopic(*out),
+		kgo.SeedBrokers(*brokers), kgo.ConsumerGroup(*app), kgo.TransactionalID(*app), kgo.ConsumeTopics(*in), kgo.DefaultProduceTopic(*out),
 		kgo.ConsumeResetOffset(kgo.NewOffset().AtStart()), kgo.FetchIsolationLevel(kgo.ReadCommitted()),
 		kgo.FetchMaxPartitionBytes(1 << 20), kgo.ProducerBatchMaxBytes(256 << 10), kgo.ProducerLinger(5 * time.Millisecond),
 		kgo.ProducerBatchCompression(kgo.NoCompression()), kgo.RecordPartitioner(kgo.StickyKeyPartitioner(nil)), kgo.MaxBufferedRecords(50_000),
-	}
-	if *lz4 {
-		options = append(options, kgo.ProducerBatchCompression(kgo.Lz4Compression()))
-	}
-	if *timeout > 0 {
-		options = append(options, kgo.SessionTimeout(*timeout), kgo.HeartbeatInterval(*timeout/4), kgo.TransactionTimeout(*timeout))
 	}
 	session, err := kgo.NewGroupTransactSession(options...)
 	if err != nil {

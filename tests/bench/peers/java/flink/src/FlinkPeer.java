@@ -28,16 +28,13 @@ import org.apache.flink.connector.kafka.source.reader.deserializer.KafkaRecordDe
 import org.apache.flink.streaming.api.datastream.DataStream;
 import org.apache.flink.streaming.api.environment.StreamExecutionEnvironment;
 import org.apache.flink.streaming.api.functions.KeyedProcessFunction;
-import org.apache.flink.streaming.api.operators.AbstractStreamOperator;
-import org.apache.flink.streaming.api.operators.OneInputStreamOperator;
-import org.apache.flink.streaming.runtime.streamrecord.StreamRecord;
 import org.apache.flink.util.Collector;
 import org.apache.kafka.clients.consumer.ConsumerRecord;
 import org.apache.kafka.clients.producer.ProducerRecord;
 
 /**
  * The workloads in Flink, its whole cluster within this process unless it is one of a FlinkCluster. Arguments are name=value: brokers, in, out, app, work
- * (copy, count, last, keep or rekey), store (rocksdb or memory), interval in milliseconds, parallelism, dir, checkpoints, port, compression, restore for a
+ * (copy, count or keep), store (rocksdb or memory), interval in milliseconds, dir, checkpoints, port, restore for a
  * checkpoint to go on from, and flink.NAME for any setting. The property cache is in bytes.
  */
 public final class FlinkPeer {
@@ -71,17 +68,11 @@ public final class FlinkPeer {
         }
     }
 
-    /** Reads values with the key that they are to be kept by: the record's own, or the first that the value has. */
+    /** Reads values with their keys. */
     static final class ReadKeyed implements KafkaRecordDeserializationSchema<Tuple2<Long, byte[]>> {
-        private final boolean own;
-
-        ReadKeyed(boolean own) {
-            this.own = own;
-        }
-
         @Override
         public void deserialize(ConsumerRecord<byte[], byte[]> r, Collector<Tuple2<Long, byte[]>> out) {
-            out.collect(Tuple2.of(ByteBuffer.wrap(own ? r.key() : r.value()).getLong(), r.value()));
+            out.collect(Tuple2.of(ByteBuffer.wrap(r.key()).getLong(), r.value()));
         }
 
         @Override
@@ -107,42 +98,6 @@ public final class FlinkPeer {
             result.f1 = before == null ? 1 : before + 1;
             count.update(result.f1);
             out.collect(result);
-        }
-    }
-
-    /**
-     * Adds up what comes between two checkpoints in a table of its own and hands on one result for each key before the next one, as
-     * Flink SQL does with small batches.
-     */
-    static final class Last extends AbstractStreamOperator<Tuple2<Long, Long>> implements OneInputStreamOperator<Long, Tuple2<Long, Long>> {
-        private transient ValueState<Long> count;
-        private transient Map<Long, Long> fresh;
-
-        @Override
-        public void open() throws Exception {
-            super.open();
-            count = getRuntimeContext().getState(new ValueStateDescriptor<>("count", Types.LONG));
-            fresh = new HashMap<>();
-        }
-
-        @Override
-        public void processElement(StreamRecord<Long> r) {
-            fresh.merge(r.getValue(), 1L, Long::sum);
-        }
-
-        @Override
-        public void prepareSnapshotPreBarrier(long checkpoint) throws Exception {
-            StreamRecord<Tuple2<Long, Long>> result = new StreamRecord<>(new Tuple2<>());
-            for (var one : fresh.entrySet()) {
-                setCurrentKey(one.getKey());
-                Long before = count.value();
-                long now = before == null ? one.getValue() : before + one.getValue();
-                count.update(now);
-                result.getValue().f0 = one.getKey();
-                result.getValue().f1 = now;
-                output.collect(result);
-            }
-            fresh.clear();
         }
     }
 
@@ -179,7 +134,7 @@ public final class FlinkPeer {
         }
         StreamExecutionEnvironment env = a.containsKey("manager")
             ? FlinkCluster.manage(a, settings(a))
-            : StreamExecutionEnvironment.createLocalEnvironment(Integer.parseInt(a.get("parallelism")), settings(a));
+            : StreamExecutionEnvironment.createLocalEnvironment(1, settings(a));
         String out = a.get("out");
         switch (a.get("work")) {
             case "copy" -> read(env, a, new ReadRecord(), RECORD)
@@ -187,14 +142,7 @@ public final class FlinkPeer {
             case "count" -> read(env, a, new ReadKey(), Types.LONG)
                 .keyBy(k -> k, Types.LONG).process(new Count(), COUNT).uid("count")
                 .sinkTo(sink(a, (r, c, ts) -> new ProducerRecord<>(out, null, ts, bytes(r.f0), bytes(r.f1)))).uid("out");
-            case "last" -> read(env, a, new ReadKey(), Types.LONG)
-                .keyBy(k -> k, Types.LONG).transform("count", COUNT, new Last()).uid("count")
-                .sinkTo(sink(a, (r, c, ts) -> new ProducerRecord<>(out, null, ts, bytes(r.f0), bytes(r.f1)))).uid("out");
-            case "keep" -> write(keep(read(env, a, new ReadKeyed(true), KEYED), "latest"), a);
-            case "rekey" -> {
-                var customers = keep(read(env, a, new ReadKeyed(false), KEYED), "customers");
-                write(keep(customers.map(r -> Tuple2.of(ByteBuffer.wrap(r.f2).getLong(8), r.f2), KEYED), "products"), a);
-            }
+            case "keep" -> write(keep(read(env, a, new ReadKeyed(), KEYED), "latest"), a);
             default -> throw new IllegalArgumentException(a.get("work"));
         }
         env.execute("peer");
@@ -250,7 +198,6 @@ public final class FlinkPeer {
         p.put("transaction.timeout.ms", "600000");
         p.put("linger.ms", "5");
         p.put("retry.backoff.ms", "5");
-        p.put("compression.type", a.get("compression"));
         p.put("batch.size", String.valueOf(256 << 10));
         return KafkaSink.<T>builder()
             .setBootstrapServers(a.get("brokers")).setKafkaProducerConfig(p)

@@ -24,8 +24,8 @@ import org.rocksdb.Options;
 import org.rocksdb.WriteBufferManager;
 
 /**
- * The workloads in Kafka Streams. Arguments are name=value: brokers, in, out, app, work (copy, count, last, keep or
- * rekey), store (rocksdb or memory), interval in milliseconds, dir, compression, and any setting of Kafka Streams as x.NAME; the property cache is in bytes.
+ * The workloads in Kafka Streams. Arguments are name=value: brokers, in, out, app, work (copy, count or
+ * keep), store (rocksdb or memory), interval in milliseconds, dir, and any setting of Kafka Streams as x.NAME; the property cache is in bytes.
  */
 public final class StreamsPeer {
     /** One cache and one budget of write buffers for all stores, as the memory guide of Kafka Streams has it. */
@@ -73,15 +73,14 @@ public final class StreamsPeer {
         p.put("num.stream.threads", "1");
         p.put("replication.factor", "1");
         p.put("state.dir", a.get("dir"));
-        // Every update is written without a record cache. One that is large enough writes the last of each key at a commit.
-        p.put("statestore.cache.max.bytes", a.get("work").equals("last") ? "536870912" : "0");
+        // Every update is written without a record cache.
+        p.put("statestore.cache.max.bytes", "0");
         p.put("rocksdb.config.setter", SharedMemory.class);
         p.put("consumer.auto.offset.reset", "earliest");
         p.put("consumer.max.poll.records", "5000");
         p.put("consumer.max.partition.fetch.bytes", 1 << 20);
         p.put("producer.linger.ms", "5");
         p.put("producer.retry.backoff.ms", "5");
-        p.put("producer.compression.type", a.get("compression"));
         p.put("producer.batch.size", 256 << 10);
         if (Long.parseLong(a.get("interval")) >= 10_000) p.put("producer.transaction.timeout.ms", "60000"); // by default it is 10 s, as long as the transactions
         a.forEach((name, value) -> {
@@ -102,16 +101,10 @@ public final class StreamsPeer {
             write(keep(in, "latest", a), a);
             return b;
         }
-        if (a.get("work").equals("rekey")) { // both keys are in the value, which is kept behind its count
-            var customers = keep(in.selectKey((key, value) -> Arrays.copyOf(value, 8)), "customers", a)
-                .mapValues(kept -> Arrays.copyOfRange(kept, 8, kept.length));
-            write(keep(customers.selectKey((key, value) -> Arrays.copyOfRange(value, 8, 16)), "products", a), a);
-            return b;
-        }
         Materialized<byte[], Long, KeyValueStore<Bytes, byte[]>> counts = Materialized.<byte[], Long>as(store("counts", a))
             .withKeySerde(bytes).withValueSerde(Serdes.Long());
         in.groupByKey(Grouped.with(bytes, bytes))
-            .count(a.get("work").equals("last") ? counts.withCachingEnabled() : counts.withCachingDisabled())
+            .count(counts.withCachingDisabled())
             .toStream()
             .to(a.get("out"), Produced.with(bytes, Serdes.Long()));
         return b;
