@@ -69,10 +69,21 @@ func round(x, places row.Value, mode decimal.Rounding) (row.Value, error) {
 	return function.Round(x, n.Int(), mode)
 }
 
-// decimalOperators are the arithmetic operators on the digits of two decimals.
-var decimalOperators = map[string]func(a, b []byte) ([]byte, error){
-	"+": decimal.Add, "-": decimal.Subtract, "*": decimal.Multiply, "/": decimal.Divide, "%": decimal.Remainder,
-	"**": power,
+// applyToDigits applies an arithmetic operator to the digits of two decimals.
+func applyToDigits(operator string, a, b []byte) ([]byte, error) {
+	switch operator {
+	case "+":
+		return decimal.Add(a, b)
+	case "-":
+		return decimal.Subtract(a, b)
+	case "*":
+		return decimal.Multiply(a, b)
+	case "/":
+		return decimal.Divide(a, b)
+	case "%":
+		return decimal.Remainder(a, b)
+	}
+	return power(a, b)
 }
 
 func eitherDecimal(l, r row.Value) bool {
@@ -92,7 +103,7 @@ func calculate(operator string, l, r row.Value) (row.Value, error) {
 	if err != nil {
 		return b, err
 	}
-	digits, err := decimalOperators[operator](a.Text(), b.Text())
+	digits, err := applyToDigits(operator, a.Text(), b.Text())
 	if err != nil {
 		return row.Value{}, fmt.Errorf("%s %s %s: %w", a.Text(), operator, b.Text(), err)
 	}

@@ -24,6 +24,8 @@ type Frame struct {
 	record *record.Record
 	// found holds the text of the scope's members in the record's value; it is filled on first use.
 	found   [][]byte
+	finder  *lazyjson.Finder
+	decoded decodedMember
 	scanned bool
 	fault   error
 	// reuse is true between Scan and the next Load, which keeps the scan of the same record.
@@ -39,6 +41,9 @@ type Frame struct {
 	env         map[string]any
 	// stack holds the arguments of the library calls that are being evaluated.
 	stack []function.Arg
+	// locals are the variables of a shortcut, and buf is its scratch memory.
+	locals []row.Value
+	buf    []byte
 	// sides are the frames of the two records of a join.
 	sides []*Frame
 }
@@ -46,7 +51,7 @@ type Frame struct {
 // Frame returns a frame for the programs compiled so far. topic names the topic of a source.
 func (s *Scope) Frame(topic func(source int32) string) *Frame {
 	f := &Frame{
-		scope: s, topic: topic, found: make([][]byte, len(s.members)), env: map[string]any{},
+		scope: s, topic: topic, found: make([][]byte, len(s.members)), finder: lazyjson.NewFinder(s.members), env: map[string]any{},
 		unseen: slices.Clone(s.watched.fields), unseenPaths: slices.Clone(s.watched.paths),
 	}
 	for _, side := range s.sides {
@@ -72,7 +77,23 @@ func (p *Program) Eval(f *Frame) (row.Value, error) {
 	if p.native != nil {
 		return p.native(f)
 	}
+	if p.shortcut != nil {
+		if v, err := p.shortcut(f); err == nil {
+			return v, nil
+		}
+	}
 	return p.run(f)
+}
+
+// EvalAny is Eval for a result that is only stored in a column of type Any. A JSON member that p
+// copies stays unparsed if its text is what the column would hold.
+func (p *Program) EvalAny(f *Frame) (row.Value, error) {
+	if p.member >= 0 && f.scan() == nil {
+		if v, ok := row.Verbatim(f.found[p.member]); ok {
+			return v, nil
+		}
+	}
+	return p.Eval(f)
 }
 
 // run lets expr's machine do the work.
@@ -101,21 +122,44 @@ func (f *Frame) scan() error {
 	if f.scanned {
 		return f.fault
 	}
-	f.scanned, f.fault = true, nil
+	return f.scanRecord()
+}
+
+func (f *Frame) scanRecord() error {
+	f.scanned, f.fault, f.decoded.member = true, nil, -1
 	if f.record.Value == nil {
 		clear(f.found)
 		return nil
 	}
-	if f.fault = lazyjson.Fields(f.record.Value, f.scope.members, f.found); f.fault == nil && len(f.unseen) > 0 {
+	if f.fault = f.finder.Fields(f.record.Value, f.found); f.fault == nil && len(f.unseen) > 0 {
 		f.observe()
 	}
 	return f.fault
 }
 
-// member returns the text of the scope's member i, nil where the value has none.
-func (f *Frame) member(i int) ([]byte, error) {
-	err := f.scan()
-	return f.found[i], err
+// decodedMember is the value of a member as a type.
+type decodedMember struct {
+	// member is an index of Frame.found, or -1.
+	member int
+	as     row.Type
+	value  row.Value
+}
+
+// decode returns the scope's member i of a scanned record. It remembers the last result, because
+// several expressions often read the same string with escape sequences.
+func (f *Frame) decode(i int, want row.Type) (row.Value, error) {
+	if f.decoded.member == i && f.decoded.as == want {
+		return f.decoded.value, nil
+	}
+	v, err := row.FromJSON(f.found[i])
+	if err == nil && want != row.Any {
+		v, err = v.As(want)
+	}
+	if err != nil {
+		return row.Value{}, fmt.Errorf("field %s: %w", f.scope.members[i], err)
+	}
+	f.decoded = decodedMember{i, want, v}
+	return v, nil
 }
 
 // binding is one name that the machine needs.
@@ -285,17 +329,12 @@ func (s *Scope) field(name string) evaluator {
 		want = s.shape.Fields.Columns[i].Type
 	}
 	return func(f *Frame) (row.Value, error) {
-		raw, err := f.member(at)
-		if err != nil {
+		if err := f.scan(); err != nil {
 			return row.Value{}, err
 		}
-		v, err := row.FromJSON(raw)
-		if err == nil && want != row.Any {
-			v, err = v.As(want)
+		if v, ok := row.View(f.found[at], want); ok {
+			return v, nil
 		}
-		if err != nil {
-			return row.Value{}, fmt.Errorf("field %s: %w", name, err)
-		}
-		return v, nil
+		return f.decode(at, want)
 	}
 }

@@ -2,6 +2,7 @@ package expression
 
 import (
 	"bytes"
+	"cmp"
 	"errors"
 	"fmt"
 	"math"
@@ -20,9 +21,20 @@ type compiler struct {
 	library library
 	// legacy selects the legacy rules; see Program.Legacy.
 	legacy bool
+	// variables is nil unless the compiler builds a shortcut.
+	variables *variables
 }
 
 func (c *compiler) compile(n ast.Node) evaluator {
+	if c.variables != nil {
+		if e, handled := c.inShortcut(n); handled {
+			return e
+		}
+	}
+	return c.node(n)
+}
+
+func (c *compiler) node(n ast.Node) evaluator {
 	switch n := n.(type) {
 	case *ast.NilNode:
 		return constant(row.Value{})
@@ -95,6 +107,9 @@ func (c *compiler) function(n *ast.CallNode) evaluator {
 	apply := valueFunctions[name]
 	if apply == nil {
 		return nil
+	}
+	if literal, ok := arguments[0].(*ast.ConstantNode); ok && name == decimalName {
+		return decimalConstant(literal)
 	}
 	first, second := c.compile(arguments[0]), constant(row.Value{})
 	if len(arguments) > 1 {
@@ -343,6 +358,8 @@ func operation(operator string) func(l, r row.Value) (row.Value, error) {
 
 func equal(l, r row.Value) bool {
 	switch {
+	case l.Kind() == row.IsInt && r.Kind() == row.IsInt:
+		return l.Int() == r.Int()
 	case l.IsNumber() && r.IsNumber():
 		if (l.Kind() == row.IsFloat || r.Kind() == row.IsFloat) && !eitherDecimal(l, r) {
 			return l.Float() == r.Float()
@@ -362,6 +379,8 @@ func equal(l, r row.Value) bool {
 func comparison(holds func(order int) bool) func(l, r row.Value) (row.Value, error) {
 	return func(l, r row.Value) (row.Value, error) {
 		switch {
+		case l.Kind() == row.IsInt && r.Kind() == row.IsInt:
+			return row.OfBool(holds(cmp.Compare(l.Int(), r.Int()))), nil
 		case l.IsNumber() && r.IsNumber():
 			return row.OfBool(!isNaN(l) && !isNaN(r) && holds(l.Order(r))), nil
 		case l.Kind() == row.IsString && r.Kind() == row.IsString:
@@ -429,6 +448,9 @@ func noResult(operator string, l, r row.Value) error {
 
 // remainder takes ints, literals such as 200.0 that are whole, and decimals.
 func remainder(l, r row.Value) (row.Value, error) {
+	if l.Kind() == row.IsInt && r.Kind() == row.IsInt && r.Int() != 0 {
+		return row.OfInt(l.Int() % r.Int()), nil
+	}
 	if eitherDecimal(l, r) {
 		return calculate("%", l, r)
 	}

@@ -7,6 +7,7 @@ import (
 	"github.com/expr-lang/expr"
 	"github.com/expr-lang/expr/ast"
 
+	"github.com/weirstream/weir/topology/format"
 	"github.com/weirstream/weir/topology/row"
 )
 
@@ -102,8 +103,31 @@ func (s *Scope) generate(p *Program, d *decimalTypes, typed ast.Node, env expr.O
 	c := compiler{scope: s, library: d.library, legacy: p.isLegacy}
 	p.native = c.compile(plain.Node())
 	p.names = s.bindings(typed, p.isLegacy)
-	p.literal = len(p.names) == 0
+	p.literal, p.member = len(p.names) == 0, -1
+	switch {
+	case p.isLegacy:
+	case p.native != nil:
+		p.member = s.copiedMember(plain.Node())
+	default:
+		// The optimizer folds constants without a check for overflow.
+		if plain, err = expr.Compile(p.source, append(common, expr.Optimize(false))...); err != nil {
+			return err
+		}
+		p.shortcut = s.shortcut(p, d.library, plain.Node())
+	}
 	return nil
+}
+
+// copiedMember returns the index of the JSON member of type Any that n names, or -1.
+func (s *Scope) copiedMember(n ast.Node) int {
+	id, ok := n.(*ast.IdentifierNode)
+	if !ok || s.shape.Format != format.JSON || s.sides != nil || s.hasObjects() || Attribute(id.Value) {
+		return -1
+	}
+	if i := s.shape.Fields.Index(id.Value); i >= 0 && s.shape.Fields.Columns[i].Type != row.Any {
+		return -1
+	}
+	return s.member(id.Value)
 }
 
 func decimalOptions(operands exactOperands) []expr.Option {

@@ -66,7 +66,11 @@ type Program struct {
 	// composed says that the result is a list or a map.
 	composed bool
 	// native is nil where only the machine can run the expression.
-	native  evaluator
+	native evaluator
+	// shortcut is tried before the machine. It is nil if the expression has none.
+	shortcut evaluator
+	// member is the index of the JSON member that the expression only copies, or -1; see EvalAny.
+	member  int
 	machine *vm.Program
 	// careful is the same for records with numbers that expr cannot calculate with. It takes longer.
 	careful *vm.Program

@@ -109,6 +109,15 @@ func Copy(b *record.Batch, text []byte) []byte {
 func (e *Encoder) slot(value []byte) ([]byte, error) { return e.shape.Fields.Slot(value, 0) }
 
 func (e *Encoder) object(value []byte) ([]byte, error) {
+	var ok bool
+	if e.buf, ok = e.shape.Fields.AppendObject(e.buf[:0], value, e.names); ok {
+		return e.buf, nil
+	}
+	return e.faultyObject(value)
+}
+
+// faultyObject names the column that cannot be written, or writes null for it if e is lenient.
+func (e *Encoder) faultyObject(value []byte) ([]byte, error) {
 	e.buf = e.buf[:0]
 	for i := range e.names {
 		v, err := e.shape.Fields.Get(value, i)

@@ -2,7 +2,6 @@ package lazyjson
 
 import (
 	"bytes"
-	"strconv"
 	"unicode/utf16"
 	"unicode/utf8"
 )
@@ -32,14 +31,18 @@ func unescape(dst, text []byte) ([]byte, int) {
 	if len(text) < 2 {
 		return dst, 0
 	}
+	if r, ok := unicodeEscape(text); ok {
+		return unescapeUnicode(dst, text, r)
+	}
 	const from, to = `"\/bfnrt`, "\"\\/\b\f\n\r\t"
 	if i := bytes.IndexByte([]byte(from), text[1]); i >= 0 {
 		return append(dst, to[i]), 2
 	}
-	r, ok := unicodeEscape(text)
-	if !ok {
-		return dst, 0
-	}
+	return dst, 0
+}
+
+// unescapeUnicode is unescape for a text that starts with the escape sequence of r.
+func unescapeUnicode(dst, text []byte, r rune) ([]byte, int) {
 	if utf16.IsSurrogate(r) {
 		if low, ok := unicodeEscape(text[6:]); ok {
 			if pair := utf16.DecodeRune(r, low); pair != utf8.RuneError {
@@ -54,8 +57,18 @@ func unicodeEscape(text []byte) (rune, bool) {
 	if len(text) < 6 || text[0] != '\\' || text[1] != 'u' {
 		return 0, false
 	}
-	n, err := strconv.ParseUint(string(text[2:6]), 16, 16)
-	return rune(n), err == nil
+	var r rune
+	for _, c := range text[2:6] {
+		switch letter := c | 0x20; {
+		case c >= '0' && c <= '9':
+			r = r<<4 | rune(c-'0')
+		case letter >= 'a' && letter <= 'f':
+			r = r<<4 | rune(letter-'a'+10)
+		default:
+			return 0, false
+		}
+	}
+	return r, true
 }
 
 const hexDigits = "0123456789abcdef"
@@ -65,14 +78,14 @@ const hexDigits = "0123456789abcdef"
 func AppendQuoted(dst, text []byte) []byte {
 	dst = append(dst, '"')
 	start := 0
-	for i := 0; i < len(text); {
+	for i := skipPlain(text, 0); i < len(text); {
 		c := text[i]
 		if c < utf8.RuneSelf {
 			if c < ' ' || c == '"' || c == '\\' {
 				dst = appendEscape(append(dst, text[start:i]...), c)
 				start = i + 1
 			}
-			i++
+			i = skipPlain(text, i+1)
 			continue
 		}
 		r, size := utf8.DecodeRune(text[i:])

@@ -33,7 +33,11 @@ func Fields(data []byte, names []string, out [][]byte) error {
 	s.space()
 	var err error
 	if s.peek() == '{' && len(names) > 0 {
-		err = s.object(0, func(key, value []byte) { assign(key, value, names, out) })
+		err = s.object(0, func(key, value []byte) {
+			if i := indexOf(key, names); i >= 0 {
+				out[i] = value
+			}
+		})
 	} else {
 		err = s.value(0)
 	}
@@ -43,17 +47,18 @@ func Fields(data []byte, names []string, out [][]byte) error {
 	return s.end()
 }
 
-func assign(quoted, value []byte, names []string, out [][]byte) {
+// indexOf returns the index in names of a valid quoted name, or -1.
+func indexOf(quoted []byte, names []string) int {
 	key := quoted[1 : len(quoted)-1]
 	if bytes.IndexByte(key, '\\') >= 0 {
 		key, _ = Unquote(nil, quoted)
 	}
 	for i, name := range names {
 		if string(key) == name {
-			out[i] = value
-			return
+			return i
 		}
 	}
+	return -1
 }
 
 // Elements calls f with the text of each element of the JSON array data, in order, until f returns an error.
@@ -176,10 +181,7 @@ func (s *scanner) number() error {
 
 func (s *scanner) digits() error {
 	start := s.at
-	for s.at < len(s.data) && s.data[s.at] >= '0' && s.data[s.at] <= '9' {
-		s.at++
-	}
-	if s.at == start {
+	if s.at = skipDigits(s.data, start); s.at == start {
 		return s.fault("a digit")
 	}
 	return nil
@@ -197,32 +199,41 @@ func (s *scanner) object(depth int, member func(key, value []byte)) error {
 		return nil
 	}
 	for {
-		s.space()
-		if s.peek() != '"' {
-			return s.fault("a field name")
-		}
-		key := s.at
-		if err := s.str(); err != nil {
+		key, err := s.name()
+		if err != nil {
 			return err
 		}
-		keyEnd := s.at
-		s.space()
-		if s.peek() != ':' {
-			return s.fault("':'")
-		}
-		s.at++
-		s.space()
 		start := s.at
 		if err := s.value(depth); err != nil {
 			return err
 		}
 		if member != nil {
-			member(s.data[key:keyEnd], s.data[start:s.at])
+			member(key, s.data[start:s.at])
 		}
 		if more, err := s.next('}', "',' or '}'"); !more {
 			return err
 		}
 	}
+}
+
+// name steps over the name of a member, its colon and the space around them. It returns the quoted name.
+func (s *scanner) name() ([]byte, error) {
+	s.space()
+	if s.peek() != '"' {
+		return nil, s.fault("a field name")
+	}
+	start := s.at
+	if err := s.str(); err != nil {
+		return nil, err
+	}
+	quoted := s.data[start:s.at]
+	s.space()
+	if s.peek() != ':' {
+		return nil, s.fault("':'")
+	}
+	s.at++
+	s.space()
+	return quoted, nil
 }
 
 // array steps over an array and calls element, where that is not nil, with the text of each element.

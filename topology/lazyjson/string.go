@@ -1,10 +1,6 @@
 package lazyjson
 
-import (
-	"encoding/binary"
-	"math/bits"
-	"unicode/utf8"
-)
+import "unicode/utf8"
 
 // str steps over a string, quotes included, and checks its escape sequences and its encoding.
 func (s *scanner) str() error {
@@ -25,26 +21,6 @@ func (s *scanner) str() error {
 		}
 		s.at += size
 	}
-}
-
-// skipPlain returns the index of the next quote, backslash, control character or non-ASCII byte,
-// or len(data). It tests eight bytes at a time.
-func skipPlain(data []byte, at int) int {
-	const ones, highBits = 0x0101010101010101, 0x8080808080808080
-	for ; at+8 <= len(data); at += 8 {
-		w := binary.LittleEndian.Uint64(data[at:])
-		// A byte borrows from its neighbour only if it matches, so the lowest match is exact.
-		matches := (w | (w - ones*' ') | ((w ^ ones*'"') - ones) | ((w ^ ones*'\\') - ones)) & highBits
-		if matches != 0 {
-			return at + bits.TrailingZeros64(matches)/8
-		}
-	}
-	for ; at < len(data); at++ {
-		if c := data[at]; c < ' ' || c == '"' || c == '\\' || c >= utf8.RuneSelf {
-			break
-		}
-	}
-	return at
 }
 
 // special returns the size of the escape sequence or the run of non-ASCII characters that text

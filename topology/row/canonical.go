@@ -16,9 +16,9 @@ import (
 func (v Value) AppendCanonical(dst []byte) ([]byte, error) {
 	switch {
 	case v.kind == IsJSON:
-		return appendCanonical(dst, v.text)
-	case v.IsNumber() && v.text != nil:
-		return decimal.AppendCanonical(dst, v.text), nil
+		return appendCanonical(dst, v.Text())
+	case v.IsNumber() && v.view != "":
+		return decimal.AppendCanonical(dst, v.Text()), nil
 	}
 	return v.AppendJSON(dst)
 }
@@ -40,7 +40,7 @@ func appendCanonical(dst, raw []byte) ([]byte, error) {
 		return append(dst, ']'), err
 	case '"':
 		v, err := FromJSON(raw)
-		return appendCanonicalString(dst, v.text), err
+		return appendCanonicalString(dst, v.Text()), err
 	case 't', 'f', 'n':
 		return append(dst, raw...), nil
 	}

@@ -31,11 +31,11 @@ func number(raw []byte) (Value, error) {
 	case err != nil && !errors.Is(err, strconv.ErrRange):
 		return Value{}, floatRangeError(raw)
 	case whole:
-		return Value{kind: IsLargeInt, bits: math.Float64bits(f), text: raw}, nil
+		return Value{kind: IsLargeInt, bits: math.Float64bits(f), view: viewOf(raw)}, nil
 	case isShort(raw) && raw[len(raw)-1] != '0' && math.Abs(f) >= 1e-6:
 		return OfFloat(f), nil
 	}
-	return Value{kind: IsFloat, bits: math.Float64bits(f), text: raw}, nil
+	return Value{kind: IsFloat, bits: math.Float64bits(f), view: viewOf(raw)}, nil
 }
 
 func floatRangeError(raw []byte) error {
@@ -56,38 +56,19 @@ func isShort(raw []byte) bool {
 	return true
 }
 
-// smallInt reads up to 18 digits, which cannot overflow.
-func smallInt(raw []byte) (int64, bool) {
-	digits, sign := raw, int64(1)
-	if raw[0] == '-' {
-		digits, sign = raw[1:], -1
-	}
-	if len(digits) == 0 || len(digits) > 18 {
-		return 0, false
-	}
-	var n int64
-	for _, c := range digits {
-		if c < '0' || c > '9' {
-			return 0, false
-		}
-		n = n*10 + int64(c-'0')
-	}
-	return sign * n, true
-}
-
 // OfDecimal returns the decimal with the given plain digits, such as 19.90, as a view.
-func OfDecimal(digits []byte) Value { return Value{kind: IsDecimal, text: digits} }
+func OfDecimal(digits []byte) Value { return Value{kind: IsDecimal, view: viewOf(digits)} }
 
 // HasLiteral reports whether v is a float that keeps the text it was read from.
-func (v Value) HasLiteral() bool { return v.kind == IsFloat && v.text != nil }
+func (v Value) HasLiteral() bool { return v.kind == IsFloat && v.view != "" }
 
 // Inexact reports whether v is a float whose source text has digits that the float loses.
 func (v Value) Inexact() bool {
-	if !v.HasLiteral() || isShort(v.text) {
+	if !v.HasLiteral() || isShort(v.Text()) {
 		return false
 	}
 	var buf [32]byte
-	order, ok := decimal.Compare(v.text, strconv.AppendFloat(buf[:0], v.Float(), 'e', -1, 64))
+	order, ok := decimal.Compare(v.Text(), strconv.AppendFloat(buf[:0], v.Float(), 'e', -1, 64))
 	return !ok || order != 0
 }
 
@@ -95,10 +76,10 @@ func (v Value) Inexact() bool {
 // a float.
 func (v Value) Rounded() (Value, error) {
 	switch {
-	case v.text == nil || v.kind != IsFloat && v.kind != IsLargeInt:
+	case v.view == "" || v.kind != IsFloat && v.kind != IsLargeInt:
 		return v, nil
 	case math.IsInf(v.Float(), 0):
-		return Value{}, floatRangeError(v.text)
+		return Value{}, floatRangeError(v.Text())
 	case v.kind == IsFloat:
 		return OfFloat(v.Float()), nil
 	}
@@ -108,21 +89,29 @@ func (v Value) Rounded() (Value, error) {
 // appendDigits appends the exact text of a number. A computed float has its shortest digits.
 func (v Value) appendDigits(dst []byte) []byte {
 	switch {
-	case v.text != nil:
-		return append(dst, v.text...)
+	case v.view != "":
+		return append(dst, v.Text()...)
 	case v.kind == IsInt:
 		return strconv.AppendInt(dst, v.Int(), 10)
 	}
 	return strconv.AppendFloat(dst, v.Float(), 'g', -1, 64)
 }
 
+// digits returns the exact text of a number, and uses buf if the number has none.
+func (v Value) digits(buf []byte) []byte {
+	if v.view != "" {
+		return v.Text()
+	}
+	return v.appendDigits(buf)
+}
+
 // OrderExactly compares two numbers by their digits, also where they round to the same float.
 func (v Value) OrderExactly(w Value) int {
-	if v.text == nil && w.text == nil {
+	if v.view == "" && w.view == "" {
 		return v.Order(w)
 	}
 	var a, b [32]byte
-	if order, ok := decimal.Compare(v.appendDigits(a[:0]), w.appendDigits(b[:0])); ok {
+	if order, ok := decimal.Compare(v.digits(a[:0]), w.digits(b[:0])); ok {
 		return order
 	}
 	return cmp.Compare(v.Float(), w.Float())
@@ -136,8 +125,8 @@ func (v Value) AppendPlain(dst []byte) []byte {
 
 // asDecimal converts a number, or a string that holds one.
 func (v Value) asDecimal() (Value, error) {
-	text := v.text
-	if v.kind != IsString && text == nil {
+	text := v.Text()
+	if v.kind != IsString && len(text) == 0 {
 		text = v.appendDigits(nil)
 	}
 	plain, err := decimal.Parse(text)
@@ -149,7 +138,7 @@ func (v Value) asDecimal() (Value, error) {
 
 // asInt converts a number such as 200.0 or 1e3. It decides by the digits, never by the float.
 func (v Value) asInt() (Value, error) {
-	if n, ok := decimal.Int64(v.text); ok {
+	if n, ok := decimal.Int64(v.Text()); ok {
 		return OfInt(n), nil
 	}
 	return Value{}, fmt.Errorf("the value is of type %s, want int: a whole number that fits into 64 bits", v.kind)

@@ -87,35 +87,35 @@ func (s *Schema) Get(row []byte, i int) (Value, error) {
 
 // Append appends the row of values, one for each column and of its type or null, to dst.
 func (s *Schema) Append(dst []byte, values []Value) ([]byte, error) {
-	start := len(dst)
+	start, slots := len(dst), len(dst)+s.slot(0)
 	dst = append(dst, make([]byte, s.FixedSize())...)
+	tail := len(dst)
 	for i := range values {
-		v, err := values[i].As(s.Columns[i].Type)
-		if err != nil {
-			return nil, &ColumnError{Column: s.Columns[i].Name, Cause: err}
-		}
-		if v.IsNull() {
-			continue
-		}
-		dst[start+i/8] |= 1 << (i % 8)
-		bits := v.bits
-		if t := s.Columns[i].Type; t == String || t == Any || t == Decimal {
-			tail := len(dst)
-			if dst, err = appendTail(dst, v, t); err != nil {
+		v, t, at := &values[i], s.Columns[i].Type, len(dst)
+		if t != Any && (v.kind != t.kind() || t == Float) {
+			converted, err := v.As(t)
+			if err != nil {
 				return nil, &ColumnError{Column: s.Columns[i].Name, Cause: err}
 			}
-			bits = uint64(tail-start-s.FixedSize())<<32 | uint64(len(dst)-tail)
+			v = &converted
 		}
-		binary.BigEndian.PutUint64(dst[start+s.slot(i):], bits)
+		if v.kind == Null {
+			continue
+		}
+		dst[start+int(uint(i)/8)] |= 1 << (uint(i) % 8)
+		bits := v.bits
+		if t == String || t == Decimal || t == Any {
+			var err error
+			if t != Any || v.kind == IsJSON {
+				dst = append(dst, v.Text()...)
+			} else if dst, err = v.AppendJSON(dst); err != nil {
+				return nil, &ColumnError{Column: s.Columns[i].Name, Cause: err}
+			}
+			bits = uint64(at-tail)<<32 | uint64(len(dst)-at)
+		}
+		binary.BigEndian.PutUint64(dst[slots+8*i:], bits)
 	}
 	return dst, nil
-}
-
-func appendTail(dst []byte, v Value, t Type) ([]byte, error) {
-	if t == String {
-		return append(dst, v.text...), nil
-	}
-	return v.AppendJSON(dst)
 }
 
 // ColumnError says which column could not be written.

@@ -27,7 +27,7 @@ func anyValue(t Type) *rapid.Generator[Value] {
 	case String:
 		return rapid.OneOf(text, null)
 	}
-	list := rapid.Just(Value{kind: IsJSON, text: []byte(`{"a":[1,"x"]}`)})
+	list := rapid.Just(Value{kind: IsJSON, view: `{"a":[1,"x"]}`})
 	return rapid.OneOf(text, ints, bools, null, list)
 }
 
@@ -36,7 +36,7 @@ func same(a, b Value) bool {
 	if a.IsNumber() && b.IsNumber() {
 		return a.Float() == b.Float()
 	}
-	return a.kind == b.kind && a.bits == b.bits && bytes.Equal(a.text, b.text)
+	return a.kind == b.kind && a.bits == b.bits && bytes.Equal(a.Text(), b.Text())
 }
 
 func TestRowRoundTrip(t *testing.T) {
@@ -83,7 +83,7 @@ func TestRowRefuses(t *testing.T) {
 func TestFromJSON(t *testing.T) {
 	for raw, want := range map[string]Value{
 		`12`: OfInt(12), `-12`: OfInt(-12), `9223372036854775807`: OfInt(math.MaxInt64), `-9223372036854775808`: OfInt(math.MinInt64),
-		`9223372036854775808`: {kind: IsLargeInt, bits: math.Float64bits(1 << 63), text: []byte("9223372036854775808")}, `1.5`: OfFloat(1.5), `1e2`: OfFloat(100), `true`: OfBool(true),
+		`9223372036854775808`: {kind: IsLargeInt, bits: math.Float64bits(1 << 63), view: "9223372036854775808"}, `1.5`: OfFloat(1.5), `1e2`: OfFloat(100), `true`: OfBool(true),
 		`false`: OfBool(false), `null`: {}, ``: {}, `"a\tb"`: OfString("a\tb"), `"é"`: OfString("é"), `-0`: OfInt(0),
 	} {
 		got, err := FromJSON([]byte(raw))
@@ -139,10 +139,10 @@ func TestOrderOfLargeInts(t *testing.T) {
 }
 
 func TestFixed(t *testing.T) {
-	for _, v := range []Value{{}, OfBool(true), OfInt(-7), OfFloat(2.5), OfString("x"), {kind: IsLargeInt, bits: math.Float64bits(1 << 63), text: []byte("9223372036854775808")}} {
+	for _, v := range []Value{{}, OfBool(true), OfInt(-7), OfFloat(2.5), OfString("x"), {kind: IsLargeInt, bits: math.Float64bits(1 << 63), view: "9223372036854775808"}} {
 		buf := make([]byte, FixedSize)
 		v.PutFixed(buf)
-		if got := Fixed(buf, v.text); !same(got, v) {
+		if got := Fixed(buf, v.Text()); !same(got, v) {
 			t.Errorf("%v is kept as %v", v, got)
 		}
 	}

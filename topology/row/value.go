@@ -76,10 +76,15 @@ func (k Kind) HasText() bool {
 
 // Value is one value, held without allocating. The zero Value is null. Text is a view that its maker keeps alive.
 type Value struct {
+	// The compiler keeps a struct of up to four words in registers. With a slice in place of view,
+	// every call would copy a Value through memory.
 	kind Kind
 	bits uint64
-	text []byte
+	// view aliases the bytes of the text, which may be reused. It must not escape as a string.
+	view string
 }
+
+func viewOf(text []byte) string { return unsafe.String(unsafe.SliceData(text), len(text)) }
 
 // OfBool returns the value b.
 func OfBool(b bool) Value {
@@ -96,10 +101,10 @@ func OfInt(n int64) Value { return Value{kind: IsInt, bits: uint64(n)} }
 func OfFloat(f float64) Value { return Value{kind: IsFloat, bits: math.Float64bits(f)} }
 
 // OfText returns the string text, as a view.
-func OfText(text []byte) Value { return Value{kind: IsString, text: text} }
+func OfText(text []byte) Value { return Value{kind: IsString, view: viewOf(text)} }
 
 // OfString returns the string s, as a view.
-func OfString(s string) Value { return OfText(unsafe.Slice(unsafe.StringData(s), len(s))) }
+func OfString(s string) Value { return Value{kind: IsString, view: s} }
 
 // Kind tells what v is.
 func (v Value) Kind() Kind { return v.kind }
@@ -119,7 +124,7 @@ func (v Value) Float() float64 {
 	case IsInt:
 		return float64(int64(v.bits))
 	case IsDecimal:
-		f, _ := strconv.ParseFloat(string(v.text), 64) // every decimal is in range
+		f, _ := strconv.ParseFloat(string(v.Text()), 64) // every decimal is in range
 		return f
 	}
 	return math.Float64frombits(v.bits)
@@ -127,7 +132,7 @@ func (v Value) Float() float64 {
 
 // Text returns the characters of a string, the text of an object or array, or the digits of a large
 // int, a decimal or a float literal, as a view.
-func (v Value) Text() []byte { return v.text }
+func (v Value) Text() []byte { return unsafe.Slice(unsafe.StringData(v.view), len(v.view)) }
 
 // IsNumber reports whether v is an int, a float or a decimal.
 func (v Value) IsNumber() bool {
@@ -157,10 +162,10 @@ func FromJSON(raw []byte) (Value, error) {
 		if bytes.IndexByte(inner, '\\') < 0 {
 			return OfText(inner), nil
 		}
-		text, err := lazyjson.Unquote(nil, raw)
+		text, err := lazyjson.Unquote(make([]byte, 0, len(inner)), raw)
 		return OfText(text), err
 	case '{', '[':
-		return Value{kind: IsJSON, text: raw}, nil
+		return Value{kind: IsJSON, view: viewOf(raw)}, nil
 	case 't', 'f':
 		return OfBool(raw[0] == 't'), nil
 	case 'n':
@@ -272,13 +277,13 @@ func (v Value) Go() any {
 	case IsFloat:
 		return v.Float()
 	case IsLargeInt:
-		return json.Number(v.text)
+		return json.Number(v.Text())
 	case IsString:
-		return string(v.text)
+		return string(v.Text())
 	case IsDecimal:
-		return DecimalNumber{string(v.text)}
+		return DecimalNumber{string(v.Text())}
 	case IsJSON:
-		return decode(v.text, roundedGo)
+		return decode(v.Text(), roundedGo)
 	}
 	return nil
 }
@@ -287,9 +292,9 @@ func (v Value) Go() any {
 func (v Value) Exact() any {
 	switch {
 	case v.HasLiteral():
-		return Literal{v.Float(), string(v.text)}
+		return Literal{v.Float(), string(v.Text())}
 	case v.kind == IsJSON:
-		return decode(v.text, Value.Exact)
+		return decode(v.Text(), Value.Exact)
 	}
 	return v.Go()
 }
@@ -308,14 +313,14 @@ func (v Value) AppendJSON(dst []byte) ([]byte, error) {
 	case IsInt:
 		return strconv.AppendInt(dst, v.Int(), 10), nil
 	case IsFloat:
-		if v.text != nil {
-			return append(dst, v.text...), nil
+		if v.view != "" {
+			return append(dst, v.Text()...), nil
 		}
 		return appendFloat(dst, v.Float())
 	case IsString:
-		return lazyjson.AppendQuoted(dst, v.text), nil
+		return lazyjson.AppendQuoted(dst, v.Text()), nil
 	case IsJSON, IsLargeInt, IsDecimal:
-		return append(dst, v.text...), nil
+		return append(dst, v.Text()...), nil
 	}
 	return append(dst, "null"...), nil
 }
@@ -337,7 +342,7 @@ func appendFloat(dst []byte, f float64) ([]byte, error) {
 // AppendText appends v as a record key or a string value shows it: strings without quotes, all else as in JSON.
 func (v Value) AppendText(dst []byte) ([]byte, error) {
 	if v.kind == IsString {
-		return append(dst, v.text...), nil
+		return append(dst, v.Text()...), nil
 	}
 	return v.AppendJSON(dst)
 }
@@ -358,7 +363,7 @@ func (v Value) PutFixed(dst []byte) {
 		}
 	}
 	if hasText(tag) {
-		bits = uint64(len(v.text))
+		bits = uint64(len(v.view))
 	}
 	dst[0] = tag
 	binary.BigEndian.PutUint64(dst[1:], bits)
@@ -381,7 +386,7 @@ func Fixed(src, text []byte) Value {
 	case !hasText(src[0]):
 		v.bits = binary.BigEndian.Uint64(src[1:])
 	case len(text) == 0 || v.kind == IsString || v.kind == IsDecimal:
-		v.text = text
+		v.view = viewOf(text)
 	default:
 		v, _ = FromJSON(text) // which it was read from
 	}

@@ -89,15 +89,20 @@ func (p *Project) Apply(b *record.Batch, r *record.Record) (bool, error) {
 		return true, nil
 	}
 	p.Frame.Load(r)
-	p.row = p.row[:0]
+	if len(p.row) != len(p.Values) {
+		p.row = make([]row.Value, len(p.Values))
+	}
+	var err error
 	for i, e := range p.Values {
-		v, err := e.Eval(p.Frame)
+		if p.Schema.Columns[i].Type == row.Any {
+			p.row[i], err = e.EvalAny(p.Frame)
+		} else {
+			p.row[i], err = e.Eval(p.Frame)
+		}
 		if err != nil {
 			return false, fmt.Errorf("%s: %w", p.Schema.Columns[i].Name, err)
 		}
-		p.row = append(p.row, v)
 	}
-	var err error
 	if p.buf, err = p.Schema.Append(p.buf[:0], p.row); err != nil {
 		return false, err
 	}

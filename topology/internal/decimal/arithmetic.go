@@ -26,13 +26,28 @@ const (
 )
 
 // Add returns a + b.
-func Add(a, b []byte) ([]byte, error) { return apply(apd.BaseContext.Add, a, b) }
+func Add(a, b []byte) ([]byte, error) {
+	if result := addSmall(a, b, 1); result != nil {
+		return result, nil
+	}
+	return apply(apd.BaseContext.Add, a, b)
+}
 
 // Subtract returns a - b.
-func Subtract(a, b []byte) ([]byte, error) { return apply(apd.BaseContext.Sub, a, b) }
+func Subtract(a, b []byte) ([]byte, error) {
+	if result := addSmall(a, b, -1); result != nil {
+		return result, nil
+	}
+	return apply(apd.BaseContext.Sub, a, b)
+}
 
 // Multiply returns a × b.
-func Multiply(a, b []byte) ([]byte, error) { return apply(apd.BaseContext.Mul, a, b) }
+func Multiply(a, b []byte) ([]byte, error) {
+	if result := multiplySmall(a, b); result != nil {
+		return result, nil
+	}
+	return apply(apd.BaseContext.Mul, a, b)
+}
 
 // Remainder returns the remainder of a / b, which has the sign of a.
 func Remainder(a, b []byte) ([]byte, error) {

@@ -148,6 +148,9 @@ func (p parts) appendBounded(dst []byte) ([]byte, error) {
 // Parse returns the plain form of a number, which may have a sign, leading zeros and an exponent.
 // The result is text itself if that is in plain form already.
 func Parse(text []byte) ([]byte, error) {
+	if IsPlain(text) {
+		return text, nil
+	}
 	var digits, out scratch
 	p, err := split(text, &digits)
 	if err != nil {
@@ -167,6 +170,9 @@ func Parse(text []byte) ([]byte, error) {
 // both give 1.5. Numbers below 1e-6 or with more than MaxDigits digits before the point get an
 // exponent. A number whose exponent does not fit into 31 bits is appended unchanged.
 func AppendCanonical(dst, number []byte) []byte {
+	if s, ok := parseSmall(number); ok && s.scale == 0 {
+		return append(dst, number...)
+	}
 	var digits scratch
 	p, err := split(number, &digits)
 	if err != nil {
@@ -205,6 +211,9 @@ func Int64(number []byte) (int64, bool) {
 
 // Compare orders two JSON numbers exactly. It reports false if either cannot be parsed.
 func Compare(a, b []byte) (order int, ok bool) {
+	if order, ok = compareSmall(a, b); ok {
+		return order, true
+	}
 	var left, right scratch
 	p, errP := split(a, &left)
 	q, errQ := split(b, &right)

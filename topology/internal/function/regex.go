@@ -16,15 +16,18 @@ import (
 const maxMatches, maxGroups = 100_000, 100
 
 func regexParam() param {
-	return compiled("pattern", func(pattern string) (*regexp.Regexp, error) {
-		re, err := regexp.Compile(pattern)
+	return compiled("pattern", func(source string) (*pattern, error) {
+		re, err := regexp.Compile(source)
 		if invalid, ok := errors.AsType[*syntax.Error](err); ok {
 			return nil, fmt.Errorf("not a regular expression: %s in %s", invalid.Code, quote([]byte(invalid.Expr)))
 		}
-		if err == nil && re.NumSubexp() > maxGroups {
+		if err != nil {
+			return nil, err
+		}
+		if re.NumSubexp() > maxGroups {
 			return nil, fmt.Errorf("it has %d groups, expected at most %d", re.NumSubexp(), maxGroups)
 		}
-		return re, err
+		return newPattern(re), nil
 	})
 }
 
@@ -33,7 +36,7 @@ func groupParam() param {
 }
 
 // groupIndex returns the index of the group with the given name or number, or -1.
-func groupIndex(re *regexp.Regexp, name string) int {
+func groupIndex(re *pattern, name string) int {
 	if n, err := strconv.Atoi(name); err == nil && n >= 0 && n <= re.NumSubexp() && strconv.Itoa(n) == name {
 		return n
 	}
@@ -42,9 +45,12 @@ func groupIndex(re *regexp.Regexp, name string) int {
 
 // groupOf returns the group that a call extracts. The default is the first, or else the whole match.
 func groupOf(args []Arg) (int, error) {
-	re := args[1].prepared.(*regexp.Regexp)
+	re := args[1].prepared.(*pattern)
 	if len(args) < 3 {
 		return min(re.NumSubexp(), 1), nil
+	}
+	if n := args[2].Int(); args[2].Kind() == row.IsInt && n >= 0 && n <= int64(re.NumSubexp()) {
+		return int(n), nil
 	}
 	name, _ := args[2].AppendText(nil) // an int or a string cannot fail
 	if i := groupIndex(re, string(name)); i >= 0 {
@@ -73,8 +79,12 @@ func regexExtract(args []Arg) (row.Value, error) {
 	if err != nil {
 		return row.Value{}, err
 	}
-	match := args[1].prepared.(*regexp.Regexp).FindSubmatchIndex(args[0].Text())
-	return submatch(args[0].Text(), match, group), nil
+	re := args[1].prepared.(*pattern)
+	text, ok := re.searched(args[0].Text())
+	if !ok {
+		return row.Value{}, nil
+	}
+	return submatch(text, re.FindSubmatchIndex(text), group), nil
 }
 
 // submatch returns the text of a group, and null if the group has no part in a match.
@@ -86,7 +96,7 @@ func submatch(text []byte, match []int, group int) row.Value {
 }
 
 func allMatches(args []Arg) ([][]int, error) {
-	matches := args[1].prepared.(*regexp.Regexp).FindAllSubmatchIndex(args[0].Text(), maxMatches+1)
+	matches := args[1].prepared.(*pattern).FindAllSubmatchIndex(args[0].Text(), maxMatches+1)
 	if len(matches) > maxMatches {
 		return nil, inArgument(0, fmt.Errorf("the pattern matches more than %d times", maxMatches))
 	}
@@ -137,7 +147,7 @@ var reference = regexp.MustCompile(`\$(?:\$|\{([\pL\p{Nd}_]+)\}|([\pL\p{Nd}_]+))
 // checkReplacement refuses a reference to an unknown group, which would be replaced by nothing.
 func checkReplacement(args []Arg) error {
 	for _, m := range reference.FindAllSubmatch(args[2].Text(), -1) {
-		if name := string(m[1]) + string(m[2]); name != "" && groupIndex(args[1].prepared.(*regexp.Regexp), name) < 0 {
+		if name := string(m[1]) + string(m[2]); name != "" && groupIndex(args[1].prepared.(*pattern), name) < 0 {
 			return inArgument(2, fmt.Errorf("the pattern has no group %s; write $$ for a dollar sign, "+
 				"and in a pipeline file $${1}x for group 1 before a letter", quote([]byte(name))))
 		}
@@ -146,7 +156,7 @@ func checkReplacement(args []Arg) error {
 }
 
 func regexReplace(args []Arg) (row.Value, error) {
-	re, text, replacement := args[1].prepared.(*regexp.Regexp), args[0].Text(), args[2].Text()
+	re, text, replacement := args[1].prepared.(*pattern), args[0].Text(), args[2].Text()
 	matches, err := allMatches(args)
 	if err != nil {
 		return row.Value{}, err

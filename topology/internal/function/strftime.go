@@ -46,7 +46,7 @@ func formatTime(args []Arg) (row.Value, error) {
 	if err != nil {
 		return row.Value{}, err
 	}
-	return row.OfText(strftime.AppendFormat(nil, args[1].prepared.(string), t)), nil
+	return row.OfText(strftime.AppendFormat(make([]byte, 0, len(time.RFC3339)), args[1].prepared.(string), t)), nil
 }
 
 // timePattern is a checked pattern of parseTime.

@@ -1,0 +1,75 @@
+package function
+
+import (
+	"bytes"
+	"regexp"
+	"regexp/syntax"
+	"slices"
+	"unicode/utf8"
+)
+
+// pattern is a compiled regular expression. Package regexp skips ahead only to a literal at the very
+// start of a pattern. A pattern also skips to a literal that follows something short, as in
+// (&|^)id=([^&]*).
+type pattern struct {
+	*regexp.Regexp
+	// literal is part of every match, after at most lead bytes. It is empty if there is no such text.
+	literal []byte
+	lead    int
+}
+
+// maxLead stands for any greater or unlimited size.
+const maxLead = 64
+
+func newPattern(re *regexp.Regexp) *pattern {
+	p := &pattern{Regexp: re}
+	tree, err := syntax.Parse(re.String(), syntax.Perl)
+	if err != nil || tree.Op != syntax.OpConcat {
+		return p
+	}
+	for _, part := range tree.Sub {
+		// The replacement character also matches bytes that are not UTF-8.
+		if part.Op == syntax.OpLiteral && part.Flags&syntax.FoldCase == 0 && !slices.Contains(part.Rune, utf8.RuneError) {
+			p.literal = []byte(string(part.Rune))
+			break
+		}
+		if p.lead += maxSize(part); p.lead >= maxLead {
+			break
+		}
+	}
+	return p
+}
+
+// maxSize returns a bound of the bytes that re matches, or at least maxLead.
+func maxSize(re *syntax.Regexp) (size int) {
+	switch re.Op {
+	case syntax.OpStar, syntax.OpPlus, syntax.OpRepeat:
+		return maxLead
+	case syntax.OpLiteral:
+		return utf8.UTFMax * len(re.Rune)
+	case syntax.OpAnyChar, syntax.OpAnyCharNotNL, syntax.OpCharClass:
+		return utf8.UTFMax
+	}
+	for _, sub := range re.Sub {
+		if re.Op == syntax.OpAlternate {
+			size = max(size, maxSize(sub))
+		} else {
+			size += maxSize(sub)
+		}
+	}
+	return size
+}
+
+// searched returns the end of text in which the first match must lie, and false if there is no match.
+// The result starts at least one character before the match, so ^ and \b keep their meaning.
+func (p *pattern) searched(text []byte) ([]byte, bool) {
+	at := bytes.Index(text, p.literal)
+	if at < 0 {
+		return nil, false
+	}
+	start := max(at-p.lead-1, 0)
+	for start > 0 && !utf8.RuneStart(text[start]) {
+		start--
+	}
+	return text[start:], true
+}

@@ -1,0 +1,152 @@
+package lazyjson
+
+import "encoding/binary"
+
+// Finder is Fields for a stream of documents. Consecutive documents nearly always have the same
+// members in the same order. A Finder remembers the text before each value, such as `,"price":`,
+// and compares that text instead of parsing it and looking up the name. It belongs to one goroutine.
+type Finder struct {
+	names []string
+	// leads has the last lead that was seen at each position in an object.
+	leads []lead
+}
+
+// A Finder remembers up to maxLeads leads of up to maxLeadSize bytes, and parses all others.
+const maxLeads, maxLeadSize = 256, 64
+
+// lead is the valid text between two values of an object, or before the first value.
+type lead struct {
+	// words are the first 16 bytes of text, and masks select those that belong to the lead.
+	words, masks [2]uint64
+	size         int
+	// index is that of the member's name in Finder.names, or -1.
+	index int
+	text  [maxLeadSize]byte
+}
+
+// NewFinder returns a Finder of the members with the given names.
+func NewFinder(names []string) *Finder { return &Finder{names: names} }
+
+// Fields has the results and the errors of the function Fields.
+func (f *Finder) Fields(data []byte, out [][]byte) error {
+	if f.object(data, out) {
+		return nil
+	}
+	return Fields(data, f.names, out)
+}
+
+// object reports whether data is a valid object with members that starts at the first byte. It has
+// filled out if so.
+func (f *Finder) object(data []byte, out [][]byte) bool {
+	clear(out)
+	at := 0
+	for n := 0; ; n++ {
+		var index int
+		switch {
+		case n < len(f.leads) && f.leads[n].starts(data[at:]):
+			at, index = at+f.leads[n].size, f.leads[n].index
+		case n > 0 && closes(data, at):
+			return true
+		default:
+			if at, index = f.learn(data, at, n); at < 0 {
+				return false
+			}
+		}
+		start := at
+		if at = skipCommonValue(data, start); at < 0 {
+			s := scanner{data: data, at: start}
+			s.space()
+			if start = s.at; s.value(1) != nil {
+				return false
+			}
+			at = s.at
+		}
+		if index >= 0 {
+			out[index] = data[start:at]
+		}
+	}
+}
+
+// starts reports whether text starts with the lead.
+func (l *lead) starts(text []byte) bool {
+	if l.size > 16 || len(text) < 16 {
+		return len(text) >= l.size && string(text[:l.size]) == string(l.text[:l.size])
+	}
+	return binary.LittleEndian.Uint64(text)&l.masks[0] == l.words[0] && binary.LittleEndian.Uint64(text[8:])&l.masks[1] == l.words[1]
+}
+
+// closes reports whether the document ends with a closing brace at data[at], apart from space.
+func closes(data []byte, at int) bool {
+	if at == len(data)-1 {
+		return data[at] == '}'
+	}
+	s := scanner{data: data, at: at}
+	if s.space(); s.peek() != '}' {
+		return false
+	}
+	s.at++
+	return s.end() == nil
+}
+
+// skipCommonValue returns the end of the plain string or the positive int at data[at] within an
+// object. It returns -1 for any other text.
+func skipCommonValue(data []byte, at int) int {
+	if at >= len(data) {
+		return -1
+	}
+	switch c := data[at]; {
+	case c == '"':
+		if end := skipPlain(data, at+1); end < len(data) && data[end] == '"' {
+			return end + 1
+		}
+	case c >= '1' && c <= '9':
+		if end := skipDigits(data, at+1); end < len(data) && (data[end] == ',' || data[end] == '}') {
+			return end
+		}
+	}
+	return -1
+}
+
+// learn parses and remembers the lead of member n, which starts at data[at]. It returns the end of
+// the lead, or -1 if there is no valid one, and the index of the member's name.
+func (f *Finder) learn(data []byte, at, n int) (end, index int) {
+	s, opening := scanner{data: data, at: at}, byte('{')
+	if n > 0 {
+		s.space()
+		opening = ','
+	}
+	if s.peek() != opening {
+		return -1, -1
+	}
+	s.at++
+	name, err := s.name()
+	if err != nil {
+		return -1, -1
+	}
+	index = indexOf(name, f.names)
+	if n < maxLeads {
+		f.remember(n, data[at:s.at], index)
+	}
+	return s.at, index
+}
+
+func (f *Finder) remember(n int, text []byte, index int) {
+	if len(text) > maxLeadSize {
+		if n < len(f.leads) {
+			return
+		}
+		// Later positions need an entry here. The lead of the empty name is valid and rarely matches.
+		if text, index = []byte(`,"":`), indexOf([]byte(`""`), f.names); n == 0 {
+			text[0] = '{'
+		}
+	}
+	if n == len(f.leads) {
+		f.leads = append(f.leads, lead{})
+	}
+	l := &f.leads[n]
+	l.size, l.index = copy(l.text[:], text), index
+	for i := range l.words {
+		l.masks[i] = 1<<(8*uint(max(l.size-8*i, 0))) - 1
+		l.words[i] = binary.LittleEndian.Uint64(l.text[8*i:]) & l.masks[i]
+	}
+}

@@ -1,0 +1,126 @@
+package lazyjson
+
+import (
+	"bytes"
+	"encoding/json"
+	"fmt"
+	"reflect"
+	"slices"
+	"strings"
+	"testing"
+	"unicode/utf8"
+)
+
+var wanted = []string{"a", "price", "", "a name of more than sixteen bytes", strings.Repeat("n", maxLeadSize)}
+
+var documents = []string{
+	`{"a":12345678901,"price":"0123456789abcdef0123456789abcdef0123456789","b":7}`,
+	`{"a": -1.5e3, "\u0061": "é\n", "price" :[1,{"a":2}] , "":null }` + "\n",
+	`{"price":0,"a name of more than sixteen bytes":true,"a":"x"}`,
+	`{"` + wanted[4] + `":1,"` + wanted[4] + `":2,"a":3}`,
+	`{"":1,"":2}`, `{}`, ` {"a":1}`, "\ufeff" + `{"a":1}`, `[1]`, ``,
+}
+
+// checkFinder compares a Finder, whatever it has seen before, with the function Fields.
+func checkFinder(t *testing.T, f *Finder, data []byte) {
+	t.Helper()
+	got, want := make([][]byte, len(wanted)), make([][]byte, len(wanted))
+	err, wantErr := f.Fields(data, got), Fields(data, wanted, want)
+	if !reflect.DeepEqual(err, wantErr) || !slices.EqualFunc(got, want, bytes.Equal) {
+		t.Fatalf("%q: %q, %v; want %q, %v", data, got, err, want, wantErr)
+	}
+}
+
+// checkSkips compares the vector and the portable search with a loop over bytes, from every index.
+func checkSkips(t *testing.T, data []byte) {
+	t.Helper()
+	plain, digits := len(data), len(data)
+	for at := len(data); at >= 0; at-- {
+		if at < len(data) && (data[at] < ' ' || data[at] > 0x7f || data[at] == '"' || data[at] == '\\') {
+			plain = at
+		}
+		if at < len(data) && (data[at] < '0' || data[at] > '9') {
+			digits = at
+		}
+		got := [...]int{skipPlain(data, at), skipPlainWords(data, at), skipDigits(data, at)}
+		if want := [...]int{plain, plain, digits}; got != want {
+			t.Fatalf("%q from %d: vectors, words and digits end at %v, want %v", data, at, got, want)
+		}
+	}
+}
+
+// checkWithEncodingJSON compares the members that f finds, and the quoting of data, with encoding/json.
+func checkWithEncodingJSON(t *testing.T, f *Finder, data []byte) {
+	t.Helper()
+	var members map[string]json.RawMessage
+	found := make([][]byte, len(wanted))
+	if f.Fields(data, found) == nil && json.Unmarshal(TrimBOM(data), &members) == nil {
+		for i, name := range wanted {
+			if !bytes.Equal(found[i], members[name]) {
+				t.Fatalf("member %q of %q is %q, want %q", name, data, found[i], members[name])
+			}
+		}
+	}
+	var text string
+	quoted := AppendQuoted(nil, data)
+	if err := json.Unmarshal(quoted, &text); err != nil || !utf8.Valid(quoted) || text != string([]rune(string(data))) {
+		t.Fatalf("%q is quoted as %q, %v", data, quoted, err)
+	}
+}
+
+// FuzzScanners compares the vector code, the portable code, a Finder, Fields and encoding/json.
+func FuzzScanners(f *testing.F) {
+	for i, d := range documents {
+		f.Add([]byte(d), []byte(documents[(i+1)%len(documents)]))
+	}
+	f.Fuzz(func(t *testing.T, first, second []byte) {
+		finder := NewFinder(wanted)
+		for _, data := range [][]byte{first, second, second, first} {
+			checkFinder(t, finder, data)
+		}
+		checkSkips(t, second)
+		checkValidation(t, second)
+		checkWithEncodingJSON(t, finder, second)
+	})
+}
+
+func TestFinderSeesEveryChangeOfAKnownLayout(t *testing.T) {
+	f := NewFinder(wanted)
+	for _, document := range documents {
+		for at := range len(document) {
+			for _, c := range []byte("\x00 \"\\,:{}[0a1e.-\x7f\xff") {
+				data := []byte(document)
+				checkFinder(t, f, data)
+				data[at] = c
+				checkFinder(t, f, data)
+				checkFinder(t, f, data[:at+1])
+			}
+		}
+	}
+}
+
+func TestFinderRemembersALimitedNumberOfLeads(t *testing.T) {
+	data := []byte(`{"a":1`)
+	for i := range 2 * maxLeads {
+		data = fmt.Appendf(data, `,"m%d":%d`, i, i)
+	}
+	f := NewFinder(wanted)
+	for range 2 {
+		checkFinder(t, f, append(data, `,"price":2}`...))
+	}
+	if len(f.leads) != maxLeads {
+		t.Errorf("%d leads, want %d", len(f.leads), maxLeads)
+	}
+}
+
+func TestEveryByteInEveryLane(t *testing.T) {
+	for _, size := range []int{7, 15, 16, 31, 32, 71} {
+		for at := range size {
+			for c := range 256 {
+				data := bytes.Repeat([]byte("5"), size)
+				data[at] = byte(c)
+				checkSkips(t, data)
+			}
+		}
+	}
+}

@@ -1,0 +1,84 @@
+package row
+
+import (
+	"encoding/binary"
+	"math/bits"
+	"strconv"
+)
+
+// This file converts ints eight digits at a time. A word holds eight digits with the first in its
+// lowest byte.
+
+const ones, zeroDigits, eightDigits = 0x0101010101010101, ones * '0', 100_000_000
+
+// smallInt reads up to 18 digits after an optional minus sign, which cannot overflow.
+func smallInt(raw []byte) (int64, bool) {
+	switch n := len(raw); {
+	case n < 4 || n > 16 || raw[0] == '-':
+		return smallIntByBytes(raw)
+	case n <= 8:
+		// The two halves overlap. The shifts align the digits with the end of the word.
+		w := uint64(binary.LittleEndian.Uint32(raw)^zeroDigits>>32)<<(8*uint(8-n)&63) | uint64(binary.LittleEndian.Uint32(raw[n-4:])^zeroDigits>>32)<<32
+		return valueOf(w), areDigits(w)
+	default:
+		high, low := (binary.LittleEndian.Uint64(raw)^zeroDigits)<<(8*uint(16-n)&63), binary.LittleEndian.Uint64(raw[n-8:])^zeroDigits
+		return valueOf(high)*eightDigits + valueOf(low), areDigits(high) && areDigits(low)
+	}
+}
+
+func smallIntByBytes(raw []byte) (int64, bool) {
+	digits, sign := raw, int64(1)
+	if len(raw) > 0 && raw[0] == '-' {
+		digits, sign = raw[1:], -1
+	}
+	if len(digits) == 0 || len(digits) > 18 {
+		return 0, false
+	}
+	var n int64
+	for _, c := range digits {
+		if c < '0' || c > '9' {
+			return 0, false
+		}
+		n = n*10 + int64(c-'0')
+	}
+	return sign * n, true
+}
+
+// areDigits reports whether every byte of w is less than 10.
+func areDigits(w uint64) bool { return (w|(w+ones*(0x80-10)))&(ones*0x80) == 0 }
+
+// valueOf returns the number that a word of digits stands for. It joins neighbours into pairs, fours
+// and eights.
+func valueOf(w uint64) int64 {
+	w = (w*10 + w>>8) & 0x00ff00ff00ff00ff
+	w = (w*100 + w>>16) & 0x0000ffff0000ffff
+	return int64(uint32(w*10000 + w>>32))
+}
+
+// digitsOf is the inverse of valueOf. Multiplying and shifting divides all lanes at once, by 100
+// and then by 10.
+func digitsOf(n uint64) uint64 {
+	w := n/10000 | n%10000<<32
+	high := w * 10486 >> 20 & 0x0000007f0000007f
+	w = high | (w-high*100)<<16
+	high = w * 103 >> 10 & 0x000f000f000f000f
+	return high | (w-high*10)<<8
+}
+
+// appendInt is strconv.AppendInt in base 10. It may overwrite seven bytes of dst's spare capacity.
+func appendInt(dst []byte, n int64) []byte {
+	switch u := uint64(n); {
+	case n <= 0 || n >= eightDigits*eightDigits:
+		return strconv.AppendInt(dst, n, 10)
+	case n < eightDigits:
+		return appendSignificant(dst, digitsOf(u))
+	default:
+		return binary.LittleEndian.AppendUint64(appendSignificant(dst, digitsOf(u/eightDigits)), digitsOf(u%eightDigits)|zeroDigits)
+	}
+}
+
+// appendSignificant appends a nonzero word of digits without its leading zeros.
+func appendSignificant(dst []byte, w uint64) []byte {
+	zeros := bits.TrailingZeros64(w) / 8
+	return binary.LittleEndian.AppendUint64(dst, (w|zeroDigits)>>(8*uint(zeros)&63))[:len(dst)+8-zeros]
+}
