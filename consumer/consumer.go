@@ -89,6 +89,8 @@ type partition struct {
 
 type partitionStats struct {
 	records, bytes, fetched, highWatermark, lastStable atomic.Int64
+	// polled is the offset after the last batch that the subtask has taken.
+	polled atomic.Int64
 }
 
 // New finds out where each partition starts. It fails with a *RecreatedError, *RenamedError or *RenamedSourceError where
@@ -249,6 +251,7 @@ func (c *Consumer) add(source int32, start record.Position) *partition {
 		lane: c.lanes[c.opts.Owner(source, start.Partition)], maxBytes: c.opts.FetchBytes,
 	}
 	p.stats.fetched.Store(start.Offset)
+	p.stats.polled.Store(start.Offset)
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	c.mu.parts, c.mu.byAt[at] = append(c.mu.parts, p), p

@@ -134,6 +134,7 @@ func (f *fetched) read(out *record.Batch) (more bool, err error) {
 		out.Next, out.LeaderEpoch = f.next, f.epoch
 	}
 	p.stats.records.Add(int64(len(out.Records)))
+	p.stats.polled.Store(max(out.Next, f.from))
 	return more, err
 }
 

@@ -125,6 +125,19 @@ func (l *Lane) Position(at record.SourcePartition) record.Position { return l.co
 // Bytes returns what the lane holds and its bound, in bytes. Any goroutine may call it.
 func (l *Lane) Bytes() (held, limit int64) { return l.bytes.Load(), l.limit }
 
+// Unpolled returns the number of offsets that are fetched and that the subtask has not taken. Any
+// goroutine may call it.
+func (l *Lane) Unpolled() (offsets int64) {
+	l.consumer.mu.Lock()
+	defer l.consumer.mu.Unlock()
+	for _, p := range l.consumer.mu.parts {
+		if p.lane == l {
+			offsets += max(0, p.stats.fetched.Load()-p.stats.polled.Load())
+		}
+	}
+	return offsets
+}
+
 // Full says that nothing more is fetched for now. Any goroutine may call it.
 func (l *Lane) Full() bool { return l.full(l.bytes.Load()) }
 

@@ -89,7 +89,13 @@ func TestALaneHasRoomOnceAllOfAFetchIsGivenBack(t *testing.T) {
 	p := newPartition()
 	data := append(encode(t, 0, batchRecords), encode(t, batchRecords, 10)...)
 	p.fetch(t, data)
+	p.lane.consumer.mu.parts = []*partition{p}
+	left := int64(batchRecords + 10)
 	for _, want := range []int{batchRecords, 10} {
+		if got := p.lane.Unpolled(); got != left {
+			t.Errorf("%d offsets are unpolled, expected %d", got, left)
+		}
+		left -= int64(want)
 		if held, _ := p.lane.Bytes(); held < int64(len(data)) {
 			t.Errorf("%d bytes are held before %d records are read, of %d fetched", held, want, len(data))
 		}

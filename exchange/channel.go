@@ -57,6 +57,21 @@ func (c *Channel) Empty() bool { return c.length.Load() == 0 }
 // Bytes returns the memory that the queued batches keep alive.
 func (c *Channel) Bytes() int64 { return c.size.Load() }
 
+// Records returns the number of queued records. Any goroutine may call it.
+func (c *Channel) Records() (n int64) {
+	if c.Empty() {
+		return 0
+	}
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	for _, m := range c.mu.queue.All() {
+		if m.Batch != nil {
+			n += int64(len(m.Batch.Records))
+		}
+	}
+	return n - int64(c.mu.sent)
+}
+
 // Send appends m and passes its batch on to the receiver. It never refuses: a sender that respects Full stays in bounds,
 // and a barrier must get through even where batches may not.
 func (c *Channel) Send(m Message) {

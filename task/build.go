@@ -64,6 +64,7 @@ func buildChains(s *Subtask) {
 	markSinks(s)
 	for _, r := range s.opts.Restored {
 		s.chains[r.Chain].ahead = append(s.chains[r.Chain].ahead, r)
+		s.chains[r.Chain].aheadRecords.Add(int64(len(r.Records)))
 	}
 }
 

@@ -2,6 +2,7 @@ package task
 
 import (
 	"slices"
+	"sync/atomic"
 	"time"
 
 	"github.com/weirstream/weir/barrier"
@@ -34,6 +35,8 @@ type chain struct {
 	// restored in-flight records, and records whose results found no capacity. Their memory is never
 	// reused, because an unaligned barrier shares it with its checkpoint.
 	ahead []Restored
+	// aheadRecords counts the records in ahead, for other goroutines.
+	aheadRecords atomic.Int64
 	// ended is true once the final barrier has passed. No transaction takes results after it.
 	ended bool
 	// async is the operator of the first step, if that is asynchronous.

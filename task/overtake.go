@@ -159,6 +159,7 @@ func (s *Subtask) replay(c *chain) (worked bool, err error) {
 	}
 	r := c.ahead[0]
 	c.ahead[0] = Restored{}
+	c.aheadRecords.Add(-int64(len(r.Records)))
 	if c.ahead = c.ahead[1:]; len(c.ahead) == 0 {
 		c.ahead = nil
 	}

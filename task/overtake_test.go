@@ -403,6 +403,9 @@ func TestNothingIsReadBehindWhatIsRestored(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
+	if n := s.Waiting(); n != 3 {
+		t.Errorf("%d of 3 restored records are waiting", n)
+	}
 	s.Begin(record.Identity{TransactionalID: "t"})
 	turn := func() {
 		for range 100 { // the sink is full now and then
@@ -417,5 +420,8 @@ func TestNothingIsReadBehindWhatIsRestored(t *testing.T) {
 	s.Resume()
 	if turn(); in.read[0] != 1 {
 		t.Error("it does not read when all have replayed")
+	}
+	if n := s.Waiting(); n != 0 {
+		t.Errorf("%d records are waiting after all are processed", n)
 	}
 }

@@ -27,6 +27,7 @@ func (s *Subtask) processParts(i int, b *record.Batch) error {
 			var own record.Batch // which is never reset, see chain.ahead
 			own.KeepAll(rest)
 			s.stats.Steps[i].RecordsIn.Add(-int64(len(rest))) // they come again
+			c.aheadRecords.Add(int64(len(rest)))
 			c.ahead = slices.Insert(c.ahead, later, Restored{
 				Chain: st.Chain, Target: topology.Target{Kind: topology.ToStep, Index: i}, From: s.opts.Index, Records: own.Records,
 			})
