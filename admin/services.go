@@ -25,10 +25,10 @@ type Service struct {
 	// Operator is the name of the operator, or SINK.deliver.
 	Operator string `json:"operator"`
 	// Calls and Events count the attempts that had events, including the failed ones.
-	Calls   int64 `json:"calls"`
-	Events  int64 `json:"events"`
-	Retries int64 `json:"retries"`
-	// Failures includes the calls with no keys.
+	Calls  int64 `json:"calls"`
+	Events int64 `json:"events"`
+	// Retries and Failures include the calls with no keys, which are the only ones during an outage.
+	Retries  int64                 `json:"retries"`
 	Failures map[CallFailure]int64 `json:"failures"`
 	Batches  BatchSizes            `json:"batches"`
 	Latency  Histogram             `json:"latency"`
@@ -107,7 +107,7 @@ func serviceSeries() []series {
 			read: all.sum(func(s Service) int64 { return s.Calls })},
 		{name: "weir_service_events_total", counter: true, labels: labels, help: "Events in those calls. A repeated event counts again.",
 			read: all.sum(func(s Service) int64 { return s.Events })},
-		{name: "weir_service_retries_total", counter: true, labels: labels, help: "Calls that repeat events of a failed call.",
+		{name: "weir_service_retries_total", counter: true, labels: labels, help: "Calls that repeat a failed call, including the calls without events during an outage.",
 			read: all.sum(func(s Service) int64 { return s.Retries })},
 		{name: "weir_service_failures_total", counter: true, labels: []string{"operator", "kind"},
 			help: "Failed calls, by kind: not_now, misconfigured or failed.", read: emitCallFailures},

@@ -44,7 +44,7 @@ func (s *Stats) Counts() Counts {
 	return s.counts
 }
 
-// Retried counts a call that repeats events of a failed one.
+// Retried counts a call that repeats a failed one, with or without events.
 func (s *Stats) Retried() {
 	s.mu.Lock()
 	defer s.mu.Unlock()

@@ -27,6 +27,9 @@ func (d *dispatcher) land(l *lane) error {
 		defer l.backlog.sweep(l.request.scanned)
 	}
 	failure, failed := errors.AsType[*service.Error](l.err)
+	if failed && kind == probing {
+		d.stats.Retried() // an outage repeats only the probe; launch counts the repeated calls
+	}
 	switch {
 	case l.err != nil && !failed:
 		return l.err
