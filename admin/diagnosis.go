@@ -8,6 +8,8 @@ import (
 	"strings"
 	"time"
 
+	"github.com/dustin/go-humanize"
+
 	"github.com/weirstream/weir/internal/clip"
 )
 
@@ -94,14 +96,29 @@ func unavailableService(s *Status) *Diagnosis {
 		if len(service.Outages) == 0 {
 			continue
 		}
-		o, node := service.Outages[0], service.Operator
+		node, advice := service.Operator, "Weir keeps trying, and loses nothing."
 		if sink, delivers := strings.CutSuffix(node, ".deliver"); delivers {
 			node = sinkID(s, sink)
+		} else if n := s.Waiting(); n > 0 {
+			advice += " Records waiting in the job: " + humanize.Comma(n) + "."
 		}
-		return &Diagnosis{Level: Blocked, Node: node, Advice: "Weir keeps trying, and loses nothing.", Text: fmt.Sprintf(
-			"The service of %s has been unavailable to %s for %v: %s", service.Operator, o.Instance, rounded(o.Seconds), quoted(o.Error))}
+		o := slices.MaxFunc(service.Outages, func(a, b Outage) int { return cmp.Compare(a.Seconds, b.Seconds) })
+		return &Diagnosis{Level: Blocked, Node: node, Advice: advice, Text: fmt.Sprintf(
+			"The service of %s has been unavailable to %s %v: %s", service.Operator, affected(s, service.Outages), rounded(o.Seconds), quoted(o.Error))}
 	}
 	return nil
+}
+
+// affected names the instances with an outage, and leads up to the duration of the longest one.
+func affected(s *Status, outages []Outage) string {
+	switch n := len(outages); {
+	case n == 1:
+		return outages[0].Instance + " for"
+	case n >= len(s.Members):
+		return fmt.Sprintf("all %d instances for up to", n)
+	default:
+		return fmt.Sprintf("%d instances for up to", n)
+	}
 }
 
 func blockedDelivery(s *Status) *Diagnosis {
@@ -109,9 +126,18 @@ func blockedDelivery(s *Status) *Diagnosis {
 	if i < 0 {
 		return nil
 	}
-	d := s.Deliveries[i]
+	d, others := s.Deliveries[i], 0
+	for _, other := range s.Deliveries[i+1:] {
+		if other.Sink == d.Sink && other.Error != "" {
+			others++
+		}
+	}
+	which := fmt.Sprint("partition ", d.Partition)
+	if others > 0 {
+		which += fmt.Sprintf(" and %d more", others)
+	}
 	return &Diagnosis{Level: Blocked, Node: sinkID(s, d.Sink),
-		Text: fmt.Sprintf("Sink %s cannot deliver partition %d: %s", d.Sink, d.Partition, quoted(d.Error))}
+		Text: fmt.Sprintf("Sink %s cannot deliver %s: %s", d.Sink, which, quoted(d.Error))}
 }
 
 func expiringInput(s *Status) *Diagnosis {

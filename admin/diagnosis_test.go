@@ -35,6 +35,10 @@ func TestDiagnosis(t *testing.T) {
 		s.Loads[score].RecordsOut, s.Loads[good].RecordsOut, s.Loads[bad].RecordsOut = 10000, 8990, 200
 	}
 	lagging := func(s *Status) { s.Sources[0].HighWatermark = 5000 }
+	outages := func(s *Status) {
+		s.Services = []Service{{Operator: "score", Outages: []Outage{{Instance: "a", Seconds: 2}, {Instance: "b", Seconds: 31, Error: "refused"}}}}
+		s.Subtasks[0].Waiting, s.Subtasks[1].Waiting = 4000, 900
+	}
 	type changes = []func(*Status)
 	for _, c := range []struct {
 		name       string
@@ -52,6 +56,9 @@ func TestDiagnosis(t *testing.T) {
 		{"a service that is down", changes{slowService, func(s *Status) {
 			s.Services = []Service{{Operator: "score", Outages: []Outage{{Instance: "b", Seconds: 12.3, Error: "status 503:\nlater"}}}}
 		}}, Blocked, "score", "unavailable to b for 12s: status 503: later."},
+		{"a service that is down everywhere", changes{outages, func(s *Status) { s.Members = make([]Member, 2) }},
+			Blocked, "score", "unavailable to all 2 instances for up to 31s: refused. Weir keeps trying, and loses nothing. Records waiting in the job: 4,900."},
+		{"a service that one instance reaches", changes{outages, func(s *Status) { s.Members = make([]Member, 3) }}, Blocked, "score", "to 2 instances for up to 31s"},
 		{"a slow broker", changes{slowBroker}, Degraded, "sink/bad", "sink bad: it waits for Kafka to acknowledge writes 80%"},
 		{"a quota", changes{slowBroker, func(s *Status) {
 			s.Throttles = []Throttle{{Request: "produce", Quota: "producer_byte_rate", Broker: "k1", Until: time.Now().Add(time.Hour)}}
@@ -64,6 +71,9 @@ func TestDiagnosis(t *testing.T) {
 		{"a lag of a moment", changes{lagging, func(s *Status) { s.Loads[in].OutPerSecond = 1e5 }}, Healthy, "", "No bottleneck"},
 		{"slow delivery", changes{func(s *Status) { s.Deliveries = []Delivery{{Sink: "good", Lag: 9000}} }}, Degraded, "sink/good", "9000 offsets behind"},
 		{"blocked delivery", changes{func(s *Status) { s.Deliveries = []Delivery{{Sink: "bad", Error: "status 500"}} }}, Blocked, "sink/bad", "status 500"},
+		{"several blocked partitions", changes{func(s *Status) {
+			s.Deliveries = []Delivery{{Sink: "bad", Error: "status 500"}, {Sink: "bad", Partition: 1}, {Sink: "bad", Partition: 2, Error: "status 500"}}
+		}}, Blocked, "sink/bad", "partition 0 and 1 more: status 500"},
 		{"an overdue checkpoint", changes{func(s *Status) {
 			s.Checkpoints.InProgress = []InProgress{{ID: 7, Phase: "commit", Since: time.Now().Add(-time.Minute)}}
 		}}, Degraded, "", "checkpoint 7 has been in the phase commit for 1m"},

@@ -43,6 +43,8 @@ func subtaskSeries() []series {
 	return slices.Concat(
 		[]series{
 			{name: "weir_subtasks", help: "Subtasks of this instance.", read: of.sum(func(Subtask) int64 { return 1 })},
+			{name: "weir_waiting_records", help: "Records that are fetched and not processed: in buffers, or not answered by a service. The lag does not include them.",
+				read: of.sum(func(t Subtask) int64 { return t.Waiting })},
 			{name: "weir_records_dropped_total", counter: true, help: "Records that an operator could not process and that were left out, by on_error: drop.",
 				read: of.sum(func(t Subtask) int64 { return t.Dropped })},
 			{name: "weir_dead_letters_total", counter: true, help: "Records that an operator could not process and that went to a topic for dead letters.",

@@ -54,6 +54,9 @@ type Status struct {
 	Reason string `json:"reason,omitempty"`
 	// Attempt is the number of the present run of the job, from one restore to the next.
 	Attempt int64 `json:"attempt"`
+	// AttemptReason tells why the attempt was started, such as a rebalance or a failure. It is absent
+	// for the first attempt, and if the coordinator's version does not report it.
+	AttemptReason string `json:"attempt_reason,omitempty"`
 	// Started is when the process began to run the job, AttemptStarted when the attempt began.
 	Started        time.Time `json:"started"`
 	AttemptStarted time.Time `json:"attempt_started,omitzero"`
@@ -397,11 +400,23 @@ type Subtask struct {
 	// Dropped and DeadLetters are records that an operator could not process, by what became of them.
 	Dropped     int64 `json:"dropped"`
 	DeadLetters int64 `json:"dead_letters"`
+	// Waiting counts the records that are fetched, and therefore no part of any lag, but not processed:
+	// those in Prefetch (as offsets), in channels, in replay queues, and those that a service has not
+	// answered.
+	Waiting int64 `json:"waiting"`
 	// Busy is the share of the last seconds in which the subtask worked, from 0 to 1.
 	Busy float64 `json:"busy,omitempty"`
 	// Prefetch holds what was fetched and not processed, Produce what was processed and not acknowledged.
 	Prefetch Buffer `json:"prefetch"`
 	Produce  Buffer `json:"produce"`
+}
+
+// Waiting returns the sum of Subtask.Waiting.
+func (s *Status) Waiting() (records int64) {
+	for i := range s.Subtasks {
+		records += s.Subtasks[i].Waiting
+	}
+	return records
 }
 
 // Buffer is a bounded buffer. It may exceed its limit by one batch.

@@ -28,6 +28,7 @@ func (a *attempt) watchPartitions(ctx context.Context) {
 			if t, err := a.kafka.Topic(ctx, name); err == nil && len(t.Partitions) > a.Partitions[name] {
 				a.settings.Logger.Info("taking a checkpoint to add partitions to a source with event time", "attempt", a.Number,
 					"topic", name, "before", a.Partitions[name], "partitions", len(t.Partitions))
+				a.status.NoteDrain(a.Number, "topic "+name+" has new partitions")
 				a.drain()
 				return
 			}
@@ -48,6 +49,7 @@ func (a *attempt) watchTopics(ctx context.Context) {
 		added := slices.DeleteFunc(s.Graph.Inputs(existing), func(topic string) bool { return a.Partitions[topic] > 0 })
 		if len(added) > 0 {
 			s.Logger.Info("taking a checkpoint to add topics that match a pattern", "attempt", a.Number, "topics", len(added), "first", added[0])
+			a.status.NoteDrain(a.Number, "the new topic "+added[0]+" matches a pattern")
 			a.drain()
 			return
 		}

@@ -129,6 +129,19 @@ func (g *serviceEnsemble) awaitWorkers(want ...*instance) (s admin.Status) {
 	return s
 }
 
+// awaitWaiting waits until the status of every instance shows n waiting records.
+func (g *serviceEnsemble) awaitWaiting(n int64) {
+	g.t.Helper()
+	g.e.Until(fmt.Sprintf("%d waiting records", n), func(context.Context) error {
+		for _, m := range g.members {
+			if s := m.job.Status(); s.Waiting() != n {
+				return fmt.Errorf("%s shows %d", m.settings.Instance, s.Waiting())
+			}
+		}
+		return nil
+	})
+}
+
 func (g *serviceEnsemble) without(m *instance) []*instance {
 	return slices.DeleteFunc(slices.Clone(g.members), func(other *instance) bool { return other == m })
 }
@@ -211,19 +224,26 @@ func TestAJobWithoutAnyServiceWaits(t *testing.T) {
 	before := g.awaitWorkers(g.members...)
 	leader := g.role(admin.RoleCoordinator)
 	g.e.Until("an outage of several times cluster.service_timeout", func(context.Context) error {
-		s := leader.job.Own()
+		s := leader.job.Status()
 		if s.Attempt != before.Attempt {
 			t.Fatalf("attempt %d after %d", s.Attempt, before.Attempt)
 		}
 		if len(s.Services) == 0 || len(s.Services[0].Outages) == 0 || s.Services[0].Outages[0].Seconds < 3 {
 			return errors.New("not yet")
 		}
+		if s.Services[0].Retries == 0 {
+			t.Fatal("no retry is counted")
+		}
 		return nil
 	})
+	g.awaitWaiting(100)
 	m := g.role(admin.RoleWorker)
 	g.setService(m, true)
-	g.awaitWorkers(m)
+	if s := g.awaitWorkers(m); s.AttemptReason == "" || len(s.Failures) == 0 && !strings.HasPrefix(s.AttemptReason, "rebalance, because") {
+		t.Errorf("the reason for attempt %d is %q", s.Attempt, s.AttemptReason)
+	}
 	g.checkCounts()
+	g.awaitWaiting(0)
 }
 
 // TestDeliveriesMoveToAnInstanceWithTheService starts one instance whose service refuses

@@ -24,9 +24,9 @@ type membership interface {
 	// Register and Replicate return once a quorum knows of the attempt or of the commit steps.
 	Register(context.Context, raftcoord.NewAttempt, raftcoord.Restored) error
 	Replicate(context.Context, ...raftcoord.Command) error
-	// NeedsRebalance reports whether the attempt should drain so that the workers can change. The
+	// NeedsRebalance returns why the attempt should drain so that the workers can change, or "". The
 	// channel is closed when the result may change.
-	NeedsRebalance(worker.Team) (bool, <-chan struct{})
+	NeedsRebalance(worker.Team) (string, <-chan struct{})
 	// DrainBlocked reports whether the attempt should be aborted because it cannot be drained.
 	DrainBlocked(worker.Team) bool
 	// TransferIfOutvoted returns an error if the next attempt belongs to another revision.
@@ -76,7 +76,7 @@ func (solo) Register(context.Context, raftcoord.NewAttempt, raftcoord.Restored) 
 func (solo) Replicate(context.Context, ...raftcoord.Command) error { return nil }
 
 // NeedsRebalance implements membership.
-func (solo) NeedsRebalance(worker.Team) (bool, <-chan struct{}) { return false, nil }
+func (solo) NeedsRebalance(worker.Team) (string, <-chan struct{}) { return "", nil }
 
 // DrainBlocked implements membership.
 func (solo) DrainBlocked(worker.Team) bool { return false }

@@ -56,6 +56,7 @@ func (s *supervisor) run(ctx context.Context) error {
 	delay, fenced := s.restartDelay, 0
 	delay.Min, delay.Max = s.settings.Restart.Min, s.settings.Restart.Max
 	s.restartDelay.Reset()
+	s.status.SetNextReason("instance " + s.settings.Instance + " began to coordinate the job")
 	for {
 		if err := s.membership.TransferIfOutvoted(ctx); err != nil {
 			return err

@@ -69,9 +69,10 @@ func (a *attempt) writtenTo() [][]string {
 // awaitStop drains the attempt for a shutdown or a rebalance. It returns when done is closed.
 func (a *attempt) awaitStop(done <-chan struct{}) {
 	for {
-		rebalance, changed := a.membership.NeedsRebalance(a.team)
-		if rebalance {
-			a.settings.Logger.Info("taking a checkpoint to rebalance the subtasks", "attempt", a.Number)
+		reason, changed := a.membership.NeedsRebalance(a.team)
+		if reason != "" {
+			a.settings.Logger.Info("taking a checkpoint to rebalance the subtasks", "attempt", a.Number, "because", reason)
+			a.status.NoteDrain(a.Number, "rebalance, because "+reason)
 			a.drain()
 			changed = nil
 		}

@@ -138,6 +138,23 @@ groups:
           summary: Source {{ $labels.source }} of job {{ $labels.weir_job }} falls behind.
           runbook_url: https://github.com/weirstream/weir/blob/main/docs/runbook.md#the-job-falls-behind
 
+      # Buffers fill before the lag grows. At a low input rate that can take hours.
+      - alert: WeirRecordsWaiting
+        expr: |
+          sum by (namespace, job, weir_job) (
+            weir_waiting_records
+            * on (job, instance) group_left (weir_job) group by (job, instance, weir_job) (weir_info)
+          ) > 1000
+          > sum by (namespace, job, weir_job) (
+            weir_waiting_records offset 10m
+            * on (job, instance) group_left (weir_job) group by (job, instance, weir_job) (weir_info offset 10m)
+          )
+        for: 15m
+        labels: {severity: warning}
+        annotations:
+          summary: Fetched records pile up in job {{ $labels.weir_job }}.
+          runbook_url: https://github.com/weirstream/weir/blob/main/docs/runbook.md#the-job-falls-behind
+
       - alert: WeirInputExpiring
         expr: |
           max by (namespace, job, weir_job, topic) (

@@ -355,6 +355,35 @@ tests:
               summary: Instance b of job orders cannot reach the service of totals.
               runbook_url: https://github.com/weirstream/weir/blob/main/docs/runbook.md#a-service-is-unavailable
 
+  - name: records of orders wait for a dead service without any lag, and busy views has full buffers
+    interval: 1m
+    input_series:
+      - *a
+      - *b
+      - *c
+      - {series: 'weir_source_lag_max_records{job="pods", instance="a", source="in"}', values: 0x40}
+      - {series: 'weir_service_unavailable_seconds{job="pods", instance="a", operator="totals"}', values: 0x9 0+60x30}
+      - {series: 'weir_waiting_records{job="pods", instance="a"}', values: 0x9 0+300x30}
+      - {series: 'weir_waiting_records{job="pods", instance="b"}', values: 0x9 0+300x30}
+      - {series: 'weir_waiting_records{job="pods", instance="c"}', values: 50000x40}
+    alert_rule_test:
+      - alertname: WeirServiceUnavailable
+        eval_time: 13m
+        exp_alerts:
+          - exp_labels: {severity: critical, job: pods, weir_job: orders, instance: a, operator: totals}
+            exp_annotations:
+              summary: Instance a of job orders cannot reach the service of totals.
+              runbook_url: https://github.com/weirstream/weir/blob/main/docs/runbook.md#a-service-is-unavailable
+      - {alertname: WeirRecordsWaiting, eval_time: 20m, exp_alerts: []}
+      - {alertname: WeirLagGrowing, eval_time: 28m, exp_alerts: []}
+      - alertname: WeirRecordsWaiting
+        eval_time: 28m
+        exp_alerts:
+          - exp_labels: {severity: warning, job: pods, weir_job: orders}
+            exp_annotations:
+              summary: Fetched records pile up in job orders.
+              runbook_url: https://github.com/weirstream/weir/blob/main/docs/runbook.md#the-job-falls-behind
+
   - name: a service keeps refusing a delivered record
     interval: 1m
     input_series:

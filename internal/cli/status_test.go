@@ -95,7 +95,8 @@ func TestStatusForAPerson(t *testing.T) {
 
 func TestStatusOfAJobOfSeveralInstances(t *testing.T) {
 	s := aStatus()
-	s.Subtasks = []admin.Subtask{{Subtask: 0, RecordsIn: 1000}, {Subtask: 1, RecordsIn: 500}}
+	s.Subtasks = []admin.Subtask{{Subtask: 0, RecordsIn: 1000, Waiting: 900}, {Subtask: 1, RecordsIn: 500, Waiting: 300}}
+	s.AttemptStarted, s.AttemptReason = s.Time.Add(-time.Minute), "rebalance, because an instance joined"
 	s.Checkpoints.InProgress[0].Acknowledged = []int{0}
 	s.Members = []admin.Member{
 		{Instance: "weir-0", Address: "a:1", Role: admin.RoleCoordinator, Subtasks: []int{0}, Partitions: map[string][]int32{"views": {0}}, KeyGroups: 64},
@@ -106,8 +107,10 @@ func TestStatusOfAJobOfSeveralInstances(t *testing.T) {
 	_, got, _ := weir(t, "status", "--address", answering(t, s))
 	for _, want := range []string{
 		"42 in barrier for 20ms, acknowledged by 1 of 2 subtasks, waiting for weir-1",
-		"INSTANCE ROLE ADDRESS SUBTASKS PARTITIONS KEY GROUPS RECORDS REVISION VERSION",
+		"INSTANCE ROLE ADDRESS SUBTASK IDS PARTITIONS KEY GROUPS RECORDS REVISION VERSION",
 		"revision 9a0c",
+		"attempt 2 began 1m0s ago: rebalance, because an instance joined",
+		"waiting 1,200 fetched and not processed, in addition to the lag",
 		"weir-0 coordinator a:1 0 1 64 1,000 9a0c 1.0",
 		"weir-1 worker b:1 1 1 64 500 ? ?",
 		"weir-2 spare c:1 none 0 0 0 5e1f 1.1",

@@ -2,6 +2,7 @@ package render
 
 import (
 	"fmt"
+	"maps"
 	"time"
 
 	"github.com/dustin/go-humanize"
@@ -24,6 +25,18 @@ func outageLines(sc Screen, s admin.Status) (lines []string) {
 		}
 	}
 	return lines
+}
+
+// allRetries returns the retries of Kafka requests by error code, and those of each service.
+func allRetries(s admin.Status) map[string]int64 {
+	all := map[string]int64{}
+	maps.Copy(all, s.Retries)
+	for _, c := range s.Services {
+		if c.Retries > 0 {
+			all["service of "+c.Operator] = c.Retries
+		}
+	}
+	return all
 }
 
 // serviceRows lists the operators and sinks that call a service.

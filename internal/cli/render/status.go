@@ -25,11 +25,17 @@ func Status(w io.Writer, sc Screen, s admin.Status, before *admin.Status) error 
 	}
 	line("job", "%s, %s, instance %s, weir %s", s.Job, cmp.Or(s.Guarantee, "no guarantee given"), s.Instance, s.Version)
 	line("state", "%s%s, up %s %s", sc.Paint(stateColor(s.State), string(s.State)), attemptText(s), age(s, s.Started), because(s))
+	if s.AttemptReason != "" {
+		line("attempt", "%d began %s ago: %s", s.Attempt, age(s, s.AttemptStarted), s.AttemptReason)
+	}
 	if d := s.Diagnosis; d != nil && d.Level != admin.Healthy && s.State == admin.Running {
 		line("diagnosis", "%s %s", sc.Paint(Yellow, printable.Text(d.Text)), d.Advice)
 	}
 	if s.Revision != "" {
 		line("revision", "%s", s.Revision)
+	}
+	if n := s.Waiting(); n > 0 {
+		line("waiting", "%s fetched and not processed, in addition to the lag", humanize.Comma(n))
 	}
 	line("checkpoint", "%s", checkpointText(s))
 	for _, p := range s.Checkpoints.InProgress {
@@ -41,7 +47,7 @@ func Status(w io.Writer, sc Screen, s admin.Status, before *admin.Status) error 
 	if s.SavepointSchedule != nil {
 		line("savepoints", "%s", scheduleText(sc, s.SavepointSchedule))
 	}
-	line("retries", "%s%s", countsText(s.Retries), lastRetry(s))
+	line("retries", "%s%s", countsText(allRetries(s)), lastRetry(s))
 	for _, t := range s.Throttles {
 		line("throttled", "%s", t.Text(s.Time))
 	}
@@ -164,7 +170,7 @@ func waitedFor(s admin.Status, p admin.InProgress) string {
 
 // memberRows lists the instances of a job of several.
 func memberRows(s admin.Status) [][]string {
-	rows := [][]string{{"INSTANCE", "ROLE", "ADDRESS", "SUBTASKS", "PARTITIONS", "KEY GROUPS", "RECORDS", "REVISION", "VERSION"}}
+	rows := [][]string{{"INSTANCE", "ROLE", "ADDRESS", "SUBTASK IDS", "PARTITIONS", "KEY GROUPS", "RECORDS", "REVISION", "VERSION"}}
 	for _, m := range s.Members {
 		var partitions int
 		var records int64

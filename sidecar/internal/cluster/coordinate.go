@@ -89,9 +89,9 @@ func (c *Node) Replicate(ctx context.Context, steps ...raftcoord.Command) error 
 	return nil
 }
 
-// NeedsRebalance reports whether the attempt of team should end so that other workers can take
-// part, or another revision can take over. The channel is closed when the result may change.
-func (c *Node) NeedsRebalance(team worker.Team) (bool, <-chan struct{}) {
+// NeedsRebalance returns why the attempt of team should end so that other workers can take part or
+// another revision can take over, or "". The channel is closed when the result may change.
+func (c *Node) NeedsRebalance(team worker.Team) (string, <-chan struct{}) {
 	all, changed := c.registry.present()
 	here := c.candidates(all, team.Workers)
 	var joined []time.Time
@@ -116,8 +116,23 @@ func (c *Node) NeedsRebalance(team worker.Team) (bool, <-chan struct{}) {
 	if mixed || admits && wait > 0 {
 		c.registry.announceAfter(rebalanceInterval)
 	}
+	return c.rebalanceReason(team, all, here, admits && wait <= 0), changed
+}
+
+// rebalanceReason returns the first cause for a rebalance, or "". here describes all.
+func (c *Node) rebalanceReason(team worker.Team, all []*remote, here []memberStatus, joinNow bool) string {
 	_, outvoted := c.outvoted(c.survey(all))
-	return outvoted || needsRebalance(here, admits && wait <= 0) || c.losesMajority(all) || c.servicesNeedRebalance(team, all), changed
+	switch {
+	case outvoted:
+		return "the cluster has chosen another revision"
+	case needsRebalance(here, false) || c.losesMajority(all):
+		return "an instance is leaving"
+	case needsRebalance(here, joinNow):
+		return "another instance can take subtasks"
+	case c.servicesNeedRebalance(team, all):
+		return "an instance has lost or regained its service"
+	}
+	return ""
 }
 
 // rebalanceInterval is how often a coordinator repeats a decision that depends on the time or on

@@ -107,7 +107,8 @@ func (m *Monitor) set(i int, now control.Outage) bool {
 		return false
 	}
 	if now.Lasting && !before.Lasting {
-		m.logger.Warn("a service stays unreachable; instances that reach it take over", "operator", now.Name, "error", now.Error)
+		m.logger.Warn("a service stays unreachable; subtasks move only if another instance reaches it",
+			"operator", now.Name, "for", m.timeout, "error", now.Error)
 	}
 	m.mu.outages[i] = now
 	close(m.mu.changed)

@@ -38,6 +38,7 @@ func TestStatusShowsAConfigurationProblem(t *testing.T) {
 	}
 	for _, want := range []string{
 		`service +totals: configuration problem at weir-1 for \w+: status 404 Not Found \(check the path in url\)`,
+		`retries +service of totals × 1\n`,
 		`totals +1 +3 +3\.0 +\S+s +1 +misconfigured × 1\n`,
 	} {
 		if text := show(); !regexp.MustCompile(want).MatchString(text) {

@@ -1,6 +1,7 @@
 package status
 
 import (
+	"fmt"
 	"log/slog"
 	"slices"
 	"sync"
@@ -61,10 +62,7 @@ type Tracker struct {
 		shown *admin.Committed
 		// connected is true once the Kafka cluster has passed the startup checks.
 		connected bool
-		// attempt is the number of the latest attempt, which may still be recovering. began is its
-		// start time.
-		attempt record.Attempt
-		began   time.Time
+		attempt   attempt
 	}
 }
 
@@ -102,20 +100,6 @@ func (t *Tracker) Connected() bool {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	return t.mu.connected
-}
-
-// SetAttempt records the number and the start time of a new attempt.
-func (t *Tracker) SetAttempt(n record.Attempt, began time.Time) {
-	t.mu.Lock()
-	defer t.mu.Unlock()
-	t.mu.attempt, t.mu.began = n, began
-}
-
-// Attempt returns the number of the latest attempt in this process, or 0 before the first.
-func (t *Tracker) Attempt() record.Attempt {
-	t.mu.Lock()
-	defer t.mu.Unlock()
-	return t.mu.attempt
 }
 
 // SetCoordinated sets the attempt that this instance coordinates. Nil means none.
@@ -203,6 +187,10 @@ func (t *Tracker) NoteInFlight(bytes int64, unaligned bool) {
 // NoteFailure records the error that ended attempt n. again is true if another attempt follows.
 func (t *Tracker) NoteFailure(n record.Attempt, err error, again bool) {
 	t.failures.Record(admin.Failure{Time: time.Now(), Attempt: int64(n), Cause: failure.CauseOf(err), Error: err.Error()}, again)
+	if n == 0 { // the attempt failed before it had a number
+		return
+	}
+	t.SetNextReason(fmt.Sprintf("attempt %d failed", n))
 }
 
 // NoteRetry counts a Kafka error after which the request is retried.
@@ -222,7 +210,8 @@ func (t *Tracker) SetRisks(list []admin.InputRisk) { t.risks.set(list) }
 func (t *Tracker) Fill(s *admin.Status) (coordinates bool) {
 	t.mu.Lock()
 	coordinated, deployment, shown := t.mu.coordinated, t.mu.deployment, t.mu.shown
-	s.State, s.Reason, s.Attempt, s.AttemptStarted = t.mu.state, t.mu.reason, int64(t.mu.attempt), t.mu.began
+	s.State, s.Reason = t.mu.state, t.mu.reason
+	s.Attempt, s.AttemptStarted, s.AttemptReason = int64(t.mu.attempt.number), t.mu.attempt.began, t.mu.attempt.reason
 	t.mu.Unlock()
 	s.Warnings = slices.Concat(t.warnings.list(), s.Warnings)
 	t.failures.Fill(s)

@@ -70,6 +70,7 @@ func (dep *Deployment) fillSubtasks(to *admin.Status) {
 		to.Subtasks = append(to.Subtasks, admin.Subtask{
 			Subtask: i, RecordsIn: st.RecordsIn.Load(), RecordsOut: st.RecordsOut.Load(),
 			Dropped: st.Dropped.Load(), DeadLetters: st.DeadLetters.Load(), Prefetch: prefetch, Produce: buffer(sink.Bytes()),
+			Waiting: lane.Unpolled() + t.Waiting(),
 		})
 	}
 	for e, edge := range dep.plan.Edges {
