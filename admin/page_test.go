@@ -22,6 +22,7 @@ func TestPageRoutes(t *testing.T) {
 		kind, says  string
 	}{
 		{"/", "", 200, "text/html", "<title>Weir</title>"},
+		{"/", "", 200, "text/html", "location.reload()"},
 		{"/assets/main.js", "", 200, "text/javascript", "import"},
 		{"/assets/page.css", "", 200, "text/css", "body"},
 		{"/assets/icon.svg", "", 200, "image/svg+xml", "<svg"},

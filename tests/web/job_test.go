@@ -57,6 +57,8 @@ type shop struct {
 	env []string
 	// slowService and slowBroker delay each call and each write of the job.
 	slowService, slowBroker atomic.Bool
+	// serviceDown makes the service answer each call with 503.
+	serviceDown atomic.Bool
 }
 
 func newShop(t *testing.T) *shop {
@@ -74,7 +76,11 @@ func newShop(t *testing.T) *shop {
 	for i := range 50 {
 		broker.Produce("customers", kafkatest.Record{Partition: kafkatest.ByKey, Key: fmt.Appendf(nil, "c%d", i), Value: []byte(`{"tier":"gold"}`)})
 	}
-	service := httptest.NewServer(servicetest.Service{Func: check, Partial: true, Intercept: func(_ http.ResponseWriter, r *http.Request, _ *servicetest.Call) bool {
+	service := httptest.NewServer(servicetest.Service{Func: check, Partial: true, Intercept: func(w http.ResponseWriter, r *http.Request, _ *servicetest.Call) bool {
+		if s.serviceDown.Load() {
+			w.WriteHeader(http.StatusServiceUnavailable)
+			return true
+		}
 		return s.slowService.Load() && sleep.For(r.Context(), 2*time.Second) != nil
 	}})
 	t.Cleanup(service.Close)

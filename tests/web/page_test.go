@@ -36,6 +36,10 @@ func TestPageOfARunningJob(t *testing.T) {
 	b.inspect("slow")
 	fitsNarrowWindow(b)
 
+	s.serviceDown.Store(true)
+	showsOutage(b)
+	s.serviceDown.Store(false)
+
 	s.slowService.Store(false)
 	s.slowBroker.Store(true)
 	b.await(texts("#diagnosis strong"), `^The bottleneck is sink declined: it waits for Kafka`)
@@ -44,6 +48,7 @@ func TestPageOfARunningJob(t *testing.T) {
 	s.slowBroker.Store(false)
 
 	survivesRestart(b, job)
+	recoversFromAnInterruptedLoad(b, job)
 }
 
 func showsHealthyJob(b *browser) {
@@ -55,6 +60,7 @@ func showsHealthyJob(b *browser) {
 	b.await(texts(node("sink/revenue")+" .flow"), "^"+positiveRate+"$")
 	b.await(texts(node("per_shop")+" .detail"), `^watermark [\d.]+ (ms|s|min) behind$`)
 	b.await(number(".checkpoint rect.barrier:not([height='0'])")+" >= 3 && "+number(".checkpoint rect.commit:not([height='0'])")+" >= 3", "true")
+	b.is("getComputedStyle("+element(".dead_letters .outline")+").strokeDasharray", "none")
 	b.is(number("#lag-table tbody tr"), "14")
 	b.await(texts("#instance-table td"), `^weir-0 .*\|coordinator\|0–1\|.*orders: 0–11.*\|[0-9a-f]{6,} \|.+$`)
 	b.await(texts("#savepoint-table"), "^No savepoints")
@@ -106,6 +112,13 @@ func showsSlowService(b *browser) {
 	b.eval("(document.activeElement.blur(), scrollTo(0, 0))")
 }
 
+func showsOutage(b *browser) {
+	b.await(texts("#diagnosis"), `has been unavailable to weir-0 .* Records waiting in the job: [1-9]`)
+	b.await(texts("#figures > div"), `\|Waiting in the job[1-9]`)
+	b.await(texts("#node dl > div"), `\|Retries[1-9]`)
+	b.screenshot("outage")
+}
+
 func fitsNarrowWindow(b *browser) {
 	b.resize(400, 800)
 	top := func(id string) string { return element(node(id)) + ".getBoundingClientRect().top" }
@@ -128,6 +141,7 @@ func survivesRestart(b *browser, job *process) {
 	}
 	b.await(texts("#notices"), `^The instance restarted at `)
 	b.await(texts("#state, "+node("fraud_check")+" .flow"), `^running\|`+positiveRate)
+	b.await(texts("#identity"), `attempt \d+ \(instance weir-0 began to coordinate the job\)`)
 	b.await(number(".timeline .restart"), "^[1-9]")
 	if text := b.eval("document.body.innerText"); strings.Contains(text, "NaN") || strings.Contains(text, "undefined") {
 		b.t.Errorf("the page says:\n%s", text)

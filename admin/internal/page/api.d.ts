@@ -9,6 +9,7 @@ declare namespace Weir {
     guarantee?: string;
     state: string;
     attempt: number;
+    attempt_reason?: string;
     started: string;
     diagnosis: Diagnosis;
     graph?: Graph;
@@ -16,7 +17,7 @@ declare namespace Weir {
     checkpoints: Checkpoints;
     members?: Member[];
     sources: Partition[];
-    subtasks: { subtask: number; busy?: number; dropped: number; dead_letters: number }[];
+    subtasks: { subtask: number; waiting: number; busy?: number; dropped: number; dead_letters: number }[];
     states: { operator: string; entries: number; bytes: number }[];
     operators?: Step[];
     clocks?: Clock[];

@@ -2,51 +2,68 @@
 //
 // The page is plain ES modules and needs no build step. It reads the HTTP API through relative
 // URLs, so it works behind a path prefix. main.js wires the modules together, and each view turns
-// the status into elements. Only dom.js creates elements, and it never parses markup.
+// the status into elements. Only dom.js creates elements, and it never parses markup. boot.js
+// reloads the page if one of its files did not arrive.
 package page
 
 import (
+	"crypto/sha256"
 	"embed"
+	"encoding/base64"
+	"fmt"
 	"io/fs"
 	"net/http"
 	"path"
+	"strings"
 )
 
-//go:embed index.html assets
-var files embed.FS
+var (
+	//go:embed assets
+	files embed.FS
+	//go:embed index.html
+	index string
+	//go:embed boot.js
+	boot string
+)
 
-// policy allows the page's own files and API, and nothing else. With Trusted Types and no policy for
-// them, the browser refuses every assignment of markup.
-const policy = "default-src 'none'; script-src 'self'; style-src 'self'; img-src 'self'; connect-src 'self'; " +
+// bootElement is the element of index.html that gets the text of boot.js.
+const bootElement = "<script></script>"
+
+// policyFormat allows the page's own files, its API and the script with the given digest, and
+// nothing else. With Trusted Types and no policy for them, the browser refuses every assignment of
+// markup.
+const policyFormat = "default-src 'none'; script-src 'self' 'sha256-%s'; style-src 'self'; img-src 'self'; connect-src 'self'; " +
 	"base-uri 'none'; form-action 'none'; frame-ancestors 'none'; require-trusted-types-for 'script'; trusted-types 'none'"
 
 // Register adds a route for each file. Other paths stay unknown to mux.
 func Register(mux *http.ServeMux) {
-	mux.Handle("GET /{$}", file("index.html"))
+	script := strings.ReplaceAll(boot, "\r\n", "\n") // as the browser does before it computes the digest
+	digest := sha256.Sum256([]byte(script))
+	policy := fmt.Sprintf(policyFormat, base64.StdEncoding.EncodeToString(digest[:]))
+	mux.Handle("GET /{$}", file{"index.html", policy, []byte(strings.Replace(index, bootElement, "<script>"+script+"</script>", 1))})
 	assets, _ := fs.Glob(files, "assets/*") // the pattern is valid
 	for _, name := range assets {
-		mux.Handle("GET /"+name, file(name))
+		text, _ := files.ReadFile(name) // the file is embedded
+		mux.Handle("GET /"+name, file{name, policy, text})
 	}
 }
 
-// file is the name of an embedded file.
-type file string
+// file is a file of the page, with its Content-Security-Policy.
+type file struct {
+	name, policy string
+	text         []byte
+}
 
 // ServeHTTP implements http.Handler.
 func (f file) ServeHTTP(w http.ResponseWriter, _ *http.Request) {
-	text, err := files.ReadFile(string(f))
-	if err != nil {
-		http.Error(w, err.Error(), http.StatusInternalServerError)
-		return
-	}
 	h := w.Header()
-	h.Set("Content-Type", contentType(string(f)))
-	h.Set("Content-Security-Policy", policy)
+	h.Set("Content-Type", contentType(f.name))
+	h.Set("Content-Security-Policy", f.policy)
 	h.Set("X-Content-Type-Options", "nosniff")
 	h.Set("X-Frame-Options", "DENY")
 	h.Set("Referrer-Policy", "no-referrer")
 	h.Set("Cache-Control", "no-cache") // the next instance at this address may be another release
-	_, _ = w.Write(text)               // the client has gone
+	_, _ = w.Write(f.text)             // the client has gone
 }
 
 // contentType does not use package mime, whose answers depend on the files of the host.

@@ -66,5 +66,5 @@ function legend() {
   return html("ul", { class: "legend" },
     html("li", { class: "muted" }, "Medians"),
     ...entries,
-    history[0]?.attempt !== history.at(-1)?.attempt && html("li", {}, html("span", { class: "swatch restart" }), "restart"));
+    history[0]?.attempt !== history.at(-1)?.attempt && html("li", {}, html("span", { class: "swatch restart" }), "new attempt"));
 }

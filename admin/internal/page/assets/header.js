@@ -40,8 +40,9 @@ export function showUnreachable(answer) {
 /** @param {Weir.Status} s @param {string} state */
 function showIdentity(s, state) {
   const level = { running: "ok", failed: "error", unreachable: "error" }[state] ?? "warning";
+  const reason = s.attempt_reason ? ` (${s.attempt_reason})` : "";
   const facts = [
-    s.guarantee?.replaceAll("_", " "), s.attempt > 0 && `attempt ${s.attempt}`, s.instance,
+    s.guarantee?.replaceAll("_", " "), s.attempt > 0 && `attempt ${s.attempt}${reason}`, s.instance,
     `up ${duration(secondsBetween(s.started, s.time))}`,
   ];
   show("identity", html("span", { id: "state", class: `badge ${level}` }, state), html("span", { class: "muted" }, facts.filter(Boolean).join(" · ")));

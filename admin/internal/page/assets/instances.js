@@ -2,7 +2,7 @@
 import { html, show, table } from "./dom.js";
 import { clipped, exact, percent, ranges, unknown } from "./format.js";
 
-const columns = ["Instance", "Role", "Subtasks", "Partitions|wraps", "Key groups|number", "Busiest subtask|number", "Revision|code", "Version|code"];
+const columns = ["Instance", "Role", "Subtask IDs", "Partition IDs|wraps", "Key groups|number", "Busiest subtask|number", "Revision|code", "Version|code"];
 
 /** @param {Weir.Status} s */
 export function showInstances(s) {

@@ -76,7 +76,8 @@ function serviceFacts(s, n) {
   if (!service) return [];
   const undelivered = sum((s.deliveries ?? []).filter((d) => d.sink === n.name).map((d) => d.lag));
   return [
-    ["Calls", `${exact(service.calls)}, ${exact(service.retries)} retried`],
+    ["Calls", exact(service.calls)],
+    ["Retries", exact(service.retries)],
     ["Call latency", service.calls && `${duration(service.latency.sum_seconds / service.calls)} mean, ${duration(service.latency.max_seconds)} max`],
     ["Not delivered", n.kind === "sink" && count(undelivered, "offset")],
   ];
