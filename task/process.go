@@ -38,7 +38,7 @@ func (s *Subtask) drain(c *chain) (worked bool, err error) {
 		return s.replay(c)
 	}
 	for i := range c.inputs {
-		if c.aligner.Held(i) {
+		if c.aligner.Held(i) || c.inputs[i].channel.Empty() { // first, because ready looks at every outgoing channel
 			continue
 		}
 		if len(c.ahead) > 0 || !c.ready() {
