@@ -42,6 +42,7 @@ type Cluster struct {
 	Join          string        `key:"join" default:"at_once" enum:"at_once|next_attempt" doc:"When a new member is assigned subtasks: at_once through an early checkpoint and a restart of the attempt, next_attempt at the next restart after a failure."`
 	JoinDelay     time.Duration `key:"join_delay" default:"3s" min:"0s" max:"10m" doc:"With join: at_once, how long a new member waits for further joins or a leave, so that one restart serves them all."`
 	Wait          time.Duration `key:"wait" default:"3s" min:"0s" max:"10m" doc:"How long a new coordinator waits for members that it expects, before it starts without them."`
+	TakeoverAfter time.Duration `key:"takeover_after" default:"5m" min:"0s" max:"24h" doc:"How long a changed pipeline waits before it runs, if at most half of cluster.expect instances have it and none has the job's pipeline. With 0s, a majority of the connected instances is enough."`
 	MemberTimeout time.Duration `key:"member_timeout" default:"1s" min:"50ms" max:"10m" doc:"Time without a heartbeat after which a member is considered lost and its subtasks are reassigned."`
 
 	ServiceTimeout time.Duration `key:"service_timeout" default:"10s" min:"0s" max:"1h" doc:"Time after which an instance that cannot reach the service of a call or deliver gives its subtasks to instances that can. 0s disables this and the probes."`
@@ -145,7 +146,7 @@ func (c *Config) validateCluster(l *layers, check checker) {
 
 // validatePermanent checks a cluster whose instances keep their names and disks.
 func (c *Config) validatePermanent(check checker) {
-	c.Cluster.validateMembers(check)
+	c.Cluster.validateMembers(check, c.zeroExpect())
 	for _, key := range []string{"cluster.group", "cluster.group_timeout", "cluster.remove_after", "cluster.reform_after"} {
 		check(c.Origin(key).Layer == "default", key, "applies only to ephemeral instances, expected cluster.ephemeral: true")
 	}
@@ -176,7 +177,7 @@ func isDialable(address string) bool {
 	return IsAddress(address) && !net.ParseIP(host).IsUnspecified()
 }
 
-func (c *Cluster) validateMembers(check checker) {
+func (c *Cluster) validateMembers(check checker, zeroExpect string) {
 	peers := len(c.Peers)
 	check(peers > 0 || c.DNS != "", "cluster.peers", "is missing, expected the addresses of all instances, or cluster.dns, or cluster.ephemeral: true")
 	check(peers == 0 || c.DNS == "", "cluster.dns", "conflicts with cluster.peers, expected one of them")
@@ -191,7 +192,15 @@ func (c *Cluster) validateMembers(check checker) {
 			"at most all", c.Expect, peers)
 		return
 	}
-	check(c.Expect > 0 || c.DNS == "", "cluster.expect", "is missing, expected the number of instances behind cluster.dns")
+	check(c.Expect > 0 || c.DNS == "", "cluster.expect", "%s, expected the number of instances behind cluster.dns", zeroExpect)
+}
+
+// zeroExpect describes a cluster.expect of 0 in an error.
+func (c *Config) zeroExpect() string {
+	if c.Origin("cluster.expect").Layer == "default" {
+		return "is missing"
+	}
+	return "is 0"
 }
 
 // validateTimes checks what hashicorp/raft demands of its timeouts (Config, ValidateConfig).

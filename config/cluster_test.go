@@ -35,7 +35,7 @@ func TestClusterDefaults(t *testing.T) {
 		Expect: 3, Dir: "/raft", Plaintext: true, TLS: PeerTLS{Role: "weir"},
 		HeartbeatTimeout: 500 * time.Millisecond, ElectionTimeout: 500 * time.Millisecond, LeaseTimeout: 500 * time.Millisecond,
 		Join: JoinAtOnce, JoinDelay: 3 * time.Second, Wait: 3 * time.Second, MemberTimeout: time.Second, ServiceTimeout: 10 * time.Second,
-		GroupTimeout: 6 * time.Second, RemoveAfter: 10 * time.Second, ReformAfter: 30 * time.Second,
+		GroupTimeout: 6 * time.Second, RemoveAfter: 10 * time.Second, ReformAfter: 30 * time.Second, TakeoverAfter: 5 * time.Minute,
 	}
 	if got := c.Cluster; !reflect.DeepEqual(got, want) {
 		t.Errorf("section %+v, want %+v", got, want)

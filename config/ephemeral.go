@@ -22,7 +22,7 @@ func (c *Config) validateEphemeral(check checker) {
 	s := &c.Cluster
 	check(len(s.Peers) == 0, "cluster.peers", conflict)
 	check(s.DNS == "", "cluster.dns", conflict)
-	check(s.Expect > 0, "cluster.expect", "is missing, expected the usual number of instances: the job has that number times parallelism subtasks")
+	check(s.Expect > 0, "cluster.expect", "%s, expected the usual number of instances: the job has that number times parallelism subtasks", c.zeroExpect())
 	check(s.Group != c.ConsumerGroup(), "cluster.group", "%q is the group of the job's offsets, expected another name", s.Group)
 	check(c.Job == "" || !within(s.Dir, filepath.Join(c.State.Dir, c.Job)), "cluster.dir", "%s is in the job's state directory, which each start "+
 		"empties; expected a directory outside it, or no value", s.Dir)

@@ -81,6 +81,7 @@ func clustering(c *config.Cluster) *Clustering {
 		Heartbeat: c.HeartbeatTimeout, Election: c.ElectionTimeout, Lease: c.LeaseTimeout,
 		JoinAtOnce: c.Join == config.JoinAtOnce, JoinDelay: c.JoinDelay, Wait: c.Wait, MemberTimeout: c.MemberTimeout, ServiceTimeout: c.ServiceTimeout,
 		Ephemeral: c.Ephemeral, Group: c.Group, GroupTimeout: c.GroupTimeout, RemoveAfter: c.RemoveAfter, ReformAfter: c.ReformAfter,
+		TakeoverAfter: c.TakeoverAfter,
 	}
 	if c.TLS.Secure() {
 		s.TLS = &peer.TLS{Cert: c.TLS.Cert, Key: c.TLS.Key, CA: c.TLS.CA, Role: c.TLS.Role}

@@ -54,6 +54,12 @@ func (d *deployment) newPod() *instance {
 	return m
 }
 
+// steady gives a pod the Raft timeouts of ensemble.steady, for a test in which no leader is lost.
+func (m *instance) steady() *instance {
+	(&ensemble{members: []*instance{m}}).steady()
+	return m
+}
+
 func (d *deployment) startPod() *instance {
 	m := d.newPod()
 	m.start()

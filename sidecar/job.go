@@ -19,6 +19,7 @@ import (
 	"github.com/weirstream/weir/sidecar/internal/preflight"
 	"github.com/weirstream/weir/sidecar/internal/process"
 	"github.com/weirstream/weir/sidecar/internal/reads"
+	"github.com/weirstream/weir/sidecar/internal/rollbackwatch"
 	"github.com/weirstream/weir/sidecar/internal/statedir"
 	"github.com/weirstream/weir/sidecar/internal/status"
 	"github.com/weirstream/weir/sidecar/internal/storeio"
@@ -51,6 +52,7 @@ type services struct {
 	status   *status.Tracker
 	writes   *storeio.Writes
 	backups  *backup.Scheduler
+	rollback *rollbackwatch.Watcher
 	watchdog process.Watchdog
 	shutdown process.Shutdown
 	// lease is held while Run runs.
@@ -68,7 +70,7 @@ func New(s Settings) *Job {
 	j := &Job{started: time.Now(), departure: newDeparture()}
 	j.services = services{
 		settings: &s, metrics: admin.NewMetrics(), status: status.NewTracker(s.Logger), writes: storeio.NewWrites(&s),
-		watchdog: process.NewWatchdog(), shutdown: j.departure.begun,
+		watchdog: process.NewWatchdog(), shutdown: j.departure.begun, rollback: new(rollbackwatch.Watcher),
 	}
 	j.revision, _ = Revision(s) // Run reports a pipeline that cannot be planned
 	j.backups = backup.NewScheduler(&s, j.lastCommit)
@@ -213,7 +215,7 @@ func (j *Job) runAttempts(ctx context.Context) (err error) {
 func (j *Job) runMember(ctx context.Context, host *worker.Host, advertise string) error {
 	node, err := cluster.Join(cluster.Options{
 		Settings: j.settings, Status: j.status, Host: host, Watchdog: j.watchdog, Shutdown: j.shutdown, View: j, Advertise: advertise,
-		Check: j.checkRevision,
+		Catalog: j.catalog, Check: j.checkRevision,
 	})
 	if err != nil {
 		return err

@@ -328,3 +328,72 @@ func TestAJoinEndsItsWaitAndFurtherInstancesAreSpares(t *testing.T) {
 	g.awaitRevision(pipeline, 5)
 	g.goesOn()
 }
+
+func (m *instance) awaitReason(text string) {
+	m.e.t.Helper()
+	m.e.e.Until(m.settings.Instance+" is not ready because of: "+text, func(context.Context) error {
+		s := m.job.Status()
+		if err := s.Ready(time.Minute); err == nil || !strings.Contains(err.Error(), text) {
+			return errors.Join(errors.New("it gives no such reason"), err)
+		}
+		return nil
+	})
+}
+
+func TestALoneCanaryDropsNoState(t *testing.T) {
+	d := newDeployment(t)
+	before := d.settings.Graph
+	after := d.revised(func(s *topology.Spec) { s.Operators, s.Sinks = nil, s.Sinks[1:] })
+	start := func(pipeline *topology.Graph, wait time.Duration) (*instance, *lines) {
+		m := d.newPod().steady()
+		m.settings.Cluster.TakeoverAfter, m.settings.Version = wait, "1.2.3"
+		if pipeline == after {
+			m.settings.Restore.DropState = []string{"count"}
+		}
+		drops := m.logged("dropping state")
+		m.restart(pipeline)
+		return m, drops
+	}
+	old, _ := start(before, time.Hour)
+	d.processes(50)
+
+	// The canary inherits the cluster.
+	canary, drops := start(after, time.Hour)
+	canary.ready()
+	old.stop()
+	canary.awaitReason("has 1 of the 2 instances that a takeover needs")
+	canary.stop()
+
+	// The canary forms a new cluster, which has no record of the revision.
+	canary, laterDrops := start(after, time.Hour)
+	canary.awaitReason("has 1 of the 2 instances that a takeover needs")
+	old, _ = start(before, time.Hour)
+	d.processes(50)
+	d.check()
+	if n := drops.count() + laterDrops.count(); n > 0 {
+		t.Fatalf("the canary has dropped state %d times", n)
+	}
+
+	// A majority does not wait.
+	old.stop()
+	second, _ := start(after, time.Hour)
+	d.processes(50)
+	canary.stop()
+	second.stop()
+
+	// A minority runs after its wait.
+	start(before, 200*time.Millisecond)
+	d.processes(50)
+}
+
+func TestASpareWithAnotherStoreIsNotReady(t *testing.T) {
+	g := newRoll(t, 5, 3, unchanged)
+	g.awaitRevision(g.settings.Graph, 3)
+	for i, pipeline := range []*topology.Graph{g.settings.Graph, g.alsoCopyingTo(g.e.CreateTopic("more", 1))} {
+		spare := g.members[3+i]
+		spare.settings.Checkpoint.Store.Dir = t.TempDir()
+		spare.restart(pipeline)
+	}
+	g.members[3].awaitReason("is not the store that the coordinator uses")
+	g.members[4].awaitRefusal("is not the store that the coordinator uses")
+}

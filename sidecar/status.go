@@ -56,6 +56,7 @@ func (j *Job) Own() admin.Status {
 	j.fillThrottles(&s)
 	j.writes.Fill(&s)
 	j.backups.Fill(&s)
+	s.Warnings = append(s.Warnings, j.rollback.Warnings()...)
 	if t := j.settings.Tracer; t != nil {
 		s.Tracing = new(admin.Tracing)
 		s.Tracing.Exported, s.Tracing.Dropped = t.Counts()

@@ -53,6 +53,8 @@ func (s *supervisor) run(ctx context.Context) error {
 	defer unwatch()
 	stopBackups := s.backups.Start(ctx)
 	defer stopBackups()
+	stopRollbackWatch := s.rollback.Start(ctx, s.catalog, s.lastCommit)
+	defer stopRollbackWatch()
 	delay, fenced := s.restartDelay, 0
 	delay.Min, delay.Max = s.settings.Restart.Min, s.settings.Restart.Max
 	s.restartDelay.Reset()

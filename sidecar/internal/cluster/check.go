@@ -100,7 +100,10 @@ func (c *Node) watchRevision(ctx context.Context, pipeline string, report func()
 	}
 	var told verdict
 	for pause := (backoff.Delay{Min: minCheckPause, Max: maxCheckPause}); ctx.Err() == nil; _ = pause.Sleep(ctx) {
-		before, err := c.check.verdict(), c.opts.Check(ctx)
+		before, err := c.check.verdict(), c.store.mismatch()
+		if err == nil {
+			err = c.opts.Check(ctx)
+		}
 		if ctx.Err() != nil {
 			return
 		}

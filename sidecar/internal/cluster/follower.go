@@ -24,6 +24,8 @@ type follower struct {
 	toldOfDrains bool
 	// unannounced is true if the last run did not find the marker of its attempt in the store.
 	unannounced atomic.Bool
+	// viewed receives a value when a status of the job has arrived.
+	viewed chan struct{}
 	// runs counts the goroutines of attemptRuns.
 	runs sync.WaitGroup
 	mu   struct {
@@ -39,7 +41,7 @@ type follower struct {
 	}
 }
 
-func newFollower(c *Node) *follower { return &follower{node: c} }
+func newFollower(c *Node) *follower { return &follower{node: c, viewed: make(chan struct{}, 1)} }
 
 // lookAgainForLeader is the time between two tries to reach a coordinator: one that has just been elected lets nobody in at first.
 const lookAgainForLeader = 50 * time.Millisecond
@@ -111,6 +113,7 @@ func (f *follower) follow(ctx context.Context, leader, address string) error {
 	var watching sync.WaitGroup
 	watching.Go(func() { f.watch(inner, cancel, leader) })
 	watching.Go(func() { f.node.watchRevision(inner, raw.Peer().Pipeline, func() { f.sendStatus(cancel) }) })
+	watching.Go(func() { f.watchStore(inner) })
 	f.toldOfDrains = raw.Peer().Level >= peer.LevelHandover
 	if f.toldOfDrains {
 		watching.Go(func() { f.reportServices(inner, cancel) })

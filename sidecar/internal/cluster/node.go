@@ -11,6 +11,7 @@ import (
 	"golang.org/x/sync/errgroup"
 
 	"github.com/weirstream/weir/admin"
+	"github.com/weirstream/weir/checkpoint"
 	"github.com/weirstream/weir/internal/peer"
 	"github.com/weirstream/weir/raftcoord"
 	"github.com/weirstream/weir/record"
@@ -34,6 +35,7 @@ type View interface {
 type Options struct {
 	// Settings must have Cluster set.
 	Settings *settings.Settings
+	Catalog  *checkpoint.Catalog
 	Status   *status.Tracker
 	Host     *worker.Host
 	Watchdog process.Watchdog
@@ -66,6 +68,9 @@ type Node struct {
 	revision string
 	check    revisionCheck
 	offers   offers
+	// marked is true once the checkpoint store has the marker of revision in this term.
+	marked atomic.Bool
+	store  storeCheck
 	// failed is how many attempts in a row have failed here, and for the sake of nobody else. The coordinating goroutine owns it.
 	failed int
 	// resigned is the result of a shutdown that began while this instance led, or nil.

@@ -87,6 +87,10 @@ func (f *follower) look(view []byte) error {
 	told := f.mu.leftOut
 	f.mu.job, f.mu.leftOut = &s, own.LeftOut
 	f.mu.Unlock()
+	select {
+	case f.viewed <- struct{}{}:
+	default:
+	}
 	if own.LeftOut != "" && told == "" { // once, whoever coordinates
 		f.node.log().Warn("this instance is excluded; the job continues without it", "because", own.LeftOut)
 	}

@@ -26,12 +26,14 @@ type readiness struct {
 	enough   int
 	revision string
 	check    verdict
+	// store is nil if the checkpoint store is known to be that of the job.
+	store error
 }
 
 func (c *Node) readiness(attempt record.Attempt) readiness {
 	return readiness{
 		id: c.port.Instance(), raft: c.raft.Status(), attempt: attempt, joinAtOnce: c.settings.JoinAtOnce,
-		enough: min(c.settings.Expect, c.opts.Settings.Subtasks), revision: c.revision, check: c.check.verdict(),
+		enough: min(c.settings.Expect, c.opts.Settings.Subtasks), revision: c.revision, check: c.check.verdict(), store: c.store.result(),
 	}
 }
 
@@ -62,6 +64,14 @@ func (s readiness) lacks(job *admin.Status) string {
 		return "no checkpoint has been committed since it joined"
 	}
 	return ""
+}
+
+// lacksStore returns why a spare cannot rely on its checkpoint store, or "".
+func (s readiness) lacksStore(job *admin.Status) string {
+	if s.store == nil || memberOf(s.id, job).Role != admin.RoleSpare {
+		return ""
+	}
+	return s.store.Error()
 }
 
 // workers counts the instances that run subtasks.

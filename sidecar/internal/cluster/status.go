@@ -1,6 +1,7 @@
 package cluster
 
 import (
+	"cmp"
 	"maps"
 	"slices"
 	"sync"
@@ -18,7 +19,8 @@ func (c *Node) JobStatus(own func() admin.Status) admin.Status {
 	} else if a := c.opts.Status.Coordinated(); a != nil {
 		c.fillOthers(&s, a.Members())
 	}
-	s.Peers.Lacks = c.readiness(attempt).lacks(&s)
+	ready := c.readiness(attempt)
+	s.Peers.Lacks = cmp.Or(ready.lacks(&s), ready.lacksStore(&s))
 	return s
 }
 

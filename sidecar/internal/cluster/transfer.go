@@ -23,6 +23,10 @@ var errTransfer = errors.New("the job continues with another revision of the pip
 // known to have the current revision first waits for the other members.
 func (c *Node) beginTerm(ctx context.Context) error {
 	c.waited = 0
+	c.marked.Store(false)
+	if err := c.adoptMarker(ctx); err != nil {
+		return err
+	}
 	state := c.raft.State()
 	stored, ran := revision.Stored(state), c.ranLastAttempt(state)
 	switch {
@@ -42,7 +46,7 @@ func (c *Node) beginTerm(ctx context.Context) error {
 			return err
 		}
 	}
-	return c.TransferIfOutvoted(ctx)
+	return c.awaitMajority(ctx)
 }
 
 // ranLastAttempt reports whether this process, and not an earlier one with its ID, was a worker of
@@ -97,6 +101,9 @@ func guessRevision(state raftcoord.State, all []*remote) (guess string) {
 func (c *Node) survey(all []*remote) revision.Cluster {
 	raft, own := c.raft.Status(), c.port.Instance()
 	view := revision.Cluster{Record: revision.Stored(raft.State), Leader: own}
+	if c.settings.TakeoverAfter > 0 {
+		view.Expect = c.settings.Expect
+	}
 	if !c.opts.Shutdown.Requested() {
 		view.Instances = []revision.Instance{{ID: own, Revision: c.revision, Fitness: c.check.verdict().fitness(), CanLead: true}}
 	}
@@ -129,7 +136,11 @@ func (c *Node) outvoted(view revision.Cluster) (revision.Instance, bool) {
 // revision. It is called between attempts.
 func (c *Node) TransferIfOutvoted(ctx context.Context) error {
 	all, _ := c.registry.present()
-	view := c.survey(all)
+	return c.transfer(ctx, c.survey(all))
+}
+
+// transfer is TransferIfOutvoted for a given view.
+func (c *Node) transfer(ctx context.Context, view revision.Cluster) error {
 	next, outvoted := c.outvoted(view)
 	if !outvoted {
 		return nil
@@ -145,10 +156,11 @@ func (c *Node) TransferIfOutvoted(ctx context.Context) error {
 
 // nominate records the choice of next, and registers an attempt that never runs, with the instances
 // of its revision as the workers. The next leader then waits for exactly those instances. A leader
-// of version 3763dbf keeps the leadership only if it is such a worker.
+// of version 3763dbf keeps the leadership only if it is such a worker. A revision that lacks
+// instances is not recorded, so that its leader waits in awaitMajority.
 func (c *Node) nominate(ctx context.Context, view revision.Cluster, next revision.Instance) error {
 	state := c.raft.State()
-	if next.Revision == view.Current && tookPart(next.ID, state) {
+	if next.Revision == view.Current && tookPart(next.ID, state) || view.Lacks(next.Revision) > 0 {
 		return nil
 	}
 	a := raftcoord.NewAttempt{Attempt: state.Attempt + 1, Leader: view.Leader}
@@ -184,6 +196,7 @@ func (c *Node) proveRevision(ctx context.Context, p raftcoord.Prepared) error {
 		return nil // Raft refuses the checkpoint
 	}
 	c.check.forget()
+	c.markRevision(ctx, p.Attempt)
 	if stored.Proven {
 		return nil
 	}

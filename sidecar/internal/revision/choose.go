@@ -32,14 +32,17 @@ type Cluster struct {
 	// Connecting counts the members that answer the leader, but have yet to connect or to become
 	// able to work. Absent counts the other members that are not connected.
 	Connecting, Absent int
+	// Expect is cluster.expect. With 0, the connected instances alone decide.
+	Expect int
 }
 
 // Choose returns the instance that should coordinate. It returns the zero value if the leader is
 // leaving and no other instance can lead. A revision needs an instance that can lead, and the first
 // rule that applies decides:
 //
-//  1. A revision takes over if most instances have it, and its check has passed. If it is the
-//     previous revision, absent members count against it, so that a loss cannot undo a roll.
+//  1. A revision takes over if most instances have it, it lacks none (see Lacks), and its check has
+//     passed. If it is the previous revision, absent members count against it, so that a loss
+//     cannot undo a roll.
 //  2. The current revision stays, unless it is unfit and not yet proven.
 //  3. An unproven revision returns the job to the previous one.
 //  4. The revision with the most instances runs, among those that are not unfit.
@@ -70,12 +73,28 @@ func (c Cluster) Settled() bool {
 	})
 }
 
+// Lacks returns how many more instances the given revision needs for a majority of Expect. It
+// returns 0 for the current revision, for that of the last checkpoint, and if none is known. Choose
+// returns a revision that lacks instances only if no other can run. Its leader must then wait.
+func (c Cluster) Lacks(revision string) int {
+	if c.Expect == 0 || c.Current == "" || c.Current == revision || c.HasState(revision) {
+		return 0
+	}
+	lacks := c.Expect/2 + 1
+	for _, in := range c.Instances {
+		if in.Revision == revision {
+			lacks--
+		}
+	}
+	return max(lacks, 0)
+}
+
 func (c Cluster) takesOver(g group) bool {
 	voices := len(c.Instances) + c.Connecting
 	if c.Proven && g.revision == c.Previous {
 		voices += c.Absent
 	}
-	return g.checked && 2*g.size > voices
+	return g.checked && 2*g.size > voices && c.Lacks(g.revision) == 0
 }
 
 // group is the instances of one revision.

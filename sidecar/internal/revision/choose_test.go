@@ -82,6 +82,32 @@ func TestChoose(t *testing.T) {
 	}
 }
 
+func TestATakeoverNeedsAMajorityOfExpect(t *testing.T) {
+	for _, c := range []struct {
+		record            Record
+		expect            int
+		instances, chosen string
+		lacks             int
+	}{
+		{runsA, 5, "A B B", "A", 0},
+		{runsA, 5, "A B B B", "B", 0},
+		{runsA, 3, "leaving B", "B", 1},
+		{runsA, 4, "B B", "B", 1},
+		{runsA, 1, "B", "B", 0},
+		{runsA, 0, "B", "B", 0},
+		{triesB, 5, "B", "B", 0},
+		{triesB, 5, "B! A", "A", 0},
+		{rolledToB, 3, "A", "A", 1},
+		{Record{}, 3, "B", "B", 0},
+	} {
+		view := clusterOf(c.record, c.instances)
+		view.Expect = c.expect
+		if got := Choose(view).Revision; got != c.chosen || view.Lacks(got) != c.lacks {
+			t.Errorf("%+v: chose %s, which lacks %d", c, got, view.Lacks(got))
+		}
+	}
+}
+
 // everyCluster visits all clusters of up to four connected instances with three revisions.
 func everyCluster(visit func(words string, c Cluster)) {
 	var extend func(words string, n int)

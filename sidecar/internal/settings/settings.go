@@ -176,6 +176,9 @@ type Clustering struct {
 	// Wait is how long a new coordinator waits for the members that it expects, MemberTimeout after how long a silent one is
 	// taken for lost.
 	Wait, MemberTimeout time.Duration
+	// TakeoverAfter is how long a new revision waits while it lacks a majority of Expect and no
+	// instance has the job's revision. With 0 it needs no such majority.
+	TakeoverAfter time.Duration
 	// ServiceTimeout is how long an instance keeps its subtasks while a service is unreachable. With
 	// 0 it always does.
 	ServiceTimeout time.Duration

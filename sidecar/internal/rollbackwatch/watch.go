@@ -1,0 +1,69 @@
+// Package rollbackwatch keeps a warning about the job's pending rollback request current. It runs on
+// the coordinator, whose status reaches all instances.
+package rollbackwatch
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	"github.com/weirstream/weir/checkpoint"
+	"github.com/weirstream/weir/internal/backoff"
+)
+
+// The time between two reads of the request grows from minPause to maxPause.
+const minPause, maxPause = 200 * time.Millisecond, 5 * time.Second
+
+// Watcher holds the warning. The zero value is ready, and any goroutine may use it.
+type Watcher struct{ warning atomic.Pointer[string] }
+
+// Warnings returns the warning, if there is one.
+func (w *Watcher) Warnings() []string {
+	if text := w.warning.Load(); text != nil && *text != "" {
+		return []string{*text}
+	}
+	return nil
+}
+
+// Start reads the request until stop is called. lastCommit returns the last committed checkpoint.
+// A read that fails leaves the warning as it is.
+func (w *Watcher) Start(ctx context.Context, catalog *checkpoint.Catalog, lastCommit func() (checkpoint.Ref, error)) (stop func()) {
+	ctx, cancel := context.WithCancel(ctx)
+	var running sync.WaitGroup
+	running.Go(func() {
+		for pause := (backoff.Delay{Min: minPause, Max: maxPause}); pause.Sleep(ctx) == nil; {
+			if text, err := describe(ctx, catalog, lastCommit); err == nil {
+				w.warning.Store(&text)
+			}
+		}
+	})
+	return func() {
+		cancel()
+		running.Wait()
+		w.warning.Store(nil)
+	}
+}
+
+// describe returns the warning, or "" if no request is pending.
+func describe(ctx context.Context, catalog *checkpoint.Catalog, lastCommit func() (checkpoint.Ref, error)) (string, error) {
+	r, err := catalog.Rollback(ctx)
+	if errors.Is(err, checkpoint.ErrUnreadable) {
+		return "the rollback request cannot be read, and is ignored; weir rollback --cancel removes it", nil
+	}
+	if err != nil || r == nil || !time.Now().Before(r.Expires) {
+		return "", err
+	}
+	ref, err := lastCommit()
+	if err != nil {
+		return "", err
+	}
+	last, err := catalog.Read(ctx, ref.Location, "")
+	if err != nil || r.Spent(last) {
+		return "", err
+	}
+	return fmt.Sprintf("a rollback is pending until %s: the next coordinator with %s restores savepoint %s; weir rollback --cancel withdraws it",
+		r.Expires.UTC().Format(time.RFC3339), r.For, r.Savepoint), nil
+}
