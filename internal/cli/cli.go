@@ -63,24 +63,23 @@ func report(w io.Writer, err error, args []string) {
 		command = args[0]
 	}
 	if option := override(command, err); option != "" {
-		text += "\nweir: to continue anyway: " + commandLine(withOption(args, option))
+		if strings.HasPrefix(option, "--job=") {
+			text += "\nweir: to restore a backup: " + continueHint(args, "--from-savepoint=NAME") +
+				"\nweir: without a backup, the next command starts a new job with empty state"
+		}
+		text += "\nweir: to continue anyway: " + continueHint(args, option)
 	}
 	// Where the error cannot be written either, the exit status is left to tell.
 	_, _ = fmt.Fprintln(w, text)
 }
 
-// withOption returns the command line with one more option. It omits the arguments of a command
-// after --, which may hold secrets.
-func withOption(args []string, option string) []string {
-	dash := slices.Index(args, "--")
-	if dash < 0 {
-		dash = len(args)
+// continueHint says how to repeat a command line with one more option. It does not print a line with
+// a command after --, whose arguments may hold secrets.
+func continueHint(args []string, option string) string {
+	if dash := slices.Index(args, "--"); dash >= 0 && dash < len(args)-1 {
+		return "run the same command with " + commandLine([]string{option}) + " before the --"
 	}
-	line := slices.Concat([]string{"weir"}, args[:dash], []string{option}, args[dash:min(dash+2, len(args))])
-	if len(args) > dash+2 {
-		line = append(line, "...")
-	}
-	return line
+	return commandLine(slices.Concat([]string{"weir"}, slices.DeleteFunc(slices.Clone(args), func(a string) bool { return a == "--" }), []string{option}))
 }
 
 var plainWord = regexp.MustCompile(`^[A-Za-z0-9_./:=,@%+-]+$`)

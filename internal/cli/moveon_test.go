@@ -7,6 +7,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/weirstream/weir/sidecar"
 	"github.com/weirstream/weir/tests/kafkatest"
 )
 
@@ -179,6 +180,15 @@ func TestAnOutputWithMorePartitions(t *testing.T) {
 	r.start("run", file)
 	if status := r.ended(20 * time.Second); status != exitDecide || !strings.Contains(r.logged(), "has 5 partitions now") {
 		t.Errorf("status %d\n%s", status, r.logged())
+	}
+}
+
+func TestALostStoreSuggestsABackupFirst(t *testing.T) {
+	var out strings.Builder
+	report(&out, &sidecar.LostCheckpointError{Job: "j", Checkpoint: 7, Cause: os.ErrNotExist}, []string{"run", "p.yaml"})
+	backup, empty, _ := strings.Cut(out.String(), "a new job with empty state")
+	if !strings.Contains(backup, "weir savepoint list") || !strings.Contains(backup, "weir run p.yaml --from-savepoint=NAME") || !strings.Contains(empty, "--job=j-2") {
+		t.Errorf("the report is:\n%s", &out)
 	}
 }
 

@@ -85,7 +85,11 @@ func (c *rollbackCommand) carryOut(ctx context.Context, r *upgrade.Rollback) err
 			return err
 		}
 	}
-	err := c.watch(ctx, rollPrompt("old"), r.Await)
+	prompt := rollPrompt("old")
+	if r.Stage == upgrade.Restored {
+		prompt = "Checking that every instance has the old release.\n"
+	}
+	err := c.watch(ctx, prompt, r.Await)
 	if err != nil && r.Stage == upgrade.Requested {
 		return fmt.Errorf("%w; the request holds until %s: the same command resumes the rollback, and --cancel withdraws it",
 			err, r.Expires.Format(time.RFC3339))
@@ -115,15 +119,10 @@ func (c *rollbackCommand) withdraw(ctx context.Context) (any, error) {
 	if c.dryRun || len(c.roll) > 0 || c.savepoint != "" {
 		return nil, usageError{errors.New("--cancel takes no --dry-run, --savepoint or command")}
 	}
-	request, err := c.job.Cancel(ctx)
+	found, err := c.job.Cancel(ctx)
 	if err != nil {
 		return nil, err
 	}
-	if request == nil {
-		fmt.Fprintf(c.text, "Job %s has no pending rollback request.\n", c.conf.Job)
-	} else {
-		fmt.Fprintf(c.text, "The request for savepoint %s is withdrawn. If a coordinator with %s has started already, its restore may still commit.\n",
-			request.Savepoint, request.For)
-	}
-	return map[string]any{"job": c.conf.Job, "withdrawn": request != nil}, nil
+	render.Canceled(c.text, found)
+	return found, nil
 }

@@ -5,6 +5,8 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"os"
+	"path/filepath"
 	"slices"
 	"strings"
 	"time"
@@ -16,6 +18,7 @@ import (
 	"github.com/weirstream/weir/config"
 	"github.com/weirstream/weir/internal/cli/render"
 	"github.com/weirstream/weir/sidecar"
+	"github.com/weirstream/weir/sidecar/upgrade"
 )
 
 func newSavepoint() *cobra.Command {
@@ -51,6 +54,7 @@ type savepointCommand struct {
 	file    string
 	names   []string
 	catalog *checkpoint.Catalog
+	force   bool
 }
 
 // bind gives a command its flags, and do as its work. Only a command that writes may find no store.
@@ -198,11 +202,14 @@ the path of a directory that it was copied to. The exit status is 1 if something
 func newSavepointDelete() *cobra.Command {
 	var s savepointCommand
 	cmd := &cobra.Command{
-		Use:     "delete FILE NAME...",
-		Short:   "Delete savepoints",
+		Use:   "delete FILE NAME...",
+		Short: "Delete savepoints",
+		Long: `Deletes savepoints. The exit status is 3 for the savepoint of a pending rollback, and without --force for that of the
+newest upgrade.`,
 		Example: "  weir savepoint delete pipeline.yaml before-the-change",
 		Args:    arguments(cobra.MinimumNArgs(1)),
 	}
+	cmd.Flags().BoolVar(&s.force, "force", false, "also delete the savepoint of the newest upgrade")
 	return s.bind(cmd, func(ctx context.Context) error {
 		if len(s.names) == 0 {
 			return usageError{errors.New("which savepoints? weir savepoint list shows them")}
@@ -230,13 +237,51 @@ func (s *savepointCommand) remove(ctx context.Context, name string) error {
 	saved, err := sidecar.FindSavepoint(ctx, s.catalog, name)
 	switch unusable := (*sidecar.SavepointError)(nil); {
 	case err == nil:
-		err = saved.Delete(ctx)
+		if err = s.checkDelete(ctx, saved.Job, saved.Name, name); err == nil {
+			err = saved.Delete(ctx)
+		}
 	case errors.As(err, &unusable) && !errors.Is(err, checkpoint.ErrNotFound) && !strings.Contains(name, "/"):
-		err = s.catalog.DiscardSavepoint(ctx, name)
+		if err = s.checkDelete(ctx, s.conf.Job, name, name); err == nil {
+			err = s.catalog.DiscardSavepoint(ctx, name)
+		}
 	}
 	if err != nil {
 		return fmt.Errorf("savepoint %s: %w", name, err)
 	}
 	_, err = s.catalog.SweepSavepoints(ctx, time.Now())
 	return err
+}
+
+// checkDelete fails if a rollback or an upgrade of job needs its savepoint name. argument is how
+// the user has named the savepoint.
+func (s *savepointCommand) checkDelete(ctx context.Context, job, name, argument string) error {
+	if dir := strings.TrimPrefix(argument, "file://"); strings.HasPrefix(dir, "/") || strings.HasPrefix(dir, ".") {
+		if !sameDirectory(dir, filepath.Join(s.conf.Checkpoint.Dir(), job, "savepoints", name)) {
+			return nil // it is a copy
+		}
+	}
+	catalog, err := s.catalog.Of(job)
+	if err != nil {
+		return err
+	}
+	err = upgrade.CheckDelete(ctx, catalog, name, func() (*checkpoint.Manifest, error) {
+		if job != s.conf.Job {
+			return nil, errors.New("the ledger of another job is unknown")
+		}
+		settings, err := s.settings()
+		if err != nil {
+			return nil, err
+		}
+		return sidecar.LastCommitted(ctx, settings, catalog)
+	})
+	if s.force && errors.As(err, new(*upgrade.WayBackError)) {
+		return nil
+	}
+	return err
+}
+
+func sameDirectory(a, b string) bool {
+	first, err := os.Stat(a)
+	second, other := os.Stat(b)
+	return err == nil && other == nil && os.SameFile(first, second)
 }

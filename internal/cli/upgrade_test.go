@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"context"
 	"encoding/json"
+	"errors"
 	"fmt"
 	"net/http"
 	"net/http/httptest"
@@ -93,6 +94,26 @@ func (r *rollRig) says(version string, args []string, status int, texts ...strin
 	return out.Bytes()
 }
 
+// damage overwrites the first file that matches the elements of a pattern.
+func (r *rollRig) damage(pattern ...string) (repair func()) {
+	r.t.Helper()
+	files, err := filepath.Glob(filepath.Join(pattern...))
+	if err != nil || len(files) == 0 {
+		r.t.Fatalf("no file matches %v (%v)", pattern, err)
+	}
+	intact, err := os.ReadFile(files[0])
+	if err != nil {
+		r.t.Fatal(err)
+	}
+	write := func(content []byte) { // the files of a store are read-only
+		if err := errors.Join(os.Remove(files[0]), os.WriteFile(files[0], content, 0o600)); err != nil {
+			r.t.Fatal(err)
+		}
+	}
+	write(bytes.Repeat([]byte("x"), len(intact)))
+	return func() { write(intact) }
+}
+
 func decoded[T any](t *testing.T, text []byte) (doc T) {
 	t.Helper()
 	if err := json.Unmarshal(text, &doc); err != nil {
@@ -114,7 +135,7 @@ func TestUpgradeAndRollbackOfOneInstance(t *testing.T) {
 	r.restart("v1", before, 100)
 	says("rollback OLD", exitDecide, "has no recorded upgrade")
 	says("upgrade OLD -- echo rolled", exitFine, "already runs", "rolled")
-	says("upgrade BAD -- echo hunter2", exitDecide, "nothing is changed", "--drop-state=count -- echo ...")
+	says("upgrade BAD -- echo hunter2", exitDecide, "nothing is changed", "the same command with --drop-state=count before the --")
 	says("upgrade BAD --drop-state=count --dry-run", exitFine, "dry run")
 	says("upgrade NEW helm upgrade", exitUsage, "put -- before")
 	says("upgrade NEW -- no-such-program", exitUsage, "cannot be started")
@@ -129,7 +150,29 @@ func TestUpgradeAndRollbackOfOneInstance(t *testing.T) {
 
 	r.crash() // a rollback must work for a job that is down
 	says("rollback NEW", exitDecide, "name the file that the job ran before")
-	says("rollback OLD", exitDecide, "-in-0 50 69 20 yes", "-in-1 50 69 20 yes", "They grow", "written again", "--yes")
+	says("rollback OLD", exitDecide, "-in-0 50 69 20 yes", "-in-1 50 69 20 yes", "They grow", "written again", "--yes",
+		"cannot continue from the current state")
+	stored, name := filepath.Join(r.store, r.job), first.Savepoint.Name
+	remove := func(name string, flags ...string) []string {
+		return append([]string{"savepoint", "delete", before, name}, flags...)
+	}
+	for _, spelling := range []string{name, r.job + "/" + name, filepath.Join(stored, "savepoints", name)} {
+		r.says("v1", remove(spelling), exitDecide, "the way back from the newest upgrade", "--force")
+	}
+	repair := r.damage(stored, "savepoints", name, "*", "*.dump")
+	says("rollback OLD --dry-run", exitDecide, "cannot be restored", "from a copy")
+	says("upgrade NEW --dry-run", exitDecide, "cannot be restored", "from a copy")
+	repair()
+	repair = r.damage(stored, "upgrades", "*")
+	says("rollback OLD --dry-run", exitDecide, "cannot be read", "or delete it")
+	says("upgrade NEW --dry-run", exitDecide, "cannot be read", "or delete it")
+	r.says("v1", remove(name), exitDecide, "may be the way back")
+	repair()
+	says("rollback OLD --yes --timeout=1ms", exitFailed, "the request holds until")
+	r.says("v1", remove(name, "--force"), exitDecide, "weir rollback --cancel")
+	r.damage(stored, "rollbacks", "request.json")
+	says("rollback OLD --dry-run", exitDecide, "weir rollback --cancel removes it")
+	says("rollback OLD --cancel", exitFine, "could not be read, and is removed")
 	says("rollback OLD --yes --timeout=1ms", exitFailed, "the request holds until")
 	says("upgrade NEW", exitDecide, "weir rollback --cancel")
 	says("rollback OLD --cancel", exitFine, "is withdrawn")
@@ -137,13 +180,30 @@ func TestUpgradeAndRollbackOfOneInstance(t *testing.T) {
 	says("rollback OLD --yes --timeout=1ms", exitFailed, "The rollback is requested until")
 	r.restart("v1", after, 20)
 	r.wantRepeated(0)
+	r.kafka.Until("the status shows the request", func(ctx context.Context) error {
+		var out bytes.Buffer
+		Run(ctx, Program{}, []string{"status", "--address", r.listen}, &out, &out)
+		if !strings.Contains(out.String(), "a rollback is pending") {
+			return fmt.Errorf("it is:\n%s", &out)
+		}
+		return nil
+	})
 	r.restart("v1", before, 10)
-	says("rollback OLD", exitFine, "is not restored again", "-in-0 50 79 30", "-in-1 50 79 30")
+	if out := says("rollback OLD", exitFine, "is not restored again", "-in-0 50 79 30", "-in-1 50 79 30"); bytes.Contains(out, []byte("Start the roll")) {
+		t.Errorf("after the restore, the command says:\n%s", out)
+	}
+	r.damage(stored, "rollbacks", "replay-*")
+	says("rollback OLD", exitFine, "is not restored again", "keep the damaged file", "their offsets are unknown")
+	r.says("v1", remove(name), exitDecide, "--force") // the request is spent
+	says("rollback OLD --cancel", exitFine, "too late to cancel")
 	r.restart("v1", before, 10)
 	r.wantRepeated(60)
 
 	if next := decoded[upgrade.Upgrade](t, says("upgrade NEW -o json --timeout=1ms", exitFailed)); next.Resumed || *next.Savepoint == *first.Savepoint {
 		t.Errorf("an upgrade after the rollback is %+v", next)
+	} else {
+		r.says("v1", remove(name), exitFine)
+		r.says("v1", remove(next.Savepoint.Name, "--force"), exitFine)
 	}
 }
 

@@ -45,6 +45,15 @@ func (j *Job) lastCommitted(ctx context.Context) (*checkpoint.Manifest, error) {
 	}
 }
 
+// findUpgrade is Catalog.FindUpgrade, and returns a *RefusedError for a record that cannot be read.
+func (j *Job) findUpgrade(ctx context.Context, match func(*checkpoint.Upgrade) bool) (*checkpoint.Upgrade, error) {
+	u, err := j.Catalog.FindUpgrade(ctx, match)
+	if errors.Is(err, checkpoint.ErrUnreadable) {
+		return nil, &RefusedError{err.Error()}
+	}
+	return u, err
+}
+
 // instancesAfter returns the number of instances that complete a roll.
 func (j *Job) instancesAfter(before int) int {
 	if j.Instances > 0 {

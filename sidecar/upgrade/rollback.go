@@ -40,7 +40,8 @@ type Rollback struct {
 	// Expires is the end of the pending request.
 	Expires time.Time `json:"expires,omitzero"`
 	// Until is the last checkpoint whose results are written twice. Until and Inputs are final from
-	// the stage Restored on. Before, they grow while the job runs.
+	// the stage Restored on. Before, they grow while the job runs. Inputs is empty if the replay
+	// record is damaged.
 	Until  int64   `json:"until_checkpoint"`
 	Inputs []Input `json:"inputs"`
 	// Outputs describe the topics before the restore.
@@ -49,6 +50,8 @@ type Rollback struct {
 	Calls []string `json:"calls,omitempty"`
 	// CanContinue is true if the old pipeline can also continue from the last checkpoint.
 	CanContinue bool `json:"can_continue"`
+	// WhyNot is the first reason against that, or "".
+	WhyNot string `json:"cannot_continue_because,omitempty"`
 	// Refusals are the errors with which the job would stop at the savepoint.
 	Refusals []error `json:"-"`
 
@@ -59,7 +62,8 @@ type Rollback struct {
 }
 
 // PlanRollback finds the newest upgrade from the pipeline in the settings, and what a return to its
-// savepoint writes twice. If savepoint is not empty, it selects the upgrade. The job need not run.
+// savepoint writes twice. It verifies that savepoint. If savepoint is not empty, it selects the
+// upgrade. The job need not run.
 func (j *Job) PlanRollback(ctx context.Context, savepoint string) (r *Rollback, err error) {
 	r = &Rollback{Job: j.Settings.Job, Stage: Planned, Calls: callsOf(j.Settings.Graph), job: j}
 	if r.upgrade, err = j.upgradeToUndo(ctx, savepoint); err != nil {
@@ -79,6 +83,14 @@ func (j *Job) PlanRollback(ctx context.Context, savepoint string) (r *Rollback, 
 	if err := r.refresh(ctx); err != nil || r.Stage == Restored {
 		return r, err
 	}
+	if r.Stage == Planned {
+		if err := j.noRollback(ctx, r.last); err != nil {
+			return nil, err
+		}
+	}
+	if err := verify(ctx, r.saved, "restore its files from a copy, or name the savepoint of an earlier upgrade with --savepoint"); err != nil {
+		return nil, err
+	}
 	return r, r.preview(ctx)
 }
 
@@ -90,7 +102,7 @@ func (j *Job) upgradeToUndo(ctx context.Context, savepoint string) (*checkpoint.
 		return nil, err
 	}
 	var newest *checkpoint.Upgrade
-	u, err := j.Catalog.FindUpgrade(ctx, func(u *checkpoint.Upgrade) bool {
+	u, err := j.findUpgrade(ctx, func(u *checkpoint.Upgrade) bool {
 		if savepoint != "" && u.Savepoint != savepoint {
 			return false
 		}
@@ -134,11 +146,16 @@ func (r *Rollback) refresh(ctx context.Context) error {
 	if errors.Is(err, checkpoint.ErrNotFound) {
 		return nil // weir run --from-savepoint has restored it, perhaps into the new pipeline
 	}
-	if err != nil {
+	switch {
+	case errors.Is(err, checkpoint.ErrUnreadable): // that the record exists is the proof of the rollback
+		r.job.Settings.Logger.Warn("the repeated offsets are unknown; keep the damaged file, or weir rollback would offer to rewind again", "error", err)
+		r.Inputs = []Input{}
+	case err != nil:
 		return err
+	default:
+		r.Inputs = inputsBetween(r.job.Settings.Graph, r.saved.Positions, replay.Positions)
 	}
-	r.Stage, r.Until, r.Outputs, r.CanContinue = Restored, int64(replay.Checkpoint), nil, false
-	r.Inputs = inputsBetween(r.job.Settings.Graph, r.saved.Positions, replay.Positions)
+	r.Stage, r.Until, r.Outputs, r.CanContinue, r.WhyNot = Restored, int64(origin.Replayed), nil, false, ""
 	return nil
 }
 
@@ -166,7 +183,12 @@ func (r *Rollback) preview(ctx context.Context) (err error) {
 	strict := j.Settings
 	strict.Restore.DropState, strict.AcceptLoss = nil, nil
 	forward, err := ops.CompareCheckpoint(&strict, r.last)
-	r.CanContinue = err == nil && len(forward.Refusals) == 0
+	if err == nil && len(forward.Refusals) > 0 {
+		err = forward.Refusals[0]
+	}
+	if r.CanContinue = err == nil; err != nil {
+		r.WhyNot = err.Error()
+	}
 	return nil
 }
 
@@ -181,16 +203,15 @@ func (e *goneError) Error() string {
 // Loss returns the argument of --accept-loss.
 func (e *goneError) Loss() string { return subscription.SourceOf(e.Source) }
 
-// Request verifies the savepoint, and stores a request that expires after lifetime. It does nothing
-// unless the stage is Planned.
+// Request stores a request that expires after lifetime. It does nothing unless the stage is Planned.
 func (r *Rollback) Request(ctx context.Context, lifetime time.Duration) error {
 	if r.Stage != Planned {
 		return nil
 	}
-	if err := r.saved.Verify(ctx); err != nil {
-		return fmt.Errorf("savepoint %s cannot be restored: %w", r.saved.Name, err)
-	}
 	// The confirmation and the check may have taken long. Another command may have acted meanwhile.
+	if _, err := stored.ExactSavepoint(ctx, r.job.Catalog, r.saved.Name, r.saved.Digest); err != nil {
+		return err
+	}
 	if err := r.refresh(ctx); err != nil || r.Stage != Planned {
 		return err
 	}
@@ -234,24 +255,4 @@ func (r *Rollback) unrestored(ctx context.Context) (string, error) {
 		return fmt.Sprintf("the job started with %s before the request; restart one instance to restore the savepoint", r.To), nil
 	}
 	return "", nil
-}
-
-// Cancel removes the job's rollback request. It returns the request if it was pending, and nil
-// otherwise. An attempt that has restored the savepoint already may still commit.
-func (j *Job) Cancel(ctx context.Context) (*checkpoint.Rollback, error) {
-	request, err := j.Catalog.Rollback(ctx)
-	if err != nil && !errors.Is(err, checkpoint.ErrUnreadable) {
-		return nil, err
-	}
-	if err := j.Catalog.RemoveRollback(ctx); err != nil || request == nil {
-		return nil, err
-	}
-	last, err := j.lastCommitted(ctx)
-	if err != nil {
-		return nil, fmt.Errorf("the request is removed, but it is not known whether it took effect: %w", err)
-	}
-	if !request.Pending(last, time.Now()) {
-		return nil, nil
-	}
-	return request, nil
 }

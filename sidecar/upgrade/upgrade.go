@@ -18,6 +18,9 @@ import (
 	"github.com/weirstream/weir/sidecar/internal/stored"
 )
 
+// savepointPrefix begins the name of the savepoint of an upgrade.
+const savepointPrefix = "upgrade-"
+
 // Savepoint identifies the savepoint of an upgrade.
 type Savepoint struct {
 	Name       string    `json:"name"`
@@ -119,7 +122,7 @@ const abandonedAfter = time.Hour
 // resume adopts the newest record if it is of the same upgrade and its savepoint is still the way
 // back. all is empty if the job does not answer.
 func (u *Upgrade) resume(ctx context.Context, all []admin.Member) error {
-	r, err := u.job.Catalog.FindUpgrade(ctx, func(*checkpoint.Upgrade) bool { return true })
+	r, err := u.job.findUpgrade(ctx, func(*checkpoint.Upgrade) bool { return true })
 	if err != nil || r == nil || r.To.Revision != u.To.Revision || !underWay(r, u.last, all) {
 		return err
 	}
@@ -131,8 +134,25 @@ func (u *Upgrade) resume(ctx context.Context, all []admin.Member) error {
 		return err
 	}
 	// Without a version, the same file means the same upgrade only if the same binary asks again.
-	if u.To.Version == "" && saved.Weir == u.job.Settings.Version || u.To.Version != "" && u.To.Version == r.To.Version {
-		u.From, u.To, u.Instances, u.Savepoint, u.Resumed = r.From, r.To, r.Instances, savepointOf(saved), true
+	same := u.To.Version == "" && saved.Weir == u.job.Settings.Version || u.To.Version != "" && u.To.Version == r.To.Version
+	if !same {
+		return nil
+	}
+	if err := verify(ctx, saved, "restore its files from a copy, or delete it with weir savepoint delete --force and run this command again"); err != nil {
+		return err
+	}
+	u.From, u.To, u.Instances, u.Savepoint, u.Resumed = r.From, r.To, r.Instances, savepointOf(saved), true
+	return nil
+}
+
+// verify reads all files of a savepoint. If one is damaged, it returns a *RefusedError with remedy.
+func verify(ctx context.Context, saved *checkpoint.Saved, remedy string) error {
+	err := saved.Verify(ctx)
+	if corrupt, ok := errors.AsType[*checkpoint.CorruptError](err); ok {
+		return &RefusedError{fmt.Sprintf("savepoint %s cannot be restored, because %s is damaged (%v): %s", saved.Name, corrupt.File, corrupt.Cause, remedy)}
+	}
+	if err != nil {
+		return fmt.Errorf("verifying savepoint %s: %w", saved.Name, err)
 	}
 	return nil
 }
@@ -162,7 +182,7 @@ func (u *Upgrade) Record(ctx context.Context, progress ops.Progress) error {
 		return fmt.Errorf("reading the offsets of the output topics: %w", err)
 	}
 	now := time.Now().UTC()
-	name := "upgrade-" + ops.SavepointName(now) + "-" + strings.ToLower(rand.Text()[:4])
+	name := savepointPrefix + ops.SavepointName(now) + "-" + strings.ToLower(rand.Text()[:4])
 	saved, err := j.createSavepoint(ctx, name, progress)
 	if err != nil {
 		return fmt.Errorf("taking the savepoint: %w", err)

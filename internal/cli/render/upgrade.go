@@ -50,6 +50,8 @@ func RollbackPlan(w io.Writer, r *upgrade.Rollback) error {
 	if r.CanContinue {
 		fmt.Fprint(w, "\nThe old pipeline can also continue from the current state. If that state is right, roll the old\n"+
 			"release out without this command: that repeats nothing.\n")
+	} else {
+		fmt.Fprintf(w, "\nThe old pipeline cannot continue from the current state, so rolling it out alone is no way back:\n  %s\n", r.WhyNot)
 	}
 	return nil
 }
@@ -93,6 +95,11 @@ func repeatedOutputRows(r *upgrade.Rollback) [][]string {
 
 // RolledBack says what a rollback has written twice.
 func RolledBack(w io.Writer, r *upgrade.Rollback) error {
+	if len(r.Inputs) == 0 {
+		fmt.Fprintf(w, "Job %s runs %s from %s.\nThe results up to checkpoint %d are written twice; their offsets are unknown.\n",
+			r.Job, r.To, savepointText(r.Savepoint), r.Until)
+		return nil
+	}
 	fmt.Fprintf(w, "Job %s runs %s from %s.\nThe results of this input, up to checkpoint %d, are written twice:\n\n",
 		r.Job, r.To, savepointText(r.Savepoint), r.Until)
 	return Table(w, repeatedInputRows(r, false))
@@ -110,4 +117,20 @@ func ManualRollback(w io.Writer, r *upgrade.Rollback, job string) {
 		fmt.Sprintf("     weir run %s --from-savepoint=%s --replay=%d", job, r.Savepoint.Name, r.Until),
 		"",
 	}, "\n"))
+}
+
+// Canceled says what weir rollback --cancel has done.
+func Canceled(w io.Writer, c *upgrade.Cancellation) {
+	switch {
+	case c.Damaged:
+		fmt.Fprintf(w, "The rollback request of job %s could not be read, and is removed.\n", c.Job)
+	case c.Withdrawn:
+		fmt.Fprintf(w, "The request for savepoint %s is withdrawn. If a coordinator with %s has started already, its restore may still commit.\n",
+			c.Request.Savepoint, c.Request.For)
+	case c.Restored:
+		fmt.Fprintf(w, "It is too late to cancel: job %s has restored savepoint %s already, and writes the results since a second time.\n",
+			c.Job, c.Request.Savepoint)
+	default:
+		fmt.Fprintf(w, "Job %s has no pending rollback request.\n", c.Job)
+	}
 }

@@ -29,8 +29,18 @@ func (e *LostCheckpointError) Error() string {
 			e.Checkpoint, e.Location, e.Cause)
 	}
 	return fmt.Sprintf("checkpoint %d is committed, but cannot be restored from %s: %v; bring the store back as it was (is its file system mounted?), "+
-		"because an older checkpoint would write results twice",
-		e.Checkpoint, e.Location, e.Cause)
+		"because an older checkpoint would write results twice. %s",
+		e.Checkpoint, e.Location, e.Cause, e.backup())
+}
+
+// restoreBackup is the remedy for a checkpoint store that is permanently lost.
+const restoreBackup = "If the store is lost, restore a backup with --from-savepoint=NAME; weir savepoint list shows those in savepoints.store"
+
+func (e *LostCheckpointError) backup() string {
+	if e.Savepoint == "" {
+		return restoreBackup
+	}
+	return fmt.Sprintf("Savepoint %s is older: %s restores it, and writes the results since a second time", e.Savepoint, e.Option())
 }
 
 // OtherVersion says that nothing is lost: the version of Weir that wrote the checkpoint can go on from it.
@@ -68,8 +78,8 @@ type EmptyStoreError struct{ Job, Store string }
 
 // Error says what to look at.
 func (e *EmptyStoreError) Error() string {
-	return fmt.Sprintf("checkpoint.store: %s has nothing of job %s, which has had checkpoints on this machine: is its file system mounted? Otherwise the job starts "+
-		"from scratch, with empty state", e.Store, e.Job)
+	return fmt.Sprintf("checkpoint.store: %s has nothing of job %s, which has had checkpoints on this machine: is its file system mounted? %s. Otherwise the job starts "+
+		"from scratch, with empty state", e.Store, e.Job, restoreBackup)
 }
 
 // OperatorDecides reports that a restart cannot fix the error: an administrator must act.

@@ -1,0 +1,45 @@
+package upgrade
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"strings"
+	"time"
+
+	"github.com/weirstream/weir/checkpoint"
+)
+
+// WayBackError means that a savepoint is that of the job's newest upgrade, which may still run.
+type WayBackError struct{ RefusedError }
+
+// Option is the flag that deletes the savepoint anyway.
+func (e *WayBackError) Option() string { return "--force" }
+
+// CheckDelete fails if a savepoint of the catalog's job is still needed. It returns a *RefusedError
+// for the savepoint of a pending rollback, and a *WayBackError for that of the newest upgrade. last
+// returns the job's last committed checkpoint. If last fails, a request counts until it expires.
+func CheckDelete(ctx context.Context, catalog *checkpoint.Catalog, name string, last func() (*checkpoint.Manifest, error)) error {
+	if !strings.HasPrefix(name, savepointPrefix) {
+		return nil
+	}
+	r, err := catalog.Rollback(ctx)
+	if err != nil && !errors.Is(err, checkpoint.ErrUnreadable) { // no coordinator obeys a damaged request
+		return err
+	}
+	if r != nil && r.Savepoint == name && time.Now().Before(r.Expires) {
+		if m, err := last(); err != nil || !r.Spent(m) {
+			return &RefusedError{fmt.Sprintf("a rollback to it is requested until %s: complete the rollback, or withdraw it with weir rollback --cancel",
+				r.Expires.Format(time.RFC3339))}
+		}
+	}
+	switch u, err := catalog.FindUpgrade(ctx, func(*checkpoint.Upgrade) bool { return true }); {
+	case errors.Is(err, checkpoint.ErrUnreadable):
+		return &WayBackError{RefusedError{"it may be the way back from the newest upgrade: " + err.Error()}}
+	case err != nil:
+		return err
+	case u != nil && u.Savepoint == name:
+		return &WayBackError{RefusedError{fmt.Sprintf("it is the way back from the newest upgrade, to %s; weir rollback cannot undo that upgrade without it", u.To)}}
+	}
+	return nil
+}
