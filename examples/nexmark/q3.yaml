@@ -19,10 +19,13 @@ sources:
 operators:
   wanted: {from: auctions, filter: category == 10}
   local: {from: persons, filter: 'state in ["OR", "ID", "CA"]'}
+  # A join stores whole values, so both sides first drop the fields that it does not need.
+  sales: {from: wanted, map: {id: id, seller: seller}}
+  sellers: {from: local, map: {name: name, city: city, state: state}}
   offers:
-    from: wanted
+    from: sales
     key: seller
-    join: {with: local, select: {name: right.name, city: right.city, state: right.state, id: left.id}}
+    join: {with: sellers, select: {name: right.name, city: right.city, state: right.state, id: left.id}}
 
 sinks:
   results: {from: offers, topic: nexmark-results}

@@ -19,11 +19,14 @@ sources:
     time: {from: date_time, disorder: 4s, idle: never}
 
 operators:
+  # A join stores whole values, so both sides first drop the fields that it does not need.
+  prices: {from: bids, map: {auction: auction, price: price, date_time: date_time}}
+  terms: {from: auctions, map: {expires: expires, category: category}}
   matched:
-    from: bids
+    from: prices
     key: auction
     join:
-      with: auctions
+      with: terms
       at: as_of
       select:
         price: left.price

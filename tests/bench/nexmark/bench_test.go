@@ -113,15 +113,10 @@ func newRig(t *testing.T, events int) *rig {
 }
 
 // measure runs a query until the committed output is the expected one.
-func (r *rig) measure(t *testing.T, s system, q nexmark.Query) result {
+func (r *rig) measure(t *testing.T, s system, q nexmark.Query) (got result) {
 	want := q.Expected(r.events)
 	j, name := r.start(t, s, q)
-	var got result
-	defer func() {
-		if t.Failed() {
-			j.stop()
-		}
-	}()
+	defer func() { got.CheckpointMB = float64(j.stop()) / 1e6 }()
 	r.awaitOffsets(t, j, name)
 	// Results of the last watermark may take another checkpoint or two.
 	for tries := 0; ; tries++ {
@@ -135,7 +130,6 @@ func (r *rig) measure(t *testing.T, s system, q nexmark.Query) result {
 		}
 		time.Sleep(interval)
 	}
-	got.CheckpointMB = float64(j.stop()) / 1e6
 	return got
 }
 

@@ -110,7 +110,7 @@ func (f *flink) settings(dir string) map[string]string {
 		"execution.checkpointing.dir": "file://" + dir + "/checkpoints", "execution.checkpointing.incremental": "true",
 		"execution.checkpointing.externalized-checkpoint-retention": "RETAIN_ON_CANCELLATION",
 		// Without a pause, full snapshots of a large heap would follow each other without end.
-		"execution.checkpointing.min-pause": (interval / 2).String(),
+		"execution.checkpointing.min-pause": fmt.Sprint(interval.Milliseconds()/2, "ms"),
 
 		"parallelism.default": "1", "pipeline.object-reuse": "true", "restart-strategy.type": "none", "io.tmp.dirs": dir,
 		"rest.bind-address": "127.0.0.1", "rest.address": "127.0.0.1", "rest.bind-port": "0",

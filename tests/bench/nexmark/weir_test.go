@@ -11,6 +11,7 @@ import (
 	"strconv"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/weirstream/weir/internal/testrun"
 	"github.com/weirstream/weir/tests/bench/proc"
@@ -38,35 +39,50 @@ func (w weir) start(t *testing.T, q nexmark.Query, name string) job {
 	must(t, os.WriteFile(file, fmt.Appendf([]byte(pipeline), "kafka: {brokers: [%q]}\nparallelism: 1\nhttp: {listen: \"off\"}\nlog: {level: error}\n", w.broker), 0o600))
 	t.Setenv("WEIR_DATA", dir)
 	t.Setenv("WEIR__CHECKPOINT__INTERVAL", interval.String())
-	cmd := exec.CommandContext(t.Context(), "taskset", "-c", proc.SystemCore, w.binary, "run", file)
-	cmd.Stderr = os.Stderr
-	must(t, cmd.Start())
-	pid := cmd.Process.Pid
-	profile(t, q, pid)
+	process, wait := launch(t, q, w.binary, "run", file)
+	pid := process.Pid
 	return job{
 		pid: pid, inputs: q.Inputs,
 		used: func() float64 { seconds, _ := proc.Used(pid); return seconds },
 		stop: func() int64 {
-			must(t, cmd.Process.Signal(os.Interrupt))
-			must(t, cmd.Wait())
+			must(t, process.Signal(os.Interrupt))
+			must(t, wait())
 			return w.lastCheckpoint(t, file)
 		},
 	}
 }
 
 func (w weir) lastCheckpoint(t *testing.T, file string) int64 {
-	var last struct {
+	var manifests []struct {
 		Bytes int64 `json:"bytes"`
 	}
-	must(t, json.Unmarshal(run(t, w.binary, "checkpoint", "inspect", file, "--output", "json"), &last))
-	return last.Bytes
+	must(t, json.Unmarshal(run(t, w.binary, "checkpoint", "inspect", file, "--output", "json"), &manifests))
+	return manifests[0].Bytes
 }
 
-// profile has perf sample the process until it ends.
-func profile(t *testing.T, q nexmark.Query, pid int) {
-	if dir := os.Getenv("BENCH_PERF"); dir != "" {
-		cmd := exec.Command("perf", "record", "-q", "-F", "999", "-g", "-o", filepath.Join(dir, q.Name+".data"), "-p", strconv.Itoa(pid))
-		must(t, cmd.Start())
-		t.Cleanup(func() { _ = cmd.Wait() })
+// launch starts a command on the core of the system under test and returns its process. With
+// BENCH_PERF, perf is its parent.
+func launch(t *testing.T, q nexmark.Query, command ...string) (process *os.Process, wait func() error) {
+	command = append([]string{"taskset", "-c", proc.SystemCore}, command...)
+	dir := os.Getenv("BENCH_PERF")
+	if dir != "" {
+		command = append([]string{"perf", "record", "-q", "-F", "999", "-g", "-o", filepath.Join(dir, q.Name+".data"), "--"}, command...)
+	}
+	cmd := exec.CommandContext(t.Context(), command[0], command[1:]...)
+	cmd.Stderr = os.Stderr
+	must(t, cmd.Start())
+	if dir == "" {
+		return cmd.Process, cmd.Wait
+	}
+	for ; ; time.Sleep(10 * time.Millisecond) {
+		children, _ := exec.Command("pgrep", "-x", "-P", strconv.Itoa(cmd.Process.Pid), "weir").Output() // it fails until there is one
+		if pid, err := strconv.Atoi(strings.TrimSpace(string(children))); err == nil {
+			process, err = os.FindProcess(pid)
+			must(t, err)
+			return process, cmd.Wait
+		}
+		if _, running := proc.Used(cmd.Process.Pid); !running {
+			t.Fatal("perf has ended without starting Weir")
+		}
 	}
 }
