@@ -274,10 +274,10 @@ func (t *Tree) removeBelow(depth int, n *node, from, to []byte) error {
 	return nil
 }
 
-// TakeFirst removes the first leaf and returns its entries, in memory of their own. It returns none
-// for an empty tree.
+// TakeFirst removes the first leaf and returns its entries, which are valid until the next call. It
+// returns none for an empty tree.
 func (t *Tree) TakeFirst() ([]Entry, error) {
-	var ids []uint64
+	ids := make([]uint64, 0, 8)
 	for id := uint64(root); ; {
 		n, err := t.load(len(ids), id)
 		if err != nil || len(n.entries) == 0 {
@@ -290,7 +290,6 @@ func (t *Tree) TakeFirst() ([]Entry, error) {
 	}
 	depth := len(ids) - 1
 	leaf := t.path[depth]
-	t.path[depth] = new(node)
 	err := t.store(ids[depth], false, nil)
 	for empty := true; err == nil && empty && depth > 0; {
 		depth--

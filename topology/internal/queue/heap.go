@@ -2,30 +2,38 @@ package queue
 
 import (
 	"bytes"
+	"cmp"
 	"slices"
 
 	"github.com/weirstream/weir/record"
 )
 
-// heap is a binary min-heap of items. It moves only small slots without pointers, because moving the
-// items themselves would cost a write barrier at each level.
+// heap is a binary min-heap of items. Its slots have no pointers, so moving them needs no write
+// barrier and the garbage collector does not scan them.
 type heap struct {
 	slots []slot
-	// items are in no order. free lists their unused places.
-	items []Item
-	free  []int32
+	arena arena
 }
 
 type slot struct {
 	time  int64
 	group record.KeyGroup
-	item  int32
+	at    place
 }
+
+const slotBytes = 24
 
 func (h *heap) len() int { return len(h.slots) }
 
+// size returns the memory of the items and their slots.
+func (h *heap) size() int64 { return h.arena.live + int64(len(h.slots))*slotBytes }
+
 // first returns the first item of a heap that is not empty.
-func (h *heap) first() *Item { return &h.items[h.slots[0].item] }
+func (h *heap) first() Item {
+	s := h.slots[0]
+	sort, value := h.arena.get(s.at)
+	return Item{Time: s.time, Group: s.group, sort: sort, Value: value}
+}
 
 // before orders slots as Item.before orders their items.
 func (h *heap) before(a, b slot) bool {
@@ -35,19 +43,32 @@ func (h *heap) before(a, b slot) bool {
 	if a.group != b.group {
 		return a.group < b.group
 	}
-	return bytes.Compare(h.items[a.item].sort, h.items[b.item].sort) < 0
+	return h.compareKeys(a, b) < 0
 }
 
+func (h *heap) compareKeys(a, b slot) int {
+	x, _ := h.arena.get(a.at)
+	y, _ := h.arena.get(b.at)
+	return bytes.Compare(x, y)
+}
+
+// push adds a copy of it.
 func (h *heap) push(it Item) {
-	s := slot{time: it.Time, group: it.Group, item: int32(len(h.items))}
-	if n := len(h.free); n > 0 {
-		s.item, h.free = h.free[n-1], h.free[:n-1]
-		h.items[s.item] = it
-	} else {
-		h.items = append(h.items, it)
+	if h.arena.sparse() {
+		h.compact()
 	}
+	s := slot{it.Time, it.Group, h.arena.add(it.sort, it.Value)}
 	h.slots = append(h.slots, s)
 	h.rise(len(h.slots)-1, s)
+}
+
+// compact moves the items to new chunks, so that a few old ones do not keep many chunks alive.
+func (h *heap) compact() {
+	old := h.arena
+	h.arena = arena{}
+	for i, s := range h.slots {
+		h.slots[i].at = h.arena.add(old.get(s.at))
+	}
 }
 
 // rise puts s at the place i or above it.
@@ -61,7 +82,7 @@ func (h *heap) rise(i int, s slot) {
 // pop moves the gap down to a leaf and lets the last slot rise from there. That slot usually belongs
 // near the bottom, so this takes half the comparisons of sifting it down.
 func (h *heap) pop() Item {
-	index, n := h.slots[0].item, len(h.slots)-1
+	top, n := h.slots[0], len(h.slots)-1
 	last, gap := h.slots[n], 0
 	for child := 1; child < n; gap, child = child, 2*child+1 {
 		if child+1 < n && h.before(h.slots[child+1], h.slots[child]) {
@@ -70,25 +91,46 @@ func (h *heap) pop() Item {
 		h.slots[gap] = h.slots[child]
 	}
 	h.rise(gap, last)
-	it := h.items[index]
-	h.slots, h.items[index], h.free = h.slots[:n], Item{}, append(h.free, index)
-	return it
+	h.slots = h.slots[:n]
+	return h.release(top)
 }
 
-// take removes the items whose time is at least from, and appends them to dst.
-func (h *heap) take(dst []Item, from int64) []Item {
+func (h *heap) release(s slot) Item {
+	sort, value := h.arena.release(s.at)
+	return Item{Time: s.time, Group: s.group, sort: sort, Value: value}
+}
+
+// take removes the items whose time is at least from. It passes them to f key group by key group,
+// each in order, and stops at an error. The slice that f receives is reused.
+func (h *heap) take(from int64, f func([]Item) error) error {
+	var taken []slot
 	slots := h.slots
 	h.slots = slots[:0]
 	for _, s := range slots {
 		if s.time >= from {
-			dst = append(dst, h.items[s.item])
-			h.items[s.item], h.free = Item{}, append(h.free, s.item)
+			taken = append(taken, s)
 			continue
 		}
 		h.slots = append(h.slots, s)
 		h.rise(len(h.slots)-1, s)
 	}
-	return dst
+	slices.SortFunc(taken, func(a, b slot) int {
+		if order := cmp.Or(cmp.Compare(a.group, b.group), cmp.Compare(a.time, b.time)); order != 0 {
+			return order
+		}
+		return h.compareKeys(a, b)
+	})
+	var items []Item
+	for i, s := range taken {
+		if items = append(items, h.release(s)); i+1 < len(taken) && taken[i+1].group == s.group {
+			continue
+		}
+		if err := f(items); err != nil {
+			return err
+		}
+		items = items[:0]
+	}
+	return nil
 }
 
 // middle estimates the median of the times in a heap that is not empty.

@@ -9,7 +9,6 @@ package queue
 import (
 	"bytes"
 	"cmp"
-	"slices"
 
 	"github.com/weirstream/weir/record"
 	"github.com/weirstream/weir/topology/internal/btree"
@@ -18,15 +17,11 @@ import (
 )
 
 const (
-	// memoryBytes bounds the items in memory, apart from one leaf for each key group.
+	// memoryBytes bounds the items in memory, apart from one leaf for each key group. They may keep
+	// three times as much memory alive.
 	memoryBytes = 16 << 20
-	// pinnedBytes bounds the memory of which those items may keep parts alive.
-	pinnedBytes = 2 * memoryBytes
-	// itemOverhead is the memory of an Item and its slot.
-	itemOverhead = 80
-	chunkBytes   = 32 << 10
 	// leafBytes is about the memory of the items of one leaf.
-	leafBytes = 16 << 10
+	leafBytes = 12 << 10
 )
 
 // Queue is the queue of one operator in one subtask. All its errors are marked by step.Fatal.
@@ -42,11 +37,11 @@ type Queue struct {
 	// inboxes lists the key groups whose inbox is not empty.
 	inboxes  []record.KeyGroup
 	sequence uint64
-	// bytes is the size of all items, and inMemory is the memory of those in the heap.
-	bytes, inMemory int64
-	// allocated is the memory that items have got since they were last moved or flushed.
-	allocated int64
-	chunk     []byte
+	// bytes is the size of all items.
+	bytes int64
+	// peeked is the result of Peek, and sort is scratch memory.
+	peeked Item
+	sort   []byte
 }
 
 // Open restores the queue in the table called name.
@@ -89,7 +84,7 @@ func (q *Queue) treeOf(group record.KeyGroup) *btree.Tree {
 // readHead adds the first item of a tree to heads.
 func (q *Queue) readHead(group record.KeyGroup) error {
 	return q.treeOf(group).Scan(nil, func(e btree.Entry) (bool, error) {
-		head, err := itemOf(group, btree.Entry{Key: bytes.Clone(e.Key)})
+		head, err := itemOf(group, btree.Entry{Key: e.Key})
 		if err == nil {
 			q.heads.push(head)
 		}
@@ -109,48 +104,18 @@ func (q *Queue) Sequence() uint64 {
 
 // Push adds an item with copies of key, order and value.
 func (q *Queue) Push(time int64, group record.KeyGroup, key, order, value []byte) error {
-	q.reserve(2*timeSize + len(key) + len(order) + len(value))
-	start := len(q.chunk)
-	q.chunk = append(btree.AppendField(record.AppendTime(q.chunk, time), key), order...)
-	it := q.finish(Item{Time: time, Group: group}, start, value)
+	q.sort = append(btree.AppendField(record.AppendTime(q.sort[:0], time), key), order...)
+	it := Item{Time: time, Group: group, sort: q.sort, Value: value}
 	q.memory.push(it)
-	q.bytes, q.inMemory = q.bytes+it.size(), q.inMemory+it.size()+itemOverhead
+	q.bytes += it.size()
 	return q.shrink()
-}
-
-// reserve makes room for so many bytes in the chunk.
-func (q *Queue) reserve(bytes int) {
-	if bytes > cap(q.chunk)-len(q.chunk) {
-		q.chunk = make([]byte, 0, max(bytes, chunkBytes))
-		q.allocated += int64(cap(q.chunk))
-	}
-}
-
-// finish returns it with a copy of value, and with the bytes of the chunk from start on as its key.
-func (q *Queue) finish(it Item, start int, value []byte) Item {
-	middle := len(q.chunk)
-	q.chunk = append(q.chunk, value...)
-	it.sort, it.Value = q.chunk[start:middle:middle], slices.Clip(q.chunk[middle:])
-	return it
 }
 
 // shrink keeps the memory within its bounds. The leaves that Peek has loaded do not count, or many
 // key groups would have each leaf written back before its next item is due.
 func (q *Queue) shrink() error {
-	if q.inMemory > memoryBytes+int64(q.heads.len())*leafBytes {
-		if err := q.flush(q.memory.middle()); err != nil {
-			return err
-		}
-	}
-	if q.allocated < pinnedBytes+q.inMemory {
-		return nil
-	}
-	q.allocated = 0
-	for _, s := range q.memory.slots {
-		it := &q.memory.items[s.item]
-		q.reserve(int(it.size()))
-		q.chunk = append(q.chunk, it.sort...)
-		*it = q.finish(*it, len(q.chunk)-len(it.sort), it.Value)
+	if q.memory.size() > memoryBytes+int64(q.heads.len())*leafBytes {
+		return q.flush(q.memory.middle())
 	}
 	return nil
 }
@@ -181,7 +146,7 @@ func (q *Queue) Absorb() error {
 	return step.Fatal(err)
 }
 
-// load puts entries that were removed from the state into memory.
+// load puts copies of entries that were removed from the state into memory.
 func (q *Queue) load(group record.KeyGroup, entries []btree.Entry) error {
 	s := q.summaries[group]
 	for _, e := range entries {
@@ -190,7 +155,6 @@ func (q *Queue) load(group record.KeyGroup, entries []btree.Entry) error {
 			return step.Fatal(err)
 		}
 		q.memory.push(it)
-		q.inMemory, q.allocated = q.inMemory+it.size()+itemOverhead, q.allocated+it.size()
 		s.bytes -= min(s.bytes, uint64(it.size()))
 	}
 	q.summaries[group], q.dirty[group] = s, true
@@ -211,7 +175,7 @@ func (q *Queue) Next() int64 {
 
 // Peek returns the first item of a queue that is not empty. The pointer is valid until the next call.
 func (q *Queue) Peek() (*Item, error) {
-	for q.heads.len() > 0 && (q.memory.len() == 0 || !q.memory.first().before(q.heads.first())) {
+	for q.storedIsNext() {
 		group, heads := q.heads.pop().Group, q.heads.len()
 		entries, err := q.treeOf(group).TakeFirst()
 		if err == nil {
@@ -225,7 +189,19 @@ func (q *Queue) Peek() (*Item, error) {
 			q.summaries[group] = summary{}
 		}
 	}
-	return q.memory.first(), nil
+	q.peeked = q.memory.first()
+	return &q.peeked, nil
+}
+
+// storedIsNext reports whether the first item of the queue is in a tree, or equals one that is.
+func (q *Queue) storedIsNext() bool {
+	if q.heads.len() == 0 || q.memory.len() == 0 {
+		return q.heads.len() > 0
+	}
+	if inMemory, stored := q.memory.slots[0].time, q.heads.slots[0].time; inMemory != stored {
+		return stored < inMemory
+	}
+	return !q.memory.first().before(q.heads.first())
 }
 
 // Pop removes the first item of a queue that is not empty. Its memory is never reused.
@@ -235,45 +211,37 @@ func (q *Queue) Pop() (Item, error) {
 	}
 	for {
 		it := q.memory.pop()
-		q.bytes, q.inMemory = q.bytes-it.size(), q.inMemory-it.size()-itemOverhead
-		if q.memory.len() == 0 || it.before(q.memory.first()) {
+		q.bytes -= it.size()
+		if q.memory.len() == 0 || q.memory.slots[0].time != it.Time || it.before(q.memory.first()) {
 			return it, nil
 		}
 	}
 }
 
 // Flush moves all items to the state. It must be called before the state is frozen.
-func (q *Queue) Flush() error {
-	q.allocated = 0
-	return q.flush(record.NoTime)
-}
+func (q *Queue) Flush() error { return q.flush(record.NoTime) }
 
 // flush moves the items from a time on to the state.
 func (q *Queue) flush(from int64) error {
-	items := q.memory.take(make([]Item, 0, q.memory.len()), from)
-	for i := range items {
-		q.inMemory -= items[i].size() + itemOverhead
+	if q.memory.len() == 0 {
+		return q.storeSummaries()
 	}
-	slices.SortFunc(items, func(a, b Item) int {
-		if a.Group != b.Group {
-			return cmp.Compare(a.Group, b.Group)
-		}
-		return bytes.Compare(a.sort, b.sort)
-	})
 	heads := map[record.KeyGroup]Item{}
-	for _, head := range q.heads.take(nil, record.NoTime) {
+	for q.heads.len() > 0 {
+		head := q.heads.pop()
 		heads[head.Group] = head
 	}
 	var entries []btree.Entry
-	for len(items) > 0 {
+	err := q.memory.take(from, func(items []Item) error {
 		first := items[0]
-		if head, ok := heads[first.Group]; !ok || first.before(&head) {
-			heads[first.Group] = Item{Time: first.Time, Group: first.Group, sort: bytes.Clone(first.sort)}
+		if head, ok := heads[first.Group]; !ok || first.before(head) {
+			heads[first.Group] = Item{Time: first.Time, Group: first.Group, sort: first.sort}
 		}
-		entries, items = q.gather(entries[:0], items)
-		if err := q.treeOf(first.Group).Put(entries...); err != nil {
-			return err
-		}
+		entries = q.gather(entries[:0], items)
+		return q.treeOf(first.Group).Put(entries...)
+	})
+	if err != nil {
+		return err
 	}
 	for _, head := range heads {
 		q.heads.push(head)
@@ -281,12 +249,11 @@ func (q *Queue) flush(from int64) error {
 	return q.storeSummaries()
 }
 
-// gather returns the entries of the first key group among sorted items, and the other items.
-func (q *Queue) gather(entries []btree.Entry, items []Item) ([]btree.Entry, []Item) {
+// gather appends the entries for the sorted items of one key group.
+func (q *Queue) gather(entries []btree.Entry, items []Item) []btree.Entry {
 	group := items[0].Group
 	s := q.summaries[group]
-	for ; len(items) > 0 && items[0].Group == group; items = items[1:] {
-		it := &items[0]
+	for _, it := range items {
 		if len(entries) > 0 && bytes.Equal(entries[len(entries)-1].Key, it.sort) {
 			q.bytes -= it.size()
 			continue
@@ -295,7 +262,7 @@ func (q *Queue) gather(entries []btree.Entry, items []Item) ([]btree.Entry, []It
 		s.bytes += uint64(it.size())
 	}
 	q.summaries[group], q.dirty[group] = s, true
-	return entries, items
+	return entries
 }
 
 func (q *Queue) storeSummaries() (err error) {

@@ -77,7 +77,7 @@ func TestQueueKeepsTheOrderOfEachKeyAcrossRestoresAndRegrouping(t *testing.T) {
 				pop()
 			case n < 196 && q.memory.len() > 0: // as if the memory were full
 				must(t, q.flush(q.memory.middle()))
-				q.allocated = pinnedBytes + memoryBytes
+				q.memory.compact()
 				must(t, q.shrink())
 			default:
 				must(t, q.Flush())
@@ -101,19 +101,51 @@ func TestQueueKeepsTheOrderOfEachKeyAcrossRestoresAndRegrouping(t *testing.T) {
 }
 
 func TestMemoryIsBoundedWhenManyItemsHaveOneTime(t *testing.T) {
-	q, most := open(t, memstate.NewTable(), 8), 0
-	for i := range 250_000 {
+	q, most := open(t, memstate.NewTable(), 8), int64(0)
+	for i := range 100_000 {
 		key := fmt.Append(nil, i)
-		must(t, q.Push(7, record.GroupOf(key, 8), key, nil, nil))
-		most = max(most, q.memory.len())
+		must(t, q.Push(7, record.GroupOf(key, 8), key, nil, make([]byte, 200)))
+		most = max(most, q.memory.size())
 	}
 	must(t, q.Flush())
 	for q.Next() == 7 {
 		_, err := q.Pop()
 		must(t, err)
-		most = max(most, q.memory.len())
+		most = max(most, q.memory.size())
 	}
-	if most > memoryBytes/itemOverhead {
-		t.Fatalf("%d items were in memory", most)
+	if most > memoryBytes+8*leafBytes {
+		t.Fatalf("items of %d bytes were in memory", most)
+	}
+}
+
+func TestItemsThatStayDoNotKeepTheMemoryOfOthers(t *testing.T) {
+	q, value := open(t, memstate.NewTable(), 1), make([]byte, 1000)
+	var popped []Item
+	for i := range 20_000 {
+		key := fmt.Append(nil, i)
+		if i%30 == 0 { // one in each chunk
+			must(t, q.Push(9, 0, key, nil, key))
+		}
+		must(t, q.Push(1, 0, key, nil, value))
+		it, err := q.Pop()
+		must(t, err)
+		if i < 100 {
+			popped = append(popped, it)
+		}
+	}
+	if held := q.memory.arena.held; held > 2<<20 {
+		t.Errorf("%d bytes of items keep %d bytes alive", q.Bytes(), held)
+	}
+	for i, it := range popped {
+		if key, _ := it.Parts(); string(key) != fmt.Sprint(i) {
+			t.Fatalf("the key of item %d has become %q", i, key)
+		}
+	}
+	for q.Next() == 9 {
+		it, err := q.Pop()
+		must(t, err)
+		if key, _ := it.Parts(); string(key) != string(it.Value) {
+			t.Fatalf("the key %q has the value %q", key, it.Value)
+		}
 	}
 }

@@ -1,0 +1,84 @@
+package queue
+
+import "encoding/binary"
+
+// chunkBytes is the size of a chunk. A larger item has a chunk of its own.
+const chunkBytes = 32 << 10
+
+// headerBytes precede each item in a chunk: the lengths of its sort key and its value.
+const headerBytes = 8
+
+// place is where an arena keeps an item.
+type place struct {
+	chunk, offset int32
+}
+
+// arena holds the bytes of items in chunks, so that the garbage collector sees one pointer for many
+// items. It never writes to the same memory twice, so the bytes of a released item stay valid.
+type arena struct {
+	chunks []chunk
+	// unused lists the empty places in chunks. open is the chunk that takes new items.
+	unused []int32
+	open   int32
+	// live is the size of the items, and held that of the chunks.
+	live, held int64
+}
+
+type chunk struct {
+	bytes []byte
+	items int
+}
+
+// add stores copies of sort and value.
+func (a *arena) add(sort, value []byte) place {
+	size := headerBytes + len(sort) + len(value)
+	if len(a.chunks) == 0 || size > cap(a.chunks[a.open].bytes)-len(a.chunks[a.open].bytes) {
+		a.openChunk(max(size, chunkBytes))
+	}
+	c := &a.chunks[a.open]
+	at := place{a.open, int32(len(c.bytes))}
+	b := binary.LittleEndian.AppendUint32(binary.LittleEndian.AppendUint32(c.bytes, uint32(len(sort))), uint32(len(value)))
+	c.bytes = append(append(b, sort...), value...)
+	c.items++
+	a.live += int64(size)
+	return at
+}
+
+func (a *arena) openChunk(size int) {
+	if len(a.chunks) > 0 && a.chunks[a.open].items == 0 {
+		a.drop(a.open)
+	}
+	if n := len(a.unused); n > 0 {
+		a.open, a.unused = a.unused[n-1], a.unused[:n-1]
+	} else {
+		a.open, a.chunks = int32(len(a.chunks)), append(a.chunks, chunk{})
+	}
+	a.chunks[a.open].bytes = make([]byte, 0, size)
+	a.held += int64(size)
+}
+
+func (a *arena) drop(i int32) {
+	a.held -= int64(cap(a.chunks[i].bytes))
+	a.chunks[i], a.unused = chunk{}, append(a.unused, i)
+}
+
+func (a *arena) get(at place) (sort, value []byte) {
+	b := a.chunks[at.chunk].bytes[at.offset:]
+	middle := headerBytes + int(binary.LittleEndian.Uint32(b))
+	end := middle + int(binary.LittleEndian.Uint32(b[4:]))
+	return b[headerBytes:middle:middle], b[middle:end:end]
+}
+
+// release removes an item and returns its bytes.
+func (a *arena) release(at place) (sort, value []byte) {
+	sort, value = a.get(at)
+	a.live -= int64(headerBytes + len(sort) + len(value))
+	c := &a.chunks[at.chunk]
+	if c.items--; c.items == 0 && at.chunk != a.open {
+		a.drop(at.chunk)
+	}
+	return sort, value
+}
+
+// sparse reports whether most of the chunks' memory belongs to released items.
+func (a *arena) sparse() bool { return a.held > 3*a.live+32*chunkBytes }
