@@ -75,9 +75,9 @@ func (c *Call) emit(r record.Record, due int64) {
 	o := c.op
 	r.Side, r.Stamp = 0, nil
 	if o.ctx.Stamps {
-		r.Stamp = &record.Stamp{Due: due, Origin: c.origin()}
+		r.Stamp = o.stamps.New(due, c.origin())
 	} else if o.ctx.Timed && due > r.Timestamp { // the verb behind an order stage may read the due time
-		r.Stamp = &record.Stamp{Due: due}
+		r.Stamp = o.stamps.New(due, nil)
 	}
 	c.emitted++
 	o.out, o.outBytes = append(o.out, r), o.outBytes+len(r.Key)+len(r.Value)
@@ -85,7 +85,7 @@ func (c *Call) emit(r record.Record, due int64) {
 
 // origin returns the origin of the next result. It sorts by key, and within a key in the order in
 // which the results were emitted. It needs no stored counter, because it names the cause.
-func (c *Call) origin() string {
+func (c *Call) origin() []byte {
 	o := c.op
 	b := record.AppendTime(btree.AppendTerminated(o.origin[:0], c.Key), c.Time)
 	if c.order != nil {
@@ -94,7 +94,7 @@ func (c *Call) origin() string {
 		b = c.cause.AppendOrigin(append(b, recordClass), o.ctx.Sources)
 	}
 	o.origin = binary.BigEndian.AppendUint32(b, c.emitted)
-	return string(o.origin)
+	return o.origin
 }
 
 // SetTimer asks for a call of Handler.Timer once the watermark is beyond at. That call follows the

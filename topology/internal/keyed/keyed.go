@@ -76,6 +76,7 @@ type Operator struct {
 	// newest is the greatest timestamp so far on a stream without event time.
 	newest int64
 	call   Call
+	stamps Stamps
 	// out holds the results of the current batch, and outBytes is their size.
 	out      []record.Record
 	outBytes int

@@ -8,6 +8,7 @@ import (
 	"github.com/weirstream/weir/topology/expression"
 	"github.com/weirstream/weir/topology/format"
 	"github.com/weirstream/weir/topology/internal/change"
+	"github.com/weirstream/weir/topology/internal/keyed"
 	"github.com/weirstream/weir/topology/row"
 	"github.com/weirstream/weir/topology/step"
 	"github.com/weirstream/weir/topology/verb"
@@ -23,6 +24,7 @@ type sideStep struct {
 	key *expression.Program
 	// prefix begins the origins of the results. It is nil if the join is not ordered.
 	prefix []byte
+	stamps keyed.Stamps
 	out    []record.Record
 	// row is a change with one of its rows as the value.
 	row record.Record
@@ -144,7 +146,7 @@ func (s *sideStep) send(b *record.Batch, r *record.Record, key []byte, e envelop
 	out.Value, out.Side = format.Copy(b, s.buf), s.side
 	if s.prefix != nil { // the side comes last, and only separates the two copies of a self-join
 		s.buf = append(r.AppendOrigin(append(s.buf[:0], s.prefix...), s.ctx.Sources), s.side)
-		out.Stamp = &record.Stamp{Due: r.Due(), Origin: string(s.buf)}
+		out.Stamp = s.stamps.New(r.Due(), s.buf)
 	}
 	s.out = append(s.out, out)
 }
