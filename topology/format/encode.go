@@ -96,6 +96,9 @@ func (e *Encoder) Apply(b *record.Batch, r *record.Record) (keep bool, err error
 	return true, nil
 }
 
+// Encode returns the encoding of a value that is no tombstone. It is valid until the next call.
+func (e *Encoder) Encode(value []byte) ([]byte, error) { return e.encode(value) }
+
 // Copy returns a copy of text that lives as long as the results of b. It is never nil, which would make a tombstone.
 func Copy(b *record.Batch, text []byte) []byte {
 	if len(text) == 0 {

@@ -7,7 +7,6 @@ import (
 	"strings"
 	"unicode/utf8"
 
-	"github.com/weirstream/weir/record"
 	"github.com/weirstream/weir/topology/format"
 	"github.com/weirstream/weir/topology/row"
 )
@@ -59,23 +58,81 @@ func (v Values) AppendJSON(dst, value []byte) ([]byte, error) {
 		}
 		return appendBinary(dst, value), nil
 	}
+	return v.Writer().AppendJSON(dst, value)
+}
+
+// Writer is Values.AppendJSON for many values. It belongs to one goroutine.
+type Writer struct {
+	values Values
+	// rows is nil unless the values are rows.
+	rows *format.Encoder
+}
+
+// Writer returns a Writer for the values.
+func (v Values) Writer() *Writer {
+	if _, ok := format.Parse(v.Format); ok {
+		return &Writer{values: v}
+	}
 	shape := format.Shape{Format: format.Row}
 	for _, c := range v.Columns {
 		t, _ := row.ParseType(c[1])
 		shape.Fields.Columns = append(shape.Fields.Columns, row.Column{Name: c[0], Type: t})
 	}
-	r := record.Record{Value: value}
-	if _, err := format.NewRejectEncoder(shape).Apply(new(record.Batch), &r); err != nil {
-		return nil, err
-	}
-	return compact(dst, r.Value)
+	return &Writer{rows: format.NewRejectEncoder(shape)}
 }
 
-// compact appends JSON on one line.
+// AppendJSON does what Values.AppendJSON does.
+func (w *Writer) AppendJSON(dst, value []byte) ([]byte, error) {
+	if w.rows == nil || value == nil {
+		return w.values.AppendJSON(dst, value)
+	}
+	text, err := w.rows.Encode(value)
+	if err != nil {
+		return nil, err
+	}
+	return compact(dst, text)
+}
+
+// compact appends valid JSON on one line.
 func compact(dst, text []byte) ([]byte, error) {
+	if !hasSpace(text) {
+		return append(dst, text...), nil
+	}
 	out := bytes.NewBuffer(dst)
 	err := json.Compact(out, text)
 	return out.Bytes(), err
+}
+
+// hasSpace reports whether valid JSON has white space outside its strings.
+func hasSpace(text []byte) bool {
+	for i := 0; i < len(text); i++ {
+		if text[i] <= ' ' {
+			return true
+		}
+		if text[i] == '"' {
+			i = closingQuote(text, i+1)
+		}
+	}
+	return false
+}
+
+// closingQuote returns the index of the quote that ends the string in which i lies.
+func closingQuote(text []byte, i int) int {
+	for {
+		n := bytes.IndexByte(text[i:], '"')
+		if n < 0 {
+			return len(text)
+		}
+		i += n
+		escapes := 0
+		for text[i-1-escapes] == '\\' { // the opening quote ends this
+			escapes++
+		}
+		if escapes%2 == 0 {
+			return i
+		}
+		i++
+	}
 }
 
 // appendBinary appends a value that is not text as a JSON object.

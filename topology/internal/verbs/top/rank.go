@@ -20,7 +20,7 @@ type ranking struct {
 	n        int
 	terms    []term
 	programs []*expression.Program
-	values   keyed.Values
+	values   *keyed.Writer
 	tree     *btree.Tree
 	// list is the JSON list so far, without its closing bracket.
 	list, buf []byte
@@ -28,7 +28,7 @@ type ranking struct {
 
 func newRanking(ctx *verb.Context, n int, terms []term, values keyed.Values) (*ranking, error) {
 	table, err := ctx.Table(rowsTable)
-	r := &ranking{ctx: ctx, n: n, terms: terms, values: values, tree: btree.New(table)}
+	r := &ranking{ctx: ctx, n: n, terms: terms, values: values.Writer(), tree: btree.New(table)}
 	for _, t := range terms {
 		r.programs = append(r.programs, ctx.Program(t.expression))
 	}

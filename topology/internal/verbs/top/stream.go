@@ -40,8 +40,9 @@ type lists struct {
 	key, value []byte
 	admitted   bool
 	// best has the best rows of the merged panes, in order.
-	best    []btree.Entry
-	scratch []byte
+	best []btree.Entry
+	// merging holds the bytes of best. The others are scratch memory.
+	merging, text, scratch []byte
 }
 
 // EmptySize implements window.Contents.
@@ -71,14 +72,14 @@ func (l *lists) Add(p *window.Pane, cell []byte) ([]byte, error) {
 	if l.admitted = count == added || bytes.Compare(l.key[:min(len(l.key), cutoffSize)], cell[cutoffAt:]) <= 0; !l.admitted {
 		return nil, nil
 	}
-	text, err := l.values.AppendJSON(nil, l.value)
-	if err != nil {
+	var err error
+	if l.text, err = l.values.AppendJSON(l.text[:0], l.value); err != nil {
 		return nil, step.Fatal(err)
 	}
 	// Records without event time may share their time and their origin.
 	l.key = binary.BigEndian.AppendUint64(l.key, added)
 	tree := l.treeOf(p)
-	if err := tree.Put(btree.Entry{Key: l.key, Value: text}); err != nil {
+	if err := tree.Put(btree.Entry{Key: l.key, Value: l.text}); err != nil {
 		return nil, err
 	}
 	if count++; count > uint64(l.n+l.slack) {
@@ -118,7 +119,7 @@ func (l *lists) Merge(p *window.Pane, _ []byte) error {
 		if before == l.n && bytes.Compare(e.Key, l.best[before-1].Key) > 0 {
 			return false, nil
 		}
-		l.best = append(l.best, btree.Entry{Key: bytes.Clone(e.Key), Value: bytes.Clone(e.Value)})
+		l.best = append(l.best, btree.Entry{Key: l.keep(e.Key), Value: l.keep(e.Value)})
 		return len(l.best) < before+l.n, nil
 	})
 	if before > 0 && len(l.best) > before {
@@ -126,6 +127,16 @@ func (l *lists) Merge(p *window.Pane, _ []byte) error {
 		l.best = slices.Delete(l.best, min(l.n, len(l.best)), len(l.best))
 	}
 	return err
+}
+
+// keep returns a copy of b that is valid until reset.
+func (l *lists) keep(b []byte) []byte {
+	const keepBytes = 64 << 10
+	if len(b) > cap(l.merging)-len(l.merging) {
+		l.merging = make([]byte, 0, max(len(b), keepBytes))
+	}
+	l.merging = append(l.merging, b...)
+	return slices.Clip(l.merging[len(l.merging)-len(b):])
 }
 
 // Result implements window.Contents.
@@ -144,7 +155,7 @@ func (l *lists) merged(c *keyed.Call, leading ...row.Value) ([]byte, error) {
 	return l.result(c, leading...)
 }
 
-func (l *lists) reset() { l.best = slices.Delete(l.best, 0, len(l.best)) }
+func (l *lists) reset() { l.best, l.merging = slices.Delete(l.best, 0, len(l.best)), l.merging[:0] }
 
 // Drop implements window.Contents.
 func (l *lists) Drop(p *window.Pane, _ []byte) error { return l.treeOf(p).DeleteRange(nil, nil) }
