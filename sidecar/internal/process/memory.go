@@ -50,8 +50,8 @@ const collectAt = 100
 // That growth is what the process allocates in collectEach, between leastGarbage and mostGarbage bytes. What Weir has in memory has hardly any pointers, so a
 // collection costs about the same however large the state is: what matters is how often there is one.
 const (
-	collectEach               = 50 * time.Millisecond
-	leastGarbage, mostGarbage = 4 << 20, 12 << 20
+	collectEach               = 250 * time.Millisecond
+	leastGarbage, mostGarbage = 4 << 20, 32 << 20
 )
 
 // leastGrowth is the least percentage: a state of half a gigabyte that changes all over was collected fifteen times a second, for a tenth of the

@@ -48,7 +48,7 @@ func TestALargeHeapIsCollectedSooner(t *testing.T) {
 		metrics.Read(s)
 		return s[0].Value.Uint64()
 	}
-	state := make([]byte, 20*mostGarbage)
+	state := make([]byte, 16*mostGarbage)
 	for deadline := time.Now().Add(time.Minute); percent() > leastGrowth; runtime.GC() {
 		if time.Now().After(deadline) {
 			t.Fatalf("%d MB are collected after they have grown by %d %%", len(state)>>20, percent())
@@ -62,7 +62,7 @@ func TestGarbageFollowsHowFastItComes(t *testing.T) {
 	for _, c := range []struct {
 		liveMiB, perSecond uint64
 		percent            int
-	}{{40, 0, 11}, {40, 160, 21}, {40, 5000, 31}, {1, 0, collectAt}, {0, 0, collectAt}, {1000, 5000, leastGrowth}} {
+	}{{40, 0, 11}, {40, 32, 21}, {40, 5000, 81}, {1, 0, collectAt}, {0, 0, collectAt}, {1000, 5000, leastGrowth}} {
 		before := heap{at: time.Unix(0, 0), allocated: 1 << 30}
 		now := heap{time.Unix(2, 0), c.liveMiB << 20, before.allocated + 2*c.perSecond<<20}
 		if got := now.growth(before); got != c.percent {
