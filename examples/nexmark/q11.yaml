@@ -13,7 +13,9 @@ sources:
     on_late: drop
 
 operators:
-  counts: {from: bids, key: bidder, window: {gap: 10s}, aggregate: {bids: count()}}
+  # Sessions buffer whole values until the watermark passes, so the bids first lose their other fields.
+  bidders: {from: bids, map: {bidder: bidder}}
+  counts: {from: bidders, key: bidder, window: {gap: 10s}, aggregate: {bids: count()}}
   named: {from: counts, map: {bidder: bidder, bids: bids, window_start: window_start, window_end: window_end}}
 
 sinks:

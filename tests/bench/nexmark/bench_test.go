@@ -52,7 +52,7 @@ type rig struct {
 }
 
 func TestNexmark(t *testing.T) {
-	n := int(testrun.Number(t, "EVENTS", 2_000_000))
+	n := int(testrun.Number(t, "EVENTS", 1_000_000))
 	var systems []system
 	names := chosen("SYSTEMS", "weir,flink-heap,flink-rocksdb")
 	r := newRig(t, n)

@@ -39,12 +39,19 @@ func (w weir) start(t *testing.T, q nexmark.Query, name string) job {
 	must(t, os.WriteFile(file, fmt.Appendf([]byte(pipeline), "kafka: {brokers: [%q]}\nparallelism: 1\nhttp: {listen: \"off\"}\nlog: {level: error}\n", w.broker), 0o600))
 	t.Setenv("WEIR_DATA", dir)
 	t.Setenv("WEIR__CHECKPOINT__INTERVAL", interval.String())
+	limit := testrun.Number(t, "MEMORY_MIB", 0)
+	if limit > 0 {
+		t.Setenv("WEIR__MEMORY__LIMIT", fmt.Sprint(limit, "MiB"))
+	}
 	process, wait := launch(t, q, w.binary, "run", file)
 	pid := process.Pid
 	return job{
 		pid: pid, inputs: q.Inputs,
 		used: func() float64 { seconds, _ := proc.Used(pid); return seconds },
 		stop: func() int64 {
+			if peak := proc.PeakMB(pid) * 1e6 / (1 << 20); limit > 0 && peak > float64(limit) {
+				t.Errorf("the peak memory is %.0f MiB, and memory.limit is %d MiB", peak, limit)
+			}
 			must(t, process.Signal(os.Interrupt))
 			must(t, wait())
 			return w.lastCheckpoint(t, file)
