@@ -208,6 +208,11 @@ bench-writers: ## what the first writes of a transaction cost with 1, 3 and 8 in
 	tests/broker/kafka.sh fetch
 	$(GO) test -count=1 -timeout 20m -tags bench -v -run TestWriters ./tests/bench
 
+.PHONY: bench-scale
+bench-scale: ## the transaction, the manifest and the exchange with 1,000 partitions and 50 instances; the machine should be idle
+	tests/broker/kafka.sh fetch
+	$(GO) test -count=1 -timeout 20m -tags bench -v ./tests/bench/scale | grep -Ev '^ *(=== RUN|--- PASS)'
+
 MINUTES ?= 1
 .PHONY: bench-state
 bench-state: ## state twenty times as large as its memory; STATE_GB=10 MINUTES=10 is the whole of it; the machine should be idle

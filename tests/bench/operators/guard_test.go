@@ -28,9 +28,9 @@ func input(n int64) synthetic.Input {
 	for i := range keys {
 		keys[i] = fmt.Appendf(nil, "key-%06d", i)
 	}
-	return synthetic.Input{Batch: batchRecords, Fill: func(r *record.Record) {
+	return func(r *record.Record) {
 		r.Key, r.Value, r.Timestamp = keys[r.Offset*7919&(n-1)], payload, synthetic.Start+r.Offset*1000/perSecond
-	}}
+	}
 }
 
 // job is one subtask that the benchmark's goroutine drives.
@@ -62,7 +62,7 @@ func start(b *testing.B, pipeline string, in synthetic.Input) *job {
 
 // turn processes turnRecords records and takes a checkpoint.
 func (j *job) turn() {
-	j.Offer(turnRecords / batchRecords)
+	j.Offer(turnRecords/batchRecords, batchRecords)
 	j.settle()
 	j.triggered++
 	j.Trigger(record.Barrier{Checkpoint: j.triggered, Attempt: 1})
@@ -99,7 +99,7 @@ func BenchmarkGuardWindow(b *testing.B) {
 	var r record.Record
 	guard.CheckTurns(b, turnRecords, 18, func() {
 		for range turnRecords {
-			in.Fill(&r)
+			in(&r)
 			limit.add(&r)
 			r.Offset++
 		}
@@ -117,7 +117,7 @@ func BenchmarkGuardJoin(b *testing.B) {
 	var r record.Record
 	guard.CheckTurns(b, turnRecords, 48, func() {
 		for range turnRecords / 2 {
-			in.Fill(&r)
+			in(&r)
 			limit.add(0, &r)
 			limit.add(1, &r)
 			r.Offset++

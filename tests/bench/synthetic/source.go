@@ -11,17 +11,12 @@ import (
 // Start is an event time in the past, in milliseconds, at which an Input may begin.
 const Start = 1_700_000_000_000
 
-// Input describes the records of all partitions.
-type Input struct {
-	// Batch is the number of records in a batch.
-	Batch int
-	// Fill sets the key, value and timestamp of r. Its source, partition and offset are set.
-	Fill func(r *record.Record)
-}
+// Input sets the key, value and timestamp of r, whose source, partition and offset are set.
+type Input func(r *record.Record)
 
 // source implements task.Source and task.ClockedSource. It reads its partitions in turn.
 type source struct {
-	Input
+	fill       Input
 	plan       *topology.Plan
 	partitions []record.SourcePartition
 	// next has the next offset of each partition, and paused marks those that may not be read.
@@ -29,12 +24,12 @@ type source struct {
 	paused map[record.SourcePartition]bool
 	turn   int
 	batch  record.Batch
-	// offered is the number of batches that may still be read.
-	offered atomic.Int64
+	// offered is the number of batches that may still be read, and size the records in each.
+	offered, size atomic.Int64
 }
 
 func newSource(o Options) *source {
-	s := &source{Input: o.Input, plan: o.Plan, next: map[record.SourcePartition]int64{}, paused: map[record.SourcePartition]bool{}}
+	s := &source{fill: o.Input, plan: o.Plan, next: map[record.SourcePartition]int64{}, paused: map[record.SourcePartition]bool{}}
 	for i, planned := range o.Plan.Sources {
 		for partition, owner := range planned.Owner {
 			if int(owner) == o.Index {
@@ -73,14 +68,14 @@ func (s *source) Poll() *record.Batch {
 }
 
 func (s *source) read(at record.SourcePartition) *record.Batch {
-	b, first := &s.batch, s.next[at]
-	for i := range s.Batch {
-		b.Records = append(b.Records, record.Record{Source: at.Source, Partition: at.Partition, Offset: first + int64(i), Group: record.NoGroup})
+	b, first, size := &s.batch, s.next[at], s.size.Load()
+	for i := range size {
+		b.Records = append(b.Records, record.Record{Source: at.Source, Partition: at.Partition, Offset: first + i, Group: record.NoGroup})
 		r := &b.Records[i]
-		s.Fill(r)
+		s.fill(r)
 		b.Bytes += len(r.Key) + len(r.Value)
 	}
-	b.At, b.Next = at, first+int64(s.Batch)
+	b.At, b.Next = at, first+size
 	s.next[at] = b.Next
 	return b
 }

@@ -71,9 +71,11 @@ func New(tb testing.TB, o Options) *Subtask {
 	return s
 }
 
-// Offer lets the subtask read n more batches. Any goroutine may call it.
-func (s *Subtask) Offer(n int) {
-	s.source.offered.Add(int64(n))
+// Offer lets the subtask read more batches of the given number of records. Any goroutine may call it
+// once the earlier batches have been read.
+func (s *Subtask) Offer(batches, records int) {
+	s.source.size.Store(int64(records))
+	s.source.offered.Add(int64(batches))
 	s.waker.Wake()
 }
 
