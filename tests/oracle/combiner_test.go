@@ -134,11 +134,15 @@ sources:
 operators:
   w: {from: a, key: %s, window: %v, pre_aggregate: PRE, aggregate: %s}
   again: {from: w, key: '"all"', window: {size: 200ms}, pre_aggregate: PRE, aggregate: {n: sum(all), last: last(all)}}
+  left: {from: a, map: {id: string(id), g: int(g)}}
+  sorted: {from: left, key: g, deduplicate: {within: 1ms}}
+  both: {from: [left, sorted], key: g, window: {size: 200ms}, pre_aggregate: PRE, aggregate: {n: count(), ids: 'collect(id, 9)'}}
 sinks:
   out: {from: w, topic: out}
   totals: {from: again, topic: totals}
+  merged: {from: both, topic: merged}
 `, disorder, []string{"g", "key"}[random.IntN(2)], w, functions[min(random.IntN(4), 1)]), hotInput(random, disorder, true))
-		for _, topic := range []string{"out", "totals"} {
+		for _, topic := range []string{"out", "totals", "merged"} {
 			expect(t, topic, wholeRecords(job, topic, true), wholeRecords(plain, topic, true))
 		}
 		expectSameLetters(t, job, plain, "late")
