@@ -41,7 +41,7 @@ const maxCauseBytes = 300
 func diagnose(s *Status) *Diagnosis {
 	for _, find := range []func(*Status) *Diagnosis{
 		notRunning, failingStore, unavailableService, blockedDelivery, expiringInput,
-		longestWait, busyProcessor, heldSources, overdueCheckpoint, slowDelivery, slowFetch,
+		longestWait, smallCache, busyProcessor, heldSources, overdueCheckpoint, slowDelivery, slowFetch, costlyMisses,
 	} {
 		if d := find(s); d != nil {
 			return d

@@ -452,6 +452,8 @@ type OperatorState struct {
 	// Hits and Misses count accesses to keys that were in memory and to others, as of the last checkpoint.
 	Hits   int64 `json:"hits"`
 	Misses int64 `json:"misses"`
+	// ReloadShare is the share of recent accesses that read an evicted key back from disk.
+	ReloadShare float64 `json:"reload_share,omitempty"`
 	// ChangedBytes counts what checkpoints froze since the state was opened, UploadedBytes what the checkpoint store got for it.
 	ChangedBytes  int64 `json:"changed_bytes"`
 	UploadedBytes int64 `json:"uploaded_bytes"`

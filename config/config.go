@@ -76,7 +76,7 @@ type State struct {
 	Backend  string `key:"backend" default:"pebble" enum:"pebble|memory|fs" flag:"state-backend" doc:"pebble holds more than fits into memory; fs keeps tables in memory and checkpoints them as files; memory puts them into the checkpoint's manifest and is for a few MiB."`
 	Dir      string `key:"dir" default:"/var/lib/weir/state" flag:"state-dir" doc:"Directory of the working state. It may be lost, because checkpoints hold all state; keeping it makes a restart faster."`
 	Snapshot string `key:"snapshot" default:"async" enum:"async|sync" doc:"async continues processing while a checkpoint's state is written, and copies entries that change meanwhile; sync pauses until the state is written. The results are the same."`
-	Cache    Size   `key:"cache" default:"256MiB" min:"1MiB" doc:"Memory for this instance's state tables, beyond which pebble evicts entries to disk. With a memory limit and no value here, the cache gets the remaining memory. Each operator with state needs 1MiB per subtask."`
+	Cache    Size   `key:"cache" default:"256MiB" min:"1MiB" doc:"Memory for this instance's state tables, beyond which pebble evicts entries to disk. Without a value here, the cache gets what a memory limit leaves; without a limit, it gets up to an eighth of the machine's memory and at most 2GiB. The default shown applies in Kubernetes without a limit, and where the memory is unknown. Each operator with state needs 1MiB per subtask."`
 
 	ReadCache Size `key:"read_cache" default:"64MiB" min:"8MiB" doc:"Memory for reads of state over HTTP, beside state.cache. It is used only from the first read until five minutes after the last. With a memory limit, Weir uses at most an eighth of that limit."`
 }

@@ -42,7 +42,7 @@ func FromConfig(c *config.Config, version string, logger *slog.Logger) (Settings
 			Alignment: task.Alignment{Unaligned: c.Checkpoint.Alignment == config.Unaligned, Timeout: c.Checkpoint.AlignmentTimeout},
 		},
 		State: State{
-			Backend: statestore.Backend(c.State.Backend), Dir: c.State.Dir, Cache: int64(c.CacheWithin(memory)), ReadCache: int64(c.State.ReadCache),
+			Backend: statestore.Backend(c.State.Backend), Dir: c.State.Dir, Cache: int64(process.StateCache(c, memory)), ReadCache: int64(c.State.ReadCache),
 			Synchronous: c.State.Snapshot == "sync",
 		},
 		Memory: int64(memory), Savepoints: savepointSchedule(c),

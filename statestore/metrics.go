@@ -2,6 +2,7 @@ package statestore
 
 import (
 	"context"
+	"math"
 	"sync/atomic"
 	"time"
 
@@ -17,6 +18,9 @@ type Metrics struct {
 	DirtyBytes, FrozenBytes int64
 	// Hits and Misses count accesses that found their key in memory and those that asked the cold tier.
 	Hits, Misses int64
+	// ReloadShare is the share of recent accesses that read an evicted key back from the cold tier.
+	// A larger cache would lower it. Misses of new keys do not count.
+	ReloadShare float64
 	// Changed and Uploaded count what was frozen since the store was opened, and what went into the checkpoint store for it.
 	Changed, Uploaded int64
 	// Freeze and Persist are how long the last of each took.
@@ -25,6 +29,9 @@ type Metrics struct {
 
 type figures struct {
 	entries, bytes, dirtyBytes, hits, misses, freezeNanos, persistNanos, changed, uploaded atomic.Int64
+	// reloadShare holds the bits of a float64. The owner goroutine computes it with reloads.
+	reloadShare atomic.Uint64
+	reloads     reloadMeter
 }
 
 // counting counts what an Uploader has stored.
@@ -51,6 +58,7 @@ func (s *Store) publish(freeze time.Duration, dirty int64) {
 	s.figures.changed.Add(dirty)
 	s.figures.hits.Store(stats.Hits)
 	s.figures.misses.Store(stats.Misses)
+	s.figures.reloadShare.Store(math.Float64bits(s.figures.reloads.observe(time.Now(), stats)))
 	s.figures.freezeNanos.Store(int64(freeze))
 }
 
@@ -61,6 +69,7 @@ func (s *Store) Metrics() Metrics {
 		Entries: f.entries.Load(), Bytes: f.bytes.Load(),
 		DirtyBytes: f.dirtyBytes.Load(), FrozenBytes: s.cache.FrozenBytes(),
 		Hits: f.hits.Load(), Misses: f.misses.Load(), Changed: f.changed.Load(), Uploaded: f.uploaded.Load(),
-		Freeze: time.Duration(f.freezeNanos.Load()), Persist: time.Duration(f.persistNanos.Load()),
+		ReloadShare: math.Float64frombits(f.reloadShare.Load()),
+		Freeze:      time.Duration(f.freezeNanos.Load()), Persist: time.Duration(f.persistNanos.Load()),
 	}
 }

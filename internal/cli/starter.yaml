@@ -30,7 +30,6 @@ checkpoint:
 state:
   backend: pebble               # or fs, memory
   dir: /var/lib/weir/state
-  cache: 256MiB
 
 sources:
   views:

@@ -28,7 +28,7 @@ func Status(w io.Writer, sc Screen, s admin.Status, before *admin.Status) error 
 	if s.AttemptReason != "" {
 		line("attempt", "%d began %s ago: %s", s.Attempt, age(s, s.AttemptStarted), s.AttemptReason)
 	}
-	if d := s.Diagnosis; d != nil && d.Level != admin.Healthy && s.State == admin.Running {
+	if d := s.Diagnosis; d != nil && (d.Level != admin.Healthy || d.Advice != "") && s.State == admin.Running {
 		line("diagnosis", "%s %s", sc.Paint(Yellow, printable.Text(d.Text)), d.Advice)
 	}
 	if s.Revision != "" {

@@ -97,7 +97,7 @@ func (s *states) fill(to *admin.Status) {
 		to.States = append(to.States, admin.OperatorState{
 			Operator: o.operator, Subtask: o.subtask, Entries: m.Entries, Bytes: m.Bytes, LimitBytes: s.settings.State.Cache / int64(s.stores()),
 			DirtyBytes: m.DirtyBytes, FrozenBytes: m.FrozenBytes,
-			Hits: m.Hits, Misses: m.Misses, ChangedBytes: m.Changed, UploadedBytes: m.Uploaded,
+			Hits: m.Hits, Misses: m.Misses, ReloadShare: m.ReloadShare, ChangedBytes: m.Changed, UploadedBytes: m.Uploaded,
 		})
 	}
 }

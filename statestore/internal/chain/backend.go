@@ -104,6 +104,7 @@ func (b *Backend) Freeze(n record.CheckpointID) (*memtable.Frozen, PersistFunc) 
 	s.kind = b.planner.next(usage{
 		bytes: b.cache.Bytes(), limit: b.cache.Limit(), dirty: b.cache.DirtyBytes(),
 		hasBase: b.hasBase.Load(), complete: b.complete.Load(),
+		garbage: b.cache.Bytes() >= smallState/2 && b.cache.MostlyGarbage(),
 	})
 	if s.kind == ingested && b.config.AlwaysBase {
 		s.kind = base

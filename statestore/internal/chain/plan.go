@@ -41,6 +41,11 @@ const maxDeltas = 64
 // (pendingShare).
 const ingestShare, pendingShare = 8, 16
 
+// A large cache must not make a small state expensive. From smallState bytes on, deltas are
+// compacted once they are deltasPerState times the size of the result. From half of that on, memory
+// that is mostly tombstones is flushed, which frees them.
+const smallState, deltasPerState = 64 << 20, 4
+
 // planner decides the kind of each snapshot. It belongs to the owner goroutine.
 type planner struct {
 	// cacheBytes and deltaBytes are those of the Config.
@@ -63,6 +68,8 @@ type usage struct {
 	bytes, limit, dirty int64
 	// hasBase and complete are those of the Backend.
 	hasBase, complete bool
+	// garbage is true if memory is mostly tombstones.
+	garbage bool
 }
 
 // next returns the kind of the next snapshot. A flush lets memory evict entries and spares a
@@ -70,21 +77,14 @@ type usage struct {
 // and the unflushed entries are fewer than a restore may have to read, the deltas are compacted
 // instead, once they are as large as the compacted file would be.
 func (p *planner) next(u usage) kind {
-	limit := p.deltaBytes
 	sinceFlush, sinceCompaction := p.sinceFlush+u.dirty, p.bytes+u.dirty
 	unflushed := min(sinceFlush, u.bytes) // an upper bound
-	worth := limit / ingestShare
-	if u.limit < p.cacheBytes { // a blob index exists
-		worth = limit / pendingShare
-	}
-	pressed := u.bytes > u.limit/2 && (sinceFlush >= limit/2 || u.dirty >= worth)
-	due := sinceCompaction >= limit || p.deltas >= maxDeltas && sinceCompaction >= unflushed || p.deltas >= maxDeltas*maxDeltas ||
-		planted.Is(planted.StaleBase) && p.deltas > 5
+	due := p.compactionDue(sinceCompaction, unflushed)
 	switch {
 	case !u.hasBase:
 		p.growth = growth{}
 		return base
-	case pressed, due && unflushed >= limit:
+	case p.pressed(u, sinceFlush), due && unflushed >= p.deltaBytes, u.garbage && unflushed >= smallState/2:
 		p.growth = growth{}
 		return ingested
 	case due, !u.complete:
@@ -94,4 +94,20 @@ func (p *planner) next(u usage) kind {
 		p.growth = growth{sinceFlush: sinceFlush, bytes: sinceCompaction, deltas: p.deltas + 1}
 	}
 	return delta
+}
+
+// pressed reports whether memory is short, and a flush would let it evict enough.
+func (p *planner) pressed(u usage, sinceFlush int64) bool {
+	worth := p.deltaBytes / ingestShare
+	if u.limit < p.cacheBytes { // a blob index exists
+		worth = p.deltaBytes / pendingShare
+	}
+	return u.bytes > u.limit/2 && (sinceFlush >= p.deltaBytes/2 || u.dirty >= worth)
+}
+
+// compactionDue reports whether deltas of the given size should be replaced with one file.
+func (p *planner) compactionDue(size, unflushed int64) bool {
+	return size >= min(p.deltaBytes, max(smallState, deltasPerState*unflushed)) ||
+		p.deltas >= maxDeltas && size >= unflushed || p.deltas >= maxDeltas*maxDeltas ||
+		planted.Is(planted.StaleBase) && p.deltas > 5
 }

@@ -25,7 +25,7 @@ func TestPlan(t *testing.T) {
 		{"many deltas, as large as the state", growth{1000, 1000, maxDeltas}, roomy(0), compactedDelta, growth{1000, 0, 1}},
 		{"many deltas, smaller than the state", growth{1000, 64, maxDeltas}, roomy(1), delta, growth{1001, 65, maxDeltas + 1}},
 		{"too many deltas", growth{1000, 64, maxDeltas * maxDeltas}, roomy(1), compactedDelta, growth{1001, 0, 1}},
-		{"a restore would read too much", growth{1500, 1500, 3}, usage{1600, cache, 100, true, true}, ingested, growth{}},
+		{"a restore would read too much", growth{1500, 1500, 3}, usage{bytes: 1600, limit: cache, dirty: 100, hasBase: true, complete: true}, ingested, growth{}},
 		{"memory is short, small changes", growth{}, tight(199, cache), delta, growth{199, 199, 1}},
 		{"memory is short, large changes", growth{}, tight(200, cache), ingested, growth{}},
 		{"memory is short, SSTables can stay pending", growth{}, tight(100, cache-1), ingested, growth{}},
@@ -34,6 +34,29 @@ func TestPlan(t *testing.T) {
 		p := planner{cache, deltas, c.before}
 		if got := p.next(c.usage); got != c.want || p.growth != c.after {
 			t.Errorf("%s: kind %d and %+v, want %d and %+v", c.name, got, p.growth, c.want, c.after)
+		}
+	}
+}
+
+// TestPlanOfASmallStateInALargeCache bounds its deltas and its tombstones by the state's size.
+func TestPlanOfASmallStateInALargeCache(t *testing.T) {
+	const mib, cache = 1 << 20, 2 << 30
+	for _, c := range []struct {
+		name          string
+		deltas, bytes int64
+		garbage       bool
+		want          kind
+	}{
+		{"deltas of a tiny state", 60 * mib, mib, false, delta},
+		{"more deltas of a tiny state", 64 * mib, mib, false, compactedDelta},
+		{"deltas three times the state", 120 * mib, 40 * mib, false, delta},
+		{"deltas four times the state", 160 * mib, 40 * mib, false, compactedDelta},
+		{"tombstones that are flushed already", mib, 40 * mib, true, delta},
+		{"tombstones", 40 * mib, 40 * mib, true, ingested},
+	} {
+		p := planner{cacheBytes: cache, deltaBytes: cache / 2, growth: growth{c.deltas, c.deltas, 5}}
+		if got := p.next(usage{bytes: c.bytes, limit: cache, hasBase: true, complete: true, garbage: c.garbage}); got != c.want {
+			t.Errorf("%s: kind %d, want %d", c.name, got, c.want)
 		}
 	}
 }

@@ -60,6 +60,9 @@ type Cache struct {
 	// walked is the generation of the newest snapshot that also reads entries of older generations.
 	walked       uint32
 	hits, misses int64
+	// loads are the misses that were not prefetched, and so are not followed by a hit. reloads are
+	// the misses that found their key, once the cache has evicted any.
+	loads, reloads int64
 	// round counts the calls of Table.Warm.
 	round uint32
 	eviction
@@ -160,11 +163,14 @@ type Stats struct {
 	Entries, EntryBytes int64
 	// Hits counts accesses that found their key in memory, Misses those that asked the cold tier.
 	Hits, Misses int64
+	// Accesses counts each hit or miss of an operator once. Reloads counts the misses that a larger
+	// cache could have avoided: neither those of new keys, nor those that fill it after a restore.
+	Accesses, Reloads int64
 }
 
 // Stats returns the counters. It visits every shard.
 func (c *Cache) Stats() Stats {
-	stats := Stats{Hits: c.hits, Misses: c.misses}
+	stats := Stats{Hits: c.hits, Misses: c.misses, Accesses: c.hits + c.loads, Reloads: c.reloads}
 	for _, t := range c.tables {
 		for _, sh := range t.shards {
 			if sh != nil {
@@ -174,6 +180,31 @@ func (c *Cache) Stats() Stats {
 		}
 	}
 	return stats
+}
+
+// MostlyGarbage reports whether over half of the entries' memory is garbage that may have to stay
+// until a flush: tombstones over keys of the cold tier. It visits every shard.
+func (c *Cache) MostlyGarbage() bool {
+	garbage, used := 0, 0
+	for _, t := range c.tables {
+		for _, sh := range t.shards {
+			if sh == nil {
+				continue
+			}
+			if used += sh.arena.used(); sh.hasCold {
+				garbage += sh.garbage
+			}
+		}
+	}
+	return garbage > used/2
+}
+
+// miss counts a lookup in the cold tier.
+func (c *Cache) miss(found bool) {
+	c.misses++
+	if found && c.evicted {
+		c.reloads++
+	}
 }
 
 // mayChange reports whether no snapshot reads the entry at ref, which is of generation g. These are

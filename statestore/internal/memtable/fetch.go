@@ -76,7 +76,7 @@ func (t *Table) fetch(records []record.Record, group func(*record.Record) record
 		if !f.keys[i].Asked {
 			continue
 		}
-		t.cache.misses++
+		t.cache.miss(f.keys[i].Found)
 		if err := t.admitLookup(&f.keys[i]); err != nil {
 			return err
 		}

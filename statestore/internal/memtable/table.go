@@ -283,8 +283,9 @@ func (t *Table) markDirty(s *shard, ref uint32, e entry) {
 
 // load brings a key from the cold tier into memory as a clean entry.
 func (t *Table) load(s *shard, place int, hash uint32, group record.KeyGroup, key []byte) ([]byte, bool, error) {
-	t.cache.misses++
 	old, found, err := t.cache.cold.Get(t.id, group, key)
+	t.cache.loads++
+	t.cache.miss(found)
 	if err != nil || !found {
 		return nil, false, err
 	}

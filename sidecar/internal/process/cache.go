@@ -1,0 +1,83 @@
+package process
+
+import (
+	"io/fs"
+	"os"
+	"path"
+	"strconv"
+	"strings"
+
+	"github.com/weirstream/weir/config"
+)
+
+// Without a memory limit the instance shares the machine with other processes. The cache then gets
+// the machine's memory divided by totalShare, or the available memory divided by availableShare if
+// that is less. The instance may take about twice its cache.
+const totalShare, availableShare = 8, 4
+
+// maxMachineCache bounds the cache that nobody has asked for. A restore may have to read half of
+// the cache's size entry by entry.
+const maxMachineCache = 2 << 30
+
+// host describes the memory around the process.
+type host struct {
+	// total and available are the memory of the machine. Both are 0 if they are unknown.
+	total, available config.Size
+	// pod is true in Kubernetes, where a container cannot see a limit that is set for its whole pod.
+	pod bool
+	// inherited is true if the process's own cgroup has no memory limit. A limit then belongs to a
+	// parent cgroup, and covers other processes too.
+	inherited bool
+}
+
+// StateCache returns state.cache if it is set, and otherwise a size that fits the memory at hand.
+// limit is the result of MemoryLimit. The size is an upper bound: tables grow only with the state.
+func StateCache(c *config.Config, limit config.Size) config.Size {
+	return readHost(os.DirFS("/"), os.Getenv).stateCache(c, limit)
+}
+
+func (h host) stateCache(c *config.Config, limit config.Size) config.Size {
+	cache := c.CacheWithin(limit)
+	switch {
+	case c.Origin("state.cache").Layer != "default", c.Memory.Limit > 0:
+		return cache
+	case limit > 0 && h.inherited:
+		return cache / 2
+	case limit > 0, h.pod, h.total == 0:
+		return cache
+	}
+	// Available memory may be low for a moment only, so it does not lower the fixed default.
+	least := min(cache, h.total/availableShare)
+	return max(least, min(h.total/totalShare, h.available/availableShare, maxMachineCache))
+}
+
+// readHost reads Linux's files below root. A file that is missing leaves its fields zero.
+func readHost(root fs.FS, getenv func(string) string) host {
+	h := host{pod: getenv("KUBERNETES_SERVICE_HOST") != ""}
+	h.total = kibibytes(lineAfter(root, "proc/meminfo", "MemTotal:"))
+	h.available = kibibytes(lineAfter(root, "proc/meminfo", "MemAvailable:"))
+	if cgroup := lineAfter(root, "proc/self/cgroup", "0::"); cgroup != "" { // cgroup v2
+		h.inherited = lineAfter(root, path.Join("sys/fs/cgroup", cgroup, "memory.max"), "") == "max"
+	}
+	return h
+}
+
+// lineAfter returns the rest of the first line of a file that starts with prefix, or "".
+func lineAfter(root fs.FS, file, prefix string) string {
+	content, _ := fs.ReadFile(root, file) // an unreadable file has no such line
+	for line := range strings.Lines(string(content)) {
+		if rest, ok := strings.CutPrefix(line, prefix); ok {
+			return strings.TrimSpace(rest)
+		}
+	}
+	return ""
+}
+
+// kibibytes parses a value of /proc/meminfo, such as "1024 kB". It returns 0 for any other text.
+func kibibytes(text string) config.Size {
+	n, err := strconv.ParseInt(strings.TrimSuffix(text, " kB"), 10, 50)
+	if err != nil || n < 0 {
+		return 0
+	}
+	return config.Size(n) << 10
+}

@@ -1,0 +1,48 @@
+package statestore_test
+
+import (
+	"testing"
+
+	"github.com/weirstream/weir/record"
+	"github.com/weirstream/weir/statestore"
+)
+
+// TestReloadShare counts the misses that a larger cache would have avoided.
+func TestReloadShare(t *testing.T) {
+	for _, batched := range []bool{false, true} {
+		testReloadShare(t, batched)
+	}
+}
+
+func testReloadShare(t *testing.T, batched bool) {
+	const keys, perCheckpoint = 60_000, 10_000
+	s, table := openBench(t, statestore.Options{CacheBytes: 1 << 20})
+	l, n := newLargeState(keys, 8), record.CheckpointID(0)
+	change := func(changes int) statestore.Metrics {
+		for range changes / perCheckpoint {
+			l.each(perCheckpoint, func(records []record.Record) {
+				if batched {
+					changeAll(t, table, records, l.size, l.change)
+				} else {
+					for _, r := range records {
+						if _, _, err := table.Upsert(r.Group, r.Key, l.size); err != nil {
+							t.Fatal(err)
+						}
+					}
+				}
+				if err := s.Tidy(); err != nil {
+					t.Fatal(err)
+				}
+			})
+			n++
+			persist(t, s.Freeze(n))
+		}
+		return s.Metrics()
+	}
+	if m := change(keys); m.Misses == 0 || m.ReloadShare != 0 {
+		t.Errorf("new keys: %d misses and a reload share of %v, want some and 0", m.Misses, m.ReloadShare)
+	}
+	if m := change(perCheckpoint); m.ReloadShare < 0.1 { // a seventh of all accesses, and the newest
+		t.Errorf("the oldest keys: a reload share of %v", m.ReloadShare)
+	}
+}
