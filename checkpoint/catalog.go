@@ -7,6 +7,8 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"io/fs"
+	"path"
 	"regexp"
 	"slices"
 	"strconv"
@@ -88,12 +90,29 @@ func (c *Catalog) Write(ctx context.Context, m *Manifest) (record.Blob, error) {
 	if planted.Is(planted.CommitBeforeDurable) {
 		return planted.Later(location, content, func() { _, _ = c.store.Create(context.WithoutCancel(ctx), location, content) }), nil
 	}
-	blob, err := c.store.Create(ctx, location, content)
+	blob, err := createManifest(ctx, c.store, location, content)
 	if err != nil {
 		return record.Blob{}, fmt.Errorf("storing the manifest of checkpoint %d: %w", m.Checkpoint, err)
 	}
 	c.noteWritten(location, m)
 	return blob, nil
+}
+
+// Sync makes the manifest at a location durable. Recovery calls it before it commits a checkpoint
+// that it has found, because the writer may have been killed just before its last fsync.
+func (c *Catalog) Sync(location string) error {
+	d, ok := c.store.(*Dir)
+	if !ok { // an object is durable once it can be read
+		return nil
+	}
+	if !ValidName(location) {
+		return fmt.Errorf("manifest %q: %w", location, ErrName)
+	}
+	err := d.disk.syncFolder(d.path(path.Dir(location)))
+	if err != nil && !errors.Is(err, fs.ErrNotExist) { // else it was committed and collected meanwhile
+		return fmt.Errorf("syncing manifest %s: %w", location, err)
+	}
+	return nil
 }
 
 // Read returns the manifest at a location. committed is the digest of the file, or empty where nobody knows it: the
@@ -212,12 +231,12 @@ func (c *Catalog) shared() string { return c.job + "/shared" }
 
 // Upload stores the file at path, which never changes again, under a name that begins with the run and a slash.
 func (c *Catalog) Upload(ctx context.Context, name, path string) (record.Blob, error) {
-	return c.store.CreateFrom(ctx, c.shared()+"/"+name, path)
+	return createUnreferencedFrom(ctx, c.store, c.shared()+"/"+name, path)
 }
 
 // Put stores content under a name as Upload does.
 func (c *Catalog) Put(ctx context.Context, name string, content []byte) (record.Blob, error) {
-	return c.store.Create(ctx, c.shared()+"/"+name, content)
+	return createUnreferenced(ctx, c.store, c.shared()+"/"+name, content)
 }
 
 // Discard removes a file that Upload has stored and no manifest refers to, nor ever will.

@@ -85,9 +85,9 @@ func TestCrashAnywhere(t *testing.T) {
 // TestEveryCallFails lets each call fail once: the error comes out, and the same work done again succeeds.
 func TestEveryCallFails(t *testing.T) {
 	for step := 1; ; step++ {
-		left := 0
+		var left atomic.Int64
 		d, err := checkpoint.FaultyDir(t.TempDir(), func(string) error {
-			if left--; left == 0 {
+			if left.Add(-1) == 0 {
 				return syscall.EIO
 			}
 			return nil
@@ -95,12 +95,12 @@ func TestEveryCallFails(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		left = step
+		left.Store(int64(step))
 		scratch := t.TempDir()
 		c := newCatalog(t, d)
 		j := newJob(c, 1, scratch)
 		_, err = j.checkpoint(1)
-		if left > 0 && err == nil {
+		if left.Load() > 0 && err == nil {
 			return // no call is left to fail
 		}
 		if !errors.Is(err, syscall.EIO) {

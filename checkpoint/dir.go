@@ -66,11 +66,19 @@ func newDir(root string, d disk) (*Dir, error) {
 
 // Create implements Store.
 func (d *Dir) Create(ctx context.Context, name string, content []byte) (record.Blob, error) {
-	return d.store(ctx, name, bytes.NewReader(content))
+	return d.store(ctx, name, bytes.NewReader(content), d.publish)
 }
 
 // CreateFrom implements Store. On the file system of the store it links.
 func (d *Dir) CreateFrom(ctx context.Context, name, path string) (record.Blob, error) {
+	return d.storeFile(ctx, name, path, d.publish)
+}
+
+// storeFile links the file at path under a temporary name and publishes it, or else stores a copy.
+func (d *Dir) storeFile(ctx context.Context, name, path string, publish publisher) (record.Blob, error) {
+	if !ValidName(name) {
+		return record.Blob{}, fmt.Errorf("%q is no name for a checkpoint file", name)
+	}
 	f, err := os.Open(path)
 	if err != nil {
 		return record.Blob{}, err
@@ -81,15 +89,12 @@ func (d *Dir) CreateFrom(ctx context.Context, name, path string) (record.Blob, e
 	if err != nil {
 		return record.Blob{}, err
 	}
-	if err := d.disk.sync(f); err != nil {
-		return record.Blob{}, err
-	}
 	blob := record.Blob{Name: name, Size: size, Digest: digest.Hex(sum)}
 	// By way of a folder that is only there where the store is: while its file system is not mounted, folders for the name would be made beneath.
 	from := filepath.Join(d.root, temporary, rand.Text())
 	err = d.disk.link(path, from)
 	if err == nil {
-		return blob, errors.Join(d.name(ctx, from, blob), d.discard(from))
+		return blob, errors.Join(publish(ctx, f, from, blob), d.discard(from))
 	}
 	if !cannotLink(err) {
 		return record.Blob{}, err
@@ -97,7 +102,7 @@ func (d *Dir) CreateFrom(ctx context.Context, name, path string) (record.Blob, e
 	if _, err := f.Seek(0, io.SeekStart); err != nil {
 		return record.Blob{}, err
 	}
-	return d.store(ctx, name, f)
+	return d.store(ctx, name, f, publish)
 }
 
 // cannotLink tells the errors of link(2) after which a copy may still work.
@@ -110,31 +115,36 @@ func cannotLink(err error) bool {
 	return false
 }
 
-// store writes content under a temporary name, makes it durable, and gives it its name.
-func (d *Dir) store(ctx context.Context, name string, content io.Reader) (blob record.Blob, err error) {
+// store writes content under a temporary name and publishes it.
+func (d *Dir) store(ctx context.Context, name string, content io.Reader, publish publisher) (blob record.Blob, err error) {
+	if !ValidName(name) {
+		return record.Blob{}, fmt.Errorf("%q is no name for a checkpoint file", name)
+	}
 	from := filepath.Join(d.root, temporary, rand.Text())
 	f, err := d.disk.create(from)
 	if err != nil {
 		return record.Blob{}, err
 	}
-	defer func() { err = errors.Join(err, d.discard(from)) }()
+	defer func() { err = errors.Join(err, f.Close(), d.discard(from)) }()
 	sum := digest.New()
 	size, err := copyContext(ctx, io.MultiWriter(f, sum), content)
-	if err == nil {
-		err = d.disk.sync(f)
-	}
-	if err := errors.Join(err, f.Close()); err != nil {
+	if err != nil {
 		return record.Blob{}, err
 	}
 	blob = record.Blob{Name: name, Size: size, Digest: digest.Hex(sum)}
-	return blob, d.name(ctx, from, blob)
+	return blob, publish(ctx, f, from, blob)
+}
+
+// publish syncs the content first, so that the name never stands for a partial file.
+func (d *Dir) publish(ctx context.Context, f *os.File, from string, blob record.Blob) error {
+	if err := d.disk.sync(f); err != nil {
+		return err
+	}
+	return d.name(ctx, from, blob)
 }
 
 // name links the file at from, which is durable, to its name, if that is free.
 func (d *Dir) name(ctx context.Context, from string, blob record.Blob) error {
-	if !ValidName(blob.Name) {
-		return fmt.Errorf("%q is no name for a checkpoint file", blob.Name)
-	}
 	to := d.path(blob.Name)
 	failpoint.Pass(failpoint.FileUnpublished)
 	err := d.link(from, to)

@@ -19,6 +19,9 @@
 // the name (hard link, which fails if the name is taken), then the folder (fsync). Readers therefore see a file whole or
 // not at all, and two writers of one name cannot both win.
 //
+// A Catalog overlaps those fsyncs whose order does not matter (dir_overlap.go). A manifest still appears whole or not at
+// all. A file of state may be partial after a power cut, but only if its upload had not returned, so no manifest names it.
+//
 // In a bucket (S3) an object is made by one request, or by the last one of an upload in parts, under the condition that its name is
 // free. A request whose answer was lost is made again; that the name is taken then, by the same content, is its answer. Where a
 // server has no such condition the store looks before and after each write, which misses one thing: of two writers of other

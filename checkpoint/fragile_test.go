@@ -9,6 +9,8 @@ import (
 	"slices"
 	"strings"
 	"sync"
+	"syscall"
+	"time"
 )
 
 // FragileDisk is a disk whose power can fail: it keeps account of what is durable. Nobody waits for the real one.
@@ -34,6 +36,36 @@ func NewFragileDisk(lies bool, before func() error) *FragileDisk {
 
 // Dir returns a store in a folder of the disk.
 func (d *FragileDisk) Dir(root string) (*Dir, error) { return newDir(root, d) }
+
+// SlowDir is Dir on a disk where the fsync of a file takes effect after one delay, and that of a
+// folder after another. Unless links is true, files from outside the store must be copied.
+func (d *FragileDisk) SlowDir(root string, file, folder time.Duration, links bool) (*Dir, error) {
+	return newDir(root, slow{d, root, file, folder, links})
+}
+
+type slow struct {
+	disk
+	root         string
+	file, folder time.Duration
+	links        bool
+}
+
+func (s slow) sync(f *os.File) error {
+	time.Sleep(s.file)
+	return s.disk.sync(f)
+}
+
+func (s slow) syncFolder(path string) error {
+	time.Sleep(s.folder)
+	return s.disk.syncFolder(path)
+}
+
+func (s slow) link(from, to string) error {
+	if !s.links && !strings.HasPrefix(from, s.root) {
+		return syscall.EXDEV
+	}
+	return s.disk.link(from, to)
+}
 
 // Lose writes to a new folder what a power loss leaves of one: all that is durable and, unless chance is nil, some of the rest. It may be
 // called while a call is announced, or where none is made.

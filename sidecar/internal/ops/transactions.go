@@ -213,6 +213,9 @@ func (t *JobTransactions) Commit(ctx context.Context) (*TransactionList, error) 
 	if len(prepared) == 0 {
 		return nil, errNothingPrepared
 	}
+	if err := stored.MakeDurable(t.catalog, prepared); err != nil {
+		return nil, err
+	}
 	if _, err := t.txns.CommitPrepared(ctx, prepared); err != nil {
 		return nil, err
 	}

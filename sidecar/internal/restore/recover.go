@@ -134,6 +134,9 @@ func (a *attempt) resolveTransactions(ctx context.Context) (*txsink.Witness, err
 	if err != nil {
 		return nil, err
 	}
+	if err := stored.MakeDurable(a.Catalog, prepared); err != nil {
+		return nil, err
+	}
 	last, err := a.txns.Recover(ctx, prepared)
 	if err != nil {
 		return nil, fmt.Errorf("resolve the previous attempt's transactions: %w", err)

@@ -11,7 +11,7 @@ import (
 	"github.com/weirstream/weir/txsink"
 )
 
-// Prepared returns the checkpoints after hint whose manifests are durable, and which may therefore
+// Prepared returns the checkpoints after hint whose manifests are stored, and which may therefore
 // still be committed. If several runs tried the same checkpoint number, only the latest can have an
 // open transaction, because each run fenced the earlier ones.
 func Prepared(ctx context.Context, catalog *checkpoint.Catalog, hint *txsink.Witness, logger *slog.Logger) ([]txsink.Witness, error) {
@@ -51,6 +51,16 @@ func Prepared(ctx context.Context, catalog *checkpoint.Catalog, hint *txsink.Wit
 		after = r.Checkpoint
 	}
 	return found, nil
+}
+
+// MakeDurable syncs the manifests that Prepared has found. Call it before they are committed.
+func MakeDurable(catalog *checkpoint.Catalog, prepared []txsink.Witness) error {
+	for _, w := range prepared {
+		if err := catalog.Sync(w.Manifest.Name); err != nil {
+			return err
+		}
+	}
+	return nil
 }
 
 // WitnessOf returns the commit record that belongs in the manifest's transaction.

@@ -1,0 +1,123 @@
+package checkpoint
+
+import (
+	"bytes"
+	"context"
+	"errors"
+	"fmt"
+	"io/fs"
+	"os"
+	"path"
+	"path/filepath"
+
+	"github.com/weirstream/weir/internal/failpoint"
+	"github.com/weirstream/weir/record"
+)
+
+// A checkpoint waits for its fsyncs, and each takes as long as the disk is busy with others' writes.
+// The methods here run fsyncs at the same time where their order does not matter. A checkpoint then
+// waits for three in a row:
+//
+//	state file     content ∥ name
+//	manifest       content ∥ its new directory
+//	               name
+//
+// Each method returns only after all of its fsyncs have.
+
+// publisher makes the content of the temporary file f durable under the name of blob. The file is
+// at from, which may be a hard link to f.
+type publisher func(ctx context.Context, f *os.File, from string, blob record.Blob) error
+
+// together runs two functions at the same time, and waits for both.
+func together(a, b func() error) (errA, errB error) {
+	done := make(chan error, 1)
+	go func() { done <- b() }()
+	return a(), <-done
+}
+
+// publishManifest is for a name whose directory no other name shares. It makes the directory
+// durable while it syncs the content. The name comes last, because recovery may commit a checkpoint
+// as soon as its manifest is there.
+func (d *Dir) publishManifest(ctx context.Context, f *os.File, from string, blob record.Blob) error {
+	to := d.path(blob.Name)
+	err, folderErr := together(func() error { return d.disk.sync(f) }, func() error { return d.makeFolder(filepath.Dir(to)) })
+	if err == nil && errors.Is(folderErr, fs.ErrNotExist) { // a Remove has pruned a directory above
+		return d.name(ctx, from, blob)
+	}
+	if err := errors.Join(err, folderErr); err != nil {
+		d.prune(path.Dir(blob.Name))
+		return err
+	}
+	failpoint.Pass(failpoint.FileUnpublished)
+	switch err := d.disk.link(from, to); {
+	case errors.Is(err, fs.ErrExist), errors.Is(err, fs.ErrNotExist):
+		return d.name(ctx, from, blob)
+	case err != nil:
+		return err
+	}
+	return d.disk.syncFolder(filepath.Dir(to))
+}
+
+// publishUnreferenced syncs content and name at the same time. A power loss before it returns may
+// leave the name with partial content. That is harmless for a file of state: it is only ever found
+// through a manifest, which is written later, and no other run uses its name.
+func (d *Dir) publishUnreferenced(ctx context.Context, f *os.File, from string, blob record.Blob) error {
+	to := d.path(blob.Name)
+	failpoint.Pass(failpoint.FileUnpublished)
+	err := d.link(from, to)
+	if errors.Is(err, fs.ErrExist) {
+		return d.syncExisting(ctx, blob)
+	}
+	if err != nil {
+		return err
+	}
+	err, nameErr := together(func() error { return d.disk.sync(f) }, func() error { return d.disk.syncFolder(filepath.Dir(to)) })
+	if err != nil {
+		// A retry must not find this file: its next fsync may succeed although the content is lost.
+		if stays := d.discard(to); stays != nil {
+			err = errors.Join(err, fmt.Errorf("%w: cannot remove the incomplete file: %w", ErrSync, stays))
+		}
+	}
+	return errors.Join(err, nameErr)
+}
+
+// syncExisting makes the file under the name of blob durable, if it has that content. Its writer
+// may have stopped before either fsync.
+func (d *Dir) syncExisting(ctx context.Context, blob record.Blob) error {
+	if err := d.same(ctx, blob); err != nil {
+		return err
+	}
+	f, err := d.open(blob.Name)
+	if err != nil {
+		return err
+	}
+	defer f.Close()
+	if err := d.disk.sync(f); err != nil {
+		return fmt.Errorf("%w: %w", ErrSync, err) // also on a full disk, because this file is not written again
+	}
+	return d.disk.syncFolder(filepath.Dir(d.path(blob.Name)))
+}
+
+// createManifest is Store.Create for a manifest.
+func createManifest(ctx context.Context, s Store, name string, content []byte) (record.Blob, error) {
+	if d, ok := s.(*Dir); ok {
+		return d.store(ctx, name, bytes.NewReader(content), d.publishManifest)
+	}
+	return s.Create(ctx, name, content)
+}
+
+// createUnreferenced is Store.Create for a file that a later manifest will name.
+func createUnreferenced(ctx context.Context, s Store, name string, content []byte) (record.Blob, error) {
+	if d, ok := s.(*Dir); ok {
+		return d.store(ctx, name, bytes.NewReader(content), d.publishUnreferenced)
+	}
+	return s.Create(ctx, name, content)
+}
+
+// createUnreferencedFrom is Store.CreateFrom for a file that a later manifest will name.
+func createUnreferencedFrom(ctx context.Context, s Store, name, path string) (record.Blob, error) {
+	if d, ok := s.(*Dir); ok {
+		return d.storeFile(ctx, name, path, d.publishUnreferenced)
+	}
+	return s.CreateFrom(ctx, name, path)
+}
