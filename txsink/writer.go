@@ -103,11 +103,13 @@ type Writer struct {
 	lost  chan struct{}
 	slabs slabs
 	stats WriterStats
-	mu    sync.Mutex // guards the queues of the partitions, the periods, the senders and stale
+	mu    sync.Mutex // guards the queues of the partitions, the periods, the senders, stale and retryAt
 	// senders, by address of the broker.
 	senders map[string]*sender
 	// stale says that the manager should ask for metadata: no broker has named the new leader by itself.
 	stale bool
+	// retryAt is the last result of retryTime.
+	retryAt time.Time
 	// noMetadata and refused are what may have to be said again and again.
 	noMetadata, refused seldom.Log
 }
@@ -349,6 +351,16 @@ const (
 	pauseSpread = 15 * time.Millisecond
 )
 
+// retryTime returns when a partition that has failed now may send again. Partitions that fail
+// together get the same time and so stay in one request. A broker verifies one request at a time, so
+// a pause of their own would multiply the rounds. The writer's lock is held.
+func (w *Writer) retryTime(now time.Time) time.Time {
+	if w.retryAt.Sub(now) < pauseMin {
+		w.retryAt = now.Add(pauseMin + rand.N(pauseSpread))
+	}
+	return w.retryAt
+}
+
 // outcome is what came of sending one batch: the offset of its first record, or an error.
 type outcome struct {
 	offset int64
@@ -383,7 +395,7 @@ func (w *Writer) answered(p *partition, b *batch, o outcome) {
 		w.look()
 	}
 	if v == again || v == refresh {
-		p.queue.notBefore = time.Now().Add(pauseMin + rand.N(pauseSpread))
+		p.queue.notBefore = w.retryTime(time.Now())
 		w.warn(p, b, o.err)
 	}
 	if p.sender != nil {
