@@ -37,6 +37,9 @@ func newBackend(o Options, config lsm.Config, cache *memtable.Cache) backend {
 	case FS:
 		return &full{cache: cache, groups: o.Groups, store: (&snapshotFiles{dir: o.Dir, prefix: prefix}).store}
 	default:
-		return chain.New(chain.Config{Config: config, Prefix: prefix, DeltaBytes: o.DeltaBytes, Ahead: o.Ahead, AlwaysBase: o.bases}, cache)
+		return chain.New(chain.Config{
+			Config: config, Prefix: prefix, DeltaBytes: o.DeltaBytes, BackgroundFlushBytes: o.backgroundFlush,
+			Ahead: o.Ahead, AlwaysBase: o.bases,
+		}, cache)
 	}
 }

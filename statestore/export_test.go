@@ -34,7 +34,7 @@ const Reserve = lsm.Reserve
 // AwaitBase waits until the base that is being stored in the background is there, and reports
 // whether there is one.
 func (s *Store) AwaitBase() bool {
-	next, _ := s.backend.(*chain.Backend).Background()
+	next, _, _ := s.backend.(*chain.Backend).Background()
 	if next != nil {
 		<-next
 	}
@@ -44,11 +44,26 @@ func (s *Store) AwaitBase() bool {
 // AwaitMerge waits until the deltas that are being merged in the background are, and reports
 // whether there are any.
 func (s *Store) AwaitMerge() bool {
-	_, m := s.backend.(*chain.Backend).Background()
+	_, m, _ := s.backend.(*chain.Backend).Background()
 	if m != nil {
 		<-m
 	}
 	return m != nil
+}
+
+// WithBackgroundFlush sets the size from which a flush may run in the background.
+func WithBackgroundFlush(o Options, bytes int64) Options {
+	o.backgroundFlush = bytes
+	return o
+}
+
+// AwaitFlush waits until the job of a background flush has ended, and reports whether there is one.
+func (s *Store) AwaitFlush() bool {
+	_, _, f := s.backend.(*chain.Backend).Background()
+	if f != nil {
+		<-f
+	}
+	return f != nil
 }
 
 // MemoryForTables is what the database leaves of Options.CacheBytes.
@@ -65,3 +80,9 @@ func Boot() string { return statedir.BootID() }
 
 // Entries is the bytes that the entries of all tables take, with those that were replaced.
 func (s *Store) Entries() int { return int(s.cache.Stats().EntryBytes) }
+
+// Flushes reports whether a background flush is running or waits to be installed.
+func (s *Store) Flushes() bool {
+	_, _, f := s.backend.(*chain.Backend).Background()
+	return f != nil
+}

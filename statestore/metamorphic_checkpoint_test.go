@@ -216,6 +216,7 @@ func (p *play) choose() {
 		CacheBytes: one[int64](h, 1<<20, 1<<20, 2<<20, 32<<20), DeltaBytes: one[int64](h, 0, 1, 5000, 100_000, 1<<30),
 	}
 	p.options = statestore.WithFS(statestore.WithLayers(p.options, one(h, 0, 2, 5, 12, 30)), p.disk)
+	p.options = statestore.WithBackgroundFlush(p.options, one[int64](h, 0, 1, 1, 1))
 	if h.IntN(3) == 0 {
 		p.options = statestore.WithBases(p.options)
 	}

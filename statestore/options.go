@@ -31,6 +31,10 @@ const InlineLimit = 5 << 20
 // DefaultCacheBytes is the memory for tables where Options names none.
 const DefaultCacheBytes = 256 << 20
 
+// backgroundFlushBytes is the size from which a flush may run in the background. A smaller one
+// delays its checkpoint by little.
+const backgroundFlushBytes = 4 << 20
+
 // Options configures the store of one operator in one subtask.
 type Options struct {
 	// Backend is Pebble by default.
@@ -66,6 +70,8 @@ type Options struct {
 	bases bool   // makes a base where there would be ingested SSTables, for tests
 	// layers is lsm.MaxSSTables, or less for tests.
 	layers int
+	// backgroundFlush is backgroundFlushBytes, or less for tests.
+	backgroundFlush int64
 }
 
 var uploadName = regexp.MustCompile(`^[A-Za-z0-9_-][A-Za-z0-9._-]*$`)
@@ -96,6 +102,9 @@ func (o Options) withDefaults() Options {
 	}
 	if o.layers == 0 {
 		o.layers = lsm.MaxSSTables
+	}
+	if o.backgroundFlush == 0 {
+		o.backgroundFlush = backgroundFlushBytes
 	}
 	if o.fs == nil {
 		o.fs = vfs.Default

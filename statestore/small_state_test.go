@@ -42,6 +42,7 @@ func TestTombstonesDoNotFillALargeCache(t *testing.T) {
 		if _, err := s.checkpoint(); err != nil {
 			t.Fatal(err)
 		}
+		s.AwaitFlush()
 		if bytes := s.Metrics().Bytes; bytes > 60<<20 {
 			t.Fatalf("after %d checkpoints, 20 keys take %d MiB", n+1, bytes>>20)
 		}

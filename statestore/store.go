@@ -135,6 +135,7 @@ func (s *Store) Freeze(n record.CheckpointID) *Snapshot {
 
 // Full reports whether the dirty limit is reached: the changes that are not yet persisted amount to
 // Options.DirtyBytes. The subtask should take no more input until a checkpoint is persisted.
+// Changes since the start of a flush in the background count until that flush has ended.
 func (s *Store) Full() bool { return s.cache.Full() }
 
 // Stalls reports whether the dirty limit is reached while an earlier snapshot is still being
@@ -143,7 +144,7 @@ func (s *Store) Stalls() bool { return s.cache.FrozenBytes() > 0 && s.Full() }
 
 // Filling reports whether the soft limit is reached: the changes since the last Freeze alone amount
 // to half of Options.DirtyBytes. A checkpoint should begin before the subtask has to wait for one.
-func (s *Store) Filling() bool { return s.cache.DirtyBytes() >= s.options.DirtyBytes/2 }
+func (s *Store) Filling() bool { return s.cache.Filling() }
 
 // Discarded returns files that were uploaded, and that no checkpoint refers to nor ever will, each once. Any goroutine may call it.
 func (s *Store) Discarded() []record.Blob { return s.backend.Discarded() }

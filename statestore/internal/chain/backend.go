@@ -26,6 +26,8 @@ type Config struct {
 	Prefix string
 	// DeltaBytes is the size of the deltas at which they are compacted or flushed.
 	DeltaBytes int64
+	// BackgroundFlushBytes is the size from which a flush may run in the background; 0 means never.
+	BackgroundFlushBytes int64
 	// Ahead, if not nil, uploads state that is restored entry by entry while the store opens.
 	Ahead Uploader
 	// AlwaysBase makes a base wherever there would be ingested SSTables. It is for tests.
@@ -49,11 +51,14 @@ type Backend struct {
 	// was restored. complete is true if the chain also holds what memory has besides. It is false
 	// after a rescale that loaded the deltas of other subtasks. The background sets both.
 	hasBase, complete atomic.Bool
+	// flushing is true from the Freeze that plans a flush in the background until its job ends.
+	flushing atomic.Bool
 
 	// The remaining fields belong to the goroutine that persists snapshots.
 	chain chain     // the files of the last checkpoint
 	next  *nextBase // nil if none is being uploaded
 	merge *merge    // nil if none is running
+	flush *flush    // nil if none is running or waits to be installed
 	// priced is the size of the ingested SSTables at which the cost of a base was last computed.
 	priced int64
 	// ready is the directory of a Pebble checkpoint that is complete and not yet uploaded.
@@ -67,6 +72,8 @@ type snapshot struct {
 	n      record.CheckpointID
 	frozen *memtable.Frozen
 	kind   kind
+	// held is the view for the flush that follows a snapshot of kind flushedLater.
+	held *memtable.Frozen
 	// written is true once its delta or SSTables are on disk, flushed once lookups find its
 	// entries.
 	written, flushed bool
@@ -80,18 +87,25 @@ type snapshot struct {
 func New(config Config, cache *memtable.Cache) *Backend {
 	b := &Backend{
 		config: config, cache: cache, dbs: lsm.NewSet(config.Config), out: bufio.NewWriterSize(nil, 64<<10),
-		planner: planner{cacheBytes: config.CacheBytes, deltaBytes: config.DeltaBytes},
+		planner: planner{cacheBytes: config.CacheBytes, deltaBytes: config.DeltaBytes, backgroundFrom: config.BackgroundFlushBytes},
 		chain:   chain{dir: filepath.Join(config.Dir, "restored")},
 	}
 	b.uploads.prefix, b.uploads.mu.known = config.Prefix, map[string]record.Blob{}
-	b.flusher = lsm.NewFlusher(b.dbs, func(t lsm.SSTable) {
-		if i := slices.Index(b.chain.files, t.File); i >= 0 {
-			b.uploads.learn(t.PebbleFile, b.chain.blobs[i])
-		}
-	})
+	b.flusher = lsm.NewFlusher(b.dbs, b.learnIngested)
 	b.complete.Store(true)
 	cache.Attach(b.dbs)
 	return b
+}
+
+// learnIngested notes that the checkpoint store has an SSTable that was pending until now.
+func (b *Backend) learnIngested(t lsm.SSTable) {
+	c := &b.chain
+	if b.flush != nil { // its goroutine may be the caller, and must not read b.chain
+		c = &b.flush.below
+	}
+	if i := slices.Index(c.files, t.File); i >= 0 {
+		b.uploads.learn(t.PebbleFile, c.blobs[i])
+	}
 }
 
 // Opened ends the opening of the store: it turns on fsync and compactions.
@@ -103,11 +117,14 @@ func (b *Backend) Freeze(n record.CheckpointID) (*memtable.Frozen, PersistFunc) 
 	s := &snapshot{n: n}
 	s.kind = b.planner.next(usage{
 		bytes: b.cache.Bytes(), limit: b.cache.Limit(), dirty: b.cache.DirtyBytes(),
-		hasBase: b.hasBase.Load(), complete: b.complete.Load(),
+		hasBase: b.hasBase.Load(), complete: b.complete.Load(), flushing: b.flushing.Load(),
 		garbage: b.cache.Bytes() >= smallState/2 && b.cache.MostlyGarbage(),
 	})
-	if s.kind == ingested && b.config.AlwaysBase {
+	if (s.kind == ingested || s.kind == flushedLater) && b.config.AlwaysBase {
 		s.kind = base
+	}
+	if s.kind == flushedLater {
+		b.flushing.Store(true)
 	}
 	s.frozen = b.cache.Freeze(s.kind.scope())
 	return s.frozen, func(ctx context.Context, up Uploader) (record.StateHandle, error) {
@@ -121,6 +138,9 @@ func (b *Backend) Freeze(n record.CheckpointID) (*memtable.Frozen, PersistFunc) 
 func (b *Backend) persist(ctx context.Context, s *snapshot, up Uploader) error {
 	if s.kind != base { // all bases that may be in flight at the start are stored
 		b.dbs.ResumeCompactions()
+	}
+	if err := b.installFlush(ctx, s, up); err != nil {
+		return fmt.Errorf("switching to the SSTables of the background flush: %w", err)
 	}
 	if err := b.installNextBase(ctx, s); err != nil {
 		return fmt.Errorf("switching to the new base snapshot: %w", err)
@@ -137,9 +157,15 @@ func (b *Backend) persist(ctx context.Context, s *snapshot, up Uploader) error {
 		return b.persistCompactedDelta(ctx, s, up)
 	case s.kind == ingested:
 		return b.persistIngested(ctx, s, up)
+	case s.kind == flushedLater:
+		return b.persistAndFlush(ctx, s, up)
 	}
 	return b.persistDelta(ctx, s, up)
 }
+
+// begun reports whether a snapshot has written into the directory of the chain, or has moved the
+// chain to its own directory. The chain cannot move again before the next snapshot.
+func (b *Backend) begun(s *snapshot) bool { return s.written || b.chain.dir == b.localCopy(s.n) }
 
 // handle describes the current chain.
 func (b *Backend) handle() record.StateHandle {
@@ -187,16 +213,20 @@ func (b *Backend) Scan(table uint32, group record.KeyGroup, visit func(key, valu
 	return b.dbs.Scan(table, group, nil, visit)
 }
 
-// Background returns channels that are closed when the upload of the next base and the merge of
-// deltas have ended. A channel is nil if there is no such job. No snapshot may be being persisted.
-func (b *Backend) Background() (base, merge <-chan struct{}) {
+// Background returns channels that are closed when the upload of the next base, the merge of deltas
+// and the flush have ended. A channel is nil if there is no such job. No snapshot may be being
+// persisted.
+func (b *Backend) Background() (base, merge, flush <-chan struct{}) {
+	if b.flush != nil {
+		flush = b.flush.done
+	}
 	if b.next != nil {
 		base = b.next.done
 	}
 	if b.merge != nil {
 		merge = b.merge.done
 	}
-	return base, merge
+	return base, merge, flush
 }
 
 // Discarded returns the uploaded files that no checkpoint will ever refer to, each once. Any
@@ -209,5 +239,5 @@ func (b *Backend) Committed(n record.CheckpointID) error { return statedir.DropC
 
 // Close cancels the background jobs and closes the databases.
 func (b *Backend) Close() error {
-	return errors.Join(b.cancelNextBase(), b.cancelMerge(), b.dbs.Close())
+	return errors.Join(b.cancelFlush(), b.cancelNextBase(), b.cancelMerge(), b.dbs.Close())
 }

@@ -107,11 +107,10 @@ func (b *Backend) beginNextBase(n record.CheckpointID, up Uploader) error {
 }
 
 // installNextBase switches to the next base if its upload is complete. It waits for the upload once
-// the ingested SSTables are too many. It does nothing for a retried snapshot that has already
-// written into the directory of the chain.
+// the ingested SSTables are too many. It does nothing for a snapshot that has begun.
 func (b *Backend) installNextBase(ctx context.Context, s *snapshot) error {
 	next := b.next
-	if next == nil || s.written {
+	if next == nil || b.begun(s) {
 		return nil
 	}
 	count, _ := b.chain.ingestedAfter(next.after)

@@ -36,7 +36,9 @@ func (b *Backend) persistDelta(ctx context.Context, s *snapshot, up Uploader) er
 	}
 	b.chain.add(file, stored)
 	statedir.ListDigests(b.chain.dir, []string{file}, []record.Blob{stored})
-	b.beginMerge(s.n, up)
+	if s.kind == delta {
+		b.beginMerge(s.n, up)
+	}
 	return nil
 }
 

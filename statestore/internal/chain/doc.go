@@ -25,6 +25,9 @@
 // With changes all over a large state, bases then add a third to the uploads. No checkpoint waits
 // for a base: it is uploaded in the background and replaces the old one when it is complete.
 //
+// A flush that covers several checkpoints is written in the background too. Checkpoints are deltas
+// until its SSTables are uploaded, and wait for them only when memory has no more room (flush.go).
+//
 // Freeze decides which kind of file a snapshot becomes (plan.go).
 //
 // # Restore and rescale
@@ -40,6 +43,6 @@
 // # Goroutines
 //
 // The store's owner goroutine calls Restore, Freeze and Close. One background goroutine persists
-// the snapshots in order. It may start one goroutine to upload the next base and one to merge
-// deltas.
+// the snapshots in order. It may start one goroutine each to upload the next base, to merge deltas
+// and to flush.
 package chain

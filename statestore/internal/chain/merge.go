@@ -31,6 +31,9 @@ type merge struct {
 // failed merge, the next attempt comes maxDeltas checkpoints later.
 func (b *Backend) beginMerge(n record.CheckpointID, up Uploader) {
 	deltas := b.chain.singleDeltas()
+	if b.flush != nil {
+		deltas = deltas.without(b.flush.covers, deltas.dir)
+	}
 	if count := len(deltas.files); b.merge != nil || count <= maxDeltas || count%maxDeltas != 1 {
 		return
 	}

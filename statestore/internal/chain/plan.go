@@ -15,6 +15,8 @@ const (
 	compactedDelta
 	// ingested holds the same entries as SSTables, which the databases ingest.
 	ingested
+	// flushedLater is a delta, after which those SSTables are written in the background.
+	flushedLater
 	// base flushes the same entries, and then stores the databases.
 	base
 )
@@ -50,6 +52,8 @@ const smallState, deltasPerState = 64 << 20, 4
 type planner struct {
 	// cacheBytes and deltaBytes are those of the Config.
 	cacheBytes, deltaBytes int64
+	// backgroundFrom is the size from which a flush may run in the background; 0 means never.
+	backgroundFrom int64
 	growth
 }
 
@@ -66,8 +70,8 @@ type growth struct {
 type usage struct {
 	// bytes is the memory of the tables, limit what they may take, dirty the size of the changes.
 	bytes, limit, dirty int64
-	// hasBase and complete are those of the Backend.
-	hasBase, complete bool
+	// hasBase, complete and flushing are those of the Backend.
+	hasBase, complete, flushing bool
 	// garbage is true if memory is mostly tombstones.
 	garbage bool
 }
@@ -80,20 +84,30 @@ func (p *planner) next(u usage) kind {
 	sinceFlush, sinceCompaction := p.sinceFlush+u.dirty, p.bytes+u.dirty
 	unflushed := min(sinceFlush, u.bytes) // an upper bound
 	due := p.compactionDue(sinceCompaction, unflushed)
+	flush := p.pressed(u, sinceFlush) || due && unflushed >= p.deltaBytes || u.garbage && unflushed >= smallState/2
 	switch {
 	case !u.hasBase:
 		p.growth = growth{}
 		return base
-	case p.pressed(u, sinceFlush), due && unflushed >= p.deltaBytes, u.garbage && unflushed >= smallState/2:
+	case flush && !u.flushing:
 		p.growth = growth{}
-		return ingested
-	case due, !u.complete:
+		return p.flushKind(u, unflushed)
+	case due && !u.flushing, !u.complete:
 		p.growth = growth{sinceFlush: sinceFlush, deltas: 1}
 		return compactedDelta
 	case u.dirty > 0:
 		p.growth = growth{sinceFlush: sinceFlush, bytes: sinceCompaction, deltas: p.deltas + 1}
 	}
 	return delta
+}
+
+// flushKind puts a flush into the background if it is at least 2.5 times the snapshot's own changes.
+// Those changes are then stored twice, which a store that flushes at every checkpoint must avoid.
+func (p *planner) flushKind(u usage, unflushed int64) kind {
+	if u.complete && p.backgroundFrom > 0 && unflushed >= p.backgroundFrom && 2*unflushed >= 5*u.dirty {
+		return flushedLater
+	}
+	return ingested
 }
 
 // pressed reports whether memory is short, and a flush would let it evict enough.

@@ -31,7 +31,7 @@ func TestPlan(t *testing.T) {
 		{"memory is short, SSTables can stay pending", growth{}, tight(100, cache-1), ingested, growth{}},
 		{"memory is short, much is unflushed", growth{799, 799, 9}, tight(1, cache), ingested, growth{}},
 	} {
-		p := planner{cache, deltas, c.before}
+		p := planner{cacheBytes: cache, deltaBytes: deltas, growth: c.before}
 		if got := p.next(c.usage); got != c.want || p.growth != c.after {
 			t.Errorf("%s: kind %d and %+v, want %d and %+v", c.name, got, p.growth, c.want, c.after)
 		}
@@ -56,6 +56,28 @@ func TestPlanOfASmallStateInALargeCache(t *testing.T) {
 	} {
 		p := planner{cacheBytes: cache, deltaBytes: cache / 2, growth: growth{c.deltas, c.deltas, 5}}
 		if got := p.next(usage{bytes: c.bytes, limit: cache, hasBase: true, complete: true, garbage: c.garbage}); got != c.want {
+			t.Errorf("%s: kind %d, want %d", c.name, got, c.want)
+		}
+	}
+}
+
+func TestPlanOfABackgroundFlush(t *testing.T) {
+	for _, c := range []struct {
+		name               string
+		earlier, dirty     int64
+		complete, flushing bool
+		want               kind
+	}{
+		{"the changes of many checkpoints", 900, 100, true, false, flushedLater},
+		{"the changes of two checkpoints", 500, 500, true, false, ingested},
+		{"a small flush", 300, 200, true, false, ingested},
+		{"a delta would not complete the chain", 900, 100, false, false, ingested},
+		{"a flush is running", 1900, 100, true, true, delta},
+		{"a flush is running, and a delta is damaged", 900, 100, false, true, compactedDelta},
+	} {
+		p := planner{cacheBytes: 3200, deltaBytes: 1600, backgroundFrom: 600, growth: growth{c.earlier, c.earlier, 3}}
+		u := usage{bytes: 3000, limit: 3200, dirty: c.dirty, hasBase: true, complete: c.complete, flushing: c.flushing}
+		if got := p.next(u); got != c.want {
 			t.Errorf("%s: kind %d, want %d", c.name, got, c.want)
 		}
 	}

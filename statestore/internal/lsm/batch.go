@@ -126,7 +126,7 @@ func (f *Flusher) write(ctx context.Context, b *Batch) error {
 	}
 	for i, d := range f.set.dbs {
 		if b.frozen.Covers(f.set.servedBy(d)) || len(f.set.dbs) == 1 {
-			if err := f.writeChanges(b, i); err != nil {
+			if err := f.writeChanges(ctx, b, i); err != nil {
 				return err
 			}
 		}
@@ -135,7 +135,7 @@ func (f *Flusher) write(ctx context.Context, b *Batch) error {
 }
 
 // writeChanges writes the SSTables with the changes to one database.
-func (f *Flusher) writeChanges(b *Batch, database int) error {
+func (f *Flusher) writeChanges(ctx context.Context, b *Batch, database int) error {
 	d := f.set.dbs[database]
 	live, err := d.pickForGC(blob.FilesPerSSTable * f.set.config.SSTableLimit)
 	if err != nil {
@@ -145,7 +145,7 @@ func (f *Flusher) writeChanges(b *Batch, database int) error {
 		return f.beginSSTable(b.path(database, kind), d, b.frozen.TableNames(), 0)
 	})
 	w.live, w.separated = live, d.separated
-	if err := w.writeAll(f.set.servedBy(d)); err != nil {
+	if err := w.writeAll(ctx, f.set.servedBy(d)); err != nil {
 		return errors.Join(err, diskio.Remove(b.path(database, separated)), diskio.Remove(b.path(database, mixed)))
 	}
 	if w.tables[separated] != nil {

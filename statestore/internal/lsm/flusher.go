@@ -71,7 +71,7 @@ func (f *Flusher) flushInto(ctx context.Context, d *DB, frozen *memtable.Frozen)
 	}
 	path := f.ingestPath()
 	w := f.newEntryWriter(d, frozen, func(sstableKind) (*sstable.Writer, error) { return f.beginSSTable(path, d, names, d.tables) })
-	if err := w.writeAll(served); err != nil {
+	if err := w.writeAll(ctx, served); err != nil {
 		return errors.Join(fmt.Errorf("writing state changes: %w", err), diskio.Remove(path))
 	}
 	return f.ingestChanges(ctx, d, path, len(names))

@@ -1,6 +1,8 @@
 package lsm
 
 import (
+	"cmp"
+	"context"
 	"errors"
 
 	"github.com/cockroachdb/pebble/v2/sstable"
@@ -38,9 +40,11 @@ func (f *Flusher) newEntryWriter(d *DB, frozen *memtable.Frozen, begin func(ssta
 	return &entryWriter{begin: begin, files: d.blobs, values: d.blobs.NewWriter(f.set.Create), tallies: map[uint32]*tally{}, frozen: frozen}
 }
 
-// writeAll writes the unflushed entries of the wanted key groups, and closes the files.
-func (w *entryWriter) writeAll(wanted func(record.KeyGroup) bool) error {
-	return w.close(w.frozen.WriteSorted(w, wanted))
+// writeAll writes the unflushed entries of the wanted key groups, and closes the files. Once ctx
+// is done, it fails after the current key group.
+func (w *entryWriter) writeAll(ctx context.Context, wanted func(record.KeyGroup) bool) error {
+	err := w.frozen.WriteSorted(w, func(g record.KeyGroup) bool { return ctx.Err() == nil && wanted(g) })
+	return w.close(cmp.Or(err, ctx.Err()))
 }
 
 // table returns the SSTable for a key.

@@ -73,6 +73,7 @@ type Cache struct {
 	persisted, flushed atomic.Uint32
 	// frozenBytes is the size of the changes that are frozen and not yet released.
 	frozenBytes atomic.Int64
+	hold        hold
 	// spare is the shard list of a released snapshot. Reusing it keeps an allocation out of Freeze,
 	// during which the stream pauses.
 	spare struct {
@@ -153,8 +154,14 @@ func (c *Cache) DirtyBytes() int64 { return int64(c.dirtyBytes) }
 // may call it.
 func (c *Cache) FrozenBytes() int64 { return c.frozenBytes.Load() }
 
-// Full reports whether the unpersisted changes have reached Config.DirtyBytes.
-func (c *Cache) Full() bool { return int64(c.dirtyBytes)+c.frozenBytes.Load() >= c.config.DirtyBytes }
+// Full reports whether the unpersisted changes have reached the dirty limit.
+func (c *Cache) Full() bool { return int64(c.dirtyBytes)+c.frozenBytes.Load() >= c.dirtyLimit() }
+
+// Filling reports whether the changes since the last Freeze have reached half of the dirty limit.
+func (c *Cache) Filling() bool { return int64(c.dirtyBytes) >= c.dirtyLimit()/2 }
+
+// dirtyLimit returns what a hold leaves of Config.DirtyBytes.
+func (c *Cache) dirtyLimit() int64 { return c.config.DirtyBytes - c.hold.bytes.Load() }
 
 // Stats are the counters of a Cache.
 type Stats struct {

@@ -19,7 +19,8 @@
 //
 // In every other case the owner writes a new entry and points the index at it. All snapshots except
 // deltas also read entries of older generations, so case 3 does not apply while one of those is
-// pending (Cache.walked).
+// pending (Cache.walked). A flush in the background keeps Cache.persisted below its own generation,
+// although later snapshots are stored meanwhile (hold.go).
 //
 // The entry that was copied goes on the shard's free list, and a later copy reuses its memory.
 // Snapshots from before the copy may still read the entry, so reuse waits until they are persisted.

@@ -153,7 +153,7 @@ func (f *fetcher) read(t *Table) error {
 // every 61st turn (runtime.findRunnable). Records gain nothing by that: they end up waiting for the
 // one, and are slow without the other.
 func (c *Cache) yield() {
-	if c.frozenBytes.Load() > 0 || c.cold.Rebuilding() {
+	if c.frozenBytes.Load() > 0 || c.hold.bytes.Load() > 0 || c.cold.Rebuilding() {
 		runtime.Gosched()
 	}
 }

@@ -122,8 +122,13 @@ func (f *Frozen) Covers(wanted func(record.KeyGroup) bool) bool {
 }
 
 // MarkRead declares that no entry of the view will be read again. The owner may then change entries
-// in place, however long the upload takes.
-func (f *Frozen) MarkRead() { f.cache.persisted.Store(f.generation) }
+// in place, however long the upload takes, unless a view is held.
+func (f *Frozen) MarkRead() {
+	c := f.cache
+	if c.hold.read = f.generation; !c.hold.active {
+		c.persisted.Store(f.generation)
+	}
+}
 
 // MarkFlushed declares that the cold tier has all entries of the view, so that they may be evicted.
 func (f *Frozen) MarkFlushed() { f.cache.flushed.Store(f.generation) }
@@ -131,6 +136,9 @@ func (f *Frozen) MarkFlushed() { f.cache.flushed.Store(f.generation) }
 // Release ends the use of the view and implies MarkRead. Call it once.
 func (f *Frozen) Release() {
 	c := f.cache
+	if c.hold.active {
+		c.hold.bytes.Add(int64(f.bytes))
+	}
 	c.frozenBytes.Add(-int64(f.bytes))
 	clear(f.shards) // so that the garbage collector can free rebuilt arenas
 	c.spare.Lock()

@@ -17,6 +17,9 @@ const marker = "weir-state"
 // NextBaseDir is the subdirectory that holds a base while it is uploaded in the background.
 const NextBaseDir = "successor"
 
+// FlushDir is the subdirectory that holds SSTables while they are written in the background.
+const FlushDir = "flush"
+
 // ForeignError means that a store's directory has files that are not known to be Weir's.
 type ForeignError struct{ Dir string }
 
@@ -41,7 +44,7 @@ func Claim(dir string, files vfs.FS, deleter *Deleter) error {
 	// checkpoints without the marker.
 	foreign := slices.ContainsFunc(entries, func(e os.DirEntry) bool {
 		_, copied := copyOf(e.Name())
-		return !copied && e.Name() != NextBaseDir
+		return !copied && e.Name() != NextBaseDir && e.Name() != FlushDir
 	})
 	if !marked && foreign {
 		return &ForeignError{dir}

@@ -1,0 +1,43 @@
+package memtable
+
+import (
+	"slices"
+	"sync/atomic"
+)
+
+// hold is the state of a view that is read for longer than its checkpoint takes. While it lasts,
+// the owner treats that view's generation and all later ones as not persisted.
+type hold struct {
+	// active and read belong to the goroutine that persists snapshots. read is the newest generation
+	// whose own view was marked as read.
+	active bool
+	read   uint32
+	// bytes is the size of the changes that were released during the hold. They cannot be evicted
+	// before the held view is flushed, so they still count toward the dirty limit.
+	bytes atomic.Int64
+}
+
+// Hold returns a copy of the view that stays valid after Release, until EndHold. Another goroutine
+// may read the copy while later views are persisted. Call Hold before MarkRead, and only if no other
+// hold is active.
+func (f *Frozen) Hold() *Frozen {
+	f.cache.hold.active = true
+	held := *f
+	held.shards = slices.Clone(f.shards)
+	return &held
+}
+
+// EndHold ends the use of a view that Hold has returned. The goroutine that persists snapshots
+// calls it, in place of Release.
+func (f *Frozen) EndHold() {
+	c := f.cache
+	f.shards, c.hold.active = nil, false
+	c.hold.bytes.Store(0)
+	c.persisted.Store(c.hold.read)
+}
+
+// FitsHold reports whether the view may be released during a hold. If not, the hold must end first,
+// because too little of the dirty limit would remain for new changes.
+func (f *Frozen) FitsHold() bool {
+	return f.cache.hold.bytes.Load()+int64(f.bytes) < f.cache.config.DirtyBytes/4*3
+}
