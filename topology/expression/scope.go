@@ -1,7 +1,7 @@
 // Package expression compiles the expressions of a pipeline file. They are written in the language of expr-lang/expr and
 // checked by it against what is known of the stream. Expressions built of fields, constants, comparisons, logic and
 // arithmetic are then run by closures over unboxed values, which allocate nothing; the others run in expr's machine. The two
-// agree, and a test compares them.
+// agree, and a test compares them. For common cases of the others, a shortcut is tried before the machine.
 package expression
 
 import (

@@ -15,12 +15,32 @@ import (
 // trailing zeros. Keys in this form are part of checkpoints and savepoints.
 func (v Value) AppendCanonical(dst []byte) ([]byte, error) {
 	switch {
+	case v.kind == IsJSON && isSimpleList(v.Text()):
+		return append(dst, v.view...), nil
 	case v.kind == IsJSON:
 		return appendCanonical(dst, v.Text())
 	case v.IsNumber() && v.view != "":
 		return decimal.AppendCanonical(dst, v.Text()), nil
 	}
 	return v.AppendJSON(dst)
+}
+
+// isSimpleList reports whether raw is a short list without space, of unsigned ints and of strings
+// that need no escape sequence. Most keys of several fields are such lists, which are canonical.
+func isSimpleList(raw []byte) bool {
+	if len(raw) > decimal.MaxDigits {
+		return false
+	}
+	inString := false
+	for _, c := range raw {
+		switch {
+		case c == '"':
+			inString = !inString
+		case inString && mayBeEscaped(c), !inString && c-'0' > 9 && c != ',' && c != '[' && c != ']':
+			return false
+		}
+	}
+	return true
 }
 
 func appendCanonical(dst, raw []byte) ([]byte, error) {
@@ -74,10 +94,11 @@ func appendCanonicalObject(dst, raw []byte) ([]byte, error) {
 	return append(dst, '}'), nil
 }
 
+func mayBeEscaped(c byte) bool {
+	return c < ' ' || c > '~' || c == '"' || c == '\\' || c == '<' || c == '>' || c == '&'
+}
+
 func appendCanonicalString(dst, text []byte) []byte {
-	mayBeEscaped := func(c byte) bool {
-		return c < ' ' || c > '~' || c == '"' || c == '\\' || c == '<' || c == '>' || c == '&'
-	}
 	if !slices.ContainsFunc(text, mayBeEscaped) {
 		return append(append(append(dst, '"'), text...), '"')
 	}

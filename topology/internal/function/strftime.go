@@ -36,17 +36,12 @@ func lettersOf(pattern, allowed string) (letters string, err error) {
 	return letters, nil
 }
 
-func checkFormat(pattern string) (string, error) {
-	_, err := lettersOf(pattern, formattedDirectives)
-	return pattern, err
-}
-
 func formatTime(args []Arg) (row.Value, error) {
 	t, err := timeOf(args[0].Value, time.Millisecond, preparedOr(args, 2, time.UTC))
 	if err != nil {
 		return row.Value{}, err
 	}
-	return row.OfText(strftime.AppendFormat(make([]byte, 0, len(time.RFC3339)), args[1].prepared.(string), t)), nil
+	return row.OfText(args[1].prepared.(*timeFormat).format(t)), nil
 }
 
 // timePattern is a checked pattern of parseTime.

@@ -37,7 +37,7 @@ func times() Group {
 		Doc:     "The time with its offset. The fraction has no trailing zeros",
 		Example: `toRFC3339(1769846400500, "Asia/Tokyo")`, Gives: `"2026-01-31T17:00:00.5+09:00"`,
 	}, {
-		Name: "formatTime", params: []param{timeParam("time"), compiled("pattern", checkFormat), zoneParam()}, Result: String, apply: formatTime,
+		Name: "formatTime", params: []param{timeParam("time"), compiled("pattern", compileTimeFormat), zoneParam()}, Result: String, apply: formatTime,
 		Doc: "The time in a pattern", Example: `formatTime(1769846400000, "%d %b %H:%M", "Europe/Berlin")`, Gives: `"31 Jan 09:00"`,
 	}, {
 		Name: "parseTime", params: []param{text("text"), compiled("pattern", compileTimePattern), zoneParam()}, Result: Int, apply: parseTime,
