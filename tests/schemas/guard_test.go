@@ -69,7 +69,7 @@ func BenchmarkGuardProjection(b *testing.B) {
 				encoded := r.start(fmt.Sprintf("sources: {in: {topic: in, format: json, fields: {%s}}}\nsinks: {out: {from: in, topic: encoded, format: %s, "+
 					"schema: {fields: {created: timestamp, tags: list(string)}}}}", purchaseFields, format), offline.Options{}).
 					run(keyed("k", purchase)).Output("encoded")[0].Value
-				guard.Check(b, 2, projection(r, "format: json, fields: {"+purchaseFields+"}", columns, []byte(purchase)),
+				guard.Check(b, 3, projection(r, "format: json, fields: {"+purchaseFields+"}", columns, []byte(purchase)),
 					projection(r, "format: "+format+", schema: {subject: encoded-value}", columns, encoded))
 			})
 		}
