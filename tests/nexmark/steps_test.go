@@ -2,12 +2,11 @@ package nexmark
 
 import (
 	"slices"
-	"syscall"
 	"testing"
-	"time"
 
 	"github.com/weirstream/weir/config"
 	"github.com/weirstream/weir/record"
+	"github.com/weirstream/weir/tests/guard"
 	"github.com/weirstream/weir/topology"
 )
 
@@ -22,7 +21,7 @@ func BenchmarkStatelessSteps(b *testing.B) {
 		b.Run(name, func(b *testing.B) {
 			steps := statelessSteps(b, name)
 			var batch record.Batch
-			start := cpuTime(b)
+			start := guard.Processor()
 			for b.Loop() {
 				for records := range slices.Chunk(bids, 512) {
 					batch.Reset()
@@ -34,7 +33,7 @@ func BenchmarkStatelessSteps(b *testing.B) {
 					}
 				}
 			}
-			b.ReportMetric(float64(cpuTime(b)-start)/float64(b.N*len(bids)), "cpu-ns/bid")
+			b.ReportMetric(float64(guard.Processor()-start)/float64(b.N*len(bids)), "cpu-ns/bid")
 		})
 	}
 }
@@ -59,12 +58,4 @@ func statelessSteps(b *testing.B, query string) (steps []topology.Operator) {
 		steps = append(steps, step)
 	}
 	return steps
-}
-
-func cpuTime(b *testing.B) time.Duration {
-	var usage syscall.Rusage
-	if err := syscall.Getrusage(syscall.RUSAGE_SELF, &usage); err != nil {
-		b.Fatal(err)
-	}
-	return time.Duration(usage.Utime.Nano() + usage.Stime.Nano())
 }
