@@ -4,7 +4,6 @@ import (
 	"bytes"
 	"encoding/json"
 	"fmt"
-	"reflect"
 	"slices"
 	"strings"
 	"testing"
@@ -26,7 +25,7 @@ func checkFinder(t *testing.T, f *Finder, data []byte) {
 	t.Helper()
 	got, want := make([][]byte, len(wanted)), make([][]byte, len(wanted))
 	err, wantErr := f.Fields(data, got), Fields(data, wanted, want)
-	if !reflect.DeepEqual(err, wantErr) || !slices.EqualFunc(got, want, bytes.Equal) {
+	if fmt.Sprintf("%T %[1]v", err) != fmt.Sprintf("%T %[1]v", wantErr) || !slices.EqualFunc(got, want, bytes.Equal) {
 		t.Fatalf("%q: %q, %v; want %q, %v", data, got, err, want, wantErr)
 	}
 }

@@ -52,6 +52,17 @@ func Status(w io.Writer, sc Screen, s admin.Status, before *admin.Status) error 
 		line("throttled", "%s", t.Text(s.Time))
 	}
 	line("restarts", "%s", countsText(s.Restarts))
+	problems(line, sc, s)
+	err := tables(&b, memberRows(s), sourceRows(s, before), clockRows(s), operatorRows(s), serviceRows(s),
+		outputRows(s, before), deliveryRows(s), stateRows(s), channelRows(s))
+	if err == nil {
+		_, err = io.WriteString(w, b.String())
+	}
+	return err
+}
+
+// problems writes a line for each failure and warning.
+func problems(line func(name, format string, args ...any), sc Screen, s admin.Status) {
 	for _, f := range s.Failures {
 		line("failure", "%s ago, attempt %d, %s: %s", age(s, f.Time), f.Attempt, f.Cause, f.Error)
 	}
@@ -79,12 +90,6 @@ func Status(w io.Writer, sc Screen, s admin.Status, before *admin.Status) error 
 			line("excluded", "%s: %s", m.Instance, m.LeftOut)
 		}
 	}
-	err := tables(&b, memberRows(s), sourceRows(s, before), clockRows(s), operatorRows(s), serviceRows(s),
-		outputRows(s, before), deliveryRows(s), stateRows(s), channelRows(s))
-	if err == nil {
-		_, err = io.WriteString(w, b.String())
-	}
-	return err
 }
 
 // tables writes each table that has rows, after an empty line.
