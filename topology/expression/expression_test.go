@@ -347,7 +347,8 @@ func TestTheMachineChecksInts(t *testing.T) {
 		}
 	}
 	for _, source := range []string{`int(a) + 9223372036854775807`, `-9223372036854775807 - int(a) - 1`, `int(a) * 9223372036854775807 * 2`,
-		`sum([9223372036854775807, int(a)])`, `sum([a, a], int(#) * 9223372036854775807)`} {
+		`sum([9223372036854775807, int(a)])`, `sum([a, a], int(#) * 9223372036854775807)`,
+		`9223372036854775807 + 1`, `a + 2 * (4611686018427387904 + 0)`, `-9223372036854775807 - 2`} {
 		if v, _, err := evaluate(t, shape, source, r); err == nil {
 			t.Errorf("%s = %v, want an error", source, v.Go())
 		}

@@ -1,12 +1,16 @@
 package expression
 
 import (
+	"errors"
 	"fmt"
 	"math/bits"
 	"reflect"
 
 	"github.com/expr-lang/expr/ast"
+	"github.com/expr-lang/expr/parser"
 	"github.com/expr-lang/expr/vm/runtime"
+
+	"github.com/weirstream/weir/topology/row"
 )
 
 // Ints in Go and in expr wrap around. A sum of money must not: what does not fit is a fault of the record.
@@ -54,6 +58,34 @@ func magnitude(n int64) uint64 {
 		return -uint64(n)
 	}
 	return uint64(n)
+}
+
+// constantsOverflow reports whether arithmetic on int literals overflows anywhere in source. The
+// optimizer of expr would fold it to a wrapped value.
+func constantsOverflow(source string) bool {
+	tree, err := parser.Parse(source)
+	return err == nil && ast.Find(tree.Node, func(n ast.Node) bool {
+		_, err := constantInt(n)
+		return errors.As(err, new(*overflowError))
+	}) != nil
+}
+
+var errNotConstant = errors.New("the expression is not made of int literals")
+
+func constantInt(node ast.Node) (row.Value, error) {
+	switch n := node.(type) {
+	case *ast.IntegerNode:
+		return row.OfInt(int64(n.Value)), nil
+	case *ast.UnaryNode:
+		return constantInt(&ast.BinaryNode{Operator: n.Operator, Left: &ast.IntegerNode{}, Right: n.Node})
+	case *ast.BinaryNode:
+		l, errLeft := constantInt(n.Left)
+		r, errRight := constantInt(n.Right)
+		if apply := arithmetic(n.Operator); errLeft == nil && errRight == nil && apply != nil {
+			return apply(l, r)
+		}
+	}
+	return row.Value{}, errNotConstant
 }
 
 // checkInts has the machine call checked and sum for what may overflow.

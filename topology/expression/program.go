@@ -101,7 +101,9 @@ func (s *Scope) generate(p *Program, d *decimalTypes, typed ast.Node, env expr.O
 		return err
 	}
 	c := compiler{scope: s, library: d.library, legacy: p.isLegacy}
-	p.native = c.compile(plain.Node())
+	if p.isLegacy || !constantsOverflow(p.source) {
+		p.native = c.compile(plain.Node())
+	}
 	p.names = s.bindings(typed, p.isLegacy)
 	p.literal, p.member = len(p.names) == 0, -1
 	switch {
