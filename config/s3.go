@@ -29,6 +29,9 @@ var (
 	bucketFolder = regexp.MustCompile(`^([A-Za-z0-9_=-][A-Za-z0-9._=-]*(/|$))*$`)
 )
 
+// hasCredentials refuses a URL without repeating it.
+const hasCredentials = "has a user name or a password; remove them from the URL, and set checkpoint.s3.access_key and secret_key" //nolint:gosec // a message
+
 // Bucket returns where the checkpoints are in an S3 server; ok is false where they are in a folder.
 func (c *Checkpoint) Bucket() (bucket, prefix string, ok bool) {
 	rest, ok := strings.CutPrefix(c.Store, "s3://")
@@ -41,6 +44,10 @@ func (c *Checkpoint) Dir() string { return strings.TrimPrefix(c.Store, "file://"
 
 // validateLocation checks Store, which is the value of key. It reports whether that names a bucket.
 func (c *Checkpoint) validateLocation(check checker, key string) bool {
+	if strings.Contains(c.Store, "@") && !strings.HasPrefix(c.Store, "file://") && !strings.HasPrefix(c.Store, "/") {
+		check(false, key, hasCredentials)
+		return false
+	}
 	bucket, prefix, ok := c.Bucket()
 	if !ok {
 		dir, ok := strings.CutPrefix(c.Store, "file://")
@@ -54,8 +61,12 @@ func (c *Checkpoint) validateLocation(check checker, key string) bool {
 }
 
 func (s *S3) validate(check checker) {
-	check(s.Endpoint == "" || isServer(s.Endpoint), "checkpoint.s3.endpoint", "%q is no address of a server, expected https://HOST or http://HOST:PORT",
-		s.Endpoint)
+	if strings.Contains(s.Endpoint, "@") {
+		check(false, "checkpoint.s3.endpoint", hasCredentials)
+	} else {
+		check(s.Endpoint == "" || isServer(s.Endpoint), "checkpoint.s3.endpoint", "%q is no address of a server, expected https://HOST or http://HOST:PORT",
+			s.Endpoint)
+	}
 	check(s.SecretKey != "" || s.AccessKey == "", "checkpoint.s3.secret_key", "is missing, expected the one of checkpoint.s3.access_key")
 	check(s.AccessKey != "" || s.SecretKey == "", "checkpoint.s3.access_key", "is missing, expected the one of checkpoint.s3.secret_key")
 	check(s.AccessKey == "" || s.CredentialsFile == "" && s.Profile == "", "checkpoint.s3.access_key", "is given beside credentials_file or profile, "+
