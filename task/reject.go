@@ -41,11 +41,13 @@ func (s *Subtask) applyPolicy(chain int, name string, rejection topology.Rejecti
 		dead := record.Batch{Records: []record.Record{s.opts.Plan.DeadLetter(name, r, cause)}}
 		return s.deliver(chain, rejection.To, &dead)
 	}
-	return recordError(s.opts.Plan, name, r, cause)
+	err := recordError(s.opts.Plan, name, r, cause)
+	err.Overridden = rejection.Overridden
+	return err
 }
 
 // recordError ends the job at a record, and names the input record that it came from.
-func recordError(plan *topology.Plan, name string, r *record.Record, cause error) error {
+func recordError(plan *topology.Plan, name string, r *record.Record, cause error) *RecordError {
 	if r.Source < 0 {
 		return &RecordError{Operator: name, Cause: cause}
 	}

@@ -79,6 +79,8 @@ type RecordError struct {
 	Partition     int32
 	Offset        int64
 	Cause         error
+	// Overridden is true if an operator sets on_error to fail, and the source does not.
+	Overridden bool
 }
 
 // Error names the record, what is wrong with it, and what may be done.
@@ -87,6 +89,9 @@ func (e *RecordError) Error() string {
 	if e.Source != "" {
 		where = fmt.Sprintf("the record at offset %d of %s-%d", e.Offset, e.Topic, e.Partition)
 		policy = fmt.Sprintf(" of source %s (sources.%s.on_error)", e.Source, e.Source)
+	}
+	if e.Overridden {
+		policy = " that this operator or an earlier one sets (operators.NAME.on_error)"
 	}
 	fix := fmt.Sprintf("the policy%s is to fail: fix the pipeline, or set on_error to dead_letter or drop", policy)
 	if errors.Is(e.Cause, errDeadLetterRefused) {

@@ -15,7 +15,7 @@ import (
 func (v *verbCompilation) checkCombiner() {
 	if c := v.node.compiled.Combiner; c != nil && c.Enabled && c.MayFail != "" && !v.graph.failsOnError(v.node) {
 		v.errorf(v.args.Get(combine.Option), "cannot be used here: %s, and on_error cannot drop or dead-letter one record of a partial result; "+
-			"set on_error: fail on this operator, or remove it", c.MayFail)
+			"set on_error: fail on this operator, or remove pre_aggregate", c.MayFail)
 	}
 }
 

@@ -69,7 +69,7 @@ func (p *planner) rejections(policies map[int32]ErrorPolicy, route func(topic st
 	for i := range list {
 		policy := policies[int32(i)+noSource] //nolint:gosec // some hundreds
 		if policy.Policy != DeadLetter {
-			list[i].Policy = policy.Policy
+			list[i] = Rejection{Policy: policy.Policy, Overridden: policy.Policy == Fail && p.sourceContinues(i+noSource)}
 			continue
 		}
 		if to[policy.Topic] == nil {
@@ -80,6 +80,11 @@ func (p *planner) rejections(policies map[int32]ErrorPolicy, route func(topic st
 		}
 	}
 	return list
+}
+
+// sourceContinues reports whether on_error of a source keeps the job running.
+func (p *planner) sourceContinues(source int) bool {
+	return source != noSource && p.nodes[source].OnError.Policy != Fail
 }
 
 // deadLetterRoutes adds the chain of dead letters and its edges when they are first needed.

@@ -103,6 +103,8 @@ type Rejection struct {
 	Policy Policy
 	// To is where the record goes, wrapped by Plan.DeadLetter, where the policy is DeadLetter.
 	To []Target
+	// Overridden is true if the policy is Fail although the record's source has another on_error.
+	Overridden bool
 }
 
 // Rejection returns what becomes of a record of the given source. For results that no single record caused (source -1) the strictest of what is

@@ -218,6 +218,16 @@ func TestPreAggregatedSumOverflowsLikeItsRecords(t *testing.T) {
 	}
 }
 
+func TestAFailureNamesTheKeyThatSetsThePolicy(t *testing.T) {
+	for source, want := range map[string]string{"": "(sources.a.on_error)", ", on_error: drop": "(operators.NAME.on_error)"} {
+		job := start(t, hotPipeline(source, "on_error: fail, aggregate: {s: sum(v)}"), 1, nil)
+		appendValues(t, job, `{"v":"text"}`)
+		if err := job.Commit(t.Context()); err == nil || !strings.Contains(err.Error(), want) {
+			t.Errorf("the error is %v, want %s", err, want)
+		}
+	}
+}
+
 func TestWhereThePlanHasACombiner(t *testing.T) {
 	const window, running = "window: {size: 1s}, aggregate: {n: count()}", "emit: on_checkpoint, aggregate: {n: count()}"
 	for _, c := range []struct {

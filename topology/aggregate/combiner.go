@@ -49,15 +49,15 @@ func compileCombiner(c *verb.Compiler, columns accumulate.Columns, layout *Layou
 func needsEveryRecord(c *verb.Compiler, columns accumulate.Columns, layout *Layout) string {
 	switch {
 	case !layout.Time:
-		return "the aggregate emits a row for every record; add emit: on_checkpoint or a window, or remove it"
+		return "the aggregate emits a row for every record; add emit: on_checkpoint or a window, or remove pre_aggregate"
 	case c.In.Timed:
-		return "the input has event time, so its records are sorted one by one; use a window, or remove it"
+		return "the input has event time, so its records are sorted one by one; use a window, or remove pre_aggregate"
 	case layout.Life != nil && layout.Life.By == EventTime:
-		return "ttl needs the timestamp of every record; add ttl_time: processing, or remove it"
+		return "ttl needs the timestamp of every record; add ttl_time: processing, or remove pre_aggregate"
 	}
 	for _, column := range columns {
 		if f := Function(column.Function); f == CountDistinct || f.isSummary() {
-			return f.String() + " needs every value in an aggregate without a window; move " + column.Name + " to another operator, or remove it"
+			return f.String() + " needs every value in an aggregate without a window; move " + column.Name + " to another operator, or remove pre_aggregate"
 		}
 	}
 	return ""

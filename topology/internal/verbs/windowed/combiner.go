@@ -16,11 +16,11 @@ import (
 func compileCombiner(c *verb.Compiler, columns accumulate.Columns, s *State) *verb.Combiner {
 	switch {
 	case s.Window.Sessions():
-		combine.Refuse(c, "sessions need the time of every record; use fixed windows, or remove it")
+		combine.Refuse(c, "sessions need the time of every record; use fixed windows, or remove pre_aggregate")
 	case s.Window.Provisional:
-		combine.Refuse(c, "emit: every_update gives a row for every record; use on_close, or remove it")
+		combine.Refuse(c, "emit: every_update gives a row for every record; use on_close, or remove pre_aggregate")
 	case slices.ContainsFunc(columns, func(c accumulate.Column) bool { return c.Function == accumulate.CountDistinct }):
-		combine.Refuse(c, "count_distinct needs every value; use approx_distinct, or remove it")
+		combine.Refuse(c, "count_distinct needs every value; use approx_distinct, or remove pre_aggregate")
 	default:
 		spec, _ := json.Marshal(s.Window.Spec) // nothing in it can fail to be written
 		return &verb.Combiner{
