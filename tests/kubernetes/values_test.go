@@ -139,6 +139,8 @@ func testRefusals(n *namespace) {
 		{pipeline, "mode=deployment", "needs a checkpoint store that all pods share"},
 		{pipeline, "mode=statefulset,replicas=2,store.url=s3://bucket", "at least 3 replicas"},
 		{pipeline, "store.url=s3://bucket,store.existingClaim=a", "conflicts"},
+		{pipeline, "store.url=s3://key:secret@bucket", "has a user name or a password"},
+		{strings.Replace(pipeline, "checkpoint:", "checkpoint:\n  guarantee: at_least_once", 1), cluster, "needs checkpoint.guarantee"},
 		{pipeline, "expect=3", "only to mode deployment"},
 		{pipeline, "args={--take-over}", "fence each other"},
 		{pipeline, "prometheusRule.enabled=true", "serviceMonitor.enabled=true"},
@@ -158,5 +160,8 @@ func testRefusals(n *namespace) {
 	} {
 		n.refused(c.want, n.helm, n.chart("template", c.pipeline, "--set", c.values)...)
 	}
-	n.run(n.helm, n.chart("template", withStore("file://${WEIR_DATA:/var/lib/weir}/checkpoints"))...)
+	args := n.chart("template", withStore("file://${WEIR_DATA:/var/lib/weir}/checkpoints"))
+	n.run(n.helm, args...)
+	args[1] = "1st"
+	n.refused("begin it with a letter", n.helm, args...)
 }

@@ -7,6 +7,9 @@
 {{- if gt (len (include "weir.name" .)) 52 }}
   {{- fail "the release name is too long for a StatefulSet: use at most 47 characters" }}
 {{- end }}
+{{- if not (regexMatch "^[a-z][a-z0-9-]*$" .Release.Name) }}
+  {{- fail "the release name is also the name of a Service: begin it with a letter, and use no dots" }}
+{{- end }}
 {{- if has "--take-over" (default list .Values.args) }}
   {{- fail "args has --take-over, with which restarted instances would fence each other forever: remove it" }}
 {{- end }}
@@ -28,7 +31,7 @@
   {{- end }}
 {{- end }}
 {{- with include "weir.setting" (list . "Error") }}
-  {{- fail "pipeline is not the text of a pipeline file: pass it with --set-file pipeline=FILE, and check it with weir validate" }}
+  {{- fail "pipeline is not a YAML mapping: pass the file with --set-file pipeline=FILE; weir validate FILE shows the line of a syntax error" }}
 {{- end }}
 {{- if not (fromYaml .Values.pipeline) }}
   {{- fail "pipeline is missing: pass it with --set-file pipeline=FILE" }}
@@ -36,6 +39,9 @@
 {{- end }}
 
 {{- define "weir.checkStore" -}}
+{{- if or (contains "@" .Values.store.url) (regexMatch "^s3://.*@" (include "weir.setting" (list . "checkpoint.store"))) }}
+  {{- fail "the URL of the store has a user name or a password: remove them, and pass the credentials with env or secretFiles" }}
+{{- end }}
 {{- if and .Values.store.url .Values.store.existingClaim }}
   {{- fail "store.url conflicts with store.existingClaim: set one of them" }}
 {{- end }}
@@ -53,6 +59,9 @@
 {{- define "weir.checkMode" -}}
 {{- if and .Values.expect (ne .Values.mode "deployment") }}
   {{- fail "expect applies only to mode deployment: remove it" }}
+{{- end }}
+{{- if and (eq .Values.mode "deployment") (eq (include "weir.setting" (list . "checkpoint.guarantee")) "at_least_once") }}
+  {{- fail "mode deployment needs checkpoint.guarantee: exactly_once: remove the key, or choose another mode" }}
 {{- end }}
 {{- if eq .Values.mode "single" }}
   {{- if gt (int .Values.replicas) 1 }}
