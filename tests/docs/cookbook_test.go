@@ -15,4 +15,5 @@ func TestCookbook(t *testing.T) {
 	sh := shell{dir: checkout(t), env: []string{"PATH=" + bin + ":" + os.Getenv("PATH")}}
 	sh.env = append(sh.env, oldConsumer(t)...)
 	sh.check(t, readPage(t, "docs/cookbook.md"))
+	sh.check(t, readPage(t, "examples/nexmark/README.md"))
 }
