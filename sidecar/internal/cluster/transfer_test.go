@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/weirstream/weir/admin"
+	"github.com/weirstream/weir/checkpoint"
 	"github.com/weirstream/weir/raftcoord"
 	"github.com/weirstream/weir/sidecar/internal/settings"
 	"github.com/weirstream/weir/sidecar/internal/status"
@@ -21,6 +22,7 @@ import (
 type testInstance struct {
 	t        *testing.T
 	settings settings.Settings
+	catalog  *checkpoint.Catalog
 	node     *Node
 	stop     func()
 }
@@ -32,10 +34,18 @@ func (v *peersView) Own() admin.Status    { return admin.Status{Peers: v.node.Pe
 func (v *peersView) Status() admin.Status { return v.Own() }
 
 func newTestInstances(t *testing.T) (all []*testInstance) {
+	store, err := checkpoint.NewDir(t.TempDir())
+	if err != nil {
+		t.Fatal(err)
+	}
+	catalog, err := checkpoint.NewCatalog(store, "j")
+	if err != nil {
+		t.Fatal(err)
+	}
 	peers := []string{ports.Free(t), ports.Free(t), ports.Free(t)}
 	for i, peer := range peers {
 		id := fmt.Sprint("weir-", i)
-		all = append(all, &testInstance{t: t, settings: settings.Settings{
+		all = append(all, &testInstance{t: t, catalog: catalog, settings: settings.Settings{
 			Job: "j", Instance: id, Logger: slog.New(slog.NewTextHandler(t.Output(), nil)).With("at", id),
 			Cluster: &settings.Clustering{
 				Listen: peer, Peers: peers, Expect: len(peers), Dir: t.TempDir(), Wait: time.Hour, MemberTimeout: time.Minute,
@@ -61,7 +71,9 @@ func (in *testInstance) start(topic string, coordinates func(context.Context, *t
 	}
 	s.Graph = graph
 	view := new(peersView)
-	node, err := Join(Options{Settings: &s, Status: status.NewTracker(s.Logger), View: view, Check: func(context.Context) error { return nil }})
+	node, err := Join(Options{
+		Settings: &s, Status: status.NewTracker(s.Logger), View: view, Catalog: in.catalog, Check: func(context.Context) error { return nil },
+	})
 	if err != nil {
 		in.t.Fatal(err)
 	}
