@@ -97,7 +97,9 @@ func (b *bed) judgeObjects(server *s3test.Server) {
 	folder := b.store().S3.Prefix + "/"
 	left := server.Objects(b.t)
 	for _, name := range left {
-		if name = strings.TrimPrefix(name, folder); name != ".weir" && !slices.Contains(named, name) {
+		name = strings.TrimPrefix(name, folder)
+		isMarker := strings.HasPrefix(name, b.Job+"/revisions/") // a cluster records its revision there
+		if name != ".weir" && !isMarker && !slices.Contains(named, name) {
 			b.t.Errorf("%s is left, and neither a checkpoint nor a savepoint needs it", name)
 		}
 	}
