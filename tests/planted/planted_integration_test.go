@@ -94,6 +94,7 @@ func find(t *testing.T, binary string, instances int, bug string) {
 
 // TestPlantedBugsOfStateAreFound by random operations on it, which take seconds for that.
 func TestPlantedBugsOfStateAreFound(t *testing.T) {
+	testrun.OnlyLong(t, "TestPlantedBugsAreFound")
 	binary := filepath.Join(t.TempDir(), "statestore")
 	if out, err := exec.Command("go", "test", "-c", "-tags", "planted", "-o", binary, "../../statestore").CombinedOutput(); err != nil {
 		t.Fatalf("building the tests of statestore: %v\n%s", err, out)
@@ -110,6 +111,7 @@ func TestPlantedBugsOfStateAreFound(t *testing.T) {
 
 // TestPlantedBugsOfEventTimeAreFound by the tests with random input, with the seeds that CI uses.
 func TestPlantedBugsOfEventTimeAreFound(t *testing.T) {
+	testrun.OnlyLong(t, "TestPlantedBugsAreFound")
 	binary := filepath.Join(t.TempDir(), "oracle")
 	if out, err := exec.Command("go", "test", "-c", "-tags", "planted", "-o", binary, "../oracle").CombinedOutput(); err != nil {
 		t.Fatalf("building the oracle tests: %v\n%s", err, out)
