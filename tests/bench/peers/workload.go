@@ -71,7 +71,7 @@ func workloads() []workload {
 		{work: counting, id: "2-10m", title: "count by key, 10M keys", records: 10_000_000, keys: 10_000_000, intervals: second, once: true,
 			systems: []system{weir, flinkMemory.within(5120), flinkMemory.within(1792), flinkRocks, streamsRocks}},
 		{work: counting, id: "2-full", title: "count by key, all of 10M keys in the state", records: 50_000_000, keys: 10_000_000, full: true, once: true,
-			intervals: second, systems: []system{weir, weir.caching(512), flinkMemory.within(5120), flinkMemory.within(2560)}},
+			intervals: second, systems: []system{weir.caching(256), weir.caching(512), flinkMemory.within(5120), flinkMemory.within(2560)}},
 		{work: counting, id: "2-100m", title: "count by key, 100M keys", records: 15_000_000, keys: 100_000_000, intervals: second, once: true,
 			systems: []system{weir, flinkRocks, streamsRocks}},
 		{work: counting, id: "2-rare", title: "count by key, a commit in ten seconds", records: 120_000_000, keys: 1_000_000, once: true,
