@@ -76,7 +76,7 @@ type source struct {
 	watermark record.Watermark
 	// raised counts the records that idleness has delayed.
 	raised int64
-	behind Histogram
+	report report
 }
 
 // timed reports whether the source has event time.

@@ -53,30 +53,6 @@ func (p *partition) observe(t int64) {
 	}
 }
 
-// stamp gives r its due time and advances the clock.
-func (p *partition) stamp(r *record.Record, hasTime bool) {
-	s := p.source
-	if !hasTime && p.clock.Greatest != record.NoTime {
-		r.Timestamp = p.clock.Greatest
-	}
-	switch {
-	case s.time.Preload && r.Offset < p.clock.InitialEnd:
-		r.Stamp = s.initial
-	case s.table && !hasTime && p.clock.Greatest == record.NoTime:
-		// The Kafka timestamp may be later than the event times that follow, whose rows must stay.
-		r.Stamp = &record.Stamp{Due: max(p.clock.Watermark, record.Beginning+1)}
-	case r.Timestamp < p.clock.Watermark:
-		r.Stamp = &record.Stamp{Due: p.clock.Watermark}
-		if p.clock.Greatest == record.NoTime || p.clock.Watermark > p.clock.Greatest-s.disorder {
-			s.raised++
-		}
-	}
-	if hasTime {
-		p.observe(r.Timestamp)
-		s.behind.add(p.clock.Greatest - r.Timestamp)
-	}
-}
-
 // checkIdle raises the watermark of an idle partition. greatest is the job's greatest event time.
 // The time of the fetch serves as the wall clock, because a record may have been written since.
 func (p *partition) checkIdle(greatest int64) {

@@ -59,7 +59,7 @@ func (c *Clock) publish(now time.Time) {
 		if !s.timed() && !s.table {
 			continue
 		}
-		status := SourceStatus{Source: i, Raised: s.raised, Behind: s.behind}
+		status := SourceStatus{Source: i, Raised: s.raised, Behind: s.report.behind}
 		for _, p := range c.partitions {
 			if p.source == s {
 				status.Partitions = append(status.Partitions, PartitionStatus{
