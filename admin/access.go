@@ -27,7 +27,7 @@ func (s *Server) authorize(r *http.Request, action string) *ChangeError {
 	case !strings.EqualFold(scheme, "Bearer"):
 		return NewChangeError(Unauthorized, "%s requires the instance's http.token: use --token-file or WEIR__HTTP__TOKEN, "+
 			"or send the header Authorization: Bearer TOKEN", action)
-	case !equalTokens(strings.TrimSpace(token), s.opts.Token):
+	case !equalTokens(strings.TrimSpace(token), s.opts.TokenFile.Or(s.opts.Token)):
 		return NewChangeError(Unauthorized, "%s was refused: the token does not match the instance's http.token", action)
 	}
 	return nil

@@ -8,10 +8,14 @@ import (
 	"net/http"
 	"net/http/httptest"
 	"net/netip"
+	"os"
+	"path/filepath"
 	"strings"
 	"sync/atomic"
 	"testing"
 	"time"
+
+	"github.com/weirstream/weir/internal/secret"
 )
 
 const testToken = "0123456789abcdef0123"
@@ -81,6 +85,23 @@ func TestAccess(t *testing.T) {
 				t.Errorf("stopped = %v", stopped)
 			}
 		})
+	}
+}
+
+func TestARotatedTokenReplacesTheOldOne(t *testing.T) {
+	const next = "next-" + testToken
+	path := filepath.Join(t.TempDir(), "token")
+	s := &Server{opts: Options{Token: testToken, TokenFile: secret.NewText("http.token_file", path, testToken, nil)}}
+	for _, step := range [][2]string{{testToken, testToken}, {next, next}, {"", next}} {
+		if err := os.WriteFile(path, []byte(step[0]), 0o600); err != nil {
+			t.Fatal(err)
+		}
+		for _, token := range []string{testToken, next, ""} {
+			r := &http.Request{Header: http.Header{"Authorization": {"Bearer " + token}}}
+			if allowed := s.authorize(r, "reading") == nil; allowed != (token == step[1]) {
+				t.Errorf("the file holds %q, and %q is allowed: %t", step[0], token, allowed)
+			}
+		}
 	}
 }
 

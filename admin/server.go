@@ -13,6 +13,8 @@ import (
 	"time"
 
 	"golang.org/x/net/netutil"
+
+	"github.com/weirstream/weir/internal/secret"
 )
 
 // DefaultListen is the address of the server where none is given: loopback only.
@@ -57,6 +59,8 @@ type Options struct {
 	// Token, unless it is empty, must be sent as a bearer token to read keyed state, take profiles
 	// or change anything. Without it only local clients may use those routes.
 	Token string
+	// TokenFile, unless it is nil, overrides Token at each request.
+	TokenFile *secret.Text
 	// TLS, unless it is nil, makes the server serve HTTPS only.
 	TLS *tls.Config
 	// Logger may be nil.

@@ -11,12 +11,16 @@ import (
 
 	"github.com/minio/minio-go/v7"
 	"github.com/minio/minio-go/v7/pkg/credentials"
+
+	"github.com/weirstream/weir/internal/secret"
 )
 
 // S3Credentials say who this process is. The first that is given counts: a key, a file; else the environment, the user's own
 // credential file, and what the machine, container or pod has been given.
 type S3Credentials struct {
 	AccessKey, SecretKey string
+	// AccessKeyFile and SecretKeyFile, where not nil, override the two keys at each request.
+	AccessKeyFile, SecretKeyFile *secret.Text
 	// File is one as the tools of Amazon write it, Profile the section of it.
 	File, Profile string
 }

@@ -24,9 +24,11 @@ const metadataTimeout = 2 * time.Second
 func (c S3Credentials) provider() credentials.Provider {
 	switch {
 	case c.AccessKey != "":
-		return &credentials.Static{Value: credentials.Value{AccessKeyID: c.AccessKey, SecretAccessKey: c.SecretKey, SignerType: credentials.SignatureV4}}
-	case c.File != "" || c.Profile != "":
-		return &credentialFile{FileAWSCredentials: credentials.FileAWSCredentials{Filename: c.File, Profile: c.Profile}}
+		return &keyPair{source: c}
+	case c.File != "":
+		return newRotatedFile(c.File, c.Profile)
+	case c.Profile != "":
+		return &credentialFile{credentials.FileAWSCredentials{Profile: c.Profile}}
 	}
 	return &providerChain{providers: []namedProvider{
 		{&credentials.EnvAWS{}, "environment", "AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY are not both set"},
@@ -97,16 +99,11 @@ func oneLine(text string) string {
 	return fmt.Sprintf("%.*s", maxReason, strings.Join(strings.Fields(text), " "))
 }
 
-// credentialFile reads a profile from an AWS credentials file. If Filename is set, it reads the
-// file again after each change, because keys are rotated while a job runs.
-type credentialFile struct {
-	credentials.FileAWSCredentials
-	changed time.Time
-}
+// credentialFile reads a profile from an AWS credentials file.
+type credentialFile struct{ credentials.FileAWSCredentials }
 
 // RetrieveWithCredContext implements credentials.Provider.
 func (f *credentialFile) RetrieveWithCredContext(c *credentials.CredContext) (credentials.Value, error) {
-	f.changed = changedAt(f.Filename)
 	v, err := f.FileAWSCredentials.RetrieveWithCredContext(c)
 	if err == nil {
 		return v, nil
@@ -131,20 +128,6 @@ func (f *credentialFile) files() []string {
 		cmp.Or(os.Getenv("AWS_CONFIG_FILE"), filepath.Join(home, ".aws", "config")),
 		cmp.Or(os.Getenv("AWS_SHARED_CREDENTIALS_FILE"), filepath.Join(home, ".aws", "credentials")),
 	}
-}
-
-// IsExpired implements credentials.Provider. It is called before each request.
-func (f *credentialFile) IsExpired() bool {
-	return f.FileAWSCredentials.IsExpired() || f.Filename != "" && !f.changed.Equal(changedAt(f.Filename))
-}
-
-// changedAt returns the zero time if the file does not exist. Reading the file reports that.
-func changedAt(file string) time.Time {
-	info, err := os.Stat(file)
-	if err != nil {
-		return time.Time{}
-	}
-	return info.ModTime()
 }
 
 // signer refuses to send an unsigned request, which would fail with a misleading AccessDenied.

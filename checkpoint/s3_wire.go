@@ -2,23 +2,20 @@ package checkpoint
 
 import (
 	"context"
-	"crypto/tls"
-	"crypto/x509"
 	"errors"
-	"fmt"
 	"io"
 	"net"
 	"net/http"
-	"os"
 	"sync"
 	"time"
 
+	"github.com/weirstream/weir/internal/secret"
 	"github.com/weirstream/weir/internal/sleep"
 )
 
 // wire carries requests to a server. It ends one that has gone silent, however much it has to carry, and holds uploads to their rate.
 type wire struct {
-	next    *http.Transport
+	next    *secret.Transport
 	silence time.Duration
 	rate    *pace
 }
@@ -30,24 +27,15 @@ var errSilent = errors.New("nothing was heard of the server for checkpoint.s3.re
 const connections = 16
 
 func newWire(o S3Options) (*wire, error) {
-	w := &wire{silence: o.Silence, rate: &pace{perSecond: o.UploadRate}, next: &http.Transport{
+	files := secret.NewClientTLS("checkpoint.s3", o.CA, "", "")
+	if _, err := files.Config(""); err != nil {
+		return nil, err
+	}
+	return &wire{silence: o.Silence, rate: &pace{perSecond: o.UploadRate}, next: files.Transport(&http.Transport{
 		Proxy: http.ProxyFromEnvironment, DialContext: (&net.Dialer{Timeout: o.Silence}).DialContext, TLSHandshakeTimeout: o.Silence,
 		MaxIdleConnsPerHost: connections, IdleConnTimeout: time.Minute,
 		DisableCompression: true, // sizes and digests are those of what is stored
-	}}
-	if o.CA == "" {
-		return w, nil
-	}
-	text, err := os.ReadFile(o.CA)
-	if err != nil {
-		return nil, fmt.Errorf("read the certificate authority (checkpoint.s3.ca): %w", err)
-	}
-	roots := x509.NewCertPool()
-	if !roots.AppendCertsFromPEM(text) {
-		return nil, fmt.Errorf("certificate authority %s (checkpoint.s3.ca) holds no certificate in PEM", o.CA)
-	}
-	w.next.TLSClientConfig = &tls.Config{RootCAs: roots, MinVersion: tls.VersionTLS12}
-	return w, nil
+	})}, nil
 }
 
 // RoundTrip implements http.RoundTripper.

@@ -18,7 +18,8 @@ import (
 //
 // The tags: key is the name within the section; default, min and max are written as in a file; enum lists the allowed
 // words; secret values are never shown and can be read from the file that KEY_file names; flag is the name of the
-// command line flag; doc ends up in the reference.
+// command line flag; doc ends up in the reference. Beside a secret field NAME is a field NAMEFile
+// of type *secret.Text, which follows that file.
 type Config struct {
 	Job         string `key:"job" flag:"job" doc:"Name of the job, used for the consumer group, the transactional IDs and the ledger topic. Letters, digits, dot, dash and underscore. A different name is a different job: it starts with empty state, reads its input from each source's start position, and writes all results again."`
 	Instance    string `key:"instance" flag:"instance" doc:"Name of this process in logs and status; the default is the host name."`

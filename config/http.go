@@ -11,6 +11,8 @@ import (
 	"os"
 	"strconv"
 	"strings"
+
+	"github.com/weirstream/weir/internal/secret"
 )
 
 // HTTP configures the server for probes, metrics and the API, and the commands that call it.
@@ -18,6 +20,9 @@ type HTTP struct {
 	Listen string  `key:"listen" default:"127.0.0.1:8470" flag:"http-listen" doc:"Address of probes, metrics and the API, host:port; off disables the server."`
 	Token  string  `key:"token" secret:"true" doc:"Bearer token that every client must send to read keyed state or dead letters, take profiles, stop the job or remove an instance; 16 to 1024 ASCII characters without spaces. Without it these routes accept only requests from 127.0.0.1 or ::1 to a loopback address. Probes, metrics and status never need it."`
 	TLS    HTTPTLS `key:"tls"`
+
+	// TokenFile follows token_file, and is nil without it.
+	TokenFile *secret.Text
 }
 
 // HTTPTLS secures the HTTP server. The server uses Cert and Key; clients use all but Key.

@@ -4,6 +4,8 @@ import (
 	"regexp"
 	"strings"
 	"time"
+
+	"github.com/weirstream/weir/internal/secret"
 )
 
 // Kafka is the connection to the cluster, and what is read and written at once.
@@ -55,6 +57,9 @@ type SASL struct {
 	Scopes     []string `key:"scopes" doc:"Scopes that OAUTHBEARER requests."`
 	Extensions []string `key:"extensions" doc:"SASL extensions of OAUTHBEARER, each NAME=VALUE. Confluent Cloud needs logicalCluster=lkc-… and identityPoolId=pool-…."`
 	AWS        AWS      `key:"aws"`
+
+	// PasswordFile follows password_file, and is nil without it.
+	PasswordFile *secret.Text
 }
 
 // AWS is the identity that AWS_MSK_IAM authenticates with.
@@ -65,7 +70,10 @@ type AWS struct {
 	ExternalID   string `key:"external_id" doc:"External ID, if the role's trust policy requires one."`
 	AccessKey    string `key:"access_key" secret:"true" doc:"Access key ID, in place of a profile or the default chain."`
 	SecretKey    string `key:"secret_key" secret:"true" doc:"Secret access key that belongs to access_key."`
-	SessionToken string `key:"session_token" secret:"true" doc:"Session token, if the keys are temporary. It is read once, at the start."`
+	SessionToken string `key:"session_token" secret:"true" doc:"Session token, if the keys are temporary."`
+
+	// These follow the keys that end in _file, and are nil without them.
+	AccessKeyFile, SecretKeyFile, SessionTokenFile *secret.Text
 }
 
 // ExtensionMap returns the SASL extensions by name, or nil if there are none.

@@ -12,6 +12,7 @@ import (
 	"go.yaml.in/yaml/v3"
 
 	"github.com/weirstream/weir/internal/nearest"
+	"github.com/weirstream/weir/internal/secret"
 	"github.com/weirstream/weir/internal/textfile"
 	"github.com/weirstream/weir/topology"
 )
@@ -353,7 +354,8 @@ func (l *layers) secret(k *Key, c *Config) {
 		l.faulty[k.Path] = true
 		return
 	}
-	k.field(c).SetString(strings.TrimRight(string(text), "\r\n"))
+	k.field(c).SetString(secret.Trim(text))
+	k.follow(c, twin)
 	c.origins[k.Path] = origin
 }
 

@@ -124,7 +124,7 @@ func words(list []string) string { return "`" + strings.Join(list, "`, `") + "`"
 func (k *Key) describe() string {
 	text := escape(k.Meaning)
 	if k.Secret {
-		text += fmt.Sprintf(" Secret: never shown; `%s` names a file to read it from.", k.FileTwin())
+		text += fmt.Sprintf(" Secret: never shown; `%s` names a file that is read again when it changes.", k.FileTwin())
 	}
 	if k.Flag != "" {
 		text += fmt.Sprintf(" Flag `--%s`.", k.Flag)

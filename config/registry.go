@@ -1,13 +1,12 @@
 package config
 
 import (
-	"crypto/tls"
-	"fmt"
 	"slices"
 	"strings"
 	"time"
 
 	"github.com/weirstream/weir/internal/schema/registry"
+	"github.com/weirstream/weir/internal/secret"
 )
 
 // SchemaRegistry is the connection to a registry with Confluent's REST API.
@@ -15,9 +14,12 @@ type SchemaRegistry struct {
 	URL      []string          `key:"url" doc:"Base URL of the schema registry, or those of several of its servers. Apicurio's ends with /apis/ccompat/v7, or v6 in older releases."`
 	Username string            `key:"username" doc:"User name or API key for basic authentication."`
 	Password string            `key:"password" secret:"true" doc:"Password or API secret for basic authentication."`
-	Token    string            `key:"token" secret:"true" doc:"Bearer token, in place of username and password. It is read once, at the start."`
+	Token    string            `key:"token" secret:"true" doc:"Bearer token, in place of username and password."`
 	Timeout  time.Duration     `key:"timeout" default:"10s" min:"100ms" max:"10m" doc:"Timeout of one request. A running job repeats a failed request until the registry answers."`
 	TLS      SchemaRegistryTLS `key:"tls"`
+
+	// These follow the keys that end in _file, and are nil without them.
+	PasswordFile, TokenFile *secret.Text
 }
 
 // SchemaRegistryTLS configures the connections to an https URL of the registry.
@@ -33,28 +35,15 @@ func (s *SchemaRegistry) Client() (*registry.Client, error) {
 	if len(s.URL) == 0 {
 		return nil, nil
 	}
-	secure, err := s.TLS.config()
+	files := secret.NewClientTLS("schema_registry.tls", s.TLS.CA, s.TLS.Cert, s.TLS.Key)
+	secure, err := files.Config(s.TLS.ServerName)
 	if err != nil {
-		return nil, fmt.Errorf("schema_registry.tls: %w", err)
+		return nil, err
 	}
 	return registry.New(registry.Options{
 		URLs: s.URL, Username: s.Username, Password: s.Password, Token: s.Token, TLS: secure, Timeout: s.Timeout,
+		PasswordFile: s.PasswordFile, TokenFile: s.TokenFile, TLSFiles: files,
 	})
-}
-
-func (t SchemaRegistryTLS) config() (*tls.Config, error) {
-	c := &tls.Config{MinVersion: tls.VersionTLS12, ServerName: t.ServerName}
-	var err error
-	if t.CA != "" {
-		if c.RootCAs, err = trustedRoots(t.CA); err != nil {
-			return nil, err
-		}
-	}
-	if t.Cert != "" {
-		c.Certificates = make([]tls.Certificate, 1)
-		c.Certificates[0], err = tls.LoadX509KeyPair(t.Cert, t.Key)
-	}
-	return c, err
 }
 
 func (s *SchemaRegistry) validate(check checker) {
@@ -67,8 +56,8 @@ func (s *SchemaRegistry) validate(check checker) {
 	check(s.Username != "" || s.Password == "", at+"username", "is missing, expected the user of "+at+"password")
 	check(s.Password != "" || s.Username == "", at+"password", "is missing, "+at+"username needs it, or password_file")
 	check(s.Token == "" || s.Username == "", at+"token", "conflicts with "+at+"username, expected one of them")
-	check(!strings.ContainsFunc(s.Token, func(r rune) bool { return r <= ' ' || r > '~' }), at+"token",
-		"must be one line of printable ASCII characters, without spaces or the word Bearer")
+	badToken := checkBearerToken(s.Token)
+	check(badToken == nil, at+"token", "%v", badToken)
 	check(s.TLS.Cert != "" || s.TLS.Key == "", at+"tls.cert", "is missing, expected the certificate of "+at+"tls.key")
 	check(s.TLS.Key != "" || s.TLS.Cert == "", at+"tls.key", "is missing, expected the key of "+at+"tls.cert")
 	TLS{CA: s.TLS.CA, Cert: s.TLS.Cert, Key: s.TLS.Key}.validateFiles(at+"tls", check)

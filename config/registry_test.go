@@ -50,7 +50,7 @@ func TestSchemaRegistryClient(t *testing.T) {
 	defer server.Close()
 	ca, password := filepath.Join(t.TempDir(), "ca"), filepath.Join(t.TempDir(), "password")
 	for file, content := range map[string][]byte{
-		ca: pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: server.Certificate().Raw}), password: []byte("hunter2\n"),
+		ca: pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: server.Certificate().Raw}), password: []byte("before\n"),
 	} {
 		if err := os.WriteFile(file, content, 0o600); err != nil {
 			t.Fatal(err)
@@ -65,6 +65,9 @@ func TestSchemaRegistryClient(t *testing.T) {
 		t.Fatal(err)
 	}
 	defer client.Close()
+	if err := os.WriteFile(password, []byte("hunter2\n"), 0o600); err != nil {
+		t.Fatal(err)
+	}
 	if _, err := client.ByID(t.Context(), registry.ID{Number: 1}); err != nil {
 		t.Error(err)
 	}

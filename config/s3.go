@@ -5,6 +5,8 @@ import (
 	"regexp"
 	"strings"
 	"time"
+
+	"github.com/weirstream/weir/internal/secret"
 )
 
 // S3 describes the server of a checkpoint store in a bucket. It means nothing where checkpoint.store is a folder.
@@ -21,6 +23,9 @@ type S3 struct {
 	CA              string        `key:"ca" doc:"PEM file with the certificate authorities that sign the server's certificate; the system's if empty."`
 	RequestTimeout  time.Duration `key:"request_timeout" default:"10s" min:"100ms" max:"10m" doc:"Time without data in either direction after which a request is retried."`
 	UploadRate      Size          `key:"upload_rate" default:"0" min:"0" doc:"Maximum bytes per second that this instance uploads; 0 means no limit. The rate must cover the state that changes in a checkpoint interval."`
+
+	// These follow the keys that end in _file, and are nil without them.
+	AccessKeyFile, SecretKeyFile *secret.Text
 }
 
 // What Amazon allows in the name of a bucket, and what needs no escaping in the path to a store.

@@ -3,6 +3,7 @@ package config
 import (
 	"errors"
 
+	"github.com/weirstream/weir/internal/secret"
 	"github.com/weirstream/weir/internal/tracing"
 )
 
@@ -12,6 +13,9 @@ type Tracing struct {
 	Endpoint string  `key:"endpoint" doc:"URL of a collector for OTLP over HTTP, such as http://collector:4318. A URL without a path gets /v1/traces. The default is OTEL_EXPORTER_OTLP_ENDPOINT."`
 	Sample   float64 `key:"sample" default:"0.01" doc:"Fraction of the calls that are traced. If a call's records have a traceparent header, its sampled flag decides instead. Every checkpoint is traced."`
 	Headers  string  `key:"headers" secret:"true" doc:"Headers for the collector as NAME=VALUE, separated by commas or line breaks. Values are percent-decoded."`
+
+	// HeadersFile follows headers_file, and is nil without it.
+	HeadersFile *secret.Text
 }
 
 // TracingOptions returns the options of the tracer for a process with the given instance name and
@@ -29,6 +33,7 @@ func (c *Config) TracingOptions(instance, version string) (*tracing.Options, err
 	if t.Endpoint != "" {
 		o.URL, badURL = tracing.TracesURL(t.Endpoint)
 	}
+	o.HeaderFile = t.HeadersFile
 	o.Header, badHeaders = tracing.ParseHeaders(t.Headers)
 	return o, errors.Join(badURL, badHeaders, o.ReadEnvironment())
 }

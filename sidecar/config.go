@@ -95,11 +95,11 @@ func Connection(c *config.Config) kafka.Options {
 		Brokers: c.Kafka.Brokers, ClientID: c.Kafka.ClientID, Rack: c.Kafka.ClientRack,
 		TLS: kafka.TLS{
 			Enable: c.Kafka.TLS.Secure(), CA: c.Kafka.TLS.CA, Cert: c.Kafka.TLS.Cert, Key: c.Kafka.TLS.Key, ServerName: c.Kafka.TLS.ServerName,
-		},
+		}.Watched(),
 		SASL: kafka.SASL{
 			Mechanism: c.Kafka.SASL.Mechanism, Username: c.Kafka.SASL.Username, Password: c.Kafka.SASL.Password,
 			TokenURL: c.Kafka.SASL.TokenURL, Scopes: c.Kafka.SASL.Scopes, Extensions: c.Kafka.SASL.ExtensionMap(),
-			AWS: kafka.AWS(c.Kafka.SASL.AWS),
+			PasswordFile: c.Kafka.SASL.PasswordFile, AWS: kafka.AWS(c.Kafka.SASL.AWS),
 		},
 		DialTimeout: c.Kafka.DialTimeout, ControlTimeout: c.Kafka.ControlTimeout, RequestTimeout: c.Kafka.RequestTimeout,
 	}
@@ -114,7 +114,10 @@ func StoreLocation(c *config.Checkpoint) checkpoint.Location {
 	s := c.S3
 	return checkpoint.Location{S3: &checkpoint.S3Options{
 		Bucket: bucket, Prefix: prefix, Endpoint: s.Endpoint, Region: s.Region, Addressing: checkpoint.Addressing(s.Addressing),
-		Credentials: checkpoint.S3Credentials{AccessKey: s.AccessKey, SecretKey: s.SecretKey, File: s.CredentialsFile, Profile: s.Profile},
-		Encryption:  checkpoint.Encryption(s.Encryption), KMSKey: s.KMSKey, CA: s.CA, Silence: s.RequestTimeout, UploadRate: int64(s.UploadRate),
+		Credentials: checkpoint.S3Credentials{
+			AccessKey: s.AccessKey, SecretKey: s.SecretKey, AccessKeyFile: s.AccessKeyFile, SecretKeyFile: s.SecretKeyFile,
+			File: s.CredentialsFile, Profile: s.Profile,
+		},
+		Encryption: checkpoint.Encryption(s.Encryption), KMSKey: s.KMSKey, CA: s.CA, Silence: s.RequestTimeout, UploadRate: int64(s.UploadRate),
 	}}
 }

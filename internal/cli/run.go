@@ -171,7 +171,7 @@ func served(c *config.Config, job *sidecar.Job) admin.Options {
 
 // listen completes o from the configuration, and binds the HTTP server.
 func listen(ctx context.Context, c *config.Config, o admin.Options, logger *slog.Logger) (server *admin.Server, err error) {
-	o.Listen, o.Token, o.Logger = c.HTTP.Listen, c.HTTP.Token, logger
+	o.Listen, o.Token, o.TokenFile, o.Logger = c.HTTP.Listen, c.HTTP.Token, c.HTTP.TokenFile, logger
 	o.ReadyWithin = max(admin.DefaultReadyWithin, readyIntervals*c.Checkpoint.Interval)
 	if c.HTTP.TLS.Cert != "" {
 		if o.TLS, err = certs.ServerConfig(c.HTTP.TLS.Cert, c.HTTP.TLS.Key, logger); err != nil {

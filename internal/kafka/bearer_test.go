@@ -167,7 +167,7 @@ func TestMSKTokensAreSignedByTheChosenIdentity(t *testing.T) {
 		if key, session := verifyMSKToken(t, pairs["auth"]); key+"/"+session != want {
 			t.Errorf("signed by %s/%s, want %s", key, session, want)
 		}
-		if shown := fmt.Sprintf("%v %+[1]v %#[1]v", kafka.Options{SASL: sasl}); strings.Contains(shown, "secret") {
+		if shown := fmt.Sprintf("%v %+[1]v %#[1]v", kafka.Options{SASL: sasl}); strings.Contains(shown, "secret-of") {
 			t.Errorf("the options show a secret: %s", shown)
 		}
 	}

@@ -45,6 +45,7 @@ type connections struct {
 	// answer is how long a broker may take for its first answer.
 	answer  time.Duration
 	tls     TLS
+	sasl    SASL
 	configs [Ledger + 1]*sarama.Config
 	mu      struct {
 		sync.Mutex
@@ -67,6 +68,7 @@ func (cs *connections) init(o Options) error {
 		cs.configs[p] = o.sarama(Purpose(p), sasl)
 	}
 	cs.dial, cs.answer, cs.tls = or(o.DialTimeout, defaultDialTimeout), or(o.ControlTimeout, defaultControlTimeout), o.TLS
+	cs.sasl = o.SASL
 	cs.mu.open = map[connKey]*Conn{}
 	return nil
 }
@@ -99,6 +101,7 @@ func (c *Cluster) Conn(p Purpose, addr string) (*Conn, error) {
 	}
 	cfg := *cs.configs[p]
 	state := &session{addr: addr, throttles: &cs.throttles}
+	state.beforeLogin = func() { cfg.Net.SASL.Password = cs.sasl.password() }
 	conn := &Conn{Broker: sarama.NewBroker(addr), key: key, sock: newSocket(cs.dial, cs.answer, cs.tls, state), config: &cfg, session: state}
 	cfg.Net.Proxy.Enable, cfg.Net.Proxy.Dialer = true, conn.sock
 	if err := conn.Open(&cfg); err != nil {

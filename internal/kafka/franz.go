@@ -44,17 +44,22 @@ func (o Options) dial(ctx context.Context, network, addr string) (net.Conn, erro
 }
 
 func (s SASL) franz() sasl.Mechanism {
+	scramAuth := func(context.Context) (scram.Auth, error) {
+		return scram.Auth{User: s.Username, Pass: s.password()}, nil
+	}
 	switch s.Mechanism {
 	case sarama.SASLTypeSCRAMSHA256:
-		return scram.Auth{User: s.Username, Pass: s.Password}.AsSha256Mechanism()
+		return scram.Sha256(scramAuth)
 	case sarama.SASLTypeSCRAMSHA512:
-		return scram.Auth{User: s.Username, Pass: s.Password}.AsSha512Mechanism()
+		return scram.Sha512(scramAuth)
 	case sarama.SASLTypeOAuth:
 		return s.tokens().franz()
 	case MechanismMSK:
 		return s.AWS.tokens().franz()
 	}
-	return plain.Auth{User: s.Username, Pass: s.Password}.AsMechanism()
+	return plain.Plain(func(context.Context) (plain.Auth, error) {
+		return plain.Auth{User: s.Username, Pass: s.password()}, nil
+	})
 }
 
 func (t *tokens) franz() sasl.Mechanism {

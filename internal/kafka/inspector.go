@@ -13,11 +13,12 @@ import (
 
 // inspector is the connection that sarama writes requests to and reads responses from. sarama
 // lowers each request to a version that the broker supports, but exposes nothing of what it learns.
-// The inspector fills the session from the frames that pass, and corrects three things:
+// The inspector fills the session from the frames that pass, and corrects four things:
 //
 //   - It refuses a request that sarama has lowered below the oldest safe version.
 //   - It takes over the wait for a throttle, which in sarama nothing can interrupt.
 //   - It shortens the SASL session lifetime, of which sarama would use up to 95%.
+//   - It renews the password before each login, which sarama takes from a fixed configuration.
 //
 // sarama writes each request with one call, and Weir makes only synchronous calls to sarama. So a
 // response always belongs to the last request written.
@@ -60,6 +61,9 @@ func (in *inspector) Write(frame []byte) (int, error) {
 		if err := in.SetWriteDeadline(time.Now().Add(in.timeout)); err != nil {
 			return 0, err
 		}
+	}
+	if h.api == APISaslHandshake {
+		in.session.beforeLogin()
 	}
 	in.last.Store(h)
 	return in.Conn.Write(frame)

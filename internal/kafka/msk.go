@@ -17,6 +17,8 @@ import (
 	"github.com/aws/aws-sdk-go-v2/service/sts"
 	"github.com/aws/smithy-go/logging"
 	"golang.org/x/oauth2"
+
+	"github.com/weirstream/weir/internal/secret"
 )
 
 // MechanismMSK is IAM access control of Amazon MSK. On the wire it is OAUTHBEARER, and the token
@@ -35,6 +37,8 @@ type AWS struct {
 	// RoleARN, if not empty, is assumed with the other credentials.
 	RoleARN, ExternalID                string
 	AccessKey, SecretKey, SessionToken string
+	// The files, where not nil, override the three keys for each token.
+	AccessKeyFile, SecretKeyFile, SessionTokenFile *secret.Text
 }
 
 func (a AWS) tokens() *tokens {
@@ -78,7 +82,8 @@ func (a AWS) sign(ctx context.Context) (*oauth2.Token, error) {
 // provider returns the source of credentials. It is built for each token, so that rotated
 // credential files take effect.
 func (a AWS) provider(ctx context.Context) (aws.CredentialsProvider, error) {
-	static := credentials.NewStaticCredentialsProvider(a.AccessKey, a.SecretKey, a.SessionToken)
+	static := credentials.NewStaticCredentialsProvider(a.AccessKeyFile.Or(a.AccessKey), a.SecretKeyFile.Or(a.SecretKey),
+		a.SessionTokenFile.Or(a.SessionToken))
 	if a.AccessKey != "" && a.RoleARN == "" {
 		return static, nil
 	}

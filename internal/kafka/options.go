@@ -1,16 +1,17 @@
 package kafka
 
 import (
+	"cmp"
 	"crypto/tls"
-	"crypto/x509"
 	"errors"
 	"fmt"
 	"log/slog"
-	"os"
 	"time"
 
 	"github.com/IBM/sarama"
 	"github.com/rcrowley/go-metrics"
+
+	"github.com/weirstream/weir/internal/secret"
 )
 
 // Options say how to reach a cluster.
@@ -39,6 +40,18 @@ type TLS struct {
 	CA, Cert, Key string
 	// ServerName overrides the name that the broker's certificate must carry.
 	ServerName string
+
+	// files is nil until Watched.
+	files *secret.ClientTLS
+}
+
+// Watched returns t with a memory of its files, which its copies share. While a file is missing or
+// invalid, they use its last good content.
+func (t TLS) Watched() TLS {
+	if t.files == nil && (t.CA != "" || t.Cert != "") {
+		t.files = new(secret.NewClientTLS("kafka.tls", t.CA, t.Cert, t.Key))
+	}
+	return t
 }
 
 // SASL says how to authenticate. Its zero value is no authentication.
@@ -46,6 +59,8 @@ type SASL struct {
 	// Mechanism is PLAIN, SCRAM-SHA-256, SCRAM-SHA-512, OAUTHBEARER or AWS_MSK_IAM.
 	Mechanism          string
 	Username, Password string
+	// PasswordFile, unless it is nil, overrides Password at each login.
+	PasswordFile *secret.Text
 	// TokenURL, with Username as client id and Password as client secret, is where OAUTHBEARER gets its tokens.
 	TokenURL string
 	Scopes   []string
@@ -54,6 +69,8 @@ type SASL struct {
 	// AWS is the identity for AWS_MSK_IAM.
 	AWS AWS
 }
+
+func (s SASL) password() string { return s.PasswordFile.Or(s.Password) }
 
 // String does not show the password.
 func (s SASL) String() string {
@@ -157,25 +174,9 @@ func (noMetrics) GetOrRegister(_ string, kind any) any {
 
 // config returns the settings for a connection to host.
 func (t TLS) config(host string) (*tls.Config, error) {
-	conf := &tls.Config{MinVersion: tls.VersionTLS12, ServerName: host}
-	if t.ServerName != "" {
-		conf.ServerName = t.ServerName
+	var files secret.ClientTLS
+	if t = t.Watched(); t.files != nil {
+		files = *t.files
 	}
-	if t.CA != "" {
-		pem, err := os.ReadFile(t.CA)
-		if err != nil {
-			return nil, fmt.Errorf("read the certificate authority (kafka.tls.ca): %w", err)
-		}
-		if conf.RootCAs = x509.NewCertPool(); !conf.RootCAs.AppendCertsFromPEM(pem) {
-			return nil, fmt.Errorf("certificate authority %s (kafka.tls.ca) holds no certificate in PEM", t.CA)
-		}
-	}
-	if t.Cert != "" {
-		cert, err := tls.LoadX509KeyPair(t.Cert, t.Key)
-		if err != nil {
-			return nil, fmt.Errorf("read the client certificate (kafka.tls.cert and key): %w", err)
-		}
-		conf.Certificates = []tls.Certificate{cert}
-	}
-	return conf, nil
+	return files.Config(cmp.Or(t.ServerName, host))
 }

@@ -89,10 +89,12 @@ const (
 )
 
 func (s SASL) tokens() *tokens {
-	cfg := clientcredentials.Config{ClientID: s.Username, ClientSecret: s.Password, TokenURL: s.TokenURL, Scopes: s.Scopes}
 	client := &http.Client{Timeout: tokenTimeout, Transport: &http.Transport{DisableKeepAlives: true, Proxy: http.ProxyFromEnvironment}}
 	ctx := context.WithValue(context.Background(), oauth2.HTTPClient, client)
-	return &tokens{source: s.TokenURL, extensions: s.Extensions, fetch: func() (*oauth2.Token, error) { return cfg.Token(ctx) }}
+	return &tokens{source: s.TokenURL, extensions: s.Extensions, fetch: func() (*oauth2.Token, error) {
+		cfg := clientcredentials.Config{ClientID: s.Username, ClientSecret: s.password(), TokenURL: s.TokenURL, Scopes: s.Scopes}
+		return cfg.Token(ctx)
+	}}
 }
 
 // Token implements sarama.AccessTokenProvider. It is asked at each connection and re-authentication.

@@ -14,6 +14,9 @@ import (
 type session struct {
 	addr      string
 	throttles *throttles
+	// beforeLogin gives sarama the current password, at the first login and at each renewal. It runs
+	// on the goroutine that logs in, which holds sarama's lock and reads the password next.
+	beforeLogin func()
 	// versions is nil until the broker has answered ApiVersions.
 	versions atomic.Pointer[wire.Versions]
 	// resumes is when the throttle of the last response ends, nil if that response had none.

@@ -6,18 +6,12 @@ import (
 	"errors"
 	"fmt"
 	"log/slog"
-	"os"
-	"sync"
-	"time"
 
-	"github.com/weirstream/weir/internal/seldom"
+	"github.com/weirstream/weir/internal/secret"
 )
 
 // DefaultRole is the name that certificates must carry where no other is set.
 const DefaultRole = "weir"
-
-// maxPEM bounds a file of certificates, in bytes.
-const maxPEM = 1 << 20
 
 // TLS says where the certificates are. Files are in PEM and are read again when they change.
 type TLS struct {
@@ -27,93 +21,30 @@ type TLS struct {
 	Role string
 }
 
-var (
-	errNoCertificate = errors.New("it has no certificate")
-	errNotRegular    = errors.New("it is no regular file, or larger than 1 MiB")
-)
+var errNoCertificate = errors.New("it has no certificate")
 
-// certificates keeps what was read from the files, and reads them again when one was replaced.
-type certificates struct {
-	files  TLS
-	logger *slog.Logger
-	failed seldom.Log
-	mu     struct {
-		sync.Mutex
-		stamps [3]stamp
-		config *tls.Config
-	}
+// certificates holds the configuration of both ends of a connection.
+type certificates struct{ files *secret.File[*tls.Config] }
+
+func newCertificates(t TLS, logger *slog.Logger) (*certificates, error) {
+	t.Role = orDefault(t.Role, DefaultRole)
+	files := secret.New(secret.Source{Setting: "cluster.tls", Paths: []string{t.CA, t.Cert, t.Key}, Logger: logger}, t.parse)
+	return &certificates{files}, files.Check()
 }
 
-// stamp tells one content of a file from the next.
-type stamp struct {
-	size     int64
-	modified time.Time
-}
-
-func newCertificates(files TLS, logger *slog.Logger) (*certificates, error) {
-	files.Role = orDefault(files.Role, DefaultRole)
-	c := &certificates{files: files, logger: logger}
-	stamps, err := c.stat()
-	if err != nil {
-		return nil, err
-	}
-	if c.mu.config, err = files.load(); err != nil {
-		return nil, err
-	}
-	c.mu.stamps = stamps
-	return c, nil
-}
-
-// current returns the configuration of both ends of a connection. Files that cannot be used leave the last good ones in force:
-// a certificate that is being replaced must not end the job.
+// current returns the last good configuration: a certificate that is being replaced must not end
+// the job.
 func (c *certificates) current() *tls.Config {
-	c.mu.Lock()
-	defer c.mu.Unlock()
-	stamps, err := c.stat()
-	if err == nil && stamps == c.mu.stamps {
-		return c.mu.config
-	}
-	if err == nil {
-		var fresh *tls.Config
-		if fresh, err = c.files.load(); err == nil {
-			c.mu.config, c.mu.stamps = fresh, stamps
-			c.logger.Info("the certificates for peers were read again", "cert", c.files.Cert)
-		}
-	}
-	if err != nil {
-		c.failed.Warn(c.logger, "the certificates for peers have changed and cannot be used; the last good ones stay", "error", err)
-	}
-	return c.mu.config
+	config, _ := c.files.Get() // newCertificates has loaded one
+	return config
 }
 
-func (c *certificates) stat() (stamps [3]stamp, err error) {
-	for i, path := range []string{c.files.Cert, c.files.Key, c.files.CA} {
-		info, err := os.Stat(path)
-		if err != nil {
-			return stamps, fmt.Errorf("certificates for peers: %w", err)
-		}
-		stamps[i] = stamp{info.Size(), info.ModTime()}
-	}
-	return stamps, nil
-}
-
-// load makes a configuration that serves both ends: each verifies the other's chain and name.
-func (t TLS) load() (*tls.Config, error) {
-	ca, err := readPEM(t.CA)
-	if err != nil {
-		return nil, fmt.Errorf("authorities of peers: %w", err)
-	}
+// parse makes a configuration that serves both ends: each verifies the other's chain and name.
+func (t TLS) parse(pem [][]byte) (*tls.Config, error) {
+	ca, cert, key := pem[0], pem[1], pem[2]
 	pool := x509.NewCertPool()
 	if !pool.AppendCertsFromPEM(ca) {
 		return nil, fmt.Errorf("authorities of peers: %s: %w", t.CA, errNoCertificate)
-	}
-	cert, err := readPEM(t.Cert)
-	if err != nil {
-		return nil, fmt.Errorf("certificate for peers: %w", err)
-	}
-	key, err := readPEM(t.Key)
-	if err != nil {
-		return nil, fmt.Errorf("key for peers: %w", err)
 	}
 	pair, err := tls.X509KeyPair(cert, key)
 	if err != nil {
@@ -146,15 +77,4 @@ func (t TLS) config(pair tls.Certificate, pool *x509.CertPool) *tls.Config {
 			return nil
 		},
 	}
-}
-
-func readPEM(path string) ([]byte, error) {
-	info, err := os.Stat(path)
-	if err != nil {
-		return nil, err
-	}
-	if !info.Mode().IsRegular() || info.Size() > maxPEM {
-		return nil, fmt.Errorf("%s: %w", path, errNotRegular)
-	}
-	return os.ReadFile(path)
 }

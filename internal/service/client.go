@@ -50,6 +50,7 @@ func NewClient(e Endpoint, conns int, stats *Stats) *Client {
 	if stats == nil {
 		stats = new(Stats)
 	}
+	e = e.Watched()
 	c := &Client{endpoint: e, transport: newTransport(e, conns), stats: stats}
 	c.target, c.invalid = e.target()
 	return c

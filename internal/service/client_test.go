@@ -334,7 +334,7 @@ func TestTLS(t *testing.T) {
 	must(t, err)
 	good := TLS{CAFile: ca.Cert, CertFile: pairs[0].Cert, KeyFile: pairs[0].Key, ServerName: "shop"}
 	server := httptest.NewUnstartedServer(answer(oneOutcome))
-	server.TLS, err = good.load()
+	server.TLS, err = good.files().Config("")
 	must(t, err)
 	server.TLS.ClientCAs, server.TLS.ClientAuth = server.TLS.RootCAs, tls.RequireAndVerifyClientCert
 	server.TLS.MaxVersion = tls.VersionTLS12 // refuses within the handshake, and thus without a race
@@ -380,9 +380,13 @@ func TestHeaders(t *testing.T) {
 			t.Errorf("got %q with length %d, want %q", got, r.ContentLength, want)
 		}
 	}
-	for content, want := range map[string]string{"\n": "is empty", "a\nb": "line break", strings.Repeat("x", MaxHeaderBytes+1): "larger than 16 KiB"} {
+	for content, want := range map[string]string{"\n": "is empty", "a\nb": "line break", strings.Repeat("x", MaxHeaderBytes+1): "longer than 16 KiB"} {
 		must(t, os.WriteFile(file, []byte(content), 0o600))
-		wantFailure(t, do(t, c), Misconfigured, want)
+		wantFailure(t, do(t, connect(t, Endpoint{URL: url, HeaderFiles: map[string]string{"X-Token": file}})), Misconfigured, want)
+		must(t, c.Post(t.Context(), call))
+		if got := (<-seen).Header.Get("X-Token"); got != "other" {
+			t.Errorf("a running client sent %q while the file %s, want the last good value", got, want)
+		}
 	}
 }
 

@@ -4,19 +4,13 @@ import (
 	"cmp"
 	"context"
 	"crypto/tls"
-	"crypto/x509"
 	"errors"
-	"fmt"
 	"net"
 	"net/http"
-	"os"
 	"time"
-
-	"github.com/weirstream/weir/internal/textfile"
 )
 
 const (
-	maxPEMBytes         = 1 << 20
 	maxReplyHeaderBytes = 64 << 10
 	// writeBufferBytes lets a call of ordinary size leave in one write.
 	writeBufferBytes = 64 << 10
@@ -62,7 +56,7 @@ func (e Endpoint) dial(ctx context.Context, network, address string) (net.Conn, 
 }
 
 func (e Endpoint) dialTLS(ctx context.Context, network, address string) (net.Conn, error) {
-	config, err := e.TLS.load()
+	config, err := e.Watched().files.tls.Config(e.TLS.ServerName)
 	if err != nil {
 		return nil, &Error{Kind: Misconfigured, Cause: err}
 	}
@@ -81,56 +75,6 @@ func (e Endpoint) dialTLS(ctx context.Context, network, address string) (net.Con
 		return nil, err
 	}
 	return conn, nil
-}
-
-func (t TLS) load() (*tls.Config, error) {
-	config := &tls.Config{MinVersion: tls.VersionTLS12, ServerName: t.ServerName}
-	if t.CAFile != "" {
-		pem, err := readFile(t.CAFile, maxPEMBytes)
-		if err != nil {
-			return nil, fmt.Errorf("tls.ca: %w", err)
-		}
-		config.RootCAs = x509.NewCertPool()
-		if !config.RootCAs.AppendCertsFromPEM(pem) {
-			return nil, fmt.Errorf("tls.ca: %s has no PEM certificate", t.CAFile)
-		}
-	}
-	if t.CertFile != "" {
-		pair, err := t.loadPair()
-		if err != nil {
-			return nil, err
-		}
-		config.Certificates = []tls.Certificate{pair}
-	}
-	return config, nil
-}
-
-func (t TLS) loadPair() (tls.Certificate, error) {
-	cert, err := readFile(t.CertFile, maxPEMBytes)
-	if err != nil {
-		return tls.Certificate{}, fmt.Errorf("tls.cert: %w", err)
-	}
-	key, err := readFile(t.KeyFile, maxPEMBytes)
-	if err != nil {
-		return tls.Certificate{}, fmt.Errorf("tls.key: %w", err)
-	}
-	pair, err := tls.X509KeyPair(cert, key)
-	if err != nil {
-		return pair, fmt.Errorf("tls.cert and tls.key: %w", err)
-	}
-	return pair, nil
-}
-
-// readFile reads a regular file. Opening a pipe could block without a limit.
-func readFile(name string, limit int) ([]byte, error) {
-	if info, err := os.Stat(name); err == nil && !info.Mode().IsRegular() {
-		return nil, fmt.Errorf("%s is not a regular file", name)
-	}
-	data, err := textfile.Read(name, int64(limit))
-	if err == nil && len(data) > limit {
-		return nil, fmt.Errorf("%s is larger than %d KiB", name, limit>>10)
-	}
-	return data, err
 }
 
 // refusedTLS reports whether one side has refused the other's certificate or protocol. With TLS 1.3,

@@ -6,6 +6,8 @@ import (
 	"strconv"
 	"strings"
 	"time"
+
+	"github.com/weirstream/weir/internal/secret"
 )
 
 // DefaultTimeout limits a call to an Endpoint without a Timeout.
@@ -23,6 +25,27 @@ type Endpoint struct {
 	// Headers has values by header name, and HeaderFiles has files that contain the values.
 	Headers, HeaderFiles map[string]string
 	TLS                  TLS
+
+	// files is nil until Watched.
+	files *files
+}
+
+// files are the files that an Endpoint names.
+type files struct {
+	headers map[string]*secret.File[string]
+	tls     secret.ClientTLS
+}
+
+// Watched returns e with a memory of its files, which its copies share. While a file is missing or
+// invalid, they use its last good content.
+func (e Endpoint) Watched() Endpoint {
+	if e.files == nil {
+		e.files = &files{headers: map[string]*secret.File[string]{}, tls: e.TLS.files()}
+		for name, path := range e.HeaderFiles {
+			e.files.headers[name] = headerFile(name, path)
+		}
+	}
+	return e
 }
 
 // TLS has the settings for an https URL. The files are PEM, and are read for each new connection.
@@ -33,6 +56,10 @@ type TLS struct {
 	CertFile, KeyFile string
 	// ServerName is expected in the service's certificate. The default is the host of the URL.
 	ServerName string
+}
+
+func (t TLS) files() secret.ClientTLS {
+	return secret.NewClientTLS("tls", t.CAFile, t.CertFile, t.KeyFile)
 }
 
 // String returns the address without user info, query and headers. It is safe to print and store.

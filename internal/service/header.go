@@ -9,6 +9,8 @@ import (
 	"net/url"
 	"regexp"
 	"strings"
+
+	"github.com/weirstream/weir/internal/secret"
 )
 
 // MaxHeaderBytes limits the value of a configured header, and a file that contains one.
@@ -53,18 +55,24 @@ func (e Endpoint) header(user *url.Userinfo) (http.Header, error) {
 	for name, value := range e.Headers {
 		h.Set(name, value)
 	}
-	for name, file := range e.HeaderFiles {
-		data, err := readFile(file, MaxHeaderBytes)
+	for name, file := range e.Watched().files.headers {
+		value, err := file.Get()
 		if err != nil {
-			return nil, fmt.Errorf("header_files.%s: %w", name, err)
-		}
-		value := string(bytes.TrimSpace(bytes.TrimPrefix(data, []byte("\ufeff"))))
-		if err := CheckHeaderValue(value); err != nil {
-			return nil, fmt.Errorf("header_files.%s: %s %w", name, file, err)
+			return nil, err
 		}
 		h.Set(name, value)
 	}
 	return h, nil
+}
+
+func headerFile(name, path string) *secret.File[string] {
+	return secret.New(secret.Source{Setting: "header_files." + name, Paths: []string{path}}, func(contents [][]byte) (string, error) {
+		value := string(bytes.TrimSpace(bytes.TrimPrefix(contents[0], []byte("\ufeff"))))
+		if err := CheckHeaderValue(value); err != nil {
+			return "", fmt.Errorf("%s %w", path, err)
+		}
+		return value, nil
+	})
 }
 
 // traceparent returns the first valid W3C trace context among the events, or nil.

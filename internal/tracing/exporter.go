@@ -25,10 +25,10 @@ type exporter struct {
 }
 
 func newExporter(o Options) *exporter {
-	t := &http.Transport{
+	t := o.TLSFiles.Transport(&http.Transport{
 		Proxy: http.ProxyFromEnvironment, TLSClientConfig: o.TLS, TLSHandshakeTimeout: o.Timeout, MaxConnsPerHost: 1,
 		MaxResponseHeaderBytes: maxResponseBytes, DisableCompression: true,
-	}
+	})
 	return &exporter{opts: o, transport: t, close: t.CloseIdleConnections}
 }
 
@@ -59,6 +59,8 @@ func (e *exporter) export(ctx context.Context, spans []*Span) (accepted int, err
 func (e *exporter) request(ctx context.Context, body []byte) (*http.Request, error) {
 	header := http.Header{"User-Agent": {"weir"}}
 	maps.Copy(header, e.opts.Header)
+	rotated, _ := ParseHeaders(e.opts.HeaderFile.Or("")) // the file keeps its last valid content
+	maps.Copy(header, rotated)
 	header.Set("Content-Type", "application/x-protobuf")
 	if e.opts.Gzip {
 		var zipped bytes.Buffer

@@ -3,7 +3,6 @@ package tracing
 import (
 	"cmp"
 	"crypto/tls"
-	"crypto/x509"
 	"errors"
 	"fmt"
 	"maps"
@@ -17,24 +16,27 @@ import (
 
 	"golang.org/x/net/http/httpguts"
 
-	"github.com/weirstream/weir/internal/textfile"
+	"github.com/weirstream/weir/internal/secret"
 )
 
 const (
 	tracesPath     = "/v1/traces"
 	defaultTimeout = 10 * time.Second
-	// maxListBytes bounds a list of headers or resource attributes, and maxPEMBytes a CA file.
-	maxListBytes, maxPEMBytes = 16 << 10, 1 << 20
+	// maxListBytes bounds a list of headers or resource attributes.
+	maxListBytes = 16 << 10
 )
 
 // Options configure a Tracer.
 type Options struct {
 	// URL receives the requests. It contains no secret.
-	URL     string
-	Header  http.Header
-	TLS     *tls.Config
-	Timeout time.Duration
-	Gzip    bool
+	URL    string
+	Header http.Header
+	TLS    *tls.Config
+	// HeaderFile and TLSFiles, where set, override Header and TLS at each request.
+	HeaderFile *secret.Text
+	TLSFiles   secret.ClientTLS
+	Timeout    time.Duration
+	Gzip       bool
 	// Sample is the fraction of the operations without a parent that Tracer.Sample traces.
 	Sample float64
 	// Resource describes the process.
@@ -132,7 +134,9 @@ func (o *Options) readHeaders() error {
 	if err != nil {
 		return fmt.Errorf("%s %w", name, err)
 	}
-	maps.Copy(header, o.Header)
+	if o.HeaderFile == nil { // a header that leaves the file must not stay in o.Header
+		maps.Copy(header, o.Header)
+	}
 	o.Header = header
 	return nil
 }
@@ -151,28 +155,17 @@ func (o *Options) readTransport() error {
 	return nil
 }
 
-func (o *Options) readTLS() error {
-	o.TLS = &tls.Config{MinVersion: tls.VersionTLS12}
+func (o *Options) readTLS() (err error) {
 	if name, file := variable("CERTIFICATE"); file != "" {
-		pem, err := textfile.Read(file, maxPEMBytes)
-		if err != nil {
-			return fmt.Errorf("%s: %w", name, err)
-		}
-		if o.TLS.RootCAs = x509.NewCertPool(); !o.TLS.RootCAs.AppendCertsFromPEM(pem) {
-			return fmt.Errorf("%s: %s has no PEM certificate", name, file)
-		}
+		o.TLSFiles.Roots = secret.Authorities(secret.Source{Setting: name, Paths: []string{file}})
 	}
 	certName, cert := variable("CLIENT_CERTIFICATE")
 	keyName, key := variable("CLIENT_KEY")
-	if cert == "" && key == "" {
-		return nil
+	if cert != "" || key != "" {
+		o.TLSFiles.Pair = secret.KeyPair(secret.Source{Setting: certName + " and " + keyName, Paths: []string{cert, key}})
 	}
-	pair, err := tls.LoadX509KeyPair(cert, key)
-	if err != nil {
-		return fmt.Errorf("%s and %s: %w", certName, keyName, err)
-	}
-	o.TLS.Certificates = []tls.Certificate{pair}
-	return nil
+	o.TLS, err = o.TLSFiles.Config("")
+	return err
 }
 
 func (o *Options) readResource() error {

@@ -20,6 +20,7 @@ import (
 	"github.com/twmb/franz-go/pkg/sr"
 
 	"github.com/weirstream/weir/internal/schema"
+	"github.com/weirstream/weir/internal/secret"
 )
 
 const (
@@ -36,6 +37,9 @@ type Options struct {
 	Username, Password, Token string
 	// TLS is for https URLs, and nil for the system's defaults.
 	TLS *tls.Config
+	// PasswordFile, TokenFile and TLSFiles, where set, override the fields above at each request.
+	PasswordFile, TokenFile *secret.Text
+	TLSFiles                secret.ClientTLS
 	// Timeout limits each request. Zero means 10 seconds.
 	Timeout time.Duration
 }
@@ -45,8 +49,9 @@ type Options struct {
 type Client struct {
 	urls      []string
 	servers   []*sr.Client
-	transport *http.Transport
-	secrets   []string
+	transport *secret.Transport
+	// secrets returns the current texts that no error may show.
+	secrets func() []string
 	// preferred is the index of the server that answered last.
 	preferred atomic.Int32
 }
@@ -74,16 +79,13 @@ func New(o Options) (*Client, error) {
 	if o.Timeout == 0 {
 		o.Timeout = defaultTimeout
 	}
-	c := &Client{urls: o.URLs, secrets: []string{o.Password, o.Token}, transport: &http.Transport{
+	c := &Client{urls: o.URLs, secrets: o.secrets, transport: o.TLSFiles.Transport(&http.Transport{
 		Proxy: http.ProxyFromEnvironment, TLSClientConfig: o.TLS, MaxIdleConnsPerHost: 16,
 		IdleConnTimeout: 30 * time.Second, MaxResponseHeaderBytes: 64 << 10,
-	}}
-	common := []sr.ClientOpt{sr.UserAgent("weir"), sr.BearerToken(o.Token), sr.HTTPClient(&http.Client{
+	})}
+	common := []sr.ClientOpt{sr.UserAgent("weir"), sr.PreReq(o.authorize), sr.HTTPClient(&http.Client{
 		Transport: boundedTransport{c.transport}, Timeout: o.Timeout, CheckRedirect: sameServer,
 	})}
-	if o.Username != "" {
-		common = append(common, sr.BasicAuth(o.Username, o.Password))
-	}
 	for _, u := range o.URLs {
 		if err := CheckURL(u); err != nil {
 			return nil, fmt.Errorf("the URL of the schema registry %w", err)
@@ -95,6 +97,20 @@ func New(o Options) (*Client, error) {
 		c.servers = append(c.servers, server)
 	}
 	return c, nil
+}
+
+// authorize adds the current credentials to a request.
+func (o Options) authorize(r *http.Request) error {
+	if token := o.TokenFile.Or(o.Token); token != "" {
+		r.Header.Set("Authorization", "Bearer "+token)
+	} else if o.Username != "" {
+		r.SetBasicAuth(o.Username, o.PasswordFile.Or(o.Password))
+	}
+	return nil
+}
+
+func (o Options) secrets() []string {
+	return []string{o.Password, o.Token, o.PasswordFile.Or(""), o.TokenFile.Or("")}
 }
 
 // URL returns the URLs of the registry, separated by commas. They contain no credentials.

@@ -125,7 +125,7 @@ func (c *Client) describe(answer *sr.ResponseError) string {
 
 // quote prepares a message of the registry for a log line.
 func (c *Client) quote(message string) string {
-	for _, secret := range c.secrets {
+	for _, secret := range c.secrets() {
 		if secret != "" {
 			message = strings.ReplaceAll(message, secret, "********")
 		}

@@ -42,7 +42,7 @@ func Parse(c *verb.Compiler, section verb.Arg) service.Endpoint {
 	e.Headers = parseHeaders(c, section.Get("headers"), seen)
 	e.HeaderFiles = parseHeaders(c, section.Get("header_files"), seen)
 	e.TLS = parseTLS(c, section.Get("tls"), e.URL)
-	return e
+	return e.Watched()
 }
 
 func checkAddress(c *verb.Compiler, section verb.Arg) {

@@ -1,0 +1,190 @@
+// Package secret reads passwords, tokens, keys and certificates from files that are rotated while
+// the process runs.
+//
+// A File reads its files each time its value is used, which is once per login, connection or HTTP
+// request. It compares contents, because a rotation may keep the size and the modification time.
+// While a file is missing, empty or invalid, the last good value stays in use.
+package secret
+
+import (
+	"bytes"
+	"errors"
+	"fmt"
+	"io"
+	"log/slog"
+	"os"
+	"slices"
+	"strings"
+	"sync"
+)
+
+// MaxBytes limits a file. The certificate authorities of an operating system take a quarter of it.
+const MaxBytes = 1 << 20
+
+// Source names the files of one value.
+type Source struct {
+	// Setting is the key or variable that names the files, for errors and logs.
+	Setting string
+	Paths   []string
+	// Logger is told of each change. It may be nil.
+	Logger *slog.Logger
+}
+
+// File is a value that is parsed from one or more files. Any goroutine may use it.
+type File[T any] struct {
+	source Source
+	parse  func(contents [][]byte) (T, error)
+	mu     struct {
+		sync.Mutex
+		// reading numbers the reads as they begin, and applied is the last one that took effect.
+		reading, applied uint64
+		// contents were parsed last, and invalid is the error of that.
+		contents [][]byte
+		invalid  error
+		// value is the last good value if loaded is true.
+		value  T
+		loaded bool
+		// failure is the reason why the files cannot be used at present.
+		failure error
+	}
+}
+
+// New returns a File that has not read anything yet. parse gets the content of each path. Its
+// errors must not quote a secret.
+func New[T any](s Source, parse func(contents [][]byte) (T, error)) *File[T] {
+	return &File[T]{source: s, parse: parse}
+}
+
+// Get returns the current value, or the last good one if the files cannot be used. It returns an
+// error only if they have never been usable.
+func (f *File[T]) Get() (T, error) {
+	value, loaded, err := f.refresh()
+	if loaded {
+		return value, nil
+	}
+	return value, err
+}
+
+// Check reads the files and returns the reason why they cannot be used, or nil.
+func (f *File[T]) Check() error {
+	_, _, err := f.refresh()
+	return err
+}
+
+// Setting returns the key or variable that names the files.
+func (f *File[T]) Setting() string { return f.source.Setting }
+
+// Format implements fmt.Formatter. It prints the paths and never the value.
+func (f *File[T]) Format(s fmt.State, _ rune) { fmt.Fprint(s, f.source.Paths) }
+
+func (f *File[T]) refresh() (value T, loaded bool, err error) {
+	f.mu.Lock()
+	f.mu.reading++
+	turn := f.mu.reading
+	f.mu.Unlock()
+
+	contents, err := readAll(f.source.Paths)
+
+	f.mu.Lock()
+	changed := turn > f.mu.applied && f.apply(contents, err) // a slow read must not undo a later one
+	f.mu.applied = max(f.mu.applied, turn)
+	value, loaded, err = f.mu.value, f.mu.loaded, f.mu.failure
+	f.mu.Unlock()
+
+	switch logger := f.source.Logger; {
+	case !changed || logger == nil:
+	case err != nil:
+		logger.Warn("cannot reload a changed file; its previous content stays in use", "error", err)
+	default:
+		logger.Info("reloaded a changed file", "setting", f.source.Setting)
+	}
+	return value, loaded, err
+}
+
+// apply takes in the result of a read. It reports whether a loaded File has changed its value or
+// its failure. The lock is held.
+func (f *File[T]) apply(contents [][]byte, err error) (changed bool) {
+	wasLoaded, hadFailed := f.mu.loaded, f.mu.failure != nil
+	if err != nil {
+		changed, f.mu.contents = f.mu.contents != nil || !hadFailed, nil
+	} else {
+		if changed = !slices.EqualFunc(contents, f.mu.contents, bytes.Equal); changed {
+			var value T
+			if value, f.mu.invalid = f.parse(contents); f.mu.invalid == nil {
+				f.mu.value, f.mu.loaded = value, true
+			}
+			f.mu.contents = contents
+		}
+		err = f.mu.invalid
+	}
+	if f.mu.failure = nil; err != nil {
+		f.mu.failure = fmt.Errorf("%s: %w", f.source.Setting, err)
+	}
+	return changed && wasLoaded
+}
+
+func readAll(paths []string) ([][]byte, error) {
+	contents := make([][]byte, len(paths))
+	for i, path := range paths {
+		var err error
+		if contents[i], err = Read(path); err != nil {
+			return nil, err
+		}
+	}
+	return contents, nil
+}
+
+// Read returns the content of a regular file of at most MaxBytes. Opening a pipe could block
+// without a limit.
+func Read(path string) ([]byte, error) {
+	if info, err := os.Stat(path); err == nil && !info.Mode().IsRegular() {
+		return nil, fmt.Errorf("%s is not a regular file", path)
+	}
+	file, err := os.Open(path)
+	if err != nil {
+		return nil, err
+	}
+	defer file.Close()
+	content, err := io.ReadAll(io.LimitReader(file, MaxBytes+1))
+	if len(content) > MaxBytes {
+		return nil, fmt.Errorf("%s is larger than %d KiB", path, MaxBytes>>10)
+	}
+	return content, err
+}
+
+// Text is a password or token in a file. A nil *Text stands for a setting without a file.
+type Text struct{ *File[string] }
+
+var errEmpty = errors.New("is empty")
+
+// NewText returns the text in the file at path, without the line breaks at its end. first is the
+// text that the caller has read at the start. check may be nil; a text that it refuses is not used.
+func NewText(setting, path, first string, check func(string) error) *Text {
+	f := New(Source{Setting: setting, Paths: []string{path}}, func(contents [][]byte) (string, error) {
+		text := Trim(contents[0])
+		var err error
+		if text == "" && first != "" {
+			err = errEmpty
+		} else if check != nil {
+			err = check(text)
+		}
+		if err != nil {
+			return "", fmt.Errorf("%s %w", path, err)
+		}
+		return text, nil
+	})
+	f.mu.value, f.mu.loaded = first, true
+	return &Text{f}
+}
+
+// Trim returns the content of a file without the line breaks at its end.
+func Trim(content []byte) string { return strings.TrimRight(string(content), "\r\n") }
+
+// Or returns the current text of the file, or literal if t is nil.
+func (t *Text) Or(literal string) string {
+	if t == nil {
+		return literal
+	}
+	text, _, _ := t.refresh() // a Text always has a last good value
+	return text
+}
