@@ -25,7 +25,7 @@ type Stamp struct {
 	// Due is the time at which operators process the record.
 	Due int64
 	// Origin orders records with the same due time. It is empty if the source, the partition and the
-	// offset of the record do that.
+	// offset of the record do that. The origin of a result contains that of the record that caused it.
 	Origin string
 }
 

@@ -316,6 +316,7 @@ func (p *planner) rekey(name string, k *KeyChange, in *stream, v validation) *st
 	}
 	s := p.append(in, Step{Name: name + ".key", Does: "key " + k.String(), New: build})
 	if k.carry != nil {
+		p.rejects[len(p.rejects)-1].shape.Fields = k.carry.from // a rejected row lacks the carried key
 		s.shape.Fields = k.carry.to
 	}
 	s.route = unrouted

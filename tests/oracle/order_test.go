@@ -1,10 +1,9 @@
 package oracle
 
 import (
-	"cmp"
 	"fmt"
 	"math/rand/v2"
-	"slices"
+	"strings"
 	"testing"
 )
 
@@ -30,15 +29,47 @@ sinks:
 		events = inOrder(events)
 		for _, e := range events {
 			seen.add(e.key, map[string]any{"n": len(seen[e.key]) + 1, "id": e.id()})
-		}
-		slices.SortStableFunc(events, func(a, b event) int { return cmp.Or(cmp.Compare(a.due, b.due), cmp.Compare(a.key, b.key)) })
-		for _, e := range events {
 			all.add("all", map[string]any{"id": e.id()})
 		}
 		expect(t, "first aggregate", output(t, job, "seen"), seen)
 		expect(t, "second aggregate", output(t, job, "all"), all)
 		expectNoState(t, job, "seen.order")
 	})
+}
+
+// The keys of the first operator descend, so an order by key would reverse the records.
+func TestRecordsOfOneMillisecondKeepTheirOrderBehindAnOperatorWithState(t *testing.T) {
+	const selected = "select: {v: left.v}}"
+	for _, first := range []string{
+		"deduplicate: {within: 1h}",
+		"aggregate: {v: last(v)}",
+		"aggregate: {v: last(v)}, window: {size: 1s}, emit: every_update",
+		"top: {n: 1, by: [v]}",
+		"join: {with: q, type: left, " + selected,
+		"join: {with: a, key: 9 - v, between: [0s, 1s], " + selected,
+		"join: {with: b, key: key, type: left, between: [0s, 1s], " + selected, // the results come from timers
+	} {
+		v := "v"
+		if strings.HasPrefix(first, "top") {
+			v = "top[0].v"
+		}
+		job := runOn(t, nullPipeline("first: {from: a, key: 9 - v, "+first+"}", `out: {from: first, key: '"all"', aggregate: {v: 'last(`+v+`)'}}`),
+			`a k {"v":1}`, `a k {"v":2}`, `a k {"v":3}`)
+		expect(t, first, output(t, job, "out"), rows{"all": {`{"v":1}`, `{"v":2}`, `{"v":3}`}})
+	}
+}
+
+func TestRecordsThatWaitForATableKeepTheirOrder(t *testing.T) {
+	job := start(t, nullPipeline("parts: {from: a, flat_map: '[1, 2, 3]'}",
+		"first: {from: parts, key: 9 - value, join: {with: q, type: left, select: {v: left}}}",
+		`out: {from: first, key: '"all"', aggregate: {v: last(v)}}`), 2, nil)
+	job.Stall("q", 0, true)
+	feed(t, job, "a k {}")
+	must(t, job.Restart(job.Options()))
+	job.Stall("q", 0, false)
+	job.End()
+	must(t, job.Commit(t.Context()))
+	expect(t, "aggregate", output(t, job, "out"), rows{"all": {`{"v":1}`, `{"v":2}`, `{"v":3}`}})
 }
 
 func TestMergedBranchesAreOrderedByInputNameAndListIndex(t *testing.T) {

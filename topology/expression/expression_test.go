@@ -355,6 +355,28 @@ func TestTheMachineChecksInts(t *testing.T) {
 	}
 }
 
+func TestConversionsAndSignsDoNotWrap(t *testing.T) {
+	r := record.Record{Value: []byte(`{"least":-9223372036854775808,"one":1,"zero":0,"large":1e30}`)}
+	shape := format.Shape{Format: format.JSON}
+	for source, want := range map[string]string{
+		`int(least / one)`: "-9223372036854775808", `abs(least + 1)`: "9223372036854775807", `int(-7 / 2)`: "-3", `abs(-one / 2)`: "0.5",
+		`map([one], -#)`: "[-1]", `string(duration("1h") * 2)`: `"2h0m0s"`,
+	} {
+		if v, _, err := evaluate(t, shape, source, r); err != nil || show(v) != want {
+			t.Errorf("%s = %s, %v, want %s", source, show(v), err, want)
+		}
+	}
+	for _, source := range []string{
+		`int(one / zero)`, `int(-one / zero)`, `int(zero / zero)`, `int(large / one)`, `int(least / -1)`, `int(2 ** 63)`, `int(1e19)`,
+		`abs(least)`, `abs(-9223372036854775807 - 1)`, `map([least], -#)`, `-min(least, one)`, `map([large * 1], int(#))`,
+		`duration("1000000h") * 3`, `duration("2000000h") + duration("2000000h")`,
+	} {
+		if v, _, err := evaluate(t, shape, source, r); err == nil || !strings.Contains(err.Error(), "outside the range") {
+			t.Errorf("%s = %s, %v, want an overflow", source, show(v), err)
+		}
+	}
+}
+
 // TestMembersComeInOrder: Go's maps have another order each time, and a record that is read again must give the same.
 func TestMembersComeInOrder(t *testing.T) {
 	r := record.Record{Value: []byte(`{"m":{"d":1,"b":2,"e":3,"a":4,"c":5},"n":[10,9,2,10]}`)}

@@ -322,7 +322,12 @@ func (s *Scope) field(name string) evaluator {
 			return f.scope.shape.Fields.Get(f.record.Value, i)
 		}
 	case name == s.shape.Key.Name && name != "" && s.shape.Format != format.JSON:
-		return func(f *Frame) (row.Value, error) { return row.ParseText(f.record.Key, f.scope.shape.Key.Type) }
+		return func(f *Frame) (row.Value, error) {
+			if f.record.Key == nil { // an outer join emits a record with a null key without one
+				return row.Value{}, nil
+			}
+			return row.ParseText(f.record.Key, f.scope.shape.Key.Type)
+		}
 	}
 	at, want := s.member(name), row.Any
 	if i >= 0 {

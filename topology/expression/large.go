@@ -213,6 +213,9 @@ func wrapInFloats(nodes []ast.Node) {
 // numeric calls the numeric function or operator that its first parameter names.
 func numeric(params ...any) (any, error) {
 	name, arguments := params[0].(string), params[1:]
+	if err := checkRange(name, arguments[0]); err != nil {
+		return nil, err
+	}
 	switch {
 	case name == "type" && isDecimal(arguments[0]):
 		return row.Decimal.String(), nil

@@ -3,8 +3,10 @@ package expression
 import (
 	"errors"
 	"fmt"
+	"math"
 	"math/bits"
 	"reflect"
+	"time"
 
 	"github.com/expr-lang/expr/ast"
 	"github.com/expr-lang/expr/parser"
@@ -88,7 +90,7 @@ func constantInt(node ast.Node) (row.Value, error) {
 	return row.Value{}, errNotConstant
 }
 
-// checkInts has the machine call checked and sum for what may overflow.
+// checkInts has the machine call checked, numeric and sum for what may overflow.
 type checkInts struct{}
 
 const checkedName, sumName = "$checked", "$sum"
@@ -100,7 +102,14 @@ func (checkInts) Visit(node *ast.Node) {
 		if n.Operator == "+" || n.Operator == "-" || n.Operator == "*" {
 			ast.Patch(node, call(checkedName, &ast.StringNode{Value: n.Operator}, n.Left, n.Right))
 		}
+	case *ast.UnaryNode:
+		if n.Operator == "-" && !isNumberLiteral(n.Node) {
+			ast.Patch(node, call(numericName, &ast.StringNode{Value: n.Operator}, n.Node))
+		}
 	case *ast.BuiltinNode:
+		if (n.Name == "int" || n.Name == "abs") && len(n.Arguments) == 1 {
+			ast.Patch(node, call(numericName, &ast.StringNode{Value: n.Name}, n.Arguments[0]))
+		}
 		if n.Name != "sum" {
 			return
 		}
@@ -111,6 +120,30 @@ func (checkInts) Visit(node *ast.Node) {
 		}
 		ast.Patch(node, call(sumName, list))
 	}
+}
+
+func isNumberLiteral(n ast.Node) bool {
+	switch n.(type) {
+	case *ast.IntegerNode, *ast.FloatNode:
+		return true
+	}
+	return false
+}
+
+// checkRange returns an error if the function or sign called name would wrap around for x.
+func checkRange(name string, x any) error {
+	n, isInt := asInt(x)
+	f, isFloat := x.(float64)
+	switch {
+	case name == "-" && isInt:
+		_, err := subtract(0, n)
+		return err
+	case name == "abs" && isInt && n == math.MinInt64:
+		return fmt.Errorf("the absolute value of %d is outside the range of an int (64 bits)", n)
+	case name == "int" && isFloat && !(f >= math.MinInt64 && f < -math.MinInt64):
+		return fmt.Errorf("%v is outside the range of an int (64 bits)", f)
+	}
+	return nil
 }
 
 // call is a call of one of the functions that the machine is given beside its own.
@@ -137,8 +170,11 @@ func checked(params ...any) (any, error) {
 	a, leftInt := asInt(l)
 	b, rightInt := asInt(r)
 	if leftInt && rightInt {
-		n, err := map[string]func(a, b int64) (int64, error){"+": add, "-": subtract, "*": multiply}[operator](a, b)
+		n, err := applyToInts(operator, a, b)
 		return int(n), err
+	}
+	if err := checkDurations(operator, l, r); err != nil {
+		return nil, err
 	}
 	if isDecimal(l) || isDecimal(r) {
 		return operateOnValues(operator, l, r)
@@ -151,6 +187,37 @@ func checked(params ...any) (any, error) {
 		return runtime.Subtract(l, r), nil
 	}
 	return runtime.Multiply(l, r), nil
+}
+
+func applyToInts(operator string, a, b int64) (int64, error) {
+	switch operator {
+	case "+":
+		return add(a, b)
+	case "-":
+		return subtract(a, b)
+	}
+	return multiply(a, b)
+}
+
+// checkDurations returns an error if arithmetic on durations would wrap around. A duration is an int
+// of nanoseconds.
+func checkDurations(operator string, l, r any) error {
+	a, isLeft := asNanoseconds(l)
+	b, isRight := asNanoseconds(r)
+	if !isLeft || !isRight {
+		return nil
+	}
+	if _, err := applyToInts(operator, a, b); err != nil {
+		return fmt.Errorf("%v %s %v is outside the range of a duration (292 years)", l, operator, r)
+	}
+	return nil
+}
+
+func asNanoseconds(x any) (int64, bool) {
+	if d, ok := x.(time.Duration); ok {
+		return int64(d), true
+	}
+	return asInt(x)
 }
 
 func asInt(x any) (int64, bool) {

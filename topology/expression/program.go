@@ -142,7 +142,7 @@ func decimalOptions(operands exactOperands) []expr.Option {
 
 func machineOptions(legacy bool) []expr.Option {
 	options := []expr.Option{
-		expr.Function(checkedName, checked), expr.Function(sumName, sum), expr.Patch(checkInts{}),
+		expr.Function(checkedName, checked), expr.Function(sumName, sum), expr.Function(numericName, numeric), expr.Patch(checkInts{}),
 		expr.Function(orderedName, ordered), expr.Patch(orderMembers{}),
 		expr.Function(operateName, operate), expr.Function(amongName, among), expr.Patch(compareAll{}),
 		expr.Function(withinName, within), expr.Function(listName, list),
@@ -163,7 +163,7 @@ func carefulOptions(decimals bool) []expr.Option {
 	}
 	return []expr.Option{
 		expr.Function(roundedName, unary(rounded)), expr.Function(floatsName, unary(floats)),
-		expr.Function(numericName, numeric), expr.Function(sortKeyName, sortKey),
+		expr.Function(sortKeyName, sortKey),
 		expr.Function(groupKeyName, unary(groupKey)), expr.Function(uniqName, uniq), expr.Function(inName, in),
 		expr.Function(isListName, unary(isList)), expr.Function(containerName, unary(container)),
 		expr.Patch(patch),

@@ -15,12 +15,13 @@ type Encoder struct {
 	// names are the quoted names of the columns with the punctuation around them, for JSON objects.
 	names  [][]byte
 	encode convert
-	// lenient writes null for what JSON has no form for.
+	// lenient writes a string for a float that JSON cannot hold.
 	lenient bool
 	buf     []byte
 }
 
-// NewRejectEncoder returns an encoder from rows to JSON that takes every row: what JSON has no form for becomes null.
+// NewRejectEncoder returns an encoder from rows to JSON that takes every row. A float that JSON cannot
+// hold becomes the string Infinity, -Infinity or NaN.
 func NewRejectEncoder(from Shape) *Encoder {
 	e := &Encoder{shape: from, lenient: true}
 	e.nameColumns()
@@ -119,7 +120,7 @@ func (e *Encoder) object(value []byte) ([]byte, error) {
 	return e.faultyObject(value)
 }
 
-// faultyObject names the column that cannot be written, or writes null for it if e is lenient.
+// faultyObject names the column that cannot be written, or writes a string for it if e is lenient.
 func (e *Encoder) faultyObject(value []byte) ([]byte, error) {
 	e.buf = e.buf[:0]
 	for i := range e.names {
@@ -133,13 +134,24 @@ func (e *Encoder) faultyObject(value []byte) ([]byte, error) {
 		case err == nil:
 			e.buf = with
 		case e.lenient:
-			e.buf = append(e.buf, "null"...)
+			e.buf = append(e.buf, nonFinite(v.Float())...)
 		default:
 			return nil, fmt.Errorf("%s: %w", e.shape.Fields.Columns[i].Name, err)
 		}
 	}
 	e.buf = append(e.buf, '}')
 	return e.buf, nil
+}
+
+// nonFinite returns the JSON string that stands for an infinity or NaN.
+func nonFinite(f float64) string {
+	switch {
+	case f > 0:
+		return `"Infinity"`
+	case f < 0:
+		return `"-Infinity"`
+	}
+	return `"NaN"`
 }
 
 // AppendValue appends one value that is not null as the value of a record of format f.

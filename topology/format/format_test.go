@@ -113,7 +113,7 @@ func TestFaultsOfRecords(t *testing.T) {
 		}
 	}
 	r := record.Record{Value: packed(t, float, row.OfFloat(math.NaN()))}
-	if _, err := NewRejectEncoder(float).Apply(&record.Batch{}, &r); err != nil || string(r.Value) != `{"x":null}` {
+	if _, err := NewRejectEncoder(float).Apply(&record.Batch{}, &r); err != nil || string(r.Value) != `{"x":"NaN"}` {
 		t.Errorf("a rejected NaN is %s, %v", r.Value, err)
 	}
 }

@@ -118,6 +118,23 @@ func (s *Schema) Append(dst []byte, values []Value) ([]byte, error) {
 	return dst, nil
 }
 
+// CheckFinite returns an error if a float column of row is infinite or NaN, which JSON cannot hold.
+func (s *Schema) CheckFinite(row []byte) error {
+	for i := range s.Columns {
+		if s.Columns[i].Type != Float {
+			continue
+		}
+		v, err := s.Get(row, i)
+		if f := v.Float(); err == nil && (math.IsNaN(f) || math.IsInf(f, 0)) {
+			_, err = v.AppendJSON(nil)
+		}
+		if err != nil {
+			return &ColumnError{Column: s.Columns[i].Name, Cause: err}
+		}
+	}
+	return nil
+}
+
 // ColumnError says which column could not be written.
 type ColumnError struct {
 	Column string

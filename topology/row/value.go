@@ -112,6 +112,25 @@ func (v Value) Kind() Kind { return v.kind }
 // IsNull says whether v is null.
 func (v Value) IsNull() bool { return v.kind == Null }
 
+// ContainsNull reports whether v is a list or an object with a null at any depth.
+func (v Value) ContainsNull() bool {
+	if v.kind != IsJSON {
+		return false
+	}
+	inString := false
+	for i := 0; i < len(v.view); i++ {
+		switch c := v.view[i]; {
+		case c == '\\':
+			i++
+		case c == '"':
+			inString = !inString
+		case c == 'n' && !inString: // outside strings, only null has this letter
+			return true
+		}
+	}
+	return false
+}
+
 // Bool returns the value of a bool.
 func (v Value) Bool() bool { return v.bits != 0 }
 
@@ -327,7 +346,7 @@ func (v Value) AppendJSON(dst []byte) ([]byte, error) {
 
 func appendFloat(dst []byte, f float64) ([]byte, error) {
 	if math.IsNaN(f) || math.IsInf(f, 0) {
-		return nil, fmt.Errorf("the number %v cannot be written as JSON", f)
+		return nil, fmt.Errorf("the number %v cannot be written as JSON, which has no infinity and no NaN; check for a division by zero", f)
 	}
 	if f == 0 { // also below zero, which is equal and must not be another key
 		return append(dst, '0'), nil

@@ -99,7 +99,7 @@ func (o *Operator) fire(it *queue.Item) error {
 		return errCorrupt
 	}
 	before := c.emitted
-	if cause := o.handle(d.rest); cause != nil {
+	if cause := o.handle(d.rest, it.Time); cause != nil {
 		c.emitted -= before
 		if c.cause == nil {
 			o.stored = c.Blank()
@@ -113,11 +113,13 @@ func (o *Operator) fire(it *queue.Item) error {
 	return o.queue.Push(it.Time, it.Group, key, order, o.value)
 }
 
-// handle calls the handler for the item in o.call, whose record is stored if it has one.
-func (o *Operator) handle(stored []byte) (err error) {
+// handle calls the handler for the item in o.call, which was queued for the time at. stored is the
+// value of the item after its progress.
+func (o *Operator) handle(stored []byte, at int64) (err error) {
 	defer step.Recover(&err)
 	c := &o.call
 	if c.cause = nil; c.order[0] != recordClass {
+		c.setBy = stored
 		return o.handler.Timer(c, c.order[1:])
 	}
 	if len(c.order) <= sequenceSize {
@@ -127,14 +129,11 @@ func (o *Operator) handle(stored []byte) (err error) {
 		return err
 	}
 	o.stored.Key, o.stored.Group = c.Key, c.Group
-	c.cause, c.Time, c.order = &o.stored, o.stored.Due(), c.order[:len(c.order)-sequenceSize]
-	return o.handler.Record(c, &o.stored)
-}
-
-// Origin appends the origin of the record of the call. It orders records of the same due time.
-func (c *Call) Origin(dst []byte) []byte {
-	if c.order == nil {
-		return c.cause.AppendOrigin(dst, c.op.ctx.Sources)
+	order := c.order[:len(c.order)-sequenceSize]
+	c.cause, c.Time, c.order = &o.stored, o.stored.Due(), order
+	if at == record.Beginning && !o.opts.Ordered {
+		c.order = nil
+		restoreHeldOrigin(&o.stored, order)
 	}
-	return append(dst, c.order[1:]...)
+	return o.handler.Record(c, &o.stored)
 }

@@ -2,11 +2,9 @@ package keyed
 
 import (
 	"bytes"
-	"encoding/binary"
 	"time"
 
 	"github.com/weirstream/weir/record"
-	"github.com/weirstream/weir/topology/internal/btree"
 )
 
 // Call is one call of a Handler. It is valid during that call only.
@@ -26,6 +24,8 @@ type Call struct {
 	cause *record.Record
 	// order is the class and the origin or the tag, if the call comes from the queue.
 	order []byte
+	// setBy is the due time and the origin of the record, if SetRecordTimer has caused the call.
+	setBy []byte
 	// emitted counts the results of the record or timer, those before a Resume included.
 	emitted uint32
 	resume  []byte
@@ -75,7 +75,7 @@ func (c *Call) emit(r record.Record, due int64) {
 	o := c.op
 	r.Side, r.Stamp = 0, nil
 	if o.ctx.Stamps {
-		r.Stamp = o.stamps.New(due, c.origin())
+		r.Stamp = o.stamps.New(due, c.resultOrigin())
 	} else if o.ctx.Timed && due > r.Timestamp { // the verb behind an order stage may read the due time
 		r.Stamp = o.stamps.New(due, nil)
 	}
@@ -83,31 +83,30 @@ func (c *Call) emit(r record.Record, due int64) {
 	o.out, o.outBytes = append(o.out, r), o.outBytes+len(r.Key)+len(r.Value)
 }
 
-// origin returns the origin of the next result. It sorts by key, and within a key in the order in
-// which the results were emitted. It needs no stored counter, because it names the cause.
-func (c *Call) origin() []byte {
-	o := c.op
-	b := record.AppendTime(btree.AppendTerminated(o.origin[:0], c.Key), c.Time)
-	if c.order != nil {
-		b = append(b, c.order...)
-	} else {
-		b = c.cause.AppendOrigin(append(b, recordClass), o.ctx.Sources)
-	}
-	o.origin = binary.BigEndian.AppendUint32(b, c.emitted)
-	return o.origin
-}
-
 // SetTimer asks for a call of Handler.Timer once the watermark is beyond at. That call follows the
 // records that are due at at, and timers of the same time fire in the order of their tags. Setting a
 // timer again has no effect. A timer cannot be removed, so the handler checks its state when it fires.
 // In an operator that is not Ordered, a timer at record.Beginning fires as soon as possible.
-func (c *Call) SetTimer(at int64, tag []byte) error {
+func (c *Call) SetTimer(at int64, tag []byte) error { return c.setTimer(at, tag, nil) }
+
+// SetRecordTimer is SetTimer for a timer that emits a result for the record of the call. That result
+// keeps the origin of the record. The tags of a key must sort as its records do.
+func (c *Call) SetRecordTimer(at int64, tag []byte) error {
+	o := c.op
+	if !o.ctx.Stamps {
+		return c.SetTimer(at, tag)
+	}
+	o.value = c.Origin(record.AppendTime(appendProgress(o.value[:0], 0, nil), c.Time))
+	return c.setTimer(at, tag, o.value)
+}
+
+func (c *Call) setTimer(at int64, tag, value []byte) error {
 	o := c.op
 	if o.opts.Ordered {
 		at = max(at, c.Time)
 	}
 	o.order = append(append(o.order[:0], timerClass), tag...)
-	return o.queue.Push(at, c.Group, c.Key, o.order, nil)
+	return o.queue.Push(at, c.Group, c.Key, o.order, value)
 }
 
 // SetAlarm is SetTimer for the wall clock, and requires Options.Alarms. In the call that it causes,

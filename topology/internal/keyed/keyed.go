@@ -157,7 +157,7 @@ func (o *Operator) arrive(b *record.Batch, r *record.Record) error {
 	case o.opts.Ordered:
 		return o.buffer(r, c.Time, r.AppendOrigin(append(o.order[:0], recordClass), o.ctx.Sources))
 	case o.opts.Holds != nil && o.holding() && o.opts.Holds(r):
-		return o.buffer(r, record.Beginning, append(o.order[:0], recordClass))
+		return o.hold(r)
 	}
 	return o.handler.Record(c, r)
 }
@@ -165,6 +165,15 @@ func (o *Operator) arrive(b *record.Batch, r *record.Record) error {
 // holding reports whether a record that Options.Holds selects would overtake the table or others.
 func (o *Operator) holding() bool {
 	return o.watermark.Loading || !o.queue.Ready() || o.queue.Next() == record.Beginning
+}
+
+// hold queues r behind the other held records of its key.
+func (o *Operator) hold(r *record.Record) error {
+	order := append(o.order[:0], recordClass)
+	if r.Stamp != nil && r.Stamp.Origin != "" {
+		order = append(binary.BigEndian.AppendUint64(order, o.queue.Sequence()), r.Stamp.Origin...)
+	}
+	return o.buffer(r, record.Beginning, order)
 }
 
 func (o *Operator) buffer(r *record.Record, at int64, order []byte) error {

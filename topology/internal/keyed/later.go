@@ -29,6 +29,7 @@ func (c *Call) ForRecord(r *record.Record, emitted uint32) {
 func (c *Call) ForTimer(key []byte, group record.KeyGroup, at int64, name string) {
 	c.op.later = append(append(c.op.later[:0], timerClass), name...)
 	c.Key, c.Group, c.Time, c.cause, c.order, c.emitted = key, group, at, nil, c.op.later, 0
+	c.setBy = nil
 }
 
 // Detach stores the origin of the call's record in r, which is that record or a copy. A record from

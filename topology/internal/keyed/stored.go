@@ -11,7 +11,8 @@ import (
 )
 
 // The order of an item in the queue begins with its class. For a record, the origin and a sequence
-// number of eight bytes follow. For a timer or an alarm, the tag follows.
+// number of eight bytes follow. For a timer or an alarm, the tag follows. A held record keeps its
+// order of arrival, so its origin is either left out or preceded by another sequence number.
 const (
 	recordClass byte = iota
 	timerClass
@@ -20,10 +21,18 @@ const (
 
 const sequenceSize = 8
 
+// restoreHeldOrigin gives a held record the origin in the order of its item. The order lacks its
+// last sequence number.
+func restoreHeldOrigin(r *record.Record, order []byte) {
+	if len(order) > 1+sequenceSize {
+		r.Stamp = &record.Stamp{Due: r.Due(), Origin: string(order[1+sequenceSize:])}
+	}
+}
+
 var errCorrupt = errors.New("a buffered record or timer in the state is corrupt")
 
 // appendProgress appends the beginning of an item's value: the number of results so far and the
-// cursor. A timer that was never resumed has an empty value instead.
+// cursor. A timer that was never resumed has an empty value instead, unless SetRecordTimer has set it.
 func appendProgress(dst []byte, emitted uint32, cursor []byte) []byte {
 	return btree.AppendField(binary.AppendUvarint(dst, uint64(emitted)), cursor)
 }

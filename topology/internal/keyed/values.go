@@ -65,7 +65,8 @@ func (v Values) AppendJSON(dst, value []byte) ([]byte, error) {
 type Writer struct {
 	values Values
 	// rows is nil unless the values are rows.
-	rows *format.Encoder
+	rows   *format.Encoder
+	schema row.Schema
 }
 
 // Writer returns a Writer for the values.
@@ -78,8 +79,12 @@ func (v Values) Writer() *Writer {
 		t, _ := row.ParseType(c[1])
 		shape.Fields.Columns = append(shape.Fields.Columns, row.Column{Name: c[0], Type: t})
 	}
-	return &Writer{rows: format.NewRejectEncoder(shape)}
+	return &Writer{rows: format.NewRejectEncoder(shape), schema: shape.Fields}
 }
+
+// CheckFinite returns an error if the value is a row with a number that AppendJSON would write as a
+// string, because JSON cannot hold it.
+func (w *Writer) CheckFinite(value []byte) error { return w.schema.CheckFinite(value) }
 
 // AppendJSON does what Values.AppendJSON does.
 func (w *Writer) AppendJSON(dst, value []byte) ([]byte, error) {

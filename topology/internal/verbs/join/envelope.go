@@ -19,6 +19,8 @@ type envelope struct {
 	row []byte
 	// nullKey is true if the join key is null. The record's key then only chooses a key group.
 	nullKey bool
+	// nullPart is true if the join key is a list or an object with a null in it. It matches nothing.
+	nullPart bool
 	// moved is stage.Update.Moved.
 	moved bool
 }
@@ -30,6 +32,7 @@ const (
 	rowFlag
 	nullKeyFlag
 	movedFlag
+	nullPartFlag
 )
 
 func flag(set bool, bit byte) byte {
@@ -41,7 +44,7 @@ func flag(set bool, bit byte) byte {
 
 // append appends the envelope for a record with the key joinKey.
 func (e *envelope) append(dst, joinKey []byte) []byte {
-	flags := flag(e.row != nil, rowFlag) | flag(e.nullKey, nullKeyFlag) | flag(e.moved, movedFlag)
+	flags := flag(e.row != nil, rowFlag) | flag(e.nullKey, nullKeyFlag) | flag(e.moved, movedFlag) | flag(e.nullPart, nullPartFlag)
 	switch {
 	case e.key == nil:
 		dst = append(dst, flags)
@@ -59,7 +62,7 @@ func open(r *record.Record) (envelope, error) {
 		return envelope{}, errCorrupt
 	}
 	flags, rest := r.Value[0], r.Value[1:]
-	e := envelope{nullKey: flags&nullKeyFlag != 0, moved: flags&movedFlag != 0}
+	e := envelope{nullKey: flags&nullKeyFlag != 0, nullPart: flags&nullPartFlag != 0, moved: flags&movedFlag != 0}
 	if flags&sameKeyFlag != 0 {
 		e.key = r.Key
 	}

@@ -84,6 +84,8 @@ func (h *intervalJoin) Record(c *keyed.Call, r *record.Record) error {
 		result := *r
 		result.Key = nil
 		return h.unmatched(c, &result, e.own())
+	case e.nullPart:
+		return h.unmatched(c, r, e.own())
 	}
 	n, err := h.loadCounts(c)
 	if err != nil {
@@ -170,8 +172,12 @@ func (h *intervalJoin) wait(c *keyed.Call, r *record.Record, n counts, matched b
 	if err := h.tree(c, r.Side).Put(btree.Entry{Key: h.key[:entryKeySize], Value: h.buf}); err != nil {
 		return err
 	}
+	setTimer := c.SetTimer
+	if !matched && h.keepsUnmatched(r.Side) {
+		setTimer = c.SetRecordTimer
+	}
 	_, last := h.span(r)
-	if err := c.SetTimer(last, h.key); err != nil {
+	if err := setTimer(last, h.key); err != nil {
 		return err
 	}
 	n.waiting[r.Side]++

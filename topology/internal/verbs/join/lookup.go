@@ -30,8 +30,10 @@ func (h *lookupJoin) Record(c *keyed.Call, r *record.Record) error {
 	result, pair := *r, [2]half{verb.Left: e.own()}
 	if e.nullKey {
 		result.Key = nil
-	} else if pair[verb.Right], err = load(c, h.rows); err != nil {
-		return err
+	} else if !e.nullPart {
+		if pair[verb.Right], err = load(c, h.rows); err != nil {
+			return err
+		}
 	}
 	if pair[verb.Right].Value == nil && h.Type == innerJoin {
 		return nil

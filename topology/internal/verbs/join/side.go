@@ -22,7 +22,7 @@ type sideStep struct {
 	side uint8
 	// key is nil if records keep their key.
 	key *expression.Program
-	// prefix begins the origins of the results. It is nil if the join is not ordered.
+	// prefix begins the origins of the results. It is nil if the records keep their origins.
 	prefix []byte
 	stamps keyed.Stamps
 	out    []record.Record
@@ -38,7 +38,7 @@ func (j *join) newSide(ctx *verb.Context, side int, input string) (verb.Operator
 	if j.sides[side].Shape.Table { // tables come before streams
 		apply, reject, class = s.tableChange, change.RejectRows(reject), 0
 	}
-	if j.Ordered {
+	if own := &j.sides[side]; j.Ordered || own.Shape.Timed && own.Name != input { // the side merges inputs
 		s.prefix = append(append([]byte{class}, input...), 0)
 	}
 	s.Each = step.NewEach(ctx.Validator().Around(verb.Func(func(b *record.Batch, r *record.Record) (bool, error) {
@@ -69,7 +69,7 @@ func (s *sideStep) streamRecord(b *record.Batch, r *record.Record) error {
 	if r.Value == nil {
 		return nil
 	}
-	key, err := s.joinKey(b, r)
+	key, err := s.keyOf(b, r)
 	if err == nil {
 		s.send(b, r, key, envelope{row: r.Value})
 	}
@@ -84,12 +84,12 @@ func (s *sideStep) tableChange(b *record.Batch, r *record.Record) error {
 		return err
 	}
 	if s.key == nil {
-		s.send(b, r, r.Key, envelope{row: after})
+		s.send(b, r, joinKey{text: r.Key}, envelope{row: after})
 		return nil
 	}
 	oldKey, was, _ := s.rowKey(b, r, before)
 	newKey, is, err := s.rowKey(b, r, after)
-	moved := was && is && !change.Same(oldKey, newKey)
+	moved := was && is && !change.Same(oldKey.text, newKey.text)
 	if was && (moved || !is) {
 		s.send(b, r, oldKey, envelope{moved: moved})
 	}
@@ -99,42 +99,49 @@ func (s *sideStep) tableChange(b *record.Batch, r *record.Record) error {
 	return err
 }
 
+// joinKey is the key by which a record is joined.
+type joinKey struct {
+	// text has the bytes that step.Rekey would give, and is nil for null.
+	text []byte
+	// nullPart is envelope.nullPart.
+	nullPart bool
+}
+
 // rowKey returns the join key of one row of a change, and whether the row takes part in the join.
-func (s *sideStep) rowKey(b *record.Batch, r *record.Record, value []byte) (key []byte, takesPart bool, err error) {
+func (s *sideStep) rowKey(b *record.Batch, r *record.Record, value []byte) (key joinKey, takesPart bool, err error) {
 	if value == nil {
-		return nil, false, nil
+		return key, false, nil
 	}
 	s.row = *r
 	s.row.Value = value
-	key, err = s.joinKey(b, &s.row)
+	key, err = s.keyOf(b, &s.row)
 	return key, err == nil, err
 }
 
-// joinKey returns the bytes that step.Rekey would give, and nil for null.
-func (s *sideStep) joinKey(b *record.Batch, r *record.Record) ([]byte, error) {
+func (s *sideStep) keyOf(b *record.Batch, r *record.Record) (joinKey, error) {
 	if s.key == nil {
-		return r.Key, nil
+		return joinKey{text: r.Key}, nil
 	}
 	s.ctx.Frame.Load(r)
 	v, err := s.key.Eval(s.ctx.Frame)
 	switch {
 	case err != nil || v.IsNull():
-		return nil, err
+		return joinKey{}, err
 	case v.Kind() == row.IsString:
-		return present(v.Text()), nil
+		return joinKey{text: present(v.Text())}, nil
 	case s.key.Canonical():
 		s.buf, err = v.AppendCanonical(s.buf[:0])
 	default:
 		s.buf, err = v.AppendJSON(s.buf[:0])
 	}
-	return format.Copy(b, s.buf), err
+	return joinKey{text: format.Copy(b, s.buf), nullPart: v.ContainsNull()}, err
 }
 
 // send adds a result for r. A record with a null join key is routed by its own key or its partition,
 // so that such records do not all meet in one subtask.
-func (s *sideStep) send(b *record.Batch, r *record.Record, key []byte, e envelope) {
-	out := *r
-	if e.key, e.nullKey = r.Key, key == nil; e.nullKey {
+func (s *sideStep) send(b *record.Batch, r *record.Record, by joinKey, e envelope) {
+	out, key := *r, by.text
+	if e.key, e.nullKey, e.nullPart = r.Key, key == nil, by.nullPart; e.nullKey {
 		if key = r.Key; key == nil {
 			key = format.Copy(b, strconv.AppendInt(s.buf[:0], int64(r.Partition), 10))
 		}

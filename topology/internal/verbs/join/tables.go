@@ -88,15 +88,15 @@ func (h *foreignKeyJoin) leftChange(c *keyed.Call, r *record.Record, e *envelope
 	if e.nullKey { // its owner is the empty one
 		return h.send(c, r, pair, update)
 	}
-	if tree := h.referrers.SelectKey(c.Group, c.Key, nil); update.Ends {
+	if tree := h.referrers.SelectKey(c.Group, c.Key, nil); update.Ends || e.nullPart {
 		err = tree.Delete(e.key)
 	} else {
 		err = tree.Put(btree.Entry{Key: e.key, Value: e.row})
 	}
-	if err != nil {
-		return err
+	if err == nil && !e.nullPart {
+		pair[verb.Right], err = load(c, h.right)
 	}
-	if pair[verb.Right], err = load(c, h.right); err != nil {
+	if err != nil {
 		return err
 	}
 	update.Owner = h.ownerOf(c)
