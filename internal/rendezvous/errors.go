@@ -23,8 +23,8 @@ func (e *RefusedError) Error() string {
 // OperatorDecides reports that a restart cannot fix the error.
 func (e *RefusedError) OperatorDecides() bool { return true }
 
-// errForeign means that the group has another protocol type.
-var errForeign = errors.New("the group has another protocol type")
+// errForeign means that the group belongs to another application or job.
+var errForeign = errors.New("the group belongs to another application or job")
 
 // refusal returns a *RefusedError if err needs an administrator, and nil otherwise.
 func (g *Group) refusal(err error) error {

@@ -17,6 +17,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kfake"
 	"github.com/twmb/franz-go/pkg/kgo"
 	"github.com/twmb/franz-go/pkg/kmsg"
+	"github.com/twmb/franz-go/pkg/kversion"
 	"go.uber.org/goleak"
 
 	"github.com/weirstream/weir/internal/kafka"
@@ -178,4 +179,42 @@ func TestTheGroupOfAConsumerIsLeftAlone(t *testing.T) {
 		t.Fatal(err)
 	}
 	isRefused(t, options(t, fake.Brokers(), time.Minute), "another application")
+}
+
+// DescribeGroups shows no protocol type for these groups, and the broker would accept a join.
+func TestTheGroupOfAStoppedApplicationIsLeftAlone(t *testing.T) {
+	t.Run("consumer protocol", func(t *testing.T) {
+		fake := newFake(t)
+		// Unlike Kafka, kfake describes such a group in DescribeGroups.
+		fake.ControlKey(int16(kmsg.ConsumerGroupDescribe), func(req kmsg.Request) (kmsg.Response, error, bool) {
+			fake.KeepControl()
+			resp := req.ResponseKind().(*kmsg.ConsumerGroupDescribeResponse)
+			resp.Groups = []kmsg.ConsumerGroupDescribeResponseGroup{{Group: "members", State: "Empty"}}
+			return resp, nil, true
+		})
+		isRefused(t, options(t, fake.Brokers(), time.Minute), "another application")
+	})
+	t.Run("only offsets", func(t *testing.T) {
+		fake := newFake(t)
+		commit := kmsg.NewPtrOffsetCommitRequest()
+		commit.Group = "members"
+		commit.Topics = []kmsg.OffsetCommitRequestTopic{{
+			Topic: fake.Endpoint.CreateTopic("in", 1), Partitions: []kmsg.OffsetCommitRequestTopicPartition{{Offset: 0}},
+		}}
+		client, err := kgo.NewClient(kgo.SeedBrokers(fake.Brokers()...), kgo.MaxVersions(kversion.V3_6_0()))
+		if err != nil {
+			t.Fatal(err)
+		}
+		defer client.Close()
+		if _, err := commit.RequestWith(t.Context(), client); err != nil {
+			t.Fatal(err)
+		}
+		isRefused(t, options(t, fake.Brokers(), time.Minute), "another application")
+	})
+}
+
+func TestABrokerWithoutTheConsumerProtocolIsJoined(t *testing.T) {
+	fake := newFake(t, kfake.MaxVersions(kversion.V3_6_0()))
+	g, _ := join(t, options(t, fake.Brokers(), time.Minute), "a")
+	sees(fake, g, "a")
 }

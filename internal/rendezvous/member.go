@@ -2,6 +2,7 @@ package rendezvous
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -103,7 +104,7 @@ func (m *member) describe(ctx context.Context) ([][]byte, error) {
 		err = fmt.Errorf("the response describes %d groups", len(resp.Groups))
 	}
 	if err == nil {
-		err = m.checkDescribed(&resp.Groups[0])
+		err = m.checkDescribed(ctx, &resp.Groups[0])
 	}
 	if err != nil {
 		return nil, fmt.Errorf("DescribeGroups: %w", err)
@@ -111,11 +112,13 @@ func (m *member) describe(ctx context.Context) ([][]byte, error) {
 	return metadataOf(resp.Groups[0].Members, m.leader), nil
 }
 
-func (m *member) checkDescribed(g *kmsg.DescribeGroupsResponseGroup) error {
+func (m *member) checkDescribed(ctx context.Context, g *kmsg.DescribeGroupsResponseGroup) error {
 	switch err := kerr.ErrorForCode(g.ErrorCode); {
 	case err != nil && !errors.Is(err, kerr.GroupIDNotFound):
 		return err
-	case g.ProtocolType != "" && g.ProtocolType != protocolType:
+	case g.ProtocolType == "":
+		return cmp.Or[error](m.checkVacant(ctx), kerr.RebalanceInProgress)
+	case g.ProtocolType != protocolType:
 		return errForeign // also without members: a join would lock the application out
 	case g.State != "Stable":
 		return kerr.RebalanceInProgress
