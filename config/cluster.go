@@ -33,7 +33,7 @@ type Cluster struct {
 	Group        string        `key:"group" doc:"Kafka consumer group in which ephemeral instances publish their addresses. It needs the Read ACL. The default is JOB-weir-members."`
 	GroupTimeout time.Duration `key:"group_timeout" default:"6s" min:"100ms" max:"5m" doc:"Session timeout in cluster.group, at least the brokers' group.min.session.timeout.ms. After the loss of all instances, their replacements wait this long."`
 	RemoveAfter  time.Duration `key:"remove_after" default:"10s" min:"100ms" max:"1h" doc:"Time without a response after which the leader removes an ephemeral instance from the cluster."`
-	ReformAfter  time.Duration `key:"reform_after" default:"30s" min:"100ms" max:"1h" doc:"Time for which cluster.group must lack a majority of the voters before the remaining ephemeral instances form a new cluster."`
+	ReformAfter  time.Duration `key:"reform_after" default:"30s" min:"100ms" max:"1h" doc:"Time for which cluster.group must lack a majority of the voters before the remaining ephemeral instances form a new cluster. They do not wait once new instances have replaced the voters."`
 
 	HeartbeatTimeout time.Duration `key:"heartbeat_timeout" default:"500ms" min:"5ms" max:"1m" doc:"Time without a heartbeat from the coordinator after which a new one is elected."`
 	ElectionTimeout  time.Duration `key:"election_timeout" default:"500ms" min:"5ms" max:"1m" doc:"Timeout of an election, at least cluster.heartbeat_timeout."`

@@ -1,17 +1,35 @@
 package raftcoord
 
 import (
+	"maps"
 	"sync"
 	"time"
 
 	"github.com/hashicorp/raft"
 )
 
-// contact is what the leader hears of its followers: since when one does not answer.
+const (
+	// reportValidity is how long a new leader relies on the last report of its predecessor. It covers
+	// an election and a first heartbeat that times out.
+	reportValidity = 3 * askTimeout
+	// maxSilent limits the servers in a report, so that the report fits into a message.
+	maxSilent = 128
+)
+
+// silence is a leader's report of how long each silent server has not answered. A nil map is no
+// report, and an empty one says that all servers answer.
+type silence map[raft.ServerID]time.Duration
+
+// contact is what the leader hears of its followers: since when one does not answer. A new leader
+// continues the counts that its predecessor has reported. Otherwise a roll that keeps moving the
+// leadership would keep a dead voter in the cluster.
 type contact struct {
 	mu struct {
 		sync.Mutex
 		since map[raft.ServerID]time.Time
+		// reported is the last report of a leader, which arrived at reportedAt.
+		reported   silence
+		reportedAt time.Time
 	}
 }
 
@@ -22,10 +40,11 @@ func (c *contact) note(data any) {
 	switch o := data.(type) {
 	case raft.FailedHeartbeatObservation:
 		if _, known := c.mu.since[o.PeerID]; !known {
-			c.mu.since[o.PeerID] = time.Now()
+			c.mu.since[o.PeerID] = c.silentSinceLocked(o.PeerID)
 		}
 	case raft.ResumedHeartbeatObservation:
 		delete(c.mu.since, o.PeerID)
+		delete(c.mu.reported, o.PeerID)
 	case raft.PeerObservation:
 		if o.Removed {
 			delete(c.mu.since, o.Peer.ID)
@@ -33,6 +52,37 @@ func (c *contact) note(data any) {
 	case raft.LeaderObservation: // what an earlier leadership heard is old
 		c.mu.since = make(map[raft.ServerID]time.Time)
 	}
+}
+
+// silentSinceLocked returns when the silence began that a first failed heartbeat shows.
+func (c *contact) silentSinceLocked(id raft.ServerID) time.Time {
+	if lasted, ok := c.mu.reported[id]; ok && time.Since(c.mu.reportedAt) < reportValidity {
+		return c.mu.reportedAt.Add(-lasted)
+	}
+	return time.Now()
+}
+
+// report returns the silent servers that this leader knows of. It is never nil.
+func (c *contact) report() silence {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	s := silence{}
+	for id, since := range c.mu.since {
+		if len(s) < maxSilent {
+			s[id] = time.Since(since)
+		}
+	}
+	return s
+}
+
+// hear keeps a leader's report for the case that this server leads next. It ignores nil.
+func (c *contact) hear(s silence) {
+	if s == nil {
+		return
+	}
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	c.mu.reported, c.mu.reportedAt = maps.Clone(s), time.Now()
 }
 
 // lostFor returns for how long a server has not answered.

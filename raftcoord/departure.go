@@ -10,6 +10,7 @@ import (
 
 	"github.com/hashicorp/raft"
 
+	"github.com/weirstream/weir/internal/peer"
 	"github.com/weirstream/weir/internal/sleep"
 )
 
@@ -103,6 +104,35 @@ func (n *Node) removeSilent(ctx context.Context) {
 			n.log.Info("cannot remove a silent instance from the cluster yet", "error", err)
 		}
 	}
+}
+
+// reportSilent keeps the other voters informed of the silent servers, whenever this server leads.
+// It sends nothing while all servers answer, except once to say so. It returns when ctx ends.
+func (n *Node) reportSilent(ctx context.Context) {
+	told := false
+	for sleep.For(ctx, min(n.opts.LostAfter/20, n.opts.Heartbeat)) == nil {
+		silent := n.contact.report()
+		if n.raft.State() != raft.Leader || len(silent) == 0 && !told {
+			continue
+		}
+		told = len(silent) > 0
+		n.contact.hear(silent) // this server may be elected again
+		var addresses []string
+		for _, s := range n.successors() {
+			if _, lost := silent[s.ID]; !lost {
+				addresses = append(addresses, n.addresses.find(s.ID, hostPortOf(s.Address)))
+			}
+		}
+		_, _ = n.askEach(ctx, addresses, n.question()) // each question carries the report; the next one repeats it
+	}
+}
+
+// silenceFor returns the report that a message to a peer carries, or nil.
+func (n *Node) silenceFor(to peer.Hello) silence {
+	if !n.opts.ephemeral() || to.Level < peer.LevelSilence || n.raft.State() != raft.Leader {
+		return nil
+	}
+	return n.contact.report()
 }
 
 // dismiss returns the changes that remove a server. If the voters that remain would lack a quorum,

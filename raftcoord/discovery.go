@@ -24,7 +24,8 @@ var ErrRejoin = errors.New("this instance joins again as a new member")
 //   - A server without a cluster joins the oldest one that has a leader. If no member of the group
 //     belongs to a cluster, the group's leader bootstraps one.
 //   - A server without a leader gives up its cluster if the group has lacked a majority of its
-//     voters for Options.ReformAfter. When all have done so, the first rule forms a new cluster.
+//     voters for Options.ReformAfter, or as soon as new instances have replaced those voters
+//     (reform.go). When all have done so, the first rule forms a new cluster.
 //   - A server gives up its cluster for one that has a leader, if that cluster is older or the
 //     server's own has no leader.
 //
@@ -77,8 +78,8 @@ func (d *discovery) round(ctx context.Context) error {
 	server, member := d.membership()
 	_, leader := d.Leader()
 	lonely := d.leaderless.exceeds(leader == "", d.opts.Heartbeat+d.opts.Election)
-	if d.noQuorum.exceeds(d.bound() && leader == "" && r.lacksQuorum(d.servers()), d.opts.ReformAfter) {
-		return fmt.Errorf("%w: the consumer group has lacked a majority of the voters for %v", ErrRejoin, d.opts.ReformAfter)
+	if err := d.checkQuorum(ctx, r, leader == "", lonely); err != nil {
+		return err
 	}
 	if !d.bound() {
 		return d.enter(ctx, r)

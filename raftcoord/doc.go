@@ -29,13 +29,13 @@
 //
 // An ephemeral instance (Options.Group) has no list of peers. It finds the others in a Kafka consumer
 // group (roster.go, discovery.go), leaves the cluster when it stops (departure.go), and discards its
-// log where another instance would need an administrator (ephemeral.go).
+// log where another instance would need an administrator (ephemeral.go, reform.go).
 //
 // Servers are called where they were last heard from (addresses.go). Raft's configuration has addresses too, but only a leader
 // changes those, and there may be none because all instances have moved.
 //
 // Goroutines of a Node, besides hashicorp/raft's own: Run's, which follows Raft's word on who leads; one that runs lead; one
 // that finds the cluster (formation); one that hears of changes (observe); one that watches the disk (watch); and a short one
-// for each question of a peer. An ephemeral instance also has one that removes silent servers, and
-// one for the group.
+// for each question of a peer. An ephemeral instance also has one that removes silent servers, one
+// that reports them to the other voters, and one for the group.
 package raftcoord

@@ -14,7 +14,7 @@ import (
 func (n *Node) runEphemeral(ctx context.Context, lead func(context.Context) error) error {
 	quit := n.joinGroup(ctx)
 	defer quit()
-	err := n.takePart(ctx, lead, n.discover, n.removeSilent)
+	err := n.takePart(ctx, lead, n.discover, n.removeSilent, n.reportSilent)
 	discard := errors.Is(err, ErrRejoin)
 	if err == nil {
 		discard = n.departAtEnd(context.WithoutCancel(ctx))

@@ -1,17 +1,23 @@
 package raftcoord
 
 import (
+	"bytes"
 	"context"
+	"encoding/json"
 	"errors"
+	"fmt"
+	"maps"
 	"os"
 	"path/filepath"
 	"slices"
 	"sync"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"github.com/hashicorp/raft"
 
+	"github.com/weirstream/weir/internal/peer"
 	"github.com/weirstream/weir/internal/rendezvous"
 	"github.com/weirstream/weir/tests/ports"
 )
@@ -79,6 +85,13 @@ const reformAfter = 300 * time.Millisecond
 
 // newPods starts size instances and waits until all vote.
 func newPods(t *testing.T, size int, removeAfter time.Duration) *pods {
+	return startPods(t, size, removeAfter, reformAfter)
+}
+
+// newPatientPods is newPods with timeouts that outlast the test.
+func newPatientPods(t *testing.T, size int) *pods { return startPods(t, size, time.Hour, time.Hour) }
+
+func startPods(t *testing.T, size int, removeAfter, reformAfter time.Duration) *pods {
 	p := &pods{cluster: newCluster(t, 0)}
 	p.change = func(o *Options) {
 		o.Group, o.LostAfter, o.ReformAfter = &groupMember{broker: &p.broker, side: p.side}, removeAfter, reformAfter
@@ -258,7 +271,6 @@ func TestAMinorityFormsANewClusterOnlyIfTheGroupLacksTheOthers(t *testing.T) {
 	before := p.settled()
 	p.crash(id(0))
 	p.crash(id(1))
-	p.add(1)
 	p.eventually("no leader", func() bool { return p.instances[id(2)].Status().Leader == "" })
 	p.rounds(id(2)) // the group lists them
 	p.with(func() { p.down = true })
@@ -267,6 +279,156 @@ func TestAMinorityFormsANewClusterOnlyIfTheGroupLacksTheOthers(t *testing.T) {
 	p.with(func() { p.down = false })
 	if p.settled() == before {
 		t.Error("the cluster has its old ID")
+	}
+}
+
+func TestReplacementsOfAMajorityDoNotWaitForReformAfter(t *testing.T) {
+	for _, c := range []struct{ size, killed, added int }{{3, 2, 2}, {5, 3, 1}} {
+		t.Run(fmt.Sprintf("%d of %d", c.killed, c.size), func(t *testing.T) {
+			p := newPatientPods(t, c.size)
+			before := p.settled()
+			for i := range c.killed {
+				p.crash(id(i))
+			}
+			p.add(c.added)
+			p.expire()
+			if p.settled() == before {
+				t.Error("the cluster has its old ID")
+			}
+		})
+	}
+}
+
+// A listing without a process behind it is no replacement, so a voter can still return with its log.
+func TestFalseMetadataDoesNotEndTheWaitForVoters(t *testing.T) {
+	p := newPatientPods(t, 2)
+	before, address := p.settled(), p.instances[id(0)].port.Addr()
+	p.crash(id(0))
+	p.expire()
+	p.with(func() {
+		p.members = append(p.members, &groupMember{metadata: listing{Server: "liar/1", Address: ports.Free(t)}.encode()})
+	})
+	p.eventually("the listed address is asked", func() bool { return p.instances[id(1)].log.has("a peer does not answer") })
+	p.start(id(0), address)
+	if after := p.settled(); after != before {
+		t.Errorf("cluster %s became %s", before, after)
+	}
+}
+
+func TestWhenVotersCountAsReplaced(t *testing.T) {
+	fresh := func(server string) reply { return reply{Server: server} }
+	for name, c := range map[string]struct {
+		voters  string
+		replies []reply
+		want    bool
+	}{
+		"two replacements":                   {"abc", []reply{fresh("x"), fresh("y")}, true},
+		"one makes a majority":               {"abc", []reply{fresh("x")}, true},
+		"half of the voters":                 {"ab", []reply{fresh("x")}, true},
+		"no replacement":                     {"abc", nil, false},
+		"too few replacements":               {"abcde", []reply{fresh("x")}, false},
+		"a voter has lost only Kafka":        {"abc", []reply{{Server: "b", Cluster: "1"}, fresh("x")}, false},
+		"a voter knows a leader":             {"abcde", []reply{{Server: "b", Cluster: "1", Leader: "c:1"}, fresh("x")}, false},
+		"the new one has joined another":     {"abc", []reply{{Server: "x", Cluster: "2"}}, false},
+		"a new server has a voter's address": {"abc", []reply{fresh("b/2")}, true},
+	} {
+		servers := []raft.Server{{ID: "spare", Suffrage: raft.Nonvoter}}
+		for _, id := range c.voters {
+			servers = append(servers, raft.Server{ID: raft.ServerID(id), Suffrage: raft.Voter})
+		}
+		if got := replaced(servers, roster{listings: []listing{{Server: "a"}, {Server: "spare"}}}, c.replies); got != c.want {
+			t.Errorf("%s: replaced is %t", name, got)
+		}
+	}
+}
+
+// The successor must count at least the silence that its predecessor had counted. A fresh count
+// would be shorter than that at the first look.
+func TestANewLeaderContinuesToCountTheSilenceOfAServer(t *testing.T) {
+	p := newPods(t, 3, time.Hour)
+	leader, _ := p.leader()
+	dead := p.other(leader)
+	server := p.instances[dead].self().server()
+	p.crash(dead)
+	p.eventually("the leader misses "+dead, func() bool { return p.backdate(server, 30*time.Minute) })
+	for range 2 {
+		p.eventually("all voters have the report", func() bool {
+			p.backdate(server, 30*time.Minute) // again, if a stall has deposed the leader before its report
+			return !slices.ContainsFunc(slices.Collect(maps.Values(p.instances)), func(in *instance) bool {
+				in.contact.mu.Lock()
+				defer in.contact.mu.Unlock()
+				return in.contact.mu.reported[server] < 30*time.Minute
+			})
+		})
+		old, in := p.leader()
+		p.eventually("another leader", func() bool {
+			_ = in.TransferLeadership(t.Context()) // the condition shows the outcome
+			now, _ := p.leader()
+			return now != old
+		})
+		var lost time.Duration
+		p.eventually("the new leader misses "+dead, func() bool {
+			_, in := p.leader()
+			lost = in.contact.lostFor(server)
+			return lost > 0
+		})
+		if lost < 30*time.Minute {
+			t.Fatalf("the new leader counts %v", lost)
+		}
+	}
+}
+
+// backdate has the leader believe that a silent server has been silent for the given time. It
+// reports false if the leader does not miss the server yet.
+func (p *pods) backdate(server raft.ServerID, silent time.Duration) bool {
+	_, in := p.leader()
+	in.contact.mu.Lock()
+	defer in.contact.mu.Unlock()
+	_, missed := in.contact.mu.since[server]
+	if missed {
+		in.contact.mu.since[server] = time.Now().Add(-silent)
+	}
+	return missed
+}
+
+func TestOnlyACurrentReportExtendsASilence(t *testing.T) {
+	failed := raft.FailedHeartbeatObservation{PeerID: "a"}
+	for name, c := range map[string]struct {
+		then func(*contact)
+		want time.Duration
+	}{
+		"after an election":    {func(*contact) { time.Sleep(time.Second) }, time.Minute + time.Second},
+		"a message without it": {func(c *contact) { c.hear(nil) }, time.Minute},
+		"it is old":            {func(*contact) { time.Sleep(reportValidity) }, 0},
+		"it was withdrawn":     {func(c *contact) { c.hear(silence{}) }, 0},
+		"the server answered":  {func(c *contact) { c.note(failed); c.note(raft.ResumedHeartbeatObservation{PeerID: "a"}) }, 0},
+	} {
+		synctest.Test(t, func(t *testing.T) {
+			contact := newContact()
+			contact.hear(silence{"a": time.Minute})
+			contact.note(raft.LeaderObservation{})
+			if lost := contact.lostFor("a"); lost != 0 {
+				t.Errorf("%s: silent for %v before any heartbeat has failed", name, lost)
+			}
+			c.then(contact)
+			if contact.note(failed); contact.lostFor("a") != c.want {
+				t.Errorf("%s: silent for %v, want %v", name, contact.lostFor("a"), c.want)
+			}
+		})
+	}
+}
+
+// Earlier releases refuse a message with a field that they do not know.
+func TestAnEarlierReleaseGetsNoReport(t *testing.T) {
+	p := newPods(t, 1, time.Hour)
+	_, in := p.leader()
+	for level, want := range map[int]bool{peer.LevelRevisions: false, peer.LevelSilence: true} {
+		s := in.silenceFor(peer.Hello{Level: level})
+		for _, message := range []any{question{Silent: s}, reply{Silent: s}} {
+			if data, err := json.Marshal(message); err != nil || bytes.Contains(data, []byte("silent")) != want {
+				t.Errorf("level %d gets %s, %v", level, data, err)
+			}
+		}
 	}
 }
 

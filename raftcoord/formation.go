@@ -220,7 +220,7 @@ func (n *Node) bootstrap(ctx context.Context, replies []reply) error {
 		return nil
 	}
 	all = all[:n.opts.Expect]
-	if all[0] != own {
+	if all[0].Server != own.Server {
 		return nil
 	}
 	asked := time.Now()

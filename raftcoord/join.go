@@ -26,6 +26,8 @@ type question struct {
 	Form bool `json:"form"`
 	// Leave asks the leader to remove the asker. Only ephemeral instances send it.
 	Leave bool `json:"leave,omitempty"`
+	// Silent is set if the asker leads an ephemeral cluster. It needs peer.LevelSilence.
+	Silent silence `json:"silent,omitzero"`
 }
 
 // reply answers a question.
@@ -43,6 +45,8 @@ type reply struct {
 	Left bool `json:"left,omitempty"`
 	// Refused says why the asker is not wanted, for good.
 	Refused string `json:"refused"`
+	// Silent is set if the answerer leads an ephemeral cluster. It needs peer.LevelSilence.
+	Silent silence `json:"silent,omitzero"`
 }
 
 // caughtUp is how many commands a spare may lack when it gets a vote.
@@ -60,6 +64,7 @@ func (n *Node) ask(ctx context.Context, hostPort string, q question) (reply, err
 	if err := conn.SetDeadline(time.Now().Add(askTimeout)); err != nil {
 		return reply{}, err
 	}
+	q.Silent = n.silenceFor(conn.Peer())
 	if err := writeMessage(conn, q); err != nil {
 		return reply{}, fmt.Errorf("peer %s: %w", hostPort, err)
 	}
@@ -71,6 +76,7 @@ func (n *Node) ask(ctx context.Context, hostPort string, q question) (reply, err
 		return reply{}, fmt.Errorf("peer %s: %w: instance %q speaks for server %q", hostPort, errInvalid, conn.Peer().Instance, r.Server)
 	}
 	n.addresses.hear(raft.ServerID(r.Server), conn.Peer().Address)
+	n.contact.hear(r.Silent)
 	return r, nil
 }
 
@@ -92,7 +98,10 @@ func (n *Node) answer(conn *peer.Conn) {
 		return
 	}
 	n.addresses.hear(raft.ServerID(q.Server), conn.Peer().Address)
-	if err := writeMessage(conn, n.replyTo(q)); err != nil {
+	n.contact.hear(q.Silent)
+	r := n.replyTo(q)
+	r.Silent = n.silenceFor(conn.Peer())
+	if err := writeMessage(conn, r); err != nil {
 		n.log.Debug("cannot respond to a peer's request", "from", conn.Peer().Instance, "error", err)
 	}
 }

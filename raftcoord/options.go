@@ -26,7 +26,7 @@ type Options struct {
 	// stops, and is removed when it has been silent for LostAfter. Expect does not apply.
 	Group Group
 	// ReformAfter is how long Group must lack a majority of the voters before the remaining instances
-	// form a new cluster; 30 s where zero.
+	// form a new cluster; 30 s where zero. They do not wait if new instances have replaced the voters.
 	ReformAfter time.Duration
 	// Expect is how many instances the first cluster consists of; the number of Peers where zero. It must be more than half of
 	// those that may start at the same time, or they could form two.

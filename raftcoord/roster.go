@@ -97,6 +97,11 @@ func (r roster) mayBootstrap(server raft.ServerID) bool {
 		!slices.ContainsFunc(r.listings, func(l listing) bool { return l.Cluster != "" })
 }
 
+// lists reports whether server is a member of the group.
+func (r roster) lists(server raft.ServerID) bool {
+	return slices.ContainsFunc(r.listings, func(l listing) bool { return l.Server == string(server) })
+}
+
 // lacksQuorum reports whether the group is known to have no majority of the voters among servers.
 func (r roster) lacksQuorum(servers []raft.Server) bool {
 	voters, present := 0, 0
@@ -105,7 +110,7 @@ func (r roster) lacksQuorum(servers []raft.Server) bool {
 			continue
 		}
 		voters++
-		if slices.ContainsFunc(r.listings, func(l listing) bool { return l.Server == string(s.ID) }) {
+		if r.lists(s.ID) {
 			present++
 		}
 	}

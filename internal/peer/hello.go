@@ -24,8 +24,11 @@ const (
 	// LevelRevisions adds the check whether a revision can take over (admin.Peers.Check), and spares
 	// beyond the number of subtasks.
 	LevelRevisions = 3
+	// LevelSilence adds the Raft leader's report of silent servers to the messages of KindJoin. Each
+	// connection uses it if both of its ends have the level.
+	LevelSilence = 4
 	// level is that of this binary.
-	level = LevelRevisions
+	level = LevelSilence
 )
 
 const (

@@ -49,7 +49,8 @@ func (h *leaderless) look(c *Node, leader string) {
 		"stop this instance and see weir cluster recover --help", len(voters)/2+1, strings.Join(voters, ", "))
 	if c.settings.Ephemeral {
 		reason = fmt.Sprintf("no instance coordinates the job: %d of the voters %s must be running. If they are gone, the remaining instances "+
-			"form a new cluster after cluster.reform_after (%v)", len(voters)/2+1, strings.Join(voters, ", "), c.settings.ReformAfter)
+			"form a new cluster once replacements have started, or after cluster.reform_after (%v)",
+			len(voters)/2+1, strings.Join(voters, ", "), c.settings.ReformAfter)
 	}
 	if !c.opts.Shutdown.Requested() {
 		c.opts.Status.SetState(admin.Recovering, reason)

@@ -1,0 +1,70 @@
+package raftcoord
+
+import (
+	"context"
+	"fmt"
+	"slices"
+
+	"github.com/hashicorp/raft"
+)
+
+// checkQuorum returns ErrRejoin if this server should give up a cluster that has lost its majority.
+// leaderless is true while the server knows no leader, and lonely once that has outlasted an
+// election.
+//
+// The missing voters get Options.ReformAfter to return with their logs. The wait ends early if new
+// instances have replaced them, because a replaced instance does not return.
+func (d *discovery) checkQuorum(ctx context.Context, r roster, leaderless, lonely bool) error {
+	lost := d.bound() && leaderless && r.lacksQuorum(d.servers())
+	if d.noQuorum.exceeds(lost, d.opts.ReformAfter) {
+		return fmt.Errorf("%w: the consumer group has lacked a majority of the voters for %v", ErrRejoin, d.opts.ReformAfter)
+	}
+	if lost && lonely && d.votersReplaced(ctx, r) {
+		return fmt.Errorf("%w: half of the voters or more are gone, and new instances have replaced them", ErrRejoin)
+	}
+	return nil
+}
+
+// votersReplaced asks the new members of the group and the voters that it lacks, and reports whether
+// their replies show that the voters were replaced. The group's metadata alone proves nothing: it is
+// untrusted, and a voter that has lost only its Kafka connection is missing there too.
+func (d *discovery) votersReplaced(ctx context.Context, r roster) bool {
+	addresses := r.addresses(func(l listing) bool { return l.Cluster == "" && d.isOther(l) })
+	if len(addresses) == 0 {
+		return false
+	}
+	servers := d.servers()
+	for _, s := range servers {
+		if s.Suffrage == raft.Voter && !r.lists(s.ID) {
+			addresses = append(addresses, d.addresses.find(s.ID, hostPortOf(s.Address)))
+		}
+	}
+	// A voter that needs longer for a reply could not take part in an election either.
+	asking, cancel := context.WithTimeout(ctx, d.opts.Heartbeat+d.opts.Election)
+	defer cancel()
+	replies, err := d.askEach(asking, addresses, d.inquiry())
+	_, leader := d.Leader()
+	return err == nil && leader == "" && replaced(servers, r, replies)
+}
+
+// replaced reports whether the voters that are left are no majority, but would be one together with
+// the instances that wait for a cluster. A voter is left if the group lists it or if it has replied.
+func replaced(servers []raft.Server, r roster, replies []reply) bool {
+	left, waiting := 0, 0
+	for _, s := range servers {
+		replied := slices.ContainsFunc(replies, func(a reply) bool { return a.Server == string(s.ID) })
+		if s.Suffrage == raft.Voter && (replied || r.lists(s.ID)) {
+			left++
+		}
+	}
+	for _, a := range replies {
+		if a.Leader != "" {
+			return false // survey joins that leader
+		}
+		if a.Cluster == "" {
+			waiting++
+		}
+	}
+	majority := voters(servers)/2 + 1
+	return left < majority && left+waiting >= majority
+}
