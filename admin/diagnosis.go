@@ -42,6 +42,7 @@ func diagnose(s *Status) *Diagnosis {
 	for _, find := range []func(*Status) *Diagnosis{
 		notRunning, failingStore, unavailableService, blockedDelivery, expiringInput,
 		longestWait, smallCache, busyProcessor, heldSources, overdueCheckpoint, slowDelivery, slowFetch, costlyMisses,
+		serviceOfIdleMember,
 	} {
 		if d := find(s); d != nil {
 			return d
@@ -93,7 +94,7 @@ func failingStore(s *Status) *Diagnosis {
 
 func unavailableService(s *Status) *Diagnosis {
 	for _, service := range s.Services {
-		if len(service.Outages) == 0 {
+		if !slices.ContainsFunc(service.Outages, func(o Outage) bool { return !hasNoSubtasks(s, o.Instance) }) {
 			continue
 		}
 		node, advice := service.Operator, "Weir keeps trying, and loses nothing."
@@ -102,11 +103,31 @@ func unavailableService(s *Status) *Diagnosis {
 		} else if n := s.Waiting(); n > 0 {
 			advice += " Records waiting in the job: " + humanize.Comma(n) + "."
 		}
-		o := slices.MaxFunc(service.Outages, func(a, b Outage) int { return cmp.Compare(a.Seconds, b.Seconds) })
-		return &Diagnosis{Level: Blocked, Node: node, Advice: advice, Text: fmt.Sprintf(
-			"The service of %s has been unavailable to %s %v: %s", service.Operator, affected(s, service.Outages), rounded(o.Seconds), quoted(o.Error))}
+		return &Diagnosis{Level: Blocked, Node: node, Advice: advice, Text: describeOutages(s, service)}
 	}
 	return nil
+}
+
+// serviceOfIdleMember reports the outages that unavailableService omits. They block nothing, because
+// the affected instances have no subtasks.
+func serviceOfIdleMember(s *Status) *Diagnosis {
+	i := slices.IndexFunc(s.Services, func(service Service) bool { return len(service.Outages) > 0 })
+	if i < 0 {
+		return nil
+	}
+	return &Diagnosis{Level: Degraded, Text: describeOutages(s, s.Services[i]),
+		Advice: "The other instances run all subtasks until the service answers."}
+}
+
+// hasNoSubtasks reports whether the job has a member of that name that runs nothing.
+func hasNoSubtasks(s *Status, instance string) bool {
+	return slices.ContainsFunc(s.Members, func(m Member) bool { return m.Instance == instance && len(m.Subtasks) == 0 })
+}
+
+func describeOutages(s *Status, service Service) string {
+	o := slices.MaxFunc(service.Outages, func(a, b Outage) int { return cmp.Compare(a.Seconds, b.Seconds) })
+	return fmt.Sprintf("The service of %s has been unavailable to %s %v: %s",
+		service.Operator, affected(s, service.Outages), rounded(o.Seconds), quoted(o.Error))
 }
 
 // affected names the instances with an outage, and leads up to the duration of the longest one.

@@ -35,6 +35,10 @@ func TestDiagnosis(t *testing.T) {
 		s.Loads[score].RecordsOut, s.Loads[good].RecordsOut, s.Loads[bad].RecordsOut = 10000, 8990, 200
 	}
 	lagging := func(s *Status) { s.Sources[0].HighWatermark = 5000 }
+	excluded := func(s *Status) {
+		s.Members = []Member{{Instance: "a", Subtasks: []int{0, 1}}, {Instance: "b"}}
+		s.Services = []Service{{Operator: "score", Outages: []Outage{{Instance: "b", Seconds: 12, Error: "refused"}}}}
+	}
 	outages := func(s *Status) {
 		s.Services = []Service{{Operator: "score", Outages: []Outage{{Instance: "a", Seconds: 2}, {Instance: "b", Seconds: 31, Error: "refused"}}}}
 		s.Subtasks[0].Waiting, s.Subtasks[1].Waiting = 4000, 900
@@ -59,6 +63,8 @@ func TestDiagnosis(t *testing.T) {
 		{"a service that is down everywhere", changes{outages, func(s *Status) { s.Members = make([]Member, 2) }},
 			Blocked, "score", "unavailable to all 2 instances for up to 31s: refused. Weir keeps trying, and loses nothing. Records waiting in the job: 4,900."},
 		{"a service that one instance reaches", changes{outages, func(s *Status) { s.Members = make([]Member, 3) }}, Blocked, "score", "to 2 instances for up to 31s"},
+		{"the service of an excluded instance", changes{excluded}, Degraded, "", "unavailable to b for 12s: refused. The other instances run all subtasks"},
+		{"a slow service and an excluded instance", changes{slowService, lagging, excluded}, Degraded, "score", "it waits for its service"},
 		{"a slow broker", changes{slowBroker}, Degraded, "sink/bad", "sink bad: it waits for Kafka to acknowledge writes 80%"},
 		{"a quota", changes{slowBroker, func(s *Status) {
 			s.Throttles = []Throttle{{Request: "produce", Quota: "producer_byte_rate", Broker: "k1", Until: time.Now().Add(time.Hour)}}

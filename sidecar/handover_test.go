@@ -142,6 +142,35 @@ func (g *serviceEnsemble) awaitWaiting(n int64) {
 	})
 }
 
+// awaitOutages waits until every instance shows the outages of exactly the instances in down, in the
+// status of the job. Its own status, which the metrics show, must have only its own outage.
+func (g *serviceEnsemble) awaitOutages(down ...*instance) {
+	g.t.Helper()
+	affected := func(s admin.Status) (instances []string) {
+		for _, service := range s.Services {
+			for _, o := range service.Outages {
+				if service.Operator == "count" && o.Kind == admin.CallNotNow && o.Seconds > 0 {
+					instances = append(instances, o.Instance)
+				}
+			}
+		}
+		return instances
+	}
+	var want []string
+	for _, m := range down {
+		want = append(want, m.settings.Instance)
+	}
+	g.e.Until(fmt.Sprintf("outages at %v", want), func(context.Context) error {
+		for _, m := range g.members {
+			job, own := affected(m.job.Status()), affected(m.job.Own())
+			if !slices.Equal(job, want) || (len(own) > 0) != slices.Contains(down, m) {
+				return fmt.Errorf("%s shows %v for the job and %v for itself", m.settings.Instance, job, own)
+			}
+		}
+		return nil
+	})
+}
+
 func (g *serviceEnsemble) without(m *instance) []*instance {
 	return slices.DeleteFunc(slices.Clone(g.members), func(other *instance) bool { return other == m })
 }
@@ -172,8 +201,10 @@ func TestSubtasksFollowTheService(t *testing.T) {
 		g.produce(100)
 		g.awaitWorkers(g.without(m)...)
 		g.checkCounts()
+		g.awaitOutages(m)
 		g.setService(m, true)
 		g.awaitWorkers(g.members...)
+		g.awaitOutages()
 	}
 
 	m := g.role(admin.RoleWorker)

@@ -45,6 +45,8 @@ type peerView interface {
 	// JobStatus extends the status that own returns to the whole job.
 	JobStatus(own func() admin.Status) admin.Status
 	Peers(coordinates bool) *admin.Peers
+	// FillOwnOutages adds the outages of services that only probes have found.
+	FillOwnOutages(own *admin.Status)
 	Describe() (admin.Cluster, bool)
 	Remove(ctx context.Context, instance string) (admin.Removal, error)
 }
@@ -102,6 +104,9 @@ func (noPeers) JobStatus(own func() admin.Status) admin.Status { return own() }
 
 // Peers implements peerView.
 func (noPeers) Peers(bool) *admin.Peers { return nil }
+
+// FillOwnOutages implements peerView.
+func (noPeers) FillOwnOutages(*admin.Status) {}
 
 // Describe implements peerView.
 func (noPeers) Describe() (admin.Cluster, bool) { return admin.Cluster{}, false }

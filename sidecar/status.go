@@ -63,6 +63,7 @@ func (j *Job) Own() admin.Status {
 	}
 	s.Memory = admin.Memory{Bytes: process.MemoryInUse(), LimitBytes: j.settings.Memory}
 	s.Peers = j.peers().Peers(coordinates)
+	j.peers().FillOwnOutages(&s)
 	return s
 }
 

@@ -320,3 +320,15 @@ func (m *remote) fill(s *admin.Status) {
 	defer m.mu.Unlock()
 	s.AddShare(&m.mu.view)
 }
+
+// fillServices adds the services of a spare, which have only outages, to the status of the job.
+func (m *remote) fillServices(s *admin.Status) {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	if len(m.mu.view.Subtasks) > 0 {
+		return // the view is of an earlier attempt
+	}
+	for _, service := range m.mu.view.Services {
+		s.AddService(service)
+	}
+}

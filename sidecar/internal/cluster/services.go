@@ -6,6 +6,7 @@ import (
 
 	"github.com/weirstream/weir/admin"
 	"github.com/weirstream/weir/sidecar/control"
+	"github.com/weirstream/weir/sidecar/internal/status"
 	"github.com/weirstream/weir/sidecar/internal/worker"
 )
 
@@ -108,5 +109,16 @@ func (c *Node) fillOutages(members []admin.Member, here []*remote) {
 		if m := &members[i]; len(m.Subtasks) == 0 && m.LeftOut == "" {
 			m.LeftOut, m.Unable = s[m.Instance].reason(), s.excludes(m.Instance)
 		}
+	}
+}
+
+// FillOwnOutages adds the failing probes of an instance without subtasks to its own status. Such an
+// instance makes no calls, so nothing else would report that its service is down.
+func (c *Node) FillOwnOutages(s *admin.Status) {
+	if len(s.Subtasks) > 0 {
+		return
+	}
+	for _, f := range c.probes.Failures() {
+		status.AddOutage(s, f.Name, f.Since, f.Err)
 	}
 }

@@ -54,6 +54,7 @@ func (c *Node) fillOthers(s *admin.Status, members []admin.Member) {
 		}
 		spare.LeftOut, spare.Unable = c.spareReason(m, all, len(members) >= c.opts.Settings.Subtasks)
 		s.Members = append(s.Members, spare)
+		m.fillServices(s)
 	}
 	c.fillOutages(s.Members, all)
 }

@@ -26,9 +26,20 @@ type Monitor struct {
 		sync.Mutex
 		// outages has an element for each service, which is the zero value while it answers.
 		outages []control.Outage
+		// failures has an element for each service, whose Err is nil unless its last probe failed.
+		failures []Failure
 		// changed is closed and replaced when an outage begins, becomes lasting, or ends.
 		changed chan struct{}
 	}
+}
+
+// Failure is an outage as the status shows it.
+type Failure struct {
+	// Name is that of the topology.Service.
+	Name string
+	// Since is the time of the first failed probe. Err is the error of the last one.
+	Since time.Time
+	Err   error
 }
 
 // New returns a Monitor for which an outage is lasting after timeout. A timeout of 0 disables it.
@@ -40,7 +51,7 @@ func New(services []topology.Service, timeout time.Duration, logger *slog.Logger
 	for _, s := range m.services {
 		m.mu.outages = append(m.mu.outages, control.Outage{Name: s.Name, Call: s.Call, Error: "it has not answered yet"})
 	}
-	m.mu.changed = make(chan struct{})
+	m.mu.failures, m.mu.changed = make([]Failure, len(m.services)), make(chan struct{})
 	return m
 }
 
@@ -75,12 +86,32 @@ func (m *Monitor) Outages() ([]control.Outage, <-chan struct{}) {
 	return slices.DeleteFunc(slices.Clone(m.mu.outages), func(o control.Outage) bool { return o.Name == "" }), m.mu.changed
 }
 
+// Failures returns the services whose last probe failed. It returns none while no probes run.
+func (m *Monitor) Failures() []Failure {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	return slices.DeleteFunc(slices.Clone(m.mu.failures), func(f Failure) bool { return f.Err == nil })
+}
+
+// note records the result of a probe of service i for Failures.
+func (m *Monitor) note(i int, err error) {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	f := &m.mu.failures[i]
+	if f.Err == nil {
+		f.Name, f.Since = m.services[i].Name, time.Now()
+	}
+	f.Err = err
+}
+
 // watch probes service i until ctx ends. It calls probed after each probe.
 func (m *Monitor) watch(ctx context.Context, i int, changed, probed func()) {
+	defer m.note(i, nil)
 	s, answered := m.services[i], time.Now()
 	for {
 		var outage control.Outage
-		switch err := s.Probe(ctx); {
+		err := s.Probe(ctx)
+		switch {
 		case ctx.Err() != nil:
 			return
 		case err != nil:
@@ -88,6 +119,7 @@ func (m *Monitor) watch(ctx context.Context, i int, changed, probed func()) {
 		default:
 			answered = time.Now()
 		}
+		m.note(i, err)
 		if m.set(i, outage) {
 			changed()
 		}

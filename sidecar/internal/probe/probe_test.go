@@ -3,6 +3,7 @@ package probe
 import (
 	"context"
 	"errors"
+	"fmt"
 	"log/slog"
 	"sync/atomic"
 	"testing"
@@ -51,6 +52,27 @@ func TestAServiceThatHangsDoesNotDelayTheStart(t *testing.T) {
 		defer stop()
 		if got, _ := m.Outages(); len(got) != 1 || time.Since(began) != maxInterval {
 			t.Errorf("outages %+v after %v", got, time.Since(began))
+		}
+	})
+}
+
+func TestAFailureCountsFromTheFirstFailedProbe(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		began := time.Now()
+		m := New([]topology.Service{{Name: "totals", Probe: func(context.Context) error {
+			if at := time.Since(began); at != 5*time.Second {
+				return fmt.Errorf("refused at %v", at)
+			}
+			return nil
+		}}}, 10*time.Second, slog.New(slog.DiscardHandler))
+		stop := m.Start(t.Context(), func() {})
+		time.Sleep(time.Minute + maxInterval/2)
+		got := m.Failures()
+		if len(got) != 1 || got[0].Name != "totals" || got[0].Since.Sub(began) != 6*time.Second || got[0].Err.Error() != "refused at 1m0s" {
+			t.Errorf("failures %+v", got)
+		}
+		if stop(); len(m.Failures()) > 0 {
+			t.Errorf("failures %+v after the last probe", m.Failures())
 		}
 	})
 }

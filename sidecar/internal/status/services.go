@@ -1,6 +1,7 @@
 package status
 
 import (
+	"errors"
 	"log/slog"
 	"time"
 
@@ -23,10 +24,22 @@ func FillServices(s *admin.Status, plan *topology.Plan, subtasks []*task.Stats) 
 
 // AddService adds the calls of an operator or a delivering sink to s, whose Instance must be set.
 func AddService(s *admin.Status, name string, stats *service.Stats) {
+	addCounts(s, name, stats.Counts())
+}
+
+// AddOutage adds an outage that probes have found to s, whose Instance must be set.
+func AddOutage(s *admin.Status, name string, since time.Time, err error) {
+	cause, ok := errors.AsType[*service.Error](err)
+	if !ok {
+		cause = &service.Error{Kind: service.NotNow, Cause: err}
+	}
+	addCounts(s, name, service.Counts{Unavailable: cause, Since: since})
+}
+
+func addCounts(s *admin.Status, name string, c service.Counts) {
 	kinds := [...]admin.CallFailure{
 		service.NotNow: admin.CallNotNow, service.Misconfigured: admin.CallMisconfigured, service.Failed: admin.CallFailed,
 	}
-	c := stats.Counts()
 	part := admin.Service{
 		Operator: name, Calls: c.Calls, Events: c.Events, Retries: c.Retries, Failures: map[admin.CallFailure]int64{},
 		Batches: admin.BatchSizes{Bounds: service.BatchBounds[:], Counts: c.Batches[:]},
