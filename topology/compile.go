@@ -39,6 +39,7 @@ func (r *Registry) compile(spec Spec, resolver *schemas.Resolver) (*Graph, []Fau
 	}
 	c.unread()
 	c.skipUnreadFields()
+	c.graph.followChangeEvents()
 	return c.graph, nil
 }
 

@@ -8,6 +8,7 @@ import (
 	"github.com/weirstream/weir/internal/schema"
 	"github.com/weirstream/weir/topology/expression"
 	"github.com/weirstream/weir/topology/internal/schemas"
+	"github.com/weirstream/weir/topology/verb"
 )
 
 // Expressions know fewer types than schemas do: a timestamp is a string there. The functions of this
@@ -21,7 +22,7 @@ func (g *Graph) fieldType(streams []string, path string) *schema.Type {
 			return g.resultType(o, path)
 		}
 		if d := g.source(stream).decoding; d != nil {
-			return schemas.At(d.ValueType, path)
+			return schemas.At(d.KnownType(), path)
 		}
 		return nil
 	})
@@ -127,15 +128,35 @@ func (c *compilation) checkTimeComparisons() {
 	if len(c.faults) > 0 || !c.schemas.Active() {
 		return
 	}
-	for i := range c.graph.Operators {
-		o := &c.graph.Operators[i]
+	for arg, problem := range c.graph.timeMismatches {
+		c.errorf(arg, "%s", problem)
+	}
+}
+
+// timeMismatches yields each expression that compares timestamps of different forms, with the reason.
+func (g *Graph) timeMismatches(yield func(verb.Arg, string) bool) {
+	for i := range g.Operators {
+		o := &g.Operators[i]
 		for _, e := range o.expressions {
 			for _, sides := range expression.Comparisons(e.program.Source()) {
-				t := c.graph.inputType(o, sides.Path)
-				if problem := schemas.TimeMismatch(sides.Path, t, sides.Constant, c.graph.inputType(o, sides.OtherPath)); problem != "" {
-					c.errorf(e.arg, "%s", problem)
+				problem := schemas.TimeMismatch(sides.Path, g.inputType(o, sides.Path), sides.Constant, g.inputType(o, sides.OtherPath))
+				if problem != "" && !yield(e.arg, problem) {
+					return
 				}
 			}
 		}
 	}
+}
+
+// WrongTimeComparisons returns a message for each comparison of a timestamp with one in another form
+// that compiling could not refuse, because the schema came inside the records. Any goroutine may
+// call it.
+func (g *Graph) WrongTimeComparisons() (messages []string) {
+	if !slices.ContainsFunc(g.Sources, func(s SourceNode) bool { return s.decoding.DescribedByRecords() }) {
+		return nil
+	}
+	for arg, problem := range g.timeMismatches {
+		messages = append(messages, arg.Path+": "+problem)
+	}
+	return messages
 }

@@ -48,16 +48,16 @@ func (g *Graph) RegisterSchemas(ctx context.Context) ([]Fault, error) {
 	return c.faults, resolver.Err
 }
 
-// SchemaProblems tells why sources wait for the schema registry, and which sinks leave a field out.
-// Any goroutine may call it.
+// SchemaProblems tells why sources wait for the schema registry, which sinks leave a field out, and
+// which comparisons of timestamps are wrong. Any goroutine may call it.
 func (g *Graph) SchemaProblems() []string {
-	if g.catalog == nil {
-		return nil
+	var problems []string
+	if g.catalog != nil {
+		if problem := g.catalog.Problem(); problem != "" {
+			problems = []string{problem}
+		}
 	}
-	if problem := g.catalog.Problem(); problem != "" {
-		return append([]string{problem}, g.LeftOutFields()...)
-	}
-	return g.LeftOutFields()
+	return slices.Concat(problems, g.LeftOutFields(), g.WrongTimeComparisons())
 }
 
 // LeftOutFields returns a message for each sink that has left out a field that its schema lacks. Any

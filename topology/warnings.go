@@ -29,6 +29,7 @@ func Lint(spec Spec, graph *Graph, o LintOptions) []Fault {
 		if s.Shape.Format == format.JSON {
 			l.members[s.Name] = o.Members[s.Name]
 			l.nestedFields(&s)
+			l.lostDeletes(graph, &s)
 		}
 		if p := s.extraction.program; p != nil && expression.Lint(p.Source()).Clock {
 			l.warn("sources."+s.Name+".time.from", "now() reads the wall clock, so a replay puts records into other windows; "+

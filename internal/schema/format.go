@@ -73,6 +73,9 @@ type DecodeOptions struct {
 	Reader Message
 	// Fields lists the top-level fields to write, and is nil for all. The others are skipped.
 	Fields []string
+	// Key leaves infinite and zoned times, and JSON Schema decimals in base64, as the writer gave them.
+	// State is stored under the text of a key, so that text must never change.
+	Key bool
 }
 
 // Decoder turns payloads into JSON. It belongs to one goroutine.

@@ -21,7 +21,8 @@ const (
 	Bytes
 	// UUID is a string such as "123e4567-e89b-12d3-a456-426614174000".
 	UUID
-	// Timestamp is an RFC 3339 string in UTC with Type.Scale digits after the seconds.
+	// Timestamp is an RFC 3339 string in UTC with Type.Scale digits after the seconds. Like a Date,
+	// it may also be "infinity" or "-infinity".
 	Timestamp
 	// LocalTimestamp is a Timestamp without the final Z.
 	LocalTimestamp
@@ -47,6 +48,9 @@ type Type struct {
 	Precision, Scale int
 	Element          *Type
 	Fields           []Field
+	// Zoned marks a String that holds Debezium's ZonedTimestamp. Its text is that of a Timestamp of
+	// scale 6, but a derived schema keeps it a string.
+	Zoned bool
 }
 
 // Field is a member of a record.

@@ -89,3 +89,6 @@ func (m *message) Indexes() []int { return nil }
 
 // Type implements schema.Message.
 func (m *message) Type() *schema.Type { return m.typ() }
+
+// IsBytes reports whether the whole schema is the type bytes, with or without a logical type.
+func (m *message) IsBytes() bool { return m.root.kind == kindBytes }

@@ -23,6 +23,8 @@ type decoder struct {
 	limit int
 	// last is the step of the last top-level value.
 	last *step
+	// key is schema.DecodeOptions.Key.
+	key bool
 }
 
 // Decode implements schema.Decoder.
@@ -74,6 +76,9 @@ func (d *decoder) value(dst []byte, s *step, depth int) []byte {
 	case kindBytes, kindFixed:
 		return logical.AppendBytes(dst, d.bytes(s.writer))
 	case kindString:
+		if s.writer.zoned && !d.key {
+			return d.zonedTimestamp(dst)
+		}
 		return d.check(logical.AppendString(dst, d.sized()))
 	case kindEnum:
 		if i, ok := d.index(len(s.symbols)); ok {
@@ -189,11 +194,17 @@ func (d *decoder) annotated(dst []byte, s *step) []byte {
 		scale := d.int()
 		return d.check(logical.AppendDecimal(dst, d.sized(), int(scale)))
 	case logicalDate:
-		return logical.AppendDate(dst, d.int())
+		if d.key {
+			return logical.AppendDate(dst, d.int())
+		}
+		return logical.AppendDateOrInfinity(dst, d.int())
 	case logicalTime:
 		return logical.AppendTime(dst, d.whole(s.writer), s.scale)
 	case logicalTimestamp:
-		return logical.AppendTimestamp(dst, d.whole(s.writer), s.scale)
+		if d.key {
+			return logical.AppendTimestamp(dst, d.whole(s.writer), s.scale)
+		}
+		return logical.AppendTimestampOrInfinity(dst, d.whole(s.writer), s.scale)
 	case logicalLocalTimestamp:
 		return logical.AppendLocalTimestamp(dst, d.whole(s.writer), s.scale)
 	}
@@ -207,6 +218,14 @@ func (d *decoder) annotated(dst []byte, s *step) []byte {
 	default:
 		return d.check(logical.AppendString(dst, data))
 	}
+}
+
+func (d *decoder) zonedTimestamp(dst []byte) []byte {
+	out := d.check(logical.AppendString(dst, d.sized()))
+	if d.err != nil {
+		return dst
+	}
+	return logical.AppendZoned(out[:len(dst)], out[len(dst):])
 }
 
 func (d *decoder) bigDecimal(dst []byte) []byte {

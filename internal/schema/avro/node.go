@@ -38,6 +38,8 @@ const variableWidth = -1
 type node struct {
 	kind kind
 	annotation
+	// zoned marks a string that holds Debezium's ZonedTimestamp.
+	zoned bool
 	// name and aliases are the full names of a record, an enum or a fixed.
 	name    string
 	aliases []string

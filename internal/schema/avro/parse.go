@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"github.com/weirstream/weir/internal/schema"
+	"github.com/weirstream/weir/internal/schema/logical"
 )
 
 type object = map[string]any
@@ -47,7 +48,7 @@ func parse(source schema.Source) (*node, error) {
 }
 
 func (p *parser) document(text string) (*node, error) {
-	text = strings.TrimPrefix(text, "\ufeff")
+	text = WithoutComments(strings.TrimPrefix(text, "\ufeff"))
 	decoder := json.NewDecoder(strings.NewReader(text))
 	decoder.UseNumber()
 	var tree any
@@ -141,6 +142,7 @@ func (p *parser) definition(attributes object, namespace string) (n *node, err e
 		return nil, err
 	}
 	n.annotation = annotationOf(n, attributes)
+	n.zoned = n.kind == kindString && attributes["connect.name"] == logical.ZonedTimestamp
 	return n, nil
 }
 

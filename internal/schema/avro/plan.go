@@ -68,7 +68,7 @@ func (m *message) NewDecoder(o schema.DecodeOptions) (schema.Decoder, error) {
 	if p.work > maxResolutionWork {
 		return nil, errTooComplex
 	}
-	return &decoder{root: root}, p.fillDefaults()
+	return &decoder{root: root, key: o.Key}, p.fillDefaults()
 }
 
 // root compiles the top-level value. Its records are not shared with the same records further down,

@@ -77,7 +77,7 @@ var (
 
 func leafType(n *node) *schema.Type {
 	if n.logical == logicalNone {
-		return &schema.Type{Kind: plainKinds[n.kind], Nullable: n.kind == kindNull}
+		return &schema.Type{Kind: plainKinds[n.kind], Nullable: n.kind == kindNull, Zoned: n.zoned}
 	}
 	t := &schema.Type{Kind: logicalKinds[n.logical], Scale: max(n.scale, 0)}
 	if n.precision > 0 {

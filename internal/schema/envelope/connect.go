@@ -25,6 +25,8 @@ type content struct {
 
 // connectReader opens the envelope of Connect, which repeats its schema in every record.
 type connectReader struct {
+	// key is true for the reader of keys; see schema.DecodeOptions.Key.
+	key         bool
 	cache       map[string]*converter
 	cachedBytes int
 	// prefix is the text before the payload in the last record that had a schema, and last is the
@@ -70,7 +72,7 @@ func (r *connectReader) compile(text []byte) (*converter, error) {
 	if err := json.Unmarshal(text, &s); err != nil {
 		return nil, errNotSchema
 	}
-	c, err := s.converter()
+	c, err := s.converter(r.key)
 	if err != nil {
 		return nil, err
 	}
@@ -96,14 +98,16 @@ type connectSchema struct {
 }
 
 // converter returns nil if the values of s need no conversion.
-func (s *connectSchema) converter() (*converter, error) {
+func (s *connectSchema) converter(key bool) (*converter, error) {
 	if s == nil || s.Type == "" {
 		return nil, errNotSchema
 	}
 	kind, scale := logical.ConnectTime(s.Name)
 	switch {
 	case kind != schema.Any:
-		return &converter{kind: convertTime, time: kind, scale: scale}, nil
+		return &converter{kind: convertTime, time: kind, scale: scale, finite: key}, nil
+	case s.Name == logical.ZonedTimestamp && !key:
+		return &converter{kind: convertZoned}, nil
 	case s.Name == logical.ConnectDecimal:
 		scale, err := strconv.Atoi(string(bytes.Trim(s.Parameters["scale"], `"`)))
 		if err != nil {
@@ -113,19 +117,19 @@ func (s *connectSchema) converter() (*converter, error) {
 	case s.Name == logical.VariableScaleDecimal:
 		return &converter{kind: convertUnscaled}, nil
 	case s.Type == "struct":
-		return s.structConverter()
+		return s.structConverter(key)
 	case s.Type == "array":
-		return containerOf(convertArray, s.Items, nil)
+		return containerOf(convertArray, s.Items, nil, key)
 	case s.Type == "map":
-		return containerOf(convertMap, s.Values, s.Keys)
+		return containerOf(convertMap, s.Values, s.Keys, key)
 	}
 	return nil, nil
 }
 
-func (s *connectSchema) structConverter() (*converter, error) {
+func (s *connectSchema) structConverter(key bool) (*converter, error) {
 	fields := map[string]*converter{}
 	for _, f := range s.Fields {
-		c, err := f.converter()
+		c, err := f.converter(key)
 		switch {
 		case err != nil && f != nil:
 			return nil, within(f.Field, err)
@@ -141,10 +145,10 @@ func (s *connectSchema) structConverter() (*converter, error) {
 	return &converter{kind: convertStruct, fields: fields}, nil
 }
 
-func containerOf(kind conversion, elements, keys *connectSchema) (_ *converter, err error) {
+func containerOf(kind conversion, elements, keys *connectSchema, key bool) (_ *converter, err error) {
 	c := &converter{kind: kind}
-	if c.element, err = elements.converter(); err == nil && keys != nil {
-		c.key, err = keys.converter()
+	if c.element, err = elements.converter(key); err == nil && keys != nil {
+		c.key, err = keys.converter(key)
 	}
 	if err != nil || c.element == nil && c.key == nil {
 		return nil, err

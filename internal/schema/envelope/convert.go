@@ -3,6 +3,8 @@ package envelope
 import (
 	"errors"
 	"fmt"
+	"maps"
+	"slices"
 
 	"github.com/weirstream/weir/internal/schema"
 	"github.com/weirstream/weir/internal/schema/logical"
@@ -16,6 +18,7 @@ const (
 	convertArray
 	convertMap
 	convertTime
+	convertZoned
 	// convertDecimal is for a decimal whose scale is known.
 	convertDecimal
 	// convertUnscaled is for a decimal whose scale is not known, unless the value has it.
@@ -27,6 +30,8 @@ type converter struct {
 	kind  conversion
 	time  schema.Kind
 	scale int
+	// finite keeps the counts that stand for infinity as ordinary times; see schema.DecodeOptions.Key.
+	finite bool
 	// fields has only the fields that need a conversion.
 	fields       map[string]*converter
 	key, element *converter
@@ -46,6 +51,8 @@ func (c *converter) convert(dst, value []byte) ([]byte, error) {
 		return append(dst, value...), nil
 	case c.kind == convertTime:
 		return c.appendTime(dst, value)
+	case c.kind == convertZoned:
+		return logical.AppendZoned(dst, value), nil
 	case value[0] == '[':
 		return c.array(dst, value)
 	case c.kind == convertDecimal || c.kind == convertUnscaled:
@@ -112,14 +119,39 @@ func (c *converter) pair(dst, entry []byte) ([]byte, error) {
 func (c *converter) appendTime(dst, value []byte) ([]byte, error) {
 	if c.time == schema.Date {
 		days, err := logical.ParseDate(value)
-		return logical.AppendDate(dst, days), err
+		if c.finite {
+			return logical.AppendDate(dst, days), err
+		}
+		return logical.AppendDateOrInfinity(dst, days), err
 	}
 	if c.time == schema.Time {
 		count, err := logical.ParseTime(value, c.scale)
 		return logical.AppendTime(dst, count, c.scale), err
 	}
 	count, err := logical.ParseTimestamp(value, c.scale)
-	return logical.AppendTimestamp(dst, count, c.scale), err
+	if c.finite {
+		return logical.AppendTimestamp(dst, count, c.scale), err
+	}
+	return logical.AppendTimestampOrInfinity(dst, count, c.scale), err
+}
+
+// timeFields returns a type that has only the fields of c that are or contain times.
+func (c *converter) timeFields() *schema.Type {
+	switch {
+	case c == nil:
+		return &schema.Type{}
+	case c.kind == convertTime:
+		return &schema.Type{Kind: c.time, Scale: c.scale}
+	case c.kind == convertZoned:
+		return &schema.Type{Kind: schema.String, Zoned: true}
+	}
+	t := &schema.Type{}
+	for _, name := range slices.Sorted(maps.Keys(c.fields)) {
+		if inner := c.fields[name].timeFields(); inner.Kind != schema.Any {
+			t.Kind, t.Fields = schema.Record, append(t.Fields, schema.Field{Name: name, Type: inner})
+		}
+	}
+	return t
 }
 
 // fieldError is an error within the field at path.

@@ -11,9 +11,6 @@ import (
 	"github.com/weirstream/weir/topology/lazyjson"
 )
 
-// unscaledBytes is enough for the unscaled form of every decimal within logical.MaxDigits.
-const unscaledBytes = 96
-
 // configuredConverter returns the converter of the decimals that o names, or nil if it names none.
 func configuredConverter(o Options) (*converter, error) {
 	root := &converter{fields: map[string]*converter{}}
@@ -62,7 +59,7 @@ func (c *converter) appendDecimal(dst, value []byte) ([]byte, error) {
 	if err != nil {
 		return dst, err
 	}
-	var buf [unscaledBytes]byte
+	var buf [logical.MaxUnscaledBytes]byte
 	unscaled, err := logical.ParseDecimal(buf[:0], value, 0, max(scale, c.scale))
 	if err != nil {
 		return dst, err
@@ -76,13 +73,13 @@ func isBase64(value []byte) bool {
 	if bytes.IndexByte(value, '.') >= 0 {
 		return false
 	}
-	var buf [unscaledBytes]byte
+	var buf [logical.MaxUnscaledBytes]byte
 	unscaled, err := logical.ParseBytes(buf[:0], value)
 	return err == nil && len(unscaled) > 0
 }
 
 func appendBase64(dst, value []byte, scale int) ([]byte, error) {
-	var buf [unscaledBytes]byte
+	var buf [logical.MaxUnscaledBytes]byte
 	unscaled, err := logical.ParseBytes(buf[:0], value)
 	if err != nil || len(unscaled) == 0 {
 		return dst, logical.Mismatch("a decimal in base64, as decimal.handling.mode=precise writes it", value)

@@ -46,16 +46,22 @@ type Options struct {
 	// without a schema, Debezium's object of scale and value becomes a number. A string that may be
 	// base64 is an error unless Decimals gives its scale.
 	Declared []string
-	// Fields lists the top-level fields of a row to write, and is nil for all. The others are
-	// neither converted nor checked for Debezium's placeholder. Keys keep all their fields.
-	Fields []string
+	// Unused reports whether a column has no effect on any result. Debezium's placeholder stays in such
+	// a column, and is an error in any other. Unused may be nil.
+	Unused func(column string) bool
+	// Described receives the type of the time fields whenever the schema inside the values changes.
+	// It may be nil.
+	Described func(times *schema.Type)
 }
 
 // Unwrapper unwraps the keys and values of one source. It belongs to one goroutine.
 type Unwrapper struct {
-	kind string
-	// wanted is nil, or the set of Options.Fields.
-	wanted map[string]bool
+	kind    string
+	options Options
+	// unused caches the results of Options.Unused.
+	unused map[string]bool
+	// described is the converter that Options.Described was last called for.
+	described *converter
 	// configured converts the rows and keys that have no schema.
 	configured   *converter
 	keys, values connectReader
@@ -70,14 +76,7 @@ func New(kind string, o Options) (*Unwrapper, error) {
 	if err != nil {
 		return nil, err
 	}
-	u := &Unwrapper{kind: kind, configured: configured}
-	if o.Fields != nil {
-		u.wanted = map[string]bool{}
-		for _, name := range o.Fields {
-			u.wanted[name] = true
-		}
-	}
-	return u, nil
+	return &Unwrapper{kind: kind, options: o, unused: map[string]bool{}, configured: configured, keys: connectReader{key: true}}, nil
 }
 
 // Value validates a value that is not a tombstone. It appends the row to dst if the action is Keep,
@@ -100,6 +99,9 @@ func (u *Unwrapper) Value(dst, value []byte) (out []byte, what Action, err error
 	}
 	if !c.hasSchema {
 		c.converter = u.configured
+	} else if c.converter != u.described && u.options.Described != nil {
+		u.described = c.converter
+		u.options.Described(c.converter.timeFields())
 	}
 	if out, err = u.appendRow(dst, c.payload, c.converter); err != nil {
 		return dst, Skip, err
@@ -114,12 +116,13 @@ func (u *Unwrapper) appendRow(dst, row []byte, c *converter) ([]byte, error) {
 	dst = append(dst, '{')
 	err := lazyjson.Members(row, func(name, value []byte) (err error) {
 		switch {
-		case u.wanted != nil && !u.wanted[string(name)]:
-			return nil
-		case u.kind == Debezium && isPlaceholder(value):
-			return &fieldError{string(name), errUnavailable}
+		case u.kind != Debezium || !isPlaceholder(value):
+			dst, err = c.member(dst, name, value)
+		case u.isUnused(name):
+			dst = append(append(append(lazyjson.AppendQuoted(dst, name), ':'), value...), ',')
+		default:
+			err = &fieldError{string(name), errUnavailable}
 		}
-		dst, err = c.member(dst, name, value)
 		return err
 	})
 	return logical.CloseWith(dst, '}'), err

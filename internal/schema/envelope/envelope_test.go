@@ -144,7 +144,7 @@ func TestPlaceholders(t *testing.T) {
 		}
 		return "[" + strings.Join(elements, ",") + "]"
 	}
-	all, projected := mustNew(t, Debezium, Options{}), mustNew(t, Debezium, Options{Fields: []string{"id"}})
+	all, projected := mustNew(t, Debezium, Options{}), mustNew(t, Debezium, Options{Unused: func(column string) bool { return column == "body" }})
 	for _, value := range []string{
 		`"__debezium_unavailable_value"`, `["__debezium_unavailable_value"]`, `"X19kZWJleml1bV91bmF2YWlsYWJsZV92YWx1ZQ=="`,
 		`{"__debezium_unavailable_value":"__debezium_unavailable_value"}`, `["` + placeholderUUID + `"]`,
@@ -153,7 +153,7 @@ func TestPlaceholders(t *testing.T) {
 	} {
 		update := event("u", `{"id":1,"body":`+value+`}`)
 		check(t, all, [][2]string{{update, "error: field body: the value is the placeholder"}})
-		check(t, projected, [][2]string{{update, `{"id":1}`}})
+		check(t, projected, [][2]string{{update, `{"id":1,"body":` + value + `}`}})
 	}
 	for _, value := range []string{`"what is __debezium_unavailable_value?"`, "[" + strings.Repeat("95,", len(placeholder)-1) + "95]"} {
 		row := `{"body":` + value + `}`
@@ -162,7 +162,7 @@ func TestPlaceholders(t *testing.T) {
 }
 
 func TestKeys(t *testing.T) {
-	u := mustNew(t, Debezium, Options{Decimals: map[string]int{"amount": 2}, Fields: []string{}})
+	u := mustNew(t, Debezium, Options{Decimals: map[string]int{"amount": 2}})
 	for key, want := range map[string]string{
 		wrap(rowSchema, `{"id":1,"amount":"AQ=="}`): `{"id":1,"amount":0.01}`,
 		`{"id":1,"amount":"AQ=="}`:                  `{"id":1,"amount":0.01}`,

@@ -21,7 +21,21 @@ const (
 )
 
 var errUnavailable = errors.New("the value is the placeholder of Debezium for an unchanged large (TOAST) value: " +
-	"set REPLICA IDENTITY FULL on the table, use ReselectColumnsPostProcessor, or add the column to column.exclude.list")
+	"the pipeline reads or writes this column, so remove it with map or drop, set REPLICA IDENTITY FULL on the table, " +
+	"use ReselectColumnsPostProcessor, or add the column to column.exclude.list")
+
+// maxCachedColumns bounds Unwrapper.unused. A table of PostgreSQL has at most 1,600 columns.
+const maxCachedColumns = 2048
+
+func (u *Unwrapper) isUnused(column []byte) bool {
+	unused, known := u.unused[string(column)]
+	if !known && u.options.Unused != nil {
+		if unused = u.options.Unused(string(column)); len(u.unused) < maxCachedColumns {
+			u.unused[string(column)] = unused
+		}
+	}
+	return unused
+}
 
 // placeholderStrings are the placeholders of text, binary, UUID and hstore columns, as JSON.
 var placeholderStrings = []string{

@@ -29,11 +29,17 @@ type decoder struct {
 	names []string
 	// labels are the quoted names with a colon, and defaults are nil or the reader's.
 	labels, defaults, found [][]byte
+	// decimals is nil if there are none to convert. converted holds a payload after that conversion.
+	decimals  *decimals
+	converted []byte
 }
 
 // NewDecoder implements schema.Message.
 func (m *message) NewDecoder(o schema.DecodeOptions) (schema.Decoder, error) {
 	d := &decoder{project: o.Fields != nil}
+	if !o.Key {
+		d.decimals = m.newWalker().decimalsOf(nil, all{m.selected}, 0)
+	}
 	names, defaults := m.addedDefaults(o.Reader)
 	if d.project {
 		names = o.Fields
@@ -77,10 +83,16 @@ func (d *decoder) Decode(dst, payload []byte) ([]byte, error) {
 	}
 	out, err := d.decode(dst, payload)
 	clear(d.found)
-	if err != nil {
+	switch {
+	case err != nil:
+		return dst, err
+	case d.decimals == nil:
+		return out, nil
+	}
+	if d.converted, err = d.decimals.convert(d.converted[:0], out[len(dst):]); err != nil {
 		return dst, err
 	}
-	return out, nil
+	return append(out[:len(dst)], d.converted...), nil
 }
 
 func (d *decoder) decode(dst, payload []byte) (_ []byte, err error) {

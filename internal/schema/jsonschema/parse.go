@@ -1,7 +1,8 @@
 // Package jsonschema is the JSON Schema format: drafts 4 to 2020-12, and draft 7 by default.
 //
-// A payload is JSON already, so the decoder only checks its syntax and copies it. The encoder
-// validates each value against the schema. No number passes through a float.
+// A payload is JSON already, so the decoder only checks its syntax, converts the decimals of Kafka
+// Connect, and copies it. The encoder validates each value against the schema. No number passes
+// through a float.
 package jsonschema
 
 import (

@@ -9,6 +9,9 @@ const (
 	VariableScaleDecimal = "io.debezium.data.VariableScaleDecimal"
 )
 
+// MaxUnscaledBytes is enough for the unscaled form of every decimal within MaxDigits.
+const MaxUnscaledBytes = 96
+
 // ConnectTime returns the kind and scale of an int that Kafka Connect or Debezium has marked with
 // name. The kind is Any if name is no date or time.
 //
@@ -32,4 +35,26 @@ func ConnectTime(name string) (kind schema.Kind, scale int) {
 		return schema.Timestamp, 9
 	}
 	return schema.Any, 0
+}
+
+// ZonedTimestamp is the name of Debezium's string for a column with a time zone, such as timestamptz.
+const ZonedTimestamp = "io.debezium.time.ZonedTimestamp"
+
+// ZonedScale is the number of digits after the seconds that AppendZoned writes.
+const ZonedScale = 6
+
+// AppendZoned appends the JSON of a ZonedTimestamp in UTC with ZonedScale digits, so that the order
+// of the texts is that of the times. A time that needs more digits gets 9. Any other value, such as
+// "infinity", is appended unchanged. value may begin where dst ends.
+func AppendZoned(dst, value []byte) []byte {
+	const nanosPerUnit = 1000
+	s := scanTime(value)
+	seconds, nanos := s.dateTime()
+	switch seconds -= s.offset(); {
+	case !s.done():
+		return append(dst, value...)
+	case nanos%nanosPerUnit != 0:
+		return AppendInstant(dst, seconds, int32(nanos))
+	}
+	return append(appendDateTime(dst, seconds, nanos/nanosPerUnit, ZonedScale), 'Z', '"')
 }

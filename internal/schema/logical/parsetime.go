@@ -10,11 +10,14 @@ const (
 	wantLocal     = "a timestamp without a zone, such as 2026-01-31T13:45:00"
 )
 
-// ParseTimestamp returns the count of AppendTimestamp. value is that count, or an RFC 3339 string
-// with any offset. It fails if a digit beyond scale is not 0.
+// ParseTimestamp returns the count of AppendTimestamp. value is that count, an infinity, or an RFC
+// 3339 string with any offset. It fails if a digit beyond scale is not 0.
 func ParseTimestamp(value []byte, scale int) (int64, error) {
 	if IsNumber(value) {
 		return ParseInt(value, 64)
+	}
+	if count, ok := infiniteTimestamps(scale).count(value); ok {
+		return count, nil
 	}
 	seconds, nanos, err := ParseInstant(value)
 	if err != nil {
@@ -54,12 +57,15 @@ func ParseLocalTimestamp(value []byte, scale int) (int64, error) {
 	return countOf(value, seconds, nanos, scale)
 }
 
-// ParseDate returns the days of AppendDate. value is that number, a date, or a timestamp at
-// midnight in UTC.
+// ParseDate returns the days of AppendDate. value is that number, a date, an infinity, or a
+// timestamp at midnight in UTC.
 func ParseDate(value []byte) (int32, error) {
 	if IsNumber(value) {
 		days, err := ParseInt(value, 32)
 		return int32(days), err
+	}
+	if days, ok := infiniteDays.count(value); ok {
+		return int32(days), nil
 	}
 	s := scanTime(value)
 	days := s.date()

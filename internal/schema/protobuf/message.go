@@ -18,7 +18,11 @@ import (
 const maxListBytes = 300
 
 // file implements schema.Schema.
-type file struct{ descriptor protoreflect.FileDescriptor }
+type file struct {
+	descriptor protoreflect.FileDescriptor
+	// hasEntries is true if the schema spells out the entry messages of maps, as a descriptor does.
+	hasEntries bool
+}
 
 // Named implements schema.Schema.
 func (f *file) Named(name string) (schema.Message, error) {
@@ -34,7 +38,7 @@ func (f *file) Named(name string) (schema.Message, error) {
 	for _, m := range appendMessages(nil, f.descriptor.Messages()) {
 		full := string(m.FullName())
 		if full == name {
-			return newMessage(m), nil
+			return f.message(m), nil
 		}
 		if all = append(all, full); strings.HasSuffix(full, "."+name) {
 			match, matches = m, append(matches, full)
@@ -44,7 +48,7 @@ func (f *file) Named(name string) (schema.Message, error) {
 	case 0:
 		return nil, fmt.Errorf("the schema has no message %s; it has %s", name, list(all))
 	case 1:
-		return newMessage(match), nil
+		return f.message(match), nil
 	}
 	return nil, fmt.Errorf("the name %s is ambiguous; use one of %s", name, list(matches))
 }
@@ -86,37 +90,43 @@ func (f *file) At(indexes []int) (schema.Message, error) {
 	var m protoreflect.MessageDescriptor
 	messages := f.descriptor.Messages()
 	for _, i := range indexes {
-		if m = messageAt(messages, i); m == nil {
+		if m = f.messageAt(messages, i); m == nil {
 			return nil, fmt.Errorf("the schema has no message with the indexes %s", clip.Middle(fmt.Sprint(indexes), maxListBytes))
 		}
 		messages = m.Messages()
 	}
-	return newMessage(m), nil
+	return f.message(m), nil
 }
 
-// messageAt returns the message with index i, or nil. A payload is never a map entry, so an index
-// that selects one comes from a writer that counts only the messages in the .proto text.
-func messageAt(messages protoreflect.MessageDescriptors, i int) protoreflect.MessageDescriptor {
-	if i < 0 || i >= messages.Len() {
-		return nil
+// counted returns the messages that message indexes count: those in the registered schema. Confluent's
+// Java client counts them in the text, which has no entry message for a field of the form map<K, V>.
+func (f *file) counted(messages protoreflect.MessageDescriptors) []protoreflect.MessageDescriptor {
+	if f.hasEntries {
+		return slices.Collect(each(messages))
 	}
-	if m := messages.Get(i); !m.IsMapEntry() {
-		return m
-	}
-	if inText := declared(messages); i < len(inText) {
-		return inText[i]
+	return declared(messages)
+}
+
+// messageAt returns the message with index i, or nil. Other clients count map entries even if the
+// schema hides them, or the reverse. An index that has no message by the schema's count is theirs.
+func (f *file) messageAt(messages protoreflect.MessageDescriptors, i int) protoreflect.MessageDescriptor {
+	for _, list := range [][]protoreflect.MessageDescriptor{f.counted(messages), slices.Collect(each(messages)), declared(messages)} {
+		if i >= 0 && i < len(list) && !list[i].IsMapEntry() {
+			return list[i]
+		}
 	}
 	return nil
 }
 
 // message implements schema.Message.
 type message struct {
+	file       *file
 	descriptor protoreflect.MessageDescriptor
 	typ        func() *schema.Type
 }
 
-func newMessage(descriptor protoreflect.MessageDescriptor) *message {
-	return &message{descriptor, sync.OnceValue(func() *schema.Type { return typeOf(descriptor) })}
+func (f *file) message(descriptor protoreflect.MessageDescriptor) *message {
+	return &message{f, descriptor, sync.OnceValue(func() *schema.Type { return typeOf(descriptor) })}
 }
 
 // descriptorOf returns nil unless m is a Protobuf message.
@@ -136,7 +146,11 @@ func (m *message) Type() *schema.Type { return m.typ() }
 // Indexes implements schema.Message.
 func (m *message) Indexes() (indexes []int) {
 	for d := protoreflect.Descriptor(m.descriptor); d.Parent() != nil; d = d.Parent() {
-		indexes = append(indexes, d.Index())
+		siblings := m.file.descriptor.Messages()
+		if parent, nested := d.Parent().(protoreflect.MessageDescriptor); nested {
+			siblings = parent.Messages()
+		}
+		indexes = append(indexes, slices.IndexFunc(m.file.counted(siblings), func(s protoreflect.MessageDescriptor) bool { return s.Name() == d.Name() }))
 	}
 	slices.Reverse(indexes)
 	return indexes

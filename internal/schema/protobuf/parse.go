@@ -16,7 +16,6 @@ import (
 	"github.com/bufbuild/protocompile/reporter"
 	"google.golang.org/protobuf/proto"
 	"google.golang.org/protobuf/reflect/protodesc"
-	"google.golang.org/protobuf/reflect/protoreflect"
 	"google.golang.org/protobuf/types/descriptorpb"
 
 	"github.com/weirstream/weir/internal/schema"
@@ -55,14 +54,15 @@ func (format) Parse(source schema.Source) (schema.Schema, error) {
 		name = "_" + name
 	}
 	texts[name] = source.Text
-	descriptor, err := compile(name, texts)
+	f, err := compile(name, texts)
 	if err != nil {
 		return nil, err
 	}
-	return &file{descriptor}, nil
+	return f, nil
 }
 
-func compile(name string, texts map[string]string) (protoreflect.FileDescriptor, error) {
+func compile(name string, texts map[string]string) (*file, error) {
+	root := &file{}
 	resolve := func(path string) (protocompile.SearchResult, error) {
 		text, ok := texts[path]
 		if !ok {
@@ -76,6 +76,9 @@ func compile(name string, texts map[string]string) (protoreflect.FileDescriptor,
 		case err != nil:
 			return protocompile.SearchResult{}, err
 		case parsed.AST() == nil:
+			if path == name {
+				root.hasEntries = true
+			}
 			return protocompile.SearchResult{Proto: parsed.FileDescriptorProto()}, nil
 		}
 		return protocompile.SearchResult{ParseResult: parsed}, nil
@@ -92,7 +95,8 @@ func compile(name string, texts map[string]string) (protoreflect.FileDescriptor,
 	if err != nil {
 		return nil, err
 	}
-	return files[0], validate(files[0], map[string]bool{})
+	root.descriptor = files[0]
+	return root, validate(files[0], map[string]bool{})
 }
 
 // validate checks a file and its imports. The compiler trusts a descriptor that it has not parsed

@@ -128,14 +128,14 @@ func TestBadSchemas(t *testing.T) {
 func TestNamesAndIndexes(t *testing.T) {
 	s := must(Format.Parse(schema.Source{Text: proto3 + `package p; message A { message X {} }
 		message B { map<string, string> m = 1; message X {} message Y {} }`}))
-	for name, indexes := range map[string][]int{"": {0}, "B": {1}, "p.A.X": {0, 0}, "B.X": {1, 1}, "Y": {1, 2}} {
+	for name, indexes := range map[string][]int{"": {0}, "B": {1}, "p.A.X": {0, 0}, "B.X": {1, 0}, "Y": {1, 1}} {
 		m := must(s.Named(name))
 		if !slices.Equal(m.Indexes(), indexes) || must(s.At(indexes)).Name() != m.Name() {
 			t.Errorf("%q is %s at %v", name, m.Name(), m.Indexes())
 		}
 	}
-	if got := must(s.At([]int{1, 0})).Name(); got != "p.B.X" {
-		t.Errorf("an index that does not count map entries gives %s", got)
+	if got := must(s.At([]int{1, 2})).Name(); got != "p.B.Y" {
+		t.Errorf("an index that can only count map entries gives %s", got)
 	}
 	_, err := s.Named("X")
 	wantError(t, err, "ambiguous; use one of p.A.X, p.B.X")
@@ -144,6 +144,24 @@ func TestNamesAndIndexes(t *testing.T) {
 	for _, indexes := range [][]int{{2}, {-1}, {0, 0, 0}} {
 		_, err = s.At(indexes)
 		wantError(t, err, "no message with the indexes")
+	}
+}
+
+func TestIndexesCountTheMapEntriesThatASchemaSpellsOut(t *testing.T) {
+	for _, text := range []string{
+		serialized(first(proto3+"message B { map<string, string> m = 1; message X {} message Y {} }"), nil),
+		proto3 + `message B { repeated MEntry m = 1; message MEntry { option map_entry = true; string key = 1; string value = 2; }
+			message X {} message Y {} }`,
+	} {
+		s := must(Format.Parse(schema.Source{Text: text}))
+		if indexes := must(s.Named("X")).Indexes(); !slices.Equal(indexes, []int{0, 1}) {
+			t.Errorf("X is at %v", indexes)
+		}
+		for i, want := range []string{"B.X", "B.X", "B.Y"} {
+			if got := must(s.At([]int{0, i})).Name(); got != want {
+				t.Errorf("index %d gives %s, want %s", i, got, want)
+			}
+		}
 	}
 }
 

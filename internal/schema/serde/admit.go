@@ -18,6 +18,7 @@ const maxNameBytes = 300
 // avroMessage has the methods that only the messages of Avro have.
 type avroMessage interface {
 	Aliases() []string
+	IsBytes() bool
 	// Branches is nil unless the schema is a union. The branch null is nil.
 	Branches() []schema.Message
 	BranchOf(payload []byte) (index int, ok bool)

@@ -25,6 +25,9 @@ func (w *Writer) NewEncoder() (*Encoder, error) {
 	if err != nil {
 		return nil, err
 	}
+	if w.framing != NoFraming && isBareBytes(w.message) {
+		payload = bareBytesEncoder{payload}
+	}
 	if w.framing == HeaderFraming {
 		return &Encoder{payload: payload, header: record.Header{Key: []byte(headerName(w.options.Key)), Value: frame}}, nil
 	}

@@ -8,6 +8,7 @@ import (
 	"unicode/utf8"
 
 	"github.com/weirstream/weir/internal/schema"
+	"github.com/weirstream/weir/internal/schema/avro"
 	"github.com/weirstream/weir/internal/schema/registry"
 	"github.com/weirstream/weir/internal/textfile"
 )
@@ -60,6 +61,8 @@ func (l *fileLoader) load(path string) (registry.Schema, error) {
 	s := registry.Schema{Text: text, Type: l.format.registryType}
 	switch l.format.name {
 	case Avro:
+		// Consumers get the registered text, and only Java's parser accepts comments.
+		s.Text = avro.WithoutComments(text)
 		s.References = l.avroReferences(path, text)
 	case Protobuf:
 		s.References, err = l.protobufReferences(path, text)

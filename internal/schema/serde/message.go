@@ -40,7 +40,10 @@ func (r *Reader) newMessageDecoder(k *knownSchema, writer schema.Message, fields
 			return m
 		}
 	}
-	m.decoder, m.err = writer.NewDecoder(schema.DecodeOptions{Reader: r.messageFor(writer), Fields: fields})
+	m.decoder, m.err = writer.NewDecoder(schema.DecodeOptions{Reader: r.messageFor(writer), Fields: fields, Key: r.options.Key})
+	if m.err == nil && r.framed && isBareBytes(writer) {
+		m.decoder = &bareBytesDecoder{sized: m.decoder}
+	}
 	field := r.options.TypeField
 	switch {
 	case field == "":

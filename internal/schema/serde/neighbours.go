@@ -15,6 +15,7 @@ import (
 
 	"github.com/bufbuild/protocompile/parser/fastscan"
 
+	"github.com/weirstream/weir/internal/schema/avro"
 	"github.com/weirstream/weir/internal/schema/registry"
 )
 
@@ -132,7 +133,7 @@ var avroBuiltIns = []string{
 
 func scanAvro(text string) avroNames {
 	var root any
-	_ = json.Unmarshal([]byte(text), &root)
+	_ = json.Unmarshal([]byte(avro.WithoutComments(text)), &root)
 	var names avroNames
 	names.scan(root, "")
 	return names

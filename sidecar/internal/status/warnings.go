@@ -45,8 +45,8 @@ func (w *warnings) list() []string {
 // unseenFieldsEvery is the time between two checks for fields that no record has had.
 const unseenFieldsEvery = 5 * time.Second
 
-// LogUnseenFields logs each field once that expressions read and that no record has had, and each
-// that a sink leaves out, until stop is called.
+// LogUnseenFields logs each field once that expressions read and that no record has had, each that
+// a sink leaves out, and each wrong comparison of timestamps, until stop is called.
 func LogUnseenFields(graph *topology.Graph, logger *slog.Logger) (stop func()) {
 	ctx, cancel := context.WithCancel(context.Background())
 	changing := regexp.MustCompile(`no record of \d+|;.*`)
@@ -54,7 +54,7 @@ func LogUnseenFields(graph *topology.Graph, logger *slog.Logger) (stop func()) {
 	running.Go(func() {
 		logged := map[string]bool{}
 		for sleep.For(ctx, unseenFieldsEvery) == nil {
-			for _, message := range append(graph.UnseenFields(), graph.LeftOutFields()...) {
+			for _, message := range slices.Concat(graph.UnseenFields(), graph.LeftOutFields(), graph.WrongTimeComparisons()) {
 				if field := changing.ReplaceAllString(message, ""); !logged[field] {
 					logged[field] = true
 					logger.Warn(message)

@@ -7,6 +7,7 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+	"sync/atomic"
 
 	"github.com/weirstream/weir/internal/schema"
 	"github.com/weirstream/weir/internal/schema/envelope"
@@ -47,9 +48,14 @@ type Source struct {
 	Fields []string
 	// Completes is true if dead letters need the other fields too; see Operator.Complete.
 	Completes bool
+	// KeepsRows makes every change event without a key a record error. NeedsDeletes does so only for
+	// an event that deletes a row.
+	KeepsRows, NeedsDeletes bool
 
 	value, key part
 	unwrapping envelope.Options
+	// times has the time fields of the latest schema inside a JSON value.
+	times atomic.Pointer[schema.Type]
 }
 
 // part describes the keys or the values.
@@ -124,7 +130,7 @@ func (s *Source) compileEnvelope(r *schemas.Resolver, spec Spec, get func(string
 			r.Errorf(get("envelope"), "%v", err)
 		}
 	}
-	s.unwrapping = envelope.Options{Decimals: scales(r, get("decimals")), Declared: spec.Decimals}
+	s.unwrapping = envelope.Options{Decimals: scales(r, get("decimals")), Declared: spec.Decimals, Described: s.times.Store}
 }
 
 func scales(r *schemas.Resolver, decimals verb.Arg) map[string]int {
@@ -137,6 +143,17 @@ func scales(r *schemas.Resolver, decimals verb.Arg) map[string]int {
 	}
 	return scales
 }
+
+// TolerateUnavailable lets Debezium's placeholder pass in the columns for which unused is true. Any
+// goroutine may call unused.
+func (s *Source) TolerateUnavailable(unused func(column string) bool) { s.unwrapping.Unused = unused }
+
+// KnownType returns ValueType. Without one, it returns the time fields of the schema that records
+// have carried, or nil. Any goroutine may call it.
+func (s *Source) KnownType() *schema.Type { return cmp.Or(s.ValueType, s.times.Load()) }
+
+// DescribedByRecords reports whether a record has carried its schema. It is false for a nil Source.
+func (s *Source) DescribedByRecords() bool { return s != nil && s.times.Load() != nil }
 
 // DecodesValues reports whether the values become valid JSON. It is false for a nil Source.
 func (s *Source) DecodesValues() bool {

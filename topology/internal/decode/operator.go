@@ -105,10 +105,34 @@ func (o *Operator) Apply(b *record.Batch, r *record.Record) (keep bool, err erro
 		}
 		r.Group = record.NoGroup
 	}
+	if key == nil && o.source.IsTable() {
+		if err := o.source.checkKeyless(r.Value != nil && value == nil); err != nil {
+			return false, err
+		}
+	}
 	if r.Key, r.Value = key, value; len(r.Headers) > 0 {
 		r.Headers = schemas.WithoutIDs(r.Headers, o.keys != nil, o.values != nil)
 	}
 	return true, nil
+}
+
+const keylessFix = "because the database table has no primary key; name its unique columns in message.key.columns of the connector, " +
+	"set REPLICA IDENTITY FULL in PostgreSQL, and take a new snapshot"
+
+var (
+	errKeylessRow    = errors.New("the change event has no key for its row, " + keylessFix)
+	errKeylessDelete = errors.New("the change event deletes a row and has no key, " + keylessFix)
+)
+
+// checkKeyless returns the error of a change event without a key, or nil if the pipeline can use it.
+func (s *Source) checkKeyless(deletes bool) error {
+	switch {
+	case s.KeepsRows:
+		return errKeylessRow
+	case deletes && s.NeedsDeletes:
+		return errKeylessDelete
+	}
+	return nil
 }
 
 // value returns the JSON of r's value, or nil for a tombstone.

@@ -107,6 +107,7 @@ func nullable(t *schema.Type) *schema.Type {
 
 func withNullableFields(t *schema.Type) *schema.Type {
 	n := *t
+	n.Zoned = false
 	if n.Element != nil {
 		n.Element = withNullableFields(n.Element)
 	}

@@ -6,21 +6,23 @@ import (
 	"time"
 
 	"github.com/weirstream/weir/internal/schema"
+	"github.com/weirstream/weir/internal/schema/logical"
 )
 
 // TimeMismatch tells why the text of the field at path cannot be compared with a constant, or with a
 // field of type other. It returns "" if the comparison is right, or if t is nil or no timestamp.
 func TimeMismatch(path string, t *schema.Type, constant string, other *schema.Type) string {
 	const otherwise = "compare toMillis() of both sides"
+	digits, otherDigits := timestampDigits(t), timestampDigits(other)
 	switch {
-	case t == nil || t.Kind != schema.Timestamp:
+	case digits == 0:
 		return ""
-	case constant == "" && other != nil && other.Kind == schema.Timestamp && other.Scale != t.Scale:
-		return fmt.Sprintf("%s is compared as text with a timestamp that has %d digits after the seconds instead of %d; %s", path, other.Scale, t.Scale, otherwise)
-	case constant == "":
+	case constant == "" && otherDigits != 0 && otherDigits != digits:
+		return fmt.Sprintf("%s is compared as text with a timestamp that has %d digits after the seconds instead of %d; %s", path, otherDigits, digits, otherwise)
+	case constant == "", constant == logical.Infinity, constant == logical.NegativeInfinity:
 		return ""
 	}
-	layout := "2006-01-02T15:04:05." + strings.Repeat("0", t.Scale) + "Z"
+	layout := "2006-01-02T15:04:05." + strings.Repeat("0", digits) + "Z"
 	at, err := time.Parse(time.RFC3339, constant)
 	if err != nil {
 		at, err = time.Parse(time.DateOnly, constant)
@@ -32,4 +34,15 @@ func TimeMismatch(path string, t *schema.Type, constant string, other *schema.Ty
 		return fmt.Sprintf("%s is compared as text with %q, expected the same form, as in %q; or %s", path, constant, same, otherwise)
 	}
 	return ""
+}
+
+// timestampDigits returns the number of digits after the seconds, or 0 if t is nil or no timestamp.
+func timestampDigits(t *schema.Type) int {
+	switch {
+	case t != nil && t.Zoned:
+		return logical.ZonedScale
+	case t != nil && t.Kind == schema.Timestamp:
+		return t.Scale
+	}
+	return 0
 }

@@ -1,0 +1,72 @@
+package logical
+
+import "cmp"
+
+// The texts of PostgreSQL's infinite dates and timestamps. They sort after and before the text of
+// every time in the years 0 to 9999.
+const (
+	Infinity         = "infinity"
+	NegativeInfinity = "-infinity"
+)
+
+// infinities holds the counts that Debezium writes for Infinity and NegativeInfinity.
+type infinities [2]int64
+
+var (
+	infiniteMillis = infinities{9223372036825200, -9223372036832400}
+	infiniteMicros = infinities{9223372036825200000, -9223372036832400000}
+	// The days have overflowed in Debezium, and differently in a snapshot.
+	infiniteDays         = infinities{-2147472692, -2147472691}
+	infiniteSnapshotDays = infinities{-622191234, -625821272}
+
+	infinityJSON = [2]string{`"` + Infinity + `"`, `"` + NegativeInfinity + `"`}
+)
+
+// infiniteTimestamps returns nil for a scale that has no infinities.
+func infiniteTimestamps(scale int) *infinities {
+	switch scale {
+	case 3:
+		return &infiniteMillis
+	case 6:
+		return &infiniteMicros
+	}
+	return nil
+}
+
+// json returns the JSON of count, or "" if count is finite. n may be nil.
+func (n *infinities) json(count int64) string {
+	switch {
+	case n == nil:
+	case count == n[0]:
+		return infinityJSON[0]
+	case count == n[1]:
+		return infinityJSON[1]
+	}
+	return ""
+}
+
+// count is the inverse of json.
+func (n *infinities) count(value []byte) (count int64, ok bool) {
+	for i, text := range infinityJSON {
+		if n != nil && string(value) == text {
+			return n[i], true
+		}
+	}
+	return 0, false
+}
+
+// AppendTimestampOrInfinity is AppendTimestamp, except for the counts that stand for infinity.
+func AppendTimestampOrInfinity(dst []byte, count int64, scale int) []byte {
+	if text := infiniteTimestamps(scale).json(count); text != "" {
+		return append(dst, text...)
+	}
+	return AppendTimestamp(dst, count, scale)
+}
+
+// AppendDateOrInfinity is AppendDate, except for the days that stand for infinity.
+func AppendDateOrInfinity(dst []byte, days int32) []byte {
+	if text := cmp.Or(infiniteDays.json(int64(days)), infiniteSnapshotDays.json(int64(days))); text != "" {
+		return append(dst, text...)
+	}
+	return AppendDate(dst, days)
+}
