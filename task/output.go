@@ -12,6 +12,7 @@ import (
 // write hands the results of a chain to an output. A result that the output's topic refuses goes
 // to on_error, and the others keep their order.
 func (s *Subtask) write(chain, output int, records []record.Record) error {
+	records = record.WithPublicHeaders(records)
 	for len(records) > 0 {
 		err := s.opts.Sink.Write(output, records)
 		if err == nil {

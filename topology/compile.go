@@ -40,6 +40,7 @@ func (r *Registry) compile(spec Spec, resolver *schemas.Resolver) (*Graph, []Fau
 	c.unread()
 	c.skipUnreadFields()
 	c.graph.followChangeEvents()
+	c.graph.connectCopies()
 	return c.graph, nil
 }
 

@@ -39,7 +39,7 @@ func (p *Plan) DeadLetter(name string, r *record.Record, cause error) record.Rec
 	dead := *r
 	dead.Key, dead.Value = slices.Clone(r.Key), slices.Clone(r.Value)
 	dead.Headers, dead.Side = nil, 0
-	for _, h := range r.Headers {
+	for _, h := range record.PublicHeaders(r.Headers) {
 		dead.Headers = append(dead.Headers, record.Header{Key: slices.Clone(h.Key), Value: slices.Clone(h.Value)})
 	}
 	about := [][2]string{{errorHeader, clip.Middle(cause.Error(), MaxErrorBytes)}, {"weir.operator", name}}

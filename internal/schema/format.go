@@ -65,6 +65,18 @@ type Message interface {
 	Refuses(t *Type) []string
 }
 
+// Lossy is a Message whose payloads may hold more than their JSON form, such as the branch of a union
+// or an unknown field. Decoding and encoding such a payload would change it.
+type Lossy interface {
+	// Fingerprint is equal for messages with the same fields and the same encoding. ok is false if the
+	// JSON form of this message loses nothing.
+	Fingerprint() (sum uint64, ok bool)
+	// Merge appends the payload of an edited value to dst. original is the valid payload that the value
+	// came from. before and after are the encodings of its JSON before and after the edit. A field that
+	// is equal in those two gets the bytes of original.
+	Merge(dst, original, before, after []byte) []byte
+}
+
 // DecodeOptions shape the JSON that a Decoder writes.
 type DecodeOptions struct {
 	// Reader is nil, or the message of the same format that expressions were checked against. A field

@@ -222,7 +222,7 @@ func (s *Scope) loader(name string, box func(row.Value) (any, error)) func(*Fram
 
 func headers(r *record.Record) map[string]string {
 	m := make(map[string]string, len(r.Headers))
-	for _, h := range r.Headers {
+	for _, h := range record.PublicHeaders(r.Headers) {
 		m[string(h.Key)] = string(h.Value)
 	}
 	return m

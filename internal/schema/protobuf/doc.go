@@ -7,6 +7,6 @@
 //
 // An absent field is its default. It is null if it has presence and declares no default. An enum is
 // the name of its value, or its number as a string if the schema has no name for it. A map is an
-// object sorted by key. Unknown fields and extensions are skipped. The type shape lists the messages
-// that are not objects in JSON.
+// object sorted by key. Unknown fields and extensions are skipped, and only Merge keeps them. The
+// type shape lists the messages that are not objects in JSON.
 package protobuf

@@ -23,6 +23,8 @@ type Decoder struct {
 	key    bool
 	fields []string
 	wake   func()
+	// copiedTo has the originalPrefix of each message that sinks write these records with.
+	copiedTo []string
 
 	// fixed is the writer schema of all records if the reader looks up no IDs.
 	fixed *knownSchema
@@ -204,7 +206,7 @@ func (d *Decoder) bare(payload []byte) (*messageDecoder, []byte, error) {
 		return nil, nil, k.err
 	}
 	if k.messages == nil {
-		k.messages = append(k.messages, d.reader.newMessageDecoder(k, d.reader.messages[0], d.fields))
+		k.messages = append(k.messages, d.newMessageDecoder(k, d.reader.messages[0]))
 	}
 	return k.messages[0], payload, nil
 }
@@ -247,7 +249,7 @@ func (d *Decoder) message(k *knownSchema, b []byte) (*messageDecoder, []byte, er
 	if err != nil {
 		return nil, nil, err
 	}
-	m := d.reader.newMessageDecoder(k, writer, d.fields)
+	m := d.newMessageDecoder(k, writer)
 	m.indexes = indexes
 	k.messages = append(k.messages, m)
 	if indexes == nil || slices.Equal(indexes, []int{0}) {

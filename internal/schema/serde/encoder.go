@@ -13,6 +13,8 @@ type Encoder struct {
 	payload schema.Encoder
 	prefix  []byte
 	header  record.Header
+	// restorer is nil if the JSON of the message loses nothing.
+	restorer *restorer
 }
 
 // NewEncoder returns an encoder.
@@ -25,13 +27,17 @@ func (w *Writer) NewEncoder() (*Encoder, error) {
 	if err != nil {
 		return nil, err
 	}
+	restorer, err := w.newRestorer()
+	if err != nil {
+		return nil, err
+	}
 	if w.framing != NoFraming && isBareBytes(w.message) {
 		payload = bareBytesEncoder{payload}
 	}
 	if w.framing == HeaderFraming {
-		return &Encoder{payload: payload, header: record.Header{Key: []byte(headerName(w.options.Key)), Value: frame}}, nil
+		return &Encoder{payload: payload, restorer: restorer, header: record.Header{Key: []byte(headerName(w.options.Key)), Value: frame}}, nil
 	}
-	return &Encoder{payload: payload, prefix: frame}, nil
+	return &Encoder{payload: payload, restorer: restorer, prefix: frame}, nil
 }
 
 // frame returns the schema ID with the message indexes, or nil for NoFraming.

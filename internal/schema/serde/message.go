@@ -14,6 +14,8 @@ type messageDecoder struct {
 	decoder schema.Decoder
 	// err is the error of every record of this message.
 	err error
+	// loss is nil unless a sink writes these records with the same message.
+	loss *lossDetector
 
 	// typeField is empty if the field is not wanted. members holds its JSON member for each name.
 	typeField string

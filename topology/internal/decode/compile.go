@@ -64,6 +64,8 @@ type part struct {
 	options serde.Options
 	// reader is nil if the format has no schemas, or if they are not loaded.
 	reader *serde.Reader
+	// copiedTo has the schemas of the sinks that write these keys or values.
+	copiedTo []*serde.Writer
 }
 
 // Spec is what Compile needs of a source.
@@ -147,6 +149,15 @@ func scales(r *schemas.Resolver, decimals verb.Arg) map[string]int {
 // TolerateUnavailable lets Debezium's placeholder pass in the columns for which unused is true. Any
 // goroutine may call unused.
 func (s *Source) TolerateUnavailable(unused func(column string) bool) { s.unwrapping.Unused = unused }
+
+// CopyTo notes that a sink writes the keys or the values with w, so that it gets their originals.
+func (s *Source) CopyTo(w *serde.Writer, keys bool) {
+	if keys {
+		s.key.copiedTo = append(s.key.copiedTo, w)
+	} else if s.Envelope == "" {
+		s.value.copiedTo = append(s.value.copiedTo, w)
+	}
+}
 
 // KnownType returns ValueType. Without one, it returns the time fields of the schema that records
 // have carried, or nil. Any goroutine may call it.

@@ -30,6 +30,8 @@ type Operator struct {
 	batch []record.Record
 	// decoded, unwrapped and canonical hold the intermediate forms of one key or value.
 	decoded, unwrapped, canonical []byte
+	// originals holds the headers of serde.Decoder.Original for the current record.
+	originals []record.Header
 }
 
 // New returns the operator of one subtask. It calls wake when a schema has arrived.
@@ -58,6 +60,7 @@ func (s *Source) New(reject step.Reject, wake func()) (o *Operator, err error) {
 func (p *part) decoder(fields []string, wake func()) (d *serde.Decoder, err error) {
 	if p.reader != nil {
 		d = p.reader.NewDecoder(fields, wake)
+		d.KeepOriginalsFor(p.copiedTo)
 	} else if schemas.IsFormat(p.format) {
 		err = step.Stop(schemas.ErrUnresolved)
 	}
@@ -94,6 +97,7 @@ func (o *Operator) Complete(r *record.Record) *record.Record {
 // Apply implements step.Func. After an error r is unchanged, so its dead letter is the original.
 func (o *Operator) Apply(b *record.Batch, r *record.Record) (keep bool, err error) {
 	key, value := r.Key, r.Value
+	o.originals = o.originals[:0]
 	if value != nil && o.source.DecodesValues() {
 		if value, keep, err = o.value(b, r); !keep {
 			return false, err
@@ -113,7 +117,17 @@ func (o *Operator) Apply(b *record.Batch, r *record.Record) (keep bool, err erro
 	if r.Key, r.Value = key, value; len(r.Headers) > 0 {
 		r.Headers = schemas.WithoutIDs(r.Headers, o.keys != nil, o.values != nil)
 	}
+	if len(o.originals) > 0 {
+		r.Headers = slices.Concat(r.Headers, o.originals)
+	}
 	return true, nil
+}
+
+// keepOriginal notes the payload that d has just decoded to o.decoded, if a sink needs it.
+func (o *Operator) keepOriginal(d *serde.Decoder, b *record.Batch, r *record.Record) {
+	if h, needed := d.Original(b, r, o.decoded); needed {
+		o.originals = append(o.originals, h)
+	}
 }
 
 const keylessFix = "because the database table has no primary key; name its unique columns in message.key.columns of the connector, " +
@@ -145,6 +159,7 @@ func (o *Operator) value(b *record.Batch, r *record.Record) (value []byte, keep 
 			return nil, false, err
 		}
 		o.decoded = value
+		o.keepOriginal(o.values, b, r)
 	}
 	if o.envelope != nil {
 		var action envelope.Action
@@ -164,6 +179,9 @@ func (o *Operator) key(b *record.Batch, r *record.Record) ([]byte, error) {
 	v, err := o.keyValue(r)
 	if err != nil || v.IsNull() {
 		return nil, err
+	}
+	if o.keys != nil {
+		o.keepOriginal(o.keys, b, r)
 	}
 	if o.canonical, err = appendKeyText(o.canonical[:0], v); err != nil {
 		return nil, err

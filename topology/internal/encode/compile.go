@@ -49,6 +49,8 @@ type part struct {
 	writer *serde.Writer
 	// known is the type of the stream.
 	known *schema.Type
+	// copies is true if the keys or values come from sources, at most with edited fields.
+	copies bool
 }
 
 // Compile checks the keys of a sink. given has them as Items, and the path of the sink.
@@ -209,6 +211,19 @@ func unscaledDecimals(path string, t *schema.Type) (entries []string) {
 		entries = append(entries, cmp.Or(path, "NAME")+`: "decimal(18,2)"`)
 	}
 	return entries
+}
+
+// Copy notes that the keys or the values come from sources, at most with edited fields. It returns
+// the schema that they are written with, or nil if there is none or Weir derives it.
+func (s *Sink) Copy(keys bool) *serde.Writer {
+	p := &s.value
+	if keys {
+		p = &s.key
+	}
+	if p.copies = !p.derives(); !p.copies {
+		return nil
+	}
+	return p.writer
 }
 
 // LeftOut returns the name of a field that records had and that was not written, or "". Any

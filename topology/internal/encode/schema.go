@@ -59,13 +59,13 @@ func (e *SchemaEncoder) Apply(b *record.Batch, r *record.Record) (keep bool, err
 		if out.Group == record.NoGroup {
 			out.Group = record.GroupOf(out.Key, e.groups)
 		}
-		if out.Key, err = e.key(b, out.Key); err != nil {
+		if out.Key, err = e.key(b, out.Key, e.sink.key.originals(r)); err != nil {
 			return false, fmt.Errorf("key: %w", err)
 		}
 		addID(&out, e.keys)
 	}
 	if e.values != nil && out.Value != nil {
-		if out.Value, err = e.value(b, out.Value); err != nil {
+		if out.Value, err = e.value(b, out.Value, e.sink.value.originals(r)); err != nil {
 			return false, err
 		}
 		addID(&out, e.values)
@@ -74,23 +74,31 @@ func (e *SchemaEncoder) Apply(b *record.Batch, r *record.Record) (keep bool, err
 	return true, nil
 }
 
+// originals returns the headers in which r may have its original payload.
+func (p *part) originals(r *record.Record) []record.Header {
+	if p.copies {
+		return r.Headers
+	}
+	return nil
+}
+
 func addID(r *record.Record, e *serde.Encoder) {
 	if h, ok := e.Header(); ok {
 		r.Headers = append(slices.Clip(r.Headers), h)
 	}
 }
 
-func (e *SchemaEncoder) key(b *record.Batch, key []byte) (_ []byte, err error) {
+func (e *SchemaEncoder) key(b *record.Batch, key []byte, originals []record.Header) (_ []byte, err error) {
 	if e.text, err = appendKeyJSON(e.text[:0], key, e.sink.key.writer.Type()); err != nil {
 		return nil, err
 	}
-	return e.encode(b, e.keys, e.text)
+	return e.encode(b, e.keys, e.text, originals)
 }
 
 // value encodes a value. A field that the pipeline does not know is left out, as a reader's schema
 // leaves it out in Avro. Otherwise a producer that adds a field would make every record an error.
-func (e *SchemaEncoder) value(b *record.Batch, value []byte) ([]byte, error) {
-	out, err := e.encode(b, e.values, value)
+func (e *SchemaEncoder) value(b *record.Batch, value []byte, originals []record.Header) ([]byte, error) {
+	out, err := e.encode(b, e.values, value, originals)
 	if err == nil {
 		return out, nil
 	}
@@ -99,11 +107,11 @@ func (e *SchemaEncoder) value(b *record.Batch, value []byte) ([]byte, error) {
 		known = e.sink.value.writer.Type()
 	}
 	e.text = e.sink.appendKnown(e.text[:0], lazyjson.Trim(value), known)
-	return e.encode(b, e.values, e.text)
+	return e.encode(b, e.values, e.text, originals)
 }
 
-func (e *SchemaEncoder) encode(b *record.Batch, with *serde.Encoder, text []byte) ([]byte, error) {
-	out, err := with.Encode(e.encoded[:0], text)
+func (e *SchemaEncoder) encode(b *record.Batch, with *serde.Encoder, text []byte, originals []record.Header) ([]byte, error) {
+	out, err := with.EncodeCopy(e.encoded[:0], text, originals)
 	if err != nil {
 		return nil, err
 	}

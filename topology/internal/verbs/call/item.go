@@ -44,7 +44,7 @@ func (it *item) set(r *record.Record, value []byte) {
 	if it.value = it.record.Value; value != nil {
 		it.value = it.keep(value)
 	}
-	for _, h := range r.Headers {
+	for _, h := range record.PublicHeaders(r.Headers) {
 		it.headers = append(it.headers, record.Header{Key: it.keep(h.Key), Value: it.keep(h.Value)})
 		it.record.Headers = slices.Clip(it.headers)
 	}

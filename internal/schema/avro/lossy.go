@@ -1,0 +1,88 @@
+package avro
+
+import (
+	"bytes"
+	"fmt"
+	"hash"
+	"hash/fnv"
+	"slices"
+)
+
+// Fingerprint implements schema.Lossy. JSON loses the branch of a union that has a choice of types,
+// and the offset of a zoned timestamp.
+func (m *message) Fingerprint() (sum uint64, ok bool) {
+	f := fingerprint{hash: fnv.New64a(), seen: map[*node]int{}}
+	f.add(m.root)
+	f.add(m.selected)
+	return f.hash.Sum64(), f.lossy
+}
+
+type fingerprint struct {
+	hash hash.Hash64
+	// seen numbers the nodes in the order of their first visit.
+	seen  map[*node]int
+	lossy bool
+}
+
+func (f *fingerprint) add(n *node) {
+	if number, ok := f.seen[n]; ok {
+		fmt.Fprintf(f.hash, "#%d;", number)
+		return
+	}
+	f.seen[n] = len(f.seen)
+	f.lossy = f.lossy || n.zoned || len(n.branches) > 2 || len(n.branches) == 2 && !n.nullable()
+	fmt.Fprintf(f.hash, "%d %v %q %d %q(", n.kind, n.annotation, n.name, n.width, n.symbols)
+	for _, field := range n.fields {
+		fmt.Fprintf(f.hash, "%q", field.name)
+		f.add(field.typ)
+	}
+	for _, b := range n.branches {
+		f.add(b)
+	}
+	if n.element != nil {
+		f.add(n.element)
+	}
+	fmt.Fprint(f.hash, ")")
+}
+
+// versions holds the encodings of one value: the original, and those before and after an edit.
+type versions [3][]byte
+
+// Merge implements schema.Lossy. It descends into records. An edited array or map is written anew.
+func (m *message) Merge(dst, original, before, after []byte) []byte {
+	return mergeEdit(dst, m.root, versions{original, before, after})
+}
+
+func mergeEdit(dst []byte, n *node, v versions) []byte {
+	original, before, after := v[0], v[1], v[2]
+	switch {
+	case bytes.Equal(before, after):
+		return append(dst, original...)
+	case n.isObject():
+		for _, f := range n.fields {
+			dst = mergeEdit(dst, f.typ, v.cut(f.typ))
+		}
+		return dst
+	case n.kind == kindUnion:
+		var branches [len(v)]int
+		for i := range v {
+			c := cursor{data: v[i]}
+			branches[i], _ = c.index(len(n.branches)) // all three are valid
+			v[i] = v[i][c.at:]
+		}
+		if b := branches[0]; len(slices.Compact(branches[:])) == 1 {
+			return mergeEdit(appendInt(dst, b), n.branches[b], v)
+		}
+	}
+	return append(dst, after...)
+}
+
+// cut removes a value of type n from the start of each version, and returns those values.
+func (v *versions) cut(n *node) (first versions) {
+	for i, data := range v {
+		d := decoder{cursor: cursor{data: data}}
+		d.skip(n, 0)
+		first[i], v[i] = data[:d.at], data[d.at:]
+	}
+	return first
+}
