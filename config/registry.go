@@ -1,6 +1,7 @@
 package config
 
 import (
+	"net/url"
 	"slices"
 	"strings"
 	"time"
@@ -11,15 +12,29 @@ import (
 
 // SchemaRegistry is the connection to a registry with Confluent's REST API.
 type SchemaRegistry struct {
-	URL      []string          `key:"url" doc:"Base URL of the schema registry, or those of several of its servers. Apicurio's ends with /apis/ccompat/v7, or v6 in older releases."`
-	Username string            `key:"username" doc:"User name or API key for basic authentication."`
-	Password string            `key:"password" secret:"true" doc:"Password or API secret for basic authentication."`
-	Token    string            `key:"token" secret:"true" doc:"Bearer token, in place of username and password."`
-	Timeout  time.Duration     `key:"timeout" default:"10s" min:"100ms" max:"10m" doc:"Timeout of one request. A running job repeats a failed request until the registry answers."`
-	TLS      SchemaRegistryTLS `key:"tls"`
+	URL            []string            `key:"url" doc:"Base URL of the schema registry, or those of several of its servers. Apicurio's ends with /apis/ccompat/v7, or v6 in older releases."`
+	Username       string              `key:"username" doc:"User name or API key for basic authentication."`
+	Password       string              `key:"password" secret:"true" doc:"Password or API secret for basic authentication."`
+	Token          string              `key:"token" secret:"true" doc:"Bearer token, in place of username and password."`
+	Timeout        time.Duration       `key:"timeout" default:"10s" min:"100ms" max:"10m" doc:"Timeout of one request, and the longest time that a request waits for a rate limit. A running job repeats a failed request until the registry answers."`
+	LogicalCluster string              `key:"logical_cluster" doc:"ID of the registry in Confluent Cloud, lsrc-…, which it needs beside oauth or token. It is sent as the header target-sr-cluster."`
+	IdentityPool   string              `key:"identity_pool" doc:"ID of the identity pool in Confluent Cloud, pool-…. It is sent as the header Confluent-Identity-Pool-Id."`
+	OAuth          SchemaRegistryOAuth `key:"oauth"`
+	TLS            SchemaRegistryTLS   `key:"tls"`
 
 	// These follow the keys that end in _file, and are nil without them.
 	PasswordFile, TokenFile *secret.Text
+}
+
+// SchemaRegistryOAuth gets the registry's bearer tokens with OAuth 2's client credentials grant.
+type SchemaRegistryOAuth struct {
+	TokenURL     string   `key:"token_url" doc:"URL of the OAuth token endpoint, in place of username and token. Its certificate is checked against the system's authorities."`
+	ClientID     string   `key:"client_id" doc:"Client ID at the token endpoint."`
+	ClientSecret string   `key:"client_secret" secret:"true" doc:"Client secret at the token endpoint."`
+	Scopes       []string `key:"scopes" doc:"Scopes to request."`
+
+	// ClientSecretFile follows the key client_secret_file, and is nil without it.
+	ClientSecretFile *secret.Text
 }
 
 // SchemaRegistryTLS configures the connections to an https URL of the registry.
@@ -42,7 +57,11 @@ func (s *SchemaRegistry) Client() (*registry.Client, error) {
 	}
 	return registry.New(registry.Options{
 		URLs: s.URL, Username: s.Username, Password: s.Password, Token: s.Token, TLS: secure, Timeout: s.Timeout,
-		PasswordFile: s.PasswordFile, TokenFile: s.TokenFile, TLSFiles: files,
+		PasswordFile: s.PasswordFile, TokenFile: s.TokenFile, TLSFiles: files, LogicalCluster: s.LogicalCluster, IdentityPool: s.IdentityPool,
+		OAuth: registry.OAuth{
+			TokenURL: s.OAuth.TokenURL, ClientID: s.OAuth.ClientID, ClientSecret: s.OAuth.ClientSecret, ClientSecretFile: s.OAuth.ClientSecretFile,
+			Scopes: s.OAuth.Scopes,
+		},
 	})
 }
 
@@ -53,6 +72,7 @@ func (s *SchemaRegistry) validate(check checker) {
 	check(!hasTLS || !slices.ContainsFunc(s.URL, func(u string) bool { return strings.HasPrefix(u, "http://") }), at+"url",
 		"begins with http://, expected https:// because schema_registry.tls is given")
 	s.validateURLs(check)
+	s.validateOAuth(check)
 	check(s.Username != "" || s.Password == "", at+"username", "is missing, expected the user of "+at+"password")
 	check(s.Password != "" || s.Username == "", at+"password", "is missing, "+at+"username needs it, or password_file")
 	check(s.Token == "" || s.Username == "", at+"token", "conflicts with "+at+"username, expected one of them")
@@ -61,6 +81,27 @@ func (s *SchemaRegistry) validate(check checker) {
 	check(s.TLS.Cert != "" || s.TLS.Key == "", at+"tls.cert", "is missing, expected the certificate of "+at+"tls.key")
 	check(s.TLS.Key != "" || s.TLS.Cert == "", at+"tls.key", "is missing, expected the key of "+at+"tls.cert")
 	TLS{CA: s.TLS.CA, Cert: s.TLS.Cert, Key: s.TLS.Key}.validateFiles(at+"tls", check)
+}
+
+func (s *SchemaRegistry) validateOAuth(check checker) {
+	const at = "schema_registry."
+	o := &s.OAuth
+	given := o.TokenURL+o.ClientID+o.ClientSecret != "" || len(o.Scopes) > 0
+	for _, id := range [][2]string{{"logical_cluster", s.LogicalCluster}, {"identity_pool", s.IdentityPool}} {
+		check(id[1] == "" || given || s.Token != "", at+id[0], "has no effect without "+at+"oauth or "+at+"token")
+		check(checkBearerToken(id[1]) == nil, at+id[0], "is not an ID, expected printable ASCII characters without spaces")
+	}
+	if !given {
+		return
+	}
+	check(len(s.URL) > 0, at+"url", "is missing, expected the URL of the registry")
+	check(s.Username == "" && s.Token == "", at+"oauth.token_url", "conflicts with "+at+"username and "+at+"token, expected one of the three")
+	check(o.ClientID != "", at+"oauth.client_id", "is missing, OAuth needs it")
+	check(o.ClientSecret != "", at+"oauth.client_secret", "is missing, OAuth needs it, or client_secret_file")
+	if u, err := url.Parse(o.TokenURL); err != nil || u.Host == "" || u.User != nil || u.Scheme != "http" && u.Scheme != "https" {
+		check(false, at+"oauth.token_url", "is missing or not valid, expected an http:// or https:// URL without credentials")
+		o.TokenURL = redacted // it may contain a secret
+	}
 }
 
 // validateURLs hides all URLs if one is invalid. An invalid configuration is shown too, and a comma

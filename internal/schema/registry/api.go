@@ -134,10 +134,14 @@ type verdict struct {
 
 func (v verdict) complete() bool { return v.Compatible != nil }
 
-// Check returns a [*RefusedError] if s cannot follow the latest version of a subject. Any schema
-// may be the first one of a subject.
+// Check returns a [*RefusedError] if s cannot become the next version of a subject. With a
+// transitive compatibility level, it must fit every version. Any schema may be the first one.
 func (c *Client) Check(ctx context.Context, subject string, s Schema) error {
-	v, err := call[verdict](sr.WithParams(ctx, sr.Verbose), c, http.MethodPost, "/compatibility"+subjectPath(subject)+"/versions/latest", s)
+	ctx, path := sr.WithParams(ctx, sr.Verbose), "/compatibility"+subjectPath(subject)+"/versions"
+	v, err := call[verdict](ctx, c, http.MethodPost, path, s)
+	if lacksRoute(err) { // older registries need a version, and a proxy may take the path for a registration
+		v, err = call[verdict](ctx, c, http.MethodPost, path+"/latest", s)
+	}
 	switch {
 	case errors.Is(err, ErrNotFound):
 		return nil

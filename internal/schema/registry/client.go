@@ -1,6 +1,7 @@
 // Package registry is the client of a schema registry with Confluent's REST API.
 //
-// A call does not retry, apart from trying each URL once. Its error is in one of three classes:
+// A call tries each URL once. It repeats a request only after the status 429, and sends none while
+// a server's Retry-After lasts. Its error is in one of three classes:
 // [ErrNotFound] and [*RefusedError] are answers of the registry itself, and [Unavailable] reports
 // all other failures. Only the registry's own error codes count as answers. A proxy's 404 page or
 // a rejected password says nothing about a schema, and must never turn records into dead letters.
@@ -35,23 +36,27 @@ type Options struct {
 	URLs []string
 	// Username and Password are for basic authentication. Token is a bearer token.
 	Username, Password, Token string
+	// OAuth takes the place of those if it has a TokenURL.
+	OAuth OAuth
+	// LogicalCluster and IdentityPool are the headers that Confluent Cloud needs beside a bearer token.
+	LogicalCluster, IdentityPool string
 	// TLS is for https URLs, and nil for the system's defaults.
 	TLS *tls.Config
 	// PasswordFile, TokenFile and TLSFiles, where set, override the fields above at each request.
 	PasswordFile, TokenFile *secret.Text
 	TLSFiles                secret.ClientTLS
-	// Timeout limits each request. Zero means 10 seconds.
+	// Timeout limits each request, and the time that a call waits for a rate limit. Zero means 10 seconds.
 	Timeout time.Duration
 }
 
 // Client calls a registry, with at most 16 requests in flight to each server. Any goroutine may use
 // it.
 type Client struct {
-	urls      []string
-	servers   []*sr.Client
+	options   Options
+	servers   []*server
 	transport *secret.Transport
-	// secrets returns the current texts that no error may show.
-	secrets func() []string
+	// tokens is nil without OAuth.
+	tokens *tokenSource
 	// preferred is the index of the server that answered last.
 	preferred atomic.Int32
 }
@@ -79,42 +84,71 @@ func New(o Options) (*Client, error) {
 	if o.Timeout == 0 {
 		o.Timeout = defaultTimeout
 	}
-	c := &Client{urls: o.URLs, secrets: o.secrets, transport: o.TLSFiles.Transport(&http.Transport{
+	c := &Client{options: o, transport: o.TLSFiles.Transport(&http.Transport{
 		Proxy: http.ProxyFromEnvironment, TLSClientConfig: o.TLS, MaxIdleConnsPerHost: 16,
 		IdleConnTimeout: 30 * time.Second, MaxResponseHeaderBytes: 64 << 10,
 	})}
-	common := []sr.ClientOpt{sr.UserAgent("weir"), sr.PreReq(o.authorize), sr.HTTPClient(&http.Client{
-		Transport: boundedTransport{c.transport}, Timeout: o.Timeout, CheckRedirect: sameServer,
-	})}
+	var next http.RoundTripper = boundedTransport{c.transport}
+	// The identity provider is another server, so the registry's TLS settings do not apply to it.
+	provider := c.httpClient(boundedTransport{&http.Transport{Proxy: http.ProxyFromEnvironment, DisableKeepAlives: true}})
+	if c.tokens = newTokenSource(o.OAuth, provider); c.tokens != nil {
+		next = renewingTransport{next, c.tokens}
+	}
 	for _, u := range o.URLs {
-		if err := CheckURL(u); err != nil {
+		err := CheckURL(u)
+		if err != nil {
 			return nil, fmt.Errorf("the URL of the schema registry %w", err)
 		}
-		server, err := sr.NewClient(append([]sr.ClientOpt{sr.URLs(u)}, common...)...)
-		if err != nil {
+		s := &server{next: next}
+		if s.api, err = sr.NewClient(sr.URLs(u), sr.UserAgent("weir"), sr.PreReq(c.authorize), sr.HTTPClient(c.httpClient(s))); err != nil {
 			return nil, err
 		}
-		c.servers = append(c.servers, server)
+		c.servers = append(c.servers, s)
 	}
 	return c, nil
 }
 
+func (c *Client) httpClient(transport http.RoundTripper) *http.Client {
+	return &http.Client{Transport: transport, Timeout: c.options.Timeout, CheckRedirect: sameServer}
+}
+
 // authorize adds the current credentials to a request.
-func (o Options) authorize(r *http.Request) error {
-	if token := o.TokenFile.Or(o.Token); token != "" {
+func (c *Client) authorize(r *http.Request) (err error) {
+	o := &c.options
+	token := o.TokenFile.Or(o.Token)
+	if c.tokens != nil {
+		if token, err = c.tokens.get(r.Context()); err != nil {
+			return err
+		}
+	}
+	if token != "" {
 		r.Header.Set("Authorization", "Bearer "+token)
 	} else if o.Username != "" {
 		r.SetBasicAuth(o.Username, o.PasswordFile.Or(o.Password))
 	}
+	if o.LogicalCluster != "" {
+		r.Header.Set("Target-Sr-Cluster", o.LogicalCluster)
+	}
+	if o.IdentityPool != "" {
+		r.Header.Set("Confluent-Identity-Pool-Id", o.IdentityPool)
+	}
 	return nil
 }
 
-func (o Options) secrets() []string {
-	return []string{o.Password, o.Token, o.PasswordFile.Or(""), o.TokenFile.Or("")}
+// secrets returns the current texts that no error may show.
+func (c *Client) secrets() []string {
+	o := &c.options
+	secrets := []string{o.Password, o.Token, o.PasswordFile.Or(""), o.TokenFile.Or("")}
+	if c.tokens != nil {
+		if token := c.tokens.current.Load(); token != nil {
+			secrets = append(secrets, token.text)
+		}
+	}
+	return secrets
 }
 
 // URL returns the URLs of the registry, separated by commas. They contain no credentials.
-func (c *Client) URL() string { return strings.Join(c.urls, ",") }
+func (c *Client) URL() string { return strings.Join(c.options.URLs, ",") }
 
 // Close closes idle connections. The client stays usable.
 func (c *Client) Close() { c.transport.CloseIdleConnections() }
@@ -127,7 +161,7 @@ func call[T response](ctx context.Context, c *Client, method, path string, body 
 	for i := range c.servers {
 		at := (first + i) % len(c.servers)
 		var into T
-		err := c.servers[at].Do(ctx, method, path, body, &into)
+		err := c.servers[at].do(ctx, c.options.Timeout, method, path, body, &into)
 		if err == nil && !into.complete() {
 			err = errForeignResponse
 		}
@@ -135,7 +169,7 @@ func call[T response](ctx context.Context, c *Client, method, path string, body 
 			c.preferred.Store(int32(at))
 			return into, nil
 		}
-		if err = c.classify(c.urls[at], err); !errors.Is(result, ErrNotFound) {
+		if err = c.classify(c.options.URLs[at], err); !errors.Is(result, ErrNotFound) {
 			result = err
 		}
 		if _, refused := errors.AsType[*RefusedError](result); refused {

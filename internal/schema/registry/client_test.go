@@ -71,7 +71,6 @@ func TestOnlyTheRegistrySaysNotFound(t *testing.T) {
 		"wrong path, Apicurio":  {answer(404, `{"message":"Could not find resource","error_code":0}`), "check the path"},
 		"wrong password":        {answer(401, `{"error_code":401,"message":"Unauthorized"}`), "check the credentials"},
 		"forbidden":             {answer(403, confluentAbsent), "permissions"},
-		"throttled":             {answer(429, ""), "HTTP 429"},
 		"conflict":              {answer(409, `{"error_code":409,"message":"no"}`), "HTTP 409"},
 		"store error":           {answer(500, `{"error_code":50001,"message":"no login with `+password+`"}`), "error 50001: no login with ********"},
 		"login page":            {answer(200, "<html>"), "not that of a schema registry"},

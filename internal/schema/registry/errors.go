@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"net/http"
 	"net/url"
+	"slices"
 	"strings"
 
 	"github.com/twmb/franz-go/pkg/sr"
@@ -25,6 +26,8 @@ const maxMessageBytes = 600
 type UnavailableError struct {
 	URL   string
 	Cause error
+	// status is the HTTP status of the response, or 0 without one.
+	status int
 }
 
 // Error implements error.
@@ -39,6 +42,12 @@ func (e *UnavailableError) Unwrap() error { return e.Cause }
 func Unavailable(err error) bool {
 	_, ok := errors.AsType[*UnavailableError](err)
 	return ok
+}
+
+// lacksRoute reports whether err is the response of a server that does not offer a path or a method.
+func lacksRoute(err error) bool {
+	e, ok := errors.AsType[*UnavailableError](err)
+	return ok && slices.Contains([]int{http.StatusForbidden, http.StatusNotFound, http.StatusMethodNotAllowed, http.StatusNotImplemented}, e.status)
 }
 
 // RefusedError is the registry's answer that it does not accept a schema.
@@ -71,7 +80,7 @@ func (c *Client) classify(base string, err error) error {
 	case status == http.StatusConflict, status == http.StatusUnprocessableEntity:
 		return &RefusedError{Incompatible: status == http.StatusConflict, Message: c.quote(answer.Message)}
 	}
-	return &UnavailableError{URL: base, Cause: errors.New(c.describe(answer))}
+	return &UnavailableError{URL: base, Cause: errors.New(c.describe(answer)), status: status}
 }
 
 func isNotFoundCode(code int) bool {
@@ -89,6 +98,9 @@ func hasErrorCode(body []byte) bool {
 
 // transportCause removes the method and the URL from err.
 func transportCause(err error) error {
+	if e, ok := errors.AsType[*tokenError](err); ok {
+		return e
+	}
 	if e, ok := errors.AsType[*url.Error](err); ok {
 		return e.Err
 	}
@@ -111,6 +123,8 @@ func (c *Client) describe(answer *sr.ResponseError) string {
 		return status + "; check the credentials in schema_registry"
 	case answer.StatusCode == http.StatusForbidden:
 		return fmt.Sprintf("%s for %s %s; check the credentials in schema_registry and their permissions", status, answer.Method, answer.URL)
+	case answer.StatusCode == http.StatusTooManyRequests:
+		return status + "; the registry limits the rate of requests"
 	case answer.StatusCode < http.StatusBadRequest:
 		return status + "; redirects to another server are not followed, so set schema_registry.url to that server"
 	case answer.StatusCode == http.StatusNotFound && strings.Contains(answer.URL, guidPath):

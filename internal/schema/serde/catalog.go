@@ -25,8 +25,10 @@ type timing struct {
 // only goroutines are the lookups of schema IDs.
 type Catalog struct {
 	registry *registry.Client
-	log      *slog.Logger
-	timing   timing
+	// kept serves the loading of readers and writers.
+	kept   *registry.Keeper
+	log    *slog.Logger
+	timing timing
 
 	ctx     context.Context //nolint:containedctx // it is the lifetime of the lookups
 	cancel  context.CancelFunc
@@ -49,7 +51,7 @@ func NewCatalog(r *registry.Client, log *slog.Logger) *Catalog {
 		log = slog.New(slog.DiscardHandler)
 	}
 	ctx, cancel := context.WithCancel(context.Background())
-	return &Catalog{registry: r, log: log, ctx: ctx, cancel: cancel, timing: timing{
+	return &Catalog{registry: r, kept: registry.NewKeeper(r), log: log, ctx: ctx, cancel: cancel, timing: timing{
 		minRetry: 100 * time.Millisecond, maxRetry: 4 * time.Second, confirm: time.Second, remember: 5 * time.Second,
 	}}
 }

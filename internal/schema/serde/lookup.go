@@ -160,7 +160,7 @@ func (s *writerSchemas) try(ctx context.Context, id registry.ID) (*writerSchema,
 // accept parses the schema of id. Another registry has other schemas under the same IDs, so accept
 // checks the registry too. A landmark that is merely gone does not hold up a usable schema.
 func (s *writerSchemas) accept(ctx context.Context, id registry.ID, found registry.Schema) (*writerSchema, error) {
-	w, unusable := s.catalog.parse(ctx, found, s.options.Format)
+	w, unusable := parse(ctx, s.catalog.registry, found, s.options.Format)
 	if registry.Unavailable(unusable) {
 		return nil, unusable
 	}

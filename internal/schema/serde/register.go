@@ -117,7 +117,7 @@ func (c *Catalog) describes(ctx context.Context, id int32, m schema.Message) (bo
 	if err != nil {
 		return false, err
 	}
-	parsed, err := c.parse(ctx, entry.Schema, "")
+	parsed, err := parse(ctx, c.registry, entry.Schema, "")
 	if registry.Unavailable(err) {
 		return false, err
 	}

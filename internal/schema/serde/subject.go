@@ -90,13 +90,18 @@ type registered struct {
 	schema schema.Schema
 }
 
+// referenceSource is a registry.Client or a registry.Keeper.
+type referenceSource interface {
+	Source(context.Context, registry.Schema) (schema.Source, error)
+}
+
 // parse fetches the references of s and parses it. want is the required format, or empty.
-func (c *Catalog) parse(ctx context.Context, s registry.Schema, want string) (*writerSchema, error) {
+func parse(ctx context.Context, references referenceSource, s registry.Schema, want string) (*writerSchema, error) {
 	f, err := formatOf(s, want)
 	if err != nil {
 		return nil, err
 	}
-	source, err := c.registry.Source(ctx, s)
+	source, err := references.Source(ctx, s)
 	if err != nil {
 		return nil, err
 	}
@@ -110,11 +115,11 @@ func (c *Catalog) parse(ctx context.Context, s registry.Schema, want string) (*w
 
 // fetch returns a version of a subject. Its error may be registry.ErrNotFound.
 func (c *Catalog) fetch(ctx context.Context, format, subject string, version int) (registered, error) {
-	entry, err := c.registry.Version(ctx, subject, version)
+	entry, err := c.kept.Version(ctx, subject, version)
 	if err != nil {
 		return registered{}, err
 	}
-	w, err := c.parse(ctx, entry.Schema, format)
+	w, err := parse(ctx, c.kept, entry.Schema, format)
 	switch {
 	case registry.Unavailable(err):
 		return registered{}, err
