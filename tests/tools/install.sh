@@ -79,6 +79,7 @@ for program; do
 	etcd) from_conda "$program" etcd 3.4.16 ;;
 	goreleaser) from_conda "$program" goreleaser 2.11.2 ;;
 	helm) from_conda "$program" kubernetes-helm 4.2.0 ;;
+	initdb) from_conda "$program" postgresql 17.10 ;;
 	kube-apiserver | kube-controller-manager) from_conda "$program" kubernetes-server 1.34.3 ;;
 	kubectl) from_conda "$program" kubernetes-client 1.34.3 ;;
 	prometheus | promtool) from_debian "$program" prometheus ;;
