@@ -87,6 +87,7 @@ servers:
 	tests/broker/kafka.sh fetch
 	tests/s3test/versitygw.sh
 	tests/registry/registry.sh fetch
+	tests/debezium/debezium.sh fetch
 
 # Each release starts only once or twice here, so its class archive would cost more than it saves.
 # The two runs overlap, but the downloads do not: Maven does not lock its local repository.
