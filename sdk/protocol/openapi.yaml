@@ -23,9 +23,11 @@ paths:
             application/json:
               schema: {$ref: "#/components/schemas/Reply"}
             application/x-protobuf: {}
+        "408": {$ref: "#/components/responses/NotNow"}
         "415": {description: The service does not read Protobuf. Weir repeats the call in JSON.}
         "429": {$ref: "#/components/responses/NotNow"}
         "503": {$ref: "#/components/responses/NotNow"}
+        "504": {$ref: "#/components/responses/NotNow"}
         default: {description: A failure. docs/protocol.md tells what Weir does for each status.}
   /deliver:
     post:
@@ -38,8 +40,10 @@ paths:
             schema: {$ref: "#/components/schemas/Call"}
       responses:
         2XX: {description: Acknowledges all records. The body is ignored.}
+        "408": {$ref: "#/components/responses/NotNow"}
         "429": {$ref: "#/components/responses/NotNow"}
         "503": {$ref: "#/components/responses/NotNow"}
+        "504": {$ref: "#/components/responses/NotNow"}
         default: {description: A failure. No record is acknowledged.}
 components:
   responses:

@@ -2,7 +2,7 @@
 
 import asyncio
 
-from weir_sdk import App, Reject
+from weir_sdk import App, Reject, Retry
 
 
 def invalid(kind):
@@ -33,6 +33,8 @@ def apply(ctx, operation):
             ctx.cancel_timer(name)
         case ["reject", text]:
             raise Reject(text)
+        case ["retry"]:
+            raise Retry("the database is away")
         case ["throw"]:
             raise RuntimeError("thrown")
         case ["emit_invalid", kind]:
@@ -80,6 +82,8 @@ def call(ctx, event):
 def deliver(event):
     if event.value == "reject":
         raise Reject("refused")
+    if event.value == "retry":
+        raise Retry("the database is away")
     if event.value == "throw":
         raise RuntimeError("thrown")
 

@@ -21,6 +21,13 @@ class Reject(Exception):
     """Raise Reject to refuse an event on purpose. The event goes to the operator's on_error."""
 
 
+class Retry(Exception):
+    """Raise Retry if the event cannot be handled now, for example while a database is away.
+
+    Nothing of the call counts. Weir pauses and sends its events again, for as long as it takes.
+    """
+
+
 class Encoded(str):
     """State as JSON text, which no function can change in place."""
 

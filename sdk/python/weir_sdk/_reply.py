@@ -3,7 +3,7 @@
 import logging
 from typing import Any
 
-from ._context import Context, Encoded, Reject
+from ._context import Context, Encoded, Reject, Retry
 from ._json import Codec, byte_length, quote, to_bytes
 from ._request import CallError, Event
 
@@ -106,7 +106,10 @@ class Outcome:
         self._timers.update(changes)
 
     def reject(self, ctx: Context[Any], event: Event[Any], error: BaseException) -> None:
-        """Send an event to on_error."""
+        """Send an event to on_error. For Retry, end the whole call instead."""
+        if isinstance(error, Retry):
+            ctx._results = None
+            raise not_now(event, error) from None
         if isinstance(error, Reject):
             text, flag = str(error) or "rejected", ""
         else:
@@ -132,6 +135,13 @@ class Outcome:
         if self._reply.now is None:
             text += f',"handled":{self._handled}'
         return f"{{{text[1:]}}}"
+
+
+def not_now(event: Event[Any], error: Retry) -> CallError:
+    """Return the answer to Retry. Its reason may quote a record, so only the log has it."""
+    message = f"the function asked for a retry of {describe(event)}"
+    log.warning("%s: %s", message, error)
+    return CallError(503, message)
 
 
 def describe(event: Event[Any]) -> str:

@@ -6,8 +6,9 @@ from collections.abc import Callable, Iterator
 from dataclasses import dataclass
 from typing import Any
 
+from ._context import Retry
 from ._json import Codec
-from ._reply import Outcome, Reply, describe, log
+from ._reply import Outcome, Reply, describe, log, not_now
 from ._request import CallError, Entry, Event, parse
 
 # sys.exit in a function would end only its thread, or the event loop that all calls need.
@@ -105,5 +106,7 @@ class DeliverRoute(Route):
 
 
 def _undelivered(event: Event[Any], error: BaseException) -> CallError:
+    if isinstance(error, Retry):
+        return not_now(event, error)
     log.error("the function failed on %s", describe(event), exc_info=error)
     return CallError(500, f"the function failed on {describe(event)}: {type(error).__name__}")

@@ -19,7 +19,7 @@ export interface AppOptions {
   token?: string;
   /** The default is 32 MiB. */
   maxRequestBytes?: number;
-  /** Receives each unexpected exception. The default is console.error. */
+  /** Receives each unexpected exception, and each Retry. The default is console.error. */
   log?: (message: string, error: unknown) => void;
 }
 

@@ -12,6 +12,14 @@ export class Reject extends Error {
   override name = "Reject";
 }
 
+/**
+ * Throw Retry if the event cannot be handled now, for example while a database is away. Nothing of
+ * the call counts. Weir pauses and sends its events again, for as long as it takes.
+ */
+export class Retry extends Error {
+  override name = "Retry";
+}
+
 /** Where a result goes. */
 export interface EmitOptions {
   /** Replaces the key of the event. */

@@ -2,7 +2,7 @@
 
 import { inspect } from "node:util";
 
-import { Effects, Reject } from "./context.js";
+import { Effects, Reject, Retry } from "./context.js";
 import { encode } from "./json.js";
 import { CallError, type Event } from "./request.js";
 
@@ -11,7 +11,7 @@ const MAX_TIMERS = 64;
 const MAX_REPLY_BYTES = 32 << 20;
 const MAX_ERROR_LENGTH = 1000;
 
-/** Receives each unexpected exception. */
+/** Receives each unexpected exception, and each Retry. */
 export type Log = (message: string, error: unknown) => void;
 
 /** The part of a reply that all of its keys share. */
@@ -80,8 +80,12 @@ export class Outcome {
     for (const [name, at] of changes) this.#timers.set(name, at);
   }
 
-  /** Sends an event to on_error. */
+  /** Sends an event to on_error. For Retry, ends the whole call instead. */
   reject(effects: Effects, event: Event, error: unknown): void {
+    if (error instanceof Retry) {
+      effects.ended = true;
+      throw notNow(event, error, this.#reply.log);
+    }
     const unexpected = error instanceof Reject ? undefined : true;
     if (unexpected) this.#reply.log(`the function failed on ${describe(event)}`, error);
     const text = Buffer.from(messageOf(error).slice(0, MAX_ERROR_LENGTH)).toString();
@@ -99,6 +103,13 @@ export class Outcome {
     if (this.#reply.eventTime) text += `,"handled":${this.#handled}`;
     return `{${text.slice(1)}}`;
   }
+}
+
+/** Returns the answer to Retry. Its reason may quote a record, so only the log has it. */
+export function notNow(event: Event, error: Retry, log: Log): CallError {
+  const message = `the function asked for a retry of ${describe(event)}`;
+  log(message, error);
+  return new CallError(503, message);
 }
 
 /** Names an event for the log, without its key and value. */

@@ -1,7 +1,7 @@
 // Runs a function on the events of a call.
 
-import type { Context } from "./context.js";
-import { describe, type Log, Outcome, type Reply } from "./reply.js";
+import { type Context, Retry } from "./context.js";
+import { describe, type Log, notNow, Outcome, type Reply } from "./reply.js";
 import { type Call, CallError, type Event } from "./request.js";
 
 /** Handles one event. E is the type of the values, S that of the state, and R that of the results. */
@@ -22,10 +22,12 @@ export function callRoute(fn: CallFunction, concurrency: number, log: Log): Rout
     const reply: Reply = { eventTime, log, size: 0 };
     const outcomes = new Array<string>(entries.length);
     const waiting = entries.entries();
+    let retries = false;
     const work = async (): Promise<void> => {
       for (const [i, { state, events }] of waiting) {
         const outcome = new Outcome(reply, state);
         for (const { event, now } of events) {
+          if (retries) return;
           const effects = outcome.begin(now);
           if (!effects) break;
           try {
@@ -33,13 +35,18 @@ export function callRoute(fn: CallFunction, concurrency: number, log: Log): Rout
             if (pending) await pending;
             outcome.commit(effects);
           } catch (error) {
+            retries ||= error instanceof Retry;
             outcome.reject(effects, event, error);
           }
         }
         outcomes[i] = outcome.finish();
       }
     };
-    await Promise.all(Array.from({ length: Math.min(concurrency, entries.length) }, work));
+    // Weir repeats the call after Retry, so no function may still be running for one of its keys.
+    const length = Math.min(concurrency, entries.length);
+    for (const worker of await Promise.allSettled(Array.from({ length }, work))) {
+      if (worker.status === "rejected") throw worker.reason;
+    }
     return `{"keys":[${outcomes.join(",")}]}`;
   };
 }
@@ -52,6 +59,7 @@ export function deliverRoute(fn: DeliverFunction, log: Log): Route {
       try {
         await fn(event);
       } catch (error) {
+        if (error instanceof Retry) throw notNow(event, error, log);
         const message = `the function failed on ${describe(event)}`;
         log(message, error);
         throw new CallError(500, message);

@@ -2,9 +2,9 @@
 
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { setImmediate } from "node:timers/promises";
+import { setImmediate, setTimeout } from "node:timers/promises";
 
-import { App, type CallFunction, type CallOptions, type Context } from "weir-sdk";
+import { App, type CallFunction, type CallOptions, type Context, Retry } from "weir-sdk";
 
 import { callOf, post } from "./client.js";
 
@@ -94,6 +94,19 @@ await test("a context ends with its event", async () => {
   assert.throws(() => ctx.emit(1), /has returned/);
   assert.throws(() => ctx.setTimer("a", 1), /has returned/);
   assert.throws(() => (ctx.state = 1), /has returned/);
+});
+
+await test("after Retry no event starts, and the answer waits for those that run", async () => {
+  const finished: unknown[] = [];
+  const lookup: CallFunction = async (_, event) => {
+    if (event.value === 1) throw new Retry("card 4242");
+    await setTimeout(20);
+    finished.push(event.value);
+  };
+  const app = new App({ log: () => undefined }).call("/f", lookup, { concurrency: 2 });
+  const reply = await send(app, callOf([2, 3], [1], [4]));
+  assert.equal(reply, '{"error":"the function asked for a retry of the record t/0/1"}');
+  assert.deepEqual(finished, [2]);
 });
 
 await test("async keys overlap up to the bound", async () => {

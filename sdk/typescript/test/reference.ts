@@ -2,7 +2,15 @@
 
 import { setImmediate } from "node:timers/promises";
 
-import { App, type AppOptions, type Context, type EmitOptions, type Event, Reject } from "weir-sdk";
+import {
+  App,
+  type AppOptions,
+  type Context,
+  type EmitOptions,
+  type Event,
+  Reject,
+  Retry,
+} from "weir-sdk";
 
 function invalid(kind: string): unknown {
   const cycle: unknown[] = [];
@@ -21,6 +29,7 @@ function operations(ctx: Context): Record<string, (...args: never[]) => unknown>
     timer: (name: string, at: number) => ctx.setTimer(name, at),
     cancel: (name: string) => ctx.cancelTimer(name),
     reject: (text: string) => raise(new Reject(text)),
+    retry: () => raise(new Retry("the database is away")),
     throw: () => raise(new Error("thrown")),
     emit_invalid: (kind: string) => ctx.emit(invalid(kind)),
     set_invalid: (kind: string) => (ctx.state = invalid(kind)),
@@ -66,6 +75,7 @@ function call(ctx: Context, event: Event): void {
 
 function deliver(event: Event): void {
   if (event.value === "reject") throw new Reject("refused");
+  if (event.value === "retry") throw new Retry("the database is away");
   if (event.value === "throw") throw new Error("thrown");
 }
 
