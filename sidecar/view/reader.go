@@ -130,6 +130,9 @@ func (r *reader) add(t *verb.TableSpec, entries []byte) {
 	default:
 		value[len(value)-1] = ','
 	}
+	if t.Main && len(entries) > len("{}") {
+		value = append(append(value, entries[1:len(entries)-1]...), ',')
+	}
 	value = append(lazyjson.AppendQuoted(value, []byte(t.Name)), ':')
 	if t.Keys != verb.RecordKeys {
 		value = append(append(append(value, '['), entries...), ']')

@@ -19,7 +19,8 @@ import (
 // If an operator shows several tables, or one with composite or mixed keys, Value is an object with
 // a member for each table. The member of such a table is a list of entries. A row of [View.Get] has
 // all entries of the key, and a row of [View.Dump] has one. If the results of an operator with state
-// are a table, a row of [View.Get] has the key's row in that table under row.
+// are a table, a row of [View.Get] has the key's row in that table under row. The value also has
+// the members of the table with verb.TableSpec.Main.
 type Row struct {
 	Origin
 	Operator string

@@ -74,7 +74,15 @@ func stagesView(t *testing.T) (*View, *jobState) {
 		_, err = job.Append("orders", record.Record{Value: fmt.Appendf(nil, `{"shop":%d}`, shop+1), Timestamp: noon.UnixMilli() + min(shop, 1)*10_000})
 		must(err)
 	}
-	must(job.Commit(t.Context()))
+	return viewOf(t, job)
+}
+
+// viewOf commits a job and shows its state.
+func viewOf(t *testing.T, job *offline.Job) (*View, *jobState) {
+	t.Helper()
+	if err := job.Commit(t.Context()); err != nil {
+		t.Fatal(err)
+	}
 	state := &jobState{operators: map[string]entryList{}}
 	for operator, entries := range job.State() {
 		for _, e := range entries {
@@ -82,8 +90,11 @@ func stagesView(t *testing.T) (*View, *jobState) {
 		}
 		slices.SortStableFunc(state.operators[operator], func(a, b statestore.Entry) int { return int(a.Group) - int(b.Group) })
 	}
-	v := &View{graph: c.Graph, groups: job.Plan().Groups, state: state}
-	must(v.describe([]byte(c.Graph.Blueprint().Text())))
+	graph := job.Options().Graph
+	v := &View{graph: graph, groups: job.Plan().Groups, state: state}
+	if err := v.describe([]byte(graph.Blueprint().Text())); err != nil {
+		t.Fatal(err)
+	}
 	return v, state
 }
 

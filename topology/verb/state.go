@@ -61,6 +61,9 @@ type TableSpec struct {
 	Marker []byte
 	// Hidden omits the table from "weir state". Tables with GroupKey are never shown.
 	Hidden bool
+	// Main marks the table with RecordKeys whose entries are the operator's value. Render must return
+	// an object. Where "weir state" shows several tables, the value has that object's members too.
+	Main bool
 	// Unchecked saves a hash per write. By default, a write fails if its key does not belong to its
 	// key group, and no on_error policy applies to errors of the table. The operator must wrap the
 	// errors of an unchecked table with step.Fatal.

@@ -56,7 +56,7 @@ func (s *State) Options() keyed.Options { return keyed.Options{Ordered: s.Timed,
 func (s *State) Tables() []verb.TableSpec {
 	queue, alarms := keyed.QueueTable(keyed.Input{Values: s.Buffered}), keyed.AlarmTable()
 	queue.Hidden, alarms.Hidden = !s.Timed, true // the entry of a key shows its timers
-	return []verb.TableSpec{queue, alarms, {Name: keysTable, Render: render}}
+	return []verb.TableSpec{queue, alarms, {Name: keysTable, Render: render, Main: true}}
 }
 
 // render returns {"state":VALUE,"timers":{NAME:TIME}}, without timers if there are none.
