@@ -7,6 +7,7 @@ import (
 	"net/http"
 	"slices"
 	"strings"
+	"sync/atomic"
 	"testing"
 	"time"
 
@@ -243,6 +244,25 @@ func TestARefusedRecordBlocksOnlyItsPartitionAndIsNamed(t *testing.T) {
 	b.awaitStatus("no warning", func(s admin.Status) bool { return len(s.Warnings) == 0 })
 	b.stop()
 	b.wantNoRepeats()
+}
+
+func TestDeliverStartsSmallAndStaysBelowTheTimeoutOfAProxy(t *testing.T) {
+	t.Parallel()
+	b := newDeliverBench(t, kafkatest.Fake(t).Endpoint)
+	b.processUndelivered(300)
+	var first atomic.Int64
+	b.service.Answer(func(events []delivertest.Event) int {
+		if first.CompareAndSwap(0, int64(len(events))); len(events) > 20 {
+			return http.StatusGatewayTimeout
+		}
+		return http.StatusOK
+	})
+	b.start()
+	b.awaitDelivered()
+	b.stop()
+	if first.Load() != 1 {
+		t.Errorf("the first call had %d records", first.Load())
+	}
 }
 
 func TestAnIdleJobStoresAnAdvancedCursor(t *testing.T) {

@@ -118,7 +118,7 @@ func wantFailure(t *testing.T, err error, kind Kind, text string) time.Duration 
 
 func TestStatusDecidesTheKind(t *testing.T) {
 	for kind, statuses := range map[Kind][]int{
-		NotNow: {429, 502, 503}, Misconfigured: {301, 307, 401, 403, 404}, Failed: {400, 405, 413, 415, 500, 504},
+		NotNow: {408, 429, 502, 503, 504}, Misconfigured: {301, 307, 401, 403, 404}, Failed: {400, 405, 413, 415, 500},
 	} {
 		for _, status := range statuses {
 			c := connect(t, Endpoint{URL: serve(t, func(w http.ResponseWriter, _ *http.Request) {

@@ -27,12 +27,19 @@ func statusError(resp *http.Response, secrets []string) *Error {
 			text += ": " + start
 		}
 	}
-	return &Error{Kind: kind, RetryAfter: retryAfter(resp.Header.Get("Retry-After"), time.Now()), Cause: errors.New(text)}
+	return &Error{
+		Kind: kind, Status: resp.StatusCode, TimedOut: isTimeout(resp.StatusCode),
+		RetryAfter: retryAfter(resp.Header.Get("Retry-After"), time.Now()), Cause: errors.New(text),
+	}
+}
+
+func isTimeout(status int) bool {
+	return status == http.StatusRequestTimeout || status == http.StatusGatewayTimeout
 }
 
 func classifyStatus(status int) (kind Kind, hint string) {
 	switch {
-	case status == http.StatusTooManyRequests, status == http.StatusBadGateway, status == http.StatusServiceUnavailable:
+	case status == http.StatusTooManyRequests, status == http.StatusBadGateway, status == http.StatusServiceUnavailable, isTimeout(status):
 		return NotNow, ""
 	case status == http.StatusUnauthorized, status == http.StatusForbidden:
 		return Misconfigured, " (check headers and header_files)"

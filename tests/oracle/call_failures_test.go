@@ -194,7 +194,7 @@ func TestCallRejectsAnyNumberOfEventsOnPurpose(t *testing.T) {
 
 // TestCallTakesCheckpointsDuringAnOutage also crashes the job while its records are in flight.
 func TestCallTakesCheckpointsDuringAnOutage(t *testing.T) {
-	for _, status := range []int{401, 404, 429, 502, 503} {
+	for _, status := range []int{401, 404, 408, 429, 502, 503, 504} {
 		t.Run(fmt.Sprint(status), func(t *testing.T) {
 			t.Parallel()
 			var up atomic.Bool
@@ -222,6 +222,54 @@ func TestCallTakesCheckpointsDuringAnOutage(t *testing.T) {
 	}
 }
 
+// TestCallShrinksCallsThatAreRefusedForNow has a proxy that gives up on large calls, or a service in
+// which some event of every large call asks for a retry.
+func TestCallShrinksCallsThatAreRefusedForNow(t *testing.T) {
+	for _, status := range []int{503, 504} {
+		t.Run(fmt.Sprint(status), func(t *testing.T) {
+			t.Parallel()
+			var first atomic.Int64
+			job := callStart(t, "key: key, "+serve(t, servicetest.Service{Func: callCount, Intercept: func(w http.ResponseWriter, _ *http.Request, c *servicetest.Call) bool {
+				events := 0
+				for _, k := range c.Keys {
+					events += len(k.Events)
+				}
+				if first.CompareAndSwap(0, int64(events)); events > 20 {
+					w.WriteHeader(status)
+				}
+				return events > 20
+			}}, ", lanes: 1"), offline.Options{Retries: true})
+			counts := callAppend(t, job, 120, nil)
+			must(t, job.Commit(t.Context()))
+			expect(t, "counts", output(t, job, "out"), counts)
+			if first.Load() != 1 {
+				t.Errorf("the first call had %d events", first.Load())
+			}
+		})
+	}
+}
+
+func TestCallBlamesATimeoutOnlyAtTheLeastLoad(t *testing.T) {
+	t.Parallel()
+	var timeouts atomic.Int64
+	job := callStart(t, "key: key, "+serve(t, servicetest.Service{Func: callCount, Intercept: func(_ http.ResponseWriter, r *http.Request, c *servicetest.Call) bool {
+		if hasPoison(c) {
+			if len(c.Keys) == 1 && len(c.Keys[0].Events) == 1 {
+				timeouts.Add(1)
+			}
+			<-r.Context().Done()
+		}
+		return hasPoison(c)
+	}}, ", timeout: 500ms"), offline.Options{Retries: true, Subtasks: 2})
+	counts := callAppend(t, job, 40, func(i int) bool { return i == 0 })
+	must(t, job.Commit(t.Context()))
+	expect(t, "counts", output(t, job, "out"), counts)
+	expect(t, "dead letters", output(t, job, "dead"), rows{"k0": {`"poison"`}})
+	if timeouts.Load() < 4 {
+		t.Errorf("the event was blamed after %d timeouts, of which the first was among other calls", timeouts.Load())
+	}
+}
+
 func TestCallLeavesNoGoroutineWhileItsServiceHangs(t *testing.T) {
 	requests := make(chan struct{}, 100)
 	job := callStart(t, "key: key, "+serve(t, servicetest.Service{Intercept: func(_ http.ResponseWriter, r *http.Request, c *servicetest.Call) bool {
@@ -233,7 +281,7 @@ func TestCallLeavesNoGoroutineWhileItsServiceHangs(t *testing.T) {
 	}}, ", timeout: 1h"), offline.Options{})
 	before := goleak.IgnoreCurrent()
 	callAppend(t, job, 100, nil)
-	settleUntil(t, job, requests, 4)
+	settleUntil(t, job, requests, 1)
 	job.Close()
 	goleak.VerifyNone(t, before)
 }

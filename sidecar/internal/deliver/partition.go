@@ -4,7 +4,9 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"net/http"
 	"sync"
+	"time"
 
 	"github.com/weirstream/weir/consumer"
 	"github.com/weirstream/weir/internal/backoff"
@@ -22,11 +24,15 @@ type partition struct {
 	number int32
 	// fetched has an element when the lane may have records.
 	fetched chan struct{}
+	// turn has an element when caller may be able to begin a call.
+	turn   chan struct{}
+	caller *service.Caller
 	// halted belongs to the goroutine of the reader.
 	halted bool
 	// limit is the most records in the next call, and successes counts the calls since it changed.
-	// They and delay belong to the goroutine of run.
+	// suspect is the result of the last caller.End. They and delay belong to the goroutine of run.
 	limit, successes int
+	suspect          bool
 	delay            backoff.Delay
 	mu               struct {
 		sync.Mutex
@@ -46,8 +52,9 @@ type progress struct {
 func newPartition(r *reader, cursor record.Position) *partition {
 	p := &partition{
 		reader: r, number: cursor.Partition, fetched: make(chan struct{}, 1), limit: r.sink.Deliver.Batch,
-		delay: backoff.Delay{Min: minRetry, Max: maxRetry, Jitter: true},
+		delay: backoff.Delay{Min: minRetry, Max: maxRetry, Jitter: true}, turn: make(chan struct{}, 1),
 	}
+	p.caller = r.throttle.NewCaller(func() { signal(p.turn) })
 	p.mu.cursor = cursor
 	return p
 }
@@ -108,17 +115,30 @@ func (p *partition) deliver(ctx, calls context.Context, b *record.Batch) error {
 
 // post makes one call with the first n of records.
 func (p *partition) post(ctx, calls context.Context, records []record.Record) (n int, err error) {
-	r := p.reader
-	select {
-	case r.slots <- struct{}{}:
-		defer func() { <-r.slots }()
-	case <-ctx.Done():
-	}
-	if err := ctx.Err(); err != nil {
+	size, err := p.awaitTurn(ctx)
+	if err != nil {
 		return 0, err
 	}
-	call := newCall(r.sink, records[:min(len(records), p.limit)])
-	return len(call.Entries), r.client.Post(calls, call)
+	call := newCall(p.reader.sink, records[:min(len(records), size, p.limit)])
+	begin := time.Now()
+	err = p.reader.client.Post(calls, call)
+	p.suspect = p.caller.End(len(call.Entries), time.Since(begin), err)
+	return len(call.Entries), err
+}
+
+// awaitTurn waits until the throttle admits a call, and returns the most records that it may have.
+func (p *partition) awaitTurn(ctx context.Context) (size int, err error) {
+	for ctx.Err() == nil {
+		if size, ok := p.caller.Begin(false); ok {
+			return size, nil
+		}
+		select {
+		case <-p.turn:
+		case <-ctx.Done():
+		}
+	}
+	p.caller.Cancel()
+	return 0, ctx.Err()
 }
 
 // succeeded undoes the effects of earlier failures.
@@ -143,10 +163,16 @@ func (p *partition) recover(ctx context.Context, failed *service.Error, sent []r
 	switch {
 	case failed.Kind != service.Failed:
 		r.stats.SetUnavailable(failed)
+		if failed.TimedOut || failed.Status == http.StatusServiceUnavailable { // one record can make the whole call wait
+			p.limit = (len(sent) + 1) / 2
+		}
 	case len(sent) > 1:
 		p.limit = len(sent) / 2
 		p.block(failed, "")
 		return nil
+	case failed.TimedOut && !p.suspect: // other records time out too
+		r.stats.SetUnavailable(failed)
+		p.limit = 1
 	default:
 		r.stats.SetAvailable()
 		p.limit, refused = 1, fmt.Sprintf("%s/%d/%d", r.sink.Topic, p.number, sent[0].Offset)

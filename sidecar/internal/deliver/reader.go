@@ -43,8 +43,7 @@ type reader struct {
 	partitions []*partition
 	client     *service.Client
 	stats      service.Stats
-	// slots has an element for each call in flight.
-	slots chan struct{}
+	throttle   *service.Throttle
 	// acknowledged is that of the Group.
 	acknowledged chan<- struct{}
 	// problem is why the topic cannot be read, or nil.
@@ -54,7 +53,8 @@ type reader struct {
 
 func newReader(s *settings.Settings, sink *topology.SinkNode, acknowledged chan<- struct{}) *reader {
 	return &reader{
-		settings: s, sink: sink, logger: s.Logger.With("sink", sink.Name), slots: make(chan struct{}, maxCalls), acknowledged: acknowledged,
+		settings: s, sink: sink, logger: s.Logger.With("sink", sink.Name), acknowledged: acknowledged,
+		throttle: service.NewThrottle(sink.Deliver.Endpoint.Timeout, maxCalls, sink.Deliver.Batch),
 	}
 }
 

@@ -56,7 +56,7 @@ func newDispatcher(ctx *verb.Context, s *settings, h handler, keyed bool) (d *di
 		return nil, err
 	}
 	for range s.lanes {
-		l := newLane(&d.pool, s.batch, keyed)
+		l := newLane(&d.pool, s.throttle.NewCaller(ctx.Wake), s.batch, keyed)
 		l.request.call.Operator, l.request.call.Raw = s.operator, s.input.Shape.Format == format.Raw
 		d.all = append(d.all, l)
 	}
@@ -139,6 +139,9 @@ func (d *dispatcher) Pending() []record.Record {
 func (d *dispatcher) Close() {
 	d.cancel()
 	d.flights.Wait()
+	for _, l := range d.all {
+		l.caller.Cancel()
+	}
 	d.client.Close()
 }
 
@@ -161,22 +164,28 @@ func (d *dispatcher) poll() (worked bool, err error) {
 	return worked, nil
 }
 
-// launch starts the next flight of an idle lane.
+// launch starts the next flight of an idle lane. A call waits for its turn at the throttle.
 func (d *dispatcher) launch(l *lane) error {
 	if !l.probed {
 		d.takeOff(l, probing)
 		return nil
 	}
+	size, ok := l.caller.Begin(l.limits.alone)
+	if !ok {
+		return nil
+	}
 	r := &l.request
-	if err := r.build(&l.backlog, &l.limits, d.handler); err != nil {
+	if err := r.build(&l.backlog, &l.limits, size, d.handler); err != nil {
 		return err
 	}
 	if r.finished {
 		r.scanned, l.changed = l.backlog.sweep(r.scanned), true
 	}
 	if len(r.entries) == 0 {
+		l.caller.Cancel()
 		return nil
 	}
+	l.throttled = r.count == size && size < d.batch && len(l.backlog.items) > r.scanned
 	r.complete(d.events)
 	if !d.ctx.Timed {
 		r.call.Now = d.ctx.Now().UnixMilli()

@@ -11,6 +11,11 @@
 // The dispatcher runs the lanes. What depends on whether the operator has a key is in stateful and
 // stateless.
 //
+// # Load
+//
+// The lanes of all subtasks take turns at one service.Throttle, which sets the number and the size of
+// the calls. A lane's own limits only search for an event that makes calls fail.
+//
 // # Checkpoints
 //
 // At any moment between two calls of its methods, the operator consists of its state and its

@@ -14,7 +14,7 @@ import (
 const minPause, maxPause = 100 * time.Millisecond, 5 * time.Second
 
 // lane sends the items of some key groups, one call at a time. The subtask's goroutine owns it, except
-// that the goroutine of a flight has request.call, reply, err and took until it sets landed.
+// that the goroutine of a flight has request.call, reply, err and suspect until it sets landed.
 type lane struct {
 	backlog backlog
 	request request
@@ -23,9 +23,15 @@ type lane struct {
 	flight flight
 	landed atomic.Bool
 	err    error
-	took   time.Duration
+	// suspect is the result of caller.End.
+	suspect bool
 
+	caller *service.Caller
 	limits limits
+	// throttled is true if the throttle has kept items of the backlog out of the request.
+	throttled bool
+	// resampled counts the replies in a row that were discarded for a larger call.
+	resampled int
 	// probed is true if a call with no keys has succeeded since the last failure.
 	probed bool
 	// pause comes before the next probe.
@@ -46,8 +52,8 @@ const (
 	calling
 )
 
-func newLane(p *pool, batch int, keyed bool) *lane {
-	l := &lane{backlog: backlog{pool: p}, limits: newLimits(batch), delay: backoff.Delay{Min: minPause, Max: maxPause, Jitter: true}}
+func newLane(p *pool, caller *service.Caller, batch int, keyed bool) *lane {
+	l := &lane{backlog: backlog{pool: p}, caller: caller, limits: newLimits(batch), delay: backoff.Delay{Min: minPause, Max: maxPause, Jitter: true}}
 	if keyed {
 		l.request.byKey = map[string]int{}
 	}
@@ -59,7 +65,7 @@ func (l *lane) fly(ctx context.Context, client *service.Client, kind flight, pau
 	if kind == calling {
 		begin := time.Now()
 		l.err = client.Do(ctx, &l.request.call, &l.reply)
-		l.took = time.Since(begin)
+		l.suspect = l.caller.End(l.request.count, time.Since(begin), l.err)
 	} else if l.err = sleep.For(ctx, pause); l.err == nil {
 		l.err = client.Probe(ctx, l.request.call.Operator)
 	}
@@ -68,6 +74,6 @@ func (l *lane) fly(ctx context.Context, client *service.Client, kind flight, pau
 
 // recovered notes a call whose reply is applied.
 func (l *lane) recovered() {
-	l.retries, l.down = false, false
+	l.retries, l.down, l.resampled = false, false, 0
 	l.delay.Reset()
 }

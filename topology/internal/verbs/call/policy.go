@@ -7,6 +7,21 @@ const (
 	maxStrikes = 3
 	// outageEvents is the number of failed events in a row that count as an outage of the service.
 	outageEvents = 10
+	// maxResamples is how often a small call in which most events fail is repeated while calls grow.
+	maxResamples = 8
+)
+
+// blame is how much a failed call counts against its event, if it has only one.
+type blame int
+
+const (
+	// noBlame is for a failure that the load or the service explains.
+	noBlame blame = 0
+	// someBlame is for a timeout at the least load while other events time out too. The service is
+	// probably stuck, but several poison events look the same, and they must not block it for ever.
+	someBlame blame = 1
+	// fullBlame is one strike.
+	fullBlame blame = 4
 )
 
 // limits bound the next call of a lane. They shrink after failures until the call has only the event
@@ -16,31 +31,46 @@ type limits struct {
 	batch, entries, events int
 	// suspects is the number of events of the last failed call that have not succeeded since.
 	suspects int
-	// strikes counts the failures of the lane's first event on its own.
-	strikes int
+	// failures counts the failures of the lane's first event on its own, and blame is their sum.
+	failures int
+	blame    blame
+	// alone is true if that event has timed out. Its calls then exclude all others of the instance.
+	alone bool
 }
 
 func newLimits(batch int) limits { return limits{batch: batch, entries: batch, events: batch} }
 
 // failed halves a call of the given size, first by entries and then by events. It reports whether
 // the call has a single event that has failed often enough.
-func (l *limits) failed(entries, events int) (isolated bool) {
+func (l *limits) failed(entries, events int, b blame) (isolated bool) {
 	l.suspects, l.entries, l.events = events, (entries+1)/2, events
 	if events > 1 {
-		if l.strikes = 0; entries == 1 {
+		if l.failures, l.blame = 0, 0; entries == 1 {
 			l.events = (events + 1) / 2
 		}
 		return false
 	}
-	l.strikes++
-	return l.strikes >= maxStrikes
+	l.failures, l.blame = l.failures+1, l.blame+b
+	return b != noBlame && l.blame >= maxStrikes*fullBlame
 }
 
-// succeeded doubles the limits once no suspect is left, unless the call was so slow that twice its
-// size might time out.
-func (l *limits) succeeded(events int, slow bool) {
-	l.strikes, l.suspects = 0, max(l.suspects-events, 0)
-	if l.suspects == 0 && !slow {
+// timedOut is failed for a timeout, which counts only if the call was the only one in flight. suspect
+// is the result of service.Caller.End.
+func (l *limits) timedOut(entries, events int, suspect bool) (isolated bool) {
+	b := noBlame
+	if l.alone && suspect {
+		b = fullBlame
+	} else if l.alone {
+		b = someBlame
+	}
+	l.alone = events == 1
+	return l.failed(entries, events, b)
+}
+
+// succeeded doubles the limits once no suspect is left.
+func (l *limits) succeeded(events int) {
+	l.failures, l.blame, l.alone, l.suspects = 0, 0, false, max(l.suspects-events, 0)
+	if l.suspects == 0 {
 		l.entries, l.events = min(2*l.entries, l.batch), min(2*l.events, l.batch)
 	}
 }

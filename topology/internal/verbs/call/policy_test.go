@@ -21,9 +21,9 @@ func TestLimitsIsolateEachPoisonEvent(t *testing.T) {
 			taken, rest, entries := take(backlog, &l)
 			switch poison := slices.Min(taken) < 0; {
 			case !poison:
-				l.succeeded(len(taken), false)
+				l.succeeded(len(taken))
 				backlog = rest
-			case l.failed(entries, len(taken)):
+			case l.failed(entries, len(taken), fullBlame):
 				l, backlog, isolated = newLimits(500), rest, isolated+len(taken)
 				fallthrough
 			default:
@@ -47,23 +47,6 @@ func take(backlog []int, l *limits) (taken, rest []int, entries int) {
 		}
 	}
 	return taken, rest, len(keys)
-}
-
-func TestLimitsGrowOnlyAfterQuickCalls(t *testing.T) {
-	l := newLimits(500)
-	l.failed(1, 500)
-	for range 10 {
-		l.succeeded(250, true)
-	}
-	if l.events != 250 {
-		t.Fatalf("slow calls have changed the limit to %d", l.events)
-	}
-	for range 9 {
-		l.succeeded(1, false)
-	}
-	if l != newLimits(500) {
-		t.Fatalf("the limits are %+v after quick calls", l)
-	}
 }
 
 func TestBreaker(t *testing.T) {

@@ -3,6 +3,7 @@ package call
 import (
 	"errors"
 	"fmt"
+	"net/http"
 
 	"github.com/weirstream/weir/internal/clip"
 	"github.com/weirstream/weir/internal/service"
@@ -33,10 +34,10 @@ func (d *dispatcher) land(l *lane) error {
 	switch {
 	case l.err != nil && !failed:
 		return l.err
-	case failed && (kind == probing || failure.Kind != service.Failed):
+	case failed && kind == probing:
 		return d.outage(l, failure)
 	case failed:
-		return d.narrow(l, failure)
+		return d.callFailed(l, failure)
 	case kind == calling:
 		return d.applyReply(l)
 	}
@@ -45,6 +46,25 @@ func (d *dispatcher) land(l *lane) error {
 		d.updateStatus()
 	}
 	return nil
+}
+
+// callFailed follows a call with events that has got no valid reply.
+func (d *dispatcher) callFailed(l *lane, cause *service.Error) error {
+	entries, events := len(l.request.entries), l.request.count
+	switch {
+	case cause.Kind != service.Failed:
+		// One event can make the whole call wait, so a large call might never succeed.
+		if cause.TimedOut || cause.Status == http.StatusServiceUnavailable {
+			l.limits.failed(entries, events, noBlame)
+		}
+		return d.outage(l, cause)
+	case !cause.TimedOut:
+		return d.narrow(l, cause, l.limits.failed(entries, events, fullBlame))
+	case l.limits.alone && !l.suspect:
+		l.down = true
+		d.stats.SetUnavailable(&service.Error{Kind: service.Failed, Cause: fmt.Errorf("calls time out even with one event at a time: %w", cause)})
+	}
+	return d.narrow(l, cause, l.limits.timedOut(entries, events, l.suspect))
 }
 
 // outage makes l wait and then try again. It blames no event.
@@ -57,10 +77,10 @@ func (d *dispatcher) outage(l *lane, cause *service.Error) error {
 	return nil
 }
 
-// narrow follows a failure that an event of the call may have caused.
-func (d *dispatcher) narrow(l *lane, cause error) error {
+// narrow follows a failure that an event of the call may have caused. isolated is true if the
+// call's only event is to blame.
+func (d *dispatcher) narrow(l *lane, cause error, isolated bool) error {
 	r := &l.request
-	isolated := l.limits.failed(len(r.entries), r.count)
 	if l.probed, l.retries = false, true; r.count == 1 && !d.ctx.NoRetries {
 		l.pause = l.delay.Next()
 	}
@@ -71,8 +91,12 @@ func (d *dispatcher) narrow(l *lane, cause error) error {
 		return d.outage(l, brokenRelease(cause.Error()))
 	}
 	d.breaker.note(tally{failed: 1})
-	l.limits, l.pause, l.changed = newLimits(d.batch), 0, true
-	text := fmt.Sprintf("the call has failed %d times with this event alone: %v", maxStrikes, cause)
+	if l.suspect {
+		d.throttle.Excuse()
+	}
+	text := fmt.Sprintf("the call has failed %d times with this event alone: %v", l.limits.failures, cause)
+	l.limits, l.pause, l.changed, l.down = newLimits(d.batch), 0, true, false
+	d.updateStatus()
 	return d.handler.apply(&r.entries[0], &service.Outcome{Rejections: []service.Rejection{{Error: text}}})
 }
 
@@ -96,6 +120,11 @@ func (d *dispatcher) applyReply(l *lane) error {
 	if !d.breaker.allows(all) {
 		return d.outage(l, brokenRelease(firstUnexpected(outcomes)))
 	}
+	// A larger call tells a broken release from a few bad events before any has gone to on_error.
+	if all.failed > all.accepted && l.throttled && l.resampled < maxResamples {
+		l.resampled, l.retries = l.resampled+1, true
+		return nil
+	}
 	defer func() { d.breaker.note(applied) }()
 	var invalid error
 	for i := range r.entries {
@@ -112,9 +141,9 @@ func (d *dispatcher) applyReply(l *lane) error {
 		}
 	}
 	if invalid != nil {
-		return d.narrow(l, invalid)
+		return d.narrow(l, invalid, l.limits.failed(len(r.entries), r.count, fullBlame))
 	}
-	l.limits.succeeded(r.count, l.took > d.endpoint.Timeout/3)
+	l.limits.succeeded(r.count)
 	l.recovered()
 	d.updateStatus()
 	return nil

@@ -52,10 +52,11 @@ type request struct {
 // eventOverhead is about the size of an event without its value and its headers.
 const eventOverhead = 100
 
-// build makes a request of the first items of a backlog, which may be done without a call.
-func (r *request) build(b *backlog, l *limits, h handler) error {
+// build makes a request of the first items of a backlog, which may be done without a call. It
+// takes at most size events.
+func (r *request) build(b *backlog, l *limits, size int, h handler) error {
 	r.reset()
-	for ; r.scanned < len(b.items) && r.count < l.events; r.scanned++ {
+	for size = min(size, l.events); r.scanned < len(b.items) && r.count < size; r.scanned++ {
 		it := b.items[r.scanned]
 		key := unsafe.String(unsafe.SliceData(it.record.Key), len(it.record.Key)) //nolint:gosec // byKey is not used once the item is done
 		if i, ok := r.byKey[key]; ok {

@@ -2,6 +2,7 @@ package call
 
 import (
 	"context"
+	"math"
 	"slices"
 
 	"github.com/weirstream/weir/internal/service"
@@ -19,7 +20,7 @@ const (
 // Verb returns the definition. The verb shares the options ttl and ttl_time with aggregate.
 func Verb(aggregate *verb.Verb) verb.Verb {
 	keys := append(endpoint.Properties(),
-		verb.Property{Name: "batch", Doc: "Most events in one call, from 1 to 10000; 500 by default. Weir never waits to fill a call."},
+		verb.Property{Name: "batch", Doc: "Most events in one call, from 1 to 10000; 500 by default. Calls start small and grow while replies are quick. Weir never waits to fill a call."},
 		verb.Property{Name: "lanes", Doc: "Most calls that one subtask has in flight, from 1 to 64; 4 by default."},
 	)
 	return verb.Verb{
@@ -40,6 +41,8 @@ type settings struct {
 	batch, lanes int
 	input        managed.Input
 	branches     managed.Branches
+	// throttle is shared by the subtasks of the instance, because they share the service.
+	throttle *service.Throttle
 }
 
 func compile(c *verb.Compiler) verb.Compiled {
@@ -49,6 +52,7 @@ func compile(c *verb.Compiler) verb.Compiled {
 		operator: c.Name, endpoint: endpoint.Parse(c, section), input: managed.InputOf(c), branches: compiled.Branches,
 		batch: count(c, section.Get("batch"), defaultBatch, maxBatch), lanes: count(c, section.Get("lanes"), defaultLanes, maxLanes),
 	}
+	s.throttle = service.NewThrottle(s.endpoint.Timeout, math.MaxInt, s.batch) // the lanes limit the calls
 	// Each instance has its own service, so instances that differ in the section run the same pipeline.
 	options := slices.DeleteFunc(slices.Clone(c.Args.Items), func(a verb.Arg) bool { return a.Name == "call" })
 	compiled.Does, compiled.Async = args.Describe("call the service", verb.Arg{Items: options}), true

@@ -1,0 +1,156 @@
+package service
+
+import (
+	"cmp"
+	"errors"
+	"slices"
+	"sync"
+	"time"
+)
+
+// grantTime is how long a Caller has to use its turn. A subtask under backpressure starts no call,
+// and must not hold up the others.
+const grantTime = 100 * time.Millisecond
+
+// Throttle adapts the calls of one instance to what a service can handle. It limits their number and
+// their size, and gives waiting callers their turns in order. It is safe for concurrent use.
+type Throttle struct {
+	mu struct {
+		sync.Mutex // also guards the fields of the callers
+		load       load
+		// busy counts the callers that have a turn. alone is true if one of them excludes all others.
+		busy  int
+		alone bool
+		queue []*Caller
+	}
+}
+
+// NewThrottle returns a Throttle for up to maxCalls calls of up to batch events each.
+func NewThrottle(timeout time.Duration, maxCalls, batch int) *Throttle {
+	t := new(Throttle)
+	t.mu.load = newLoad(cmp.Or(timeout, DefaultTimeout), maxCalls, batch)
+	return t
+}
+
+// Caller makes one call at a time through a Throttle.
+type Caller struct {
+	throttle *Throttle
+	wake     func()
+	state    callerState
+	alone    bool
+	ticket   ticket
+	// expiry ends a turn that is granted and not used.
+	expiry *time.Timer
+	// own counts the caller's single events among load.abandoned, as of the timeout ownAt.
+	own, ownAt int
+}
+
+type callerState uint8
+
+const (
+	resting callerState = iota
+	queued
+	granted
+	calling
+)
+
+// NewCaller returns a Caller. The Throttle calls wake, which must not block, when a Begin that has
+// failed is worth repeating.
+func (t *Throttle) NewCaller(wake func()) *Caller { return &Caller{throttle: t, wake: wake} }
+
+// Begin reports whether a call may start now, and returns the most events that it may have. End or
+// Cancel must follow then. Otherwise the caller waits in line. With alone, no other call is in flight
+// during this one.
+func (c *Caller) Begin(alone bool) (events int, ok bool) {
+	t := c.throttle
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	switch {
+	case c.state == granted:
+		c.expiry.Stop()
+	case c.state != resting:
+		return 0, false
+	case len(t.mu.queue) == 0 && t.admits(alone):
+		t.mu.busy, t.mu.alone = t.mu.busy+1, alone
+	default:
+		c.state, c.alone, t.mu.queue = queued, alone, append(t.mu.queue, c)
+		return 0, false
+	}
+	c.state, c.ticket = calling, t.mu.load.begin()
+	return t.mu.load.size, true
+}
+
+// End ends a call with the given number of events, for which the Client has returned err. It reports
+// whether the call has timed out although the service had no other abandoned work, which points to
+// its single event as the cause.
+func (c *Caller) End(events int, took time.Duration, err error) (suspect bool) {
+	t := c.throttle
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	l := &t.mu.load
+	s := sample{ticket: c.ticket, events: events, took: took, busy: t.mu.busy, waiting: len(t.mu.queue)}
+	if failure, ok := errors.AsType[*Error](err); ok && failure.TimedOut {
+		if l.abandoned == 0 || c.ownAt != l.timeouts {
+			c.own = 0
+		}
+		l.timedOut(s)
+		c.own, c.ownAt = c.own+1, l.timeouts
+		suspect = c.own == l.abandoned
+	} else if err == nil {
+		l.replied(s)
+	}
+	t.release(c)
+	return suspect
+}
+
+// Cancel gives up the caller's turn, or its place in line.
+func (c *Caller) Cancel() {
+	c.throttle.mu.Lock()
+	defer c.throttle.mu.Unlock()
+	c.throttle.release(c)
+}
+
+// Excuse tells the Throttle that an event has caused the recent timeouts, and that the event is gone.
+func (t *Throttle) Excuse() {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	t.mu.load.ceiling, t.mu.load.abandoned = ceiling{}, 0
+}
+
+func (t *Throttle) admits(alone bool) bool {
+	return t.mu.busy == 0 || !alone && !t.mu.alone && t.mu.busy < t.mu.load.calls
+}
+
+// release makes c rest, and grants the turns that are free then.
+func (t *Throttle) release(c *Caller) {
+	switch c.state {
+	case resting:
+	case queued:
+		t.mu.queue = slices.DeleteFunc(t.mu.queue, func(other *Caller) bool { return other == c })
+	case granted:
+		c.expiry.Stop()
+		fallthrough
+	case calling:
+		t.mu.busy, t.mu.alone = t.mu.busy-1, false
+	}
+	c.state = resting
+	for len(t.mu.queue) > 0 && t.admits(t.mu.queue[0].alone) {
+		next := t.mu.queue[0]
+		t.mu.queue = slices.Delete(t.mu.queue, 0, 1)
+		t.grant(next)
+	}
+}
+
+func (t *Throttle) grant(c *Caller) {
+	t.mu.busy, t.mu.alone, c.state = t.mu.busy+1, c.alone, granted
+	var expiry *time.Timer
+	expiry = time.AfterFunc(grantTime, func() {
+		t.mu.Lock()
+		defer t.mu.Unlock()
+		if c.state == granted && c.expiry == expiry {
+			t.release(c)
+		}
+	})
+	c.expiry = expiry
+	c.wake()
+}
