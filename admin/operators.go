@@ -28,6 +28,8 @@ type Operator struct {
 type SourceClock struct {
 	Source string `json:"source"`
 	Table  bool   `json:"table,omitempty"`
+	// ReadAsOf is true for a table that an operator reads at the event times of a stream.
+	ReadAsOf bool `json:"read_as_of,omitempty"`
 	// Time is absent for a table without event time.
 	Time *SourceTime `json:"time,omitempty"`
 	// PartitionCount is the number of partitions in the plan. Partitions has those that have reported.

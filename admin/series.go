@@ -19,7 +19,7 @@ type emit func(value float64, labels ...string)
 // sinks, operators, edges and topics) or from short lists, never from data; partitions and subtasks are added up.
 func table() []series {
 	return slices.Concat(jobSeries(), clusterSeries(), checkpointSeries(), sourceSeries(), inputSeries(), outputSeries(), subtaskSeries(), channelSeries(),
-		stateSeries(), operatorSeries(), clockSeries(), serviceSeries(), throttleSeries(), deliverySeries(), savepointSeries(), tracingSeries())
+		stateSeries(), operatorSeries(), clockSeries(), noticeSeries(), serviceSeries(), throttleSeries(), deliverySeries(), savepointSeries(), tracingSeries())
 }
 
 func jobSeries() []series {

@@ -78,6 +78,8 @@ type Status struct {
 	// Operators are the steps of the plan. Clocks are the sources with event time and the tables.
 	Operators []Operator    `json:"operators,omitempty"`
 	Clocks    []SourceClock `json:"clocks,omitempty"`
+	// Notices count the records that were late, dropped, unmatched or cut, by cause.
+	Notices []Notice `json:"notices,omitempty"`
 	// Services are the operators and sinks that call a service.
 	Services []Service `json:"services,omitempty"`
 
@@ -213,6 +215,9 @@ func (s *Status) AddShare(of *Status) {
 	}
 	for _, c := range of.Clocks {
 		s.AddClock(c)
+	}
+	for _, n := range of.Notices {
+		s.AddNotice(n)
 	}
 	for _, service := range of.Services {
 		s.AddService(service)
@@ -472,6 +477,7 @@ func (s *Status) derive(now time.Time) {
 		p.Lag = max(0, p.HighWatermark-p.Position)
 	}
 	s.deriveTime()
+	s.Notices = s.ExplainedNotices(false)
 	spreadBackpressure(s)
 	s.Diagnosis = diagnose(s)
 	s.Checkpoints.InProgress, s.Transactions = some(s.Checkpoints.InProgress), some(s.Transactions)

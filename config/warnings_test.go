@@ -42,6 +42,26 @@ func TestExpressionWarnings(t *testing.T) {
 	}
 }
 
+func TestSourceWarnings(t *testing.T) {
+	for _, c := range []struct{ keys, want string }{
+		{"time: {from: timestamp, disorder: 1s}", "sources.s.time.from: timestamp is the Kafka record's timestamp here"},
+		{"time: {from: toMillis(timestamp), disorder: 1s}", "write value.timestamp"},
+		{"fields: {offset: int}, time: {from: offset * 1000, disorder: 1s}", "write value.offset"},
+		{"time: {from: value.timestamp, disorder: 1s}", ""},
+		{"time: {from: 'at ?? timestamp', disorder: 1s}", ""},
+		{"table: true, start: latest", "sources.s.start: the table lacks every row"},
+		{"table: true, start: '2026-01-31T00:00:00Z'", "sources.s.start: the table lacks every row"},
+		{"table: true, start: earliest", ""},
+		{"start: latest", ""},
+	} {
+		got := parse(t, "version: 1\njob: j\nkafka: {brokers: [127.0.0.1:1]}\ncheckpoint: {store: file:///unused}\n"+
+			"sources: {s: {topic: s, format: json, "+c.keys+"}}\nsinks: {out: {from: s, topic: out}}\n").Warnings
+		if len(got) != min(len(c.want), 1) || !strings.Contains(fmt.Sprint(got), c.want) {
+			t.Errorf("%s: warnings %v, want %q", c.keys, got, c.want)
+		}
+	}
+}
+
 func TestHiddenColumns(t *testing.T) {
 	for keys, want := range map[string]int{"map: {topic: a}": 1, "map: {topic: topic}": 0, "key: topic\naggregate: {n: count()}": 0} {
 		text := strings.Replace(withOperator("", keys), "from: op,", "from: op, key: upper(topic),", 1)

@@ -192,6 +192,7 @@ func (j *Job) run(ctx context.Context) (err error) {
 func (j *Job) runAttempts(ctx context.Context) (err error) {
 	host := worker.NewHost(worker.Env{
 		Settings: j.settings, Kafka: j.kafka, Catalog: j.catalog, Writes: j.writes, Lease: j.lease, Metrics: j.metrics, Status: j.status,
+		JobStatus: j.Status,
 	})
 	j.ending = cluster.EndingDrained
 	if j.settings.Cluster == nil {

@@ -3,6 +3,7 @@ package task
 import (
 	"errors"
 	"fmt"
+	"strings"
 	"sync/atomic"
 	"time"
 
@@ -20,6 +21,7 @@ func New(o Options) (*Subtask, error) {
 		s.opts.Now = time.Now
 	}
 	s.stats.detail = &detail{Steps: make([]StepStats, len(o.Plan.Steps))}
+	s.stats.Notices.Exhaustive = o.Bounded
 	s.probe.obstacles = make([]atomic.Int32, len(o.Plan.Chains))
 	s.reporter = newReporter(&s.opts)
 	s.activity.awoke = s.reporter.awoke
@@ -31,8 +33,9 @@ func New(o Options) (*Subtask, error) {
 	if s.time, err = buildWatermarks(s); err != nil {
 		return nil, err
 	}
-	if s.time != nil {
+	if s.time != nil && s.time.clock != nil {
 		s.stats.clock = s.time.clock
+		s.stats.clock.ReportTo(&s.stats.Notices)
 	}
 	if err := buildSteps(s); err != nil {
 		return nil, err
@@ -108,6 +111,7 @@ func buildStep(s *Subtask, i int, st topology.Step) (err error) {
 	s.steps[i].name, s.steps[i].watermark = st.Name, record.NoTime
 	s.steps[i].probe, s.steps[i].index = &s.probe, i
 	s.stats.Steps[i].Watermark.Store(record.NoTime)
+	s.steps[i].notices = s.stats.Notices.Of(strings.TrimSuffix(st.Name, ".combine")) // a combiner counts for its aggregate
 	var sources []string
 	for _, source := range s.opts.Plan.Sources {
 		sources = append(sources, source.Name)
@@ -131,6 +135,8 @@ func buildStep(s *Subtask, i int, st topology.Step) (err error) {
 		Now:        s.opts.Now,
 		Sources:    sources,
 		Stamp:      s.stats.clock.Stamp,
+		Early:      s.stats.clock.Early,
+		Notices:    s.steps[i].notices,
 		Late:       func(r *record.Record, cause error) error { return s.reject(i, r, lateError{cause}) },
 		Reject:     func(r *record.Record, cause error) error { return s.reject(i, r, cause) },
 		SourceName: func(source int32) string { return subscription.SourceOf(sources[source]) },

@@ -3,6 +3,7 @@ package task
 import (
 	"errors"
 
+	"github.com/weirstream/weir/internal/notice"
 	"github.com/weirstream/weir/internal/subscription"
 	"github.com/weirstream/weir/record"
 	"github.com/weirstream/weir/topology"
@@ -15,13 +16,38 @@ func (s *Subtask) reject(i int, r *record.Record, cause error) error {
 	if errors.As(cause, new(lateError)) {
 		s.stats.Steps[i].Late.Add(1)
 		rejection = st.Late(r.Source)
+		countLate(s.steps[i].notices, rejection.Policy, r, cause)
 	} else {
 		s.stats.Steps[i].Rejected.Add(1)
+		countError(s.steps[i].notices, rejection.Policy, r, cause)
 	}
 	if st.Partial && rejection.Policy == topology.DeadLetter {
 		r = s.gate.behind(r.Source).Complete(r)
 	}
 	return s.applyPolicy(st.Chain, st.Name, rejection, r, cause)
+}
+
+func countLate(to *notice.Counters, policy topology.Policy, r *record.Record, cause error) {
+	if policy == topology.Drop {
+		to.Add(notice.LateDropped, 1)
+	}
+	countRejected(to, notice.Late, r, cause)
+}
+
+// countError counts nothing for the policy fail, whose error ends the job.
+func countError(to *notice.Counters, policy topology.Policy, r *record.Record, cause error) {
+	switch policy {
+	case topology.Drop:
+		countRejected(to, notice.Dropped, r, cause)
+	case topology.DeadLetter:
+		countRejected(to, notice.DeadLetter, r, cause)
+	}
+}
+
+func countRejected(to *notice.Counters, as notice.Cause, r *record.Record, cause error) {
+	if to.Count(as) {
+		to.Keep(as, notice.Example{Source: r.Source, Partition: r.Partition, Offset: r.Offset, Text: cause.Error()})
+	}
 }
 
 // lateError marks the cause of a rejection to which on_late applies.

@@ -3,6 +3,7 @@ package task
 import (
 	"sync/atomic"
 
+	"github.com/weirstream/weir/internal/notice"
 	"github.com/weirstream/weir/internal/service"
 	"github.com/weirstream/weir/task/internal/sourceclock"
 )
@@ -19,7 +20,9 @@ type Stats struct {
 type detail struct {
 	// Steps has an entry for each step of the plan.
 	Steps []StepStats
-	clock *sourceclock.Clock
+	// Notices counts the records that were late, dropped, unmatched or cut, by cause.
+	Notices notice.Registry
+	clock   *sourceclock.Clock
 }
 
 // StepStats describes one step in one subtask.

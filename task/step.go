@@ -5,6 +5,7 @@ import (
 	"runtime/debug"
 	"slices"
 
+	"github.com/weirstream/weir/internal/notice"
 	"github.com/weirstream/weir/record"
 	"github.com/weirstream/weir/topology"
 )
@@ -16,6 +17,8 @@ type step struct {
 	// probe is told the index of the step at each call.
 	probe *Probe
 	index int
+	// notices counts what the operator drops or cuts.
+	notices *notice.Counters
 	// parted is the operator, where its results may be large.
 	parted topology.Parted
 	// timed is the operator, if it is given watermarks. watermark is the last one behind the step.

@@ -3,6 +3,7 @@ package topology
 import (
 	"time"
 
+	"github.com/weirstream/weir/internal/notice"
 	"github.com/weirstream/weir/internal/tracing"
 	"github.com/weirstream/weir/record"
 	"github.com/weirstream/weir/topology/verb"
@@ -56,10 +57,14 @@ type OperatorContext struct {
 	// Stamp gives a record of the batch that a source has just delivered its due time, and advances
 	// the watermark of its partition. hasTime is false for a tombstone without an event time.
 	Stamp func(r *record.Record, hasTime bool)
-	// Wake, NoRetries and Tracer are those of verb.Context.
+	// Early precedes Stamp for a record whose event time is more than Timing.ClockTolerance after its
+	// Kafka timestamp, which r still has. It may be nil.
+	Early func(r *record.Record, eventTime int64)
+	// Wake, NoRetries, Tracer and Notices are those of verb.Context.
 	Wake      func()
 	NoRetries bool
 	Tracer    *tracing.Tracer
+	Notices   *notice.Counters
 
 	setup stepSetup
 	// stamps is verb.Context.Stamps.

@@ -42,6 +42,8 @@ type Source struct {
 	Time *Timing
 	// Table is true if the topic holds the changes of a table.
 	Table bool
+	// ReadAsOf is true for a table that a join reads at the event times of a stream.
+	ReadAsOf bool
 }
 
 // Chain is a run of operators that pass batches on by a call within one goroutine. A chain has several inputs where

@@ -49,6 +49,10 @@ type Timing struct {
 // IsEventTime reports whether results depend on the watermark. It is false for a nil Timing.
 func (t *Timing) IsEventTime() bool { return t != nil && !t.Estimated }
 
+// ClockTolerance is how far an event time may lie in the future before its clock counts as fast. A time
+// within Disorder makes no punctual record late, and clocks commonly differ by up to a second.
+func (t *Timing) ClockTolerance() time.Duration { return max(t.Disorder, time.Second) }
+
 const defaultAhead, defaultIdle = time.Hour, 10 * time.Second
 
 // estimatedTiming is that of a source without event time that feeds an operator with expiry.
@@ -151,6 +155,21 @@ func (g *Graph) streamsFrom(source string, o *OperatorNode) bool {
 	})
 }
 
+// readsAsOf reports whether a join reads the rows of a source, or a table made of them, by event time.
+func (g *Graph) readsAsOf(source string) bool {
+	return slices.ContainsFunc(g.Operators, func(o OperatorNode) bool { return o.compiled.ReportsLate && g.tableFrom(source, &o) })
+}
+
+// tableFrom reports whether the changes of a source reach o as a table.
+func (g *Graph) tableFrom(source string, o *OperatorNode) bool {
+	return slices.ContainsFunc(o.inputs(), func(name string) bool {
+		if before := g.operator(name); before != nil {
+			return before.Out.Table && g.tableFrom(source, before)
+		}
+		return name == source && g.source(name).Shape.Table
+	})
+}
+
 func (g *Graph) source(name string) *SourceNode {
 	if i := slices.IndexFunc(g.Sources, func(s SourceNode) bool { return s.Name == name }); i >= 0 {
 		return &g.Sources[i]
@@ -179,5 +198,6 @@ func (s *SourceNode) buildTime(ctx OperatorContext) (Operator, error) {
 	f := frame(s.extraction.scope, ctx)
 	return ctx.each(&eventtime.Assigner{
 		From: s.extraction.program, Frame: f, Unit: s.extraction.unit, Ahead: s.Time.Ahead, Now: ctx.Now, Stamp: ctx.Stamp,
+		Tolerance: s.Time.ClockTolerance(), Early: ctx.Early, Notices: ctx.Notices,
 	}, f), nil
 }

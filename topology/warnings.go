@@ -2,6 +2,7 @@ package topology
 
 import (
 	"fmt"
+	"regexp"
 	"slices"
 	"strings"
 
@@ -31,10 +32,8 @@ func Lint(spec Spec, graph *Graph, o LintOptions) []Fault {
 			l.nestedFields(&s)
 			l.lostDeletes(graph, &s)
 		}
-		if p := s.extraction.program; p != nil && expression.Lint(p.Source()).Clock {
-			l.warn("sources."+s.Name+".time.from", "now() reads the wall clock, so a replay puts records into other windows; "+
-				"use a field, or leave time.from out to use the Kafka timestamp")
-		}
+		l.timeFrom(&s)
+		l.tableStart(&s)
 	}
 	for i := range graph.Operators {
 		node := &graph.Operators[i]
@@ -90,6 +89,37 @@ func (l *linter) nestedFields(s *SourceNode) {
 			l.warn("sources."+s.Name+".fields."+c.Name, "declares a top-level field with a dot in its name, and has no effect on the "+
 				"fields inside %s; convert a nested field where it is used, as in decimal(%s)", outer, c.Name)
 		}
+	}
+}
+
+// onlyTimestamp matches an expression that reads nothing but timestamp, such as toMillis(timestamp).
+var onlyTimestamp = regexp.MustCompile(`^(\w+\()*timestamp\)*$`)
+
+// timeFrom warns about a time.from that does not read the field that it seems to name.
+func (l *linter) timeFrom(s *SourceNode) {
+	if s.extraction.program == nil {
+		return
+	}
+	path, source := "sources."+s.Name+".time.from", strings.TrimSpace(s.extraction.program.Source())
+	usage := expression.Lint(source)
+	if usage.Clock {
+		l.warn(path, "now() reads the wall clock, so a replay puts records into other windows; "+
+			"use a field, or leave time.from out to use the Kafka timestamp")
+	}
+	// The Kafka timestamp is the default, so a field is probably meant even if none is known.
+	if s.Shape.Format == format.JSON && onlyTimestamp.MatchString(source) {
+		l.warn(path, "timestamp is the Kafka record's timestamp here, and hides a field of that name; "+
+			"write value.timestamp to read the field, or leave time.from out to use the Kafka timestamp")
+		return
+	}
+	l.hiddenFields(path, usage, usage.Members, &s.Shape, l.members[s.Name])
+}
+
+// tableStart warns about a table that is not read from its beginning.
+func (l *linter) tableStart(s *SourceNode) {
+	if s.rows != nil && s.Start != (Start{}) {
+		l.warn("sources."+s.Name+".start", "the table lacks every row that was last written before this position, so joins find no match "+
+			"for those keys and aggregates miss them; remove start to load the whole table")
 	}
 }
 
@@ -159,17 +189,23 @@ func (l *linter) expressions(list []NamedText, in *format.Shape, members []strin
 			l.warn(e.Name, "now() reads the wall clock, so a record gives a different result when it is "+
 				"processed again, as in a replay; use timestamp, the record's time in milliseconds")
 		}
-		for _, name := range usages[i].Hyphenated {
-			if in.Fields.Index(name) >= 0 || slices.Contains(members, name) {
-				l.warn(e.Name, "%[1]s is evaluated as a subtraction; write value[%[1]q] to read the field", name)
-			}
+		l.hiddenFields(e.Name, usages[i], explicit, in, members)
+	}
+}
+
+// hiddenFields warns about names in an expression that do not read the fields with those names.
+// explicit lists the fields that are read as value.NAME.
+func (l *linter) hiddenFields(path string, u expression.Usage, explicit []string, in *format.Shape, members []string) {
+	for _, name := range u.Hyphenated {
+		if in.Fields.Index(name) >= 0 || slices.Contains(members, name) {
+			l.warn(path, "%[1]s is evaluated as a subtraction; write value[%[1]q] to read the field", name)
 		}
-		for _, name := range usages[i].Variables {
-			// An operator that also reads value.NAME shows that its author knows the difference.
-			if !slices.Contains(explicit, name) && (hidesField(in, name) || slices.Contains(members, name)) {
-				l.warn(e.Name, "%[1]s is the Kafka record's %[1]s here and hides the field %[1]q; "+
-					"write value.%[1]s to read the field", name)
-			}
+	}
+	for _, name := range u.Variables {
+		// An operator that also reads value.NAME shows that its author knows the difference.
+		if !slices.Contains(explicit, name) && (hidesField(in, name) || slices.Contains(members, name)) {
+			l.warn(path, "%[1]s is the Kafka record's %[1]s here and hides the field %[1]q; "+
+				"write value.%[1]s to read the field", name)
 		}
 	}
 }

@@ -188,6 +188,17 @@ groups:
           summary: Job {{ $labels.weir_job }} drops records or writes dead letters.
           runbook_url: https://github.com/weirstream/weir/blob/main/docs/pipelines.md#record-errors
 
+      - alert: WeirRecordsLate
+        expr: |
+          sum by (namespace, job, weir_job, operator) (
+            increase(weir_operator_late_records_total[5m])
+            * on (job, instance) group_left (weir_job) group by (job, instance, weir_job) (weir_info)
+          ) > 0
+        labels: {severity: warning}
+        annotations:
+          summary: Records are late for operator {{ $labels.operator }} of job {{ $labels.weir_job }}.
+          runbook_url: https://github.com/weirstream/weir/blob/main/docs/notices.md#why-a-record-is-late
+
       - alert: WeirKafkaThrottled
         expr: |
           sum by (namespace, job, weir_job, request) (

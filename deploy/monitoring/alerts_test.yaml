@@ -319,6 +319,26 @@ tests:
               summary: Job orders drops records or writes dead letters.
               runbook_url: https://github.com/weirstream/weir/blob/main/docs/pipelines.md#record-errors
 
+  - name: a counter restarts, and then records are late for one operator
+    interval: 1m
+    input_series:
+      - *a
+      - *b
+      - *c
+      - {series: 'weir_operator_late_records_total{job="pods", instance="a", operator="hourly"}', values: 7x3 0x5 4x30}
+      - {series: 'weir_operator_late_records_total{job="pods", instance="b", operator="hourly"}', values: 0x40}
+      - {series: 'weir_operator_late_records_total{job="pods", instance="a", operator="daily"}', values: 0x40}
+    alert_rule_test:
+      - {alertname: WeirRecordsLate, eval_time: 6m, exp_alerts: []}
+      - alertname: WeirRecordsLate
+        eval_time: 11m
+        exp_alerts:
+          - exp_labels: {severity: warning, job: pods, weir_job: orders, operator: hourly}
+            exp_annotations:
+              summary: Records are late for operator hourly of job orders.
+              runbook_url: https://github.com/weirstream/weir/blob/main/docs/notices.md#why-a-record-is-late
+      - {alertname: WeirRecordsLate, eval_time: 20m, exp_alerts: []}
+
   - name: orders stays above its quota, and views exceeds it once
     interval: 1m
     input_series:

@@ -42,7 +42,8 @@ func newDev() *cobra.Command {
 		Short: "Try a pipeline on files, without Kafka",
 		Long: `Checks a pipeline, runs it on an in-process broker until it has read its inputs, and prints its output.
 The end of the input closes all windows. Warnings and the reason for each dead letter and late record go
-to standard error, with file and line.
+to standard error, with file and line. A summary follows if records were late, dropped, unmatched or cut
+by a limit.
 
 --input reads one value per line. In a .tsv file, a key and a tab come first. JSON values may be
 pretty-printed, and a .json file may hold an array of them. For a source with topic_pattern, write
@@ -119,12 +120,16 @@ func (f devFlags) run(cmd *cobra.Command, local *config.Local, schemas *trialsch
 	if ctx.Err() != nil {
 		return errInterrupted
 	}
+	if ended := new(dev.JobError); errors.As(err, &ended) {
+		writeSummary(cmd.ErrOrStderr(), ended.Summary)
+	}
 	if err != nil {
 		return err
 	}
 	err = writeResults(cmd.OutOrStdout(), c.Spec, o.Outputs, result.Records, output)
 	writeDeadLetters(cmd.ErrOrStderr(), c.Spec, o, result.Records)
 	writeWarnings(cmd.ErrOrStderr(), result.Warnings, shown)
+	writeSummary(cmd.ErrOrStderr(), result.Summary)
 	return err
 }
 
@@ -188,7 +193,10 @@ func (f devFlags) inputFiles(c *config.Config, schemas *trialschema.Schemas) (ma
 			return nil, fmt.Errorf("%s %s: topic %s already has the records of %s; put both into one file", flag, argument, topic, other.Path)
 		}
 		encoder := schemas.Encoder(name)
-		files[topic] = dev.File{Path: path, JSON: sources[i].Format == "json" || encoder.TakesJSON(), Envelopes: envelopes, Encoder: encoder}
+		files[topic] = dev.File{
+			Path: path, JSON: sources[i].Format == "json" || encoder.TakesJSON(), Table: c.Graph.Sources[i].Shape.Table,
+			Envelopes: envelopes, Encoder: encoder,
+		}
 	}
 	for _, s := range c.Graph.Sources {
 		if s.TopicPattern != "" && len(s.Matching(slices.Collect(maps.Keys(files)))) == 0 {

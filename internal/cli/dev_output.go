@@ -164,6 +164,23 @@ func writeWarnings(w io.Writer, warnings []string, shown []config.Fault) {
 	}
 }
 
+// writeSummary writes each line of the summary, and below it its example.
+func writeSummary(w io.Writer, summary []dev.SummaryLine) {
+	if len(summary) > 0 {
+		fmt.Fprintln(w, "summary:")
+	}
+	for _, line := range summary {
+		level := "note"
+		if line.Warning {
+			level = "warning"
+		}
+		fmt.Fprintf(w, "  %s: %s\n", level, oneLine(line.Text))
+		if parts := slices.DeleteFunc([]string{line.Place, oneLine(line.Example)}, func(s string) bool { return s == "" }); len(parts) > 0 {
+			fmt.Fprintf(w, "    example: %s\n", strings.Join(parts, ": "))
+		}
+	}
+}
+
 func writeWarning(w io.Writer, warning string) { fmt.Fprintln(w, "warning:", oneLine(warning)) }
 
 // oneLine quotes a message that has control characters or invalid UTF-8, which come from records.

@@ -53,6 +53,19 @@ func TestDevReadsUnusualNamesDownstream(t *testing.T) {
 	}
 }
 
+func TestDevEndsWithASummary(t *testing.T) {
+	const operators = "  last: {from: in, key: k, window: {size: 1m}, aggregate: {n: count()}}\n"
+	const records = `{"k":"a","t":600000}` + "\n" + `{"k":"a","t":0}` + "\n"
+	for onLate, want := range map[string]int{"drop": exitFine, "fail": exitDecide} {
+		pipeline, input := devFiles(t, "time: {from: t, disorder: 1s}, on_late: "+onLate, operators, "in.jsonl", records)
+		status, _, errOut := weir(t, "dev", pipeline, "--input", "in="+input)
+		if status != want || !strings.HasPrefix(errOut, "summary:\n  warning: 1 of 2 records was late for last") ||
+			!strings.Contains(errOut, "example: "+input+":2: the record is late") || !strings.Contains(errOut, "Set sources.in.time.disorder to 10m0s") {
+			t.Errorf("on_late %s: status %d\n%s", onLate, status, errOut)
+		}
+	}
+}
+
 func TestDevNamesTheInputLine(t *testing.T) {
 	const operators, records = "  last: {from: in, map: {t: timestamp, n: n + 1}}\n", "\ufeff{\r\n \"n\": 1, \"timestamp\": 5\r\n}\r\n\r\n{\"n\":2}\r\n{\"n\":3}\r\nno\r\n"
 	pipeline, input := devFiles(t, "on_error: dead_letter, dead_letter: dead", operators, "in.jsonl", records)

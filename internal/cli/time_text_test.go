@@ -23,13 +23,14 @@ func TestStatusShowsWatermarks(t *testing.T) {
 		Source: "orders", Time: &admin.SourceTime{}, Watermark: none, HeldBy: &wait.Partition, Advice: "Raise the disorder.",
 		Partitions: []admin.PartitionClock{{Idle: true}, {Partition: 1, Watermark: none}},
 	}}
+	s.Notices = []admin.Notice{{Node: "a", Cause: "collect_cut", Count: 1, Text: "A list is full.", Warning: true}}
 	var out strings.Builder
 	if err := (&statusView{w: &out}).show(s); err != nil {
 		t.Fatal(err)
 	}
 	for _, want := range []string{
 		"watermark a, b: It has had no record.", "late Raise the disorder.", "valid 9 8 - - - -", "a 8 0 2 100 B none yet orders partition 1",
-		"orders none yet partition 1 0s 0 idle 0; no watermark 1",
+		"orders none yet partition 1 0s 0 idle 0; no watermark 1", "records A list is full.",
 	} {
 		if !strings.Contains(squeezed(out.String()), want) {
 			t.Errorf("%q is not in\n%s", want, &out)

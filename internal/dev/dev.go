@@ -14,7 +14,9 @@ import (
 
 	"golang.org/x/sync/errgroup"
 
+	"github.com/weirstream/weir/internal/bounded"
 	"github.com/weirstream/weir/internal/embedded"
+	"github.com/weirstream/weir/internal/notice"
 	"github.com/weirstream/weir/internal/trialschema"
 )
 
@@ -55,9 +57,18 @@ type Result struct {
 	Records map[string][]embedded.Record
 	// Warnings are the job's warnings after the last record.
 	Warnings []string
+	// Summary tells which records were late, dropped, unmatched or cut.
+	Summary []SummaryLine
 }
 
-// Run runs the pipeline on the inputs.
+// SummaryLine is one line of the summary.
+type SummaryLine struct {
+	notice.Line
+	// Place is FILE:LINE of the example. It is empty if no single input record is the example.
+	Place string
+}
+
+// Run runs the pipeline on the inputs. If the job ends by itself, the error is a *JobError.
 func Run(ctx context.Context, o Options) (*Result, error) {
 	b, err := embedded.Start()
 	if err != nil {
@@ -72,11 +83,33 @@ func Run(ctx context.Context, o Options) (*Result, error) {
 		return nil, fmt.Errorf("creating a directory for the instance: %w", err)
 	}
 	warnings, err := o.runJob(ctx, b, dir)
+	summary, unread := o.summary(dir)
+	if ended := new(JobError); errors.As(err, &ended) {
+		ended.Summary = summary
+	} else if err == nil {
+		err = unread
+	}
 	if err := errors.Join(err, os.RemoveAll(dir)); err != nil {
 		return nil, err
 	}
 	records, err := o.results(ctx, b)
-	return &Result{Records: records, Warnings: warnings}, err
+	return &Result{Records: records, Warnings: warnings, Summary: summary}, err
+}
+
+// summary reads the summary that the instance has left in dir.
+func (o Options) summary(dir string) (summary []SummaryLine, err error) {
+	lines, err := bounded.ReadSummary(summaryFile(dir))
+	if err != nil {
+		return nil, fmt.Errorf("reading the summary of the run: %w", err)
+	}
+	for _, l := range lines {
+		line := SummaryLine{Line: l}
+		if in := o.Inputs[l.Topic]; in != nil {
+			line.Place = in.place(int(l.Partition), int(l.Offset))
+		}
+		summary = append(summary, line)
+	}
+	return summary, nil
 }
 
 // topicConfig makes a topic keep all records and accept the largest input record.

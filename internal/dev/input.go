@@ -28,6 +28,8 @@ type File struct {
 	Path string
 	// JSON reports whether the values are written as JSON.
 	JSON bool
+	// Table reports whether the source is a table.
+	Table bool
 	// Envelopes reports whether the file holds whole records as JSON objects instead of values.
 	Envelopes bool
 	// Encoder gives the records the formats of the source. It may be nil.
@@ -83,7 +85,7 @@ func parse(f File, data []byte, partitions int32) (*Input, error) {
 	var pieces []piece
 	switch {
 	case extension == ".tsv" && !f.Envelopes:
-		return in, in.addRows(splitLines(text, f.JSON), f.JSON, partitions)
+		return in, in.addRows(splitLines(text, f.JSON), f, partitions)
 	case f.JSON || f.Envelopes || extension == ".json":
 		pieces, err = in.splitJSON(text, f.Envelopes || extension == ".json")
 	default:

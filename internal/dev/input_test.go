@@ -74,6 +74,15 @@ func TestFilesAsPeopleSaveThem(t *testing.T) {
 	}
 }
 
+func TestTheTextNullInATableIsNoTombstone(t *testing.T) {
+	for table, want := range map[bool]string{true: "f.tsv:2: the text null is a value and not a tombstone", false: ""} {
+		in := mustParse(t, File{Path: "f.tsv", JSON: true, Table: table}, "a\t{}\na\tnull\nb\tnull\n", 1)
+		if len(in.Warnings) != min(len(want), 1) || !strings.HasPrefix(strings.Join(in.Warnings, ""), want) {
+			t.Errorf("table %v: warnings %q, want %q", table, in.Warnings, want)
+		}
+	}
+}
+
 func TestLinesOfOtherFormatsAreNotJoined(t *testing.T) {
 	if got := describe(mustParse(t, File{Path: "f.txt"}, "[\n1\n]\n", 1)); !slices.Equal(got, []string{"1 [", "2 1", "3 ]"}) {
 		t.Errorf("got %q", got)

@@ -31,6 +31,8 @@ type JobError struct {
 	Text   string
 	// Place is FILE:LINE of the input record that the message names, if any.
 	Place string
+	// Summary is Result.Summary up to the error.
+	Summary []SummaryLine
 }
 
 // Error returns the job's message, after the position of the record that caused it.
@@ -52,8 +54,11 @@ func env(b *embedded.Broker, dir string) []string {
 		"WEIR__CHECKPOINT__STORE=file://" + dir + "/checkpoints", "WEIR__CHECKPOINT__INTERVAL=1s",
 		"WEIR__STATE__DIR=" + dir + "/state", "WEIR__HTTP__LISTEN=127.0.0.1:0",
 		"WEIR__LOG__LEVEL=info", "WEIR__LOG__FORMAT=text", bounded.Variable + "=1",
+		bounded.SummaryVariable + "=" + summaryFile(dir),
 	}
 }
+
+func summaryFile(dir string) string { return filepath.Join(dir, "summary.json") }
 
 // job is the instance of one run.
 type job struct {

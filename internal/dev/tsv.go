@@ -10,8 +10,8 @@ import (
 )
 
 // addRows adds the lines of a .tsv file: a key, a tab and a value. A line without a tab is a value.
-func (in *Input) addRows(rows []piece, isJSON bool, partitions int32) error {
-	spreadsheet := isJSON && slices.ContainsFunc(rows, hasQuotedJSON)
+func (in *Input) addRows(rows []piece, f File, partitions int32) error {
+	spreadsheet := f.JSON && slices.ContainsFunc(rows, hasQuotedJSON)
 	warned := map[string]bool{"": true}
 	for _, row := range rows {
 		r := embedded.Record{Partition: in.nextPartition(partitions), Value: row.text}
@@ -21,7 +21,7 @@ func (in *Input) addRows(rows []piece, isJSON bool, partitions int32) error {
 		if spreadsheet {
 			r.Key, r.Value = unquoteCell(r.Key), unquoteCell(bytes.TrimRight(r.Value, "\t"))
 		}
-		if problem := rowProblem(r, isJSON); !warned[problem] {
+		if problem := rowProblem(r, f); !warned[problem] {
 			warned[problem] = true
 			in.warn(row.line, problem)
 		}
@@ -33,14 +33,17 @@ func (in *Input) addRows(rows []piece, isJSON bool, partitions int32) error {
 }
 
 // rowProblem describes a likely mistake in the layout of a row. It returns "" if there is none.
-func rowProblem(r embedded.Record, isJSON bool) string {
+func rowProblem(r embedded.Record, f File) string {
 	const layout = "a .tsv line is a key, a tab and a value"
 	switch {
 	case r.Key == nil:
 		return "the line has no tab, so its record has no key; " + layout
 	case len(bytes.TrimSpace(r.Key)) != len(r.Key):
 		return "the key starts or ends with a space, which is part of the key"
-	case isJSON && bytes.Contains(r.Value, []byte("\t")) && !json.Valid(r.Value):
+	case f.Table && string(bytes.TrimSpace(r.Value)) == "null":
+		return `the text null is a value and not a tombstone, so the key stays in the table; ` +
+			`to delete it, use --records with {"key":"k","value":null}`
+	case f.JSON && bytes.Contains(r.Value, []byte("\t")) && !json.Valid(r.Value):
 		return "the line has more than two columns, and the others are part of the value; " + layout
 	}
 	return ""

@@ -11,6 +11,7 @@ import (
 	"errors"
 	"time"
 
+	"github.com/weirstream/weir/internal/notice"
 	"github.com/weirstream/weir/record"
 	"github.com/weirstream/weir/topology/expression"
 	"github.com/weirstream/weir/topology/row"
@@ -72,6 +73,9 @@ type Options struct {
 	Reject step.Reject
 	// Validator is nil if the records need no validation.
 	Validator *step.Validator
+
+	// notices is verb.Context.Notices.
+	notices *notice.Counters
 }
 
 // Operator implements topology.Operator.

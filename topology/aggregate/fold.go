@@ -52,10 +52,13 @@ func (f *fold) open() (err error) {
 				return err
 			}
 		}
+		if c.Function == Collect {
+			f.value.summaries[i].ReportTo(f.opts.notices)
+		}
 		f.order, columns = append(f.order, i), append(columns, c.shared())
 	}
 	slices.SortStableFunc(f.order, func(a, b int) int { return f.opts.Columns[a].Function.rank() - f.opts.Columns[b].Function.rank() })
-	f.arguments = accumulate.NewArguments(columns, f.opts.Frame)
+	f.arguments = accumulate.NewArguments(columns, f.opts.Frame, f.opts.notices)
 	f.results = make([]row.Value, len(f.order))
 	return nil
 }

@@ -66,7 +66,7 @@ func build(ctx *verb.Context, columns []Column, layout *Layout) (*Operator, erro
 	return New(Options{
 		Columns: columns, Schema: ctx.Output, Frame: ctx.Frame, Validator: ctx.Validator(), OnCheckpoint: layout.Time,
 		Reject: ctx.Reject, Lifetime: layout.Life, Groups: ctx.Groups, Owns: ctx.Owns, Now: ctx.Now, Group: ctx.Group,
-		Timed: ctx.Timed, Open: func(name string) (Table, error) { return ctx.Table(name) },
+		notices: ctx.Notices, Timed: ctx.Timed, Open: func(name string) (Table, error) { return ctx.Table(name) },
 	})
 }
 

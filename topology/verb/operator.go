@@ -3,6 +3,7 @@ package verb
 import (
 	"time"
 
+	"github.com/weirstream/weir/internal/notice"
 	"github.com/weirstream/weir/internal/tracing"
 	"github.com/weirstream/weir/record"
 	"github.com/weirstream/weir/topology/expression"
@@ -89,6 +90,8 @@ type Context struct {
 	NoRetries bool
 	// Tracer records the calls of the built-in verbs. It is nil if tracing is off.
 	Tracer *tracing.Tracer
+	// Notices counts what the built-in verbs drop or cut. It may be nil.
+	Notices *notice.Counters
 	// Validator returns the JSON validator, which may be nil, for an operator that does not use
 	// Each. An operator that takes it in New must run it on every record. If New calls neither
 	// Validator nor Each, Weir validates each batch beforehand, which costs a second scan.

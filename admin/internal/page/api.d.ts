@@ -24,6 +24,7 @@ declare namespace Weir {
     services?: Service[];
     deliveries?: { sink: string; partition: number; lag: number; error?: string }[];
     warnings?: string[];
+    notices?: Notice[];
     failures: { time: string; attempt: number; cause: string; error: string }[];
     last_retry?: { time: string; code: string; error: string };
     store: { failing_since?: string; error?: string };
@@ -98,6 +99,8 @@ declare namespace Weir {
   interface Step { operator: string; watermark?: Watermark; buffered_bytes?: number; wait?: { text: string } }
 
   interface Clock { source: string; watermark?: Watermark; time?: object; advice?: string }
+
+  interface Notice { node: string; cause: string; count: number; text?: string; warning?: boolean }
 
   interface Service {
     operator: string;

@@ -10,6 +10,7 @@ import (
 	"github.com/dustin/go-humanize"
 
 	"github.com/weirstream/weir/admin"
+	"github.com/weirstream/weir/internal/notice"
 	"github.com/weirstream/weir/internal/spans"
 )
 
@@ -32,6 +33,20 @@ func waitLines(sc Screen, s admin.Status) (lines []string) {
 			text = sc.Paint(Yellow, text)
 		}
 		lines = append(lines, strings.Join(operators[w], ", ")+": "+text)
+	}
+	return lines
+}
+
+// noticeLines returns the notices, except those about late records, which the clocks' advice covers.
+func noticeLines(sc Screen, s admin.Status) (lines []string) {
+	for _, n := range s.Notices {
+		switch cause, known := notice.Parse(n.Cause); {
+		case n.Text == "" || known && (cause == notice.Late || cause.IsDelay()):
+		case n.Warning:
+			lines = append(lines, sc.Paint(Yellow, n.Text))
+		default:
+			lines = append(lines, n.Text)
+		}
 	}
 	return lines
 }

@@ -80,6 +80,9 @@ func problems(line func(name, format string, args ...any), sc Screen, s admin.St
 			line("late", "%s", sc.Paint(Yellow, c.Advice))
 		}
 	}
+	for _, text := range noticeLines(sc, s) {
+		line("records", "%s", text)
+	}
 	for _, r := range s.Inputs {
 		if r.Level != admin.InputSafe {
 			line("input", "%s", inputText(sc, r))

@@ -14,7 +14,7 @@ type Backlog struct {
 	OpenTransaction bool
 }
 
-// FillOperators adds the operators and the source clocks of some subtasks of a plan to s.
+// FillOperators adds the operators, the source clocks and the notices of some subtasks of a plan to s.
 func FillOperators(s *admin.Status, plan *topology.Plan, subtasks []*task.Stats, backlog func(source string, partition int32) Backlog) {
 	feeding := feedingSources(plan)
 	for _, stats := range subtasks {
@@ -33,6 +33,7 @@ func FillOperators(s *admin.Status, plan *topology.Plan, subtasks []*task.Stats,
 			s.AddClock(clockOf(&plan.Sources[source.Source], &source, backlog))
 		}
 	}
+	fillNotices(s, subtasks)
 }
 
 // feedingSources returns for each step the sources with event time and the tables upstream of it.
@@ -49,7 +50,9 @@ func feedingSources(plan *topology.Plan) [][]string {
 }
 
 func clockOf(source *topology.Source, from *task.SourceStatus, backlog func(string, int32) Backlog) admin.SourceClock {
-	c := admin.SourceClock{Source: source.Name, Table: source.Table, PartitionCount: len(source.Owner), DelayedByIdleness: from.Raised}
+	c := admin.SourceClock{
+		Source: source.Name, Table: source.Table, ReadAsOf: source.ReadAsOf, PartitionCount: len(source.Owner), DelayedByIdleness: from.Raised,
+	}
 	if t := source.Time; t.IsEventTime() {
 		c.Time = &admin.SourceTime{DisorderSeconds: t.Disorder.Seconds(), IdleSeconds: t.Idle.Seconds(), FollowClock: t.FollowClock}
 		behind := from.Behind

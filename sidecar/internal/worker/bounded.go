@@ -2,6 +2,7 @@ package worker
 
 import (
 	"context"
+	"errors"
 	"slices"
 	"time"
 
@@ -16,12 +17,22 @@ import (
 // endPoll is the time between two checks for the end of a bounded input.
 const endPoll = 5 * time.Millisecond
 
-// announceEnd logs bounded.Finished once all results of a bounded input are committed. That is so
+// announceEnd logs bounded.Finished once all results of a bounded input are committed. It writes the
+// summary before that, and also if the attempt fails.
+func (dep *Deployment) announceEnd(ctx context.Context) error {
+	if err := errors.Join(dep.awaitEnd(ctx), dep.writeSummary()); err != nil {
+		return err
+	}
+	dep.env.Settings.Logger.Info(bounded.Finished)
+	return nil
+}
+
+// awaitEnd waits until all results of a bounded input are committed. That is so
 // when the input is read, the last watermark has passed the timed steps, and no step has done
 // anything during a whole checkpoint after that. The last condition covers the records that no
 // watermark accounts for, such as changes of a table without event time. It then waits for
 // the sinks that deliver.
-func (dep *Deployment) announceEnd(ctx context.Context) error {
+func (dep *Deployment) awaitEnd(ctx context.Context) error {
 	ending := endingSteps(dep.plan)
 	for {
 		if err := sleep.For(ctx, endPoll); err != nil {
@@ -38,11 +49,7 @@ func (dep *Deployment) announceEnd(ctx context.Context) error {
 			break
 		}
 	}
-	if err := dep.deliveries.AwaitEnd(ctx, dep.env.Kafka); err != nil {
-		return err
-	}
-	dep.env.Settings.Logger.Info(bounded.Finished)
-	return nil
+	return dep.deliveries.AwaitEnd(ctx, dep.env.Kafka)
 }
 
 // endingSteps returns the timed steps whose watermark becomes infinite. Behind a source with an

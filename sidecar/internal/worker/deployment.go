@@ -321,6 +321,11 @@ func (dep *Deployment) Run(ctx context.Context) error {
 	g.Go(func() error { return dep.watchLogEnds(ctx) })
 	if dep.env.Settings.Bounded {
 		g.Go(func() error { return dep.announceEnd(ctx) })
+	} else {
+		g.Go(func() error {
+			dep.logNotices(ctx)
+			return nil
+		})
 	}
 	for _, i := range dep.local {
 		g.Go(func() error { return dep.subtasks[i].Run(ctx) })

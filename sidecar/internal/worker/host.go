@@ -32,6 +32,8 @@ type Env struct {
 	Lease    *statedir.Lease
 	Metrics  *admin.Metrics
 	Status   *status.Tracker
+	// JobStatus returns the status of the whole job, as far as this instance knows of the others.
+	JobStatus func() admin.Status
 }
 
 // Host creates the deployments of one process, one at a time.

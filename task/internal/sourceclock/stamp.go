@@ -1,10 +1,57 @@
 package sourceclock
 
-import "github.com/weirstream/weir/record"
+import (
+	"time"
+
+	"github.com/weirstream/weir/internal/notice"
+	"github.com/weirstream/weir/record"
+)
 
 // report is what a source counts about the times of its records.
 type report struct {
 	behind Histogram
+	// The other fields are set by Clock.ReportTo. histories is indexed by the number of the partition.
+	counters  *notice.Counters
+	histories []history
+	now       func() time.Time
+}
+
+// history has the facts about one partition that explain why a record is behind its watermark.
+type history struct {
+	// start is the watermark at the start of the attempt. added is true if no checkpoint had it.
+	start int64
+	added bool
+	// last is the last early record, and greatest is the last one that raised the greatest event time.
+	last, greatest earlyRecord
+}
+
+// earlyRecord is a record whose event time is lead milliseconds after its Kafka timestamp.
+type earlyRecord struct{ offset, time, lead int64 }
+
+// ReportTo makes the clock count the causes of delays. It must be called before the first Update.
+func (c *Clock) ReportTo(registry *notice.Registry) {
+	for i := range c.sources {
+		r, planned := &c.sources[i].report, &c.opts.Plan.Sources[i]
+		r.counters, r.histories, r.now = registry.Of(planned.Name), make([]history, len(planned.Owner)), c.opts.Now
+	}
+	for _, p := range c.partitions {
+		*p.history() = history{start: p.clock.Watermark, added: !p.clock.Timed}
+	}
+}
+
+func (p *partition) history() *history {
+	if all := p.source.report.histories; int(p.at.Partition) < len(all) {
+		return &all[p.at.Partition]
+	}
+	return new(history)
+}
+
+// Early implements topology.OperatorContext.Early for the batch of the last Read.
+func (c *Clock) Early(r *record.Record, eventTime int64) {
+	h := c.current.history()
+	if h.last = (earlyRecord{r.Offset, eventTime, eventTime - r.Timestamp}); eventTime > c.current.clock.Greatest {
+		h.greatest = h.last
+	}
 }
 
 // stamp gives r its due time and advances the clock.
@@ -24,9 +71,65 @@ func (p *partition) stamp(r *record.Record, hasTime bool) {
 		if p.clock.Greatest == record.NoTime || p.clock.Watermark > p.clock.Greatest-s.disorder {
 			s.raised++
 		}
+		if hasTime && s.report.counters != nil {
+			p.countDelay(r)
+		}
 	}
 	if hasTime {
 		p.observe(r.Timestamp)
 		s.report.behind.add(p.clock.Greatest - r.Timestamp)
 	}
+}
+
+// countDelay counts why r is behind the watermark.
+func (p *partition) countDelay(r *record.Record) {
+	counters := p.source.report.counters
+	cause, millis, offset := p.explainDelay(r)
+	if counters.Measure(cause, millis); counters.Count(cause) {
+		example := notice.Example{Source: p.at.Source, Partition: p.at.Partition, Offset: offset}
+		if offset < 0 {
+			example.Source = notice.NoSource
+		}
+		counters.Keep(cause, example)
+	}
+}
+
+// explainDelay returns why r is behind the watermark, and by how much. For a fast clock, millis is how
+// fast it is. offset is that of the record to look at, or -1 if that is unknown.
+func (p *partition) explainDelay(r *record.Record) (_ notice.Cause, millis, offset int64) {
+	h, greatest := p.history(), p.clock.Greatest
+	if greatest != record.NoTime && r.Timestamp < greatest-p.source.disorder {
+		if lead, offset := p.fastClock(r); lead > 0 {
+			return notice.FastClock, lead, offset
+		}
+		return notice.Disorder, greatest - r.Timestamp, r.Offset
+	}
+	cause := notice.Restored
+	if p.clock.Watermark != h.start && p.source.time.Idle > 0 {
+		cause = notice.Idleness
+	} else if h.added {
+		cause = notice.Added
+	}
+	return cause, p.clock.Watermark - r.Timestamp, r.Offset
+}
+
+// fastClock returns how far the partition's greatest event time lay in the future, if r is delayed only
+// by that. Otherwise lead is 0. Records whose clocks are fast by the same amount are merely out of order.
+func (p *partition) fastClock(r *record.Record) (lead, offset int64) {
+	s, h, greatest := p.source, p.history(), p.clock.Greatest
+	if fast := h.greatest; fast.lead > 0 && fast.time == greatest {
+		corrected := r.Timestamp
+		if h.last.offset == r.Offset {
+			corrected -= h.last.lead
+		}
+		if corrected < greatest-fast.lead-s.disorder {
+			return 0, -1
+		}
+		return fast.lead, fast.offset
+	}
+	// After a restart, and without time.from, only the wall clock shows that a time lies in the future.
+	if now := s.report.now().UnixMilli(); greatest-now > s.time.ClockTolerance().Milliseconds() && r.Timestamp <= now {
+		return greatest - now, -1
+	}
+	return 0, -1
 }

@@ -15,6 +15,7 @@ import (
 	"fmt"
 	"slices"
 
+	"github.com/weirstream/weir/internal/notice"
 	"github.com/weirstream/weir/topology/lazyjson"
 	"github.com/weirstream/weir/topology/row"
 	"github.com/weirstream/weir/topology/step"
@@ -116,6 +117,15 @@ func newFunction(kind Function, f Field) (_ function, slotSize int, err error) {
 		return &collection{limit: int64(parameter)}, countSize, err
 	}
 	return &percentile{percent: parameter}, countSize, err
+}
+
+// ReportTo makes collect count the values that its limit cuts.
+func (a *Accumulators) ReportTo(notices *notice.Counters) {
+	for _, f := range a.fields {
+		if c, ok := f.function.(*collection); ok {
+			c.notices = notices
+		}
+	}
 }
 
 // Size returns the length of an empty accumulator, which consists of zeros.

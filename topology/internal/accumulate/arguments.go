@@ -6,8 +6,10 @@ import (
 	"strconv"
 	"unicode/utf8"
 
+	"github.com/weirstream/weir/internal/notice"
 	"github.com/weirstream/weir/record"
 	"github.com/weirstream/weir/topology/expression"
+	"github.com/weirstream/weir/topology/internal/textrank"
 	"github.com/weirstream/weir/topology/row"
 	"github.com/weirstream/weir/topology/verb"
 )
@@ -18,6 +20,9 @@ type Arguments struct {
 	frame   *expression.Frame
 	values  []row.Value
 	buf     []byte
+	// watches has an entry for each column. notices may be nil.
+	watches []textrank.Watch
+	notices *notice.Counters
 }
 
 // Bind returns the evaluator for one subtask.
@@ -26,12 +31,14 @@ func (cs Columns) Bind(ctx *verb.Context) *Arguments {
 	for i := range cs {
 		cs[i].Argument = ctx.Program(cs[i].Argument)
 	}
-	return NewArguments(cs, ctx.Frame)
+	return NewArguments(cs, ctx.Frame, ctx.Notices)
 }
 
 // NewArguments returns the evaluator of columns whose programs run in frame.
-func NewArguments(columns Columns, frame *expression.Frame) *Arguments {
-	return &Arguments{columns: columns, frame: frame, values: make([]row.Value, len(columns))}
+func NewArguments(columns Columns, frame *expression.Frame, notices *notice.Counters) *Arguments {
+	return &Arguments{
+		columns: columns, frame: frame, values: make([]row.Value, len(columns)), watches: make([]textrank.Watch, len(columns)), notices: notices,
+	}
 }
 
 // Eval returns the argument of each column, valid until the next call. It finds every error that
@@ -73,6 +80,8 @@ func (a *Arguments) checkText(column int, v row.Value) (err error) {
 			return ErrOverflow
 		}
 		_, err = v.Rounded()
+	case v.Kind() == row.IsString && (c.Function == Min || c.Function == Max):
+		a.watches[column].Observe(v.Text(), c.Argument.Source(), a.notices)
 	case c.Function == Collect:
 		n, _ := strconv.Atoi(c.Parameter) // Compile has checked it
 		a.buf, err = v.AppendJSON(a.buf[:0])

@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"cmp"
 
+	"github.com/weirstream/weir/internal/notice"
 	"github.com/weirstream/weir/topology/internal/btree"
 	"github.com/weirstream/weir/topology/row"
 )
@@ -70,6 +71,7 @@ const defaultCollected, maxCollected, collectedBytes = 100, 1000, 1 << 20
 // has the position of its record and its JSON, both as btree.AppendField writes them.
 type collection struct {
 	limit           int64
+	notices         *notice.Counters
 	buf, text, item []byte
 }
 
@@ -104,17 +106,26 @@ func (it item) before(other item) bool {
 
 func (f *collection) add(c *cell, v row.Value, order []byte, _ int64) (err error) {
 	if len(order) == 0 && readInt(c.slot) >= f.limit {
+		f.notices.Add(notice.CollectCut, 1)
 		return nil
 	}
 	if f.text, err = v.AppendJSON(f.text[:0]); err != nil {
 		return err
 	}
 	f.item = btree.AppendField(btree.AppendField(f.item[:0], order), f.text)
-	return f.merge(c, cell{tail: f.item})
+	return f.mergeItems(c, f.item, 1)
 }
 
 func (f *collection) merge(c *cell, other cell) error {
-	kept, added, n := c.tail, other.tail, int64(0)
+	return f.mergeItems(c, other.tail, readInt(other.slot))
+}
+
+// mergeItems merges a tail with count values into c.
+func (f *collection) mergeItems(c *cell, added []byte, count int64) error {
+	if cut := readInt(c.slot) + count - f.limit; cut > 0 {
+		f.notices.Add(notice.CollectCut, cut)
+	}
+	kept, n := c.tail, int64(0)
 	f.buf = f.buf[:0]
 	for ; n < f.limit && len(kept)+len(added) > 0; n++ {
 		old, err := firstItem(kept)

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/weirstream/weir/internal/clip"
+	"github.com/weirstream/weir/internal/notice"
 	"github.com/weirstream/weir/record"
 	"github.com/weirstream/weir/topology/expression"
 	"github.com/weirstream/weir/topology/row"
@@ -28,6 +29,11 @@ type Assigner struct {
 	Now   func() time.Time
 	// Stamp receives each record that passes. hasTime is false for a tombstone without a time.
 	Stamp func(r *record.Record, hasTime bool)
+	// Early receives a record before Stamp if its event time is more than Tolerance after its Kafka
+	// timestamp. Early and Notices may be nil.
+	Early     func(r *record.Record, eventTime int64)
+	Tolerance time.Duration
+	Notices   *notice.Counters
 	// now caches the wall clock, which is read again before it refuses a record.
 	now int64
 }
@@ -54,6 +60,9 @@ func (a *Assigner) Apply(_ *record.Batch, r *record.Record) (keep bool, err erro
 	}
 	if err != nil {
 		return false, err
+	}
+	if t < endOf1970 || t > r.Timestamp {
+		a.watch(t, r)
 	}
 	r.Timestamp = t
 	a.Stamp(r, true)

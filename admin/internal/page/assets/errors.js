@@ -4,6 +4,9 @@ import { dateTime } from "./format.js";
 
 const maxEntries = 50;
 
+// The advice of the clocks covers these causes.
+const lateCauses = ["late", "disorder", "fast_clock", "idleness", "added", "restored"];
+
 /** @param {Weir.Status} s */
 export function showErrors(s) {
   const entries = [
@@ -13,6 +16,7 @@ export function showErrors(s) {
     ...s.failures.toReversed().map((f) => entry("error", `Attempt ${f.attempt} failed (${f.cause})`, f.error, f.time)),
     ...(s.warnings ?? []).map((text) => entry("warning", "Likely mistake", text)),
     ...(s.clocks ?? []).flatMap((c) => (c.advice ? entry("warning", "Late records", c.advice) : [])),
+    ...(s.notices ?? []).flatMap((n) => (n.warning && n.text && !lateCauses.includes(n.cause) ? entry("warning", `Records of ${n.node}`, n.text) : [])),
     ...(s.last_retry ? [entry("retry", "Last retried Kafka request", s.last_retry.error, s.last_retry.time)] : []),
   ];
   show("error-list", entries.length > 0 ? html("ul", { class: "entries" }, ...entries.slice(0, maxEntries)) : note("No errors or warnings."));

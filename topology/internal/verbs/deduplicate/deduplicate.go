@@ -108,6 +108,7 @@ func (h *handler) Record(c *keyed.Call, r *record.Record) error {
 	if !h.ctx.Timed && (c.Time < 0 || c.Time > record.MaxTime) {
 		return fmt.Errorf("the record has the Kafka timestamp %d, which is not a time; give the source time.from", c.Time)
 	}
+	h.watchKey(r)
 	last, found, err := h.passed(c)
 	if err != nil || found && c.Time-last < h.within {
 		return err

@@ -20,7 +20,7 @@ const timeSize, entryKeySize = 8, 16
 // waiting is a record that waits for matches. It is stored as a byte that is 1 if matched is set, and
 // the record with its envelope as keyed.AppendRecord writes it.
 type waiting struct {
-	// matched is kept up to date only on a side whose unmatched records have a result.
+	// matched is kept up to date only if output.tracksMatches is true for the side.
 	matched bool
 	record  record.Record
 	own     half
@@ -74,7 +74,7 @@ func (h *intervalJoin) span(r *record.Record) (first, last int64) {
 
 // Record implements keyed.Handler.
 func (h *intervalJoin) Record(c *keyed.Call, r *record.Record) error {
-	e, err := open(r)
+	e, err := h.open(r)
 	switch {
 	case err != nil:
 		return err
@@ -130,7 +130,7 @@ func (h *intervalJoin) match(c *keyed.Call, r *record.Record, own half) (matched
 			next = bytes.Clone(e.Key)
 			return false, nil
 		}
-		if matched = true; !w.matched && h.keepsUnmatched(other) {
+		if matched = true; !w.matched && h.tracksMatches(other) {
 			h.marked = append(h.marked, btree.Entry{Key: bytes.Clone(e.Key), Value: append([]byte{1}, e.Value[1:]...)})
 		}
 		var pair [2]half
@@ -157,7 +157,7 @@ func (h *intervalJoin) emit(c *keyed.Call, result *record.Record, pair [2]half) 
 
 // unmatched emits the result of a record without a match, if the type of the join has one.
 func (h *intervalJoin) unmatched(c *keyed.Call, result *record.Record, own half) error {
-	if !h.keepsUnmatched(result.Side) {
+	if h.countUnmatched(result); !h.keepsUnmatched(result.Side) {
 		return nil
 	}
 	var pair [2]half
@@ -191,7 +191,7 @@ func (h *intervalJoin) Timer(c *keyed.Call, tag []byte) error {
 		return errCorrupt
 	}
 	key, side := tag[:entryKeySize], tag[entryKeySize]
-	if h.keepsUnmatched(side) {
+	if h.tracksMatches(side) {
 		if err := h.expire(c, side, key); err != nil {
 			return err
 		}

@@ -18,7 +18,7 @@ func (h *lookupJoin) Ahead(records []record.Record) int { return h.rows.Warm(rec
 
 // Record implements keyed.Handler.
 func (h *lookupJoin) Record(c *keyed.Call, r *record.Record) error {
-	e, err := open(r)
+	e, err := h.open(r)
 	switch {
 	case err != nil:
 		return err
@@ -35,8 +35,10 @@ func (h *lookupJoin) Record(c *keyed.Call, r *record.Record) error {
 			return err
 		}
 	}
-	if pair[verb.Right].Value == nil && h.Type == innerJoin {
-		return nil
+	if pair[verb.Right].Value == nil {
+		if h.countUnmatched(&result); h.Type == innerJoin {
+			return nil
+		}
 	}
 	value, err := h.row(c, &result, pair)
 	if err == nil {

@@ -19,6 +19,8 @@ type output struct {
 	// result and halves are the records that select sees.
 	result record.Record
 	halves [2]record.Record
+	// hasMatched is true once a pair has had both sides.
+	hasMatched bool
 }
 
 func newOutput(ctx *verb.Context, j *join) *output {
@@ -31,6 +33,7 @@ func newOutput(ctx *verb.Context, j *join) *output {
 
 // row evaluates select. result has the key and the timestamp of the result.
 func (o *output) row(c *keyed.Call, result *record.Record, pair [2]half) ([]byte, error) {
+	o.watchPair(&pair)
 	var sides [2]*record.Record
 	for i, h := range pair {
 		if h.Value != nil {
@@ -98,7 +101,7 @@ func (o *output) unwrapping(reject step.Reject) step.Reject {
 
 // late applies on_late to a record with an envelope.
 func (o *output) late(r *record.Record) error {
-	cause := fmt.Errorf("the record is late: its event time %s is before %s, the watermark of its partition; raise time.disorder to accept it",
+	cause := fmt.Errorf("the record is late: its event time %s is before %s, the watermark of its partition",
 		eventtime.Format(r.Timestamp), eventtime.Format(r.Due()))
 	return step.Fatal(o.unwrapping(o.ctx.Late)(r, cause))
 }

@@ -19,7 +19,7 @@ type primaryKeyJoin struct {
 
 // Record implements keyed.Handler.
 func (h *primaryKeyJoin) Record(c *keyed.Call, r *record.Record) error {
-	e, err := open(r)
+	e, err := h.open(r)
 	if err != nil {
 		return err
 	}
@@ -59,7 +59,7 @@ func newForeignKeyJoin(out *output, tables map[string]verb.Table) *foreignKeyJoi
 
 // Record implements keyed.Handler.
 func (h *foreignKeyJoin) Record(c *keyed.Call, r *record.Record) error {
-	e, err := open(r)
+	e, err := h.open(r)
 	switch {
 	case err != nil:
 		return err

@@ -10,6 +10,7 @@ import (
 	"github.com/weirstream/weir/topology/format"
 	"github.com/weirstream/weir/topology/internal/btree"
 	"github.com/weirstream/weir/topology/internal/keyed"
+	"github.com/weirstream/weir/topology/internal/textrank"
 	"github.com/weirstream/weir/topology/row"
 	"github.com/weirstream/weir/topology/verb"
 )
@@ -20,6 +21,7 @@ type ranking struct {
 	n        int
 	terms    []term
 	programs []*expression.Program
+	watches  []textrank.Watch
 	values   *keyed.Writer
 	tree     *btree.Tree
 	// list is the JSON list so far, without its closing bracket.
@@ -28,7 +30,7 @@ type ranking struct {
 
 func newRanking(ctx *verb.Context, n int, terms []term, values keyed.Values) (*ranking, error) {
 	table, err := ctx.Table(rowsTable)
-	r := &ranking{ctx: ctx, n: n, terms: terms, values: values.Writer(), tree: btree.New(table)}
+	r := &ranking{ctx: ctx, n: n, terms: terms, values: values.Writer(), tree: btree.New(table), watches: make([]textrank.Watch, len(terms))}
 	for _, t := range terms {
 		r.programs = append(r.programs, ctx.Program(t.expression))
 	}
@@ -51,6 +53,9 @@ func (k *ranking) appendRank(dst []byte, r *record.Record) ([]byte, error) {
 		}
 		if err != nil {
 			return nil, fmt.Errorf("by %s: %w", p.Source(), err)
+		}
+		if v.Kind() == row.IsString {
+			k.watches[i].Observe(v.Text(), p.Source(), k.ctx.Notices)
 		}
 	}
 	if size, limit := len(r.Value)+len(dst)-start, min(maxRowBytes, maxListBytes/k.n); size > limit {

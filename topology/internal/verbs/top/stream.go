@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"slices"
 
+	"github.com/weirstream/weir/internal/notice"
 	"github.com/weirstream/weir/record"
 	"github.com/weirstream/weir/topology/internal/btree"
 	"github.com/weirstream/weir/topology/internal/keyed"
@@ -69,6 +70,9 @@ func (l *lists) Add(p *window.Pane, cell []byte) ([]byte, error) {
 		return nil, errCorrupt
 	}
 	count, added := binary.BigEndian.Uint64(cell), binary.BigEndian.Uint64(cell[addedAt:])
+	if added >= uint64(l.n) { // this row or one that it displaces is not in the list
+		l.ctx.Notices.Add(notice.TopCut, 1)
+	}
 	if l.admitted = count == added || bytes.Compare(l.key[:min(len(l.key), cutoffSize)], cell[cutoffAt:]) <= 0; !l.admitted {
 		return nil, nil
 	}
@@ -113,8 +117,9 @@ func (l *lists) cut(tree *btree.Tree, cutoff []byte) error {
 func (*lists) Seal(*window.Pane, []byte) error { return nil }
 
 // Merge implements window.Contents.
-func (l *lists) Merge(p *window.Pane, _ []byte) error {
+func (l *lists) Merge(p *window.Pane, cell []byte) error {
 	before := len(l.best)
+	l.countMergeCut(cell)
 	err := l.treeOf(p).Scan(nil, func(e btree.Entry) (bool, error) {
 		if before == l.n && bytes.Compare(e.Key, l.best[before-1].Key) > 0 {
 			return false, nil
@@ -127,6 +132,16 @@ func (l *lists) Merge(p *window.Pane, _ []byte) error {
 		l.best = slices.Delete(l.best, min(l.n, len(l.best)), len(l.best))
 	}
 	return err
+}
+
+// countMergeCut counts the rows that are left out when the list of a pane joins those merged so far.
+func (l *lists) countMergeCut(cell []byte) {
+	if len(l.best) == 0 || len(cell) != cellSize {
+		return
+	}
+	if cut := len(l.best) + int(min(binary.BigEndian.Uint64(cell), uint64(l.n))) - l.n; cut > 0 {
+		l.ctx.Notices.Add(notice.TopCut, int64(cut))
+	}
 }
 
 // keep returns a copy of b that is valid until reset.

@@ -40,6 +40,7 @@ func newContents(ctx *verb.Context, columns accumulate.Columns, s *State) (*cont
 	if err != nil {
 		return nil, err
 	}
+	accumulators.ReportTo(ctx.Notices)
 	w := &contents{schema: ctx.Output, arguments: columns.Bind(ctx), accumulators: accumulators, results: make([]row.Value, leadingColumns+len(columns))}
 	w.order = w.position
 	for _, column := range accumulators.Distinct() {

@@ -1,0 +1,41 @@
+package admin
+
+import (
+	"strings"
+	"testing"
+)
+
+func TestAdviceJoinsLateRecordsAndCausesOfDifferentInstances(t *testing.T) {
+	s := timedJob(t)
+	s.Operators[0].Late, s.Clocks[0].Time.IdleSeconds, s.Clocks[0].DelayedByIdleness = 80, 0, 80
+	if advice := picture(s).Clocks[0].Advice; strings.Contains(advice, "never") {
+		t.Errorf("an earlier release with idle: never: %s", advice)
+	}
+	s.Operators = append(s.Operators, Operator{Operator: "hourly.combine", RecordsIn: 20000, RecordsOut: 1000})
+	for range 2 {
+		s.AddShare(&Status{Notices: []Notice{{Node: "orders", Cause: "added", Count: 40}, {Node: "orders", Cause: "of_a_later_release", Count: 1}}})
+	}
+	advice := picture(s).Clocks[0].Advice
+	if !strings.HasPrefix(advice, "80 of 20000 records were late for hourly. 80 records of orders came behind the watermark at which an added") ||
+		strings.Contains(advice, "never") || strings.Contains(advice, "disorder") {
+		t.Errorf("an added partition: %s", advice)
+	}
+}
+
+func TestMetricsOfNotices(t *testing.T) {
+	s := timedJob(t)
+	s.Notices = []Notice{
+		{Node: "orders", Cause: "fast_clock", Count: 3}, {Node: "hourly", Cause: "collect_cut", Count: 5}, {Node: "hourly", Cause: "first_match", Count: 1},
+	}
+	body := scrape(t, &Server{opts: Options{Job: jobWith(s), Metrics: NewMetrics()}})
+	for line, want := range map[string]bool{
+		`weir_source_delayed_records_total{cause="fast_clock",source="orders"} 3`: true,
+		`weir_operator_notices_total{cause="collect_cut",operator="hourly"} 5`:    true,
+		`weir_operator_notices_total{cause="fast_clock"`:                          false,
+		`weir_operator_notices_total{cause="first_match"`:                         false,
+	} {
+		if strings.Contains(body, "\n"+line) != want {
+			t.Errorf("%s: want present = %v", line, want)
+		}
+	}
+}

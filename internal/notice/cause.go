@@ -1,0 +1,84 @@
+// Package notice counts what a job does to records without stopping: records that are late, dropped,
+// unmatched or cut by a limit, and records that show a likely mistake in the pipeline.
+//
+// Each subtask has a Registry with Counters for its sources, steps and sinks. Code counts a Cause
+// where it happens, off the path of ordinary records. The status of the job carries the counts, and
+// package admin explains them. The log and the summary of weir dev add an Example to that text.
+// Examples may quote records, so they never become part of the status.
+package notice
+
+import "slices"
+
+// Cause tells what happened to a record.
+type Cause uint8
+
+// The causes, in the order in which they are shown.
+const (
+	// Late counts the records that went to on_late. LateDropped counts those that on_late dropped.
+	Late Cause = iota
+	LateDropped
+
+	// Disorder to Restored are the delays. A source counts one of them for each record that is behind
+	// the watermark of its partition. Whether such a record is late depends on the operator.
+
+	// Disorder is for a record that is more than time.disorder behind an earlier one.
+	Disorder
+	// FastClock is for a record that is behind an earlier one whose event time lay in the future.
+	FastClock
+	// Idleness is for a record that is behind a watermark that idleness has raised.
+	Idleness
+	// Added is for a record that is behind the starting watermark of an added partition or source.
+	Added
+	// Restored is for a record that is behind a watermark from a checkpoint, which no longer tells
+	// what had raised it.
+	Restored
+
+	// Dropped and DeadLetter count the records that went to on_error.
+	Dropped
+	DeadLetter
+	// Unmatched counts the records that a join dropped because they had no match. UnmatchedKept counts
+	// those that an outer join emitted.
+	Unmatched
+	UnmatchedKept
+	// CollectCut counts the values, and TopCut the rows, that did not fit into a list.
+	CollectCut
+	TopCut
+	// Epoch counts the event times in 1970 that are recent times in a larger unit.
+	Epoch
+	// NullKeyPart counts the records that reached deduplicate with a null in their key.
+	NullKeyPart
+	// RankedAsText counts the expressions that compare numbers as text, once in each subtask.
+	RankedAsText
+
+	// LeftBeforeMatch and RightBeforeMatch count the records of the sides of a join until the subtask
+	// has its first match. FirstMatch counts the subtasks that have had one.
+	LeftBeforeMatch
+	RightBeforeMatch
+	FirstMatch
+
+	causes
+)
+
+// names are published in the status and as labels of metrics.
+var names = [causes]string{
+	Late: "late", LateDropped: "late_dropped",
+	Disorder: "disorder", FastClock: "fast_clock", Idleness: "idleness", Added: "added", Restored: "restored",
+	Dropped: "dropped", DeadLetter: "dead_letter", Unmatched: "unmatched", UnmatchedKept: "unmatched_kept",
+	CollectCut: "collect_cut", TopCut: "top_cut", Epoch: "time_in_1970", NullKeyPart: "null_key_part", RankedAsText: "ranked_as_text",
+	LeftBeforeMatch: "left_before_match", RightBeforeMatch: "right_before_match", FirstMatch: "first_match",
+}
+
+// String returns the published name.
+func (c Cause) String() string { return names[c] }
+
+// Parse returns the cause with a published name. A later version may have names that this one lacks.
+func Parse(name string) (_ Cause, known bool) {
+	i := slices.Index(names[:], name)
+	return Cause(max(i, 0)), i >= 0
+}
+
+// IsDelay reports whether c tells why a record was behind the watermark of its partition.
+func (c Cause) IsDelay() bool { return Disorder <= c && c <= Restored }
+
+// IsJoinProgress reports whether c serves only to detect a join that never matches.
+func (c Cause) IsJoinProgress() bool { return c >= LeftBeforeMatch }

@@ -1,0 +1,128 @@
+package status
+
+import (
+	"context"
+	"log/slog"
+	"slices"
+	"time"
+
+	"github.com/weirstream/weir/admin"
+	"github.com/weirstream/weir/internal/notice"
+	"github.com/weirstream/weir/task"
+	"github.com/weirstream/weir/topology"
+)
+
+// fillNotices adds the notices of some subtasks to s.
+func fillNotices(s *admin.Status, subtasks []*task.Stats) {
+	for _, stats := range subtasks {
+		for _, r := range stats.Notices.Read() {
+			s.AddNotice(admin.Notice{Node: r.Node, Cause: r.Cause.String(), Count: r.Count, MaxSeconds: float64(r.Most) / 1000})
+		}
+	}
+}
+
+// The least time between two lines about one cause in one node.
+const warningInterval, noteInterval = time.Minute, 15 * time.Minute
+
+// NoticeLog tells the notices of the subtasks of this instance, with examples. One goroutine uses it.
+type NoticeLog struct {
+	logger   *slog.Logger
+	plan     *topology.Plan
+	subtasks []*task.Stats
+	logged   map[noticeKey]loggedNotice
+}
+
+type noticeKey struct{ node, cause string }
+
+// loggedNotice describes the last line about a notice.
+type loggedNotice struct {
+	// count is the count in this instance. late is admin.Status.LateBehind, for the delay of a source.
+	count, late int64
+	// next is the earliest time of the next line.
+	next time.Time
+}
+
+// NewNoticeLog returns the log of some subtasks of a plan.
+func NewNoticeLog(logger *slog.Logger, plan *topology.Plan, subtasks []*task.Stats) *NoticeLog {
+	return &NoticeLog{logger: logger, plan: plan, subtasks: subtasks, logged: map[noticeKey]loggedNotice{}}
+}
+
+// Observe logs each notice whose count in this instance has grown since its last line, unless that
+// line is recent. job is called only then. It returns the status of the whole job, because a record
+// may be late in another instance than the one that knows the cause.
+func (l *NoticeLog) Observe(now time.Time, job func() admin.Status) {
+	var own admin.Status
+	fillNotices(&own, l.subtasks)
+	due := map[noticeKey]int64{}
+	for _, n := range own.Notices {
+		if key := (noticeKey{n.Node, n.Cause}); n.Count > l.logged[key].count && !now.Before(l.logged[key].next) {
+			due[key] = n.Count
+		}
+	}
+	if len(due) == 0 {
+		return
+	}
+	s := job()
+	for _, n := range s.ExplainedNotices(false) {
+		key := noticeKey{n.Node, n.Cause}
+		var late int64 // a delay is logged again only if it may have made further records late
+		if cause, _ := notice.Parse(n.Cause); cause.IsDelay() {
+			late = s.LateBehind(n.Node)
+		}
+		if due[key] == 0 || n.Text == "" || late > 0 && late == l.logged[key].late {
+			continue
+		}
+		level, interval := slog.LevelInfo, noteInterval
+		if n.Warning {
+			level, interval = slog.LevelWarn, warningInterval
+		}
+		l.logged[key] = loggedNotice{count: min(due[key], n.Count), late: late, next: now.Add(interval)}
+		line := l.line(n)
+		l.logger.Log(context.Background(), level, line.Text, append([]any{"cause", n.Cause}, line.Attributes()...)...)
+	}
+}
+
+// Flush is Observe at the end of an attempt. It does not wait for the time of the next line.
+func (l *NoticeLog) Flush(now time.Time, s admin.Status) {
+	l.Observe(now.Add(noteInterval), func() admin.Status { return s })
+}
+
+// Summary returns a line for each notice of a job that has read all its input.
+func (l *NoticeLog) Summary(s admin.Status) (lines []notice.Line) {
+	for _, n := range s.ExplainedNotices(true) {
+		if n.Text != "" {
+			lines = append(lines, l.line(n))
+		}
+	}
+	return lines
+}
+
+// line adds an example to a notice that has a text.
+func (l *NoticeLog) line(n admin.Notice) notice.Line {
+	cause, _ := notice.Parse(n.Cause)
+	line, e := notice.Line{Text: n.Text, Warning: n.Warning}, l.example(n.Node, cause)
+	if line.Example = e.Text; e.Source >= 0 && int(e.Source) < len(l.plan.Sources) {
+		line.Topic, line.Partition, line.Offset = l.plan.Sources[e.Source].Topic, e.Partition, e.Offset
+	}
+	if cause == notice.LeftBeforeMatch {
+		line.Example = "the left key " + e.Text
+		if right := l.example(n.Node, notice.RightBeforeMatch).Text; right != "" {
+			line.Example += " and the right key " + right
+		}
+	}
+	return line
+}
+
+// example returns the example of the first subtask that has a new one, or else any earlier one.
+func (l *NoticeLog) example(node string, cause notice.Cause) notice.Example {
+	var chosen *notice.Example
+	for _, stats := range slices.Backward(l.subtasks) {
+		if e, fresh := stats.Notices.TakeExample(node, cause); fresh || chosen == nil {
+			chosen = e
+		}
+	}
+	if chosen == nil {
+		return notice.Example{Source: notice.NoSource}
+	}
+	return *chosen
+}

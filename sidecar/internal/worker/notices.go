@@ -1,0 +1,42 @@
+package worker
+
+import (
+	"context"
+	"time"
+
+	"github.com/weirstream/weir/admin"
+	"github.com/weirstream/weir/internal/bounded"
+	"github.com/weirstream/weir/internal/sleep"
+	"github.com/weirstream/weir/sidecar/internal/status"
+)
+
+// noticeCheckInterval is how often the notices are checked for the log.
+const noticeCheckInterval = time.Second
+
+// logNotices logs the notices until ctx ends, and then those that are left.
+func (dep *Deployment) logNotices(ctx context.Context) {
+	log := dep.newNoticeLog()
+	job := dep.operatorStatus
+	if len(dep.deploy.Members) > 1 {
+		job = dep.env.JobStatus
+	}
+	for sleep.For(ctx, noticeCheckInterval) == nil {
+		log.Observe(time.Now(), job)
+	}
+	log.Flush(time.Now(), dep.operatorStatus())
+}
+
+// writeSummary gives the notices of a bounded input to weir dev.
+func (dep *Deployment) writeSummary() error {
+	return bounded.WriteSummary(dep.newNoticeLog().Summary(dep.operatorStatus()))
+}
+
+func (dep *Deployment) newNoticeLog() *status.NoticeLog {
+	return status.NewNoticeLog(dep.env.Settings.Logger, dep.plan, dep.subtaskStats())
+}
+
+// operatorStatus returns the operators, the clocks and the notices of this instance.
+func (dep *Deployment) operatorStatus() (s admin.Status) {
+	dep.fillOperators(&s, nil)
+	return s
+}

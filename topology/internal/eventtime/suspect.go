@@ -1,0 +1,41 @@
+package eventtime
+
+import (
+	"fmt"
+	"slices"
+
+	"github.com/weirstream/weir/internal/notice"
+	"github.com/weirstream/weir/record"
+)
+
+// endOf1970 bounds the times that may be a recent time read in too small a unit. A time counts as
+// recent from 1990 to 2100.
+const endOf1970, firstRecent, lastRecent = 31_536_000_000, 631_152_000_000, 4_102_444_800_000
+
+// watchUnit counts the time t in 1970 if a larger unit makes it recent. Small numbers, which tests use
+// as times, are not.
+func (a *Assigner) watchUnit(t int64, r *record.Record) {
+	meant := t
+	for _, unit := range slices.Backward(Units()[:max(slices.Index(Units(), a.Unit), 0)]) {
+		if meant *= 1000; meant >= lastRecent {
+			return
+		}
+		if meant >= firstRecent && a.Notices.Count(notice.Epoch) {
+			text := fmt.Sprintf("the event time is %s; with unit: %s it is about %s", Format(t), unit, Format(meant))
+			if a.From == nil {
+				text = fmt.Sprintf("the Kafka timestamp is %s; as seconds it is %s", Format(t), Format(meant))
+			}
+			a.Notices.Keep(notice.Epoch, notice.Example{Source: r.Source, Partition: r.Partition, Offset: r.Offset, Text: text})
+		}
+	}
+}
+
+// watch examines the event time t of a record that still has its Kafka timestamp.
+func (a *Assigner) watch(t int64, r *record.Record) {
+	if t < endOf1970 && t > 0 {
+		a.watchUnit(t, r)
+	}
+	if r.Timestamp >= 0 && t-r.Timestamp > a.Tolerance.Milliseconds() && a.Early != nil {
+		a.Early(r, t)
+	}
+}

@@ -1,0 +1,52 @@
+// Package textrank detects numbers that are ranked as text, where "9" comes after "10".
+package textrank
+
+import (
+	"bytes"
+	"fmt"
+
+	"github.com/weirstream/weir/internal/notice"
+)
+
+// Watch examines the strings that one expression yields. It stops at the first string that is not a
+// number, and after its report. Numbers of one width, such as postal codes, are not reported, because
+// their text has the right order.
+type Watch struct {
+	// first is the first string, and width is its number of digits before the point.
+	first string
+	width int
+	done  bool
+}
+
+// Observe examines a string that the expression has yielded.
+func (w *Watch) Observe(text []byte, expression string, to *notice.Counters) {
+	if !w.done {
+		w.examine(text, expression, to)
+	}
+}
+
+func (w *Watch) examine(text []byte, expression string, to *notice.Counters) {
+	unsigned, negative := bytes.CutPrefix(text, []byte{'-'})
+	whole, fraction, _ := bytes.Cut(unsigned, []byte{'.'})
+	switch {
+	case len(text) == 0:
+	case len(whole) == 0 || !isDigits(whole) || !isDigits(fraction):
+		w.done = true
+	case w.first == "":
+		w.first, w.width = string(text), len(whole)
+	case len(whole) != w.width || negative && string(text) != w.first:
+		if w.done = true; to.Count(notice.RankedAsText) {
+			example := fmt.Sprintf("%s yields the strings %q and %q", expression, w.first, text)
+			to.Keep(notice.RankedAsText, notice.Example{Source: notice.NoSource, Text: example})
+		}
+	}
+}
+
+func isDigits(text []byte) bool {
+	for _, c := range text {
+		if c < '0' || c > '9' {
+			return false
+		}
+	}
+	return true
+}

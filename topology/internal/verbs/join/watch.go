@@ -1,0 +1,56 @@
+package join
+
+import (
+	"strconv"
+
+	"github.com/weirstream/weir/internal/notice"
+	"github.com/weirstream/weir/record"
+	"github.com/weirstream/weir/topology/verb"
+)
+
+// open returns the envelope of a record that a handler receives. Until the first match it counts the
+// records of each side and keeps a key, which serves to report a join that never matches.
+func (o *output) open(r *record.Record) (envelope, error) {
+	e, err := open(r)
+	if o.hasMatched || err != nil || e.row == nil {
+		return e, err
+	}
+	cause := [...]notice.Cause{verb.Left: notice.LeftBeforeMatch, verb.Right: notice.RightBeforeMatch}[r.Side]
+	if o.ctx.Notices.Count(cause) {
+		o.ctx.Notices.Keep(cause, notice.Example{Source: notice.NoSource, Text: quoteKey(r.Key, e.nullKey)})
+	}
+	return e, nil
+}
+
+// watchPair notes the first pair that has both sides.
+func (o *output) watchPair(pair *[2]half) {
+	if !o.hasMatched && pair[verb.Left].Value != nil && pair[verb.Right].Value != nil {
+		o.hasMatched = true
+		o.ctx.Notices.Add(notice.FirstMatch, 1)
+	}
+}
+
+// tracksMatches reports whether an interval join knows which waiting records of a side have had a
+// match. That costs a write for each matched record, which a running job spends only for results.
+func (o *output) tracksMatches(side uint8) bool {
+	return o.keepsUnmatched(side) || o.ctx.Notices.Exhaustive()
+}
+
+// countUnmatched counts a record that has had no match. Its key is the join key, and nil for null.
+func (o *output) countUnmatched(r *record.Record) {
+	cause := notice.Unmatched
+	if o.keepsUnmatched(r.Side) {
+		cause = notice.UnmatchedKept
+	}
+	if (o.Kind != interval || o.tracksMatches(r.Side)) && o.ctx.Notices.Count(cause) {
+		text := "the " + sideNames[r.Side] + " key " + quoteKey(r.Key, r.Key == nil)
+		o.ctx.Notices.Keep(cause, notice.Example{Source: r.Source, Partition: r.Partition, Offset: r.Offset, Text: text})
+	}
+}
+
+func quoteKey(key []byte, isNull bool) string {
+	if isNull {
+		return "null"
+	}
+	return strconv.Quote(string(key))
+}
