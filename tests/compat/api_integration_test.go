@@ -33,20 +33,22 @@ func lines(text string) []string {
 }
 
 // reject fails the test for each finding that testdata/accepted.txt does not list.
-func reject(t *testing.T, findings []string) {
+func (r *release) reject(t *testing.T, findings []string) {
 	t.Helper()
 	accepted := lines(readFile(t, "testdata/accepted.txt"))
 	for _, finding := range findings {
 		if !slices.Contains(accepted, finding) {
-			t.Errorf("incompatible with commit %s:\n%s", releasedCommit, finding)
+			t.Errorf("incompatible with commit %s:\n%s", r.commit, finding)
 		}
 	}
 }
 
 func TestReleasedGoAPIIsKept(t *testing.T) {
 	t.Parallel()
-	released, current := trees(t)
-	reject(t, apiChanges(t, released, current))
+	forEach(t, releases, func(t *testing.T, r *release) {
+		released, current := r.trees(t)
+		r.reject(t, apiChanges(t, released, current))
+	})
 }
 
 // The declarations of a small module, which the cases below move and edit.

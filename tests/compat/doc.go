@@ -1,4 +1,5 @@
-// Package compat checks that the working tree keeps the interface of the released commit.
+// Package compat checks that the working tree keeps the interface and the stored data of each
+// release. release_integration_test.go lists the releases.
 //
 // The tests take the released source from git history, so all of them are integration tests:
 //
@@ -9,10 +10,16 @@
 //	exported Go API                       apicheck, which runs apidiff on the whole module
 //	commands, flags, configuration keys   the built binary
 //	pipeline keys, routes, JSON, metrics  testdata/probe, a program that uses the exported API
+//	expression functions                  both binaries, evaluating an example of each function
+//	SDKs                                  introspection for Python, and the source for TypeScript
+//	Helm chart                            values.yaml and values.schema.json
 //	JSON output of commands               both binaries, reading the same store and broker
 //	checkpoints, savepoints               the current binary continues a job of the released one
+//	state of every verb                   testdata/verbs.yaml, against a run without interruption
+//	upgrade and rollback records          weir upgrade and weir rollback with the released binary
 //	peer protocol                         a roll of three instances under load, and back
 //
-// Additions always pass. A hidden flag or command counts as removed. A difference that breaks no
-// user, such as a higher format version constant, goes into testdata/accepted.txt with its reason.
+// Additions always pass, except for a new kind of state, which needs a test. A hidden flag or
+// command counts as removed. A difference that breaks no user, such as a higher format version
+// constant, goes into testdata/accepted.txt with its reason.
 package compat

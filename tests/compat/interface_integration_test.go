@@ -14,10 +14,14 @@ import (
 
 func TestReleasedInterfaceIsKept(t *testing.T) {
 	t.Parallel()
-	released, current := trees(t)
-	want := observe(t, released)
+	forEach(t, releases, testInterface)
+}
+
+func testInterface(t *testing.T, r *release) {
+	released, current := r.trees(t)
+	want := r.observe(t, released)
 	t.Logf("the released version has %d names", len(want))
-	reject(t, want.missingFrom(observe(t, current)))
+	r.reject(t, want.missingFrom(r.observe(t, current)))
 
 	t.Run("the probe sees every documented metric", func(t *testing.T) {
 		rows := regexp.MustCompile("(?m)^\\| `(weir_\\w+)` \\| (\\w+) ").FindAllStringSubmatch(readFile(t, released.dir, "docs/metrics.md"), -1)
@@ -30,11 +34,13 @@ func TestReleasedInterfaceIsKept(t *testing.T) {
 			}
 		}
 	})
-	t.Run("removals are found", func(t *testing.T) { testRemovals(t, released, want) })
+	t.Run("removals are found", func(t *testing.T) { testRemovals(t, r, want) })
 }
 
-// removals are edits of the released source, each with a finding that it must cause.
-var removals = []struct{ file, old, edited, finding string }{
+// removal is an edit of a release's source, with a finding that it must cause.
+type removal struct{ file, old, edited, finding string }
+
+var firstRemovals = []removal{
 	{"admin/client.go", "func FetchCluster(", "func GetCluster(", "admin.FetchCluster: removed"},
 	{"cmd/sidecar/cluster.go", "admin.FetchCluster(", "admin.GetCluster(", ""},
 	{"cmd/sidecar/run.go", `cmd.Flags().Bool("take-over",`, `(&cobra.Command{}).Flags().Bool("take-over",`, "flag weir run --take-over: removed"},
@@ -49,42 +55,64 @@ var removals = []struct{ file, old, edited, finding string }{
 	{"admin/series.go", `[]string{"cause"}`, `[]string{"why"}`, "label weir_restarts_total cause=kafka: removed"},
 }
 
+var secondRemovals = []removal{
+	{"admin/page.go", `json:"origin,`, `json:"source,`, "field GET /api/v1/dead-letters .dead_letters[].origin: removed"},
+	{"admin/savepoints.go", `= "/api/v1/savepoints"`, `= "/api/v1/saved"`, "route GET /api/v1/savepoints returns 200: removed"},
+	{"admin/handover.go", `json:"outcome"`, `json:"result"`, "field POST /api/v1/handover .outcome: removed"},
+	{"func.go", ") CancelTimer(", ") RemoveTimer(", "(*Context[S, R]).CancelTimer: removed"},
+	{"topology/internal/verbs/join/join.go", `Name: "max_per_key"`, `Name: "limit"`, "key .operators.*.join.max_per_key: removed"},
+}
+
 // testRemovals checks the checks. It edits the released source, whose layout never changes.
-func testRemovals(t *testing.T, released *tree, want surface) {
+func testRemovals(t *testing.T, r *release, want surface) {
 	testrun.OnlyLong(t, "TestAPICheckFollowsAliases and the test of the probe")
+	released, _ := r.trees(t)
 	broken, dir := &tree{dir: released.dir, replaced: map[string]string{}}, t.TempDir()
-	for _, r := range removals {
-		original, edited := filepath.Join(released.dir, r.file), filepath.Join(dir, r.file)
+	for _, e := range r.removals {
+		original, edited := filepath.Join(released.dir, e.file), filepath.Join(dir, e.file)
 		source := original
 		if broken.replaced[original] != "" {
 			source = edited
 		}
 		text := readFile(t, source)
-		if !strings.Contains(text, r.old) {
-			t.Fatalf("%s does not contain %s", r.file, r.old)
+		if !strings.Contains(text, e.old) {
+			t.Fatalf("%s does not contain %s", e.file, e.old)
 		}
-		writeFile(t, edited, strings.Replace(text, r.old, r.edited, 1))
+		writeFile(t, edited, strings.Replace(text, e.old, e.edited, 1))
 		broken.replaced[original] = edited
 	}
-	must(t, broken.build("broken"))
-	findings := slices.Concat(apiChanges(t, released, broken), want.missingFrom(observe(t, broken)))
-	for _, r := range removals {
-		if r.finding != "" && !slices.Contains(findings, r.finding) {
-			t.Errorf("%q is not among the findings:\n%s", r.finding, strings.Join(findings, "\n"))
+	must(t, broken.build("broken-"+r.commit))
+	findings := slices.Concat(apiChanges(t, released, broken), want.missingFrom(r.observe(t, broken)))
+	for _, e := range r.removals {
+		if !slices.ContainsFunc(findings, func(finding string) bool { return strings.HasSuffix(finding, e.finding) }) {
+			t.Errorf("%q is not among the findings:\n%s", e.finding, strings.Join(findings, "\n"))
 		}
 	}
 }
 
 func TestReleasedPipelinesStayValid(t *testing.T) {
 	t.Parallel()
-	released, current := trees(t)
+	forEach(t, releases, testPipelines)
+}
+
+func testPipelines(t *testing.T, r *release) {
+	released, current := r.trees(t)
 	examples, err := filepath.Glob(filepath.Join(released.dir, "examples/*/pipeline.yaml"))
 	if err != nil || len(examples) == 0 {
 		t.Fatalf("no released examples: %v", err)
 	}
-	for _, file := range append(examples, "testdata/every_key.yaml", filepath.Join(released.dir, "cmd/sidecar/starter.yaml")) {
-		released.run(t, "validate", file)
-		current.run(t, "validate", file)
+	queries, err := filepath.Glob(filepath.Join(released.dir, "examples/nexmark/q*.yaml"))
+	must(t, err)
+	files := slices.Concat(examples, queries, []string{"testdata/every_key.yaml", filepath.Join(released.dir, r.commands, "starter.yaml")})
+	for _, version := range []*tree{released, current} {
+		version.run(t, append([]string{"validate"}, files...)...)
+	}
+	if r != first {
+		tests, err := filepath.Glob(filepath.Join(released.dir, "examples/*/pipeline_test.yaml"))
+		if err != nil || len(tests) == 0 {
+			t.Fatalf("no released test files: %v", err)
+		}
+		current.run(t, append([]string{"test"}, tests...)...)
 	}
 }
 
@@ -92,10 +120,14 @@ func TestReleasedPipelinesStayValid(t *testing.T) {
 // damaged checkpoint. It is weaker than compareCommandOutput: it finds a name anywhere in the binary.
 func TestReleasedJSONTagsAreKept(t *testing.T) {
 	t.Parallel()
-	released, current := trees(t)
+	forEach(t, releases, testJSONTags)
+}
+
+func testJSONTags(t *testing.T, r *release) {
+	released, current := r.trees(t)
 	tag := regexp.MustCompile(`json:"(\w+)[,"]`)
 	want, got := surface{}, surface{}
-	files, err := filepath.Glob(filepath.Join(released.dir, "cmd/sidecar/*.go"))
+	files, err := filepath.Glob(filepath.Join(released.dir, r.commands, "*.go"))
 	must(t, err)
 	for _, file := range slices.DeleteFunc(files, func(name string) bool { return strings.HasSuffix(name, "_test.go") }) {
 		for _, m := range tag.FindAllStringSubmatch(readFile(t, file), -1) {
@@ -108,5 +140,5 @@ func TestReleasedJSONTagsAreKept(t *testing.T) {
 	if len(want) == 0 {
 		t.Fatal("the released commands have no JSON tags")
 	}
-	reject(t, want.missingFrom(got))
+	r.reject(t, want.missingFrom(got))
 }

@@ -3,6 +3,7 @@
 package compat
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"math/rand/v2"
@@ -20,26 +21,34 @@ import (
 	"github.com/weirstream/weir/tests/ports"
 )
 
-// job is testdata/job.yaml with its output topics.
+// job is a pipeline of testdata with its topics.
 type job struct {
 	t     *testing.T
 	kafka *kafkatest.Endpoint
 	// listen is the http.listen of the pipeline file.
-	name, input, dir, file, listen string
+	name, dir, file, listen string
+	// inputs are the topics that awaitInput waits for.
+	inputs []string
 }
 
+// newJob returns testdata/job.yaml, which reads the orders of a workload from input.
 func newJob(t *testing.T, kafka *kafkatest.Endpoint, input, store, backend string) *job {
-	j := &job{t: t, kafka: kafka, name: fmt.Sprintf("compat-%08x", rand.Uint32()), input: input, dir: t.TempDir(), listen: ports.Free(t)}
-	j.file = filepath.Join(j.dir, "pipeline.yaml")
-	values := map[string]string{
-		"JOB": j.name, "BROKERS": `"` + strings.Join(kafka.Brokers(), `", "`) + `"`, "STORE": store, "BACKEND": backend,
-		"DIR": j.dir, "LISTEN": j.listen, "INPUT": input, "CACHE": "256MiB",
-	}
+	values := map[string]string{"STORE": store, "BACKEND": backend, "INPUT": input, "CACHE": "256MiB"}
 	if backend == "pebble" {
 		values["CACHE"] = "4MiB" // less than the state of workload.many
 	}
-	writeFile(t, j.file, os.Expand(readFile(t, "testdata/job.yaml"), func(name string) string { return values[name] }))
-	for _, sink := range []string{"copies", "customers", "sessions", "dead"} {
+	j := jobOf(t, kafka, readFile(t, "testdata/job.yaml"), values, "copies", "customers", "sessions", "dead")
+	j.inputs = []string{input}
+	return j
+}
+
+// jobOf writes a pipeline file, in which it replaces each $NAME, and creates the output topics.
+func jobOf(t *testing.T, kafka *kafkatest.Endpoint, pipeline string, values map[string]string, outputs ...string) *job {
+	j := &job{t: t, kafka: kafka, name: fmt.Sprintf("compat-%08x", rand.Uint32()), dir: t.TempDir(), listen: ports.Free(t)}
+	j.file = filepath.Join(j.dir, "pipeline.yaml")
+	own := map[string]string{"JOB": j.name, "BROKERS": `"` + strings.Join(kafka.Brokers(), `", "`) + `"`, "DIR": j.dir, "LISTEN": j.listen}
+	writeFile(t, j.file, os.Expand(pipeline, func(name string) string { return cmp.Or(own[name], values[name]) }))
+	for _, sink := range outputs {
 		kafka.CreateExactTopic(j.name+"-"+sink, partitions)
 	}
 	return j
@@ -89,48 +98,63 @@ func (p *process) stop() {
 	must(p.t, p.Stop(kafkatest.Patience))
 }
 
-// awaitInput waits until a committed checkpoint covers all input. The positions in the status do
-// not show that: they count records that are fetched but not yet processed.
-func (j *job) awaitInput(p *process) {
+// manifest is a part of what weir checkpoint inspect prints.
+type manifest struct {
+	Positions []record.Position
+	InFlight  []record.InFlight `json:"in_flight"`
+}
+
+// awaitInput waits until a committed checkpoint covers all input, and returns its manifest. The
+// positions in the status do not show that: they count records that are fetched but not yet processed.
+func (j *job) awaitInput(p *process) (m manifest) {
 	j.t.Helper()
-	ends := j.kafka.Offsets(j.input)
-	j.kafka.Until("a commit at the end of the input", func(ctx context.Context) error {
-		s, err := p.status(ctx)
-		if err != nil {
+	ends := map[string]map[int32]kafkatest.Offsets{}
+	for _, topic := range j.inputs {
+		ends[topic] = j.kafka.Offsets(topic)
+	}
+	j.kafka.Until("a commit at the end of the input", func(ctx context.Context) (err error) {
+		if m, err = j.lastCommitted(ctx, p); err != nil {
 			return err
 		}
-		if s.State != admin.Running || s.Checkpoints.Committed == nil {
-			return fmt.Errorf("the job is %s (%s) and has no commit", s.State, s.Reason)
-		}
-		offsets, err := j.checkpointOffsets(p.version, s.Checkpoints.Committed.ID)
-		if err != nil {
-			return err
-		}
-		for partition, end := range ends {
-			if offsets[partition] < end.High {
-				return fmt.Errorf("partition %d is committed up to %d of %d", partition, offsets[partition], end.High)
+		for topic, partitions := range ends {
+			for partition, end := range partitions {
+				if offset := m.offset(topic, partition); offset < end.High {
+					return fmt.Errorf("partition %d of %s is committed up to %d of %d", partition, topic, offset, end.High)
+				}
 			}
 		}
 		return nil
 	})
+	return m
 }
 
-// checkpointOffsets returns the input offsets of a checkpoint by partition.
-func (j *job) checkpointOffsets(version *tree, id int64) (map[int32]int64, error) {
-	out, err := output("", version.weir, "checkpoint", "inspect", j.file, fmt.Sprint(id), "--output", "json")
-	if err != nil {
-		return nil, err // the job may have deleted the checkpoint meanwhile
-	}
-	type inspection struct {
-		Manifest struct{ Positions []record.Position }
-	}
-	offsets := map[int32]int64{}
-	for _, found := range decode[[]inspection](j.t, out) {
-		for _, position := range found.Manifest.Positions {
-			offsets[position.Partition] = position.Offset
+func (m manifest) offset(topic string, partition int32) int64 {
+	for _, position := range m.Positions {
+		if position.Topic == topic && position.Partition == partition {
+			return position.Offset
 		}
 	}
-	return offsets, nil
+	return 0
+}
+
+// lastCommitted returns the manifest of the last checkpoint that a running job has committed.
+func (j *job) lastCommitted(ctx context.Context, p *process) (manifest, error) {
+	s, err := p.status(ctx)
+	if err != nil {
+		return manifest{}, err
+	}
+	if s.State != admin.Running || s.Checkpoints.Committed == nil {
+		return manifest{}, fmt.Errorf("the job is %s (%s) and has no commit", s.State, s.Reason)
+	}
+	out, err := output("", p.version.weir, "checkpoint", "inspect", j.file, fmt.Sprint(s.Checkpoints.Committed.ID), "--output", "json")
+	if err != nil {
+		return manifest{}, err // the job may have deleted the checkpoint meanwhile
+	}
+	found := decode[[]struct{ Manifest manifest }](j.t, out)
+	if len(found) == 0 {
+		return manifest{}, fmt.Errorf("checkpoint %d is no longer stored", s.Checkpoints.Committed.ID)
+	}
+	return found[len(found)-1].Manifest, nil
 }
 
 // awaitCommit waits for a commit beyond those that can be in progress now. It calls feed while it

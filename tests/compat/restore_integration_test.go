@@ -22,16 +22,18 @@ import (
 // and from the savepoint as another job.
 func TestContinueFromReleasedState(t *testing.T) {
 	t.Parallel()
-	for _, backend := range []string{"pebble", "fs"} {
-		t.Run(backend, func(t *testing.T) {
-			t.Parallel()
-			testContinue(t, backend)
-		})
-	}
+	forEach(t, releases, func(t *testing.T, r *release) {
+		for _, backend := range []string{"pebble", "fs"} {
+			t.Run(backend, func(t *testing.T) {
+				t.Parallel()
+				testContinue(t, r, backend)
+			})
+		}
+	})
 }
 
-func testContinue(t *testing.T, backend string) {
-	released, current := trees(t)
+func testContinue(t *testing.T, r *release, backend string) {
+	released, current := r.trees(t)
 	kafka, store, load := kafkatest.Start(t).Endpoint, t.TempDir(), newWorkload()
 	input := kafka.CreateTopic("orders", partitions)
 	j := newJob(t, kafka, input, store, backend)
@@ -43,7 +45,7 @@ func testContinue(t *testing.T, backend string) {
 	want.addJSON(t, "weir stop", released.run(t, "stop", j.file, "--savepoint", "released", "--output", "json"))
 	_ = p.Ended(<-p.Exited()) // weir stop has reported how the job ended
 	saved := len(load.orders)
-	compareCommandOutput(j, released, current)
+	compareCommandOutput(j, r)
 
 	p = j.start(released, j.listen, nil)
 	j.awaitCommit(p, func() { kafka.Produce(input, load.next(50)...) })
@@ -59,7 +61,7 @@ func testContinue(t *testing.T, backend string) {
 	j.awaitInput(p)
 	got := j.observeRunning(current)
 	got.addJSON(t, "weir stop", current.run(t, "stop", j.file, "--savepoint", "current", "--output", "json"))
-	reject(t, want.missingFrom(got))
+	r.reject(t, want.missingFrom(got))
 	load.verify(t, j, 0)
 
 	fork := newJob(t, kafka, input, store, backend)
@@ -113,20 +115,33 @@ func (j *job) get(path string) (body []byte) {
 	return body
 }
 
+// The commands with JSON output that each release has added. They leave the job as it is.
+var (
+	firstCommands = []string{
+		"version -o json", "validate FILE -o json", "config FILE -o json", "plan FILE -o json",
+		"plan FILE --against savepoint:released -o json", "checkpoint list FILE -o json", "checkpoint inspect FILE -o json",
+		"savepoint create FILE extra -o json", "savepoint list FILE -o json", "savepoint inspect FILE released -o json",
+		"savepoint delete FILE extra -o json", "state dump FILE", "state dump FILE --savepoint released", "txn list FILE -o json",
+		"certs init DIR --name weir-0 -o json", "dev FILE --input orders=RECORDS -o json",
+	}
+	secondCommands = []string{
+		"dlq list FILE -o json", "dlq redrive FILE --dry-run -o json", "test EXAMPLE -o json", "topics create FILE --dry-run -o json",
+	}
+)
+
 // compareCommandOutput runs the commands of both binaries on a stopped job of the released one.
-func compareCommandOutput(j *job, released, current *tree) {
+func compareCommandOutput(j *job, r *release) {
 	t, records := j.t, filepath.Join(j.dir, "orders.jsonl")
+	released, current := r.trees(t)
+	commands := slices.Clone(firstCommands)
+	if r != first {
+		commands = append(commands, secondCommands...)
+	}
 	writeFile(t, records, string(newWorkload().idle(0)[0].Value)+"\n"+`{"amount":"free"}`+"\n")
 	observe := func(version *tree) surface {
 		s := surface{}
-		paths := strings.NewReplacer("FILE", j.file, "RECORDS", records, "DIR", t.TempDir())
-		for _, command := range []string{
-			"version -o json", "validate FILE -o json", "config FILE -o json", "plan FILE -o json",
-			"plan FILE --against savepoint:released -o json", "checkpoint list FILE -o json", "checkpoint inspect FILE -o json",
-			"savepoint create FILE extra -o json", "savepoint list FILE -o json", "savepoint inspect FILE released -o json",
-			"savepoint delete FILE extra -o json", "state dump FILE", "state dump FILE --savepoint released", "txn list FILE -o json",
-			"certs init DIR --name weir-0 -o json", "dev FILE --input orders=RECORDS -o json",
-		} {
+		paths := strings.NewReplacer("FILE", j.file, "RECORDS", records, "DIR", t.TempDir(), "EXAMPLE", filepath.Join(released.dir, "examples/orders"))
+		for _, command := range commands {
 			args := strings.Fields(command)
 			for i := range args {
 				args[i] = paths.Replace(args[i])
@@ -135,5 +150,5 @@ func compareCommandOutput(j *job, released, current *tree) {
 		}
 		return s
 	}
-	reject(t, observe(released).missingFrom(observe(current)))
+	r.reject(t, observe(released).missingFrom(observe(current)))
 }

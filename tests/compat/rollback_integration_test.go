@@ -4,7 +4,6 @@ package compat
 
 import (
 	"fmt"
-	"os"
 	"path/filepath"
 	"strings"
 	"testing"
@@ -13,11 +12,16 @@ import (
 	"github.com/weirstream/weir/tests/kafkatest"
 )
 
-// TestRollbackToTheRelease upgrades the released binary with weir upgrade, and returns to it with the
-// command line that weir rollback prints. The released binary must ignore the new files in the store.
+// TestRollbackToTheRelease upgrades the released binary with weir upgrade, and returns to it with weir
+// rollback. The first release needs the command line that weir rollback prints, and must ignore the
+// new files in the store. A later release must obey the request that the current binary stores.
 func TestRollbackToTheRelease(t *testing.T) {
 	t.Parallel()
-	released, current := trees(t)
+	forEach(t, releases, testRollback)
+}
+
+func testRollback(t *testing.T, r *release) {
+	released, current := r.trees(t)
 	kafka, store, load := kafkatest.Fake(t).Endpoint, t.TempDir(), newWorkload()
 	input := kafka.CreateTopic("orders", partitions)
 	j := newJob(t, kafka, input, store, "fs")
@@ -29,32 +33,46 @@ func TestRollbackToTheRelease(t *testing.T) {
 	}
 
 	p := run(released, 200)
-	if out, err := output("", current.weir, "upgrade", j.file, "--timeout=1ms"); err == nil || !strings.Contains(string(out), "Start the roll now") {
+	if out, err := output("", current.weir, "upgrade", j.file, "--to-version=current", "--timeout=1ms"); err == nil || !strings.Contains(string(out), "Start the roll now") {
 		t.Fatalf("weir upgrade beside the released binary: %v\n%s", err, out)
 	}
 	p.stop()
 	saved := len(j.read("copies"))
 	p = run(current, 100)
-	up := decode[upgrade.Upgrade](t, current.run(t, "upgrade", j.file, "--output=json"))
+	up := decode[upgrade.Upgrade](t, current.run(t, "upgrade", j.file, "--to-version=current", "--output=json"))
 	p.stop()
 	upgraded := len(j.read("copies"))
-	if !up.Resumed || up.From.Revision != "" || upgraded == saved {
+	if !up.Resumed || (up.From.Revision == "") != (r == first) || upgraded == saved {
 		t.Fatalf("%d and then %d copies, and the upgrade %+v", saved, upgraded, up)
 	}
 
-	steps := string(current.run(t, "rollback", j.file, "--dry-run"))
-	_, rest, _ := strings.Cut(steps, fmt.Sprintf("weir run %s ", j.file))
-	flags, _, _ := strings.Cut(rest, "\n")
-	request := filepath.Join(store, j.name, "rollbacks", "request.json")
-	must(t, os.MkdirAll(filepath.Dir(request), 0o700))
-	writeFile(t, request, readFile(t, "../../checkpoint/testdata/rollback-v1.json"))
-	p = j.start(released, j.listen, nil, strings.Fields(flags)...)
+	var flags []string
+	if r == first {
+		flags = j.rollbackFlags(current)
+		writeFile(t, filepath.Join(store, j.name, "rollbacks", "request.json"), readFile(t, "../../checkpoint/testdata/rollback-v1.json"))
+	} else if out, err := output("", current.weir, "rollback", j.file, "--yes", "--timeout=1ms"); err == nil || !strings.Contains(string(out), "Start the roll now") {
+		t.Fatalf("weir rollback of the stopped job: %v\n%s", err, out)
+	}
+	p = j.start(released, j.listen, nil, flags...)
 	j.awaitCommit(p, func() {})
 	j.awaitInput(p)
 	p.stop()
 	if got, want := len(j.read("copies")), 2*upgraded-saved; got != want {
-		t.Errorf("%d copies, want %d, after:\n%s", got, want, steps)
+		t.Errorf("%d copies, want %d, with the flags %q", got, want, flags)
 	}
-	readFile(t, request)
+	if r == first {
+		readFile(t, store, j.name, "rollbacks", "request.json")
+	}
 	readFile(t, store, j.name, "upgrades", "000001.json")
+}
+
+// rollbackFlags returns the flags of weir run that weir rollback prints for the first release.
+func (j *job) rollbackFlags(current *tree) []string {
+	steps := string(current.run(j.t, "rollback", j.file, "--dry-run"))
+	_, rest, found := strings.Cut(steps, fmt.Sprintf("weir run %s ", j.file))
+	if !found {
+		j.t.Fatalf("weir rollback prints no command line:\n%s", steps)
+	}
+	flags, _, _ := strings.Cut(rest, "\n")
+	return strings.Fields(flags)
 }

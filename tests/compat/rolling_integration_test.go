@@ -25,17 +25,33 @@ import (
 
 // TestRollingUpgradeFromRelease replaces the three instances of a job one at a time under load, and
 // then rolls back. The job must commit with all three instances after each step, so both versions
-// exchange records. The checker judges one branch of the pipeline, and the workload the others.
+// exchange records. The checker judges one branch of the pipeline, and the workload the others. With
+// a release that has event time, the windows of a further branch must close after each step too.
 func TestRollingUpgradeFromRelease(t *testing.T) {
 	t.Parallel()
-	released, current := trees(t)
+	forEach(t, releases, testRoll)
+}
+
+func testRoll(t *testing.T, r *release) {
+	released, current := r.trees(t)
 	kafka, load := kafkatest.Start(t).Endpoint, newWorkload()
 	c := &cluster{job: newJob(t, kafka, kafka.CreateTopic("orders", partitions), t.TempDir(), "pebble")}
 	topics := c.addViews()
+	if r != first {
+		c.readings = c.addReadings()
+	}
 	for range 3 {
 		c.peers, c.members = append(c.peers, ports.Free(t)), append(c.members, nil)
 	}
-	stopFeed := c.feed(load)
+	stopFeed := c.feed(func() (batch []*kgo.Record) {
+		for _, o := range load.next(10) {
+			batch = append(batch, &kgo.Record{Topic: c.inputs[0], Partition: o.Partition, Value: o.Value, Timestamp: o.Time})
+		}
+		if c.readings != nil {
+			batch = append(batch, c.readings.next()...)
+		}
+		return batch
+	})
 	for i := range c.members {
 		c.startMember(i, released)
 	}
@@ -53,7 +69,12 @@ func TestRollingUpgradeFromRelease(t *testing.T) {
 	older := (coordinator + 1) % 3
 	c.replace(older, released)
 	c.letCoordinate(current)
-	coordinator = c.contestLeadership(older)
+	if r == first {
+		coordinator = c.contestLeadership(older)
+	} else {
+		c.replace((older+1)%3, released)
+		coordinator = c.replace((older+2)%3, released)
+	}
 
 	must(t, stopFeed())
 	verdict()
@@ -67,6 +88,8 @@ type cluster struct {
 	*job
 	peers   []string
 	members []*process
+	// readings is nil if the pipeline has no event time.
+	readings *readings
 }
 
 func (c *cluster) startMember(i int, version *tree) { c.members[i] = c.startWith(c.job, i, version) }
@@ -86,6 +109,9 @@ func (c *cluster) replace(i int, version *tree) (coordinator int) {
 	c.members[i].stop()
 	c.startMember(i, version)
 	coordinator = c.awaitProgress()
+	if c.readings != nil {
+		c.readings.awaitWindows()
+	}
 	c.t.Logf("weir-%d runs %s; weir-%d coordinates with %s", i, filepath.Base(version.weir), coordinator, filepath.Base(c.members[coordinator].version.weir))
 	return coordinator
 }
@@ -141,15 +167,20 @@ func (j *job) addViews() verify.Topics {
 		Input: j.kafka.CreateTopic("views", partitions), Passed: j.kafka.CreateTopic("passed", partitions),
 		ByUser: j.kafka.CreateTopic("by-user", partitions), Ledger: config.UsualLedger(j.name),
 	}
-	writeFile(j.t, j.file, strings.NewReplacer(
-		"cache: 4MiB", "cache: 24MiB", // enough for one instance that runs all subtasks
-		"\nsources:\n", "\nsources:\n  views: {topic: "+topics.Input+", format: json}\n",
-		"\noperators:\n", "\noperators:\n  valid: {from: views, filter: status == 200}\n"+
-			"  per_user: {from: valid, key: user, aggregate: {views: count(), time: sum(latency_ms), last: last(id)}}\n",
-		"\nsinks:\n", "\nsinks:\n  passed: {from: valid, topic: "+topics.Passed+", format: json}\n"+
-			"  by_user: {from: per_user, topic: "+topics.ByUser+", format: json}\n",
-	).Replace(readFile(j.t, j.file)))
+	j.extend("views: {topic: "+topics.Input+", format: json}", `valid: {from: views, filter: status == 200}
+  per_user: {from: valid, key: user, aggregate: {views: count(), time: sum(latency_ms), last: last(id)}}`,
+		"passed: {from: valid, topic: "+topics.Passed+", format: json}\n  by_user: {from: per_user, topic: "+topics.ByUser+", format: json}")
 	return topics
+}
+
+// extend adds entries to the three sections of the pipeline.
+func (j *job) extend(sources, operators, sinks string) {
+	writeFile(j.t, j.file, strings.NewReplacer(
+		"cache: 4MiB", "cache: 64MiB", // enough for one instance that runs all subtasks
+		"\nsources:\n", "\nsources:\n  "+sources+"\n",
+		"\noperators:\n", "\noperators:\n  "+operators+"\n",
+		"\nsinks:\n", "\nsinks:\n  "+sinks+"\n",
+	).Replace(readFile(j.t, j.file)))
 }
 
 // check feeds and follows topics. The returned function ends the input and requires a clean verdict.
@@ -219,12 +250,12 @@ func (c *cluster) active(ctx context.Context) (coordinator int, err error) {
 	return coordinator, nil
 }
 
-// feed writes about 500 orders a second until stop is called. It owns load until then.
-func (j *job) feed(load *workload) (stop func() error) {
+// feed writes a batch 50 times a second until stop is called. Another goroutine calls next.
+func (j *job) feed(next func() []*kgo.Record) (stop func() error) {
 	client, err := kgo.NewClient(kgo.SeedBrokers(j.kafka.Brokers()...), kgo.RecordPartitioner(kgo.ManualPartitioner()))
 	must(j.t, err)
 	stopped, ended := make(chan struct{}), make(chan error, 1)
-	go func() { ended <- j.produce(client, load, stopped) }()
+	go func() { ended <- j.produce(client, next, stopped) }()
 	stop = sync.OnceValue(func() error {
 		defer client.Close()
 		close(stopped)
@@ -234,18 +265,14 @@ func (j *job) feed(load *workload) (stop func() error) {
 	return stop
 }
 
-func (j *job) produce(client *kgo.Client, load *workload, stopped <-chan struct{}) error {
+func (j *job) produce(client *kgo.Client, next func() []*kgo.Record, stopped <-chan struct{}) error {
 	for tick := time.Tick(20 * time.Millisecond); ; {
 		select {
 		case <-stopped:
 			return nil
 		case <-tick:
 		}
-		var batch []*kgo.Record
-		for _, r := range load.next(10) {
-			batch = append(batch, &kgo.Record{Topic: j.input, Partition: r.Partition, Value: r.Value, Timestamp: r.Time})
-		}
-		if err := client.ProduceSync(j.t.Context(), batch...).FirstErr(); err != nil {
+		if err := client.ProduceSync(j.t.Context(), next()...).FirstErr(); err != nil {
 			return err
 		}
 	}

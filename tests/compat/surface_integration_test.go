@@ -7,7 +7,6 @@ import (
 	"encoding/json"
 	"fmt"
 	"maps"
-	"path/filepath"
 	"regexp"
 	"slices"
 	"strings"
@@ -29,13 +28,13 @@ func (s surface) missingFrom(other surface) (findings []string) {
 	return findings
 }
 
-// observe collects everything that a version shows without a broker.
-func observe(t *testing.T, version *tree) surface {
+// observe collects everything that a version shows without a broker to a user of the release.
+func (r *release) observe(t *testing.T, version *tree) surface {
 	t.Helper()
 	s := surface{}
 	s.addCommand(t, version)
 	s.addSettings(t, version)
-	s.addProbe(t, version)
+	s.addProbe(t, version.with(t, r.probe...))
 	return s
 }
 
@@ -77,15 +76,11 @@ func (s surface) addSettings(t *testing.T, version *tree) {
 	}
 }
 
-// addProbe runs testdata/probe as a part of the version's module and adds what it prints.
+// addProbe runs testdata/probe, which version must have as addedPackage, and adds what it prints.
 func (s surface) addProbe(t *testing.T, version *tree) {
-	source, err := filepath.Abs("testdata/probe/main.go")
+	overlay, err := writeOverlay(version.replaced)
 	must(t, err)
-	replaced := map[string]string{filepath.Join(version.dir, "compatprobe/main.go"): source}
-	maps.Copy(replaced, version.replaced)
-	overlay, err := writeOverlay(replaced)
-	must(t, err)
-	out, err := output(version.dir, "go", "run", "-overlay", overlay, "./compatprobe")
+	out, err := output(version.dir, "go", "run", "-overlay", overlay, addedPackage)
 	must(t, err)
 	var probe struct {
 		Schema    map[string]any
@@ -126,6 +121,7 @@ func (s surface) addSchema(root map[string]any, schema any, path string) {
 		s.addSchema(root, child, path+".*")
 	}
 	s.addSchema(root, node["additionalProperties"], path+".*")
+	s.addSchema(root, node["items"], path+"[]")
 	for _, value := range as[[]any](node["enum"]) {
 		s.add("value %s = %v", path, value)
 	}

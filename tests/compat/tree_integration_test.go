@@ -6,9 +6,8 @@ import (
 	"bytes"
 	"context"
 	"encoding/json"
-	"errors"
 	"fmt"
-	"io/fs"
+	"maps"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -17,12 +16,6 @@ import (
 	"testing"
 	"time"
 )
-
-// releasedCommit is the commit whose interface must be kept.
-const releasedCommit = "3763dbf"
-
-// releasedVersion is the version that the released binary reports in these tests.
-const releasedVersion = "released-" + releasedCommit
 
 // scratch is the directory for the binaries that all tests share.
 var scratch string
@@ -54,65 +47,35 @@ var currentTree = sync.OnceValues(func() (*tree, error) {
 	return t, t.build("current")
 })
 
-var releasedTree = sync.OnceValues(func() (*tree, error) {
-	// The build cache of Go only helps if the source has the same path in every run.
-	cache, err := os.UserCacheDir()
-	if err != nil {
-		cache = scratch
-	}
-	t := &tree{dir: filepath.Join(cache, "weir", releasedVersion)}
-	if err := extract("../..", t.dir); err != nil {
-		return nil, err
-	}
-	return t, t.build(releasedVersion)
-})
-
-// trees returns the released version and the working tree.
-func trees(t *testing.T) (released, current *tree) {
-	t.Helper()
-	released, err := releasedTree()
-	must(t, err)
-	current, err = currentTree()
-	must(t, err)
-	return released, current
-}
-
-// extract writes the source of the released commit into dir, unless an earlier run has done so.
-func extract(repository, dir string) error {
-	if _, err := output(repository, "git", "cat-file", "-e", releasedCommit+"^{commit}"); err != nil {
-		return fmt.Errorf("the compatibility tests need commit %s, which this checkout does not have; in a "+
-			"shallow clone run git fetch --unshallow: %w", releasedCommit, err)
-	}
-	if err := os.MkdirAll(filepath.Dir(dir), 0o700); err != nil {
-		return err
-	}
-	partial, err := os.MkdirTemp(filepath.Dir(dir), "partial-")
-	if err != nil {
-		return err
-	}
-	defer os.RemoveAll(partial)
-	archive := filepath.Join(scratch, "released.tar")
-	if _, err := output(repository, "git", "archive", "--output", archive, releasedCommit); err != nil {
-		return err
-	}
-	if _, err := output(partial, "tar", "-xf", archive); err != nil {
-		return err
-	}
-	if err := os.Rename(partial, dir); !errors.Is(err, fs.ErrExist) {
-		return err
-	}
-	return nil
-}
-
 func (t *tree) build(version string) error {
+	return t.buildPackage("./cmd/sidecar", version)
+}
+
+func (t *tree) buildPackage(path, version string) error {
 	overlay, err := writeOverlay(t.replaced)
 	if err != nil {
 		return err
 	}
 	t.weir = filepath.Join(scratch, "weir-"+version)
 	_, err = output(t.dir, "go", "build", "-buildvcs=false", "-overlay", overlay,
-		"-ldflags", "-s -w -X main.version="+version, "-o", t.weir, "./cmd/sidecar")
+		"-ldflags", "-s -w -X main.version="+version, "-o", t.weir, path)
 	return err
+}
+
+// addedPackage is the package that tree.with adds to a module.
+const addedPackage = "./compatprogram"
+
+// with returns a copy of the tree, without a binary, in which files of testdata form addedPackage.
+func (t *tree) with(test *testing.T, files ...string) *tree {
+	test.Helper()
+	extended := &tree{dir: t.dir, replaced: map[string]string{}}
+	maps.Copy(extended.replaced, t.replaced)
+	for _, file := range files {
+		source, err := filepath.Abs(filepath.Join("testdata", file))
+		must(test, err)
+		extended.replaced[filepath.Join(t.dir, addedPackage, filepath.Base(file))] = source
+	}
+	return extended
 }
 
 // writeOverlay returns the path of a new file for the -overlay flag of the Go tool.
@@ -168,13 +131,4 @@ func writeFile(t *testing.T, path, content string) {
 	t.Helper()
 	must(t, os.MkdirAll(filepath.Dir(path), 0o700))
 	must(t, os.WriteFile(path, []byte(content), 0o600))
-}
-
-func TestMissingHistoryIsExplained(t *testing.T) {
-	repository := t.TempDir()
-	_, err := output(repository, "git", "init")
-	must(t, err)
-	if err := extract(repository, t.TempDir()); err == nil || !strings.Contains(err.Error(), "git fetch --unshallow") {
-		t.Errorf("got %v, want advice to fetch the history", err)
-	}
 }

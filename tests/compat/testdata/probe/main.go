@@ -1,6 +1,6 @@
 // Command probe prints the pipeline schema and the responses of the HTTP server as one JSON object.
-// It uses only the released API, so it compiles in both source trees. Every field of the served
-// documents is set, so optional JSON fields and conditional metrics appear too.
+// This file uses only the API of the first release, and each further file adds that of a later one.
+// Every field of the served documents is set, so optional JSON fields and conditional metrics appear too.
 package main
 
 import (
@@ -18,6 +18,7 @@ import (
 	"github.com/weirstream/weir/topology"
 )
 
+// routes are requests: a method, a path and an optional body.
 var routes = []string{
 	"GET /healthz", "GET /readyz", "GET /metrics", "GET /api/v1/job", "GET /api/v1/job?stopping",
 	"DELETE /api/v1/job", "GET /api/v1/cluster", "DELETE /api/v1/cluster/instances/known",
@@ -30,15 +31,18 @@ type response struct {
 	Type, Body string
 }
 
+var options = admin.Options{
+	Listen: "127.0.0.1:0", Job: job{}, Group: job{}, State: job{}, Stop: func() {}, Metrics: admin.NewMetrics(),
+}
+
 func main() {
-	server := must(admin.Listen(context.Background(), admin.Options{
-		Listen: "127.0.0.1:0", Job: job{}, Group: job{}, State: job{}, Stop: func() {}, Metrics: admin.NewMetrics(),
-	}))
+	server := must(admin.Listen(context.Background(), options))
 	go server.Run(context.Background())
 	responses := map[string]response{}
 	for _, route := range routes {
-		method, path, _ := strings.Cut(route, " ")
-		r := must(http.DefaultClient.Do(must(http.NewRequest(method, "http://"+server.Addr()+path, nil))))
+		method, request, _ := strings.Cut(route, " ")
+		path, body, _ := strings.Cut(request, " ")
+		r := must(http.DefaultClient.Do(must(http.NewRequest(method, "http://"+server.Addr()+path, strings.NewReader(body)))))
 		responses[route] = response{r.StatusCode, r.Header.Get("Content-Type"), string(must(io.ReadAll(r.Body)))}
 	}
 	must(os.Stdout.Write(must(json.Marshal(map[string]any{

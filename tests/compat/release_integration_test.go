@@ -1,0 +1,115 @@
+//go:build integration
+
+package compat
+
+import (
+	"errors"
+	"fmt"
+	"io/fs"
+	"os"
+	"path/filepath"
+	"strings"
+	"sync"
+	"testing"
+)
+
+// release is a commit whose interface and stored data the working tree must keep.
+type release struct {
+	commit string
+	// commands is the directory of the release's commands and of its starter.yaml.
+	commands string
+	// probe lists the files of testdata/probe that compile with the release.
+	probe []string
+	// removals check that the tests notice a removal from this release.
+	removals []removal
+
+	once sync.Once
+	tree *tree
+	err  error
+}
+
+var (
+	// first has no event time, no verb with state other than aggregate, no revisions, no SDK and no chart.
+	first = &release{commit: "3763dbf", commands: "cmd/sidecar", probe: []string{"probe/main.go"}, removals: firstRemovals}
+
+	// laterReleases are the releases after first, oldest first. Add a new release here.
+	laterReleases = []*release{
+		{commit: "049076b", commands: "internal/cli", probe: []string{"probe/main.go", "probe/second.go"}, removals: secondRemovals},
+	}
+
+	releases = append([]*release{first}, laterReleases...)
+)
+
+// forEach runs a parallel subtest for each release.
+func forEach(t *testing.T, list []*release, test func(*testing.T, *release)) {
+	for _, r := range list {
+		t.Run(r.commit, func(t *testing.T) {
+			t.Parallel()
+			test(t, r)
+		})
+	}
+}
+
+// source returns the directory of the release's source code.
+func (r *release) source() string {
+	// The build cache of Go only helps if the source has the same path in every run.
+	cache, err := os.UserCacheDir()
+	if err != nil {
+		cache = scratch
+	}
+	return filepath.Join(cache, "weir", r.version())
+}
+
+// version is the version that the release's binary reports in these tests.
+func (r *release) version() string { return "released-" + r.commit }
+
+// trees returns the release and the working tree. It builds each of them once.
+func (r *release) trees(t *testing.T) (released, current *tree) {
+	t.Helper()
+	r.once.Do(func() {
+		r.tree = &tree{dir: r.source()}
+		if r.err = r.extract("../..", r.tree.dir); r.err == nil {
+			r.err = r.tree.build(r.version())
+		}
+	})
+	must(t, r.err)
+	current, err := currentTree()
+	must(t, err)
+	return r.tree, current
+}
+
+// extract writes the source of the release into dir, unless an earlier run has done so.
+func (r *release) extract(repository, dir string) error {
+	if _, err := output(repository, "git", "cat-file", "-e", r.commit+"^{commit}"); err != nil {
+		return fmt.Errorf("the compatibility tests need commit %s, which this checkout does not have; in a "+
+			"shallow clone run git fetch --unshallow: %w", r.commit, err)
+	}
+	if err := os.MkdirAll(filepath.Dir(dir), 0o700); err != nil {
+		return err
+	}
+	partial, err := os.MkdirTemp(filepath.Dir(dir), "partial-")
+	if err != nil {
+		return err
+	}
+	defer os.RemoveAll(partial)
+	archive := filepath.Join(scratch, r.version()+".tar")
+	if _, err := output(repository, "git", "archive", "--output", archive, r.commit); err != nil {
+		return err
+	}
+	if _, err := output(partial, "tar", "-xf", archive); err != nil {
+		return err
+	}
+	if err := os.Rename(partial, dir); !errors.Is(err, fs.ErrExist) {
+		return err
+	}
+	return nil
+}
+
+func TestMissingHistoryIsExplained(t *testing.T) {
+	repository := t.TempDir()
+	_, err := output(repository, "git", "init")
+	must(t, err)
+	if err := first.extract(repository, t.TempDir()); err == nil || !strings.Contains(err.Error(), "git fetch --unshallow") {
+		t.Errorf("got %v, want advice to fetch the history", err)
+	}
+}

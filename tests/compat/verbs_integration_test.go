@@ -1,0 +1,243 @@
+//go:build integration
+
+package compat
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/twmb/franz-go/pkg/kfake"
+	"go.yaml.in/yaml/v3"
+
+	"github.com/weirstream/weir/checkpoint"
+	"github.com/weirstream/weir/tests/kafkatest"
+	"github.com/weirstream/weir/topology"
+)
+
+// TestStateOfEveryVerbContinues passes the job of testdata/verbs.yaml back and forth:
+//
+//  1. The release runs it, and stops with a savepoint.
+//  2. The release runs it while its service is down, and is killed after an unaligned checkpoint.
+//  3. The current binary continues from that checkpoint, and stops gracefully.
+//  4. The release continues from the checkpoint of the current binary.
+//
+// The current binary also continues from the savepoint, as another job with another backend and
+// parallelism. Both jobs must have the results of a run of the release that was never interrupted.
+func TestStateOfEveryVerbContinues(t *testing.T) {
+	t.Parallel()
+	forEach(t, laterReleases, testVerbs)
+}
+
+func testVerbs(t *testing.T, r *release) {
+	released, current := r.programs(t)
+	kafka, store := kafkatest.Fake(t, kfake.NumBrokers(1)).Endpoint, t.TempDir()
+	input, service := newVerbInput(kafka), startService(t)
+	delivered := kafka.CreateTopic("delivered", verbPartitions)
+	j := newVerbJob(t, kafka, store, delivered, service)
+
+	input.produce()
+	p := j.start(released, j.listen, nil)
+	j.awaitInput(p)
+	released.run(t, "stop", j.file, "--savepoint", "released")
+	_ = p.Ended(<-p.Exited()) // weir stop has reported how the job ended
+	saved, savedEnds := j.read("results"), kafka.Offsets(delivered)
+	r.reject(t, j.uncoveredState(released, "released"))
+	r.reject(t, j.observeState(released, "released").missingFrom(j.observeState(current, "released")))
+
+	service.down.Store(true)
+	input.produce()
+	p = j.start(released, j.listen, nil)
+	j.awaitInFlight(p)
+	must(t, p.Kill())
+	service.down.Store(false)
+
+	input.produce()
+	p = j.start(current, j.listen, nil)
+	j.awaitInput(p)
+	p.stop()
+
+	input.produce()
+	input.end()
+	forkService := startService(t)
+	fork := newVerbJob(t, kafka, store, delivered, forkService)
+	whole := newVerbJob(t, kafka, store, kafka.CreateTopic("unchecked", 1), service)
+	runs := map[*job]*process{
+		j:     j.start(released, j.listen, nil),
+		whole: whole.start(released, whole.listen, nil, "--state-backend=memory"),
+		fork:  fork.start(current, fork.listen, nil, "--state-backend=memory", "--parallelism=3", "--from-savepoint", j.name+"/released"),
+	}
+	compare := func(context.Context) error {
+		want := resultsOf(whole.read("results"))
+		return errors.Join(
+			want.compare("from the checkpoints", resultsOf(j.read("results"))),
+			want.compare("from the savepoint", resultsOf(slices.Concat(saved, fork.read("results")))),
+			want.complete(t),
+		)
+	}
+	for job, p := range runs {
+		job.awaitInput(p)
+	}
+	kafka.Until("the results of the uninterrupted run", compare)
+	kafka.Until("the deliveries", func(context.Context) error {
+		records := kafka.ReadCommitted(delivered)
+		return errors.Join(service.missing(delivered, records, nil), forkService.missing(delivered, records, savedEnds))
+	})
+	for _, p := range runs {
+		p.stop()
+	}
+	must(t, compare(t.Context()))
+}
+
+// programs returns the release and the working tree, each with the binary of testdata/program.
+func (r *release) programs(t *testing.T) (released, current *tree) {
+	released, current = r.trees(t)
+	released, current = released.with(t, "program/main.go"), current.with(t, "program/main.go")
+	must(t, released.buildPackage(addedPackage, "program-"+r.commit))
+	must(t, current.buildPackage(addedPackage, "program-after-"+r.commit))
+	return released, current
+}
+
+// branches returns the operators of testdata/verbs.yaml whose results are compared.
+func branches(t *testing.T) []string {
+	var pipeline struct{ Operators map[string]any }
+	must(t, yaml.Unmarshal([]byte(readFile(t, "testdata/verbs.yaml")), &pipeline))
+	return slices.DeleteFunc(slices.Sorted(maps.Keys(pipeline.Operators)), func(name string) bool { return name[0] == '_' })
+}
+
+// newVerbJob returns testdata/verbs.yaml. All branches write to one topic, with their name in a header.
+func newVerbJob(t *testing.T, kafka *kafkatest.Endpoint, store, delivered string, s *service) *job {
+	pipeline := readFile(t, "testdata/verbs.yaml")
+	for _, name := range branches(t) {
+		pipeline += fmt.Sprintf("  to_%s: {from: %[1]s, topic: $JOB-results, headers: {branch: '%[1]q'}}\n", name)
+	}
+	j := jobOf(t, kafka, pipeline, map[string]string{"STORE": store, "DELIVERED": delivered, "SERVICE": s.url}, "results")
+	j.inputs = verbTopics
+	return j
+}
+
+// awaitInFlight waits for a committed checkpoint that covers all input and has in-flight records.
+func (j *job) awaitInFlight(p *process) {
+	j.t.Helper()
+	j.kafka.Until("an unaligned checkpoint", func(context.Context) error {
+		if len(j.awaitInput(p).InFlight) == 0 {
+			return errors.New("the last checkpoint has no in-flight records")
+		}
+		return nil
+	})
+}
+
+// uncoveredState returns a finding for each kind of state that the current verbs register, but of
+// which a savepoint has no entry. It fails the test if an operator of the job has no entry.
+func (j *job) uncoveredState(version *tree, name string) (findings []string) {
+	type inspection struct{ Savepoint checkpoint.Savepoint }
+	savepoint := decode[inspection](j.t, version.run(j.t, "savepoint", "inspect", j.file, name, "--output", "json")).Savepoint
+	entries, stored := map[string]int64{}, map[string]bool{}
+	for _, state := range savepoint.States {
+		entries[state.Operator] += state.Entries
+	}
+	for _, o := range decode[topology.Blueprint](j.t, savepoint.Plan).Operators {
+		switch {
+		case !o.HasState():
+		case entries[o.Name] == 0:
+			j.t.Errorf("the savepoint has no state of %s, so its restore is not tested", o.Name)
+		case o.State != nil:
+			stored["aggregate"] = true
+		default:
+			stored[o.StateKind] = true
+		}
+	}
+	for _, kind := range stateKinds() {
+		if !stored[kind] {
+			findings = append(findings, "state of "+kind+": not in testdata/verbs.yaml")
+		}
+	}
+	return findings
+}
+
+// stateKinds returns the kinds of state of the built-in verbs and stages, as a blueprint names them.
+func stateKinds() []string {
+	kinds := []string{"stage.order", "stage.rows", "stage.merge"}
+	for _, v := range (*topology.Registry)(nil).Verbs() {
+		if v.NewState != nil {
+			kinds = append(kinds, v.Name)
+		}
+		for kind := range v.StateKinds {
+			kinds = append(kinds, v.Name+"/"+kind)
+		}
+	}
+	return kinds
+}
+
+// observeState collects the fields that weir state dump shows for each operator of a savepoint.
+func (j *job) observeState(version *tree, savepoint string) surface {
+	s := surface{}
+	for _, line := range lines(string(version.run(j.t, "state", "dump", j.file, "--savepoint", savepoint))) {
+		entry := decode[map[string]any](j.t, []byte(line))
+		s.addValue(fmt.Sprint("state of ", entry["operator"]), "", entry)
+	}
+	return s
+}
+
+// results has the output of a job by branch and key.
+type results map[string]map[string][]string
+
+func resultsOf(records []kafkatest.Record) results {
+	all := results{}
+	for _, r := range records {
+		branch, key := string(r.Headers[len(r.Headers)-1].Value), string(r.Key)
+		if all[branch] == nil {
+			all[branch] = map[string][]string{}
+		}
+		switch rows := all[branch]; {
+		case !strings.HasPrefix(branch, "last_"):
+			rows[key] = append(rows[key], fmt.Sprintf("%s at %d", r.Value, r.Time.UnixMilli()))
+		case r.Value == nil:
+			delete(rows, key)
+		default:
+			rows[key] = []string{string(r.Value)}
+		}
+	}
+	return all
+}
+
+// compare describes the first difference in each branch.
+func (want results) compare(run string, got results) (err error) {
+	for _, branch := range slices.Sorted(maps.Keys(want)) {
+		keys := slices.AppendSeq(slices.Collect(maps.Keys(want[branch])), maps.Keys(got[branch]))
+		for _, key := range slices.Sorted(slices.Values(keys)) {
+			w, g := want[branch][key], got[branch][key]
+			if slices.Equal(w, g) {
+				continue
+			}
+			i := 0
+			for i < min(len(w), len(g)) && w[i] == g[i] {
+				i++
+			}
+			err = errors.Join(err, fmt.Errorf("%s, %s, key %s, result %d:\n   got %s\n  want %s", run, branch, key, i, g[i:min(i+1, len(g))], w[i:min(i+1, len(w))]))
+			break
+		}
+	}
+	return err
+}
+
+// complete returns an error if a branch has no results, or if a timer on the wall clock has not fired.
+func (want results) complete(t *testing.T) error {
+	for _, branch := range branches(t) {
+		if len(want[branch]) == 0 {
+			return fmt.Errorf("the uninterrupted run has no result of %s", branch)
+		}
+	}
+	for _, branch := range []string{"last_processed", "last_called"} {
+		for key, rows := range want[branch] {
+			if strings.HasPrefix(key, alarmKey) && !strings.Contains(rows[0], `"ring"`) {
+				return fmt.Errorf("the timer of %s has not fired in %s", key, branch)
+			}
+		}
+	}
+	return nil
+}
