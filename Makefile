@@ -47,9 +47,13 @@ LONGEST := ./sidecar ./internal/cli ./tests/sim ./checkpoint
 test: ## all tests that need nothing but Go
 	$(GO) test -p $(AT_ONCE) -parallel $(AT_ONCE) -timeout 10m $(LONGEST) ./...
 
+# The tags in .golangci.yml exclude some files, such as internal/failpoint/off.go. A second run covers their packages.
+OTHER_VARIANTS = $(shell grep -rlE --include='*.go' --exclude-dir='.?*' '^//go:build.*(!failpoints|!planted|purego)' . | xargs -n1 dirname | sort -u)
 .PHONY: lint
 lint: $(LINT) ## golangci-lint, installed into .cache at the first run
 	$(LINT) run --allow-parallel-runners
+	sed -e 's/build-tags: .*/build-tags: [purego]/' -e '/warn-unused/d' .golangci.yml >$(CACHE)/golangci-variants.yml
+	$(LINT) run --allow-parallel-runners --config $(CACHE)/golangci-variants.yml $(OTHER_VARIANTS)
 
 $(LINT):
 	@echo "installing golangci-lint $(LINT_VERSION)"
