@@ -95,6 +95,9 @@ func TestManifestOnDisk(t *testing.T) {
 		if got, err := m.Encode(); err != nil || !bytes.Equal(got, want) {
 			t.Fatalf("%s is written as\n%s(%v), it was\n%s", file, got, err, want)
 		}
+		if got, err := checkpoint.Decode(want); err != nil || !reflect.DeepEqual(got, m) {
+			t.Errorf("%s is read as %+v (%v)", file, got, err)
+		}
 	}
 }
 
