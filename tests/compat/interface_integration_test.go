@@ -104,8 +104,12 @@ func testPipelines(t *testing.T, r *release) {
 	queries, err := filepath.Glob(filepath.Join(released.dir, "examples/nexmark/q*.yaml"))
 	must(t, err)
 	files := slices.Concat(examples, queries, []string{"testdata/every_key.yaml", filepath.Join(released.dir, r.commands, "starter.yaml")})
+	validate := append([]string{"validate"}, files...)
+	if r != first {
+		validate = append(validate, "--offline") // an example names a schema registry
+	}
 	for _, version := range []*tree{released, current} {
-		version.run(t, append([]string{"validate"}, files...)...)
+		version.run(t, validate...)
 	}
 	if r != first {
 		tests, err := filepath.Glob(filepath.Join(released.dir, "examples/*/pipeline_test.yaml"))
