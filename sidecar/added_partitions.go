@@ -4,11 +4,26 @@ import (
 	"cmp"
 	"context"
 	"slices"
+	"time"
 
 	"github.com/weirstream/weir/consumer"
 	"github.com/weirstream/weir/internal/seldom"
 	"github.com/weirstream/weir/internal/sleep"
+	"github.com/weirstream/weir/topology"
 )
+
+// timedDiscovery is the time between two checks for new partitions and topics of a source with event
+// time. The watermark moves on until they are found, so each second of delay can make records late.
+const timedDiscovery = time.Second
+
+// discovery returns the time between two checks for new partitions or topics.
+func (a *attempt) discovery(timed bool) time.Duration {
+	interval := cmp.Or(a.settings.Discovery, consumer.DefaultDiscovery)
+	if timed {
+		return min(interval, timedDiscovery)
+	}
+	return interval
+}
 
 // watchPartitions drains the attempt when a source with event time has more partitions than the
 // plan. A running subtask cannot take one, because its watermark would have to fall. The next attempt
@@ -16,11 +31,11 @@ import (
 func (a *attempt) watchPartitions(ctx context.Context) {
 	var topics []string
 	for i := range a.Plan.Sources {
-		if s := &a.Plan.Sources[i]; s.Time.IsEventTime() {
+		if s := &a.Plan.Sources[i]; s.Time.IsEventTime() && s.Topic != "" {
 			topics = append(topics, s.Topic)
 		}
 	}
-	for len(topics) > 0 && sleep.For(ctx, cmp.Or(a.settings.Discovery, consumer.DefaultDiscovery)) == nil {
+	for len(topics) > 0 && sleep.For(ctx, a.discovery(true)) == nil {
 		if a.kafka.Refresh(ctx, topics...) != nil {
 			continue // the consumer reports failures of the same request
 		}
@@ -41,7 +56,8 @@ func (a *attempt) watchPartitions(ctx context.Context) {
 func (a *attempt) watchTopics(ctx context.Context) {
 	s := a.settings
 	var failing seldom.Log
-	for s.Graph.HasPatterns() && sleep.For(ctx, cmp.Or(s.Discovery, consumer.DefaultDiscovery)) == nil {
+	timed := slices.ContainsFunc(s.Graph.Sources, func(n topology.SourceNode) bool { return n.TopicPattern != "" && n.Time.IsEventTime() })
+	for s.Graph.HasPatterns() && sleep.For(ctx, a.discovery(timed)) == nil {
 		existing, err := a.kafka.TopicNames(ctx)
 		if err != nil && ctx.Err() == nil {
 			failing.Warn(s.Logger, "cannot look for new topics, trying again", "error", err)
