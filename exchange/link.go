@@ -22,6 +22,8 @@ type Link struct {
 	stats  LinkStats
 	// heard says that something has come from the peer.
 	heard atomic.Bool
+	// leads is true if watermarks are sent with their leads.
+	leads bool
 }
 
 // LinkStats count what went over a link. Any goroutine may read them.
@@ -36,6 +38,10 @@ type LinkStats struct {
 func (m *Mesh) Link(peer int, conn net.Conn) *Link {
 	return &Link{mesh: m, outbox: m.outboxes[peer], conn: conn}
 }
+
+// SendLeads makes the link send record.Watermark.Leads, which an older peer would refuse. It must
+// be called before Run.
+func (l *Link) SendLeads() { l.leads = true }
 
 // Stats returns the counts of the link.
 func (l *Link) Stats() *LinkStats { return &l.stats }

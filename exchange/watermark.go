@@ -22,7 +22,7 @@ func (c *Channel) SendWatermark(w record.Watermark) {
 	c.wakeReceiver()
 }
 
-// maxWatermark is the most bytes that a watermark takes in a frame.
+// maxWatermark is the most bytes that a watermark takes in a frame, without its leads.
 const maxWatermark = 1 + 2*binary.MaxVarintLen64
 
 func appendWatermark(to []byte, w record.Watermark) []byte {
@@ -30,14 +30,28 @@ func appendWatermark(to []byte, w record.Watermark) []byte {
 	if w.Loading {
 		loading = 1
 	}
-	return binary.AppendVarint(binary.AppendVarint(append(to, loading), w.Time), w.Greatest)
+	to = binary.AppendVarint(binary.AppendVarint(append(to, loading), w.Time), w.Greatest)
+	if w.Leads != nil { // they fill the rest of the frame
+		for _, lead := range *w.Leads {
+			for _, t := range [...]int64{lead.Watermark, lead.Slowest, lead.Furthest} {
+				to = binary.AppendVarint(to, t)
+			}
+		}
+	}
+	return to
 }
 
 func decodeWatermark(body []byte) (record.Watermark, error) {
 	d := decoder{body: body}
 	loading := d.byte()
 	w := record.Watermark{Loading: loading == 1, Time: d.varint(), Greatest: d.varint()}
-	if d.failed || d.at < len(body) || loading > 1 {
+	for !d.failed && d.at < len(body) {
+		if w.Leads == nil {
+			w.Leads = new(record.Leads)
+		}
+		*w.Leads = append(*w.Leads, record.Lead{Watermark: d.varint(), Slowest: d.varint(), Furthest: d.varint()})
+	}
+	if d.failed || loading > 1 {
 		return w, errBody
 	}
 	return w, nil

@@ -82,6 +82,31 @@ func TestAWatermarkNeedsNoCredit(t *testing.T) {
 	}
 }
 
+func TestLeadsAreSentOnlyToAPeerThatReadsThem(t *testing.T) {
+	leads := record.Leads{{Watermark: -1, Slowest: record.EndOfTime, Furthest: record.NoTime}, {Watermark: 4, Slowest: 5, Furthest: 6}}
+	for _, want := range []*record.Leads{&leads, nil} {
+		mesh := NewMesh(MeshOptions{
+			Edges: 1, Subtasks: 2, Peers: 1, Peer: func(subtask int) int { return subtask - 1 },
+			Forward: func(int) bool { return false }, Wake: func(int) {},
+		})
+		w := linkWriter{link: mesh.Link(0, nil)}
+		if want != nil {
+			w.link.SendLeads()
+		}
+		mesh.Channel(0, 0, 1).SendWatermark(record.Watermark{Time: 3, Leads: &leads})
+		if err := w.send(mesh.halves[1]); err != nil {
+			t.Fatal(err)
+		}
+		got, err := decodeWatermark(w.buf[frameHeader:])
+		if err != nil || !reflect.DeepEqual(got, record.Watermark{Time: 3, Leads: want}) {
+			t.Errorf("received %+v, %v, want the leads %v", got, err, want)
+		}
+		if _, err := decodeWatermark(w.buf[frameHeader : len(w.buf)-1]); err == nil {
+			t.Error("a watermark that is cut short was accepted")
+		}
+	}
+}
+
 // TestAWatermarkNeverPassesARecord sends batches of several frames with little credit, and lets
 // barriers overtake. Offsets count the records, and a watermark is the number of records before it.
 func TestAWatermarkNeverPassesARecord(t *testing.T) {

@@ -111,6 +111,9 @@ func (w *linkWriter) send(h *half) error {
 		w.buf = appendFrame(w.buf, frameBarrier, h.number, maxBarrier(p.barrier), func(to []byte) []byte { return appendBarrier(to, p.barrier) })
 	}
 	if p.hasWatermark {
+		if !w.link.leads {
+			p.watermark.Leads = nil
+		}
 		w.buf = appendFrame(w.buf, frameWatermark, h.number, maxWatermark, func(to []byte) []byte { return appendWatermark(to, p.watermark) })
 	}
 	if p.last != nil {

@@ -64,10 +64,27 @@ type Watermark struct {
 	// Time promises that no record with an earlier due time is still to come.
 	Time int64
 	// Loading is true while a table upstream has not been read to the end that it had at the first
-	// start.
+	// start. For the table of a join with at: latest, the end at the start of each attempt counts.
 	Loading bool
 	// Greatest is the greatest event time that the sources upstream have read.
 	Greatest int64
+	// Leads is set only in the watermarks with which subtasks tell each other how far their sources
+	// are. Min and Raise leave it out.
+	Leads *Leads
+}
+
+// Leads has one Lead for each group of sources that share operators with the same sources.
+// Subtasks share a value, so it is never changed.
+type Leads []Lead
+
+// Lead tells a group of sources how far one subtask has got with the partitions that they meet.
+type Lead struct {
+	// Watermark is the lowest watermark of the partitions that are not idle, or EndOfTime.
+	Watermark int64
+	// Slowest is the event time that all active partitions have reached, or EndOfTime if none is
+	// active. Furthest is the greatest event time of any partition, or NoTime. It counts only the
+	// records that have been in Kafka for at least the idle period of the group.
+	Slowest, Furthest int64
 }
 
 // NoWatermark returns the watermark of an input of which nothing is known yet.

@@ -27,8 +27,10 @@ const (
 	// LevelSilence adds the Raft leader's report of silent servers to the messages of KindJoin. Each
 	// connection uses it if both of its ends have the level.
 	LevelSilence = 4
+	// LevelLeads adds record.Watermark.Leads. Each connection uses it if both of its ends have the level.
+	LevelLeads = 5
 	// level is that of this binary.
-	level = LevelSilence
+	level = LevelLeads
 )
 
 const (

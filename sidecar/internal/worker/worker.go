@@ -50,7 +50,8 @@ func (t *Team) Add(w Worker, m control.Member) {
 // Conn is a connection to another worker of the attempt.
 type Conn interface {
 	net.Conn
-	// Refuse is the method of peer.Conn.
+	// Peer and Refuse are the methods of peer.Conn.
+	Peer() peer.Hello
 	Refuse(peer.Reason, error)
 }
 
