@@ -76,6 +76,7 @@ func (a *attempt) deploy(ctx context.Context) error {
 		Restoring: a.FromSavepoint, InFlight: a.Base.InFlight, Alignment: a.settings.Alignment(),
 		ReportIdle: a.settings.Checkpoint.IdleInterval > 0, Checks: !a.team.Basic,
 		CanonicalKeys: a.Plan.CanonicalKeys(), Cursors: a.Base.Cursors,
+		StartingWatermarks: a.settings.Graph.Blueprint().StartingWatermarks(a.Transitions, a.Base.Positions),
 	}
 	if a.Base.Savepoint != nil {
 		d.Savepoint = a.Base.Savepoint.Name

@@ -30,6 +30,18 @@ func (d Driver) Bound() {
 	}
 }
 
+// ContinueIdleness takes over from the subtasks of the previous attempt how long each partition has
+// been quiet, and when its records arrived. A restart then changes neither which records are late
+// nor which rows a join waits for.
+// The previous attempt must have had the same sources, and a checkpoint of all that it has read.
+func (d Driver) ContinueIdleness(previous []*Subtask) {
+	for _, old := range previous {
+		if d.s.stats.clock != nil && old.stats.clock != nil {
+			d.s.stats.clock.Continue(old.stats.clock)
+		}
+	}
+}
+
 // Waiting reports whether an asynchronous step has unfinished work, or a gated step holds a batch
 // back. The Waker then tells when another turn is useful.
 func (d Driver) Waiting() bool {

@@ -206,6 +206,9 @@ type Options struct {
 	Logger *slog.Logger
 	// JobPositions are the positions of all subtasks in the restored checkpoint, with their clocks.
 	JobPositions []record.Position
+	// StartingWatermarks is the result of topology.Blueprint.StartingWatermarks. If it is nil, an added
+	// source starts at the highest watermark in JobPositions.
+	StartingWatermarks map[string]int64
 	// ReadAhead is the number of bytes that a partition may read beyond the job's lowest watermark.
 	ReadAhead int64
 	// Bounded declares that no record will be added to the input. The watermark of a partition then
@@ -213,6 +216,9 @@ type Options struct {
 	Bounded bool
 	// Now is the wall clock; time.Now if it is nil.
 	Now func() time.Time
+	// Stopwatch measures how long a partition has been quiet and how long its records have been in
+	// Kafka. The default is Now.
+	Stopwatch func() time.Time
 	// NoRetries stops the job if a service is unavailable, instead of waiting for it.
 	NoRetries bool
 	// Tracer records the calls to services. It is nil if tracing is off.

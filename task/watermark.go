@@ -72,7 +72,7 @@ func buildWatermarks(s *Subtask) (*watermarks, error) {
 		}
 		w.clock = sourceclock.New(sourceclock.Options{
 			Plan: p, Subtask: s.opts.Index, Stored: s.opts.JobPositions, Start: s.positions, Input: s.gate.clocked(input), Now: s.opts.Now,
-			Budget: cmp.Or(s.opts.ReadAhead, DefaultReadAhead),
+			Stopwatch: s.opts.Stopwatch, StartingWatermarks: s.opts.StartingWatermarks, Budget: cmp.Or(s.opts.ReadAhead, DefaultReadAhead),
 		})
 		if s.opts.Bounded {
 			w.clock.Bound()
@@ -145,7 +145,7 @@ func (w *watermarks) updateSources() {
 	if w.clock == nil {
 		return
 	}
-	w.wakeAt(w.clock.Update(minimum(w.others)))
+	w.wakeAt(w.clock.Update(w.others))
 	for i := range w.sources {
 		w.sources[i] = w.clock.Watermark(i)
 	}

@@ -61,6 +61,8 @@ type Transition struct {
 	// continues is true if the operator takes over stored state, and keyForm is the form of its keys.
 	continues bool
 	keyForm   int
+	// storedSources are the sources whose records had reached the stored state.
+	storedSources []string
 }
 
 // Name is what the operator is called now, or was.
@@ -102,6 +104,7 @@ func Compare(before, now *Blueprint, sameKeys func(operator string) bool) []Tran
 	}
 	refuseOtherTables(before, now, list)
 	keepTimeClosed(before, now, list)
+	noteStoredSources(before, list)
 	keepTablesWhole(before, now, list)
 	for i := range before.Operators {
 		o := &before.Operators[i]

@@ -49,6 +49,8 @@ type SourceNode struct {
 	rows *stageNode
 	// preloadSetBy is the first operator that depends on Time.Preload.
 	preloadSetBy string
+	// awaited is Source.Awaited.
+	awaited bool
 }
 
 // OperatorNode is one operator of the logical graph.

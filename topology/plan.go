@@ -44,6 +44,9 @@ type Source struct {
 	Table bool
 	// ReadAsOf is true for a table that a join reads at the event times of a stream.
 	ReadAsOf bool
+	// Awaited is true for a table that a join with at: latest reads. Each attempt reads it to its end
+	// before the join takes records of the stream.
+	Awaited bool
 }
 
 // Chain is a run of operators that pass batches on by a call within one goroutine. A chain has several inputs where

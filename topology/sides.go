@@ -132,8 +132,10 @@ func (v *verbCompilation) completeSides(path string) {
 	if node.stored.args != nil {
 		node.stored.args[secondInputArg] = node.sides[verb.Right].shape.String()
 	}
-	if two.Preload != nil {
-		v.preload(path+"."+node.Verb, node.sides[verb.Right].from[0], *two.Preload)
+	for _, s := range v.tableSources(node.sides[verb.Right].from[0]) {
+		if s.awaited = s.awaited || two.AwaitsTable; two.Preload != nil && s.Time != nil {
+			v.preload(path+"."+node.Verb, s, *two.Preload)
+		}
 	}
 	if !two.ByLeftKey {
 		return
@@ -154,20 +156,24 @@ func (v *verbCompilation) completeSides(path string) {
 	}
 }
 
-// preload sets Timing.Preload of the sources with event time whose rows make up a table. It reports an
-// error if an earlier operator needs the opposite.
-func (v *verbCompilation) preload(path, stream string, wanted bool) {
+// tableSources returns the sources with table: true whose rows make up a table.
+func (v *verbCompilation) tableSources(stream string) (sources []*SourceNode) {
 	if o := v.graph.operator(stream); o != nil {
 		for _, name := range o.inputs() {
 			if in := v.streams[name]; in != nil && in.Table && o.Out.Table {
-				v.preload(path, name, wanted)
+				sources = append(sources, v.tableSources(name)...)
 			}
 		}
-		return
+	} else if s := v.graph.source(stream); s != nil && s.rows != nil {
+		sources = append(sources, s)
 	}
-	s := v.graph.source(stream)
+	return sources
+}
+
+// preload sets Timing.Preload of a table with event time. It reports an error if an earlier operator
+// needs the opposite.
+func (v *verbCompilation) preload(path string, s *SourceNode, wanted bool) {
 	switch {
-	case s == nil || s.Time == nil || s.rows == nil:
 	case s.preloadSetBy == "":
 		s.Time.Preload, s.preloadSetBy = wanted, v.node.Name
 	case s.Time.Preload != wanted:

@@ -24,7 +24,7 @@ func TimeProperty() verb.Property {
 			{Name: "disorder", Required: true, Doc: "How far a record may lie behind the greatest event time of its partition without being late, such as 5s. Results wait that long."},
 			{Name: "ahead", Doc: "A record goes to on_error if its event time is more than this after its Kafka timestamp, or, without time.from, after the wall clock; 1h by default."},
 			{Name: "idle", Doc: "A partition that is read to its end and has delivered nothing for this long no longer holds the watermark back; 10s by default, or never."},
-			{Name: "follow", Enum: []string{"data", "clock"}, Doc: "What the watermark of an idle partition follows: data (the default) is the greatest event time that the job has seen. clock is the wall clock, which closes windows on a quiet topic but makes records late after an upstream outage."},
+			{Name: "follow", Enum: []string{"data", "clock"}, Doc: "What the watermark of an idle partition follows: data (the default) follows the partitions with which it shares an operator with state, and counts only records that have been in Kafka for time.idle. clock is the wall clock, which closes windows on a quiet topic but makes records late after an upstream outage."},
 		},
 	}
 }
@@ -41,8 +41,8 @@ type Timing struct {
 	FollowClock bool
 	// Preload makes the initial content of a table due at record.Beginning.
 	Preload bool
-	// Estimated marks a source without event time. Its watermark is made from Kafka timestamps, serves
-	// only to remove state, and is not stored.
+	// Estimated marks a source without event time. Its watermark is made from Kafka timestamps, and
+	// serves only to remove state.
 	Estimated bool
 }
 

@@ -87,7 +87,7 @@ func (p *planner) sources() {
 // without a topic and partitions, so that the plan still describes the pipeline.
 func (p *planner) sourcesOf(node *SourceNode) (list []Source) {
 	source := Source{Name: node.Name, Topic: node.Topic, Start: node.Start, Time: node.Time, Table: node.rows != nil}
-	source.ReadAsOf = p.graph.readsAsOf(node.Name)
+	source.ReadAsOf, source.Awaited = p.graph.readsAsOf(node.Name), node.awaited
 	if node.Time == nil && p.checks && p.graph.expires(node.Name) {
 		source.Time = estimatedTiming()
 	}

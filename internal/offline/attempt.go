@@ -69,6 +69,7 @@ func (a *attempt) addSubtask(i int, from *checkpoint, mesh *exchange.Mesh, resto
 		Index: i, Plan: a.plan, Attempt: 1, Waker: a.waker, Source: in, Sink: out, Mesh: mesh, InFlight: 1, NoRetries: !a.job.opts.Retries,
 		Positions: in.start(), JobPositions: from.positions, Restored: restored, Paused: a.replaying > 0,
 		Alignment: a.job.opts.alignment(), ReadAhead: a.job.opts.ReadAhead, Bounded: a.job.bounded, Now: a.job.Now,
+		Stopwatch: a.job.stopwatch, StartingWatermarks: from.starting,
 		State:  func(step int) (task.State, error) { return newState(a, a.plan.Steps[step].Name, i, from), nil },
 		Report: a.report,
 		Keep: func(_ context.Context, _ record.CheckpointID, overtaken []task.Overtaken) (record.InFlight, error) {

@@ -20,6 +20,8 @@ import (
 
 // checkpoint is a copy of a job's state.
 type checkpoint struct {
+	// starting has the watermarks of added sources. It is set by restore.
+	starting map[string]int64
 	// blueprint is the stored form, so that a restore decodes it as a real one does.
 	blueprint string
 	groups    int
@@ -81,7 +83,9 @@ func (c *checkpoint) restore(plan *topology.Plan, now time.Time, dropState bool)
 	}
 	next := *c
 	next.states = map[string][]verb.Entry{}
-	for _, t := range topology.Compare(before, plan.Blueprint(), func(string) bool { return false }) {
+	transitions := topology.Compare(before, plan.Blueprint(), func(string) bool { return false })
+	next.starting = plan.Blueprint().StartingWatermarks(transitions, c.positions)
+	for _, t := range transitions {
 		if losses := t.Losses(); len(losses) > 0 && !dropState {
 			return nil, fmt.Errorf("the pipeline would lose state: %v", losses[0])
 		}

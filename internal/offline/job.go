@@ -29,7 +29,7 @@ type Options struct {
 	// Start is the first time of the virtual clock.
 	Start time.Time
 	// IdleByWaiting makes idleness depend on Job.Wait alone. SetClock then makes no partition idle,
-	// and Restart does not restart the idle period.
+	// and Restart does not restart the idle period. Restart must then follow a Commit, and keep the sources.
 	IdleByWaiting bool
 	// ReadAhead is task.Options.ReadAhead.
 	ReadAhead int64
@@ -58,10 +58,9 @@ type Job struct {
 	stalled map[topicPartition]bool
 	// held counts the records at the end of each partition that cannot be read yet.
 	held map[topicPartition]int
-	// waited is the sum of all waits, and appended has its value at each partition's last record.
-	waited   time.Duration
-	appended map[topicPartition]time.Duration
-	bounded  bool
+	// waited is the sum of all waits.
+	waited  time.Duration
+	bounded bool
 	// committed holds the results up to last, the last complete checkpoint.
 	committed map[string][]record.Record
 	last      *checkpoint
@@ -77,7 +76,7 @@ type topicPartition struct {
 func Start(o Options) (*Job, error) {
 	j := &Job{
 		now: o.Start, inputs: map[string][][]record.Record{}, stalled: map[topicPartition]bool{}, committed: map[string][]record.Record{},
-		held: map[topicPartition]int{}, appended: map[topicPartition]time.Duration{},
+		held: map[topicPartition]int{},
 	}
 	return j, j.Restart(o)
 }
@@ -109,12 +108,13 @@ func (j *Job) Restart(o Options) (err error) {
 		j.inputs[topic] = append(j.inputs[topic], make([][]record.Record, max(0, counts[topic]-len(j.inputs[topic])))...)
 	}
 	j.opts = o
-	if o.IdleByWaiting { // a subtask counts idleness from the time at which it is built
-		defer j.SetClock(j.now)
-		j.now = o.Start
-	}
 	j.Close()
-	j.attempt, err = newAttempt(j, counts)
+	previous := j.attempt
+	if j.attempt, err = newAttempt(j, counts); err == nil && o.IdleByWaiting && previous != nil {
+		for _, s := range j.attempt.subtasks {
+			task.Drive(s).ContinueIdleness(previous.subtasks)
+		}
+	}
 	return err
 }
 
@@ -129,7 +129,6 @@ func (j *Job) Append(topic string, r record.Record) (offset int64, err error) {
 	}
 	r.Offset, r.Group = int64(len(partitions[r.Partition])), record.NoGroup
 	partitions[r.Partition] = append(partitions[r.Partition], r)
-	j.appended[topicPartition{topic, r.Partition}] = j.waited
 	return r.Offset, nil
 }
 

@@ -27,13 +27,10 @@ func (j *Job) Wait(d time.Duration) {
 	j.waited += d
 }
 
-// fetched returns the time of the last fetch of a partition that is read to its end. With
-// Options.IdleByWaiting that fetch seems old until the partition has been waited for long enough.
-func (s *source) fetched(at record.SourcePartition) time.Time {
-	j, planned := s.job, &s.plan.Sources[at.Source]
-	quiet := j.waited - j.appended[topicPartition{planned.Topic, at.Partition}]
-	if j.opts.IdleByWaiting && planned.Time != nil && quiet < planned.Time.Idle {
-		return j.opts.Start
+// stopwatch is task.Options.Stopwatch.
+func (j *Job) stopwatch() time.Time {
+	if j.opts.IdleByWaiting {
+		return j.opts.Start.Add(j.waited)
 	}
 	return j.now
 }

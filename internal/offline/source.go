@@ -96,7 +96,7 @@ func (s *source) CaughtUp(at record.SourcePartition) time.Time {
 	if log, reachable := s.log(at); !reachable || s.next[at] < int64(len(log)) {
 		return time.Time{}
 	}
-	return s.fetched(at)
+	return s.job.now
 }
 
 func (s *source) End(at record.SourcePartition) (offset int64, known bool) {

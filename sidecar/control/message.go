@@ -48,6 +48,8 @@ type Deploy struct {
 	Checks bool `json:"checks,omitempty"`
 	// CanonicalKeys names the operators whose state has key form 1; see topology.Plan.CanonicalKeys.
 	CanonicalKeys []string `json:"canonical_keys,omitempty"`
+	// StartingWatermarks is task.Options.StartingWatermarks. An empty map differs from none.
+	StartingWatermarks map[string]int64 `json:"starting_watermarks,omitzero"`
 	// Checkpoint is the one to go on from, 0 at the beginning, and Manifest where it is; Positions and States are what it holds.
 	Checkpoint record.CheckpointID  `json:"checkpoint"`
 	Manifest   string               `json:"manifest"`

@@ -66,7 +66,8 @@ func TestTTLWaitsForAStalledPartition(t *testing.T) {
 		if got := output(t, job, "out")["slow"]; !slices.Equal(got, []string{`{"n":1}`, `{"n":2}`}) {
 			t.Fatalf("with %d subtasks, the key of the stalled partition has the rows %v", subtasks, got)
 		}
-		for key := range 8 { // the partition is read to its end now
+		job.SetClock(job.Now().Add(24 * time.Hour)) // a partition that is days behind is waited for that long
+		for key := range 8 {                        // the partition is read to its end now
 			ttlSend(t, job, 0, fmt.Sprint(key), old+50*hour)
 		}
 		ttlExpectKeys(t, job, "0", "1", "2", "3", "4", "5", "6", "7")

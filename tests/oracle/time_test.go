@@ -75,12 +75,12 @@ func TestMistakeAPartitionThatIsHeldBackIsDeclaredIdle(t *testing.T) {
 
 func TestMistakeAQuietPartitionOrSubtaskStopsAllResults(t *testing.T) {
 	job := start(t, inOrderPipeline("from: t, disorder: 5s, idle: 10s"), 4, topology.Partitions{"a": 2})
-	send(t, job, at(0, 84), at(0, 85), at(0, 100))
+	send(t, job, at(0, 94), at(0, 95), at(0, 100))
 	wait(t, job, 0)
 	wait(t, job, 10*time.Second-time.Millisecond)
 	expectKeys(t, job, "out")
-	wait(t, job, time.Millisecond) // partition 1 follows the data: 100 − 10 − 5
-	expectKeys(t, job, "out", "0@84")
+	wait(t, job, time.Millisecond) // partition 1 follows the data: 100 − 5
+	expectKeys(t, job, "out", "0@94")
 	send(t, job, at(1, 20))
 	wait(t, job, time.Second)
 	if n := delayedByIdleness(job); n != 1 {

@@ -40,6 +40,9 @@ type TwoInputs struct {
 	// Preload tells whether the initial content of the tables behind the second input is valid from
 	// the beginning of time. It is nil if the operator works either way.
 	Preload *bool
+	// AwaitsTable makes every attempt report record.Watermark.Loading until the tables behind the
+	// second input are read to the end that they have then.
+	AwaitsTable bool
 	// ByLeftKey declares that the results have the keys that the left records had before their step.
 	// Their values are then updates for the stage that merges the results of a foreign-key join.
 	ByLeftKey bool

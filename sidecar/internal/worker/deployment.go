@@ -234,7 +234,7 @@ func (dep *Deployment) addSubtask(ctx context.Context, i int) (err error) {
 		Positions: dep.consumer.Positions(i), JobPositions: dep.deploy.Positions, InFlight: dep.env.Settings.Checkpoint.InFlight,
 		Report: dep.acknowledge, ReportIdle: dep.deploy.ReportIdle, Logger: dep.env.Settings.Logger, Tracer: dep.env.Settings.Tracer,
 		Alignment: dep.deploy.Alignment, Restored: dep.restored.Restored(i), Paused: len(dep.deploy.InFlight) > 0, Synchronous: dep.env.Settings.State.Synchronous,
-		ReadAhead: dep.env.Settings.Buffers.ReadAhead, Bounded: dep.env.Settings.Bounded, NoRetries: dep.env.Settings.Bounded,
+		StartingWatermarks: dep.deploy.StartingWatermarks, ReadAhead: dep.env.Settings.Buffers.ReadAhead, Bounded: dep.env.Settings.Bounded, NoRetries: dep.env.Settings.Bounded,
 		Keep: func(ctx context.Context, n record.CheckpointID, overtaken []task.Overtaken) (record.InFlight, error) {
 			return dep.keepInFlight(ctx, i, n, overtaken)
 		},
@@ -333,7 +333,11 @@ func (dep *Deployment) Run(ctx context.Context) error {
 	for i, m := range dep.deploy.Members {
 		if conn := dep.conns[m.ID]; conn != nil {
 			g.Go(func() error {
-				err := dep.mesh.Link(i, conn).Run(ctx)
+				link := dep.mesh.Link(i, conn)
+				if conn.Peer().Level >= peer.LevelLeads {
+					link.SendLeads()
+				}
+				err := link.Run(ctx)
 				if errors.Is(err, exchange.ErrProtocol) {
 					conn.Refuse(peer.ReasonFrame, err)
 				}

@@ -1,9 +1,10 @@
 // Package sourceclock computes the watermarks of the partitions that one subtask reads.
 //
 // The watermark of a partition is its greatest event time minus the disorder, so it depends only on
-// the records before it. Idleness can raise it. A partition pauses once it has read a budget of bytes
-// beyond the job's lowest watermark. An idle partition makes nobody pause, because its watermark may
-// be following the others.
+// the records before it. Idleness can raise it; follow.go has that rule. A partition pauses once it
+// has read a budget of bytes beyond the lowest watermark of the partitions that it meets, which are
+// those that share a timed step with it. An idle partition makes nobody pause, because its watermark
+// may be following the others.
 package sourceclock
 
 import (
@@ -34,10 +35,13 @@ type Options struct {
 	Subtask int
 	// Stored are the positions of the whole job in the restored checkpoint.
 	Stored []record.Position
+	// StartingWatermarks is task.Options.StartingWatermarks.
+	StartingWatermarks map[string]int64
 	// Start are the positions at which the subtask's partitions start.
 	Start map[record.SourcePartition]record.Position
 	Input Input
-	Now   func() time.Time
+	// Now is the wall clock. Stopwatch measures periods, and is Now if it is nil.
+	Now, Stopwatch func() time.Time
 	// Budget is the number of bytes that a partition may read ahead of the others.
 	Budget int64
 }
@@ -50,6 +54,8 @@ type Clock struct {
 	partitions []*partition
 	byAt       map[record.SourcePartition]*partition
 	current    *partition
+	// groups are those of the whole plan.
+	groups []*group
 	// own is the result of Job.
 	own record.Watermark
 	// tick is the longest time between two calls of Update.
@@ -66,11 +72,13 @@ type source struct {
 	// time is nil for a source without a watermark.
 	time     *topology.Timing
 	disorder int64
-	// loads is true for a table whose initial content others wait for.
-	table, loads bool
-	// meetsAll is true if each other source with event time feeds an operator together with this one.
-	// Only then does a partition without lag make others pause: it holds their results back anyway.
-	meetsAll bool
+	// loads is true for a table whose initial content others wait for. awaited is
+	// topology.Source.Awaited.
+	table, loads, awaited bool
+	// group is nil for a source without event time. meets lists the groups that meet the source,
+	// including its own.
+	group *group
+	meets []*group
 	// initial is the stamp of preloaded rows.
 	initial   *record.Stamp
 	watermark record.Watermark
@@ -81,6 +89,9 @@ type source struct {
 
 // timed reports whether the source has event time.
 func (s *source) timed() bool { return s.time.IsEventTime() }
+
+// estimated reports whether the watermark of the source is an estimate from Kafka timestamps.
+func (s *source) estimated() bool { return s.time != nil && s.time.Estimated }
 
 // Needed reports whether a plan has a source with a clock.
 func Needed(plan *topology.Plan) bool {
@@ -95,30 +106,51 @@ func Needed(plan *topology.Plan) bool {
 // New returns the clock of a subtask.
 func New(o Options) *Clock {
 	c := &Clock{opts: o, sources: make([]source, len(o.Plan.Sources)), byAt: map[record.SourcePartition]*partition{}, tick: time.Second}
-	stored := newStoredClocks(o.Stored)
+	stored := newStoredClocks(o.Stored, o.StartingWatermarks)
 	for i, planned := range o.Plan.Sources {
 		s := &c.sources[i]
-		*s = source{name: planned.Name, time: planned.Time, table: planned.Table, initial: &record.Stamp{Due: record.Beginning}}
+		*s = source{
+			name: planned.Name, time: planned.Time, table: planned.Table, awaited: planned.Awaited,
+			initial: &record.Stamp{Due: record.Beginning},
+		}
 		if s.loads = s.table && (!s.timed() || s.time.Preload); s.time != nil {
 			s.disorder = s.time.Disorder.Milliseconds()
 		}
-		s.meetsAll = meetsAll(o.Plan, i)
 		if s.timed() || s.loads {
 			c.tick = min(c.tick, 100*time.Millisecond)
 		}
+	}
+	c.formGroups()
+	for i, planned := range o.Plan.Sources {
 		for number, owner := range planned.Owner {
 			if int(owner) == o.Subtask {
-				c.add(record.SourcePartition{Source: int32(i), Partition: int32(number)}, stored.of(s, int32(number)))
+				c.add(record.SourcePartition{Source: int32(i), Partition: int32(number)}, stored.of(&c.sources[i], int32(number)))
 			}
 		}
 	}
 	return c
 }
 
+// now returns the time of the wall clock and of the stopwatch.
+func (c *Clock) now() (wall, watch time.Time) {
+	if wall = c.opts.Now(); c.opts.Stopwatch != nil {
+		return wall, c.opts.Stopwatch()
+	}
+	return wall, wall
+}
+
 func (c *Clock) add(at record.SourcePartition, clock record.Clock) *partition {
-	p := &partition{at: at, source: &c.sources[at.Source], clock: clock, offset: -1, delivered: c.opts.Now()}
+	wall, watch := c.now()
+	p := &partition{at: at, source: &c.sources[at.Source], clock: clock, offset: -1, end: -1, startEnd: -1}
 	if start, ok := c.opts.Start[at]; ok {
 		p.offset = start.Offset
+	}
+	p.quiet = quiet{since: watch, offer: offer{time: record.NoTime}}
+	for _, g := range p.source.meets {
+		p.quiet.trails = append(p.quiet.trails, newTrail(g.idle, watch, p.offset, clock.Greatest))
+	}
+	if p.source.estimated() {
+		p.noteLag(wall, clock.Greatest, false)
 	}
 	c.partitions, c.byAt[at] = append(c.partitions, p), p
 	return p
@@ -145,20 +177,11 @@ func (c *Clock) Read(b *record.Batch) error {
 		p = c.add(b.At, record.Clock{Watermark: record.NoTime, Greatest: record.NoTime, Measured: true})
 	}
 	c.measure(p)
-	if c.current, p.offset = p, b.Next; len(b.Records) == 0 {
+	if c.current, p.offset, p.first = p, b.Next, record.NoTime; len(b.Records) == 0 {
 		return nil
 	}
-	t := p.source.time
-	if t != nil && t.Estimated && !slices.ContainsFunc(b.Records, func(r record.Record) bool { return r.Timestamp >= 0 }) {
-		return nil // records without a timestamp do not keep a partition from becoming idle
-	}
-	if p.delivered = c.opts.Now(); t != nil && t.Estimated {
-		latest := p.delivered.Add(t.Ahead).UnixMilli()
-		for i := range b.Records {
-			if at := b.Records[i].Timestamp; at >= 0 && at <= latest {
-				p.observe(at)
-			}
-		}
+	if wall, watch := c.now(); !p.source.estimated() || p.estimate(b.Records, wall) {
+		p.quiet.since, p.gap = watch, watch.Sub(p.quiet.since)
 	}
 	return nil
 }
@@ -167,14 +190,43 @@ func (c *Clock) Read(b *record.Batch) error {
 func (c *Clock) Stamp(r *record.Record, hasTime bool) { c.current.stamp(r, hasTime) }
 
 // Done must be called when the batch of the last Read is processed. bytes is its size.
-func (c *Clock) Done(bytes int) { c.current.count(int64(bytes), c.opts.Budget) }
-
-// measure notes the end of a table's partition when it first becomes known.
-func (c *Clock) measure(p *partition) {
-	if p.source.table && !p.clock.Measured {
-		if end, known := c.opts.Input.End(p.at); known {
-			p.clock.InitialEnd, p.clock.Measured = end, true
+func (c *Clock) Done(bytes int) {
+	p := c.current
+	p.count(int64(bytes), c.opts.Budget)
+	if p.offset > p.end { // the consumer has skipped a gap, or knows no end
+		c.noteEnd(p, p.offset)
+	}
+	for i := range p.quiet.trails {
+		t := &p.quiet.trails[i]
+		if t.read(p.offset, p.clock.Greatest); p.gap >= t.age && p.first != record.NoTime {
+			t.resumed = p.first - t.age.Milliseconds()
 		}
+	}
+}
+
+// measure notes the end of a partition.
+func (c *Clock) measure(p *partition) {
+	end, known := c.opts.Input.End(p.at)
+	if !known {
+		return
+	}
+	if p.source.table && !p.clock.Measured {
+		p.clock.InitialEnd, p.clock.Measured = end, true
+	}
+	if p.startEnd < 0 {
+		p.startEnd = end
+	}
+	if end > p.end {
+		c.noteEnd(p, end)
+	}
+}
+
+// noteEnd notes that the records before an offset are in Kafka now.
+func (c *Clock) noteEnd(p *partition, end int64) {
+	p.end = end
+	for i := range p.quiet.trails {
+		_, watch := c.now()
+		p.quiet.trails[i].arrived(watch, end)
 	}
 }
 
@@ -182,52 +234,69 @@ func (c *Clock) measure(p *partition) {
 // has an infinite watermark, and none is idle before that.
 func (c *Clock) Bound() { c.bounded = true }
 
-// Update recomputes the watermarks and pauses or resumes partitions. others is the minimum of what
-// Job returns in the other subtasks. Update returns when it must be called again at the latest.
-func (c *Clock) Update(others record.Watermark) time.Time {
-	c.own = record.LastWatermark()
+// Update recomputes the watermarks and pauses or resumes partitions. others has what Job last
+// returned in each other subtask. Update returns when it must be called again at the latest.
+func (c *Clock) Update(others []*record.Watermark) time.Time {
+	wall, watch := c.now()
 	for _, p := range c.partitions {
-		if p.source.timed() {
-			c.own.Greatest = max(c.own.Greatest, p.clock.Greatest)
-		}
+		c.look(p, wall, watch)
 	}
+	leads := c.updateGroups(others, watch)
+	c.own = record.LastWatermark()
 	for i := range c.sources {
 		c.sources[i].watermark = record.LastWatermark()
 	}
 	for _, p := range c.partitions {
-		c.update(p, max(c.own.Greatest, others.Greatest))
+		c.update(p, watch)
 	}
-	job := c.own.Min(others)
+	c.own.Leads = leads
+	loading := c.own.Loading || slices.ContainsFunc(others, func(w *record.Watermark) bool { return w.Loading })
 	for _, p := range c.partitions {
-		if paused := p.tooFarAhead(job, c.opts.Budget); paused != p.paused {
+		if paused := p.tooFarAhead(loading, c.opts.Budget); paused != p.paused {
 			p.paused = paused
 			c.opts.Input.Pause(p.at, paused)
 		}
 	}
-	now := c.opts.Now()
-	c.publish(now)
-	return now.Add(c.tick)
+	c.publish(wall)
+	return wall.Add(c.tick)
 }
 
-func (c *Clock) update(p *partition, greatest int64) {
+// look asks the consumer how far a partition is from its end, and finds out whether it is idle. The
+// time of the fetch stands for the present, because a record may have been written since.
+func (c *Clock) look(p *partition, wall, watch time.Time) {
+	t := p.source.time
+	if t == nil && !p.source.table {
+		return
+	}
+	c.measure(p)
+	if p.idle, p.caughtUp = false, c.opts.Input.CaughtUp(p.at); p.caughtUp.IsZero() {
+		return
+	}
+	p.offset = max(p.offset, p.clock.InitialEnd, p.startEnd) // also if the topic was recreated, or never had a record
+	p.fetched = watch.Add(p.caughtUp.Sub(wall))
+	if c.bounded {
+		p.finished = true
+	} else if t != nil && t.Idle > 0 {
+		p.idle = p.fetched.Sub(p.quiet.since) >= max(t.Idle, p.quiet.lag)
+	}
+}
+
+func (c *Clock) update(p *partition, watch time.Time) {
 	s := p.source
 	if s.time == nil && !s.table {
 		return
 	}
-	c.measure(p)
-	if p.caughtUp = c.opts.Input.CaughtUp(p.at); !p.caughtUp.IsZero() && p.clock.Measured {
-		p.offset = max(p.offset, p.clock.InitialEnd) // also if the topic was recreated, or never had a record
-	}
-	if c.bounded {
-		p.finished = p.finished || !p.caughtUp.IsZero()
-	} else {
-		p.checkIdle(greatest)
+	if p.idle {
+		p.follow(watch)
 	}
 	w := record.Watermark{Time: p.watermark(), Loading: p.loading(), Greatest: record.NoTime}
 	if p.finished && s.timed() { // periodic timers end at the greatest event time of a bounded input
 		w.Greatest = p.clock.Greatest
 	}
-	if s.watermark = s.watermark.Min(w); !s.timed() || p.idle || !s.meetsAll && !p.caughtUp.IsZero() {
+	if s.watermark = s.watermark.Min(w); s.timed() {
+		w.Greatest = p.clock.Greatest
+	}
+	if !s.timed() || !p.caughtUp.IsZero() {
 		w.Time = record.EndOfTime
 	}
 	c.own = c.own.Min(w)
@@ -236,8 +305,9 @@ func (c *Clock) update(p *partition, greatest int64) {
 // Watermark returns the minimum over the subtask's partitions of a source, as of the last Update.
 func (c *Clock) Watermark(source int) record.Watermark { return c.sources[source].watermark }
 
-// Job returns what the other subtasks need to know, as of the last Update. Time is the lowest
-// watermark of the partitions that others wait for. Unlike a real watermark, it can fall.
+// Job returns what the other subtasks need to know, as of the last Update. Unlike a real watermark,
+// it can fall. Time, the lowest watermark of the partitions with lag, and Greatest serve only the
+// instances that do not know Leads.
 func (c *Clock) Job() record.Watermark { return c.own }
 
 // Stored returns what a checkpoint keeps of a partition.
@@ -248,6 +318,9 @@ func (c *Clock) Stored(at record.SourcePartition) (clock record.Clock) {
 	}
 	if p != nil && p.source.timed() {
 		clock.Timed, clock.Watermark, clock.Greatest = true, p.clock.Watermark, p.clock.Greatest
+	}
+	if p != nil && p.quiet.lag > 0 && !p.idle {
+		clock.Greatest = p.clock.Greatest
 	}
 	return clock
 }

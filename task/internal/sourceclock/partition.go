@@ -14,13 +14,18 @@ type partition struct {
 	clock  record.Clock
 	// offset is the next one to read, and -1 while the consumer does not know where to start.
 	offset int64
-	// delivered is when the partition last had records, or when the attempt began.
-	delivered time.Time
-	// caughtUp is the last result of Input.CaughtUp.
-	caughtUp time.Time
+	// end is the greatest end offset seen, and startEnd the first one of this attempt. Both are -1
+	// until the consumer knows the end.
+	end, startEnd int64
+	quiet         quiet
+	// first is the first event time in the last batch, and gap is the quiet period before that batch.
+	first int64
+	gap   time.Duration
+	// caughtUp is the last result of Input.CaughtUp, and fetched is the same time on the stopwatch.
+	caughtUp, fetched time.Time
 	// finished is true once a bounded input is read to its end.
 	idle, paused, finished bool
-	// ahead lists what was read beyond the job's lowest watermark, and aheadBytes is its size.
+	// ahead lists what was read beyond the watermark of the source's group, and aheadBytes is its size.
 	ahead      fifo.Queue[span]
 	aheadBytes int64
 }
@@ -28,9 +33,14 @@ type partition struct {
 // span is a run of batches, with the partition's watermark after the last one.
 type span struct{ watermark, bytes int64 }
 
-// loading reports whether the partition belongs to a table whose initial content is not read yet.
-func (p *partition) loading() bool {
+// preloading reports whether the partition belongs to a table whose initial content is not read yet.
+func (p *partition) preloading() bool {
 	return p.source.loads && (!p.clock.Measured || p.offset < p.clock.InitialEnd)
+}
+
+// loading reports whether streams must wait for the partition.
+func (p *partition) loading() bool {
+	return p.preloading() || p.source.awaited && (p.startEnd < 0 || p.offset < p.startEnd)
 }
 
 // watermark returns the time that the partition reports.
@@ -40,7 +50,7 @@ func (p *partition) watermark() int64 {
 		return record.EndOfTime
 	case !p.source.time.Preload:
 		return p.clock.Watermark
-	case p.loading():
+	case p.preloading():
 		return record.NoTime
 	}
 	return max(p.clock.Watermark, record.Beginning+1)
@@ -48,24 +58,11 @@ func (p *partition) watermark() int64 {
 
 // observe advances the clock by an event time.
 func (p *partition) observe(t int64) {
+	if p.first == record.NoTime {
+		p.first = t
+	}
 	if t > p.clock.Greatest {
 		p.clock.Greatest, p.clock.Watermark = t, max(p.clock.Watermark, t-p.source.disorder)
-	}
-}
-
-// checkIdle raises the watermark of an idle partition. greatest is the job's greatest event time.
-// The time of the fetch serves as the wall clock, because a record may have been written since.
-func (p *partition) checkIdle(greatest int64) {
-	t := p.source.time
-	if p.idle = t != nil && t.Idle > 0 && !p.caughtUp.IsZero() && p.caughtUp.Sub(p.delivered) >= t.Idle; !p.idle {
-		return
-	}
-	reached := p.caughtUp.UnixMilli()
-	if !t.FollowClock {
-		reached = min(reached, greatest)
-	}
-	if reached != record.NoTime {
-		p.clock.Watermark = max(p.clock.Watermark, reached-t.Idle.Milliseconds()-p.source.disorder)
 	}
 }
 
@@ -83,13 +80,17 @@ func (p *partition) count(bytes, budget int64) {
 	p.ahead.Push(span{p.watermark(), bytes})
 }
 
-// tooFarAhead reports whether the partition should pause. job.Time is the job's lowest
-// watermark. A stream also pauses while a table loads, because a join would buffer it.
-func (p *partition) tooFarAhead(job record.Watermark, budget int64) bool {
-	waits := job.Loading && !p.source.table
-	for first, ok := p.ahead.First(); ok && !waits && (!p.source.timed() || first.watermark <= job.Time); first, ok = p.ahead.First() {
+// tooFarAhead reports whether the partition should pause. A stream also pauses while any table is
+// loading, because a join would buffer it. A partition that is loading never pauses, because it would
+// wait for the streams that wait for it.
+func (p *partition) tooFarAhead(loading bool, budget int64) bool {
+	waits, lowest := loading && !p.source.table, record.EndOfTime
+	if g := p.source.group; g != nil && g.buffers {
+		lowest = g.job.Watermark
+	}
+	for first, ok := p.ahead.First(); ok && !waits && first.watermark <= lowest; first, ok = p.ahead.First() {
 		p.ahead.Pop()
 		p.aheadBytes -= first.bytes
 	}
-	return p.aheadBytes > budget
+	return p.aheadBytes > budget && !p.loading()
 }

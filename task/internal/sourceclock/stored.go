@@ -4,6 +4,7 @@ import (
 	"github.com/weirstream/weir/internal/planted"
 	"github.com/weirstream/weir/internal/subscription"
 	"github.com/weirstream/weir/record"
+	"github.com/weirstream/weir/topology"
 )
 
 // storedClocks are the clocks of a checkpoint.
@@ -11,6 +12,8 @@ type storedClocks struct {
 	clocks map[partitionName]record.Clock
 	// lowest is the watermark of each source with event time, over all its topics.
 	lowest map[string]int64
+	// starting is Options.StartingWatermarks.
+	starting map[string]int64
 }
 
 type partitionName struct {
@@ -18,21 +21,17 @@ type partitionName struct {
 	number int32
 }
 
-func newStoredClocks(positions []record.Position) storedClocks {
-	s := storedClocks{clocks: map[partitionName]record.Clock{}, lowest: map[string]int64{}}
+func newStoredClocks(positions []record.Position, starting map[string]int64) storedClocks {
+	s := storedClocks{clocks: map[partitionName]record.Clock{}, lowest: topology.StoredWatermarks(positions), starting: starting}
 	for _, p := range positions {
 		s.clocks[partitionName{p.Source, p.Partition}] = p.Clock
-		name := subscription.SourceOf(p.Source)
-		if low, known := s.lowest[name]; p.Clock.Timed && (!known || p.Clock.Watermark < low) {
-			s.lowest[name] = p.Clock.Watermark
-		}
 	}
 	return s
 }
 
 // of returns the clock with which a partition starts. An added partition or topic starts at the
-// watermark of its source. An added source starts at the highest watermark of any source, because it
-// may feed an operator that has closed windows up to there.
+// watermark of its source. An added source starts where the operators that it feeds may have closed
+// their windows.
 func (s storedClocks) of(source *source, number int32) record.Clock {
 	clock := s.clocks[partitionName{source.name, number}]
 	if planted.Is(planted.ForgetWatermark) {
@@ -41,16 +40,23 @@ func (s storedClocks) of(source *source, number int32) record.Clock {
 	if clock.Timed && source.timed() {
 		return clock
 	}
+	if source.estimated() && clock.Greatest > 0 { // the partition was behind; see noteLag
+		clock.Watermark = clock.Greatest
+		return clock
+	}
 	clock.Watermark, clock.Greatest = record.NoTime, record.NoTime
 	if !source.timed() {
 		return clock
 	}
-	if low, known := s.lowest[subscription.SourceOf(source.name)]; known {
+	name := subscription.SourceOf(source.name)
+	if low, known := s.lowest[name]; known {
 		clock.Watermark, clock.Measured = low, true
-		return clock
-	}
-	for _, low := range s.lowest {
-		clock.Watermark = max(clock.Watermark, low)
+	} else if start, known := s.starting[name]; known {
+		clock.Watermark = start
+	} else if s.starting == nil { // an older coordinator does not tell which operators continue
+		for _, low := range s.lowest {
+			clock.Watermark = max(clock.Watermark, low)
+		}
 	}
 	return clock
 }

@@ -175,7 +175,7 @@ func (c *compiler) streamAndTable(two *verb.TwoInputs) {
 		c.requireTime(at)
 		return
 	}
-	j.Kind, two.Watermarks[verb.Right] = latest, true
+	j.Kind, two.Watermarks[verb.Right], two.AwaitsTable = latest, true, true
 	if preload.Given() {
 		c.Errorf(preload, "has no effect without at: as_of, because at: latest always loads the table first")
 	}

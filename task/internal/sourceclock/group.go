@@ -1,0 +1,108 @@
+package sourceclock
+
+import (
+	"slices"
+	"time"
+
+	"github.com/weirstream/weir/record"
+	"github.com/weirstream/weir/topology"
+)
+
+// group is shared by the sources with event time that meet the same sources and have the same idle
+// period. Their partitions follow, and wait for, only the partitions that they meet.
+type group struct {
+	// met has the indexes of the sources that the group meets, including its own.
+	met  []int
+	idle time.Duration
+	// buffers is false if the records reach no timed step, so that reading ahead costs nothing.
+	buffers bool
+	// own is the lead of this subtask and job is that of all subtasks, as of the last updateGroups.
+	own, job record.Lead
+}
+
+// formGroups gives each source with event time its group. Every subtask gets the same groups in the
+// same order.
+func (c *Clock) formGroups() {
+	// The topics of a pattern share their Timing, and there may be thousands of them.
+	known := map[*topology.Timing]*group{}
+	for i := range c.sources {
+		s := &c.sources[i]
+		if !s.timed() {
+			continue
+		}
+		if known[s.time] == nil {
+			met := append(c.opts.Plan.Meets(i), i)
+			slices.Sort(met)
+			known[s.time] = c.findGroup(&group{met: met, idle: s.time.Idle, buffers: len(c.opts.Plan.TimedSteps(i)) > 0})
+		}
+		s.group = known[s.time]
+	}
+}
+
+// findGroup returns the group that equals g, and adds g if there is none.
+func (c *Clock) findGroup(g *group) *group {
+	for _, other := range c.groups {
+		if other.idle == g.idle && slices.Equal(other.met, g.met) {
+			return other
+		}
+	}
+	for _, i := range g.met {
+		c.sources[i].meets = append(c.sources[i].meets, g)
+	}
+	c.groups = append(c.groups, g)
+	return g
+}
+
+// noLead is the lead of a subtask without partitions.
+func noLead() record.Lead {
+	return record.Lead{Watermark: record.EndOfTime, Slowest: record.EndOfTime, Furthest: record.NoTime}
+}
+
+func combine(a, b record.Lead) record.Lead {
+	return record.Lead{Watermark: min(a.Watermark, b.Watermark), Slowest: min(a.Slowest, b.Slowest), Furthest: max(a.Furthest, b.Furthest)}
+}
+
+// updateGroups recomputes the leads of each group. It returns those of this subtask, at the same
+// address as before if they have not changed.
+func (c *Clock) updateGroups(others []*record.Watermark, now time.Time) *record.Leads {
+	for _, g := range c.groups {
+		g.own = noLead()
+	}
+	for _, p := range c.partitions {
+		for i, g := range p.source.meets {
+			g.own = combine(g.own, p.lead(&p.quiet.trails[i], now))
+		}
+	}
+	told, changed := c.own.Leads, false
+	for i, g := range c.groups {
+		g.job, changed = g.own, changed || told == nil || (*told)[i] != g.own
+		for _, w := range others {
+			g.job = combine(g.job, g.leadIn(w, i))
+		}
+	}
+	if !changed {
+		return told
+	}
+	leads := make(record.Leads, len(c.groups))
+	for i, g := range c.groups {
+		leads[i] = g.own
+	}
+	return &leads
+}
+
+// leadIn returns what the watermark of another subtask tells about g, which has the given index.
+func (g *group) leadIn(w *record.Watermark, index int) record.Lead {
+	if w.Leads != nil && index < len(*w.Leads) {
+		return (*w.Leads)[index]
+	}
+	if *w == record.NoWatermark() { // the subtask has not reported yet
+		return record.Lead{Watermark: record.NoTime, Slowest: record.NoTime, Furthest: record.NoTime}
+	}
+	// An instance below peer.LevelLeads tells one watermark and one event time for all its sources. Its
+	// idle partitions follow that time at the distance of the idle period, and so do those of g.
+	lead := record.Lead{Watermark: w.Time, Slowest: record.EndOfTime, Furthest: record.NoTime}
+	if w.Greatest != record.NoTime {
+		lead.Furthest = w.Greatest - g.idle.Milliseconds()
+	}
+	return lead
+}
