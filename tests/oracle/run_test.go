@@ -25,11 +25,11 @@ var wallClock = time.Date(2030, 1, 1, 0, 0, 0, 0, time.UTC)
 func forSeeds(t *testing.T, n int, test func(t *testing.T, random *rand.Rand)) {
 	t.Helper()
 	first := 0
-	if more, err := strconv.Atoi(os.Getenv("WEIR_SEEDS")); err == nil {
-		n = more
-	}
 	if seed, err := strconv.Atoi(os.Getenv("WEIR_SEED")); err == nil {
 		first, n = seed, 1
+	}
+	if more, err := strconv.Atoi(os.Getenv("WEIR_SEEDS")); err == nil {
+		n = more
 	}
 	for seed := first; seed < first+n; seed++ {
 		if !t.Run(fmt.Sprint("seed=", seed), func(t *testing.T) { test(t, rand.New(rand.NewPCG(uint64(seed), 28))) }) {
@@ -81,7 +81,7 @@ func send(t testing.TB, job *offline.Job, events ...event) {
 // runWithFaults runs a pipeline to the end of its input, with random checkpoints, crashes and changes
 // of the parallelism and of the number of key groups. The events in first are there at the start. The
 // others arrive meanwhile.
-func runWithFaults(t *testing.T, random *rand.Rand, pipeline string, first, events []event) *offline.Job {
+func runWithFaults(t testing.TB, random *rand.Rand, pipeline string, first, events []event) *offline.Job {
 	t.Helper()
 	t.Log(pipeline)
 	o := offline.Options{Graph: compile(t, pipeline), Partitions: topology.Partitions{}, Start: wallClock, Random: random, Groups: 6}
