@@ -100,7 +100,11 @@ func (g *Graph) appendBlueprints(list []OperatorBlueprint, o *OperatorNode) []Op
 		}
 		stored.Mirrors, _ = g.tablesOf(o)
 	}
-	if list = append(list, stored); o.rows == nil {
+	list = append(list, stored)
+	if sequence := g.sequenceOf(o); sequence != nil {
+		list = append(list, sequence.blueprint(o.Name, o.Previously, []string{o.Name}))
+	}
+	if o.rows == nil {
 		return list
 	}
 	if o.merge != nil {

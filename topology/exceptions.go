@@ -11,7 +11,7 @@ import (
 // of the input partitions.
 type Exception struct {
 	// Kind is idleness, wall_clock_guard, table_without_time, input_without_time, latest_join, now,
-	// processing_time_ttl, emit_on_checkpoint or function.
+	// processing_time_ttl, emit_on_checkpoint, arrival_order or function.
 	Kind string `json:"kind"`
 	// Path locates the cause in the pipeline file, such as sources.orders.time.idle.
 	Path string `json:"path"`
@@ -82,6 +82,8 @@ func (e *exceptions) operator(o *OperatorNode, spec *OperatorSpec) {
 		"Keys expire by the wall clock. ttl_time: event expires them by event time instead.")
 	e.addIf(o.compiled.EmitsAtBarriers || spec.Emit == "on_checkpoint", "emit_on_checkpoint", path+".emit",
 		"The intermediate rows depend on when checkpoints are taken. The last row of each key does not.")
+	e.addIf(o.compiled.Arrival, "arrival_order", path+".order",
+		"Records are processed as they arrive, so the results can differ in a replay. Without order: arrival, they wait for the watermark.")
 	e.addIf(o.Verb == "process", "function", path+".process",
 		"Weir cannot tell whether the function is deterministic. It should depend only on its event and its state.")
 	e.clock(path+".key", spec.Key)

@@ -32,6 +32,7 @@ func TestExceptions(t *testing.T) {
 		"now operators.n.key, now sinks.out.key":                                func(s *Spec) { s.Operators[0].Key, s.Sinks[0].Key = "string(now())", "string(now())" },
 		"processing_time_ttl operators.n.ttl_time":                              func(s *Spec) { s.Operators[0].TTL, s.Operators[0].TTLTime = "1h", "processing" },
 		"emit_on_checkpoint operators.n.emit":                                   func(s *Spec) { s.Operators[0].Emit = "on_checkpoint" },
+		"arrival_order operators.n.order":                                       func(s *Spec) { s.Operators[0].Args = []verb.Arg{{Name: "order", Text: "arrival"}} },
 		"table_without_time sources.t.table, input_without_time operators.n": func(s *Spec) {
 			s.Sources[0].Time = verb.Arg{}
 			s.Sources = append(s.Sources, SourceSpec{Name: "t", Topic: "t", Table: "true"})

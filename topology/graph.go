@@ -97,6 +97,8 @@ type OperatorNode struct {
 	// stage between a foreign-key join and rows.
 	sides []sideNode
 	merge *stageNode
+	// sequence is the stage between the verb and rows, for Graph.sequenceOf.
+	sequence *stageNode
 }
 
 // SinkNode is a topic to write.

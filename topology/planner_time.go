@@ -57,6 +57,9 @@ func (p *planner) results(o *OperatorNode, s *stream) *stream {
 	if !o.Keyed && o.compiled.Tables != verb.RowByRow && (o.numbered || p.graph.needsStamps(o)) {
 		s = p.append(s, stampStep(o.Name+".number", "number the results of each record", func() stamper { return new(numberer).origin }))
 	}
+	if sequence := p.graph.sequenceOf(o); sequence != nil {
+		s = p.stage(o.Name, sequence, s, validateNone, true)
+	}
 	if o.rows != nil {
 		s = p.stage(o.Name, o.rows, s, validateNone, o.Out.Timed && p.graph.ordersResults(o.Name))
 	}

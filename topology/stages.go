@@ -21,7 +21,7 @@ type stageNode struct {
 	build func(*verb.Context) (Operator, error)
 }
 
-const orderSuffix, rowsSuffix, mergeSuffix = ".order", ".rows", ".merge"
+const orderSuffix, rowsSuffix, mergeSuffix, sequenceSuffix = ".order", ".rows", ".merge", ".sequence"
 
 // ownerOf returns the source or operator that a stage belongs to, and any other name unchanged.
 func ownerOf(name string) string {
@@ -29,11 +29,32 @@ func ownerOf(name string) string {
 	return owner
 }
 
-func orderStage(in format.Shape) *stageNode {
-	return &stageNode{
+// orderStage returns the stage before a verb. With arrival it stays in the plan, because its state may
+// have records that were buffered before the pipeline was changed.
+func orderStage(in format.Shape, arrival bool) *stageNode {
+	s := &stageNode{
 		suffix: orderSuffix, does: "buffer records until the watermark has passed, and sort them",
 		state: stage.NewState(stage.Order, &in), in: in, build: stage.NewOrder,
 	}
+	if arrival {
+		s.does, s.build = "pass records on as they arrive", stage.NewArrivalOrder
+	}
+	return s
+}
+
+func sequenceStage(in format.Shape) *stageNode {
+	return &stageNode{
+		suffix: sequenceSuffix, does: "keep the rows of each key in order for the operators downstream",
+		state: stage.NewState(stage.Sequence, &in), in: in, build: stage.NewSequence,
+	}
+}
+
+// sequenceOf returns the stage that keeps the results of o in order, or nil if o needs none.
+func (g *Graph) sequenceOf(o *OperatorNode) *stageNode {
+	if o.sequence == nil || !g.needsStamps(o) {
+		return nil
+	}
+	return o.sequence
 }
 
 func rowsStage(in format.Shape, build func(*verb.Context) (Operator, error)) *stageNode {
@@ -89,8 +110,11 @@ func (v *verbCompilation) addStages(o OperatorSpec) {
 	if node.Keyed && node.In.Timed && (compiled.Time == verb.InOrder || compiled.Time == verb.InOrderWithExpiry) {
 		in := node.In
 		in.By = node.Out.By
-		node.order = orderStage(in)
+		node.order = orderStage(in, compiled.Arrival)
 		v.reading = append(v.reading, wholeValue)
+	}
+	if compiled.Arrival && compiled.Supersedes {
+		node.sequence = sequenceStage(node.Out)
 	}
 	if compiled.MakesTable || o.Table == "true" && !node.Out.Table {
 		node.rows, node.Out.Table = rowsStage(node.Out, stage.NewRows), true

@@ -7,6 +7,7 @@ import (
 
 	"github.com/weirstream/weir/topology/aggregate"
 	"github.com/weirstream/weir/topology/internal/args"
+	"github.com/weirstream/weir/topology/internal/ordering"
 	"github.com/weirstream/weir/topology/internal/verbs/call"
 	"github.com/weirstream/weir/topology/internal/verbs/deduplicate"
 	"github.com/weirstream/weir/topology/internal/verbs/filter"
@@ -83,7 +84,14 @@ func (r *Registry) Verbs() []verb.Verb {
 	if r == nil {
 		return builtIn(nil)
 	}
-	return append(builtIn(r.functions), r.added...)
+	all := builtIn(r.functions)
+	// Programs could add a verb with the key order before the built-in verbs had it. They keep it.
+	if slices.ContainsFunc(r.added, func(v verb.Verb) bool { return args.Property(v.Properties(), ordering.Option) != nil }) {
+		for i := range all {
+			all[i].Options = slices.DeleteFunc(all[i].Options, func(p verb.Property) bool { return p.Name == ordering.Option })
+		}
+	}
+	return append(all, r.added...)
 }
 
 // find returns the verb called name, or nil.

@@ -128,6 +128,15 @@ func TestRegistryRefusesIncompleteVerbs(t *testing.T) {
 	}
 }
 
+func TestAnAddedVerbKeepsItsOwnOptionOrder(t *testing.T) {
+	v := once(nil)
+	v.Options = []verb.Property{{Name: "order", Form: verb.Strings, Doc: "Other."}}
+	r, err := NewRegistry(v)
+	if err != nil || !slices.Equal(r.names("order"), []string{v.Name}) {
+		t.Errorf("order belongs to %v, %v", r.names("order"), err)
+	}
+}
+
 type hiddenState struct {
 	onceState
 	size int

@@ -66,8 +66,8 @@ type Options struct {
 	Lifetime *Lifetime
 	Owns     func(record.KeyGroup) bool
 	Now      func() time.Time
-	// Timed is true if the input has event time, and each key's records arrive in the order of their
-	// due times. A Lifetime by event time then follows the watermark alone.
+	// Timed is true if the input has event time, so that no record is due before the watermark.
+	// A Lifetime by event time then follows the watermark alone.
 	Timed bool
 	// Reject applies the on_error policy.
 	Reject step.Reject

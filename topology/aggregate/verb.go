@@ -11,6 +11,7 @@ import (
 	"github.com/weirstream/weir/topology/format"
 	"github.com/weirstream/weir/topology/internal/accumulate"
 	"github.com/weirstream/weir/topology/internal/combine"
+	"github.com/weirstream/weir/topology/internal/ordering"
 	"github.com/weirstream/weir/topology/internal/retract"
 	"github.com/weirstream/weir/topology/verb"
 )
@@ -25,6 +26,7 @@ func Verb() verb.Verb {
 			{Name: "ttl", Changeable: true, Doc: "How long an aggregate keeps a key after its last record, such as 24h or 7d; forever by default. After that, the next record of the key starts from empty state."},
 			{Name: "ttl_time", Enum: []string{string(EventTime), string(ProcessingTime)}, Changeable: true, Doc: "Time that ttl is measured in: event (the default), which compares the timestamps of a key's records, or processing, which uses the wall clock."},
 			combine.Property(),
+			ordering.Property(),
 		},
 		Compile:    compileVerb,
 		NewState:   func() verb.State { return new(Layout) },
@@ -35,6 +37,7 @@ func Verb() verb.Verb {
 func compileVerb(c *verb.Compiler) verb.Compiled {
 	if c.In.Table {
 		combine.Refuse(c, "the input is a table, whose old rows are retracted one by one; remove it")
+		ordering.RefuseForTable(c)
 		return retract.Compile(c)
 	}
 	shared := accumulate.Compile(c, c.Args.Get("aggregate"))
@@ -47,6 +50,9 @@ func compileVerb(c *verb.Compiler) verb.Compiled {
 	}
 	layout := LayoutOf(columns, c.Args.Get("emit").Text == "on_checkpoint", compileLifetime(c))
 	compiled.State, compiled.Does = layout, describe(c.Args, layout)
+	if compiled.Arrival, compiled.Supersedes = ordering.OnArrival(c), true; compiled.Arrival {
+		compiled.Does += ", on arrival"
+	}
 	compiled.EmitsAtBarriers, compiled.Combiner = layout.Time, compileCombiner(c, shared, layout)
 	if life := layout.Life; life != nil && life.By == ProcessingTime {
 		// The clock advances only at barriers, so that a replayed record finds the same state.

@@ -131,6 +131,12 @@ type Compiled struct {
 
 	// Time tells how an operator with state uses event time.
 	Time TimeUse
+	// Arrival declares that the operator processes an input with event time as it arrives, so that its
+	// results depend on timing. Weir then buffers nothing for InOrder and InOrderWithExpiry.
+	Arrival bool
+	// Supersedes declares that each result replaces the previous one of its key. With Arrival, Weir
+	// keeps these results in order for the operators downstream.
+	Supersedes bool
 	// ReportsLate declares that the operator calls [Context.Late]. Its sources then need on_late.
 	ReportsLate bool
 	// EmitsAtBarriers declares that the results depend on when checkpoints are taken, so that they

@@ -42,7 +42,9 @@ func TestParse(t *testing.T) {
 		Headers: map[string]string{"A": "HUSH"}, HeaderFiles: map[string]string{"B": "b.txt"},
 		TLS: service.TLS{CAFile: "ca", CertFile: "cert", KeyFile: "key", ServerName: "name"},
 	}
-	fields := func(e service.Endpoint) []any { return []any{e.URL, e.Socket, e.Timeout, e.Headers, e.HeaderFiles, e.TLS} }
+	fields := func(e service.Endpoint) []any {
+		return []any{e.URL, e.Socket, e.Timeout, e.Headers, e.HeaderFiles, e.TLS}
+	}
 	if faults != "" || !reflect.DeepEqual(fields(got), fields(want)) || got.String() != "https://shop:8443/totals on unix:s.sock" {
 		t.Errorf("got %#v, shown as %s; %s", got, got, faults)
 	}

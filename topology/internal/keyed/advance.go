@@ -131,7 +131,7 @@ func (o *Operator) handle(stored []byte, at int64) (err error) {
 	o.stored.Key, o.stored.Group = c.Key, c.Group
 	order := c.order[:len(c.order)-sequenceSize]
 	c.cause, c.Time, c.order = &o.stored, o.stored.Due(), order
-	if at == record.Beginning && !o.opts.Ordered {
+	if c.inOrder = o.opts.Ordered && at == c.Time; at == record.Beginning && !o.opts.Ordered {
 		c.order = nil
 		restoreHeldOrigin(&o.stored, order)
 	}

@@ -29,6 +29,7 @@ type Call struct {
 	// emitted counts the results of the record or timer, those before a Resume included.
 	emitted uint32
 	resume  []byte
+	inOrder bool
 }
 
 // Blank returns a record with the key and the time of the call, no value and no source. It stands for
@@ -122,8 +123,8 @@ func (c *Call) SetAlarm(at time.Time, tag []byte) error {
 func (c *Call) Full() bool { return c.op.outBytes >= partBytes || len(c.op.out) >= partItems }
 
 // Resume asks for the same call again with a Cursor, which must not be empty. A checkpoint may be
-// taken in between. It requires a call from the queue: an event-time timer, or an Ordered record.
-// In an Ordered operator, no other call for the key comes first.
+// taken in between. It requires an event-time timer, or a record with Options.Ordered or
+// Options.Arrival. With these options, no other call for the key comes first.
 func (c *Call) Resume(cursor []byte) { c.resume = append(c.resume[:0], cursor...) }
 
 // LastOfStep reports whether no further record of the key has the same due time. It is always true

@@ -34,6 +34,9 @@ type Handler interface {
 type Options struct {
 	// Ordered requires an input with event time.
 	Ordered bool
+	// Arrival replaces Ordered for order: arrival. The operator continues from the state of an
+	// Ordered one, and the other way round.
+	Arrival bool
 	// Holds, in an operator that is not Ordered, selects records that wait while a table is loading.
 	// They keep their order. Timers wait too.
 	Holds func(r *record.Record) bool
@@ -95,6 +98,9 @@ func New(ctx *verb.Context, opts Options, h Handler) (*Operator, error) {
 	if o.queue, err = queue.Open(ctx, queueTable); err == nil && opts.Alarms {
 		o.alarms, err = queue.Open(ctx, alarmTable)
 	}
+	if err == nil && opts.Arrival {
+		err = o.releaseBuffered()
+	}
 	return o, err
 }
 
@@ -145,6 +151,7 @@ var errNoKey = errors.New("the record has no key, and an operator with state nee
 func (o *Operator) arrive(b *record.Batch, r *record.Record) error {
 	c := &o.call
 	c.op, c.Batch, c.cause, c.order, c.Cursor, c.emitted = o, b, r, nil, nil, 0
+	c.resume, c.inOrder = c.resume[:0], false
 	if r.Key == nil {
 		return cmp.Or(o.opts.NoKey, errNoKey)
 	}
@@ -156,29 +163,19 @@ func (o *Operator) arrive(b *record.Batch, r *record.Record) error {
 	switch {
 	case o.opts.Ordered:
 		return o.buffer(r, c.Time, r.AppendOrigin(append(o.order[:0], recordClass), o.ctx.Sources))
-	case o.opts.Holds != nil && o.holding() && o.opts.Holds(r):
+	case o.holds(r):
 		return o.hold(r)
 	}
-	return o.handler.Record(c, r)
-}
-
-// holding reports whether a record that Options.Holds selects would overtake the table or others.
-func (o *Operator) holding() bool {
-	return o.watermark.Loading || !o.queue.Ready() || o.queue.Next() == record.Beginning
-}
-
-// hold queues r behind the other held records of its key.
-func (o *Operator) hold(r *record.Record) error {
-	order := append(o.order[:0], recordClass)
-	if r.Stamp != nil && r.Stamp.Origin != "" {
-		order = append(binary.BigEndian.AppendUint64(order, o.queue.Sequence()), r.Stamp.Origin...)
+	if err := o.handler.Record(c, r); err != nil || len(c.resume) == 0 {
+		return err
 	}
-	return o.buffer(r, record.Beginning, order)
+	return o.hold(r)
 }
 
+// buffer queues the record of the call, with the progress that the call has made.
 func (o *Operator) buffer(r *record.Record, at int64, order []byte) error {
 	o.order = binary.BigEndian.AppendUint64(order, o.queue.Sequence())
-	o.value = AppendRecord(appendProgress(o.value[:0], 0, nil), r, o.ctx.Sources)
+	o.value = AppendRecord(appendProgress(o.value[:0], o.call.emitted, o.call.resume), r, o.ctx.Sources)
 	return o.queue.Push(at, o.call.Group, r.Key, o.order, o.value)
 }
 
@@ -194,6 +191,9 @@ func (o *Operator) reject(r *record.Record, cause error) error {
 func (o *Operator) Barrier(record.CheckpointID, *record.Batch) (more bool, err error) {
 	if planted.Is(planted.LoseTimers) {
 		return false, nil
+	}
+	if o.opts.Arrival && o.queue.Sequenced() && !o.holding() {
+		o.queue.ResetSequence()
 	}
 	if err = o.queue.Flush(); err == nil && o.alarms != nil {
 		err = o.alarms.Flush()

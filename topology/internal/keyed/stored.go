@@ -11,8 +11,8 @@ import (
 )
 
 // The order of an item in the queue begins with its class. For a record, the origin and a sequence
-// number of eight bytes follow. For a timer or an alarm, the tag follows. A held record keeps its
-// order of arrival, so its origin is either left out or preceded by another sequence number.
+// number of eight bytes follow. For a timer or an alarm, the tag follows. held.go
+// describes the order of a held record.
 const (
 	recordClass byte = iota
 	timerClass
@@ -20,14 +20,6 @@ const (
 )
 
 const sequenceSize = 8
-
-// restoreHeldOrigin gives a held record the origin in the order of its item. The order lacks its
-// last sequence number.
-func restoreHeldOrigin(r *record.Record, order []byte) {
-	if len(order) > 1+sequenceSize {
-		r.Stamp = &record.Stamp{Due: r.Due(), Origin: string(order[1+sequenceSize:])}
-	}
-}
 
 var errCorrupt = errors.New("a buffered record or timer in the state is corrupt")
 

@@ -18,6 +18,8 @@ const (
 	Rows = "stage.rows"
 	// Merge turns the updates of a foreign-key join into new rows and tombstones.
 	Merge = "stage.merge"
+	// Sequence makes the due times and origins of each key's rows ascend; see NewSequence.
+	Sequence = "stage.sequence"
 )
 
 // State is the verb.State of a stage.
@@ -34,14 +36,24 @@ type State struct {
 
 // NewState describes the state of a stage that receives records of the given shape.
 func NewState(kind string, in *format.Shape) *State {
+	if kind == Sequence { // it stores no values
+		return &State{Kind: kind, Form: 1, Timed: true}
+	}
 	return &State{Kind: kind, Form: 1, Values: keyed.ValuesOf(in), Timed: in.Timed, Changes: in.Table}
 }
 
 // IsKind reports whether kind names a stage.
-func IsKind(kind string) bool { return kind == Order || kind == Rows || kind == Merge }
+func IsKind(kind string) bool {
+	return kind == Order || kind == Rows || kind == Merge || kind == Sequence
+}
 
 // Tables implements verb.State.
 func (s *State) Tables() []verb.TableSpec {
+	if s.Kind == Sequence {
+		timers := keyed.QueueTable()
+		timers.Hidden = true
+		return []verb.TableSpec{timers, {Name: latestTable, Render: renderLatest}}
+	}
 	in := keyed.Input{Values: s.Values, Changes: s.Changes}
 	if s.Kind == Merge {
 		in.Row = updatedRow
@@ -79,6 +91,12 @@ func (s *State) Compare(stored verb.State) verb.Comparison {
 // NewOrder returns the operator of the stage Order.
 func NewOrder(ctx *verb.Context) (verb.Operator, error) {
 	return keyed.New(ctx, keyed.Options{Ordered: true}, pass{})
+}
+
+// NewArrivalOrder returns the operator of the stage Order for order: arrival. It passes on the
+// records that NewOrder has buffered, and then all others as they arrive.
+func NewArrivalOrder(ctx *verb.Context) (verb.Operator, error) {
+	return keyed.New(ctx, keyed.Options{Arrival: true}, pass{})
 }
 
 type pass struct{}

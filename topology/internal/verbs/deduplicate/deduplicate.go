@@ -7,8 +7,10 @@ import (
 	"time"
 
 	"github.com/weirstream/weir/record"
+	"github.com/weirstream/weir/topology/internal/btree"
 	"github.com/weirstream/weir/topology/internal/eventtime"
 	"github.com/weirstream/weir/topology/internal/keyed"
+	"github.com/weirstream/weir/topology/internal/ordering"
 	"github.com/weirstream/weir/topology/step"
 	"github.com/weirstream/weir/topology/verb"
 )
@@ -24,13 +26,15 @@ func Verb() verb.Verb {
 				Doc: "How long a record that has passed suppresses others with its key, such as 24h. Duplicates do not extend the period. A source without time is measured by its Kafka timestamps.",
 			}},
 		},
+		Options:  []verb.Property{ordering.Property()},
 		Compile:  compile,
 		NewState: func() verb.State { return new(State) },
 	}
 }
 
 // State describes the state. The value of a key in the table "passed" is the time at which its last
-// record passed, as record.AppendTime writes it. Each key has a timer that removes it.
+// record passed, as record.AppendTime writes it. Each key has a timer that removes it. earlier.go
+// describes the table "earlier".
 type State struct {
 	Form int `json:"form"`
 	// Timed is true if the times are due times, and false if they are Kafka timestamps.
@@ -43,7 +47,7 @@ var errCorrupt = step.Fatal(errors.New("the stored time of a key is corrupt"))
 
 // Tables implements verb.State.
 func (*State) Tables() []verb.TableSpec {
-	return []verb.TableSpec{keyed.QueueTable(), {Name: passedTable, Render: render}}
+	return []verb.TableSpec{keyed.QueueTable(), {Name: passedTable, Render: render}, {Name: earlierTable, Keys: verb.CompositeKeys, Hidden: true}}
 }
 
 func render(e verb.Entry, _ verb.GroupValues) (verb.Rendered, error) {
@@ -55,16 +59,24 @@ func render(e verb.Entry, _ verb.GroupValues) (verb.Rendered, error) {
 
 func compile(c *verb.Compiler) verb.Compiled {
 	within := c.Duration(c.Args.Get("deduplicate").Get("within"), time.Millisecond).Milliseconds()
-	timed := c.In.Timed
+	timed, arrival := c.In.Timed, ordering.OnArrival(c)
 	// Only an operator that buffers records stores their values.
 	return verb.Compiled{
 		PassesValues: true, OnlyExpressions: !timed, State: &State{Form: 1, Timed: timed}, Time: verb.OnArrivalWithExpiry,
+		Arrival: arrival,
 		New: func(ctx *verb.Context) (verb.Operator, error) {
 			table, err := ctx.Table(passedTable)
 			if err != nil {
 				return nil, err
 			}
-			return keyed.New(ctx, keyed.Options{Ordered: timed}, &handler{table: table, ctx: ctx, within: within})
+			h := &handler{table: table, ctx: ctx, within: within}
+			operator, err := keyed.New(ctx, keyed.Options{Ordered: timed && !arrival, Arrival: arrival}, h)
+			if err != nil || !timed {
+				return operator, err
+			}
+			earlier, err := ctx.Table(earlierTable)
+			h.earlier = btree.New(earlier)
+			return operator, err
 		},
 	}
 }
@@ -73,7 +85,9 @@ type handler struct {
 	table  verb.Table
 	ctx    *verb.Context
 	within int64
-	buf    []byte
+	// earlier is nil without event time.
+	earlier *btree.Tree
+	buf     []byte
 }
 
 // expiry returns when a key is removed. Without event time the watermark is an estimate, and a key
@@ -110,8 +124,17 @@ func (h *handler) Record(c *keyed.Call, r *record.Record) error {
 	}
 	h.watchKey(r)
 	last, found, err := h.passed(c)
-	if err != nil || found && c.Time-last < h.within {
+	switch {
+	case err != nil:
 		return err
+	case found && h.ctx.Timed && last-c.Time >= h.within:
+		return h.earlierRecord(c, r)
+	case found && c.Time-last < h.within:
+		return nil
+	case found && h.ctx.Timed && !c.InOrder():
+		if err := h.remember(c, last); err != nil {
+			return err
+		}
 	}
 	c.Pass(r.Value)
 	h.buf = record.AppendTime(h.buf[:0], c.Time)
@@ -122,7 +145,10 @@ func (h *handler) Record(c *keyed.Call, r *record.Record) error {
 }
 
 // Timer implements keyed.Handler. The key may have passed again since, or within may have changed.
-func (h *handler) Timer(c *keyed.Call, _ []byte) error {
+func (h *handler) Timer(c *keyed.Call, tag []byte) error {
+	if len(tag) > 0 {
+		return h.forget(c, tag)
+	}
 	last, found, err := h.passed(c)
 	switch {
 	case err != nil || !found:

@@ -92,7 +92,7 @@ func (h *intervalJoin) Record(c *keyed.Call, r *record.Record) error {
 		return err
 	}
 	_, last := h.span(r)
-	waits := last >= c.Time
+	waits := last >= c.Time || !c.InOrder() // on arrival, an earlier record may still come
 	if waits && c.Cursor == nil && n.waiting[r.Side] >= h.maxPerKey {
 		return fmt.Errorf("the key %q has %d %s records that wait for a match, which is the limit; raise join.max_per_key, "+
 			"shorten join.between, or filter the key out", clip.Middle(string(c.Key), 64), n.waiting[r.Side], sideNames[r.Side])

@@ -16,6 +16,7 @@ import (
 	"github.com/weirstream/weir/internal/duration"
 	"github.com/weirstream/weir/topology/format"
 	"github.com/weirstream/weir/topology/internal/keyed"
+	"github.com/weirstream/weir/topology/internal/ordering"
 	"github.com/weirstream/weir/topology/verb"
 )
 
@@ -53,6 +54,7 @@ func Verb() verb.Verb {
 			Name: "join", Form: verb.Section, Keys: keys,
 			Doc: "Joins two streams within a time interval, a stream with a table, or two tables. The operator's key is the join key of the left side.",
 		},
+		Options:  []verb.Property{ordering.Property()},
 		Second:   &verb.SecondInput{Name: "with"},
 		Compile:  compile,
 		NewState: func() verb.State { return new(State) },
@@ -65,6 +67,8 @@ type join struct {
 	sides     [2]verb.Side
 	columns   []verb.Expression
 	maxPerKey uint64
+	// arrival is true for order: arrival, which continues from the same State.
+	arrival bool
 }
 
 // compiler checks the arguments of one join.
@@ -92,9 +96,24 @@ func compile(vc *verb.Compiler) verb.Compiled {
 	default:
 		c.twoStreams(two)
 	}
+	c.order()
 	return verb.Compiled{
 		New: j.newOperator, Output: c.output(), State: &j.State, TwoInputs: two, Time: verb.OnArrival,
-		ReportsLate: j.Kind == interval || j.Kind == asOf, MakesTable: j.makesTable(),
+		ReportsLate: j.Kind == interval || j.Kind == asOf, MakesTable: j.makesTable(), Arrival: j.arrival,
+	}
+}
+
+// order compiles the option order.
+func (c *compiler) order() {
+	switch j := c.join; {
+	case j.Kind == latest || j.Kind == asOf:
+		ordering.Refuse(c.Compiler, "a join with a table", "whose order join.at chooses")
+	case j.Kind != interval:
+		ordering.RefuseForTable(c.Compiler)
+	case j.Type != innerJoin:
+		ordering.Refuse(c.Compiler, "type: "+j.Type, "because only the watermark can tell that a record has no match")
+	default:
+		j.arrival = ordering.OnArrival(c.Compiler)
 	}
 }
 
@@ -224,7 +243,7 @@ func (j *join) newOperator(ctx *verb.Context) (verb.Operator, error) {
 		}
 		tables[spec.Name] = table
 	}
-	out, opts := newOutput(ctx, j), keyed.Options{Ordered: j.Ordered}
+	out, opts := newOutput(ctx, j), keyed.Options{Ordered: j.Ordered && !j.arrival, Arrival: j.arrival}
 	var h keyed.Handler
 	switch j.Kind {
 	case interval:

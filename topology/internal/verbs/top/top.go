@@ -10,6 +10,7 @@ import (
 	"github.com/weirstream/weir/topology/format"
 	"github.com/weirstream/weir/topology/internal/btree"
 	"github.com/weirstream/weir/topology/internal/keyed"
+	"github.com/weirstream/weir/topology/internal/ordering"
 	"github.com/weirstream/weir/topology/internal/window"
 	"github.com/weirstream/weir/topology/row"
 	"github.com/weirstream/weir/topology/step"
@@ -35,7 +36,7 @@ func Verb() verb.Verb {
 				{Name: "by", Form: verb.Strings, Required: true, Doc: "Expressions that rank the rows, each followed by asc (the default) or desc, such as [revenue desc, name]. Nulls come last."},
 			},
 		},
-		Options:    []verb.Property{window.Property()},
+		Options:    []verb.Property{window.Property(), ordering.Property()},
 		Compile:    compile,
 		CarriesKey: true,
 		NewState:   func() verb.State { return new(State) },
@@ -134,21 +135,26 @@ func compile(c *verb.Compiler) verb.Compiled {
 	output := &verb.Output{Format: format.Row}
 	if c.Args.Get(window.Option).Given() {
 		state.Window, output.Columns = &window.Options{Spec: window.Compile(c)}, window.Columns()
+		ordering.RefuseForWindow(c)
+	} else if state.Table {
+		ordering.RefuseForTable(c)
 	}
+	arrival := ordering.OnArrival(c)
 	output.Columns = append(output.Columns, verb.Column{Name: name, Type: row.Any})
 	return verb.Compiled{
 		Output: output, State: state, Time: verb.OnArrival, ReportsLate: state.Window != nil, Tables: verb.Changes, MakesTable: state.Table,
+		Arrival: arrival, Supersedes: true,
 		New: func(ctx *verb.Context) (verb.Operator, error) {
 			r, err := newRanking(ctx, n, terms, state.Input)
 			if err != nil {
 				return nil, err
 			}
-			return state.operator(ctx, r)
+			return state.operator(ctx, r, arrival)
 		},
 	}
 }
 
-func (s *State) operator(ctx *verb.Context, r *ranking) (verb.Operator, error) {
+func (s *State) operator(ctx *verb.Context, r *ranking, arrival bool) (verb.Operator, error) {
 	switch {
 	case s.Window != nil:
 		return window.New(ctx, *s.Window, &lists{ranking: r, slack: r.n})
@@ -159,5 +165,5 @@ func (s *State) operator(ctx *verb.Context, r *ranking) (verb.Operator, error) {
 	if err != nil {
 		return nil, err
 	}
-	return keyed.New(ctx, keyed.Options{Ordered: s.Timed}, &running{lists: lists{ranking: r}, cells: cells})
+	return keyed.New(ctx, keyed.Options{Ordered: s.Timed && !arrival, Arrival: arrival}, &running{lists: lists{ranking: r}, cells: cells})
 }

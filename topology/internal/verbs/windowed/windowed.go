@@ -8,6 +8,7 @@ import (
 	"github.com/weirstream/weir/topology/format"
 	"github.com/weirstream/weir/topology/internal/accumulate"
 	"github.com/weirstream/weir/topology/internal/keyed"
+	"github.com/weirstream/weir/topology/internal/ordering"
 	"github.com/weirstream/weir/topology/internal/window"
 	"github.com/weirstream/weir/topology/verb"
 )
@@ -76,6 +77,7 @@ func compile(c *verb.Compiler) verb.Compiled {
 
 // checkArguments reports what an aggregate may have only without a window.
 func checkArguments(c *verb.Compiler) {
+	ordering.RefuseForWindow(c)
 	if emit := c.Args.Get("emit"); emit.Text == onCheckpoint {
 		c.Errorf(emit, "on_checkpoint cannot be used with a window; use on_close for final rows or every_update for provisional ones")
 	}

@@ -1,0 +1,57 @@
+package keyed
+
+import (
+	"encoding/binary"
+
+	"github.com/weirstream/weir/record"
+)
+
+// An operator that is not Ordered may hold records: while a table is loading, while a record has
+// more results than one part, or after a change to Options.Arrival. Held records are queued at
+// record.Beginning, and leave the queue in their order of arrival. The order of such an item has a
+// sequence number in front of the origin, or no origin if the record has none of its own.
+
+// holds reports whether r must wait, because it would overtake the table or held records.
+func (o *Operator) holds(r *record.Record) bool {
+	if o.opts.Holds != nil {
+		return (o.watermark.Loading || o.holding()) && o.opts.Holds(r)
+	}
+	return o.opts.Arrival && o.holding()
+}
+
+// holding reports whether the queue may have held records.
+func (o *Operator) holding() bool { return !o.queue.Ready() || o.queue.Next() == record.Beginning }
+
+// hold queues the record of the call behind the other held records of its key.
+func (o *Operator) hold(r *record.Record) error {
+	order := append(o.order[:0], recordClass)
+	if r.Stamp != nil && r.Stamp.Origin != "" {
+		order = append(binary.BigEndian.AppendUint64(order, o.queue.Sequence()), r.Stamp.Origin...)
+	}
+	return o.buffer(r, record.Beginning, order)
+}
+
+// restoreHeldOrigin gives a held record the origin in the order of its item. The order lacks its
+// last sequence number.
+func restoreHeldOrigin(r *record.Record, order []byte) {
+	if len(order) > 1+sequenceSize {
+		r.Stamp = &record.Stamp{Due: r.Due(), Origin: string(order[1+sequenceSize:])}
+	}
+}
+
+// releaseBuffered turns the records that the operator has buffered while it was Ordered into held
+// ones. They then come first, and do not wait for the watermark. Only records take sequence numbers,
+// so a queue with nothing but timers is not read.
+func (o *Operator) releaseBuffered() error {
+	if !o.queue.Sequenced() {
+		return nil
+	}
+	isRecord := func(order []byte) bool { return len(order) > sequenceSize && order[0] == recordClass }
+	return o.queue.MoveToFront(isRecord, func(order []byte) []byte {
+		o.order = append(binary.BigEndian.AppendUint64(append(o.order[:0], recordClass), o.queue.Sequence()), order[1:]...)
+		return o.order
+	})
+}
+
+// InOrder reports whether every record that the key has afterwards is due at c.Time or later.
+func (c *Call) InOrder() bool { return c.inOrder }

@@ -1,0 +1,48 @@
+// Package ordering defines the option order, which several verbs share.
+package ordering
+
+import "github.com/weirstream/weir/topology/verb"
+
+// Option is the key that chooses the order in which an operator processes its records.
+const Option = "order"
+
+// The values of Option.
+const eventTime, arrival = "event_time", "arrival"
+
+// Property describes Option.
+func Property() verb.Property {
+	return verb.Property{
+		Name: Option, Enum: []string{eventTime, arrival}, Changeable: true,
+		Doc: "The order in which the operator processes an input with event time. event_time (the default) buffers records until " +
+			"the watermark has passed, so the results do not depend on timing. arrival emits results at once. It is for deduplicate, " +
+			"aggregate and top without a window, and inner joins of two streams.",
+	}
+}
+
+// OnArrival reports whether the operator processes an input with event time on arrival. It reports a
+// validation error if the operator asks for event time and its input has none.
+func OnArrival(c *verb.Compiler) bool {
+	a := c.Args.Get(Option)
+	if a.Text == eventTime && !c.In.Timed {
+		c.Errorf(a, "%s needs an input with event time; set time on its sources, or remove %s", eventTime, Option)
+	}
+	return a.Text == arrival && c.In.Timed
+}
+
+// Refuse reports a validation error if the operator has Option. what names the kind of the operator,
+// and why tells why its order is fixed.
+func Refuse(c *verb.Compiler, what, why string) {
+	if a := c.Args.Get(Option); a.Given() {
+		c.Errorf(a, "cannot be used with %s, %s; remove %s", what, why, Option)
+	}
+}
+
+// RefuseForWindow is Refuse for an operator with a window.
+func RefuseForWindow(c *verb.Compiler) {
+	Refuse(c, "a window", "which closes when the watermark has passed it")
+}
+
+// RefuseForTable is Refuse for an operator that reads a table.
+func RefuseForTable(c *verb.Compiler) {
+	Refuse(c, "a table", "whose changes follow the watermark if its source has time, and their arrival otherwise")
+}
