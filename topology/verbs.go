@@ -86,12 +86,17 @@ func (r *Registry) Verbs() []verb.Verb {
 	}
 	all := builtIn(r.functions)
 	// Programs could add a verb with the key order before the built-in verbs had it. They keep it.
-	if slices.ContainsFunc(r.added, func(v verb.Verb) bool { return args.Property(v.Properties(), ordering.Option) != nil }) {
+	if slices.ContainsFunc(r.added, hasOwnOrder) {
 		for i := range all {
 			all[i].Options = slices.DeleteFunc(all[i].Options, func(p verb.Property) bool { return p.Name == ordering.Option })
 		}
 	}
 	return append(all, r.added...)
+}
+
+func hasOwnOrder(v verb.Verb) bool {
+	p := args.Property(v.Properties(), ordering.Option)
+	return p != nil && !reflect.DeepEqual(*p, ordering.Property())
 }
 
 // find returns the verb called name, or nil.

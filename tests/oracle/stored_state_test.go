@@ -39,12 +39,17 @@ operators:
   looked_up: {from: a, key: g, join: {with: live, at: as_of, select: *select}}
   primary: {from: live, key: key, join: {with: totals, select: {l: left.id, r: right.n}}}
   foreign: {from: live, key: g, join: {with: live, type: left, select: *select}}
+  unique_at_once: {from: a, key: '"all"', order: arrival, deduplicate: {within: 200ms}}
+  counted_at_once: {from: a, key: '"all"', order: arrival, aggregate: {n: count()}}
+  in_sequence: {from: counted_at_once, key: key, aggregate: {n: last(n)}}
+  unmatched: {from: a, key: id, join: {with: a, key: g, type: left, between: [0s, 2s], select: *select}}
+  in_origin_order: {from: unmatched, key: '"all"', aggregate: {l: last(l)}}
 sinks:
 `
 
 var storedSinks = []string{
 	"running", "unique", "tumbling", "hopping", "daily", "sessions", "provisional", "best", "best_of_window", "best_of_table",
-	"totals", "paired", "looked_up", "primary", "foreign",
+	"totals", "paired", "looked_up", "primary", "foreign", "unique_at_once", "in_sequence", "in_origin_order",
 }
 
 // storedRecord is an input record. Each topic has one partition.
@@ -109,7 +114,7 @@ func TestStoredStateContinues(t *testing.T) {
 		must(t, err)
 		must(t, os.WriteFile(path, append(text, '\n'), 0o600))
 	}
-	for _, path := range []string{"testdata/state-1.json"} {
+	for _, path := range []string{"testdata/state-1.json", "testdata/state-2.json"} {
 		text, err := os.ReadFile(path)
 		must(t, err)
 		var s storedRun

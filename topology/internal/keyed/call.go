@@ -29,6 +29,7 @@ type Call struct {
 	// emitted counts the results of the record or timer, those before a Resume included.
 	emitted uint32
 	resume  []byte
+	// inOrder is the result of InOrder.
 	inOrder bool
 }
 
