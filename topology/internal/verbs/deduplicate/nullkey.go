@@ -5,6 +5,7 @@ import (
 
 	"github.com/weirstream/weir/internal/notice"
 	"github.com/weirstream/weir/record"
+	"github.com/weirstream/weir/topology/row"
 )
 
 // watchKey counts a record whose key is a JSON list or object with a null in it. A missing field
@@ -15,22 +16,8 @@ func (h *handler) watchKey(r *record.Record) {
 	}
 }
 
-// hasNull reports whether JSON text has null outside its strings.
+// hasNull reports whether the text of a list or an object has a null outside its strings.
 func hasNull(text []byte) bool {
-	null := []byte("null")
-	if !bytes.Contains(text, null) {
-		return false
-	}
-	quoted := false
-	for i := 0; i < len(text); i++ {
-		switch {
-		case text[i] == '\\':
-			i++
-		case text[i] == '"':
-			quoted = !quoted
-		case !quoted && bytes.HasPrefix(text[i:], null):
-			return true
-		}
-	}
-	return false
+	v, _ := row.FromJSON(text) // it does not parse a list or an object
+	return bytes.Contains(text, []byte("null")) && v.ContainsNull()
 }
