@@ -19,8 +19,26 @@ type Tracing struct {
 }
 
 // TracingOptions returns the options of the tracer for a process with the given instance name and
-// version. It returns nil if tracing is off.
+// version. It returns nil if tracing is off, or if the environment names no usable collector.
 func (c *Config) TracingOptions(instance, version string) (*tracing.Options, error) {
+	o, err := c.readTracing(instance, version)
+	if o == nil || o.URL == "" {
+		return nil, err
+	}
+	return o, err
+}
+
+// tracingWarnings returns a warning for each OpenTelemetry variable that cannot be used.
+func (c *Config) tracingWarnings() (warnings []Fault) {
+	if o, _ := c.readTracing("", ""); o != nil { // validateTracing reports the error
+		for _, v := range o.Ignored {
+			warnings = append(warnings, Fault{Place: "environment", Key: v.Variable, Message: v.Reason})
+		}
+	}
+	return warnings
+}
+
+func (c *Config) readTracing(instance, version string) (*tracing.Options, error) {
 	t := c.Tracing
 	if on := t.Enable || t.Endpoint != "" && c.origins["tracing.enable"].Layer == "default"; !on {
 		return nil, nil

@@ -43,3 +43,23 @@ func TestOnlyTheConfigurationTurnsTracingOn(t *testing.T) {
 		}
 	}
 }
+
+func TestABadOpenTelemetryVariableOnlyWarns(t *testing.T) {
+	for setting, traces := range map[string]bool{
+		"OTEL_EXPORTER_OTLP_COMPRESSION=zstd": true, "OTEL_RESOURCE_ATTRIBUTES=team": true, "OTEL_EXPORTER_OTLP_HEADERS=hunter2": true,
+		"OTEL_EXPORTER_OTLP_CERTIFICATE=absent.pem": true, "OTEL_EXPORTER_OTLP_PROTOCOL=grpc": false, "OTEL_EXPORTER_OTLP_ENDPOINT=collector": false,
+	} {
+		t.Run(setting, func(t *testing.T) {
+			t.Setenv("OTEL_EXPORTER_OTLP_ENDPOINT", "http://environment")
+			name, value, _ := strings.Cut(setting, "=")
+			t.Setenv(name, value)
+			c := parse(t, counting+"tracing: {enable: true}\n")
+			if len(c.Warnings) != 1 || c.Warnings[0].Key != name || strings.Contains(c.Warnings[0].String(), "hunter2") {
+				t.Errorf("the warnings are %v", c.Warnings)
+			}
+			if o, err := c.TracingOptions("a", "v1"); err != nil || (o != nil) != traces {
+				t.Errorf("got %v, %v; want tracing: %t", o, err, traces)
+			}
+		})
+	}
+}

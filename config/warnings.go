@@ -12,7 +12,7 @@ import (
 
 // warnings returns Config.Warnings.
 func (d *document) warnings(c *Config) []Fault {
-	return append(d.environmentWarnings(), d.lint(c, nil)...)
+	return slices.Concat(d.environmentWarnings(), c.tracingWarnings(), d.lint(c, nil))
 }
 
 // lint returns the warnings about the expressions of c, in the order of the file. members is

@@ -41,6 +41,15 @@ type Options struct {
 	Sample float64
 	// Resource describes the process.
 	Resource []Attribute
+	// Ignored lists the variables that ReadEnvironment could not use.
+	Ignored []Ignored
+}
+
+// Ignored is a variable with an invalid value.
+type Ignored struct {
+	Variable string
+	// Reason completes a sentence that begins with the variable. It quotes no secret.
+	Reason string
 }
 
 // TracesURL returns the URL for the traces of a collector. It adds /v1/traces if endpoint has no
@@ -63,7 +72,7 @@ func ParseHeaders(text string) (http.Header, error) {
 	pairs, err := parsePairs(text)
 	header := http.Header{}
 	for name, value := range pairs {
-		if !httpguts.ValidHeaderFieldName(name) || !httpguts.ValidHeaderFieldValue(value) {
+		if value == "" || !httpguts.ValidHeaderFieldName(name) || !httpguts.ValidHeaderFieldValue(value) {
 			return nil, errors.New("has an invalid header, expected NAME=VALUE with a name of letters, digits and hyphens")
 		}
 		header.Set(name, value)
@@ -81,10 +90,10 @@ func parsePairs(text string) (map[string]string, error) {
 		if strings.TrimSpace(entry) == "" {
 			continue
 		}
-		name, value, _ := strings.Cut(entry, "=")
+		name, value, found := strings.Cut(entry, "=")
 		name = strings.TrimSpace(name)
 		value, err := url.PathUnescape(strings.TrimSpace(value))
-		if name == "" || value == "" || err != nil {
+		if name == "" || !found || err != nil {
 			return nil, fmt.Errorf("entry %d is not NAME=VALUE; write a comma in a value as %%2C, and a percent sign as %%25", i+1)
 		}
 		pairs[name] = value
@@ -98,21 +107,38 @@ func variable(setting string) (name, value string) {
 	if name = "OTEL_EXPORTER_OTLP_TRACES_" + setting; os.Getenv(name) == "" {
 		name = "OTEL_EXPORTER_OTLP_" + setting
 	}
-	return name, os.Getenv(name)
+	return name, strings.TrimSpace(os.Getenv(name))
 }
 
 // ReadEnvironment completes o from OpenTelemetry's variables. The URL and the headers that o has
 // take precedence. The resource attributes of the environment replace those in o.
+//
+// As OpenTelemetry specifies, an invalid variable must not stop the application: it is added to
+// o.Ignored, and its default applies. o.URL stays empty if the variables name no usable collector.
+// The only error is that nothing names a collector.
 func (o *Options) ReadEnvironment() error {
-	return errors.Join(o.readURL(), o.readHeaders(), o.readTransport(), o.readTLS(), o.readResource())
+	o.readHeaders()
+	o.readTransport()
+	o.readTLS()
+	o.readResource()
+	return o.readURL()
 }
 
-func (o *Options) readURL() (err error) {
+func (o *Options) ignore(variable, format string, args ...any) {
+	o.Ignored = append(o.Ignored, Ignored{variable, fmt.Sprintf(format, args...)})
+}
+
+func (o *Options) readURL() error {
 	if o.URL != "" {
 		return nil
 	}
-	if name, protocol := variable("PROTOCOL"); protocol == "grpc" {
-		return fmt.Errorf("%s is grpc, but Weir sends OTLP over HTTP; set tracing.endpoint to the collector's HTTP port, usually 4318", name)
+	switch name, protocol := variable("PROTOCOL"); strings.ToLower(protocol) {
+	case "", "http/protobuf":
+	case "grpc":
+		o.ignore(name, "is grpc, but Weir sends OTLP over HTTP, so tracing is off; set tracing.endpoint to the collector's HTTP port, usually 4318")
+		return nil
+	default:
+		o.ignore(name, "is %q; Weir sends http/protobuf", protocol)
 	}
 	name, endpoint := variable("ENDPOINT")
 	if endpoint == "" {
@@ -121,59 +147,74 @@ func (o *Options) readURL() (err error) {
 	if !strings.Contains(name, "TRACES") {
 		endpoint = strings.TrimSuffix(endpoint, "/") + tracesPath
 	}
-	if _, err = TracesURL(endpoint); err != nil {
-		return fmt.Errorf("%s %w", name, err)
+	if _, invalid := TracesURL(endpoint); invalid != nil {
+		o.ignore(name, "%v; tracing is off", invalid)
+	} else {
+		o.URL = endpoint
 	}
-	o.URL = endpoint
 	return nil
 }
 
-func (o *Options) readHeaders() error {
+func (o *Options) readHeaders() {
 	name, text := variable("HEADERS")
 	header, err := ParseHeaders(text)
 	if err != nil {
-		return fmt.Errorf("%s %w", name, err)
+		o.ignore(name, "%v; none of its headers are sent", err)
+		header = http.Header{}
 	}
 	if o.HeaderFile == nil { // a header that leaves the file must not stay in o.Header
 		maps.Copy(header, o.Header)
 	}
 	o.Header = header
-	return nil
 }
 
-func (o *Options) readTransport() error {
-	name, compression := variable("COMPRESSION")
-	if o.Gzip = compression == "gzip"; !o.Gzip && compression != "" && compression != "none" {
-		return fmt.Errorf("%s is %q, expected gzip or none", name, compression)
+func (o *Options) readTransport() {
+	switch name, compression := variable("COMPRESSION"); strings.ToLower(compression) {
+	case "", "none":
+	case "gzip":
+		o.Gzip = true
+	default:
+		o.ignore(name, "is %q, expected gzip or none; traces are not compressed", compression)
 	}
 	name, text := variable("TIMEOUT")
 	millis, err := strconv.ParseUint(cmp.Or(text, "0"), 10, 31)
 	if err != nil {
-		return fmt.Errorf("%s is %q, expected milliseconds", name, text)
+		o.ignore(name, "is %q, expected milliseconds; the timeout is %v", text, defaultTimeout)
+		millis = 0
 	}
 	o.Timeout = cmp.Or(time.Duration(millis)*time.Millisecond, defaultTimeout)
-	return nil
 }
 
-func (o *Options) readTLS() (err error) {
+func (o *Options) readTLS() {
+	o.TLS = &tls.Config{MinVersion: tls.VersionTLS12}
 	if name, file := variable("CERTIFICATE"); file != "" {
 		o.TLSFiles.Roots = secret.Authorities(secret.Source{Setting: name, Paths: []string{file}})
+		o.checkFiles(name, o.TLSFiles.Roots.Check())
 	}
 	certName, cert := variable("CLIENT_CERTIFICATE")
 	keyName, key := variable("CLIENT_KEY")
-	if cert != "" || key != "" {
-		o.TLSFiles.Pair = secret.KeyPair(secret.Source{Setting: certName + " and " + keyName, Paths: []string{cert, key}})
+	if names := certName + " and " + keyName; cert != "" || key != "" {
+		o.TLSFiles.Pair = secret.KeyPair(secret.Source{Setting: names, Paths: []string{cert, key}})
+		o.checkFiles(names, o.TLSFiles.Pair.Check())
 	}
-	o.TLS, err = o.TLSFiles.Config("")
-	return err
 }
 
-func (o *Options) readResource() error {
+// checkFiles reports files that cannot be used. They stay configured, so that no other authority
+// is trusted in their place.
+func (o *Options) checkFiles(variables string, err error) {
+	if err != nil {
+		o.ignore(variables, "cannot be used: %v; traces are dropped until that is fixed", errors.Unwrap(err))
+	}
+}
+
+func (o *Options) readResource() {
 	const name = "OTEL_RESOURCE_ATTRIBUTES"
 	pairs, err := parsePairs(os.Getenv(name))
 	if err != nil {
-		return fmt.Errorf("%s %w", name, err)
+		o.ignore(name, "%v; none of its attributes are sent", err)
+		pairs = map[string]string{}
 	}
+	maps.DeleteFunc(pairs, func(_, value string) bool { return value == "" })
 	if service := os.Getenv("OTEL_SERVICE_NAME"); service != "" {
 		pairs["service.name"] = service
 	}
@@ -181,5 +222,4 @@ func (o *Options) readResource() error {
 	for _, key := range slices.Sorted(maps.Keys(pairs)) {
 		o.Resource = append(o.Resource, Attribute{Key: key, Text: pairs[key]})
 	}
-	return nil
 }

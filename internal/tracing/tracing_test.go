@@ -43,9 +43,9 @@ func TestTheOfficialDefinitionsReadARequest(t *testing.T) {
 	t.Setenv("OTEL_EXPORTER_OTLP_ENDPOINT", c.URL+"/")
 	t.Setenv("OTEL_EXPORTER_OTLP_HEADERS", "ignored=1")
 	t.Setenv("OTEL_EXPORTER_OTLP_TRACES_HEADERS", "authorization=Basic%20a+b==, tenant=environment")
-	t.Setenv("OTEL_EXPORTER_OTLP_COMPRESSION", "gzip")
+	t.Setenv("OTEL_EXPORTER_OTLP_COMPRESSION", "GZip")
 	t.Setenv("OTEL_SERVICE_NAME", "totals")
-	t.Setenv("OTEL_RESOURCE_ATTRIBUTES", "zone=a%ff")
+	t.Setenv("OTEL_RESOURCE_ATTRIBUTES", "service.version=,zone=a%ff")
 	root := NewTrace("root")
 	child := root.Child("child")
 	child.Client, child.Start, child.End, child.Error = true, time.Unix(1, 2), time.Unix(3, 4), "failed"
@@ -89,7 +89,7 @@ func TestACollectorWithItsOwnCertificateRejectsSomeSpans(t *testing.T) {
 func TestMistakesInTheEnvironment(t *testing.T) {
 	for setting, want := range map[string]string{
 		"ENDPOINT=": "there is no collector", "ENDPOINT=collector:4318": "is not a valid URL", "ENDPOINT=http://me:HUSH@host": "contains credentials",
-		"PROTOCOL=grpc": "sends OTLP over HTTP", "HEADERS=Authorization: HUSH": "entry 1 is not NAME=VALUE", "HEADERS=a: HUSH=b": "invalid header",
+		"PROTOCOL=gRPC": "sends OTLP over HTTP", "HEADERS=Authorization: HUSH": "entry 1 is not NAME=VALUE", "HEADERS=a: HUSH=b": "invalid header",
 		"TIMEOUT=10s": "expected milliseconds", "COMPRESSION=zstd": "expected gzip or none", "CERTIFICATE=absent.pem": "absent.pem",
 		"CLIENT_KEY=absent.pem": "OTEL_EXPORTER_OTLP_CLIENT_CERTIFICATE and",
 	} {
@@ -97,7 +97,12 @@ func TestMistakesInTheEnvironment(t *testing.T) {
 			t.Setenv("OTEL_EXPORTER_OTLP_ENDPOINT", "http://collector.invalid")
 			name, value, _ := strings.Cut(setting, "=")
 			t.Setenv("OTEL_EXPORTER_OTLP_"+name, value)
-			if got := fmt.Sprint(new(Options).ReadEnvironment()); !strings.Contains(got, want) || strings.Contains(got, "HUSH") {
+			var o Options
+			err := o.ReadEnvironment()
+			if (err != nil) != (setting == "ENDPOINT=") || o.Timeout != defaultTimeout {
+				t.Errorf("error %v, timeout %v", err, o.Timeout)
+			}
+			if got := fmt.Sprint(err, o.Ignored); !strings.Contains(got, want) || strings.Contains(got, "HUSH") {
 				t.Errorf("got %s, want %q and no secret", got, want)
 			}
 		})
