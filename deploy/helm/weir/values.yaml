@@ -81,6 +81,10 @@ podDisruptionBudget:
 upgradeCheck:
   enabled: true
   timeoutSeconds: 240
+  # For the Job's pod only. They override podLabels, podAnnotations, and the annotations with which
+  # the chart asks Istio and Linkerd for a native sidecar.
+  podLabels: {}
+  podAnnotations: {}
 
 # These two need the Prometheus operator. labels must match the selectors of your Prometheus.
 serviceMonitor:

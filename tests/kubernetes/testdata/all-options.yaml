@@ -19,5 +19,6 @@ affinity:
       nodeSelectorTerms: [{matchExpressions: [{key: disk, operator: Exists}]}]
 priorityClassName: system-cluster-critical
 spread: {whenUnsatisfiable: DoNotSchedule}
+upgradeCheck: {podLabels: {team: check}, podAnnotations: {note: check}}
 serviceMonitor: {enabled: true, labels: {release: metrics}, tlsConfig: {serverName: weir}}
 prometheusRule: {enabled: true, labels: {release: metrics}}

@@ -20,6 +20,7 @@
 {{- include "weir.checkStore" . }}
 {{- include "weir.checkMode" . }}
 {{- include "weir.checkEnv" . }}
+{{- include "weir.checkHeaders" . }}
 {{- include "weir.checkRunning" . }}
 {{- end }}
 
@@ -101,6 +102,58 @@
   {{- end }}
   {{- if and .value (has .name $secrets) }}
     {{- fail (printf "env has the secret %s as a value: use valueFrom.secretKeyRef" .name) }}
+  {{- end }}
+{{- end }}
+{{- end }}
+
+{{/* "true" if the text has no ${NAME}, or one with a default, which would be the secret. */}}
+{{- define "weir.isLiteral" -}}
+{{ if or (not (regexMatch `\$\{\w+:?\}` .)) (regexMatch `\$\{\w+:[^}]` .) }}true{{ end }}
+{{- end }}
+
+{{/* Refuses credentials in the headers for the collector and for services. No message has a value. */}}
+{{- define "weir.checkHeaders" -}}
+{{- range regexSplit "[,\n]" (include "weir.setting" (list . "tracing.headers")) -1 }}
+  {{- if and (trim .) (include "weir.isLiteral" .) }}
+    {{- fail "tracing.headers would be stored in a ConfigMap: use tracing.headers_file with secretFiles, or NAME=${VALUE} with env" }}
+  {{- end }}
+{{- end }}
+{{- range .Values.env }}
+  {{- if and .value (regexMatch "^(WEIR__TRACING__|OTEL_EXPORTER_OTLP_(TRACES_)?)HEADERS$" .name) (not (contains "$(" .value)) }}
+    {{- fail (printf "env has the secret %s as a value: use valueFrom.secretKeyRef" .name) }}
+  {{- end }}
+{{- end }}
+{{- $pipeline := fromYaml .Values.pipeline }}
+{{- range $section, $verb := dict "operators" "call" "sinks" "deliver" }}
+  {{- if kindIs "map" (get $pipeline $section) }}
+    {{- range $name, $node := get $pipeline $section }}
+      {{- if and (kindIs "map" $node) (kindIs "map" (get $node $verb)) }}
+        {{- include "weir.checkService" (list (printf "%s.%s.%s" $section $name $verb) (get $node $verb)) }}
+      {{- end }}
+    {{- end }}
+  {{- end }}
+{{- end }}
+{{- end }}
+
+{{/* The argument is (list "sinks.NAME.deliver" SECTION). Headers such as X-Team may be literal. */}}
+{{- define "weir.checkService" -}}
+{{- $path := first . }}
+{{- $service := last . }}
+{{- $credential := "(?i)auth|cookie|credential|jwt|key|pass(w|phrase|code)|secret|session|signature|token" }}
+{{- if kindIs "map" $service.headers }}
+  {{- range $name, $value := $service.headers }}
+    {{- $text := toString $value }}
+    {{- if and (or (regexMatch $credential $name) (regexMatch `(?i)^\s*(basic|bearer)\s` $text)) (include "weir.isLiteral" $text) }}
+      {{- fail (printf "%s.headers.%s would be stored in a ConfigMap: use header_files with secretFiles, or ${NAME} with env" $path (regexFind `^[\w-]*` $name)) }}
+    {{- end }}
+  {{- end }}
+{{- end }}
+{{- $url := toString $service.url }}
+{{- $parts := regexFindAll (printf `[?&][\w-]*(%s)[\w-]*=[^&]+` $credential) $url -1 }}
+{{- with regexFind `://[^/?]*@` $url }}{{ $parts = append $parts (regexReplaceAll `^://(\$\{\w+:?\}|[^:$]*):` . "") }}{{ end }}
+{{- range $parts }}
+  {{- if include "weir.isLiteral" . }}
+    {{- fail (printf "the credentials in %s.url would be stored in a ConfigMap: use ${NAME} with env" $path) }}
   {{- end }}
 {{- end }}
 {{- end }}

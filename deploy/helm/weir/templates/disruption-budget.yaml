@@ -6,6 +6,8 @@ metadata:
   labels: {{- include "weir.labels" . | nindent 4 }}
 spec:
   maxUnavailable: 1
+  # While Kafka is down no pod is ready, and the default policy would block every node drain.
+  unhealthyPodEvictionPolicy: AlwaysAllow
   selector:
     matchLabels: {{- include "weir.selector" . | nindent 6 }}
 {{- end }}

@@ -31,8 +31,10 @@ spec:
   template:
     metadata:
       # The other name keeps the pod out of the Service and the PodDisruptionBudget.
-      labels: {{ merge (dict "app.kubernetes.io/name" "weir-check" "app.kubernetes.io/instance" .Release.Name) (default dict .Values.podLabels) | toJson }}
-      annotations: {{ default dict .Values.podAnnotations | toJson }}
+      labels: {{ merge (dict "app.kubernetes.io/name" "weir-check" "app.kubernetes.io/instance" .Release.Name) (default dict .Values.upgradeCheck.podLabels) (default dict .Values.podLabels) | toJson }}
+      # A mesh proxy that is an ordinary container never exits, so the Job would never complete.
+      {{- $nativeProxy := dict "sidecar.istio.io/nativeSidecar" "true" "config.alpha.linkerd.io/proxy-enable-native-sidecar" "true" "config.beta.linkerd.io/proxy-enable-native-sidecar" "true" }}
+      annotations: {{ merge (dict) (default dict .Values.upgradeCheck.podAnnotations) $nativeProxy (default dict .Values.podAnnotations) | toJson }}
     spec:
       {{- include "weir.podSettings" . | nindent 6 }}
       restartPolicy: Never

@@ -1,0 +1,75 @@
+//go:build deploy
+
+package kubernetes
+
+import (
+	"os"
+	"os/exec"
+	"strings"
+	"testing"
+
+	"github.com/weirstream/weir/config"
+	"github.com/weirstream/weir/internal/testrun"
+	"github.com/weirstream/weir/tests/tools"
+)
+
+// render runs helm template, which needs no control plane.
+func render(t *testing.T, pipeline string, flags ...string) (string, error) {
+	t.Helper()
+	cmd := exec.Command(tools.Path(t, "helm"), append([]string{
+		"template", "orders", testrun.File("deploy/helm/weir"), "--set", "image=" + weirImage,
+		"--set-file", "pipeline=" + write(t, "pipeline.yaml", "parallelism: 1\n"+pipeline),
+	}, flags...)...)
+	cmd.Env = append(os.Environ(), "KUBECONFIG="+os.DevNull)
+	out, err := cmd.CombinedOutput()
+	return string(out), err
+}
+
+func TestTheChartRefusesLiteralSecrets(t *testing.T) {
+	deliver := func(keys string) string { return "sinks: {out: {deliver: {" + keys + "}}}" }
+	refused := []string{
+		`tracing: {headers: "a=${A},b=HUSH"}`,
+		`operators: {ask: {call: {headers: {X-Api-Key: HUSH}}}}`,
+		deliver(`headers: {Authorization: "Bearer ${TOKEN:HUSH}"}`),
+		deliver(`headers: {X-Upstream: Bearer HUSH}`),
+		deliver(`headers: {Authorization:Bearer HUSH}`),
+		deliver(`url: "http://${USER}:HUSH@shop/"`),
+		deliver(`url: "http://shop/?a=${A}&api_key=HUSH"`),
+	}
+	for _, k := range config.Keys() {
+		if k.Secret && !strings.HasSuffix(k.Path, ".access_key") { // an access key is only an identifier
+			refused = append(refused, strings.ReplaceAll(k.Path, ".", ": {")+": HUSH"+strings.Repeat("}", strings.Count(k.Path, ".")))
+		}
+	}
+	for _, pipeline := range refused {
+		if out, err := render(t, pipeline); err == nil || !strings.Contains(out, "stored in a ConfigMap") || strings.Contains(out, "HUSH") {
+			t.Errorf("%s: %v: %.300s", pipeline, err, out)
+		}
+	}
+	if out, _ := render(t, "", "--set", "env[0].name=OTEL_EXPORTER_OTLP_HEADERS,env[0].value=HUSH"); !strings.Contains(out, "use valueFrom") {
+		t.Errorf("headers in env: %.300s", out)
+	}
+	accepted := `tracing: {headers: "authorization=Bearer%20${A}"}` + "\noperators: {plain: null}\n" + deliver(
+		`url: "http://ann:${PASSWORD}@shop/?team=a&key=${KEY}", headers: {X-Team: shop, X-Version: 2, Authorization: "Bearer ${TOKEN}"}`)
+	if out, err := render(t, accepted); err != nil {
+		t.Errorf("references to secrets are refused: %s", out)
+	}
+}
+
+func TestTheCheckAndTheBudgetDoNotBlock(t *testing.T) {
+	for template, wanted := range map[string][]string{
+		"disruption-budget.yaml": {"unhealthyPodEvictionPolicy: AlwaysAllow"},
+		"upgrade-check.yaml": {
+			`"sidecar.istio.io/nativeSidecar":"true"`, `linkerd.io/proxy-enable-native-sidecar":"true"`, `"inject":"check"`, `"mesh":"check"`,
+		},
+		"workload.yaml": {`"inject":"job"`, `"mesh":"job"`},
+	} {
+		out, err := render(t, "", "--show-only", "templates/"+template, "--set", "mode=deployment,store.url=s3://bucket,peerTLSSecret=tls",
+			"--set", "podLabels.inject=job,podAnnotations.mesh=job,upgradeCheck.podLabels.inject=check,upgradeCheck.podAnnotations.mesh=check")
+		for _, want := range wanted {
+			if err != nil || !strings.Contains(out, want) {
+				t.Errorf("%s lacks %s: %v\n%s", template, want, err, out)
+			}
+		}
+	}
+}
