@@ -89,13 +89,13 @@ func (j *Job) connect(ctx context.Context) error {
 	j.status.SetState(admin.Starting, "connecting to Kafka at "+strings.Join(s.Kafka.Brokers, ", "))
 	ctx, cancel := context.WithTimeoutCause(ctx, s.Timeouts.Start, failure.ErrStartTimeout)
 	defer cancel()
-	brokers, err := preflight.Connect(ctx, s)
+	brokers, err := preflight.Connect(ctx, s, j.waitsFor)
 	if err != nil {
 		return err
 	}
 	j.kafka = brokers
 	j.status.SetState(admin.Starting, "checking topics, ACLs and broker settings")
-	if j.deferred, err = preflight.Check(ctx, brokers, j.catalog, s); err != nil {
+	if j.deferred, err = preflight.Check(ctx, brokers, j.catalog, s, j.waitsFor); err != nil {
 		return err
 	}
 	ledger := ops.NewCommitPoller(s, brokers, j.catalog)
@@ -103,6 +103,9 @@ func (j *Job) connect(ctx context.Context) error {
 	j.status.SetConnected()
 	return nil
 }
+
+// waitsFor shows in the status why the start does not go on.
+func (j *Job) waitsFor(reason string) { j.status.SetState(j.status.State(), reason) }
 
 // Close closes the connections to Kafka and ends lookups of state, after Run.
 func (j *Job) Close() {
@@ -223,7 +226,7 @@ func (j *Job) runMember(ctx context.Context, host *worker.Host, advertise string
 	}
 	j.setPeers(node)
 	s := newSupervisor(j.services, node, j.lastCommit)
-	j.ending, err = node.Run(ctx, j.afterPreflight(s.run))
+	j.ending, err = node.Run(ctx, j.afterPreflight(node, s.run))
 	j.left = s.left
 	if errors.Is(err, raftcoord.ErrRejoin) {
 		j.settings.Logger.Warn("this instance has discarded its Raft log", "because", err)

@@ -3,6 +3,7 @@ package sidecar
 import (
 	"context"
 
+	"github.com/weirstream/weir/sidecar/internal/cluster"
 	"github.com/weirstream/weir/sidecar/internal/failure"
 	"github.com/weirstream/weir/sidecar/internal/restore"
 	"github.com/weirstream/weir/sidecar/internal/revision"
@@ -21,10 +22,12 @@ func (j *Job) checkRevision(ctx context.Context) error {
 	return restore.Check(ctx, *j.settings, j.kafka, j.catalog)
 }
 
-// afterPreflight returns a function that calls coordinate once the deferred checks have passed.
-func (j *Job) afterPreflight(coordinate func(context.Context) error) func(context.Context) error {
+// afterPreflight returns a function that calls coordinate once the deferred checks have passed. It
+// waits for a missing topic unless an instance with another revision could run the job meanwhile.
+func (j *Job) afterPreflight(node *cluster.Node, coordinate func(context.Context) error) func(context.Context) error {
+	alone := func() bool { return !j.shutdown.Requested() && !node.SeesOtherRevision() }
 	return func(ctx context.Context) error {
-		if err := j.deferred.Retry(ctx); err != nil {
+		if err := j.deferred.Await(ctx, j.waitsFor, alone); err != nil {
 			return err
 		}
 		return coordinate(ctx)

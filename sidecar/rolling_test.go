@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"io"
 	"log/slog"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -215,6 +216,25 @@ func TestARevisionWaitsForItsTopic(t *testing.T) {
 	g.awaitRevision(before, 1)
 	g.e.CreateExactTopic(topic, 1)
 	g.awaitRevision(after, 2)
+	g.goesOn()
+}
+
+func TestAClusterWithOneRevisionWaitsForItsTopic(t *testing.T) {
+	g := newRoll(t, 3, 3, unchanged)
+	topic := g.copies + "-more"
+	after := g.alsoCopyingTo(topic)
+	g.stopAll()
+	for _, m := range g.members {
+		m.restart(after)
+	}
+	g.e.Until("the leader waits for the topic", func(context.Context) error {
+		if !slices.ContainsFunc(g.members, func(m *instance) bool { return waitsFor(m.job, "the cluster is not ready", topic) }) {
+			return errors.New("no instance does")
+		}
+		return nil
+	})
+	g.e.CreateExactTopic(topic, 1)
+	g.awaitRevision(after, 3)
 	g.goesOn()
 }
 

@@ -11,7 +11,7 @@ import (
 type PreflightOptions = preflight.Options
 
 // UnreadyError means that the cluster has only problems that may pass by themselves: brokers did
-// not answer, or partitions had no leader.
+// not answer, topics did not exist yet, or partitions had no leader.
 type UnreadyError = preflight.UnreadyError
 
 // Preflight checks that the cluster fits the job: topics, leaders, ACLs, the ledger, and the broker

@@ -115,6 +115,7 @@ func TestAMissingTopicNamesTheCommand(t *testing.T) {
 	t.Setenv("WEIR__CHECKPOINT__STORE", "file://"+t.TempDir())
 	t.Setenv("WEIR__STATE__DIR", t.TempDir())
 	t.Setenv("WEIR__HTTP__LISTEN", "127.0.0.1:0")
+	t.Setenv("WEIR__KAFKA__START_TIMEOUT", "2s")
 	if status, _, errOut := weir(t, "run", file); status == exitFine || !strings.Contains(errOut, "weir topics create") {
 		t.Errorf("status %d, %s", status, errOut)
 	}

@@ -43,11 +43,15 @@ func refuses(status int) bool {
 	return status < 500 && !slices.Contains([]int{http.StatusRequestTimeout, http.StatusTooEarly, http.StatusTooManyRequests}, status)
 }
 
-// Unreachable says that nobody listens where the brokers should be, as long as they have not started.
-func Unreachable(err error) bool {
-	var lookup *net.DNSError
-	var op *net.OpError
-	return !Permanent(err) && (errors.As(err, &lookup) || errors.As(err, &op) && op.Op == "dial")
+// MayPass reports whether a request that failed with err can succeed later without a change to the
+// job: no broker answered, or Kafka calls the error code retriable, as that of a missing topic.
+func MayPass(err error) bool {
+	var code sarama.KError
+	if errors.As(err, &code) {
+		known := lookUpCode(code)
+		return known != nil && known.Retriable && !Permanent(err)
+	}
+	return !Permanent(err)
 }
 
 // refusals are the alerts of TLS by which a side refuses what the other one is or offers (RFC 8446, 6.2). Others, such as those of a damaged record, are over with

@@ -31,6 +31,9 @@ func (e *Error) Unwrap() error { return e.Code }
 // ErrTopicDenied is the brokers' answer where the user may not look at a topic.
 const ErrTopicDenied = sarama.ErrTopicAuthorizationFailed
 
+// ErrTopicMissing is the brokers' answer for a topic that does not exist.
+const ErrTopicMissing = sarama.ErrUnknownTopicOrPartition
+
 // CodeOf is the error code that err carries, for counting: "no_leader" where nobody could be asked, "connection" where nobody
 // answered.
 func CodeOf(err error) string {

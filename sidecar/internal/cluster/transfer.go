@@ -204,6 +204,12 @@ func (c *Node) proveRevision(ctx context.Context, p raftcoord.Prepared) error {
 	return c.raft.Apply(ctx, stored.Command(p.Attempt))
 }
 
+// SeesOtherRevision reports whether an instance with another revision is connected to this leader.
+func (c *Node) SeesOtherRevision() bool {
+	all, _ := c.registry.present()
+	return slices.ContainsFunc(all, func(m *remote) bool { return m.revision != c.revision })
+}
+
 // handBack handles an error that would end the job. If this instance's revision has no checkpoint
 // yet and another revision can continue, handBack returns a *raftcoord.HandOverError. Otherwise it
 // returns cause.

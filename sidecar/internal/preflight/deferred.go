@@ -33,12 +33,18 @@ type Deferred struct {
 // Check verifies that the brokers have the APIs, topics, ACLs and settings that the job needs. It
 // defers a failure if the instance is a member of a cluster, and its pipeline adds a topic that does
 // not exist. The other instances can continue in that case, but they may need this instance's vote.
-func Check(ctx context.Context, cluster *kafka.Cluster, catalog *checkpoint.Catalog, s *settings.Settings) (*Deferred, error) {
+// It waits for any other missing topic until ctx ends, and tells report why it waits.
+func Check(ctx context.Context, cluster *kafka.Cluster, catalog *checkpoint.Catalog, s *settings.Settings, report func(string)) (*Deferred, error) {
 	if err := negotiate(ctx, cluster, s); err != nil {
 		return nil, err
 	}
-	err := awaitReady(ctx, cluster, s)
-	if err == nil || s.Cluster == nil || !lacksAddedTopic(ctx, cluster, catalog, s) {
+	defers := false
+	mayDefer := func() bool {
+		defers = defers || s.Cluster != nil && lacksAddedTopic(ctx, cluster, catalog, s)
+		return defers
+	}
+	err := awaitReady(ctx, cluster, s, report, func() bool { return !mayDefer() })
+	if err == nil || !mayDefer() {
 		return nil, err
 	}
 	s.Logger.Warn("a topic that the pipeline adds is missing; this instance joins the cluster and waits for it", "error", err)
@@ -47,14 +53,21 @@ func Check(ctx context.Context, cluster *kafka.Cluster, catalog *checkpoint.Cata
 	return d, nil
 }
 
-// Retry repeats the check unless it has passed. It returns an *Error if the check fails again.
+// Retry repeats the check unless it has passed. It returns an *Error if the check fails again,
+// at once if a topic is missing.
 func (d *Deferred) Retry(ctx context.Context) error {
+	return d.Await(ctx, func(string) {}, func() bool { return false })
+}
+
+// Await is Retry that waits for a missing topic while awaitsTopic returns true, for
+// kafka.start_timeout at most. report is told why it waits.
+func (d *Deferred) Await(ctx context.Context, report func(reason string), awaitsTopic func() bool) error {
 	if d == nil || d.passed.Load() {
 		return nil
 	}
 	ctx, cancel := context.WithTimeoutCause(ctx, d.settings.Timeouts.Start, failure.ErrStartTimeout)
 	defer cancel()
-	if err := awaitReady(ctx, d.cluster, &d.settings); err != nil {
+	if err := awaitReady(ctx, d.cluster, &d.settings, report, awaitsTopic); err != nil {
 		return &Error{err}
 	}
 	d.passed.Store(true)

@@ -4,7 +4,9 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"time"
 
+	"github.com/weirstream/weir/internal/backoff"
 	"github.com/weirstream/weir/internal/kafka"
 	"github.com/weirstream/weir/sidecar/internal/failure"
 	"github.com/weirstream/weir/sidecar/internal/inputs"
@@ -12,20 +14,64 @@ import (
 	"github.com/weirstream/weir/txsink"
 )
 
+// Pauses between two tries. The wait can last for hours, and each check makes several requests.
+const (
+	minPause = 5 * time.Millisecond
+	maxPause = time.Second
+	// remindEvery is the time between two log lines about one wait.
+	remindEvery = time.Minute
+)
+
+// wait repeats a step of the start until kafka.start_timeout ends its context.
+type wait struct {
+	settings *settings.Settings
+	// what says what is waited for, in the log and to report.
+	what   string
+	report func(reason string)
+	// again reports whether the step is repeated after an error.
+	again func(error) bool
+}
+
+func (w wait) until(ctx context.Context, try func() error) error {
+	var last error
+	var logged time.Time
+	for delay := (backoff.Delay{Min: minPause, Max: maxPause}); ; {
+		err := try()
+		switch {
+		case err != nil && ctx.Err() != nil && last != nil: // err only tells that the try was interrupted
+			return w.ended(ctx, last)
+		case err == nil, ctx.Err() != nil, !w.again(err):
+			return err
+		}
+		last = err
+		w.report(w.what + ": " + err.Error())
+		if time.Since(logged) >= remindEvery {
+			logged = time.Now()
+			w.settings.Logger.Warn(w.what+"; retrying", "for", w.settings.Timeouts.Start, "error", err)
+		}
+		if delay.Sleep(ctx) != nil {
+			return w.ended(ctx, last)
+		}
+	}
+}
+
+func (w wait) ended(ctx context.Context, last error) error {
+	cause := context.Cause(ctx)
+	if errors.Is(cause, failure.ErrStartTimeout) && errors.Is(last, kafka.ErrTopicMissing) {
+		return fmt.Errorf("a topic is still missing after kafka.start_timeout: %w", last)
+	}
+	return fmt.Errorf("%w: %w", cause, last)
+}
+
 // Connect connects to Kafka and retries until ctx ends, because a sidecar may start before the
-// brokers.
-func Connect(ctx context.Context, s *settings.Settings) (cluster *kafka.Cluster, err error) {
-	waiting := false
-	err = kafka.Repeat(ctx, "connect to Kafka", func() (err error) {
+// brokers, or before the proxy in front of them. report is told why it waits.
+func Connect(ctx context.Context, s *settings.Settings, report func(reason string)) (cluster *kafka.Cluster, err error) {
+	w := wait{settings: s, what: "no broker is reachable yet", report: report, again: func(err error) bool {
+		return errors.As(err, new(*kafka.ConnectError)) && kafka.MayPass(err)
+	}}
+	err = w.until(ctx, func() (err error) {
 		cluster, err = kafka.Open(ctx, s.Kafka)
 		return err
-	}, func(err error) bool {
-		again := kafka.Unreachable(err) && ctx.Err() == nil
-		if again && !waiting {
-			waiting = true
-			s.Logger.Warn("no broker is reachable yet; retrying", "for", s.Timeouts.Start, "error", err)
-		}
-		return again
 	})
 	return cluster, err
 }
@@ -40,8 +86,8 @@ func inputTopics(ctx context.Context, cluster *kafka.Cluster, s *settings.Settin
 }
 
 // awaitReady checks topics, ACLs and broker settings. It retries after transient errors, because
-// brokers may be restarting.
-func awaitReady(ctx context.Context, cluster *kafka.Cluster, s *settings.Settings) error {
+// brokers may be restarting. It waits for a missing topic while awaitsTopic returns true.
+func awaitReady(ctx context.Context, cluster *kafka.Cluster, s *settings.Settings, report func(string), awaitsTopic func() bool) error {
 	read, err := inputTopics(ctx, cluster, s)
 	if err != nil {
 		return err
@@ -54,26 +100,17 @@ func awaitReady(ctx context.Context, cluster *kafka.Cluster, s *settings.Setting
 	for _, sink := range s.Graph.Delivering() {
 		o.ReadBack = append(o.ReadBack, sink.Topic)
 	}
-	var unready *txsink.UnreadyError
-	told := false
-	err = kafka.Repeat(ctx, "check the cluster", func() error {
+	unready := func(err error) bool { return errors.As(err, new(*txsink.UnreadyError)) }
+	w := wait{settings: s, what: "the cluster is not ready", report: report, again: func(err error) bool {
+		return unready(err) && (!errors.Is(err, kafka.ErrTopicMissing) || awaitsTopic())
+	}}
+	return w.until(ctx, func() error {
 		warnings, err := txsink.Preflight(ctx, cluster, o)
-		if !errors.As(err, &unready) {
-			for _, w := range warnings {
-				s.Logger.Warn(w)
+		if !unready(err) {
+			for _, warning := range warnings {
+				s.Logger.Warn(warning)
 			}
 		}
 		return err
-	}, func(err error) bool {
-		again := errors.As(err, &unready)
-		if again && !told {
-			told = true
-			s.Logger.Warn("the cluster is not ready; retrying", "for", s.Timeouts.Start, "error", err)
-		}
-		return again
 	})
-	if errors.Is(err, failure.ErrStartTimeout) && unready != nil {
-		return fmt.Errorf("%w: %w", failure.ErrStartTimeout, unready)
-	}
-	return err
 }

@@ -20,7 +20,7 @@ func (p *checker) createLedger(ctx context.Context) {
 		return // there, or its error is told with the other topics
 	}
 	if err := p.create(ctx); err != nil && !errors.Is(err, sarama.ErrTopicAlreadyExists) {
-		p.fault("ledger topic %s does not exist and could not be created: %w; "+
+		p.failed(err, "ledger topic %s does not exist and could not be created: %w; "+
 			"create it yourself, with 1 partition and cleanup.policy=compact", p.opts.Ledger, err)
 		p.ledgerFailed = true
 		return

@@ -58,8 +58,8 @@ func Check(ctx context.Context, cluster *kafka.Cluster, o Options) (warnings []s
 	return p.warnings, err
 }
 
-// UnreadyError says that nothing is wrong with the cluster but what may pass by itself: brokers did not answer, or partitions had no
-// leader.
+// UnreadyError says that nothing is wrong with the cluster but what may pass by itself: brokers did not answer, topics did not
+// exist yet, or partitions had no leader.
 type UnreadyError struct{ Faults error }
 
 // Error is that of the faults.
@@ -98,13 +98,18 @@ func (p *checker) passing(format string, args ...any) {
 	p.faults = append(p.faults, fmt.Errorf(format, args...))
 }
 
-// unusable is a fault of a topic that cannot be looked up: one that passes, where the brokers only did not answer.
-func (p *checker) unusable(role, name string, err error) {
-	tell := p.fault
-	if code := sarama.KError(0); !errors.As(err, &code) && !kafka.Permanent(err) {
-		tell = p.passing
+// failed records a request that failed with err, as a fault that passes if err may.
+func (p *checker) failed(err error, format string, args ...any) {
+	if kafka.MayPass(err) {
+		p.passing(format, args...)
+	} else {
+		p.fault(format, args...)
 	}
-	tell("%s topic %s: %w", role, name, err)
+}
+
+// unusable is a fault of a topic that cannot be looked up.
+func (p *checker) unusable(role, name string, err error) {
+	p.failed(err, "%s topic %s: %w", role, name, err)
 }
 
 // unread says why something was not checked: an error of the check, not of what it looks at.
