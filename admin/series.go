@@ -19,7 +19,8 @@ type emit func(value float64, labels ...string)
 // sinks, operators, edges and topics) or from short lists, never from data; partitions and subtasks are added up.
 func table() []series {
 	return slices.Concat(jobSeries(), clusterSeries(), checkpointSeries(), sourceSeries(), inputSeries(), outputSeries(), subtaskSeries(), channelSeries(),
-		stateSeries(), operatorSeries(), clockSeries(), noticeSeries(), serviceSeries(), throttleSeries(), deliverySeries(), savepointSeries(), tracingSeries())
+		stateSeries(), operatorSeries(), clockSeries(), noticeSeries(), serviceSeries(), throttleSeries(), deliverySeries(), savepointSeries(), tracingSeries(),
+		credentialSeries())
 }
 
 func jobSeries() []series {
@@ -113,6 +114,14 @@ func checkpointSeries() []series {
 			read: func(s *Status, emit emit) { emit(float64(s.Checkpoints.InFlightBytes)) }},
 		{name: "weir_store_retries_total", counter: true, help: "Writes to the checkpoint store that failed and were tried again.",
 			read: func(s *Status, emit emit) { emit(float64(s.Store.Retries)) }},
+		{name: "weir_store_cleanup_failing_seconds", help: "How long the removal of old files from the checkpoint store has been failing; 0 while it works.",
+			read: func(s *Status, emit emit) {
+				if s.Store.CleanupFailingSince.IsZero() {
+					emit(0)
+					return
+				}
+				emit(max(0, s.Time.Sub(s.Store.CleanupFailingSince).Seconds()))
+			}},
 		{name: "weir_store_failing_seconds", help: "How long the checkpoint store has not taken a write; 0 while it takes all.",
 			read: func(s *Status, emit emit) {
 				if s.Store.FailingSince.IsZero() {

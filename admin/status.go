@@ -106,6 +106,8 @@ type Status struct {
 	SavepointSchedule *SavepointSchedule `json:"savepoint_schedule,omitempty"`
 	// Tracing is that of this instance. It is absent if tracing is off.
 	Tracing *Tracing `json:"tracing,omitempty"`
+	// Credentials are those of this instance.
+	Credentials Credentials `json:"credentials,omitzero"`
 
 	Incidents
 }
@@ -276,7 +278,7 @@ func (s *Status) Within(job *Status) Status {
 	all := *job
 	all.Sources = slices.Clone(job.Sources) // which derive completes
 	all.Identity, all.Started, all.Incidents, all.Store, all.Peers = s.Identity, s.Started, s.Incidents, s.Store, s.Peers
-	all.Memory, all.Tracing = s.Memory, s.Tracing
+	all.Memory, all.Tracing, all.Credentials = s.Memory, s.Tracing, s.Credentials
 	if all.Graph == nil { // a coordinator of an earlier release passes neither on
 		all.Graph, all.Loads = s.Graph, s.Loads
 	}
@@ -314,6 +316,10 @@ type Store struct {
 	// are absent while the store takes everything.
 	FailingSince time.Time `json:"failing_since,omitzero"`
 	Error        string    `json:"error,omitempty"`
+	// CleanupFailingSince is when the removal of old files began to fail, and CleanupError is its last
+	// error. Only the coordinator removes files; all instances show its warning.
+	CleanupFailingSince time.Time `json:"cleanup_failing_since,omitzero"`
+	CleanupError        string    `json:"cleanup_error,omitempty"`
 }
 
 // Memory is what an instance takes.

@@ -2,8 +2,11 @@ package config
 
 import (
 	"errors"
+	"maps"
 	"os"
 	"reflect"
+	"regexp"
+	"slices"
 	"strings"
 
 	"github.com/weirstream/weir/internal/secret"
@@ -47,8 +50,8 @@ func (k *Key) fileField(c *Config) reflect.Value {
 	return section.FieldByName(section.Type().Field(k.index[last]).Name + "File")
 }
 
-// SecretFiles returns the files from which secret keys are read.
-func (c *Config) SecretFiles() []*secret.Text {
+// secretFiles returns the files from which secret keys are read.
+func (c *Config) secretFiles() []*secret.Text {
 	var files []*secret.Text
 	for _, k := range Keys() {
 		if k.Secret && !k.fileField(c).IsNil() {
@@ -56,4 +59,37 @@ func (c *Config) SecretFiles() []*secret.Text {
 		}
 	}
 	return files
+}
+
+var serviceTLSPath = regexp.MustCompile(`^(operators\.[^.]+\.call|sinks\.[^.]+\.deliver)\.tls$`)
+
+// Credentials lists the secret files and the certificates that a job with this configuration uses.
+func (c *Config) Credentials() secret.Inventory {
+	var all secret.Inventory
+	for _, file := range c.secretFiles() {
+		all.Secrets = append(all.Secrets, file)
+	}
+	all.AddTLS("kafka.tls", c.Kafka.TLS.CA, c.Kafka.TLS.Cert, c.Kafka.TLS.Key)
+	all.AddTLS("cluster.tls", c.Cluster.TLS.CA, c.Cluster.TLS.Cert, c.Cluster.TLS.Key)
+	all.AddTLS("http.tls", c.HTTP.TLS.CA, c.HTTP.TLS.Cert, c.HTTP.TLS.Key)
+	all.AddTLS("schema_registry.tls", c.SchemaRegistry.TLS.CA, c.SchemaRegistry.TLS.Cert, c.SchemaRegistry.TLS.Key)
+	all.AddTLS("checkpoint.s3", c.Checkpoint.S3.CA, "", "")
+	if file := c.Checkpoint.S3.CredentialsFile; file != "" {
+		all.AddText("checkpoint.s3.credentials_file", file)
+	}
+	if c.doc == nil {
+		return all
+	}
+	value := func(path string) string {
+		text, _ := expand(c.doc.written(path)) // a valid configuration has all variables
+		return text
+	}
+	for _, path := range slices.Sorted(maps.Keys(c.doc.nodes)) {
+		if headerFilePath.MatchString(path) {
+			all.AddText(path, value(path))
+		} else if serviceTLSPath.MatchString(path) {
+			all.AddTLS(path, value(path+".ca"), value(path+".cert"), value(path+".key"))
+		}
+	}
+	return all
 }

@@ -1,9 +1,14 @@
 package config
 
 import (
+	"fmt"
 	"os"
 	"path/filepath"
+	"slices"
 	"testing"
+	"time"
+
+	"github.com/weirstream/weir/internal/certs"
 )
 
 func TestEverySecretFollowsItsFile(t *testing.T) {
@@ -22,7 +27,7 @@ func TestEverySecretFollowsItsFile(t *testing.T) {
 			write(first)
 			t.Setenv(k.Environment()+"_FILE", path)
 			c, _ := Parse("p.yaml", []byte(counting), nil) // most secrets are invalid without other keys
-			files := c.SecretFiles()
+			files := c.secretFiles()
 			if len(files) != 1 || files[0].Setting() != k.FileTwin() {
 				t.Fatalf("the files are %v", files)
 			}
@@ -36,5 +41,35 @@ func TestEverySecretFollowsItsFile(t *testing.T) {
 				}
 			}
 		})
+	}
+}
+
+func TestCredentialsIncludeThoseOfServices(t *testing.T) {
+	ca, pairs, err := certs.Make(certs.Options{Dir: t.TempDir(), Names: []string{"a"}, Role: "weir", Life: time.Hour, Now: time.Now()})
+	if err != nil {
+		t.Fatal(err)
+	}
+	t.Setenv("CA", ca.Cert)
+	files := fmt.Sprintf("{ca: '${CA}', cert: %q, key: %q}", pairs[0].Cert, pairs[0].Key)
+	all := parse(t, `
+version: 1
+job: job
+kafka: {tls: `+files+`}
+sources: {in: {topic: in, format: json}}
+sinks:
+  out: {from: in, topic: out, deliver: {url: "https://shop", header_files: {X-Key: '${CA}'}, tls: `+files+`}}
+`).Credentials()
+	for _, file := range all.Certificates {
+		all.Secrets = append(all.Secrets, file)
+	}
+	var got []string
+	for _, file := range all.Secrets {
+		if got = append(got, file.Setting()); file.Check() != nil {
+			t.Error(file.Check())
+		}
+	}
+	want := []string{"sinks.out.deliver.header_files.X-Key", "kafka.tls.ca", "kafka.tls.cert", "sinks.out.deliver.tls.ca", "sinks.out.deliver.tls.cert"}
+	if !slices.Equal(got, want) {
+		t.Errorf("got %q, want %q", got, want)
 	}
 }

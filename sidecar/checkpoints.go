@@ -108,12 +108,24 @@ func (c *checkpoints) collectUpTo(ctx context.Context, n record.CheckpointID) {
 	c.attempt.deleteClaimed(ctx)
 	s := c.attempt.settings
 	found, err := c.attempt.catalog.Collect(ctx, checkpoint.Retention{Keep: s.Checkpoint.Keep, Committed: n, Run: c.attempt.Run}, time.Now())
+	if ctx.Err() == nil {
+		c.attempt.noteCollected(found, err)
+	}
 	if err != nil && ctx.Err() == nil {
 		c.staying.Warn(s.Logger, "could not delete the files of older checkpoints", "error", err)
 	}
 	if found.Newer != "" && !s.ExactlyOnce() && s.Cluster == nil {
 		c.replaced.Store(&AnotherInstanceError{Job: s.Job, Evidence: "it has stored newer checkpoints, as run " + found.Newer, Fenced: true, Stays: true})
 	}
+}
+
+// noteCollected keeps a failed sweep apart, so that it shows until the next sweep.
+func (a *attempt) noteCollected(found checkpoint.Collected, err error) {
+	if found.Swept {
+		a.cleanup.Note("abandoned uploads", err)
+		err = nil // the checkpoints are removed before the sweep
+	}
+	a.cleanup.Note("old checkpoints", err)
 }
 
 func (c *checkpoints) close() {
@@ -126,7 +138,11 @@ func (a *attempt) deleteClaimed(ctx context.Context) {
 	if a.Claimed == nil {
 		return
 	}
-	if err := a.Claimed.Delete(ctx); err != nil {
+	err := a.Claimed.Delete(ctx)
+	if ctx.Err() == nil {
+		a.cleanup.Note("the claimed savepoint", err)
+	}
+	if err != nil {
 		a.settings.Logger.Warn("could not delete the claimed savepoint", "savepoint", a.Claimed.Name, "error", err)
 		return
 	}

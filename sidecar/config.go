@@ -53,6 +53,7 @@ func FromConfig(c *config.Config, version string, logger *slog.Logger) (Settings
 		},
 		Restart: Restart{Min: c.Restart.Min, Max: c.Restart.Max},
 
+		Credentials:     c.Credentials(),
 		AllowUnverified: c.Kafka.AllowUnverified,
 		Bounded:         os.Getenv(bounded.Variable) == "1" && !c.Cluster.Enabled,
 	}

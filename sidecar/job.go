@@ -43,6 +43,8 @@ type Job struct {
 	left *leftovers
 	// reads answers lookups of state. It is set once connect has succeeded.
 	reads *reads.Reader
+	// credentials are watched while Run runs.
+	credentials status.Credentials
 }
 
 // services are the parts of an instance that outlive attempts.
@@ -51,6 +53,7 @@ type services struct {
 	metrics  *admin.Metrics
 	status   *status.Tracker
 	writes   *storeio.Writes
+	cleanup  *storeio.Cleanup
 	backups  *backup.Scheduler
 	rollback *rollbackwatch.Watcher
 	watchdog process.Watchdog
@@ -70,7 +73,7 @@ func New(s Settings) *Job {
 	j := &Job{started: time.Now(), departure: newDeparture()}
 	j.services = services{
 		settings: &s, metrics: admin.NewMetrics(), status: status.NewTracker(s.Logger), writes: storeio.NewWrites(&s),
-		watchdog: process.NewWatchdog(), shutdown: j.departure.begun, rollback: new(rollbackwatch.Watcher),
+		watchdog: process.NewWatchdog(), shutdown: j.departure.begun, rollback: new(rollbackwatch.Watcher), cleanup: new(storeio.Cleanup),
 	}
 	j.revision, _ = Revision(s) // Run reports a pipeline that cannot be planned
 	j.backups = backup.NewScheduler(&s, j.lastCommit)
@@ -182,6 +185,8 @@ func (j *Job) run(ctx context.Context) (err error) {
 	}
 	stopLogging := status.LogUnseenFields(j.settings.Graph, j.settings.Logger)
 	defer stopLogging()
+	stopWatching := j.credentials.Watch(j.settings.Credentials, j.settings.Instance, j.settings.Logger)
+	defer stopWatching()
 	stopTracing := j.settings.Tracer.Start()
 	defer stopTracing()
 	if err := j.connect(ctx); err != nil {

@@ -55,6 +55,8 @@ func (j *Job) Own() admin.Status {
 	coordinates := j.status.Fill(&s)
 	j.fillThrottles(&s)
 	j.writes.Fill(&s)
+	j.cleanup.Fill(&s)
+	j.credentials.Fill(&s)
 	j.backups.Fill(&s)
 	s.Warnings = append(s.Warnings, j.rollback.Warnings()...)
 	if t := j.settings.Tracer; t != nil {

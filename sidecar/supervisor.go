@@ -51,6 +51,7 @@ func (s *supervisor) run(ctx context.Context) error {
 		Settings: s.settings, Kafka: s.kafka, Catalog: s.catalog, Lease: s.lease, LastCommit: s.lastCommit, Report: s.status.SetRisks,
 	})
 	defer unwatch()
+	defer s.cleanup.Reset()
 	stopBackups := s.backups.Start(ctx)
 	defer stopBackups()
 	stopRollbackWatch := s.rollback.Start(ctx, s.catalog, s.lastCommit)

@@ -199,6 +199,35 @@ groups:
           summary: Records are late for operator {{ $labels.operator }} of job {{ $labels.weir_job }}.
           runbook_url: https://github.com/weirstream/weir/blob/main/docs/notices.md#why-a-record-is-late
 
+      - alert: WeirStoreCleanupFailing
+        expr: |
+          (weir_store_cleanup_failing_seconds > 900)
+          * on (job, instance) group_left (weir_job) group by (job, instance, weir_job) (weir_info)
+        labels: {severity: warning}
+        annotations:
+          summary: Job {{ $labels.weir_job }} cannot delete old files from its checkpoint store.
+          runbook_url: https://github.com/weirstream/weir/blob/main/docs/runbook.md#the-checkpoint-store-grows
+
+      # Less than 30 days and less than a quarter of the lifetime are left.
+      - alert: WeirCertificateExpiring
+        expr: |
+          (weir_certificate_left_seconds < clamp_max(weir_certificate_lifetime_seconds / 4, 30 * 86400))
+          * on (job, instance) group_left (weir_job) group by (job, instance, weir_job) (weir_info)
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.setting }} of instance {{ $labels.instance }} of job {{ $labels.weir_job }} expires soon or has expired."
+          runbook_url: https://github.com/weirstream/weir/blob/main/docs/runbook.md#a-certificate-or-secret-needs-attention
+
+      - alert: WeirSecretFileUnusable
+        expr: |
+          (weir_secret_files_unusable > 0)
+          * on (job, instance) group_left (weir_job) group by (job, instance, weir_job) (weir_info)
+        for: 10m
+        labels: {severity: warning}
+        annotations:
+          summary: Instance {{ $labels.instance }} of job {{ $labels.weir_job }} cannot use a secret or certificate file.
+          runbook_url: https://github.com/weirstream/weir/blob/main/docs/runbook.md#a-certificate-or-secret-needs-attention
+
       - alert: WeirKafkaThrottled
         expr: |
           sum by (namespace, job, weir_job, request) (

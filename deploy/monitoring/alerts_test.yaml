@@ -423,6 +423,45 @@ tests:
               summary: Sink mail of job orders cannot deliver a record.
               runbook_url: https://github.com/weirstream/weir/blob/main/docs/deliver.md#failures
 
+  - name: a cannot clean up, b fails to rotate its certificate, and c has a short-lived one
+    interval: 1m
+    input_series:
+      - *a
+      - *b
+      - *c
+      - {series: 'weir_store_cleanup_failing_seconds{job="pods", instance="a"}', values: 0+60x30}
+      - {series: 'weir_certificate_lifetime_seconds{job="pods", instance="b", setting="cluster.tls.cert"}', values: 31536000x30}
+      - {series: 'weir_certificate_left_seconds{job="pods", instance="b", setting="cluster.tls.cert"}', values: 2592600-60x30}
+      - {series: 'weir_certificate_lifetime_seconds{job="pods", instance="c", setting="kafka.tls.cert"}', values: 86400x30}
+      - {series: 'weir_certificate_left_seconds{job="pods", instance="c", setting="kafka.tls.cert"}', values: 43200-60x30}
+      - {series: 'weir_secret_files_unusable{job="pods", instance="b"}', values: 1x30}
+      - {series: 'weir_secret_files_unusable{job="pods", instance="c"}', values: 0x18 1 0x11}
+    alert_rule_test:
+      - {alertname: WeirStoreCleanupFailing, eval_time: 9m, exp_alerts: []}
+      - {alertname: WeirCertificateExpiring, eval_time: 9m, exp_alerts: []}
+      - {alertname: WeirSecretFileUnusable, eval_time: 9m, exp_alerts: []}
+      - alertname: WeirStoreCleanupFailing
+        eval_time: 19m
+        exp_alerts:
+          - exp_labels: {severity: warning, job: pods, instance: a, weir_job: orders}
+            exp_annotations:
+              summary: Job orders cannot delete old files from its checkpoint store.
+              runbook_url: https://github.com/weirstream/weir/blob/main/docs/runbook.md#the-checkpoint-store-grows
+      - alertname: WeirCertificateExpiring
+        eval_time: 19m
+        exp_alerts:
+          - exp_labels: {severity: warning, job: pods, instance: b, weir_job: orders, setting: cluster.tls.cert}
+            exp_annotations:
+              summary: cluster.tls.cert of instance b of job orders expires soon or has expired.
+              runbook_url: https://github.com/weirstream/weir/blob/main/docs/runbook.md#a-certificate-or-secret-needs-attention
+      - alertname: WeirSecretFileUnusable
+        eval_time: 19m
+        exp_alerts:
+          - exp_labels: {severity: warning, job: pods, instance: b, weir_job: orders}
+            exp_annotations:
+              summary: Instance b of job orders cannot use a secret or certificate file.
+              runbook_url: https://github.com/weirstream/weir/blob/main/docs/runbook.md#a-certificate-or-secret-needs-attention
+
   - name: savepoints of orders start to fail, and views has no schedule
     interval: 1m
     input_series:

@@ -11,13 +11,15 @@ import (
 // KeyPair returns the certificate and the private key in the two PEM files of s. A certificate is
 // used only once its key is there too.
 func KeyPair(s Source) *File[*tls.Certificate] {
-	return New(s, func(pem [][]byte) (*tls.Certificate, error) {
-		pair, err := tls.X509KeyPair(pem[0], pem[1])
-		if err != nil {
-			return nil, fmt.Errorf("%s and %s: %w", s.Paths[0], s.Paths[1], err)
-		}
-		return &pair, nil
-	})
+	return New(s, func(pem [][]byte) (*tls.Certificate, error) { return parsePair(s, pem) })
+}
+
+func parsePair(s Source, pem [][]byte) (*tls.Certificate, error) {
+	pair, err := tls.X509KeyPair(pem[0], pem[1])
+	if err != nil {
+		return nil, fmt.Errorf("%s and %s: %w", s.Paths[0], s.Paths[1], err)
+	}
+	return &pair, nil
 }
 
 // Authorities returns the certificate authorities in the PEM file of s.

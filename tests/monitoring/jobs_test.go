@@ -14,6 +14,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"github.com/weirstream/weir/internal/certs"
 	"github.com/weirstream/weir/internal/testrun"
 	"github.com/weirstream/weir/tests/kafkatest"
 	"github.com/weirstream/weir/tests/ports"
@@ -64,7 +65,11 @@ func startJobs(t *testing.T, addresses []string) {
 			// A busy machine must not cause a failover, which would reset the counters.
 			"WEIR__CLUSTER__MEMBER_TIMEOUT=1m")
 	}
-	run("idle.yaml", addresses[2])
+	ca, _, err := certs.Make(certs.Options{Dir: t.TempDir(), Names: []string{"weir"}, Role: "weir", Life: 24 * time.Hour, Now: time.Now()})
+	if err != nil {
+		t.Fatal(err)
+	}
+	run("idle.yaml", addresses[2], "WEIR__SCHEMA_REGISTRY__URL=https://127.0.0.1:1", "WEIR__SCHEMA_REGISTRY__TLS__CA="+ca.Cert) // never called
 }
 
 func startKafka(t *testing.T) *kafkatest.FakeCluster {

@@ -44,6 +44,7 @@ func Status(w io.Writer, sc Screen, s admin.Status, before *admin.Status) error 
 	}
 	line("transactions", "%s", transactionsText(s))
 	line("store", "%s", storeText(s))
+	certificates(line, s)
 	if s.SavepointSchedule != nil {
 		line("savepoints", "%s", scheduleText(sc, s.SavepointSchedule))
 	}

@@ -7,6 +7,7 @@ import (
 	"github.com/weirstream/weir/checkpoint"
 	"github.com/weirstream/weir/internal/kafka"
 	"github.com/weirstream/weir/internal/peer"
+	"github.com/weirstream/weir/internal/secret"
 	"github.com/weirstream/weir/internal/tracing"
 	"github.com/weirstream/weir/internal/wire"
 	"github.com/weirstream/weir/record"
@@ -53,6 +54,8 @@ type Settings struct {
 
 	// Warnings describe likely mistakes in the pipeline file. The job logs and shows them.
 	Warnings []string
+	// Credentials are the files whose expiry or failed rotation the job reports.
+	Credentials secret.Inventory
 
 	// Graph is the compiled pipeline.
 	Graph *topology.Graph

@@ -1,0 +1,77 @@
+package secret
+
+import (
+	"bytes"
+	"crypto/x509"
+	"encoding/pem"
+	"fmt"
+)
+
+// Checker is a File of any type.
+type Checker interface {
+	// Check returns the reason why the files cannot be used at present, or nil.
+	Check() error
+	// Setting returns the key that names the files.
+	Setting() string
+}
+
+// Inventory lists the files of a process, so that a failed rotation or an expiry can be reported.
+type Inventory struct {
+	Secrets []Checker
+	// Certificates yield the certificate that decides when their file expires.
+	Certificates []*File[*x509.Certificate]
+}
+
+// AddText adds a file that must not be blank.
+func (i *Inventory) AddText(setting, path string) {
+	i.Secrets = append(i.Secrets, New(Source{Setting: setting, Paths: []string{path}}, func(contents [][]byte) (struct{}, error) {
+		if len(bytes.TrimSpace(contents[0])) == 0 {
+			return struct{}{}, fmt.Errorf("%s %w", path, errEmpty)
+		}
+		return struct{}{}, nil
+	}))
+}
+
+// AddTLS adds the files that the keys ca, cert and key of a section name. Empty paths are left out.
+//
+// A chain expires with its first certificate to expire. A file of authorities expires with its last
+// one, because bundles keep authorities that have expired or are being replaced.
+func (i *Inventory) AddTLS(section, ca, cert, key string) {
+	if ca != "" {
+		source := Source{Setting: section + ".ca", Paths: []string{ca}}
+		i.Certificates = append(i.Certificates, New(source, func(contents [][]byte) (*x509.Certificate, error) {
+			_, last, err := byExpiry(ca, contents[0])
+			return last, err
+		}))
+	}
+	if cert != "" {
+		source := Source{Setting: section + ".cert", Paths: []string{cert, key}}
+		i.Certificates = append(i.Certificates, New(source, func(contents [][]byte) (*x509.Certificate, error) {
+			if _, err := parsePair(source, contents); err != nil { // the previous certificate is still in use
+				return nil, err
+			}
+			first, _, err := byExpiry(cert, contents[0])
+			return first, err
+		}))
+	}
+}
+
+// byExpiry returns the certificates of a PEM file that expire first and last.
+func byExpiry(path string, content []byte) (first, last *x509.Certificate, err error) {
+	for block, rest := pem.Decode(content); block != nil; block, rest = pem.Decode(rest) {
+		c, invalid := x509.ParseCertificate(block.Bytes)
+		if invalid != nil { // such as a key in the same file
+			continue
+		}
+		if first == nil || c.NotAfter.Before(first.NotAfter) {
+			first = c
+		}
+		if last == nil || c.NotAfter.After(last.NotAfter) {
+			last = c
+		}
+	}
+	if first == nil {
+		return nil, nil, fmt.Errorf("%s has no PEM certificate", path)
+	}
+	return first, last, nil
+}

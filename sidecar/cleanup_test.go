@@ -1,0 +1,83 @@
+package sidecar_test
+
+import (
+	"bytes"
+	"context"
+	"fmt"
+	"io"
+	"net/http"
+	"net/http/httptest"
+	"strings"
+	"sync"
+	"sync/atomic"
+	"testing"
+	"time"
+
+	"github.com/weirstream/weir/checkpoint"
+	"github.com/weirstream/weir/statestore"
+	"github.com/weirstream/weir/tests/kafkatest"
+)
+
+// guardedBucket is the S3 bucket "bucket". It refuses to delete objects until mayDelete is set.
+type guardedBucket struct {
+	objects   sync.Map
+	mayDelete atomic.Bool
+}
+
+func (b *guardedBucket) ServeHTTP(w http.ResponseWriter, r *http.Request) {
+	refuse := func(status int, code string) { http.Error(w, "<Error><Code>"+code+"</Code></Error>", status) }
+	key, query := strings.TrimPrefix(r.URL.Path, "/bucket/"), r.URL.Query()
+	stored, exists := b.objects.Load(key)
+	w.Header().Set("ETag", `"1"`)
+	switch {
+	case query.Has("uploads"):
+		fmt.Fprint(w, "<ListMultipartUploadsResult/>")
+	case query.Has("list-type"):
+		fmt.Fprint(w, "<ListBucketResult>")
+		for name := range b.objects.Range {
+			if strings.HasPrefix(name.(string), query.Get("prefix")) {
+				fmt.Fprintf(w, "<Contents><Key>%s</Key></Contents>", name)
+			}
+		}
+		fmt.Fprint(w, "</ListBucketResult>")
+	case r.Method == http.MethodDelete && !b.mayDelete.Load():
+		refuse(http.StatusForbidden, "AccessDenied")
+	case r.Method == http.MethodDelete:
+		b.objects.Delete(key)
+		w.WriteHeader(http.StatusNoContent)
+	case r.Method == http.MethodPut && exists && r.Header.Get("If-None-Match") != "":
+		refuse(http.StatusPreconditionFailed, "PreconditionFailed")
+	case r.Method == http.MethodPut:
+		body, _ := io.ReadAll(r.Body)
+		b.objects.Store(key, body)
+	case exists:
+		http.ServeContent(w, r, "", time.Now(), bytes.NewReader(stored.([]byte)))
+	default:
+		refuse(http.StatusNotFound, "NoSuchKey")
+	}
+}
+
+func TestAFailingCleanupShowsUntilItWorks(t *testing.T) {
+	t.Parallel()
+	var bucket guardedBucket
+	server := httptest.NewServer(&bucket)
+	defer server.Close()
+	b := newBench(t, kafkatest.Fake(t).Endpoint, statestore.Memory)
+	b.settings.Checkpoint.Store = checkpoint.Location{S3: &checkpoint.S3Options{
+		Bucket: "bucket", Endpoint: server.URL, Region: "test-1", Silence: time.Minute,
+		Credentials: checkpoint.S3Credentials{AccessKey: "key", SecretKey: "secret"},
+	}}
+	b.start()
+	for _, failing := range []bool{true, false} {
+		b.e.Until(fmt.Sprint("the cleanup fails: ", failing), func(context.Context) error {
+			s := b.job.Status()
+			warned := strings.Contains(fmt.Sprint(s.Warnings), "old checkpoints cannot be deleted")
+			if warned != failing || s.Store.CleanupFailingSince.IsZero() == failing || strings.Contains(s.Store.CleanupError, "denied") != failing {
+				return fmt.Errorf("store %+v, warnings %q", s.Store, s.Warnings)
+			}
+			return nil
+		})
+		bucket.mayDelete.Store(true)
+	}
+	b.stop()
+}
