@@ -10,7 +10,8 @@
 //
 // The web page, probes, metrics and the status documents are open to every client. Reading keyed
 // state or dead letters, taking profiles, stopping the job and removing an instance need
-// Options.Token or, if the server has no token, a local client. access.go has the rules.
+// Options.Token or, if the server has no token, a local client. access.go has the rules. Other
+// clients also get errors without the parts that may quote records; see redact.go.
 //
 // The status has its version, SchemaVersion. Names in it are never changed or reused; new ones may be added.
 package admin

@@ -54,18 +54,25 @@ const (
 type Failures struct {
 	mu struct {
 		sync.Mutex
-		latest   []Failure
+		latest []Failure
+		// redacted has the public form of the Error of each of latest.
+		redacted []string
 		restarts map[Cause]int64
 	}
 }
 
 // Record notes the end of an attempt; restart says that another follows. Only the beginning of a very long text is kept.
-func (f *Failures) Record(e Failure, restart bool) {
+func (f *Failures) Record(e Failure, restart bool) { f.RecordRedacted(e, e.Error, restart) }
+
+// RecordRedacted is Record for an error that clients without authorization see as redacted.
+func (f *Failures) RecordRedacted(e Failure, redacted string, restart bool) {
 	e.Error = e.Error[:min(len(e.Error), failureTextBytes)]
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	f.mu.latest = append(f.mu.latest, e)
 	f.mu.latest = f.mu.latest[max(0, len(f.mu.latest)-failuresKept):]
+	f.mu.redacted = append(f.mu.redacted, redacted[:min(len(redacted), failureTextBytes)])
+	f.mu.redacted = f.mu.redacted[max(0, len(f.mu.redacted)-failuresKept):]
 	if !restart {
 		return
 	}
@@ -80,4 +87,9 @@ func (f *Failures) Fill(s *Status) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	s.Failures, s.Restarts = slices.Clone(f.mu.latest), maps.Clone(f.mu.restarts)
+	for i, e := range f.mu.latest {
+		if e.Error != f.mu.redacted[i] {
+			s.AddRedaction(e.Error, f.mu.redacted[i])
+		}
+	}
 }

@@ -5,6 +5,8 @@ import (
 	"errors"
 	"net/http"
 	"time"
+
+	"github.com/weirstream/weir/internal/redact"
 )
 
 const (
@@ -81,8 +83,10 @@ func (s *Server) awaitHandover(w http.ResponseWriter, r *http.Request) {
 		s.answer(w, HandedOver{Job: own.Job, Instance: own.Instance, Outcome: outcome}, nil)
 	case ctx.Err() != nil && errors.Is(err, ctx.Err()):
 		s.answer(w, nil, NewChangeError(NotReady, "no handover was completed within %v; weir handover starts one", wait))
-	default:
+	case s.maySeeRecords(r):
 		s.answer(w, nil, NewChangeError(Undrained, "%v", err))
+	default:
+		s.answer(w, nil, NewChangeError(Undrained, "%s", redact.Error(err)))
 	}
 }
 

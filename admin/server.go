@@ -167,8 +167,8 @@ func (s *Server) handler() http.Handler {
 
 // verdict answers 200, or 503 with the reason.
 func (s *Server) verdict(of func(*Status) error) http.HandlerFunc {
-	return func(w http.ResponseWriter, _ *http.Request) {
-		st := picture(s.opts.Job.Status())
+	return func(w http.ResponseWriter, r *http.Request) {
+		st := s.statusFor(r)
 		if err := of(&st); err != nil {
 			http.Error(w, err.Error()+st.leaving("; "), http.StatusServiceUnavailable)
 			return
@@ -178,7 +178,7 @@ func (s *Server) verdict(of func(*Status) error) http.HandlerFunc {
 }
 
 func (s *Server) job(w http.ResponseWriter, r *http.Request) {
-	st := picture(s.opts.Job.Status())
+	st := s.statusFor(r)
 	defer s.farewell.note(r, &st)
 	text, err := json.MarshalIndent(st, "", "  ")
 	if err != nil {

@@ -97,6 +97,9 @@ type Status struct {
 
 	// Warnings describe likely mistakes in the pipeline or its topics that do not stop the job.
 	Warnings []string `json:"warnings,omitempty"`
+	// Redactions has the public form of each text that may quote a record; see AddRedaction. It passes
+	// between instances, and the server never shows it.
+	Redactions map[string]string `json:"redactions,omitempty"`
 
 	// Memory is that of this instance.
 	Memory Memory `json:"memory"`
@@ -209,6 +212,7 @@ func (s *Status) AddShare(of *Status) {
 	s.Channels, s.States = append(s.Channels, of.Channels...), append(s.States, of.States...)
 	s.Deliveries = append(s.Deliveries, of.Deliveries...)
 	s.addWarnings(of.Warnings)
+	s.addRedactions(of.Redactions)
 	for _, o := range of.Operators {
 		s.AddOperator(o)
 	}
@@ -283,6 +287,7 @@ func (s *Status) Within(job *Status) Status {
 		all.Graph, all.Loads = s.Graph, s.Loads
 	}
 	all.addWarnings(s.Warnings)
+	all.addRedactions(s.Redactions)
 	if s.State != Running {
 		all.State, all.Reason = s.State, s.Reason
 	}

@@ -51,7 +51,7 @@ func (s *Server) stop(w http.ResponseWriter, r *http.Request) {
 		s.farewell.awaited.Store(true)
 		s.opts.Logger.Info("graceful shutdown requested over HTTP; taking a last checkpoint", "client", r.RemoteAddr)
 		s.opts.Stop()
-		s.answer(w, picture(s.opts.Job.Status()), nil)
+		s.answer(w, s.statusFor(r), nil)
 	}
 }
 

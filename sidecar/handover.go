@@ -1,8 +1,10 @@
 package sidecar
 
 import (
+	"cmp"
 	"context"
 	"errors"
+	"fmt"
 	"sync"
 	"time"
 
@@ -86,12 +88,9 @@ func (j *Job) depart(ctx context.Context, err error) error {
 }
 
 func (j *Job) noteHandover(err error) {
-	outcome := j.ending
-	if err != nil {
-		outcome = err.Error()
-	}
+	outcome := cmp.Or(err, errors.New(j.ending))
 	j.setPeers(noPeers{})
-	j.status.SetState(admin.Draining, "this instance has handed over and waits for SIGTERM; "+outcome)
+	j.status.SetCause(admin.Draining, fmt.Errorf("this instance has handed over and waits for SIGTERM; %w", outcome))
 	j.settings.Logger.Info("this instance has handed over and waits for SIGTERM", "outcome", outcome)
 }
 

@@ -144,9 +144,9 @@ func (j *Job) Run(ctx context.Context) error {
 	case err == nil:
 		j.status.SetState(admin.Stopped, "")
 	case errors.As(err, &undrained):
-		j.status.SetState(admin.Stopped, err.Error())
+		j.status.SetCause(admin.Stopped, err)
 	case ctx.Err() == nil:
-		j.status.SetState(admin.Failed, err.Error())
+		j.status.SetCause(admin.Failed, err)
 	}
 	return err
 }
@@ -235,7 +235,7 @@ func (j *Job) runMember(ctx context.Context, host *worker.Host, advertise string
 	j.left = s.left
 	if errors.Is(err, raftcoord.ErrRejoin) {
 		j.settings.Logger.Warn("this instance has discarded its Raft log", "because", err)
-		j.status.SetState(admin.Recovering, err.Error())
+		j.status.SetCause(admin.Recovering, err)
 	}
 	return err
 }

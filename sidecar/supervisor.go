@@ -150,7 +150,7 @@ func timesFenced(before int, a *attempt, err error) int {
 // pause waits before another attempt.
 func (s *supervisor) pause(ctx context.Context, pause time.Duration, cause error) error {
 	s.settings.Logger.Error("the attempt failed; restarting", "pause", pause, "error", cause)
-	s.status.SetState(admin.Recovering, cause.Error())
+	s.status.SetCause(admin.Recovering, cause)
 	select {
 	case <-time.After(pause):
 		return nil

@@ -9,6 +9,7 @@ import (
 
 	"github.com/weirstream/weir/exchange"
 	"github.com/weirstream/weir/internal/clip"
+	"github.com/weirstream/weir/internal/redact"
 	"github.com/weirstream/weir/internal/tracing"
 	"github.com/weirstream/weir/record"
 	"github.com/weirstream/weir/topology"
@@ -85,6 +86,13 @@ type RecordError struct {
 
 // Error names the record, what is wrong with it, and what may be done.
 func (e *RecordError) Error() string {
+	return e.text(clip.Middle(fmt.Sprint(e.Cause), topology.MaxErrorBytes))
+}
+
+// Redacted is Error without the cause, which may quote the record.
+func (e *RecordError) Redacted() string { return e.text(redact.Mark) }
+
+func (e *RecordError) text(cause string) string {
 	where, policy := "a record", ""
 	if e.Source != "" {
 		where = fmt.Sprintf("the record at offset %d of %s-%d", e.Offset, e.Topic, e.Partition)
@@ -99,8 +107,7 @@ func (e *RecordError) Error() string {
 	} else if errors.As(e.Cause, new(lateError)) {
 		fix = "on_late of its source is fail: set it to dead_letter or drop; a greater time.disorder helps only records that are read later"
 	}
-	return fmt.Sprintf("%s cannot be processed: %s; %s; the next start comes to this record again", where,
-		clip.Middle(fmt.Sprint(e.Cause), topology.MaxErrorBytes), fix)
+	return fmt.Sprintf("%s cannot be processed: %s; %s; the next start comes to this record again", where, cause, fix)
 }
 
 // Unwrap returns what is wrong with the record.

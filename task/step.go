@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"github.com/weirstream/weir/internal/notice"
+	"github.com/weirstream/weir/internal/redact"
 	"github.com/weirstream/weir/record"
 	"github.com/weirstream/weir/topology"
 )
@@ -34,12 +35,12 @@ type step struct {
 func (st *step) call(f func(topology.Operator) error) (err error) {
 	defer func() {
 		if p := recover(); p != nil {
-			err = fmt.Errorf("%w %s: panic: %v\n%s", ErrOperator, st.name, p, debug.Stack())
+			err = fmt.Errorf("%w %s: panic: %w", ErrOperator, st.name, redact.Wrap(fmt.Errorf("%v\n%s", p, debug.Stack())))
 		}
 	}()
 	st.probe.enter(st.index)
 	if err = f(st.operator); err != nil {
-		err = fmt.Errorf("%w %s: %w", ErrOperator, st.name, err)
+		err = fmt.Errorf("%w %s: %w", ErrOperator, st.name, redact.Wrap(err))
 	}
 	return err
 }

@@ -164,6 +164,8 @@ type Fault struct {
 	// Instance is where it came up, Text what it says.
 	Instance string `json:"instance"`
 	Text     string `json:"text"`
+	// Redacted is Text without the contents of records. An earlier release does not send it.
+	Redacted string `json:"redacted,omitempty"`
 	// Cause classes it.
 	Cause string `json:"cause"`
 	// Decides says that only an operator may decide how to go on, Loss what may be given up then.

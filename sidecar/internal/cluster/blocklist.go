@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/weirstream/weir/admin"
+	"github.com/weirstream/weir/internal/redact"
 	"github.com/weirstream/weir/sidecar/control"
 	"github.com/weirstream/weir/sidecar/internal/failure"
 )
@@ -99,7 +100,8 @@ func (u *blocklist) reason(instance string) string {
 	if s == nil || time.Now().After(s.until) {
 		return ""
 	}
-	return fmt.Sprintf("the last attempts with this instance failed; it is excluded until %s: %v", s.until.Format(time.TimeOnly), s.because)
+	return fmt.Sprintf("the last attempts with this instance failed; it is excluded until %s: %s", s.until.Format(time.TimeOnly),
+		redact.Error(s.because))
 }
 
 // stepDownAfter is the number of consecutive local failures after which another instance should

@@ -9,6 +9,7 @@ import (
 	"github.com/weirstream/weir/admin"
 	"github.com/weirstream/weir/internal/backoff"
 	"github.com/weirstream/weir/internal/peer"
+	"github.com/weirstream/weir/internal/redact"
 	"github.com/weirstream/weir/sidecar/internal/failure"
 	"github.com/weirstream/weir/sidecar/internal/preflight"
 	"github.com/weirstream/weir/sidecar/internal/revision"
@@ -69,9 +70,9 @@ func (r *revisionCheck) note(err error) {
 	case err == nil && !r.final:
 		r.last = verdict{Result: admin.CheckPassed}
 	case cannotRun(err) || failure.IsFinal(err):
-		r.last, r.final = verdict{Result: admin.CheckFailed, Error: err.Error()}, false
+		r.last, r.final = verdict{Result: admin.CheckFailed, Error: redact.Error(err)}, false
 	case err != nil && r.last.fitness() == revision.Unchecked && !r.wasCurrent:
-		r.last = verdict{Result: admin.CheckPending, Error: err.Error()}
+		r.last = verdict{Result: admin.CheckPending, Error: redact.Error(err)}
 	}
 }
 
@@ -80,7 +81,7 @@ func (r *revisionCheck) note(err error) {
 func (r *revisionCheck) attemptFailed(err error) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	r.last, r.wasCurrent = verdict{Result: admin.CheckFailed, Error: err.Error()}, false
+	r.last, r.wasCurrent = verdict{Result: admin.CheckFailed, Error: redact.Error(err)}, false
 	r.final = !errors.As(err, new(*failure.InFlightError))
 }
 
@@ -110,7 +111,7 @@ func (c *Node) watchRevision(ctx context.Context, pipeline string, report func()
 		c.check.note(err)
 		now := c.check.verdict()
 		if now.Result == admin.CheckFailed && before.Result != admin.CheckFailed {
-			c.log().Error("the revision of this instance cannot take over the job", "revision", c.revision, "error", now.Error)
+			c.log().Error("the revision of this instance cannot take over the job", "revision", c.revision, "error", err)
 		}
 		if now != told {
 			told = now

@@ -10,6 +10,7 @@ import (
 
 	"github.com/weirstream/weir/admin"
 	"github.com/weirstream/weir/internal/peer"
+	"github.com/weirstream/weir/internal/redact"
 	"github.com/weirstream/weir/raftcoord"
 	"github.com/weirstream/weir/sidecar/internal/revision"
 )
@@ -223,7 +224,7 @@ func (c *Node) handBack(ctx context.Context, cause error) error {
 		return err
 	}
 	if err := c.TransferIfOutvoted(ctx); err != nil {
-		return fmt.Errorf("%w, because revision %s cannot run: %s", err, c.revision, cause.Error())
+		return fmt.Errorf("%w, because revision %s cannot run: %w", err, c.revision, redact.Text(cause))
 	}
 	return cause
 }

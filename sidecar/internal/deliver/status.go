@@ -34,38 +34,38 @@ func (p *problem) lasts() bool { return p != nil && time.Since(p.since) >= stuck
 func (g *Group) Fill(s *admin.Status) {
 	for _, r := range g.readers {
 		status.AddService(s, r.sink.Name+".deliver", &r.stats) // an operator may have the name of the sink
-		var stuck []admin.Delivery
+		var stuck []progress
 		for _, p := range r.partitions {
 			now := p.progress()
-			s.Deliveries = append(s.Deliveries, now.status())
+			s.Deliveries = append(s.Deliveries, now.status(s))
 			if now.problem.lasts() {
-				stuck = append(stuck, now.status())
+				stuck = append(stuck, now)
 			}
 		}
 		if len(stuck) > 0 {
-			s.Warnings = append(s.Warnings, warning(stuck))
+			s.Warnings = append(s.Warnings, s.Describe(blocked(stuck)))
 		}
 	}
 }
 
-func (p *progress) status() admin.Delivery {
+func (p *progress) status(s *admin.Status) admin.Delivery {
 	c := p.cursor
 	d := admin.Delivery{Sink: c.Source, Topic: c.Topic, Partition: c.Partition, Cursor: c.Offset, Lag: max(0, p.end-c.Offset), Records: p.records}
 	if p.problem != nil {
-		d.Error, d.Refused, d.BlockedSeconds = p.problem.cause.Error(), p.problem.refused, time.Since(p.problem.since).Seconds()
+		d.Error, d.Refused, d.BlockedSeconds = s.Describe(p.problem.cause), p.problem.refused, time.Since(p.problem.since).Seconds()
 	}
 	return d
 }
 
-// warning describes the first of the stuck partitions of a sink.
-func warning(stuck []admin.Delivery) string {
-	d := stuck[0]
-	where := fmt.Sprintf("in %s-%d", d.Topic, d.Partition)
-	if d.Refused != "" {
-		where = "at record " + d.Refused
+// blocked describes the first of the stuck partitions of a sink.
+func blocked(stuck []progress) error {
+	c, problem := stuck[0].cursor, stuck[0].problem
+	where := fmt.Sprintf("in %s-%d", c.Topic, c.Partition)
+	if problem.refused != "" {
+		where = "at record " + problem.refused
 	}
 	if len(stuck) > 1 {
 		where += fmt.Sprintf(" (one of %d partitions)", len(stuck))
 	}
-	return fmt.Sprintf("sink %s: deliver is blocked %s: %s", d.Sink, where, d.Error)
+	return fmt.Errorf("sink %s: deliver is blocked %s: %w", c.Source, where, problem.cause)
 }

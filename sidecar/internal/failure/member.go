@@ -1,9 +1,13 @@
 package failure
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
+	"slices"
 
+	"github.com/weirstream/weir/admin"
+	"github.com/weirstream/weir/internal/redact"
 	"github.com/weirstream/weir/sidecar/control"
 	"github.com/weirstream/weir/txsink"
 )
@@ -14,6 +18,16 @@ type RemoteError struct{ Fault control.Fault }
 // Error names the instance.
 func (e *RemoteError) Error() string {
 	return fmt.Sprintf("instance %s: %s", e.Fault.Instance, e.Fault.Text)
+}
+
+// Redacted implements redact.Redacter. The error of an earlier release is hidden if its class may
+// quote records.
+func (e *RemoteError) Redacted() string {
+	text := e.Fault.Text
+	if slices.Contains([]admin.Cause{admin.CauseOperator, admin.CauseData, admin.CauseState}, admin.Cause(e.Fault.Cause)) {
+		text = redact.Mark
+	}
+	return fmt.Sprintf("instance %s: %s", e.Fault.Instance, cmp.Or(e.Fault.Redacted, text))
 }
 
 // OperatorDecides reports whether an administrator must act.
@@ -32,6 +46,7 @@ func ToFault(instance string, err error) control.Fault {
 	}
 	f := control.Fault{
 		Instance: instance, Text: err.Error(), Cause: string(CauseOf(err)), Decides: NeedsIntervention(err), Fenced: txsink.MayBeFenced(err),
+		Redacted: redact.Error(err),
 	}
 	var loss interface{ Loss() string }
 	if errors.As(err, &loss) {

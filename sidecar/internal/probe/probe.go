@@ -9,6 +9,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/weirstream/weir/internal/redact"
 	"github.com/weirstream/weir/internal/sleep"
 	"github.com/weirstream/weir/sidecar/control"
 	"github.com/weirstream/weir/topology"
@@ -115,12 +116,12 @@ func (m *Monitor) watch(ctx context.Context, i int, changed, probed func()) {
 		case ctx.Err() != nil:
 			return
 		case err != nil:
-			outage = control.Outage{Name: s.Name, Call: s.Call, Error: err.Error(), Lasting: time.Since(answered) >= m.timeout}
+			outage = control.Outage{Name: s.Name, Call: s.Call, Error: redact.Error(err), Lasting: time.Since(answered) >= m.timeout}
 		default:
 			answered = time.Now()
 		}
 		m.note(i, err)
-		if m.set(i, outage) {
+		if m.set(i, outage, err) {
 			changed()
 		}
 		probed()
@@ -131,7 +132,7 @@ func (m *Monitor) watch(ctx context.Context, i int, changed, probed func()) {
 }
 
 // set stores the result of a probe, and reports whether it differs from the previous one.
-func (m *Monitor) set(i int, now control.Outage) bool {
+func (m *Monitor) set(i int, now control.Outage, cause error) bool {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	before := m.mu.outages[i]
@@ -140,7 +141,7 @@ func (m *Monitor) set(i int, now control.Outage) bool {
 	}
 	if now.Lasting && !before.Lasting {
 		m.logger.Warn("a service stays unreachable; subtasks move only if another instance reaches it",
-			"operator", now.Name, "for", m.timeout, "error", now.Error)
+			"operator", now.Name, "for", m.timeout, "error", cause)
 	}
 	m.mu.outages[i] = now
 	close(m.mu.changed)

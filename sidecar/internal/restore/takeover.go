@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/weirstream/weir/admin"
+	"github.com/weirstream/weir/internal/redact"
 	"github.com/weirstream/weir/record"
 	"github.com/weirstream/weir/sidecar/internal/failure"
 	"github.com/weirstream/weir/sidecar/internal/statedir"
@@ -69,13 +70,13 @@ func (o *takeover) operator(ctx context.Context, t *topology.Transition) (handle
 	}
 	err = o.visit(ctx, t.From, o.scratch.Path("in"), func(e statestore.Entry) error {
 		o.tell()
-		return converter.Convert(verb.Entry(e), add)
+		return redact.Wrap(converter.Convert(verb.Entry(e), add))
 	})
 	if value := (*topology.MigrationError)(nil); errors.As(err, &value) {
-		err = &failure.StateValueError{Cause: value.Cause}
+		err = &failure.StateValueError{Cause: redact.Wrap(value.Cause)}
 	}
 	if err == nil {
-		err = converter.Finish(add)
+		err = redact.Wrap(converter.Finish(add))
 	}
 	for subtask, d := range dumps {
 		if d == nil {

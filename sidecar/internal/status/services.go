@@ -51,7 +51,7 @@ func addCounts(s *admin.Status, name string, c service.Counts) {
 		part.Failures[kinds[kind]] = n
 	}
 	if cause := c.Unavailable; cause != nil {
-		part.Outages = []admin.Outage{{Instance: s.Instance, Seconds: time.Since(c.Since).Seconds(), Kind: kinds[cause.Kind], Error: cause.Error()}}
+		part.Outages = []admin.Outage{{Instance: s.Instance, Seconds: time.Since(c.Since).Seconds(), Kind: kinds[cause.Kind], Error: s.Describe(cause)}}
 	}
 	s.AddService(part)
 }

@@ -11,6 +11,7 @@ import (
 	"github.com/weirstream/weir/admin"
 	"github.com/weirstream/weir/checkpoint"
 	"github.com/weirstream/weir/internal/kafka"
+	"github.com/weirstream/weir/internal/redact"
 	"github.com/weirstream/weir/record"
 	"github.com/weirstream/weir/sidecar/control"
 	"github.com/weirstream/weir/sidecar/internal/failure"
@@ -55,6 +56,8 @@ type Tracker struct {
 		assignment []string
 		state      admin.State
 		reason     string
+		// cause is the error that reason quotes, or nil.
+		cause error
 		// committed is the last checkpoint that this instance has committed or was notified of.
 		committed checkpoint.Ref
 		// shown is the last commit of the previous attempt. The status shows it until this instance
@@ -78,7 +81,16 @@ func NewTracker(logger *slog.Logger) *Tracker {
 func (t *Tracker) SetState(s admin.State, reason string) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	t.mu.state, t.mu.reason = s, reason
+	t.mu.state, t.mu.reason, t.mu.cause = s, reason, nil
+}
+
+// SetCause is SetState with an error as the reason. Use it for every error that an attempt may have
+// ended with, so that clients without authorization do not see the records that it quotes.
+func (t *Tracker) SetCause(s admin.State, cause error) {
+	reason := cause.Error()
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	t.mu.state, t.mu.reason, t.mu.cause = s, reason, cause
 }
 
 // State returns the state of the instance.
@@ -186,7 +198,8 @@ func (t *Tracker) NoteInFlight(bytes int64, unaligned bool) {
 
 // NoteFailure records the error that ended attempt n. again is true if another attempt follows.
 func (t *Tracker) NoteFailure(n record.Attempt, err error, again bool) {
-	t.failures.Record(admin.Failure{Time: time.Now(), Attempt: int64(n), Cause: failure.CauseOf(err), Error: err.Error()}, again)
+	t.failures.RecordRedacted(admin.Failure{Time: time.Now(), Attempt: int64(n), Cause: failure.CauseOf(err), Error: err.Error()},
+		redact.Error(err), again)
 	if n == 0 { // the attempt failed before it had a number
 		return
 	}
@@ -212,7 +225,11 @@ func (t *Tracker) Fill(s *admin.Status) (coordinates bool) {
 	coordinated, deployment, shown := t.mu.coordinated, t.mu.deployment, t.mu.shown
 	s.State, s.Reason = t.mu.state, t.mu.reason
 	s.Attempt, s.AttemptStarted, s.AttemptReason = int64(t.mu.attempt.number), t.mu.attempt.began, t.mu.attempt.reason
+	cause := t.mu.cause
 	t.mu.Unlock()
+	if cause != nil {
+		s.Reason = s.Describe(cause)
+	}
 	s.Warnings = slices.Concat(t.warnings.list(), s.Warnings)
 	t.failures.Fill(s)
 	if coordinated != nil {

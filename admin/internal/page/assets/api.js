@@ -40,7 +40,8 @@ function errorIn(text) {
 /** Describes why a request failed. @param {unknown} error */
 export const explain = (error) => (error instanceof Refusal ? error.message : "the instance did not answer");
 
-export const status = async () => /** @type {Weir.Status} */ (parse(await request("job", { timeout: 5000 })));
+/** @param {string} token */
+export const status = async (token) => /** @type {Weir.Status} */ (parse(await request("job", { token, timeout: 5000 })));
 
 export const savepoints = async () =>
   /** @type {{savepoints: Weir.Savepoint[]}} */ (parse(await request("savepoints"))).savepoints;

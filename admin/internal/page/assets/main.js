@@ -24,7 +24,7 @@ let paused = false;
 async function refresh() {
   let status;
   try {
-    status = await api.status();
+    status = await api.status(access.session.token);
   } catch (error) {
     if (!paused) showUnreachable(error instanceof api.Refusal ? error.message : undefined);
     return;
