@@ -79,7 +79,7 @@ func (f *fieldsRead) add(p *expression.Program) {
 }
 
 func (f *fieldsRead) stream(g *Graph, name string) {
-	f.whole = f.whole || slices.ContainsFunc(g.Sinks, func(s SinkNode) bool { return slices.Contains(s.From, name) })
+	f.whole = f.whole || g.isWritten(name)
 	for i := range g.Operators {
 		o := &g.Operators[i]
 		if f.whole || !slices.Contains(o.inputs(), name) {

@@ -49,12 +49,12 @@ postgres() {
 	trap '"${as_owner[@]}" "$bin/pg_ctl" -D "$dir/data" -m immediate stop >/dev/null 2>&1 || true; rm -rf "$dir"' EXIT
 	cd "$dir"
 	if [ "$(id -u)" = 0 ]; then
-		# PostgreSQL refuses to run as root, and another user may be unable to reach root's cache.
+		# PostgreSQL refuses to run as root, and another user may be unable to reach root's cache. A conda
+		# installation cannot be moved, so it is then made again from the packages that micromamba has kept.
 		as_owner=(setpriv --reuid=65534 --regid=65534 --clear-groups)
 		chown 65534 "$dir"
 		if ! "${as_owner[@]}" test -x "$bin/initdb"; then
-			cp -a "$bin/.." "$dir/programs"
-			bin=$dir/programs/bin
+			bin=$(WEIR_CACHE=$dir postgres_bin)
 		fi
 	fi
 	"${as_owner[@]}" "$bin/initdb" -D data -U postgres --auth=trust --encoding=UTF8 --no-locale --no-sync >&2
