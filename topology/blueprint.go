@@ -6,7 +6,6 @@ import (
 	"errors"
 	"fmt"
 	"slices"
-	"strings"
 
 	"github.com/weirstream/weir/topology/aggregate"
 )
@@ -20,6 +19,8 @@ type Blueprint struct {
 
 	// verbs are those of the graph. A parsed blueprint has the built-in ones.
 	verbs *Registry
+	// removed names the sources that are no longer in the pipeline, and whose offsets are stored.
+	removed []string
 }
 
 // SourceBlueprint is a topic that is read.
@@ -145,16 +146,17 @@ func ParseBlueprint(text []byte) (*Blueprint, error) {
 	return b, nil
 }
 
-// keyedLike says whether state by the key of o is state by that of is. Where records come on several ways, one may be new, or gone.
-func (o *OperatorBlueprint) keyedLike(is *OperatorBlueprint) bool {
-	if o.Key != is.Key || o.KeyMeans == "" {
-		return o.Key == is.Key
+// NoteOffsets tells a stored blueprint that its checkpoint has offsets of a source. A checkpoint keeps
+// the offsets of a source that was removed earlier, and that source continues from them if it returns.
+func (b *Blueprint) NoteOffsets(source string) {
+	if b.source(source) == nil {
+		b.removed = appendNew(b.removed, source)
 	}
-	was, now := strings.Split(o.KeyMeans, orElse), strings.Split(is.KeyMeans, orElse)
-	without := func(some, all []string) bool {
-		return slices.ContainsFunc(some, func(one string) bool { return !slices.Contains(all, one) })
-	}
-	return !without(was, now) || !without(now, was)
+}
+
+// resumes reports whether a source of a later pipeline continues from the offsets that are stored with b.
+func (b *Blueprint) resumes(source string) bool {
+	return b.source(source) != nil || slices.Contains(b.removed, source)
 }
 
 // reaches says whether records of a source come by one of the streams given.

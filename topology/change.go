@@ -8,7 +8,6 @@ import (
 	"time"
 
 	"github.com/weirstream/weir/topology/aggregate"
-	"github.com/weirstream/weir/topology/format"
 	"github.com/weirstream/weir/topology/verb"
 )
 
@@ -54,6 +53,9 @@ type Transition struct {
 	Migration func() *aggregate.Migration
 	// Empty is true if none of the state can continue, and KeyChanged if the key is the reason.
 	Empty, KeyChanged bool
+	// Resuming is set for a table that starts empty although its input is not read again. It names the
+	// sources and the operators before the table that continue. Under new names, they rebuild the table.
+	Resuming []string
 
 	// tables are those of the operator in the pipeline. migrate is verb.Comparison.Migrate.
 	tables  []verb.TableSpec
@@ -100,11 +102,14 @@ func Compare(before, now *Blueprint, sameKeys func(operator string) bool) []Tran
 		if was != nil {
 			taken[was.Name] = true
 		}
-		list = append(list, now.verbs.compareOperator(was, o, sameKeys(ownerOf(o.Name)), reformatted(before, now, o)))
+		keys := compareKeys(before, now, was, o)
+		keys.declaredSame = sameKeys(ownerOf(o.Name))
+		list = append(list, now.verbs.compareOperator(was, o, keys))
 	}
 	refuseOtherTables(before, now, list)
 	keepTimeClosed(before, now, list)
 	noteStoredSources(before, list)
+	refuseStaleRecords(before, now, list)
 	keepTablesWhole(before, now, list)
 	for i := range before.Operators {
 		o := &before.Operators[i]
@@ -130,25 +135,8 @@ func Compare(before, now *Blueprint, sameKeys func(operator string) bool) []Tran
 	return list
 }
 
-// reformatted says which source of an operator that is keyed by whole values has another format now, "" for none: the same bytes are another value then.
-func reformatted(before, now *Blueprint, o *OperatorBlueprint) string {
-	if !allOfValue.MatchString(cmp.Or(o.KeyMeans, o.Key)) {
-		return ""
-	}
-	bytes := func(f string) bool { return f == format.Raw.String() || f == format.String.String() }
-	for _, was := range before.Sources {
-		for _, is := range now.Sources {
-			same := was.Format == is.Format || bytes(was.Format) && bytes(is.Format)
-			if was.Name == is.Name && !same && now.reaches(is.Name, o.From) {
-				return fmt.Sprintf("the format of %s was %s and is now %s", is.Name, was.Format, is.Format)
-			}
-		}
-	}
-	return ""
-}
-
-// compareOperator says what becomes of one operator. reformatted is why its keys are others although they are made in the same way, "" where they are not.
-func (r *Registry) compareOperator(was, is *OperatorBlueprint, sameKeys bool, reformatted string) Transition {
+// compareOperator says what becomes of one operator.
+func (r *Registry) compareOperator(was, is *OperatorBlueprint, keys keyComparison) Transition {
 	t := Transition{To: is.Name}
 	if was != nil {
 		t.From = was.Name
@@ -170,27 +158,27 @@ func (r *Registry) compareOperator(was, is *OperatorBlueprint, sameKeys bool, re
 		}
 		t.add("", Dropped, true, "it had state keyed by %s and is now stateless", was.Key)
 	default:
-		t.compareState(r, was, is, sameKeys, reformatted)
+		t.compareState(r, was, is, keys)
 	}
 	return t
 }
 
 // compareState compares two operators that both have state.
-func (t *Transition) compareState(verbs *Registry, was, is *OperatorBlueprint, sameKeys bool, reformatted string) {
+func (t *Transition) compareState(verbs *Registry, was, is *OperatorBlueprint, keys keyComparison) {
 	state, c := verbs.compareStates(was, is)
 	switch {
 	case c.Refusal != "":
 		t.Empty = true
 		t.add("", Incompatible, true, "%s", c.Refusal)
-	case !was.keyedLike(is) && !sameKeys:
+	case keys.differ && !keys.declaredSame:
 		t.Empty, t.KeyChanged = true, true
 		t.add("", Incompatible, true, "its state is keyed by %s, but the key is now %s", keyPhrase(was.Key, was.KeyMeans), keyPhrase(is.Key, is.KeyMeans))
-	case reformatted != "" && !sameKeys:
+	case keys.reformatted != "" && !keys.declaredSame:
 		t.Empty, t.KeyChanged = true, true
-		t.add("", Incompatible, true, "its state is keyed by %s, and %s, which changes the keys", keyPhrase(was.Key, was.KeyMeans), reformatted)
+		t.add("", Incompatible, true, "its state is keyed by %s, and %s, which changes the keys", keyPhrase(was.Key, was.KeyMeans), keys.reformatted)
 	default:
 		t.continues, t.keyForm, t.tables, t.migrate = true, was.KeyForm, state.Tables(), c.Migrate
-		t.describeContinued(was, is, c)
+		t.describeContinued(was, is, keys, c)
 		if c.Migrate != nil && was.State != nil && is.State != nil {
 			t.Migration = func() *aggregate.Migration { return aggregate.NewMigration(was.State, is.State) }
 		}
@@ -199,13 +187,13 @@ func (t *Transition) compareState(verbs *Registry, was, is *OperatorBlueprint, s
 
 // describeContinued adds the changes of an operator that continues with its state. The change of
 // the operator itself comes first.
-func (t *Transition) describeContinued(was, is *OperatorBlueprint, c verb.Comparison) {
+func (t *Transition) describeContinued(was, is *OperatorBlueprint, keys keyComparison, c verb.Comparison) {
 	fate := Kept
 	var reasons []string
 	if was.Name != is.Name {
 		reasons = append(reasons, "it was renamed from "+was.Name)
 	}
-	if !was.keyedLike(is) {
+	if keys.differ {
 		reasons = append(reasons, fmt.Sprintf("%s is declared to give the same keys as %s", keyPhrase(is.Key, is.KeyMeans), keyPhrase(was.Key, was.KeyMeans)))
 	}
 	if c.Migrate != nil {

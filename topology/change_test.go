@@ -120,7 +120,7 @@ func TestValuesOfAnotherFormat(t *testing.T) {
 		loses        bool
 	}{
 		{"value", "raw", "json", true}, {"value", "json", "int64", true}, {"value", "raw", "string", false}, {"value", "json", "json", false},
-		{"key", "raw", "json", false},
+		{"key", "raw", "json", false}, {"value[0:2]", "string", "json", true},
 	} {
 		for _, same := range []bool{false, true} {
 			got := Compare(keyed(c.key, c.was), keyed(c.key, c.is), func(string) bool { return same })[1]

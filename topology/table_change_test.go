@@ -75,11 +75,11 @@ func TestCompareStages(t *testing.T) {
 		}},
 		"table unchanged": {edits{table, read}, edits{table, read}, []string{"in.rows: kept", "per_page: kept"}},
 		"filter changed": {edits{table, read}, edits{table, read, func(s *Spec) { s.Operators[0].Filter = "ms < 20" }}, []string{
-			"*in.rows: incompatible, per_page starts empty and would miss the stored rows; let it read a new source with the same topic",
+			"*in.rows: incompatible, per_page starts empty and would miss the stored rows; its input is not read again",
 			`*per_page: incompatible, the table was "rows, then filter ms < 10" and is now "rows, then filter ms < 20"`,
 		}},
 		"source becomes a table": {edits{stateless}, edits{stateless, table}, []string{
-			"*in.rows: incompatible, the source continues from its offsets, so the table would lack the earlier rows; read the topic with a new source",
+			"*in.rows: incompatible, the source continues from its offsets, so the table would lack the earlier rows; its input is not read again",
 		}},
 		"new reader": {edits{table, stateless}, edits{table, read}, []string{
 			"*in.rows: incompatible, per_page starts empty and would miss the stored rows", "per_page: new",

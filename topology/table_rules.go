@@ -172,7 +172,7 @@ func keepTablesWhole(before, now *Blueprint, list []Transition) {
 				case reader.continues && !table.continues:
 					reader.giveUp("its state is made from %s, which starts empty", name)
 				case table.continues && !reader.continues:
-					table.giveUp("%s starts empty and would miss the stored rows; let it read a new source with the same topic", o.Name)
+					table.giveUp("%s starts empty and would miss the stored rows", o.Name)
 				default:
 					continue
 				}
@@ -181,19 +181,44 @@ func keepTablesWhole(before, now *Blueprint, list []Transition) {
 		}
 	}
 	refuseIncompleteTables(before, now, list)
+	explainMissingRows(before, now, list)
 }
 
 // refuseIncompleteTables reports a table that starts empty behind a source or an operator that continues.
 func refuseIncompleteTables(before, now *Blueprint, list []Transition) {
 	for _, t := range list {
 		if name := t.To + rowsSuffix; t.continues && now.operator(name) != nil && transitionTo(list, name).From == "" {
-			transitionTo(list, name).giveUp("%s continues with its state, so the table would lack its earlier results; make the table with a new operator", t.To)
+			transitionTo(list, name).giveUp("%s continues with its state, so the table would lack its earlier results", t.To)
 		}
 	}
 	for _, s := range now.Sources {
-		resumes := slices.ContainsFunc(before.Sources, func(was SourceBlueprint) bool { return was.Name == s.Name })
-		if name := s.Name + rowsSuffix; resumes && now.operator(name) != nil && before.operator(name) == nil {
-			transitionTo(list, name).giveUp("the source continues from its offsets, so the table would lack the earlier rows; read the topic with a new source")
+		if name := s.Name + rowsSuffix; before.resumes(s.Name) && now.operator(name) != nil && before.operator(name) == nil {
+			transitionTo(list, name).giveUp("the source continues from its offsets, so the table would lack the earlier rows")
+		}
+	}
+}
+
+// explainMissingRows sets Transition.Resuming of each table that loses its rows permanently.
+func explainMissingRows(before, now *Blueprint, list []Transition) {
+	for i := range list {
+		t := &list[i]
+		table := now.operator(t.To)
+		if !t.Empty || table.StateKind != stage.Rows {
+			continue
+		}
+		for _, s := range now.Sources {
+			if before.resumes(s.Name) && now.reaches(s.Name, table.From) {
+				t.Resuming = append(t.Resuming, s.Name)
+			}
+		}
+		for _, other := range list {
+			// Such an operator would count the records twice, or drop them as duplicates or as late.
+			if other.continues && now.reaches(other.To, table.From) {
+				t.Resuming = append(t.Resuming, other.To)
+			}
+		}
+		if len(t.Resuming) > 0 {
+			t.note("its input is not read again, so without its state the table lacks each row until that row changes")
 		}
 	}
 }

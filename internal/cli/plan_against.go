@@ -23,21 +23,26 @@ type refusalAheadError struct {
 	job []string
 }
 
-// Error names the command that would go on.
+// Error names the command that would continue, unless a table would lose its rows by it.
 func (e *refusalAheadError) Error() string {
 	command := append([]string{"weir", "run"}, e.job...)
 	if e.savepoint != "" {
 		command = append(command, "--from-savepoint="+e.savepoint)
 	}
 	var reasons []string
+	rebuild := ""
 	for _, r := range e.refusals {
 		reason := r.Error()
 		if loss := (*sidecar.StateLossError)(nil); errors.As(r, &loss) {
-			reason = "it gives state up" // of which the table says everything
+			reason, rebuild = "it gives state up", loss.Rebuild() // the listing of the changes has the details
 		}
 		reasons, command = append(reasons, reason), append(command, override("run", r))
 	}
-	return fmt.Sprintf("a start from %s would be refused: %s. %s would continue anyway", e.from, strings.Join(reasons, "; "), commandLine(command))
+	refused := fmt.Sprintf("a start from %s would be refused: %s. ", e.from, strings.Join(reasons, "; "))
+	if rebuild != "" {
+		return refused + "A table would lose its rows, and the job would not read them again. Undo the change, or " + rebuild
+	}
+	return refused + commandLine(command) + " would continue anyway"
 }
 
 // OperatorDecides makes it status 3, as that of the start would be.

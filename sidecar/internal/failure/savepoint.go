@@ -1,6 +1,7 @@
 package failure
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"os"
@@ -96,10 +97,11 @@ type RestoredError struct {
 
 // Error names both ways on, and what each of them loses.
 func (e *RestoredError) Error() string {
+	instead := cmp.Or(e.Loss.Rebuild(), "add "+e.Loss.Option()+": that drops the state named here, and the savepoint is not used")
 	return fmt.Sprintf("savepoint %s was restored before, and the job has continued since: %s. "+
 		"To go back to the savepoint, add %s: that drops all later state, rereads the later input, and writes its results a second time. "+
-		"To continue from checkpoint %d instead, add %s: that drops the state named here, and the savepoint is not used%s",
-		e.Savepoint, e.Loss.what(), e.replay(), e.Committed, e.Loss.Option(), e.Loss.keep())
+		"To continue from checkpoint %d instead, %s%s",
+		e.Savepoint, e.Loss.what(), e.replay(), e.Committed, instead, e.Loss.keep())
 }
 
 // Unwrap returns what the pipeline would give up.

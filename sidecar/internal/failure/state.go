@@ -1,7 +1,9 @@
 package failure
 
 import (
+	"cmp"
 	"fmt"
+	"slices"
 	"strings"
 
 	"github.com/weirstream/weir/topology"
@@ -17,11 +19,23 @@ type StateLossError struct {
 	Changes   []topology.Change
 	// keys are those of Operators that only have another key expression.
 	keys []string
+	// resuming has topology.Transition.Resuming of all tables among Operators.
+	resuming []string
 }
 
 // Error names everything that would be lost, and what else can be done.
 func (e *StateLossError) Error() string {
-	return e.what() + ". Undo the change, or drop that state" + e.keep()
+	return e.what() + ". Undo the change, or " + cmp.Or(e.Rebuild(), "drop that state") + e.keep()
+}
+
+// Rebuild says how to read the input of a table again. It is empty unless a table would lose its rows,
+// which dropping the state does not bring back.
+func (e *StateLossError) Rebuild() string {
+	if len(e.resuming) == 0 {
+		return ""
+	}
+	return fmt.Sprintf("rebuild the table from its input: replace %s by a copy with a new name, and keep the original "+
+		"only for other operators that read it", strings.Join(e.resuming, " and "))
 }
 
 // what names everything that would be lost.
@@ -44,13 +58,23 @@ func (e *StateLossError) keep() string {
 // OperatorDecides reports that a restart cannot fix the error: an administrator must act.
 func (e *StateLossError) OperatorDecides() bool { return true }
 
-// Option is the option of weir run that lets the state go.
-func (e *StateLossError) Option() string { return "--drop-state=" + strings.Join(e.Operators, ",") }
+// Option returns the option of weir run that drops the state. It is empty if a table would lose its rows.
+func (e *StateLossError) Option() string {
+	if len(e.resuming) > 0 {
+		return ""
+	}
+	return "--drop-state=" + strings.Join(e.Operators, ",")
+}
 
 // AddLoss adds the state that a transition would drop to e.
 func AddLoss(e *StateLossError, t *topology.Transition) {
 	lost := t.Losses()
 	e.Operators, e.Changes = append(e.Operators, t.Name()), append(e.Changes, lost...)
+	for _, name := range t.Resuming {
+		if !slices.Contains(e.resuming, name) {
+			e.resuming = append(e.resuming, name)
+		}
+	}
 	if t.KeyChanged {
 		e.keys = append(e.keys, t.Name())
 	}

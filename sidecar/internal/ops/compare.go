@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 	"strings"
 
 	"github.com/weirstream/weir/checkpoint"
@@ -35,7 +36,7 @@ func Compare(ctx context.Context, s settings.Settings, catalog *checkpoint.Catal
 		if err != nil {
 			return nil, err
 		}
-		return compare(&s, stored.Savepoint{Saved: saved}, saved.Positions, saved.Cursors)
+		return compare(&s, stored.Savepoint{Saved: saved}, saved.Cursors)
 	}
 	if against != "checkpoint" {
 		return nil, fmt.Errorf("%q: %w", against, ErrAgainst)
@@ -56,16 +57,16 @@ func Compare(ctx context.Context, s settings.Settings, catalog *checkpoint.Catal
 
 // CompareCheckpoint compares the pipeline with a checkpoint.
 func CompareCheckpoint(s *settings.Settings, m *checkpoint.Manifest) (*Comparison, error) {
-	return compare(s, stored.Checkpoint{Manifest: m}, m.Positions, m.Cursors)
+	return compare(s, stored.Checkpoint{Manifest: m}, m.Cursors)
 }
 
 // CompareRollback compares the pipeline with a savepoint that replaces last, the last committed
 // checkpoint.
 func CompareRollback(s *settings.Settings, saved *checkpoint.Saved, last *checkpoint.Manifest) (*Comparison, error) {
-	return compare(s, stored.Savepoint{Saved: saved}, saved.Positions, stored.MergeCursors(last.Cursors, saved.Cursors))
+	return compare(s, stored.Savepoint{Saved: saved}, stored.MergeCursors(last.Cursors, saved.Cursors))
 }
 
-func compare(s *settings.Settings, from stored.State, positions, cursors []record.Position) (*Comparison, error) {
+func compare(s *settings.Settings, from stored.State, cursors []record.Position) (*Comparison, error) {
 	list, err := stored.Transitions(s, from)
 	if err != nil {
 		return nil, err
@@ -75,8 +76,8 @@ func compare(s *settings.Settings, from stored.State, positions, cursors []recor
 	for _, t := range list {
 		c.Changes = append(c.Changes, t.Changes...)
 	}
-	c.Changes = append(c.Changes, s.Graph.KeyFormNotes(list)...)
-	for _, refusal := range []error{stored.CheckLoss(s, from, list), inputs.CheckStoredNames(s, positions)} {
+	c.Changes = slices.Concat(c.Changes, s.Graph.KeyFormNotes(list), stored.LateHistory(s, from))
+	for _, refusal := range []error{stored.CheckLoss(s, from, list), inputs.CheckStoredNames(s, from.Offsets())} {
 		if refusal != nil {
 			c.Refusals = append(c.Refusals, refusal)
 		}

@@ -5,6 +5,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/weirstream/weir/internal/subscription"
 	"github.com/weirstream/weir/sidecar/internal/failure"
 	"github.com/weirstream/weir/sidecar/internal/settings"
 	"github.com/weirstream/weir/topology"
@@ -17,6 +18,9 @@ func Transitions(s *settings.Settings, from State) ([]topology.Transition, error
 	before, err := topology.ParseBlueprint(from.Blueprint())
 	if err != nil {
 		return nil, fmt.Errorf("%s: %w", from, err)
+	}
+	for _, p := range from.Offsets() {
+		before.NoteOffsets(subscription.SourceOf(p.Source))
 	}
 	same := func(operator string) bool { return slices.Contains(s.Restore.SameKeys, operator) }
 	list := topology.Compare(before, s.Graph.Blueprint(), same)
@@ -54,6 +58,15 @@ func CheckLoss(s *settings.Settings, from State, list []topology.Transition) err
 		return loss
 	}
 	return nil
+}
+
+// LateHistory returns a change for each added source or topic whose earlier records will be late.
+func LateHistory(s *settings.Settings, from State) []topology.Change {
+	before, err := topology.ParseBlueprint(from.Blueprint())
+	if err != nil {
+		return nil // Transitions reports the error
+	}
+	return s.Graph.LateHistory(before, from.Offsets())
 }
 
 // Fits reports whether the pipeline of s can keep all of the stored state.

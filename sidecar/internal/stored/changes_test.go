@@ -1,10 +1,14 @@
 package stored
 
 import (
+	"errors"
 	"log/slog"
+	"strings"
 	"testing"
 
 	"github.com/weirstream/weir/checkpoint"
+	"github.com/weirstream/weir/record"
+	"github.com/weirstream/weir/sidecar/internal/failure"
 	"github.com/weirstream/weir/sidecar/internal/settings"
 	"github.com/weirstream/weir/topology"
 )
@@ -26,18 +30,38 @@ func TestDropStateCoversStages(t *testing.T) {
 	}
 }
 
-func TestASourceThatBecomesATableIsRefused(t *testing.T) {
-	graph := func(table string) *topology.Graph {
-		g, faults := topology.Compile(topology.Spec{
-			Job: "job", Sources: []topology.SourceSpec{{Name: "in", Topic: "in", Table: table}},
-			Sinks: []topology.SinkSpec{{Name: "out", Topic: "out", From: []string{"in"}}},
-		})
-		if len(faults) > 0 {
-			t.Fatal(faults)
-		}
-		return g
+// copying returns settings of a pipeline that copies one source.
+func copying(t *testing.T, source topology.SourceSpec) *settings.Settings {
+	t.Helper()
+	g, faults := topology.Compile(topology.Spec{
+		Job: "job", Sources: []topology.SourceSpec{source},
+		Sinks: []topology.SinkSpec{{Name: "out", Topic: "out", From: []string{source.Name}}},
+	})
+	if len(faults) > 0 {
+		t.Fatal(faults)
 	}
-	if Fits(&settings.Settings{Graph: graph("true")}, Checkpoint{&checkpoint.Manifest{Plan: graph("").Blueprint().Text()}}) {
-		t.Error("the table would start without the rows before the stored offsets")
+	return &settings.Settings{Graph: g, Logger: slog.New(slog.DiscardHandler)}
+}
+
+func TestATableThatWouldLackRowsIsRefused(t *testing.T) {
+	table := copying(t, topology.SourceSpec{Name: "in", Topic: "in", Table: "true"})
+	for name, before := range map[string]topology.SourceSpec{
+		"a stream becomes a table": {Name: "in", Topic: "in"},
+		"a removed table returns":  {Name: "other", Topic: "other"},
+	} {
+		from := Checkpoint{&checkpoint.Manifest{
+			Plan: copying(t, before).Graph.Blueprint().Text(), Positions: []record.Position{{Source: "in", Topic: "in", Offset: 7}},
+		}}
+		list, err := Transitions(table, from)
+		if err != nil {
+			t.Fatal(err)
+		}
+		loss, ok := errors.AsType[*failure.StateLossError](CheckLoss(table, from, list))
+		if !ok || Fits(table, from) {
+			t.Fatalf("%s: the table would start without the rows before the stored offsets", name)
+		}
+		if loss.Option() != "" || !strings.Contains(loss.Error(), "replace in by a copy with a new name") {
+			t.Errorf("%s: the option is %q, and the error is: %v", name, loss.Option(), loss)
+		}
 	}
 }

@@ -24,6 +24,8 @@ type State interface {
 	Blueprint() []byte
 	// Holds reports whether the operator may have entries.
 	Holds(operator string) bool
+	// Offsets returns the positions of the sources.
+	Offsets() []record.Position
 }
 
 // Checkpoint is a committed checkpoint of this job.
@@ -39,6 +41,9 @@ func (c Checkpoint) Blueprint() []byte { return []byte(c.Plan) }
 func (c Checkpoint) Holds(operator string) bool {
 	return slices.ContainsFunc(c.States, func(h record.StateHandle) bool { return h.Operator == operator && len(h.KeyGroups) > 0 })
 }
+
+// Offsets implements State.
+func (c Checkpoint) Offsets() []record.Position { return c.Positions }
 
 // Walker visits the stored entries of one operator. dir is a path that only this call uses.
 type Walker func(ctx context.Context, operator, dir string, visit func(statestore.Entry) error) error
@@ -93,6 +98,9 @@ func (s Savepoint) Blueprint() []byte { return s.Plan }
 
 // Holds implements State.
 func (s Savepoint) Holds(operator string) bool { return s.state(operator).Entries > 0 }
+
+// Offsets implements State.
+func (s Savepoint) Offsets() []record.Position { return s.Positions }
 
 func (s Savepoint) state(operator string) checkpoint.SavedState {
 	for _, st := range s.States {

@@ -49,6 +49,9 @@ func (s *State) TimeUse() verb.TimeUse {
 	return verb.OnArrival
 }
 
+// StoresRecords reports whether records wait in the state for the watermark.
+func (s *State) StoresRecords() bool { return s.Timed }
+
 // Options returns the options of the keyed operator.
 func (s *State) Options() keyed.Options { return keyed.Options{Ordered: s.Timed, Alarms: true} }
 

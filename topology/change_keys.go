@@ -1,0 +1,75 @@
+package topology
+
+import (
+	"cmp"
+	"fmt"
+	"regexp"
+	"slices"
+	"strings"
+
+	"github.com/weirstream/weir/topology/format"
+)
+
+// keyComparison tells whether an operator computes the keys that its stored state has.
+type keyComparison struct {
+	// differ is true if the keys are computed in another way.
+	differ bool
+	// reformatted explains why the same computation gives other keys. It is empty if it does not.
+	reformatted string
+	// declaredSame is true if the user has declared that the keys are equal.
+	declaredSame bool
+}
+
+// compareKeys compares the keys of is, an operator of now, with those of was, which may be nil.
+func compareKeys(before, now *Blueprint, was, is *OperatorBlueprint) keyComparison {
+	if was == nil {
+		return keyComparison{}
+	}
+	k := keyComparison{reformatted: reformatted(before, now, is)}
+	switch {
+	case was.Key != is.Key:
+		k.differ = true
+	case was.KeyMeans != "" && was.KeyMeans != is.KeyMeans:
+		k.differ = !addsInput(before, now, was, is) && !addsInput(now, before, is, was)
+	}
+	return k
+}
+
+// addsInput reports whether the operator b of large has the inputs of the operator a of small, with
+// their keys, and a further one.
+//
+// KeyMeans lists the keys of the inputs with orElse between them, which is also an operator of
+// expressions. The list is therefore evidence only if the graph shows that an input was added and
+// that no other has changed.
+func addsInput(small, large *Blueprint, a, b *OperatorBlueprint) bool {
+	forward, back := paths{from: small, to: large}, paths{from: large, to: small}
+	if !forward.sameInputs(a.From, b.From) || back.sameInputs(b.From, a.From) {
+		return false
+	}
+	// The key of an operator without state is not part of its description.
+	all := strings.Split(b.KeyMeans, orElse)
+	return !slices.ContainsFunc(strings.Split(a.KeyMeans, orElse), func(key string) bool { return !slices.Contains(all, key) })
+}
+
+// anyOfValue finds any use of the value.
+var anyOfValue = regexp.MustCompile(`\bvalue\b`)
+
+// reformatted names a source whose new format changes the keys of o, because the same bytes are now
+// another value. It returns "" if there is none.
+func reformatted(before, now *Blueprint, o *OperatorBlueprint) string {
+	bytes := func(f string) bool { return f == format.Raw.String() || f == format.String.String() }
+	for _, was := range before.Sources {
+		is := now.source(was.Name)
+		if is == nil || was.Format == is.Format || bytes(was.Format) && bytes(is.Format) || !now.reaches(is.Name, o.From) {
+			continue
+		}
+		reads := allOfValue
+		if bytes(was.Format) || bytes(is.Format) { // bytes have no fields, so value[0:2] depends on the format too
+			reads = anyOfValue
+		}
+		if reads.MatchString(cmp.Or(o.KeyMeans, o.Key)) {
+			return fmt.Sprintf("the format of %s was %s and is now %s", is.Name, was.Format, is.Format)
+		}
+	}
+	return ""
+}

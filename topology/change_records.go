@@ -1,0 +1,90 @@
+package topology
+
+import (
+	"github.com/weirstream/weir/topology/internal/stage"
+)
+
+// Some state consists of whole records: those that wait for the watermark or for a match, and the
+// rows of a list or a table. The old pipeline has computed them, and the new one reads them. If only
+// the steps before the state have changed, they give the results of the old pipeline. If only the
+// steps that read them have changed, they give those of the new one. If both have changed, they give
+// the results of neither: a record may lack a field, or have it in another unit.
+
+// recordStorer is a verb.State that tells whether it contains input records. Any other state may, unless
+// its verb sets verb.Compiled.OnlyExpressions.
+type recordStorer interface {
+	StoresRecords() bool
+}
+
+// storesRecords reports whether the state of o may contain input records.
+func (r *Registry) storesRecords(o *OperatorBlueprint) bool {
+	if state, err := r.state(o); err == nil {
+		if s, ok := state.(recordStorer); ok {
+			return s.StoresRecords()
+		}
+	}
+	_, readsValues := o.StateArgs[inputArg]
+	return readsValues || stage.IsKind(o.StateKind)
+}
+
+// refuseStaleRecords gives up stored records that the pipeline would misread, and notes any other
+// change before an operator that continues.
+func refuseStaleRecords(before, now *Blueprint, list []Transition) {
+	inputs := &paths{from: before, to: now, stopAtAggregates: true}
+	readers := &paths{from: now, to: before, stopAtAggregates: true}
+	for i := range list {
+		t := &list[i]
+		if !t.continues {
+			continue
+		}
+		was, is := before.operator(t.From), now.operator(t.To)
+		switch {
+		case inputs.sameInputs(was.From, is.From):
+		case !now.verbs.storesRecords(was):
+			t.note("the steps before it have changed, which applies only to new records")
+		case inputs.bothSidesChanged(was, is):
+			t.giveUp("the steps before both of its sides have changed, so it would match old records with new ones; " +
+				"dropping the state loses the stored records; to keep them, change one side at a time")
+		case readers.readAsBefore(is, was):
+			t.note("the steps before it have changed, and the records that it has stored keep their old fields and values")
+		default:
+			t.giveUp("it has stored records, and both the steps that compute them and the steps that read them have changed, "+
+				"so they may lack a field or mean something else; dropping the state loses them; to keep them, "+
+				"change the steps before it first, and the rest once %s", replacedWhen(is))
+		}
+	}
+}
+
+// replacedWhen says when o no longer has the records that it has stored so far.
+func replacedWhen(o *OperatorBlueprint) string {
+	switch o.StateKind {
+	case stage.Order:
+		return "the watermark has passed those records"
+	case stage.Rows:
+		return "each key has a new row"
+	}
+	return "those records have left its state"
+}
+
+// bothSidesChanged reports whether a is a join, and the paths to both of its sides differ from those of b.
+func (p *paths) bothSidesChanged(a, b *OperatorBlueprint) bool {
+	if _, joins := a.StateArgs[secondInputArg]; !joins || len(a.From) < 2 || len(b.From) < 2 {
+		return false
+	}
+	i, j := len(a.From)-1, len(b.From)-1 // the right side is the last input
+	return !p.sameInputs(a.From[:i], b.From[:j]) && !p.sameInputs(a.From[i:], b.From[j:])
+}
+
+// readAsBefore reports whether each path that the stored records of a take is also one of those of b.
+func (p *paths) readAsBefore(a, b *OperatorBlueprint) bool {
+	switch a.StateKind {
+	case stage.Rows, stage.Merge:
+		return p.sameReaders(ownerOf(a.Name), ownerOf(b.Name))
+	case stage.Order:
+		a, b = p.from.operator(ownerOf(a.Name)), p.to.operator(ownerOf(b.Name))
+	}
+	return a != nil && b != nil && p.sameReader(a, b)
+}
+
+// note adds a remark to the change of the operator itself.
+func (t *Transition) note(remark string) { t.Changes[0].Reason += "; " + remark }
