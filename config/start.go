@@ -11,7 +11,7 @@ import (
 func startProperty() property {
 	return property{
 		Name: "start", Form: verb.StringOrMap,
-		Doc: "Start position of a source that has no offsets in a checkpoint: earliest (the default), latest, a time such as 2026-01-31T00:00:00Z, or {group: NAME}. Partitions that are added later are read from their beginning.",
+		Doc: "Start position of a source that has no offsets in a checkpoint: earliest (the default), latest, a time such as 2026-01-31T08:00:00Z or 2026-01-31 (UTC), a duration before the first start such as -1h, or {group: NAME}. Partitions that are added later are read from their beginning.",
 		Keys: []property{
 			{Name: "group", Required: true, Doc: "Consumer group whose committed offsets are the start. The job waits until the group has no members."},
 			{Name: "otherwise", Enum: fallbackStarts(), Doc: "Start of a partition in which the group has no offset: earliest or latest. Without this key, such a partition is an error."},

@@ -216,32 +216,16 @@ func (c *Consumer) reads(source, partition int32) bool {
 
 // starts asks for the first offset to read of each partition given.
 func (c *Consumer) starts(ctx context.Context, s Source, partitions []int32, at int64) (map[int32]int64, error) {
-	ask := func(parts []int32, at int64) (map[int32]int64, error) {
-		var tps []kafka.TopicPartition
-		for _, p := range parts {
-			tps = append(tps, kafka.TopicPartition{Topic: s.Topic, Partition: p})
-		}
-		got, err := c.cluster.ListOffsets(ctx, tps, at, sarama.ReadCommitted)
-		offsets := map[int32]int64{}
-		for tp, o := range got {
-			offsets[tp.Partition] = o
-		}
-		return offsets, err
+	var tps []kafka.TopicPartition
+	for _, p := range partitions {
+		tps = append(tps, kafka.TopicPartition{Topic: s.Topic, Partition: p})
 	}
-	if at < 0 {
-		return ask(partitions, at)
+	got, err := c.cluster.StartOffsets(ctx, tps, at)
+	offsets := map[int32]int64{}
+	for tp, o := range got {
+		offsets[tp.Partition] = o
 	}
-	ends, err := ask(partitions, kafka.Latest) // first, or what is committed in between would be passed over
-	if err != nil {
-		return nil, err
-	}
-	found, err := ask(partitions, at)
-	for p, o := range found {
-		if o < 0 { // no record is that new
-			found[p] = ends[p]
-		}
-	}
-	return found, err
+	return offsets, err
 }
 
 func (c *Consumer) add(source int32, start record.Position) *partition {

@@ -123,6 +123,28 @@ func acceptGroupStart(t *testing.T, e *kafkatest.Endpoint) {
 	h.stop()
 }
 
+func TestRelativeStartIsResolvedOnce(t *testing.T) {
+	t.Parallel()
+	b := newBench(t, kafkatest.Fake(t).Endpoint, statestore.Memory)
+	produce := func(partition int32, value string, age time.Duration) {
+		b.e.Produce(b.in, kafkatest.Record{Partition: partition, Key: []byte("k"), Value: []byte(value), Time: time.Now().Add(-age)})
+	}
+	produce(0, "old", 2*time.Hour)
+	produce(0, "recent", 30*time.Minute)
+	produce(1, "stale", 3*time.Hour)
+	b.settings.Graph.Sources[0].Start = topology.Start{Ago: time.Hour}
+	b.start()
+	awaitValues(b.e, b.copies, "recent")
+	b.crash()
+
+	// A second resolution would skip these records.
+	produce(1, "delayed", 5*time.Hour)
+	produce(2, "first", 5*time.Hour)
+	b.start()
+	awaitValues(b.e, b.copies, "recent delayed first")
+	b.stop()
+}
+
 func TestGroupStartOnFake(t *testing.T) {
 	t.Parallel()
 	acceptGroupStart(t, kafkatest.Fake(t).Endpoint)

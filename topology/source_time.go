@@ -19,7 +19,7 @@ func TimeProperty() verb.Property {
 	return verb.Property{
 		Name: "time", Form: verb.Section, Doc: "Gives the source event time and watermarks, which windows and most joins need.",
 		Keys: []verb.Property{
-			{Name: "from", Doc: "Expression of the event time: a number since the Unix epoch, or an RFC 3339 string. The default is the Kafka timestamp."},
+			{Name: "from", Doc: "Expression of the event time: a number since the Unix epoch, also in a string, or a time such as 2026-01-31T08:00:00Z or 2026-01-31 08:00:00. A time without an offset is in UTC. The default is the Kafka timestamp."},
 			{Name: "unit", Enum: eventtime.Units(), Doc: "Unit of a numeric time.from; ms by default."},
 			{Name: "disorder", Required: true, Doc: "How far a record may lie behind the greatest event time of its partition without being late, such as 5s. Results wait that long."},
 			{Name: "ahead", Doc: "A record goes to on_error if its event time is more than this after its Kafka timestamp, or, without time.from, after the wall clock; 1h by default."},

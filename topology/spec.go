@@ -2,8 +2,11 @@ package topology
 
 import (
 	"fmt"
+	"strings"
 	"time"
 
+	"github.com/weirstream/weir/internal/duration"
+	"github.com/weirstream/weir/internal/timetext"
 	"github.com/weirstream/weir/topology/verb"
 )
 
@@ -93,6 +96,9 @@ type Start struct {
 	Latest bool
 	// At is the time of the first record to read.
 	At time.Time
+	// Ago, if it is positive, is how long before the source's first start the first record to read lies.
+	// Latest and At are then zero.
+	Ago time.Duration
 	// Group names a consumer group whose committed offsets are the start. Latest and At are then zero.
 	Group string
 	// Otherwise is "earliest" or "latest", for the partitions in which Group has no offset. If it is
@@ -100,7 +106,8 @@ type Start struct {
 	Otherwise string
 }
 
-// ParseStart reads earliest, latest or a time in RFC 3339.
+// ParseStart reads earliest, latest, a time such as 2026-01-31T08:00:00Z or 2026-01-31, or a negative
+// duration such as -1h. A time without an offset is in UTC.
 func ParseStart(text string) (Start, error) {
 	switch text {
 	case "", "earliest":
@@ -108,11 +115,16 @@ func ParseStart(text string) (Start, error) {
 	case "latest":
 		return Start{Latest: true}, nil
 	}
-	at, err := time.Parse(time.RFC3339, text)
-	if err != nil {
-		return Start{}, fmt.Errorf("%q is not a start position, expected earliest, latest or a time such as 2026-01-31T00:00:00Z", text)
+	if at, _, ok := timetext.Parse(text); ok {
+		return Start{At: at}, nil
 	}
-	return Start{At: at}, nil
+	switch d, err := duration.Parse(text); {
+	case err == nil && d < 0:
+		return Start{Ago: d.Abs()}, nil
+	case err == nil && d > 0:
+		return Start{}, fmt.Errorf("%q lies in the future, expected -%s for a start in the past", text, strings.TrimPrefix(text, "+"))
+	}
+	return Start{}, fmt.Errorf("%q is not a start position, expected earliest, latest, a time such as 2026-01-31T00:00:00Z, a duration such as -1h", text)
 }
 
 // String returns the form that ParseStart reads, or a phrase that names Group.
@@ -124,6 +136,8 @@ func (s Start) String() string {
 		return "the offsets of group " + s.Group
 	case s.Latest:
 		return "latest"
+	case s.Ago > 0:
+		return (-s.Ago).String() // not the time, which would differ between instances
 	case s.At.IsZero():
 		return "earliest"
 	}

@@ -56,7 +56,8 @@ Only value is required. A string stands for its content, and "value":null is a t
 With a schema or a key_format, values are JSON and keys are text, in inputs and in results. A schema
 comes from schema.file, from --schema, or from the configured registry, which is only read.
 
-Files are UTF-8 or UTF-16. The limits are 1GiB and 10 million lines per file, and 16MiB per record.`,
+The PATH - is standard input. Files are UTF-8 or UTF-16.
+The limits are 1GiB and 10 million lines per file, and 16MiB per record.`,
 		Example: `  weir dev examples/page-views/pipeline.yaml --input views=examples/page-views/views.jsonl`,
 		Args:    arguments(cobra.MaximumNArgs(1)),
 	}
@@ -99,7 +100,7 @@ func runDev(cmd *cobra.Command, flags devFlags, output string) error {
 // run runs the pipeline on the input files, and writes the results.
 func (f devFlags) run(cmd *cobra.Command, local *config.Local, schemas *trialschema.Schemas, output string) error {
 	c := local.Config
-	inputs, err := f.readInputs(c, schemas)
+	inputs, err := f.readInputs(c, schemas, cmd.InOrStdin())
 	if err != nil {
 		return usageError{err}
 	}
@@ -143,16 +144,24 @@ func (f devFlags) loadPipeline(verbs *topology.Registry) (*config.Local, error) 
 	return config.LoadLocalWith(f.file, verbs)
 }
 
-// readInputs reads the input of each source topic.
-func (f devFlags) readInputs(c *config.Config, schemas *trialschema.Schemas) (map[string]*dev.Input, error) {
+// readInputs reads the input of each source topic. The path - stands for stdin.
+func (f devFlags) readInputs(c *config.Config, schemas *trialschema.Schemas, stdin io.Reader) (map[string]*dev.Input, error) {
 	files, err := f.inputFiles(c, schemas)
 	if err != nil {
 		return nil, err
+	}
+	piped := slices.DeleteFunc(slices.Sorted(maps.Keys(files)), func(topic string) bool { return files[topic].Path != "-" })
+	if len(piped) > 1 {
+		return nil, fmt.Errorf("standard input can be read only once, and the topics %s have the path -; use files for all but one",
+			strings.Join(piped, " and "))
 	}
 	inputs := map[string]*dev.Input{}
 	for _, topic := range c.Graph.Inputs(slices.Collect(maps.Keys(files))) {
 		inputs[topic] = &dev.Input{}
 		if file, given := files[topic]; given {
+			if file.Path == "-" {
+				file.Path, file.Stream = "<stdin>", stdin
+			}
 			if inputs[topic], err = dev.Read(file, f.partitions); err != nil {
 				return nil, err
 			}

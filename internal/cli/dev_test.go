@@ -41,6 +41,23 @@ func TestDevReadsWholeRecords(t *testing.T) {
 	}
 }
 
+func TestDevReadsStandardInput(t *testing.T) {
+	pipeline, input := devFiles(t, "time: {from: at, disorder: 1s}, key_format: int32", "  last: {from: in, map: {t: timestamp}}\n", "in.jsonl",
+		`{"key_base64":"/////g==","value":{"at":"2026-03-01 11:00:00+01"},"timestamp":"2026-03-01 10:00"}
+{"key":7,"value":{"at":"1772359201000"},"timestamp":"2026-03-02"}`)
+	stdin, err := os.Open(input)
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer stdin.Close()
+	defer func(was *os.File) { os.Stdin = was }(os.Stdin) //nolint:reassign // the command reads the process's input
+	os.Stdin = stdin                                      //nolint:reassign // as above
+	status, out, errOut := weir(t, "dev", pipeline, "--records", "in=-")
+	if want := `out -2 {"t":1772359200000} out 7 {"t":1772359201000}`; status != exitFine || strings.Join(strings.Fields(out), " ") != want {
+		t.Errorf("status %d\n%s%s", status, out, errOut)
+	}
+}
+
 func TestDevReadsUnusualNamesDownstream(t *testing.T) {
 	pipeline, input := devFiles(t, "", `
   named: {from: in, map: {user-id: 'value["user-id"]', "@n": n}}

@@ -18,6 +18,7 @@ import (
 	"github.com/weirstream/weir/internal/duration"
 	"github.com/weirstream/weir/internal/scan"
 	"github.com/weirstream/weir/internal/tail"
+	"github.com/weirstream/weir/internal/timetext"
 	"github.com/weirstream/weir/sidecar"
 )
 
@@ -79,11 +80,12 @@ func (t *tailCommand) check(cmd *cobra.Command) error {
 	case t.from == "", t.from == "earliest", t.from == "beginning":
 		return nil
 	}
-	ago, err := duration.Parse(t.from)
-	if t.since = time.Now().Add(-ago.Abs()); err != nil {
-		t.since, err = time.Parse(time.RFC3339, t.from)
+	if ago, err := duration.Parse(t.from); err == nil {
+		t.since = time.Now().Add(-ago.Abs())
+		return nil
 	}
-	if err != nil {
+	var ok bool
+	if t.since, _, ok = timetext.Parse(t.from); !ok {
 		return fmt.Errorf("--from %s is not a start, expected earliest, a time such as 2026-01-31T00:00:00Z, or a duration such as 15m", t.from)
 	}
 	return nil

@@ -28,7 +28,7 @@ func newTest() *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "test [PATH...]",
 		Short: "Run a pipeline's unit tests, without Kafka",
-		Long: `Runs the tests in files named *_test.yaml. Directories are searched recursively, and the default is
+		Long: `Runs the tests in files named *_test.yaml or *_test.yml. Directories are searched recursively, and the default is
 the current one. Tests need no broker, secrets or checkpoint store, and their clock is virtual.
 
   pipeline: pipeline.yaml

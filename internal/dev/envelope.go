@@ -14,6 +14,7 @@ import (
 
 	"github.com/weirstream/weir/internal/embedded"
 	"github.com/weirstream/weir/internal/nearest"
+	"github.com/weirstream/weir/internal/timetext"
 	"github.com/weirstream/weir/internal/trialschema"
 )
 
@@ -122,14 +123,14 @@ func setPart(r *embedded.Record, m member) (err error) {
 	return err
 }
 
-// parseTimestamp reads milliseconds since 1970 or an RFC 3339 time. The Kafka client converts
-// times to nanoseconds, which overflow in 2262.
+// parseTimestamp reads milliseconds since 1970 or a time of package timetext. The Kafka client
+// converts times to nanoseconds, which overflow in 2262.
 func parseTimestamp(text string) (time.Time, error) {
-	at, err := time.Parse(time.RFC3339, text)
+	at, _, ok := timetext.Parse(text)
 	if ms, notNumber := strconv.ParseInt(text, 10, 64); notNumber == nil {
-		at, err = time.UnixMilli(ms), nil
+		at, ok = time.UnixMilli(ms), true
 	}
-	if err != nil || at.Unix() < 0 || at.UTC().Year() > 2261 {
+	if !ok || at.Unix() < 0 || at.UTC().Year() > 2261 {
 		return time.Time{}, errors.New("expected milliseconds since 1970 or a time such as 2026-01-31T00:00:00Z, before the year 2262")
 	}
 	return at, nil

@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"encoding/json"
 	"fmt"
+	"io"
 	"maps"
 	"path/filepath"
 	"slices"
@@ -26,6 +27,8 @@ const (
 // File describes an input file.
 type File struct {
 	Path string
+	// Stream, unless it is nil, is read in place of the file. Path is then only its name in messages.
+	Stream io.Reader
 	// JSON reports whether the values are written as JSON.
 	JSON bool
 	// Table reports whether the source is a table.
@@ -58,7 +61,7 @@ type piece struct {
 
 // Read reads an input file for a topic with at least the given number of partitions.
 func Read(f File, partitions int32) (*Input, error) {
-	data, err := textfile.Read(f.Path, maxFile)
+	data, err := f.read()
 	if err != nil {
 		return nil, fmt.Errorf("the input file cannot be read: %w", err)
 	}
@@ -70,6 +73,14 @@ func Read(f File, partitions int32) (*Input, error) {
 		in.Warnings = append(in.Warnings, f.Path+": the file has no records")
 	}
 	return in, err
+}
+
+// read returns at most one byte more than maxFile.
+func (f File) read() ([]byte, error) {
+	if f.Stream != nil {
+		return io.ReadAll(io.LimitReader(f.Stream, maxFile+1))
+	}
+	return textfile.Read(f.Path, maxFile)
 }
 
 func parse(f File, data []byte, partitions int32) (*Input, error) {

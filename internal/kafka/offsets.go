@@ -59,6 +59,26 @@ func (c *Cluster) ListOffsets(ctx context.Context, parts []TopicPartition, at in
 	return found, nil
 }
 
+// StartOffsets returns the offsets at which a read_committed reader starts for Earliest, Latest or a
+// timestamp. A partition without a record from that time on starts at its end.
+func (c *Cluster) StartOffsets(ctx context.Context, parts []TopicPartition, at int64) (map[TopicPartition]int64, error) {
+	if at < 0 {
+		return c.ListOffsets(ctx, parts, at, sarama.ReadCommitted)
+	}
+	// The ends come first, or a record that is committed between the two requests would be skipped.
+	ends, err := c.ListOffsets(ctx, parts, Latest, sarama.ReadCommitted)
+	if err != nil {
+		return nil, err
+	}
+	found, err := c.ListOffsets(ctx, parts, at, sarama.ReadCommitted)
+	for p, offset := range found {
+		if offset < 0 {
+			found[p] = ends[p]
+		}
+	}
+	return found, err
+}
+
 var errIncomplete = errors.New("a response does not mention a partition that it was asked for")
 
 func topicsOf(parts []TopicPartition) []string {

@@ -8,8 +8,8 @@ import (
 	"strings"
 )
 
-// Suffix ends the name of a test file.
-const Suffix = "_test.yaml"
+// The name of a test file ends with Suffix or shortSuffix.
+const Suffix, shortSuffix = "_test.yaml", "_test.yml"
 
 // Find returns the test files at the given paths, each once. A file may have any name. A directory
 // is searched recursively, except for hidden files and directories, and must have a test file.
@@ -47,13 +47,13 @@ func findBelow(path string) (files []string, err error) {
 		if hidden && d.IsDir() {
 			return fs.SkipDir
 		}
-		if !hidden && !d.IsDir() && strings.HasSuffix(name, Suffix) {
+		if !hidden && !d.IsDir() && (strings.HasSuffix(name, Suffix) || strings.HasSuffix(name, shortSuffix)) {
 			files = append(files, name)
 		}
 		return nil
 	})
 	if err == nil && len(files) == 0 {
-		err = fmt.Errorf("the directory %s has no file named *%s; docs/testing.md shows how to write one", path, Suffix)
+		err = fmt.Errorf("the directory %s has no file named *%s or *%s; docs/testing.md shows how to write one", path, Suffix, shortSuffix)
 	}
 	return files, err
 }

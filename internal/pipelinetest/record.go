@@ -10,6 +10,7 @@ import (
 	"go.yaml.in/yaml/v3"
 
 	"github.com/weirstream/weir/internal/duration"
+	"github.com/weirstream/weir/internal/timetext"
 	"github.com/weirstream/weir/internal/trialschema"
 	"github.com/weirstream/weir/record"
 	"github.com/weirstream/weir/topology"
@@ -193,7 +194,7 @@ func (p *parser) parseTime(e entry) *instant {
 	if ms, err := strconv.ParseInt(text, 10, 64); err == nil && text[0] != '+' && ms >= record.MinTime && ms <= record.MaxTime {
 		return &instant{ms: ms}
 	}
-	if at, err := time.Parse(time.RFC3339, text); err == nil {
+	if at, _, ok := timetext.Parse(text); ok {
 		return &instant{ms: at.UnixMilli()}
 	}
 	for sign, factor := range map[string]int64{"+": 1, "-": -1} {
@@ -203,7 +204,7 @@ func (p *parser) parseTime(e entry) *instant {
 			}
 		}
 	}
-	p.fault(e.key.Line, "%s: %s is not a time, expected RFC 3339 such as 2026-01-31T08:00:00Z, "+
+	p.fault(e.key.Line, "%s: %s is not a time, expected one such as 2026-01-31T08:00:00Z, "+
 		"milliseconds since the epoch, or an offset from the test's start such as +5s", e.name, quote(text))
 	return nil
 }

@@ -7,12 +7,12 @@ import (
 	"encoding/binary"
 	"encoding/json"
 	"errors"
-	"fmt"
 	"slices"
 	"strconv"
 	"time"
 	"unicode/utf8"
 
+	"github.com/weirstream/weir/internal/intkey"
 	"github.com/weirstream/weir/internal/scan"
 	"github.com/weirstream/weir/internal/schema/serde"
 	"github.com/weirstream/weir/record"
@@ -23,7 +23,7 @@ const Auto = "auto"
 
 // Formats lists the formats of keys and values.
 func Formats() []string {
-	return append([]string{Auto, "raw", "string", "int64", "json"}, serde.Formats()...)
+	return append([]string{Auto, "raw", "string", "int32", "int64", "json"}, serde.Formats()...)
 }
 
 // Form tells what the bytes of a Datum are.
@@ -71,7 +71,7 @@ func NewDecoder(ctx context.Context, catalog *serde.Catalog, o serde.Options) (d
 	d.always = slices.Contains(serde.Formats(), o.Format)
 	var reader *serde.Reader
 	switch {
-	case o.Format == "raw", o.Format == "int64", catalog == nil && !d.always:
+	case o.Format == "raw", intkey.IsFormat(o.Format), catalog == nil && !d.always:
 		return d, nil
 	case d.always && (catalog == nil || o.File != "" || o.Framing == serde.NoFraming):
 		if catalog == nil {
@@ -161,10 +161,12 @@ func (d *Decoder) Decode(r *scan.Record) Datum {
 			return Datum{Form: Binary, Bytes: data, Err: err}
 		}
 		return Datum{Form: JSON, Bytes: text, HasSchema: true}
-	case d.format == "int64" && len(data) == 8:
-		return Datum{Form: JSON, Bytes: strconv.AppendInt(nil, int64(binary.BigEndian.Uint64(data)), 10)} //nolint:gosec // two's complement
-	case d.format == "int64":
-		return Datum{Form: Binary, Bytes: data, Err: fmt.Errorf("it has %d bytes, and an int64 has 8", len(data))}
+	case intkey.IsFormat(d.format):
+		n, err := intkey.Decode(d.format, data)
+		if err != nil {
+			return Datum{Form: Binary, Bytes: data, Err: err}
+		}
+		return Datum{Form: JSON, Bytes: strconv.AppendInt(nil, n, 10)}
 	case d.format != "raw" && Framed(r, d.key):
 		return Datum{Form: Binary, Bytes: data, Err: errNoRegistry}
 	}

@@ -2,11 +2,10 @@ package trialschema
 
 import (
 	"context"
-	"encoding/binary"
-	"errors"
 	"slices"
 	"strconv"
 
+	"github.com/weirstream/weir/internal/intkey"
 	"github.com/weirstream/weir/internal/schema/serde"
 	"github.com/weirstream/weir/record"
 	"github.com/weirstream/weir/topology"
@@ -15,7 +14,7 @@ import (
 // decoder decodes keys or values.
 type decoder struct {
 	key bool
-	// format is int64Format or jsonFormat if schemas is nil.
+	// format is jsonFormat or one of package intkey if schemas is nil.
 	format  string
 	schemas *serde.Decoder
 	// woken gets a value when the lookup of a schema has ended.
@@ -100,14 +99,14 @@ func rejectedBy(r *record.Record) string {
 	return ""
 }
 
-var errNoInt64 = errors.New("the key does not have eight bytes")
-
 func (d *decoder) decode(ctx context.Context, r *record.Record) ([]byte, error) {
 	switch {
-	case d.format == int64Format && len(r.Key) != 8:
-		return nil, errNoInt64
-	case d.format == int64Format:
-		return strconv.AppendInt(nil, int64(binary.BigEndian.Uint64(r.Key)), 10), nil //nolint:gosec // two's complement
+	case intkey.IsFormat(d.format):
+		n, err := intkey.Decode(d.format, r.Key)
+		if err != nil {
+			return nil, err
+		}
+		return strconv.AppendInt(nil, n, 10), nil
 	case d.format == jsonFormat:
 		return topology.KeyText(r.Key)
 	}

@@ -1,7 +1,6 @@
 package trialschema
 
 import (
-	"encoding/binary"
 	"errors"
 	"fmt"
 	"slices"
@@ -9,16 +8,14 @@ import (
 	"unicode/utf8"
 
 	"github.com/weirstream/weir/internal/clip"
+	"github.com/weirstream/weir/internal/intkey"
 	"github.com/weirstream/weir/internal/schema"
 	"github.com/weirstream/weir/record"
 	"github.com/weirstream/weir/topology"
 )
 
-// The key formats without schemas.
-const (
-	int64Format = "int64"
-	jsonFormat  = "json"
-)
+// jsonFormat is the only key format without schemas besides those of package intkey.
+const jsonFormat = "json"
 
 // maxShown is the number of bytes of an input that an error shows.
 const maxShown = 64
@@ -67,12 +64,12 @@ func (e *Encoder) key(r *record.Record) (err error) {
 		err = errors.New("it is not UTF-8 text; key_base64 takes any bytes")
 	case e.keyFormat == jsonFormat:
 		r.Key, err = topology.KeyJSON(r.Key, &schema.Type{})
-	case e.keyFormat == int64Format:
+	case intkey.IsFormat(e.keyFormat):
 		n, bad := strconv.ParseInt(string(r.Key), 10, 64)
 		if bad != nil {
 			return fmt.Errorf("%s is not a 64-bit integer", shown(r.Key))
 		}
-		r.Key = binary.BigEndian.AppendUint64(nil, uint64(n)) //nolint:gosec // two's complement
+		r.Key, err = intkey.Append(nil, e.keyFormat, n)
 	default:
 		var t *eventType
 		if r.Key, t, err = e.keys.key(r.Key); err == nil {

@@ -1,4 +1,5 @@
-// Package groupstart finds the positions of a source that starts at the offsets of a consumer group.
+// Package groupstart finds the positions of a source that starts at the offsets of a consumer group,
+// or at a time relative to its first start. All instances must agree on either.
 //
 // Only the coordinator reads the group, and it sends the positions to all instances. They become
 // durable with the first checkpoint. An attempt that ends earlier has committed no results, so the
@@ -92,6 +93,18 @@ func (r *Reader) Positions(ctx context.Context, s *Source) ([]record.Position, e
 	r.Logger.Info("starting at the offsets of a consumer group", "source", s.Name, "group", s.Start.Group,
 		"partitions", len(s.partitions()), "without_offset", len(missing))
 	return r.positionsAt(ctx, s, group.Offsets)
+}
+
+// PositionsSince returns the positions of the first records of s from a time on.
+func (r *Reader) PositionsSince(ctx context.Context, s *Source, since time.Time) ([]record.Position, error) {
+	ctx, cancel := context.WithTimeoutCause(ctx, r.Timeout, failure.ErrStartTimeout)
+	defer cancel()
+	offsets, err := r.Kafka.StartOffsets(ctx, s.partitions(), max(since.UnixMilli(), 0))
+	if err != nil {
+		return nil, fmt.Errorf("source %s: %w", s.Name, err)
+	}
+	r.Logger.Info("starting at a relative time", "source", s.Name, "start", s.Start.String(), "time", since)
+	return r.positionsAt(ctx, s, offsets)
 }
 
 // awaitStopped returns the group once two reads in a row find the same offsets and no activity.

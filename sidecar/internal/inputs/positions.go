@@ -54,12 +54,13 @@ func ForConsumer(s *settings.Settings, planned []topology.Source, positions []re
 	return list
 }
 
-// startOf returns the earliest offset for a group, whose offsets arrive as positions.
+// startOf returns the earliest offset for a group and for a relative start, whose offsets arrive
+// as positions.
 func startOf(s topology.Start) int64 {
 	switch {
 	case s.Latest:
 		return consumer.StartLatest
-	case s.At.IsZero():
+	case s.At.UnixMilli() < 0: // Kafka has no earlier timestamps, and -1 would mean the end
 		return consumer.StartEarliest
 	}
 	return consumer.StartAt(s.At)

@@ -32,7 +32,7 @@ func (a *attempt) startAtGroups(ctx context.Context) error {
 		},
 	}
 	for i := range sources {
-		positions, err := reader.Positions(ctx, &sources[i])
+		positions, err := a.startOf(ctx, &reader, &sources[i])
 		if err != nil {
 			return err
 		}
@@ -47,11 +47,21 @@ func (a *attempt) startAtGroups(ctx context.Context) error {
 	return err
 }
 
-// newGroupSources returns the sources that start at a group and have no positions in the base.
+// startOf returns the first positions of a source. A relative start counts from this coordinator's first
+// attempt, so that attempts that fail before their first checkpoint do not move it.
+func (a *attempt) startOf(ctx context.Context, reader *groupstart.Reader, s *groupstart.Source) ([]record.Position, error) {
+	if s.Start.Ago > 0 {
+		return reader.PositionsSince(ctx, s, a.firstBegan.Add(-s.Start.Ago))
+	}
+	return reader.Positions(ctx, s)
+}
+
+// newGroupSources returns the sources that start at a group or at a relative time, and have no positions
+// in the base.
 func (a *attempt) newGroupSources() (list []groupstart.Source) {
 	resuming := inputs.Resuming(a.Settings.Graph, a.point.Base.Positions)
 	for _, s := range a.Settings.Graph.Sources {
-		if s.Start.Group == "" || resuming[s.Name] {
+		if s.Start.Group == "" && s.Start.Ago <= 0 || resuming[s.Name] {
 			continue
 		}
 		topics := slices.DeleteFunc(slices.Clone(a.plan.Sources), func(t topology.Source) bool { return subscription.SourceOf(t.Name) != s.Name })

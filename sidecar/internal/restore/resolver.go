@@ -39,6 +39,8 @@ type Resolver struct {
 	Options
 	// kafkaVerified is true once the brokers are known to be those of the job's checkpoints.
 	kafkaVerified bool
+	// firstBegan is when the first attempt began.
+	firstBegan time.Time
 }
 
 // Layout is the job as planned for the current topics.
@@ -71,7 +73,8 @@ type Point struct {
 	// Run names the files of the attempt in the checkpoint store.
 	Run  string
 	Base Base
-	// GroupOffsets are the positions of the new sources that start at a consumer group's offsets.
+	// GroupOffsets are the positions of the new sources that start at a consumer group's offsets, or
+	// at a relative time.
 	GroupOffsets []record.Position
 	// Transitions say which stored state each operator continues with.
 	Transitions []topology.Transition
@@ -134,6 +137,9 @@ func (r *Resolver) LayOut(ctx context.Context) (l Layout, err error) {
 // Resolve ends the in-doubt transactions in txns and returns the starting point of the attempt that
 // began at the given time. After an error only Point.Number is valid, and it may be 0.
 func (r *Resolver) Resolve(ctx context.Context, l Layout, txns *txsink.Transactions, began time.Time) (Point, error) {
+	if r.firstBegan.IsZero() {
+		r.firstBegan = began
+	}
 	a := &attempt{Resolver: r, partitions: l.Partitions, outputs: l.Outputs, plan: l.Plan, txns: txns, began: began}
 	err := a.recover(ctx)
 	if err == nil {

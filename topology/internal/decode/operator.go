@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"slices"
 
+	"github.com/weirstream/weir/internal/intkey"
 	"github.com/weirstream/weir/internal/schema"
 	"github.com/weirstream/weir/internal/schema/envelope"
 	"github.com/weirstream/weir/internal/schema/serde"
@@ -199,8 +200,9 @@ func appendKeyText(dst []byte, v row.Value) ([]byte, error) {
 
 func (o *Operator) keyValue(r *record.Record) (row.Value, error) {
 	switch {
-	case o.source.key.format == "int64":
-		return format.Int64.Codec().Decode(r.Key)
+	case intkey.IsFormat(o.source.key.format):
+		n, err := intkey.Decode(o.source.key.format, r.Key)
+		return row.OfInt(n), err
 	case o.keys != nil:
 		return o.schemaKey(r)
 	case o.envelope != nil:

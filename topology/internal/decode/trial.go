@@ -1,6 +1,7 @@
 package decode
 
 import (
+	"github.com/weirstream/weir/internal/intkey"
 	"github.com/weirstream/weir/internal/schema/serde"
 	"github.com/weirstream/weir/topology/lazyjson"
 	"github.com/weirstream/weir/topology/row"
@@ -12,7 +13,7 @@ func (s *Source) Options() (key, value serde.Options) {
 		return key, value
 	}
 	// An envelope accepts keys that are not JSON.
-	if key = s.key.options; s.key.format == "int64" || s.key.format == "json" && s.Envelope == "" {
+	if key = s.key.options; intkey.IsFormat(s.key.format) || s.key.format == "json" && s.Envelope == "" {
 		key = serde.Options{Format: s.key.format, Key: true}
 	}
 	return key, s.value.options

@@ -6,8 +6,8 @@ import (
 	"unicode/utf8"
 
 	"github.com/weirstream/weir/internal/clip"
+	"github.com/weirstream/weir/internal/intkey"
 	"github.com/weirstream/weir/internal/schema"
-	"github.com/weirstream/weir/topology/format"
 	"github.com/weirstream/weir/topology/internal/schemas"
 	"github.com/weirstream/weir/topology/lazyjson"
 	"github.com/weirstream/weir/topology/row"
@@ -46,14 +46,14 @@ func hasMember(text []byte, name string) bool {
 	return len(text) > 0 && text[0] == '{' && lazyjson.Fields(text, []string{name}, found[:]) == nil && found[0] != nil
 }
 
-// appendPlainKey appends a key in the format int64 or json.
+// appendPlainKey appends a key in the format int32, int64 or json.
 func (s *Sink) appendPlainKey(dst, key []byte) ([]byte, error) {
 	if s.KeyFormat == "json" {
 		return appendKeyJSON(dst, key, s.key.known)
 	}
 	v, err := row.ParseText(key, row.Int)
 	if err != nil {
-		return nil, fmt.Errorf("%q is not an int64", clip.Middle(string(key), maxShownKey))
+		return nil, fmt.Errorf("%q is not an %s", clip.Middle(string(key), maxShownKey), s.KeyFormat)
 	}
-	return format.Int64.Codec().Append(dst, v)
+	return intkey.Append(dst, s.KeyFormat, v.Int())
 }

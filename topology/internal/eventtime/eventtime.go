@@ -2,13 +2,16 @@
 package eventtime
 
 import (
+	"bytes"
 	"errors"
 	"fmt"
 	"math"
+	"strconv"
 	"time"
 
 	"github.com/weirstream/weir/internal/clip"
 	"github.com/weirstream/weir/internal/notice"
+	"github.com/weirstream/weir/internal/timetext"
 	"github.com/weirstream/weir/record"
 	"github.com/weirstream/weir/topology/expression"
 	"github.com/weirstream/weir/topology/row"
@@ -99,19 +102,19 @@ func (a *Assigner) checkAhead(t int64, r *record.Record) error {
 // Format returns a time in RFC 3339.
 func Format(t int64) string { return time.UnixMilli(t).UTC().Format(time.RFC3339Nano) }
 
-// Parse returns the time that a number in the given unit or an RFC 3339 string stands for, rounded
-// down to milliseconds.
+// Parse returns the time that v stands for, rounded down to milliseconds. v is a number in the given
+// unit, the digits of such a number, or a time as package timetext reads it.
 func Parse(v row.Value, unit string) (int64, error) {
 	var t int64
 	switch {
 	case v.IsNull():
 		return 0, errNull
 	case v.Kind() == row.IsString:
-		at, err := time.Parse(time.RFC3339, string(v.Text()))
-		if err != nil {
-			return 0, fmt.Errorf("%q is not a time, expected RFC 3339 such as 2026-01-31T08:00:00Z, or a number", clip.Middle(string(v.Text()), 64))
+		var ok bool
+		if t, ok = ofText(v.Text(), unit); !ok {
+			return 0, fmt.Errorf("%q is not a time, expected one such as 2026-01-31T08:00:00Z, or a number; parseTime reads other patterns",
+				clip.Middle(string(v.Text()), 64))
 		}
-		t = at.UnixMilli()
 	case v.Kind() == row.IsInt:
 		t = ofInt(v.Int(), unit)
 	case v.IsNumber():
@@ -123,6 +126,20 @@ func Parse(v row.Value, unit string) (int64, error) {
 		return 0, fmt.Errorf("the time is outside the years 1 to 9999; check time.unit, which is %s", unit)
 	}
 	return t, nil
+}
+
+func ofText(text []byte, unit string) (t int64, ok bool) {
+	if at, _, ok := timetext.Parse(string(text)); ok {
+		return at.UnixMilli(), true
+	}
+	if len(bytes.TrimLeft(text, "-.0123456789")) > 0 { // ParseFloat would also read NaN and 0x10p0
+		return 0, false
+	}
+	if n, err := strconv.ParseInt(string(text), 10, 64); err == nil {
+		return ofInt(n, unit), true
+	}
+	f, err := strconv.ParseFloat(string(text), 64)
+	return ofFloat(f, unit), err == nil
 }
 
 func ofInt(n int64, unit string) int64 {

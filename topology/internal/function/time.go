@@ -5,10 +5,10 @@ import (
 	"fmt"
 	"math/big"
 	"slices"
-	"strings"
 	"time"
 
 	"github.com/weirstream/weir/internal/clip"
+	"github.com/weirstream/weir/internal/timetext"
 	"github.com/weirstream/weir/record"
 	"github.com/weirstream/weir/topology/internal/zone"
 	"github.com/weirstream/weir/topology/row"
@@ -56,19 +56,14 @@ func checkRange(t time.Time) error {
 	return nil
 }
 
-// parseRFC3339 also reads the offsets +0100 and +01. A date, and a time without an offset, are local
+// parseRFC3339 reads the spellings of package timetext. A date, and a time without an offset, are local
 // to the zone in.
 func parseRFC3339(text []byte, in *time.Location) (time.Time, error) {
-	s := strings.Replace(strings.ToUpper(string(text)), " ", "T", 1)
-	for _, layout := range [...]string{time.RFC3339, "2006-01-02T15:04:05Z0700", "2006-01-02T15:04:05Z07"} {
-		if t, err := time.Parse(layout, s); err == nil {
-			return t, nil
-		}
-	}
-	for _, layout := range [...]string{time.DateOnly, "2006-01-02T15:04:05"} {
-		if wall, err := time.Parse(layout, s); err == nil {
-			return localTo(in, wall), nil
-		}
+	switch t, hasOffset, ok := timetext.Parse(string(text)); {
+	case ok && hasOffset:
+		return t, nil
+	case ok:
+		return localTo(in, t), nil
 	}
 	return time.Time{}, fmt.Errorf("%s is not a time, expected one such as 2026-01-31T08:00:00Z or 2026-01-31; "+
 		"parseTime reads other patterns, and fromEpoch reads digits", quote(text))
