@@ -135,7 +135,9 @@ func (d *document) property(p property, n *yaml.Node, path string) verb.Arg {
 	case p.Form == verb.Map, p.Form == verb.StringOrMap && n.Kind == yaml.MappingNode:
 		a.Items = d.named(n, path)
 	default:
-		a.Text, _ = d.text(n, path)
+		if a.Text = d.listKey(n, path); a.Text == "" {
+			a.Text, _ = d.text(n, path)
+		}
 	}
 	return a
 }
@@ -283,7 +285,7 @@ func (d *document) expressionAdvice(path string) string {
 	if d.quoted(path) && (itemName.MatchString(n.Value) || placeholder.MatchString(n.Value)) {
 		return fmt.Sprintf(`; YAML removes the quotes: write '"%s"' for a string`, n.Value)
 	}
-	return ""
+	return sqlAdvice(n.Value)
 }
 
 // locate finds the place of a fault: that of its key or, where the key is missing, of what it is missing in.

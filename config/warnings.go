@@ -19,7 +19,8 @@ func (d *document) warnings(c *Config) []Fault {
 // topology.LintOptions.Members.
 func (d *document) lint(c *Config, members map[string][]string) []Fault {
 	var warnings []Fault
-	for _, w := range topology.Lint(c.Spec, c.Graph, topology.LintOptions{Quoted: d.quoted, Written: d.written, Members: members}) {
+	options := topology.LintOptions{Quoted: d.quoted, Written: d.written, Members: members}
+	for _, w := range append(topology.Lint(c.Spec, c.Graph, options), computedTopics(c.Spec.Sinks)...) {
 		warnings = append(warnings, d.locate(w))
 	}
 	return inFileOrder(warnings)
