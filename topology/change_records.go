@@ -55,6 +55,22 @@ func refuseStaleRecords(before, now *Blueprint, list []Transition) {
 	}
 }
 
+// MisreadsInFlight reports whether the pipeline of p would misread in-flight records that the pipeline
+// before has left for the step of d.
+func (p *Plan) MisreadsInFlight(before *Blueprint, d Destination) bool {
+	if d.Target.Kind != ToStep {
+		return false
+	}
+	now, owner := p.rules.graph.Blueprint(), ownerOf(p.Steps[d.Target.Index].Name)
+	was, is := before.operator(owner), now.operator(owner)
+	if was == nil || is == nil {
+		return false
+	}
+	inputs := &paths{from: before, to: now, stopAtAggregates: true}
+	readers := &paths{from: now, to: before, stopAtAggregates: true}
+	return !inputs.sameInputs(was.From, is.From) && !readers.sameReader(is, was)
+}
+
 // replacedWhen says when o no longer has the records that it has stored so far.
 func replacedWhen(o *OperatorBlueprint) string {
 	switch o.StateKind {

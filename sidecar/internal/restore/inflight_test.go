@@ -6,10 +6,13 @@ import (
 	"slices"
 	"testing"
 
+	"github.com/weirstream/weir/checkpoint"
 	"github.com/weirstream/weir/record"
 	"github.com/weirstream/weir/sidecar/internal/failure"
 	"github.com/weirstream/weir/sidecar/internal/settings"
+	"github.com/weirstream/weir/sidecar/internal/stored"
 	"github.com/weirstream/weir/topology"
+	"github.com/weirstream/weir/topology/verb"
 )
 
 // TestRecordsInFlightNeedTheirPlace: what the pipeline does not have any more is named, with the way on, and left behind where that is
@@ -38,6 +41,39 @@ func TestRecordsInFlightNeedTheirPlace(t *testing.T) {
 		}
 		if a.Settings.AcceptLoss = []string{failure.InFlight}; a.inFlightFits() != nil {
 			t.Errorf("%v is not left behind though that is accepted", c.gone)
+		}
+	}
+}
+
+func TestInFlightRecordsAreNotMisread(t *testing.T) {
+	graph := func(set, sum string) *topology.Graph {
+		g, faults := topology.Compile(topology.Spec{
+			Job: "job", Sources: []topology.SourceSpec{{Name: "in", Topic: "in", Format: "json"}},
+			Operators: []topology.OperatorSpec{
+				{Name: "s", From: []string{"in"}, Args: []verb.Arg{{Name: "set", Items: []verb.Arg{{Name: set, Text: "fee"}}}}},
+				{Name: "total", From: []string{"s"}, Key: "shop", Aggregate: []topology.NamedText{{Name: "n", Text: "sum(" + sum + ")"}}},
+			},
+			Sinks: []topology.SinkSpec{{Name: "out", Topic: "out", From: []string{"total"}}},
+		})
+		if len(faults) > 0 {
+			t.Fatal(faults)
+		}
+		return g
+	}
+	from := stored.Checkpoint{Manifest: &checkpoint.Manifest{Plan: graph("cost", "fee").Blueprint().Text()}}
+	for now, refused := range map[*topology.Graph]bool{
+		graph("cost", "fee"): false, graph("charge", "fee"): false, graph("cost", "cost"): false, graph("charge", "charge"): true,
+	} {
+		plan, err := topology.NewPlan(now, topology.Partitions{"in": 2, "out": 2}, 2)
+		if err != nil {
+			t.Fatal(err)
+		}
+		step := slices.IndexFunc(plan.Steps, func(s topology.Step) bool { return s.Name == "total" })
+		into := plan.Destinations([]topology.Target{{Kind: topology.ToStep, Index: step}})
+		a := &attempt{plan: plan, Resolver: &Resolver{Options: Options{Settings: &settings.Settings{}}}}
+		a.point.Base.InFlight = []record.InFlight{{Channels: []record.Channel{{Into: into, Records: 3}}}}
+		if err := errors.Join(a.detachStaleInFlight(from), a.inFlightFits()); (err != nil) != refused {
+			t.Errorf("%s: %v", now.Blueprint().Text(), err)
 		}
 	}
 }

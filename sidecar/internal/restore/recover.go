@@ -171,6 +171,9 @@ func (a *attempt) useCheckpoint(ctx context.Context, m *checkpoint.Manifest, man
 	if err := a.adoptPositions(ctx, m.Positions); err != nil || a.dryRun {
 		return err
 	}
+	if err := a.detachStaleInFlight(from); err != nil {
+		return err
+	}
 	if err := a.inFlightFits(); err != nil {
 		return err
 	}
@@ -220,6 +223,30 @@ func (a *attempt) newest(ctx context.Context, than record.CheckpointID, fits fun
 		}
 	}
 	return nil, record.Blob{}, nil
+}
+
+// detachStaleInFlight renames each destination whose in-flight records the pipeline would misread. The
+// plan then has no place for those records, here and in the workers.
+func (a *attempt) detachStaleInFlight(from stored.State) error {
+	before, err := topology.ParseBlueprint(from.Blueprint())
+	if err != nil {
+		return err
+	}
+	stale := map[string]bool{}
+	for _, h := range a.point.Base.InFlight {
+		for _, c := range h.Channels {
+			for i, name := range c.Into {
+				if _, checked := stale[name]; !checked {
+					d, ok := a.plan.Destination(name)
+					stale[name] = ok && a.plan.MisreadsInFlight(before, d)
+				}
+				if stale[name] {
+					c.Into[i] = "the former " + name
+				}
+			}
+		}
+	}
+	return nil
 }
 
 // inFlightFits checks what was in flight against the plan. Records that have no place there any more are left behind where that is
