@@ -6,6 +6,7 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"math"
 	"slices"
 	"strconv"
 	"strings"
@@ -114,8 +115,8 @@ func setPart(r *embedded.Record, m member) (err error) {
 			}
 		}
 	case "partition":
-		n, bad := strconv.ParseInt(string(bytesOf(m.value)), 10, 32)
-		if bad != nil || n < 0 || n >= MaxPartitions {
+		n, whole := wholeNumber(string(bytesOf(m.value)))
+		if !whole || n < 0 || n >= MaxPartitions {
 			return fmt.Errorf("expected a number from 0 to %d", MaxPartitions-1)
 		}
 		r.Partition = int32(n)
@@ -123,11 +124,20 @@ func setPart(r *embedded.Record, m member) (err error) {
 	return err
 }
 
+// wholeNumber also reads 2.0 and 1.7e12, which tools with only floats write.
+func wholeNumber(text string) (n int64, ok bool) {
+	f, err := strconv.ParseFloat(text, 64)
+	if err != nil || f != math.Trunc(f) || math.Abs(f) >= 1<<53 {
+		return 0, false
+	}
+	return int64(f), true
+}
+
 // parseTimestamp reads milliseconds since 1970 or a time of package timetext. The Kafka client
 // converts times to nanoseconds, which overflow in 2262.
 func parseTimestamp(text string) (time.Time, error) {
 	at, _, ok := timetext.Parse(text)
-	if ms, notNumber := strconv.ParseInt(text, 10, 64); notNumber == nil {
+	if ms, whole := wholeNumber(text); whole {
 		at, ok = time.UnixMilli(ms), true
 	}
 	if !ok || at.Unix() < 0 || at.UTC().Year() > 2261 {

@@ -201,3 +201,17 @@ func FuzzInput(f *testing.F) {
 		}
 	})
 }
+
+func TestEnvelopeTimesAndWholeNumbers(t *testing.T) {
+	for _, timestamp := range []string{`1772359200000.0`, `1.7723592e12`, `"1772359200000"`, `"2026-03-01 11:00:00+01"`, `"2026-03-01T10:00"`} {
+		r, _, err := parseEnvelope([]byte(`{"value":1,"partition":2.0,"timestamp":` + timestamp + `}`))
+		if err != nil || r.Timestamp.UnixMilli() != 1772359200000 || r.Partition != 2 {
+			t.Errorf("%s gives %v in partition %d, %v", timestamp, r.Timestamp, r.Partition, err)
+		}
+	}
+	for _, member := range []string{`"timestamp":1772359200.5`, `"timestamp":"NaN"`, `"timestamp":"Inf"`, `"partition":0.5`} {
+		if _, _, err := parseEnvelope([]byte(`{"value":1,` + member + `}`)); err == nil {
+			t.Errorf("%s is accepted", member)
+		}
+	}
+}

@@ -8,7 +8,7 @@ import (
 	"strings"
 )
 
-// The name of a test file ends with Suffix or shortSuffix.
+// The name of a test file ends with Suffix or shortSuffix, in upper or lower case.
 const Suffix, shortSuffix = "_test.yaml", "_test.yml"
 
 // Find returns the test files at the given paths, each once. A file may have any name. A directory
@@ -29,6 +29,11 @@ func Find(paths []string) (files []string, err error) {
 	return files, nil
 }
 
+func isTestFile(name string) bool {
+	name = strings.ToLower(name)
+	return strings.HasSuffix(name, Suffix) || strings.HasSuffix(name, shortSuffix)
+}
+
 func findBelow(path string) (files []string, err error) {
 	info, err := os.Stat(path)
 	if err != nil {
@@ -47,7 +52,7 @@ func findBelow(path string) (files []string, err error) {
 		if hidden && d.IsDir() {
 			return fs.SkipDir
 		}
-		if !hidden && !d.IsDir() && (strings.HasSuffix(name, Suffix) || strings.HasSuffix(name, shortSuffix)) {
+		if !hidden && !d.IsDir() && isTestFile(name) {
 			files = append(files, name)
 		}
 		return nil
