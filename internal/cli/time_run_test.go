@@ -67,4 +67,8 @@ func eventTimeIsVisible(t *testing.T, r *rig) {
 	shows(t, `"value":"30"}`, "state", "get", file, "count.order", "k", "--savepoint", "s")
 	shows(t, `"operator":"count.order","key":"k"`, "state", "dump", file, "--operator", "count")
 	shows(t, "--drop-state=count.order", "plan", r.file(), "--against", "savepoint:s")
+	_, _, advice := weir(t, "plan", r.file("-in}", "-in, table: true}"), "--against", "savepoint:s")
+	if !strings.Contains(advice, "replace in by a copy with a new name") || strings.Contains(advice, "--drop-state") {
+		t.Errorf("the advice for a table that would lack its rows: %s", advice)
+	}
 }

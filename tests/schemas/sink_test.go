@@ -173,6 +173,9 @@ func TestPartitioners(t *testing.T) {
 	if got := partitions(t, "partitioner: crc32", []record.Record{keyed("123456789", "check"), keyed("a", "a")}); got["check"] != 2 || got["a"] != 7 {
 		t.Errorf("crc32 gives %v", got)
 	}
+	if got := partitions(t, "key_format: int32", []record.Record{keyed("258", "x")}); got["x"] != int(record.Hash([]byte{0, 0, 1, 2})%10) {
+		t.Errorf("an int32 key is in partition %d", got["x"])
+	}
 	if got := partitions(t, "key_format: int64", []record.Record{keyed("258", "x")}); got["x"] != int(record.Hash([]byte{0, 0, 0, 0, 0, 0, 1, 2})%10) {
 		t.Errorf("an int64 key is not partitioned by its bytes: %v", got)
 	}
