@@ -11,7 +11,7 @@ type closer interface {
 // keepTimeClosed gives up the state of a window or a join that reads a further stream which existed
 // before. That stream has a watermark of its own, so its records could reopen closed windows without
 // being late. Records that wait in an operator upstream could also be missed, or counted twice. A new
-// source is safe, because it starts at the highest watermark of the sources that it meets.
+// source is safe, because it starts at the highest watermark of the sources that fed the operator.
 func keepTimeClosed(before, now *Blueprint, list []Transition) {
 	// stored maps each source and operator that continues to its name in the checkpoint.
 	stored, existed := map[string]string{}, map[string]string{}

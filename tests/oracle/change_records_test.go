@@ -156,7 +156,7 @@ func TestLateHistoryIsAnnounced(t *testing.T) {
 	at := func(source string, watermark int64) record.Position {
 		return record.Position{Source: source, Topic: source, Clock: record.Clock{Timed: true, Watermark: watermark}}
 	}
-	positions := []record.Position{at("a", 1000), at("a", 5000), at("b", 9000), at("p", 9000), at("q", record.NoTime)}
+	positions := []record.Position{at("a", 7000), at("a", 5000), at("b", 9000), at("p", 9000), at("q", record.NoTime)}
 	with := func(options, operators string) string {
 		source := "sources:\n  c: {topic: c, format: json, time: {from: t, disorder: 0s}, on_late: drop" + options + "}\n"
 		return strings.Replace(changePipeline(operators), "sources:\n", source, 1)
@@ -164,16 +164,16 @@ func TestLateHistoryIsAnnounced(t *testing.T) {
 	shared := fmt.Sprintf(window, "[a, c]")
 	for name, c := range map[string]struct{ now, want string }{
 		"unchanged":       {before, ""},
-		"a shared window": {with("", shared), "c: new, the source starts at the watermark of a, so its records before 1970-01-01T00:00:05Z will be late for out (on_late: drop)"},
-		"a shared buffer": {with("", "out: {from: [b, c], key: key, aggregate: {n: count()}}"), "before 1970-01-01T00:00:09Z will be late and be processed as they arrive"},
-		"its own window":  {with("", fmt.Sprintf(window, "c")), ""},
+		"a shared window": {with("", shared), "c: new, it starts at the watermark of the operators that it feeds, so records before 1970-01-01T00:00:05Z will be late for out (on_late: drop)"},
+		"a new window":    {with("", strings.Replace(shared, "out:", "side:", 1)+"; "+fmt.Sprintf(window, "a")), ""},
+		"its own window":  {with("", strings.Replace(fmt.Sprintf(window, "c"), "out:", "side:", 1)+"; "+fmt.Sprintf(window, "a")), ""},
 		"a shared filter": {with("", "out: {from: [a, c], filter: 'true'}"), ""},
 		"an early start":  {with(", start: '1970-01-01T00:00:04Z'", shared), "set start: 1970-01-01T00:00:05Z"},
 		"a later start":   {with(", start: '1970-01-01T00:00:05Z'", shared), ""},
 		"no history":      {with(", start: latest", shared), ""},
-		"a further topic": {strings.Replace(before, "topic: a,", "topic_pattern: 'a|a2',", 1), "a: new, each topic that the new topic_pattern adds starts at the watermark of a"},
+		"a further topic": {strings.Replace(before, "topic: a,", "topic_pattern: 'a|a2',", 1), "a: new, each topic that is new to it starts at its watermark, so records before 1970-01-01T00:00:05Z"},
 	} {
-		changes := compile(t, c.now).LateHistory(compile(t, before).Blueprint(), positions)
+		changes := compile(t, c.now).LateHistory(compile(t, before).Blueprint(), comparePipelines(t, before, c.now), positions)
 		if got := fmt.Sprint(changes); !strings.Contains(got, c.want) || (len(changes) == 0) != (c.want == "") {
 			t.Errorf("%s: got %s, want %q", name, got, c.want)
 		}

@@ -76,7 +76,7 @@ func compare(s *settings.Settings, from stored.State, cursors []record.Position)
 	for _, t := range list {
 		c.Changes = append(c.Changes, t.Changes...)
 	}
-	c.Changes = slices.Concat(c.Changes, s.Graph.KeyFormNotes(list), stored.LateHistory(s, from))
+	c.Changes = slices.Concat(c.Changes, s.Graph.KeyFormNotes(list), stored.LateHistory(s, from, list))
 	for _, refusal := range []error{stored.CheckLoss(s, from, list), inputs.CheckStoredNames(s, from.Offsets())} {
 		if refusal != nil {
 			c.Refusals = append(c.Refusals, refusal)

@@ -17,7 +17,7 @@ import (
 // checkLoss is stored.CheckLoss for the operators in list and the cursors of the base. It also
 // warns of added sources whose history is late.
 func (a *attempt) checkLoss(from stored.State, list []topology.Transition) error {
-	for _, late := range stored.LateHistory(a.Settings, from) {
+	for _, late := range stored.LateHistory(a.Settings, from, list) {
 		a.Settings.Logger.Warn("the history of an added input is late", "source", late.Operator, "detail", late.Reason)
 	}
 	return stored.CheckLoss(a.Settings, from, slices.Concat(list, stored.CursorTransitions(a.Settings, a.point.Base.Cursors)))

@@ -61,12 +61,12 @@ func CheckLoss(s *settings.Settings, from State, list []topology.Transition) err
 }
 
 // LateHistory returns a change for each added source or topic whose earlier records will be late.
-func LateHistory(s *settings.Settings, from State) []topology.Change {
+func LateHistory(s *settings.Settings, from State, list []topology.Transition) []topology.Change {
 	before, err := topology.ParseBlueprint(from.Blueprint())
 	if err != nil {
 		return nil // Transitions reports the error
 	}
-	return s.Graph.LateHistory(before, from.Offsets())
+	return s.Graph.LateHistory(before, list, from.Offsets())
 }
 
 // Fits reports whether the pipeline of s can keep all of the stored state.
