@@ -2,6 +2,7 @@ package cli
 
 import (
 	"fmt"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -70,5 +71,18 @@ func eventTimeIsVisible(t *testing.T, r *rig) {
 	_, _, advice := weir(t, "plan", r.file("-in}", "-in, table: true}"), "--against", "savepoint:s")
 	if !strings.Contains(advice, "replace in by a copy with a new name") || strings.Contains(advice, "--drop-state") {
 		t.Errorf("the advice for a table that would lack its rows: %s", advice)
+	}
+}
+
+func TestARunningJobLogsLateRecordsWithTheirCause(t *testing.T) {
+	r, start := newRig(t), time.Now().Truncate(time.Hour).Add(-time.Hour)
+	r.kafka.Produce(r.job+"-in", timedRecord(start, 0, 600), timedRecord(start, 0, 0), timedRecord(start, 1, 600))
+	r.start("run", r.file("-in}", "-in, time: {disorder: 5s}, on_late: drop}", "key: key,", "key: key, window: {size: 1m},", ", format: int64", ""))
+	r.await("the cause in the status and the log", func(s admin.Status) bool {
+		explained := slices.ContainsFunc(s.Notices, func(n admin.Notice) bool { return n.Cause == "disorder" && n.Warning })
+		return explained && strings.Contains(r.logged(), "cause=disorder topic="+r.job+"-in partition=0 offset=1")
+	})
+	if log := r.logged(); !strings.Contains(log, "was late for count, and on_late dropped 1") || !strings.Contains(log, "Set sources.in.time.disorder to 10m0s") {
+		t.Errorf("the log lacks the late record or the remedy:\n%s", log)
 	}
 }
