@@ -87,9 +87,9 @@ func (l *NoticeLog) Flush(now time.Time, s admin.Status) {
 	l.Observe(now.Add(noteInterval), func() admin.Status { return s })
 }
 
-// Summary returns a line for each notice of a job that has read all its input.
-func (l *NoticeLog) Summary(s admin.Status) (lines []notice.Line) {
-	for _, n := range s.ExplainedNotices(true) {
+// Summary returns a line for each notice. ended is true if the job has read all its input.
+func (l *NoticeLog) Summary(s admin.Status, ended bool) (lines []notice.Line) {
+	for _, n := range s.ExplainedNotices(ended) {
 		if n.Text != "" {
 			lines = append(lines, l.line(n))
 		}

@@ -20,7 +20,8 @@ const endPoll = 5 * time.Millisecond
 // announceEnd logs bounded.Finished once all results of a bounded input are committed. It writes the
 // summary before that, and also if the attempt fails.
 func (dep *Deployment) announceEnd(ctx context.Context) error {
-	if err := errors.Join(dep.awaitEnd(ctx), dep.writeSummary()); err != nil {
+	failed := dep.awaitEnd(ctx)
+	if err := errors.Join(failed, dep.writeSummary(failed == nil)); err != nil {
 		return err
 	}
 	dep.env.Settings.Logger.Info(bounded.Finished)

@@ -26,9 +26,9 @@ func (dep *Deployment) logNotices(ctx context.Context) {
 	log.Flush(time.Now(), dep.operatorStatus())
 }
 
-// writeSummary gives the notices of a bounded input to weir dev.
-func (dep *Deployment) writeSummary() error {
-	return bounded.WriteSummary(dep.newNoticeLog().Summary(dep.operatorStatus()))
+// writeSummary gives the notices of a bounded input to weir dev. ended is true if all of it is read.
+func (dep *Deployment) writeSummary(ended bool) error {
+	return bounded.WriteSummary(dep.newNoticeLog().Summary(dep.operatorStatus(), ended))
 }
 
 func (dep *Deployment) newNoticeLog() *status.NoticeLog {
