@@ -49,7 +49,10 @@ type Status struct {
 	// Revision is a short digest of the pipeline that the job runs. It is absent while an instance of
 	// a cluster knows no coordinator, and under a coordinator whose version does not report it.
 	Revision string `json:"revision,omitempty"`
-	State    State  `json:"state"`
+	// SavepointVersion is the newest format of savepoints that the instance restores. It is absent
+	// before format 5.
+	SavepointVersion int   `json:"savepoint_version,omitempty"`
+	State            State `json:"state"`
 	// Reason says why the job failed, or what it waits for; empty where there is nothing to say.
 	Reason string `json:"reason,omitempty"`
 	// Attempt is the number of the present run of the job, from one restore to the next.

@@ -185,7 +185,7 @@ func (m *Manifest) Validate() error {
 	checkPositions(&f, m.Positions)
 	checkPositions(&f, m.Cursors)
 	m.checkStates(&f)
-	m.checkInFlight(&f)
+	checkInFlight(&f, m.InFlight)
 	return errors.Join(f...)
 }
 
@@ -229,9 +229,9 @@ func (m *Manifest) checkStates(f *faults) {
 	}
 }
 
-func (m *Manifest) checkInFlight(f *faults) {
+func checkInFlight(f *faults, list []record.InFlight) {
 	seen := map[int]bool{}
-	for _, s := range m.InFlight {
+	for _, s := range list {
 		of := fmt.Sprintf("what subtask %d had in flight", s.Subtask)
 		f.add(s.Subtask < 0 || seen[s.Subtask], "%s: given twice, or of no subtask", of)
 		f.add(s.Format < 1 || s.Subtasks < 1 || len(s.Channels) == 0, "%s: no format, subtasks or channels", of)

@@ -19,6 +19,9 @@ const ClockedSavepointVersion = 3
 // CursorSavepointVersion adds the cursors of sinks that deliver. It is written only if there is one.
 const CursorSavepointVersion = 4
 
+// InFlightSavepointVersion adds in-flight records. It is written only if the checkpoint has some.
+const InFlightSavepointVersion = 5
+
 // Savepoint is the state of a job at one committed checkpoint, in a form that depends on no back end, parallelism or other file of the
 // job. It is kept until somebody deletes it. On disk it is a folder with savepoint.json, which has the same envelope as a manifest,
 //
@@ -50,6 +53,9 @@ type Savepoint struct {
 	States    []SavedState      `json:"states"`
 	// Cursors are those of the checkpoint, since version 4.
 	Cursors []record.Position `json:"cursors,omitempty"`
+	// InFlight are the in-flight records of the checkpoint, since version 5. Their files have the same
+	// format as there, and are named relative to the savepoint's folder.
+	InFlight []record.InFlight `json:"in_flight,omitempty"`
 }
 
 // SavedState is the state of one operator.
@@ -70,6 +76,9 @@ type savepointEnvelope struct {
 
 // version returns the oldest version that can hold s.
 func (s *Savepoint) version() int {
+	if len(s.InFlight) > 0 {
+		return InFlightSavepointVersion
+	}
 	if len(s.Cursors) > 0 {
 		return CursorSavepointVersion
 	}
@@ -97,7 +106,7 @@ func DecodeSavepoint(content []byte) (*Savepoint, error) {
 	if err := json.Unmarshal(content, &version); err != nil {
 		return nil, err
 	}
-	if version.Version < SavepointVersion || version.Version > CursorSavepointVersion {
+	if version.Version < SavepointVersion || version.Version > InFlightSavepointVersion {
 		return nil, fmt.Errorf("version %d of a savepoint: %w", version.Version, ErrVersion)
 	}
 	var e savepointEnvelope
@@ -127,6 +136,7 @@ func (s *Savepoint) Validate() error {
 	f.add(len(s.Plan) == 0, "no description of the pipeline")
 	checkPositions(&f, s.Positions)
 	checkPositions(&f, s.Cursors)
+	checkInFlight(&f, s.InFlight)
 	seen := map[string]bool{}
 	for _, st := range s.States {
 		f.add(st.Operator == "" || seen[st.Operator], "state of operator %q: given twice, or not named", st.Operator)
@@ -141,10 +151,19 @@ func (s *Savepoint) Validate() error {
 
 // Size is the number of files, and of the bytes in them.
 func (s *Savepoint) Size() (files int, bytes int64) {
-	for _, st := range s.States {
-		for _, b := range st.Files {
-			files, bytes = files+1, bytes+b.Size
-		}
+	for _, b := range s.files() {
+		files, bytes = files+1, bytes+b.Size
 	}
 	return files, bytes
+}
+
+// files returns the files of the state and of the in-flight records.
+func (s *Savepoint) files() (files []record.Blob) {
+	for _, st := range s.States {
+		files = append(files, st.Files...)
+	}
+	for _, h := range s.InFlight {
+		files = append(files, h.Blob)
+	}
+	return files
 }

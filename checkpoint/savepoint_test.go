@@ -409,11 +409,15 @@ func TestSavepointIsReadStrictly(t *testing.T) {
 	}
 }
 
-// TestSavepointOnDisk holds the versions with clocks and with cursors, which never change.
+// TestSavepointOnDisk holds the versions with clocks, cursors and in-flight records, which never change.
 func TestSavepointOnDisk(t *testing.T) {
-	for version, cursors := range map[int][]record.Position{3: nil, 4: cursors()} {
+	for version, cursors := range map[int][]record.Position{3: nil, 4: cursors(), 5: nil} {
 		s := sampleSavepoint()
 		s.Name, s.Job, s.Positions, s.Cursors = "s", "job", clocked(), cursors
+		if version == 5 {
+			s.InFlight = inFlight(7).InFlight
+			s.InFlight[0].Blob.Name = "token/in-flight-00001.records"
+		}
 		want, err := os.ReadFile(fmt.Sprintf("testdata/savepoint-v%d.json", version))
 		if err != nil {
 			t.Fatal(err)

@@ -88,25 +88,27 @@ func (s *Saved) Open(ctx context.Context, file record.Blob) (io.ReadCloser, erro
 	return f, missing(file, err)
 }
 
+// Content returns a file of the savepoint, after checking size and digest (CorruptError).
+func (s *Saved) Content(ctx context.Context, file record.Blob) ([]byte, error) {
+	file.Name = s.Folder + "/" + file.Name
+	return (&Catalog{store: s.store}).Content(ctx, file)
+}
+
 // Verify reads every file of the savepoint and reports all that are missing or damaged, each as CorruptError.
 func (s *Saved) Verify(ctx context.Context) error {
 	m := &Manifest{States: []record.StateHandle{{}}}
-	for _, st := range s.States {
-		for _, b := range st.Files {
-			b.Name = s.Folder + "/" + b.Name
-			m.States[0].Blobs = append(m.States[0].Blobs, b)
-		}
+	for _, b := range s.files() {
+		b.Name = s.Folder + "/" + b.Name
+		m.States[0].Blobs = append(m.States[0].Blobs, b)
 	}
 	return (&Catalog{store: s.store}).Verify(ctx, m)
 }
 
 // has says whether files of the savepoint were written under a token.
 func (s *Saved) has(token string) bool {
-	for _, st := range s.States {
-		for _, b := range st.Files {
-			if strings.HasPrefix(b.Name, token+"/") {
-				return true
-			}
+	for _, b := range s.files() {
+		if strings.HasPrefix(b.Name, token+"/") {
+			return true
 		}
 	}
 	return false
@@ -118,11 +120,9 @@ func (s *Saved) Delete(ctx context.Context) error {
 		return err
 	}
 	failpoint.Pass(failpoint.SavepointUnlisted)
-	for _, st := range s.States {
-		for _, b := range st.Files {
-			if err := s.store.Remove(ctx, s.Folder+"/"+b.Name); err != nil {
-				return err
-			}
+	for _, b := range s.files() {
+		if err := s.store.Remove(ctx, s.Folder+"/"+b.Name); err != nil {
+			return err
 		}
 	}
 	return nil
@@ -313,10 +313,8 @@ func (c *Catalog) savedFiles(ctx context.Context, names []string) (needed, unkno
 		case err != nil:
 			return nil, nil, err
 		}
-		for _, st := range s.States {
-			for _, b := range st.Files {
-				needed[s.Folder+"/"+b.Name] = true
-			}
+		for _, b := range s.files() {
+			needed[s.Folder+"/"+b.Name] = true
 		}
 	}
 	return needed, unknown, nil

@@ -15,6 +15,7 @@ import (
 
 	"github.com/weirstream/weir/record"
 	"github.com/weirstream/weir/sidecar"
+	"github.com/weirstream/weir/sidecar/internal/ops"
 	"github.com/weirstream/weir/statestore"
 	"github.com/weirstream/weir/task"
 	"github.com/weirstream/weir/tests/kafkatest"
@@ -151,9 +152,6 @@ func TestUnalignedCheckpointsPassASlowOperator(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			b := newBench(t, kafkatest.Fake(t).Endpoint, statestore.Pebble)
 			b.crashInFlight()
-			if _, err := sidecar.CreateSavepoint(t.Context(), b.settings, "early", nil); !errors.Is(err, sidecar.ErrInFlight) {
-				t.Errorf("a savepoint of a checkpoint with records in flight: %v", err)
-			}
 			log := new(journal)
 			b.settings.Subtasks, b.settings.Logger = subtasks, slog.New(slog.NewTextHandler(io.MultiWriter(log, t.Output()), nil))
 			b.produce(170)
@@ -166,6 +164,27 @@ func TestUnalignedCheckpointsPassASlowOperator(t *testing.T) {
 			}
 		})
 	}
+}
+
+// TestASavepointHoldsInFlightRecords restores it without the checkpoint store, on other subtasks.
+func TestASavepointHoldsInFlightRecords(t *testing.T) {
+	t.Parallel()
+	b := newBench(t, kafkatest.Fake(t).Endpoint, statestore.Pebble)
+	b.crashInFlight()
+	if _, err := ops.CreateAlignedSavepoint(t.Context(), b.settings, "for-an-older-release", nil); !errors.Is(err, sidecar.ErrInFlight) {
+		t.Errorf("an aligned savepoint of a checkpoint with records in flight: %v", err)
+	}
+	saved := b.savepoint("backlog")
+	if len(saved.InFlight) == 0 {
+		t.Fatal("the savepoint has no in-flight records")
+	}
+	b.settings.Restore.Savepoint = filepath.Join(b.settings.Checkpoint.Store.Dir, saved.Folder)
+	b.settings.Checkpoint.Store.Dir, b.settings.State.Dir, b.settings.Subtasks = t.TempDir(), t.TempDir(), 3
+	b.produce(170)
+	b.start()
+	b.awaitCopies()
+	b.stop()
+	b.check()
 }
 
 // TestAllInstancesReadAgainAfterWhatWasInFlight, for which they have to be told that the others are done with it.

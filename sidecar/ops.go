@@ -32,7 +32,8 @@ var (
 	ErrAgainst = ops.ErrAgainst
 	// ErrReservedName means that the name of a savepoint has the form of a scheduled one.
 	ErrReservedName = ops.ErrReservedName
-	// ErrInFlight means that a savepoint would lose the in-flight records of an unaligned checkpoint.
+	// ErrInFlight means that the savepoint of an upgrade would have in-flight records, which the running
+	// release cannot restore.
 	ErrInFlight = ops.ErrInFlight
 )
 

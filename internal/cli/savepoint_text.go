@@ -122,7 +122,7 @@ func writeSavepoint(w io.Writer, s *checkpoint.Saved, i savepointInspection) err
 	if err != nil {
 		return err
 	}
-	for _, rows := range [][][]string{positionRows(&checkpoint.Manifest{Positions: s.Positions}), operatorRows(plan), savedRows(s)} {
+	for _, rows := range [][][]string{positionRows(&checkpoint.Manifest{Positions: s.Positions}), operatorRows(plan), savedRows(s), inFlightRows(&checkpoint.Manifest{InFlight: s.InFlight})} {
 		if len(rows) > 1 {
 			b.WriteString("\n")
 		}

@@ -199,15 +199,23 @@ func (u *Upgrade) Record(ctx context.Context, progress ops.Progress) error {
 	return err
 }
 
-// A checkpoint with in-flight records cannot become a savepoint, but a later one may have none.
+// An older release needs a checkpoint without in-flight records. A later checkpoint may have none.
 const (
 	alignedTries = 10
 	alignedPause = 3 * time.Second
 )
 
+// createSavepoint creates a savepoint that the running release can restore.
 func (j *Job) createSavepoint(ctx context.Context, name string, progress ops.Progress) (*checkpoint.Saved, error) {
+	s, err := j.status(ctx)
+	if err != nil {
+		return nil, err
+	}
+	if s.SavepointVersion >= checkpoint.InFlightSavepointVersion {
+		return ops.CreateSavepoint(ctx, j.Settings, name, progress)
+	}
 	for try := 1; ; try++ {
-		saved, err := ops.CreateSavepoint(ctx, j.Settings, name, progress)
+		saved, err := ops.CreateAlignedSavepoint(ctx, j.Settings, name, progress)
 		if !errors.Is(err, ops.ErrInFlight) || try == alignedTries {
 			return saved, err
 		}

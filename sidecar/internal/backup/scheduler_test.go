@@ -339,24 +339,21 @@ func TestADeletedCheckpointIsReplacedByALaterOne(t *testing.T) {
 	})
 }
 
-func TestInFlightRecordsFailARoundAndDeleteNothing(t *testing.T) {
+func TestInFlightRecordsAreSaved(t *testing.T) {
 	withJob(t, hourly(1), func(t *testing.T, j *job) {
+		blob, err := j.catalog.Put(t.Context(), j.next.Run+"/in-flight", []byte("records"))
+		j.must(err)
+		j.next.InFlight = []record.InFlight{{Format: 1, Subtasks: 1, Channels: []record.Channel{{Into: []string{"count"}, Records: 1}}, Blob: blob}}
 		j.commit()
-		status, _ := j.coordinate()
-		j.next.InFlight = []record.InFlight{{
-			Format: 1, Subtasks: 1, Channels: []record.Channel{{Into: []string{"count"}, Records: 1}},
-			Blob: record.Blob{Name: "job/shared/in-flight", Size: 1, Digest: digest.Of(nil)},
-		}}
-		j.work(1)
-		pass(10 * time.Second)
+		j.coordinate()
 		j.expect(at("000000"))
-		if s := status(); s.Failures != 1 || !strings.Contains(s.Error, "in-flight records") {
-			t.Errorf("status %+v", s)
+		j.must(j.catalog.Discard(t.Context(), blob))
+		pass(30 * time.Minute) // sweeps must leave the copy alone
+		saved, err := j.catalog.Savepoint(t.Context(), at("000000"))
+		j.must(err)
+		if content, err := saved.Content(t.Context(), saved.InFlight[0].Blob); err != nil || string(content) != "records" {
+			t.Errorf("the savepoint has %q, %v", content, err)
 		}
-		j.next.InFlight = nil
-		j.commit()
-		pass(time.Second)
-		j.expect(at("010011"))
 	})
 }
 

@@ -122,7 +122,7 @@ func (t *term) newest(ctx context.Context) (*checkpoint.Saved, error) {
 }
 
 // create saves the last committed checkpoint, and returns the savepoint that is the newest then. It
-// tries later checkpoints if one has in-flight records or is deleted before it is pinned.
+// tries later checkpoints if one is deleted before it is pinned.
 func (t *term) create(ctx context.Context, newest *checkpoint.Saved) (*checkpoint.Saved, error) {
 	var failed checkpoint.Ref
 	var cause error
@@ -133,7 +133,7 @@ func (t *term) create(ctx context.Context, newest *checkpoint.Saved) (*checkpoin
 		}
 		if ref != failed {
 			saved, err := t.save(ctx, ref, newest)
-			if !errors.Is(err, ops.ErrInFlight) && !errors.Is(err, checkpoint.ErrNotFound) {
+			if !errors.Is(err, checkpoint.ErrNotFound) {
 				return saved, err
 			}
 			failed, cause = ref, err
@@ -155,8 +155,6 @@ func (t *term) save(ctx context.Context, ref checkpoint.Ref, newest *checkpoint.
 	case newest != nil && m.Checkpoint <= newest.Checkpoint && !m.Created.After(newest.Taken):
 		t.progress.setNewest(nameOf(newest), began)
 		return newest, nil
-	case len(m.InFlight) > 0:
-		return nil, fmt.Errorf("checkpoint %d: %w", m.Checkpoint, ops.ErrInFlight)
 	}
 	if err := checkSpace(t.settings.State.Dir, m); err != nil {
 		return nil, err

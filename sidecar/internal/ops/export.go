@@ -27,6 +27,8 @@ type Export struct {
 	CacheBytes int64
 	// Progress may be nil.
 	Progress Progress
+	// NoInFlight refuses a checkpoint that has in-flight records, with ErrInFlight.
+	NoInFlight bool
 }
 
 // Run makes a savepoint of a checkpoint. It fails with checkpoint.ErrNotFound if the checkpoint is
@@ -80,7 +82,7 @@ func (e *export) savepoint(ctx context.Context, name string, ref checkpoint.Ref)
 	if err != nil {
 		return nil, err
 	}
-	if len(m.InFlight) > 0 {
+	if e.NoInFlight && len(m.InFlight) > 0 {
 		return nil, fmt.Errorf("checkpoint %d: %w", m.Checkpoint, ErrInFlight)
 	}
 	digest, err := stored.WitnessOf(m, ref.Location)
@@ -100,14 +102,15 @@ func (e *export) savepoint(ctx context.Context, name string, ref checkpoint.Ref)
 			return cmp.Or(cmp.Compare(a.Source, b.Source), cmp.Compare(a.Partition, b.Partition))
 		}),
 	}
-	if s.States, err = e.states(ctx, stored.Checkpoint{Manifest: m}); err != nil {
+	if err := e.addFiles(ctx, stored.Checkpoint{Manifest: m}, &s); err != nil {
 		return nil, err
 	}
 	return e.writer.Publish(ctx, s)
 }
 
-// states writes the state of all operators, which may take hours, and keeps the checkpoint meanwhile.
-func (e *export) states(ctx context.Context, c stored.Checkpoint) ([]checkpoint.SavedState, error) {
+// addFiles writes the in-flight records and the state of all operators, and lists them in s. That may
+// take hours, so it keeps the checkpoint meanwhile.
+func (e *export) addFiles(ctx context.Context, c stored.Checkpoint, s *checkpoint.Savepoint) error {
 	var stops []func()
 	defer func() {
 		for _, stop := range stops {
@@ -119,18 +122,34 @@ func (e *export) states(ctx context.Context, c stored.Checkpoint) ([]checkpoint.
 		stops = append(stops, stop)
 		ctx = kept
 	}
-	states := []checkpoint.SavedState{}
+	for _, h := range c.InFlight {
+		if err := e.copyInFlight(ctx, &h); err != nil {
+			return fmt.Errorf("in-flight records of subtask %d: %w", h.Subtask, err)
+		}
+		s.InFlight = append(s.InFlight, h)
+	}
+	s.States = []checkpoint.SavedState{}
 	for _, operator := range operatorsOf(c.Manifest) {
 		state, err := e.operator(ctx, c, operator)
 		if lost := context.Cause(ctx); err != nil && errors.Is(lost, checkpoint.ErrPinLost) {
 			err = lost // and not what it led to
 		}
 		if err != nil {
-			return nil, fmt.Errorf("state of operator %s: %w", operator, err)
+			return fmt.Errorf("state of operator %s: %w", operator, err)
 		}
-		states = append(states, state)
+		s.States = append(s.States, state)
 	}
-	return states, nil
+	return nil
+}
+
+// copyInFlight adds the file of h to the savepoint, and makes h name the copy.
+func (e *export) copyInFlight(ctx context.Context, h *record.InFlight) (err error) {
+	path := e.scratch.Path("in-flight")
+	if err := e.From.Download(ctx, h.Blob, path); err != nil {
+		return err
+	}
+	h.Blob, err = e.writer.Add(ctx, fmt.Sprintf("in-flight-%05d.records", h.Subtask), path)
+	return errors.Join(err, os.Remove(path))
 }
 
 // operatorsOf are the operators that a checkpoint has state of, sorted.

@@ -17,9 +17,10 @@ import (
 // Progress is told now and then how far a savepoint is: the operator that is being written, and the entries so far.
 type Progress func(operator string, entries int64)
 
-// ErrInFlight means that a savepoint would lose the records that an unaligned checkpoint has stored on their way.
-var ErrInFlight = errors.New("the checkpoint has in-flight records, which a savepoint cannot hold: create the savepoint after a graceful " +
-	"shutdown (weir stop --savepoint), or set checkpoint.alignment to aligned; with call, the service must also be answering")
+// ErrInFlight means that a checkpoint has in-flight records, and that its savepoint is meant for a
+// release that cannot restore them.
+var ErrInFlight = errors.New("the checkpoint has in-flight records, and the running version of Weir could not restore a savepoint with them: " +
+	"try again when the job has caught up, and with call when its service is answering")
 
 // ErrReservedName means that the name of a savepoint has the form of a scheduled one.
 var ErrReservedName = errors.New("names of this form are reserved for scheduled savepoints, which are deleted automatically; choose another name")
@@ -31,6 +32,16 @@ const savepointTries = 10
 // ledger says which checkpoint that is; without transactions it is the newest in the store. Where the checkpoint is collected before it
 // could be kept, the next one takes its place.
 func CreateSavepoint(ctx context.Context, s settings.Settings, name string, p Progress) (*checkpoint.Saved, error) {
+	return createSavepoint(ctx, s, name, Export{Progress: p})
+}
+
+// CreateAlignedSavepoint is CreateSavepoint, but fails with ErrInFlight if the checkpoint has
+// in-flight records.
+func CreateAlignedSavepoint(ctx context.Context, s settings.Settings, name string, p Progress) (*checkpoint.Saved, error) {
+	return createSavepoint(ctx, s, name, Export{Progress: p, NoInFlight: true})
+}
+
+func createSavepoint(ctx context.Context, s settings.Settings, name string, export Export) (*checkpoint.Saved, error) {
 	if checkpoint.IsScheduled(name) {
 		return nil, fmt.Errorf("savepoint %s: %w", name, ErrReservedName)
 	}
@@ -41,7 +52,7 @@ func CreateSavepoint(ctx context.Context, s settings.Settings, name string, p Pr
 	if _, err := catalog.SweepSavepoints(ctx, time.Now()); err != nil {
 		return nil, fmt.Errorf("removing the files of unfinished savepoints: %w", err)
 	}
-	export := Export{Settings: &s, From: catalog, To: catalog, CacheBytes: stored.WalkCache, Progress: p}
+	export.Settings, export.From, export.To, export.CacheBytes = &s, catalog, catalog, stored.WalkCache
 	for try := 1; ; try++ {
 		var saved *checkpoint.Saved
 		ref, err := lastCommitted(ctx, &s, catalog)

@@ -106,10 +106,11 @@ func (a *attempt) newerResults(m *checkpoint.Manifest, saved *checkpoint.Saved) 
 
 // sameResults reports whether the job has certainly written no results between a savepoint and the
 // checkpoint m. With event time or tables, equal offsets do not prove that: a window can close, or a
-// join can release held records, while no input arrives.
+// join can release held records, while no input arrives. In-flight records also have results
+// after their offsets are committed.
 func sameResults(m *checkpoint.Manifest, saved *checkpoint.Savepoint) bool {
 	clocked := checkpoint.HasClocks(m.Positions) || checkpoint.HasClocks(saved.Positions)
-	if clocked && (m.Job != saved.Job || m.Checkpoint != saved.Checkpoint) {
+	if (clocked || len(m.InFlight)+len(saved.InFlight) > 0) && (m.Job != saved.Job || m.Checkpoint != saved.Checkpoint) {
 		return false
 	}
 	return samePositions(m.Positions, saved.Positions)
@@ -150,6 +151,11 @@ func (a *attempt) restoreSavepoint(ctx context.Context, s stored.Savepoint, name
 	if err := a.sameOutputs(&checkpoint.Manifest{Checkpoint: s.Checkpoint, Outputs: s.Outputs}); err != nil {
 		return err
 	}
+	if len(s.InFlight) > 0 { // the records are stored with their key groups
+		if err := a.keepGroups(s.Groups); err != nil {
+			return err
+		}
+	}
 	a.point.Base.Cursors = stored.MergeCursors(a.point.Base.Cursors, s.Cursors)
 	list, err := stored.Transitions(a.Settings, s)
 	if err == nil {
@@ -159,6 +165,9 @@ func (a *attempt) restoreSavepoint(ctx context.Context, s stored.Savepoint, name
 		return failure.WrapSavepoint(name, err)
 	}
 	if err := a.adoptPositions(ctx, s.Positions); err != nil || a.dryRun {
+		return err
+	}
+	if err := a.inFlightFits(s, s.InFlight); err != nil {
 		return err
 	}
 	a.Settings.Logger.Info("restoring a savepoint", "savepoint", name, "of_job", s.Job, "of_checkpoint", s.Checkpoint, "taken", s.Taken)
@@ -182,7 +191,8 @@ func (a *attempt) restoreSavepoint(ctx context.Context, s stored.Savepoint, name
 		a.point.Base.States = append(a.point.Base.States, handles...)
 	}
 	a.point.Base.Positions = s.Positions
-	return nil
+	a.point.Base.InFlight, err = a.copyInFlight(ctx, s)
+	return failure.WrapSavepoint(name, err)
 }
 
 // useCheckpointAfterSavepoint goes on from the last checkpoint, which has come from the savepoint of the settings. saved is nil where the job has claimed

@@ -4,13 +4,11 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"slices"
 
 	"github.com/weirstream/weir/checkpoint"
 	"github.com/weirstream/weir/record"
 	"github.com/weirstream/weir/sidecar/internal/duplicate"
 	"github.com/weirstream/weir/sidecar/internal/failure"
-	"github.com/weirstream/weir/sidecar/internal/plans"
 	"github.com/weirstream/weir/sidecar/internal/settings"
 	"github.com/weirstream/weir/sidecar/internal/stored"
 	"github.com/weirstream/weir/topology"
@@ -150,12 +148,10 @@ func (a *attempt) useCheckpoint(ctx context.Context, m *checkpoint.Manifest, man
 		Checkpoint: m.Checkpoint, Committed: m.Created, Manifest: manifest, Positions: m.Positions, Savepoint: m.Savepoint, InFlight: m.InFlight,
 		Cursors: m.Cursors,
 	}
-	if kept := len(m.States)+len(m.InFlight) > 0; kept && m.Groups != a.plan.Groups { // topics have got partitions since; the number of groups was chosen once
-		plan, err := topology.NewPlanWithGroups(a.Settings.Graph, a.partitions, a.plan.Subtasks, m.Groups)
-		if err != nil {
-			return &failure.PlanError{Cause: err}
+	if len(m.States)+len(m.InFlight) > 0 {
+		if err := a.keepGroups(m.Groups); err != nil {
+			return err
 		}
-		a.plan = plan
 	}
 	if err := a.sameOutputs(m); err != nil {
 		return err
@@ -171,15 +167,26 @@ func (a *attempt) useCheckpoint(ctx context.Context, m *checkpoint.Manifest, man
 	if err := a.adoptPositions(ctx, m.Positions); err != nil || a.dryRun {
 		return err
 	}
-	if err := a.detachStaleInFlight(from); err != nil {
-		return err
-	}
-	if err := a.inFlightFits(); err != nil {
+	if err := a.inFlightFits(from, m.InFlight); err != nil {
 		return err
 	}
 	a.collectOrphans(ctx)
 	a.point.Base.States, err = a.migrateState(ctx, from, list)
 	return err
+}
+
+// keepGroups gives the plan the number of key groups of stored data. The plan's own choice differs
+// if topics have gained partitions since.
+func (a *attempt) keepGroups(groups int) error {
+	if groups == a.plan.Groups {
+		return nil
+	}
+	plan, err := topology.NewPlanWithGroups(a.Settings.Graph, a.partitions, a.plan.Subtasks, groups)
+	if err != nil {
+		return &failure.PlanError{Cause: err}
+	}
+	a.plan = plan
+	return nil
 }
 
 // assignNumber gives the attempt a number above all that the ledger, the store, the other instances and this process know of.
@@ -223,59 +230,4 @@ func (a *attempt) newest(ctx context.Context, than record.CheckpointID, fits fun
 		}
 	}
 	return nil, record.Blob{}, nil
-}
-
-// detachStaleInFlight renames each destination whose in-flight records the pipeline would misread. The
-// plan then has no place for those records, here and in the workers.
-func (a *attempt) detachStaleInFlight(from stored.State) error {
-	before, err := topology.ParseBlueprint(from.Blueprint())
-	if err != nil {
-		return err
-	}
-	stale := map[string]bool{}
-	for _, h := range a.point.Base.InFlight {
-		for _, c := range h.Channels {
-			for i, name := range c.Into {
-				if _, checked := stale[name]; !checked {
-					d, ok := a.plan.Destination(name)
-					stale[name] = ok && a.plan.MisreadsInFlight(before, d)
-				}
-				if stale[name] {
-					c.Into[i] = "the former " + name
-				}
-			}
-		}
-	}
-	return nil
-}
-
-// inFlightFits checks what was in flight against the plan. Records that have no place there any more are left behind where that is
-// accepted.
-func (a *attempt) inFlightFits() error {
-	e := &failure.InFlightError{}
-	for _, h := range a.point.Base.InFlight {
-		for _, name := range h.Sources {
-			if plans.SourceIndex(a.plan, name) < 0 {
-				e.Gone = append(e.Gone, "source "+name)
-			}
-		}
-		for _, c := range h.Channels {
-			for _, name := range c.Into {
-				if _, ok := a.plan.Destination(name); !ok {
-					e.Records += c.Records
-					e.Gone = append(e.Gone, name)
-				}
-			}
-		}
-	}
-	if len(e.Gone) == 0 {
-		return nil
-	}
-	slices.Sort(e.Gone)
-	e.Gone = slices.Compact(e.Gone)
-	if !settings.AcceptsLoss(a.Settings, failure.InFlight) {
-		return e
-	}
-	a.Settings.Logger.Warn("dropping in-flight records because of --accept-loss", "gone", e.Gone, "checkpoint", a.point.Base.Checkpoint)
-	return nil
 }
