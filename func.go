@@ -13,13 +13,18 @@ import (
 	"github.com/weirstream/weir/topology/step"
 )
 
+// Retry is the error with which a function says that it cannot handle an event now, for example while
+// a database is away. Return it as it is, or wrapped with %w. Weir discards the event's effects, and
+// repeats the event after a pause, for as long as it takes. The event never goes to on_error for that.
+var Retry = invoke.ErrRetry //nolint:errname,revive,staticcheck // it has the same name in every SDK
+
 // WithFunc registers a function that a pipeline file runs with "process: name". E is the type of the
 // input values, S that of a key's state, and R that of the results. All three are converted by
 // encoding/json. A number in an interface value is a json.Number, which keeps its digits.
 //
 // Weir calls fn for each record and each timer, in order within a key. Subtasks call it concurrently.
-// State, timers and results count exactly once, and only if fn returns nil. After an error or a panic,
-// the event goes to on_error. An event may be repeated after a restart; see [Context.ID].
+// State, timers and results count exactly once, and only if fn returns nil. After a panic, or an error
+// other than [Retry], the event goes to on_error. An event may be repeated after a restart; see [Context.ID].
 //
 // Main exits with status 2 if fn is nil, or if the name is invalid or taken.
 func WithFunc[E, S, R any](name string, fn func(c *Context[S, R], e Event[E]) error) Option {

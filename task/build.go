@@ -12,6 +12,7 @@ import (
 	"github.com/weirstream/weir/internal/subscription"
 	"github.com/weirstream/weir/record"
 	"github.com/weirstream/weir/topology"
+	"github.com/weirstream/weir/topology/verb"
 )
 
 // New builds the operators of a subtask.
@@ -40,6 +41,7 @@ func New(o Options) (*Subtask, error) {
 	if err := buildSteps(s); err != nil {
 		return nil, err
 	}
+	holdRestored(s)
 	if s.gate != nil {
 		s.opts.Source = s.gate
 	}
@@ -123,6 +125,10 @@ func buildStep(s *Subtask, i int, st topology.Step) (err error) {
 		c := s.chains[st.Chain]
 		s.keyed, c.states = append(s.keyed, &s.steps[i]), append(c.states, s.steps[i].state)
 	}
+	var retrier verb.Retrier
+	if st.Retries {
+		retrier = attachRetrier(s, i)
+	}
 	s.steps[i].operator, err = st.New(topology.OperatorContext{
 		Groups: s.opts.Plan.Groups,
 		State: func(name string) (topology.Table, error) {
@@ -142,6 +148,7 @@ func buildStep(s *Subtask, i int, st topology.Step) (err error) {
 		SourceName: func(source int32) string { return subscription.SourceOf(sources[source]) },
 		TopicName:  func(source int32) string { return s.opts.Plan.Sources[source].Topic },
 		Wake:       s.opts.Waker.Wake,
+		Retrier:    retrier,
 		NoRetries:  s.opts.NoRetries,
 		Tracer:     s.opts.Tracer,
 	})

@@ -41,6 +41,11 @@ type chain struct {
 	ended bool
 	// async is the operator of the first step, if that is asynchronous.
 	async verb.Async
+	// retriers are those of its steps, and paused counts the paused ones.
+	retriers []*retrier
+	paused   int
+	// triggered is the last barrier that the subtask has seen, and passed the last one to pass the chain.
+	triggered, passed record.CheckpointID
 }
 
 // phase is what a chain is doing. A chain goes through the phases in their order, once for each
@@ -72,6 +77,8 @@ const (
 	blockedByState
 	// blockedByCalls means that the asynchronous step has as many unfinished records as it may have.
 	blockedByCalls
+	// blockedByRetry means that a step has asked for a retry. It is the last reason to be checked.
+	blockedByRetry
 )
 
 // blocked returns why c may not process records now. Every reason to wait belongs here.
@@ -85,12 +92,20 @@ func (c *chain) blocked() blocker {
 		return blockedByState
 	case c.asyncFull():
 		return blockedByCalls
+	case c.awaitsRetry():
+		return blockedByRetry
 	}
 	return notBlocked
 }
 
 // ready reports whether c may process records.
 func (c *chain) ready() bool { return c.blocked() == notBlocked }
+
+// mayReplay is ready for records that the chain has taken already. A paused step holds those.
+func (c *chain) mayReplay() bool {
+	b := c.blocked()
+	return b == notBlocked || b == blockedByRetry
+}
 
 // hasCapacity reports whether the results of c have somewhere to go.
 func (c *chain) hasCapacity() bool {

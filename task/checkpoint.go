@@ -77,7 +77,7 @@ func (s *Subtask) proceed(c *chain) error {
 		}
 	}
 	b := cp.barrier
-	c.phase, c.passing, c.ended = processing, nil, b.Final
+	c.phase, c.passing, c.passed, c.ended = processing, nil, b.Checkpoint, b.Final
 	for _, ch := range c.out {
 		ch.Send(exchange.Message{Barrier: b})
 	}
@@ -150,6 +150,9 @@ func (s *Subtask) passStep(i int, cp *checkpoint) (more bool, err error) {
 			return false, err
 		}
 		st.owed.Reset()
+	}
+	if !more {
+		st.retrier.store(cp)
 	}
 	if !more && st.state != nil {
 		begin := time.Now()

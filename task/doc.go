@@ -44,6 +44,13 @@
 // are applied. An unaligned barrier stores the unanswered records as in-flight data, while the step
 // continues to work on them for the next checkpoint.
 //
+// # Retries
+//
+// A step that cannot handle an event now pauses (retry.go). It holds the records that reach it, its
+// chain applies no watermark, and the subtask reads no source. The chain takes input only to let a
+// barrier through. Every barrier, also an aligned or a final one, stores the held records as in-flight
+// data when it passes the step. That needs nothing of other subtasks.
+//
 // # Goroutines
 //
 //   - Subtask.Run: the loop, owner of the chains, steps and edges.

@@ -42,10 +42,10 @@ func (d Driver) ContinueIdleness(previous []*Subtask) {
 	}
 }
 
-// Waiting reports whether an asynchronous step has unfinished work, or a gated step holds a batch
-// back. The Waker then tells when another turn is useful.
+// Waiting reports whether an asynchronous step has unfinished work, a step is paused, or a gated
+// step holds a batch back. The Waker then tells when another turn is useful.
 func (d Driver) Waiting() bool {
-	return d.s.gate.holds() || slices.ContainsFunc(d.s.chains, (*chain).asyncBusy)
+	return d.s.paused > 0 || d.s.gate.holds() || slices.ContainsFunc(d.s.chains, (*chain).asyncBusy)
 }
 
 // Expire ends the alignment timeout of the barriers that the subtask has seen.

@@ -12,7 +12,8 @@ import (
 const partBytes = 1 << 20
 
 // processParts is process for an operator with large results. Records for whose results there is no room wait ahead of the chain's inputs. While a barrier
-// passes all are processed: their results belong before it.
+// passes all are processed: their results belong before it. Chain 0 also processes all, because nothing
+// replays its queue.
 func (s *Subtask) processParts(i int, b *record.Batch) error {
 	st := &s.opts.Plan.Steps[i]
 	c := s.chains[st.Chain]
@@ -21,9 +22,14 @@ func (s *Subtask) processParts(i int, b *record.Batch) error {
 		if err != nil || len(rest) == 0 {
 			return err
 		}
+		if r := s.steps[i].retrier; r.Paused() {
+			s.stats.Steps[i].RecordsIn.Add(-int64(len(rest))) // they come again
+			r.hold(rest)
+			return nil
+		}
 		clear(b.Records[:cap(b.Records)]) // the rest keeps their array, and all that it refers to
 		// What a later operator of the chain has left comes from earlier records.
-		if later := len(c.ahead) - waiting; later > 0 || c.phase != passingBarrier && !c.hasCapacity() {
+		if later := len(c.ahead) - waiting; later > 0 || c.index > 0 && c.phase != passingBarrier && !c.hasCapacity() {
 			var own record.Batch // which is never reset, see chain.ahead
 			own.KeepAll(rest)
 			s.stats.Steps[i].RecordsIn.Add(-int64(len(rest))) // they come again

@@ -19,7 +19,7 @@ const (
 	FullChannel
 	// StalledState means that keyed state waits for a checkpoint to store its changes.
 	StalledState
-	// PendingCalls means that the asynchronous step waits for replies.
+	// PendingCalls means that the asynchronous step waits for replies, or a step for a retry.
 	PendingCalls
 )
 
@@ -81,7 +81,7 @@ func (c *chain) obstacle() Obstacle {
 		return FullChannel
 	case slices.ContainsFunc(c.states, State.Stalls) || slices.ContainsFunc(c.states, State.Full):
 		return StalledState
-	case c.asyncFull() || c.awaitsReplies():
+	case c.asyncFull() || c.awaitsReplies() || c.paused > 0:
 		return PendingCalls
 	}
 	return NoObstacle
@@ -90,7 +90,7 @@ func (c *chain) obstacle() Obstacle {
 // sourceObstacle covers the cases in which the sources wait for a later chain although their own
 // channels have room.
 func sourceObstacle(s *Subtask) Obstacle {
-	if s.wouldQueue() || s.keyed.full() || s.time.behind() {
+	if s.paused > 0 || s.wouldQueue() || s.keyed.full() || s.time.behind() {
 		return FullChannel
 	}
 	return NoObstacle

@@ -11,6 +11,10 @@ import (
 
 // process runs one operator and what follows it.
 func (s *Subtask) process(i int, b *record.Batch) error {
+	if r := s.steps[i].retrier; r.Paused() {
+		r.hold(b.Records)
+		return nil
+	}
 	s.stats.Steps[i].RecordsIn.Add(int64(len(b.Records)))
 	if s.steps[i].parted != nil {
 		return s.processParts(i, b)

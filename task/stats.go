@@ -36,10 +36,12 @@ type StepStats struct {
 	Watermark atomic.Int64
 	// Buffered is the size in bytes of the records and timers that wait in a timed step.
 	Buffered atomic.Int64
-	// Waiting is the number of records and timers that an asynchronous step has not finished.
+	// Waiting is the number of records and timers that an asynchronous or a paused step has not finished.
 	Waiting atomic.Int64
 	// Service is nil unless the step calls a service.
 	Service *service.Stats
+	// Retries is nil unless the step can ask for a retry.
+	Retries *service.Stats
 }
 
 // The clocks of sources and of their partitions.

@@ -25,6 +25,8 @@ type step struct {
 	// timed is the operator, if it is given watermarks. watermark is the last one behind the step.
 	timed     topology.Timed
 	watermark int64
+	// retrier is nil unless the operator can ask for a retry.
+	retrier *retrier
 	// state is nil for an operator without keyed state.
 	state State
 	// owed holds what the operator emits at a barrier or a watermark, part the results of one that is parted.

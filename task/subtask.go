@@ -42,6 +42,8 @@ type Subtask struct {
 	probe    Probe
 	// time is nil in a plan without watermarks.
 	time *watermarks
+	// paused counts the steps that wait for a retry.
+	paused int
 	// gate is nil in a plan without gated steps.
 	gate *gate
 }
@@ -188,6 +190,9 @@ func (s *Subtask) turn() (worked bool, err error) {
 	if first {
 		return worked, nil
 	}
+	if retried, err := s.retry(); retried || err != nil {
+		return true, err
+	}
 	did, err := s.read()
 	if err != nil {
 		return false, err
@@ -212,6 +217,9 @@ func (s *Subtask) obey() (bool, error) {
 		}
 		s.final = s.final || b.Final
 		s.seen, s.urged = b.Checkpoint, false
+		for _, c := range s.chains {
+			c.triggered = b.Checkpoint
+		}
 		s.checkpointOf(b).idle = s.opts.ReportIdle && s.activity.barrier()
 		if err := s.pass(s.chains[0], b); err != nil {
 			return false, err
@@ -232,7 +240,7 @@ func (s *Subtask) obey() (bool, error) {
 
 // read takes one batch from the source and runs it as far as it goes.
 func (s *Subtask) read() (bool, error) {
-	if !s.started || s.final || s.pause.lasts.Load() || s.keyed.full() || !s.chains[0].ready() || s.wouldQueue() || s.time.behind() {
+	if !s.started || s.final || s.paused > 0 || s.pause.lasts.Load() || s.keyed.full() || !s.chains[0].ready() || s.wouldQueue() || s.time.behind() {
 		return false, nil
 	}
 	s.probe.enter(Reading)

@@ -170,9 +170,10 @@ func (w *watermarks) behind() bool {
 }
 
 // advance moves the watermarks through chain c, and lets each timed operator do one part of its
-// work. A watermark must not pass the records in the replay queue, so the pass stops while there are any.
+// work. A watermark must not pass the records in the replay queue or those of a paused step, so the
+// pass stops while there are any.
 func (w *watermarks) advance(s *Subtask, c *chain) (worked bool, err error) {
-	if w == nil || c.ended || !c.ready() || slices.ContainsFunc(c.states, State.Full) {
+	if w == nil || c.ended || c.paused > 0 || !c.ready() || slices.ContainsFunc(c.states, State.Full) {
 		return false, nil
 	}
 	if c.index == 0 {
@@ -180,7 +181,7 @@ func (w *watermarks) advance(s *Subtask, c *chain) (worked bool, err error) {
 	}
 	pass := &w.chains[c.index]
 	for ; pass.next < len(pass.nodes); pass.next++ {
-		if len(c.ahead) > 0 {
+		if len(c.ahead) > 0 || c.paused > 0 {
 			return true, nil
 		}
 		did, err := w.advanceNode(s, pass.nodes[pass.next])

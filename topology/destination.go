@@ -50,7 +50,7 @@ func (p *Plan) Destinations(targets []Target) (names []string) {
 }
 
 // Destination finds a destination by its name; ok is false where the pipeline does not have it, or has it where nothing is ever on its way:
-// chain 0 takes what the sources read, and nothing else.
+// chain 0 takes what the sources read, and otherwise only records that wait for a retry.
 func (p *Plan) Destination(name string) (d Destination, ok bool) {
 	if strings.HasPrefix(name, partialsPrefix) {
 		return p.partialsDestination(name)
@@ -62,7 +62,7 @@ func (p *Plan) Destination(name string) (d Destination, ok bool) {
 			return d, false
 		}
 		d.Target, d.Chain = Target{ToStep, i}, p.Steps[i].Chain
-		return d, d.Chain > 0
+		return d, d.Chain > 0 || p.Steps[i].Retries
 	}
 	topic, _ := strings.CutPrefix(name, topicPrefix)
 	i := slices.IndexFunc(p.Outputs, func(o Output) bool { return o.Topic == topic })

@@ -60,7 +60,8 @@ type OperatorContext struct {
 	// Early precedes Stamp for a record whose event time is more than Timing.ClockTolerance after its
 	// Kafka timestamp, which r still has. It may be nil.
 	Early func(r *record.Record, eventTime int64)
-	// Wake, NoRetries, Tracer and Notices are those of verb.Context.
+	// Retrier, Wake, NoRetries, Tracer and Notices are those of verb.Context.
+	Retrier   verb.Retrier
 	Wake      func()
 	NoRetries bool
 	Tracer    *tracing.Tracer

@@ -87,6 +87,8 @@ type Step struct {
 	// Async is true if the operator implements verb.Async. The step is then the first of its chain,
 	// and the only one that the chain's inputs lead to.
 	Async bool
+	// Retries is true if the operator uses a verb.Retrier. Records can then wait for it in any chain.
+	Retries bool
 	// Gated is true if the operator implements Gated. The step is then the only target of a source.
 	Gated bool
 	// Partial is true if the step's input may lack fields that a source has skipped. A dead letter then

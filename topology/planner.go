@@ -281,6 +281,7 @@ func (p *planner) verbStep(o *OperatorNode, v validation) Step {
 	// A basic plan sends no watermarks for a pipeline that a binary without them can run.
 	st.Timed = o.usesWatermarks() && (p.checks || o.In.Timed || o.compiled.Time != verb.InOrderWithExpiry)
 	st.EventTime, st.Async, st.partials = o.Out.Timed, o.compiled.Async, o.partials()
+	st.Retries = o.compiled.Retries
 	if o.passesTable() {
 		st.New = lift(st.New)
 	}

@@ -51,7 +51,7 @@ func (o *OperatorNode) build(ctx OperatorContext) (Operator, error) {
 func (ctx *OperatorContext) verbContext(kind string, specs []verb.TableSpec, f *expression.Frame) *verb.Context {
 	return &verb.Context{
 		Frame: f, Groups: ctx.Groups, Owns: ctx.Owns, Now: ctx.Now, Reject: ctx.Reject, Late: ctx.Late, Sources: ctx.Sources, Stamps: ctx.stamps,
-		Topic: ctx.TopicName, Wake: ctx.Wake, NoRetries: ctx.NoRetries, Tracer: ctx.Tracer, Notices: ctx.Notices,
+		Topic: ctx.TopicName, Wake: ctx.Wake, Retrier: ctx.Retrier, NoRetries: ctx.NoRetries, Tracer: ctx.Tracer, Notices: ctx.Notices,
 		Validator: func() *step.Validator { return ctx.setup.validator(f) },
 		Program:   func(e verb.Expression) *expression.Program { return ctx.setup.rules.program(programOf(e)) },
 		Group:     func(r *record.Record) record.KeyGroup { return EnsureGroup(r, ctx.Groups) },

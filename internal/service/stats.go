@@ -51,6 +51,13 @@ func (s *Stats) Retried() {
 	s.counts.Retries++
 }
 
+// Refused counts an invocation of a Go function that will be repeated, and begins an outage.
+func (s *Stats) Refused(cause *Error) {
+	s.called(0, 0, cause)
+	s.Retried()
+	s.SetUnavailable(cause)
+}
+
 // SetUnavailable begins an outage, or replaces the cause of the current one.
 func (s *Stats) SetUnavailable(cause *Error) {
 	s.mu.Lock()

@@ -216,7 +216,7 @@ sinks:
   fired: {from: p.fired, topic: fired}
   moved: {from: moved, topic: moved}
   windows: {from: windows, topic: windows}
-`, disorder, verb(t, random), option), weir.WithFunc("script", processScript)), events)
+`, disorder, verb(t, random), option), weir.WithFunc("script", processScript), weir.WithFunc("retrying", retrying(23, processScript))), events)
 
 		out, fired, dead, moved, models, greatest := rows{}, rows{}, rows{}, rows{}, map[string]*processModel{}, int64(math.MinInt64)
 		for _, e := range inOrder(events) {

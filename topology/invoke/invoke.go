@@ -2,7 +2,14 @@
 // are JSON here. Programs use the typed form, weir.WithFunc.
 package invoke
 
-import "github.com/weirstream/weir/record"
+import (
+	"errors"
+
+	"github.com/weirstream/weir/record"
+)
+
+// ErrRetry, also wrapped, makes Weir discard the effects of a Func and repeat the event after a pause.
+var ErrRetry = errors.New("retry later")
 
 // The limits. An invocation that exceeds one fails.
 const (

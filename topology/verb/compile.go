@@ -162,6 +162,8 @@ type Compiled struct {
 	// Async declares that the operator implements [Async]. It requires one input, and New must take
 	// [Context.Validator]. An operator with state also needs a Time that gives it records on arrival.
 	Async bool
+	// Retries declares that the operator uses [Context.Retrier]. It must implement topology.Parted.
+	Retries bool
 	// TwoInputs is set exactly if the verb has [Verb.Second]. It requires State and Output.
 	TwoInputs *TwoInputs
 	// Combiner is set if the operator merges partial results. It requires State and one input, and New

@@ -86,6 +86,8 @@ type Context struct {
 	Timed, Stamps bool
 	// Wake makes the subtask poll an [Async] operator. Any goroutine may call it.
 	Wake func()
+	// Retrier is nil unless the verb has set [Compiled.Retries].
+	Retrier Retrier
 	// NoRetries asks an [Async] operator to fail where it would wait for an outage to end, as in a test.
 	NoRetries bool
 	// Tracer records the calls of the built-in verbs. It is nil if tracing is off.

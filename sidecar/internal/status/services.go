@@ -18,6 +18,10 @@ func FillServices(s *admin.Status, plan *topology.Plan, subtasks []*task.Stats) 
 			if calls := stats.Steps[i].Service; calls != nil {
 				AddService(s, plan.Steps[i].Name, calls)
 			}
+			// A Go function appears as a service once it has asked for a retry.
+			if retries := stats.Steps[i].Retries; retries != nil && retries.Counts().Retries > 0 {
+				AddService(s, plan.Steps[i].Name, retries)
+			}
 		}
 	}
 }

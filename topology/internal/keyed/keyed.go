@@ -110,13 +110,19 @@ func (o *Operator) Process(b *record.Batch) error {
 	return err
 }
 
+// ErrPaused, from a Handler that gets its records on arrival, makes ProcessPart return the record as
+// the first of the rest; see verb.Retrier.
+var ErrPaused = errors.New("the operator waits for a retry")
+
 // ProcessPart implements topology.Parted.
 func (o *Operator) ProcessPart(b *record.Batch, bytes int) (rest []record.Record, err error) {
 	in := b.Records
 	o.out, o.outBytes = o.out[:0], 0
 	done := 0
 	for done < len(in) && o.outBytes < bytes {
-		if cause := o.arriveAll(b, in, &done, bytes); cause != nil {
+		if cause := o.arriveAll(b, in, &done, bytes); errors.Is(cause, ErrPaused) {
+			break
+		} else if cause != nil {
 			if err := o.reject(&in[done], cause); err != nil {
 				return nil, err
 			}

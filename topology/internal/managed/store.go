@@ -25,6 +25,8 @@ type Store struct {
 	// stored is a copy of the bytes that Load has read. The others are scratch memory.
 	stored, encoded, state []byte
 	timers                 []timer
+	// taken is the timer that TakeTimer has returned last.
+	taken timer
 }
 
 // Open opens the tables of spec.

@@ -83,11 +83,25 @@ func (s *Store) TakeTimer() (name string, at int64, ok bool) {
 	for len(e.timers) > 0 && e.timers[0].at <= reached {
 		t := e.timers[0]
 		if e.timers = slices.Delete(e.timers, 0, 1); !s.ended(t) {
+			s.taken = t
 			return t.name, t.at, true
 		}
 	}
 	return "", 0, false
 }
+
+// Postpone undoes the last TakeTimer. Once the key is saved, the queue wakes it again for that timer.
+func (s *Store) Postpone() {
+	e := &s.entry
+	e.timers = slices.Insert(e.timers, 0, s.taken)
+	if s.spec.Timed { // the same queue item continues the numbering of its results
+		e.wakeups = append(e.wakeups, s.call.Time)
+		s.call.Resume([]byte(Postponed))
+	}
+}
+
+// Postponed is the cursor of a queue item that is handled again from its start.
+const Postponed = "\x01"
 
 // ended reports whether a timer has set t beyond the end of the input. If such timers fired, a
 // periodic timer would fire for ever.

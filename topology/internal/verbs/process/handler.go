@@ -1,6 +1,7 @@
 package process
 
 import (
+	"errors"
 	"fmt"
 
 	"github.com/weirstream/weir/record"
@@ -30,7 +31,10 @@ func (h *handler) Record(c *keyed.Call, r *record.Record) error {
 	if err := h.store.Load(c); err != nil {
 		return err
 	}
-	if err := h.handle(c, r); err != nil {
+	if err := h.handle(c, r); h.ctx.Timed && errors.Is(err, keyed.ErrPaused) {
+		c.Resume([]byte(managed.Postponed)) // the record returns to the queue
+		return nil
+	} else if err != nil {
 		return err
 	}
 	return h.store.Save()
@@ -44,12 +48,15 @@ func (h *handler) Timer(c *keyed.Call, tag []byte) error {
 	err := h.store.Wake(tag, func(name string, at int64) error {
 		h.event = invoke.Event{Key: c.Key, Timer: name, Time: at}
 		cause := c.Blank()
-		if err := h.handle(c, &cause); err != nil {
-			return step.Fatal(step.Refuse(h.ctx.Reject, &cause, fmt.Errorf("timer %q: %w", name, err)))
+		err := h.handle(c, &cause)
+		if err == nil || errors.Is(err, keyed.ErrPaused) {
+			return err
 		}
-		return nil
+		return step.Fatal(step.Refuse(h.ctx.Reject, &cause, fmt.Errorf("timer %q: %w", name, err)))
 	})
-	if err != nil {
+	if errors.Is(err, keyed.ErrPaused) {
+		h.store.Postpone()
+	} else if err != nil {
 		return err
 	}
 	return h.store.Save()

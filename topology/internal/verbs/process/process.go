@@ -2,6 +2,8 @@
 package process
 
 import (
+	"cmp"
+	"errors"
 	"slices"
 
 	"github.com/weirstream/weir/topology/internal/args"
@@ -48,6 +50,7 @@ func compile(c *verb.Compiler, f invoke.Function) verb.Compiled {
 	in, branches := managed.InputOf(c), c.Args.Get("branches").Items
 	compiled, state := managed.Compile(c, "process "+f.Name)
 	hasKey := c.HasKey
+	compiled.Retries = true
 	compiled.New = func(ctx *verb.Context) (verb.Operator, error) {
 		events, err := managed.NewEvents(ctx, in)
 		if err != nil {
@@ -61,7 +64,9 @@ func compile(c *verb.Compiler, f invoke.Function) verb.Compiled {
 		if err != nil {
 			return nil, err
 		}
-		return keyed.New(ctx, state.Options(), &handler{invoker: v, store: store})
+		options := state.Options()
+		options.Paused = func() bool { return ctx.Retrier != nil && ctx.Retrier.Paused() }
+		return keyed.New(ctx, options, &handler{invoker: v, store: store})
 	}
 	return compiled
 }
@@ -74,14 +79,31 @@ type invoker struct {
 	branches managed.Branches
 	event    invoke.Event
 	effects  invoke.Effects
+	// retries is true if the last invocation has asked for a retry.
+	retries bool
 }
 
-// invoke calls the function for v.event and checks its results. It returns a panic as an error.
+// invoke calls the function for v.event and checks its results. It returns a panic as an error,
+// and keyed.ErrPaused if the event is to be repeated.
 func (v *invoker) invoke() (err error) {
 	defer step.Recover(&err)
 	v.effects = invoke.Effects{Results: v.effects.Results[:0], Timers: v.effects.Timers[:0]}
-	if err := v.function(&v.event, &v.effects); err != nil {
+	if v.retries {
+		v.retries = false
+		defer v.recovered()
+	}
+	if err := v.function(&v.event, &v.effects); errors.Is(err, invoke.ErrRetry) && v.ctx.Retrier != nil {
+		v.retries = true
+		return cmp.Or(v.ctx.Retrier.Pause(err), keyed.ErrPaused)
+	} else if err != nil {
 		return err
 	}
 	return v.branches.Check(v.effects.Results)
+}
+
+// recovered ends the outage, unless the function has asked for another retry.
+func (v *invoker) recovered() {
+	if !v.retries {
+		v.ctx.Retrier.Recovered()
+	}
 }

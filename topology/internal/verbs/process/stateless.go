@@ -1,9 +1,11 @@
 package process
 
 import (
+	"errors"
 	"math"
 
 	"github.com/weirstream/weir/record"
+	"github.com/weirstream/weir/topology/internal/keyed"
 	"github.com/weirstream/weir/topology/internal/managed"
 	"github.com/weirstream/weir/topology/step"
 )
@@ -26,7 +28,9 @@ func (s *stateless) ProcessPart(b *record.Batch, bytes int) (rest []record.Recor
 	in, out, done := b.Records, s.out[:0], 0
 	for ; done < len(in) && bytes > 0; done++ {
 		r := &in[done]
-		if cause := s.handle(b, r); cause != nil {
+		if cause := s.handle(b, r); errors.Is(cause, keyed.ErrPaused) {
+			break
+		} else if cause != nil {
 			if err := step.Refuse(s.ctx.Reject, r, cause); err != nil {
 				return nil, err
 			}

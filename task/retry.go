@@ -1,0 +1,150 @@
+package task
+
+import (
+	"errors"
+	"fmt"
+	"slices"
+	"time"
+
+	"github.com/weirstream/weir/internal/backoff"
+	"github.com/weirstream/weir/internal/seldom"
+	"github.com/weirstream/weir/internal/service"
+	"github.com/weirstream/weir/record"
+	"github.com/weirstream/weir/topology"
+	stepping "github.com/weirstream/weir/topology/step"
+)
+
+// The pause before a step tries again doubles from minRetryPause to maxRetryPause.
+const minRetryPause, maxRetryPause = 100 * time.Millisecond, 5 * time.Second
+
+// maxHeldBytes is the size of the held records at which a chain stops taking records for a barrier.
+const maxHeldBytes = 16 << 20
+
+// errAskedForRetry is what the status shows. The function's own error may quote a record.
+var errAskedForRetry = &service.Error{Kind: service.NotNow, Cause: errors.New("the function has asked for a retry; the log has its reason")}
+
+// retrier pauses a step that cannot handle an event now. It implements verb.Retrier.
+type retrier struct {
+	subtask *Subtask
+	chain   *chain
+	step    int
+	// paused is true from Pause until the step gets its records again, which is not before until.
+	paused bool
+	until  time.Time
+	delay  backoff.Delay
+	// held are the records that wait for the step, in their order. Their memory is never reused,
+	// because checkpoints share it.
+	held  record.Batch
+	stats service.Stats
+	log   seldom.Log
+}
+
+// attachRetrier gives step i a retrier.
+func attachRetrier(s *Subtask, i int) *retrier {
+	r := &retrier{
+		subtask: s, chain: s.chains[s.opts.Plan.Steps[i].Chain], step: i,
+		delay: backoff.Delay{Min: minRetryPause, Max: maxRetryPause, Jitter: true},
+	}
+	s.steps[i].retrier, s.stats.Steps[i].Retries = r, &r.stats
+	r.chain.retriers = append(r.chain.retriers, r)
+	return r
+}
+
+// Pause implements verb.Retrier.
+func (r *retrier) Pause(cause error) error {
+	o := &r.subtask.opts
+	if o.NoRetries {
+		return stepping.Stop(fmt.Errorf("the function has asked for a retry, which only weir run waits for: %w", cause))
+	}
+	pause := r.delay.Next()
+	r.until = time.Now().Add(pause)
+	time.AfterFunc(pause, o.Waker.Wake)
+	r.hold(nil)
+	r.stats.Refused(errAskedForRetry)
+	if o.Logger != nil {
+		r.log.Warn(o.Logger, "a function has asked for a retry; Weir keeps trying", "operator", o.Plan.Steps[r.step].Name, "error", cause)
+	}
+	return nil
+}
+
+// Paused implements verb.Retrier. r may be nil.
+func (r *retrier) Paused() bool { return r != nil && r.paused }
+
+// Recovered implements verb.Retrier.
+func (r *retrier) Recovered() {
+	r.delay.Reset()
+	r.stats.SetAvailable()
+	if o := &r.subtask.opts; o.Logger != nil {
+		r.log.Over(o.Logger, "the function works again", "operator", o.Plan.Steps[r.step].Name)
+	}
+}
+
+// hold pauses the step, and adds copies of records to those that wait for it.
+func (r *retrier) hold(records []record.Record) {
+	if !r.paused {
+		r.paused = true
+		r.chain.paused++
+		r.subtask.paused++
+	}
+	r.held.KeepAll(records)
+	// Without held records, the event is a timer or a buffered record in the operator's state.
+	r.subtask.stats.Steps[r.step].Waiting.Store(int64(max(len(r.held.Records), 1)))
+}
+
+// store adds the held records to a checkpoint whose barrier passes the step. They are older than any
+// other in-flight record for that step. r may be nil.
+func (r *retrier) store(cp *checkpoint) {
+	if r == nil || len(r.held.Records) == 0 {
+		return
+	}
+	me, target := r.subtask.opts.Index, topology.Target{Kind: topology.ToStep, Index: r.step}
+	cp.overtaken = slices.Insert(cp.overtaken, 0, Overtaken{NoEdge, me, me, []topology.Target{target}, slices.Clone(r.held.Records)})
+}
+
+// retry gives the paused steps their held records again once the pause is over, the last step first.
+func (s *Subtask) retry() (worked bool, err error) {
+	for i := len(s.steps) - 1; i >= 0 && s.paused > 0; i-- {
+		r := s.steps[i].retrier
+		if !r.Paused() || time.Now().Before(r.until) {
+			continue
+		}
+		c := r.chain
+		if c.ended || len(c.ahead) > 0 || !c.mayReplay() {
+			continue
+		}
+		b := &record.Batch{Records: r.held.Records}
+		r.paused, r.held, worked = false, record.Batch{}, true
+		c.paused--
+		s.paused--
+		s.stats.Steps[r.step].Waiting.Store(0)
+		s.activity.read(s.seen) // the results and the changed state need a checkpoint
+		if err := s.process(r.step, b); err != nil {
+			return false, err
+		}
+	}
+	return worked, nil
+}
+
+// awaitsRetry reports whether a paused step keeps c from taking records. While a barrier is on its
+// way to c, the chain takes the records before that barrier, and the step holds them.
+func (c *chain) awaitsRetry() bool {
+	if c.paused == 0 {
+		return false
+	}
+	held := 0
+	for _, r := range c.retriers {
+		held += r.held.Bytes
+	}
+	return c.passed >= c.triggered || held >= maxHeldBytes
+}
+
+// holdRestored moves the restored records of chain 0 to their steps. That chain has no replay queue,
+// because a barrier passes it at once.
+func holdRestored(s *Subtask) {
+	c := s.chains[0]
+	for _, r := range c.ahead {
+		s.steps[r.Target.Index].retrier.hold(r.Records)
+	}
+	c.ahead = nil
+	c.aheadRecords.Store(0)
+}
