@@ -53,6 +53,7 @@ type bed struct {
 	random  *rand.Rand
 	pipeline
 	checker              *verify.Checker
+	ledger               *ledger
 	feeder               *verify.Feeder
 	progress             atomic.Pointer[verify.Progress]
 	stopFeed, stopFollow context.CancelFunc
@@ -172,6 +173,7 @@ func (b *bed) startFeed(seed uint64) {
 	go func() { b.fed <- b.feeder.Feed(feeding, verify.NewGenerator(load), b.Rate, 0) }()
 	go func() { b.followed <- b.checker.Follow(following) }()
 	b.t.Cleanup(func() { b.stopFeed(); b.stopFollow() })
+	b.ledger = b.followLedger()
 }
 
 func (b *bed) startJob() {
@@ -270,10 +272,11 @@ func (b *bed) signal(s syscall.Signal) {
 func (b *bed) awaitCommit(after string) time.Duration {
 	b.t.Helper()
 	began, written := time.Now(), b.kafka.Offsets(b.Topics.Ledger)[0].High
-	for b.progress.Load().Ledger <= written {
+	for b.ledger.end.Load() <= written {
 		b.alive()
 		if time.Since(began) > recovery {
-			b.stuck("after %s: no commit within %v", after, recovery)
+			b.stuck("after %s: no commit within %v; the ledger ended at offset %d then, is committed up to %d, and has the offsets %+v now",
+				after, recovery, written, b.ledger.end.Load(), b.kafka.Offsets(b.Topics.Ledger)[0])
 		}
 		b.wait(10 * time.Millisecond)
 	}

@@ -4,92 +4,19 @@ package chaos
 
 import (
 	"context"
-	"encoding/json"
 	"errors"
 	"fmt"
 	"os/exec"
 	"slices"
 	"strings"
-	"sync"
 	"syscall"
 	"testing"
 	"time"
-
-	"github.com/twmb/franz-go/pkg/kgo"
 
 	"github.com/weirstream/weir/admin"
 	"github.com/weirstream/weir/internal/testrun"
 	"github.com/weirstream/weir/tests/kafkatest"
 )
-
-// commit is a checkpoint as a reader of the ledger sees it.
-type commit struct {
-	Checkpoint, Attempt int64
-	// seen is when the reader had it.
-	seen time.Time
-}
-
-// ledger follows what is committed, with the time of each commit.
-type ledger struct {
-	mu      sync.Mutex
-	commits []commit
-	arrived chan struct{}
-}
-
-func (b *bed) followLedger() *ledger {
-	b.t.Helper()
-	client, err := kgo.NewClient(kgo.SeedBrokers(b.kafka.Brokers()...), kgo.ConsumeTopics(b.Topics.Ledger), kgo.FetchMaxWait(time.Second),
-		kgo.FetchIsolationLevel(kgo.ReadCommitted()))
-	b.must(err)
-	l := &ledger{arrived: make(chan struct{}, 1)}
-	ctx, cancel := context.WithCancel(context.Background())
-	var following sync.WaitGroup
-	following.Go(func() {
-		for ctx.Err() == nil {
-			client.PollFetches(ctx).EachRecord(l.take)
-		}
-	})
-	b.t.Cleanup(func() {
-		cancel()
-		following.Wait()
-		client.Close()
-	})
-	return l
-}
-
-func (l *ledger) take(r *kgo.Record) {
-	c := commit{seen: time.Now()}
-	if json.Unmarshal(r.Value, &c) != nil || c.Checkpoint == 0 {
-		return
-	}
-	l.mu.Lock()
-	l.commits = append(l.commits, c)
-	l.mu.Unlock()
-	select {
-	case l.arrived <- struct{}{}:
-	default:
-	}
-}
-
-func (l *ledger) last() commit {
-	l.mu.Lock()
-	defer l.mu.Unlock()
-	if len(l.commits) == 0 {
-		return commit{}
-	}
-	return l.commits[len(l.commits)-1]
-}
-
-// since returns the commits of later attempts than the one given.
-func (l *ledger) since(attempt int64) []commit {
-	l.mu.Lock()
-	defer l.mu.Unlock()
-	i := slices.IndexFunc(l.commits, func(c commit) bool { return c.Attempt > attempt })
-	if i < 0 {
-		return nil
-	}
-	return slices.Clone(l.commits[i:])
-}
 
 // resumed waits for the first commit of a later attempt and returns the time from began to it.
 func (b *bed) resumed(l *ledger, attempt int64, began time.Time) time.Duration {
@@ -145,9 +72,8 @@ func clustered(t *testing.T) (*bed, *ledger) {
 	b := newBed(t, testrun.Number(t, "SEED", 1), several(t, 3), func(p *pipeline) {
 		p.Interval, p.Rate, p.Ballast, p.Cache, p.Light = time.Second, int(rate), p.Job+"-ballast", "1GiB", true
 	})
-	l := b.followLedger()
 	b.load(int(3 * state * 1000))
-	return b, l
+	return b, b.ledger
 }
 
 // strike does something to an instance and returns how long there was no commit.

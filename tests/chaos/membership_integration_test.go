@@ -82,7 +82,7 @@ func TestFault23TheQuorumIsLostAndBack(t *testing.T) {
 		written := b.kafka.Offsets(b.Topics.Ledger)[0].High // with the witness of that, whenever readers get to see it
 		b.awaitNoneOpen()
 		b.wait(b.between(time.Second, 2*time.Second))
-		if b.progress.Load().Ledger > written {
+		if b.ledger.end.Load() > written {
 			t.Error("a checkpoint was committed by one instance of three")
 		}
 		for _, m := range gone {

@@ -273,7 +273,7 @@ func TestStrangersAreRefused(t *testing.T) {
 	}
 	t.Setenv("GOGC", "25") // what is in use is bounded, not what the collector leaves for later
 	b := newBed(t, testrun.Number(t, "SEED", 1), several(t, 3), secured(t))
-	l := b.followLedger()
+	l := b.ledger
 	coordinator := b.with(admin.RoleCoordinator)
 	b.awaitCommit("start")
 	b.resumed(l, 0, time.Now()) // the reader of the ledger has come as far
