@@ -17,9 +17,12 @@ import (
 const (
 	// leaveEvery is the time between two requests of a server that leaves.
 	leaveEvery = 10 * time.Millisecond
-	// leaveGrace is how long a leaving server keeps a leadership that it gets. Its predecessor may
-	// be leaving too, and the two would otherwise pass the leadership back and forth.
-	leaveGrace = 10 * leaveEvery
+	// maxLeaveGrace bounds how long a leaving server keeps a leadership that it gets. Its predecessor
+	// may be leaving too, and the two would otherwise pass the leadership back and forth.
+	maxLeaveGrace = time.Second
+	// leaveTimeout bounds a departure. Servers that leave together are removed one at a time, and each
+	// removal and each transfer of leadership waits for the disks.
+	leaveTimeout = 10 * time.Second
 )
 
 // errLast means that no other server could continue the cluster.
@@ -27,15 +30,20 @@ var errLast = errors.New("this is the last server of the cluster")
 
 // depart removes this server from its cluster, so that its vote no longer counts. A leader transfers
 // leadership first. Discovery must have ended.
+//
+// A server that gives up remains a voter, and may cost the others their majority. So depart keeps
+// trying for leaveTimeout, unless the cluster has had no leader for askTimeout.
 func (n *Node) depart(ctx context.Context) error {
-	ctx, cancel := context.WithTimeout(ctx, askTimeout)
+	ctx, cancel := context.WithTimeout(ctx, leaveTimeout)
 	defer cancel()
-	for patience := time.Duration(0); ; patience = leaveGrace {
+	var leaderless timer
+	for patience := time.Duration(0); ; patience = min(n.opts.Heartbeat/2, maxLeaveGrace) {
 		err := n.requestRemoval(ctx, patience)
 		if err == nil {
 			break
 		}
-		if errors.Is(err, errLast) || sleep.For(ctx, leaveEvery) != nil {
+		_, leader := n.Leader()
+		if errors.Is(err, errLast) || leaderless.exceeds(leader == "", askTimeout) || sleep.For(ctx, leaveEvery) != nil {
 			return fmt.Errorf("leave the cluster: %w", err)
 		}
 	}
@@ -46,6 +54,8 @@ func (n *Node) depart(ctx context.Context) error {
 // requestRemoval returns nil once this server is not in the cluster. A leader transfers leadership
 // after patience, and returns an error.
 func (n *Node) requestRemoval(ctx context.Context, patience time.Duration) error {
+	ctx, cancel := context.WithTimeout(ctx, patience+askTimeout)
+	defer cancel()
 	own := n.self().server()
 	_, member := n.membership()
 	_, leader := n.Leader()
@@ -54,7 +64,10 @@ func (n *Node) requestRemoval(ctx context.Context, patience time.Duration) error
 		return errLast
 	case n.raft.State() == raft.Leader:
 		_ = sleep.For(ctx, patience)
-		return cmp.Or(n.TransferLeadership(ctx), ErrUncertain)
+		// The transfer queues behind the removals that others have asked for, so that it picks no
+		// server that is about to go.
+		err := n.reconfigure(func(electorate) ([]change, error) { return nil, n.TransferLeadership(ctx) })
+		return cmp.Or(err, ErrUncertain)
 	case !member:
 		// The leader may have added this server without having replicated that yet.
 		_ = n.askRemoval(ctx, cmp.Or(leader, n.appliedAt)) // it removes a silent server anyway

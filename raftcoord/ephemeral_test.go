@@ -83,22 +83,24 @@ type pods struct {
 
 const reformAfter = 300 * time.Millisecond
 
-// newPods starts size instances and waits until all vote.
-func newPods(t *testing.T, size int, removeAfter time.Duration) *pods {
-	return startPods(t, size, removeAfter, reformAfter)
-}
-
-// newPatientPods is newPods with timeouts that outlast the test.
-func newPatientPods(t *testing.T, size int) *pods { return startPods(t, size, time.Hour, time.Hour) }
-
-func startPods(t *testing.T, size int, removeAfter, reformAfter time.Duration) *pods {
+// newPods starts size instances and waits until all vote. ReformAfter outlasts the test unless changes
+// set it, so that a slow election dissolves no cluster.
+func newPods(t *testing.T, size int, removeAfter time.Duration, changes ...func(*Options)) *pods {
 	p := &pods{cluster: newCluster(t, 0)}
 	p.change = func(o *Options) {
-		o.Group, o.LostAfter, o.ReformAfter = &groupMember{broker: &p.broker, side: p.side}, removeAfter, reformAfter
+		o.Group, o.LostAfter, o.ReformAfter = &groupMember{broker: &p.broker, side: p.side}, removeAfter, time.Hour
+		for _, change := range changes {
+			change(o)
+		}
 	}
 	p.add(size)
 	p.settled()
 	return p
+}
+
+// steady keeps a leader in office while the machine stalls for a moment.
+func steady(o *Options) {
+	o.Heartbeat, o.Election, o.Lease = 2*time.Second, 2*time.Second, 2*time.Second
 }
 
 func (p *pods) add(count int) (ids []string) {
@@ -177,7 +179,7 @@ func (p *pods) rounds(id string) {
 }
 
 func TestEphemeralLeadersLeaveAndTheClusterStays(t *testing.T) {
-	p := newPods(t, 3, time.Hour)
+	p := newPods(t, 3, time.Hour, steady)
 	before, attempt := p.settled(), p.attempts(2)
 	for range 3 {
 		p.add(1)
@@ -192,7 +194,7 @@ func TestEphemeralLeadersLeaveAndTheClusterStays(t *testing.T) {
 }
 
 func TestEphemeralInstancesLeaveAtTheSameTime(t *testing.T) {
-	p := newPods(t, 5, time.Hour)
+	p := newPods(t, 5, time.Hour, steady)
 	before := p.settled()
 	leader, _ := p.leader()
 	stays := p.other(leader)
@@ -206,6 +208,22 @@ func TestEphemeralInstancesLeaveAtTheSameTime(t *testing.T) {
 			p.stop(id)
 		}
 	}
+	if after := p.settled(); after != before {
+		t.Errorf("cluster %s became %s", before, after)
+	}
+}
+
+// The leader is busy for longer than one request may take, as with many removals on a slow disk.
+func TestInstancesWaitForABusyLeaderToRemoveThem(t *testing.T) {
+	p := newPods(t, 2, time.Hour, steady)
+	before := p.settled()
+	leader, in := p.leader()
+	leaves := p.other(leader)
+	in.admitting <- struct{}{}
+	p.instances[leaves].cancel()
+	<-time.After(askTimeout + askTimeout/10) // the duration of the fault
+	<-in.admitting
+	p.stop(leaves)
 	if after := p.settled(); after != before {
 		t.Errorf("cluster %s became %s", before, after)
 	}
@@ -226,7 +244,7 @@ func TestASilentInstanceIsRemovedAndRejoinsFromItsOldDirectory(t *testing.T) {
 }
 
 func TestARemovedInstanceThatRunsRejoins(t *testing.T) {
-	p := newPods(t, 3, time.Hour)
+	p := newPods(t, 3, time.Hour, steady)
 	leader, in := p.leader()
 	victim := p.other(leader)
 	old := p.instances[victim].self().Incarnation
@@ -267,7 +285,7 @@ func TestReplacementsWaitForTheSessionsOfDeadInstances(t *testing.T) {
 }
 
 func TestAMinorityFormsANewClusterOnlyIfTheGroupLacksTheOthers(t *testing.T) {
-	p := newPods(t, 3, time.Hour)
+	p := newPods(t, 3, time.Hour, func(o *Options) { o.ReformAfter = reformAfter })
 	before := p.settled()
 	p.crash(id(0))
 	p.crash(id(1))
@@ -285,7 +303,7 @@ func TestAMinorityFormsANewClusterOnlyIfTheGroupLacksTheOthers(t *testing.T) {
 func TestReplacementsOfAMajorityDoNotWaitForReformAfter(t *testing.T) {
 	for _, c := range []struct{ size, killed, added int }{{3, 2, 2}, {5, 3, 1}} {
 		t.Run(fmt.Sprintf("%d of %d", c.killed, c.size), func(t *testing.T) {
-			p := newPatientPods(t, c.size)
+			p := newPods(t, c.size, time.Hour)
 			before := p.settled()
 			for i := range c.killed {
 				p.crash(id(i))
@@ -301,7 +319,7 @@ func TestReplacementsOfAMajorityDoNotWaitForReformAfter(t *testing.T) {
 
 // A listing without a process behind it is no replacement, so a voter can still return with its log.
 func TestFalseMetadataDoesNotEndTheWaitForVoters(t *testing.T) {
-	p := newPatientPods(t, 2)
+	p := newPods(t, 2, time.Hour)
 	before, address := p.settled(), p.instances[id(0)].port.Addr()
 	p.crash(id(0))
 	p.expire()
@@ -312,6 +330,31 @@ func TestFalseMetadataDoesNotEndTheWaitForVoters(t *testing.T) {
 	p.start(id(0), address)
 	if after := p.settled(); after != before {
 		t.Errorf("cluster %s became %s", before, after)
+	}
+}
+
+func TestAServerThatCatchesUpLeavesTheJudgmentToTheOthers(t *testing.T) {
+	p := newPods(t, 1, time.Hour)
+	cluster := p.settled()
+	p.with(func() { p.down = true }) // so that the new instance does not join
+	late := p.instances[p.add(1)[0]]
+	if err := late.adopt(cluster); err != nil {
+		t.Fatal(err)
+	}
+	leader := p.instances[id(0)].self().server()
+	p.eventually("a heartbeat binds the new server, which has no log", func() bool {
+		header := raft.RPCHeader{ProtocolVersion: raft.ProtocolVersionMax, ID: []byte(leader), Addr: []byte("gone")}
+		own := late.self().server()
+		_ = p.instances[id(0)].transport.AppendEntries(own, serverAddress(own, late.port.Addr()),
+			&raft.AppendEntriesRequest{RPCHeader: header, Term: 1}, &raft.AppendEntriesResponse{}) // the condition shows the outcome
+		return late.bound()
+	})
+	d := &discovery{Node: late.Node}
+	if d.knowsVoters(roster{listings: []listing{{Address: "other:1", Cluster: cluster}}}) {
+		t.Error("it judges a cluster whose voters it does not know")
+	}
+	if !d.knowsVoters(roster{listings: []listing{{Address: late.port.Addr(), Cluster: cluster}, {Address: "new:1"}}}) {
+		t.Error("it waits although no other member of its cluster is left")
 	}
 }
 
@@ -433,7 +476,7 @@ func TestAnEarlierReleaseGetsNoReport(t *testing.T) {
 }
 
 func TestTwoClustersMergeIntoTheOlder(t *testing.T) {
-	p := newPods(t, 2, time.Hour)
+	p := newPods(t, 2, time.Hour, steady)
 	older := p.settled()
 	p.side = 1
 	fresh := p.add(3)

@@ -194,13 +194,21 @@ func TestARemovedInstanceIsRefused(t *testing.T) {
 	c := started(t, 3)
 	c.voters(3)
 	c.allAt(c.attempts(1)) // it knows that it is in the cluster
-	leader, in := c.leader()
+	leader, _ := c.leader()
 	gone := c.other(leader)
-	if err := in.Remove(t.Context(), gone); err != nil {
-		t.Fatal(err)
-	}
 	removed := c.instances[gone]
 	delete(c.instances, gone)
+	c.eventually("it is removed, by whoever leads", func() bool {
+		if removed.raft.State() == raft.Leader {
+			_ = removed.TransferLeadership(t.Context()) // the next look shows the outcome
+		}
+		for _, in := range c.instances {
+			if err := in.Remove(t.Context(), gone); err == nil || errors.Is(err, errInvalid) { // the answer may have been lost
+				return true
+			}
+		}
+		return false
+	})
 	var refusal *RefusedError
 	if err := c.result(removed); !errors.As(err, &refusal) || !strings.Contains(err.Error(), "was removed") {
 		t.Errorf("Run returned %v, want that it was removed", err)

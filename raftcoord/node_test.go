@@ -184,8 +184,13 @@ func TestARestartOfAllKeepsTheState(t *testing.T) {
 		c.start(id(i), c.addresses[i])
 	}
 	c.allAt(attempt)
-	_, in := c.leader()
-	if err := in.Apply(t.Context(), newAttempt(attempt)); !errors.Is(err, ErrStale) {
+	var err error
+	c.eventually("an answer of a leader", func() bool {
+		_, in := c.leader()
+		err = in.Apply(t.Context(), newAttempt(attempt))
+		return !errors.Is(err, ErrNotLeader) && !errors.Is(err, ErrUncertain)
+	})
+	if !errors.Is(err, ErrStale) {
 		t.Errorf("the same attempt after a restart: %v, want ErrStale", err)
 	}
 }
@@ -244,7 +249,7 @@ func TestLeadershipIsTransferred(t *testing.T) {
 
 // A voter that does not answer may have as much of the log as the others: it must not be the one that is chosen.
 func TestLeadershipGoesToOneThatAnswers(t *testing.T) {
-	c := started(t, 3)
+	c := patient(t)
 	c.allAt(c.attempts(1))
 	leader, in := c.leader()
 	gone := in.successors()[0]

@@ -19,10 +19,19 @@ func (d *discovery) checkQuorum(ctx context.Context, r roster, leaderless, lonel
 	if d.noQuorum.exceeds(lost, d.opts.ReformAfter) {
 		return fmt.Errorf("%w: the consumer group has lacked a majority of the voters for %v", ErrRejoin, d.opts.ReformAfter)
 	}
-	if lost && lonely && d.votersReplaced(ctx, r) {
+	if lost && lonely && d.knowsVoters(r) && d.votersReplaced(ctx, r) {
 		return fmt.Errorf("%w: half of the voters or more are gone, and new instances have replaced them", ErrRejoin)
 	}
 	return nil
+}
+
+// knowsVoters reports whether this server may judge the cluster by its own configuration. A server
+// that is still catching up has an empty or old one, although the leader may count on its vote. It
+// leaves the decision to the other members of its cluster, as long as the group has any.
+func (d *discovery) knowsVoters(r roster) bool {
+	_, member := d.membership()
+	own := d.cluster()
+	return member || !slices.ContainsFunc(r.listings, func(l listing) bool { return l.Cluster == own && d.isOther(l) })
 }
 
 // votersReplaced asks the new members of the group and the voters that it lacks, and reports whether
