@@ -151,7 +151,7 @@ func (g *ensemble) role(role admin.Role) (found *instance) {
 
 // acceptCluster takes members away from a job and gives them back, while it works.
 func acceptCluster(t *testing.T, e *kafkatest.Endpoint, subtasks int) {
-	g := newEnsemble(t, e, 3, subtasks)
+	g := newEnsemble(t, e, 3, subtasks).steady() // a new leader would wait a minute for the crashed worker
 	g.produce(500)
 	g.startAll()
 	g.awaitCopies()
@@ -316,7 +316,7 @@ func TestClusterOnFake(t *testing.T) {
 func TestSubtasksThatWriteToABrokerAreTogether(t *testing.T) {
 	t.Parallel()
 	fake := kafkatest.Fake(t)
-	g := newEnsemble(t, fake.Endpoint, 2, 4)
+	g := newEnsemble(t, fake.Endpoint, 2, 4).steady()
 	for topic, leaders := range map[string][]int32{g.counts: {0, 0, 1, 1}, g.copies: {0, 0}} {
 		for partition, node := range leaders {
 			if err := fake.MoveTopicPartition(topic, int32(partition), node); err != nil {

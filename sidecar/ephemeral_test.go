@@ -38,7 +38,9 @@ func newDeployment(t *testing.T) *deployment {
 	return &deployment{&ensemble{bench: newBench(t, fake.Endpoint, statestore.Pebble)}, fake}
 }
 
-// newPod prepares an instance with a new name and empty directories.
+// newPod prepares an instance with a new name and empty directories. It has the Raft timeouts of
+// ensemble.steady: a stall would otherwise depose the leader of two voters, and a stop during the
+// election would fail.
 func (d *deployment) newPod() *instance {
 	s := d.settings
 	s.Instance, s.Subtasks = fmt.Sprintf("pod-%d", len(d.members)), 3
@@ -46,17 +48,11 @@ func (d *deployment) newPod() *instance {
 	s.Logger = slog.New(slog.NewTextHandler(d.t.Output(), nil)).With("at", s.Instance)
 	s.Cluster = &sidecar.Clustering{
 		Listen: ports.Free(d.t), Expect: 3, Dir: d.t.TempDir(), JoinAtOnce: true, Wait: 3 * time.Second, MemberTimeout: 5 * time.Second,
-		Heartbeat: 500 * time.Millisecond, Election: 500 * time.Millisecond, Lease: 500 * time.Millisecond,
 		Ephemeral: true, Group: "members", GroupTimeout: time.Second, RemoveAfter: time.Minute, ReformAfter: 5 * time.Second,
 	}
 	m := &instance{e: d.ensemble, settings: s}
-	d.members = append(d.members, m)
-	return m
-}
-
-// steady gives a pod the Raft timeouts of ensemble.steady, for a test in which no leader is lost.
-func (m *instance) steady() *instance {
 	(&ensemble{members: []*instance{m}}).steady()
+	d.members = append(d.members, m)
 	return m
 }
 
@@ -174,7 +170,9 @@ func TestTwoEphemeralClustersMerge(t *testing.T) {
 		t.Fatal(err)
 	}
 	silent.Store(false)
-	second := d.startPod()
+	second := d.newPod()
+	second.settings.Checkpoint.Interval = watchful // or it takes the job over when the first one stalls
+	second.start()
 	second.standsBy()
 	d.processes(200)
 

@@ -125,7 +125,7 @@ func TestLookIntoState(t *testing.T) {
 // TestEveryInstanceShowsState while checkpoints come and go faster than instances tell each other how they are.
 func TestEveryInstanceShowsState(t *testing.T) {
 	t.Parallel()
-	g := newEnsemble(t, kafkatest.Fake(t).Endpoint, 2, 1)
+	g := newEnsemble(t, kafkatest.Fake(t).Endpoint, 2, 1).steady()
 	for _, m := range g.members {
 		m.settings.Checkpoint.Keep = 1
 		m.start()

@@ -53,7 +53,7 @@ func (b *bench) alsoCopyingTo(topic string) *topology.Graph {
 func newRoll(t *testing.T, n, subtasks int, prepare func(*ensemble)) *ensemble {
 	t.Helper()
 	t.Parallel()
-	g := newEnsemble(t, kafkatest.Fake(t).Endpoint, n, subtasks)
+	g := newEnsemble(t, kafkatest.Fake(t).Endpoint, n, subtasks).steady()
 	for _, m := range g.members {
 		m.settings.Cluster.Expect, m.settings.Version = 3, "1.2.3"
 	}
@@ -305,7 +305,7 @@ func (g *ensemble) rebalances() func() int {
 func TestJoinsAndALeaveShareOneRestart(t *testing.T) {
 	var rebalances func() int
 	g := newRoll(t, 6, 6, func(g *ensemble) {
-		rebalances = g.steady().rebalances()
+		rebalances = g.rebalances()
 		for _, m := range g.members {
 			m.settings.Cluster.JoinDelay = time.Hour
 		}
@@ -330,7 +330,7 @@ func TestJoinsAndALeaveShareOneRestart(t *testing.T) {
 func TestAJoinEndsItsWaitAndFurtherInstancesAreSpares(t *testing.T) {
 	var rebalances func() int
 	g := newRoll(t, 6, 5, func(g *ensemble) {
-		rebalances = g.steady().rebalances()
+		rebalances = g.rebalances()
 		for _, m := range g.members {
 			m.settings.Cluster.JoinDelay = 200 * time.Millisecond
 		}
@@ -365,7 +365,7 @@ func TestALoneCanaryDropsNoState(t *testing.T) {
 	before := d.settings.Graph
 	after := d.revised(func(s *topology.Spec) { s.Operators, s.Sinks = nil, s.Sinks[1:] })
 	start := func(pipeline *topology.Graph, wait time.Duration) (*instance, *lines) {
-		m := d.newPod().steady()
+		m := d.newPod()
 		m.settings.Cluster.TakeoverAfter, m.settings.Version = wait, "1.2.3"
 		if pipeline == after {
 			m.settings.Restore.DropState = []string{"count"}

@@ -121,7 +121,7 @@ func TestAScheduledSavepointStartsAJobWithoutRepeatedResults(t *testing.T) {
 
 func TestTheNextCoordinatorContinuesTheSchedule(t *testing.T) {
 	t.Parallel()
-	g := newEnsemble(t, kafkatest.Fake(t).Endpoint, 3, 3)
+	g := newEnsemble(t, kafkatest.Fake(t).Endpoint, 3, 3).steady()
 	for _, m := range g.members {
 		m.settings.Savepoints = sidecar.SavepointSchedule{Every: time.Hour, Keep: 3}
 	}

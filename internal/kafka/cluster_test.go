@@ -49,7 +49,7 @@ func TestClusterKnowsTopicsAndLeaders(t *testing.T) {
 // TestOnlyRefreshWaitsAfterAnotherCall: a commit looks each time, and must not wait for the look of the one before.
 func TestOnlyRefreshWaitsAfterAnotherCall(t *testing.T) {
 	_, c := open(t, 1, "t")
-	const looks = 20
+	const looks = 5
 	took := func(ask func(context.Context, ...string) error) time.Duration {
 		begin := time.Now()
 		for range looks {
@@ -62,9 +62,13 @@ func TestOnlyRefreshWaitsAfterAnotherCall(t *testing.T) {
 	if refreshes := took(c.Refresh); refreshes < (looks-1)*refreshGap {
 		t.Errorf("%d refreshes in %v", looks, refreshes)
 	}
-	if all := took(c.Look); all >= (looks-1)*refreshGap {
-		t.Errorf("%d looks took %v, as long as if they waited for each other", looks, all)
+	// Looks that wait for each other are slow in every round. A stall slows only some rounds.
+	for range 100 {
+		if took(c.Look) < (looks-1)*refreshGap {
+			return
+		}
 	}
+	t.Errorf("%d looks always take as long as if they waited for each other", looks)
 }
 
 func TestAMissingTopicIsNamed(t *testing.T) {

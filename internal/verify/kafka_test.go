@@ -215,8 +215,20 @@ func TestOpenTransactionIsSeen(t *testing.T) {
 	open.Input() <- &sarama.ProducerMessage{Topic: "passed", Value: sarama.StringEncoder("x")}
 	waitForOpen(t, brokers)
 	job(t, brokers, outputs)
-	v, err := check(t, brokers, time.Second)
-	if err == nil || v.LongestOpen < 300*time.Millisecond {
+	c, err := NewChecker(brokers, Config("checker"), testTopics)
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer c.Close()
+	const measured = 300 * time.Millisecond
+	ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
+	defer cancel()
+	c.OnPoll = func(Progress) {
+		if c.output.LongestOpen >= measured {
+			cancel()
+		}
+	}
+	if v, err := c.Drain(ctx); err == nil || v.LongestOpen < measured {
 		t.Errorf("%v, error %v", v, err)
 	}
 	if err := open.AbortTxn(); err != nil {
