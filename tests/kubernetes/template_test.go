@@ -28,7 +28,11 @@ func render(t *testing.T, pipeline string, flags ...string) (string, error) {
 func TestTheChartRefusesLiteralSecrets(t *testing.T) {
 	deliver := func(keys string) string { return "sinks: {out: {deliver: {" + keys + "}}}" }
 	refused := []string{
-		`tracing: {headers: "a=${A},b=HUSH"}`,
+		`tracing: {headers: "a=${A},api-key=HUSH"}`,
+		`tracing: {headers: "x-honeycomb-team=HUSH"}`,
+		`tracing: {headers: "upstream=Bearer%20HUSH"}`,
+		deliver(`headers: {Authorization: HUSH}`),
+		deliver(`headers: {X-Routing-Key-Secret: HUSH}`),
 		`operators: {ask: {call: {headers: {X-Api-Key: HUSH}}}}`,
 		deliver(`headers: {Authorization: "Bearer ${TOKEN:HUSH}"}`),
 		deliver(`headers: {X-Upstream: Bearer HUSH}`),
@@ -53,6 +57,22 @@ func TestTheChartRefusesLiteralSecrets(t *testing.T) {
 		`url: "http://ann:${PASSWORD}@shop/?team=a&key=${KEY}", headers: {X-Team: shop, X-Version: 2, Authorization: "Bearer ${TOKEN}"}`)
 	if out, err := render(t, accepted); err != nil {
 		t.Errorf("references to secrets are refused: %s", out)
+	}
+}
+
+// Earlier versions of the chart accept these values, so an upgrade must too.
+func TestTheChartAcceptsLiteralsThatAreNoSecrets(t *testing.T) {
+	const pipeline = `
+tracing: {headers: "X-Scope-OrgID=shop, x-honeycomb-dataset=orders"}
+sinks:
+  out:
+    deliver:
+      url: "http://${USER:ann}:${PASSWORD}@shop/?keyspace=orders&author=ann&max_tokens=100&partitionKey=id"
+      headers: {X-Routing-Key: orders, X-Author: ann, X-Auth-Method: mtls, X-Key-Id: 7}
+`
+	env := `env=[{"name": "OTEL_EXPORTER_OTLP_HEADERS", "value": "X-Scope-OrgID=shop,api-key=$(KEY)"}]`
+	if out, err := render(t, pipeline, "--set-json", env); err != nil {
+		t.Errorf("%v: %s", err, out)
 	}
 }
 

@@ -111,16 +111,39 @@
 {{ if or (not (regexMatch `\$\{\w+:?\}` .)) (regexMatch `\$\{\w+:[^}]` .) }}true{{ end }}
 {{- end }}
 
+{{/*
+"true" if a header or a query parameter holds a credential. The argument is (list NAME VALUE).
+Names such as X-Routing-Key, author or X-Auth-Method only resemble those of credentials.
+*/}}
+{{- define "weir.isCredential" -}}
+{{- $credential := `auth|cookie|credential|dsn|honeycomb-team|jwt|key|pass(w|phrase|code)|secret|session|signature|token` }}
+{{- $harmless := `author(s|ity)?($|[^a-z])|key(space|word)|(cache|group|idempotency|message|partition|record|routing|shard|sort)[-_]?key|tokens` }}
+{{- $describes := `(algorithm|email|field|format|key[-_]?id|method|mode|name|scheme|timeout|ttl|type|user|version)$` }}
+{{- $name := first . | trim | lower }}
+{{- $named := and (regexMatch $credential (regexReplaceAll $harmless $name " ")) (not (regexMatch $describes $name)) }}
+{{- if or $named (regexMatch `(?i)^\s*(basic|bearer)(\s|%20)` (last .)) }}true{{ end }}
+{{- end }}
+
+{{/* "true" if the text NAME=VALUE has a literal credential. A literal without a name counts as one. */}}
+{{- define "weir.isLiteralCredential" -}}
+{{- $pair := regexSplit "=" . 2 }}
+{{- if and (trim .) (or (eq (len $pair) 1) (include "weir.isCredential" $pair)) }}{{ include "weir.isLiteral" . }}{{ end }}
+{{- end }}
+
 {{/* Refuses credentials in the headers for the collector and for services. No message has a value. */}}
 {{- define "weir.checkHeaders" -}}
 {{- range regexSplit "[,\n]" (include "weir.setting" (list . "tracing.headers")) -1 }}
-  {{- if and (trim .) (include "weir.isLiteral" .) }}
+  {{- if include "weir.isLiteralCredential" . }}
     {{- fail "tracing.headers would be stored in a ConfigMap: use tracing.headers_file with secretFiles, or NAME=${VALUE} with env" }}
   {{- end }}
 {{- end }}
-{{- range .Values.env }}
-  {{- if and .value (regexMatch "^(WEIR__TRACING__|OTEL_EXPORTER_OTLP_(TRACES_)?)HEADERS$" .name) (not (contains "$(" .value)) }}
-    {{- fail (printf "env has the secret %s as a value: use valueFrom.secretKeyRef" .name) }}
+{{- range $variable := .Values.env }}
+  {{- if and .value (regexMatch "^(WEIR__TRACING__|OTEL_EXPORTER_OTLP_(TRACES_)?)HEADERS$" .name) }}
+    {{- range regexSplit "[,\n]" (toString .value) -1 }}
+      {{- if and (not (contains "$(" .)) (include "weir.isLiteralCredential" .) }}
+        {{- fail (printf "env has the secret %s as a value: use valueFrom.secretKeyRef" $variable.name) }}
+      {{- end }}
+    {{- end }}
   {{- end }}
 {{- end }}
 {{- $pipeline := fromYaml .Values.pipeline }}
@@ -139,18 +162,20 @@
 {{- define "weir.checkService" -}}
 {{- $path := first . }}
 {{- $service := last . }}
-{{- $credential := "(?i)auth|cookie|credential|jwt|key|pass(w|phrase|code)|secret|session|signature|token" }}
 {{- if kindIs "map" $service.headers }}
   {{- range $name, $value := $service.headers }}
     {{- $text := toString $value }}
-    {{- if and (or (regexMatch $credential $name) (regexMatch `(?i)^\s*(basic|bearer)\s` $text)) (include "weir.isLiteral" $text) }}
+    {{- if and (include "weir.isCredential" (list $name $text)) (include "weir.isLiteral" $text) }}
       {{- fail (printf "%s.headers.%s would be stored in a ConfigMap: use header_files with secretFiles, or ${NAME} with env" $path (regexFind `^[\w-]*` $name)) }}
     {{- end }}
   {{- end }}
 {{- end }}
 {{- $url := toString $service.url }}
-{{- $parts := regexFindAll (printf `[?&][\w-]*(%s)[\w-]*=[^&]+` $credential) $url -1 }}
-{{- with regexFind `://[^/?]*@` $url }}{{ $parts = append $parts (regexReplaceAll `^://(\$\{\w+:?\}|[^:$]*):` . "") }}{{ end }}
+{{- $parts := list }}
+{{- range regexFindAll `[?&][\w-]+=[^&]+` $url -1 }}
+  {{- if include "weir.isCredential" (regexSplit "=" . 2) }}{{ $parts = append $parts . }}{{ end }}
+{{- end }}
+{{- with regexFind `://[^/?]*@` $url }}{{ $parts = append $parts (regexReplaceAll `^://(\$\{[^}]*\}|[^:$]*):` . "") }}{{ end }}
 {{- range $parts }}
   {{- if include "weir.isLiteral" . }}
     {{- fail (printf "the credentials in %s.url would be stored in a ConfigMap: use ${NAME} with env" $path) }}
