@@ -47,6 +47,13 @@ LONGEST := ./sidecar ./internal/cli ./tests/sim ./checkpoint
 test: ## all tests that need nothing but Go
 	$(GO) test -p $(AT_ONCE) -parallel $(AT_ONCE) -timeout 10m $(LONGEST) ./...
 
+# The race detector needs cgo, but only in the test binaries. The tag keeps the zstd of Pebble that the shipped binary has.
+RACE_TEST = CGO_ENABLED=1 $(GO) test -race -trimpath -vet=off -tags pebblegozstd -ldflags=-s -p 3 -parallel 3
+RACE_PACKAGES := ./exchange ./internal/peer ./internal/service ./internal/tracing
+.PHONY: race
+race: ## the race detector on RACE_PACKAGES; needs a C compiler
+	$(RACE_TEST) -timeout 10m $(RACE_PACKAGES)
+
 # The tags in .golangci.yml exclude some files, such as internal/failpoint/off.go. A second run covers their packages.
 OTHER_VARIANTS = $(shell grep -rlE --include='*.go' --exclude-dir='.?*' '^//go:build.*(!failpoints|!planted|purego)' . | xargs -n1 dirname | sort -u)
 .PHONY: lint
