@@ -113,3 +113,19 @@ func TestANumberThatJSONCannotHoldIsNeverWrittenAsNull(t *testing.T) {
 		expect(t, c.operator, output(t, job, "dead"), want)
 	}
 }
+
+// An earlier release stored an infinite number as null, so top looks for that form in a retraction.
+func TestRetractingARejectedInfiniteRowKeepsARowWithNull(t *testing.T) {
+	job := runOn(t, `
+sources:
+  p: {topic: p, format: json, fields: {x: float}, table: true, on_error: dead_letter, dead_letter: dead}
+operators:
+  m: {from: p, map: {r: 'x == 1 ? x / 0 : x'}}
+  out: {from: m, key: '"all"', top: {n: 2, by: ['0']}}
+sinks:
+  out: {from: out, topic: out}
+`, `p 1 {}`, `p 2 {"x":1}`, `p 2 null`, `p 3 {"x":2}`, `p 1 null`, `p 3 null`)
+	expect(t, "dead letters", output(t, job, "dead"), rows{"all": {`{"r":"Infinity"}`}})
+	expect(t, "lists", output(t, job, "out"), rows{"all": {`{"top":[{"r":null}]}`, `{"top":[{"r":2},{"r":null}]}`, `{"top":[{"r":2}]}`, "null"}})
+	expectNoState(t, job, "out")
+}

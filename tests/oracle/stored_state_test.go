@@ -108,13 +108,16 @@ func newStoredRun(t *testing.T) *storedRun {
 
 // The files stand for the state of users, so they are never rewritten. A new form of state gets a
 // further file, which WEIR_WRITE_STATE=testdata/state-N.json writes.
+//
+// The release 049076b wrote state-049076b.json. Its checkpoint lies between records of one millisecond
+// that wait behind a join, and has a row with an infinite number in a top over a table.
 func TestStoredStateContinues(t *testing.T) {
 	if path := os.Getenv("WEIR_WRITE_STATE"); path != "" {
 		text, err := json.Marshal(newStoredRun(t))
 		must(t, err)
 		must(t, os.WriteFile(path, append(text, '\n'), 0o600))
 	}
-	for _, path := range []string{"testdata/state-1.json", "testdata/state-2.json"} {
+	for _, path := range []string{"testdata/state-1.json", "testdata/state-2.json", "testdata/state-049076b.json"} {
 		text, err := os.ReadFile(path)
 		must(t, err)
 		var s storedRun

@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"encoding/base64"
 	"encoding/json"
+	"math"
 	"strings"
 	"unicode/utf8"
 
@@ -85,6 +86,21 @@ func (v Values) Writer() *Writer {
 // CheckFinite returns an error if the value is a row with a number that AppendJSON would write as a
 // string, because JSON cannot hold it.
 func (w *Writer) CheckFinite(value []byte) error { return w.schema.CheckFinite(value) }
+
+// NullNonFinite returns a copy of a row with null in place of the numbers that CheckFinite refuses.
+func (w *Writer) NullNonFinite(value []byte) ([]byte, error) {
+	values := make([]row.Value, len(w.schema.Columns))
+	for i, c := range w.schema.Columns {
+		v, err := w.schema.Get(value, i)
+		if err != nil {
+			return nil, err
+		}
+		if c.Type != row.Float || !math.IsNaN(v.Float()) && !math.IsInf(v.Float(), 0) {
+			values[i] = v
+		}
+	}
+	return w.schema.Append(nil, values)
+}
 
 // AppendJSON does what Values.AppendJSON does.
 func (w *Writer) AppendJSON(dst, value []byte) ([]byte, error) {

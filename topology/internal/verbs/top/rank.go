@@ -38,12 +38,9 @@ func newRanking(ctx *verb.Context, n int, terms []term, values keyed.Values) (*r
 }
 
 // appendRank appends bytes that sort as by orders the rows, best first. No rank is the beginning of
-// another. It refuses a row that is too large, or that JSON cannot hold, whatever its rank is, so that
-// the order of arrival does not decide which rows are refused.
+// another. It refuses a row that is too large whatever its rank is, so that the order of arrival
+// does not decide which rows are refused.
 func (k *ranking) appendRank(dst []byte, r *record.Record) ([]byte, error) {
-	if err := k.values.CheckFinite(r.Value); err != nil {
-		return nil, err
-	}
 	k.ctx.Frame.Load(r)
 	start := len(dst)
 	for i, p := range k.programs {

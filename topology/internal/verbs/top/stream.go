@@ -51,6 +51,9 @@ func (*lists) EmptySize() int { return cellSize }
 
 // Read implements window.Contents.
 func (l *lists) Read(c *keyed.Call, r *record.Record) (err error) {
+	if err := l.values.CheckFinite(r.Value); err != nil {
+		return err
+	}
 	if l.key, err = l.appendRank(l.key[:0], r); err != nil {
 		return err
 	}

@@ -10,6 +10,7 @@ import (
 	"github.com/weirstream/weir/topology/internal/change"
 	"github.com/weirstream/weir/topology/internal/keyed"
 	"github.com/weirstream/weir/topology/step"
+	"github.com/weirstream/weir/topology/verb"
 )
 
 // retracting is the handler for a table. It keeps every row, because any of them may move up when a
@@ -18,8 +19,21 @@ type retracting struct {
 	*ranking
 	// key and text are those of the row at work.
 	key, text []byte
+	// rankSize is the length of the rank with which key begins.
+	rankSize int
 	// first is the least key that the current change has touched.
 	first, value []byte
+}
+
+// rejectedTree names a second tree of a key. It counts the current rows that were rejected for an
+// infinite number or NaN, so that their retraction does not remove a row with null in that place.
+// The first tree has no name, and none of its node numbers begins with this byte and has a second one.
+const rejectedTree = 0
+
+// inRejectedTree reports whether a key of the table "rows" is that of a node of a rejectedTree.
+func inRejectedTree(key []byte) bool {
+	_, suffix, _ := verb.SplitKey(key)
+	return len(suffix) > 1 && suffix[0] == rejectedTree
 }
 
 // identityBytes is the length up to which the text of a row is part of its key.
@@ -53,19 +67,57 @@ func (h *retracting) Record(c *keyed.Call, r *record.Record) error {
 	h.tree.SelectKey(c.Group, c.Key, nil)
 	h.first = h.first[:0]
 	if before != nil && h.read(r, before) == nil {
-		err = h.count(-1)
+		err = h.retract(c, before)
 	}
 	if err == nil && after != nil {
-		if cause := h.read(r, after); cause != nil {
-			err = step.Fatal(h.ctx.Reject(r, cause))
-		} else {
-			err = h.count(1)
-		}
+		err = h.insert(c, r, after)
 	}
 	if err != nil || len(h.first) == 0 {
 		return err
 	}
 	return h.emit(c)
+}
+
+// insert adds a new row, or applies on_error to it.
+func (h *retracting) insert(c *keyed.Call, r *record.Record, value []byte) error {
+	cause := h.read(r, value)
+	if cause == nil {
+		if cause = h.values.CheckFinite(value); cause == nil {
+			return h.count(1)
+		}
+		if _, err := h.countRejected(c, 1); err != nil {
+			return err
+		}
+	}
+	return step.Fatal(h.ctx.Reject(r, cause))
+}
+
+// retract removes the row at work. A row with an infinite number was either rejected, or stored by an
+// earlier release with null in place of the number.
+func (h *retracting) retract(c *keyed.Call, value []byte) error {
+	if h.values.CheckFinite(value) == nil {
+		return h.count(-1)
+	}
+	if rejected, err := h.countRejected(c, -1); err != nil || rejected {
+		return err
+	}
+	stored, err := h.values.NullNonFinite(value)
+	if err != nil {
+		return step.Fatal(err)
+	}
+	h.key = h.key[:h.rankSize]
+	if err := h.identify(stored); err != nil {
+		return step.Fatal(err)
+	}
+	return h.count(-1)
+}
+
+// countRejected changes the number of rejected rows that equal the row at work. It reports whether
+// there was one.
+func (h *retracting) countRejected(c *keyed.Call, delta int64) (found bool, err error) {
+	h.tree.SelectKey(c.Group, c.Key, []byte{rejectedTree})
+	defer h.tree.SelectKey(c.Group, c.Key, nil)
+	return h.add(delta)
 }
 
 func (h *retracting) read(r *record.Record, value []byte) (err error) {
@@ -74,6 +126,12 @@ func (h *retracting) read(r *record.Record, value []byte) (err error) {
 	if h.key, err = h.appendRank(h.key[:0], &one); err != nil {
 		return err
 	}
+	h.rankSize = len(h.key)
+	return h.identify(value)
+}
+
+// identify sets the text of the row at work, and completes its key.
+func (h *retracting) identify(value []byte) (err error) {
 	h.text, err = h.values.AppendJSON(h.text[:0], value)
 	h.key = appendIdentity(h.key, h.text)
 	return err
@@ -84,19 +142,25 @@ func (h *retracting) count(delta int64) error {
 	if len(h.first) == 0 || bytes.Compare(h.key, h.first) < 0 {
 		h.first = append(h.first[:0], h.key...)
 	}
+	_, err := h.add(delta)
+	return err
+}
+
+// add changes the count of the row at work in the selected tree, and reports whether it had one.
+func (h *retracting) add(delta int64) (found bool, err error) {
 	var count uint64
 	stored, found, err := h.tree.Get(h.key)
 	if err == nil && found {
 		count, _, err = readCounted(stored)
 	}
 	if err != nil {
-		return err
+		return false, err
 	}
 	if delta += int64(count); delta <= 0 {
-		return h.tree.Delete(h.key)
+		return found, h.tree.Delete(h.key)
 	}
 	h.value = append(binary.AppendUvarint(h.value[:0], uint64(delta)), h.text...)
-	return h.tree.Put(btree.Entry{Key: h.key, Value: h.value})
+	return found, h.tree.Put(btree.Entry{Key: h.key, Value: h.value})
 }
 
 // emit emits the list, or a tombstone if no row is left. It skips a change below the list.

@@ -48,7 +48,7 @@ func Verb() verb.Verb {
 // The table "rows" has a tree for each pane, or for each key if there is no window. Over a stream, it
 // maps the rank of a row (see ranking.appendRank), its due time, its origin and a sequence number to
 // the row as JSON. Each tree has a cell; see cellSize. Over a table, a tree maps the rank and
-// appendIdentity of a row to the number of such rows (uvarint) and the row.
+// appendIdentity of a row to the number of such rows (uvarint) and the row; see also rejectedTree.
 type State struct {
 	Form   int             `json:"form"`
 	Window *window.Options `json:"window,omitempty"`
@@ -66,6 +66,9 @@ var errCorrupt = step.Fatal(errors.New("a list of top in the state is corrupt"))
 // Tables implements verb.State.
 func (s *State) Tables() []verb.TableSpec {
 	rows := verb.TableSpec{Name: rowsTable, Keys: verb.CompositeKeys, Unchecked: true, Render: func(e verb.Entry, _ verb.GroupValues) (verb.Rendered, error) {
+		if s.Table && inRejectedTree(e.Key) {
+			return verb.Rendered{}, nil
+		}
 		text, err := s.renderRows(nil, e.Value)
 		return verb.Rendered{JSON: text}, err
 	}}
