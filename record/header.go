@@ -7,6 +7,7 @@ import (
 
 // InternalPrefix begins the value of a header that one step of a job adds for a later one. Such a
 // header travels and is stored with its record, but no topic, expression or function gets it.
+// An earlier release would take it for an ordinary header, so it must never get one either.
 const InternalPrefix = "\xffweir internal\x00"
 
 // Internal reports whether the value of h begins with InternalPrefix.
@@ -20,16 +21,30 @@ func PublicHeaders(headers []Header) []Header {
 	return slices.DeleteFunc(slices.Clone(headers), Header.Internal)
 }
 
-// WithPublicHeaders returns records if none has an internal header, and otherwise a copy without those.
-func WithPublicHeaders(records []Record) []Record {
+// HasInternalHeaders reports whether any of the records has an internal header.
+func HasInternalHeaders(records []Record) bool {
 	for i := range records {
 		if len(records[i].Headers) > 0 && slices.ContainsFunc(records[i].Headers, Header.Internal) {
-			public := slices.Clone(records)
-			for j := i; j < len(public); j++ {
-				public[j].Headers = PublicHeaders(public[j].Headers)
-			}
-			return public
+			return true
 		}
+	}
+	return false
+}
+
+// DropInternalHeaders gives each record its PublicHeaders.
+func DropInternalHeaders(records []Record) {
+	for i := range records {
+		if r := &records[i]; len(r.Headers) > 0 {
+			r.Headers = PublicHeaders(r.Headers)
+		}
+	}
+}
+
+// WithPublicHeaders returns records if none has an internal header, and otherwise a copy without those.
+func WithPublicHeaders(records []Record) []Record {
+	if HasInternalHeaders(records) {
+		records = slices.Clone(records)
+		DropInternalHeaders(records)
 	}
 	return records
 }

@@ -248,6 +248,7 @@ func (s *Subtask) read() (bool, error) {
 	if b == nil {
 		return false, nil
 	}
+	record.DropInternalHeaders(b.Records) // a sink trusts them, so a producer must not supply one
 	clock, bytes := s.stats.clock, b.Bytes
 	if clock != nil {
 		if err := clock.Read(b); err != nil {

@@ -2,6 +2,7 @@ package schemas
 
 import (
 	"bytes"
+	"encoding/binary"
 	"encoding/hex"
 	"fmt"
 	"math/rand/v2"
@@ -12,6 +13,8 @@ import (
 	"github.com/twmb/franz-go/pkg/sr"
 
 	"github.com/weirstream/weir/internal/offline"
+	"github.com/weirstream/weir/internal/schema"
+	"github.com/weirstream/weir/internal/schema/protobuf"
 	"github.com/weirstream/weir/record"
 	"github.com/weirstream/weir/topology"
 )
@@ -147,5 +150,22 @@ sinks: {out: {from: o, topic: out, format: protobuf, schema: {subject: in-value,
 	}
 	if !slices.Equal(slices.Sorted(slices.Values(got)), slices.Sorted(slices.Values(want))) {
 		t.Errorf("got %x\nwant %x", got, want)
+	}
+}
+
+func TestAProducerCannotSupplyAnOriginal(t *testing.T) {
+	r := newRig(t)
+	_, frame := r.framed("out-value", patches)
+	s, err := protobuf.Format.Parse(schema.Source{Text: patches})
+	must(t, err)
+	m, err := s.Named("Patch")
+	must(t, err)
+	sum, _ := m.(schema.Lossy).Fingerprint()
+	withExtension := append(binary.BigEndian.AppendUint64([]byte(record.InternalPrefix), sum), 0x08, 1, 0x50, 7)
+	in := record.Record{Value: []byte(`{"id":1}`), Headers: []record.Header{{Key: []byte("__value_schema_id"), Value: withExtension}}}
+	out := r.start("sources: {in: {topic: in, format: json}}\nsinks: {out: {from: in, topic: out, format: protobuf, schema: {version: 1}}}",
+		offline.Options{}).run(in).Output("out")[0]
+	if want := frame("0801"); !bytes.Equal(out.Value, want) {
+		t.Errorf("got %x, want %x", out.Value, want)
 	}
 }
