@@ -98,6 +98,19 @@ func (f *file) At(indexes []int) (schema.Message, error) {
 	return f.message(m), nil
 }
 
+// NameCountingEntries returns the full name of the message that indexes select if every map entry
+// counts, or "" if they select none.
+func (f *file) NameCountingEntries(indexes []int) (name string) {
+	messages := f.descriptor.Messages()
+	for _, i := range indexes {
+		if i < 0 || i >= messages.Len() || messages.Get(i).IsMapEntry() {
+			return ""
+		}
+		name, messages = string(messages.Get(i).FullName()), messages.Get(i).Messages()
+	}
+	return name
+}
+
 // counted returns the messages that message indexes count: those in the registered schema. Confluent's
 // Java client counts them in the text, which has no entry message for a field of the form map<K, V>.
 func (f *file) counted(messages protoreflect.MessageDescriptors) []protoreflect.MessageDescriptor {

@@ -19,12 +19,25 @@ func isBareBytes(m schema.Message) bool {
 type bareBytesDecoder struct {
 	sized schema.Decoder
 	buf   []byte
+	// warn is called for the first payload that begins with its own length, and is nil after that.
+	warn func()
 }
 
 // Decode implements schema.Decoder.
 func (d *bareBytesDecoder) Decode(dst, payload []byte) ([]byte, error) {
+	if d.warn != nil && hasLength(payload) {
+		d.warn()
+		d.warn = nil
+	}
 	d.buf = append(binary.AppendVarint(d.buf[:0], int64(len(payload))), payload...)
 	return d.sized.Decode(dst, d.buf)
+}
+
+// hasLength reports whether payload is valid as Avro's bytes. A payload without a length can be so
+// by chance, so the two forms cannot be told apart.
+func hasLength(payload []byte) bool {
+	length, size := binary.Varint(payload)
+	return size > 0 && length == int64(len(payload)-size)
 }
 
 // bareBytesEncoder removes the length that sized writes.

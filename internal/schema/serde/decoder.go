@@ -249,6 +249,7 @@ func (d *Decoder) message(k *knownSchema, b []byte) (*messageDecoder, []byte, er
 	if err != nil {
 		return nil, nil, err
 	}
+	d.reader.warnOfOtherCount(k, indexes, writer)
 	m := d.newMessageDecoder(k, writer)
 	m.indexes = indexes
 	k.messages = append(k.messages, m)

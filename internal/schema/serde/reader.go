@@ -2,6 +2,7 @@ package serde
 
 import (
 	"context"
+	"log/slog"
 	"slices"
 	"strings"
 
@@ -24,6 +25,7 @@ type Reader struct {
 	// writers is nil if there is no registry or no schema ID. The writer schema is then schemas[0].
 	writers *writerSchemas
 	removed removedFields
+	log     *slog.Logger
 }
 
 // Reader loads the reader schemas of a source. Its error is an [*OptionError], or one for which
@@ -60,7 +62,7 @@ func (c *Catalog) Reader(ctx context.Context, o Options) (*Reader, error) {
 // OpenReader returns a reader that decodes each record as it was written. It does no I/O and needs
 // a registry. Its Type is nil.
 func (c *Catalog) OpenReader(o Options) *Reader {
-	r := &Reader{options: o, framed: o.framing(c.registry != nil) != NoFraming}
+	r := &Reader{options: o, log: c.log, framed: o.framing(c.registry != nil) != NoFraming}
 	if r.framed && c.registry != nil {
 		r.writers = newWriterSchemas(c, o)
 	}

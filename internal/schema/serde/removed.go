@@ -23,6 +23,7 @@ type removedFields struct {
 	warned map[removedField]bool
 }
 
+// removedField names a warning. Without a field it is one of ambiguous.go.
 type removedField struct {
 	id            registry.ID
 	record, field string
