@@ -13,8 +13,15 @@ const FileFormat = 1
 // StampedFileFormat is FileFormat with the sides and stamps of records.
 const StampedFileFormat = 2
 
+// InternalFileFormat is StampedFileFormat with the headers of record.InternalPrefix. The frames are
+// the same. The number keeps a release that would write those headers to topics from reading the file.
+const InternalFileFormat = 3
+
 // FormatOf returns the oldest file format that can hold the records.
 func FormatOf(records []record.Record) int {
+	if record.HasInternalHeaders(records) {
+		return InternalFileFormat
+	}
 	for i := range records {
 		if records[i].Side != 0 || records[i].Stamp != nil {
 			return StampedFileFormat

@@ -24,6 +24,8 @@ type Link struct {
 	heard atomic.Bool
 	// leads is true if watermarks are sent with their leads.
 	leads bool
+	// internal is true if records are sent with their internal headers.
+	internal bool
 }
 
 // LinkStats count what went over a link. Any goroutine may read them.
@@ -42,6 +44,10 @@ func (m *Mesh) Link(peer int, conn net.Conn) *Link {
 // SendLeads makes the link send record.Watermark.Leads, which an older peer would refuse. It must
 // be called before Run.
 func (l *Link) SendLeads() { l.leads = true }
+
+// SendInternalHeaders makes the link send the headers of record.InternalPrefix, which an older peer
+// would write to topics. It must be called before Run.
+func (l *Link) SendInternalHeaders() { l.internal = true }
 
 // Stats returns the counts of the link.
 func (l *Link) Stats() *LinkStats { return &l.stats }

@@ -7,6 +7,8 @@ import (
 	"fmt"
 	"os"
 	"time"
+
+	"github.com/weirstream/weir/record"
 )
 
 const (
@@ -127,6 +129,10 @@ func (w *linkWriter) send(h *half) error {
 
 // records writes a frame of records.
 func (w *linkWriter) records(h *half, p piece) error {
+	if p.headers > 0 && !w.link.internal {
+		p.records = record.WithPublicHeaders(p.records)
+		_, p.headers, p.size = cut(p.records) // they have not grown, so all still fit
+	}
 	if err := checkSize(p.records, p.size); err != nil {
 		return err
 	}

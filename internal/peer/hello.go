@@ -29,8 +29,11 @@ const (
 	LevelSilence = 4
 	// LevelLeads adds record.Watermark.Leads. Each connection uses it if both of its ends have the level.
 	LevelLeads = 5
+	// LevelInternalHeaders adds the headers of record.InternalPrefix. Each connection carries them if
+	// both of its ends have the level, and an in-flight file has them if all instances do.
+	LevelInternalHeaders = 6
 	// level is that of this binary.
-	level = LevelLeads
+	level = LevelInternalHeaders
 )
 
 const (

@@ -5,8 +5,7 @@ package serde
 // in an internal header. The header's value is record.InternalPrefix, the fingerprint of the message
 // and the payload.
 //
-// The header has the name of the schema ID header. The sinks of releases that do not know it
-// therefore remove it too.
+// The header has the name of the schema ID header, which a source with a schema has removed.
 
 import (
 	"bytes"

@@ -337,6 +337,9 @@ func (dep *Deployment) Run(ctx context.Context) error {
 				if conn.Peer().Level >= peer.LevelLeads {
 					link.SendLeads()
 				}
+				if conn.Peer().Level >= peer.LevelInternalHeaders {
+					link.SendInternalHeaders()
+				}
 				err := link.Run(ctx)
 				if errors.Is(err, exchange.ErrProtocol) {
 					conn.Refuse(peer.ReasonFrame, err)

@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"github.com/weirstream/weir/exchange"
+	"github.com/weirstream/weir/internal/peer"
 	"github.com/weirstream/weir/record"
 	"github.com/weirstream/weir/sidecar/internal/plans"
 	"github.com/weirstream/weir/statestore"
@@ -14,12 +15,29 @@ import (
 
 // keepInFlight stores what the barrier of checkpoint n has overtaken in a subtask.
 func (dep *Deployment) keepInFlight(ctx context.Context, subtask int, n record.CheckpointID, overtaken []task.Overtaken) (record.InFlight, error) {
+	h, file, err := dep.encodeInFlight(subtask, overtaken)
+	if err != nil {
+		return h, err
+	}
+	what := fmt.Sprintf("the in-flight records of subtask %d at checkpoint %d", subtask, n)
+	err = dep.env.Writes.Write(ctx, what, func(ctx context.Context) (err error) {
+		h.Blob, err = dep.env.Catalog.Put(ctx, fmt.Sprintf("%s/in-flight-%d-%d", dep.deploy.Run, n, subtask), file)
+		return err
+	})
+	return h, err
+}
+
+// encodeInFlight returns the file of overtaken records, and its description without the blob.
+func (dep *Deployment) encodeInFlight(subtask int, overtaken []task.Overtaken) (record.InFlight, []byte, error) {
 	h := record.InFlight{Subtask: subtask, Format: exchange.FileFormat, Subtasks: dep.plan.Subtasks}
 	for _, src := range dep.plan.Sources {
 		h.Sources = append(h.Sources, src.Name)
 	}
 	var file []byte
 	for _, o := range overtaken {
+		if dep.hasPeerBelow(peer.LevelInternalHeaders) { // it may have to restore this checkpoint
+			o.Records = record.WithPublicHeaders(o.Records)
+		}
 		c := record.Channel{From: o.From, To: o.To, Into: dep.plan.DestinationsOf(o.Targets, o.Records), Records: len(o.Records)}
 		if o.Edge != task.NoEdge {
 			c.Edge = dep.plan.Edges[o.Edge].Name
@@ -27,15 +45,20 @@ func (dep *Deployment) keepInFlight(ctx context.Context, subtask int, n record.C
 		h.Format = max(h.Format, exchange.FormatOf(o.Records))
 		var err error
 		if file, err = exchange.AppendRecords(file, uint32(addChannel(&h, c)), o.Records); err != nil { //nolint:gosec // a number of channels
-			return h, err
+			return h, nil, err
 		}
 	}
-	what := fmt.Sprintf("the in-flight records of subtask %d at checkpoint %d", subtask, n)
-	err := dep.env.Writes.Write(ctx, what, func(ctx context.Context) (err error) {
-		h.Blob, err = dep.env.Catalog.Put(ctx, fmt.Sprintf("%s/in-flight-%d-%d", dep.deploy.Run, n, subtask), file)
-		return err
-	})
-	return h, err
+	return h, file, nil
+}
+
+// hasPeerBelow reports whether another instance of the attempt lacks a level of the peer protocol.
+func (dep *Deployment) hasPeerBelow(level int) bool {
+	for _, conn := range dep.conns {
+		if conn.Peer().Level < level {
+			return true
+		}
+	}
+	return false
 }
 
 // addChannel adds the records of c to its channel in h, and returns the number of that.
@@ -55,7 +78,7 @@ func addChannel(h *record.InFlight, c record.Channel) int {
 func (dep *Deployment) restoreInFlight(ctx context.Context) (*task.Replay, error) {
 	replay := task.NewReplay(dep.plan, func(subtask int) bool { return dep.wakers[subtask] != nil })
 	for _, h := range dep.deploy.InFlight {
-		if h.Format != exchange.FileFormat && h.Format != exchange.StampedFileFormat {
+		if h.Format < exchange.FileFormat || h.Format > exchange.InternalFileFormat {
 			return nil, fmt.Errorf("the in-flight records of subtask %d have format %d: %w", h.Subtask, h.Format, statestore.ErrFormat)
 		}
 		file, err := dep.env.Catalog.Content(ctx, h.Blob)

@@ -42,6 +42,8 @@ type Options struct {
 	Holds func(r *record.Record) bool
 	// Alarms enables Call.SetAlarm. The state then needs AlarmTable.
 	Alarms bool
+	// NewValues declares that no result is a copy of a record. Internal headers are then not buffered.
+	NewValues bool
 	// NoKey replaces the error for a record without a key.
 	NoKey error
 	// Paused, if set, reports whether the handler takes nothing from the queue for now.
@@ -181,6 +183,10 @@ func (o *Operator) arrive(b *record.Batch, r *record.Record) error {
 // buffer queues the record of the call, with the progress that the call has made.
 func (o *Operator) buffer(r *record.Record, at int64, order []byte) error {
 	o.order = binary.BigEndian.AppendUint64(order, o.queue.Sequence())
+	if o.opts.NewValues && len(r.Headers) > 0 {
+		public := *r
+		public.Headers, r = record.PublicHeaders(r.Headers), &public
+	}
 	o.value = AppendRecord(appendProgress(o.value[:0], o.call.emitted, o.call.resume), r, o.ctx.Sources)
 	return o.queue.Push(at, o.call.Group, r.Key, o.order, o.value)
 }

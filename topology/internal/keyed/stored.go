@@ -1,6 +1,7 @@
 package keyed
 
 import (
+	"bytes"
 	"encoding/binary"
 	"errors"
 	"slices"
@@ -31,19 +32,40 @@ func appendProgress(dst []byte, emitted uint32, cursor []byte) []byte {
 
 // AppendRecord appends r without its key and its origin. The source is stored by name, because a
 // changed pipeline may number its sources differently.
+//
+// Internal headers follow the name and endOfName, in the same field. An earlier release would write
+// them to topics if it found them among the headers. It takes that field for the name of a source
+// that is gone, and processes the record without them.
 func AppendRecord(dst []byte, r *record.Record, sources []string) []byte {
 	var source string
 	if r.Source >= 0 {
 		source = sources[r.Source]
 	}
-	dst = append(binary.AppendUvarint(dst, uint64(len(source))), source...)
-	for _, n := range [...]int64{r.Timestamp, r.Due() - r.Timestamp, int64(r.Partition), r.Offset, int64(r.Side), int64(len(r.Headers))} {
+	headers := record.PublicHeaders(r.Headers)
+	if len(headers) == len(r.Headers) {
+		dst = append(binary.AppendUvarint(dst, uint64(len(source))), source...)
+	} else {
+		dst = btree.AppendField(dst, appendInternal(append([]byte(source), endOfName), r.Headers))
+	}
+	for _, n := range [...]int64{r.Timestamp, r.Due() - r.Timestamp, int64(r.Partition), r.Offset, int64(r.Side), int64(len(headers))} {
 		dst = binary.AppendVarint(dst, n)
 	}
-	for _, h := range r.Headers {
+	for _, h := range headers {
 		dst = appendOptional(appendOptional(dst, h.Key), h.Value)
 	}
 	return appendOptional(dst, r.Value)
+}
+
+// endOfName is a byte that the name of no source has.
+const endOfName = 0
+
+func appendInternal(dst []byte, headers []record.Header) []byte {
+	for _, h := range headers {
+		if h.Internal() {
+			dst = appendOptional(appendOptional(dst, h.Key), h.Value)
+		}
+	}
+	return dst
 }
 
 func appendOptional(dst, b []byte) []byte {
@@ -57,7 +79,7 @@ func appendOptional(dst, b []byte) []byte {
 // source is -1 if the name is not among sources. The error is marked by step.Fatal.
 func ReadRecord(stored []byte, sources []string) (record.Record, error) {
 	d := reader{rest: stored}
-	source := d.bytes(d.uvarint())
+	source, internal := d.source()
 	r := record.Record{Group: record.NoGroup, Timestamp: d.varint()}
 	r.Source = int32(slices.IndexFunc(sources, func(name string) bool { return name == string(source) }))
 	if delay := d.varint(); delay != 0 {
@@ -67,7 +89,10 @@ func ReadRecord(stored []byte, sources []string) (record.Record, error) {
 	for headers := d.varint(); headers > 0 && !d.failed; headers-- {
 		r.Headers = append(r.Headers, record.Header{Key: d.optional(), Value: d.optional()})
 	}
-	if r.Value = d.optional(); d.failed || len(d.rest) > 0 {
+	for len(internal.rest) > 0 {
+		r.Headers = append(r.Headers, record.Header{Key: internal.optional(), Value: internal.optional()})
+	}
+	if r.Value = d.optional(); d.failed || internal.failed || len(d.rest) > 0 {
 		return r, step.Fatal(errCorrupt)
 	}
 	return r, nil
@@ -109,6 +134,12 @@ func (d *reader) optional() []byte {
 		return d.bytes(n - 1)
 	}
 	return nil
+}
+
+// source reads the first field of a record, and returns the reader of its internal headers too.
+func (d *reader) source() (name []byte, internal reader) {
+	name, internal.rest, _ = bytes.Cut(d.bytes(d.uvarint()), []byte{endOfName})
+	return name, internal
 }
 
 // progress reads what appendProgress wrote.

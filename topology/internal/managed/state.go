@@ -53,7 +53,9 @@ func (s *State) TimeUse() verb.TimeUse {
 func (s *State) StoresRecords() bool { return s.Timed }
 
 // Options returns the options of the keyed operator.
-func (s *State) Options() keyed.Options { return keyed.Options{Ordered: s.Timed, Alarms: true} }
+func (s *State) Options() keyed.Options {
+	return keyed.Options{Ordered: s.Timed, Alarms: true, NewValues: true}
+}
 
 // Tables implements verb.State.
 func (s *State) Tables() []verb.TableSpec {

@@ -79,7 +79,7 @@ func New(ctx *verb.Context, o Options, contents Contents) (verb.Operator, error)
 	if err != nil {
 		return nil, err
 	}
-	return keyed.New(ctx, keyed.Options{Ordered: o.Ordered()}, handler)
+	return keyed.New(ctx, keyed.Options{Ordered: o.Ordered(), NewValues: true}, handler)
 }
 
 // store keeps the cells of the panes that still get records.
