@@ -67,7 +67,8 @@ type PartitionClock struct {
 	Idle bool `json:"idle"`
 	// Paused is true while the partition waits for others that are further behind, or for a table.
 	Paused bool `json:"paused"`
-	// Loading is true until a table is read to the end that it had at the first start.
+	// Loading is true until a table is read to the end that it had at the first start. For the table of
+	// a join with at: latest, the end at the start of each attempt counts.
 	Loading bool `json:"loading"`
 	// OpenTransaction is true if all records before an open transaction are fetched.
 	OpenTransaction bool `json:"open_transaction"`

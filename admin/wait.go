@@ -91,6 +91,13 @@ func (s *Status) firstPartition(matches func(sourcedPartition) bool) (sourcedPar
 	return lowest(slices.DeleteFunc(all, func(p sourcedPartition) bool { return !matches(p) }))
 }
 
+// meet reports whether two partitions of sources with event time feed the same timed operator.
+func (s *Status) meet(a, b sourcedPartition) bool {
+	return b.of.Time != nil && slices.ContainsFunc(s.Operators, func(o Operator) bool {
+		return slices.Contains(o.Sources, a.of.Source) && slices.Contains(o.Sources, b.of.Source)
+	})
+}
+
 // waitOf returns nil if no partition holds the operator back.
 func (s *Status) waitOf(o *Operator) *Wait {
 	var clocks []*SourceClock
@@ -150,7 +157,7 @@ func (s *Status) explainPause(p sourcedPartition, holds string) *Wait {
 	if table, found := s.firstPartition(func(other sourcedPartition) bool { return other.Loading }); found && !p.of.Table {
 		return table.wait(WaitLoading, "%s: it is paused. %s", holds, loadingText(table))
 	}
-	behind, found := s.firstPartition(func(other sourcedPartition) bool { return other.of.Time != nil && !other.Idle && !other.Paused })
+	behind, found := s.firstPartition(func(other sourcedPartition) bool { return s.meet(p, other) && !other.Idle && !other.Paused })
 	if !found {
 		return p.wait(WaitPaused, "%s: it is paused until the other partitions catch up.", holds)
 	}
@@ -180,9 +187,9 @@ func (s *Status) explainCaughtUp(p sourcedPartition, holds string) *Wait {
 	case t.FollowClock:
 		return p.wait(WaitIdle, "%s: it is idle, so it follows the wall clock at a distance of %v (idle plus disorder).", holds, idle+disorder)
 	}
-	if _, active := s.firstPartition(func(other sourcedPartition) bool { return other.of.Time != nil && !other.Idle }); active {
-		return p.wait(WaitIdle, "%s: it is idle, so it follows the job's greatest event time at a distance of %v (idle plus disorder). "+
-			"Newer records in any partition move it; with %s.follow: clock, the wall clock does.", holds, idle+disorder, key)
+	if slowest, active := s.firstPartition(func(other sourcedPartition) bool { return s.meet(p, other) && !other.Idle }); active {
+		return p.wait(WaitIdle, "%s: it is idle, so it follows the slowest active partition, which is %s. A record there counts once it has "+
+			"been in Kafka for %v (idle). With %s.follow: clock, it follows the wall clock instead.", holds, slowest, idle, key)
 	}
 	return p.wait(WaitQuiet, "%s: the whole topic is quiet, and follow is data, so only new records move the watermark. "+
 		"Write a newer record, or set %s.follow to clock.", holds, key)

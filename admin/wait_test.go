@@ -53,10 +53,15 @@ func TestWaitsNameThePartitionAndTheFix(t *testing.T) {
 		"lag":          {func(_ *Status, p *PartitionClock) { p.CaughtUp, p.Lag = false, 9 }, WaitLag, "lags by 9 offsets"},
 		"no fetch":     {func(_ *Status, p *PartitionClock) { p.CaughtUp = false }, WaitLag, "broker does not respond"},
 		"transaction":  {func(_ *Status, p *PartitionClock) { p.CaughtUp, p.OpenTransaction, p.Lag = false, true, 2 }, WaitTransaction, "commit or abort"},
-		"one idle":     {func(_ *Status, p *PartitionClock) { p.Idle = true }, WaitIdle, "at a distance of 15s"},
-		"quiet":        {func(s *Status, p *PartitionClock) { p.Idle, s.Clocks[0].Partitions[0].Idle = true, true }, WaitQuiet, "set sources.orders.time.follow to clock"},
-		"wall clock":   {func(s *Status, p *PartitionClock) { p.Idle, s.Clocks[0].Time.FollowClock = true, true }, WaitIdle, "follows the wall clock"},
-		"unreported":   {func(s *Status, _ *PartitionClock) { s.Clocks[0].PartitionCount = 3 }, WaitUnreported, "Not all partitions of orders"},
+		"one idle":     {func(_ *Status, p *PartitionClock) { p.Idle = true }, WaitIdle, "which is partition 0 of orders. A record there counts once it has been in Kafka for 10s"},
+		"quiet beside an unrelated source": {func(s *Status, p *PartitionClock) {
+			other := timedShare(4, noon-1000).Clocks[0]
+			other.Source, p.Idle, s.Clocks[0].Partitions[0].Idle = "payments", true, true
+			s.Clocks = append(s.Clocks, other)
+		}, WaitQuiet, "the whole topic is quiet"},
+		"quiet":      {func(s *Status, p *PartitionClock) { p.Idle, s.Clocks[0].Partitions[0].Idle = true, true }, WaitQuiet, "set sources.orders.time.follow to clock"},
+		"wall clock": {func(s *Status, p *PartitionClock) { p.Idle, s.Clocks[0].Time.FollowClock = true, true }, WaitIdle, "follows the wall clock"},
+		"unreported": {func(s *Status, _ *PartitionClock) { s.Clocks[0].PartitionCount = 3 }, WaitUnreported, "Not all partitions of orders"},
 		"its table loads": {func(s *Status, _ *PartitionClock) {
 			s.Clocks, s.Operators[0].Sources = append(s.Clocks, table), []string{"orders", "customers"}
 		}, WaitLoading, "Table customers is still loading"},
@@ -66,6 +71,7 @@ func TestWaitsNameThePartitionAndTheFix(t *testing.T) {
 			other := timedShare(4, noon-1000).Clocks[0]
 			other.Source, other.Partitions[0].CaughtUp, p.Paused = "payments", false, true
 			s.Clocks = append(s.Clocks, other)
+			s.Operators = append(s.Operators, Operator{Operator: "paid", Sources: []string{"orders", "payments"}})
 		}, WaitPaused, "until partition 4 of payments catches up"},
 		"backpressure": {func(s *Status, _ *PartitionClock) {
 			s.Operators[0].Watermark, s.Channels = none, []Channel{{Edge: "e", Buffer: Buffer{Full: true}}}
