@@ -16,11 +16,16 @@ import (
 // time. The watermark moves on until they are found, so each second of delay can make records late.
 const timedDiscovery = time.Second
 
-// discovery returns the time between two checks for new partitions or topics.
-func (a *attempt) discovery(timed bool) time.Duration {
-	interval := cmp.Or(a.settings.Discovery, consumer.DefaultDiscovery)
+// topicsPerDiscovery is the number of topics whose metadata the brokers may have to send in each
+// timedDiscovery. A pattern needs that of all topics, which is large in a large Kafka cluster.
+const topicsPerDiscovery = 1000
+
+// discoveryInterval returns the time between two checks for new partitions or topics. configured is
+// kafka.partition_discovery, and topics is the number of topics that the last check has listed.
+func discoveryInterval(configured time.Duration, timed bool, topics int) time.Duration {
+	interval := cmp.Or(configured, consumer.DefaultDiscovery)
 	if timed {
-		return min(interval, timedDiscovery)
+		return min(interval, timedDiscovery*time.Duration(max(topics, topicsPerDiscovery))/topicsPerDiscovery)
 	}
 	return interval
 }
@@ -35,7 +40,7 @@ func (a *attempt) watchPartitions(ctx context.Context) {
 			topics = append(topics, s.Topic)
 		}
 	}
-	for len(topics) > 0 && sleep.For(ctx, a.discovery(true)) == nil {
+	for len(topics) > 0 && sleep.For(ctx, discoveryInterval(a.settings.Discovery, true, len(topics))) == nil {
 		if a.kafka.Refresh(ctx, topics...) != nil {
 			continue // the consumer reports failures of the same request
 		}
@@ -57,8 +62,11 @@ func (a *attempt) watchTopics(ctx context.Context) {
 	s := a.settings
 	var failing seldom.Log
 	timed := slices.ContainsFunc(s.Graph.Sources, func(n topology.SourceNode) bool { return n.TopicPattern != "" && n.Time.IsEventTime() })
-	for s.Graph.HasPatterns() && sleep.For(ctx, a.discovery(timed)) == nil {
+	for listed := 0; s.Graph.HasPatterns() && sleep.For(ctx, discoveryInterval(s.Discovery, timed, listed)) == nil; {
 		existing, err := a.kafka.TopicNames(ctx)
+		if err == nil {
+			listed = len(existing)
+		}
 		if err != nil && ctx.Err() == nil {
 			failing.Warn(s.Logger, "cannot look for new topics, trying again", "error", err)
 		}

@@ -74,7 +74,7 @@ func (b *bench) addLatePartition(job *sidecar.Job) {
 func TestEventTimeWithQuietPartitionsARestartAndAnAddedPartition(t *testing.T) {
 	t.Parallel()
 	b := newBench(t, kafkatest.Fake(t).Endpoint, statestore.Pebble)
-	b.settings.Graph, b.settings.Discovery = b.inEventTimeOrder("100ms", "data"), 50*time.Millisecond
+	b.settings.Graph, b.settings.Discovery = b.inEventTimeOrder("100ms", "data"), time.Hour // which does not apply with time
 	b.produceAt(0, 1, 3, 5)
 	b.produceAt(1, 2, 4)
 	b.start()
