@@ -105,9 +105,11 @@ func (w Watermark) Raise(next Watermark) Watermark {
 
 // Clock is what a checkpoint stores about a partition of a source with event time or of a table.
 type Clock struct {
-	// Timed is true if Watermark and Greatest are set. Either may be NoTime.
+	// Timed is true for a source with event time. Watermark and Greatest may then be NoTime.
 	Timed bool `json:"timed,omitempty"`
-	// Watermark is the partition's watermark, and Greatest is its greatest event time.
+	// Watermark is the partition's watermark, and Greatest is its greatest event time. Without
+	// Timed they are set only while the partition is behind the wall clock: state then does not expire
+	// beyond the Kafka timestamp Greatest until the wall clock has reached Watermark.
 	Watermark int64 `json:"watermark,omitempty"`
 	Greatest  int64 `json:"greatest,omitempty"`
 	// Measured is true if InitialEnd is set.

@@ -149,8 +149,9 @@ func (c *Clock) add(at record.SourcePartition, clock record.Clock) *partition {
 	for _, g := range p.source.meets {
 		p.quiet.trails = append(p.quiet.trails, newTrail(g.idle, watch, p.offset, clock.Greatest))
 	}
-	if p.source.estimated() {
-		p.noteLag(wall, clock.Greatest, false)
+	if p.source.estimated() && clock.Greatest != record.NoTime { // see Stored
+		p.clock.Watermark, p.quiet.until = clock.Greatest, time.UnixMilli(clock.Watermark)
+		p.quiet.lag = max(p.quiet.until.Sub(wall), 0)
 	}
 	c.partitions, c.byAt[at] = append(c.partitions, p), p
 	return p
@@ -296,7 +297,7 @@ func (c *Clock) update(p *partition, watch time.Time) {
 	if s.watermark = s.watermark.Min(w); s.timed() {
 		w.Greatest = p.clock.Greatest
 	}
-	if !s.timed() || !p.caughtUp.IsZero() {
+	if !s.timed() || p.idle || !s.group.meetsAll && !p.caughtUp.IsZero() {
 		w.Time = record.EndOfTime
 	}
 	c.own = c.own.Min(w)
@@ -306,8 +307,8 @@ func (c *Clock) update(p *partition, watch time.Time) {
 func (c *Clock) Watermark(source int) record.Watermark { return c.sources[source].watermark }
 
 // Job returns what the other subtasks need to know, as of the last Update. Unlike a real watermark,
-// it can fall. Time, the lowest watermark of the partitions with lag, and Greatest serve only the
-// instances that do not know Leads.
+// it can fall. Time and Greatest serve only the instances that do not know Leads. These pause all
+// their sources by Time, so it leaves out a quiet partition unless all sources meet it.
 func (c *Clock) Job() record.Watermark { return c.own }
 
 // Stored returns what a checkpoint keeps of a partition.
@@ -320,7 +321,7 @@ func (c *Clock) Stored(at record.SourcePartition) (clock record.Clock) {
 		clock.Timed, clock.Watermark, clock.Greatest = true, p.clock.Watermark, p.clock.Greatest
 	}
 	if p != nil && p.quiet.lag > 0 && !p.idle {
-		clock.Greatest = p.clock.Greatest
+		clock.Watermark, clock.Greatest = p.quiet.until.UnixMilli(), p.clock.Greatest
 	}
 	return clock
 }

@@ -21,23 +21,22 @@ func (p *partition) estimate(records []record.Record, now time.Time) (stamped bo
 	}
 	if greatest != record.NoTime {
 		p.observe(greatest)
-		p.noteLag(now, p.clock.Greatest, p.startEnd >= 0 && p.offset > p.startEnd)
+		p.noteLag(now)
 	}
 	return stamped
 }
 
-// noteLag notes how far the timestamp greatest is behind the wall clock. The partition becomes idle
+// noteLag notes how far the partition is behind the wall clock. The partition becomes idle
 // only after it has been quiet for that long, because its estimate then jumps to the wall clock. A
 // mirror that is three hours behind can thus pause for three hours before its keys expire.
 //
 // Records older than maxLag count only if they arrived during this attempt. Otherwise every backfill
 // of a topic with a disused partition would keep all its keys for a day.
-func (p *partition) noteLag(now time.Time, greatest int64, arrived bool) {
-	p.quiet.lag = 0
-	if greatest == record.NoTime {
-		return
+func (p *partition) noteLag(now time.Time) {
+	lag, arrived := now.Sub(time.UnixMilli(p.clock.Greatest)), p.startEnd >= 0 && p.offset > p.startEnd
+	if lag <= p.source.time.Idle || lag > maxLag && !arrived {
+		lag = 0
 	}
-	if lag := now.Sub(time.UnixMilli(greatest)); lag > p.source.time.Idle && (arrived || lag <= maxLag) {
-		p.quiet.lag = min(lag, maxLag)
-	}
+	p.quiet.lag = min(lag, maxLag)
+	p.quiet.until = now.Add(p.quiet.lag)
 }

@@ -26,8 +26,10 @@ type quiet struct {
 	// trails has one element for each of source.meets.
 	trails []trail
 	offer  offer
-	// lag is how far a partition without event time is behind the wall clock; see noteLag.
-	lag time.Duration
+	// lag is how far a partition without event time is behind the wall clock; see noteLag. until is
+	// when that period ends on the wall clock, which checkpoints store.
+	lag   time.Duration
+	until time.Time
 }
 
 // offer is an event time that an idle partition may follow once a fetch sent at or after made finds its end.

@@ -16,6 +16,8 @@ type group struct {
 	idle time.Duration
 	// buffers is false if the records reach no timed step, so that reading ahead costs nothing.
 	buffers bool
+	// meetsAll is true if the group buffers, and meets every source with event time.
+	meetsAll bool
 	// own is the lead of this subtask and job is that of all subtasks, as of the last updateGroups.
 	own, job record.Lead
 }
@@ -24,7 +26,7 @@ type group struct {
 // same order.
 func (c *Clock) formGroups() {
 	// The topics of a pattern share their Timing, and there may be thousands of them.
-	known := map[*topology.Timing]*group{}
+	known, timed := map[*topology.Timing]*group{}, 0
 	for i := range c.sources {
 		s := &c.sources[i]
 		if !s.timed() {
@@ -36,6 +38,10 @@ func (c *Clock) formGroups() {
 			known[s.time] = c.findGroup(&group{met: met, idle: s.time.Idle, buffers: len(c.opts.Plan.TimedSteps(i)) > 0})
 		}
 		s.group = known[s.time]
+		timed++
+	}
+	for _, g := range c.groups {
+		g.meetsAll = g.buffers && len(g.met) == timed
 	}
 }
 

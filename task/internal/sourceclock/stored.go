@@ -41,7 +41,6 @@ func (s storedClocks) of(source *source, number int32) record.Clock {
 		return clock
 	}
 	if source.estimated() && clock.Greatest > 0 { // the partition was behind; see noteLag
-		clock.Watermark = clock.Greatest
 		return clock
 	}
 	clock.Watermark, clock.Greatest = record.NoTime, record.NoTime

@@ -66,6 +66,9 @@ func (c *Call) Ended() (greatest int64, ended bool) {
 	return w.Greatest, c.op.opts.Ordered && w.Time == record.EndOfTime
 }
 
+// Estimate returns the time up to which the timers of an operator without event time are due.
+func (c *Call) Estimate() int64 { return min(c.op.watermark.Time, c.op.newest) }
+
 // Pass emits the record of the call with another value, and with its own due time.
 func (c *Call) Pass(value []byte) {
 	r := *c.cause

@@ -141,6 +141,9 @@ func (h *handler) Record(c *keyed.Call, r *record.Record) error {
 	if err := h.table.Put(c.Group, c.Key, h.buf); err != nil || found {
 		return err
 	}
+	if !h.ctx.Timed { // the key of a record that is far behind the estimate would otherwise be removed at once
+		return c.SetTimer(h.expiry(max(c.Time, min(c.Estimate(), record.MaxTime))), nil)
+	}
 	return c.SetTimer(h.expiry(c.Time), nil)
 }
 
