@@ -33,8 +33,31 @@ func (c *compilation) sourceTable(path string, s SourceSpec, node *SourceNode) {
 	if node.Time != nil {
 		disorder = node.Time.Disorder
 	}
-	node.rows = rowsStage(node.Shape, func(ctx *verb.Context) (Operator, error) { return stage.NewSourceRows(ctx, disorder) })
+	graph, name := c.graph, node.Name
+	node.rows = rowsStage(node.Shape, func(ctx *verb.Context) (Operator, error) {
+		return stage.NewSourceRows(ctx, disorder, graph.onlyLookedUp(name))
+	})
 	node.Shape.Table = true
+}
+
+// onlyLookedUp reports whether a table serves nothing but joins with at: latest, directly or through
+// verbs that work row by row. These joins want the current rows, so nothing waits for its watermark.
+func (g *Graph) onlyLookedUp(table string) bool {
+	if slices.ContainsFunc(g.Sinks, func(s SinkNode) bool { return slices.Contains(s.From, table) }) {
+		return false
+	}
+	for i := range g.Operators {
+		o := &g.Operators[i]
+		if !slices.Contains(o.inputs(), table) {
+			continue
+		}
+		looksUp := o.sides != nil && o.compiled.TwoInputs.AwaitsTable && !slices.Contains(o.From, table)
+		passes := o.sides == nil && o.passesTable() && o.Out.Table && o.rows == nil
+		if !looksUp && !(passes && g.onlyLookedUp(o.Name)) {
+			return false
+		}
+	}
+	return true
 }
 
 // checkTableUse reports what an operator cannot do with its input if that is a table.

@@ -83,8 +83,8 @@ func TestAnAddedSourceIsLateOnlyForOperatorsThatContinue(t *testing.T) {
 }
 
 func TestALookupWaitsForItsTableAtEveryStart(t *testing.T) {
-	for _, timing := range []string{"", ", time: {from: t, disorder: 0s}"} {
-		o := offline.Options{Start: wallClock, Subtasks: 2, ReadAhead: 1 << 10, Graph: compile(t, `
+	for _, timing := range []string{"", ", time: {from: t, disorder: 5s}"} {
+		o := offline.Options{Start: wallClock, Subtasks: 2, ReadAhead: 1 << 10, Partitions: topology.Partitions{"accounts": 2}, Graph: compile(t, `
 sources:
   a: {topic: a, format: json`+timing+`}
   accounts: {topic: accounts, format: json, table: true`+timing+`}
@@ -101,7 +101,6 @@ sinks:
 			send(t, job, at(0, i), of("accounts", at(0, i)), of("accounts", at(0, i)))
 			keys = append(keys, at(0, i).key)
 		}
-		send(t, job, of("accounts", at(0, 3000))) // the watermark of a table with time must pass its changes
 		job.Stall("accounts", 0, true)
 		must(t, job.Restart(o))
 		wait(t, job, time.Minute)
@@ -109,6 +108,27 @@ sinks:
 		wait(t, job, 0)
 		expectKeys(t, job, "out", keys...)
 	}
+}
+
+func TestALookupKeepsTheNewerRowOfAKeyThatHasMoved(t *testing.T) {
+	job := start(t, `
+sources:
+  a: {topic: a, format: json}
+  accounts: {topic: accounts, format: json, table: true, time: {from: t, disorder: 5s}}
+operators:
+  named: {from: a, key: id, join: {with: accounts, select: {t: right.t}}}
+sinks:
+  out: {from: named, topic: out}
+`, 1, topology.Partitions{"accounts": 2})
+	wait(t, job, 0)
+	for _, e := range []event{of("accounts", at(1, 20)), of("accounts", at(0, 10)), at(0, 30)} {
+		e.key, e.fields["id"] = "x", "x"
+		send(t, job, e)
+		wait(t, job, 0)
+	}
+	want := rows{}
+	want.add("x", map[string]any{"t": 20_000})
+	expect(t, "out", output(t, job, "out"), want)
 }
 
 // mirrored is a job without event time. The timestamps of its source "mirror" are behind those of "local".
@@ -154,6 +174,8 @@ func TestExpiryWaitsForAPartitionThatIsBehindAndPauses(t *testing.T) {
 		{name: "a short pause", behind: 3 * time.Hour, pause: 2 * time.Hour, kept: true},
 		{name: "a restart in the pause", behind: 3 * time.Hour, pause: 2 * time.Hour, restart: true, kept: true},
 		{name: "days behind", behind: 72 * time.Hour, pause: 20 * time.Hour, kept: true},
+		{name: "days behind, and a restart", behind: 72 * time.Hour, pause: 20 * time.Hour, restart: true, kept: true},
+		{name: "restarts do not extend the wait", behind: 3 * time.Hour, pause: 5 * time.Hour, restart: true},
 		{name: "a pause longer than the lag", behind: 3 * time.Hour, pause: 5 * time.Hour},
 		{name: "a pause of more than a day", behind: 72 * time.Hour, pause: 40 * time.Hour},
 	} {
@@ -161,10 +183,13 @@ func TestExpiryWaitsForAPartitionThatIsBehindAndPauses(t *testing.T) {
 			m := startMirrored(t, verb)
 			wait(t, m.Job, 0)
 			written := m.Now().Add(-c.behind)
-			if m.send("mirror", "x", written); c.restart {
-				must(t, m.Restart(m.Options()))
+			m.send("mirror", "x", written)
+			for range 2 {
+				if c.restart {
+					must(t, m.Restart(m.Options()))
+				}
+				m.pause(c.pause / 2)
 			}
-			m.pause(c.pause)
 			m.send("mirror", "x", written)
 			var got []string
 			for _, r := range m.Output("out") {
@@ -176,5 +201,16 @@ func TestExpiryWaitsForAPartitionThatIsBehindAndPauses(t *testing.T) {
 				t.Errorf("%s, %s: the results are %v; the key should be remembered: %v", c.name, verb, got, c.kept)
 			}
 		}
+	}
+}
+
+func TestDeduplicateRemembersAPartitionThatStartsFarBehind(t *testing.T) {
+	m := startMirrored(t, "deduplicate: {within: 1h}")
+	m.pause(time.Hour) // the empty partition follows the wall clock
+	written, before := m.Now().Add(-5*time.Hour), len(m.Output("out"))
+	m.send("mirror", "x", written)
+	m.send("mirror", "x", written)
+	if n := len(m.Output("out")) - before; n != 1 {
+		t.Errorf("%d records have passed", n)
 	}
 }

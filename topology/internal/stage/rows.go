@@ -71,15 +71,18 @@ type rows struct {
 	// with a higher offset.
 	disorder int64
 	timed    bool
-	buf      []byte
+	// arrival is true if the changes of a source with event time are not buffered.
+	arrival bool
+	buf     []byte
 }
 
 // NewRows returns the operator of the stage Rows behind an operator.
 func NewRows(ctx *verb.Context) (verb.Operator, error) { return newRows(ctx, &rows{}) }
 
-// NewSourceRows returns the operator of the stage Rows behind a source.
-func NewSourceRows(ctx *verb.Context, disorder time.Duration) (verb.Operator, error) {
-	h := &rows{byOffset: ctx.Timed}
+// NewSourceRows returns the operator of the stage Rows behind a source. With arrival, the changes of
+// a source with event time do not wait for the watermark. The rows end up the same.
+func NewSourceRows(ctx *verb.Context, disorder time.Duration, arrival bool) (verb.Operator, error) {
+	h := &rows{byOffset: ctx.Timed, arrival: ctx.Timed && arrival}
 	if h.byOffset {
 		var err error
 		if h.disorder, err = greatestDisorder(ctx, disorder.Milliseconds()); err != nil {
@@ -97,7 +100,7 @@ func newRows(ctx *verb.Context, h *rows) (_ verb.Operator, err error) {
 		return nil, err
 	}
 	h.timed = ctx.Timed
-	return keyed.New(ctx, keyed.Options{Ordered: ctx.Timed, NoKey: errNoKey}, h)
+	return keyed.New(ctx, keyed.Options{Ordered: ctx.Timed && !h.arrival, Arrival: h.arrival, NoKey: errNoKey}, h)
 }
 
 func (h *rows) load(c *keyed.Call) (storedRow, error) {
@@ -120,7 +123,7 @@ func (h *rows) Record(c *keyed.Call, r *record.Record) error {
 	}
 	if !h.byOffset {
 		s.row, s.partition, s.offset, s.due = r.Value, -1, -1, 0
-	} else if s.partition != int64(r.Partition) || s.offset < r.Offset || c.Time > s.due+h.disorder {
+	} else if h.replaces(c, r, &s) {
 		s.row, s.partition, s.offset, s.due = r.Value, int64(r.Partition), r.Offset, c.Time
 	}
 	if s.pending = !last; last && !change.Same(s.emitted, s.row) {
@@ -136,6 +139,18 @@ func (h *rows) Record(c *keyed.Call, r *record.Record) error {
 	}
 	h.buf = s.append(h.buf[:0])
 	return h.table.Put(c.Group, c.Key, h.buf)
+}
+
+// replaces reports whether a change of a source with event time is newer than the stored row.
+func (h *rows) replaces(c *keyed.Call, r *record.Record, s *storedRow) bool {
+	partition := int64(r.Partition)
+	switch {
+	case s.partition == partition:
+		return s.offset < r.Offset || c.Time > s.due+h.disorder
+	case h.arrival && s.partition >= 0: // the key has moved, and its former partition may be read last
+		return c.Time > s.due || c.Time == s.due && partition > s.partition
+	}
+	return true
 }
 
 // emit passes a change on. Its event time is its due time, so no change is ever late.
