@@ -49,10 +49,24 @@ test: ## all tests that need nothing but Go
 
 # The race detector needs cgo, but only in the test binaries. The tag keeps the zstd of Pebble that the shipped binary has.
 RACE_TEST = CGO_ENABLED=1 $(GO) test -race -trimpath -vet=off -tags pebblegozstd -ldflags=-s -p 3 -parallel 3
-RACE_PACKAGES := ./exchange ./internal/peer ./internal/service ./internal/tracing
-.PHONY: race
-race: ## the race detector on RACE_PACKAGES; needs a C compiler
-	$(RACE_TEST) -timeout 10m $(RACE_PACKAGES)
+# The packages in which goroutines share data, except those with slow tests.
+RACE_PACKAGES := ./txsink ./raftcoord ./consumer ./exchange ./task/... ./admin ./sidecar/control ./sidecar/coordinator ./sidecar/internal/... \
+	./statestore/lookup ./statestore/multiget ./statestore/internal/... ./topology/internal/verbs/call \
+	./internal/kafka ./internal/peer ./internal/rendezvous ./internal/schema/registry ./internal/service ./internal/tracing
+# Of the packages with slow tests, each part that has goroutines runs once: whole jobs, the background work of a store, and calls.
+RACE_JOBS := TestJobOnFake|TestClusterOnFake|TestUnalignedCheckpointsPassASlowOperator|TestAClusterAddsAPartitionWithEventTime
+RACE_JOBS := $(RACE_JOBS)|TestJoinsWithTablesContinueAtAnotherParallelism|TestEachPartitionIsDeliveredByOneInstance|TestSubtasksFollowTheService
+RACE_JOBS := $(RACE_JOBS)|TestReadsShowCommittedState|TestTheNextCoordinatorContinuesTheSchedule|TestEphemeralInstancesAreReplacedOneByOne
+RACE_STORES := TestHolesAreFilledBesideSnapshots|TestCheckpointsDoNotWaitForAFlush|TestDeltasAreMerged|TestABaseIsStoredBehindTheStream
+RACE_STORES := $(RACE_STORES)|TestMissesAreFetchedTogether|TestClosingEndsCompactions
+RACE_CALLS := TestCallOnTheWallClock|TestCallWithoutKey|TestCallTakesCheckpointsDuringAnOutage|TestCallIsolatesAPoisonRecord
+.PHONY: race race-all
+race: ## the race detector on the packages in which goroutines share data; needs a C compiler
+	$(RACE_TEST) -timeout 10m -run '^($(RACE_JOBS)|$(RACE_STORES)|$(RACE_CALLS))$$' ./sidecar ./statestore ./tests/oracle; selected=$$?; \
+	$(RACE_TEST) -timeout 10m $(RACE_PACKAGES) && exit $$selected
+
+race-all: ## the race detector on all tests of those packages
+	$(RACE_TEST) -timeout 60m ./sidecar ./statestore ./tests/oracle ./tests/sim ./checkpoint $(RACE_PACKAGES)
 
 # The tags in .golangci.yml exclude some files, such as internal/failpoint/off.go. A second run covers their packages.
 OTHER_VARIANTS = $(shell grep -rlE --include='*.go' --exclude-dir='.?*' '^//go:build.*(!failpoints|!planted|purego)' . | xargs -n1 dirname | sort -u)
