@@ -1,6 +1,7 @@
 package topology
 
 import (
+	"regexp"
 	"slices"
 	"strings"
 
@@ -8,12 +9,14 @@ import (
 )
 
 // paths compares the paths that records take through two versions of a pipeline. Two operators are
-// equal if their descriptions are, whatever their names. No description is taken apart.
+// equal if their descriptions are, whatever their names and their option order.
 type paths struct {
 	// Each path of from must also exist in to.
 	from, to *Blueprint
 	// stopAtAggregates ends a path at an aggregate, whose results are no longer the same records.
 	stopAtAggregates bool
+	// skipSelections makes sameInputs ignore the operators that pass or drop records without changing them.
+	skipSelections bool
 	// known holds the results so far, by pair of names. The number of paths can be exponential.
 	known map[[2]string]bool
 }
@@ -41,7 +44,63 @@ func eachMatches[T any](some, all []T, match func(a, b T) bool) bool {
 }
 
 // sameInputs reports whether each path from a source to one of the streams a also leads to one of b.
-func (p *paths) sameInputs(a, b []string) bool { return eachMatches(a, b, p.sameStream) }
+func (p *paths) sameInputs(a, b []string) bool {
+	if p.skipSelections {
+		a, b = p.from.beforeSelections(a), p.to.beforeSelections(b)
+	}
+	return eachMatches(a, b, p.sameStream)
+}
+
+// beforeSelections replaces each stream that only selects records by the streams that it selects from.
+func (b *Blueprint) beforeSelections(streams []string) (origins []string) {
+	all := slices.Clone(streams)
+	for i := 0; i < len(all); i++ {
+		o := b.operator(all[i])
+		if o == nil || !b.onlySelects(o) {
+			origins = append(origins, all[i])
+			continue
+		}
+		for _, name := range o.From {
+			all = appendNew(all, name)
+		}
+	}
+	return origins
+}
+
+// onlySelects reports whether o is a filter, a deduplicate, a route or a branch of a route. A blueprint
+// has the verb of a stateless operator only as the first word of its description.
+func (b *Blueprint) onlySelects(o *OperatorBlueprint) bool {
+	if owner := b.operator(ownerOf(o.Name)); owner != nil {
+		name, _, _ := strings.Cut(owner.Does, " ")
+		return name == "filter" || name == "route" || name == "deduplicate"
+	}
+	return false
+}
+
+// orderOption matches the option order at the end of the description of an operator with state.
+var orderOption = regexp.MustCompile(`([;,] order: (arrival|event_time)|, on arrival)$`)
+
+// computation returns the description of o without what changes no field of a record: the option order,
+// and the name of the right side of a join.
+func (o *OperatorBlueprint) computation() string {
+	if !o.HasState() {
+		return o.Does
+	}
+	does := orderOption.ReplaceAllString(o.Does, "")
+	if _, right := o.joinSides(); right != nil {
+		does = strings.Replace(does, "with: "+right[0], "with:", 1)
+	}
+	return does
+}
+
+// joinSides returns the inputs of o by side. right is nil unless o is a join, whose last input it then is.
+func (o *OperatorBlueprint) joinSides() (left, right []string) {
+	if _, joins := o.StateArgs[secondInputArg]; !joins || len(o.From) < 2 {
+		return o.From, nil
+	}
+	last := len(o.From) - 1
+	return o.From[:last], o.From[last:]
+}
 
 func (p *paths) sameStream(a, b string) bool {
 	x, y := p.from.operator(a), p.to.operator(b)
@@ -49,7 +108,11 @@ func (p *paths) sameStream(a, b string) bool {
 		x, y := p.from.source(a), p.to.source(b)
 		return x != nil && y != nil && a == b && x.Format == y.Format
 	}
-	return p.remember(a, b, func() bool { return x.Does == y.Does && (p.endsAt(x) || p.sameInputs(x.From, y.From)) })
+	return p.remember(a, b, func() bool {
+		xLeft, xRight := x.joinSides()
+		yLeft, yRight := y.joinSides()
+		return x.computation() == y.computation() && (p.endsAt(x) || p.sameInputs(xLeft, yLeft) && p.sameInputs(xRight, yRight))
+	})
 }
 
 // sameReaders reports whether each path from the stream a to a sink also leaves the stream b.
@@ -64,7 +127,7 @@ func (p *paths) sameReaders(a, b string) bool {
 
 // sameReader is sameReaders for the paths that begin with the operators a and b.
 func (p *paths) sameReader(a, b *OperatorBlueprint) bool {
-	return a.Does == b.Does && a.Key == b.Key && (p.endsAt(a) || p.sameReaders(a.Name, b.Name))
+	return a.computation() == b.computation() && a.Key == b.Key && (p.endsAt(a) || p.sameReaders(a.Name, b.Name))
 }
 
 func (p *paths) endsAt(o *OperatorBlueprint) bool {

@@ -24,13 +24,14 @@ func (r *Registry) storesRecords(o *OperatorBlueprint) bool {
 		}
 	}
 	_, readsValues := o.StateArgs[inputArg]
-	return readsValues || stage.IsKind(o.StateKind)
+	return readsValues || stage.IsKind(o.StateKind) && o.StateKind != stage.Sequence
 }
 
 // refuseStaleRecords gives up stored records that the pipeline would misread, and notes any other
 // change before an operator that continues.
 func refuseStaleRecords(before, now *Blueprint, list []Transition) {
 	inputs := &paths{from: before, to: now, stopAtAggregates: true}
+	contents := &paths{from: before, to: now, stopAtAggregates: true, skipSelections: true}
 	readers := &paths{from: now, to: before, stopAtAggregates: true}
 	for i := range list {
 		t := &list[i]
@@ -42,9 +43,10 @@ func refuseStaleRecords(before, now *Blueprint, list []Transition) {
 		case inputs.sameInputs(was.From, is.From):
 		case !now.verbs.storesRecords(was):
 			t.note("the steps before it have changed, which applies only to new records")
-		case inputs.bothSidesChanged(was, is):
+		case contents.bothSidesChanged(was, is):
 			t.giveUp("the steps before both of its sides have changed, so it would match old records with new ones; " +
-				"dropping the state loses the stored records; to keep them, change one side at a time")
+				"dropping the state loses the stored records; to keep them, change one side at a time, " +
+				"with a copy of any step that both sides share")
 		case readers.readAsBefore(is, was):
 			t.note("the steps before it have changed, and the records that it has stored keep their old fields and values")
 		default:
@@ -84,11 +86,9 @@ func replacedWhen(o *OperatorBlueprint) string {
 
 // bothSidesChanged reports whether a is a join, and the paths to both of its sides differ from those of b.
 func (p *paths) bothSidesChanged(a, b *OperatorBlueprint) bool {
-	if _, joins := a.StateArgs[secondInputArg]; !joins || len(a.From) < 2 || len(b.From) < 2 {
-		return false
-	}
-	i, j := len(a.From)-1, len(b.From)-1 // the right side is the last input
-	return !p.sameInputs(a.From[:i], b.From[:j]) && !p.sameInputs(a.From[i:], b.From[j:])
+	aLeft, aRight := a.joinSides()
+	bLeft, bRight := b.joinSides()
+	return aRight != nil && bRight != nil && !p.sameInputs(aLeft, bLeft) && !p.sameInputs(aRight, bRight)
 }
 
 // readAsBefore reports whether each path that the stored records of a take is also one of those of b.

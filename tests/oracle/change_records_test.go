@@ -59,6 +59,10 @@ func TestStoredRecordsAreNotMisread(t *testing.T) {
 			euros + "r: {from: b, map: {v: v * 1}}; " + f(join, "s", "r", "left.v - right.v"),
 			cents + "r: {from: b, map: {v: v * 100}}; " + f(join, "s", "r", "left.v - right.v"), "one side at a time",
 		},
+		"both sides of a join behind a filter": {
+			euros + "r: {from: s, filter: v > 0}; " + f(join, "s", "r", "left.v - right.v"),
+			cents + "r: {from: s, filter: v > 0}; " + f(join, "s", "r", "left.v - right.v"), "a copy of any step that both sides share",
+		},
 		"only the steps before":   {f(sum, "a", "v"), set + f(sum, "s", "v"), ""},
 		"only the reader":         {set + f(sum, "s", "v"), set + f(sum, "s", "w"), ""},
 		"a renamed step":          {set + f(sum, "s", "v"), "r: {from: a, set: {w: v}}; " + f(sum, "r", "w"), ""},
@@ -73,6 +77,42 @@ func TestStoredRecordsAreNotMisread(t *testing.T) {
 			}
 			if got := lossesOf(comparePipelines(t, before, before)); got != "" {
 				t.Errorf("the unchanged pipeline loses state: %s", got)
+			}
+		})
+	}
+}
+
+func TestHarmlessChangesKeepStoredRecords(t *testing.T) {
+	const (
+		pair   = "{from: %s, key: key, join: {with: %s, key: key, between: [0s, 1s], select: {v: left.v}}%s}"
+		total  = "; out: {from: u, key: key, aggregate: {n: sum(v)}%s}"
+		routed = "r: {from: a, route: {low: v < %d, high: 'true'}}; out: "
+	)
+	f := fmt.Sprintf
+	ordered := func(first, order string) string { return "u: " + f(first, order) + f(total, order) }
+	const unique, ranked = "{from: a, key: key, deduplicate: {within: 1s}%s}", "{from: a, key: key, top: {n: 1, by: [v]}%s}"
+	const arrival = ", order: arrival"
+	joined := f(pair, "a", "b", "%s")
+	for name, c := range map[string]struct{ one, other string }{
+		"order of deduplicate and an aggregate": {ordered(unique, ""), ordered(unique, arrival)},
+		"order of a join and an aggregate":      {ordered(joined, ""), ordered(joined, arrival)},
+		"order of deduplicate and top": {
+			"u: " + f(unique, "") + "; out: " + f(strings.Replace(ranked, "from: a", "from: u", 1), ""),
+			"u: " + f(unique, arrival) + "; out: " + f(strings.Replace(ranked, "from: a", "from: u", 1), arrival),
+		},
+		"a route before both sides": {f(routed, 1) + f(pair, "r.low", "r.high", ""), f(routed, 2) + f(pair, "r.low", "r.high", "")},
+		"a new step before the right side": {
+			"out: " + f(pair, "a", "b", ""), "r: {from: b, set: {w: v}}; out: " + f(pair, "a", "r", ""),
+		},
+		"a filter before each side": {
+			"out: " + f(pair, "a", "b", ""),
+			"l: {from: a, filter: v > 0}; r: {from: b, filter: v > 0}; out: " + f(pair, "l", "r", ""),
+		},
+	} {
+		t.Run(name, func(t *testing.T) {
+			one, other := changePipeline(c.one), changePipeline(c.other)
+			if got := lossesOf(comparePipelines(t, one, other)) + lossesOf(comparePipelines(t, other, one)); got != "" {
+				t.Errorf("the change loses state: %s", got)
 			}
 		})
 	}
