@@ -63,9 +63,13 @@ func (p *Plan) MisreadsInFlight(before *Blueprint, d Destination) bool {
 	if d.Target.Kind != ToStep {
 		return false
 	}
-	now, owner := p.rules.graph.Blueprint(), ownerOf(p.Steps[d.Target.Index].Name)
-	was, is := before.operator(owner), now.operator(owner)
-	if was == nil || is == nil {
+	was := before.operator(ownerOf(p.Steps[d.Target.Index].Name))
+	if was == nil {
+		return false
+	}
+	now := p.rules.graph.Blueprint()
+	is := now.operator(was.Name)
+	if is == nil {
 		return false
 	}
 	inputs := &paths{from: before, to: now, stopAtAggregates: true}

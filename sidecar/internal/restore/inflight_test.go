@@ -22,6 +22,7 @@ func TestRecordsInFlightNeedTheirPlace(t *testing.T) {
 		Sources: []topology.Source{{Name: "views"}}, Steps: []topology.Step{{Name: "count", Chain: 1}}, Outputs: []topology.Output{{Topic: "counts"}},
 		Chains: []topology.Chain{{}, {}}, Edges: []topology.Edge{{To: 1, Out: []topology.Target{{Kind: topology.ToOutput}}}},
 	}
+	from := stored.Checkpoint{Manifest: &checkpoint.Manifest{Plan: "{}"}}
 	channel := func(into ...string) record.Channel { return record.Channel{Into: into, Records: 3} }
 	for _, c := range []struct {
 		sources []string
@@ -33,13 +34,13 @@ func TestRecordsInFlightNeedTheirPlace(t *testing.T) {
 		{[]string{"views", "clicks"}, channel("operator sum", "topic sums"), []string{"operator sum", "source clicks", "topic sums"}},
 	} {
 		a := &attempt{plan: plan, Resolver: &Resolver{Options: Options{Settings: &settings.Settings{Logger: slog.New(slog.DiscardHandler)}}}}
-		a.point.Base.InFlight = []record.InFlight{{Sources: c.sources, Channels: []record.Channel{c.channel}}}
-		err := a.inFlightFits()
+		list := []record.InFlight{{Sources: c.sources, Channels: []record.Channel{c.channel}}}
+		err := a.inFlightFits(from, list)
 		var gone *failure.InFlightError
 		if errors.As(err, &gone); (gone == nil) != (c.gone == nil) || gone != nil && !slices.Equal(gone.Gone, c.gone) {
 			t.Errorf("%v of %v: %v, want %v gone", c.channel.Into, c.sources, err, c.gone)
 		}
-		if a.Settings.AcceptLoss = []string{failure.InFlight}; a.inFlightFits() != nil {
+		if a.Settings.AcceptLoss = []string{failure.InFlight}; a.inFlightFits(from, list) != nil {
 			t.Errorf("%v is not left behind though that is accepted", c.gone)
 		}
 	}
@@ -71,8 +72,8 @@ func TestInFlightRecordsAreNotMisread(t *testing.T) {
 		step := slices.IndexFunc(plan.Steps, func(s topology.Step) bool { return s.Name == "total" })
 		into := plan.Destinations([]topology.Target{{Kind: topology.ToStep, Index: step}})
 		a := &attempt{plan: plan, Resolver: &Resolver{Options: Options{Settings: &settings.Settings{}}}}
-		a.point.Base.InFlight = []record.InFlight{{Channels: []record.Channel{{Into: into, Records: 3}}}}
-		if err := errors.Join(a.detachStaleInFlight(from), a.inFlightFits()); (err != nil) != refused {
+		list := []record.InFlight{{Channels: []record.Channel{{Into: into, Records: 3}}}}
+		if err := a.inFlightFits(from, list); (err != nil) != refused {
 			t.Errorf("%s: %v", now.Blueprint().Text(), err)
 		}
 	}
