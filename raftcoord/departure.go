@@ -28,13 +28,16 @@ const (
 // errLast means that no other server could continue the cluster.
 var errLast = errors.New("this is the last server of the cluster")
 
+// errNoSuccessor means that the only voter has nobody to give a vote and the leadership to.
+var errNoSuccessor = errors.New("no other server votes, and none answers")
+
 // depart removes this server from its cluster, so that its vote no longer counts. A leader transfers
 // leadership first. Discovery must have ended.
 //
 // A server that gives up remains a voter, and may cost the others their majority. So depart keeps
-// trying for leaveTimeout, unless the cluster has had no leader for askTimeout.
+// trying for leaveWithin, unless the cluster has had no leader for askTimeout or nobody can take over.
 func (n *Node) depart(ctx context.Context) error {
-	ctx, cancel := context.WithTimeout(ctx, leaveTimeout)
+	ctx, cancel := context.WithTimeout(ctx, n.opts.leaveWithin())
 	defer cancel()
 	var leaderless timer
 	for patience := time.Duration(0); ; patience = min(n.opts.Heartbeat/2, maxLeaveGrace) {
@@ -43,7 +46,8 @@ func (n *Node) depart(ctx context.Context) error {
 			break
 		}
 		_, leader := n.Leader()
-		if errors.Is(err, errLast) || leaderless.exceeds(leader == "", askTimeout) || sleep.For(ctx, leaveEvery) != nil {
+		final := errors.Is(err, errLast) || errors.Is(err, errNoSuccessor)
+		if final || leaderless.exceeds(leader == "", askTimeout) || sleep.For(ctx, leaveEvery) != nil {
 			return fmt.Errorf("leave the cluster: %w", err)
 		}
 	}
@@ -51,23 +55,34 @@ func (n *Node) depart(ctx context.Context) error {
 	return nil
 }
 
+// leaveWithin returns how long a departure that begins now may take.
+func (o Options) leaveWithin() time.Duration {
+	if o.LeaveBy != nil {
+		if by := o.LeaveBy(); !by.IsZero() {
+			return min(max(time.Until(by), askTimeout), leaveTimeout)
+		}
+	}
+	return leaveTimeout
+}
+
 // requestRemoval returns nil once this server is not in the cluster. A leader transfers leadership
 // after patience, and returns an error.
 func (n *Node) requestRemoval(ctx context.Context, patience time.Duration) error {
 	ctx, cancel := context.WithTimeout(ctx, patience+askTimeout)
 	defer cancel()
-	own := n.self().server()
+	others := n.otherServers()
 	_, member := n.membership()
 	_, leader := n.Leader()
 	switch {
-	case !slices.ContainsFunc(n.servers(), func(s raft.Server) bool { return s.ID != own }) && member:
+	case len(others) == 0 && member:
 		return errLast
+	case n.raft.State() == raft.Leader && !slices.ContainsFunc(others, n.maySucceed):
+		return errNoSuccessor
 	case n.raft.State() == raft.Leader:
 		_ = sleep.For(ctx, patience)
-		// The transfer queues behind the removals that others have asked for, so that it picks no
-		// server that is about to go.
-		err := n.reconfigure(func(electorate) ([]change, error) { return nil, n.TransferLeadership(ctx) })
-		return cmp.Or(err, ErrUncertain)
+		// Remove only transfers the leadership. It queues behind the removals that others have asked
+		// for, so that it picks no server that is about to go.
+		return n.Remove(ctx, n.self().Instance)
 	case !member:
 		// The leader may have added this server without having replicated that yet.
 		_ = n.askRemoval(ctx, cmp.Or(leader, n.appliedAt)) // it removes a silent server anyway
@@ -76,6 +91,18 @@ func (n *Node) requestRemoval(ctx context.Context, patience time.Duration) error
 		leader = n.findLeader(ctx)
 	}
 	return n.askRemoval(ctx, leader)
+}
+
+// otherServers returns the newest configuration without this server.
+func (n *Node) otherServers() []raft.Server {
+	own := n.self().server()
+	return slices.DeleteFunc(n.servers(), func(s raft.Server) bool { return s.ID == own })
+}
+
+// maySucceed reports whether a server could become the leader. A non-voter that answers asks for a
+// vote by itself.
+func (n *Node) maySucceed(s raft.Server) bool {
+	return s.Suffrage == raft.Voter || n.contact.lostFor(s.ID) < n.opts.Heartbeat
 }
 
 // findLeader asks the other members of the group for the leader's address, because a removed server

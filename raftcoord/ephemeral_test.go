@@ -229,6 +229,49 @@ func TestInstancesWaitForABusyLeaderToRemoveThem(t *testing.T) {
 	}
 }
 
+func TestADepartureFitsIntoTheRestOfTheShutdown(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		now := time.Now()
+		for by, want := range map[time.Time]time.Duration{
+			{}:                       leaveTimeout,
+			now.Add(time.Minute):     leaveTimeout,
+			now.Add(5 * time.Second): 5 * time.Second,
+			now.Add(-time.Second):    askTimeout,
+		} {
+			if got := (Options{LeaveBy: func() time.Time { return by }}).leaveWithin(); got != want {
+				t.Errorf("leave by %v at %v: %v, want %v", by, now, got, want)
+			}
+		}
+	})
+}
+
+func TestAnInstanceWithoutTimeLeftDoesNotWaitForABusyLeader(t *testing.T) {
+	p := newPods(t, 2, time.Hour, func(o *Options) { o.LeaveBy = time.Now })
+	for _, in := range p.instances { // whichever leads
+		in.admitting <- struct{}{}
+		defer func() { <-in.admitting }()
+	}
+	leader, _ := p.leader()
+	began := time.Now()
+	p.stop(leader)
+	if took := time.Since(began); took < askTimeout || took >= leaveTimeout {
+		t.Errorf("the stop took %v, want about %v", took, askTimeout)
+	}
+}
+
+func TestTheOnlyVoterDoesNotWaitForADeadNonVoter(t *testing.T) {
+	p := newPods(t, 1, time.Hour, func(o *Options) { o.MaxVoters = 1 })
+	leader, in := p.leader()
+	spare := p.add(1)[0]
+	p.eventually("a non-voter", func() bool { return len(in.servers()) == 2 })
+	p.crash(spare)
+	began := time.Now()
+	p.stop(leader)
+	if took := time.Since(began); took >= leaveTimeout || !in.log.has(errNoSuccessor.Error()) {
+		t.Errorf("the stop took %v, and must end for lack of a successor", took)
+	}
+}
+
 func TestASilentInstanceIsRemovedAndRejoinsFromItsOldDirectory(t *testing.T) {
 	p := newPods(t, 3, 200*time.Millisecond)
 	leader, _ := p.leader()

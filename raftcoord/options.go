@@ -28,6 +28,9 @@ type Options struct {
 	// ReformAfter is how long Group must lack a majority of the voters before the remaining instances
 	// form a new cluster; 30 s where zero. They do not wait if new instances have replaced the voters.
 	ReformAfter time.Duration
+	// LeaveBy returns the time by which an ephemeral instance that stops should have left the cluster,
+	// or the zero time. The instance tries for at least 3 s and at most 10 s. LeaveBy may be nil.
+	LeaveBy func() time.Time
 	// Expect is how many instances the first cluster consists of; the number of Peers where zero. It must be more than half of
 	// those that may start at the same time, or they could form two.
 	Expect int

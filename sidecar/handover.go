@@ -21,6 +21,8 @@ type departure struct {
 	// begun is closed by StartHandover and by Stop. exit is closed by Stop only.
 	begun, exit     chan struct{}
 	begin, markExit func()
+	// begunAt is set before begun is closed.
+	begunAt time.Time
 	// done is closed when the instance has left the job. err is set before.
 	done chan struct{}
 	err  error
@@ -28,7 +30,10 @@ type departure struct {
 
 func newDeparture() *departure {
 	d := &departure{begun: make(chan struct{}), exit: make(chan struct{}), done: make(chan struct{})}
-	d.begin = sync.OnceFunc(func() { close(d.begun) })
+	d.begin = sync.OnceFunc(func() {
+		d.begunAt = time.Now()
+		close(d.begun)
+	})
 	d.markExit = sync.OnceFunc(func() { close(d.exit) })
 	return d
 }

@@ -224,7 +224,7 @@ func (j *Job) runAttempts(ctx context.Context) (err error) {
 func (j *Job) runMember(ctx context.Context, host *worker.Host, advertise string) error {
 	node, err := cluster.Join(cluster.Options{
 		Settings: j.settings, Status: j.status, Host: host, Watchdog: j.watchdog, Shutdown: j.shutdown, View: j, Advertise: advertise,
-		Catalog: j.catalog, Check: j.checkRevision,
+		Catalog: j.catalog, Check: j.checkRevision, LeaveBy: j.drainDeadline,
 	})
 	if err != nil {
 		return err

@@ -29,10 +29,23 @@ type leftovers struct {
 // connections.
 const abortShare = 5
 
+// drainTime is the part of the time for a stop in which the instance drains and leaves its cluster.
+func (j *Job) drainTime() time.Duration {
+	return j.settings.Timeouts.Shutdown - j.settings.Timeouts.Shutdown/abortShare
+}
+
+// drainDeadline returns when drainTime ends, or the zero time if no stop is requested.
+func (j *Job) drainDeadline() time.Time {
+	if !closed(j.departure.begun) {
+		return time.Time{}
+	}
+	return j.departure.begunAt.Add(j.drainTime())
+}
+
 // boundStop returns a context that ends when a stop has not been carried out in time.
 func (j *Job) boundStop(ctx context.Context) (context.Context, context.CancelFunc) {
 	ctx, cancel := context.WithCancelCause(ctx)
-	drain := j.settings.Timeouts.Shutdown - j.settings.Timeouts.Shutdown/abortShare
+	drain := j.drainTime()
 	go func() {
 		select {
 		case <-j.shutdown:

@@ -31,7 +31,7 @@ func Join(o Options) (*Node, error) {
 	if err != nil {
 		return nil, fmt.Errorf("cluster.listen: %w", err)
 	}
-	node, err := raftcoord.Open(raftOptions(o.Settings, port))
+	node, err := raftcoord.Open(raftOptions(o, port))
 	if err != nil {
 		return nil, errors.Join(fmt.Errorf("cluster.dir: %w", err), port.Close())
 	}
@@ -44,15 +44,15 @@ func Join(o Options) (*Node, error) {
 	return c, nil
 }
 
-func raftOptions(job *settings.Settings, port *peer.Node) raftcoord.Options {
-	s := job.Cluster
+func raftOptions(node Options, port *peer.Node) raftcoord.Options {
+	job, s := node.Settings, node.Settings.Cluster
 	o := raftcoord.Options{
 		Job: job.Job, Peer: port, Dir: s.Dir, Peers: s.Peers, DNS: s.DNS, Expect: s.Expect,
 		Heartbeat: s.Heartbeat, Election: s.Election, Lease: s.Lease, Logger: job.Logger,
 	}
 	if s.Ephemeral {
 		o.Group = rendezvous.New(rendezvous.Options{Kafka: job.Kafka, Name: s.Group, Job: job.Job, Session: s.GroupTimeout, Logger: job.Logger})
-		o.LostAfter, o.ReformAfter = s.RemoveAfter, s.ReformAfter
+		o.LostAfter, o.ReformAfter, o.LeaveBy = s.RemoveAfter, s.ReformAfter, node.LeaveBy
 	}
 	return o
 }

@@ -45,6 +45,8 @@ type Options struct {
 	Advertise string
 	// Check returns an error if the pipeline of this instance could not continue the job.
 	Check func(context.Context) error
+	// LeaveBy is raftcoord.Options.LeaveBy.
+	LeaveBy func() time.Time
 }
 
 // Node is the membership of this instance in a cluster. It either coordinates the job or works for
