@@ -27,7 +27,8 @@ type contact struct {
 	mu struct {
 		sync.Mutex
 		since map[raft.ServerID]time.Time
-		// reported is the last report of a leader, which arrived at reportedAt.
+		// reported is the last report of a leader, which arrived at reportedAt. It lacks the servers
+		// that have answered since.
 		reported   silence
 		reportedAt time.Time
 	}
@@ -56,23 +57,41 @@ func (c *contact) note(data any) {
 
 // silentSinceLocked returns when the silence began that a first failed heartbeat shows.
 func (c *contact) silentSinceLocked(id raft.ServerID) time.Time {
-	if lasted, ok := c.mu.reported[id]; ok && time.Since(c.mu.reportedAt) < reportValidity {
-		return c.mu.reportedAt.Add(-lasted)
+	if since, ok := c.inheritedLocked(id); ok {
+		return since
 	}
 	return time.Now()
 }
 
-// report returns the silent servers that this leader knows of. It is never nil.
-func (c *contact) report() silence {
+// inheritedLocked returns when a server's silence began, if a report that is still valid lists it.
+func (c *contact) inheritedLocked(id raft.ServerID) (since time.Time, ok bool) {
+	lasted, ok := c.mu.reported[id]
+	return c.mu.reportedAt.Add(-lasted), ok && time.Since(c.mu.reportedAt) < reportValidity
+}
+
+// report returns which of servers are silent. It is never nil. It repeats the entries of the last
+// report until their servers answer, because a first heartbeat can take seconds to fail.
+func (c *contact) report(servers []raft.Server) silence {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	s := silence{}
-	for id, since := range c.mu.since {
-		if len(s) < maxSilent {
-			s[id] = time.Since(since)
+	for _, server := range servers {
+		since, silent := c.mu.since[server.ID]
+		if !silent {
+			since, silent = c.inheritedLocked(server.ID)
+		}
+		if silent && len(s) < maxSilent {
+			s[server.ID] = time.Since(since)
 		}
 	}
 	return s
+}
+
+// answered drops a server from the last report.
+func (c *contact) answered(id raft.ServerID) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	delete(c.mu.reported, id)
 }
 
 // hear keeps a leader's report for the case that this server leads next. It ignores nil.
@@ -99,6 +118,22 @@ func newContact() *contact {
 	c := &contact{}
 	c.mu.since = make(map[raft.ServerID]time.Time)
 	return c
+}
+
+// contactTransport tells contact of each answer to a leader. Raft itself observes only an answer that
+// follows a failure under the same leader.
+type contactTransport struct {
+	*raft.NetworkTransport
+	contact *contact
+}
+
+// AppendEntries implements raft.Transport.
+func (t contactTransport) AppendEntries(id raft.ServerID, to raft.ServerAddress, req *raft.AppendEntriesRequest, resp *raft.AppendEntriesResponse) error {
+	err := t.NetworkTransport.AppendEntries(id, to, req, resp)
+	if err == nil {
+		t.contact.answered(id)
+	}
+	return err
 }
 
 // promiseTime is how long a promise holds. Whoever has gathered promises must use them within half of it.

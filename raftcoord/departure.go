@@ -149,13 +149,14 @@ func (n *Node) removeSilent(ctx context.Context) {
 // reportSilent keeps the other voters informed of the silent servers, whenever this server leads.
 // It sends nothing while all servers answer, except once to say so. It returns when ctx ends.
 func (n *Node) reportSilent(ctx context.Context) {
-	told := false
+	told := false // whether the voters hold a report of silent servers, from whichever leader
 	for sleep.For(ctx, min(n.opts.LostAfter/20, n.opts.Heartbeat)) == nil {
-		silent := n.contact.report()
-		if n.raft.State() != raft.Leader || len(silent) == 0 && !told {
+		silent := n.contact.report(n.otherServers())
+		due := told || len(silent) > 0
+		told = len(silent) > 0
+		if !due || n.raft.State() != raft.Leader {
 			continue
 		}
-		told = len(silent) > 0
 		n.contact.hear(silent) // this server may be elected again
 		var addresses []string
 		for _, s := range n.successors() {
@@ -172,7 +173,7 @@ func (n *Node) silenceFor(to peer.Hello) silence {
 	if !n.opts.ephemeral() || to.Level < peer.LevelSilence || n.raft.State() != raft.Leader {
 		return nil
 	}
-	return n.contact.report()
+	return n.contact.report(n.otherServers())
 }
 
 // dismiss returns the changes that remove a server. If the voters that remain would lack a quorum,

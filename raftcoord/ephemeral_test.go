@@ -504,6 +504,38 @@ func TestOnlyACurrentReportExtendsASilence(t *testing.T) {
 	}
 }
 
+// The report is about a server that has recovered, and its withdrawal has not arrived.
+func TestALeaderForgetsAReportedServerThatAnswers(t *testing.T) {
+	p := newPods(t, 2, time.Hour)
+	leader, in := p.leader()
+	server := p.instances[p.other(leader)].self().server()
+	in.contact.hear(silence{server: 30 * time.Minute})
+	p.eventually("the leader forgets the report", func() bool { return len(in.contact.report(in.otherServers())) == 0 })
+	// A report that has merely expired is still stored.
+	in.contact.mu.Lock()
+	defer in.contact.mu.Unlock()
+	if lasted := in.contact.mu.reported[server]; lasted >= 30*time.Minute {
+		t.Errorf("a server that answers is reported as silent for %v", lasted)
+	}
+}
+
+func TestANewLeaderRepeatsAReportUntilItIsDisproved(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		contact, servers := newContact(), []raft.Server{{ID: "dead"}, {ID: "back"}, {ID: "well"}}
+		contact.hear(silence{"dead": time.Minute, "back": time.Minute, "removed": time.Minute})
+		contact.note(raft.LeaderObservation{})
+		contact.answered("back")
+		time.Sleep(time.Second) // no heartbeat has failed yet
+		if got, want := contact.report(servers), (silence{"dead": time.Minute + time.Second}); !maps.Equal(got, want) {
+			t.Errorf("the report is %v, want %v", got, want)
+		}
+		time.Sleep(reportValidity)
+		if got := contact.report(servers); len(got) > 0 {
+			t.Errorf("an old report is repeated: %v", got)
+		}
+	})
+}
+
 // Earlier releases refuse a message with a field that they do not know.
 func TestAnEarlierReleaseGetsNoReport(t *testing.T) {
 	p := newPods(t, 1, time.Hour)

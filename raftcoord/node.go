@@ -122,7 +122,7 @@ func (n *Node) start() error {
 	n.transport = raft.NewNetworkTransportWithConfig(&raft.NetworkTransportConfig{
 		Stream: n.stream, MaxPool: 3, MaxRPCsInFlight: 1, Timeout: askTimeout, Logger: logger, MsgpackUseNewTimeFormat: true,
 	})
-	n.raft, err = raft.NewRaft(n.config(server, logger), n.machine, n.store, n.store, snapshots, n.transport)
+	n.raft, err = raft.NewRaft(n.config(server, logger), n.machine, n.store, n.store, snapshots, contactTransport{n.transport, n.contact})
 	if err != nil {
 		return errors.Join(fmt.Errorf("starting Raft: %w", err), n.transport.Close())
 	}
