@@ -37,9 +37,12 @@ type phase struct {
 	limit      time.Duration
 }
 
-// rollGapLimit holds on a loaded machine. A roll that loses the quorum exceeds it, because
-// cluster.reform_after must pass.
-const rollGapLimit = 20 * time.Second
+const (
+	// rollGapLimit holds on a loaded machine.
+	rollGapLimit = 20 * time.Second
+	// reformAfter is the default of cluster.reform_after. A cluster that waits for it has a longer gap.
+	reformAfter = 30 * time.Second
+)
 
 // newDeployment starts three pods under load. finish judges the results and the commit gaps.
 func newDeployment(t *testing.T) (d *deployment, finish func()) {
@@ -99,7 +102,7 @@ func TestDeploymentFaults(t *testing.T) {
 		d.awaitServers(d.except(paused)[0], 2)
 		d.signalPods(syscall.SIGCONT, paused)
 	})
-	d.phase("two of three killed and replaced", 2*recovery, func() {
+	d.phase("two of three killed and replaced", reformAfter, func() {
 		d.killPods(d.members[:2]...)
 		d.add(2)
 	})
@@ -190,15 +193,34 @@ func (d *deployment) awaitServers(m *member, count int) {
 	})
 }
 
-// roll calls replace once for each pod.
+// clusterID returns the ID of the oldest pod's cluster.
+func (d *deployment) clusterID() (id string) {
+	d.t.Helper()
+	m := d.members[0]
+	d.kafka.Until("the cluster ID of "+m.id, func(ctx context.Context) error {
+		c, err := admin.FetchCluster(ctx, http.DefaultClient, m.http)
+		if id = c.Cluster; err == nil && id == "" {
+			err = fmt.Errorf("%s is in no cluster", m.id)
+		}
+		return err
+	})
+	return id
+}
+
+// roll calls replace once for each pod. The cluster must keep its ID. A commit gap need not show a
+// lost quorum, because the replacements soon form a new cluster.
 func (d *deployment) roll(name string, replace func()) {
 	d.t.Helper()
+	before := d.clusterID()
 	d.phase(name, rollGapLimit, func() {
 		for range len(d.members) {
 			replace()
 			d.awaitCommit(name)
 		}
 	})
+	if after := d.clusterID(); after != before {
+		d.t.Errorf("%s: the quorum was lost: cluster %s became %s", name, before, after)
+	}
 }
 
 // phase runs change, and waits until exactly the running pods form the cluster, run
