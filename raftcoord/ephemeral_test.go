@@ -179,7 +179,7 @@ func (p *pods) rounds(id string) {
 }
 
 func TestEphemeralLeadersLeaveAndTheClusterStays(t *testing.T) {
-	p := newPods(t, 3, time.Hour, steady)
+	p := newPods(t, 3, time.Hour)
 	before, attempt := p.settled(), p.attempts(2)
 	for range 3 {
 		p.add(1)
@@ -194,7 +194,7 @@ func TestEphemeralLeadersLeaveAndTheClusterStays(t *testing.T) {
 }
 
 func TestEphemeralInstancesLeaveAtTheSameTime(t *testing.T) {
-	p := newPods(t, 5, time.Hour, steady)
+	p := newPods(t, 5, time.Hour)
 	before := p.settled()
 	leader, _ := p.leader()
 	stays := p.other(leader)
@@ -287,7 +287,7 @@ func TestASilentInstanceIsRemovedAndRejoinsFromItsOldDirectory(t *testing.T) {
 }
 
 func TestARemovedInstanceThatRunsRejoins(t *testing.T) {
-	p := newPods(t, 3, time.Hour, steady)
+	p := newPods(t, 3, time.Hour)
 	leader, in := p.leader()
 	victim := p.other(leader)
 	old := p.instances[victim].self().Incarnation
@@ -551,7 +551,7 @@ func TestAnEarlierReleaseGetsNoReport(t *testing.T) {
 }
 
 func TestTwoClustersMergeIntoTheOlder(t *testing.T) {
-	p := newPods(t, 2, time.Hour, steady)
+	p := newPods(t, 2, time.Hour)
 	older := p.settled()
 	p.side = 1
 	fresh := p.add(3)
