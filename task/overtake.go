@@ -174,9 +174,9 @@ type pause struct {
 	replayed chan struct{}
 }
 
-// tell has it reported, once, that the replay queues of all chains are empty.
+// tell reports, once, that no chain has records left in its replay queue or at a paused step.
 func (p *pause) tell(chains []*chain) {
-	if p.untold && !slices.ContainsFunc(chains, func(c *chain) bool { return len(c.ahead) > 0 }) {
+	if p.untold && !slices.ContainsFunc(chains, func(c *chain) bool { return len(c.ahead) > 0 || c.holdsRecords() }) {
 		p.untold = false
 		p.replayed <- struct{}{}
 	}

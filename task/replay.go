@@ -44,7 +44,8 @@ func (r *Replay) place(h *record.InFlight, c record.Channel, d *topology.Destina
 	}
 	for i := range records {
 		subtask, sure := d.Subtask(&records[i])
-		if !sure && h.Subtasks == r.plan.Subtasks {
+		// In chain 0 a record must go to the reader of its partition, which may be another subtask now.
+		if !sure && d.Chain > 0 && h.Subtasks == r.plan.Subtasks {
 			subtask = c.To
 		}
 		if !r.runs(subtask) {

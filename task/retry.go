@@ -138,6 +138,11 @@ func (c *chain) awaitsRetry() bool {
 	return c.passed >= c.triggered || held >= maxHeldBytes
 }
 
+// holdsRecords reports whether records wait at a paused step of c.
+func (c *chain) holdsRecords() bool {
+	return slices.ContainsFunc(c.retriers, func(r *retrier) bool { return len(r.held.Records) > 0 })
+}
+
 // holdRestored moves the restored records of chain 0 to their steps. That chain has no replay queue,
 // because a barrier passes it at once.
 func holdRestored(s *Subtask) {
