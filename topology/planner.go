@@ -89,7 +89,8 @@ func layoutOf(graph *Graph, partitions Partitions, subtasks, groups int) (layout
 	for _, t := range outputs {
 		if groups%partitions[t] != 0 {
 			return layout{}, fmt.Errorf("the output topic %s has %d partitions now, and the job's %d key groups cannot be spread "+
-				"over them as Kafka's clients would; give it a count that divides %d, or write to a new topic, or restore from a savepoint, which redistributes the state over a new number of key groups",
+				"over them as Kafka's clients would; give it a count that divides %d, or write to a new topic, or restore from a savepoint without in-flight records, "+
+				"which redistributes the state over a new number of key groups",
 				t, partitions[t], groups, groups)
 		}
 	}

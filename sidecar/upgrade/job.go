@@ -10,6 +10,7 @@ import (
 	"github.com/weirstream/weir/sidecar/internal/failure"
 	"github.com/weirstream/weir/sidecar/internal/ops"
 	"github.com/weirstream/weir/sidecar/internal/settings"
+	"github.com/weirstream/weir/topology"
 )
 
 // Job is a job that runs in other processes.
@@ -90,6 +91,22 @@ func partitionsOf(ctx context.Context, brokers *kafka.Cluster, topic string) (li
 		list = append(list, kafka.TopicPartition{Topic: topic, Partition: int32(p)})
 	}
 	return list, nil
+}
+
+// outputPartitions returns the partition count of each output topic, which is 0 if it does not exist.
+func (j *Job) outputPartitions(ctx context.Context) (topology.Partitions, error) {
+	counts := topology.Partitions{}
+	_, outputs := j.Settings.Graph.Topics()
+	return counts, j.withKafka(ctx, func(ctx context.Context, brokers *kafka.Cluster) error {
+		for _, topic := range outputs {
+			partitions, err := partitionsOf(ctx, brokers, topic)
+			if err != nil {
+				return err
+			}
+			counts[topic] = len(partitions)
+		}
+		return nil
+	})
 }
 
 // stableOffsets returns the sum of the last stable offsets of each output topic in m.

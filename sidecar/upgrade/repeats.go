@@ -59,6 +59,16 @@ func inputsBetween(g *topology.Graph, saved, now []record.Position) []Input {
 	return list
 }
 
+// countInFlight returns the number of records in the files.
+func countInFlight(files []record.InFlight) (records int) {
+	for _, h := range files {
+		for _, c := range h.Channels {
+			records += c.Records
+		}
+	}
+	return records
+}
+
 // reached returns the offset of p's source and partition in now. If the source was renamed, it is
 // the greatest offset of any source in that partition.
 func reached(now []record.Position, p record.Position) (offset int64) {

@@ -44,6 +44,9 @@ type Rollback struct {
 	// record is damaged.
 	Until  int64   `json:"until_checkpoint"`
 	Inputs []Input `json:"inputs"`
+	// InFlight is the number of in-flight records in the savepoint. They precede Inputs, and are
+	// processed again too.
+	InFlight int `json:"in_flight_records,omitempty"`
 	// Outputs describe the topics before the restore.
 	Outputs []Output `json:"outputs,omitempty"`
 	// Calls are the operators that call a service again for the input.
@@ -72,7 +75,7 @@ func (j *Job) PlanRollback(ctx context.Context, savepoint string) (r *Rollback, 
 	if r.saved, err = stored.ExactSavepoint(ctx, j.Catalog, r.upgrade.Savepoint, r.upgrade.Digest); err != nil {
 		return nil, err
 	}
-	r.To, r.Savepoint = r.upgrade.From, savepointOf(r.saved)
+	r.To, r.Savepoint, r.InFlight = r.upgrade.From, savepointOf(r.saved), countInFlight(r.saved.InFlight)
 	switch r.To.Revision {
 	case "":
 		r.Stage = Manual
@@ -169,11 +172,18 @@ func (r *Rollback) preview(ctx context.Context) (err error) {
 	if r.Outputs, err = j.outputsSince(ctx, r.upgrade, r.last); err != nil {
 		return fmt.Errorf("reading the offsets of the output topics: %w", err)
 	}
-	rewind, err := ops.CompareRollback(&j.Settings, r.saved, r.last)
+	rewind, err := ops.CompareRollback(ctx, &j.Settings, r.saved, r.last)
 	if err != nil {
 		return err
 	}
 	r.Refusals = rewind.Refusals
+	partitions, err := j.outputPartitions(ctx)
+	if err != nil {
+		return fmt.Errorf("reading the partitions of the output topics: %w", err)
+	}
+	if err := (stored.Savepoint{Saved: r.saved}).CheckGroups(j.Settings.Graph, partitions); err != nil {
+		r.Refusals = append(r.Refusals, err)
+	}
 	for _, in := range r.Inputs {
 		if in.Gone && !settings.AcceptsLoss(&j.Settings, in.Source) {
 			r.Refusals = append(r.Refusals, &goneError{in})

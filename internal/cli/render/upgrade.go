@@ -39,6 +39,7 @@ func RollbackPlan(w io.Writer, r *upgrade.Rollback) error {
 	if err := Table(w, repeatedInputRows(r, true)); err != nil {
 		return err
 	}
+	repeatedInFlight(w, r)
 	fmt.Fprintf(w, "\nThese figures are as of checkpoint %d. They grow until the old release runs.\n\n", r.Until)
 	if err := Table(w, repeatedOutputRows(r)); err != nil {
 		return err
@@ -98,11 +99,24 @@ func RolledBack(w io.Writer, r *upgrade.Rollback) error {
 	if len(r.Inputs) == 0 {
 		fmt.Fprintf(w, "Job %s runs %s from %s.\nThe results up to checkpoint %d are written twice; their offsets are unknown.\n",
 			r.Job, r.To, savepointText(r.Savepoint), r.Until)
+		repeatedInFlight(w, r)
 		return nil
 	}
 	fmt.Fprintf(w, "Job %s runs %s from %s.\nThe results of this input, up to checkpoint %d, are written twice:\n\n",
 		r.Job, r.To, savepointText(r.Savepoint), r.Until)
-	return Table(w, repeatedInputRows(r, false))
+	if err := Table(w, repeatedInputRows(r, false)); err != nil {
+		return err
+	}
+	repeatedInFlight(w, r)
+	return nil
+}
+
+// repeatedInFlight adds what a rollback repeats beyond the input offsets.
+func repeatedInFlight(w io.Writer, r *upgrade.Rollback) {
+	if r.InFlight > 0 {
+		fmt.Fprintf(w, "\nThe savepoint also holds %s from earlier offsets. In-flight records are processed again too,\n"+
+			"so their results and calls may be repeated.\n", Count(r.InFlight, "in-flight record"))
+	}
 }
 
 // ManualRollback gives the procedure for a binary that does not know rollback requests. job is the

@@ -91,18 +91,25 @@ func (e *EmptyStoreError) Loss() string { return Checkpoints }
 // Checkpoints stands for all that there were where their loss is accepted.
 const Checkpoints = "checkpoints"
 
-// InFlightError says that a checkpoint holds records that the pipeline has no place for: they were on their way to an operator that is
+// InFlightError says that a checkpoint or savepoint holds records that the pipeline has no place for: they were on their way to an operator that is
 // gone, is reached in another way, or would misread them.
 type InFlightError struct {
 	// Records is how many there are, Gone the destinations and sources that the pipeline does not have, or not like that.
 	Records int
 	Gone    []string
+	// Savepoint names the savepoint that holds the records. It is empty for a checkpoint.
+	Savepoint string
 }
 
 // Error names what is gone, and how the records are processed first.
 func (e *InFlightError) Error() string {
-	return fmt.Sprintf("the checkpoint holds %d in-flight records for a part of the pipeline that has changed: %s; start the previous pipeline "+
-		"and shut it down gracefully, which leaves no in-flight records, or drop the records", e.Records, strings.Join(e.Gone, ", "))
+	holder, start, then := "the checkpoint", "start the previous pipeline", "start the new pipeline"
+	if e.Savepoint != "" {
+		holder, start, then = "savepoint "+e.Savepoint, "restore it with the pipeline that wrote it", "start the new pipeline from the last checkpoint"
+	}
+	return fmt.Sprintf("%s holds %d in-flight records for a part of the pipeline that has changed: %s; to keep the records, %s, "+
+		"shut it down gracefully while no function waits for a retry, and %s; otherwise drop the records",
+		holder, e.Records, strings.Join(e.Gone, ", "), start, then)
 }
 
 // Loss is what may be given up.

@@ -80,6 +80,16 @@ func CheckNames(s *settings.Settings, planned []topology.Source, positions []rec
 
 // CheckStoredNames is CheckNames without brokers. It assumes that the topics of the positions exist.
 func CheckStoredNames(s *settings.Settings, positions []record.Position) error {
+	plan, err := StoredPlan(s, positions, 1)
+	if err != nil {
+		return err
+	}
+	return CheckNames(s, plan.Sources, positions)
+}
+
+// StoredPlan returns the plan of a job that continues from the positions, without asking brokers. It
+// assumes that every topic has one partition.
+func StoredPlan(s *settings.Settings, positions []record.Position, subtasks int) (*topology.Plan, error) {
 	inputs, outputs := s.Graph.Topics()
 	partitions := topology.Partitions{}
 	for _, topic := range slices.Concat(inputs, outputs) {
@@ -88,10 +98,10 @@ func CheckStoredNames(s *settings.Settings, positions []record.Position) error {
 	for _, p := range positions {
 		partitions[p.Topic] = 1
 	}
-	plan, err := topology.NewPlan(s.Graph, partitions, 1)
+	plan, err := topology.NewPlan(s.Graph, partitions, subtasks)
 	if err != nil {
-		return err
+		return nil, err
 	}
 	plan.KeepSourceNames(positions)
-	return CheckNames(s, plan.Sources, positions)
+	return plan, nil
 }

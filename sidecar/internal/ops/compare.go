@@ -9,6 +9,7 @@ import (
 
 	"github.com/weirstream/weir/checkpoint"
 	"github.com/weirstream/weir/record"
+	"github.com/weirstream/weir/sidecar/internal/failure"
 	"github.com/weirstream/weir/sidecar/internal/inputs"
 	"github.com/weirstream/weir/sidecar/internal/settings"
 	"github.com/weirstream/weir/sidecar/internal/stored"
@@ -36,7 +37,7 @@ func Compare(ctx context.Context, s settings.Settings, catalog *checkpoint.Catal
 		if err != nil {
 			return nil, err
 		}
-		return compare(&s, stored.Savepoint{Saved: saved}, saved.Cursors)
+		return compareSavepoint(ctx, &s, stored.Savepoint{Saved: saved}, saved.Cursors)
 	}
 	if against != "checkpoint" {
 		return nil, fmt.Errorf("%q: %w", against, ErrAgainst)
@@ -50,7 +51,7 @@ func Compare(ctx context.Context, s settings.Settings, catalog *checkpoint.Catal
 		return nil, err
 	}
 	if saved != nil {
-		return CompareRollback(&s, saved, last)
+		return CompareRollback(ctx, &s, saved, last)
 	}
 	return CompareCheckpoint(&s, last)
 }
@@ -62,8 +63,27 @@ func CompareCheckpoint(s *settings.Settings, m *checkpoint.Manifest) (*Compariso
 
 // CompareRollback compares the pipeline with a savepoint that replaces last, the last committed
 // checkpoint.
-func CompareRollback(s *settings.Settings, saved *checkpoint.Saved, last *checkpoint.Manifest) (*Comparison, error) {
-	return compare(s, stored.Savepoint{Saved: saved}, stored.MergeCursors(last.Cursors, saved.Cursors))
+func CompareRollback(ctx context.Context, s *settings.Settings, saved *checkpoint.Saved, last *checkpoint.Manifest) (*Comparison, error) {
+	return compareSavepoint(ctx, s, stored.Savepoint{Saved: saved}, stored.MergeCursors(last.Cursors, saved.Cursors))
+}
+
+// compareSavepoint also checks the in-flight records. Unlike those of a checkpoint, they never go away.
+func compareSavepoint(ctx context.Context, s *settings.Settings, from stored.Savepoint, cursors []record.Position) (*Comparison, error) {
+	c, err := compare(s, from, cursors)
+	if err != nil || len(from.InFlight) == 0 {
+		return c, err
+	}
+	plan, err := inputs.StoredPlan(s, from.Positions, max(s.Subtasks, 1))
+	if err != nil {
+		return nil, err
+	}
+	switch err := from.InFlightRecords().Check(ctx, s, plan); {
+	case errors.As(err, new(*failure.InFlightError)):
+		c.Refusals = append(c.Refusals, err)
+	case err != nil:
+		return nil, failure.WrapSavepoint(from.Name, err)
+	}
+	return c, nil
 }
 
 func compare(s *settings.Settings, from stored.State, cursors []record.Position) (*Comparison, error) {

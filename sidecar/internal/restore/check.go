@@ -11,8 +11,8 @@ import (
 )
 
 // Check returns the error with which Resolve would refuse to continue from the newest checkpoint in
-// the store. It changes nothing, so it may run beside the job. It does not read state entries, and
-// it ignores in-flight records, which a drain removes.
+// the store. It changes nothing, so it may run beside the job. It does not read state entries. It
+// checks the in-flight records of a savepoint, but not those of the checkpoint, which a drain replaces.
 func Check(ctx context.Context, s settings.Settings, brokers *kafka.Cluster, catalog *checkpoint.Catalog) error {
 	s.Logger, s.Timeouts.Missing = slog.New(slog.DiscardHandler), 0
 	r := &Resolver{Options: Options{Settings: &s, Kafka: brokers, Catalog: catalog, Status: status.NewTracker(s.Logger)}}

@@ -151,6 +151,9 @@ func (a *attempt) restoreSavepoint(ctx context.Context, s stored.Savepoint, name
 	if err := a.sameOutputs(&checkpoint.Manifest{Checkpoint: s.Checkpoint, Outputs: s.Outputs}); err != nil {
 		return err
 	}
+	if err := s.CheckGroups(a.Settings.Graph, a.partitions); err != nil {
+		return err
+	}
 	if len(s.InFlight) > 0 { // the records are stored with their key groups
 		if err := a.keepGroups(s.Groups); err != nil {
 			return err
@@ -164,11 +167,11 @@ func (a *attempt) restoreSavepoint(ctx context.Context, s stored.Savepoint, name
 	if err != nil {
 		return failure.WrapSavepoint(name, err)
 	}
-	if err := a.adoptPositions(ctx, s.Positions); err != nil || a.dryRun {
+	if err := a.adoptPositions(ctx, s.Positions); err != nil {
 		return err
 	}
-	if err := a.inFlightFits(s, s.InFlight); err != nil {
-		return err
+	if err := s.InFlightRecords().Check(ctx, a.Settings, a.plan); err != nil || a.dryRun {
+		return failure.WrapSavepoint(name, err)
 	}
 	a.Settings.Logger.Info("restoring a savepoint", "savepoint", name, "of_job", s.Job, "of_checkpoint", s.Checkpoint, "taken", s.Taken)
 	a.keepKeyForms(list)

@@ -167,7 +167,8 @@ func (a *attempt) useCheckpoint(ctx context.Context, m *checkpoint.Manifest, man
 	if err := a.adoptPositions(ctx, m.Positions); err != nil || a.dryRun {
 		return err
 	}
-	if err := a.inFlightFits(from, m.InFlight); err != nil {
+	inFlight := stored.InFlight{From: from, Files: m.InFlight, Content: a.Catalog.Content}
+	if err := inFlight.Check(ctx, a.Settings, a.plan); err != nil {
 		return err
 	}
 	a.collectOrphans(ctx)

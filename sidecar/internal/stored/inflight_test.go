@@ -1,16 +1,17 @@
-package restore
+package stored
 
 import (
+	"context"
 	"errors"
 	"log/slog"
 	"slices"
 	"testing"
 
 	"github.com/weirstream/weir/checkpoint"
+	"github.com/weirstream/weir/exchange"
 	"github.com/weirstream/weir/record"
 	"github.com/weirstream/weir/sidecar/internal/failure"
 	"github.com/weirstream/weir/sidecar/internal/settings"
-	"github.com/weirstream/weir/sidecar/internal/stored"
 	"github.com/weirstream/weir/topology"
 	"github.com/weirstream/weir/topology/verb"
 )
@@ -22,25 +23,33 @@ func TestRecordsInFlightNeedTheirPlace(t *testing.T) {
 		Sources: []topology.Source{{Name: "views"}}, Steps: []topology.Step{{Name: "count", Chain: 1}}, Outputs: []topology.Output{{Topic: "counts"}},
 		Chains: []topology.Chain{{}, {}}, Edges: []topology.Edge{{To: 1, Out: []topology.Target{{Kind: topology.ToOutput}}}},
 	}
-	from := stored.Checkpoint{Manifest: &checkpoint.Manifest{Plan: "{}"}}
+	from := Checkpoint{Manifest: &checkpoint.Manifest{Plan: "{}"}}
 	channel := func(into ...string) record.Channel { return record.Channel{Into: into, Records: 3} }
+	file, err := exchange.AppendRecords(nil, 0, []record.Record{{Source: 0}, {Source: 0}, {Source: -1}})
+	if err != nil {
+		t.Fatal(err)
+	}
+	content := func(context.Context, record.Blob) ([]byte, error) { return file, nil }
 	for _, c := range []struct {
 		sources []string
 		channel record.Channel
 		gone    []string
+		records int
 	}{
-		{[]string{"views"}, channel("operator count", "topic counts"), nil},
-		{[]string{"views"}, channel("operator sum", "topic counts"), []string{"operator sum"}},
-		{[]string{"views", "clicks"}, channel("operator sum", "topic sums"), []string{"operator sum", "source clicks", "topic sums"}},
+		{[]string{"views"}, channel("operator count", "topic counts"), nil, 0},
+		{[]string{"views"}, channel("operator sum", "topic counts"), []string{"operator sum"}, 3},
+		{[]string{"views", "clicks"}, channel("operator count"), nil, 0}, // no record is from clicks
+		{[]string{"clicks", "views"}, channel("operator count"), []string{"source clicks"}, 2},
+		{[]string{"clicks", "views"}, channel("operator sum", "topic sums"), []string{"operator sum", "source clicks", "topic sums"}, 3},
 	} {
-		a := &attempt{plan: plan, Resolver: &Resolver{Options: Options{Settings: &settings.Settings{Logger: slog.New(slog.DiscardHandler)}}}}
-		list := []record.InFlight{{Sources: c.sources, Channels: []record.Channel{c.channel}}}
-		err := a.inFlightFits(from, list)
-		var gone *failure.InFlightError
-		if errors.As(err, &gone); (gone == nil) != (c.gone == nil) || gone != nil && !slices.Equal(gone.Gone, c.gone) {
-			t.Errorf("%v of %v: %v, want %v gone", c.channel.Into, c.sources, err, c.gone)
+		s := &settings.Settings{Logger: slog.New(slog.DiscardHandler)}
+		f := InFlight{From: from, Files: []record.InFlight{{Sources: c.sources, Channels: []record.Channel{c.channel}}}, Content: content}
+		err := f.Check(t.Context(), s, plan)
+		e, refused := errors.AsType[*failure.InFlightError](err)
+		if (err == nil) != (c.gone == nil) || err != nil && (!refused || !slices.Equal(e.Gone, c.gone) || e.Records != c.records) {
+			t.Errorf("%v of %v: %v, want %d records and %v gone", c.channel.Into, c.sources, err, c.records, c.gone)
 		}
-		if a.Settings.AcceptLoss = []string{failure.InFlight}; a.inFlightFits(from, list) != nil {
+		if s.AcceptLoss = []string{failure.InFlight}; f.Check(t.Context(), s, plan) != nil {
 			t.Errorf("%v is not left behind though that is accepted", c.gone)
 		}
 	}
@@ -61,7 +70,7 @@ func TestInFlightRecordsAreNotMisread(t *testing.T) {
 		}
 		return g
 	}
-	from := stored.Checkpoint{Manifest: &checkpoint.Manifest{Plan: graph("cost", "fee").Blueprint().Text()}}
+	from := Checkpoint{Manifest: &checkpoint.Manifest{Plan: graph("cost", "fee").Blueprint().Text()}}
 	for now, refused := range map[*topology.Graph]bool{
 		graph("cost", "fee"): false, graph("charge", "fee"): false, graph("cost", "cost"): false, graph("charge", "charge"): true,
 	} {
@@ -71,9 +80,8 @@ func TestInFlightRecordsAreNotMisread(t *testing.T) {
 		}
 		step := slices.IndexFunc(plan.Steps, func(s topology.Step) bool { return s.Name == "total" })
 		into := plan.Destinations([]topology.Target{{Kind: topology.ToStep, Index: step}})
-		a := &attempt{plan: plan, Resolver: &Resolver{Options: Options{Settings: &settings.Settings{}}}}
 		list := []record.InFlight{{Channels: []record.Channel{{Into: into, Records: 3}}}}
-		if err := a.inFlightFits(from, list); (err != nil) != refused {
+		if err := (InFlight{From: from, Files: list}).Check(t.Context(), &settings.Settings{}, plan); (err != nil) != refused {
 			t.Errorf("%s: %v", now.Blueprint().Text(), err)
 		}
 	}

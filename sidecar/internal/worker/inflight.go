@@ -110,7 +110,7 @@ func (dep *Deployment) readInFlight(replay *task.Replay, h *record.InFlight, fil
 				}
 				rec.Source = sources[rec.Source]
 				if rec.Source < 0 {
-					continue // its source is gone, which inFlightFits has settled
+					continue // its source is gone, and stored.InFlight.Check has accepted the loss
 				}
 			}
 			there = append(there, rec)
