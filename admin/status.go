@@ -285,7 +285,7 @@ func (s *Status) Within(job *Status) Status {
 	all := *job
 	all.Sources = slices.Clone(job.Sources) // which derive completes
 	all.Identity, all.Started, all.Incidents, all.Store, all.Peers = s.Identity, s.Started, s.Incidents, s.Store, s.Peers
-	all.Memory, all.Tracing, all.Credentials = s.Memory, s.Tracing, s.Credentials
+	all.Memory, all.Tracing, all.Credentials, all.SavepointVersion = s.Memory, s.Tracing, s.Credentials, s.SavepointVersion
 	if all.Graph == nil { // a coordinator of an earlier release passes neither on
 		all.Graph, all.Loads = s.Graph, s.Loads
 	}

@@ -183,7 +183,7 @@ func (u *Upgrade) Record(ctx context.Context, progress ops.Progress) error {
 	}
 	now := time.Now().UTC()
 	name := savepointPrefix + ops.SavepointName(now) + "-" + strings.ToLower(rand.Text()[:4])
-	saved, err := j.createSavepoint(ctx, name, progress)
+	saved, err := u.createSavepoint(ctx, name, progress)
 	if err != nil {
 		return fmt.Errorf("taking the savepoint: %w", err)
 	}
@@ -205,13 +205,20 @@ const (
 	alignedPause = 3 * time.Second
 )
 
-// createSavepoint creates a savepoint that the running release can restore.
-func (j *Job) createSavepoint(ctx context.Context, name string, progress ops.Progress) (*checkpoint.Saved, error) {
+// restoresInFlight reports whether s proves that a release can restore a savepoint with in-flight
+// records. An instance speaks only for its own version, and a cluster may have several.
+func restoresInFlight(release checkpoint.Release, s *admin.Status) bool {
+	return s.SavepointVersion >= checkpoint.InFlightSavepointVersion && release.Revision != "" && s.Version == release.Version
+}
+
+// createSavepoint creates a savepoint that the release u.From can restore.
+func (u *Upgrade) createSavepoint(ctx context.Context, name string, progress ops.Progress) (*checkpoint.Saved, error) {
+	j := u.job
 	s, err := j.status(ctx)
 	if err != nil {
 		return nil, err
 	}
-	if s.SavepointVersion >= checkpoint.InFlightSavepointVersion {
+	if restoresInFlight(u.From, s) {
 		return ops.CreateSavepoint(ctx, j.Settings, name, progress)
 	}
 	for try := 1; ; try++ {
