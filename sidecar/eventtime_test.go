@@ -22,7 +22,7 @@ func (b *bench) inEventTimeOrder(idle, follow string) *topology.Graph {
 	graph, faults := topology.Compile(topology.Spec{
 		Job: b.settings.Job,
 		Sources: []topology.SourceSpec{{Name: "src", Topic: b.in, Format: "raw", Time: verb.Arg{Name: "time", Items: []verb.Arg{
-			{Name: "disorder", Text: "0s"}, {Name: "idle", Text: idle}, {Name: "follow", Text: follow},
+			{Name: "disorder", Text: "100ms"}, {Name: "idle", Text: idle}, {Name: "follow", Text: follow},
 		}}}},
 		Operators: []topology.OperatorSpec{{Name: "unique", From: []string{"src"}, Key: "key", Args: []verb.Arg{
 			{Name: "deduplicate", Items: []verb.Arg{{Name: "within", Text: "1ms"}}},
