@@ -33,8 +33,6 @@ type Collected struct {
 	// Newer is a run of a later attempt than that of the caller which has stored a checkpoint, "" where there is none. Of two that began at once with the same number
 	// it is the one whose name comes later.
 	Newer string
-	// Swept is true if the collection also looked for abandoned uploads, which it does once an hour.
-	Swept bool
 }
 
 // abandoned is the age at which an unnamed file belongs to a writer that died. Where it does not, the writer fails and
@@ -75,7 +73,7 @@ func (c *Catalog) Collect(ctx context.Context, r Retention, now time.Time) (Coll
 	}
 	c.noteFreed(nil)
 	err = k.removePins(ctx)
-	if k.done.Swept = c.sweeps(now); k.done.Swept {
+	if c.sweeps(now) {
 		err = errors.Join(err, c.store.Sweep(ctx, c.job, now.Add(-abandoned)))
 	}
 	return k.done, err
@@ -169,6 +167,14 @@ func (c *Catalog) sweeps(now time.Time) bool {
 		c.mu.swept = now
 	}
 	return due
+}
+
+// LastSweep returns the time that was given to the last call of Collect that also looked for
+// abandoned uploads. Collect does that once an hour.
+func (c *Catalog) LastSweep() time.Time {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	return c.mu.swept
 }
 
 // collection is one run of Collect.

@@ -106,10 +106,10 @@ func (c *checkpoints) collectUpTo(ctx context.Context, n record.CheckpointID) {
 		w.Committed(n)
 	}
 	c.attempt.deleteClaimed(ctx)
-	s := c.attempt.settings
-	found, err := c.attempt.catalog.Collect(ctx, checkpoint.Retention{Keep: s.Checkpoint.Keep, Committed: n, Run: c.attempt.Run}, time.Now())
+	s, now := c.attempt.settings, time.Now()
+	found, err := c.attempt.catalog.Collect(ctx, checkpoint.Retention{Keep: s.Checkpoint.Keep, Committed: n, Run: c.attempt.Run}, now)
 	if ctx.Err() == nil {
-		c.attempt.noteCollected(found, err)
+		c.attempt.noteCollected(now, err)
 	}
 	if err != nil && ctx.Err() == nil {
 		c.staying.Warn(s.Logger, "could not delete the files of older checkpoints", "error", err)
@@ -120,8 +120,8 @@ func (c *checkpoints) collectUpTo(ctx context.Context, n record.CheckpointID) {
 }
 
 // noteCollected keeps a failed sweep apart, so that it shows until the next sweep.
-func (a *attempt) noteCollected(found checkpoint.Collected, err error) {
-	if found.Swept {
+func (a *attempt) noteCollected(at time.Time, err error) {
+	if a.catalog.LastSweep().Equal(at) {
 		a.cleanup.Note("abandoned uploads", err)
 		err = nil // the checkpoints are removed before the sweep
 	}
