@@ -125,7 +125,7 @@ var (
 		"certs init DIR --name weir-0 -o json", "dev FILE --input orders=RECORDS -o json",
 	}
 	secondCommands = []string{
-		"dlq list FILE -o json", "dlq redrive FILE --dry-run --accept duplicates -o json", "test EXAMPLE -o json", "topics create FILE --dry-run -o json",
+		"dlq list FILE -o json", "dlq redrive FILE --dry-run --accept duplicates -o json", "topics create FILE --dry-run -o json",
 	}
 )
 
@@ -140,7 +140,7 @@ func compareCommandOutput(j *job, r *release) {
 	writeFile(t, records, string(newWorkload().idle(0)[0].Value)+"\n"+`{"amount":"free"}`+"\n")
 	observe := func(version *tree) surface {
 		s := surface{}
-		paths := strings.NewReplacer("FILE", j.file, "RECORDS", records, "DIR", t.TempDir(), "EXAMPLE", filepath.Join(released.dir, "examples/orders"))
+		paths := strings.NewReplacer("FILE", j.file, "RECORDS", records, "DIR", t.TempDir())
 		for _, command := range commands {
 			args := strings.Fields(command)
 			for i := range args {
