@@ -1,6 +1,7 @@
 # A count by the minute, with default settings. The test sets the variables.
 version: 1
 job: ${JOB}
+parallelism: 2 # a cluster has no default
 kafka: {brokers: ["${BROKER}"]}
 checkpoint: {store: "file://${DIR}/checkpoints"}
 sources:
