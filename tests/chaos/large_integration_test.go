@@ -34,7 +34,10 @@ func (b *bed) awaitLarge() (givenUp int) {
 		}
 		var layers, values int
 		layers, values, givenUp = b.filesOf(m)
-		fed := b.progress.Load().Input
+		var fed int64 // by the checkpoint, because the checker falls behind on a busy machine
+		for _, p := range m.Positions {
+			fed += p.Offset
+		}
 		says := fmt.Sprintf("%d views of %d users, of whom memory has %d; %d were looked up on disk; %d layers, %d files of values, %d given up", fed, b.Users,
 			inMemory, missed, layers, values, givenUp)
 		if fed < int64(2*b.Users) || inMemory > int64(b.Users/2) || missed == 0 || layers == 0 || values == 0 {

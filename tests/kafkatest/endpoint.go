@@ -61,14 +61,18 @@ func (e *Endpoint) Until(what string, try func(context.Context) error) {
 	defer cancel()
 	tick := time.NewTicker(50 * time.Millisecond)
 	defer tick.Stop()
+	var last error
 	for {
 		err := try(ctx)
 		if err == nil {
 			return
 		}
+		if last == nil || ctx.Err() == nil { // a try that the deadline cuts short does not tell what was missing
+			last = err
+		}
 		select {
 		case <-ctx.Done():
-			e.t.Fatalf("%s: not within %v: %v", what, Patience, err)
+			e.t.Fatalf("%s: not within %v: %v", what, Patience, last)
 		case <-tick.C:
 		}
 	}
