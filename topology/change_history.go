@@ -23,6 +23,8 @@ func (g *Graph) LateHistory(before *Blueprint, transitions []Transition, positio
 		case !s.Time.IsEventTime() || s.rows != nil: // the changes of a table are never late
 			continue
 		case added && slices.ContainsFunc(positions, s.continuesFrom): // it has offsets, so start does not apply
+		case added && !s.Start.Latest && s.extraction.program != nil: // start goes by Kafka timestamps, which may be later
+			skip = "; to skip all that the topic has now, set start: latest"
 		case added && !s.Start.Latest && s.Start.At.UnixMilli() < watermark:
 			skip = "; to skip them, set start: " + eventtime.Format(watermark)
 		case timed && reached != record.NoTime && was != nil && (s.Topic != was.Topic || s.TopicPattern != was.TopicPattern):

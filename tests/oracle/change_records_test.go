@@ -202,14 +202,16 @@ func TestLateHistoryIsAnnounced(t *testing.T) {
 		return strings.Replace(changePipeline(operators), "sources:\n", source, 1)
 	}
 	shared := fmt.Sprintf(window, "[a, c]")
+	byKafkaTime := func(options string) string { return strings.Replace(with(options, shared), "from: t, ", "", 1) }
 	for name, c := range map[string]struct{ now, want string }{
 		"unchanged":       {before, ""},
 		"a shared window": {with("", shared), "c: new, it starts at the watermark of the operators that it feeds, so records before 1970-01-01T00:00:05Z will be late for out (on_late: drop)"},
 		"a new window":    {with("", strings.Replace(shared, "out:", "side:", 1)+"; "+fmt.Sprintf(window, "a")), ""},
 		"its own window":  {with("", strings.Replace(fmt.Sprintf(window, "c"), "out:", "side:", 1)+"; "+fmt.Sprintf(window, "a")), ""},
 		"a shared filter": {with("", "out: {from: [a, c], filter: 'true'}"), ""},
-		"an early start":  {with(", start: '1970-01-01T00:00:04Z'", shared), "set start: 1970-01-01T00:00:05Z"},
-		"a later start":   {with(", start: '1970-01-01T00:00:05Z'", shared), ""},
+		"an early start":  {byKafkaTime(", start: '1970-01-01T00:00:04Z'"), "set start: 1970-01-01T00:00:05Z"},
+		"a later start":   {byKafkaTime(", start: '1970-01-01T00:00:05Z'"), ""},
+		"a time.from":     {with(", start: '1970-01-01T00:00:05Z'", shared), "set start: latest"},
 		"no history":      {with(", start: latest", shared), ""},
 		"a further topic": {strings.Replace(before, "topic: a,", "topic_pattern: 'a|a2',", 1), "a: new, each topic that is new to it starts at its watermark, so records before 1970-01-01T00:00:05Z"},
 	} {
