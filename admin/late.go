@@ -5,12 +5,14 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+	"time"
 
 	"github.com/weirstream/weir/internal/notice"
 	"github.com/weirstream/weir/internal/subscription"
 )
 
-// An operator has many late records from minLate on, if they are more than one in lateShare.
+// A suggested disorder covers all but one in lateShare of the records. minLate is the number of delays
+// from which idleness is blamed where the causes are unknown.
 const minLate, lateShare = 10, 1000
 
 // received returns the number of records that were sent to an operator. Its own RecordsIn counts a
@@ -97,18 +99,24 @@ func (s *Status) delayText(c *SourceClock, n Notice, cause notice.Cause) string 
 	return fmt.Sprintf("%s came %s.%s %s", subject, reason, effect, remedy)
 }
 
+// wrongTime is a disorder that no job can wait for.
+const wrongTime = 365 * 24 * time.Hour
+
 // disorderRemedy suggests a disorder. A fast clock distorts the histogram, which is then not used.
 func (s *Status) disorderRemedy(c *SourceClock, mostSeconds float64) string {
 	enough, share := c.Behind.covering(), "99.9% of"
 	if enough <= c.Time.DisorderSeconds || s.notice(c.Source, notice.FastClock).Count > 0 {
 		enough, share = mostSeconds, "all"
 	}
+	if enough > wrongTime.Seconds() {
+		return fmt.Sprintf("An event time that far back is probably wrong: check the producer and %s.unit.", c.timeKey())
+	}
 	return fmt.Sprintf("Set %s.disorder to %v instead of %v to cover %s the records of %s; results then wait that long.",
 		c.timeKey(), exactly(enough), exactly(c.Time.DisorderSeconds), share, c.Source)
 }
 
-// lateAdvice returns SourceClock.Advice. A stream has advice only if it feeds an operator with many
-// late records.
+// lateAdvice returns SourceClock.Advice. A stream has advice only if it feeds an operator with late
+// records.
 func (s *Status) lateAdvice(c *SourceClock) string {
 	if c.Time == nil {
 		return ""
@@ -117,9 +125,7 @@ func (s *Status) lateAdvice(c *SourceClock) string {
 	if c.ReadAsOf || causes == "" {
 		return causes
 	}
-	i := slices.IndexFunc(s.Operators, func(o Operator) bool {
-		return o.Late >= minLate && o.Late > s.received(o)/lateShare && slices.Contains(o.Sources, c.Source)
-	})
+	i := slices.IndexFunc(s.Operators, func(o Operator) bool { return o.Late > 0 && slices.Contains(o.Sources, c.Source) })
 	if i < 0 || c.Table {
 		return ""
 	}

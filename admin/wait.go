@@ -181,6 +181,9 @@ func (s *Status) explainCaughtUp(p sourcedPartition, holds string) *Wait {
 	case idle == 0:
 		return p.wait(WaitData, "%s, its greatest event time minus the disorder of %v. Only a newer record in this partition moves it, "+
 			"because idle is never; if the partition can be quiet, set %s.idle to a duration such as 10s.", holds, disorder, key)
+	case !p.Idle && p.Watermark.Time != nil && p.Watermark.Time.After(p.Greatest.Time.Add(-disorder)):
+		return p.wait(WaitData, "%s: idleness or its start has raised it, and its greatest event time is only %s. "+
+			"It moves on with a newer record, or once the partition is idle.", holds, p.Greatest)
 	case !p.Idle:
 		return p.wait(WaitData, "%s: its greatest event time is %s, and the disorder is %v. A window closes once the watermark reaches its end.",
 			holds, p.Greatest, disorder)
@@ -192,7 +195,7 @@ func (s *Status) explainCaughtUp(p sourcedPartition, holds string) *Wait {
 			"been in Kafka for %v (idle). With %s.follow: clock, it follows the wall clock instead.", holds, slowest, idle, key)
 	}
 	return p.wait(WaitQuiet, "%s: the whole topic is quiet, and follow is data, so only new records move the watermark. "+
-		"Write a newer record, or set %s.follow to clock.", holds, key)
+		"Write a newer record, or set %s.follow to clock; records that lag the wall clock are then late after a quiet spell.", holds, key)
 }
 
 // exactly converts seconds to a duration of whole milliseconds.

@@ -49,6 +49,7 @@ func TestWaitsNameThePartitionAndTheFix(t *testing.T) {
 		"never idle": {func(s *Status, p *PartitionClock) {
 			s.Clocks[0].Time.IdleSeconds, p.Watermark, p.Greatest = 0, none, none
 		}, WaitNoRecord, "Partition 1 of orders has no watermark yet: it has had no record, and idle is never. Write a record to it, or set sources.orders.time.idle"},
+		"raised":       {func(_ *Status, p *PartitionClock) { p.Greatest = WatermarkOf(noon - 60_000) }, WaitData, "idleness or its start has raised it"},
 		"not idle yet": {func(_ *Status, p *PartitionClock) { p.Watermark, p.Greatest = none, none }, WaitNoRecord, "idle for 10s"},
 		"lag":          {func(_ *Status, p *PartitionClock) { p.CaughtUp, p.Lag = false, 9 }, WaitLag, "lags by 9 offsets"},
 		"no fetch":     {func(_ *Status, p *PartitionClock) { p.CaughtUp = false }, WaitLag, "broker does not respond"},
@@ -104,6 +105,13 @@ func TestLateRecordsGetAdvice(t *testing.T) {
 	s := timedJob(t)
 	if advice := picture(s).Clocks[0].Advice; advice != "" {
 		t.Errorf("without late records: %s", advice)
+	}
+	s.Operators[0].Late = 1
+	if advice := picture(s).Clocks[0].Advice; !strings.Contains(advice, "time.disorder to") {
+		t.Errorf("with one late record: %s", advice)
+	}
+	if remedy := s.disorderRemedy(&SourceClock{Source: "orders", Time: &SourceTime{DisorderSeconds: 5}}, 1.7e9); !strings.Contains(remedy, "time.unit") {
+		t.Errorf("for a time in seconds: %s", remedy)
 	}
 	s.Operators[0].Late = 80
 	if advice := picture(s).Clocks[0].Advice; !strings.Contains(advice, "80 of 1000 records were late for hourly. Set sources.orders.time.disorder to 30s instead of 5s") {
