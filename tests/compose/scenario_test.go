@@ -170,8 +170,9 @@ func (s *stack) working(want []string) (admin.Status, error) {
 	}
 	slices.Sort(have)
 	last := status.Checkpoints.Committed
+	ofWanted := func(o admin.Outage) bool { return slices.Contains(want, o.Instance) } // an excluded member reports its outage too
 	if status.State != admin.Running || !slices.Equal(have, want) || last == nil || last.Restored ||
-		len(status.Services) != 1 || len(status.Services[0].Outages) > 0 {
+		len(status.Services) != 1 || slices.ContainsFunc(status.Services[0].Outages, ofWanted) {
 		return status, fmt.Errorf("the job is %s (%s) on %v with the checkpoint %+v, expected new commits on %v",
 			status.State, status.Reason, have, last, want)
 	}
