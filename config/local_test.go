@@ -50,6 +50,7 @@ sinks: {out: {from: m, topic: b}}
 		t.Errorf("environment %q", l.Env)
 	}
 	t.Setenv("WEIR__CLUSTER__LISTEN", "")
+	//nolint:govet // the type of a secret file can hold an error, and this pipeline has no such file
 	if again := parse(t, string(l.File)); !reflect.DeepEqual(again.Spec, c.Spec) || !reflect.DeepEqual(again.Kafka, c.Kafka) || again.Cluster.Enabled {
 		t.Errorf("the copy differs:\n%s", l.File)
 	}

@@ -249,7 +249,7 @@ func TestAnInstanceWithoutTimeLeftDoesNotWaitForABusyLeader(t *testing.T) {
 	p := newPods(t, 2, time.Hour, func(o *Options) { o.LeaveBy = time.Now })
 	for _, in := range p.instances { // whichever leads
 		in.admitting <- struct{}{}
-		defer func() { <-in.admitting }()
+		t.Cleanup(func() { <-in.admitting })
 	}
 	leader, _ := p.leader()
 	began := time.Now()

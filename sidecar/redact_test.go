@@ -44,7 +44,7 @@ func serve(t *testing.T, job admin.Job, handover admin.Handover) func(path, toke
 	}
 	ended := make(chan error, 1)
 	go func() { ended <- server.Run(t.Context()) }()
-	t.Cleanup(func() { <-ended })
+	t.Cleanup(func() { t.Log("the server has ended:", <-ended) })
 	return func(path, token string) string {
 		resp, err := admin.Endpoint{Token: token}.Client(0).Get(server.URL() + path)
 		if err != nil {
@@ -83,7 +83,7 @@ func TestOpenRoutesShowNoRecords(t *testing.T) {
 			open := []string{"/api/v1/job", "/healthz", "/readyz", "/metrics"}
 			servers := []func(path, token string) string{serve(t, b.job, b.job)}
 			if c.status == 0 {
-				<-b.done
+				t.Log("the job has ended:", <-b.done)
 				open = append(open, "/api/v1/handover")
 			} else {
 				defer b.crash()

@@ -50,8 +50,8 @@ func TestDevReadsStandardInput(t *testing.T) {
 		t.Fatal(err)
 	}
 	defer stdin.Close()
-	defer func(was *os.File) { os.Stdin = was }(os.Stdin) //nolint:reassign // the command reads the process's input
-	os.Stdin = stdin                                      //nolint:reassign // as above
+	defer func(was *os.File) { os.Stdin = was }(os.Stdin) // the command reads the process's input
+	os.Stdin = stdin
 	status, out, errOut := weir(t, "dev", pipeline, "--records", "in=-")
 	if want := `out -2 {"t":1772359200000} out 7 {"t":1772359201000}`; status != exitFine || strings.Join(strings.Fields(out), " ") != want {
 		t.Errorf("status %d\n%s%s", status, out, errOut)

@@ -9,7 +9,10 @@ import (
 )
 
 // The names of the formats.
-const Int32, Int64 = "int32", "int64"
+const (
+	Int32 = "int32"
+	Int64 = "int64"
+)
 
 // IsFormat reports whether name is Int32 or Int64.
 func IsFormat(name string) bool { return name == Int32 || name == Int64 }

@@ -9,7 +9,10 @@ import (
 )
 
 // The name of a test file ends with Suffix or shortSuffix, in upper or lower case.
-const Suffix, shortSuffix = "_test.yaml", "_test.yml"
+const (
+	Suffix      = "_test.yaml"
+	shortSuffix = "_test.yml"
+)
 
 // Find returns the test files at the given paths, each once. A file may have any name. A directory
 // is searched recursively, except for hidden files and directories, and must have a test file.

@@ -80,7 +80,7 @@ func TestTransportFollowsAuthorityAndCertificate(t *testing.T) {
 		server.TLS.ClientCAs, server.TLS.ClientAuth = server.TLS.RootCAs, tls.RequireAndVerifyClientCert
 		server.Config.ErrorLog = slog.NewLogLogger(slog.DiscardHandler, slog.LevelError)
 		server.StartTLS()
-		defer server.Close()
+		t.Cleanup(server.Close)
 		sites = append(sites, site{ca.Cert, pairs[0].Cert, pairs[0].Key, server.URL})
 	}
 	own, next := sites[0], sites[1]

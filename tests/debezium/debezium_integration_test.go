@@ -122,11 +122,13 @@ func TestTablesFollowPostgreSQLThroughDebezium(t *testing.T) {
 	r.awaitTables()
 	r.await("dead", func(letters []kafkatest.Record) error {
 		if len(letters) != 1 || !strings.Contains(fmt.Sprintf("%s", letters[0].Headers), "message.key.columns") {
-			return fmt.Errorf("got %q, want the delete from notes", letters)
+			return fmt.Errorf("got %+v, want the delete from notes", letters)
 		}
 		return nil
 	})
-	hasPlaceholder := func(e kafkatest.Record) bool { return strings.Contains(string(e.Value), "__debezium_unavailable_value") }
+	hasPlaceholder := func(e kafkatest.Record) bool {
+		return strings.Contains(string(e.Value), "__debezium_unavailable_value")
+	}
 	if !slices.ContainsFunc(r.kafka.ReadCommitted(r.name+".public.accounts"), hasPlaceholder) {
 		t.Error("no change event has had the placeholder of a TOAST value")
 	}

@@ -8,7 +8,8 @@ import (
 	"github.com/weirstream/weir/record"
 )
 
-// ErrRetry, also wrapped, makes Weir discard the effects of a Func and repeat the event after a pause.
+// ErrRetry makes Weir discard the effects of a Func and repeat the event after a pause. It may be
+// wrapped.
 var ErrRetry = errors.New("retry later")
 
 // The limits. An invocation that exceeds one fails.

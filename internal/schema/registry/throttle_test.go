@@ -105,8 +105,8 @@ func TestTokensAreRenewedInTimeAndNeverShown(t *testing.T) {
 			}
 		})
 		var err error
-		for i, seconds := range []time.Duration{0, 79, 2, 90, 20} {
-			time.Sleep(seconds * time.Second)
+		for i, seconds := range []int{0, 79, 2, 90, 20} {
+			time.Sleep(time.Duration(seconds) * time.Second)
 			down = i > 2
 			if _, err = c.ByID(t.Context(), ID{}); !Unavailable(err) || strings.Contains(err.Error(), "hush") || strings.Contains(err.Error(), password) {
 				t.Errorf("request %d: got %v", i, err)

@@ -254,7 +254,7 @@ func TestWhatIsCutIsTheInputLessTheOutput(t *testing.T) {
 				Top   []any
 			}
 			must(t, json.Unmarshal(r.Value, &row))
-			lists[fmt.Sprint(r.Key, row.Start)] = len(row.Top)
+			lists[fmt.Sprintf("%s %d", r.Key, row.Start)] = len(row.Top)
 		}
 		for _, n := range lists {
 			listed += n
@@ -266,8 +266,8 @@ func TestWhatIsCutIsTheInputLessTheOutput(t *testing.T) {
 func TestHoppingWindowsCountWhatTheirMergeCuts(t *testing.T) {
 	for verb, causes := range map[string]string{"aggregate: {l: 'collect(t, 3)'}": "collect_cut=1", "top: {n: 3, by: [t]}": "top_cut=1"} {
 		j := startTrial(t, timedSource("s", ""), "op: {from: s, key: k, window: {size: 2m, every: 1m}, "+verb+"}", offline.Options{})
-		for _, seconds := range []time.Duration{-70, -65, -10, -5} {
-			j.event("s", 0, seconds*time.Second)
+		for _, seconds := range []int{-70, -65, -10, -5} {
+			j.event("s", 0, time.Duration(seconds)*time.Second)
 		}
 		j.finish()
 		j.expect(true, causes)

@@ -112,8 +112,8 @@ func (o *Operator) Process(b *record.Batch) error {
 	return err
 }
 
-// ErrPaused, from a Handler that gets its records on arrival, makes ProcessPart return the record as
-// the first of the rest; see verb.Retrier.
+// ErrPaused makes ProcessPart return the record as the first of the rest; see verb.Retrier. Only a
+// Handler that gets its records on arrival may return it.
 var ErrPaused = errors.New("the operator waits for a retry")
 
 // ProcessPart implements topology.Parted.
