@@ -5,6 +5,7 @@ import (
 	"log/slog"
 	"os"
 	"strings"
+	"sync"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -15,6 +16,24 @@ import (
 	"github.com/weirstream/weir/internal/secret"
 	"github.com/weirstream/weir/sidecar/internal/status"
 )
+
+// sharedLog is written by the watcher and read by the test.
+type sharedLog struct {
+	mu   sync.Mutex
+	text strings.Builder
+}
+
+func (l *sharedLog) Write(p []byte) (int, error) {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	return l.text.Write(p)
+}
+
+func (l *sharedLog) String() string {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	return l.text.String()
+}
 
 func TestACertificateWarnsUntilItIsReplaced(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
@@ -28,7 +47,7 @@ func TestACertificateWarnsUntilItIsReplaced(t *testing.T) {
 		used, next := issue(8*time.Hour), issue(100*time.Hour)
 		var files secret.Inventory
 		files.AddTLS("cluster.tls", "", used.Cert, used.Key)
-		var log strings.Builder
+		var log sharedLog
 		var c status.Credentials
 		stop := c.Watch(files, "weir-0", slog.New(slog.NewTextHandler(&log, nil)))
 		defer stop()
