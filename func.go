@@ -16,7 +16,7 @@ import (
 // Retry is the error with which a function says that it cannot handle an event now, for example while
 // a database is away. Return it as it is, or wrapped with %w. Weir discards the event's effects, and
 // repeats the event after a pause, for as long as it takes. The event never goes to on_error for that.
-var Retry = invoke.ErrRetry //nolint:errname,staticcheck // it has the same name in every SDK
+var Retry = invoke.ErrRetry //nolint:errname // it has the same name in every SDK
 
 // WithFunc registers a function that a pipeline file runs with "process: name". E is the type of the
 // input values, S that of a key's state, and R that of the results. All three are converted by
