@@ -120,22 +120,6 @@ func newContact() *contact {
 	return c
 }
 
-// contactTransport tells contact of each answer to a leader. Raft itself observes only an answer that
-// follows a failure under the same leader.
-type contactTransport struct {
-	*raft.NetworkTransport
-	contact *contact
-}
-
-// AppendEntries implements raft.Transport.
-func (t contactTransport) AppendEntries(id raft.ServerID, to raft.ServerAddress, req *raft.AppendEntriesRequest, resp *raft.AppendEntriesResponse) error {
-	err := t.NetworkTransport.AppendEntries(id, to, req, resp)
-	if err == nil {
-		t.contact.answered(id)
-	}
-	return err
-}
-
 // promiseTime is how long a promise holds. Whoever has gathered promises must use them within half of it.
 const promiseTime = 5 * time.Second
 

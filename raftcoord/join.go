@@ -164,12 +164,28 @@ func (n *Node) reconfigure(decide func(electorate) ([]change, error)) error {
 	ctx, cancel := context.WithTimeout(context.Background(), askTimeout)
 	defer cancel()
 	for _, c := range changes {
-		if err := n.request(ctx, func() raft.Future { return n.change(c) }); err != nil {
+		if err := n.commitChange(ctx, c); err != nil {
 			return err
 		}
 		n.log.Info("the cluster has changed", "server", c.id, "change", c.do)
 	}
 	return nil
+}
+
+// commitChange makes one change of the cluster and waits until it is committed.
+func (n *Node) commitChange(ctx context.Context, c change) error {
+	commit := func() error { return n.request(ctx, func() raft.Future { return n.change(c) }) }
+	servers := n.servers()
+	n.moves.keepOnly(servers)
+	moved := func(s raft.Server) bool { return s.ID == c.id && s.Address != c.address }
+	if c.address == "" || !slices.ContainsFunc(servers, moved) {
+		return commit()
+	}
+	// Raft accepts a change only when earlier ones are committed, which may need the server that moves.
+	if err := n.request(ctx, func() raft.Future { return n.raft.Barrier(askTimeout) }); err != nil {
+		return err
+	}
+	return n.moves.move(ctx, raft.Server{ID: c.id, Address: c.address}, commit)
 }
 
 // change begins a change of the cluster.

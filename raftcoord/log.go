@@ -32,7 +32,7 @@ type slogSink struct {
 // Accept implements hclog.SinkAdapter.
 func (s *slogSink) Accept(name string, level hclog.Level, msg string, args ...any) {
 	args = append([]any{"component", name}, args...)
-	if level < hclog.Error || slices.ContainsFunc(args, closed) {
+	if level < hclog.Error || slices.ContainsFunc(args, expected) {
 		s.to.Log(context.Background(), slog.LevelDebug, msg, args...)
 		return
 	}
@@ -46,8 +46,8 @@ func (s *slogSink) Accept(name string, level hclog.Level, msg string, args ...an
 	log.Warn(s.to, msg, args...)
 }
 
-// closed says of an argument that it is an error which comes with closing a listener, as every stop does.
-func closed(arg any) bool {
+// expected reports whether arg is an error that every stop or change of an address causes.
+func expected(arg any) bool {
 	err, ok := arg.(error)
-	return ok && errors.Is(err, net.ErrClosed)
+	return ok && (errors.Is(err, net.ErrClosed) || errors.Is(err, errMoving))
 }

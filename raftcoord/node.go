@@ -38,6 +38,7 @@ type Node struct {
 	lock      *os.File
 	contact   *contact
 	addresses *addressBook
+	moves     *moveGate
 	promises  promises
 	// appliedAt is the leader that discovery last asked for a place. Only discovery writes it.
 	appliedAt string
@@ -75,7 +76,7 @@ func open(opts Options, logs func(dir string) (logStore, error)) (*Node, error) 
 	}
 	n := &Node{
 		opts: opts, log: opts.Logger, contact: newContact(), addresses: newAddressBook(), admitting: make(chan struct{}, 1),
-		leading: make(chan bool, 16), fatal: make(chan error, 1),
+		leading: make(chan bool, 16), fatal: make(chan error, 1), moves: newMoveGate(),
 	}
 	n.mu.changed = make(chan struct{})
 	n.machine = newMachine(n.announce, n.fail)
@@ -122,7 +123,7 @@ func (n *Node) start() error {
 	n.transport = raft.NewNetworkTransportWithConfig(&raft.NetworkTransportConfig{
 		Stream: n.stream, MaxPool: 3, MaxRPCsInFlight: 1, Timeout: askTimeout, Logger: logger, MsgpackUseNewTimeFormat: true,
 	})
-	n.raft, err = raft.NewRaft(n.config(server, logger), n.machine, n.store, n.store, snapshots, contactTransport{n.transport, n.contact})
+	n.raft, err = raft.NewRaft(n.config(server, logger), n.machine, n.store, n.store, snapshots, leaderTransport{n.transport, n.contact, n.moves})
 	if err != nil {
 		return errors.Join(fmt.Errorf("starting Raft: %w", err), n.transport.Close())
 	}
