@@ -196,9 +196,15 @@ func TestAFencedEphemeralClusterWaitsAndTakesTheJobBack(t *testing.T) {
 	second.settings.Cluster.Group, second.settings.TakeOver = "others", true
 	second.start()
 	first.standsBy()
+	active := time.Now()
 	d.processes(200)
 	second.stop()
 	d.processes(200)
+	// A live cluster is silent for 2 s when one of its transactional IDs is fenced. The usual watch
+	// of 2 s must come on top of that, or the two clusters take the job from each other.
+	if waited := time.Since(active); waited < 4*time.Second {
+		t.Errorf("the first cluster took the job back within %v of the other one's activity", waited)
+	}
 	first.stop()
 	d.check()
 	d.checkAttempts()

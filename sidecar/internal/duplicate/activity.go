@@ -29,6 +29,11 @@ func WatchPeriod(s *settings.Settings) time.Duration {
 	return min(max(2*s.Checkpoint.Interval, watchMin), watchMax)
 }
 
+// restartSilence returns how long a live instance begins no transaction after one of its
+// transactional IDs was fenced. It spends this time in awaitTakeover and in the pause before its
+// next attempt.
+func restartSilence(s *settings.Settings) time.Duration { return watchMin + s.Restart.Min }
+
 // Activity watches the transactions of a job for the given time and describes the first sign of an
 // active instance. It returns "" if there is none, and does so at once if no transaction is open,
 // because an active instance always has one. An instance that hangs, or whose checkpoint interval

@@ -119,9 +119,7 @@ func (d *Detector) CheckFenced(ctx context.Context, txns *txsink.Transactions, t
 	wait := min(WatchPeriod(d.opts.Settings)<<min(times-1, watchDoublings), fencedWaitMax)
 	wait += rand.N(wait)
 	if taken == txsink.TookBack {
-		// The successor's attempt may have failed. It then spends this time in awaitTakeover and
-		// in the pause before its next attempt.
-		wait += watchMin + d.opts.Settings.Restart.Min
+		wait += restartSilence(d.opts.Settings) // the successor's attempt may have failed
 	}
 	d.opts.Status.SetState(admin.Recovering, "another process has taken over the transactional IDs; checking whether it is active")
 	what, err := watchFrom(ctx, txns, states, wait, d.opts.Shutdown)

@@ -41,12 +41,14 @@ func (d *Detector) AwaitAlone(ctx context.Context, txns *txsink.Transactions) er
 	s.Logger.Warn(standbyReason)
 	d.opts.Status.SetState(admin.Recovering, standbyReason)
 	d.alone = false
+	// The last request of this cluster may have fenced the other one, which then restarts.
+	period := restartSilence(s) + WatchPeriod(s)
 	for {
 		// Activity would return at once between two attempts of the other cluster.
 		before, err := txns.States(ctx)
 		what := ""
 		if err == nil {
-			what, err = watchFrom(ctx, txns, before, WatchPeriod(s), d.opts.Shutdown)
+			what, err = watchFrom(ctx, txns, before, period, d.opts.Shutdown)
 		}
 		switch {
 		case d.opts.Shutdown.Requested():
