@@ -1,0 +1,25 @@
+package docs
+
+import (
+	"os"
+	"os/exec"
+	"slices"
+	"testing"
+)
+
+// TestGuides runs each guide in an empty directory, so a guide must print every file that it uses.
+// Only blocks with the info string "text diagram" are left out.
+func TestGuides(t *testing.T) {
+	bin := t.TempDir()
+	if out, err := exec.Command("go", "build", "-o", bin+"/weir", root+"/cmd/weir").CombinedOutput(); err != nil {
+		t.Fatalf("building weir: %v\n%s", err, out)
+	}
+	for _, name := range []string{"time.md", "joins.md"} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			guide := readPage(t, "docs/"+name)
+			guide.blocks = slices.DeleteFunc(guide.blocks, func(b block) bool { return b.info == "text diagram" })
+			shell{dir: t.TempDir(), env: []string{"PATH=" + bin + ":" + os.Getenv("PATH")}}.check(t, guide)
+		})
+	}
+}
