@@ -11,7 +11,9 @@ import (
 // Only blocks with the info string "text diagram" are left out.
 func TestGuides(t *testing.T) {
 	bin := t.TempDir()
-	if out, err := exec.Command("go", "build", "-o", bin+"/weir", root+"/cmd/weir").CombinedOutput(); err != nil {
+	// Linking takes longer than the examples, and is faster without debug information.
+	build := exec.Command("go", "build", "-ldflags=-s -w", "-o", bin+"/weir", root+"/cmd/weir")
+	if out, err := build.CombinedOutput(); err != nil {
 		t.Fatalf("building weir: %v\n%s", err, out)
 	}
 	for _, name := range []string{"time.md", "joins.md"} {
