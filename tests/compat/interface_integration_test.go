@@ -59,7 +59,7 @@ var secondRemovals = []removal{
 	{"admin/page.go", `json:"origin,`, `json:"source,`, "field GET /api/v1/dead-letters .dead_letters[].origin: removed"},
 	{"admin/savepoints.go", `= "/api/v1/savepoints"`, `= "/api/v1/saved"`, "route GET /api/v1/savepoints returns 200: removed"},
 	{"admin/handover.go", `json:"outcome"`, `json:"result"`, "field POST /api/v1/handover .outcome: removed"},
-	{"func.go", ") CancelTimer(", ") RemoveTimer(", "(*Context[S, R]).CancelTimer: removed"},
+	{"func.go", ") Header(", ") HeaderOf(", "(*Context[S, R]).Header: removed"},
 	{"topology/internal/verbs/join/join.go", `Name: "max_per_key"`, `Name: "limit"`, "key .operators.*.join.max_per_key: removed"},
 }
 
