@@ -88,7 +88,7 @@ func build(t *testing.T, program string) string {
 	write(t, filepath.Join(dir, "go.work"), fmt.Sprintf("%s\n\nuse .\nuse %q\n", goVersion, root))
 	write(t, filepath.Join(dir, "main.go"), program)
 	cmd := exec.Command("go", "build")
-	cmd.Dir, cmd.Env = dir, append(os.Environ(), "GOPROXY=off", "GOWORK="+filepath.Join(dir, "go.work"))
+	cmd.Dir, cmd.Env = dir, append(os.Environ(), "GOWORK="+filepath.Join(dir, "go.work"))
 	if out, err := cmd.CombinedOutput(); err != nil {
 		t.Fatalf("go build: %v\n%s", err, out)
 	}
