@@ -33,10 +33,15 @@ func (s *Status) lateShareText(o Operator, late int64) string {
 func (s *Status) explainLate(n Notice) string {
 	o := s.operator(n.Node)
 	o.Operator = n.Node
-	if dropped := s.notice(n.Node, notice.LateDropped).Count; dropped > 0 {
-		return fmt.Sprintf("%s, and on_late dropped %d.", s.lateShareText(o, n.Count), dropped)
+	return s.lateShareText(o, n.Count) + cmp.Or(s.lateDroppedText(o), " and went to on_late") + "."
+}
+
+// lateDroppedText continues lateShareText. It is empty if on_late has dropped nothing.
+func (s *Status) lateDroppedText(o Operator) string {
+	if dropped := s.notice(o.Operator, notice.LateDropped).Count; dropped > 0 {
+		return fmt.Sprintf(", and on_late dropped %d", dropped)
 	}
-	return s.lateShareText(o, n.Count) + " and went to on_late."
+	return ""
 }
 
 // explainDelay returns "" for delays that have done no harm, as within an open window.
@@ -48,14 +53,15 @@ func (s *Status) explainDelay(n Notice, cause notice.Cause) string {
 	return s.delayText(c, n, cause)
 }
 
-// LateBehind returns the number of late records in the operators that a stream source feeds.
+// LateBehind returns the number of late records in the operators that a stream source feeds. It
+// includes the records that were too far behind for deduplicate.
 func (s *Status) LateBehind(source string) (late int64) {
 	if c := s.clock(source); c != nil && c.Table {
 		return 0
 	}
 	for _, o := range s.Operators {
 		if slices.Contains(o.Sources, source) {
-			late += o.Late
+			late += o.Late + s.notice(o.Operator, notice.DelayedDropped).Count + s.notice(o.Operator, notice.DelayedPassed).Count
 		}
 	}
 	return late
@@ -125,11 +131,15 @@ func (s *Status) lateAdvice(c *SourceClock) string {
 	if c.ReadAsOf || causes == "" {
 		return causes
 	}
-	i := slices.IndexFunc(s.Operators, func(o Operator) bool { return o.Late > 0 && slices.Contains(o.Sources, c.Source) })
-	if i < 0 || c.Table {
+	if s.LateBehind(c.Source) == 0 {
 		return ""
 	}
-	return s.lateShareText(s.Operators[i], s.Operators[i].Late) + ". " + causes
+	i := slices.IndexFunc(s.Operators, func(o Operator) bool { return o.Late > 0 && slices.Contains(o.Sources, c.Source) })
+	if i < 0 {
+		return causes
+	}
+	o := s.Operators[i]
+	return s.lateShareText(o, o.Late) + s.lateDroppedText(o) + ". " + causes
 }
 
 // delayTexts explains the delays of a source, the most frequent cause first. An instance of an earlier

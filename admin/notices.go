@@ -70,6 +70,12 @@ func (s *Status) explainNotice(n Notice, cause notice.Cause, ended bool) string 
 	switch cause {
 	case notice.Late:
 		return s.explainLate(n)
+	case notice.DelayedDropped:
+		return fmt.Sprintf("%s dropped %s that came out of order by deduplicate.within or more. Such a record may not be a duplicate. "+
+			"Give the source a time whose disorder and idle cover the delay.", n.Node, records)
+	case notice.DelayedPassed:
+		return fmt.Sprintf("%s passed %s that came out of order by deduplicate.within or more. Such a record may be a duplicate "+
+			"whose key has expired. Raise deduplicate.within, or cover the delay with time.disorder and time.idle.", n.Node, records)
 	case notice.LeftBeforeMatch:
 		return s.explainNoMatch(n, ended)
 	case notice.Dropped:

@@ -17,6 +17,10 @@ const (
 	// Late counts the records that went to on_late. LateDropped counts those that on_late dropped.
 	Late Cause = iota
 	LateDropped
+	// DelayedDropped and DelayedPassed count the records that reached deduplicate out of order by at
+	// least its period, so that its decision may be wrong.
+	DelayedDropped
+	DelayedPassed
 
 	// Disorder to Restored are the delays. A source counts one of them for each record that is behind
 	// the watermark of its partition. Whether such a record is late depends on the operator.
@@ -61,7 +65,7 @@ const (
 
 // names are published in the status and as labels of metrics.
 var names = [causes]string{
-	Late: "late", LateDropped: "late_dropped",
+	Late: "late", LateDropped: "late_dropped", DelayedDropped: "delayed_dropped", DelayedPassed: "delayed_passed",
 	Disorder: "disorder", FastClock: "fast_clock", Idleness: "idleness", Added: "added", Restored: "restored",
 	Dropped: "dropped", DeadLetter: "dead_letter", Unmatched: "unmatched", UnmatchedKept: "unmatched_kept",
 	CollectCut: "collect_cut", TopCut: "top_cut", Epoch: "time_in_1970", NullKeyPart: "null_key_part", RankedAsText: "ranked_as_text",

@@ -200,6 +200,27 @@ func TestTheShareOfLateRecordsIgnoresPreAggregation(t *testing.T) {
 	j.expect(false, "late=100 disorder=100", "100 of 2000 records were late for op")
 }
 
+func TestRecordsThatAreTooFarBehindForDeduplicate(t *testing.T) {
+	const hours = `{"k":0,"t":36000000} {"k":1,"t":0} {"k":1,"t":3600000} {"k":1,"t":7200000}`
+	for _, order := range []string{"event_time", "arrival"} {
+		for _, c := range []struct{ values, causes, says string }{
+			{hours, "delayed_dropped=2 delayed_passed=1 disorder=3", "op dropped 2 records that came out of order"},
+			{`{"k":1,"t":0} {"k":0,"t":36000000} {"k":1,"t":0}`, "delayed_passed=1 disorder=1", "Set sources.s.time.disorder"},
+			{`{"k":1,"t":0} {"k":0,"t":300000} {"k":1,"t":0} {"k":2,"t":0}`, "", ""},
+		} {
+			t.Run(order+" "+c.values, func(t *testing.T) {
+				operator := "op: {from: s, key: k, deduplicate: {within: 10m}, order: " + order + "}"
+				j := startTrial(t, timedSource("s", ""), operator, offline.Options{})
+				for value := range strings.FieldsSeq(c.values) {
+					j.send("s", 0, "k", "%s", value)
+				}
+				j.finish()
+				j.expect(true, c.causes, c.says)
+			})
+		}
+	}
+}
+
 func TestLikelyMistakesInRecords(t *testing.T) {
 	const plain = "s: {topic: s, format: json, on_error: drop}"
 	const best, unique = "op: {from: s, key: 1, top: {n: 9, by: [v desc]}}", "op: {from: s, key: '[a, b]', deduplicate: {within: 1h}}"

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"time"
 
+	"github.com/weirstream/weir/internal/notice"
 	"github.com/weirstream/weir/record"
 	"github.com/weirstream/weir/topology/internal/btree"
 	"github.com/weirstream/weir/topology/internal/eventtime"
@@ -130,12 +131,14 @@ func (h *handler) Record(c *keyed.Call, r *record.Record) error {
 	case found && h.ctx.Timed && last-c.Time >= h.within:
 		return h.earlierRecord(c, r)
 	case found && c.Time-last < h.within:
+		h.watchDelay(notice.DelayedDropped, r, max(c.Time, last))
 		return nil
 	case found && h.ctx.Timed && !c.InOrder():
 		if err := h.remember(c, last); err != nil {
 			return err
 		}
 	}
+	h.watchDelay(notice.DelayedPassed, r, c.Time)
 	c.Pass(r.Value)
 	h.buf = record.AppendTime(h.buf[:0], c.Time)
 	if err := h.table.Put(c.Group, c.Key, h.buf); err != nil || found {

@@ -1,6 +1,7 @@
 package deduplicate
 
 import (
+	"github.com/weirstream/weir/internal/notice"
 	"github.com/weirstream/weir/record"
 	"github.com/weirstream/weir/topology/internal/btree"
 	"github.com/weirstream/weir/topology/internal/keyed"
@@ -23,9 +24,14 @@ func (h *handler) earlierRecord(c *keyed.Call, r *record.Record) error {
 		duplicate = record.ReadTime(e.Key)-c.Time < h.within
 		return false, nil
 	})
-	if err != nil || duplicate {
+	if err != nil {
 		return err
 	}
+	if duplicate {
+		h.watchDelay(notice.DelayedDropped, r, c.Time)
+		return nil
+	}
+	h.watchDelay(notice.DelayedPassed, r, c.Time)
 	c.Pass(r.Value)
 	return h.remember(c, c.Time)
 }
