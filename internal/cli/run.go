@@ -31,7 +31,9 @@ func newRun() *cobra.Command {
 		Short: "Run a pipeline",
 		Long: `Runs a pipeline until it is stopped. SIGTERM and SIGINT start a graceful shutdown, which commits a last checkpoint and
 leaves no transaction open. After shutdown_timeout, or at a second signal, the process exits with status 4. Nothing is lost
-then: the next start resumes from the last committed checkpoint.`,
+then: the next start resumes from the last committed checkpoint.
+
+State and checkpoints are below /var/lib/weir by default. If you cannot write there, set state.dir and checkpoint.store.`,
 		Example: `  weir init pipeline.yaml
   weir run pipeline.yaml --brokers localhost:9092`,
 		Args: arguments(cobra.MaximumNArgs(1)),
@@ -61,7 +63,7 @@ then: the next start resumes from the last committed checkpoint.`,
 		} else if err != nil {
 			return err
 		}
-		return runJob(cmd.Context(), c, settings)
+		return explainDefaultDirs(runJob(cmd.Context(), c, settings), c, canCreate)
 	}
 	return cmd
 }

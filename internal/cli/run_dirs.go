@@ -1,0 +1,56 @@
+package cli
+
+import (
+	"errors"
+	"fmt"
+	"io/fs"
+	"path/filepath"
+	"strings"
+	"syscall"
+
+	"golang.org/x/sys/unix"
+
+	"github.com/weirstream/weir/config"
+)
+
+const (
+	// systemDir holds the defaults of state.dir and checkpoint.store.
+	systemDir = "/var/lib/weir"
+	// userDir is what messages suggest in its place, as a shell reads it.
+	userDir = "$HOME/.local/state/weir"
+)
+
+// explainDefaultDirs replaces the error of a job that could not create its default directories by
+// one line with all settings to change. It returns other errors unchanged.
+//
+// Weir does not choose another directory itself: a container would lose a store in its home
+// directory, and a job cannot continue without its store.
+func explainDefaultDirs(err error, c *config.Config, canCreate func(dir string) bool) error {
+	failed, ok := errors.AsType[*fs.PathError](err)
+	if !ok || failed.Op != "mkdir" || !strings.HasPrefix(failed.Path+"/", systemDir+"/") ||
+		!errors.Is(failed, fs.ErrPermission) && !errors.Is(failed, syscall.EROFS) {
+		return err
+	}
+	var keys, variables []string
+	if dir := systemDir + "/state"; c.State.Dir == dir && !canCreate(dir) {
+		keys, variables = append(keys, "state.dir"), append(variables, `WEIR__STATE__DIR="`+userDir+`/state"`)
+	}
+	if dir := systemDir + "/checkpoints"; c.Checkpoint.Store == "file://"+dir && !canCreate(dir) {
+		keys = append(keys, "checkpoint.store")
+		variables = append(variables, `WEIR__CHECKPOINT__STORE="file://`+userDir+`/checkpoints"`)
+	}
+	if len(keys) == 0 {
+		return err
+	}
+	return fmt.Errorf("%s: %w; in a container, mount a persistent volume there; for a new job on your own machine: export %s",
+		strings.Join(keys, " and "), failed, strings.Join(variables, " "))
+}
+
+// canCreate reports whether this user may write to the absolute path dir, or may create it.
+func canCreate(dir string) bool {
+	err := unix.Access(dir, unix.W_OK|unix.X_OK)
+	if parent := filepath.Dir(dir); errors.Is(err, fs.ErrNotExist) && parent != dir {
+		return canCreate(parent)
+	}
+	return err == nil
+}
