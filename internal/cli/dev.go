@@ -172,11 +172,7 @@ func (f devFlags) readInputs(c *config.Config, schemas *trialschema.Schemas, std
 
 // inputFiles returns the file that --input or --records names for each topic.
 func (f devFlags) inputFiles(c *config.Config, schemas *trialschema.Schemas) (map[string]dev.File, error) {
-	sources := c.Spec.Sources
-	var names []string
-	for _, s := range sources {
-		names = append(names, s.Name)
-	}
+	sources, names := c.Spec.Sources, sourceNames(c)
 	if len(f.inputs)+len(f.records) == 0 {
 		return nil, fmt.Errorf("no input: give records to sources of the pipeline (%s), as in --input %s=FILE.jsonl",
 			strings.Join(names, ", "), names[0])
@@ -213,6 +209,13 @@ func (f devFlags) inputFiles(c *config.Config, schemas *trialschema.Schemas) (ma
 		}
 	}
 	return files, nil
+}
+
+func sourceNames(c *config.Config) (names []string) {
+	for _, s := range c.Spec.Sources {
+		names = append(names, s.Name)
+	}
+	return names
 }
 
 // writeFileWarnings writes the warnings about the pipeline file and the input files, and returns

@@ -36,7 +36,7 @@ administrator must decide how to continue, 4 stopped as asked, but without a las
 	})
 	root.AddCommand(newValidate(), newConfig(), newPlan(sidecar.Partitions), newInit(), newDemo(), newDev(), newTest(), newRun(), newStatus(),
 		newStop(), newHandover(), newCheckpoint(), newSavepoint(), newUpgrade(), newRollback(),
-		newState(), newTopics(), newTxn(), newDLQ(), newTail(), newCluster(), newCerts(), newVersion())
+		newState(), newTopics(), newTxn(), newDLQ(), newTail(), newProduce(), newCluster(), newCerts(), newVersion())
 	return root
 }
 

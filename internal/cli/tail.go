@@ -66,11 +66,19 @@ output of --output json.`,
 	return cmd
 }
 
-func (t *tailCommand) check(cmd *cobra.Command) error {
-	for _, format := range []string{t.format, t.keyFormat} {
+// checkFormats checks the values of --format and --key-format.
+func checkFormats(formats ...string) error {
+	for _, format := range formats {
 		if format != "" && !slices.Contains(tail.Formats(), format) {
 			return fmt.Errorf("%q is not a format, expected %s", format, strings.Join(tail.Formats(), ", "))
 		}
+	}
+	return nil
+}
+
+func (t *tailCommand) check(cmd *cobra.Command) error {
+	if err := checkFormats(t.format, t.keyFormat); err != nil {
+		return err
 	}
 	switch {
 	case t.last < 0 || t.last > scan.MaxLast:

@@ -29,19 +29,20 @@ var envelopeMembers = map[string]string{
 
 // addEnvelopes adds records that are written as JSON objects. A record without a partition goes
 // where Kafka's default partitioner would put it.
-func (in *Input) addEnvelopes(pieces []piece, partitions int32) error {
+func (in *Input) addEnvelopes(pieces []piece, partitions int32, repartition bool) error {
 	for _, p := range pieces {
 		r, raw, err := parseEnvelope(p.text)
+		final := given{raw, r.Partition >= 0 && !repartition}
 		switch {
 		case err != nil:
 			return in.errorf(p.line, "%w", err)
-		case r.Partition >= 0:
+		case final.partition:
 		case r.Key != nil:
 			r.Partition = embedded.PartitionOf(r.Key, partitions)
 		default:
 			r.Partition = in.nextPartition(partitions)
 		}
-		if err := in.add(p.line, r, raw); err != nil {
+		if err := in.add(p.line, r, final); err != nil {
 			return err
 		}
 	}

@@ -37,6 +37,9 @@ type File struct {
 	Envelopes bool
 	// Encoder gives the records the formats of the source. It may be nil.
 	Encoder *trialschema.Encoder
+	// ByKey puts each record with a key where the Java client would: it hashes the encoded key. A
+	// partition that an envelope names takes precedence, unless Repartition is set.
+	ByKey, Repartition bool
 }
 
 // Input holds the records of an input file. The zero value is an empty input.
@@ -47,6 +50,8 @@ type Input struct {
 	path    string
 	encoder *trialschema.Encoder
 	records []embedded.Record
+	// keyed is the number of partitions over which File.ByKey spreads keys, and 0 without ByKey.
+	keyed int32
 	// sample holds the first values, before they were encoded.
 	sample [][]byte
 	// lines holds the line on which each record starts, by partition and offset.
@@ -92,6 +97,9 @@ func parse(f File, data []byte, partitions int32) (*Input, error) {
 		return nil, fmt.Errorf("%s: the file has more than %d lines; use a sample of it", f.Path, maxRecords)
 	}
 	in := &Input{path: f.Path, encoder: f.Encoder, lines: make([][]int, partitions)}
+	if f.ByKey {
+		in.keyed = partitions
+	}
 	extension := strings.ToLower(filepath.Ext(f.Path))
 	var pieces []piece
 	switch {
@@ -106,7 +114,7 @@ func parse(f File, data []byte, partitions int32) (*Input, error) {
 	case err != nil:
 		return nil, err
 	case f.Envelopes:
-		return in, in.addEnvelopes(pieces, partitions)
+		return in, in.addEnvelopes(pieces, partitions, f.Repartition)
 	}
 	return in, in.addValues(pieces, partitions)
 }
@@ -143,7 +151,8 @@ func withoutFence(text []byte) []byte {
 
 func (in *Input) addValues(pieces []piece, partitions int32) error {
 	for _, p := range pieces {
-		if err := in.add(p.line, embedded.Record{Partition: in.nextPartition(partitions), Value: p.text}, trialschema.Raw{}); err != nil {
+		r := embedded.Record{Partition: in.nextPartition(partitions), Value: p.text}
+		if err := in.add(p.line, r, given{}); err != nil {
 			return err
 		}
 	}
@@ -153,12 +162,21 @@ func (in *Input) addValues(pieces []piece, partitions int32) error {
 // nextPartition assigns records to partitions round-robin.
 func (in *Input) nextPartition(partitions int32) int32 { return int32(len(in.records)) % partitions }
 
-func (in *Input) add(line int, r embedded.Record, raw trialschema.Raw) error {
+// given marks the parts of a record that the file has in their final form.
+type given struct {
+	trialschema.Raw
+	partition bool
+}
+
+func (in *Input) add(line int, r embedded.Record, final given) error {
 	if len(in.sample) < sampleSize {
 		in.sample = append(in.sample, r.Value)
 	}
-	if err := encode(in.encoder, &r, raw); err != nil {
+	if err := encode(in.encoder, &r, final.Raw); err != nil {
 		return in.errorf(line, "%w", err)
+	}
+	if in.keyed > 0 && r.Key != nil && !final.partition {
+		r.Partition = embedded.PartitionOf(r.Key, in.keyed)
 	}
 	size := len(r.Key) + len(r.Value)
 	for _, h := range r.Headers {
@@ -181,6 +199,20 @@ func (in *Input) errorf(line int, format string, args ...any) error {
 
 func (in *Input) warn(line int, message string) {
 	in.Warnings = append(in.Warnings, fmt.Sprintf("%s:%d: %s", in.path, line, message))
+}
+
+// Records returns the encoded records in the order of the file.
+func (in *Input) Records() []embedded.Record { return in.records }
+
+// Place returns FILE:LINE of the record with the given index in Records. It takes linear time.
+func (in *Input) Place(index int) string {
+	partition, offset := in.records[index].Partition, 0
+	for _, r := range in.records[:index] {
+		if r.Partition == partition {
+			offset++
+		}
+	}
+	return in.place(int(partition), offset)
 }
 
 // place returns FILE:LINE of the record at an offset, or "" if there is no such record.

@@ -6,7 +6,6 @@ import (
 	"slices"
 
 	"github.com/weirstream/weir/internal/embedded"
-	"github.com/weirstream/weir/internal/trialschema"
 )
 
 // addRows adds the lines of a .tsv file: a key, a tab and a value. A line without a tab is a value.
@@ -25,7 +24,7 @@ func (in *Input) addRows(rows []piece, f File, partitions int32) error {
 			warned[problem] = true
 			in.warn(row.line, problem)
 		}
-		if err := in.add(row.line, r, trialschema.Raw{}); err != nil {
+		if err := in.add(row.line, r, given{}); err != nil {
 			return err
 		}
 	}

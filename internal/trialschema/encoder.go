@@ -12,6 +12,7 @@ import (
 	"github.com/weirstream/weir/internal/schema"
 	"github.com/weirstream/weir/record"
 	"github.com/weirstream/weir/topology"
+	"github.com/weirstream/weir/topology/lazyjson"
 )
 
 // jsonFormat is the only key format without schemas besides those of package intkey.
@@ -23,6 +24,8 @@ const maxShown = 64
 // Encoder turns plain records into those of a source's topic.
 type Encoder struct {
 	keyFormat string
+	// valueFormat is set by NewEncoder only. A trial passes values without a schema on unchecked.
+	valueFormat string
 	// keys and values are nil for a format without schemas.
 	keys, values *producer
 }
@@ -33,8 +36,8 @@ type Raw struct{ Key, Value bool }
 // Encoder returns the encoder of the source called name.
 func (s *Schemas) Encoder(name string) *Encoder { return s.encoders[name] }
 
-// TakesJSON reports whether the values have a schema, so that Encode expects JSON.
-func (e *Encoder) TakesJSON() bool { return e.values != nil }
+// TakesJSON reports whether Encode expects the values as JSON.
+func (e *Encoder) TakesJSON() bool { return e.values != nil || e.valueFormat == jsonFormat }
 
 // Encode encodes the key and the value of r, and adds the headers with their schema IDs. The JSON
 // value null becomes a tombstone.
@@ -44,8 +47,11 @@ func (e *Encoder) Encode(r *record.Record, raw Raw) error {
 			return fmt.Errorf("the key does not fit key_format %s: %w", e.keyFormat, err)
 		}
 	}
-	if r.Value == nil || raw.Value || e.values == nil {
+	if r.Value == nil || raw.Value {
 		return nil
+	}
+	if e.values == nil {
+		return e.plainValue(r)
 	}
 	value, t, err := e.values.value(r.Value)
 	if err != nil {
@@ -65,11 +71,7 @@ func (e *Encoder) key(r *record.Record) (err error) {
 	case e.keyFormat == jsonFormat:
 		r.Key, err = topology.KeyJSON(r.Key, &schema.Type{})
 	case intkey.IsFormat(e.keyFormat):
-		n, bad := strconv.ParseInt(string(r.Key), 10, 64)
-		if bad != nil {
-			return fmt.Errorf("%s is not a 64-bit integer", shown(r.Key))
-		}
-		r.Key, err = intkey.Append(nil, e.keyFormat, n)
+		r.Key, err = encodeInt(e.keyFormat, r.Key)
 	default:
 		var t *eventType
 		if r.Key, t, err = e.keys.key(r.Key); err == nil {
@@ -77,6 +79,28 @@ func (e *Encoder) key(r *record.Record) (err error) {
 		}
 	}
 	return err
+}
+
+// plainValue checks or encodes a value in a format without schemas.
+func (e *Encoder) plainValue(r *record.Record) (err error) {
+	switch {
+	case e.valueFormat == jsonFormat:
+		_, err = lazyjson.Value(r.Value)
+	case intkey.IsFormat(e.valueFormat):
+		r.Value, err = encodeInt(e.valueFormat, r.Value)
+	}
+	if err != nil {
+		return fmt.Errorf("the value does not fit format %s: %w; --format raw writes it unchanged", e.valueFormat, err)
+	}
+	return nil
+}
+
+func encodeInt(format string, text []byte) ([]byte, error) {
+	n, err := strconv.ParseInt(string(text), 10, 64)
+	if err != nil {
+		return nil, fmt.Errorf("%s is not a 64-bit integer", shown(text))
+	}
+	return intkey.Append(nil, format, n)
 }
 
 func addID(r *record.Record, t *eventType) {

@@ -111,11 +111,14 @@ func (s *Schemas) renumber(ctx context.Context, subject, version string) error {
 	return s.registry.Seed(subject, entry)
 }
 
-// register returns a writer whose schema is in the embedded registry.
+// register returns a writer whose schema is in the registry.
 func (s *Schemas) register(ctx context.Context, o serde.Options) (*serde.Writer, error) {
 	w, err := s.producers.Writer(ctx, o, "", nil)
 	if err != nil {
 		return nil, err
+	}
+	if s.readOnly && !w.Registered() {
+		return nil, fmt.Errorf("%s %w in subject %s", o.File, ErrUnregistered, o.Subject)
 	}
 	return w, w.Register(ctx)
 }

@@ -4,7 +4,7 @@
 // Start fills an embedded registry with the schemas that the pipeline needs. They come from files,
 // or are copied from the configured registry, which is only read. An Encoder then acts as the
 // producer of a source's topic, the job runs its real decoders and encoders, and Decode acts as the
-// consumer of its results.
+// consumer of its results. NewEncoder returns an Encoder for a real topic and its real registry.
 package trialschema
 
 import (
@@ -47,6 +47,8 @@ type Schemas struct {
 	producers, jobs *serde.Catalog
 	// filled holds the subjects that Start has copied or registered.
 	filled map[string]bool
+	// readOnly forbids changes to the registry of producers.
+	readOnly bool
 
 	// encoders holds the encoder of each source.
 	encoders map[string]*Encoder

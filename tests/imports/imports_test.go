@@ -64,6 +64,7 @@ var leaves = map[string][]string{
 	"internal/planted":      {"record"},
 	"internal/rendezvous":   {"internal/kafka"},
 	"internal/provision":    {"topology", "internal/kafka"},
+	"internal/produce":      {"internal/embedded", "internal/kafka", "internal/scan"},
 	"internal/cli":          {everything},
 	"internal/demo":         {"internal/embedded", "internal/instance", "internal/verify"},
 	"internal/dev":          {"record", "internal/bounded", "internal/embedded", "internal/instance", "internal/trialschema"},
@@ -88,7 +89,7 @@ var homes = map[string][]string{
 	"go.opentelemetry.io":                {"tests"},
 	"github.com/aws":                     {"internal/kafka"},
 	// Commands that read and write outside a job need a whole client, which the record path is not.
-	"github.com/twmb/franz-go": {"internal/embedded", "internal/kafka", "internal/scan", "internal/dlq", "internal/rendezvous", "tests"},
+	"github.com/twmb/franz-go": {"internal/embedded", "internal/produce", "internal/kafka", "internal/scan", "internal/dlq", "internal/rendezvous", "tests"},
 }
 
 const everything = "*"

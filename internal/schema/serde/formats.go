@@ -47,6 +47,12 @@ func formatOf(s registry.Schema, want string) (format, error) {
 	return format{}, fmt.Errorf("its type %.40q is not supported", registryType)
 }
 
+// FormatOf returns the name of the format of s in a pipeline file.
+func FormatOf(s registry.Schema) (string, error) {
+	f, err := formatOf(s, "")
+	return f.name, err
+}
+
 // Parse parses source, which is s with its references, in the format of s.
 func Parse(s registry.Schema, source schema.Source) (schema.Schema, error) {
 	f, err := formatOf(s, "")

@@ -29,6 +29,9 @@ func (w *Writer) Named(name string) (*Writer, error) {
 	return other, nil
 }
 
+// Registered reports whether Register would leave the registry unchanged.
+func (w *Writer) Registered() bool { return w.subject == "" || w.entry.Load() != nil }
+
 // Reader returns a reader of the records that w writes.
 func (w *Writer) Reader() *Reader {
 	r := w.catalog.OpenReader(w.options)
