@@ -55,6 +55,7 @@ output of --output json.`,
 	f.IntVarP(&t.last, "last", "n", 10, "start this many records before the end")
 	f.StringVar(&t.from, "from", "", "start at earliest, at a time such as 2026-01-31T00:00:00Z, or a duration ago, such as 15m")
 	f.BoolVarP(&t.follow, "follow", "f", false, "wait for new records instead of exiting at the end")
+	f.IntVar(&t.printer.Limit, "count", 0, "exit after this many records; with --follow, wait for them")
 	f.Int32VarP(&t.partition, "partition", "p", 0, "read only this partition")
 	f.BoolVar(&t.printer.ShowKeys, "keys", false, "show keys")
 	f.BoolVar(&t.printer.ShowHeaders, "headers", false, "show headers")
@@ -83,6 +84,8 @@ func (t *tailCommand) check(cmd *cobra.Command) error {
 	switch {
 	case t.last < 0 || t.last > scan.MaxLast:
 		return fmt.Errorf("--last %d is out of range, expected 0 to %d; use --from for more", t.last, scan.MaxLast)
+	case cmd.Flags().Changed("count") && t.printer.Limit < 1:
+		return fmt.Errorf("--count %d is too few, expected at least 1", t.printer.Limit)
 	case t.from != "" && cmd.Flags().Changed("last"):
 		return errors.New("both --from and --last give the start, expected one of them")
 	case t.from == "", t.from == "earliest", t.from == "beginning":

@@ -181,3 +181,14 @@ sinks: {out: {from: all, topic: out, format: string}}`)
 		}
 	}
 }
+
+func TestTailEndsAtCount(t *testing.T) {
+	b := newTopicBed(t)
+	b.CreateExactTopic("in", 1)
+	for _, value := range []string{"a", "b", "c"} {
+		b.Produce("in", kafkatest.Record{Value: []byte(value)})
+	}
+	b.want("tail in --from earliest --follow --count 2", exitFine, "a\nb\n")
+	b.want("tail in --count 4", exitFine, "a\nb\nc\n")
+	b.want("tail in --count 0", exitUsage, "at least 1")
+}

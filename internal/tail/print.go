@@ -28,6 +28,8 @@ type Printer struct {
 	// line has the value, after the columns that are selected.
 	JSON                                 bool
 	ShowPositions, ShowHeaders, ShowKeys bool
+	// Limit ends the output after this many records, unless it is 0.
+	Limit int
 	// Warn reports a record that cannot be decoded. Printed gets the count of lines now and then.
 	Warn    func(text string)
 	Printed func(records int)
@@ -35,14 +37,17 @@ type Printer struct {
 	warnings int
 }
 
-// Print writes the records of a cursor until it is done.
+// Print writes the records of a cursor until it is done or Limit is reached.
 func (p *Printer) Print(ctx context.Context, cursor *scan.Cursor) error {
-	for printed := 0; !cursor.Done(); {
+	for printed := 0; !cursor.Done() && (p.Limit == 0 || printed < p.Limit); {
 		records, err := cursor.Next(ctx)
 		if err != nil {
 			return err
 		}
-		if err := p.print(ctx, interleave(records)); err != nil {
+		if records = interleave(records); p.Limit > 0 {
+			records = records[:min(len(records), p.Limit-printed)]
+		}
+		if err := p.print(ctx, records); err != nil {
 			return err
 		}
 		printed += len(records)
