@@ -34,6 +34,9 @@ type devFlags struct {
 	showSchema      string
 	partitions      int32
 	within          time.Duration
+	// playground is true for weir playground. It needs no input, never reads the configured
+	// registry, and partitions keys as weir produce does.
+	playground bool
 }
 
 func newDev() *cobra.Command {
@@ -63,12 +66,8 @@ The limits are 1GiB and 10 million lines per file, and 16MiB per record.`,
 	}
 	var o devFlags
 	f := cmd.Flags()
-	f.StringVarP(&o.file, "file", "f", "", "pipeline file, instead of the argument")
-	f.StringArrayVar(&o.inputs, "input", nil, "file with the values of a source, SOURCE=PATH")
-	f.StringArrayVar(&o.records, "records", nil, "file with whole records of a source, SOURCE=PATH")
-	f.StringArrayVar(&o.schemas, "schema", nil, "schema file to use instead of the registry, NAME=PATH or NAME.key=PATH")
+	o.addShared(cmd)
 	f.StringVar(&o.showSchema, "show-schema", "", "print the schema that a sink derives and exit, SINK or SINK.key")
-	f.Int32Var(&o.partitions, "partitions", 1, "partitions of each topic; results keep their order only for each key")
 	f.Var(duration.NewFlag(&o.within, time.Minute), "within", "how long the pipeline may take")
 	var output *string
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
@@ -79,6 +78,16 @@ The limits are 1GiB and 10 million lines per file, and 16MiB per record.`,
 	}
 	output = outputFlag(cmd, "text", "json")
 	return cmd
+}
+
+// addShared adds the flags that weir dev and weir playground have in common.
+func (f *devFlags) addShared(cmd *cobra.Command) {
+	set := cmd.Flags()
+	set.StringVarP(&f.file, "file", "f", "", "pipeline file, instead of the argument")
+	set.StringArrayVar(&f.inputs, "input", nil, "file with the values of a source, SOURCE=PATH")
+	set.StringArrayVar(&f.records, "records", nil, "file with whole records of a source, SOURCE=PATH")
+	set.StringArrayVar(&f.schemas, "schema", nil, "schema file to use instead of the registry, NAME=PATH or NAME.key=PATH")
+	set.Int32Var(&f.partitions, "partitions", 1, "partitions of each topic; results keep their order only for each key")
 }
 
 func runDev(cmd *cobra.Command, flags devFlags, output string) error {
@@ -97,17 +106,18 @@ func runDev(cmd *cobra.Command, flags devFlags, output string) error {
 	return flags.run(cmd, local, schemas, output)
 }
 
-// run runs the pipeline on the input files, and writes the results.
-func (f devFlags) run(cmd *cobra.Command, local *config.Local, schemas *trialschema.Schemas, output string) error {
+// options reads the input files. It writes the warnings about all files, and returns those about
+// the pipeline file.
+func (f devFlags) options(cmd *cobra.Command, local *config.Local, schemas *trialschema.Schemas) (dev.Options, []config.Fault, error) {
 	c := local.Config
 	inputs, err := f.readInputs(c, schemas, cmd.InOrStdin())
 	if err != nil {
-		return usageError{err}
+		return dev.Options{}, nil, usageError{err}
 	}
 	shown := writeFileWarnings(cmd.ErrOrStderr(), local, inputs)
 	exe, err := os.Executable()
 	if err != nil {
-		return fmt.Errorf("finding this program to run it again: %w", err)
+		return dev.Options{}, nil, fmt.Errorf("finding this program to run it again: %w", err)
 	}
 	o := dev.Options{
 		Pipeline: local.File, Name: f.file, Env: local.Env, Command: []string{exe, "run"}, Status: devStatus,
@@ -115,6 +125,16 @@ func (f devFlags) run(cmd *cobra.Command, local *config.Local, schemas *trialsch
 		Schemas: schemas,
 	}
 	_, o.Outputs = c.Graph.Topics()
+	return o, shown, nil
+}
+
+// run runs the pipeline on the input files, and writes the results.
+func (f devFlags) run(cmd *cobra.Command, local *config.Local, schemas *trialschema.Schemas, output string) error {
+	c := local.Config
+	o, shown, err := f.options(cmd, local, schemas)
+	if err != nil {
+		return err
+	}
 	ctx, stop := interruptible(cmd.Context())
 	defer stop()
 	result, err := dev.Run(ctx, o)
@@ -173,7 +193,7 @@ func (f devFlags) readInputs(c *config.Config, schemas *trialschema.Schemas, std
 // inputFiles returns the file that --input or --records names for each topic.
 func (f devFlags) inputFiles(c *config.Config, schemas *trialschema.Schemas) (map[string]dev.File, error) {
 	sources, names := c.Spec.Sources, sourceNames(c)
-	if len(f.inputs)+len(f.records) == 0 {
+	if len(f.inputs)+len(f.records) == 0 && !f.playground {
 		return nil, fmt.Errorf("no input: give records to sources of the pipeline (%s), as in --input %s=FILE.jsonl",
 			strings.Join(names, ", "), names[0])
 	}
@@ -200,7 +220,7 @@ func (f devFlags) inputFiles(c *config.Config, schemas *trialschema.Schemas) (ma
 		encoder := schemas.Encoder(name)
 		files[topic] = dev.File{
 			Path: path, JSON: sources[i].Format == "json" || encoder.TakesJSON(), Table: c.Graph.Sources[i].Shape.Table,
-			Envelopes: envelopes, Encoder: encoder,
+			Envelopes: envelopes, Encoder: encoder, ByKey: f.playground,
 		}
 	}
 	for _, s := range c.Graph.Sources {

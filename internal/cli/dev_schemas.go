@@ -15,7 +15,7 @@ import (
 
 // startSchemas prepares the schemas of the pipeline, with the files of --schema.
 func (f devFlags) startSchemas(ctx context.Context, local *config.Local) (*trialschema.Schemas, error) {
-	o := trialschema.Options{Files: map[string][]string{}, Advice: "--schema %s=FILE"}
+	o := trialschema.Options{Files: map[string][]string{}, Advice: "--schema %s=FILE", Offline: f.playground}
 	for _, argument := range f.schemas {
 		name, path, _ := strings.Cut(argument, "=")
 		if path == "" {

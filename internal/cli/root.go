@@ -23,7 +23,8 @@ topics. A read_committed reader of the results sees the effect of each record ex
 Exit status: 0 success, 1 failed at run time, 2 wrong command line or configuration, 3 stopped because an
 administrator must decide how to continue, 4 stopped as asked, but without a last checkpoint.`,
 		Example: `  weir init pipeline.yaml
-  weir validate pipeline.yaml`,
+  weir validate pipeline.yaml
+  weir playground pipeline.yaml`,
 		Version:       p.build().String(),
 		SilenceUsage:  true,
 		SilenceErrors: true,
@@ -34,7 +35,8 @@ administrator must decide how to continue, 4 stopped as asked, but without a las
 	root.SetFlagErrorFunc(func(cmd *cobra.Command, err error) error {
 		return usageError{fmt.Errorf("%w; see %s --help", err, cmd.CommandPath())}
 	})
-	root.AddCommand(newValidate(), newConfig(), newPlan(sidecar.Partitions), newInit(), newDemo(), newDev(), newTest(), newRun(), newStatus(),
+	root.AddCommand(newValidate(), newConfig(), newPlan(sidecar.Partitions), newInit(), newDemo(), newDev(), newPlayground(),
+		newTest(), newRun(), newStatus(),
 		newStop(), newHandover(), newCheckpoint(), newSavepoint(), newUpgrade(), newRollback(),
 		newState(), newTopics(), newTxn(), newDLQ(), newTail(), newProduce(), newCluster(), newCerts(), newVersion())
 	return root

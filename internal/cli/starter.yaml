@@ -1,13 +1,13 @@
 # A pipeline for weir: it counts the views of each page.
 #
-#   weir validate FILE    checks it
-#   weir plan FILE        shows how it is laid out
-#   weir config FILE      shows every setting with its value and where it comes from
-#   weir run FILE         runs it
-#
-# The topics must be there, page-views, page-views-dead and page-view-counts here. Kafka's own tool makes one:
-#
-#   kafka-topics.sh --bootstrap-server localhost:9092 --create --topic page-views --partitions 4
+#   weir validate FILE        checks it
+#   weir playground FILE      runs it on an embedded broker, with generated records
+#   weir plan FILE            shows how it is laid out
+#   weir config FILE          shows every setting with its value and where it comes from
+#   weir topics create FILE   creates its topics on your broker
+#   weir run FILE             runs it there
+#   weir produce FILE views   writes records from standard input to the source
+#   weir tail FILE counts     prints the results
 #
 # The job makes its ledger topic by itself, where its user may. Any setting can be given by the
 # environment instead (kafka.brokers: WEIR__KAFKA__BROKERS), and values may refer to variables: ${NAME} or ${NAME:default}.

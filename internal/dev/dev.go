@@ -1,6 +1,6 @@
 // Package dev runs a pipeline on files. It writes the records of each file to a topic of an
 // in-process broker (package embedded), runs an instance until it has committed them all, and
-// returns the output.
+// returns the output. StartLive leaves the instance running instead.
 package dev
 
 import (
@@ -75,7 +75,7 @@ func Run(ctx context.Context, o Options) (*Result, error) {
 		return nil, err
 	}
 	defer b.Close()
-	if err := o.fill(ctx, b); err != nil {
+	if err := o.fill(ctx, b, -1); err != nil {
 		return nil, err
 	}
 	dir, err := os.MkdirTemp("", "weir-dev-")
@@ -112,11 +112,12 @@ func (o Options) summary(dir string) (summary []SummaryLine, err error) {
 	return summary, nil
 }
 
-// topicConfig makes a topic keep all records and accept the largest input record.
-var topicConfig = map[string]string{"retention.bytes": "-1", "retention.ms": "-1", "max.message.bytes": strconv.Itoa(embedded.MaxBatch)}
-
-// fill creates all topics and writes the inputs.
-func (o Options) fill(ctx context.Context, b *embedded.Broker) error {
+// fill creates all topics and writes the inputs. retention is Kafka's retention.bytes.
+func (o Options) fill(ctx context.Context, b *embedded.Broker, retention int64) error {
+	topicConfig := map[string]string{
+		"retention.bytes": strconv.FormatInt(retention, 10), "retention.ms": "-1",
+		"max.message.bytes": strconv.Itoa(embedded.MaxBatch),
+	}
 	if err := b.CreateTopic(o.Ledger, 1, map[string]string{"cleanup.policy": "compact"}); err != nil {
 		return err
 	}
@@ -158,7 +159,8 @@ func (o Options) results(ctx context.Context, b *embedded.Broker) (map[string][]
 
 // DeadLetter explains a record of a dead-letter topic.
 type DeadLetter struct {
-	// Place is FILE:LINE of the input record. It is empty if no single input record is the cause.
+	// Place is FILE:LINE of the input record, or TOPIC/PARTITION/OFFSET if it is from no file. It is
+	// empty if no single input record is the cause.
 	Place            string
 	Operator, Reason string
 }
@@ -170,6 +172,9 @@ func (o Options) Explain(r embedded.Record) (DeadLetter, bool) {
 	for _, h := range slices.Backward(r.Headers) {
 		if headers[h.Key] = string(h.Value); h.Key == "weir.error" {
 			place := o.place(headers["weir.topic"], headers["weir.partition"], headers["weir.offset"])
+			if at := headers["weir.offset"]; place == "" && at != "" && at[0] != '-' {
+				place = headers["weir.topic"] + "/" + headers["weir.partition"] + "/" + at
+			}
 			return DeadLetter{place, headers["weir.operator"], string(h.Value)}, true
 		}
 	}

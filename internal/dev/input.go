@@ -172,7 +172,7 @@ func (in *Input) add(line int, r embedded.Record, final given) error {
 	if len(in.sample) < sampleSize {
 		in.sample = append(in.sample, r.Value)
 	}
-	if err := encode(in.encoder, &r, final.Raw); err != nil {
+	if err := Encode(in.encoder, &r, final.Raw); err != nil {
 		return in.errorf(line, "%w", err)
 	}
 	if in.keyed > 0 && r.Key != nil && !final.partition {

@@ -65,22 +65,32 @@ type job struct {
 	Options
 	broker   *embedded.Broker
 	instance *instance.Instance
-	log      string
+	// pipeline and log are the paths of the instance's files.
+	pipeline, log string
 }
 
-// runJob runs an instance in dir until it has committed all input, and returns its warnings.
-func (o Options) runJob(ctx context.Context, b *embedded.Broker, dir string) ([]string, error) {
+// startJob starts an instance in dir. overrides take precedence over the variables of env.
+func (o Options) startJob(b *embedded.Broker, dir string, overrides ...string) (*job, error) {
 	pipeline := filepath.Join(dir, "pipeline.yaml")
 	if err := os.WriteFile(pipeline, o.Pipeline, 0o600); err != nil {
 		return nil, fmt.Errorf("writing the pipeline file for the instance: %w", err)
 	}
-	j := job{Options: o, broker: b, log: filepath.Join(dir, "weir.log")}
+	j := &job{Options: o, broker: b, pipeline: pipeline, log: filepath.Join(dir, "weir.log")}
 	var err error
-	if j.instance, err = instance.New(j.log, slices.Concat(o.Env, env(b, dir)), append(slices.Clip(o.Command), pipeline)...); err != nil {
+	if j.instance, err = instance.New(j.log, slices.Concat(o.Env, env(b, dir), overrides), append(slices.Clip(o.Command), pipeline)...); err != nil {
 		return nil, err
 	}
 	if err := j.instance.Start(); err != nil {
 		return nil, errors.Join(err, j.instance.Close())
+	}
+	return j, nil
+}
+
+// runJob runs an instance in dir until it has committed all input, and returns its warnings.
+func (o Options) runJob(ctx context.Context, b *embedded.Broker, dir string) ([]string, error) {
+	j, err := o.startJob(b, dir)
+	if err != nil {
+		return nil, err
 	}
 	warnings, err := j.await(ctx)
 	if err == nil {
@@ -89,7 +99,7 @@ func (o Options) runJob(ctx context.Context, b *embedded.Broker, dir string) ([]
 		_ = j.instance.Kill() // it may have exited, and a graceful stop could wait for a service
 	}
 	// Positions in the copy of the pipeline file mean nothing to the user.
-	position := regexp.MustCompile(regexp.QuoteMeta(pipeline) + `(:\d+)*`)
+	position := regexp.MustCompile(regexp.QuoteMeta(j.pipeline) + `(:\d+)*`)
 	for i, w := range warnings {
 		warnings[i] = position.ReplaceAllLiteralString(w, o.Name)
 	}

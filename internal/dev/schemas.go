@@ -8,8 +8,8 @@ import (
 	"github.com/weirstream/weir/record"
 )
 
-// encode gives an input record the formats of its source. e may be nil.
-func encode(e *trialschema.Encoder, r *embedded.Record, raw trialschema.Raw) error {
+// Encode gives an input record the formats of its source. e may be nil.
+func Encode(e *trialschema.Encoder, r *embedded.Record, raw trialschema.Raw) error {
 	if e == nil {
 		return nil
 	}

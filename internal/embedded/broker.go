@@ -26,8 +26,11 @@ type Broker struct {
 }
 
 // Start runs a broker without topics on a free loopback port.
-func Start() (*Broker, error) {
-	c, err := kfake.NewCluster(kfake.NumBrokers(1), kfake.ClusterID("embedded"), kfake.BrokerConfigs(map[string]string{
+func Start() (*Broker, error) { return StartAt(0) }
+
+// StartAt is Start with a given loopback port, or a free one for 0.
+func StartAt(port uint16) (*Broker, error) {
+	c, err := kfake.NewCluster(kfake.Ports(int(port)), kfake.ClusterID("embedded"), kfake.BrokerConfigs(map[string]string{
 		"log.retention.bytes": strconv.Itoa(partitionBytes),
 		"log.retention.ms":    "-1", // it would hold for compacted topics too, and a record may tell an old time or none
 	}))

@@ -39,6 +39,14 @@ func (s *Schemas) Encoder(name string) *Encoder { return s.encoders[name] }
 // TakesJSON reports whether Encode expects the values as JSON.
 func (e *Encoder) TakesJSON() bool { return e.values != nil || e.valueFormat == jsonFormat }
 
+// ValueType returns the type of the first event type, or nil if the values have no schema.
+func (e *Encoder) ValueType() *schema.Type {
+	if e.values == nil {
+		return nil
+	}
+	return e.values.types[0].writer.Type()
+}
+
 // Encode encodes the key and the value of r, and adds the headers with their schema IDs. The JSON
 // value null becomes a tombstone.
 func (e *Encoder) Encode(r *record.Record, raw Raw) error {

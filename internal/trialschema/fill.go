@@ -18,7 +18,7 @@ import (
 func (s *Schemas) fill(ctx context.Context, parts []part, o Options) error {
 	parts = slices.DeleteFunc(slices.Clone(parts), func(p part) bool { return !p.registered() })
 	copied := slices.DeleteFunc(slices.Clone(parts), func(p part) bool { return len(o.Files[p.name]) > 0 })
-	if err := s.copyAll(ctx, copied, o.Advice); err != nil {
+	if err := s.copyAll(ctx, copied, o); err != nil {
 		return err
 	}
 	for _, p := range parts {
@@ -34,12 +34,20 @@ func (s *Schemas) fill(ctx context.Context, parts []part, o Options) error {
 }
 
 // copyAll copies the subjects of parts from the configured registry.
-func (s *Schemas) copyAll(ctx context.Context, parts []part, advice string) error {
+func (s *Schemas) copyAll(ctx context.Context, parts []part, o Options) error {
 	if len(parts) == 0 {
 		return nil
 	}
 	fixes := func(p *part) string {
-		return "set file in this section, or give the trial a schema file with " + fmt.Sprintf(advice, p.name)
+		return "set file in this section, or give the trial a schema file with " + fmt.Sprintf(o.Advice, p.name)
+	}
+	if o.Offline {
+		invalid := new(config.InvalidError)
+		for _, p := range parts {
+			message := fmt.Sprintf("format %s needs a schema, and this command never reads your registry; %s", p.Format, fixes(&p))
+			invalid.Faults = append(invalid.Faults, s.local.Fault(p.path, message))
+		}
+		return invalid
 	}
 	from, err := s.local.Registry()
 	if from == nil {

@@ -26,6 +26,8 @@ type Options struct {
 	Files map[string][]string
 	// Advice tells the user how to add a file to Files. Its %s stands for the key.
 	Advice string
+	// Offline forbids reading the configured registry.
+	Offline bool
 }
 
 // FileError is a mistake in an entry of Options.Files.

@@ -65,6 +65,7 @@ var leaves = map[string][]string{
 	"internal/rendezvous":   {"internal/kafka"},
 	"internal/provision":    {"topology", "internal/kafka"},
 	"internal/produce":      {"internal/embedded", "internal/kafka", "internal/scan"},
+	"internal/generate":     {"topology", "internal/dev", "internal/embedded", "internal/schema", "internal/trialschema"},
 	"internal/cli":          {everything},
 	"internal/demo":         {"internal/embedded", "internal/instance", "internal/verify"},
 	"internal/dev":          {"record", "internal/bounded", "internal/embedded", "internal/instance", "internal/trialschema"},
