@@ -16,4 +16,5 @@ func TestCookbook(t *testing.T) {
 	sh.env = append(sh.env, oldConsumer(t)...)
 	sh.check(t, readPage(t, "docs/cookbook.md"))
 	sh.check(t, readPage(t, "examples/nexmark/README.md"))
+	sh.check(t, readPage(t, "docs/playground.md").onFreePort(t))
 }

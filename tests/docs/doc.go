@@ -8,6 +8,9 @@
 //	console            "$ " starts a command. The lines after it are its stdout and stderr.
 //	LANG title="NAME"  The block is saved as file NAME in the current directory.
 //
+// A "console foreground" block has one command that keeps running. The page continues once the
+// command has printed the block's last line. A line of text that starts with "Press Ctrl-C" ends it.
+//
 // A command continues on the next line after a trailing backslash. In expected output, "..."
 // matches any text: within a line, or any number of lines if it stands alone. A command may fail
 // only if the next command is "echo $?". Any other block is an error on these pages, so that no

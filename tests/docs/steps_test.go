@@ -30,11 +30,13 @@ func (p page) steps() (steps []step, err error) {
 			steps = append(steps, step{line: b.line, command: save})
 		case b.info == "sh", b.info == "console" && len(b.body) > 0 && strings.HasPrefix(b.body[0], "$ "):
 			steps = append(steps, b.commands()...)
+		case b.info == foregroundInfo && len(b.body) > 1:
+			steps = append(steps, b.foreground())
 		default:
 			return nil, fmt.Errorf(`%s:%d: block cannot be run: use sh, console starting with "$ ", or a title`, p.name, b.line)
 		}
 	}
-	return steps, nil
+	return p.withInterrupts(steps), nil
 }
 
 func (b block) commands() (steps []step) {
