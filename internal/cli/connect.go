@@ -2,6 +2,8 @@ package cli
 
 import (
 	"fmt"
+	"os"
+	"strings"
 
 	"github.com/spf13/cobra"
 
@@ -38,6 +40,17 @@ func loadConnection(cmd *cobra.Command, file string) (c *config.Config, err erro
 		c.SchemaRegistry.URL = []string{url}
 	}
 	return c, err
+}
+
+// loadForTopic is loadConnection for the arguments [FILE] NAME. kinds tells what NAME may name in a
+// pipeline file.
+func loadForTopic(cmd *cobra.Command, args []string, kinds string) (c *config.Config, file, name string, err error) {
+	name, file = args[len(args)-1], strings.Join(args[:len(args)-1], "")
+	if info, err := os.Stat(name); file == "" && err == nil && !info.IsDir() && !cmd.Flags().Changed("brokers") {
+		return nil, "", "", usageError{fmt.Errorf("%s is a file; name one of its %s after it", name, kinds)}
+	}
+	c, err = loadConnection(cmd, file)
+	return c, file, name, err
 }
 
 // openSchemas returns the schemas of the registry of c, or nil if c has none.

@@ -76,11 +76,7 @@ func (p *produceCommand) run(cmd *cobra.Command, args []string) error {
 	if err := checkFormats(p.format, p.keyFormat); err != nil {
 		return usageError{err}
 	}
-	name, file := args[len(args)-1], strings.Join(args[:len(args)-1], "")
-	if info, err := os.Stat(name); file == "" && err == nil && !info.IsDir() && !cmd.Flags().Changed("brokers") {
-		return usageError{fmt.Errorf("%s is a file; name one of its sources after it", name)}
-	}
-	c, err := loadConnection(cmd, file)
+	c, file, name, err := loadForTopic(cmd, args, "sources")
 	if err != nil {
 		return err
 	}

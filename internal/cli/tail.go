@@ -6,7 +6,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"os"
 	"slices"
 	"strings"
 	"time"
@@ -106,11 +105,7 @@ func (t *tailCommand) run(cmd *cobra.Command, args []string) error {
 	if err := t.check(cmd); err != nil {
 		return usageError{err}
 	}
-	name, file := args[len(args)-1], strings.Join(args[:len(args)-1], "")
-	if info, err := os.Stat(name); file == "" && err == nil && !info.IsDir() && !cmd.Flags().Changed("brokers") {
-		return usageError{fmt.Errorf("%s is a file; name one of its sources or sinks after it", name)}
-	}
-	c, err := loadConnection(cmd, file)
+	c, file, name, err := loadForTopic(cmd, args, "sources or sinks")
 	if err != nil {
 		return err
 	}
