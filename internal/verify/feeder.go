@@ -16,7 +16,11 @@ type Feeder struct {
 	producer sarama.AsyncProducer
 	// Sent and Acknowledged count records.
 	Sent, Acknowledged atomic.Int64
-	failed             chan error
+	// Backlogged may be set before Feed. While it reports true, Feed writes only one view per
+	// feedTick, and does not make up for that later. It does not pause, because an idle job takes no
+	// checkpoints.
+	Backlogged func() bool
+	failed     chan error
 }
 
 // Idempotent returns a copy of conf for a producer that writes each record once and in order, also
@@ -76,8 +80,13 @@ const feedTick = 10 * time.Millisecond
 func (f *Feeder) Feed(ctx context.Context, g *Generator, rate, count int) error {
 	start, tick := time.Now(), time.NewTicker(feedTick)
 	defer tick.Stop()
+	before := 0 // the views that do not count towards the rate since start
 	for sent := 0; count == 0 || sent < count; sent++ {
-		for rate > 0 && float64(sent) >= time.Since(start).Seconds()*float64(rate) && ctx.Err() == nil {
+		if f.Backlogged != nil && f.Backlogged() {
+			<-tick.C
+			start, before = time.Now(), sent+1
+		}
+		for rate > 0 && float64(sent-before) >= time.Since(start).Seconds()*float64(rate) && ctx.Err() == nil {
 			select {
 			case <-tick.C:
 			case <-ctx.Done():

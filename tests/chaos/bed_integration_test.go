@@ -75,6 +75,8 @@ type pipeline struct {
 	// Interval is that of the checkpoints, Rate the number of views a second.
 	Interval time.Duration
 	Rate     int
+	// MaxBacklog is the number of waiting views above which the load slows down. 0 is no limit.
+	MaxBacklog int64
 	// Nodes is the number of brokers: three behind fault proxies, or one that several jobs share. Where only the job has faults, one is enough:
 	// three take more than one of two cores.
 	Nodes int
@@ -164,6 +166,7 @@ func (b *bed) startFeed(seed uint64) {
 	}
 	b.progress.Store(&verify.Progress{})
 	b.checker.OnPoll = func(p verify.Progress) { b.progress.Store(&p) }
+	b.feeder.Backlogged = b.backlogged
 	load := verify.DefaultWorkload()
 	load.Seed, load.Poison, load.Users, load.Text = seed, 0.002, b.Users, b.Text
 	var feeding, following context.Context
@@ -174,6 +177,13 @@ func (b *bed) startFeed(seed uint64) {
 	go func() { b.followed <- b.checker.Follow(following) }()
 	b.t.Cleanup(func() { b.stopFeed(); b.stopFollow() })
 	b.ledger = b.followLedger()
+}
+
+// backlogged reports whether more than MaxBacklog views await the job or the checker.
+func (b *bed) backlogged() bool {
+	const effectsPerView = 3
+	p := b.progress.Load()
+	return b.MaxBacklog > 0 && b.feeder.Sent.Load()-p.Input+p.Outstanding/effectsPerView > b.MaxBacklog
 }
 
 func (b *bed) startJob() {

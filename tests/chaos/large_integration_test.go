@@ -11,7 +11,12 @@ import (
 )
 
 // large makes the state of the users ten times as large as the memory for it, half of Cache: a user takes somewhat more than a kilobyte.
-func large(p *pipeline) { p.Cache, p.Users, p.Text, p.Rate = "4MiB", 20_000, 500, 2000 }
+//
+// So small a cache allows only about 1,400 views per checkpoint. On a busy machine the job is then no
+// faster than its load, and would never make up for the time that it was down.
+func large(p *pipeline) {
+	p.Cache, p.Users, p.Text, p.Rate, p.MaxBacklog = "4MiB", 20_000, 500, 2000, 40_000
+}
 
 // awaitLarge waits until a large state is there and used as such: memory has the smaller part of the keys, others are looked up on disk, and the last
 // checkpoint has layers and files of values. It returns how many of these were given up before.
