@@ -2,9 +2,10 @@ package admin
 
 import (
 	"fmt"
-	"strings"
 
 	"github.com/dustin/go-humanize"
+
+	"github.com/weirstream/weir/internal/stepname"
 )
 
 // dominantReloads is the OperatorState.ReloadShare from which cache misses dominate: a miss costs
@@ -17,7 +18,7 @@ func cacheMisses(s *Status, level Level, occupied float64) *Diagnosis {
 	var worst OperatorState
 	var node string
 	for _, o := range s.States {
-		id, _, _ := strings.Cut(o.Operator, ".") // an operator may have several steps with state
+		id := stepname.Owner(o.Operator) // an operator may have several steps with state
 		if l := loadOf(s, id); o.ReloadShare > worst.ReloadShare && l.InPerSecond > 0 && l.Busy+l.StateWait >= occupied {
 			worst, node = o, id
 		}

@@ -11,6 +11,7 @@ import (
 	"github.com/dustin/go-humanize"
 
 	"github.com/weirstream/weir/internal/clip"
+	"github.com/weirstream/weir/internal/stepname"
 )
 
 // Diagnosis names the one thing that most holds a job back.
@@ -98,7 +99,7 @@ func unavailableService(s *Status) *Diagnosis {
 			continue
 		}
 		node, advice := service.Operator, "Weir keeps trying, and loses nothing."
-		if sink, delivers := strings.CutSuffix(node, ".deliver"); delivers {
+		if sink, delivers := stepname.DeliveringSink(node); delivers {
 			node = sinkID(s, sink)
 		} else if n := s.Waiting(); n > 0 {
 			advice += " Records waiting in the job: " + humanize.Comma(n) + "."

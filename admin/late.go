@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/weirstream/weir/internal/notice"
+	"github.com/weirstream/weir/internal/stepname"
 	"github.com/weirstream/weir/internal/subscription"
 )
 
@@ -18,7 +19,7 @@ const minLate, lateShare = 10, 1000
 // received returns the number of records that were sent to an operator. Its own RecordsIn counts a
 // pre-aggregated result as one record.
 func (s *Status) received(o Operator) int64 {
-	return max(o.RecordsIn, s.operator(o.Operator+".combine").RecordsIn)
+	return max(o.RecordsIn, s.operator(o.Operator+stepname.Combine).RecordsIn)
 }
 
 // lateShareText tells how many of the records of an operator were late.

@@ -3,7 +3,6 @@ package task
 import (
 	"errors"
 	"fmt"
-	"strings"
 	"sync/atomic"
 	"time"
 
@@ -113,7 +112,11 @@ func buildStep(s *Subtask, i int, st topology.Step) (err error) {
 	s.steps[i].name, s.steps[i].watermark = st.Name, record.NoTime
 	s.steps[i].probe, s.steps[i].index = &s.probe, i
 	s.stats.Steps[i].Watermark.Store(record.NoTime)
-	s.steps[i].notices = s.stats.Notices.Of(strings.TrimSuffix(st.Name, ".combine")) // a combiner counts for its aggregate
+	countsFor := st.Name
+	if st.Role == topology.RoleCombine {
+		countsFor = st.Owner.Name
+	}
+	s.steps[i].notices = s.stats.Notices.Of(countsFor)
 	var sources []string
 	for _, source := range s.opts.Plan.Sources {
 		sources = append(sources, source.Name)

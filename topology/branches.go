@@ -5,6 +5,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/weirstream/weir/internal/stepname"
 	"github.com/weirstream/weir/record"
 	"github.com/weirstream/weir/topology/internal/args"
 	"github.com/weirstream/weir/topology/step"
@@ -115,7 +116,7 @@ func (g *Graph) splittersOf(stream string) (names []string) {
 
 // unknownBranch reports a name of the form OPERATOR.BRANCH that no operator has declared.
 func (c *compilation) unknownBranch(path, name string) {
-	owner, branch, _ := strings.Cut(name, ".")
+	owner, branch := stepname.Split(name)
 	if c.streams[owner] == nil { // a fault of the operator leaves its branches unknown
 		return
 	}
@@ -151,11 +152,15 @@ func (p *planner) mainOutput(o *OperatorNode, all *stream) *stream {
 		return all
 	}
 	p.streams[allResults(o.Name)] = all
-	return p.append(all, Step{Name: o.Name + ".main", Does: "take the results without a branch", New: selectSide(0)})
+	return p.append(all, Step{
+		Name: o.Name + ".main", Role: RoleMain, Does: "take the results without a branch", New: selectSide(0),
+	})
 }
 
 // branch plans the node of a branch.
 func (p *planner) branch(o *OperatorNode) {
-	s := p.append(p.streams[allResults(o.From[0])], Step{Name: o.Name, Does: o.Does, New: o.New, EventTime: o.Out.Timed})
+	s := p.append(p.streams[allResults(o.From[0])], Step{
+		Name: o.Name, Role: RoleBranch, Does: o.Does, New: o.New, EventTime: o.Out.Timed,
+	})
 	p.streams[o.Name] = p.results(o, s)
 }

@@ -7,6 +7,7 @@ import (
 
 	"github.com/cespare/xxhash/v2"
 
+	"github.com/weirstream/weir/internal/stepname"
 	"github.com/weirstream/weir/record"
 	"github.com/weirstream/weir/topology/internal/combine"
 )
@@ -44,7 +45,10 @@ func (p *planner) combine(o *OperatorNode, inputs []*stream, v validation) {
 		return c.New(ctx.verbContext(o.Verb, nil, frame(o.scope, ctx)))
 	}, v, &o.In)
 	for i, in := range inputs {
-		inputs[i] = p.append(in, Step{Name: o.Name + ".combine", Does: "pre-aggregate the keys that repeat in a batch", New: build, Combiner: true})
+		inputs[i] = p.append(in, Step{
+			Name: o.Name + stepname.Combine, Role: RoleCombine, Does: "pre-aggregate the keys that repeat in a batch",
+			New: build, Combiner: true,
+		})
 		p.rejects = p.rejects[:len(p.rejects)-1] // a combiner rejects nothing
 	}
 }

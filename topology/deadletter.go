@@ -125,7 +125,8 @@ func (d *deadLetterRoutes) fromStep(r rejecting, topic string) Target {
 	}
 	// A row is readable to nobody outside: it goes as JSON.
 	plan.Steps = append(plan.Steps, Step{
-		Name: plan.Steps[r.step].Name + ".reject", Does: "write row as json", Chain: from, Out: []Target{edge},
+		Name: plan.Steps[r.step].Name + ".reject", Owner: plan.Steps[r.step].Owner, Role: RoleReject,
+		Does: "write row as json", Chain: from, Out: []Target{edge},
 		New: func(ctx OperatorContext) (Operator, error) {
 			return step.NewEach(format.NewRejectEncoder(r.shape), ctx.Reject), nil
 		},

@@ -62,6 +62,9 @@ type Chain struct {
 // Step is one operator in a chain.
 type Step struct {
 	Name string
+	// Owner and Role tell programs what the step is for. They are neither stored nor sent to peers.
+	Owner Owner
+	Role  Role
 	// Does says for people what the step does.
 	Does  string
 	Chain int

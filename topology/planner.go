@@ -1,6 +1,7 @@
 package topology
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"slices"
@@ -104,6 +105,8 @@ type planner struct {
 	layout     layout
 	plan       *Plan
 	streams    map[string]*stream
+	// owner is the source, operator or sink whose steps are being added.
+	owner Owner
 	// nodes has the graph's source for each source of the plan.
 	nodes []*SourceNode
 	// edges are those that lead to a chain of their own, for reuse by a second consumer of the same records.
@@ -217,6 +220,7 @@ func (s *stream) values() string {
 
 // append adds a step behind s and returns the stream of its results.
 func (p *planner) append(s *stream, st Step) *stream {
+	st.Owner = cmp.Or(st.Owner, p.owner)
 	st.Chain, st.Along = s.chain, p.route(s.route)
 	st.Takes, st.Partial = st.Takes+s.values(), s.partial != ""
 	if s.shape.Timed && s.chain > 0 {
@@ -235,6 +239,7 @@ func (p *planner) append(s *stream, st Step) *stream {
 }
 
 func (p *planner) operator(o *OperatorNode) {
+	p.owner = o.owner()
 	if o.sides != nil {
 		p.twoInputs(o)
 		return
@@ -275,7 +280,10 @@ func (p *planner) operator(o *OperatorNode) {
 
 // verbStep returns the step of the verb of o.
 func (p *planner) verbStep(o *OperatorNode, v validation) Step {
-	st := Step{Name: o.Name, Does: o.Does, New: withStamps(p.setUp(o.New, v, &o.In), p.graph.needsStamps(o)), Keyed: o.Keyed}
+	st := Step{
+		Name: o.Name, Role: RoleVerb, Does: o.Does, Keyed: o.Keyed,
+		New: withStamps(p.setUp(o.New, v, &o.In), p.graph.needsStamps(o)),
+	}
 	if o.Keyed {
 		st.Takes = " by " + keyPhrase(o.KeyedBy, o.KeyMeans)
 	}
@@ -316,7 +324,7 @@ func (p *planner) rekey(name string, k *KeyChange, in *stream, v validation) *st
 	if in.shape.Table {
 		build = lift(build)
 	}
-	s := p.append(in, Step{Name: name + ".key", Does: "key " + k.String(), New: build})
+	s := p.append(in, Step{Name: name + ".key", Role: RoleKey, Does: "key " + k.String(), New: build})
 	if k.carry != nil {
 		p.rejects[len(p.rejects)-1].shape.Fields = k.carry.from // a rejected row lacks the carried key
 		s.shape.Fields = k.carry.to

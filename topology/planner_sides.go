@@ -49,8 +49,8 @@ func (p *planner) side(o *OperatorNode, side int, from string) *stream {
 		v = validateAll
 	}
 	out := p.append(&s, Step{
-		Name: name, Does: "key " + key + " as the " + sideNames[side] + " input", Timed: o.compiled.TwoInputs.Watermarks[side],
-		New: p.setUp(o.buildSide(side, from), v, &node.shape),
+		Name: name, Role: RoleSide, Does: "key " + key + " as the " + sideNames[side] + " input",
+		Timed: o.compiled.TwoInputs.Watermarks[side], New: p.setUp(o.buildSide(side, from), v, &node.shape),
 	})
 	if node.key != nil || !node.shape.Table { // the step also gives a key to a record without one
 		out.route = unrouted

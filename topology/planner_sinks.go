@@ -3,6 +3,7 @@ package topology
 import (
 	"slices"
 
+	"github.com/weirstream/weir/internal/stepname"
 	"github.com/weirstream/weir/record"
 	"github.com/weirstream/weir/topology/format"
 	"github.com/weirstream/weir/topology/internal/encode"
@@ -11,6 +12,7 @@ import (
 
 // sink leads each stream of a sink to the owners of the output's partitions, and encodes it there.
 func (p *planner) sink(k *SinkNode) {
+	p.owner = Owner{SinkOwner, k.Name}
 	output := p.output(k.Name, k.Topic, false)
 	for i, from := range k.From {
 		name := k.Name
@@ -24,9 +26,9 @@ func (p *planner) sink(k *SinkNode) {
 		}
 		s = p.move("sink "+name, s, p.routeTo(k.Topic))
 		if k.encoding.HasSchema() {
-			s = p.append(s, schemaStep(name+".encode", k, &in))
+			s = p.append(s, schemaStep(name+stepname.Encode, k, &in))
 		} else if in.Encode {
-			s = p.append(s, encodeStep(name+".encode", in.Shape, in.Format))
+			s = p.append(s, encodeStep(name+stepname.Encode, in.Shape, in.Format))
 		}
 		p.connect(s, Target{ToOutput, output})
 		p.refusable(k.Name, output, s)
@@ -35,13 +37,14 @@ func (p *planner) sink(k *SinkNode) {
 
 // attributes adds the step that sets the headers, the timestamp and the partition of a sink's records.
 func (p *planner) attributes(name string, a *encode.Attributes, s *stream) *stream {
-	s = p.append(s, Step{Name: name + ".attributes", Does: a.Does(), New: func(ctx OperatorContext) (Operator, error) {
+	build := func(ctx OperatorContext) (Operator, error) {
 		var first record.KeyGroup // each subtask begins at a group of its own
 		for int(first) < ctx.Groups-1 && !ctx.Owns(first) {
 			first++
 		}
 		return step.NewEach(a.New(frame(a.Scope, ctx), ctx.Groups, first), ctx.Reject), nil
-	}})
+	}
+	s = p.append(s, Step{Name: name + ".attributes", Role: RoleAttributes, Does: a.Does(), New: build})
 	if a.Repartitions() {
 		s.route = unrouted
 	}
@@ -53,7 +56,7 @@ func schemaStep(name string, k *SinkNode, in *SinkInput) Step {
 	if f := k.encoding.KeyFormat; f != "" {
 		does += ", keys as " + f
 	}
-	return Step{Name: name, Does: does, New: func(ctx OperatorContext) (Operator, error) {
+	return Step{Name: name, Role: RoleEncode, Does: does, New: func(ctx OperatorContext) (Operator, error) {
 		convert, err := format.NewEncoder(in.Shape, in.Format)
 		if err != nil {
 			return nil, err
@@ -65,7 +68,7 @@ func schemaStep(name string, k *SinkNode, in *SinkInput) Step {
 
 func encodeStep(name string, from format.Shape, to format.Format) Step {
 	does := "write " + from.Format.String() + " as " + to.String()
-	return Step{Name: name, Does: does, New: func(ctx OperatorContext) (Operator, error) {
+	return Step{Name: name, Role: RoleEncode, Does: does, New: func(ctx OperatorContext) (Operator, error) {
 		encoder, err := format.NewEncoder(from, to)
 		if err != nil {
 			return nil, err

@@ -12,6 +12,7 @@ import (
 
 // sourceSteps adds the steps that give a source event time and make it a table.
 func (p *planner) sourceSteps(node *SourceNode) {
+	p.owner = Owner{SourceOwner, node.Name}
 	s, unchecked := p.streams[node.Name], validateNone
 	s.shape.Table = false
 	if node.decoding != nil {
@@ -25,7 +26,9 @@ func (p *planner) sourceSteps(node *SourceNode) {
 		if node.extraction.scope.ReadsValue() {
 			v, unchecked = unchecked, validateNone
 		}
-		s = p.append(s, Step{Name: node.Name + ".time", Does: node.describeTime(), New: p.setUp(node.buildTime, v, &s.shape)})
+		s = p.append(s, Step{
+			Name: node.Name + ".time", Role: RoleTime, Does: node.describeTime(), New: p.setUp(node.buildTime, v, &s.shape),
+		})
 	}
 	if node.rows != nil {
 		s = p.stage(node.Name, node.rows, s, unchecked, p.graph.ordersResults(node.Name))
@@ -40,7 +43,8 @@ func (p *planner) stage(owner string, node *stageNode, s *stream, v validation, 
 	in := *p.move(name, s, mainRoute)
 	in.shape = node.in
 	return p.append(&in, Step{
-		Name: name, Does: node.does, New: withStamps(p.setUp(node.operator, v, &node.in), stamps), Keyed: true, Timed: true,
+		Name: name, Role: node.role, Does: node.does, Keyed: true, Timed: true,
+		New:   withStamps(p.setUp(node.operator, v, &node.in), stamps),
 		Takes: " by " + keyPhrase(node.in.KeyedBy(), meaning(&node.in, recordKey)),
 	})
 }
@@ -55,7 +59,8 @@ func withStamps(build func(OperatorContext) (Operator, error), stamps bool) func
 // results adds the steps behind the verb of o.
 func (p *planner) results(o *OperatorNode, s *stream) *stream {
 	if !o.Keyed && o.compiled.Tables != verb.RowByRow && (o.numbered || p.graph.needsStamps(o)) {
-		s = p.append(s, stampStep(o.Name+".number", "number the results of each record", func() stamper { return new(numberer).origin }))
+		number := func() stamper { return new(numberer).origin }
+		s = p.append(s, stampStep(o.Name+".number", RoleNumber, "number the results of each record", number))
 	}
 	if sequence := p.graph.sequenceOf(o); sequence != nil {
 		s = p.stage(o.Name, sequence, s, validateNone, true)
@@ -74,9 +79,10 @@ func (p *planner) results(o *OperatorNode, s *stream) *stream {
 func (p *planner) unpack(name string, table *stream) *stream {
 	in := *table
 	in.shape.Table = true
-	s := p.append(&in, Step{Name: name + ".changes", Does: "take the new row or a tombstone", New: func(ctx OperatorContext) (Operator, error) {
+	build := func(ctx OperatorContext) (Operator, error) {
 		return step.NewEach(change.Unpack{}, ctx.Reject), nil
-	}})
+	}
+	s := p.append(&in, Step{Name: name + ".changes", Role: RoleChanges, Does: "take the new row or a tombstone", New: build})
 	s.shape.Table = false
 	return s
 }
@@ -101,15 +107,15 @@ func (p *planner) nameInput(o *OperatorNode, from string, s *stream) *stream {
 	prefix := func(dst []byte, r *record.Record, sources []string) []byte {
 		return r.AppendOrigin(append(append(dst, from...), 0), sources)
 	}
-	return p.append(s, stampStep(o.Name+".from."+from, "order as input "+from, func() stamper { return prefix }))
+	return p.append(s, stampStep(o.Name+".from."+from, RoleInput, "order as input "+from, func() stamper { return prefix }))
 }
 
 // stamper appends the new origin of a record.
 type stamper func(dst []byte, r *record.Record, sources []string) []byte
 
 // stampStep returns a step that changes the origin of each record.
-func stampStep(name, does string, newStamper func() stamper) Step {
-	return Step{Name: name, Does: does, New: func(ctx OperatorContext) (Operator, error) {
+func stampStep(name string, role Role, does string, newStamper func() stamper) Step {
+	return Step{Name: name, Role: role, Does: does, New: func(ctx OperatorContext) (Operator, error) {
 		origin := newStamper()
 		var buf []byte
 		return step.NewEach(verb.Func(func(_ *record.Batch, r *record.Record) (bool, error) {

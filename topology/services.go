@@ -1,6 +1,10 @@
 package topology
 
-import "context"
+import (
+	"context"
+
+	"github.com/weirstream/weir/internal/stepname"
+)
 
 // Service is a service that a pipeline sends records to.
 type Service struct {
@@ -21,7 +25,7 @@ func (g *Graph) Services() (services []Service) {
 	}
 	for _, s := range g.Sinks {
 		if s.Deliver != nil { // which need not accept a request without records
-			services = append(services, Service{Name: s.Name + ".deliver", Probe: s.Deliver.Endpoint.Reach})
+			services = append(services, Service{Name: s.Name + stepname.Deliver, Probe: s.Deliver.Endpoint.Reach})
 		}
 	}
 	return services

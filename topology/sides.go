@@ -4,6 +4,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/weirstream/weir/internal/stepname"
 	"github.com/weirstream/weir/topology/expression"
 	"github.com/weirstream/weir/topology/format"
 	"github.com/weirstream/weir/topology/internal/edit"
@@ -151,7 +152,7 @@ func (v *verbCompilation) completeSides(path string) {
 	in := *out
 	in.Timed = two.Timed
 	node.merge = &stageNode{
-		suffix: mergeSuffix, does: "merge the results of the old and the new foreign key of each row",
+		suffix: stepname.Merge, role: RoleMerge, does: "merge the results of the old and the new foreign key of each row",
 		state: stage.NewState(stage.Merge, &in), in: in, build: stage.NewMerge,
 	}
 }

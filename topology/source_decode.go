@@ -4,6 +4,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/weirstream/weir/internal/stepname"
 	"github.com/weirstream/weir/topology/expression"
 	"github.com/weirstream/weir/topology/internal/decode"
 	"github.com/weirstream/weir/topology/internal/schemas"
@@ -103,9 +104,12 @@ func (f *fieldsRead) stream(g *Graph, name string) {
 // decodeStep leads the stream of a source through its decoder.
 func (p *planner) decodeStep(node *SourceNode, s *stream) *stream {
 	d := node.decoding
-	s = p.append(s, Step{Name: node.Name + ".decode", Does: d.Does(), Gated: d.HasSchema(), New: func(ctx OperatorContext) (Operator, error) {
+	build := func(ctx OperatorContext) (Operator, error) {
 		return d.New(ctx.Reject, ctx.Wake)
-	}})
+	}
+	s = p.append(s, Step{
+		Name: node.Name + stepname.Decode, Role: RoleDecode, Does: d.Does(), Gated: d.HasSchema(), New: build,
+	})
 	if d.Fields != nil {
 		s.partial = " with the fields [" + strings.Join(d.Fields, " ") + "] of " + node.Name
 	}

@@ -3,8 +3,8 @@ package topology
 import (
 	"encoding/json"
 	"slices"
-	"strings"
 
+	"github.com/weirstream/weir/internal/stepname"
 	"github.com/weirstream/weir/topology/expression"
 	"github.com/weirstream/weir/topology/format"
 	"github.com/weirstream/weir/topology/internal/stage"
@@ -15,25 +15,21 @@ import (
 type stageNode struct {
 	// suffix follows the name of the owner in the name of the stage.
 	suffix, does string
+	role         Role
 	state        *stage.State
 	// in is the shape of the records that the stage receives.
 	in    format.Shape
 	build func(*verb.Context) (Operator, error)
 }
 
-const orderSuffix, rowsSuffix, mergeSuffix, sequenceSuffix = ".order", ".rows", ".merge", ".sequence"
-
 // ownerOf returns the source or operator that a stage belongs to, and any other name unchanged.
-func ownerOf(name string) string {
-	owner, _, _ := strings.Cut(name, ".")
-	return owner
-}
+func ownerOf(name string) string { return stepname.Owner(name) }
 
 // orderStage returns the stage before a verb. With arrival it stays in the plan, because its state may
 // have records that were buffered before the pipeline was changed.
 func orderStage(in format.Shape, arrival bool) *stageNode {
 	s := &stageNode{
-		suffix: orderSuffix, does: "buffer records until the watermark has passed, and sort them",
+		suffix: stepname.Order, role: RoleOrder, does: "buffer records until the watermark has passed, and sort them",
 		state: stage.NewState(stage.Order, &in), in: in, build: stage.NewOrder,
 	}
 	if arrival {
@@ -44,7 +40,7 @@ func orderStage(in format.Shape, arrival bool) *stageNode {
 
 func sequenceStage(in format.Shape) *stageNode {
 	return &stageNode{
-		suffix: sequenceSuffix, does: "keep the rows of each key in order for the operators downstream",
+		suffix: stepname.Sequence, role: RoleSequence, does: "keep the rows of each key in order for the operators downstream",
 		state: stage.NewState(stage.Sequence, &in), in: in, build: stage.NewSequence,
 	}
 }
@@ -59,7 +55,10 @@ func (g *Graph) sequenceOf(o *OperatorNode) *stageNode {
 
 func rowsStage(in format.Shape, build func(*verb.Context) (Operator, error)) *stageNode {
 	in.Table = false
-	return &stageNode{suffix: rowsSuffix, does: "keep the last row of each key", state: stage.NewState(stage.Rows, &in), in: in, build: build}
+	return &stageNode{
+		suffix: stepname.Rows, role: RoleRows, does: "keep the last row of each key",
+		state: stage.NewState(stage.Rows, &in), in: in, build: build,
+	}
 }
 
 // operator builds the stage for one subtask.

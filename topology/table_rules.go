@@ -5,6 +5,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/weirstream/weir/internal/stepname"
 	"github.com/weirstream/weir/topology/expression"
 	"github.com/weirstream/weir/topology/internal/stage"
 	"github.com/weirstream/weir/topology/verb"
@@ -151,7 +152,7 @@ func (g *Graph) tablesOf(o *OperatorNode) (stages []string, does string) {
 		before := g.operator(name)
 		switch source := g.source(name); {
 		case source != nil && source.rows != nil, before != nil && before.Out.Table && before.rows != nil:
-			stages, steps = append(stages, name+rowsSuffix), append(steps, "rows")
+			stages, steps = append(stages, name+stepname.Rows), append(steps, "rows")
 		case before != nil && before.Out.Table:
 			further, did := g.tablesOf(before)
 			stages, steps = append(stages, further...), append(steps, did+", then "+before.Does)
@@ -210,12 +211,12 @@ func keepTablesWhole(before, now *Blueprint, list []Transition) {
 // refuseIncompleteTables reports a table that starts empty behind a source or an operator that continues.
 func refuseIncompleteTables(before, now *Blueprint, list []Transition) {
 	for _, t := range list {
-		if name := t.To + rowsSuffix; t.continues && now.operator(name) != nil && transitionTo(list, name).From == "" {
+		if name := t.To + stepname.Rows; t.continues && now.operator(name) != nil && transitionTo(list, name).From == "" {
 			transitionTo(list, name).giveUp("%s continues with its state, so the table would lack its earlier results", t.To)
 		}
 	}
 	for _, s := range now.Sources {
-		if name := s.Name + rowsSuffix; before.resumes(s.Name) && now.operator(name) != nil && before.operator(name) == nil {
+		if name := s.Name + stepname.Rows; before.resumes(s.Name) && now.operator(name) != nil && before.operator(name) == nil {
 			transitionTo(list, name).giveUp("the source continues from its offsets, so the table would lack the earlier rows")
 		}
 	}

@@ -124,7 +124,10 @@ func (p *planner) sinkStream(name, from string, key *KeyChange) *stream {
 	if p.streams[name] == nil {
 		scope := expression.NewScope(s.shape)
 		build := func(ctx OperatorContext) (Operator, error) { return ctx.each(step.Keep{}, frame(scope, ctx)), nil }
-		p.streams[name] = p.append(s, Step{Name: name, Does: "validate json", New: p.setUp(build, v, &s.shape)})
+		p.streams[name] = p.append(s, Step{
+			Name: name, Owner: Owner{SourceOwner, from}, Role: RoleValidate, Does: "validate json",
+			New: p.setUp(build, v, &s.shape),
+		})
 	}
 	return p.streams[name]
 }

@@ -7,6 +7,7 @@ import (
 
 	"github.com/weirstream/weir/internal/intkey"
 	"github.com/weirstream/weir/internal/schema/serde"
+	"github.com/weirstream/weir/internal/stepname"
 	"github.com/weirstream/weir/record"
 	"github.com/weirstream/weir/topology"
 )
@@ -54,9 +55,9 @@ func (s *Schemas) addSink(sink *topology.SinkNode) {
 		return
 	}
 	// A key without a schema is encoded by an earlier step.
-	s.steps[sink.Name+".encode"] = decoders(key.Format, nil, nil)
+	s.steps[sink.Name+stepname.Encode] = decoders(key.Format, nil, nil)
 	for _, from := range sink.From {
-		s.steps[sink.Name+"."+from+".encode"] = decoders(key.Format, nil, nil)
+		s.steps[sink.Name+"."+from+stepname.Encode] = decoders(key.Format, nil, nil)
 	}
 }
 

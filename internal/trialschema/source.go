@@ -7,6 +7,7 @@ import (
 	"strconv"
 
 	"github.com/weirstream/weir/internal/schema/serde"
+	"github.com/weirstream/weir/internal/stepname"
 	"github.com/weirstream/weir/topology"
 )
 
@@ -22,7 +23,7 @@ func (s *Schemas) addSource(ctx context.Context, source *topology.SourceNode) (e
 		return err
 	}
 	s.encoders[source.Name] = e
-	s.steps[source.Name+".decode"] = decoders(key.Format, keys, values)
+	s.steps[source.Name+stepname.Decode] = decoders(key.Format, keys, values)
 	return nil
 }
 

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"slices"
 
+	"github.com/weirstream/weir/internal/stepname"
 	"github.com/weirstream/weir/record"
 	"github.com/weirstream/weir/topology/verb"
 )
@@ -26,10 +27,10 @@ func (v *View) finder(ctx context.Context, operator string) (*finder, error) {
 		return nil, err
 	}
 	f := &finder{own: own}
-	if own.row.Operator != operator || !v.hasState(operator+rowsSuffix) {
+	if own.row.Operator != operator || !v.hasState(operator+stepname.Rows) {
 		return f, nil
 	}
-	if f.results, err = v.keyReader(ctx, operator+rowsSuffix); err != nil {
+	if f.results, err = v.keyReader(ctx, operator+stepname.Rows); err != nil {
 		f.close()
 		return nil, err
 	}

@@ -6,8 +6,8 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
-	"strings"
 
+	"github.com/weirstream/weir/internal/stepname"
 	"github.com/weirstream/weir/record"
 	"github.com/weirstream/weir/statestore"
 	"github.com/weirstream/weir/topology"
@@ -29,7 +29,7 @@ type reader struct {
 
 func newReader(v *View, o *topology.OperatorBlueprint, tables []verb.TableSpec) *reader {
 	owner := *o // a stage that is keyed like its operator has the same keys
-	owner.Name, _, _ = strings.Cut(o.Name, ".")
+	owner.Name = stepname.Owner(o.Name)
 	r := &reader{view: v, keyedBy: o.Key, form: v.graph.KeyForm(&owner), tables: tables, row: Row{Origin: v.Origin, Operator: o.Name}}
 	for _, t := range tables {
 		if t.Keys == verb.GroupKey {

@@ -6,9 +6,9 @@ import (
 	"iter"
 	"log/slog"
 	"slices"
-	"strings"
 
 	"github.com/weirstream/weir/checkpoint"
+	"github.com/weirstream/weir/internal/stepname"
 	"github.com/weirstream/weir/record"
 	"github.com/weirstream/weir/statestore"
 	"github.com/weirstream/weir/topology"
@@ -98,16 +98,13 @@ func (v *View) Check(operators ...string) error {
 	return nil
 }
 
-// The names of an operator's stages end in these.
-const orderSuffix, rowsSuffix = ".order", ".rows"
-
 func (v *View) hasState(name string) bool { return slices.Contains(v.Operators(), name) }
 
 // WithStages replaces each name by those under which the operator or source keeps state, such as
 // totals.order and totals. A name without any state stays, so that Check can report it.
 func (v *View) WithStages(names []string) (all []string) {
 	for _, name := range names {
-		own := slices.DeleteFunc(v.Operators(), func(o string) bool { return o != name && !strings.HasPrefix(o, name+".") })
+		own := slices.DeleteFunc(v.Operators(), func(o string) bool { return o != name && stepname.Owner(o) != name })
 		if len(own) == 0 {
 			own = []string{name}
 		}
@@ -118,8 +115,8 @@ func (v *View) WithStages(names []string) (all []string) {
 
 // reader returns the reader of an operator. A table without other state stands for its rows.
 func (v *View) reader(name string) (*reader, error) {
-	if !v.hasState(name) && v.hasState(name+rowsSuffix) {
-		name += rowsSuffix
+	if !v.hasState(name) && v.hasState(name+stepname.Rows) {
+		name += stepname.Rows
 	}
 	i := slices.IndexFunc(v.blueprint.Operators, func(o topology.OperatorBlueprint) bool { return o.Name == name })
 	if i < 0 || !v.blueprint.Operators[i].HasState() {
@@ -168,8 +165,8 @@ func (v *View) GetEach(ctx context.Context, operator string, keys []string, visi
 // Absent returns the error of Get for a key for which an operator keeps nothing.
 func (v *View) Absent(operator, key string) *AbsentError {
 	absent := &AbsentError{Operator: operator, Key: key, From: v.Origin}
-	if v.hasState(operator + orderSuffix) {
-		absent.buffer = operator + orderSuffix
+	if v.hasState(operator + stepname.Order) {
+		absent.buffer = operator + stepname.Order
 	}
 	return absent
 }

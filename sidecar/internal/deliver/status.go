@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"github.com/weirstream/weir/admin"
+	"github.com/weirstream/weir/internal/stepname"
 	"github.com/weirstream/weir/sidecar/internal/status"
 )
 
@@ -33,7 +34,7 @@ func (p *problem) lasts() bool { return p != nil && time.Since(p.since) >= stuck
 // Fill adds the calls and the partitions to s, and a warning for each sink that is stuck.
 func (g *Group) Fill(s *admin.Status) {
 	for _, r := range g.readers {
-		status.AddService(s, r.sink.Name+".deliver", &r.stats) // an operator may have the name of the sink
+		status.AddService(s, r.sink.Name+stepname.Deliver, &r.stats) // an operator may have the name of the sink
 		var stuck []progress
 		for _, p := range r.partitions {
 			now := p.progress()

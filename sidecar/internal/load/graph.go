@@ -3,9 +3,9 @@ package load
 import (
 	"cmp"
 	"slices"
-	"strings"
 
 	"github.com/weirstream/weir/admin"
+	"github.com/weirstream/weir/internal/stepname"
 	"github.com/weirstream/weir/topology"
 )
 
@@ -23,7 +23,7 @@ func Describe(g *topology.Graph) *admin.Graph {
 		})
 	}
 	for i := range g.Operators {
-		if o := &g.Operators[i]; !strings.Contains(o.Name, ".") { // a branch is an edge
+		if o := &g.Operators[i]; !o.IsBranch() { // a branch is an edge
 			d.Nodes = append(d.Nodes, admin.GraphNode{ID: o.Name, Name: o.Name, Kind: admin.OperatorNode, Verb: o.Verb, Keyed: o.Keyed})
 			d.connect(o.Inputs(), o.Name)
 		}
@@ -48,7 +48,7 @@ type description struct{ *admin.Graph }
 
 func (d description) connect(streams []string, to string) {
 	for _, stream := range streams {
-		from, branch, _ := strings.Cut(stream, ".")
+		from, branch := stepname.Split(stream)
 		d.Edges = append(d.Edges, admin.GraphEdge{From: from, To: to, Kind: admin.RecordEdge, Branch: branch})
 	}
 }

@@ -72,7 +72,8 @@ func TestEachStepBelongsToOneNode(t *testing.T) {
 		}
 	}
 	sink, operator := steps["sink/totals"], steps["totals"]
-	if owned != len(plan.Steps) || !slices.Equal(sink, []string{"totals.key", "totals.encode"}) || !slices.Contains(operator, "totals.key") {
+	want := []string{"totals.key", "totals.encode", "totals.key.reject", "totals.encode.reject"}
+	if owned != len(plan.Steps) || !slices.Equal(sink, want) || !slices.Contains(operator, "totals.key") {
 		t.Errorf("%d of %d steps have a node: %v", owned, len(plan.Steps), steps)
 	}
 }
@@ -80,8 +81,8 @@ func TestEachStepBelongsToOneNode(t *testing.T) {
 func TestPreAggregatedOperatorCountsRecordsAndNotPartialResults(t *testing.T) {
 	g, plan := compile(t)
 	steps, nodes := make([]task.StepStats, len(plan.Steps)), nodesOf(Describe(g), plan)
-	steps[stepNamed(plan, "totals.combine")].RecordsIn.Store(1000)
-	steps[stepNamed(plan, "totals")].RecordsIn.Store(3)
+	steps[stepOf(plan, "totals", topology.RoleCombine)].RecordsIn.Store(1000)
+	steps[stepOf(plan, "totals", topology.RoleVerb)].RecordsIn.Store(3)
 	var c counts
 	if c.add(&nodes[slices.IndexFunc(nodes, func(n node) bool { return n.ID == "totals" })], steps); c.in != 1000 {
 		t.Errorf("the operator has received %d records, want 1000", c.in)
@@ -100,7 +101,7 @@ func (s stuck) Obstacle(chain int) task.Obstacle { return s.obstacles[chain] }
 func TestMeter(t *testing.T) {
 	g, plan := compile(t)
 	synctest.Test(t, func(t *testing.T) {
-		call, totals := stepNamed(plan, "score"), stepNamed(plan, "totals")
+		call, totals := stepOf(plan, "score", topology.RoleVerb), stepOf(plan, "totals", topology.RoleVerb)
 		waiting := stuck{task.Sleeping, map[int]task.Obstacle{0: task.FullChannel, plan.Steps[call].Chain: task.PendingCalls}}
 		subtasks := []Subtask{{0, make([]task.StepStats, len(plan.Steps)), waiting}, {1, make([]task.StepStats, len(plan.Steps)), stuck{activity: totals}}}
 		start := time.Now()

@@ -2,7 +2,6 @@ package load
 
 import (
 	"slices"
-	"strings"
 
 	"github.com/weirstream/weir/admin"
 	"github.com/weirstream/weir/topology"
@@ -26,14 +25,18 @@ type node struct {
 func nodesOf(g *admin.Graph, plan *topology.Plan) []node {
 	nodes, byID := make([]node, len(g.Nodes)), map[string]*node{}
 	for i, n := range g.Nodes {
-		nodes[i] = node{GraphNode: n, in: stepNamed(plan, n.ID+".order", n.ID), out: stepNamed(plan, n.ID+".rows", n.ID+".merge", n.ID)}
+		nodes[i] = node{
+			GraphNode: n,
+			in:        stepOf(plan, n.ID, topology.RoleOrder, topology.RoleVerb),
+			out:       stepOf(plan, n.ID, topology.RoleRows, topology.RoleMerge, topology.RoleVerb),
+		}
 		byID[n.ID] = &nodes[i]
 		if n.Kind == admin.SourceNode {
 			nodes[i].chains = []int{0}
 		}
 	}
 	for i, step := range plan.Steps {
-		if n := ownerOf(byID, step.Name, i); n != nil {
+		if n := byID[idOf(step.Owner)]; n != nil {
 			n.steps = append(n.steps, i)
 			if step.Combiner {
 				n.combiners = append(n.combiners, i)
@@ -42,7 +45,7 @@ func nodesOf(g *admin.Graph, plan *topology.Plan) []node {
 				n.calls = step.Chain
 			}
 			// The steps that only compute a key run in the chain of the input.
-			if n.Kind != admin.SinkNode && (step.Keyed || step.Name == n.ID) {
+			if step.Keyed || step.Role == topology.RoleVerb {
 				n.chains = append(n.chains, step.Chain)
 			}
 		}
@@ -50,31 +53,23 @@ func nodesOf(g *admin.Graph, plan *topology.Plan) []node {
 	return nodes
 }
 
-// stepNamed returns the index of the step with the first of the names that the plan has, or -1.
-func stepNamed(plan *topology.Plan, names ...string) int {
-	for _, name := range names {
-		if i := slices.IndexFunc(plan.Steps, func(s topology.Step) bool { return s.Name == name }); i >= 0 {
+// stepOf returns the index of a node's step with the first of the roles that the node has, or -1.
+func stepOf(plan *topology.Plan, id string, roles ...topology.Role) int {
+	for _, role := range roles {
+		matches := func(s topology.Step) bool { return s.Role == role && idOf(s.Owner) == id }
+		if i := slices.IndexFunc(plan.Steps, matches); i >= 0 {
 			return i
 		}
 	}
 	return -1
 }
 
-// ownerOf returns the node of a step, or nil. A sink may have the name of a source or an operator.
-// Its steps then differ by their suffix, or in that the key of an operator comes before its verb.
-func ownerOf(byID map[string]*node, step string, index int) *node {
-	name, rest, _ := strings.Cut(step, ".")
-	own, sink := byID[name], byID[sinkPrefix+name]
-	switch suffix := step[strings.LastIndex(step, ".")+1:]; {
-	case own == nil && sink == nil: // sink.NAME.changes
-		name, _, _ = strings.Cut(rest, ".")
-		return byID[sinkPrefix+name]
-	case sink == nil:
-		return own
-	case own == nil, suffix == "encode", suffix == "attributes", suffix == "key" && index > own.out:
-		return sink
+// idOf returns the ID of an owner's node.
+func idOf(owner topology.Owner) string {
+	if owner.Kind == topology.SinkOwner {
+		return sinkPrefix + owner.Name
 	}
-	return own
+	return owner.Name
 }
 
 // writes reports whether the node is a topic that the job writes.

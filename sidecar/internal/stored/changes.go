@@ -3,8 +3,8 @@ package stored
 import (
 	"fmt"
 	"slices"
-	"strings"
 
+	"github.com/weirstream/weir/internal/stepname"
 	"github.com/weirstream/weir/internal/subscription"
 	"github.com/weirstream/weir/sidecar/internal/failure"
 	"github.com/weirstream/weir/sidecar/internal/settings"
@@ -45,7 +45,7 @@ func CheckLoss(s *settings.Settings, from State, list []topology.Transition) err
 		if len(lost) == 0 {
 			continue
 		}
-		owner, _, _ := strings.Cut(t.Name(), ".")
+		owner := stepname.Owner(t.Name())
 		if slices.Contains(s.Restore.DropState, t.Name()) || slices.Contains(s.Restore.DropState, owner) {
 			for _, c := range lost {
 				s.Logger.Warn("dropping state because of --drop-state", "what", c.String(), "from", from.String())
