@@ -133,7 +133,7 @@ func (d *document) property(p property, n *yaml.Node, path string) verb.Arg {
 			a.Items = append(a.Items, verb.Arg{Text: text})
 		}
 	case p.Form == verb.Map, p.Form == verb.StringOrMap && n.Kind == yaml.MappingNode:
-		a.Items = d.named(n, path)
+		a.Items = d.named(n, path, p.Paths)
 	default:
 		if a.Text = d.listKey(n, path); a.Text == "" {
 			a.Text, _ = d.text(n, path)
@@ -142,8 +142,9 @@ func (d *document) property(p property, n *yaml.Node, path string) verb.Arg {
 	return a
 }
 
-// named reads a mapping whose keys are field names. The result is not nil.
-func (d *document) named(n *yaml.Node, path string) []verb.Arg {
+// named reads a mapping whose keys are field names or, with paths, the paths of fields to assign.
+// The result is not nil.
+func (d *document) named(n *yaml.Node, path string, paths bool) []verb.Arg {
 	list := []verb.Arg{}
 	for _, e := range d.section(n, path) {
 		at := join(path, e.name)
@@ -152,12 +153,12 @@ func (d *document) named(n *yaml.Node, path string) []verb.Arg {
 		} else if e.value.Tag == "!!null" && n.Style&yaml.FlowStyle != 0 && e.value.Value == "" {
 			d.fault(e.key, at, "has no value; inside {...}, put a space after each colon and quote an expression that contains a comma")
 			continue
-		} else if e.value.Tag == "!!null" && strings.HasSuffix(path, ".set") {
+		} else if e.value.Tag == "!!null" && paths {
 			d.fault(e.value, at, "has no expression; write nil to set the field to null, or list it in drop to remove it")
 			list = append(list, verb.Arg{Name: e.name, Text: "nil"}) // the verb has nothing more to report
 			continue
 		}
-		if !identifier.MatchString(e.name) && e.name != "" && !strings.HasSuffix(path, ".set") { // set has paths
+		if !identifier.MatchString(e.name) && e.name != "" && !paths {
 			d.oddNames = append(d.oddNames, e.name)
 		}
 		text, _ := d.text(e.value, at)

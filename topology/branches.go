@@ -44,7 +44,9 @@ func (v *verbCompilation) checkBranches() {
 func (c *compilation) addBranches(o *OperatorNode) {
 	shape := o.Out
 	shape.Table = shape.Table && o.passesTable() // table: true applies to the main output
-	compiled := verb.Compiled{PassesValues: true}
+	compiled := verb.Compiled{PassesValues: true, Traits: verb.Traits{
+		Results: verb.OneAtMost, Idempotent: true, RejectsCleanly: true, PassesRecords: true, OpaqueValues: true,
+	}}
 	if o.compiled.Tables == verb.RowByRow { // a record has one result at most, which needs no number
 		compiled.Tables = verb.RowByRow
 	}

@@ -1,6 +1,7 @@
 package topology
 
 import (
+	"cmp"
 	"slices"
 
 	"github.com/weirstream/weir/topology/expression"
@@ -11,7 +12,8 @@ import (
 // of the input partitions.
 type Exception struct {
 	// Kind is idleness, wall_clock_guard, table_without_time, input_without_time, latest_join, now,
-	// processing_time_ttl, emit_on_checkpoint, arrival_order or function.
+	// processing_time_ttl, emit_on_checkpoint, arrival_order or function. An added verb may declare
+	// another.
 	Kind string `json:"kind"`
 	// Path locates the cause in the pipeline file, such as sources.orders.time.idle.
 	Path string `json:"path"`
@@ -69,25 +71,25 @@ func (e *exceptions) source(s *SourceNode) {
 }
 
 func (e *exceptions) operator(o *OperatorNode, spec *OperatorSpec) {
-	path, args := "operators."+o.Name, verb.Arg{Items: spec.args()}
+	path := "operators." + o.Name
 	if !o.In.Timed && !o.In.Table {
 		e.addIf(o.Keyed, "input_without_time", path,
 			"The input has no event time, so the records of a key from different partitions are processed in their order of arrival.")
 		e.addIf(!o.Keyed && o.rows != nil, "table_without_time", path+".table", untimedTable+"Give its sources a time section to order its changes.")
 	}
-	join := args.Get("join")
-	e.addIf(join.Given() && !join.Get("between").Given() && join.Get("at").Text != "as_of" && !o.In.Table, "latest_join", path+".join.at",
-		"Each record is joined with the row that the table has at that moment. at: as_of joins by event time instead.")
 	e.addIf(spec.TTLTime == "processing", "processing_time_ttl", path+".ttl_time",
 		"Keys expire by the wall clock. ttl_time: event expires them by event time instead.")
 	e.addIf(o.compiled.EmitsAtBarriers || spec.Emit == "on_checkpoint", "emit_on_checkpoint", path+".emit",
 		"The intermediate rows depend on when checkpoints are taken. The last row of each key does not.")
 	e.addIf(o.compiled.Arrival, "arrival_order", path+".order",
 		"Records are processed as they arrive, so the results can differ in a replay. Without order: arrival, they wait for the watermark.")
-	e.addIf(o.Verb == "process", "function", path+".process",
-		"Weir cannot tell whether the function is deterministic. It should depend only on its event and its state.")
+	if n := o.Traits().Nondeterminism; n != nil {
+		e.addIf(true, n.Kind, cmp.Or(n.Cause.Path, path), n.Text)
+	}
 	e.clock(path+".key", spec.Key)
-	e.clock(path+".join.key", join.Get("key").Text)
+	if o.sides != nil && o.sides[verb.Right].key != nil {
+		e.clock(path+"."+o.Verb+".key", o.sides[verb.Right].key.String())
+	}
 	for _, x := range o.expressions {
 		e.clock(x.arg.Path, x.program.Source())
 	}

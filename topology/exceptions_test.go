@@ -51,21 +51,24 @@ func TestExceptions(t *testing.T) {
 }
 
 func TestOnlyLatestJoinsAreExceptions(t *testing.T) {
+	interval := section("join", "with", "in", "key", "string(now())")
+	interval.Items = append(interval.Items, verb.Arg{Name: "between", Items: []verb.Arg{{Text: "0s"}, {Text: "1s"}}})
 	for _, c := range []struct {
-		join  verb.Arg
-		table bool
-		want  string
+		join       verb.Arg
+		from, want string
 	}{
-		{section("join", "with", "t"), false, "latest_join operators.j.join.at"},
-		{section("join", "with", "t", "at", "as_of"), false, ""},
-		{section("join", "with", "t", "between", ""), false, ""},
-		{section("join", "with", "t"), true, ""},
+		{section("join", "with", "t"), "in", "latest_join operators.n.join.at"},
+		{section("join", "with", "t", "at", "latest"), "in", "latest_join operators.n.join.at"},
+		{section("join", "with", "t", "at", "as_of"), "in", ""},
+		{section("join", "with", "t"), "t", ""},
+		{interval, "in", "now operators.n.join.key"},
 	} {
-		var list exceptions
-		node := OperatorNode{Name: "j"}
-		node.In.Timed, node.In.Table = true, c.table
-		if list.operator(&node, &OperatorSpec{Args: []verb.Arg{c.join}}); exceptionPaths(list) != c.want {
-			t.Errorf("%v: got %q, want %q", c.join, exceptionPaths(list), c.want)
+		spec := exactSpec()
+		spec.Sources[0].OnLate = "drop"
+		spec.Sources = append(spec.Sources, SourceSpec{Name: "t", Topic: "t", Format: "json", Table: "true", Time: spec.Sources[0].Time})
+		spec.Operators[0] = OperatorSpec{Name: "n", From: []string{c.from}, Key: "key", Args: []verb.Arg{c.join}}
+		if got := exceptionPaths(compile(t, spec).Exceptions(spec)); got != c.want {
+			t.Errorf("%v: got %q, want %q", c.join, got, c.want)
 		}
 	}
 }

@@ -1,6 +1,8 @@
 package topology
 
-import "slices"
+import (
+	"github.com/weirstream/weir/topology/verb"
+)
 
 // identity tells whether the records of some streams can have idempotency keys.
 type identity struct {
@@ -29,12 +31,12 @@ func (g *Graph) identifyOne(stream string, topics map[string]bool) identity {
 		return identity{unique: unique}
 	}
 	o := g.operator(stream)
-	if o == nil || o.rows != nil || !slices.Contains([]string{"filter", "map", "set", "route", "branch", "deduplicate", "flat_map"}, o.Verb) {
+	if o == nil || o.rows != nil || o.Traits().Results != verb.OneAtMost && o.Traits().Results != verb.Elements {
 		return identity{}
 	}
 	id := g.identify(o.From, topics)
 	switch {
-	case o.Verb == "flat_map" && id.unique:
+	case o.Traits().Results == verb.Elements && id.unique:
 		id.flatMaps = append(id.flatMaps, o.Name)
 	case o.Keyed && len(id.flatMaps) > 0: // it replaces the origins
 		return identity{}

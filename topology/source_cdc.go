@@ -58,9 +58,8 @@ func (o *OperatorNode) readsField(stream, field string) bool {
 	if o.sides != nil {
 		return o.sideReadsField(verb.Left, stream, field) || o.sideReadsField(verb.Right, stream, field)
 	}
-	// These verbs store or copy whole values, but look at them only through their expressions.
-	transparent := o.compiled.OnlyExpressions || slices.Contains([]string{"aggregate", "branch", "deduplicate", "set"}, o.Verb)
-	return !transparent || o.Key != nil && readsField(o.Key.program, field) ||
+	opaque := o.compiled.OnlyExpressions || o.Traits().OpaqueValues
+	return !opaque || o.Key != nil && readsField(o.Key.program, field) ||
 		slices.ContainsFunc(o.expressions, func(e verbExpression) bool { return readsField(e.program, field) })
 }
 
@@ -74,7 +73,7 @@ func (o *OperatorNode) sideReadsField(side int, stream, field string) bool {
 		first, _, _ := strings.Cut(path, ".")
 		return of == side && (path == "" || path == field || first == field || first == wholeValue)
 	}
-	return o.Verb != "join" || s.key != nil && readsField(s.key.program, field) ||
+	return !o.Traits().OpaqueValues || s.key != nil && readsField(s.key.program, field) ||
 		slices.ContainsFunc(o.expressions, func(e verbExpression) bool { return slices.ContainsFunc(e.program.Names(), reads) })
 }
 
@@ -98,7 +97,7 @@ func (g *Graph) needsDeletes(stream string, filtered bool) bool {
 		if !o.passesTombstones() {
 			continue
 		}
-		if o.rows != nil || g.needsDeletes(o.Name, filtered || o.Verb == "filter" && o.scope.ReadsValue()) {
+		if o.rows != nil || g.needsDeletes(o.Name, filtered || o.Traits().Filters && o.scope.ReadsValue()) {
 			return true
 		}
 	}

@@ -68,7 +68,11 @@ func (c *compilation) verb(path string, o OperatorSpec, node *OperatorNode) bool
 	if len(c.faults) > v.firstFault {
 		return false
 	}
-	if err := v.complete(o); err != nil {
+	err := checkTraits(&node.compiled)
+	if err == nil {
+		err = v.complete(o)
+	}
+	if err != nil {
 		c.fault(path, "the verb %s has a defect: %v", node.Verb, err)
 		return false
 	}

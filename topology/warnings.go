@@ -125,19 +125,24 @@ func (l *linter) tableStart(s *SourceNode) {
 
 // rankedUpdates warns about a top whose input has a row for each update of an aggregate.
 func (l *linter) rankedUpdates(graph *Graph, spec Spec, node *OperatorNode) {
-	if node.Verb != "top" || node.In.Table {
+	if node.Traits().Results != verb.Rankings || node.In.Table {
 		return
 	}
 	for _, o := range spec.Operators {
-		windowed := slices.ContainsFunc(o.Args, func(a verb.Arg) bool { return a.Name == "window" })
-		if !slices.Contains(node.From, o.Name) || graph.operator(o.Name).Verb != layoutVerb || windowed && o.Emit != "every_update" {
+		if !slices.Contains(node.From, o.Name) {
 			continue
 		}
-		fix := "add table: true to it, so that a new row replaces the old one"
-		if windowed {
+		var fix string
+		switch graph.operator(o.Name).Traits().Results {
+		case verb.RunningRows:
+			fix = "add table: true to it, so that a new row replaces the old one"
+		case verb.ProvisionalRows:
 			fix = "rank its final rows instead"
+		default:
+			continue
 		}
-		l.warn("operators."+node.Name+".from", "%s emits a row for each update, so top can list one of its keys several times; %s", o.Name, fix)
+		l.warn("operators."+node.Name+".from",
+			"%s emits a row for each update, so %s can list one of its keys several times; %s", o.Name, node.Verb, fix)
 	}
 }
 
@@ -156,7 +161,7 @@ func (l *linter) operator(o *OperatorSpec, node *OperatorNode) {
 			text = "(" + text + ")"
 		}
 		list = append(list, NamedText{e.arg.Path, text})
-		if node.Verb == "set" && e.arg.Name == "key" {
+		if out := node.compiled.Output; out != nil && len(out.Edits) > 0 && e.arg.Name == "key" {
 			l.fieldCalledKey(e.arg, &node.In, members)
 		}
 	}

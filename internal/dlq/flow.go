@@ -7,7 +7,9 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/weirstream/weir/internal/stepname"
 	"github.com/weirstream/weir/topology"
+	"github.com/weirstream/weir/topology/verb"
 )
 
 // flow tells from the plan of a pipeline what an input record has done before it failed. It
@@ -54,46 +56,46 @@ func newFlow(g *topology.Graph, existing ...string) (*flow, error) {
 }
 
 func (f *flow) traitsOf(s *topology.Step) traits {
-	if i := slices.IndexFunc(f.graph.Operators, func(o topology.OperatorNode) bool { return o.Name == s.Name }); i >= 0 {
-		return traitsOfVerb(&f.graph.Operators[i])
-	}
-	owner, suffix, _ := strings.Cut(s.Name, ".")
-	switch {
-	case slices.Contains([]string{"time", "order", "main", "number"}, suffix), suffix == "key" && s.Does == "key key":
+	switch s.Role {
+	case topology.RoleVerb:
+		return f.traitsOfVerb(s)
+	case topology.RoleTime, topology.RoleOrder, topology.RoleMain, topology.RoleBranch, topology.RoleNumber:
 		return traits{atomic: true, preserves: true}
-	case s.Keyed:
-		// The rows of a source are checked before they are stored.
-		isSource := slices.ContainsFunc(f.graph.Sources, func(n topology.SourceNode) bool { return n.Name == owner })
-		// A table emits nothing for an unchanged row.
-		return traits{remembers: true, expands: true, atomic: isSource, dropsRepeats: suffix == "rows" && !f.aggregates(owner)}
-	}
-	return traits{atomic: true}
-}
-
-func traitsOfVerb(o *topology.OperatorNode) traits {
-	switch o.Verb {
-	case "filter", "branch", "route":
-		return traits{atomic: true, preserves: true, chooses: o.Verb == "route"}
-	case "map", "set":
+	case topology.RoleDecode, topology.RoleValidate, topology.RoleInput, topology.RoleKey, topology.RoleSide,
+		topology.RoleCombine, topology.RoleChanges, topology.RoleAttributes, topology.RoleEncode, topology.RoleReject:
 		return traits{atomic: true}
-	case "flat_map":
-		return traits{atomic: true, expands: true}
-	case "deduplicate":
-		return traits{atomic: true, dropsRepeats: true}
-	case "process":
-		return traits{remembers: true, expands: true, atomic: true}
-	case "aggregate":
-		// A window with provisional rows can fail after it has added the record.
-		return traits{remembers: true, expands: true, atomic: o.State != nil || !strings.Contains(o.Does, "every_update")}
+	case topology.RoleRows:
+		return traits{
+			remembers: true, expands: true,
+			// The rows of a source are checked before they are stored.
+			atomic: s.Owner.Kind == topology.SourceOwner,
+			// A table emits nothing for an unchanged row.
+			dropsRepeats: !f.declared(s.Owner).Results.Summarize(),
+		}
 	}
 	return traits{remembers: true, expands: true}
 }
 
-// aggregates reports whether the named operator computes its results from all records of a key.
-func (f *flow) aggregates(name string) bool {
-	return slices.ContainsFunc(f.graph.Operators, func(o topology.OperatorNode) bool {
-		return o.Name == name && (o.Verb == "aggregate" || o.Verb == "top")
+func (f *flow) traitsOfVerb(s *topology.Step) traits {
+	declared := f.declared(s.Owner)
+	single := declared.Results == verb.OneAtMost
+	branches := slices.ContainsFunc(s.Out, func(t topology.Target) bool {
+		return t.Kind == topology.ToStep && f.plan.Steps[t.Index].Role == topology.RoleBranch
 	})
+	return traits{
+		remembers: !declared.Idempotent, expands: !single, atomic: declared.RejectsCleanly,
+		preserves: declared.PassesRecords, chooses: single && branches, dropsRepeats: declared.DropsRepeats,
+	}
+}
+
+// declared returns the traits of an operator's verb. A source or a sink has none.
+func (f *flow) declared(owner topology.Owner) verb.Traits {
+	for i := range f.graph.Operators {
+		if o := &f.graph.Operators[i]; owner.Kind == topology.OperatorOwner && o.Name == owner.Name {
+			return o.Traits()
+		}
+	}
+	return verb.Traits{}
 }
 
 // failure is the rejection of a record by a step or a sink.
@@ -128,10 +130,10 @@ func failureOf(l *letter) failure {
 // can have the same name.
 func (f *flow) named(name string) (nodes []topology.Target) {
 	names := []string{name}
-	owner, _, _ := strings.Cut(name, ".")
+	owner := stepname.Owner(name)
 	for i := range f.graph.Operators {
 		if o := &f.graph.Operators[i]; o.Previously != "" && o.Previously == owner {
-			names = append(names, o.Name+name[len(owner):])
+			names = append(names, stepname.WithOwner(name, o.Name))
 		}
 	}
 	for i := range f.plan.Steps {
@@ -220,8 +222,7 @@ func (f *flow) dropper(topic, step string) string {
 		behind := f.newWalk(nil, nil)
 		behind.send(f.plan.Steps[i].Out, 1, false)
 		if slices.ContainsFunc(failed, func(n topology.Target) bool { return behind.copies[n] > 0 }) {
-			owner, _, _ := strings.Cut(f.plan.Steps[i].Name, ".")
-			return owner
+			return f.plan.Steps[i].Owner.Name
 		}
 	}
 	return ""
@@ -240,7 +241,7 @@ func (f *flow) preserved(topic, step string) bool {
 func (f *flow) unaggregated(topic string) *walk {
 	var closed []topology.Target
 	for i := range f.plan.Steps {
-		if f.aggregates(f.plan.Steps[i].Name) {
+		if s := &f.plan.Steps[i]; s.Role == topology.RoleVerb && f.declared(s.Owner).Results.Summarize() {
 			closed = append(closed, topology.Target{Kind: topology.ToStep, Index: i})
 		}
 	}
@@ -252,9 +253,9 @@ func (f *flow) unaggregated(topic string) *walk {
 func (f *flow) table(topic string) string {
 	w := f.unaggregated(topic)
 	for i := range f.plan.Steps {
-		owner, suffix, _ := strings.Cut(f.plan.Steps[i].Name, ".")
-		if suffix == "rows" && w.copies[topology.Target{Kind: topology.ToStep, Index: i}] > 0 {
-			return owner
+		s := &f.plan.Steps[i]
+		if s.Role == topology.RoleRows && w.copies[topology.Target{Kind: topology.ToStep, Index: i}] > 0 {
+			return s.Owner.Name
 		}
 	}
 	return ""

@@ -87,6 +87,10 @@ func TestFlow(t *testing.T) {
 		{name: "a removed operator", operators: filterA, sinks: sinkA, failed: "old", effect: noSuchStep},
 		{name: "a call", operators: callA, sinks: sinkA, failed: "a", effect: "with a new ID", preserved: true},
 		{name: "a window", source: timed, operators: hopping + "}", sinks: sinkA, failed: "a"},
+		{
+			name: "a column called every_update", source: timed, sinks: sinkA, failed: "a",
+			operators: strings.Replace(hopping, "{n:", "{every_update:", 1) + "}",
+		},
 		{name: "provisional rows", source: timed, operators: hopping + ", emit: every_update}", sinks: sinkA, failed: "a", effect: inAState},
 		{name: "late for all windows", source: timed, operators: hopping + ", emit: every_update}", sinks: sinkA, failed: "a", message: closed},
 		{

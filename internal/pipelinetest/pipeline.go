@@ -9,6 +9,7 @@ import (
 	"github.com/weirstream/weir/record"
 	"github.com/weirstream/weir/topology"
 	"github.com/weirstream/weir/topology/format"
+	"github.com/weirstream/weir/topology/verb"
 )
 
 // pipeline is the pipeline under test.
@@ -108,11 +109,11 @@ func (p *pipeline) decode(ctx context.Context, topic string, records []record.Re
 func (p *pipeline) dependsOnSchedule() bool {
 	multiplies := map[string]bool{}
 	for _, o := range p.graph.Operators {
-		several := len(o.From) > 1 || o.Verb == "join" || slices.ContainsFunc(o.From, func(name string) bool { return multiplies[name] })
+		several := len(o.Inputs()) > 1 || slices.ContainsFunc(o.From, func(name string) bool { return multiplies[name] })
 		if several && o.Keyed && !o.In.Timed {
 			return true
 		}
-		multiplies[o.Name] = several || o.In.Table || !slices.Contains([]string{"filter", "map", "deduplicate"}, o.Verb)
+		multiplies[o.Name] = several || o.In.Table || o.Traits().Results != verb.OneAtMost
 	}
 	return false
 }

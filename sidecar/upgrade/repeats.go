@@ -137,9 +137,9 @@ func (j *Job) outputsSince(ctx context.Context, u *checkpoint.Upgrade, last *che
 
 // callsOf returns the operators that call a service.
 func callsOf(g *topology.Graph) (names []string) {
-	for i := range g.Operators {
-		if o := &g.Operators[i]; o.Verb == "call" {
-			names = append(names, o.Name)
+	for _, service := range g.Services() {
+		if service.Call {
+			names = append(names, service.Name)
 		}
 	}
 	return names

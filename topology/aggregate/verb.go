@@ -43,6 +43,7 @@ func compileVerb(c *verb.Compiler) verb.Compiled {
 	shared := accumulate.Compile(c, c.Args.Get("aggregate"))
 	compiled := verb.Compiled{
 		Output: &verb.Output{Format: format.Row, Columns: shared.Output(c), Prune: true}, OnlyExpressions: true, NotInKeys: shared.NotInKeys(),
+		Traits: verb.Traits{Results: verb.RunningRows, RejectsCleanly: true},
 	}
 	var columns []Column
 	for _, column := range shared {

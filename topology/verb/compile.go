@@ -118,6 +118,8 @@ type Compiled struct {
 	// Does describes the operator in plans. The default lists the verb and its arguments. Instances
 	// compare it to find out whether they run the same pipeline.
 	Does string
+	// Traits tell how the operator treats records.
+	Traits Traits
 	// OnlyExpressions declares that the operator neither reads nor stores the bytes of input values,
 	// except through its expressions. Columns that nothing reads may then arrive as null. Without
 	// it, a change of the input's format or columns is incompatible with stored state.

@@ -73,6 +73,8 @@ type Property struct {
 	Secret bool
 	// Selects marks an option that selects its verb in an operator without a verb, as drop selects set.
 	Selects bool
+	// Paths marks a Map whose names are the paths of fields to assign, such as customer.email.
+	Paths bool
 }
 
 // Properties returns the verb's own key and its options.

@@ -38,6 +38,7 @@ func Compile(c *verb.Compiler) verb.Compiled {
 		Does: "aggregate " + accumulate.Describe(aggregates) + ", retracting old rows",
 		// Only an operator that buffers records stores their values.
 		OnlyExpressions: !timed, Time: verb.OnArrival, Tables: verb.Changes, MakesTable: true,
+		Traits: verb.Traits{Results: verb.RunningRows, RejectsCleanly: true, OpaqueValues: true},
 		New: func(ctx *verb.Context) (verb.Operator, error) {
 			h, err := newHandler(ctx, columns)
 			if err != nil {

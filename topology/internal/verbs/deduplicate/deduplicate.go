@@ -65,6 +65,9 @@ func compile(c *verb.Compiler) verb.Compiled {
 	return verb.Compiled{
 		PassesValues: true, OnlyExpressions: !timed, State: &State{Form: 1, Timed: timed}, Time: verb.OnArrivalWithExpiry,
 		Arrival: arrival,
+		Traits: verb.Traits{
+			Results: verb.OneAtMost, Idempotent: true, RejectsCleanly: true, DropsRepeats: true, OpaqueValues: true,
+		},
 		New: func(ctx *verb.Context) (verb.Operator, error) {
 			table, err := ctx.Table(passedTable)
 			if err != nil {

@@ -23,6 +23,9 @@ func compile(c *verb.Compiler) verb.Compiled {
 	}
 	return verb.Compiled{
 		PassesValues: true, OnlyExpressions: true, Tables: verb.RowByRow,
+		Traits: verb.Traits{
+			Results: verb.OneAtMost, Idempotent: true, RejectsCleanly: true, PassesRecords: true, Filters: true,
+		},
 		New: func(ctx *verb.Context) (verb.Operator, error) {
 			return ctx.Each(&step.Filter{Frame: ctx.Frame, Condition: ctx.Program(condition)}), nil
 		},

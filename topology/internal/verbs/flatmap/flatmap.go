@@ -28,6 +28,7 @@ func compile(c *verb.Compiler) verb.Compiled {
 	origin := &verb.Origin{From: []verb.Expression{list}, Means: "each of " + c.Meaning(list)}
 	return verb.Compiled{
 		Output: &verb.Output{Format: format.JSON, Origin: origin}, OnlyExpressions: true,
+		Traits: verb.Traits{Results: verb.Elements, Idempotent: true, RejectsCleanly: true},
 		New: func(ctx *verb.Context) (verb.Operator, error) {
 			m := step.NewFlatMap(ctx.Frame, ctx.Program(list), format.JSON, ctx.Reject)
 			m.Validator = ctx.Validator()

@@ -97,9 +97,16 @@ func compile(vc *verb.Compiler) verb.Compiled {
 		c.twoStreams(two)
 	}
 	c.order()
+	traits := verb.Traits{OpaqueValues: true}
+	if j.Kind == latest {
+		traits.Nondeterminism = &verb.Nondeterminism{
+			Kind: "latest_join", Cause: args.Get("at"),
+			Text: "Each record is joined with the row that the table has at that moment. at: as_of joins by event time instead.",
+		}
+	}
 	return verb.Compiled{
 		New: j.newOperator, Output: c.output(), State: &j.State, TwoInputs: two, Time: verb.OnArrival,
-		ReportsLate: j.Kind == interval || j.Kind == asOf, MakesTable: j.makesTable(), Arrival: j.arrival,
+		ReportsLate: j.Kind == interval || j.Kind == asOf, MakesTable: j.makesTable(), Arrival: j.arrival, Traits: traits,
 	}
 }
 

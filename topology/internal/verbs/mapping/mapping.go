@@ -30,6 +30,7 @@ func replace(c *verb.Compiler, arg verb.Arg) verb.Compiled {
 	f := format.OfType(value.Type())
 	return verb.Compiled{
 		Output: &verb.Output{Format: f, Origin: origin(c, value)}, OnlyExpressions: true, Tables: verb.RowByRow,
+		Traits: verb.Traits{Results: verb.OneAtMost, Idempotent: true, RejectsCleanly: true},
 		New: func(ctx *verb.Context) (verb.Operator, error) {
 			return ctx.Each(&step.Replace{Frame: ctx.Frame, Value: ctx.Program(value), Format: f}), nil
 		},
@@ -48,6 +49,7 @@ func project(c *verb.Compiler, fields []verb.Arg) verb.Compiled {
 	}
 	return verb.Compiled{
 		Output: out, OnlyExpressions: true, Tables: verb.RowByRow,
+		Traits: verb.Traits{Results: verb.OneAtMost, Idempotent: true, RejectsCleanly: true},
 		New: func(ctx *verb.Context) (verb.Operator, error) {
 			p := &step.Project{Frame: ctx.Frame, Schema: ctx.Output}
 			for _, value := range values {

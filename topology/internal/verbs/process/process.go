@@ -51,6 +51,10 @@ func compile(c *verb.Compiler, f invoke.Function) verb.Compiled {
 	compiled, state := managed.Compile(c, "process "+f.Name)
 	hasKey := c.HasKey
 	compiled.Retries = true
+	compiled.Traits = verb.Traits{RejectsCleanly: true, Nondeterminism: &verb.Nondeterminism{
+		Kind: "function", Cause: c.Args.Get("process"),
+		Text: "Weir cannot tell whether the function is deterministic. It should depend only on its event and its state.",
+	}}
 	compiled.New = func(ctx *verb.Context) (verb.Operator, error) {
 		events, err := managed.NewEvents(ctx, in)
 		if err != nil {

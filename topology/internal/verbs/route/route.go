@@ -26,7 +26,10 @@ func compile(c *verb.Compiler) verb.Compiled {
 	if len(arg.Items) == 0 {
 		c.Errorf(arg, "is empty, expected a condition for each branch")
 	}
-	compiled := verb.Compiled{PassesValues: true, OnlyExpressions: true, Tables: verb.RowByRow}
+	compiled := verb.Compiled{
+		PassesValues: true, OnlyExpressions: true, Tables: verb.RowByRow,
+		Traits: verb.Traits{Results: verb.OneAtMost, Idempotent: true, RejectsCleanly: true, PassesRecords: true},
+	}
 	var conditions []verb.Expression
 	takesAll := ""
 	for _, a := range arg.Items {

@@ -12,7 +12,8 @@ import (
 // Verb returns the definition.
 func Verb() verb.Verb {
 	return verb.Verb{
-		Property: verb.Property{Name: "set", Form: verb.Map, Doc: "Expressions for the fields to change or add, by path, such as `customer.email`. " +
+		Property: verb.Property{Name: "set", Form: verb.Map, Paths: true, Doc: "Expressions for the fields to change or add, " +
+			"by path, such as `customer.email`. " +
 			"The rest of the value stays unchanged. All expressions see the input record. Tombstones pass unchanged."},
 		Options: []verb.Property{{Name: "drop", Form: verb.Strings, Selects: true, Doc: "Paths of the fields to remove, beside `set` or alone."}},
 		Compile: compile,
@@ -47,7 +48,8 @@ func compile(c *verb.Compiler) verb.Compiled {
 	}
 	return verb.Compiled{
 		Output: &verb.Output{Edits: edits}, Tables: verb.RowByRow,
-		New: func(ctx *verb.Context) (verb.Operator, error) { return ctx.Each(newEditor(ctx, &in, edits)), nil },
+		Traits: verb.Traits{Results: verb.OneAtMost, Idempotent: true, RejectsCleanly: true, OpaqueValues: true},
+		New:    func(ctx *verb.Context) (verb.Operator, error) { return ctx.Each(newEditor(ctx, &in, edits)), nil },
 	}
 }
 

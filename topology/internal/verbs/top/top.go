@@ -147,6 +147,7 @@ func compile(c *verb.Compiler) verb.Compiled {
 	return verb.Compiled{
 		Output: output, State: state, Time: verb.OnArrival, ReportsLate: state.Window != nil, Tables: verb.Changes, MakesTable: state.Table,
 		Arrival: arrival, Supersedes: true,
+		Traits: verb.Traits{Results: verb.Rankings},
 		New: func(ctx *verb.Context) (verb.Operator, error) {
 			r, err := newRanking(ctx, n, terms, state.Input)
 			if err != nil {

@@ -58,9 +58,13 @@ func compile(c *verb.Compiler) verb.Compiled {
 	if state.Window.Ordered() {
 		state.Input = keyed.ValuesOf(&c.In)
 	}
+	traits := verb.Traits{Results: verb.FinalRows, RejectsCleanly: true, OpaqueValues: true}
+	if state.Window.Provisional { // a provisional row can fail after the record was added
+		traits.Results, traits.RejectsCleanly = verb.ProvisionalRows, false
+	}
 	return verb.Compiled{
 		Output: &verb.Output{Format: format.Row, Columns: append(window.Columns(), columns.Output(c)...), Prune: true},
-		State:  state, StateKind: stateKind, Time: verb.OnArrival, ReportsLate: true,
+		State:  state, StateKind: stateKind, Time: verb.OnArrival, ReportsLate: true, Traits: traits,
 		OnlyExpressions: !state.Window.Ordered(), NotInKeys: columns.NotInKeys(), Combiner: compileCombiner(c, columns, state),
 		New: func(ctx *verb.Context) (verb.Operator, error) {
 			contents, err := newContents(ctx, columns, state)

@@ -1,0 +1,65 @@
+package verb
+
+// Traits tell how an operator treats records. Weir uses them to judge whether a dead letter can be
+// redriven, to give records IDs, and to warn. The zero value makes Weir assume the worst. Weir
+// cannot verify a trait, and a wrong one can make a redrive count a record twice.
+type Traits struct {
+	// Results tells how the results relate to the input records.
+	Results Results
+	// Idempotent declares that a record which arrives a second time has no further effect on state or
+	// on a service.
+	Idempotent bool
+	// RejectsCleanly declares that a record which goes to on_error has had no result and no effect.
+	RejectsCleanly bool
+	// PassesRecords declares that each result has the key, the value and the headers of its record. It
+	// requires [Compiled.PassesValues].
+	PassesRecords bool
+	// DropsRepeats declares that a record which has passed has no result the second time.
+	DropsRepeats bool
+	// Filters declares that the operator drops the records that fail a condition. If the condition
+	// reads the value, the pipeline is taken to drop tombstones on purpose.
+	Filters bool
+	// OpaqueValues declares that the operator looks into values only through its expressions. Unlike
+	// with [Compiled.OnlyExpressions], it may store or copy them whole.
+	OpaqueValues bool
+	// Nondeterminism is set if the results can differ between two runs on the same input.
+	Nondeterminism *Nondeterminism
+}
+
+// Results tells how the results of an operator relate to its input records.
+type Results uint8
+
+// The relations.
+const (
+	// AnyResults promises nothing.
+	AnyResults Results = iota
+	// OneAtMost means that a record has one result or none, as with filter and map. The result keeps the
+	// record's topic, partition and offset. It requires one input.
+	OneAtMost
+	// Elements means that a record has a list of results, as with flat_map. They keep the record's
+	// topic, partition and offset, and a replay gives the same list. It requires NoTables and no State.
+	Elements
+	// RunningRows means that each result is the updated summary of all records of a key.
+	RunningRows
+	// ProvisionalRows is RunningRows for the records of a key in one window.
+	ProvisionalRows
+	// FinalRows means that each key has one summary for each window.
+	FinalRows
+	// Rankings means that the results list the best records of a key.
+	Rankings
+)
+
+// Summarize reports whether a result is computed from all records of its key or window.
+func (r Results) Summarize() bool {
+	return r == RunningRows || r == ProvisionalRows || r == FinalRows || r == Rankings
+}
+
+// Nondeterminism is an entry in the list of exceptions that "weir plan" prints.
+type Nondeterminism struct {
+	// Kind identifies the entry in the JSON output, such as latest_join.
+	Kind string
+	// Cause is the key of the pipeline file that the entry points to.
+	Cause Arg
+	// Text tells what can differ, and how to avoid that.
+	Text string
+}
