@@ -8,6 +8,7 @@ import (
 
 	"github.com/weirstream/weir/barrier"
 	"github.com/weirstream/weir/exchange"
+	"github.com/weirstream/weir/internal/deadletter"
 	"github.com/weirstream/weir/internal/subscription"
 	"github.com/weirstream/weir/record"
 	"github.com/weirstream/weir/topology"
@@ -146,7 +147,7 @@ func buildStep(s *Subtask, i int, st topology.Step) (err error) {
 		Stamp:      s.stats.clock.Stamp,
 		Early:      s.stats.clock.Early,
 		Notices:    s.steps[i].notices,
-		Late:       func(r *record.Record, cause error) error { return s.reject(i, r, lateError{cause}) },
+		Late:       func(r *record.Record, cause error) error { return s.reject(i, r, deadletter.LateError{Cause: cause}) },
 		Reject:     func(r *record.Record, cause error) error { return s.reject(i, r, cause) },
 		SourceName: func(source int32) string { return subscription.SourceOf(sources[source]) },
 		TopicName:  func(source int32) string { return s.opts.Plan.Sources[source].Topic },

@@ -3,6 +3,7 @@ package task
 import (
 	"errors"
 
+	"github.com/weirstream/weir/internal/deadletter"
 	"github.com/weirstream/weir/internal/notice"
 	"github.com/weirstream/weir/internal/subscription"
 	"github.com/weirstream/weir/record"
@@ -13,7 +14,7 @@ import (
 func (s *Subtask) reject(i int, r *record.Record, cause error) error {
 	st := &s.opts.Plan.Steps[i]
 	rejection := st.Rejection(r.Source)
-	if errors.As(cause, new(lateError)) {
+	if errors.As(cause, new(deadletter.LateError)) {
 		s.stats.Steps[i].Late.Add(1)
 		rejection = st.Late(r.Source)
 		countLate(s.steps[i].notices, rejection.Policy, r, cause)
@@ -49,12 +50,6 @@ func countRejected(to *notice.Counters, as notice.Cause, r *record.Record, cause
 		to.Keep(as, notice.Example{Source: r.Source, Partition: r.Partition, Offset: r.Offset, Text: cause.Error()})
 	}
 }
-
-// lateError marks the cause of a rejection to which on_late applies.
-type lateError struct{ error }
-
-// Unwrap returns the cause.
-func (e lateError) Unwrap() error { return e.error }
 
 // applyPolicy carries out on_error for a record that the operator or sink called name has rejected.
 func (s *Subtask) applyPolicy(chain int, name string, rejection topology.Rejection, r *record.Record, cause error) error {

@@ -9,6 +9,7 @@ import (
 
 	"github.com/weirstream/weir/exchange"
 	"github.com/weirstream/weir/internal/clip"
+	"github.com/weirstream/weir/internal/deadletter"
 	"github.com/weirstream/weir/internal/redact"
 	"github.com/weirstream/weir/internal/tracing"
 	"github.com/weirstream/weir/record"
@@ -104,7 +105,7 @@ func (e *RecordError) text(cause string) string {
 	fix := fmt.Sprintf("the policy%s is to fail: fix the pipeline, or set on_error to dead_letter or drop", policy)
 	if errors.Is(e.Cause, errDeadLetterRefused) {
 		fix = "fix the dead-letter topic, or name another one"
-	} else if errors.As(e.Cause, new(lateError)) {
+	} else if errors.As(e.Cause, new(deadletter.LateError)) {
 		fix = "on_late of its source is fail: set it to dead_letter or drop; a greater time.disorder helps only records that are read later"
 	}
 	return fmt.Sprintf("%s cannot be processed: %s; %s; the next start comes to this record again", where, cause, fix)

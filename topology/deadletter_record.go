@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/weirstream/weir/internal/clip"
+	"github.com/weirstream/weir/internal/deadletter"
 	"github.com/weirstream/weir/internal/subscription"
 	"github.com/weirstream/weir/record"
 )
@@ -51,6 +52,7 @@ func (p *Plan) DeadLetter(name string, r *record.Record, cause error) record.Rec
 			about = append(about, [2]string{"weir.topic_id", source.TopicID.String()}, [2]string{"weir.job", p.Job})
 		}
 	}
+	about = append(about, [2]string{"weir.reason", string(deadletter.ReasonOf(cause))})
 	for _, h := range about {
 		dead.Headers = append(dead.Headers, record.Header{Key: []byte(h[0]), Value: []byte(h[1])})
 	}

@@ -6,6 +6,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/weirstream/weir/internal/deadletter"
 	"github.com/weirstream/weir/record"
 	"github.com/weirstream/weir/topology"
 )
@@ -37,7 +38,7 @@ func TestADeadLetterIsCutWhereItIsLarge(t *testing.T) {
 		for _, h := range letter.Headers[1:] {
 			headers = append(headers, string(h.Key)+"="+string(h.Value))
 		}
-		want := "weir.operator=op weir.source=src weir.topic=in weir.partition=0 weir.offset=7 " + marker
+		want := "weir.operator=op weir.source=src weir.topic=in weir.partition=0 weir.offset=7 weir.reason=error " + marker
 		if got := strings.Join(headers, " "); got != want || len(letter.Value) == 0 {
 			t.Errorf("a value of %d bytes and headers\n%s, want\n%s", len(letter.Value), got, want)
 		}
@@ -53,5 +54,13 @@ func TestFittingADeadLetterComesToAnEnd(t *testing.T) {
 				t.Fatalf("reason %d: no end after %d changes", reason, tries)
 			}
 		}
+	}
+}
+
+func TestALateRecordCountsAsUsedUnlessItsVerbSaysOtherwise(t *testing.T) {
+	cause := deadletter.LateError{Cause: errors.New("the record is late: too old")}
+	headers := new(topology.Plan).DeadLetter("op", &record.Record{Source: -1}, cause).Headers
+	if last := headers[len(headers)-1]; string(last.Key) != "weir.reason" || string(last.Value) != "partly_late" {
+		t.Errorf("the headers are %s", headers)
 	}
 }

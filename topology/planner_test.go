@@ -57,7 +57,7 @@ func viewsSpec() Spec {
 // TestADeadLetterWithoutASource is a result that no single record caused.
 func TestADeadLetterWithoutASource(t *testing.T) {
 	p := plan(t, viewsSpec(), Partitions{"page-views": 6, "page-counts": 3, "dead": 1}, 3)
-	for source, want := range map[int32]int{-1: 2, 0: 6, 1: 2} {
+	for source, want := range map[int32]int{-1: 3, 0: 7, 1: 3} {
 		dead := p.DeadLetter("op", &record.Record{Value: []byte("v"), Source: source, Partition: -1, Offset: -1}, errors.New("no"))
 		if len(dead.Headers) != want || string(dead.Headers[0].Value) != "no" || string(dead.Headers[1].Value) != "op" {
 			t.Errorf("source %d: headers %s", source, dead.Headers)

@@ -3,10 +3,9 @@ package dlq
 import (
 	"fmt"
 	"maps"
-	"regexp"
 	"slices"
-	"strings"
 
+	"github.com/weirstream/weir/internal/deadletter"
 	"github.com/weirstream/weir/internal/stepname"
 	"github.com/weirstream/weir/topology"
 	"github.com/weirstream/weir/topology/verb"
@@ -100,31 +99,11 @@ func (f *flow) declared(owner topology.Owner) verb.Traits {
 
 // failure is the rejection of a record by a step or a sink.
 type failure struct {
-	step string
-	late lateness
+	step   string
+	reason deadletter.Reason
 }
 
-type lateness uint8
-
-const (
-	notLate lateness = iota
-	// whollyLate means that the step has not used the record.
-	whollyLate
-	// partlyLate means that the record has counted in some of its windows.
-	partlyLate
-)
-
-var missedWindows = regexp.MustCompile(`, so (\d+) of its (\d+) windows had closed`)
-
-func failureOf(l *letter) failure {
-	if !strings.HasPrefix(l.message, "the record is late: ") {
-		return failure{l.step, notLate}
-	}
-	if m := missedWindows.FindStringSubmatch(l.message); m != nil && m[1] != m[2] {
-		return failure{l.step, partlyLate}
-	}
-	return failure{l.step, whollyLate}
-}
+func failureOf(l *letter) failure { return failure{l.step, l.reason} }
 
 // named returns the steps and outputs that a dead letter may mean by name. A sink and an operator
 // can have the same name.
@@ -166,7 +145,7 @@ func (f *flow) processed(topic string, failures []failure) string {
 			for _, r := range readings {
 				r = maps.Clone(r)
 				stopped, seen := r[node]
-				r[node] = f.stops(node, fail.late) && (stopped || !seen)
+				r[node] = f.stops(node, fail.reason) && (stopped || !seen)
 				next = append(next, r)
 			}
 		}
@@ -181,15 +160,18 @@ func (f *flow) processed(topic string, failures []failure) string {
 }
 
 // stops reports whether a record that node has rejected has left no trace there.
-func (f *flow) stops(node topology.Target, late lateness) bool {
+func (f *flow) stops(node topology.Target, reason deadletter.Reason) bool {
 	if node.Kind == topology.ToOutput {
 		return true
 	}
-	step := &f.plan.Steps[node.Index]
-	if late != notLate && step.Lates != nil {
-		return late == whollyLate
+	switch reason {
+	case deadletter.Failed:
+		return f.traits[node.Index].atomic
+	case deadletter.Late:
+		// Without Lates, a service may have worded the message of a dead letter that has no reason code.
+		return f.plan.Steps[node.Index].Lates != nil || f.traits[node.Index].atomic
 	}
-	return f.traits[node.Index].atomic
+	return false
 }
 
 // notChosen returns the branches of routes that a record cannot have taken, because it has failed

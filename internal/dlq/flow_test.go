@@ -50,8 +50,8 @@ func TestFlow(t *testing.T) {
 	const closed = "the record is late: …, so 2 of its 2 windows had closed"
 	for _, c := range []struct {
 		name, source, operators, sinks string
-		// failed are the steps that rejected the record with message.
-		failed, message string
+		// failed are the steps that rejected the record with message. Releases wrote no reason.
+		failed, message, reason string
 		// effect is a part of the expected reason, and empty if the record has had no effect.
 		effect    string
 		preserved bool
@@ -97,6 +97,17 @@ func TestFlow(t *testing.T) {
 			name: "late for one window", source: timed, operators: hopping + "}", sinks: sinkA, failed: "a",
 			message: strings.Replace(closed, "2", "1", 1), effect: inAState,
 		},
+		{name: "the code late", source: timed, operators: hopping + ", emit: every_update}", sinks: sinkA, failed: "a", reason: "late"},
+		{
+			name: "the code partly_late", source: timed, operators: hopping + "}", sinks: sinkA, failed: "a",
+			message: closed, reason: "partly_late", effect: inAState,
+		},
+		{
+			name: "the code error", source: timed, operators: hopping + ", emit: every_update}", sinks: sinkA, failed: "a",
+			message: closed, reason: "error", effect: inAState,
+		},
+		{name: "an unknown code", operators: countA, sinks: sinkA, failed: "a", reason: "other", effect: inAState},
+		{name: "a service says late", operators: callA, sinks: sinkA, failed: "a", message: closed, effect: "new ID", preserved: true},
 		{name: "behind a table", source: ", table: true", operators: filterA, sinks: sinkA, failed: "a", effect: "in.rows may already"},
 		{name: "a bad row", source: ", table: true", operators: filterA, sinks: sinkA, failed: "in.rows", preserved: true},
 		{
@@ -111,7 +122,9 @@ func TestFlow(t *testing.T) {
 			}
 			var failures []failure
 			for step := range strings.FieldsSeq(c.failed) {
-				failures = append(failures, failureOf(&letter{step: step, message: c.message}))
+				l := letter{message: c.message}
+				l.read(map[string]string{"operator": step, "reason": c.reason})
+				failures = append(failures, failureOf(&l))
 			}
 			if got := f.processed("in", failures); !strings.Contains(got, c.effect) || (got == "") != (c.effect == "") {
 				t.Errorf("effect %q, want %q", got, c.effect)

@@ -11,6 +11,7 @@ import (
 	"github.com/cespare/xxhash/v2"
 
 	"github.com/weirstream/weir/internal/clip"
+	"github.com/weirstream/weir/internal/deadletter"
 	"github.com/weirstream/weir/internal/scan"
 	"github.com/weirstream/weir/record"
 	"github.com/weirstream/weir/topology"
@@ -43,6 +44,7 @@ type letter struct {
 	origin Position
 	// job is empty in the dead letters of releases that wrote no topic ID either.
 	job, step, message string
+	reason             deadletter.Reason
 	// own are the headers that the record had before it failed.
 	own []scan.Header
 	// timestamp is the one that the record had when it failed.
@@ -74,6 +76,9 @@ func parseLetter(t *scan.Topic, r *scan.Record) (letter, bool) {
 
 func (l *letter) read(about map[string]string) {
 	l.job, l.step = about["job"], about["operator"]
+	if l.reason = deadletter.Reason(about["reason"]); l.reason == "" {
+		l.reason = deadletter.LegacyReason(l.message)
+	}
 	l.altered = about["truncated"]+about["truncated_key"]+about["dropped_headers"]+about["generated_key"] != ""
 	if ms, err := strconv.ParseInt(about["timestamp"], 10, 64); err == nil {
 		l.timestamp = time.UnixMilli(ms)

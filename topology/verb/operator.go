@@ -75,7 +75,8 @@ type Context struct {
 	Now func() time.Time
 	// Reject applies on_error to a record. An error from it ends the attempt.
 	Reject step.Reject
-	// Late applies on_late to a record. An error from it ends the attempt.
+	// Late applies on_late to a record. An error from it ends the attempt. A redrive assumes that the
+	// operator has still used the record, unless the cause has a method Unused() bool that returns true.
 	Late step.Reject
 	// Sources are the names behind record.Record.Source.
 	Sources []string

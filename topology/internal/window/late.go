@@ -27,3 +27,6 @@ func (e *lateError) Error() string {
 	}
 	return fmt.Sprintf("%s, so %d of its %d windows had closed, starting with %s", text, e.missed, e.of, describe(e.start, e.end))
 }
+
+// Unused reports whether the record has missed all of its windows; see verb.Context.Late.
+func (e *lateError) Unused() bool { return e.missed == e.of }

@@ -1,0 +1,20 @@
+package deadletter
+
+import (
+	"regexp"
+	"strings"
+)
+
+var missedWindows = regexp.MustCompile(`, so (\d+) of its (\d+) windows had closed`)
+
+// LegacyReason returns the reason of a dead letter that has no weir.reason, given its weir.error. It
+// reads the messages of release 049076b, and must not follow a later change of their wording.
+func LegacyReason(message string) Reason {
+	if !strings.HasPrefix(message, "the record is late: ") {
+		return Failed
+	}
+	if m := missedWindows.FindStringSubmatch(message); m != nil && m[1] != m[2] {
+		return PartlyLate
+	}
+	return Late
+}

@@ -1,0 +1,40 @@
+// Package deadletter defines the reason code that a job writes into a dead letter, and that a redrive
+// reads.
+package deadletter
+
+import "errors"
+
+// Reason is the value of the header weir.reason. Topics keep these values, so they must never change.
+type Reason string
+
+// The reasons. A reader must assume the worst of any other.
+const (
+	// Failed means that on_error has applied.
+	Failed Reason = "error"
+	// Late means that on_late has applied, and that the operator has not used the record.
+	Late Reason = "late"
+	// PartlyLate means that on_late has applied, and that the operator may still have used the record,
+	// as in those of its hopping windows that were open.
+	PartlyLate Reason = "partly_late"
+)
+
+// LateError marks the cause of a rejection to which on_late applies.
+type LateError struct{ Cause error }
+
+// Error returns the text of the cause.
+func (e LateError) Error() string { return e.Cause.Error() }
+
+// Unwrap returns the cause.
+func (e LateError) Unwrap() error { return e.Cause }
+
+// ReasonOf returns the reason for the cause of a rejection.
+func ReasonOf(cause error) Reason {
+	var late interface{ Unused() bool } // see verb.Context.Late
+	switch {
+	case !errors.As(cause, new(LateError)):
+		return Failed
+	case errors.As(cause, &late) && late.Unused():
+		return Late
+	}
+	return PartlyLate
+}
