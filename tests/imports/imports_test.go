@@ -3,6 +3,7 @@ package imports
 
 import (
 	"fmt"
+	"go/ast"
 	"go/parser"
 	"go/token"
 	"io/fs"
@@ -148,7 +149,19 @@ func source(pkg string, imports ...string) *fstest.MapFile {
 // violations reads the imports of every file but the tests, whatever its build tags.
 func violations(tree fs.FS) ([]string, error) {
 	var found []string
-	err := fs.WalkDir(tree, ".", func(name string, d fs.DirEntry, err error) error {
+	err := walkSources(tree, func(name string, file *ast.File) {
+		for _, i := range file.Imports {
+			if fault := check(path.Dir(name), strings.Trim(i.Path.Value, `"`)); fault != "" {
+				found = append(found, name+": "+fault)
+			}
+		}
+	})
+	return found, err
+}
+
+// walkSources visits the package clause and the imports of each Go file that is not a test.
+func walkSources(tree fs.FS, visit func(name string, file *ast.File)) error {
+	return fs.WalkDir(tree, ".", func(name string, d fs.DirEntry, err error) error {
 		switch {
 		case err != nil:
 			return err
@@ -165,14 +178,9 @@ func violations(tree fs.FS) ([]string, error) {
 		if err != nil {
 			return err
 		}
-		for _, i := range file.Imports {
-			if fault := check(path.Dir(name), strings.Trim(i.Path.Value, `"`)); fault != "" {
-				found = append(found, name+": "+fault)
-			}
-		}
+		visit(name, file)
 		return nil
 	})
-	return found, err
 }
 
 // check says what is wrong with pkg importing imported, or nothing.
