@@ -36,6 +36,8 @@ type document struct {
 	oddNames []string
 	// local makes the document ignore the variables of the sections that LoadLocal leaves out.
 	local bool
+	// pipelineOnly is Options.PipelineOnly.
+	pipelineOnly bool
 	// verbs are the verbs that operators may use.
 	verbs *topology.Registry
 	// skipSecrets is Options.SkipSecrets.

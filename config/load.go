@@ -43,6 +43,9 @@ type Options struct {
 	Verbs *topology.Registry
 	// SkipSecrets is topology.Spec.SkipSecrets, for a program that processes no records.
 	SkipSecrets bool
+	// PipelineOnly tolerates unset variables, missing files and incomplete sections in the settings that
+	// do not shape the pipeline. Such a Config must not be used to reach Kafka, a store or a service.
+	PipelineOnly bool
 }
 
 // AddFlags registers the flags of the settings that have one.
@@ -69,7 +72,7 @@ func Load(o Options) (*Config, error) {
 		return nil, err
 	}
 	d := parseDocument(o.File, text)
-	d.verbs, d.skipSecrets = o.Verbs, o.SkipSecrets
+	d.verbs, d.skipSecrets, d.pipelineOnly = o.Verbs, o.SkipSecrets, o.PipelineOnly
 	return d.config(o.Flags)
 }
 
@@ -112,6 +115,9 @@ func (d *document) config(flags *pflag.FlagSet) (*Config, error) {
 	first := len(d.faults)
 	c.validate(l)
 	d.markUnresolved(first)
+	if d.pipelineOnly {
+		d.waiveDeployment(c)
+	}
 	if len(d.faults) > 0 {
 		return c, invalid(d.faults)
 	}

@@ -8,6 +8,7 @@ import (
 	"github.com/weirstream/weir/sidecar/internal/ops"
 	"github.com/weirstream/weir/sidecar/internal/stored"
 	"github.com/weirstream/weir/sidecar/view"
+	"github.com/weirstream/weir/topology"
 )
 
 type (
@@ -73,6 +74,12 @@ func DumpState(ctx context.Context, s Settings, v *view.View, operators []string
 // "savepoint:NAME".
 func Compare(ctx context.Context, s Settings, catalog *checkpoint.Catalog, against string) (*Comparison, error) {
 	return ops.Compare(ctx, s, catalog, against)
+}
+
+// ComparePipelines is Compare with the checkpoint that a job of before would have. name is the file of
+// before. It uses neither Kafka nor a store; see Comparison.Assumptions.
+func ComparePipelines(before, now *topology.Graph, name string) (*Comparison, error) {
+	return ops.ComparePipelines(before, now, name)
 }
 
 // OpenTransactions connects to Kafka. Missing topics are no error, because open transactions may be

@@ -28,7 +28,10 @@ For a pipeline with event time or tables it also lists the exceptions: the parts
 
 With --against it shows instead what becomes of each operator and its state when the job resumes from a savepoint, or from its last
 committed checkpoint: kept, migrated, new, dropped or incompatible. The exit status is 3 if a start would be refused: because state would be
-lost, or because a source or topic has another name.`,
+lost, or because a source or topic has another name.
+
+--against OLD_FILE compares with the checkpoint that a job of that file would have. It needs neither brokers nor the
+checkpoint store, and lists what it has to assume.`,
 		Example: `  weir init pipeline.yaml
   weir plan pipeline.yaml --partitions page-views=8,page-view-counts=4,page-views-dead=1 --output mermaid
   weir plan pipeline.yaml --against savepoint:before-the-change`,
@@ -37,9 +40,12 @@ lost, or because a source or topic has another name.`,
 	fileFlag(cmd)
 	config.AddFlags(cmd.Flags())
 	given := cmd.Flags().StringSlice("partitions", nil, "partition counts, TOPIC=COUNT, instead of asking the brokers")
-	against := cmd.Flags().String("against", "", "compare with checkpoint, the last one committed, or savepoint:NAME")
+	against := cmd.Flags().String("against", "", "compare with checkpoint, the last one committed, savepoint:NAME, or an older pipeline file")
 	var output *string
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
+		if namesFile(*against) {
+			return planAgainstFile(cmd, args, *against, *output)
+		}
 		c, file, err := loadNamed(cmd, args)
 		if err != nil {
 			return err

@@ -65,6 +65,11 @@ func planAgainst(cmd *cobra.Command, c *config.Config, file, against, output str
 	if err != nil {
 		return err
 	}
+	return reportComparison(cmd, comparison, file, against, output)
+}
+
+// reportComparison prints a comparison, and returns an error if a start would be refused.
+func reportComparison(cmd *cobra.Command, comparison *sidecar.Comparison, file, against, output string) (err error) {
 	if output == "json" {
 		err = writeJSON(cmd.OutOrStdout(), comparison)
 	} else {
@@ -89,7 +94,11 @@ func writeComparison(w io.Writer, c *sidecar.Comparison) error {
 	if _, err := fmt.Fprintf(w, "Going on from %s:\n\n", c.Against); err != nil {
 		return err
 	}
-	return render.Table(w, rows)
+	if err := render.Table(w, rows); err != nil || len(c.Assumptions) == 0 {
+		return err
+	}
+	_, err := fmt.Fprintf(w, "\nAssumed, because no checkpoint was read:\n  %s\n", strings.Join(c.Assumptions, "\n  "))
+	return err
 }
 
 // fate marks what loses state.

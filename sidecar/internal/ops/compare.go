@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"slices"
 	"strings"
 
 	"github.com/weirstream/weir/checkpoint"
@@ -21,6 +20,8 @@ type Comparison struct {
 	// Against names the checkpoint or savepoint.
 	Against string            `json:"against"`
 	Changes []topology.Change `json:"changes"`
+	// Assumptions lists what a comparison with a pipeline file takes for granted.
+	Assumptions []string `json:"assumptions,omitempty"`
 	// Refusals are the errors that a start would end with, none where it would go on.
 	Refusals []error `json:"-"`
 }
@@ -87,20 +88,34 @@ func compareSavepoint(ctx context.Context, s *settings.Settings, from stored.Sav
 }
 
 func compare(s *settings.Settings, from stored.State, cursors []record.Position) (*Comparison, error) {
-	list, err := stored.Transitions(s, from)
+	c, list, err := compareState(s, from, cursors)
 	if err != nil {
 		return nil, err
+	}
+	c.Changes = append(c.Changes, stored.LateHistory(s, from, list)...)
+	c.refuse(inputs.CheckStoredNames(s, from.Offsets()))
+	return c, nil
+}
+
+// compareState compares the operators and deliveries, but not the sources.
+func compareState(s *settings.Settings, from stored.State, cursors []record.Position) (*Comparison, []topology.Transition, error) {
+	list, err := stored.Transitions(s, from)
+	if err != nil {
+		return nil, nil, err
 	}
 	list = append(list, stored.CursorTransitions(s, cursors)...)
 	c := &Comparison{Against: from.String()}
 	for _, t := range list {
 		c.Changes = append(c.Changes, t.Changes...)
 	}
-	c.Changes = slices.Concat(c.Changes, s.Graph.KeyFormNotes(list), stored.LateHistory(s, from, list))
-	for _, refusal := range []error{stored.CheckLoss(s, from, list), inputs.CheckStoredNames(s, from.Offsets())} {
-		if refusal != nil {
-			c.Refusals = append(c.Refusals, refusal)
-		}
+	c.Changes = append(c.Changes, s.Graph.KeyFormNotes(list)...)
+	c.refuse(stored.CheckLoss(s, from, list))
+	return c, list, nil
+}
+
+// refuse adds err to the refusals, unless it is nil.
+func (c *Comparison) refuse(err error) {
+	if err != nil {
+		c.Refusals = append(c.Refusals, err)
 	}
-	return c, nil
 }

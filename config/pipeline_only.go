@@ -1,0 +1,19 @@
+package config
+
+import (
+	"slices"
+	"strings"
+)
+
+// waiveDeployment removes the errors that Options.PipelineOnly tolerates.
+func (d *document) waiveDeployment(c *Config) {
+	needed := []string{"version", "job", "sources", "operators", "sinks"}
+	if c.Graph != nil && c.Graph.UsesSchemas() {
+		needed = append(needed, registrySection)
+	}
+	d.faults = slices.DeleteFunc(d.faults, func(f Fault) bool {
+		section, _, _ := strings.Cut(f.Key, ".")
+		dispensable := !slices.Contains(needed, section) || slices.Contains(d.unsetSecrets, f.Key)
+		return dispensable && slices.Contains(d.unresolved, f)
+	})
+}
