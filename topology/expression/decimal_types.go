@@ -256,7 +256,7 @@ func (e exactOperands) exact(nodes ...*ast.Node) {
 		case *ast.IntegerNode:
 			patchConstant(node, row.OfInt(int64(n.Value)))
 		case *ast.FloatNode:
-			patchConstant(node, e.literal(n))
+			patchConstant(node, row.OfString(floatDigits(e.source, n)))
 		case *ast.UnaryNode:
 			e.exact(&n.Node)
 		case *ast.ConditionalNode:
@@ -277,10 +277,10 @@ func (e exactOperands) exact(nodes ...*ast.Node) {
 	}
 }
 
-// literal returns the source text of a float literal, which may have more digits than the float.
-func (e exactOperands) literal(n *ast.FloatNode) row.Value {
+// floatDigits returns the source text of a float literal, which may have more digits than the float.
+func floatDigits(source string, n *ast.FloatNode) string {
 	at := n.Location()
-	return row.OfString(strings.ReplaceAll(string([]rune(e.source)[at.From:at.To]), "_", ""))
+	return strings.ReplaceAll(string([]rune(source)[at.From:at.To]), "_", "")
 }
 
 // patchConstant replaces a literal by its decimal. The call hides the constant's Go type from expr's

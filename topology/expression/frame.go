@@ -4,7 +4,6 @@ import (
 	"fmt"
 	"slices"
 
-	"github.com/expr-lang/expr/ast"
 	"github.com/expr-lang/expr/vm"
 
 	"github.com/weirstream/weir/record"
@@ -169,38 +168,16 @@ type binding struct {
 	load        func(*Frame) (any, error)
 }
 
-// bindings finds the names of the environment that n uses.
-func (s *Scope) bindings(n ast.Node, legacy bool) []binding {
-	var c collector
-	ast.Walk(&n, &c)
+// bindings finds the names of the environment that p uses.
+func (s *Scope) bindings(p *Program) []binding {
 	var list []binding
 	env := s.environment()
-	for _, name := range c.names {
+	for _, name := range s.identifiers(p.Scalar().Columns()) {
 		if _, known := env[name]; known || s.shape.Format == format.JSON {
-			list = append(list, binding{name, s.recordName(name), s.loader(name, goValue(legacy))})
+			list = append(list, binding{name, s.recordName(name), s.loader(name, goValue(p.isLegacy))})
 		}
 	}
 	return list
-}
-
-// collector gathers the identifiers of an expression, each once. Variables of `let` are among them; where values are JSON
-// they are taken for members, harmlessly: the machine never looks them up in the environment.
-type collector struct {
-	names []string
-}
-
-// Visit implements ast.Visitor.
-func (c *collector) Visit(n *ast.Node) {
-	id, ok := (*n).(*ast.IdentifierNode)
-	if !ok || isInternal(id.Value) {
-		return
-	}
-	for _, name := range c.names {
-		if name == id.Value {
-			return
-		}
-	}
-	c.names = append(c.names, id.Value)
 }
 
 func (s *Scope) loader(name string, box func(row.Value) (any, error)) func(*Frame) (any, error) {

@@ -8,6 +8,7 @@ import (
 	"github.com/expr-lang/expr/ast"
 
 	"github.com/weirstream/weir/topology/format"
+	"github.com/weirstream/weir/topology/internal/scalar"
 	"github.com/weirstream/weir/topology/row"
 )
 
@@ -41,16 +42,6 @@ func FieldOf(input string) (field string, ok bool) {
 	return strings.TrimPrefix(input, memberPrefix), !Attribute(input)
 }
 
-func inputsOf(root ast.Node) []string {
-	var c fieldCollector
-	ast.Walk(&root, &c)
-	inputs := slices.DeleteFunc(c.names, func(name string) bool { return name == "value" && c.values == len(c.members) })
-	for _, name := range c.members {
-		inputs = append(inputs, memberPrefix+name)
-	}
-	return inputs
-}
-
 // followsRules reports whether n is a call or a slice whose result depends on the rules.
 func followsRules(n ast.Node) bool {
 	_, isSlice := n.(*ast.SliceNode)
@@ -60,14 +51,13 @@ func followsRules(n ast.Node) bool {
 
 // build compiles a checked expression for closures and for the machine, under both sets of rules.
 // All names in env have the type any.
-func (s *Scope) build(d *decimalTypes, typed ast.Node, env expr.Option) (*Program, error) {
-	p := &Program{source: d.source, result: d.resultType(typed), composed: isComposed(typed), decimals: d.used(typed)}
+func (s *Scope) build(d *decimalTypes, tree scalar.Node, typed ast.Node, env expr.Option) (*Program, error) {
+	p := &Program{
+		source: d.source, tree: tree, result: d.resultType(typed), composed: isComposed(typed), decimals: d.used(typed),
+	}
 	isNew := p.decimals || len(d.library) > 0
 	p.sameAsLegacy = isNew || p.result != row.Any && ast.Find(typed, followsRules) == nil
-	p.inputs, p.objects = inputsOf(typed), s.objectsAt(typed)
-	for i, name := range p.inputs {
-		p.inputs[i] = s.recordName(name)
-	}
+	p.inputs, p.objects = s.inputs(p.Scalar().Columns()), s.objectsAt(typed)
 	if !isNew {
 		legacy := *p
 		legacy.isLegacy = true
@@ -76,7 +66,7 @@ func (s *Scope) build(d *decimalTypes, typed ast.Node, env expr.Option) (*Progra
 			return nil, err
 		}
 	}
-	s.watch(typed)
+	s.watch(p.Scalar().Columns())
 	return p, s.generate(p, d, typed, env)
 }
 
@@ -104,7 +94,7 @@ func (s *Scope) generate(p *Program, d *decimalTypes, typed ast.Node, env expr.O
 	if p.isLegacy || !constantsOverflow(p.source) {
 		p.native = c.compile(plain.Node())
 	}
-	p.names = s.bindings(typed, p.isLegacy)
+	p.names = s.bindings(p)
 	p.literal, p.member = len(p.names) == 0, -1
 	switch {
 	case p.isLegacy:

@@ -23,6 +23,7 @@ import (
 
 	"github.com/weirstream/weir/internal/nearest"
 	"github.com/weirstream/weir/topology/format"
+	"github.com/weirstream/weir/topology/internal/scalar"
 	"github.com/weirstream/weir/topology/row"
 )
 
@@ -62,6 +63,7 @@ func NewScope(shape format.Shape) *Scope {
 // Program is a compiled expression. It may be used by the frames of its scope, from several goroutines.
 type Program struct {
 	source string
+	tree   scalar.Node
 	result row.Type
 	// composed says that the result is a list or a map.
 	composed bool
@@ -80,7 +82,6 @@ type Program struct {
 	literal bool
 	// inputs are the result of Inputs.
 	inputs []string
-	paths  [][]string
 	// objects are the known objects in the result; see Objects.
 	objects map[string]row.Schema
 	// decimals is true if a part of the expression is a decimal.
@@ -182,10 +183,10 @@ func (s *Scope) Compile(source string) (*Program, error) {
 	if err != nil {
 		return nil, s.fault(err)
 	}
-	paths := pathsOf(tree.Node)
+	lowered := s.lower(source, tree.Node)
 	ast.Walk(&tree.Node, qualify{s})
 	env := s.environment()
-	s.unhide(tree.Node, env)
+	s.unhide(tree.Node, scalar.Expr{Root: lowered}.Columns(), env)
 	d, err := newDecimalTypes(s, source, tree.Node)
 	if err != nil {
 		return nil, s.fault(err)
@@ -206,23 +207,21 @@ func (s *Scope) Compile(source string) (*Program, error) {
 	for name := range env {
 		env[name] = types.Any
 	}
-	p, err := s.build(d, typed.Node(), expr.Env(env))
+	p, err := s.build(d, lowered, typed.Node(), expr.Env(env))
 	if err != nil {
 		return nil, s.fault(err)
 	}
-	p.paths = paths
+	p.markOpaque()
 	return p, nil
 }
 
 // unhide adds the names of an expression that are functions of expr as well, such as type and count, where any name may be a member. Those that are also called
 // stay as they are: expr would take the calls for others.
-func (s *Scope) unhide(root ast.Node, env types.Map) {
+func (s *Scope) unhide(root ast.Node, columns []scalar.Column, env types.Map) {
 	if env[types.Extra] == nil {
 		return
 	}
-	var c collector
-	ast.Walk(&root, &c)
-	for _, name := range c.names {
+	for _, name := range s.identifiers(columns) {
 		called := ast.Find(root, func(n ast.Node) bool {
 			b, ok := n.(*ast.BuiltinNode)
 			return ok && b.Name == name

@@ -5,10 +5,9 @@ import (
 	"slices"
 	"sync/atomic"
 
-	"github.com/expr-lang/expr/ast"
-
 	"github.com/weirstream/weir/internal/nearest"
 	"github.com/weirstream/weir/topology/format"
+	"github.com/weirstream/weir/topology/internal/scalar"
 	"github.com/weirstream/weir/topology/lazyjson"
 )
 
@@ -39,16 +38,13 @@ const (
 	maxSampleNames, maxSampleName = 256, 128
 )
 
-// watch adds the top-level members that a checked expression names.
-func (s *Scope) watch(root ast.Node) {
-	if s.shape.Format != format.JSON {
-		return
-	}
-	var c fieldCollector
-	ast.Walk(&root, &c)
-	names := slices.DeleteFunc(c.names, func(name string) bool { return Attribute(name) || slices.Contains(c.variables, name) })
-	for _, name := range append(names, c.members...) {
-		s.watchMember(s.recordName(name))
+// watch adds the top-level members that an expression names.
+func (s *Scope) watch(columns []scalar.Column) {
+	columns = slices.DeleteFunc(columns, func(c scalar.Column) bool { return c.Kind == scalar.Variable })
+	for _, input := range s.inputs(columns) {
+		if name, isField := FieldOf(input); isField {
+			s.Expect(name)
+		}
 	}
 }
 
@@ -62,28 +58,6 @@ func (s *Scope) Expect(name string) {
 func (s *Scope) watchMember(name string) {
 	if !slices.ContainsFunc(s.watched.fields, func(w *watchedField) bool { return w.name == name }) {
 		s.watched.fields = append(s.watched.fields, &watchedField{name: name, member: s.member(name)})
-	}
-}
-
-// fieldCollector gathers identifiers, the variables of let, and the names in value.NAME.
-type fieldCollector struct {
-	collector
-	variables, members []string
-	// values counts the identifiers called value.
-	values int
-}
-
-// Visit implements ast.Visitor.
-func (c *fieldCollector) Visit(n *ast.Node) {
-	c.collector.Visit(n)
-	if id, ok := (*n).(*ast.IdentifierNode); ok && id.Value == "value" {
-		c.values++
-	}
-	if let, ok := (*n).(*ast.VariableDeclaratorNode); ok {
-		c.variables = append(c.variables, let.Name)
-	}
-	if name := valueMember(*n); name != "" {
-		c.members = append(c.members, name)
 	}
 }
 

@@ -1,0 +1,70 @@
+package expression
+
+import (
+	"slices"
+
+	"github.com/weirstream/weir/topology/internal/scalar"
+)
+
+// The functions of this file are views of scalar.Expr.Columns. Stored descriptions and key forms
+// derive from them, so a more precise result would count as a changed pipeline.
+
+// Paths returns the parts of the value that the expression may read, each as the names that lead to
+// it. The path of the whole value is empty.
+func (p *Program) Paths() (paths [][]string) {
+	for _, c := range p.Scalar().Columns() {
+		var path []string
+		for _, step := range c.Path {
+			path = append(path, step.Name)
+		}
+		switch {
+		case c.ViaValue || !Attribute(c.Name()):
+			paths = append(paths, path)
+		case c.Name() == "value":
+			paths = append(paths, path[1:])
+		}
+	}
+	return paths
+}
+
+// identifier returns the name of the environment through which c is read. A member of a known
+// object has a name of its own, such as left.total.
+func (s *Scope) identifier(c scalar.Column) string {
+	if c.ViaValue {
+		return "value"
+	}
+	name := c.Name()
+	for _, step := range c.Path[1:] {
+		if _, isObject := s.shape.Objects[name]; !isObject || Attribute(name) {
+			break
+		}
+		name += "." + step.Name
+	}
+	return name
+}
+
+// identifiers returns the identifiers of columns, each once.
+func (s *Scope) identifiers(columns []scalar.Column) (names []string) {
+	for _, c := range columns {
+		if name := s.identifier(c); !isInternal(name) && !slices.Contains(names, name) {
+			names = append(names, name)
+		}
+	}
+	return names
+}
+
+// inputs returns Program.Inputs for columns.
+func (s *Scope) inputs(columns []scalar.Column) (inputs []string) {
+	whole := slices.ContainsFunc(columns, func(c scalar.Column) bool { return c.Name() == "value" && !c.ViaValue })
+	for _, name := range s.identifiers(columns) {
+		if name != "value" || whole {
+			inputs = append(inputs, s.recordName(name))
+		}
+	}
+	for _, c := range columns {
+		if c.ViaValue {
+			inputs = append(inputs, s.recordName(memberPrefix+c.Name()))
+		}
+	}
+	return inputs
+}

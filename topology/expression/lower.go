@@ -1,0 +1,205 @@
+package expression
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"strconv"
+
+	"github.com/expr-lang/expr/ast"
+
+	"github.com/weirstream/weir/topology/format"
+	"github.com/weirstream/weir/topology/internal/scalar"
+	"github.com/weirstream/weir/topology/row"
+)
+
+// Scalar returns the tree of the expression. It is for Weir's compiler, and its type is internal.
+func (p *Program) Scalar() scalar.Expr { return scalar.Expr{Root: p.tree, Type: p.result} }
+
+// lowering turns the syntax tree of one expression into a scalar tree.
+type lowering struct {
+	scope  *Scope
+	source string
+	// variables are the names that let declares anywhere in the expression.
+	variables []string
+	done      map[ast.Node]scalar.Node
+	// verbatim is true where synonyms, such as and and &&, must stay apart.
+	verbatim bool
+}
+
+// lower takes the tree as the parser returns it, before any patch.
+func (s *Scope) lower(source string, root ast.Node) scalar.Node {
+	l := lowering{scope: s, source: source, done: map[ast.Node]scalar.Node{}}
+	ast.Find(root, func(n ast.Node) bool {
+		if let, ok := n.(*ast.VariableDeclaratorNode); ok {
+			l.variables = append(l.variables, let.Name)
+		}
+		return false
+	})
+	return l.node(root)
+}
+
+// markOpaque wraps the tree of p unless closures run it under both sets of rules. A variable counts
+// even in a part that the optimizer has removed, because decimalTypes knows variables by name.
+func (p *Program) markOpaque() {
+	isVariable := func(c scalar.Column) bool { return c.Kind == scalar.Variable }
+	if p.native == nil || p.Legacy().native == nil || slices.ContainsFunc(p.Scalar().Columns(), isVariable) {
+		p.tree = scalar.Opaque{Syntax: p.tree}
+		p.Legacy().tree = p.tree
+	}
+}
+
+func (l lowering) node(n ast.Node) scalar.Node {
+	if n == nil {
+		return scalar.Call{Fn: "omitted"}
+	}
+	// The parser uses one node for both b of a < b < c. If c makes b a decimal, a is compared with
+	// that decimal too, which is not so in a < b && b < c.
+	if shared, ok := l.done[n]; ok {
+		return scalar.Call{Fn: "shared", Args: []scalar.Node{shared}}
+	}
+	lowered := l.leaf(n)
+	if lowered == nil {
+		lowered = l.composite(n)
+	}
+	l.done[n] = lowered
+	return lowered
+}
+
+// leaf returns nil for a node with children.
+func (l lowering) leaf(n ast.Node) scalar.Node {
+	switch n := n.(type) {
+	case *ast.NilNode:
+		return scalar.Const{Type: row.Any, Text: "nil"}
+	case *ast.BoolNode:
+		return scalar.Const{Type: row.Bool, Text: strconv.FormatBool(n.Value)}
+	case *ast.IntegerNode:
+		return scalar.Const{Type: row.Int, Text: strconv.Itoa(n.Value)}
+	case *ast.FloatNode:
+		return scalar.Const{Type: row.Float, Text: floatDigits(l.source, n)}
+	case *ast.StringNode:
+		return scalar.Const{Type: row.String, Text: n.Value}
+	case *ast.BytesNode:
+		return l.call("bytes", &ast.StringNode{Value: string(n.Value)})
+	case *ast.PointerNode:
+		return l.call("#" + n.Name)
+	case *ast.IdentifierNode:
+		return l.column(n.Value)
+	}
+	return nil
+}
+
+func (l lowering) composite(n ast.Node) scalar.Node {
+	switch n := n.(type) {
+	case *ast.MemberNode:
+		return l.member(n)
+	case *ast.UnaryNode:
+		return l.call(n.Operator, n.Node)
+	case *ast.BinaryNode:
+		return l.call(n.Operator, n.Left, n.Right)
+	case *ast.ConditionalNode:
+		if n.Ternary {
+			return l.call("?:", n.Cond, n.Exp1, n.Exp2)
+		}
+		return l.call("if", n.Cond, n.Exp1, n.Exp2)
+	case *ast.BuiltinNode:
+		return l.builtin(n)
+	case *ast.CallNode:
+		if name, arguments := callee(n); name != "" {
+			return l.call("weir."+name, arguments...)
+		}
+		return l.call("apply", append([]ast.Node{n.Callee}, n.Arguments...)...)
+	case *ast.ChainNode:
+		return l.call("chain", n.Node)
+	case *ast.SliceNode:
+		return l.call("slice", n.Node, n.From, n.To)
+	case *ast.PredicateNode:
+		return l.call("predicate", n.Node)
+	case *ast.VariableDeclaratorNode:
+		return l.call("let", &ast.StringNode{Value: n.Name}, n.Value, n.Expr)
+	case *ast.SequenceNode:
+		return l.call("sequence", n.Nodes...)
+	case *ast.ArrayNode:
+		return l.call("list", n.Nodes...)
+	case *ast.MapNode:
+		return l.call("object", n.Pairs...)
+	case *ast.PairNode:
+		return l.call("pair", n.Key, n.Value)
+	}
+	// Only another version of expr can get here. A guess would hide the columns below the node.
+	panic(fmt.Sprintf("expression: no lowering for the syntax node %T", n))
+}
+
+// synonyms maps an operator to its canonical spelling.
+var synonyms = map[string]string{"&&": "and", "||": "or", "!": "not", "?:": "if"}
+
+func (l lowering) call(fn string, arguments ...ast.Node) scalar.Call {
+	c := scalar.Call{Fn: fn}
+	if !l.verbatim {
+		c.Fn = cmp.Or(synonyms[fn], fn)
+	}
+	for _, n := range arguments {
+		c.Args = append(c.Args, l.node(n))
+	}
+	return c
+}
+
+// builtin lowers a function of expr. The optimizer merges all(list, p) && all(list, q) into one loop
+// only if both lists are spelled alike, and the merged loop may fail for other records.
+func (l lowering) builtin(n *ast.BuiltinNode) scalar.Node {
+	c := scalar.Call{Fn: "expr." + n.Name}
+	for i, argument := range n.Arguments {
+		inner := l
+		inner.verbatim = l.verbatim || i == 0 && slices.Contains([]string{"all", "any", "none"}, n.Name)
+		c.Args = append(c.Args, inner.node(argument))
+	}
+	return c
+}
+
+// member extends the path of a column if the member has a constant name.
+func (l lowering) member(n *ast.MemberNode) scalar.Node {
+	of := l.node(n.Node)
+	column, isColumn := of.(scalar.Column)
+	name, named := n.Property.(*ast.StringNode)
+	if !isColumn || !named || n.Method {
+		fn := "member"
+		if n.Method {
+			fn = "method"
+		}
+		if n.Optional {
+			fn += "?"
+		}
+		return scalar.Call{Fn: fn, Args: []scalar.Node{of, l.node(n.Property)}}
+	}
+	if valueMember(n) != "" {
+		column = scalar.Column{Kind: scalar.Field, Type: l.fieldType(name.Value), ViaValue: true}
+	}
+	column.Path = append(slices.Clip(column.Path), scalar.Step{Name: name.Value, Optional: n.Optional})
+	return column
+}
+
+// column resolves a name as Scope.name does.
+func (l lowering) column(name string) scalar.Column {
+	shape := &l.scope.shape
+	c := scalar.Column{Kind: scalar.Field, Path: []scalar.Step{{Name: name}}, Type: l.fieldType(name)}
+	_, isObject := shape.Objects[name]
+	inRow := shape.Format == format.Row && shape.Fields.Index(name) >= 0
+	switch {
+	case slices.Contains(l.variables, name):
+		c.Kind = scalar.Variable
+	case name == shape.Key.Name && name != "value" && (!inRow || Attribute(name)):
+		c.Kind, c.Type = scalar.NamedKey, shape.Key.Type
+	case Attribute(name):
+		c.Kind, c.Type = scalar.Attribute, row.Any
+	case isObject:
+		c.Kind = scalar.Object
+	}
+	return c
+}
+
+func (l lowering) fieldType(name string) row.Type {
+	if fields := &l.scope.shape.Fields; fields.Index(name) >= 0 {
+		return fields.Columns[fields.Index(name)].Type
+	}
+	return row.Any
+}
