@@ -19,6 +19,8 @@ type Blueprint struct {
 
 	// verbs are those of the graph. A parsed blueprint has the built-in ones.
 	verbs *Registry
+	// graph is nil in a parsed blueprint.
+	graph *Graph
 	// removed names the sources that are no longer in the pipeline, and whose offsets are stored.
 	removed []string
 }
@@ -69,7 +71,7 @@ type SinkBlueprint struct {
 
 // Blueprint describes g.
 func (g *Graph) Blueprint() *Blueprint {
-	b := &Blueprint{verbs: g.verbs}
+	b := &Blueprint{verbs: g.verbs, graph: g}
 	for _, s := range g.Sources {
 		b.Sources = append(b.Sources, SourceBlueprint{s.Name, s.Topic, s.format(), s.TopicPattern})
 		if s.rows != nil {
@@ -165,6 +167,16 @@ func (b *Blueprint) reaches(source string, streams []string) bool {
 		o := b.operator(stream)
 		return stream == source || o != nil && b.reaches(source, o.From)
 	})
+}
+
+// predecessor returns the operator of b that one of a later pipeline continues, or nil.
+func (b *Blueprint) predecessor(name, previously string) *OperatorBlueprint {
+	was := b.operator(name)
+	// Once the state has gone on under its new name, there is none under the old one.
+	if old := b.operator(previously); old != nil && (was == nil || old.HasState()) {
+		return old
+	}
+	return was
 }
 
 func (b *Blueprint) operator(name string) *OperatorBlueprint {

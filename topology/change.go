@@ -86,18 +86,21 @@ func (t *Transition) add(field string, fate Fate, loses bool, reason string, arg
 
 // Compare says for each operator what becomes of it, those of the pipeline first and then those that are gone. sameKeys tells of which
 // operators somebody has said that a new key expression yields the same keys.
+//
+// Expressions and durations are compared by meaning, unless now comes from ParseBlueprint.
 func Compare(before, now *Blueprint, sameKeys func(operator string) bool) []Transition {
+	return compareTexts(before, now.spelledAs(before, sameKeys), sameKeys)
+}
+
+// compareTexts is Compare for blueprints in which another text means another computation.
+func compareTexts(before, now *Blueprint, sameKeys func(operator string) bool) []Transition {
 	var list []Transition
 	taken, replaced := map[string]bool{}, map[string]string{}
 	for i := range now.Operators {
 		o := &now.Operators[i]
-		was := before.operator(o.Name)
-		// Once the state has gone on under its new name, there is none under the old one.
-		if old := before.operator(o.Previously); old != nil && (was == nil || old.HasState()) {
-			if was != nil { // another operator had the name
-				taken[was.Name], replaced[was.Name] = taken[was.Name] || !was.HasState(), old.Name
-			}
-			was = old
+		was := before.predecessor(o.Name, o.Previously)
+		if other := before.operator(o.Name); other != nil && other != was { // another operator had the name
+			taken[other.Name], replaced[other.Name] = taken[other.Name] || !other.HasState(), was.Name
 		}
 		if was != nil {
 			taken[was.Name] = true

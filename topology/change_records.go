@@ -67,7 +67,7 @@ func (p *Plan) MisreadsInFlight(before *Blueprint, d Destination) bool {
 	if was == nil {
 		return false
 	}
-	now := p.rules.graph.Blueprint()
+	now := p.rules.graph.Blueprint().spelledAs(before, noSameKeys)
 	is := now.operator(was.Name)
 	if is == nil {
 		return false

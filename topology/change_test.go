@@ -31,6 +31,7 @@ func compiled(t *testing.T, change func(*Spec)) *Blueprint {
 
 func TestBlueprintReadsBack(t *testing.T) {
 	b := compiled(t, nil)
+	b.graph = nil // it is not stored
 	got, err := ParseBlueprint([]byte(b.Text()))
 	if err != nil || !reflect.DeepEqual(got, b) {
 		t.Errorf("read back as %+v, %v", got, err)

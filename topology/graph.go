@@ -78,6 +78,8 @@ type OperatorNode struct {
 	// OnError is nil where the operator goes by what is set upstream.
 	OnError *ErrorPolicy
 
+	// spec is the result of checkedSpec. It is nil for a branch, and may hold secrets.
+	spec *OperatorSpec
 	// compiled is the verb's result, and expressions are those that the verb compiled in scope.
 	compiled    verb.Compiled
 	scope       *expression.Scope

@@ -49,6 +49,7 @@ func (c *compilation) verb(path string, o OperatorSpec, node *OperatorNode) bool
 	}
 	node.scope = expression.NewScope(node.In)
 	v.args = args.Check(v.errorf, verb.Arg{Path: path, Items: given}, v.definition.Properties())
+	node.spec = checkedSpec(o, v.args)
 	id := c.graph.identify(o.From, map[string]bool{})
 	compiler := &verb.Compiler{
 		Name: node.Name, Args: v.args, In: node.In, Expression: v.expression, Meaning: v.meaning, Errorf: v.errorf,

@@ -16,6 +16,21 @@ import (
 // Scalar returns the tree of the expression. It is for Weir's compiler, and its type is internal.
 func (p *Program) Scalar() scalar.Expr { return scalar.Expr{Root: p.tree, Type: p.result} }
 
+// Scalar returns the tree that Compile would give source. It neither changes s nor reads a secret, so
+// frames of s may be running. It is for Weir's compiler, like Program.Scalar.
+func (s *Scope) Scalar(source string) (scalar.Expr, error) {
+	trial := NewScope(s.shape)
+	if s.sides != nil {
+		trial = NewJoinScope(s.sides[0].shape, s.sides[1].shape)
+	}
+	trial.SkipSecrets()
+	p, err := trial.Compile(source)
+	if err != nil {
+		return scalar.Expr{}, err
+	}
+	return p.Scalar(), nil
+}
+
 // lowering turns the syntax tree of one expression into a scalar tree.
 type lowering struct {
 	scope  *Scope

@@ -122,23 +122,24 @@ func (f InFlight) addRemovedSources(ctx context.Context, e *failure.InFlightErro
 }
 
 // detachStale renames each destination whose in-flight records the pipeline would misread. The plan
-// then has no place for those records, here and in the workers.
+// then has no place for those records, here and in the workers. A destination whose key is only
+// spelled in another way gets its name in the plan.
 func (f InFlight) detachStale(plan *topology.Plan) error {
 	before, err := topology.ParseBlueprint(f.From.Blueprint())
 	if err != nil {
 		return err
 	}
-	stale := map[string]bool{}
+	renamed := map[string]string{}
 	for _, h := range f.Files {
 		for _, c := range h.Channels {
 			for i, name := range c.Into {
-				if _, checked := stale[name]; !checked {
-					d, ok := plan.Destination(name)
-					stale[name] = ok && plan.MisreadsInFlight(before, d)
+				if renamed[name] == "" {
+					renamed[name] = plan.RespellDestination(before, name)
+					if d, ok := plan.Destination(renamed[name]); ok && plan.MisreadsInFlight(before, d) {
+						renamed[name] = "the former " + name
+					}
 				}
-				if stale[name] {
-					c.Into[i] = "the former " + name
-				}
+				c.Into[i] = renamed[name]
 			}
 		}
 	}

@@ -86,3 +86,36 @@ func TestInFlightRecordsAreNotMisread(t *testing.T) {
 		}
 	}
 }
+
+func TestInFlightRecordsFollowARespelledKey(t *testing.T) {
+	planOf := func(key, condition, sum string) (plan *topology.Plan, into []string) {
+		g, faults := topology.Compile(topology.Spec{
+			Job: "job", Sources: []topology.SourceSpec{{Name: "in", Topic: "in", Format: "json"}},
+			Operators: []topology.OperatorSpec{
+				{Name: "paid", From: []string{"in"}, Filter: condition},
+				{Name: "total", From: []string{"paid"}, Key: key, Aggregate: []topology.NamedText{{Name: "n", Text: sum}}},
+			},
+			Sinks: []topology.SinkSpec{{Name: "out", Topic: "out", From: []string{"total"}}},
+		})
+		if len(faults) > 0 {
+			t.Fatal(faults)
+		}
+		plan, err := topology.NewPlan(g, topology.Partitions{"in": 2, "out": 2}, 2)
+		if err != nil {
+			t.Fatal(err)
+		}
+		step := slices.IndexFunc(plan.Steps, func(s topology.Step) bool { return s.Name == "total" })
+		return plan, plan.Destinations([]topology.Target{{Kind: topology.ToStep, Index: step}})
+	}
+	for key, same := range map[string]bool{"value.shop": true, "value.sho": false, "shop2": false} {
+		before, into := planOf("shop", "fee > 0", "sum(fee)")
+		plan, want := planOf(key, "fee>0", "sum(value.fee)")
+		f := InFlight{
+			From:  Checkpoint{Manifest: &checkpoint.Manifest{Plan: before.Blueprint().Text()}},
+			Files: []record.InFlight{{Channels: []record.Channel{{Into: into, Records: 3}}}},
+		}
+		if err := f.Check(t.Context(), &settings.Settings{}, plan); (err == nil) != same || slices.Equal(into, want) != same {
+			t.Errorf("by %s, the records go to %q: %v", key, into, err)
+		}
+	}
+}

@@ -1,0 +1,135 @@
+package oracle
+
+import (
+	"math/rand/v2"
+	"reflect"
+	"regexp"
+	"strings"
+	"testing"
+
+	"github.com/weirstream/weir/internal/offline"
+)
+
+// alternatives matches «ONE¦OTHER».
+var alternatives = regexp.MustCompile(`«(.*?)¦(.*?)»`)
+
+// bothSpellings returns changePipeline with the first and with the second of all alternatives. The
+// source b declares its fields.
+func bothSpellings(operators string) [2]string {
+	text := strings.Replace(changePipeline(operators), "topic: b,", "topic: b, fields: {t: int, v: int, k: string, o: any},", 1)
+	return [2]string{alternatives.ReplaceAllString(text, "$1"), alternatives.ReplaceAllString(text, "$2")}
+}
+
+var respelledPipelines = map[string]string{
+	"aggregate": `s: {from: a, filter: '«v > 1 and k != "x"¦(v>1) && k != ''x''»'}; ` +
+		`out: {from: s, key: «k¦value.k», ttl: «1d¦24h», aggregate: {n: 'sum(«v¦ value["v"] »)', p: 'percentile(«v+1¦v + 1», 50)'}}`,
+	"declared key": `out: {from: b, key: «k¦value.k», aggregate: {n: count()}}`,
+	"list as key":  `out: {from: a, key: '«[k, v > 2 or v < 1]¦[k,v>2||v<1]»', aggregate: {n: count()}}`,
+	"decimal key":  `out: {from: a, key: «decimal(v)*1.5¦decimal(value.v) * 1.5», aggregate: {n: count()}}`,
+	"keys upstream": `l: {from: a, key: «k¦value.k», filter: 'true'}; r: {from: b, key: «v%2¦v % 2», filter: 'true'}; ` +
+		`out: {from: [l, r], key: key, aggregate: {n: count()}}`,
+	"computed key": `s: {from: a, set: {w: «v%3¦v % 3»}}; f: {from: s, flat_map: '«[{w: w}]¦[{"w": w}]»'}; ` +
+		`«m¦renamed»: {from: f, map: {x: «w¦value.w», y: «value.w¦w»}}; out: {from: «m¦renamed», key: «x+y¦x + value.y», aggregate: {n: count()}}`,
+	"named key": `w: {from: a, key: «k¦value.k», aggregate: {n: count()}}; out: {from: w, key: «k¦key», aggregate: {n: sum(n)}}`,
+	"window and top": `w: {from: a, key: k, window: {size: «1s¦1000ms»}, aggregate: {n: count(), s: sum(«v¦value.v»)}}; ` +
+		`u: {from: w, key: «window_end%2¦window_end % 2», window: {size: «1m¦60s»}, top: {n: 2, by: [«n¦value.n» desc, «s¦(s)», k]}}; ` +
+		`out: {from: u, key: «len(top)¦len( top )», aggregate: {best: last(top)}}`,
+	"sessions": `r: {from: a, route: {big: «v>2¦v > 2», _rest: 'true'}}; ` +
+		`out: {from: r.big, key: «k¦(k)», window: {gap: «1s¦1000ms»}, aggregate: {n: last(«v¦value.v»)}}`,
+	"deduplicate": `s: {from: a, map: {w: «v¦value.v»}}; out: {from: s, key: «w¦value.w», deduplicate: {within: «2s¦2000ms»}}`,
+	"interval join": `l: {from: a, set: {w: «v*2¦v * 2»}}; r: {from: b, set: {w: «v*3¦v * 3»}}; out: {from: l, key: «k¦value.k», ` +
+		`join: {with: r, key: «value.k¦k», between: [«-1s, 2s¦-1000ms, 2000ms»], select: {n: '«left.w+right.w¦left["w"] + right.w»'}}}`,
+	"lookup":          `r: {from: p, map: {w: «v¦value.v»}}; out: {from: a, key: «k¦value.k», join: {with: r, at: as_of}}`,
+	"join of tables":  `out: {from: p, key: «k¦value.k», join: {with: q, select: {n: «left.v+right.v¦(left.v + right.v)»}}}`,
+	"table aggregate": `r: {from: p, filter: «v>1¦v > 1»}; out: {from: r, key: «v%2¦v % 2», aggregate: {n: sum(«v¦value.v»)}}`,
+}
+
+func TestRespelledPipelinesContinue(t *testing.T) {
+	for name, operators := range respelledPipelines {
+		t.Run(name, func(t *testing.T) {
+			forSeeds(t, 1, func(t *testing.T, random *rand.Rand) {
+				var events []event
+				for _, source := range []string{"a", "b", "p", "q"} {
+					for at := range int64(30) {
+						e := timedEvent(source, 300*at, random.IntN(9))
+						e.key = string(rune('k' + random.IntN(3)))
+						e.fields["k"], e.due = e.key, at
+						events = append(events, e)
+					}
+				}
+				spelled := bothSpellings(operators)
+				want := runInParts(t, inOrder(events), spelled[0]).Output("to_out")
+				got := runInParts(t, inOrder(events), spelled[0], spelled[1], spelled[0]).Output("to_out")
+				if len(want) == 0 {
+					t.Fatal("the pipeline has no results")
+				}
+				texts := [2]rows{{}, {}}
+				for _, r := range got {
+					texts[0].add(string(r.Key), string(r.Value))
+				}
+				for _, r := range want {
+					texts[1].add(string(r.Key), string(r.Value))
+				}
+				expect(t, "results", texts[0], texts[1])
+			})
+		})
+	}
+}
+
+// runInParts gives each pipeline an equal part of the events, and the state of the one before it.
+func runInParts(t *testing.T, events []event, pipelines ...string) *offline.Job {
+	t.Helper()
+	job := start(t, pipelines[0], 2, nil)
+	for i, pipeline := range pipelines {
+		if i > 0 {
+			must(t, job.Commit(t.Context()))
+			must(t, restartAs(t, job, pipeline))
+		}
+		send(t, job, events[i*len(events)/len(pipelines):(i+1)*len(events)/len(pipelines)]...)
+	}
+	job.End()
+	must(t, job.Commit(t.Context()))
+	return job
+}
+
+func TestRespellingIsReportedAsNoChange(t *testing.T) {
+	for name, operators := range respelledPipelines {
+		spelled := bothSpellings(operators)
+		for i, now := range spelled {
+			got := comparePipelines(t, spelled[1-i], now)
+			for j, want := range comparePipelines(t, now, now) {
+				if got[j].From != "" && !reflect.DeepEqual(got[j].Changes, want.Changes) {
+					t.Errorf("%s: %v, want %v", name, got[j].Changes, want.Changes)
+				}
+			}
+		}
+	}
+}
+
+func TestSimilarSpellingsWithOtherMeaningsAreRefused(t *testing.T) {
+	// The operator side is only respelled, and must keep its state beside each refusal.
+	const side, count = `side: {from: a, key: «v¦value.v», aggregate: {n: count()}}; `, `, aggregate: {n: count()}}`
+	for name, operators := range map[string]string{
+		"an attribute":           `out: {from: a, key: «timestamp¦value.timestamp»` + count,
+		"the key":                `out: {from: a, key: «key¦value.key»` + count,
+		"a float":                `out: {from: a, key: «v * 1¦v * 1.0»` + count,
+		"an optional member":     `out: {from: a, key: '«o.k¦o?.k»'` + count,
+		"the machine":            `out: {from: b, key: '«[v]¦[value.v]»'` + count,
+		"a part of the key":      `out: {from: a, key: «v > 1 or v < 0¦v>1»` + count,
+		"another column":         `m: {from: a, map: {x: «k¦v», y: «v¦value.k»}}; out: {from: m, key: «x¦value.x»` + count,
+		"the type of a column":   `m: {from: b, map: {x: «v¦value.v»}}; out: {from: m, key: key, top: {n: 1, by: [x]}}`,
+		"the type of a state":    `out: {from: b, key: k, window: {size: 1s}, aggregate: {n: count_distinct(«v¦value.v»)}}`,
+		"a key that top carries": `w: {from: a, key: «k¦value.k»` + count + `; out: {from: w, key: n, top: {n: 1, by: [n]}}`,
+		"a direction":            `out: {from: a, key: k, top: {n: 1, by: [«v desc¦value.v»]}}`,
+		"a month":                `out: {from: a, key: k, window: {size: «1mo¦30d»}` + count,
+		"a duration as text":     `out: {from: a, key: 'k + "«1m¦60s»"'` + count,
+	} {
+		spelled := bothSpellings(side + operators)
+		for i, now := range spelled {
+			losses := "\n" + lossesOf(comparePipelines(t, spelled[1-i], now))
+			if !strings.Contains(losses, "\nout") || strings.Contains(losses, "\nside") {
+				t.Errorf("%s: the losses are %q, want those of out and not those of side", name, losses)
+			}
+		}
+	}
+}

@@ -1,0 +1,181 @@
+package topology
+
+import (
+	"slices"
+	"strings"
+
+	"github.com/weirstream/weir/internal/duration"
+	"github.com/weirstream/weir/topology/expression"
+	"github.com/weirstream/weir/topology/internal/args"
+	"github.com/weirstream/weir/topology/internal/spelling"
+	"github.com/weirstream/weir/topology/verb"
+)
+
+// A blueprint describes a pipeline in texts that quote its expressions and durations. To compare by
+// meaning, the new pipeline is compiled again with each stored spelling that means the same, and
+// that blueprint is compared. The recompiled graph is never run or stored. See docs/compiler.md.
+
+// respelling is another text for the key or the argument at a path of the pipeline file.
+type respelling struct{ path, text string }
+
+// respeller moves a graph towards the spellings of a stored blueprint.
+type respeller struct {
+	before, now *Blueprint
+	sameKeys    func(operator string) bool
+	// literal is the comparison without any respelling.
+	literal []Transition
+	// graph is equivalent to now.graph, and has the respellings that were adopted so far.
+	graph *Graph
+}
+
+// spelledAs returns the blueprint of an equivalent pipeline that is spelled like before where possible.
+func (b *Blueprint) spelledAs(before *Blueprint, sameKeys func(operator string) bool) *Blueprint {
+	if b.graph == nil {
+		return b
+	}
+	r := respeller{before: before, now: b, sameKeys: sameKeys, graph: b.graph}
+	var durations, expressions []respelling
+	for i := range b.graph.Operators {
+		if o := &b.graph.Operators[i]; !o.isBranch {
+			durations = append(durations, r.durations(o)...)
+			expressions = slices.Concat(expressions, r.keys(o), r.arguments(o))
+		}
+	}
+	if len(durations)+len(expressions) == 0 {
+		return b
+	}
+	r.literal = compareTexts(before, b, sameKeys)
+	r.adopt(durations)
+	r.adopt(expressions)
+	respelled := *b
+	respelled.Operators = r.graph.Blueprint().Operators
+	return &respelled
+}
+
+// adopt applies the respellings that leave the pipeline equivalent and cost no operator its state.
+func (r *respeller) adopt(list []respelling) {
+	if len(list) == 0 {
+		return
+	}
+	if g := r.graph.recompile(list); g != nil && equivalent(r.graph, g) && r.keepsState(g) {
+		r.graph = g
+	} else if half := len(list) / 2; half > 0 {
+		r.adopt(list[:half])
+		r.adopt(list[half:])
+	}
+}
+
+func (r *respeller) keepsState(g *Graph) bool {
+	b := *r.now
+	b.Operators = g.Blueprint().Operators
+	list := compareTexts(r.before, &b, r.sameKeys)
+	loses := func(t Transition) bool { return t.continues && !transitionTo(list, t.To).continues }
+	return !slices.ContainsFunc(r.literal, loses) && sameKeyForms(r.now.graph, g, list)
+}
+
+// descriptions returns Does of the stored operators that o may stem from, and nil if o is unchanged.
+func (r *respeller) descriptions(o *OperatorNode) (list []string) {
+	if was := r.before.predecessor(o.Name, o.Previously); was != nil {
+		list = []string{was.Does}
+	} else { // an operator without state may be renamed without previously
+		for _, was := range r.before.Operators {
+			if r.now.operator(was.Name) == nil {
+				list = append(list, was.Does)
+			}
+		}
+	}
+	if slices.Contains(list, o.Does) {
+		return nil
+	}
+	return list
+}
+
+// durations returns the stored spellings of the durations of an operator with state.
+func (r *respeller) durations(o *OperatorNode) (list []respelling) {
+	if !o.Keyed {
+		return nil
+	}
+	for _, a := range args.Scalars(o.spec.Args) {
+		if _, err := duration.Parse(a.Text); err != nil {
+			continue
+		}
+		same := func(piece string) bool { return sameDurations(piece, a.Text) }
+		if text := spelling.Argument(a.Name, "", "").Find(r.descriptions(o), a.Text, same); text != a.Text {
+			list = append(list, respelling{a.Path, text})
+		}
+	}
+	return list
+}
+
+// arguments returns the stored spellings of the expressions of the verb of o.
+func (r *respeller) arguments(o *OperatorNode) (list []respelling) {
+	scalars, descriptions := args.Scalars(o.spec.Args), r.descriptions(o)
+	find := func(part verb.Arg, scope *expression.Scope, p *expression.Program) {
+		prefix, suffix, ok := args.Around(scalars, part)
+		if !ok {
+			return
+		}
+		text := spelling.Argument(part.Name, prefix, suffix).Find(descriptions, part.Text, meansSame(scope, p))
+		if text != part.Text {
+			list = append(list, respelling{part.Path, prefix + text + suffix})
+		}
+	}
+	for _, e := range o.expressions {
+		find(e.arg, o.scope, e.program)
+	}
+	if key := o.rightKey(); key != nil {
+		find(verb.Arg{Items: o.spec.Args}.Get(o.Verb).Get(recordKey), key.scope, key.program)
+	}
+	return list
+}
+
+// keys returns the stored spelling of the key of o, if it has another. A blueprint has the key of an
+// operator without state only in the keys of the operators downstream.
+func (r *respeller) keys(o *OperatorNode) []respelling {
+	if o.Key == nil {
+		return nil
+	}
+	var descriptions []string
+	reached := map[string]bool{}
+	for _, is := range r.now.Operators { // in topological order
+		downstream := slices.ContainsFunc(is.From, func(name string) bool { return reached[name] })
+		reached[is.Name] = is.Name == o.Name || downstream && !o.Keyed
+		was := r.before.predecessor(is.Name, is.Previously)
+		if reached[is.Name] && was != nil && (was.Key != is.Key || was.KeyMeans != is.KeyMeans) {
+			descriptions = append(descriptions, was.Key, was.KeyMeans)
+		}
+	}
+	text := spelling.Key().Find(descriptions, o.spec.Key, meansSame(o.Key.scope, o.Key.program))
+	if text == o.spec.Key {
+		return nil
+	}
+	return []respelling{{o.keyPath(), text}}
+}
+
+func (o *OperatorNode) keyPath() string { return "operators." + o.Name + ".key" }
+
+// meansSame returns a function that reports whether a text is another spelling of p.
+func meansSame(scope *expression.Scope, p *expression.Program) func(string) bool {
+	return func(text string) bool {
+		other, err := scope.Scalar(text)
+		return err == nil && other.Canonical() == p.Scalar().Canonical()
+	}
+}
+
+// RespellDestination returns the name in p of a destination that the pipeline before has stored. The
+// two differ if the key of the step is spelled in another way.
+func (p *Plan) RespellDestination(before *Blueprint, name string) string {
+	if _, ok := p.Destination(name); ok || p.rules == nil {
+		return name
+	}
+	keyed := func(o *OperatorBlueprint) string { return stepPrefix + o.Name + " by " + keyPhrase(o.Key, o.KeyMeans) }
+	now := p.rules.graph.Blueprint()
+	for _, o := range now.spelledAs(before, noSameKeys).Operators {
+		if was := before.operator(o.Name); was != nil && keyed(was) == keyed(&o) && strings.Contains(name, keyed(was)) {
+			return strings.Replace(name, keyed(was), keyed(now.operator(o.Name)), 1)
+		}
+	}
+	return name
+}
+
+func noSameKeys(string) bool { return false }

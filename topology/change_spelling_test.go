@@ -1,0 +1,43 @@
+package topology
+
+import (
+	"slices"
+	"testing"
+)
+
+// With value.shop, the operator all would take its key form 0 to the operator distinct.
+func TestRespellingKeepsKeyForms(t *testing.T) {
+	planOf := func(key string) *Plan {
+		return plan(t, Spec{
+			Job:     "job",
+			Sources: []SourceSpec{{Name: "in", Topic: "in", Format: "json", Fields: []NamedText{{"shop", "string"}, {"item", "any"}}}},
+			Operators: []OperatorSpec{
+				{Name: "keyed", From: []string{"in"}, Key: key, Filter: "true"},
+				{Name: "all", From: []string{"keyed"}, Key: "key", Aggregate: countAll},
+				{Name: "distinct", From: []string{"keyed"}, Key: "key", Aggregate: []NamedText{{"n", "count_distinct(item)"}}},
+			},
+			Sinks: []SinkSpec{{Name: "out", Topic: "out", From: []string{"all", "distinct"}}},
+		}, Partitions{"in": 1, "out": 1}, 1)
+	}
+	for key, continues := range map[string]bool{"(shop)": true, "value.shop": false} {
+		p := planOf(key)
+		list := Compare(planOf("shop").Blueprint(), p.Blueprint(), noSameKeys)
+		p.KeepKeyForms(list)
+		if got := transitionTo(list, "distinct"); got.continues != continues || !slices.Contains(p.CanonicalKeys(), "distinct") {
+			t.Errorf("by %s: %v, and %v have canonical keys", key, got.Changes, p.CanonicalKeys())
+		}
+	}
+}
+
+// An old blueprint may lack the meaning and the form of a key.
+func TestRespellingWithoutKeyMeans(t *testing.T) {
+	was := compiled(t, nil)
+	was.Operators[1].KeyMeans = ""
+	for key, continues := range map[string]bool{`value["page"]`: true, `value["ms"]`: false} {
+		now := compiled(t, func(s *Spec) { s.Operators[1].Key = key })
+		text := now.Text()
+		if got := Compare(was, now, noSameKeys)[1]; got.continues != continues || now.Text() != text {
+			t.Errorf("by %s: %v, with the blueprint %s", key, got.Changes, now.Text())
+		}
+	}
+}
