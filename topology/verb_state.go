@@ -137,6 +137,9 @@ func (r *Registry) compareStates(was, is *OperatorBlueprint) (verb.State, verb.C
 	stored, err := r.state(was)
 	state, isErr := r.state(is)
 	comparer, compares := state.(verb.Comparer)
+	if c, ok := compareReordered(was, is, stored, state); ok {
+		return state, c
+	}
 	var c verb.Comparison
 	switch changed := changedArgs(was.StateArgs, is.StateArgs); {
 	case err != nil:

@@ -48,18 +48,10 @@ func TestRespelledPipelinesContinue(t *testing.T) {
 	for name, operators := range respelledPipelines {
 		t.Run(name, func(t *testing.T) {
 			forSeeds(t, 1, func(t *testing.T, random *rand.Rand) {
-				var events []event
-				for _, source := range []string{"a", "b", "p", "q"} {
-					for at := range int64(30) {
-						e := timedEvent(source, 300*at, random.IntN(9))
-						e.key = string(rune('k' + random.IntN(3)))
-						e.fields["k"], e.due = e.key, at
-						events = append(events, e)
-					}
-				}
+				events := changeEvents(random)
 				spelled := bothSpellings(operators)
-				want := runInParts(t, inOrder(events), spelled[0]).Output("to_out")
-				got := runInParts(t, inOrder(events), spelled[0], spelled[1], spelled[0]).Output("to_out")
+				want := runInParts(t, events, spelled[0]).Output("to_out")
+				got := runInParts(t, events, spelled[0], spelled[1], spelled[0]).Output("to_out")
 				if len(want) == 0 {
 					t.Fatal("the pipeline has no results")
 				}
@@ -74,6 +66,20 @@ func TestRespelledPipelinesContinue(t *testing.T) {
 			})
 		})
 	}
+}
+
+// changeEvents returns events for all sources of changePipeline, in the order of their times.
+func changeEvents(random *rand.Rand) []event {
+	var events []event
+	for _, source := range []string{"a", "b", "p", "q"} {
+		for at := range int64(30) {
+			e := timedEvent(source, 300*at, random.IntN(9))
+			e.key = string(rune('k' + random.IntN(3)))
+			e.fields["k"], e.due = e.key, at
+			events = append(events, e)
+		}
+	}
+	return inOrder(events)
 }
 
 // runInParts gives each pipeline an equal part of the events, and the state of the one before it.

@@ -15,3 +15,14 @@ func RewriteValues(stored []byte, rewrite func(dst, value []byte) ([]byte, error
 	}
 	return appendNode(nil, false, n.next, n.entries), nil
 }
+
+// EditEntries returns a copy of a stored node in which edit has changed the bytes of the values. It
+// does not call edit for an inner node.
+func EditEntries(stored []byte, edit func(Entry) error) ([]byte, error) {
+	var n node
+	err := n.decode(stored)
+	for i := 0; i < len(n.entries) && err == nil && !n.inner; i++ {
+		err = edit(n.entries[i])
+	}
+	return n.bytes, err
+}

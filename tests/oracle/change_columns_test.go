@@ -1,0 +1,52 @@
+package oracle
+
+import (
+	"math/rand/v2"
+	"strings"
+	"testing"
+)
+
+func TestReorderedColumnsAreMatchedByName(t *testing.T) {
+	// The rows have nulls and texts, and more columns than one byte has bits.
+	const (
+		wide = `t: t, c: 1.5, d: 'true', e: nil, f: '[v]', g: decimal(v), s: string(v)`
+		m    = `m: {from: a, map: {«v: v, z: nil, ` + wide + `¦z: nil, ` + wide + `, v: v»}}; out: {from: m, key: key, `
+	)
+	for name, operators := range map[string]string{
+		"aggregate":       m + `aggregate: {n: sum(v), row: last(value)}}`,
+		"top":             m + `top: {n: 50, by: [«v¦value.v» desc]}}`,
+		"top of sessions": m + `window: {gap: 1s}, top: {n: 50, by: [v desc]}}`,
+		"top behind a window": `w: {from: a, key: k, window: {size: 1s}, aggregate: {«s: sum(v), n: count()¦n: count(), s: sum(v)»}}; ` +
+			`out: {from: w, key: k, window: {size: 1h}, top: {n: 3, by: [s desc]}}`,
+	} {
+		t.Run(name, func(t *testing.T) {
+			forSeeds(t, 1, func(t *testing.T, random *rand.Rand) {
+				events, both := changeEvents(random), bothSpellings(operators)
+				for i := range both { // more records wait for the watermark
+					both[i] = strings.ReplaceAll(both[i], "disorder: 0s", "disorder: 2s")
+				}
+				want := output(t, runInParts(t, events, both[0]), "to_out")
+				if len(want) == 0 {
+					t.Fatal("the pipeline has no results")
+				}
+				expect(t, "results", output(t, runInParts(t, events, both[0], both[1], both[0]), "to_out"), want)
+			})
+		})
+	}
+}
+
+func TestReorderedColumnsHideNoOtherChange(t *testing.T) {
+	const swapped, ranked = `map: {«x: v, y: t¦y: t, x: v»}}; `, `out: {from: m, key: key, top: {n: 1, by: [x]}}`
+	for name, operators := range map[string]string{
+		"another type": `m: {from: a, map: {«x: v, y: t¦y: t, x: int(v)»}}; ` + ranked,
+		"another name": `m: {from: a, map: {«x: v, y: t¦z: t, x: v»}}; ` + ranked,
+		"another rank": `m: {from: a, ` + swapped + strings.Replace(ranked, "[x]", "[«x¦y»]", 1),
+		"another key":  `m: {from: a, ` + swapped + strings.Replace(ranked, "key: key", "key: «x¦y»", 1),
+		"a table":      `m: {from: p, ` + swapped + ranked,
+	} {
+		both := bothSpellings(operators)
+		if losses := lossesOf(comparePipelines(t, both[0], both[1])); !strings.Contains(losses, "out: incompatible") {
+			t.Errorf("%s: the losses are %q", name, losses)
+		}
+	}
+}
