@@ -15,6 +15,10 @@ import (
 
 // State by key goes on under the same key alone. A key expression may stay as it is and yield other keys, where an operator before it makes something else of a
 // name. So each stream knows what operators have made of which names, in the words of the sources.
+//
+// The printers of this file are frozen: checkpoints store their results, and instances of different
+// releases compare them. They search the source text, so they also find names in string literals.
+// To learn what an expression reads, use scalar.Expr.Columns instead.
 
 // meaning is what a name stands for in a stream.
 func meaning(in *format.Shape, name string) string {
