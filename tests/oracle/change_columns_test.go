@@ -37,16 +37,16 @@ func TestReorderedColumnsAreMatchedByName(t *testing.T) {
 
 func TestReorderedColumnsHideNoOtherChange(t *testing.T) {
 	const swapped, ranked = `map: {«x: v, y: t¦y: t, x: v»}}; `, `out: {from: m, key: key, top: {n: 1, by: [x]}}`
-	for name, operators := range map[string]string{
-		"another type": `m: {from: a, map: {«x: v, y: t¦y: t, x: int(v)»}}; ` + ranked,
-		"another name": `m: {from: a, map: {«x: v, y: t¦z: t, x: v»}}; ` + ranked,
-		"another rank": `m: {from: a, ` + swapped + strings.Replace(ranked, "[x]", "[«x¦y»]", 1),
-		"another key":  `m: {from: a, ` + swapped + strings.Replace(ranked, "key: key", "key: «x¦y»", 1),
-		"a table":      `m: {from: p, ` + swapped + ranked,
+	for refusal, operators := range map[string]string{
+		`now "the fields y any, x int"`: `m: {from: a, map: {«x: v, y: t¦y: t, x: int(v)»}}; ` + ranked,
+		`now "the fields z any, x any"`: `m: {from: a, map: {«x: v, y: t¦z: t, x: v»}}; ` + ranked,
+		`now "the fields y any, x any"`: `m: {from: p, ` + swapped + ranked, // a table
+		`top.by was "x"`:                `m: {from: a, ` + swapped + strings.Replace(ranked, "[x]", "[«x¦y»]", 1),
+		"the key is now y":              `m: {from: a, ` + swapped + strings.Replace(ranked, "key: key", "key: «x¦y»", 1),
 	} {
 		both := bothSpellings(operators)
-		if losses := lossesOf(comparePipelines(t, both[0], both[1])); !strings.Contains(losses, "out: incompatible") {
-			t.Errorf("%s: the losses are %q", name, losses)
+		if losses := lossesOf(comparePipelines(t, both[0], both[1])); !strings.Contains(losses, refusal) {
+			t.Errorf("the losses are %q, want %q", losses, refusal)
 		}
 	}
 }
