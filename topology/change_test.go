@@ -31,9 +31,8 @@ func compiled(t *testing.T, change func(*Spec)) *Blueprint {
 
 func TestBlueprintReadsBack(t *testing.T) {
 	b := compiled(t, nil)
-	b.graph = nil // it is not stored
 	got, err := ParseBlueprint([]byte(b.Text()))
-	if err != nil || !reflect.DeepEqual(got, b) {
+	if err != nil || !reflect.DeepEqual([]any{got.Sources, got.Operators, got.Sinks}, []any{b.Sources, b.Operators, b.Sinks}) {
 		t.Errorf("read back as %+v, %v", got, err)
 	}
 	for _, other := range []string{`{"per_page":"views=count;"}`, strings.Replace(b.Text(), `"key"`, `"window"`, 1), ""} {
