@@ -2,16 +2,12 @@ package docs
 
 import (
 	"os"
-	"os/exec"
 	"testing"
 )
 
 // TestCookbook needs no real Kafka. The cookbook assumes that weir is on the PATH.
 func TestCookbook(t *testing.T) {
-	bin := t.TempDir()
-	if out, err := exec.Command("go", "build", "-o", bin+"/weir", root+"/cmd/weir").CombinedOutput(); err != nil {
-		t.Fatalf("building weir: %v\n%s", err, out)
-	}
+	bin := buildWeir(t)
 	sh := shell{dir: checkout(t), env: []string{"PATH=" + bin + ":" + os.Getenv("PATH")}}
 	sh.env = append(sh.env, oldConsumer(t)...)
 	sh.check(t, readPage(t, "docs/cookbook.md"))

@@ -1,5 +1,5 @@
-// Package docs tests the manual. It runs the commands of the README, the tutorial and the cookbook,
-// and checks the links and test names on every Markdown page.
+// Package docs tests the manual. It runs the commands of the README, the tutorial, the cookbook and
+// the guides, and checks the links and test names on every Markdown page.
 //
 // The commands of a page run in one Bash process, in the order printed, in a copy of the source
 // tree. The info string of a fenced block decides what happens to the block:
@@ -7,6 +7,7 @@
 //	sh                 Each line is a command that must succeed. Its output is ignored.
 //	console            "$ " starts a command. The lines after it are its stdout and stderr.
 //	LANG title="NAME"  The block is saved as file NAME in the current directory.
+//	text diagram       The block is a drawing and is skipped. Only TestGuides allows it.
 //
 // A "console foreground" block has one command that keeps running. The page continues once the
 // command has printed the block's last line. A line of text that starts with "Press Ctrl-C" ends it.

@@ -2,7 +2,6 @@ package docs
 
 import (
 	"os"
-	"os/exec"
 	"slices"
 	"testing"
 )
@@ -10,12 +9,7 @@ import (
 // TestGuides runs each guide in an empty directory, so a guide must print every file that it uses.
 // Only blocks with the info string "text diagram" are left out.
 func TestGuides(t *testing.T) {
-	bin := t.TempDir()
-	// Linking takes longer than the examples, and is faster without debug information.
-	build := exec.Command("go", "build", "-ldflags=-s -w", "-o", bin+"/weir", root+"/cmd/weir")
-	if out, err := build.CombinedOutput(); err != nil {
-		t.Fatalf("building weir: %v\n%s", err, out)
-	}
+	bin := buildWeir(t)
 	for _, name := range []string{"time.md", "joins.md"} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()

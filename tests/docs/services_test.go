@@ -14,10 +14,7 @@ import (
 
 // TestServices runs the pages that start a service, and the services that weir init writes.
 func TestServices(t *testing.T) {
-	bin := t.TempDir()
-	if out, err := exec.Command("go", "build", "-o", bin+"/weir", root+"/cmd/weir").CombinedOutput(); err != nil {
-		t.Fatalf("building weir: %v\n%s", err, out)
-	}
+	bin := buildWeir(t)
 	t.Run("tutorial", func(t *testing.T) {
 		t.Parallel()
 		serviceShell(t, bin, t.TempDir()).check(t, readPage(t, "docs/python.md"))
