@@ -54,7 +54,7 @@ output of --output json.`,
 	f.IntVarP(&t.last, "last", "n", 10, "start this many records before the end")
 	f.StringVar(&t.from, "from", "", "start at earliest, at a time such as 2026-01-31T00:00:00Z, or a duration ago, such as 15m")
 	f.BoolVarP(&t.follow, "follow", "f", false, "wait for new records instead of exiting at the end")
-	f.IntVar(&t.printer.Limit, "count", 0, "exit after this many records; with --follow, wait for them")
+	f.IntVar(&t.printer.Limit, "count", 0, "exit after this many records; with --follow, wait for them; also the default of --last")
 	f.Int32VarP(&t.partition, "partition", "p", 0, "read only this partition")
 	f.BoolVar(&t.printer.ShowKeys, "keys", false, "show keys")
 	f.BoolVar(&t.printer.ShowHeaders, "headers", false, "show headers")
@@ -79,6 +79,12 @@ func checkFormats(formats ...string) error {
 func (t *tailCommand) check(cmd *cobra.Command) error {
 	if err := checkFormats(t.format, t.keyFormat); err != nil {
 		return err
+	}
+	if t.printer.Limit > 0 && t.from == "" && !cmd.Flags().Changed("last") {
+		// From a later start, --follow would wait forever if the records have already arrived.
+		if t.last = t.printer.Limit; t.last > scan.MaxLast {
+			return fmt.Errorf("--count above %d needs a start, such as --from earliest", scan.MaxLast)
+		}
 	}
 	switch {
 	case t.last < 0 || t.last > scan.MaxLast:
@@ -119,6 +125,8 @@ func (t *tailCommand) run(cmd *cobra.Command, args []string) error {
 	ctx, stop := interruptible(cmd.Context())
 	defer stop()
 	switch err := t.print(ctx, cmd, c, &stream); {
+	case ctx.Err() != nil && err != nil && t.printer.Limit > 0:
+		return fmt.Errorf("interrupted before --count %d was reached", t.printer.Limit)
 	case ctx.Err() != nil && t.follow:
 		return nil
 	case unknown != nil && errors.Is(err, scan.ErrNoTopic):

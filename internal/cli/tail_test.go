@@ -8,6 +8,7 @@ import (
 	"io"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -191,4 +192,16 @@ func TestTailEndsAtCount(t *testing.T) {
 	b.want("tail in --from earliest --follow --count 2", exitFine, "a\nb\n")
 	b.want("tail in --count 4", exitFine, "a\nb\nc\n")
 	b.want("tail in --count 0", exitUsage, "at least 1")
+
+	b.Produce("in", slices.Repeat([]kafkatest.Record{{Value: []byte("d")}}, 10)...)
+	b.want("tail in --count 12", exitFine, "b\nc\n"+strings.Repeat("d\n", 10))
+	b.want("tail in --last 11 --count 1", exitFine, "c\n")
+	b.want("tail in --count 10001", exitUsage, "needs a start")
+
+	interrupted, cancel := context.WithCancel(t.Context())
+	cancel()
+	args := strings.Fields("tail in --follow --count 14 --brokers " + b.Brokers()[0])
+	if status := Run(interrupted, Program{}, args, io.Discard, io.Discard); status != exitFailed {
+		t.Errorf("status %d after an interrupt, want %d", status, exitFailed)
+	}
 }
