@@ -16,6 +16,8 @@ import (
 	"github.com/weirstream/weir/config"
 	"github.com/weirstream/weir/internal/dev"
 	"github.com/weirstream/weir/internal/embedded"
+	"github.com/weirstream/weir/internal/kafka"
+	"github.com/weirstream/weir/internal/scan"
 	"github.com/weirstream/weir/topology"
 )
 
@@ -159,19 +161,22 @@ func (p *playgroundCommand) runEmpty(cmd *cobra.Command) (err error) {
 }
 
 func (p *playgroundCommand) runJob(ctx context.Context, cmd *cobra.Command, b *embedded.Broker, c *config.Config, o dev.Options) error {
+	client, err := scan.Open(ctx, kafka.Options{Brokers: b.Brokers(), DialTimeout: scan.Patience, ControlTimeout: scan.Patience})
+	if err != nil {
+		return unlessStopped(ctx, err)
+	}
+	defer client.Close()
+	results := liveResults{client, c.Spec, o, cmd.OutOrStdout(), cmd.ErrOrStderr(), map[kafka.TopicPartition]int64{}}
+	if p.quiet {
+		results.options.Outputs = nil
+	}
 	feed := newFeed(c, o, p.rate, cmd.ErrOrStderr())
 	job, err := dev.StartLive(ctx, b, o, p.webPort)
 	if err != nil {
 		return unlessStopped(ctx, err)
 	}
 	writeAddresses(cmd.ErrOrStderr(), c, b.Brokers()[0], job)
-	err = job.Run(ctx, feed.next, func(results dev.Batch) error {
-		if p.quiet {
-			return nil
-		}
-		writeDeadLetters(cmd.ErrOrStderr(), c.Spec, o, results)
-		return writeResults(cmd.OutOrStdout(), c.Spec, o.Outputs, results, "text")
-	})
+	err = job.Run(ctx, feed.next, results.show)
 	if errors.As(err, new(*dev.JobError)) && len(feed.sources) > 0 {
 		err = fmt.Errorf("%w\nweir: if the generated records do not suit the pipeline, give your own with --input SOURCE=PATH", err)
 	}

@@ -10,10 +10,12 @@ import (
 	"path/filepath"
 	"regexp"
 	"strings"
+	"sync"
 	"syscall"
 	"testing"
 
 	"github.com/weirstream/weir/internal/instance"
+	"github.com/weirstream/weir/tests/ports"
 )
 
 // forbiddenAddress returns an address at which any connection fails the test.
@@ -134,4 +136,43 @@ func TestPlaygroundFailures(t *testing.T) {
 		}
 	}
 	wantEmptyDir(t, temp)
+}
+
+func TestPlaygroundPrintsAllResultsOfAStoppedJob(t *testing.T) {
+	t.Setenv(asCommand, "1")
+	b := &topicBed{t: t}
+	pipeline, broker, web := b.pipelineWithSource("topic: in, format: json"), ports.Free(t), ports.Free(t)
+	succeed := func(line string) {
+		if status, _, errOut := weir(t, strings.Fields(line+" --brokers "+broker)...); status != exitFine {
+			t.Fatalf("%s: status %d\n%s", line, status, errOut)
+		}
+	}
+	// While the first result is being printed, the job commits two more and ends.
+	out := &slowTerminal{meanwhile: func() {
+		for n := 2; n <= 3; n++ {
+			succeed("produce in --input " + b.write("a.jsonl", fmt.Sprintf(`{"n":%d}`, n)))
+			succeed(fmt.Sprint("tail out --follow --count ", n))
+		}
+		succeed("stop " + pipeline + " --address " + web)
+	}}
+	line := fmt.Sprintf("playground %s --input src=%s --port %s --web-port %s", pipeline, b.write("a.jsonl", `{"n":1}`),
+		strings.TrimPrefix(broker, "127.0.0.1:"), strings.TrimPrefix(web, "127.0.0.1:"))
+	var errOut strings.Builder
+	status := Run(t.Context(), Program{}, strings.Fields(line), out, &errOut)
+	if want := "out  -  {\"n\":1}\nout  -  {\"n\":2}\nout  -  {\"n\":3}\n"; status != exitFine || out.text != want {
+		t.Errorf("status %d, printed:\n%s%s", status, out.text, &errOut)
+	}
+}
+
+// slowTerminal calls meanwhile during its first write.
+type slowTerminal struct {
+	meanwhile func()
+	once      sync.Once
+	text      string
+}
+
+func (s *slowTerminal) Write(p []byte) (int, error) {
+	s.once.Do(s.meanwhile)
+	s.text += string(p)
+	return len(p), nil
 }

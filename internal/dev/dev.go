@@ -151,7 +151,7 @@ func (o Options) results(ctx context.Context, b *embedded.Broker) (map[string][]
 	}
 	results := map[string][]embedded.Record{}
 	for i, topic := range o.Outputs {
-		o.decode(ctx, topic, all[i])
+		o.Decode(ctx, topic, all[i])
 		results[topic] = all[i]
 	}
 	return results, nil

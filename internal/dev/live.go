@@ -5,7 +5,6 @@ import (
 	"errors"
 	"fmt"
 	"os"
-	"sync"
 	"time"
 
 	"github.com/weirstream/weir/internal/bounded"
@@ -62,40 +61,28 @@ func (l *Live) Close() error {
 // Batch holds records by topic.
 type Batch = map[string][]embedded.Record
 
-// Run writes the records that feed returns once a second, and passes the decoded results to show.
-// It calls both in the caller's goroutine. It returns nil after weir stop, a *JobError if the job
-// fails, and the error of ctx once ctx has ended.
-func (l *Live) Run(ctx context.Context, feed func(now time.Time) Batch, show func(Batch) error) error {
-	var reader sync.WaitGroup
-	defer reader.Wait()
-	ctx, cancel := context.WithCancel(ctx)
-	defer cancel()
-	results, unreadable := make(chan Batch), make(chan error, 1)
-	reader.Go(func() {
-		unreadable <- l.job.broker.Follow(ctx, l.job.Outputs, func(b Batch) {
-			select {
-			case results <- b:
-			case <-ctx.Done():
-			}
-		})
-	})
-	seconds := time.Tick(time.Second)
+// showEvery is the time between two searches for new results.
+const showEvery = 200 * time.Millisecond
+
+// Run writes the records that feed returns once a second. It calls show regularly, and once more
+// after the job has ended. It returns nil after weir stop, a *JobError if the job fails, and the
+// error of ctx once ctx has ended.
+func (l *Live) Run(ctx context.Context, feed func(now time.Time) Batch, show func(context.Context) error) error {
+	feeds, shows := time.Tick(time.Second), time.Tick(showEvery)
 	err := l.write(ctx, feed(time.Now()))
 	for err == nil {
 		select {
 		case exit := <-l.job.instance.Exited():
-			if err = l.job.exitError(exit); exit == nil {
-				return nil
+			if ended := l.job.exitError(exit); exit != nil {
+				err = ended
 			}
-		case cause := <-unreadable:
-			err = fmt.Errorf("reading the results: %w", cause)
-		case now := <-seconds:
+			return errors.Join(err, show(ctx))
+		case <-ctx.Done():
+			err = ctx.Err()
+		case now := <-feeds:
 			err = l.write(ctx, feed(now))
-		case b := <-results:
-			for topic, records := range b {
-				l.job.decode(ctx, topic, records)
-			}
-			err = show(b)
+		case <-shows:
+			err = show(ctx)
 		}
 	}
 	return err

@@ -19,8 +19,8 @@ func Encode(e *trialschema.Encoder, r *embedded.Record, raw trialschema.Raw) err
 	return err
 }
 
-// decode turns the records of an output topic into plain records.
-func (o Options) decode(ctx context.Context, topic string, records []embedded.Record) {
+// Decode turns the records of an output topic into plain records.
+func (o Options) Decode(ctx context.Context, topic string, records []embedded.Record) {
 	for i := 0; o.Schemas != nil && i < len(records); i++ {
 		setContent(&records[i], new(o.Schemas.Decode(ctx, topic, contentOf(&records[i]))))
 	}

@@ -99,28 +99,6 @@ func (b *Broker) ReadCommitted(ctx context.Context, topic string) ([]Record, err
 	return all, nil
 }
 
-// Follow calls visit with the committed records of topics, by topic, from their beginning. It
-// returns only with an error, which is that of ctx once ctx has ended.
-func (b *Broker) Follow(ctx context.Context, topics []string, visit func(map[string][]Record)) error {
-	c, err := kgo.NewClient(kgo.SeedBrokers(b.Brokers()...), kgo.FetchIsolationLevel(kgo.ReadCommitted()),
-		kgo.ConsumeTopics(topics...), kgo.FetchMaxWait(250*time.Millisecond))
-	if err != nil {
-		return err
-	}
-	defer c.Close()
-	for {
-		fetches := c.PollFetches(ctx)
-		if err := fetches.Err(); err != nil {
-			return err
-		}
-		read := map[string][]Record{}
-		fetches.EachRecord(func(r *kgo.Record) {
-			read[r.Topic] = append(read[r.Topic], Record{r.Partition, r.Key, r.Value, r.Headers, r.Timestamp})
-		})
-		visit(read)
-	}
-}
-
 // Consumed reports whether a consumer group has committed the end of every partition of a topic.
 // An empty partition needs no commit.
 func (b *Broker) Consumed(group, topic string) bool {
