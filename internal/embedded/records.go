@@ -17,6 +17,16 @@ type Record struct {
 	Timestamp time.Time
 }
 
+// Size returns the most bytes that r takes in a record batch.
+func (r *Record) Size() int {
+	const recordOverhead, headerOverhead = 32, 10
+	n := recordOverhead + len(r.Key) + len(r.Value)
+	for _, h := range r.Headers {
+		n += headerOverhead + len(h.Key) + len(h.Value)
+	}
+	return n
+}
+
 // Header is a header of a record.
 type Header = kgo.RecordHeader
 
@@ -28,19 +38,40 @@ func PartitionOf(key []byte, partitions int32) int32 {
 	return int32(kgo.StickyKeyPartitioner(nil).ForTopic("").Partition(&kgo.Record{Key: key}, int(partitions)))
 }
 
-// Produce writes records to their partitions of a topic, in order.
+// Produce writes records with a Producer of their own.
 func (b *Broker) Produce(ctx context.Context, topic string, records []Record) error {
-	c, err := kgo.NewClient(kgo.SeedBrokers(b.Brokers()...), kgo.RecordPartitioner(kgo.ManualPartitioner()),
-		kgo.ProducerBatchMaxBytes(batchBytes(records)))
+	p, err := b.NewProducer(batchBytes(records))
 	if err != nil {
 		return fmt.Errorf("writing to %s: %w", topic, err)
 	}
-	defer c.Close()
+	defer p.Close()
+	return p.Produce(ctx, topic, records)
+}
+
+// Producer is an idempotent producer. The broker never forgets a producer ID, so code that writes
+// regularly must keep its Producer.
+type Producer struct{ client *kgo.Client }
+
+// NewProducer returns a producer whose record batches have at most maxBatch bytes.
+func (b *Broker) NewProducer(maxBatch int32) (*Producer, error) {
+	c, err := kgo.NewClient(kgo.SeedBrokers(b.Brokers()...), kgo.RecordPartitioner(kgo.ManualPartitioner()),
+		kgo.ProducerBatchMaxBytes(maxBatch))
+	if err != nil {
+		return nil, err
+	}
+	return &Producer{c}, nil
+}
+
+// Close closes the connections.
+func (p *Producer) Close() { p.client.Close() }
+
+// Produce writes records to their partitions of a topic, in order.
+func (p *Producer) Produce(ctx context.Context, topic string, records []Record) error {
 	out := make([]*kgo.Record, len(records))
 	for i, r := range records {
 		out[i] = &kgo.Record{Topic: topic, Partition: r.Partition, Key: r.Key, Value: r.Value, Headers: r.Headers, Timestamp: r.Timestamp}
 	}
-	if err := c.ProduceSync(ctx, out...).FirstErr(); err != nil {
+	if err := p.client.ProduceSync(ctx, out...).FirstErr(); err != nil {
 		return fmt.Errorf("writing to %s: %w", topic, err)
 	}
 	return nil
@@ -48,14 +79,10 @@ func (b *Broker) Produce(ctx context.Context, topic string, records []Record) er
 
 // batchBytes returns the batch size for records: about 1MB, plus room for the largest record.
 func batchBytes(records []Record) int32 {
-	const usual, perHeader = 1_000_000, 10
+	const usual = 1_000_000
 	largest := 0
 	for _, r := range records {
-		size := len(r.Key) + len(r.Value)
-		for _, h := range r.Headers {
-			size += len(h.Key) + len(h.Value) + perHeader
-		}
-		largest = max(largest, size)
+		largest = max(largest, r.Size())
 	}
 	return int32(min(usual+largest, MaxBatch))
 }

@@ -28,8 +28,8 @@ const (
 	grace = 3 * time.Second
 	// defaultMessageBytes is Kafka's default of max.message.bytes.
 	defaultMessageBytes = 1048588
-	// The most that a record batch, a record and a header add to their contents.
-	batchOverhead, recordOverhead, headerOverhead = 70, 32, 10
+	// batchOverhead is the most that a record batch adds to its records.
+	batchOverhead = 70
 )
 
 // Input holds records whose partitions are chosen.
@@ -83,20 +83,12 @@ func (t *Topic) Check(in Input, needsKeys bool) error {
 		case r.Key == nil && (needsKeys || t.compacted):
 			return fmt.Errorf("%s: the record has no key, which a table or a compacted topic needs; use --records or a .tsv file",
 				in.Place(i))
-		case batchOverhead+size(&r) > t.messageBytes:
+		case batchOverhead+r.Size() > t.messageBytes:
 			return fmt.Errorf("%s: the record needs %d bytes, and topic %s takes %d; raise the topic's max.message.bytes",
-				in.Place(i), batchOverhead+size(&r), t.Name, t.messageBytes)
+				in.Place(i), batchOverhead+r.Size(), t.Name, t.messageBytes)
 		}
 	}
 	return nil
-}
-
-func size(r *embedded.Record) int {
-	n := recordOverhead + len(r.Key) + len(r.Value)
-	for _, h := range r.Headers {
-		n += headerOverhead + len(h.Key) + len(h.Value)
-	}
-	return n
 }
 
 // Write writes the records, in order within each partition. It returns the number of records that
@@ -131,7 +123,7 @@ func nextChunk(records []embedded.Record) (chunk []*kgo.Record) {
 		chunk = append(chunk, &kgo.Record{
 			Partition: r.Partition, Key: r.Key, Value: r.Value, Headers: r.Headers, Timestamp: r.Timestamp,
 		})
-		bytes += size(r)
+		bytes += r.Size()
 	}
 	return chunk
 }
