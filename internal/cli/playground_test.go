@@ -3,18 +3,23 @@ package cli
 import (
 	"errors"
 	"fmt"
+	"maps"
 	"net"
 	"net/http"
 	"net/http/httptest"
 	"os"
 	"path/filepath"
 	"regexp"
+	"strconv"
 	"strings"
 	"sync"
 	"syscall"
 	"testing"
 
 	"github.com/weirstream/weir/internal/instance"
+	"github.com/weirstream/weir/internal/kafka"
+	"github.com/weirstream/weir/internal/scan"
+	"github.com/weirstream/weir/tests/kafkatest"
 	"github.com/weirstream/weir/tests/ports"
 )
 
@@ -36,9 +41,9 @@ func wantEmptyDir(t *testing.T, dir string) {
 
 // startPlayground returns the process, and a function that waits for a pattern in its output and
 // returns the last group.
-func startPlayground(t *testing.T, env []string, file string) (*instance.Instance, func(pattern string) string) {
+func startPlayground(t *testing.T, env []string, args ...string) (*instance.Instance, func(pattern string) string) {
 	log := filepath.Join(t.TempDir(), "log")
-	i, err := instance.New(log, append(env, asCommand+"=1"), os.Args[0], "playground", file)
+	i, err := instance.New(log, append(env, asCommand+"=1"), append([]string{os.Args[0], "playground"}, args...)...)
 	if err == nil {
 		err = i.Start()
 	}
@@ -46,7 +51,7 @@ func startPlayground(t *testing.T, env []string, file string) (*instance.Instanc
 		t.Fatal(err)
 	}
 	t.Cleanup(func() {
-		if err := errors.Join(i.Kill(), i.Close()); err != nil || t.Failed() {
+		if err := errors.Join(i.Stop(kafkatest.Patience), i.Close()); err != nil || t.Failed() {
 			t.Errorf("%v\n%s", err, i.LastLines())
 		}
 	})
@@ -175,4 +180,38 @@ func (s *slowTerminal) Write(p []byte) (int, error) {
 	s.once.Do(s.meanwhile)
 	s.text += string(p)
 	return len(p), nil
+}
+
+func TestPlaygroundLimitsItsMemory(t *testing.T) {
+	t.Parallel()
+	files := &topicBed{t: t}
+	file := files.write("p.yaml", `{version: 1, job: j, sources: {a: {topic: a}, b: {topic: b}},
+  sinks: {c: {from: a, topic: c}, d: {from: b, topic: d}}}`)
+	_, printed := startPlayground(t, []string{"TMPDIR=" + t.TempDir(), "WEIR__KAFKA__BROKERS=" + forbiddenAddress(t)},
+		file, "--partitions=4", "--rate=1", "--input=b="+files.write("b.txt", "12345678"))
+	client, err := scan.Open(t.Context(), kafka.Options{
+		Brokers: []string{printed(`broker +(\S+)\n`)}, ControlTimeout: kafkatest.Patience,
+	})
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer client.Close()
+	settings, err := client.Cluster.TopicSettings(t.Context(), []string{"a", "c"}, "retention.bytes", "segment.bytes")
+	want := map[string]string{"retention.bytes": strconv.Itoa(32<<20 + 40), "segment.bytes": strconv.Itoa(2 << 20)}
+	if err != nil || !maps.Equal(settings["a"], want) || !maps.Equal(settings["c"], want) {
+		t.Errorf("the topics have %v, want %v; error %v", settings, want, err)
+	}
+
+	printed(`c +blue `) // the key of the second record
+	producers := map[int64]bool{}
+	topic, err := client.Describe(t.Context(), "a")
+	if err == nil {
+		err = client.Each(t.Context(), topic, topic.Spans, func(r *scan.Record) error {
+			producers[r.ProducerID] = true
+			return nil
+		})
+	}
+	if err != nil || len(producers) != 1 {
+		t.Errorf("the generated records have %d producer IDs, want 1; error %v", len(producers), err)
+	}
 }

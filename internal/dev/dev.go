@@ -7,6 +7,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"maps"
 	"os"
 	"slices"
 	"strconv"
@@ -75,7 +76,7 @@ func Run(ctx context.Context, o Options) (*Result, error) {
 		return nil, err
 	}
 	defer b.Close()
-	if err := o.fill(ctx, b, -1); err != nil {
+	if err := o.fill(ctx, b, map[string]string{"retention.bytes": "-1"}); err != nil {
 		return nil, err
 	}
 	dir, err := os.MkdirTemp("", "weir-dev-")
@@ -112,12 +113,10 @@ func (o Options) summary(dir string) (summary []SummaryLine, err error) {
 	return summary, nil
 }
 
-// fill creates all topics and writes the inputs. retention is Kafka's retention.bytes.
-func (o Options) fill(ctx context.Context, b *embedded.Broker, retention int64) error {
-	topicConfig := map[string]string{
-		"retention.bytes": strconv.FormatInt(retention, 10), "retention.ms": "-1",
-		"max.message.bytes": strconv.Itoa(embedded.MaxBatch),
-	}
+// fill creates all topics and writes the inputs. retention holds the settings that limit their size.
+func (o Options) fill(ctx context.Context, b *embedded.Broker, retention map[string]string) error {
+	topicConfig := map[string]string{"retention.ms": "-1", "max.message.bytes": strconv.Itoa(embedded.MaxBatch)}
+	maps.Copy(topicConfig, retention)
 	if err := b.CreateTopic(o.Ledger, 1, map[string]string{"cleanup.policy": "compact"}); err != nil {
 		return err
 	}

@@ -5,14 +5,28 @@ import (
 	"errors"
 	"fmt"
 	"os"
+	"strconv"
 	"time"
 
 	"github.com/weirstream/weir/internal/bounded"
 	"github.com/weirstream/weir/internal/embedded"
 )
 
-// liveRetention limits the memory of a partition. It leaves room for the largest input file.
-const liveRetention = 2 * maxFile
+// The partitions of a live topic share topicBytes, but each keeps at least minPartitionBytes.
+const topicBytes, minPartitionBytes = 128 << 20, 1 << 20
+
+// liveRetention returns the topic settings that limit the memory of a live job. Each partition has
+// additional room for the input files, because all their records may have one key.
+func (o Options) liveRetention() map[string]string {
+	share, files := max(topicBytes/int(o.Partitions), minPartitionBytes), 0
+	for _, in := range o.Inputs {
+		for i := range in.records {
+			files += in.records[i].Size()
+		}
+	}
+	// The broker frees only whole segments.
+	return map[string]string{"retention.bytes": strconv.Itoa(share + files), "segment.bytes": strconv.Itoa(share / 16)}
+}
 
 // Live is a job on the embedded broker whose input does not end. One goroutine uses it.
 type Live struct {
@@ -28,7 +42,7 @@ type Live struct {
 // StartLive creates the topics, writes the inputs and starts the job. It returns once the job
 // listens on the loopback port webPort, or on a free one for 0. It ignores o.Within.
 func StartLive(ctx context.Context, b *embedded.Broker, o Options, webPort uint16) (*Live, error) {
-	if err := o.fill(ctx, b, liveRetention); err != nil {
+	if err := o.fill(ctx, b, o.liveRetention()); err != nil {
 		return nil, err
 	}
 	dir, err := os.MkdirTemp("", "weir-playground-")
@@ -68,8 +82,13 @@ const showEvery = 200 * time.Millisecond
 // after the job has ended. It returns nil after weir stop, a *JobError if the job fails, and the
 // error of ctx once ctx has ended.
 func (l *Live) Run(ctx context.Context, feed func(now time.Time) Batch, show func(context.Context) error) error {
+	producer, err := l.job.broker.NewProducer(embedded.MaxBatch)
+	if err != nil {
+		return err
+	}
+	defer producer.Close()
 	feeds, shows := time.Tick(time.Second), time.Tick(showEvery)
-	err := l.write(ctx, feed(time.Now()))
+	err = write(ctx, producer, feed(time.Now()))
 	for err == nil {
 		select {
 		case exit := <-l.job.instance.Exited():
@@ -80,7 +99,7 @@ func (l *Live) Run(ctx context.Context, feed func(now time.Time) Batch, show fun
 		case <-ctx.Done():
 			err = ctx.Err()
 		case now := <-feeds:
-			err = l.write(ctx, feed(now))
+			err = write(ctx, producer, feed(now))
 		case <-shows:
 			err = show(ctx)
 		}
@@ -88,9 +107,9 @@ func (l *Live) Run(ctx context.Context, feed func(now time.Time) Batch, show fun
 	return err
 }
 
-func (l *Live) write(ctx context.Context, b Batch) error {
+func write(ctx context.Context, p *embedded.Producer, b Batch) error {
 	for topic, records := range b {
-		if err := l.job.broker.Produce(ctx, topic, records); err != nil {
+		if err := p.Produce(ctx, topic, records); err != nil {
 			return err
 		}
 	}
