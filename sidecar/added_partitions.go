@@ -14,6 +14,7 @@ import (
 
 // timedDiscovery is the time between two checks for new partitions and topics of a source with event
 // time. The watermark moves on until they are found, so each second of delay can make records late.
+// It also applies to a table, whose rows are stale meanwhile.
 const timedDiscovery = time.Second
 
 // topicsPerDiscovery is the number of topics whose metadata the brokers may have to send in each
@@ -22,9 +23,9 @@ const topicsPerDiscovery = 1000
 
 // discoveryInterval returns the time between two checks for new partitions or topics. configured is
 // kafka.partition_discovery, and topics is the number of topics that the last check has listed.
-func discoveryInterval(configured time.Duration, timed bool, topics int) time.Duration {
+func discoveryInterval(configured time.Duration, urgent bool, topics int) time.Duration {
 	interval := cmp.Or(configured, consumer.DefaultDiscovery)
-	if timed {
+	if urgent {
 		return min(interval, timedDiscovery*time.Duration(max(topics, topicsPerDiscovery))/topicsPerDiscovery)
 	}
 	return interval
@@ -33,10 +34,12 @@ func discoveryInterval(configured time.Duration, timed bool, topics int) time.Du
 // watchPartitions drains the attempt when a source with event time has more partitions than the
 // plan. A running subtask cannot take one, because its watermark would have to fall. The next attempt
 // starts the partition at the watermark that the last checkpoint has stored for its source.
+//
+// A table without event time drains the attempt too. Its lookups then wait for the new partitions.
 func (a *attempt) watchPartitions(ctx context.Context) {
 	var topics []string
 	for i := range a.Plan.Sources {
-		if s := &a.Plan.Sources[i]; s.Time.IsEventTime() && s.Topic != "" {
+		if s := &a.Plan.Sources[i]; (s.Time.IsEventTime() || s.Table) && s.Topic != "" {
 			topics = append(topics, s.Topic)
 		}
 	}
@@ -46,7 +49,7 @@ func (a *attempt) watchPartitions(ctx context.Context) {
 		}
 		for _, name := range topics {
 			if t, err := a.kafka.Topic(ctx, name); err == nil && len(t.Partitions) > a.Partitions[name] {
-				a.settings.Logger.Info("taking a checkpoint to add partitions to a source with event time", "attempt", a.Number,
+				a.settings.Logger.Info("taking a checkpoint to add partitions to a source", "attempt", a.Number,
 					"topic", name, "before", a.Partitions[name], "partitions", len(t.Partitions))
 				a.status.NoteDrain(a.Number, "topic "+name+" has new partitions")
 				a.drain()
@@ -61,8 +64,10 @@ func (a *attempt) watchPartitions(ctx context.Context) {
 func (a *attempt) watchTopics(ctx context.Context) {
 	s := a.settings
 	var failing seldom.Log
-	timed := slices.ContainsFunc(s.Graph.Sources, func(n topology.SourceNode) bool { return n.TopicPattern != "" && n.Time.IsEventTime() })
-	for listed := 0; s.Graph.HasPatterns() && sleep.For(ctx, discoveryInterval(s.Discovery, timed, listed)) == nil; {
+	urgent := slices.ContainsFunc(s.Graph.Sources, func(n topology.SourceNode) bool {
+		return n.TopicPattern != "" && (n.Time.IsEventTime() || n.Shape.Table)
+	})
+	for listed := 0; s.Graph.HasPatterns() && sleep.For(ctx, discoveryInterval(s.Discovery, urgent, listed)) == nil; {
 		existing, err := a.kafka.TopicNames(ctx)
 		if err == nil {
 			listed = len(existing)
