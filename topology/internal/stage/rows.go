@@ -17,9 +17,7 @@ const rowsTable = "rows"
 // storedRow is the state of a key. It is stored as three varints (partition, offset, due), a byte
 // that is 1 if pending is set, and a change from emitted to row.
 type storedRow struct {
-	// partition, offset and due are those of the last change of a source with event time, and
-	// otherwise -1, -1 and 0.
-	partition, offset, due int64
+	version
 	// row is nil for a deleted key that is remembered for its offset.
 	row []byte
 	// pending is true between two changes with the same due time. emitted is the row before the first.
@@ -73,7 +71,11 @@ type rows struct {
 	timed    bool
 	// arrival is true if the changes of a source with event time are not buffered.
 	arrival bool
-	buf     []byte
+	// ofSource is false behind an operator.
+	ofSource  bool
+	topicTags []int64
+	deleted   deletions
+	buf       []byte
 }
 
 // NewRows returns the operator of the stage Rows behind an operator.
@@ -82,7 +84,7 @@ func NewRows(ctx *verb.Context) (verb.Operator, error) { return newRows(ctx, &ro
 // NewSourceRows returns the operator of the stage Rows behind a source. With arrival, the changes of
 // a source with event time do not wait for the watermark. The rows end up the same.
 func NewSourceRows(ctx *verb.Context, disorder time.Duration, arrival bool) (verb.Operator, error) {
-	h := &rows{byOffset: ctx.Timed, arrival: ctx.Timed && arrival}
+	h := &rows{byOffset: ctx.Timed, arrival: ctx.Timed && arrival, ofSource: true, topicTags: topicTags(ctx)}
 	if h.byOffset {
 		var err error
 		if h.disorder, err = greatestDisorder(ctx, disorder.Milliseconds()); err != nil {
@@ -106,7 +108,7 @@ func newRows(ctx *verb.Context, h *rows) (_ verb.Operator, err error) {
 func (h *rows) load(c *keyed.Call) (storedRow, error) {
 	stored, found, err := h.table.Get(c.Group, c.Key)
 	if err != nil || !found {
-		return storedRow{partition: -1, offset: -1}, err
+		return storedRow{version: noVersion}, err
 	}
 	return readRow(stored)
 }
@@ -121,9 +123,14 @@ func (h *rows) Record(c *keyed.Call, r *record.Record) error {
 	if err != nil {
 		return err
 	}
-	if !h.byOffset {
-		s.row, s.partition, s.offset, s.due = r.Value, -1, -1, 0
-	} else if h.replaces(c, r, &s) {
+	switch {
+	case !h.ofSource:
+		s.row, s.version = r.Value, noVersion
+	case !h.byOffset:
+		h.applyUntimed(c, r, &s)
+	case c.Time == record.Beginning && s.offset < 0: // a preloaded change, and no later one so far
+		h.applyByTimestamp(r, &s)
+	case h.replaces(c, r, &s):
 		s.row, s.partition, s.offset, s.due = r.Value, int64(r.Partition), r.Offset, c.Time
 	}
 	if s.pending = !last; last && !change.Same(s.emitted, s.row) {
@@ -147,7 +154,7 @@ func (h *rows) replaces(c *keyed.Call, r *record.Record, s *storedRow) bool {
 	switch {
 	case s.partition == partition:
 		return s.offset < r.Offset || c.Time > s.due+h.disorder
-	case h.arrival && s.partition >= 0: // the key has moved, and its former partition may be read last
+	case h.arrival && s.offset >= 0: // the key has moved, and its former partition may be read last
 		return c.Time > s.due || c.Time == s.due && partition > s.partition
 	}
 	return true

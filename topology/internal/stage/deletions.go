@@ -1,0 +1,36 @@
+package stage
+
+// A generation of deletions is full at generationBytes. A key counts with its length plus
+// deletionBytes, which covers its slot in the map.
+const generationBytes, deletionBytes = 1 << 20, 64
+
+// deletions remembers the most recently deleted keys of a table without event time, in two
+// generations. They are not part of the state, because no watermark would tell when to remove them.
+type deletions struct {
+	current, previous map[string]version
+	// bytes is the size of current.
+	bytes int
+}
+
+func (d *deletions) add(key []byte, v version) {
+	if d.current == nil {
+		d.current, d.previous = map[string]version{}, map[string]version{}
+	}
+	if d.bytes >= generationBytes {
+		clear(d.previous)
+		d.current, d.previous, d.bytes = d.previous, d.current, 0
+	}
+	d.current[string(key)] = v
+	d.bytes += len(key) + deletionBytes
+}
+
+// find returns the version of the key's last tombstone, or noVersion.
+func (d *deletions) find(key []byte) version {
+	if v, found := d.current[string(key)]; found {
+		return v
+	}
+	if v, found := d.previous[string(key)]; found {
+		return v
+	}
+	return noVersion
+}

@@ -1,0 +1,68 @@
+package stage
+
+import (
+	"cmp"
+	"hash/crc32"
+
+	"github.com/weirstream/weir/internal/subscription"
+	"github.com/weirstream/weir/record"
+	"github.com/weirstream/weir/topology/internal/keyed"
+	"github.com/weirstream/weir/topology/verb"
+)
+
+// Keys move to other partitions when a topic grows, and a key's former partition may be read last.
+// Due times cannot order such changes if the source has no event time, or while it is preloaded.
+// The functions of this file order them by their timestamps.
+
+// version tells which change of a source has made a row.
+//
+// A change that is ordered by its timestamp needs no offset, because those of one partition come
+// in order. Its offset is a negative topic tag, and due is the greatest timestamp of the key in the
+// partition. Every release lets a change with a due time replace a row with a negative offset.
+type version struct{ partition, offset, due int64 }
+
+// noVersion is the version of an absent row, and of a row behind an operator. Earlier releases also
+// store it behind a source without event time.
+var noVersion = version{partition: -1, offset: -1}
+
+// onlyTopic is the topic tag of a source without a pattern.
+const onlyTopic = -1
+
+// topicTags returns the topic tag for each value of record.Record.Source. That index itself changes
+// when a pattern matches another topic, so it cannot be stored.
+func topicTags(ctx *verb.Context) []int64 {
+	tags := make([]int64, len(ctx.Sources))
+	for i, name := range ctx.Sources {
+		_, topic := subscription.Split(name)
+		tags[i] = onlyTopic - int64(crc32.ChecksumIEEE([]byte(topic))) // the checksum of "" is 0
+	}
+	return tags
+}
+
+// applyByTimestamp makes r the row, unless the key has a later timestamp in another partition.
+func (h *rows) applyByTimestamp(r *record.Record, s *storedRow) {
+	v := version{partition: int64(r.Partition), offset: onlyTopic, due: r.Timestamp}
+	if r.Source >= 0 && int(r.Source) < len(h.topicTags) {
+		v.offset = h.topicTags[r.Source]
+	}
+	switch place := cmp.Or(cmp.Compare(v.partition, s.partition), cmp.Compare(v.offset, s.offset)); {
+	case s.partition < 0:
+	case place == 0:
+		v.due = max(v.due, s.due) // so the winner does not depend on how the partitions interleave
+	default:
+		if v.due < s.due || v.due == s.due && h.arrival && place < 0 {
+			return
+		}
+	}
+	s.row, s.version = r.Value, v
+}
+
+// applyUntimed applies a change of a source without event time.
+func (h *rows) applyUntimed(c *keyed.Call, r *record.Record, s *storedRow) {
+	if s.row == nil {
+		s.version = h.deleted.find(c.Key)
+	}
+	if h.applyByTimestamp(r, s); s.row == nil {
+		h.deleted.add(c.Key, s.version)
+	}
+}
