@@ -100,6 +100,10 @@ func (s *Status) explainNotice(n Notice, cause notice.Cause, ended bool) string 
 	case notice.RankedAsText:
 		return fmt.Sprintf(`%s ranks numbers as text, so "9" is greater than "10". Keys and quoted numbers are strings; `+
 			"convert them in top.by, min or max with int() or decimal().", n.Node)
+	case notice.KeyMoved:
+		return fmt.Sprintf("%s read %s whose key is also in another partition, as happens after partitions are added. "+
+			"The later Kafka timestamp wins, but a deleted row can come back. If the topic has tombstones, set sources.%s.time "+
+			"to {disorder: 5s}, and run the pipeline as a new job.", n.Node, records, strings.TrimSuffix(n.Node, ".rows"))
 	}
 	return ""
 }

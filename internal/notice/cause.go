@@ -53,6 +53,9 @@ const (
 	NullKeyPart
 	// RankedAsText counts the expressions that compare numbers as text, once in each subtask.
 	RankedAsText
+	// KeyMoved counts the changes of a table without event time whose key has its row or its
+	// tombstone from another partition.
+	KeyMoved
 
 	// LeftBeforeMatch and RightBeforeMatch count the records of the sides of a join until the subtask
 	// has its first match. FirstMatch counts the subtasks that have had one.
@@ -70,6 +73,7 @@ var names = [causes]string{
 	Dropped: "dropped", DeadLetter: "dead_letter", Unmatched: "unmatched", UnmatchedKept: "unmatched_kept",
 	CollectCut: "collect_cut", TopCut: "top_cut", Epoch: "time_in_1970", NullKeyPart: "null_key_part", RankedAsText: "ranked_as_text",
 	LeftBeforeMatch: "left_before_match", RightBeforeMatch: "right_before_match", FirstMatch: "first_match",
+	KeyMoved: "key_moved",
 }
 
 // String returns the published name.

@@ -2,8 +2,10 @@ package stage
 
 import (
 	"cmp"
+	"fmt"
 	"hash/crc32"
 
+	"github.com/weirstream/weir/internal/notice"
 	"github.com/weirstream/weir/internal/subscription"
 	"github.com/weirstream/weir/record"
 	"github.com/weirstream/weir/topology/internal/keyed"
@@ -50,11 +52,26 @@ func (h *rows) applyByTimestamp(r *record.Record, s *storedRow) {
 	case place == 0:
 		v.due = max(v.due, s.due) // so the winner does not depend on how the partitions interleave
 	default:
+		if !h.timed && h.notices.Count(notice.KeyMoved) {
+			h.notices.Keep(notice.KeyMoved, movedExample(r, v, s.version))
+		}
 		if v.due < s.due || v.due == s.due && h.arrival && place < 0 {
 			return
 		}
 	}
 	s.row, s.version = r.Value, v
+}
+
+// movedExample describes the change r, which has the version v.
+func movedExample(r *record.Record, v, stored version) notice.Example {
+	text := fmt.Sprintf("the key %q is also in partition %d", r.Key, stored.partition)
+	if v.offset != stored.offset {
+		text += " of another topic"
+	}
+	if v.due < stored.due {
+		text += ", with a later timestamp, so this record is ignored"
+	}
+	return notice.Example{Source: r.Source, Partition: r.Partition, Offset: r.Offset, Text: text}
 }
 
 // applyUntimed applies a change of a source without event time.

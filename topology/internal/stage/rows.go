@@ -5,6 +5,7 @@ import (
 	"errors"
 	"time"
 
+	"github.com/weirstream/weir/internal/notice"
 	"github.com/weirstream/weir/record"
 	"github.com/weirstream/weir/topology/internal/change"
 	"github.com/weirstream/weir/topology/internal/keyed"
@@ -73,6 +74,7 @@ type rows struct {
 	arrival bool
 	// ofSource is false behind an operator.
 	ofSource  bool
+	notices   *notice.Counters
 	topicTags []int64
 	deleted   deletions
 	buf       []byte
@@ -101,7 +103,7 @@ func newRows(ctx *verb.Context, h *rows) (_ verb.Operator, err error) {
 	if h.table, err = ctx.Table(rowsTable); err != nil {
 		return nil, err
 	}
-	h.timed = ctx.Timed
+	h.timed, h.notices = ctx.Timed, ctx.Notices
 	return keyed.New(ctx, keyed.Options{Ordered: ctx.Timed && !h.arrival, Arrival: h.arrival, NoKey: errNoKey}, h)
 }
 
