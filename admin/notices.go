@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"github.com/weirstream/weir/internal/notice"
+	"github.com/weirstream/weir/internal/stepname"
 )
 
 // Notice counts the records of a source, a step or a sink that were late, dropped, unmatched or cut,
@@ -103,7 +104,7 @@ func (s *Status) explainNotice(n Notice, cause notice.Cause, ended bool) string 
 	case notice.KeyMoved:
 		return fmt.Sprintf("%s read %s whose key is also in another partition, as happens after partitions are added. "+
 			"The later Kafka timestamp wins, but a deleted row can come back. If the topic has tombstones, set sources.%s.time "+
-			"to {disorder: 5s}, and run the pipeline as a new job.", n.Node, records, strings.TrimSuffix(n.Node, ".rows"))
+			"to {disorder: 5s}, and run the pipeline as a new job.", n.Node, records, stepname.Owner(n.Node))
 	}
 	return ""
 }
