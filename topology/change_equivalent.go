@@ -60,7 +60,7 @@ func (g *Graph) recompile(list []respelling) *Graph {
 func equivalent(a, b *Graph) bool {
 	return slices.EqualFunc(a.Operators, b.Operators, func(x, y OperatorNode) bool {
 		return x.Name == y.Name && sameValues(&x.In, &y.In) && sameValues(&x.Out, &y.Out) &&
-			slices.EqualFunc(x.programs(), y.programs(), sameMeaning) && sameState(&x, &y)
+			slices.EqualFunc(x.programs(), y.programs(), sameMeaning) && sameModifiers(&x, &y) && sameState(&x, &y)
 	})
 }
 
@@ -76,6 +76,20 @@ func sameColumns(a, b row.Schema) bool {
 
 func sameMeaning(p, q *expression.Program) bool {
 	return p == q || p != nil && q != nil && p.Scalar().Canonical() == q.Scalar().Canonical()
+}
+
+// sameModifiers reports whether two operators have the same text around each expression. As an
+// expression, "total // desc" means total, but top takes the last word for a direction.
+func sameModifiers(a, b *OperatorNode) bool {
+	if a.isBranch {
+		return true
+	}
+	aScalars, bScalars := args.Scalars(a.spec.Args), args.Scalars(b.spec.Args)
+	return slices.EqualFunc(a.expressions, b.expressions, func(x, y verbExpression) bool {
+		xPrefix, xSuffix, _ := args.Around(aScalars, x.arg)
+		yPrefix, ySuffix, _ := args.Around(bScalars, y.arg)
+		return xPrefix == yPrefix && xSuffix == ySuffix
+	})
 }
 
 // sameState reports whether two operators whose expressions mean the same have the same state.

@@ -116,19 +116,21 @@ func TestSimilarSpellingsWithOtherMeaningsAreRefused(t *testing.T) {
 	// The operator side is only respelled, and must keep its state beside each refusal.
 	const side, count = `side: {from: a, key: «v¦value.v», aggregate: {n: count()}}; `, `, aggregate: {n: count()}}`
 	for name, operators := range map[string]string{
-		"an attribute":           `out: {from: a, key: «timestamp¦value.timestamp»` + count,
-		"the key":                `out: {from: a, key: «key¦value.key»` + count,
-		"a float":                `out: {from: a, key: «v * 1¦v * 1.0»` + count,
-		"an optional member":     `out: {from: a, key: '«o.k¦o?.k»'` + count,
-		"the machine":            `out: {from: b, key: '«[v]¦[value.v]»'` + count,
-		"a part of the key":      `out: {from: a, key: «v > 1 or v < 0¦v>1»` + count,
-		"another column":         `m: {from: a, map: {x: «k¦v», y: «v¦value.k»}}; out: {from: m, key: «x¦value.x»` + count,
-		"the type of a column":   `m: {from: b, map: {x: «v¦value.v»}}; out: {from: m, key: key, top: {n: 1, by: [x]}}`,
-		"the type of a state":    `out: {from: b, key: k, window: {size: 1s}, aggregate: {n: count_distinct(«v¦value.v»)}}`,
-		"a key that top carries": `w: {from: a, key: «k¦value.k»` + count + `; out: {from: w, key: n, top: {n: 1, by: [n]}}`,
-		"a direction":            `out: {from: a, key: k, top: {n: 1, by: [«v desc¦value.v»]}}`,
-		"a month":                `out: {from: a, key: k, window: {size: «1mo¦30d»}` + count,
-		"a duration as text":     `out: {from: a, key: 'k + "«1m¦60s»"'` + count,
+		"an attribute":                `out: {from: a, key: «timestamp¦value.timestamp»` + count,
+		"the key":                     `out: {from: a, key: «key¦value.key»` + count,
+		"a float":                     `out: {from: a, key: «v * 1¦v * 1.0»` + count,
+		"an optional member":          `out: {from: a, key: '«o.k¦o?.k»'` + count,
+		"the machine":                 `out: {from: b, key: '«[v]¦[value.v]»'` + count,
+		"a part of the key":           `out: {from: a, key: «v > 1 or v < 0¦v>1»` + count,
+		"another column":              `m: {from: a, map: {x: «k¦v», y: «v¦value.k»}}; out: {from: m, key: «x¦value.x»` + count,
+		"the type of a column":        `m: {from: b, map: {x: «v¦value.v»}}; out: {from: m, key: key, top: {n: 1, by: [x]}}`,
+		"the type of a state":         `out: {from: b, key: k, window: {size: 1s}, aggregate: {n: count_distinct(«v¦value.v»)}}`,
+		"a key that top carries":      `w: {from: a, key: «k¦value.k»` + count + `; out: {from: w, key: n, top: {n: 1, by: [n]}}`,
+		"a direction":                 `out: {from: a, key: k, top: {n: 1, by: [«v desc¦value.v»]}}`,
+		"a direction after a comment": `out: {from: a, key: k, top: {n: 1, by: ['«v // desc¦v»']}}`,
+		"a limit after a comment":     `out: {from: a, key: k, aggregate: {n: 'collect(«v // few, 2¦v»)'}}`,
+		"a month":                     `out: {from: a, key: k, window: {size: «1mo¦30d»}` + count,
+		"a duration as text":          `out: {from: a, key: 'k + "«1m¦60s»"'` + count,
 	} {
 		spelled := bothSpellings(side + operators)
 		for i, now := range spelled {
