@@ -21,6 +21,8 @@ type Blueprint struct {
 	verbs *Registry
 	// graph is nil in a parsed blueprint.
 	graph *Graph
+	// columnPickers are those of all operators of the graph; see OperatorNode.columnPickers.
+	columnPickers []string
 	// removed names the sources that are no longer in the pipeline, and whose offsets are stored.
 	removed []string
 }
@@ -80,6 +82,7 @@ func (g *Graph) Blueprint() *Blueprint {
 	}
 	for i := range g.Operators {
 		b.Operators = g.appendBlueprints(b.Operators, &g.Operators[i])
+		b.columnPickers = append(b.columnPickers, g.Operators[i].columnPickers()...)
 	}
 	for i := range g.Sinks {
 		s := &g.Sinks[i]

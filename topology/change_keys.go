@@ -7,7 +7,9 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/weirstream/weir/topology/expression"
 	"github.com/weirstream/weir/topology/format"
+	"github.com/weirstream/weir/topology/verb"
 )
 
 // keyComparison tells whether an operator computes the keys that its stored state has.
@@ -26,6 +28,9 @@ func compareKeys(before, now *Blueprint, was, is *OperatorBlueprint) keyComparis
 		return keyComparison{}
 	}
 	k := keyComparison{reformatted: reformatted(before, now, is)}
+	if k.reformatted == "" && unlistedColumnsChanged(before, now, was, is) {
+		k.reformatted = "the steps that compute the columns of value[...] have changed"
+	}
 	switch {
 	case was.Key != is.Key:
 		k.differ = true
@@ -49,6 +54,36 @@ func addsInput(small, large *Blueprint, a, b *OperatorBlueprint) bool {
 	// The key of an operator without state is not part of its description.
 	all := strings.Split(b.KeyMeans, orElse)
 	return !slices.ContainsFunc(strings.Split(a.KeyMeans, orElse), func(key string) bool { return !slices.Contains(all, key) })
+}
+
+// unlistedColumnsChanged reports whether the key of is may read changed columns that KeyMeans omits.
+// Only the steps upstream tell what such columns held.
+func unlistedColumnsChanged(before, now *Blueprint, was, is *OperatorBlueprint) bool {
+	if !slices.ContainsFunc(now.columnPickers, func(source string) bool { return strings.Contains(is.KeyMeans, source) }) {
+		return false
+	}
+	a, b := before.operator(ownerOf(was.Name)), now.operator(ownerOf(is.Name))
+	contents := paths{from: before, to: now, skipSelections: true}
+	return a != nil && b != nil && !contents.sameInputs(a.From, b.From)
+}
+
+// columnPickers returns the expressions of o that pick a column of a row by a computed name, such as
+// value[name]. They may read any column, but their stored meanings do not list the columns.
+func (o *OperatorNode) columnPickers() (sources []string) {
+	for _, p := range o.programs() {
+		in := &o.In
+		if right := o.rightKey(); right != nil && right.program == p {
+			in = &o.sides[verb.Right].shape
+		}
+		if p != nil && in.Format == format.Row && picksColumn(p) {
+			sources = append(sources, p.Source())
+		}
+	}
+	return sources
+}
+
+func picksColumn(p *expression.Program) bool {
+	return slices.Contains(p.Inputs(), wholeValue) && !allOfValue.MatchString(p.Source())
 }
 
 // anyOfValue finds any use of the value.

@@ -47,8 +47,13 @@ func (b *Blueprint) spelledAs(before *Blueprint, sameKeys func(operator string) 
 	r.literal = compareTexts(before, b, sameKeys)
 	r.adopt(durations)
 	r.adopt(expressions)
-	respelled := *b
-	respelled.Operators = r.graph.Blueprint().Operators
+	return b.withOperatorsOf(r.graph)
+}
+
+// withOperatorsOf returns a copy of b that describes the operators of a recompiled graph.
+func (b *Blueprint) withOperatorsOf(g *Graph) *Blueprint {
+	respelled, other := *b, g.Blueprint()
+	respelled.Operators, respelled.columnPickers = other.Operators, other.columnPickers
 	return &respelled
 }
 
@@ -66,9 +71,7 @@ func (r *respeller) adopt(list []respelling) {
 }
 
 func (r *respeller) keepsState(g *Graph) bool {
-	b := *r.now
-	b.Operators = g.Blueprint().Operators
-	list := compareTexts(r.before, &b, r.sameKeys)
+	list := compareTexts(r.before, r.now.withOperatorsOf(g), r.sameKeys)
 	loses := func(t Transition) bool { return t.continues && !transitionTo(list, t.To).continues }
 	return !slices.ContainsFunc(r.literal, loses) && sameKeyForms(r.now.graph, g, list)
 }

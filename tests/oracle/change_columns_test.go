@@ -50,3 +50,26 @@ func TestReorderedColumnsHideNoOtherChange(t *testing.T) {
 		}
 	}
 }
+
+func TestKeyWithComputedColumnNameDependsOnAllColumns(t *testing.T) {
+	const (
+		changed = `m: {from: a, map: {x: «v¦t», c: k}}; `
+		same    = `m: {from: a, map: {x: «v¦value.v», c: k}}; `
+		count   = `, aggregate: {n: count()}}`
+	)
+	for operators, refused := range map[string]bool{
+		changed + `out: {from: m, key: 'value[c]'` + count:                                      true,
+		changed + `out: {from: m, key: 'value[«c¦ c »]'` + count:                                true,
+		changed + `s: {from: m, map: {y: 'value[c]'}}; out: {from: s, key: y` + count:           true,
+		changed + `out: {from: b, key: k, join: {with: m, key: 'value[c]', between: [0s, 1s]}}`: true,
+		changed + `out: {from: m, key: 'value["c"]'` + count:                                    false,
+		changed + `out: {from: m, key: c, aggregate: {n: 'sum(value[c])'}}`:                     false,
+		same + `s: {from: m, filter: x > «1¦2»}; out: {from: s, key: 'value[c]'` + count:        false,
+	} {
+		both := bothSpellings(operators)
+		losses := lossesOf(comparePipelines(t, both[0], both[1]))
+		if strings.Contains(losses, "out: incompatible, its state is keyed by") != refused {
+			t.Errorf("%s: the losses are %q", operators, losses)
+		}
+	}
+}
