@@ -34,13 +34,15 @@ func (b *Blueprint) spelledAs(before *Blueprint, sameKeys func(operator string) 
 		return b
 	}
 	r := respeller{before: before, now: b, sameKeys: sameKeys, graph: b.graph}
-	var durations, expressions []respelling
+	var durations, expressions [][]respelling
 	for i := range b.graph.Operators {
 		if o := &b.graph.Operators[i]; !o.isBranch {
-			durations = append(durations, r.durations(o)...)
-			expressions = slices.Concat(expressions, r.keys(o), r.arguments(o))
+			durations = append(durations, r.durations(o))
+			expressions = append(expressions, slices.Concat(r.keys(o), r.arguments(o)))
 		}
 	}
+	isEmpty := func(list []respelling) bool { return len(list) == 0 }
+	durations, expressions = slices.DeleteFunc(durations, isEmpty), slices.DeleteFunc(expressions, isEmpty)
 	if len(durations)+len(expressions) == 0 {
 		return b
 	}
@@ -57,16 +59,31 @@ func (b *Blueprint) withOperatorsOf(g *Graph) *Blueprint {
 	return &respelled
 }
 
+// One call of adopt recompiles the graph minTrials times, or until it has compiled maxTrialExpressions
+// expressions if that is later. The remaining respellings count as changes.
+const minTrials, maxTrialExpressions = 16, 4096
+
 // adopt applies the respellings that leave the pipeline equivalent and cost no operator its state.
-func (r *respeller) adopt(list []respelling) {
-	if len(list) == 0 {
+// groups has the respellings of each operator. A set that fails is halved, first between operators.
+// The search is breadth-first, so that one operator with many failures does not use up all trials.
+func (r *respeller) adopt(groups [][]respelling) {
+	if len(groups) == 0 {
 		return
 	}
-	if g := r.graph.recompile(list); g != nil && equivalent(r.graph, g) && r.keepsState(g) {
-		r.graph = g
-	} else if half := len(list) / 2; half > 0 {
-		r.adopt(list[:half])
-		r.adopt(list[half:])
+	trials := max(minTrials, maxTrialExpressions/max(1, len(r.now.graph.expressionPaths)))
+	sets := [][][]respelling{groups}
+	for i := 0; i < min(len(sets), trials); i++ {
+		set, list := sets[i], slices.Concat(sets[i]...)
+		if g := r.graph.recompile(list); g != nil && equivalent(r.graph, g) && r.keepsState(g) {
+			r.graph = g
+			continue
+		}
+		if len(set) == 1 {
+			set = slices.Collect(slices.Chunk(list, 1))
+		}
+		if half := len(set) / 2; half > 0 {
+			sets = append(sets, set[:half], set[half:])
+		}
 	}
 }
 
@@ -160,6 +177,9 @@ func (o *OperatorNode) keyPath() string { return "operators." + o.Name + ".key" 
 // meansSame returns a function that reports whether a text is another spelling of p.
 func meansSame(scope *expression.Scope, p *expression.Program) func(string) bool {
 	return func(text string) bool {
+		if !scope.Resembles(p, text) {
+			return false
+		}
 		other, err := scope.Scalar(text)
 		return err == nil && other.Canonical() == p.Scalar().Canonical()
 	}

@@ -1,6 +1,8 @@
 package topology
 
 import (
+	"fmt"
+	"runtime"
 	"slices"
 	"testing"
 )
@@ -39,5 +41,37 @@ func TestRespellingWithoutKeyMeans(t *testing.T) {
 		if got := Compare(was, now, noSameKeys)[1]; got.continues != continues || now.Text() != text {
 			t.Errorf("by %s: %v, with the blueprint %s", key, got.Changes, now.Text())
 		}
+	}
+}
+
+// Each column changes its type, so each of its respellings fails. Allocations measure the work.
+func TestFailedRespellingsTakeLimitedWork(t *testing.T) {
+	blueprintOf := func(prefix string) *Blueprint {
+		var columns []NamedText
+		for i := range 100 {
+			columns = append(columns, NamedText{fmt.Sprint("c", i), prefix + "fee"})
+		}
+		return compile(t, Spec{
+			Job:     "job",
+			Sources: []SourceSpec{{Name: "in", Topic: "in", Format: "json", Fields: []NamedText{{"fee", "int"}}}},
+			Operators: []OperatorSpec{
+				{Name: "wide", From: []string{"in"}, Map: columns},
+				{Name: "total", From: []string{"in"}, Key: prefix + "fee", Aggregate: countAll},
+			},
+			Sinks: []SinkSpec{{Name: "a", Topic: "a", From: []string{"wide"}}, {Name: "b", Topic: "b", From: []string{"total"}}},
+		}).Blueprint()
+	}
+	allocations := func() uint64 {
+		var stats runtime.MemStats
+		runtime.ReadMemStats(&stats)
+		return stats.Mallocs
+	}
+	before, start := blueprintOf(""), allocations()
+	now, compiled := blueprintOf("value."), allocations()
+	if got := transitionTo(Compare(before, now, noSameKeys), "total"); !got.continues {
+		t.Error(got.Changes)
+	}
+	if ratio := (allocations() - compiled) / (compiled - start); ratio > 80 {
+		t.Errorf("the comparison costs as much as %d compilations", ratio)
 	}
 }

@@ -13,6 +13,9 @@ import (
 // maxPieces limits the pieces of one description that Find checks. A later spelling is not found.
 const maxPieces = 4096
 
+// maxCheckedBytes limits the total length of the pieces that one call of Find checks.
+const maxCheckedBytes = 1 << 20
+
 // Place is the text around a spelling in a description.
 type Place struct {
 	// One of before precedes the spelling, and one of after follows it.
@@ -53,13 +56,19 @@ func Argument(name, prefix, suffix string) Place {
 // Find returns the spelling of current in the first description that has one at p. That is current
 // itself, or else a piece for which same is true. Without any, Find returns current.
 func (p Place) Find(descriptions []string, current string, same func(piece string) bool) string {
+	checked := 0
 	for _, description := range descriptions {
 		pieces := p.pieces(edge + description + edge)
 		if slices.Contains(pieces, current) {
 			break
 		}
-		if i := slices.IndexFunc(pieces, same); i >= 0 {
-			return pieces[i]
+		for _, piece := range pieces {
+			if checked += len(piece); checked > maxCheckedBytes {
+				return current
+			}
+			if same(piece) {
+				return piece
+			}
 		}
 	}
 	return current

@@ -32,6 +32,17 @@ func TestFind(t *testing.T) {
 	}
 }
 
+func TestFindChecksLimitedText(t *testing.T) {
+	checked := 0
+	Argument("filter", "", "").Find([]string{"filter a in [" + strings.Repeat("1000, ", 4000) + "1]"}, "b", func(piece string) bool {
+		checked += len(piece)
+		return false
+	})
+	if checked == 0 || checked > 1<<20 {
+		t.Errorf("checked %d bytes", checked)
+	}
+}
+
 func FuzzFind(f *testing.F) {
 	f.Add("map a: x + 1, b: {c: 1}", "a", "x+1")
 	f.Fuzz(func(t *testing.T, description, name, current string) {
