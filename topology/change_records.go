@@ -60,6 +60,10 @@ func refuseStaleRecords(before, now *Blueprint, list []Transition) {
 // MisreadsInFlight reports whether the pipeline of p would misread in-flight records that the pipeline
 // before has left for the step of d.
 func (p *Plan) MisreadsInFlight(before *Blueprint, d Destination) bool {
+	return p.misreadsInFlight(before, p.spelledAs(before), d)
+}
+
+func (p *Plan) misreadsInFlight(before *Blueprint, respelled func() *Blueprint, d Destination) bool {
 	if d.Target.Kind != ToStep {
 		return false
 	}
@@ -67,7 +71,7 @@ func (p *Plan) MisreadsInFlight(before *Blueprint, d Destination) bool {
 	if was == nil {
 		return false
 	}
-	now := p.rules.graph.Blueprint().spelledAs(before, noSameKeys)
+	now := respelled()
 	is := now.operator(was.Name)
 	if is == nil {
 		return false

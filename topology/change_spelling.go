@@ -3,6 +3,7 @@ package topology
 import (
 	"slices"
 	"strings"
+	"sync"
 
 	"github.com/weirstream/weir/internal/duration"
 	"github.com/weirstream/weir/topology/expression"
@@ -185,15 +186,29 @@ func meansSame(scope *expression.Scope, p *expression.Program) func(string) bool
 	}
 }
 
-// RespellDestination returns the name in p of a destination that the pipeline before has stored. The
-// two differ if the key of the step is spelled in another way.
-func (p *Plan) RespellDestination(before *Blueprint, name string) string {
-	if _, ok := p.Destination(name); ok || p.rules == nil {
-		return name
+// MatchInFlight returns a function for the destinations that the pipeline before has stored. That
+// function returns the name in p, which differs if the key of the step is spelled in another way, and
+// the result of MisreadsInFlight. The stored spellings are searched once for all destinations.
+func (p *Plan) MatchInFlight(before *Blueprint) func(stored string) (name string, misreads bool) {
+	respelled := p.spelledAs(before)
+	return func(name string) (string, bool) {
+		if _, ok := p.Destination(name); !ok && p.rules != nil {
+			name = respellDestination(name, before, respelled(), p.rules.graph.Blueprint())
+		}
+		d, ok := p.Destination(name)
+		return name, ok && p.misreadsInFlight(before, respelled, d)
 	}
+}
+
+// spelledAs returns a function that computes Blueprint.spelledAs for the graph of p on first use.
+func (p *Plan) spelledAs(before *Blueprint) func() *Blueprint {
+	return sync.OnceValue(func() *Blueprint { return p.rules.graph.Blueprint().spelledAs(before, noSameKeys) })
+}
+
+// respellDestination gives a destination of before the key of now, if respelled has the stored key.
+func respellDestination(name string, before, respelled, now *Blueprint) string {
 	keyed := func(o *OperatorBlueprint) string { return stepPrefix + o.Name + " by " + keyPhrase(o.Key, o.KeyMeans) }
-	now := p.rules.graph.Blueprint()
-	for _, o := range now.spelledAs(before, noSameKeys).Operators {
+	for _, o := range respelled.Operators {
 		if was := before.operator(o.Name); was != nil && keyed(was) == keyed(&o) && strings.Contains(name, keyed(was)) {
 			return strings.Replace(name, keyed(was), keyed(now.operator(o.Name)), 1)
 		}

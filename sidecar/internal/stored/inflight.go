@@ -129,13 +129,13 @@ func (f InFlight) detachStale(plan *topology.Plan) error {
 	if err != nil {
 		return err
 	}
-	renamed := map[string]string{}
+	match, renamed := plan.MatchInFlight(before), map[string]string{}
 	for _, h := range f.Files {
 		for _, c := range h.Channels {
 			for i, name := range c.Into {
 				if renamed[name] == "" {
-					renamed[name] = plan.RespellDestination(before, name)
-					if d, ok := plan.Destination(renamed[name]); ok && plan.MisreadsInFlight(before, d) {
+					var misreads bool
+					if renamed[name], misreads = match(name); misreads {
 						renamed[name] = "the former " + name
 					}
 				}
