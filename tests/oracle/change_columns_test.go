@@ -2,8 +2,11 @@ package oracle
 
 import (
 	"math/rand/v2"
+	"slices"
 	"strings"
 	"testing"
+
+	"github.com/weirstream/weir/topology"
 )
 
 func TestReorderedColumnsAreMatchedByName(t *testing.T) {
@@ -70,6 +73,27 @@ func TestKeyWithComputedColumnNameDependsOnAllColumns(t *testing.T) {
 		losses := lossesOf(comparePipelines(t, both[0], both[1]))
 		if strings.Contains(losses, "out: incompatible, its state is keyed by") != refused {
 			t.Errorf("%s: the losses are %q", operators, losses)
+		}
+	}
+}
+
+func TestReorderedColumnsRefuseInFlightRows(t *testing.T) {
+	var plans [2]*topology.Plan
+	for i, pipeline := range bothSpellings(`m: {from: a, map: {«x: v, y: t¦y: t, x: v»}}; out: {from: m, key: «x¦(x)», top: {n: 1, by: [y]}}`) {
+		g, partitions := compile(t, pipeline), topology.Partitions{}
+		for _, topic := range slices.Concat(g.Topics()) {
+			partitions[topic] = 2
+		}
+		var err error
+		plans[i], err = topology.NewPlan(g, partitions, 2)
+		must(t, err)
+	}
+	step := slices.IndexFunc(plans[0].Steps, func(s topology.Step) bool { return s.Name == "out" })
+	stored := plans[0].Destinations([]topology.Target{{Kind: topology.ToStep, Index: step}})[0]
+	for i, p := range plans {
+		name, _ := p.MatchInFlight(plans[0].Blueprint())(stored)
+		if _, ok := p.Destination(name); ok != (i == 0) {
+			t.Errorf("plan %d takes the rows for %s: %t", i, name, ok)
 		}
 	}
 }

@@ -39,6 +39,7 @@ var respelledPipelines = map[string]string{
 	"deduplicate": `s: {from: a, map: {w: «v¦value.v»}}; out: {from: s, key: «w¦value.w», deduplicate: {within: «2s¦2000ms»}}`,
 	"interval join": `l: {from: a, set: {w: «v*2¦v * 2»}}; r: {from: b, set: {w: «v*3¦v * 3»}}; out: {from: l, key: «k¦value.k», ` +
 		`join: {with: r, key: «value.k¦k», between: [«-1s, 2s¦-1000ms, 2000ms»], select: {n: '«left.w+right.w¦left["w"] + right.w»'}}}`,
+	"calendar day":    `out: {from: a, key: k, window: {size: «1d¦24h», zone: Europe/Berlin}, aggregate: {n: count()}}`,
 	"lookup":          `r: {from: p, map: {w: «v¦value.v»}}; out: {from: a, key: «k¦value.k», join: {with: r, at: as_of}}`,
 	"join of tables":  `out: {from: p, key: «k¦value.k», join: {with: q, select: {n: «left.v+right.v¦(left.v + right.v)»}}}`,
 	"table aggregate": `r: {from: p, filter: «v>1¦v > 1»}; out: {from: r, key: «v%2¦v % 2», aggregate: {n: sum(«v¦value.v»)}}`,
@@ -83,13 +84,16 @@ func changeEvents(random *rand.Rand) []event {
 }
 
 // runInParts gives each pipeline an equal part of the events, and the state of the one before it.
+// Each restart also changes the number of key groups.
 func runInParts(t *testing.T, events []event, pipelines ...string) *offline.Job {
 	t.Helper()
 	job := start(t, pipelines[0], 2, nil)
 	for i, pipeline := range pipelines {
 		if i > 0 {
 			must(t, job.Commit(t.Context()))
-			must(t, restartAs(t, job, pipeline))
+			o := job.Options()
+			o.Graph, o.Subtasks, o.Groups = compile(t, pipeline), 1+i, 4+2*i
+			must(t, job.Restart(o))
 		}
 		send(t, job, events[i*len(events)/len(pipelines):(i+1)*len(events)/len(pipelines)]...)
 	}
@@ -129,6 +133,7 @@ func TestSimilarSpellingsWithOtherMeaningsAreRefused(t *testing.T) {
 		"a direction":                 `out: {from: a, key: k, top: {n: 1, by: [«v desc¦value.v»]}}`,
 		"a direction after a comment": `out: {from: a, key: k, top: {n: 1, by: ['«v // desc¦v»']}}`,
 		"a limit after a comment":     `out: {from: a, key: k, aggregate: {n: 'collect(«v // few, 2¦v»)'}}`,
+		"a member called value":       `j: {from: b, key: k, join: {with: p, select: {x: «right.v¦right.value.v»}}}; out: {from: j, key: x` + count,
 		"a month":                     `out: {from: a, key: k, window: {size: «1mo¦30d»}` + count,
 		"a duration as text":          `out: {from: a, key: 'k + "«1m¦60s»"'` + count,
 	} {
@@ -140,4 +145,27 @@ func TestSimilarSpellingsWithOtherMeaningsAreRefused(t *testing.T) {
 			}
 		}
 	}
+}
+
+// The sketch does not depend on the percentile, so the new percentile covers the earlier records too.
+func TestChangedPercentileCoversEarlierRecords(t *testing.T) {
+	forSeeds(t, 1, func(t *testing.T, random *rand.Rand) {
+		events := changeEvents(random)
+		both := bothSpellings(`out: {from: a, key: «k¦value.k», aggregate: {n: count(), p: 'percentile(t, «50¦90»)'}}`)
+		last := func(pipelines ...string) rows {
+			results := output(t, runInParts(t, events, pipelines...), "to_out")
+			for key, list := range results {
+				results[key] = list[len(list)-1:]
+			}
+			return results
+		}
+		for i := range events { // one key, so that it has records in both parts
+			events[i].fields["k"] = "k"
+		}
+		want := last(both[1])
+		if reflect.DeepEqual(last(both[0]), want) {
+			t.Fatal("both percentiles are equal")
+		}
+		expect(t, "results", last(both[0], both[1]), want)
+	})
 }
