@@ -73,7 +73,7 @@ func (r *respeller) adopt(groups [][]respelling) {
 	}
 	trials := max(minTrials, maxTrialExpressions/max(1, len(r.now.graph.expressionPaths)))
 	sets := [][][]respelling{groups}
-	for i := 0; i < min(len(sets), trials); i++ {
+	for i := 0; i < trials && i < len(sets); i++ { // sets grows
 		set, list := sets[i], slices.Concat(sets[i]...)
 		if g := r.graph.recompile(list); g != nil && equivalent(r.graph, g) && r.keepsState(g) {
 			r.graph = g
