@@ -39,7 +39,7 @@ func onErrorProperty(scope string) property {
 }
 
 func deadLetterProperty() property {
-	return property{Name: "dead_letter", Doc: "Topic for the records that on_error: dead_letter rejects. A record is written as the failing operator received it, so after a map it has the mapped value. The headers weir.error, weir.operator, weir.source, weir.topic, weir.partition and weir.offset identify the error and the original record."}
+	return property{Name: "dead_letter", Doc: "Topic for the records that on_error: dead_letter rejects. A record is written as the failing operator received it, so after a map it has the mapped value. The headers weir.error, weir.reason, weir.operator, weir.source, weir.topic, weir.partition and weir.offset identify the error and the original record."}
 }
 
 // operatorProperties returns the keys of every operator, and those of the verbs.
