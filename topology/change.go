@@ -31,6 +31,8 @@ type Change struct {
 	Reason   string `json:"reason"`
 	// Loses says that state is given up by it.
 	Loses bool `json:"loses_state"`
+	// Warning is true if records will be late, missed or repeated, although the job starts.
+	Warning bool `json:"warning,omitempty"`
 }
 
 // String is the change for messages.
@@ -81,7 +83,7 @@ func (t *Transition) Losses() []Change {
 }
 
 func (t *Transition) add(field string, fate Fate, loses bool, reason string, args ...any) {
-	t.Changes = append(t.Changes, Change{t.Name(), field, fate, fmt.Sprintf(reason, args...), loses})
+	t.Changes = append(t.Changes, Change{t.Name(), field, fate, fmt.Sprintf(reason, args...), loses, false})
 }
 
 // Compare says for each operator what becomes of it, those of the pipeline first and then those that are gone. sameKeys tells of which

@@ -32,7 +32,7 @@ func (g *Graph) LateHistory(before *Blueprint, transitions []Transition, positio
 		default:
 			continue
 		}
-		changes = append(changes, Change{Operator: s.Name, Fate: New, Reason: fmt.Sprintf(
+		changes = append(changes, Change{Operator: s.Name, Fate: New, Warning: true, Reason: fmt.Sprintf(
 			"%s, so records before %s will be late %s; to process them in order, read them with a source and operators "+
 				"of their own, or reprocess the input in a new job%s", subject, eventtime.Format(watermark), g.lateFate(s), skip)})
 	}

@@ -25,6 +25,9 @@ type stageNode struct {
 // ownerOf returns the source or operator that a stage belongs to, and any other name unchanged.
 func ownerOf(name string) string { return stepname.Owner(name) }
 
+// passesOnArrival describes an order stage that buffers nothing. Checkpoints store the text.
+const passesOnArrival = "pass records on as they arrive"
+
 // orderStage returns the stage before a verb. With arrival it stays in the plan, because its state may
 // have records that were buffered before the pipeline was changed.
 func orderStage(in format.Shape, arrival bool) *stageNode {
@@ -33,7 +36,7 @@ func orderStage(in format.Shape, arrival bool) *stageNode {
 		state: stage.NewState(stage.Order, &in), in: in, build: stage.NewOrder,
 	}
 	if arrival {
-		s.does, s.build = "pass records on as they arrive", stage.NewArrivalOrder
+		s.does, s.build = passesOnArrival, stage.NewArrivalOrder
 	}
 	return s
 }

@@ -8,6 +8,7 @@ import (
 
 	"github.com/weirstream/weir/topology/internal/eventtime"
 	"github.com/weirstream/weir/topology/internal/keyed"
+	"github.com/weirstream/weir/topology/internal/ordering"
 	"github.com/weirstream/weir/topology/lazyjson"
 	"github.com/weirstream/weir/topology/verb"
 )
@@ -56,6 +57,9 @@ func (s *State) StoresRecords() bool { return s.Timed }
 func (s *State) Options() keyed.Options {
 	return keyed.Options{Ordered: s.Timed, Alarms: true, NewValues: true}
 }
+
+// Waiting tells whether records wait for the watermark.
+func (s *State) Waiting() ordering.Waiting { return ordering.Always.If(s.Timed) }
 
 // Tables implements verb.State.
 func (s *State) Tables() []verb.TableSpec {

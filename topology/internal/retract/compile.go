@@ -11,6 +11,7 @@ import (
 	"github.com/weirstream/weir/topology/internal/btree"
 	"github.com/weirstream/weir/topology/internal/change"
 	"github.com/weirstream/weir/topology/internal/keyed"
+	"github.com/weirstream/weir/topology/internal/ordering"
 	"github.com/weirstream/weir/topology/row"
 	"github.com/weirstream/weir/topology/step"
 	"github.com/weirstream/weir/topology/verb"
@@ -81,6 +82,9 @@ type State struct {
 }
 
 const groupsTable, countedTable = "groups", "counted"
+
+// Waiting tells whether records wait for the watermark.
+func (s *State) Waiting() ordering.Waiting { return ordering.Always.If(s.Timed) }
 
 // Tables implements verb.State.
 func (s *State) Tables() []verb.TableSpec {

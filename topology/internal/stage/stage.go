@@ -7,6 +7,7 @@ import (
 	"github.com/weirstream/weir/record"
 	"github.com/weirstream/weir/topology/format"
 	"github.com/weirstream/weir/topology/internal/keyed"
+	"github.com/weirstream/weir/topology/internal/ordering"
 	"github.com/weirstream/weir/topology/verb"
 )
 
@@ -45,6 +46,14 @@ func NewState(kind string, in *format.Shape) *State {
 // IsKind reports whether kind names a stage.
 func IsKind(kind string) bool {
 	return kind == Order || kind == Rows || kind == Merge || kind == Sequence
+}
+
+// Waiting tells whether records wait for the watermark.
+func (s *State) Waiting() ordering.Waiting {
+	if s.Kind == Order {
+		return ordering.UnlessArrival
+	}
+	return ordering.Always.If(s.Timed && s.Kind != Sequence)
 }
 
 // Tables implements verb.State.

@@ -46,6 +46,9 @@ const passedTable, timeSize = "passed", 8
 
 var errCorrupt = step.Fatal(errors.New("the stored time of a key is corrupt"))
 
+// Waiting tells whether records wait for the watermark.
+func (s *State) Waiting() ordering.Waiting { return ordering.UnlessArrival.If(s.Timed) }
+
 // Tables implements verb.State.
 func (*State) Tables() []verb.TableSpec {
 	return []verb.TableSpec{keyed.QueueTable(), {Name: passedTable, Render: render}, {Name: earlierTable, Keys: verb.CompositeKeys, Hidden: true}}

@@ -9,6 +9,7 @@ import (
 	"github.com/weirstream/weir/topology/internal/btree"
 	"github.com/weirstream/weir/topology/internal/eventtime"
 	"github.com/weirstream/weir/topology/internal/keyed"
+	"github.com/weirstream/weir/topology/internal/ordering"
 	"github.com/weirstream/weir/topology/step"
 	"github.com/weirstream/weir/topology/verb"
 )
@@ -55,6 +56,9 @@ func (s *State) Closes() bool { return s.Kind == interval || s.Kind == asOf }
 func (s *State) keepsUnmatched(side uint8) bool {
 	return s.Type == fullJoin || s.Type == leftJoin && side == verb.Left
 }
+
+// Waiting tells whether records wait for the watermark or for a match.
+func (s *State) Waiting() ordering.Waiting { return ordering.Always.If(s.Ordered) }
 
 // Tables implements verb.State.
 func (s *State) Tables() []verb.TableSpec {

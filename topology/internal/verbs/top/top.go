@@ -64,6 +64,14 @@ const rowsTable, listsTable = "rows", "lists"
 
 var errCorrupt = step.Fatal(errors.New("a list of top in the state is corrupt"))
 
+// Waiting tells whether records wait for the watermark.
+func (s *State) Waiting() ordering.Waiting {
+	if s.Window != nil || s.Table && s.Timed {
+		return ordering.Always
+	}
+	return ordering.UnlessArrival.If(s.Timed)
+}
+
 // Tables implements verb.State.
 func (s *State) Tables() []verb.TableSpec {
 	rows := verb.TableSpec{Name: rowsTable, Keys: verb.CompositeKeys, Unchecked: true, Render: func(e verb.Entry, _ verb.GroupValues) (verb.Rendered, error) {

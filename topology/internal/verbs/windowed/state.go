@@ -9,6 +9,7 @@ import (
 
 	"github.com/weirstream/weir/topology/internal/accumulate"
 	"github.com/weirstream/weir/topology/internal/keyed"
+	"github.com/weirstream/weir/topology/internal/ordering"
 	"github.com/weirstream/weir/topology/internal/window"
 	"github.com/weirstream/weir/topology/verb"
 )
@@ -24,6 +25,9 @@ type State struct {
 	// Input describes buffered records. It is zero unless the operator is ordered.
 	Input keyed.Values `json:"input,omitzero"`
 }
+
+// Waiting tells whether results wait for the watermark, as those of open windows do.
+func (*State) Waiting() ordering.Waiting { return ordering.Always }
 
 // Tables implements verb.State.
 func (s *State) Tables() []verb.TableSpec {
