@@ -89,13 +89,19 @@ func writeComparison(w io.Writer, c *sidecar.Comparison) error {
 	s := render.NewScreen(w)
 	rows := [][]string{{"OPERATOR", "FIELD", "FATE", "REASON"}}
 	for _, change := range c.Changes {
-		rows = append(rows, []string{change.Operator, change.Field, fate(s, change), change.Reason})
+		if !change.Warning {
+			rows = append(rows, []string{change.Operator, change.Field, fate(s, change), change.Reason})
+		}
 	}
 	if _, err := fmt.Fprintf(w, "Going on from %s:\n\n", c.Against); err != nil {
 		return err
 	}
-	if err := render.Table(w, rows); err != nil || len(c.Assumptions) == 0 {
+	if err := render.Table(w, rows); err != nil {
 		return err
+	}
+	render.ChangeWarnings(w, c.Changes)
+	if len(c.Assumptions) == 0 {
+		return nil
 	}
 	_, err := fmt.Fprintf(w, "\nAssumed, because no checkpoint was read:\n  %s\n", strings.Join(c.Assumptions, "\n  "))
 	return err

@@ -106,7 +106,7 @@ func TestPlanAgainstAFileNeedsNoDeployment(t *testing.T) {
 		{exitFine, "Every operator with state has entries", nil},
 		{exitFine, "The new pattern of source a matches", []string{"a-.*", "b-.*"}},
 		{exitFine, "The changed checkpoint.store", []string{"${UNSET_STORE}", "file:///absent"}},
-		{exitFine, "b new its added input starts at", []string{"sources:", second, "from: a", "from: [a, b]"}},
+		{exitFine, "WARNING b: its added input starts at", []string{"sources:", second, "from: a", "from: [a, b]"}},
 		{exitDecide, "--drop-state=w would", []string{"1h", "2h"}},
 		{exitDecide, "--drop-state=deliver:out would", []string{"deliver:", "#"}},
 		{exitDecide, "--accept-loss=b would", []string{"  a: {", "  b: {", "from: a", "from: b"}},

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 	"time"
 
 	"github.com/weirstream/weir/checkpoint"
@@ -12,6 +13,7 @@ import (
 	"github.com/weirstream/weir/sidecar/internal/revision"
 	"github.com/weirstream/weir/sidecar/internal/settings"
 	"github.com/weirstream/weir/sidecar/internal/stored"
+	"github.com/weirstream/weir/topology"
 )
 
 // Stage says how far a rollback is.
@@ -55,6 +57,8 @@ type Rollback struct {
 	CanContinue bool `json:"can_continue"`
 	// WhyNot is the first reason against that, or "".
 	WhyNot string `json:"cannot_continue_because,omitempty"`
+	// Warnings name the records that would be late, missed or repeated if the old pipeline continued.
+	Warnings []topology.Change `json:"continue_warnings,omitempty"`
 	// Refusals are the errors with which the job would stop at the savepoint.
 	Refusals []error `json:"-"`
 
@@ -159,6 +163,7 @@ func (r *Rollback) refresh(ctx context.Context) error {
 		r.Inputs = inputsBetween(r.job.Settings.Graph, r.saved.Positions, replay.Positions)
 	}
 	r.Stage, r.Until, r.Outputs, r.CanContinue, r.WhyNot = Restored, int64(origin.Replayed), nil, false, ""
+	r.Warnings = nil
 	return nil
 }
 
@@ -198,6 +203,8 @@ func (r *Rollback) preview(ctx context.Context) (err error) {
 	}
 	if r.CanContinue = err == nil; err != nil {
 		r.WhyNot = err.Error()
+	} else {
+		r.Warnings = slices.DeleteFunc(forward.Changes, func(c topology.Change) bool { return !c.Warning })
 	}
 	return nil
 }

@@ -109,6 +109,7 @@ func compareState(s *settings.Settings, from stored.State, cursors []record.Posi
 		c.Changes = append(c.Changes, t.Changes...)
 	}
 	c.Changes = append(c.Changes, s.Graph.KeyFormNotes(list)...)
+	c.Changes = append(c.Changes, stored.Rewired(s, from, list)...)
 	c.refuse(stored.CheckLoss(s, from, list))
 	return c, list, nil
 }

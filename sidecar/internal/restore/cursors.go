@@ -15,10 +15,13 @@ import (
 )
 
 // checkLoss is stored.CheckLoss for the operators in list and the cursors of the base. It also
-// warns of added sources whose history is late.
+// warns of added sources whose history is late, and of readers that miss or repeat records.
 func (a *attempt) checkLoss(from stored.State, list []topology.Transition) error {
 	for _, late := range stored.LateHistory(a.Settings, from, list) {
 		a.Settings.Logger.Warn("the history of an added input is late", "source", late.Operator, "detail", late.Reason)
+	}
+	for _, c := range stored.Rewired(a.Settings, from, list) {
+		a.Settings.Logger.Warn("a rewired reader misses or repeats records", "reader", c.Operator, "detail", c.Reason)
 	}
 	return stored.CheckLoss(a.Settings, from, slices.Concat(list, stored.CursorTransitions(a.Settings, a.point.Base.Cursors)))
 }

@@ -69,6 +69,15 @@ func LateHistory(s *settings.Settings, from State, list []topology.Transition) [
 	return s.Graph.LateHistory(before, list, from.Offsets())
 }
 
+// Rewired returns a warning for each reader that will miss or repeat records that wait in an operator.
+func Rewired(s *settings.Settings, from State, list []topology.Transition) []topology.Change {
+	before, err := topology.ParseBlueprint(from.Blueprint())
+	if err != nil {
+		return nil // Transitions reports the error
+	}
+	return s.Graph.Rewired(before, list, from.Holds)
+}
+
 // Fits reports whether the pipeline of s can keep all of the stored state.
 func Fits(s *settings.Settings, from State) bool {
 	strict := *s
