@@ -46,6 +46,9 @@ checkpoint store, and lists what it has to assume.`,
 		if namesFile(*against) {
 			return planAgainstFile(cmd, args, *against, *output)
 		}
+		if *against == "" && cmd.Flags().Changed("against") { // not an error, because the releases accept it
+			cmd.PrintErrln("warning: --against is empty, so nothing is compared; give checkpoint, savepoint:NAME or a file")
+		}
 		c, file, err := loadNamed(cmd, args)
 		if err != nil {
 			return err

@@ -121,3 +121,10 @@ func TestPlanAgainstAFileNeedsNoDeployment(t *testing.T) {
 	broken := editedCopy(t, reviewedPipeline, "count()", "cuont()")
 	shows(t, broken+":10:", "plan", old, "--against", broken)
 }
+
+func TestPlanWarnsAboutAnEmptyAgainst(t *testing.T) {
+	_, _, errOut := weir(t, "plan", editedCopy(t, reviewedPipeline), "--against", "")
+	if !strings.Contains(errOut, "nothing is compared") {
+		t.Errorf("there is no warning in %q", errOut)
+	}
+}
