@@ -52,7 +52,7 @@ RACE_TEST = CGO_ENABLED=1 $(GO) test -race -trimpath -vet=off -tags pebblegozstd
 # The packages in which goroutines share data, except those with slow tests.
 RACE_PACKAGES := ./txsink ./raftcoord ./consumer ./exchange ./task/... ./admin ./sidecar/control ./sidecar/coordinator ./sidecar/internal/... \
 	./statestore/lookup ./statestore/multiget ./statestore/internal/... ./topology/internal/verbs/call \
-	./internal/kafka ./internal/peer ./internal/rendezvous ./internal/schema/registry ./internal/service ./internal/tracing
+	./internal/broker/kafka ./internal/remote/peer ./internal/broker/rendezvous ./internal/formats/schema/registry ./internal/remote/service ./internal/remote/tracing
 # Of the packages with slow tests, each part that has goroutines runs once: whole jobs, the background work of a store, and calls.
 RACE_JOBS := TestJobOnFake|TestClusterOnFake|TestUnalignedCheckpointsPassASlowOperator|TestAClusterAddsAPartitionWithEventTime
 RACE_JOBS := $(RACE_JOBS)|TestJoinsWithTablesContinueAtAnotherParallelism|TestEachPartitionIsDeliveredByOneInstance|TestSubtasksFollowTheService
@@ -68,7 +68,7 @@ race: ## the race detector on the packages in which goroutines share data; needs
 race-all: ## the race detector on all tests of those packages
 	$(RACE_TEST) -timeout 60m ./sidecar ./statestore ./tests/oracle ./tests/sim ./checkpoint $(RACE_PACKAGES)
 
-# The tags in .golangci.yml exclude some files, such as internal/failpoint/off.go. A second run covers their packages.
+# The tags in .golangci.yml exclude some files, such as internal/testhook/failpoint/off.go. A second run covers their packages.
 OTHER_VARIANTS = $(shell grep -rlE --include='*.go' --exclude-dir='.?*' '^//go:build.*(!failpoints|!planted|purego)' . | xargs -n1 dirname | sort -u)
 .PHONY: lint
 lint: $(LINT) ## golangci-lint, installed into .cache at the first run

@@ -7,7 +7,7 @@ import (
 	"strconv"
 	"time"
 
-	"github.com/weirstream/weir/internal/typedjson"
+	"github.com/weirstream/weir/internal/formats/typedjson"
 	"github.com/weirstream/weir/record"
 	"github.com/weirstream/weir/topology/invoke"
 	"github.com/weirstream/weir/topology/step"

@@ -3,7 +3,7 @@ package weir
 import (
 	"fmt"
 
-	"github.com/weirstream/weir/internal/typedjson"
+	"github.com/weirstream/weir/internal/formats/typedjson"
 	"github.com/weirstream/weir/topology/invoke"
 )
 

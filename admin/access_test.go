@@ -15,7 +15,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/weirstream/weir/internal/secret"
+	"github.com/weirstream/weir/internal/remote/secret"
 )
 
 const testToken = "0123456789abcdef0123"

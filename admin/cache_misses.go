@@ -5,7 +5,7 @@ import (
 
 	"github.com/dustin/go-humanize"
 
-	"github.com/weirstream/weir/internal/stepname"
+	"github.com/weirstream/weir/internal/formats/stepname"
 )
 
 // dominantReloads is the OperatorState.ReloadShare from which cache misses dominate: a miss costs

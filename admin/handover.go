@@ -6,7 +6,7 @@ import (
 	"net/http"
 	"time"
 
-	"github.com/weirstream/weir/internal/redact"
+	"github.com/weirstream/weir/internal/report/redact"
 )
 
 const (

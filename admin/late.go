@@ -7,9 +7,9 @@ import (
 	"strings"
 	"time"
 
-	"github.com/weirstream/weir/internal/notice"
-	"github.com/weirstream/weir/internal/stepname"
-	"github.com/weirstream/weir/internal/subscription"
+	"github.com/weirstream/weir/internal/broker/subscription"
+	"github.com/weirstream/weir/internal/formats/stepname"
+	"github.com/weirstream/weir/internal/report/notice"
 )
 
 // A suggested disorder covers all but one in lateShare of the records. minLate is the number of delays

@@ -6,8 +6,8 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/weirstream/weir/internal/notice"
-	"github.com/weirstream/weir/internal/stepname"
+	"github.com/weirstream/weir/internal/formats/stepname"
+	"github.com/weirstream/weir/internal/report/notice"
 )
 
 // Notice counts the records of a source, a step or a sink that were late, dropped, unmatched or cut,

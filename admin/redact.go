@@ -6,7 +6,7 @@ import (
 	"net/http"
 	"slices"
 
-	"github.com/weirstream/weir/internal/redact"
+	"github.com/weirstream/weir/internal/report/redact"
 )
 
 // Describe returns the text of err for Reason, or for the Error of an Outage or a Delivery. It

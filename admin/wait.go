@@ -7,7 +7,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/weirstream/weir/internal/subscription"
+	"github.com/weirstream/weir/internal/broker/subscription"
 )
 
 // Wait tells why the watermark of an operator is not further, and so why its windows stay open.

@@ -16,8 +16,8 @@ import (
 	"sync"
 	"time"
 
-	"github.com/weirstream/weir/internal/digest"
-	"github.com/weirstream/weir/internal/planted"
+	"github.com/weirstream/weir/internal/formats/digest"
+	"github.com/weirstream/weir/internal/testhook/planted"
 	"github.com/weirstream/weir/record"
 )
 

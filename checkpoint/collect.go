@@ -12,8 +12,8 @@ import (
 
 	"golang.org/x/sync/errgroup"
 
-	"github.com/weirstream/weir/internal/failpoint"
-	"github.com/weirstream/weir/internal/planted"
+	"github.com/weirstream/weir/internal/testhook/failpoint"
+	"github.com/weirstream/weir/internal/testhook/planted"
 	"github.com/weirstream/weir/record"
 )
 

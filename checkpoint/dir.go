@@ -15,9 +15,9 @@ import (
 	"syscall"
 	"time"
 
-	"github.com/weirstream/weir/internal/digest"
-	"github.com/weirstream/weir/internal/failpoint"
-	"github.com/weirstream/weir/internal/reuse"
+	"github.com/weirstream/weir/internal/base/reuse"
+	"github.com/weirstream/weir/internal/formats/digest"
+	"github.com/weirstream/weir/internal/testhook/failpoint"
 	"github.com/weirstream/weir/record"
 )
 

@@ -10,7 +10,7 @@ import (
 	"path"
 	"path/filepath"
 
-	"github.com/weirstream/weir/internal/failpoint"
+	"github.com/weirstream/weir/internal/testhook/failpoint"
 	"github.com/weirstream/weir/record"
 )
 

@@ -7,7 +7,7 @@ import (
 	"fmt"
 	"io"
 
-	"github.com/weirstream/weir/internal/digest"
+	"github.com/weirstream/weir/internal/formats/digest"
 )
 
 // documentVersion is the version of upgrade records, rollback requests and replay records.

@@ -3,7 +3,7 @@ package checkpoint
 import (
 	"context"
 
-	"github.com/weirstream/weir/internal/digest"
+	"github.com/weirstream/weir/internal/formats/digest"
 )
 
 // NoteForeignGroup records that another application uses a consumer group in which the job was

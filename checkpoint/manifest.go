@@ -9,7 +9,7 @@ import (
 	"slices"
 	"time"
 
-	"github.com/weirstream/weir/internal/digest"
+	"github.com/weirstream/weir/internal/formats/digest"
 	"github.com/weirstream/weir/record"
 )
 

@@ -12,7 +12,7 @@ import (
 	"sync"
 	"time"
 
-	"github.com/weirstream/weir/internal/sleep"
+	"github.com/weirstream/weir/internal/base/sleep"
 )
 
 // A pin is a file that keeps a checkpoint from being collected while somebody reads it:

@@ -6,7 +6,7 @@ import (
 	"fmt"
 	"time"
 
-	"github.com/weirstream/weir/internal/digest"
+	"github.com/weirstream/weir/internal/formats/digest"
 	"github.com/weirstream/weir/record"
 )
 

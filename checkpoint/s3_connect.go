@@ -12,7 +12,7 @@ import (
 	"github.com/minio/minio-go/v7"
 	"github.com/minio/minio-go/v7/pkg/credentials"
 
-	"github.com/weirstream/weir/internal/secret"
+	"github.com/weirstream/weir/internal/remote/secret"
 )
 
 // S3Credentials say who this process is. The first that is given counts: a key, a file; else the environment, the user's own

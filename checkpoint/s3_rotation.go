@@ -3,7 +3,7 @@ package checkpoint
 import (
 	"github.com/minio/minio-go/v7/pkg/credentials"
 
-	"github.com/weirstream/weir/internal/secret"
+	"github.com/weirstream/weir/internal/remote/secret"
 )
 
 // keyPair provides the configured keys, and follows their files. credentials.Credentials

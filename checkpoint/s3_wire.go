@@ -9,8 +9,8 @@ import (
 	"sync"
 	"time"
 
-	"github.com/weirstream/weir/internal/secret"
-	"github.com/weirstream/weir/internal/sleep"
+	"github.com/weirstream/weir/internal/base/sleep"
+	"github.com/weirstream/weir/internal/remote/secret"
 )
 
 // wire carries requests to a server. It ends one that has gone silent, however much it has to carry, and holds uploads to their rate.

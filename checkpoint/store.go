@@ -8,7 +8,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/weirstream/weir/internal/durable"
+	"github.com/weirstream/weir/internal/base/durable"
 	"github.com/weirstream/weir/record"
 )
 

@@ -8,7 +8,7 @@ import (
 	"slices"
 	"time"
 
-	"github.com/weirstream/weir/internal/digest"
+	"github.com/weirstream/weir/internal/formats/digest"
 )
 
 // Release is a pipeline together with the binary that runs it.

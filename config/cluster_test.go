@@ -10,7 +10,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/weirstream/weir/internal/certs"
+	"github.com/weirstream/weir/internal/tool/certs"
 )
 
 // withCluster is small with a cluster section of the given lines.

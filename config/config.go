@@ -10,7 +10,7 @@ import (
 	"runtime"
 	"time"
 
-	"github.com/weirstream/weir/internal/schema/serde"
+	"github.com/weirstream/weir/internal/formats/schema/serde"
 	"github.com/weirstream/weir/topology"
 )
 

@@ -11,8 +11,8 @@ import (
 
 	"go.yaml.in/yaml/v3"
 
-	"github.com/weirstream/weir/internal/nearest"
-	"github.com/weirstream/weir/internal/textfile"
+	"github.com/weirstream/weir/internal/formats/textfile"
+	"github.com/weirstream/weir/internal/report/nearest"
 	"github.com/weirstream/weir/topology"
 )
 

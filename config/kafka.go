@@ -5,7 +5,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/weirstream/weir/internal/secret"
+	"github.com/weirstream/weir/internal/remote/secret"
 )
 
 // Kafka is the connection to the cluster, and what is read and written at once.

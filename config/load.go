@@ -11,9 +11,9 @@ import (
 	"github.com/spf13/viper"
 	"go.yaml.in/yaml/v3"
 
-	"github.com/weirstream/weir/internal/nearest"
-	"github.com/weirstream/weir/internal/secret"
-	"github.com/weirstream/weir/internal/textfile"
+	"github.com/weirstream/weir/internal/formats/textfile"
+	"github.com/weirstream/weir/internal/remote/secret"
+	"github.com/weirstream/weir/internal/report/nearest"
 	"github.com/weirstream/weir/topology"
 )
 

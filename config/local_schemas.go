@@ -8,7 +8,7 @@ import (
 
 	"go.yaml.in/yaml/v3"
 
-	"github.com/weirstream/weir/internal/schema/registry"
+	"github.com/weirstream/weir/internal/formats/schema/registry"
 	"github.com/weirstream/weir/topology/verb"
 )
 

@@ -6,8 +6,8 @@ import (
 	"strings"
 	"time"
 
-	"github.com/weirstream/weir/internal/schema/registry"
-	"github.com/weirstream/weir/internal/secret"
+	"github.com/weirstream/weir/internal/formats/schema/registry"
+	"github.com/weirstream/weir/internal/remote/secret"
 )
 
 // SchemaRegistry is the connection to a registry with Confluent's REST API.

@@ -11,7 +11,7 @@ import (
 	"sync/atomic"
 	"testing"
 
-	"github.com/weirstream/weir/internal/schema/registry"
+	"github.com/weirstream/weir/internal/formats/schema/registry"
 )
 
 func parseRegistry(section string) (*Config, error) {

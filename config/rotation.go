@@ -9,8 +9,8 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/weirstream/weir/internal/secret"
-	"github.com/weirstream/weir/internal/tracing"
+	"github.com/weirstream/weir/internal/remote/secret"
+	"github.com/weirstream/weir/internal/remote/tracing"
 )
 
 // secretCheck returns the rule that the value of a secret key must meet after a rotation too, or nil.

@@ -8,7 +8,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/weirstream/weir/internal/certs"
+	"github.com/weirstream/weir/internal/tool/certs"
 )
 
 func TestEverySecretFollowsItsFile(t *testing.T) {

@@ -6,7 +6,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/weirstream/weir/internal/secret"
+	"github.com/weirstream/weir/internal/remote/secret"
 )
 
 // S3 describes the server of a checkpoint store in a bucket. It means nothing where checkpoint.store is a folder.

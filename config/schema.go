@@ -5,7 +5,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/weirstream/weir/internal/duration"
+	"github.com/weirstream/weir/internal/formats/duration"
 	"github.com/weirstream/weir/topology"
 	"github.com/weirstream/weir/topology/verb"
 )

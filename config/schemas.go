@@ -6,8 +6,8 @@ import (
 	"path/filepath"
 	"slices"
 
-	"github.com/weirstream/weir/internal/schema/registry"
-	"github.com/weirstream/weir/internal/schema/serde"
+	"github.com/weirstream/weir/internal/formats/schema/registry"
+	"github.com/weirstream/weir/internal/formats/schema/serde"
 	"github.com/weirstream/weir/topology/verb"
 )
 

@@ -3,8 +3,8 @@ package config
 import (
 	"errors"
 
-	"github.com/weirstream/weir/internal/secret"
-	"github.com/weirstream/weir/internal/tracing"
+	"github.com/weirstream/weir/internal/remote/secret"
+	"github.com/weirstream/weir/internal/remote/tracing"
 )
 
 // Tracing configures the export of traces to an OpenTelemetry collector.

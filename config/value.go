@@ -12,8 +12,8 @@ import (
 
 	"github.com/dustin/go-humanize"
 
-	"github.com/weirstream/weir/internal/duration"
-	"github.com/weirstream/weir/internal/nearest"
+	"github.com/weirstream/weir/internal/formats/duration"
+	"github.com/weirstream/weir/internal/report/nearest"
 )
 
 // Size is a number of bytes.

@@ -9,7 +9,7 @@ import (
 	"time"
 
 	"github.com/weirstream/weir/consumer"
-	"github.com/weirstream/weir/internal/kafka"
+	"github.com/weirstream/weir/internal/broker/kafka"
 	"github.com/weirstream/weir/record"
 	"github.com/weirstream/weir/tests/kafkatest"
 )

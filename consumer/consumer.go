@@ -11,9 +11,9 @@ import (
 
 	"github.com/IBM/sarama"
 
-	"github.com/weirstream/weir/internal/kafka"
-	"github.com/weirstream/weir/internal/seldom"
-	"github.com/weirstream/weir/internal/wire"
+	"github.com/weirstream/weir/internal/broker/kafka"
+	"github.com/weirstream/weir/internal/broker/wire"
+	"github.com/weirstream/weir/internal/report/seldom"
 	"github.com/weirstream/weir/record"
 )
 

@@ -5,8 +5,8 @@ import (
 	"slices"
 	"unsafe"
 
-	"github.com/weirstream/weir/internal/reuse"
-	"github.com/weirstream/weir/internal/wire"
+	"github.com/weirstream/weir/internal/base/reuse"
+	"github.com/weirstream/weir/internal/broker/wire"
 	"github.com/weirstream/weir/record"
 )
 

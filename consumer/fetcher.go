@@ -9,10 +9,10 @@ import (
 
 	"github.com/IBM/sarama"
 
-	"github.com/weirstream/weir/internal/kafka"
-	"github.com/weirstream/weir/internal/seldom"
-	"github.com/weirstream/weir/internal/sleep"
-	"github.com/weirstream/weir/internal/wire"
+	"github.com/weirstream/weir/internal/base/sleep"
+	"github.com/weirstream/weir/internal/broker/kafka"
+	"github.com/weirstream/weir/internal/broker/wire"
+	"github.com/weirstream/weir/internal/report/seldom"
 )
 
 // fetcher reads the partitions that one broker leads, or serves as a read replica. Its goroutine owns the partitions that it holds.

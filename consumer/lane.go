@@ -4,8 +4,8 @@ import (
 	"sync"
 	"sync/atomic"
 
-	"github.com/weirstream/weir/internal/fifo"
-	"github.com/weirstream/weir/internal/reuse"
+	"github.com/weirstream/weir/internal/base/fifo"
+	"github.com/weirstream/weir/internal/base/reuse"
 	"github.com/weirstream/weir/record"
 )
 

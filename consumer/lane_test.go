@@ -6,8 +6,8 @@ import (
 	"hash/crc32"
 	"testing"
 
-	"github.com/weirstream/weir/internal/reuse"
-	"github.com/weirstream/weir/internal/wire"
+	"github.com/weirstream/weir/internal/base/reuse"
+	"github.com/weirstream/weir/internal/broker/wire"
 	"github.com/weirstream/weir/record"
 )
 

@@ -8,7 +8,7 @@ import (
 
 	"github.com/IBM/sarama"
 
-	"github.com/weirstream/weir/internal/wire"
+	"github.com/weirstream/weir/internal/broker/wire"
 	"github.com/weirstream/weir/record"
 )
 

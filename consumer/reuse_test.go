@@ -7,8 +7,8 @@ import (
 
 	"pgregory.net/rapid"
 
-	"github.com/weirstream/weir/internal/reuse"
-	"github.com/weirstream/weir/internal/wire"
+	"github.com/weirstream/weir/internal/base/reuse"
+	"github.com/weirstream/weir/internal/broker/wire"
 	"github.com/weirstream/weir/record"
 )
 

@@ -6,9 +6,9 @@ import (
 
 	"github.com/IBM/sarama"
 
-	"github.com/weirstream/weir/internal/kafka"
-	"github.com/weirstream/weir/internal/sleep"
-	"github.com/weirstream/weir/internal/wire"
+	"github.com/weirstream/weir/internal/base/sleep"
+	"github.com/weirstream/weir/internal/broker/kafka"
+	"github.com/weirstream/weir/internal/broker/wire"
 )
 
 // A leader that was elected although it lacked records has a shorter log, to which others are appended. Once that is longer again than what was read, nothing

@@ -4,7 +4,7 @@ import (
 	"sync"
 	"sync/atomic"
 
-	"github.com/weirstream/weir/internal/fifo"
+	"github.com/weirstream/weir/internal/base/fifo"
 	"github.com/weirstream/weir/record"
 )
 

@@ -13,7 +13,7 @@ import (
 
 	"github.com/hashicorp/raft"
 
-	"github.com/weirstream/weir/internal/peer"
+	"github.com/weirstream/weir/internal/remote/peer"
 )
 
 // hugeCall begins a call of Raft, AppendEntries, whose one entry claims to have 2 GiB.

@@ -17,7 +17,7 @@ import (
 
 	"go.uber.org/goleak"
 
-	"github.com/weirstream/weir/internal/peer"
+	"github.com/weirstream/weir/internal/remote/peer"
 	"github.com/weirstream/weir/record"
 	"github.com/weirstream/weir/tests/ports"
 )

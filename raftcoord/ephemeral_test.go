@@ -17,8 +17,8 @@ import (
 
 	"github.com/hashicorp/raft"
 
-	"github.com/weirstream/weir/internal/peer"
-	"github.com/weirstream/weir/internal/rendezvous"
+	"github.com/weirstream/weir/internal/broker/rendezvous"
+	"github.com/weirstream/weir/internal/remote/peer"
 	"github.com/weirstream/weir/tests/ports"
 )
 

@@ -9,7 +9,7 @@ import (
 
 	"github.com/hashicorp/raft"
 
-	"github.com/weirstream/weir/internal/peer"
+	"github.com/weirstream/weir/internal/remote/peer"
 )
 
 // question is what an instance asks its peers until it is in a cluster, and its leader while it has no vote.

@@ -11,7 +11,7 @@ import (
 
 	"github.com/hashicorp/go-hclog"
 
-	"github.com/weirstream/weir/internal/seldom"
+	"github.com/weirstream/weir/internal/report/seldom"
 )
 
 // raftLogger passes hashicorp's log on, lower: what it calls an error is a peer that does not answer, which it tries again several

@@ -13,8 +13,8 @@ import (
 	"github.com/hashicorp/go-hclog"
 	"github.com/hashicorp/raft"
 
-	"github.com/weirstream/weir/internal/peer"
-	"github.com/weirstream/weir/internal/seldom"
+	"github.com/weirstream/weir/internal/remote/peer"
+	"github.com/weirstream/weir/internal/report/seldom"
 )
 
 var (

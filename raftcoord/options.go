@@ -8,7 +8,7 @@ import (
 	"net"
 	"time"
 
-	"github.com/weirstream/weir/internal/peer"
+	"github.com/weirstream/weir/internal/remote/peer"
 )
 
 // Options say where a Node keeps its log and whom it forms a cluster with.

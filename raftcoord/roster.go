@@ -14,7 +14,7 @@ import (
 
 	"github.com/hashicorp/raft"
 
-	"github.com/weirstream/weir/internal/rendezvous"
+	"github.com/weirstream/weir/internal/broker/rendezvous"
 )
 
 // Group is where ephemeral instances find each other. *rendezvous.Group implements it.

@@ -12,7 +12,7 @@ import (
 
 	"github.com/hashicorp/raft"
 
-	"github.com/weirstream/weir/internal/peer"
+	"github.com/weirstream/weir/internal/remote/peer"
 )
 
 // preamble begins a connection of Raft: the cluster, and the servers at its ends.

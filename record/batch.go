@@ -4,7 +4,7 @@ import (
 	"slices"
 	"unsafe"
 
-	"github.com/weirstream/weir/internal/reuse"
+	"github.com/weirstream/weir/internal/base/reuse"
 )
 
 // Header is one Kafka record header.

@@ -7,8 +7,8 @@ import (
 	"time"
 
 	"github.com/weirstream/weir/consumer"
-	"github.com/weirstream/weir/internal/seldom"
-	"github.com/weirstream/weir/internal/sleep"
+	"github.com/weirstream/weir/internal/base/sleep"
+	"github.com/weirstream/weir/internal/report/seldom"
 	"github.com/weirstream/weir/topology"
 )
 

@@ -10,7 +10,7 @@ import (
 	"time"
 
 	"github.com/weirstream/weir/checkpoint"
-	"github.com/weirstream/weir/internal/seldom"
+	"github.com/weirstream/weir/internal/report/seldom"
 	"github.com/weirstream/weir/record"
 	"github.com/weirstream/weir/sidecar/coordinator"
 	"github.com/weirstream/weir/txsink"

@@ -6,7 +6,7 @@ import (
 	"fmt"
 	"log/slog"
 
-	"github.com/weirstream/weir/internal/kafka"
+	"github.com/weirstream/weir/internal/broker/kafka"
 	"github.com/weirstream/weir/sidecar/coordinator"
 	"github.com/weirstream/weir/txsink"
 )

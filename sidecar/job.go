@@ -10,7 +10,7 @@ import (
 	"github.com/weirstream/weir/admin"
 	"github.com/weirstream/weir/checkpoint"
 	"github.com/weirstream/weir/consumer"
-	"github.com/weirstream/weir/internal/kafka"
+	"github.com/weirstream/weir/internal/broker/kafka"
 	"github.com/weirstream/weir/raftcoord"
 	"github.com/weirstream/weir/sidecar/internal/backup"
 	"github.com/weirstream/weir/sidecar/internal/cluster"

@@ -4,7 +4,7 @@ import (
 	"context"
 
 	"github.com/weirstream/weir/config"
-	"github.com/weirstream/weir/internal/kafka"
+	"github.com/weirstream/weir/internal/broker/kafka"
 	"github.com/weirstream/weir/sidecar/internal/inputs"
 	"github.com/weirstream/weir/topology"
 )

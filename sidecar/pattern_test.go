@@ -11,7 +11,7 @@ import (
 	"github.com/weirstream/weir/admin"
 	"github.com/weirstream/weir/config"
 	"github.com/weirstream/weir/consumer"
-	"github.com/weirstream/weir/internal/subscription"
+	"github.com/weirstream/weir/internal/broker/subscription"
 	"github.com/weirstream/weir/sidecar"
 	"github.com/weirstream/weir/statestore"
 	"github.com/weirstream/weir/tests/kafkatest"

@@ -15,7 +15,7 @@ import (
 
 	"github.com/weirstream/weir/admin"
 	"github.com/weirstream/weir/checkpoint"
-	"github.com/weirstream/weir/internal/sleep"
+	"github.com/weirstream/weir/internal/base/sleep"
 	"github.com/weirstream/weir/record"
 	"github.com/weirstream/weir/sidecar"
 	"github.com/weirstream/weir/tests/kafkatest"

@@ -3,7 +3,7 @@ package task
 import (
 	"slices"
 
-	"github.com/weirstream/weir/internal/service"
+	"github.com/weirstream/weir/internal/remote/service"
 	"github.com/weirstream/weir/topology"
 	"github.com/weirstream/weir/topology/verb"
 )

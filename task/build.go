@@ -8,8 +8,8 @@ import (
 
 	"github.com/weirstream/weir/barrier"
 	"github.com/weirstream/weir/exchange"
-	"github.com/weirstream/weir/internal/deadletter"
-	"github.com/weirstream/weir/internal/subscription"
+	"github.com/weirstream/weir/internal/broker/subscription"
+	"github.com/weirstream/weir/internal/formats/deadletter"
 	"github.com/weirstream/weir/record"
 	"github.com/weirstream/weir/topology"
 	"github.com/weirstream/weir/topology/verb"

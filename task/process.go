@@ -4,7 +4,7 @@ import (
 	"time"
 
 	"github.com/weirstream/weir/exchange"
-	"github.com/weirstream/weir/internal/planted"
+	"github.com/weirstream/weir/internal/testhook/planted"
 	"github.com/weirstream/weir/record"
 	"github.com/weirstream/weir/topology"
 )

@@ -3,9 +3,9 @@ package task
 import (
 	"errors"
 
-	"github.com/weirstream/weir/internal/deadletter"
-	"github.com/weirstream/weir/internal/notice"
-	"github.com/weirstream/weir/internal/subscription"
+	"github.com/weirstream/weir/internal/broker/subscription"
+	"github.com/weirstream/weir/internal/formats/deadletter"
+	"github.com/weirstream/weir/internal/report/notice"
 	"github.com/weirstream/weir/record"
 	"github.com/weirstream/weir/topology"
 )

@@ -6,7 +6,7 @@ import (
 	"sync/atomic"
 	"time"
 
-	"github.com/weirstream/weir/internal/failpoint"
+	"github.com/weirstream/weir/internal/testhook/failpoint"
 	"github.com/weirstream/weir/record"
 )
 

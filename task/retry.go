@@ -6,9 +6,9 @@ import (
 	"slices"
 	"time"
 
-	"github.com/weirstream/weir/internal/backoff"
-	"github.com/weirstream/weir/internal/seldom"
-	"github.com/weirstream/weir/internal/service"
+	"github.com/weirstream/weir/internal/base/backoff"
+	"github.com/weirstream/weir/internal/remote/service"
+	"github.com/weirstream/weir/internal/report/seldom"
 	"github.com/weirstream/weir/record"
 	"github.com/weirstream/weir/topology"
 	stepping "github.com/weirstream/weir/topology/step"

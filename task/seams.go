@@ -8,10 +8,10 @@ import (
 	"time"
 
 	"github.com/weirstream/weir/exchange"
-	"github.com/weirstream/weir/internal/clip"
-	"github.com/weirstream/weir/internal/deadletter"
-	"github.com/weirstream/weir/internal/redact"
-	"github.com/weirstream/weir/internal/tracing"
+	"github.com/weirstream/weir/internal/formats/deadletter"
+	"github.com/weirstream/weir/internal/remote/tracing"
+	"github.com/weirstream/weir/internal/report/clip"
+	"github.com/weirstream/weir/internal/report/redact"
 	"github.com/weirstream/weir/record"
 	"github.com/weirstream/weir/topology"
 )

@@ -3,8 +3,8 @@ package task
 import (
 	"sync/atomic"
 
-	"github.com/weirstream/weir/internal/notice"
-	"github.com/weirstream/weir/internal/service"
+	"github.com/weirstream/weir/internal/remote/service"
+	"github.com/weirstream/weir/internal/report/notice"
 	"github.com/weirstream/weir/task/internal/sourceclock"
 )
 

@@ -5,8 +5,8 @@ import (
 	"runtime/debug"
 	"slices"
 
-	"github.com/weirstream/weir/internal/notice"
-	"github.com/weirstream/weir/internal/redact"
+	"github.com/weirstream/weir/internal/report/notice"
+	"github.com/weirstream/weir/internal/report/redact"
 	"github.com/weirstream/weir/record"
 	"github.com/weirstream/weir/topology"
 )

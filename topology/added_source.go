@@ -3,7 +3,7 @@ package topology
 import (
 	"slices"
 
-	"github.com/weirstream/weir/internal/subscription"
+	"github.com/weirstream/weir/internal/broker/subscription"
 	"github.com/weirstream/weir/record"
 )
 

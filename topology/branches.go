@@ -5,7 +5,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/weirstream/weir/internal/stepname"
+	"github.com/weirstream/weir/internal/formats/stepname"
 	"github.com/weirstream/weir/record"
 	"github.com/weirstream/weir/topology/internal/args"
 	"github.com/weirstream/weir/topology/step"

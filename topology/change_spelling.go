@@ -5,7 +5,7 @@ import (
 	"strings"
 	"sync"
 
-	"github.com/weirstream/weir/internal/duration"
+	"github.com/weirstream/weir/internal/formats/duration"
 	"github.com/weirstream/weir/topology/expression"
 	"github.com/weirstream/weir/topology/internal/args"
 	"github.com/weirstream/weir/topology/internal/spelling"

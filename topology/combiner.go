@@ -7,7 +7,7 @@ import (
 
 	"github.com/cespare/xxhash/v2"
 
-	"github.com/weirstream/weir/internal/stepname"
+	"github.com/weirstream/weir/internal/formats/stepname"
 	"github.com/weirstream/weir/record"
 	"github.com/weirstream/weir/topology/internal/combine"
 )

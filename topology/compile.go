@@ -4,7 +4,7 @@ import (
 	"fmt"
 	"slices"
 
-	"github.com/weirstream/weir/internal/nearest"
+	"github.com/weirstream/weir/internal/report/nearest"
 	"github.com/weirstream/weir/topology/format"
 	"github.com/weirstream/weir/topology/internal/args"
 	"github.com/weirstream/weir/topology/internal/schemas"

@@ -7,9 +7,9 @@ import (
 	"strconv"
 	"time"
 
-	"github.com/weirstream/weir/internal/clip"
-	"github.com/weirstream/weir/internal/deadletter"
-	"github.com/weirstream/weir/internal/subscription"
+	"github.com/weirstream/weir/internal/broker/subscription"
+	"github.com/weirstream/weir/internal/formats/deadletter"
+	"github.com/weirstream/weir/internal/report/clip"
 	"github.com/weirstream/weir/record"
 )
 

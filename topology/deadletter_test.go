@@ -6,7 +6,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/weirstream/weir/internal/deadletter"
+	"github.com/weirstream/weir/internal/formats/deadletter"
 	"github.com/weirstream/weir/record"
 	"github.com/weirstream/weir/topology"
 )

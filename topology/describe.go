@@ -6,7 +6,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/weirstream/weir/internal/spans"
+	"github.com/weirstream/weir/internal/report/spans"
 )
 
 // Description is a plan for people and programs: everything in it that can be written down.

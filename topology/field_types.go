@@ -5,7 +5,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/weirstream/weir/internal/schema"
+	"github.com/weirstream/weir/internal/formats/schema"
 	"github.com/weirstream/weir/topology/expression"
 	"github.com/weirstream/weir/topology/internal/schemas"
 	"github.com/weirstream/weir/topology/verb"

@@ -3,8 +3,8 @@ package topology
 import (
 	"strings"
 
-	"github.com/weirstream/weir/internal/schema/serde"
-	"github.com/weirstream/weir/internal/subscription"
+	"github.com/weirstream/weir/internal/broker/subscription"
+	"github.com/weirstream/weir/internal/formats/schema/serde"
 	"github.com/weirstream/weir/topology/aggregate"
 	"github.com/weirstream/weir/topology/expression"
 	"github.com/weirstream/weir/topology/format"

@@ -3,8 +3,8 @@ package topology
 import (
 	"time"
 
-	"github.com/weirstream/weir/internal/notice"
-	"github.com/weirstream/weir/internal/tracing"
+	"github.com/weirstream/weir/internal/remote/tracing"
+	"github.com/weirstream/weir/internal/report/notice"
 	"github.com/weirstream/weir/record"
 	"github.com/weirstream/weir/topology/verb"
 )

@@ -3,7 +3,7 @@ package topology
 import (
 	"slices"
 
-	"github.com/weirstream/weir/internal/stepname"
+	"github.com/weirstream/weir/internal/formats/stepname"
 	"github.com/weirstream/weir/record"
 	"github.com/weirstream/weir/topology/format"
 	"github.com/weirstream/weir/topology/internal/encode"

@@ -5,7 +5,7 @@ import (
 	"fmt"
 	"slices"
 
-	"github.com/weirstream/weir/internal/schema/serde"
+	"github.com/weirstream/weir/internal/formats/schema/serde"
 	"github.com/weirstream/weir/topology/format"
 	"github.com/weirstream/weir/topology/internal/decode"
 	"github.com/weirstream/weir/topology/internal/encode"

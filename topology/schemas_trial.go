@@ -4,8 +4,8 @@ package topology
 // of sinks.
 
 import (
-	"github.com/weirstream/weir/internal/schema"
-	"github.com/weirstream/weir/internal/schema/serde"
+	"github.com/weirstream/weir/internal/formats/schema"
+	"github.com/weirstream/weir/internal/formats/schema/serde"
 	"github.com/weirstream/weir/topology/internal/decode"
 	"github.com/weirstream/weir/topology/internal/encode"
 )

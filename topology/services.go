@@ -3,7 +3,7 @@ package topology
 import (
 	"context"
 
-	"github.com/weirstream/weir/internal/stepname"
+	"github.com/weirstream/weir/internal/formats/stepname"
 )
 
 // Service is a service that a pipeline sends records to.

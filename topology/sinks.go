@@ -3,7 +3,7 @@ package topology
 import (
 	"fmt"
 
-	"github.com/weirstream/weir/internal/schema"
+	"github.com/weirstream/weir/internal/formats/schema"
 	"github.com/weirstream/weir/topology/expression"
 	"github.com/weirstream/weir/topology/format"
 	"github.com/weirstream/weir/topology/internal/args"

@@ -6,7 +6,7 @@ import (
 	"slices"
 	"time"
 
-	"github.com/weirstream/weir/internal/duration"
+	"github.com/weirstream/weir/internal/formats/duration"
 	"github.com/weirstream/weir/topology/expression"
 	"github.com/weirstream/weir/topology/internal/args"
 	"github.com/weirstream/weir/topology/internal/eventtime"

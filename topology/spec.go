@@ -5,8 +5,8 @@ import (
 	"strings"
 	"time"
 
-	"github.com/weirstream/weir/internal/duration"
-	"github.com/weirstream/weir/internal/timetext"
+	"github.com/weirstream/weir/internal/formats/duration"
+	"github.com/weirstream/weir/internal/formats/timetext"
 	"github.com/weirstream/weir/topology/verb"
 )
 

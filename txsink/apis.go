@@ -4,7 +4,7 @@ import (
 	"context"
 	"fmt"
 
-	"github.com/weirstream/weir/internal/kafka"
+	"github.com/weirstream/weir/internal/broker/kafka"
 )
 
 // conditionalInit is the first InitProducerId that carries the caller's producer ID and epoch

@@ -12,8 +12,8 @@ import (
 
 	"github.com/IBM/sarama"
 
-	"github.com/weirstream/weir/internal/kafka"
-	"github.com/weirstream/weir/internal/wire"
+	"github.com/weirstream/weir/internal/broker/kafka"
+	"github.com/weirstream/weir/internal/broker/wire"
 	"github.com/weirstream/weir/record"
 )
 

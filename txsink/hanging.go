@@ -4,7 +4,7 @@ import (
 	"context"
 	"errors"
 
-	"github.com/weirstream/weir/internal/kafka"
+	"github.com/weirstream/weir/internal/broker/kafka"
 	"github.com/weirstream/weir/txsink/internal/preflight"
 )
 

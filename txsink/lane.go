@@ -5,7 +5,7 @@ import (
 	"sync/atomic"
 	"time"
 
-	"github.com/weirstream/weir/internal/wire"
+	"github.com/weirstream/weir/internal/broker/wire"
 	"github.com/weirstream/weir/record"
 )
 

@@ -3,7 +3,7 @@ package txsink
 import (
 	"context"
 
-	"github.com/weirstream/weir/internal/kafka"
+	"github.com/weirstream/weir/internal/broker/kafka"
 	"github.com/weirstream/weir/txsink/internal/preflight"
 )
 

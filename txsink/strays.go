@@ -9,7 +9,7 @@ import (
 
 	"github.com/IBM/sarama"
 
-	"github.com/weirstream/weir/internal/kafka"
+	"github.com/weirstream/weir/internal/broker/kafka"
 )
 
 // findStrays looks for transactional ids of the job beyond its slots: an earlier run may have used more of them, and be

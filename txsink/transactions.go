@@ -14,10 +14,10 @@ import (
 	"golang.org/x/sync/errgroup"
 
 	"github.com/weirstream/weir/barrier"
-	"github.com/weirstream/weir/internal/failpoint"
-	"github.com/weirstream/weir/internal/kafka"
-	"github.com/weirstream/weir/internal/planted"
-	"github.com/weirstream/weir/internal/seldom"
+	"github.com/weirstream/weir/internal/broker/kafka"
+	"github.com/weirstream/weir/internal/report/seldom"
+	"github.com/weirstream/weir/internal/testhook/failpoint"
+	"github.com/weirstream/weir/internal/testhook/planted"
 	"github.com/weirstream/weir/record"
 )
 

@@ -14,10 +14,10 @@ import (
 	"github.com/IBM/sarama"
 	"golang.org/x/sync/errgroup"
 
-	"github.com/weirstream/weir/internal/kafka"
-	"github.com/weirstream/weir/internal/seldom"
-	"github.com/weirstream/weir/internal/topiclimits"
-	"github.com/weirstream/weir/internal/wire"
+	"github.com/weirstream/weir/internal/broker/kafka"
+	"github.com/weirstream/weir/internal/broker/topiclimits"
+	"github.com/weirstream/weir/internal/broker/wire"
+	"github.com/weirstream/weir/internal/report/seldom"
 	"github.com/weirstream/weir/record"
 )
 

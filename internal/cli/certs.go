@@ -9,7 +9,7 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/weirstream/weir/internal/certs"
+	"github.com/weirstream/weir/internal/tool/certs"
 )
 
 func newCerts() *cobra.Command {

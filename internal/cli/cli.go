@@ -13,7 +13,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/weirstream/weir/config"
-	"github.com/weirstream/weir/internal/dev"
+	"github.com/weirstream/weir/internal/tool/dev"
 	"github.com/weirstream/weir/sidecar"
 	"github.com/weirstream/weir/topology"
 )

@@ -8,8 +8,8 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/weirstream/weir/config"
-	"github.com/weirstream/weir/internal/schema/registry"
-	"github.com/weirstream/weir/internal/schema/serde"
+	"github.com/weirstream/weir/internal/formats/schema/registry"
+	"github.com/weirstream/weir/internal/formats/schema/serde"
 )
 
 // connectionFlags adds the flags of a command that can read a topic without a pipeline file.

@@ -12,8 +12,8 @@ import (
 	"golang.org/x/term"
 
 	"github.com/weirstream/weir/config"
-	"github.com/weirstream/weir/internal/demo"
-	"github.com/weirstream/weir/internal/duration"
+	"github.com/weirstream/weir/internal/formats/duration"
+	"github.com/weirstream/weir/internal/tool/demo"
 )
 
 func newDemo() *cobra.Command {

@@ -19,10 +19,10 @@ import (
 
 	"github.com/weirstream/weir/admin"
 	"github.com/weirstream/weir/config"
-	"github.com/weirstream/weir/internal/dev"
-	"github.com/weirstream/weir/internal/duration"
-	"github.com/weirstream/weir/internal/subscription"
-	"github.com/weirstream/weir/internal/trialschema"
+	"github.com/weirstream/weir/internal/broker/subscription"
+	"github.com/weirstream/weir/internal/formats/duration"
+	"github.com/weirstream/weir/internal/tool/dev"
+	"github.com/weirstream/weir/internal/tool/trialschema"
 	"github.com/weirstream/weir/topology"
 )
 

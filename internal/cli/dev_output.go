@@ -14,9 +14,9 @@ import (
 	"unicode/utf8"
 
 	"github.com/weirstream/weir/config"
-	"github.com/weirstream/weir/internal/dev"
-	"github.com/weirstream/weir/internal/embedded"
-	"github.com/weirstream/weir/internal/printable"
+	"github.com/weirstream/weir/internal/report/printable"
+	"github.com/weirstream/weir/internal/tool/dev"
+	"github.com/weirstream/weir/internal/tool/embedded"
 	"github.com/weirstream/weir/topology"
 	"github.com/weirstream/weir/topology/verb"
 )

@@ -10,7 +10,7 @@ import (
 	"strings"
 
 	"github.com/weirstream/weir/config"
-	"github.com/weirstream/weir/internal/trialschema"
+	"github.com/weirstream/weir/internal/tool/trialschema"
 )
 
 // startSchemas prepares the schemas of the pipeline, with the files of --schema.

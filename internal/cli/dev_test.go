@@ -8,8 +8,8 @@ import (
 	"testing"
 
 	"github.com/weirstream/weir/config"
-	"github.com/weirstream/weir/internal/dev"
-	"github.com/weirstream/weir/internal/embedded"
+	"github.com/weirstream/weir/internal/tool/dev"
+	"github.com/weirstream/weir/internal/tool/embedded"
 	"github.com/weirstream/weir/topology"
 )
 

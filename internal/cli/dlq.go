@@ -11,9 +11,9 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/weirstream/weir/config"
+	"github.com/weirstream/weir/internal/broker/scan"
 	"github.com/weirstream/weir/internal/cli/render"
-	"github.com/weirstream/weir/internal/dlq"
-	"github.com/weirstream/weir/internal/scan"
+	"github.com/weirstream/weir/internal/tool/dlq"
 	"github.com/weirstream/weir/sidecar"
 )
 

@@ -12,7 +12,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/weirstream/weir/internal/dlq"
+	"github.com/weirstream/weir/internal/tool/dlq"
 	"github.com/weirstream/weir/tests/kafkatest"
 )
 

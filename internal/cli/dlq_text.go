@@ -10,8 +10,8 @@ import (
 	"time"
 
 	"github.com/weirstream/weir/internal/cli/render"
-	"github.com/weirstream/weir/internal/dlq"
-	"github.com/weirstream/weir/internal/printable"
+	"github.com/weirstream/weir/internal/report/printable"
+	"github.com/weirstream/weir/internal/tool/dlq"
 )
 
 // writePrintableJSON is writeJSON for a document with the data of records.

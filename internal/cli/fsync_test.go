@@ -8,7 +8,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/weirstream/weir/internal/testrun"
+	"github.com/weirstream/weir/internal/testhook/testrun"
 )
 
 // TestFault29AFailedFsyncEndsTheProcess has the kernel answer EIO to the n-th fsync of a job, wherever that is: of state, of a

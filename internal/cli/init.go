@@ -13,7 +13,7 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/weirstream/weir/internal/pipelinetest"
+	"github.com/weirstream/weir/internal/tool/pipelinetest"
 )
 
 // starter is the pipeline that init writes.

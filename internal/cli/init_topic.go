@@ -9,9 +9,9 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/weirstream/weir/config"
+	"github.com/weirstream/weir/internal/broker/scan"
 	"github.com/weirstream/weir/internal/cli/render"
-	"github.com/weirstream/weir/internal/scaffold"
-	"github.com/weirstream/weir/internal/scan"
+	"github.com/weirstream/weir/internal/tool/scaffold"
 	"github.com/weirstream/weir/sidecar"
 )
 

@@ -7,7 +7,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/weirstream/weir/internal/schema/registry"
+	"github.com/weirstream/weir/internal/formats/schema/registry"
 	"github.com/weirstream/weir/tests/kafkatest"
 )
 

@@ -9,8 +9,8 @@ import (
 
 	"github.com/weirstream/weir/config"
 	"github.com/weirstream/weir/internal/cli/render"
-	"github.com/weirstream/weir/internal/dev"
-	"github.com/weirstream/weir/internal/generate"
+	"github.com/weirstream/weir/internal/tool/dev"
+	"github.com/weirstream/weir/internal/tool/generate"
 	"github.com/weirstream/weir/topology"
 )
 

@@ -5,10 +5,10 @@ import (
 	"fmt"
 	"io"
 
-	"github.com/weirstream/weir/internal/dev"
-	"github.com/weirstream/weir/internal/embedded"
-	"github.com/weirstream/weir/internal/kafka"
-	"github.com/weirstream/weir/internal/scan"
+	"github.com/weirstream/weir/internal/broker/kafka"
+	"github.com/weirstream/weir/internal/broker/scan"
+	"github.com/weirstream/weir/internal/tool/dev"
+	"github.com/weirstream/weir/internal/tool/embedded"
 	"github.com/weirstream/weir/topology"
 )
 

@@ -16,9 +16,9 @@ import (
 	"syscall"
 	"testing"
 
-	"github.com/weirstream/weir/internal/instance"
-	"github.com/weirstream/weir/internal/kafka"
-	"github.com/weirstream/weir/internal/scan"
+	"github.com/weirstream/weir/internal/broker/kafka"
+	"github.com/weirstream/weir/internal/broker/scan"
+	"github.com/weirstream/weir/internal/tool/instance"
 	"github.com/weirstream/weir/tests/kafkatest"
 	"github.com/weirstream/weir/tests/ports"
 )

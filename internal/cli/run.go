@@ -18,9 +18,9 @@ import (
 
 	"github.com/weirstream/weir/admin"
 	"github.com/weirstream/weir/config"
-	"github.com/weirstream/weir/internal/certs"
-	"github.com/weirstream/weir/internal/dlq"
-	"github.com/weirstream/weir/internal/subscription"
+	"github.com/weirstream/weir/internal/broker/subscription"
+	"github.com/weirstream/weir/internal/tool/certs"
+	"github.com/weirstream/weir/internal/tool/dlq"
 	"github.com/weirstream/weir/sidecar"
 	"github.com/weirstream/weir/topology"
 )

@@ -10,8 +10,8 @@ import (
 
 	"github.com/weirstream/weir/admin"
 	"github.com/weirstream/weir/config"
-	"github.com/weirstream/weir/internal/backoff"
-	"github.com/weirstream/weir/internal/seldom"
+	"github.com/weirstream/weir/internal/base/backoff"
+	"github.com/weirstream/weir/internal/report/seldom"
 	"github.com/weirstream/weir/sidecar"
 )
 

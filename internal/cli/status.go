@@ -14,7 +14,7 @@ import (
 
 	"github.com/weirstream/weir/admin"
 	"github.com/weirstream/weir/internal/cli/render"
-	"github.com/weirstream/weir/internal/duration"
+	"github.com/weirstream/weir/internal/formats/duration"
 )
 
 // statusOptions are the flags of weir status.

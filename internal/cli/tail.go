@@ -13,11 +13,11 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/weirstream/weir/config"
+	"github.com/weirstream/weir/internal/broker/scan"
 	"github.com/weirstream/weir/internal/cli/render"
-	"github.com/weirstream/weir/internal/duration"
-	"github.com/weirstream/weir/internal/scan"
-	"github.com/weirstream/weir/internal/tail"
-	"github.com/weirstream/weir/internal/timetext"
+	"github.com/weirstream/weir/internal/formats/duration"
+	"github.com/weirstream/weir/internal/formats/timetext"
+	"github.com/weirstream/weir/internal/tool/tail"
 	"github.com/weirstream/weir/sidecar"
 )
 

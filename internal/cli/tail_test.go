@@ -13,8 +13,8 @@ import (
 	"testing"
 	"time"
 
-	"github.com/weirstream/weir/internal/embedded"
-	"github.com/weirstream/weir/internal/schema/registry"
+	"github.com/weirstream/weir/internal/formats/schema/registry"
+	"github.com/weirstream/weir/internal/tool/embedded"
 	"github.com/weirstream/weir/record"
 	"github.com/weirstream/weir/tests/kafkatest"
 )

@@ -8,7 +8,7 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 
-	"github.com/weirstream/weir/internal/instance"
+	"github.com/weirstream/weir/internal/tool/instance"
 )
 
 // step matches a request to kfake. Steps run on kfake's goroutine.

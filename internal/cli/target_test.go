@@ -11,7 +11,7 @@ import (
 
 	"github.com/weirstream/weir/admin"
 	"github.com/weirstream/weir/config"
-	"github.com/weirstream/weir/internal/certs"
+	"github.com/weirstream/weir/internal/tool/certs"
 	"github.com/weirstream/weir/tests/ports"
 )
 

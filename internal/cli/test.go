@@ -14,7 +14,7 @@ import (
 
 	"github.com/weirstream/weir/config"
 	"github.com/weirstream/weir/internal/cli/render"
-	"github.com/weirstream/weir/internal/pipelinetest"
+	"github.com/weirstream/weir/internal/tool/pipelinetest"
 )
 
 // testFlags is the command line of weir test.

@@ -13,9 +13,9 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/weirstream/weir/config"
+	"github.com/weirstream/weir/internal/broker/kafka"
 	"github.com/weirstream/weir/internal/cli/render"
-	"github.com/weirstream/weir/internal/kafka"
-	"github.com/weirstream/weir/internal/provision"
+	"github.com/weirstream/weir/internal/tool/provision"
 	"github.com/weirstream/weir/sidecar"
 )
 

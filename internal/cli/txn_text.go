@@ -9,9 +9,9 @@ import (
 	"strings"
 	"time"
 
+	"github.com/weirstream/weir/internal/broker/kafka"
 	"github.com/weirstream/weir/internal/cli/render"
-	"github.com/weirstream/weir/internal/kafka"
-	"github.com/weirstream/weir/internal/spans"
+	"github.com/weirstream/weir/internal/report/spans"
 	"github.com/weirstream/weir/record"
 	"github.com/weirstream/weir/sidecar"
 )

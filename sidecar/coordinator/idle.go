@@ -5,7 +5,7 @@ import (
 	"time"
 
 	"github.com/weirstream/weir/barrier"
-	"github.com/weirstream/weir/internal/backoff"
+	"github.com/weirstream/weir/internal/base/backoff"
 	"github.com/weirstream/weir/record"
 )
 

@@ -11,7 +11,7 @@ import (
 	"slices"
 	"time"
 
-	"github.com/weirstream/weir/internal/kafka"
+	"github.com/weirstream/weir/internal/broker/kafka"
 	"github.com/weirstream/weir/record"
 )
 

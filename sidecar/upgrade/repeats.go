@@ -6,7 +6,7 @@ import (
 	"slices"
 
 	"github.com/weirstream/weir/checkpoint"
-	"github.com/weirstream/weir/internal/kafka"
+	"github.com/weirstream/weir/internal/broker/kafka"
 	"github.com/weirstream/weir/record"
 	"github.com/weirstream/weir/sidecar/internal/inputs"
 	"github.com/weirstream/weir/topology"

@@ -8,7 +8,7 @@ import (
 	"time"
 
 	"github.com/weirstream/weir/checkpoint"
-	"github.com/weirstream/weir/internal/subscription"
+	"github.com/weirstream/weir/internal/broker/subscription"
 	"github.com/weirstream/weir/sidecar/internal/ops"
 	"github.com/weirstream/weir/sidecar/internal/revision"
 	"github.com/weirstream/weir/sidecar/internal/settings"

@@ -11,7 +11,7 @@ import (
 
 	"github.com/weirstream/weir/admin"
 	"github.com/weirstream/weir/checkpoint"
-	"github.com/weirstream/weir/internal/sleep"
+	"github.com/weirstream/weir/internal/base/sleep"
 )
 
 // pollInterval is the time between two status requests to an address.

@@ -6,7 +6,7 @@ import (
 	"fmt"
 	"slices"
 
-	"github.com/weirstream/weir/internal/stepname"
+	"github.com/weirstream/weir/internal/formats/stepname"
 	"github.com/weirstream/weir/record"
 	"github.com/weirstream/weir/topology/verb"
 )

@@ -8,7 +8,7 @@ import (
 	"slices"
 
 	"github.com/weirstream/weir/checkpoint"
-	"github.com/weirstream/weir/internal/stepname"
+	"github.com/weirstream/weir/internal/formats/stepname"
 	"github.com/weirstream/weir/record"
 	"github.com/weirstream/weir/statestore"
 	"github.com/weirstream/weir/topology"

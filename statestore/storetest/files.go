@@ -12,7 +12,7 @@ import (
 	"strings"
 	"sync"
 
-	"github.com/weirstream/weir/internal/digest"
+	"github.com/weirstream/weir/internal/formats/digest"
 	"github.com/weirstream/weir/record"
 	"github.com/weirstream/weir/statestore"
 )

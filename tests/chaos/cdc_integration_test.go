@@ -16,10 +16,10 @@ import (
 
 	"github.com/twmb/avro"
 
-	"github.com/weirstream/weir/internal/embedded"
-	"github.com/weirstream/weir/internal/instance"
-	"github.com/weirstream/weir/internal/schema/registry"
-	"github.com/weirstream/weir/internal/testrun"
+	"github.com/weirstream/weir/internal/formats/schema/registry"
+	"github.com/weirstream/weir/internal/testhook/testrun"
+	"github.com/weirstream/weir/internal/tool/embedded"
+	"github.com/weirstream/weir/internal/tool/instance"
 	"github.com/weirstream/weir/tests/kafkatest"
 	"github.com/weirstream/weir/tests/ports"
 )

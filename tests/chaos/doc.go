@@ -1,7 +1,7 @@
 // Package chaos holds the tests that kill, pause and cut off a running job, and everything that it depends on, and then ask
 // whether each record had its effect exactly once.
 //
-// The job is the weir binary in a process of its own. Views are fed without a pause; internal/verify follows the output and judges it. Where Kafka
+// The job is the weir binary in a process of its own. Views are fed without a pause; internal/tool/verify follows the output and judges it. Where Kafka
 // or the network has faults too, there are three brokers behind fault proxies, and one such test at a time. Otherwise one broker serves several
 // jobs at once, each with topics of its own; BROKERS=3 gives them three as well, and then -parallel must be 1. Two kinds of test:
 //

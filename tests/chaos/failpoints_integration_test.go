@@ -12,8 +12,8 @@ import (
 	"testing"
 	"time"
 
-	"github.com/weirstream/weir/internal/failpoint"
-	"github.com/weirstream/weir/internal/testrun"
+	"github.com/weirstream/weir/internal/testhook/failpoint"
+	"github.com/weirstream/weir/internal/testhook/testrun"
 )
 
 // rows are the rows of the fault matrix that a failpoint stands for.

@@ -7,7 +7,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/weirstream/weir/internal/instance"
+	"github.com/weirstream/weir/internal/tool/instance"
 	"github.com/weirstream/weir/tests/ports"
 )
 

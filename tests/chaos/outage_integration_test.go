@@ -6,8 +6,8 @@ import (
 	"testing"
 	"time"
 
-	"github.com/weirstream/weir/internal/failpoint"
-	"github.com/weirstream/weir/internal/testrun"
+	"github.com/weirstream/weir/internal/testhook/failpoint"
+	"github.com/weirstream/weir/internal/testhook/testrun"
 )
 
 // TestFault12And13AnOutageBeyondTheTransactionTimeout keeps the job down until Kafka has aborted what it left: a checkpoint

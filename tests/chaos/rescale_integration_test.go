@@ -8,8 +8,8 @@ import (
 	"time"
 
 	"github.com/weirstream/weir/admin"
-	"github.com/weirstream/weir/internal/failpoint"
-	"github.com/weirstream/weir/internal/testrun"
+	"github.com/weirstream/weir/internal/testhook/failpoint"
+	"github.com/weirstream/weir/internal/testhook/testrun"
 )
 
 // TestRescaleUnderLoad changes the number of subtasks again and again while the input flows. Each time the job is killed while it restores, several

@@ -12,9 +12,9 @@ import (
 	"testing"
 	"time"
 
-	"github.com/weirstream/weir/internal/failpoint"
-	"github.com/weirstream/weir/internal/instance"
-	"github.com/weirstream/weir/internal/testrun"
+	"github.com/weirstream/weir/internal/testhook/failpoint"
+	"github.com/weirstream/weir/internal/testhook/testrun"
+	"github.com/weirstream/weir/internal/tool/instance"
 	"github.com/weirstream/weir/tests/kafkatest"
 )
 

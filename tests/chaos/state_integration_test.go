@@ -10,7 +10,7 @@ import (
 	"slices"
 
 	"github.com/weirstream/weir/checkpoint"
-	"github.com/weirstream/weir/internal/verify"
+	"github.com/weirstream/weir/internal/tool/verify"
 	"github.com/weirstream/weir/record"
 	"github.com/weirstream/weir/statestore"
 	"github.com/weirstream/weir/tests/s3test"

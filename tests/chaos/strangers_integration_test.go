@@ -22,9 +22,9 @@ import (
 	"time"
 
 	"github.com/weirstream/weir/admin"
-	"github.com/weirstream/weir/internal/certs"
-	"github.com/weirstream/weir/internal/peer"
-	"github.com/weirstream/weir/internal/testrun"
+	"github.com/weirstream/weir/internal/remote/peer"
+	"github.com/weirstream/weir/internal/testhook/testrun"
+	"github.com/weirstream/weir/internal/tool/certs"
 )
 
 // secured gives the instances certificates, weir-9 one that is as good, and intruder one of the same authority without the role.

@@ -15,9 +15,9 @@ import (
 	"testing"
 
 	"github.com/weirstream/weir/admin"
-	"github.com/weirstream/weir/internal/failpoint"
-	"github.com/weirstream/weir/internal/testrun"
-	"github.com/weirstream/weir/internal/verify"
+	"github.com/weirstream/weir/internal/testhook/failpoint"
+	"github.com/weirstream/weir/internal/testhook/testrun"
+	"github.com/weirstream/weir/internal/tool/verify"
 	"github.com/weirstream/weir/sidecar/upgrade"
 )
 

@@ -18,7 +18,7 @@ import (
 
 	"github.com/weirstream/weir/admin"
 	"github.com/weirstream/weir/config"
-	"github.com/weirstream/weir/internal/verify"
+	"github.com/weirstream/weir/internal/tool/verify"
 	"github.com/weirstream/weir/tests/kafkatest"
 	"github.com/weirstream/weir/tests/ports"
 )

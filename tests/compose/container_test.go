@@ -13,7 +13,7 @@ import (
 
 	"github.com/compose-spec/compose-go/v2/types"
 
-	"github.com/weirstream/weir/internal/instance"
+	"github.com/weirstream/weir/internal/tool/instance"
 )
 
 // killed is the exit status that Docker reports after SIGKILL.

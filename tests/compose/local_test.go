@@ -17,7 +17,7 @@ import (
 
 	"github.com/compose-spec/compose-go/v2/types"
 
-	"github.com/weirstream/weir/internal/instance"
+	"github.com/weirstream/weir/internal/tool/instance"
 	"github.com/weirstream/weir/tests/ports"
 )
 

@@ -16,8 +16,8 @@ import (
 	"sync"
 	"testing"
 
-	"github.com/weirstream/weir/internal/instance"
-	"github.com/weirstream/weir/internal/testrun"
+	"github.com/weirstream/weir/internal/testhook/testrun"
+	"github.com/weirstream/weir/internal/tool/instance"
 	"github.com/weirstream/weir/tests/kafkatest"
 )
 

@@ -17,8 +17,8 @@ import (
 	"time"
 
 	"github.com/weirstream/weir/internal/cli"
-	"github.com/weirstream/weir/internal/embedded"
-	"github.com/weirstream/weir/internal/instance"
+	"github.com/weirstream/weir/internal/tool/embedded"
+	"github.com/weirstream/weir/internal/tool/instance"
 	"github.com/weirstream/weir/tests/kafkatest"
 	"github.com/weirstream/weir/tests/ports"
 )

@@ -9,8 +9,8 @@ import (
 	"testing"
 	"time"
 
-	"github.com/weirstream/weir/internal/embedded"
-	"github.com/weirstream/weir/internal/instance"
+	"github.com/weirstream/weir/internal/tool/embedded"
+	"github.com/weirstream/weir/internal/tool/instance"
 	"github.com/weirstream/weir/tests/kafkatest"
 )
 

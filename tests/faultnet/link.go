@@ -23,7 +23,7 @@ type link struct {
 
 const (
 	helloHeader = 10      // magic, version, length
-	maxHello    = 4 << 10 // as internal/peer has it
+	maxHello    = 4 << 10 // as internal/remote/peer has it
 )
 
 var errHello = errors.New("no hello of an instance")

@@ -22,20 +22,20 @@ const module = "github.com/weirstream/weir/"
 // needs no arrow: task declares the interfaces that it calls, and sidecar joins them with what implements them.
 var direction = map[string][]string{
 	"record":     {},
-	"topology":   {"record", "internal/planted", "internal/schema", "internal/service"},
-	"barrier":    {"record", "internal/planted"},
-	"statestore": {"record", "internal/planted"},
-	"checkpoint": {"record", "internal/planted"},
-	"consumer":   {"record", "internal/kafka", "internal/wire"},
+	"topology":   {"record", "internal/testhook/planted", "internal/formats/schema", "internal/remote/service"},
+	"barrier":    {"record", "internal/testhook/planted"},
+	"statestore": {"record", "internal/testhook/planted"},
+	"checkpoint": {"record", "internal/testhook/planted"},
+	"consumer":   {"record", "internal/broker/kafka", "internal/broker/wire"},
 	"exchange":   {"record"},
-	"txsink":     {"record", "barrier", "internal/kafka", "internal/wire", "internal/planted", "internal/topiclimits"},
-	"task":       {"record", "barrier", "topology", "exchange", "internal/planted", "internal/service"},
-	"raftcoord":  {"record", "barrier", "internal/peer", "internal/rendezvous"},
-	"config":     {"record", "topology", "internal/schema"},
+	"txsink":     {"record", "barrier", "internal/broker/kafka", "internal/broker/wire", "internal/testhook/planted", "internal/broker/topiclimits"},
+	"task":       {"record", "barrier", "topology", "exchange", "internal/testhook/planted", "internal/remote/service"},
+	"raftcoord":  {"record", "barrier", "internal/remote/peer", "internal/broker/rendezvous"},
+	"config":     {"record", "topology", "internal/formats/schema"},
 	"admin":      {},
 	"sdk":        {},
 	"sidecar":    {everything},
-	".":          {"internal/cli", "internal/typedjson", "record", "topology"},
+	".":          {"internal/cli", "internal/formats/typedjson", "record", "topology"},
 	"cmd":        {everything},
 	"examples":   {everything},
 	"tests":      {everything},
@@ -44,54 +44,54 @@ var direction = map[string][]string{
 // leaves says the same of the packages under internal. One that is not listed imports nothing of the project and may be
 // imported by all; one that is listed may be imported only by those who name it in direction, or by those with everything.
 var leaves = map[string][]string{
-	"internal/kafka":        {"internal/wire"},
-	"internal/typedjson":    {"topology"},
-	"internal/wire":         {"record"},
-	"internal/service":      {"record", "topology/lazyjson"},
-	"internal/schema":       {"record", "topology/lazyjson"},
-	"internal/topiclimits":  {"record"},
-	"internal/verify":       {},
-	"internal/embedded":     {"internal/schema"},
-	"internal/instance":     {},
-	"internal/memstate":     {"record"},
-	"internal/offline":      {"record", "topology", "task", "exchange", "internal/memstate"},
-	"internal/scan":         {"record", "internal/kafka"},
-	"internal/dlq":          {"admin", "record", "topology", "internal/kafka", "internal/scan"},
-	"internal/tail":         {"record", "topology", "internal/scan", "internal/schema"},
-	"internal/scaffold":     {"topology", "config", "internal/scan", "internal/schema", "internal/tail"},
-	"internal/pipelinetest": {"record", "topology", "config", "task", "internal/offline", "internal/trialschema"},
-	"internal/trialschema":  {"record", "topology", "config", "internal/embedded", "internal/schema"},
-	"internal/peer":         {"internal/seldom"},
-	"internal/planted":      {"record"},
-	"internal/rendezvous":   {"internal/kafka"},
-	"internal/provision":    {"topology", "internal/kafka"},
-	"internal/produce":      {"internal/embedded", "internal/kafka", "internal/scan"},
-	"internal/generate":     {"topology", "internal/dev", "internal/embedded", "internal/schema", "internal/trialschema"},
-	"internal/cli":          {everything},
-	"internal/demo":         {"internal/embedded", "internal/instance", "internal/verify"},
-	"internal/dev":          {"record", "internal/bounded", "internal/embedded", "internal/instance", "internal/trialschema"},
+	"internal/broker/kafka":       {"internal/broker/wire"},
+	"internal/formats/typedjson":  {"topology"},
+	"internal/broker/wire":        {"record"},
+	"internal/remote/service":     {"record", "topology/lazyjson"},
+	"internal/formats/schema":     {"record", "topology/lazyjson"},
+	"internal/broker/topiclimits": {"record"},
+	"internal/tool/verify":        {},
+	"internal/tool/embedded":      {"internal/formats/schema"},
+	"internal/tool/instance":      {},
+	"internal/tool/memstate":      {"record"},
+	"internal/tool/offline":       {"record", "topology", "task", "exchange", "internal/tool/memstate"},
+	"internal/broker/scan":        {"record", "internal/broker/kafka"},
+	"internal/tool/dlq":           {"admin", "record", "topology", "internal/broker/kafka", "internal/broker/scan"},
+	"internal/tool/tail":          {"record", "topology", "internal/broker/scan", "internal/formats/schema"},
+	"internal/tool/scaffold":      {"topology", "config", "internal/broker/scan", "internal/formats/schema", "internal/tool/tail"},
+	"internal/tool/pipelinetest":  {"record", "topology", "config", "task", "internal/tool/offline", "internal/tool/trialschema"},
+	"internal/tool/trialschema":   {"record", "topology", "config", "internal/tool/embedded", "internal/formats/schema"},
+	"internal/remote/peer":        {"internal/report/seldom"},
+	"internal/testhook/planted":   {"record"},
+	"internal/broker/rendezvous":  {"internal/broker/kafka"},
+	"internal/tool/provision":     {"topology", "internal/broker/kafka"},
+	"internal/tool/produce":       {"internal/tool/embedded", "internal/broker/kafka", "internal/broker/scan"},
+	"internal/tool/generate":      {"topology", "internal/tool/dev", "internal/tool/embedded", "internal/formats/schema", "internal/tool/trialschema"},
+	"internal/cli":                {everything},
+	"internal/tool/demo":          {"internal/tool/embedded", "internal/tool/instance", "internal/tool/verify"},
+	"internal/tool/dev":           {"record", "internal/base/bounded", "internal/tool/embedded", "internal/tool/instance", "internal/tool/trialschema"},
 }
 
 // homes are the packages that a driver is confined to.
 var homes = map[string][]string{
 	// verify reads on its own: what the job's reader gets wrong must show.
-	"github.com/IBM/sarama":              {"internal/kafka", "consumer", "txsink", "internal/verify", "tests"},
+	"github.com/IBM/sarama":              {"internal/broker/kafka", "consumer", "txsink", "internal/tool/verify", "tests"},
 	"github.com/cockroachdb/pebble":      {"statestore", "tests"},
 	"github.com/hashicorp/raft":          {"raftcoord"},
 	"github.com/hashicorp/raft-wal":      {"raftcoord"},
 	"github.com/hashicorp/go-hclog":      {"raftcoord"},
 	"github.com/spf13/viper":             {"config"},
 	"github.com/minio/minio-go":          {"checkpoint"},
-	"lukechampine.com/blake3":            {"internal/digest"},
+	"lukechampine.com/blake3":            {"internal/formats/digest"},
 	"github.com/cockroachdb/apd":         {"topology/internal/decimal"},
 	"github.com/expr-lang/expr":          {"topology/expression"},
-	"github.com/twmb/franz-go/pkg/kfake": {"internal/embedded", "tests"},
-	"github.com/twmb/franz-go/pkg/sr":    {"internal/embedded", "internal/schema/registry", "tests"},
-	"github.com/twmb/franz-go/pkg/kerr":  {"internal/embedded", "internal/kafka", "internal/scan", "internal/dlq", "internal/rendezvous", "tests"},
+	"github.com/twmb/franz-go/pkg/kfake": {"internal/tool/embedded", "tests"},
+	"github.com/twmb/franz-go/pkg/sr":    {"internal/tool/embedded", "internal/formats/schema/registry", "tests"},
+	"github.com/twmb/franz-go/pkg/kerr":  {"internal/tool/embedded", "internal/broker/kafka", "internal/broker/scan", "internal/tool/dlq", "internal/broker/rendezvous", "tests"},
 	"go.opentelemetry.io":                {"tests"},
-	"github.com/aws":                     {"internal/kafka"},
+	"github.com/aws":                     {"internal/broker/kafka"},
 	// Commands that read and write outside a job need a whole client, which the record path is not.
-	"github.com/twmb/franz-go": {"internal/embedded", "internal/produce", "internal/kafka", "internal/scan", "internal/dlq", "internal/rendezvous", "tests"},
+	"github.com/twmb/franz-go": {"internal/tool/embedded", "internal/tool/produce", "internal/broker/kafka", "internal/broker/scan", "internal/tool/dlq", "internal/broker/rendezvous", "tests"},
 }
 
 const everything = "*"
@@ -110,10 +110,10 @@ func TestViolationsAreNamed(t *testing.T) {
 	tree := fstest.MapFS{
 		"record/r.go":              source("record", "fmt"),
 		"record/up.go":             source("record", module+"barrier"),
-		"consumer/c.go":            source("consumer", "github.com/IBM/sarama", module+"internal/kafka", module+"internal/words"),
+		"consumer/c.go":            source("consumer", "github.com/IBM/sarama", module+"internal/broker/kafka", module+"internal/words"),
 		"consumer/c_test.go":       source("consumer", module+"tests/kafkatest"),
 		"statestore/s.go":          source("statestore", "github.com/IBM/sarama", module+"statestore/tables"),
-		"task/t.go":                source("task", module+"internal/verify"),
+		"task/t.go":                source("task", module+"internal/tool/verify"),
 		"internal/words/w.go":      source("words", module+"record"),
 		"admin/a.go":               source("admin", module+"tests/kafkatest"),
 		"pipelines/p.go":           source("pipelines", module+"record"),
@@ -128,9 +128,9 @@ func TestViolationsAreNamed(t *testing.T) {
 		"internal/words/w.go: internal/words may not import record",
 		"pipelines/p.go: package pipelines has no rule: add it to direction",
 		"record/up.go: record may not import barrier",
-		"sidecar/coordinator/s.go: github.com/twmb/franz-go/pkg/kfake belongs to internal/embedded, tests",
-		"statestore/s.go: github.com/IBM/sarama belongs to internal/kafka, consumer, txsink, internal/verify, tests",
-		"task/t.go: task may not import internal/verify",
+		"sidecar/coordinator/s.go: github.com/twmb/franz-go/pkg/kfake belongs to internal/tool/embedded, tests",
+		"statestore/s.go: github.com/IBM/sarama belongs to internal/broker/kafka, consumer, txsink, internal/tool/verify, tests",
+		"task/t.go: task may not import internal/tool/verify",
 	}
 	if !slices.Equal(got, want) {
 		t.Errorf("violations:\n%s\nwant:\n%s", strings.Join(got, "\n"), strings.Join(want, "\n"))
@@ -220,13 +220,17 @@ func checkOurs(pkg, imported string) string {
 	return pkg + " may not import " + imported
 }
 
-// unit is the part of the project that a package belongs to: its first folder, or the first two under internal.
+// unit is the part of the project that a package belongs to: its first directory, internal/cli,
+// or a directory in one of the groups under internal.
 func unit(pkg string) string {
-	parts := strings.SplitN(pkg, "/", 3)
-	if parts[0] == "internal" && len(parts) > 1 {
-		return parts[0] + "/" + parts[1]
+	parts := strings.Split(pkg, "/")
+	switch {
+	case parts[0] != "internal":
+		return parts[0]
+	case within(pkg, "internal/cli"):
+		return "internal/cli"
 	}
-	return parts[0]
+	return path.Join(parts[:min(3, len(parts))]...)
 }
 
 // within says whether pkg is parent or lies below it; a major version is below, raft-wal is not below raft.

@@ -12,7 +12,7 @@ import (
 
 	"go.yaml.in/yaml/v3"
 
-	"github.com/weirstream/weir/internal/testrun"
+	"github.com/weirstream/weir/internal/testhook/testrun"
 )
 
 // unlistedTags are not in .golangci.yml. The Go tool sets most of them, and make lint has a second

@@ -14,7 +14,7 @@ import (
 	"syscall"
 	"testing"
 
-	"github.com/weirstream/weir/internal/testrun"
+	"github.com/weirstream/weir/internal/testhook/testrun"
 )
 
 // Cluster is a running Apache Kafka of one or three nodes, each broker and controller. Nodes count from 1.

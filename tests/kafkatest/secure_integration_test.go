@@ -21,11 +21,11 @@ import (
 	"github.com/twmb/franz-go/pkg/sasl/plain"
 	"github.com/twmb/franz-go/pkg/sasl/scram"
 
-	"github.com/weirstream/weir/internal/testrun"
+	"github.com/weirstream/weir/internal/testhook/testrun"
 )
 
 func TestSecureListeners(t *testing.T) {
-	testrun.OnlyLong(t, "TestLoginsAndCertificates in internal/kafka")
+	testrun.OnlyLong(t, "TestLoginsAndCertificates in internal/broker/kafka")
 	s := Secure(t)
 	topic := s.CreateTopic("secure", 1)
 	trust := func(ca string) *tls.Config { return &tls.Config{RootCAs: pool(t, ca), ServerName: "localhost"} }

@@ -9,7 +9,7 @@ import (
 	"reflect"
 	"strings"
 
-	"github.com/weirstream/weir/internal/testrun"
+	"github.com/weirstream/weir/internal/testhook/testrun"
 )
 
 // chart returns the arguments of a helm command for the release orders.

@@ -9,7 +9,7 @@ import (
 	"testing"
 
 	"github.com/weirstream/weir/config"
-	"github.com/weirstream/weir/internal/testrun"
+	"github.com/weirstream/weir/internal/testhook/testrun"
 	"github.com/weirstream/weir/tests/tools"
 )
 

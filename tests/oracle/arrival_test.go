@@ -7,7 +7,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/weirstream/weir/internal/offline"
+	"github.com/weirstream/weir/internal/tool/offline"
 )
 
 // arrivalOperators has one operator of each kind that takes the option order.

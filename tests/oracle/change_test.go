@@ -5,7 +5,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/weirstream/weir/internal/offline"
+	"github.com/weirstream/weir/internal/tool/offline"
 )
 
 const changeSources = `sources:

@@ -7,7 +7,7 @@ import (
 	"slices"
 	"testing"
 
-	"github.com/weirstream/weir/internal/offline"
+	"github.com/weirstream/weir/internal/tool/offline"
 	"github.com/weirstream/weir/record"
 	"github.com/weirstream/weir/topology"
 )

@@ -19,9 +19,9 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 	"golang.org/x/sync/errgroup"
 
-	"github.com/weirstream/weir/internal/instance"
-	"github.com/weirstream/weir/internal/sleep"
-	"github.com/weirstream/weir/internal/verify"
+	"github.com/weirstream/weir/internal/base/sleep"
+	"github.com/weirstream/weir/internal/tool/instance"
+	"github.com/weirstream/weir/internal/tool/verify"
 	"github.com/weirstream/weir/tests/kafkatest"
 	"github.com/weirstream/weir/tests/ports"
 )

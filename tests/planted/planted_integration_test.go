@@ -13,7 +13,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/weirstream/weir/internal/testrun"
+	"github.com/weirstream/weir/internal/testhook/testrun"
 )
 
 // build returns a weir, with the bugs to choose from where tags say so.

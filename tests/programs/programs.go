@@ -7,8 +7,8 @@ import (
 	"testing"
 	"time"
 
-	"github.com/weirstream/weir/internal/instance"
-	"github.com/weirstream/weir/internal/testrun"
+	"github.com/weirstream/weir/internal/testhook/testrun"
+	"github.com/weirstream/weir/internal/tool/instance"
 )
 
 // Patience bounds each wait. Only a failing test waits that long.

@@ -2,7 +2,7 @@
 
 package registry
 
-import "github.com/weirstream/weir/internal/schema/registry"
+import "github.com/weirstream/weir/internal/formats/schema/registry"
 
 // formatCase has the schemas and the records of one format. Python writes three orders, each with
 // its own version of the schema. The first lacks the field note, and only the last has coupon.

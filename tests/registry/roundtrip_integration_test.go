@@ -18,9 +18,9 @@ import (
 	"sync"
 	"testing"
 
-	"github.com/weirstream/weir/internal/embedded"
-	"github.com/weirstream/weir/internal/instance"
-	"github.com/weirstream/weir/internal/schema/registry"
+	"github.com/weirstream/weir/internal/formats/schema/registry"
+	"github.com/weirstream/weir/internal/tool/embedded"
+	"github.com/weirstream/weir/internal/tool/instance"
 	"github.com/weirstream/weir/tests/kafkatest"
 )
 

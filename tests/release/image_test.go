@@ -20,7 +20,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/weirstream/weir/internal/testrun"
+	"github.com/weirstream/weir/internal/testhook/testrun"
 	"github.com/weirstream/weir/tests/dockerfile"
 	"github.com/weirstream/weir/tests/tools"
 )

@@ -7,7 +7,7 @@ import (
 	"regexp"
 	"testing"
 
-	"github.com/weirstream/weir/internal/testrun"
+	"github.com/weirstream/weir/internal/testhook/testrun"
 	"github.com/weirstream/weir/tests/tools"
 )
 

@@ -4,7 +4,7 @@ import (
 	"fmt"
 	"testing"
 
-	"github.com/weirstream/weir/internal/offline"
+	"github.com/weirstream/weir/internal/tool/offline"
 	"github.com/weirstream/weir/record"
 	"github.com/weirstream/weir/tests/guard"
 	"github.com/weirstream/weir/topology"

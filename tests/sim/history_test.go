@@ -13,8 +13,8 @@ import (
 
 	"github.com/anishathalye/porcupine"
 
-	"github.com/weirstream/weir/internal/peer"
-	"github.com/weirstream/weir/internal/testrun"
+	"github.com/weirstream/weir/internal/remote/peer"
+	"github.com/weirstream/weir/internal/testhook/testrun"
 	"github.com/weirstream/weir/raftcoord"
 	"github.com/weirstream/weir/record"
 	"github.com/weirstream/weir/tests/faultnet"

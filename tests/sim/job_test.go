@@ -13,7 +13,7 @@ import (
 
 	"github.com/weirstream/weir/admin"
 	"github.com/weirstream/weir/checkpoint"
-	"github.com/weirstream/weir/internal/kafka"
+	"github.com/weirstream/weir/internal/broker/kafka"
 	"github.com/weirstream/weir/sidecar"
 	"github.com/weirstream/weir/tests/faultnet"
 	"github.com/weirstream/weir/tests/kafkatest"

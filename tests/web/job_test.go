@@ -22,9 +22,9 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/weirstream/weir"
-	"github.com/weirstream/weir/internal/instance"
-	"github.com/weirstream/weir/internal/sleep"
-	"github.com/weirstream/weir/internal/testrun"
+	"github.com/weirstream/weir/internal/base/sleep"
+	"github.com/weirstream/weir/internal/testhook/testrun"
+	"github.com/weirstream/weir/internal/tool/instance"
 	"github.com/weirstream/weir/tests/kafkatest"
 	"github.com/weirstream/weir/tests/ports"
 	"github.com/weirstream/weir/tests/servicetest"

@@ -11,7 +11,7 @@ import (
 	"errors"
 	"time"
 
-	"github.com/weirstream/weir/internal/notice"
+	"github.com/weirstream/weir/internal/report/notice"
 	"github.com/weirstream/weir/record"
 	"github.com/weirstream/weir/topology/expression"
 	"github.com/weirstream/weir/topology/row"

@@ -7,7 +7,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/weirstream/weir/internal/duration"
+	"github.com/weirstream/weir/internal/formats/duration"
 	"github.com/weirstream/weir/topology/format"
 	"github.com/weirstream/weir/topology/internal/accumulate"
 	"github.com/weirstream/weir/topology/internal/combine"

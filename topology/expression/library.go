@@ -11,7 +11,7 @@ import (
 	"github.com/expr-lang/expr/builtin"
 	"github.com/expr-lang/expr/file"
 
-	"github.com/weirstream/weir/internal/nearest"
+	"github.com/weirstream/weir/internal/report/nearest"
 	"github.com/weirstream/weir/topology/internal/function"
 	"github.com/weirstream/weir/topology/row"
 )

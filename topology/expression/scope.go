@@ -21,7 +21,7 @@ import (
 	"github.com/expr-lang/expr/types"
 	"github.com/expr-lang/expr/vm"
 
-	"github.com/weirstream/weir/internal/nearest"
+	"github.com/weirstream/weir/internal/report/nearest"
 	"github.com/weirstream/weir/topology/format"
 	"github.com/weirstream/weir/topology/internal/scalar"
 	"github.com/weirstream/weir/topology/row"

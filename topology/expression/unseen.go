@@ -5,7 +5,7 @@ import (
 	"slices"
 	"sync/atomic"
 
-	"github.com/weirstream/weir/internal/nearest"
+	"github.com/weirstream/weir/internal/report/nearest"
 	"github.com/weirstream/weir/topology/format"
 	"github.com/weirstream/weir/topology/internal/scalar"
 	"github.com/weirstream/weir/topology/lazyjson"

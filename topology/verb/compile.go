@@ -6,7 +6,7 @@ import (
 	"time"
 	"unicode/utf8"
 
-	"github.com/weirstream/weir/internal/duration"
+	"github.com/weirstream/weir/internal/formats/duration"
 	"github.com/weirstream/weir/topology/format"
 	"github.com/weirstream/weir/topology/row"
 )

@@ -10,8 +10,8 @@ import (
 	"github.com/dustin/go-humanize"
 
 	"github.com/weirstream/weir/admin"
-	"github.com/weirstream/weir/internal/notice"
-	"github.com/weirstream/weir/internal/spans"
+	"github.com/weirstream/weir/internal/report/notice"
+	"github.com/weirstream/weir/internal/report/spans"
 )
 
 // waitLines returns what the operators wait for, with one line for all that wait for the same.

@@ -13,8 +13,8 @@ import (
 	"github.com/dustin/go-humanize"
 
 	"github.com/weirstream/weir/admin"
-	"github.com/weirstream/weir/internal/kafka"
-	"github.com/weirstream/weir/internal/printable"
+	"github.com/weirstream/weir/internal/broker/kafka"
+	"github.com/weirstream/weir/internal/report/printable"
 )
 
 // Status writes a picture of a job for a person. before, if not nil, is an earlier picture: with it there are rates.

@@ -7,9 +7,9 @@ import (
 	"time"
 
 	"github.com/weirstream/weir/admin"
-	"github.com/weirstream/weir/internal/backoff"
-	"github.com/weirstream/weir/internal/peer"
-	"github.com/weirstream/weir/internal/redact"
+	"github.com/weirstream/weir/internal/base/backoff"
+	"github.com/weirstream/weir/internal/remote/peer"
+	"github.com/weirstream/weir/internal/report/redact"
 	"github.com/weirstream/weir/sidecar/internal/failure"
 	"github.com/weirstream/weir/sidecar/internal/preflight"
 	"github.com/weirstream/weir/sidecar/internal/revision"

@@ -9,8 +9,8 @@ import (
 	"time"
 
 	"github.com/weirstream/weir/admin"
-	"github.com/weirstream/weir/internal/peer"
-	"github.com/weirstream/weir/internal/seldom"
+	"github.com/weirstream/weir/internal/remote/peer"
+	"github.com/weirstream/weir/internal/report/seldom"
 	"github.com/weirstream/weir/sidecar/control"
 	"github.com/weirstream/weir/sidecar/internal/failure"
 )

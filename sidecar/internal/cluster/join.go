@@ -7,9 +7,9 @@ import (
 	"fmt"
 	"net"
 
-	"github.com/weirstream/weir/internal/kafka"
-	"github.com/weirstream/weir/internal/peer"
-	"github.com/weirstream/weir/internal/rendezvous"
+	"github.com/weirstream/weir/internal/broker/kafka"
+	"github.com/weirstream/weir/internal/broker/rendezvous"
+	"github.com/weirstream/weir/internal/remote/peer"
 	"github.com/weirstream/weir/raftcoord"
 	"github.com/weirstream/weir/sidecar/internal/probe"
 	"github.com/weirstream/weir/sidecar/internal/revision"

@@ -6,7 +6,7 @@ import (
 	"time"
 
 	"github.com/weirstream/weir/admin"
-	"github.com/weirstream/weir/internal/seldom"
+	"github.com/weirstream/weir/internal/report/seldom"
 )
 
 // leaderless tracks how long the job has had no coordinator. The follower's goroutine owns it.

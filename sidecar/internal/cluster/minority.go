@@ -6,7 +6,7 @@ import (
 	"time"
 
 	"github.com/weirstream/weir/admin"
-	"github.com/weirstream/weir/internal/backoff"
+	"github.com/weirstream/weir/internal/base/backoff"
 	"github.com/weirstream/weir/record"
 	"github.com/weirstream/weir/sidecar/internal/revision"
 )

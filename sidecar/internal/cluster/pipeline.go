@@ -5,7 +5,7 @@ import (
 	"slices"
 
 	"github.com/weirstream/weir/admin"
-	"github.com/weirstream/weir/internal/peer"
+	"github.com/weirstream/weir/internal/remote/peer"
 )
 
 // otherPipelineReason explains why an instance whose pipeline differs from the coordinator's gets

@@ -10,7 +10,7 @@ import (
 	"sync"
 	"time"
 
-	"github.com/weirstream/weir/internal/peer"
+	"github.com/weirstream/weir/internal/remote/peer"
 	"github.com/weirstream/weir/raftcoord"
 	"github.com/weirstream/weir/sidecar/control"
 	"github.com/weirstream/weir/sidecar/internal/revision"

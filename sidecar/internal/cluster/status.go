@@ -7,7 +7,7 @@ import (
 	"sync"
 
 	"github.com/weirstream/weir/admin"
-	"github.com/weirstream/weir/internal/peer"
+	"github.com/weirstream/weir/internal/remote/peer"
 )
 
 // JobStatus returns the status of the whole job. own returns that of this instance.

@@ -9,8 +9,8 @@ import (
 	"time"
 
 	"github.com/weirstream/weir/admin"
-	"github.com/weirstream/weir/internal/peer"
-	"github.com/weirstream/weir/internal/redact"
+	"github.com/weirstream/weir/internal/remote/peer"
+	"github.com/weirstream/weir/internal/report/redact"
 	"github.com/weirstream/weir/raftcoord"
 	"github.com/weirstream/weir/sidecar/internal/revision"
 )

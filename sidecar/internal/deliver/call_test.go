@@ -5,7 +5,7 @@ import (
 	"encoding/json"
 	"testing"
 
-	"github.com/weirstream/weir/internal/service"
+	"github.com/weirstream/weir/internal/remote/service"
 	"github.com/weirstream/weir/record"
 	"github.com/weirstream/weir/topology"
 	"github.com/weirstream/weir/topology/format"

@@ -4,7 +4,7 @@ import (
 	"slices"
 	"sync"
 
-	"github.com/weirstream/weir/internal/kafka"
+	"github.com/weirstream/weir/internal/broker/kafka"
 	"github.com/weirstream/weir/record"
 )
 

@@ -9,9 +9,9 @@ import (
 	"time"
 
 	"github.com/weirstream/weir/consumer"
-	"github.com/weirstream/weir/internal/backoff"
-	"github.com/weirstream/weir/internal/service"
-	"github.com/weirstream/weir/internal/sleep"
+	"github.com/weirstream/weir/internal/base/backoff"
+	"github.com/weirstream/weir/internal/base/sleep"
+	"github.com/weirstream/weir/internal/remote/service"
 	"github.com/weirstream/weir/record"
 )
 

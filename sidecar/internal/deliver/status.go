@@ -5,7 +5,7 @@ import (
 	"time"
 
 	"github.com/weirstream/weir/admin"
-	"github.com/weirstream/weir/internal/stepname"
+	"github.com/weirstream/weir/internal/formats/stepname"
 	"github.com/weirstream/weir/sidecar/internal/status"
 )
 

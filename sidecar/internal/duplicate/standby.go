@@ -5,7 +5,7 @@ import (
 	"errors"
 
 	"github.com/weirstream/weir/admin"
-	"github.com/weirstream/weir/internal/sleep"
+	"github.com/weirstream/weir/internal/base/sleep"
 	"github.com/weirstream/weir/sidecar/internal/failure"
 	"github.com/weirstream/weir/txsink"
 )

@@ -8,7 +8,7 @@ import (
 	"github.com/weirstream/weir/admin"
 	"github.com/weirstream/weir/barrier"
 	"github.com/weirstream/weir/checkpoint"
-	"github.com/weirstream/weir/internal/kafka"
+	"github.com/weirstream/weir/internal/broker/kafka"
 	"github.com/weirstream/weir/statestore"
 	"github.com/weirstream/weir/task"
 	"github.com/weirstream/weir/txsink"

@@ -7,7 +7,7 @@ import (
 	"slices"
 
 	"github.com/weirstream/weir/admin"
-	"github.com/weirstream/weir/internal/redact"
+	"github.com/weirstream/weir/internal/report/redact"
 	"github.com/weirstream/weir/sidecar/control"
 	"github.com/weirstream/weir/txsink"
 )

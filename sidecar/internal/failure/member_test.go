@@ -6,7 +6,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/weirstream/weir/internal/redact"
+	"github.com/weirstream/weir/internal/report/redact"
 	"github.com/weirstream/weir/sidecar/internal/failure"
 	"github.com/weirstream/weir/task"
 )

@@ -15,7 +15,7 @@ import (
 	"slices"
 	"time"
 
-	"github.com/weirstream/weir/internal/kafka"
+	"github.com/weirstream/weir/internal/broker/kafka"
 	"github.com/weirstream/weir/record"
 	"github.com/weirstream/weir/sidecar/internal/failure"
 	"github.com/weirstream/weir/topology"

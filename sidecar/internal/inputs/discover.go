@@ -5,8 +5,8 @@ import (
 	"context"
 	"fmt"
 
-	"github.com/weirstream/weir/internal/kafka"
-	"github.com/weirstream/weir/internal/subscription"
+	"github.com/weirstream/weir/internal/broker/kafka"
+	"github.com/weirstream/weir/internal/broker/subscription"
 	"github.com/weirstream/weir/topology"
 )
 

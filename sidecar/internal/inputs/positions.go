@@ -5,7 +5,7 @@ import (
 	"slices"
 
 	"github.com/weirstream/weir/consumer"
-	"github.com/weirstream/weir/internal/subscription"
+	"github.com/weirstream/weir/internal/broker/subscription"
 	"github.com/weirstream/weir/record"
 	"github.com/weirstream/weir/sidecar/internal/settings"
 	"github.com/weirstream/weir/topology"

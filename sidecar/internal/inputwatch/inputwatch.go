@@ -12,8 +12,8 @@ import (
 
 	"github.com/weirstream/weir/admin"
 	"github.com/weirstream/weir/checkpoint"
-	"github.com/weirstream/weir/internal/kafka"
-	"github.com/weirstream/weir/internal/sleep"
+	"github.com/weirstream/weir/internal/base/sleep"
+	"github.com/weirstream/weir/internal/broker/kafka"
 	"github.com/weirstream/weir/record"
 	"github.com/weirstream/weir/sidecar/internal/failure"
 	"github.com/weirstream/weir/sidecar/internal/inputs"

@@ -5,7 +5,7 @@ import (
 	"slices"
 
 	"github.com/weirstream/weir/admin"
-	"github.com/weirstream/weir/internal/stepname"
+	"github.com/weirstream/weir/internal/formats/stepname"
 	"github.com/weirstream/weir/topology"
 )
 

@@ -9,8 +9,8 @@ import (
 	"sync"
 	"time"
 
-	"github.com/weirstream/weir/internal/redact"
-	"github.com/weirstream/weir/internal/sleep"
+	"github.com/weirstream/weir/internal/base/sleep"
+	"github.com/weirstream/weir/internal/report/redact"
 	"github.com/weirstream/weir/sidecar/control"
 	"github.com/weirstream/weir/topology"
 )

@@ -8,7 +8,7 @@ import (
 	"time"
 
 	"github.com/weirstream/weir/checkpoint"
-	"github.com/weirstream/weir/internal/sleep"
+	"github.com/weirstream/weir/internal/base/sleep"
 	"github.com/weirstream/weir/sidecar/internal/settings"
 	"github.com/weirstream/weir/sidecar/view"
 	"github.com/weirstream/weir/statestore/lookup"

@@ -5,7 +5,7 @@ import (
 	"maps"
 	"slices"
 
-	"github.com/weirstream/weir/internal/subscription"
+	"github.com/weirstream/weir/internal/broker/subscription"
 	"github.com/weirstream/weir/record"
 	"github.com/weirstream/weir/sidecar/internal/groupstart"
 	"github.com/weirstream/weir/sidecar/internal/inputs"

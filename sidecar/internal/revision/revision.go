@@ -2,7 +2,7 @@ package revision
 
 import (
 	"github.com/weirstream/weir/config"
-	"github.com/weirstream/weir/internal/digest"
+	"github.com/weirstream/weir/internal/formats/digest"
 	"github.com/weirstream/weir/sidecar/internal/failure"
 	"github.com/weirstream/weir/sidecar/internal/plans"
 	"github.com/weirstream/weir/sidecar/internal/settings"

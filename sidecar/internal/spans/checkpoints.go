@@ -4,7 +4,7 @@ package spans
 import (
 	"time"
 
-	"github.com/weirstream/weir/internal/tracing"
+	"github.com/weirstream/weir/internal/remote/tracing"
 	"github.com/weirstream/weir/record"
 	"github.com/weirstream/weir/sidecar/coordinator"
 )

@@ -6,7 +6,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/weirstream/weir/internal/tracing"
+	"github.com/weirstream/weir/internal/remote/tracing"
 	"github.com/weirstream/weir/record"
 	"github.com/weirstream/weir/sidecar/coordinator"
 	"github.com/weirstream/weir/tests/otlptest"

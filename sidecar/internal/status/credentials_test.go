@@ -11,9 +11,9 @@ import (
 	"time"
 
 	"github.com/weirstream/weir/admin"
-	"github.com/weirstream/weir/internal/certs"
 	"github.com/weirstream/weir/internal/cli/render"
-	"github.com/weirstream/weir/internal/secret"
+	"github.com/weirstream/weir/internal/remote/secret"
+	"github.com/weirstream/weir/internal/tool/certs"
 	"github.com/weirstream/weir/sidecar/internal/status"
 )
 

@@ -11,7 +11,7 @@ import (
 
 	"github.com/weirstream/weir/admin"
 	"github.com/weirstream/weir/internal/cli/render"
-	"github.com/weirstream/weir/internal/service"
+	"github.com/weirstream/weir/internal/remote/service"
 	"github.com/weirstream/weir/sidecar/internal/status"
 )
 

@@ -8,7 +8,7 @@ import (
 	"sync"
 	"time"
 
-	"github.com/weirstream/weir/internal/sleep"
+	"github.com/weirstream/weir/internal/base/sleep"
 	"github.com/weirstream/weir/topology"
 )
 

@@ -4,8 +4,8 @@ import (
 	"fmt"
 	"slices"
 
-	"github.com/weirstream/weir/internal/stepname"
-	"github.com/weirstream/weir/internal/subscription"
+	"github.com/weirstream/weir/internal/broker/subscription"
+	"github.com/weirstream/weir/internal/formats/stepname"
 	"github.com/weirstream/weir/sidecar/internal/failure"
 	"github.com/weirstream/weir/sidecar/internal/settings"
 	"github.com/weirstream/weir/topology"

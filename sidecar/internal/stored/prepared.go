@@ -6,7 +6,7 @@ import (
 	"log/slog"
 
 	"github.com/weirstream/weir/checkpoint"
-	"github.com/weirstream/weir/internal/digest"
+	"github.com/weirstream/weir/internal/formats/digest"
 	"github.com/weirstream/weir/record"
 	"github.com/weirstream/weir/txsink"
 )

@@ -8,7 +8,7 @@ import (
 	"time"
 
 	"github.com/weirstream/weir/admin"
-	"github.com/weirstream/weir/internal/clip"
+	"github.com/weirstream/weir/internal/report/clip"
 )
 
 // Cleanup remembers which removals from the checkpoint store are failing. The job goes on without

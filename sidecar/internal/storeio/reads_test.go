@@ -9,7 +9,7 @@ import (
 	"time"
 
 	"github.com/weirstream/weir/checkpoint"
-	"github.com/weirstream/weir/internal/seldom"
+	"github.com/weirstream/weir/internal/report/seldom"
 	"github.com/weirstream/weir/record"
 )
 

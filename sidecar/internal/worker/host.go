@@ -8,9 +8,9 @@ import (
 
 	"github.com/weirstream/weir/admin"
 	"github.com/weirstream/weir/checkpoint"
-	"github.com/weirstream/weir/internal/failpoint"
-	"github.com/weirstream/weir/internal/kafka"
-	"github.com/weirstream/weir/internal/topiclimits"
+	"github.com/weirstream/weir/internal/broker/kafka"
+	"github.com/weirstream/weir/internal/broker/topiclimits"
+	"github.com/weirstream/weir/internal/testhook/failpoint"
 	"github.com/weirstream/weir/record"
 	"github.com/weirstream/weir/sidecar/control"
 	"github.com/weirstream/weir/sidecar/internal/deliver"

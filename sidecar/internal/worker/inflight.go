@@ -6,7 +6,7 @@ import (
 	"slices"
 
 	"github.com/weirstream/weir/exchange"
-	"github.com/weirstream/weir/internal/peer"
+	"github.com/weirstream/weir/internal/remote/peer"
 	"github.com/weirstream/weir/record"
 	"github.com/weirstream/weir/sidecar/internal/plans"
 	"github.com/weirstream/weir/statestore"

@@ -5,7 +5,7 @@ import (
 	"testing"
 
 	"github.com/weirstream/weir/exchange"
-	"github.com/weirstream/weir/internal/peer"
+	"github.com/weirstream/weir/internal/remote/peer"
 	"github.com/weirstream/weir/record"
 	"github.com/weirstream/weir/task"
 	"github.com/weirstream/weir/topology"

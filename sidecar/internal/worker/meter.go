@@ -3,7 +3,7 @@ package worker
 import (
 	"context"
 
-	"github.com/weirstream/weir/internal/subscription"
+	"github.com/weirstream/weir/internal/broker/subscription"
 	"github.com/weirstream/weir/sidecar/internal/load"
 )
 

@@ -5,8 +5,8 @@ import (
 	"time"
 
 	"github.com/weirstream/weir/admin"
-	"github.com/weirstream/weir/internal/bounded"
-	"github.com/weirstream/weir/internal/sleep"
+	"github.com/weirstream/weir/internal/base/bounded"
+	"github.com/weirstream/weir/internal/base/sleep"
 	"github.com/weirstream/weir/sidecar/internal/status"
 )
 

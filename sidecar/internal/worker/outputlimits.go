@@ -5,9 +5,9 @@ import (
 	"log/slog"
 	"time"
 
-	"github.com/weirstream/weir/internal/kafka"
-	"github.com/weirstream/weir/internal/sleep"
-	"github.com/weirstream/weir/internal/topiclimits"
+	"github.com/weirstream/weir/internal/base/sleep"
+	"github.com/weirstream/weir/internal/broker/kafka"
+	"github.com/weirstream/weir/internal/broker/topiclimits"
 )
 
 // outputConfigs keeps the limits of the output topics in step with their configuration.

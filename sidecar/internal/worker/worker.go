@@ -4,7 +4,7 @@ import (
 	"context"
 	"net"
 
-	"github.com/weirstream/weir/internal/peer"
+	"github.com/weirstream/weir/internal/remote/peer"
 	"github.com/weirstream/weir/record"
 	"github.com/weirstream/weir/sidecar/control"
 )

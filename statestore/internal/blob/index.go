@@ -6,7 +6,7 @@ import (
 	"sync"
 	"sync/atomic"
 
-	"github.com/weirstream/weir/internal/prefetch"
+	"github.com/weirstream/weir/internal/base/prefetch"
 	"github.com/weirstream/weir/record"
 	"github.com/weirstream/weir/statestore/internal/layout"
 	"github.com/weirstream/weir/statestore/multiget"

@@ -10,7 +10,7 @@ import (
 	"slices"
 	"sync/atomic"
 
-	"github.com/weirstream/weir/internal/planted"
+	"github.com/weirstream/weir/internal/testhook/planted"
 	"github.com/weirstream/weir/record"
 	"github.com/weirstream/weir/statestore/internal/layout"
 	"github.com/weirstream/weir/statestore/internal/lsm"

@@ -8,7 +8,7 @@ import (
 	"path/filepath"
 	"slices"
 
-	"github.com/weirstream/weir/internal/durable"
+	"github.com/weirstream/weir/internal/base/durable"
 	"github.com/weirstream/weir/record"
 	"github.com/weirstream/weir/statestore/internal/layout"
 	"github.com/weirstream/weir/statestore/internal/lsm"

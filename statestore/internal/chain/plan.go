@@ -1,7 +1,7 @@
 package chain
 
 import (
-	"github.com/weirstream/weir/internal/planted"
+	"github.com/weirstream/weir/internal/testhook/planted"
 	"github.com/weirstream/weir/statestore/internal/memtable"
 )
 

@@ -9,7 +9,7 @@ import (
 
 	"github.com/cockroachdb/pebble/v2/vfs"
 
-	"github.com/weirstream/weir/internal/durable"
+	"github.com/weirstream/weir/internal/base/durable"
 	"github.com/weirstream/weir/statestore/internal/layout"
 )
 

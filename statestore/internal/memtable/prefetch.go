@@ -3,8 +3,8 @@ package memtable
 import (
 	"bytes"
 
-	"github.com/weirstream/weir/internal/prefetch"
-	"github.com/weirstream/weir/internal/seldom"
+	"github.com/weirstream/weir/internal/base/prefetch"
+	"github.com/weirstream/weir/internal/report/seldom"
 	"github.com/weirstream/weir/record"
 )
 

@@ -4,7 +4,7 @@ import (
 	"bytes"
 	"slices"
 
-	"github.com/weirstream/weir/internal/prefetch"
+	"github.com/weirstream/weir/internal/base/prefetch"
 )
 
 // A shard is the part of a table that belongs to one key group: an open-addressing index with linear probing over an

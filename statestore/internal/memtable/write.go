@@ -1,8 +1,8 @@
 package memtable
 
 import (
-	"github.com/weirstream/weir/internal/planted"
-	"github.com/weirstream/weir/internal/prefetch"
+	"github.com/weirstream/weir/internal/base/prefetch"
+	"github.com/weirstream/weir/internal/testhook/planted"
 	"github.com/weirstream/weir/statestore/internal/snapfile"
 )
 

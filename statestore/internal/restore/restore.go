@@ -15,7 +15,7 @@ import (
 	"path/filepath"
 	"slices"
 
-	"github.com/weirstream/weir/internal/planted"
+	"github.com/weirstream/weir/internal/testhook/planted"
 	"github.com/weirstream/weir/record"
 	"github.com/weirstream/weir/statestore/internal/layout"
 	"github.com/weirstream/weir/statestore/internal/lsm"

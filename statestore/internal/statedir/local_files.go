@@ -13,7 +13,7 @@ import (
 	"strings"
 	"syscall"
 
-	"github.com/weirstream/weir/internal/digest"
+	"github.com/weirstream/weir/internal/formats/digest"
 	"github.com/weirstream/weir/record"
 	"github.com/weirstream/weir/statestore/internal/diskio"
 	"github.com/weirstream/weir/statestore/internal/layout"

@@ -3,7 +3,7 @@ package sourceclock
 import (
 	"time"
 
-	"github.com/weirstream/weir/internal/fifo"
+	"github.com/weirstream/weir/internal/base/fifo"
 	"github.com/weirstream/weir/record"
 )
 

@@ -3,7 +3,7 @@ package sourceclock
 import (
 	"time"
 
-	"github.com/weirstream/weir/internal/notice"
+	"github.com/weirstream/weir/internal/report/notice"
 	"github.com/weirstream/weir/record"
 )
 

@@ -1,8 +1,8 @@
 package sourceclock
 
 import (
-	"github.com/weirstream/weir/internal/planted"
-	"github.com/weirstream/weir/internal/subscription"
+	"github.com/weirstream/weir/internal/broker/subscription"
+	"github.com/weirstream/weir/internal/testhook/planted"
 	"github.com/weirstream/weir/record"
 	"github.com/weirstream/weir/topology"
 )

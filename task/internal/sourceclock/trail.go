@@ -4,7 +4,7 @@ import (
 	"sort"
 	"time"
 
-	"github.com/weirstream/weir/internal/fifo"
+	"github.com/weirstream/weir/internal/base/fifo"
 	"github.com/weirstream/weir/record"
 )
 

@@ -13,7 +13,7 @@ import (
 	"slices"
 	"testing"
 
-	"github.com/weirstream/weir/internal/testrun"
+	"github.com/weirstream/weir/internal/testhook/testrun"
 	"github.com/weirstream/weir/tests/bench/proc"
 	"github.com/weirstream/weir/tests/nexmark"
 )

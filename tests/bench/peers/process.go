@@ -14,7 +14,7 @@ import (
 
 	"github.com/weirstream/weir/tests/bench/proc"
 
-	"github.com/weirstream/weir/internal/sleep"
+	"github.com/weirstream/weir/internal/base/sleep"
 )
 
 // process is a system that runs.

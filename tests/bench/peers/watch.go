@@ -9,7 +9,7 @@ import (
 
 	"github.com/weirstream/weir/tests/bench/proc"
 
-	"github.com/weirstream/weir/internal/sleep"
+	"github.com/weirstream/weir/internal/base/sleep"
 )
 
 // moment is what was read when more of the output had become visible to read_committed readers.

@@ -1,5 +1,5 @@
 // Command weircheck feeds a job under test with page views and says whether it has done its work exactly once. It follows the
-// job's output while the job runs, is killed, and recovers; see package internal/verify for what it compares.
+// job's output while the job runs, is killed, and recovers; see package internal/tool/verify for what it compares.
 //
 //	weircheck -brokers localhost:9092 -input views -passed passed -by-user by-user -by-page by-page -duration 1h -restart 20s
 //
@@ -19,7 +19,7 @@ import (
 	"syscall"
 	"time"
 
-	"github.com/weirstream/weir/internal/verify"
+	"github.com/weirstream/weir/internal/tool/verify"
 )
 
 func main() {

@@ -5,7 +5,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/weirstream/weir/internal/verify"
+	"github.com/weirstream/weir/internal/tool/verify"
 	"github.com/weirstream/weir/tests/kafkatest"
 )
 

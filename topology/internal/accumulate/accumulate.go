@@ -15,7 +15,7 @@ import (
 	"fmt"
 	"slices"
 
-	"github.com/weirstream/weir/internal/notice"
+	"github.com/weirstream/weir/internal/report/notice"
 	"github.com/weirstream/weir/topology/lazyjson"
 	"github.com/weirstream/weir/topology/row"
 	"github.com/weirstream/weir/topology/step"

@@ -7,7 +7,7 @@ import (
 	"strings"
 	"unicode"
 
-	"github.com/weirstream/weir/internal/nearest"
+	"github.com/weirstream/weir/internal/report/nearest"
 	"github.com/weirstream/weir/topology/expression"
 	"github.com/weirstream/weir/topology/row"
 	"github.com/weirstream/weir/topology/verb"

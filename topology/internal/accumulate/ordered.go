@@ -4,7 +4,7 @@ import (
 	"bytes"
 	"cmp"
 
-	"github.com/weirstream/weir/internal/notice"
+	"github.com/weirstream/weir/internal/report/notice"
 	"github.com/weirstream/weir/topology/internal/btree"
 	"github.com/weirstream/weir/topology/row"
 )

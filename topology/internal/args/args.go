@@ -6,7 +6,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/weirstream/weir/internal/nearest"
+	"github.com/weirstream/weir/internal/report/nearest"
 	"github.com/weirstream/weir/topology/verb"
 )
 

@@ -9,7 +9,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/weirstream/weir/internal/memstate"
+	"github.com/weirstream/weir/internal/tool/memstate"
 )
 
 func TestTreeAgreesWithASortedMap(t *testing.T) {

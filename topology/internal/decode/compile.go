@@ -9,10 +9,10 @@ import (
 	"strings"
 	"sync/atomic"
 
-	"github.com/weirstream/weir/internal/schema"
-	"github.com/weirstream/weir/internal/schema/envelope"
-	"github.com/weirstream/weir/internal/schema/logical"
-	"github.com/weirstream/weir/internal/schema/serde"
+	"github.com/weirstream/weir/internal/formats/schema"
+	"github.com/weirstream/weir/internal/formats/schema/envelope"
+	"github.com/weirstream/weir/internal/formats/schema/logical"
+	"github.com/weirstream/weir/internal/formats/schema/serde"
 	"github.com/weirstream/weir/topology/internal/schemas"
 	"github.com/weirstream/weir/topology/verb"
 )

@@ -5,9 +5,9 @@ import (
 	"fmt"
 	"unicode/utf8"
 
-	"github.com/weirstream/weir/internal/clip"
-	"github.com/weirstream/weir/internal/intkey"
-	"github.com/weirstream/weir/internal/schema"
+	"github.com/weirstream/weir/internal/formats/intkey"
+	"github.com/weirstream/weir/internal/formats/schema"
+	"github.com/weirstream/weir/internal/report/clip"
 	"github.com/weirstream/weir/topology/internal/schemas"
 	"github.com/weirstream/weir/topology/lazyjson"
 	"github.com/weirstream/weir/topology/row"

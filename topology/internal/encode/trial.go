@@ -1,8 +1,8 @@
 package encode
 
 import (
-	"github.com/weirstream/weir/internal/schema"
-	"github.com/weirstream/weir/internal/schema/serde"
+	"github.com/weirstream/weir/internal/formats/schema"
+	"github.com/weirstream/weir/internal/formats/schema/serde"
 )
 
 // Options implements topology.SinkNode.SchemaOptions.

@@ -9,9 +9,9 @@ import (
 	"strconv"
 	"time"
 
-	"github.com/weirstream/weir/internal/clip"
-	"github.com/weirstream/weir/internal/notice"
-	"github.com/weirstream/weir/internal/timetext"
+	"github.com/weirstream/weir/internal/formats/timetext"
+	"github.com/weirstream/weir/internal/report/clip"
+	"github.com/weirstream/weir/internal/report/notice"
 	"github.com/weirstream/weir/record"
 	"github.com/weirstream/weir/topology/expression"
 	"github.com/weirstream/weir/topology/row"

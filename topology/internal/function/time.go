@@ -7,8 +7,8 @@ import (
 	"slices"
 	"time"
 
-	"github.com/weirstream/weir/internal/clip"
-	"github.com/weirstream/weir/internal/timetext"
+	"github.com/weirstream/weir/internal/formats/timetext"
+	"github.com/weirstream/weir/internal/report/clip"
 	"github.com/weirstream/weir/record"
 	"github.com/weirstream/weir/topology/internal/zone"
 	"github.com/weirstream/weir/topology/row"

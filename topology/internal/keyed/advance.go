@@ -3,7 +3,7 @@ package keyed
 import (
 	"time"
 
-	"github.com/weirstream/weir/internal/planted"
+	"github.com/weirstream/weir/internal/testhook/planted"
 	"github.com/weirstream/weir/record"
 	"github.com/weirstream/weir/topology/internal/queue"
 	"github.com/weirstream/weir/topology/step"

@@ -11,7 +11,7 @@ import (
 	"errors"
 	"math"
 
-	"github.com/weirstream/weir/internal/planted"
+	"github.com/weirstream/weir/internal/testhook/planted"
 	"github.com/weirstream/weir/record"
 	"github.com/weirstream/weir/topology/internal/queue"
 	"github.com/weirstream/weir/topology/step"

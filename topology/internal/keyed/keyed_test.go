@@ -8,7 +8,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/weirstream/weir/internal/memstate"
+	"github.com/weirstream/weir/internal/tool/memstate"
 	"github.com/weirstream/weir/record"
 	"github.com/weirstream/weir/topology/step"
 	"github.com/weirstream/weir/topology/verb"

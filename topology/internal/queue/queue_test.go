@@ -6,7 +6,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/weirstream/weir/internal/memstate"
+	"github.com/weirstream/weir/internal/tool/memstate"
 	"github.com/weirstream/weir/record"
 	"github.com/weirstream/weir/topology/verb"
 )

@@ -3,7 +3,7 @@ package schemas
 import (
 	"slices"
 
-	"github.com/weirstream/weir/internal/schema/serde"
+	"github.com/weirstream/weir/internal/formats/schema/serde"
 	"github.com/weirstream/weir/record"
 )
 

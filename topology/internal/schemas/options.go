@@ -7,7 +7,7 @@ import (
 	"errors"
 	"slices"
 
-	"github.com/weirstream/weir/internal/schema/serde"
+	"github.com/weirstream/weir/internal/formats/schema/serde"
 	"github.com/weirstream/weir/topology/internal/args"
 	"github.com/weirstream/weir/topology/verb"
 )

@@ -4,7 +4,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/weirstream/weir/internal/schema"
+	"github.com/weirstream/weir/internal/formats/schema"
 	"github.com/weirstream/weir/topology/format"
 	"github.com/weirstream/weir/topology/row"
 )

@@ -5,8 +5,8 @@ import (
 	"strings"
 	"time"
 
-	"github.com/weirstream/weir/internal/schema"
-	"github.com/weirstream/weir/internal/schema/logical"
+	"github.com/weirstream/weir/internal/formats/schema"
+	"github.com/weirstream/weir/internal/formats/schema/logical"
 )
 
 // TimeMismatch tells why the text of the field at path cannot be compared with a constant, or with a

@@ -7,8 +7,8 @@ import (
 	"strconv"
 	"strings"
 
-	"github.com/weirstream/weir/internal/schema"
-	"github.com/weirstream/weir/internal/schema/logical"
+	"github.com/weirstream/weir/internal/formats/schema"
+	"github.com/weirstream/weir/internal/formats/schema/logical"
 	"github.com/weirstream/weir/topology/internal/args"
 )
 

@@ -4,7 +4,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/weirstream/weir/internal/schema"
+	"github.com/weirstream/weir/internal/formats/schema"
 )
 
 // FuzzParseType checks that an accepted type is complete and within the limits of the encoders.

@@ -5,8 +5,8 @@ import (
 	"fmt"
 	"hash/crc32"
 
-	"github.com/weirstream/weir/internal/notice"
-	"github.com/weirstream/weir/internal/subscription"
+	"github.com/weirstream/weir/internal/broker/subscription"
+	"github.com/weirstream/weir/internal/report/notice"
 	"github.com/weirstream/weir/record"
 	"github.com/weirstream/weir/topology/internal/keyed"
 	"github.com/weirstream/weir/topology/verb"

@@ -5,7 +5,7 @@ import (
 	"errors"
 	"time"
 
-	"github.com/weirstream/weir/internal/notice"
+	"github.com/weirstream/weir/internal/report/notice"
 	"github.com/weirstream/weir/record"
 	"github.com/weirstream/weir/topology/internal/change"
 	"github.com/weirstream/weir/topology/internal/keyed"

@@ -5,7 +5,7 @@ import (
 	"bytes"
 	"fmt"
 
-	"github.com/weirstream/weir/internal/notice"
+	"github.com/weirstream/weir/internal/report/notice"
 )
 
 // Watch examines the strings that one expression yields. It stops at the first string that is not a

@@ -3,7 +3,7 @@ package window
 import (
 	"time"
 
-	"github.com/weirstream/weir/internal/planted"
+	"github.com/weirstream/weir/internal/testhook/planted"
 	"github.com/weirstream/weir/topology/internal/zone"
 )
 

@@ -11,7 +11,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/weirstream/weir/internal/duration"
+	"github.com/weirstream/weir/internal/formats/duration"
 	"github.com/weirstream/weir/topology/internal/zone"
 	"github.com/weirstream/weir/topology/row"
 	"github.com/weirstream/weir/topology/verb"

@@ -11,7 +11,7 @@ import (
 	"sync"
 	"time"
 
-	"github.com/weirstream/weir/internal/nearest"
+	"github.com/weirstream/weir/internal/report/nearest"
 )
 
 // zoneRules is the IANA Time Zone Database (public domain) as Go distributes it. time.LoadLocation

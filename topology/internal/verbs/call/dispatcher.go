@@ -5,7 +5,7 @@ import (
 	"slices"
 	"sync"
 
-	"github.com/weirstream/weir/internal/service"
+	"github.com/weirstream/weir/internal/remote/service"
 	"github.com/weirstream/weir/record"
 	"github.com/weirstream/weir/topology/format"
 	"github.com/weirstream/weir/topology/internal/managed"

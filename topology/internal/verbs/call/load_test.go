@@ -11,9 +11,9 @@ import (
 	"testing/synctest"
 	"time"
 
-	"github.com/weirstream/weir/internal/backoff"
-	"github.com/weirstream/weir/internal/service"
-	"github.com/weirstream/weir/internal/sleep"
+	"github.com/weirstream/weir/internal/base/backoff"
+	"github.com/weirstream/weir/internal/base/sleep"
+	"github.com/weirstream/weir/internal/remote/service"
 )
 
 // model is a simulated service. It goes on with a call that Weir has abandoned.

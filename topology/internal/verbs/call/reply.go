@@ -5,8 +5,8 @@ import (
 	"fmt"
 	"net/http"
 
-	"github.com/weirstream/weir/internal/clip"
-	"github.com/weirstream/weir/internal/service"
+	"github.com/weirstream/weir/internal/remote/service"
+	"github.com/weirstream/weir/internal/report/clip"
 	"github.com/weirstream/weir/topology/step"
 )
 

@@ -3,7 +3,7 @@ package call
 import (
 	"unsafe"
 
-	"github.com/weirstream/weir/internal/service"
+	"github.com/weirstream/weir/internal/remote/service"
 	"github.com/weirstream/weir/topology/internal/managed"
 )
 

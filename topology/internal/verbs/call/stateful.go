@@ -7,7 +7,7 @@ import (
 	"slices"
 	"time"
 
-	"github.com/weirstream/weir/internal/service"
+	"github.com/weirstream/weir/internal/remote/service"
 	"github.com/weirstream/weir/record"
 	"github.com/weirstream/weir/topology/internal/keyed"
 	"github.com/weirstream/weir/topology/internal/managed"

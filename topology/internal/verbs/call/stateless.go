@@ -3,7 +3,7 @@ package call
 import (
 	"errors"
 
-	"github.com/weirstream/weir/internal/service"
+	"github.com/weirstream/weir/internal/remote/service"
 	"github.com/weirstream/weir/record"
 	"github.com/weirstream/weir/topology/invoke"
 	"github.com/weirstream/weir/topology/step"

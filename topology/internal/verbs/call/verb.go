@@ -5,7 +5,7 @@ import (
 	"math"
 	"slices"
 
-	"github.com/weirstream/weir/internal/service"
+	"github.com/weirstream/weir/internal/remote/service"
 	"github.com/weirstream/weir/topology/internal/args"
 	"github.com/weirstream/weir/topology/internal/endpoint"
 	"github.com/weirstream/weir/topology/internal/managed"

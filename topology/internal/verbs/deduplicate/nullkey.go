@@ -3,7 +3,7 @@ package deduplicate
 import (
 	"bytes"
 
-	"github.com/weirstream/weir/internal/notice"
+	"github.com/weirstream/weir/internal/report/notice"
 	"github.com/weirstream/weir/record"
 	"github.com/weirstream/weir/topology/row"
 )

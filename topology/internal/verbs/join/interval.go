@@ -5,7 +5,7 @@ import (
 	"encoding/binary"
 	"fmt"
 
-	"github.com/weirstream/weir/internal/clip"
+	"github.com/weirstream/weir/internal/report/clip"
 	"github.com/weirstream/weir/record"
 	"github.com/weirstream/weir/topology/internal/btree"
 	"github.com/weirstream/weir/topology/internal/keyed"

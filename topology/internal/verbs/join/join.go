@@ -13,7 +13,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/weirstream/weir/internal/duration"
+	"github.com/weirstream/weir/internal/formats/duration"
 	"github.com/weirstream/weir/topology/format"
 	"github.com/weirstream/weir/topology/internal/keyed"
 	"github.com/weirstream/weir/topology/internal/ordering"

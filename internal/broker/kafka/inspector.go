@@ -1,0 +1,146 @@
+package kafka
+
+import (
+	"context"
+	"encoding/binary"
+	"io"
+	"net"
+	"sync/atomic"
+	"time"
+
+	"github.com/weirstream/weir/internal/broker/wire"
+)
+
+// inspector is the connection that sarama writes requests to and reads responses from. sarama
+// lowers each request to a version that the broker supports, but exposes nothing of what it learns.
+// The inspector fills the session from the frames that pass, and corrects four things:
+//
+//   - It refuses a request that sarama has lowered below the oldest safe version.
+//   - It takes over the wait for a throttle, which in sarama nothing can interrupt.
+//   - It shortens the SASL session lifetime, of which sarama would use up to 95%.
+//   - It renews the password before each login, which sarama takes from a fixed configuration.
+//
+// sarama writes each request with one call, and Weir makes only synchronous calls to sarama. So a
+// response always belongs to the last request written.
+type inspector struct {
+	net.Conn
+	// ctx ends when the connection is cut.
+	ctx     context.Context
+	session *session
+	// timeout bounds a write.
+	timeout time.Duration
+	last    atomic.Pointer[requestHeader]
+	// head is the inspected part of the current response that sarama has not read yet. rest is the
+	// number of bytes after it. Both belong to the reading goroutine.
+	head []byte
+	rest int64
+}
+
+// requestHeader is the type of a request.
+type requestHeader struct {
+	api     API
+	version int16
+}
+
+// inspectedBytes limits the part of a response that is inspected.
+const inspectedBytes = 64 << 10
+
+// Write implements net.Conn.
+func (in *inspector) Write(frame []byte) (int, error) {
+	if len(frame) < 8 {
+		return in.Conn.Write(frame)
+	}
+	h := &requestHeader{API(binary.BigEndian.Uint16(frame[4:])), int16(binary.BigEndian.Uint16(frame[6:]))} //nolint:gosec // both are int16
+	if err := in.session.check(h.api, h.version); err != nil {
+		return 0, err
+	}
+	if in.session.throttled() {
+		if in.session.awaitThrottle(in.ctx) != nil {
+			return 0, net.ErrClosed
+		}
+		if err := in.SetWriteDeadline(time.Now().Add(in.timeout)); err != nil {
+			return 0, err
+		}
+	}
+	if h.api == APISaslHandshake {
+		in.session.beforeLogin()
+	}
+	in.last.Store(h)
+	return in.Conn.Write(frame)
+}
+
+// Read implements net.Conn. It never reads beyond the end of a response.
+func (in *inspector) Read(p []byte) (int, error) {
+	if len(in.head) == 0 && in.rest == 0 {
+		if err := in.nextResponse(); err != nil {
+			return 0, err
+		}
+	}
+	if len(in.head) > 0 {
+		n := copy(p, in.head)
+		in.head = in.head[n:]
+		return n, nil
+	}
+	n, err := in.Conn.Read(p[:min(int64(len(p)), in.rest)])
+	in.rest -= int64(n)
+	return n, err
+}
+
+// nextResponse reads and inspects the start of a response.
+func (in *inspector) nextResponse() error {
+	var prefix [4]byte
+	if _, err := io.ReadFull(in.Conn, prefix[:]); err != nil {
+		return err
+	}
+	size := int64(binary.BigEndian.Uint32(prefix[:]))
+	head := make([]byte, 4+min(size, inspectedBytes))
+	copy(head, prefix[:])
+	if _, err := io.ReadFull(in.Conn, head[4:]); err != nil {
+		return err
+	}
+	if h := in.last.Load(); h != nil && len(head) > 8 {
+		in.inspect(*h, head[8:])
+	}
+	in.head, in.rest = head, size-int64(len(head)-4)
+	return nil
+}
+
+// inspect may change response, which starts after the correlation ID.
+func (in *inspector) inspect(h requestHeader, response []byte) {
+	switch h.api {
+	case APIVersions:
+		if versions, ok := wire.ParseVersions(response, h.version); ok {
+			in.session.versions.Store(&versions)
+		}
+	case APISaslAuthenticate:
+		if at, ok := wire.SessionLifetimeAt(response, h.version); ok {
+			const longest = 365 * 24 * 3600 * 1000 // in milliseconds; more could overflow a time.Duration
+			lifetime := time.Duration(min(binary.BigEndian.Uint64(response[at:]), longest)) * time.Millisecond
+			binary.BigEndian.PutUint64(response[at:], uint64(in.session.authenticated(lifetime).Milliseconds())) //nolint:gosec // not negative
+		}
+	default:
+		if field := throttleField(h, response); field != nil {
+			in.session.throttle(h.api, time.Duration(int32(binary.BigEndian.Uint32(field)))*time.Millisecond) //nolint:gosec // an int32
+			clear(field)
+		}
+	}
+}
+
+// throttleField returns the bytes of throttle_time_ms in a response, or nil. In that case sarama
+// still honors a throttle time that it finds.
+func throttleField(h requestHeader, response []byte) []byte {
+	info, known := apis[h.api]
+	if !known || h.version < info.throttle {
+		return nil
+	}
+	if h.version >= info.flexible {
+		if response[0] != 0 { // no response header has tagged fields so far
+			return nil
+		}
+		response = response[1:]
+	}
+	if len(response) < 4 {
+		return nil
+	}
+	return response[:4]
+}

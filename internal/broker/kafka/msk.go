@@ -1,0 +1,107 @@
+package kafka
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"net/http"
+	"time"
+
+	"github.com/aws/aws-msk-iam-sasl-signer-go/signer"
+	"github.com/aws/aws-sdk-go-v2/aws"
+	awshttp "github.com/aws/aws-sdk-go-v2/aws/transport/http"
+	"github.com/aws/aws-sdk-go-v2/config"
+	"github.com/aws/aws-sdk-go-v2/credentials"
+	"github.com/aws/aws-sdk-go-v2/credentials/processcreds"
+	"github.com/aws/aws-sdk-go-v2/credentials/stscreds"
+	"github.com/aws/aws-sdk-go-v2/service/sts"
+	"github.com/aws/smithy-go/logging"
+	"golang.org/x/oauth2"
+
+	"github.com/weirstream/weir/internal/remote/secret"
+)
+
+// MechanismMSK is IAM access control of Amazon MSK. On the wire it is OAUTHBEARER, and the token
+// is a request signed with AWS credentials.
+const MechanismMSK = "AWS_MSK_IAM"
+
+// roleSession is the session name of an assumed role. It is constant because MSK refuses a
+// re-authentication that changes the principal, and the principal includes the session name.
+const roleSession = "weir"
+
+// AWS is the identity that MechanismMSK authenticates with. Without Profile and AccessKey, the
+// AWS SDK's default credential chain applies.
+type AWS struct {
+	Region  string
+	Profile string
+	// RoleARN, if not empty, is assumed with the other credentials.
+	RoleARN, ExternalID                string
+	AccessKey, SecretKey, SessionToken string
+	// The files, where not nil, override the three keys for each token.
+	AccessKeyFile, SecretKeyFile, SessionTokenFile *secret.Text
+}
+
+func (a AWS) tokens() *tokens {
+	return &tokens{source: "AWS IAM (kafka.sasl.aws)", fetch: func() (*oauth2.Token, error) {
+		ctx, cancel := context.WithTimeout(context.Background(), tokenTimeout)
+		defer cancel()
+		token, err := a.sign(ctx)
+		if process := (*processcreds.ProviderError)(nil); errors.As(err, &process) {
+			// The SDK's message quotes the output of the process, which may hold a secret.
+			return nil, errors.New("the credential_process of the AWS profile failed or printed no valid credentials")
+		}
+		if err != nil {
+			// Only the text is kept: Describe would attribute a network error to the broker.
+			return nil, errors.New(err.Error())
+		}
+		return token, nil
+	}}
+}
+
+// sign returns a new token. The token expires no later than the credentials that signed it.
+func (a AWS) sign(ctx context.Context) (*oauth2.Token, error) {
+	provider, err := a.provider(ctx)
+	if err != nil {
+		return nil, fmt.Errorf("load the AWS configuration: %w", err)
+	}
+	keys, err := provider.Retrieve(ctx)
+	if err != nil {
+		return nil, fmt.Errorf("get AWS credentials: %w", err)
+	}
+	signed, expiryMillis, err := signer.GenerateAuthTokenFromCredentialsProvider(ctx, a.Region, credentials.StaticCredentialsProvider{Value: keys})
+	if err != nil {
+		return nil, err
+	}
+	token := &oauth2.Token{AccessToken: signed, Expiry: time.UnixMilli(expiryMillis)}
+	if keys.CanExpire && keys.Expires.Before(token.Expiry) {
+		token.Expiry = keys.Expires
+	}
+	return token, nil
+}
+
+// provider returns the source of credentials. It is built for each token, so that rotated
+// credential files take effect.
+func (a AWS) provider(ctx context.Context) (aws.CredentialsProvider, error) {
+	static := credentials.NewStaticCredentialsProvider(a.AccessKeyFile.Or(a.AccessKey), a.SecretKeyFile.Or(a.SecretKey),
+		a.SessionTokenFile.Or(a.SessionToken))
+	if a.AccessKey != "" && a.RoleARN == "" {
+		return static, nil
+	}
+	client := awshttp.NewBuildableClient().WithTransportOptions(func(t *http.Transport) { t.DisableKeepAlives = true })
+	options := []func(*config.LoadOptions) error{
+		config.WithRegion(a.Region), config.WithSharedConfigProfile(a.Profile), config.WithHTTPClient(client), config.WithLogger(logging.Nop{}),
+	}
+	if a.AccessKey != "" {
+		options = append(options, config.WithCredentialsProvider(static))
+	}
+	cfg, err := config.LoadDefaultConfig(ctx, options...)
+	if err != nil || a.RoleARN == "" {
+		return cfg.Credentials, err
+	}
+	return stscreds.NewAssumeRoleProvider(sts.NewFromConfig(cfg), a.RoleARN, func(o *stscreds.AssumeRoleOptions) {
+		o.RoleSessionName = roleSession
+		if a.ExternalID != "" {
+			o.ExternalID = &a.ExternalID
+		}
+	}), nil
+}

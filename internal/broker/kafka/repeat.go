@@ -1,0 +1,30 @@
+package kafka
+
+import (
+	"context"
+	"fmt"
+	"time"
+
+	"github.com/weirstream/weir/internal/base/backoff"
+)
+
+// backoff between two tries: quick at first, since most reasons to wait pass within milliseconds.
+const (
+	backoffMin = 2 * time.Millisecond
+	backoffMax = 250 * time.Millisecond
+)
+
+// Repeat calls try until it succeeds, again says of its error that another try cannot help, or ctx ends. again is called with
+// each error before the wait, to look for leaders again and the like. op names the request in the error of an ended ctx.
+func Repeat(ctx context.Context, op string, try func() error, again func(error) bool) error {
+	delay := backoff.Delay{Min: backoffMin, Max: backoffMax}
+	for {
+		err := try()
+		if err == nil || !again(err) {
+			return err
+		}
+		if ctxErr := delay.Sleep(ctx); ctxErr != nil {
+			return fmt.Errorf("%s: %w; the last error was: %w", op, ctxErr, err)
+		}
+	}
+}

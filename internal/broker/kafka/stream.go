@@ -1,0 +1,369 @@
+package kafka
+
+import (
+	"bufio"
+	"cmp"
+	"encoding/binary"
+	"errors"
+	"fmt"
+	"net"
+	"slices"
+	"sync"
+	"time"
+
+	"github.com/IBM/sarama"
+
+	"github.com/weirstream/weir/internal/broker/wire"
+)
+
+// stream makes requests in Weir's own encoding on a connection that sarama has opened and logged in. sarama reads from a connection
+// only while it waits for an answer, so from then on what comes belongs to the stream.
+type stream struct {
+	start sync.Once
+	// failed is why the stream could not start.
+	failed  error
+	conn    net.Conn
+	in      steady
+	src     *bufio.Reader
+	timeout time.Duration
+	// slots bound the requests without an answer, and pending has them in the order in which they are answered.
+	slots   chan struct{}
+	pending chan awaited
+	// ended is closed when nobody reads any more.
+	ended chan struct{}
+	// sending is held from the admission of a request until the request is written.
+	sending sync.Mutex
+	// writing is the state of the write deadline, which the reader extends when the broker throttles.
+	writing struct {
+		sync.Mutex
+		active bool
+		// resumes is when the broker reads requests again.
+		resumes time.Time
+	}
+	mu struct {
+		sync.Mutex
+		// dead is why no request can be made any more.
+		dead        error
+		correlation int32
+		scratch     []byte
+	}
+}
+
+// steady reads an answer as long as bytes keep coming: on a slow connection a large one may take longer than a broker may be silent.
+type steady struct {
+	conn    net.Conn
+	timeout time.Duration
+	// begun says that some of the answer is there. last is when the broker could turn to the next
+	// request: after the previous answer and its throttle time.
+	begun bool
+	last  time.Time
+}
+
+// Read implements io.Reader.
+func (s *steady) Read(p []byte) (int, error) {
+	if s.begun {
+		if err := s.conn.SetReadDeadline(time.Now().Add(s.timeout)); err != nil {
+			return 0, err
+		}
+	}
+	return s.conn.Read(p)
+}
+
+// await sets the time for the first bytes of an answer. Answers come in order, so it counts from the one before.
+func (s *steady) await(deadline time.Time, waits time.Duration) error {
+	if next := s.last.Add(s.timeout + waits); next.After(deadline) {
+		deadline = next
+	}
+	s.begun = false
+	return s.conn.SetReadDeadline(deadline)
+}
+
+// awaited is a request without an answer.
+type awaited struct {
+	correlation int32
+	version     int16
+	deadline    time.Time
+	exchange
+}
+
+// exchange is one request and the handling of its response.
+type exchange struct {
+	api API
+	// waits is how long the request allows the broker to wait before it responds.
+	waits  time.Duration
+	encode func(scratch []byte, version int16, h wire.Header) net.Buffers
+	// read decodes the response and returns its throttle time.
+	read func(src *bufio.Reader, size int, version int16) (time.Duration, error)
+	done func(error)
+}
+
+// MaxRequests is the most requests without an answer on one connection. It is the number of a producer's last batches that a broker remembers for
+// each partition: what is sent again within them is recognised, what is older is refused as out of order.
+const MaxRequests = 5
+
+// readBuffer is for what surrounds the records, which are read past it.
+const readBuffer = 4 << 10
+
+// Fetch makes a fetch request. Cut ends the wait.
+func (c *Conn) Fetch(q *wire.FetchRequest) (resp *wire.FetchResponse, err error) {
+	err = wait(func(done func(error)) error {
+		return c.send(exchange{
+			api: APIFetch, waits: time.Duration(q.MaxWait) * time.Millisecond, done: done,
+			encode: func(scratch []byte, version int16, h wire.Header) net.Buffers {
+				return net.Buffers{q.Append(scratch[:0], version, h)}
+			},
+			read: func(src *bufio.Reader, size int, version int16) (_ time.Duration, err error) {
+				if resp, err = wire.ReadFetch(src, size, version); err != nil {
+					return 0, err
+				}
+				return resp.Throttle, nil
+			},
+		})
+	})
+	return resp, err
+}
+
+// Epochs asks where the records of earlier leaders end. Cut ends the wait.
+func (c *Conn) Epochs(q *wire.EpochsRequest) (ends []wire.EpochEnd, err error) {
+	err = wait(func(done func(error)) error {
+		return c.send(exchange{
+			api: APIOffsetForLeaderEpoch, done: done,
+			encode: func(scratch []byte, _ int16, h wire.Header) net.Buffers {
+				return net.Buffers{q.Append(scratch[:0], h)}
+			},
+			read: func(src *bufio.Reader, size int, _ int16) (throttle time.Duration, err error) {
+				ends, throttle, err = wire.ReadEpochs(src, size)
+				return throttle, err
+			},
+		})
+	})
+	return ends, err
+}
+
+// wait sends a request and returns when it is answered.
+func wait(send func(done func(error)) error) error {
+	answered := make(chan error, 1)
+	if err := send(func(err error) { answered <- err }); err != nil {
+		return err
+	}
+	return <-answered
+}
+
+// Produce sends a produce request, whose answer done gets on another goroutine; it must not call the connection. After an error of
+// Produce itself it is not called.
+func (c *Conn) Produce(q *wire.ProduceRequest, done func(*wire.ProduceResponse, error)) error {
+	var resp *wire.ProduceResponse
+	return c.send(exchange{
+		api: APIProduce, encode: q.Buffers, done: func(err error) { done(resp, err) },
+		read: func(src *bufio.Reader, size int, version int16) (_ time.Duration, err error) {
+			if resp, err = wire.ReadProduce(src, size, version); err != nil {
+				return 0, err
+			}
+			return resp.Throttle, nil
+		},
+	})
+}
+
+// ProduceAndWait makes a produce request. Cut ends the wait.
+func (c *Conn) ProduceAndWait(q *wire.ProduceRequest) (resp *wire.ProduceResponse, err error) {
+	err = wait(func(done func(error)) error {
+		return c.Produce(q, func(r *wire.ProduceResponse, err error) {
+			resp = r
+			done(err)
+		})
+	})
+	return resp, err
+}
+
+// send writes a request in the newest version that both sides support, once admit allows it.
+func (c *Conn) send(x exchange) error {
+	s := &c.stream
+	s.start.Do(func() { s.failed = c.open() })
+	if s.failed != nil {
+		return s.failed
+	}
+	version, err := c.session.negotiate(x.api)
+	if err != nil {
+		return err
+	}
+	s.sending.Lock()
+	defer s.sending.Unlock()
+	s.slots <- struct{}{}
+	err = c.admit()
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if err = cmp.Or(s.mu.dead, err); err == nil {
+		s.mu.correlation++
+		err = s.write(x.encode(s.mu.scratch, version, wire.Header{Correlation: s.mu.correlation, ClientID: c.config.ClientID}))
+	}
+	if err != nil {
+		c.Cut() // what was written in part is of no use, nor is anything after it
+		<-s.slots
+		return err
+	}
+	s.pending <- awaited{s.mu.correlation, version, time.Now().Add(s.timeout + x.waits), x}
+	return nil
+}
+
+// admit waits out a throttle and renews a SASL session that is due. The caller holds one slot.
+//
+// Both first wait for all responses. sarama reads the responses of a renewal itself. A request that
+// is pipelined behind a throttled one could reach the broker after the session has expired.
+func (c *Conn) admit() error {
+	if !c.session.throttled() && !c.session.renewalDue() {
+		return nil
+	}
+	s := &c.stream
+	for range MaxRequests - 1 {
+		s.slots <- struct{}{}
+	}
+	defer func() {
+		for range MaxRequests - 1 {
+			<-s.slots
+		}
+	}()
+	if c.session.awaitThrottle(c.sock.ctx) != nil {
+		return net.ErrClosed
+	}
+	if !c.session.renewalDue() {
+		return nil
+	}
+	_, err := c.ApiVersions(&sarama.ApiVersionsRequest{Version: 2}) // sarama authenticates first
+	return err
+}
+
+// writePiece is how many bytes the connection has to take within the timeout. A request may have some MB, for which a slow one needs longer.
+const writePiece = 256 << 10
+
+// write sends a request and keeps the memory of its first part for the next. The lock is held.
+func (s *stream) write(request net.Buffers) (err error) {
+	s.mu.scratch = request[0]
+	for len(request) > 0 && err == nil {
+		var piece net.Buffers
+		piece, request = cutAt(request, writePiece)
+		if err = s.setWriting(true); err == nil {
+			_, err = piece.WriteTo(s.conn)
+		}
+	}
+	// A deadline that passes while nothing is written would break TLS, which may answer while it reads.
+	return errors.Join(err, s.setWriting(false))
+}
+
+// setWriting sets or clears the write deadline. The timeout starts when a throttle has ended.
+func (s *stream) setWriting(active bool) error {
+	s.writing.Lock()
+	defer s.writing.Unlock()
+	if s.writing.active = active; !active {
+		return s.conn.SetWriteDeadline(time.Time{})
+	}
+	return s.conn.SetWriteDeadline(time.Now().Add(s.timeout + max(time.Until(s.writing.resumes), 0)))
+}
+
+// pause extends the deadlines of requests that were sent before a throttle became known.
+func (s *stream) pause(until time.Time) error {
+	s.in.last = until
+	s.writing.Lock()
+	defer s.writing.Unlock()
+	if s.writing.resumes = until; !s.writing.active {
+		return nil
+	}
+	return s.conn.SetWriteDeadline(until.Add(s.timeout))
+}
+
+// cutAt divides buffers after so many bytes.
+func cutAt(all net.Buffers, size int) (piece, rest net.Buffers) {
+	for i, b := range all {
+		if len(b) > size {
+			piece = append(slices.Clone(all[:i]), b[:size]) // to write buffers clears them
+			all[i] = b[size:]
+			return piece, all[i:]
+		}
+		size -= len(b)
+	}
+	return all, nil
+}
+
+// open waits until sarama has connected and logged in, and takes the connection over.
+func (c *Conn) open() error {
+	if _, err := c.versions(); err != nil {
+		return err
+	}
+	s := &c.stream
+	s.conn, s.timeout = c.sock.secured(), c.config.Net.ReadTimeout
+	s.in = steady{conn: s.conn, timeout: s.timeout}
+	s.src = bufio.NewReaderSize(&s.in, readBuffer)
+	s.slots, s.pending = make(chan struct{}, MaxRequests), make(chan awaited, MaxRequests)
+	s.ended = make(chan struct{})
+	go c.receive()
+	return nil
+}
+
+// receive reads the answers until the connection is cut or one cannot be read.
+func (c *Conn) receive() {
+	s := &c.stream
+	defer close(s.ended)
+	for {
+		var err error
+		select {
+		case a := <-s.pending:
+			err = s.read(a, c.session)
+			<-s.slots
+			a.done(err)
+		case <-c.sock.ctx.Done():
+			err = net.ErrClosed
+		}
+		if err != nil {
+			c.end(err)
+			return
+		}
+	}
+}
+
+// end fails whatever waits. The connection is cut first: a request may be stuck in writing, and hold the lock.
+func (c *Conn) end(err error) {
+	s := &c.stream
+	c.Cut()
+	s.mu.Lock()
+	s.mu.dead = err
+	s.mu.Unlock()
+	for {
+		select {
+		case a := <-s.pending:
+			<-s.slots
+			a.done(err)
+		default:
+			return
+		}
+	}
+}
+
+// read reads the answer to one request.
+func (s *stream) read(a awaited, state *session) error {
+	if err := s.in.await(a.deadline, a.waits); err != nil {
+		return err
+	}
+	head, err := s.src.Peek(8)
+	if err != nil {
+		return err
+	}
+	s.in.begun = true
+	size, correlation := int32(binary.BigEndian.Uint32(head)), int32(binary.BigEndian.Uint32(head[4:]))
+	if correlation != a.correlation {
+		return fmt.Errorf("an answer to request %d came where that to request %d was due", correlation, a.correlation)
+	}
+	if size < 4 { // what is too large, package wire refuses
+		return fmt.Errorf("an answer of %d bytes came, which is less than its header", size)
+	}
+	if _, err := s.src.Discard(len(head)); err != nil {
+		return err
+	}
+	throttle, err := a.read(s.src, int(size)-4, a.version)
+	if err != nil {
+		return err
+	}
+	s.in.last = time.Now()
+	if until := state.throttle(a.api, throttle); throttle > 0 {
+		return s.pause(until)
+	}
+	return nil
+}

@@ -1,0 +1,191 @@
+package scan
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"math"
+	"math/rand/v2"
+	"slices"
+	"time"
+
+	"github.com/twmb/franz-go/pkg/kerr"
+	"github.com/twmb/franz-go/pkg/kgo"
+	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"github.com/weirstream/weir/internal/broker/kafka"
+	"github.com/weirstream/weir/record"
+)
+
+// Forever as the end of a span follows a partition.
+const Forever = math.MaxInt64
+
+// The limits of one fetch. A broker exceeds the sizes for a single larger batch.
+const (
+	fetchWait      = 200 * time.Millisecond
+	fetchBytes     = 4 << 20
+	partitionBytes = 1 << 20
+)
+
+// Cursor reads spans of one topic with read_committed. It holds one fetch per broker in memory.
+// It skips the records that retention deletes before they are read.
+type Cursor struct {
+	client *Client
+	topic  *Topic
+	// left has the unread span of each partition.
+	left []Span
+}
+
+// Cursor returns a cursor at the start of spans, which are by partition.
+func (c *Client) Cursor(t *Topic, spans []Span) *Cursor {
+	return &Cursor{client: c, topic: t, left: slices.Clone(spans)}
+}
+
+// Done reports whether all spans have been read.
+func (c *Cursor) Done() bool {
+	return !slices.ContainsFunc(c.left, func(s Span) bool { return s.From < s.To })
+}
+
+// Position returns the offset below which a partition has been read.
+func (c *Cursor) Position(partition int32) int64 { return c.left[partition].From }
+
+// errNoProgress is the result of a fetch that moves no partition although the spans have ends.
+var errNoProgress = errors.New("the brokers return no records below the end offset; a transaction may be open")
+
+// Next returns further records, in the order of their offsets within each partition. The result
+// may be empty. Next retries for as long as [Patience] while leaders move.
+func (c *Cursor) Next(ctx context.Context) (records []*Record, err error) {
+	ctx, cancel := context.WithTimeout(ctx, Patience)
+	defer cancel()
+	before := slices.Clone(c.left)
+	follows := slices.ContainsFunc(c.left, func(s Span) bool { return s.To == Forever })
+	try := func() (err error) {
+		records, err = c.fetchAll(ctx)
+		switch {
+		case !slices.Equal(before, c.left):
+			if err != nil {
+				_ = c.refresh(ctx) // an error that lasts is returned when nothing else is left to read
+			}
+			return nil
+		case err == nil && !follows && !c.Done():
+			return errNoProgress
+		case retriable(err) && c.refresh(ctx):
+			return errors.New("the topic was deleted and created again")
+		}
+		return err
+	}
+	if err := kafka.Repeat(ctx, "fetch", try, retriable); err != nil {
+		return nil, fmt.Errorf("read topic %s: %w", c.topic.Name, err)
+	}
+	return records, nil
+}
+
+// requestError is the failure of a request as a whole.
+type requestError struct{ error }
+
+// Unwrap returns the cause.
+func (e requestError) Unwrap() error { return e.error }
+
+func retriable(err error) bool {
+	if code, ok := errors.AsType[*kerr.Error](err); ok {
+		return code.Retriable
+	}
+	return errors.Is(err, errNoProgress) || errors.As(err, new(requestError)) && !kafka.Permanent(err)
+}
+
+// refresh looks up the leaders again, and reports whether the topic has another ID now.
+func (c *Cursor) refresh(ctx context.Context) (recreated bool) {
+	_ = c.client.Cluster.Refresh(ctx, c.topic.Name) // the next fetch tells
+	meta, err := c.client.Cluster.Topic(ctx, c.topic.Name)
+	return err == nil && record.TopicID(meta.ID).Replaces(c.topic.ID)
+}
+
+// fetchAll asks each leader once. It returns the records that it got, also beside an error.
+func (c *Cursor) fetchAll(ctx context.Context) (records []*Record, err error) {
+	meta, err := c.client.Cluster.Topic(ctx, c.topic.Name)
+	if err != nil {
+		return nil, err
+	}
+	byLeader := map[int32][]int32{}
+	// A broker fills its response in the order of the request, so a fixed order could starve some.
+	for _, p := range rand.Perm(min(len(c.left), len(meta.Partitions))) {
+		if leader := meta.Partitions[p].Leader; c.left[p].From < c.left[p].To {
+			byLeader[leader] = append(byLeader[leader], int32(p)) //nolint:gosec // a partition
+		}
+	}
+	for leader, partitions := range byLeader {
+		got, failure := c.fetch(ctx, leader, c.request(partitions, fetchWait/time.Duration(len(byLeader))))
+		if records = append(records, got...); failure != nil && (err == nil || retriable(err)) {
+			err = failure
+		}
+	}
+	return records, err
+}
+
+func (c *Cursor) request(partitions []int32, wait time.Duration) *kmsg.FetchRequest {
+	topic := kmsg.NewFetchRequestTopic()
+	topic.Topic, topic.TopicID = c.topic.Name, c.topic.ID
+	for _, p := range partitions {
+		part := kmsg.NewFetchRequestTopicPartition()
+		part.Partition, part.FetchOffset, part.PartitionMaxBytes = p, c.left[p].From, partitionBytes
+		topic.Partitions = append(topic.Partitions, part)
+	}
+	req := kmsg.NewPtrFetchRequest()
+	req.ReplicaID, req.IsolationLevel, req.Topics = -1, 1, []kmsg.FetchRequestTopic{topic}
+	req.MinBytes, req.MaxBytes, req.MaxWaitMillis = 1, fetchBytes, int32(wait.Milliseconds()) //nolint:gosec // at most fetchWait
+	return req
+}
+
+func (c *Cursor) fetch(ctx context.Context, leader int32, req *kmsg.FetchRequest) (records []*Record, err error) {
+	if leader < 0 {
+		return nil, kerr.LeaderNotAvailable
+	}
+	resp, err := req.RequestWith(ctx, c.client.fetcher.Broker(int(leader)))
+	if err != nil {
+		return nil, requestError{err}
+	}
+	err = kerr.ErrorForCode(resp.ErrorCode)
+	for _, topic := range resp.Topics {
+		for i := range topic.Partitions {
+			got, failure := c.take(ctx, &topic.Partitions[i])
+			if records = append(records, got...); failure != nil {
+				err = fmt.Errorf("partition %d: %w", topic.Partitions[i].Partition, failure)
+			}
+		}
+	}
+	return records, err
+}
+
+// take returns the records in the response for one partition, and moves behind them.
+func (c *Cursor) take(ctx context.Context, part *kmsg.FetchResponseTopicPartition) ([]*Record, error) {
+	if part.Partition < 0 || int(part.Partition) >= len(c.left) {
+		return nil, errors.New("the broker returned a partition that was not requested")
+	}
+	left := &c.left[part.Partition]
+	decompressor, _ := c.client.fetcher.OptValue(kgo.WithDecompressor).(kgo.Decompressor) // a client always has one
+	got, next := kgo.ProcessFetchPartition(kgo.ProcessFetchPartitionOpts{
+		Topic: c.topic.Name, Partition: part.Partition, Offset: left.From, IsolationLevel: kgo.ReadCommitted(),
+	}, part, decompressor, nil)
+	if errors.Is(got.Err, kerr.OffsetOutOfRange) {
+		return nil, c.skipDeleted(ctx, part.Partition)
+	}
+	if got.Err != nil {
+		return nil, got.Err
+	}
+	left.From = next
+	return slices.DeleteFunc(got.Records, func(r *Record) bool { return r.Offset >= left.To }), nil
+}
+
+// skipDeleted moves a partition to its log start offset.
+func (c *Cursor) skipDeleted(ctx context.Context, partition int32) error {
+	p := kafka.TopicPartition{Topic: c.topic.Name, Partition: partition}
+	starts, err := c.client.Cluster.ListOffsets(ctx, []kafka.TopicPartition{p}, kafka.Earliest, kafka.ReadCommitted)
+	if err != nil {
+		return err
+	}
+	if starts[p] <= c.left[partition].From {
+		return fmt.Errorf("the log was truncated below offset %d: %w", c.left[partition].From, kerr.OffsetOutOfRange)
+	}
+	c.left[partition].From = starts[p]
+	return nil
+}

@@ -1,0 +1,203 @@
+package avro
+
+import (
+	"encoding/binary"
+	"errors"
+	"fmt"
+	"math"
+	"slices"
+	"strconv"
+
+	"github.com/weirstream/weir/internal/formats/schema"
+	"github.com/weirstream/weir/internal/formats/schema/logical"
+	"github.com/weirstream/weir/topology/lazyjson"
+)
+
+var (
+	errRequired     = errors.New("the schema requires it, but the value has none")
+	errUnknownField = errors.New("the schema has no such field; drop it, or add it to the schema")
+)
+
+type encoder struct {
+	root *node
+	// prefix is the index of root in a top-level union, if Named has selected it.
+	prefix []byte
+	// slots is a stack of the members of the open records, each in the order of the schema.
+	slots [][]byte
+	// limit is the greatest length of the output.
+	limit int
+	// retries is the number of bytes that unions may still spend on trying further branches.
+	retries int
+}
+
+// NewEncoder implements schema.Message.
+func (m *message) NewEncoder() (schema.Encoder, error) {
+	e := &encoder{root: m.selected}
+	if m.selected != m.root {
+		e.prefix = appendInt(nil, slices.Index(m.root.branches, m.selected))
+	}
+	return e, nil
+}
+
+// Encode implements schema.Encoder.
+func (e *encoder) Encode(dst, value []byte) ([]byte, error) {
+	e.limit, e.retries = len(dst)+schema.MaxDecodedBytes, minRetryBytes+retryFactor*len(value)
+	if value = lazyjson.Trim(value); len(value) == 0 {
+		return dst, logical.Mismatch("JSON", value)
+	}
+	out, err := e.value(append(dst, e.prefix...), e.root, value, 0)
+	if err != nil {
+		return dst, err
+	}
+	return out, nil
+}
+
+// value appends one value. depth is the number of values that enclose it.
+func (e *encoder) value(dst []byte, n *node, value []byte, depth int) ([]byte, error) {
+	switch {
+	case len(dst) > e.limit:
+		return dst, errTooLarge
+	case n.logical != logicalNone:
+		return encodeAnnotated(dst, n, value)
+	case n.kind < kindArray:
+		return encodePlain(dst, n, value)
+	case n.kind == kindUnion:
+		return e.union(dst, n, value, depth)
+	case depth >= schema.MaxDepth:
+		return dst, errTooDeep
+	case n.kind == kindArray:
+		return e.array(dst, n, value, depth+1)
+	case value[0] != '{':
+		return dst, logical.Mismatch("an object", value)
+	case n.kind == kindMap:
+		return e.entries(dst, n, value, depth+1)
+	}
+	return e.record(dst, n, value, depth+1)
+}
+
+func (e *encoder) array(dst []byte, n *node, value []byte, depth int) ([]byte, error) {
+	if value[0] != '[' {
+		return dst, logical.Mismatch("an array", value)
+	}
+	start, count := len(dst), 0
+	err := lazyjson.Elements(value, func(element []byte) (err error) {
+		if dst, err = e.value(dst, n.element, element, depth); err != nil {
+			return within("["+strconv.Itoa(count)+"]", err)
+		}
+		count++
+		return nil
+	})
+	return closeBlock(dst, start, count), err
+}
+
+func (e *encoder) entries(dst []byte, n *node, value []byte, depth int) ([]byte, error) {
+	start, count := len(dst), 0
+	err := lazyjson.Members(value, func(key, element []byte) (err error) {
+		if dst, err = e.value(appendSized(dst, key), n.element, element, depth); err != nil {
+			return within(string(key), err)
+		}
+		count++
+		return nil
+	})
+	return closeBlock(dst, start, count), err
+}
+
+func (e *encoder) record(dst []byte, n *node, value []byte, depth int) ([]byte, error) {
+	base := len(e.slots)
+	e.slots = slices.Grow(e.slots, len(n.fields))[:base+len(n.fields)]
+	err := assignMembers(e.slots[base:], n, value)
+	for i := 0; i < len(n.fields) && err == nil; i++ {
+		if dst, err = e.field(dst, n.fields[i], e.slots[base+i], depth); err != nil {
+			err = within(n.fields[i].name, err)
+		}
+	}
+	e.slots = e.slots[:base]
+	return dst, err
+}
+
+// assignMembers puts each member of the object value into the slot of its field.
+func assignMembers(slots [][]byte, n *node, value []byte) error {
+	clear(slots)
+	i := -1
+	return lazyjson.Members(value, func(name, member []byte) error {
+		// Members usually come in the order of the schema, which saves the lookup.
+		if i++; i >= len(n.fields) || n.fields[i].name != string(name) {
+			var ok bool
+			if i, ok = n.positions[string(name)]; !ok {
+				return within(string(name), errUnknownField)
+			}
+		}
+		slots[i] = member
+		return nil
+	})
+}
+
+func (e *encoder) field(dst []byte, f *field, value []byte, depth int) ([]byte, error) {
+	switch {
+	case value != nil:
+		return e.value(dst, f.typ, value, depth)
+	case len(dst)+len(f.defaultValue) > e.limit:
+		return dst, errTooLarge
+	case f.hasDefault:
+		return append(dst, f.defaultValue...), nil
+	case f.typ.nullable():
+		return e.value(dst, f.typ, jsonNull, depth)
+	}
+	return dst, errRequired
+}
+
+var jsonNull = []byte("null")
+
+// encodePlain appends a primitive, an enum or a fixed.
+func encodePlain(dst []byte, n *node, value []byte) ([]byte, error) {
+	switch n.kind {
+	case kindNull:
+		if value[0] != 'n' {
+			return dst, logical.Mismatch("null", value)
+		}
+		return dst, nil
+	case kindBoolean:
+		if value[0] != 't' && value[0] != 'f' {
+			return dst, logical.Mismatch("true or false", value)
+		}
+		return appendBool(dst, value[0] == 't'), nil
+	case kindInt, kindLong:
+		i, err := logical.ParseInt(value, n.bits())
+		return binary.AppendVarint(dst, i), err
+	case kindFloat, kindDouble:
+		return encodeFloat(dst, n, value)
+	case kindBytes, kindFixed:
+		return encodeBytes(dst, n, value)
+	}
+	text, err := logical.ParseString(value)
+	if err != nil || n.kind == kindString {
+		return appendSized(dst, text), err
+	}
+	i, ok := n.positions[string(text)]
+	if !ok {
+		return dst, fmt.Errorf("%s is not a symbol of %s", logical.Show(value), n)
+	}
+	return appendInt(dst, i), nil
+}
+
+func encodeFloat(dst []byte, n *node, value []byte) ([]byte, error) {
+	f, err := logical.ParseFloat(value, n.bits())
+	if n.kind == kindFloat {
+		return binary.LittleEndian.AppendUint32(dst, math.Float32bits(float32(f))), err
+	}
+	return binary.LittleEndian.AppendUint64(dst, math.Float64bits(f)), err
+}
+
+func encodeBytes(dst []byte, n *node, value []byte) ([]byte, error) {
+	start := len(dst)
+	dst, err := logical.ParseBytes(dst, value)
+	switch size := len(dst) - start; {
+	case err != nil:
+		return dst, err
+	case n.kind == kindBytes:
+		return closeSized(dst, start), nil
+	case size != n.width:
+		return dst, fmt.Errorf("expected %d bytes, found %d", n.width, size)
+	}
+	return dst, nil
+}

@@ -1,0 +1,213 @@
+package avro
+
+import (
+	"errors"
+	"slices"
+
+	"github.com/weirstream/weir/internal/formats/schema"
+	"github.com/weirstream/weir/topology/lazyjson"
+)
+
+var errTooComplex = errors.New("the schemas are too complex to compare")
+
+// step decodes one value.
+type step struct {
+	// writer tells how the value is encoded. form and annotation tell which JSON it becomes.
+	writer *node
+	form   kind
+	annotation
+	element  *step
+	branches []*step
+	// symbols are JSON strings.
+	symbols []string
+	members []member
+	// defaults has the JSON members that only the reader has, each followed by a comma.
+	defaults []byte
+	// name is the full name of a record: the reader's, if that has renamed it.
+	name string
+}
+
+// member is a field of the writer's record.
+type member struct {
+	*field
+	// label is the quoted name and a colon.
+	label string
+	// step is nil if the field is skipped.
+	step *step
+	// skipsSized tells that the field is a string or bytes, and is skipped.
+	skipsSized bool
+}
+
+// planner compiles steps. It makes one step for each pair of types, which ends recursion.
+type planner struct {
+	steps map[pair]*step
+	// unfilled has the defaults to convert to JSON. That needs steps, so it waits until all are
+	// complete.
+	unfilled []missingField
+	work     int
+}
+
+type missingField struct {
+	record *step
+	field  *field
+	step   *step
+}
+
+// NewDecoder implements schema.Message.
+func (m *message) NewDecoder(o schema.DecodeOptions) (schema.Decoder, error) {
+	var reader *node
+	if o.Reader != nil {
+		other, ok := o.Reader.(*message)
+		if !ok {
+			return nil, errOtherFormat
+		}
+		reader = other.root
+	}
+	p := planner{steps: map[pair]*step{}}
+	root := p.root(m.root, reader, o.Fields)
+	if p.work > maxResolutionWork {
+		return nil, errTooComplex
+	}
+	return &decoder{root: root, key: o.Key}, p.fillDefaults()
+}
+
+// root compiles the top-level value. Its records are not shared with the same records further down,
+// because only the top level is projected.
+func (p *planner) root(writer, reader *node, fields []string) *step {
+	if writer.kind == kindUnion {
+		s := &step{writer: writer, form: kindUnion}
+		for _, b := range writer.branches {
+			s.branches = append(s.branches, p.root(b, reader, fields))
+		}
+		return s
+	}
+	if !writer.isObject() {
+		return p.step(writer, reader)
+	}
+	s := &step{writer: writer, form: kindRecord}
+	types, ok := p.resolve(writer, reader)
+	if !ok {
+		return s
+	}
+	wanted := func(name string) bool { return fields == nil || slices.Contains(fields, name) }
+	if types.reader != nil {
+		p.record(s, types.reader, wanted)
+		return s
+	}
+	p.record(s, p.renamed(writer, reader), wanted)
+	s.name = writer.name
+	return s
+}
+
+// resolve selects the reader's alternative. It reports false once the work is used up.
+func (p *planner) resolve(writer, reader *node) (pair, bool) {
+	if p.work > maxResolutionWork {
+		return pair{}, false
+	}
+	if reader != nil && writer.kind != kindUnion {
+		p.work += len(reader.branches)
+		reader = decodedAs(writer, reader)
+	}
+	types := pair{writer, reader}
+	if p.steps[types] == nil {
+		p.work += types.resolutionWork()
+	}
+	return types, true
+}
+
+// step compiles a value. reader may be nil.
+func (p *planner) step(writer, reader *node) *step {
+	types, ok := p.resolve(writer, reader)
+	if !ok || p.steps[types] != nil {
+		return p.steps[types]
+	}
+	reader = types.reader
+	s := &step{writer: writer, name: writer.name}
+	s.form, s.annotation = formOf(writer, reader)
+	p.steps[types] = s
+	switch {
+	case writer.kind == kindUnion:
+		for _, b := range writer.branches {
+			s.branches = append(s.branches, p.step(b, reader))
+		}
+	case writer.kind == kindEnum:
+		s.symbols = symbolsOf(writer, reader)
+	case writer.isObject():
+		p.record(s, reader, func(string) bool { return true })
+	case writer.element != nil && reader != nil:
+		s.element = p.step(writer.element, reader.element)
+	case writer.element != nil:
+		s.element = p.step(writer.element, nil)
+	}
+	return s
+}
+
+// formOf decides whose type gives the JSON form. Expressions expect the reader's, but a scale or a
+// unit that the writer has stated is the only right one for its bytes.
+func formOf(writer, reader *node) (kind, annotation) {
+	switch {
+	case reader == nil, writer.kind >= kindEnum:
+	case writer.logical != logicalNone && (reader.logical != logicalNone || reader.kind != writer.kind):
+	case writer.kind == kindString && reader.logical.isDecimal():
+	case writer.kind <= kindLong && reader.kind > kindLong:
+		// A whole number is a float in JSON too, and keeps all its digits.
+	default:
+		return reader.kind, reader.annotation
+	}
+	return writer.kind, writer.annotation
+}
+
+func symbolsOf(writer, reader *node) []string {
+	symbols := make([]string, len(writer.symbols))
+	for i, symbol := range writer.symbols {
+		if reader != nil && reader.defaultSymbol != "" {
+			if _, known := reader.positions[symbol]; !known {
+				symbol = reader.defaultSymbol
+			}
+		}
+		symbols[i] = quote(symbol)
+	}
+	return symbols
+}
+
+func quote(text string) string { return string(lazyjson.AppendQuoted(nil, []byte(text))) }
+
+func (p *planner) record(s *step, reader *node, wanted func(name string) bool) {
+	if reader == nil {
+		reader = &node{name: s.writer.name}
+	}
+	s.name = reader.name
+	matched, missing := decodedFields(s.writer, reader)
+	for i, f := range s.writer.fields {
+		name, typ := f.name, (*node)(nil)
+		if matched[i] != nil {
+			name, typ = matched[i].name, matched[i].typ
+		}
+		if wanted(name) {
+			s.members = append(s.members, member{field: f, label: quote(name) + ":", step: p.step(f.typ, typ)})
+		} else if f.typ.width != 0 {
+			s.members = append(s.members, member{field: f, skipsSized: f.typ.isSized()})
+		}
+	}
+	for _, f := range missing {
+		if f.hasDefault && wanted(f.name) {
+			p.unfilled = append(p.unfilled, missingField{s, f, p.step(f.typ, nil)})
+		}
+	}
+}
+
+// fillDefaults leaves out a default that has no JSON form, such as an empty big-decimal.
+func (p *planner) fillDefaults() error {
+	size := 0
+	for _, m := range p.unfilled {
+		d := decoder{root: m.step}
+		text, err := d.Decode([]byte(quote(m.field.name)+":"), m.field.defaultValue)
+		if size += len(text); size > schema.MaxDecodedBytes || errors.Is(err, errTooLarge) {
+			return within(m.field.name, errTooLarge)
+		}
+		if err == nil {
+			m.record.defaults = append(append(m.record.defaults, text...), ',')
+		}
+	}
+	return nil
+}

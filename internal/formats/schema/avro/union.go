@@ -1,0 +1,191 @@
+package avro
+
+import (
+	"bytes"
+	"errors"
+	"fmt"
+
+	"github.com/weirstream/weir/internal/formats/schema/logical"
+	"github.com/weirstream/weir/topology/lazyjson"
+)
+
+// Nested unions could try exponentially many branches. The encoder therefore reads at most
+// minRetryBytes, plus retryFactor times the size of the value, in branches beyond the first.
+const (
+	minRetryBytes = 1 << 20
+	retryFactor   = 256
+)
+
+var errTooManyRetries = errors.New("too many branches of nested unions were tried")
+
+// preference ranks the branches of a union for a value. The lowest is tried first.
+type preference uint8
+
+const (
+	best preference = iota
+	good
+	fair
+	poor
+	worst
+	unfit
+)
+
+// shape is what the ranking needs to know about a value.
+type shape struct {
+	// first is the first byte of the value, and '0' for every number.
+	first byte
+	// fractional tells that a number has a point or an exponent.
+	fractional bool
+	// members is the size of an object. It is 0 if the union has no choice.
+	members int
+}
+
+func shapeOf(value []byte, union *node) shape {
+	s := shape{first: value[0]}
+	switch {
+	case logical.IsNumber(value):
+		s.first, s.fractional = '0', bytes.ContainsAny(value, ".eE")
+	case s.first == '{' && (len(union.branches) > 2 || !union.nullable()):
+		// Encoding a branch reports invalid JSON.
+		_ = lazyjson.Members(value, func(_, _ []byte) error { s.members++; return nil })
+	}
+	return s
+}
+
+func (s shape) preferenceFor(n *node) preference {
+	switch {
+	case s.first == '"':
+		return preferenceForString(n)
+	case s.first == '0':
+		return preferenceForNumber(n, s.fractional)
+	case s.first == '{':
+		return preferenceForObject(n, s.members)
+	case s.first == 'n' && n.kind == kindNull, s.first == '[' && n.kind == kindArray,
+		(s.first == 't' || s.first == 'f') && n.kind == kindBoolean:
+		return best
+	}
+	return unfit
+}
+
+// preferenceForString keeps text as text, even if it looks like a time or like base64.
+func preferenceForString(n *node) preference {
+	switch {
+	case n.kind == kindEnum:
+		return best
+	case n.kind == kindString:
+		return good
+	case n.logical == logicalDuration:
+		return unfit
+	case n.logical.isTime() || n.logical == logicalUUID:
+		return fair
+	case n.logical.isDecimal() || n.kind == kindFloat || n.kind == kindDouble:
+		return worst
+	case n.kind == kindBytes || n.kind == kindFixed:
+		return poor
+	}
+	return unfit
+}
+
+// preferenceForNumber puts the types that keep all digits first.
+func preferenceForNumber(n *node, fractional bool) preference {
+	whole := n.kind == kindInt || n.kind == kindLong
+	switch {
+	case whole && (fractional || n.logical != logicalNone):
+		return worst
+	case whole:
+		return best
+	case n.logical.isDecimal():
+		return good
+	case n.kind == kindDouble:
+		return fair
+	case n.kind == kindFloat:
+		return poor
+	}
+	return unfit
+}
+
+// preferenceForObject puts the records that need no defaults first.
+func preferenceForObject(n *node, members int) preference {
+	switch {
+	case n.isObject() && len(n.fields) == members:
+		return best
+	case n.isObject():
+		return good
+	case n.logical == logicalDuration:
+		return fair
+	case n.kind == kindMap:
+		return poor
+	}
+	return unfit
+}
+
+// choice is the outcome of the branches that a union has tried.
+type choice struct {
+	chosen *node
+	tried  int
+	// closest is the branch whose error lies deepest in the value.
+	closest *node
+	err     error
+}
+
+// union appends the most preferred branch that takes the value. Two records that take it equally
+// well are an error, because they usually mean different events.
+func (e *encoder) union(dst []byte, n *node, value []byte, depth int) ([]byte, error) {
+	var c choice
+	s := shapeOf(value, n)
+	for p := best; p < unfit && c.chosen == nil; p++ {
+		for i, b := range n.branches {
+			if s.preferenceFor(b) != p || c.chosen != nil && !b.isObject() {
+				continue
+			}
+			if c.tried++; c.tried > 1 {
+				e.retries -= len(value)
+			}
+			out, err := e.branch(dst, i, b, value, depth)
+			switch {
+			case e.retries < 0:
+				return dst, errTooManyRetries
+			case err != nil:
+				c.failed(b, err)
+			case c.chosen != nil:
+				return dst, fmt.Errorf("the value fits both %s and %s; set schema.record, or give the records different fields",
+					c.chosen.name, b.name)
+			default:
+				dst, c.chosen = out, b
+			}
+		}
+	}
+	return dst, c.result(n, value)
+}
+
+func (e *encoder) branch(dst []byte, index int, n *node, value []byte, depth int) ([]byte, error) {
+	if e.retries < 0 {
+		return dst, errTooManyRetries
+	}
+	return e.value(appendInt(dst, index), n, value, depth)
+}
+
+func (c *choice) failed(branch *node, err error) {
+	// A field that the branch lacks suggests that another branch was meant.
+	closeness := func(err error) int {
+		if errors.Is(err, errUnknownField) {
+			return 2*pathLength(err) - 1
+		}
+		return 2 * pathLength(err)
+	}
+	if c.err == nil || closeness(err) > closeness(c.err) {
+		c.closest, c.err = branch, err
+	}
+}
+
+func (c *choice) result(union *node, value []byte) error {
+	switch {
+	case c.chosen != nil:
+		return nil
+	case c.tried == 0:
+		return logical.Mismatch(union.String(), value)
+	case c.tried == 1 || pathLength(c.err) > 1:
+		return c.err
+	}
+	return fmt.Errorf("no branch of the union takes the value; as %s: %s", c.closest, c.err.Error())
+}

@@ -1,0 +1,157 @@
+package envelope
+
+import (
+	"bytes"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"strconv"
+
+	"github.com/weirstream/weir/internal/formats/schema"
+	"github.com/weirstream/weir/internal/formats/schema/logical"
+	"github.com/weirstream/weir/topology/lazyjson"
+)
+
+// maxCachedBytes bounds the text of the schemas that a connectReader keeps. A full cache is emptied.
+const maxCachedBytes = 1 << 20
+
+// content is what a key or a value holds.
+type content struct {
+	// payload is valid JSON. It is the whole text if that is not wrapped.
+	payload            []byte
+	wrapped, hasSchema bool
+	converter          *converter
+}
+
+// connectReader opens the envelope of Connect, which repeats its schema in every record.
+type connectReader struct {
+	// key is true for the reader of keys; see schema.DecodeOptions.Key.
+	key         bool
+	cache       map[string]*converter
+	cachedBytes int
+	// prefix is the text before the payload in the last record that had a schema, and last is the
+	// converter of that schema. Comparing the prefix is much cheaper than scanning it.
+	prefix []byte
+	last   *converter
+}
+
+func (r *connectReader) read(text []byte) (content, error) {
+	if len(r.prefix) > 0 && bytes.HasPrefix(text, r.prefix) {
+		if end, err := lazyjson.Skip(text, len(r.prefix)); err == nil && string(text[end:]) == "}" {
+			return content{text[len(r.prefix):end], true, true, r.last}, nil
+		}
+	}
+	var members [2][]byte
+	if err := lazyjson.Fields(text, []string{"schema", "payload"}, members[:]); err != nil {
+		return content{}, err
+	}
+	definition, payload := members[0], members[1]
+	switch {
+	case definition == nil || payload == nil || definition[0] != '{' && !isNull(definition):
+		return content{payload: lazyjson.Trim(text)}, nil
+	case isNull(definition):
+		return content{payload: payload, wrapped: true}, nil
+	}
+	c, err := r.compile(definition)
+	if err != nil {
+		return content{}, fmt.Errorf("invalid schema in the Connect envelope: %w", err)
+	}
+	r.prefix = append(append(append(r.prefix[:0], `{"schema":`...), definition...), `,"payload":`...)
+	r.last = c
+	return content{payload, true, true, c}, nil
+}
+
+func (r *connectReader) compile(text []byte) (*converter, error) {
+	if c, ok := r.cache[string(text)]; ok {
+		return c, nil
+	}
+	if len(text) > schema.MaxSchemaBytes {
+		return nil, fmt.Errorf("it has %d bytes, and the limit is %d", len(text), schema.MaxSchemaBytes)
+	}
+	var s connectSchema
+	if err := json.Unmarshal(text, &s); err != nil {
+		return nil, errNotSchema
+	}
+	c, err := s.converter(r.key)
+	if err != nil {
+		return nil, err
+	}
+	if r.cachedBytes += len(text); r.cache == nil || r.cachedBytes > maxCachedBytes {
+		r.cache, r.cachedBytes = map[string]*converter{}, len(text)
+	}
+	r.cache[string(text)] = c
+	return c, nil
+}
+
+var errNotSchema = errors.New("it is not in the form that JsonConverter writes")
+
+// connectSchema is a schema as JsonConverter writes it.
+type connectSchema struct {
+	Type       string                     `json:"type"`
+	Name       string                     `json:"name"`
+	Field      string                     `json:"field"`
+	Parameters map[string]json.RawMessage `json:"parameters"`
+	Fields     []*connectSchema           `json:"fields"`
+	Items      *connectSchema             `json:"items"`
+	Keys       *connectSchema             `json:"keys"`
+	Values     *connectSchema             `json:"values"`
+}
+
+// converter returns nil if the values of s need no conversion.
+func (s *connectSchema) converter(key bool) (*converter, error) {
+	if s == nil || s.Type == "" {
+		return nil, errNotSchema
+	}
+	kind, scale := logical.ConnectTime(s.Name)
+	switch {
+	case kind != schema.Any:
+		return &converter{kind: convertTime, time: kind, scale: scale, finite: key}, nil
+	case s.Name == logical.ZonedTimestamp && !key:
+		return &converter{kind: convertZoned}, nil
+	case s.Name == logical.ConnectDecimal:
+		scale, err := strconv.Atoi(string(bytes.Trim(s.Parameters["scale"], `"`)))
+		if err != nil {
+			return nil, errors.New("a decimal needs a whole number as its parameter scale")
+		}
+		return &converter{kind: convertDecimal, scale: scale}, nil
+	case s.Name == logical.VariableScaleDecimal:
+		return &converter{kind: convertUnscaled}, nil
+	case s.Type == "struct":
+		return s.structConverter(key)
+	case s.Type == "array":
+		return containerOf(convertArray, s.Items, nil, key)
+	case s.Type == "map":
+		return containerOf(convertMap, s.Values, s.Keys, key)
+	}
+	return nil, nil
+}
+
+func (s *connectSchema) structConverter(key bool) (*converter, error) {
+	fields := map[string]*converter{}
+	for _, f := range s.Fields {
+		c, err := f.converter(key)
+		switch {
+		case err != nil && f != nil:
+			return nil, within(f.Field, err)
+		case err != nil:
+			return nil, err
+		case c != nil:
+			fields[f.Field] = c
+		}
+	}
+	if len(fields) == 0 {
+		return nil, nil
+	}
+	return &converter{kind: convertStruct, fields: fields}, nil
+}
+
+func containerOf(kind conversion, elements, keys *connectSchema, key bool) (_ *converter, err error) {
+	c := &converter{kind: kind}
+	if c.element, err = elements.converter(key); err == nil && keys != nil {
+		c.key, err = keys.converter(key)
+	}
+	if err != nil || c.element == nil && c.key == nil {
+		return nil, err
+	}
+	return c, nil
+}

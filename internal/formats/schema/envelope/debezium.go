@@ -1,0 +1,64 @@
+package envelope
+
+import (
+	"errors"
+	"fmt"
+
+	"github.com/weirstream/weir/internal/formats/schema/logical"
+	"github.com/weirstream/weir/topology/lazyjson"
+)
+
+var (
+	errNoEvent = errors.New("the value is not a Debezium change event with op and after: " +
+		"if the connector flattens events with ExtractNewRecordState, remove that transform, " +
+		"or replace envelope: debezium by table: true")
+	errNoRow = errors.New("the field after of the change event is not a row: " +
+		"for MongoDB, flatten events with ExtractNewDocumentState and replace envelope: debezium by table: true")
+	errTruncate = errors.New("the database table was truncated, and the event does not name the deleted rows: " +
+		"take a new snapshot into a new topic and start with empty state; " +
+		"to keep the rows instead, skip the event with on_error or with skipped.operations=t in the connector")
+)
+
+// rowOf returns the row of a change event if the action is Keep. An update of the primary key needs
+// nothing special: Debezium sends a delete for the old key and a create for the new one.
+func rowOf(event []byte) (row []byte, what Action, err error) {
+	var members [2][]byte
+	if err := lazyjson.Fields(event, []string{"op", "after"}, members[:]); err != nil {
+		return nil, Skip, err
+	}
+	op, row := members[0], members[1]
+	switch string(op) {
+	case `"r"`, `"c"`, `"u"`:
+		if isNull(row) || row[0] != '{' {
+			return nil, Skip, errNoRow
+		}
+		return row, Keep, nil
+	case `"d"`:
+		return nil, Tombstone, nil
+	case `"m"`:
+		return nil, Skip, nil
+	case `"t"`:
+		return nil, Skip, errTruncate
+	case "":
+		if isHeartbeat(event) {
+			return nil, Skip, nil
+		}
+		return nil, Skip, errNoEvent
+	}
+	return nil, Skip, fmt.Errorf("op is %s, so %w", logical.Show(op), errNoEvent)
+}
+
+// isHeartbeat reports whether event has a time and nothing else.
+func isHeartbeat(event []byte) bool {
+	var times, others int
+	err := lazyjson.Members(event, func(name, _ []byte) error {
+		switch string(name) {
+		case "ts_ms", "ts_us", "ts_ns":
+			times++
+		default:
+			others++
+		}
+		return nil
+	})
+	return err == nil && times > 0 && others == 0
+}

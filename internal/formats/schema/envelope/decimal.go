@@ -1,0 +1,101 @@
+package envelope
+
+import (
+	"bytes"
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+
+	"github.com/weirstream/weir/internal/formats/schema/logical"
+	"github.com/weirstream/weir/topology/lazyjson"
+)
+
+// configuredConverter returns the converter of the decimals that o names, or nil if it names none.
+func configuredConverter(o Options) (*converter, error) {
+	root := &converter{fields: map[string]*converter{}}
+	for _, path := range o.Declared {
+		root.put(path, &converter{kind: convertUnscaled})
+	}
+	for _, path := range slices.Sorted(maps.Keys(o.Decimals)) {
+		scale := o.Decimals[path]
+		if scale < -logical.MaxDigits || scale > logical.MaxDigits {
+			return nil, fmt.Errorf("the scale of %s is %d, but a decimal has at most %d digits on each side of the point",
+				path, scale, logical.MaxDigits)
+		}
+		root.put(path, &converter{kind: convertDecimal, scale: scale})
+	}
+	if len(root.fields) == 0 {
+		return nil, nil
+	}
+	return root, nil
+}
+
+// put sets the converter of a field. A dot in path may also be part of a column's name.
+func (c *converter) put(path string, leaf *converter) {
+	c.fields[path] = leaf
+	if name, rest, nested := strings.Cut(path, "."); nested {
+		if c.fields[name] == nil || c.fields[name].kind != convertStruct {
+			c.fields[name] = &converter{fields: map[string]*converter{}}
+		}
+		c.fields[name].put(rest, leaf)
+	}
+}
+
+// appendDecimal appends a decimal as a number. Connect writes a number if decimal.format is
+// NUMERIC, and base64 otherwise.
+func (c *converter) appendDecimal(dst, value []byte) ([]byte, error) {
+	switch {
+	case value[0] == '{':
+		return appendVariableScale(dst, value)
+	case value[0] == '"' && c.kind == convertDecimal:
+		return appendBase64(dst, value, c.scale)
+	case value[0] == '"' && isBase64(value):
+		// Digits such as "1234" are base64 too, of another number. Only the user knows which is meant.
+		return dst, fmt.Errorf("%s may be a decimal in base64, whose scale the record does not tell: give the scale under decimals; "+
+			"with decimal.handling.mode=string, declare the field as a string and convert it with decimal()", logical.Show(value))
+	}
+	scale, err := logical.Scale(value)
+	if err != nil {
+		return dst, err
+	}
+	var buf [logical.MaxUnscaledBytes]byte
+	unscaled, err := logical.ParseDecimal(buf[:0], value, 0, max(scale, c.scale))
+	if err != nil {
+		return dst, err
+	}
+	return logical.AppendDecimal(dst, unscaled, max(scale, c.scale))
+}
+
+// isBase64 reports whether a JSON string is base64 of at least one byte.
+func isBase64(value []byte) bool {
+	// The usual text of a decimal has a point, and is told apart without the cost of an error.
+	if bytes.IndexByte(value, '.') >= 0 {
+		return false
+	}
+	var buf [logical.MaxUnscaledBytes]byte
+	unscaled, err := logical.ParseBytes(buf[:0], value)
+	return err == nil && len(unscaled) > 0
+}
+
+func appendBase64(dst, value []byte, scale int) ([]byte, error) {
+	var buf [logical.MaxUnscaledBytes]byte
+	unscaled, err := logical.ParseBytes(buf[:0], value)
+	if err != nil || len(unscaled) == 0 {
+		return dst, logical.Mismatch("a decimal in base64, as decimal.handling.mode=precise writes it", value)
+	}
+	return logical.AppendDecimal(dst, unscaled, scale)
+}
+
+// appendVariableScale converts Debezium's form of a decimal column that has no declared scale.
+func appendVariableScale(dst, value []byte) ([]byte, error) {
+	var members [2][]byte
+	if err := lazyjson.Fields(value, []string{"scale", "value"}, members[:]); err != nil {
+		return dst, err
+	}
+	scale, err := logical.ParseInt(members[0], 32)
+	if err != nil {
+		return dst, fmt.Errorf("the scale of the decimal: %w", err)
+	}
+	return appendBase64(dst, members[1], int(scale))
+}

@@ -1,0 +1,184 @@
+// Package envelope takes rows out of the envelopes of Kafka Connect and Debezium. It works on JSON,
+// which is either the output of Connect's JsonConverter or a value that a format has decoded.
+// Decimals, dates and times get the JSON forms of schema.Kind, so a row is the same in both cases.
+package envelope
+
+import (
+	"errors"
+	"fmt"
+	"strings"
+
+	"github.com/weirstream/weir/internal/formats/schema"
+	"github.com/weirstream/weir/internal/formats/schema/logical"
+	"github.com/weirstream/weir/topology/lazyjson"
+)
+
+// The kinds of envelopes, by their names in a pipeline file.
+const (
+	// Connect is the object of schema and payload that JsonConverter writes.
+	Connect = "connect"
+	// Debezium is a change event, with or without the envelope of Connect around it.
+	Debezium = "debezium"
+)
+
+// Kinds lists the kinds of envelopes.
+func Kinds() []string { return []string{Connect, Debezium} }
+
+// Action tells what to do with a record.
+type Action uint8
+
+// The actions.
+const (
+	// Keep passes the record on with the unwrapped value.
+	Keep Action = iota
+	// Tombstone passes the record on with a null value.
+	Tombstone
+	// Skip drops the record, which says nothing about a row.
+	Skip
+)
+
+// Options configure an Unwrapper.
+type Options struct {
+	// Decimals gives the scale of each field that holds a decimal in base64. A dot separates the
+	// names of nested fields. A record with a schema in its envelope uses that schema instead.
+	Decimals map[string]int
+	// Declared lists the fields that a source of format json declares as decimals. In a record
+	// without a schema, Debezium's object of scale and value becomes a number. A string that may be
+	// base64 is an error unless Decimals gives its scale.
+	Declared []string
+	// Unused reports whether a column has no effect on any result. Debezium's placeholder stays in such
+	// a column, and is an error in any other. Unused may be nil.
+	Unused func(column string) bool
+	// Described receives the type of the time fields whenever the schema inside the values changes.
+	// It may be nil.
+	Described func(times *schema.Type)
+}
+
+// Unwrapper unwraps the keys and values of one source. It belongs to one goroutine.
+type Unwrapper struct {
+	kind    string
+	options Options
+	// unused caches the results of Options.Unused.
+	unused map[string]bool
+	// described is the converter that Options.Described was last called for.
+	described *converter
+	// configured converts the rows and keys that have no schema.
+	configured   *converter
+	keys, values connectReader
+}
+
+// New returns an Unwrapper for one of Kinds.
+func New(kind string, o Options) (*Unwrapper, error) {
+	if kind != Connect && kind != Debezium {
+		return nil, fmt.Errorf("unknown envelope %q: use %s", kind, strings.Join(Kinds(), " or "))
+	}
+	configured, err := configuredConverter(o)
+	if err != nil {
+		return nil, err
+	}
+	return &Unwrapper{kind: kind, options: o, unused: map[string]bool{}, configured: configured, keys: connectReader{key: true}}, nil
+}
+
+// Value validates a value that is not a tombstone. It appends the row to dst if the action is Keep,
+// and returns dst unchanged otherwise. Any error is the fault of the record.
+func (u *Unwrapper) Value(dst, value []byte) (out []byte, what Action, err error) {
+	c, err := u.values.read(value)
+	switch {
+	case err != nil:
+		return dst, Skip, err
+	case !c.wrapped && u.kind == Connect:
+		return dst, Skip, errors.New("the value is not an object of schema and payload: " +
+			"remove envelope: connect, or set value.converter.schemas.enable=true in the connector")
+	case isNull(c.payload):
+		return dst, Tombstone, nil
+	case u.kind == Debezium:
+		if c.payload, what, err = rowOf(c.payload); what != Keep {
+			return dst, what, err
+		}
+		c.converter = c.converter.field("after")
+	}
+	if !c.hasSchema {
+		c.converter = u.configured
+	} else if c.converter != u.described && u.options.Described != nil {
+		u.described = c.converter
+		u.options.Described(c.converter.timeFields())
+	}
+	if out, err = u.appendRow(dst, c.payload, c.converter); err != nil {
+		return dst, Skip, err
+	}
+	return out, Keep, nil
+}
+
+func (u *Unwrapper) appendRow(dst, row []byte, c *converter) ([]byte, error) {
+	if row[0] != '{' || c != nil && c.kind != convertStruct {
+		return c.convert(dst, row)
+	}
+	dst = append(dst, '{')
+	err := lazyjson.Members(row, func(name, value []byte) (err error) {
+		switch {
+		case u.kind != Debezium || !isPlaceholder(value):
+			dst, err = c.member(dst, name, value)
+		case u.isUnused(name):
+			dst = append(append(append(lazyjson.AppendQuoted(dst, name), ':'), value...), ',')
+		default:
+			err = &fieldError{string(name), errUnavailable}
+		}
+		return err
+	})
+	return logical.CloseWith(dst, '}'), err
+}
+
+// Key appends the JSON of a key to dst, without the envelope of Connect if it has one. A connector
+// has its own converter for keys, so a key that is not JSON is appended unchanged.
+func (u *Unwrapper) Key(dst, key []byte) ([]byte, error) {
+	c, err := u.keys.read(key)
+	if err != nil {
+		if syntax := (*lazyjson.SyntaxError)(nil); errors.As(err, &syntax) {
+			return append(dst, key...), nil
+		}
+		return dst, err
+	}
+	switch {
+	case !c.wrapped && c.payload[0] != '{':
+		return append(dst, key...), nil
+	case !c.hasSchema:
+		c.converter = u.configured
+	}
+	out, err := c.converter.convert(dst, c.payload)
+	if err != nil {
+		return dst, err
+	}
+	return out, nil
+}
+
+// Fields lists the top-level fields of an envelope that Value reads. A decoder can skip the others.
+func Fields(kind string) []string {
+	if kind == Connect {
+		return []string{"schema", "payload"}
+	}
+	return []string{"op", "after", "ts_ms"}
+}
+
+// Type returns the type of the rows in envelopes of type t. If t is nil or Any, so is the result.
+func Type(kind string, t *schema.Type) (*schema.Type, error) {
+	if t == nil || t.Kind == schema.Any {
+		return t, nil
+	}
+	row := t.Field("after")
+	switch {
+	case kind == Connect:
+		if row = t.Field("payload"); row == nil || t.Field("schema") == nil {
+			return nil, errors.New("the schema has no fields schema and payload: only Connect's JsonConverter writes them, " +
+				"so remove envelope: connect")
+		}
+	case row == nil || t.Field("op") == nil:
+		return nil, errNoEvent
+	case row.Kind != schema.Record && row.Kind != schema.Any:
+		return nil, errNoRow
+	}
+	required := *row
+	required.Nullable = false
+	return &required, nil
+}
+
+func isNull(value []byte) bool { return len(value) == 0 || value[0] == 'n' }

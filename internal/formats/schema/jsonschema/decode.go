@@ -1,0 +1,184 @@
+package jsonschema
+
+import (
+	"bytes"
+	"fmt"
+	"slices"
+
+	"github.com/weirstream/weir/internal/formats/schema"
+	"github.com/weirstream/weir/topology/lazyjson"
+)
+
+// The limits of a number that is validated. The library computes with exact fractions.
+const (
+	maxNumberBytes    = 1000
+	maxExponentDigits = 3
+)
+
+var (
+	errTooDeep  = fmt.Errorf("the value is nested more than %d levels deep", schema.MaxDepth)
+	errTooLarge = fmt.Errorf("the value has more than %d bytes", schema.MaxDecodedBytes)
+	errNumber   = fmt.Errorf("a number has more than %d characters, or an exponent of more than %d digits", maxNumberBytes, maxExponentDigits)
+)
+
+// decoder implements schema.Decoder.
+type decoder struct {
+	// project is true if only the members in names are written.
+	project bool
+	// names are the members to look for. The other slices have an element for each.
+	names []string
+	// labels are the quoted names with a colon, and defaults are nil or the reader's.
+	labels, defaults, found [][]byte
+	// decimals is nil if there are none to convert. converted holds a payload after that conversion.
+	decimals  *decimals
+	converted []byte
+}
+
+// NewDecoder implements schema.Message.
+func (m *message) NewDecoder(o schema.DecodeOptions) (schema.Decoder, error) {
+	d := &decoder{project: o.Fields != nil}
+	if !o.Key {
+		d.decimals = m.newWalker().decimalsOf(nil, all{m.selected}, 0)
+	}
+	names, defaults := m.addedDefaults(o.Reader)
+	if d.project {
+		names = o.Fields
+	}
+	for _, name := range names {
+		if !slices.Contains(d.names, name) {
+			d.names, d.defaults = append(d.names, name), append(d.defaults, defaults[name])
+			d.labels = append(d.labels, append(lazyjson.AppendQuoted(nil, []byte(name)), ':'))
+		}
+	}
+	d.found = make([][]byte, len(d.names))
+	return d, nil
+}
+
+// addedDefaults returns the top-level properties that only reader declares and that have a default.
+// A reader with several event types has none, because a payload does not tell its type.
+func (m *message) addedDefaults(reader schema.Message) (names []string, defaults map[string][]byte) {
+	r, ok := reader.(*message)
+	if !ok {
+		return nil, nil
+	}
+	w := r.newWalker()
+	variants, written := w.objects(r.selected), m.newWalker().objects(m.selected)
+	if len(variants) != 1 {
+		return nil, nil
+	}
+	defaults = map[string][]byte{}
+	for _, name := range w.names(variants[0]) {
+		value := w.defaultOf(variants[0], name)
+		if value != nil && !slices.ContainsFunc(written, func(v variant) bool { return v.declares(name) }) {
+			names, defaults[name] = append(names, name), value
+		}
+	}
+	return names, defaults
+}
+
+// Decode implements schema.Decoder.
+func (d *decoder) Decode(dst, payload []byte) ([]byte, error) {
+	if len(payload) > schema.MaxDecodedBytes {
+		return dst, errTooLarge
+	}
+	out, err := d.decode(dst, payload)
+	clear(d.found)
+	switch {
+	case err != nil:
+		return dst, err
+	case d.decimals == nil:
+		return out, nil
+	}
+	if d.converted, err = d.decimals.convert(d.converted[:0], out[len(dst):]); err != nil {
+		return dst, err
+	}
+	return append(out[:len(dst)], d.converted...), nil
+}
+
+func (d *decoder) decode(dst, payload []byte) (_ []byte, err error) {
+	if err := lazyjson.Fields(payload, d.names, d.found); err != nil {
+		return nil, err
+	}
+	switch payload = lazyjson.Trim(payload); {
+	case payload[0] != '{':
+		return appendCompact(dst, payload, false)
+	case d.project:
+		start := len(dst)
+		dst = d.appendMembers(append(dst, '{'))
+		return appendCompact(dst[:start], dst[start:], false)
+	}
+	if dst, err = appendCompact(dst, payload, false); err != nil {
+		return nil, err
+	}
+	return d.appendMembers(dst[:len(dst)-1]), nil
+}
+
+// appendMembers adds the missing members to an open object, and closes it.
+func (d *decoder) appendMembers(dst []byte) []byte {
+	for i, value := range d.found {
+		if value == nil {
+			value = d.defaults[i]
+		} else if !d.project {
+			continue
+		}
+		if value == nil {
+			continue
+		}
+		if dst[len(dst)-1] != '{' {
+			dst = append(dst, ',')
+		}
+		dst = append(append(dst, d.labels[i]...), value...)
+	}
+	return append(dst, '}')
+}
+
+// appendCompact appends valid JSON without its white space, and checks its depth. text may begin
+// where dst ends. boundNumbers also checks the size of numbers.
+func appendCompact(dst, text []byte, boundNumbers bool) ([]byte, error) {
+	depth, copied := 0, 0
+	for at := 0; at < len(text); at++ {
+		switch c := text[at]; c {
+		case '"':
+			at = closingQuote(text, at)
+		case '{', '[':
+			if depth++; depth > schema.MaxDepth {
+				return nil, errTooDeep
+			}
+		case '}', ']':
+			depth--
+		case ' ', '\t', '\n', '\r':
+			dst, copied = append(dst, text[copied:at]...), at+1
+		default:
+			if boundNumbers && c-'0' <= 9 {
+				size, ok := measureNumber(text[at:])
+				if !ok {
+					return nil, errNumber
+				}
+				at += size - 1
+			}
+		}
+	}
+	return append(dst, text[copied:]...), nil
+}
+
+// closingQuote returns the index of the end of the valid string that starts at text[at].
+func closingQuote(text []byte, at int) int {
+	for {
+		at += 1 + bytes.IndexByte(text[at+1:], '"')
+		before := at - 1
+		for text[before] == '\\' {
+			before--
+		}
+		if (at-before)%2 == 1 {
+			return at
+		}
+	}
+}
+
+// measureNumber returns the size of the number that text starts with, and whether it is within the
+// limits.
+func measureNumber(text []byte) (size int, ok bool) {
+	size = len(text) - len(bytes.TrimLeft(text, "0123456789.eE+-"))
+	e := bytes.IndexAny(text[:size], "eE")
+	return size, size <= maxNumberBytes && (e < 0 || len(bytes.TrimLeft(text[e+1:size], "+-0")) <= maxExponentDigits)
+}

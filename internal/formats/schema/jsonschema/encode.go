@@ -1,0 +1,131 @@
+package jsonschema
+
+import (
+	"bytes"
+	"cmp"
+	"errors"
+	"fmt"
+	"slices"
+	"strconv"
+	"strings"
+
+	validator "github.com/santhosh-tekuri/jsonschema/v6"
+	"github.com/santhosh-tekuri/jsonschema/v6/kind"
+
+	"github.com/weirstream/weir/internal/formats/schema"
+	"github.com/weirstream/weir/internal/report/clip"
+	"github.com/weirstream/weir/topology/lazyjson"
+)
+
+// encoder implements schema.Encoder.
+type encoder struct{ schema *validator.Schema }
+
+// NewEncoder implements schema.Message.
+func (m *message) NewEncoder() (schema.Encoder, error) {
+	if m.badPattern != nil {
+		return nil, m.badPattern
+	}
+	return encoder{m.selected}, nil
+}
+
+// Encode implements schema.Encoder.
+func (e encoder) Encode(dst, value []byte) ([]byte, error) {
+	if len(value) > schema.MaxDecodedBytes {
+		return dst, errTooLarge
+	}
+	value, err := lazyjson.Value(value)
+	if err != nil {
+		return dst, err
+	}
+	out, err := appendCompact(dst, value, true)
+	if err != nil {
+		return dst, err
+	}
+	tree, err := validator.UnmarshalJSON(bytes.NewReader(value))
+	if err != nil {
+		return dst, err
+	}
+	if invalid, ok := errors.AsType[*validator.ValidationError](e.schema.Validate(tree)); ok {
+		return dst, explain(invalid, tree)
+	}
+	return out, nil
+}
+
+// violation is one cause of a failed validation. The library's own messages repeat the value.
+type violation struct {
+	location []string
+	text     string
+	// vague is true if the cause may only mean that another alternative of a oneOf was intended.
+	vague bool
+}
+
+// explain reports the most specific cause: the deepest, and the same one every time.
+func explain(err *validator.ValidationError, tree any) error {
+	v := violationOf(err)
+	if len(v.location) == 0 {
+		return errors.New(v.text)
+	}
+	return fmt.Errorf("field %s: %s", clip.Middle(pathOf(v.location, tree), maxQuotedBytes), v.text)
+}
+
+func violationOf(err *validator.ValidationError) violation {
+	if _, isName := err.ErrorKind.(*kind.PropertyNames); len(err.Causes) == 0 || isName {
+		return describeViolation(err)
+	}
+	var causes []violation
+	for _, cause := range err.Causes {
+		causes = append(causes, violationOf(cause))
+	}
+	best := slices.MinFunc(causes, func(a, b violation) int {
+		return cmp.Or(a.vagueness()-b.vagueness(), len(b.location)-len(a.location), slices.Compare(a.location, b.location), cmp.Compare(a.text, b.text))
+	})
+	// An alternative whose const or type differs was not intended, whatever else is wrong with it.
+	best.vague = slices.ContainsFunc(causes, func(v violation) bool { return v.vague && len(v.location) <= len(err.InstanceLocation)+1 })
+	return best
+}
+
+func (v violation) vagueness() int {
+	if v.vague {
+		return 1
+	}
+	return 0
+}
+
+func describeViolation(err *validator.ValidationError) violation {
+	v := violation{location: err.InstanceLocation}
+	switch k := err.ErrorKind.(type) {
+	case *kind.Type:
+		v.text, v.vague = fmt.Sprintf("expected %s, found %s", strings.Join(k.Want, " or "), k.Got), k.Want[0] == "null" && len(k.Want) == 1
+	case *kind.Const:
+		v.text, v.vague = "the value is not the schema's const", true
+	case *kind.Required:
+		v.location, v.text = append(v.location, k.Missing[0]), "the required field is missing"
+	case *kind.AdditionalProperties:
+		v.location, v.text = append(v.location, slices.Min(k.Properties)), noSuchField
+	case *kind.FalseSchema:
+		v.text = "the schema allows no value here"
+	case *kind.OneOf:
+		v.text = "the value matches more than one alternative of oneOf"
+	case *kind.Format:
+		v.text = "the value does not have the format " + k.Want
+	case *kind.Not:
+		v.text = "the value matches what the schema excludes with not"
+	default:
+		v.text = "the value violates the schema's " + cmp.Or(strings.Join(k.KeywordPath(), " "), "references")
+	}
+	return v
+}
+
+// pathOf spells a location within tree as in items[2].sku.
+func pathOf(location []string, tree any) (path string) {
+	for _, step := range location {
+		if array, ok := tree.([]any); ok {
+			i, _ := strconv.Atoi(step) // The library has made the step from an index.
+			path, tree = path+"["+step+"]", array[i]
+			continue
+		}
+		object, _ := tree.(map[string]any)
+		path, tree = join(path, step), object[step]
+	}
+	return path
+}

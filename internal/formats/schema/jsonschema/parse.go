@@ -1,0 +1,156 @@
+// Package jsonschema is the JSON Schema format: drafts 4 to 2020-12, and draft 7 by default.
+//
+// A payload is JSON already, so the decoder only checks its syntax, converts the decimals of Kafka
+// Connect, and copies it. The encoder validates each value against the schema. No number passes
+// through a float.
+package jsonschema
+
+import (
+	"errors"
+	"fmt"
+	"regexp"
+	"slices"
+	"strings"
+	"sync"
+
+	validator "github.com/santhosh-tekuri/jsonschema/v6"
+
+	"github.com/weirstream/weir/internal/formats/schema"
+	"github.com/weirstream/weir/internal/report/clip"
+)
+
+// Format reads JSON Schema documents.
+var Format schema.Format = format{}
+
+type format struct{}
+
+// maxQuotedBytes is the most that an error repeats of a path, a name or the library's words.
+const maxQuotedBytes = 400
+
+// Parse implements schema.Format.
+func (format) Parse(source schema.Source) (schema.Schema, error) {
+	docs, err := newDocuments(source)
+	if err != nil {
+		return nil, err
+	}
+	var p patterns
+	c := validator.NewCompiler()
+	c.DefaultDraft(validator.Draft7)
+	c.UseLoader(docs)
+	c.UseRegexpEngine(p.compile)
+	root, err := c.Compile(rootURL)
+	if load, ok := errors.AsType[*validator.LoadURLError](err); ok {
+		return nil, load.Err
+	}
+	if err != nil {
+		text := strings.NewReplacer(rootURL, "", baseURL, "", "\n", " ").Replace(err.Error())
+		return nil, fmt.Errorf("not a valid JSON Schema: %s", clip.Middle(strings.TrimPrefix(text, `"#" `), maxQuotedBytes))
+	}
+	p.compiled = true
+	return &parsed{root: root, texts: docs.texts, badPattern: p.unsupported}, nil
+}
+
+// patterns compiles regular expressions. Go's lack lookaround and backreferences. A schema that has
+// those can still be read, because only the encoder matches patterns.
+type patterns struct {
+	// compiled is true once the schema is. Later calls check values of the format "regex".
+	compiled    bool
+	unsupported error
+}
+
+// escapes matches an escape sequence, and captures the digits of \uXXXX, which Go spells \x{XXXX}.
+var escapes = regexp.MustCompile(`\\(?:u([[:xdigit:]]{4})|.)`)
+
+func (p *patterns) compile(pattern string) (validator.Regexp, error) {
+	re, err := regexp.Compile(escapes.ReplaceAllStringFunc(pattern, func(escape string) string {
+		if digits := escapes.FindStringSubmatch(escape)[1]; digits != "" {
+			return `\x{` + digits + `}`
+		}
+		return escape
+	}))
+	if err == nil || p.compiled {
+		return re, err
+	}
+	p.unsupported = fmt.Errorf("values cannot be checked against the pattern %q; write it in RE2 syntax, "+
+		"without lookaround or backreferences", clip.Middle(pattern, maxQuotedBytes))
+	return regexp.Compile("")
+}
+
+// parsed implements schema.Schema.
+type parsed struct {
+	root       *validator.Schema
+	texts      texts
+	badPattern error
+}
+
+// At implements schema.Schema.
+func (p *parsed) At([]int) (schema.Message, error) { return p.message(p.root), nil }
+
+// Named implements schema.Schema. The names are the titles of the schema and of its alternatives. A
+// schema without any title answers to every name.
+func (p *parsed) Named(name string) (schema.Message, error) {
+	if name == "" {
+		return p.At(nil)
+	}
+	root := target(p.root)
+	var titles []string
+	var matches []*validator.Schema
+	for _, s := range slices.Concat([]*validator.Schema{p.root}, root.OneOf, root.AnyOf) {
+		title := p.title(s)
+		if title == name {
+			return p.message(s), nil
+		}
+		if strings.HasSuffix(title, "."+name) {
+			matches = append(matches, s)
+		}
+		if title != "" {
+			titles = append(titles, title)
+		}
+	}
+	switch {
+	case len(titles) == 0:
+		return p.At(nil)
+	case len(matches) == 1:
+		return p.message(matches[0]), nil
+	}
+	return nil, fmt.Errorf("the schema has no single title %s; it has %s", name, clip.Middle(strings.Join(titles, ", "), maxQuotedBytes))
+}
+
+// references returns s and the chain of schemas that it leads to with $ref.
+func references(s *validator.Schema) (chain []*validator.Schema) {
+	for ; s != nil && !slices.Contains(chain, s); s = s.Ref {
+		chain = append(chain, s)
+	}
+	return chain
+}
+
+func target(s *validator.Schema) *validator.Schema {
+	chain := references(s)
+	return chain[len(chain)-1]
+}
+
+func (p *parsed) title(s *validator.Schema) string {
+	return unquoted(p.texts.keyword(references(s), "title"))
+}
+
+// message implements schema.Message.
+type message struct {
+	*parsed
+	selected *validator.Schema
+	typ      func() *schema.Type
+}
+
+func (p *parsed) message(s *validator.Schema) *message {
+	m := &message{parsed: p, selected: s}
+	m.typ = sync.OnceValue(func() *schema.Type { return m.newWalker().typeOf(all{s}, 0) })
+	return m
+}
+
+// Name implements schema.Message.
+func (m *message) Name() string { return m.title(m.selected) }
+
+// Indexes implements schema.Message.
+func (m *message) Indexes() []int { return nil }
+
+// Type implements schema.Message.
+func (m *message) Type() *schema.Type { return m.typ() }

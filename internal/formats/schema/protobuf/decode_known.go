@@ -1,0 +1,116 @@
+package protobuf
+
+import (
+	"bytes"
+	"fmt"
+	"strconv"
+	"time"
+
+	"github.com/weirstream/weir/internal/formats/schema/logical"
+)
+
+// The ranges of the well-known types.
+const (
+	nanosPerSecond = 1e9
+	nanosScale     = 9
+	// minTimestamp and maxTimestamp are the first second of year 1 and the last of year 9999.
+	minTimestamp, maxTimestamp = -62135596800, 253402300799
+	// maxDuration is 10,000 years in seconds.
+	maxDuration = 315576000000
+)
+
+// ints are the int fields of a well-known message, in the order of their numbers.
+type ints [4]int64
+
+// known appends a message that is not a record.
+func (d *decoder) known(dst []byte, p *plan, slots []slot, depth int) (_ []byte, err error) {
+	switch p.shape {
+	case bareShape:
+		return d.field(dst, &p.fields[0], &slots[0], depth)
+	case valueShape:
+		for i := numberValue; i <= listValue; i++ {
+			if slots[i].isSet() {
+				return d.value(dst, &p.fields[i], slots[i].part, depth)
+			}
+		}
+		return append(dst, "null"...), nil
+	case textDecimalShape:
+		return d.textDecimal(dst, d.bytes(slots[0].part))
+	case binaryDecimalShape:
+		return logical.AppendDecimal(dst, d.bytes(slots[0].part), int(int64(d.number(&p.fields[2], slots[2].part))))
+	}
+	var n ints
+	for i := range p.fields {
+		n[i] = int64(d.number(&p.fields[i], slots[i].part))
+	}
+	if !n.valid(p.shape) {
+		parts := n // Only this copy escapes to the heap.
+		return nil, fmt.Errorf("%v is not a valid %s", parts[:len(p.fields)], p.name)
+	}
+	return n.appendJSON(dst, p.shape), nil
+}
+
+func between(n, low, high int64) bool { return low <= n && n <= high }
+
+func (n *ints) valid(s shape) bool {
+	const maxNanos = nanosPerSecond - 1
+	switch s {
+	case timestampShape:
+		return between(n[0], minTimestamp, maxTimestamp) && between(n[1], 0, maxNanos)
+	case durationShape:
+		return between(n[0], 0, maxDuration) && between(n[1], 0, maxNanos) ||
+			between(n[0], -maxDuration, 0) && between(n[1], -maxNanos, 0)
+	case dateShape:
+		return between(n[0], 0, 9999) && between(n[1], 0, 12) && between(n[2], 0, daysIn(n[0], n[1]))
+	}
+	// google.type.TimeOfDay allows 24:00:00 and leap seconds.
+	return between(n[0], 0, 24) && between(n[1], 0, 59) && between(n[2], 0, 60) && between(n[3], 0, maxNanos)
+}
+
+// daysIn gives the most days for a year or a month of 0: year 0 is a leap year, and month 0 is a
+// December.
+func daysIn(year, month int64) int64 {
+	return int64(time.Date(int(year), time.Month(month+1), 0, 0, 0, 0, 0, time.UTC).Day())
+}
+
+func (n *ints) appendJSON(dst []byte, s shape) []byte {
+	switch s {
+	case timestampShape:
+		return logical.AppendInstant(dst, n[0], int32(n[1]))
+	case durationShape:
+		seconds, nanos := n[0], n[1]
+		if seconds < 0 || nanos < 0 {
+			dst, seconds, nanos = append(dst, '-'), -seconds, -nanos
+		}
+		return appendPadded(strconv.AppendInt(dst, seconds, 10), '.', nanos, nanosPerSecond)
+	case dateShape:
+		dst = appendPadded(appendPadded(dst, '"', n[0], 10000), '-', n[1], 100)
+		return append(appendPadded(dst, '-', n[2], 100), '"')
+	}
+	dst = appendPadded(appendPadded(dst, '"', n[0], 100), ':', n[1], 100)
+	return append(appendPadded(appendPadded(dst, ':', n[2], 100), '.', n[3], nanosPerSecond), '"')
+}
+
+// appendPadded appends prefix and then n, with as many digits as limit has zeros.
+func appendPadded(dst []byte, prefix byte, n, limit int64) []byte {
+	at := len(dst)
+	dst = strconv.AppendInt(dst, limit+n, 10)
+	dst[at] = prefix
+	return dst
+}
+
+// textDecimal appends the string of a google.type.Decimal, which may be empty, "+.5" or "2.5e8".
+func (d *decoder) textDecimal(dst, text []byte) ([]byte, error) {
+	if len(text) == 0 {
+		return append(dst, '0'), nil
+	}
+	scale, err := logical.Scale(text)
+	if err == nil {
+		d.scratch, err = logical.ParseDecimal(d.scratch[:0], text, 0, scale)
+	}
+	// Package logical would take a quote for the start of a JSON string.
+	if err != nil || bytes.HasPrefix(text, []byte{'"'}) {
+		return nil, fmt.Errorf("%.48q is not a decimal with at most %d digits on each side of the point", text, logical.MaxDigits)
+	}
+	return logical.AppendDecimal(dst, d.scratch, scale)
+}

@@ -1,0 +1,321 @@
+package protobuf
+
+import (
+	"bytes"
+	"errors"
+	"fmt"
+	"math"
+	"slices"
+	"strconv"
+	"unicode/utf8"
+
+	"google.golang.org/protobuf/encoding/protowire"
+	"google.golang.org/protobuf/reflect/protoreflect"
+
+	"github.com/weirstream/weir/internal/formats/schema"
+	"github.com/weirstream/weir/internal/formats/schema/logical"
+	"github.com/weirstream/weir/internal/report/clip"
+	"github.com/weirstream/weir/topology/lazyjson"
+)
+
+var errNull = errors.New("the value is null, but the field is not optional")
+
+// encoder implements schema.Encoder. It writes fields in the order of their numbers and leaves out
+// defaults, as generated code does. A key then has the same bytes as from any other producer.
+type encoder struct {
+	root *plan
+	// members is a stack that holds the JSON of each field and oneof of the open records.
+	members       [][]byte
+	scratch, text []byte
+}
+
+// NewEncoder implements schema.Message.
+func (m *message) NewEncoder() (schema.Encoder, error) {
+	root, err := newPlan(messagePair{writer: m.descriptor}, nil)
+	if err != nil {
+		return nil, err
+	}
+	return &encoder{root: root}, nil
+}
+
+// Encode implements schema.Encoder. A message with one field also takes a scalar as that field.
+func (e *encoder) Encode(dst, value []byte) (out []byte, err error) {
+	switch value = lazyjson.Trim(value); {
+	case len(value) == 0:
+		err = logical.Mismatch("JSON", value)
+	case len(value) > schema.MaxDecodedBytes:
+		err = errTooLarge
+	case e.root.shape == recordShape && len(e.root.fields) == 1 && value[0] != '{' && value[0] != '[' && !isNull(value):
+		out, err = e.fields(dst, e.root, [][]byte{value, nil}, 1)
+	default:
+		out, err = e.message(dst, e.root, digits{scale: anyScale}, value, 0)
+	}
+	if err != nil {
+		return dst, err
+	}
+	return out, nil
+}
+
+func isNull(value []byte) bool { return string(value) == "null" }
+
+// open checks that value is an object or an array, and not too deep.
+func open(value []byte, bracket byte, depth int) error {
+	switch {
+	case value[0] != bracket && bracket == '{':
+		return logical.Mismatch("an object", value)
+	case value[0] != bracket:
+		return logical.Mismatch("an array", value)
+	case depth > schema.MaxDepth:
+		return errTooDeep
+	}
+	return nil
+}
+
+// message appends the fields of a message. depth is the number of objects and arrays around value.
+func (e *encoder) message(dst []byte, p *plan, limits digits, value []byte, depth int) ([]byte, error) {
+	if p.shape != recordShape {
+		return e.known(dst, p, limits, value, depth)
+	}
+	if err := open(value, '{', depth+1); err != nil {
+		return nil, err
+	}
+	base := len(e.members)
+	e.members = append(e.members, make([][]byte, p.slots)...)
+	members := e.members[base:]
+	err := lazyjson.Members(value, func(name, member []byte) error {
+		i, ok := p.byName[string(name)]
+		if !ok {
+			return within("."+clip.Middle(string(name), maxListBytes), fmt.Errorf("%s has no such field", p.name))
+		}
+		members[i] = member
+		return nil
+	})
+	if err == nil {
+		dst, err = e.fields(dst, p, members, depth+1)
+	}
+	clear(e.members[base:])
+	e.members = e.members[:base]
+	return dst, err
+}
+
+func (e *encoder) fields(dst []byte, p *plan, members [][]byte, depth int) (_ []byte, err error) {
+	for _, i := range p.byNumber {
+		f, value := &p.fields[i], members[i]
+		switch {
+		case value == nil || isNull(value):
+			err = f.checkAbsent(value != nil)
+		case f.oneof != 0 && members[f.oneof] != nil:
+			err = errors.New("another field of its oneof is set too")
+		default:
+			if f.oneof != 0 {
+				members[f.oneof] = value
+			}
+			dst, err = e.field(dst, f, value, depth)
+		}
+		if err != nil {
+			return nil, within("."+f.name, err)
+		}
+	}
+	return dst, nil
+}
+
+// checkAbsent refuses a null that would read as 0 or "". A null list or map is an empty one.
+func (f *field) checkAbsent(null bool) error {
+	switch {
+	case f.required:
+		return errRequired
+	case null && !f.presence && !f.list && !f.isMap:
+		return errNull
+	}
+	return nil
+}
+
+func (e *encoder) field(dst []byte, f *field, value []byte, depth int) ([]byte, error) {
+	switch {
+	case f.isMap:
+		return e.entries(dst, f, value, depth+1)
+	case f.list:
+		return e.list(dst, f, value, depth+1)
+	}
+	out, err := e.tagged(dst, f, value, depth)
+	if err == nil && !f.presence && len(bytes.TrimLeft(out[len(dst)+protowire.SizeTag(f.number):], "\x00")) == 0 {
+		return out[:len(dst)], nil
+	}
+	return out, err
+}
+
+func (e *encoder) list(dst []byte, f *field, value []byte, depth int) ([]byte, error) {
+	if err := open(value, '[', depth); err != nil {
+		return nil, err
+	}
+	before, count := len(dst), 0
+	if f.packed {
+		dst = openDelimited(dst, f.number)
+	}
+	start := len(dst)
+	err := lazyjson.Elements(value, func(element []byte) (err error) {
+		if f.packed {
+			dst, err = f.appendEncoded(dst, element)
+		} else {
+			dst, err = e.tagged(dst, f, element, depth)
+		}
+		if err != nil {
+			return within("["+strconv.Itoa(count)+"]", err)
+		}
+		count++
+		return nil
+	})
+	switch {
+	case err != nil || !f.packed:
+		return dst, err
+	case count == 0:
+		return dst[:before], nil
+	}
+	return closeDelimited(dst, start), nil
+}
+
+func (e *encoder) entries(dst []byte, f *field, value []byte, depth int) ([]byte, error) {
+	if err := open(value, '{', depth); err != nil {
+		return nil, err
+	}
+	err := lazyjson.Members(value, func(name, member []byte) (err error) {
+		dst = openDelimited(dst, f.number)
+		start := len(dst)
+		if dst, err = appendKey(dst, &f.message.fields[0], name); err == nil {
+			dst, err = e.tagged(dst, &f.message.fields[1], member, depth)
+		}
+		if err != nil {
+			return within("["+logical.Show(lazyjson.AppendQuoted(nil, name))+"]", err)
+		}
+		dst = closeDelimited(dst, start)
+		return nil
+	})
+	return dst, err
+}
+
+func appendKey(dst []byte, key *field, name []byte) ([]byte, error) {
+	dst = protowire.AppendTag(dst, key.number, key.wire)
+	if key.kind == protoreflect.StringKind {
+		return appendText(dst, name)
+	}
+	out, err := key.appendEncoded(dst, name)
+	// Keys such as "1" and "1.0" would overwrite each other.
+	if err != nil || key.kind != protoreflect.BoolKind && !isCanonicalInt(name) {
+		return nil, fmt.Errorf("the key is not of type %s", key.kind)
+	}
+	return out, nil
+}
+
+func isCanonicalInt(text []byte) bool {
+	abs := bytes.TrimPrefix(text, []byte("-"))
+	return string(text) == "0" || len(abs) > 0 && abs[0] != '0' && !bytes.ContainsAny(abs, "+.eE")
+}
+
+func appendText(dst, text []byte) ([]byte, error) {
+	if !utf8.Valid(text) {
+		return nil, errors.New("the string is not valid UTF-8")
+	}
+	return protowire.AppendBytes(dst, text), nil
+}
+
+// tagged appends one value with its tag.
+func (e *encoder) tagged(dst []byte, f *field, value []byte, depth int) (_ []byte, err error) {
+	dst = protowire.AppendTag(dst, f.number, f.wire)
+	start := len(dst) + 1
+	switch f.kind {
+	case protoreflect.GroupKind:
+		dst, err = e.message(dst, f.message, f.digits, value, depth)
+		return protowire.AppendTag(dst, f.number, protowire.EndGroupType), err
+	case protoreflect.StringKind:
+		if value, err = logical.ParseString(value); err != nil {
+			return nil, err
+		}
+		return appendText(dst, value)
+	case protoreflect.MessageKind:
+		dst, err = e.message(append(dst, 0), f.message, f.digits, value, depth)
+	case protoreflect.BytesKind:
+		dst, err = logical.ParseBytes(append(dst, 0), value)
+	default:
+		return f.appendEncoded(dst, value)
+	}
+	if err != nil {
+		return nil, err
+	}
+	return closeDelimited(dst, start), nil
+}
+
+// openDelimited appends a tag, and one byte for the length that closeDelimited writes.
+func openDelimited(dst []byte, number protowire.Number) []byte {
+	return append(protowire.AppendTag(dst, number, protowire.BytesType), 0)
+}
+
+// closeDelimited writes the length of dst[start:] before it, where one byte is free.
+func closeDelimited(dst []byte, start int) []byte {
+	var buf [10]byte
+	return slices.Replace(dst, start-1, start, protowire.AppendVarint(buf[:0], uint64(len(dst)-start))...)
+}
+
+// appendEncoded appends a number, a bool or an enum without a tag.
+func (f *field) appendEncoded(dst, value []byte) ([]byte, error) {
+	bits, err := f.parseNumber(value)
+	switch {
+	case err != nil:
+		return nil, err
+	case f.wire == protowire.Fixed32Type:
+		return protowire.AppendFixed32(dst, uint32(bits)), nil
+	case f.wire == protowire.Fixed64Type:
+		return protowire.AppendFixed64(dst, bits), nil
+	case f.kind == protoreflect.Sint32Kind || f.kind == protoreflect.Sint64Kind:
+		bits = protowire.EncodeZigZag(int64(bits))
+	}
+	return protowire.AppendVarint(dst, bits), nil
+}
+
+// parseNumber is the inverse of appendNumber.
+func (f *field) parseNumber(value []byte) (uint64, error) {
+	var n int64
+	var err error
+	switch f.kind {
+	case protoreflect.BoolKind:
+		if string(value) != "true" && string(value) != "false" {
+			return 0, logical.Mismatch("true or false", value)
+		}
+		return protowire.EncodeBool(value[0] == 't'), nil
+	case protoreflect.FloatKind:
+		v, err := logical.ParseFloat(value, 32)
+		return uint64(math.Float32bits(float32(v))), err
+	case protoreflect.DoubleKind:
+		v, err := logical.ParseFloat(value, 64)
+		return math.Float64bits(v), err
+	case protoreflect.Uint32Kind, protoreflect.Fixed32Kind:
+		return logical.ParseUint(value, 32)
+	case protoreflect.Uint64Kind, protoreflect.Fixed64Kind:
+		return logical.ParseUint(value, 64)
+	case protoreflect.EnumKind:
+		n, err = f.enum.parse(value)
+	case protoreflect.Int32Kind, protoreflect.Sint32Kind, protoreflect.Sfixed32Kind:
+		n, err = logical.ParseInt(value, 32)
+	default:
+		n, err = logical.ParseInt(value, 64)
+	}
+	return uint64(n), err
+}
+
+// parse accepts a name, and a number with or without quotes.
+func (e *enum) parse(value []byte) (int64, error) {
+	text := value
+	if !logical.IsNumber(value) {
+		var err error
+		if text, err = logical.ParseString(value); err != nil {
+			return 0, err
+		}
+	}
+	if n, ok := e.numbers[string(text)]; ok {
+		return n, nil
+	}
+	n, err := logical.ParseInt(text, 32)
+	if err != nil || e.closed && e.quoted[n] == "" {
+		return 0, fmt.Errorf("%s is not a value of the enum %s", logical.Show(value), e.name)
+	}
+	return n, nil
+}

@@ -1,0 +1,201 @@
+package protobuf
+
+import (
+	"bytes"
+	"fmt"
+
+	"google.golang.org/protobuf/encoding/protowire"
+
+	"github.com/weirstream/weir/internal/formats/schema/logical"
+)
+
+// known appends the fields of a message that is not a record.
+func (e *encoder) known(dst []byte, p *plan, limits digits, value []byte, depth int) ([]byte, error) {
+	var n ints
+	var err error
+	switch p.shape {
+	case bareShape:
+		return e.field(dst, &p.fields[0], value, depth)
+	case valueShape:
+		return e.anyValue(dst, p, value, depth)
+	case textDecimalShape, binaryDecimalShape:
+		return e.decimal(dst, p.shape, limits, value)
+	case timestampShape:
+		n, err = parseTimestamp(value)
+	case durationShape:
+		n, err = e.parseDuration(value)
+	case dateShape:
+		n, err = parseDate(value)
+	default:
+		n, err = e.parseTime(value)
+	}
+	if err == nil && !n.valid(p.shape) {
+		err = fmt.Errorf("%s is outside the range of %s", logical.Show(value), p.name)
+	}
+	for i, v := range n {
+		dst = appendIntField(dst, protowire.Number(i+1), v)
+	}
+	return dst, err
+}
+
+func appendIntField(dst []byte, number protowire.Number, v int64) []byte {
+	if v == 0 {
+		return dst
+	}
+	return protowire.AppendVarint(protowire.AppendTag(dst, number, protowire.VarintType), uint64(v))
+}
+
+// parseTimestamp refuses a number, because nothing tells its unit.
+func parseTimestamp(value []byte) (ints, error) {
+	if logical.IsNumber(value) {
+		return ints{}, logical.Mismatch("a timestamp such as 2026-01-31T13:45:00Z", value)
+	}
+	seconds, nanos, err := logical.ParseInstant(value)
+	return ints{seconds, int64(nanos)}, err
+}
+
+func (e *encoder) parseDuration(value []byte) (n ints, err error) {
+	text, err := e.plainDecimal(value, digits{scale: nanosScale})
+	if err != nil {
+		return n, err
+	}
+	seconds, nanos, _ := bytes.Cut(text, []byte("."))
+	if n[0], err = logical.ParseInt(seconds, 64); err != nil {
+		return n, err
+	}
+	if n[1], err = logical.ParseInt(nanos, 64); text[0] == '-' {
+		n[1] = -n[1]
+	}
+	return n, err
+}
+
+// parseDate also accepts the parts of 0 that package logical refuses.
+func parseDate(value []byte) (ints, error) {
+	var buf [24]byte
+	n, rest, ok := cutInts(value, `"0000-00-00`)
+	if ok && string(rest) == `"` {
+		return n, nil
+	}
+	if days, err := logical.ParseDate(value); err == nil && !logical.IsNumber(value) {
+		if n, _, ok = cutInts(logical.AppendDate(buf[:0], days), `"0000-00-00"`); ok {
+			return n, nil
+		}
+	}
+	return n, logical.Mismatch("a date such as 2026-01-31", value)
+}
+
+// parseTime also accepts the leap second that package logical refuses.
+func (e *encoder) parseTime(value []byte) (ints, error) {
+	n, rest, ok := cutInts(value, `"00:00:00`)
+	if ok {
+		var err error
+		e.text = append(append(e.text[:0], `"00:00:00`...), rest...)
+		n[3], err = logical.ParseTime(e.text, nanosScale)
+		ok = err == nil
+	}
+	if !ok {
+		return n, logical.Mismatch("a time such as 13:45:00, with at most 9 digits after the seconds", value)
+	}
+	return n, nil
+}
+
+// cutInts matches the start of text against a pattern, in which each run of zeros is a number.
+func cutInts(text []byte, pattern string) (n ints, rest []byte, ok bool) {
+	if len(text) < len(pattern) {
+		return n, nil, false
+	}
+	at := -1
+	for i, c := range text[:len(pattern)] {
+		switch {
+		case pattern[i] == '0' && c-'0' <= 9:
+			n[at] = n[at]*10 + int64(c-'0')
+		case pattern[i] == c:
+			at++
+		default:
+			return n, nil, false
+		}
+	}
+	return n, text[len(pattern):], true
+}
+
+// unscaled leaves the unscaled form of a decimal in e.scratch, and returns its scale.
+func (e *encoder) unscaled(value []byte, limits digits) (scale int, err error) {
+	if scale = limits.scale; scale == anyScale {
+		if scale, err = logical.Scale(value); err != nil {
+			return 0, err
+		}
+	}
+	e.scratch, err = logical.ParseDecimal(e.scratch[:0], value, limits.precision, scale)
+	return scale, err
+}
+
+// plainDecimal returns a decimal without an exponent. The result is valid until the next call.
+func (e *encoder) plainDecimal(value []byte, limits digits) ([]byte, error) {
+	scale, err := e.unscaled(value, limits)
+	if err == nil {
+		e.text, err = logical.AppendDecimal(e.text[:0], e.scratch, scale)
+	}
+	return e.text, err
+}
+
+func (e *encoder) decimal(dst []byte, s shape, limits digits, value []byte) ([]byte, error) {
+	text, err := e.plainDecimal(value, limits)
+	if err != nil {
+		return nil, err
+	}
+	dst = protowire.AppendTag(dst, 1, protowire.BytesType)
+	if s == textDecimalShape {
+		return protowire.AppendBytes(dst, text), nil
+	}
+	// Java's reader rounds to the precision, so it must be the number of digits of this value.
+	_, fraction, _ := bytes.Cut(text, []byte("."))
+	significant := bytes.TrimLeft(text, "-0.")
+	precision := max(len(significant)-bytes.Count(significant, []byte(".")), 1)
+	dst = appendIntField(protowire.AppendBytes(dst, e.scratch), 2, int64(precision))
+	return appendIntField(dst, 3, int64(len(fraction))), nil
+}
+
+// anyValue appends a google.protobuf.Value, whose numbers are doubles.
+func (e *encoder) anyValue(dst []byte, p *plan, value []byte, depth int) ([]byte, error) {
+	member := numberValue
+	switch value[0] {
+	case 'n':
+		return append(protowire.AppendTag(dst, p.fields[nullValue].number, protowire.VarintType), 0), nil
+	case '"':
+		member = stringValue
+	case 't', 'f':
+		member = boolValue
+	case '{':
+		member = structValue
+	case '[':
+		member = listValue
+	default:
+		if !e.survivesDouble(value) {
+			return nil, fmt.Errorf("google.protobuf.Value holds numbers as doubles, which would round %s; "+
+				"give the field's type under schema.fields, or make the number a string", logical.Show(value))
+		}
+	}
+	return e.tagged(dst, &p.fields[member], value, depth)
+}
+
+// survivesDouble reports whether a number has the same value after a round trip through a double.
+func (e *encoder) survivesDouble(value []byte) bool {
+	f, err := logical.ParseFloat(value, 64)
+	if err != nil {
+		return false
+	}
+	e.text = logical.AppendFloat(e.text[:0], f, 64)
+	// The nearest double is within a factor of two, or zero. Equal digits thus mean equal values.
+	e.scratch = appendSignificant(e.scratch[:0], e.text)
+	e.text = appendSignificant(e.text[:0], value)
+	return bytes.Equal(e.scratch, e.text)
+}
+
+// appendSignificant appends the digits of a number, without leading and trailing zeros.
+func appendSignificant(dst, number []byte) []byte {
+	if i := bytes.IndexAny(number, "eE"); i >= 0 {
+		number = number[:i]
+	}
+	whole, fraction, _ := bytes.Cut(bytes.Trim(number, "-0."), []byte("."))
+	return append(append(dst, whole...), fraction...)
+}

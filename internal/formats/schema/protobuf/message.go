@@ -1,0 +1,170 @@
+package protobuf
+
+import (
+	"errors"
+	"fmt"
+	"iter"
+	"slices"
+	"strings"
+	"sync"
+
+	"google.golang.org/protobuf/reflect/protoreflect"
+
+	"github.com/weirstream/weir/internal/formats/schema"
+	"github.com/weirstream/weir/internal/report/clip"
+)
+
+// maxListBytes is the size of the longest path or list of names in an error.
+const maxListBytes = 300
+
+// file implements schema.Schema.
+type file struct {
+	descriptor protoreflect.FileDescriptor
+	// hasEntries is true if the schema spells out the entry messages of maps, as a descriptor does.
+	hasEntries bool
+}
+
+// Named implements schema.Schema.
+func (f *file) Named(name string) (schema.Message, error) {
+	if f.descriptor.Messages().Len() == 0 {
+		return nil, errors.New("the schema declares no message")
+	}
+	if name == "" {
+		return f.At(nil)
+	}
+	name = strings.TrimPrefix(name, ".")
+	var all, matches []string
+	var match protoreflect.MessageDescriptor
+	for _, m := range appendMessages(nil, f.descriptor.Messages()) {
+		full := string(m.FullName())
+		if full == name {
+			return f.message(m), nil
+		}
+		if all = append(all, full); strings.HasSuffix(full, "."+name) {
+			match, matches = m, append(matches, full)
+		}
+	}
+	switch len(matches) {
+	case 0:
+		return nil, fmt.Errorf("the schema has no message %s; it has %s", name, list(all))
+	case 1:
+		return f.message(match), nil
+	}
+	return nil, fmt.Errorf("the name %s is ambiguous; use one of %s", name, list(matches))
+}
+
+func list(names []string) string { return clip.Middle(strings.Join(names, ", "), maxListBytes) }
+
+// appendMessages appends messages and all that are nested in them, except for map entries.
+func appendMessages(dst []protoreflect.MessageDescriptor, messages protoreflect.MessageDescriptors) []protoreflect.MessageDescriptor {
+	for _, m := range declared(messages) {
+		dst = appendMessages(append(dst, m), m.Messages())
+	}
+	return dst
+}
+
+// declared returns the messages that are not map entries.
+func declared(messages protoreflect.MessageDescriptors) []protoreflect.MessageDescriptor {
+	return slices.DeleteFunc(slices.Collect(each(messages)), protoreflect.MessageDescriptor.IsMapEntry)
+}
+
+// each iterates over one of the lists of package protoreflect.
+func each[T any](list interface {
+	Len() int
+	Get(int) T
+}) iter.Seq[T] {
+	return func(yield func(T) bool) {
+		for i := range list.Len() {
+			if !yield(list.Get(i)) {
+				return
+			}
+		}
+	}
+}
+
+// At implements schema.Schema. No indexes mean the first message.
+func (f *file) At(indexes []int) (schema.Message, error) {
+	if len(indexes) == 0 {
+		indexes = []int{0}
+	}
+	var m protoreflect.MessageDescriptor
+	messages := f.descriptor.Messages()
+	for _, i := range indexes {
+		if m = f.messageAt(messages, i); m == nil {
+			return nil, fmt.Errorf("the schema has no message with the indexes %s", clip.Middle(fmt.Sprint(indexes), maxListBytes))
+		}
+		messages = m.Messages()
+	}
+	return f.message(m), nil
+}
+
+// NameCountingEntries returns the full name of the message that indexes select if every map entry
+// counts, or "" if they select none.
+func (f *file) NameCountingEntries(indexes []int) (name string) {
+	messages := f.descriptor.Messages()
+	for _, i := range indexes {
+		if i < 0 || i >= messages.Len() || messages.Get(i).IsMapEntry() {
+			return ""
+		}
+		name, messages = string(messages.Get(i).FullName()), messages.Get(i).Messages()
+	}
+	return name
+}
+
+// counted returns the messages that message indexes count: those in the registered schema. Confluent's
+// Java client counts them in the text, which has no entry message for a field of the form map<K, V>.
+func (f *file) counted(messages protoreflect.MessageDescriptors) []protoreflect.MessageDescriptor {
+	if f.hasEntries {
+		return slices.Collect(each(messages))
+	}
+	return declared(messages)
+}
+
+// messageAt returns the message with index i, or nil. Other clients count map entries even if the
+// schema hides them, or the reverse. An index that has no message by the schema's count is theirs.
+func (f *file) messageAt(messages protoreflect.MessageDescriptors, i int) protoreflect.MessageDescriptor {
+	for _, list := range [][]protoreflect.MessageDescriptor{f.counted(messages), slices.Collect(each(messages)), declared(messages)} {
+		if i >= 0 && i < len(list) && !list[i].IsMapEntry() {
+			return list[i]
+		}
+	}
+	return nil
+}
+
+// message implements schema.Message.
+type message struct {
+	file       *file
+	descriptor protoreflect.MessageDescriptor
+	typ        func() *schema.Type
+}
+
+func (f *file) message(descriptor protoreflect.MessageDescriptor) *message {
+	return &message{f, descriptor, sync.OnceValue(func() *schema.Type { return typeOf(descriptor) })}
+}
+
+// descriptorOf returns nil unless m is a Protobuf message.
+func descriptorOf(m schema.Message) protoreflect.MessageDescriptor {
+	if m, ok := m.(*message); ok {
+		return m.descriptor
+	}
+	return nil
+}
+
+// Name implements schema.Message.
+func (m *message) Name() string { return string(m.descriptor.FullName()) }
+
+// Type implements schema.Message.
+func (m *message) Type() *schema.Type { return m.typ() }
+
+// Indexes implements schema.Message.
+func (m *message) Indexes() (indexes []int) {
+	for d := protoreflect.Descriptor(m.descriptor); d.Parent() != nil; d = d.Parent() {
+		siblings := m.file.descriptor.Messages()
+		if parent, nested := d.Parent().(protoreflect.MessageDescriptor); nested {
+			siblings = parent.Messages()
+		}
+		indexes = append(indexes, slices.IndexFunc(m.file.counted(siblings), func(s protoreflect.MessageDescriptor) bool { return s.Name() == d.Name() }))
+	}
+	slices.Reverse(indexes)
+	return indexes
+}

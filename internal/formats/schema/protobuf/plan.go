@@ -1,0 +1,280 @@
+package protobuf
+
+import (
+	"fmt"
+	"math"
+	"slices"
+	"strconv"
+
+	"google.golang.org/protobuf/encoding/protowire"
+	"google.golang.org/protobuf/reflect/protoreflect"
+
+	"github.com/weirstream/weir/internal/formats/schema/logical"
+	"github.com/weirstream/weir/topology/lazyjson"
+)
+
+const (
+	// maxPlannedFields bounds the plans of one decoder. A writer and a reader can pair each of their
+	// messages with each of the other's.
+	maxPlannedFields = 1 << 19
+	// denseNumbers is the first field number that is looked up in a map.
+	denseNumbers = 256
+)
+
+// plan is a message, prepared for decoding and encoding. Plans of recursive messages form cycles.
+type plan struct {
+	name  protoreflect.FullName
+	shape shape
+	// fields are in the order of the JSON members. Hidden fields come last.
+	fields []field
+	// slots is the number of fields and oneofs.
+	slots int
+	// dense and sparse give 1 + the index in fields for a field number, or 0.
+	dense  []int32
+	sparse map[uint64]int32
+	// shortNumbers has a bit for each number in fields whose tag has one byte.
+	shortNumbers uint16
+	byName       map[string]int
+	// byNumber holds the indexes of the writer's fields in the order of their numbers.
+	byNumber []int
+}
+
+// field is the plan of one field.
+type field struct {
+	name string
+	// label is the quoted name and a colon.
+	label string
+	// absent is the JSON of the field if a payload lacks it.
+	absent string
+	// number is 0 if only the reader has the field.
+	number protowire.Number
+	wire   protowire.Type
+	// kind is the writer's kind. form is the kind whose JSON form the values take.
+	kind, form protoreflect.Kind
+	// oneof is the slot of the field's oneof, or 0.
+	oneof int
+
+	list, isMap, packed, required, presence bool
+	// hidden is true for an unwanted member of a oneof. It still displaces the wanted members.
+	hidden bool
+
+	enum    *enum
+	message *plan
+	digits  digits
+}
+
+// enum holds the values of an enum.
+type enum struct {
+	name    protoreflect.FullName
+	closed  bool
+	quoted  map[int64]string
+	numbers map[string]int64
+}
+
+func (p *plan) index(number uint64) int {
+	if number < uint64(len(p.dense)) {
+		return int(p.dense[number]) - 1
+	}
+	if p.sparse == nil {
+		return -1
+	}
+	return int(p.sparse[number]) - 1
+}
+
+// pair is a descriptor of the writer and its counterpart in the reader. One of them may be nil.
+type pair[D protoreflect.Descriptor] struct{ writer, reader D }
+
+type (
+	messagePair = pair[protoreflect.MessageDescriptor]
+	fieldPair   = pair[protoreflect.FieldDescriptor]
+	enumPair    = pair[protoreflect.EnumDescriptor]
+)
+
+// planner compiles each pair once.
+type planner struct {
+	plans  map[messagePair]*plan
+	enums  map[enumPair]*enum
+	fields int
+}
+
+// newPlan returns the plan for the top-level fields in wanted, or for all if wanted is nil.
+func newPlan(messages messagePair, wanted []string) (*plan, error) {
+	c := planner{plans: map[messagePair]*plan{}, enums: map[enumPair]*enum{}}
+	root := &plan{}
+	c.fill(root, messages, wanted)
+	if c.fields > maxPlannedFields {
+		return nil, fmt.Errorf("%s and the messages in it have more than %d fields", root.name, maxPlannedFields)
+	}
+	return root, nil
+}
+
+func (c *planner) plan(messages messagePair) *plan {
+	p := c.plans[messages]
+	if p == nil && c.fields <= maxPlannedFields {
+		p = &plan{}
+		c.plans[messages] = p
+		c.fill(p, messages, nil)
+	}
+	return p
+}
+
+func (c *planner) fill(p *plan, messages messagePair, wanted []string) {
+	p.name, p.shape = messages.writer.FullName(), shapeOf(messages.writer)
+	if p.shape != recordShape {
+		wanted = nil
+	}
+	if p.shape != recordShape || messages.reader != nil && shapeOf(messages.reader) != recordShape {
+		messages.reader = nil
+	}
+	shown, hidden := selectFields(messages, wanted)
+	count := len(shown) + len(hidden)
+	c.fields += count
+	p.slots = count + messages.writer.Oneofs().Len()
+	for _, fields := range shown {
+		p.add(c.field(fields), fields.writer, count)
+	}
+	for _, f := range hidden {
+		p.add(field{name: string(f.Name()), number: f.Number(), wire: wireType(f.Kind()), hidden: true}, f, count)
+	}
+	slices.SortFunc(p.byNumber, func(a, b int) int { return int(p.fields[a].number - p.fields[b].number) })
+}
+
+// add appends f, which is writer in payloads. The slots of oneofs begin at firstOneof.
+func (p *plan) add(f field, writer protoreflect.FieldDescriptor, firstOneof int) {
+	i := len(p.fields)
+	if o := oneofOf(writer); o != nil {
+		f.oneof = firstOneof + o.Index()
+	}
+	p.fields = append(p.fields, f)
+	if writer == nil {
+		return
+	}
+	if p.byName == nil {
+		p.byName = map[string]int{}
+	}
+	p.byName[f.name], p.byNumber = i, append(p.byNumber, i)
+	p.shortNumbers |= 1 << f.number
+	if f.number < denseNumbers {
+		p.dense = append(p.dense, make([]int32, max(int(f.number)+1-len(p.dense), 0))...)
+		p.dense[f.number] = int32(i + 1)
+		return
+	}
+	if p.sparse == nil {
+		p.sparse = map[uint64]int32{}
+	}
+	p.sparse[uint64(f.number)] = int32(i + 1)
+}
+
+// oneofOf returns the oneof that f is declared in, or nil. f may be nil.
+func oneofOf(f protoreflect.FieldDescriptor) protoreflect.OneofDescriptor {
+	if f == nil || f.ContainingOneof() == nil || f.ContainingOneof().IsSynthetic() {
+		return nil
+	}
+	return f.ContainingOneof()
+}
+
+func (c *planner) field(fields fieldPair) field {
+	w, r := fields.writer, fields.reader
+	name := nameOf(fields)
+	f := field{name: name, label: string(lazyjson.AppendQuoted(nil, []byte(name))) + ":"}
+	if w == nil {
+		f.kind, f.form, f.enum = r.Kind(), r.Kind(), c.enum(enumPair{reader: r.Enum()})
+		f.absent = f.defaultOf(r)
+		return f
+	}
+	f.number, f.kind, f.form, f.wire = w.Number(), w.Kind(), w.Kind(), wireType(w.Kind())
+	f.isMap, f.packed, f.presence = w.IsMap(), w.IsPacked(), w.HasPresence()
+	f.required = w.Cardinality() == protoreflect.Required
+	if r == nil {
+		r = w
+	}
+	if classOf(r) != classOf(w) {
+		f.form = r.Kind()
+	}
+	f.list, f.enum = r.IsList(), c.enum(enumPair{w.Enum(), r.Enum()})
+	if w.Message() != nil {
+		f.message, f.digits = c.plan(messagePair{w.Message(), r.Message()}), digitsOf(w)
+	}
+	// The writer's schema says what an absent field means, unless it leaves that open.
+	if f.absent = f.defaultOf(w); f.absent == "null" || f.list {
+		f.absent = c.field(fieldPair{reader: r}).absent
+	}
+	return f
+}
+
+// isNullable reports whether an absent field is null.
+func isNullable(f protoreflect.FieldDescriptor) bool {
+	switch {
+	case f.Cardinality() == protoreflect.Repeated:
+		return false
+	case f.Message() != nil || oneofOf(f) != nil:
+		return true
+	}
+	return f.HasPresence() && !f.HasDefault() && f.Cardinality() != protoreflect.Required
+}
+
+// defaultOf returns the default of d in the JSON form of f.
+func (f *field) defaultOf(d protoreflect.FieldDescriptor) string {
+	switch {
+	case d.IsMap():
+		return "{}"
+	case d.IsList():
+		return "[]"
+	case isNullable(d):
+		return "null"
+	}
+	var bits uint64
+	switch v := d.Default().Interface().(type) {
+	case string:
+		return f.defaultText([]byte(v))
+	case []byte:
+		return f.defaultText(v)
+	case bool:
+		bits = protowire.EncodeBool(v)
+	case protoreflect.EnumNumber:
+		bits = uint64(v)
+	case int32, int64:
+		bits = uint64(d.Default().Int())
+	case uint32, uint64:
+		bits = d.Default().Uint()
+	case float32:
+		bits = uint64(math.Float32bits(v))
+	case float64:
+		bits = math.Float64bits(v)
+	}
+	return string(f.appendNumber(nil, bits))
+}
+
+func (f *field) defaultText(text []byte) string {
+	if f.form == protoreflect.BytesKind {
+		return string(logical.AppendBytes(nil, text))
+	}
+	return string(lazyjson.AppendQuoted(nil, text))
+}
+
+// enum joins the values of two enums. The reader's name of a number wins, and the first of aliases.
+func (c *planner) enum(enums enumPair) *enum {
+	if e := c.enums[enums]; e != nil || enums == (enumPair{}) {
+		return e
+	}
+	e := &enum{quoted: map[int64]string{}, numbers: map[string]int64{}}
+	for _, d := range []protoreflect.EnumDescriptor{enums.reader, enums.writer} {
+		if d == nil {
+			continue
+		}
+		e.name, e.closed = d.FullName(), d.IsClosed()
+		c.fields += d.Values().Len()
+		for v := range each(d.Values()) {
+			name, number := string(v.Name()), int64(v.Number())
+			// A name that the reader gives to another number would pass for that value.
+			if _, taken := e.numbers[name]; taken {
+				continue
+			}
+			if e.numbers[name] = number; e.quoted[number] == "" {
+				e.quoted[number] = strconv.Quote(name)
+			}
+		}
+	}
+	c.enums[enums] = e
+	return e
+}

@@ -1,0 +1,87 @@
+package protobuf
+
+import (
+	"google.golang.org/protobuf/reflect/protoreflect"
+
+	"github.com/weirstream/weir/internal/formats/schema"
+)
+
+// maxTypeFields is the number of fields after which further nested messages are schema.Any. Thirty
+// messages that each hold the next twice would otherwise make a tree of a billion fields.
+const maxTypeFields = 20000
+
+// uint64Digits is the precision of an unsigned 64-bit int.
+const uint64Digits = 20
+
+// typer builds the type of one message.
+type typer struct {
+	open   map[protoreflect.FullName]bool
+	fields int
+}
+
+func typeOf(m protoreflect.MessageDescriptor) *schema.Type {
+	b := typer{open: map[protoreflect.FullName]bool{}}
+	return b.message(m, digits{scale: anyScale}, 0)
+}
+
+func (b *typer) message(m protoreflect.MessageDescriptor, limits digits, depth int) *schema.Type {
+	switch shapeOf(m) {
+	case recordShape:
+		return b.record(m, depth+1)
+	case bareShape:
+		return b.field(m.Fields().Get(0), depth)
+	case timestampShape:
+		return &schema.Type{Kind: schema.Timestamp, Scale: nanosScale}
+	case durationShape:
+		const durationDigits = 21
+		return &schema.Type{Kind: schema.Decimal, Precision: durationDigits, Scale: nanosScale}
+	case dateShape:
+		return &schema.Type{Kind: schema.Date}
+	case timeShape:
+		return &schema.Type{Kind: schema.Time, Scale: nanosScale}
+	case textDecimalShape, binaryDecimalShape:
+		return &schema.Type{Kind: schema.Decimal, Precision: limits.precision, Scale: max(limits.scale, 0)}
+	}
+	return &schema.Type{Kind: schema.Any, Nullable: true}
+}
+
+func (b *typer) record(m protoreflect.MessageDescriptor, depth int) *schema.Type {
+	if b.open[m.FullName()] || b.fields > maxTypeFields || depth >= schema.MaxDepth {
+		return &schema.Type{Kind: schema.Any}
+	}
+	b.open[m.FullName()] = true
+	defer delete(b.open, m.FullName())
+	b.fields += m.Fields().Len()
+	t := &schema.Type{Kind: schema.Record}
+	for f := range each(m.Fields()) {
+		t.Fields = append(t.Fields, schema.Field{Name: string(f.Name()), Type: b.field(f, depth)})
+	}
+	return t
+}
+
+func (b *typer) field(f protoreflect.FieldDescriptor, depth int) *schema.Type {
+	switch {
+	case f.IsMap():
+		return &schema.Type{Kind: schema.Map, Element: b.value(f.MapValue(), depth+1)}
+	case f.IsList():
+		return &schema.Type{Kind: schema.List, Element: b.value(f, depth+1)}
+	}
+	t := b.value(f, depth)
+	t.Nullable = isNullable(f)
+	return t
+}
+
+func (b *typer) value(f protoreflect.FieldDescriptor, depth int) *schema.Type {
+	switch {
+	case f.Message() != nil:
+		return b.message(f.Message(), digitsOf(f), depth)
+	case isUnsigned64(f.Kind()):
+		return &schema.Type{Kind: schema.Decimal, Precision: uint64Digits}
+	}
+	return &schema.Type{Kind: classKinds[classOf(f)]}
+}
+
+var classKinds = [...]schema.Kind{
+	intClass: schema.Int, boolClass: schema.Bool, enumClass: schema.String,
+	floatClass: schema.Float, stringClass: schema.String, bytesClass: schema.Bytes,
+}

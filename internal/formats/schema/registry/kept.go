@@ -1,0 +1,65 @@
+package registry
+
+import (
+	"context"
+	"sync"
+
+	"github.com/weirstream/weir/internal/formats/schema"
+)
+
+// maxKeptBytes limits the schemas that a Keeper holds. It fetches further ones each time.
+const maxKeptBytes = 4 * schema.MaxSchemaBytes
+
+// Keeper remembers the numbered versions that it has fetched, so that a start which the registry has
+// interrupted continues where it stopped. A running job does not use it, because a version can be
+// deleted and its number used again. Any goroutine may use it.
+type Keeper struct {
+	client *Client
+
+	// mu guards the fields below.
+	mu      sync.Mutex
+	entries map[keptVersion]Entry
+	bytes   int
+}
+
+// keptVersion names a version. One that is referenced may be soft-deleted.
+type keptVersion struct {
+	subject    string
+	version    int
+	referenced bool
+}
+
+// NewKeeper returns an empty Keeper of the schemas that c fetches.
+func NewKeeper(c *Client) *Keeper { return &Keeper{client: c, entries: map[keptVersion]Entry{}} }
+
+// Version is [Client.Version]. It always fetches Latest.
+func (k *Keeper) Version(ctx context.Context, subject string, version int) (Entry, error) {
+	if version == Latest {
+		return k.client.Version(ctx, subject, version)
+	}
+	return k.get(keptVersion{subject, version, false}, func() (Entry, error) { return k.client.Version(ctx, subject, version) })
+}
+
+// Source is [Client.Source].
+func (k *Keeper) Source(ctx context.Context, s Schema) (schema.Source, error) {
+	return Resolve(s, func(r Reference) (Schema, error) {
+		entry, err := k.get(keptVersion{r.Subject, r.Version, true}, func() (Entry, error) { return k.client.Referenced(ctx, r) })
+		return entry.Schema, err
+	})
+}
+
+func (k *Keeper) get(v keptVersion, fetch func() (Entry, error)) (Entry, error) {
+	k.mu.Lock()
+	entry, ok := k.entries[v]
+	k.mu.Unlock()
+	if ok {
+		return entry, nil
+	}
+	entry, err := fetch()
+	k.mu.Lock()
+	defer k.mu.Unlock()
+	if err == nil && k.bytes+len(entry.Text) <= maxKeptBytes {
+		k.entries[v], k.bytes = entry, k.bytes+len(entry.Text)
+	}
+	return entry, err
+}

@@ -1,0 +1,88 @@
+package registry
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+
+	"github.com/twmb/franz-go/pkg/sr"
+
+	"github.com/weirstream/weir/internal/formats/schema"
+)
+
+// MaxReferences limits the direct and indirect references of a schema.
+const MaxReferences = 1000
+
+// Source fetches the references of s. A missing reference counts as unavailability: a registry
+// does not delete a schema that is referred to, so its data is incomplete. Any error that is not
+// [Unavailable] means that the schema is unusable.
+func (c *Client) Source(ctx context.Context, s Schema) (schema.Source, error) {
+	return Resolve(s, func(r Reference) (Schema, error) {
+		entry, err := c.Referenced(ctx, r)
+		return entry.Schema, err
+	})
+}
+
+// Referenced returns the version that r refers to, even if it is soft-deleted.
+func (c *Client) Referenced(ctx context.Context, r Reference) (Entry, error) {
+	entry, err := c.Version(sr.WithParams(ctx, sr.ShowDeleted), r.Subject, r.Version)
+	if errors.Is(err, ErrNotFound) {
+		err = c.Unavailablef("it lacks version %d of subject %s, to which another schema refers", r.Version, r.Subject)
+	}
+	return entry, err
+}
+
+// Resolve returns s with its direct and indirect references, which it gets from fetch. Of several
+// references with one name the first counts, as in Confluent's serializers.
+func Resolve(s Schema, fetch func(Reference) (Schema, error)) (schema.Source, error) {
+	r := resolver{fetch: fetch, seen: map[string]bool{}}
+	if err := r.visit(s); err != nil {
+		return schema.Source{}, err
+	}
+	return schema.Source{Text: s.Text, References: r.sources}, nil
+}
+
+type resolver struct {
+	fetch func(Reference) (Schema, error)
+	seen  map[string]bool
+	// path holds the references that lead to the current schema.
+	path    []Reference
+	bytes   int
+	sources []schema.Source
+}
+
+func (r *resolver) visit(s Schema) error {
+	if r.bytes += len(s.Text); r.bytes > schema.MaxSchemaBytes {
+		return fmt.Errorf("the schema and its references have more than %d bytes", schema.MaxSchemaBytes)
+	}
+	for _, ref := range s.References {
+		if err := r.follow(ref); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+func (r *resolver) follow(ref Reference) error {
+	switch {
+	case slices.ContainsFunc(r.path, func(p Reference) bool { return p.Subject == ref.Subject && p.Version == ref.Version }):
+		return fmt.Errorf("the references form a cycle through %s", ref.Name)
+	case r.seen[ref.Name]:
+		return nil
+	case len(r.seen) == MaxReferences:
+		return fmt.Errorf("the schema has more than %d references", MaxReferences)
+	}
+	r.seen[ref.Name] = true
+	s, err := r.fetch(ref)
+	if err != nil {
+		return err
+	}
+	r.path = append(r.path, ref)
+	if err := r.visit(s); err != nil {
+		return err
+	}
+	r.path = r.path[:len(r.path)-1]
+	r.sources = append(r.sources, schema.Source{Name: ref.Name, Text: s.Text})
+	return nil
+}

@@ -1,0 +1,164 @@
+package serde
+
+// This file decides which types of records a reader accepts.
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/weirstream/weir/internal/formats/schema"
+	"github.com/weirstream/weir/internal/report/clip"
+)
+
+// maxNameBytes limits a name or a list of names in an error.
+const maxNameBytes = 300
+
+// avroMessage has the methods that only the messages of Avro have.
+type avroMessage interface {
+	Aliases() []string
+	IsBytes() bool
+	// Branches is nil unless the schema is a union. The branch null is nil.
+	Branches() []schema.Message
+	BranchOf(payload []byte) (index int, ok bool)
+}
+
+func branchesOf(m schema.Message) []schema.Message {
+	if a, ok := m.(avroMessage); ok {
+		return a.Branches()
+	}
+	return nil
+}
+
+func hasAlias(m schema.Message, name string) bool {
+	a, ok := m.(avroMessage)
+	return ok && slices.Contains(a.Aliases(), name)
+}
+
+// withBranches replaces each Avro union with its branches other than null.
+func withBranches(messages []schema.Message) (types []schema.Message) {
+	for _, m := range messages {
+		if branches := branchesOf(m); m.Name() == "" && branches != nil {
+			types = append(types, slices.DeleteFunc(branches, func(b schema.Message) bool { return b == nil })...)
+		} else {
+			types = append(types, m)
+		}
+	}
+	return types
+}
+
+// typeNamed returns the event type with the name of writer. An alias on either side counts too.
+func (r *Reader) typeNamed(writer schema.Message) schema.Message {
+	name := writer.Name()
+	i := slices.IndexFunc(r.types, func(t schema.Message) bool { return t.Name() == name })
+	if i < 0 {
+		i = slices.IndexFunc(r.types, func(t schema.Message) bool { return hasAlias(t, name) || hasAlias(writer, t.Name()) })
+	}
+	if i < 0 {
+		return nil
+	}
+	return r.types[i]
+}
+
+// typeOf returns the event type that writer is a version of, or nil. Without Options.Records, the
+// only event type may have another name, unless the reader's own schema has both names.
+func (r *Reader) typeOf(writer schema.Message) schema.Message {
+	if t := r.typeNamed(writer); t != nil || len(r.types) != 1 {
+		return t
+	}
+	if name := writer.Name(); name != "" && (len(r.options.Records) > 0 || r.named(name) != nil) {
+		return nil
+	}
+	if !r.types[0].Resembles(writer) {
+		return nil
+	}
+	return r.types[0]
+}
+
+// messageFor returns the reader message for payloads of writer, or nil if there is none.
+func (r *Reader) messageFor(writer schema.Message) schema.Message {
+	if m := r.named(writer.Name()); m != nil {
+		return m
+	}
+	// An Avro decoder matches each branch by itself. Any key is accepted, and keeps its old form.
+	if len(r.messages) == 1 && (r.options.Key || branchesOf(writer) != nil) {
+		return r.messages[0]
+	}
+	return r.typeOf(writer)
+}
+
+// admit returns the error of all records of writer, which is a message of k or a branch of one.
+// fields are the decoded fields.
+func (r *Reader) admit(k *knownSchema, writer schema.Message, fields []string) error {
+	if t := r.typeOf(writer); t != nil {
+		r.warnOfRemoved(k.id, t, writer, fields)
+		return nil
+	}
+	o := r.options
+	switch {
+	case len(r.types) == 0:
+		return nil
+	case len(o.Records) == 0 && (o.TypeField != "" || o.Key):
+		// The pipeline can tell the types of values apart, and a key of any type becomes text.
+		return nil
+	case k.format == JSONSchema && r.knowsTitle(k.schema, writer.Name()):
+		return nil
+	case o.SkipOthers && writer.Name() != "":
+		return ErrSkipped
+	}
+	return r.otherType(writer.Name())
+}
+
+// knowsTitle reports whether Options.Records names the JSON schema s or one of its alternatives. A
+// payload does not tell its alternative. Without Records, an alternative of the reader counts.
+func (r *Reader) knowsTitle(s schema.Schema, title string) bool {
+	if len(r.options.Records) == 0 {
+		return r.named(title) != nil
+	}
+	return slices.ContainsFunc(r.options.Records, func(name string) bool {
+		m, err := s.Named(name)
+		return err == nil && m.Name() != ""
+	})
+}
+
+func (r *Reader) otherType(name string) error {
+	var names []string
+	for _, t := range r.types {
+		names = append(names, cmp.Or(t.Name(), "a type without a name"))
+	}
+	expected := clip.Middle(strings.Join(names, ", "), maxNameBytes)
+	part, fixes := "value", "add the type to schema.record, or set schema.others: skip"
+	switch {
+	case r.options.Key:
+		part, fixes = "key", "add the type to key_schema.record"
+	case len(r.options.Records) == 0:
+		fixes = "list the wanted types in schema.record and set schema.others: skip, or set schema.type_field to read all types"
+	}
+	if name == "" {
+		return fmt.Errorf("the %s has a type without a name, expected %s; check the producer's schema", part, expected)
+	}
+	return fmt.Errorf("the %s has the type %s, expected %s; %s", part, clip.Middle(name, maxNameBytes), expected, fixes)
+}
+
+// branchFilter returns a function that applies admit to the branch of a payload, or nil if writer
+// is no Avro union. The function leaves a corrupt payload to the decoder.
+func (r *Reader) branchFilter(k *knownSchema, writer schema.Message, fields []string) func(payload []byte) error {
+	union, ok := writer.(avroMessage)
+	// unseen holds each branch until its first payload.
+	unseen := branchesOf(writer)
+	if !ok || unseen == nil {
+		return nil
+	}
+	errs := make([]error, len(unseen))
+	return func(payload []byte) error {
+		i, ok := union.BranchOf(payload)
+		if !ok {
+			return nil
+		}
+		if unseen[i] != nil {
+			errs[i], unseen[i] = r.admit(k, unseen[i], fields), nil
+		}
+		return errs[i]
+	}
+}

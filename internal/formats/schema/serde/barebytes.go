@@ -1,0 +1,54 @@
+package serde
+
+// If a whole Avro schema is the type bytes, Confluent's serializers write the bytes without Avro's
+// length. This file does the same for records with a schema ID.
+
+import (
+	"encoding/binary"
+	"slices"
+
+	"github.com/weirstream/weir/internal/formats/schema"
+)
+
+func isBareBytes(m schema.Message) bool {
+	a, ok := m.(avroMessage)
+	return ok && a.IsBytes()
+}
+
+// bareBytesDecoder gives a payload the length that sized expects.
+type bareBytesDecoder struct {
+	sized schema.Decoder
+	buf   []byte
+	// warn is called for the first payload that begins with its own length, and is nil after that.
+	warn func()
+}
+
+// Decode implements schema.Decoder.
+func (d *bareBytesDecoder) Decode(dst, payload []byte) ([]byte, error) {
+	if d.warn != nil && hasLength(payload) {
+		d.warn()
+		d.warn = nil
+	}
+	d.buf = append(binary.AppendVarint(d.buf[:0], int64(len(payload))), payload...)
+	return d.sized.Decode(dst, d.buf)
+}
+
+// hasLength reports whether payload is valid as Avro's bytes. A payload without a length can be so
+// by chance, so the two forms cannot be told apart.
+func hasLength(payload []byte) bool {
+	length, size := binary.Varint(payload)
+	return size > 0 && length == int64(len(payload)-size)
+}
+
+// bareBytesEncoder removes the length that sized writes.
+type bareBytesEncoder struct{ sized schema.Encoder }
+
+// Encode implements schema.Encoder.
+func (e bareBytesEncoder) Encode(dst, value []byte) ([]byte, error) {
+	out, err := e.sized.Encode(dst, value)
+	if err != nil {
+		return dst, err
+	}
+	_, size := binary.Varint(out[len(dst):])
+	return slices.Delete(out, len(dst), len(dst)+size), nil
+}

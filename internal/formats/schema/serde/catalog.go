@@ -1,0 +1,110 @@
+package serde
+
+import (
+	"context"
+	"fmt"
+	"log/slog"
+	"sync"
+	"time"
+
+	"github.com/weirstream/weir/internal/formats/schema/registry"
+	"github.com/weirstream/weir/internal/report/seldom"
+)
+
+// timing holds the delays of lookups.
+type timing struct {
+	// minRetry and maxRetry bound the backoff while the registry is unavailable.
+	minRetry, maxRetry time.Duration
+	// confirm is the time that a replica gets to catch up before an ID counts as unknown.
+	confirm time.Duration
+	// remember is how long an ID then counts as unknown.
+	remember time.Duration
+}
+
+// Catalog provides the schemas of one registry and of local files. Any goroutine may use it. Its
+// only goroutines are the lookups of schema IDs.
+type Catalog struct {
+	registry *registry.Client
+	// kept serves the loading of readers and writers.
+	kept   *registry.Keeper
+	log    *slog.Logger
+	timing timing
+
+	ctx     context.Context //nolint:containedctx // it is the lifetime of the lookups
+	cancel  context.CancelFunc
+	lookups sync.WaitGroup
+
+	outageLog, unknownLog seldom.Log
+
+	// mu guards the fields below, and orders the start of a lookup before Close.
+	mu sync.Mutex
+	// failing counts the lookups whose last try failed. cause is the latest failure, and since is
+	// when the count last left zero.
+	failing int
+	cause   error
+	since   time.Time
+}
+
+// NewCatalog returns a catalog of the registry r, which is nil if there is none. It does no I/O.
+func NewCatalog(r *registry.Client, log *slog.Logger) *Catalog {
+	if log == nil {
+		log = slog.New(slog.DiscardHandler)
+	}
+	ctx, cancel := context.WithCancel(context.Background())
+	return &Catalog{registry: r, kept: registry.NewKeeper(r), log: log, ctx: ctx, cancel: cancel, timing: timing{
+		minRetry: 100 * time.Millisecond, maxRetry: 4 * time.Second, confirm: time.Second, remember: 5 * time.Second,
+	}}
+}
+
+// Close ends the lookups and waits for them. No wake function is called after it returns.
+func (c *Catalog) Close() {
+	c.mu.Lock()
+	c.cancel()
+	c.mu.Unlock()
+	c.lookups.Wait()
+	if c.registry != nil {
+		c.registry.Close()
+	}
+}
+
+// Problem returns why lookups are waiting, or "" if none has failed.
+func (c *Catalog) Problem() string {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	if c.failing == 0 {
+		return ""
+	}
+	return fmt.Sprintf("%v (since %s)", c.cause, c.since.UTC().Format(time.RFC3339))
+}
+
+// start runs a lookup in its own goroutine, unless the catalog is closed.
+func (c *Catalog) start(lookup func(context.Context)) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	if c.ctx.Err() == nil {
+		c.lookups.Go(func() { lookup(c.ctx) })
+	}
+}
+
+// failed records a failed try of a lookup. After its first one, the lookup must call recovered.
+func (c *Catalog) failed(id registry.ID, cause error, first bool) {
+	c.mu.Lock()
+	if first {
+		if c.failing++; c.failing == 1 {
+			c.since = time.Now()
+		}
+	}
+	c.cause = cause
+	c.mu.Unlock()
+	c.outageLog.Warn(c.log, "records wait for the schema registry", "schema_id", id.String(), "error", cause)
+}
+
+func (c *Catalog) recovered() {
+	c.mu.Lock()
+	c.failing--
+	over := c.failing == 0
+	c.mu.Unlock()
+	if over && c.ctx.Err() == nil {
+		c.outageLog.Over(c.log, "the schema registry is available again")
+	}
+}

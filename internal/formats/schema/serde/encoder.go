@@ -1,0 +1,78 @@
+package serde
+
+import (
+	"errors"
+
+	"github.com/weirstream/weir/internal/formats/schema"
+	"github.com/weirstream/weir/internal/formats/schema/registry"
+	"github.com/weirstream/weir/record"
+)
+
+// Encoder turns JSON into the keys or the values of records. It belongs to one goroutine.
+type Encoder struct {
+	payload schema.Encoder
+	prefix  []byte
+	header  record.Header
+	// restorer is nil if the JSON of the message loses nothing.
+	restorer *restorer
+}
+
+// NewEncoder returns an encoder.
+func (w *Writer) NewEncoder() (*Encoder, error) {
+	frame, err := w.frame()
+	if err != nil {
+		return nil, err
+	}
+	payload, err := w.message.NewEncoder()
+	if err != nil {
+		return nil, err
+	}
+	restorer, err := w.newRestorer()
+	if err != nil {
+		return nil, err
+	}
+	if w.framing != NoFraming && isBareBytes(w.message) {
+		payload = bareBytesEncoder{payload}
+	}
+	if w.framing == HeaderFraming {
+		return &Encoder{payload: payload, restorer: restorer, header: record.Header{Key: []byte(headerName(w.options.Key)), Value: frame}}, nil
+	}
+	return &Encoder{payload: payload, restorer: restorer, prefix: frame}, nil
+}
+
+// frame returns the schema ID with the message indexes, or nil for NoFraming.
+func (w *Writer) frame() ([]byte, error) {
+	if w.framing == NoFraming {
+		return nil, nil
+	}
+	entry := w.entry.Load()
+	if entry == nil {
+		return nil, errors.New("the schema is not registered yet")
+	}
+	id := registry.ID{Number: entry.ID}
+	if w.framing == HeaderFraming {
+		var ok bool
+		if id, ok = registry.ParseGUID(entry.GUID); !ok {
+			return nil, optionErrorf("framing", "header needs a GUID, which schema registry %s does not provide; expected prefix",
+				w.catalog.registry.URL())
+		}
+	}
+	return appendIndexes(appendID(nil, id), w.message.Indexes()), nil
+}
+
+// Encode appends the encoding of value, which is valid JSON, to dst. With PrefixFraming it begins
+// with the schema ID. The result is never nil, because a nil value is a tombstone.
+func (e *Encoder) Encode(dst, value []byte) ([]byte, error) {
+	out, err := e.payload.Encode(append(dst, e.prefix...), value)
+	switch {
+	case err != nil:
+		return dst, err
+	case out == nil:
+		return []byte{}, nil
+	}
+	return out, nil
+}
+
+// Header returns the header that each encoded record needs, if the framing is HeaderFraming. The
+// caller must not change its bytes.
+func (e *Encoder) Header() (record.Header, bool) { return e.header, e.header.Key != nil }

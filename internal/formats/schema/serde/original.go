@@ -1,0 +1,127 @@
+package serde
+
+// JSON cannot hold everything that an Avro or Protobuf payload can; see schema.Lossy. If a sink writes
+// a source's records with the source's schema, a payload that would change travels with its record
+// in an internal header. The header's value is record.InternalPrefix, the fingerprint of the message
+// and the payload.
+//
+// The header has the name of the schema ID header, which a source with a schema has removed.
+
+import (
+	"bytes"
+	"encoding/binary"
+	"slices"
+
+	"github.com/weirstream/weir/internal/formats/schema"
+	"github.com/weirstream/weir/record"
+)
+
+// originalPrefix returns the start of the header for the payloads of m, or "" if they need none.
+func originalPrefix(m schema.Message) string {
+	if lossy, ok := m.(schema.Lossy); ok {
+		if sum, ok := lossy.Fingerprint(); ok {
+			return string(binary.BigEndian.AppendUint64([]byte(record.InternalPrefix), sum))
+		}
+	}
+	return ""
+}
+
+// lossDetector finds the payloads of one writer message that decoding and encoding would change.
+type lossDetector struct {
+	prefix  string
+	encoder schema.Encoder
+	buf     []byte
+}
+
+// KeepOriginalsFor makes Original return the payloads that the writers need for exact copies. It must
+// be called before the first record is decoded.
+func (d *Decoder) KeepOriginalsFor(writers []*Writer) {
+	for _, w := range writers {
+		if prefix := originalPrefix(w.message); prefix != "" {
+			d.copiedTo = append(d.copiedTo, prefix)
+		}
+	}
+}
+
+// newMessageDecoder returns the decoder of writer, which is a message of k.
+func (d *Decoder) newMessageDecoder(k *knownSchema, writer schema.Message) *messageDecoder {
+	m := d.reader.newMessageDecoder(k, writer, d.fields)
+	if d.copiedTo == nil {
+		return m
+	}
+	if prefix := originalPrefix(writer); slices.Contains(d.copiedTo, prefix) {
+		if encoder, err := writer.NewEncoder(); err == nil { // the sink has an encoder of the same message
+			m.loss = &lossDetector{prefix: prefix, encoder: encoder}
+		}
+	}
+	return m
+}
+
+// Original returns the internal header with the payload of r, if a sink needs it. decoded is the
+// result of Decode for r. The value of the header is in the memory of b.
+func (d *Decoder) Original(b *record.Batch, r *record.Record, decoded []byte) (h record.Header, needed bool) {
+	if d.copiedTo == nil {
+		return h, false
+	}
+	m, payload, err := d.open(r)
+	if err != nil || m.loss == nil {
+		return h, false
+	}
+	l := m.loss
+	if l.buf, err = l.encoder.Encode(l.buf[:0], decoded); err == nil && bytes.Equal(l.buf, payload) {
+		return h, false
+	}
+	name := headerName(d.key)
+	memory := append(append(append(b.Alloc(len(name) + len(l.prefix) + len(payload))[:0], name...), l.prefix...), payload...)
+	return record.Header{Key: memory[:len(name):len(name)], Value: memory[len(name):]}, true
+}
+
+// restorer is the part of an Encoder that writes original payloads.
+type restorer struct {
+	prefix  []byte
+	key     bool
+	message schema.Lossy
+	decoder schema.Decoder
+	// text is the JSON of an original. before and after are the arguments of Merge.
+	text, before, after []byte
+}
+
+// newRestorer returns nil if the message of w loses nothing.
+func (w *Writer) newRestorer() (r *restorer, err error) {
+	prefix := originalPrefix(w.message)
+	if lossy, ok := w.message.(schema.Lossy); ok && prefix != "" {
+		r = &restorer{prefix: []byte(prefix), key: w.options.Key, message: lossy}
+		r.decoder, err = w.message.NewDecoder(schema.DecodeOptions{Key: r.key})
+	}
+	return r, err
+}
+
+// EncodeCopy is Encode for a value that comes from a source, perhaps with edited fields. headers are
+// those of its record. If they have the original payload, the unedited fields keep their bytes.
+func (e *Encoder) EncodeCopy(dst, value []byte, headers []record.Header) ([]byte, error) {
+	r := e.restorer
+	if r == nil {
+		return e.Encode(dst, value)
+	}
+	original, found := bytes.CutPrefix(schemaHeader(headers, r.key), r.prefix)
+	if !found {
+		return e.Encode(dst, value)
+	}
+	var err error
+	if r.text, err = r.decoder.Decode(r.text[:0], original); err != nil {
+		return e.Encode(dst, value)
+	}
+	if dst == nil {
+		dst = []byte{} // nil is a tombstone
+	}
+	if bytes.Equal(r.text, value) {
+		return append(append(dst, e.prefix...), original...), nil
+	}
+	if r.after, err = e.payload.Encode(r.after[:0], value); err != nil {
+		return dst, err
+	}
+	if r.before, err = e.payload.Encode(r.before[:0], r.text); err != nil {
+		return e.Encode(dst, value)
+	}
+	return r.message.Merge(append(dst, e.prefix...), original, r.before, r.after), nil
+}

@@ -1,0 +1,73 @@
+package serde
+
+import (
+	"slices"
+	"sync"
+
+	"github.com/weirstream/weir/internal/formats/schema"
+	"github.com/weirstream/weir/internal/formats/schema/registry"
+)
+
+// maxWarnings is the number of warnings about removed fields that one Reader logs at most.
+const maxWarnings = 1000
+
+// removedFields decides when to warn of a field that a newer writer schema lacks.
+type removedFields struct {
+	// newest is the highest ID of the versions that the reader has loaded, and guids has their GUIDs.
+	// They do not change once the reader is loaded.
+	newest int32
+	guids  []registry.ID
+
+	// mu guards warned.
+	mu     sync.Mutex
+	warned map[removedField]bool
+}
+
+// removedField names a warning. Without a field it is one of ambiguous.go.
+type removedField struct {
+	id            registry.ID
+	record, field string
+}
+
+func (f *removedFields) loaded(e registry.Entry) {
+	f.newest = max(f.newest, e.ID)
+	if guid, ok := registry.ParseGUID(e.GUID); ok {
+		f.guids = append(f.guids, guid)
+	}
+}
+
+// mayBeNewer reports whether the schema of id may be newer than the reader's. A registry gives out
+// ascending numbers. GUIDs and local files have no order.
+func (f *removedFields) mayBeNewer(id registry.ID) bool {
+	if id.IsGUID {
+		return !slices.Contains(f.guids, id)
+	}
+	return id.Number > f.newest
+}
+
+// first reports whether the warning is still due, and records it.
+func (f *removedFields) first(field removedField) bool {
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	if f.warned[field] || len(f.warned) == maxWarnings {
+		return false
+	}
+	if f.warned == nil {
+		f.warned = map[removedField]bool{}
+	}
+	f.warned[field] = true
+	return true
+}
+
+// warnOfRemoved logs each decoded field of reader that writer lacks. id is the ID of writer.
+func (r *Reader) warnOfRemoved(id registry.ID, reader, writer schema.Message, fields []string) {
+	if r.writers == nil || !r.removed.mayBeNewer(id) {
+		return
+	}
+	for _, field := range reader.Missing(writer) {
+		if (fields == nil || slices.Contains(fields, field)) && r.removed.first(removedField{id, reader.Name(), field}) {
+			r.writers.catalog.log.Warn("a producer's schema lacks a field that the pipeline reads; its records get the default, or null",
+				"topic", r.options.Topic, "record", reader.Name(), "field", field, "schema_id", id.String())
+		}
+	}
+}

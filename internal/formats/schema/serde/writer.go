@@ -1,0 +1,202 @@
+package serde
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"strings"
+	"sync/atomic"
+
+	"github.com/weirstream/weir/internal/formats/schema"
+	"github.com/weirstream/weir/internal/formats/schema/registry"
+)
+
+// Writer holds the schema for writing the keys or the values of a topic. Any goroutine may use it.
+type Writer struct {
+	catalog *Catalog
+	options Options
+	framing string
+	// message is part of schema.
+	message schema.Message
+	schema  schema.Schema
+	// subject is empty if the registry has no part in writing.
+	subject string
+	// draft is the schema to register, and nil if the registry had it at the start.
+	draft *draft
+	// entry is nil until the schema is known to be registered.
+	entry atomic.Pointer[registry.Entry]
+}
+
+// Writer chooses the schema of a sink. t describes the stream, and is nil or Any if that is
+// unknown. name is the default record name of a derived schema. Writer checks t against a given
+// schema, and a new schema against the subject. It registers nothing and does not retry. Its error
+// is an [*OptionError], or one for which [registry.Unavailable] is true.
+func (c *Catalog) Writer(ctx context.Context, o Options, name string, t *schema.Type) (*Writer, error) {
+	w := &Writer{catalog: c, options: o, framing: o.framing(c.registry != nil)}
+	err := w.check()
+	switch {
+	case err != nil:
+	case o.File != "":
+		err = w.useFile(ctx, t)
+	case o.Version != "":
+		err = w.useVersion(ctx, t)
+	default:
+		err = w.derive(ctx, cmp.Or(w.record(), name), t)
+	}
+	if err != nil {
+		return nil, err
+	}
+	if _, err := w.message.NewEncoder(); err != nil {
+		return nil, optionErrorf("", "%v", err)
+	}
+	return w, nil
+}
+
+// Type describes the values that the schema accepts.
+func (w *Writer) Type() *schema.Type { return w.message.Type() }
+
+func (w *Writer) check() error {
+	o := w.options
+	switch {
+	case len(o.Records) > 1:
+		return optionErrorf("record", "names %d records, expected one for a sink", len(o.Records))
+	case w.catalog.registry != nil:
+	case o.File == "":
+		return optionErrorf("", "format %s needs a schema; set schema_registry.url, or file to a local schema", o.Format)
+	case w.framing == PrefixFraming || w.framing == HeaderFraming:
+		return optionErrorf("framing", "%s needs a schema ID; set schema_registry.url, or framing to none", w.framing)
+	}
+	return o.check()
+}
+
+func (w *Writer) record() string {
+	if len(w.options.Records) == 0 {
+		return ""
+	}
+	return w.options.Records[0]
+}
+
+// choose sets the message of a given schema, and checks t against it. origin names the schema.
+func (w *Writer) choose(s schema.Schema, origin string, t *schema.Type) error {
+	name := w.record()
+	if events, _ := eventTypes(s); name == "" && len(events) > 0 && events[0].Indexes() != nil {
+		name = events[0].Name()
+	}
+	var err error
+	w.schema = s
+	if w.message, err = s.Named(name); err != nil {
+		return optionErrorf("record", "%s: %v", origin, err)
+	}
+	if t == nil {
+		return nil
+	}
+	if reasons := w.message.Refuses(t); len(reasons) > 0 {
+		return optionErrorf("", "the records do not fit %s: %s", origin, listReasons(reasons))
+	}
+	return nil
+}
+
+func (w *Writer) useVersion(ctx context.Context, t *schema.Type) (err error) {
+	if w.subject, err = w.options.subject(w.record()); err != nil {
+		return err
+	}
+	v, err := w.catalog.chosenVersion(ctx, w.options, w.subject, "register the schema first, set subject or strategy, "+
+		"or remove version so that the sink registers a schema")
+	if err != nil {
+		return err
+	}
+	w.entry.Store(&v.Entry)
+	return w.choose(v.schema, "subject "+w.subject, t)
+}
+
+func (w *Writer) useFile(ctx context.Context, t *schema.Type) error {
+	local, err := loadFile(w.options)
+	if err != nil {
+		return err
+	}
+	if err := w.choose(local.schema, "the schema in "+w.options.File, t); err != nil || w.framing == NoFraming {
+		return err
+	}
+	if w.subject, err = w.options.subject(w.message.Name()); err != nil {
+		return err
+	}
+	return w.propose(ctx, &local.draft)
+}
+
+func (w *Writer) derive(ctx context.Context, name string, t *schema.Type) error {
+	if t == nil || t.Kind == schema.Any {
+		return optionErrorf("", "no schema can be derived, because the fields of the stream are unknown; declare the fields of the "+
+			"source, list them in a map operator, or give a schema with file or version")
+	}
+	f, err := formatNamed(w.options.Format)
+	if err != nil {
+		return err
+	}
+	if w.subject, err = w.options.subject(name); err != nil {
+		return err
+	}
+	latest, err := w.catalog.fetch(ctx, f.name, w.subject, registry.Latest)
+	if err != nil && !errors.Is(err, registry.ErrNotFound) {
+		return err
+	}
+	if latest.Version > 1 {
+		if found, err := w.findDerived(ctx, f, name, t); found || err != nil {
+			return err
+		}
+	}
+	s, err := w.deriveAfter(f, name, t, latest.schema)
+	if err != nil {
+		return err
+	}
+	return w.propose(ctx, &draft{root: s})
+}
+
+// findDerived searches the subject for a schema that was derived from t. A derived schema depends on
+// the version before it, so an older pipeline would not derive its old text from the latest one.
+func (w *Writer) findDerived(ctx context.Context, f format, name string, t *schema.Type) (bool, error) {
+	for v, err := range w.catalog.history(ctx, f.name, w.subject) {
+		if err != nil {
+			return false, err
+		}
+		s, err := w.deriveAfter(f, name, t, v.schema)
+		if err != nil {
+			continue // t does not fit this version
+		}
+		entry, err := w.catalog.registry.Find(ctx, w.subject, s)
+		if err == nil {
+			w.entry.Store(&entry)
+			return true, nil
+		}
+		if registry.Unavailable(err) {
+			return false, err
+		}
+	}
+	return false, nil
+}
+
+// deriveAfter sets the message to one derived from t. earlier is a version of the subject, or nil.
+func (w *Writer) deriveAfter(f format, name string, t *schema.Type, earlier schema.Schema) (registry.Schema, error) {
+	text, err := f.Derive(name, t, Counterpart(earlier, name))
+	if err != nil {
+		return registry.Schema{}, optionErrorf("", "no schema can be derived: %v", err)
+	}
+	s, err := f.Parse(schema.Source{Text: text})
+	if err == nil {
+		w.schema = s
+		w.message, err = s.Named("")
+	}
+	if err != nil {
+		return registry.Schema{}, optionErrorf("", "the derived schema is invalid: %v", err)
+	}
+	return registry.Schema{Text: text, Type: f.registryType}, nil
+}
+
+// maxReasons limits the reasons in one error.
+const maxReasons = 10
+
+func listReasons(reasons []string) string {
+	if len(reasons) > maxReasons {
+		return strings.Join(reasons[:maxReasons], "; ") + "; and more"
+	}
+	return strings.Join(reasons, "; ")
+}

@@ -1,0 +1,148 @@
+package peer
+
+import (
+	"context"
+	"crypto/rand"
+	"crypto/tls"
+	"errors"
+	"fmt"
+	"net"
+	"os"
+	"sync"
+	"syscall"
+	"time"
+
+	"github.com/weirstream/weir/internal/base/sleep"
+	"github.com/weirstream/weir/internal/report/seldom"
+)
+
+// Node is this instance's end of all connections.
+type Node struct {
+	opts     Options
+	process  string
+	listener net.Listener
+	certs    *certificates
+	callers  *callers
+	refused  seldom.Log
+	accepts  seldom.Log
+	mu       struct {
+		sync.Mutex
+		handlers map[string]func(*Conn)
+	}
+}
+
+// Listen opens the port. Nothing is accepted before Serve.
+func Listen(opts Options) (*Node, error) {
+	opts = opts.withDefaults()
+	if err := opts.mayUse(opts.Listen); err != nil {
+		return nil, err
+	}
+	n := &Node{opts: opts, process: rand.Text(), callers: newCallers(opts.MaxHandshakes, opts.MaxConnections)}
+	n.mu.handlers = make(map[string]func(*Conn))
+	var err error
+	if opts.TLS != nil {
+		if n.certs, err = newCertificates(*opts.TLS, opts.Logger); err != nil {
+			return nil, err
+		}
+	}
+	config := net.ListenConfig{KeepAliveConfig: keepAlive()}
+	if n.listener, err = config.Listen(context.Background(), "tcp", opts.Listen); err != nil {
+		return nil, fmt.Errorf("port for peers: %w", err)
+	}
+	n.opts.Advertise = orDefault(opts.Advertise, n.listener.Addr().String())
+	if err := n.hello("none", 0).check(); err != nil {
+		return nil, errors.Join(err, n.listener.Close())
+	}
+	return n, nil
+}
+
+// Addr returns the address that others reach this instance at.
+func (n *Node) Addr() string { return n.opts.Advertise }
+
+// Instance returns the id of this instance.
+func (n *Node) Instance() string { return n.opts.Instance }
+
+// Handle has fn called for every incoming connection of a kind, in a goroutine of its own. The connection is closed when fn
+// returns, and at the end of Serve, which waits for fn. Without a handler, or with nil, the kind is refused.
+func (n *Node) Handle(kind string, fn func(*Conn)) {
+	n.mu.Lock()
+	defer n.mu.Unlock()
+	n.mu.handlers[kind] = fn
+}
+
+func (n *Node) handler(kind string) func(*Conn) {
+	n.mu.Lock()
+	defer n.mu.Unlock()
+	return n.mu.handlers[kind]
+}
+
+// Serve accepts connections until ctx ends, then closes the port and every incoming connection and waits for their handlers.
+// It is called once. Connections that were dialled are their owner's.
+func (n *Node) Serve(ctx context.Context) error {
+	var running sync.WaitGroup
+	stop := context.AfterFunc(ctx, func() { _ = n.listener.Close() })
+	defer stop()
+	err := n.accept(ctx, &running)
+	n.callers.stop()
+	running.Wait()
+	return err
+}
+
+// Close closes the port of a node that is not served.
+func (n *Node) Close() error { return n.listener.Close() }
+
+func (n *Node) accept(ctx context.Context, running *sync.WaitGroup) error {
+	for {
+		conn, err := n.listener.Accept()
+		switch {
+		case err == nil:
+			// Before the next is accepted: what is open stays in bounds, however late the goroutines run.
+			if h := n.callers.begin(conn); h != nil {
+				n.callers.greeting <- struct{}{}
+				running.Go(func() { n.serve(ctx, h, conn) })
+			}
+		case ctx.Err() != nil:
+			return nil //nolint:nilerr // the port was closed because ctx ended
+		case errors.Is(err, syscall.EMFILE), errors.Is(err, syscall.ENFILE), errors.Is(err, syscall.ECONNABORTED):
+			n.accepts.Warn(n.opts.Logger, "a connection of a peer could not be accepted", "error", err)
+			_ = sleep.For(ctx, 50*time.Millisecond) // file descriptors come back when connections end; at the end of ctx Accept fails
+		default:
+			return fmt.Errorf("port for peers %s: %w", n.listener.Addr(), errors.Join(err, n.listener.Close()))
+		}
+	}
+}
+
+// serve makes the handshake of one incoming connection, then runs its handler.
+func (n *Node) serve(ctx context.Context, pending *handshake, raw net.Conn) {
+	conn, handler, err := n.greet(ctx, pending, raw)
+	<-n.callers.greeting
+	if err != nil {
+		_ = raw.Close()
+		n.tell(raw, n.callers.end(pending), err)
+		return
+	}
+	defer conn.Close()
+	handler(conn)
+}
+
+// tell counts and logs a refusal. ended is why the handshake was ended from outside, if it was.
+func (n *Node) tell(raw net.Conn, ended Reason, err error) {
+	reason := ended
+	var refusal *RefusedError
+	var unverified *tls.CertificateVerificationError
+	switch {
+	case reason != "":
+	case errors.As(err, &refusal):
+		reason = refusal.Reason
+	case errors.Is(err, os.ErrDeadlineExceeded):
+		reason = ReasonTimeout
+	case errors.As(err, &unverified), errors.Is(err, errTLS):
+		reason = ReasonTLS
+	default:
+		reason = ReasonHello
+	}
+	n.opts.Refused(reason)
+	if reason != ReasonSelf { // a list of peers may name its reader
+		n.refused.Warn(n.opts.Logger, "a connection to the port for peers was refused", "from", raw.RemoteAddr(), "reason", reason, "error", err)
+	}
+}

@@ -1,0 +1,80 @@
+package peer
+
+import (
+	"crypto/tls"
+	"crypto/x509"
+	"errors"
+	"fmt"
+	"log/slog"
+
+	"github.com/weirstream/weir/internal/remote/secret"
+)
+
+// DefaultRole is the name that certificates must carry where no other is set.
+const DefaultRole = "weir"
+
+// TLS says where the certificates are. Files are in PEM and are read again when they change.
+type TLS struct {
+	// Cert and Key are this instance's, CA holds the authorities that sign the peers'.
+	Cert, Key, CA string
+	// Role is the DNS name that the certificate of each peer must carry; DefaultRole where empty.
+	Role string
+}
+
+var errNoCertificate = errors.New("it has no certificate")
+
+// certificates holds the configuration of both ends of a connection.
+type certificates struct{ files *secret.File[*tls.Config] }
+
+func newCertificates(t TLS, logger *slog.Logger) (*certificates, error) {
+	t.Role = orDefault(t.Role, DefaultRole)
+	files := secret.New(secret.Source{Setting: "cluster.tls", Paths: []string{t.CA, t.Cert, t.Key}, Logger: logger}, t.parse)
+	return &certificates{files}, files.Check()
+}
+
+// current returns the last good configuration: a certificate that is being replaced must not end
+// the job.
+func (c *certificates) current() *tls.Config {
+	config, _ := c.files.Get() // newCertificates has loaded one
+	return config
+}
+
+// parse makes a configuration that serves both ends: each verifies the other's chain and name.
+func (t TLS) parse(pem [][]byte) (*tls.Config, error) {
+	ca, cert, key := pem[0], pem[1], pem[2]
+	pool := x509.NewCertPool()
+	if !pool.AppendCertsFromPEM(ca) {
+		return nil, fmt.Errorf("authorities of peers: %s: %w", t.CA, errNoCertificate)
+	}
+	pair, err := tls.X509KeyPair(cert, key)
+	if err != nil {
+		return nil, fmt.Errorf("certificate %s and key %s for peers: %w", t.Cert, t.Key, err)
+	}
+	if err := pair.Leaf.VerifyHostname(t.Role); err != nil {
+		return nil, fmt.Errorf("certificate %s for peers must have the DNS name %q, the role: %w", t.Cert, t.Role, err)
+	}
+	return t.config(pair, pool), nil
+}
+
+func (t TLS) config(pair tls.Certificate, pool *x509.CertPool) *tls.Config {
+	return &tls.Config{
+		MinVersion:   tls.VersionTLS13,
+		Certificates: []tls.Certificate{pair},
+		RootCAs:      pool,
+		ClientCAs:    pool,
+		ClientAuth:   tls.RequireAndVerifyClientCert,
+		// The caller verifies the name of the called by this, in place of the host's.
+		ServerName: t.Role,
+		// A resumed session would skip the look at the authorities of now.
+		SessionTicketsDisabled: true,
+		VerifyConnection: func(s tls.ConnectionState) error {
+			if len(s.PeerCertificates) == 0 {
+				return errNoCertificate
+			}
+			if err := s.PeerCertificates[0].VerifyHostname(t.Role); err != nil {
+				return fmt.Errorf("the certificate lacks the role %q: %w", t.Role, err)
+			}
+			return nil
+		},
+	}
+}

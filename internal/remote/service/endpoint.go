@@ -1,0 +1,108 @@
+package service
+
+import (
+	"errors"
+	"net/url"
+	"strconv"
+	"strings"
+	"time"
+
+	"github.com/weirstream/weir/internal/remote/secret"
+)
+
+// DefaultTimeout limits a call to an Endpoint without a Timeout.
+const DefaultTimeout = 10 * time.Second
+
+// Endpoint tells how to reach a service.
+type Endpoint struct {
+	// URL is an http or https URL. With a Socket, it gives only the scheme, the Host header and the
+	// path, and may be empty.
+	URL string
+	// Socket is the file of a Unix socket.
+	Socket string
+	// Timeout limits a whole call, from connecting to the last byte of the reply.
+	Timeout time.Duration
+	// Headers has values by header name, and HeaderFiles has files that contain the values.
+	Headers, HeaderFiles map[string]string
+	TLS                  TLS
+
+	// files is nil until Watched.
+	files *files
+}
+
+// files are the files that an Endpoint names.
+type files struct {
+	headers map[string]*secret.File[string]
+	tls     secret.ClientTLS
+}
+
+// Watched returns e with a memory of its files, which its copies share. While a file is missing or
+// invalid, they use its last good content.
+func (e Endpoint) Watched() Endpoint {
+	if e.files == nil {
+		e.files = &files{headers: map[string]*secret.File[string]{}, tls: e.TLS.files()}
+		for name, path := range e.HeaderFiles {
+			e.files.headers[name] = headerFile(name, path)
+		}
+	}
+	return e
+}
+
+// TLS has the settings for an https URL. The files are PEM, and are read for each new connection.
+type TLS struct {
+	// CAFile replaces the system's certificate authorities.
+	CAFile string
+	// CertFile and KeyFile are the client certificate.
+	CertFile, KeyFile string
+	// ServerName is expected in the service's certificate. The default is the host of the URL.
+	ServerName string
+}
+
+func (t TLS) files() secret.ClientTLS {
+	return secret.NewClientTLS("tls", t.CAFile, t.CertFile, t.KeyFile)
+}
+
+// String returns the address without user info, query and headers. It is safe to print and store.
+func (e Endpoint) String() string {
+	u, err := e.target()
+	switch {
+	case err != nil:
+		return "an invalid URL"
+	case e.URL == "":
+		return "unix:" + e.Socket
+	}
+	text := u.Scheme + "://" + u.Host + u.EscapedPath()
+	if e.Socket != "" {
+		text += " on unix:" + e.Socket
+	}
+	return text
+}
+
+func (e Endpoint) target() (*url.URL, error) {
+	if e.URL == "" && e.Socket != "" {
+		return ParseURL("http://localhost/")
+	}
+	return ParseURL(e.URL)
+}
+
+// ParseURL parses the URL of an Endpoint. Its errors do not quote the text, which may hold a secret.
+func ParseURL(text string) (*url.URL, error) {
+	u, err := url.Parse(text)
+	switch {
+	case err != nil:
+		return nil, errors.New("is not a valid URL, expected one such as http://127.0.0.1:8080/totals, with special characters percent-encoded")
+	case u.Scheme != "http" && u.Scheme != "https":
+		return nil, errors.New("must start with http:// or https://")
+	case u.Hostname() == "":
+		return nil, errors.New("has no host, expected a URL such as http://127.0.0.1:8080/totals")
+	case strings.Contains(u.EscapedPath(), "@"):
+		// A slash in a password turns the user info into a host and a path, which are printed.
+		return nil, errors.New("has an @ after a slash; write a slash in a password as %2F, and an @ in a path as %40")
+	case u.Fragment != "":
+		return nil, errors.New("has a #, which must be written as %23")
+	}
+	if port, err := strconv.ParseUint(u.Port(), 10, 16); u.Port() != "" && (err != nil || port == 0) {
+		return nil, errors.New("has an invalid port, expected 1 to 65535")
+	}
+	return u, nil
+}

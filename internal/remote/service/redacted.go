@@ -1,0 +1,21 @@
+package service
+
+import (
+	"fmt"
+	"net/http"
+
+	"github.com/weirstream/weir/internal/report/redact"
+)
+
+// Redacted implements redact.Redacter. A service may echo an event in any part of a response, so
+// only the status and the errors from before a response stay visible.
+func (e *Error) Redacted() string {
+	switch {
+	case e.Status != 0:
+		_, hint := classifyStatus(e.Status)
+		return fmt.Sprintf("status %d %s%s: %s", e.Status, http.StatusText(e.Status), hint, redact.Mark)
+	case e.Kind == Failed && !e.TimedOut:
+		return "calls fail: " + redact.Error(redact.Wrap(e.Cause))
+	}
+	return redact.Error(e.Cause)
+}

@@ -1,0 +1,125 @@
+package notice
+
+import (
+	"maps"
+	"slices"
+	"sync"
+	"sync/atomic"
+
+	"github.com/weirstream/weir/internal/report/clip"
+)
+
+// maxExampleBytes limits Example.Text.
+const maxExampleBytes = 512
+
+// Example describes one occurrence of a cause.
+type Example struct {
+	// Source is the index in the plan of the source of the input record. It is NoSource if no single
+	// input record is the cause.
+	Source, Partition int32
+	Offset            int64
+	// Text may quote the record.
+	Text string
+}
+
+// NoSource is Example.Source for an example without an input record.
+const NoSource = -1
+
+// Counters count the causes of one source, step or sink in one subtask. Only the goroutine of the
+// subtask writes to them. A nil *Counters counts nothing.
+type Counters struct {
+	exhaustive bool
+	of         [causes]counter
+}
+
+type counter struct {
+	count, most atomic.Int64
+	example     atomic.Pointer[Example]
+	// fresh is true from Keep until the example is logged.
+	fresh atomic.Bool
+}
+
+// Exhaustive reports whether an operator should do extra work for ordinary records to make its counts
+// complete, as in weir dev.
+func (c *Counters) Exhaustive() bool { return c != nil && c.exhaustive }
+
+// Add counts n occurrences.
+func (c *Counters) Add(cause Cause, n int64) {
+	if c != nil {
+		c.of[cause].count.Add(n)
+	}
+}
+
+// Count counts one occurrence, and reports whether the caller should pass an example to Keep. It
+// asks for one example per line in the log, so making an example may be slow.
+func (c *Counters) Count(cause Cause) (wantsExample bool) {
+	c.Add(cause, 1)
+	return c != nil && !c.of[cause].fresh.Load()
+}
+
+// Keep stores an example, after Count has asked for one.
+func (c *Counters) Keep(cause Cause, e Example) {
+	e.Text = clip.Middle(e.Text, maxExampleBytes)
+	c.of[cause].example.Store(&e)
+	c.of[cause].fresh.Store(true)
+}
+
+// Measure notes a duration in milliseconds. The greatest one is kept.
+func (c *Counters) Measure(cause Cause, millis int64) {
+	if c != nil && millis > c.of[cause].most.Load() {
+		c.of[cause].most.Store(millis)
+	}
+}
+
+// Registry holds the Counters of one subtask. Any goroutine may use it. The zero value is ready.
+type Registry struct {
+	// Exhaustive is the result of Counters.Exhaustive. It must be set before the first call of Of.
+	Exhaustive bool
+
+	mu    sync.Mutex
+	nodes map[string]*Counters
+}
+
+// Of returns the counters of a source, a step or a sink.
+func (r *Registry) Of(node string) *Counters {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	if r.nodes == nil {
+		r.nodes = map[string]*Counters{}
+	}
+	if r.nodes[node] == nil {
+		r.nodes[node] = &Counters{exhaustive: r.Exhaustive}
+	}
+	return r.nodes[node]
+}
+
+// Reading is the state of one counter.
+type Reading struct {
+	Node  string
+	Cause Cause
+	// Most is the greatest value of Counters.Measure.
+	Count, Most int64
+}
+
+// Read returns the counters that are not zero, ordered by node and cause.
+func (r *Registry) Read() (all []Reading) {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	for _, node := range slices.Sorted(maps.Keys(r.nodes)) {
+		for cause := range causes {
+			c := &r.nodes[node].of[cause]
+			if n := c.count.Load(); n > 0 {
+				all = append(all, Reading{Node: node, Cause: cause, Count: n, Most: c.most.Load()})
+			}
+		}
+	}
+	return all
+}
+
+// TakeExample returns the stored example of a cause, or nil, and lets the next occurrence replace it.
+// fresh is true if no earlier call has returned the example.
+func (r *Registry) TakeExample(node string, cause Cause) (e *Example, fresh bool) {
+	c := &r.Of(node).of[cause]
+	fresh = c.fresh.Swap(false)
+	return c.example.Load(), fresh
+}

@@ -1,0 +1,61 @@
+// Package planted holds the switches of bugs that are planted on purpose, to show that the checks find them. A binary that is built with the
+// tag planted has the one that WEIR_PLANTED names; without the tag Is is constant and false, so nothing of a bug is left in the binary.
+// tests/planted runs each until the checker is red.
+package planted
+
+import (
+	"math/rand/v2"
+	"time"
+
+	"github.com/weirstream/weir/internal/formats/digest"
+	"github.com/weirstream/weir/record"
+)
+
+// Bug is a fault that can be planted.
+type Bug uint8
+
+// The bugs.
+const (
+	// None is what an ordinary build has.
+	None Bug = iota
+	// CommitBeforeDurable commits a checkpoint while its manifest is still being written.
+	CommitBeforeDurable
+	// SkipAlignment does not hold a channel that has delivered its barrier.
+	SkipAlignment
+	// DropBuffered loses a record on its way between subtasks now and then.
+	DropBuffered
+	// ReuseLocalStore goes on with the state that a killed process left, instead of the checkpoint's.
+	ReuseLocalStore
+	// IgnoreFencing takes new transactional ids at each start and leaves the old ones alone.
+	IgnoreFencing
+	// InvalidStateIsSuccess takes any answer to EndTxn for a commit.
+	InvalidStateIsSuccess
+	// LoseDelta leaves the last change out of a snapshot.
+	LoseDelta
+	// WriteAhead sends what belongs to the next transaction before this one's is acknowledged.
+	WriteAhead
+	// StaleBase goes on with the old base where a new one is due.
+	StaleBase
+	// RemoveShared removes the files of a checkpoint with it, whoever else needs them.
+	RemoveShared
+	// ForgetWatermark restores a partition without its watermark.
+	ForgetWatermark
+	// FireEarly processes what is due at the watermark, although more of that time may come.
+	FireEarly
+	// LoseTimers leaves the newest timers and buffered records out of a checkpoint.
+	LoseTimers
+	// WindowEndInclusive counts a record at the end of a window into that window.
+	WindowEndInclusive
+)
+
+// Is says whether bug b is planted in this binary.
+func Is(b Bug) bool { return active == b }
+
+// Later does something after a while, too late for a kill that comes first, and returns the blob that it will be.
+func Later(name string, content []byte, do func()) record.Blob {
+	time.AfterFunc(2*time.Second, do)
+	return record.Blob{Name: name, Size: int64(len(content)), Digest: digest.Of(content)}
+}
+
+// Now is true once in a while, at random.
+func Now() bool { return rand.IntN(500) == 0 }

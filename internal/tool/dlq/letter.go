@@ -1,0 +1,105 @@
+package dlq
+
+import (
+	"cmp"
+	"encoding/binary"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+
+	"github.com/cespare/xxhash/v2"
+
+	"github.com/weirstream/weir/internal/broker/scan"
+	"github.com/weirstream/weir/internal/formats/deadletter"
+	"github.com/weirstream/weir/internal/report/clip"
+	"github.com/weirstream/weir/record"
+	"github.com/weirstream/weir/topology"
+)
+
+// Position is the place of a record.
+type Position struct {
+	Topic string `json:"topic"`
+	// TopicID is zero if it is unknown.
+	TopicID   record.TopicID `json:"topic_id,omitzero"`
+	Partition int32          `json:"partition"`
+	Offset    int64          `json:"offset"`
+}
+
+// String returns TOPIC/PARTITION/OFFSET.
+func (p Position) String() string {
+	return p.Topic + "/" + strconv.Itoa(int(p.Partition)) + "/" + strconv.FormatInt(p.Offset, 10)
+}
+
+func (p Position) compare(q Position) int {
+	return cmp.Or(cmp.Compare(p.Topic, q.Topic), cmp.Compare(p.Partition, q.Partition), cmp.Compare(p.Offset, q.Offset),
+		slices.Compare(p.TopicID[:], q.TopicID[:]))
+}
+
+// letter is a dead letter with its headers read.
+type letter struct {
+	record *scan.Record
+	at     Position
+	// origin has no topic if no single input record caused the dead letter.
+	origin Position
+	// job is empty in the dead letters of releases that wrote no topic ID either.
+	job, step, message string
+	reason             deadletter.Reason
+	// own are the headers that the record had before it failed.
+	own []scan.Header
+	// timestamp is the one that the record had when it failed.
+	timestamp time.Time
+	// altered is true if the key, the value or the headers were changed to fit the topic.
+	altered bool
+}
+
+// maxNameBytes limits the names that are taken from headers.
+const maxNameBytes = 256
+
+// parseLetter reads a record of the dead-letter topic t. It reports whether r is a dead letter.
+// The record may have been a dead letter before, so only the headers from the last weir.error count.
+func parseLetter(t *scan.Topic, r *scan.Record) (letter, bool) {
+	l := letter{record: r, at: Position{t.Name, t.ID, r.Partition, r.Offset}, timestamp: r.Timestamp}
+	about := map[string]string{}
+	for i, h := range slices.Backward(r.Headers) {
+		if h.Key == "weir.error" {
+			l.own, l.message = r.Headers[:i], clip.Middle(string(h.Value), topology.MaxErrorBytes)
+			l.read(about)
+			return l, true
+		}
+		if name, ours := strings.CutPrefix(h.Key, "weir."); ours {
+			about[name] = clip.Middle(string(h.Value), maxNameBytes)
+		}
+	}
+	return l, false
+}
+
+func (l *letter) read(about map[string]string) {
+	l.job, l.step = about["job"], about["operator"]
+	if l.reason = deadletter.Reason(about["reason"]); l.reason == "" {
+		l.reason = deadletter.LegacyReason(l.message)
+	}
+	l.altered = about["truncated"]+about["truncated_key"]+about["dropped_headers"]+about["generated_key"] != ""
+	if ms, err := strconv.ParseInt(about["timestamp"], 10, 64); err == nil {
+		l.timestamp = time.UnixMilli(ms)
+	}
+	partition, badPartition := strconv.ParseInt(about["partition"], 10, 32)
+	offset, badOffset := strconv.ParseInt(about["offset"], 10, 64)
+	if badPartition != nil || badOffset != nil || partition < 0 || offset < 0 {
+		return
+	}
+	origin := Position{Topic: about["topic"], Partition: int32(partition), Offset: offset}
+	if id, given := about["topic_id"]; !given || origin.TopicID.UnmarshalText([]byte(id)) == nil {
+		l.origin = origin
+	}
+}
+
+// original returns the input record, provided that the dead letter is an unchanged copy of it.
+func (l *letter) original() *scan.Record {
+	return &scan.Record{Key: l.record.Key, Value: l.record.Value, Headers: l.own, Timestamp: l.timestamp}
+}
+
+// contentHash returns a hash of the key and the value of r.
+func contentHash(r *scan.Record) uint64 {
+	return xxhash.Sum64(binary.BigEndian.AppendUint64(binary.BigEndian.AppendUint64(nil, xxhash.Sum64(r.Key)), xxhash.Sum64(r.Value)))
+}

@@ -1,0 +1,111 @@
+package dlq
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+
+	"github.com/weirstream/weir/internal/broker/scan"
+	"github.com/weirstream/weir/topology"
+)
+
+// Topics returns the dead-letter and late topics of a pipeline, sorted.
+func Topics(g *topology.Graph) []string {
+	var topics []string
+	add := func(p *topology.ErrorPolicy) {
+		if p != nil && p.Policy == topology.DeadLetter {
+			topics = append(topics, p.Topic)
+		}
+	}
+	for i := range g.Sources {
+		add(&g.Sources[i].OnError)
+		add(g.Sources[i].OnLate)
+	}
+	for i := range g.Operators {
+		add(g.Operators[i].OnError)
+	}
+	slices.Sort(topics)
+	return slices.Compact(topics)
+}
+
+// Queue is dead-letter topics of one job.
+type Queue struct {
+	Client *scan.Client
+	Graph  *topology.Graph
+	// Topics are some or all of the result of [Topics].
+	Topics []string
+	// Show is called often with a line that tells how far the work is.
+	Show func(text string)
+}
+
+// Listing is the dead letters of a queue by cause.
+type Listing struct {
+	Topics []string `json:"topics"`
+	Causes []*Cause `json:"causes"`
+	// Foreign counts the records that are not dead letters of this job.
+	Foreign int `json:"foreign"`
+}
+
+// List reads the queue up to its current end.
+func (q *Queue) List(ctx context.Context) (*Listing, error) {
+	s, err := q.snapshot(ctx)
+	if err != nil {
+		return nil, err
+	}
+	all := causes{}
+	foreign, err := q.each(ctx, s, func(l *letter) { all.add(l, s.done.covers(l.at, l.origin)) })
+	return &Listing{Topics: q.Topics, Causes: all.sorted(), Foreign: foreign}, err
+}
+
+// snapshot is the end offsets of a queue and the progress at one moment.
+type snapshot struct {
+	topics []*scan.Topic
+	done   *progress
+}
+
+func (q *Queue) snapshot(ctx context.Context) (*snapshot, error) {
+	s := &snapshot{done: newProgress()}
+	for _, name := range q.Topics {
+		t, err := q.Client.Describe(ctx, name)
+		if err != nil {
+			return nil, err
+		}
+		s.topics = append(s.topics, t)
+	}
+	t, err := q.Client.Describe(ctx, ProgressTopic(q.Graph.Job))
+	if errors.Is(err, scan.ErrNoTopic) {
+		return s, nil
+	} else if err != nil {
+		return nil, err
+	}
+	return s, s.done.read(ctx, q.Client, t, t.Spans[0].To)
+}
+
+// showEvery is the number of records between two calls of Queue.Show.
+const showEvery = 1000
+
+// each calls visit with each dead letter of the job, and returns the number of other records.
+func (q *Queue) each(ctx context.Context, s *snapshot, visit func(*letter)) (foreign int, err error) {
+	for _, t := range s.topics {
+		var read, most int64
+		for _, span := range t.Spans {
+			most += span.To - span.From
+		}
+		err := q.Client.Each(ctx, t, t.Spans, func(r *scan.Record) error {
+			if read++; read%showEvery == 0 {
+				q.Show(fmt.Sprintf("reading %s: %d of at most %d records", t.Name, read, most))
+			}
+			if l, ok := parseLetter(t, r); ok && (l.job == "" || l.job == q.Graph.Job) {
+				visit(&l)
+			} else {
+				foreign++
+			}
+			return nil
+		})
+		if err != nil {
+			return 0, err
+		}
+	}
+	return foreign, nil
+}

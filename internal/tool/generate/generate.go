@@ -1,0 +1,97 @@
+// Package generate makes up records for the sources of a pipeline, for weir playground.
+//
+// Values follow the declared fields or the schema of a source. Keys and strings come from one
+// small set of words, so that keys repeat and joins match.
+package generate
+
+import (
+	"encoding/binary"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"math/rand/v2"
+	"strconv"
+	"time"
+
+	"github.com/weirstream/weir/internal/formats/schema"
+	"github.com/weirstream/weir/internal/tool/dev"
+	"github.com/weirstream/weir/internal/tool/embedded"
+	"github.com/weirstream/weir/internal/tool/trialschema"
+	"github.com/weirstream/weir/topology"
+	"github.com/weirstream/weir/topology/verb"
+)
+
+// Source makes the records of one source. One goroutine uses it.
+type Source struct {
+	format  string
+	typ     *schema.Type
+	encoder *trialschema.Encoder
+	values  values
+}
+
+// New returns the generator of spec.Sources[index]. Its error tells why the source cannot have one.
+func New(spec *topology.Spec, index int, encoder *trialschema.Encoder) (*Source, error) {
+	source := &spec.Sources[index]
+	if envelope := (verb.Arg{Items: source.Decoding}).Get("envelope").Text; envelope != "" {
+		return nil, fmt.Errorf("it has envelope: %s", envelope)
+	}
+	s := &Source{format: source.Format, typ: encoder.ValueType(), encoder: encoder, values: values{
+		random: rand.New(rand.NewPCG(1, uint64(index))), constants: constantsOf(spec),
+		timeFields: identifier.FindAllString(source.Time.Get("from").Text, -1), timeUnit: source.Time.Get("unit").Text,
+	}}
+	if source.Format == "json" {
+		if len(source.Fields) == 0 {
+			return nil, errors.New("it declares no fields")
+		}
+		s.typ = declaredType(source.Fields)
+	}
+	return s, nil
+}
+
+func declaredType(fields []topology.NamedText) *schema.Type {
+	kinds := map[string]schema.Kind{
+		"bool": schema.Bool, "int": schema.Int, "float": schema.Float, "decimal": schema.Decimal, "string": schema.String,
+	}
+	t := &schema.Type{Kind: schema.Record}
+	for _, f := range fields {
+		t.Fields = append(t.Fields, schema.Field{Name: f.Name, Type: &schema.Type{Kind: kinds[f.Text], Scale: 2}})
+	}
+	return t
+}
+
+// Next returns n encoded records with the event time now, for a topic with the given partitions.
+func (s *Source) Next(n int, now time.Time, partitions int32) ([]embedded.Record, error) {
+	records := make([]embedded.Record, n)
+	s.values.now = now.UTC()
+	for i := range records {
+		r := &records[i]
+		if err := s.fill(r); err != nil {
+			return nil, err
+		}
+		r.Partition, r.Timestamp = embedded.PartitionOf(r.Key, partitions), now
+	}
+	return records, nil
+}
+
+// fill sets the key and the value. Keys take turns, so that a table soon has a row for each word.
+func (s *Source) fill(r *embedded.Record) (err error) {
+	turn := s.values.serial % len(words)
+	s.values.serial++
+	if r.Key = []byte(words[turn]); dev.Encode(s.encoder, r, trialschema.Raw{}) != nil {
+		r.Key = []byte(strconv.Itoa(turn + 1)) // the key format may take numbers only
+		if err := dev.Encode(s.encoder, r, trialschema.Raw{}); err != nil {
+			return err
+		}
+	}
+	switch {
+	case s.typ != nil:
+		if r.Value, err = json.Marshal(s.values.of("value", s.typ, 0)); err != nil {
+			return err
+		}
+	case s.format == "int64":
+		r.Value = binary.BigEndian.AppendUint64(nil, uint64(s.values.small()))
+	default:
+		r.Value = []byte(s.values.text("value"))
+	}
+	return dev.Encode(s.encoder, r, trialschema.Raw{Key: true})
+}

@@ -1,0 +1,127 @@
+package generate
+
+import (
+	"encoding/json"
+	"fmt"
+	"math/rand/v2"
+	"slices"
+	"strconv"
+	"time"
+
+	"github.com/weirstream/weir/internal/formats/schema"
+)
+
+var words = [...]string{"amber", "blue", "coral", "green", "indigo", "olive", "red", "teal"}
+
+// maxDepth is the nesting from which optional values are null and collections are empty.
+const maxDepth = 4
+
+// values makes the values of fields.
+type values struct {
+	random    *rand.Rand
+	constants constants
+	// timeFields are the names in the source's time.from, and timeUnit is its time.unit.
+	timeFields []string
+	timeUnit   string
+	// serial and now are the number and the event time of the current record.
+	serial int
+	now    time.Time
+}
+
+var timeLayouts = map[schema.Kind]string{
+	schema.Timestamp: time.RFC3339, schema.LocalTimestamp: "2006-01-02T15:04:05",
+	schema.Date: time.DateOnly, schema.Time: time.TimeOnly,
+}
+
+// of returns a value of the field called name, for encoding/json.
+func (v *values) of(name string, t *schema.Type, depth int) any {
+	if t.Nullable && (depth >= maxDepth || t.Kind == schema.Any) {
+		return nil
+	}
+	switch t.Kind {
+	case schema.Record:
+		object := map[string]any{}
+		for _, f := range t.Fields {
+			object[f.Name] = v.of(f.Name, f.Type, depth+1)
+		}
+		return object
+	case schema.List:
+		if depth >= maxDepth {
+			return []any{}
+		}
+		return []any{v.of(name, t.Element, depth+1), v.of(name, t.Element, depth+1)}
+	case schema.Map:
+		if depth >= maxDepth {
+			return map[string]any{}
+		}
+		return map[string]any{v.word(): v.of(name, t.Element, depth+1)}
+	}
+	return v.scalar(name, t)
+}
+
+func (v *values) scalar(name string, t *schema.Type) any {
+	if layout, ok := timeLayouts[t.Kind]; ok {
+		return v.now.Format(layout)
+	}
+	switch t.Kind {
+	case schema.Bool:
+		return v.random.IntN(2) == 0
+	case schema.Int:
+		return v.number(name, 0)
+	case schema.Float:
+		return v.number(name, 1)
+	case schema.Decimal:
+		return v.number(name, min(max(t.Scale, 0), 2))
+	case schema.Bytes:
+		return []byte(v.word())
+	case schema.UUID:
+		return fmt.Sprintf("00000000-0000-4000-8000-%012d", v.small())
+	}
+	return v.text(name)
+}
+
+func (v *values) small() int   { return 1 + v.random.IntN(len(words)) }
+func (v *values) word() string { return words[v.small()-1] }
+
+// mostly is true three times in four.
+func (v *values) mostly() bool { return v.random.IntN(4) > 0 }
+
+func (v *values) text(name string) string {
+	switch known := v.constants.texts[name]; {
+	case slices.Contains(v.timeFields, name):
+		return v.now.Format(time.RFC3339)
+	case len(known) > 0 && v.mostly():
+		return known[v.random.IntN(len(known))]
+	case name == "id":
+		return strconv.Itoa(v.serial)
+	}
+	return v.word()
+}
+
+// number returns a number with scale digits after the point.
+func (v *values) number(name string, scale int) json.Number {
+	n := float64(v.small())
+	switch known := v.constants.numbers[name]; {
+	case slices.Contains(v.timeFields, name):
+		return json.Number(strconv.FormatInt(v.epoch(), 10))
+	case len(known) > 0 && v.mostly():
+		n = known[v.random.IntN(len(known))]
+	case name == "id":
+		n = float64(v.serial)
+	case scale > 0:
+		n = 1 + 98*v.random.Float64()
+	}
+	return json.Number(strconv.FormatFloat(n, 'f', scale, 64))
+}
+
+func (v *values) epoch() int64 {
+	switch v.timeUnit {
+	case "s":
+		return v.now.Unix()
+	case "us":
+		return v.now.UnixMicro()
+	case "ns":
+		return v.now.UnixNano()
+	}
+	return v.now.UnixMilli()
+}

@@ -1,0 +1,183 @@
+package offline
+
+import (
+	"bytes"
+	"context"
+	"errors"
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/weirstream/weir/exchange"
+	"github.com/weirstream/weir/internal/tool/memstate"
+	"github.com/weirstream/weir/record"
+	"github.com/weirstream/weir/task"
+	"github.com/weirstream/weir/topology"
+	"github.com/weirstream/weir/topology/verb"
+)
+
+// checkpoint is a copy of a job's state.
+type checkpoint struct {
+	// starting has the watermarks of added sources. It is set by restore.
+	starting map[string]int64
+	// blueprint is the stored form, so that a restore decodes it as a real one does.
+	blueprint string
+	groups    int
+	taken     time.Time
+	positions []record.Position
+	// states holds the entries of each operator.
+	states   map[string][]verb.Entry
+	inFlight []InFlight
+	// reports counts the subtasks that have acknowledged the checkpoint.
+	reports int
+}
+
+// InFlight holds the overtaken records of one channel, in the format of a real checkpoint.
+type InFlight struct {
+	Handle record.InFlight
+	File   []byte
+}
+
+func newCheckpoint(plan *topology.Plan, now time.Time) *checkpoint {
+	return &checkpoint{blueprint: plan.Blueprint().Text(), groups: plan.Groups, taken: now, states: map[string][]verb.Entry{}}
+}
+
+func (c *checkpoint) keep(plan *topology.Plan, subtask int, overtaken []task.Overtaken) error {
+	for _, o := range overtaken {
+		file, err := exchange.AppendRecords(nil, 0, o.Records)
+		if err != nil {
+			return err
+		}
+		channel := record.Channel{From: o.From, To: o.To, Into: plan.DestinationsOf(o.Targets, o.Records)}
+		c.inFlight = append(c.inFlight, InFlight{record.InFlight{Subtask: subtask, Subtasks: plan.Subtasks, Channels: []record.Channel{channel}}, file})
+	}
+	return nil
+}
+
+func (c *checkpoint) replay(to *task.Replay) error {
+	for _, f := range c.inFlight {
+		err := exchange.ReadRecords(f.File, func(_ uint32, b *record.Batch) error {
+			to.Add(&f.Handle, f.Handle.Channels[0], b.Records)
+			return nil
+		})
+		if err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// restore returns c as the plan takes it over. A nil c is the empty beginning.
+func (c *checkpoint) restore(plan *topology.Plan, now time.Time, dropState bool) (*checkpoint, error) {
+	if c == nil {
+		return new(checkpoint), nil
+	}
+	before, err := topology.ParseBlueprint([]byte(c.blueprint))
+	if err == nil {
+		err = c.checkInFlight(before, plan)
+	}
+	if err != nil {
+		return nil, err
+	}
+	next := *c
+	next.states = map[string][]verb.Entry{}
+	transitions := topology.Compare(before, plan.Blueprint(), func(string) bool { return false })
+	next.starting = plan.Blueprint().StartingWatermarks(transitions, c.positions)
+	for _, t := range transitions {
+		if losses := t.Losses(); len(losses) > 0 && !dropState {
+			return nil, fmt.Errorf("the pipeline would lose state: %v", losses[0])
+		}
+		if t.Empty {
+			continue
+		}
+		if next.states[t.To], err = convert(c.states[t.From], t.Converter(c.groups, plan.Groups, c.taken, now)); err != nil {
+			return nil, err
+		}
+	}
+	return &next, nil
+}
+
+// checkInFlight returns an error if the plan has no place for an in-flight record.
+func (c *checkpoint) checkInFlight(before *topology.Blueprint, plan *topology.Plan) error {
+	if len(c.inFlight) > 0 && (c.groups != plan.Groups || !slices.Equal(before.Sources, plan.Blueprint().Sources)) {
+		return errors.New("a checkpoint with in-flight records needs the same sources and the same number of key groups")
+	}
+	for _, f := range c.inFlight {
+		for _, name := range f.Handle.Channels[0].Into {
+			if _, ok := plan.Destination(name); !ok {
+				return fmt.Errorf("the checkpoint holds in-flight records for a part of the pipeline that has changed: %s", name)
+			}
+		}
+	}
+	return nil
+}
+
+func convert(entries []verb.Entry, converter *topology.Converter) (converted []verb.Entry, err error) {
+	emit := func(e verb.Entry) error {
+		converted = append(converted, verb.Entry{Table: e.Table, Group: e.Group, Key: bytes.Clone(e.Key), Value: bytes.Clone(e.Value)})
+		return nil
+	}
+	for _, e := range slices.SortedStableFunc(slices.Values(entries), func(a, b verb.Entry) int { return strings.Compare(a.Table, b.Table) }) {
+		if err := converter.Convert(e, emit); err != nil {
+			return nil, err
+		}
+	}
+	err = converter.Finish(emit)
+	return converted, err
+}
+
+// State returns the entries of each operator in the last checkpoint.
+func (j *Job) State() map[string][]verb.Entry {
+	if j.last == nil {
+		return nil
+	}
+	return j.last.states
+}
+
+// state implements task.State for one operator in one subtask.
+type state struct {
+	attempt  *attempt
+	operator string
+	tables   map[string]*memstate.Table
+}
+
+func newState(a *attempt, operator string, subtask int, from *checkpoint) *state {
+	s := &state{attempt: a, operator: operator, tables: map[string]*memstate.Table{}}
+	for _, e := range from.states[operator] {
+		if int(a.plan.Owners[e.Group]) == subtask {
+			s.table(e.Table).Entries[memstate.Key{Group: e.Group, Key: string(e.Key)}] = append([]byte{}, e.Value...)
+		}
+	}
+	return s
+}
+
+func (s *state) table(name string) *memstate.Table {
+	if s.tables[name] == nil {
+		s.tables[name] = memstate.NewTable()
+	}
+	return s.tables[name]
+}
+
+func (s *state) Table(name string) (topology.Table, error) { return s.table(name), nil }
+func (*state) Tidy() error                                 { return nil }
+func (*state) Refill() (bool, error)                       { return false, nil }
+func (s *state) Full() bool                                { return s.attempt.full }
+func (s *state) Stalls() bool                              { return s.attempt.stalls }
+func (*state) Filling() bool                               { return false }
+
+// Freeze copies the state into the open checkpoint.
+func (s *state) Freeze(record.CheckpointID) task.Snapshot {
+	states := s.attempt.open.states
+	for _, name := range slices.Sorted(maps.Keys(s.tables)) {
+		entries := s.tables[name].Snapshot()
+		for _, k := range slices.SortedFunc(maps.Keys(entries), memstate.Key.Compare) {
+			states[s.operator] = append(states[s.operator], verb.Entry{Table: name, Group: k.Group, Key: []byte(k.Key), Value: entries[k]})
+		}
+	}
+	return s
+}
+
+// Persist implements task.Snapshot.
+func (*state) Persist(context.Context) (record.StateHandle, error) { return record.StateHandle{}, nil }

@@ -1,0 +1,337 @@
+package pipelinetest
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"slices"
+	"time"
+
+	"go.yaml.in/yaml/v3"
+
+	"github.com/weirstream/weir/internal/broker/subscription"
+	"github.com/weirstream/weir/internal/formats/duration"
+	"github.com/weirstream/weir/internal/formats/textfile"
+	"github.com/weirstream/weir/topology"
+)
+
+// File is a parsed test file with its pipeline.
+type File struct {
+	path string
+	// data is the content on disk, and lines is that content as UTF-8.
+	data     []byte
+	lines    []string
+	pipeline *pipeline
+	tests    []*test
+}
+
+type test struct {
+	name string
+	line int
+	// start is nil unless the file sets it.
+	start *int64
+	// manual is true if the clock does not follow the times of the records.
+	manual     bool
+	partitions topology.Partitions
+	// steps ends with the end of the input and an expect step, which may both be implied.
+	steps []step
+	// fails is a part of the error with which the job must fail, or empty.
+	fails     string
+	failsLine int
+}
+
+type stepKind uint8
+
+const (
+	sendStep stepKind = iota
+	advanceStep
+	expectStep
+	endStep
+)
+
+type step struct {
+	kind    stepKind
+	line    int
+	inputs  []input
+	advance time.Duration
+	expect  []expectation
+	// place tells where an expect step is written.
+	place place
+}
+
+// expectation lists the records that one topic must receive.
+type expectation struct {
+	entry   entry
+	output  *output
+	records []expected
+}
+
+// maxWait bounds the sum of a test's advance steps.
+const maxWait = 36500 * 24 * time.Hour
+
+// Load reads a test file and its pipeline. Errors in either are a *config.InvalidError. The
+// caller must close the file.
+func Load(ctx context.Context, path string, verbs *topology.Registry) (*File, error) {
+	data, err := textfile.Read(path, maxFile)
+	if err != nil {
+		d := document{path: path}
+		d.fault(0, "the file cannot be read: %v", cmp.Or(errors.Unwrap(err), err))
+		return nil, d.err()
+	}
+	f, err := parse(path, data, func(name string, files schemaFiles) (*pipeline, error) { return loadPipeline(ctx, name, verbs, files) })
+	if err != nil && f != nil {
+		f.Close()
+		return nil, err
+	}
+	return f, err
+}
+
+// Close stops the embedded schema registry, if the pipeline has one.
+func (f *File) Close() { f.pipeline.schemas.Close() }
+
+// loader returns the pipeline in the file called name.
+type loader func(name string, files schemaFiles) (*pipeline, error)
+
+// parser turns a document into tests.
+type parser struct {
+	document
+	pipeline *pipeline
+	// test is being parsed. records, waited and ended describe its steps so far.
+	test    *test
+	records int
+	waited  time.Duration
+	ended   bool
+}
+
+// parse returns a File as soon as the pipeline is loaded, also with an error.
+func parse(path string, data []byte, load loader) (*File, error) {
+	p := &parser{document: document{path: path}}
+	f := &File{path: path, data: data, lines: p.lines(data)}
+	if err := p.err(); err != nil {
+		return nil, err
+	}
+	root := p.decode(f.lines)
+	if root == nil {
+		return nil, p.err()
+	}
+	top := p.fields(root, "a test file", "pipeline", "schemas", "tests")
+	if !top["tests"].given() || len(p.items(top["tests"])) == 0 {
+		p.fault(root.Line, "the file has no tests, expected the key tests with a list")
+	}
+	files, lines := p.parseSchemas(top["schemas"])
+	if err := p.err(); err != nil {
+		return nil, err
+	}
+	if err := p.loadPipeline(top["pipeline"], files, lines, load); err != nil {
+		return nil, err
+	}
+	f.pipeline = p.pipeline
+	names := map[string]int{}
+	for _, n := range p.items(top["tests"]) {
+		t := p.parseTest(n)
+		if line, taken := names[t.name]; taken && t.name != "" {
+			p.fault(t.line, "the test in line %d has the same name, %s", line, quote(t.name))
+		}
+		f.tests, names[t.name] = append(f.tests, t), t.line
+	}
+	return f, p.err()
+}
+
+func (p *parser) parseTest(n *yaml.Node) *test {
+	t := &test{line: n.Line, partitions: topology.Partitions{}}
+	p.test, p.records, p.waited, p.ended = t, 0, 0, false
+	faults := len(p.faults)
+	fields := p.fields(n, "a test", "name", "start", "clock", "partitions", "inputs", "expect", "steps", "fails")
+	misspelled := len(p.faults) > faults
+	if t.name, _ = p.scalar(fields["name"]); t.name == "" && !misspelled {
+		p.fault(n.Line, "the test has no name")
+	}
+	p.parseSettings(fields)
+	switch inputs, expect, steps := fields["inputs"], fields["expect"], fields["steps"]; {
+	case steps.given() && (inputs.given() || expect.given()):
+		p.fault(steps.key.Line, "a test has either steps, or inputs and expect")
+	case steps.given():
+		p.parseSteps(n, steps)
+	case inputs.given():
+		last := step{kind: expectStep, line: n.Line, place: placeAfter(n, inputs)}
+		t.steps = []step{p.parseSend(inputs), {kind: endStep, line: n.Line}}
+		if expect.given() {
+			last = p.parseExpect(n, expect)
+		}
+		t.steps = append(t.steps, last)
+	case !misspelled:
+		p.fault(n.Line, "the test has neither inputs nor steps")
+	}
+	if p.records > maxRecords {
+		p.fault(n.Line, "the test sends %d records, and the limit is %d", p.records, maxRecords)
+	}
+	return t
+}
+
+func (p *parser) parseSettings(fields map[string]entry) {
+	t := p.test
+	if start := p.parseTime(fields["start"]); start != nil && (start.relative || start.ms < 0) {
+		p.fault(fields["start"].key.Line, "start must be a time from 1970 on, such as 2026-01-31T08:00:00Z")
+	} else if start != nil {
+		t.start = &start.ms
+	}
+	clock, ok := p.scalar(fields["clock"])
+	if t.manual = clock == "manual"; ok && !t.manual && clock != "auto" {
+		p.unknown(entry{name: clock, key: fields["clock"].key}, "a kind of clock", []string{"auto", "manual"})
+	}
+	if t.fails, ok = p.scalar(fields["fails"]); ok {
+		if t.failsLine = fields["fails"].key.Line; t.fails == "" {
+			p.fault(t.failsLine, "fails is empty, expected a part of the job's error message")
+		}
+	}
+	if e := fields["partitions"]; e.given() {
+		for _, count := range p.entries(e.value, "partitions") {
+			t.partitions[p.topic(count)] = int(p.integer(count, 1, maxPartitions, ""))
+		}
+	}
+}
+
+// topic returns the topic of the source, or else of the output, that the key of e names.
+func (p *parser) topic(e entry) string {
+	var names []string
+	for _, s := range p.pipeline.graph.Sources {
+		if s.Name == subscription.SourceOf(e.name) {
+			if source := p.source(e); source != nil {
+				return source.Topic
+			}
+			return ""
+		}
+		names = append(names, s.Name)
+	}
+	if o := p.pipeline.output(e.name); o != nil {
+		return o.topic
+	}
+	p.unknown(e, "a source or a sink of the pipeline", append(names, p.pipeline.outputNames()...))
+	return ""
+}
+
+func (p *parser) parseSteps(parent *yaml.Node, steps entry) {
+	t, items := p.test, p.items(steps)
+	last := step{kind: expectStep, line: steps.key.Line, place: placeAfter(parent, steps)}
+	for _, n := range items {
+		s := p.parseStep(n)
+		if p.ended && s.kind != expectStep {
+			p.fault(n.Line, "only expect steps can follow the end of the input")
+		}
+		s.place.editable = s.place.editable && parent.Alias == nil && steps.value.Alias == nil
+		t.steps, p.ended, last.line = append(t.steps, s), p.ended || s.kind == endStep, n.Line
+	}
+	if len(items) == 0 {
+		p.fault(steps.key.Line, "the test has no steps")
+	}
+	last.place.isStep, last.place.needsEnd = true, !p.ended
+	last.place.editable = last.place.editable && isBlock(steps.value)
+	if !p.ended {
+		t.steps = append(t.steps, step{kind: endStep, line: last.line})
+	}
+	t.steps = append(t.steps, last)
+}
+
+func (p *parser) parseStep(n *yaml.Node) step {
+	kinds := []string{"send", "advance", "expect", "end"}
+	invalid := step{kind: expectStep}
+	if word := resolve(n); word.Kind == yaml.ScalarNode && word.Value == "end" {
+		return step{kind: endStep, line: n.Line}
+	} else if word.Kind != yaml.MappingNode || len(p.entries(n, "a step")) != 1 {
+		p.fault(n.Line, "a step is the word end, or has exactly one of the keys send, advance and expect")
+		return invalid
+	}
+	switch e := p.entries(n, "a step")[0]; e.name {
+	case "send":
+		return p.parseSend(e)
+	case "advance":
+		return p.parseAdvance(e)
+	case "expect":
+		return p.parseExpect(n, e)
+	case "end":
+		if !isNull(e.value) && resolve(e.value).Value != "true" {
+			p.fault(n.Line, `end takes no value; write "- end"`)
+		}
+		return step{kind: endStep, line: n.Line}
+	default:
+		p.unknown(e, "a step", kinds)
+		return invalid
+	}
+}
+
+func (p *parser) parseAdvance(e entry) step {
+	text, ok := p.scalar(e)
+	d, err := duration.Parse(text)
+	switch {
+	case !ok:
+	case err != nil || d < 0 || d%time.Millisecond != 0:
+		p.fault(e.key.Line, "advance: %s is not a duration of whole milliseconds, expected one such as 500ms, 10s or 7d", quote(text))
+	case d > maxWait-p.waited:
+		p.fault(e.key.Line, "the test advances the clock by more than 100 years")
+	default:
+		p.waited += d
+	}
+	return step{kind: advanceStep, line: e.key.Line, advance: d}
+}
+
+// source returns the source that the key of e names, or nil after an error. The key of a source with
+// a pattern is SOURCE/TOPIC, and the result then has that topic.
+func (p *parser) source(e entry) *topology.SourceNode {
+	name, topic := subscription.Split(e.name)
+	var names []string
+	for _, s := range p.pipeline.graph.Sources {
+		switch {
+		case s.Name == e.name && s.TopicPattern == "":
+			return &s
+		case s.Name == name && s.Reads(topic):
+			s.Topic, p.test.partitions[topic] = topic, max(p.test.partitions[topic], 1)
+			return &s
+		case s.Name == name && s.TopicPattern != "":
+			p.fault(e.key.Line, "source %s has a topic pattern, expected %[1]s/TOPIC with a topic that matches %s", name, s.TopicPattern)
+			return nil
+		}
+		names = append(names, s.Name)
+	}
+	p.unknown(e, "a source of the pipeline", names)
+	return nil
+}
+
+func (p *parser) parseSend(e entry) step {
+	s := step{kind: sendStep, line: e.key.Line}
+	for _, list := range p.mergedEntries(e.value, e.name) {
+		if source := p.source(list); source != nil {
+			for _, n := range p.items(list) {
+				s.inputs = append(s.inputs, p.parseInput(n, source))
+			}
+		}
+	}
+	p.records += len(s.inputs)
+	return s
+}
+
+func (p *parser) parseExpect(parent *yaml.Node, e entry) step {
+	s := step{kind: expectStep, line: e.key.Line, place: place{entry: e, editable: owns(parent, e)}}
+	for _, list := range p.entries(e.value, "expect") {
+		x := expectation{entry: list, output: p.pipeline.output(list.name)}
+		if x.output == nil {
+			p.unknown(list, "a sink, dead-letter topic or late topic of the pipeline", p.pipeline.outputNames())
+			continue
+		}
+		if i := slices.IndexFunc(s.expect, func(o expectation) bool { return o.output == x.output }); i >= 0 {
+			p.fault(list.key.Line, "%s and %s are both the topic %s; list its records once", s.expect[i].entry.name, list.name, x.output.topic)
+		}
+		for _, n := range p.items(list) {
+			x.records = append(x.records, p.parseExpected(n, x.output))
+		}
+		s.expect = append(s.expect, x)
+	}
+	return s
+}
+
+// expectation returns what the step lists for an output. It is empty if the step omits the output.
+func (s *step) expectation(o *output) expectation {
+	if i := slices.IndexFunc(s.expect, func(x expectation) bool { return x.output == o }); i >= 0 {
+		return s.expect[i]
+	}
+	return expectation{output: o}
+}

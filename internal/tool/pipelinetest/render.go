@@ -1,0 +1,148 @@
+package pipelinetest
+
+import (
+	"bytes"
+	"encoding/base64"
+	"encoding/binary"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+	"unicode/utf8"
+
+	"go.yaml.in/yaml/v3"
+
+	"github.com/weirstream/weir/internal/report/clip"
+	"github.com/weirstream/weir/record"
+	"github.com/weirstream/weir/topology/format"
+)
+
+// recordNode returns r as a test file lists it, with the timestamp, partition and headers
+// that like has.
+func recordNode(r *record.Record, o *output, like *expected, start int64) *yaml.Node {
+	n := &yaml.Node{Kind: yaml.MappingNode, Style: yaml.FlowStyle}
+	if r.Key != nil {
+		suffix, key := bytesNode(r.Key)
+		add(n, "key"+suffix, key)
+	}
+	suffix, v := valueNode(r.Value, o.formats)
+	add(n, "value"+suffix, v)
+	if like.timestamp != nil {
+		add(n, "timestamp", timeNode(r.Timestamp, like.timestamp.relative, start))
+	}
+	if like.partition != nil {
+		add(n, "partition", plainNode(strconv.Itoa(int(r.Partition))))
+	}
+	addHeaders(n, r.Headers, like.headers)
+	return n
+}
+
+func add(mapping *yaml.Node, name string, v *yaml.Node) {
+	mapping.Content = append(mapping.Content, stringNode(name), v)
+}
+
+// bytesNode returns bytes as text if possible, and the suffix of the key that takes that form.
+func bytesNode(b []byte) (suffix string, n *yaml.Node) {
+	switch {
+	case b == nil:
+		return "", plainNode("null")
+	case utf8.Valid(b) && !bytes.Contains(b, []byte{0}):
+		return "", stringNode(string(b))
+	}
+	return "_base64", stringNode(base64.StdEncoding.EncodeToString(b))
+}
+
+func valueNode(b []byte, formats []format.Format) (suffix string, n *yaml.Node) {
+	isJSON := slices.Contains(formats, format.JSON)
+	if n := jsonNode(b); isJSON && n != nil && canonical(n) != "null" {
+		return "", n
+	}
+	suffix, n = bytesNode(b)
+	onlyInt := !slices.ContainsFunc(formats, func(f format.Format) bool { return f != format.Int64 })
+	switch {
+	case len(b) == 8 && (onlyInt || b[0] == 0 && slices.Contains(formats, format.Int64)):
+		return "", plainNode(strconv.FormatInt(int64(binary.BigEndian.Uint64(b)), 10)) //nolint:gosec // two's complement
+	case b != nil && suffix == "" && (isJSON || onlyInt):
+		return "_text", n
+	}
+	return suffix, n
+}
+
+func timeNode(ms int64, relative bool, start int64) *yaml.Node {
+	offset := ms - start
+	switch near := max(offset, -offset) < maxWait.Milliseconds(); {
+	case relative && near && offset >= 0:
+		return plainNode("+" + (time.Duration(offset) * time.Millisecond).String())
+	case relative && near:
+		return plainNode((time.Duration(offset) * time.Millisecond).String())
+	case ms < 0 || ms > record.MaxTime:
+		return plainNode(strconv.FormatInt(ms, 10))
+	}
+	return stringNode(time.UnixMilli(ms).UTC().Format(time.RFC3339Nano))
+}
+
+// addHeaders adds the headers whose names are in like. It writes a list if a name repeats.
+func addHeaders(n *yaml.Node, headers, like []record.Header) {
+	for _, form := range []string{"", "_base64"} {
+		mapping, list := &yaml.Node{Kind: yaml.MappingNode}, &yaml.Node{Kind: yaml.SequenceNode}
+		names := map[string]bool{}
+		for _, h := range headers {
+			suffix, v := bytesNode(h.Value)
+			if suffix == form && slices.ContainsFunc(like, func(l record.Header) bool { return bytes.Equal(l.Key, h.Key) }) {
+				name := strings.ToValidUTF8(string(h.Key), "\ufffd")
+				add(mapping, name, v)
+				list.Content = append(list.Content, &yaml.Node{Kind: yaml.MappingNode, Content: []*yaml.Node{stringNode(name), v}})
+				names[name] = true
+			}
+		}
+		if len(names) < len(list.Content) {
+			add(n, "headers"+form, list)
+		} else if len(names) > 0 {
+			add(n, "headers"+form, mapping)
+		}
+	}
+}
+
+// encode returns n as YAML.
+func encode(n *yaml.Node) (string, error) {
+	var b strings.Builder
+	encoder := yaml.NewEncoder(&b)
+	encoder.SetIndent(2)
+	if err := encoder.Encode(n); err != nil {
+		return "", err
+	}
+	err := encoder.Close()
+	return strings.TrimSuffix(b.String(), "\n"), err
+}
+
+// flow returns a copy of n in flow style, without aliases and comments.
+func flow(n *yaml.Node) *yaml.Node {
+	n = resolve(n)
+	if n.Kind == yaml.ScalarNode {
+		if n.Tag == "!!str" && (n.Style != 0 || !jsonNumber.MatchString(n.Value)) {
+			return stringNode(n.Value)
+		}
+		if isNull(n) {
+			return plainNode("null")
+		}
+		return plainNode(n.Value)
+	}
+	own := &yaml.Node{Kind: n.Kind, Style: yaml.FlowStyle}
+	for _, child := range n.Content {
+		own.Content = append(own.Content, flow(child))
+	}
+	return own
+}
+
+func flowText(n *yaml.Node) string {
+	text, err := encode(flow(n))
+	if err != nil {
+		return err.Error()
+	}
+	return text
+}
+
+func clipped(line string) string { return printable(clip.Middle(line, 2000)) }
+
+// oneLine returns a record for a diff.
+func oneLine(n *yaml.Node) string { return clipped(flowText(n)) }

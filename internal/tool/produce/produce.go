@@ -1,0 +1,154 @@
+// Package produce writes the records of a file to a topic, and accounts for them if that fails.
+//
+// The producer is idempotent and not transactional, so it needs no ACL for a transactional ID and
+// never blocks a read_committed consumer.
+package produce
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"slices"
+	"strconv"
+	"strings"
+	"sync"
+	"time"
+
+	"github.com/twmb/franz-go/pkg/kgo"
+
+	"github.com/weirstream/weir/internal/broker/kafka"
+	"github.com/weirstream/weir/internal/broker/scan"
+	"github.com/weirstream/weir/internal/tool/embedded"
+)
+
+const (
+	// A chunk holds the records that are in flight together. A failure leaves one chunk in doubt.
+	chunkRecords, chunkBytes = 5000, 4 << 20
+	// grace is the time that the chunk in flight gets after an interrupt.
+	grace = 3 * time.Second
+	// defaultMessageBytes is Kafka's default of max.message.bytes.
+	defaultMessageBytes = 1048588
+	// batchOverhead is the most that a record batch adds to its records.
+	batchOverhead = 70
+)
+
+// Input holds records whose partitions are chosen.
+type Input interface {
+	Records() []embedded.Record
+	// Place returns FILE:LINE of the record with the given index.
+	Place(index int) string
+}
+
+// Topic is an existing topic.
+type Topic struct {
+	Name       string
+	Partitions int32
+
+	connection   kafka.Options
+	messageBytes int
+	compacted    bool
+}
+
+// Describe looks a topic up. The error for a missing topic wraps scan.ErrNoTopic.
+func Describe(ctx context.Context, o kafka.Options, name string) (*Topic, error) {
+	client, err := scan.Open(ctx, o)
+	if err != nil {
+		return nil, err
+	}
+	defer client.Close()
+	found, err := client.Describe(ctx, name)
+	if err != nil {
+		return nil, err
+	}
+	t := &Topic{Name: name, Partitions: int32(len(found.Spans)), connection: o, messageBytes: defaultMessageBytes}
+	ctx, cancel := context.WithTimeout(ctx, scan.Patience)
+	defer cancel()
+	// A producer may lack the ACL DescribeConfigs. Kafka's defaults apply then.
+	settings, _ := client.Cluster.TopicSettings(ctx, []string{name}, "cleanup.policy", "max.message.bytes")
+	if n, err := strconv.Atoi(settings[name]["max.message.bytes"]); err == nil {
+		t.messageBytes = min(max(n, 512), embedded.MaxBatch) // the client accepts no less
+	}
+	t.compacted = strings.Contains(settings[name]["cleanup.policy"], "compact")
+	return t, nil
+}
+
+// Check returns an error for the first record that the topic cannot take. With needsKeys, it
+// refuses a record without a key even if the topic is not compacted.
+func (t *Topic) Check(in Input, needsKeys bool) error {
+	for i, r := range in.Records() {
+		switch {
+		case r.Partition >= t.Partitions:
+			return fmt.Errorf("%s: topic %s has no partition %d, expected 0 to %d; --repartition ignores the file's partitions",
+				in.Place(i), t.Name, r.Partition, t.Partitions-1)
+		case r.Key == nil && (needsKeys || t.compacted):
+			return fmt.Errorf("%s: the record has no key, which a table or a compacted topic needs; use --records or a .tsv file",
+				in.Place(i))
+		case batchOverhead+r.Size() > t.messageBytes:
+			return fmt.Errorf("%s: the record needs %d bytes, and topic %s takes %d; raise the topic's max.message.bytes",
+				in.Place(i), batchOverhead+r.Size(), t.Name, t.messageBytes)
+		}
+	}
+	return nil
+}
+
+// Write writes the records, in order within each partition. It returns the number of records that
+// the brokers have acknowledged, also with an error. The error tells which lines are in doubt.
+func (t *Topic) Write(ctx context.Context, in Input) (written int, err error) {
+	client, err := kgo.NewClient(append(t.connection.Franz(), kgo.DefaultProduceTopic(t.Name),
+		kgo.RecordPartitioner(kgo.ManualPartitioner()), kgo.ProducerBatchMaxBytes(int32(t.messageBytes)),
+		kgo.ProducerBatchCompression(kgo.NoCompression()), kgo.MetadataMinAge(100*time.Millisecond))...)
+	if err != nil {
+		return 0, err
+	}
+	w := writer{client, sync.OnceFunc(client.Close)}
+	defer w.close()
+	for records := in.Records(); written < len(records); {
+		if ctx.Err() != nil {
+			return written, fmt.Errorf("interrupted; the records before %s are written, and no others", in.Place(written))
+		}
+		chunk := nextChunk(records[written:])
+		if failed, err := w.send(ctx, chunk); err != nil {
+			return written + len(chunk) - len(failed), fmt.Errorf("writing to topic %s: %w; "+
+				"the records from %s to %s may or may not be written; all earlier ones are, and no later one is",
+				t.Name, err, in.Place(written+slices.Min(failed)), in.Place(written+len(chunk)-1))
+		}
+		written += len(chunk)
+	}
+	return written, nil
+}
+
+func nextChunk(records []embedded.Record) (chunk []*kgo.Record) {
+	for bytes := 0; len(chunk) < min(len(records), chunkRecords) && bytes < chunkBytes; {
+		r := &records[len(chunk)]
+		chunk = append(chunk, &kgo.Record{
+			Partition: r.Partition, Key: r.Key, Value: r.Value, Headers: r.Headers, Timestamp: r.Timestamp,
+		})
+		bytes += r.Size()
+	}
+	return chunk
+}
+
+// writer is a client that may be closed twice.
+type writer struct {
+	client *kgo.Client
+	close  func()
+}
+
+// send returns the indexes of the records that were not acknowledged, and the first cause.
+func (w writer) send(ctx context.Context, chunk []*kgo.Record) (failed []int, err error) {
+	sending, cancel := context.WithTimeoutCause(context.WithoutCancel(ctx), scan.Patience,
+		fmt.Errorf("the brokers did not acknowledge the records within %v", scan.Patience))
+	defer cancel()
+	stopGrace := context.AfterFunc(ctx, func() { time.AfterFunc(grace, cancel) })
+	defer stopGrace()
+	// An idempotent client retries a record that it has sent until the client is closed.
+	keepOpen := context.AfterFunc(sending, w.close)
+	defer keepOpen()
+	for _, result := range w.client.ProduceSync(sending, chunk...) {
+		if result.Err != nil {
+			failed = append(failed, slices.Index(chunk, result.Record))
+			err = cmp.Or(err, context.Cause(ctx), context.Cause(sending), result.Err)
+		}
+	}
+	return failed, err
+}

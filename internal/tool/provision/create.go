@@ -1,0 +1,51 @@
+package provision
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+
+	"github.com/weirstream/weir/internal/broker/kafka"
+)
+
+// brokerDefault leaves a count to the brokers.
+const brokerDefault = -1
+
+// Create creates the topics that are Missing, and updates their entries. It continues after a topic
+// has failed, and returns the errors of all.
+func Create(ctx context.Context, cluster *kafka.Cluster, topics []Topic) error {
+	var errs []error
+	for i := range topics {
+		if t := &topics[i]; t.State == Missing {
+			errs = append(errs, t.create(ctx, cluster))
+		}
+	}
+	return errors.Join(errs...)
+}
+
+// create returns once all brokers know the topic, so that a job can start right away.
+func (t *Topic) create(ctx context.Context, cluster *kafka.Cluster) error {
+	config := t.Config
+	err := cluster.CreateTopic(ctx, kafka.NewTopic{
+		Name: t.Name, Partitions: cmp.Or(t.Partitions, brokerDefault), Replicas: cmp.Or(t.ReplicationFactor, brokerDefault), Settings: config,
+	})
+	raced := errors.Is(err, kafka.ErrTopicExists)
+	if err != nil && !raced {
+		t.State = Failed
+		if errors.Is(err, kafka.ErrTopicDenied) {
+			return fmt.Errorf("create topic %s: %s; grant this user the Create ACL on the topic", t.Name, kafka.CodeName(kafka.ErrTopicDenied))
+		}
+		return err
+	}
+	if err = cluster.AwaitTopic(ctx, t.Name); err == nil {
+		err = t.lookUp(ctx, cluster)
+	}
+	if !raced {
+		t.State, t.Config = Created, config
+	}
+	if err != nil {
+		return fmt.Errorf("new topic %s: %w", t.Name, err)
+	}
+	return nil
+}

@@ -1,0 +1,130 @@
+// Package provision creates the missing topics of a pipeline. It never changes an existing topic.
+package provision
+
+import (
+	"context"
+	"fmt"
+	"maps"
+	"slices"
+
+	"github.com/weirstream/weir/internal/broker/kafka"
+	"github.com/weirstream/weir/topology"
+)
+
+// Options apply to every topic that is created. A zero value selects the default.
+type Options struct {
+	Partitions        int32
+	ReplicationFactor int16
+	Config            map[string]string
+}
+
+// State says whether a topic exists.
+type State string
+
+// The states of a topic.
+const (
+	Exists  State = "exists"
+	Missing State = "missing"
+	Created State = "created"
+	Failed  State = "failed"
+)
+
+// Topic is a topic of the pipeline.
+type Topic struct {
+	Name string `json:"topic"`
+	// Role is input, sink, dead_letter or late.
+	Role  string `json:"role"`
+	State State  `json:"state"`
+	// Partitions and ReplicationFactor are 0 if the brokers will choose them.
+	Partitions        int32 `json:"partitions,omitempty"`
+	ReplicationFactor int16 `json:"replication_factor,omitempty"`
+	// Config holds the settings with which the topic is created. It is nil for an existing topic.
+	Config map[string]string `json:"config,omitempty"`
+}
+
+// Plan returns the topics of g, with the settings that the missing ones would get.
+func Plan(ctx context.Context, cluster *kafka.Cluster, g *topology.Graph, o Options) ([]Topic, error) {
+	var existing []string
+	if g.HasPatterns() {
+		var err error
+		if existing, err = cluster.TopicNames(ctx); err != nil {
+			return nil, err
+		}
+	}
+	topics := wanted(g, existing)
+	for i := range topics {
+		if err := topics[i].lookUp(ctx, cluster); err != nil {
+			return nil, err
+		}
+	}
+	partitions, err := partitionCount(g, topics, o.Partitions)
+	if err != nil {
+		return nil, err
+	}
+	for i := range topics {
+		if t := &topics[i]; t.State == Missing {
+			t.Partitions, t.ReplicationFactor = partitions, o.ReplicationFactor
+			maps.Copy(t.Config, o.Config)
+		}
+	}
+	return topics, nil
+}
+
+// lookUp describes t as the brokers have it, if it exists.
+func (t *Topic) lookUp(ctx context.Context, cluster *kafka.Cluster) error {
+	exists, err := cluster.Exists(ctx, t.Name)
+	if err != nil || !exists {
+		return err
+	}
+	found, err := cluster.Topic(ctx, t.Name)
+	if err != nil {
+		return err
+	}
+	t.State, t.Config = Exists, nil
+	t.Partitions, t.ReplicationFactor = int32(len(found.Partitions)), int16(len(found.Partitions[0].Replicas)) //nolint:gosec // Kafka has the same types
+	return nil
+}
+
+// partitionCount returns the partition count of new topics: the given one, else that of the largest
+// input, else that of the largest output, else 0. It passes over a default with which the job would
+// find no number of key groups.
+func partitionCount(g *topology.Graph, topics []Topic, given int32) (_ int32, err error) {
+	if !slices.ContainsFunc(topics, func(t Topic) bool { return t.State == Missing }) {
+		return 0, nil
+	}
+	var inputs, outputs int32
+	for _, t := range topics {
+		if t.Role == input {
+			inputs = max(inputs, t.Partitions)
+		} else {
+			outputs = max(outputs, t.Partitions)
+		}
+	}
+	candidates := []int32{inputs, outputs}
+	if given > 0 {
+		candidates = []int32{given}
+	}
+	for _, n := range candidates {
+		if n == 0 {
+			continue
+		}
+		if err = plannable(g, topics, n); err == nil {
+			return n, nil
+		}
+	}
+	return 0, err
+}
+
+// plannable checks that the job could start if the missing topics had n partitions.
+func plannable(g *topology.Graph, topics []Topic, n int32) error {
+	counts := topology.Partitions{}
+	for _, t := range topics {
+		if counts[t.Name] = int(t.Partitions); t.State == Missing {
+			counts[t.Name] = int(n)
+		}
+	}
+	if _, err := topology.NewPlan(g, counts, 1); err != nil {
+		return fmt.Errorf("the job could not start if the new topics had %d partitions (--partitions): %w", n, err)
+	}
+	return nil
+}

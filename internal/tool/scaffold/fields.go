@@ -1,0 +1,151 @@
+package scaffold
+
+import (
+	"bytes"
+	"regexp"
+	"slices"
+	"strconv"
+	"strings"
+
+	"github.com/weirstream/weir/internal/formats/schema"
+	"github.com/weirstream/weir/topology/lazyjson"
+)
+
+// Field is a top-level field of the values.
+type Field struct {
+	Name string `json:"name"`
+	// Type is a type of fields in a pipeline file, or the kind of a schema's field.
+	Type string `json:"type"`
+}
+
+const (
+	// maxFields limits the fields of a pipeline, and maxNames the names that a sample tells apart.
+	maxFields = 500
+	maxNames  = 10_000
+	// maxNameBytes limits the name of a field.
+	maxNameBytes = 200
+	// enoughRecords is the size from which a name that a sample has only once is taken for data.
+	enoughRecords = 10
+)
+
+// seen is what a sample tells about one field.
+type seen struct {
+	name    string
+	records int
+	// kinds has a byte for each kind of value: b, n, s, or o for an object or a list.
+	kinds []byte
+	// The numbers: any has a fraction, a fraction of other than two digits, an exponent, or is an
+	// integer beyond int64.
+	fraction, notCents, exponent, huge bool
+	// words is true if a string is not a decimal number.
+	words bool
+}
+
+var decimalText = regexp.MustCompile(`^"-?[0-9]{1,100}(\.[0-9]{1,100})?"$`)
+
+func (s *seen) add(value []byte) {
+	s.records++
+	kind := byte('n')
+	switch value[0] {
+	case 'n':
+		return
+	case 't', 'f':
+		kind = 'b'
+	case '{', '[':
+		kind = 'o'
+	case '"':
+		kind, s.words = 's', s.words || !decimalText.Match(value)
+	default:
+		s.addNumber(value)
+	}
+	if !slices.Contains(s.kinds, kind) {
+		s.kinds = append(s.kinds, kind)
+	}
+}
+
+func (s *seen) addNumber(text []byte) {
+	if _, places, found := bytes.Cut(text, []byte(".")); bytes.ContainsAny(text, "eE") || len(text) > 100 {
+		s.exponent = true
+	} else if found {
+		s.fraction, s.notCents = true, s.notCents || len(places) != 2
+	} else if _, err := strconv.ParseInt(string(text), 10, 64); err != nil {
+		s.huge = true
+	}
+}
+
+var (
+	wordStart = regexp.MustCompile(`([a-z0-9])([A-Z])`)
+	moneyWord = regexp.MustCompile(`(^|[^a-z])(amount|amt|balance|charge|cost|discount|fee|money|payment|` +
+		`price|refund|revenue|salary|(sub)?total|tax|vat)s?($|[^a-z])`)
+	notAnAmount = regexp.MustCompile(`(^|[^a-z])(at|cents|code|count|date|id|items|ms|no|number|time|type)$`)
+)
+
+func isMoney(name string) bool {
+	name = strings.ToLower(wordStart.ReplaceAllString(name, "${1}_$2"))
+	return moneyWord.MatchString(name) && !notAnAmount.MatchString(name)
+}
+
+// typeOf returns the type of a field. exact prefers decimal to float, for the rows of a database.
+func (s *seen) typeOf(exact bool) string {
+	slices.Sort(s.kinds)
+	switch kinds := string(s.kinds); {
+	case slices.Contains([]string{"n", "s", "ns"}, kinds) && !s.words && isMoney(s.name):
+		return "decimal"
+	case kinds == "b":
+		return "bool"
+	case kinds == "s":
+		return "string"
+	case kinds != "n":
+		return "any"
+	case s.exponent, s.notCents && !exact && !s.huge:
+		return "float"
+	case s.fraction, s.huge:
+		return "decimal"
+	}
+	return "int"
+}
+
+// likeData matches a name that may be personal data: an address, or an ID or a phone number.
+var likeData = regexp.MustCompile(`.@.|([0-9][^0-9]*){5}`)
+
+// infer returns the fields of valid JSON objects, and the number of names that it leaves out.
+func infer(objects [][]byte, exact bool) (fields []Field, omitted int) {
+	var all []*seen
+	byName := map[string]*seen{}
+	for _, object := range objects {
+		_ = lazyjson.Members(object, func(name, value []byte) error { // the object is valid
+			if byName[string(name)] == nil && len(all) < maxNames {
+				all = append(all, &seen{name: string(name)})
+				byName[string(name)] = all[len(all)-1]
+			}
+			if s := byName[string(name)]; s != nil {
+				s.add(value)
+			}
+			return nil
+		})
+	}
+	for _, s := range all {
+		if !likeData.MatchString(s.name) && (s.records > 1 || len(objects) < enoughRecords) {
+			fields = append(fields, Field{s.name, s.typeOf(exact)})
+		}
+	}
+	return fields, len(all) - len(fields)
+}
+
+var kindNames = map[schema.Kind]string{
+	schema.Any: "any", schema.Bool: "bool", schema.Int: "int", schema.Float: "float", schema.Decimal: "decimal", schema.String: "string",
+	schema.Bytes: "bytes", schema.UUID: "uuid", schema.Timestamp: "timestamp", schema.LocalTimestamp: "local timestamp",
+	schema.Date: "date", schema.Time: "time", schema.List: "list", schema.Map: "map", schema.Record: "record",
+}
+
+// fieldsOf returns the fields of a schema's type.
+func fieldsOf(t *schema.Type) (fields []Field) {
+	for _, f := range t.Fields {
+		kind := kindNames[f.Type.Kind]
+		if f.Type.Nullable {
+			kind += " or null"
+		}
+		fields = append(fields, Field{f.Name, kind})
+	}
+	return fields
+}

@@ -1,0 +1,133 @@
+package scaffold
+
+import (
+	"bytes"
+	_ "embed"
+	"errors"
+	"fmt"
+	"regexp"
+	"slices"
+	"strconv"
+	"strings"
+	"text/template"
+
+	"github.com/weirstream/weir/config"
+	"github.com/weirstream/weir/internal/formats/schema/serde"
+	"github.com/weirstream/weir/topology/expression"
+)
+
+//go:embed pipeline.yaml.tmpl
+var pipelineText string
+
+var pipeline = template.Must(template.New("").Funcs(template.FuncMap{
+	"name": name, "text": text, "list": list, "read": read, "section": section,
+}).Parse(pipelineText))
+
+// Connection is the part of the settings that a pipeline file gets.
+type Connection struct {
+	Brokers, Registry []string
+	// Secured is true if further settings came from the environment.
+	Secured bool
+}
+
+// Warning is a way in which the pipeline loses or fails on data of the sample.
+type Warning struct{ Problem, Fix string }
+
+// OmittedWarning returns the warning about the fields that the pipeline's map drops, or nil.
+func (s *Source) OmittedWarning() *Warning {
+	if s.Omitted == 0 || len(s.Fields) == 0 {
+		return nil
+	}
+	return &Warning{
+		fmt.Sprintf("the map drops %d of %d fields, because their names are rare, unusable or may be data", s.Omitted, s.Omitted+len(s.Fields)),
+		"add them to the pipeline, or copy whole records: remove operators, and give the sink from: input",
+	}
+}
+
+// UnfitWarning returns the warning about the values that the pipeline cannot read, or nil.
+func (s *Source) UnfitWarning() *Warning {
+	if s.Unfit == 0 {
+		return nil
+	}
+	return &Warning{
+		fmt.Sprintf("expected %s, but found something else in %d of %d sampled records, so the job can fail", s.expected, s.Unfit, s.Sampled),
+		"set the source's on_error to drop, or to dead_letter with a topic in dead_letter",
+	}
+}
+
+// Pipeline returns a pipeline file that copies the fields of s to another topic.
+func (s *Source) Pipeline(c Connection) []byte {
+	var b bytes.Buffer
+	// The data has every name that the template uses, and a buffer takes every write.
+	_ = pipeline.Execute(&b, map[string]any{"Source": s, "Connection": c, "Values": s.values, "Keys": s.keys})
+	return b.Bytes()
+}
+
+var (
+	identifier = regexp.MustCompile(`^[A-Za-z_][A-Za-z0-9_]*$`)
+	// yamlWords are not strings in YAML 1.1 or 1.2.
+	yamlWords = []string{"null", "true", "false", "yes", "no", "on", "off", "y", "n"}
+	// keywords are not names in an expression.
+	keywords = []string{"true", "false", "nil", "and", "or", "not", "in", "matches", "contains", "startsWith", "endsWith", "let", "if", "else"}
+)
+
+// name returns s as a key in YAML. Go's escapes are a subset of YAML's.
+func name(s string) string {
+	if identifier.MatchString(s) && !slices.Contains(yamlWords, strings.ToLower(s)) {
+		return s
+	}
+	return strconv.Quote(s)
+}
+
+// text returns s as a value in a pipeline file, where ${ would begin a variable.
+func text(s string) string { return name(strings.ReplaceAll(s, "${", "$${")) }
+
+func list(items []string) string {
+	texts := make([]string, len(items))
+	for i, s := range items {
+		texts[i] = text(s)
+	}
+	return "[" + strings.Join(texts, ", ") + "]"
+}
+
+// read returns the expression of a field, as a value in a pipeline file.
+func read(field string) string {
+	if identifier.MatchString(field) && !expression.Attribute(field) && !slices.Contains(keywords, field) {
+		return name(field)
+	}
+	quoted := strings.ReplaceAll(strconv.Quote(field), "$", `\u0024`)
+	return "'value[" + strings.ReplaceAll(quoted, "'", "''") + "]'"
+}
+
+// section returns the section schema or key_schema, or "" if the defaults are right.
+func section(o serde.Options) string {
+	switch {
+	case o.Strategy != "":
+		return "{strategy: " + o.Strategy + ", record: " + list(o.Records) + "}"
+	case o.Format == serde.Protobuf && len(o.Records) > 0:
+		return "{record: " + list(o.Records) + "}"
+	}
+	return ""
+}
+
+// dropUnusable removes the fields that a pipeline file cannot name, and those beyond maxFields.
+func (s *Source) dropUnusable() {
+	all := len(s.Fields)
+	s.Fields = slices.DeleteFunc(s.Fields[:min(all, maxFields)], func(f Field) bool { return !usable(f.Name) })
+	s.Omitted += all - len(s.Fields)
+}
+
+func usable(field string) bool {
+	if len(field) > maxNameBytes {
+		return false
+	} else if read(field) == field {
+		return true
+	}
+	trial := Source{Topic: "t", Format: "json", Fields: []Field{{field, "any"}}}
+	_, err := config.Parse("", trial.Pipeline(Connection{Brokers: []string{"b:1"}}), nil)
+	invalid, ok := errors.AsType[*config.InvalidError](err)
+	// The environment can give this file faults in its settings, which say nothing about the field.
+	return !ok || !slices.ContainsFunc(invalid.Faults, func(f config.Fault) bool {
+		return f.Key == "" || strings.HasPrefix(f.Key, "sources") || strings.HasPrefix(f.Key, "operators")
+	})
+}

@@ -1,0 +1,190 @@
+// Package tail decodes the records of a topic and prints them.
+package tail
+
+import (
+	"bytes"
+	"context"
+	"encoding/binary"
+	"encoding/json"
+	"errors"
+	"slices"
+	"strconv"
+	"time"
+	"unicode/utf8"
+
+	"github.com/weirstream/weir/internal/broker/scan"
+	"github.com/weirstream/weir/internal/formats/intkey"
+	"github.com/weirstream/weir/internal/formats/schema/serde"
+	"github.com/weirstream/weir/record"
+)
+
+// Auto is the format that is recognized in each record.
+const Auto = "auto"
+
+// Formats lists the formats of keys and values.
+func Formats() []string {
+	return append([]string{Auto, "raw", "string", "int32", "int64", "json"}, serde.Formats()...)
+}
+
+// Form tells what the bytes of a Datum are.
+type Form uint8
+
+// The forms.
+const (
+	Null Form = iota
+	Binary
+	Text
+	JSON
+)
+
+// Datum is a decoded key or value.
+type Datum struct {
+	Form  Form
+	Bytes []byte
+	// HasSchema is true if a schema has decoded the bytes.
+	HasSchema bool
+	// Err tells why the datum does not have its format. It then has the bytes of the topic.
+	Err error
+}
+
+var errNoRegistry = errors.New("it seems to have a schema ID; give --schema-registry, or schema_registry.url in the pipeline file")
+
+// Decoder decodes either the keys or the values of a topic.
+type Decoder struct {
+	// Waiting is called with the cause while the registry is unavailable. If it is nil, such a
+	// cause is an error.
+	Waiting func(cause string)
+
+	format  string
+	key     bool
+	catalog *serde.Catalog
+	// schemas is nil if no record can be decoded with a schema. always is true if every record is.
+	schemas *serde.Decoder
+	always  bool
+	woken   chan struct{}
+}
+
+// NewDecoder returns a decoder for o.Format, which is one of Formats. It decodes each record with
+// its writer schema, unless o names a file or no framing. catalog is nil without a registry.
+func NewDecoder(ctx context.Context, catalog *serde.Catalog, o serde.Options) (d *Decoder, err error) {
+	d = &Decoder{format: o.Format, key: o.Key, catalog: catalog, woken: make(chan struct{}, 1)}
+	d.always = slices.Contains(serde.Formats(), o.Format)
+	var reader *serde.Reader
+	switch {
+	case o.Format == "raw", intkey.IsFormat(o.Format), catalog == nil && !d.always:
+		return d, nil
+	case d.always && (catalog == nil || o.File != "" || o.Framing == serde.NoFraming):
+		if catalog == nil {
+			d.catalog = serde.NewCatalog(nil, nil) // it starts no lookups, so it needs no Close
+		}
+		if reader, err = d.catalog.Reader(ctx, o); err != nil {
+			return nil, err
+		}
+	default:
+		reader = catalog.OpenReader(serde.Options{Topic: o.Topic, Key: o.Key, TypeField: o.TypeField})
+	}
+	d.schemas = reader.NewDecoder(nil, func() {
+		select {
+		case d.woken <- struct{}{}:
+		default:
+		}
+	})
+	return d, nil
+}
+
+// Framed reports whether the key, or else the value, of r seems to have a schema ID. Registries do
+// not use the ID 0, which is how a small int64 begins.
+func Framed(r *scan.Record, key bool) bool {
+	data := dataOf(r, key)
+	if len(data) >= 5 && data[0] == 0 && binary.BigEndian.Uint32(data[1:]) != 0 && binary.BigEndian.Uint32(data[1:]) < 1<<31 {
+		return true
+	}
+	return data != nil && slices.ContainsFunc(r.Headers, func(h scan.Header) bool { return serde.IsSchemaHeader([]byte(h.Key), key) })
+}
+
+func dataOf(r *scan.Record, key bool) []byte {
+	if key {
+		return r.Key
+	}
+	return r.Value
+}
+
+func (d *Decoder) usesSchema(r *scan.Record) bool {
+	return d.schemas != nil && dataOf(r, d.key) != nil && (d.always || Framed(r, d.key))
+}
+
+func convert(r *scan.Record) record.Record {
+	out := record.Record{Key: r.Key, Value: r.Value}
+	for _, h := range r.Headers {
+		out.Headers = append(out.Headers, record.Header{Key: []byte(h.Key), Value: h.Value})
+	}
+	return out
+}
+
+// problemCheck is the time between two looks at the state of the registry.
+const problemCheck = 100 * time.Millisecond
+
+// Prepare loads the schemas of records. Decode accepts these records until the next call.
+func (d *Decoder) Prepare(ctx context.Context, records []*scan.Record) error {
+	var framed []record.Record
+	for _, r := range records {
+		if d.usesSchema(r) {
+			framed = append(framed, convert(r))
+		}
+	}
+	for len(framed) > 0 && !d.schemas.Ready(framed) {
+		select {
+		case <-ctx.Done():
+			return ctx.Err()
+		case <-d.woken:
+		case <-time.After(problemCheck):
+			if cause := d.catalog.Problem(); cause != "" && d.Waiting == nil {
+				return errors.New(cause)
+			} else if cause != "" {
+				d.Waiting(cause)
+			}
+		}
+	}
+	return nil
+}
+
+// Decode returns the key or the value of r.
+func (d *Decoder) Decode(r *scan.Record) Datum {
+	data := dataOf(r, d.key)
+	switch {
+	case data == nil:
+		return Datum{}
+	case d.usesSchema(r):
+		converted := convert(r)
+		text, err := d.schemas.Decode(nil, &converted)
+		if err != nil {
+			return Datum{Form: Binary, Bytes: data, Err: err}
+		}
+		return Datum{Form: JSON, Bytes: text, HasSchema: true}
+	case intkey.IsFormat(d.format):
+		n, err := intkey.Decode(d.format, data)
+		if err != nil {
+			return Datum{Form: Binary, Bytes: data, Err: err}
+		}
+		return Datum{Form: JSON, Bytes: strconv.AppendInt(nil, n, 10)}
+	case d.format != "raw" && Framed(r, d.key):
+		return Datum{Form: Binary, Bytes: data, Err: errNoRegistry}
+	}
+	return d.plain(data)
+}
+
+func (d *Decoder) plain(data []byte) Datum {
+	if !utf8.Valid(data) || bytes.IndexByte(data, 0) >= 0 {
+		return Datum{Form: Binary, Bytes: data}
+	}
+	// White space in a key is significant, so a key is JSON only if it is compact.
+	var compact bytes.Buffer
+	tries := d.format == "json" || d.format == Auto && !d.key && bytes.ContainsAny(data, "{[")
+	if tries && json.Compact(&compact, data) == nil && (!d.key || compact.Len() == len(data)) {
+		// As a member of a record, a JSON string would lose its quotes, and null would be a tombstone.
+		if first := compact.Bytes()[0]; first != '"' && first != 'n' {
+			return Datum{Form: JSON, Bytes: compact.Bytes()}
+		}
+	}
+	return Datum{Form: Text, Bytes: data}
+}

@@ -1,0 +1,206 @@
+package tail
+
+import (
+	"bufio"
+	"cmp"
+	"context"
+	"encoding/base64"
+	"fmt"
+	"slices"
+	"unicode/utf8"
+
+	"github.com/weirstream/weir/internal/broker/scan"
+	"github.com/weirstream/weir/internal/formats/schema/serde"
+	"github.com/weirstream/weir/internal/report/printable"
+	"github.com/weirstream/weir/topology/lazyjson"
+)
+
+// maxWarnings limits the warnings about records that cannot be decoded.
+const maxWarnings = 10
+
+const timeLayout = "2006-01-02T15:04:05.000Z"
+
+// Printer writes one line for each record.
+type Printer struct {
+	Out          *bufio.Writer
+	Keys, Values *Decoder
+	// JSON selects the format of weir dev --records, which has all parts of a record. Otherwise a
+	// line has the value, after the columns that are selected.
+	JSON                                 bool
+	ShowPositions, ShowHeaders, ShowKeys bool
+	// Limit ends the output after this many records, unless it is 0.
+	Limit int
+	// Warn reports a record that cannot be decoded. Printed gets the count of lines now and then.
+	Warn    func(text string)
+	Printed func(records int)
+
+	warnings int
+}
+
+// Print writes the records of a cursor until it is done or Limit is reached.
+func (p *Printer) Print(ctx context.Context, cursor *scan.Cursor) error {
+	for printed := 0; !cursor.Done() && (p.Limit == 0 || printed < p.Limit); {
+		records, err := cursor.Next(ctx)
+		if err != nil {
+			return err
+		}
+		if records = interleave(records); p.Limit > 0 {
+			records = records[:min(len(records), p.Limit-printed)]
+		}
+		if err := p.print(ctx, records); err != nil {
+			return err
+		}
+		printed += len(records)
+		p.Printed(printed)
+	}
+	return nil
+}
+
+// interleave sorts records by timestamp, as far as that keeps the order within each partition.
+func interleave(records []*scan.Record) []*scan.Record {
+	greatest, due := map[int32]int64{}, make(map[*scan.Record]int64, len(records))
+	for _, r := range records {
+		greatest[r.Partition] = max(greatest[r.Partition], r.Timestamp.UnixMilli())
+		due[r] = greatest[r.Partition]
+	}
+	slices.SortFunc(records, func(a, b *scan.Record) int {
+		return cmp.Or(cmp.Compare(due[a], due[b]), cmp.Compare(a.Partition, b.Partition), cmp.Compare(a.Offset, b.Offset))
+	})
+	return records
+}
+
+func (p *Printer) print(ctx context.Context, records []*scan.Record) error {
+	withKeys := p.JSON || p.ShowKeys
+	if err := p.Values.Prepare(ctx, records); err != nil {
+		return err
+	}
+	if withKeys {
+		if err := p.Keys.Prepare(ctx, records); err != nil {
+			return err
+		}
+	}
+	for _, r := range records {
+		var key Datum
+		if withKeys {
+			key = p.decode(p.Keys, "key", r)
+		}
+		line := p.textLine
+		if p.JSON {
+			line = jsonLine
+		}
+		if _, err := p.Out.Write(append(line(r, key, p.decode(p.Values, "value", r)), '\n')); err != nil {
+			return err
+		}
+	}
+	return p.Out.Flush()
+}
+
+func (p *Printer) decode(d *Decoder, part string, r *scan.Record) Datum {
+	datum := d.Decode(r)
+	if datum.Err == nil {
+		return datum
+	}
+	if p.warnings++; p.warnings <= maxWarnings {
+		p.Warn(fmt.Sprintf("the %s of %s/%d/%d is not decoded: %v", part, r.Topic, r.Partition, r.Offset, datum.Err))
+	} else if p.warnings == maxWarnings+1 {
+		p.Warn("further records are not decoded")
+	}
+	return datum
+}
+
+func (p *Printer) textLine(r *scan.Record, key, value Datum) (line []byte) {
+	if p.ShowPositions {
+		line = fmt.Appendf(line, "%d/%d\t%s\t", r.Partition, r.Offset, r.Timestamp.UTC().Format(timeLayout))
+	}
+	if p.ShowHeaders {
+		for i, h := range r.Headers {
+			if i > 0 {
+				line = append(line, ',')
+			}
+			line = append(line, printable.Text(h.Key+"="+string(h.Value))...)
+		}
+		line = append(line, '\t')
+	}
+	if p.ShowKeys {
+		line = append(appendText(line, key), '\t')
+	}
+	return appendText(line, value)
+}
+
+func appendText(dst []byte, d Datum) []byte {
+	switch d.Form {
+	case Null:
+		return append(dst, "null"...)
+	case JSON:
+		return append(dst, printable.JSON(d.Bytes)...)
+	}
+	return append(dst, printable.Text(string(d.Bytes))...)
+}
+
+func jsonLine(r *scan.Record, key, value Datum) []byte {
+	line := fmt.Appendf(lazyjson.AppendQuoted([]byte(`{"topic":`), []byte(r.Topic)), `,"partition":%d,"offset":%d`, r.Partition, r.Offset)
+	if r.Timestamp.UnixMilli() >= 0 {
+		line = fmt.Appendf(line, `,"timestamp":%q`, r.Timestamp.UTC().Format(timeLayout))
+	}
+	line = appendMember(appendMember(line, "key", key), "value", value)
+	// The ID of a schema says nothing about the JSON that it has decoded.
+	headers := slices.DeleteFunc(slices.Clone(r.Headers), func(h scan.Header) bool {
+		return key.HasSchema && serde.IsSchemaHeader([]byte(h.Key), true) || value.HasSchema && serde.IsSchemaHeader([]byte(h.Key), false)
+	})
+	return printable.JSON(append(appendHeaders(line, headers), '}'))
+}
+
+func appendMember(dst []byte, name string, d Datum) []byte {
+	switch d.Form {
+	case Null:
+		return fmt.Appendf(dst, `,"%s":null`, name)
+	case Binary:
+		return fmt.Appendf(dst, `,"%s_base64":"%s"`, name, base64.StdEncoding.EncodeToString(d.Bytes))
+	case Text:
+		return lazyjson.AppendQuoted(fmt.Appendf(dst, `,"%s":`, name), d.Bytes)
+	}
+	return fmt.Appendf(dst, `,"%s":%s`, name, d.Bytes)
+}
+
+// appendHeaders appends an object in which a repeated header has a list. If any value is not UTF-8,
+// all values are in base64.
+func appendHeaders(dst []byte, headers []scan.Header) []byte {
+	if len(headers) == 0 {
+		return dst
+	}
+	member := `,"headers":{`
+	binary := slices.ContainsFunc(headers, func(h scan.Header) bool { return !utf8.Valid(h.Value) })
+	if binary {
+		member = `,"headers_base64":{`
+	}
+	var names []string
+	values := map[string][][]byte{}
+	for _, h := range headers {
+		if values[h.Key] == nil {
+			names = append(names, h.Key)
+		}
+		if binary && h.Value != nil {
+			h.Value = base64.StdEncoding.AppendEncode([]byte{}, h.Value)
+		}
+		values[h.Key] = append(values[h.Key], h.Value)
+	}
+	dst = append(dst, member...)
+	for _, name := range names {
+		dst = append(appendValues(append(lazyjson.AppendQuoted(dst, []byte(name)), ':'), values[name]), ',')
+	}
+	return append(dst[:len(dst)-1], '}')
+}
+
+func appendValues(dst []byte, values [][]byte) []byte {
+	switch {
+	case len(values) > 1:
+		dst = append(dst, '[')
+		for i := range values {
+			dst = append(appendValues(dst, values[i:i+1]), ',')
+		}
+		return append(dst[:len(dst)-1], ']')
+	case values[0] == nil:
+		return append(dst, "null"...)
+	}
+	return lazyjson.AppendQuoted(dst, values[0])
+}

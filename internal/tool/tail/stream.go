@@ -1,0 +1,94 @@
+package tail
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/weirstream/weir/internal/broker/subscription"
+	"github.com/weirstream/weir/internal/formats/schema/serde"
+	"github.com/weirstream/weir/topology"
+	"github.com/weirstream/weir/topology/verb"
+)
+
+// Stream is a topic with the formats of its keys and values.
+type Stream struct{ Keys, Values serde.Options }
+
+// OfTopic returns a stream whose formats are recognized in each record.
+func OfTopic(topic string) Stream { return newStream(topic, "", nil) }
+
+// Named returns the stream of a source, of a sink, or else of a topic of a pipeline.
+func Named(spec *topology.Spec, g *topology.Graph, name string) (Stream, error) {
+	var names []string
+	var streams []Stream
+	for i, s := range spec.Sources {
+		if topic := strings.TrimPrefix(name, subscription.Name(s.Name, "")); s.TopicPattern == "" {
+			names, streams = append(names, s.Name), append(streams, newStream(s.Topic, s.Format, s.Decoding))
+		} else if g.Sources[i].Reads(topic) {
+			names, streams = append(names, subscription.Name(s.Name, topic)), append(streams, newStream(topic, s.Format, s.Decoding))
+		} else if name == s.Name {
+			return Stream{}, fmt.Errorf("source %s has a topic pattern, expected %[1]s/TOPIC", name)
+		}
+	}
+	for i, s := range spec.Sinks {
+		names, streams = append(names, s.Name), append(streams, newStream(s.Topic, cmp.Or(s.Format, formatOf(&g.Sinks[i])), s.Encoding))
+	}
+	if i := slices.Index(names, name); i >= 0 {
+		if j := slices.Index(names[i+1:], name); j >= 0 {
+			return Stream{}, fmt.Errorf("%s is both a source and a sink; name the topic, %s or %s", name, streams[i].Values.Topic, streams[i+1+j].Values.Topic)
+		}
+		return streams[i], nil
+	}
+	if i := slices.IndexFunc(streams, func(s Stream) bool { return s.Values.Topic == name }); i >= 0 {
+		return streams[i], nil
+	}
+	return OfTopic(name), &UnknownError{Name: name, Known: names}
+}
+
+// UnknownError is a name that is neither a source nor a sink, nor the topic of one. Named returns it
+// with the stream of the topic of that name.
+type UnknownError struct {
+	Name  string
+	Known []string
+}
+
+// Error implements error.
+func (e *UnknownError) Error() string {
+	return fmt.Sprintf("%s is not a source, a sink or an existing topic, expected one of %s", e.Name, strings.Join(e.Known, ", "))
+}
+
+// formatOf returns the format of a sink that names none.
+func formatOf(s *topology.SinkNode) string {
+	first := s.Inputs[0].Format
+	if first.String() == "raw" || slices.ContainsFunc(s.Inputs, func(in topology.SinkInput) bool { return in.Format != first }) {
+		return Auto
+	}
+	return first.String()
+}
+
+func newStream(topic, format string, keys []verb.Arg) Stream {
+	all := verb.Arg{Items: keys}
+	keyFormat := all.Get("key_format").Text
+	if all.Get("envelope").Text == "debezium" {
+		keyFormat = cmp.Or(keyFormat, format)
+	}
+	s := Stream{Keys: options(topic, keyFormat, all.Get("key_schema")), Values: options(topic, format, all.Get("schema"))}
+	s.Keys.Key = true
+	return s
+}
+
+func options(topic, format string, section verb.Arg) serde.Options {
+	o := serde.Options{
+		Topic: topic, Format: cmp.Or(format, Auto), Subject: section.Get("subject").Text, Strategy: section.Get("strategy").Text,
+		Version: section.Get("version").Text, File: section.Get("file").Text, Framing: section.Get("framing").Text,
+	}
+	record := section.Get("record")
+	if record.Text != "" {
+		o.Records = []string{record.Text}
+	}
+	for _, name := range record.Items {
+		o.Records = append(o.Records, name.Text)
+	}
+	return o
+}

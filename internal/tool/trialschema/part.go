@@ -1,0 +1,93 @@
+package trialschema
+
+import (
+	"maps"
+	"slices"
+	"strings"
+
+	"github.com/weirstream/weir/internal/formats/schema/serde"
+	"github.com/weirstream/weir/topology"
+)
+
+// part is the keys or the values of a source or a sink, in a format with schemas.
+type part struct {
+	serde.Options
+	// name is the key in Options.Files, and path is the section in the pipeline file.
+	name, path string
+	sink       bool
+	// writer is set for a sink whose schemas are loaded.
+	writer *serde.Writer
+}
+
+func partsOf(g *topology.Graph) (parts []part) {
+	add := func(p part, section string) {
+		switch {
+		case !hasSchema(p.Options):
+			return
+		case p.Key:
+			p.name, p.path = p.name+".key", section+p.name+".key_schema"
+		default:
+			p.path = section + p.name + ".schema"
+		}
+		parts = append(parts, p)
+	}
+	for _, s := range g.Sources {
+		key, value := s.SchemaOptions()
+		add(part{Options: value, name: s.Name}, "sources.")
+		add(part{Options: key, name: s.Name}, "sources.")
+	}
+	for _, s := range g.Sinks {
+		key, value := s.SchemaOptions()
+		keys, values := s.SchemaWriters()
+		add(part{Options: value, name: s.Name, sink: true, writer: values}, "sinks.")
+		add(part{Options: key, name: s.Name, sink: true, writer: keys}, "sinks.")
+	}
+	return parts
+}
+
+func hasSchema(o serde.Options) bool { return slices.Contains(serde.Formats(), o.Format) }
+
+// derives reports whether Weir makes the schema of p.
+func (p *part) derives() bool { return p.sink && p.File == "" && p.Version == "" }
+
+// registered reports whether p expects its schema in a registry.
+func (p *part) registered() bool { return p.File == "" && !p.derives() }
+
+// subjects returns the subjects of p. With a subject for each record, their values are the names of
+// the records. It returns none for options that are invalid, which the compiler reports.
+func (p *part) subjects() map[string]string {
+	if subject, err := p.SubjectOf(""); err == nil {
+		return map[string]string{subject: ""}
+	}
+	subjects := map[string]string{}
+	for _, record := range p.Records {
+		if subject, err := p.SubjectOf(record); err == nil {
+			subjects[subject] = record
+		}
+	}
+	return subjects
+}
+
+// checkFiles returns an error if a key of files is not the name of a part that needs a registry.
+func checkFiles(parts []part, files map[string][]string) error {
+	var names []string
+	for _, p := range parts {
+		if p.registered() {
+			names = append(names, p.name)
+		}
+	}
+	for _, name := range slices.Sorted(maps.Keys(files)) {
+		if !slices.Contains(names, name) {
+			return &FileError{name, "is not a source or a sink that reads its schema from a registry" + expected(names)}
+		}
+	}
+	return nil
+}
+
+// expected ends a message with the names that would be right.
+func expected(names []string) string {
+	if len(names) == 0 {
+		return "; the pipeline has none"
+	}
+	return ", expected " + strings.Join(names, " or ")
+}

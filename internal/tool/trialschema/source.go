@@ -1,0 +1,79 @@
+package trialschema
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"strconv"
+
+	"github.com/weirstream/weir/internal/formats/schema/serde"
+	"github.com/weirstream/weir/internal/formats/stepname"
+	"github.com/weirstream/weir/topology"
+)
+
+// addSource prepares the encoder of a source, and the decoders of the records that it rejects.
+func (s *Schemas) addSource(ctx context.Context, source *topology.SourceNode) (err error) {
+	key, value := source.SchemaOptions()
+	e := &Encoder{keyFormat: key.Format}
+	var keys, values *serde.Reader
+	if e.keys, keys, err = s.producer(ctx, key); err != nil {
+		return err
+	}
+	if e.values, values, err = s.producer(ctx, value); err != nil {
+		return err
+	}
+	s.encoders[source.Name] = e
+	s.steps[source.Name+stepname.Decode] = decoders(key.Format, keys, values)
+	return nil
+}
+
+// producer returns a producer of the event types of a source's keys or values, and their reader.
+// Both are nil for a format without schemas.
+func (s *Schemas) producer(ctx context.Context, o serde.Options) (p *producer, r *serde.Reader, err error) {
+	if !hasSchema(o) {
+		return p, r, nil
+	}
+	if r, err = s.jobs.Reader(ctx, o); err != nil {
+		return nil, nil, err
+	}
+	if s.jobs != s.producers {
+		o.Framing = cmp.Or(o.Framing, serde.NoFraming)
+	}
+	p = &producer{typeField: o.TypeField, selected: map[string]*eventType{}}
+	for _, record := range r.Records() {
+		w, err := s.writer(ctx, o, record)
+		if err != nil {
+			return nil, nil, err
+		}
+		t, err := newEventType(record, w)
+		if err != nil {
+			return nil, nil, err
+		}
+		p.types = append(p.types, t)
+	}
+	return p, r, nil
+}
+
+// writer returns the writer of one event type of a source.
+func (s *Schemas) writer(ctx context.Context, o serde.Options, record string) (w *serde.Writer, err error) {
+	subject, err := o.SubjectOf(record)
+	if err != nil {
+		return nil, err
+	}
+	o.Subject, o.Records = subject, listOf(record)
+	switch {
+	case o.File != "" && s.filled[subject]:
+		o.Subject += " " + o.File // another source reads the subject, and must keep its latest version
+		return s.register(ctx, o)
+	case o.File != "", o.Version != "" && o.Version != "latest":
+		return s.register(ctx, o)
+	}
+	versions, err := s.client.Versions(ctx, subject)
+	for _, version := range versions {
+		o.Version = strconv.Itoa(version)
+		if w, err = s.register(ctx, o); !errors.As(err, new(*serde.OptionError)) {
+			break
+		}
+	}
+	return w, err
+}
