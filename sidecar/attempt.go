@@ -21,6 +21,7 @@ import (
 	"github.com/weirstream/weir/sidecar/internal/spans"
 	"github.com/weirstream/weir/sidecar/internal/worker"
 	"github.com/weirstream/weir/txsink"
+	"github.com/weirstream/weir/topology"
 )
 
 // attempt is one run of the job from a restore to its end, as its coordinator sees it. Each
@@ -76,7 +77,7 @@ func (a *attempt) deploy(ctx context.Context) error {
 		Restoring: a.FromSavepoint, InFlight: a.Base.InFlight, Alignment: a.settings.Alignment(),
 		ReportIdle: a.settings.Checkpoint.IdleInterval > 0, Checks: !a.team.Basic,
 		CanonicalKeys: a.Plan.CanonicalKeys(), Cursors: a.Base.Cursors,
-		StartingWatermarks: a.settings.Graph.Blueprint().StartingWatermarks(a.Transitions, a.Base.Positions),
+		StartingWatermarks: topology.StartingWatermarks(a.settings.Graph.Blueprint(), a.Transitions, a.Base.Positions),
 	}
 	if a.Base.Savepoint != nil {
 		d.Savepoint = a.Base.Savepoint.Name

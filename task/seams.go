@@ -214,7 +214,7 @@ type Options struct {
 	Logger *slog.Logger
 	// JobPositions are the positions of all subtasks in the restored checkpoint, with their clocks.
 	JobPositions []record.Position
-	// StartingWatermarks is the result of topology.Blueprint.StartingWatermarks. If it is nil, an added
+	// StartingWatermarks is the result of topology.StartingWatermarks. If it is nil, an added
 	// source starts at the highest watermark in JobPositions.
 	StartingWatermarks map[string]int64
 	// ReadAhead is the number of bytes that a partition may read beyond the job's lowest watermark.

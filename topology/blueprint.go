@@ -1,192 +1,54 @@
 package topology
 
 import (
-	"bytes"
-	"encoding/json"
-	"errors"
-	"fmt"
-	"slices"
-
-	"github.com/weirstream/weir/topology/aggregate"
+	"github.com/weirstream/weir/topology/internal/blueprint"
+	"github.com/weirstream/weir/topology/verb"
 )
 
 // Blueprint is a pipeline as checkpoints and savepoints keep it: enough to say what a changed pipeline can take over. It depends on
 // neither partitions nor parallelism.
-type Blueprint struct {
-	Sources   []SourceBlueprint   `json:"sources"`
-	Operators []OperatorBlueprint `json:"operators"`
-	Sinks     []SinkBlueprint     `json:"sinks"`
-
-	// verbs are those of the graph. A parsed blueprint has the built-in ones.
-	verbs *Registry
-	// graph is nil in a parsed blueprint.
-	graph *Graph
-	// columnPickers are those of all operators of the graph; see OperatorNode.columnPickers.
-	columnPickers []string
-	// removed names the sources that are no longer in the pipeline, and whose offsets are stored.
-	removed []string
-}
+type Blueprint = blueprint.Blueprint
 
 // SourceBlueprint is a topic that is read.
-type SourceBlueprint struct {
-	Name   string `json:"name"`
-	Topic  string `json:"topic"`
-	Format string `json:"format"`
-	// TopicPattern selects the topics if Topic is empty.
-	TopicPattern string `json:"topic_pattern,omitempty"`
-}
+type SourceBlueprint = blueprint.SourceBlueprint
 
 // OperatorBlueprint is one operator.
-type OperatorBlueprint struct {
-	Name string   `json:"name"`
-	From []string `json:"from"`
-	Does string   `json:"does"`
-	// Key is what the records are keyed by, and is empty for an operator without state. State
-	// describes the state of an aggregate.
-	Key   string            `json:"key,omitempty"`
-	State *aggregate.Layout `json:"state,omitempty"`
-	// KeyMeans is the key in the words of the sources; earlier versions did not note it.
-	KeyMeans string `json:"key_means,omitempty"`
-	// Previously is a name that the operator had before.
-	Previously string `json:"previously,omitempty"`
-	// KeyForm is CanonicalKeyForm or 0. Plan.Blueprint sets it where the form matters.
-	KeyForm int `json:"key_form,omitempty"`
-	// StateKind is the verb of any other operator with state, and StateSpec is its verb.State.
-	// StateArgs holds the arguments that must stay the same, by their paths below the operator.
-	StateKind string            `json:"state_kind,omitempty"`
-	StateSpec json.RawMessage   `json:"state_spec,omitempty"`
-	StateArgs map[string]string `json:"state_args,omitempty"`
-	// Mirrors names the operators that hold the tables from which this state is made. Their state and
-	// this one can only continue together.
-	Mirrors []string `json:"mirrors,omitempty"`
-}
+type OperatorBlueprint = blueprint.OperatorBlueprint
 
 // SinkBlueprint is a topic that is written.
-type SinkBlueprint struct {
-	Name   string   `json:"name"`
-	Topic  string   `json:"topic"`
-	From   []string `json:"from"`
-	Format string   `json:"format"`
-	// Deliver is true if the sink delivers. The endpoint may change, and is not stored.
-	Deliver bool `json:"deliver,omitempty"`
-}
+type SinkBlueprint = blueprint.SinkBlueprint
+
+// ErrVersion means that another version of Weir wrote the description of a pipeline, with more in it than this one knows.
+var ErrVersion = blueprint.ErrVersion
+
+// KeyForm says what the bytes of an operator's keys stand for. They are text as a rule: strings as they are, all else as in JSON. The
+// zero value knows nothing else.
+type KeyForm = blueprint.KeyForm
+
+// CanonicalKeyForm is OperatorBlueprint.KeyForm for state that is keyed in canonical form.
+const CanonicalKeyForm = blueprint.CanonicalKeyForm
+
+// UnknownVerbError means that stored state belongs to a verb that this binary does not have.
+type UnknownVerbError = blueprint.UnknownVerbError
 
 // Blueprint describes g.
 func (g *Graph) Blueprint() *Blueprint {
-	b := &Blueprint{verbs: g.verbs, graph: g}
-	for _, s := range g.Sources {
-		b.Sources = append(b.Sources, SourceBlueprint{s.Name, s.Topic, s.format(), s.TopicPattern})
-		if s.rows != nil {
-			b.Operators = append(b.Operators, s.rows.blueprint(s.Name, "", []string{s.Name}))
-		}
-	}
-	for i := range g.Operators {
-		b.Operators = g.appendBlueprints(b.Operators, &g.Operators[i])
-		b.columnPickers = append(b.columnPickers, g.Operators[i].columnPickers()...)
-	}
-	for i := range g.Sinks {
-		s := &g.Sinks[i]
-		b.Sinks = append(b.Sinks, SinkBlueprint{s.Name, s.Topic, s.From, s.format(), s.Deliver != nil})
-	}
-	return b
+	return blueprint.Of(g.inner())
 }
-
-// appendBlueprints appends the descriptions of o and of its stages.
-func (g *Graph) appendBlueprints(list []OperatorBlueprint, o *OperatorNode) []OperatorBlueprint {
-	if o.order != nil {
-		list = append(list, o.order.blueprint(o.Name, o.Previously, o.From))
-	}
-	stored := OperatorBlueprint{
-		Name: o.Name, From: o.inputs(), Does: o.Does, Key: o.KeyedBy, State: o.State, KeyMeans: o.KeyMeans, Previously: o.Previously,
-	}
-	if o.stored.spec != nil {
-		stored.StateKind, stored.StateSpec, stored.StateArgs = o.Verb, o.stored.spec, o.stored.args
-		if kind := o.compiled.StateKind; kind != "" {
-			stored.StateKind += kindSeparator + kind
-		}
-		stored.Mirrors, _ = g.tablesOf(o)
-	}
-	list = append(list, stored)
-	if sequence := g.sequenceOf(o); sequence != nil {
-		list = append(list, sequence.blueprint(o.Name, o.Previously, []string{o.Name}))
-	}
-	if o.rows == nil {
-		return list
-	}
-	if o.merge != nil {
-		merge := o.merge.blueprint(o.Name, o.Previously, []string{o.Name})
-		merge.Mirrors = []string{o.Name}
-		list = append(list, merge)
-	}
-	rows := o.rows.blueprint(o.Name, o.Previously, []string{o.Name})
-	if o.compiled.MakesTable {
-		rows.Mirrors = []string{o.Name}
-	}
-	return append(list, rows)
-}
-
-// Text is the form in which a blueprint is kept.
-func (b *Blueprint) Text() string {
-	text, _ := json.Marshal(b) // nothing in it can fail to be written
-	return string(text)
-}
-
-// ErrVersion means that another version of Weir wrote the description of a pipeline, with more in it than this one knows.
-var ErrVersion = errors.New("use the version of Weir that wrote it")
 
 // ParseBlueprint reads what Text returned, of this version or one before. It refuses what it does not know, with ErrVersion: state of which half is
 // understood would be lost without a word.
 func ParseBlueprint(text []byte) (*Blueprint, error) {
-	b := new(Blueprint)
-	d := json.NewDecoder(bytes.NewReader(text))
-	d.DisallowUnknownFields()
-	if err := d.Decode(b); err != nil {
-		return nil, fmt.Errorf("stored job graph: %w: %w", err, ErrVersion)
-	}
-	for _, o := range b.Operators {
-		if o.KeyForm != 0 && o.KeyForm != CanonicalKeyForm {
-			return nil, fmt.Errorf("operator %s has the unknown key form %d: %w", o.Name, o.KeyForm, ErrVersion)
-		}
-	}
-	return b, nil
+	return blueprint.ParseBlueprint(text)
 }
 
-// NoteOffsets tells a stored blueprint that its checkpoint has offsets of a source. A checkpoint keeps
-// the offsets of a source that was removed earlier, and that source continues from them if it returns.
-func (b *Blueprint) NoteOffsets(source string) {
-	if b.source(source) == nil {
-		b.removed = appendNew(b.removed, source)
-	}
+// KeyForm returns what the pipeline knows of the keys of a stored operator: nothing where it is keyed by something else now.
+func (g *Graph) KeyForm(stored *OperatorBlueprint) KeyForm {
+	return blueprint.KeyFormOf(g.inner(), stored)
 }
 
-// resumes reports whether a source of a later pipeline continues from the offsets that are stored with b.
-func (b *Blueprint) resumes(source string) bool {
-	return b.source(source) != nil || slices.Contains(b.removed, source)
-}
-
-// reaches says whether records of a source come by one of the streams given.
-func (b *Blueprint) reaches(source string, streams []string) bool {
-	return slices.ContainsFunc(streams, func(stream string) bool {
-		o := b.operator(stream)
-		return stream == source || o != nil && b.reaches(source, o.From)
-	})
-}
-
-// predecessor returns the operator of b that one of a later pipeline continues, or nil.
-func (b *Blueprint) predecessor(name, previously string) *OperatorBlueprint {
-	was := b.operator(name)
-	// Once the state has gone on under its new name, there is none under the old one.
-	if old := b.operator(previously); old != nil && (was == nil || old.HasState()) {
-		return old
-	}
-	return was
-}
-
-func (b *Blueprint) operator(name string) *OperatorBlueprint {
-	for i := range b.Operators {
-		if b.Operators[i].Name == name && name != "" {
-			return &b.Operators[i]
-		}
-	}
-	return nil
+// StoredState returns the description of a stored operator's state, or nil if it has none. It fails
+// with *UnknownVerbError if g was compiled without the operator's verb.
+func (g *Graph) StoredState(stored *OperatorBlueprint) (verb.State, error) {
+	return blueprint.StoredState(g.inner(), stored)
 }

@@ -42,11 +42,11 @@ func chained(t *testing.T, operators []OperatorSpec, values ...string) map[strin
 const usersOfCountries = `{"user":"ann","country":"de"} {"user":"bob","country":"de"} {"user":"ann","country":"de"}`
 
 // perUser keeps the country of each user.
-var perUser = OperatorSpec{Name: "per_user", From: []string{"in"}, Key: "user", Aggregate: []NamedText{{"country", "last(country)"}, {"n", "count()"}}}
+var perUser = OperatorSpec{Name: "per_user", From: []string{"in"}, Key: "user", Aggregate: []NamedText{{Name: "country", Text: "last(country)"}, {Name: "n", Text: "count()"}}}
 
 // TestANewKeyTakesTheNameOfTheOldOne: what was called user is the country now, and would be counted in its place.
 func TestANewKeyTakesTheNameOfTheOldOne(t *testing.T) {
-	perCountry := OperatorSpec{Name: "per_country", From: []string{"per_user"}, Key: "country", Aggregate: []NamedText{{"users", "count_distinct(user)"}}}
+	perCountry := OperatorSpec{Name: "per_country", From: []string{"per_user"}, Key: "country", Aggregate: []NamedText{{Name: "users", Text: "count_distinct(user)"}}}
 	_, faults := Compile(Spec{
 		Job: "j", Sources: []SourceSpec{{Name: "in", Topic: "in", Format: "json"}}, Operators: []OperatorSpec{perUser, perCountry},
 		Sinks: []SinkSpec{{Name: "out", Topic: "out", From: []string{"per_country"}}},
@@ -54,7 +54,7 @@ func TestANewKeyTakesTheNameOfTheOldOne(t *testing.T) {
 	if len(faults) != 1 || faults[0].Path != "operators.per_country.aggregate.users" || !strings.Contains(faults[0].Message, "unknown name user") {
 		t.Errorf("faults: %v", faults)
 	}
-	named := OperatorSpec{Name: "named", From: []string{"per_user"}, Map: []NamedText{{"user", "user"}, {"country", "country"}}}
+	named := OperatorSpec{Name: "named", From: []string{"per_user"}, Map: []NamedText{{Name: "user", Text: "user"}, {Name: "country", Text: "country"}}}
 	perCountry.From = []string{"named"}
 	got := chained(t, []OperatorSpec{perUser, named, perCountry}, strings.Fields(usersOfCountries)...)["out"]
 	if want := []string{`de={"users":1}`, `de={"users":2}`, `de={"users":2}`}; !slices.Equal(got, want) {
@@ -65,9 +65,9 @@ func TestANewKeyTakesTheNameOfTheOldOne(t *testing.T) {
 // TestMembersOfElements are not the key, whatever that was called.
 func TestMembersOfElements(t *testing.T) {
 	got := chained(t, []OperatorSpec{
-		{Name: "orders", From: []string{"in"}, Key: "id", Aggregate: []NamedText{{"items", "last(items)"}}},
+		{Name: "orders", From: []string{"in"}, Key: "id", Aggregate: []NamedText{{Name: "items", Text: "last(items)"}}},
 		{Name: "each", From: []string{"orders"}, FlatMap: "items"},
-		{Name: "ids", From: []string{"each"}, Key: "value.id", Map: []NamedText{{"id", "value.id"}}},
+		{Name: "ids", From: []string{"each"}, Key: "value.id", Map: []NamedText{{Name: "id", Text: "value.id"}}},
 	}, `{"id":1,"items":[{"id":"a"},{"id":"b"}]}`)["out"]
 	if want := []string{`a={"id":"a"}`, `b={"id":"b"}`}; !slices.Equal(got, want) {
 		t.Errorf("%s, want %s", got, want)
@@ -75,7 +75,7 @@ func TestMembersOfElements(t *testing.T) {
 	_, faults := Compile(Spec{
 		Job: "j", Sources: []SourceSpec{{Name: "in", Topic: "in", Format: "json"}}, Sinks: []SinkSpec{{Name: "out", Topic: "out", From: []string{"ids"}}},
 		Operators: []OperatorSpec{
-			{Name: "orders", From: []string{"in"}, Key: "id", Aggregate: []NamedText{{"items", "last(items)"}}},
+			{Name: "orders", From: []string{"in"}, Key: "id", Aggregate: []NamedText{{Name: "items", Text: "last(items)"}}},
 			{Name: "each", From: []string{"orders"}, FlatMap: "items"},
 			{Name: "ids", From: []string{"each"}, Filter: `id != ""`},
 		},
@@ -88,8 +88,8 @@ func TestMembersOfElements(t *testing.T) {
 // TestResultsOfCheckpointsAreRejected by the policy of the step behind, though no single record caused them.
 func TestResultsOfCheckpointsAreRejected(t *testing.T) {
 	ratio := []OperatorSpec{
-		{Name: "pages", From: []string{"in"}, Key: "page", Emit: "on_checkpoint", Aggregate: []NamedText{{"bad", "count(status >= 500)"}, {"ok", "count(status < 500)"}}},
-		{Name: "ratio", From: []string{"pages"}, Map: []NamedText{{"ratio", "bad / ok"}}, OnError: "dead_letter", DeadLetter: "dead"},
+		{Name: "pages", From: []string{"in"}, Key: "page", Emit: "on_checkpoint", Aggregate: []NamedText{{Name: "bad", Text: "count(status >= 500)"}, {Name: "ok", Text: "count(status < 500)"}}},
+		{Name: "ratio", From: []string{"pages"}, Map: []NamedText{{Name: "ratio", Text: "bad / ok"}}, OnError: "dead_letter", DeadLetter: "dead"},
 	}
 	got := chained(t, ratio, `{"page":"/a","status":500}`, `{"page":"/b","status":200}`)
 	if len(got["out"]) != 1 || len(got["dead"]) != 1 || !strings.HasPrefix(got["dead"][0], "/a=") {
@@ -99,7 +99,7 @@ func TestResultsOfCheckpointsAreRejected(t *testing.T) {
 
 // TestAggregatesPassTombstonesOver, which lack the field that records are keyed by.
 func TestAggregatesPassTombstonesOver(t *testing.T) {
-	got := chained(t, []OperatorSpec{{Name: "n", From: []string{"in"}, Key: "user", Aggregate: []NamedText{{"n", "count()"}}}}, `{"user":"ann"}`, "", `{"user":"ann"}`)["out"]
+	got := chained(t, []OperatorSpec{{Name: "n", From: []string{"in"}, Key: "user", Aggregate: []NamedText{{Name: "n", Text: "count()"}}}}, `{"user":"ann"}`, "", `{"user":"ann"}`)["out"]
 	if want := []string{`ann={"n":1}`, `ann={"n":2}`}; !slices.Equal(got, want) {
 		t.Errorf("%s, want %s", got, want)
 	}
@@ -109,8 +109,8 @@ func TestAggregatesPassTombstonesOver(t *testing.T) {
 func TestLargeIdsStayWhatTheyAre(t *testing.T) {
 	const a, b = "18446744073709551614", "18446744073709551615"
 	got := chained(t, []OperatorSpec{
-		{Name: "ids", From: []string{"in"}, Map: []NamedText{{"id", "id"}}},
-		{Name: "last", From: []string{"ids"}, Key: "id", Aggregate: []NamedText{{"id", "last(id)"}, {"most", "max(id)"}, {"n", "count(id == " + a[:18] + ")"}, {"sum", "sum(id)"}}},
+		{Name: "ids", From: []string{"in"}, Map: []NamedText{{Name: "id", Text: "id"}}},
+		{Name: "last", From: []string{"ids"}, Key: "id", Aggregate: []NamedText{{Name: "id", Text: "last(id)"}, {Name: "most", Text: "max(id)"}, {Name: "n", Text: "count(id == " + a[:18] + ")"}, {Name: "sum", Text: "sum(id)"}}},
 	}, `{"id":`+a+`}`, `{"id":`+b+`}`)["out"]
 	if len(got) != 2 || !strings.HasPrefix(got[0], a+`={"id":`+a+`,"most":`+a+`,"n":0,`) || !strings.HasPrefix(got[1], b+`={"id":`+b+`,"most":`+b+`,"n":0,`) {
 		t.Errorf("%s", got)
@@ -122,7 +122,7 @@ func TestStreamsOfASinkKeepTheirForms(t *testing.T) {
 	for _, from := range [][]string{{"n", "notes"}, {"notes", "n"}} {
 		p := plan(t, Spec{
 			Job: "j", Sources: []SourceSpec{{Name: "in", Topic: "in", Format: "json"}, {Name: "notes", Topic: "notes"}},
-			Operators: []OperatorSpec{{Name: "n", From: []string{"in"}, Key: "user", Aggregate: []NamedText{{"n", "count()"}}}},
+			Operators: []OperatorSpec{{Name: "n", From: []string{"in"}, Key: "user", Aggregate: []NamedText{{Name: "n", Text: "count()"}}}},
 			Sinks:     []SinkSpec{{Name: "out", Topic: "out", From: from}},
 		}, Partitions{"in": 1, "notes": 1, "out": 1}, 1)
 		r := newRunner(t, p)
@@ -141,7 +141,7 @@ func TestStreamsOfASinkKeepTheirForms(t *testing.T) {
 func TestStateByAKeyThatIsSetUpstream(t *testing.T) {
 	keyed := func(key string) *Blueprint {
 		return compiled(t, func(s *Spec) {
-			s.Operators[0] = OperatorSpec{Name: "quick", From: []string{"in"}, Key: key, Map: []NamedText{{"ms", "ms"}}}
+			s.Operators[0] = OperatorSpec{Name: "quick", From: []string{"in"}, Key: key, Map: []NamedText{{Name: "ms", Text: "ms"}}}
 			s.Operators[1].Key = "key"
 		})
 	}
@@ -155,12 +155,12 @@ func TestStateByAKeyThatIsSetUpstream(t *testing.T) {
 // TestStateByAKeyThatAnOperatorMakes goes on only while that makes the same of it, however it is passed on.
 func TestStateByAKeyThatAnOperatorMakes(t *testing.T) {
 	named := func(from, column, text string) OperatorSpec {
-		return OperatorSpec{Name: cmp.Or(column, "one"), From: []string{from}, Map: []NamedText{{column, text}}}
+		return OperatorSpec{Name: cmp.Or(column, "one"), From: []string{from}, Map: []NamedText{{Name: column, Text: text}}}
 	}
 	keyed := func(key string, operators ...OperatorSpec) *Blueprint {
 		last := operators[len(operators)-1].Name
 		return compiled(t, func(s *Spec) {
-			s.Operators = append(operators, OperatorSpec{Name: "n", From: []string{last}, Key: key, Aggregate: []NamedText{{"n", "count()"}}})
+			s.Operators = append(operators, OperatorSpec{Name: "n", From: []string{last}, Key: key, Aggregate: []NamedText{{Name: "n", Text: "count()"}}})
 			s.Sinks = []SinkSpec{{Name: "out", Topic: "out", From: []string{"n"}}}
 		})
 	}
@@ -197,9 +197,9 @@ func TestStateByAKeyThatAnOperatorMakes(t *testing.T) {
 func TestResults(t *testing.T) {
 	const a, b = "18446744073709551614", "18446744073709551615"
 	counted := func(key, emit string) OperatorSpec {
-		return OperatorSpec{Name: "n", From: []string{"in"}, Key: key, Emit: emit, Aggregate: []NamedText{{"n", "count()"}}}
+		return OperatorSpec{Name: "n", From: []string{"in"}, Key: key, Emit: emit, Aggregate: []NamedText{{Name: "n", Text: "count()"}}}
 	}
-	verified := OperatorSpec{Name: "v", From: []string{"in"}, Key: "id", OnError: "drop", Aggregate: []NamedText{{"v", "first(user.active and user.verified)"}}}
+	verified := OperatorSpec{Name: "v", From: []string{"in"}, Key: "id", OnError: "drop", Aggregate: []NamedText{{Name: "v", Text: "first(user.active and user.verified)"}}}
 	later := verified
 	later.Emit = "on_checkpoint"
 	one := func(o OperatorSpec) []OperatorSpec { o.Name, o.From = "one", []string{"in"}; return []OperatorSpec{o} }
@@ -215,22 +215,22 @@ func TestResults(t *testing.T) {
 		"sums of large amounts": {one(OperatorSpec{Filter: "sum(items, .wei) == total and any(items, .wei == 2e19) and items[0].wei != 2"}),
 			[]string{`{"items":[{"wei":20000000000000000000},{"wei":20000000000000000000}],"total":40000000000000000000}`},
 			[]string{`k0={"items":[{"wei":20000000000000000000},{"wei":20000000000000000000}],"total":40000000000000000000}`}},
-		"types in lists":                     {one(OperatorSpec{Map: []NamedText{{"fee", "map(items, .free ? 0 : abs(.price))[0]"}}}), []string{`{"items":[{"free":false,"price":-2.5}]}`}, []string{`k0={"fee":2.5}`}},
+		"types in lists":                     {one(OperatorSpec{Map: []NamedText{{Name: "fee", Text: "map(items, .free ? 0 : abs(.price))[0]"}}}), []string{`{"items":[{"free":false,"price":-2.5}]}`}, []string{`k0={"fee":2.5}`}},
 		"large amounts":                      {one(OperatorSpec{FlatMap: "filter(items, .id > 5 and .id / 2 < 1e30)"}), []string{`{"items":[{"id":` + a + `},{"id":1}]}`}, []string{`k0={"id":` + a + `}`}},
-		"half of an id":                      {one(OperatorSpec{Map: []NamedText{{"x", "floor(id / 2)"}}}), []string{`{"id":20000000000000000000}`}, []string{`k0={"x":10000000000000000000}`}},
-		"a type that expr takes for granted": {one(OperatorSpec{Map: []NamedText{{"x", "min(1, a / b)"}, {"y", "c == nil ? 0 : abs(c)"}}}), []string{`{"a":1,"b":2,"c":-2.5}`}, []string{`k0={"x":0.5,"y":2.5}`}},
-		"values as keys, twice": {[]OperatorSpec{{Name: "len", From: []string{"in"}, Key: "value", Map: []NamedText{{"", "len(value)"}}}, {Name: "n", From: []string{"len"}, Key: "value", Aggregate: []NamedText{{"n", "count()"}}}},
+		"half of an id":                      {one(OperatorSpec{Map: []NamedText{{Name: "x", Text: "floor(id / 2)"}}}), []string{`{"id":20000000000000000000}`}, []string{`k0={"x":10000000000000000000}`}},
+		"a type that expr takes for granted": {one(OperatorSpec{Map: []NamedText{{Name: "x", Text: "min(1, a / b)"}, {Name: "y", Text: "c == nil ? 0 : abs(c)"}}}), []string{`{"a":1,"b":2,"c":-2.5}`}, []string{`k0={"x":0.5,"y":2.5}`}},
+		"values as keys, twice": {[]OperatorSpec{{Name: "len", From: []string{"in"}, Key: "value", Map: []NamedText{{Name: "", Text: "len(value)"}}}, {Name: "n", From: []string{"len"}, Key: "value", Aggregate: []NamedText{{Name: "n", Text: "count()"}}}},
 			[]string{`"ann"`, `"bob"`}, []string{`3={"n":1}`, `3={"n":2}`}},
-		"an aggregate over two lines":             {[]OperatorSpec{{Name: "n", From: []string{"in"}, Key: "id", Aggregate: []NamedText{{"n", "sum(a\n* b)\n"}}}}, []string{`{"id":1,"a":2,"b":3}`}, []string{`1={"n":6}`}},
+		"an aggregate over two lines":             {[]OperatorSpec{{Name: "n", From: []string{"in"}, Key: "id", Aggregate: []NamedText{{Name: "n", Text: "sum(a\n* b)\n"}}}}, []string{`{"id":1,"a":2,"b":3}`}, []string{`1={"n":6}`}},
 		"tombstones at a filter":                  {one(OperatorSpec{Filter: "amount > 100"}), []string{"", `{"amount":200}`}, []string{`k1={"amount":200}`}},
 		"tombstones at a flat_map":                {one(OperatorSpec{FlatMap: "map(items, .id)"}), []string{"", `{"items":[{"id":7}]}`}, []string{`k1=7`}},
-		"negative of a large int":                 {one(OperatorSpec{Map: []NamedText{{"x", "-x"}}}), []string{`{"x":20000000000000000000}`}, []string{`k0={"x":-20000000000000000000}`}},
+		"negative of a large int":                 {one(OperatorSpec{Map: []NamedText{{Name: "x", Text: "-x"}}}), []string{`{"x":20000000000000000000}`}, []string{`k0={"x":-20000000000000000000}`}},
 		"a refused value is not kept":             {[]OperatorSpec{verified}, []string{`{"id":1,"user":{"active":true,"verified":1}}`, `{"id":1,"user":{"active":true,"verified":true}}`}, []string{`1={"v":true}`}},
 		"nor does it end the job at a checkpoint": {[]OperatorSpec{later}, []string{`{"id":1,"user":{"active":true,"verified":1}}`}, nil},
-		"keyed by partition":                      {[]OperatorSpec{counted("partition", "on_checkpoint"), {Name: "m", From: []string{"n"}, Map: []NamedText{{"p", "partition"}, {"n", "n"}}}}, []string{`{}`}, []string{`0={"p":0,"n":1}`}},
-		"keyed by topic":                          {[]OperatorSpec{counted("topic", "on_checkpoint"), {Name: "m", From: []string{"n"}, Map: []NamedText{{"t", "topic"}, {"n", "n"}}}}, []string{`{}`}, []string{`in={"t":"in","n":1}`}},
+		"keyed by partition":                      {[]OperatorSpec{counted("partition", "on_checkpoint"), {Name: "m", From: []string{"n"}, Map: []NamedText{{Name: "p", Text: "partition"}, {Name: "n", Text: "n"}}}}, []string{`{}`}, []string{`0={"p":0,"n":1}`}},
+		"keyed by topic":                          {[]OperatorSpec{counted("topic", "on_checkpoint"), {Name: "m", From: []string{"n"}, Map: []NamedText{{Name: "t", Text: "topic"}, {Name: "n", Text: "n"}}}}, []string{`{}`}, []string{`in={"t":"in","n":1}`}},
 		"a long range":                            {one(OperatorSpec{Filter: "cents in 0..1000000"}), []string{`{"cents":5}`, `{"cents":1000001}`, `{}`}, []string{`k0={"cents":5}`}},
-		"tombstones and a new key":                {one(OperatorSpec{Key: "page", Map: []NamedText{{"page", "page"}}}), []string{"", `{"page":"/a"}`}, []string{`/a={"page":"/a"}`}},
+		"tombstones and a new key":                {one(OperatorSpec{Key: "page", Map: []NamedText{{Name: "page", Text: "page"}}}), []string{"", `{"page":"/a"}`}, []string{`/a={"page":"/a"}`}},
 	} {
 		t.Run(name, func(t *testing.T) {
 			if got := chained(t, c.operators, c.in...)["out"]; !slices.Equal(got, c.want) {
@@ -249,10 +249,10 @@ func TestResults(t *testing.T) {
 
 // TestPreviouslyBeatsANameWithoutState: the map that was called so has nothing to go on with.
 func TestPreviouslyBeatsANameWithoutState(t *testing.T) {
-	count := OperatorSpec{Name: "raw", From: []string{"in"}, Key: "page", Aggregate: []NamedText{{"n", "count()"}}}
+	count := OperatorSpec{Name: "raw", From: []string{"in"}, Key: "page", Aggregate: []NamedText{{Name: "n", Text: "count()"}}}
 	out := []SinkSpec{{Name: "out", Topic: "out", From: []string{"counts"}}}
 	before := compiled(t, func(s *Spec) {
-		s.Operators, s.Sinks = []OperatorSpec{count, {Name: "counts", From: []string{"raw"}, Map: []NamedText{{"n", "n"}}}}, out
+		s.Operators, s.Sinks = []OperatorSpec{count, {Name: "counts", From: []string{"raw"}, Map: []NamedText{{Name: "n", Text: "n"}}}}, out
 	})
 	count.Name, count.Previously = "counts", "raw"
 	now := compiled(t, func(s *Spec) { s.Operators, s.Sinks = []OperatorSpec{count}, out })
@@ -263,7 +263,7 @@ func TestPreviouslyBeatsANameWithoutState(t *testing.T) {
 
 // TestASuccessorTakesTheNameOver: it has run beside the operator that it replaces, whose state is given up, and not its own.
 func TestASuccessorTakesTheNameOver(t *testing.T) {
-	count := OperatorSpec{Name: "totals", From: []string{"in"}, Key: "page", Aggregate: []NamedText{{"n", "count()"}}}
+	count := OperatorSpec{Name: "totals", From: []string{"in"}, Key: "page", Aggregate: []NamedText{{Name: "n", Text: "count()"}}}
 	better := count
 	better.Name = "totals_v2"
 	jobOf := func(operators ...OperatorSpec) *Blueprint {

@@ -1,89 +1,47 @@
 package topology
 
 import (
-	"cmp"
-	"fmt"
-	"slices"
-	"strings"
-	"time"
-
-	"github.com/weirstream/weir/topology/aggregate"
-	"github.com/weirstream/weir/topology/verb"
+	"github.com/weirstream/weir/record"
+	"github.com/weirstream/weir/topology/internal/migrate"
 )
 
 // Fate is what becomes of an operator, or of a part of its state, when a changed pipeline goes on from a checkpoint or savepoint.
-type Fate = verb.Fate
+type Fate = migrate.Fate
 
 // The fates. Dropped and Incompatible lose state, which somebody has to agree to.
 const (
-	Kept         = verb.Kept
-	Migrated     = verb.Migrated
-	New          = verb.New
-	Dropped      = verb.Dropped
-	Incompatible = verb.Incompatible
+	Kept         = migrate.Kept
+	Migrated     = migrate.Migrated
+	New          = migrate.New
+	Dropped      = migrate.Dropped
+	Incompatible = migrate.Incompatible
 )
 
 // Change says what becomes of an operator, or of one field of its state.
-type Change struct {
-	Operator string `json:"operator"`
-	Field    string `json:"field,omitempty"`
-	Fate     Fate   `json:"fate"`
-	Reason   string `json:"reason"`
-	// Loses says that state is given up by it.
-	Loses bool `json:"loses_state"`
-	// Warning is true if records will be late, missed or repeated, although the job starts.
-	Warning bool `json:"warning,omitempty"`
-}
-
-// String is the change for messages.
-func (c Change) String() string {
-	name := c.Operator
-	if c.Field != "" {
-		name += "." + c.Field
-	}
-	return fmt.Sprintf("%s: %s, %s", name, c.Fate, c.Reason)
-}
+type Change = migrate.Change
 
 // Transition is what becomes of one operator.
-type Transition struct {
-	// From is the operator's name in the checkpoint, "" where it is new; To that in the pipeline, "" where it is gone.
-	From, To string
-	// Changes are one for the operator, and one for each field that does not simply go on.
-	Changes []Change
-	// Migration migrates the state of an aggregate, and is nil if that stays as it is. Converter
-	// does the same for every verb.
-	Migration func() *aggregate.Migration
-	// Empty is true if none of the state can continue, and KeyChanged if the key is the reason.
-	Empty, KeyChanged bool
-	// Resuming is set for a table that starts empty although its input is not read again. It names the
-	// sources and the operators before the table that continue. Under new names, they rebuild the table.
-	Resuming []string
+type Transition = migrate.Transition
 
-	// tables are those of the operator in the pipeline. migrate is verb.Comparison.Migrate.
-	tables  []verb.TableSpec
-	migrate func(stored, now time.Time) verb.Migration
-	// continues is true if the operator takes over stored state, and keyForm is the form of its keys.
-	continues bool
-	keyForm   int
-	// storedSources are the sources whose records had reached the stored state.
-	storedSources []string
+// Converter turns the stored state of one operator into the state of the current pipeline. It
+// migrates values, and moves entries to another number of key groups. One goroutine uses it.
+type Converter = migrate.Converter
+
+// MigrationError means that a stored value cannot be migrated.
+type MigrationError = migrate.MigrationError
+
+// StoredWatermarks returns the watermark of each source with event time in a checkpoint, which is the
+// lowest of its topics and partitions.
+func StoredWatermarks(positions []record.Position) map[string]int64 {
+	return migrate.StoredWatermarks(positions)
 }
 
-// Name is what the operator is called now, or was.
-func (t *Transition) Name() string {
-	if t.To != "" {
-		return t.To
-	}
-	return t.From
-}
-
-// Losses are the changes that give state up.
-func (t *Transition) Losses() []Change {
-	return slices.DeleteFunc(slices.Clone(t.Changes), func(c Change) bool { return !c.Loses })
-}
-
-func (t *Transition) add(field string, fate Fate, loses bool, reason string, args ...any) {
-	t.Changes = append(t.Changes, Change{t.Name(), field, fate, fmt.Sprintf(reason, args...), loses, false})
+// StartingWatermarks returns the watermark at which each source of b must start that has none in the
+// stored positions. Such a source may feed an operator that continues with its state, and that
+// operator may have closed windows up to the watermark of any source that fed it before. A source
+// that feeds only new operators is left out: it starts as in a new job. The result is never nil.
+func StartingWatermarks(b *Blueprint, transitions []Transition, positions []record.Position) map[string]int64 {
+	return migrate.StartingWatermarks(b, transitions, positions)
 }
 
 // Compare says for each operator what becomes of it, those of the pipeline first and then those that are gone. sameKeys tells of which
@@ -91,121 +49,44 @@ func (t *Transition) add(field string, fate Fate, loses bool, reason string, arg
 //
 // Expressions and durations are compared by meaning, unless now comes from ParseBlueprint.
 func Compare(before, now *Blueprint, sameKeys func(operator string) bool) []Transition {
-	return compareTexts(before, now.spelledAs(before, sameKeys), sameKeys)
+	return migrate.Compare(before, now, sameKeys)
 }
 
-// compareTexts is Compare for blueprints in which another text means another computation.
-func compareTexts(before, now *Blueprint, sameKeys func(operator string) bool) []Transition {
-	var list []Transition
-	taken, replaced := map[string]bool{}, map[string]string{}
-	for i := range now.Operators {
-		o := &now.Operators[i]
-		was := before.predecessor(o.Name, o.Previously)
-		if other := before.operator(o.Name); other != nil && other != was { // another operator had the name
-			taken[other.Name], replaced[other.Name] = taken[other.Name] || !other.HasState(), was.Name
-		}
-		if was != nil {
-			taken[was.Name] = true
-		}
-		keys := compareKeys(before, now, was, o)
-		keys.declaredSame = sameKeys(ownerOf(o.Name))
-		list = append(list, now.verbs.compareOperator(was, o, keys))
-	}
-	refuseOtherTables(before, now, list)
-	keepTimeClosed(before, now, list)
-	noteStoredSources(before, list)
-	refuseStaleRecords(before, now, list)
-	keepTablesWhole(before, now, list)
-	for i := range before.Operators {
-		o := &before.Operators[i]
-		if taken[o.Name] {
-			continue
-		}
-		t := Transition{From: o.Name, Empty: true}
-		switch _, err := now.verbs.state(o); {
-		case err != nil:
-			t.add("", Dropped, true, "%v", err)
-		case !o.HasState():
-			t.add("", Dropped, false, "it was removed from the pipeline and had no state")
-		case ownerOf(o.Name) != o.Name:
-			t.add("", Dropped, true, "%s no longer has this step, whose task was to %s", ownerOf(o.Name), o.Does)
-		case replaced[o.Name] != "":
-			t.add("", Dropped, true, "the state of %s replaces it under this name", replaced[o.Name])
-		default:
-			t.add("", Dropped, true, "it was removed from the pipeline; if it was renamed, add previously: %s to the new operator "+
-				"to keep the state", o.Name)
-		}
-		list = append(list, t)
-	}
-	return list
+// LateHistory returns a change for each source whose earlier records will be late, because the source
+// or one of its topics is new and starts with a watermark. before and positions are those of the
+// checkpoint, and transitions is the result of Compare. No state is lost by these changes.
+func (g *Graph) LateHistory(before *Blueprint, transitions []Transition, positions []record.Position) (changes []Change) {
+	return migrate.LateHistory(g.inner(), before, transitions, positions)
 }
 
-// compareOperator says what becomes of one operator.
-func (r *Registry) compareOperator(was, is *OperatorBlueprint, keys keyComparison) Transition {
-	t := Transition{To: is.Name}
-	if was != nil {
-		t.From = was.Name
-	}
-	switch {
-	case was == nil && !is.HasState():
-		t.add("", New, false, "it has no state")
-	case was == nil:
-		t.add("", New, false, "it starts with empty state")
-	case !was.HasState() && !is.HasState():
-		t.add("", Kept, false, "it has no state")
-	case !was.HasState():
-		t.add("", New, false, "it had no state and starts with empty state")
-	case !is.HasState():
-		t.Empty = true
-		if _, err := r.state(was); err != nil {
-			t.add("", Dropped, true, "%v", err)
-			break
-		}
-		t.add("", Dropped, true, "it had state keyed by %s and is now stateless", was.Key)
-	default:
-		t.compareState(r, was, is, keys)
-	}
-	return t
+// MisreadsInFlight reports whether the pipeline of p would misread in-flight records that the pipeline
+// before has left for the step of d.
+func (p *Plan) MisreadsInFlight(before *Blueprint, d Destination) bool {
+	return migrate.MisreadsInFlight(p.inner(), before, d)
 }
 
-// compareState compares two operators that both have state.
-func (t *Transition) compareState(verbs *Registry, was, is *OperatorBlueprint, keys keyComparison) {
-	state, c := verbs.compareStates(was, is)
-	switch {
-	case c.Refusal != "":
-		t.Empty = true
-		t.add("", Incompatible, true, "%s", c.Refusal)
-	case keys.differ && !keys.declaredSame:
-		t.Empty, t.KeyChanged = true, true
-		t.add("", Incompatible, true, "its state is keyed by %s, but the key is now %s", keyPhrase(was.Key, was.KeyMeans), keyPhrase(is.Key, is.KeyMeans))
-	case keys.reformatted != "" && !keys.declaredSame:
-		t.Empty, t.KeyChanged = true, true
-		t.add("", Incompatible, true, "its state is keyed by %s, and %s, which changes the keys", keyPhrase(was.Key, was.KeyMeans), keys.reformatted)
-	default:
-		t.continues, t.keyForm, t.tables, t.migrate = true, was.KeyForm, state.Tables(), c.Migrate
-		t.describeContinued(was, is, keys, c)
-		if c.Migrate != nil && was.State != nil && is.State != nil {
-			t.Migration = func() *aggregate.Migration { return aggregate.NewMigration(was.State, is.State) }
-		}
-	}
+// Rewired returns a warning for each sink and each continuing operator that will miss or repeat the
+// records that wait in another operator. before is the blueprint of the checkpoint, transitions is
+// the result of Compare, and hasEntries reports whether a stored operator has entries.
+func (g *Graph) Rewired(before *Blueprint, transitions []Transition, hasEntries func(operator string) bool) (changes []Change) {
+	return migrate.Rewired(g.inner(), before, transitions, hasEntries)
 }
 
-// describeContinued adds the changes of an operator that continues with its state. The change of
-// the operator itself comes first.
-func (t *Transition) describeContinued(was, is *OperatorBlueprint, keys keyComparison, c verb.Comparison) {
-	fate := Kept
-	var reasons []string
-	if was.Name != is.Name {
-		reasons = append(reasons, "it was renamed from "+was.Name)
-	}
-	if keys.differ {
-		reasons = append(reasons, fmt.Sprintf("%s is declared to give the same keys as %s", keyPhrase(is.Key, is.KeyMeans), keyPhrase(was.Key, was.KeyMeans)))
-	}
-	if c.Migrate != nil {
-		fate, reasons = Migrated, append(reasons, "the state of each key is migrated")
-	}
-	t.add("", fate, false, "%s", cmp.Or(strings.Join(append(reasons, c.Notes...), "; "), "its state is restored"))
-	for _, f := range c.Fields {
-		t.add(f.Field, f.Fate, f.Fate == Dropped || f.Fate == Incompatible, "%s", f.Reason)
-	}
+// MatchInFlight returns a function for the destinations that the pipeline before has stored. That
+// function returns the name in p, which differs if the key of the step is spelled in another way, and
+// the result of MisreadsInFlight. The stored spellings are searched once for all destinations.
+func (p *Plan) MatchInFlight(before *Blueprint) func(stored string) (name string, misreads bool) {
+	return migrate.MatchInFlight(p.inner(), before)
+}
+
+// KeepKeyForms makes each operator that continues with stored state compute its keys as that state
+// has them. It must be called before any step is built.
+func (p *Plan) KeepKeyForms(transitions []Transition) {
+	migrate.KeepKeyForms(p.inner(), transitions)
+}
+
+// KeyFormNotes returns a change for each operator that continues with key form 0 where that form
+// may matter. No state is lost by them.
+func (g *Graph) KeyFormNotes(transitions []Transition) []Change {
+	return migrate.KeyFormNotes(g.inner(), transitions)
 }

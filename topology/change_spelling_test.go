@@ -5,6 +5,8 @@ import (
 	"runtime"
 	"slices"
 	"testing"
+
+	"github.com/weirstream/weir/topology/internal/migrate"
 )
 
 // With value.shop, the operator all would take its key form 0 to the operator distinct.
@@ -12,11 +14,11 @@ func TestRespellingKeepsKeyForms(t *testing.T) {
 	planOf := func(key string) *Plan {
 		return plan(t, Spec{
 			Job:     "job",
-			Sources: []SourceSpec{{Name: "in", Topic: "in", Format: "json", Fields: []NamedText{{"shop", "string"}, {"item", "any"}}}},
+			Sources: []SourceSpec{{Name: "in", Topic: "in", Format: "json", Fields: []NamedText{{Name: "shop", Text: "string"}, {Name: "item", Text: "any"}}}},
 			Operators: []OperatorSpec{
 				{Name: "keyed", From: []string{"in"}, Key: key, Filter: "true"},
 				{Name: "all", From: []string{"keyed"}, Key: "key", Aggregate: countAll},
-				{Name: "distinct", From: []string{"keyed"}, Key: "key", Aggregate: []NamedText{{"n", "count_distinct(item)"}}},
+				{Name: "distinct", From: []string{"keyed"}, Key: "key", Aggregate: []NamedText{{Name: "n", Text: "count_distinct(item)"}}},
 			},
 			Sinks: []SinkSpec{{Name: "out", Topic: "out", From: []string{"all", "distinct"}}},
 		}, Partitions{"in": 1, "out": 1}, 1)
@@ -25,7 +27,7 @@ func TestRespellingKeepsKeyForms(t *testing.T) {
 		p := planOf(key)
 		list := Compare(planOf("shop").Blueprint(), p.Blueprint(), noSameKeys)
 		p.KeepKeyForms(list)
-		if got := transitionTo(list, "distinct"); got.continues != continues || !slices.Contains(p.CanonicalKeys(), "distinct") {
+		if got := transitionTo(list, "distinct"); migrate.Continues(got) != continues || !slices.Contains(p.CanonicalKeys(), "distinct") {
 			t.Errorf("by %s: %v, and %v have canonical keys", key, got.Changes, p.CanonicalKeys())
 		}
 	}
@@ -38,7 +40,7 @@ func TestRespellingWithoutKeyMeans(t *testing.T) {
 	for key, continues := range map[string]bool{`value["page"]`: true, `value["ms"]`: false} {
 		now := compiled(t, func(s *Spec) { s.Operators[1].Key = key })
 		text := now.Text()
-		if got := Compare(was, now, noSameKeys)[1]; got.continues != continues || now.Text() != text {
+		if got := Compare(was, now, noSameKeys)[1]; migrate.Continues(got) != continues || now.Text() != text {
 			t.Errorf("by %s: %v, with the blueprint %s", key, got.Changes, now.Text())
 		}
 	}
@@ -49,11 +51,11 @@ func TestFailedRespellingsTakeLimitedWork(t *testing.T) {
 	blueprintOf := func(prefix string) *Blueprint {
 		var columns []NamedText
 		for i := range 100 {
-			columns = append(columns, NamedText{fmt.Sprint("c", i), prefix + "fee"})
+			columns = append(columns, NamedText{Name: fmt.Sprint("c", i), Text: prefix + "fee"})
 		}
 		return compile(t, Spec{
 			Job:     "job",
-			Sources: []SourceSpec{{Name: "in", Topic: "in", Format: "json", Fields: []NamedText{{"fee", "int"}}}},
+			Sources: []SourceSpec{{Name: "in", Topic: "in", Format: "json", Fields: []NamedText{{Name: "fee", Text: "int"}}}},
 			Operators: []OperatorSpec{
 				{Name: "wide", From: []string{"in"}, Map: columns},
 				{Name: "total", From: []string{"in"}, Key: prefix + "fee", Aggregate: countAll},
@@ -68,10 +70,16 @@ func TestFailedRespellingsTakeLimitedWork(t *testing.T) {
 	}
 	before, start := blueprintOf(""), allocations()
 	now, compiled := blueprintOf("value."), allocations()
-	if got := transitionTo(Compare(before, now, noSameKeys), "total"); !got.continues {
+	if got := transitionTo(Compare(before, now, noSameKeys), "total"); !migrate.Continues(got) {
 		t.Error(got.Changes)
 	}
 	if ratio := (allocations() - compiled) / (compiled - start); ratio > 80 {
 		t.Errorf("the comparison costs as much as %d compilations", ratio)
 	}
+}
+
+func noSameKeys(string) bool { return false }
+
+func transitionTo(list []Transition, name string) Transition {
+	return list[slices.IndexFunc(list, func(t Transition) bool { return t.To == name })]
 }

@@ -12,10 +12,10 @@ func compiled(t *testing.T, change func(*Spec)) *Blueprint {
 	t.Helper()
 	spec := Spec{
 		Job:     "job",
-		Sources: []SourceSpec{{Name: "in", Topic: "in", Format: "json", Fields: []NamedText{{"page", "string"}, {"ms", "int"}}}},
+		Sources: []SourceSpec{{Name: "in", Topic: "in", Format: "json", Fields: []NamedText{{Name: "page", Text: "string"}, {Name: "ms", Text: "int"}}}},
 		Operators: []OperatorSpec{
 			{Name: "quick", From: []string{"in"}, Filter: "ms < 10"},
-			{Name: "per_page", From: []string{"quick"}, Key: "page", Aggregate: []NamedText{{"views", "count()"}, {"ms", "sum(ms)"}}},
+			{Name: "per_page", From: []string{"quick"}, Key: "page", Aggregate: []NamedText{{Name: "views", Text: "count()"}, {Name: "ms", Text: "sum(ms)"}}},
 		},
 		Sinks: []SinkSpec{{Name: "out", Topic: "out", From: []string{"per_page"}}},
 	}
@@ -70,7 +70,7 @@ func TestCompare(t *testing.T) {
 		}, "quick:kept per_page:migrated"},
 		"emitted at checkpoints": {func(s *Spec) { s.Operators[1].Emit = "on_checkpoint" }, "quick:kept per_page:migrated"},
 		"keys with a ttl":        {func(s *Spec) { s.Operators[1].TTL = "24h" }, "quick:kept per_page:migrated"},
-		"a field more and one less": {func(s *Spec) { s.Operators[1].Aggregate[1] = NamedText{"slowest", "max(ms)"} },
+		"a field more and one less": {func(s *Spec) { s.Operators[1].Aggregate[1] = NamedText{Name: "slowest", Text: "max(ms)"} },
 			"quick:kept per_page:migrated per_page.slowest:new per_page.ms:dropped*"},
 		"another function": {func(s *Spec) { s.Operators[1].Aggregate[1].Text = "avg(ms)" }, "quick:kept per_page:migrated per_page.ms:incompatible*"},
 		"another key":      {func(s *Spec) { s.Operators[1].Key = "ms" }, "quick:kept per_page:incompatible*"},
@@ -106,7 +106,7 @@ func TestValuesOfAnotherFormat(t *testing.T) {
 			Job: "job", Sources: []SourceSpec{{Name: "in", Topic: "in", Format: format}, {Name: "other", Topic: "other", Format: format}},
 			Operators: []OperatorSpec{
 				{Name: "some", From: []string{"in"}, Filter: "partition > 0"},
-				{Name: "n", From: []string{"some"}, Key: key, Aggregate: []NamedText{{"n", "count()"}}},
+				{Name: "n", From: []string{"some"}, Key: key, Aggregate: []NamedText{{Name: "n", Text: "count()"}}},
 			},
 			Sinks: []SinkSpec{{Name: "out", Topic: "out", From: []string{"n"}}, {Name: "copy", Topic: "copy", From: []string{"other"}}},
 		})
@@ -132,7 +132,7 @@ func TestValuesOfAnotherFormat(t *testing.T) {
 }
 
 func TestPreviouslyIsANameOfBefore(t *testing.T) {
-	count := []NamedText{{"n", "count()"}}
+	count := []NamedText{{Name: "n", Text: "count()"}}
 	_, faults := Compile(Spec{
 		Job: "job", Sources: []SourceSpec{{Name: "in", Topic: "in"}}, Sinks: []SinkSpec{{Name: "out", Topic: "out", From: []string{"a"}}},
 		Operators: []OperatorSpec{
@@ -170,7 +170,7 @@ func TestCompareTellsOfLifetimes(t *testing.T) {
 
 // TestLifetimeFaults come all at once.
 func TestLifetimeFaults(t *testing.T) {
-	count := []NamedText{{"n", "count()"}}
+	count := []NamedText{{Name: "n", Text: "count()"}}
 	_, faults := Compile(Spec{
 		Job: "job", Sources: []SourceSpec{{Name: "in", Topic: "in"}}, Sinks: []SinkSpec{{Name: "out", Topic: "out", From: []string{"a"}}},
 		Operators: []OperatorSpec{

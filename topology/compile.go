@@ -1,260 +1,30 @@
 package topology
 
 import (
-	"fmt"
-	"slices"
-
-	"github.com/weirstream/weir/internal/report/nearest"
-	"github.com/weirstream/weir/topology/format"
-	"github.com/weirstream/weir/topology/internal/args"
-	"github.com/weirstream/weir/topology/internal/schemas"
-	"github.com/weirstream/weir/topology/row"
+	"github.com/weirstream/weir/topology/internal/check"
 )
+
+// LintOptions give Lint the facts that a Spec does not hold. All fields are optional.
+type LintOptions = check.LintOptions
 
 // Compile checks a spec as a whole and turns it into a graph. It returns all faults at once; with any, the graph is nil.
 func Compile(spec Spec) (*Graph, []Fault) { return (*Registry)(nil).Compile(spec) }
 
 // Compile is the function Compile with the verbs of r.
-func (r *Registry) Compile(spec Spec) (*Graph, []Fault) { return r.compile(spec, &schemas.Resolver{}) }
-
-func (r *Registry) compile(spec Spec, resolver *schemas.Resolver) (*Graph, []Fault) {
-	c := compilation{
-		spec: spec, graph: &Graph{Job: spec.Job, verbs: r, catalog: resolver.Catalog}, schemas: resolver,
-		streams: map[string]*format.Shape{}, reads: map[string][]string{},
-	}
-	resolver.Errorf = c.errorf
-	c.names()
-	c.sources()
-	c.operators()
-	c.sinks()
-	c.loops()
-	c.patternLoops()
-	c.requireLatePolicies()
-	c.refusePreloadedStreams()
-	c.requireReaders()
-	c.refuseRejoinedTables()
-	c.checkTimeComparisons()
-	if len(c.faults) > 0 {
-		return nil, c.faults
-	}
-	c.unread()
-	c.skipUnreadFields()
-	c.graph.followChangeEvents()
-	c.graph.connectCopies()
-	return c.graph, nil
+func (r *Registry) Compile(spec Spec) (*Graph, []Fault) {
+	g, faults := check.Compile(r.inner(), spec)
+	return (*Graph)(g), faults
 }
 
-// compilation gathers the graph and the faults of one spec.
-type compilation struct {
-	spec   Spec
-	graph  *Graph
-	faults []Fault
-	// schemas loads the schemas of sources and sinks.
-	schemas *schemas.Resolver
-	// streams are the shapes of sources and operators done so far; nil where a fault leaves the shape unknown, so that
-	// one fault does not cause others downstream.
-	streams map[string]*format.Shape
-	known   []string
-	// reads are the names that expressions use of each stream, reading those of the operator under work.
-	reads   map[string][]string
-	reading []string
+// WrongTimeComparisons returns a message for each comparison of a timestamp with one in another form
+// that compiling could not refuse, because the schema came inside the records. Any goroutine may
+// call it.
+func (g *Graph) WrongTimeComparisons() (messages []string) {
+	return check.WrongTimeComparisons(g.inner())
 }
 
-func (c *compilation) fault(path, message string, values ...any) {
-	c.faults = append(c.faults, Fault{Path: path, Message: fmt.Sprintf(message, values...)})
-}
-
-// names finds names that are used twice among sources and operators, and among sinks.
-func (c *compilation) names() {
-	for _, s := range c.spec.Sources {
-		c.known = append(c.known, s.Name)
-	}
-	for _, o := range c.spec.Operators {
-		if slices.Contains(c.known, o.Name) {
-			c.fault("operators."+o.Name, "the name is taken by a source, expected another")
-		}
-		c.known = append(c.known, o.Name)
-	}
-	if len(c.spec.Sources) == 0 {
-		c.fault("sources", "is empty, expected at least one topic to read")
-	}
-	if len(c.spec.Sinks) == 0 {
-		c.fault("sinks", "is empty, expected at least one topic to write")
-	}
-}
-
-func (c *compilation) sources() {
-	for _, s := range c.spec.Sources {
-		path := "sources." + s.Name
-		shape, ok := c.sourceShape(path, s)
-		node := SourceNode{Name: s.Name, Topic: s.Topic, Start: s.Start, Shape: shape}
-		c.sourceTopics(path, s, &node)
-		if p := c.policy(path, s.OnError, s.DeadLetter); p != nil {
-			node.OnError = *p
-		}
-		ok = c.sourceDecoding(path, s, &node) && ok
-		c.sourceTime(path, s.Time, &node)
-		c.sourceTable(path, s, &node)
-		node.OnLate = c.latePolicy(path, s)
-		c.graph.Sources = append(c.graph.Sources, node)
-		c.streams[s.Name] = nil
-		if ok {
-			c.streams[s.Name] = &node.Shape
-		}
-	}
-}
-
-func (c *compilation) sourceShape(path string, s SourceSpec) (format.Shape, bool) {
-	f, ok := c.format(path, s.Format)
-	shape := format.Shape{Format: f}
-	if len(s.Fields) > 0 && f != format.JSON && ok {
-		c.fault(path+".fields", "format %s has no fields, expected format: json", f)
-	}
-	for _, field := range s.Fields {
-		t, known := row.ParseType(field.Text)
-		if !known {
-			c.fault(path+".fields."+field.Name, "%q is not a type%s", field.Text, args.OneOf(field.Text, row.TypeNames()))
-			ok = false
-		}
-		shape.Fields.Columns = append(shape.Fields.Columns, row.Column{Name: field.Name, Type: t})
-	}
-	return shape, ok
-}
-
-// policy reads on_error and dead_letter; nil where neither is given.
-func (c *compilation) policy(path, onError, topic string) *ErrorPolicy {
-	i := slices.Index(Policies(), onError)
-	switch {
-	case onError == "" && topic == "":
-		return nil
-	case onError != "" && i < 0:
-		c.fault(path+".on_error", "%q is not an error policy%s", onError, args.OneOf(onError, Policies()))
-	case Policy(i) == DeadLetter && topic == "":
-		c.fault(path+".dead_letter", "is missing, expected the topic for the records that on_error: dead_letter rejects")
-	case Policy(i) != DeadLetter && topic != "":
-		c.fault(path+".dead_letter", "has no effect without on_error: dead_letter")
-	}
-	return &ErrorPolicy{Policy: Policy(max(i, 0)), Topic: topic}
-}
-
-// inputs resolves from to the one shape that the streams have. It is nil where a fault, here or upstream, leaves it open.
-func (c *compilation) inputs(path string, from []string) *format.Shape {
-	if len(from) == 0 {
-		c.fault(path+".from", "is missing, expected the name of a source or an operator")
-		return nil
-	}
-	var shape *format.Shape
-	complete := true
-	for i, name := range from {
-		at := path + ".from"
-		if len(from) > 1 {
-			at = fmt.Sprintf("%s[%d]", at, i)
-		}
-		c.once(at, from[:i], name)
-		in := c.input(at, name)
-		switch {
-		case in == nil:
-			complete = false
-		case shape == nil:
-			shape = in
-		default:
-			both := merge(shape, in)
-			if both == nil {
-				c.fault(at, "%s has %v, and %s has %v; expected the same fields in the same order: align them with a map", from[0], shape, name, in)
-				return nil
-			}
-			shape = both
-		}
-	}
-	if !complete {
-		return nil
-	}
-	return shape
-}
-
-// once refuses a name that from has before.
-func (c *compilation) once(path string, before []string, name string) {
-	if slices.Contains(before, name) {
-		c.fault(path, "%s is listed twice, which would duplicate its records", name)
-	}
-}
-
-func (c *compilation) input(path, name string) *format.Shape {
-	switch {
-	case slices.Contains(c.known, name), c.streams[name] != nil:
-	case slices.Contains(c.known, ownerOf(name)):
-		c.unknownBranch(path, name)
-	default:
-		c.fault(path, "there is no source or operator called %q%s", name, nearest.Hint(name, c.known))
-	}
-	return c.streams[name]
-}
-
-// merge returns the shape of two streams in one, nil where there is none.
-func merge(a, b *format.Shape) *format.Shape {
-	if a.Same(b) {
-		return a
-	}
-	both := *a
-	both.By, both.Made = a.EitherBy(b), either(a, b)
-	both.Objects = commonObjects(a, b)
-	both.Timed, both.Table = a.Timed && b.Timed, a.Table || b.Table
-	if a.Key != b.Key {
-		both.Key = row.Column{}
-	}
-	if a.Format != b.Format {
-		return nil
-	}
-	if a.Format == format.JSON {
-		both.Fields.Columns = slices.DeleteFunc(slices.Clone(a.Fields.Columns),
-			func(column row.Column) bool { return !slices.Contains(b.Fields.Columns, column) })
-		return &both
-	}
-	if !slices.Equal(a.Fields.Columns, b.Fields.Columns) {
-		return nil
-	}
-	return &both
-}
-
-// commonObjects returns the objects that both shapes have. One whose members differ may have any.
-func commonObjects(a, b *format.Shape) map[string]row.Schema {
-	objects := map[string]row.Schema{}
-	for path, members := range a.Objects {
-		if other, ok := b.Objects[path]; ok && slices.Equal(members.Columns, other.Columns) {
-			objects[path] = members
-		} else if ok {
-			objects[path] = row.Schema{}
-		}
-	}
-	return objects
-}
-
-// loops refuses a sink or dead letters that go to a topic which a source reads: the job would feed itself for ever.
-func (c *compilation) loops() {
-	for _, sink := range c.spec.Sinks {
-		for _, source := range c.spec.Sources {
-			if sink.Topic == source.Topic && sink.Topic != "" {
-				c.loop("sinks."+sink.Name+".topic", source.Name, sink.Topic)
-			}
-		}
-	}
-	for _, source := range c.spec.Sources {
-		for _, from := range c.spec.Sources {
-			c.deadLoop("sources."+from.Name+".dead_letter", from.DeadLetter, source)
-			c.deadLoop("sources."+from.Name+".late_topic", from.LateTopic, source)
-		}
-		for _, o := range c.spec.Operators {
-			c.deadLoop("operators."+o.Name+".dead_letter", o.DeadLetter, source)
-		}
-	}
-}
-
-func (c *compilation) deadLoop(path, topic string, source SourceSpec) {
-	if topic == source.Topic && topic != "" {
-		c.loop(path, source.Name, topic)
-	}
-}
-
-func (c *compilation) loop(path, source, topic string) {
-	c.fault(path, "source %s reads %s as well and the job would feed itself, expected another topic", source, topic)
+// Lint returns warnings about expressions that are valid but probably not what the author meant.
+// graph must be the result of compiling spec.
+func Lint(spec Spec, graph *Graph, o LintOptions) []Fault {
+	return check.Lint(spec, graph.inner(), o)
 }

@@ -8,13 +8,14 @@ import (
 	"time"
 
 	"github.com/weirstream/weir/record"
+	"github.com/weirstream/weir/topology/internal/migrate"
 	"github.com/weirstream/weir/topology/verb"
 )
 
 // distinctConverter converts the state of an unchanged aggregate from 8 key groups.
 func distinctConverter(t *testing.T, groups int) *Converter {
 	b := compile(t, linear(nil, OperatorSpec{
-		Key: "key", Aggregate: []NamedText{{"users", "count_distinct(user)"}}, TTL: "1h", TTLTime: "processing",
+		Key: "key", Aggregate: []NamedText{{Name: "users", Text: "count_distinct(user)"}}, TTL: "1h", TTLTime: "processing",
 	})).Blueprint()
 	return Compare(b, b, func(string) bool { return false })[0].Converter(8, groups, time.Time{}, time.Time{})
 }
@@ -75,7 +76,7 @@ func TestEntriesWithoutAKeyGroupAreRefused(t *testing.T) {
 		{Table: "undeclared", Group: group, Key: key},
 	} {
 		err := distinctConverter(t, 4).Convert(e, func(verb.Entry) error { return errors.New("emitted") })
-		if !errors.As(err, new(regroupError)) {
+		if !errors.As(err, new(migrate.RegroupError)) {
 			t.Errorf("%+v: %v", e, err)
 		}
 	}

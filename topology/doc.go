@@ -1,5 +1,5 @@
 // Package topology turns a pipeline file into a logical graph and that into a physical plan, and compares it with
-// stored state. Each verb is a package that implements package verb, and a line in verbs.go.
+// stored state. Each verb is a package that implements package verb, and a line in internal/dag/verbs.go.
 //
 //	Spec (as written)  --Compile-->  Graph (checked)  --NewPlan-->  Plan (chains, steps, edges, for one number of subtasks)
 //
@@ -18,5 +18,8 @@
 // Another: an empty value is no tombstone. Operators take care never to turn one into the other.
 //
 // A third: the bytes of a key are part of stored state. A change to what an expression yields needs a
-// new key form; see rules.go.
+// new key form; see internal/dag/key_rules.go.
+//
+// Each phase of the compiler is an internal package; see docs/compiler.md. Fields that are marked
+// as being for the compiler are exported only so that the phases can share them.
 package topology

@@ -19,7 +19,7 @@ func exactSpec() Spec {
 	return Spec{
 		Job:       "job",
 		Sources:   []SourceSpec{{Name: "in", Topic: "in", Format: "json", Time: section("time", "from", "at", "disorder", "5s", "idle", "never")}},
-		Operators: []OperatorSpec{{Name: "n", From: []string{"in"}, Key: "page", Aggregate: []NamedText{{"views", "count()"}}}},
+		Operators: []OperatorSpec{{Name: "n", From: []string{"in"}, Key: "page", Aggregate: []NamedText{{Name: "views", Text: "count()"}}}},
 		Sinks:     []SinkSpec{{Name: "out", Topic: "out", From: []string{"n"}}},
 	}
 }

@@ -126,16 +126,16 @@ func randomSpec(random *rand.Rand) Spec {
 		case "filter":
 			o.Filter = pick(`key != "k1"`, value()+" != nil")
 		case "map":
-			o.Map = []NamedText{{"a", value()}, {"b", value()}, {"c", value()}}
+			o.Map = []NamedText{{Name: "a", Text: value()}, {Name: "b", Text: value()}, {Name: "c", Text: value()}}
 		case "replace":
-			o.Map = []NamedText{{"", value()}}
+			o.Map = []NamedText{{Name: "", Text: value()}}
 		case "flat_map":
 			o.FlatMap = pick("c", "[value]")
 		default:
 			o.Key, o.Emit, o.TTL = pick("key", "a", value()), pick("", "every_update", "on_checkpoint"), pick("", "", "1h")
 			for _, name := range []string{"a", "b", "c"} {
 				call := pick("last", "first", "max", "count_distinct", "sum") + "(" + value() + ")"
-				o.Aggregate = append(o.Aggregate, NamedText{name, pick("count()", call, call, call)})
+				o.Aggregate = append(o.Aggregate, NamedText{Name: name, Text: pick("count()", call, call, call)})
 			}
 		}
 		spec.Operators, streams = append(spec.Operators, o), append(streams, o.Name)

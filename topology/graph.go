@@ -1,211 +1,174 @@
 package topology
 
 import (
-	"strings"
+	"time"
 
-	"github.com/weirstream/weir/internal/broker/subscription"
-	"github.com/weirstream/weir/internal/formats/schema/serde"
-	"github.com/weirstream/weir/topology/aggregate"
-	"github.com/weirstream/weir/topology/expression"
-	"github.com/weirstream/weir/topology/format"
-	"github.com/weirstream/weir/topology/internal/decode"
-	"github.com/weirstream/weir/topology/internal/encode"
+	"github.com/weirstream/weir/record"
+	"github.com/weirstream/weir/topology/internal/dag"
 	"github.com/weirstream/weir/topology/verb"
 )
 
-// Graph is a checked pipeline: every name is resolved, every expression compiled. Operators are in topological order.
-type Graph struct {
-	Job       string
-	Sources   []SourceNode
-	Operators []OperatorNode
-	Sinks     []SinkNode
+// Delivery tells where the records of a sink's topic are posted.
+type Delivery = dag.Delivery
 
-	verbs *Registry
-	// catalog is nil if the graph was compiled without schemas.
-	catalog *serde.Catalog
-	// lacksSecrets is true if Spec.SkipSecrets has left a secret unread.
-	lacksSecrets bool
-	// expressionPaths has the path of every expression in the pipeline file.
-	expressionPaths []string
-}
+// Exception is a part of a pipeline whose results can depend on timing, and not only on the contents
+// of the input partitions.
+type Exception = dag.Exception
+
+// Graph is a checked pipeline: every name is resolved, every expression compiled. Operators are in topological order.
+type Graph dag.Graph
+
+func (g *Graph) inner() *dag.Graph { return (*dag.Graph)(g) }
 
 // SourceNode is a topic to read.
-type SourceNode struct {
-	Name, Topic string
-	Start       Start
-	Shape       format.Shape
-	OnError     ErrorPolicy
-	// TopicPattern selects the topics if Topic is empty.
-	TopicPattern string
-	// Time is nil for a source without event time. OnLate is nil if the file does not set it.
-	Time   *Timing
-	OnLate *ErrorPolicy
-
-	// decoding is nil if the records need no decoding.
-	decoding   *decode.Source
-	pattern    *subscription.Pattern
-	extraction timeExtraction
-	// rows is nil unless the source is a table.
-	rows *stageNode
-	// preloadSetBy is the first operator that depends on Time.Preload.
-	preloadSetBy string
-	// awaited is Source.Awaited.
-	awaited bool
-}
+type SourceNode = dag.SourceNode
 
 // OperatorNode is one operator of the logical graph.
-type OperatorNode struct {
-	Name string
-	From []string
-	// Verb is what the operator does; Does says it for people.
-	Verb, Does string
-	// Key is set where the key changes before the operator sees the record.
-	Key *KeyChange
-	// Keyed is set where the operator has state by key.
-	Keyed bool
-	// KeyedBy names what the records of a keyed operator are keyed by: an expression, or the field that the key comes from.
-	KeyedBy string
-	// KeyMeans is that in the words of the sources, whatever operators have made of them.
-	KeyMeans string
-	// State describes the state of an aggregate. It is nil for other verbs.
-	State *aggregate.Layout
-	// Previously is a name that the operator had before: it takes over the state of that.
-	Previously string
-	// New builds the operator for one subtask.
-	New func(OperatorContext) (Operator, error)
-	// In and Out are the shapes of what it takes and yields.
-	In, Out format.Shape
-	// OnError is nil where the operator goes by what is set upstream.
-	OnError *ErrorPolicy
-
-	// spec is the result of checkedSpec. It is nil for a branch, and may hold secrets.
-	spec *OperatorSpec
-	// compiled is the verb's result, and expressions are those that the verb compiled in scope.
-	compiled    verb.Compiled
-	scope       *expression.Scope
-	expressions []verbExpression
-	outputs     []output
-	tables      []verb.TableSpec
-	stored      storedState
-	// order is the stage before the verb and rows the one behind it. Either may be nil.
-	order, rows *stageNode
-	// unpacks is true if the results are a table that the operators downstream see as a stream.
-	unpacks bool
-	// isBranch is true for the node of a branch, which the pipeline file does not list.
-	isBranch bool
-	// numbered is true if an operator downstream needs the index of each result; see identity.
-	numbered bool
-	// sides has the left and the right input of a verb with two, and is nil otherwise. merge is the
-	// stage between a foreign-key join and rows.
-	sides []sideNode
-	merge *stageNode
-	// sequence is the stage between the verb and rows, for Graph.sequenceOf.
-	sequence *stageNode
-}
+type OperatorNode = dag.OperatorNode
 
 // SinkNode is a topic to write.
-type SinkNode struct {
-	Name, Topic string
-	From        []string
-	// Inputs are what the sink does to each stream of From.
-	Inputs []SinkInput
-	// Deliver is nil unless the records of the topic are posted to a service.
-	Deliver *Delivery
-
-	encoding *encode.Sink
-}
-
-// format names the form of what is written: that of each stream, where they differ.
-func (s *SinkNode) format() string {
-	if name := s.encoding.ValueSchema(); name != "" {
-		return name
-	}
-	var names []string
-	for _, in := range s.Inputs {
-		names = appendNew(names, in.Format.String())
-	}
-	return strings.Join(names, ", ")
-}
+type SinkNode = dag.SinkNode
 
 // SinkInput is what a sink does to one stream.
-type SinkInput struct {
-	// Key is nil where the record's key stays.
-	Key   *KeyChange
-	Shape format.Shape
-	// Format is that of the records in the topic. It is JSON if a schema then encodes them.
-	Format format.Format
-	// Encode says whether values change their format.
-	Encode bool
-
-	// attributes is nil if the sink sets no header, timestamp or partition.
-	attributes *encode.Attributes
-}
+type SinkInput = dag.SinkInput
 
 // KeyChange gives records a new key.
-type KeyChange struct {
-	scope   *expression.Scope
-	program *expression.Program
-	// carry is nil unless the former key becomes a column.
-	carry *keyCarry
-}
-
-// String returns the expression.
-func (k *KeyChange) String() string { return k.program.Source() }
+type KeyChange = dag.KeyChange
 
 // Policy says what becomes of a record that an operator cannot process.
-type Policy uint8
+type Policy = dag.Policy
 
 // The policies. Fail ends the attempt, and the job halts at this record; Drop goes on without it; DeadLetter writes it to
 // another topic, in the same transaction.
 const (
-	Fail Policy = iota
-	Drop
-	DeadLetter
+	Fail       = dag.Fail
+	Drop       = dag.Drop
+	DeadLetter = dag.DeadLetter
 )
 
-var policyNames = [...]string{Fail: "fail", Drop: "drop", DeadLetter: "dead_letter"}
+// ErrorPolicy is a policy with the topic that DeadLetter writes to.
+type ErrorPolicy = dag.ErrorPolicy
 
-// String returns the name in a pipeline file.
-func (p Policy) String() string { return policyNames[p] }
+// Owner is the source, operator or sink of the pipeline file that a step belongs to.
+type Owner = dag.Owner
+
+// OwnerKind is the section of the pipeline file that lists an Owner.
+type OwnerKind = dag.OwnerKind
+
+// The kinds of owner.
+const (
+	SourceOwner   = dag.SourceOwner
+	OperatorOwner = dag.OperatorOwner
+	SinkOwner     = dag.SinkOwner
+)
+
+// Role is the task that a step has for its Owner. Later releases may add roles.
+type Role = dag.Role
+
+// The roles, roughly in the order in which a record meets them.
+const (
+	RoleDecode     = dag.RoleDecode
+	RoleTime       = dag.RoleTime
+	RoleValidate   = dag.RoleValidate
+	RoleInput      = dag.RoleInput
+	RoleKey        = dag.RoleKey
+	RoleSide       = dag.RoleSide
+	RoleCombine    = dag.RoleCombine
+	RoleOrder      = dag.RoleOrder
+	RoleVerb       = dag.RoleVerb
+	RoleMain       = dag.RoleMain
+	RoleBranch     = dag.RoleBranch
+	RoleMerge      = dag.RoleMerge
+	RoleNumber     = dag.RoleNumber
+	RoleSequence   = dag.RoleSequence
+	RoleRows       = dag.RoleRows
+	RoleChanges    = dag.RoleChanges
+	RoleAttributes = dag.RoleAttributes
+	RoleEncode     = dag.RoleEncode
+	RoleReject     = dag.RoleReject
+)
+
+// Service is a service that a pipeline sends records to.
+type Service = dag.Service
+
+// Timing tells how the watermark of a source's partitions advances.
+type Timing = dag.Timing
+
+// LimitBarrierGap returns gap, or less if an operator needs barriers more often than that while no
+// records arrive; see verb.Compiled.BarrierGap.
+func (g *Graph) LimitBarrierGap(gap time.Duration) time.Duration {
+	return g.inner().LimitBarrierGap(gap)
+}
+
+// AlignmentTimeout returns the configured timeout of aligned barriers, or a second if that is 0 and an
+// operator makes barriers wait for I/O; see verb.Async. A slow service must not keep a transaction open.
+func (g *Graph) AlignmentTimeout(configured time.Duration) time.Duration {
+	return g.inner().AlignmentTimeout(configured)
+}
+
+// HasAsync reports whether an operator makes barriers wait for I/O.
+func (g *Graph) HasAsync() bool {
+	return g.inner().HasAsync()
+}
+
+// DeliverProperty describes the key deliver of a sink. SinkSpec.Deliver holds its value.
+func DeliverProperty() verb.Property {
+	return dag.DeliverProperty()
+}
+
+// Delivering returns the sinks that deliver. No two of them have the same topic.
+func (g *Graph) Delivering() (sinks []*SinkNode) {
+	return g.inner().Delivering()
+}
+
+// Exceptions lists where the results of g can differ between two runs on the same input. spec is
+// what g was compiled from. The result is nil only for a pipeline with neither event time nor
+// tables, which makes no promise of determinism.
+func (g *Graph) Exceptions(spec Spec) []Exception {
+	return g.inner().Exceptions(spec)
+}
 
 // Policies lists the policies by their names in a pipeline file.
-func Policies() []string { return policyNames[:] }
-
-// ErrorPolicy is a policy with the topic that DeadLetter writes to.
-type ErrorPolicy struct {
-	Policy Policy
-	Topic  string
+func Policies() []string {
+	return dag.Policies()
 }
 
 // Topics lists the topics of g, inputs first, each once. Inputs adds the topics of patterns.
 func (g *Graph) Topics() (inputs, outputs []string) {
-	for _, s := range g.Sources {
-		if s.TopicPattern == "" {
-			inputs = appendNew(inputs, s.Topic)
-		}
-		if s.OnError.Policy == DeadLetter {
-			outputs = appendNew(outputs, s.OnError.Topic)
-		}
-		if s.OnLate != nil && s.OnLate.Policy == DeadLetter {
-			outputs = appendNew(outputs, s.OnLate.Topic)
-		}
-	}
-	for _, o := range g.Operators {
-		if o.OnError != nil && o.OnError.Policy == DeadLetter {
-			outputs = appendNew(outputs, o.OnError.Topic)
-		}
-	}
-	for _, s := range g.Sinks {
-		outputs = appendNew(outputs, s.Topic)
-	}
-	return inputs, outputs
+	return g.inner().Topics()
 }
 
-func appendNew(list []string, name string) []string {
-	for _, n := range list {
-		if n == name {
-			return list
-		}
-	}
-	return append(list, name)
+// EnsureGroup computes the key group of r if nobody has. Records without a key follow the partition they came from.
+func EnsureGroup(r *record.Record, groups int) record.KeyGroup {
+	return dag.EnsureGroup(r, groups)
+}
+
+// Services returns the services of the operators and sinks.
+func (g *Graph) Services() (services []Service) {
+	return g.inner().Services()
+}
+
+// TimeProperty describes the key time of a source. SourceSpec.Time holds its value.
+func TimeProperty() verb.Property {
+	return dag.TimeProperty()
+}
+
+// HasPatterns reports whether a source of g has a topic pattern.
+func (g *Graph) HasPatterns() bool {
+	return g.inner().HasPatterns()
+}
+
+// Inputs returns the topics that the sources of g name, and those of existing that a pattern
+// matches. Each is listed once.
+func (g *Graph) Inputs(existing []string) []string {
+	return g.inner().Inputs(existing)
+}
+
+// UnseenFields returns a message for each field that no record has had so far, in any plan of g in
+// this process. It covers the top-level JSON fields that expressions read, and the nested fields
+// that an operator drops or computes from their old values. A message begins with the path of the
+// operator or sink, contains a count of records that grows, and disappears once a record has the
+// field. Any goroutine may call UnseenFields.
+func (g *Graph) UnseenFields() []string {
+	return g.inner().UnseenFields()
 }

@@ -9,7 +9,7 @@ func TestMeaningsKeepTheirReleasedText(t *testing.T) {
 		`value.c + "value"`: `value.c + "value" where a = x, ab = y, c = z`,
 		`value[c]`:          `value[c] where a = x, c = z`,
 	} {
-		columns := OperatorSpec{Map: []NamedText{{"a", "x"}, {"ab", "y"}, {"c", "z"}}}
+		columns := OperatorSpec{Map: []NamedText{{Name: "a", Text: "x"}, {Name: "ab", Text: "y"}, {Name: "c", Text: "z"}}}
 		g := compile(t, linear(nil, columns, OperatorSpec{Key: key, Aggregate: countAll}))
 		if got := g.Operators[1].KeyMeans; got != want {
 			t.Errorf("%s means %q, want %q", key, got, want)

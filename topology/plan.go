@@ -1,221 +1,182 @@
 package topology
 
 import (
-	"slices"
+	"time"
 
 	"github.com/weirstream/weir/record"
+	"github.com/weirstream/weir/topology/internal/lower"
+	"github.com/weirstream/weir/topology/internal/physical"
 )
+
+// MaxErrorBytes bounds the text of a record's error in the header weir.error and in messages.
+const MaxErrorBytes = physical.MaxErrorBytes
+
+// Description is a plan for people and programs: everything in it that can be written down.
+type Description = physical.Description
+
+// ChainDescription is what one goroutine runs in a row.
+type ChainDescription = physical.ChainDescription
+
+// InputDescription is an edge that ends in a chain.
+type InputDescription = physical.InputDescription
+
+// SourceDescription is a topic that is read.
+type SourceDescription = physical.SourceDescription
+
+// StepDescription is one operator.
+type StepDescription = physical.StepDescription
+
+// OutputDescription is a topic that is written.
+type OutputDescription = physical.OutputDescription
+
+// Destination is a step or an output that records are on their way to. Its name is the same in every plan of a pipeline, while the edges
+// before it are not: how many subtasks there are decides which consumers of a stream share one. A changed pipeline has the name where it
+// can go on with the records.
+type Destination = physical.Destination
 
 // Plan is the physical plan of a job: what each subtask runs, and how records move between subtasks. Every subtask runs
 // every chain, on its own share of the partitions and key groups. Sources, Steps, Edges and Outputs refer to each other
 // by index; the lists are in topological order.
-type Plan struct {
-	Job string
-	// Groups is the number of key groups, at least 128: a multiple of the partition counts of all outputs and, where that
-	// is within reach and for as long as no partitions are added, of all inputs.
-	Groups int
-	// Subtasks is the number of subtasks over all instances.
-	Subtasks int
-	// Owners gives the subtask that owns each key group: its state of every keyed step is there.
-	Owners  []int32
-	Sources []Source
-	Chains  []Chain
-	Steps   []Step
-	Edges   []Edge
-	Outputs []Output
+type Plan physical.Plan
 
-	rules *rules
-}
+func (p *Plan) inner() *physical.Plan { return (*physical.Plan)(p) }
 
 // Source is a topic to read. Sources belong to chain 0. A pattern has one Source for each topic,
 // called SOURCE/TOPIC.
-type Source struct {
-	Name, Topic string
-	// TopicID goes into dead letters. The job sets it before it runs the plan; zero means unknown.
-	TopicID record.TopicID
-	// Start is where a partition is read from that no checkpoint knows.
-	Start Start
-	// Owner is the subtask that reads each partition.
-	Owner []int32
-	Out   []Target
-	// Time is nil if the source has no watermark.
-	Time *Timing
-	// Table is true if the topic holds the changes of a table.
-	Table bool
-	// ReadAsOf is true for a table that a join reads at the event times of a stream.
-	ReadAsOf bool
-	// Awaited is true for a table that a join with at: latest reads. Each attempt reads it to its end
-	// before the join takes records of the stream.
-	Awaited bool
-}
+type Source = physical.Source
 
 // Chain is a run of operators that pass batches on by a call within one goroutine. A chain has several inputs where
 // streams meet or records change their subtask; barriers are aligned there.
-type Chain struct {
-	Name string
-	// Inputs are the edges that end here. Chain 0 has none: it is fed by the sources.
-	Inputs []int
-	// DeadLetters is set for the chain that writes the rejected records of all others.
-	DeadLetters bool
-}
+type Chain = physical.Chain
 
 // Step is one operator in a chain.
-type Step struct {
-	Name string
-	// Owner and Role tell programs what the step is for. They are neither stored nor sent to peers.
-	Owner Owner
-	Role  Role
-	// Does says for people what the step does.
-	Does  string
-	Chain int
-	// New builds the operator for one subtask.
-	New func(OperatorContext) (Operator, error)
-	Out []Target
-	// Keyed is set where the operator has state by key; its records then arrive in the subtask that owns their key group.
-	Keyed bool
-	// Takes says what the records have to be like that reach the step, beyond the bytes that a source would give: what they are keyed by, and
-	// the columns of rows. Two plans whose steps differ in it cannot exchange records.
-	Takes string
-	// Along gives the subtask in which the records of each key group reach the step; nil where it may be any.
-	Along []int32
-	// Rejections say what becomes of a record that the step cannot process: first of one that comes from no source, as what is emitted at a
-	// checkpoint, and then by source.
-	Rejections []Rejection
-	// Timed is true if the operator implements Timed and is given watermarks.
-	Timed bool
-	// EventTime is true if the results have event time.
-	EventTime bool
-	// Lates are the Rejections of late records.
-	Lates []Rejection
-	// Async is true if the operator implements verb.Async. The step is then the first of its chain,
-	// and the only one that the chain's inputs lead to.
-	Async bool
-	// Retries is true if the operator uses a verb.Retrier. Records can then wait for it in any chain.
-	Retries bool
-	// Gated is true if the operator implements Gated. The step is then the only target of a source.
-	Gated bool
-	// Partial is true if the step's input may lack fields that a source has skipped. A dead letter then
-	// needs Gated.Complete.
-	Partial bool
-	// Combiner is true if the step pre-aggregates the input of the step that it leads to.
-	Combiner bool
-
-	// partials precedes the step's name as a Destination of partial results. It is empty if the
-	// operator merges none.
-	partials string
-}
-
-// Late returns what becomes of a late record of the given source.
-func (s *Step) Late(source int32) Rejection { return rejectionOf(s.Lates, source) }
+type Step = physical.Step
 
 // Rejection is what becomes of a record that a step cannot process.
-type Rejection struct {
-	Policy Policy
-	// To is where the record goes, wrapped by Plan.DeadLetter, where the policy is DeadLetter.
-	To []Target
-	// Overridden is true if the policy is Fail although the record's source has another on_error.
-	Overridden bool
-}
-
-// Rejection returns what becomes of a record of the given source. For results that no single record caused (source -1) the strictest of what is
-// set for the sources holds.
-func (s *Step) Rejection(source int32) Rejection { return rejectionOf(s.Rejections, source) }
-
-func rejectionOf(list []Rejection, source int32) Rejection {
-	if at := int(source) - noSource; at >= 0 && at < len(list) {
-		return list[at]
-	}
-	return Rejection{}
-}
+type Rejection = physical.Rejection
 
 // Edge carries records from chain From to chain To.
-type Edge struct {
-	Name     string
-	From, To int
-	// Route gives the subtask of each key group. It is nil for a forward edge, which stays in its subtask.
-	Route []int32
-	Out   []Target
-	// JobWatermark marks the edge without records that tells every subtask how far the sources of
-	// the others are.
-	JobWatermark bool
-}
+type Edge = physical.Edge
 
 // Output is a topic to write, of a sink or for dead letters. Each partition has exactly one writer: records reach an output
 // in the subtask that owns the partition, which is the record's key group mod Partitions.
-type Output struct {
-	Name, Topic string
-	Partitions  int32
-	// Owner is the subtask that writes each partition.
-	Owner []int32
-	// DeadLetter is set where only rejected records arrive.
-	DeadLetter bool
-	// Refusals has an entry for each chain that writes results here.
-	Refusals []Refusal
-}
+type Output = physical.Output
 
 // Refusal says what becomes of the results of one chain that an output's topic does not take.
-type Refusal struct {
-	Sink  string
-	Chain int
-	// Rejections are in the order of Step.Rejections.
-	Rejections []Rejection
-}
-
-// Rejection returns what becomes of a refused result of the given chain and source, and the name of
-// the sink.
-func (o *Output) Rejection(chain int, source int32) (sink string, r Rejection) {
-	for _, refusal := range o.Refusals {
-		if refusal.Chain == chain {
-			return refusal.Sink, rejectionOf(refusal.Rejections, source)
-		}
-	}
-	return o.Name, Rejection{}
-}
+type Refusal = physical.Refusal
 
 // TargetKind tells what a Target's index refers to.
-type TargetKind uint8
+type TargetKind = physical.TargetKind
 
 // The kinds of target.
 const (
-	ToStep TargetKind = iota
-	ToEdge
-	ToOutput
+	ToStep   = physical.ToStep
+	ToEdge   = physical.ToEdge
+	ToOutput = physical.ToOutput
 )
 
 // Target is where the records of a source, step or edge go next. Several targets each get all records.
-type Target struct {
-	Kind  TargetKind
-	Index int
+type Target = physical.Target
+
+// Partitions gives the number of partitions of each topic of a job.
+type Partitions = lower.Partitions
+
+// DestinationsOf is Destinations for the given records. If they include partial results, the name is
+// one that only a step which can merge those has.
+func (p *Plan) DestinationsOf(targets []Target, records []record.Record) []string {
+	return p.inner().DestinationsOf(targets, records)
+}
+
+// DeadLetter returns r as it goes to a dead-letter topic: the record as the operator called name
+// got it, with headers that say why it is there. If a single record of a source caused it, further
+// headers say where that record is. The bytes are copied.
+func (p *Plan) DeadLetter(name string, r *record.Record, cause error) record.Record {
+	return p.inner().DeadLetter(name, r, cause)
+}
+
+// FitDeadLetter changes a dead letter that its topic has refused, and marks the change in a header.
+// The caller tries again, and calls it again after another refusal. It returns false when nothing
+// is left to change. The key group stays, and so does the partition.
+func FitDeadLetter(letter *record.Record, reason record.RefusalReason, now time.Time) bool {
+	return physical.FitDeadLetter(letter, reason, now)
+}
+
+// Describe returns the description of p.
+func (p *Plan) Describe() Description {
+	return p.inner().Describe()
+}
+
+// Destinations names where records for the given targets come to, behind the edges in between.
+func (p *Plan) Destinations(targets []Target) (names []string) {
+	return p.inner().Destinations(targets)
+}
+
+// Destination finds a destination by its name; ok is false where the pipeline does not have it, or has it where nothing is ever on its way:
+// chain 0 takes what the sources read, and otherwise only records that wait for a retry.
+func (p *Plan) Destination(name string) (d Destination, ok bool) {
+	return p.inner().Destination(name)
+}
+
+// Meets returns the indexes of the other sources with event time that share a timed step with a
+// source. Such a step waits for the watermarks of both. The topics of one pattern meet each other.
+func (p *Plan) Meets(source int) (others []int) {
+	return p.inner().Meets(source)
+}
+
+// TimedSteps returns the timed steps that the records of a source reach.
+func (p *Plan) TimedSteps(source int) []int {
+	return p.inner().TimedSteps(source)
 }
 
 // Downstream returns the indexes of the steps that targets lead to, directly or through other steps
 // and edges. Each step is listed once, in ascending order.
 func (p *Plan) Downstream(targets ...Target) []int {
-	var steps []int
-	var visit func([]Target)
-	visit = func(targets []Target) {
-		for _, t := range targets {
-			if t.Kind == ToEdge {
-				visit(p.Edges[t.Index].Out)
-			} else if t.Kind == ToStep && !slices.Contains(steps, t.Index) {
-				steps = append(steps, t.Index)
-				visit(p.Steps[t.Index].Out)
-			}
-		}
-	}
-	visit(targets)
-	slices.Sort(steps)
-	return steps
+	return p.inner().Downstream(targets...)
 }
 
-// EnsureGroup computes the key group of r if nobody has. Records without a key follow the partition they came from.
-func EnsureGroup(r *record.Record, groups int) record.KeyGroup {
-	if r.Group == record.NoGroup {
-		if r.Key == nil {
-			r.Group = record.KeyGroup(int(r.Partition) % groups)
-		} else {
-			r.Group = record.GroupOf(r.Key, groups)
-		}
-	}
-	return r.Group
+// NewPlan lays the graph of a new job out over the given number of subtasks. partitions must have the count of each of the
+// graph's topics. A source with a pattern reads each topic in partitions that matches.
+func NewPlan(graph *Graph, partitions Partitions, subtasks int) (*Plan, error) {
+	p, err := lower.NewPlan(graph.inner(), partitions, subtasks)
+	return (*Plan)(p), err
+}
+
+// NewPlanWithGroups is NewPlan for a job that goes on from a checkpoint: its state is kept by the key groups that it
+// started with, whatever the partition counts have become since. With 0 groups the number is chosen.
+func NewPlanWithGroups(graph *Graph, partitions Partitions, subtasks, groups int) (*Plan, error) {
+	p, err := lower.NewPlanWithGroups(graph.inner(), partitions, subtasks, groups)
+	return (*Plan)(p), err
+}
+
+// NewBasicPlan is NewPlanWithGroups without the steps and edges that exist only to check records.
+// It is the plan that every binary of peer protocol 6 builds, so a job runs it for as long as one
+// of its instances does not announce those checks. Its expressions follow the legacy rules, so its
+// keys, rows and state are those of such a binary, unless Plan.CanonicalKeys names an operator.
+func NewBasicPlan(graph *Graph, partitions Partitions, subtasks, groups int) (*Plan, error) {
+	p, err := lower.NewBasicPlan(graph.inner(), partitions, subtasks, groups)
+	return (*Plan)(p), err
+}
+
+// CanonicalKeys names the operators that have key form 1, among those where the form matters. A
+// binary without key forms cannot run the plan unless the result is empty.
+func (p *Plan) CanonicalKeys() []string {
+	return p.inner().CanonicalKeys()
+}
+
+// SetCanonicalKeys makes p compute keys like the plan whose CanonicalKeys are given. It must be
+// called before any step is built.
+func (p *Plan) SetCanonicalKeys(operators []string) {
+	p.inner().SetCanonicalKeys(operators)
+}
+
+// Blueprint is the blueprint of the plan's graph with the key form of each operator. Checkpoints
+// store this one.
+func (p *Plan) Blueprint() *Blueprint {
+	return p.inner().Blueprint()
+}
+
+// KeepSourceNames gives each source the name under which positions has its topic. The names differ
+// after a change between topic and topic_pattern, and buffered records have the stored name too.
+func (p *Plan) KeepSourceNames(positions []record.Position) {
+	p.inner().KeepSourceNames(positions)
 }

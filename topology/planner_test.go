@@ -15,7 +15,7 @@ func countSpec() Spec {
 		Job:     "j",
 		Sources: []SourceSpec{{Name: "in", Topic: "words"}},
 		Operators: []OperatorSpec{{
-			Name: "per_key", From: []string{"in"}, Key: "key", Aggregate: []NamedText{{"count", "count()"}},
+			Name: "per_key", From: []string{"in"}, Key: "key", Aggregate: []NamedText{{Name: "count", Text: "count()"}},
 		}},
 		Sinks: []SinkSpec{{Name: "out", Topic: "counts", From: []string{"per_key"}, Format: "int64"}},
 	}
@@ -47,7 +47,7 @@ func viewsSpec() Spec {
 		Operators: []OperatorSpec{
 			{Name: "valid", From: []string{"views"}, Filter: `status == 200 && user != ""`},
 			{Name: "per_page", From: []string{"valid"}, Key: "page", Aggregate: []NamedText{
-				{"views", "count()"}, {"slowest", "max(latency_ms)"}, {"users", "count_distinct(user)"}, {"who", "last(user)"},
+				{Name: "views", Text: "count()"}, {Name: "slowest", Text: "max(latency_ms)"}, {Name: "users", Text: "count_distinct(user)"}, {Name: "who", Text: "last(user)"},
 			}},
 		},
 		Sinks: []SinkSpec{{Name: "counts", Topic: "page-counts", From: []string{"per_page"}, Key: "page", Format: "json"}},

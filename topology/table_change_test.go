@@ -27,7 +27,7 @@ func stagedBlueprint(t *testing.T, edits ...func(*Spec)) *Blueprint {
 		Job: "job", Sources: []SourceSpec{{Name: "in", Topic: "in", Format: "json"}},
 		Operators: []OperatorSpec{
 			{Name: "quick", From: []string{"in"}, Filter: "ms < 10"},
-			{Name: "per_page", From: []string{"quick"}, Key: "page", Aggregate: []NamedText{{"views", "count()"}}},
+			{Name: "per_page", From: []string{"quick"}, Key: "page", Aggregate: []NamedText{{Name: "views", Text: "count()"}}},
 		},
 	}
 	for _, edit := range edits {

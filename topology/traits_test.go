@@ -5,13 +5,14 @@ import (
 	"testing"
 
 	"github.com/weirstream/weir/topology/format"
+	"github.com/weirstream/weir/topology/internal/check"
 	"github.com/weirstream/weir/topology/verb"
 )
 
 func TestRecordsKeepTheirIDsBehindAVerbThatDeclaresOneResult(t *testing.T) {
 	for results, want := range map[verb.Results]bool{verb.AnyResults: false, verb.OneAtMost: true, verb.Rankings: false} {
 		g := graphWith(t, once(func(c *verb.Compiled) { c.Traits.Results = results }), onceSpec("key"))
-		if got := g.identify([]string{g.Operators[0].Name}, map[string]bool{}).unique; got != want {
+		if got := check.HasUniqueIDs(g.inner(), g.Operators[0].Name); got != want {
 			t.Errorf("results of kind %d: identified is %v", results, got)
 		}
 	}

@@ -4,11 +4,13 @@ import (
 	"fmt"
 	"slices"
 	"testing"
+
+	"github.com/weirstream/weir/topology/internal/physical"
 )
 
 // keepingSpec has an aggregate that keeps texts, with operators behind it of which the last one goes to the sink.
 func keepingSpec(behind ...OperatorSpec) Spec {
-	latest := OperatorSpec{Name: "latest", From: []string{"in"}, Key: "key", Aggregate: []NamedText{{"text", "last(value)"}, {"n", "count()"}, {"first", "first(value)"}}}
+	latest := OperatorSpec{Name: "latest", From: []string{"in"}, Key: "key", Aggregate: []NamedText{{Name: "text", Text: "last(value)"}, {Name: "n", Text: "count()"}, {Name: "first", Text: "first(value)"}}}
 	operators := append([]OperatorSpec{latest}, behind...)
 	return Spec{Job: "job", Sources: []SourceSpec{{Name: "in", Topic: "in", Format: "string"}}, Operators: operators,
 		Sinks: []SinkSpec{{Name: "out", From: []string{operators[len(operators)-1].Name}, Topic: "out"}}}
@@ -37,7 +39,7 @@ func TestRowsHaveWhatIsRead(t *testing.T) {
 		"another reader":           {keepingSpec(mapOf("more", "latest", "first"), mapOf("out", "latest", "n")), []string{"text"}},
 		"what is behind a filter":  {keepingSpec(OperatorSpec{Name: "some", From: []string{"latest"}, Filter: `first != "x"`}, mapOf("out", "some", "n")), []string{"text"}},
 		"a sink behind a filter":   {keepingSpec(OperatorSpec{Name: "some", From: []string{"latest"}, Filter: "n > 1"}), nil},
-		"a new key":                {keepingSpec(OperatorSpec{Name: "out", From: []string{"latest"}, Key: "text", Aggregate: []NamedText{{"n", "count()"}}}), []string{"first"}},
+		"a new key":                {keepingSpec(OperatorSpec{Name: "out", From: []string{"latest"}, Key: "text", Aggregate: []NamedText{{Name: "n", Text: "count()"}}}), []string{"first"}},
 		"streams that become one":  {keepingSpec(twin, OperatorSpec{Name: "out", From: []string{"latest", "twin"}, Map: []NamedText{{Text: "n"}}}), nil},
 		"rows of each checkpoint":  {emittedLater(keepingSpec(mapOf("out", "latest", "n"))), []string{"text", "first"}},
 		"dead letters have it all": {withDeadLetters(keepingSpec(mapOf("out", "latest", "n"))), nil},
@@ -52,11 +54,11 @@ func TestRowsHaveWhatIsRead(t *testing.T) {
 		if !slices.Equal(unread, c.unread) {
 			t.Errorf("%s: unread are %v, want %v", name, unread, c.unread)
 		}
-		got := written(t, g)
+		got := writtenBy(t, g)
 		for i := range g.Operators[0].Out.Fields.Columns {
 			g.Operators[0].Out.Fields.Columns[i].Unread = false
 		}
-		if want := written(t, g); got != want {
+		if want := writtenBy(t, g); got != want {
 			t.Errorf("%s: the results are %s, want %s", name, got, want)
 		}
 	}
@@ -72,8 +74,8 @@ func withDeadLetters(s Spec) Spec {
 	return s
 }
 
-// written feeds some records, and returns what reaches the output.
-func written(t *testing.T, g *Graph) (out string) {
+// writtenBy feeds some records, and returns what reaches the output.
+func writtenBy(t *testing.T, g *Graph) (out string) {
 	t.Helper()
 	r := newRunner(t, newKeepingPlan(t, g))
 	for i, text := range []string{"a", "b", "x", "c", "a"} {
@@ -108,14 +110,15 @@ func TestRowsOnTheirWayHaveWhatIsReadNow(t *testing.T) {
 		return newKeepingPlan(t, compile(t, keepingSpec(mapOf("out", "latest", text))))
 	}
 	name := func(p *Plan) string {
-		return p.Steps[slices.IndexFunc(p.Steps, func(s Step) bool { return s.Name == "out" })].destination()
+		i := slices.IndexFunc(p.Steps, func(s Step) bool { return s.Name == "out" })
+		return p.Destinations([]Target{{Kind: ToStep, Index: i}})[0]
 	}
 	for _, c := range []struct {
 		was, is string
 		fits    bool
 	}{{"n", "n", true}, {"n", "n + 1", true}, {"text", "n", true}, {"n", "text", false}, {"text", "first", false}, {"value", "text", true}} {
 		was, is := name(takes(c.was)), name(takes(c.is))
-		if got := fits(was, is); got != c.fits {
+		if got := physical.Fits(was, is); got != c.fits {
 			t.Errorf("from %s to %s: %v, want %v", was, is, got, c.fits)
 		}
 	}
@@ -133,7 +136,7 @@ func TestNamesThatLookLikeAMark(t *testing.T) {
 		{"operator a by f(x, y) (n int, text string)", "operator a by f(x, y) (n int, text string unread)", true},
 		{"operator a by x unread", "operator a by x", false},
 	} {
-		if got := fits(c.was, c.is); got != c.fits {
+		if got := physical.Fits(c.was, c.is); got != c.fits {
 			t.Errorf("from %s to %s: %v", c.was, c.is, got)
 		}
 	}

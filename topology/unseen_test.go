@@ -26,7 +26,7 @@ func TestUnseenNestedFields(t *testing.T) {
 		{[]OperatorSpec{drop("d.phone")}, "the field d;"},
 		{[]OperatorSpec{set("c.emial", "sha256(c?.emial)")}, `did you mean "c.email"?`},
 		{[]OperatorSpec{{Filter: "c != 1"}, drop("c.phnoe")}, `did you mean "c.phone"?`},
-		{[]OperatorSpec{{Map: []NamedText{{"c", "c"}}}, drop("c.phnoe")}, `did you mean "c.phone"?`},
+		{[]OperatorSpec{{Map: []NamedText{{Name: "c", Text: "c"}}}, drop("c.phnoe")}, `did you mean "c.phone"?`},
 		{[]OperatorSpec{drop("c.home.city")}, ""},
 		{[]OperatorSpec{set("c.email", "sha256(c?.email)")}, ""},
 		{[]OperatorSpec{set("c.hash", "sha256(c?.email)")}, ""},

@@ -6,6 +6,8 @@ import (
 	"strings"
 	"sync"
 	"testing"
+
+	"github.com/weirstream/weir/topology/internal/dag"
 )
 
 // linear returns a pipeline from a JSON source with dead letters through the operators, which are
@@ -43,11 +45,11 @@ func (r *runner) results(values ...string) (out, dead []string) {
 	return out, dead
 }
 
-var countAll = []NamedText{{"n", "count()"}}
+var countAll = []NamedText{{Name: "n", Text: "count()"}}
 
 func TestInvalidJSONIsRejectedOnEveryWay(t *testing.T) {
-	fields := []NamedText{{"a", "int"}}
-	mapA := OperatorSpec{Map: []NamedText{{"a", "a"}}}
+	fields := []NamedText{{Name: "a", Text: "int"}}
+	mapA := OperatorSpec{Map: []NamedText{{Name: "a", Text: "a"}}}
 	keyedSink := linear(fields)
 	keyedSink.Sinks[0].Key = "topic"
 	for name, spec := range map[string]Spec{
@@ -56,12 +58,12 @@ func TestInvalidJSONIsRejectedOnEveryWay(t *testing.T) {
 		"filter on the key":       linear(fields, OperatorSpec{Filter: `key == "k"`}),
 		"filter that is decided":  linear(fields, OperatorSpec{Filter: `key == "k" or a > 0`}),
 		"filter on the key, map":  linear(fields, OperatorSpec{Filter: `key == "k"`}, mapA),
-		"constant map":            linear(fields, OperatorSpec{Map: []NamedText{{"", "1"}}}),
-		"whole value":             linear(fields, OperatorSpec{Map: []NamedText{{"", "value"}}}),
+		"constant map":            linear(fields, OperatorSpec{Map: []NamedText{{Name: "", Text: "1"}}}),
+		"whole value":             linear(fields, OperatorSpec{Map: []NamedText{{Name: "", Text: "value"}}}),
 		"flat_map":                linear(fields, OperatorSpec{FlatMap: "[key]"}),
 		"count":                   linear(fields, OperatorSpec{Key: "key", Aggregate: countAll}),
 		"count by topic with ttl": linear(fields, OperatorSpec{Key: "topic", Aggregate: countAll, TTL: "1h"}),
-		"sum by topic":            linear(fields, OperatorSpec{Key: "topic", Aggregate: []NamedText{{"s", "sum(a)"}}}),
+		"sum by topic":            linear(fields, OperatorSpec{Key: "topic", Aggregate: []NamedText{{Name: "s", Text: "sum(a)"}}}),
 	} {
 		r := newRunner(t, plan(t, spec, linearTopics, 2))
 		for value, want := range map[string]string{
@@ -86,7 +88,7 @@ func TestInvalidJSONIsRejectedOnEveryWay(t *testing.T) {
 }
 
 func TestOnlyValuesOfTheSourceMustBeObjects(t *testing.T) {
-	spec := linear([]NamedText{{"l", "any"}}, OperatorSpec{FlatMap: "l"}, OperatorSpec{Filter: "true"})
+	spec := linear([]NamedText{{Name: "l", Text: "any"}}, OperatorSpec{FlatMap: "l"}, OperatorSpec{Filter: "true"})
 	spec.Operators[1].From = []string{"op0", "in"}
 	out, dead := newRunner(t, plan(t, spec, linearTopics, 1)).results(`{"l":[1.50]}`)
 	if slices.Sort(out); fmt.Sprint(out) != `[k=1.50 k={"l":[1.50]}]` || len(dead) != 0 {
@@ -96,7 +98,7 @@ func TestOnlyValuesOfTheSourceMustBeObjects(t *testing.T) {
 
 // TestValidationAddsNoPass counts the steps of a pipeline that scan every record.
 func TestValidationAddsNoPass(t *testing.T) {
-	byKey, sum := OperatorSpec{Filter: `key != ""`}, []NamedText{{"s", "sum(a)"}}
+	byKey, sum := OperatorSpec{Filter: `key != ""`}, []NamedText{{Name: "s", Text: "sum(a)"}}
 	for i, operators := range [][]OperatorSpec{
 		{byKey}, {byKey, byKey}, {byKey, byKey, {Filter: "a > 0"}}, {{Filter: "a > 0"}, byKey}, {byKey, {Key: "a", Aggregate: countAll}},
 		{{Key: "topic", Aggregate: sum}}, {{Key: "topic", Aggregate: countAll}}, {{Key: "topic", Filter: "true"}, {Key: "key", Aggregate: sum}},
@@ -104,11 +106,11 @@ func TestValidationAddsNoPass(t *testing.T) {
 		g, passes := compile(t, linear(nil, operators...)), 0
 		for i := range g.Operators {
 			o := &g.Operators[i]
-			key, verb := g.validation(o)
-			if o.Key != nil && (key == validateAll || o.Key.scope.ReadsValue()) {
+			key, verb := g.inner().Validation(o)
+			if o.Key != nil && (key == dag.ValidateAll || o.Key.Scope.ReadsValue()) {
 				passes++
 			}
-			if verb == validateAll || o.scope.ReadsValue() {
+			if verb == dag.ValidateAll || o.Scope.ReadsValue() {
 				passes++
 			}
 		}
@@ -144,7 +146,7 @@ func TestUnseenFields(t *testing.T) {
 		{OperatorSpec{Filter: "amount == 1"}, []string{"{}", `{"amount":null}`}, nil},
 		{OperatorSpec{Filter: "amount > 0 || true"}, []string{`{"schema":{},"payload":{"amount":1}}`}, []string{"Kafka Connect envelope: read payload.amount"}},
 		{OperatorSpec{Filter: `let x = decimal(a); x > len(key) and value?.topic == nil`}, []string{`{"a":1}`}, []string{"the field topic;"}},
-		{OperatorSpec{Key: "id ?? 1", Aggregate: []NamedText{{"l", "last(id)"}, {"m", "max(v)"}}}, []string{"{}"}, []string{"the field id;", "the field v;"}},
+		{OperatorSpec{Key: "id ?? 1", Aggregate: []NamedText{{Name: "l", Text: "last(id)"}, {Name: "m", Text: "max(v)"}}}, []string{"{}"}, []string{"the field id;", "the field v;"}},
 		{OperatorSpec{Filter: "a == 1"}, slices.Repeat([]string{"{}"}, 2500), []string{"no record of 2048 "}},
 	} {
 		g := compile(t, linear(nil, c.operator))

@@ -8,6 +8,7 @@ import (
 
 	"github.com/weirstream/weir/record"
 	"github.com/weirstream/weir/topology/format"
+	"github.com/weirstream/weir/topology/internal/dag"
 	"github.com/weirstream/weir/topology/row"
 	"github.com/weirstream/weir/topology/step"
 	"github.com/weirstream/weir/topology/verb"
@@ -122,7 +123,7 @@ func TestRegistryRefusesIncompleteVerbs(t *testing.T) {
 		}
 	}
 	shared := once(nil)
-	shared.Options = (*Registry)(nil).find("aggregate").Options
+	shared.Options = (*dag.Registry)(nil).Find("aggregate").Options
 	if _, err := NewRegistry(shared); err != nil {
 		t.Errorf("identical options: %v", err)
 	}
@@ -132,8 +133,8 @@ func TestAnAddedVerbKeepsItsOwnOptionOrder(t *testing.T) {
 	v := once(nil)
 	v.Options = []verb.Property{{Name: "order", Form: verb.Strings, Doc: "Other."}}
 	r, err := NewRegistry(v)
-	if err != nil || !slices.Equal(r.names("order"), []string{v.Name}) {
-		t.Errorf("order belongs to %v, %v", r.names("order"), err)
+	if err != nil || !slices.Equal(r.inner().Names("order"), []string{v.Name}) {
+		t.Errorf("order belongs to %v, %v", r.inner().Names("order"), err)
 	}
 }
 
@@ -168,7 +169,7 @@ func TestChangesOfAVerbWithState(t *testing.T) {
 		t.Fatal(err)
 	}
 	composite := once(func(c *verb.Compiled) { c.State = &onceState{verb.CompositeKeys} })
-	upstream := linear(nil, OperatorSpec{Map: []NamedText{{"a", "a"}, {"b", "b"}}}, onceSpec("a", "by", "b"))
+	upstream := linear(nil, OperatorSpec{Map: []NamedText{{Name: "a", Text: "a"}, {Name: "b", Text: "b"}}}, onceSpec("a", "by", "b"))
 	upstream.Operators[0].Name, upstream.Operators[1].From, upstream.Operators[1].Previously = "first", []string{"first"}, "op0"
 	verbs, _ := NewRegistry(once(nil))
 	reshaped, _ := verbs.Compile(upstream)
@@ -210,7 +211,7 @@ func TestAMisplacedKeyFailsDespiteOnError(t *testing.T) {
 }
 
 func TestColumnsReachAndPassAVerb(t *testing.T) {
-	last := OperatorSpec{Key: "key", Aggregate: []NamedText{{"text", "last(a)"}}}
+	last := OperatorSpec{Key: "key", Aggregate: []NamedText{{Name: "text", Text: "last(a)"}}}
 	onlyExpressions := once(func(c *verb.Compiled) { c.OnlyExpressions = true })
 	for _, v := range []verb.Verb{once(nil), onlyExpressions} {
 		got := valuesOf(t, runnerOf(t, graphWith(t, v, last, onceSpec("key"))), `{"a":"x"}`)
@@ -218,7 +219,7 @@ func TestColumnsReachAndPassAVerb(t *testing.T) {
 			t.Errorf("got %q", got)
 		}
 	}
-	constant := OperatorSpec{Map: []NamedText{{"", "1"}}}
+	constant := OperatorSpec{Map: []NamedText{{Name: "", Text: "1"}}}
 	for unread, v := range map[bool]verb.Verb{false: once(nil), true: onlyExpressions} {
 		if got := graphWith(t, v, last, onceSpec("key"), constant).Operators[0].Out.Fields.Columns[0].Unread; got != unread {
 			t.Errorf("Unread is %v, want %v", got, unread)
@@ -259,7 +260,7 @@ func TestLineageOfAVerbWithoutOrigins(t *testing.T) {
 		c.Output = &verb.Output{Format: format.Row, Columns: []verb.Column{{Name: "id", Type: row.String}}}
 	})
 	pipeline := func(field, by string) *Graph {
-		return graphWith(t, rows, OperatorSpec{Map: []NamedText{{"x", field}}}, onceSpec("", "by", by), OperatorSpec{Key: "id", Aggregate: countAll})
+		return graphWith(t, rows, OperatorSpec{Map: []NamedText{{Name: "x", Text: field}}}, onceSpec("", "by", by), OperatorSpec{Key: "id", Aggregate: countAll})
 	}
 	g := pipeline("a", "x")
 	for _, changed := range []*Graph{pipeline("b", "x"), pipeline("a", "x + 1")} {
@@ -268,8 +269,8 @@ func TestLineageOfAVerbWithoutOrigins(t *testing.T) {
 		}
 	}
 	var sources []string
-	for _, p := range g.keySources(&g.Operators[2]) {
-		sources = appendNew(sources, p.Source())
+	for _, p := range g.inner().KeySources(&g.Operators[2]) {
+		sources = dag.AppendNew(sources, p.Source())
 	}
 	if slices.Sort(sources); !slices.Equal(sources, []string{"a", "x"}) {
 		t.Errorf("the key derives from %q", sources)

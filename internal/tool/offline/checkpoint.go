@@ -84,7 +84,7 @@ func (c *checkpoint) restore(plan *topology.Plan, now time.Time, dropState bool)
 	next := *c
 	next.states = map[string][]verb.Entry{}
 	transitions := topology.Compare(before, plan.Blueprint(), func(string) bool { return false })
-	next.starting = plan.Blueprint().StartingWatermarks(transitions, c.positions)
+	next.starting = topology.StartingWatermarks(plan.Blueprint(), transitions, c.positions)
 	for _, t := range transitions {
 		if losses := t.Losses(); len(losses) > 0 && !dropState {
 			return nil, fmt.Errorf("the pipeline would lose state: %v", losses[0])

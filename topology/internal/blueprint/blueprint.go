@@ -1,0 +1,221 @@
+package blueprint
+
+import (
+	"bytes"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"slices"
+
+	"github.com/weirstream/weir/internal/formats/stepname"
+	"github.com/weirstream/weir/topology/aggregate"
+	"github.com/weirstream/weir/topology/internal/dag"
+)
+
+// Blueprint is a pipeline as checkpoints and savepoints keep it: enough to say what a changed pipeline can take over. It depends on
+// neither partitions nor parallelism.
+type Blueprint struct {
+	Sources   []SourceBlueprint   `json:"sources"`
+	Operators []OperatorBlueprint `json:"operators"`
+	Sinks     []SinkBlueprint     `json:"sinks"`
+
+	// The remaining fields are for the compiler, and are not public API.
+
+	// Verbs are those of the graph. A parsed blueprint has the built-in ones.
+	Verbs *dag.Registry `json:"-"`
+	// Graph is nil in a parsed blueprint.
+	Graph *dag.Graph `json:"-"`
+	// ColumnPickers are those of all operators of the graph; see columnPickers.
+	ColumnPickers []string `json:"-"`
+	// removed names the sources that are no longer in the pipeline, and whose offsets are stored.
+	removed []string
+}
+
+// SourceBlueprint is a topic that is read.
+type SourceBlueprint struct {
+	Name   string `json:"name"`
+	Topic  string `json:"topic"`
+	Format string `json:"format"`
+	// TopicPattern selects the topics if Topic is empty.
+	TopicPattern string `json:"topic_pattern,omitempty"`
+}
+
+// OperatorBlueprint is one operator.
+type OperatorBlueprint struct {
+	Name string   `json:"name"`
+	From []string `json:"from"`
+	Does string   `json:"does"`
+	// Key is what the records are keyed by, and is empty for an operator without state. State
+	// describes the state of an aggregate.
+	Key   string            `json:"key,omitempty"`
+	State *aggregate.Layout `json:"state,omitempty"`
+	// KeyMeans is the key in the words of the sources; earlier versions did not note it.
+	KeyMeans string `json:"key_means,omitempty"`
+	// Previously is a name that the operator had before.
+	Previously string `json:"previously,omitempty"`
+	// KeyForm is CanonicalKeyForm or 0. Plan.Blueprint sets it where the form matters.
+	KeyForm int `json:"key_form,omitempty"`
+	// StateKind is the verb of any other operator with state, and StateSpec is its verb.State.
+	// StateArgs holds the arguments that must stay the same, by their paths below the operator.
+	StateKind string            `json:"state_kind,omitempty"`
+	StateSpec json.RawMessage   `json:"state_spec,omitempty"`
+	StateArgs map[string]string `json:"state_args,omitempty"`
+	// Mirrors names the operators that hold the tables from which this state is made. Their state and
+	// this one can only continue together.
+	Mirrors []string `json:"mirrors,omitempty"`
+}
+
+// SinkBlueprint is a topic that is written.
+type SinkBlueprint struct {
+	Name   string   `json:"name"`
+	Topic  string   `json:"topic"`
+	From   []string `json:"from"`
+	Format string   `json:"format"`
+	// Deliver is true if the sink delivers. The endpoint may change, and is not stored.
+	Deliver bool `json:"deliver,omitempty"`
+}
+
+// Of describes g.
+func Of(g *dag.Graph) *Blueprint {
+	b := &Blueprint{Verbs: g.Verbs, Graph: g}
+	for _, s := range g.Sources {
+		b.Sources = append(b.Sources, SourceBlueprint{s.Name, s.Topic, s.FormatName(), s.TopicPattern})
+		if s.Rows != nil {
+			b.Operators = append(b.Operators, ofStage(s.Rows, s.Name, "", []string{s.Name}))
+		}
+	}
+	for i := range g.Operators {
+		b.Operators = appendBlueprints(g, b.Operators, &g.Operators[i])
+		b.ColumnPickers = append(b.ColumnPickers, columnPickers(&g.Operators[i])...)
+	}
+	for i := range g.Sinks {
+		s := &g.Sinks[i]
+		b.Sinks = append(b.Sinks, SinkBlueprint{s.Name, s.Topic, s.From, s.FormatName(), s.Deliver != nil})
+	}
+	return b
+}
+
+// appendBlueprints appends the descriptions of o and of its stages.
+func appendBlueprints(g *dag.Graph, list []OperatorBlueprint, o *dag.OperatorNode) []OperatorBlueprint {
+	if o.Order != nil {
+		list = append(list, ofStage(o.Order, o.Name, o.Previously, o.From))
+	}
+	stored := OperatorBlueprint{
+		Name: o.Name, From: o.Inputs(), Does: o.Does, Key: o.KeyedBy, State: o.State, KeyMeans: o.KeyMeans, Previously: o.Previously,
+	}
+	if o.Stored.Spec != nil {
+		stored.StateKind, stored.StateSpec, stored.StateArgs = o.Verb, o.Stored.Spec, o.Stored.Args
+		if kind := o.Compiled.StateKind; kind != "" {
+			stored.StateKind += dag.KindSeparator + kind
+		}
+		stored.Mirrors, _ = g.TablesOf(o)
+	}
+	list = append(list, stored)
+	if sequence := g.SequenceOf(o); sequence != nil {
+		list = append(list, ofStage(sequence, o.Name, o.Previously, []string{o.Name}))
+	}
+	if o.Rows == nil {
+		return list
+	}
+	if o.Merge != nil {
+		merge := ofStage(o.Merge, o.Name, o.Previously, []string{o.Name})
+		merge.Mirrors = []string{o.Name}
+		list = append(list, merge)
+	}
+	rows := ofStage(o.Rows, o.Name, o.Previously, []string{o.Name})
+	if o.Compiled.MakesTable {
+		rows.Mirrors = []string{o.Name}
+	}
+	return append(list, rows)
+}
+
+// Text is the form in which a blueprint is kept.
+func (b *Blueprint) Text() string {
+	text, _ := json.Marshal(b) // nothing in it can fail to be written
+	return string(text)
+}
+
+// ErrVersion means that another version of Weir wrote the description of a pipeline, with more in it than this one knows.
+var ErrVersion = errors.New("use the version of Weir that wrote it")
+
+// ParseBlueprint reads what Text returned, of this version or one before. It refuses what it does not know, with ErrVersion: state of which half is
+// understood would be lost without a word.
+func ParseBlueprint(text []byte) (*Blueprint, error) {
+	b := new(Blueprint)
+	d := json.NewDecoder(bytes.NewReader(text))
+	d.DisallowUnknownFields()
+	if err := d.Decode(b); err != nil {
+		return nil, fmt.Errorf("stored job graph: %w: %w", err, ErrVersion)
+	}
+	for _, o := range b.Operators {
+		if o.KeyForm != 0 && o.KeyForm != CanonicalKeyForm {
+			return nil, fmt.Errorf("operator %s has the unknown key form %d: %w", o.Name, o.KeyForm, ErrVersion)
+		}
+	}
+	return b, nil
+}
+
+// NoteOffsets tells a stored blueprint that its checkpoint has offsets of a source. A checkpoint keeps
+// the offsets of a source that was removed earlier, and that source continues from them if it returns.
+func (b *Blueprint) NoteOffsets(source string) {
+	if b.Source(source) == nil {
+		b.removed = dag.AppendNew(b.removed, source)
+	}
+}
+
+// Resumes reports whether a source of a later pipeline continues from the offsets that are stored with b.
+func (b *Blueprint) Resumes(source string) bool {
+	return b.Source(source) != nil || slices.Contains(b.removed, source)
+}
+
+// Reaches says whether records of a source come by one of the streams given.
+func (b *Blueprint) Reaches(source string, streams []string) bool {
+	return slices.ContainsFunc(streams, func(stream string) bool {
+		o := b.Operator(stream)
+		return stream == source || o != nil && b.Reaches(source, o.From)
+	})
+}
+
+// Predecessor returns the operator of b that one of a later pipeline continues, or nil.
+func (b *Blueprint) Predecessor(name, previously string) *OperatorBlueprint {
+	was := b.Operator(name)
+	// Once the state has gone on under its new name, there is none under the old one.
+	if old := b.Operator(previously); old != nil && (was == nil || old.HasState()) {
+		return old
+	}
+	return was
+}
+
+// Operator returns the operator or stage with the given name, or nil.
+func (b *Blueprint) Operator(name string) *OperatorBlueprint {
+	for i := range b.Operators {
+		if b.Operators[i].Name == name && name != "" {
+			return &b.Operators[i]
+		}
+	}
+	return nil
+}
+
+// Source returns the source with the given name, or nil.
+func (b *Blueprint) Source(name string) *SourceBlueprint {
+	if i := slices.IndexFunc(b.Sources, func(s SourceBlueprint) bool { return s.Name == name }); i >= 0 {
+		return &b.Sources[i]
+	}
+	return nil
+}
+
+// OwnerOf returns the source or operator that a stage belongs to, and any other name unchanged.
+func OwnerOf(name string) string { return stepname.Owner(name) }
+
+// ofStage describes the state of the stage as that of an operator.
+func ofStage(s *dag.StageNode, owner, previously string, from []string) OperatorBlueprint {
+	spec, _ := json.Marshal(s.State) // nothing in it can fail to be written
+	b := OperatorBlueprint{
+		Name: owner + s.Suffix, From: from, Does: s.Does, Key: s.In.KeyedBy(), KeyMeans: dag.Meaning(&s.In, dag.RecordKey),
+		KeyForm: CanonicalKeyForm, StateKind: s.State.Kind, StateSpec: spec,
+	}
+	if previously != "" {
+		b.Previously = previously + s.Suffix
+	}
+	return b
+}

@@ -1,0 +1,61 @@
+package blueprint
+
+import (
+	"fmt"
+	"strings"
+
+	"github.com/weirstream/weir/topology/internal/dag"
+	"github.com/weirstream/weir/topology/internal/stage"
+	"github.com/weirstream/weir/topology/verb"
+)
+
+// HasState reports whether the operator has keyed state.
+func (o *OperatorBlueprint) HasState() bool { return o.State != nil || o.StateKind != "" }
+
+// StateVerb returns the verb that the operator's state belongs to.
+func (o *OperatorBlueprint) StateVerb() string {
+	if o.State != nil {
+		return dag.LayoutVerb
+	}
+	return o.StateKind
+}
+
+// UnknownVerbError means that stored state belongs to a verb that this binary does not have.
+type UnknownVerbError struct {
+	Operator, Verb string
+}
+
+// Error names the verb and the fix.
+func (e *UnknownVerbError) Error() string {
+	return fmt.Sprintf("operator %s has state of the verb %s, which this binary does not have; use a binary that includes that verb",
+		e.Operator, e.Verb)
+}
+
+// StoredState returns the description of a stored operator's state, or nil if it has none. It fails
+// with *UnknownVerbError if g was compiled without the operator's verb.
+func StoredState(g *dag.Graph, stored *OperatorBlueprint) (verb.State, error) {
+	return StateOf(g.Verbs, stored)
+}
+
+// StateOf decodes the state description of o with the verbs of r. It is nil if o has no state.
+func StateOf(r *dag.Registry, o *OperatorBlueprint) (verb.State, error) {
+	if o.State != nil {
+		return o.State, nil
+	}
+	if o.StateKind == "" {
+		return nil, nil
+	}
+	name, kind, _ := strings.Cut(o.StateKind, dag.KindSeparator)
+	v := r.Find(name)
+	if stage.IsKind(o.StateKind) {
+		v = &verb.Verb{Property: verb.Property{Name: o.StateKind}, NewState: func() verb.State { return new(stage.State) }}
+	}
+	if v == nil {
+		return nil, &UnknownVerbError{Operator: o.Name, Verb: o.StateKind}
+	}
+	state, err := dag.DecodeState(v, kind, o.StateSpec)
+	if err != nil {
+		return nil, fmt.Errorf("operator %s has state of another version of the verb %s: %w", o.Name, v.Name, err)
+	}
+	return state, nil
+}

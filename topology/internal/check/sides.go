@@ -1,0 +1,123 @@
+package check
+
+import (
+	"slices"
+
+	"github.com/weirstream/weir/internal/formats/stepname"
+	"github.com/weirstream/weir/topology/expression"
+	"github.com/weirstream/weir/topology/format"
+	"github.com/weirstream/weir/topology/internal/dag"
+	"github.com/weirstream/weir/topology/internal/stage"
+	"github.com/weirstream/weir/topology/verb"
+)
+
+func newSide(from []string, shape format.Shape, key *dag.KeyChange) dag.SideNode {
+	if key == nil {
+		return dag.SideNode{From: from, Shape: shape, Scope: expression.NewScope(shape)}
+	}
+	return dag.SideNode{From: from, Shape: shape, Key: key, Scope: key.Scope}
+}
+
+// resolveSides finds the second input of a verb that has one, and compiles its key. left is the
+// shape of the first input. resolveSides reports false if a fault leaves either shape unknown.
+func (v *verbCompilation) resolveSides(left format.Shape, compiler *verb.Compiler) bool {
+	second, node := v.definition.Second, v.node
+	if second == nil {
+		return true
+	}
+	section := v.args.Get(node.Verb)
+	with := section.Get(second.Name)
+	if !with.Given() {
+		return false
+	}
+	right := v.input(with.Path, with.Text)
+	if right == nil || len(node.From) == 0 || slices.ContainsFunc(node.From, func(name string) bool { return v.streams[name] == nil }) {
+		return false
+	}
+	node.Sides = []dag.SideNode{
+		newSide(node.From, left, node.Key),
+		newSide([]string{with.Text}, *right, v.keyChange(section.Path, section.Get(dag.RecordKey).Text, right)),
+	}
+	node.Scope = expression.NewJoinScope(left, *right)
+	compiler.Sides = [2]verb.Side{node.Sides[verb.Left].Describe(), node.Sides[verb.Right].Describe()}
+	return true
+}
+
+// checkSides reports what an operator with two inputs cannot do with a table on its left.
+func (v *verbCompilation) checkSides(path string) {
+	left := &v.node.Sides[verb.Left]
+	if !left.Shape.Table {
+		return
+	}
+	if len(left.From) > 1 {
+		v.fault(path+".from", "a table cannot be merged with another input; %s", asStream)
+	}
+	if left.Key != nil {
+		v.checkRowExpression(path+".key", left.Key.Program)
+	}
+	for _, e := range v.node.Expressions {
+		v.checkRowExpression(e.Arg.Path, e.Program)
+	}
+}
+
+// completeSides adds what differs for an operator with two inputs to a completed node.
+func (v *verbCompilation) completeSides(path string) {
+	node, two := v.node, v.node.Compiled.TwoInputs
+	node.In.Timed = two.Timed
+	node.KeyMeans += ", matched with " + node.Sides[verb.Right].KeyMeans()
+	if node.Stored.Args != nil {
+		node.Stored.Args[dag.SecondInputArg] = node.Sides[verb.Right].Shape.String()
+	}
+	for _, s := range v.tableSources(node.Sides[verb.Right].From[0]) {
+		if s.Awaited = s.Awaited || two.AwaitsTable; two.Preload != nil && s.Time != nil {
+			v.preload(path+"."+node.Verb, s, *two.Preload)
+		}
+	}
+	if !two.ByLeftKey {
+		return
+	}
+	left, out := &node.Sides[verb.Left].Shape, &node.Out
+	if out.Fields.Index(out.Key.Name) < 0 {
+		delete(out.Made, out.Key.Name)
+	}
+	out.By, out.Key, out.Made[dag.RecordKey] = left.By, left.Key, dag.Meaning(left, dag.RecordKey)
+	if out.Key.Name != "" && out.Fields.Index(out.Key.Name) < 0 {
+		out.Made[out.Key.Name] = out.Made[dag.RecordKey]
+	}
+	in := *out
+	in.Timed = two.Timed
+	node.Merge = &dag.StageNode{
+		Suffix: stepname.Merge, Role: dag.RoleMerge, Does: "merge the results of the old and the new foreign key of each row",
+		State: stage.NewState(stage.Merge, &in), In: in, Build: stage.NewMerge,
+	}
+}
+
+// tableSources returns the sources with table: true whose rows make up a table.
+func (v *verbCompilation) tableSources(stream string) (sources []*dag.SourceNode) {
+	if o := v.graph.Operator(stream); o != nil {
+		for _, name := range o.Inputs() {
+			if in := v.streams[name]; in != nil && in.Table && o.Out.Table {
+				sources = append(sources, v.tableSources(name)...)
+			}
+		}
+	} else if s := v.graph.Source(stream); s != nil && s.Rows != nil {
+		sources = append(sources, s)
+	}
+	return sources
+}
+
+// preload sets Timing.Preload of a table with event time. It reports an error if an earlier operator
+// needs the opposite.
+func (v *verbCompilation) preload(path string, s *dag.SourceNode, wanted bool) {
+	switch {
+	case s.PreloadSetBy == "":
+		s.Time.Preload, s.PreloadSetBy = wanted, v.node.Name
+	case s.Time.Preload != wanted:
+		does, doesNot := s.PreloadSetBy, v.node.Name
+		if wanted {
+			does, doesNot = doesNot, does
+		}
+		v.errorf(verb.Arg{Path: path}, "%s preloads the table %s (at: latest always does), and %s does not; "+
+			"set preload: true in %[3]s, or read the topic with a second source", does, s.Name, doesNot)
+	}
+}

@@ -1,0 +1,127 @@
+package check
+
+import (
+	"fmt"
+
+	"github.com/weirstream/weir/internal/formats/schema"
+	"github.com/weirstream/weir/topology/expression"
+	"github.com/weirstream/weir/topology/format"
+	"github.com/weirstream/weir/topology/internal/args"
+	"github.com/weirstream/weir/topology/internal/dag"
+	"github.com/weirstream/weir/topology/internal/encode"
+	"github.com/weirstream/weir/topology/internal/schemas"
+	"github.com/weirstream/weir/topology/internal/written"
+	"github.com/weirstream/weir/topology/row"
+	"github.com/weirstream/weir/topology/verb"
+)
+
+// sinks compiles the sinks.
+func (c *compilation) sinks() {
+	for _, s := range c.spec.Sinks {
+		path, faults := "sinks."+s.Name, len(c.faults)
+		node := dag.SinkNode{Name: s.Name, Topic: s.Topic, From: s.From}
+		node.Encoding = encode.Compile(c.schemas, s.Topic, s.Format, verb.Arg{Path: path, Items: s.Encoding})
+		c.read(s.From, []string{dag.WholeValue})
+		if s.Topic == "" {
+			c.fault(path+".topic", "is missing, expected the topic to write")
+		}
+		if len(s.From) == 0 {
+			c.fault(path+".from", "is missing, expected the name of a source or an operator")
+		}
+		f, known := c.format(path, s.Format)
+		for i, from := range s.From {
+			at := path + ".from"
+			if len(s.From) > 1 {
+				at = fmt.Sprintf("%s[%d]", at, i)
+			}
+			c.once(at, s.From[:i], from)
+			if in := c.input(at, from); in != nil && known {
+				c.sinkInput(path, s, f, in, &node)
+			}
+		}
+		if len(c.faults) == faults && len(node.Inputs) == len(s.From) {
+			c.sinkSchemas(path, &node)
+		}
+		node.Deliver = c.delivery(path, s.Deliver, &node)
+		c.graph.Sinks = append(c.graph.Sinks, node)
+	}
+}
+
+func (c *compilation) sinkInput(path string, s written.SinkSpec, f format.Format, in *format.Shape, node *dag.SinkNode) {
+	if s.Format == "" {
+		f = in.Format
+		if f == format.Row {
+			f = format.JSON
+		}
+	}
+	if in.Table && s.Key != "" && s.Key != dag.RecordKey {
+		c.fault(path+".key", "the sink writes a table, whose tombstones would not get the new key; %s", asStream)
+	}
+	if in.Table && !node.Encoding.KeepsKeysTogether() {
+		c.fault(path+".partitioner", "the sink writes a table, whose rows of one key must stay in one partition; expected murmur2 or crc32")
+	}
+	encoder, err := format.NewEncoder(*in, f)
+	if err != nil {
+		c.fault(path+".format", "%v", err)
+	}
+	input := dag.SinkInput{Key: c.keyChange(path, s.Key, in), Shape: *in, Format: f, Encode: encoder != nil}
+	keyed := *in
+	if input.Key != nil {
+		keyed.Key = row.Column{} // the name of the former key
+	}
+	input.Attributes = node.Encoding.CompileAttributes(verb.Arg{Path: path, Items: s.Encoding}, keyed,
+		func(a verb.Arg, scope *expression.Scope) *expression.Program { return c.compile(a.Path, scope, a.Text) })
+	if input.Attributes.TimestampType() == row.Bool {
+		c.fault(path+".timestamp", "the expression is not a time, expected milliseconds or an RFC 3339 string")
+	}
+	node.Inputs = append(node.Inputs, input)
+}
+
+// format reads the key format of a source or a sink. The formats with schemas are JSON inside the job.
+func (c *compilation) format(path, name string) (f format.Format, ok bool) {
+	if schemas.IsFormat(name) {
+		return format.JSON, true
+	}
+	if f, ok = format.Parse(name); !ok && name != "" {
+		c.fault(path+".format", "%q is not a format%s", name, args.OneOf(name, dag.FormatNames()))
+		return f, false
+	}
+	return f, true
+}
+
+// sinkSchemas loads the schemas of a sink, for the types that all its inputs have.
+func (c *compilation) sinkSchemas(path string, node *dag.SinkNode) {
+	var keys, values []*schema.Type
+	for i := range node.From {
+		in, from := &node.Inputs[i], node.From[i:i+1]
+		keys = append(keys, sinkKeyType(c.graph, in, from))
+		values = append(values, schemas.TypeOf(&in.Shape, func(path string) *schema.Type { return c.graph.FieldType(from, path) }))
+	}
+	value := dag.CommonType(values)
+	if value == nil && node.Encoding.ValueSchema() != "" && c.schemas.Active() {
+		c.fault(path+".from", "the streams have different fields, and a sink has one schema; align them with a map, or use a sink for each")
+		return
+	}
+	node.Encoding.Load(c.schemas, c.spec.Job, node.Name, orAny(dag.CommonType(keys)), orAny(value))
+}
+
+// sinkKeyType returns the type of the keys that a sink gets from one stream.
+func sinkKeyType(g *dag.Graph, in *dag.SinkInput, from []string) *schema.Type {
+	known, t := g.KeyType(from), in.Shape.Key.Type
+	if in.Key != nil {
+		known, t = g.NameType(from, in.Key.String()), in.Key.Program.Type()
+	}
+	if known == nil {
+		return schemas.OfRowType(t)
+	}
+	key := *known
+	key.Nullable = false
+	return &key
+}
+
+func orAny(t *schema.Type) *schema.Type {
+	if t == nil {
+		return &schema.Type{}
+	}
+	return t
+}

@@ -1,0 +1,31 @@
+package check
+
+import (
+	"github.com/weirstream/weir/topology/internal/dag"
+	"github.com/weirstream/weir/topology/internal/stage"
+	"github.com/weirstream/weir/topology/internal/written"
+	"github.com/weirstream/weir/topology/verb"
+)
+
+// addStages gives a compiled operator its stages, and tells what its results are.
+func (v *verbCompilation) addStages(o written.OperatorSpec) {
+	node, compiled := v.node, &v.node.Compiled
+	node.Out.Timed = node.In.Timed && !compiled.EmitsAtBarriers
+	node.Out.Table = node.PassesTable()
+	if node.Keyed && node.In.Timed && (compiled.Time == verb.InOrder || compiled.Time == verb.InOrderWithExpiry) {
+		in := node.In
+		in.By = node.Out.By
+		node.Order = dag.OrderStage(in, compiled.Arrival)
+		v.reading = append(v.reading, dag.WholeValue)
+	}
+	if compiled.Arrival && compiled.Supersedes {
+		node.Sequence = dag.SequenceStage(node.Out)
+	}
+	if compiled.MakesTable || o.Table == "true" && !node.Out.Table {
+		node.Rows, node.Out.Table = dag.RowsStage(node.Out, stage.NewRows), true
+		v.read([]string{node.Name}, []string{dag.WholeValue})
+	}
+	if o.Table == "false" && node.Out.Table {
+		node.Unpacks, node.Out.Table = true, false
+	}
+}

@@ -1,0 +1,56 @@
+package dag
+
+import (
+	"github.com/weirstream/weir/record"
+	"github.com/weirstream/weir/topology/expression"
+	"github.com/weirstream/weir/topology/format"
+	"github.com/weirstream/weir/topology/row"
+	"github.com/weirstream/weir/topology/step"
+)
+
+// KeyCarry makes the key that rows had before a key change their last column. A row of an aggregate
+// does not contain its key, so a verb that shows whole rows could not tell whose they are.
+type KeyCarry struct {
+	// Key reads the former key by its name.
+	Key      *expression.Program
+	From, To row.Schema
+}
+
+// around returns rekey, which runs in f, with the former key added to each row.
+func (k *KeyCarry) around(rekey step.Func, f *expression.Frame) step.Func {
+	if k == nil {
+		return rekey
+	}
+	return &carrier{KeyCarry: k, rekey: rekey, frame: f, values: make([]row.Value, len(k.To.Columns))}
+}
+
+type carrier struct {
+	*KeyCarry
+	rekey  step.Func
+	frame  *expression.Frame
+	values []row.Value
+	buf    []byte
+}
+
+// Apply implements step.Func.
+func (c *carrier) Apply(b *record.Batch, r *record.Record) (keep bool, err error) {
+	if r.Value == nil {
+		return c.rekey.Apply(b, r)
+	}
+	for i := range c.From.Columns {
+		if c.values[i], err = c.From.Get(r.Value, i); err != nil {
+			return false, err
+		}
+	}
+	c.frame.Load(r)
+	if c.values[len(c.values)-1], err = c.Key.Eval(c.frame); err != nil {
+		return false, err
+	}
+	if c.buf, err = c.To.Append(c.buf[:0], c.values); err != nil {
+		return false, err
+	}
+	if keep, err = c.rekey.Apply(b, r); keep && err == nil {
+		r.Value = format.Copy(b, c.buf)
+	}
+	return keep, err
+}

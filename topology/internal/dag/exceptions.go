@@ -1,0 +1,102 @@
+package dag
+
+import (
+	"cmp"
+	"slices"
+
+	"github.com/weirstream/weir/topology/expression"
+	"github.com/weirstream/weir/topology/internal/written"
+	"github.com/weirstream/weir/topology/verb"
+)
+
+// Exception is a part of a pipeline whose results can depend on timing, and not only on the contents
+// of the input partitions.
+type Exception struct {
+	// Kind is idleness, wall_clock_guard, table_without_time, input_without_time, latest_join, now,
+	// processing_time_ttl, emit_on_checkpoint, arrival_order or function. An added verb may declare
+	// another.
+	Kind string `json:"kind"`
+	// Path locates the cause in the pipeline file, such as sources.orders.time.idle.
+	Path string `json:"path"`
+	// Text tells what can differ between two runs, and how to avoid that.
+	Text string `json:"text"`
+}
+
+type exceptions []Exception
+
+func (e *exceptions) addIf(applies bool, kind, path, text string) {
+	if found := (Exception{kind, path, text}); applies && !slices.Contains(*e, found) {
+		*e = append(*e, found)
+	}
+}
+
+// Exceptions lists where the results of g can differ between two runs on the same input. spec is
+// what g was compiled from. The result is nil only for a pipeline with neither event time nor
+// tables, which makes no promise of determinism.
+func (g *Graph) Exceptions(spec written.Spec) []Exception {
+	if !slices.ContainsFunc(g.Sources, func(s SourceNode) bool { return s.Time != nil || s.Rows != nil }) &&
+		!slices.ContainsFunc(g.Operators, func(o OperatorNode) bool { return o.Rows != nil }) {
+		return nil
+	}
+	list := exceptions{}
+	for i := range g.Sources {
+		list.source(&g.Sources[i])
+	}
+	for i := range spec.Operators {
+		if o := g.Operator(spec.Operators[i].Name); o != nil {
+			list.operator(o, &spec.Operators[i])
+		}
+	}
+	for _, s := range spec.Sinks {
+		list.clock("sinks."+s.Name+".key", s.Key)
+	}
+	return list
+}
+
+const untimedTable = "The table has no event time, so its intermediate rows depend on the order of arrival. "
+
+func (e *exceptions) source(s *SourceNode) {
+	path := "sources." + s.Name
+	if s.Time == nil {
+		e.addIf(s.Rows != nil, "table_without_time", path+".table", untimedTable+"Its final rows do not. Give the source a time section to order its changes.")
+		return
+	}
+	e.addIf(s.Time.Idle > 0, "idleness", path+".time.idle",
+		"A record that arrives after its partition was idle can be delayed or late, unlike in a replay. idle: never rules that out.")
+	e.addIf(s.Extraction.Program == nil, "wall_clock_guard", path+".time.ahead",
+		"A Kafka timestamp too far ahead of the wall clock goes to on_error, but may be accepted in a later replay. "+
+			"With time.from, the guard compares with the Kafka timestamp instead.")
+	if p := s.Extraction.Program; p != nil {
+		e.clock(path+".time.from", p.Source())
+	}
+}
+
+func (e *exceptions) operator(o *OperatorNode, spec *written.OperatorSpec) {
+	path := "operators." + o.Name
+	if !o.In.Timed && !o.In.Table {
+		e.addIf(o.Keyed, "input_without_time", path,
+			"The input has no event time, so the records of a key from different partitions are processed in their order of arrival.")
+		e.addIf(!o.Keyed && o.Rows != nil, "table_without_time", path+".table", untimedTable+"Give its sources a time section to order its changes.")
+	}
+	e.addIf(spec.TTLTime == "processing", "processing_time_ttl", path+".ttl_time",
+		"Keys expire by the wall clock. ttl_time: event expires them by event time instead.")
+	e.addIf(o.Compiled.EmitsAtBarriers || spec.Emit == "on_checkpoint", "emit_on_checkpoint", path+".emit",
+		"The intermediate rows depend on when checkpoints are taken. The last row of each key does not.")
+	e.addIf(o.Compiled.Arrival, "arrival_order", path+".order",
+		"Records are processed as they arrive, so the results can differ in a replay. Without order: arrival, they wait for the watermark.")
+	if n := o.Traits().Nondeterminism; n != nil {
+		e.addIf(true, n.Kind, cmp.Or(n.Cause.Path, path), n.Text)
+	}
+	e.clock(path+".key", spec.Key)
+	if o.Sides != nil && o.Sides[verb.Right].Key != nil {
+		e.clock(path+"."+o.Verb+".key", o.Sides[verb.Right].Key.String())
+	}
+	for _, x := range o.Expressions {
+		e.clock(x.Arg.Path, x.Program.Source())
+	}
+}
+
+// clock adds an exception if the expression at path reads the wall clock.
+func (e *exceptions) clock(path, source string) {
+	e.addIf(source != "" && expression.Lint(source).Clock, "now", path, "now() reads the wall clock. Use a time from the record instead.")
+}

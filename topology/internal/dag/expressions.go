@@ -1,0 +1,57 @@
+package dag
+
+import (
+	"cmp"
+
+	"github.com/weirstream/weir/topology/expression"
+	"github.com/weirstream/weir/topology/verb"
+)
+
+// Programs returns the key of o and that of its right side, which may be nil, and then the expressions
+// of its verb.
+func (o *OperatorNode) Programs() []*expression.Program {
+	list := make([]*expression.Program, 0, 2+len(o.Expressions))
+	for _, key := range []*KeyChange{o.Key, o.RightKey()} {
+		list = append(list, cmp.Or(key, &KeyChange{}).Program)
+	}
+	for _, e := range o.Expressions {
+		list = append(list, e.Program)
+	}
+	return list
+}
+
+// RightKey returns the key change of the second input of o, or nil.
+func (o *OperatorNode) RightKey() *KeyChange {
+	if o.Sides == nil {
+		return nil
+	}
+	return o.Sides[verb.Right].Key
+}
+
+// VerbExpression is an expression of an operator's verb.
+type VerbExpression struct {
+	Arg     verb.Arg
+	Program *expression.Program
+}
+
+// ProgramOf returns the program behind an expression of a verb, and nil for nil.
+func ProgramOf(e verb.Expression) *expression.Program {
+	p, _ := e.(*expression.Program)
+	return p
+}
+
+// MeaningOf describes an expression of the verb in terms of the sources. It returns "" for nil.
+func (o *OperatorNode) MeaningOf(p *expression.Program) string {
+	switch {
+	case p == nil:
+		return ""
+	case o.Sides != nil:
+		return o.sidesMeaning(p)
+	}
+	return MeaningOf(&o.In, p)
+}
+
+// KeepsFields reports whether the results of o have the fields of its input, unless those are edited.
+func (o *OperatorNode) KeepsFields() bool {
+	return o.Compiled.PassesValues || o.Compiled.Output != nil && len(o.Compiled.Output.Edits) > 0
+}

@@ -1,0 +1,32 @@
+package dag
+
+import (
+	"fmt"
+	"regexp"
+	"slices"
+
+	"github.com/weirstream/weir/topology/invoke"
+)
+
+// WithFunctions returns a registry in which the verb process can also run the given functions.
+func (r *Registry) WithFunctions(functions ...invoke.Function) (*Registry, error) {
+	var with Registry
+	if r != nil {
+		with = Registry{added: r.added, functions: slices.Clone(r.functions)}
+	}
+	for _, f := range functions {
+		switch {
+		case !BranchName.MatchString(f.Name):
+			return nil, fmt.Errorf("%q is not a valid function name, expected letters, digits, underscore and dash, not starting with a digit", f.Name)
+		case f.New == nil:
+			return nil, fmt.Errorf("the function %s is nil", f.Name)
+		case slices.ContainsFunc(with.functions, func(other invoke.Function) bool { return other.Name == f.Name }):
+			return nil, fmt.Errorf("the function %s is registered twice", f.Name)
+		}
+		with.functions = append(with.functions, f)
+	}
+	return &with, nil
+}
+
+// BranchName matches the valid names of branches and functions.
+var BranchName = regexp.MustCompile(`^[A-Za-z_][A-Za-z0-9_-]*$`)

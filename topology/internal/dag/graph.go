@@ -1,0 +1,256 @@
+package dag
+
+import (
+	"slices"
+	"strings"
+
+	"github.com/weirstream/weir/internal/broker/subscription"
+	"github.com/weirstream/weir/internal/formats/schema/serde"
+	"github.com/weirstream/weir/topology/aggregate"
+	"github.com/weirstream/weir/topology/expression"
+	"github.com/weirstream/weir/topology/format"
+	"github.com/weirstream/weir/topology/internal/decode"
+	"github.com/weirstream/weir/topology/internal/encode"
+	"github.com/weirstream/weir/topology/internal/written"
+	"github.com/weirstream/weir/topology/verb"
+)
+
+// Graph is a checked pipeline: every name is resolved, every expression compiled. Operators are in topological order.
+type Graph struct {
+	Job       string
+	Sources   []SourceNode
+	Operators []OperatorNode
+	Sinks     []SinkNode
+
+	// The remaining fields are for the compiler, and are not public API.
+
+	Verbs *Registry
+	// Catalog is nil if the graph was compiled without schemas.
+	Catalog *serde.Catalog
+	// LacksSecrets is true if Spec.SkipSecrets has left a secret unread.
+	LacksSecrets bool
+	// ExpressionPaths has the path of every expression in the pipeline file.
+	ExpressionPaths []string
+}
+
+// SourceNode is a topic to read.
+type SourceNode struct {
+	Name, Topic string
+	Start       written.Start
+	Shape       format.Shape
+	OnError     ErrorPolicy
+	// TopicPattern selects the topics if Topic is empty.
+	TopicPattern string
+	// Time is nil for a source without event time. OnLate is nil if the file does not set it.
+	Time   *Timing
+	OnLate *ErrorPolicy
+
+	// The remaining fields are for the compiler, and are not public API.
+
+	// Decoding is nil if the records need no decoding.
+	Decoding   *decode.Source
+	Pattern    *subscription.Pattern
+	Extraction TimeExtraction
+	// Rows is nil unless the source is a table.
+	Rows *StageNode
+	// PreloadSetBy is the first operator that depends on Time.Preload.
+	PreloadSetBy string
+	// Awaited is Source.Awaited.
+	Awaited bool
+}
+
+// OperatorNode is one operator of the logical graph.
+type OperatorNode struct {
+	Name string
+	From []string
+	// Verb is what the operator does; Does says it for people.
+	Verb, Does string
+	// Key is set where the key changes before the operator sees the record.
+	Key *KeyChange
+	// Keyed is set where the operator has state by key.
+	Keyed bool
+	// KeyedBy names what the records of a keyed operator are keyed by: an expression, or the field that the key comes from.
+	KeyedBy string
+	// KeyMeans is that in the words of the sources, whatever operators have made of them.
+	KeyMeans string
+	// State describes the state of an aggregate. It is nil for other verbs.
+	State *aggregate.Layout
+	// Previously is a name that the operator had before: it takes over the state of that.
+	Previously string
+	// New builds the operator for one subtask.
+	New func(OperatorContext) (Operator, error)
+	// In and Out are the shapes of what it takes and yields.
+	In, Out format.Shape
+	// OnError is nil where the operator goes by what is set upstream.
+	OnError *ErrorPolicy
+
+	// The remaining fields are for the compiler, and are not public API.
+
+	// Spec is the result of checkedSpec. It is nil for a branch, and may hold secrets.
+	Spec *written.OperatorSpec
+	// Compiled is the verb's result, and Expressions are those that the verb compiled in scope.
+	Compiled    verb.Compiled
+	Scope       *expression.Scope
+	Expressions []VerbExpression
+	Outputs     []OutputField
+	Tables      []verb.TableSpec
+	Stored      StoredState
+	// Order is the stage before the verb and rows the one behind it. Either may be nil.
+	Order, Rows *StageNode
+	// Unpacks is true if the results are a table that the operators downstream see as a stream.
+	Unpacks bool
+	// Branch is true for the node of a branch, which the pipeline file does not list.
+	Branch bool
+	// Numbered is true if an operator downstream needs the index of each result; see identity.
+	Numbered bool
+	// Sides has the left and the right input of a verb with two, and is nil otherwise. Merge is the
+	// stage between a foreign-key join and rows.
+	Sides []SideNode
+	Merge *StageNode
+	// Sequence is the stage between the verb and rows, for Graph.SequenceOf.
+	Sequence *StageNode
+}
+
+// SinkNode is a topic to write.
+type SinkNode struct {
+	Name, Topic string
+	From        []string
+	// Inputs are what the sink does to each stream of From.
+	Inputs []SinkInput
+	// Deliver is nil unless the records of the topic are posted to a service.
+	Deliver *Delivery
+
+	// The remaining fields are for the compiler, and are not public API.
+
+	Encoding *encode.Sink
+}
+
+// FormatName names the form of what is written: that of each stream, where they differ.
+func (s *SinkNode) FormatName() string {
+	if name := s.Encoding.ValueSchema(); name != "" {
+		return name
+	}
+	var names []string
+	for _, in := range s.Inputs {
+		names = AppendNew(names, in.Format.String())
+	}
+	return strings.Join(names, ", ")
+}
+
+// SinkInput is what a sink does to one stream.
+type SinkInput struct {
+	// Key is nil where the record's key stays.
+	Key   *KeyChange
+	Shape format.Shape
+	// Format is that of the records in the topic. It is JSON if a schema then encodes them.
+	Format format.Format
+	// Encode says whether values change their format.
+	Encode bool
+
+	// The remaining fields are for the compiler, and are not public API.
+
+	// Attributes is nil if the sink sets no header, timestamp or partition.
+	Attributes *encode.Attributes
+}
+
+// KeyChange gives records a new key.
+type KeyChange struct {
+	Scope   *expression.Scope
+	Program *expression.Program
+	// Carry is nil unless the former key becomes a column.
+	Carry *KeyCarry
+}
+
+// String returns the expression.
+func (k *KeyChange) String() string { return k.Program.Source() }
+
+// Policy says what becomes of a record that an operator cannot process.
+type Policy uint8
+
+// The policies. Fail ends the attempt, and the job halts at this record; Drop goes on without it; DeadLetter writes it to
+// another topic, in the same transaction.
+const (
+	Fail Policy = iota
+	Drop
+	DeadLetter
+)
+
+var policyNames = [...]string{Fail: "fail", Drop: "drop", DeadLetter: "dead_letter"}
+
+// String returns the name in a pipeline file.
+func (p Policy) String() string { return policyNames[p] }
+
+// Policies lists the policies by their names in a pipeline file.
+func Policies() []string { return policyNames[:] }
+
+// ErrorPolicy is a policy with the topic that DeadLetter writes to.
+type ErrorPolicy struct {
+	Policy Policy
+	Topic  string
+}
+
+// Topics lists the topics of g, inputs first, each once. Inputs adds the topics of patterns.
+func (g *Graph) Topics() (inputs, outputs []string) {
+	for _, s := range g.Sources {
+		if s.TopicPattern == "" {
+			inputs = AppendNew(inputs, s.Topic)
+		}
+		if s.OnError.Policy == DeadLetter {
+			outputs = AppendNew(outputs, s.OnError.Topic)
+		}
+		if s.OnLate != nil && s.OnLate.Policy == DeadLetter {
+			outputs = AppendNew(outputs, s.OnLate.Topic)
+		}
+	}
+	for _, o := range g.Operators {
+		if o.OnError != nil && o.OnError.Policy == DeadLetter {
+			outputs = AppendNew(outputs, o.OnError.Topic)
+		}
+	}
+	for _, s := range g.Sinks {
+		outputs = AppendNew(outputs, s.Topic)
+	}
+	return inputs, outputs
+}
+
+// AppendNew appends name unless list has it.
+func AppendNew(list []string, name string) []string {
+	for _, n := range list {
+		if n == name {
+			return list
+		}
+	}
+	return append(list, name)
+}
+
+// FailsOnError reports whether on_error is fail for every record that reaches o.
+func (g *Graph) FailsOnError(o *OperatorNode) bool {
+	if o.OnError != nil {
+		return o.OnError.Policy == Fail
+	}
+	return !slices.ContainsFunc(o.Inputs(), func(stream string) bool {
+		if s := g.Source(stream); s != nil {
+			return s.OnError.Policy != Fail
+		}
+		before := g.Operator(stream)
+		return before != nil && !g.FailsOnError(before)
+	})
+}
+
+// SortedKeys returns the keys of m in ascending order.
+func SortedKeys(m map[string]string) []string {
+	var keys []string
+	for k := range m {
+		keys = append(keys, k)
+	}
+	slices.Sort(keys)
+	return keys
+}
+
+// FormatName names the format of the values in the topic.
+func (s *SourceNode) FormatName() string {
+	if s.Decoding.DecodesValues() {
+		return s.Decoding.Format()
+	}
+	return s.Shape.Format.String()
+}

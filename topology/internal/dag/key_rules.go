@@ -1,0 +1,56 @@
+package dag
+
+import (
+	"slices"
+
+	"github.com/weirstream/weir/topology/expression"
+)
+
+// State is found by the bytes of its key. Key form 0 and key form 1 give different bytes for some
+// records: see expression.Program.Legacy. Stored keys cannot be converted, because rounded digits
+// are lost and the bytes do not tell a string from an object. So an operator keeps the key form
+// that its state was started with, and every expression that its keys derive from runs under the
+// rules of that form.
+
+// KeyRules chooses between the current and the legacy program of each expression of a plan.
+type KeyRules struct {
+	Graph *Graph
+	// Basic is true for a basic plan, which runs beside binaries that have only the legacy rules.
+	Basic bool
+	// Canonical names the operators with key form 1, among those where the form matters.
+	Canonical []string
+	// legacy holds the expressions that the keys of the other operators derive from.
+	legacy []*expression.Program
+}
+
+// Program returns the program that a step runs for p. A nil receiver stands for a new job.
+func (r *KeyRules) Program(p *expression.Program) *expression.Program {
+	if r != nil && p != nil && (r.Basic && len(r.Canonical) == 0 || slices.Contains(r.legacy, p)) {
+		return p.Legacy()
+	}
+	return p
+}
+
+// Choose gives key form 1 to the operators for which wanted is true. An operator that shares an
+// expression with one of form 0 gets form 0 too, so its keys stay the same if the other is removed.
+func (r *KeyRules) Choose(wanted func(operator string) bool) {
+	r.Canonical, r.legacy = nil, nil
+	sources := map[string][]*expression.Program{}
+	for i := range r.Graph.Operators {
+		o := &r.Graph.Operators[i]
+		// State with a StateSpec always records its form, so that a later change of its expressions
+		// does not take it for form 0.
+		if sources[o.Name] = r.Graph.KeySources(o); len(sources[o.Name]) > 0 || o.Stored.Spec != nil {
+			r.Canonical = append(r.Canonical, o.Name)
+		}
+	}
+	isLegacy := func(p *expression.Program) bool { return slices.Contains(r.legacy, p) }
+	for {
+		i := slices.IndexFunc(r.Canonical, func(name string) bool { return !wanted(name) || slices.ContainsFunc(sources[name], isLegacy) })
+		if i < 0 {
+			return
+		}
+		r.legacy = append(r.legacy, sources[r.Canonical[i]]...)
+		r.Canonical = slices.Delete(r.Canonical, i, i+1)
+	}
+}

@@ -1,0 +1,56 @@
+package dag
+
+// Owner is the source, operator or sink of the pipeline file that a step belongs to.
+type Owner struct {
+	// Kind is needed because a sink may have the name of a source or an operator.
+	Kind OwnerKind
+	Name string
+}
+
+// OwnerKind is the section of the pipeline file that lists an Owner.
+type OwnerKind string
+
+// The kinds of owner.
+const (
+	SourceOwner   OwnerKind = "source"
+	OperatorOwner OwnerKind = "operator"
+	SinkOwner     OwnerKind = "sink"
+)
+
+// Role is the task that a step has for its Owner. Later releases may add roles.
+type Role string
+
+// The roles, roughly in the order in which a record meets them.
+const (
+	RoleDecode     Role = "decode"     // decodes the keys and values of a source
+	RoleTime       Role = "time"       // assigns event times
+	RoleValidate   Role = "validate"   // validates the JSON that sinks copy from a source
+	RoleInput      Role = "input"      // adds the name of an input to the origin of each record
+	RoleKey        Role = "key"        // computes a new key
+	RoleSide       Role = "side"       // keys and marks one of the two inputs of a verb
+	RoleCombine    Role = "combine"    // pre-aggregates before the exchange
+	RoleOrder      Role = "order"      // sorts by event time
+	RoleVerb       Role = "verb"       // runs the operator's verb
+	RoleMain       Role = "main"       // selects the results without a branch
+	RoleBranch     Role = "branch"     // selects the results of one branch
+	RoleMerge      Role = "merge"      // merges the results of a foreign-key join
+	RoleNumber     Role = "number"     // numbers the results of each record
+	RoleSequence   Role = "sequence"   // keeps the results of each key in order
+	RoleRows       Role = "rows"       // stores the rows of a table
+	RoleChanges    Role = "changes"    // turns the changes of a table into rows and tombstones
+	RoleAttributes Role = "attributes" // sets the headers, timestamp and partition for a sink
+	RoleEncode     Role = "encode"     // encodes the keys and values for a sink
+	RoleReject     Role = "reject"     // encodes a rejected row for its dead letter
+)
+
+// IsBranch reports whether o is a branch of the operator From[0], and not an operator of the
+// pipeline file.
+func (o *OperatorNode) IsBranch() bool { return o.Branch }
+
+// Owner returns the Owner of the steps of o.
+func (o *OperatorNode) Owner() Owner {
+	if o.Branch {
+		return Owner{OperatorOwner, o.From[0]}
+	}
+	return Owner{OperatorOwner, o.Name}
+}

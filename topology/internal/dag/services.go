@@ -1,0 +1,32 @@
+package dag
+
+import (
+	"context"
+
+	"github.com/weirstream/weir/internal/formats/stepname"
+)
+
+// Service is a service that a pipeline sends records to.
+type Service struct {
+	// Name is that of the operator, or SINK.deliver.
+	Name string
+	// Call is true if barriers wait for the service's replies, and false for a sink's service.
+	Call bool
+	// Probe returns an error if the service is unreachable. It sends no records.
+	Probe func(context.Context) error
+}
+
+// Services returns the services of the operators and sinks.
+func (g *Graph) Services() (services []Service) {
+	for i := range g.Operators {
+		if o := &g.Operators[i]; o.Compiled.Probe != nil && !o.Branch {
+			services = append(services, Service{Name: o.Name, Call: true, Probe: o.Compiled.Probe})
+		}
+	}
+	for _, s := range g.Sinks {
+		if s.Deliver != nil { // which need not accept a request without records
+			services = append(services, Service{Name: s.Name + stepname.Deliver, Probe: s.Deliver.Endpoint.Reach})
+		}
+	}
+	return services
+}

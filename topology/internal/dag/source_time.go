@@ -1,0 +1,126 @@
+package dag
+
+import (
+	"fmt"
+	"slices"
+	"time"
+
+	"github.com/weirstream/weir/topology/expression"
+	"github.com/weirstream/weir/topology/internal/eventtime"
+	"github.com/weirstream/weir/topology/verb"
+)
+
+// TimeProperty describes the key time of a source. SourceSpec.Time holds its value.
+func TimeProperty() verb.Property {
+	return verb.Property{
+		Name: "time", Form: verb.Section, Doc: "Gives the source event time and watermarks, which windows and most joins need.",
+		Keys: []verb.Property{
+			{Name: "from", Doc: "Expression of the event time: a number since the Unix epoch, also in a string, or a time such as 2026-01-31T08:00:00Z or 2026-01-31 08:00:00. A time without an offset is in UTC. The default is the Kafka timestamp."},
+			{Name: "unit", Enum: eventtime.Units(), Doc: "Unit of a numeric time.from; ms by default."},
+			{Name: "disorder", Required: true, Doc: "How far a record may lie behind the greatest event time of its partition without being late, such as 5s. Results wait that long."},
+			{Name: "ahead", Doc: "A record goes to on_error if its event time is more than this after its Kafka timestamp, or, without time.from, after the wall clock; 1h by default."},
+			{Name: "idle", Doc: "A partition that is read to its end and has delivered nothing for this long no longer holds the watermark back; 10s by default, or never."},
+			{Name: "follow", Enum: []string{"data", "clock"}, Doc: "What the watermark of an idle partition follows: data (the default) follows the partitions with which it shares an operator with state, and counts only records that have been in Kafka for time.idle. clock is the wall clock, which closes windows on a quiet topic but makes records late after an upstream outage."},
+		},
+	}
+}
+
+// Timing tells how the watermark of a source's partitions advances.
+type Timing struct {
+	// Disorder is subtracted from the greatest event time of a partition.
+	Disorder time.Duration
+	// Ahead is how far an event time may lie in the future.
+	Ahead time.Duration
+	// Idle is the time without records after which a partition is idle, and 0 for never.
+	Idle time.Duration
+	// FollowClock makes the watermark of an idle partition follow the wall clock.
+	FollowClock bool
+	// Preload makes the initial content of a table due at record.Beginning.
+	Preload bool
+	// Estimated marks a source without event time. Its watermark is made from Kafka timestamps, and
+	// serves only to remove state.
+	Estimated bool
+}
+
+// IsEventTime reports whether results depend on the watermark. It is false for a nil Timing.
+func (t *Timing) IsEventTime() bool { return t != nil && !t.Estimated }
+
+// ClockTolerance is how far an event time may lie in the future before its clock counts as fast. A time
+// within Disorder makes no punctual record late, and clocks commonly differ by up to a second.
+func (t *Timing) ClockTolerance() time.Duration { return max(t.Disorder, time.Second) }
+
+// The defaults of time.ahead and time.idle.
+const (
+	DefaultAhead = time.Hour
+	DefaultIdle  = 10 * time.Second
+)
+
+// EstimatedTiming is that of a source without event time that feeds an operator with expiry.
+func EstimatedTiming() *Timing {
+	return &Timing{Ahead: DefaultAhead, Idle: time.Minute, FollowClock: true, Estimated: true}
+}
+
+// TimeExtraction is time.from and time.unit. Program is nil for the Kafka timestamp.
+type TimeExtraction struct {
+	Scope   *expression.Scope
+	Program *expression.Program
+	Unit    string
+}
+
+// StreamsFrom reports whether records of a source reach o without becoming part of a table.
+func (g *Graph) StreamsFrom(source string, o *OperatorNode) bool {
+	return slices.ContainsFunc(o.Inputs(), func(name string) bool {
+		if before := g.Operator(name); before != nil {
+			return !before.Out.Table && before.Rows == nil && g.StreamsFrom(source, before)
+		}
+		return name == source && !g.Source(name).Shape.Table
+	})
+}
+
+// ReadsAsOf reports whether a join reads the rows of a source, or a table made of them, by event time.
+func (g *Graph) ReadsAsOf(source string) bool {
+	return slices.ContainsFunc(g.Operators, func(o OperatorNode) bool { return o.Compiled.ReportsLate && g.tableFrom(source, &o) })
+}
+
+// tableFrom reports whether the changes of a source reach o as a table.
+func (g *Graph) tableFrom(source string, o *OperatorNode) bool {
+	return slices.ContainsFunc(o.Inputs(), func(name string) bool {
+		if before := g.Operator(name); before != nil {
+			return before.Out.Table && g.tableFrom(source, before)
+		}
+		return name == source && g.Source(name).Shape.Table
+	})
+}
+
+// Source returns the source with the given name, or nil.
+func (g *Graph) Source(name string) *SourceNode {
+	if i := slices.IndexFunc(g.Sources, func(s SourceNode) bool { return s.Name == name }); i >= 0 {
+		return &g.Sources[i]
+	}
+	return nil
+}
+
+// DescribeTime is Step.Does of the step that assigns event times. Instances compare it.
+func (s *SourceNode) DescribeTime() string {
+	from, t := "the Kafka timestamp", s.Time
+	if p := s.Extraction.Program; p != nil {
+		from = fmt.Sprintf("%s (%s)", p.Source(), s.Extraction.Unit)
+	}
+	idle := "never idle"
+	if t.Idle > 0 {
+		idle = fmt.Sprintf("idle after %v, following the %s", t.Idle, map[bool]string{false: "data", true: "clock"}[t.FollowClock])
+	}
+	if t.Preload {
+		idle += ", preloaded"
+	}
+	return fmt.Sprintf("event time from %s, disorder %v, at most %v ahead, %s", from, t.Disorder, t.Ahead, idle)
+}
+
+// BuildTime builds the step that assigns event times.
+func (s *SourceNode) BuildTime(ctx OperatorContext) (Operator, error) {
+	f := NewFrame(s.Extraction.Scope, ctx)
+	return ctx.each(&eventtime.Assigner{
+		From: s.Extraction.Program, Frame: f, Unit: s.Extraction.Unit, Ahead: s.Time.Ahead, Now: ctx.Now, Stamp: ctx.Stamp,
+		Tolerance: s.Time.ClockTolerance(), Early: ctx.Early, Notices: ctx.Notices,
+	}, f), nil
+}

@@ -1,0 +1,35 @@
+package dag
+
+import (
+	"slices"
+)
+
+// Reads reports whether topic is the topic of s, or matches its pattern.
+func (s *SourceNode) Reads(topic string) bool {
+	return topic != "" && topic == s.Topic || s.Pattern.Matches(topic)
+}
+
+// Matching returns the topics that match the pattern of s, sorted and each once. It returns none if
+// s has no pattern.
+func (s *SourceNode) Matching(topics []string) []string {
+	matching := slices.DeleteFunc(slices.Clone(topics), func(t string) bool { return !s.Pattern.Matches(t) })
+	slices.Sort(matching)
+	return slices.Compact(matching)
+}
+
+// HasPatterns reports whether a source of g has a topic pattern.
+func (g *Graph) HasPatterns() bool {
+	return slices.ContainsFunc(g.Sources, func(s SourceNode) bool { return s.TopicPattern != "" })
+}
+
+// Inputs returns the topics that the sources of g name, and those of existing that a pattern
+// matches. Each is listed once.
+func (g *Graph) Inputs(existing []string) []string {
+	inputs, _ := g.Topics()
+	for i := range g.Sources {
+		for _, topic := range g.Sources[i].Matching(existing) {
+			inputs = AppendNew(inputs, topic)
+		}
+	}
+	return inputs
+}

@@ -1,0 +1,62 @@
+package dag
+
+import (
+	"fmt"
+	"slices"
+
+	"github.com/weirstream/weir/topology/expression"
+	"github.com/weirstream/weir/topology/verb"
+)
+
+// UnseenFields returns a message for each field that no record has had so far, in any plan of g in
+// this process. It covers the top-level JSON fields that expressions read, and the nested fields
+// that an operator drops or computes from their old values. A message begins with the path of the
+// operator or sink, contains a count of records that grows, and disappears once a record has the
+// field. Any goroutine may call UnseenFields.
+func (g *Graph) UnseenFields() []string {
+	var messages []string
+	for i := range g.Sources {
+		messages = appendUnseen(messages, "sources."+g.Sources[i].Name+".time.from", g.Sources[i].Extraction.Scope)
+	}
+	for i := range g.Operators {
+		o := &g.Operators[i]
+		messages = appendUnseen(messages, "operators."+o.Name, o.Key.scopeOrNil(), o.Scope)
+		if o.Sides != nil {
+			read := o.Scope.Sides()
+			messages = appendUnseen(messages, "operators."+o.Name+" (left)", read[verb.Left])
+			messages = appendUnseen(messages, "operators."+o.Name+" (right)", o.Sides[verb.Right].Scope, read[verb.Right])
+		}
+	}
+	for _, s := range g.Sinks {
+		var scopes []*expression.Scope
+		for _, in := range s.Inputs {
+			scopes = append(scopes, in.Key.scopeOrNil())
+		}
+		messages = appendUnseen(messages, "sinks."+s.Name, scopes...)
+	}
+	return messages
+}
+
+func (k *KeyChange) scopeOrNil() *expression.Scope {
+	if k == nil {
+		return nil
+	}
+	return k.Scope
+}
+
+// appendUnseen appends one message for each field, also if several of the scopes read it.
+func appendUnseen(messages []string, path string, scopes ...*expression.Scope) []string {
+	var named []string
+	for _, s := range scopes {
+		if s == nil {
+			continue
+		}
+		for _, f := range s.UnseenFields() {
+			if !slices.Contains(named, f.Name) {
+				named = append(named, f.Name)
+				messages = append(messages, fmt.Sprintf("%s: no record of %d has had the field %s; %s", path, f.Records, f.Name, f.Advice))
+			}
+		}
+	}
+	return messages
+}

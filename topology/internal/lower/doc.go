@@ -1,0 +1,2 @@
+// Package lower lays a dag.Graph out over subtasks, and returns a physical.Plan.
+package lower

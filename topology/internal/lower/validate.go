@@ -1,0 +1,49 @@
+package lower
+
+import (
+	"github.com/weirstream/weir/topology/expression"
+	"github.com/weirstream/weir/topology/format"
+	"github.com/weirstream/weir/topology/internal/dag"
+	"github.com/weirstream/weir/topology/internal/physical"
+)
+
+// setUp returns build with the plan's setup for a step that takes records of the given shape.
+func (p *planner) setUp(build func(dag.OperatorContext) (dag.Operator, error), v dag.Validation, in *format.Shape) func(dag.OperatorContext) (dag.Operator, error) {
+	setup := dag.StepSetup{KeyRules: p.plan.KeyRules, Validation: v}
+	if in.Made[dag.WholeValue] == "" { // values that an operator made still carry the index of their source
+		for _, s := range p.nodes {
+			setup.Objects = append(setup.Objects, len(s.Shape.Fields.Columns) > 0)
+		}
+	}
+	return func(ctx dag.OperatorContext) (dag.Operator, error) {
+		return build(dag.WithSetup(ctx, setup))
+	}
+}
+
+// sinkStream returns the stream called from as a sink takes it, with its key change. The values of
+// a JSON source are validated by the key change, or else by a step that the source's sinks share.
+func (p *planner) sinkStream(name, from string, key *dag.KeyChange) *stream {
+	s, v := p.streams[from], dag.ValidateNone
+	if p.graph.IsJSONSource(from) && p.graph.Unvalidated(from) {
+		v = dag.ValidateAll
+	}
+	if s.shape.Table {
+		s = p.unpack("sink."+name, s)
+	}
+	if key != nil {
+		return p.rekey(name, key, s, v)
+	}
+	if v == dag.ValidateNone || !p.checks {
+		return s
+	}
+	name = from + ".validate"
+	if p.streams[name] == nil {
+		scope := expression.NewScope(s.shape)
+		build := func(ctx dag.OperatorContext) (dag.Operator, error) { return dag.NewValidation(ctx, scope), nil }
+		p.streams[name] = p.append(s, physical.Step{
+			Name: name, Owner: dag.Owner{Kind: dag.SourceOwner, Name: from}, Role: dag.RoleValidate, Does: "validate json",
+			New: p.setUp(build, v, &s.shape),
+		})
+	}
+	return p.streams[name]
+}

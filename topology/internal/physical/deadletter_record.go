@@ -1,0 +1,123 @@
+package physical
+
+import (
+	"bytes"
+	"fmt"
+	"slices"
+	"strconv"
+	"time"
+
+	"github.com/weirstream/weir/internal/broker/subscription"
+	"github.com/weirstream/weir/internal/formats/deadletter"
+	"github.com/weirstream/weir/internal/report/clip"
+	"github.com/weirstream/weir/record"
+)
+
+// The headers of a dead letter that are changed or added after it was made.
+const (
+	errorHeader = "weir.error"
+	// truncatedValueHeader and truncatedKeyHeader hold the original size in bytes.
+	truncatedValueHeader = "weir.truncated"
+	truncatedKeyHeader   = "weir.truncated_key"
+	// droppedHeadersHeader holds the number of the record's own headers that were left out.
+	droppedHeadersHeader = "weir.dropped_headers"
+	// timestampHeader holds the original timestamp in milliseconds.
+	timestampHeader = "weir.timestamp"
+	// generatedKeyHeader marks a key that the original record did not have.
+	generatedKeyHeader = "weir.generated_key"
+)
+
+// MaxErrorBytes bounds the text of a record's error in the header weir.error and in messages.
+const MaxErrorBytes = 1024
+
+// maxTruncatedBytes is the most that is kept of a key or value that has to be truncated.
+const maxTruncatedBytes = 64 << 10
+
+// DeadLetter returns r as it goes to a dead-letter topic: the record as the operator called name
+// got it, with headers that say why it is there. If a single record of a source caused it, further
+// headers say where that record is. The bytes are copied.
+func (p *Plan) DeadLetter(name string, r *record.Record, cause error) record.Record {
+	dead := *r
+	dead.Key, dead.Value = slices.Clone(r.Key), slices.Clone(r.Value)
+	dead.Headers, dead.Side = nil, 0
+	for _, h := range record.PublicHeaders(r.Headers) {
+		dead.Headers = append(dead.Headers, record.Header{Key: slices.Clone(h.Key), Value: slices.Clone(h.Value)})
+	}
+	about := [][2]string{{errorHeader, clip.Middle(cause.Error(), MaxErrorBytes)}, {"weir.operator", name}}
+	if r.Source >= 0 && int(r.Source) < len(p.Sources) {
+		source := p.Sources[r.Source]
+		about = append(about, [2]string{"weir.source", subscription.SourceOf(source.Name)}, [2]string{"weir.topic", source.Topic},
+			[2]string{"weir.partition", fmt.Sprint(r.Partition)}, [2]string{"weir.offset", fmt.Sprint(r.Offset)})
+		if !source.TopicID.IsZero() {
+			about = append(about, [2]string{"weir.topic_id", source.TopicID.String()}, [2]string{"weir.job", p.Job})
+		}
+	}
+	about = append(about, [2]string{"weir.reason", string(deadletter.ReasonOf(cause))})
+	for _, h := range about {
+		dead.Headers = append(dead.Headers, record.Header{Key: []byte(h[0]), Value: []byte(h[1])})
+	}
+	return dead
+}
+
+// FitDeadLetter changes a dead letter that its topic has refused, and marks the change in a header.
+// The caller tries again, and calls it again after another refusal. It returns false when nothing
+// is left to change. The key group stays, and so does the partition.
+func FitDeadLetter(letter *record.Record, reason record.RefusalReason, now time.Time) bool {
+	switch reason {
+	case record.RefusedSize:
+		return shrink(letter)
+	case record.RefusedTimestamp:
+		first := mark(letter, timestampHeader, letter.Timestamp)
+		letter.Timestamp = now.UnixMilli()
+		return first
+	case record.RefusedKey:
+		// Compaction keeps one record for each key, so the key has to be unique.
+		letter.Key = fmt.Appendf(nil, "%d-%d-%d-%d", letter.Source, letter.Partition, letter.Offset, now.UnixNano())
+		return mark(letter, generatedKeyHeader, 1)
+	}
+	return false
+}
+
+// shrink cuts the largest of the value, the key and the record's own headers.
+func shrink(letter *record.Record) bool {
+	own := ownHeaders(letter)
+	headerBytes := 0
+	for _, h := range letter.Headers[:own] {
+		headerBytes += 1 + len(h.Key) + len(h.Value)
+	}
+	switch max(len(letter.Value), len(letter.Key), headerBytes) {
+	case 0:
+		return false
+	case len(letter.Value):
+		mark(letter, truncatedValueHeader, int64(len(letter.Value)))
+		letter.Value = letter.Value[:min(len(letter.Value)/2, maxTruncatedBytes)]
+	case len(letter.Key):
+		mark(letter, truncatedKeyHeader, int64(len(letter.Key)))
+		letter.Key = letter.Key[:min(len(letter.Key)/2, maxTruncatedBytes)]
+	default:
+		letter.Headers = letter.Headers[own:]
+		mark(letter, droppedHeadersHeader, int64(own))
+	}
+	return true
+}
+
+// ownHeaders returns the number of headers that the record had before it became a dead letter.
+// It may have been one before, in another job, so the last weir.error counts.
+func ownHeaders(letter *record.Record) int {
+	for i, h := range slices.Backward(letter.Headers) {
+		if string(h.Key) == errorHeader {
+			return i
+		}
+	}
+	return 0
+}
+
+// mark adds a header unless the dead letter has it already, and reports whether it did.
+func mark(letter *record.Record, name string, value int64) bool {
+	key := []byte(name)
+	if slices.ContainsFunc(letter.Headers[ownHeaders(letter):], func(h record.Header) bool { return bytes.Equal(h.Key, key) }) {
+		return false
+	}
+	letter.Headers = append(slices.Clip(letter.Headers), record.Header{Key: key, Value: strconv.AppendInt(nil, value, 10)})
+	return true
+}

@@ -1,0 +1,158 @@
+package written
+
+import (
+	"fmt"
+	"strings"
+	"time"
+
+	"github.com/weirstream/weir/internal/formats/duration"
+	"github.com/weirstream/weir/internal/formats/timetext"
+	"github.com/weirstream/weir/topology/verb"
+)
+
+// Spec is a pipeline as it is written: the logical graph before anything is checked. Lists keep the order of the file.
+type Spec struct {
+	// Job names consumer group, transactional ids and ledger.
+	Job       string
+	Sources   []SourceSpec
+	Operators []OperatorSpec
+	Sinks     []SinkSpec
+	// SkipSecrets leaves the secrets of expressions unread. A graph that needs one can then be
+	// planned and described, but Step.New returns an error.
+	SkipSecrets bool
+}
+
+// SourceSpec is a topic to read.
+type SourceSpec struct {
+	Name  string
+	Topic string
+	// TopicPattern is a regular expression that selects topics by their whole name, instead of Topic.
+	TopicPattern string
+	// Format is raw where it is empty.
+	Format string
+	// Fields declares the types of members of JSON values; other members are of any type.
+	Fields []NamedText
+	// Start says where a partition is read from that no checkpoint knows.
+	Start Start
+	// OnError and DeadLetter hold for everything downstream, until an operator has its own.
+	OnError, DeadLetter string
+	// Time holds the keys of TimeProperty. A source without it has no event time.
+	Time verb.Arg
+	// OnLate is the policy for late records. LateTopic is DeadLetter if it is empty.
+	OnLate, LateTopic string
+	// Table is "true" for a topic that holds the changes of a table.
+	Table string
+	// Decoding holds the keys of DecodingProperties.
+	Decoding []verb.Arg
+}
+
+// OperatorSpec is one step, with exactly one verb: Filter, Map, FlatMap, Aggregate, or one in Args.
+type OperatorSpec struct {
+	Name string
+	// Previously is a name that the operator had before, whose state it takes over.
+	Previously string
+	// From names sources and operators.
+	From []string
+	// Key is the expression of the new key, set before the verb is applied; empty keeps the record's key.
+	Key    string
+	Filter string
+	// Map is a row of named expressions, or with one entry without a name a single expression.
+	Map       []NamedText
+	FlatMap   string
+	Aggregate []NamedText
+	Emit      string
+	// TTL is how long an aggregate keeps a key after its last record, as a duration such as 24h, and TTLTime by which time: event (where it is
+	// empty) or processing.
+	TTL, TTLTime        string
+	OnError, DeadLetter string
+	// Args holds the verb and the options that have no field above.
+	Args []verb.Arg
+	// Table is "true" to make the results a table, and "false" to make the changes of a table a stream.
+	Table string
+}
+
+// SinkSpec is a topic to write.
+type SinkSpec struct {
+	Name, Topic string
+	From        []string
+	// Key is the expression of the key; empty keeps the record's key.
+	Key string
+	// Format is that of the stream where it is empty; rows become json.
+	Format string
+	// Deliver holds the keys of DeliverProperty.
+	Deliver verb.Arg
+	// Encoding holds the keys of EncodingProperties.
+	Encoding []verb.Arg
+}
+
+// NamedText is an expression, or a type, under a name.
+type NamedText struct {
+	Name, Text string
+}
+
+// Start says where to begin reading.
+type Start struct {
+	// Latest is the end of the partition; without it and with a zero At the beginning is meant.
+	Latest bool
+	// At is the time of the first record to read.
+	At time.Time
+	// Ago, if it is positive, is how long before the source's first start the first record to read lies.
+	// Latest and At are then zero.
+	Ago time.Duration
+	// Group names a consumer group whose committed offsets are the start. Latest and At are then zero.
+	Group string
+	// Otherwise is "earliest" or "latest", for the partitions in which Group has no offset. If it is
+	// empty, such a partition is an error.
+	Otherwise string
+}
+
+// ParseStart reads earliest, latest, a time such as 2026-01-31T08:00:00Z or 2026-01-31, or a negative
+// duration such as -1h. A time without an offset is in UTC.
+func ParseStart(text string) (Start, error) {
+	switch text {
+	case "", "earliest":
+		return Start{}, nil
+	case "latest":
+		return Start{Latest: true}, nil
+	}
+	if at, _, ok := timetext.Parse(text); ok {
+		return Start{At: at}, nil
+	}
+	switch d, err := duration.Parse(text); {
+	case err == nil && d < 0:
+		return Start{Ago: d.Abs()}, nil
+	case err == nil && d > 0:
+		return Start{}, fmt.Errorf("%q lies in the future, expected -%s for a start in the past", text, strings.TrimPrefix(text, "+"))
+	}
+	return Start{}, fmt.Errorf("%q is not a start position, expected earliest, latest, a time such as 2026-01-31T00:00:00Z, a duration such as -1h", text)
+}
+
+// String returns the form that ParseStart reads, or a phrase that names Group.
+func (s Start) String() string {
+	switch {
+	case s.Otherwise != "":
+		return "the offsets of group " + s.Group + ", otherwise " + s.Otherwise
+	case s.Group != "":
+		return "the offsets of group " + s.Group
+	case s.Latest:
+		return "latest"
+	case s.Ago > 0:
+		return (-s.Ago).String() // not the time, which would differ between instances
+	case s.At.IsZero():
+		return "earliest"
+	}
+	return s.At.Format(time.RFC3339)
+}
+
+// Fault is one thing that is wrong with a spec.
+type Fault struct {
+	// Path is where it lies, from the top of the pipeline file: operators.valid.filter, or sinks.counts.from[1].
+	Path string
+	// Line and Column count from 1 within the expression at Path. They are 0 where the fault lies in no expression.
+	Line, Column int
+	// Message says what is wrong and what is expected.
+	Message string
+}
+
+// String is the fault in one line.
+func (f Fault) String() string { return f.Path + ": " + f.Message }
