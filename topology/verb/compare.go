@@ -50,6 +50,9 @@ type Migration struct {
 	// Value returns the new value of an entry, which is valid until the next call, and whether the
 	// entry is kept. Entries arrive in the order of their tables' names.
 	Value func(e Entry) (value []byte, keep bool, err error)
+	// Renamed maps the name of a stored table to the tables that receive its entries after Value. The
+	// entries of any other table stay in it.
+	Renamed map[string][]string
 	// Initial gives every key group a value in new tables with GroupKey.
 	Initial GroupValues
 }

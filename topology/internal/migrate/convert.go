@@ -72,6 +72,20 @@ func (c *Converter) Convert(e verb.Entry, emit func(verb.Entry) error) error {
 		}
 		e.Value = value
 	}
+	names, renamed := c.migration.Renamed[e.Table]
+	if !renamed {
+		return c.regroup(e, emit)
+	}
+	for _, e.Table = range names {
+		if err := c.regroup(e, emit); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// regroup emits a migrated entry in its new key groups.
+func (c *Converter) regroup(e verb.Entry, emit func(verb.Entry) error) error {
 	if c.from == c.to {
 		return emit(e)
 	}
