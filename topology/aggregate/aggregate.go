@@ -14,6 +14,7 @@ import (
 	"github.com/weirstream/weir/internal/report/notice"
 	"github.com/weirstream/weir/record"
 	"github.com/weirstream/weir/topology/expression"
+	"github.com/weirstream/weir/topology/internal/accumulate"
 	"github.com/weirstream/weir/topology/row"
 	"github.com/weirstream/weir/topology/step"
 )
@@ -76,6 +77,8 @@ type Options struct {
 
 	// notices is verb.Context.Notices.
 	notices *notice.Counters
+	// formulas computes the fields of Schema from the Columns. It is nil if the Columns are those fields.
+	formulas *accumulate.Evaluator
 }
 
 // Operator implements topology.Operator.
@@ -101,7 +104,8 @@ func New(o Options) (*Operator, error) {
 		return nil, err
 	}
 	var apply step.Func = f
-	if len(o.Columns) == 1 && o.Columns[0].Function == Count && o.Columns[0].Argument == nil && !o.OnCheckpoint {
+	if len(o.Columns) == 1 && o.Columns[0].Function == Count && o.Columns[0].Argument == nil && !o.OnCheckpoint &&
+		o.formulas == nil {
 		apply = &counter{table: f.table, group: o.Group}
 	}
 	if c != nil && o.Lifetime.By == EventTime {

@@ -106,8 +106,12 @@ func (f *fold) Apply(b *record.Batch, r *record.Record) (bool, error) {
 	if f.opts.OnCheckpoint {
 		return false, nil
 	}
-	r.Value, err = f.row(b)
-	return err == nil, err
+	result, err := f.row(b)
+	if err != nil { // the record stays counted, and its dead letter needs its value
+		return false, err
+	}
+	r.Value = result
+	return true, nil
 }
 
 // store writes the value at work back to where it was loaded from, or stores it anew where its length has changed.
@@ -146,15 +150,24 @@ func (f *fold) add(group record.KeyGroup, r *record.Record) error {
 // row builds the row of the value at work in the memory of b.
 func (f *fold) row(b *record.Batch) ([]byte, error) {
 	var err error
-	for i, c := range f.opts.Schema.Columns {
-		if c.Unread {
+	for i := range f.results {
+		if f.opts.formulas == nil && f.opts.Schema.Columns[i].Unread {
 			continue
 		}
 		if f.results[i], err = f.value.output(i); err != nil {
 			return nil, err
 		}
 	}
-	if f.buf, err = f.opts.Schema.Append(f.buf[:0], f.results); err != nil {
+	fields, err := f.opts.formulas.Row(f.results, 0)
+	if err != nil {
+		return nil, err
+	}
+	for i := range fields {
+		if f.opts.Schema.Columns[i].Unread {
+			fields[i] = row.Value{}
+		}
+	}
+	if f.buf, err = f.opts.Schema.Append(f.buf[:0], fields); err != nil {
 		return nil, err
 	}
 	return format.Copy(b, f.buf), nil
@@ -187,13 +200,14 @@ func (f *fold) emitGroup(group record.KeyGroup, b *record.Batch) error {
 			return fmt.Errorf("key %q: %w", key, err)
 		}
 		result, err := f.row(b)
-		if err != nil {
-			return err
-		}
-		b.Records = append(b.Records, record.Record{
+		r := record.Record{
 			Key: format.Copy(b, key), Value: result, Group: group, Offset: -1, Partition: -1, Source: -1,
 			Timestamp: int64(binary.BigEndian.Uint64(f.value.fixed)),
-		})
+		}
+		if err != nil {
+			return step.Refuse(f.opts.Reject, new(r), fmt.Errorf("key %q: %w", key, err))
+		}
+		b.Records = append(b.Records, r)
 		return nil
 	})
 }

@@ -42,6 +42,8 @@ type Field struct {
 	Type     string `json:"type,omitempty"`
 	// Parameter is the number after the argument of percentile and collect.
 	Parameter string `json:"parameter,omitempty"`
+	// UsedBy lists the fields that use the result in an expression, such as sum(amount) / count().
+	UsedBy string `json:"used_by,omitempty"`
 }
 
 // String is the field as in a pipeline file.
@@ -56,6 +58,14 @@ func LayoutOf(columns []Column, onCheckpoint bool, life *Lifetime) *Layout {
 		l.Fields = append(l.Fields, Field(c.shared().Field()))
 	}
 	return l
+}
+
+// shared returns the fields as package accumulate has them.
+func (l *Layout) shared() (fields accumulate.Fields) {
+	for _, f := range l.Fields {
+		fields = append(fields, accumulate.Field(f))
+	}
+	return fields
 }
 
 // Bytes describes the bytes alone: layouts in which it is equal read each other's state.

@@ -3,7 +3,6 @@ package aggregate
 import (
 	"encoding/binary"
 	"fmt"
-	"slices"
 	"strings"
 	"time"
 
@@ -26,8 +25,8 @@ type Migration struct {
 	// before and after are the value at work.
 	before, after value
 	stamped       []byte
-	// keep says which tables beside the values go on.
-	keep map[string]bool
+	// keep maps each table of count_distinct that continues to its new names.
+	keep map[string][]string
 	// exist is since when entries of a key group were used that still exist, where there was a lifetime.
 	exist map[record.KeyGroup]int64
 }
@@ -44,17 +43,18 @@ type move struct {
 
 // NewMigration lets the fields go on that fit. The others begin anew, and what is not in the new layout is left behind.
 func NewMigration(from, to *Layout) *Migration {
-	m := &Migration{from: from, to: to, keep: map[string]bool{}, exist: map[record.KeyGroup]int64{}}
+	m := &Migration{from: from, to: to, keep: map[string][]string{}, exist: map[record.KeyGroup]int64{}}
 	m.before.shape, m.after.shape = from.shape(), to.shape()
-	for at, f := range to.Fields {
-		i := slices.IndexFunc(from.Fields, func(was Field) bool { return was.Name == f.Name })
+	for at, i := range to.shared().Match(from.shared()) {
+		f := to.Fields[at]
 		if i < 0 || from.Fields[i].Fits(f) == Never {
 			continue
 		}
 		want, _ := row.ParseType(f.Type)
 		m.moves = append(m.moves, move{name: f.Name, from: i, to: at, check: from.Fields[i].Fits(f) == Checked, want: want})
 		if m.after.functions[at] == CountDistinct {
-			m.keep[seenTable+"."+f.Name] = true
+			stored := seenTable + "." + from.Fields[i].Name
+			m.keep[stored] = append(m.keep[stored], seenTable+"."+f.Name)
 		}
 	}
 	return m
@@ -115,7 +115,7 @@ func (m *Migration) Value(table string, group record.KeyGroup, key, value []byte
 // inner is Value without the time of the last use.
 func (m *Migration) inner(table string, key, value []byte) ([]byte, bool, error) {
 	if table != valuesTable {
-		return value, m.keep[table], nil
+		return value, m.keep[table] != nil, nil
 	}
 	before, after := &m.before, &m.after
 	if err := before.load(value); err != nil {

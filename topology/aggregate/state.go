@@ -5,6 +5,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/weirstream/weir/topology/internal/accumulate"
 	"github.com/weirstream/weir/topology/row"
 	"github.com/weirstream/weir/topology/verb"
 )
@@ -38,9 +39,11 @@ func (l *Layout) Compare(stored verb.State) verb.Comparison {
 	if !ok || was.Form != l.Form {
 		return verb.Comparison{Refusal: verb.UnknownFormat}
 	}
-	c := verb.Comparison{Fields: compareFields(was.Fields, l.Fields)}
+	sources := l.shared().Match(was.shared())
+	c := verb.Comparison{Fields: compareFields(was.Fields, l.Fields, sources)}
+	c.Fields = append(c.Fields, l.shared().FormulaChanges(was.shared(), sources)...)
 	rewrites := func(f verb.FieldChange) bool { return f.Fate != verb.Kept && f.Fate != verb.New }
-	if was.Bytes() != l.Bytes() || slices.ContainsFunc(c.Fields, rewrites) {
+	if was.Bytes() != l.Bytes() || !slices.IsSorted(sources) || slices.ContainsFunc(c.Fields, rewrites) {
 		c.Migrate = func(stored, now time.Time) verb.Migration { return NewMigration(was, l).start(stored, now) }
 	}
 	if note := lifetimeChange(was.Life, l.Life); note != "" {
@@ -52,18 +55,19 @@ func (l *Layout) Compare(stored verb.State) verb.Comparison {
 func (m *Migration) start(stored, now time.Time) verb.Migration {
 	m.Since(stored, now)
 	started := verb.Migration{Value: func(e verb.Entry) ([]byte, bool, error) { return m.Value(e.Table, e.Group, e.Key, e.Value) }}
+	started.Renamed = m.keep
 	if table, value := m.Clock(); value != nil {
 		started.Initial = verb.GroupValues{table: value}
 	}
 	return started
 }
 
-func compareFields(before, now []Field) (changes []verb.FieldChange) {
+func compareFields(before, now []Field, sources []int) (changes []verb.FieldChange) {
 	add := func(f Field, fate verb.Fate, reason string, args ...any) {
 		changes = append(changes, verb.FieldChange{Field: f.Name, Fate: fate, Reason: fmt.Sprintf(reason, args...)})
 	}
-	for _, is := range now {
-		i := slices.IndexFunc(before, func(f Field) bool { return f.Name == is.Name })
+	for at, is := range now {
+		i := sources[at]
 		if i < 0 {
 			add(is, verb.New, "%s starts with empty state", is)
 			continue
@@ -80,9 +84,9 @@ func compareFields(before, now []Field) (changes []verb.FieldChange) {
 			add(is, verb.Kept, "earlier records were aggregated as %s, new records are aggregated as %s", was, is)
 		}
 	}
-	for _, was := range before {
-		if !slices.ContainsFunc(now, func(f Field) bool { return f.Name == was.Name }) {
-			add(was, verb.Dropped, "the aggregate no longer has this field; it was %s", was)
+	for i, was := range before {
+		if !slices.Contains(sources, i) {
+			add(was, verb.Dropped, "%s", accumulate.Field(was).Dropped())
 		}
 	}
 	return changes

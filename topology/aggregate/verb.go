@@ -20,7 +20,7 @@ import (
 // judges them.
 func Verb() verb.Verb {
 	return verb.Verb{
-		Property: verb.Property{Name: "aggregate", Form: verb.Map, Changeable: true, Doc: "Named aggregate functions over the records of a key: " + strings.Join(Names(), ", ") + ". count takes an optional condition. percentile(x, 95) takes a number from 0 to 100, and collect(x, 10) an optional limit of up to 1000 values. Null arguments are ignored, and so are the tombstones of a stream. Over a table, a changed or deleted row is retracted."},
+		Property: verb.Property{Name: "aggregate", Form: verb.Map, Changeable: true, Doc: "Named aggregate functions over the records of a key: " + strings.Join(Names(), ", ") + ". A field may be an expression over them, such as sum(amount) / count(). count takes an optional condition. percentile(x, 95) takes a number from 0 to 100, and collect(x, 10) an optional limit of up to 1000 values. Null arguments are ignored, and so are the tombstones of a stream. Over a table, a changed or deleted row is retracted."},
 		Options: []verb.Property{
 			{Name: "emit", Enum: []string{"every_update", "on_checkpoint"}, Changeable: true, Doc: "When an aggregate emits its row: after every record (the default), or once per changed key at each checkpoint."},
 			{Name: "ttl", Changeable: true, Doc: "How long an aggregate keeps a key after its last record, such as 24h or 7d; forever by default. After that, the next record of the key starts from empty state."},
@@ -40,16 +40,19 @@ func compileVerb(c *verb.Compiler) verb.Compiled {
 		ordering.RefuseForTable(c)
 		return retract.Compile(c)
 	}
-	shared := accumulate.Compile(c, c.Args.Get("aggregate"))
+	shared, results := accumulate.Compile(c, c.Args.Get("aggregate"))
 	compiled := verb.Compiled{
-		Output: &verb.Output{Format: format.Row, Columns: shared.Output(c), Prune: true}, OnlyExpressions: true, NotInKeys: shared.NotInKeys(),
-		Traits: verb.Traits{Results: verb.RunningRows, RejectsCleanly: true},
+		Output: &verb.Output{Format: format.Row, Columns: results.Output(c), Prune: true}, OnlyExpressions: true, NotInKeys: results.NotInKeys(),
+		Traits: verb.Traits{Results: verb.RunningRows, RejectsCleanly: !results.HasFormulas()},
 	}
 	var columns []Column
 	for _, column := range shared {
 		columns = append(columns, Column{Name: column.Name, Function: Function(column.Function), Argument: column.Argument, Parameter: column.Parameter})
 	}
 	layout := LayoutOf(columns, c.Args.Get("emit").Text == "on_checkpoint", compileLifetime(c))
+	for i := range layout.Fields {
+		layout.Fields[i].UsedBy = shared[i].UsedBy
+	}
 	compiled.State, compiled.Does = layout, describe(c.Args, layout)
 	if compiled.Arrival, compiled.Supersedes = ordering.OnArrival(c), true; compiled.Arrival {
 		compiled.Does += ", on arrival"
@@ -61,11 +64,11 @@ func compileVerb(c *verb.Compiler) verb.Compiled {
 	} else if life != nil {
 		compiled.Time = verb.InOrderWithExpiry
 	}
-	compiled.New = func(ctx *verb.Context) (verb.Operator, error) { return build(ctx, columns, layout) }
+	compiled.New = func(ctx *verb.Context) (verb.Operator, error) { return build(ctx, columns, results, layout) }
 	return compiled
 }
 
-func build(ctx *verb.Context, columns []Column, layout *Layout) (*Operator, error) {
+func build(ctx *verb.Context, columns []Column, results accumulate.Results, layout *Layout) (*Operator, error) {
 	columns = slices.Clone(columns)
 	for i := range columns {
 		columns[i].Argument = ctx.Program(columns[i].Argument)
@@ -74,6 +77,7 @@ func build(ctx *verb.Context, columns []Column, layout *Layout) (*Operator, erro
 		Columns: columns, Schema: ctx.Output, Frame: ctx.Frame, Validator: ctx.Validator(), OnCheckpoint: layout.Time,
 		Reject: ctx.Reject, Lifetime: layout.Life, Groups: ctx.Groups, Owns: ctx.Owns, Now: ctx.Now, Group: ctx.Group,
 		notices: ctx.Notices, Timed: ctx.Timed, Open: func(name string) (Table, error) { return ctx.Table(name) },
+		formulas: results.Evaluator(),
 	})
 }
 

@@ -21,6 +21,8 @@ type Column struct {
 	Argument *expression.Program
 	// Parameter is the number after the argument of percentile and collect, and otherwise empty.
 	Parameter string
+	// UsedBy lists the fields whose formulas use the result.
+	UsedBy string
 }
 
 // Columns are the aggregates of one operator.
@@ -34,6 +36,8 @@ type Field struct {
 	Argument  string `json:"argument,omitempty"`
 	Type      string `json:"type,omitempty"`
 	Parameter string `json:"parameter,omitempty"`
+	// UsedBy is Column.UsedBy.
+	UsedBy string `json:"used_by,omitempty"`
 }
 
 // String returns the field as in a pipeline file.
@@ -67,16 +71,16 @@ func (fs Fields) Changes(stored Fields) string {
 			return fmt.Sprintf("the field %s is new", is.Name)
 		case stored[i].String() != is.String():
 			return fmt.Sprintf("the field %s was %s and is now %s", is.Name, stored[i], is)
-		case stored[i] != is:
+		case stored[i].Type != is.Type:
 			return fmt.Sprintf("the argument of the field %s was of type %s and is now of type %s", is.Name, stored[i].Type, is.Type)
 		}
 	}
 	for _, was := range stored {
-		if !slices.Contains(fs, was) {
+		if fs.Index(was.Name) < 0 {
 			return fmt.Sprintf("the field %s was removed", was.Name)
 		}
 	}
-	if !slices.Equal(fs, stored) {
+	if !slices.EqualFunc(fs, stored, func(a, b Field) bool { return a.Name == b.Name }) {
 		return "the order of the fields has changed"
 	}
 	return ""
@@ -84,7 +88,7 @@ func (fs Fields) Changes(stored Fields) string {
 
 // Field describes the column.
 func (c Column) Field() Field {
-	f := Field{Name: c.Name, Function: c.Function.String(), Parameter: c.Parameter}
+	f := Field{Name: c.Name, Function: c.Function.String(), Parameter: c.Parameter, UsedBy: c.UsedBy}
 	if c.Argument != nil {
 		f.Argument, f.Type = c.Argument.Source(), c.Argument.Type().String()
 	}
@@ -107,29 +111,6 @@ func (cs Columns) Fields() (fields Fields) {
 	return fields
 }
 
-// Output returns the columns of the results.
-func (cs Columns) Output(c *verb.Compiler) (output []verb.Column) {
-	for _, column := range cs {
-		origin := &verb.Origin{Means: column.Function.String() + "()"}
-		if column.Argument != nil {
-			origin.From = []verb.Expression{column.Argument}
-			origin.Means = call(column.Function.String(), c.Meaning(column.Argument), column.Parameter)
-		}
-		output = append(output, verb.Column{Name: column.Name, Type: column.Type(), Origin: origin})
-	}
-	return output
-}
-
-// NotInKeys returns the value for verb.Compiled.NotInKeys.
-func (cs Columns) NotInKeys() (list []verb.Expression) {
-	for _, c := range cs {
-		if c.Argument != nil && c.Function != CountDistinct {
-			list = append(list, c.Argument)
-		}
-	}
-	return list
-}
-
 // Describe lists the aggregates as the pipeline file has them.
 func Describe(aggregates verb.Arg) string {
 	var fields []string
@@ -137,16 +118,6 @@ func Describe(aggregates verb.Arg) string {
 		fields = append(fields, strings.TrimPrefix(field.Name+": "+field.Text, ": "))
 	}
 	return strings.Join(fields, ", ")
-}
-
-// Compile compiles a mapping from names to aggregates. It omits the entries that have an error.
-func Compile(c *verb.Compiler, aggregates verb.Arg) (columns Columns) {
-	for _, arg := range aggregates.Items {
-		if column, ok := compileColumn(c, arg); ok {
-			columns = append(columns, column)
-		}
-	}
-	return columns
 }
 
 // compileColumn compiles NAME(EXPRESSION). It reports false after an error.
@@ -172,11 +143,15 @@ func compileColumn(c *verb.Compiler, arg verb.Arg) (Column, bool) {
 		}
 		column.Parameter, argument = parameter, argument.Slice(0, end)
 	}
-	if strings.TrimSpace(argument.Text) == "" {
+	if countsAll(argument.Text) {
 		if f != Count {
 			c.Errorf(arg, "%s has no argument, expected %s(EXPRESSION)", f, f)
 		}
 		return column, f == Count
+	}
+	if inner := nestedCall(c, argument.Text); inner != "" {
+		c.Errorf(arg, "%s is inside %s, and aggregates cannot be nested; compute it in an operator before this one", inner, f)
+		return Column{}, false
 	}
 	column.Argument, _ = c.Expression(argument).(*expression.Program) // nil after an error
 	return column, column.Argument != nil && checkArgument(c, arg, f, column.Argument)

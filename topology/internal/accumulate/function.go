@@ -48,6 +48,11 @@ func Parse(name string) (Function, bool) {
 // Ordered reports whether the result depends on the order of the records.
 func (f Function) Ordered() bool { return f == First || f == Last || f == Collect }
 
+// takesLists reports whether expressions have a function of lists with the same name.
+func (f Function) takesLists() bool {
+	return f == Count || f == Sum || f == Min || f == Max || f == First || f == Last
+}
+
 func (f Function) numeric() bool { return f == Sum || f == Avg || f == Percentile || f == Stddev }
 
 // Accepts reports whether the function takes arguments of type t, and describes those that it takes.

@@ -5,6 +5,8 @@ package retract
 import (
 	"encoding/binary"
 	"errors"
+	"reflect"
+	"slices"
 
 	"github.com/weirstream/weir/topology/format"
 	"github.com/weirstream/weir/topology/internal/accumulate"
@@ -26,34 +28,39 @@ const asStream = `to aggregate its changes as a stream, put an operator with fil
 // Compile compiles the verb aggregate for a table.
 func Compile(c *verb.Compiler) verb.Compiled {
 	aggregates := c.Args.Get("aggregate")
-	columns := accumulate.Compile(c, aggregates)
-	check(c, columns)
+	columns, results := accumulate.Compile(c, aggregates)
+	check(c, results)
 	shape := format.Shape{Format: format.Row}
-	for _, column := range columns {
-		shape.Fields.Columns = append(shape.Fields.Columns, row.Column{Name: column.Name, Type: column.Type()})
+	output := results.Output(c)
+	for _, column := range output {
+		shape.Fields.Columns = append(shape.Fields.Columns, row.Column{Name: column.Name, Type: column.Type})
 	}
 	timed := c.In.Timed
 	return verb.Compiled{
-		Output: &verb.Output{Format: format.Row, Columns: columns.Output(c)},
-		State:  &State{Form: 1, Timed: timed, Fields: columns.Fields(), Results: keyed.ValuesOf(&shape)}, StateKind: Kind,
-		Does: "aggregate " + accumulate.Describe(aggregates) + ", retracting old rows",
+		Output: &verb.Output{Format: format.Row, Columns: output},
+		State: &State{
+			Form: 1, Timed: timed, Fields: columns.Fields(), Results: keyed.ValuesOf(&shape), Formulas: results.Formulas(),
+		},
+		StateKind: Kind,
+		Does:      "aggregate " + accumulate.Describe(aggregates) + ", retracting old rows",
 		// Only an operator that buffers records stores their values.
 		OnlyExpressions: !timed, Time: verb.OnArrival, Tables: verb.Changes, MakesTable: true,
-		Traits: verb.Traits{Results: verb.RunningRows, RejectsCleanly: true, OpaqueValues: true},
+		Traits: verb.Traits{Results: verb.RunningRows, RejectsCleanly: !results.HasFormulas(), OpaqueValues: true},
 		New: func(ctx *verb.Context) (verb.Operator, error) {
 			h, err := newHandler(ctx, columns)
 			if err != nil {
 				return nil, err
 			}
+			h.formulas = results.Evaluator()
 			return keyed.New(ctx, keyed.Options{Ordered: timed}, h)
 		},
 	}
 }
 
 // check reports the functions and options that cannot be used with a table.
-func check(c *verb.Compiler, columns accumulate.Columns) {
-	for _, column := range columns {
-		switch f, arg := column.Function, c.Args.Get("aggregate").Get(column.Name); {
+func check(c *verb.Compiler, results accumulate.Results) {
+	for name, f := range results.Functions {
+		switch arg := c.Args.Get("aggregate").Get(name); {
 		case f == accumulate.ApproxDistinct:
 			c.Errorf(arg, "the input is a table, and %s cannot retract a row that changes; use count_distinct", f)
 		case f.Ordered():
@@ -79,6 +86,8 @@ type State struct {
 	Fields accumulate.Fields `json:"fields"`
 	// Results describes the stored result of a group.
 	Results keyed.Values `json:"results"`
+	// Formulas are the results that are expressions over Fields.
+	Formulas []string `json:"formulas,omitempty"`
 }
 
 const groupsTable, countedTable = "groups", "counted"
@@ -110,9 +119,29 @@ func (s *State) Compare(stored verb.State) verb.Comparison {
 		return verb.Comparison{Refusal: verb.UnknownFormat}
 	case was.Timed != s.Timed:
 		return verb.Comparison{Refusal: "its input has gained or lost event time"}
+	case was.Formulas != nil || s.Formulas != nil:
+		return s.compareFormulas(was)
 	}
 	if changed := s.Fields.Changes(was.Fields); changed != "" {
-		return verb.Comparison{Refusal: changed + ", and an aggregate over a table must retract each row as it was added"}
+		return verb.Comparison{Refusal: changed + mustRetract}
+	}
+	return verb.Comparison{}
+}
+
+const mustRetract = ", and an aggregate over a table must retract each row as it was added"
+
+// compareFormulas is Compare for states with formulas, whose accumulators may change their names.
+func (s *State) compareFormulas(was *State) verb.Comparison {
+	same := func(a, b accumulate.Field) bool { return a.SameCall(b) && a.Type == b.Type }
+	switch {
+	case !slices.EqualFunc(was.Fields, s.Fields, same):
+		return verb.Comparison{Refusal: s.Fields.Changes(was.Fields) + mustRetract}
+	case !reflect.DeepEqual(was.Results, s.Results):
+		return verb.Comparison{Refusal: "the names or types of its fields have changed, and its stored rows have the old ones"}
+	case !slices.Equal(was.Formulas, s.Formulas):
+		return verb.Comparison{Notes: []string{
+			"an expression over its aggregates has changed; each group keeps its old row until the group changes",
+		}}
 	}
 	return verb.Comparison{}
 }

@@ -21,6 +21,7 @@ type handler struct {
 	groups       verb.Table
 	arguments    *accumulate.Arguments
 	accumulators *accumulate.Accumulators
+	formulas     *accumulate.Evaluator
 	counted      []*counted
 	// group is that of the current call, and stored is the memory that it was read into.
 	group  group
@@ -141,7 +142,7 @@ func (h *handler) evaluate(r *record.Record, value []byte) (values []row.Value, 
 	return h.arguments.Eval(&h.row)
 }
 
-// emit passes on the row of the group. A group has no row while it is empty or a result is out of range.
+// emit passes on the row of the group. A group has no row while it is empty or a result fails.
 func (h *handler) emit(c *keyed.Call, r *record.Record) (err error) {
 	if h.group.result = nil; h.group.rows > 0 {
 		if h.group.result, err = h.result(c); err != nil {
@@ -161,7 +162,11 @@ func (h *handler) result(c *keyed.Call) (_ []byte, err error) {
 			return nil, err
 		}
 	}
-	if h.buf, err = h.ctx.Output.Append(h.buf[:0], h.results); err != nil {
+	fields, err := h.formulas.Row(h.results, 0)
+	if err != nil {
+		return nil, err
+	}
+	if h.buf, err = h.ctx.Output.Append(h.buf[:0], fields); err != nil {
 		return nil, err
 	}
 	return format.Copy(c.Batch, h.buf), nil

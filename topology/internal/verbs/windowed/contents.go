@@ -18,6 +18,7 @@ type contents struct {
 	schema       row.Schema
 	arguments    *accumulate.Arguments
 	accumulators *accumulate.Accumulators
+	formulas     *accumulate.Evaluator
 	distinct     []*distinct
 	// call and values are those of the last Read. order is position as a function value.
 	call   *keyed.Call
@@ -147,18 +148,22 @@ func (w *contents) Result(c *keyed.Call, start, end int64) (value []byte, err er
 		}
 	}
 	w.results[0], w.results[1] = row.OfInt(start), row.OfInt(end)
-	if err := w.accumulators.Results(acc, w.results[leadingColumns:]); err != nil {
+	var fields []row.Value
+	if err = w.accumulators.Results(acc, w.results[leadingColumns:]); err == nil {
+		fields, err = w.formulas.Row(w.results, leadingColumns)
+	}
+	if err != nil {
 		if all, failed := w.accumulators.AppendJSON(nil, acc); failed == nil { // a dead letter keeps them
 			err = fmt.Errorf("%w; the window's results are %s", err, all)
 		}
 		return nil, err
 	}
-	for i := range w.results {
+	for i := range fields {
 		if w.schema.Columns[i].Unread {
-			w.results[i] = row.Value{}
+			fields[i] = row.Value{}
 		}
 	}
-	if w.buf, err = w.schema.Append(w.buf[:0], w.results); err != nil {
+	if w.buf, err = w.schema.Append(w.buf[:0], fields); err != nil {
 		return nil, err
 	}
 	return format.Copy(c.Batch, w.buf), nil

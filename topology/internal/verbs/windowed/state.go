@@ -68,7 +68,7 @@ func (s *State) Compare(stored verb.State) verb.Comparison {
 	c := verb.Comparison{Fields: changes}
 	moved := len(was.Fields) != len(sources)
 	for i, source := range sources {
-		moved = moved || source != i
+		moved = moved || source != i || was.Fields[i].Name != s.Fields[i].Name
 	}
 	if moved {
 		c.Migrate = func(_, _ time.Time) verb.Migration { return s.migration(was, sources) }
@@ -88,8 +88,9 @@ func compareFields(before, now accumulate.Fields) (sources []int, changes []verb
 	add := func(f accumulate.Field, fate verb.Fate, reason string, args ...any) {
 		changes = append(changes, verb.FieldChange{Field: f.Name, Fate: fate, Reason: fmt.Sprintf(reason, args...)})
 	}
-	for _, is := range now {
-		i := indexOf(before, is.Name)
+	matches := now.Match(before)
+	for at, is := range now {
+		i := matches[at]
 		switch {
 		case i < 0:
 			add(is, verb.New, "%s starts with empty state, so in the open windows it covers only the records from now on", is)
@@ -101,16 +102,12 @@ func compareFields(before, now accumulate.Fields) (sources []int, changes []verb
 		}
 		sources = append(sources, i)
 	}
-	for _, was := range before {
-		if indexOf(now, was.Name) < 0 {
-			add(was, verb.Dropped, "the aggregate no longer has this field; it was %s", was)
+	for i, was := range before {
+		if !slices.Contains(matches, i) {
+			add(was, verb.Dropped, "%s", was.Dropped())
 		}
 	}
-	return sources, changes
-}
-
-func indexOf(fields accumulate.Fields, name string) int {
-	return slices.IndexFunc(fields, func(f accumulate.Field) bool { return f.Name == name })
+	return sources, append(changes, now.FormulaChanges(before, sources)...)
 }
 
 func typed(f accumulate.Field) string {
@@ -125,15 +122,22 @@ func (s *State) migration(was *State, sources []int) verb.Migration {
 	from, fromErr := accumulate.New(was.Fields)
 	to, toErr := accumulate.New(s.Fields)
 	project := func(dst, cell []byte) ([]byte, error) { return to.Project(dst, from, cell, sources) }
-	return verb.Migration{Value: func(e verb.Entry) ([]byte, bool, error) {
+	renamed := map[string][]string{}
+	for i, source := range sources {
+		if source < 0 {
+			continue
+		}
+		for _, prefix := range []string{distinctPrefix, unionPrefix} {
+			stored := prefix + was.Fields[source].Name
+			renamed[stored] = append(renamed[stored], prefix+s.Fields[i].Name)
+		}
+	}
+	return verb.Migration{Renamed: renamed, Value: func(e verb.Entry) ([]byte, bool, error) {
 		if err := cmp.Or(fromErr, toErr); err != nil {
 			return nil, false, err
 		}
-		for _, prefix := range []string{distinctPrefix, unionPrefix} {
-			if name, ok := strings.CutPrefix(e.Table, prefix); ok {
-				i := indexOf(s.Fields, name)
-				return e.Value, i >= 0 && sources[i] >= 0, nil
-			}
+		if strings.HasPrefix(e.Table, distinctPrefix) || strings.HasPrefix(e.Table, unionPrefix) {
+			return e.Value, renamed[e.Table] != nil, nil
 		}
 		value, err := window.RewriteCells(e, project)
 		return value, err == nil, err

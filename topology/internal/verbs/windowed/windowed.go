@@ -50,7 +50,7 @@ func Extend(v verb.Verb) verb.Verb {
 
 func compile(c *verb.Compiler) verb.Compiled {
 	checkArguments(c)
-	columns := accumulate.Compile(c, c.Args.Get("aggregate"))
+	columns, results := accumulate.Compile(c, c.Args.Get("aggregate"), window.Columns()...)
 	state := &State{
 		Form: form, Fields: columns.Fields(),
 		Window: window.Options{Spec: window.Compile(c), Provisional: c.Args.Get("emit").Text == everyUpdate},
@@ -63,14 +63,15 @@ func compile(c *verb.Compiler) verb.Compiled {
 		traits.Results, traits.RejectsCleanly = verb.ProvisionalRows, false
 	}
 	return verb.Compiled{
-		Output: &verb.Output{Format: format.Row, Columns: append(window.Columns(), columns.Output(c)...), Prune: true},
+		Output: &verb.Output{Format: format.Row, Columns: append(window.Columns(), results.Output(c)...), Prune: true},
 		State:  state, StateKind: stateKind, Time: verb.OnArrival, ReportsLate: true, Traits: traits,
-		OnlyExpressions: !state.Window.Ordered(), NotInKeys: columns.NotInKeys(), Combiner: compileCombiner(c, columns, state),
+		OnlyExpressions: !state.Window.Ordered(), NotInKeys: results.NotInKeys(), Combiner: compileCombiner(c, columns, state),
 		New: func(ctx *verb.Context) (verb.Operator, error) {
 			contents, err := newContents(ctx, columns, state)
 			if err != nil {
 				return nil, err
 			}
+			contents.formulas = results.Evaluator()
 			if onlyCounts(columns) {
 				return window.New(ctx, state.Window, counts{contents})
 			}

@@ -1,0 +1,69 @@
+package accumulate
+
+import (
+	"fmt"
+	"slices"
+
+	"github.com/weirstream/weir/topology/expression"
+	"github.com/weirstream/weir/topology/verb"
+)
+
+// Match returns, for each field, the index of the stored field whose accumulator it would continue, or
+// -1. Fields match by name. An accumulator that a formula uses or has used also matches by its call,
+// because its name depends on the other fields. Several fields may continue one stored field.
+func (fs Fields) Match(stored Fields) (sources []int) {
+	for _, is := range fs {
+		sources = append(sources, fs.source(is, stored))
+	}
+	return sources
+}
+
+func (fs Fields) source(is Field, stored Fields) int {
+	for _, matches := range []func(was Field) bool{
+		func(was Field) bool { return was.Name == is.Name && was.SameCall(is) },
+		func(was Field) bool {
+			return was.UsedBy != "" && (is.UsedBy != "" || fs.Index(was.Name) < 0) && was.SameCall(is)
+		},
+		func(was Field) bool { return was.Name == is.UsedBy && was.SameCall(is) },
+		func(was Field) bool { return is.UsedBy != "" && was.SameCall(is) },
+	} {
+		if i := slices.IndexFunc(stored, matches); i >= 0 {
+			return i
+		}
+	}
+	return stored.Index(is.Name)
+}
+
+// Index returns the index of the field called name, or -1.
+func (fs Fields) Index(name string) int {
+	return slices.IndexFunc(fs, func(f Field) bool { return f.Name == name })
+}
+
+// SameCall reports whether two fields have the same function and arguments. Their types may differ.
+func (f Field) SameCall(g Field) bool {
+	return f.Function == g.Function && f.Parameter == g.Parameter && expression.SameTokens(f.Argument, g.Argument)
+}
+
+// FormulaChanges returns what a plan says about the formulas, for the result of Match.
+func (fs Fields) FormulaChanges(stored Fields, sources []int) (changes []verb.FieldChange) {
+	for i, is := range fs {
+		switch {
+		case sources[i] < 0 && is.UsedBy != "":
+			reason := fmt.Sprintf("its call %s covers only the records from now on, "+
+				"while calls that were stored also cover the earlier ones", is)
+			changes = append(changes, verb.FieldChange{Field: is.UsedBy, Fate: verb.New, Reason: reason})
+		case sources[i] >= 0 && stored[sources[i]].Name != is.Name:
+			reason := "it continues the state of " + stored[sources[i]].Name
+			changes = append(changes, verb.FieldChange{Field: is.Name, Fate: verb.Kept, Reason: reason})
+		}
+	}
+	return changes
+}
+
+// Dropped returns the reason why the state of a stored field is dropped.
+func (f Field) Dropped() string {
+	if f.UsedBy != "" {
+		return fmt.Sprintf("the aggregate no longer has the call %s, which was used by %s", f, f.UsedBy)
+	}
+	return fmt.Sprintf("the aggregate no longer has this field; it was %s", f)
+}
