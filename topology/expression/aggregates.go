@@ -13,6 +13,7 @@ import (
 	"github.com/expr-lang/expr/parser/lexer"
 
 	"github.com/weirstream/weir/topology/format"
+	"github.com/weirstream/weir/topology/internal/scalar"
 	"github.com/weirstream/weir/topology/row"
 )
 
@@ -90,8 +91,9 @@ const MaxAggregateCalls = 100
 // AggregateCall is a call whose result is computed outside the expression.
 type AggregateCall struct {
 	CallSite
-	// Type is the type of the result.
-	Type row.Type
+	// Type and Static are the types of the result.
+	Type   row.Type
+	Static *scalar.Type
 	// Reads lists the names in the arguments.
 	Reads []string
 }
@@ -108,6 +110,7 @@ func AggregateRow(calls []AggregateCall, others []row.Column) (s row.Schema) {
 // NewAggregateScope returns the scope for rows of an AggregateRow.
 func NewAggregateScope(columns row.Schema) *Scope {
 	s := NewScope(format.Shape{Format: format.Row, Fields: columns})
+	s.shape.Types.Value = scalar.OfColumns(columns.Columns, nil)
 	s.SkipSecrets()
 	return s
 }
@@ -119,6 +122,7 @@ func (s *Scope) CompileOverAggregates(source string, calls []AggregateCall) (*Pr
 	replaced, from := map[int]bool{}, 0
 	for i, c := range calls {
 		name := s.shape.Fields.Columns[i].Name
+		s.shape.Types.Value = scalar.With(s.shape.Types.Value, c.Static, name)
 		text = append(text, []rune(source[from:c.Start])...)
 		replaced[len(text)] = true
 		text, from = append(text, []rune(name+blank(source[c.Start+len(name):c.End]))...), c.End

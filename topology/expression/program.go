@@ -55,6 +55,7 @@ func (s *Scope) build(d *decimalTypes, tree scalar.Node, typed ast.Node, env exp
 	p := &Program{
 		source: d.source, tree: tree, result: d.resultType(typed), composed: isComposed(typed), decimals: d.used(typed),
 	}
+	p.static = s.shape.Types.TypeOf(p.Scalar())
 	isNew := p.decimals || len(d.library) > 0
 	p.sameAsLegacy = isNew || p.result != row.Any && ast.Find(typed, followsRules) == nil
 	p.inputs, p.objects = s.inputs(p.Scalar().Columns()), s.objectsAt(typed)

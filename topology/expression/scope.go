@@ -65,6 +65,7 @@ type Program struct {
 	source string
 	tree   scalar.Node
 	result row.Type
+	static *scalar.Type
 	// composed says that the result is a list or a map.
 	composed bool
 	// native is nil where only the machine can run the expression.
@@ -99,6 +100,14 @@ func (p *Program) UsesDecimals() bool { return p.decimals }
 
 // Type is what is known of the result.
 func (p *Program) Type() row.Type { return p.result }
+
+// StaticType is Type with more detail, and nil for a nil program. It is for Weir's compiler.
+func (p *Program) StaticType() *scalar.Type {
+	if p == nil {
+		return nil
+	}
+	return scalar.Stored(p.static, p.result)
+}
 
 // Composed says that the result is a list or a map, whatever the record: as a value it is JSON.
 func (p *Program) Composed() bool { return p.composed }

@@ -8,6 +8,7 @@ import (
 
 	"github.com/weirstream/weir/record"
 	"github.com/weirstream/weir/topology/format"
+	"github.com/weirstream/weir/topology/internal/scalar"
 	"github.com/weirstream/weir/topology/lazyjson"
 	"github.com/weirstream/weir/topology/row"
 )
@@ -32,6 +33,7 @@ func (s *Scope) declareSide(name string, side *Scope) {
 		whole = codec.Type()
 	}
 	s.shape.Fields.Columns = append(s.shape.Fields.Columns, row.Column{Name: name, Type: whole})
+	s.shape.Types.Value = scalar.With(s.shape.Types.Value, shape.Types.Value, name)
 	members := shape.Fields
 	if len(members.Columns) == 0 && !side.isOpen() { // without a column, any name would be a member
 		members.Columns = []row.Column{{Name: "value", Type: whole}}
@@ -43,6 +45,9 @@ func (s *Scope) declareSide(name string, side *Scope) {
 	s.declareObjects()
 	if shape.Key.Name != "" && shape.Format != format.JSON {
 		s.declareMember(name, shape.Key.Name, shape.Key.Type)
+		if shape.Fields.Index(shape.Key.Name) < 0 {
+			s.shape.Types.Value = scalar.With(s.shape.Types.Value, shape.Types.Key, name, shape.Key.Name)
+		}
 	}
 	if s.declareMember(name, "key", row.String); !side.isOpen() {
 		s.declareMember(name, "value", whole)

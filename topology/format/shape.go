@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/weirstream/weir/topology/internal/scalar"
 	"github.com/weirstream/weir/topology/row"
 )
 
@@ -59,6 +60,9 @@ type Shape struct {
 	// join: the members of each, by the name of the column or by a path below it. An object without
 	// members may have any.
 	Objects map[string]row.Schema
+	// Types has the static types, which tell more than Fields and Key: the precision of a decimal, or
+	// that a string is a timestamp. It is for Weir's compiler, and checkpoints do not store it.
+	Types scalar.Record
 	// Key is the name by which expressions reach the record's key, after a step that set it from a field of that name.
 	// Its Name is empty where there is no such name. Where values are JSON it may be a member's as well, and says nothing by itself.
 	Key row.Column

@@ -8,6 +8,7 @@ import (
 
 	"github.com/weirstream/weir/internal/formats/duration"
 	"github.com/weirstream/weir/topology/format"
+	"github.com/weirstream/weir/topology/internal/scalar"
 	"github.com/weirstream/weir/topology/row"
 )
 
@@ -266,4 +267,6 @@ type Origin struct {
 	// Means describes the computation, with [Compiler.Meaning] for each expression. Checkpoints
 	// store it, so the wording must never change.
 	Means string
+	// Type is the static type of a computed result. Only the built-in verbs can set it.
+	Type *scalar.Type
 }

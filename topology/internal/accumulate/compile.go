@@ -7,8 +7,10 @@ import (
 	"strings"
 	"unicode"
 
+	"github.com/weirstream/weir/internal/formats/schema"
 	"github.com/weirstream/weir/internal/report/nearest"
 	"github.com/weirstream/weir/topology/expression"
+	"github.com/weirstream/weir/topology/internal/scalar"
 	"github.com/weirstream/weir/topology/row"
 	"github.com/weirstream/weir/topology/verb"
 )
@@ -101,6 +103,21 @@ func (c Column) Type() row.Type {
 		return row.Int
 	}
 	return c.Function.Result(c.Argument.Type())
+}
+
+// StaticType returns the static type of the column's result.
+func (c Column) StaticType() *scalar.Type {
+	switch f, of := c.Function, c.Argument.StaticType(); {
+	case f == Min, f == Max, f == First, f == Last:
+		return of
+	case f == Collect:
+		return &scalar.Type{Kind: schema.List, Element: scalar.Stored(of, row.Any)}
+	case f == Sum && c.Type() == row.Decimal:
+		return scalar.Sum(of)
+	case f == Avg && c.Type() == row.Decimal:
+		return scalar.Mean(of)
+	}
+	return scalar.OfStorage(c.Type())
 }
 
 // Fields describes the columns.

@@ -63,7 +63,7 @@ func compileResult(c *verb.Compiler, arg verb.Arg, leading []verb.Column) (resul
 		if !ok {
 			return r, false
 		}
-		call := expression.AggregateCall{CallSite: site, Type: column.Type()}
+		call := expression.AggregateCall{CallSite: site, Type: column.Type(), Static: column.StaticType()}
 		if column.Argument != nil {
 			call.Reads = column.Argument.Names()
 		}
@@ -169,7 +169,7 @@ func (rs Results) Functions(yield func(field string, f Function) bool) {
 // Output returns the columns of the rows.
 func (rs Results) Output(c *verb.Compiler) (output []verb.Column) {
 	for _, r := range rs {
-		origin := new(verb.Origin)
+		origin := &verb.Origin{Type: r.calls[0].StaticType()}
 		var meanings []string
 		for _, column := range r.calls {
 			argument := ""
@@ -180,7 +180,7 @@ func (rs Results) Output(c *verb.Compiler) (output []verb.Column) {
 		}
 		t := r.calls[0].Type()
 		if origin.Means = meanings[0]; r.formula != nil {
-			t, origin.Means = r.formula.program.Type(), r.formula.with(meanings)
+			t, origin.Type, origin.Means = r.formula.program.Type(), r.formula.program.StaticType(), r.formula.with(meanings)
 		}
 		output = append(output, verb.Column{Name: r.name, Type: t, Origin: origin})
 	}

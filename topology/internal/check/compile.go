@@ -194,10 +194,10 @@ func (c *compilation) input(path, name string) *format.Shape {
 
 // merge returns the shape of two streams in one, nil where there is none.
 func merge(a, b *format.Shape) *format.Shape {
-	if a.Same(b) {
-		return a
-	}
 	both := *a
+	if both.Types = a.Types.Or(b.Types); a.Same(b) {
+		return &both
+	}
 	both.By, both.Made = a.EitherBy(b), dag.Either(a, b)
 	both.Objects = commonObjects(a, b)
 	both.Timed, both.Table = a.Timed && b.Timed, a.Table || b.Table

@@ -9,6 +9,7 @@ import (
 	"github.com/weirstream/weir/topology/format"
 	"github.com/weirstream/weir/topology/internal/blueprint"
 	"github.com/weirstream/weir/topology/internal/dag"
+	"github.com/weirstream/weir/topology/internal/scalar"
 	"github.com/weirstream/weir/topology/internal/written"
 	"github.com/weirstream/weir/topology/row"
 )
@@ -160,6 +161,7 @@ func (c *compilation) carryKey(path string, k *dag.KeyChange, in *format.Shape) 
 	if key := c.compile(path+".key", k.Scope, in.Key.Name); key != nil {
 		k.Carry = &dag.KeyCarry{Key: key, From: in.Fields}
 		in.Fields = row.Schema{Columns: append(slices.Clip(in.Fields.Columns), row.Column{Name: in.Key.Name, Type: key.Type()})}
+		in.Types.Value = scalar.With(in.Types.Value, key.StaticType(), in.Key.Name)
 		k.Carry.To = in.Fields
 	}
 }

@@ -9,6 +9,7 @@ import (
 	"github.com/weirstream/weir/topology/internal/args"
 	"github.com/weirstream/weir/topology/internal/dag"
 	"github.com/weirstream/weir/topology/internal/encode"
+	"github.com/weirstream/weir/topology/internal/scalar"
 	"github.com/weirstream/weir/topology/internal/schemas"
 	"github.com/weirstream/weir/topology/internal/written"
 	"github.com/weirstream/weir/topology/row"
@@ -68,6 +69,7 @@ func (c *compilation) sinkInput(path string, s written.SinkSpec, f format.Format
 	keyed := *in
 	if input.Key != nil {
 		keyed.Key = row.Column{} // the name of the former key
+		keyed.Types = writtenTypes(&input)
 	}
 	input.Attributes = node.Encoding.CompileAttributes(verb.Arg{Path: path, Items: s.Encoding}, keyed,
 		func(a verb.Arg, scope *expression.Scope) *expression.Program { return c.compile(a.Path, scope, a.Text) })
@@ -92,8 +94,10 @@ func (c *compilation) format(path, name string) (f format.Format, ok bool) {
 // sinkSchemas loads the schemas of a sink, for the types that all its inputs have.
 func (c *compilation) sinkSchemas(path string, node *dag.SinkNode) {
 	var keys, values []*schema.Type
+	static := writtenTypes(&node.Inputs[0])
 	for i := range node.From {
 		in, from := &node.Inputs[i], node.From[i:i+1]
+		static = static.Or(writtenTypes(in))
 		keys = append(keys, sinkKeyType(c.graph, in, from))
 		values = append(values, schemas.TypeOf(&in.Shape, func(path string) *schema.Type { return c.graph.FieldType(from, path) }))
 	}
@@ -102,7 +106,7 @@ func (c *compilation) sinkSchemas(path string, node *dag.SinkNode) {
 		c.fault(path+".from", "the streams have different fields, and a sink has one schema; align them with a map, or use a sink for each")
 		return
 	}
-	node.Encoding.Load(c.schemas, c.spec.Job, node.Name, orAny(dag.CommonType(keys)), orAny(value))
+	node.Encoding.Load(c.schemas, c.spec.Job, node.Name, orAny(dag.CommonType(keys)), orAny(value), static)
 }
 
 // sinkKeyType returns the type of the keys that a sink gets from one stream.
@@ -112,7 +116,7 @@ func sinkKeyType(g *dag.Graph, in *dag.SinkInput, from []string) *schema.Type {
 		known, t = g.NameType(from, in.Key.String()), in.Key.Program.Type()
 	}
 	if known == nil {
-		return schemas.OfRowType(t)
+		return scalar.OfStorage(t)
 	}
 	key := *known
 	key.Nullable = false

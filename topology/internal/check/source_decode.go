@@ -30,6 +30,7 @@ func (c *compilation) sourceDecoding(path string, s written.SourceSpec, node *da
 		}
 		schemas.Declare(&node.Shape, node.Decoding.ValueType)
 	}
+	node.Shape.Types = sourceTypes(node)
 	return len(c.faults) == faults
 }
 

@@ -42,6 +42,7 @@ func (c *compilation) verb(path string, o written.OperatorSpec, node *dag.Operat
 		}
 		rekeyed(&node.In, node.Key)
 		node.In.Key = row.Column{} // the name of the key that records had before
+		node.In.Types.Key = node.Key.Program.StaticType()
 	}
 	node.Scope = expression.NewScope(node.In)
 	v.args = args.Check(v.errorf, verb.Arg{Path: path, Items: given}, v.definition.Properties())
@@ -76,6 +77,7 @@ func (c *compilation) verb(path string, o written.OperatorSpec, node *dag.Operat
 	if node.Sides != nil {
 		v.completeSides(path)
 	}
+	node.Out.Types = resultTypes(node)
 	if node.Compiled.UsesIDs {
 		number(c.graph, id)
 	}

@@ -10,9 +10,11 @@ import (
 	"github.com/weirstream/weir/topology/internal/schemas"
 )
 
-// Expressions know fewer types than schemas do: a timestamp is a string there. The functions of this
-// file follow a field upstream through the operators that copy it, to its type in a source's schema.
-// Each returns nil for a computed field, and where several ways give different types.
+// The functions of this file follow a field upstream through the operators that copy it, to its type in
+// a source. Each returns nil for a computed field, and where several ways give different types.
+//
+// They are frozen, because sinks have registered schemas from their results: value["at"] is a string
+// there even if at is a timestamp. New code uses format.Shape.Types.
 
 // FieldType returns the type of a path into the values of streams.
 func (g *Graph) FieldType(streams []string, path string) *schema.Type {

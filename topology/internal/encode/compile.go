@@ -13,6 +13,7 @@ import (
 	"github.com/weirstream/weir/internal/formats/schema"
 	"github.com/weirstream/weir/internal/formats/schema/serde"
 	"github.com/weirstream/weir/topology/internal/args"
+	"github.com/weirstream/weir/topology/internal/scalar"
 	"github.com/weirstream/weir/topology/internal/schemas"
 	"github.com/weirstream/weir/topology/verb"
 )
@@ -49,6 +50,9 @@ type part struct {
 	writer *serde.Writer
 	// known is the type of the stream.
 	known *schema.Type
+	// static also has the precisions of computed decimals. Only a derived Avro schema takes them,
+	// because the other formats have been written without.
+	static *scalar.Type
 	// copies is true if the keys or values come from sources, at most with edited fields.
 	copies bool
 }
@@ -78,7 +82,8 @@ func (s *Sink) HasSchema() bool { return s.value.options.Format != "" || s.key.o
 
 // Load derives or loads the schemas for a stream with the given types, and checks them against the
 // registry. job and sink name a derived schema.
-func (s *Sink) Load(r *schemas.Resolver, job, sink string, key, value *schema.Type) {
+func (s *Sink) Load(r *schemas.Resolver, job, sink string, key, value *schema.Type, static scalar.Record) {
+	s.key.static, s.value.static = static.Key, static.Value
 	name := "weir." + identifier(job) + "." + identifier(sink)
 	s.value.load(r, name, value)
 	s.key.load(r, name+"_key", key)
@@ -191,8 +196,12 @@ func (p *part) derivable(r *schemas.Resolver, t *schema.Type) *schema.Type {
 		}
 		t = &schema.Type{Kind: schema.Record, Fields: []schema.Field{{Name: "key", Type: t}}}
 	}
+	if p.options.Format != serde.Avro {
+		return t
+	}
+	t = withPrecisions(t, p.static)
 	// Registries do not compare scales, so a guess that is corrected later would corrupt amounts.
-	if entries := unscaledDecimals("", t); entries != nil && p.options.Format == serde.Avro {
+	if entries := unscaledDecimals("", t); entries != nil {
 		r.Errorf(p.Section, "an Avro decimal needs a precision and a scale; give them in this section, as in fields: {%s}", strings.Join(entries, ", "))
 		return nil
 	}

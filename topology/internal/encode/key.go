@@ -8,7 +8,7 @@ import (
 	"github.com/weirstream/weir/internal/formats/intkey"
 	"github.com/weirstream/weir/internal/formats/schema"
 	"github.com/weirstream/weir/internal/report/clip"
-	"github.com/weirstream/weir/topology/internal/schemas"
+	"github.com/weirstream/weir/topology/internal/scalar"
 	"github.com/weirstream/weir/topology/lazyjson"
 	"github.com/weirstream/weir/topology/row"
 )
@@ -31,7 +31,7 @@ func appendKeyJSON(dst, key []byte, t *schema.Type) ([]byte, error) {
 	}
 	value, isJSON := lazyjson.Trim(key), lazyjson.Fields(key, nil, nil) == nil
 	switch {
-	case schemas.RowType(t) == row.String, t.Kind == schema.Any && (!isJSON || value[0] == '"' || value[0] == 'n'):
+	case scalar.Storage(t) == row.String, t.Kind == schema.Any && (!isJSON || value[0] == '"' || value[0] == 'n'):
 		return lazyjson.AppendQuoted(dst, key), nil
 	case !isJSON:
 		return nil, fmt.Errorf("%q does not fit the schema; a key with several fields is an object, such as key: '{\"a\": a, \"b\": b}'",

@@ -6,26 +6,9 @@ import (
 
 	"github.com/weirstream/weir/internal/formats/schema"
 	"github.com/weirstream/weir/topology/format"
+	"github.com/weirstream/weir/topology/internal/scalar"
 	"github.com/weirstream/weir/topology/row"
 )
-
-// RowType returns the type that expressions see of a value of type t.
-func RowType(t *schema.Type) row.Type {
-	switch t.Kind {
-	case schema.Bool:
-		return row.Bool
-	case schema.Int:
-		return row.Int
-	case schema.Float:
-		return row.Float
-	case schema.Decimal:
-		return row.Decimal
-	case schema.Any, schema.List, schema.Map, schema.Record:
-		return row.Any
-	default:
-		return row.String
-	}
-}
 
 // Declare adds the fields of a record type to a shape of JSON values. The fields that the shape has
 // already keep their types. Any other type declares nothing.
@@ -55,7 +38,7 @@ func Declare(shape *format.Shape, t *schema.Type) {
 
 func columnsOf(t *schema.Type) (s row.Schema) {
 	for _, f := range t.Fields {
-		s.Columns = append(s.Columns, row.Column{Name: f.Name, Type: RowType(f.Type)})
+		s.Columns = append(s.Columns, row.Column{Name: f.Name, Type: scalar.Storage(f.Type)})
 	}
 	return s
 }
@@ -81,16 +64,16 @@ func TypeOf(shape *format.Shape, inherited Inherited) *schema.Type {
 	case shape.Format == format.Raw:
 		return &schema.Type{Kind: schema.Bytes}
 	}
-	return OfRowType(shape.Format.Codec().Type())
+	return scalar.OfStorage(shape.Format.Codec().Type())
 }
 
 func recordOf(shape *format.Shape, prefix string, members row.Schema, inherited Inherited) *schema.Type {
 	record := &schema.Type{Kind: schema.Record}
 	for _, c := range members.Columns {
-		path, t := prefix+c.Name, OfRowType(c.Type)
+		path, t := prefix+c.Name, scalar.OfStorage(c.Type)
 		if inner := shape.Objects[path]; len(inner.Columns) > 0 && c.Type == row.Any {
 			t = recordOf(shape, path+".", inner, inherited)
-		} else if known := inherited(path); known != nil && (RowType(known) == c.Type || c.Type == row.Any) {
+		} else if known := inherited(path); known != nil && (scalar.Storage(known) == c.Type || c.Type == row.Any) {
 			t = known
 		}
 		record.Fields = append(record.Fields, schema.Field{Name: c.Name, Type: nullable(t)})
@@ -116,14 +99,6 @@ func withNullableFields(t *schema.Type) *schema.Type {
 		n.Fields[i].Type = nullable(n.Fields[i].Type)
 	}
 	return &n
-}
-
-// OfRowType returns the schema type of an expression's type. A decimal has no precision or scale.
-func OfRowType(t row.Type) *schema.Type {
-	kinds := map[row.Type]schema.Kind{
-		row.Bool: schema.Bool, row.Int: schema.Int, row.Float: schema.Float, row.String: schema.String, row.Decimal: schema.Decimal,
-	}
-	return &schema.Type{Kind: kinds[t]}
 }
 
 // At returns the type at a path of names with dots between them, or nil if t has none.

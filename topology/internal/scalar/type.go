@@ -1,0 +1,195 @@
+package scalar
+
+import (
+	"slices"
+
+	"github.com/weirstream/weir/internal/formats/schema"
+	"github.com/weirstream/weir/topology/row"
+)
+
+// Type is the static type of a value. Schemas, declared fields, expressions and streams share it. A
+// nil *Type is unknown. Every value may be null, so this package ignores Nullable.
+//
+// A row.Type tells only how a row stores the value; see [Storage].
+type Type = schema.Type
+
+// Record has the types of the records of a stream.
+type Record struct {
+	Key, Value *Type
+}
+
+// Storage returns the type of a column that stores values of type t.
+func Storage(t *Type) row.Type {
+	if t == nil {
+		return row.Any
+	}
+	switch t.Kind {
+	case schema.Bool:
+		return row.Bool
+	case schema.Int:
+		return row.Int
+	case schema.Float:
+		return row.Float
+	case schema.Decimal:
+		return row.Decimal
+	case schema.Any, schema.List, schema.Map, schema.Record:
+		return row.Any
+	default:
+		return row.String
+	}
+}
+
+// OfStorage returns the type of all values that a column can store. A decimal has no precision.
+func OfStorage(t row.Type) *Type {
+	kinds := map[row.Type]schema.Kind{
+		row.Bool: schema.Bool, row.Int: schema.Int, row.Float: schema.Float, row.String: schema.String,
+		row.Decimal: schema.Decimal,
+	}
+	return &Type{Kind: kinds[t]}
+}
+
+// Stored returns the type of a column that receives values of type t. A decimal in a column of type
+// any is read back as a float, so it loses its type.
+func Stored(t *Type, column row.Type) *Type {
+	if t != nil && (Storage(t) == column || column == row.Any && t.Kind != schema.Decimal) {
+		return t
+	}
+	return OfStorage(column)
+}
+
+// OfColumns returns the type of an object with the given members. known refines their types.
+func OfColumns(columns []row.Column, known *Type) *Type {
+	t := &Type{Kind: schema.Record}
+	for _, c := range columns {
+		t.Fields = append(t.Fields, schema.Field{Name: c.Name, Type: Stored(At(known, c.Name), c.Type)})
+	}
+	return t
+}
+
+// IsTime reports whether t is a timestamp or a date.
+func IsTime(t *Type) bool {
+	return t != nil && (t.Kind == schema.Timestamp || t.Kind == schema.LocalTimestamp || t.Kind == schema.Date || t.Zoned)
+}
+
+// At returns the type of the member of t at a path.
+func At(t *Type, path ...string) *Type {
+	switch {
+	case t == nil || len(path) == 0:
+		return t
+	case t.Kind == schema.Map:
+		return At(t.Element, path[1:]...)
+	}
+	return At(t.Field(path[0]), path[1:]...)
+}
+
+// With returns t with another type at a path. A nil member removes what is known of that path.
+func With(t, member *Type, path ...string) *Type {
+	if len(path) == 0 {
+		return member
+	}
+	object := &Type{Kind: schema.Record}
+	if t != nil {
+		object.Fields = slices.DeleteFunc(slices.Clone(t.Fields), func(f schema.Field) bool { return f.Name == path[0] })
+	}
+	if inner := With(At(t, path[0]), member, path[1:]...); inner != nil {
+		object.Fields = append(object.Fields, schema.Field{Name: path[0], Type: inner})
+	}
+	return object
+}
+
+// Either returns a type that has the values of both a and b.
+func Either(a, b *Type) *Type {
+	switch {
+	case a == b:
+		return a
+	case IsTime(a) && IsTime(b) && a.Kind != b.Kind:
+		return &Type{Kind: schema.Timestamp, Scale: max(a.Scale, b.Scale)}
+	case a == nil || b == nil || a.Kind != b.Kind:
+		return nil
+	case a.Kind == schema.Decimal:
+		return digitsOf(a).or(digitsOf(b)).decimal()
+	}
+	t := &Type{Kind: a.Kind, Scale: max(a.Scale, b.Scale), Zoned: a.Zoned && b.Zoned, Element: Either(a.Element, b.Element)}
+	for _, f := range a.Fields {
+		if both := Either(f.Type, b.Field(f.Name)); both != nil {
+			t.Fields = append(t.Fields, schema.Field{Name: f.Name, Type: both})
+		}
+	}
+	return t
+}
+
+// Or returns the types of a stream that merges two others.
+func (r Record) Or(other Record) Record {
+	return Record{Key: Either(r.Key, other.Key), Value: Either(r.Value, other.Value)}
+}
+
+// TypeOf returns the static type of an expression over the records. It is never nil.
+func (r Record) TypeOf(e Expr) *Type {
+	if e.Type == row.Decimal {
+		return r.digits(e.Root).decimal()
+	}
+	return Stored(r.selected(e.Root), e.Type)
+}
+
+// selected returns the type of a node that selects a part of the record, and nil for any other node.
+func (r Record) selected(n Node) *Type {
+	switch n := n.(type) {
+	case Opaque:
+		return r.selected(n.Syntax)
+	case Column:
+		return r.column(n)
+	case Call:
+		if choices := n.choices(); len(choices) > 0 {
+			t := r.selected(choices[0])
+			for _, other := range choices[1:] {
+				t = Either(t, r.selected(other))
+			}
+			return t
+		}
+		return r.member(n)
+	}
+	return nil
+}
+
+// member returns the type of a member of an object or of an element of a list.
+func (r Record) member(c Call) *Type {
+	if !slices.Contains([]string{"member", "member?", "expr.first", "expr.last"}, c.Fn) || len(c.Args) == 0 {
+		return nil
+	}
+	of := r.selected(c.Args[0])
+	if name, ok := c.Args[len(c.Args)-1].(Const); of == nil || ok && name.Type == row.String {
+		return At(of, name.Text)
+	}
+	return of.Element
+}
+
+func (r Record) column(c Column) *Type {
+	var path []string
+	for _, step := range c.Path {
+		path = append(path, step.Name)
+	}
+	switch {
+	case c.Kind == Field, c.Kind == Object:
+		return At(r.Value, path...)
+	case c.Kind == NamedKey, c.Kind == Attribute && c.Name() == "key" && IsTime(r.Key):
+		return At(r.Key, path[1:]...)
+	case c.Kind == Attribute && c.Name() == "value":
+		return At(r.Value, path[1:]...)
+	}
+	return nil
+}
+
+// choices returns the arguments of a call that yields one of them unchanged, without the literal nil.
+func (c Call) choices() []Node {
+	var list []Node
+	switch c.Fn {
+	case "chain", "shared", "??":
+		list = c.Args
+	case "if":
+		list = c.Args[1:]
+	}
+	return slices.DeleteFunc(slices.Clone(list), func(n Node) bool {
+		literal, ok := n.(Const)
+		return ok && literal.Type == row.Any
+	})
+}
