@@ -100,7 +100,7 @@ func (s *Status) explainNotice(n Notice, cause notice.Cause, ended bool) string 
 			"Check the names of the fields in key, or route such records around the operator.", n.Node, records)
 	case notice.RankedAsText:
 		return fmt.Sprintf(`%s ranks numbers as text, so "9" is greater than "10". Keys and quoted numbers are strings; `+
-			"convert them in top.by, min or max with int() or decimal().", n.Node)
+			"convert them in top.by, min or max with int() or decimal(), or write key: NAME as int.", n.Node)
 	case notice.KeyMoved:
 		return fmt.Sprintf("%s read %s whose key is also in another partition, as happens after partitions are added. "+
 			"The later Kafka timestamp wins, but a deleted row can come back. If the topic has tombstones, set sources.%s.time "+

@@ -99,7 +99,7 @@ func (c *compilation) keyChange(path, source string, in *format.Shape) *dag.KeyC
 		return nil
 	}
 	scope := expression.NewScope(*in)
-	program := c.compile(path+".key", scope, source)
+	program := c.compileKey(path+".key", scope, source)
 	if program == nil {
 		return nil
 	}
@@ -143,14 +143,15 @@ func (c *compilation) keyColumn(o written.OperatorSpec, node *dag.OperatorNode) 
 	if node.Key == nil {
 		return node.In.Key
 	}
-	if !dag.IsName(o.Key) {
+	name, _ := cutKeyType(o.Key)
+	if !dag.IsName(name) {
 		return row.Column{}
 	}
 	t := node.Key.Program.Type()
 	if t == row.Any {
 		t = row.String
 	}
-	return row.Column{Name: o.Key, Type: t}
+	return row.Column{Name: name, Type: t}
 }
 
 // carryKey adds the named key of rows to in as a column, which the key change k then fills.

@@ -1,0 +1,40 @@
+package expression
+
+import (
+	"fmt"
+
+	"github.com/weirstream/weir/topology/internal/scalar"
+	"github.com/weirstream/weir/topology/row"
+)
+
+// As returns a program that converts the results of p to a number or a bool. It accepts the text of
+// such a value too, as keys do. It is for Weir's compiler, which implements key: NAME as TYPE with it.
+func (p *Program) As(t row.Type) *Program {
+	typed := *p
+	typed.source, typed.result = p.source+" as "+t.String(), t
+	typed.tree = scalar.Call{Fn: "as " + t.String(), Args: []scalar.Node{p.tree}}
+	typed.member, typed.legacy, typed.sameAsLegacy = -1, nil, true
+	typed.native = func(f *Frame) (row.Value, error) {
+		v, err := p.Eval(f)
+		if err != nil {
+			return v, err
+		}
+		if v, err = convertKey(v, t); err != nil {
+			return v, fmt.Errorf("%s: %w", typed.source, err)
+		}
+		return v, nil
+	}
+	return &typed
+}
+
+func convertKey(v row.Value, t row.Type) (_ row.Value, err error) {
+	switch {
+	case v.Kind() == row.IsString && t == row.Bool:
+		return row.ParseText(v.Text(), t)
+	case v.Kind() == row.IsString:
+		if v, err = v.As(row.Decimal); err != nil {
+			return v, err
+		}
+	}
+	return v.As(t)
+}
