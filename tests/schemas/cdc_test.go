@@ -167,7 +167,7 @@ func TestADerivedSchemaTakesInfiniteAndZonedTimes(t *testing.T) {
 	}
 }
 
-func TestAZonedTimestampIsComparedOnlyWithItsOwnForm(t *testing.T) {
+func TestAZonedTimestampNeedsItsOwnFormOnlyInJSON(t *testing.T) {
 	const (
 		pipeline = "sources: {in: {topic: in, format: %s, key_format: json, envelope: debezium}}\n" +
 			"operators: {o: {from: in, filter: 'at >= \"%s\"'}}\nsinks: {out: {from: o, topic: out}}"
@@ -175,9 +175,7 @@ func TestAZonedTimestampIsComparedOnlyWithItsOwnForm(t *testing.T) {
 	)
 	r := newRig(t)
 	r.avro("in-value", avroChange(avroRow("Row", "string", "ZonedTimestamp")))
-	_, err := r.load(fmt.Sprintf(pipeline, "avro", local))
-	wantError(t, err, "operators.o.filter", utc)
-	for _, constant := range []string{utc, "infinity"} {
+	for _, constant := range []string{local, utc, "infinity"} {
 		r.graph(fmt.Sprintf(pipeline, "avro", constant))
 	}
 	// In JSON the schema comes only with the records.

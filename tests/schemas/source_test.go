@@ -66,7 +66,7 @@ func TestExpressionsAreCheckedAgainstTheSchema(t *testing.T) {
 	r.avro("in-value", orderSchema(""))
 	for condition, want := range map[string]string{
 		"totl > 1": "did you mean total", `id == "1"`: "mismatched types", `buyer.town == "x"`: "buyer.town", "buyer.city > 1": "mismatched types",
-		`at >= "2026-01-01T01:00:00+01:00"`: `as in "2026-01-01T00:00:00.000000Z"`, `id > 1 && "2026-01-01" < value.at`: "toMillis",
+		`at >= "2026-13-01"`: "expected a time", `id > 1 && "today" < value.at`: "expected a time",
 	} {
 		pipeline := "sources: {in: {topic: in, format: avro}}\noperators:\n  f:\n    from: in\n    filter: " + condition + "\nsinks: {out: {from: f, topic: out}}"
 		_, err := r.parse(pipeline)

@@ -21,7 +21,7 @@ func Comparisons(source string) (list []Comparison) {
 	}
 	ast.Find(tree.Node, func(node ast.Node) bool {
 		n, ok := node.(*ast.BinaryNode)
-		if !ok || !slices.Contains([]string{"==", "!=", "<", "<=", ">", ">="}, n.Operator) {
+		if !ok || !slices.Contains(comparisonOperators, n.Operator) {
 			return false
 		}
 		field, other := n.Left, n.Right

@@ -19,6 +19,14 @@ var valueFunctions = map[string]func(x, y row.Value) (row.Value, error){
 	exactName:    exact,
 	halfUpName:   rounding("round", decimal.HalfUp),
 	halfEvenName: rounding("roundHalfEven", decimal.HalfEven),
+
+	timePrefix + "==": comparingTimes("=="),
+	timePrefix + "!=": comparingTimes("!="),
+	timePrefix + "<":  comparingTimes("<"),
+	timePrefix + "<=": comparingTimes("<="),
+	timePrefix + ">":  comparingTimes(">"),
+	timePrefix + ">=": comparingTimes(">="),
+	timePrefix + "in": amongTimes(),
 }
 
 // rounding returns the function called name.

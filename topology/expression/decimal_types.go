@@ -21,6 +21,8 @@ type decimalTypes struct {
 	// variables are the names that let binds to decimals.
 	variables []string
 	library   library
+	// times is set once the expression is checked, so that expr checks each comparison as written.
+	times timeComparisons
 }
 
 // newDecimalTypes takes the parsed expression. Its error names a call with the wrong arguments.

@@ -125,6 +125,7 @@ func (s *Scope) copiedMember(n ast.Node) int {
 
 func decimalOptions(operands exactOperands) []expr.Option {
 	options := append(operands.library.options(operands.checking), expr.Patch(qualify{operands.scope}), expr.Patch(decimalCalls{}), expr.Patch(operands))
+	options = append(options, expr.Patch(operands.times))
 	for name := range valueFunctions {
 		options = append(options, expr.Function(name, boxed(name)))
 	}

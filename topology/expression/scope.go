@@ -193,6 +193,7 @@ func (s *Scope) Compile(source string) (*Program, error) {
 		return nil, s.fault(err)
 	}
 	lowered := s.lower(source, tree.Node)
+	times := s.timeComparisons(source, tree.Node)
 	ast.Walk(&tree.Node, qualify{s})
 	env := s.environment()
 	s.unhide(tree.Node, scalar.Expr{Root: lowered}.Columns(), env)
@@ -216,6 +217,7 @@ func (s *Scope) Compile(source string) (*Program, error) {
 	for name := range env {
 		env[name] = types.Any
 	}
+	d.times = times
 	p, err := s.build(d, lowered, typed.Node(), expr.Env(env))
 	if err != nil {
 		return nil, s.fault(err)

@@ -11,6 +11,7 @@ import (
 	"fmt"
 	"math/rand/v2"
 	"strconv"
+	"strings"
 	"time"
 
 	"github.com/weirstream/weir/internal/formats/schema"
@@ -51,10 +52,16 @@ func New(spec *topology.Spec, index int, encoder *trialschema.Encoder) (*Source,
 func declaredType(fields []topology.NamedText) *schema.Type {
 	kinds := map[string]schema.Kind{
 		"bool": schema.Bool, "int": schema.Int, "float": schema.Float, "decimal": schema.Decimal, "string": schema.String,
+		"date": schema.Date, "timestamp": schema.Timestamp,
 	}
 	t := &schema.Type{Kind: schema.Record}
 	for _, f := range fields {
-		t.Fields = append(t.Fields, schema.Field{Name: f.Name, Type: &schema.Type{Kind: kinds[f.Text], Scale: 2}})
+		name, parameters, _ := strings.Cut(f.Text, "(")
+		field := &schema.Type{Kind: kinds[name], Scale: 2}
+		if field.Kind == schema.Decimal {
+			_, _ = fmt.Sscanf(parameters, "%d,%d", &field.Precision, &field.Scale) // a plain decimal has neither
+		}
+		t.Fields = append(t.Fields, schema.Field{Name: f.Name, Type: field})
 	}
 	return t
 }

@@ -9,6 +9,7 @@ import (
 	"github.com/weirstream/weir/topology/internal/args"
 	"github.com/weirstream/weir/topology/internal/blueprint"
 	"github.com/weirstream/weir/topology/internal/dag"
+	"github.com/weirstream/weir/topology/internal/scalar"
 	"github.com/weirstream/weir/topology/internal/schemas"
 	"github.com/weirstream/weir/topology/internal/written"
 	"github.com/weirstream/weir/topology/row"
@@ -113,12 +114,13 @@ func (c *compilation) sourceShape(path string, s written.SourceSpec) (format.Sha
 		c.fault(path+".fields", "format %s has no fields, expected format: json", f)
 	}
 	for _, field := range s.Fields {
-		t, known := row.ParseType(field.Text)
-		if !known {
-			c.fault(path+".fields."+field.Name, "%q is not a type%s", field.Text, args.OneOf(field.Text, row.TypeNames()))
+		t, err := schemas.ParseDeclared(field.Text)
+		if err != nil {
+			c.fault(path+".fields."+field.Name, "%v", err)
 			ok = false
 		}
-		shape.Fields.Columns = append(shape.Fields.Columns, row.Column{Name: field.Name, Type: t})
+		shape.Fields.Columns = append(shape.Fields.Columns, row.Column{Name: field.Name, Type: scalar.Storage(t)})
+		shape.Types.Value = scalar.With(shape.Types.Value, t, field.Name)
 	}
 	return shape, ok
 }

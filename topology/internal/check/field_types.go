@@ -11,10 +11,10 @@ import (
 	"github.com/weirstream/weir/topology/verb"
 )
 
-// checkTimeComparisons reports each comparison of a timestamp with one in another form. Timestamps
-// are compared as text, which is right only if both have the same zone and number of digits.
+// checkTimeComparisons reports each comparison of a timestamp with a constant that is not a time.
 func (c *compilation) checkTimeComparisons() {
-	if len(c.faults) > 0 || !c.schemas.Active() {
+	hasTypes := func(s dag.SourceNode) bool { return s.Decoding != nil }
+	if len(c.faults) > 0 || !slices.ContainsFunc(c.graph.Sources, hasTypes) {
 		return
 	}
 	for arg, problem := range timeMismatches(c.graph) {
@@ -22,14 +22,14 @@ func (c *compilation) checkTimeComparisons() {
 	}
 }
 
-// timeMismatches yields each expression that compares timestamps of different forms, with the reason.
+// timeMismatches yields each expression that has a wrong comparison of a timestamp, with the reason.
 func timeMismatches(g *dag.Graph) iter.Seq2[verb.Arg, string] {
 	return func(yield func(verb.Arg, string) bool) {
 		for i := range g.Operators {
 			o := &g.Operators[i]
 			for _, e := range o.Expressions {
 				for _, sides := range expression.Comparisons(e.Program.Source()) {
-					problem := schemas.TimeMismatch(sides.Path, g.InputType(o, sides.Path), sides.Constant, g.InputType(o, sides.OtherPath))
+					problem := timeMismatch(g, o, sides)
 					if problem != "" && !yield(e.Arg, problem) {
 						return
 					}
@@ -37,6 +37,15 @@ func timeMismatches(g *dag.Graph) iter.Seq2[verb.Arg, string] {
 			}
 		}
 	}
+}
+
+// timeMismatch tells what is wrong with a comparison. A timestamp whose type comes only with the
+// records is compared as text, which is right only for the same zone and number of digits.
+func timeMismatch(g *dag.Graph, o *dag.OperatorNode, sides expression.Comparison) string {
+	if o.Scope.IsTime(sides.Path) || o.Scope.IsTime(sides.OtherPath) {
+		return schemas.NotATime(sides.Path, g.InputType(o, sides.Path), sides.Constant)
+	}
+	return schemas.TimeMismatch(sides.Path, g.InputType(o, sides.Path), sides.Constant, g.InputType(o, sides.OtherPath))
 }
 
 // WrongTimeComparisons returns a message for each comparison of a timestamp with one in another form

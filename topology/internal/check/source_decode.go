@@ -6,6 +6,7 @@ import (
 	"github.com/weirstream/weir/topology/expression"
 	"github.com/weirstream/weir/topology/internal/dag"
 	"github.com/weirstream/weir/topology/internal/decode"
+	"github.com/weirstream/weir/topology/internal/edit"
 	"github.com/weirstream/weir/topology/internal/schemas"
 	"github.com/weirstream/weir/topology/internal/written"
 	"github.com/weirstream/weir/topology/row"
@@ -16,6 +17,7 @@ import (
 // whether the fields of the source are known.
 func (c *compilation) sourceDecoding(path string, s written.SourceSpec, node *dag.SourceNode) (ok bool) {
 	spec, faults := decode.Spec{Topic: s.Topic, Format: s.Format, Args: verb.Arg{Path: path, Items: s.Decoding}}, len(c.faults)
+	spec.Declared = node.Shape.Types.Value
 	for _, column := range node.Shape.Fields.Columns {
 		if column.Type == row.Decimal {
 			spec.Decimals = append(spec.Decimals, column.Name)
@@ -29,6 +31,9 @@ func (c *compilation) sourceDecoding(path string, s written.SourceSpec, node *da
 			node.Shape.Fields = row.Schema{} // beside the declared fields there are unknown ones
 		}
 		schemas.Declare(&node.Shape, node.Decoding.ValueType)
+	}
+	for _, f := range node.Decoding.DeclaredTimes() {
+		node.Shape.Made = edit.NoteConversion(node.Shape.Made, edit.Path{f.Name}, schemas.DeclaredName(f.Type))
 	}
 	node.Shape.Types = sourceTypes(node)
 	return len(c.faults) == faults

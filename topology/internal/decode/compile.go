@@ -13,6 +13,7 @@ import (
 	"github.com/weirstream/weir/internal/formats/schema/envelope"
 	"github.com/weirstream/weir/internal/formats/schema/logical"
 	"github.com/weirstream/weir/internal/formats/schema/serde"
+	"github.com/weirstream/weir/topology/internal/scalar"
 	"github.com/weirstream/weir/topology/internal/schemas"
 	"github.com/weirstream/weir/topology/verb"
 )
@@ -54,6 +55,8 @@ type Source struct {
 
 	value, key part
 	unwrapping envelope.Options
+	// declared has the fields of Spec.Declared that the decoder checks, sorted by name.
+	declared schema.Type
 	// times has the time fields of the latest schema inside a JSON value.
 	times atomic.Pointer[schema.Type]
 }
@@ -75,6 +78,8 @@ type Spec struct {
 	Args verb.Arg
 	// Decimals are the fields that the source declares as decimal.
 	Decimals []string
+	// Declared has the types of all declared fields. It is nil if there are none.
+	Declared *scalar.Type
 }
 
 // Compile checks the keys of a source and loads its schemas. It returns nil if the records need no
@@ -89,7 +94,8 @@ func Compile(r *schemas.Resolver, spec Spec) *Source {
 	s.ValueType = s.value.load(r, &schemas.Part{Topic: spec.Topic, Format: spec.Format, Section: get("schema")})
 	s.KeyType = s.key.load(r, &schemas.Part{Topic: spec.Topic, Format: s.key.format, Key: true, Section: get("key_schema")})
 	s.compileEnvelope(r, spec, get)
-	if !s.DecodesValues() && !s.DecodesKeys() {
+	s.declare(spec.Declared)
+	if !s.DecodesValues() && !s.DecodesKeys() && s.declared.Fields == nil {
 		return nil
 	}
 	return s
@@ -160,8 +166,14 @@ func (s *Source) CopyTo(w *serde.Writer, keys bool) {
 }
 
 // KnownType returns ValueType. Without one, it returns the time fields of the schema that records
-// have carried, or nil. Any goroutine may call it.
-func (s *Source) KnownType() *schema.Type { return cmp.Or(s.ValueType, s.times.Load()) }
+// have carried, or nil. Declared times and precisions replace both. Any goroutine may call it.
+func (s *Source) KnownType() *schema.Type {
+	t := cmp.Or(s.ValueType, s.times.Load())
+	for _, f := range s.declared.Fields {
+		t = scalar.With(t, f.Type, f.Name)
+	}
+	return t
+}
 
 // DescribedByRecords reports whether a record has carried its schema. It is false for a nil Source.
 func (s *Source) DescribedByRecords() bool { return s != nil && s.times.Load() != nil }
@@ -217,6 +229,9 @@ func (s *Source) Does() string {
 	}
 	if s.DecodesValues() {
 		parts = append(parts, s.Format()+" values")
+	}
+	if s.declared.Fields != nil {
+		parts = append(parts, Describe(s.declared.Fields...))
 	}
 	does := "decode " + strings.Join(parts, " and ")
 	if s.Fields != nil {

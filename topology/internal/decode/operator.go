@@ -31,6 +31,8 @@ type Operator struct {
 	batch []record.Record
 	// decoded, unwrapped and canonical hold the intermediate forms of one key or value.
 	decoded, unwrapped, canonical []byte
+	// converted and field are the scratch memory of convertDeclared.
+	converted, field []byte
 	// originals holds the headers of serde.Decoder.Original for the current record.
 	originals []record.Header
 }
@@ -104,6 +106,11 @@ func (o *Operator) Apply(b *record.Batch, r *record.Record) (keep bool, err erro
 			return false, err
 		}
 	}
+	if value != nil && o.source.declared.Fields != nil {
+		if value, err = o.convertDeclared(b, value); err != nil {
+			return false, err
+		}
+	}
 	if key != nil && o.source.DecodesKeys() {
 		if key, err = o.key(b, r); err != nil {
 			return false, fmt.Errorf("key: %w", err)
@@ -115,13 +122,19 @@ func (o *Operator) Apply(b *record.Batch, r *record.Record) (keep bool, err erro
 			return false, err
 		}
 	}
-	if r.Key, r.Value = key, value; len(r.Headers) > 0 {
+	r.Key, r.Value = key, value
+	o.setHeaders(r)
+	return true, nil
+}
+
+// setHeaders removes the schema IDs, and adds the original payloads.
+func (o *Operator) setHeaders(r *record.Record) {
+	if len(r.Headers) > 0 {
 		r.Headers = schemas.WithoutIDs(r.Headers, o.keys != nil, o.values != nil)
 	}
 	if len(o.originals) > 0 {
 		r.Headers = slices.Concat(r.Headers, o.originals)
 	}
-	return true, nil
 }
 
 // keepOriginal notes the payload that d has just decoded to o.decoded, if a sink needs it.

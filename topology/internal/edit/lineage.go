@@ -32,6 +32,13 @@ func Note(made map[string]string, edits []verb.Edit, meaning func(verb.Expressio
 	return out
 }
 
+// NoteConversion is Note for a field that a source converts to a type.
+func NoteConversion(made map[string]string, path Path, typeName string) map[string]string {
+	out := map[string]string{mark + path.String(): "read as " + typeName}
+	maps.Copy(out, made)
+	return out
+}
+
 // edited returns the path of an entry that Note has made.
 func edited(name string) (Path, bool) {
 	text, isEdit := strings.CutPrefix(name, mark)

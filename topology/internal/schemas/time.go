@@ -7,12 +7,13 @@ import (
 
 	"github.com/weirstream/weir/internal/formats/schema"
 	"github.com/weirstream/weir/internal/formats/schema/logical"
+	"github.com/weirstream/weir/internal/formats/timetext"
 )
 
 // TimeMismatch tells why the text of the field at path cannot be compared with a constant, or with a
 // field of type other. It returns "" if the comparison is right, or if t is nil or no timestamp.
 func TimeMismatch(path string, t *schema.Type, constant string, other *schema.Type) string {
-	const otherwise = "compare toMillis() of both sides"
+	const otherwise = "compare toMillis() of both sides, or declare the field as a timestamp"
 	digits, otherDigits := timestampDigits(t), timestampDigits(other)
 	switch {
 	case digits == 0:
@@ -23,17 +24,24 @@ func TimeMismatch(path string, t *schema.Type, constant string, other *schema.Ty
 		return ""
 	}
 	layout := "2006-01-02T15:04:05." + strings.Repeat("0", digits) + "Z"
-	at, err := time.Parse(time.RFC3339, constant)
-	if err != nil {
-		at, err = time.Parse(time.DateOnly, constant)
-	}
-	if err != nil {
+	at, _, ok := timetext.Parse(constant)
+	if !ok {
 		at = time.Date(2026, time.January, 31, 0, 0, 0, 0, time.UTC)
 	}
 	if same := at.UTC().Format(layout); same != constant {
 		return fmt.Sprintf("%s is compared as text with %q, expected the same form, as in %q; or %s", path, constant, same, otherwise)
 	}
 	return ""
+}
+
+// NotATime tells why the timestamp at path cannot be compared with a constant. It returns "" if the
+// constant is empty or a time, or if t is nil or no timestamp.
+func NotATime(path string, t *schema.Type, constant string) string {
+	if _, _, ok := timetext.Parse(constant); ok || TimeMismatch(path, t, constant, nil) == "" {
+		return ""
+	}
+	return fmt.Sprintf(`%s is a timestamp and is compared with %q, expected a time such as "2026-01-31T08:00:00Z"`,
+		path, constant)
 }
 
 // timestampDigits returns the number of digits after the seconds, or 0 if t is nil or no timestamp.

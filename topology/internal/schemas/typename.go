@@ -10,6 +10,8 @@ import (
 	"github.com/weirstream/weir/internal/formats/schema"
 	"github.com/weirstream/weir/internal/formats/schema/logical"
 	"github.com/weirstream/weir/topology/internal/args"
+	"github.com/weirstream/weir/topology/internal/scalar"
+	"github.com/weirstream/weir/topology/row"
 )
 
 // maxPrecision is the number of digits that a decimal of Weir may have on both sides of the point.
@@ -55,4 +57,33 @@ func parseDecimal(text, parameters string, closed bool) (*schema.Type, error) {
 			"inside {...}, YAML needs the quotes", text, maxPrecision)
 	}
 	return &schema.Type{Kind: schema.Decimal, Precision: precision, Scale: scale}, nil
+}
+
+// DeclaredNames lists the types of the fields of a source.
+func DeclaredNames() []string {
+	return slices.Concat(row.TypeNames(), []string{"decimal(P,S)", "date", "timestamp", "timestamp(6)", "timestamp(9)"})
+}
+
+// ParseDeclared reads one of DeclaredNames.
+func ParseDeclared(text string) (*scalar.Type, error) {
+	if t, ok := row.ParseType(text); ok {
+		return scalar.OfStorage(t), nil
+	}
+	if t, err := ParseType(text); strings.HasPrefix(text, "decimal(") || scalar.IsTime(t) {
+		return t, err
+	}
+	return nil, fmt.Errorf("%q is not a type%s", text, args.OneOf(text, DeclaredNames()))
+}
+
+// DeclaredName returns the name of a result of ParseDeclared. Checkpoints store it.
+func DeclaredName(t *scalar.Type) string {
+	switch {
+	case t.Kind == schema.Date:
+		return "date"
+	case t.Kind == schema.Timestamp:
+		return fmt.Sprintf("timestamp(%d)", t.Scale)
+	case t.Precision > 0:
+		return fmt.Sprintf("decimal(%d,%d)", t.Precision, t.Scale)
+	}
+	return scalar.Storage(t).String()
 }
