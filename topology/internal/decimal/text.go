@@ -14,6 +14,8 @@ import (
 	"errors"
 	"fmt"
 	"strconv"
+
+	"github.com/weirstream/weir/internal/formats/numbertext"
 )
 
 // MaxDigits and MaxScale limit the digits before and after the point.
@@ -40,49 +42,18 @@ type scratch [48]byte
 
 // split parses text. It fails with ErrRange if the exponent does not fit into 31 bits.
 func split(text []byte, buf *scratch) (parts, error) {
-	p := parts{digits: buf[:0]}
-	if len(text) > 0 && (text[0] == '-' || text[0] == '+') {
-		p.negative, text = text[0] == '-', text[1:]
-	}
-	point, count := false, 0
-	for ; len(text) > 0 && text[0]|0x20 != 'e'; text = text[1:] {
-		c := text[0]
-		if c == '.' && !point {
-			point = true
-			continue
-		}
-		if c < '0' || c > '9' {
-			return parts{}, ErrSyntax
-		}
-		if count++; point {
-			p.exponent--
-		}
-		if c != '0' || len(p.digits) > 0 {
-			p.digits = append(p.digits, c)
-		}
-	}
-	if count == 0 {
-		return parts{}, ErrSyntax
-	}
-	exponent, err := parseExponent(text)
-	p.exponent += exponent
-	p.negative = p.negative && len(p.digits) > 0
-	return p, err
-}
-
-// parseExponent parses a suffix such as e-7, which may be empty.
-func parseExponent(text []byte) (int, error) {
-	if len(text) == 0 {
-		return 0, nil
-	}
-	n, err := strconv.ParseInt(string(text[1:]), 10, 31)
+	n, ok := numbertext.Parse(text)
 	switch {
-	case errors.Is(err, strconv.ErrRange):
-		return 0, ErrRange
-	case err != nil:
-		return 0, ErrSyntax
+	case !ok:
+		return parts{}, ErrSyntax
+	case n.Exponent < -1<<30 || n.Exponent >= 1<<30:
+		return parts{}, ErrRange
 	}
-	return int(n), nil
+	digits := append(append(buf[:0], n.Whole...), n.Fraction...)
+	for len(digits) > 0 && digits[0] == '0' {
+		digits = digits[1:]
+	}
+	return parts{n.Negative && len(digits) > 0, digits, int(n.Exponent) - len(n.Fraction)}, nil
 }
 
 // magnitude is the number of digits before the point, or minus the number of zeros after it.

@@ -4,11 +4,9 @@ import (
 	"fmt"
 	"math"
 	"math/bits"
-)
 
-// maxExponent caps the exponent of a parsed number. It is far beyond the length of any value, so a
-// capped number is still too large or too precise.
-const maxExponent = 1 << 40
+	"github.com/weirstream/weir/internal/formats/numbertext"
+)
 
 // number is the text of a decimal number, taken apart. Its value is the digits of whole and then
 // fraction, times ten to the power of exponent. The digits have no leading or trailing zeros.
@@ -25,52 +23,13 @@ func IsNumber(value []byte) bool { return len(value) > 0 && (value[0] == '-' || 
 
 func isDigit(c byte) bool { return c-'0' <= 9 }
 
-func cutDigits(text []byte) (digits, rest []byte) {
-	n := 0
-	for n < len(text) && isDigit(text[n]) {
-		n++
-	}
-	return text[:n], text[n:]
-}
-
-func cutSign(text []byte) (negative bool, rest []byte) {
-	if len(text) > 0 && (text[0] == '-' || text[0] == '+') {
-		return text[0] == '-', text[1:]
-	}
-	return false, text
-}
-
 func parseNumber(text []byte) (n number, ok bool) {
-	n.negative, text = cutSign(text)
-	n.whole, text = cutDigits(text)
-	if len(text) > 0 && text[0] == '.' {
-		n.fraction, text = cutDigits(text[1:])
-	}
-	if len(text) > 0 {
-		if n.exponent, ok = parseExponent(text); !ok {
-			return n, false
-		}
-	}
-	ok = n.digits() > 0
-	n.exponent -= int64(len(n.fraction))
+	written, ok := numbertext.Parse(text)
+	n.negative, n.whole, n.fraction = written.Negative, written.Whole, written.Fraction
+	n.exponent = written.Exponent - int64(len(n.fraction))
 	n.scale = -n.exponent
 	n.trimZeros()
 	return n, ok
-}
-
-func parseExponent(text []byte) (exponent int64, ok bool) {
-	if text[0] != 'e' && text[0] != 'E' {
-		return 0, false
-	}
-	negative, text := cutSign(text[1:])
-	digits, rest := cutDigits(text)
-	for _, c := range digits {
-		exponent = min(exponent*10+int64(c-'0'), maxExponent)
-	}
-	if negative {
-		exponent = -exponent
-	}
-	return exponent, len(digits) > 0 && len(rest) == 0
 }
 
 func (n *number) trimZeros() {

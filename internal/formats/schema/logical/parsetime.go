@@ -3,6 +3,8 @@ package logical
 import (
 	"fmt"
 	"math"
+
+	"github.com/weirstream/weir/internal/formats/numbertext"
 )
 
 const (
@@ -142,7 +144,7 @@ func (s *timeScanner) take(choices string) bool {
 
 func (s *timeScanner) number(minDigits, maxDigits int) (n int64) {
 	var digits []byte
-	digits, s.text = cutDigits(s.text)
+	digits, s.text = numbertext.CutDigits(s.text)
 	s.require(len(digits) >= minDigits && len(digits) <= maxDigits)
 	for _, c := range digits {
 		n = n*10 + int64(c-'0')
@@ -185,7 +187,7 @@ func (s *timeScanner) clock(maxHourDigits int) (seconds, nanos int64) {
 		return seconds, 0
 	}
 	var digits []byte
-	digits, s.text = cutDigits(s.text)
+	digits, s.text = numbertext.CutDigits(s.text)
 	s.require(len(digits) > 0)
 	for i, c := range digits {
 		if i < 9 {
