@@ -37,3 +37,12 @@ func FuzzCutParameter(f *testing.F) {
 		}
 	})
 }
+
+func TestLongCallsGetShortDistinctNames(t *testing.T) {
+	name := func(end string) string {
+		return callName(Field{Function: "count_distinct", Argument: strings.Repeat("é + ", 500) + end})
+	}
+	if a, b := name("a"), name("b"); a == b || len(a) > 512 {
+		t.Errorf("the names are %q and %q", a, b)
+	}
+}

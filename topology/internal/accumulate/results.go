@@ -1,6 +1,8 @@
 package accumulate
 
 import (
+	"fmt"
+	"hash/crc32"
 	"slices"
 	"strings"
 
@@ -67,7 +69,7 @@ func compileResult(c *verb.Compiler, arg verb.Arg, leading []verb.Column) (resul
 		if column.Argument != nil {
 			call.Reads = column.Argument.Names()
 		}
-		column.Name = strings.Join(strings.Fields(column.Field().String()), " ")
+		column.Name = callName(column.Field())
 		r.calls, calls = append(r.calls, column), append(calls, call)
 	}
 	var err error
@@ -75,6 +77,18 @@ func compileResult(c *verb.Compiler, arg verb.Arg, leading []verb.Column) (resul
 		c.Errorf(arg, "%v", err)
 	}
 	return r, err == nil
+}
+
+// maxCallName limits the characters that a name takes from a call. The name is also part of a table's.
+const maxCallName = 100
+
+// callName returns the name of an accumulator that no field has. Checkpoints store it.
+func callName(f Field) string {
+	name := strings.Join(strings.Fields(f.String()), " ")
+	if len(name) <= maxCallName {
+		return name
+	}
+	return fmt.Sprintf("%.*s...%08x", maxCallName, name, crc32.ChecksumIEEE([]byte(name)))
 }
 
 // sameCall reports whether two columns accumulate the same values in the same way.
