@@ -11,6 +11,7 @@ import (
 	"github.com/weirstream/weir/checkpoint"
 	"github.com/weirstream/weir/consumer"
 	"github.com/weirstream/weir/internal/broker/kafka"
+	"github.com/weirstream/weir/internal/report/observe"
 	"github.com/weirstream/weir/raftcoord"
 	"github.com/weirstream/weir/sidecar/internal/backup"
 	"github.com/weirstream/weir/sidecar/internal/cluster"
@@ -44,7 +45,7 @@ type Job struct {
 	// reads answers lookups of state. It is set once connect has succeeded.
 	reads *reads.Reader
 	// credentials are watched while Run runs.
-	credentials status.Credentials
+	credentials observe.Credentials
 }
 
 // services are the parts of an instance that outlive attempts.

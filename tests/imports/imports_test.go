@@ -50,6 +50,7 @@ var leaves = map[string][]string{
 	"internal/remote/service":     {"record", "topology/lazyjson"},
 	"internal/formats/schema":     {"record", "topology/lazyjson"},
 	"internal/broker/topiclimits": {"record"},
+	"internal/report/observe":     {"admin", "task", "topology"},
 	"internal/tool/verify":        {},
 	"internal/tool/embedded":      {"internal/formats/schema"},
 	"internal/tool/instance":      {},

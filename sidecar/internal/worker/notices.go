@@ -7,7 +7,7 @@ import (
 	"github.com/weirstream/weir/admin"
 	"github.com/weirstream/weir/internal/base/bounded"
 	"github.com/weirstream/weir/internal/base/sleep"
-	"github.com/weirstream/weir/sidecar/internal/status"
+	"github.com/weirstream/weir/internal/report/observe"
 )
 
 // noticeCheckInterval is how often the notices are checked for the log.
@@ -31,8 +31,8 @@ func (dep *Deployment) writeSummary(ended bool) error {
 	return bounded.WriteSummary(dep.newNoticeLog().Summary(dep.operatorStatus(), ended))
 }
 
-func (dep *Deployment) newNoticeLog() *status.NoticeLog {
-	return status.NewNoticeLog(dep.env.Settings.Logger, dep.plan, dep.subtaskStats())
+func (dep *Deployment) newNoticeLog() *observe.NoticeLog {
+	return observe.NewNoticeLog(dep.env.Settings.Logger, dep.plan, dep.subtaskStats())
 }
 
 // operatorStatus returns the operators, the clocks and the notices of this instance.

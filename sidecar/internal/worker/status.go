@@ -3,7 +3,7 @@ package worker
 import (
 	"github.com/weirstream/weir/admin"
 	"github.com/weirstream/weir/consumer"
-	"github.com/weirstream/weir/sidecar/internal/status"
+	"github.com/weirstream/weir/internal/report/observe"
 	"github.com/weirstream/weir/task"
 )
 
@@ -36,13 +36,13 @@ func (dep *Deployment) fillOperators(to *admin.Status, partitions []consumer.Par
 		source    string
 		partition int32
 	}
-	backlogs := make(map[name]status.Backlog, len(partitions))
+	backlogs := make(map[name]observe.Backlog, len(partitions))
 	for _, p := range partitions {
-		backlogs[name{p.Source, p.Partition}] = status.Backlog{
+		backlogs[name{p.Source, p.Partition}] = observe.Backlog{
 			Lag: max(0, p.HighWatermark-p.Fetched), OpenTransaction: 0 <= p.LastStable && p.LastStable <= p.Fetched && p.Fetched < p.HighWatermark,
 		}
 	}
-	status.FillOperators(to, dep.plan, dep.subtaskStats(), func(source string, partition int32) status.Backlog { return backlogs[name{source, partition}] })
+	observe.FillOperators(to, dep.plan, dep.subtaskStats(), func(source string, partition int32) observe.Backlog { return backlogs[name{source, partition}] })
 }
 
 // subtaskStats returns the counters of the subtasks of this instance.

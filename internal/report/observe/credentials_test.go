@@ -1,4 +1,4 @@
-package status_test
+package observe_test
 
 import (
 	"errors"
@@ -13,8 +13,8 @@ import (
 	"github.com/weirstream/weir/admin"
 	"github.com/weirstream/weir/internal/cli/render"
 	"github.com/weirstream/weir/internal/remote/secret"
+	"github.com/weirstream/weir/internal/report/observe"
 	"github.com/weirstream/weir/internal/tool/certs"
-	"github.com/weirstream/weir/sidecar/internal/status"
 )
 
 // sharedLog is written by the watcher and read by the test.
@@ -48,7 +48,7 @@ func TestACertificateWarnsUntilItIsReplaced(t *testing.T) {
 		var files secret.Inventory
 		files.AddTLS("cluster.tls", "", used.Cert, used.Key)
 		var log sharedLog
-		var c status.Credentials
+		var c observe.Credentials
 		stop := c.Watch(files, "weir-0", slog.New(slog.NewTextHandler(&log, nil)))
 		defer stop()
 		nothing := func() error { return nil }

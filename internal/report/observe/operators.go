@@ -1,4 +1,4 @@
-package status
+package observe
 
 import (
 	"github.com/weirstream/weir/admin"
