@@ -87,7 +87,7 @@ func (t *Table) Warm(records []record.Record, _ func(*record.Record) record.KeyG
 	return max(len(records), 1)
 }
 
-// Expire implements verb.Table. The entries are removed by the next Snapshot.
+// Expire implements verb.Table. The entries are removed by the next EndPeriod.
 func (t *Table) Expire(before int64) { t.expired = max(t.expired, before) }
 
 // Changed implements verb.Table. The keys come in ascending order.
@@ -107,12 +107,17 @@ func (t *Table) Changed(group record.KeyGroup, f func(key, value []byte) error) 
 	return nil
 }
 
-// Snapshot returns a copy of the entries, and starts a new period for Changed.
-func (t *Table) Snapshot() map[Key][]byte {
+// EndPeriod removes the expired entries, and starts a new period for Changed.
+func (t *Table) EndPeriod() {
 	clear(t.changed)
 	if t.expired != 0 {
 		maps.DeleteFunc(t.Entries, func(_ Key, v []byte) bool { return len(v) >= 8 && int64(binary.BigEndian.Uint64(v)) < t.expired })
 	}
+}
+
+// Snapshot calls EndPeriod, and returns a copy of the entries.
+func (t *Table) Snapshot() map[Key][]byte {
+	t.EndPeriod()
 	entries := make(map[Key][]byte, len(t.Entries))
 	for k, v := range t.Entries {
 		entries[k] = bytes.Clone(v)

@@ -2,6 +2,7 @@ package offline
 
 import (
 	"context"
+	"fmt"
 	"slices"
 
 	"github.com/weirstream/weir/exchange"
@@ -71,7 +72,7 @@ func (a *attempt) addSubtask(i int, from *checkpoint, mesh *exchange.Mesh, resto
 		Alignment: a.job.opts.alignment(), ReadAhead: a.job.opts.ReadAhead, Bounded: a.job.bounded, Now: a.job.Now,
 		Stopwatch: a.job.stopwatch, StartingWatermarks: from.starting,
 		State:  func(step int) (task.State, error) { return newState(a, a.plan.Steps[step].Name, i, from), nil },
-		Report: a.report,
+		Report: a.report, Tracer: a.job.opts.Tracer,
 		Keep: func(_ context.Context, _ record.CheckpointID, overtaken []task.Overtaken) (record.InFlight, error) {
 			return record.InFlight{}, a.open.keep(a.plan, i, overtaken)
 		},
@@ -94,6 +95,9 @@ func (a *attempt) turn(ctx context.Context, i int) (worked bool, err error) {
 		task.Drive(a.subtasks[i]).Expire()
 	}
 	worked, err = task.Drive(a.subtasks[i]).Turn(ctx)
+	if err != nil && a.job.finite {
+		err = fmt.Errorf("subtask %d: %w", i, err) // as in the error of weir run
+	}
 	return worked || a.sinks[i].full || a.full, err
 }
 
@@ -161,7 +165,10 @@ func (a *attempt) report(_ context.Context, r task.Report) error {
 	}
 	for _, s := range a.sinks {
 		for topic, records := range s.sealed {
-			a.job.committed[topic] = append(a.job.committed[topic], records...)
+			if earlier := a.job.committed[topic]; earlier != nil { // the first records need no copy
+				records = append(earlier, records...)
+			}
+			a.job.committed[topic] = records
 		}
 	}
 	a.job.last, a.open = a.open, nil

@@ -171,6 +171,10 @@ func (*state) Filling() bool                               { return false }
 func (s *state) Freeze(record.CheckpointID) task.Snapshot {
 	states := s.attempt.open.states
 	for _, name := range slices.Sorted(maps.Keys(s.tables)) {
+		if s.attempt.job.finite {
+			s.tables[name].EndPeriod()
+			continue
+		}
 		entries := s.tables[name].Snapshot()
 		for _, k := range slices.SortedFunc(maps.Keys(entries), memstate.Key.Compare) {
 			states[s.operator] = append(states[s.operator], verb.Entry{Table: name, Group: k.Group, Key: []byte(k.Key), Value: entries[k]})

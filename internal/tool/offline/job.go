@@ -9,6 +9,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/weirstream/weir/internal/remote/tracing"
 	"github.com/weirstream/weir/record"
 	"github.com/weirstream/weir/task"
 	"github.com/weirstream/weir/topology"
@@ -33,6 +34,8 @@ type Options struct {
 	IdleByWaiting bool
 	// ReadAhead is task.Options.ReadAhead.
 	ReadAhead int64
+	// Tracer is task.Options.Tracer.
+	Tracer *tracing.Tracer
 	// DropState lets Restart give up the state that a changed pipeline cannot use.
 	DropState bool
 	// Random varies the schedule. It is nil for the fastest one.
@@ -61,6 +64,8 @@ type Job struct {
 	// waited is the sum of all waits.
 	waited  time.Duration
 	bounded bool
+	// finite is true for a job of StartFinite.
+	finite bool
 	// committed holds the results up to last, the last complete checkpoint.
 	committed map[string][]record.Record
 	last      *checkpoint
@@ -74,11 +79,15 @@ type topicPartition struct {
 
 // Start starts a job with empty topics.
 func Start(o Options) (*Job, error) {
-	j := &Job{
+	j := newJob(o)
+	return j, j.Restart(o)
+}
+
+func newJob(o Options) *Job {
+	return &Job{
 		now: o.Start, inputs: map[string][][]record.Record{}, stalled: map[topicPartition]bool{}, committed: map[string][]record.Record{},
 		held: map[topicPartition]int{},
 	}
-	return j, j.Restart(o)
 }
 
 // Options returns the options of the current attempt.
@@ -94,6 +103,9 @@ func (j *Job) Stats(subtask int) *task.Stats { return j.attempt.subtasks[subtask
 // not committed are lost. The graph may differ if no state is lost by that. The number of key groups
 // may differ if the checkpoint has no in-flight records, and stays the same for 0.
 func (j *Job) Restart(o Options) (err error) {
+	if j.finite && j.attempt != nil {
+		return errors.New("a finite job keeps no state to restart from")
+	}
 	o.Subtasks = max(o.Subtasks, 1)
 	if o.Groups == 0 && j.last != nil {
 		o.Groups = j.last.groups

@@ -22,7 +22,7 @@ type Saved struct {
 // Save returns the last checkpoint.
 func (j *Job) Save() (Saved, error) {
 	c := j.last
-	if c == nil {
+	if c == nil || j.finite {
 		return Saved{}, errors.New("the job has no checkpoint")
 	}
 	return Saved{Blueprint: c.blueprint, Groups: c.groups, Taken: c.taken, Positions: c.positions, States: c.states, InFlight: c.inFlight}, nil
