@@ -41,8 +41,8 @@ func WithVersion(version, commit string) Option {
 
 // Main runs the command line of the process and exits with its status.
 //
-// Call it from the main function, without other work that has side effects: "weir dev" and
-// "weir demo" start the same executable again.
+// Call it from the main function, without other work that has side effects: "weir demo" starts
+// the same executable again.
 func Main(options ...Option) {
 	os.Exit(Run(context.Background(), os.Args[1:], os.Stdout, os.Stderr, options...)) //nolint:revive // Main stands in for main
 }
@@ -51,7 +51,7 @@ func Main(options ...Option) {
 const exitUsage = 2
 
 // Run is Main for a Go test: it runs one command, such as "test" with a file, and returns the exit
-// status. The commands "dev" and "demo" need [Main].
+// status. The command "demo" needs [Main].
 func Run(ctx context.Context, args []string, out, errOut io.Writer, options ...Option) int {
 	p, err := newProgram(options)
 	if err != nil {

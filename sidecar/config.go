@@ -7,7 +7,6 @@ import (
 
 	"github.com/weirstream/weir/checkpoint"
 	"github.com/weirstream/weir/config"
-	"github.com/weirstream/weir/internal/base/bounded"
 	"github.com/weirstream/weir/internal/broker/kafka"
 	"github.com/weirstream/weir/internal/broker/wire"
 	"github.com/weirstream/weir/internal/remote/peer"
@@ -55,7 +54,6 @@ func FromConfig(c *config.Config, version string, logger *slog.Logger) (Settings
 
 		Credentials:     c.Credentials(),
 		AllowUnverified: c.Kafka.AllowUnverified,
-		Bounded:         os.Getenv(bounded.Variable) == "1" && !c.Cluster.Enabled,
 	}
 	if c.Checkpoint.Guarantee == "at_least_once" {
 		s.Checkpoint.Transactions = 0

@@ -137,7 +137,7 @@ func status(err error) int {
 	var job *dev.JobError
 	switch {
 	case errors.As(err, &job):
-		return job.Status
+		return status(job.Cause)
 	case errors.As(err, &usage), errors.As(err, &invalid):
 		return exitUsage
 	case errors.As(err, &decide) && decide.OperatorDecides():

@@ -7,7 +7,6 @@ import (
 	"fmt"
 	"io"
 	"maps"
-	"net/http"
 	"os"
 	"os/signal"
 	"slices"
@@ -17,7 +16,6 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/weirstream/weir/admin"
 	"github.com/weirstream/weir/config"
 	"github.com/weirstream/weir/internal/broker/subscription"
 	"github.com/weirstream/weir/internal/formats/duration"
@@ -43,7 +41,7 @@ func newDev() *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "dev FILE --input SOURCE=PATH...",
 		Short: "Try a pipeline on files, without Kafka",
-		Long: `Checks a pipeline, runs it on an in-process broker until it has read its inputs, and prints its output.
+		Long: `Checks a pipeline, runs it in memory until it has read its inputs, and prints its output.
 The end of the input closes all windows. Warnings and the reason for each dead letter and late record go
 to standard error, with file and line. A summary follows if records were late, dropped, unmatched or cut
 by a limit.
@@ -106,38 +104,27 @@ func runDev(cmd *cobra.Command, flags devFlags, output string) error {
 	return flags.run(cmd, local, schemas, output)
 }
 
-// options reads the input files. It writes the warnings about all files, and returns those about
-// the pipeline file.
-func (f devFlags) options(cmd *cobra.Command, local *config.Local, schemas *trialschema.Schemas) (dev.Options, []config.Fault, error) {
-	c := local.Config
-	inputs, err := f.readInputs(c, schemas, cmd.InOrStdin())
+// options reads the input files, and writes the warnings about all files.
+func (f devFlags) options(cmd *cobra.Command, local *config.Local, schemas *trialschema.Schemas) (dev.Options, error) {
+	inputs, err := f.readInputs(local.Config, schemas, cmd.InOrStdin())
 	if err != nil {
-		return dev.Options{}, nil, usageError{err}
+		return dev.Options{}, usageError{err}
 	}
-	shown := writeFileWarnings(cmd.ErrOrStderr(), local, inputs)
-	exe, err := os.Executable()
-	if err != nil {
-		return dev.Options{}, nil, fmt.Errorf("finding this program to run it again: %w", err)
-	}
-	o := dev.Options{
-		Pipeline: local.File, Name: f.file, Env: local.Env, Command: []string{exe, "run"}, Status: devStatus,
-		Group: c.ConsumerGroup(), Ledger: c.LedgerTopic(), Inputs: inputs, Partitions: f.partitions, Within: f.within,
-		Schemas: schemas,
-	}
-	_, o.Outputs = c.Graph.Topics()
-	return o, shown, nil
+	writeFileWarnings(cmd.ErrOrStderr(), local, inputs)
+	_, outputs := local.Config.Graph.Topics()
+	return dev.Options{Inputs: inputs, Outputs: outputs, Partitions: f.partitions, Schemas: schemas}, nil
 }
 
 // run runs the pipeline on the input files, and writes the results.
 func (f devFlags) run(cmd *cobra.Command, local *config.Local, schemas *trialschema.Schemas, output string) error {
 	c := local.Config
-	o, shown, err := f.options(cmd, local, schemas)
+	o, err := f.options(cmd, local, schemas)
 	if err != nil {
 		return err
 	}
 	ctx, stop := interruptible(cmd.Context())
 	defer stop()
-	result, err := dev.Run(ctx, o)
+	result, err := runOnFiles(ctx, c, o, f.within)
 	if ctx.Err() != nil {
 		return errInterrupted
 	}
@@ -147,9 +134,12 @@ func (f devFlags) run(cmd *cobra.Command, local *config.Local, schemas *trialsch
 	if err != nil {
 		return err
 	}
+	for topic, records := range result.Records {
+		o.Decode(ctx, topic, records)
+	}
 	err = writeResults(cmd.OutOrStdout(), c.Spec, o.Outputs, result.Records, output)
 	writeDeadLetters(cmd.ErrOrStderr(), c.Spec, o, result.Records)
-	writeWarnings(cmd.ErrOrStderr(), result.Warnings, shown)
+	writeWarnings(cmd.ErrOrStderr(), result.Warnings)
 	writeSummary(cmd.ErrOrStderr(), result.Summary)
 	return err
 }
@@ -238,9 +228,8 @@ func sourceNames(c *config.Config) (names []string) {
 	return names
 }
 
-// writeFileWarnings writes the warnings about the pipeline file and the input files, and returns
-// the former.
-func writeFileWarnings(w io.Writer, local *config.Local, inputs map[string]*dev.Input) []config.Fault {
+// writeFileWarnings writes the warnings about the pipeline file and the input files.
+func writeFileWarnings(w io.Writer, local *config.Local, inputs map[string]*dev.Input) {
 	members := map[string][]string{}
 	var ofInputs []string
 	for _, s := range local.Config.Graph.Sources {
@@ -251,19 +240,10 @@ func writeFileWarnings(w io.Writer, local *config.Local, inputs map[string]*dev.
 			}
 		}
 	}
-	warnings := local.Warnings(members)
-	for _, f := range warnings {
+	for _, f := range local.Warnings(members) {
 		writeWarning(w, f.String())
 	}
-	writeWarnings(w, ofInputs, nil)
-	return warnings
-}
-
-// devStatus implements dev.Options.Status.
-func devStatus(ctx context.Context, address string) (dev.Status, error) {
-	client := &http.Client{Timeout: statusTimeout, Transport: &http.Transport{DisableKeepAlives: true}}
-	s, err := admin.Fetch(ctx, client, address)
-	return dev.Status{Running: s.State == admin.Running, Warnings: s.Warnings}, err
+	writeWarnings(w, ofInputs)
 }
 
 var errInterrupted = errors.New("interrupted")

@@ -13,7 +13,6 @@ import (
 	"unicode"
 	"unicode/utf8"
 
-	"github.com/weirstream/weir/config"
 	"github.com/weirstream/weir/internal/report/printable"
 	"github.com/weirstream/weir/internal/tool/dev"
 	"github.com/weirstream/weir/internal/tool/embedded"
@@ -150,15 +149,10 @@ func writeDeadLetters(w io.Writer, spec topology.Spec, o dev.Options, results ma
 	}
 }
 
-// writeWarnings writes each warning once, except those that repeat a warning in shown. It omits the
-// job's warnings about variables, because weir dev changes the job's environment.
-func writeWarnings(w io.Writer, warnings []string, shown []config.Fault) {
+// writeWarnings writes each warning once.
+func writeWarnings(w io.Writer, warnings []string) {
 	for i, warning := range warnings {
-		if strings.HasPrefix(warning, "environment: ") {
-			continue
-		}
-		repeats := func(f config.Fault) bool { return strings.Contains(warning, f.Key+": "+f.Message) }
-		if !slices.ContainsFunc(shown, repeats) && !slices.Contains(warnings[:i], warning) {
+		if !slices.Contains(warnings[:i], warning) {
 			writeWarning(w, warning)
 		}
 	}

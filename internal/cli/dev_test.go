@@ -7,7 +7,6 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/weirstream/weir/config"
 	"github.com/weirstream/weir/internal/tool/dev"
 	"github.com/weirstream/weir/internal/tool/embedded"
 	"github.com/weirstream/weir/topology"
@@ -16,7 +15,6 @@ import (
 // devFiles writes a pipeline with the given operators and an input file, and returns their paths.
 func devFiles(t *testing.T, onError, operators, inputName, input string) (pipeline, inputFile string) {
 	t.Helper()
-	t.Setenv(asCommand, "1")
 	dir := t.TempDir()
 	pipeline, inputFile = filepath.Join(dir, "p.yaml"), filepath.Join(dir, inputName)
 	text := "version: 1\njob: j\nsources: {in: {topic: in-1, format: json, " + onError + "}}\n" +
@@ -132,8 +130,7 @@ func TestDevExplainsLateRecords(t *testing.T) {
 
 func TestDevPrintsEachJobWarningOnce(t *testing.T) {
 	var out strings.Builder
-	shown := []config.Fault{{Place: "p.yaml", Line: 3, Key: "k", Message: "known"}}
-	writeWarnings(&out, []string{"p.yaml: k: known", "new", "new", "environment: WEIR_JOB: is ignored", "a\nb"}, shown)
+	writeWarnings(&out, []string{"new", "new", "a\nb"})
 	if want := "warning: new\nwarning: \"a\\nb\"\n"; out.String() != want {
 		t.Errorf("got %q, want %q", out.String(), want)
 	}

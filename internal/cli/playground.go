@@ -75,12 +75,12 @@ func (p *playgroundCommand) run(cmd *cobra.Command, args []string) (err error) {
 		return err
 	}
 	defer schemas.Close()
-	o, _, err := p.trial.options(cmd, local, schemas)
+	o, err := p.trial.options(cmd, local, schemas)
 	if err != nil {
 		return err
 	}
 	return p.withBroker(cmd, func(ctx context.Context, b *embedded.Broker) error {
-		return p.runJob(ctx, cmd, b, local.Config, o)
+		return p.runJob(ctx, cmd, b, local, o)
 	})
 }
 
@@ -160,7 +160,8 @@ func (p *playgroundCommand) runEmpty(cmd *cobra.Command) (err error) {
 	})
 }
 
-func (p *playgroundCommand) runJob(ctx context.Context, cmd *cobra.Command, b *embedded.Broker, c *config.Config, o dev.Options) error {
+func (p *playgroundCommand) runJob(ctx context.Context, cmd *cobra.Command, b *embedded.Broker, local *config.Local, o dev.Options) error {
+	c := local.Config
 	client, err := scan.Open(ctx, kafka.Options{Brokers: b.Brokers(), DialTimeout: scan.Patience, ControlTimeout: scan.Patience})
 	if err != nil {
 		return unlessStopped(ctx, err)
@@ -171,16 +172,16 @@ func (p *playgroundCommand) runJob(ctx context.Context, cmd *cobra.Command, b *e
 		results.options.Outputs = nil
 	}
 	feed := newFeed(c, o, p.rate, cmd.ErrOrStderr())
-	job, err := dev.StartLive(ctx, b, o, p.webPort)
+	job, err := startLiveJob(ctx, b, local, o, p.webPort)
 	if err != nil {
 		return unlessStopped(ctx, err)
 	}
 	writeAddresses(cmd.ErrOrStderr(), c, b.Brokers()[0], job)
-	err = job.Run(ctx, feed.next, results.show)
+	err = job.follow(ctx, b, feed.next, results.show)
 	if errors.As(err, new(*dev.JobError)) && len(feed.sources) > 0 {
 		err = fmt.Errorf("%w\nweir: if the generated records do not suit the pipeline, give your own with --input SOURCE=PATH", err)
 	}
-	return errors.Join(unlessStopped(ctx, err), job.Close())
+	return errors.Join(unlessStopped(ctx, err), job.close())
 }
 
 // unlessStopped returns err, or nil if the user has sent a signal or closed the standard output.
@@ -193,22 +194,22 @@ func unlessStopped(ctx context.Context, err error) error {
 
 // writeAddresses tells how to reach the playground. The commands name the job's copy of the
 // pipeline file, which has no TLS and SASL settings.
-func writeAddresses(w io.Writer, c *config.Config, broker string, job *dev.Live) {
+func writeAddresses(w io.Writer, c *config.Config, broker string, job *liveJob) {
 	flags := []string{"--brokers", broker}
-	fmt.Fprintf(w, "web page  http://%s/\nbroker    %s\n", job.Address, broker)
+	fmt.Fprintf(w, "web page  http://%s/\nbroker    %s\n", job.address, broker)
 	for _, url := range c.SchemaRegistry.URL {
 		fmt.Fprintf(w, "registry  %s\n", url)
 		flags = append(flags, "--schema-registry", url)
 	}
 	command := func(verb, name string) string {
-		return commandLine(slices.Concat([]string{"weir", verb, job.File, name}, flags))
+		return commandLine(slices.Concat([]string{"weir", verb, job.file, name}, flags))
 	}
 	source := c.Graph.Sources[0].Name
 	if c.Graph.Sources[0].TopicPattern != "" {
 		source += "/TOPIC"
 	}
 	fmt.Fprintf(w, "log       %s\nwrite     %s\nread      %s\n",
-		job.Log, command("produce", source), command("tail", c.Graph.Sinks[0].Topic))
+		job.log.Name(), command("produce", source), command("tail", c.Graph.Sinks[0].Topic))
 	if slices.ContainsFunc(c.Spec.Sources, func(s topology.SourceSpec) bool { return s.Time.Given() }) {
 		fmt.Fprintln(w, "Windows and joins wait until event time has passed; weir dev shows all results of a file at once.")
 	}

@@ -148,7 +148,7 @@ func (p *produceCommand) write(cmd *cobra.Command, c *config.Config, to *destina
 	if err != nil {
 		return r, usageError{err}
 	}
-	writeWarnings(cmd.ErrOrStderr(), in.Warnings, nil)
+	writeWarnings(cmd.ErrOrStderr(), in.Warnings)
 	// Signals are caught only from here on, because a read of standard input cannot be canceled.
 	ctx, stop := interruptible(cmd.Context())
 	defer stop()

@@ -109,7 +109,7 @@ func runJob(ctx context.Context, c *config.Config, settings sidecar.Settings) er
 	defer signal.Stop(signals)
 	hurried := make(chan struct{})
 	ended := make(chan error, 1)
-	go func() { ended <- supervise(ctx, c, job, &stopper{signals, hurried, logger}) }()
+	go func() { ended <- supervise(ctx, c, job, &stopper{signals, hurried, logger}, func(string) {}) }()
 	var err error
 	select {
 	case err = <-ended:
@@ -131,8 +131,9 @@ func runJob(ctx context.Context, c *config.Config, settings sidecar.Settings) er
 // hurriedWait is how long the end may take after a second signal.
 const hurriedWait = time.Second
 
-// supervise runs a job with what is around it. HTTP answers before Kafka does.
-func supervise(ctx context.Context, c *config.Config, job *sidecar.Job, stop *stopper) error {
+// supervise runs a job with what is around it. HTTP answers before Kafka does. listening gets
+// the address of the HTTP server.
+func supervise(ctx context.Context, c *config.Config, job *sidecar.Job, stop *stopper, listening func(string)) error {
 	defer job.Close()
 	if err := job.Claim(); err != nil {
 		return err
@@ -146,6 +147,7 @@ func supervise(ctx context.Context, c *config.Config, job *sidecar.Job, stop *st
 		}
 		g.Go(func() error { return server.Run(ctx) })
 		tellEnd = server.TellEnd
+		listening(server.Addr())
 	}
 	g.Go(func() error {
 		err := job.Run(ctx)

@@ -70,7 +70,7 @@ var leaves = map[string][]string{
 	"internal/tool/generate":      {"topology", "internal/tool/dev", "internal/tool/embedded", "internal/formats/schema", "internal/tool/trialschema"},
 	"internal/cli":                {everything},
 	"internal/tool/demo":          {"internal/tool/embedded", "internal/tool/instance", "internal/tool/verify"},
-	"internal/tool/dev":           {"record", "internal/base/bounded", "internal/tool/embedded", "internal/tool/instance", "internal/tool/trialschema"},
+	"internal/tool/dev":           {"record", "task", "topology", "internal/report/observe", "internal/tool/embedded", "internal/tool/offline", "internal/tool/trialschema"},
 }
 
 // homes are the packages that a driver is confined to.

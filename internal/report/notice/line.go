@@ -2,14 +2,14 @@ package notice
 
 // Line is a notice for people, in the log or in the summary of weir dev.
 type Line struct {
-	Text string `json:"text"`
+	Text string
 	// Warning is false for what a correct pipeline also does.
-	Warning bool `json:"warning,omitempty"`
+	Warning bool
 	// Example may quote a record. Topic is empty if no single input record is the example.
-	Example   string `json:"example,omitempty"`
-	Topic     string `json:"topic,omitempty"`
-	Partition int32  `json:"partition,omitempty"`
-	Offset    int64  `json:"offset,omitempty"`
+	Example   string
+	Topic     string
+	Partition int32
+	Offset    int64
 }
 
 // Attributes returns the example as arguments of a slog.Logger.

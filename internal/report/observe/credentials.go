@@ -60,6 +60,11 @@ func (c *Credentials) Watch(files secret.Inventory, instance string, logger *slo
 	}
 }
 
+// CredentialWarnings checks the files once, and returns the warnings that Fill would add.
+func CredentialWarnings(files secret.Inventory, instance string) []string {
+	return checkCredentials(files, instance, time.Now()).warnings
+}
+
 // checkCredentials names the instance in each warning, because all instances show it.
 func checkCredentials(files secret.Inventory, instance string, now time.Time) *credentialsReport {
 	r := new(credentialsReport)

@@ -87,8 +87,12 @@ func (l *NoticeLog) Flush(now time.Time, s admin.Status) {
 	l.Observe(now.Add(noteInterval), func() admin.Status { return s })
 }
 
-// Summary returns a line for each notice. ended is true if the job has read all its input.
-func (l *NoticeLog) Summary(s admin.Status, ended bool) (lines []notice.Line) {
+// Summary returns a line for each notice of a job with the given subtasks. ended is true if the job
+// has read all its input.
+func Summary(plan *topology.Plan, subtasks []*task.Stats, ended bool) (lines []notice.Line) {
+	var s admin.Status
+	FillOperators(&s, plan, subtasks, func(string, int32) Backlog { return Backlog{} })
+	l := NewNoticeLog(nil, plan, subtasks)
 	for _, n := range s.ExplainedNotices(ended) {
 		if n.Text != "" {
 			lines = append(lines, l.line(n))

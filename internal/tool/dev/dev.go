@@ -1,33 +1,21 @@
-// Package dev runs a pipeline on files. It writes the records of each file to a topic of an
-// in-process broker (package embedded), runs an instance until it has committed them all, and
-// returns the output. StartLive leaves the instance running instead.
+// Package dev reads files of records and runs a pipeline on them. Run uses the engine of weir test
+// (package offline) and returns the output. Options.Fill writes the records to an embedded broker
+// instead, for the job of weir playground.
 package dev
 
 import (
-	"context"
 	"errors"
-	"fmt"
-	"maps"
-	"os"
 	"slices"
 	"strconv"
-	"time"
 
-	"golang.org/x/sync/errgroup"
-
-	"github.com/weirstream/weir/internal/base/bounded"
 	"github.com/weirstream/weir/internal/report/notice"
 	"github.com/weirstream/weir/internal/tool/embedded"
 	"github.com/weirstream/weir/internal/tool/trialschema"
+	"github.com/weirstream/weir/task"
 )
 
 // Options of a run.
 type Options struct {
-	// Pipeline is the content of the pipeline file, and Name is its name in messages.
-	Pipeline []byte
-	Name     string
-	// Group is the consumer group that shows the job's offsets, and Ledger is its ledger topic.
-	Group, Ledger string
 	// Inputs holds the records of each input topic.
 	Inputs map[string]*Input
 	// Outputs are the topics to return.
@@ -36,25 +24,12 @@ type Options struct {
 	Schemas *trialschema.Schemas
 	// Partitions is the number of partitions of each topic. An input may name more.
 	Partitions int32
-	// Command runs an instance with the pipeline file that is appended to it.
-	Command []string
-	// Env is added to the instance's environment.
-	Env []string
-	// Status queries the instance whose HTTP API listens at address.
-	Status func(ctx context.Context, address string) (Status, error)
-	// Within limits the time until all input is committed.
-	Within time.Duration
-}
-
-// Status is the part of a job's status that a run needs.
-type Status struct {
-	Running  bool
-	Warnings []string
 }
 
 // Result is the outcome of a run.
 type Result struct {
-	// Records holds the committed records of each output topic.
+	// Records holds the committed records of each output topic, partition by partition. They are
+	// as the job wrote them; see Options.Decode.
 	Records map[string][]embedded.Record
 	// Warnings are the job's warnings after the last record.
 	Warnings []string
@@ -69,91 +44,31 @@ type SummaryLine struct {
 	Place string
 }
 
-// Run runs the pipeline on the inputs. If the job ends by itself, the error is a *JobError.
-func Run(ctx context.Context, o Options) (*Result, error) {
-	b, err := embedded.Start()
-	if err != nil {
-		return nil, err
-	}
-	defer b.Close()
-	if err := o.fill(ctx, b, map[string]string{"retention.bytes": "-1"}); err != nil {
-		return nil, err
-	}
-	dir, err := os.MkdirTemp("", "weir-dev-")
-	if err != nil {
-		return nil, fmt.Errorf("creating a directory for the instance: %w", err)
-	}
-	warnings, err := o.runJob(ctx, b, dir)
-	summary, unread := o.summary(dir)
-	if ended := new(JobError); errors.As(err, &ended) {
-		ended.Summary = summary
-	} else if err == nil {
-		err = unread
-	}
-	if err := errors.Join(err, os.RemoveAll(dir)); err != nil {
-		return nil, err
-	}
-	records, err := o.results(ctx, b)
-	return &Result{Records: records, Warnings: warnings, Summary: summary}, err
+// JobError reports a job that has failed.
+type JobError struct {
+	Cause error
+	// Place is FILE:LINE of the input record that caused the failure, if any.
+	Place string
+	// Summary is Result.Summary up to the error.
+	Summary []SummaryLine
 }
 
-// summary reads the summary that the instance has left in dir.
-func (o Options) summary(dir string) (summary []SummaryLine, err error) {
-	lines, err := bounded.ReadSummary(summaryFile(dir))
-	if err != nil {
-		return nil, fmt.Errorf("reading the summary of the run: %w", err)
+// Error returns the job's message, after the position of the record that caused it.
+func (e *JobError) Error() string {
+	text := "the job ended: " + e.Cause.Error()
+	if e.Place != "" {
+		return e.Place + ": " + text
 	}
-	for _, l := range lines {
-		line := SummaryLine{Line: l}
-		if in := o.Inputs[l.Topic]; in != nil {
-			line.Place = in.place(int(l.Partition), int(l.Offset))
-		}
-		summary = append(summary, line)
-	}
-	return summary, nil
+	return text
 }
 
-// fill creates all topics and writes the inputs. retention holds the settings that limit their size.
-func (o Options) fill(ctx context.Context, b *embedded.Broker, retention map[string]string) error {
-	topicConfig := map[string]string{"retention.ms": "-1", "max.message.bytes": strconv.Itoa(embedded.MaxBatch)}
-	maps.Copy(topicConfig, retention)
-	if err := b.CreateTopic(o.Ledger, 1, map[string]string{"cleanup.policy": "compact"}); err != nil {
-		return err
+// Failure returns the error of a job on o.Inputs that has ended with cause.
+func (o Options) Failure(cause error) *JobError {
+	e := &JobError{Cause: cause}
+	if r, ok := errors.AsType[*task.RecordError](cause); ok && o.Inputs[r.Topic] != nil {
+		e.Place = o.Inputs[r.Topic].place(int(r.Partition), int(r.Offset))
 	}
-	for _, topic := range o.Outputs {
-		if err := b.CreateTopic(topic, o.Partitions, topicConfig); err != nil {
-			return err
-		}
-	}
-	for topic, in := range o.Inputs {
-		if err := b.CreateTopic(topic, max(o.Partitions, int32(len(in.lines))), topicConfig); err != nil {
-			return err
-		}
-		if err := b.Produce(ctx, topic, in.records); err != nil {
-			return err
-		}
-	}
-	return nil
-}
-
-func (o Options) results(ctx context.Context, b *embedded.Broker) (map[string][]embedded.Record, error) {
-	all := make([][]embedded.Record, len(o.Outputs))
-	g, reading := errgroup.WithContext(ctx)
-	for i, topic := range o.Outputs {
-		g.Go(func() (err error) {
-			all[i], err = b.ReadCommitted(reading, topic)
-			return err
-		})
-	}
-	if err := g.Wait(); err != nil {
-		return nil, err
-	}
-	results := map[string][]embedded.Record{}
-	for i, topic := range o.Outputs {
-		o.Decode(ctx, topic, all[i])
-		results[topic] = all[i]
-	}
-	return results, nil
+	return e
 }
 
 // DeadLetter explains a record of a dead-letter topic.

@@ -1,46 +1,22 @@
 package dev
 
 import (
-	"context"
+	"errors"
+	"fmt"
 	"os"
-	"os/signal"
 	"slices"
 	"strings"
-	"syscall"
 	"testing"
-	"time"
 
 	"go.uber.org/goleak"
 
-	"github.com/weirstream/weir/internal/base/bounded"
+	"github.com/weirstream/weir/config"
 	"github.com/weirstream/weir/internal/tool/embedded"
+	"github.com/weirstream/weir/internal/tool/offline"
+	"github.com/weirstream/weir/task"
 )
 
-// TestMain is also the instance that the test starts; the whole way is tested with the command, in internal/cli.
-func TestMain(m *testing.M) {
-	if os.Getenv("WEIR_TEST_ROLE") == "broken" {
-		_, _ = os.Stdout.WriteString("no such operator\n")
-		os.Exit(2)
-	}
-	if os.Getenv("WEIR_TEST_ROLE") == "idle" { // a job that never commits an offset
-		stop := make(chan os.Signal, 1)
-		signal.Notify(stop, syscall.SIGTERM)
-		_, _ = os.Stdout.WriteString("level=INFO address=http://127.0.0.1:1\nlevel=INFO msg=\"" + bounded.Finished + "\"\n")
-		<-stop
-		os.Exit(0)
-	}
-	goleak.VerifyTestMain(m)
-}
-
-func TestInstanceThatFailsIsReportedWithItsLog(t *testing.T) {
-	t.Setenv("WEIR_TEST_ROLE", "broken")
-	in := mustParse(t, File{Path: "in.jsonl"}, "x\n", 1)
-	_, err := Run(t.Context(), Options{Pipeline: []byte("job: j\n"), Group: "g", Ledger: "l", Inputs: map[string]*Input{"in": in},
-		Outputs: []string{"out"}, Partitions: 1, Command: []string{os.Args[0]}, Within: 10 * time.Second})
-	if err == nil || !strings.Contains(err.Error(), "no such operator") {
-		t.Errorf("error %v", err)
-	}
-}
+func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }
 
 func TestExplainUsesOnlyTheHeadersOfThisJob(t *testing.T) {
 	o := Options{Inputs: map[string]*Input{"in": mustParse(t, File{Path: "f"}, "a\n\nb\nc\n\nd\n", 2)}}
@@ -62,21 +38,58 @@ func TestExplainUsesOnlyTheHeadersOfThisJob(t *testing.T) {
 	}
 }
 
-func TestEmptyInputNeedsNoCommittedOffset(t *testing.T) {
+// trial returns the arguments of Run for a pipeline from the source in to the operator last.
+func trial(t *testing.T, operators string, in *Input, partitions int32) (Options, offline.Options) {
+	t.Helper()
+	c, err := config.Parse("p.yaml", []byte("version: 1\njob: j\nsources: {in: {topic: in, format: json}}\n"+
+		"sinks: {out: {from: last, topic: out}}\noperators: {"+operators+"}\n"), nil)
+	if err != nil {
+		t.Fatal(err)
+	}
+	o := Options{Inputs: map[string]*Input{"in": in}, Outputs: []string{"out"}, Partitions: partitions}
+	return o, offline.Options{Graph: c.Graph, Subtasks: 2}
+}
+
+func TestEmptyInputHasNoResults(t *testing.T) {
 	in, err := Read(File{Path: os.DevNull}, 1)
 	if err != nil || !slices.Equal(in.Warnings, []string{os.DevNull + ": the file has no records"}) {
 		t.Fatalf("input %+v, error %v", in, err)
 	}
-	queries := 0
-	result, err := Run(t.Context(), Options{
-		Group: "g", Ledger: "l", Inputs: map[string]*Input{"in": in}, Partitions: 1, Within: time.Minute,
-		Command: []string{os.Args[0]}, Env: []string{"WEIR_TEST_ROLE=idle"},
-		Status: func(_ context.Context, address string) (Status, error) {
-			queries++
-			return Status{Running: queries > 1, Warnings: []string{address}}, nil
-		},
-	})
-	if err != nil || queries != 2 || !slices.Equal(result.Warnings, []string{"127.0.0.1:1"}) {
-		t.Errorf("result %+v after %d queries, error %v", result, queries, err)
+	o, engine := trial(t, "last: {from: in, filter: n > 0}", in, 1)
+	if result, err := Run(t.Context(), o, engine); err != nil || len(result.Records["out"]) > 0 {
+		t.Errorf("result %+v, error %v", result, err)
+	}
+}
+
+func TestResultsComePartitionByPartition(t *testing.T) {
+	var text strings.Builder
+	for i := range 100 {
+		fmt.Fprintf(&text, "{\"k\":%d}\n", i%10)
+	}
+	in := mustParse(t, File{Path: "f"}, text.String(), 3)
+	o, engine := trial(t, "last: {from: in, key: k, aggregate: {n: count()}}", in, 3)
+	result, err := Run(t.Context(), o, engine)
+	if err != nil || len(result.Records["out"]) != 100 {
+		t.Fatalf("result %+v, error %v", result, err)
+	}
+	seen, partition := map[string]int{}, int32(0)
+	for _, r := range result.Records["out"] {
+		seen[string(r.Key)]++
+		if want := fmt.Sprintf(`{"n":%d}`, seen[string(r.Key)]); string(r.Value) != want ||
+			r.Partition < partition || r.Partition != embedded.PartitionOf(r.Key, 3) {
+			t.Fatalf("after partition %d: %s %s in partition %d, want %s", partition, r.Key, r.Value, r.Partition, want)
+		}
+		partition = r.Partition
+	}
+}
+
+func TestThePlaceOfAFailureDoesNotComeFromItsText(t *testing.T) {
+	o := Options{Inputs: map[string]*Input{"in": mustParse(t, File{Path: "f"}, "a\nb\n", 1)}}
+	quoted := errors.New("offset 0 of in-0")
+	if got := o.Failure(quoted).Place; got != "" {
+		t.Errorf("an error without a record is placed at %s", got)
+	}
+	if got := o.Failure(&task.RecordError{Source: "in", Topic: "in", Offset: 1, Cause: quoted}).Place; got != "f:2" {
+		t.Errorf("got %q, want f:2", got)
 	}
 }

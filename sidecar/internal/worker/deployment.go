@@ -62,8 +62,6 @@ type Deployment struct {
 	// meter is nil until Run has started.
 	meter atomic.Pointer[load.Meter]
 	ends  logEnds
-	// triggered is the last checkpoint whose barrier was injected, or 0.
-	triggered atomic.Int64
 }
 
 // Spec returns the message from which the deployment was restored.
@@ -283,7 +281,6 @@ func (dep *Deployment) Resume() {
 
 // Trigger injects a barrier.
 func (dep *Deployment) Trigger(b record.Barrier) {
-	dep.triggered.Store(int64(b.Checkpoint))
 	if b.Final {
 		dep.deliveries.Stop(b.Checkpoint)
 	}
@@ -319,14 +316,10 @@ func (dep *Deployment) Run(ctx context.Context) error {
 	})
 	g.Go(func() error { return dep.runMeter(ctx) })
 	g.Go(func() error { return dep.watchLogEnds(ctx) })
-	if dep.env.Settings.Bounded {
-		g.Go(func() error { return dep.announceEnd(ctx) })
-	} else {
-		g.Go(func() error {
-			dep.logNotices(ctx)
-			return nil
-		})
-	}
+	g.Go(func() error {
+		dep.logNotices(ctx)
+		return nil
+	})
 	for _, i := range dep.local {
 		g.Go(func() error { return dep.subtasks[i].Run(ctx) })
 	}

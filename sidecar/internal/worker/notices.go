@@ -5,7 +5,6 @@ import (
 	"time"
 
 	"github.com/weirstream/weir/admin"
-	"github.com/weirstream/weir/internal/base/bounded"
 	"github.com/weirstream/weir/internal/base/sleep"
 	"github.com/weirstream/weir/internal/report/observe"
 )
@@ -15,7 +14,7 @@ const noticeCheckInterval = time.Second
 
 // logNotices logs the notices until ctx ends, and then those that are left.
 func (dep *Deployment) logNotices(ctx context.Context) {
-	log := dep.newNoticeLog()
+	log := observe.NewNoticeLog(dep.env.Settings.Logger, dep.plan, dep.subtaskStats())
 	job := dep.operatorStatus
 	if len(dep.deploy.Members) > 1 {
 		job = dep.env.JobStatus
@@ -24,15 +23,6 @@ func (dep *Deployment) logNotices(ctx context.Context) {
 		log.Observe(time.Now(), job)
 	}
 	log.Flush(time.Now(), dep.operatorStatus())
-}
-
-// writeSummary gives the notices of a bounded input to weir dev. ended is true if all of it is read.
-func (dep *Deployment) writeSummary(ended bool) error {
-	return bounded.WriteSummary(dep.newNoticeLog().Summary(dep.operatorStatus(), ended))
-}
-
-func (dep *Deployment) newNoticeLog() *observe.NoticeLog {
-	return observe.NewNoticeLog(dep.env.Settings.Logger, dep.plan, dep.subtaskStats())
 }
 
 // operatorStatus returns the operators, the clocks and the notices of this instance.

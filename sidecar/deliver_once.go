@@ -1,0 +1,37 @@
+package sidecar
+
+import (
+	"context"
+	"errors"
+
+	"github.com/weirstream/weir/admin"
+	"github.com/weirstream/weir/internal/broker/kafka"
+	"github.com/weirstream/weir/record"
+	"github.com/weirstream/weir/sidecar/internal/deliver"
+)
+
+// DeliverOnce delivers all records in the topics of the sinks that have deliver, without running
+// the pipeline. Each topic has the given number of partitions. It returns a warning for each sink
+// that is stuck. It stores no cursors, so it suits only trial runs such as weir dev.
+func DeliverOnce(ctx context.Context, s Settings, partitions int32) (warnings []string, err error) {
+	cluster, err := kafka.Open(ctx, s.Kafka)
+	if err != nil {
+		return nil, err
+	}
+	defer cluster.Close()
+	var cursors []record.Position
+	for _, sink := range s.Graph.Delivering() {
+		for p := range partitions {
+			cursors = append(cursors, record.Position{Source: sink.Name, Topic: sink.Topic, Partition: p, LeaderEpoch: -1})
+		}
+	}
+	group := deliver.NewGroup(&s, cursors, 1, []int{0})
+	ctx, stop := context.WithCancel(ctx)
+	ended := make(chan error, 1)
+	go func() { ended <- group.Run(ctx, func(context.Context, record.CheckpointID) error { return nil }) }()
+	err = group.AwaitEnd(ctx, cluster)
+	var report admin.Status
+	group.Fill(&report)
+	stop()
+	return report.Warnings, errors.Join(err, <-ended)
+}
