@@ -1,6 +1,9 @@
 package weir
 
 import (
+	"context"
+	"os"
+	"path/filepath"
 	"strings"
 	"testing"
 )
@@ -21,6 +24,35 @@ func TestWithFunc(t *testing.T) {
 	} {
 		var out strings.Builder
 		status := Run(t.Context(), []string{"plan", "testdata/visits.yaml", "--partitions", "clicks=1,visits=1"}, &out, &out, c.options...)
+		if status != c.status || !strings.Contains(out.String(), c.want) {
+			t.Errorf("status %d, want %d and %q in:\n%s", status, c.status, c.want, &out)
+		}
+	}
+}
+
+func TestDevEndsWhateverAFunctionDoes(t *testing.T) {
+	input := filepath.Join(t.TempDir(), "clicks.jsonl")
+	if err := os.WriteFile(input, []byte(`{"user":"ann"}`), 0o600); err != nil {
+		t.Fatal(err)
+	}
+	for _, c := range []struct {
+		do     func(interrupt func())
+		status int
+		want   string
+	}{
+		{func(func()) {}, 0, "visits  ann  7\n"},
+		{func(func()) { panic("boom") }, 3, "clicks.jsonl:1: the job ended"},
+		{func(interrupt func()) { interrupt(); <-t.Context().Done() }, 1, "interrupted"},
+	} {
+		ctx, interrupt := context.WithCancel(t.Context())
+		visit := WithFunc("visit", func(to *Context[int, int], _ Event[struct{}]) error {
+			c.do(interrupt)
+			to.Emit(7)
+			return nil
+		})
+		var out strings.Builder
+		status := Run(ctx, []string{"dev", "testdata/visits.yaml", "--input", "clicks=" + input}, &out, &out, visit)
+		interrupt()
 		if status != c.status || !strings.Contains(out.String(), c.want) {
 			t.Errorf("status %d, want %d and %q in:\n%s", status, c.status, c.want, &out)
 		}

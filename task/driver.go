@@ -30,6 +30,13 @@ func (d Driver) Bound() {
 	}
 }
 
+// Publish brings Stats.Sources up to date. Otherwise that happens only as time passes.
+func (d Driver) Publish() {
+	if clock := d.s.stats.clock; clock != nil {
+		clock.Publish()
+	}
+}
+
 // ContinueIdleness takes over from the subtasks of the previous attempt how long each partition has
 // been quiet, and when its records arrived. A restart then changes neither which records are late
 // nor which rows a join waits for.

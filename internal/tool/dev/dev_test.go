@@ -39,9 +39,9 @@ func TestExplainUsesOnlyTheHeadersOfThisJob(t *testing.T) {
 }
 
 // trial returns the arguments of Run for a pipeline from the source in to the operator last.
-func trial(t *testing.T, operators string, in *Input, partitions int32) (Options, offline.Options) {
+func trial(t *testing.T, source, operators string, in *Input, partitions int32) (Options, offline.Options) {
 	t.Helper()
-	c, err := config.Parse("p.yaml", []byte("version: 1\njob: j\nsources: {in: {topic: in, format: json}}\n"+
+	c, err := config.Parse("p.yaml", []byte("version: 1\njob: j\nsources: {in: {topic: in, format: json, "+source+"}}\n"+
 		"sinks: {out: {from: last, topic: out}}\noperators: {"+operators+"}\n"), nil)
 	if err != nil {
 		t.Fatal(err)
@@ -55,7 +55,7 @@ func TestEmptyInputHasNoResults(t *testing.T) {
 	if err != nil || !slices.Equal(in.Warnings, []string{os.DevNull + ": the file has no records"}) {
 		t.Fatalf("input %+v, error %v", in, err)
 	}
-	o, engine := trial(t, "last: {from: in, filter: n > 0}", in, 1)
+	o, engine := trial(t, "", "last: {from: in, filter: n > 0}", in, 1)
 	if result, err := Run(t.Context(), o, engine); err != nil || len(result.Records["out"]) > 0 {
 		t.Errorf("result %+v, error %v", result, err)
 	}
@@ -67,7 +67,7 @@ func TestResultsComePartitionByPartition(t *testing.T) {
 		fmt.Fprintf(&text, "{\"k\":%d}\n", i%10)
 	}
 	in := mustParse(t, File{Path: "f"}, text.String(), 3)
-	o, engine := trial(t, "last: {from: in, key: k, aggregate: {n: count()}}", in, 3)
+	o, engine := trial(t, "", "last: {from: in, key: k, aggregate: {n: count()}}", in, 3)
 	result, err := Run(t.Context(), o, engine)
 	if err != nil || len(result.Records["out"]) != 100 {
 		t.Fatalf("result %+v, error %v", result, err)
@@ -91,5 +91,36 @@ func TestThePlaceOfAFailureDoesNotComeFromItsText(t *testing.T) {
 	}
 	if got := o.Failure(&task.RecordError{Source: "in", Topic: "in", Offset: 1, Cause: quoted}).Place; got != "f:2" {
 		t.Errorf("got %q, want f:2", got)
+	}
+}
+
+func TestTheSuggestedDisorderCoversTheEndOfALongFile(t *testing.T) {
+	at := func(seconds, count int) string {
+		return strings.Repeat(fmt.Sprintf("{\"t\":%d}\n", 1767225600000+seconds*1000), count)
+	}
+	in := mustParse(t, File{Path: "f"}, at(600, 1)+at(595, 100)+at(600, 5000)+at(0, 100), 1)
+	o, engine := trial(t, "time: {from: t, disorder: 1s}, on_late: drop",
+		"last: {from: in, key: 1, window: {size: 1m}, aggregate: {n: count()}}", in, 1)
+	result, err := Run(t.Context(), o, engine)
+	if err != nil {
+		t.Fatal(err)
+	}
+	if got := fmt.Sprint(result.Summary); !strings.Contains(got, "disorder to 10m0s instead of 1s to cover 99.9%") {
+		t.Error(got)
+	}
+}
+
+func TestDeadLettersHaveTheHeadersOfARealJob(t *testing.T) {
+	in := mustParse(t, File{Path: "f"}, "no JSON", 1)
+	o, engine := trial(t, "on_error: dead_letter, dead_letter: dead", "last: {from: in, filter: n > 0}", in, 1)
+	o.Outputs = append(o.Outputs, "dead")
+	result, err := Run(t.Context(), o, engine)
+	if err != nil || len(result.Records["dead"]) != 1 {
+		t.Fatalf("result %+v, error %v", result, err)
+	}
+	for _, name := range []string{"weir.job", "weir.topic_id"} {
+		if !slices.ContainsFunc(result.Records["dead"][0].Headers, func(h embedded.Header) bool { return h.Key == name }) {
+			t.Errorf("the header %s is missing", name)
+		}
 	}
 }

@@ -2,8 +2,10 @@ package offline
 
 import (
 	"context"
+	"crypto/sha256"
 
 	"github.com/weirstream/weir/record"
+	"github.com/weirstream/weir/task"
 )
 
 // StartFinite starts a job whose whole input is known. inputs holds the records of each partition
@@ -21,13 +23,26 @@ func StartFinite(o Options, inputs map[string][][]record.Record) (*Job, error) {
 		}
 		j.inputs[topic] = partitions
 	}
-	return j, j.Restart(o)
+	if err := j.Restart(o); err != nil {
+		return nil, err
+	}
+	for i := range j.Plan().Sources { // dead letters name their topic ID and job only if there is an ID
+		s := &j.Plan().Sources[i]
+		sum := sha256.Sum256([]byte(s.Topic))
+		s.TopicID = record.TopicID(sum[:])
+	}
+	return j, nil
 }
 
 // Finish ends the input, and commits until a whole checkpoint passes in which no step does
 // anything. One commit is not always enough: a result that is emitted at a barrier may still have
-// to pass a service.
+// to pass a service. Stats is up to date afterwards, even after an error.
 func (j *Job) Finish(ctx context.Context) error {
+	defer func() {
+		for _, s := range j.attempt.subtasks {
+			task.Drive(s).Publish()
+		}
+	}()
 	j.End()
 	for {
 		before := j.recordsMoved()

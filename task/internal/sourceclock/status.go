@@ -47,12 +47,16 @@ type PartitionStatus struct {
 	CaughtUp, Idle, Paused, Loading bool
 }
 
-// publish stores a new status, at most twice per tick.
+// publish calls Publish at most twice per tick.
 func (c *Clock) publish(now time.Time) {
-	if now.Sub(c.published) < c.tick/2 {
-		return
+	if now.Sub(c.published) >= c.tick/2 {
+		c.published = now
+		c.Publish()
 	}
-	c.published = now
+}
+
+// Publish stores a new status.
+func (c *Clock) Publish() {
 	var all []SourceStatus
 	for i := range c.sources {
 		s := &c.sources[i]
