@@ -1,32 +1,12 @@
 package config
 
 import (
-	"crypto/tls"
-	"crypto/x509"
 	"encoding/pem"
 	"errors"
-	"fmt"
-	"os"
 	"strings"
+
+	"github.com/weirstream/weir/internal/remote/secret"
 )
-
-// maxPEM bounds a file of certificates, in bytes: all authorities of an operating system are a quarter of that.
-const maxPEM = 1 << 20
-
-var errNoFile = errors.New("not a regular file")
-
-func readPEM(path string) ([]byte, error) {
-	info, err := os.Stat(path)
-	switch {
-	case err != nil:
-		return nil, err
-	case !info.Mode().IsRegular():
-		return nil, fmt.Errorf("%s: %w", path, errNoFile)
-	case info.Size() > maxPEM:
-		return nil, fmt.Errorf("%s has %d bytes, at most %d are read", path, info.Size(), maxPEM)
-	}
-	return os.ReadFile(path)
-}
 
 // validateFiles reads the files of a section, each for itself, so that all at fault are told of with all the rest.
 func (t TLS) validateFiles(section string, check checker) {
@@ -34,8 +14,8 @@ func (t TLS) validateFiles(section string, check checker) {
 	cert := validatePEM(check, section+".cert", t.Cert, "certificate", hasCertificate)
 	key := validatePEM(check, section+".key", t.Key, "private key", hasPrivateKey)
 	if cert != nil && key != nil {
-		_, err := tls.X509KeyPair(cert, key)
-		check(err == nil, section+".cert", "does not match %s.key: %v", section, err)
+		_, err := secret.ParsePair([]string{t.Cert, t.Key}, [][]byte{cert, key})
+		check(err == nil, section+".cert", "does not match %s.key: %v", section, errors.Unwrap(err))
 	}
 }
 
@@ -44,7 +24,7 @@ func validatePEM(check checker, key, path, what string, has func([]byte) bool) [
 	if path == "" {
 		return nil
 	}
-	content, err := readPEM(path)
+	content, err := secret.Read(path)
 	if err != nil {
 		check(false, key, "cannot be read: %v", err)
 		return nil
@@ -56,7 +36,10 @@ func validatePEM(check checker, key, path, what string, has func([]byte) bool) [
 	return content
 }
 
-func hasCertificate(content []byte) bool { return x509.NewCertPool().AppendCertsFromPEM(content) }
+func hasCertificate(content []byte) bool {
+	_, err := secret.ParseAuthorities("", content)
+	return err == nil
+}
 
 // hasPrivateKey says whether content has a block of a kind in which tls.X509KeyPair looks for the key.
 func hasPrivateKey(content []byte) bool {

@@ -60,9 +60,9 @@ func TestCertificatesAreRead(t *testing.T) {
 		want          []string
 	}{
 		{good, good, good, nil},
-		{"gone.pem", good, good, []string{"kafka.tls.ca: cannot be read: stat gone.pem: no such file"}},
+		{"gone.pem", good, good, []string{"kafka.tls.ca: cannot be read: open gone.pem: no such file"}},
 		{text, good, good, []string{"kafka.tls.ca: " + text + " has no certificate"}},
-		{folder, good, good, []string{"kafka.tls.ca: cannot be read: " + folder + ": not a regular file"}},
+		{folder, good, good, []string{"kafka.tls.ca: cannot be read: " + folder + " is not a regular file"}},
 		{good, "gone.pem", good, []string{"kafka.tls.cert: cannot be read"}},
 		{good, good, "gone.pem", []string{"kafka.tls.key: cannot be read"}},
 		{good, good, other, []string{"kafka.tls.cert: does not match kafka.tls.key"}},

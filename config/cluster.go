@@ -2,7 +2,6 @@ package config
 
 import (
 	"cmp"
-	"crypto/tls"
 	"crypto/x509"
 	"net"
 	"os"
@@ -10,6 +9,8 @@ import (
 	"slices"
 	"strings"
 	"time"
+
+	"github.com/weirstream/weir/internal/remote/secret"
 )
 
 // Cluster makes several instances one job. In a Config that was read without fault, with Enabled set, ID, Advertise and Expect
@@ -236,11 +237,12 @@ func (c *Cluster) isLocal() bool {
 
 // validateCertificate checks that the others will accept the certificate. Files that cannot be read have been told of.
 func (t PeerTLS) validateCertificate(check checker) {
-	pair, roots, ok := t.read()
-	if !ok {
+	files, err := secret.NewClientTLS("cluster.tls", t.CA, t.Cert, t.Key).Config(t.Role)
+	if err != nil || files.RootCAs == nil || len(files.Certificates) == 0 {
 		return
 	}
-	err := pair.Leaf.VerifyHostname(t.Role)
+	pair, roots := files.Certificates[0], files.RootCAs
+	err = pair.Leaf.VerifyHostname(t.Role)
 	check(err == nil, "cluster.tls.cert", "must have the DNS name %q, cluster.tls.role: %v", t.Role, err)
 	between := x509.NewCertPool()
 	for _, der := range pair.Certificate[1:] {
@@ -256,17 +258,4 @@ func (t PeerTLS) validateCertificate(check checker) {
 			return
 		}
 	}
-}
-
-// read reads the files, if all of them can be.
-func (t PeerTLS) read() (pair tls.Certificate, roots *x509.CertPool, ok bool) {
-	authorities, errCA := readPEM(t.CA)
-	cert, errCert := readPEM(t.Cert)
-	key, errKey := readPEM(t.Key)
-	if errCA != nil || errCert != nil || errKey != nil {
-		return pair, nil, false
-	}
-	roots = x509.NewCertPool()
-	pair, err := tls.X509KeyPair(cert, key)
-	return pair, roots, roots.AppendCertsFromPEM(authorities) && err == nil
 }

@@ -115,20 +115,12 @@ func trustedRoots(file string) (*x509.CertPool, error) {
 	if file == "" {
 		return x509.SystemCertPool()
 	}
-	content, err := readPEM(file)
-	if err != nil {
-		return nil, fmt.Errorf("cannot read the CA file: %w", err)
-	}
-	roots := x509.NewCertPool()
-	if !roots.AppendCertsFromPEM(content) {
-		return nil, fmt.Errorf("the CA file %s contains no PEM certificate", file)
-	}
-	return roots, nil
+	return secret.Authorities(secret.Source{Setting: "the CA file", Paths: []string{file}}).Get()
 }
 
 // readLeaf returns the first certificate in a PEM file.
 func readLeaf(file string) (*x509.Certificate, error) {
-	content, err := readPEM(file)
+	content, err := secret.Read(file)
 	if err != nil {
 		return nil, err
 	}

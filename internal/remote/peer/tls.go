@@ -41,19 +41,18 @@ func (c *certificates) current() *tls.Config {
 
 // parse makes a configuration that serves both ends: each verifies the other's chain and name.
 func (t TLS) parse(pem [][]byte) (*tls.Config, error) {
-	ca, cert, key := pem[0], pem[1], pem[2]
-	pool := x509.NewCertPool()
-	if !pool.AppendCertsFromPEM(ca) {
-		return nil, fmt.Errorf("authorities of peers: %s: %w", t.CA, errNoCertificate)
-	}
-	pair, err := tls.X509KeyPair(cert, key)
+	pool, err := secret.ParseAuthorities(t.CA, pem[0])
 	if err != nil {
-		return nil, fmt.Errorf("certificate %s and key %s for peers: %w", t.Cert, t.Key, err)
+		return nil, err
+	}
+	pair, err := secret.ParsePair([]string{t.Cert, t.Key}, pem[1:])
+	if err != nil {
+		return nil, err
 	}
 	if err := pair.Leaf.VerifyHostname(t.Role); err != nil {
 		return nil, fmt.Errorf("certificate %s for peers must have the DNS name %q, the role: %w", t.Cert, t.Role, err)
 	}
-	return t.config(pair, pool), nil
+	return t.config(*pair, pool), nil
 }
 
 func (t TLS) config(pair tls.Certificate, pool *x509.CertPool) *tls.Config {

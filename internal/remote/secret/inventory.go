@@ -47,7 +47,7 @@ func (i *Inventory) AddTLS(section, ca, cert, key string) {
 	if cert != "" {
 		source := Source{Setting: section + ".cert", Paths: []string{cert, key}}
 		i.Certificates = append(i.Certificates, New(source, func(contents [][]byte) (*x509.Certificate, error) {
-			if _, err := parsePair(source, contents); err != nil { // the previous certificate is still in use
+			if _, err := ParsePair(source.Paths, contents); err != nil { // the previous certificate is still in use
 				return nil, err
 			}
 			first, _, err := byExpiry(cert, contents[0])

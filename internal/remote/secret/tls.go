@@ -3,7 +3,6 @@ package secret
 import (
 	"crypto/tls"
 	"crypto/x509"
-	"fmt"
 	"net/http"
 	"sync"
 )
@@ -11,26 +10,12 @@ import (
 // KeyPair returns the certificate and the private key in the two PEM files of s. A certificate is
 // used only once its key is there too.
 func KeyPair(s Source) *File[*tls.Certificate] {
-	return New(s, func(pem [][]byte) (*tls.Certificate, error) { return parsePair(s, pem) })
-}
-
-func parsePair(s Source, pem [][]byte) (*tls.Certificate, error) {
-	pair, err := tls.X509KeyPair(pem[0], pem[1])
-	if err != nil {
-		return nil, fmt.Errorf("%s and %s: %w", s.Paths[0], s.Paths[1], err)
-	}
-	return &pair, nil
+	return New(s, func(pem [][]byte) (*tls.Certificate, error) { return ParsePair(s.Paths, pem) })
 }
 
 // Authorities returns the certificate authorities in the PEM file of s.
 func Authorities(s Source) *File[*x509.CertPool] {
-	return New(s, func(pem [][]byte) (*x509.CertPool, error) {
-		pool := x509.NewCertPool()
-		if !pool.AppendCertsFromPEM(pem[0]) {
-			return nil, fmt.Errorf("%s has no PEM certificate", s.Paths[0])
-		}
-		return pool, nil
-	})
+	return New(s, func(pem [][]byte) (*x509.CertPool, error) { return ParseAuthorities(s.Paths[0], pem[0]) })
 }
 
 // ClientTLS holds the files of a TLS client. The zero value trusts the system's authorities and

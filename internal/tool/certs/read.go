@@ -2,19 +2,15 @@ package certs
 
 import (
 	"crypto/ecdsa"
-	"crypto/tls"
 	"errors"
 	"fmt"
 	"io/fs"
-	"os"
-)
 
-// maxPEM bounds a file, in bytes.
-const maxPEM = 1 << 20
+	"github.com/weirstream/weir/internal/remote/secret"
+)
 
 var (
 	errHalf = errors.New("is missing, with its other half there")
-	errFile = errors.New("is no regular file, or larger than 1 MiB")
 	errKind = errors.New("has no ECDSA key")
 )
 
@@ -35,9 +31,9 @@ func read(files Pair) (*issued, error) {
 	case key == nil:
 		return nil, fmt.Errorf("%s %w", files.Key, errHalf)
 	}
-	pair, err := tls.X509KeyPair(cert, key)
+	pair, err := secret.ParsePair([]string{files.Cert, files.Key}, [][]byte{cert, key})
 	if err != nil {
-		return nil, fmt.Errorf("%s and %s: %w", files.Cert, files.Key, err)
+		return nil, err
 	}
 	private, ok := pair.PrivateKey.(*ecdsa.PrivateKey)
 	if !ok {
@@ -49,14 +45,9 @@ func read(files Pair) (*issued, error) {
 
 // readFile is the content of a file, nil where it is not there.
 func readFile(path string) ([]byte, error) {
-	info, err := os.Stat(path)
-	switch {
-	case errors.Is(err, fs.ErrNotExist):
+	content, err := secret.Read(path)
+	if errors.Is(err, fs.ErrNotExist) {
 		return nil, nil
-	case err != nil:
-		return nil, err
-	case !info.Mode().IsRegular() || info.Size() > maxPEM:
-		return nil, fmt.Errorf("%s %w", path, errFile)
 	}
-	return os.ReadFile(path)
+	return content, err
 }
