@@ -16,6 +16,8 @@ import (
 	"sync"
 	"time"
 
+	"github.com/weirstream/weir/checkpoint/internal/contract"
+	"github.com/weirstream/weir/checkpoint/internal/s3store"
 	"github.com/weirstream/weir/internal/formats/digest"
 	"github.com/weirstream/weir/internal/testhook/planted"
 	"github.com/weirstream/weir/record"
@@ -42,7 +44,7 @@ type Catalog struct {
 
 // NewCatalog returns the catalog of a job.
 func NewCatalog(store Store, job string) (*Catalog, error) {
-	if !validElement(job) {
+	if !contract.ValidElement(job) {
 		return nil, fmt.Errorf("job %q cannot have checkpoints: %w", job, ErrName)
 	}
 	return &Catalog{store: store, job: job}, nil
@@ -120,23 +122,23 @@ func (c *Catalog) Sync(location string) error {
 func (c *Catalog) Read(ctx context.Context, location, committed string) (*Manifest, error) {
 	content, err := readAll(ctx, c.store, location)
 	if errors.Is(err, ErrNotFound) {
-		return nil, &CorruptError{location, err}
+		return nil, &CorruptError{File: location, Cause: err}
 	}
 	if err != nil {
 		return nil, fmt.Errorf("reading manifest %s: %w", location, err)
 	}
 	if got := digest.Of(content); committed != "" && got != committed {
-		return nil, &CorruptError{location, fmt.Errorf("its digest is %s, %s was committed", got, committed)}
+		return nil, &CorruptError{File: location, Cause: fmt.Errorf("its digest is %s, %s was committed", got, committed)}
 	}
 	m, err := Decode(content)
 	if errors.Is(err, ErrVersion) {
 		return nil, fmt.Errorf("manifest %s: %w", location, err)
 	}
 	if err != nil {
-		return nil, &CorruptError{location, err}
+		return nil, &CorruptError{File: location, Cause: err}
 	}
 	if m.Job != c.job || c.location(m.Checkpoint, m.Run) != location {
-		return nil, &CorruptError{location, fmt.Errorf("it is checkpoint %d, run %s, of job %s", m.Checkpoint, m.Run, m.Job)}
+		return nil, &CorruptError{File: location, Cause: fmt.Errorf("it is checkpoint %d, run %s, of job %s", m.Checkpoint, m.Run, m.Job)}
 	}
 	return m, nil
 }
@@ -210,7 +212,7 @@ func (c *Catalog) Verify(ctx context.Context, m *Manifest) error {
 			return ctx.Err()
 		}
 		if errors.Is(err, ErrNotFound) {
-			err = &CorruptError{blob.Name, err}
+			err = &CorruptError{File: blob.Name, Cause: err}
 		}
 		faults = append(faults, err)
 	}
@@ -223,7 +225,7 @@ func (c *Catalog) verify(ctx context.Context, blob record.Blob) (err error) {
 		return err
 	}
 	defer func() { err = errors.Join(err, f.Close()) }()
-	return verify(ctx, blob, f, io.Discard)
+	return contract.Verify(ctx, blob, f, io.Discard)
 }
 
 // shared is the folder of the files that checkpoints refer to.
@@ -248,14 +250,14 @@ func (c *Catalog) Discard(ctx context.Context, blob record.Blob) error {
 func (c *Catalog) Content(ctx context.Context, blob record.Blob) (content []byte, err error) {
 	f, err := c.store.Open(ctx, blob.Name)
 	if errors.Is(err, ErrNotFound) {
-		return nil, &CorruptError{blob.Name, err}
+		return nil, &CorruptError{File: blob.Name, Cause: err}
 	}
 	if err != nil {
 		return nil, err
 	}
 	defer func() { err = errors.Join(err, f.Close()) }()
 	var buf bytes.Buffer
-	err = verify(ctx, blob, io.LimitReader(f, blob.Size+1), &buf)
+	err = contract.Verify(ctx, blob, io.LimitReader(f, blob.Size+1), &buf)
 	return buf.Bytes(), err
 }
 
@@ -280,9 +282,12 @@ func (c *Catalog) OpenAt(ctx context.Context, blob record.Blob) (File, error) {
 // request, where OpenAt and ReadAt take two.
 func (c *Catalog) ReadRange(ctx context.Context, blob record.Blob, p []byte, offset int64) (err error) {
 	var f File
-	if s3, ok := c.store.(*S3); ok && ValidName(blob.Name) {
-		f = &parts{store: s3, ctx: ctx, name: blob.Name, size: blob.Size}
-	} else if f, err = c.OpenAt(ctx, blob); err != nil {
+	if s3, ok := c.store.(*S3); ok {
+		f, err = s3store.OpenBlob(ctx, s3, blob)
+	} else {
+		f, err = c.OpenAt(ctx, blob)
+	}
+	if err != nil {
 		return err
 	}
 	_, err = io.ReadFull(io.NewSectionReader(f, offset, int64(len(p))), p)
@@ -292,7 +297,7 @@ func (c *Catalog) ReadRange(ctx context.Context, blob record.Blob, p []byte, off
 // missing says of a file that a manifest refers to, and which is not there, that the checkpoint is damaged.
 func missing(blob record.Blob, err error) error {
 	if errors.Is(err, ErrNotFound) {
-		return &CorruptError{blob.Name, err}
+		return &CorruptError{File: blob.Name, Cause: err}
 	}
 	return err
 }

@@ -15,7 +15,7 @@ import (
 	"syscall"
 	"time"
 
-	"github.com/weirstream/weir/internal/base/reuse"
+	"github.com/weirstream/weir/checkpoint/internal/contract"
 	"github.com/weirstream/weir/internal/formats/digest"
 	"github.com/weirstream/weir/internal/testhook/failpoint"
 	"github.com/weirstream/weir/record"
@@ -85,7 +85,7 @@ func (d *Dir) storeFile(ctx context.Context, name, path string, publish publishe
 	}
 	defer f.Close()
 	sum := digest.New()
-	size, err := copyContext(ctx, sum, f)
+	size, err := contract.Copy(ctx, sum, f)
 	if err != nil {
 		return record.Blob{}, err
 	}
@@ -127,7 +127,7 @@ func (d *Dir) store(ctx context.Context, name string, content io.Reader, publish
 	}
 	defer func() { err = errors.Join(err, f.Close(), d.discard(from)) }()
 	sum := digest.New()
-	size, err := copyContext(ctx, io.MultiWriter(f, sum), content)
+	size, err := contract.Copy(ctx, io.MultiWriter(f, sum), content)
 	if err != nil {
 		return record.Blob{}, err
 	}
@@ -191,7 +191,7 @@ func (d *Dir) verify(ctx context.Context, blob record.Blob) error {
 		return err
 	}
 	defer f.Close()
-	return verify(ctx, blob, f, io.Discard)
+	return contract.Verify(ctx, blob, f, io.Discard)
 }
 
 // Open implements Store.
@@ -220,7 +220,7 @@ func (d *Dir) Fetch(ctx context.Context, blob record.Blob, path string) error {
 	defer f.Close()
 	err = os.Link(d.path(blob.Name), path)
 	if err == nil {
-		err = verify(ctx, blob, f, io.Discard)
+		err = contract.Verify(ctx, blob, f, io.Discard)
 	} else if cannotLink(err) {
 		err = fetchCopy(ctx, blob, f, path)
 	} else {
@@ -249,7 +249,7 @@ func (d *Dir) Link(_ context.Context, blob record.Blob, path string) (bool, erro
 	}
 	info, err := os.Stat(path)
 	if err == nil && info.Size() != blob.Size {
-		err = &CorruptError{blob.Name, fmt.Errorf("it has %d bytes, %d were written", info.Size(), blob.Size)}
+		err = &CorruptError{File: blob.Name, Cause: fmt.Errorf("it has %d bytes, %d were written", info.Size(), blob.Size)}
 	}
 	if err != nil {
 		return false, errors.Join(err, os.Remove(path))
@@ -262,7 +262,7 @@ func fetchCopy(ctx context.Context, blob record.Blob, from io.Reader, path strin
 	if err != nil {
 		return err
 	}
-	return errors.Join(verify(ctx, blob, from, f), f.Close())
+	return errors.Join(contract.Verify(ctx, blob, from, f), f.Close())
 }
 
 // List implements Store.
@@ -379,45 +379,4 @@ func holdsAnything(folder string) bool {
 	defer f.Close()
 	names, _ := f.Readdirnames(1)
 	return len(names) > 0
-}
-
-// verify copies from to to and checks that it is blob.
-func verify(ctx context.Context, blob record.Blob, from io.Reader, to io.Writer) error {
-	sum := digest.New()
-	size, err := copyContext(ctx, io.MultiWriter(to, sum), from)
-	if err != nil {
-		return err
-	}
-	if size != blob.Size {
-		return &CorruptError{blob.Name, fmt.Errorf("it has %d bytes, %d were written", size, blob.Size)}
-	}
-	if got := digest.Hex(sum); got != blob.Digest {
-		return &CorruptError{blob.Name, fmt.Errorf("its digest is %s, %s was written", got, blob.Digest)}
-	}
-	return nil
-}
-
-// copyContext is io.Copy that looks at ctx between pieces.
-func copyContext(ctx context.Context, to io.Writer, from io.Reader) (total int64, err error) {
-	piece := reuse.Take(64 << 10)
-	defer reuse.GiveBack(piece)
-	for {
-		if err := ctx.Err(); err != nil {
-			return total, err
-		}
-		n, readErr := from.Read(piece)
-		if n > 0 {
-			written, err := to.Write(piece[:n])
-			total += int64(written)
-			if err != nil {
-				return total, err
-			}
-		}
-		if errors.Is(readErr, io.EOF) {
-			return total, nil
-		}
-		if readErr != nil {
-			return total, readErr
-		}
-	}
 }

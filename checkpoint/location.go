@@ -3,7 +3,8 @@ package checkpoint
 import (
 	"context"
 	"log/slog"
-	"strings"
+
+	"github.com/weirstream/weir/checkpoint/internal/s3store"
 )
 
 // Location says where a store is and how it is reached: in a folder, or in a bucket.
@@ -19,7 +20,7 @@ func (l Location) String() string {
 	if l.S3 == nil {
 		return l.Dir
 	}
-	return strings.TrimSuffix("s3://"+l.S3.Bucket+"/"+l.S3.Prefix, "/")
+	return s3store.URL(l.S3)
 }
 
 // Open opens a store for a job that writes to it: it makes a folder that is not there, and finds out whether an S3 server takes
@@ -32,7 +33,7 @@ func Open(ctx context.Context, l Location, logger *slog.Logger) (Store, error) {
 	if err != nil {
 		return nil, err
 	}
-	return s, s.prepare(ctx, logger)
+	return s, s3store.Prepare(ctx, s, logger)
 }
 
 // OpenToRead opens a store for looking at it. Nothing is made or written; a folder must be there, a bucket shows at the first

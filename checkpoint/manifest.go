@@ -9,6 +9,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/weirstream/weir/checkpoint/internal/contract"
 	"github.com/weirstream/weir/internal/formats/digest"
 	"github.com/weirstream/weir/record"
 )
@@ -175,7 +176,7 @@ func (f *faults) add(bad bool, format string, args ...any) {
 // Validate reports every fault of m at once.
 func (m *Manifest) Validate() error {
 	var f faults
-	f.add(!validElement(m.Job), "job %q: must be letters, digits, dots, dashes or underscores", m.Job)
+	f.add(!contract.ValidElement(m.Job), "job %q: must be letters, digits, dots, dashes or underscores", m.Job)
 	f.add(m.Checkpoint < 1, "checkpoint %d: must be at least 1", m.Checkpoint)
 	f.add(m.Attempt < 1, "attempt %d: must be at least 1", m.Attempt)
 	attempt, ok := RunAttempt(m.Run)

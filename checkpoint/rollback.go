@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"time"
 
+	"github.com/weirstream/weir/checkpoint/internal/contract"
 	"github.com/weirstream/weir/internal/formats/digest"
 	"github.com/weirstream/weir/record"
 )
@@ -46,7 +47,7 @@ func (r *Rollback) Pending(last *Manifest, now time.Time) bool {
 func (r *Rollback) validate() error {
 	var f faults
 	f.add(r.For.Revision == "", "no revision to roll back to")
-	f.add(!validElement(r.Savepoint) || !digest.Valid(r.Digest), "savepoint %q: bad name or digest", r.Savepoint)
+	f.add(!contract.ValidElement(r.Savepoint) || !digest.Valid(r.Digest), "savepoint %q: bad name or digest", r.Savepoint)
 	f.add(!r.Expires.After(r.Created), "the request expires before it is made")
 	return errors.Join(f...)
 }

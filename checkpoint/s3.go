@@ -1,238 +1,35 @@
 package checkpoint
 
-import (
-	"bytes"
-	"context"
-	"errors"
-	"fmt"
-	"io"
-	"os"
-	"slices"
-	"strings"
-	"sync/atomic"
-	"time"
+import "github.com/weirstream/weir/checkpoint/internal/s3store"
 
-	"github.com/minio/minio-go/v7"
-	"github.com/minio/minio-go/v7/pkg/encrypt"
-
-	"github.com/weirstream/weir/record"
+type (
+	// S3 is a Store in a bucket of an S3 server.
+	S3 = s3store.S3
+	// S3Options say how a bucket is reached. Package config describes each as checkpoint.s3.
+	S3Options = s3store.S3Options
+	// S3Credentials say how requests are signed.
+	S3Credentials = s3store.S3Credentials
+	// S3Error is a request to an S3 server that has failed.
+	S3Error = s3store.S3Error
+	// Addressing says whether the name of the bucket goes into the host or the path.
+	Addressing = s3store.Addressing
+	// Encryption says how the server encrypts what it stores.
+	Encryption = s3store.Encryption
 )
 
-// S3Options say how a bucket is reached. Package config describes each as checkpoint.s3.
-type S3Options struct {
-	// Bucket and Prefix say where the store is; Prefix has neither a first nor a last slash, and may be empty.
-	Bucket, Prefix string
-	// Endpoint is the URL of the server, Amazon's where it is empty; Region that of the bucket, asked of the server where it is empty.
-	Endpoint, Region string
-	Addressing       Addressing
-	Credentials      S3Credentials
-	Encryption       Encryption
-	// KMSKey is the key for EncryptKMS; the bucket's own where it is empty.
-	KMSKey string
-	// CA is a file with the authorities that sign the server's certificate, PEM; the system's where it is empty.
-	CA string
-	// Silence is how long a request may go without a byte in either direction.
-	Silence time.Duration
-	// UploadRate is the most bytes a second that all uploads take together; 0 is no limit.
-	UploadRate int64
-}
-
-// Addressing says where the name of the bucket goes.
-type Addressing string
-
-// The ways to name a bucket.
+// The ways to name a bucket. AddressAuto is by host for Amazon and by path for all others.
 const (
-	// AddressAuto is by host for Amazon and by path for all others.
-	AddressAuto Addressing = "auto"
-	AddressPath Addressing = "path"
-	AddressHost Addressing = "host"
+	AddressAuto = s3store.AddressAuto
+	AddressPath = s3store.AddressPath
+	AddressHost = s3store.AddressHost
 )
-
-// Encryption says how the server encrypts what it stores.
-type Encryption string
 
 // The kinds of encryption by the server. With EncryptNone the bucket's default holds.
 const (
-	EncryptNone Encryption = "none"
-	EncryptAES  Encryption = "AES256"
-	EncryptKMS  Encryption = "aws:kms"
+	EncryptNone = s3store.EncryptNone
+	EncryptAES  = s3store.EncryptAES
+	EncryptKMS  = s3store.EncryptKMS
 )
 
-// S3 is a Store in a bucket of an S3 server. An object is there whole or not at all, and it is made under the condition that its
-// name is free (If-None-Match).
-type S3 struct {
-	core    *minio.Core
-	options S3Options
-	// prefix goes before each name: it is empty or ends with a slash.
-	prefix     string
-	encryption encrypt.ServerSide
-	wire       *wire
-	// unconditional says that the server does not know If-None-Match; see createUnguarded.
-	unconditional atomic.Bool
-}
-
-var _ Store = (*S3)(nil)
-
-// NewS3 returns the store in a bucket, without looking whether that is there.
-func NewS3(o S3Options) (*S3, error) {
-	s := &S3{options: o, prefix: o.Prefix}
-	if s.prefix != "" {
-		s.prefix += "/"
-	}
-	switch o.Encryption {
-	case EncryptAES:
-		s.encryption = encrypt.NewSSE()
-	case EncryptKMS:
-		var err error
-		if s.encryption, err = encrypt.NewSSEKMS(o.KMSKey, nil); err != nil {
-			return nil, err
-		}
-	}
-	var err error
-	if s.wire, err = newWire(o); err != nil {
-		return nil, err
-	}
-	s.core, err = connect(o, s.wire)
-	return s, err
-}
-
-// Close closes idle connections. The store can be used further.
-func (s *S3) Close() { s.wire.next.CloseIdleConnections() }
-
-func (s *S3) key(name string) string { return s.prefix + name }
-
-// Create implements Store.
-func (s *S3) Create(ctx context.Context, name string, content []byte) (record.Blob, error) {
-	return s.create(ctx, name, bytes.NewReader(content), int64(len(content)))
-}
-
-// CreateFrom implements Store.
-func (s *S3) CreateFrom(ctx context.Context, name, path string) (record.Blob, error) {
-	f, err := os.Open(path)
-	if err != nil {
-		return record.Blob{}, err
-	}
-	defer f.Close()
-	info, err := f.Stat()
-	if err != nil {
-		return record.Blob{}, err
-	}
-	return s.create(ctx, name, f, info.Size())
-}
-
-// Open implements Store. ctx holds for the reading as well.
-func (s *S3) Open(ctx context.Context, name string) (io.ReadCloser, error) {
-	if !ValidName(name) {
-		return nil, fmt.Errorf("%q is no name for a checkpoint file", name)
-	}
-	d := &download{store: s, ctx: ctx, name: name}
-	if err := d.open(); err != nil {
-		return nil, err
-	}
-	return d, nil
-}
-
-// Fetch implements Store. What arrives damaged is read once more before the store gets the blame.
-func (s *S3) Fetch(ctx context.Context, blob record.Blob, path string) error {
-	err := s.fetch(ctx, blob, path)
-	if corrupt := (*CorruptError)(nil); errors.As(err, &corrupt) {
-		err = s.fetch(ctx, blob, path)
-	}
-	return err
-}
-
-func (s *S3) fetch(ctx context.Context, blob record.Blob, path string) error {
-	from, err := s.Open(ctx, blob.Name)
-	if err != nil {
-		return err
-	}
-	defer from.Close()
-	f, err := os.OpenFile(path, os.O_WRONLY|os.O_CREATE|os.O_EXCL, 0o644)
-	if err != nil {
-		return err
-	}
-	if err := errors.Join(verify(ctx, blob, from, f), f.Close()); err != nil {
-		return errors.Join(err, os.Remove(path))
-	}
-	return nil
-}
-
-// List implements Store.
-func (s *S3) List(ctx context.Context, folder string) (names []string, err error) {
-	if !ValidName(folder) {
-		return nil, fmt.Errorf("%q is not a valid name for a directory of checkpoints", folder)
-	}
-	err = s.repeat(ctx, "list", folder, func() error {
-		names, err = s.list(ctx, folder)
-		return err
-	})
-	slices.Sort(names)
-	return names, err
-}
-
-func (s *S3) list(ctx context.Context, folder string) ([]string, error) {
-	var names []string
-	owner := false
-	found := s.core.ListObjectsIter(ctx, s.options.Bucket, minio.ListObjectsOptions{Prefix: s.key(folder) + "/", Recursive: true, FetchOwner: &owner})
-	for o := range found {
-		if o.Err != nil {
-			return nil, o.Err
-		}
-		if name := strings.TrimPrefix(o.Key, s.prefix); ValidName(name) { // some tools make an object for a folder
-			names = append(names, name)
-		}
-	}
-	return names, ctx.Err() // which ends the listing without a word
-}
-
-// Remove implements Store.
-func (s *S3) Remove(ctx context.Context, name string) error {
-	if !ValidName(name) {
-		return fmt.Errorf("%q is no name for a checkpoint file", name)
-	}
-	err := s.repeat(ctx, "remove", name, func() error {
-		return s.core.RemoveObject(ctx, s.options.Bucket, s.key(name), minio.RemoveObjectOptions{})
-	})
-	if errors.Is(err, ErrNotFound) {
-		return nil
-	}
-	return err
-}
-
-// Sweep implements Store: it aborts the uploads in parts that nobody has completed, whose parts cost space and are not listed.
-func (s *S3) Sweep(ctx context.Context, folder string, before time.Time) error {
-	var key, id string
-	for {
-		var page minio.ListMultipartUploadsResult
-		err := s.repeat(ctx, "list the unfinished uploads of", "", func() (err error) {
-			page, err = s.core.ListMultipartUploads(ctx, s.options.Bucket, s.key(folder)+"/", key, id, "", 0)
-			return err
-		})
-		if err != nil {
-			return err
-		}
-		for _, u := range page.Uploads {
-			if !u.Initiated.Before(before) {
-				continue
-			}
-			if err := s.abort(ctx, strings.TrimPrefix(u.Key, s.prefix), u.UploadID); err != nil {
-				return err
-			}
-		}
-		if !page.IsTruncated || page.NextKeyMarker == key && page.NextUploadIDMarker == id {
-			return nil
-		}
-		key, id = page.NextKeyMarker, page.NextUploadIDMarker
-	}
-}
-
-// abort gives up an upload in parts. It is no error if that is gone, or was completed.
-func (s *S3) abort(ctx context.Context, name, id string) error {
-	err := s.repeat(ctx, "abort an upload of", name, func() error {
-		return s.core.AbortMultipartUpload(ctx, s.options.Bucket, s.key(name), id)
-	})
-	if errors.Is(err, ErrNotFound) {
-		return nil
-	}
-	return err
-}
+// NewS3 returns the store in a bucket. It does not check that the bucket exists.
+func NewS3(o S3Options) (*S3, error) { return s3store.NewS3(o) }

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"time"
 
+	"github.com/weirstream/weir/checkpoint/internal/contract"
 	"github.com/weirstream/weir/internal/formats/digest"
 	"github.com/weirstream/weir/record"
 )
@@ -129,8 +130,8 @@ func DecodeSavepoint(content []byte) (*Savepoint, error) {
 // Validate reports every fault of s at once.
 func (s *Savepoint) Validate() error {
 	var f faults
-	f.add(!validElement(s.Name), "savepoint %q: must be letters, digits, dots, dashes or underscores", s.Name)
-	f.add(!validElement(s.Job), "job %q: must be letters, digits, dots, dashes or underscores", s.Job)
+	f.add(!contract.ValidElement(s.Name), "savepoint %q: must be letters, digits, dots, dashes or underscores", s.Name)
+	f.add(!contract.ValidElement(s.Job), "job %q: must be letters, digits, dots, dashes or underscores", s.Job)
 	f.add(s.Checkpoint < 1, "checkpoint %d: must be at least 1", s.Checkpoint)
 	f.add(s.Groups < 1 || s.Groups > 1<<16, "%d key groups: must be between 1 and 65536", s.Groups)
 	f.add(len(s.Plan) == 0, "no description of the pipeline")

@@ -13,6 +13,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/weirstream/weir/checkpoint/internal/contract"
 	"github.com/weirstream/weir/internal/formats/digest"
 	"github.com/weirstream/weir/internal/testhook/failpoint"
 	"github.com/weirstream/weir/record"
@@ -45,7 +46,7 @@ func ReadSavepoint(ctx context.Context, store Store, folder string) (*Saved, err
 		return nil, fmt.Errorf("%s: %w", name, err)
 	}
 	if err != nil {
-		return nil, &CorruptError{name, err}
+		return nil, &CorruptError{File: name, Cause: err}
 	}
 	return &Saved{Savepoint: s, Digest: digest.Of(content), Folder: folder, store: store}, nil
 }
@@ -130,7 +131,7 @@ func (s *Saved) Delete(ctx context.Context) error {
 
 // DiscardSavepoint removes a savepoint of the job that cannot be read any more. The next sweep takes its files.
 func (c *Catalog) DiscardSavepoint(ctx context.Context, name string) error {
-	if !validElement(name) {
+	if !contract.ValidElement(name) {
 		return fmt.Errorf("%q is no name of a savepoint of job %s", name, c.job)
 	}
 	if c.second != nil && IsScheduled(name) {
@@ -154,7 +155,7 @@ func (c *Catalog) Savepoint(ctx context.Context, name string) (*Saved, error) {
 
 // ownSavepoint is Savepoint without the second store.
 func (c *Catalog) ownSavepoint(ctx context.Context, name string) (*Saved, error) {
-	if !validElement(name) {
+	if !contract.ValidElement(name) {
 		return nil, fmt.Errorf("%q cannot be a savepoint: %w", name, ErrName)
 	}
 	return ReadSavepoint(ctx, c.store, c.savepointsFolder()+"/"+name)

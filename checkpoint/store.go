@@ -5,9 +5,9 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"strings"
 	"time"
 
+	"github.com/weirstream/weir/checkpoint/internal/contract"
 	"github.com/weirstream/weir/internal/base/durable"
 	"github.com/weirstream/weir/record"
 )
@@ -15,9 +15,9 @@ import (
 // Errors of a store, by what the caller can do.
 var (
 	// ErrExists means that a name is taken by other content. Trying again does not help.
-	ErrExists = errors.New("exists with other content")
+	ErrExists = contract.ErrExists
 	// ErrNotFound means that a name is not there.
-	ErrNotFound = errors.New("not found in the checkpoint store")
+	ErrNotFound = contract.ErrNotFound
 	// ErrName means that a job, savepoint or file cannot be called so.
 	ErrName = errors.New("a name has letters, digits, dots, dashes and underscores, and does not begin with a dot")
 	// ErrInvalid means that a manifest has faults: of the program, not of the store.
@@ -28,19 +28,7 @@ var (
 )
 
 // CorruptError means that a file of a checkpoint is missing or is not what was written. Another checkpoint must be used.
-type CorruptError struct {
-	// File is its name in the store.
-	File  string
-	Cause error
-}
-
-// Error names the file and what to do.
-func (c *CorruptError) Error() string {
-	return fmt.Sprintf("checkpoint file %s is damaged (%v): restore from another checkpoint", c.File, c.Cause)
-}
-
-// Unwrap returns the cause.
-func (c *CorruptError) Unwrap() error { return c.Cause }
+type CorruptError = contract.CorruptError
 
 // Store keeps immutable files by name. Names are paths with forward slashes, see ValidName. All methods may be called by
 // any goroutine, and by several processes on one store. Errors other than those above may pass: try again.
@@ -70,42 +58,11 @@ type Store interface {
 }
 
 // File is a file of a store that is read in parts. What is read is not compared with a digest.
-type File = interface {
-	io.ReaderAt
-	io.Closer
-}
+type File = contract.File
 
-const (
-	maxNameLength    = 1000
-	maxElementLength = 200
-)
-
-// ValidName says whether name may be used in a store: elements of letters, digits, dots, dashes and underscores that do
-// not begin with a dot, separated by slashes.
-func ValidName(name string) bool {
-	if len(name) > maxNameLength {
-		return false
-	}
-	for element := range strings.SplitSeq(name, "/") {
-		if !validElement(element) {
-			return false
-		}
-	}
-	return true
-}
-
-func validElement(s string) bool {
-	if s == "" || s[0] == '.' || len(s) > maxElementLength {
-		return false
-	}
-	for _, c := range []byte(s) {
-		letter := c >= 'a' && c <= 'z' || c >= 'A' && c <= 'Z'
-		if !letter && (c < '0' || c > '9') && c != '.' && c != '_' && c != '-' {
-			return false
-		}
-	}
-	return true
-}
+// ValidName reports whether name may be used in a store. A name is a list of elements, separated by
+// slashes. An element has letters, digits, dots, dashes and underscores, and no leading dot.
+func ValidName(name string) bool { return contract.ValidName(name) }
 
 // exists reports whether a store has a file of that name.
 func exists(ctx context.Context, s Store, name string) (bool, error) {

@@ -8,6 +8,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/weirstream/weir/checkpoint/internal/contract"
 	"github.com/weirstream/weir/internal/formats/digest"
 )
 
@@ -54,7 +55,7 @@ type Upgrade struct {
 func (u *Upgrade) validate() error {
 	var f faults
 	f.add(u.To.Revision == "", "no revision to upgrade to")
-	f.add(!validElement(u.Savepoint) || !digest.Valid(u.Digest), "savepoint %q: bad name or digest", u.Savepoint)
+	f.add(!contract.ValidElement(u.Savepoint) || !digest.Valid(u.Digest), "savepoint %q: bad name or digest", u.Savepoint)
 	f.add(u.Instances < 1, "%d instances: must be at least 1", u.Instances)
 	return errors.Join(f...)
 }

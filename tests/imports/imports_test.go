@@ -82,7 +82,7 @@ var homes = map[string][]string{
 	"github.com/hashicorp/raft-wal":      {"raftcoord"},
 	"github.com/hashicorp/go-hclog":      {"raftcoord"},
 	"github.com/spf13/viper":             {"config"},
-	"github.com/minio/minio-go":          {"checkpoint"},
+	"github.com/minio/minio-go":          {"checkpoint/internal/s3store"},
 	"lukechampine.com/blake3":            {"internal/formats/digest"},
 	"github.com/cockroachdb/apd":         {"topology/internal/decimal"},
 	"github.com/expr-lang/expr":          {"topology/expression"},

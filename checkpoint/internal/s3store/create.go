@@ -1,4 +1,4 @@
-package checkpoint
+package s3store
 
 import (
 	"context"
@@ -12,6 +12,7 @@ import (
 	"github.com/minio/minio-go/v7"
 	"golang.org/x/sync/errgroup"
 
+	"github.com/weirstream/weir/checkpoint/internal/contract"
 	"github.com/weirstream/weir/internal/base/backoff"
 	"github.com/weirstream/weir/internal/formats/digest"
 	"github.com/weirstream/weir/record"
@@ -64,7 +65,7 @@ func newUpload(ctx context.Context, name string, from io.ReaderAt, size int64) (
 	for at := int64(0); at == 0 || at < size; at += step {
 		p := part{at: at, size: min(step, size-at)}
 		sum := sha256.New()
-		n, err := copyContext(ctx, io.MultiWriter(whole, sum), io.NewSectionReader(from, p.at, p.size))
+		n, err := contract.Copy(ctx, io.MultiWriter(whole, sum), io.NewSectionReader(from, p.at, p.size))
 		if err != nil {
 			return nil, err
 		}
@@ -83,7 +84,7 @@ func (u *upload) content(p part) io.Reader { return io.NewSectionReader(u.from, 
 // create makes an object under a name that is free. Whatever became of an earlier try whose answer was lost: the name is taken
 // then, by the same content.
 func (s *S3) create(ctx context.Context, name string, from io.ReaderAt, size int64) (record.Blob, error) {
-	if !ValidName(name) {
+	if !contract.ValidName(name) {
 		return record.Blob{}, fmt.Errorf("%q is no name for a checkpoint file", name)
 	}
 	u, err := newUpload(ctx, name, from, size)
@@ -139,12 +140,12 @@ func (s *S3) same(ctx context.Context, blob record.Blob) error {
 		return err
 	})
 	switch written := info.UserMetadata[digestKey]; {
-	case errors.Is(err, ErrNotFound):
+	case errors.Is(err, contract.ErrNotFound):
 		return fmt.Errorf("%s: %w", blob.Name, errAbsent)
 	case err != nil:
 		return err
 	case info.Size != blob.Size || written != "" && written != blob.Digest:
-		return fmt.Errorf("%s: %w", blob.Name, ErrExists)
+		return fmt.Errorf("%s: %w", blob.Name, contract.ErrExists)
 	case written != "":
 		return nil
 	}
@@ -158,9 +159,9 @@ func (s *S3) sameContent(ctx context.Context, blob record.Blob) error {
 		return err
 	}
 	defer f.Close()
-	err = verify(ctx, blob, f, io.Discard)
-	if corrupt := (*CorruptError)(nil); errors.As(err, &corrupt) {
-		return fmt.Errorf("%s: %w", blob.Name, ErrExists)
+	err = contract.Verify(ctx, blob, f, io.Discard)
+	if corrupt := (*contract.CorruptError)(nil); errors.As(err, &corrupt) {
+		return fmt.Errorf("%s: %w", blob.Name, contract.ErrExists)
 	}
 	return err
 }
@@ -257,7 +258,7 @@ func (s *S3) complete(ctx context.Context, u *upload, id string, parts []minio.C
 		}
 		return err
 	})
-	if errors.Is(err, ErrNotFound) { // the upload: an earlier try completed it, and its answer was lost
+	if errors.Is(err, contract.ErrNotFound) { // the upload: an earlier try completed it, and its answer was lost
 		return errTaken
 	}
 	return err

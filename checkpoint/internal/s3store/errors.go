@@ -1,4 +1,4 @@
-package checkpoint
+package s3store
 
 import (
 	"context"
@@ -11,6 +11,7 @@ import (
 
 	"github.com/minio/minio-go/v7"
 
+	"github.com/weirstream/weir/checkpoint/internal/contract"
 	"github.com/weirstream/weir/internal/base/backoff"
 )
 
@@ -92,11 +93,11 @@ func (s *S3) failed(op, name string, err error) error {
 	errors.As(err, &answer)
 	switch {
 	case answer.Code == minio.NoSuchKey, answer.Code == minio.NoSuchUpload:
-		return fmt.Errorf("%s: %w", name, ErrNotFound)
+		return fmt.Errorf("%s: %w", name, contract.ErrNotFound)
 	case answer.StatusCode == http.StatusPreconditionFailed, answer.Code == minio.PreconditionFailed:
 		return fmt.Errorf("%s: %w", name, errTaken)
 	}
-	e := &S3Error{Op: op, Name: name, Store: Location{S3: &s.options}.String(), Cause: err}
+	e := &S3Error{Op: op, Name: name, Store: URL(&s.options), Cause: err}
 	if e.Hint = refusal(answer); e.Hint == "" {
 		e.Hint = refusedConnection(err)
 	}

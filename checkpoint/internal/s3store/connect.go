@@ -1,4 +1,4 @@
-package checkpoint
+package s3store
 
 import (
 	"cmp"
@@ -49,9 +49,9 @@ const markerName = ".weir"
 
 const markerText = "This folder is a checkpoint store of Weir.\n"
 
-// prepare finds out whether the store can be written to, and whether the server knows conditions. It waits for one that does not
+// Prepare finds out whether the store can be written to, and whether the server knows conditions. It waits for one that does not
 // answer.
-func (s *S3) prepare(ctx context.Context, logger *slog.Logger) error {
+func Prepare(ctx context.Context, s *S3, logger *slog.Logger) error {
 	var last error
 	for {
 		err := s.probe(ctx)
@@ -71,7 +71,7 @@ func (s *S3) prepare(ctx context.Context, logger *slog.Logger) error {
 	}
 	if s.unconditional.Load() {
 		logger.Warn("the S3 server does not support conditional writes (If-None-Match), so the checkpoint store checks before and after each write; "+
-			"concurrent writes of different content to one name would go undetected", "store", Location{S3: &s.options}.String())
+			"concurrent writes of different content to one name would go undetected", "store", URL(&s.options))
 	}
 	return nil
 }

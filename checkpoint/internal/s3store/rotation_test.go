@@ -1,4 +1,4 @@
-package checkpoint
+package s3store
 
 import (
 	"os"

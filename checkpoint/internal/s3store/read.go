@@ -1,4 +1,4 @@
-package checkpoint
+package s3store
 
 import (
 	"context"
@@ -7,6 +7,7 @@ import (
 
 	"github.com/minio/minio-go/v7"
 
+	"github.com/weirstream/weir/checkpoint/internal/contract"
 	"github.com/weirstream/weir/record"
 )
 
@@ -84,9 +85,9 @@ type parts struct {
 	size  int64
 }
 
-// OpenAt implements Store.
-func (s *S3) OpenAt(ctx context.Context, name string) (File, error) {
-	if !ValidName(name) {
+// OpenAt implements checkpoint.Store.
+func (s *S3) OpenAt(ctx context.Context, name string) (contract.File, error) {
+	if !contract.ValidName(name) {
 		return nil, fmt.Errorf("%q is no name for a checkpoint file", name)
 	}
 	p := &parts{store: s, ctx: ctx, name: name}
@@ -95,6 +96,14 @@ func (s *S3) OpenAt(ctx context.Context, name string) (File, error) {
 		p.size = info.Size
 		return err
 	})
+}
+
+// OpenBlob is S3.OpenAt for a file whose size is known, which saves a request.
+func OpenBlob(ctx context.Context, s *S3, blob record.Blob) (contract.File, error) {
+	if !contract.ValidName(blob.Name) {
+		return nil, fmt.Errorf("%q is no name for a checkpoint file", blob.Name)
+	}
+	return &parts{store: s, ctx: ctx, name: blob.Name, size: blob.Size}, nil
 }
 
 // ReadAt implements io.ReaderAt.
@@ -133,5 +142,5 @@ func (p *parts) read(to []byte, at int64) error {
 // Close implements io.Closer.
 func (p *parts) Close() error { return nil }
 
-// Link implements Store. Nothing in a bucket is on a disk of ours.
+// Link implements checkpoint.Store. Nothing in a bucket is on a disk of ours.
 func (*S3) Link(context.Context, record.Blob, string) (bool, error) { return false, nil }

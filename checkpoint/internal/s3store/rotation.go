@@ -1,4 +1,4 @@
-package checkpoint
+package s3store
 
 import (
 	"github.com/minio/minio-go/v7/pkg/credentials"

@@ -1,0 +1,59 @@
+package contract
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io"
+
+	"github.com/weirstream/weir/internal/base/reuse"
+	"github.com/weirstream/weir/internal/formats/digest"
+	"github.com/weirstream/weir/record"
+)
+
+// File is a file of a store that is read in parts.
+type File = interface {
+	io.ReaderAt
+	io.Closer
+}
+
+// Verify copies from to to and checks that it is blob.
+func Verify(ctx context.Context, blob record.Blob, from io.Reader, to io.Writer) error {
+	sum := digest.New()
+	size, err := Copy(ctx, io.MultiWriter(to, sum), from)
+	if err != nil {
+		return err
+	}
+	if size != blob.Size {
+		return &CorruptError{blob.Name, fmt.Errorf("it has %d bytes, %d were written", size, blob.Size)}
+	}
+	if got := digest.Hex(sum); got != blob.Digest {
+		return &CorruptError{blob.Name, fmt.Errorf("its digest is %s, %s was written", got, blob.Digest)}
+	}
+	return nil
+}
+
+// Copy is io.Copy that looks at ctx between pieces.
+func Copy(ctx context.Context, to io.Writer, from io.Reader) (total int64, err error) {
+	piece := reuse.Take(64 << 10)
+	defer reuse.GiveBack(piece)
+	for {
+		if err := ctx.Err(); err != nil {
+			return total, err
+		}
+		n, readErr := from.Read(piece)
+		if n > 0 {
+			written, err := to.Write(piece[:n])
+			total += int64(written)
+			if err != nil {
+				return total, err
+			}
+		}
+		if errors.Is(readErr, io.EOF) {
+			return total, nil
+		}
+		if readErr != nil {
+			return total, readErr
+		}
+	}
+}
