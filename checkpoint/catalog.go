@@ -7,8 +7,6 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"io/fs"
-	"path"
 	"regexp"
 	"slices"
 	"strconv"
@@ -17,7 +15,6 @@ import (
 	"time"
 
 	"github.com/weirstream/weir/checkpoint/internal/contract"
-	"github.com/weirstream/weir/checkpoint/internal/s3store"
 	"github.com/weirstream/weir/internal/formats/digest"
 	"github.com/weirstream/weir/internal/testhook/planted"
 	"github.com/weirstream/weir/record"
@@ -92,7 +89,7 @@ func (c *Catalog) Write(ctx context.Context, m *Manifest) (record.Blob, error) {
 	if planted.Is(planted.CommitBeforeDurable) {
 		return planted.Later(location, content, func() { _, _ = c.store.Create(context.WithoutCancel(ctx), location, content) }), nil
 	}
-	blob, err := createManifest(ctx, c.store, location, content)
+	blob, err := backendOf(c.store).createManifest(ctx, location, content)
 	if err != nil {
 		return record.Blob{}, fmt.Errorf("storing the manifest of checkpoint %d: %w", m.Checkpoint, err)
 	}
@@ -102,20 +99,7 @@ func (c *Catalog) Write(ctx context.Context, m *Manifest) (record.Blob, error) {
 
 // Sync makes the manifest at a location durable. Recovery calls it before it commits a checkpoint
 // that it has found, because the writer may have been killed just before its last fsync.
-func (c *Catalog) Sync(location string) error {
-	d, ok := c.store.(*Dir)
-	if !ok { // an object is durable once it can be read
-		return nil
-	}
-	if !ValidName(location) {
-		return fmt.Errorf("manifest %q: %w", location, ErrName)
-	}
-	err := d.disk.syncFolder(d.path(path.Dir(location)))
-	if err != nil && !errors.Is(err, fs.ErrNotExist) { // else it was committed and collected meanwhile
-		return fmt.Errorf("syncing manifest %s: %w", location, err)
-	}
-	return nil
-}
+func (c *Catalog) Sync(location string) error { return backendOf(c.store).syncManifest(location) }
 
 // Read returns the manifest at a location. committed is the digest of the file, or empty where nobody knows it: the
 // manifest has one of itself inside. It fails with CorruptError where the file is missing or not what was written.
@@ -233,12 +217,12 @@ func (c *Catalog) shared() string { return c.job + "/shared" }
 
 // Upload stores the file at path, which never changes again, under a name that begins with the run and a slash.
 func (c *Catalog) Upload(ctx context.Context, name, path string) (record.Blob, error) {
-	return createUnreferencedFrom(ctx, c.store, c.shared()+"/"+name, path)
+	return backendOf(c.store).createUnreferencedFrom(ctx, c.shared()+"/"+name, path)
 }
 
 // Put stores content under a name as Upload does.
 func (c *Catalog) Put(ctx context.Context, name string, content []byte) (record.Blob, error) {
-	return createUnreferenced(ctx, c.store, c.shared()+"/"+name, content)
+	return backendOf(c.store).createUnreferenced(ctx, c.shared()+"/"+name, content)
 }
 
 // Discard removes a file that Upload has stored and no manifest refers to, nor ever will.
@@ -280,15 +264,10 @@ func (c *Catalog) OpenAt(ctx context.Context, blob record.Blob) (File, error) {
 
 // ReadRange fills p from an offset of a file that a manifest refers to. In a bucket that takes one
 // request, where OpenAt and ReadAt take two.
-func (c *Catalog) ReadRange(ctx context.Context, blob record.Blob, p []byte, offset int64) (err error) {
-	var f File
-	if s3, ok := c.store.(*S3); ok {
-		f, err = s3store.OpenBlob(ctx, s3, blob)
-	} else {
-		f, err = c.OpenAt(ctx, blob)
-	}
+func (c *Catalog) ReadRange(ctx context.Context, blob record.Blob, p []byte, offset int64) error {
+	f, err := backendOf(c.store).openBlob(ctx, blob)
 	if err != nil {
-		return err
+		return missing(blob, err)
 	}
 	_, err = io.ReadFull(io.NewSectionReader(f, offset, int64(len(p))), p)
 	return errors.Join(missing(blob, err), f.Close())

@@ -98,26 +98,31 @@ func (d *Dir) syncExisting(ctx context.Context, blob record.Blob) error {
 	return d.disk.syncFolder(filepath.Dir(d.path(blob.Name)))
 }
 
-// createManifest is Store.Create for a manifest.
-func createManifest(ctx context.Context, s Store, name string, content []byte) (record.Blob, error) {
-	if d, ok := s.(*Dir); ok {
-		return d.store(ctx, name, bytes.NewReader(content), d.publishManifest)
-	}
-	return s.Create(ctx, name, content)
+// The remaining methods implement backend.
+
+func (d *Dir) createManifest(ctx context.Context, name string, content []byte) (record.Blob, error) {
+	return d.store(ctx, name, bytes.NewReader(content), d.publishManifest)
 }
 
-// createUnreferenced is Store.Create for a file that a later manifest will name.
-func createUnreferenced(ctx context.Context, s Store, name string, content []byte) (record.Blob, error) {
-	if d, ok := s.(*Dir); ok {
-		return d.store(ctx, name, bytes.NewReader(content), d.publishUnreferenced)
-	}
-	return s.Create(ctx, name, content)
+func (d *Dir) createUnreferenced(ctx context.Context, name string, content []byte) (record.Blob, error) {
+	return d.store(ctx, name, bytes.NewReader(content), d.publishUnreferenced)
 }
 
-// createUnreferencedFrom is Store.CreateFrom for a file that a later manifest will name.
-func createUnreferencedFrom(ctx context.Context, s Store, name, path string) (record.Blob, error) {
-	if d, ok := s.(*Dir); ok {
-		return d.storeFile(ctx, name, path, d.publishUnreferenced)
+func (d *Dir) createUnreferencedFrom(ctx context.Context, name, path string) (record.Blob, error) {
+	return d.storeFile(ctx, name, path, d.publishUnreferenced)
+}
+
+func (d *Dir) openBlob(ctx context.Context, blob record.Blob) (File, error) {
+	return d.OpenAt(ctx, blob.Name)
+}
+
+func (d *Dir) syncManifest(location string) error {
+	if !ValidName(location) {
+		return fmt.Errorf("manifest %q: %w", location, ErrName)
 	}
-	return s.CreateFrom(ctx, name, path)
+	err := d.disk.syncFolder(d.path(path.Dir(location)))
+	if err != nil && !errors.Is(err, fs.ErrNotExist) { // else it was committed and collected meanwhile
+		return fmt.Errorf("syncing manifest %s: %w", location, err)
+	}
+	return nil
 }

@@ -1,0 +1,67 @@
+package checkpoint
+
+import (
+	"context"
+
+	"github.com/weirstream/weir/checkpoint/internal/s3store"
+	"github.com/weirstream/weir/record"
+)
+
+// backend has the operations of a Catalog that depend on the kind of store. They cannot be added to
+// Store, because other modules implement that interface.
+type backend interface {
+	// createManifest is Store.Create for a manifest.
+	createManifest(ctx context.Context, name string, content []byte) (record.Blob, error)
+	// syncManifest makes a manifest durable that another process has created.
+	syncManifest(location string) error
+	// createUnreferenced is Store.Create for a file that a later manifest will name.
+	createUnreferenced(ctx context.Context, name string, content []byte) (record.Blob, error)
+	// createUnreferencedFrom is Store.CreateFrom for such a file.
+	createUnreferencedFrom(ctx context.Context, name, path string) (record.Blob, error)
+	// openBlob is Store.OpenAt for a file whose size is known.
+	openBlob(ctx context.Context, blob record.Blob) (File, error)
+}
+
+// backendOf returns the backend of a store. It must not assert s.(backend): a store that embeds
+// *Dir would pass, and the catalog would bypass the methods that this store overrides.
+func backendOf(s Store) backend {
+	switch s := s.(type) {
+	case *Dir:
+		return s
+	case *S3:
+		return bucketBackend{plainBackend{s}, s}
+	}
+	return plainBackend{s}
+}
+
+// plainBackend uses only the methods of Store.
+type plainBackend struct{ Store }
+
+func (b plainBackend) createManifest(ctx context.Context, name string, content []byte) (record.Blob, error) {
+	return b.Create(ctx, name, content)
+}
+
+// syncManifest does nothing, because an object is durable once it can be read.
+func (plainBackend) syncManifest(string) error { return nil }
+
+func (b plainBackend) createUnreferenced(ctx context.Context, name string, content []byte) (record.Blob, error) {
+	return b.Create(ctx, name, content)
+}
+
+func (b plainBackend) createUnreferencedFrom(ctx context.Context, name, path string) (record.Blob, error) {
+	return b.CreateFrom(ctx, name, path)
+}
+
+func (b plainBackend) openBlob(ctx context.Context, blob record.Blob) (File, error) {
+	return b.OpenAt(ctx, blob.Name)
+}
+
+// bucketBackend opens a blob without a request for its size.
+type bucketBackend struct {
+	plainBackend
+	bucket *S3
+}
+
+func (b bucketBackend) openBlob(ctx context.Context, blob record.Blob) (File, error) {
+	return s3store.OpenBlob(ctx, b.bucket, blob)
+}
