@@ -16,12 +16,12 @@ import (
 	"github.com/weirstream/weir/sidecar/control"
 	"github.com/weirstream/weir/sidecar/coordinator"
 	"github.com/weirstream/weir/sidecar/internal/deliver"
+	"github.com/weirstream/weir/sidecar/internal/phasetrace"
 	"github.com/weirstream/weir/sidecar/internal/plans"
 	"github.com/weirstream/weir/sidecar/internal/restore"
-	"github.com/weirstream/weir/sidecar/internal/spans"
 	"github.com/weirstream/weir/sidecar/internal/worker"
-	"github.com/weirstream/weir/txsink"
 	"github.com/weirstream/weir/topology"
+	"github.com/weirstream/weir/txsink"
 )
 
 // attempt is one run of the job from a restore to its end, as its coordinator sees it. Each
@@ -36,7 +36,7 @@ type attempt struct {
 	written     written
 	cursors     *deliver.Cursors
 	checkpoints *checkpoints
-	spans       *spans.Checkpoints
+	spans       *phasetrace.Checkpoints
 	coordinator *coordinator.Coordinator
 	began       time.Time
 	// took are the times that the steps up to the first record have taken.
@@ -56,7 +56,7 @@ func (a *attempt) build() (err error) {
 	s := a.settings
 	a.cursors = deliver.NewCursors(a.Base.Cursors)
 	a.checkpoints = newCheckpoints(a)
-	a.spans = spans.NewCheckpoints(s.Tracer, a.Number, observer{a.metrics, a.status})
+	a.spans = phasetrace.NewCheckpoints(s.Tracer, a.Number, observer{a.metrics, a.status})
 	a.coordinator, err = coordinator.New(coordinator.Options{
 		Core: barrier.CoordinatorOptions{
 			Attempt: a.Number, Subtasks: a.Plan.Subtasks, Next: a.Base.Checkpoint + 1,

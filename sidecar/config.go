@@ -11,7 +11,7 @@ import (
 	"github.com/weirstream/weir/internal/broker/wire"
 	"github.com/weirstream/weir/internal/remote/peer"
 	"github.com/weirstream/weir/internal/remote/tracing"
-	"github.com/weirstream/weir/sidecar/internal/process"
+	"github.com/weirstream/weir/sidecar/internal/osprocess"
 	"github.com/weirstream/weir/statestore"
 	"github.com/weirstream/weir/task"
 )
@@ -29,7 +29,7 @@ func FromConfig(c *config.Config, version string, logger *slog.Logger) (Settings
 			return Settings{}, fmt.Errorf("instance: cannot read the host name, so set this key: %w", err)
 		}
 	}
-	memory := process.MemoryLimit(c, logger)
+	memory := osprocess.MemoryLimit(c, logger)
 	s := Settings{
 		Job: c.Job, Instance: instance, Version: version, Kafka: Connection(c),
 		Timeouts:  Timeouts{Start: c.Kafka.StartTimeout, Transaction: c.Kafka.TransactionTimeout, Shutdown: c.ShutdownTimeout},
@@ -41,7 +41,7 @@ func FromConfig(c *config.Config, version string, logger *slog.Logger) (Settings
 			Alignment: task.Alignment{Unaligned: c.Checkpoint.Alignment == config.Unaligned, Timeout: c.Checkpoint.AlignmentTimeout},
 		},
 		State: State{
-			Backend: statestore.Backend(c.State.Backend), Dir: c.State.Dir, Cache: int64(process.StateCache(c, memory)), ReadCache: int64(c.State.ReadCache),
+			Backend: statestore.Backend(c.State.Backend), Dir: c.State.Dir, Cache: int64(osprocess.StateCache(c, memory)), ReadCache: int64(c.State.ReadCache),
 			Synchronous: c.State.Snapshot == "sync",
 		},
 		Memory: int64(memory), Savepoints: savepointSchedule(c),

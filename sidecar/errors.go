@@ -2,7 +2,7 @@ package sidecar
 
 import (
 	"github.com/weirstream/weir/sidecar/internal/failure"
-	"github.com/weirstream/weir/sidecar/internal/process"
+	"github.com/weirstream/weir/sidecar/internal/osprocess"
 )
 
 type (
@@ -55,7 +55,7 @@ type (
 	// TopicGoneError means that a topic of the job was deleted and not recreated.
 	TopicGoneError = failure.TopicGoneError
 	// HangError means that a system call of an ended attempt does not return.
-	HangError = process.HangError
+	HangError = osprocess.HangError
 )
 
 // Values of Settings.AcceptLoss that name no source or topic.

@@ -17,8 +17,8 @@ import (
 	"github.com/weirstream/weir/sidecar/internal/cluster"
 	"github.com/weirstream/weir/sidecar/internal/failure"
 	"github.com/weirstream/weir/sidecar/internal/ops"
+	"github.com/weirstream/weir/sidecar/internal/osprocess"
 	"github.com/weirstream/weir/sidecar/internal/preflight"
-	"github.com/weirstream/weir/sidecar/internal/process"
 	"github.com/weirstream/weir/sidecar/internal/reads"
 	"github.com/weirstream/weir/sidecar/internal/rollbackwatch"
 	"github.com/weirstream/weir/sidecar/internal/statedir"
@@ -57,8 +57,8 @@ type services struct {
 	cleanup  *storeio.Cleanup
 	backups  *backup.Scheduler
 	rollback *rollbackwatch.Watcher
-	watchdog process.Watchdog
-	shutdown process.Shutdown
+	watchdog osprocess.Watchdog
+	shutdown osprocess.Shutdown
 	// lease is held while Run runs.
 	lease *statedir.Lease
 	// kafka and catalog are set once connect has succeeded.
@@ -74,7 +74,7 @@ func New(s Settings) *Job {
 	j := &Job{started: time.Now(), departure: newDeparture()}
 	j.services = services{
 		settings: &s, metrics: admin.NewMetrics(), status: status.NewTracker(s.Logger), writes: storeio.NewWrites(&s),
-		watchdog: process.NewWatchdog(), shutdown: j.departure.begun, rollback: new(rollbackwatch.Watcher), cleanup: new(storeio.Cleanup),
+		watchdog: osprocess.NewWatchdog(), shutdown: j.departure.begun, rollback: new(rollbackwatch.Watcher), cleanup: new(storeio.Cleanup),
 	}
 	j.revision, _ = Revision(s) // Run reports a pipeline that cannot be planned
 	j.backups = backup.NewScheduler(&s, j.lastCommit)

@@ -1,7 +1,7 @@
 package sidecar
 
 import (
-	"github.com/weirstream/weir/sidecar/internal/process"
+	"github.com/weirstream/weir/sidecar/internal/osprocess"
 	"github.com/weirstream/weir/sidecar/internal/settings"
 )
 
@@ -27,4 +27,4 @@ type (
 // LimitMemory tunes the garbage collector to keep the process small, and below limit bytes unless
 // limit is 0. A main function calls it once, before New. GOGC takes precedence if it is set, and so
 // does GOMEMLIMIT if limit is 0.
-func LimitMemory(limit int64) { process.LimitMemory(limit) }
+func LimitMemory(limit int64) { osprocess.LimitMemory(limit) }

@@ -10,8 +10,8 @@ import (
 	"github.com/weirstream/weir/sidecar/coordinator"
 	"github.com/weirstream/weir/sidecar/internal/failure"
 	"github.com/weirstream/weir/sidecar/internal/load"
+	"github.com/weirstream/weir/sidecar/internal/osprocess"
 	"github.com/weirstream/weir/sidecar/internal/plans"
-	"github.com/weirstream/weir/sidecar/internal/process"
 	"github.com/weirstream/weir/sidecar/internal/settings"
 	"github.com/weirstream/weir/sidecar/internal/status"
 	"github.com/weirstream/weir/txsink"
@@ -63,7 +63,7 @@ func (j *Job) Own() admin.Status {
 		s.Tracing = new(admin.Tracing)
 		s.Tracing.Exported, s.Tracing.Dropped = t.Counts()
 	}
-	s.Memory = admin.Memory{Bytes: process.MemoryInUse(), LimitBytes: j.settings.Memory}
+	s.Memory = admin.Memory{Bytes: osprocess.MemoryInUse(), LimitBytes: j.settings.Memory}
 	s.Peers = j.peers().Peers(coordinates)
 	j.peers().FillOwnOutages(&s)
 	return s

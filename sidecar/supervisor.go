@@ -13,7 +13,7 @@ import (
 	"github.com/weirstream/weir/sidecar/internal/duplicate"
 	"github.com/weirstream/weir/sidecar/internal/failure"
 	"github.com/weirstream/weir/sidecar/internal/inputwatch"
-	"github.com/weirstream/weir/sidecar/internal/process"
+	"github.com/weirstream/weir/sidecar/internal/osprocess"
 	"github.com/weirstream/weir/sidecar/internal/restore"
 	"github.com/weirstream/weir/txsink"
 )
@@ -125,7 +125,7 @@ func (s *supervisor) run(ctx context.Context) error {
 // explain adds the likely cause to the error of an attempt: the limit of open files, or another
 // job with the same name.
 func (s *supervisor) explain(ctx context.Context, a *attempt, err error, fenced int) error {
-	if hint := process.FileLimitHint(err); hint != "" {
+	if hint := osprocess.FileLimitHint(err); hint != "" {
 		err = fmt.Errorf("%w%s", err, hint)
 	}
 	if fenced > 0 && s.settings.ExactlyOnce() {

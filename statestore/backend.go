@@ -6,9 +6,9 @@ import (
 
 	"github.com/weirstream/weir/record"
 	"github.com/weirstream/weir/statestore/internal/chain"
+	"github.com/weirstream/weir/statestore/internal/handlescan"
 	"github.com/weirstream/weir/statestore/internal/lsm"
 	"github.com/weirstream/weir/statestore/internal/memtable"
-	"github.com/weirstream/weir/statestore/internal/restore"
 )
 
 // backend is what differs between the ways to keep state. The owner goroutine calls Restore, Settle
@@ -16,7 +16,7 @@ import (
 // Committed and Discarded.
 type backend interface {
 	// Restore fills the cache from handles.
-	Restore(ctx context.Context, handles []record.StateHandle, reader *restore.Reader) error
+	Restore(ctx context.Context, handles []record.StateHandle, reader *handlescan.Reader) error
 	// Settle is called once the local copies of earlier processes are out of the way.
 	Settle() error
 	// Opened is called at the end of Open, whether that succeeds or not.

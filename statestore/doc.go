@@ -36,15 +36,15 @@
 //
 // Each package below internal imports only packages that come after it in this list:
 //
-//	chain     the Pebble backend: what an incremental checkpoint consists of, and its restore
-//	restore   reads a stored handle of any backend entry by entry
-//	lsm       the Pebble databases of a store, and the flush of memory into them
-//	blob      large values outside of Pebble, their index and their garbage collection
-//	memtable  the tables in memory, eviction, and frozen views
-//	statedir  the local directory of a store, local copies of checkpoints, and downloads
-//	snapfile  the snapshot file format
-//	diskio    local file I/O: fsync failures, buffering, and the limit on open files
-//	layout    stored names, key encoding and format versions
+//	chain       the Pebble backend: what an incremental checkpoint consists of, and its restore
+//	handlescan  reads a stored handle of any backend entry by entry
+//	lsm         the Pebble databases of a store, and the flush of memory into them
+//	blob        large values outside of Pebble, their index and their garbage collection
+//	memtable    the tables in memory, eviction, and frozen views
+//	storedir    the local directory of a store, local copies of checkpoints, and downloads
+//	snapfile    the snapshot file format
+//	diskio      local file I/O: fsync failures, buffering, and the limit on open files
+//	layout      stored names, key encoding and format versions
 //
 // # Traps
 //

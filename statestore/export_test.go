@@ -7,7 +7,7 @@ import (
 
 	"github.com/weirstream/weir/statestore/internal/chain"
 	"github.com/weirstream/weir/statestore/internal/lsm"
-	"github.com/weirstream/weir/statestore/internal/statedir"
+	"github.com/weirstream/weir/statestore/internal/storedir"
 )
 
 // WithFS puts a file system under Pebble.
@@ -73,10 +73,10 @@ func (s *Store) MemoryForTables() int64 { return s.cache.Limit() }
 func (s *Store) Misses() int64 { return s.cache.Stats().Misses }
 
 // Identity is what a list of digests knows a file by.
-func Identity(info fs.FileInfo) string { return statedir.FileIdentity(info) }
+func Identity(info fs.FileInfo) string { return storedir.FileIdentity(info) }
 
 // Boot names the present start of the machine in a list of digests.
-func Boot() string { return statedir.BootID() }
+func Boot() string { return storedir.BootID() }
 
 // Entries is the bytes that the entries of all tables take, with those that were replaced.
 func (s *Store) Entries() int { return int(s.cache.Stats().EntryBytes) }

@@ -11,8 +11,8 @@ import (
 	"github.com/weirstream/weir/record"
 	"github.com/weirstream/weir/statestore/internal/chain"
 	"github.com/weirstream/weir/statestore/internal/diskio"
+	"github.com/weirstream/weir/statestore/internal/handlescan"
 	"github.com/weirstream/weir/statestore/internal/memtable"
-	"github.com/weirstream/weir/statestore/internal/restore"
 	"github.com/weirstream/weir/statestore/internal/snapfile"
 )
 
@@ -25,7 +25,7 @@ type full struct {
 	store func(ctx context.Context, n record.CheckpointID, up Uploader, write func(io.Writer) error) (record.StateHandle, error)
 }
 
-func (b *full) Restore(ctx context.Context, handles []record.StateHandle, reader *restore.Reader) error {
+func (b *full) Restore(ctx context.Context, handles []record.StateHandle, reader *handlescan.Reader) error {
 	for _, h := range handles {
 		if err := reader.Read(ctx, h, b.cache.Apply); err != nil {
 			return err

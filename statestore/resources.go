@@ -3,30 +3,30 @@ package statestore
 import (
 	"github.com/weirstream/weir/record"
 	"github.com/weirstream/weir/statestore/internal/lsm"
-	"github.com/weirstream/weir/statestore/internal/statedir"
+	"github.com/weirstream/weir/statestore/internal/storedir"
 )
 
 // ForeignError means that Options.Dir has files that are not known to be Weir's. Open deletes
 // nothing in that case. Its field Dir is the directory.
-type ForeignError = statedir.ForeignError
+type ForeignError = storedir.ForeignError
 
 // IsFolder reports whether dir is or was the directory of a store.
-func IsFolder(dir string) bool { return statedir.IsStore(dir) }
+func IsFolder(dir string) bool { return storedir.IsStore(dir) }
 
 // RemoveFolder removes the directory of a store that is not open. If it is interrupted, the
 // directory is still recognized as that of a store.
-func RemoveFolder(dir string) error { return statedir.Remove(dir) }
+func RemoveFolder(dir string) error { return storedir.Remove(dir) }
 
 // Pool is a Fetcher for stores that are opened together on one disk. It downloads a file once
 // however many stores need it, and not at all if any store has a local copy. Any goroutine may
 // call its methods.
-type Pool = statedir.Pool
+type Pool = storedir.Pool
 
 // NewPool creates a pool in dir, an empty directory on the disk of the stores. Call it before any
 // store is opened. stores are the directories of the stores and of earlier ones. The caller removes
 // dir when all stores are open.
 func NewPool(dir string, stores []string, needed []record.StateHandle, fetch Fetcher) *Pool {
-	return statedir.NewPool(dir, stores, needed, fetch)
+	return storedir.NewPool(dir, stores, needed, fetch)
 }
 
 // MaxOpenFiles is about how many files one store holds open at most, however many databases it has.

@@ -8,26 +8,26 @@ import (
 
 	"github.com/weirstream/weir/record"
 	"github.com/weirstream/weir/statestore/internal/diskio"
-	"github.com/weirstream/weir/statestore/internal/restore"
-	"github.com/weirstream/weir/statestore/internal/statedir"
+	"github.com/weirstream/weir/statestore/internal/handlescan"
+	"github.com/weirstream/weir/statestore/internal/storedir"
 )
 
 // open creates the backend and fills the tables from the handles.
 func (s *Store) open(ctx context.Context, handles []record.StateHandle, fetch Fetcher, owned func(record.KeyGroup) bool, verifyAll bool) error {
 	o := s.options
 	if o.Backend != Memory {
-		if err := statedir.Claim(o.Dir, &diskio.GuardedFS{FS: o.fs, Fail: s.fail}, &s.deleter); err != nil {
+		if err := storedir.Claim(o.Dir, &diskio.GuardedFS{FS: o.fs, Fail: s.fail}, &s.deleter); err != nil {
 			return err
 		}
 	}
 	config := o.lsmConfig()
 	config.Fail, config.Err = s.fail, s.Err
-	reader := &restore.Reader{Config: config, Owned: owned, Files: statedir.NewDownloader(o.Dir, fetch, verifyAll, config.Log)}
+	reader := &handlescan.Reader{Config: config, Owned: owned, Files: storedir.NewDownloader(o.Dir, fetch, verifyAll, config.Log)}
 	s.backend = newBackend(o, config, s.cache)
 	defer s.backend.Opened()
 	if err := s.backend.Restore(ctx, relevant(handles, o.Operator, owned), reader); err != nil {
 		if errors.Is(err, ErrCorrupt) && reader.Files.Unverified() {
-			return fmt.Errorf("%w (%w)", err, statedir.ErrUnverified)
+			return fmt.Errorf("%w (%w)", err, storedir.ErrUnverified)
 		}
 		return err
 	}
@@ -38,7 +38,7 @@ func (s *Store) open(ctx context.Context, handles []record.StateHandle, fetch Fe
 		return err
 	}
 	if verifyAll {
-		if err := statedir.ClearSuspect(o.Dir); err != nil {
+		if err := storedir.ClearSuspect(o.Dir); err != nil {
 			return err
 		}
 	}

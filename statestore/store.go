@@ -13,7 +13,7 @@ import (
 	"github.com/weirstream/weir/statestore/internal/layout"
 	"github.com/weirstream/weir/statestore/internal/lsm"
 	"github.com/weirstream/weir/statestore/internal/memtable"
-	"github.com/weirstream/weir/statestore/internal/statedir"
+	"github.com/weirstream/weir/statestore/internal/storedir"
 )
 
 // Classes of what Err returns and Persist wraps.
@@ -54,7 +54,7 @@ type Store struct {
 	options Options
 	cache   *memtable.Cache
 	backend backend
-	deleter statedir.Deleter
+	deleter storedir.Deleter
 	failure atomic.Pointer[error]
 	figures figures
 
@@ -78,9 +78,9 @@ func Open(ctx context.Context, o Options, restore []record.StateHandle, fetch Fe
 		owned = func(record.KeyGroup) bool { return true }
 	}
 	o = o.withDefaults()
-	verifyAll := statedir.IsSuspect(o.Dir)
+	verifyAll := storedir.IsSuspect(o.Dir)
 	s, err := openStore(ctx, o, restore, fetch, owned, verifyAll)
-	if errors.Is(err, statedir.ErrUnverified) {
+	if errors.Is(err, storedir.ErrUnverified) {
 		o.Log.Warn("state is corrupt in state.dir or in the checkpoint store; retrying the restore and verifying the digest of every file", "operator", o.Operator, "subtask", o.Subtask, "error", err)
 		return openStore(ctx, o, restore, fetch, owned, true)
 	}

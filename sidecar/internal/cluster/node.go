@@ -16,8 +16,8 @@ import (
 	"github.com/weirstream/weir/raftcoord"
 	"github.com/weirstream/weir/record"
 	"github.com/weirstream/weir/sidecar/internal/failure"
+	"github.com/weirstream/weir/sidecar/internal/osprocess"
 	"github.com/weirstream/weir/sidecar/internal/probe"
-	"github.com/weirstream/weir/sidecar/internal/process"
 	"github.com/weirstream/weir/sidecar/internal/settings"
 	"github.com/weirstream/weir/sidecar/internal/status"
 	"github.com/weirstream/weir/sidecar/internal/worker"
@@ -38,8 +38,8 @@ type Options struct {
 	Catalog  *checkpoint.Catalog
 	Status   *status.Tracker
 	Host     *worker.Host
-	Watchdog process.Watchdog
-	Shutdown process.Shutdown
+	Watchdog osprocess.Watchdog
+	Shutdown osprocess.Shutdown
 	View     View
 	// Advertise is the result of OwnAddress.
 	Advertise string

@@ -11,7 +11,7 @@ import (
 	"github.com/weirstream/weir/checkpoint"
 	"github.com/weirstream/weir/internal/base/sleep"
 	"github.com/weirstream/weir/sidecar/internal/failure"
-	"github.com/weirstream/weir/sidecar/internal/process"
+	"github.com/weirstream/weir/sidecar/internal/osprocess"
 	"github.com/weirstream/weir/sidecar/internal/settings"
 	"github.com/weirstream/weir/sidecar/internal/status"
 	"github.com/weirstream/weir/txsink"
@@ -22,7 +22,7 @@ type Options struct {
 	Settings *settings.Settings
 	Catalog  *checkpoint.Catalog
 	Status   *status.Tracker
-	Shutdown process.Shutdown
+	Shutdown osprocess.Shutdown
 	// Owner returns the ID that this instance, or its cluster, puts into the names of runs.
 	Owner func() string
 }

@@ -8,7 +8,7 @@ import (
 	"time"
 
 	"github.com/weirstream/weir/checkpoint"
-	"github.com/weirstream/weir/sidecar/internal/process"
+	"github.com/weirstream/weir/sidecar/internal/osprocess"
 	"github.com/weirstream/weir/statestore"
 )
 
@@ -58,7 +58,7 @@ func storeHint(err error) string {
 	case errors.Is(err, checkpoint.ErrSync), errors.Is(err, statestore.ErrSync):
 		return "; fsync failed, so the disk may lose data: replace it before the next start"
 	}
-	return process.FileLimitHint(err)
+	return osprocess.FileLimitHint(err)
 }
 
 // WrapDirectory adds the configuration key of an unusable directory to err, and the fix if known.

@@ -9,8 +9,8 @@ import (
 	"github.com/weirstream/weir/internal/broker/kafka"
 	"github.com/weirstream/weir/record"
 	"github.com/weirstream/weir/sidecar/internal/duplicate"
+	"github.com/weirstream/weir/sidecar/internal/osprocess"
 	"github.com/weirstream/weir/sidecar/internal/plans"
-	"github.com/weirstream/weir/sidecar/internal/process"
 	"github.com/weirstream/weir/sidecar/internal/settings"
 	"github.com/weirstream/weir/sidecar/internal/statedir"
 	"github.com/weirstream/weir/sidecar/internal/status"
@@ -27,7 +27,7 @@ type Options struct {
 	Status     *status.Tracker
 	Duplicates *duplicate.Detector
 	// Shutdown ends the wait for a consumer group.
-	Shutdown process.Shutdown
+	Shutdown osprocess.Shutdown
 	// Owner returns the ID that this instance, or its cluster, puts into the names of runs.
 	Owner func() string
 	// LastAttempt returns the last attempt number that the cluster agreed on, or 0.

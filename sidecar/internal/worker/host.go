@@ -15,7 +15,7 @@ import (
 	"github.com/weirstream/weir/sidecar/control"
 	"github.com/weirstream/weir/sidecar/internal/deliver"
 	"github.com/weirstream/weir/sidecar/internal/failure"
-	"github.com/weirstream/weir/sidecar/internal/process"
+	"github.com/weirstream/weir/sidecar/internal/osprocess"
 	"github.com/weirstream/weir/sidecar/internal/settings"
 	"github.com/weirstream/weir/sidecar/internal/statedir"
 	"github.com/weirstream/weir/sidecar/internal/status"
@@ -132,7 +132,7 @@ func (h *Host) restore(ctx context.Context, d control.Deploy, links Links, repor
 
 // checkFiles warns if the deployment may need more open files than the process is allowed.
 func (h *Host) checkFiles(dep *Deployment) {
-	o := process.OpenFiles{Brokers: len(dep.env.Kafka.Brokers()), Members: len(dep.deploy.Members) - 1}
+	o := osprocess.OpenFiles{Brokers: len(dep.env.Kafka.Brokers()), Members: len(dep.deploy.Members) - 1}
 	if dep.env.Settings.State.Backend == statestore.Pebble {
 		for _, st := range dep.plan.Steps {
 			if st.Keyed {
@@ -140,7 +140,7 @@ func (h *Host) checkFiles(dep *Deployment) {
 			}
 		}
 	}
-	if limit, known := process.FileLimit(); known {
+	if limit, known := osprocess.FileLimit(); known {
 		h.filesNeeded = o.Warn(dep.env.Settings.Logger, limit, h.filesNeeded)
 	}
 }

@@ -16,7 +16,7 @@ import (
 	"github.com/weirstream/weir/statestore/internal/lsm"
 	"github.com/weirstream/weir/statestore/internal/memtable"
 	"github.com/weirstream/weir/statestore/internal/snapfile"
-	"github.com/weirstream/weir/statestore/internal/statedir"
+	"github.com/weirstream/weir/statestore/internal/storedir"
 )
 
 // Config configures a Backend.
@@ -179,7 +179,7 @@ func (b *Backend) handle() record.StateHandle {
 }
 
 // localCopy returns the directory for a chain that begins at checkpoint n.
-func (b *Backend) localCopy(n record.CheckpointID) string { return statedir.LocalCopy(b.config.Dir, n) }
+func (b *Backend) localCopy(n record.CheckpointID) string { return storedir.LocalCopy(b.config.Dir, n) }
 
 // prepareDir checks the disk space and, if next has a new directory, links its files there.
 func (b *Backend) prepareDir(next chain) error {
@@ -203,7 +203,7 @@ func (b *Backend) advance(next chain, kept int) {
 		// needs the files that next leaves out.
 		b.chain.prune(func(file string) bool { return !slices.Contains(next.files, file) })
 	}
-	statedir.ListDigests(next.dir, next.files[kept:], next.blobs[kept:])
+	storedir.ListDigests(next.dir, next.files[kept:], next.blobs[kept:])
 	b.chain = next
 }
 
@@ -235,7 +235,7 @@ func (b *Backend) Discarded() []record.Blob { return b.uploads.takeDiscarded() }
 
 // Committed removes the local copies that checkpoint n does not build on. Any goroutine may call
 // it.
-func (b *Backend) Committed(n record.CheckpointID) error { return statedir.DropCopies(b.config.Dir, n) }
+func (b *Backend) Committed(n record.CheckpointID) error { return storedir.DropCopies(b.config.Dir, n) }
 
 // Close cancels the background jobs and closes the databases.
 func (b *Backend) Close() error {

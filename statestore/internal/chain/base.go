@@ -12,7 +12,7 @@ import (
 	"github.com/weirstream/weir/record"
 	"github.com/weirstream/weir/statestore/internal/layout"
 	"github.com/weirstream/weir/statestore/internal/lsm"
-	"github.com/weirstream/weir/statestore/internal/statedir"
+	"github.com/weirstream/weir/statestore/internal/storedir"
 )
 
 // ingestedPerBase is how many times the upload of a base the ingested SSTables must hold before a
@@ -63,7 +63,7 @@ func (b *Backend) persistBase(ctx context.Context, s *snapshot, up Uploader) err
 		return err
 	}
 	b.ready, b.chain, b.priced = "", fresh, 0
-	statedir.ListDigests(dir, fresh.files, fresh.blobs)
+	storedir.ListDigests(dir, fresh.files, fresh.blobs)
 	b.uploads.forget(b.uploads.list(), fresh.files)
 	b.hasBase.Store(true)
 	b.complete.Store(true)
@@ -92,7 +92,7 @@ func (b *Backend) considerNextBase(ctx context.Context, s *snapshot, up Uploader
 // beginNextBase takes a Pebble checkpoint of the state of checkpoint n and starts its upload. up is
 // the snapshot's Uploader, which stays valid as long as the store is open.
 func (b *Backend) beginNextBase(n record.CheckpointID, up Uploader) error {
-	next := &nextBase{after: n, dir: filepath.Join(b.config.Dir, statedir.NextBaseDir), known: b.uploads.list()}
+	next := &nextBase{after: n, dir: filepath.Join(b.config.Dir, storedir.NextBaseDir), known: b.uploads.list()}
 	if err := errors.Join(b.dbs.CheckSpace(), os.RemoveAll(next.dir)); err != nil {
 		return err
 	}
@@ -152,7 +152,7 @@ func (next *nextBase) extend(current chain, dir string) (chain, error) {
 	}
 	moved := chain{dir: dir, files: next.result.files}
 	moved.prune(collected)
-	statedir.ListDigests(dir, fresh.files, fresh.blobs)
+	storedir.ListDigests(dir, fresh.files, fresh.blobs)
 	return fresh, nil
 }
 

@@ -13,9 +13,9 @@ import (
 
 	"github.com/weirstream/weir/record"
 	"github.com/weirstream/weir/statestore/internal/blob"
+	"github.com/weirstream/weir/statestore/internal/handlescan"
 	"github.com/weirstream/weir/statestore/internal/lsm"
 	"github.com/weirstream/weir/statestore/internal/memtable"
-	"github.com/weirstream/weir/statestore/internal/restore"
 	"github.com/weirstream/weir/statestore/internal/snapfile"
 )
 
@@ -45,7 +45,7 @@ func openEmpty(t *testing.T) *Backend {
 			t.Error(err)
 		}
 	})
-	if err := errors.Join(b.Restore(t.Context(), nil, &restore.Reader{Owned: all}), b.Settle()); err != nil {
+	if err := errors.Join(b.Restore(t.Context(), nil, &handlescan.Reader{Owned: all}), b.Settle()); err != nil {
 		t.Fatal(err)
 	}
 	b.Opened()

@@ -14,7 +14,7 @@ import (
 	"github.com/weirstream/weir/statestore/internal/layout"
 	"github.com/weirstream/weir/statestore/internal/lsm"
 	"github.com/weirstream/weir/statestore/internal/snapfile"
-	"github.com/weirstream/weir/statestore/internal/statedir"
+	"github.com/weirstream/weir/statestore/internal/storedir"
 )
 
 // persistDelta adds the changes of a snapshot to the chain. A retry does not write the file again,
@@ -35,7 +35,7 @@ func (b *Backend) persistDelta(ctx context.Context, s *snapshot, up Uploader) er
 		return err
 	}
 	b.chain.add(file, stored)
-	statedir.ListDigests(b.chain.dir, []string{file}, []record.Blob{stored})
+	storedir.ListDigests(b.chain.dir, []string{file}, []record.Blob{stored})
 	if s.kind == delta {
 		b.beginMerge(s.n, up)
 	}

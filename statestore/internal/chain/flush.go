@@ -10,7 +10,7 @@ import (
 
 	"github.com/weirstream/weir/internal/base/durable"
 	"github.com/weirstream/weir/statestore/internal/layout"
-	"github.com/weirstream/weir/statestore/internal/statedir"
+	"github.com/weirstream/weir/statestore/internal/storedir"
 )
 
 // flush is the SSTables of one checkpoint while they are written and uploaded in the background.
@@ -43,7 +43,7 @@ func (b *Backend) persistAndFlush(ctx context.Context, s *snapshot, up Uploader)
 	if err := b.persistDelta(ctx, s, up); err != nil {
 		return err
 	}
-	dir := filepath.Join(b.config.Dir, statedir.FlushDir)
+	dir := filepath.Join(b.config.Dir, storedir.FlushDir)
 	below := chain{dir: dir, files: slices.Clone(b.chain.files), blobs: slices.Clone(b.chain.blobs)}
 	f := &flush{snapshot: snapshot{n: s.n, frozen: s.held, below: below}, blobs: b.dbs.BlobFiles()}
 	b.flush = f

@@ -13,17 +13,17 @@ import (
 	"github.com/weirstream/weir/internal/base/durable"
 	"github.com/weirstream/weir/record"
 	"github.com/weirstream/weir/statestore/internal/diskio"
+	"github.com/weirstream/weir/statestore/internal/handlescan"
 	"github.com/weirstream/weir/statestore/internal/layout"
 	"github.com/weirstream/weir/statestore/internal/lsm"
 	"github.com/weirstream/weir/statestore/internal/memtable"
-	"github.com/weirstream/weir/statestore/internal/restore"
 	"github.com/weirstream/weir/statestore/internal/snapfile"
 )
 
 // restorer is the state of one call of Restore.
 type restorer struct {
 	*Backend
-	reader *restore.Reader
+	reader *handlescan.Reader
 	// adopted are the handles whose databases the store continues with.
 	adopted []record.StateHandle
 	// copied are the handles to read entry by entry: those of other backends, and those whose
@@ -41,13 +41,13 @@ type restorer struct {
 // Restore opens the databases and fills the cache from handles, which it may reorder. It adopts the
 // databases of the checkpoint, whichever subtasks wrote them, and reads the deltas. If there is one
 // handle and all its key groups are owned, as after a restart, its chain continues.
-func (b *Backend) Restore(ctx context.Context, handles []record.StateHandle, reader *restore.Reader) error {
+func (b *Backend) Restore(ctx context.Context, handles []record.StateHandle, reader *handlescan.Reader) error {
 	r := &restorer{Backend: b, reader: reader}
 	// The largest come first: if there are too many databases, the smallest are copied.
 	slices.SortStableFunc(handles, func(x, y record.StateHandle) int { return cmp.Compare(sizeOf(y), sizeOf(x)) })
 	for _, h := range handles {
 		if err := r.inherit(ctx, h); err != nil {
-			return restore.Failed(err, h)
+			return handlescan.Failed(err, h)
 		}
 	}
 	if err := r.assignGroups(ctx); err != nil {
@@ -205,7 +205,7 @@ func (r *restorer) readDeltas(ctx context.Context, whole bool, apply snapfile.Vi
 			dir = filepath.Join(r.config.Dir, fmt.Sprintf("deltas-%d", i))
 		}
 		if err := r.reader.ReadFiles(ctx, deltas, dir, apply); err != nil {
-			return restore.Failed(err, h)
+			return handlescan.Failed(err, h)
 		}
 		r.deltas.bytes += sizeOf(deltas)
 		r.deltas.deltas += len(deltas.Paths)

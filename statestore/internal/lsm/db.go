@@ -22,7 +22,7 @@ import (
 	"github.com/weirstream/weir/statestore/internal/blob"
 	"github.com/weirstream/weir/statestore/internal/diskio"
 	"github.com/weirstream/weir/statestore/internal/layout"
-	"github.com/weirstream/weir/statestore/internal/statedir"
+	"github.com/weirstream/weir/statestore/internal/storedir"
 	"github.com/weirstream/weir/statestore/multiget"
 )
 
@@ -272,7 +272,7 @@ func (l logger) Errorf(format string, args ...any) {
 
 // damaged says that a file of the store in dir is not as it was written. No file there is trusted any more then.
 func (l logger) damaged(dir, path string, details error) {
-	statedir.MarkSuspect(dir, details)
+	storedir.MarkSuspect(dir, details)
 	l.Fatalf("%s is corrupt: %v", path, details)
 }
 

@@ -1,5 +1,5 @@
-// Package spans turns the phases of checkpoints into traces.
-package spans
+// Package phasetrace turns the phases of checkpoints into traces.
+package phasetrace
 
 import (
 	"time"

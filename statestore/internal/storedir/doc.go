@@ -1,4 +1,4 @@
-// Package statedir manages the local directory of one store, and fills it from the checkpoint
+// Package storedir manages the local directory of one store, and fills it from the checkpoint
 // store.
 //
 // The directory is a cache: a restore reads checkpoints only. Claim empties the directory, but only
@@ -9,4 +9,4 @@
 // such a file instead of downloading it, if the file is known to have the right digest. A Pool does
 // the same across the stores of one process. After a checksum failure the directory is marked as
 // suspect, and the next restore verifies every digest.
-package statedir
+package storedir

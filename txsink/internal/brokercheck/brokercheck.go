@@ -1,6 +1,6 @@
-// Package preflight checks that a Kafka cluster fits a job before the job reads or writes, and
+// Package brokercheck checks that a Kafka cluster fits a job before the job reads or writes, and
 // creates the job's ledger topic.
-package preflight
+package brokercheck
 
 import (
 	"context"

@@ -1,4 +1,4 @@
-package process
+package osprocess
 
 // Shutdown is closed when a graceful shutdown is requested.
 type Shutdown <-chan struct{}

@@ -1,10 +1,10 @@
-// Package restore reads the entries of a stored state handle one by one, whichever backend wrote
+// Package handlescan reads the entries of a stored state handle one by one, whichever backend wrote
 // it.
 //
 // This is the general way to restore, and the only one for the memory and fs backends. The Pebble
 // backend (package chain) reuses the databases of a checkpoint where it can, and comes here for the
 // deltas and for everything else.
-package restore
+package handlescan
 
 import (
 	"bytes"
@@ -20,14 +20,14 @@ import (
 	"github.com/weirstream/weir/statestore/internal/layout"
 	"github.com/weirstream/weir/statestore/internal/lsm"
 	"github.com/weirstream/weir/statestore/internal/snapfile"
-	"github.com/weirstream/weir/statestore/internal/statedir"
+	"github.com/weirstream/weir/statestore/internal/storedir"
 )
 
 // Reader reads handles for one store.
 type Reader struct {
 	// Config is used to open stored databases. Temporary directories are created in Config.Dir.
 	Config lsm.Config
-	Files  *statedir.Downloader
+	Files  *storedir.Downloader
 	// Owned reports whether a key group belongs to the store. Entries of others are skipped.
 	Owned func(record.KeyGroup) bool
 }

@@ -1,3 +1,0 @@
-// Package process manages the operating system process of an instance: its memory limit and garbage
-// collector, its limit on open files, the shutdown request, and the detection of calls that hang.
-package process
