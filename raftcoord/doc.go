@@ -1,6 +1,8 @@
 // Package raftcoord decides, by Raft, which instance of a job coordinates, and keeps what the coordinators tell each other:
 // who the members are, which attempt runs, which checkpoints are prepared and committed.
 //
+// This package is part of Weir's implementation. Programs that embed Weir use package weir.
+//
 // Nothing here is needed for exactly once. Kafka's fence and the witness in the ledger decide what happened; two coordinators, a
 // lost log or a wiped disk delay a job and never change its results. Raft is here so that there is one coordinator soon, and
 // so that attempts have numbers that only grow.

@@ -2,6 +2,8 @@
 // snapshots at barriers. A Store belongs to one operator in one subtask, because a barrier reaches
 // the operators of a subtask at different times.
 //
+// This package is part of Weir's implementation. Programs that embed Weir use package weir.
+//
 // # Data flow
 //
 //	operator ── Upsert ──▶ Table ─▶ one shard per key group         owner goroutine

@@ -1,5 +1,7 @@
 // Package txsink writes results to Kafka, exactly once.
 //
+// This package is part of Weir's implementation. Programs that embed Weir use package weir.
+//
 // # One transaction for all
 //
 // All lanes of a Writer write with one identity (transactional id, producer id, epoch) at a time. Each output partition has

@@ -1,5 +1,7 @@
 // Package assign gives the subtasks of a job to its instances.
 //
+// This package is part of Weir's implementation. Programs that embed Weir use package weir.
+//
 // A subtask owns source partitions, key groups and output partitions as the plan says, whoever runs it, so each of those has
 // one owner in every assignment. The assignment is balanced: no instance has two subtasks more than another. It is sticky: a
 // subtask stays where it was, with its state, unless balance moves it. Among those it is one in which few instances write to the

@@ -1,5 +1,7 @@
 // Package retention tells in time when input that a restore would read again is about to leave Kafka's logs.
 //
+// This package is part of Weir's implementation. Programs that embed Weir use package weir.
+//
 // A checkpoint is worth what can be read after it. While a job stands still or lags, the brokers go on deleting, and when they pass its last
 // committed position the next restart can only stop at the gap. So a Guard compares positions with the logs now and then. It goes by the
 // timestamps of records, as the brokers do, and for topics that are limited in size by how fast they grow.

@@ -1,6 +1,8 @@
 // Package lookup reads keys of checkpoints in place, from the checkpoint store. It never touches
 // the tables of a running job.
 //
+// This package is part of Weir's implementation. Programs that embed Weir use package weir.
+//
 // The state of a subtask is a list of snapshot files, as a rule deltas, over Pebble databases. A
 // read tries the snapshot files from the newest on, and then the database of the key group. Stored
 // files never change, and consecutive checkpoints share most of them. A Cache therefore keeps what

@@ -1,5 +1,7 @@
 // Package multiget looks up many keys of a Pebble database together, as MultiGet of RocksDB does. Pebble has no such call.
 //
+// This package is part of Weir's implementation. Programs that embed Weir use package weir.
+//
 // Its iterator goes through all levels for each key: it takes the filter of each table out of the cache anew, reads the versions that a newer table has
 // replaced, and puts each block into the cache, where those that are read once drive out the filters. Here the tables are gone through once, the newest
 // first, each with all keys that are still missing. Filters and indexes are cached; blocks of entries are not, for what is asked for often the caller has

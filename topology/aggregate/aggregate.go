@@ -1,6 +1,8 @@
 // Package aggregate holds the keyed operator that folds records into one row per key: count, sum, min, max, avg, first,
 // last, count_distinct, approx_distinct, percentile, stddev, collect, several at once.
 //
+// This package is part of Weir's implementation. Programs that embed Weir use package weir.
+//
 // All that a key has lies in one value, which the state hands out for change in place: accumulators of a fixed size, and behind them the text that is
 // first, last, least or greatest. Only the values that count_distinct has seen are in a table of their own. Null arguments are left out, as in SQL;
 // tombstones are passed over.
