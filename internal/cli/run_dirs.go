@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"io/fs"
 	"path/filepath"
+	"slices"
 	"strings"
 	"syscall"
 
@@ -13,12 +14,14 @@ import (
 	"github.com/weirstream/weir/config"
 )
 
-const (
-	// systemDir holds the defaults of state.dir and checkpoint.store.
-	systemDir = "/var/lib/weir"
-	// userDir is what messages suggest in its place, as a shell reads it.
-	userDir = "$HOME/.local/state/weir"
-)
+// userDir is what messages suggest in place of the default directories, as a shell reads it.
+const userDir = "$HOME/.local/state/weir"
+
+// defaultOf returns the default of an existing configuration key.
+func defaultOf(path string) string {
+	keys := config.Keys()
+	return keys[slices.IndexFunc(keys, func(k config.Key) bool { return k.Path == path })].Default
+}
 
 // explainDefaultDirs replaces the error of a job that could not create its default directories by
 // one line with all settings to change. It returns other errors unchanged.
@@ -26,16 +29,18 @@ const (
 // Weir does not choose another directory itself: a container would lose a store in its home
 // directory, and a job cannot continue without its store.
 func explainDefaultDirs(err error, c *config.Config, canCreate func(dir string) bool) error {
+	state := defaultOf("state.dir")
+	systemDir := filepath.Dir(state) // also holds the default of checkpoint.store
 	failed, ok := errors.AsType[*fs.PathError](err)
 	if !ok || failed.Op != "mkdir" || !strings.HasPrefix(failed.Path+"/", systemDir+"/") ||
 		!errors.Is(failed, fs.ErrPermission) && !errors.Is(failed, syscall.EROFS) {
 		return err
 	}
 	var keys, variables []string
-	if dir := systemDir + "/state"; c.State.Dir == dir && !canCreate(dir) {
+	if c.State.Dir == state && !canCreate(state) {
 		keys, variables = append(keys, "state.dir"), append(variables, `WEIR__STATE__DIR="`+userDir+`/state"`)
 	}
-	if dir := systemDir + "/checkpoints"; c.Checkpoint.Store == "file://"+dir && !canCreate(dir) {
+	if c.Checkpoint.Store == defaultOf("checkpoint.store") && !canCreate(c.Checkpoint.Dir()) {
 		keys = append(keys, "checkpoint.store")
 		variables = append(variables, `WEIR__CHECKPOINT__STORE="file://`+userDir+`/checkpoints"`)
 	}

@@ -12,6 +12,7 @@ import (
 )
 
 func TestDefaultDirsAreExplainedInOneLine(t *testing.T) {
+	const systemDir = "/var/lib/weir"
 	const state, store = "WEIR__STATE__DIR=", "WEIR__CHECKPOINT__STORE="
 	for name, test := range map[string]struct {
 		store, path, writable string
