@@ -16,7 +16,7 @@ import (
 const rowsTable = "rows"
 
 // storedRow is the state of a key. It is stored as three varints (partition, offset, due), a byte
-// that is 1 if pending is set, and a change from emitted to row.
+// of flags, and a change from emitted to row.
 type storedRow struct {
 	version
 	// row is nil for a deleted key that is remembered for its offset.
@@ -24,14 +24,23 @@ type storedRow struct {
 	// pending is true between two changes with the same due time. emitted is the row before the first.
 	pending bool
 	emitted []byte
+	// unscanned is true until the readers of a backfill have the row. It occurs only in checkpoints
+	// whose blueprint has that backfill.
+	unscanned bool
 }
+
+const pendingFlag, unscannedFlag = 1, 2
 
 func (s *storedRow) append(dst []byte) []byte {
 	dst = binary.AppendVarint(binary.AppendVarint(binary.AppendVarint(dst, s.partition), s.offset), s.due)
-	if s.pending {
-		return change.Append(append(dst, 1), s.emitted, s.row)
+	var flags byte
+	if s.unscanned {
+		flags = unscannedFlag
 	}
-	return change.Append(append(dst, 0), nil, s.row)
+	if s.pending {
+		return change.Append(append(dst, flags|pendingFlag), s.emitted, s.row)
+	}
+	return change.Append(append(dst, flags), nil, s.row)
 }
 
 var errCorrupt = step.Fatal(errors.New("a row of a table in the state is corrupt"))
@@ -44,7 +53,7 @@ func readRow(stored []byte) (s storedRow, err error) {
 		}
 		stored = stored[n:]
 	}
-	s.pending = stored[0] == 1
+	s.pending, s.unscanned = stored[0]&pendingFlag != 0, stored[0]&unscannedFlag != 0
 	if s.emitted, s.row, err = change.Rows(stored[1:]); !s.pending {
 		s.emitted = s.row
 	}
@@ -78,6 +87,8 @@ type rows struct {
 	topicTags []int64
 	deleted   deletions
 	buf       []byte
+	// scan is nil outside a backfill.
+	scan *scan
 }
 
 // NewRows returns the operator of the stage Rows behind an operator.
@@ -104,11 +115,12 @@ func newRows(ctx *verb.Context, h *rows) (_ verb.Operator, err error) {
 		return nil, err
 	}
 	h.timed, h.notices = ctx.Timed, ctx.Notices
-	return keyed.New(ctx, keyed.Options{Ordered: ctx.Timed && !h.arrival, Arrival: h.arrival, NoKey: errNoKey}, h)
+	o, err := keyed.New(ctx, keyed.Options{Ordered: ctx.Timed && !h.arrival, Arrival: h.arrival, NoKey: errNoKey}, h)
+	return &rowsOperator{Operator: o, ctx: ctx, handler: h, floor: record.NoTime}, err
 }
 
-func (h *rows) load(c *keyed.Call) (storedRow, error) {
-	stored, found, err := h.table.Get(c.Group, c.Key)
+func (h *rows) load(group record.KeyGroup, key []byte) (storedRow, error) {
+	stored, found, err := h.table.Get(group, key)
 	if err != nil || !found {
 		return storedRow{version: noVersion}, err
 	}
@@ -121,7 +133,7 @@ func (h *rows) Record(c *keyed.Call, r *record.Record) error {
 	if err != nil {
 		return err
 	}
-	s, err := h.load(c)
+	s, err := h.load(c.Group, c.Key)
 	if err != nil {
 		return err
 	}
@@ -136,9 +148,11 @@ func (h *rows) Record(c *keyed.Call, r *record.Record) error {
 		s.row, s.partition, s.offset, s.due = r.Value, int64(r.Partition), r.Offset, c.Time
 	}
 	if s.pending = !last; last && !change.Same(s.emitted, s.row) {
-		h.emit(c, r, &s)
+		if err := h.emit(c, r, &s); err != nil {
+			return err
+		}
 	}
-	if s.row == nil && last {
+	if s.row == nil && last && !s.unscanned {
 		if !h.byOffset {
 			return h.table.Delete(c.Group, c.Key)
 		}
@@ -163,18 +177,22 @@ func (h *rows) replaces(c *keyed.Call, r *record.Record, s *storedRow) bool {
 }
 
 // emit passes a change on. Its event time is its due time, so no change is ever late.
-func (h *rows) emit(c *keyed.Call, r *record.Record, s *storedRow) {
+func (h *rows) emit(c *keyed.Call, r *record.Record, s *storedRow) error {
+	if emits, err := h.scan.admit(c, s); !emits {
+		return err
+	}
 	value := change.Pack(c.Batch, s.emitted, s.row)
 	if h.timed && c.Time > r.Timestamp {
 		c.Emit(value, c.Time)
 	} else {
 		c.Pass(value)
 	}
+	return nil
 }
 
 // Timer implements keyed.Handler. It forgets a deleted key once no older change of it can come.
 func (h *rows) Timer(c *keyed.Call, _ []byte) error {
-	s, err := h.load(c)
+	s, err := h.load(c.Group, c.Key)
 	if err != nil || s.row != nil || s.due+h.disorder > c.Time {
 		return err
 	}

@@ -7,6 +7,7 @@ import (
 	"github.com/weirstream/weir/record"
 	"github.com/weirstream/weir/topology/format"
 	"github.com/weirstream/weir/topology/internal/keyed"
+	"github.com/weirstream/weir/topology/internal/keylist"
 	"github.com/weirstream/weir/topology/internal/ordering"
 	"github.com/weirstream/weir/topology/verb"
 )
@@ -70,7 +71,7 @@ func (s *State) Tables() []verb.TableSpec {
 	tables := []verb.TableSpec{keyed.QueueTable(in)}
 	tables[0].Hidden = !s.Timed // without event time, a stage buffers nothing
 	if s.Kind == Rows {
-		tables = append(tables, verb.TableSpec{Name: rowsTable, Render: s.renderRow})
+		tables = append(tables, verb.TableSpec{Name: rowsTable, Render: s.renderRow}, keylist.Table(unscannedTable))
 	}
 	if s.Kind == Rows && s.Timed {
 		tables = append(tables, verb.TableSpec{Name: disorderTable, Keys: verb.GroupKey, Merge: greater})
