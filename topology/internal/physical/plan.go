@@ -4,6 +4,7 @@ import (
 	"slices"
 
 	"github.com/weirstream/weir/internal/broker/subscription"
+	"github.com/weirstream/weir/internal/formats/backfill"
 	"github.com/weirstream/weir/record"
 	"github.com/weirstream/weir/topology/internal/dag"
 	"github.com/weirstream/weir/topology/internal/written"
@@ -26,6 +27,8 @@ type Plan struct {
 	Steps   []Step
 	Edges   []Edge
 	Outputs []Output
+	// Backfill is nil unless SetBackfill has set it.
+	Backfill *backfill.Work
 
 	// The remaining fields are for the compiler, and are not public API.
 
@@ -104,6 +107,8 @@ type Step struct {
 	Partial bool
 	// Combiner is true if the step pre-aggregates the input of the step that it leads to.
 	Combiner bool
+	// Backfill is set for a table whose stored rows go to new or changed readers.
+	Backfill *backfill.Scan
 
 	// The remaining fields are for the compiler, and are not public API.
 
