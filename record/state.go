@@ -28,6 +28,9 @@ type StateHandle struct {
 	Paths []string `json:"paths,omitempty"`
 	// Databases are the key groups of each database where the state lies in several, as after a change of the number of subtasks.
 	Databases [][]KeyGroup `json:"databases,omitempty"`
+	// Backfilling is true for a table whose new readers still lack rows. Only the report of a subtask
+	// has it. A manifest records the backfill in its blueprint.
+	Backfilling bool `json:"backfilling,omitempty"`
 }
 
 // InFlight says where the records lie that the barrier of one checkpoint has overtaken, as one subtask has them.

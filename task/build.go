@@ -159,6 +159,9 @@ func buildStep(s *Subtask, i int, st topology.Step) (err error) {
 	if st.Async && err == nil {
 		attachAsync(s, i)
 	}
+	if st.Backfill != nil && err == nil {
+		err = attachScan(s, i)
+	}
 	if st.Gated {
 		s.gate.steps[i], _ = s.steps[i].operator.(topology.Gated)
 	}

@@ -37,6 +37,9 @@ type chain struct {
 	ahead []Restored
 	// aheadRecords counts the records in ahead, for other goroutines.
 	aheadRecords atomic.Int64
+	// scanning is true while the chain has the scanned rows of a table. None of them may wait in
+	// ahead, because changes of the same rows follow at once.
+	scanning bool
 	// ended is true once the final barrier has passed. No transaction takes results after it.
 	ended bool
 	// async is the operator of the first step, if that is asynchronous.

@@ -37,6 +37,8 @@ type checkpoint struct {
 type frozen struct {
 	operator string
 	snapshot Snapshot
+	// backfilling is record.StateHandle.Backfilling.
+	backfilling bool
 }
 
 // pass lets barrier b through chain c: results owed, state frozen, barrier sent on. Where there is no room for all that is owed, the chain goes on with it in
@@ -156,7 +158,7 @@ func (s *Subtask) passStep(i int, cp *checkpoint) (more bool, err error) {
 	}
 	if !more && st.state != nil {
 		begin := time.Now()
-		cp.snapshots = append(cp.snapshots, frozen{s.opts.Plan.Steps[i].Name, st.state.Freeze(cp.id)})
+		cp.snapshots = append(cp.snapshots, frozen{s.opts.Plan.Steps[i].Name, st.state.Freeze(cp.id), st.scan != nil})
 		cp.froze += time.Since(begin)
 	}
 	return more, nil

@@ -29,7 +29,7 @@ func (s *Subtask) processParts(i int, b *record.Batch) error {
 		}
 		clear(b.Records[:cap(b.Records)]) // the rest keeps their array, and all that it refers to
 		// What a later operator of the chain has left comes from earlier records.
-		if later := len(c.ahead) - waiting; later > 0 || c.index > 0 && c.phase != passingBarrier && !c.hasCapacity() {
+		if later := len(c.ahead) - waiting; later > 0 || c.index > 0 && c.phase != passingBarrier && !c.scanning && !c.hasCapacity() {
 			var own record.Batch // which is never reset, see chain.ahead
 			own.KeepAll(rest)
 			s.stats.Steps[i].RecordsIn.Add(-int64(len(rest))) // they come again

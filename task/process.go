@@ -27,6 +27,11 @@ func (s *Subtask) process(i int, b *record.Batch) error {
 
 // emit passes the results of step i on.
 func (s *Subtask) emit(i int, b *record.Batch) error {
+	if scan := s.steps[i].scan; scan != nil {
+		if err := scan.flush(); err != nil {
+			return err
+		}
+	}
 	st := &s.opts.Plan.Steps[i]
 	s.stats.Steps[i].RecordsOut.Add(int64(len(b.Records)))
 	return s.deliver(st.Chain, st.Out, b)

@@ -12,6 +12,9 @@ import (
 
 // reject deals with a record that step i cannot process, by the policy of the source that it comes from.
 func (s *Subtask) reject(i int, r *record.Record, cause error) error {
+	if s.steps[i].repeats {
+		return nil
+	}
 	st := &s.opts.Plan.Steps[i]
 	rejection := st.Rejection(r.Source)
 	if errors.As(cause, new(deadletter.LateError)) {

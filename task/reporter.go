@@ -85,7 +85,7 @@ func (r *reporter) save(ctx context.Context, cp *checkpoint) error {
 		if err != nil {
 			return fmt.Errorf("checkpoint %d of operator %s: %w", cp.id, f.operator, err)
 		}
-		h.Subtask, h.Operator = r.opts.Index, f.operator
+		h.Subtask, h.Operator, h.Backfilling = r.opts.Index, f.operator, f.backfilling
 		report.States = append(report.States, h)
 	}
 	if len(cp.overtaken) > 0 {

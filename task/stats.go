@@ -38,6 +38,10 @@ type StepStats struct {
 	Buffered atomic.Int64
 	// Waiting is the number of records and timers that an asynchronous or a paused step has not finished.
 	Waiting atomic.Int64
+	// Backfilling is true for a table whose new readers still lack rows. BackfillKeys is the number
+	// of keys that it has yet to scan.
+	Backfilling  atomic.Bool
+	BackfillKeys atomic.Int64
 	// Service is nil unless the step calls a service.
 	Service *service.Stats
 	// Retries is nil unless the step can ask for a retry.

@@ -27,6 +27,10 @@ type step struct {
 	watermark int64
 	// retrier is nil unless the operator can ask for a retry.
 	retrier *retrier
+	// scan is nil unless the step is a table with an unfinished backfill. repeats is true while the
+	// step has scanned rows to which it has applied on_error before.
+	scan    *tableScan
+	repeats bool
 	// state is nil for an operator without keyed state.
 	state State
 	// owed holds what the operator emits at a barrier or a watermark, part the results of one that is parted.

@@ -1,0 +1,111 @@
+package task
+
+import (
+	"bytes"
+	"errors"
+
+	"github.com/weirstream/weir/internal/formats/backfill"
+	"github.com/weirstream/weir/record"
+	"github.com/weirstream/weir/topology"
+)
+
+// scannable is the operator of a table that can give its stored rows to new readers.
+type scannable interface {
+	// StartBackfill makes later calls of the operator append scanned rows to out, each key once.
+	StartBackfill(recomputed bool, out *record.Batch) error
+	// BackfillProgress returns the number of keys that are left, and whether the scan is done.
+	BackfillProgress() (keys int64, done bool)
+	// Deletion returns the value of a change that leaves its key without a row.
+	Deletion() []byte
+}
+
+// tableScan takes the scanned rows of a table to the readers of a backfill. The routes lie within the
+// chain of the table, so no record is ever in flight on them.
+type tableScan struct {
+	subtask *Subtask
+	step    int
+	table   scannable
+	rows    record.Batch
+}
+
+// attachScan starts the scan of step i.
+func attachScan(s *Subtask, i int) error {
+	table, ok := s.steps[i].operator.(scannable)
+	if !ok {
+		return errors.New("the backfill scans this step, which stores no table")
+	}
+	t := &tableScan{subtask: s, step: i, table: table}
+	if err := table.StartBackfill(s.opts.Plan.Steps[i].Backfill.Recomputed, &t.rows); err != nil {
+		return err
+	}
+	s.steps[i].scan = t
+	t.publish()
+	return nil
+}
+
+// publish updates the statistics, and detaches a scan that is done.
+func (t *tableScan) publish() {
+	keys, done := t.table.BackfillProgress()
+	stats := &t.subtask.stats.Steps[t.step]
+	stats.BackfillKeys.Store(keys)
+	if stats.Backfilling.Store(!done); done {
+		t.subtask.steps[t.step].scan = nil
+	}
+}
+
+// flush delivers the rows that the last call of the table has scanned.
+func (t *tableScan) flush() error {
+	if t.publish(); len(t.rows.Records) == 0 {
+		return nil
+	}
+	st := &t.subtask.opts.Plan.Steps[t.step]
+	c := t.subtask.chains[st.Chain]
+	nested := c.scanning
+	c.scanning = true
+	err := t.follow(st.Backfill.Routes, &t.rows)
+	c.scanning = nested
+	t.rows.Reset()
+	return err
+}
+
+func (t *tableScan) follow(routes []backfill.Route, b *record.Batch) error {
+	for _, route := range routes {
+		own := b.Clone()
+		if err := t.take(route, own); err != nil {
+			return err
+		}
+		own.Reset()
+	}
+	return nil
+}
+
+func (t *tableScan) take(route backfill.Route, b *record.Batch) error {
+	if len(route.Next) == 0 {
+		if t.settleDeletions(b, route.Tombstones); len(b.Records) == 0 {
+			return nil
+		}
+		return t.subtask.process(route.Step, b)
+	}
+	st := &t.subtask.steps[route.Step]
+	st.repeats = route.Repeats
+	err := st.call(func(op topology.Operator) error { return op.Process(b) })
+	if st.repeats = false; err != nil {
+		return err
+	}
+	return t.follow(route.Next, b)
+}
+
+// settleDeletions removes the deletions from b. If they are wanted, it adds one for each scanned key
+// that has no row in b. The steps of a route keep the keys and the order of their records.
+func (t *tableScan) settleDeletions(b *record.Batch, wanted bool) {
+	rest, deletion := b.Records, t.table.Deletion()
+	b.Records = make([]record.Record, 0, len(t.rows.Records))
+	for _, r := range t.rows.Records {
+		if r.Value = deletion; len(rest) > 0 && bytes.Equal(rest[0].Key, r.Key) {
+			r, rest = rest[0], rest[1:]
+		}
+		if wanted || !bytes.Equal(r.Value, deletion) {
+			b.Records = append(b.Records, r)
+		}
+	}
+}
