@@ -20,6 +20,8 @@ type Operator struct {
 	Watermark Watermark `json:"watermark,omitzero"`
 	// Sources are the sources with event time and the tables that feed such an operator.
 	Sources []string `json:"sources,omitempty"`
+	// Backfill is absent unless the step is a table with an unfinished backfill.
+	Backfill *Backfill `json:"backfill,omitempty"`
 	// Wait tells what the operator waits for. The server fills it in.
 	Wait *Wait `json:"wait,omitempty"`
 }
@@ -119,6 +121,7 @@ func (s *Status) AddOperator(part Operator) {
 	o := &s.Operators[i]
 	o.RecordsIn, o.RecordsOut = o.RecordsIn+part.RecordsIn, o.RecordsOut+part.RecordsOut
 	o.Late, o.BufferedBytes = o.Late+part.Late, o.BufferedBytes+part.BufferedBytes
+	o.Backfill = o.Backfill.plus(part.Backfill)
 	if part.Watermark.State != "" && part.Watermark.compare(o.Watermark) < 0 {
 		o.Watermark = part.Watermark
 	}

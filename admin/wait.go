@@ -13,7 +13,7 @@ import (
 // Wait tells why the watermark of an operator is not further, and so why its windows stay open.
 type Wait struct {
 	Reason WaitReason `json:"reason"`
-	// Source and Partition hold the operator back. Partition is -1 for WaitUnreported.
+	// Source and Partition hold the operator back. Partition is -1 for WaitUnreported and WaitBackfill.
 	Source    string `json:"source"`
 	Partition int32  `json:"partition"`
 	// Text explains the reason and names the fix.
@@ -100,6 +100,9 @@ func (s *Status) meet(a, b sourcedPartition) bool {
 
 // waitOf returns nil if no partition holds the operator back.
 func (s *Status) waitOf(o *Operator) *Wait {
+	if w := s.backfillWait(o); w != nil {
+		return w
+	}
 	var clocks []*SourceClock
 	for _, name := range o.Sources {
 		c := s.clock(name)
