@@ -16,6 +16,7 @@ import (
 	"github.com/weirstream/weir/sidecar/control"
 	"github.com/weirstream/weir/sidecar/coordinator"
 	"github.com/weirstream/weir/sidecar/internal/deliver"
+	"github.com/weirstream/weir/sidecar/internal/failure"
 	"github.com/weirstream/weir/sidecar/internal/phasetrace"
 	"github.com/weirstream/weir/sidecar/internal/plans"
 	"github.com/weirstream/weir/sidecar/internal/restore"
@@ -71,12 +72,16 @@ func (a *attempt) build() (err error) {
 
 // deploy has all workers restore at the same time.
 func (a *attempt) deploy(ctx context.Context) error {
+	if err := a.Plan.SetBackfill(topology.BackfillOf(a.Transitions)); err != nil {
+		return &failure.PlanError{Cause: err}
+	}
 	d := control.Deploy{
 		Attempt: a.Number, Run: a.Run, Kafka: a.kafka.ID(), Partitions: a.Partitions, Subtasks: a.Plan.Subtasks, Groups: a.Plan.Groups, Plan: plans.Digest(a.Plan, a.settings.Graph),
 		Checkpoint: a.Base.Checkpoint, Manifest: a.Base.Manifest.Name, Positions: a.StartPositions(), States: a.Base.States, Members: a.team.Members,
 		Restoring: a.FromSavepoint, InFlight: a.Base.InFlight, Alignment: a.settings.Alignment(),
 		ReportIdle: a.settings.Checkpoint.IdleInterval > 0, Checks: !a.team.Basic,
 		CanonicalKeys: a.Plan.CanonicalKeys(), Cursors: a.Base.Cursors,
+		Backfill:           a.Plan.Backfill,
 		StartingWatermarks: topology.StartingWatermarks(a.settings.Graph.Blueprint(), a.Transitions, a.Base.Positions),
 	}
 	if a.Base.Savepoint != nil {

@@ -50,10 +50,11 @@ func (c *checkpoints) Prepare(ctx context.Context, done coordinator.Complete) (m
 		}
 	}
 	a.status.NoteInFlight(done.InFlightBytes(), done.Unaligned)
+	blueprint, states := a.Plan.CheckpointBlueprint(done.States)
 	m := &checkpoint.Manifest{
 		Checkpoint: done.Checkpoint, Attempt: done.Attempt, Run: a.Run, Instance: a.settings.Instance, Parent: done.Checkpoint - 1, Created: time.Now().UTC(),
-		Transaction: done.Identity, Groups: a.Plan.Groups, Plan: a.Plan.Blueprint().Text(), Outputs: a.Outputs, Savepoint: a.Base.Savepoint,
-		Positions: slices.Concat(done.Positions, c.unread), States: done.States, InFlight: done.InFlight, Cursors: a.cursors.List(),
+		Transaction: done.Identity, Groups: a.Plan.Groups, Plan: blueprint.Text(), Outputs: a.Outputs, Savepoint: a.Base.Savepoint,
+		Positions: slices.Concat(done.Positions, c.unread), States: states, InFlight: done.InFlight, Cursors: a.cursors.List(),
 	}
 	what := fmt.Sprintf("the manifest of checkpoint %d", done.Checkpoint)
 	err = a.writes.Write(ctx, what, func(ctx context.Context) (err error) {

@@ -72,6 +72,7 @@ func TestCompareStages(t *testing.T) {
 		"disorder changed": {edits{timed}, edits{func(s *Spec) { s.Sources[0].Time = section("time", "disorder", "1m") }}, []string{"per_page.order: kept", "per_page: kept"}},
 		"renamed": {edits{timed, results}, edits{timed, results, renamed}, []string{
 			"pages.order: kept, it was renamed from per_page.order", "pages: kept, it was renamed from per_page", "pages.rows: kept, it was renamed from per_page.rows",
+			"pages_out: computed, the topic pages is filled", // the topic has the name of the operator
 		}},
 		"table unchanged": {edits{table, read}, edits{table, read}, []string{"in.rows: kept", "per_page: kept"}},
 		"filter changed": {edits{table, read}, edits{table, read, func(s *Spec) { s.Operators[0].Filter = "ms < 20" }}, []string{

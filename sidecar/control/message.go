@@ -50,6 +50,8 @@ type Deploy struct {
 	CanonicalKeys []string `json:"canonical_keys,omitempty"`
 	// StartingWatermarks is task.Options.StartingWatermarks. An empty map differs from none.
 	StartingWatermarks map[string]int64 `json:"starting_watermarks,omitzero"`
+	// Backfill is topology.Plan.Backfill. Plan covers it, so a worker that ignores it refuses to run.
+	Backfill *topology.Backfill `json:"backfill,omitempty"`
 	// Checkpoint is the one to go on from, 0 at the beginning, and Manifest where it is; Positions and States are what it holds.
 	Checkpoint record.CheckpointID  `json:"checkpoint"`
 	Manifest   string               `json:"manifest"`

@@ -204,9 +204,18 @@ func (r *Rollback) preview(ctx context.Context) (err error) {
 	if r.CanContinue = err == nil; err != nil {
 		r.WhyNot = err.Error()
 	} else {
-		r.Warnings = slices.DeleteFunc(forward.Changes, func(c topology.Change) bool { return !c.Warning })
+		r.Warnings = warningsOf(forward.Changes)
 	}
 	return nil
+}
+
+// warningsOf returns the warnings among changes, and one more if they include a backfill.
+func warningsOf(changes []topology.Change) []topology.Change {
+	if i := slices.IndexFunc(changes, func(c topology.Change) bool { return c.Fate == topology.Computed }); i >= 0 {
+		changes[i].Warning = true
+		changes[i].Reason += "; that is a backfill, which earlier releases of Weir cannot do"
+	}
+	return slices.DeleteFunc(changes, func(c topology.Change) bool { return !c.Warning })
 }
 
 // goneError means that Kafka has deleted input that a rollback needs.

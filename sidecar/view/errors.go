@@ -11,6 +11,9 @@ import (
 // ErrTooLarge means that the entries of one key exceed the limit of a lookup.
 var ErrTooLarge = errors.New("too much state for one lookup")
 
+// ErrBackfilling means that the state of an operator is only partly computed.
+var ErrBackfilling = errors.New("its backfill is unfinished; weir status shows the progress")
+
 // OperatorError says that there is no state of an operator.
 type OperatorError struct {
 	Operator string

@@ -123,6 +123,9 @@ func (v *View) reader(name string) (*reader, error) {
 		return nil, &OperatorError{Operator: name, Stateless: i >= 0, Known: v.Operators(), From: v.Origin}
 	}
 	o := &v.blueprint.Operators[i]
+	if work := v.blueprint.Backfill; work.Computes(name) || slices.ContainsFunc(o.Mirrors, work.Computes) {
+		return nil, fmt.Errorf("operator %s in %s: %w", name, v.Origin, ErrBackfilling)
+	}
 	described, err := v.graph.StoredState(o)
 	if err != nil {
 		return nil, fmt.Errorf("%s: %w", v.Origin, err)

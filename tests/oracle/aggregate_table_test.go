@@ -254,7 +254,7 @@ func TestAggregateOfATableInState(t *testing.T) {
 		var losses []topology.Change
 		now := compile(t, aggregatePipeline("aggregate: {"+columns+"}")).Blueprint()
 		for _, transition := range topology.Compare(blueprint, now, func(string) bool { return false }) {
-			losses = append(losses, transition.Losses()...)
+			losses = append(losses, notContinued(transition)...)
 		}
 		if (len(losses) == 0) != (want == "") || !strings.Contains(fmt.Sprint(losses), want) {
 			t.Errorf("%s loses %v, want %q", columns, losses, want)

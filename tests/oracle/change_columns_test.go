@@ -43,7 +43,7 @@ func TestReorderedColumnsHideNoOtherChange(t *testing.T) {
 	for refusal, operators := range map[string]string{
 		`now "the fields y any, x int"`: `m: {from: a, map: {«x: v, y: t¦y: t, x: int(v)»}}; ` + ranked,
 		`now "the fields z any, x any"`: `m: {from: a, map: {«x: v, y: t¦z: t, x: v»}}; ` + ranked,
-		`now "the fields y any, x any"`: `m: {from: p, ` + swapped + ranked, // a table
+		`now "the fields y any, x any"`: `m: {from: p, ` + swapped + strings.Replace(ranked, "top", "table: false, top", 1),
 		`top.by was "x"`:                `m: {from: a, ` + swapped + strings.Replace(ranked, "[x]", "[«x¦y»]", 1),
 		"the key is now y":              `m: {from: a, ` + swapped + strings.Replace(ranked, "key: key", "key: «x¦y»", 1),
 	} {

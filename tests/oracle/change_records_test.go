@@ -169,7 +169,7 @@ func TestKeysOfSeveralInputs(t *testing.T) {
 }
 
 func TestATableIsRebuiltUnderANewName(t *testing.T) {
-	before := changePipeline("out: {from: p, key: '0', aggregate: {n: count()}}")
+	before := changePipeline("out: {from: p, key: '0', aggregate: {n: count()}, table: false}")
 	now := strings.Replace(before, "count()", "count(), total: sum(v)", 1)
 	for pipeline, want := range map[string][]string{
 		now: {"p", "p"}, // for p.rows and out.rows

@@ -53,7 +53,7 @@ func TestChangesThatWouldCorruptResultsAreRefused(t *testing.T) {
 		"a window moves behind a buffer":          {unique + f(window, "a"), unique + f(window, "side"), "now reads side"},
 		"a window moves in front of a buffer":     {unique + f(window, "side"), unique + f(window, "a"), "now reads a"},
 		"a lookup moves to another table":         {f(lookup, "p"), f(lookup, "q"), "made from p.rows"},
-		"an aggregate moves to another table":     {f(totals, "p"), f(totals, "q"), "made from p.rows"},
+		"an aggregate moves to another table":     {f(totals, "p"), f(totals, "q, table: false"), "made from p.rows"},
 		"preload is switched on":                  {f(lookup, "p"), f(lookup, "p, preload: true"), "join.preload"},
 		"an aggregate with state becomes a table": {f(spent, false), f(spent, true), "would lack"},
 		"a window loses a source":                 {f(window, "[a, b]"), f(window, "a"), ""},

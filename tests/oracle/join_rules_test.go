@@ -78,7 +78,7 @@ func TestJoinChangesAgainstStoredState(t *testing.T) {
 		before, now := compile(t, joinRules(c[0])), compile(t, joinRules(strings.Replace(c[0], c[1], c[2], 1)))
 		var losses string
 		for _, transition := range topology.Compare(before.Blueprint(), now.Blueprint(), func(string) bool { return false }) {
-			for _, loss := range transition.Losses() {
+			for _, loss := range notContinued(transition) {
 				losses += loss.String() + "\n"
 			}
 		}

@@ -27,6 +27,9 @@ func FillOperators(s *admin.Status, plan *topology.Plan, subtasks []*task.Stats,
 			if plan.Steps[i].Timed && len(feeding[i]) > 0 {
 				o.Watermark, o.Sources = admin.WatermarkOf(step.Watermark.Load()), feeding[i]
 			}
+			if step.Backfilling.Load() {
+				o.Backfill = &admin.Backfill{KeysLeft: step.BackfillKeys.Load()}
+			}
 			s.AddOperator(o)
 		}
 		for _, source := range stats.Sources() {

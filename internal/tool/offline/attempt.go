@@ -160,6 +160,7 @@ func (a *attempt) report(_ context.Context, r task.Report) error {
 		return nil
 	}
 	a.open.positions = append(a.open.positions, r.Positions...)
+	a.open.handles = append(a.open.handles, r.States...)
 	if a.open.reports++; a.open.reports < len(a.subtasks) {
 		return nil
 	}
@@ -171,6 +172,8 @@ func (a *attempt) report(_ context.Context, r task.Report) error {
 			a.job.committed[topic] = records
 		}
 	}
+	blueprint, _ := a.plan.CheckpointBlueprint(a.open.handles)
+	a.open.blueprint = blueprint.Text()
 	a.job.last, a.open = a.open, nil
 	return nil
 }

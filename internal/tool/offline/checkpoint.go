@@ -32,6 +32,8 @@ type checkpoint struct {
 	inFlight []InFlight
 	// reports counts the subtasks that have acknowledged the checkpoint.
 	reports int
+	// handles are the states in their reports.
+	handles []record.StateHandle
 }
 
 // InFlight holds the overtaken records of one channel, in the format of a real checkpoint.
@@ -41,7 +43,7 @@ type InFlight struct {
 }
 
 func newCheckpoint(plan *topology.Plan, now time.Time) *checkpoint {
-	return &checkpoint{blueprint: plan.Blueprint().Text(), groups: plan.Groups, taken: now, states: map[string][]verb.Entry{}}
+	return &checkpoint{groups: plan.Groups, taken: now, states: map[string][]verb.Entry{}}
 }
 
 func (c *checkpoint) keep(plan *topology.Plan, subtask int, overtaken []task.Overtaken) error {
@@ -75,15 +77,20 @@ func (c *checkpoint) restore(plan *topology.Plan, now time.Time, dropState bool)
 		return new(checkpoint), nil
 	}
 	before, err := topology.ParseBlueprint([]byte(c.blueprint))
-	if err == nil {
-		err = c.checkInFlight(before, plan)
-	}
 	if err != nil {
 		return nil, err
 	}
+	before.NoteClocks(c.positions)
 	next := *c
 	next.states = map[string][]verb.Entry{}
 	transitions := topology.Compare(before, plan.Blueprint(), func(string) bool { return false })
+	next.inFlight = slices.Clone(c.inFlight)
+	for i, f := range c.inFlight {
+		next.inFlight[i].Handle = topology.BackfillInFlight(transitions, []record.InFlight{f.Handle})[0]
+	}
+	if err := errors.Join(next.checkInFlight(before, plan), plan.SetBackfill(topology.BackfillOf(transitions))); err != nil {
+		return nil, err
+	}
 	next.starting = topology.StartingWatermarks(plan.Blueprint(), transitions, c.positions)
 	for _, t := range transitions {
 		if losses := t.Losses(); len(losses) > 0 && !dropState {

@@ -78,7 +78,11 @@ func compareSavepoint(ctx context.Context, s *settings.Settings, from stored.Sav
 	if err != nil {
 		return nil, err
 	}
-	switch err := from.InFlightRecords().Check(ctx, s, plan); {
+	list, err := stored.Transitions(s, from)
+	if err != nil {
+		return nil, err
+	}
+	switch err := from.InFlightRecords(list).Check(ctx, s, plan); {
 	case errors.As(err, new(*failure.InFlightError)):
 		c.Refusals = append(c.Refusals, err)
 	case err != nil:

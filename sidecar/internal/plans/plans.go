@@ -22,7 +22,9 @@ func Digest(p *topology.Plan, g *topology.Graph) string {
 		Takes     []string
 		// CanonicalKeys keeps out binaries that have no key forms.
 		CanonicalKeys []string `json:",omitempty"`
-	}{p.Describe(), g.Blueprint(), takes, p.CanonicalKeys()})
+		// Backfill keeps out binaries that cannot run one.
+		Backfill *topology.Backfill `json:",omitempty"`
+	}{p.Describe(), g.Blueprint(), takes, p.CanonicalKeys(), p.Backfill})
 	return digest.Of(text)
 }
 

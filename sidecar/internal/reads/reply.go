@@ -87,7 +87,7 @@ func stateError(err error) error {
 
 // temporary reports whether the same lookup may succeed later.
 func temporary(err error) bool {
-	for _, cause := range []error{errClosed, errWaiting, checkpoint.ErrNotFound, context.DeadlineExceeded, context.Canceled} {
+	for _, cause := range []error{errClosed, errWaiting, view.ErrBackfilling, checkpoint.ErrNotFound, context.DeadlineExceeded, context.Canceled} {
 		if errors.Is(err, cause) {
 			return true
 		}

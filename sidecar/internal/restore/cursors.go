@@ -23,6 +23,16 @@ func (a *attempt) checkLoss(from stored.State, list []topology.Transition) error
 	for _, c := range stored.Rewired(a.Settings, from, list) {
 		a.Settings.Logger.Warn("a rewired reader misses or repeats records", "reader", c.Operator, "detail", c.Reason)
 	}
+	if work := topology.BackfillOf(list); work != nil {
+		a.Settings.Logger.Info("computing new and changed readers from stored tables", "tables", work.Tables, "operators", work.Readers)
+	}
+	for _, t := range list {
+		for _, c := range t.Changes {
+			if c.Warning {
+				a.Settings.Logger.Warn("a change leaves results incomplete", "operator", c.Operator, "detail", c.Reason)
+			}
+		}
+	}
 	return stored.CheckLoss(a.Settings, from, slices.Concat(list, stored.CursorTransitions(a.Settings, a.point.Base.Cursors)))
 }
 

@@ -170,7 +170,7 @@ func (a *attempt) restoreSavepoint(ctx context.Context, s stored.Savepoint, name
 	if err := a.adoptPositions(ctx, s.Positions); err != nil {
 		return err
 	}
-	if err := s.InFlightRecords().Check(ctx, a.Settings, a.plan); err != nil || a.dryRun {
+	if err := s.InFlightRecords(list).Check(ctx, a.Settings, a.plan); err != nil || a.dryRun {
 		return failure.WrapSavepoint(name, err)
 	}
 	a.Settings.Logger.Info("restoring a savepoint", "savepoint", name, "of_job", s.Job, "of_checkpoint", s.Checkpoint, "taken", s.Taken)

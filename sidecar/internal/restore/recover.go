@@ -167,7 +167,7 @@ func (a *attempt) useCheckpoint(ctx context.Context, m *checkpoint.Manifest, man
 	if err := a.adoptPositions(ctx, m.Positions); err != nil || a.dryRun {
 		return err
 	}
-	inFlight := stored.InFlight{From: from, Files: m.InFlight, Content: a.Catalog.Content}
+	inFlight := stored.InFlight{From: from, Files: m.InFlight, Content: a.Catalog.Content, Transitions: list}
 	if err := inFlight.Check(ctx, a.Settings, a.plan); err != nil {
 		return err
 	}

@@ -22,6 +22,7 @@ func Transitions(s *settings.Settings, from State) ([]topology.Transition, error
 	for _, p := range from.Offsets() {
 		before.NoteOffsets(subscription.SourceOf(p.Source))
 	}
+	before.NoteClocks(from.Offsets())
 	same := func(operator string) bool { return slices.Contains(s.Restore.SameKeys, operator) }
 	list := topology.Compare(before, s.Graph.Blueprint(), same)
 	for _, t := range list {

@@ -20,11 +20,13 @@ type InFlight struct {
 	Files []record.InFlight
 	// Content reads one of the files.
 	Content func(context.Context, record.Blob) ([]byte, error)
+	// Transitions is the result of Transitions for From.
+	Transitions []topology.Transition
 }
 
 // InFlightRecords returns the in-flight records of the savepoint.
-func (s Savepoint) InFlightRecords() InFlight {
-	return InFlight{From: s, Files: s.InFlight, Content: s.Content}
+func (s Savepoint) InFlightRecords(list []topology.Transition) InFlight {
+	return InFlight{From: s, Files: s.InFlight, Content: s.Content, Transitions: list}
 }
 
 // CheckGroups returns a *failure.SavepointError if the savepoint has in-flight records and its key
@@ -46,8 +48,10 @@ func (s Savepoint) CheckGroups(g *topology.Graph, partitions topology.Partitions
 }
 
 // Check returns a *failure.InFlightError if the plan has no place for some of the records, unless the
-// settings accept their loss. It renames the destinations in Files that would misread their records.
+// settings accept their loss. It renames the destinations in Files that would misread their records,
+// and removes those whose records a backfill replaces.
 func (f InFlight) Check(ctx context.Context, s *settings.Settings, plan *topology.Plan) error {
+	copy(f.Files, topology.BackfillInFlight(f.Transitions, f.Files))
 	if err := f.detachStale(plan); err != nil {
 		return err
 	}

@@ -106,6 +106,9 @@ func (dep *Deployment) makePlan() (err error) {
 	}
 	dep.plan.SetCanonicalKeys(d.CanonicalKeys)
 	dep.plan.KeepSourceNames(d.Positions)
+	if err := dep.plan.SetBackfill(d.Backfill); err != nil {
+		return &failure.OtherPipelineError{Instance: dep.env.Settings.Instance}
+	}
 	if plans.Digest(dep.plan, dep.env.Settings.Graph) != d.Plan {
 		return &failure.OtherPipelineError{Instance: dep.env.Settings.Instance}
 	}

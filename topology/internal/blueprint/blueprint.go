@@ -7,7 +7,10 @@ import (
 	"fmt"
 	"slices"
 
+	"github.com/weirstream/weir/internal/broker/subscription"
+	"github.com/weirstream/weir/internal/formats/backfill"
 	"github.com/weirstream/weir/internal/formats/stepname"
+	"github.com/weirstream/weir/record"
 	"github.com/weirstream/weir/topology/aggregate"
 	"github.com/weirstream/weir/topology/internal/dag"
 )
@@ -18,6 +21,8 @@ type Blueprint struct {
 	Sources   []SourceBlueprint   `json:"sources"`
 	Operators []OperatorBlueprint `json:"operators"`
 	Sinks     []SinkBlueprint     `json:"sinks"`
+	// Backfill is set in a checkpoint that was taken during a backfill.
+	Backfill *backfill.Work `json:"backfill,omitempty"`
 
 	// The remaining fields are for the compiler, and are not public API.
 
@@ -29,6 +34,8 @@ type Blueprint struct {
 	ColumnPickers []string `json:"-"`
 	// removed names the sources that are no longer in the pipeline, and whose offsets are stored.
 	removed []string
+	// loading names the sources for which Loading is true.
+	loading []string
 }
 
 // SourceBlueprint is a topic that is read.
@@ -147,6 +154,9 @@ func ParseBlueprint(text []byte) (*Blueprint, error) {
 	if err := d.Decode(b); err != nil {
 		return nil, fmt.Errorf("stored job graph: %w: %w", err, ErrVersion)
 	}
+	if w := b.Backfill; w != nil && w.Version != backfill.Version {
+		return nil, fmt.Errorf("the unfinished backfill has the unknown version %d: %w", w.Version, ErrVersion)
+	}
 	for _, o := range b.Operators {
 		if o.KeyForm != 0 && o.KeyForm != CanonicalKeyForm {
 			return nil, fmt.Errorf("operator %s has the unknown key form %d: %w", o.Name, o.KeyForm, ErrVersion)
@@ -162,6 +172,18 @@ func (b *Blueprint) NoteOffsets(source string) {
 		b.removed = dag.AppendNew(b.removed, source)
 	}
 }
+
+// NoteClocks tells a stored blueprint how far its checkpoint has read the tables with event time.
+func (b *Blueprint) NoteClocks(positions []record.Position) {
+	for _, p := range positions {
+		if c := p.Clock; c.Timed && c.Greatest != record.NoTime && p.Offset < c.InitialEnd {
+			b.loading = dag.AppendNew(b.loading, subscription.SourceOf(p.Source))
+		}
+	}
+}
+
+// Loading reports whether a table with event time has read only a part of its initial rows.
+func (b *Blueprint) Loading(source string) bool { return slices.Contains(b.loading, source) }
 
 // Resumes reports whether a source of a later pipeline continues from the offsets that are stored with b.
 func (b *Blueprint) Resumes(source string) bool {

@@ -7,9 +7,11 @@ import (
 	"strings"
 	"time"
 
+	"github.com/weirstream/weir/internal/formats/backfill"
 	"github.com/weirstream/weir/topology/aggregate"
 	"github.com/weirstream/weir/topology/internal/blueprint"
 	"github.com/weirstream/weir/topology/internal/dag"
+	"github.com/weirstream/weir/topology/internal/stage"
 	"github.com/weirstream/weir/topology/verb"
 )
 
@@ -69,6 +71,13 @@ type Transition struct {
 	keyForm   int
 	// storedSources are the sources whose records had reached the stored state.
 	storedSources []string
+	// backfill is set for the tables of a backfill, and computedAs for the readers of one that starts.
+	backfill   *backfill.Work
+	computedAs readerKind
+	// overruled is true if a rule about several operators has given up the state.
+	overruled bool
+	// marking prepares the stored rows of a table for the backfill.
+	marking stage.Marking
 }
 
 // Name is what the operator is called now, or was.
@@ -120,7 +129,7 @@ func compareTexts(before, now *blueprint.Blueprint, sameKeys func(operator strin
 	keepTimeClosed(before, now, list)
 	noteStoredSources(before, list)
 	refuseStaleRecords(before, now, list)
-	keepTablesWhole(before, now, list)
+	reconcileTables(before, now, list)
 	for i := range before.Operators {
 		o := &before.Operators[i]
 		if taken[o.Name] {

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/weirstream/weir/record"
+	"github.com/weirstream/weir/topology/internal/stage"
 	"github.com/weirstream/weir/topology/internal/tables"
 	"github.com/weirstream/weir/topology/verb"
 )
@@ -22,11 +23,13 @@ type Converter struct {
 	shared verb.GroupValues
 	// regroupers holds the Regrouper of each table with verb.MixedKeys that has had an entry.
 	regroupers map[string]verb.Regrouper
+	// marker prepares the converted entries of a table for a backfill. It may be nil.
+	marker *stage.Marker
 }
 
 // Rewrites reports whether the stored entries must pass through a Converter even if the number of
 // key groups stays the same.
-func (t *Transition) Rewrites() bool { return t.migrate != nil }
+func (t *Transition) Rewrites() bool { return t.migrate != nil || t.marking != stage.KeepMarks }
 
 // Converter returns the converter from state with from key groups to state with to key groups.
 // stored is when the state was stored.
@@ -35,6 +38,9 @@ func (t *Transition) Converter(from, to int, stored, now time.Time) *Converter {
 	if t.migrate != nil {
 		c.migration = t.migrate(stored, now)
 		maps.Copy(c.shared, c.migration.Initial)
+	}
+	if t.marking != stage.KeepMarks {
+		c.marker = stage.NewMarker(t.marking)
 	}
 	return c
 }
@@ -62,6 +68,18 @@ func (RegroupError) OperatorDecides() bool { return true }
 // Convert calls emit for each entry that e becomes. Entries must arrive in the order of their
 // tables' names. A value that cannot be migrated gives a *MigrationError.
 func (c *Converter) Convert(e verb.Entry, emit func(verb.Entry) error) error {
+	return c.convert(e, c.marking(emit))
+}
+
+// marking returns emit with the marker in front.
+func (c *Converter) marking(emit func(verb.Entry) error) func(verb.Entry) error {
+	if c.marker == nil {
+		return emit
+	}
+	return func(e verb.Entry) error { return c.marker.Add(e, emit) }
+}
+
+func (c *Converter) convert(e verb.Entry, emit func(verb.Entry) error) error {
 	if c.migration.Value != nil {
 		value, keep, err := c.migration.Value(e)
 		if err != nil {
@@ -118,6 +136,13 @@ func (c *Converter) regroup(e verb.Entry, emit func(verb.Entry) error) error {
 
 // Finish emits the entries that every key group gets. Call it after the last Convert.
 func (c *Converter) Finish(emit func(verb.Entry) error) error {
+	if err := c.finish(c.marking(emit)); err != nil || c.marker == nil {
+		return err
+	}
+	return c.marker.Finish(emit)
+}
+
+func (c *Converter) finish(emit func(verb.Entry) error) error {
 	for _, table := range slices.Sorted(maps.Keys(c.regroupers)) {
 		if err := c.regroupers[table].Finish(emit); err != nil {
 			return err

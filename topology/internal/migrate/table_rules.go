@@ -40,6 +40,8 @@ func keepTablesWhole(before, now *blueprint.Blueprint, list []Transition) {
 		for _, o := range now.Operators {
 			for _, name := range o.Mirrors {
 				switch reader, table := find(o.Name), find(name); {
+				case reader.computedAs != notRecomputable:
+					continue
 				case reader.continues && !table.continues:
 					reader.giveUp("its state is made from %s, which starts empty", name)
 				case table.continues && !reader.continues:
@@ -95,6 +97,6 @@ func explainMissingRows(before, now *blueprint.Blueprint, list []Transition) {
 }
 
 func (t *Transition) giveUp(reason string, args ...any) {
-	*t = Transition{From: t.From, To: t.To, Empty: true}
+	*t = Transition{From: t.From, To: t.To, Empty: true, overruled: true}
 	t.add("", Incompatible, true, reason, args...)
 }

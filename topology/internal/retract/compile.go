@@ -95,6 +95,9 @@ const groupsTable, countedTable = "groups", "counted"
 // Waiting tells whether records wait for the watermark.
 func (s *State) Waiting() ordering.Waiting { return ordering.Always.If(s.Timed) }
 
+// Recomputable reports that the current rows of the table determine the state.
+func (*State) Recomputable() bool { return true }
+
 // Tables implements verb.State.
 func (s *State) Tables() []verb.TableSpec {
 	return []verb.TableSpec{

@@ -52,6 +52,10 @@ func (s *State) makesTable() bool { return s.Kind == primaryKey || s.Kind == for
 // Closes reports whether the join forgets records or rows once the watermark has passed them.
 func (s *State) Closes() bool { return s.Kind == interval || s.Kind == asOf }
 
+// Recomputable reports whether the current rows of its tables determine the state, apart from the
+// records that a lookup holds. A join with at: as_of also needs earlier rows.
+func (s *State) Recomputable() bool { return s.makesTable() || s.Kind == latest }
+
 // keepsUnmatched reports whether a record of a side has a result without a match.
 func (s *State) keepsUnmatched(side uint8) bool {
 	return s.Type == fullJoin || s.Type == leftJoin && side == verb.Left

@@ -25,6 +25,9 @@ type retracting struct {
 	first, value []byte
 }
 
+// Recomputable reports whether the current rows of a table determine the state.
+func (s *State) Recomputable() bool { return s.Table && s.Window == nil }
+
 // rejectedTree names a second tree of a key. It counts the current rows that were rejected for an
 // infinite number or NaN, so that their retraction does not remove a row with null in that place.
 // The first tree has no name, and none of its node numbers begins with this byte and has a second one.

@@ -1,0 +1,51 @@
+package topology
+
+import (
+	"slices"
+
+	"github.com/weirstream/weir/internal/formats/backfill"
+	"github.com/weirstream/weir/record"
+	"github.com/weirstream/weir/topology/internal/migrate"
+)
+
+// Computed is the fate of a reader that gets all stored rows of its tables in a backfill.
+const Computed = migrate.Computed
+
+// Backfill lists the readers that a job computes from its stored tables.
+type Backfill = backfill.Work
+
+// BackfillOf returns the backfill that the result of Compare requires, or nil.
+func BackfillOf(transitions []Transition) *Backfill { return migrate.BackfillOf(transitions) }
+
+// SetBackfill makes the plan run a backfill, unless work is nil. It must be called before any step
+// is built.
+func (p *Plan) SetBackfill(work *Backfill) error { return p.inner().SetBackfill(work) }
+
+// BackfillInFlight returns files without the destinations whose records a new backfill replaces. A
+// destination whose records it can neither replace nor use gets a name that no plan has.
+func BackfillInFlight(transitions []Transition, files []record.InFlight) []record.InFlight {
+	if BackfillOf(transitions) == nil {
+		return files
+	}
+	files = slices.Clone(files)
+	for i := range files {
+		files[i].Channels = slices.Clone(files[i].Channels)
+		for n, c := range files[i].Channels {
+			files[i].Channels[n].Into = migrate.BackfillInFlight(transitions, c.Into)
+		}
+	}
+	return files
+}
+
+// CheckpointBlueprint returns the blueprint for a checkpoint, and the reported states as a manifest
+// stores them. The blueprint has the backfill until all tables are done. A release without
+// backfills refuses such a blueprint, and so never continues from half-computed state.
+func (p *Plan) CheckpointBlueprint(reported []record.StateHandle) (*Blueprint, []record.StateHandle) {
+	b, states := p.Blueprint(), slices.Clone(reported)
+	for i := range states {
+		if states[i].Backfilling {
+			b.Backfill, states[i].Backfilling = p.Backfill, false
+		}
+	}
+	return b, states
+}

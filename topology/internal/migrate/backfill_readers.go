@@ -1,0 +1,174 @@
+package migrate
+
+import (
+	"fmt"
+	"slices"
+	"time"
+
+	"github.com/weirstream/weir/internal/formats/backfill"
+	"github.com/weirstream/weir/internal/formats/stepname"
+	"github.com/weirstream/weir/topology/internal/blueprint"
+	"github.com/weirstream/weir/topology/internal/dag"
+	"github.com/weirstream/weir/topology/internal/keyed"
+	"github.com/weirstream/weir/topology/internal/stage"
+	"github.com/weirstream/weir/topology/verb"
+)
+
+// recomputer is a verb.State that tells whether the current rows of its tables determine it.
+type recomputer interface {
+	Recomputable() bool
+}
+
+// readerKind classifies the operators that a backfill can compute.
+type readerKind uint8
+
+const (
+	notRecomputable readerKind = iota
+	// tableMaker reads only tables, and its results are a table.
+	tableMaker
+	// lookup joins a stream with a table. It holds the stream back while the table is loading.
+	lookup
+)
+
+// kindOf classifies the operator of b that is called name.
+func (p *backfillPlanner) kindOf(b *blueprint.Blueprint, name string) readerKind {
+	o := b.Operator(name)
+	if o == nil {
+		return notRecomputable
+	}
+	state, err := blueprint.StateOf(p.now.Verbs, o)
+	if r, ok := state.(recomputer); err != nil || !ok || !r.Recomputable() {
+		return notRecomputable
+	}
+	if rows := b.Operator(name + stepname.Rows); rows != nil && len(rows.Mirrors) > 0 {
+		return tableMaker
+	}
+	return lookup
+}
+
+// compute makes o a reader of the backfill. stored are those of its inputs that have stored rows.
+func (p *backfillPlanner) compute(o *dag.OperatorNode, stored []string) error {
+	p.work.Readers = append(p.work.Readers, o.Name)
+	switch p.kindOf(p.now, o.Name) {
+	case tableMaker:
+		return p.computeTable(o, p.scanAll(stored))
+	case lookup:
+		return p.computeLookup(o, p.scanAll(stored))
+	default:
+		return fmt.Errorf("%s may need the history of %s, and only the current rows are stored", o.Name, stored[0])
+	}
+}
+
+// computeTable empties the state of o. Its stage Rows keeps the keys, for the tombstones of sinks.
+func (p *backfillPlanner) computeTable(o *dag.OperatorNode, reason string) error {
+	if o.Unpacks {
+		return fmt.Errorf("%s passes its results on as a stream", o.Name)
+	}
+	for _, t := range p.parts(o) {
+		was := p.before.Operator(t.From)
+		if was != nil && was.HasState() && p.kindOf(p.before, blueprint.OwnerOf(t.From)) != tableMaker {
+			return fmt.Errorf("the stored state of %s was not made from tables alone", t.From)
+		}
+		var cause string
+		if t.Empty && !t.overruled {
+			cause = "; " + t.Changes[0].Reason
+		}
+		*t = Transition{From: t.From, To: t.To, Empty: true, computedAs: tableMaker}
+		t.add("", Computed, false, "%s%s", reason, cause)
+	}
+	rows := transitionTo(p.list, o.Name+stepname.Rows)
+	rows.Empty, rows.marking, rows.tables = false, stage.MarkKeys, o.Rows.State.Tables()
+	rows.Changes[0].Reason = "its rows are replaced, and passed on once they are complete"
+	p.tables[rows.To] = recomputedTable
+	p.scan(o.Name)
+	return nil
+}
+
+// computeLookup empties the copy of the table that o has. The records that it holds are kept if its
+// stream is unchanged, and are a loss otherwise.
+func (p *backfillPlanner) computeLookup(o *dag.OperatorNode, reason string) error {
+	t := transitionTo(p.list, o.Name)
+	was, is := p.before.Operator(t.From), p.now.Operator(t.To)
+	wasLookup := p.kindOf(p.before, t.From) == lookup
+	for i := range p.now.Graph.Sources {
+		// The lookup preloads the rest of such a source, which would overtake the changes read so far.
+		s := &p.now.Graph.Sources[i]
+		if s.Awaited && p.before.Loading(s.Name) && looksUp(p.now, is, s.Name) && (!wasLookup || !looksUp(p.before, was, s.Name)) {
+			return fmt.Errorf("%s has not read its initial rows yet; let the old pipeline finish that", s.Name)
+		}
+	}
+	switch {
+	case was == nil || !was.HasState():
+		t.Changes = nil
+	case wasLookup && p.sameStreamSide(was, is):
+		*t = Transition{From: t.From, To: t.To, tables: o.Tables, migrate: keepHeldRecords}
+	case t.continues:
+		t.giveUp("both its stream and its table have changed, and it may hold records of the stream")
+	}
+	t.computedAs = lookup
+	t.add("", Computed, false, "%s, and its stream waits for that", reason)
+	return nil
+}
+
+func looksUp(b *blueprint.Blueprint, o *blueprint.OperatorBlueprint, source string) bool {
+	_, right := joinSides(o)
+	return b.Reaches(source, right)
+}
+
+// sameStreamSide reports whether two lookups store the records of their streams alike.
+func (p *backfillPlanner) sameStreamSide(was, is *blueprint.OperatorBlueprint) bool {
+	wasLeft, _ := joinSides(was)
+	left, _ := joinSides(is)
+	inputs := &paths{from: p.before, to: p.now, stopAtAggregates: true}
+	return was.Key == is.Key && was.StateArgs[dag.InputArg] == is.StateArgs[dag.InputArg] && inputs.sameInputs(wasLeft, left)
+}
+
+func keepHeldRecords(_, _ time.Time) verb.Migration {
+	queue := keyed.QueueTable().Name
+	return verb.Migration{Value: func(e verb.Entry) ([]byte, bool, error) { return e.Value, e.Table == queue, nil }}
+}
+
+// sink adds an input of a sink to the backfill, unless its topic has the right rows already.
+func (p *backfillPlanner) sink(k *blueprint.SinkBlueprint, from string) error {
+	table := tableOf(p.now, from)
+	if p.tables[table] == emptyTable || p.written(k.Topic, from) {
+		return nil
+	}
+	t, former := transitionTo(p.list, table), writtenTo(p.before, k.Topic)
+	report := func(fate Fate, warning bool, reason string, args ...any) {
+		t.Changes = append(t.Changes, Change{Operator: k.Name, Fate: fate, Warning: warning, Reason: fmt.Sprintf(reason, args...)})
+	}
+	replaces := slices.ContainsFunc(former, func(was string) bool { return p.sameTable(was, from) })
+	shared := len(writtenTo(p.now, k.Topic)) > 1
+	switch {
+	case replaces && shared && p.tables[table] == recomputedTable:
+		return fmt.Errorf("a tombstone of %s could delete a row that another input has written to the topic %s", from, k.Topic)
+	case replaces && shared:
+		report(Kept, true, "the topic %s has several inputs, so a row of %s is written only when it changes; "+
+			"to write all rows, use a topic for each input", k.Topic, from)
+		return nil
+	case replaces:
+		report(Computed, false, "the topic %s is rewritten from the rows of %s, with a tombstone for each key without a result",
+			k.Topic, p.scan(from))
+	default:
+		report(Computed, false, "the topic %s is filled from the rows of %s", k.Topic, p.scan(from))
+	}
+	if !replaces && !shared && len(former) > 0 {
+		report(Kept, true, "the topic %s keeps the keys that only its former input %s had; to avoid that, write to a new topic",
+			k.Topic, former[0])
+	}
+	p.work.Sinks = append(p.work.Sinks, backfill.Sink{Name: k.Name, From: from, Tombstones: replaces})
+	return nil
+}
+
+// written reports whether the stored pipeline has written all rows of a stream to a topic.
+func (p *backfillPlanner) written(topic, stream string) bool {
+	for _, k := range p.before.Sinks {
+		for _, was := range k.From {
+			if k.Topic == topic && p.before.Backfill.Sink(k.Name, was) == nil && p.sameRows(was, stream) {
+				return true
+			}
+		}
+	}
+	return false
+}
