@@ -83,7 +83,7 @@ func (r *rig) killDuringBackfill(file string, keys int64) bool {
 		if begun == nil && progress != nil && progress.KeysLeft < keys {
 			begun = s.Checkpoints.Committed
 		}
-		return progress == nil || begun != nil && s.Checkpoints.Committed.Checkpoint > begun.Checkpoint+1
+		return progress == nil || begun != nil && s.Checkpoints.Committed.ID > begun.ID+1
 	})
 	if err := r.instance.Kill(); err != nil {
 		r.t.Fatal(err)

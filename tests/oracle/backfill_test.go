@@ -8,6 +8,7 @@ import (
 	"testing"
 
 	"github.com/weirstream/weir/internal/tool/offline"
+	"github.com/weirstream/weir/record"
 	"github.com/weirstream/weir/topology"
 )
 
@@ -90,7 +91,7 @@ func (j *editedJob) crash() {
 func (j *editedJob) upgrade(next edition) {
 	j.t.Logf("%#v", next)
 	o := j.Options()
-	o.Groups, j.edition = 0, next
+	o.Groups, o.Subtasks, j.edition = 0, 1+j.random.IntN(4), next
 	old := o
 	if o.Graph = compile(j.t, next.String()); j.Restart(o) != nil {
 		old.Unaligned = false
@@ -145,6 +146,8 @@ func TestBackfillsGiveTheRowsOfAFreshJob(t *testing.T) {
 	forSeeds(t, 12, func(t *testing.T, random *rand.Rand) {
 		j := startEdited(t, random, random.IntN(2) == 0)
 		for range 1 + random.IntN(3) {
+			j.change(random.IntN(60))
+			j.disturb()
 			j.upgrade(j.edition.edit(random))
 			for range 1 + random.IntN(8) {
 				j.change(random.IntN(30))
@@ -204,4 +207,56 @@ func (j *editedJob) releaseChanges() {
 		send(j.t, j.Job, row, e)
 	}
 	must(j.t, j.Commit(j.t.Context()))
+}
+
+// A subtask reads no input while it scans. Here one subtask has all rows, so the other sends it
+// changes of scanned and unscanned rows throughout. The table each is large enough to be scanned in
+// parts too, and the lookup makes it wait for p after each restart.
+func TestRowsChangeDuringABackfill(t *testing.T) {
+	const size, readers = 2000, "each: {from: p, key: key, aggregate: {v: sum(v)}}; " +
+		"direct: {from: p, key: '1', aggregate: {n: count(), sum: sum(v)}}; " +
+		"out: {from: each, key: '0', aggregate: {n: count(), sum: sum(v)}}; "
+	const lookup, found = "found: {from: s, key: key, join: {with: p}}", "to_found: {from: found, topic: found}"
+	forSeeds(t, 6, func(t *testing.T, random *rand.Rand) {
+		table := []string{"table: true", "table: true, time: {from: t, disorder: 5ms, idle: never}"}[random.IntN(2)]
+		graph := func(operators, sinks string) *topology.Graph {
+			return compile(t, strings.Replace(overTable(operators, sinks), "table: true", table, 1))
+		}
+		o := offline.Options{
+			Graph: graph(lookup, found), Partitions: topology.Partitions{"p": 4}, Groups: 4, Subtasks: 2, Start: wallClock,
+		}
+		job, err := offline.Start(o)
+		must(t, err)
+		var keys []string
+		for i := 0; len(keys) < size; i++ {
+			if record.GroupOf(fmt.Append(nil, i), o.Groups) == 0 {
+				keys = append(keys, fmt.Sprint(i))
+			}
+		}
+		values, sum := make([]int, size), 0
+		raise := func(key int) {
+			values[key], sum = values[key]+1, sum+1
+			send(t, job, event{source: "p", key: keys[key], partition: key % 4, fields: map[string]any{"v": values[key], "t": sum}})
+		}
+		for key := range size {
+			raise(key)
+		}
+		must(t, job.Commit(t.Context()))
+		o.Graph, o.Random = graph(readers+lookup, outSink+"; also: {from: direct, topic: out}; "+found), random
+		for round := 0; round == 0 || backfilling(t, job); round++ {
+			if o.Unaligned = random.IntN(2) == 0; round%4 == 0 {
+				for range 20 {
+					raise(random.IntN(size))
+				}
+				must(t, job.Restart(o))
+			}
+			if must(t, job.Checkpoint(t.Context())); round == 400 {
+				t.Fatal("the backfill makes no progress")
+			}
+		}
+		job.End()
+		must(t, job.Commit(t.Context()))
+		want := fmt.Sprintf(`{"n":%d,"sum":%d}`, size, sum)
+		expect(t, "totals", output(t, job, "out").last(), rows{"0": {want}, "1": {want}})
+	})
 }
