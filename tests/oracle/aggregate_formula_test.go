@@ -177,7 +177,8 @@ func TestChangedFormulasKeepTheirAccumulators(t *testing.T) {
 		{streams, "n: sum(v), m: -sum(v)", "n: sum(v * 0), m: -sum(v)", `"m":-15,"n":5`, ""},
 		{streams, "n: count()", "n: count(), m: sum(v) / count()", `"m":2,"n":5`, "sum(v) covers only the records from now on"},
 		{streams, "m: sum(v) / count()", "m: sum(v) / 2", "", "no longer has the call count(), which was used by m"},
-		{all, "m: sum(v) / 2", "m: sum(t) / 2", "", "sum(t)"},
+		{streams, "m: sum(v) / 2", "m: sum(t) / 2", "", "sum(t)"},
+		{[]string{"from: p"}, "m: sum(v) / 2", "m: sum(t) / 2", `"m":2500`, "computed from the stored rows"},
 	} {
 		for _, kind := range c.kinds {
 			t.Run(c.now+"/"+kind, func(t *testing.T) {

@@ -32,12 +32,15 @@ func reconcileTables(before, now *blueprint.Blueprint, list []Transition) {
 		return
 	}
 	abandonBackfill(before, list)
-	obstacle := planBackfill(before, now, list)
+	obstacle := planBackfill(before, now, list, true)
+	if obstacle != nil {
+		obstacle = planBackfill(before, now, list, false)
+	}
 	keepTablesWhole(before, now, list)
 	if obstacle == nil {
 		return
 	}
-	_ = planBackfill(before, now, list) // only the sinks of the remaining tables are left, which cannot fail
+	_ = planBackfill(before, now, list, false) // only the sinks of the remaining tables are left, which cannot fail
 	if i := slices.IndexFunc(list, func(t Transition) bool { return t.Changes[0].Loses }); i >= 0 {
 		list[i].note("the readers cannot be computed from the stored rows, because " + obstacle.Error())
 	}
@@ -61,15 +64,21 @@ type backfillPlanner struct {
 	work        *backfill.Work
 	// tables has the fate of each stage Rows so far.
 	tables map[string]tableFate
+	// refresh also computes the readers whose state could continue, but whose stored results would
+	// stay outdated until their rows change.
+	refresh bool
 }
 
 // planBackfill changes list so that new and changed readers are computed from the stored tables. If
 // that is impossible, it leaves list as it is and returns the reason.
-func planBackfill(before, now *blueprint.Blueprint, list []Transition) error {
+func planBackfill(before, now *blueprint.Blueprint, list []Transition, refresh bool) error {
 	if now.Graph == nil {
 		return nil
 	}
-	p := backfillPlanner{before, now, slices.Clone(list), &backfill.Work{Version: backfill.Version}, map[string]tableFate{}}
+	p := backfillPlanner{
+		before: before, now: now, list: slices.Clone(list), refresh: refresh,
+		work: &backfill.Work{Version: backfill.Version}, tables: map[string]tableFate{},
+	}
 	for i, t := range list {
 		if p.list[i].Changes = slices.Clone(t.Changes); t.continues && now.Operator(t.To).StateKind == stage.Rows {
 			p.tables[t.To] = keptTable
@@ -93,7 +102,7 @@ func planBackfill(before, now *blueprint.Blueprint, list []Transition) error {
 
 func (p *backfillPlanner) operator(o *dag.OperatorNode) error {
 	var stored []string
-	intact, recomputed := p.continues(o), ""
+	intact, recomputed := p.continues(o) && !p.outdated(o), ""
 	for _, input := range o.Inputs() {
 		table := tableOf(p.now, input)
 		if table == "" {
@@ -130,6 +139,12 @@ func (p *backfillPlanner) parts(o *dag.OperatorNode) (parts []*Transition) {
 
 func (p *backfillPlanner) continues(o *dag.OperatorNode) bool {
 	return o.Keyed && !slices.ContainsFunc(p.parts(o), func(t *Transition) bool { return !t.continues })
+}
+
+// outdated reports whether the results of o, which continues, are to be refreshed.
+func (p *backfillPlanner) outdated(o *dag.OperatorNode) bool {
+	was := p.before.Operator(transitionTo(p.list, o.Name).From)
+	return p.refresh && p.kindOf(p.now, o.Name) == tableMaker && computation(was) != computation(p.now.Operator(o.Name))
 }
 
 // scan adds the table of a stream to the backfill, and returns the name that users know it by.
