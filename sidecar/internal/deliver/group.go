@@ -47,7 +47,10 @@ func NewGroup(s *settings.Settings, cursors []record.Position, subtasks int, loc
 		acknowledged: make(chan struct{}, 1), stop: make(chan struct{}), stopped: make(chan struct{}),
 	}
 	for _, sink := range s.Graph.Delivering() {
-		r := newReader(s, sink, g.acknowledged)
+		to := newServiceDestination(s, sink)
+		r := newReader(s, sink, target{
+			to: to, kind: "deliver", batch: sink.Deliver.Batch, calls: &to.stats, acknowledged: g.acknowledged,
+		})
 		for i, c := range cursors {
 			if owner := i % subtasks; c.Topic == sink.Topic && slices.Contains(local, owner) {
 				g.bySubtask[owner] = append(g.bySubtask[owner], r.add(c))

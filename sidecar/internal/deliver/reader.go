@@ -6,9 +6,10 @@ import (
 	"fmt"
 	"log/slog"
 	"slices"
-	"sync"
 	"sync/atomic"
 	"time"
+
+	"golang.org/x/sync/errgroup"
 
 	"github.com/weirstream/weir/consumer"
 	"github.com/weirstream/weir/internal/base/backoff"
@@ -17,14 +18,13 @@ import (
 	"github.com/weirstream/weir/internal/remote/service"
 	"github.com/weirstream/weir/internal/report/seldom"
 	"github.com/weirstream/weir/record"
+	"github.com/weirstream/weir/sidecar/internal/deliver/destination"
 	"github.com/weirstream/weir/sidecar/internal/failure"
 	"github.com/weirstream/weir/sidecar/internal/settings"
 	"github.com/weirstream/weir/topology"
 )
 
 const (
-	// maxCalls is the number of calls that a reader has in flight at most.
-	maxCalls = 8
 	// minPrefetch is the least share of kafka.prefetch that a partition gets, in bytes.
 	minPrefetch = 64 << 10
 	// fetchWait is how long a broker may hold a fetch, and pausedWait how long while a lane is full.
@@ -35,27 +35,38 @@ const (
 	minRetry, maxRetry = 100 * time.Millisecond, 10 * time.Second
 )
 
+// target is the destination of a sink, with the facts that a reader needs about it.
+type target struct {
+	to destination.Destination
+	// kind is the key of the sink that names the destination.
+	kind string
+	// batch is the number of waiting records that are collected for one write.
+	batch int
+	// calls is nil unless the destination is a service.
+	calls *service.Stats
+	// acknowledged is that of the Group if checkpoints store the cursors, and nil otherwise.
+	acknowledged chan<- struct{}
+}
+
 // reader delivers the local partitions of one sink.
 type reader struct {
+	target
 	settings   *settings.Settings
 	sink       *topology.SinkNode
 	logger     *slog.Logger
 	partitions []*partition
-	client     *service.Client
-	stats      service.Stats
-	throttle   *service.Throttle
-	// acknowledged is that of the Group.
-	acknowledged chan<- struct{}
-	// problem is why the topic cannot be read, or nil.
+	// problem is why reading cannot start or continue, or nil.
 	problem             atomic.Pointer[problem]
 	unreadable, failing seldom.Log
 }
 
-func newReader(s *settings.Settings, sink *topology.SinkNode, acknowledged chan<- struct{}) *reader {
-	return &reader{
-		settings: s, sink: sink, logger: s.Logger.With("sink", sink.Name), acknowledged: acknowledged,
-		throttle: service.NewThrottle(sink.Deliver.Endpoint.Timeout, maxCalls, sink.Deliver.Batch),
-	}
+func newReader(s *settings.Settings, sink *topology.SinkNode, t target) *reader {
+	return &reader{target: t, settings: s, sink: sink, logger: s.Logger.With("sink", sink.Name)}
+}
+
+// active returns the partitions that are not halted.
+func (r *reader) active() []*partition {
+	return slices.DeleteFunc(slices.Clone(r.partitions), func(p *partition) bool { return p.halted })
 }
 
 func (r *reader) add(cursor record.Position) *partition {
@@ -78,9 +89,7 @@ func (r *reader) prefetch() int {
 
 // run delivers until ctx ends. It then waits for the calls in flight, which only calls cancels.
 func (r *reader) run(ctx, calls context.Context) {
-	r.client = service.NewClient(r.sink.Deliver.Endpoint, maxCalls, &r.stats)
-	r.client.Trace(r.settings.Tracer)
-	defer r.client.Close()
+	defer r.to.Close()
 	delay := backoff.Delay{Min: minRetry, Max: maxRetry, Jitter: true}
 	for {
 		began := time.Now()
@@ -94,39 +103,62 @@ func (r *reader) run(ctx, calls context.Context) {
 		if time.Since(began) > maxRetry {
 			delay.Reset()
 		}
-		r.problem.Store(r.problem.Load().followedBy(fmt.Errorf("the topic cannot be read: %w", err), ""))
-		r.unreadable.Warn(r.logger, "deliver cannot read the topic; retrying", "topic", r.sink.Topic, "error", err)
+		if errors.Is(err, destination.ErrMoved) {
+			r.logger.Info(r.kind+" continues at the stored offsets", "topic", r.sink.Topic, "because", err)
+			delay.Reset()
+		} else {
+			r.problem.Store(r.problem.Load().followedBy(err, ""))
+			r.unreadable.Warn(r.logger, r.kind+" cannot continue; retrying", "topic", r.sink.Topic, "error", err)
+		}
 		if delay.Sleep(ctx) != nil {
 			return
 		}
 	}
 }
 
-// read connects to Kafka, and delivers from the cursors on until the consumer fails or ctx ends.
+// read connects to Kafka, and delivers from the cursors on. It ends when the consumer fails, a
+// stored cursor moves, or ctx ends.
 func (r *reader) read(ctx, calls context.Context) error {
-	starting, cancel := context.WithTimeoutCause(ctx, r.settings.Timeouts.Start, failure.ErrStartTimeout)
+	starting, cancel := r.starting(ctx)
 	defer cancel()
 	cluster, err := kafka.Open(starting, r.settings.Kafka)
 	if err != nil {
-		return err
+		return unreadable(err)
 	}
 	defer cluster.Close()
-	active := slices.DeleteFunc(slices.Clone(r.partitions), func(p *partition) bool { return p.halted })
-	c, err := consumer.New(starting, cluster, r.consumerOptions(active))
-	if err != nil {
+	if err := r.resume(ctx, cluster); err != nil {
 		return err
 	}
-	r.problem.Store(nil)
-	var running sync.WaitGroup
-	defer running.Wait()
-	ctx, stop := context.WithCancel(ctx)
-	defer stop()
-	for i, p := range active {
-		running.Go(func() { p.run(ctx, calls, c.Lane(i)) })
-	}
-	running.Go(func() { r.measureLag(ctx, cluster) })
-	return c.Run(ctx)
+	return r.consume(ctx, calls, cluster)
 }
+
+func (r *reader) consume(ctx, calls context.Context, cluster *kafka.Cluster) error {
+	starting, cancel := r.starting(ctx)
+	defer cancel()
+	active := r.active()
+	c, err := consumer.New(starting, cluster, r.consumerOptions(active))
+	if err != nil {
+		return unreadable(err)
+	}
+	r.problem.Store(nil)
+	running, ctx := errgroup.WithContext(ctx)
+	for i, p := range active {
+		running.Go(func() error { return p.run(ctx, calls, c.Lane(i)) })
+	}
+	running.Go(func() error {
+		r.measureLag(ctx, cluster)
+		return nil
+	})
+	running.Go(func() error { return unreadable(c.Run(ctx)) })
+	return running.Wait()
+}
+
+// starting returns the context for a request to Kafka that precedes the fetches.
+func (r *reader) starting(ctx context.Context) (context.Context, context.CancelFunc) {
+	return context.WithTimeoutCause(ctx, r.settings.Timeouts.Start, failure.ErrStartTimeout)
+}
+
+func unreadable(cause error) error { return fmt.Errorf("the topic cannot be read: %w", cause) }
 
 // consumerOptions gives each partition its own lane, so that a blocked one holds back no other.
 func (r *reader) consumerOptions(active []*partition) consumer.Options {
@@ -160,14 +192,18 @@ func (r *reader) halt(err error) bool {
 	} else {
 		return false
 	}
+	r.haltPartition(number, err)
+	return true
+}
+
+func (r *reader) haltPartition(number int32, err error) {
 	for _, p := range r.partitions {
 		if p.number == number {
 			p.halted = true
 			p.block(err, "")
 		}
 	}
-	r.logger.Error("deliver has halted in a partition", "topic", r.sink.Topic, "partition", number, "error", err)
-	return true
+	r.logger.Error(r.kind+" has halted in a partition", "topic", r.sink.Topic, "partition", number, "error", err)
 }
 
 func (r *reader) explainGap(gap *consumer.GapError) error {
@@ -185,18 +221,22 @@ func (r *reader) measureLag(ctx context.Context, cluster *kafka.Cluster) {
 		return now.cursor.Offset < now.end || now.problem != nil
 	}
 	for sleep.For(ctx, lagPoll) == nil {
-		if !slices.ContainsFunc(r.partitions, behind) {
-			continue
-		}
-		// After an error the ends stay as they are. The consumer reports failures of the brokers.
-		ends, _ := cluster.ListOffsets(ctx, r.topicPartitions(), kafka.Latest, kafka.ReadCommitted)
-		for _, p := range r.partitions {
-			p.noteEnd(ends[kafka.TopicPartition{Topic: r.sink.Topic, Partition: p.number}])
+		if slices.ContainsFunc(r.partitions, behind) {
+			r.updateEnds(ctx, cluster)
 		}
 	}
 }
 
-// signal puts an element into a channel of capacity one, unless it has one.
+// updateEnds leaves the end offsets as they are after an error. The consumer reports failures of
+// the brokers.
+func (r *reader) updateEnds(ctx context.Context, cluster *kafka.Cluster) {
+	ends, _ := cluster.ListOffsets(ctx, r.topicPartitions(), kafka.Latest, kafka.ReadCommitted)
+	for _, p := range r.partitions {
+		p.noteEnd(ends[kafka.TopicPartition{Topic: r.sink.Topic, Partition: p.number}])
+	}
+}
+
+// signal puts an element into a channel of capacity one, unless it has one or is nil.
 func signal(c chan<- struct{}) {
 	select {
 	case c <- struct{}{}:

@@ -15,7 +15,7 @@ const stuckAfter = 2 * time.Second
 // problem is why a cursor does not advance. It is never changed, and nil means none.
 type problem struct {
 	cause error
-	// refused is the ID of the record on which the service fails, or "".
+	// refused is the ID of the record on which the destination fails, or "".
 	refused string
 	since   time.Time
 }
@@ -34,7 +34,9 @@ func (p *problem) lasts() bool { return p != nil && time.Since(p.since) >= stuck
 // Fill adds the calls and the partitions to s, and a warning for each sink that is stuck.
 func (g *Group) Fill(s *admin.Status) {
 	for _, r := range g.readers {
-		status.AddService(s, r.sink.Name+stepname.Deliver, &r.stats) // an operator may have the name of the sink
+		if r.calls != nil {
+			status.AddService(s, r.sink.Name+stepname.Deliver, r.calls) // an operator may have the name of the sink
+		}
 		var stuck []progress
 		for _, p := range r.partitions {
 			now := p.progress()
@@ -44,7 +46,7 @@ func (g *Group) Fill(s *admin.Status) {
 			}
 		}
 		if len(stuck) > 0 {
-			s.Warnings = append(s.Warnings, s.Describe(blocked(stuck)))
+			s.Warnings = append(s.Warnings, s.Describe(blocked(r.kind, stuck)))
 		}
 	}
 }
@@ -59,7 +61,7 @@ func (p *progress) status(s *admin.Status) admin.Delivery {
 }
 
 // blocked describes the first of the stuck partitions of a sink.
-func blocked(stuck []progress) error {
+func blocked(kind string, stuck []progress) error {
 	c, problem := stuck[0].cursor, stuck[0].problem
 	where := fmt.Sprintf("in %s-%d", c.Topic, c.Partition)
 	if problem.refused != "" {
@@ -68,5 +70,5 @@ func blocked(stuck []progress) error {
 	if len(stuck) > 1 {
 		where += fmt.Sprintf(" (one of %d partitions)", len(stuck))
 	}
-	return fmt.Errorf("sink %s: deliver is blocked %s: %w", c.Source, where, problem.cause)
+	return fmt.Errorf("sink %s: %s is blocked %s: %w", c.Source, kind, where, problem.cause)
 }

@@ -1,0 +1,97 @@
+// Package destination is the contract between package deliver, which reads a sink's topic back, and
+// the systems that receive the records.
+//
+// Package deliver owns Kafka, the assignment of partitions, the retries and the status. A
+// destination owns its connections, the size of its writes, and the moment at which records become
+// durable. A destination may take records long before that moment, as one that rolls files does.
+package destination
+
+import (
+	"context"
+	"errors"
+	"time"
+
+	"github.com/weirstream/weir/record"
+)
+
+// Destination receives the records of one sink on one instance, for one attempt.
+type Destination interface {
+	// Writer returns the writer of a partition. It does no I/O.
+	Writer(partition int32) Writer
+	// Close releases the connections. No writer is in use any more.
+	Close()
+}
+
+// Writer receives the records of one partition in order. One goroutine uses it at a time.
+//
+// Checkpoints store the cursor of a plain Writer, which therefore gets a record at least once.
+type Writer interface {
+	// Write takes one or more of the first records of b. It must copy the records that it keeps.
+	// After an error it has taken none, and it gets the same batch again.
+	//
+	// A quiet partition gets an empty batch every few seconds. The writer can then complete a file,
+	// or check its stored cursor.
+	//
+	// Write starts no request after ctx has ended. A request in flight may last until requests ends.
+	Write(ctx, requests context.Context, b Batch) (Progress, error)
+}
+
+// Resumer is a Writer that stores its cursor atomically with the records, and so applies each
+// record exactly once. Checkpoints hold nothing for it.
+type Resumer interface {
+	Writer
+	// Resume discards the records that are not durable, and returns the stored cursor. A new
+	// destination starts at first. Resume precedes the first Write, and each new read of the topic.
+	//
+	// The next batch starts at the returned cursor, unless an administrator has accepted a loss.
+	Resume(ctx context.Context, first record.Position) (record.Position, error)
+}
+
+// Batch holds consecutive committed records of a partition.
+type Batch struct {
+	Records []record.Record
+	// Next is the position after Records, and after any transaction markers that follow them.
+	Next record.Position
+}
+
+// After returns the position after the first n records. n is 0 only for an empty batch. The leader
+// epoch may be that of a later record: the log then reaches the offset in that epoch too, unless it
+// is truncated.
+func (b Batch) After(n int) record.Position {
+	at := b.Next
+	if n < len(b.Records) {
+		at.Offset = b.Records[n-1].Offset + 1
+	}
+	return at
+}
+
+// Progress is the result of a Write.
+type Progress struct {
+	// Taken is the number of records that the writer has taken from the batch.
+	Taken int
+	// Rejected is the number of taken records that the destination has set aside.
+	Rejected int
+	// Cursor is the position before which all records are durable.
+	Cursor record.Position
+}
+
+// ErrMoved is returned by the Write of a Resumer whose stored cursor is not the expected one. The
+// cause is another writer, a commit whose response was lost, or a restored backup.
+var ErrMoved = errors.New("the stored offset has changed")
+
+// Error is a failed Write with advice for the retry. Any other error is retried after a pause.
+type Error struct {
+	Cause error
+	// Refused is true if the first record of the batch is the cause.
+	Refused bool
+	// AtOnce is true if the next Write tries something else, and so needs no pause.
+	AtOnce bool
+	// RetryAfter is the shortest pause.
+	RetryAfter time.Duration
+}
+
+// Error returns the text of the cause.
+func (e *Error) Error() string { return e.Cause.Error() }
+
+// Unwrap returns the cause.
+func (e *Error) Unwrap() error { return e.Cause }

@@ -1,0 +1,66 @@
+package deliver
+
+import (
+	"context"
+	"fmt"
+
+	"github.com/weirstream/weir/internal/broker/kafka"
+	"github.com/weirstream/weir/record"
+	"github.com/weirstream/weir/sidecar/internal/deliver/destination"
+	"github.com/weirstream/weir/sidecar/internal/settings"
+)
+
+// unknownOffset is the offset of a cursor that the destination has not reported yet.
+const unknownOffset = -1
+
+// resume takes the cursors from a destination that stores them.
+func (r *reader) resume(ctx context.Context, cluster *kafka.Cluster) error {
+	if _, stores := r.partitions[0].writer.(destination.Resumer); !stores {
+		return nil
+	}
+	firsts, err := r.firstPositions(ctx, cluster)
+	if err != nil {
+		return unreadable(err)
+	}
+	for _, p := range r.active() {
+		first := firsts[p.number]
+		cursor, err := p.writer.(destination.Resumer).Resume(ctx, first)
+		switch {
+		case err != nil:
+			return err
+		case !first.TopicID.Replaces(cursor.TopicID):
+			cursor.TopicID = first.TopicID // the cursor may be from before the brokers reported IDs
+			p.moveTo(cursor)
+		case settings.AcceptsLoss(r.settings, first.Topic):
+			r.logger.Warn("discarding the stored offset of a recreated topic because of --accept-loss",
+				"topic", first.Topic, "partition", p.number)
+			p.moveTo(first)
+		default:
+			r.haltPartition(p.number, fmt.Errorf("the topic was recreated: the stored offset %d belongs to topic ID %s, not %s; "+
+				"restart with --accept-loss=%s to write the new topic from its beginning",
+				cursor.Offset, cursor.TopicID, first.TopicID, first.Topic))
+		}
+	}
+	return nil
+}
+
+// firstPositions returns the beginning of each partition. It also updates the end offsets, because
+// nothing else measures the lag until the destination responds.
+func (r *reader) firstPositions(ctx context.Context, cluster *kafka.Cluster) (map[int32]record.Position, error) {
+	ctx, cancel := r.starting(ctx)
+	defer cancel()
+	topic, err := cluster.Topic(ctx, r.sink.Topic)
+	if err != nil {
+		return nil, err
+	}
+	r.updateEnds(ctx, cluster)
+	offsets, err := cluster.ListOffsets(ctx, r.topicPartitions(), kafka.Earliest, kafka.ReadUncommitted)
+	firsts := map[int32]record.Position{}
+	for tp, offset := range offsets {
+		firsts[tp.Partition] = record.Position{
+			Source: r.sink.Name, Topic: tp.Topic, TopicID: record.TopicID(topic.ID), Partition: tp.Partition,
+			Offset: offset, LeaderEpoch: -1,
+		}
+	}
+	return firsts, err
+}

@@ -1,0 +1,130 @@
+package deliver
+
+import (
+	"context"
+	"errors"
+	"net/http"
+	"time"
+
+	"github.com/weirstream/weir/internal/remote/service"
+	"github.com/weirstream/weir/sidecar/internal/deliver/destination"
+	"github.com/weirstream/weir/sidecar/internal/settings"
+	"github.com/weirstream/weir/topology"
+)
+
+const (
+	// maxCalls is the number of calls that a sink has in flight at most.
+	maxCalls = 8
+	// growAfter is the number of successful calls in a row after which a halved batch doubles.
+	growAfter = 8
+)
+
+// serviceDestination posts records to the service of a sink with deliver.
+type serviceDestination struct {
+	sink     *topology.SinkNode
+	client   *service.Client
+	stats    service.Stats
+	throttle *service.Throttle
+}
+
+func newServiceDestination(s *settings.Settings, sink *topology.SinkNode) *serviceDestination {
+	d := &serviceDestination{
+		sink:     sink,
+		throttle: service.NewThrottle(sink.Deliver.Endpoint.Timeout, maxCalls, sink.Deliver.Batch),
+	}
+	d.client = service.NewClient(sink.Deliver.Endpoint, maxCalls, &d.stats)
+	d.client.Trace(s.Tracer)
+	return d
+}
+
+// Writer implements destination.Destination.
+func (d *serviceDestination) Writer(int32) destination.Writer {
+	w := &serviceWriter{to: d, turn: make(chan struct{}, 1), limit: d.sink.Deliver.Batch}
+	w.caller = d.throttle.NewCaller(func() { signal(w.turn) })
+	return w
+}
+
+// Close implements destination.Destination.
+func (d *serviceDestination) Close() { d.client.Close() }
+
+// serviceWriter posts the records of one partition, with one call in flight.
+type serviceWriter struct {
+	to *serviceDestination
+	// turn has an element when caller may be able to begin a call.
+	turn   chan struct{}
+	caller *service.Caller
+	// limit is the most records in the next call, and successes counts the calls since it changed.
+	limit, successes int
+}
+
+// Write makes one call with the first records of b.
+func (w *serviceWriter) Write(ctx, calls context.Context, b destination.Batch) (destination.Progress, error) {
+	if len(b.Records) == 0 {
+		return destination.Progress{Cursor: b.Next}, nil
+	}
+	size, err := w.awaitTurn(ctx)
+	if err != nil {
+		return destination.Progress{}, err
+	}
+	call := newCall(w.to.sink, b.Records[:min(len(b.Records), size, w.limit)])
+	n, begin := len(call.Entries), time.Now()
+	err = w.to.client.Post(calls, call)
+	suspect := w.caller.End(n, time.Since(begin), err)
+	if failed, ok := errors.AsType[*service.Error](err); ok {
+		err = w.failed(failed, n, suspect)
+	}
+	if err != nil {
+		return destination.Progress{}, err
+	}
+	w.succeeded()
+	return destination.Progress{Taken: n, Cursor: b.After(n)}, nil
+}
+
+// awaitTurn waits until the throttle admits a call, and returns the most records that it may have.
+func (w *serviceWriter) awaitTurn(ctx context.Context) (size int, err error) {
+	for ctx.Err() == nil {
+		if size, ok := w.caller.Begin(false); ok {
+			return size, nil
+		}
+		select {
+		case <-w.turn:
+		case <-ctx.Done():
+		}
+	}
+	w.caller.Cancel()
+	return 0, ctx.Err()
+}
+
+// succeeded undoes the effects of earlier failures.
+func (w *serviceWriter) succeeded() {
+	w.to.stats.SetAvailable()
+	if w.successes++; w.successes == growAfter {
+		w.limit, w.successes = min(2*w.limit, w.to.sink.Deliver.Batch), 0
+	}
+}
+
+// failed prepares the next call after a failed one with sent records. If a record may be the cause,
+// the batch is halved at once. That delivers the records before a refused one, and gets below a size
+// limit of the service (413). suspect is the result of Caller.End.
+func (w *serviceWriter) failed(cause *service.Error, sent int, suspect bool) error {
+	stats := &w.to.stats
+	stats.Retried()
+	w.successes = 0
+	e := &destination.Error{Cause: cause, RetryAfter: cause.RetryAfter}
+	switch {
+	case cause.Kind != service.Failed:
+		stats.SetUnavailable(cause)
+		if cause.TimedOut || cause.Status == http.StatusServiceUnavailable { // one record can make the whole call wait
+			w.limit = (sent + 1) / 2
+		}
+	case sent > 1:
+		w.limit, e.AtOnce = sent/2, true
+	case cause.TimedOut && !suspect: // other records time out too
+		stats.SetUnavailable(cause)
+		w.limit = 1
+	default:
+		stats.SetAvailable()
+		w.limit, e.Refused = 1, true
+	}
+	return e
+}
