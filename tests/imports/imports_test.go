@@ -22,7 +22,7 @@ const module = "github.com/weirstream/weir/"
 // needs no arrow: task declares the interfaces that it calls, and sidecar joins them with what implements them.
 var direction = map[string][]string{
 	"record":     {},
-	"topology":   {"record", "internal/testhook/planted", "internal/formats/schema", "internal/remote/service"},
+	"topology":   {"record", "internal/testhook/planted", "internal/formats/schema", "internal/remote/service", "internal/remote/postgres"},
 	"barrier":    {"record", "internal/testhook/planted"},
 	"statestore": {"record", "internal/testhook/planted"},
 	"checkpoint": {"record", "internal/testhook/planted"},
@@ -62,6 +62,7 @@ var leaves = map[string][]string{
 	"internal/tool/scaffold":      {"topology", "config", "internal/broker/scan", "internal/formats/schema", "internal/tool/tail"},
 	"internal/tool/pipelinetest":  {"record", "topology", "config", "task", "internal/tool/offline", "internal/tool/trialschema"},
 	"internal/tool/trialschema":   {"record", "topology", "config", "internal/tool/embedded", "internal/formats/schema"},
+	"internal/remote/postgres":    {"internal/formats/schema"},
 	"internal/remote/peer":        {"internal/report/seldom"},
 	"internal/testhook/planted":   {"record"},
 	"internal/broker/rendezvous":  {"internal/broker/kafka"},
@@ -81,6 +82,7 @@ var homes = map[string][]string{
 	"github.com/hashicorp/raft":          {"raftcoord"},
 	"github.com/hashicorp/raft-wal":      {"raftcoord"},
 	"github.com/hashicorp/go-hclog":      {"raftcoord"},
+	"github.com/jackc":                   {"sidecar/internal/deliver/pgsink", "tests"},
 	"github.com/spf13/viper":             {"config"},
 	"github.com/minio/minio-go":          {"checkpoint/internal/s3store"},
 	"lukechampine.com/blake3":            {"internal/formats/digest"},
