@@ -30,10 +30,15 @@ func (c *compilation) delivery(path string, given verb.Arg, sink *dag.SinkNode) 
 	if sink.Encoding.HasSchema() {
 		compiler.Errorf(given, "Weir does not deliver records with schemas; move deliver to a second sink with format: json")
 	}
-	for _, other := range c.graph.Delivering() {
+	c.checkOnlyReader(compiler, given, sink)
+	return d
+}
+
+// checkOnlyReader reports an error if an earlier sink reads the topic of sink back.
+func (c *compilation) checkOnlyReader(compiler *verb.Compiler, given verb.Arg, sink *dag.SinkNode) {
+	for _, other := range c.graph.ReadingBack() {
 		if other.Topic == sink.Topic {
 			compiler.Errorf(given, "sink %s already delivers all records of %s, expected another topic", other.Name, sink.Topic)
 		}
 	}
-	return d
 }

@@ -40,10 +40,12 @@ func (c *compilation) sinks() {
 				c.sinkInput(path, s, f, in, &node)
 			}
 		}
-		if len(c.faults) == faults && len(node.Inputs) == len(s.From) {
+		valid := len(c.faults) == faults && len(node.Inputs) == len(s.From)
+		if valid {
 			c.sinkSchemas(path, &node)
 		}
 		node.Deliver = c.delivery(path, s.Deliver, &node)
+		node.Postgres = c.postgresTarget(path, s.Postgres, &node, valid)
 		c.graph.Sinks = append(c.graph.Sinks, node)
 	}
 }

@@ -6,6 +6,7 @@ import (
 
 	"github.com/weirstream/weir/internal/broker/subscription"
 	"github.com/weirstream/weir/internal/formats/schema/serde"
+	"github.com/weirstream/weir/internal/remote/postgres"
 	"github.com/weirstream/weir/topology/aggregate"
 	"github.com/weirstream/weir/topology/expression"
 	"github.com/weirstream/weir/topology/format"
@@ -119,6 +120,8 @@ type SinkNode struct {
 	Inputs []SinkInput
 	// Deliver is nil unless the records of the topic are posted to a service.
 	Deliver *Delivery
+	// Postgres is nil unless the records of the topic are written to a table.
+	Postgres *postgres.Target
 
 	// The remaining fields are for the compiler, and are not public API.
 

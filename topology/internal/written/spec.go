@@ -81,6 +81,8 @@ type SinkSpec struct {
 	Format string
 	// Deliver holds the keys of DeliverProperty.
 	Deliver verb.Arg
+	// Postgres holds the keys of PostgresProperty.
+	Postgres verb.Arg
 	// Encoding holds the keys of EncodingProperties.
 	Encoding []verb.Arg
 }

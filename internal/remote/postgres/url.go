@@ -1,0 +1,70 @@
+package postgres
+
+import (
+	"errors"
+	"net/url"
+	"regexp"
+	"slices"
+	"strings"
+)
+
+// URL is a connection URL. It holds its text in a closure, which neither fmt nor an encoder prints.
+type URL struct{ text func() string }
+
+// Reveal returns the text, including any password. It returns "" for the zero URL.
+func (u URL) Reveal() string {
+	if u.text == nil {
+		return ""
+	}
+	return u.text()
+}
+
+var (
+	hostAndPort = regexp.MustCompile(`^(\[[^\]]+\]|[^:\[\]\s]*)(:\d{1,5})?$`)
+	sslModes    = []string{"disable", "allow", "prefer", "require", "verify-ca", "verify-full"}
+
+	errEscape = errors.New("has a reserved character in the user, the password or a parameter; " +
+		"write @ as %40, / as %2F, ? as %3F, & as %26, a space as %20 and % as %25")
+)
+
+// ParseURL checks a connection URL. Its errors quote no part of the text. It refuses a URL in which
+// a part of the password could be taken for the host or the database, because errors name those.
+func ParseURL(text string) (URL, error) {
+	text = strings.TrimSpace(text)
+	scheme, rest, found := strings.Cut(text, "://")
+	if !found || scheme != "postgres" && scheme != "postgresql" {
+		return URL{}, errors.New("is not a PostgreSQL URL, expected postgres://USER:PASSWORD@HOST:PORT/DATABASE")
+	}
+	if _, err := url.PathUnescape(rest); err != nil || strings.ContainsAny(rest, " \t\r\n") {
+		return URL{}, errEscape
+	}
+	if login, after, found := strings.Cut(rest, "@"); found {
+		if strings.ContainsAny(login, "/?") || strings.Contains(after, "@") {
+			return URL{}, errEscape
+		}
+		rest = after
+	}
+	rest, query, _ := strings.Cut(rest, "?")
+	hosts, _, _ := strings.Cut(rest, "/")
+	for host := range strings.SplitSeq(hosts, ",") {
+		if !hostAndPort.MatchString(host) {
+			return URL{}, errors.New("has an invalid host or port, expected HOST:PORT after the @")
+		}
+	}
+	if err := checkParameters(query); err != nil {
+		return URL{}, err
+	}
+	return URL{func() string { return text }}, nil
+}
+
+func checkParameters(query string) error {
+	for parameter := range strings.SplitSeq(query, "&") {
+		switch name, value, found := strings.Cut(parameter, "="); {
+		case !found && parameter != "":
+			return errEscape
+		case name == "sslmode" && !slices.Contains(sslModes, value):
+			return errors.New("has an unknown sslmode, expected one of " + strings.Join(sslModes, ", "))
+		}
+	}
+	return nil
+}

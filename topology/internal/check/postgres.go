@@ -1,0 +1,162 @@
+package check
+
+import (
+	"reflect"
+	"slices"
+	"time"
+
+	"github.com/weirstream/weir/internal/formats/intkey"
+	"github.com/weirstream/weir/internal/formats/schema"
+	"github.com/weirstream/weir/internal/remote/postgres"
+	"github.com/weirstream/weir/topology/format"
+	"github.com/weirstream/weir/topology/internal/args"
+	"github.com/weirstream/weir/topology/internal/dag"
+	"github.com/weirstream/weir/topology/internal/schemas"
+	"github.com/weirstream/weir/topology/verb"
+)
+
+const (
+	defaultPostgresBatch, maxPostgresBatch     = 10_000, 100_000
+	defaultPostgresTimeout, maxPostgresTimeout = 30 * time.Second, time.Hour
+)
+
+// postgresTarget compiles the key postgres of a sink. It returns nil without one. valid is true if
+// the rest of the sink has compiled, so that its fields have types.
+func (c *compilation) postgresTarget(path string, given verb.Arg, sink *dag.SinkNode, valid bool) *postgres.Target {
+	if !given.Given() {
+		return nil
+	}
+	given.Path = path + ".postgres"
+	once := verbCompilation{compilation: c, firstFault: len(c.faults)}
+	compiler := &verb.Compiler{Errorf: once.errorf}
+	keys := dag.PostgresProperty().Keys
+	args.Property(keys, "url").Required = !c.spec.SkipSecrets
+	given = args.Check(compiler.Errorf, given, keys)
+	t := parsePostgres(compiler, given)
+	t.KeyFormat = sink.Encoding.KeyFormat
+	checkPostgresRecords(compiler, given, sink)
+	c.checkOnlyReader(compiler, given, sink)
+	if !valid {
+		return t
+	}
+	c.typePostgresColumns(t, sink)
+	for _, f := range t.Fields {
+		if err := postgres.CheckIdentifier(f.Name); err != nil {
+			compiler.Errorf(given, "the field %v; rename it with a map", err)
+		}
+	}
+	if t.Create && t.Open && len(t.Fields) == 0 && !c.graph.UsesSchemas() {
+		compiler.Errorf(given.Get("create"), "no field of the values is known; declare the source's fields, "+
+			"choose fields with a map, or create the table yourself")
+	}
+	return t
+}
+
+func parsePostgres(c *verb.Compiler, given verb.Arg) *postgres.Target {
+	t := &postgres.Target{
+		Table: parseTableName(c, given.Get("table")), Rejects: parseTableName(c, given.Get("rejects")),
+		Create: given.Get("create").Text == "true", Batch: defaultPostgresBatch, Timeout: defaultPostgresTimeout,
+	}
+	if url := given.Get("url"); url.Given() {
+		var err error
+		if t.URL, err = postgres.ParseURL(url.Text); err != nil {
+			c.Errorf(url, "%v", err)
+		}
+	}
+	if rejects := given.Get("rejects"); rejects.Given() && t.Rejects == t.Table {
+		c.Errorf(rejects, "names the sink's own table, expected another one")
+	}
+	if batch := given.Get("batch"); batch.Given() {
+		t.Batch = int(c.Int(batch, 1, maxPostgresBatch))
+	}
+	if timeout := given.Get("timeout"); timeout.Given() {
+		if t.Timeout = c.Duration(timeout, time.Second); t.Timeout > maxPostgresTimeout {
+			c.Errorf(timeout, "%s is too long, expected at most 1h", timeout.Text)
+		}
+	}
+	key := given.Get("key")
+	for _, column := range key.Items {
+		if err := postgres.CheckIdentifier(column.Text); err != nil {
+			c.Errorf(key, "%v", err)
+		} else if indexOfField(t.Key, column.Text) >= 0 {
+			c.Errorf(key, "has the column %s twice, expected once", column.Text)
+		}
+		t.Key = append(t.Key, schema.Field{Name: column.Text})
+	}
+	return t
+}
+
+func parseTableName(c *verb.Compiler, a verb.Arg) postgres.Name {
+	name, err := postgres.ParseName(a.Text)
+	if a.Given() && err != nil {
+		c.Errorf(a, "%v", err)
+	} else if name.Table == postgres.OffsetsTable {
+		c.Errorf(a, "%s holds the offsets of the sinks, expected another name", name.Table)
+	}
+	return name
+}
+
+// checkPostgresRecords checks that the records of the sink's topic can become rows.
+func checkPostgresRecords(c *verb.Compiler, given verb.Arg, sink *dag.SinkNode) {
+	notJSON := slices.ContainsFunc(sink.Inputs, func(in dag.SinkInput) bool { return in.Format != format.JSON })
+	switch {
+	case sink.Deliver != nil:
+		c.Errorf(given, "a sink has one destination; move deliver or postgres to a second sink with its own topic")
+	case sink.Encoding.HasSchema():
+		c.Errorf(given, "Weir does not read records with schemas back; move postgres to a second sink with format: json")
+	case notJSON:
+		c.Errorf(given, "the sink writes %s values, expected JSON objects; name the fields with a map, and use format: json",
+			sink.FormatName())
+	}
+	switch key := given.Get("key"); {
+	case len(key.Items) == 0 && slices.ContainsFunc(sink.Inputs, func(in dag.SinkInput) bool { return in.Shape.Table }):
+		c.Errorf(key, "is missing, but the sink writes a table; name the columns that take its key, or %s", asStream)
+	case len(key.Items) > 0 && !sink.Encoding.KeepsKeysTogether():
+		c.Errorf(key, "needs the records of one key in one partition; set the sink's partitioner to murmur2 or crc32")
+	case len(key.Items) > 1 && intkey.IsFormat(sink.Encoding.KeyFormat):
+		c.Errorf(key, "has several columns, expected one for key_format %s", sink.Encoding.KeyFormat)
+	}
+}
+
+// typePostgresColumns sets the fields of t to those of all inputs, and gives the key its types.
+func (c *compilation) typePostgresColumns(t *postgres.Target, sink *dag.SinkNode) {
+	var keys []*schema.Type
+	for i := range sink.From {
+		in, from := &sink.Inputs[i], sink.From[i:i+1]
+		keys = append(keys, sinkKeyType(c.graph, in, from))
+		t.Open = t.Open || in.Shape.Format != format.Row
+		value := schemas.TypeOf(&in.Shape, func(path string) *schema.Type { return c.graph.FieldType(from, path) })
+		for _, f := range value.Fields {
+			if at := indexOfField(t.Fields, f.Name); at < 0 {
+				t.Fields = append(t.Fields, f)
+			} else if !reflect.DeepEqual(t.Fields[at].Type, f.Type) {
+				t.Fields[at].Type = &schema.Type{}
+			}
+		}
+	}
+	for i := range t.Key {
+		t.Key[i].Type = keyColumnType(t, t.Key[i].Name, orAny(dag.CommonType(keys)))
+	}
+}
+
+// keyColumnType returns the type of the field with the column's name, or else that of the key's
+// part. Without either it returns a string, which takes the text of any key.
+func keyColumnType(t *postgres.Target, column string, key *schema.Type) *schema.Type {
+	candidates := []*schema.Type{(&schema.Type{Fields: t.Fields}).Field(column), key.Field(column)}
+	if intkey.IsFormat(t.KeyFormat) {
+		key = &schema.Type{Kind: schema.Int}
+	}
+	if len(t.Key) == 1 {
+		candidates = append(candidates, key)
+	}
+	for _, known := range candidates {
+		if known != nil && known.Kind != schema.Any && known.Kind != schema.Record {
+			return known
+		}
+	}
+	return &schema.Type{Kind: schema.String}
+}
+
+func indexOfField(fields []schema.Field, name string) int {
+	return slices.IndexFunc(fields, func(f schema.Field) bool { return f.Name == name })
+}

@@ -1,0 +1,34 @@
+package dag
+
+import "github.com/weirstream/weir/topology/verb"
+
+// PostgresProperty describes the key postgres of a sink. SinkSpec.Postgres holds its value.
+func PostgresProperty() verb.Property {
+	return verb.Property{
+		Name: "postgres", Form: verb.Section,
+		Doc: "Writes each committed record of the topic to a PostgreSQL table, exactly once.",
+		Keys: []verb.Property{
+			{Name: "url", Required: true, Changeable: true, Secret: true,
+				Doc: "The URL of the database, `postgres://USER:PASSWORD@HOST:PORT/DATABASE`. Weir never prints or stores it."},
+			{Name: "table", Required: true, Doc: "The table to write, as `TABLE` or `SCHEMA.TABLE`. Case matters."},
+			{Name: "key", Form: verb.Strings,
+				Doc: "The columns that take the record's key. With them the sink upserts and deletes; without them it appends."},
+			{Name: "create", Enum: []string{"true", "false"},
+				Doc: "Whether Weir creates the table and adds a column for each known field; false by default."},
+			{Name: "rejects", Doc: "The table for refused records. Without it, a refused record blocks its partition."},
+			{Name: "batch", Doc: "Most records in one transaction, from 1 to 100000; 10000 by default."},
+			{Name: "timeout", Doc: "The limit for one transaction, from 1s to 1h; 30s by default."},
+		},
+	}
+}
+
+// ReadingBack returns the sinks that read their topic back for a service or a database. No two of
+// them have the same topic.
+func (g *Graph) ReadingBack() (sinks []*SinkNode) {
+	for i := range g.Sinks {
+		if s := &g.Sinks[i]; s.Deliver != nil || s.Postgres != nil {
+			sinks = append(sinks, s)
+		}
+	}
+	return sinks
+}

@@ -1,0 +1,13 @@
+package topology
+
+import (
+	"github.com/weirstream/weir/topology/internal/dag"
+	"github.com/weirstream/weir/topology/verb"
+)
+
+// PostgresProperty describes the key postgres of a sink. SinkSpec.Postgres holds its value.
+func PostgresProperty() verb.Property { return dag.PostgresProperty() }
+
+// ReadingBack returns the sinks that read their topic back for a service or a database. No two of
+// them have the same topic.
+func (g *Graph) ReadingBack() []*SinkNode { return g.inner().ReadingBack() }
