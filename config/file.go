@@ -170,6 +170,11 @@ var hasOddSpace = regexp.MustCompile(oddSpace)
 
 // unknown reports a key that is not among the known ones.
 func (d *document) unknown(e entry, path string, known []string) {
+	// Without the space, as in {url:postgres://u:secret@db}, the key includes its value.
+	if name, _, glued := strings.Cut(e.name, ":"); glued && !hasOddSpace.MatchString(e.name) {
+		d.fault(e.key, join(path, name), "unknown key, because no space follows the colon")
+		return
+	}
 	hint := nearest.Hint(e.name, known)
 	switch {
 	case hasOddSpace.MatchString(e.name):

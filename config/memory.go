@@ -19,6 +19,9 @@ const (
 	// deliverOver is the memory of a sink that delivers, in units of kafka.prefetch: the fetches, the
 	// copies that wait for a call, and the calls.
 	deliverOver = fetchOver + 4
+	// postgresMemory is what a sink with postgres adds: four connections, each with a batch of 2 MiB
+	// as rows, as parameters and as a message.
+	postgresMemory = 4 * 3 * 2 << 20
 	// stateParts of eight are what state takes for each eight of its cache: the tables, half as much for what a snapshot still holds of them, and
 	// an eighth for blocks of files.
 	stateParts = 8 + 4 + 1
@@ -36,7 +39,12 @@ func (c *Config) buffers() Size {
 	if c.Graph != nil { // records change their subtask at most before each keyed operator and each sink
 		edges := Size(c.keyedOperators() + len(c.Spec.Sinks))
 		all += edges * subtasks * Size(c.JobSubtasks()-1) * c.Exchange.Buffer
-		all += Size(len(c.Graph.Delivering())) * deliverOver * c.Kafka.Prefetch
+		all += Size(len(c.Graph.ReadingBack())) * deliverOver * c.Kafka.Prefetch
+		for _, s := range c.Graph.Sinks {
+			if s.Postgres != nil {
+				all += postgresMemory
+			}
+		}
 	}
 	if c.Savepoints.Every > 0 {
 		all += savepointMemory

@@ -73,6 +73,7 @@ func sinkProperties() []property {
 		{Name: "key", Doc: "Expression of the key; the default is the record's key. A tombstone is dropped if the expression yields no key."},
 		{Name: "format", Enum: topology.FormatNames(), Doc: "Format of the values. The default is the format of the stream, and json for rows."},
 		topology.DeliverProperty(),
+		topology.PostgresProperty(),
 	}, topology.EncodingProperties()...)
 }
 
@@ -126,7 +127,7 @@ func (d *document) property(p property, n *yaml.Node, path string) verb.Arg {
 	case p.Secret && p.Form == verb.Map:
 		a.Items = d.secrets(n, path)
 	case p.Secret:
-		a.Text, _ = d.secretText(n, path)
+		a.Text = d.secret(n, path)
 	case p.Form == verb.Strings:
 		texts, _ := d.texts(n, path)
 		for _, text := range texts {
@@ -239,7 +240,7 @@ func operatorSpec(it verb.Arg) topology.OperatorSpec {
 func (d *document) sink(it verb.Arg) topology.SinkSpec {
 	return topology.SinkSpec{
 		Name: it.Name, Topic: it.Get("topic").Text, From: texts(it.Get("from")), Key: it.Get("key").Text, Format: it.Get("format").Text,
-		Deliver: it.Get("deliver"), Encoding: d.schemaKeys(it, topology.EncodingProperties()),
+		Deliver: it.Get("deliver"), Postgres: it.Get("postgres"), Encoding: d.schemaKeys(it, topology.EncodingProperties()),
 	}
 }
 
@@ -260,6 +261,9 @@ func (d *document) compile(spec topology.Spec) *topology.Graph {
 // report adds the faults of a compilation, with their positions.
 func (d *document) report(faults []topology.Fault) {
 	for _, f := range faults {
+		if slices.Contains(d.unsetSecrets, f.Path) { // the unset variable is reported
+			continue
+		}
 		fault := d.locate(f)
 		if f.Line > 0 {
 			fault.Message += d.expressionAdvice(f.Path)

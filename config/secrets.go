@@ -34,6 +34,18 @@ func (d *document) secrets(n *yaml.Node, path string) []verb.Arg {
 	return list
 }
 
+var postgresURLPath = regexp.MustCompile(`^sinks\.[^.]+\.postgres\.url$`)
+
+// secret reads a single secret value. Only a running job needs the URL of a database.
+func (d *document) secret(n *yaml.Node, path string) string {
+	unresolved := len(d.unresolved)
+	text, _ := d.secretText(n, path)
+	if len(d.unresolved) > unresolved && postgresURLPath.MatchString(path) {
+		d.unsetSecrets = append(d.unsetSecrets, path)
+	}
+	return text
+}
+
 // secretText is text with errors that quote no part of the value.
 func (d *document) secretText(n *yaml.Node, path string) (string, bool) {
 	if _, err := expand(n.Value); errors.Is(err, errVariable) {

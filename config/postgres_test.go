@@ -1,0 +1,99 @@
+package config
+
+import (
+	"fmt"
+	"strings"
+	"testing"
+
+	"github.com/weirstream/weir/internal/formats/schema"
+)
+
+const postgresURL = `url: "postgres://u:HUSH@127.0.0.1:1/shop"`
+
+func withSinks(sinks string) string {
+	return `version: 1
+job: j
+sources:
+  in: {topic: a, format: json, fields: {id: int, amount: decimal}}
+  open: {topic: b, format: json}
+  text: {topic: c, format: string}
+  rows: {topic: d, format: json, table: true}
+operators:
+  sums: {from: in, key: id, aggregate: {total: sum(amount)}}
+sinks:
+  rest: {from: [open, text, rows, sums], topic: rest}
+  ` + sinks + "\n"
+}
+
+func postgresSink(sink, postgres string) string {
+	return fmt.Sprintf("out: {topic: o, %s, postgres: {%s, %s}}", sink, postgresURL, postgres)
+}
+
+func TestAPostgresSinkHasTypedColumnsAndIsNotStored(t *testing.T) {
+	text := withSinks(postgresSink("from: sums", "table: shop.Totals, key: [id], create: true"))
+	g := parse(t, text).Graph
+	got := g.ReadingBack()[0].Postgres
+	if got.Table.String() != `"shop"."Totals"` || !got.Create || got.Open ||
+		got.Key[0].Type.Kind != schema.Int || len(got.Fields) != 1 || got.Fields[0].Type.Kind != schema.Decimal {
+		t.Errorf("the target is %+v", got)
+	}
+	if without := parse(t, withSinks("out: {topic: o, from: sums}")).Graph; g.Blueprint().Text() != without.Blueprint().Text() {
+		t.Errorf("postgres has changed the blueprint: %s", g.Blueprint().Text())
+	}
+	if err := againstSchema(pipelineSchema(t), []byte(text)); err != nil {
+		t.Error(err)
+	}
+}
+
+func TestMistakesInAPostgresSink(t *testing.T) {
+	const deliver = `deliver: {url: "http://127.0.0.1:1"}`
+	for sinks, want := range map[string]string{
+		postgresSink("from: in", "batch: 5"):                                                    "postgres.table: is missing",
+		postgresSink("from: in", "table: a.b.c"):                                                "several dots",
+		postgresSink("from: in", "table: "+strings.Repeat("é", 32)):                             "1 to 63 bytes",
+		postgresSink("from: in", "table: weir_offsets"):                                         "holds the offsets",
+		postgresSink("from: in", "table: t, rejects: t"):                                        "own table",
+		postgresSink("from: in", "table: t, key: [a, a]"):                                       "twice",
+		postgresSink("from: in", "table: t, timeout: 2h"):                                       "at most 1h",
+		postgresSink("from: nowhere", "table: t"):                                               "nowhere",
+		postgresSink("from: text", "table: t"):                                                  "expected JSON objects",
+		postgresSink("from: rows", "table: t"):                                                  "the sink writes a table",
+		postgresSink("from: open", "table: t, create: true"):                                    "no field of the values is known",
+		postgresSink("from: in, "+deliver, "table: t"):                                          "one destination",
+		postgresSink("from: in, partitioner: round_robin", "table: t, key: id"):                 "one partition",
+		postgresSink("from: in, key_format: int32", "table: t, key: [a, b]"):                    "expected one for key_format",
+		postgresSink("from: in", "table: t") + "\n  two: {from: in, topic: o, " + deliver + "}": "already delivers",
+		`out: {from: in, topic: o, postgres: {table: t}}`:                                       "postgres.url: is missing",
+		`out: {from: in, topic: o, postgres: {table: t, url: "postgres://u:a@HUSH@db"}}`:        "write @ as %40",
+		`out: {from: in, topic: o, postgres: "postgres://u:HUSH@db"}`:                           "sinks.out.postgres",
+		`out: {from: in, topic: o, postgres: {table: t, url:postgres://u:HUSH@db}}`:             "sinks.out.postgres",
+		`out: {from: in, topic: o, postgres: {table: t, password: HUSH}}`:                       "unknown key",
+	} {
+		if got := fmt.Sprint(faults(t, withSinks(sinks))); !strings.Contains(got, want) || strings.Contains(got, "HUSH") {
+			t.Errorf("%s\ngot %s, want %q and no password", sinks, got, want)
+		}
+	}
+}
+
+func TestATrialRunHasNoDatabase(t *testing.T) {
+	for _, sinks := range []string{
+		postgresSink("from: in", "table: t"),
+		`out: {<<: {postgres: {` + postgresURL + `, table: t}}, from: in, topic: o}`,
+		`out: {from: in, topic: o, postgres: {url: "${WEIR_TEST_UNSET}", table: t}}`,
+	} {
+		file := writePipeline(t, withSinks(sinks))
+		l, err := LoadLocal(file)
+		if err != nil {
+			t.Fatal(err)
+		}
+		if len(l.Config.Graph.ReadingBack()) > 0 || strings.Contains(string(l.File), "postgres") {
+			t.Errorf("the trial runs\n%s", l.File)
+		}
+		if _, err := Load(Options{File: file, PipelineOnly: true, SkipSecrets: true}); err != nil {
+			t.Errorf("a comparison of pipelines needs the database: %v", err)
+		}
+	}
+	if _, err := LoadLocal(writePipeline(t, withSinks(postgresSink("from: in", "table: a.b.c")))); err == nil {
+		t.Error("a trial run accepts an invalid table")
+	}
+}
