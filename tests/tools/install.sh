@@ -4,7 +4,7 @@
 #   tests/tools/install.sh helm kubectl
 #
 # With micromamba, a pinned version from conda-forge goes into the cache. Without micromamba, the
-# program must be on the PATH. Chromium and Prometheus come from the PATH or from Debian.
+# program must be on the PATH. Chromium, Prometheus and PgBouncer come from the PATH or from Debian.
 #
 # Environment: WEIR_CACHE is the directory of downloads (default: .cache in the project).
 set -euo pipefail
@@ -37,7 +37,13 @@ from_conda() {
 	echo "$prefix/bin/$1"
 }
 
-# from_debian PROGRAM PACKAGE unpacks one package. Installing it would start its server.
+# download PACKAGE fetches a package of Debian, and the shared libraries that the machine lacks for it.
+download() {
+	apt-get install --simulate --no-install-recommends "$1" | awk '$1 == "Inst" && $2 ~ /^lib.*[0-9]/ && $2 !~ /^libjs|-perl$/ { print $2 }' |
+		xargs apt-get download -q "$1"
+}
+
+# from_debian PROGRAM PACKAGE [DIRECTORY] unpacks one package. Installing it would start its server.
 from_debian() {
 	local prefix=$tools/debian-$2
 	command -v "$1" && return
@@ -47,11 +53,12 @@ from_debian() {
 		[ -e "$prefix.done" ] && exit
 		echo "install.sh: unpacking Debian's $2" >&2
 		rm -rf "$prefix" && mkdir "$prefix" && cd "$prefix"
-		{ apt-get download -q "$2" || { apt-get update -q && apt-get download -q "$2"; }; } >&2
-		dpkg-deb --extract ./*.deb . && rm ./*.deb
+		{ download "$2" || { apt-get update -q && download "$2"; }; } >&2
+		for deb in ./*.deb; do dpkg-deb --extract "$deb" .; done
+		rm ./*.deb
 		touch "$prefix.done"
 	) 9>"$tools/debian.lock"
-	echo "$prefix/usr/bin/$1"
+	echo "$prefix/usr/${3:-bin}/$1"
 }
 
 browser() {
@@ -82,6 +89,7 @@ for program; do
 	initdb) from_conda "$program" postgresql 17.10 ;;
 	kube-apiserver | kube-controller-manager) from_conda "$program" kubernetes-server 1.34.3 ;;
 	kubectl) from_conda "$program" kubernetes-client 1.34.3 ;;
+	pgbouncer) from_debian "$program" pgbouncer sbin ;;
 	prometheus | promtool) from_debian "$program" prometheus ;;
 	syft) from_conda "$program" syft 1.44.0 ;;
 	*) fail "unknown program $program: add it to tests/tools/install.sh" ;;

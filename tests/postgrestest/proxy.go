@@ -1,0 +1,134 @@
+package postgrestest
+
+import (
+	"context"
+	"encoding/binary"
+	"io"
+	"net"
+	"sync"
+	"sync/atomic"
+	"time"
+)
+
+// Fault is something that a Proxy does to one connection.
+type Fault int
+
+// The faults. Each waits for a transaction that has sent rows with COPY.
+const (
+	// LoseCommit cuts the connection before the server gets the COMMIT.
+	LoseCommit Fault = iota
+	// LoseCommitResponse cuts the client off, and then passes its COMMIT on.
+	LoseCommitResponse
+	// StallCopy leaves the server waiting for the end of the COPY, as a paused client does.
+	StallCopy
+)
+
+// Proxy passes connections without TLS on to a database. The embedded Database is its own address.
+type Proxy struct {
+	Database
+	armed atomic.Pointer[armedFault]
+}
+
+type armedFault struct {
+	fault Fault
+	hit   chan struct{}
+}
+
+// Proxied returns a proxy for the database.
+func (d Database) Proxied() *Proxy {
+	d.t.Helper()
+	listener, err := net.Listen("tcp", "127.0.0.1:0")
+	check(d.t, err)
+	p := &Proxy{Database: d}
+	_, p.Port, _ = net.SplitHostPort(listener.Addr().String())
+	var running sync.WaitGroup
+	running.Go(func() {
+		for client, err := listener.Accept(); err == nil; client, err = listener.Accept() {
+			running.Go(func() { p.relay(client, "127.0.0.1:"+d.Port) })
+		}
+	})
+	d.t.Cleanup(func() {
+		listener.Close()
+		running.Wait()
+	})
+	return p
+}
+
+// Arm makes a fault occur once. The result waits until it has.
+func (p *Proxy) Arm(f Fault) (await func()) {
+	a := &armedFault{f, make(chan struct{})}
+	p.armed.Store(a)
+	return func() {
+		select {
+		case <-a.hit:
+		case <-time.After(patience):
+			p.t.Fatalf("no transaction has met fault %d", f)
+		}
+	}
+}
+
+func (p *Proxy) hits(f Fault) bool {
+	a := p.armed.Load()
+	if a == nil || a.fault != f || !p.armed.CompareAndSwap(a, nil) {
+		return false
+	}
+	close(a.hit)
+	return true
+}
+
+func (p *Proxy) relay(client net.Conn, address string) {
+	defer client.Close()
+	server, err := net.Dial("tcp", address)
+	if err != nil {
+		return
+	}
+	defer server.Close()
+	stop := context.AfterFunc(p.t.Context(), func() { server.Close() })
+	defer stop()
+	var responses sync.WaitGroup
+	responses.Go(func() {
+		_, _ = io.Copy(client, server) // ends with either connection
+		client.Close()
+	})
+	if !p.forward(client, server) {
+		server.Close()
+	}
+	responses.Wait()
+}
+
+// forward passes the client's messages on. It reports whether the server's connection must stay
+// open until the server responds or closes it.
+func (p *Proxy) forward(client, server net.Conn) (keep bool) {
+	const copyDone = 'c'
+	copied := false
+	for header := 4; ; header = 5 { // the first message has no type
+		m, err := readMessage(client, header)
+		if err != nil {
+			return false
+		}
+		isCommit := m[0] == 'Q' && string(m[header:]) == "COMMIT\x00"
+		switch {
+		case m[0] == copyDone && p.hits(StallCopy):
+			return true
+		case isCommit && copied && p.hits(LoseCommit):
+			return false
+		case isCommit && copied && p.hits(LoseCommitResponse):
+			client.Close()
+			keep = true
+		}
+		copied = m[0] == copyDone || copied && !isCommit
+		if _, err := server.Write(m); err != nil || keep {
+			return keep
+		}
+	}
+}
+
+// readMessage reads a message whose header ends with its length.
+func readMessage(from io.Reader, header int) ([]byte, error) {
+	m := make([]byte, header)
+	if _, err := io.ReadFull(from, m); err != nil {
+		return nil, err
+	}
+	body, err := io.ReadAll(io.LimitReader(from, int64(binary.BigEndian.Uint32(m[header-4:]))-4))
+	return append(m[:header:header], body...), err
+}
