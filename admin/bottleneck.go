@@ -165,14 +165,17 @@ func isLarge(s *Status, lag int64, perSecond float64) bool {
 }
 
 func slowDelivery(s *Status) *Diagnosis {
-	lags := map[string]int64{}
+	lags, to := map[string]int64{}, map[string]string{}
 	for _, d := range s.Deliveries {
 		lags[d.Sink] += d.Lag
+		if to[d.Sink] = "service"; d.Destination != "" {
+			to[d.Sink] = "database"
+		}
 	}
 	for _, n := range nodesOf(s) {
 		if n.Kind == SinkNode && isLarge(s, lags[n.Name], loadOf(s, n.ID).OutPerSecond) {
-			return bottleneck(s, n.ID, "Make the service faster, or give the topic more partitions.",
-				"its service is %d offsets behind the topic.", lags[n.Name])
+			return bottleneck(s, n.ID, "Make the "+to[n.Name]+" faster, or give the topic more partitions.",
+				"its %s is %d offsets behind the topic.", to[n.Name], lags[n.Name])
 		}
 	}
 	return nil

@@ -6,13 +6,16 @@ import (
 )
 
 func TestDeliveryMetricsCombineThePartitionsOfASink(t *testing.T) {
-	s := Status{Deliveries: []Delivery{{Sink: "mail", Lag: 2, Records: 10, BlockedSeconds: 7.5}}}
-	s.AddShare(&Status{Deliveries: []Delivery{{Sink: "mail", Partition: 1, Lag: 3, Records: 1, BlockedSeconds: 4}}})
+	s := Status{Deliveries: []Delivery{{Sink: "mail", Lag: 2, Records: 10, Rejected: 2, BlockedSeconds: 7.5}}}
+	s.AddShare(&Status{Deliveries: []Delivery{{Sink: "mail", Partition: 1, Lag: 3, Records: 1, Rejected: 1, BlockedSeconds: 4}}})
 	got := map[string]float64{}
 	for _, series := range deliverySeries() {
 		series.read(&s, func(value float64, labels ...string) { got[series.name+" "+labels[0]] = value })
 	}
-	want := map[string]float64{"weir_deliver_lag mail": 5, "weir_deliver_records_total mail": 11, "weir_deliver_blocked_seconds mail": 7}
+	want := map[string]float64{
+		"weir_deliver_lag mail": 5, "weir_deliver_records_total mail": 11, "weir_deliver_blocked_seconds mail": 7,
+		"weir_deliver_rejected_total mail": 3,
+	}
 	if !maps.Equal(got, want) {
 		t.Errorf("got %v, want %v", got, want)
 	}

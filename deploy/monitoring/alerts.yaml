@@ -260,6 +260,17 @@ groups:
           summary: Sink {{ $labels.sink }} of job {{ $labels.weir_job }} cannot deliver a record.
           runbook_url: https://github.com/weirstream/weir/blob/main/docs/deliver.md#failures
 
+      - alert: WeirRowsRejected
+        expr: |
+          sum by (namespace, job, weir_job, sink) (
+            increase(weir_deliver_rejected_total[15m])
+            * on (job, instance) group_left (weir_job) group by (job, instance, weir_job) (weir_info)
+          ) > 0
+        labels: {severity: warning}
+        annotations:
+          summary: Sink {{ $labels.sink }} of job {{ $labels.weir_job }} writes records to its table of rejects.
+          runbook_url: https://github.com/weirstream/weir/blob/main/docs/postgres.md#refused-records
+
       # Only a job with savepoints.every has an interval.
       - alert: WeirSavepointStale
         expr: |

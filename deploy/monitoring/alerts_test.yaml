@@ -423,6 +423,21 @@ tests:
               summary: Sink mail of job orders cannot deliver a record.
               runbook_url: https://github.com/weirstream/weir/blob/main/docs/deliver.md#failures
 
+  - name: a database refuses one record
+    interval: 1m
+    input_series:
+      - *a
+      - {series: 'weir_deliver_rejected_total{job="pods", instance="a", sink="totals"}', values: 0x4 1x5}
+    alert_rule_test:
+      - {alertname: WeirRowsRejected, eval_time: 4m, exp_alerts: []}
+      - alertname: WeirRowsRejected
+        eval_time: 6m
+        exp_alerts:
+          - exp_labels: {severity: warning, job: pods, weir_job: orders, sink: totals}
+            exp_annotations:
+              summary: Sink totals of job orders writes records to its table of rejects.
+              runbook_url: https://github.com/weirstream/weir/blob/main/docs/postgres.md#refused-records
+
   - name: a cannot clean up, b fails to rotate its certificate, and c has a short-lived one
     interval: 1m
     input_series:

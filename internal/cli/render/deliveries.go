@@ -18,15 +18,19 @@ func deliveryRows(s admin.Status) [][]string {
 	}
 	rows := [][]string{{"DELIVER", "TOPIC", "RECORDS", "LAG", "BLOCKED"}}
 	for _, sink := range slices.Sorted(maps.Keys(bySink)) {
-		var records, lag, blocked int64
+		var records, rejected, lag, blocked int64
 		partitions := bySink[sink]
 		for _, d := range partitions {
-			records, lag = records+d.Records, lag+d.Lag
+			records, rejected, lag = records+d.Records, rejected+d.Rejected, lag+d.Lag
 			if d.Error != "" {
 				blocked++
 			}
 		}
-		rows = append(rows, []string{sink, partitions[0].Topic, humanize.Comma(records), humanize.Comma(lag), fmt.Sprintf("%d of %d", blocked, len(partitions))})
+		written := humanize.Comma(records)
+		if rejected > 0 {
+			written += fmt.Sprintf(" (and %s rejected)", humanize.Comma(rejected))
+		}
+		rows = append(rows, []string{sink, partitions[0].Topic, written, humanize.Comma(lag), fmt.Sprintf("%d of %d", blocked, len(partitions))})
 	}
 	return rows
 }

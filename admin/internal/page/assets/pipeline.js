@@ -29,7 +29,7 @@ function revealBottleneck() {
 
 /** @param {Weir.Status} s @param {Weir.Node} n */
 function details(s, n) {
-  const facts = [...loadFacts(s, n), ...stateFacts(s, n), ...serviceFacts(s, n)].filter(([, value]) => value);
+  const facts = [...loadFacts(s, n), ...stateFacts(s, n), ...serviceFacts(s, n), ...deliveryFacts(s, n)].filter(([, value]) => value);
   const wait = s.operators?.find((o) => owns(n, o.operator) && o.wait)?.wait?.text;
   return html("div", { class: "details" },
     html("h3", {}, n.name, " ", html("span", { class: "muted" }, kindOf(n))),
@@ -74,12 +74,21 @@ function stateFacts(s, n) {
 function serviceFacts(s, n) {
   const service = s.services?.find(({ operator }) => operator === (n.kind === "sink" ? `${n.name}.deliver` : n.id));
   if (!service) return [];
-  const undelivered = sum((s.deliveries ?? []).filter((d) => d.sink === n.name).map((d) => d.lag));
   return [
     ["Calls", exact(service.calls)],
     ["Retries", exact(service.retries)],
     ["Call latency", service.calls && `${duration(service.latency.sum_seconds / service.calls)} mean, ${duration(service.latency.max_seconds)} max`],
-    ["Not delivered", n.kind === "sink" && count(undelivered, "offset")],
+  ];
+}
+
+/** @param {Weir.Status} s @param {Weir.Node} n @returns {Fact[]} */
+function deliveryFacts(s, n) {
+  const partitions = (s.deliveries ?? []).filter((d) => n.kind === "sink" && d.sink === n.name);
+  if (partitions.length === 0) return [];
+  const rejected = sum(partitions.map((d) => d.rejected ?? 0));
+  return [
+    ["Not delivered", count(sum(partitions.map((d) => d.lag)), "offset")],
+    ["Rejected", rejected && count(rejected, "record")],
   ];
 }
 
