@@ -113,6 +113,7 @@ servers:
 	tests/s3test/versitygw.sh
 	tests/registry/registry.sh fetch
 	tests/debezium/debezium.sh fetch
+	tests/postgrestest/postgres.sh fetch
 
 # Each release starts only once or twice here, so its class archive would cost more than it saves.
 # The two runs overlap, but the downloads do not: Maven does not lock its local repository.
@@ -223,6 +224,10 @@ GUARDED = $(shell grep -rl --include=*_test.go '^func BenchmarkGuard' . | xargs 
 .PHONY: bench-guard
 bench-guard: ## what a record costs on each hot path, against the least that it can; fails where a change has doubled it
 	$(GO) test -p 1 -run '^$$' -bench '^BenchmarkGuard' -benchtime 1s $(GUARDED)
+
+.PHONY: bench-postgres
+bench-postgres: ## appends and upserts of the PostgreSQL sink against COPY of the same rows; the machine should be idle
+	$(GO) test -tags integration -run '^$$' -bench AgainstCopy -benchtime 1000000x -count 3 ./sidecar/internal/deliver/pgsink
 
 .PHONY: bench-reads
 bench-reads: ## latency of state reads at an instance that does not own the keys, under load; the machine should be idle

@@ -1,10 +1,16 @@
-// Package deliver posts the committed records of a sink's topic to a service. docs/deliver.md
-// describes the behavior.
+// Package deliver reads the committed records of a sink's topic back, and passes them to a service
+// or a database. Package destination has the contract. docs/deliver.md and docs/postgres.md describe
+// the behavior.
 //
 // # Cursors
 //
-// A cursor is the next offset to deliver from one partition. Package restore places the cursors of
-// an attempt. Each partition belongs to one subtask, and so to one instance. The subtask's
+// A cursor is the next offset to deliver from one partition. Each partition belongs to one subtask,
+// and so to one instance.
+//
+// A database stores its own cursors. The reader asks for them whenever it starts to read, and starts
+// again when a writer finds that its cursor has moved.
+//
+// Checkpoints store the cursors of a service. Package restore places those of an attempt. A subtask's
 // acknowledgement of a checkpoint carries its cursors (Group.Snapshot), and the coordinator writes
 // them into the manifest (Cursors). A cursor passes only committed records, so it is valid in any
 // checkpoint and needs no barrier.
@@ -17,6 +23,6 @@
 //
 // # Failures
 //
-// No failure of the service or of a reader ends the attempt. A reader retries and shows the cause
+// No failure of a destination or of a reader ends the attempt. A reader retries and shows the cause
 // in the status. A partition whose records are gone or unreadable is halted until the next attempt.
 package deliver

@@ -11,7 +11,9 @@ import (
 	"github.com/weirstream/weir/internal/base/sleep"
 	"github.com/weirstream/weir/internal/broker/kafka"
 	"github.com/weirstream/weir/record"
+	"github.com/weirstream/weir/sidecar/internal/deliver/pgsink"
 	"github.com/weirstream/weir/sidecar/internal/settings"
+	"github.com/weirstream/weir/topology"
 )
 
 const (
@@ -23,9 +25,10 @@ const (
 )
 
 // Group delivers the partitions that belong to the subtasks of one instance, for one attempt. Any
-// goroutine may use it. In a pipeline without deliver it does nothing.
+// goroutine may use it. In a pipeline without destinations it does nothing.
 type Group struct {
-	readers   []*reader
+	readers []*reader
+	// bySubtask has the partitions whose cursors checkpoints store.
 	bySubtask map[int][]*partition
 	stopWait  time.Duration
 	// acknowledged has an element after the service has acknowledged records.
@@ -39,21 +42,25 @@ type Group struct {
 	}
 }
 
-// NewGroup returns the readers of the local subtasks. cursors and subtasks are those of the whole
-// job. NewGroup does no I/O.
-func NewGroup(s *settings.Settings, cursors []record.Position, subtasks int, local []int) *Group {
+// NewGroup returns the readers of the local subtasks. cursors, partitions and subtasks are those of
+// the whole job. NewGroup does no I/O.
+func NewGroup(s *settings.Settings, cursors []record.Position, partitions topology.Partitions, subtasks int, local []int) *Group {
 	g := &Group{
 		bySubtask: map[int][]*partition{}, stopWait: min(maxStopWait, s.Timeouts.Shutdown/5),
 		acknowledged: make(chan struct{}, 1), stop: make(chan struct{}), stopped: make(chan struct{}),
 	}
-	for _, sink := range s.Graph.Delivering() {
-		to := newServiceDestination(s, sink)
-		r := newReader(s, sink, target{
-			to: to, kind: "deliver", batch: sink.Deliver.Batch, calls: &to.stats, acknowledged: g.acknowledged,
-		})
-		for i, c := range cursors {
-			if owner := i % subtasks; c.Topic == sink.Topic && slices.Contains(local, owner) {
-				g.bySubtask[owner] = append(g.bySubtask[owner], r.add(c))
+	for _, sink := range s.Graph.ReadingBack() {
+		r, all := newReader(s, sink, g.targetOf(s, sink)), cursors
+		if r.acknowledged == nil {
+			all = unknownCursors(sink, partitions[sink.Topic])
+		}
+		for i, c := range all {
+			owner := i % subtasks
+			if c.Topic != sink.Topic || !slices.Contains(local, owner) {
+				continue
+			}
+			if p := r.add(c); r.acknowledged != nil {
+				g.bySubtask[owner] = append(g.bySubtask[owner], p)
 			}
 		}
 		if len(r.partitions) > 0 {
@@ -61,6 +68,15 @@ func NewGroup(s *settings.Settings, cursors []record.Position, subtasks int, loc
 		}
 	}
 	return g
+}
+
+// targetOf returns the destination of a sink. It is the only place that knows all kinds.
+func (g *Group) targetOf(s *settings.Settings, sink *topology.SinkNode) target {
+	if t := sink.Postgres; t != nil {
+		return target{to: pgsink.New(t, s.Logger.With("sink", sink.Name)), kind: "postgres", batch: t.Batch}
+	}
+	to := newServiceDestination(s, sink)
+	return target{to: to, kind: "deliver", batch: sink.Deliver.Batch, calls: &to.stats, acknowledged: g.acknowledged}
 }
 
 // Run delivers until ctx ends or Stop is called. It calls unsaved when the service has acknowledged

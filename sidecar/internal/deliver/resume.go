@@ -8,10 +8,18 @@ import (
 	"github.com/weirstream/weir/record"
 	"github.com/weirstream/weir/sidecar/internal/deliver/destination"
 	"github.com/weirstream/weir/sidecar/internal/settings"
+	"github.com/weirstream/weir/topology"
 )
 
 // unknownOffset is the offset of a cursor that the destination has not reported yet.
 const unknownOffset = -1
+
+func unknownCursors(sink *topology.SinkNode, partitions int) (cursors []record.Position) {
+	for p := range int32(partitions) {
+		cursors = append(cursors, record.Position{Source: sink.Name, Topic: sink.Topic, Partition: p, Offset: unknownOffset})
+	}
+	return cursors
+}
 
 // resume takes the cursors from a destination that stores them.
 func (r *reader) resume(ctx context.Context, cluster *kafka.Cluster) error {

@@ -40,7 +40,11 @@ func (g *Group) Fill(s *admin.Status) {
 		var stuck []progress
 		for _, p := range r.partitions {
 			now := p.progress()
-			s.Deliveries = append(s.Deliveries, now.status(s))
+			d := now.status(s)
+			if r.calls == nil {
+				d.Destination = r.kind
+			}
+			s.Deliveries = append(s.Deliveries, d)
 			if now.problem.lasts() {
 				stuck = append(stuck, now)
 			}
@@ -53,7 +57,10 @@ func (g *Group) Fill(s *admin.Status) {
 
 func (p *progress) status(s *admin.Status) admin.Delivery {
 	c := p.cursor
-	d := admin.Delivery{Sink: c.Source, Topic: c.Topic, Partition: c.Partition, Cursor: c.Offset, Lag: max(0, p.end-c.Offset), Records: p.records}
+	d := admin.Delivery{Sink: c.Source, Topic: c.Topic, Partition: c.Partition, Cursor: c.Offset, Records: p.records, Rejected: p.rejected}
+	if c.Offset != unknownOffset {
+		d.Lag = max(0, p.end-c.Offset)
+	}
 	if p.problem != nil {
 		d.Error, d.Refused, d.BlockedSeconds = s.Describe(p.problem.cause), p.problem.refused, time.Since(p.problem.since).Seconds()
 	}

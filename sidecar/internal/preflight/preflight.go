@@ -97,7 +97,7 @@ func awaitReady(ctx context.Context, cluster *kafka.Cluster, s *settings.Setting
 		Inputs: read, Outputs: outputs, Ledger: s.Ledger, TransactionTimeout: s.Timeouts.Transaction, Transactional: s.ExactlyOnce(),
 		AllowUnverified: s.AllowUnverified,
 	}
-	for _, sink := range s.Graph.Delivering() {
+	for _, sink := range s.Graph.ReadingBack() {
 		o.ReadBack = append(o.ReadBack, sink.Topic)
 	}
 	unready := func(err error) bool { return errors.As(err, new(*txsink.UnreadyError)) }

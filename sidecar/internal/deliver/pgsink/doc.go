@@ -1,0 +1,29 @@
+// Package pgsink writes the records of a topic to a PostgreSQL table, exactly once.
+// docs/postgres.md describes the behavior.
+//
+// # Fencing
+//
+// The table weir_offsets has a row for each partition. Each transaction first moves that row from
+// the offset that its writer expects to the offset after the batch, and then writes the batch. If
+// the row has another offset, the transaction ends and the writer returns destination.ErrMoved.
+// This one rule covers an old writer, a commit whose response was lost, and a restored backup.
+// Writers need no epoch: they all read the same committed records, so any of them may win.
+//
+// A paused writer can hold the lock on its offset. The server's timeouts do not interrupt a COPY
+// that waits for its client, so the next writer ends that session (evictStalled).
+//
+// # Refused records
+//
+// PostgreSQL tells only in the words of a message which row it has refused. The writer therefore
+// halves the batch until the record is alone. Each half is a transaction of its own, so the search
+// also finds the violation of a deferred constraint.
+//
+// # Poolers
+//
+// Nothing outlives a transaction: there is no named statement, temporary table, session lock or
+// session setting.
+//
+// # Goroutines
+//
+// The package starts none. The writers of a Sink share its connections and its view of the table.
+package pgsink

@@ -1,0 +1,77 @@
+package pgsink
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/jackc/pgx/v5/pgconn"
+
+	"github.com/weirstream/weir/internal/report/clip"
+	"github.com/weirstream/weir/internal/report/printable"
+	"github.com/weirstream/weir/internal/report/redact"
+)
+
+// maxMessageBytes limits a message that may quote a record.
+const maxMessageBytes = 1024
+
+// SQLSTATE codes.
+const (
+	lockNotAvailable       = "55P03"
+	queryCanceled          = "57014"
+	invalidColumnReference = "42P10"
+)
+
+// refusalClasses are the SQLSTATE classes that the content of a row causes: cardinality violation,
+// data exception, constraint violation, exceeded limit, and an exception of a PL/pgSQL trigger.
+var refusalClasses = []string{"21", "22", "23", "54", "P0"}
+
+// sqlState returns the code of the server's error, or "".
+func sqlState(err error) string {
+	if e, ok := errors.AsType[*pgconn.PgError](err); ok {
+		return e.Code
+	}
+	return ""
+}
+
+func timedOut(err error) bool {
+	return errors.Is(err, context.DeadlineExceeded) || sqlState(err) == queryCanceled
+}
+
+// rowError is the server's response to a statement with rows, or to their commit.
+type rowError struct{ cause *pgconn.PgError }
+
+// ofRows turns an error of the server into a *rowError, and returns any other unchanged.
+func ofRows(err error) error {
+	if e, ok := errors.AsType[*pgconn.PgError](err); ok {
+		return &rowError{e}
+	}
+	return err
+}
+
+func (e *rowError) Error() string {
+	text := e.cause.Message
+	if e.cause.Detail != "" {
+		text += ": " + e.cause.Detail
+	}
+	return e.with(shorten(text))
+}
+
+// Redacted implements redact.Redacter.
+func (e *rowError) Redacted() string { return e.with(redact.Mark) }
+
+func (e *rowError) with(text string) string {
+	return fmt.Sprintf("PostgreSQL reports SQLSTATE %s: %s", e.cause.Code, text)
+}
+
+func (e *rowError) Unwrap() error { return e.cause }
+
+// isRefusal reports whether the server has refused one of the rows of a transaction.
+func isRefusal(err error) bool {
+	e, ok := errors.AsType[*rowError](err)
+	return ok && slices.ContainsFunc(refusalClasses, func(class string) bool { return strings.HasPrefix(e.cause.Code, class) })
+}
+
+func shorten(text string) string { return printable.Text(clip.Middle(text, maxMessageBytes)) }

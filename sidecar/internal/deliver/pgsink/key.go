@@ -1,0 +1,114 @@
+package pgsink
+
+import (
+	"bytes"
+	"errors"
+	"fmt"
+	"strconv"
+
+	"github.com/weirstream/weir/internal/formats/intkey"
+	"github.com/weirstream/weir/internal/formats/schema"
+	"github.com/weirstream/weir/topology/lazyjson"
+)
+
+var (
+	errNoKey    = errors.New("the record has no key; set the sink's key")
+	errNullKey  = errors.New("this part of the record's key is null or missing")
+	errOtherKey = errors.New("the record's key differs from the field of this name; set the sink's key to that field")
+)
+
+// setKey fills the key columns of a row that has the fields of its value.
+func (b *batch) setKey(t *table, row []cell, key []byte) error {
+	format := t.target.KeyFormat
+	if key == nil {
+		return errNoKey
+	}
+	if intkey.IsFormat(format) {
+		n, err := intkey.Decode(format, key)
+		if err != nil {
+			return fmt.Errorf("the record's key is invalid: %w", err)
+		}
+		key = strconv.AppendInt(nil, n, 10)
+	}
+	if c := &t.columns[t.key[0]]; len(t.key) == 1 && format != "json" && !c.array {
+		if c.class == bytesClass && t.target.Key[0].Type.Kind != schema.Bytes {
+			return c.describe(b.setKeyCell(c, &row[t.key[0]], appendBytes(b.text, key)))
+		}
+		text, err := c.appendText(b.text, key)
+		if err == nil {
+			err = b.setKeyCell(c, &row[t.key[0]], text)
+		}
+		return c.describe(err)
+	}
+	return b.setJSONKey(t, row, key)
+}
+
+func (b *batch) setJSONKey(t *table, row []cell, key []byte) error {
+	parts := keyParts(t, key)
+	if len(parts) != len(t.key) {
+		return fmt.Errorf("the record's key is not a JSON list or object with exactly the parts (%s); set the sink's key to such a list",
+			t.names(t.key))
+	}
+	for n, i := range t.key {
+		c := &t.columns[i]
+		if parts[n] == nil || isNull(parts[n]) {
+			return c.describe(errNullKey)
+		}
+		text, err := c.appendValue(b.text, parts[n])
+		if err == nil {
+			err = b.setKeyCell(c, &row[i], text)
+		}
+		if err != nil {
+			return c.describe(err)
+		}
+	}
+	return nil
+}
+
+// keyParts splits a key in JSON: a list by position, and an object by the names of the key columns.
+// It returns nil for invalid JSON, and for an object with other members.
+func keyParts(t *table, key []byte) (parts [][]byte) {
+	key, err := lazyjson.Value(key)
+	switch {
+	case err != nil:
+	case key[0] == '{':
+		parts = make([][]byte, len(t.key))
+		err = lazyjson.Members(key, func(name, value []byte) error {
+			for n, f := range t.target.Key {
+				if f.Name == string(name) {
+					parts[n] = value
+					return nil
+				}
+			}
+			return errOtherKey
+		})
+	case key[0] == '[' && len(t.key) > 1:
+		err = lazyjson.Elements(key, func(element []byte) error {
+			if parts = append(parts, element); len(parts) > len(t.key) {
+				return errOtherKey
+			}
+			return nil
+		})
+	default:
+		parts = [][]byte{key}
+	}
+	if err != nil {
+		return nil
+	}
+	return parts
+}
+
+// setKeyCell stores the part of a key that was appended to b.text. A field of the same name must
+// agree with it, because the row would otherwise lose that field. Keys are canonical, so 1.50 in a
+// field is 1.5 in the key.
+func (b *batch) setKeyCell(c *column, to *cell, appended []byte) error {
+	field := *to
+	*to = b.keep(appended)
+	if field.state != hasText || c.class == jsonClass {
+		return nil
+	}
+	if own, key := b.textOf(field), b.textOf(*to); !bytes.Equal(trimFraction(own), trimFraction(key)) {
+		return errOtherKey
+	}
+	return nil
+}

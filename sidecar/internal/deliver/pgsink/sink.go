@@ -1,0 +1,111 @@
+package pgsink
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"log/slog"
+	"sync/atomic"
+	"time"
+
+	"github.com/weirstream/weir/internal/remote/postgres"
+	"github.com/weirstream/weir/internal/report/seldom"
+	"github.com/weirstream/weir/sidecar/internal/deliver/destination"
+)
+
+// maxTableAge is how long the description of the table is used while nothing fails.
+const maxTableAge = 5 * time.Second
+
+// Sink is a destination.Destination whose writers are destination.Resumers.
+type Sink struct {
+	target *postgres.Target
+	logger *slog.Logger
+	// idle holds the connections that no writer uses.
+	idle chan *conn
+	// table is the latest description of the table, or nil.
+	table     atomic.Pointer[table]
+	rejecting seldom.Log
+}
+
+// New returns a Sink. It does no I/O.
+func New(target *postgres.Target, logger *slog.Logger) *Sink {
+	s := &Sink{target: target, logger: logger, idle: make(chan *conn, maxConnections)}
+	for range maxConnections {
+		s.idle <- &conn{timeout: target.Timeout}
+	}
+	return s
+}
+
+// Writer implements destination.Destination.
+func (s *Sink) Writer(int32) destination.Writer { return &writer{sink: s, limit: s.target.Batch} }
+
+// Close implements destination.Destination.
+func (s *Sink) Close() { s.closeIdle() }
+
+func (s *Sink) closeIdle() {
+	for range maxConnections {
+		select {
+		case c := <-s.idle:
+			c.close()
+			s.idle <- c
+		default:
+		}
+	}
+}
+
+// use waits for a connection until ctx ends. It then calls f with a context that ends with requests
+// or after the timeout.
+func (s *Sink) use(ctx, requests context.Context, f func(context.Context, *conn) error) (err error) {
+	if ctx.Err() != nil {
+		return ctx.Err()
+	}
+	var c *conn
+	select {
+	case c = <-s.idle:
+	case <-ctx.Done():
+		return ctx.Err()
+	}
+	defer func() { s.idle <- c }()
+	requests, cancel := context.WithTimeout(requests, s.target.Timeout)
+	defer cancel()
+	if c.pg == nil || c.pg.IsClosed() {
+		if err := c.connect(requests, s.target.URL); err != nil {
+			return err
+		}
+	}
+	switch err = f(requests, c); {
+	case err == nil:
+		return nil
+	case errors.Is(err, context.DeadlineExceeded):
+		err = fmt.Errorf("PostgreSQL has not responded within postgres.timeout, %v: %w", s.target.Timeout, err)
+	case c.pg.IsClosed():
+		err = fmt.Errorf("the connection to PostgreSQL is lost: %w", err)
+	}
+	s.discardAfter(err, c)
+	return err
+}
+
+// discardAfter drops the description and the connections that a failure on c puts in doubt.
+func (s *Sink) discardAfter(err error, c *conn) {
+	if isRefusal(err) || errors.As(err, new(*destination.Error)) {
+		return
+	}
+	s.table.Store(nil)
+	if c.pg.IsClosed() { // a restart or a failover has broken the others too
+		s.closeIdle()
+	}
+	c.close() // the server may have become a standby
+}
+
+// describe returns a description of the table that is not older than since.
+func (s *Sink) describe(ctx context.Context, c *conn, since time.Time) (*table, error) {
+	if t := s.table.Load(); t != nil && !t.read.Before(since) {
+		return t, nil
+	}
+	t, err := prepare(ctx, c, s.target, s.logger)
+	if err != nil {
+		return nil, fmt.Errorf("table %s: %w", s.target.Table, err)
+	}
+	s.table.Store(t)
+	return t, nil
+}

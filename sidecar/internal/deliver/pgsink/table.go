@@ -1,0 +1,119 @@
+package pgsink
+
+import (
+	"context"
+	"errors"
+	"slices"
+	"strconv"
+	"time"
+
+	"github.com/weirstream/weir/internal/formats/schema"
+	"github.com/weirstream/weir/internal/remote/postgres"
+)
+
+// table describes the sink's table as the catalog had it. It does not change once it is shared.
+type table struct {
+	target *postgres.Target
+	// name always has a schema.
+	name postgres.Name
+	// read is a time before the catalog was read.
+	read time.Time
+	// columns lacks the generated columns. byName and key hold indexes into it.
+	columns []column
+	byName  map[string]int
+	key     []int
+
+	rowSecurity, hasTriggers bool
+}
+
+type column struct {
+	name string
+	columnType
+	notNull, hasDefault bool
+	// always is true if a record without the field writes NULL. Otherwise it leaves the column out.
+	always bool
+}
+
+const tableQuery = `SELECT n.nspname, c.relkind IN ('r', 'p') AND c.relpersistence = 'p', c.relrowsecurity,
+	EXISTS (SELECT FROM pg_trigger WHERE tgrelid = c.oid AND NOT tgisinternal)
+FROM pg_class c JOIN pg_namespace n ON n.oid = c.relnamespace WHERE c.oid = to_regclass($1)`
+
+// columnsQuery follows the type of each column through domains and arrays to a scalar type.
+const columnsQuery = `WITH RECURSIVE step(num, type, modifier, array_type) AS (
+	SELECT attnum, atttypid, atttypmod, NULL::oid FROM pg_attribute
+	WHERE attrelid = $1::regclass AND attnum > 0 AND NOT attisdropped AND attgenerated = ''
+	UNION ALL
+	SELECT num, CASE typtype WHEN 'd' THEN typbasetype ELSE typelem END, greatest(modifier, typtypmod),
+		coalesce(array_type, CASE WHEN typtype <> 'd' THEN t.oid END)
+	FROM step JOIN pg_type t ON t.oid = type WHERE typtype = 'd' OR typcategory = 'A'
+)
+SELECT attname, attnotnull, atthasdef OR attidentity <> '' OR declared.typdefault IS NOT NULL,
+	format_type(atttypid, atttypmod), format_type(coalesce(array_type, type), -1), array_type IS NOT NULL,
+	t.typname, modifier
+FROM step JOIN pg_type t ON t.oid = type JOIN pg_attribute ON attrelid = $1::regclass AND attnum = num
+	JOIN pg_type declared ON declared.oid = atttypid
+WHERE t.typtype <> 'd' AND t.typcategory <> 'A' ORDER BY num`
+
+var errNoTable = errors.New("the table does not exist; create it, or set create: true")
+
+// readTable reads the catalog. It returns errNoTable if there is no such table.
+func readTable(ctx context.Context, c *conn, target *postgres.Target) (*table, error) {
+	t := &table{target: target, name: target.Table, read: time.Now(), byName: map[string]int{}}
+	rows, err := c.query(ctx, tableQuery, target.Table)
+	switch {
+	case err != nil:
+		return nil, err
+	case len(rows) == 0:
+		return nil, errNoTable
+	case rows[0][1] != "t":
+		return nil, errors.New("a view, a foreign table or an unlogged table can lose rows whose offset is committed; " +
+			"expected an ordinary or a partitioned table")
+	}
+	t.name.Schema, t.rowSecurity, t.hasTriggers = rows[0][0], rows[0][2] == "t", rows[0][3] == "t"
+	rows, err = c.query(ctx, columnsQuery, t.name)
+	for _, r := range rows {
+		modifier, _ := strconv.Atoi(r[7]) // an integer in the catalog
+		of := scalarType(r[6], modifier)
+		of.declared, of.cast, of.array = r[3], r[4], r[5] == "t"
+		t.add(column{name: r[0], notNull: r[1] == "t", hasDefault: r[2] == "t", columnType: of})
+	}
+	t.findKey()
+	return t, err
+}
+
+func (t *table) add(c column) {
+	t.byName[c.name] = len(t.columns)
+	t.columns = append(t.columns, c)
+	t.columns[len(t.columns)-1].always = !c.hasDefault && (t.target.Open || hasField(t.target.Fields, c.name))
+}
+
+func (t *table) findKey() {
+	for _, f := range t.target.Key {
+		if i, ok := t.byName[f.Name]; ok {
+			t.key = append(t.key, i)
+		}
+	}
+}
+
+// missing returns the known fields that have no column.
+func (t *table) missing() []schema.Field {
+	return slices.DeleteFunc(knownFields(t.target), func(f schema.Field) bool {
+		_, ok := t.byName[f.Name]
+		return ok
+	})
+}
+
+// knownFields returns the parts of the key, followed by the other known fields of the values.
+func knownFields(target *postgres.Target) []schema.Field {
+	all := slices.Clone(target.Key)
+	for _, f := range target.Fields {
+		if !hasField(target.Key, f.Name) {
+			all = append(all, f)
+		}
+	}
+	return all
+}
+
+func hasField(fields []schema.Field, name string) bool {
+	return slices.ContainsFunc(fields, func(f schema.Field) bool { return f.Name == name })
+}

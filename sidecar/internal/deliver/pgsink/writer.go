@@ -1,0 +1,126 @@
+package pgsink
+
+import (
+	"context"
+	"errors"
+	"time"
+
+	"github.com/weirstream/weir/record"
+	"github.com/weirstream/weir/sidecar/internal/deliver/destination"
+)
+
+// writer writes one partition, with one transaction in flight.
+type writer struct {
+	sink *Sink
+	// stored is the position that the writer expects in weir_offsets.
+	stored record.Position
+	// limit is the most records in the next transaction.
+	limit int
+}
+
+// errSplit means that a transaction is to be repeated at once with fewer records.
+var errSplit = &destination.Error{Cause: errors.New("PostgreSQL has refused one of several rows")}
+
+// Resume implements destination.Resumer.
+func (w *writer) Resume(ctx context.Context, first record.Position) (record.Position, error) {
+	err := w.sink.use(ctx, ctx, func(ctx context.Context, c *conn) error {
+		t, err := w.sink.describe(ctx, c, time.Now().Add(-maxTableAge))
+		if err == nil {
+			w.stored, err = offsets{c, t.name}.loadOrStart(ctx, first)
+		}
+		return err
+	})
+	return w.stored, err
+}
+
+// Write commits one transaction with the first records of b.
+func (w *writer) Write(ctx, requests context.Context, b destination.Batch) (done destination.Progress, err error) {
+	began := time.Now()
+	for {
+		err = w.sink.use(ctx, requests, func(ctx context.Context, c *conn) (err error) {
+			done, err = w.write(ctx, c, b, began)
+			return err
+		})
+		if !errors.Is(err, errSplit) {
+			return done, err
+		}
+	}
+}
+
+// write blames a record only with a description of the table that is not older than began. A column
+// may just have been added or widened for that record.
+func (w *writer) write(ctx context.Context, c *conn, b destination.Batch, began time.Time) (destination.Progress, error) {
+	t, err := w.sink.describe(ctx, c, began.Add(-maxTableAge))
+	if err != nil {
+		return destination.Progress{}, err
+	}
+	if len(b.Records) == 0 && b.Next == w.stored {
+		return destination.Progress{Cursor: w.stored}, offsets{c, t.name}.verify(ctx, w.stored)
+	}
+	rows, stale := &c.batch, t.read.Before(began)
+	refusal := rows.fill(t, b.Records[:min(len(b.Records), w.limit)])
+	if refusal == nil && (!stale || len(rows.rejected) == 0) {
+		done, err := w.commit(ctx, c, t, b)
+		if !isRefusal(err) || len(rows.runs) == 0 {
+			return done, err
+		}
+		if w.limit = max(1, rows.taken/2); rows.taken > 1 {
+			return done, errSplit
+		}
+		refusal = err
+	}
+	if !stale {
+		return w.refuse(ctx, c, t, b, refusal)
+	}
+	if _, err := w.sink.describe(ctx, c, began); err != nil {
+		return destination.Progress{}, err
+	}
+	return w.write(ctx, c, b, began)
+}
+
+// refuse sets the first record of b aside, or returns the error that blocks the partition.
+func (w *writer) refuse(ctx context.Context, c *conn, t *table, b destination.Batch, cause error) (destination.Progress, error) {
+	if t.hasRejects() {
+		c.batch.reset()
+		c.batch.reject(&b.Records[0], cause)
+		return w.commit(ctx, c, t, b)
+	}
+	// An administrator may have skipped the record.
+	if err := (offsets{c, t.name}).verify(ctx, w.stored); err != nil {
+		return destination.Progress{}, err
+	}
+	return destination.Progress{}, &destination.Error{Cause: cause, Refused: true}
+}
+
+// commit writes c.batch, which holds the first records of b, together with the offset after them.
+func (w *writer) commit(ctx context.Context, c *conn, t *table, b destination.Batch) (destination.Progress, error) {
+	rows, stored, began := &c.batch, offsets{c, t.name}, time.Now()
+	next := b.After(rows.taken)
+	err := c.transact(ctx, t.lockStatement(), func() error {
+		if err := stored.move(ctx, w.stored, next); err != nil {
+			return err
+		}
+		if err := writeRows(ctx, c, t); err != nil {
+			return ofRows(err)
+		}
+		return writeRejects(ctx, c, t, next)
+	})
+	switch {
+	case sqlState(err) == lockNotAvailable:
+		err = errors.Join(err, stored.evictStalled(ctx))
+	case timedOut(err):
+		w.limit = max(1, rows.taken/2)
+	case err == nil && time.Since(began) < c.timeout/4:
+		w.limit = min(2*w.limit, t.target.Batch)
+	}
+	if err != nil {
+		return destination.Progress{}, err
+	}
+	w.stored = next
+	if len(rows.rejected) > 0 {
+		first := rows.rejected[0]
+		w.sink.rejecting.Warn(w.sink.logger, "wrote a refused record to the table of rejects",
+			"topic", next.Topic, "partition", next.Partition, "offset", first.record.Offset, "error", first.cause)
+	}
+	return destination.Progress{Taken: rows.taken, Rejected: len(rows.rejected), Cursor: next}, nil
+}
