@@ -37,6 +37,8 @@ func TestTheChartRefusesLiteralSecrets(t *testing.T) {
 		deliver(`headers: {Authorization: "Bearer ${TOKEN:HUSH}"}`),
 		deliver(`headers: {X-Upstream: Bearer HUSH}`),
 		deliver(`headers: {Authorization:Bearer HUSH}`),
+		`sinks: {out: {postgres: {url: "postgres://weir:HUSH@db/shop"}}}`,
+		`sinks: {out: {postgres: {url: "postgres://weir@db/shop?password=HUSH"}}}`,
 		deliver(`url: "http://${USER}:HUSH@shop/"`),
 		deliver(`url: "http://shop/?a=${A}&api_key=HUSH"`),
 	}

@@ -147,7 +147,7 @@ Names such as X-Routing-Key, author or X-Auth-Method only resemble those of cred
   {{- end }}
 {{- end }}
 {{- $pipeline := fromYaml .Values.pipeline }}
-{{- range $section, $verb := dict "operators" "call" "sinks" "deliver" }}
+{{- range $verb, $section := dict "call" "operators" "deliver" "sinks" "postgres" "sinks" }}
   {{- if kindIs "map" (get $pipeline $section) }}
     {{- range $name, $node := get $pipeline $section }}
       {{- if and (kindIs "map" $node) (kindIs "map" (get $node $verb)) }}
@@ -175,7 +175,10 @@ Names such as X-Routing-Key, author or X-Auth-Method only resemble those of cred
 {{- range regexFindAll `[?&][\w-]+=[^&]+` $url -1 }}
   {{- if include "weir.isCredential" (regexSplit "=" . 2) }}{{ $parts = append $parts . }}{{ end }}
 {{- end }}
-{{- with regexFind `://[^/?]*@` $url }}{{ $parts = append $parts (regexReplaceAll `^://(\$\{[^}]*\}|[^:$]*):` . "") }}{{ end }}
+{{- $login := regexFind `://[^/?]*@` $url }}
+{{- /* The user of a database is no secret. That of a service may be a token. */}}
+{{- if and (hasSuffix ".postgres" $path) (regexMatch `^://[^:]*@$` $login) }}{{ $login = "" }}{{ end }}
+{{- with $login }}{{ $parts = append $parts (regexReplaceAll `^://(\$\{[^}]*\}|[^:$]*):` . "") }}{{ end }}
 {{- range $parts }}
   {{- if include "weir.isLiteral" . }}
     {{- fail (printf "the credentials in %s.url would be stored in a ConfigMap: use ${NAME} with env" $path) }}
