@@ -94,6 +94,8 @@ type pipeline struct {
 	Light bool
 	// Deliver is the URL to which the totals of users are delivered, or "".
 	Deliver string
+	// Postgres is the URL of the database that gets the totals of users and pages, or "".
+	Postgres string
 }
 
 // newBed starts a job and its load, and waits for the first commit.

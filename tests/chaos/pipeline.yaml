@@ -64,12 +64,13 @@ operators:
 {{- end}}
 
 sinks:
-  user_totals: {from: {{if .Text}}totals{{else}}per_user{{end}}, topic: {{.Topics.ByUser}}, format: json{{if .Deliver}}, deliver: {url: "{{.Deliver}}"}{{end}}}
+  user_totals: {from: {{if .Text}}totals{{else}}per_user{{end}}, topic: {{.Topics.ByUser}}, format: json{{if .Deliver}}, deliver: {url: "{{.Deliver}}"}{{end}}
+    {{- if .Postgres}}, postgres: {url: "{{.Postgres}}", table: users, key: [name], create: true}{{end}}}
 {{- if .Topics.Passed}}
   valid_views: {from: valid, topic: {{.Topics.Passed}}, format: json}
 {{- end}}
 {{- if .Topics.ByPage}}
-  page_totals: {from: per_page, topic: {{.Topics.ByPage}}, format: json}
+  page_totals: {from: per_page, topic: {{.Topics.ByPage}}, format: json{{if .Postgres}}, postgres: {url: "{{.Postgres}}", table: pages}{{end}}}
 {{- end}}
 {{- if .Ballast}}
   kept: {from: kept, topic: {{.Ballast}}-kept, format: json}

@@ -19,6 +19,7 @@ import (
 	"github.com/weirstream/weir/internal/testhook/testrun"
 	"github.com/weirstream/weir/internal/tool/instance"
 	"github.com/weirstream/weir/tests/kafkatest"
+	"github.com/weirstream/weir/tests/postgrestest"
 )
 
 // The essays are large enough for TOAST. Neither shelves nor notes has a primary key, but the
@@ -29,6 +30,9 @@ CREATE TABLE accounts (id int PRIMARY KEY, plan text, balance numeric(12,2), ess
 ALTER TABLE accounts ALTER essay SET STORAGE EXTERNAL;
 CREATE TABLE shelves (code text, shelf text);
 CREATE TABLE notes (code text);
+CREATE TABLE tiers (plan text PRIMARY KEY, tier text);
+INSERT INTO tiers VALUES ('free', 'low'), ('plan0', 'low'), ('plan1', 'high');
+CREATE DATABASE reports;
 ALTER TABLE shelves REPLICA IDENTITY FULL;
 ALTER TABLE notes REPLICA IDENTITY FULL;
 INSERT INTO shelves VALUES ('a', 'top'), ('b', 'top'), ('c', 'low');
@@ -46,7 +50,11 @@ sources:
   accounts: {topic: "${JOB}.public.accounts", format: json, envelope: debezium, fields: {plan: string, balance: decimal, seen: string, valid_to: string, due: string}}
   shelves: {topic: "${JOB}.public.shelves", format: json, envelope: debezium}
   notes: {topic: "${JOB}.public.notes", format: json, envelope: debezium, table: false, on_error: dead_letter, dead_letter: "${JOB}.dead"}
+  tiers: {topic: "${JOB}.public.tiers", format: json, envelope: debezium, fields: {tier: string}}
 operators:
+  balances: {from: accounts, map: {plan: plan, balance: balance}}
+  tiered: {from: balances, key: plan, join: {with: tiers, select: {tier: right.tier, balance: left.balance}}}
+  per_tier: {from: tiered, key: tier, aggregate: {n: count(), total: sum(balance)}}
   plans: {from: accounts, key: plan, aggregate: {n: count(), total: sum(balance)}}
   times:
     from: accounts
@@ -56,6 +64,7 @@ operators:
       due: due > "2026-03-01"
   stock: {from: shelves, key: shelf, aggregate: {n: count()}}
 sinks:
+  per_tier: {from: per_tier, topic: "${JOB}.per_tier", postgres: {url: "${REPORTS}", table: per_tier, key: [tier], create: true}}
   plans: {from: plans, topic: "${JOB}.plans"}
   times: {from: times, topic: "${JOB}.times"}
   stock: {from: stock, topic: "${JOB}.stock"}
@@ -100,13 +109,13 @@ func TestTablesFollowPostgreSQLThroughDebezium(t *testing.T) {
 	weir := filepath.Join(dir, "weir")
 	build := sync.OnceValues(exec.Command("go", "build", "-o", weir, "../../cmd/weir").CombinedOutput)
 	go build() //nolint:errcheck // the second call returns the error
-	r := &run{t: t, db: startPostgres(t), kafka: kafkatest.Start(t)}
+	r := &run{t: t, db: postgrestest.Start(t), kafka: kafkatest.Start(t)}
 	r.name = r.kafka.CreateTopic("shop", 1)
-	for _, topic := range []string{"public.accounts", "public.shelves", "public.notes", "plans", "times", "stock", "notes", "dead"} {
+	for _, topic := range []string{"public.accounts", "public.shelves", "public.notes", "public.tiers", "per_tier", "plans", "times", "stock", "notes", "dead"} {
 		r.kafka.CreateExactTopic(r.name+"."+topic, 2)
 	}
-	r.db.run(tables + insertAccounts(0))
-	r.db.capture(strings.Join(r.kafka.Brokers(), ","), r.name, "message.key.columns=public.shelves:code\n")
+	r.db.Script(tables + insertAccounts(0))
+	capture(t, r.db, strings.Join(r.kafka.Brokers(), ","), r.name, "message.key.columns=public.shelves:code\n")
 	if text, err := build(); err != nil {
 		t.Fatalf("%v\n%s", err, text)
 	}
@@ -115,9 +124,10 @@ func TestTablesFollowPostgreSQLThroughDebezium(t *testing.T) {
 
 	// The snapshot is complete, so these changes come from the write-ahead log.
 	seed := testrun.Number(t, "SEED", 1)
-	r.db.run(insertAccounts(len(times)) + changeAccounts(rand.New(rand.NewPCG(seed, 0)), 2*len(times)) + `
+	r.db.Script(insertAccounts(len(times)) + changeAccounts(rand.New(rand.NewPCG(seed, 0)), 2*len(times)) + `
 		DELETE FROM shelves WHERE code = 'a';
 		UPDATE shelves SET code = 'd', shelf = 'top' WHERE code = 'c';
+		UPDATE tiers SET tier = 'middle' WHERE tier = 'low';
 		DELETE FROM notes;`)
 	r.awaitTables()
 	r.await("dead", func(letters []kafkatest.Record) error {
@@ -134,7 +144,7 @@ func TestTablesFollowPostgreSQLThroughDebezium(t *testing.T) {
 	}
 
 	// The manual says that Debezium sends nothing for a truncate.
-	r.db.run("TRUNCATE shelves; INSERT INTO shelves VALUES ('e', 'low');")
+	r.db.Script("TRUNCATE shelves; INSERT INTO shelves VALUES ('e', 'low');")
 	r.awaitRows("stock", []string{`low|{"n":1}`, `top|{"n":2}`})
 	check(t, r.job.Stop(kafkatest.Patience))
 }
@@ -143,7 +153,7 @@ func TestTablesFollowPostgreSQLThroughDebezium(t *testing.T) {
 type run struct {
 	t     *testing.T
 	name  string
-	db    database
+	db    *postgrestest.Server
 	kafka *kafkatest.Cluster
 	job   *instance.Instance
 }
@@ -152,7 +162,7 @@ func (r *run) start(weir, dir string) {
 	file := filepath.Join(dir, "pipeline.yaml")
 	err := os.WriteFile(file, []byte(pipeline), 0o600)
 	check(r.t, err)
-	env := []string{"JOB=" + r.name, "DIR=" + dir, "BROKERS=" + strings.Join(r.kafka.Brokers(), ",")}
+	env := []string{"JOB=" + r.name, "DIR=" + dir, "REPORTS=" + r.reports().URL(), "BROKERS=" + strings.Join(r.kafka.Brokers(), ",")}
 	r.job, err = instance.New(file+".log", env, weir, "run", file)
 	check(r.t, err)
 	r.t.Cleanup(func() {
@@ -180,8 +190,16 @@ func (r *run) await(output string, judge func([]kafkatest.Record) error) {
 func (r *run) awaitTables() {
 	r.t.Helper()
 	for output, query := range queries {
-		r.awaitRows(output, r.db.run(query))
+		r.awaitRows(output, r.db.Script(query))
 	}
+	r.reports().Await("TABLE per_tier", r.db.Query("SELECT tier, count(*), sum(balance) FROM accounts JOIN tiers USING (plan) GROUP BY tier")...)
+}
+
+// reports returns the database that the job writes.
+func (r *run) reports() postgrestest.Database {
+	db := r.db.Database
+	db.Name = "reports"
+	return db
 }
 
 // awaitRows waits until the last value of each key in an output is that in want.

@@ -3,14 +3,12 @@
 package debezium
 
 import (
-	"bufio"
-	"bytes"
 	"fmt"
 	"os"
-	"os/exec"
 	"path/filepath"
-	"strings"
 	"testing"
+
+	"github.com/weirstream/weir/tests/postgrestest"
 )
 
 func check(t *testing.T, err error) {
@@ -18,49 +16,6 @@ func check(t *testing.T, err error) {
 	if err != nil {
 		t.Fatal(err)
 	}
-}
-
-// serve runs a command of debezium.sh that ends with its standard input, so that it cannot outlive
-// the test. It returns the standard output. The log is shown if the test fails.
-func serve(t *testing.T, args ...string) *bufio.Reader {
-	t.Helper()
-	var log bytes.Buffer
-	cmd := exec.Command("./debezium.sh", args...)
-	cmd.Stderr = &log
-	in, err := cmd.StdinPipe()
-	check(t, err)
-	out, err := cmd.StdoutPipe()
-	check(t, err)
-	check(t, cmd.Start())
-	t.Cleanup(func() {
-		in.Close()
-		if err := cmd.Wait(); err != nil || t.Failed() {
-			t.Errorf("debezium.sh %s: %v\n%s", args[0], err, &log)
-		}
-	})
-	return bufio.NewReader(out)
-}
-
-// database is a running PostgreSQL.
-type database struct {
-	t    *testing.T
-	port string
-}
-
-func startPostgres(t *testing.T) database {
-	port, err := serve(t, "postgres").ReadString('\n')
-	check(t, err)
-	return database{t, strings.TrimSpace(port)}
-}
-
-// run returns the rows of the statements' results, with | between their columns.
-func (d database) run(statements string) []string {
-	d.t.Helper()
-	cmd := exec.Command("./debezium.sh", "sql", d.port)
-	cmd.Stdin, cmd.Stderr = strings.NewReader(statements), os.Stderr
-	out, err := cmd.Output()
-	check(d.t, err)
-	return strings.FieldsFunc(string(out), func(r rune) bool { return r == '\n' })
 }
 
 const workerProperties = `bootstrap.servers=%s
@@ -83,10 +38,10 @@ topic.prefix=%s
 
 // capture starts Debezium, which writes the table NAME to the topic PREFIX.public.NAME. settings are
 // further properties of the connector.
-func (d database) capture(brokers, prefix, settings string) {
-	dir := d.t.TempDir()
+func capture(t *testing.T, db *postgrestest.Server, brokers, prefix, settings string) {
+	dir := t.TempDir()
 	worker, connector := filepath.Join(dir, "worker.properties"), filepath.Join(dir, "connector.properties")
-	check(d.t, os.WriteFile(worker, fmt.Appendf(nil, workerProperties, brokers, filepath.Join(dir, "offsets")), 0o600))
-	check(d.t, os.WriteFile(connector, append(fmt.Appendf(nil, connectorProperties, d.port, prefix), settings...), 0o600))
-	serve(d.t, "connect", worker, connector)
+	check(t, os.WriteFile(worker, fmt.Appendf(nil, workerProperties, brokers, filepath.Join(dir, "offsets")), 0o600))
+	check(t, os.WriteFile(connector, append(fmt.Appendf(nil, connectorProperties, db.Port, prefix), settings...), 0o600))
+	postgrestest.Serve(t, "./debezium.sh", "connect", worker, connector)
 }

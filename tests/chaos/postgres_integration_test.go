@@ -1,0 +1,64 @@
+//go:build integration
+
+package chaos
+
+import (
+	"encoding/json"
+	"fmt"
+	"maps"
+	"slices"
+	"testing"
+	"time"
+
+	"github.com/weirstream/weir/admin"
+	"github.com/weirstream/weir/internal/testhook/testrun"
+	"github.com/weirstream/weir/tests/postgrestest"
+)
+
+// TestPostgresSurvivesFaults appends the totals of pages to one table, and upserts those of users
+// into another. The short form has each fault once, and the long form 17 times.
+func TestPostgresSurvivesFaults(t *testing.T) {
+	t.Parallel()
+	db := postgrestest.Start(t)
+	db.Query("CREATE TABLE pages (views bigint, time numeric, last jsonb)")
+	proxy := db.Proxied()
+	b := newBed(t, testrun.Number(t, "SEED", 1), several(t, 3), func(p *pipeline) { p.Postgres, p.Rate = proxy.URL(), 200 })
+	faults := []fault{
+		{"coordinator killed", 1, func(b *bed) { b.restart(b.early(admin.RoleCoordinator)) }},
+		{"worker killed", 1, func(b *bed) { b.restart(b.early(admin.RoleWorker)) }},
+		{"instance paused", 1, func(b *bed) { b.pause(b.anyMember(), b.between(3*time.Second, 4*time.Second)) }},
+		{"database restarted", 1, func(*bed) { db.Crash(); db.Recover() }},
+		{"commit lost", 1, func(*bed) { proxy.Arm(postgrestest.LoseCommit)() }},
+		{"response to a commit lost", 1, func(*bed) { proxy.Arm(postgrestest.LoseCommitResponse)() }},
+	}
+	if testrun.Long() {
+		faults = slices.Repeat(faults, 17)
+	}
+	for _, i := range b.random.Perm(len(faults)) {
+		db.Await("SELECT count(*) > "+db.Query("SELECT count(*) FROM pages")[0]+" FROM pages", "t")
+		b.wait(b.between(0, b.Interval))
+		t.Log(faults[i].name)
+		faults[i].do(b)
+		b.awaitCommit(faults[i].name)
+	}
+	b.judge()
+
+	b.startAll() // the stop may have come before the last rows
+	appended, _ := b.totalRows(b.Topics.ByPage)
+	_, final := b.totalRows(b.Topics.ByUser)
+	db.Await("SELECT views, time, last FROM pages", appended...)
+	db.Await("SELECT name, views, time, last FROM users", final...)
+	t.Logf("%d faults, %d rows appended, %d keys upserted", len(faults), len(appended), len(final))
+}
+
+// totalRows returns a row for each committed total of a topic, and the last row of each key.
+func (b *bed) totalRows(topic string) (all, final []string) {
+	byKey := map[string]string{}
+	for _, r := range b.kafka.ReadCommitted(topic) {
+		var total struct{ Views, Time, Last json.RawMessage }
+		b.must(json.Unmarshal(r.Value, &total))
+		row := fmt.Sprintf("%s|%s|%s", total.Views, total.Time, total.Last)
+		all, byKey[string(r.Key)] = append(all, row), string(r.Key)+"|"+row
+	}
+	return all, slices.Collect(maps.Values(byKey))
+}
