@@ -117,7 +117,7 @@ Names such as X-Routing-Key, author or X-Auth-Method only resemble those of cred
 */}}
 {{- define "weir.isCredential" -}}
 {{- $credential := `auth|cookie|credential|dsn|honeycomb-team|jwt|key|pass(w|phrase|code)|secret|session|signature|token` }}
-{{- $harmless := `author(s|ity)?($|[^a-z])|key(space|word)|(cache|group|idempotency|message|partition|record|routing|shard|sort)[-_]?key|tokens` }}
+{{- $harmless := `author(s|ity)?($|[^a-z])|key(space|word)|(cache|group|idempotency|message|partition|record|routing|shard|sort)[-_]?key|tokens|^[?&](sslkey|require_auth)$` }}
 {{- $describes := `(algorithm|email|field|format|key[-_]?id|method|mode|name|scheme|timeout|ttl|type|user|version)$` }}
 {{- $name := first . | trim | lower }}
 {{- $named := and (regexMatch $credential (regexReplaceAll $harmless $name " ")) (not (regexMatch $describes $name)) }}
