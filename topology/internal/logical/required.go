@@ -1,0 +1,65 @@
+package logical
+
+import "slices"
+
+// Columns is a set of columns or top-level JSON members. The zero value is empty.
+type Columns struct {
+	all   bool
+	names []string
+}
+
+// All returns the set that stands for the whole value.
+func All() Columns { return Columns{all: true} }
+
+// With returns c with further names.
+func (c Columns) With(names ...string) Columns {
+	c.names = slices.Concat(c.names, names)
+	slices.Sort(c.names)
+	c.names = slices.Compact(c.names)
+	return c
+}
+
+func (c Columns) union(other Columns) Columns {
+	c.all = c.all || other.all
+	return c.With(other.names...)
+}
+
+// Has reports whether the set includes a name.
+func (c Columns) Has(name string) bool { return c.all || slices.Contains(c.names, name) }
+
+// Names returns the sorted names. The result is nil only for All.
+func (c Columns) Names() []string {
+	if c.all {
+		return nil
+	}
+	return append([]string{}, c.names...)
+}
+
+// Required tells which columns a node and everything downstream of it need.
+type Required struct {
+	// Results are the columns of the node's results, and Inputs those of each input.
+	Results Columns
+	Inputs  []Columns
+}
+
+// Require computes the required columns in one pass from the sinks. reads returns the columns that
+// a node itself needs of an input. Every expression counts, even if nothing reads its result,
+// because it may fail.
+func (p *Plan) Require(reads func(n *Node, input int) Columns) map[*Node]*Required {
+	required := map[*Node]*Required{}
+	for _, n := range p.Nodes {
+		required[n] = new(Required)
+	}
+	for _, n := range slices.Backward(p.Nodes) {
+		own := required[n]
+		for i, in := range n.Inputs {
+			columns := reads(n, i)
+			if n.Passes {
+				columns = columns.union(own.Results)
+			}
+			own.Inputs = append(own.Inputs, columns)
+			required[in].Results = required[in].Results.union(columns)
+		}
+	}
+	return required
+}
