@@ -1,0 +1,28 @@
+package expression
+
+import (
+	"slices"
+
+	"github.com/weirstream/weir/topology/lazyjson"
+)
+
+// AlsoFind makes the frame's scan find further top-level JSON members, and returns the index of each
+// in the result of Found. It may be called once, before the first record.
+func (f *Frame) AlsoFind(names []string) (indexes []int) {
+	members := slices.Clone(f.scope.members)
+	for _, name := range names {
+		if !slices.Contains(members, name) {
+			members = append(members, name)
+		}
+		indexes = append(indexes, slices.Index(members, name))
+	}
+	f.found, f.finder = make([][]byte, len(members)), lazyjson.NewFinder(members)
+	return indexes
+}
+
+// Found returns the text of the members of the loaded record, with nil for an absent one. It scans the
+// value unless a program has done so. The result is valid until the next Load.
+func (f *Frame) Found() ([][]byte, error) {
+	err := f.scan()
+	return f.found, err
+}

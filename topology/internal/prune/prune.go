@@ -1,0 +1,114 @@
+// Package prune removes unread columns from values. A pruned value has the format and the layout of
+// a whole one, so a reader needs no notice, and any value may stay whole.
+package prune
+
+import (
+	"slices"
+
+	"github.com/weirstream/weir/record"
+	"github.com/weirstream/weir/topology/expression"
+	"github.com/weirstream/weir/topology/format"
+	"github.com/weirstream/weir/topology/lazyjson"
+	"github.com/weirstream/weir/topology/row"
+)
+
+// minSaving is the number of bytes that a value must lose to be worth a copy.
+const minSaving = 32
+
+// Func returns a value without its unread columns, in the memory of b. The value must be that of the
+// record which the frame has loaded last. A tombstone and an invalid value stay as they are.
+type Func = func(b *record.Batch, value []byte) []byte
+
+// New returns the Func that keeps the named columns of values with the given shape. It shares the
+// scan of f, and belongs to the goroutine of f.
+func New(shape *format.Shape, keep []string, f *expression.Frame) Func {
+	if shape.Format == format.Row {
+		return newRows(shape.Fields, keep).prune
+	}
+	o := &objects{frame: f, indexes: f.AlsoFind(keep)}
+	o.unseen = slices.Clone(o.indexes)
+	for _, name := range keep {
+		o.leads = append(o.leads, append(lazyjson.AppendQuoted(nil, []byte(name)), ':'))
+	}
+	return o.prune
+}
+
+// objects prunes JSON objects.
+type objects struct {
+	frame *expression.Frame
+	// indexes locates each kept member in Frame.Found, and leads has the text before its value.
+	indexes []int
+	leads   [][]byte
+	// unseen are the indexes of the members that no value has had. Values stay whole while there are
+	// any, because the warning about a misspelled field suggests a name from the other members.
+	unseen []int
+}
+
+func (o *objects) prune(b *record.Batch, value []byte) []byte {
+	if len(value) < minSaving || value[0] != '{' {
+		return value
+	}
+	found, err := o.frame.Found()
+	if err != nil {
+		return value
+	}
+	o.unseen = slices.DeleteFunc(o.unseen, func(at int) bool { return found[at] != nil })
+	size := len("{}")
+	for i, at := range o.indexes {
+		size += len(o.leads[i]) + len(found[at]) + len(",")
+	}
+	if len(o.unseen) > 0 || size > len(value)-minSaving {
+		return value
+	}
+	out := append(b.Alloc(size)[:0], '{')
+	for i, at := range o.indexes {
+		if found[at] == nil {
+			continue
+		}
+		if len(out) > 1 {
+			out = append(out, ',')
+		}
+		out = append(append(out, o.leads[i]...), found[at]...)
+	}
+	return append(out, '}')
+}
+
+// Shrinks reports whether a row can get much shorter if a column of type t is null.
+func Shrinks(t row.Type) bool { return t == row.String || t == row.Any }
+
+// rows sets columns of rows to null.
+type rows struct {
+	schema row.Schema
+	keep   []int
+	values []row.Value
+	buf    []byte
+}
+
+func newRows(schema row.Schema, keep []string) *rows {
+	r := &rows{values: make([]row.Value, len(schema.Columns))}
+	for i, c := range schema.Columns {
+		if c.Type == row.Any { // the JSON text is copied unparsed
+			c.Type = row.String
+		}
+		if r.schema.Columns = append(r.schema.Columns, c); slices.Contains(keep, c.Name) {
+			r.keep = append(r.keep, i)
+		}
+	}
+	return r
+}
+
+func (r *rows) prune(b *record.Batch, value []byte) []byte {
+	if len(value) < r.schema.FixedSize()+minSaving {
+		return value
+	}
+	var err error
+	for _, i := range r.keep {
+		if r.values[i], err = r.schema.Get(value, i); err != nil {
+			return value
+		}
+	}
+	if r.buf, err = r.schema.Append(r.buf[:0], r.values); err != nil || len(r.buf) > len(value)-minSaving {
+		return value
+	}
+	return format.Copy(b, r.buf)
+}
