@@ -85,6 +85,11 @@ type Context struct {
 	// Timed is true if the input has event time. Stamps is true if operators downstream order the
 	// results by their stamps.
 	Timed, Stamps bool
+	// Presorted tells a built-in verb that its records arrive by due time, key and origin.
+	Presorted bool
+	// Prune returns the value of the record in Frame without the columns that nothing reads. It may be
+	// nil, and is nil for all but the built-in verbs.
+	Prune func(b *record.Batch, value []byte) []byte
 	// Wake makes the subtask poll an [Async] operator. Any goroutine may call it.
 	Wake func()
 	// Retrier is nil unless the verb has set [Compiled.Retries].

@@ -15,7 +15,7 @@ const absorbLeaves = 128
 
 // Advance implements verb.Timed.
 func (o *Operator) Advance(w record.Watermark, b *record.Batch) (p verb.Progress, err error) {
-	o.watermark = w
+	o.watermark, o.bypass = w, bypass{}
 	for _, q := range [...]*queue.Queue{o.queue, o.alarms} {
 		for ; q != nil && !q.Ready() && p.Fired < absorbLeaves && err == nil; p.Fired++ {
 			err = q.Absorb()

@@ -134,6 +134,9 @@ func (c *Call) Resume(cursor []byte) { c.resume = append(c.resume[:0], cursor...
 // LastOfStep reports whether no further record of the key has the same due time. It is always true
 // in an operator that is not Ordered.
 func (c *Call) LastOfStep() (bool, error) {
+	if c.op.bypass.active {
+		return c.op.bypass.lastOfStep, nil
+	}
 	q := c.op.queue
 	if !c.op.opts.Ordered || q.Next() != c.Time {
 		return true, nil

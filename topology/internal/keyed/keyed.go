@@ -82,6 +82,7 @@ type Operator struct {
 	newest int64
 	call   Call
 	stamps Stamps
+	bypass bypass
 	// out holds the results of the current batch, and outBytes is their size.
 	out      []record.Record
 	outBytes int
@@ -147,6 +148,11 @@ func (o *Operator) arriveAll(b *record.Batch, in []record.Record, done *int, byt
 		if o.ahead != nil && *done >= seen {
 			seen = *done + o.ahead.Ahead(in[*done:])
 		}
+		if o.ctx.Presorted && o.opts.Ordered {
+			if err := o.catchUp(b, in[*done:]); err != nil {
+				return err
+			}
+		}
 		if err := o.arrive(b, &in[*done]); err != nil {
 			return err
 		}
@@ -170,7 +176,7 @@ func (o *Operator) arrive(b *record.Batch, r *record.Record) error {
 	o.newest = max(o.newest, r.Timestamp)
 	switch {
 	case o.opts.Ordered:
-		return o.buffer(r, c.Time, r.AppendOrigin(append(o.order[:0], recordClass), o.ctx.Sources))
+		return o.arriveOrdered(r)
 	case o.holds(r):
 		return o.hold(r)
 	}

@@ -98,6 +98,9 @@ func (s *State) Waiting() ordering.Waiting { return ordering.Always.If(s.Timed) 
 // Recomputable reports that the current rows of the table determine the state.
 func (*State) Recomputable() bool { return true }
 
+// Sorting implements ordering.Sorter.
+func (s *State) Sorting() (sorts, inStep bool) { return s.Timed, true }
+
 // Tables implements verb.State.
 func (s *State) Tables() []verb.TableSpec {
 	return []verb.TableSpec{

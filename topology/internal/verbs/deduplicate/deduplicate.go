@@ -49,6 +49,9 @@ var errCorrupt = step.Fatal(errors.New("the stored time of a key is corrupt"))
 // Waiting tells whether records wait for the watermark.
 func (s *State) Waiting() ordering.Waiting { return ordering.UnlessArrival.If(s.Timed) }
 
+// Sorting implements ordering.Sorter.
+func (s *State) Sorting() (sorts, inStep bool) { return s.Timed, true }
+
 // Tables implements verb.State.
 func (*State) Tables() []verb.TableSpec {
 	return []verb.TableSpec{keyed.QueueTable(), {Name: passedTable, Render: render}, {Name: earlierTable, Keys: verb.CompositeKeys, Hidden: true}}

@@ -137,10 +137,24 @@ func (s *sideStep) keyOf(b *record.Batch, r *record.Record) (joinKey, error) {
 	return joinKey{text: format.Copy(b, s.buf), nullPart: v.ContainsNull()}, err
 }
 
+// pruned returns a row without the columns that select does not read. If there is a key expression,
+// the row must be the last one that keyOf has seen.
+func (s *sideStep) pruned(b *record.Batch, value []byte) []byte {
+	if s.ctx.Prune == nil || value == nil {
+		return value
+	}
+	if s.key == nil {
+		s.row.Value = value
+		s.ctx.Frame.Load(&s.row)
+	}
+	return s.ctx.Prune(b, value)
+}
+
 // send adds a result for r. A record with a null join key is routed by its own key or its partition,
 // so that such records do not all meet in one subtask.
 func (s *sideStep) send(b *record.Batch, r *record.Record, by joinKey, e envelope) {
 	out, key := *r, by.text
+	e.row = s.pruned(b, e.row)
 	if e.key, e.nullKey, e.nullPart = r.Key, key == nil, by.nullPart; e.nullKey {
 		if key = r.Key; key == nil {
 			key = format.Copy(b, strconv.AppendInt(s.buf[:0], int64(r.Partition), 10))

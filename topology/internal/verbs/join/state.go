@@ -64,6 +64,12 @@ func (s *State) keepsUnmatched(side uint8) bool {
 // Waiting tells whether records wait for the watermark or for a match.
 func (s *State) Waiting() ordering.Waiting { return ordering.Always.If(s.Ordered) }
 
+// Sorting implements ordering.Sorter. An interval join is not in step: after a change from
+// order: arrival, a record can match a stored one with a later time.
+func (s *State) Sorting() (sorts, inStep bool) {
+	return s.Ordered, s.Kind == asOf || s.Kind == primaryKey
+}
+
 // Tables implements verb.State.
 func (s *State) Tables() []verb.TableSpec {
 	return append(s.ownTables(), keyed.QueueTable(

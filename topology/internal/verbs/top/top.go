@@ -72,6 +72,14 @@ func (s *State) Waiting() ordering.Waiting {
 	return ordering.UnlessArrival.If(s.Timed)
 }
 
+// Sorting implements ordering.Sorter.
+func (s *State) Sorting() (sorts, inStep bool) {
+	if s.Window != nil {
+		return s.Window.Ordered(), false
+	}
+	return s.Timed, true
+}
+
 // Tables implements verb.State.
 func (s *State) Tables() []verb.TableSpec {
 	rows := verb.TableSpec{Name: rowsTable, Keys: verb.CompositeKeys, Unchecked: true, Render: func(e verb.Entry, _ verb.GroupValues) (verb.Rendered, error) {

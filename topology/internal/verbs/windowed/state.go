@@ -29,6 +29,9 @@ type State struct {
 // Waiting tells whether results wait for the watermark, as those of open windows do.
 func (*State) Waiting() ordering.Waiting { return ordering.Always }
 
+// Sorting implements ordering.Sorter.
+func (s *State) Sorting() (sorts, inStep bool) { return s.Window.Ordered(), false }
+
 // Tables implements verb.State.
 func (s *State) Tables() []verb.TableSpec {
 	tables := s.Window.Tables(s.Input, func(dst, cell []byte) ([]byte, error) {

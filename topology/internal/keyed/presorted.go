@@ -1,0 +1,63 @@
+package keyed
+
+import (
+	"bytes"
+
+	"github.com/weirstream/weir/record"
+	"github.com/weirstream/weir/topology/step"
+)
+
+// With verb.Context.Presorted, records arrive in the order of the queue. A record that is due at t
+// then acts as the watermark t, and bypasses the queue if no item there is due by t. All other records
+// are buffered as usual, so a restored queue drains first and the state keeps its form.
+
+// bypass tells whether the record of a call has bypassed the queue.
+type bypass struct {
+	active bool
+	// lastOfStep is the result of Call.LastOfStep.
+	lastOfStep bool
+}
+
+// catchUp handles the items that precede the first of the records, and decides whether that record
+// bypasses the queue.
+func (o *Operator) catchUp(b *record.Batch, records []record.Record) error {
+	o.bypass = bypass{}
+	due := records[0].Due()
+	// In-flight records, held records and preloaded rows need not be in order. They all precede the
+	// first watermark beyond record.Beginning.
+	if w := o.watermark.Time; w <= record.Beginning || due < w || !o.queue.Ready() {
+		return nil
+	}
+	next := o.queue.Next()
+	if next < due {
+		fired := 0
+		if _, err := o.fireAll(b, o.queue, due, &fired, o.watermark); err != nil {
+			return step.Fatal(err)
+		}
+		next = o.queue.Next()
+	}
+	// Only the following record tells whether a step ends, so the last record of a batch is buffered.
+	if next > due && len(records) > 1 && records[1].Key != nil {
+		sameStep := records[1].Due() == due && bytes.Equal(records[1].Key, records[0].Key)
+		o.bypass = bypass{active: true, lastOfStep: !sameStep}
+	}
+	return nil
+}
+
+// arriveOrdered buffers a record of an Ordered operator, unless it bypasses the queue.
+func (o *Operator) arriveOrdered(r *record.Record) error {
+	c := &o.call
+	if o.bypass.active {
+		if c.inOrder = true; o.opts.NewValues {
+			r.Headers = record.PublicHeaders(r.Headers)
+		}
+		if err := o.handler.Record(c, r); err != nil || len(c.resume) == 0 {
+			return err
+		}
+	}
+	if o.ctx.Prune != nil {
+		o.ctx.Frame.Load(r)
+		r.Value = o.ctx.Prune(c.Batch, r.Value)
+	}
+	return o.buffer(r, c.Time, r.AppendOrigin(append(o.order[:0], recordClass), o.ctx.Sources))
+}
