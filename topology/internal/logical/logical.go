@@ -111,11 +111,16 @@ func (p *Plan) Add(n Node) *Node {
 }
 
 // Node returns the named node of a source or an operator, or nil.
-func (p *Plan) Node(name string) *Node { return p.byName[name] }
+func (p *Plan) Node(name string) *Node {
+	if p == nil {
+		return nil
+	}
+	return p.byName[name]
+}
 
 // Marks returns the marks of the named node. An unknown name and a nil Plan have none.
 func (p *Plan) Marks(name string) Marks {
-	if p == nil || p.byName[name] == nil {
+	if p.Node(name) == nil {
 		return Marks{}
 	}
 	return p.byName[name].Marks
