@@ -70,6 +70,9 @@ type OperatorBlueprint struct {
 	// Mirrors names the operators that hold the tables from which this state is made. Their state and
 	// this one can only continue together.
 	Mirrors []string `json:"mirrors,omitempty"`
+	// Kept lists, for each input, the only fields that the stored records are sure to have. It is set
+	// only with optimizer.prune_state. A nil element stands for whole records.
+	Kept [][]string `json:"kept,omitempty"`
 }
 
 // SinkBlueprint is a topic that is written.
@@ -94,6 +97,9 @@ func Of(g *dag.Graph) *Blueprint {
 	for i := range g.Operators {
 		b.Operators = appendBlueprints(g, b.Operators, &g.Operators[i])
 		b.ColumnPickers = append(b.ColumnPickers, columnPickers(&g.Operators[i])...)
+	}
+	for i := range b.Operators {
+		b.Operators[i].Kept = g.Logical.Marks(b.Operators[i].Name).Stored
 	}
 	for i := range g.Sinks {
 		s := &g.Sinks[i]

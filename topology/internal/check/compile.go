@@ -9,6 +9,7 @@ import (
 	"github.com/weirstream/weir/topology/internal/args"
 	"github.com/weirstream/weir/topology/internal/blueprint"
 	"github.com/weirstream/weir/topology/internal/dag"
+	"github.com/weirstream/weir/topology/internal/rewrite"
 	"github.com/weirstream/weir/topology/internal/scalar"
 	"github.com/weirstream/weir/topology/internal/schemas"
 	"github.com/weirstream/weir/topology/internal/written"
@@ -23,7 +24,7 @@ func Compile(r *dag.Registry, spec written.Spec) (*dag.Graph, []written.Fault) {
 func compile(r *dag.Registry, spec written.Spec, resolver *schemas.Resolver) (*dag.Graph, []written.Fault) {
 	c := compilation{
 		spec: spec, graph: &dag.Graph{Job: spec.Job, Verbs: r, Catalog: resolver.Catalog}, schemas: resolver,
-		streams: map[string]*format.Shape{}, reads: map[string][]string{},
+		streams: map[string]*format.Shape{},
 	}
 	resolver.Errorf = c.errorf
 	c.names()
@@ -40,10 +41,12 @@ func compile(r *dag.Registry, spec written.Spec, resolver *schemas.Resolver) (*d
 	if len(c.faults) > 0 {
 		return nil, c.faults
 	}
-	c.unread()
+	c.graph.Logical = logicalPlan(c.graph)
+	c.markUnreadColumns()
 	c.skipUnreadFields()
 	followChangeEvents(c.graph)
 	connectCopies(c.graph)
+	c.graph.Explanation = rewrite.Apply(c.graph.Logical, rewrite.Options{NoRules: spec.NoRules, PruneState: spec.PruneState})
 	return c.graph, nil
 }
 
@@ -58,9 +61,6 @@ type compilation struct {
 	// one fault does not cause others downstream.
 	streams map[string]*format.Shape
 	known   []string
-	// reads are the names that expressions use of each stream, reading those of the operator under work.
-	reads   map[string][]string
-	reading []string
 }
 
 func (c *compilation) fault(path, message string, values ...any) {

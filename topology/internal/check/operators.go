@@ -26,11 +26,10 @@ func (c *compilation) operators() {
 		if in != nil {
 			node.In = *in
 		}
-		c.streams[o.Name], c.reading = nil, nil
+		c.streams[o.Name] = nil
 		if c.verb(path, o, node) && in != nil {
 			c.streams[o.Name] = &node.Out
 		}
-		c.read(node.Inputs(), c.reading)
 		c.graph.Operators = append(c.graph.Operators, *node)
 		if c.streams[o.Name] != nil {
 			c.addBranches(node)
@@ -115,7 +114,6 @@ func (c *compilation) compile(path string, scope *expression.Scope, source strin
 	if err == nil {
 		c.graph.ExpressionPaths = append(c.graph.ExpressionPaths, path)
 		c.graph.LacksSecrets = c.graph.LacksSecrets || scope.LacksSecrets()
-		c.reading = append(c.reading, program.Names()...)
 		return program
 	}
 	var at *expression.CompileError

@@ -20,7 +20,8 @@ func checkedSpec(o written.OperatorSpec, checked verb.Arg) *written.OperatorSpec
 }
 
 // Recompile compiles the operators of g with other spellings, and returns nil if that fails. The
-// result has no sinks. It shares the compiled sources with g, so no schema is loaded again.
+// result has no sinks. It shares the compiled sources with g, so no schema is loaded again. It also
+// shares the logical plan, which tells the columns that the job will store.
 func Recompile(g *dag.Graph, list []Respelling) *dag.Graph {
 	texts := map[string]string{}
 	for _, r := range list {
@@ -28,8 +29,8 @@ func Recompile(g *dag.Graph, list []Respelling) *dag.Graph {
 	}
 	c := compilation{
 		spec:    written.Spec{Job: g.Job, SkipSecrets: true},
-		graph:   &dag.Graph{Job: g.Job, Sources: slices.Clone(g.Sources), Verbs: g.Verbs},
-		streams: map[string]*format.Shape{}, reads: map[string][]string{},
+		graph:   &dag.Graph{Job: g.Job, Sources: slices.Clone(g.Sources), Verbs: g.Verbs, Logical: g.Logical},
+		streams: map[string]*format.Shape{},
 	}
 	for _, s := range g.Sources {
 		c.spec.Sources = append(c.spec.Sources, written.SourceSpec{Name: s.Name})

@@ -22,7 +22,6 @@ func (c *compilation) sinks() {
 		path, faults := "sinks."+s.Name, len(c.faults)
 		node := dag.SinkNode{Name: s.Name, Topic: s.Topic, From: s.From}
 		node.Encoding = encode.Compile(c.schemas, s.Topic, s.Format, verb.Arg{Path: path, Items: s.Encoding})
-		c.read(s.From, []string{dag.WholeValue})
 		if s.Topic == "" {
 			c.fault(path+".topic", "is missing, expected the topic to write")
 		}

@@ -7,6 +7,7 @@ import (
 
 	"github.com/weirstream/weir/topology/expression"
 	"github.com/weirstream/weir/topology/internal/dag"
+	"github.com/weirstream/weir/topology/internal/logical"
 	"github.com/weirstream/weir/topology/verb"
 )
 
@@ -80,9 +81,7 @@ func sideReadsField(o *dag.OperatorNode, side int, stream, field string) bool {
 
 // readsField reports whether an expression reads a top-level field or the whole value. p may be nil.
 func readsField(p *expression.Program, field string) bool {
-	var read fieldsRead
-	read.add(p)
-	return read.whole || slices.Contains(read.names, field)
+	return p != nil && withFields(logical.Columns{}, []*expression.Program{p}).Has(field)
 }
 
 // keepsField reports whether the results of o have a top-level field of its input.

@@ -1,9 +1,6 @@
 package check
 
 import (
-	"slices"
-
-	"github.com/weirstream/weir/topology/expression"
 	"github.com/weirstream/weir/topology/internal/dag"
 	"github.com/weirstream/weir/topology/internal/decode"
 	"github.com/weirstream/weir/topology/internal/edit"
@@ -37,64 +34,4 @@ func (c *compilation) sourceDecoding(path string, s written.SourceSpec, node *da
 	}
 	node.Shape.Types = sourceTypes(node)
 	return len(c.faults) == faults
-}
-
-// skipUnreadFields lets each source with a schema decode only the fields that are read.
-func (c *compilation) skipUnreadFields() {
-	for _, s := range c.graph.Sources {
-		if !s.Decoding.CanSkip() || s.Rows != nil {
-			continue
-		}
-		read := fieldsRead{names: []string{}, deadLetters: c.keepsDeadLetters()}
-		read.add(s.Extraction.Program)
-		if read.stream(c.graph, s.Name); !read.whole {
-			slices.Sort(read.names)
-			s.Decoding.Fields, s.Decoding.Completes = slices.Compact(read.names), read.deadLetters
-		}
-	}
-}
-
-// fieldsRead collects the fields that operators read of a stream's JSON values. A value that is
-// stored counts as read whole, because a later pipeline may read more of it.
-type fieldsRead struct {
-	names []string
-	whole bool
-	// deadLetters is true if a rejected record needs all its fields. Only the chain of the sources can
-	// decode them afterwards, so a value that may leave that chain counts as read whole.
-	deadLetters bool
-}
-
-// add adds the fields of an expression, which may be nil.
-func (f *fieldsRead) add(p *expression.Program) {
-	if p == nil {
-		return
-	}
-	for _, input := range p.Inputs() {
-		if name, isField := expression.FieldOf(input); isField {
-			f.names = append(f.names, name)
-		}
-		f.whole = f.whole || input == dag.WholeValue
-	}
-}
-
-func (f *fieldsRead) stream(g *dag.Graph, name string) {
-	f.whole = f.whole || isWritten(g, name)
-	for i := range g.Operators {
-		o := &g.Operators[i]
-		if f.whole || !slices.Contains(o.Inputs(), name) {
-			continue
-		}
-		passes := o.Compiled.PassesValues
-		stores := !o.Branch && !o.Compiled.OnlyExpressions || o.Sides != nil || o.Order != nil || passes && o.Rows != nil
-		f.whole = stores || f.deadLetters && (o.Keyed || o.Compiled.Async || len(o.From) > 1)
-		if o.Key != nil {
-			f.add(o.Key.Program)
-		}
-		for _, e := range o.Expressions {
-			f.add(e.Program)
-		}
-		if passes {
-			f.stream(g, o.Name)
-		}
-	}
 }

@@ -16,14 +16,12 @@ func (v *verbCompilation) addStages(o written.OperatorSpec) {
 		in := node.In
 		in.By = node.Out.By
 		node.Order = dag.OrderStage(in, compiled.Arrival)
-		v.reading = append(v.reading, dag.WholeValue)
 	}
 	if compiled.Arrival && compiled.Supersedes {
 		node.Sequence = dag.SequenceStage(node.Out)
 	}
 	if compiled.MakesTable || o.Table == "true" && !node.Out.Table {
 		node.Rows, node.Out.Table = dag.RowsStage(node.Out, stage.NewRows), true
-		v.read([]string{node.Name}, []string{dag.WholeValue})
 	}
 	if o.Table == "false" && node.Out.Table {
 		node.Unpacks, node.Out.Table = true, false

@@ -178,9 +178,6 @@ func (v *verbCompilation) complete(o written.OperatorSpec) error {
 	if node.Does = compiled.Does; node.Does == "" {
 		node.Does = v.describe()
 	}
-	if !compiled.OnlyExpressions {
-		v.reading = append(v.reading, dag.WholeValue)
-	}
 	node.New = node.Build
 	if !node.Keyed {
 		return nil

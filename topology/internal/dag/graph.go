@@ -12,6 +12,8 @@ import (
 	"github.com/weirstream/weir/topology/format"
 	"github.com/weirstream/weir/topology/internal/decode"
 	"github.com/weirstream/weir/topology/internal/encode"
+	"github.com/weirstream/weir/topology/internal/logical"
+	"github.com/weirstream/weir/topology/internal/rewrite"
 	"github.com/weirstream/weir/topology/internal/written"
 	"github.com/weirstream/weir/topology/verb"
 )
@@ -32,6 +34,9 @@ type Graph struct {
 	LacksSecrets bool
 	// ExpressionPaths has the path of every expression in the pipeline file.
 	ExpressionPaths []string
+	// Logical is the logical plan with the marks of the rules, and Explanation describes it.
+	Logical     *logical.Plan
+	Explanation rewrite.Explanation
 }
 
 // SourceNode is a topic to read.

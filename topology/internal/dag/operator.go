@@ -6,6 +6,8 @@ import (
 	"github.com/weirstream/weir/internal/remote/tracing"
 	"github.com/weirstream/weir/internal/report/notice"
 	"github.com/weirstream/weir/record"
+	"github.com/weirstream/weir/topology/format"
+	"github.com/weirstream/weir/topology/internal/logical"
 	"github.com/weirstream/weir/topology/verb"
 )
 
@@ -66,6 +68,12 @@ type OperatorContext struct {
 	NoRetries bool
 	Tracer    *tracing.Tracer
 	Notices   *notice.Counters
+	// Aligned promises that no barrier of the attempt overtakes records.
+	Aligned bool
+
+	// marks and in are set by WithMarks.
+	marks logical.Marks
+	in    *format.Shape
 
 	setup StepSetup
 	// stamps is verb.Context.Stamps.

@@ -53,6 +53,7 @@ func (ctx *OperatorContext) verbContext(kind string, specs []verb.TableSpec, f *
 	return &verb.Context{
 		Frame: f, Groups: ctx.Groups, Owns: ctx.Owns, Now: ctx.Now, Reject: ctx.Reject, Late: ctx.Late, Sources: ctx.Sources, Stamps: ctx.stamps,
 		Topic: ctx.TopicName, Wake: ctx.Wake, Retrier: ctx.Retrier, NoRetries: ctx.NoRetries, Tracer: ctx.Tracer, Notices: ctx.Notices,
+		Presorted: ctx.marks.Presorted, Prune: ctx.pruner(f),
 		Validator: func() *step.Validator { return ctx.setup.validator(f) },
 		Program:   func(e verb.Expression) *expression.Program { return ctx.setup.KeyRules.Program(ProgramOf(e)) },
 		Group:     func(r *record.Record) record.KeyGroup { return EnsureGroup(r, ctx.Groups) },
@@ -149,7 +150,8 @@ func (ctx *OperatorContext) openTable(kind string, specs []verb.TableSpec, name 
 
 func (k *KeyChange) Build(ctx OperatorContext) (Operator, error) {
 	f := NewFrame(k.Scope, ctx)
-	return ctx.each(k.Carry.around(&step.Rekey{Frame: f, Key: ctx.setup.KeyRules.Program(k.Program)}, f), f), nil
+	rekey := ctx.pruning(&step.Rekey{Frame: f, Key: ctx.setup.KeyRules.Program(k.Program)})
+	return ctx.each(k.Carry.around(rekey, f), f), nil
 }
 
 // NewFrame returns a frame that knows the names of topics.

@@ -7,6 +7,7 @@ import (
 
 	"github.com/weirstream/weir/topology/aggregate"
 	"github.com/weirstream/weir/topology/internal/args"
+	"github.com/weirstream/weir/topology/internal/logical"
 	"github.com/weirstream/weir/topology/internal/ordering"
 	"github.com/weirstream/weir/topology/internal/verbs/call"
 	"github.com/weirstream/weir/topology/internal/verbs/deduplicate"
@@ -23,22 +24,48 @@ import (
 	"github.com/weirstream/weir/topology/verb"
 )
 
-// builtIn lists the verbs of every binary, in the order of the reference page.
-func builtIn(functions []invoke.Function) []verb.Verb {
+// registration is a built-in verb with its kind of node in the logical plan.
+type registration struct {
+	verb verb.Verb
+	op   logical.Op
+}
+
+// registrations lists the verbs of every binary, in the order of the reference page.
+func registrations(functions []invoke.Function) []registration {
 	aggregation := windowed.Extend(aggregate.Verb())
-	return []verb.Verb{
-		filter.Verb(),
-		mapping.Verb(),
-		set.Verb(),
-		flatmap.Verb(),
-		route.Verb(),
-		aggregation,
-		deduplicate.Verb(),
-		join.Verb(),
-		top.Verb(),
-		process.Verb(functions, &aggregation),
-		call.Verb(&aggregation),
+	return []registration{
+		{filter.Verb(), logical.Filter},
+		{mapping.Verb(), logical.Project},
+		{set.Verb(), logical.Project},
+		{flatmap.Verb(), logical.Unnest},
+		{route.Verb(), logical.Filter},
+		{aggregation, logical.Aggregate},
+		{deduplicate.Verb(), logical.Deduplicate},
+		{join.Verb(), logical.Join},
+		{top.Verb(), logical.TopN},
+		{process.Verb(functions, &aggregation), logical.Extension},
+		{call.Verb(&aggregation), logical.Extension},
 	}
+}
+
+func builtIn(functions []invoke.Function) (verbs []verb.Verb) {
+	for _, r := range registrations(functions) {
+		verbs = append(verbs, r.verb)
+	}
+	return verbs
+}
+
+// OpOf returns the kind of node that the verb of o is registered with.
+func OpOf(o *OperatorNode) logical.Op {
+	if o.Branch {
+		return logical.Filter
+	}
+	for _, r := range registrations(nil) {
+		if r.verb.Name == o.Verb {
+			return r.op
+		}
+	}
+	return logical.Extension
 }
 
 // commonKeys are the keys that every operator may have.

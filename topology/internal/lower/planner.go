@@ -281,7 +281,7 @@ func (p *planner) operator(o *dag.OperatorNode) {
 func (p *planner) verbStep(o *dag.OperatorNode, v dag.Validation) physical.Step {
 	st := physical.Step{
 		Name: o.Name, Role: dag.RoleVerb, Does: o.Does, Keyed: o.Keyed,
-		New: withStamps(p.setUp(o.New, v, &o.In), p.graph.NeedsStamps(o)),
+		New: withStamps(p.setUp(p.marked(o.Name, o.New), v, &o.In), p.graph.NeedsStamps(o)),
 	}
 	if o.Keyed {
 		st.Takes = " by " + dag.KeyPhrase(o.KeyedBy, o.KeyMeans)
@@ -319,7 +319,7 @@ func override(policies map[int32]dag.ErrorPolicy, by dag.ErrorPolicy) map[int32]
 }
 
 func (p *planner) rekey(name string, k *dag.KeyChange, in *stream, v dag.Validation) *stream {
-	build := p.setUp(k.Build, v, &in.shape)
+	build := p.setUp(p.marked(name+".key", k.Build), v, &in.shape)
 	if in.shape.Table {
 		build = lift(build)
 	}

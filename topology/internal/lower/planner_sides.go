@@ -41,6 +41,7 @@ func (p *planner) side(o *dag.OperatorNode, side int, from string) *stream {
 		s.policies = override(s.policies, *o.OnError)
 	}
 	name, key, v := o.Name+"."+dag.SideNames[side], dag.RecordKey, dag.ValidateNone
+	build := p.marked(name, o.BuildSide(side, from))
 	if len(node.From) > 1 {
 		name += "." + from
 	}
@@ -52,7 +53,7 @@ func (p *planner) side(o *dag.OperatorNode, side int, from string) *stream {
 	}
 	out := p.append(&s, physical.Step{
 		Name: name, Role: dag.RoleSide, Does: "key " + key + " as the " + dag.SideNames[side] + " input",
-		Timed: o.Compiled.TwoInputs.Watermarks[side], New: p.setUp(o.BuildSide(side, from), v, &node.Shape),
+		Timed: o.Compiled.TwoInputs.Watermarks[side], New: p.setUp(build, v, &node.Shape),
 	})
 	if node.Key != nil || !node.Shape.Table { // the step also gives a key to a record without one
 		out.route = unrouted

@@ -125,6 +125,7 @@ func compareTexts(before, now *blueprint.Blueprint, sameKeys func(operator strin
 		keys.declaredSame = sameKeys(blueprint.OwnerOf(o.Name))
 		list = append(list, compareOperator(now.Verbs, was, o, keys))
 	}
+	refusePrunedRecords(before, now, list)
 	refuseOtherTables(before, now, list)
 	keepTimeClosed(before, now, list)
 	noteStoredSources(before, list)

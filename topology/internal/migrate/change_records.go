@@ -75,6 +75,9 @@ func misreadsInFlight(p *physical.Plan, before *blueprint.Blueprint, respelled f
 		return false
 	}
 	now := respelled()
+	if prunedInFlight(before, now, was.Name) {
+		return true
+	}
 	is := now.Operator(was.Name)
 	if is == nil {
 		return false

@@ -20,6 +20,8 @@ type Spec struct {
 	// SkipSecrets leaves the secrets of expressions unread. A graph that needs one can then be
 	// planned and described, but Step.New returns an error.
 	SkipSecrets bool
+	// NoRules turns the optimizer's rules off, and PruneState is optimizer.prune_state.
+	NoRules, PruneState bool
 }
 
 // SourceSpec is a topic to read.

@@ -1,0 +1,40 @@
+package dag
+
+import (
+	"github.com/weirstream/weir/record"
+	"github.com/weirstream/weir/topology/expression"
+	"github.com/weirstream/weir/topology/format"
+	"github.com/weirstream/weir/topology/internal/logical"
+	"github.com/weirstream/weir/topology/internal/prune"
+	"github.com/weirstream/weir/topology/step"
+	"github.com/weirstream/weir/topology/verb"
+)
+
+// WithMarks returns ctx for a step that follows the rules' marks. in is the shape of its input.
+func WithMarks(ctx OperatorContext, marks logical.Marks, in *format.Shape) OperatorContext {
+	ctx.marks, ctx.in = marks, in
+	return ctx
+}
+
+// pruner returns verb.Context.Prune for a step with the frame f.
+func (ctx *OperatorContext) pruner(f *expression.Frame) prune.Func {
+	if ctx.marks.Keep == nil || ctx.marks.IfAligned && !ctx.Aligned {
+		return nil
+	}
+	return prune.New(ctx.in, ctx.marks.Keep, f)
+}
+
+// pruning returns rekey, followed by the removal of unread columns if the step has that mark.
+func (ctx *OperatorContext) pruning(rekey *step.Rekey) step.Func {
+	pruned := ctx.pruner(rekey.Frame)
+	if pruned == nil {
+		return rekey
+	}
+	return verb.Func(func(b *record.Batch, r *record.Record) (bool, error) {
+		keep, err := rekey.Apply(b, r)
+		if keep {
+			r.Value = pruned(b, r.Value)
+		}
+		return keep, err
+	})
+}

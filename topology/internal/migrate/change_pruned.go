@@ -1,0 +1,52 @@
+package migrate
+
+import (
+	"slices"
+	"strings"
+
+	"github.com/weirstream/weir/topology/internal/blueprint"
+)
+
+// refusePrunedRecords gives up stored records that may lack a column which the pipeline needs.
+func refusePrunedRecords(before, now *blueprint.Blueprint, list []Transition) {
+	for i := range list {
+		if t := &list[i]; t.continues {
+			if need := prunedNeed(before.Operator(t.From), now.Operator(t.To)); need != "" {
+				t.giveUp("optimizer.prune_state has removed the unread fields of its stored records, and it now needs %s; "+
+					"undo that change to keep the state", need)
+			}
+		}
+	}
+}
+
+// prunedNeed describes what is needs and the records of was may lack. It returns "" for nothing.
+func prunedNeed(was, is *blueprint.OperatorBlueprint) string {
+	var missing []string
+	for i, kept := range was.Kept {
+		if kept == nil {
+			continue
+		}
+		if i >= len(is.Kept) || is.Kept[i] == nil {
+			return "whole records, as it does with a topic for dead letters or late records, or without that setting"
+		}
+		for _, name := range is.Kept[i] {
+			if !slices.Contains(kept, name) {
+				missing = append(missing, name)
+			}
+		}
+	}
+	return strings.Join(missing, ", ")
+}
+
+// prunedInFlight reports whether the in-flight records for an operator may lack a column that is now
+// needed. They may have been pruned for that operator or for one upstream.
+func prunedInFlight(before, now *blueprint.Blueprint, operator string) bool {
+	return slices.ContainsFunc(before.Operators, func(was blueprint.OperatorBlueprint) bool {
+		if was.Kept == nil || !before.Reaches(blueprint.OwnerOf(was.Name), []string{operator}) {
+			return false
+		}
+		return !slices.ContainsFunc(now.Operators, func(is blueprint.OperatorBlueprint) bool {
+			return (is.Name == was.Name || is.Previously == was.Name) && prunedNeed(&was, &is) == ""
+		})
+	})
+}
