@@ -144,6 +144,7 @@ func buildStep(s *Subtask, i int, st topology.Step) (err error) {
 		Owns:       func(g record.KeyGroup) bool { return int(s.opts.Plan.Owners[g]) == s.opts.Index },
 		Now:        s.opts.Now,
 		Sources:    sources,
+		Aligned:    s.opts.Alignment.never(),
 		Stamp:      s.stats.clock.Stamp,
 		Early:      s.stats.clock.Early,
 		Notices:    s.steps[i].notices,
