@@ -33,6 +33,7 @@ type Config struct {
 	State      State      `key:"state"`
 	Memory     Memory     `key:"memory"`
 	Exchange   Exchange   `key:"exchange"`
+	Optimizer  Optimizer  `key:"optimizer"`
 	Restart    Restart    `key:"restart"`
 	HTTP       HTTP       `key:"http"`
 	Log        Log        `key:"log"`
@@ -71,6 +72,12 @@ type Checkpoint struct {
 
 // Unaligned is the Checkpoint.Alignment under which barriers overtake records.
 const Unaligned = "unaligned"
+
+// Optimizer chooses the rules that make the plan cheaper.
+type Optimizer struct {
+	Rules      bool `key:"rules" default:"true" doc:"Apply the rules that weir plan lists, such as not sorting a sorted stream. They change no result. The value may change at any restart, and may differ between instances."`
+	PruneState bool `key:"prune_state" default:"false" doc:"Let joins and buffers store only the fields that the pipeline reads. A later change that needs other fields is refused unless that state is dropped, and so is turning this off. It must be the same on all instances."`
+}
 
 // State says where keyed state lives.
 type State struct {
