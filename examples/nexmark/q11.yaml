@@ -3,6 +3,7 @@ version: 1
 job: nexmark-q11
 checkpoint: {store: "file://${WEIR_DATA:/var/lib/weir}/checkpoints"}
 state: {dir: "${WEIR_DATA:/var/lib/weir}/state"}
+optimizer: {prune_state: true}
 
 sources:
   bids:
@@ -13,9 +14,7 @@ sources:
     on_late: drop
 
 operators:
-  # Sessions buffer whole values until the watermark passes, so the bids first lose their other fields.
-  bidders: {from: bids, map: {bidder: bidder}}
-  counts: {from: bidders, key: bidder, window: {gap: 10s}, aggregate: {bids: count()}}
+  counts: {from: bids, key: bidder, window: {gap: 10s}, aggregate: {bids: count()}}
   named: {from: counts, map: {bidder: bidder, bids: bids, window_start: window_start, window_end: window_end}}
 
 sinks:

@@ -3,6 +3,7 @@ version: 1
 job: nexmark-q3
 checkpoint: {store: "file://${WEIR_DATA:/var/lib/weir}/checkpoints"}
 state: {dir: "${WEIR_DATA:/var/lib/weir}/state"}
+optimizer: {prune_state: true}
 
 sources:
   auctions:
@@ -19,13 +20,10 @@ sources:
 operators:
   wanted: {from: auctions, filter: category == 10}
   local: {from: persons, filter: 'state in ["OR", "ID", "CA"]'}
-  # A join stores whole values, so both sides first drop the fields that it does not need.
-  sales: {from: wanted, map: {id: id, seller: seller}}
-  sellers: {from: local, map: {name: name, city: city, state: state}}
   offers:
-    from: sales
+    from: wanted
     key: seller
-    join: {with: sellers, select: {name: right.name, city: right.city, state: right.state, id: left.id}}
+    join: {with: local, select: {name: right.name, city: right.city, state: right.state, id: left.id}}
 
 sinks:
   results: {from: offers, topic: nexmark-results}

@@ -3,6 +3,7 @@ version: 1
 job: nexmark-q4
 checkpoint: {store: "file://${WEIR_DATA:/var/lib/weir}/checkpoints"}
 state: {dir: "${WEIR_DATA:/var/lib/weir}/state"}
+optimizer: {prune_state: true}
 
 sources:
   bids:
@@ -19,14 +20,11 @@ sources:
     time: {from: date_time, disorder: 4s, idle: never}
 
 operators:
-  # A join stores whole values, so both sides first drop the fields that it does not need.
-  prices: {from: bids, map: {auction: auction, price: price, date_time: date_time}}
-  terms: {from: auctions, map: {expires: expires, category: category}}
   matched:
-    from: prices
+    from: bids
     key: auction
     join:
-      with: terms
+      with: auctions
       at: as_of
       select:
         price: left.price

@@ -3,6 +3,7 @@ version: 1
 job: nexmark-q6
 checkpoint: {store: "file://${WEIR_DATA:/var/lib/weir}/checkpoints"}
 state: {dir: "${WEIR_DATA:/var/lib/weir}/state"}
+optimizer: {prune_state: true}
 
 sources:
   bids:
@@ -19,17 +20,13 @@ sources:
     time: {from: date_time, disorder: 4s, idle: never}
 
 operators:
-  # A join stores whole values, so both sides first drop the fields that it does not need.
-  prices: {from: bids, map: {auction: auction, price: price, date_time: date_time}}
-  terms: {from: auctions, map: {expires: expires, seller: seller}}
   matched:
-    from: prices
+    from: bids
     key: auction
     join:
-      with: terms
+      with: auctions
       at: as_of
       select:
-        auction: left.auction
         price: left.price
         date_time: left.date_time
         expires: right.expires

@@ -1,6 +1,7 @@
 // Package plans pins what instances compare in a rolling upgrade and what checkpoints store: the
 // revision, the blueprint, the plans and each step's Takes. It covers every example, including the
-// Nexmark queries, and tests/compat/testdata/verbs.yaml.
+// Nexmark queries, and tests/compat/testdata/verbs.yaml. The release cannot compile the queries with
+// optimizer.prune_state, so the directory projected has its forms of them.
 //
 // Release 049076b wrote the files in testdata, so a difference breaks running jobs. After you add or
 // edit a pipeline, let that release write its file:

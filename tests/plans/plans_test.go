@@ -74,7 +74,9 @@ func pipelines(t *testing.T) map[string]string {
 	files := map[string]string{"verbs": everyVerb(t)}
 	examples, err := filepath.Glob(filepath.Join(*root, "examples/*/*.yaml"))
 	must(t, err)
-	for _, file := range examples {
+	projected, err := filepath.Glob(filepath.Join(*root, "tests/plans/projected/*.yaml"))
+	must(t, err)
+	for _, file := range append(examples, projected...) {
 		if !strings.HasSuffix(file, "_test.yaml") && !strings.HasSuffix(file, ".test.yaml") {
 			files[filepath.Base(filepath.Dir(file))+"."+strings.TrimSuffix(filepath.Base(file), ".yaml")] = file
 		}
