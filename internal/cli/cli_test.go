@@ -90,6 +90,21 @@ func TestPlan(t *testing.T) {
 	}
 }
 
+func TestPlanShowsStreamsAndRules(t *testing.T) {
+	for _, c := range []struct{ rules, output, want string }{
+		{"true", "text", "skip_sort: won.order does not sort"},
+		{"true", "json", `"origin": "bids.price"`},
+		{"false", "text", "rules\n  turned off"},
+	} {
+		t.Setenv("WEIR__OPTIMIZER__RULES", c.rules)
+		status, out, errOut := weir(t, "plan", "../../examples/nexmark/q4.yaml", "-o", c.output,
+			"--partitions", "nexmark-bids=1,nexmark-auctions=1,nexmark-results=1")
+		if status != exitFine || !strings.Contains(out, c.want) {
+			t.Errorf("status %d, want %q in\n%s%s", status, c.want, out, errOut)
+		}
+	}
+}
+
 func TestWrongUsage(t *testing.T) {
 	file := starterFile(t)
 	for _, args := range []string{

@@ -24,6 +24,7 @@ func newPlan(ask partitionsOf) *cobra.Command {
 		Short: "Show how a pipeline is laid out over subtasks",
 		Long: `Shows the physical plan: the chains that each subtask runs, how records move between subtasks, and who reads
 and writes which partitions. The partition counts come from the brokers, unless --partitions gives them all.
+It then shows the columns, the key and the order of each stream, and what the optimizer's rules did.
 For a pipeline with event time or tables it also lists the exceptions: the parts whose results can depend on timing.
 
 With --against it shows instead what becomes of each operator and its state when the job resumes from a savepoint, or from its last
@@ -70,24 +71,25 @@ checkpoint store, and lists what it has to assume.`,
 		if err != nil {
 			return err
 		}
-		return writePlan(cmd.OutOrStdout(), plan.Describe(), c.Graph.Exceptions(c.Spec), *output)
+		return writePlan(cmd.OutOrStdout(), plan.Describe(), c.Graph.Explain(), c.Graph.Exceptions(c.Spec), *output)
 	}
 	output = outputFlag(cmd, "text", "mermaid", "json")
 	return cmd
 }
 
-func writePlan(w io.Writer, d topology.Description, exceptions []topology.Exception, output string) error {
+func writePlan(w io.Writer, d topology.Description, e topology.Explanation, exceptions []topology.Exception, output string) error {
 	switch output {
 	case "json":
 		return writeJSON(w, struct {
 			topology.Description
+			topology.Explanation
 			Exceptions []topology.Exception `json:"exceptions,omitzero"`
-		}{d, exceptions})
+		}{d, e, exceptions})
 	case "mermaid":
 		_, err := io.WriteString(w, d.Mermaid())
 		return err
 	}
-	_, err := io.WriteString(w, d.Text()+exceptionsText(exceptions))
+	_, err := io.WriteString(w, d.Text()+"\n"+e.Text()+exceptionsText(exceptions))
 	return err
 }
 
