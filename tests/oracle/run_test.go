@@ -84,11 +84,19 @@ func send(t testing.TB, job *offline.Job, events ...event) {
 func runWithFaults(t testing.TB, random *rand.Rand, pipeline string, first, events []event) *offline.Job {
 	t.Helper()
 	t.Log(pipeline)
-	o := offline.Options{Graph: compile(t, pipeline), Partitions: topology.Partitions{}, Start: wallClock, Random: random, Groups: 6}
+	return runGraphsWithFaults(t, random, []*topology.Graph{compile(t, pipeline)}, first, events)
+}
+
+// runGraphsWithFaults is runWithFaults with the next of the graphs after each crash.
+func runGraphsWithFaults(t testing.TB, random *rand.Rand, graphs []*topology.Graph, first, events []event) *offline.Job {
+	t.Helper()
+	starts := 0
+	o := offline.Options{Partitions: topology.Partitions{}, Start: wallClock, Random: random, Groups: 6}
 	for _, e := range slices.Concat(first, events) {
 		o.Partitions[e.source] = max(o.Partitions[e.source], e.partition+1)
 	}
 	vary := func() {
+		o.Graph, starts = graphs[starts%len(graphs)], starts+1
 		o.Subtasks, o.Unaligned, o.ReadAhead = 1+random.IntN(4), random.IntN(2) == 0, 1<<(4+4*random.IntN(4))
 	}
 	vary()
