@@ -145,6 +145,7 @@ func buildStep(s *Subtask, i int, st topology.Step) (err error) {
 		Now:        s.opts.Now,
 		Sources:    sources,
 		Aligned:    s.opts.Alignment.never(),
+		Remote:     len(s.leaving) > 0,
 		Stamp:      s.stats.clock.Stamp,
 		Early:      s.stats.clock.Early,
 		Notices:    s.steps[i].notices,

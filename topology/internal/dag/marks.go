@@ -18,7 +18,9 @@ func WithMarks(ctx OperatorContext, marks logical.Marks, in *format.Shape) Opera
 
 // pruner returns verb.Context.Prune for a step with the frame f.
 func (ctx *OperatorContext) pruner(f *expression.Frame) prune.Func {
-	if ctx.marks.Keep == nil || ctx.marks.IfAligned && !ctx.Aligned {
+	// Within one instance, pruning pays only if it shortens a second scan.
+	pays := ctx.Remote || len(ctx.marks.Keep) > 0
+	if ctx.marks.Keep == nil || ctx.marks.IfAligned && !(ctx.Aligned && pays) {
 		return nil
 	}
 	return prune.New(ctx.in, ctx.marks.Keep, f)

@@ -70,6 +70,8 @@ type OperatorContext struct {
 	Notices   *notice.Counters
 	// Aligned promises that no barrier of the attempt overtakes records.
 	Aligned bool
+	// Remote is true if the subtask sends records to other instances.
+	Remote bool
 
 	// marks and in are set by WithMarks.
 	marks logical.Marks

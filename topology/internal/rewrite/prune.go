@@ -27,7 +27,11 @@ func pruneExchange(p *logical.Plan, did func(*logical.Node, string)) {
 		key := n.Inputs[0]
 		if keep := kept(&key.Shape, required[key].Results); keep != nil {
 			key.Marks.Keep, key.Marks.IfAligned = keep, true
-			did(key, "keeps "+list(keep)+", if there are several subtasks and checkpoints are aligned")
+			several := "subtasks"
+			if len(keep) == 0 {
+				several = "instances"
+			}
+			did(key, "keeps "+list(keep)+", if there are several "+several+" and checkpoints are aligned")
 		}
 	}
 }
