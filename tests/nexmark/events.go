@@ -4,8 +4,11 @@
 package nexmark
 
 import (
+	"cmp"
 	"encoding/json"
 	"iter"
+	"math/rand/v2"
+	"slices"
 	"strconv"
 )
 
@@ -70,6 +73,8 @@ type Events struct {
 	Partitions int
 	// watermark is where every source ends. Later windows stay open.
 	watermark int64
+	// disorder is Options.Disorder.
+	disorder int64
 }
 
 // Record is an event as Kafka holds it. Its key is an ID, and a bid has that of its auction.
@@ -79,7 +84,7 @@ type Record struct {
 	Time       int64
 }
 
-// Records returns the records of an input topic in order.
+// Records returns the records of an input topic in their order of arrival.
 func (e *Events) Records(topic string) iter.Seq[Record] {
 	switch topic {
 	case PersonsTopic:
@@ -102,7 +107,18 @@ func (e *Events) Records(topic string) iter.Seq[Record] {
 
 func records[T any](e *Events, events []T, idAndTime func(T) (int64, int64)) iter.Seq[Record] {
 	return func(yield func(Record) bool) {
-		for _, event := range events {
+		type arrival struct {
+			time  int64
+			index int
+		}
+		order := make([]arrival, len(events))
+		for i, event := range events {
+			id, at := idAndTime(event)
+			order[i] = arrival{at + e.delayOf(id), i}
+		}
+		slices.SortFunc(order, func(a, b arrival) int { return cmp.Or(cmp.Compare(a.time, b.time), a.index-b.index) })
+		for _, a := range order {
+			event := events[a.index]
 			id, at := idAndTime(event)
 			value, _ := json.Marshal(event) // numbers and strings cannot fail
 			if !yield(Record{Partition: e.partitionOf(id), Key: strconv.AppendInt(nil, id, 10), Value: value, Time: at}) {
@@ -110,6 +126,12 @@ func records[T any](e *Events, events []T, idAndTime func(T) (int64, int64)) ite
 			}
 		}
 	}
+}
+
+// delayOf returns the delay of all records with one key. A key thus keeps its order, on which the
+// results of q18 and q19 depend.
+func (e *Events) delayOf(id int64) int64 {
+	return int64(rand.NewPCG(uint64(id), uint64(id)).Uint64() % uint64(max(e.disorder, 1)))
 }
 
 // partitionOf spreads the hot auctions, whose IDs are multiples of hotEvery, as well as the others.

@@ -34,7 +34,13 @@ type Options struct {
 	Rate int
 	// Partitions is the number of partitions of each topic, at most 50.
 	Partitions int
+	// Disorder is the greatest delay of a record within its partition, in milliseconds of event
+	// time. It is at most MaxDisorder, so no record is late. It does not change any result.
+	Disorder int64
 }
+
+// MaxDisorder is the limit of Options.Disorder.
+const MaxDisorder = disorder
 
 type generator struct {
 	Options
@@ -55,6 +61,7 @@ func Generate(o Options) *Events {
 	}
 	g.letters = string(letters)
 	e := g.events
+	e.disorder = o.Disorder
 	for n := range o.Events {
 		switch at := g.timeOf(n); {
 		case n%round == 0:

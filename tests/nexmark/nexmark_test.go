@@ -18,7 +18,7 @@ import (
 // parallelism. SEED and EVENTS choose another input.
 func TestQueries(t *testing.T) {
 	seed, n := testrun.Number(t, "SEED", 1), int(testrun.Number(t, "EVENTS", 6000))
-	events := Generate(Options{Seed: seed, Events: n, Rate: min(n/60, 10_000), Partitions: 3})
+	events := Generate(Options{Seed: seed, Events: n, Rate: min(n/60, 10_000), Partitions: 3, Disorder: MaxDisorder})
 	for i, q := range Queries() {
 		t.Run(q.Name, func(t *testing.T) {
 			t.Parallel()
@@ -93,6 +93,24 @@ func TestGeneratorRepeatsAndKeepsTheProportions(t *testing.T) {
 		if slices.Min(last) != e.watermark+disorder {
 			t.Errorf("the partitions of %s end at %v, and some lack the closing event", topic, last)
 		}
+	}
+}
+
+func TestDisorderIsBoundedAndKeepsTheOrderOfEachKey(t *testing.T) {
+	e := Generate(Options{Seed: 7, Events: 5000, Rate: 500, Partitions: 1, Disorder: 2000})
+	var newest int64
+	overtaken, last := 0, map[string]int64{}
+	for r := range e.Records(BidsTopic) {
+		if r.Time < newest-2000 || r.Time < last[string(r.Key)] {
+			t.Fatalf("a bid at %d follows one at %d, and one of its key at %d", r.Time, newest, last[string(r.Key)])
+		}
+		if r.Time < newest {
+			overtaken++
+		}
+		newest, last[string(r.Key)] = max(newest, r.Time), r.Time
+	}
+	if overtaken < len(e.Bids)/2 {
+		t.Errorf("only %d of %d bids are out of order", overtaken, len(e.Bids))
 	}
 }
 
