@@ -58,18 +58,38 @@ func projection(r *rig, source, columns string, value []byte) func() {
 	}
 }
 
-// BenchmarkGuardProjection holds a projection from Avro and Protobuf against the same one from JSON.
+// hashPurchases computes the FNV-1a hash of guard.Records purchases. It calls no other code, so its
+// cost depends on the machine alone.
+func hashPurchases() {
+	var hash uint64
+	for range guard.Records {
+		for i := range len(purchase) {
+			hash = (hash ^ uint64(purchase[i])) * 1099511628211
+		}
+	}
+	lastHash = hash
+}
+
+// lastHash keeps the compiler from removing the work of hashPurchases.
+var lastHash uint64
+
+// BenchmarkGuardProjection holds a projection from each format against a hash of the JSON text.
 func BenchmarkGuardProjection(b *testing.B) {
-	for _, format := range []string{"avro", "protobuf"} {
+	bounds := map[string]float64{"plain": 2.4, "time_and_float": 3.4}
+	for _, format := range []string{"json", "avro", "protobuf"} {
 		for name, columns := range map[string]string{
 			"plain": "customer: customer, cents: cents, status: status", "time_and_float": "customer: customer, created: created, weight: weight",
 		} {
 			b.Run(format+"/"+name, func(b *testing.B) {
 				r := newRig(b)
+				if format == "json" {
+					guard.Check(b, bounds[name]*2/3, hashPurchases, projection(r, "format: json, fields: {"+purchaseFields+"}", columns, []byte(purchase)))
+					return
+				}
 				encoded := r.start(fmt.Sprintf("sources: {in: {topic: in, format: json, fields: {%s}}}\nsinks: {out: {from: in, topic: encoded, format: %s, "+
 					"schema: {fields: {created: timestamp, tags: list(string)}}}}", purchaseFields, format), offline.Options{}).
 					run(keyed("k", purchase)).Output("encoded")[0].Value
-				guard.Check(b, 3, projection(r, "format: json, fields: {"+purchaseFields+"}", columns, []byte(purchase)),
+				guard.Check(b, bounds[name], hashPurchases,
 					projection(r, "format: "+format+", schema: {subject: encoded-value}", columns, encoded))
 			})
 		}
