@@ -13,7 +13,6 @@ import (
 	"testing"
 	"time"
 
-	"github.com/weirstream/weir/internal/testhook/testrun"
 	"github.com/weirstream/weir/tests/bench/proc"
 	"github.com/weirstream/weir/tests/kafkatest"
 	"github.com/weirstream/weir/tests/nexmark"
@@ -46,41 +45,45 @@ type job struct {
 
 // rig is a broker that holds the input.
 type rig struct {
+	setup  setup
 	kafka  *kafkatest.Cluster
 	events *nexmark.Events
 	runs   int
 }
 
 func TestNexmark(t *testing.T) {
-	n := int(testrun.Number(t, "EVENTS", 1_000_000))
-	var systems []system
-	names := chosen("SYSTEMS", "weir,flink-heap,flink-rocksdb")
-	r := newRig(t, n)
-	for _, name := range names {
-		switch name {
-		case "weir":
-			systems = append(systems, newWeir(t, r.kafka.Brokers()[0]))
-		case "flink-heap", "flink-rocksdb":
-			systems = append(systems, &flink{owner: t, rig: r, rocksDB: name == "flink-rocksdb"})
+	r := newRig(t, readSetup(t))
+	systems := map[string]system{}
+	// The systems of one round take turns at each query. The builds of Weir share the first round, so
+	// that a drift of the machine affects them alike.
+	rounds := [][]string{nil}
+	for _, name := range chosen("SYSTEMS", "weir,flink-heap,flink-rocksdb") {
+		switch {
+		case name == "weir" || strings.HasPrefix(name, commitPrefix):
+			systems[name], rounds[0] = newWeir(t, r, name), append(rounds[0], name)
+		case name == "flink-heap" || name == "flink-rocksdb":
+			systems[name], rounds = &flink{owner: t, rig: r, rocksDB: name == "flink-rocksdb"}, append(rounds, []string{name})
 		default:
-			t.Fatalf("SYSTEMS: unknown system %q", name)
+			t.Fatalf("SYSTEMS: unknown system %q; use weir, %sCOMMIT, flink-heap or flink-rocksdb", name, commitPrefix)
 		}
 	}
 	must(t, proc.Pin(t.Context(), os.Getpid(), proc.BrokerCore))
-	all := loadResults(t, n)
-	for i, s := range systems {
+	all := loadResults(t, r.setup)
+	for _, names := range rounds {
 		for _, q := range queries() {
-			if names[i] == "flink-rocksdb" && stateless(q) {
-				continue
+			for _, name := range names {
+				if name == "flink-rocksdb" && stateless(q) {
+					continue
+				}
+				t.Run(name+"/"+q.Name, func(t *testing.T) {
+					got := r.measure(t, systems[name], q)
+					t.Logf("%.2f µs per event, %.0f MB of memory, a checkpoint of %.1f MB", got.Micros, got.PeakMB, got.CheckpointMB)
+					all.set(t, q.Name, name, got)
+				})
 			}
-			t.Run(names[i]+"/"+q.Name, func(t *testing.T) {
-				got := r.measure(t, s, q)
-				t.Logf("%.2f µs per event, %.0f MB of memory, a checkpoint of %.1f MB", got.Micros, got.PeakMB, got.CheckpointMB)
-				all.set(t, q.Name, names[i], got)
-			})
 		}
 	}
-	fmt.Print(all.table())
+	fmt.Print(all.tables())
 }
 
 func chosen(variable, otherwise string) []string {
@@ -96,12 +99,15 @@ func queries() []nexmark.Query {
 	})
 }
 
-func newRig(t *testing.T, events int) *rig {
+func newRig(t *testing.T, s setup) *rig {
 	t.Setenv("WEIR_BROKER_JIT", "4")
 	t.Setenv("WEIR_BROKER_HEAP", "1g")
 	r := &rig{
-		kafka:  kafkatest.Start(t, kafkatest.Nodes(1), kafkatest.Private(), kafkatest.Properties("log.retention.ms=-1", "log.segment.delete.delay.ms=500")),
-		events: nexmark.Generate(nexmark.Options{Seed: 1, Events: events, Rate: 10_000, Partitions: partitions}),
+		setup: s,
+		kafka: kafkatest.Start(t, kafkatest.Nodes(1), kafkatest.Private(), kafkatest.Properties("log.retention.ms=-1", "log.segment.delete.delay.ms=500")),
+		events: nexmark.Generate(nexmark.Options{
+			Seed: 1, Events: int(s.events), Rate: 10_000, Partitions: partitions, Disorder: int64(s.disorder),
+		}),
 	}
 	for _, topic := range []string{nexmark.PersonsTopic, nexmark.AuctionsTopic, nexmark.BidsTopic, nexmark.LabelsTopic} {
 		t.Log("writing", topic)

@@ -112,7 +112,8 @@ func (f *flink) settings(dir string) map[string]string {
 		// Without a pause, full snapshots of a large heap would follow each other without end.
 		"execution.checkpointing.min-pause": fmt.Sprint(interval.Milliseconds()/2, "ms"),
 
-		"parallelism.default": "1", "pipeline.object-reuse": "true", "restart-strategy.type": "none", "io.tmp.dirs": dir,
+		"parallelism.default":   fmt.Sprint(f.rig.setup.parallelism),
+		"pipeline.object-reuse": "true", "restart-strategy.type": "none", "io.tmp.dirs": dir,
 		"rest.bind-address": "127.0.0.1", "rest.address": "127.0.0.1", "rest.bind-port": "0",
 		"state.backend.type": "hashmap", "taskmanager.memory.managed.size": "128m",
 

@@ -7,9 +7,11 @@ import (
 	"errors"
 	"fmt"
 	"io/fs"
+	"maps"
 	"math"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 	"testing"
 
@@ -33,8 +35,8 @@ type results struct {
 	Queries map[string]map[string]result `json:"queries"`
 }
 
-func loadResults(t *testing.T, events int) *results {
-	all := &results{path: testrun.File(fmt.Sprint("bench-results/nexmark-", events)), Queries: map[string]map[string]result{}}
+func loadResults(t *testing.T, s setup) *results {
+	all := &results{path: testrun.File("bench-results/" + s.name()), Queries: map[string]map[string]result{}}
 	if text, err := os.ReadFile(all.path + ".json"); !errors.Is(err, fs.ErrNotExist) {
 		must(t, errors.Join(err, json.Unmarshal(text, all)))
 	}
@@ -50,28 +52,29 @@ func (all *results) set(t *testing.T, query, system string, r result) {
 	all.Queries[query][system] = r
 	text, err := json.MarshalIndent(all, "", " ")
 	must(t, err)
-	for extension, content := range map[string]string{".json": string(text), ".md": all.table(), ".svg": all.plot()} {
+	for extension, content := range map[string]string{".json": string(text), ".md": all.tables(), ".svg": all.plot()} {
 		must(t, os.WriteFile(all.path+extension, []byte(content), 0o600))
 	}
 }
 
-// pair is Weir and Flink's cheaper state backend on one query.
+// pair is Weir and another system on one query.
 type pair struct {
 	query       string
-	weir, flink result
+	weir, other result
 	rocksDB     bool
 }
 
-func (p pair) ratio() float64 { return p.flink.Micros / p.weir.Micros }
+func (p pair) ratio() float64 { return p.other.Micros / p.weir.Micros }
 
+// pairs compares Weir with Flink's cheaper state backend.
 func (all *results) pairs() (pairs []pair) {
 	for _, q := range nexmark.Queries() {
 		of := all.Queries[q.Name]
-		p := pair{query: q.Name, weir: of["weir"], flink: of["flink-heap"]}
-		if rocks, ran := of["flink-rocksdb"]; ran && (p.flink.Micros == 0 || rocks.Micros < p.flink.Micros) {
-			p.flink, p.rocksDB = rocks, true
+		p := pair{query: q.Name, weir: of["weir"], other: of["flink-heap"]}
+		if rocks, ran := of["flink-rocksdb"]; ran && (p.other.Micros == 0 || rocks.Micros < p.other.Micros) {
+			p.other, p.rocksDB = rocks, true
 		}
-		if p.weir.Micros > 0 && p.flink.Micros > 0 {
+		if p.weir.Micros > 0 && p.other.Micros > 0 {
 			pairs = append(pairs, p)
 		}
 	}
@@ -86,24 +89,42 @@ func geometricMean(pairs []pair, of func(pair) float64) float64 {
 	return math.Exp(sum / float64(len(pairs)))
 }
 
-func (all *results) table() string {
-	pairs := all.pairs()
+// tables compares Weir with Flink, and with each commit that has results.
+func (all *results) tables() string {
+	commits := map[string][]pair{}
+	for _, q := range nexmark.Queries() {
+		of := all.Queries[q.Name]
+		for name, other := range of {
+			if commit, ok := strings.CutPrefix(name, commitPrefix); ok && of["weir"].Micros > 0 {
+				commits[commit] = append(commits[commit], pair{query: q.Name, weir: of["weir"], other: other})
+			}
+		}
+	}
+	text := table("Flink", all.pairs())
+	for _, commit := range slices.Sorted(maps.Keys(commits)) {
+		text += "\n" + table(commit, commits[commit])
+	}
+	return text
+}
+
+func table(other string, pairs []pair) string {
 	if len(pairs) == 0 {
 		return ""
 	}
 	var b strings.Builder
-	b.WriteString("| Query | µs per event: Weir | Flink | Flink ÷ Weir | Peak MB: Weir | Flink | Checkpoint MB: Weir | Flink |\n|---|--:|--:|--:|--:|--:|--:|--:|\n")
+	fmt.Fprintf(&b, "| Query | µs per event: Weir | %[1]s | %[1]s ÷ Weir | Peak MB: Weir | %[1]s | Checkpoint MB: Weir | %[1]s |\n", other)
+	b.WriteString("|---|--:|--:|--:|--:|--:|--:|--:|\n")
 	for _, p := range pairs {
 		if p.rocksDB {
 			p.query += " (RocksDB)"
 		}
 		fmt.Fprintf(&b, "| %s | %.2f | %.2f | %.1f | %.0f | %.0f | %.1f | %.1f |\n",
-			p.query, p.weir.Micros, p.flink.Micros, p.ratio(), p.weir.PeakMB, p.flink.PeakMB, p.weir.CheckpointMB, p.flink.CheckpointMB)
+			p.query, p.weir.Micros, p.other.Micros, p.ratio(), p.weir.PeakMB, p.other.PeakMB, p.weir.CheckpointMB, p.other.CheckpointMB)
 	}
 	fmt.Fprintf(&b, "| Geometric mean | %.2f | %.2f | **%.1f** | %.0f | %.0f | | |\n",
-		geometricMean(pairs, func(p pair) float64 { return p.weir.Micros }), geometricMean(pairs, func(p pair) float64 { return p.flink.Micros }),
+		geometricMean(pairs, func(p pair) float64 { return p.weir.Micros }), geometricMean(pairs, func(p pair) float64 { return p.other.Micros }),
 		geometricMean(pairs, pair.ratio),
-		geometricMean(pairs, func(p pair) float64 { return p.weir.PeakMB }), geometricMean(pairs, func(p pair) float64 { return p.flink.PeakMB }))
+		geometricMean(pairs, func(p pair) float64 { return p.weir.PeakMB }), geometricMean(pairs, func(p pair) float64 { return p.other.PeakMB }))
 	return b.String()
 }
 

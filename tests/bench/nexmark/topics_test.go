@@ -12,10 +12,10 @@ import (
 	"github.com/weirstream/weir/tests/nexmark"
 )
 
-// write fills an input topic, without compression.
+// write fills an input topic.
 func (r *rig) write(t *testing.T, topic string) {
 	client, err := kgo.NewClient(kgo.SeedBrokers(r.kafka.Brokers()...), kgo.RecordPartitioner(kgo.ManualPartitioner()),
-		kgo.ProducerBatchCompression(kgo.NoCompression()), kgo.ProducerBatchMaxBytes(128<<10), kgo.ProducerLinger(20*time.Millisecond))
+		kgo.ProducerBatchCompression(codecs[r.setup.compression]), kgo.ProducerBatchMaxBytes(128<<10), kgo.ProducerLinger(20*time.Millisecond))
 	must(t, err)
 	defer client.Close()
 	outcome := kgo.AbortingFirstErrPromise(client)

@@ -19,31 +19,49 @@ import (
 )
 
 // weir starts one process per job. Its CPU time includes the start.
-type weir struct{ binary, broker string }
+type weir struct {
+	rig *rig
+	// source is the directory from which binary was built. The pipelines come from there too.
+	source, binary string
+	// profiles is the directory for CPU profiles, or empty.
+	profiles string
+}
 
-func newWeir(t *testing.T, broker string) weir {
-	w := weir{filepath.Join(t.TempDir(), "weir"), broker}
-	if dir := os.Getenv("BENCH_PERF"); dir != "" {
+// commitPrefix and a commit name the Weir of that commit in SYSTEMS.
+const commitPrefix = "weir@"
+
+func newWeir(t *testing.T, r *rig, name string) weir {
+	w := weir{rig: r, source: testrun.File("."), binary: filepath.Join(t.TempDir(), "weir")}
+	if commit, ok := strings.CutPrefix(name, commitPrefix); ok {
+		archive := filepath.Join(t.TempDir(), "source.tar")
+		run(t, "git", "-C", w.source, "archive", "--output", archive, commit)
+		w.source = t.TempDir()
+		run(t, "tar", "-C", w.source, "-xf", archive)
+	} else if w.profiles = os.Getenv("BENCH_PERF"); w.profiles != "" {
+		dir, err := filepath.Abs(w.profiles)
+		must(t, err)
 		w.binary = filepath.Join(dir, "weir") // perf report needs the symbols
 	}
-	run(t, "env", "CGO_ENABLED=0", "go", "build", "-trimpath", "-o", w.binary, testrun.File("cmd/weir"))
+	run(t, "env", "CGO_ENABLED=0", "go", "-C", w.source, "build", "-trimpath", "-o", w.binary, "./cmd/weir")
 	return w
 }
 
 func (w weir) start(t *testing.T, q nexmark.Query, name string) job {
 	dir := t.TempDir()
-	text, err := os.ReadFile(testrun.File("examples/nexmark/" + q.Name + ".yaml"))
+	text, err := os.ReadFile(filepath.Join(w.source, "examples/nexmark", q.Name+".yaml"))
 	must(t, err)
 	file := filepath.Join(dir, "pipeline.yaml")
 	pipeline := strings.NewReplacer(nexmark.ResultsTopic, name, "job: nexmark-"+q.Name, "job: "+name).Replace(string(text))
-	must(t, os.WriteFile(file, fmt.Appendf([]byte(pipeline), "kafka: {brokers: [%q]}\nparallelism: 1\nhttp: {listen: \"off\"}\nlog: {level: error}\n", w.broker), 0o600))
+	pipeline += fmt.Sprintf("kafka: {brokers: [%q]}\nparallelism: %d\nhttp: {listen: \"off\"}\nlog: {level: error}\n",
+		w.rig.kafka.Brokers()[0], w.rig.setup.parallelism)
+	must(t, os.WriteFile(file, []byte(pipeline), 0o600))
 	t.Setenv("WEIR_DATA", dir)
 	t.Setenv("WEIR__CHECKPOINT__INTERVAL", interval.String())
 	limit := testrun.Number(t, "MEMORY_MIB", 0)
 	if limit > 0 {
 		t.Setenv("WEIR__MEMORY__LIMIT", fmt.Sprint(limit, "MiB"))
 	}
-	process, wait := launch(t, q, w.binary, "run", file)
+	process, wait := w.launch(t, q, w.binary, "run", file)
 	pid := process.Pid
 	return job{
 		pid: pid, inputs: q.Inputs,
@@ -69,9 +87,9 @@ func (w weir) lastCheckpoint(t *testing.T, file string) int64 {
 
 // launch starts a command on the core of the system under test and returns its process. With
 // BENCH_PERF, perf is its parent.
-func launch(t *testing.T, q nexmark.Query, command ...string) (process *os.Process, wait func() error) {
+func (w weir) launch(t *testing.T, q nexmark.Query, command ...string) (process *os.Process, wait func() error) {
 	command = append([]string{"taskset", "-c", proc.SystemCore}, command...)
-	dir := os.Getenv("BENCH_PERF")
+	dir := w.profiles
 	if dir != "" {
 		command = append([]string{"perf", "record", "-q", "-F", "999", "-g", "-o", filepath.Join(dir, q.Name+".data"), "--"}, command...)
 	}
