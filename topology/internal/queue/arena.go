@@ -1,6 +1,10 @@
 package queue
 
-import "encoding/binary"
+import (
+	"encoding/binary"
+
+	"github.com/weirstream/weir/internal/base/prefetch"
+)
 
 // chunkBytes is the size of a chunk. A larger item has a chunk of its own.
 const chunkBytes = 32 << 10
@@ -67,6 +71,13 @@ func (a *arena) get(at place) (sort, value []byte) {
 	middle := headerBytes + int(binary.LittleEndian.Uint32(b))
 	end := middle + int(binary.LittleEndian.Uint32(b[4:]))
 	return b[headerBytes:middle:middle], b[middle:end:end]
+}
+
+// prefetch has the processor load the first two cache lines of an item.
+func (a *arena) prefetch(at place) {
+	b := a.chunks[at.chunk].bytes[at.offset:]
+	prefetch.At(&b[0])
+	prefetch.At(&b[min(64, len(b)-1)])
 }
 
 // release removes an item and returns its bytes.

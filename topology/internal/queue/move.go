@@ -75,9 +75,7 @@ func (q *Queue) move(it Item, reorder func([]byte) []byte) error {
 
 // readHeads reads the first item of every tree again.
 func (q *Queue) readHeads() error {
-	for q.heads.len() > 0 {
-		q.heads.pop()
-	}
+	q.heads = sorter{}
 	for group := range q.summaries {
 		if err := q.readHead(group); err != nil {
 			return err

@@ -1,9 +1,10 @@
 // Package queue is a priority queue by time in keyed state. It holds timers, and records that wait
 // for the watermark.
 //
-// New items go to a heap in memory. Flush moves them to a B+ tree for each key group, so an item that
-// leaves before the next barrier never touches the state. A leaf returns to the heap when its first
-// item is next. If the heap exceeds memoryBytes, the half that is due last goes to the trees early.
+// New items go to time buckets in memory. Flush moves them to a B+ tree for each key group, so an item
+// that leaves before the next barrier never touches the state. A leaf returns to memory when its first
+// item is about to leave. If the items in memory exceed memoryBytes, the half that is due last goes to
+// the trees early.
 package queue
 
 import (
@@ -30,7 +31,7 @@ type Queue struct {
 	tree  *btree.Tree
 	// memory holds the items that are not in the state. heads holds the first item of each tree,
 	// without its value.
-	memory, heads heap
+	memory, heads sorter
 	// summaries are those of the key groups with stored items, and dirty marks the changed ones.
 	summaries map[record.KeyGroup]summary
 	dirty     map[record.KeyGroup]bool
@@ -39,9 +40,9 @@ type Queue struct {
 	sequence uint64
 	// bytes is the size of all items.
 	bytes int64
-	// peeked is the result of Peek, and sort is scratch memory.
-	peeked Item
-	sort   []byte
+	// peeked and popped are the results of Peek and Pop, and sort is scratch memory.
+	peeked, popped Item
+	sort           []byte
 }
 
 // Open restores the queue in the table called name.
@@ -162,35 +163,39 @@ func (q *Queue) load(group record.KeyGroup, entries []btree.Entry) error {
 }
 
 // Next returns the time of the first item, or record.EndOfTime if there is none.
-func (q *Queue) Next() int64 {
-	next := record.EndOfTime
-	if q.memory.len() > 0 {
-		next = q.memory.slots[0].time
-	}
-	if q.heads.len() > 0 {
-		next = min(next, q.heads.slots[0].time)
-	}
-	return next
-}
+func (q *Queue) Next() int64 { return min(q.memory.next(), q.heads.next()) }
 
 // Peek returns the first item of a queue that is not empty. The pointer is valid until the next call.
 func (q *Queue) Peek() (*Item, error) {
-	for q.storedIsNext() {
-		group, heads := q.heads.pop().Group, q.heads.len()
-		entries, err := q.treeOf(group).TakeFirst()
-		if err == nil {
-			err = cmp.Or(q.load(group, entries), q.readHead(group))
-		}
-		if err != nil {
-			return nil, err
-		}
-		if s := q.summaries[group]; q.heads.len() == heads { // what is left was counted twice
-			q.bytes -= int64(s.bytes)
-			q.summaries[group] = summary{}
-		}
+	if err := q.loadFirst(); err != nil {
+		return nil, err
 	}
 	q.peeked = q.memory.first()
 	return &q.peeked, nil
+}
+
+// loadFirst makes sure that the first item of the queue is in memory.
+func (q *Queue) loadFirst() (err error) {
+	for err == nil && q.storedIsNext() {
+		err = q.loadLeaf()
+	}
+	return err
+}
+
+// loadLeaf moves the leaf with the first stored item to memory.
+func (q *Queue) loadLeaf() error {
+	var head Item
+	q.heads.pop(&head)
+	group, heads := head.Group, q.heads.len()
+	entries, err := q.treeOf(group).TakeFirst()
+	if err == nil {
+		err = cmp.Or(q.load(group, entries), q.readHead(group))
+	}
+	if s := q.summaries[group]; err == nil && q.heads.len() == heads { // what is left was counted twice
+		q.bytes -= int64(s.bytes)
+		q.summaries[group] = summary{}
+	}
+	return err
 }
 
 // storedIsNext reports whether the first item of the queue is in a tree, or equals one that is.
@@ -198,24 +203,23 @@ func (q *Queue) storedIsNext() bool {
 	if q.heads.len() == 0 || q.memory.len() == 0 {
 		return q.heads.len() > 0
 	}
-	if inMemory, stored := q.memory.slots[0].time, q.heads.slots[0].time; inMemory != stored {
+	if inMemory, stored := q.memory.next(), q.heads.next(); inMemory != stored {
 		return stored < inMemory
 	}
 	return !q.memory.first().before(q.heads.first())
 }
 
-// Pop removes the first item of a queue that is not empty. Its memory is never reused.
-func (q *Queue) Pop() (Item, error) {
-	if _, err := q.Peek(); err != nil {
-		return Item{}, err
+// Pop removes the first item of a queue that is not empty. The pointer is valid until the next Pop.
+// The bytes of the item are never reused.
+func (q *Queue) Pop() (*Item, error) {
+	if err := q.loadFirst(); err != nil {
+		return nil, err
 	}
-	for {
-		it := q.memory.pop()
-		q.bytes -= it.size()
-		if q.memory.len() == 0 || q.memory.slots[0].time != it.Time || it.before(q.memory.first()) {
-			return it, nil
-		}
+	for repeated := true; repeated; {
+		repeated = q.memory.pop(&q.popped)
+		q.bytes -= q.popped.size()
 	}
+	return &q.popped, nil
 }
 
 // Flush moves all items to the state. It must be called before the state is frozen.
@@ -228,7 +232,8 @@ func (q *Queue) flush(from int64) error {
 	}
 	heads := map[record.KeyGroup]Item{}
 	for q.heads.len() > 0 {
-		head := q.heads.pop()
+		var head Item
+		q.heads.pop(&head)
 		heads[head.Group] = head
 	}
 	var entries []btree.Entry

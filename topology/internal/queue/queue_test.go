@@ -130,7 +130,7 @@ func TestItemsThatStayDoNotKeepTheMemoryOfOthers(t *testing.T) {
 		it, err := q.Pop()
 		must(t, err)
 		if i < 100 {
-			popped = append(popped, it)
+			popped = append(popped, *it)
 		}
 	}
 	if held := q.memory.arena.held; held > 2<<20 {

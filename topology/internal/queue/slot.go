@@ -1,0 +1,95 @@
+package queue
+
+import (
+	"bytes"
+	"cmp"
+	"encoding/binary"
+	"slices"
+
+	"github.com/weirstream/weir/record"
+)
+
+// slot stands for an item in an arena. It has no pointers, so moving it needs no write barrier and
+// the garbage collector does not scan it.
+type slot struct {
+	time int64
+	// lead is the eight bytes of the sort key that follow the time. They decide most ties.
+	lead  uint64
+	group record.KeyGroup
+	at    place
+}
+
+const slotBytes = 32
+
+func leadOf(sort []byte) uint64 {
+	if len(sort) >= timeSize+8 {
+		return binary.BigEndian.Uint64(sort[timeSize:])
+	}
+	var padded [8]byte
+	copy(padded[:], sort[timeSize:])
+	return binary.BigEndian.Uint64(padded[:])
+}
+
+// compare orders slots as Item.before orders their items.
+func (a *arena) compare(x, y slot) int {
+	switch {
+	case x.time != y.time:
+		return cmp.Compare(x.time, y.time)
+	case x.group != y.group:
+		return cmp.Compare(x.group, y.group)
+	case x.lead != y.lead:
+		return cmp.Compare(x.lead, y.lead)
+	}
+	first, _ := a.get(x.at)
+	second, _ := a.get(y.at)
+	return bytes.Compare(first, second)
+}
+
+// fewTies is the number of slots up to which an insertion sort is fastest.
+const fewTies = 24
+
+// sortTies sorts slots that are already in the order of their times.
+func (a *arena) sortTies(slots []slot) {
+	for len(slots) > 1 {
+		n := 1
+		for n < len(slots) && slots[n].time == slots[0].time {
+			n++
+		}
+		if n > fewTies {
+			slices.SortFunc(slots[:n], a.compare)
+		} else {
+			a.sortFew(slots[:n])
+		}
+		slots = slots[n:]
+	}
+}
+
+// sortFew sorts slots of one time.
+func (a *arena) sortFew(slots []slot) {
+	for i := 1; i < len(slots); i++ {
+		s, j := slots[i], i
+		for ; j > 0 && (s.group < slots[j-1].group || s.group == slots[j-1].group && a.compare(s, slots[j-1]) < 0); j-- {
+			slots[j] = slots[j-1]
+		}
+		slots[j] = s
+	}
+}
+
+// byGroup returns the slots of each key group that has any, in their order.
+func byGroup(slots []slot) [][]slot {
+	var sizes []int
+	for _, s := range slots {
+		if missing := int(s.group) + 1 - len(sizes); missing > 0 {
+			sizes = append(sizes, make([]int, missing)...)
+		}
+		sizes[s.group]++
+	}
+	groups := make([][]slot, len(sizes))
+	for _, s := range slots {
+		if groups[s.group] == nil {
+			groups[s.group] = make([]slot, 0, sizes[s.group])
+		}
+		groups[s.group] = append(groups[s.group], s)
+	}
+	return slices.DeleteFunc(groups, func(g []slot) bool { return g == nil })
+}

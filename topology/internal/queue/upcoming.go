@@ -1,0 +1,24 @@
+package queue
+
+// One call of Prepare sorts about preparedItems items, and loads about preparedBytes from the state.
+const preparedItems, preparedBytes = 1024, 1 << 20
+
+// Prepare sorts the next items whose time is before limit, which makes Pop cheaper. It returns the
+// number of items that Upcoming can show. That may be zero although an item is due.
+func (q *Queue) Prepare(limit int64) (int, error) {
+	m := &q.memory
+	for most := min(m.size()+preparedBytes, memoryBytes); q.Next() < limit; {
+		m.extend(min(limit-1, q.heads.next()), preparedItems)
+		if m.sorted() >= preparedItems || q.heads.next() >= limit || m.size() >= most {
+			break
+		}
+		if err := q.loadLeaf(); err != nil {
+			return 0, err
+		}
+	}
+	return min(len(m.run)-m.read, preparedItems), nil
+}
+
+// Upcoming returns item i of the last Prepare, after which the queue must not have changed. The items
+// are in order, but Pop may return others between them.
+func (q *Queue) Upcoming(i int) Item { return q.memory.item(q.memory.run[q.memory.read+i]) }

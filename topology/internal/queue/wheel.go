@@ -1,0 +1,131 @@
+package queue
+
+import (
+	"math"
+	"math/bits"
+)
+
+const (
+	// digitBits is the part of a time that chooses a bucket within a level.
+	digitBits = 6
+	levels    = (64 + digitBits - 1) / digitBits
+	// blockSlots makes a block fit into 512 bytes.
+	blockSlots = 15
+)
+
+// wheel is a hierarchical timing wheel: it sorts slots by time without comparing them to each other.
+//
+// The level of a slot is the highest digit in which its time differs from the wheel's position, and
+// that digit chooses its bucket. A bucket thus spans 1 ms in level 0, 64 ms in level 1, and so on.
+// When the position reaches a bucket, the slots of the bucket move to lower levels. A slot that waits
+// for four seconds moves at most twice.
+type wheel struct {
+	// position is the last time that has left the wheel, as unsigned returns it.
+	position uint64
+	// first is the least time in a wheel that is not empty.
+	first int64
+	count int
+	// occupied has a bit for each bucket with slots. The buckets of a level are allocated on first use.
+	occupied [levels]uint64
+	buckets  [levels]*[1 << digitBits]bucket
+	spare    *block
+}
+
+// bucket is a list of slots in their order of arrival.
+type bucket struct {
+	head, tail *block
+	first      int64
+}
+
+type block struct {
+	next  *block
+	used  int
+	slots [blockSlots]slot
+}
+
+// unsigned maps times to unsigned numbers of the same order.
+func unsigned(time int64) uint64 { return uint64(time ^ math.MinInt64) }
+
+// reached reports whether the position is at time or beyond.
+func (w *wheel) reached(time int64) bool { return unsigned(time) <= w.position }
+
+// add adds a slot whose time is not before the position.
+func (w *wheel) add(s slot) {
+	if w.count++; w.count == 1 || s.time < w.first {
+		w.first = s.time
+	}
+	w.place(s)
+}
+
+func (w *wheel) place(s slot) {
+	level := uint(bits.Len64((unsigned(s.time)^w.position)|1)-1) / digitBits
+	digit := unsigned(s.time) >> (level * digitBits) % (1 << digitBits)
+	if w.buckets[level] == nil {
+		w.buckets[level] = new([1 << digitBits]bucket)
+	}
+	b := &w.buckets[level][digit]
+	if b.head == nil {
+		b.head = w.newBlock()
+		b.tail, b.first = b.head, s.time
+		w.occupied[level] |= 1 << digit
+	} else if b.tail.used == blockSlots {
+		b.tail.next = w.newBlock()
+		b.tail = b.tail.next
+	}
+	b.tail.slots[b.tail.used], b.first = s, min(b.first, s.time)
+	b.tail.used++
+}
+
+func (w *wheel) newBlock() *block {
+	b := w.spare
+	if b == nil {
+		return new(block)
+	}
+	w.spare, b.next, b.used = b.next, nil, 0
+	return b
+}
+
+// firstBucket returns the place of the earliest bucket of a wheel that is not empty.
+func (w *wheel) firstBucket() (level, digit int) {
+	for w.occupied[level] == 0 {
+		level++
+	}
+	return level, bits.TrailingZeros64(w.occupied[level])
+}
+
+// advance removes the slots of the least time from a wheel that is not empty, and appends them to dst.
+func (w *wheel) advance(dst []slot) []slot {
+	level, digit := w.firstBucket()
+	b := w.buckets[level][digit].head
+	w.buckets[level][digit], w.position = bucket{}, unsigned(w.first)
+	w.occupied[level] &^= 1 << digit
+	for b != nil {
+		for _, s := range b.slots[:b.used] {
+			if s.time == w.first {
+				dst = append(dst, s)
+				w.count--
+			} else {
+				w.place(s)
+			}
+		}
+		next := b.next
+		b.next, w.spare = w.spare, b
+		b = next
+	}
+	if w.count > 0 {
+		level, digit = w.firstBucket()
+		w.first = w.buckets[level][digit].first
+	}
+	return dst
+}
+
+// each passes all slots to f, in parts. f must not change their times.
+func (w *wheel) each(f func([]slot)) {
+	for level, occupied := range w.occupied {
+		for ; occupied != 0; occupied &= occupied - 1 {
+			for b := w.buckets[level][bits.TrailingZeros64(occupied)].head; b != nil; b = b.next {
+				f(b.slots[:b.used])
+			}
+		}
+	}
+}
