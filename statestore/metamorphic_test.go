@@ -96,7 +96,8 @@ func (p *play) draw() act {
 	if p.what.IntN(2) == 0 {
 		n %= 1 + p.keys/20 // some are hot
 	}
-	a := act{one(p.what, "get", "put", "upsert", "upsert", "upsert", "delete"), fmt.Sprintf("%s-%d", one(p.what, "a", "b"), n), p.least + p.what.IntN(1+p.most-p.least),
+	a := act{one(p.what, "get", "put", "upsert", "upsert", "upsert", "delete", "splice", "splice"),
+		fmt.Sprintf("%s-%d", one(p.what, "a", "b"), n), p.least + p.what.IntN(1+p.most-p.least),
 		byte(p.what.IntN(256)), p.clock + p.what.Int64N(100)}
 	if a.key[0] == 'b' {
 		a.size = 8 + n*7%p.size
@@ -170,6 +171,18 @@ func (p *play) do(a act) {
 		value := a.value(make([]byte, a.size))
 		err = table.Put(group, key, value)
 		p.model[a.key], p.changed[a.key] = string(value), true
+	case "splice":
+		old, exists := p.model[a.key]
+		if a.key[0] == 'b' { // its values begin with a time
+			return
+		}
+		from := int(a.at) * int(a.by) % (len(old) + 1)
+		to, insert := min(len(old), from+int(a.by%2)*a.size/2), a.value(make([]byte, a.size/3))
+		if err := table.Splice(group, key, from, to, insert); (err == nil) != exists {
+			p.Fatalf("Splice of %s: error %v, and the key exists: %v", a.key, err, exists)
+		} else if exists {
+			p.model[a.key], p.changed[a.key] = old[:from]+string(insert)+old[to:], true
+		}
 	case "upsert":
 		var value []byte
 		var found bool

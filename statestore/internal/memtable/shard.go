@@ -138,7 +138,7 @@ func (s *shard) rebuild(generation uint32, hash func([]byte) uint32, expired int
 		if e.dead() {
 			continue
 		}
-		to, err := fresh.adopt(hash(e.key()), e, !e.tombstone())
+		to, err := fresh.adopt(hash(e.key()), e, e.room(), !e.tombstone())
 		if err != nil {
 			return err
 		}
@@ -156,7 +156,7 @@ func (s *shard) rebuild(generation uint32, hash func([]byte) uint32, expired int
 		if e.generation() == generation || !keep(slot, e, exists) {
 			continue
 		}
-		if _, err := fresh.adopt(slotHash(slot), e, exists); err != nil {
+		if _, err := fresh.adopt(slotHash(slot), e, len(e.value()), exists); err != nil {
 			return err
 		}
 	}
@@ -176,12 +176,12 @@ func (s *shard) prefetchSlot(place int) {
 // prefetchEntry has the processor load an entry ahead of its use.
 func (s *shard) prefetchEntry(ref uint32) { prefetch.At(&s.arena.entry(ref)[0]) }
 
-// adopt adds a copy of an entry, or a tombstone in its place.
-func (s *shard) adopt(hash uint32, e entry, exists bool) (ref uint32, err error) {
-	size := e.size()
+// adopt adds a copy of an entry with room for a value of room bytes, or a tombstone in its place.
+func (s *shard) adopt(hash uint32, e entry, room int, exists bool) (ref uint32, err error) {
 	if !exists {
-		size = entrySize(len(e.key()), 0)
+		room = 0
 	}
+	size := entrySize(len(e.key()), room)
 	ref, b, _, err := s.arena.alloc(size)
 	if err != nil {
 		return 0, err
@@ -189,7 +189,12 @@ func (s *shard) adopt(hash uint32, e entry, exists bool) (ref uint32, err error)
 	s.index[s.free(hash)] = uint64(hash)<<32 | uint64(ref)
 	s.used++
 	if exists {
-		copy(b, e[:size])
+		if size == e.size() {
+			copy(b, e[:size])
+		} else {
+			entry(b).init(e.generation(), e.key(), room)
+			entry(b).resize(copy(entry(b).value(), e.value()))
+		}
 		s.live++
 		return ref, nil
 	}

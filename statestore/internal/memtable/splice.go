@@ -1,0 +1,59 @@
+package memtable
+
+import (
+	"fmt"
+
+	"github.com/weirstream/weir/record"
+	"github.com/weirstream/weir/statestore/internal/layout"
+)
+
+// maxSpare bounds the spare capacity that Splice gives to a value.
+const maxSpare = 1536
+
+// Splice replaces the bytes [from, to) of an existing value with a copy of insert, which must not be
+// memory of the table. It works in place unless a snapshot reads the value or its entry is too small.
+//
+// A value that grows after another change in the same generation gets spare capacity. That capacity
+// counts as memory of the cache, and a rebuild in a later generation removes it.
+func (t *Table) Splice(group record.KeyGroup, key []byte, from, to int, insert []byte) error {
+	s, err := t.writable(group)
+	if err != nil {
+		return err
+	}
+	hash := t.hash(key)
+	place, ref := s.find(hash, key)
+	if ref == 0 && s.incomplete {
+		if _, _, err := t.load(s, place, hash, group, key); err != nil {
+			return err
+		}
+		place, ref = s.find(hash, key)
+	}
+	if ref == 0 || s.arena.entry(ref).tombstone() {
+		return fmt.Errorf("%s: cannot change a part of a value that does not exist", t)
+	}
+	t.cache.touch(s, place)
+	e := s.arena.entry(ref)
+	old := e.value()
+	if from < 0 || from > to || to > len(old) {
+		return fmt.Errorf("%s: cannot replace the bytes %d to %d of a value of %d bytes", t, from, to, len(old))
+	}
+	size := len(old) - (to - from) + len(insert)
+	if size <= e.room() && t.cache.mayChange(s, ref, e.generation()) {
+		t.markDirty(s, ref, e)
+	} else {
+		room := size
+		if e.generation() == t.cache.generation {
+			room += max(0, min(size/2, maxSpare, layout.MaxEntry-len(key)-size))
+		}
+		// update makes a new entry under these conditions, and leaves the bytes of old as they are.
+		if _, _, err := t.update(s, place, hash, ref, room); err != nil {
+			return err
+		}
+		e = s.arena.entry(uint32(s.index[place]))
+		copy(e.value(), old[:from])
+	}
+	e.resize(size)
+	copy(e.value()[from+len(insert):], old[to:])
+	copy(e.value()[from:], insert)
+	return nil
+}
