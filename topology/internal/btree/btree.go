@@ -11,6 +11,7 @@ import (
 	"sort"
 
 	"github.com/weirstream/weir/record"
+	"github.com/weirstream/weir/topology/internal/tables"
 	"github.com/weirstream/weir/topology/step"
 	"github.com/weirstream/weir/topology/verb"
 )
@@ -19,22 +20,26 @@ import (
 // errors are marked by step.Fatal.
 type Tree struct {
 	table verb.Table
-	group record.KeyGroup
+	// splicer is nil if the table cannot change a part of a value.
+	splicer tables.Splicer
+	group   record.KeyGroup
 	// key is the prefix of the selected tree, which has prefix bytes, and the number of a node.
 	key    []byte
 	prefix int
 	// path holds the decoded node of each level, from the root down.
 	path []*node
 	// next is the number of the next unused node.
-	next   uint64
-	merged []Entry
-	buf    []byte
+	next       uint64
+	merged     []Entry
+	buf, bound []byte
 }
 
 const root = 0
 
 // New returns the access to the trees in table.
-func New(table verb.Table) *Tree { return &Tree{table: table} }
+func New(table verb.Table) *Tree {
+	return &Tree{table: table, splicer: tables.Optional[tables.Splicer](table)}
+}
 
 // Select chooses the tree that the following calls use. Its nodes are stored under prefix and a
 // uvarint, so no prefix may be the beginning of another one.
@@ -58,20 +63,33 @@ func (t *Tree) keyOf(id uint64) []byte {
 // maxDepth bounds a descent, so that corrupt links cannot form a loop.
 const maxDepth = 64
 
-// load decodes a node. The root of an empty tree is a leaf without entries.
-func (t *Tree) load(depth int, id uint64) (*node, error) {
-	if depth == len(t.path) {
-		t.path = append(t.path, new(node))
-	}
-	n := t.path[depth]
+// read returns a stored node in the memory of the table, or nil for the root of an empty tree.
+func (t *Tree) read(depth int, id uint64) ([]byte, error) {
 	stored, found, err := t.table.Get(t.group, t.keyOf(id))
 	switch {
-	case err != nil:
-	case !found && depth == 0:
+	case err != nil || !found && depth == 0:
+		return nil, err
+	case len(stored) == 0 || depth == maxDepth:
+		return nil, ErrCorrupt
+	}
+	return stored, nil
+}
+
+// level returns the memory for the node at a depth.
+func (t *Tree) level(depth int) *node {
+	for depth >= len(t.path) {
+		t.path = append(t.path, new(node))
+	}
+	return t.path[depth]
+}
+
+// load decodes a node. The root of an empty tree is a leaf without entries.
+func (t *Tree) load(depth int, id uint64) (*node, error) {
+	n := t.level(depth)
+	stored, err := t.read(depth, id)
+	if stored == nil {
 		n.inner, n.next, n.entries = false, root+1, n.entries[:0]
-	case !found || depth == maxDepth:
-		err = ErrCorrupt
-	default:
+	} else {
 		err = n.decode(stored)
 	}
 	if depth == 0 {
@@ -97,8 +115,10 @@ func (n *node) child(key []byte) int {
 	return sort.Search(len(n.entries)-1, func(i int) bool { return bytes.Compare(n.entries[i+1].Key, key) > 0 })
 }
 
-func (n *node) childID(i int) uint64 {
-	id, _ := binary.Uvarint(n.entries[i].Value) // 0 for a corrupt number, which ends at maxDepth
+func (n *node) childID(i int) uint64 { return linkedID(n.entries[i].Value) }
+
+func linkedID(link []byte) uint64 {
+	id, _ := binary.Uvarint(link) // 0 for a corrupt number, which ends at maxDepth
 	return id
 }
 
@@ -109,13 +129,24 @@ func lowerBound(entries []Entry, key []byte) int {
 
 // Get returns the value of key. It is valid until the next call.
 func (t *Tree) Get(key []byte) (value []byte, found bool, err error) {
-	err = t.Scan(key, func(e Entry) (bool, error) {
-		if found = bytes.Equal(e.Key, key); found {
-			value = e.Value
-		}
-		return false, nil
-	})
-	return value, found, err
+	var p page
+	if _, err := t.descend(&p, key, nil); err != nil {
+		return nil, false, err
+	}
+	_, from, to := p.find(p.start, key)
+	if from == to || p.corrupt {
+		return nil, false, p.err()
+	}
+	t.detach(&p, 0, from, to)
+	_, value, _ = p.entry(0)
+	return value, true, nil
+}
+
+// detach reduces p to a copy of the entries between two positions, which outlasts calls of the table.
+func (t *Tree) detach(p *page, depth, from, to int) {
+	n := t.level(depth)
+	n.bytes = append(n.bytes[:0], p.bytes[from:to]...)
+	p.bytes, p.start = n.bytes, 0
 }
 
 // Scan calls f for the entries from the key from on, in ascending order, for as long as f returns
@@ -127,21 +158,32 @@ func (t *Tree) Scan(from []byte, f func(Entry) (more bool, err error)) error {
 }
 
 func (t *Tree) scan(depth int, id uint64, from []byte, f func(Entry) (bool, error)) (more bool, err error) {
-	n, err := t.load(depth, id)
-	if err != nil {
+	var p page
+	if err := t.view(&p, depth, id); err != nil {
 		return false, err
 	}
-	more = true
-	if n.inner {
-		for i := n.child(from); i < len(n.entries) && more && err == nil; i++ {
-			more, err = t.scan(depth+1, n.childID(i), from, f)
+	var at int
+	if p.inner {
+		at = p.child(from)
+	} else {
+		_, at = p.seek(p.start, from)
+	}
+	t.detach(&p, depth, at, len(p.bytes))
+	for at = 0; at < len(p.bytes); {
+		key, value, next := p.entry(at)
+		switch at = next; {
+		case p.corrupt:
+			err = p.err()
+		case p.inner:
+			more, err = t.scan(depth+1, linkedID(value), from, f)
+		default:
+			more, err = f(Entry{key, value})
 		}
-		return more, err
+		if err != nil || !more {
+			return false, err
+		}
 	}
-	for i := lowerBound(n.entries, from); i < len(n.entries) && more && err == nil; i++ {
-		more, err = f(n.entries[i])
-	}
-	return more, err
+	return true, p.err()
 }
 
 // Put stores copies of the entries, which are sorted by key and have no key twice. An entry replaces
@@ -150,6 +192,16 @@ func (t *Tree) Put(entries ...Entry) error {
 	if len(entries) == 0 {
 		return nil
 	}
+	if len(entries) == 1 {
+		if done, err := t.putInPlace(entries[0]); done || err != nil {
+			return err
+		}
+	}
+	return t.put(entries)
+}
+
+// put is Put with decoded nodes.
+func (t *Tree) put(entries []Entry) error {
 	all, inner, changed, err := t.insert(0, root, entries)
 	for err == nil && changed && split(all, inner) < len(all) {
 		all, err = t.spread(t.take(), inner, all)
@@ -225,12 +277,16 @@ func (t *Tree) spread(id uint64, inner bool, entries []Entry) (links []Entry, er
 
 // Delete removes key. Removing an absent key is not an error.
 func (t *Tree) Delete(key []byte) error {
-	return t.DeleteRange(key, append(slices.Clip(key), 0))
+	t.bound = append(append(t.bound[:0], key...), 0)
+	return t.DeleteRange(key, t.bound)
 }
 
 // DeleteRange removes the keys from from up to but not including to. A nil to has no upper bound.
 // The bounds must not refer to memory that t has returned.
 func (t *Tree) DeleteRange(from, to []byte) error {
+	if done, err := t.removeInPlace(from, to); done || err != nil {
+		return err
+	}
 	_, err := t.remove(0, root, from, to)
 	return err
 }

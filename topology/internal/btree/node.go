@@ -32,33 +32,25 @@ type node struct {
 // decode fills n from a copy of stored.
 func (n *node) decode(stored []byte) error {
 	n.bytes, n.entries = append(n.bytes[:0], stored...), n.entries[:0]
-	if len(stored) == 0 || stored[0] > innerNode {
+	var p page
+	next, err := p.open(n.bytes)
+	n.inner, n.next = p.inner, next
+	for at := p.start; at < len(p.bytes); {
+		key, value, end := p.entry(at)
+		n.entries, at = append(n.entries, Entry{key, value}), end
+	}
+	if p.corrupt {
 		return ErrCorrupt
 	}
-	next, size := binary.Uvarint(stored[1:])
-	if size <= 0 {
-		return ErrCorrupt
-	}
-	n.inner, n.next = stored[0] == innerNode, next
-	for rest := n.bytes[1+size:]; len(rest) > 0; {
-		var e Entry
-		var ok bool
-		if e.Key, rest, ok = Cut(rest); ok {
-			e.Value, rest, ok = Cut(rest)
-		}
-		if !ok {
-			return ErrCorrupt
-		}
-		n.entries = append(n.entries, e)
-	}
-	if len(n.entries) == 0 {
-		return ErrCorrupt
-	}
-	return nil
+	return err
 }
 
 // Cut splits off a field that AppendField wrote. It reports false if b is too short.
 func Cut(b []byte) (field, rest []byte, ok bool) {
+	if len(b) > 0 && int(b[0]) < min(len(b), 0x80) {
+		end := 1 + int(b[0])
+		return b[1:end:end], b[end:], true
+	}
 	length, size := binary.Uvarint(b)
 	if size <= 0 || length > uint64(len(b)-size) {
 		return nil, nil, false
@@ -107,7 +99,7 @@ func Leaf(stored []byte) ([]Entry, error) {
 	return n.entries, nil
 }
 
-// pageBytes is the size above which a node is split. The state copies a whole value for each change.
+// pageBytes is the size above which a node is split. A checkpoint stores a changed node whole.
 const pageBytes = 4 << 10
 
 // split returns the number of entries that go into the first of the nodes that hold entries. An

@@ -1,0 +1,120 @@
+package btree
+
+import (
+	"bytes"
+	"encoding/binary"
+
+	"github.com/weirstream/weir/topology/step"
+)
+
+// page is a stored node that is read without decoding it. A position is an index of bytes at which an
+// entry begins, or the length of bytes.
+type page struct {
+	bytes []byte
+	// start is the position of the first entry.
+	start int
+	inner bool
+	// corrupt is set when a method meets an entry that is cut short. The method treats it as the last.
+	corrupt bool
+}
+
+// open makes p a view of stored, and returns the number of the next unused node.
+func (p *page) open(stored []byte) (next uint64, err error) {
+	if len(stored) == 0 || stored[0] > innerNode {
+		return 0, ErrCorrupt
+	}
+	next, size := binary.Uvarint(stored[1:])
+	if size <= 0 || 1+size == len(stored) {
+		return 0, ErrCorrupt
+	}
+	p.bytes, p.start, p.inner, p.corrupt = stored, 1+size, stored[0] == innerNode, false
+	return next, nil
+}
+
+func (p *page) err() error {
+	if p.corrupt {
+		return step.Fatal(ErrCorrupt)
+	}
+	return nil
+}
+
+// entry returns the entry at a position, and the position of the next one.
+func (p *page) entry(at int) (key, value []byte, next int) {
+	key, rest, ok := Cut(p.bytes[at:])
+	if ok {
+		value, rest, ok = Cut(rest)
+	}
+	if !ok {
+		p.corrupt = true
+	}
+	return key, value, len(p.bytes) - len(rest)
+}
+
+// skip returns the position that is count entries after at, or the end.
+func (p *page) skip(at, count int) int {
+	b := p.bytes
+	for fields := 2 * count; fields > 0 && at < len(b); fields-- {
+		if length := int(b[at]); length < 0x80 {
+			at += 1 + length
+		} else {
+			_, rest, _ := Cut(b[at:])
+			at = len(b) - len(rest)
+		}
+	}
+	return min(at, len(b))
+}
+
+// seekStride is the number of entries that seek passes with one comparison.
+const seekStride = 8
+
+// seek returns the position of the first entry from at on whose key is not below key. before is the
+// position of the entry in front of that one, or 0 if seek has passed none.
+func (p *page) seek(at int, key []byte) (before, found int) {
+	for far := at; far < len(p.bytes); far = p.skip(far, seekStride) {
+		if k, _, _ := Cut(p.bytes[far:]); bytes.Compare(k, key) >= 0 {
+			break
+		}
+		at = far
+	}
+	for at < len(p.bytes) {
+		k, _, next := p.entry(at)
+		if bytes.Compare(k, key) >= 0 {
+			break
+		}
+		before, at = at, next
+	}
+	return before, at
+}
+
+// find is seek that also returns the end of the entry of key. Without such an entry, to equals from.
+func (p *page) find(at int, key []byte) (before, from, to int) {
+	if before, from = p.seek(at, key); from < len(p.bytes) {
+		if k, _, next := p.entry(from); bytes.Equal(k, key) {
+			return before, from, next
+		}
+	}
+	return before, from, from
+}
+
+// child returns the position of the link to the child that may hold key.
+func (p *page) child(key []byte) int {
+	_, _, second := p.entry(p.start)
+	before, from, to := p.find(second, key)
+	if from < to {
+		return from
+	}
+	return max(before, p.start)
+}
+
+// payload returns the size of the keys and values between two positions.
+func (p *page) payload(from, to int) (size int) {
+	for b := p.bytes; from < to; {
+		if length := int(b[from]); length < 0x80 {
+			size, from = size+length, from+1+length
+		} else {
+			field, rest, _ := Cut(b[from:])
+			size, from = size+len(field), len(b)-len(rest)
+		}
+	}
+	return size
+}
