@@ -32,6 +32,8 @@ type prefetcher struct {
 	ahead    int
 	misses   int64
 	failures seldom.Log
+	// fetching is the result of Fetching.
+	fetching bool
 }
 
 // Warm prefetches the keys of the first records: into the CPU caches, or from the cold tier into
@@ -42,8 +44,9 @@ func (t *Table) Warm(records []record.Record, group func(*record.Record) record.
 	missed := t.cache.misses - w.misses
 	w.misses = t.cache.misses
 	t.cache.round++
+	w.fetching = missed > 0 && missed*fetchWorth >= int64(w.ahead)
 	switch {
-	case missed > 0 && missed*fetchWorth >= int64(w.ahead):
+	case w.fetching:
 		records = records[:min(len(records), fetchAhead)]
 		if err := t.fetch(records, group); err != nil { // what cannot be read shows again in the call that needs it
 			w.failures.Warn(t.cache.config.Log, "batched state lookup failed; falling back to slower single-key lookups", "error", err)
@@ -55,6 +58,10 @@ func (t *Table) Warm(records []record.Record, group func(*record.Record) record.
 	w.ahead = len(records)
 	return len(records)
 }
+
+// Fetching reports whether the last Warm has chosen to read from the cold tier, because the tables
+// of the store had many misses before it.
+func (t *Table) Fetching() bool { return t.prefetcher.fetching }
 
 // touchAll asks for the slots of at most prefetchAhead keys, and then for the entries.
 func (t *Table) touchAll(records []record.Record, group func(*record.Record) record.KeyGroup) {

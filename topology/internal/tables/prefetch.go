@@ -1,0 +1,47 @@
+package tables
+
+import "github.com/weirstream/weir/record"
+
+// Warmer is the part of a table that prefetches.
+type Warmer interface {
+	Warm(records []record.Record, group func(*record.Record) record.KeyGroup) int
+}
+
+type fetcher interface{ Fetching() bool }
+
+// Fetching reports whether the last Warm of a table has found that the operator's state misses the
+// cache often. It then pays to compute the keys of the operator's other tables ahead.
+func Fetching(table Warmer) bool {
+	f := Optional[fetcher](table)
+	return f != nil && f.Fetching()
+}
+
+// WarmAll prefetches the keys of all records.
+func WarmAll(table Warmer, records []record.Record, group func(*record.Record) record.KeyGroup) {
+	for len(records) > 0 {
+		records = records[table.Warm(records, group):]
+	}
+}
+
+// The limits of Keys. A key beyond them is looked up alone when it is needed.
+const maxKeys, maxKeyBytes = 2048, 256 << 10
+
+// Keys collects keys that are not those of records, to prefetch them together.
+type Keys struct {
+	shadows []record.Record
+	bytes   []byte
+}
+
+// Add adds a copy of key.
+func (k *Keys) Add(group record.KeyGroup, key []byte) {
+	if from := len(k.bytes); len(k.shadows) < maxKeys && from+len(key) <= maxKeyBytes {
+		k.bytes = append(k.bytes, key...)
+		k.shadows = append(k.shadows, record.Record{Key: k.bytes[from:], Group: group})
+	}
+}
+
+// Warm prefetches the keys in table, and empties k.
+func (k *Keys) Warm(table Warmer) {
+	WarmAll(table, k.shadows, func(r *record.Record) record.KeyGroup { return r.Group })
+	k.shadows, k.bytes = k.shadows[:0], k.bytes[:0]
+}
