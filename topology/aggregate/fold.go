@@ -10,6 +10,7 @@ import (
 	"github.com/weirstream/weir/record"
 	"github.com/weirstream/weir/topology/format"
 	"github.com/weirstream/weir/topology/internal/accumulate"
+	"github.com/weirstream/weir/topology/internal/tables"
 	"github.com/weirstream/weir/topology/row"
 	"github.com/weirstream/weir/topology/step"
 )
@@ -24,6 +25,8 @@ type fold struct {
 	order []int
 	// seen has, for count_distinct, the table of the values that a column has had.
 	seen []Table
+	// upcoming has the keys to prefetch in each table of seen.
+	upcoming []tables.Keys
 	// value is that of the key at work.
 	value value
 	// args, results and buf are scratch memory.
@@ -70,9 +73,6 @@ func (f Function) rank() int {
 	}
 	return 1
 }
-
-// Ahead implements step.Ahead.
-func (f *fold) Ahead(records []record.Record) int { return f.table.Warm(records, f.opts.Group) }
 
 // Apply implements step.Func.
 func (f *fold) Apply(b *record.Batch, r *record.Record) (bool, error) {
