@@ -72,6 +72,7 @@ func (s *State) renderRow(e verb.Entry, _ verb.GroupValues) (verb.Rendered, erro
 // rows is the handler of the stage Rows.
 type rows struct {
 	table verb.Table
+	group func(*record.Record) record.KeyGroup
 	// byOffset is true behind a source with event time. Its changes come in the order of their due
 	// times, but within a partition the highest offset must win, as in compaction.
 	byOffset bool
@@ -114,7 +115,7 @@ func newRows(ctx *verb.Context, h *rows) (_ verb.Operator, err error) {
 	if h.table, err = ctx.Table(rowsTable); err != nil {
 		return nil, err
 	}
-	h.timed, h.notices = ctx.Timed, ctx.Notices
+	h.timed, h.notices, h.group = ctx.Timed, ctx.Notices, ctx.Group
 	o, err := keyed.New(ctx, keyed.Options{Ordered: ctx.Timed && !h.arrival, Arrival: h.arrival, NoKey: errNoKey}, h)
 	return &rowsOperator{Operator: o, ctx: ctx, handler: h, floor: record.NoTime}, err
 }

@@ -1,0 +1,6 @@
+package stage
+
+import "github.com/weirstream/weir/record"
+
+// Ahead implements step.Ahead.
+func (h *rows) Ahead(records []record.Record) int { return h.table.Warm(records, h.group) }
