@@ -32,6 +32,7 @@ type Tree struct {
 	next       uint64
 	merged     []Entry
 	buf, bound []byte
+	roots      tables.Keys
 }
 
 const root = 0

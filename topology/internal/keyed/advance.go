@@ -70,16 +70,12 @@ func (o *Operator) ring(b *record.Batch, w record.Watermark, p *verb.Progress) (
 func (o *Operator) fireAll(b *record.Batch, q *queue.Queue, limit int64, fired *int, w record.Watermark) (more bool, err error) {
 	c := &o.call
 	c.op, c.Batch = o, b
-	for prepared := 0; q.Next() < limit; *fired++ {
+	defer o.due.reset()
+	for ; q.Next() < limit; *fired++ {
 		if *fired >= partItems || c.Full() || o.opts.Paused != nil && o.opts.Paused() {
 			return true, nil
 		}
-		if prepared--; prepared <= 0 {
-			if prepared, err = q.Prepare(limit); err != nil {
-				return false, err
-			}
-		}
-		it, err := q.Pop()
+		it, err := o.due.pop(q, limit)
 		if err != nil {
 			return false, err
 		}

@@ -22,7 +22,8 @@ import (
 // it is marked by step.Fatal. The results of a call that fails are discarded, but its changes to the
 // state are not. A handler therefore evaluates expressions first.
 //
-// A handler of an operator that is not Ordered may also implement step.Ahead.
+// A handler may also implement step.Ahead. In an Ordered operator, Ahead receives records with only
+// Key and Group, for most of the records and timers that are about to leave the queue.
 type Handler interface {
 	// Record handles a record, which has a key and may be a tombstone.
 	Record(c *Call, r *record.Record) error
@@ -76,6 +77,7 @@ type Operator struct {
 	validator *step.Validator
 	// alarms is nil without Options.Alarms.
 	queue, alarms *queue.Queue
+	due           lookahead
 	// watermark is the last one that Advance has received.
 	watermark record.Watermark
 	// newest is the greatest timestamp so far on a stream without event time.
@@ -96,6 +98,8 @@ func New(ctx *verb.Context, opts Options, h Handler) (*Operator, error) {
 	o := &Operator{ctx: ctx, opts: opts, handler: h, validator: ctx.Validator(), watermark: record.NoWatermark(), newest: record.NoTime}
 	if !opts.Ordered {
 		o.ahead, _ = h.(step.Ahead)
+	} else {
+		o.due.handler, _ = h.(step.Ahead)
 	}
 	var err error
 	if o.queue, err = queue.Open(ctx, queueTable); err == nil && opts.Alarms {

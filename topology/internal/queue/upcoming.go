@@ -8,8 +8,12 @@ const preparedItems, preparedBytes = 1024, 1 << 20
 func (q *Queue) Prepare(limit int64) (int, error) {
 	m := &q.memory
 	for most := min(m.size()+preparedBytes, memoryBytes); q.Next() < limit; {
-		m.extend(min(limit-1, q.heads.next()), preparedItems)
+		// A leaf is loaded before the wheel reaches its time, so that its items join the run.
+		if end := min(limit, q.heads.next()); m.next() < end {
+			m.extend(end-1, preparedItems)
+		}
 		if m.sorted() >= preparedItems || q.heads.next() >= limit || m.size() >= most {
+			m.extend(min(limit-1, q.heads.next()), preparedItems)
 			break
 		}
 		if err := q.loadLeaf(); err != nil {

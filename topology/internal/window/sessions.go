@@ -5,6 +5,7 @@ import (
 
 	"github.com/weirstream/weir/record"
 	"github.com/weirstream/weir/topology/internal/keyed"
+	"github.com/weirstream/weir/topology/internal/tables"
 	"github.com/weirstream/weir/topology/step"
 	"github.com/weirstream/weir/topology/verb"
 )
@@ -16,11 +17,25 @@ type sessions struct {
 	bounds      verb.Table
 	gap         int64
 	provisional bool
+	upcoming    tables.Keys
 }
 
 func newSessions(s store, o Options) (*sessions, error) {
 	bounds, err := s.ctx.Table(sessionsTable)
 	return &sessions{store: s, bounds: bounds, gap: o.Gap, provisional: o.Provisional}, err
+}
+
+// Ahead implements step.Ahead.
+func (h *sessions) Ahead(records []record.Record) int {
+	n := h.bounds.Warm(records, h.ctx.Group)
+	if tables.Fetching(h.bounds) {
+		for i := range records[:n] {
+			h.choose(&keyed.Call{Key: records[i].Key, Group: records[i].Group}, 0, 0)
+			h.upcoming.Add(records[i].Group, h.key)
+		}
+		h.upcoming.Warm(h.cells)
+	}
+	return n
 }
 
 // Record implements keyed.Handler.

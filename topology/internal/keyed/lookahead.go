@@ -1,0 +1,55 @@
+package keyed
+
+import (
+	"slices"
+
+	"github.com/weirstream/weir/record"
+	"github.com/weirstream/weir/topology/internal/queue"
+	"github.com/weirstream/weir/topology/step"
+)
+
+// lookahead takes due items from a queue, and first shows their keys to the handler.
+type lookahead struct {
+	// handler is nil if nothing is prefetched.
+	handler step.Ahead
+	// shadows has a record with the key and the key group of each prepared item.
+	shadows []record.Record
+	// Of the prepared items, the handler has seen the first seen, and taken have left the queue.
+	prepared, seen, taken int
+}
+
+// pop removes the first item of q, whose time is before limit.
+func (l *lookahead) pop(q *queue.Queue, limit int64) (*queue.Item, error) {
+	if l.taken >= l.prepared {
+		if err := l.prepare(q, limit); err != nil {
+			return nil, err
+		}
+	}
+	if l.taken >= l.seen && l.seen < len(l.shadows) {
+		l.seen += l.handler.Ahead(l.shadows[l.seen:])
+	}
+	l.taken++
+	return q.Pop()
+}
+
+func (l *lookahead) prepare(q *queue.Queue, limit int64) (err error) {
+	l.reset()
+	if l.prepared, err = q.Prepare(limit); err != nil || l.handler == nil {
+		return err
+	}
+	l.shadows = slices.Grow(l.shadows, l.prepared)[:l.prepared]
+	for i := range l.shadows {
+		it, r := q.Upcoming(i), &l.shadows[i]
+		r.Key, _ = it.Parts()
+		r.Group = it.Group
+	}
+	return nil
+}
+
+// reset forgets the prepared items, whose keys would keep memory of the queue alive.
+func (l *lookahead) reset() {
+	for i := range l.shadows {
+		l.shadows[i].Key = nil
+	}
+	l.shadows, l.prepared, l.seen, l.taken = l.shadows[:0], 0, 0, 0
+}
