@@ -4,7 +4,6 @@ import (
 	"bufio"
 	"context"
 	"encoding/binary"
-	"encoding/json"
 	"errors"
 	"fmt"
 	"io"
@@ -19,8 +18,7 @@ import (
 )
 
 const (
-	// maxFrame bounds a message in bytes. The largest is a Deploy with the states of a job that keeps them in its checkpoints'
-	// manifests.
+	// maxFrame bounds a frame in bytes. Only a Deploy may have several; see parts.go.
 	maxFrame = 256 << 20
 	// maxQueue bounds the messages that wait to be written. A checkpoint makes a few.
 	maxQueue = 4096
@@ -121,7 +119,7 @@ func (c *Conn) write(ctx context.Context) error {
 		case m = <-c.queue:
 		case <-tick.C:
 		}
-		if err := put(w, m); err != nil {
+		if err := put(w, m, maxFrame); err != nil {
 			return c.explain(ctx, err)
 		}
 		if len(c.queue) > 0 {
@@ -133,23 +131,10 @@ func (c *Conn) write(ctx context.Context) error {
 	}
 }
 
-// put frames a message: its length in four bytes, and its JSON.
-func put(w *bufio.Writer, m Message) error {
-	text, err := json.Marshal(m)
-	if err != nil {
-		return err
-	}
-	if len(text) > maxFrame {
-		return fmt.Errorf("control message of %d bytes exceeds the limit of %d", len(text), maxFrame)
-	}
-	_, err = w.Write(append(binary.BigEndian.AppendUint32(nil, uint32(len(text))), text...)) //nolint:gosec // bounded above
-	return err
-}
-
 func (c *Conn) read(ctx context.Context, handle func(Message) error) error {
 	r := bufio.NewReader(pieces{c, ctx})
 	for {
-		m, err := readMessage(r)
+		m, err := readWhole(r, maxFrame)
 		if err != nil {
 			return c.explain(ctx, err)
 		}

@@ -239,6 +239,7 @@ func TestBrokenFramesAreRefused(t *testing.T) {
 }
 
 func FuzzMessage(f *testing.F) {
+	f.Add(append(frame(`{"state":{}}`), frame(`{"deploy":{}}`)...))
 	for _, m := range everyMessage() {
 		text, err := json.Marshal(m)
 		if err != nil {
@@ -247,7 +248,7 @@ func FuzzMessage(f *testing.F) {
 		f.Add(frame(string(text)))
 	}
 	f.Fuzz(func(t *testing.T, raw []byte) {
-		m, err := readMessage(bytes.NewReader(raw))
+		m, err := readWhole(bytes.NewReader(raw), maxFrame)
 		if err != nil {
 			return
 		}

@@ -29,6 +29,8 @@ type Message struct {
 	Services *Services `json:"services,omitempty"`
 	// View is what the sender shows of itself, or the coordinator of the job, as JSON that only their views read.
 	View json.RawMessage `json:"view,omitempty"`
+	// State is a part of a large Deploy. Only a Conn sends and receives it.
+	State *record.StateHandle `json:"state,omitempty"`
 }
 
 // Deploy is what a worker needs to run its share of an attempt. It ends whatever the worker did before.
@@ -234,7 +236,7 @@ func decode(text []byte) (Message, error) {
 
 func known(part string) bool {
 	switch part {
-	case "deploy", "begin", "resume", "trigger", "committed", "end", "ready", "report", "failed", "leave", "ended", "services", "view":
+	case "deploy", "begin", "resume", "trigger", "committed", "end", "ready", "report", "failed", "leave", "ended", "services", "view", "state":
 		return true
 	}
 	return false
