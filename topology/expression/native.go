@@ -11,6 +11,7 @@ import (
 	"github.com/expr-lang/expr/ast"
 
 	"github.com/weirstream/weir/topology/format"
+	"github.com/weirstream/weir/topology/internal/intmath"
 	"github.com/weirstream/weir/topology/lazyjson"
 	"github.com/weirstream/weir/topology/row"
 )
@@ -204,7 +205,7 @@ func (c *compiler) unary(n *ast.UnaryNode) evaluator {
 func negate(v row.Value) (row.Value, error) {
 	switch v.Kind() {
 	case row.IsInt:
-		n, err := subtract(0, v.Int())
+		n, err := intmath.Subtract(0, v.Int())
 		return row.OfInt(n), err
 	case row.IsFloat, row.IsLargeInt:
 		return row.OfFloat(-v.Float()), nil
@@ -416,10 +417,10 @@ func arithmetic(operator string) func(l, r row.Value) (row.Value, error) {
 	case "+":
 		return plus
 	case "-":
-		ints = subtract
+		ints = intmath.Subtract
 		floats = func(a, b float64) row.Value { return row.OfFloat(a - b) }
 	case "*":
-		ints = multiply
+		ints = intmath.Multiply
 		floats = func(a, b float64) row.Value { return row.OfFloat(a * b) }
 	case "/":
 		floats = func(a, b float64) row.Value { return row.OfFloat(a / b) }
@@ -468,7 +469,7 @@ func remainder(l, r row.Value) (row.Value, error) {
 func plus(l, r row.Value) (row.Value, error) {
 	switch {
 	case l.Kind() == row.IsInt && r.Kind() == row.IsInt:
-		n, err := add(l.Int(), r.Int())
+		n, err := intmath.Add(l.Int(), r.Int())
 		return row.OfInt(n), err
 	case eitherDecimal(l, r):
 		return calculate("+", l, r)

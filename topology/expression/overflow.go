@@ -4,7 +4,6 @@ import (
 	"errors"
 	"fmt"
 	"math"
-	"math/bits"
 	"reflect"
 	"time"
 
@@ -12,55 +11,11 @@ import (
 	"github.com/expr-lang/expr/parser"
 	"github.com/expr-lang/expr/vm/runtime"
 
+	"github.com/weirstream/weir/topology/internal/intmath"
 	"github.com/weirstream/weir/topology/row"
 )
 
 // Ints in Go and in expr wrap around. A sum of money must not: what does not fit is a fault of the record.
-
-type overflowError struct {
-	operator string
-	a, b     int64
-}
-
-// Error implements error.
-func (e *overflowError) Error() string {
-	return fmt.Sprintf("%d %s %d is outside the range of an int (64 bits)", e.a, e.operator, e.b)
-}
-
-func add(a, b int64) (int64, error) {
-	sum := a + b
-	if (sum > a) != (b > 0) && b != 0 {
-		return 0, &overflowError{"+", a, b}
-	}
-	return sum, nil
-}
-
-func subtract(a, b int64) (int64, error) {
-	difference := a - b
-	if (difference < a) != (b > 0) && b != 0 {
-		return 0, &overflowError{"-", a, b}
-	}
-	return difference, nil
-}
-
-func multiply(a, b int64) (int64, error) {
-	high, low := bits.Mul64(magnitude(a), magnitude(b))
-	limit := uint64(1) << 63 // of negative products; positive ones must stay below
-	if (a < 0) == (b < 0) {
-		limit--
-	}
-	if high != 0 || low > limit {
-		return 0, &overflowError{"*", a, b}
-	}
-	return a * b, nil
-}
-
-func magnitude(n int64) uint64 {
-	if n < 0 {
-		return -uint64(n)
-	}
-	return uint64(n)
-}
 
 // constantsOverflow reports whether arithmetic on int literals overflows anywhere in source. The
 // optimizer of expr would fold it to a wrapped value.
@@ -68,7 +23,7 @@ func constantsOverflow(source string) bool {
 	tree, err := parser.Parse(source)
 	return err == nil && ast.Find(tree.Node, func(n ast.Node) bool {
 		_, err := constantInt(n)
-		return errors.As(err, new(*overflowError))
+		return errors.As(err, new(*intmath.OverflowError))
 	}) != nil
 }
 
@@ -136,7 +91,7 @@ func checkRange(name string, x any) error {
 	f, isFloat := x.(float64)
 	switch {
 	case name == "-" && isInt:
-		_, err := subtract(0, n)
+		_, err := intmath.Subtract(0, n)
 		return err
 	case name == "abs" && isInt && n == math.MinInt64:
 		return fmt.Errorf("the absolute value of %d is outside the range of an int (64 bits)", n)
@@ -192,11 +147,11 @@ func checked(params ...any) (any, error) {
 func applyToInts(operator string, a, b int64) (int64, error) {
 	switch operator {
 	case "+":
-		return add(a, b)
+		return intmath.Add(a, b)
 	case "-":
-		return subtract(a, b)
+		return intmath.Subtract(a, b)
 	}
-	return multiply(a, b)
+	return intmath.Multiply(a, b)
 }
 
 // checkDurations returns an error if arithmetic on durations would wrap around. A duration is an int
