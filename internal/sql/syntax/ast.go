@@ -1,0 +1,153 @@
+// Package syntax parses SQL scripts and expressions. It recognizes the constructs of the dialect that
+// Weir cannot run, and refuses each by name; see unsupported.go.
+package syntax
+
+import "github.com/weirstream/weir/internal/sql/types"
+
+// Pos is a byte offset in the text that was parsed.
+type Pos int
+
+// Name is an identifier. Its Text is empty if an optional name is absent.
+type Name struct {
+	Pos    Pos
+	Text   string
+	Quoted bool
+}
+
+// Statement is a *CreateTable, a *View, an *Insert, a *Select, an *Option for SET, or an *Explain.
+type Statement interface{ statement() }
+
+func (*CreateTable) statement() {}
+func (*View) statement()        {}
+func (*Insert) statement()      {}
+func (*Select) statement()      {}
+func (*Option) statement()      {}
+func (*Explain) statement()     {}
+
+// CreateTable declares a topic or a file.
+type CreateTable struct {
+	Name        Name
+	IfNotExists bool
+	Columns     []ColumnDef
+	PrimaryKey  []Name
+	// Watermark is nil without WATERMARK FOR TimeColumn.
+	Watermark  *Expr
+	TimeColumn Name
+	Options    []Option
+}
+
+// ColumnDef declares a column. It has either Type or Computed.
+type ColumnDef struct {
+	Name     Name
+	Type     types.Type
+	Computed *Expr
+	// Metadata names the attribute of the Kafka record that the column holds.
+	Metadata         string
+	Virtual, NotNull bool
+}
+
+// Option is 'key' = 'value'. The value may be a secret.
+type Option struct {
+	Pos        Pos
+	Key, Value string
+}
+
+// View is CREATE VIEW, or one entry of WITH.
+type View struct {
+	Name        Name
+	IfNotExists bool
+	Columns     []Name
+	Query       *Select
+}
+
+// Insert is INSERT INTO.
+type Insert struct {
+	Table   Name
+	Columns []Name
+	Query   *Select
+}
+
+// Explain holds one *Select, or any number of *Insert.
+type Explain struct {
+	Pos        Pos
+	Statements []Statement
+}
+
+// Select is a query.
+type Select struct {
+	Pos      Pos
+	With     []*View
+	Hints    []Hint
+	Distinct bool
+	Items    []Item
+	// From, Where and Having are nil if they are absent.
+	From          *From
+	Where, Having *Expr
+	// Grouped is true with GROUP BY, even if its list is ().
+	Grouped bool
+	GroupBy []*Expr
+}
+
+// Hint is one entry of a comment that starts with a plus sign. An argument without = has only a Key.
+type Hint struct {
+	Name Name
+	Args []Option
+}
+
+// Item is one entry of a SELECT list.
+type Item struct {
+	Expr  *Expr
+	Alias Name
+}
+
+// From is the input of a query: Table, Query or Union.
+type From struct {
+	// Union has the branches of UNION ALL, which is parsed as the input of a SELECT *.
+	Union []*Select
+	// Window is nil unless Table or Query is the argument of TUMBLE or HOP.
+	Window  *Window
+	Table   Name
+	Query   *Select
+	Alias   Name
+	Columns []Name
+}
+
+// Window has the arguments of TUMBLE or HOP after the table.
+type Window struct {
+	Pos       Pos
+	Hop       bool
+	Time      Name
+	Intervals []*Expr
+}
+
+// ExprKind tells which fields of an Expr are set.
+type ExprKind uint8
+
+// The kinds of expressions.
+const (
+	// Literal has Type and Text. The Text of an interval counts milliseconds or months.
+	Literal ExprKind = iota
+	// Column has Name, and may have Table.
+	Column
+	// Star may have Table.
+	Star
+	// Call has Args, and in Text a function or an operator in upper case.
+	Call
+	// Cast has one argument and Type. Its Text is CAST, TRY_CAST or ::.
+	Cast
+)
+
+// Expr is an expression.
+type Expr struct {
+	Kind        ExprKind
+	Pos         Pos
+	Text        string
+	Table, Name Name
+	Type        types.Type
+	Args        []*Expr
+	// Distinct and Filter belong to the call of an aggregate.
+	Distinct bool
+	Filter   *Expr
+
+	height int
+}

@@ -1,0 +1,93 @@
+package syntax
+
+import (
+	"strings"
+
+	"github.com/weirstream/weir/internal/sql/types"
+)
+
+// function reads a call. Keywords between arguments count as commas, and a unit becomes a string, so
+// EXTRACT(DAY FROM t) is EXTRACT('DAY', t).
+func (p *parser) function() (e *Expr) {
+	t := p.next()
+	p.expect("(")
+	switch t.key {
+	case "CAST", "TRY_CAST":
+		arg := p.expr()
+		p.expect("AS")
+		e = p.cast(t, arg)
+		p.expect(")")
+		return e
+	case "TRIM":
+		e = p.trim(t.pos)
+	default:
+		distinct := !p.accept("ALL") && p.accept("DISTINCT")
+		e = p.call(t.pos, t.key, p.arguments(t.key)...)
+		e.Distinct = distinct
+	}
+	p.refuse(unsupportedInCall)
+	p.expect(")")
+	if p.accept("FILTER (") {
+		p.expect("WHERE")
+		e.Filter = p.expr()
+		p.expect(")")
+	}
+	p.refuse(unsupportedAfterCall)
+	return e
+}
+
+func (p *parser) arguments(function string) (args []*Expr) {
+	if at := p.pos(); p.accept("*") {
+		return []*Expr{{Kind: Star, Pos: at}}
+	}
+	if p.is(")") {
+		return nil
+	}
+	var keywords []string
+	switch function {
+	case "EXTRACT", "TIMESTAMPADD", "TIMESTAMPDIFF":
+		args, keywords = []*Expr{p.unit()}, []string{"FROM"}
+	case "POSITION":
+		args, keywords = []*Expr{p.above(predicateLevel)}, []string{"IN"}
+	case "SUBSTRING":
+		args, keywords = []*Expr{p.expr()}, []string{"FROM", "FOR"}
+	case "FLOOR", "CEIL", "CEILING":
+		if args = []*Expr{p.expr()}; p.accept("TO") {
+			return append(args, p.unit())
+		}
+	default:
+		args = []*Expr{p.expr()}
+	}
+	for i := 0; p.accept(",") || i < len(keywords) && p.accept(keywords[i]); i++ {
+		args = append(args, p.expr())
+	}
+	return args
+}
+
+func (p *parser) unit() *Expr {
+	if kind := p.peek(0).kind; kind != wordToken && kind != stringToken {
+		p.expected("a unit such as DAY")
+	}
+	t := p.next()
+	return constant(t.pos, types.String, strings.ToUpper(t.text))
+}
+
+// trim reads the arguments of TRIM, and returns TRIM, LTRIM or RTRIM with the text first.
+func (p *parser) trim(at Pos) *Expr {
+	name := "TRIM"
+	switch {
+	case p.peek(1).key == "::", p.peek(1).key == ")", p.accept("BOTH"): // a column may be called leading
+	case p.accept("LEADING"):
+		name = "LTRIM"
+	case p.accept("TRAILING"):
+		name = "RTRIM"
+	}
+	if p.accept("FROM") {
+		return p.call(at, name, p.expr())
+	}
+	args := commaList(p, p.expr)
+	if p.accept("FROM") {
+		args = append([]*Expr{p.expr()}, args...)
+	}
+	return p.call(at, name, args...)
+}

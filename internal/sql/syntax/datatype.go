@@ -1,0 +1,63 @@
+package syntax
+
+import (
+	"maps"
+	"math"
+	"slices"
+	"strconv"
+
+	"github.com/weirstream/weir/internal/report/nearest"
+	"github.com/weirstream/weir/internal/sql/types"
+)
+
+var typeNames = map[string]types.Kind{
+	"BOOLEAN": types.Boolean, "TINYINT": types.TinyInt, "SMALLINT": types.SmallInt, "INT": types.Int, "INTEGER": types.Int,
+	"BIGINT": types.BigInt, "DECIMAL": types.Decimal, "DEC": types.Decimal, "NUMERIC": types.Decimal,
+	"FLOAT": types.Double, "REAL": types.Double, "DOUBLE": types.Double,
+	"STRING": types.String, "VARCHAR": types.String, "CHAR": types.String, "TEXT": types.String,
+	"DATE": types.Date, "TIMESTAMP": types.Timestamp, "TIMESTAMP_LTZ": types.TimestampLTZ,
+}
+
+func (p *parser) dataType() types.Type {
+	p.refuse(unsupportedTypes)
+	name := p.next()
+	t := types.Of(typeNames[name.key])
+	switch t.Kind {
+	case types.Invalid:
+		hint := nearest.Hint(name.key, slices.Sorted(maps.Keys(typeNames)))
+		p.fail(name.pos, "expected a type such as STRING or BIGINT, found %s%s", name, hint)
+	case types.Double:
+		p.accept("PRECISION")
+	case types.String:
+		if p.accept("(") {
+			p.integer("length", 1, math.MaxInt32)
+			p.expect(")")
+		}
+	case types.Decimal:
+		if t.Precision = 10; p.accept("(") {
+			if t.Precision = p.integer("precision", 1, types.MaxPrecision); p.accept(",") {
+				t.Scale = p.integer("scale", 0, t.Precision)
+			}
+			p.expect(")")
+		}
+	case types.Timestamp, types.TimestampLTZ:
+		if t.Precision = 6; p.accept("(") {
+			t.Precision = p.integer("precision", 0, 9)
+			p.expect(")")
+		}
+		if !p.accept("WITHOUT TIME ZONE") && p.accept("WITH LOCAL TIME ZONE") {
+			t.Kind = types.TimestampLTZ
+		}
+	}
+	p.refuse(unsupportedTypes) // as in INT ARRAY
+	return t
+}
+
+func (p *parser) integer(what string, least, most int) int {
+	t := p.next()
+	n, err := strconv.Atoi(t.text)
+	if t.kind != numberToken || err != nil || n < least || n > most {
+		p.fail(t.pos, "expected a %s from %d to %d, found %s", what, least, most, t)
+	}
+	return n
+}

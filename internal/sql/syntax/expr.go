@@ -1,0 +1,178 @@
+package syntax
+
+import "github.com/weirstream/weir/internal/sql/types"
+
+// The precedences, from the loosest to the tightest.
+const (
+	orLevel = iota + 1
+	andLevel
+	notLevel
+	isLevel
+	comparisonLevel
+	predicateLevel
+	sumLevel
+	productLevel
+	signLevel
+	postfixLevel
+)
+
+// levels has the precedence of each token that can follow an operand. NOT is that of NOT IN.
+var levels = map[string]int{
+	"OR": orLevel, "AND": andLevel, "IS": isLevel,
+	"=": comparisonLevel, "<>": comparisonLevel, "!=": comparisonLevel,
+	"<": comparisonLevel, "<=": comparisonLevel, ">": comparisonLevel, ">=": comparisonLevel,
+	"NOT": predicateLevel, "IN": predicateLevel, "BETWEEN": predicateLevel, "LIKE": predicateLevel, "ILIKE": predicateLevel,
+	"+": sumLevel, "-": sumLevel, "*": productLevel, "/": productLevel, "%": productLevel, "||": productLevel,
+	"::": postfixLevel, "->>": postfixLevel,
+}
+
+func (p *parser) expr() *Expr { return p.above(0) }
+
+// above reads an expression whose operators bind tighter than level.
+func (p *parser) above(level int) *Expr {
+	p.enter()
+	defer p.leave()
+	e := p.prefixed()
+	for {
+		p.refuse(unsupportedOperators)
+		if levels[p.peek(0).key] <= level {
+			return e
+		}
+		e = p.operator(e)
+	}
+}
+
+func (p *parser) call(at Pos, name string, args ...*Expr) *Expr {
+	e := &Expr{Kind: Call, Pos: at, Text: name, Args: args}
+	for _, arg := range args {
+		e.height = max(e.height, arg.height+1)
+	}
+	p.checkDepth(e.height)
+	return e
+}
+
+// cast reads the type to which arg is converted.
+func (p *parser) cast(t token, arg *Expr) *Expr {
+	e := p.call(t.pos, t.key, arg)
+	e.Kind, e.Type = Cast, p.dataType()
+	return e
+}
+
+func (p *parser) prefixed() *Expr {
+	switch at := p.pos(); {
+	case p.accept("NOT"):
+		return p.call(at, "NOT", p.above(notLevel))
+	case p.peek(1).kind == numberToken && p.accept("-"): // the lowest BIGINT has no positive counterpart
+		return p.number(at, "-"+p.next().text)
+	case p.is("-"), p.is("+"):
+		return p.call(at, p.next().key, p.above(signLevel))
+	}
+	return p.operand()
+}
+
+func (p *parser) operator(left *Expr) *Expr {
+	if levels[p.peek(0).key] == predicateLevel {
+		return p.negatable(left, p.predicate)
+	}
+	t := p.next()
+	switch t.key {
+	case "IS":
+		return p.negatable(left, p.test)
+	case "::":
+		return p.cast(t, left)
+	case "!=":
+		t.key = "<>"
+	}
+	return p.call(t.pos, t.key, left, p.above(levels[t.key]))
+}
+
+func (p *parser) negatable(left *Expr, rest func(left *Expr) *Expr) *Expr {
+	if at := p.pos(); p.accept("NOT") {
+		return p.call(at, "NOT", rest(left))
+	}
+	return rest(left)
+}
+
+// test reads what follows IS or IS NOT.
+func (p *parser) test(left *Expr) *Expr {
+	switch t := p.peek(0); {
+	case p.accept("NULL", "UNKNOWN"):
+		return p.call(t.pos, "IS NULL", left)
+	case p.accept("TRUE", "FALSE"):
+		return p.call(t.pos, "IS "+t.key, left)
+	case p.accept("DISTINCT FROM"):
+		return p.call(t.pos, "IS DISTINCT FROM", left, p.above(comparisonLevel))
+	}
+	p.expected("NULL, TRUE, FALSE or DISTINCT FROM")
+	return left
+}
+
+func (p *parser) predicate(left *Expr) *Expr {
+	t, args := p.peek(0), []*Expr{left}
+	switch {
+	case p.accept("IN"):
+		p.expect("(")
+		args = append(args, commaList(p, p.expr)...)
+		p.expect(")")
+	case p.accept("BETWEEN"):
+		args = append(args, p.above(predicateLevel))
+		p.expect("AND")
+		args = append(args, p.above(predicateLevel))
+	case p.accept("LIKE", "ILIKE"):
+		if args = append(args, p.above(predicateLevel)); p.accept("ESCAPE") {
+			args = append(args, p.above(predicateLevel))
+		}
+	default:
+		p.expected("IN, BETWEEN or LIKE")
+	}
+	return p.call(t.pos, t.key, args...)
+}
+
+func (p *parser) operand() *Expr {
+	p.refuse(unsupportedOperands)
+	if e := p.literal(); e != nil {
+		return e
+	}
+	t := p.peek(0)
+	switch {
+	case p.accept("("):
+		e := p.expr()
+		if p.is(",") {
+			p.unsupported("a ROW of values", "list or compare the values one by one")
+		}
+		p.expect(")")
+		return e
+	case p.accept("CASE"):
+		return p.choice(t.pos)
+	case t.kind == wordToken && p.peek(1).key == "(" && (p.atName() || t.key == "LEFT" || t.key == "RIGHT"):
+		return p.function()
+	}
+	e := &Expr{Kind: Column, Pos: t.pos, Name: p.nameAs("an expression")}
+	if p.accept(".") {
+		e.Table = e.Name
+		e.Name = p.name()
+	}
+	return e
+}
+
+// choice reads the rest of a CASE. Its arguments are the pairs of WHEN and THEN, and the value of ELSE.
+// CASE OF has its operand before them.
+func (p *parser) choice(at Pos) *Expr {
+	name := "CASE"
+	var args []*Expr
+	if !p.is("WHEN") {
+		name, args = "CASE OF", append(args, p.expr())
+	}
+	p.expect("WHEN")
+	for more := true; more; more = p.accept("WHEN") {
+		args = append(args, p.expr())
+		p.expect("THEN")
+		args = append(args, p.expr())
+	}
+	otherwise := constant(at, types.Null, "NULL")
+	if p.accept("ELSE") {
+		otherwise = p.expr()
+	}
+	p.expect("END")
+	return p.call(at, name, append(args, otherwise)...)
+}

@@ -1,0 +1,107 @@
+package syntax
+
+import (
+	"cmp"
+	"math/big"
+	"regexp"
+	"strconv"
+	"strings"
+
+	"github.com/weirstream/weir/internal/formats/timetext"
+	"github.com/weirstream/weir/internal/sql/types"
+)
+
+func constant(at Pos, kind types.Kind, text string) *Expr {
+	return &Expr{Kind: Literal, Pos: at, Type: types.Of(kind), Text: text}
+}
+
+// literal returns nil if no literal comes next.
+func (p *parser) literal() *Expr {
+	switch t := p.peek(0); {
+	case t.kind == stringToken:
+		return constant(t.pos, types.String, p.text())
+	case t.kind == numberToken:
+		return p.number(t.pos, p.next().text)
+	case p.accept("NULL"):
+		return constant(t.pos, types.Null, t.key)
+	case p.accept("TRUE", "FALSE"):
+		return constant(t.pos, types.Boolean, t.key)
+	case p.peek(1).kind != stringToken && p.peek(1).kind != numberToken:
+	case p.accept("INTERVAL"):
+		return p.interval(t.pos)
+	case p.accept("DATE", "TIMESTAMP"):
+		return p.time(t)
+	default:
+		p.refuse(unsupportedTypes)
+	}
+	return nil
+}
+
+// number returns a literal whose Text is the same for all spellings with the same type.
+func (p *parser) number(at Pos, text string) *Expr {
+	if strings.ContainsAny(text, "eE") {
+		f, err := strconv.ParseFloat(text, 64)
+		if err != nil {
+			p.fail(at, "the number is too large for a DOUBLE")
+		}
+		return constant(at, types.Double, strconv.FormatFloat(f, 'E', -1, 64))
+	}
+	if n, err := strconv.ParseInt(strings.TrimSuffix(text, "."), 10, 64); err == nil {
+		if n == int64(int32(n)) {
+			return constant(at, types.Int, strconv.FormatInt(n, 10))
+		}
+		return constant(at, types.BigInt, strconv.FormatInt(n, 10))
+	}
+	whole, fraction, _ := strings.Cut(strings.TrimLeft(text, "-0"), ".")
+	precision := max(len(whole), 1) + len(fraction)
+	if precision > types.MaxPrecision {
+		p.fail(at, "the number has more than %d digits; add E0 to make it a DOUBLE", types.MaxPrecision)
+	}
+	digits := strings.TrimSuffix(cmp.Or(whole, "0")+"."+fraction, ".")
+	if text[0] == '-' {
+		digits = "-" + digits
+	}
+	return &Expr{Kind: Literal, Pos: at, Type: types.DecimalOf(precision, len(fraction)), Text: digits}
+}
+
+// time returns the string after DATE or TIMESTAMP as a cast.
+func (p *parser) time(keyword token) *Expr {
+	text := constant(p.pos(), types.String, p.text())
+	if _, _, ok := timetext.Parse(text.Text); !ok {
+		p.fail(text.Pos, "the string is not a %s, expected '2026-01-31' or '2026-01-31 08:00:00'", keyword.key)
+	}
+	to := types.Of(types.Date)
+	if keyword.key == "TIMESTAMP" {
+		_, fraction, _ := strings.Cut(text.Text, ".")
+		digits := len(fraction) - len(strings.TrimLeft(fraction, "0123456789"))
+		to = types.Type{Kind: types.Timestamp, Precision: min(digits, 9)}
+	}
+	return &Expr{Kind: Cast, Pos: keyword.pos, Text: "CAST", Type: to, Args: []*Expr{text}}
+}
+
+var intervalText = regexp.MustCompile(`^\s*([-+]?\d{1,19}(?:\.\d{1,9})?)\s*([A-Za-z]*)\s*$`)
+
+// interval reads '5' MINUTE or '5 minutes'.
+func (p *parser) interval(at Pos) *Expr {
+	m := intervalText.FindStringSubmatch(p.next().text)
+	if m == nil || p.peek(1).key == "TO" {
+		p.fail(at, "an INTERVAL takes one number and one unit, such as INTERVAL '90' MINUTE")
+		return &Expr{}
+	}
+	if m[2] == "" {
+		m[2] = p.next().key
+		if p.accept("(") {
+			p.integer("precision", 0, 9)
+			p.expect(")")
+		}
+	}
+	unit, known := types.UnitOf(strings.TrimSuffix(strings.ToUpper(m[2]), "S"))
+	if !known {
+		p.fail(at, "the INTERVAL has no valid unit, expected %s", types.UnitNames)
+	}
+	n, _ := new(big.Rat).SetString(m[1]) // intervalText matches only numbers
+	if n.Mul(n, big.NewRat(unit.Size, 1)); !n.IsInt() || !n.Num().IsInt64() {
+		p.fail(at, "the INTERVAL must be a whole number of milliseconds or months that fits into 64 bits")
+	}
+	return constant(at, unit.Kind, n.Num().String())
+}

@@ -1,0 +1,164 @@
+package syntax
+
+import "github.com/weirstream/weir/internal/report/nearest"
+
+func (p *parser) statement() []Statement {
+	p.refuse(unsupportedStatements)
+	switch at := p.pos(); {
+	case p.accept("CREATE TABLE", "CREATE TEMPORARY TABLE"):
+		return []Statement{p.createTable()}
+	case p.accept("CREATE VIEW", "CREATE TEMPORARY VIEW", "CREATE MATERIALIZED VIEW"):
+		return []Statement{p.createView()}
+	case p.accept("CREATE"):
+		p.expected("TABLE or VIEW")
+	case p.accept("SET"):
+		option := p.option()
+		if !p.done() && !p.is(";") {
+			p.fail(p.pos(), "expected a semicolon after the value")
+		}
+		return []Statement{&option}
+	case p.accept("EXPLAIN PLAN FOR", "EXPLAIN"):
+		if p.done() || p.is(";") {
+			return []Statement{&Explain{Pos: at}}
+		}
+		return []Statement{&Explain{Pos: at, Statements: p.runnable()}}
+	}
+	return p.runnable()
+}
+
+// runnable reads a query, an INSERT or a statement set.
+func (p *parser) runnable() (list []Statement) {
+	p.accept("EXECUTE")
+	switch {
+	case p.accept("STATEMENT SET BEGIN", "BEGIN STATEMENT SET ;"):
+		for p.is("INSERT") {
+			list = append(list, p.insert())
+			p.expect(";")
+		}
+		p.expect("END")
+		return list
+	case p.is("INSERT"):
+		return []Statement{p.insert()}
+	case p.is("SELECT"), p.is("WITH"), p.is("("), p.is("VALUES"):
+		return []Statement{p.query()}
+	}
+	hint := nearest.Hint(p.peek(0).key, []string{"CREATE", "INSERT", "SELECT", "WITH", "SET", "EXPLAIN"})
+	p.fail(p.pos(), "expected a statement such as SELECT, found %s%s", p.peek(0), hint)
+	return nil
+}
+
+func (p *parser) insert() *Insert {
+	p.expect("INSERT INTO")
+	s := &Insert{Table: p.tableName()}
+	if !p.is("( SELECT") && !p.is("( WITH") && !p.is("( (") {
+		s.Columns = p.names()
+	}
+	s.Query = p.query()
+	return s
+}
+
+func (p *parser) tableName() Name {
+	name := p.name()
+	if p.is(".") {
+		p.unsupported("a catalog or a database", "name the table alone")
+	}
+	if p.is("-") {
+		p.fail(name.Pos, "a name with a dash needs backquotes")
+	}
+	return name
+}
+
+func (p *parser) createView() *View {
+	v := &View{IfNotExists: p.accept("IF NOT EXISTS"), Name: p.tableName(), Columns: p.names()}
+	p.comment()
+	p.expect("AS")
+	v.Query = p.query()
+	return v
+}
+
+func (p *parser) comment() {
+	if p.accept("COMMENT") {
+		p.text()
+	}
+}
+
+func (p *parser) option() Option {
+	o := Option{Pos: p.pos(), Key: p.text()}
+	if !p.accept("=") {
+		p.fail(p.pos(), "expected = after the key")
+	}
+	o.Value = p.text()
+	return o
+}
+
+func (p *parser) createTable() *CreateTable {
+	t := &CreateTable{IfNotExists: p.accept("IF NOT EXISTS"), Name: p.tableName()}
+	if p.accept("(") {
+		for more := true; more; more = p.accept(",") {
+			p.tableElement(t)
+		}
+		if !p.accept(")") {
+			p.expected("a comma or )")
+		}
+	}
+	p.comment()
+	p.refuse(unsupportedInTable)
+	if p.accept("WITH (") && !p.accept(")") {
+		if t.Options = commaList(p, p.option); !p.accept(")") {
+			p.fail(p.pos(), "expected a comma or ) after the value")
+		}
+	}
+	p.refuse(unsupportedInTable)
+	return t
+}
+
+func (p *parser) tableElement(t *CreateTable) {
+	if p.peek(2).key == "PRIMARY" && p.accept("CONSTRAINT") {
+		p.name()
+	}
+	switch at := p.pos(); {
+	case p.accept("PRIMARY KEY"):
+		if !p.is("(") {
+			p.expected("(")
+		}
+		p.primaryKey(t, p.names())
+	case p.accept("WATERMARK FOR"):
+		if t.Watermark != nil {
+			p.fail(at, "the table has a WATERMARK already; remove one")
+		}
+		t.TimeColumn = p.name()
+		p.expect("AS")
+		t.Watermark = p.expr()
+	default:
+		t.Columns = append(t.Columns, p.columnDef(t))
+		p.comment()
+	}
+}
+
+func (p *parser) primaryKey(t *CreateTable, columns []Name) {
+	if t.PrimaryKey != nil {
+		p.fail(p.pos(), "the table has a PRIMARY KEY already; list all its columns in one")
+	}
+	t.PrimaryKey = columns
+	p.accept("NOT ENFORCED")
+}
+
+func (p *parser) columnDef(t *CreateTable) ColumnDef {
+	c := ColumnDef{Name: p.name()}
+	if p.accept("AS") {
+		c.Computed = p.expr()
+		return c
+	}
+	c.Type = p.dataType()
+	c.NotNull = !p.accept("NULL") && p.accept("NOT NULL")
+	if p.accept("METADATA") {
+		if c.Metadata = c.Name.Text; p.accept("FROM") {
+			c.Metadata = p.text()
+		}
+		c.Virtual = p.accept("VIRTUAL")
+	}
+	if p.accept("PRIMARY KEY") {
+		p.primaryKey(t, []Name{c.Name})
+	}
+	return c
+}

@@ -1,0 +1,115 @@
+package syntax
+
+import "strings"
+
+// unsupported returns the error for a construct that Weir cannot run.
+func unsupported(at Pos, what, instead string) *Error {
+	return Errorf(at, "%s is not supported; %s", what, instead)
+}
+
+// construct is a part of the dialect that Weir cannot run.
+type construct struct {
+	// starts has the phrases that begin the construct, separated by |.
+	starts string
+	// name is empty if the phrase names the construct.
+	name, instead string
+}
+
+const (
+	useJoin    = "use the verb join in a pipeline file"
+	useTop     = "use the verb top in a pipeline file, or sort the output of weir sql --final"
+	useWindow  = "write FROM TUMBLE(t, time, size) or HOP, and GROUP BY window_start, window_end"
+	useJSON    = "declare the column as STRING and read its parts with JSON_VALUE"
+	useProcess = "use the verb process or call in a pipeline file"
+	useOver    = "use GROUP BY, or the verbs top and deduplicate in a pipeline file"
+	useQueries = "write one INSERT for each part"
+)
+
+// The constructs, by the place in which they can begin.
+var (
+	unsupportedStatements = []construct{
+		{"UPDATE|DELETE|MERGE|TRUNCATE|INSERT OVERWRITE|UPSERT", "", "use INSERT INTO a table with a PRIMARY KEY"},
+		{"DROP|ALTER|RESET|CREATE OR REPLACE", "", "a script starts without tables and settings, so edit their statements"},
+		{"SHOW|DESCRIBE|DESC|ANALYZE", "", "use EXPLAIN, or weir topics"},
+		{"USE|CREATE CATALOG|CREATE DATABASE", "", "declare each topic with CREATE TABLE"},
+		{"CREATE FUNCTION|CREATE TEMPORARY FUNCTION|CREATE TEMPORARY SYSTEM FUNCTION|ADD JAR|LOAD MODULE|CALL", "", useProcess},
+		{"CREATE STREAM|CREATE SOURCE|CREATE SINK|CREATE MATERIALIZED TABLE", "", "use CREATE TABLE and INSERT INTO"},
+	}
+	unsupportedInTable = []construct{
+		{"AS", "CREATE TABLE AS", "use CREATE TABLE with columns, and INSERT INTO"},
+		{"LIKE", "CREATE TABLE LIKE", "repeat the columns and options"},
+		{"PARTITIONED BY|DISTRIBUTED", "", "the key decides the partition, so set 'key.fields'"},
+	}
+	unsupportedQueries = []construct{{"VALUES", "", "put the rows into a file or a topic"}}
+	unsupportedInputs  = []construct{
+		{"SESSION (|CUMULATE (", "", "use TUMBLE or HOP, or window in a pipeline file"},
+		{"UNNEST (|LATERAL", "", "use the verb flat_map in a pipeline file"},
+	}
+	unsupportedAfterInput = []construct{
+		{", UNNEST|CROSS JOIN UNNEST|LEFT JOIN UNNEST", "UNNEST", "use the verb flat_map in a pipeline file"},
+		{"JOIN|INNER|LEFT|RIGHT|FULL|CROSS|NATURAL|,", "JOIN", useJoin},
+		{"FOR SYSTEM_TIME", "", useJoin},
+		{"MATCH_RECOGNIZE (", "", useProcess},
+		{"TABLESAMPLE", "", "use WHERE hashBucket(id, 100) < 10"},
+		{"/*+", "a hint on a table", "put its options into CREATE TABLE"},
+	}
+	unsupportedGroups = []construct{
+		{"ROLLUP (|CUBE (|GROUPING SETS", "", useQueries},
+		{"ALL", "GROUP BY ALL", "list the columns"},
+	}
+	unsupportedClauses = []construct{
+		{"ORDER BY|LIMIT|OFFSET|FETCH|QUALIFY", "", useTop},
+		{"WINDOW", "", useOver},
+		{"EXCEPT|INTERSECT", "", useJoin},
+		{"EMIT CHANGES", "", "remove it, because every query emits its changes"},
+	}
+	unsupportedOperands = []construct{
+		{"EXISTS", "", useJoin},
+		{"( SELECT|( WITH|SELECT", "a subquery in an expression", "put it into FROM, or " + useJoin},
+		{"ARRAY [|MAP [", "", useJSON},
+		{"TUMBLE (|HOP (|SESSION (", "a window outside FROM", useWindow},
+		{"TUMBLE_START (|TUMBLE_END (|HOP_START (|HOP_END (|SESSION_START (|SESSION_END (", "", useWindow},
+		{"JSON_OBJECT (|JSON_ARRAY (", "", "use the verb map in a pipeline file"},
+	}
+	unsupportedOperators = []construct{
+		{"[", "an index into an ARRAY or a MAP", useJSON},
+		{".", "a field of a ROW", useJSON},
+		{"->", "", "use ->> or JSON_QUERY"},
+		{"==", "", "write ="},
+		{"&&", "", "write AND"},
+		{"SIMILAR TO|NOT SIMILAR TO", "", "use REGEXP(text, pattern)"},
+		{"BETWEEN SYMMETRIC", "", "order the bounds with LEAST and GREATEST"},
+		{"AT TIME ZONE", "", "use CONVERT_TZ"},
+	}
+	unsupportedAfterCall = []construct{{"OVER|WITHIN GROUP|IGNORE NULLS|RESPECT NULLS", "", useOver}}
+	unsupportedInCall    = []construct{
+		{"ORDER BY", "ORDER BY in a call", useTop},
+		{"RETURNING|DEFAULT|NULL ON|ERROR ON", "", "use CAST and COALESCE around the call"},
+	}
+	unsupportedTypes = []construct{
+		{"ARRAY|MAP|ROW|MULTISET|VARIANT", "", useJSON},
+		{"TIME|BYTES|BINARY|VARBINARY|RAW|INTERVAL", "", "use STRING or BIGINT"},
+		{"WITH TIME ZONE", "", "use TIMESTAMP_LTZ"},
+	}
+)
+
+// refuse fails if one of the constructs comes next.
+func (p *parser) refuse(constructs []construct) {
+	for _, c := range constructs {
+		for phrase := range strings.SplitSeq(c.starts, "|") {
+			if !p.is(phrase) {
+				continue
+			}
+			if c.name == "" {
+				c.name = strings.TrimRight(phrase, " ([")
+			}
+			p.unsupported(c.name, c.instead)
+		}
+	}
+}
+
+func (p *parser) unsupported(what, instead string) {
+	if p.err == nil {
+		p.err = unsupported(p.pos(), what, instead)
+	}
+}

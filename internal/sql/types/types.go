@@ -1,0 +1,158 @@
+// Package types defines the SQL types, and the type that results when two of them meet.
+package types
+
+import "fmt"
+
+// Kind is a type without its precision and scale.
+type Kind uint8
+
+// The kinds. Numbers and times are each ordered from the narrowest to the widest.
+const (
+	// Invalid is the kind of an expression whose error has been reported.
+	Invalid Kind = iota
+	// Null is the kind of the literal NULL.
+	Null
+	Boolean
+	TinyInt
+	SmallInt
+	Int
+	BigInt
+	Decimal
+	Double
+	String
+	// Date is held as days since 1970, and the timestamps as milliseconds.
+	Date
+	Timestamp
+	TimestampLTZ
+	// Millis and Months are the two kinds of intervals.
+	Millis
+	Months
+	// Row is the list of values that forms a group key.
+	Row
+)
+
+var names = [...]string{
+	Invalid: "INVALID", Null: "NULL", Boolean: "BOOLEAN", TinyInt: "TINYINT", SmallInt: "SMALLINT", Int: "INT",
+	BigInt: "BIGINT", Decimal: "DECIMAL", Double: "DOUBLE", String: "STRING", Date: "DATE", Timestamp: "TIMESTAMP",
+	TimestampLTZ: "TIMESTAMP_LTZ", Millis: "INTERVAL DAY TO SECOND", Months: "INTERVAL YEAR TO MONTH", Row: "ROW",
+}
+
+// MaxPrecision limits the digits of a DECIMAL.
+const MaxPrecision = 38
+
+// Type is a SQL type. Every type includes null.
+type Type struct {
+	Kind Kind
+	// Precision counts all digits of a decimal, or the digits of a timestamp's fraction.
+	Precision int
+	// Scale counts the digits after the point of a decimal.
+	Scale int
+}
+
+// Of returns the type of a kind. A timestamp has three digits.
+func Of(k Kind) Type {
+	t := Type{Kind: k}
+	if t.IsTimestamp() {
+		t.Precision = 3
+	}
+	return t
+}
+
+// DecimalOf returns a decimal type. If precision exceeds MaxPrecision, the scale shrinks by the
+// excess, but not below six digits.
+func DecimalOf(precision, scale int) Type {
+	if excess := precision - MaxPrecision; excess > 0 {
+		precision, scale = MaxPrecision, max(scale-excess, min(scale, 6))
+	}
+	return Type{Kind: Decimal, Precision: precision, Scale: scale}
+}
+
+// String returns the type as SQL.
+func (t Type) String() string {
+	switch {
+	case t.Kind == Decimal:
+		return fmt.Sprintf("DECIMAL(%d,%d)", t.Precision, t.Scale)
+	case t.IsTimestamp():
+		return fmt.Sprintf("%s(%d)", names[t.Kind], t.Precision)
+	}
+	return names[t.Kind]
+}
+
+// IsInteger reports whether t is one of TINYINT to BIGINT.
+func (t Type) IsInteger() bool { return t.Kind >= TinyInt && t.Kind <= BigInt }
+
+// IsNumber reports whether t is an integer, a DECIMAL or a DOUBLE.
+func (t Type) IsNumber() bool { return t.Kind >= TinyInt && t.Kind <= Double }
+
+// IsTimestamp reports whether t is a TIMESTAMP or a TIMESTAMP_LTZ.
+func (t Type) IsTimestamp() bool { return t.Kind == Timestamp || t.Kind == TimestampLTZ }
+
+// IsTime reports whether t is a timestamp or a DATE.
+func (t Type) IsTime() bool { return t.Kind == Date || t.IsTimestamp() }
+
+// IsInterval reports whether t is an interval.
+func (t Type) IsInterval() bool { return t.Kind == Millis || t.Kind == Months }
+
+// IsStorable reports whether a column can have the type.
+func (t Type) IsStorable() bool { return t.Kind >= Boolean && t.Kind <= TimestampLTZ }
+
+// Bits returns the width of an integer type.
+func (t Type) Bits() int { return 8 << (t.Kind - TinyInt) }
+
+// WholeDigits returns the number of digits before the point of an integer or a decimal.
+func (t Type) WholeDigits() int {
+	if t.IsInteger() {
+		return [...]int{3, 5, 10, 19}[t.Kind-TinyInt]
+	}
+	return t.Precision - t.Scale
+}
+
+// Common returns the type that holds the values of a and b, and reports whether there is one.
+func Common(a, b Type) (Type, bool) {
+	if a.Kind > b.Kind {
+		a, b = b, a
+	}
+	switch {
+	case a == b, a.Kind == Null:
+		return b, b.IsStorable() || b.Kind == Null
+	case a.IsNumber() && b.Kind == Decimal:
+		whole := max(a.WholeDigits(), b.WholeDigits())
+		scale := min(max(a.Scale, b.Scale), MaxPrecision-whole)
+		return DecimalOf(whole+scale, scale), true
+	case a.IsTime() && b.IsTime():
+		return Type{Kind: b.Kind, Precision: max(a.Precision, b.Precision)}, true
+	}
+	return b, a.IsNumber() && b.IsNumber()
+}
+
+// Castable reports whether CAST converts from one type to the other.
+func Castable(from, to Type) bool {
+	switch {
+	case from.Kind == Null:
+		return true
+	case !from.IsStorable():
+		return false
+	case from.Kind == String, to.Kind == String:
+		return true
+	case to.Kind == Boolean:
+		return from.Kind == Boolean || from.IsInteger()
+	}
+	return from.IsTime() == to.IsTime()
+}
+
+// Assignable reports whether INSERT converts from one type to the other without a CAST.
+func Assignable(from, to Type) bool {
+	return from.Kind == Null || from.Kind == to.Kind || from.IsTimestamp() && to.IsTimestamp() ||
+		from.IsNumber() && to.IsNumber() && from.Kind < to.Kind
+}
+
+// Lossless reports whether an assignment keeps different values apart.
+func Lossless(from, to Type) bool {
+	switch {
+	case to.Kind == Double:
+		return from.Kind == Double
+	case to.IsTimestamp():
+		return to.Precision >= min(from.Precision, 3)
+	}
+	return to.Scale >= from.Scale
+}
