@@ -1,0 +1,186 @@
+package check
+
+import (
+	"cmp"
+	"crypto/sha256"
+	"fmt"
+	"maps"
+	"slices"
+	"strconv"
+	"strings"
+
+	"github.com/weirstream/weir/internal/sql/connector"
+	"github.com/weirstream/weir/internal/sql/syntax"
+	"github.com/weirstream/weir/internal/sql/types"
+)
+
+// groupBy checks GROUP BY and HAVING.
+func (c *checker) groupBy(r *Relation, in *input, s *syntax.Select, g Group) {
+	in.names.selected = r.Columns
+	var keys []*Expr
+	for _, e := range s.GroupBy {
+		key := c.storable(c.bind(in.names, e))
+		if e.Kind == syntax.Literal && e.Type.IsInteger() {
+			if n, _ := strconv.Atoi(e.Text); n >= 1 && n <= len(r.Columns) {
+				key = c.place(e.Pos, r.Columns[n-1].Value)
+			} else {
+				key = c.fail(e.Pos, "GROUP BY %s names no column of the SELECT list, expected 1 to %d", e.Text, len(r.Columns))
+			}
+		}
+		keys = append(keys, c.perRow(key, "GROUP BY"))
+	}
+	if s.Having != nil {
+		r.Query.Having = c.condition(in.names, s.Having, "HAVING")
+	}
+	g.Global = keys == nil
+	c.group(r, in, keys, g)
+}
+
+// groups reports whether keys include both bounds of w, which may be nil.
+func (w *Window) groups(keys []*Expr) bool {
+	has := func(bound *Expr) bool {
+		return slices.ContainsFunc(keys, func(k *Expr) bool { return k.Text == bound.Text })
+	}
+	return w != nil && has(w.start) && has(w.end)
+}
+
+// grouping rewrites the expressions of a query to read the results of its Group.
+type grouping struct {
+	*checker
+	overTable bool
+	// reads has, by canonical text, the expressions that the group makes available.
+	reads map[string]*Expr
+	// aggregates are by field.
+	aggregates map[string]Aggregate
+	// broken is true if a key has an error.
+	broken bool
+}
+
+// group gives r a Group with the given keys, and completes r.
+func (c *checker) group(r *Relation, in *input, keys []*Expr, group Group) {
+	c.requireOldRows(r.Pos, in.Facts, "GROUP BY or DISTINCT")
+	g := grouping{checker: c, overTable: in.Updating, reads: map[string]*Expr{}, aggregates: map[string]Aggregate{}}
+	var available []Column
+	if in.window.groups(keys) {
+		group.Window, available = in.window, g.windowColumns(in.window)
+	}
+	if in.Updating || group.Window != nil { // the input or the window bounds the state
+		group.TTL = connector.Forever
+	}
+	r.Facts = Facts{Updating: group.Window == nil, Timed: in.Timed, Expires: group.TTL != "" && group.TTL != connector.Forever}
+	group.Key, r.Key = g.key(r, keys)
+	g.columns(r.Columns)
+	if having := r.Query.Having; having != nil {
+		c.requireOldRows(having.Pos, r.Facts, "HAVING")
+		r.Query.Having = g.rewrite(having)
+	}
+	if len(g.aggregates) == 0 { // the verb needs a field, and this one never changes
+		g.store("present$", "max", intLiteral(1), types.Of(types.Int), r.Pos)
+	}
+	for _, field := range slices.Sorted(maps.Keys(g.aggregates)) {
+		group.Aggregates = append(group.Aggregates, g.aggregates[field])
+	}
+	r.Query.Group = &group
+	c.project(r, append(available, r.Key...))
+}
+
+// windowColumns makes the bounds of w available, and returns the new event time.
+func (g *grouping) windowColumns(w *Window) []Column {
+	g.reads[w.start.Text] = stored(w.start, Field, "window_start")
+	g.reads[w.end.Text] = stored(w.end, Field, "window_end")
+	g.reads[w.time.Text] = cast(later(g.reads[w.end.Text], -1), w.time.Type)
+	return []Column{{read: g.reads[w.time.Text], isTime: true}}
+}
+
+// key returns the key and its parts. They are sorted, so that their order in the query may change.
+func (g *grouping) key(r *Relation, keys []*Expr) (row *Expr, parts []Column) {
+	var values []*Expr
+	for _, key := range slices.SortedFunc(slices.Values(keys), func(a, b *Expr) int { return cmp.Compare(a.Text, b.Text) }) {
+		if g.broken = g.broken || key.has(hasError); key.Constant() || g.reads[key.Text] != nil {
+			continue
+		}
+		values = append(values, g.withoutHop(key))
+		read, name := stored(key, Part, "KEY", intLiteral(len(values))), cmp.Or(key.column, key.Text)
+		if i := slices.IndexFunc(r.Columns, func(c Column) bool { return c.Value.Text == key.Text }); i >= 0 {
+			name = r.Columns[i].Name
+		}
+		g.reads[key.Text], parts = read, append(parts, Column{Name: name, read: read, fromKey: read})
+	}
+	row = g.apply(r.Pos, "ROW", values...)
+	for _, part := range parts { // the stored meaning of a part quotes the whole key
+		part.read.weight = len(part.read.Text) + row.weight
+	}
+	return row, parts
+}
+
+// columns rewrites the SELECT list. An aggregate with an alias is stored under that alias, and its
+// other uses share the field.
+func (g *grouping) columns(columns []Column) {
+	named := map[string]int{}
+	for i, c := range columns {
+		if c.Value.Op == aggregateCall && !strings.Contains(c.Name, "$") {
+			named[c.Name] = i
+		}
+	}
+	own := make([]*Expr, len(columns))
+	for _, name := range slices.Sorted(maps.Keys(named)) {
+		i := named[name]
+		own[i] = g.aggregate(fieldFor(name), columns[i].Value)
+		g.reads[columns[i].Value.Text] = cmp.Or(g.reads[columns[i].Value.Text], own[i])
+	}
+	for i, c := range columns {
+		columns[i].Value = g.place(c.Value.Pos, cmp.Or(own[i], g.rewrite(c.Value)))
+	}
+}
+
+func (g *grouping) rewrite(e *Expr) *Expr {
+	switch {
+	case g.broken, g.exhausted():
+		return invalid()
+	case e.Constant(), e.has(hasError):
+		return e
+	case g.reads[e.Text] != nil:
+		return g.reads[e.Text]
+	case e.Op == aggregateCall:
+		digest := sha256.Sum256([]byte(e.Text))
+		return g.aggregate(fmt.Sprintf("%s$%x", e.Name, digest[:6]), e)
+	case e.column != "":
+		return g.fail(e.Pos, "%s is not in GROUP BY; add it there, or use an aggregate such as MAX(%[1]s)", e.column)
+	}
+	args := make([]*Expr, len(e.Args))
+	for i, arg := range e.Args {
+		args[i] = g.rewrite(arg)
+	}
+	return g.place(e.Pos, newExpr(e.Op, e.Name, e.Type, args...))
+}
+
+// aggregate stores the aggregate e, and returns the expression that reads it.
+func (g *grouping) aggregate(field string, e *Expr) *Expr {
+	arg := g.withoutHop(e.Args[0])
+	if g.overTable && (e.Name == "first" || e.Name == "last") {
+		return g.refuse(e.Pos, strings.ToUpper(e.Name)+"_VALUE over rows that change", "use MIN or MAX")
+	}
+	if e.Name != "avg" {
+		return g.store(field, e.Name, arg, e.Type, e.Pos)
+	}
+	// The verb's avg of integers is a float, which would lose digits.
+	sumType, countType := g.apply(e.Pos, "SUM", arg).Type, e.Type
+	if countType.Kind == types.Decimal {
+		countType = types.Of(types.BigInt)
+	}
+	return g.apply(e.Pos, "/", g.store(field+"$sum", "sum", arg, sumType, e.Pos), g.store(field+"$count", "count", arg, countType, e.Pos))
+}
+
+func (g *grouping) store(field, function string, arg *Expr, t types.Type, at syntax.Pos) *Expr {
+	a := Aggregate{Field: field, Function: function, Argument: arg, Pos: at, OfNothing: cast(null(), t)}
+	if function == "count" || function == "count_distinct" {
+		a.OfNothing = intLiteral(0)
+	}
+	if function == "count" {
+		if a.Argument = nil; arg.Op != Literal || arg.Type.Kind == types.Null {
+			a.Argument = g.apply(at, "NOT", g.apply(at, "IS NULL", arg))
+		}
+	}
+	g.aggregates[field] = a
+	return stored(&Expr{Type: t, weight: arg.weight, traits: arg.traits & hasError}, Field, field)
+}

@@ -1,0 +1,186 @@
+package check
+
+import (
+	"slices"
+	"strings"
+
+	"github.com/weirstream/weir/internal/sql/connector"
+	"github.com/weirstream/weir/internal/sql/syntax"
+	"github.com/weirstream/weir/internal/sql/types"
+)
+
+// Result is the name of the output of a SELECT statement.
+const Result = "result"
+
+// Output is an INSERT, or the result of a SELECT statement.
+type Output struct {
+	// Relation has a Query, and its columns are the fields of the records to write.
+	Relation *Relation
+	// Target is nil for a SELECT.
+	Target *Table
+	// Key is nil if the target has no key columns. For a table it reads the key alone, because a
+	// tombstone has no more. For a stream it has the same input as the columns.
+	Key *Expr
+}
+
+// output checks an *Insert or a *Select. It returns nil after an error.
+func (c *checker) output(s syntax.Statement) *Output {
+	if insert, ok := s.(*syntax.Insert); ok {
+		return c.insert(insert)
+	}
+	r := c.query(Result, s.(*syntax.Select))
+	if r == nil {
+		return nil
+	}
+	taken := fieldSet{}
+	for i, column := range r.Columns {
+		r.Columns[i].Field, r.Columns[i].Value = taken.claim(column.Name), c.written(column.Value, false)
+	}
+	return &Output{Relation: r}
+}
+
+// written returns e in the form that JSON has for its type.
+func (c *checker) written(e *Expr, iso bool) *Expr {
+	switch {
+	case !e.Type.IsTime():
+		return e
+	case iso:
+		return c.apply(e.Pos, "JSON_TIME", e, stringLiteral("T"))
+	}
+	return c.apply(e.Pos, "JSON_TIME", e, stringLiteral(" "))
+}
+
+func (c *checker) insert(s *syntax.Insert) *Output {
+	earlier := len(c.Errors)
+	target := c.lookup(s.Table)
+	if target == nil {
+		return nil
+	}
+	r, t := c.query(target.Name, s.Query), target.Table
+	switch {
+	case r == nil, c.exhausted():
+		return nil
+	case t == nil:
+		c.Errorf(s.Table.Pos, "%s is a view; INSERT needs a table", target.Name)
+	case t.Format == connector.Debezium || t.Format == connector.Avro:
+		c.Unsupported(s.Table.Pos, "writing "+t.Format, "use json, or a sink in a pipeline file")
+	case r.Updating && !t.Upsert:
+		c.Errorf(s.Table.Pos, "the rows of the query change, so %s needs 'connector' = 'upsert-kafka' and %s", t.Name, wantedKey(r))
+	}
+	if len(c.Errors) > earlier {
+		return nil
+	}
+	if !r.Updating && t.key != nil {
+		// An operator sets its new key first, and the columns of the query may read the old one.
+		r = c.selectAll(r, "-keyed")
+	}
+	assigned := c.assign(s, t, r)
+	if len(c.Errors) > earlier || assigned == nil {
+		return nil
+	}
+	return c.write(s.Table.Pos, t, r, assigned)
+}
+
+// write replaces the columns of r by the fields of t.
+func (c *checker) write(at syntax.Pos, t *Table, r *Relation, assigned []Column) *Output {
+	r.Columns = nil
+	for i, def := range t.columns {
+		if assigned[i].Value != nil && !t.onlyInKey(i) {
+			value := c.written(cast(assigned[i].Value, def.Type), t.ISOValue)
+			r.Columns = append(r.Columns, Column{Name: def.Name.Text, Field: def.Name.Text, Value: value})
+		}
+	}
+	if r.Columns == nil {
+		c.Errorf(at, "%s has no column for the value of a record; add one, or remove 'value.fields-include'", t.Name)
+	}
+	if r.Updating && !c.keysAgree(at, t, r, assigned) {
+		return nil
+	}
+	return &Output{Relation: r, Target: t, Key: c.sinkKey(t, assigned, r.Updating)}
+}
+
+// assign returns the column of r for each column of t. Those that are not written have no Value.
+func (c *checker) assign(s *syntax.Insert, t *Table, r *Relation) []Column {
+	assigned := make([]Column, len(t.columns))
+	var writable []int
+	var names []string
+	for i, def := range t.columns {
+		if def.Metadata != "" && !def.Virtual {
+			c.Unsupported(def.Name.Pos, "writing a METADATA column", "add VIRTUAL, or use the option 'weir.timestamp'")
+		} else if def.Computed == nil && !def.Virtual {
+			writable, names = append(writable, i), append(names, def.Name.Text)
+			assigned[i] = Column{Value: c.place(s.Table.Pos, null()), fromKey: null()}
+		}
+	}
+	targets := writable
+	if s.Columns != nil {
+		targets = nil
+	}
+	for _, name := range s.Columns {
+		i := c.find("column", name, names)
+		if i < 0 {
+			return nil
+		}
+		if slices.Contains(targets, writable[i]) {
+			c.Errorf(name.Pos, "%s is in the list twice; remove one", name.Text)
+			return nil
+		}
+		targets = append(targets, writable[i])
+	}
+	if len(targets) != len(r.Columns) {
+		c.Errorf(s.Table.Pos, "INSERT INTO %s takes %d columns, and the query has %d", t.Name, len(targets), len(r.Columns))
+		return nil
+	}
+	for n, i := range targets {
+		assigned[i] = r.Columns[n]
+		if value, def := assigned[i].Value, t.columns[i]; !types.Assignable(value.Type, def.Type) && !value.has(hasError) {
+			c.Errorf(value.Pos, "this is of type %s, and goes into the column %s of type %s; reorder the columns, or use CAST",
+				value.Type, def.Name.Text, def.Type)
+		}
+	}
+	return assigned
+}
+
+func wantedKey(r *Relation) string {
+	if len(r.Key) == 0 {
+		return "a PRIMARY KEY that gets a constant, because the query has one row"
+	}
+	return "a PRIMARY KEY that gets the unique key of the query (" + strings.Join(namesOf(r.Key), ", ") + ") unchanged"
+}
+
+// keysAgree reports whether each row of r has a key of its own in t, which never changes.
+func (c *checker) keysAgree(at syntax.Pos, t *Table, r *Relation, assigned []Column) bool {
+	agree, covered := true, map[string]bool{}
+	var names []string
+	for _, i := range t.key {
+		names = append(names, t.columns[i].Name.Text)
+		if part := assigned[i].fromKey; part == nil {
+			agree = false
+		} else if types.Lossless(part.Type, t.columns[i].Type) {
+			covered[part.Text] = true
+		}
+	}
+	if agree = agree && !slices.ContainsFunc(r.Key, func(part Column) bool { return !covered[part.fromKey.Text] }); !agree {
+		c.Errorf(at, "%s has the PRIMARY KEY (%s), and needs %s",
+			t.Name, strings.Join(names, ", "), wantedKey(r))
+	}
+	return agree
+}
+
+func (c *checker) sinkKey(t *Table, assigned []Column, updating bool) *Expr {
+	var members []*Expr
+	for _, i := range t.key {
+		value := assigned[i].Value
+		if updating {
+			value = assigned[i].fromKey
+		}
+		members = append(members, stringLiteral(t.columns[i].Name.Text), c.written(cast(value, t.columns[i].Type), t.ISOKey))
+	}
+	switch {
+	case members == nil:
+		return nil
+	case t.KeyFormat == connector.Raw:
+		return c.place(t.Pos, members[1])
+	}
+	return c.apply(t.Pos, "KEY_OBJECT", members...)
+}

@@ -1,0 +1,181 @@
+package check
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/weirstream/weir/internal/sql/connector"
+	"github.com/weirstream/weir/internal/sql/syntax"
+)
+
+// query returns a new relation with a Query, or nil if an error leaves its columns unknown.
+func (c *checker) query(name string, s *syntax.Select) *Relation {
+	if !c.admit(s.Pos, max(len(s.Items), len(s.GroupBy))) {
+		return nil
+	}
+	defer func(outer int) { c.visible = c.visible[:outer] }(len(c.visible))
+	for _, v := range s.With {
+		c.declare(v.Name, c.view(name+"-"+v.Name.Text, v))
+	}
+	in := c.from(name, s)
+	if in == nil {
+		return nil
+	}
+	r := &Relation{Name: name, Pos: s.Pos, Facts: in.Facts, Query: &Query{Input: in.Relation}}
+	if r.Columns = c.items(in.names, s); r.Columns == nil {
+		return nil
+	}
+	if s.Where != nil {
+		r.Query.Where = c.withoutHop(c.perRow(c.condition(in.names, s.Where, "WHERE"), "WHERE"))
+		c.requireOldRows(s.Where.Pos, in.Facts, "WHERE")
+	}
+	group := c.hints(s)
+	aggregates := s.Grouped || s.Having != nil ||
+		slices.ContainsFunc(r.Columns, func(c Column) bool { return c.Value.has(hasAggregate) })
+	switch {
+	case aggregates:
+		c.groupBy(r, in, s, group)
+	case s.Distinct:
+		c.group(r, in, valuesOf(r.Columns), group)
+	default:
+		c.project(r, in.names.columns)
+	}
+	c.requireHopGroup(r, in.window)
+	if aggregates && s.Distinct {
+		return c.distinctOf(r, group)
+	}
+	return r
+}
+
+func valuesOf(columns []Column) (values []*Expr) {
+	for _, c := range columns {
+		values = append(values, c.Value)
+	}
+	return values
+}
+
+// items returns the SELECT list with Name and Value, or nil after an error.
+func (c *checker) items(names *scope, s *syntax.Select) (columns []Column) {
+	for _, item := range s.Items {
+		switch e := item.Expr; {
+		case e.Kind != syntax.Star:
+			value := c.storable(c.bind(names, e))
+			name := cmp.Or(item.Alias.Text, value.column, e.Name.Text, fmt.Sprintf("%s%d", unnamed, len(columns)))
+			columns = append(columns, Column{Name: name, Value: value})
+		case !names.isTable(&c.binder, e.Table):
+			return nil
+		case len(names.columns) == 0:
+			c.Errorf(e.Pos, "* finds no columns; add FROM, or declare the columns with CREATE TABLE")
+			return nil
+		default:
+			columns = append(columns, c.copies(e.Pos, names.columns)...)
+		}
+		if len(columns) > maxColumns {
+			c.Errorf(item.Expr.Pos, "a query may have %d columns", maxColumns)
+			return nil
+		}
+	}
+	return columns
+}
+
+// unnamed starts the name of a column without an alias.
+const unnamed = "EXPR$"
+
+func (c *checker) copies(at syntax.Pos, inputs []Column) (columns []Column) {
+	for _, in := range inputs {
+		columns = append(columns, Column{Name: in.Name, Value: c.place(at, in.reference())})
+	}
+	return columns
+}
+
+// project completes the columns of r. One that copies one of inputs stays a key or the event time.
+func (c *checker) project(r *Relation, inputs []Column) {
+	special := map[string]Column{}
+	for _, in := range inputs {
+		if in.fromKey != nil || in.isTime {
+			special[in.read.Text] = in
+		}
+	}
+	taken := fieldSet{}
+	for i := range r.Columns {
+		column := &r.Columns[i]
+		column.Field = taken.claim(fieldFor(column.Name))
+		column.read = stored(c.withoutHop(column.Value), Field, column.Field)
+		column.fromKey, column.isTime = special[column.Value.Text].fromKey, special[column.Value.Text].isTime
+		if column.Value.Constant() {
+			column.fromKey = column.Value
+		}
+	}
+}
+
+// ownFields are the names that records and windows use themselves.
+var ownFields = []string{"key", "value", "headers", "timestamp", "topic", "partition", "offset", "window_start", "window_end"}
+
+// fieldFor returns the field for a column between two operators.
+func fieldFor(name string) string {
+	if slices.Contains(ownFields, name) {
+		return name + "$"
+	}
+	return name
+}
+
+// fieldSet has the fields of one record.
+type fieldSet map[string]bool
+
+// claim adds and returns name, with a number after it if it is taken.
+func (s fieldSet) claim(name string) string {
+	field := name
+	for n := 0; s[field]; n++ {
+		field = fmt.Sprintf("%s%d", name, n)
+	}
+	s[field] = true
+	return field
+}
+
+// selectAll returns a further query that copies the columns of another.
+func (c *checker) selectAll(of *Relation, role string) *Relation {
+	r := &Relation{Name: of.Name + role, Pos: of.Pos, Facts: of.Facts, Query: &Query{Input: of}}
+	for i, column := range of.Columns {
+		r.Columns = append(r.Columns, c.copies(column.Value.Pos, of.Columns[i:i+1])...)
+	}
+	return r
+}
+
+// distinctOf returns the different rows of a query that has its own GROUP BY.
+func (c *checker) distinctOf(of *Relation, g Group) *Relation {
+	const role = "-distinct"
+	if g.Previously != "" {
+		g.Previously += role
+	}
+	r := c.selectAll(of, role)
+	c.group(r, &input{Relation: of}, valuesOf(r.Columns), g)
+	return r
+}
+
+// hints returns a Group with what the hints of s and the session say.
+func (c *checker) hints(s *syntax.Select) Group {
+	g := Group{Pos: s.Pos, TTL: c.script.Session.TTL}
+	for _, h := range s.Hints {
+		switch name := strings.ToUpper(h.Name.Text); {
+		case name != "PREVIOUSLY" && name != "STATE_TTL":
+			c.Warnf(h.Name.Pos, "the hint %s is ignored; Weir knows PREVIOUSLY and STATE_TTL", name)
+		case len(h.Args) != 1 || (h.Args[0].Value == "") != (name == "PREVIOUSLY"):
+			c.Errorf(h.Name.Pos, "expected PREVIOUSLY('old_name') or STATE_TTL('table' = '1 d')")
+		case name == "PREVIOUSLY":
+			g.Previously = h.Args[0].Key
+		default:
+			g.TTL = connector.Duration(h.Args[0], c.Report)
+		}
+	}
+	return g
+}
+
+// requireOldRows refuses a step that would have to take back the rows of a table that expires.
+func (c *checker) requireOldRows(at syntax.Pos, in Facts, step string) {
+	if in.Expires {
+		c.Unsupported(at, step+" after GROUP BY or DISTINCT with a TTL",
+			"use a window, or keep that state forever with /*+ STATE_TTL('table' = '0') */")
+	}
+}

@@ -1,0 +1,153 @@
+// Package check resolves the names and the types of a parsed script. Its result is a graph of relations
+// whose expressions read records, so that package lower has only to name and write the operators.
+package check
+
+import (
+	"maps"
+	"slices"
+
+	"github.com/weirstream/weir/internal/sql/connector"
+	"github.com/weirstream/weir/internal/sql/syntax"
+)
+
+// maxRelations limits the tables and queries of a script, and maxColumns the columns of each.
+const maxRelations, maxColumns = 500, 1000
+
+// Script is a checked script.
+type Script struct {
+	Session connector.Session
+	Tables  []*Table
+	// Inserts are the INSERT statements outside EXPLAIN.
+	Inserts []*Output
+	// Last has the outputs of the last SELECT or EXPLAIN, and LastPos its position.
+	Last    []*Output
+	LastPos syntax.Pos
+	Explain bool
+}
+
+// Files has, by table name, the columns that were found in files. Such a table is read from the file,
+// and has those columns unless the script declares others.
+type Files map[string][]syntax.ColumnDef
+
+type checker struct {
+	binder
+	script Script
+	files  Files
+	// visible has the tables and views, and then the entries of the enclosing WITH clauses.
+	visible   []binding
+	relations int
+}
+
+// binding gives a relation a name. The relation is nil after an error.
+type binding struct {
+	name     string
+	relation *Relation
+}
+
+// Check parses and checks a script. It returns nil if it has reported an error.
+func Check(text syntax.Source, files Files, report *syntax.Report) *Script {
+	statements, err := syntax.Parse(text)
+	if err != nil {
+		report.Errors = append(report.Errors, *err)
+		return nil
+	}
+	c := checker{binder: binder{Report: report}, files: files}
+	var settings []syntax.Option
+	undeclared := maps.Clone(files)
+	for _, s := range statements {
+		switch s := s.(type) {
+		case *syntax.Option:
+			settings = append(settings, *s)
+		case *syntax.CreateTable:
+			delete(undeclared, c.fileOf(s.Name))
+		}
+	}
+	c.script.Session = connector.ParseSession(settings, report)
+	for _, name := range slices.Sorted(maps.Keys(undeclared)) {
+		c.statement(&syntax.CreateTable{Name: syntax.Name{Text: name}})
+	}
+	for _, s := range statements {
+		if c.statement(s); c.exhausted() || c.relations > maxRelations {
+			break
+		}
+	}
+	if len(report.Errors) > 0 {
+		return nil
+	}
+	if c.script.Explain && c.script.Last == nil {
+		c.script.Last = c.script.Inserts
+	}
+	return &c.script
+}
+
+// fileOf returns the key of Files for a table, or "".
+func (c *checker) fileOf(table syntax.Name) string {
+	names := slices.Collect(maps.Keys(c.files))
+	if found := matches(syntax.Name{Text: table.Text}, names); len(found) == 1 {
+		return names[found[0]]
+	}
+	return ""
+}
+
+func (c *checker) statement(statement syntax.Statement) {
+	switch s := statement.(type) {
+	case *syntax.CreateTable:
+		if c.isNew(s.Name, s.IfNotExists) {
+			c.declare(s.Name, c.table(s))
+		}
+	case *syntax.View:
+		if c.isNew(s.Name, s.IfNotExists) {
+			c.declare(s.Name, c.view(s.Name.Text, s))
+		}
+	case *syntax.Insert:
+		c.script.Inserts = append(c.script.Inserts, c.output(s))
+	case *syntax.Select:
+		c.script.Last, c.script.LastPos, c.script.Explain = []*Output{c.output(s)}, s.Pos, false
+	case *syntax.Explain:
+		c.script.Last, c.script.LastPos, c.script.Explain = nil, s.Pos, true
+		for _, explained := range s.Statements {
+			c.script.Last = append(c.script.Last, c.output(explained))
+		}
+	}
+}
+
+func (c *checker) declare(name syntax.Name, r *Relation) {
+	c.visible = append(c.visible, binding{name.Text, r})
+}
+
+func (c *checker) isNew(name syntax.Name, mayExist bool) bool {
+	exists := slices.ContainsFunc(c.visible, func(b binding) bool { return b.name == name.Text })
+	if exists && !mayExist {
+		c.Errorf(name.Pos, "a table or a view called %s exists already; choose another name", name.Text)
+	}
+	return !exists
+}
+
+// lookup returns the innermost relation with a name, or nil after an error.
+func (c *checker) lookup(name syntax.Name) *Relation {
+	byName := map[string]*Relation{}
+	for _, b := range c.visible {
+		byName[b.name] = b.relation
+	}
+	names := slices.Sorted(maps.Keys(byName))
+	if i := c.find("table", name, names); i >= 0 {
+		return byName[names[i]]
+	}
+	return nil
+}
+
+// admit counts a table or a query, and reports whether the script is within its limits.
+func (c *checker) admit(at syntax.Pos, columns int) bool {
+	if c.relations++; c.relations == maxRelations+1 || columns > maxColumns {
+		c.Errorf(at, "a script may have %d tables and queries, each with %d columns", maxRelations, maxColumns)
+	}
+	return c.relations <= maxRelations && columns <= maxColumns
+}
+
+func (c *checker) view(name string, v *syntax.View) *Relation {
+	r := c.query(name, v.Query)
+	if r != nil {
+		c.rename(r.Columns, v.Columns)
+	}
+	return r
+}

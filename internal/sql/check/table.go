@@ -1,0 +1,216 @@
+package check
+
+import (
+	"slices"
+	"strconv"
+	"strings"
+
+	"github.com/weirstream/weir/internal/sql/connector"
+	"github.com/weirstream/weir/internal/sql/syntax"
+	"github.com/weirstream/weir/internal/sql/types"
+)
+
+// Table is a checked CREATE TABLE.
+type Table struct {
+	connector.Table
+	Name string
+	Pos  syntax.Pos
+	// File is the table's key in Files, or empty.
+	File string
+	// Fields are the columns in the value of a record.
+	Fields []syntax.ColumnDef
+	// Time computes the event time, and is nil without a watermark. Disorder is in milliseconds.
+	Time     *Expr
+	Disorder int64
+	// LineKey computes the primary key of a line in a file, and is otherwise nil.
+	LineKey *Expr
+
+	columns []syntax.ColumnDef
+	// key has the indexes of the columns in the key of a record.
+	key []int
+}
+
+// Tombstone is the metadata that tells whether a record has no value.
+const Tombstone = "tombstone"
+
+const metadataNames = "topic, partition, offset or timestamp"
+
+var metadata = map[string]types.Kind{
+	"topic": types.String, "partition": types.Int, "offset": types.BigInt, "timestamp": types.TimestampLTZ,
+}
+
+// ReadsPosition reports whether a column holds the topic or the offset of its record.
+func (t *Table) ReadsPosition() bool {
+	return slices.ContainsFunc(t.columns, func(c syntax.ColumnDef) bool { return c.Metadata == "topic" || c.Metadata == "offset" })
+}
+
+// onLines reports whether the records are the lines of a file, which have no keys.
+func (t *Table) onLines() bool { return t.File != "" || t.Format == "" }
+
+func (c *checker) table(def *syntax.CreateTable) *Relation {
+	earlier := len(c.Errors)
+	t := &Table{
+		Table: connector.Parse(def, c.Report), Name: def.Name.Text, Pos: def.Name.Pos,
+		File: c.fileOf(def.Name), columns: def.Columns,
+	}
+	if t.columns == nil && t.File == "" {
+		c.Unsupported(t.Pos, "a topic without columns", "list them after the name of the table")
+	} else if t.columns == nil {
+		t.columns = c.files[t.File]
+	}
+	if !c.admit(t.Pos, len(t.columns)) || len(c.Errors) > earlier {
+		return nil
+	}
+	r := &Relation{Name: t.Name, Pos: t.Pos, Table: t, Facts: Facts{Updating: def.PrimaryKey != nil}}
+	for _, column := range t.columns {
+		if slices.ContainsFunc(r.Columns, func(other Column) bool { return other.Name == column.Name.Text }) {
+			c.Errorf(column.Name.Pos, "the table has a column %s already; remove one", column.Name.Text)
+		}
+		r.Columns = append(r.Columns, Column{Name: column.Name.Text})
+	}
+	c.keyColumns(r, def.PrimaryKey)
+	c.readColumns(r)
+	c.checkRaw(t)
+	if r.Updating {
+		c.uniqueKey(r)
+	}
+	if def.Watermark != nil {
+		c.watermark(r, def)
+	}
+	c.script.Tables = append(c.script.Tables, t)
+	return r
+}
+
+// keyColumns sets Table.key.
+func (c *checker) keyColumns(r *Relation, names []syntax.Name) {
+	t := r.Table
+	switch changes := t.Upsert || t.Format == connector.Debezium; {
+	case changes && (names == nil || len(t.KeyFields) > 0):
+		c.Errorf(t.Pos, "upsert-kafka and debezium-json need a PRIMARY KEY, and take no 'key.fields'")
+	case !changes && names != nil && t.Format != "":
+		c.Errorf(names[0].Pos, "a PRIMARY KEY needs 'connector' = 'upsert-kafka'; for the key of a stream, set 'key.fields'")
+	}
+	for _, field := range t.KeyFields {
+		names = append(names, syntax.Name{Pos: t.Pos, Text: strings.TrimSpace(field)})
+	}
+	columns := namesOf(r.Columns)
+	for _, name := range names {
+		switch i := c.find("column", name, columns); {
+		case i < 0:
+		case t.columns[i].Computed != nil || t.columns[i].Metadata != "" || slices.Contains(t.key, i):
+			c.Errorf(name.Pos, "%s cannot be in the key, which takes each column once, and no computed or METADATA column", name.Text)
+		default:
+			t.key = append(t.key, i)
+		}
+	}
+}
+
+// keyPart reads the column with an index from the key of a Kafka record.
+func (t *Table) keyPart(i int) *Expr {
+	// Debezium's keys are decoded, which replaces an object with one member by that member.
+	if t.KeyFormat == connector.Raw || t.Format == connector.Debezium && len(t.key) == 1 {
+		return newExpr(Part, "KEY", t.columns[i].Type)
+	}
+	return newExpr(Part, "KEY", t.columns[i].Type, stringLiteral(t.columns[i].Name.Text))
+}
+
+func (t *Table) onlyInKey(i int) bool { return t.ExceptKey && slices.Contains(t.key, i) }
+
+func (c *checker) readColumns(r *Relation) {
+	t := r.Table
+	var plain []Column
+	for i, def := range t.columns {
+		switch column := &r.Columns[i]; {
+		case def.Computed != nil:
+			continue
+		case def.Metadata != "":
+			column.read = c.metadata(def, r.Updating)
+		case t.onlyInKey(i) && !t.onLines():
+			column.read = t.keyPart(i)
+		case t.Format == connector.Raw && !t.onLines():
+			column.read, t.Fields = newExpr(Part, "VALUE", def.Type), append(t.Fields, def)
+		default:
+			column.read, t.Fields = newExpr(Field, def.Name.Text, def.Type), append(t.Fields, def)
+		}
+		if def.Type.IsTimestamp() && def.Type.Precision > 3 {
+			c.Warnf(def.Name.Pos, "%s keeps only three digits of a second; declare it with the precision (3)", def.Name.Text)
+		}
+		if def.NotNull && !slices.Contains(t.key, i) {
+			c.Warnf(def.Name.Pos, "NOT NULL is not enforced; use WHERE %s IS NOT NULL", def.Name.Text)
+		}
+		plain = append(plain, r.Columns[i])
+	}
+	names := newScope(t.Name, plain)
+	for i, def := range t.columns {
+		if def.Computed != nil {
+			r.Columns[i].read = c.storable(c.perRow(c.bind(names, def.Computed), "a computed column"))
+		}
+	}
+}
+
+func (c *checker) metadata(def syntax.ColumnDef, updating bool) *Expr {
+	kind, known := metadata[def.Metadata]
+	switch t := types.Of(kind); {
+	case !known:
+		return c.refuse(def.Name.Pos, "the metadata "+def.Metadata, "use "+metadataNames)
+	case updating:
+		return c.refuse(def.Name.Pos, "METADATA beside a PRIMARY KEY", "read the topic with 'connector' = 'kafka'")
+	case !types.Castable(t, def.Type):
+		return c.fail(def.Name.Pos, "the metadata %s is of type %s; declare the column so", def.Metadata, t)
+	default:
+		return cast(newExpr(Part, "METADATA", t, stringLiteral(def.Metadata)), def.Type)
+	}
+}
+
+func (c *checker) checkRaw(t *Table) {
+	badKey := t.KeyFormat == connector.Raw && (len(t.key) != 1 || t.columns[t.key[0]].Type.Kind != types.String)
+	badValue := t.Format == connector.Raw && !t.onLines() && (len(t.Fields) != 1 || t.Fields[0].Type.Kind != types.String)
+	if badKey || badValue {
+		c.Errorf(t.Pos, "the format raw takes exactly one column, of type STRING; use json for others")
+	}
+}
+
+func (c *checker) uniqueKey(r *Relation) {
+	t := r.Table
+	var parts []*Expr
+	for n, i := range t.key {
+		column := &r.Columns[i]
+		if column.fromKey = t.keyPart(i); t.onLines() {
+			column.fromKey = stored(column.read, Part, "KEY", intLiteral(n+1))
+		}
+		r.Key, parts = append(r.Key, *column), append(parts, column.read)
+	}
+	if t.onLines() {
+		t.LineKey = c.apply(t.Pos, "ROW", parts...)
+	}
+}
+
+func (c *checker) watermark(r *Relation, def *syntax.CreateTable) {
+	i := c.find("column", def.TimeColumn, namesOf(r.Columns))
+	e := c.bind(newScope(r.Name, r.Columns), def.Watermark)
+	if i < 0 || e.has(hasError) {
+		return
+	}
+	column, disorder := &r.Columns[i], int64(0)
+	if e.column == "" && e.Op == Call && e.Name == "-" && len(e.Args) == 2 {
+		if millis, ok := millisOf(e.Args[1]); ok {
+			e, disorder = e.Args[0], millis
+		}
+	}
+	switch {
+	case !column.read.Type.IsTimestamp():
+		c.Errorf(def.TimeColumn.Pos, "%s is not a timestamp; add a column such as ts AS TO_TIMESTAMP_LTZ(%[1]s, 3)", column.Name)
+	case e.column != column.Name || disorder < 0:
+		c.Errorf(def.Watermark.Pos, "expected a watermark such as %s - INTERVAL '5' SECOND", column.Name)
+	case r.Updating:
+		c.Warnf(def.TimeColumn.Pos, "the WATERMARK is ignored, because a table with a PRIMARY KEY is processed on arrival")
+	default:
+		r.Table.Time, r.Table.Disorder, r.Timed, column.isTime = e, disorder, true, true
+	}
+}
+
+// millisOf returns the value of an interval literal, and reports whether e is one without months.
+func millisOf(e *Expr) (int64, bool) {
+	n, err := strconv.ParseInt(e.Name, 10, 64)
+	return n, err == nil && e.Op == Literal && e.Type.Kind == types.Millis
+}

@@ -1,0 +1,164 @@
+// Package connector translates the options of CREATE TABLE and SET into the keys of a pipeline file.
+// Its messages never quote the value of an option, which may be a secret.
+package connector
+
+import (
+	"cmp"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+
+	"github.com/weirstream/weir/internal/sql/syntax"
+)
+
+// Setting is a key of a pipeline file with its value.
+type Setting struct {
+	Pos   syntax.Pos
+	Path  []string
+	Value string
+}
+
+// The formats of keys and values.
+const (
+	JSON     = "json"
+	Raw      = "raw"
+	Debezium = "debezium-json"
+	Avro     = "avro-confluent"
+)
+
+// Table is what the options of a table mean. The zero value is a table without options.
+type Table struct {
+	// Topic is empty with a pattern.
+	Topic string
+	// Upsert is true for the connector upsert-kafka.
+	Upsert bool
+	// Format is empty without options, and KeyFormat if the key has no columns.
+	Format, KeyFormat string
+	KeyFields         []string
+	// ExceptKey is true if the value lacks the columns of the key.
+	ExceptKey bool
+	// ISOKey and ISOValue are true if timestamps are written with a T.
+	ISOKey, ISOValue bool
+	// Source and Sink are below the source and the sink, and Job is at the top of the file.
+	Source, Sink, Job []Setting
+}
+
+// tuning lists the options of a table that are ignored. An entry with a final dot is a prefix.
+var tuning = []string{
+	"scan.parallelism", "scan.topic-partition-discovery.interval", "scan.watermark.alignment.", "sink.parallelism",
+	"sink.buffer-flush.", "sink.delivery-guarantee", "sink.semantic", "sink.transactional-id-prefix", "sink.partitioner",
+	"properties.group.id", "properties.auto.offset.reset", "properties.isolation.level", "properties.enable.auto.commit",
+}
+
+// derivedKeys are the keys of sources and sinks that the columns and the other options decide.
+var derivedKeys = []string{"from", "key", "table", "fields", "format", "key_format", "envelope"}
+
+// Parse reads the options of a table.
+func Parse(def *syntax.CreateTable, report *syntax.Report) Table {
+	if len(def.Options) == 0 {
+		return Table{}
+	}
+	o := newOptions(def.Name.Pos, def.Options, report)
+	t := Table{Upsert: o.require("connector", "kafka", "upsert-kafka") == "upsert-kafka"}
+	if o.failed() {
+		return Table{}
+	}
+	t.topic(o)
+	t.formats(o)
+	t.start(o)
+	if brokers, ok := o.take("properties.bootstrap.servers"); ok {
+		t.Job = append(t.Job, setting(brokers, "kafka.brokers"))
+	}
+	if idle, ok := o.take("scan.watermark.idle-timeout"); ok {
+		idle.Value = idleTimeout(idle, report)
+		t.Source = append(t.Source, setting(idle, "time.idle"))
+	}
+	o.ignore(tuning)
+	for _, p := range o.takePrefix("properties.") {
+		t.Job = append(t.Job, Setting{p.Pos, []string{"kafka", "properties", p.Key}, p.Value})
+	}
+	for _, own := range o.takePrefix("weir.") {
+		s := setting(own, own.Key)
+		if slices.Contains(derivedKeys, s.Path[0]) {
+			report.Errorf(own.Pos, "'weir.%s' follows from the columns and the other options; remove it", own.Key)
+		}
+		t.Source, t.Sink = append(t.Source, s), append(t.Sink, s)
+	}
+	o.refuseRest()
+	return t
+}
+
+func (t *Table) topic(o *options) {
+	topic, named := o.take("topic")
+	pattern, matched := o.take("topic-pattern")
+	switch {
+	case named == matched:
+		o.report.Errorf(o.at, "the table needs either 'topic' or 'topic-pattern'")
+	case matched:
+		t.Source = append(t.Source, setting(pattern, "topic_pattern"))
+	case strings.Contains(topic.Value, ";"):
+		o.report.Unsupported(topic.Pos, "a list of topics", "write 'topic-pattern' = 'a|b'")
+	default:
+		t.Topic = topic.Value
+		t.Source, t.Sink = append(t.Source, setting(topic, "topic")), append(t.Sink, setting(topic, "topic"))
+	}
+}
+
+func (t *Table) formats(o *options) {
+	prefix := ""
+	if o.has("value.format") {
+		prefix = "value."
+	}
+	t.Format = o.require(prefix+"format", JSON, Raw, Debezium, Avro)
+	if fields, ok := o.take("key.fields"); ok {
+		t.KeyFields = strings.FieldsFunc(fields.Value, func(r rune) bool { return r == ';' })
+	}
+	if t.Upsert || len(t.KeyFields) > 0 {
+		t.KeyFormat = o.require("key.format", JSON, Raw)
+	} else if format, ok := o.take("key.format"); ok {
+		o.report.Errorf(format.Pos, "'key.format' needs 'key.fields'")
+	}
+	t.ExceptKey = o.choose("value.fields-include", "ALL", "EXCEPT_KEY") == "EXCEPT_KEY"
+	t.ISOKey = o.choose("key.json.timestamp-format.standard", "SQL", "ISO-8601") == "ISO-8601"
+	prefix += t.Format + "."
+	t.ISOValue = o.choose(prefix+"timestamp-format.standard", "SQL", "ISO-8601") == "ISO-8601"
+	o.choose(prefix+"fail-on-missing-field", "false")
+	o.choose(prefix+"encode.decimal-as-plain-number", "true")
+	o.choose(prefix+"schema-include", "true", "false") // the envelope recognizes both
+	if o.choose(prefix+"ignore-parse-errors", "true", "false") == "true" {
+		o.report.Warnf(o.at, "'%signore-parse-errors' drops the whole record, also if an expression fails for it", prefix)
+		t.Source = append(t.Source, Setting{o.at, []string{"on_error"}, "drop"})
+	}
+	if url, ok := o.take(prefix + "url"); ok {
+		t.Job = append(t.Job, setting(url, "schema_registry.url"))
+	}
+}
+
+func (t *Table) start(o *options) {
+	set := func(value string, path ...string) { t.Source = append(t.Source, Setting{o.at, path, value}) }
+	byDefault := ""
+	if !t.Upsert && o.has("properties.group.id") {
+		byDefault = "group-offsets"
+	}
+	switch cmp.Or(o.choose("scan.startup.mode", "earliest-offset", "latest-offset", "group-offsets", "timestamp"), byDefault) {
+	case "latest-offset":
+		set("latest", "start")
+	case "timestamp":
+		given, _ := o.take("scan.startup.timestamp-millis")
+		millis, err := strconv.ParseInt(given.Value, 10, 64)
+		if err != nil {
+			o.report.Errorf(given.Pos, "the table needs a number in 'scan.startup.timestamp-millis'")
+		}
+		set(time.UnixMilli(millis).UTC().Format(time.RFC3339Nano), "start")
+	case "group-offsets":
+		group, ok := o.take("properties.group.id")
+		if !ok {
+			o.report.Errorf(o.at, "'group-offsets' needs 'properties.group.id'")
+		}
+		set(group.Value, "start", "group")
+		if reset := o.choose("properties.auto.offset.reset", "earliest", "latest", "none"); reset != "" && reset != "none" {
+			set(reset, "start", "otherwise")
+		}
+	}
+}

@@ -1,0 +1,115 @@
+package connector
+
+import (
+	"slices"
+	"strings"
+
+	"github.com/weirstream/weir/internal/report/nearest"
+	"github.com/weirstream/weir/internal/sql/syntax"
+)
+
+// maxOptions limits the options of a table and the SET statements of a script, and maxKey a key.
+const maxOptions, maxKey = 200, 256
+
+// options holds the options that have not been taken yet.
+type options struct {
+	// at is the position for errors about a missing option.
+	at     syntax.Pos
+	rest   []syntax.Option
+	report *syntax.Report
+	// known are the keys that have been asked for.
+	known []string
+	// earlier counts the errors that the report had before.
+	earlier int
+}
+
+func newOptions(at syntax.Pos, list []syntax.Option, report *syntax.Report) *options {
+	o := &options{at: at, report: report, earlier: len(report.Errors)}
+	for i, option := range list {
+		switch {
+		case i == maxOptions, len(option.Key) > maxKey:
+			report.Errorf(option.Pos, "there may be %d options, with keys of up to %d bytes", maxOptions, maxKey)
+			return o
+		case o.has(option.Key):
+			report.Errorf(option.Pos, "'%s' is set twice; remove one", option.Key)
+		default:
+			o.rest = append(o.rest, option)
+		}
+	}
+	return o
+}
+
+func setting(o syntax.Option, path string) Setting {
+	return Setting{o.Pos, strings.Split(path, "."), o.Value}
+}
+
+func (o *options) failed() bool { return len(o.report.Errors) > o.earlier }
+
+func (o *options) has(key string) bool {
+	return slices.ContainsFunc(o.rest, func(option syntax.Option) bool { return option.Key == key })
+}
+
+func (o *options) takeFunc(matches func(key string) bool) (taken []syntax.Option) {
+	var rest []syntax.Option
+	for _, option := range o.rest {
+		if matches(option.Key) {
+			taken = append(taken, option)
+		} else {
+			rest = append(rest, option)
+		}
+	}
+	o.rest = rest
+	return taken
+}
+
+func (o *options) take(key string) (syntax.Option, bool) {
+	o.known = append(o.known, key)
+	if taken := o.takeFunc(func(k string) bool { return k == key }); taken != nil {
+		return taken[0], true
+	}
+	return syntax.Option{Pos: o.at}, false
+}
+
+// takePrefix returns the options whose keys start with prefix, without it.
+func (o *options) takePrefix(prefix string) []syntax.Option {
+	taken := o.takeFunc(func(key string) bool { return strings.HasPrefix(key, prefix) })
+	for i := range taken {
+		taken[i].Key = taken[i].Key[len(prefix):]
+	}
+	return taken
+}
+
+// choose returns the one of values that key has in any case, or "".
+func (o *options) choose(key string, values ...string) string {
+	option, given := o.take(key)
+	if i := slices.IndexFunc(values, func(v string) bool { return strings.EqualFold(v, option.Value) }); i >= 0 {
+		return values[i]
+	}
+	if given {
+		o.report.Unsupported(option.Pos, "this value of '"+key+"'", "use '"+strings.Join(values, "' or '")+"'")
+	}
+	return ""
+}
+
+func (o *options) require(key string, values ...string) string {
+	if !o.has(key) {
+		o.report.Errorf(o.at, "the table needs an option such as '%s' = '%s'", key, values[0])
+	}
+	return o.choose(key, values...)
+}
+
+// ignore takes the given keys with a warning. A key with a final dot is a prefix.
+func (o *options) ignore(keys []string) {
+	for _, k := range keys {
+		matches := func(key string) bool { return key == k || strings.HasSuffix(k, ".") && strings.HasPrefix(key, k) }
+		for _, option := range o.takeFunc(matches) {
+			o.report.Warnf(option.Pos, "'%s' is ignored", option.Key)
+		}
+	}
+}
+
+func (o *options) refuseRest() {
+	for _, option := range o.rest {
+		o.report.Errorf(option.Pos, "unknown option '%s'%s", option.Key, nearest.Hint(option.Key, o.known))
+	}
+}

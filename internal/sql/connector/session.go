@@ -1,0 +1,91 @@
+package connector
+
+import (
+	"regexp"
+	"strings"
+
+	"github.com/weirstream/weir/internal/sql/syntax"
+)
+
+// Session is what the SET statements of a script mean. They apply to the whole script.
+type Session struct {
+	// Job has keys at the top of the pipeline file.
+	Job []Setting
+	// TTL is a duration, Forever, or empty.
+	TTL string
+	// Idle is time.idle of the sources with a watermark, or empty.
+	Idle string
+	// InTimeOrder makes GROUP BY wait for the watermark.
+	InTimeOrder bool
+}
+
+// Forever is the result of Duration for zero.
+const Forever = "0s"
+
+// sessionTuning is like tuning, for SET.
+var sessionTuning = []string{
+	"table.exec.mini-batch.", "table.optimizer.", "table.dml-sync", "sql-client.", "state.", "execution.checkpointing.",
+	"restart-strategy", "restart-strategy.", "taskmanager.", "jobmanager.", "pipeline.",
+}
+
+// ParseSession reads the SET statements of a script.
+func ParseSession(list []syntax.Option, report *syntax.Report) Session {
+	o := newOptions(0, list, report)
+	s := Session{InTimeOrder: o.choose("weir.order", "time", "arrival") == "time"}
+	o.choose("table.local-time-zone", "UTC")
+	o.choose("execution.runtime-mode", "streaming")
+	if name, ok := o.take("pipeline.name"); ok {
+		s.Job = append(s.Job, setting(name, "job"))
+	}
+	if parallelism, ok := o.take("parallelism.default"); ok {
+		s.Job = append(s.Job, setting(parallelism, "parallelism"))
+	}
+	if interval, ok := o.take("execution.checkpointing.interval"); ok {
+		interval.Value = Duration(interval, report)
+		s.Job = append(s.Job, setting(interval, "checkpoint.interval"))
+	}
+	if ttl, ok := o.take("table.exec.state.ttl"); ok {
+		s.TTL = Duration(ttl, report)
+	}
+	if idle, ok := o.take("table.exec.source.idle-timeout"); ok {
+		s.Idle = idleTimeout(idle, report)
+	}
+	for _, own := range o.takePrefix("weir.") {
+		switch set := setting(own, own.Key); set.Path[0] {
+		case "sources", "operators", "sinks", "sql":
+			report.Errorf(own.Pos, "SET takes only settings; put a key of a source or a sink into CREATE TABLE")
+		default:
+			s.Job = append(s.Job, set)
+		}
+	}
+	o.ignore(sessionTuning)
+	o.refuseRest()
+	return s
+}
+
+var (
+	durationText  = regexp.MustCompile(`^\s*0*(\d+)\s*([a-z]*)\s*$`)
+	durationUnits = map[string]string{
+		"": "ms", "ms": "ms", "millisecond": "ms", "milliseconds": "ms", "s": "s", "sec": "s", "second": "s", "seconds": "s",
+		"m": "m", "min": "m", "minute": "m", "minutes": "m", "h": "h", "hour": "h", "hours": "h", "d": "d", "day": "d", "days": "d",
+	}
+)
+
+// Duration returns a value such as '10 min' as a pipeline file has it. A bare number is milliseconds.
+func Duration(o syntax.Option, report *syntax.Report) string {
+	switch m := durationText.FindStringSubmatch(strings.ToLower(o.Value)); {
+	case m == nil || durationUnits[m[2]] == "":
+		report.Errorf(o.Pos, "the value of '%s' is not a duration, expected one such as '30 s', '10 min' or '7 d'", o.Key)
+	case m[1] != "0":
+		return m[1] + durationUnits[m[2]]
+	}
+	return Forever
+}
+
+// idleTimeout returns a value of time.idle.
+func idleTimeout(o syntax.Option, report *syntax.Report) string {
+	if d := Duration(o, report); d != Forever {
+		return d
+	}
+	return "never"
+}

@@ -1,0 +1,130 @@
+// Package function defines the operators, functions and aggregates of SQL: their names, types and
+// documentation. Package topology/internal/sqleval computes them.
+package function
+
+import (
+	"errors"
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+	"sync"
+
+	"github.com/weirstream/weir/internal/sql/types"
+)
+
+// Function is an operator, a function or an aggregate.
+type Function struct {
+	Name string
+	// Params lists the keys of classes, separated by commas. [int] is optional, and any... repeats.
+	Params string
+	// Example is a constant expression, and Gives is its result as a string.
+	Doc, Example, Gives string
+	// Aggregate is the function of the verb aggregate that computes an aggregate.
+	Aggregate string
+
+	result rule
+}
+
+// Arg is what the checker knows of an argument.
+type Arg struct {
+	Type types.Type
+	// Text is the value of a literal.
+	Text    string
+	Literal bool
+}
+
+// rule returns the type of a call. It changes the Type of each argument that must be converted.
+type rule func(args []Arg) (types.Type, error)
+
+// errTypes stands for the general message about arguments that do not fit.
+var errTypes = errors.New("the types do not fit")
+
+// class is the set of types that a parameter takes.
+type class struct {
+	accepts func(types.Type) bool
+	// null is the kind that the literal NULL gets.
+	null types.Kind
+}
+
+func is(k types.Kind) func(types.Type) bool { return func(t types.Type) bool { return t.Kind == k } }
+
+var classes = map[string]class{
+	"any":       {types.Type.IsStorable, types.Null},
+	"operand":   {func(t types.Type) bool { return t.IsStorable() || t.IsInterval() }, types.Null},
+	"boolean":   {is(types.Boolean), types.Boolean},
+	"int":       {types.Type.IsInteger, types.Int},
+	"number":    {types.Type.IsNumber, types.Int},
+	"string":    {is(types.String), types.String},
+	"'literal'": {is(types.String), types.String},
+	"unit":      {is(types.String), types.String},
+	"time":      {types.Type.IsTime, types.Timestamp},
+}
+
+var index = sync.OnceValue(func() map[string]*Function {
+	byName := map[string]*Function{}
+	for _, g := range All() {
+		for i, f := range g.Functions {
+			byName[strings.ToUpper(f.Name)] = &g.Functions[i]
+		}
+	}
+	for alias, name := range aliases {
+		byName[alias] = byName[name]
+	}
+	return byName
+})
+
+// Find returns the function with a name in upper case, or nil.
+func Find(name string) *Function { return index()[name] }
+
+// Missing returns what to write in place of a known function that Weir lacks, and otherwise "".
+func Missing(name string) string {
+	for names, instead := range missing {
+		if slices.Contains(strings.Fields(names), name) {
+			return instead
+		}
+	}
+	return ""
+}
+
+// Names lists the names that Find knows.
+func Names() []string { return slices.Sorted(maps.Keys(index())) }
+
+// Signature returns the name with the parameters.
+func (f *Function) Signature() string { return f.Name + "(" + f.Params + ")" }
+
+// Resolve returns the type of a call. It changes the Type of each argument that must be converted.
+func (f *Function) Resolve(args []Arg) (result types.Type, err error) {
+	var given []string
+	for _, a := range args[:min(len(args), 8)] {
+		given = append(given, a.Type.String())
+	}
+	if !f.fits(args) {
+		return result, fmt.Errorf("%s cannot take (%s), expected (%s)", f.Name, strings.Join(given, ", "), f.Params)
+	}
+	if result, err = f.result(args); errors.Is(err, errTypes) {
+		return result, fmt.Errorf("%s cannot take (%s); convert a value with CAST", f.Name, strings.Join(given, ", "))
+	}
+	return result, err
+}
+
+// fits reports whether args match Params, and gives each NULL the type of its parameter.
+func (f *Function) fits(args []Arg) bool {
+	params := strings.Split(f.Params, ", ")
+	tooMany := len(args) > len(params) && !strings.Contains(f.Params, "...")
+	if tooMany || len(args) < len(params) && params[len(args)][0] != '[' {
+		return false
+	}
+	for i := range args {
+		a, name := &args[i], strings.Trim(params[min(i, len(params)-1)], "[].")
+		switch c := classes[name]; {
+		case (name == "'literal'" || name == "unit") && !(a.Literal && c.accepts(a.Type)):
+			return false
+		case a.Type.Kind == types.Null:
+			a.Type = types.Of(c.null)
+		case !c.accepts(a.Type):
+			return false
+		}
+	}
+	return true
+}
