@@ -1,0 +1,141 @@
+package sqleval
+
+import (
+	"errors"
+	"fmt"
+	"regexp"
+	"strconv"
+	"strings"
+
+	"github.com/weirstream/weir/internal/sql/check"
+	"github.com/weirstream/weir/internal/sql/types"
+	"github.com/weirstream/weir/topology/lazyjson"
+	"github.com/weirstream/weir/topology/row"
+)
+
+var documents = map[string]builder{
+	"JSON_VALUE": atPath, "JSON_QUERY": atPath, "JSON_EXISTS": atPath, "->>": plain(member),
+	"ROW": withNulls(list), "KEY_OBJECT": withNulls(object),
+}
+
+// step selects the member of an object if it has a name, and otherwise an element of an array.
+type step struct {
+	name  []string
+	index int
+}
+
+// of returns nil if the valid JSON has no such part.
+func (s step) of(document []byte) []byte {
+	var found [1][]byte
+	switch {
+	case len(document) == 0:
+	case s.name != nil && document[0] == '{':
+		_ = lazyjson.Fields(document, s.name, found[:]) // the document is valid
+	case s.name == nil && document[0] == '[':
+		i := 0
+		_ = lazyjson.Elements(document, func(element []byte) error { // the document is valid
+			if i == s.index {
+				found[0] = element
+			}
+			i++
+			return nil
+		})
+	}
+	return found[0]
+}
+
+// follow returns the part of a JSON text at a path. It is nil if the text is invalid or lacks the part.
+func follow(text row.Value, path ...step) []byte {
+	document, err := lazyjson.Value(text.Text())
+	if err != nil {
+		return nil
+	}
+	for _, s := range path {
+		document = s.of(document)
+	}
+	return document
+}
+
+var pathStep = regexp.MustCompile(`^(?:\.([^.\[\]*\s"'()]+)|\.?\["([^"\\]*)"\]|\.?\['([^'\\]*)'\]|\[(\d{1,9})\])`)
+
+func parsePath(text string) (path []step, err error) {
+	rest, valid := strings.CutPrefix(strings.TrimPrefix(strings.TrimPrefix(text, "lax "), "strict "), "$")
+	for m := pathStep.FindStringSubmatch(rest); m != nil; m = pathStep.FindStringSubmatch(rest) {
+		s := step{name: []string{m[1] + m[2] + m[3]}}
+		if index, err := strconv.Atoi(m[4]); err == nil {
+			s = step{index: index}
+		}
+		path, rest = append(path, s), rest[len(m[0]):]
+	}
+	if !valid || rest != "" {
+		return nil, fmt.Errorf("the JSON path %.60q is not supported, expected names and indexes as in $.items[0].price", text)
+	}
+	return path, nil
+}
+
+func atPath(e *check.Expr, args []Eval) (Eval, error) {
+	path, err := parsePath(e.Args[1].Name)
+	return then(args[0], func(text row.Value) (row.Value, error) {
+		switch v, err := row.FromJSON(follow(text, path...)); {
+		case e.Name == "JSON_EXISTS":
+			return row.OfBool(!v.IsNull()), err
+		case err != nil, v.IsNull(), (v.Kind() == row.IsJSON) != (e.Name == "JSON_QUERY"):
+			return null, err
+		default:
+			return convert(v, e.Type)
+		}
+	}), err
+}
+
+func member(args []row.Value) (row.Value, error) {
+	v, err := row.FromJSON(follow(args[0], step{name: []string{string(args[1].Text())}}))
+	if err != nil || v.IsNull() {
+		return null, err
+	}
+	return convert(v, types.Of(types.String))
+}
+
+// keyPart returns a function that selects a part of a key. A key without that part is an error: as a
+// null, it would merge the rows of different keys.
+func keyPart(selector *check.Expr) func(key row.Value) (row.Value, error) {
+	s := step{name: []string{selector.Name}}
+	if n, err := strconv.Atoi(selector.Text); err == nil {
+		s = step{index: n - 1}
+	}
+	missing := fmt.Errorf("the key of the record is not JSON with the part %s; check 'key.format'", selector.Text)
+	return func(key row.Value) (row.Value, error) {
+		if part := follow(key, s); part != nil {
+			return row.FromJSON(part)
+		}
+		return null, missing
+	}
+}
+
+// appendAll appends values as JSON, and takes the separators between them in turn.
+func appendAll(text []byte, values []row.Value, separators string) (_ []byte, err error) {
+	for i := 0; i < len(values) && err == nil; i++ {
+		if i > 0 {
+			text = append(text, separators[(i-1)%len(separators)])
+		}
+		text, err = values[i].AppendJSON(text)
+	}
+	return text, err
+}
+
+func list(values []row.Value) (row.Value, error) {
+	text, err := appendAll(append(make([]byte, 0, 32), '['), values, ",")
+	if err != nil {
+		return null, err
+	}
+	return row.FromJSON(append(text, ']'))
+}
+
+func object(values []row.Value) (row.Value, error) {
+	for i := 0; i < len(values); i += 2 {
+		if i == len(values)-1 || values[i].Kind() != row.IsString {
+			return null, errors.New("KEY_OBJECT takes pairs of a name and a value")
+		}
+	}
+	text, err := appendAll(append(make([]byte, 0, 48), '{'), values, ":,")
+	return row.OfText(append(text, '}')), err
+}

@@ -1,0 +1,133 @@
+package sqleval
+
+import (
+	"bytes"
+	"cmp"
+	"slices"
+
+	"github.com/weirstream/weir/internal/sql/check"
+	"github.com/weirstream/weir/topology/row"
+)
+
+var logic = map[string]builder{
+	"=":  comparison(func(o int) bool { return o == 0 }),
+	"<>": comparison(func(o int) bool { return o != 0 }),
+	"<":  comparison(func(o int) bool { return o < 0 }),
+	"<=": comparison(func(o int) bool { return o <= 0 }),
+	">":  comparison(func(o int) bool { return o > 0 }),
+	">=": comparison(func(o int) bool { return o >= 0 }),
+
+	"AND": connective(false), "OR": connective(true), "IN": withNulls(in), "BETWEEN": withNulls(between),
+	"CASE": choose, "CASE OF": choose, "IF": choose, "COALESCE": coalesce, "NULLIF": withNulls(nullIf),
+
+	"NOT":      plain(test(func(v []row.Value) bool { return !v[0].Bool() })),
+	"IS NULL":  withNulls(test(func(v []row.Value) bool { return v[0].IsNull() })),
+	"IS TRUE":  withNulls(test(func(v []row.Value) bool { return v[0] == row.OfBool(true) })),
+	"IS FALSE": withNulls(test(func(v []row.Value) bool { return v[0] == row.OfBool(false) })),
+	"GREATEST": plain(func(v []row.Value) (row.Value, error) { return slices.MaxFunc(v, order), nil }),
+	"LEAST":    plain(func(v []row.Value) (row.Value, error) { return slices.MinFunc(v, order), nil }),
+
+	"IS DISTINCT FROM": withNulls(test(func(v []row.Value) bool { return v[0] != v[1] && !equal(v[0], v[1]) })),
+}
+
+// order compares two values of comparable types that are not null.
+func order(a, b row.Value) int {
+	switch a.Kind() {
+	case row.IsString:
+		return bytes.Compare(a.Text(), b.Text())
+	case row.IsBool:
+		return cmp.Compare(a.Int(), b.Int())
+	}
+	return a.Order(b)
+}
+
+// equal and less report whether the comparison is true, and so neither false nor null.
+func equal(a, b row.Value) bool { return !a.IsNull() && !b.IsNull() && order(a, b) == 0 }
+func less(a, b row.Value) bool  { return !a.IsNull() && !b.IsNull() && order(a, b) < 0 }
+
+func test(holds func([]row.Value) bool) body {
+	return func(v []row.Value) (row.Value, error) { return row.OfBool(holds(v)), nil }
+}
+
+func comparison(holds func(order int) bool) builder {
+	return plain(func(v []row.Value) (row.Value, error) { return row.OfBool(holds(order(v[0], v[1]))), nil })
+}
+
+// connective builds AND or OR. If the left side has the deciding value, the right one is not computed.
+func connective(deciding bool) builder {
+	decided := row.OfBool(deciding)
+	return func(_ *check.Expr, args []Eval) (Eval, error) {
+		return func(f *Frame) (row.Value, error) {
+			left, err := args[0](f)
+			if err != nil || left == decided {
+				return left, err
+			}
+			right, err := args[1](f)
+			if left.IsNull() && right != decided {
+				return null, err
+			}
+			return right, err
+		}, nil
+	}
+}
+
+// unlessNull returns b, or null if one of the values is null.
+func unlessNull(values []row.Value, b bool) row.Value {
+	if slices.ContainsFunc(values, row.Value.IsNull) {
+		return null
+	}
+	return row.OfBool(b)
+}
+
+func in(v []row.Value) (row.Value, error) {
+	if slices.ContainsFunc(v[1:], func(element row.Value) bool { return equal(v[0], element) }) {
+		return row.OfBool(true), nil
+	}
+	return unlessNull(v, false), nil
+}
+
+func between(v []row.Value) (row.Value, error) {
+	if less(v[0], v[1]) || less(v[2], v[0]) {
+		return row.OfBool(false), nil
+	}
+	return unlessNull(v, true), nil
+}
+
+func nullIf(v []row.Value) (row.Value, error) {
+	if equal(v[0], v[1]) {
+		return null, nil
+	}
+	return v[0], nil
+}
+
+// choose builds a CASE. One without an operand compares its conditions with true.
+func choose(e *check.Expr, args []Eval) (Eval, error) {
+	subject := fixed(row.OfBool(true)).eval
+	if e.Name == "CASE OF" {
+		subject, args = args[0], args[1:]
+	}
+	return func(f *Frame) (row.Value, error) {
+		wanted, err := subject(f)
+		for i := 0; err == nil; i += 2 {
+			if i == len(args)-1 {
+				return args[i](f)
+			}
+			var v row.Value
+			if v, err = args[i](f); err == nil && equal(wanted, v) {
+				return args[i+1](f)
+			}
+		}
+		return null, err
+	}, nil
+}
+
+func coalesce(_ *check.Expr, args []Eval) (Eval, error) {
+	return func(f *Frame) (row.Value, error) {
+		for _, arg := range args {
+			if v, err := arg(f); err != nil || !v.IsNull() {
+				return v, err
+			}
+		}
+		return null, nil
+	}, nil
+}
