@@ -9,6 +9,7 @@ import (
 	"github.com/weirstream/weir/record"
 	"github.com/weirstream/weir/topology/format"
 	"github.com/weirstream/weir/topology/internal/function"
+	"github.com/weirstream/weir/topology/internal/sqleval"
 	"github.com/weirstream/weir/topology/lazyjson"
 	"github.com/weirstream/weir/topology/row"
 )
@@ -45,6 +46,8 @@ type Frame struct {
 	buf    []byte
 	// sides are the frames of the two records of a join.
 	sides []*Frame
+	// sql is the memory of the form sql("...").
+	sql sqleval.Frame
 }
 
 // Frame returns a frame for the programs compiled so far. topic names the topic of a source.

@@ -39,6 +39,9 @@ func (s *Scope) Resembles(p *Program, source string) bool {
 	if err != nil {
 		return false
 	}
+	if text := sqlText(parsed.Node); text != nil {
+		return s.resemblesSQL(p, text)
+	}
 	tree := s.lower(source, parsed.Node)
 	if _, opaque := p.tree.(scalar.Opaque); opaque {
 		tree = scalar.Opaque{Syntax: tree}

@@ -192,6 +192,9 @@ func (s *Scope) Compile(source string) (*Program, error) {
 	if err != nil {
 		return nil, s.fault(err)
 	}
+	if text := sqlText(tree.Node); text != nil {
+		return s.compileSQL(source, text)
+	}
 	lowered := s.lower(source, tree.Node)
 	times := s.timeComparisons(source, tree.Node)
 	ast.Walk(&tree.Node, qualify{s})
@@ -253,6 +256,8 @@ func (s *Scope) refuse(source string, n ast.Node) error {
 			id, called = call.Callee.(*ast.IdentifierNode)
 		}
 		switch {
+		case called && id.Value == "sql":
+			return `sql("...") takes one string literal, and must be the whole expression`
 		case called && !isInternal(id.Value):
 			return unknownFunction(id.Value)
 		case named && id.Value == "$env":

@@ -1,0 +1,143 @@
+package expression
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/expr-lang/expr/ast"
+
+	"github.com/weirstream/weir/internal/report/nearest"
+	"github.com/weirstream/weir/internal/sql/check"
+	"github.com/weirstream/weir/internal/sql/syntax"
+	"github.com/weirstream/weir/internal/sql/types"
+	"github.com/weirstream/weir/topology/format"
+	"github.com/weirstream/weir/topology/internal/scalar"
+	"github.com/weirstream/weir/topology/internal/sqleval"
+	"github.com/weirstream/weir/topology/row"
+)
+
+// sqlText returns the argument of an expression of the form sql("..."), and nil for any other.
+func sqlText(root ast.Node) *ast.StringNode {
+	if name, arguments := callee(root); name == "sql" && len(arguments) == 1 {
+		text, _ := arguments[0].(*ast.StringNode)
+		return text
+	}
+	return nil
+}
+
+// compileSQL compiles the form sql("..."). Its error is a *CompileError.
+func (s *Scope) compileSQL(source string, text *ast.StringNode) (*Program, error) {
+	e, err := s.checkSQL(text)
+	var eval sqleval.Eval
+	if err == nil {
+		eval, err = sqleval.Compile(e, s.sqlInput)
+	}
+	if err != nil {
+		line, column := syntax.Source(text.Value).Position(err.Pos)
+		if line == 1 {
+			column += text.Location().From + 1
+		}
+		return nil, &CompileError{Line: line, Column: column, Message: err.Message}
+	}
+	p := &Program{
+		source: source, tree: s.sqlTree(e), result: sqleval.Storage(e.Type), composed: e.Type.Kind == types.Row,
+		decimals: e.Type.Kind == types.Decimal, literal: e.Constant(), member: -1, sameAsLegacy: true,
+		native: func(f *Frame) (row.Value, error) {
+			f.sql.Record = f
+			return eval(&f.sql)
+		},
+	}
+	p.inputs = s.inputs(p.Scalar().Columns())
+	for _, name := range s.identifiers(p.Scalar().Columns()) {
+		p.names = append(p.names, binding{name: name, reads: s.recordName(name)})
+	}
+	s.watch(p.Scalar().Columns())
+	return p, nil
+}
+
+func (s *Scope) checkSQL(text *ast.StringNode) (*check.Expr, *syntax.Error) {
+	if s.sides != nil {
+		return nil, syntax.Errorf(0, "sql() cannot read the sides of a join; use it in an operator after the join")
+	}
+	e, err := check.Standalone(syntax.Source(text.Value), s.sqlField)
+	if err == nil && s.shape.Format == format.Row && readsWholeValue(e) {
+		return nil, syntax.Errorf(0, "VALUE() cannot read a row; name its fields")
+	}
+	return e, err
+}
+
+func readsWholeValue(e *check.Expr) bool {
+	return e.Op == check.Part && e.Name == "VALUE" || slices.ContainsFunc(e.Args, readsWholeValue)
+}
+
+// sqlKinds has the declared types that determine a SQL type.
+var sqlKinds = map[row.Type]types.Kind{
+	row.Bool: types.Boolean, row.Int: types.BigInt, row.Float: types.Double, row.String: types.String,
+}
+
+// sqlField implements check.Fields.
+func (s *Scope) sqlField(name string) (types.Type, error) {
+	if c := s.sqlColumn(name); c.Kind == scalar.NamedKey || s.isOpen() || s.shape.Fields.Index(name) >= 0 {
+		return types.Of(sqlKinds[c.Type]), nil
+	}
+	return types.Type{}, fmt.Errorf("unknown field %s%s", name, nearest.Hint(name, slices.DeleteFunc(s.names(), Attribute)))
+}
+
+// sqlColumn returns the column that Scope.field reads. In SQL, no attribute hides a field.
+func (s *Scope) sqlColumn(name string) scalar.Column {
+	c := scalar.Column{Kind: scalar.Field, Path: []scalar.Step{{Name: name}}, Type: lowering{scope: s}.fieldType(name)}
+	if name == s.shape.Key.Name && s.shape.Format != format.JSON && s.shape.Fields.Index(name) < 0 {
+		c.Kind, c.Type = scalar.NamedKey, s.shape.Key.Type
+	} else {
+		c.ViaValue = Attribute(name) || isInternal(name) || strings.Contains(name, ".")
+	}
+	return c
+}
+
+// attributeOf returns the name of the attribute that a check.Part reads, or check.Tombstone.
+func attributeOf(e *check.Expr) string {
+	if e.Name == "METADATA" {
+		return e.Args[0].Name
+	}
+	return strings.ToLower(e.Name)
+}
+
+// sqlInput implements sqleval.Inputs.
+func (s *Scope) sqlInput(e *check.Expr) sqleval.Eval {
+	var read evaluator
+	switch {
+	case e.Op == check.Field:
+		read = s.field(e.Name)
+	case e.Name == "VALUE":
+		read = s.value()
+	case attributeOf(e) == check.Tombstone:
+		read = func(f *Frame) (row.Value, error) { return row.OfBool(f.record.Value == nil), nil }
+	default:
+		read = (&Scope{}).name(attributeOf(e)) // in s, a named key could hide the attribute
+	}
+	return func(f *sqleval.Frame) (row.Value, error) { return read(f.Record.(*Frame)) }
+}
+
+// sqlTree returns the scalar tree of e. The name of each call includes its SQL type.
+func (s *Scope) sqlTree(e *check.Expr) scalar.Node {
+	c := scalar.Call{Fn: "sql." + e.Name + ":" + e.Type.String()}
+	switch {
+	case e.Op == check.Literal:
+		c.Fn, c.Args = "sql.literal", []scalar.Node{scalar.Const{Type: row.String, Text: e.Text}}
+	case e.Op == check.Field:
+		c.Fn, c.Args = "sql.read:"+e.Type.String(), []scalar.Node{s.sqlColumn(e.Name)}
+	case e.Op == check.Part && attributeOf(e) != check.Tombstone:
+		c.Args = []scalar.Node{scalar.Column{Kind: scalar.Attribute, Path: []scalar.Step{{Name: attributeOf(e)}}}}
+	}
+	for _, arg := range e.Args {
+		c.Args = append(c.Args, s.sqlTree(arg))
+	}
+	return c
+}
+
+// resemblesSQL is Resembles for the form sql("...").
+func (s *Scope) resemblesSQL(p *Program, text *ast.StringNode) bool {
+	e, err := s.checkSQL(text)
+	return err == nil && scalar.Expr{Root: s.sqlTree(e)}.Canonical() == p.Scalar().Canonical()
+}
