@@ -1,0 +1,147 @@
+package lower
+
+import (
+	"bytes"
+	"strconv"
+	"strings"
+
+	"go.yaml.in/yaml/v3"
+
+	"github.com/weirstream/weir/internal/sql/check"
+	"github.com/weirstream/weir/internal/sql/connector"
+	"github.com/weirstream/weir/internal/sql/syntax"
+)
+
+// Document is a pipeline file that knows from which place in a script each key comes.
+type Document struct {
+	// Root is the top-level mapping.
+	Root *yaml.Node
+	// Given has, by path, the values that the script's options give. They may be secrets.
+	Given map[string]*yaml.Node
+
+	positions map[string]syntax.Pos
+	report    *syntax.Report
+}
+
+// Locate returns the place in the script of a key such as operators.totals-group.key, and reports
+// whether the script has that key. In a source, an operator or a sink, the nearest parent counts.
+func (d *Document) Locate(path string) (syntax.Pos, bool) {
+	top, _, _ := strings.Cut(path, ".")
+	for {
+		at, found := d.positions[path]
+		cut := strings.LastIndexAny(path, ".[")
+		if found || cut < 0 || !IsPipeline(top) {
+			return at, found
+		}
+		path = path[:cut]
+	}
+}
+
+// IsPipeline reports whether the key at path belongs to the sources, operators or sinks.
+func IsPipeline(path string) bool {
+	top, _, _ := strings.Cut(path, ".")
+	return top == "sources" || top == "operators" || top == "sinks"
+}
+
+// YAML returns the text of the file.
+func (d *Document) YAML() ([]byte, error) {
+	var b bytes.Buffer
+	e := yaml.NewEncoder(&b)
+	e.SetIndent(2)
+	if err := e.Encode(d.Root); err != nil {
+		return nil, err
+	}
+	err := e.Close()
+	return b.Bytes(), err
+}
+
+// section is a key of a Document with its value.
+type section struct {
+	doc *Document
+	// path is empty for the root.
+	path       string
+	pos        syntax.Pos
+	key, value *yaml.Node
+}
+
+func scalar(text string) *yaml.Node {
+	n := &yaml.Node{Kind: yaml.ScalarNode, Value: text}
+	if n.ShortTag() == "!!null" || text == "<<" {
+		n.Style = yaml.DoubleQuotedStyle
+	}
+	return n
+}
+
+// index returns the place of a key in the mapping, or -1.
+func (s section) index(name string) int {
+	for i := 0; i < len(s.value.Content); i += 2 {
+		if s.value.Content[i].Value == name {
+			return i
+		}
+	}
+	return -1
+}
+
+// at returns s with the position for the keys that are added through the result.
+func (s section) at(pos syntax.Pos) section {
+	s.pos = pos
+	return s
+}
+
+// put adds a key unless s has it already, and returns the key. Another value for it is an error.
+func (s section) put(name string, value *yaml.Node) section {
+	below := section{s.doc, strings.TrimPrefix(s.path+"."+name, "."), s.pos, scalar(name), value}
+	switch i := s.index(name); {
+	case i < 0:
+		s.value.Content = append(s.value.Content, below.key, value)
+		s.doc.positions[below.path] = s.pos
+	case s.value.Content[i+1].Kind == value.Kind && s.value.Content[i+1].Value == value.Value:
+		below.key, below.value = s.value.Content[i], s.value.Content[i+1]
+	default:
+		s.doc.report.Errorf(s.pos, "the script gives %s two different values; all tables and SET must agree", below.path)
+	}
+	return below
+}
+
+func (s section) sub(name string) section { return s.put(name, &yaml.Node{Kind: yaml.MappingNode}) }
+
+func (s section) set(name, value string) { s.put(name, scalar(value)) }
+
+// setDefault sets a key that no option has set, and reports whether it did.
+func (s section) setDefault(name, value string) bool {
+	absent := s.index(name) < 0
+	if absent {
+		s.set(name, value)
+	}
+	return absent
+}
+
+func (s section) setExpr(name string, e *check.Expr) { s.at(e.Pos).set(name, expression(e.Text)) }
+
+func (s section) setFrom(streams []string) {
+	if len(streams) == 1 {
+		s.set("from", streams[0])
+		return
+	}
+	list := &yaml.Node{Kind: yaml.SequenceNode, Style: yaml.FlowStyle}
+	for _, name := range streams {
+		list.Content = append(list.Content, scalar(name))
+	}
+	s.put("from", list)
+}
+
+func (s section) apply(settings []connector.Setting) {
+	for _, setting := range settings {
+		parent, last := s.at(setting.Pos), len(setting.Path)-1
+		for _, name := range setting.Path[:last] {
+			parent = parent.sub(name)
+		}
+		given := parent.put(setting.Path[last], scalar(setting.Value))
+		s.doc.Given[given.path] = given.value
+	}
+}
+
+// expression returns the form sql("..."). It escapes ${, which would refer to the environment.
+func expression(text string) string {
+	return "sql(" + strings.ReplaceAll(strconv.Quote(text), "${", `\x24{`) + ")"
+}

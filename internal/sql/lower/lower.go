@@ -1,0 +1,161 @@
+// Package lower writes a checked script as a pipeline file, from which package config makes the
+// topology.Spec. A job and the output of its EXPLAIN are therefore the same pipeline.
+//
+// State belongs to the names, keys and fields that this package writes. They must stay the same for
+// a script from one release to the next; the files in testdata pin them.
+package lower
+
+import (
+	"crypto/sha256"
+	"fmt"
+	"regexp"
+	"strings"
+
+	"go.yaml.in/yaml/v3"
+
+	"github.com/weirstream/weir/internal/sql/check"
+	"github.com/weirstream/weir/internal/sql/syntax"
+)
+
+// Options select what Lower writes.
+type Options struct {
+	Text    syntax.Source
+	Script  *check.Script
+	Outputs []*check.Output
+	// Job is the name of the job if the script sets none. It may be empty.
+	Job string
+	// Local is nil for a job.
+	Local *Local
+}
+
+// Local asks for a pipeline that runs in one process, on records that the caller provides. Each source
+// reads the topic of its own name.
+type Local struct {
+	// Empty has the aggregates without GROUP BY that get no row. Constants replace them.
+	Empty map[*check.Group]bool
+}
+
+// Pipeline is a lowered script.
+type Pipeline struct {
+	Document
+	// Sources are in the order of their first use.
+	Sources []Source
+	// Probes has, with Options.Local, an entry for each aggregate without GROUP BY. Inputs come first.
+	Probes []Probe
+}
+
+// Source is a source of a Pipeline.
+type Source struct {
+	Name string
+	// Table is nil for a source that must get one empty JSON object.
+	Table *check.Table
+}
+
+// Probe is a topic to which an aggregate also writes its changes.
+type Probe struct {
+	Topic string
+	Group *check.Group
+}
+
+type lowering struct {
+	Options
+	*Pipeline
+	root, sources, operators, sinks section
+	// built has the streams of the relations that have been written.
+	built map[*check.Relation]stream
+}
+
+// stream is the output of some sources or operators.
+type stream struct {
+	names []string
+	// tombstones is true if the records may include tombstones that are no deletions, and so no rows.
+	tombstones bool
+}
+
+// Lower returns the pipeline for some outputs of a script, or nil if it has reported an error.
+func Lower(o Options, report *syntax.Report) *Pipeline {
+	p := &Pipeline{Document: Document{
+		Root: &yaml.Node{Kind: yaml.MappingNode}, Given: map[string]*yaml.Node{}, positions: map[string]syntax.Pos{}, report: report,
+	}}
+	l := lowering{Options: o, Pipeline: p, root: section{doc: &p.Document, value: p.Root}, built: map[*check.Relation]stream{}}
+	l.root.set("version", "1")
+	if o.Local == nil {
+		l.root.apply(o.Script.Session.Job)
+		for _, t := range o.Script.Tables {
+			l.root.apply(t.Job)
+		}
+	}
+	if o.Job != "" {
+		l.root.setDefault("job", o.Job)
+	}
+	l.sources, l.operators, l.sinks = l.root.sub("sources"), l.root.sub("operators"), l.root.sub("sinks")
+	for _, out := range o.Outputs {
+		l.output(out)
+	}
+	if len(report.Errors) > 0 {
+		return nil
+	}
+	return p
+}
+
+// Job checks a script and lowers its INSERT statements. It returns nil if it has reported an error.
+func Job(text syntax.Source, report *syntax.Report) *Pipeline {
+	script := check.Check(text, nil, report)
+	switch {
+	case script == nil:
+		return nil
+	case script.Inserts == nil:
+		report.Errorf(script.LastPos, "a job needs INSERT INTO; weir sql runs SELECT and EXPLAIN")
+		return nil
+	case script.Last != nil:
+		report.Warnf(script.LastPos, "a job ignores SELECT and EXPLAIN; weir sql runs them")
+	}
+	return Lower(Options{Text: text, Script: script, Outputs: script.Inserts}, report)
+}
+
+var notInNames = regexp.MustCompile(`[^A-Za-z0-9_-]|^[0-9-]`)
+
+// itemName returns a valid name for a source, an operator or a sink. A hash keeps names apart that
+// lose characters.
+func itemName(name string) string {
+	const longest = 120
+	valid := notInNames.ReplaceAllString(name, "_")
+	if valid == name && len(name) <= longest {
+		return name
+	}
+	digest := sha256.Sum256([]byte(name))
+	return fmt.Sprintf("%.*s_%x", longest, valid, digest[:4])
+}
+
+// add adds an item to a section. If the name is taken there or in rival, it gets a number.
+func (l *lowering) add(to, rival section, name string, at syntax.Pos, about string) section {
+	unique := name
+	for n := 2; to.index(unique) >= 0 || rival.index(unique) >= 0; n++ {
+		unique = fmt.Sprintf("%s-%d", name, n)
+	}
+	item := to.at(at).sub(unique)
+	line, _ := l.Text.Position(at)
+	item.key.HeadComment = fmt.Sprintf("line %d: %s", line, about)
+	return item
+}
+
+// operator adds an operator that reads in, and makes in its output.
+func (l *lowering) operator(in *stream, r *check.Relation, role string, at syntax.Pos, about string) section {
+	o := l.add(l.operators, l.sources, itemName(r.Name)+"-"+role, at, about)
+	o.setFrom(in.names)
+	in.names = []string{o.key.Value}
+	return o
+}
+
+// describe tells whether records are a stream or a table.
+func describe(f check.Facts) string {
+	if !f.Updating {
+		return "stream"
+	}
+	var names []string
+	for _, part := range f.Key {
+		quoted := fmt.Sprintf("%.60q", part.Name) // a comment must not have a line break
+		names = append(names, quoted[1:len(quoted)-1])
+	}
+	return "table with the key (" + strings.Join(names, ", ") + ")"
+}

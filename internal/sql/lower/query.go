@@ -1,0 +1,155 @@
+package lower
+
+import (
+	"fmt"
+
+	"github.com/weirstream/weir/internal/sql/check"
+	"github.com/weirstream/weir/internal/sql/connector"
+	"github.com/weirstream/weir/internal/sql/types"
+)
+
+// isRow is the condition that drops tombstones.
+const isRow = "NOT METADATA('" + check.Tombstone + "')::BOOLEAN"
+
+// relation writes r once for all its readers.
+func (l *lowering) relation(r *check.Relation) stream {
+	out, done := l.built[r]
+	switch {
+	case done:
+	case r.Table != nil:
+		out = l.source(r)
+	case r.Query != nil:
+		out = l.steps(r)
+		l.project(&out, r)
+	case r.Union != nil:
+		for _, branch := range r.Union {
+			s := l.relation(branch)
+			out.names, out.tombstones = append(out.names, s.names...), out.tombstones || s.tombstones
+		}
+	default:
+		out = l.singleRow(r)
+	}
+	l.built[r] = out
+	return out
+}
+
+// steps writes WHERE, GROUP BY and HAVING.
+func (l *lowering) steps(r *check.Relation) (s stream) {
+	q := r.Query
+	if l.Local != nil && l.Local.Empty[q.Group] {
+		s = l.emptyGroup(r)
+	} else {
+		s = l.relation(q.Input)
+		if q.Where != nil {
+			l.operator(&s, r, "where", q.Where.Pos, describe(q.Input.Facts)).setExpr("filter", q.Where)
+		}
+		if q.Group != nil {
+			l.group(&s, r)
+		}
+	}
+	if q.Having != nil {
+		l.operator(&s, r, "having", q.Having.Pos, describe(r.Facts)).setExpr("filter", q.Having)
+	}
+	return s
+}
+
+func (l *lowering) project(s *stream, r *check.Relation) section {
+	o := l.operator(s, r, "select", r.Pos, describe(r.Facts))
+	fields := o.sub("map")
+	for _, c := range r.Columns {
+		fields.setExpr(c.Field, c.Value)
+	}
+	return o
+}
+
+func (l *lowering) group(s *stream, r *check.Relation) {
+	const role = "group"
+	g, in := r.Query.Group, r.Query.Input
+	o := l.operator(s, r, role, g.Pos, describe(r.Facts)+"; "+l.bound(r))
+	s.tombstones = false
+	if name := o.key.Value; name != itemName(r.Name)+"-"+role && l.Local == nil {
+		l.report.Warnf(g.Pos, "the state of this query is called %s after its position in the script; "+
+			"move the query into a view, so that reordering cannot mix up state", name)
+	}
+	if g.Previously != "" {
+		o.set("previously", itemName(g.Previously)+"-"+role)
+	}
+	o.setExpr("key", g.Key)
+	fields := o.sub("aggregate")
+	for _, a := range g.Aggregates {
+		argument := ""
+		if a.Argument != nil {
+			argument = expression(a.Argument.Text)
+		}
+		fields.at(a.Pos).set(a.Field, a.Function+"("+argument+")")
+	}
+	switch {
+	case g.Window != nil:
+		window(o.sub("window"), g.Window)
+		l.dropLate(in, map[*check.Relation]bool{})
+		return
+	case r.Expires: // the stored rows of a table would outlive the TTL
+		o.set("ttl", g.TTL)
+	case !in.Updating:
+		o.set("table", "true")
+	}
+	if in.Timed && !in.Updating && !l.Script.Session.InTimeOrder {
+		o.set("order", "arrival")
+	}
+	if g.Global && l.Local != nil {
+		probe := l.add(l.sinks, l.sinks, o.key.Value, g.Pos, "tells whether the aggregate has a row")
+		probe.setFrom(s.names)
+		probe.set("topic", o.key.Value)
+		l.Probes = append(l.Probes, Probe{o.key.Value, g})
+	}
+}
+
+// bound describes what limits the state of a group, and warns if nothing does.
+func (l *lowering) bound(r *check.Relation) string {
+	switch g := r.Query.Group; {
+	case g.Window != nil:
+		return "state ends with its window"
+	case r.Query.Input.Updating:
+		return "state is bounded by the rows of the input"
+	case r.Expires:
+		return "state expires after " + g.TTL
+	case g.TTL != connector.Forever && len(r.Key) > 0 && l.Local == nil:
+		l.report.Warnf(g.Pos, "the query keeps every key forever; SET 'table.exec.state.ttl' to a duration, or to '0' to accept that")
+	}
+	return "state is kept forever"
+}
+
+func window(s section, w *check.Window) {
+	s.set("size", duration(w.Size))
+	if w.Every != w.Size {
+		s.set("every", duration(w.Every))
+	}
+	if w.Offset != 0 {
+		s.set("offset", duration(w.Offset))
+	}
+}
+
+// duration writes milliseconds in the largest unit that divides them.
+func duration(millis int64) string {
+	for _, unit := range []struct {
+		name string
+		size int64
+	}{{"d", types.Day}, {"h", 3_600_000}, {"m", 60_000}, {"s", 1000}} {
+		if millis != 0 && millis%unit.size == 0 {
+			return fmt.Sprint(millis/unit.size, unit.name)
+		}
+	}
+	return fmt.Sprint(millis, "ms")
+}
+
+// emptyGroup writes the row that an aggregate without GROUP BY has for an empty input.
+func (l *lowering) emptyGroup(r *check.Relation) stream {
+	s := l.singleRow(r)
+	o := l.operator(&s, r, "group", r.Pos, "the result for an empty input")
+	o.setExpr("key", r.Query.Group.Key)
+	o.set("table", "true")
+	for _, a := range r.Query.Group.Aggregates {
+		o.sub("map").setExpr(a.Field, a.OfNothing)
+	}
+	return s
+}
