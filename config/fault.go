@@ -18,6 +18,8 @@ type Fault struct {
 	Key string `json:"key"`
 	// Message says what is wrong and what is expected.
 	Message string `json:"message"`
+	// Excerpt has the line of a SQL script, and a line with a caret below Column. It may be empty.
+	Excerpt string `json:"excerpt,omitempty"`
 }
 
 // String is the fault in one line.
@@ -36,7 +38,7 @@ func (f Fault) String() string {
 }
 
 // InvalidError is a wrong configuration, with everything that is wrong about it in the order of the file. Its text is one
-// line for each fault.
+// line for each fault, and the fault's excerpt.
 type InvalidError struct {
 	Faults []Fault
 }
@@ -46,6 +48,9 @@ func (e *InvalidError) Error() string {
 	var lines []string
 	for _, f := range e.Faults {
 		lines = append(lines, strings.ReplaceAll(f.String(), "\n", " "))
+		if f.Excerpt != "" {
+			lines = append(lines, f.Excerpt)
+		}
 	}
 	return strings.Join(lines, "\n")
 }

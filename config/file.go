@@ -13,6 +13,7 @@ import (
 
 	"github.com/weirstream/weir/internal/formats/textfile"
 	"github.com/weirstream/weir/internal/report/nearest"
+	"github.com/weirstream/weir/internal/sql/syntax"
 	"github.com/weirstream/weir/topology"
 )
 
@@ -42,6 +43,8 @@ type document struct {
 	verbs *topology.Registry
 	// skipSecrets is Options.SkipSecrets.
 	skipSecrets bool
+	// script is nil for a pipeline without SQL.
+	script *script
 }
 
 // maxFile bounds the size of a pipeline file.
@@ -51,7 +54,7 @@ func newDocument(name string) *document {
 	return &document{name: name, nodes: map[string]*yaml.Node{}, lines: map[string]int{}}
 }
 
-// parseDocument reads YAML. After an error in the encoding or the syntax, the root is nil.
+// parseDocument reads YAML, or a SQL script. After an error in the encoding or the syntax, the root is nil.
 func parseDocument(name string, data []byte) *document {
 	d := newDocument(name)
 	if len(data) > maxFile {
@@ -63,6 +66,10 @@ func parseDocument(name string, data []byte) *document {
 		d.fault(nil, "", "%v", err)
 		return d
 	}
+	if isScript(name) {
+		d.root = d.lowerScript(name, syntax.Source(text))
+		return d
+	}
 	d.raw = yamlBreak.Split(string(text), -1)
 	if !d.checkCharacters() {
 		return d
@@ -72,7 +79,7 @@ func parseDocument(name string, data []byte) *document {
 	case root.Kind != yaml.MappingNode:
 		d.fault(root, "", "the file holds %s, expected keys such as job, sources and sinks", kind(root))
 	default:
-		d.root = d.flatten(root)
+		d.root = d.includeScript(d.flatten(root))
 	}
 	return d
 }
@@ -110,7 +117,7 @@ func (d *document) fault(n *yaml.Node, key, message string, args ...any) {
 	if n != nil {
 		f.Line = n.Line
 	}
-	d.faults = append(d.faults, f)
+	d.faults = append(d.faults, d.inScript(f))
 }
 
 // kind names what a node holds.

@@ -258,7 +258,7 @@ func (l *layers) isSection(path string) bool {
 func (l *layers) names(path string) []string {
 	var names []string
 	if path == "" {
-		names = []string{"version", "sources", "operators", "sinks"}
+		names = []string{"version", "sources", "operators", "sinks", sqlKey}
 	}
 	if path == "kafka" {
 		names = append(names, "properties")
@@ -291,7 +291,8 @@ func (l *layers) origin(path, env, flag string) Origin {
 		return Origin{"environment", env}
 	}
 	if l.viper.InConfig(viperKey(path)) {
-		return Origin{"file", fmt.Sprintf("%s:%d", l.doc.name, l.doc.nodes[path].Line)}
+		at := l.doc.inScript(Fault{Place: l.doc.name, Line: l.doc.nodes[path].Line, Key: path})
+		return Origin{"file", fmt.Sprintf("%s:%d", at.Place, at.Line)}
 	}
 	return Origin{Layer: "default"}
 }

@@ -67,7 +67,7 @@ func LoadLocalWith(file string, verbs *topology.Registry) (*Local, error) {
 	whole.verbs = verbs
 	deployed, _ := whole.config(nil) // the errors are in whole.faults
 	l := &Local{doc: newDocument(file), registry: deployed.SchemaRegistry, registryFaults: registryFaults(whole.faults)}
-	l.doc.root, l.doc.local, l.doc.verbs = whole.root, true, verbs
+	l.doc.root, l.doc.local, l.doc.verbs, l.doc.script = whole.root, true, verbs, whole.script
 	for _, section := range deploymentSections {
 		dropSection(l.doc.root, section)
 	}

@@ -279,7 +279,7 @@ var placeholder = regexp.MustCompile(`^([*<#?][^"'\\\n]*|[-.]+)$`)
 // compile. It returns "" if it recognizes none.
 func (d *document) expressionAdvice(path string) string {
 	n := d.nodes[path]
-	if n == nil {
+	if n == nil || strings.Contains(n.Value, "sql(") {
 		return ""
 	}
 	for _, name := range d.oddNames {
@@ -296,6 +296,9 @@ func (d *document) expressionAdvice(path string) string {
 // locate finds the place of a fault: that of its key or, where the key is missing, of what it is missing in.
 func (d *document) locate(f topology.Fault) Fault {
 	fault := Fault{Place: d.name, Line: 1, Key: f.Path, Message: f.Message}
+	if moved := d.inScript(fault); moved != fault {
+		return moved
+	}
 	path := f.Path
 	for d.lines[path] == 0 {
 		cut := strings.LastIndexAny(path, ".[")

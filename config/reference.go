@@ -36,6 +36,8 @@ const pipelineHead = `
 Sources, operators and sinks have names of your own: letters, digits, underscore and dash. State and metrics are bound to the
 names of operators: a renamed operator gives its former name in ` + "`previously`" + `.
 
+The key ` + "`sql`" + ` names a [SQL script](sql.md) in place of the three sections. A relative path starts at the pipeline file.
+
 Expressions are written in the language of [expr](https://expr-lang.org/docs/language-definition). They see the record as
 ` + "`key`, `value`, `headers`, `timestamp`" + ` (milliseconds), ` + "`topic`, `partition` and `offset`" + `, and the fields of its value by name: the
 fields of a JSON object, or those that a ` + "`map` or an `aggregate`" + ` upstream has made. A field that one of these names hides is

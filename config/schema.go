@@ -22,6 +22,7 @@ func SchemaWith(verbs *topology.Registry) ([]byte, error) {
 	root := closed()
 	properties := members(root)
 	properties["version"] = object{"const": 1}
+	properties[sqlKey] = object{"type": "string", "description": sqlDoc}
 	for _, k := range Keys() {
 		addKey(root, k)
 	}
@@ -39,7 +40,10 @@ func SchemaWith(verbs *topology.Registry) ([]byte, error) {
 		}
 	}
 	root["patternProperties"] = object{"^" + extensionPrefix: object{"description": "Ignored; a place for YAML anchors."}}
-	unlessMerged(root, object{"required": []string{"version", "job", "sources", "sinks"}})
+	unlessMerged(root, object{
+		"required": []string{"version"},
+		"if":       object{"required": []string{sqlKey}}, "else": object{"required": []string{"job", "sources", "sinks"}},
+	})
 	root["$schema"] = "https://json-schema.org/draft/2020-12/schema"
 	root["title"] = "Weir pipeline"
 	text, err := json.MarshalIndent(root, "", "  ")

@@ -18,7 +18,7 @@ func (d *document) warnings(c *Config) []Fault {
 // lint returns the warnings about the expressions of c, in the order of the file. members is
 // topology.LintOptions.Members.
 func (d *document) lint(c *Config, members map[string][]string) []Fault {
-	var warnings []Fault
+	warnings := d.scriptWarnings()
 	options := topology.LintOptions{Quoted: d.quoted, Written: d.written, Members: members}
 	for _, w := range append(topology.Lint(c.Spec, c.Graph, options), computedTopics(c.Spec.Sinks)...) {
 		warnings = append(warnings, d.locate(w))

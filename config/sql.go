@@ -1,0 +1,138 @@
+package config
+
+import (
+	"path/filepath"
+	"slices"
+	"strings"
+
+	"go.yaml.in/yaml/v3"
+
+	"github.com/weirstream/weir/internal/sql/lower"
+	"github.com/weirstream/weir/internal/sql/syntax"
+)
+
+// sqlKey names a script in place of sources, operators and sinks.
+const sqlKey = "sql"
+
+const sqlDoc = "SQL script in place of sources, operators and sinks. A relative path starts at the pipeline file."
+
+// script is the SQL from which some or all keys of a document come.
+type script struct {
+	name     string
+	text     syntax.Source
+	pipeline *lower.Pipeline
+	warnings []Fault
+}
+
+func isScript(name string) bool { return strings.EqualFold(filepath.Ext(name), ".sql") }
+
+func (s *script) fault(e syntax.Error) Fault {
+	line, column := s.text.Position(e.Pos)
+	return Fault{Place: s.name, Line: line, Column: column, Message: e.Message, Excerpt: s.text.Excerpt(e.Pos)}
+}
+
+// lowerScript returns the top-level mapping for a script, or nil after an error.
+func (d *document) lowerScript(name string, text syntax.Source) *yaml.Node {
+	var report syntax.Report
+	s := &script{name: name, text: text}
+	s.pipeline = lower.Job(s.text, &report)
+	for _, e := range report.Errors {
+		d.faults = append(d.faults, s.fault(e))
+	}
+	for _, w := range report.Warnings {
+		s.warnings = append(s.warnings, s.fault(w))
+	}
+	if s.pipeline == nil {
+		return nil
+	}
+	d.script = s
+	return s.pipeline.Root
+}
+
+// keyIndex returns the index of a key in the content of a mapping, or -1.
+func keyIndex(mapping *yaml.Node, name string) int {
+	for i := 0; i < len(mapping.Content); i += 2 {
+		if mapping.Content[i].Value == name {
+			return i
+		}
+	}
+	return -1
+}
+
+// includeScript replaces the key sql by the keys of its script. It returns root, or nil after an error.
+func (d *document) includeScript(root *yaml.Node) *yaml.Node {
+	if root == nil || keyIndex(root, sqlKey) < 0 {
+		return root
+	}
+	i := keyIndex(root, sqlKey)
+	value := root.Content[i+1]
+	root.Content = slices.Delete(root.Content, i, i+2)
+	for _, section := range []string{"sources", "operators", "sinks", sqlKey} {
+		if at := keyIndex(root, section); at >= 0 {
+			d.fault(root.Content[at], section, "cannot stand beside sql, whose script defines the whole pipeline")
+		}
+	}
+	name, _ := d.text(value, sqlKey)
+	if len(d.faults) > 0 {
+		return nil
+	}
+	if !filepath.IsAbs(name) {
+		name = filepath.Join(filepath.Dir(d.name), name)
+	}
+	text, err := syntax.ReadFile(name)
+	if err != nil {
+		d.fault(value, sqlKey, "%v", err)
+		return nil
+	}
+	lowered := d.lowerScript(name, text)
+	if lowered == nil {
+		return nil
+	}
+	d.mergeScript(root, lowered, "")
+	return root
+}
+
+// mergeScript adds the keys of a script to those of the file, which take precedence.
+func (d *document) mergeScript(file, lowered *yaml.Node, path string) {
+	for pair := range slices.Chunk(lowered.Content, 2) {
+		at, i := join(path, pair[0].Value), keyIndex(file, pair[0].Value)
+		switch {
+		case i < 0:
+			file.Content = append(file.Content, pair...)
+		case file.Content[i+1].Tag == "!!null":
+			file.Content[i+1] = pair[1]
+		case file.Content[i+1].Kind == yaml.MappingNode && pair[1].Kind == yaml.MappingNode:
+			d.mergeScript(file.Content[i+1], pair[1], at)
+		case file.Content[i+1].Value != pair[1].Value:
+			pos, _ := d.script.pipeline.Locate(at)
+			overridden := syntax.Errorf(pos, "%s in %s overrides this option", at, d.name)
+			d.script.warnings = append(d.script.warnings, d.script.fault(*overridden))
+		}
+	}
+}
+
+// inScript moves f to the script if its key comes from there. Only the keys of the file have a line.
+func (d *document) inScript(f Fault) Fault {
+	if d.script == nil || d.lines[f.Key] > 0 {
+		return f
+	}
+	at, found := d.script.pipeline.Locate(f.Key)
+	if !found {
+		if f.Key == "job" {
+			f.Message += "; a script sets it with SET 'pipeline.name' = 'NAME'"
+		}
+		return f
+	}
+	moved := d.script.fault(syntax.Error{Pos: at, Message: f.Message})
+	if !strings.HasPrefix(f.Key, "operators.") { // the other keys are options that the author wrote
+		moved.Key = f.Key
+	}
+	return moved
+}
+
+func (d *document) scriptWarnings() []Fault {
+	if d.script == nil {
+		return nil
+	}
+	return slices.Clone(d.script.warnings)
+}
