@@ -36,7 +36,7 @@ administrator must decide how to continue, 4 stopped as asked, but without a las
 		return usageError{fmt.Errorf("%w; see %s --help", err, cmd.CommandPath())}
 	})
 	root.AddCommand(newValidate(), newConfig(), newPlan(sidecar.Partitions), newInit(), newDemo(), newDev(), newPlayground(),
-		newTest(), newRun(), newStatus(),
+		newTest(), newSQL(), newRun(), newStatus(),
 		newStop(), newHandover(), newCheckpoint(), newSavepoint(), newUpgrade(), newRollback(),
 		newState(), newTopics(), newTxn(), newDLQ(), newTail(), newProduce(), newCluster(), newCerts(), newVersion())
 	return root
