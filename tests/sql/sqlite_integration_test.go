@@ -1,0 +1,158 @@
+//go:build integration
+
+package sql
+
+import (
+	"bytes"
+	"cmp"
+	"encoding/json"
+	"fmt"
+	"math/rand/v2"
+	"os"
+	"os/exec"
+	"slices"
+	"strconv"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/weirstream/weir/internal/sql/lower"
+	"github.com/weirstream/weir/internal/tool/offline"
+	"github.com/weirstream/weir/internal/tool/query"
+	"github.com/weirstream/weir/record"
+	"github.com/weirstream/weir/topology"
+)
+
+const randomTables = `
+CREATE TABLE events (a INT, b BIGINT, t STRING, d DECIMAL(8,2)) WITH ('connector' = 'kafka', 'topic' = 'events', 'format' = 'json');
+CREATE TABLE timed (a INT, b BIGINT, t STRING, d DECIMAL(8,2), ts TIMESTAMP(3), WATERMARK FOR ts AS ts - INTERVAL '5' SECOND)
+  WITH ('connector' = 'kafka', 'topic' = 'timed', 'format' = 'json');
+CREATE TABLE latest (id INT PRIMARY KEY NOT ENFORCED, a INT, b BIGINT, t STRING, d DECIMAL(8,2))
+  WITH ('connector' = 'upsert-kafka', 'topic' = 'latest', 'key.format' = 'json', 'value.format' = 'json');
+`
+
+type randomCase struct {
+	Changes []change
+	// Queries are for SQLite: that of weir sql --final, and that of a job.
+	Queries [2]string
+
+	script string
+	random *rand.Rand
+}
+
+func TestRandomQueriesAgreeWithSQLite(t *testing.T) {
+	first, _ := strconv.Atoi(os.Getenv("WEIR_SEED"))
+	seeds, _ := strconv.Atoi(os.Getenv("WEIR_SEEDS"))
+	cases := make([]randomCase, cmp.Or(seeds, 200))
+	for i := range cases {
+		random := rand.New(rand.NewPCG(uint64(first+i), 0))
+		weir, sqlite := randomQuery(random)
+		if random.IntN(4) == 0 {
+			weir += "; SET 'weir.order' = 'time'"
+		}
+		cases[i] = randomCase{randomChanges(random), [2]string{sqlite, strings.ReplaceAll(sqlite, global, "AND COUNT(*) > 0")}, weir, random}
+	}
+	withRows := 0
+	for i, want := range askSQLite(t, cases) {
+		withRows += min(len(want[1]), 1)
+		t.Run(fmt.Sprint(first+i), func(t *testing.T) {
+			t.Log(cases[i].script)
+			sameRows(t, "files", cases[i].onFiles(t), want[0])
+			sameRows(t, "a job", cases[i].asJob(t), want[1])
+		})
+	}
+	if withRows < len(cases)/2 {
+		t.Errorf("only %d of %d queries have rows", withRows, len(cases))
+	}
+}
+
+func askSQLite(t *testing.T, cases []randomCase) (answers [][2][]json.RawMessage) {
+	input, err := json.Marshal(cases)
+	must(t, err)
+	python := exec.CommandContext(t.Context(), "python3", "testdata/sqlite.py")
+	python.Stdin, python.Stderr = bytes.NewReader(input), t.Output()
+	output, err := python.Output()
+	must(t, err)
+	must(t, json.Unmarshal(output, &answers))
+	return answers
+}
+
+func sameRows(t *testing.T, how string, got, want []json.RawMessage) {
+	sorted := func(rows []json.RawMessage) string {
+		var lines []string
+		for _, r := range rows {
+			var columns map[string]any
+			if json.Unmarshal(r, &columns) == nil {
+				r, _ = json.Marshal(columns)
+			}
+			lines = append(lines, string(r))
+		}
+		slices.Sort(lines)
+		return strings.Join(lines, "\n")
+	}
+	if sorted(got) != sorted(want) {
+		t.Errorf("the rows from %s:\n%s\nfrom SQLite:\n%s", how, sorted(got), sorted(want))
+	}
+}
+
+func (c change) value() []byte {
+	if c.Deleted {
+		return nil
+	}
+	members := map[string]any{"id": c.ID, "ts": c.TS, "a": c.A, "b": c.B, "t": c.T}
+	if c.Cents != nil {
+		members["d"] = float64(*c.Cents) / 100
+	}
+	text, _ := json.Marshal(members)
+	return text
+}
+
+func (c randomCase) onFiles(t *testing.T) (rows []json.RawMessage) {
+	var all, latest string
+	for i, each := range c.Changes {
+		all += string(each.value()) + "\n"
+		if !slices.ContainsFunc(c.Changes[i:], func(later change) bool { return later.ID == each.ID && later.Deleted }) {
+			latest += string(each.value()) + "\n"
+		}
+	}
+	files := map[string]string{"events": all, "timed": all, "latest": latest}
+	for line := range strings.Lines(ask(t, randomTables+c.script, files, query.Options{Final: true, JSON: true, Warn: quiet})) {
+		rows = append(rows, json.RawMessage(line))
+	}
+	return rows
+}
+
+// asJob runs the file of EXPLAIN on three partitions, with a random schedule, crashes and rescaling.
+func (c randomCase) asJob(t *testing.T) (rows []json.RawMessage) {
+	o := load(t, "job.yaml", ask(t, randomTables+"EXPLAIN "+c.script, nil, query.Options{Warn: quiet}))
+	o.Partitions, o.Subtasks, o.Random = topology.Partitions{"events": 3, "timed": 3, "latest": 3}, 2, c.random
+	o.Start, o.Unaligned = time.Unix(60, 0), c.random.IntN(2) == 0
+	job, err := offline.Start(o)
+	must(t, err)
+	topics, _ := o.Graph.Topics()
+	for _, each := range c.Changes {
+		r := record.Record{Partition: int32(each.ID % 3), Key: fmt.Appendf(nil, `{"id":%d}`, each.ID), Value: each.value(), Timestamp: 1}
+		_, err := job.Append(topics[0], r)
+		must(t, err)
+		must(t, job.Step(t.Context(), c.random.IntN(8)))
+		switch c.random.IntN(10) {
+		case 0:
+			job.Trigger()
+		case 1:
+			must(t, job.Checkpoint(t.Context()))
+		case 2:
+			o.Subtasks = 1 + c.random.IntN(3)
+			must(t, job.Restart(o))
+		}
+	}
+	job.End()
+	must(t, job.Commit(t.Context()))
+	written, isTable := job.Output(lower.ResultTopic), o.Graph.Sinks[0].Inputs[0].Shape.Table
+	for i, r := range written {
+		replaced := slices.ContainsFunc(written[i+1:], func(later record.Record) bool { return bytes.Equal(later.Key, r.Key) })
+		if !isTable || !replaced && r.Value != nil {
+			rows = append(rows, r.Value)
+		}
+	}
+	return rows
+}
