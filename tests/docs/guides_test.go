@@ -10,7 +10,7 @@ import (
 // Only blocks with the info string "text diagram" are left out.
 func TestGuides(t *testing.T) {
 	bin := buildWeir(t)
-	for _, name := range []string{"time.md", "joins.md"} {
+	for _, name := range []string{"time.md", "joins.md", "sql.md"} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
 			guide := readPage(t, "docs/"+name)
