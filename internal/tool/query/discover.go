@@ -3,6 +3,7 @@ package query
 import (
 	"errors"
 	"maps"
+	"regexp"
 	"slices"
 	"strings"
 
@@ -96,6 +97,9 @@ func (n *tableNames) from(f *syntax.From) {
 // maxFound is above the limit for the columns of a table, so that the check reports the excess.
 const maxFound = 2000
 
+// columnName matches the names of the members that become columns.
+var columnName = regexp.MustCompile(`^[^\pC\pZ]+( +[^\pC\pZ]+)*$`)
+
 // columns returns the members of all JSON objects, in the order in which they first occur.
 func (in *Input) columns() (columns []syntax.ColumnDef) {
 	index := map[string]int{}
@@ -107,7 +111,7 @@ func (in *Input) columns() (columns []syntax.ColumnDef) {
 			if columns[i].Type = common; !ok {
 				columns[i].Type = types.Of(types.String)
 			}
-		case len(columns) < maxFound:
+		case len(columns) < maxFound && columnName.Match(name):
 			index[string(name)] = len(columns)
 			columns = append(columns, syntax.ColumnDef{Name: syntax.Name{Text: string(name)}, Type: typeOf(value)})
 		}
