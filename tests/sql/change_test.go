@@ -79,3 +79,17 @@ func TestEditsThatWouldLoseStateAreRefused(t *testing.T) {
 func TestTheFileOfExplainContinuesTheJob(t *testing.T) {
 	must(t, continueWith(t, load(t, "job.yaml", ask(t, totals+"EXPLAIN", nil, query.Options{Warn: quiet}))))
 }
+
+func TestGroupByWaitsForTheWatermarkOnlyOnRequest(t *testing.T) {
+	timed := strings.Replace(totals, "n INT", "n INT, ts TIMESTAMP(3), WATERMARK FOR ts AS ts - INTERVAL '1' HOUR", 1)
+	for setting, want := range map[string]int{"": 1, "SET 'weir.order' = 'time'": 0} {
+		job, err := offline.Start(load(t, "job.sql", timed+setting))
+		must(t, err)
+		_, err = job.Append("orders", record.Record{Value: []byte(`{"shop":"a","n":5,"ts":1000}`), Timestamp: 1000})
+		must(t, err)
+		must(t, job.Commit(t.Context()))
+		if got := len(job.Output("result")); got != want {
+			t.Errorf("%q: %d results before the watermark, want %d", setting, got, want)
+		}
+	}
+}

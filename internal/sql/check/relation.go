@@ -18,6 +18,14 @@ type Relation struct {
 	Union []*Relation
 }
 
+// Inputs returns the relations that r reads directly.
+func (r *Relation) Inputs() []*Relation {
+	if r.Query != nil {
+		return []*Relation{r.Query.Input}
+	}
+	return r.Union
+}
+
 // Facts describe the records of a relation. WHERE and SELECT pass them on.
 type Facts struct {
 	// Updating is true for a table, in which a row replaces the previous one with its key.
@@ -25,7 +33,7 @@ type Facts struct {
 	// Key has the parts of the unique key of a table, each with its Name. SELECT may have
 	// dropped the columns.
 	Key []Column
-	// Timed is true if the records have event time.
+	// Timed is true if the tables behind the relation have a WATERMARK.
 	Timed bool
 	// Expires is true behind GROUP BY with a TTL. Such a table does not store its old rows.
 	Expires bool

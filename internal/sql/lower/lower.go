@@ -63,6 +63,8 @@ type lowering struct {
 	root, sources, operators, sinks section
 	// built has the streams of the relations that have been written.
 	built map[*check.Relation]stream
+	// timed has the relations with event time.
+	timed map[*check.Relation]bool
 }
 
 // stream is the output of some sources or operators.
@@ -78,6 +80,7 @@ func Lower(o Options, report *syntax.Report) *Pipeline {
 		Root: &yaml.Node{Kind: yaml.MappingNode}, Given: map[string]*yaml.Node{}, positions: map[string]syntax.Pos{}, report: report,
 	}}
 	l := lowering{Options: o, Pipeline: p, root: section{doc: &p.Document, value: p.Root}, built: map[*check.Relation]stream{}}
+	l.timed = withEventTime(o.Outputs, o.Script.Session.InTimeOrder)
 	l.root.set("version", "1")
 	if o.Local == nil {
 		l.root.apply(o.Script.Session.Job)

@@ -86,15 +86,18 @@ func (l *lowering) group(s *stream, r *check.Relation) {
 	switch {
 	case g.Window != nil:
 		window(o.sub("window"), g.Window)
-		l.dropLate(in, map[*check.Relation]bool{})
+		l.dropLate(r)
 		return
 	case r.Expires: // the stored rows of a table would outlive the TTL
 		o.set("ttl", g.TTL)
 	case !in.Updating:
 		o.set("table", "true")
 	}
-	if in.Timed && !in.Updating && !l.Script.Session.InTimeOrder {
+	if l.timed[in] && !in.Updating && !l.Script.Session.InTimeOrder {
 		o.set("order", "arrival")
+	}
+	if l.timed[in] && (!r.Expires || l.Script.Session.InTimeOrder) {
+		o.key.HeadComment += "; changes wait for the watermark"
 	}
 	if g.Global && l.Local != nil {
 		probe := l.add(l.sinks, l.sinks, o.key.Value, g.Pos, "tells whether the aggregate has a row")

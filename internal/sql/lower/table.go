@@ -11,20 +11,25 @@ import (
 // localKeys are the options of a source that also apply to a local run.
 var localKeys = []string{"on_error", "dead_letter", "on_late", "late_topic", "decimals"}
 
+// timeKeys are the options of a source that apply only with event time.
+var timeKeys = []string{"time", "on_late", "late_topic"}
+
 func (l *lowering) source(r *check.Relation) stream {
 	t := r.Table
 	s := l.add(l.sources, l.operators, itemName(t.Name), t.Pos, describe(r.Facts))
 	l.Sources = append(l.Sources, Source{s.key.Value, t})
-	settings := t.Source
-	if l.Local != nil || t.File != "" {
+	local := l.Local != nil || t.File != ""
+	if local {
 		s.set("topic", s.key.Value)
-		settings = slices.DeleteFunc(slices.Clone(settings), func(s connector.Setting) bool { return !slices.Contains(localKeys, s.Path[0]) })
 	} else {
 		l.requireOptions(t)
 	}
-	s.apply(settings)
+	s.apply(slices.DeleteFunc(slices.Clone(t.Source), func(option connector.Setting) bool {
+		key := option.Path[0]
+		return local && !slices.Contains(localKeys, key) || !l.timed[r] && slices.Contains(timeKeys, key)
+	}))
 	decoding(s, t)
-	if t.Time != nil {
+	if l.timed[r] {
 		l.eventTime(s.sub("time"), t)
 	}
 	out := stream{names: []string{s.key.Value}, tombstones: !r.Updating && t.File == ""}
@@ -66,33 +71,6 @@ func decoding(s section, t *check.Table) {
 			declared = "decimal"
 		}
 		s.sub("fields").at(c.Name.Pos).set(c.Name.Text, declared)
-	}
-}
-
-func (l *lowering) eventTime(s section, t *check.Table) {
-	s.setExpr("from", t.Time)
-	s.set("disorder", duration(t.Disorder))
-	if l.Local != nil {
-		s.set("ahead", "100000d") // the lines of a file have no Kafka timestamps to compare with
-	} else if idle := l.Script.Session.Idle; idle != "" {
-		s.setDefault("idle", idle)
-	}
-}
-
-// dropLate gives the sources of r a policy for late records, unless they have one.
-func (l *lowering) dropLate(r *check.Relation, seen map[*check.Relation]bool) {
-	if seen[r] {
-		return
-	}
-	seen[r] = true
-	for _, branch := range r.Union {
-		l.dropLate(branch, seen)
-	}
-	if r.Query != nil {
-		l.dropLate(r.Query.Input, seen)
-	}
-	if r.Table != nil && l.sources.sub(l.built[r].names[0]).at(r.Pos).setDefault("on_late", "drop") && l.Local == nil {
-		l.report.Warnf(r.Pos, "late records of %s are dropped and counted; choose 'weir.on_late' = 'drop', 'dead_letter' or 'fail'", r.Name)
 	}
 }
 

@@ -1,0 +1,68 @@
+package lower
+
+import (
+	"slices"
+
+	"github.com/weirstream/weir/internal/sql/check"
+)
+
+// upstream appends r and all relations that it reads, except those that list has.
+func upstream(list []*check.Relation, r *check.Relation) []*check.Relation {
+	if slices.Contains(list, r) {
+		return list
+	}
+	list = append(list, r)
+	for _, in := range r.Inputs() {
+		list = upstream(list, in)
+	}
+	return list
+}
+
+// withEventTime returns the relations whose records get event time. A table with event time waits for
+// the watermark, and GROUP BY should emit at once. A WATERMARK therefore counts only if a connected
+// query needs it.
+func withEventTime(outputs []*check.Output, inTimeOrder bool) map[*check.Relation]bool {
+	var all []*check.Relation
+	for _, out := range outputs {
+		all = upstream(all, out.Relation)
+	}
+	timed := map[*check.Relation]bool{}
+	for _, r := range all {
+		windowed := r.Query != nil && r.Query.Group != nil && r.Query.Group.Window != nil
+		timed[r] = r.Timed && (inTimeOrder || r.Expires || windowed)
+	}
+	for spreading := true; spreading; {
+		spreading = false
+		for _, r := range all {
+			for _, in := range r.Inputs() {
+				if timed[r] != timed[in] {
+					timed[r], timed[in], spreading = true, true, true
+				}
+			}
+		}
+	}
+	return timed
+}
+
+func (l *lowering) eventTime(s section, t *check.Table) {
+	s.setExpr("from", t.Time)
+	s.set("disorder", duration(t.Disorder))
+	if l.Local != nil {
+		s.set("ahead", "100000d") // the lines of a file have no Kafka timestamps to compare with
+	} else if idle := l.Script.Session.Idle; idle != "" {
+		s.setDefault("idle", idle)
+	}
+}
+
+// dropLate gives the sources of a window a policy for late records, unless they have one.
+func (l *lowering) dropLate(window *check.Relation) {
+	for _, r := range upstream(nil, window) {
+		if r.Table == nil {
+			continue
+		}
+		if source := l.sources.sub(l.built[r].names[0]); source.at(r.Pos).setDefault("on_late", "drop") && l.Local == nil {
+			l.report.Warnf(r.Pos, "late records of %s are dropped and counted; "+
+				"choose 'weir.on_late' = 'drop', 'dead_letter' or 'fail'", r.Name)
+		}
+	}
+}
