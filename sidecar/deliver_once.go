@@ -25,7 +25,8 @@ func DeliverOnce(ctx context.Context, s Settings, partitions int32) (warnings []
 			cursors = append(cursors, record.Position{Source: sink.Name, Topic: sink.Topic, Partition: p, LeaderEpoch: -1})
 		}
 	}
-	group := deliver.NewGroup(&s, cursors, 1, []int{0})
+	// Without partition counts, no sink writes to its database.
+	group := deliver.NewGroup(&s, cursors, nil, 1, []int{0})
 	ctx, stop := context.WithCancel(ctx)
 	ended := make(chan error, 1)
 	go func() { ended <- group.Run(ctx, func(context.Context, record.CheckpointID) error { return nil }) }()
