@@ -10,6 +10,7 @@ import (
 	"github.com/weirstream/weir/topology/format"
 	"github.com/weirstream/weir/topology/internal/blueprint"
 	"github.com/weirstream/weir/topology/internal/dag"
+	"github.com/weirstream/weir/topology/internal/described"
 )
 
 // keyComparison tells whether an operator computes the keys that its stored state has.
@@ -52,8 +53,8 @@ func addsInput(small, large *blueprint.Blueprint, a, b *blueprint.OperatorBluepr
 		return false
 	}
 	// The key of an operator without state is not part of its description.
-	all := strings.Split(b.KeyMeans, dag.OrElse)
-	return !slices.ContainsFunc(strings.Split(a.KeyMeans, dag.OrElse), func(key string) bool { return !slices.Contains(all, key) })
+	all := described.KeysOfInputs(b)
+	return !slices.ContainsFunc(described.KeysOfInputs(a), func(key string) bool { return !slices.Contains(all, key) })
 }
 
 // unlistedColumnsChanged reports whether the key of is may read changed columns that KeyMeans omits.

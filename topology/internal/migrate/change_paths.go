@@ -1,12 +1,11 @@
 package migrate
 
 import (
-	"regexp"
 	"slices"
-	"strings"
 
 	"github.com/weirstream/weir/topology/internal/blueprint"
 	"github.com/weirstream/weir/topology/internal/dag"
+	"github.com/weirstream/weir/topology/internal/described"
 	"github.com/weirstream/weir/topology/internal/stage"
 )
 
@@ -69,30 +68,10 @@ func beforeSelections(b *blueprint.Blueprint, streams []string) (origins []strin
 	return origins
 }
 
-// onlySelects reports whether o is a filter, a deduplicate, a route or a branch of a route. A blueprint
-// has the verb of a stateless operator only as the first word of its description.
+// onlySelects reports whether o, or the operator whose branch it is, changes no record.
 func onlySelects(b *blueprint.Blueprint, o *blueprint.OperatorBlueprint) bool {
-	if owner := b.Operator(blueprint.OwnerOf(o.Name)); owner != nil {
-		name, _, _ := strings.Cut(owner.Does, " ")
-		return name == "filter" || name == "route" || name == "deduplicate"
-	}
-	return false
-}
-
-// orderOption matches the option order at the end of the description of an operator with state.
-var orderOption = regexp.MustCompile(`([;,] order: (arrival|event_time)|, on arrival)$`)
-
-// computation returns the description of o without what changes no field of a record: the option order,
-// and the name of the right side of a join.
-func computation(o *blueprint.OperatorBlueprint) string {
-	if !o.HasState() {
-		return o.Does
-	}
-	does := orderOption.ReplaceAllString(o.Does, "")
-	if _, right := joinSides(o); right != nil {
-		does = strings.Replace(does, "with: "+right[0], "with:", 1)
-	}
-	return does
+	owner := b.Operator(blueprint.OwnerOf(o.Name))
+	return owner != nil && described.OnlySelects(owner)
 }
 
 // joinSides returns the inputs of o by side. right is nil unless o is a join, whose last input it then is.
@@ -113,7 +92,8 @@ func (p *paths) sameStream(a, b string) bool {
 	return p.remember(a, b, func() bool {
 		xLeft, xRight := joinSides(x)
 		yLeft, yRight := joinSides(y)
-		return computation(x) == computation(y) && (p.endsAt(x) || p.sameInputs(xLeft, yLeft) && p.sameInputs(xRight, yRight))
+		return described.Computation(x) == described.Computation(y) &&
+			(p.endsAt(x) || p.sameInputs(xLeft, yLeft) && p.sameInputs(xRight, yRight))
 	})
 }
 
@@ -129,12 +109,12 @@ func (p *paths) sameReaders(a, b string) bool {
 
 // sameReader is sameReaders for the paths that begin with the operators a and b.
 func (p *paths) sameReader(a, b *blueprint.OperatorBlueprint) bool {
-	return computation(a) == computation(b) && a.Key == b.Key && (p.endsAt(a) || p.sameReaders(a.Name, b.Name))
+	return described.Computation(a) == described.Computation(b) && a.Key == b.Key &&
+		(p.endsAt(a) || p.sameReaders(a.Name, b.Name))
 }
 
 func (p *paths) endsAt(o *blueprint.OperatorBlueprint) bool {
-	name, _, _ := strings.Cut(o.StateVerb(), dag.KindSeparator)
-	return p.stopAtAggregates && name == dag.LayoutVerb
+	return p.stopAtAggregates && described.Aggregates(o)
 }
 
 // readers returns the operators and the sinks that read a stream. It omits the stages.

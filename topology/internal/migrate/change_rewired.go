@@ -8,6 +8,7 @@ import (
 
 	"github.com/weirstream/weir/topology/internal/blueprint"
 	"github.com/weirstream/weir/topology/internal/dag"
+	"github.com/weirstream/weir/topology/internal/described"
 	"github.com/weirstream/weir/topology/internal/ordering"
 	"github.com/weirstream/weir/topology/internal/stage"
 )
@@ -58,9 +59,9 @@ func waitingIn(r *dag.Registry, b *blueprint.Blueprint, name string) ordering.Wa
 		return ordering.Never
 	case w.Waiting() != ordering.UnlessArrival:
 		return w.Waiting()
-	case o.Does == dag.PassesOnArrival || strings.HasSuffix(orderOption.FindString(o.Does), "arrival"):
+	case described.OnArrival(o):
 		return ordering.Never
-	case o.StateKind == stage.Order && owner.StateVerb() != dag.LayoutVerb: // an added verb may lack the option
+	case o.StateKind == stage.Order && !described.Aggregates(owner): // an added verb may lack the option
 		return ordering.Always
 	}
 	return ordering.UnlessArrival

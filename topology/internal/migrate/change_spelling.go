@@ -11,6 +11,7 @@ import (
 	"github.com/weirstream/weir/topology/internal/blueprint"
 	"github.com/weirstream/weir/topology/internal/check"
 	"github.com/weirstream/weir/topology/internal/dag"
+	"github.com/weirstream/weir/topology/internal/described"
 	"github.com/weirstream/weir/topology/internal/physical"
 	"github.com/weirstream/weir/topology/internal/spelling"
 	"github.com/weirstream/weir/topology/verb"
@@ -117,7 +118,7 @@ func (r *respeller) durations(o *dag.OperatorNode) (list []check.Respelling) {
 		if _, err := duration.Parse(a.Text); err != nil {
 			continue
 		}
-		same := func(piece string) bool { return sameDurations(piece, a.Text) }
+		same := func(piece string) bool { return described.SameDurations(piece, a.Text) }
 		if text := spelling.Argument(a.Name, "", "").Find(r.descriptions(o), a.Text, same); text != a.Text {
 			list = append(list, check.Respelling{Path: a.Path, Text: text})
 		}

@@ -7,9 +7,9 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/weirstream/weir/internal/formats/duration"
 	"github.com/weirstream/weir/topology/internal/blueprint"
 	"github.com/weirstream/weir/topology/internal/dag"
+	"github.com/weirstream/weir/topology/internal/described"
 	"github.com/weirstream/weir/topology/verb"
 )
 
@@ -63,18 +63,9 @@ func changedArgs(was, is map[string]string) string {
 	maps.Copy(all, is)
 	var changes []string
 	for _, path := range dag.SortedKeys(all) {
-		if before, now := show(was, path), show(is, path); before != now && !sameDurations(was[path], is[path]) {
+		if before, now := show(was, path), show(is, path); before != now && !described.SameDurations(was[path], is[path]) {
 			changes = append(changes, fmt.Sprintf("%s was %s and is now %s", path, before, now))
 		}
 	}
 	return strings.Join(changes, ", ")
-}
-
-// sameDurations reports whether two arguments are equal durations, or lists of them, such as 1m and 60s.
-func sameDurations(was, is string) bool {
-	return slices.EqualFunc(strings.Split(was, ", "), strings.Split(is, ", "), func(a, b string) bool {
-		before, badBefore := duration.Parse(a)
-		now, badNow := duration.Parse(b)
-		return badBefore == nil && badNow == nil && before == now
-	})
 }
