@@ -41,11 +41,13 @@ func TestReorderedColumnsAreMatchedByName(t *testing.T) {
 func TestReorderedColumnsHideNoOtherChange(t *testing.T) {
 	const swapped, ranked = `map: {«x: v, y: t¦y: t, x: v»}}; `, `out: {from: m, key: key, top: {n: 1, by: [x]}}`
 	for refusal, operators := range map[string]string{
-		`now "the fields y any, x int"`: `m: {from: a, map: {«x: v, y: t¦y: t, x: int(v)»}}; ` + ranked,
-		`now "the fields z any, x any"`: `m: {from: a, map: {«x: v, y: t¦z: t, x: v»}}; ` + ranked,
-		`now "the fields y any, x any"`: `m: {from: p, ` + swapped + strings.Replace(ranked, "top", "table: false, top", 1),
+		`now "the fields y any, x int"`: `m: {from: a, map: {«x: string(v), y: t¦y: t, x: int(v)»}}; ` + ranked,
+		"the steps that read them":      `m: {from: a, map: {«x: v¦x: v * 100, y: t»}}; out: {from: m, key: key, aggregate: {n: sum(«x¦x / 100»)}}`,
+		"the steps that compute them": `m: {from: a, map: {x: v«¦, y: t»}}; j: {from: m, key: key, join: {with: p}}; ` +
+			`out: {from: j, key: key, aggregate: {n: sum(left.«x¦y»)}}`,
 		`top.by was "x"`:                `m: {from: a, ` + swapped + strings.Replace(ranked, "[x]", "[«x¦y»]", 1),
 		"the key is now y":              `m: {from: a, ` + swapped + strings.Replace(ranked, "key: key", "key: «x¦y»", 1),
+		`now "the fields y any, x any"`: `m: {from: p, ` + swapped + strings.Replace(ranked, "top", "table: false, top", 1),
 	} {
 		both := bothSpellings(operators)
 		if losses := lossesOf(comparePipelines(t, both[0], both[1])); !strings.Contains(losses, refusal) {

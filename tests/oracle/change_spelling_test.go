@@ -127,9 +127,6 @@ func TestSimilarSpellingsWithOtherMeaningsAreRefused(t *testing.T) {
 		"the machine":                 `out: {from: b, key: '«[v]¦[value.v]»'` + count,
 		"a part of the key":           `out: {from: a, key: «v > 1 or v < 0¦v>1»` + count,
 		"another column":              `m: {from: a, map: {x: «k¦v», y: «v¦value.k»}}; out: {from: m, key: «x¦value.x»` + count,
-		"the type of a column":        `m: {from: b, map: {x: «v¦value.v»}}; out: {from: m, key: key, top: {n: 1, by: [x]}}`,
-		"the type of a state":         `out: {from: b, key: k, window: {size: 1s}, aggregate: {n: count_distinct(«v¦value.v»)}}`,
-		"a key that top carries":      `w: {from: a, key: «k¦value.k»` + count + `; out: {from: w, key: n, top: {n: 1, by: [n]}}`,
 		"a direction":                 `out: {from: a, key: k, top: {n: 1, by: [«v desc¦value.v»]}}`,
 		"a direction after a comment": `out: {from: a, key: k, top: {n: 1, by: ['«v // desc¦v»']}}`,
 		"a limit after a comment":     `out: {from: a, key: k, aggregate: {n: 'collect(«v // few, 2¦v»)'}}`,
@@ -142,6 +139,21 @@ func TestSimilarSpellingsWithOtherMeaningsAreRefused(t *testing.T) {
 			losses := "\n" + lossesOf(comparePipelines(t, spelled[1-i], now))
 			if !strings.Contains(losses, "\nout") || strings.Contains(losses, "\nside") {
 				t.Errorf("%s: the losses are %q, want those of out and not those of side", name, losses)
+			}
+		}
+	}
+}
+
+func TestSpellingsThatChangeStoredBytesAreMigrated(t *testing.T) {
+	for name, operators := range map[string]string{
+		"the type of a column":   `m: {from: b, map: {x: «v¦value.v»}}; out: {from: m, key: key, top: {n: 1, by: [x]}}`,
+		"the type of a state":    `out: {from: b, key: k, window: {size: 1s}, aggregate: {n: count_distinct(«v¦value.v»)}}`,
+		"a key that top carries": `w: {from: a, key: «k¦value.k», aggregate: {n: count()}}; out: {from: w, key: n, top: {n: 1, by: [n]}}`,
+	} {
+		spelled := bothSpellings(operators)
+		for i, now := range spelled {
+			if out := transitionOf(comparePipelines(t, spelled[1-i], now), "out"); !out.Rewrites() {
+				t.Errorf("%s: %v", name, out.Changes)
 			}
 		}
 	}

@@ -68,7 +68,7 @@ func TestJoinChangesAgainstStoredState(t *testing.T) {
 	for _, c := range [][4]string{
 		{streams, "a: left.id", "b: right.id", ""},
 		{streams, "1m]", "60s], max_per_key: 5, type: inner", ""},
-		{streams, "1m]", "2m]", "join.between was [0s, 1m0s] and is now [0s, 2m0s]"},
+		{streams, "1m]", "2m]", ""},
 		{streams, "1m]", "1m], type: left", "join.type was inner and is now left"},
 		{streams, "open, key: on", "open, key: id", "matched with id"},
 		{lookup, "inner", "left", ""},

@@ -217,7 +217,7 @@ func TestWindowChangesAreRefusedByName(t *testing.T) {
 		{"window: {gap: 1h}" + count, "window: {gap: 2h}" + count, "window.gap"},
 		{"window: {size: 1h}" + count, "window: {size: 1h}, emit: every_update" + count, "emit was on_close and is now every_update"},
 		{"window: {size: 1h}" + count, "window: {size: 1h}, aggregate: {n: sum(n)}", "it was count() and is now sum(n)"},
-		{"window: {size: 1h}, top: {n: 1, by: n}", "window: {size: 1h}, top: {n: 2, by: n}", "top.n"},
+		{"window: {size: 1h}, top: {n: 1, by: n}", "window: {size: 1h}, top: {n: 2, by: n desc}", "top.by"},
 	} {
 		job := start(t, windowPipeline(c[0]), 1, nil)
 		windowSend(t, job, 0, 1)

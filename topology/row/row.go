@@ -4,7 +4,6 @@ import (
 	"encoding/binary"
 	"errors"
 	"math"
-	"slices"
 )
 
 // Column is one named value of a row.
@@ -117,21 +116,6 @@ func (s *Schema) Append(dst []byte, values []Value) ([]byte, error) {
 		binary.BigEndian.PutUint64(dst[slots+8*i:], bits)
 	}
 	return dst, nil
-}
-
-// Reorder changes a row of s in place, so that column i has the former value of column sources[i].
-// sources must list each column once.
-func (s *Schema) Reorder(row []byte, sources []int) error {
-	if len(row) < s.FixedSize() {
-		return errCorrupt
-	}
-	former := slices.Clone(row[:s.FixedSize()])
-	clear(row[:s.slot(0)])
-	for i, source := range sources {
-		row[i/8] |= (former[source/8] >> (source % 8) & 1) << (i % 8)
-		copy(row[s.slot(i):s.slot(i+1)], former[s.slot(source):])
-	}
-	return nil
 }
 
 // CheckFinite returns an error if a float column of row is infinite or NaN, which JSON cannot hold.

@@ -18,6 +18,8 @@ type Comparison struct {
 	Fields []FieldChange
 	// Notes describe the effects of the change on the operator as a whole.
 	Notes []string
+	// Warnings tell which results will be incomplete, although the state continues.
+	Warnings []string
 	// Migrate is nil if the stored bytes stay valid. It is required if a field is migrated, dropped
 	// or incompatible. stored is when the state was stored.
 	Migrate func(stored, now time.Time) Migration
@@ -55,4 +57,7 @@ type Migration struct {
 	Renamed map[string][]string
 	// Initial gives every key group a value in new tables with GroupKey.
 	Initial GroupValues
+	// Finish, if set, is called after the last Value. It emits further entries for the stored key
+	// groups, such as totals that depend on all other entries.
+	Finish func(emit func(Entry) error) error
 }

@@ -36,7 +36,7 @@ func newAttempt(j *Job, counts topology.Partitions) (*attempt, error) {
 	if err != nil {
 		return nil, err
 	}
-	from, err := j.last.restore(plan, j.now, o.DropState)
+	from, err := j.last.restore(plan, j.now, o.DropState, o.AcceptNulls)
 	if err != nil {
 		return nil, err
 	}

@@ -72,7 +72,7 @@ func (c *checkpoint) replay(to *task.Replay) error {
 }
 
 // restore returns c as the plan takes it over. A nil c is the empty beginning.
-func (c *checkpoint) restore(plan *topology.Plan, now time.Time, dropState bool) (*checkpoint, error) {
+func (c *checkpoint) restore(plan *topology.Plan, now time.Time, dropState, acceptNulls bool) (*checkpoint, error) {
 	if c == nil {
 		return new(checkpoint), nil
 	}
@@ -95,6 +95,9 @@ func (c *checkpoint) restore(plan *topology.Plan, now time.Time, dropState bool)
 	for _, t := range transitions {
 		if losses := t.Losses(); len(losses) > 0 && !dropState {
 			return nil, fmt.Errorf("the pipeline would lose state: %v", losses[0])
+		}
+		if nulls := t.Nulls(); len(nulls) > 0 && !acceptNulls {
+			return nil, fmt.Errorf("the pipeline would read nulls: %v", nulls[0])
 		}
 		if t.Empty {
 			continue

@@ -38,6 +38,8 @@ type Options struct {
 	Tracer *tracing.Tracer
 	// DropState lets Restart give up the state that a changed pipeline cannot use.
 	DropState bool
+	// AcceptNulls lets Restart continue with stored rows that lack a field which the pipeline reads.
+	AcceptNulls bool
 	// Random varies the schedule. It is nil for the fastest one.
 	Random *rand.Rand
 	// Retries makes the job wait for an unavailable service. By default the job fails.

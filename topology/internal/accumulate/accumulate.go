@@ -52,6 +52,7 @@ type field struct {
 	name       string
 	start, end int
 	hasTail    bool
+	argument   row.Type
 }
 
 // Accumulators works on the accumulators of a list of fields. It belongs to one goroutine.
@@ -82,6 +83,7 @@ func New(fields Fields) (*Accumulators, error) {
 		}
 		_, fixed := f.(counter)
 		a.fields = append(a.fields, field{function: f, name: described.Name, start: a.size, end: a.size + size, hasTail: !fixed})
+		a.fields[i].argument, _ = row.ParseType(described.Type) // count() has none
 		if a.size += size; !fixed {
 			a.size += lengthSize
 		}

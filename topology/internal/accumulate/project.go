@@ -1,10 +1,13 @@
 package accumulate
 
-import "encoding/binary"
+import (
+	"encoding/binary"
+	"fmt"
+)
 
 // Project appends an accumulator of a that continues acc, which is an accumulator of from. sources
 // has, for each field of a, the index of the field of from that it continues, or -1 if it starts
-// empty. A field and its source must have the same function, type and parameter.
+// empty. A field and its source must fit; see aggregate.Field.Fits.
 func (a *Accumulators) Project(dst []byte, from *Accumulators, acc []byte, sources []int) ([]byte, error) {
 	if err := from.split(acc, from.cells); err != nil {
 		return nil, err
@@ -16,6 +19,12 @@ func (a *Accumulators) Project(dst []byte, from *Accumulators, acc []byte, sourc
 			continue
 		}
 		c := from.cells[sources[i]]
+		if source := &from.fields[sources[i]]; source.argument != f.argument {
+			var err error
+			if c, err = retype(c, source, &f); err != nil {
+				return nil, fmt.Errorf("%s: %w", f.name, err)
+			}
+		}
 		if copy(dst[start+f.start:], c.slot); f.hasTail {
 			binary.BigEndian.PutUint32(dst[start+f.end:], uint32(len(c.tail)))
 			dst = append(dst, c.tail...)

@@ -89,6 +89,20 @@ func render(stored verb.Entry, _ verb.GroupValues) (verb.Rendered, error) {
 	return verb.Rendered{JSON: append(text, '}')}, nil
 }
 
+// Reshaped implements keyed.Reshaper.
+func (s *State) Reshaped(inputs []*keyed.Reshaping) verb.State {
+	reshaped := *s
+	if s.Timed {
+		reshaped.Buffered = inputs[0].To
+	}
+	return &reshaped
+}
+
+// Reshape implements keyed.Reshaper.
+func (*State) Reshape(inputs []*keyed.Reshaping) verb.Migration {
+	return inputs[0].Records(false).Migration(nil)
+}
+
 // Compare implements verb.Comparer.
 func (s *State) Compare(stored verb.State) verb.Comparison {
 	was, ok := stored.(*State)

@@ -11,6 +11,7 @@ import (
 	"github.com/weirstream/weir/topology/aggregate"
 	"github.com/weirstream/weir/topology/internal/blueprint"
 	"github.com/weirstream/weir/topology/internal/dag"
+	"github.com/weirstream/weir/topology/internal/keyed"
 	"github.com/weirstream/weir/topology/internal/stage"
 	"github.com/weirstream/weir/topology/verb"
 )
@@ -37,6 +38,9 @@ type Change struct {
 	Loses bool `json:"loses_state"`
 	// Warning is true if records will be late, missed or repeated, although the job starts.
 	Warning bool `json:"warning,omitempty"`
+	// Nulls is true if the pipeline reads Field from stored rows that lack it. The start then needs
+	// --accept-nulls.
+	Nulls bool `json:"reads_nulls,omitempty"`
 }
 
 // String is the change for messages.
@@ -66,6 +70,8 @@ type Transition struct {
 	// tables are those of the operator in the pipeline. migrate is verb.Comparison.Migrate.
 	tables  []verb.TableSpec
 	migrate func(stored, now time.Time) verb.Migration
+	// inputs has the conversion of the stored rows of each input, or is nil if they need none.
+	inputs []*keyed.Reshaping
 	// continues is true if the operator takes over stored state, and keyForm is the form of its keys.
 	continues bool
 	keyForm   int
@@ -96,8 +102,15 @@ func (t *Transition) Losses() []Change {
 	return slices.DeleteFunc(slices.Clone(t.Changes), func(c Change) bool { return !c.Loses })
 }
 
+// Nulls returns the changes by which the pipeline reads null from stored rows.
+func (t *Transition) Nulls() []Change {
+	return slices.DeleteFunc(slices.Clone(t.Changes), func(c Change) bool { return !c.Nulls })
+}
+
 func (t *Transition) add(field string, fate Fate, loses bool, reason string, args ...any) {
-	t.Changes = append(t.Changes, Change{t.Name(), field, fate, fmt.Sprintf(reason, args...), loses, false})
+	t.Changes = append(t.Changes, Change{
+		Operator: t.Name(), Field: field, Fate: fate, Reason: fmt.Sprintf(reason, args...), Loses: loses,
+	})
 }
 
 // Compare says for each operator what becomes of it, those of the pipeline first and then those that are gone. sameKeys tells of which
@@ -127,10 +140,12 @@ func compareTexts(before, now *blueprint.Blueprint, sameKeys func(operator strin
 	}
 	refusePrunedRecords(before, now, list)
 	refuseOtherTables(before, now, list)
+	keepRetractionsExact(now, list)
 	keepTimeClosed(before, now, list)
 	noteStoredSources(before, list)
 	refuseStaleRecords(before, now, list)
 	reconcileTables(before, now, list)
+	announceNulls(now, list)
 	for i := range before.Operators {
 		o := &before.Operators[i]
 		if taken[o.Name] {
@@ -185,7 +200,7 @@ func compareOperator(r *dag.Registry, was, is *blueprint.OperatorBlueprint, keys
 
 // compareState compares two operators that both have state.
 func (t *Transition) compareState(verbs *dag.Registry, was, is *blueprint.OperatorBlueprint, keys keyComparison) {
-	state, c := compareStates(verbs, was, is)
+	c := compareStates(verbs, was, is)
 	switch {
 	case c.Refusal != "":
 		t.Empty = true
@@ -197,8 +212,9 @@ func (t *Transition) compareState(verbs *dag.Registry, was, is *blueprint.Operat
 		t.Empty, t.KeyChanged = true, true
 		t.add("", Incompatible, true, "its state is keyed by %s, and %s, which changes the keys", dag.KeyPhrase(was.Key, was.KeyMeans), keys.reformatted)
 	default:
-		t.continues, t.keyForm, t.tables, t.migrate = true, was.KeyForm, state.Tables(), c.Migrate
-		t.describeContinued(was, is, keys, c)
+		t.continues, t.keyForm, t.tables, t.migrate = true, was.KeyForm, c.state.Tables(), c.Migrate
+		t.inputs = c.inputs
+		t.describeContinued(was, is, keys, c.Comparison)
 		if c.Migrate != nil && was.State != nil && is.State != nil {
 			t.Migration = func() *aggregate.Migration { return aggregate.NewMigration(was.State, is.State) }
 		}
@@ -222,5 +238,8 @@ func (t *Transition) describeContinued(was, is *blueprint.OperatorBlueprint, key
 	t.add("", fate, false, "%s", cmp.Or(strings.Join(append(reasons, c.Notes...), "; "), "its state is restored"))
 	for _, f := range c.Fields {
 		t.add(f.Field, f.Fate, f.Fate == Dropped || f.Fate == Incompatible, "%s", f.Reason)
+	}
+	for _, warning := range c.Warnings {
+		t.Changes = append(t.Changes, Change{Operator: t.To, Fate: fate, Reason: warning, Warning: true})
 	}
 }

@@ -1,6 +1,7 @@
 package migrate
 
 import (
+	"maps"
 	"slices"
 
 	"github.com/weirstream/weir/topology/internal/blueprint"
@@ -10,7 +11,8 @@ import (
 )
 
 // paths compares the paths that records take through two versions of a pipeline. Two operators are
-// equal if their descriptions are, whatever their names and their option order.
+// equal if their descriptions are, whatever their names, their option order and the order of their
+// fields.
 type paths struct {
 	// Each path of from must also exist in to.
 	from, to *blueprint.Blueprint
@@ -53,11 +55,16 @@ func (p *paths) sameInputs(a, b []string) bool {
 }
 
 // beforeSelections replaces each stream that only selects records by the streams that it selects from.
-func beforeSelections(b *blueprint.Blueprint, streams []string) (origins []string) {
+func beforeSelections(b *blueprint.Blueprint, streams []string) []string {
+	return skipping(b, streams, func(o *blueprint.OperatorBlueprint) bool { return onlySelects(b, o) })
+}
+
+// skipping replaces each stream whose operator skip reports true for by the inputs of that operator.
+func skipping(b *blueprint.Blueprint, streams []string, skip func(*blueprint.OperatorBlueprint) bool) (origins []string) {
 	all := slices.Clone(streams)
 	for i := 0; i < len(all); i++ {
 		o := b.Operator(all[i])
-		if o == nil || !onlySelects(b, o) {
+		if o == nil || !skip(o) {
 			origins = append(origins, all[i])
 			continue
 		}
@@ -83,6 +90,14 @@ func joinSides(o *blueprint.OperatorBlueprint) (left, right []string) {
 	return o.From[:last], o.From[last:]
 }
 
+func (p *paths) sameOperator(a, b *blueprint.OperatorBlueprint) bool {
+	if described.Computation(a) == described.Computation(b) {
+		return true
+	}
+	x, y := described.FieldsOf(a), described.FieldsOf(b)
+	return x.Rest == y.Rest && maps.Equal(x.Formulas, y.Formulas) && (p.skipSelections || x.Selection == y.Selection)
+}
+
 func (p *paths) sameStream(a, b string) bool {
 	x, y := p.from.Operator(a), p.to.Operator(b)
 	if x == nil || y == nil {
@@ -92,8 +107,7 @@ func (p *paths) sameStream(a, b string) bool {
 	return p.remember(a, b, func() bool {
 		xLeft, xRight := joinSides(x)
 		yLeft, yRight := joinSides(y)
-		return described.Computation(x) == described.Computation(y) &&
-			(p.endsAt(x) || p.sameInputs(xLeft, yLeft) && p.sameInputs(xRight, yRight))
+		return p.sameOperator(x, y) && (p.endsAt(x) || p.sameInputs(xLeft, yLeft) && p.sameInputs(xRight, yRight))
 	})
 }
 
@@ -109,8 +123,7 @@ func (p *paths) sameReaders(a, b string) bool {
 
 // sameReader is sameReaders for the paths that begin with the operators a and b.
 func (p *paths) sameReader(a, b *blueprint.OperatorBlueprint) bool {
-	return described.Computation(a) == described.Computation(b) && a.Key == b.Key &&
-		(p.endsAt(a) || p.sameReaders(a.Name, b.Name))
+	return p.sameOperator(a, b) && a.Key == b.Key && (p.endsAt(a) || p.sameReaders(a.Name, b.Name))
 }
 
 func (p *paths) endsAt(o *blueprint.OperatorBlueprint) bool {

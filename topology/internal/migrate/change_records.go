@@ -36,6 +36,7 @@ func refuseStaleRecords(before, now *blueprint.Blueprint, list []Transition) {
 	inputs := &paths{from: before, to: now, stopAtAggregates: true}
 	contents := &paths{from: before, to: now, stopAtAggregates: true, skipSelections: true}
 	readers := &paths{from: now, to: before, stopAtAggregates: true}
+	columns := newColumnPaths(inputs)
 	for i := range list {
 		t := &list[i]
 		if !t.continues {
@@ -46,6 +47,7 @@ func refuseStaleRecords(before, now *blueprint.Blueprint, list []Transition) {
 		case inputs.sameInputs(was.From, is.From):
 		case !storesRecords(now.Verbs, was):
 			t.note("the steps before it have changed, which applies only to new records")
+		case columns.sameWhereRead(t):
 		case contents.bothSidesChanged(was, is):
 			t.giveUp("the steps before both of its sides have changed, so it would match old records with new ones; " +
 				"dropping the state loses the stored records; to keep them, change one side at a time, " +

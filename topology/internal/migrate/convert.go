@@ -80,29 +80,10 @@ func (c *Converter) marking(emit func(verb.Entry) error) func(verb.Entry) error 
 }
 
 func (c *Converter) convert(e verb.Entry, emit func(verb.Entry) error) error {
-	if c.migration.Value != nil {
-		value, keep, err := c.migration.Value(e)
-		if err != nil {
-			return &MigrationError{err}
-		}
-		if !keep {
-			return nil
-		}
-		e.Value = value
-	}
-	names, renamed := c.migration.Renamed[e.Table]
-	if !renamed {
-		return c.regroup(e, emit)
-	}
-	for _, e.Table = range names {
-		if err := c.regroup(e, emit); err != nil {
-			return err
-		}
-	}
-	return nil
+	return apply(c.migration, e, func(e verb.Entry) error { return c.regroup(e, emit) })
 }
 
-// regroup emits a migrated entry in its new key groups.
+// regroup emits a migrated entry for the new key groups.
 func (c *Converter) regroup(e verb.Entry, emit func(verb.Entry) error) error {
 	if c.from == c.to {
 		return emit(e)
@@ -143,6 +124,9 @@ func (c *Converter) Finish(emit func(verb.Entry) error) error {
 }
 
 func (c *Converter) finish(emit func(verb.Entry) error) error {
+	if err := finish(c.migration, func(e verb.Entry) error { return c.regroup(e, emit) }); err != nil {
+		return err
+	}
 	for _, table := range slices.Sorted(maps.Keys(c.regroupers)) {
 		if err := c.regroupers[table].Finish(emit); err != nil {
 			return err

@@ -56,21 +56,6 @@ func Items(e verb.Entry) ([]Item, error) {
 	return items, err
 }
 
-// EditItems returns the value of a stored entry after edit has changed the bytes of the items' values
-// in a copy. Their lengths stay, so the summary remains true.
-func EditItems(e verb.Entry, edit func(Item) error) ([]byte, error) {
-	if len(e.Key) == 0 || e.Key[0] == summaryKey {
-		return e.Value, nil
-	}
-	return btree.EditEntries(e.Value, func(entry btree.Entry) error {
-		it, err := itemOf(e.Group, entry)
-		if err != nil {
-			return err
-		}
-		return edit(it)
-	})
-}
-
 // regrouper divides each leaf among the inboxes of the new key groups. Building the new trees here
 // would need them all in memory.
 type regrouper struct {

@@ -98,15 +98,6 @@ func (s *State) Compare(stored verb.State) verb.Comparison {
 	return verb.Comparison{}
 }
 
-// Reorder migrates the buffered rows of a stream whose columns have only changed their order.
-func (s *State) Reorder(stored verb.State) (verb.Migration, bool) {
-	was, ok := stored.(*State)
-	if !ok || s.Kind != Order || was.Kind != Order || was.Form != s.Form || s.Changes || was.Changes {
-		return verb.Migration{}, false
-	}
-	return s.Values.Reorder(was.Values)
-}
-
 // NewOrder returns the operator of the stage Order.
 func NewOrder(ctx *verb.Context) (verb.Operator, error) {
 	return keyed.New(ctx, keyed.Options{Ordered: true}, pass{})

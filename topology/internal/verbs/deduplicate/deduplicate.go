@@ -57,6 +57,14 @@ func (*State) Tables() []verb.TableSpec {
 	return []verb.TableSpec{keyed.QueueTable(), {Name: passedTable, Render: render}, {Name: earlierTable, Keys: verb.CompositeKeys, Hidden: true}}
 }
 
+// Reshaped implements keyed.Reshaper. The state does not describe the input.
+func (s *State) Reshaped([]*keyed.Reshaping) verb.State { return s }
+
+// Reshape implements keyed.Reshaper.
+func (*State) Reshape(inputs []*keyed.Reshaping) verb.Migration {
+	return inputs[0].Records(false).Migration(nil)
+}
+
 func render(e verb.Entry, _ verb.GroupValues) (verb.Rendered, error) {
 	if len(e.Value) != timeSize {
 		return verb.Rendered{}, errCorrupt

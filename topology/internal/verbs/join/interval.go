@@ -142,7 +142,8 @@ func (h *intervalJoin) match(c *keyed.Call, r *record.Record, own half) (matched
 	if err == nil && len(h.marked) > 0 {
 		err = tree.Put(h.marked...)
 	}
-	return matched, next, err
+	// An earlier call has found a match, even if a changed join.between leaves none for this one.
+	return matched || c.Cursor != nil, next, err
 }
 
 func (h *intervalJoin) emit(c *keyed.Call, result *record.Record, pair [2]half) error {
@@ -191,6 +192,9 @@ func (h *intervalJoin) Timer(c *keyed.Call, tag []byte) error {
 		return errCorrupt
 	}
 	key, side := tag[:entryKeySize], tag[entryKeySize]
+	if _, last := h.span(&record.Record{Timestamp: record.ReadTime(key), Side: side}); last > c.Time {
+		return c.Postpone(last) // join.between has grown since the timer was set
+	}
 	if h.tracksMatches(side) {
 		if err := h.expire(c, side, key); err != nil {
 			return err

@@ -103,12 +103,27 @@ func (s *State) Compare(stored verb.State) verb.Comparison {
 		c.Refusal = "one of its tables has gained or lost event time"
 	case s.Preload && !was.Preload:
 		c.Refusal = "join.preload is new, and applies only to the first start of the table's source"
-	case was.between() != s.between():
-		c.Refusal = fmt.Sprintf("join.between was %s and is now %s", was.between(), s.between())
 	case was.Type != s.Type && s.Kind != latest && s.Kind != asOf:
 		c.Refusal = fmt.Sprintf("join.type was %s and is now %s", was.Type, s.Type)
 	case was.Select != s.Select:
 		c.Refusal = fmt.Sprintf("join.select was {%s} and is now {%s}, and the stored rows of its table would not change", was.Select, s.Select)
+	case was.Lower != s.Lower || was.Upper != s.Upper:
+		return s.compareBetween(was)
+	}
+	return c
+}
+
+// compareBetween describes a change of join.between. The stored bytes stay valid: a waiting record
+// keeps its timer, which intervalJoin.Timer postpones if the interval has grown.
+func (s *State) compareBetween(was *State) (c verb.Comparison) {
+	c.Notes = []string{fmt.Sprintf("join.between was %s and is now %s, for each pair whose later record is still to be processed",
+		was.between(), s.between())}
+	if s.Type != innerJoin && (s.Lower > was.Lower || s.Upper < was.Upper) {
+		c.Notes = append(c.Notes, "a waiting record without a match is not emitted before the end of its old interval")
+	}
+	if s.Lower < was.Lower || s.Upper > was.Upper {
+		c.Warnings = []string{"the pairs that only the new join.between allows are incomplete: " +
+			"records whose old interval has ended are gone, and waiting records are not matched with each other again"}
 	}
 	return c
 }

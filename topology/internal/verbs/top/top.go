@@ -4,7 +4,6 @@ package top
 import (
 	"bytes"
 	"errors"
-	"reflect"
 	"strings"
 	"unicode"
 
@@ -102,20 +101,6 @@ func (s *State) Tables() []verb.TableSpec {
 
 // Closes reports whether the operator has windows, which close with the watermark.
 func (s *State) Closes() bool { return s.Window != nil }
-
-// Reorder migrates the buffered rows of a stream whose columns have only changed their order. The rows
-// in the lists are JSON objects, and keep the order of their members. Over a table, a row in another
-// order could not be retracted.
-func (s *State) Reorder(stored verb.State) (verb.Migration, bool) {
-	was, ok := stored.(*State)
-	if !ok || s.Table {
-		return verb.Migration{}, false
-	}
-	reordered := *was
-	reordered.Input = s.Input
-	migration, ok := s.Input.Reorder(was.Input)
-	return migration, ok && reflect.DeepEqual(&reordered, s)
-}
 
 // renderRows appends the rows in a node of a tree, and returns nil for an inner node.
 func (s *State) renderRows(dst, node []byte) ([]byte, error) {

@@ -7,6 +7,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/weirstream/weir/topology/aggregate"
 	"github.com/weirstream/weir/topology/internal/accumulate"
 	"github.com/weirstream/weir/topology/internal/keyed"
 	"github.com/weirstream/weir/topology/internal/ordering"
@@ -56,6 +57,18 @@ func (s *State) Tables() []verb.TableSpec {
 // Closes reports that windows close with the watermark.
 func (*State) Closes() bool { return true }
 
+// Reshaped implements keyed.Reshaper.
+func (s *State) Reshaped(inputs []*keyed.Reshaping) verb.State {
+	reshaped := *s
+	reshaped.Input = inputs[0].To
+	return &reshaped
+}
+
+// Reshape implements keyed.Reshaper.
+func (*State) Reshape(inputs []*keyed.Reshaping) verb.Migration {
+	return inputs[0].Records(false).Migration(nil)
+}
+
 // Compare implements verb.Comparer. Weir names the keys of window that have changed.
 func (s *State) Compare(stored verb.State) verb.Comparison {
 	was, ok := stored.(*State)
@@ -71,7 +84,7 @@ func (s *State) Compare(stored verb.State) verb.Comparison {
 	c := verb.Comparison{Fields: changes}
 	moved := len(was.Fields) != len(sources)
 	for i, source := range sources {
-		moved = moved || source != i || was.Fields[i].Name != s.Fields[i].Name
+		moved = moved || source != i || was.Fields[i].Name != s.Fields[i].Name || was.Fields[i].Type != s.Fields[i].Type
 	}
 	if moved {
 		c.Migrate = func(_, _ time.Time) verb.Migration { return s.migration(was, sources) }
@@ -97,9 +110,14 @@ func compareFields(before, now accumulate.Fields) (sources []int, changes []verb
 		switch {
 		case i < 0:
 			add(is, verb.New, "%s starts with empty state, so in the open windows it covers only the records from now on", is)
-		case before[i].Function != is.Function || before[i].Type != is.Type || before[i].Parameter != is.Parameter:
+		case fit(before[i], is) == aggregate.Never:
 			add(is, verb.Incompatible, "it was %s and is now %s", typed(before[i]), typed(is))
 			i = -1
+		case fit(before[i], is) == aggregate.Checked:
+			add(is, verb.Migrated, "its values in the open windows become of type %s; a float keeps its rounding error, "+
+				"and the restore fails if a value does not fit", is.Type)
+		case before[i].Argument == is.Argument && before[i].Parameter != is.Parameter:
+			add(is, verb.Kept, "it was %s and is now %s, also for the earlier records of the open windows", before[i], is)
 		case before[i].Argument != is.Argument:
 			add(is, verb.Kept, "earlier records were aggregated as %s, new records are aggregated as %s", before[i], is)
 		}
@@ -111,6 +129,11 @@ func compareFields(before, now accumulate.Fields) (sources []int, changes []verb
 		}
 	}
 	return sources, append(changes, now.FormulaChanges(before, sources)...)
+}
+
+// fit applies the rules of an aggregate without a window.
+func fit(was, is accumulate.Field) aggregate.Fit {
+	return aggregate.Field(was).Fits(aggregate.Field(is))
 }
 
 func typed(f accumulate.Field) string {

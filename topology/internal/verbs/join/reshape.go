@@ -1,0 +1,51 @@
+package join
+
+import (
+	"slices"
+
+	"github.com/weirstream/weir/record"
+	"github.com/weirstream/weir/topology/internal/btree"
+	"github.com/weirstream/weir/topology/internal/keyed"
+	"github.com/weirstream/weir/topology/verb"
+)
+
+// Reshaped implements keyed.Reshaper.
+func (s *State) Reshaped(inputs []*keyed.Reshaping) verb.State {
+	reshaped := *s
+	for side, in := range inputs {
+		reshaped.Values[side] = in.To
+	}
+	return &reshaped
+}
+
+// Reshape implements keyed.Reshaper.
+func (*State) Reshape(inputs []*keyed.Reshaping) verb.Migration {
+	envelopes := keyed.Rewrite(func(r *record.Record) ([]byte, error) {
+		e, err := open(r)
+		if err != nil {
+			return nil, err
+		}
+		row, err := inputs[r.Side].Row(e.row)
+		return slices.Concat(r.Value[:len(r.Value)-len(e.row)], row), err
+	})
+	referrer := func(e btree.Entry) ([]byte, error) { return inputs[verb.Left].Row(e.Value) }
+	waiter := func(e btree.Entry) ([]byte, error) {
+		if len(e.Value) == 0 {
+			return nil, errCorrupt
+		}
+		return envelopes.Stored(e.Value, 1)
+	}
+	return envelopes.Migration(func(e verb.Entry) ([]byte, error) {
+		switch e.Table {
+		case leftTable:
+			return inputs[verb.Left].Row(e.Value)
+		case rightTable:
+			return inputs[verb.Right].Row(e.Value)
+		case referrersTable:
+			return btree.RewriteEntries(e.Value, referrer)
+		case waitingTable:
+			return btree.RewriteEntries(e.Value, waiter)
+		}
+		return e.Value, nil
+	})
+}

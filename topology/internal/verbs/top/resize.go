@@ -1,0 +1,50 @@
+package top
+
+import (
+	"bytes"
+	"fmt"
+	"slices"
+	"strconv"
+	"time"
+
+	"github.com/weirstream/weir/topology/internal/window"
+	"github.com/weirstream/weir/topology/verb"
+)
+
+// CompareArgument reports whether the state continues when the argument at path changes, and how.
+// Only n may change, and only over a stream: a table would keep the stored lists of its quiet keys.
+func (s *State) CompareArgument(path, was, is string) (c verb.Comparison, ok bool) {
+	before, badBefore := strconv.Atoi(was)
+	now, badNow := strconv.Atoi(is)
+	if path != name+".n" || s.Table || badBefore != nil || badNow != nil {
+		return c, false
+	}
+	c.Notes = []string{fmt.Sprintf("top.n was %d and is now %d, from the next result of each key on", before, now)}
+	if now <= before {
+		return c, true
+	}
+	lists := "the existing lists"
+	if s.Window != nil {
+		lists = "the lists of the open windows"
+	}
+	c.Warnings = []string{fmt.Sprintf(
+		"%s are incomplete after place %d, because earlier rows below that place were discarded", lists, before)}
+	c.Migrate = func(_, _ time.Time) verb.Migration { return verb.Migration{Value: liftCutoffs} }
+	return c, true
+}
+
+// liftCutoffs lets the lists in an entry admit rows of any rank, until they are full again.
+func liftCutoffs(e verb.Entry) (value []byte, keep bool, err error) {
+	lift := func(dst, cell []byte) ([]byte, error) {
+		if len(cell) != cellSize {
+			return nil, errCorrupt
+		}
+		return slices.Concat(dst, cell[:cutoffAt], bytes.Repeat([]byte{0xff}, cutoffSize)), nil
+	}
+	if e.Table == listsTable {
+		value, err = lift(nil, e.Value)
+	} else {
+		value, err = window.RewriteCells(e, lift)
+	}
+	return value, err == nil, err
+}
