@@ -44,6 +44,8 @@ type (
 	SavepointError = failure.SavepointError
 	// SlowMemberError means that one instance delayed a checkpoint until it timed out.
 	SlowMemberError = failure.SlowMemberError
+	// NullsError means that the pipeline reads fields that stored rows lack.
+	NullsError = failure.NullsError
 	// StateLossError means that the pipeline cannot keep all stored state.
 	StateLossError = failure.StateLossError
 	// StateValueError means that a stored value does not fit the new type of its field.

@@ -36,6 +36,9 @@ func (e *refusalAheadError) Error() string {
 		if loss := (*sidecar.StateLossError)(nil); errors.As(r, &loss) {
 			reason, rebuild = "it gives state up", loss.Rebuild() // the listing of the changes has the details
 		}
+		if errors.As(r, new(*sidecar.NullsError)) {
+			reason = "stored rows lack a field that it reads"
+		}
 		reasons, command = append(reasons, reason), append(command, override("run", r))
 	}
 	refused := fmt.Sprintf("a start from %s would be refused: %s. ", e.from, strings.Join(reasons, "; "))
@@ -107,9 +110,9 @@ func writeComparison(w io.Writer, c *sidecar.Comparison) error {
 	return err
 }
 
-// fate marks what loses state.
+// fate marks the changes that need a flag.
 func fate(s render.Screen, c topology.Change) string {
-	if c.Loses {
+	if c.Loses || c.Nulls {
 		return s.Paint(render.Red, string(c.Fate))
 	}
 	return s.Paint(render.Green, string(c.Fate))

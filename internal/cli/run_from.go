@@ -20,12 +20,14 @@ func stateFlags(cmd *cobra.Command) func(*sidecar.Settings) error {
 		"they are written again")
 	drop := f.StringSlice("drop-state", nil, "operators whose state may be dropped if the pipeline cannot use it")
 	same := f.StringSlice("same-keys", nil, "operators whose new key expression yields the same keys as the one before")
+	nulls := f.StringSlice("accept-nulls", nil, "operators whose stored rows may have null in a new field that the pipeline reads")
 	return func(s *sidecar.Settings) error {
 		if *from == "" && (*claim || *replay != 0) {
 			return usageError{errors.New("--claim and --replay say how to restore a savepoint: name it with --from-savepoint")}
 		}
 		s.Restore = sidecar.Restore{
 			Savepoint: strings.TrimSuffix(*from, "/"), Claim: *claim, Replay: record.CheckpointID(*replay), DropState: *drop, SameKeys: *same,
+			AcceptNulls: *nulls,
 		}
 		return nil
 	}

@@ -28,10 +28,10 @@ type rollCommand struct {
 	// text receives the output for people. It is standard error if standard output is JSON.
 	text io.Writer
 
-	addresses, dropState, sameKeys, acceptLoss []string
-	timeout                                    time.Duration
-	dryRun                                     bool
-	output                                     *string
+	addresses, dropState, sameKeys, acceptNulls, acceptLoss []string
+	timeout                                                 time.Duration
+	dryRun                                                  bool
+	output                                                  *string
 }
 
 // bind adds the flags. do returns the document for --output json, which is also written after an
@@ -65,6 +65,7 @@ func (r *rollCommand) addFlags() {
 	f.IntVar(&r.job.Instances, "instances", 0, "number of instances after the roll (default as before, at most cluster.expect)")
 	f.BoolVar(&r.dryRun, "dry-run", false, "show what would happen, and change nothing")
 	f.StringSliceVar(&r.dropState, "drop-state", nil, "the instances are started with this --drop-state")
+	f.StringSliceVar(&r.acceptNulls, "accept-nulls", nil, "the instances are started with this --accept-nulls")
 	f.StringSliceVar(&r.sameKeys, "same-keys", nil, "the instances are started with this --same-keys")
 	f.StringSliceVar(&r.acceptLoss, "accept-loss", nil, "the instances are started with this --accept-loss")
 }
@@ -107,7 +108,7 @@ func (r *rollCommand) open(ctx context.Context, args []string) (err error) {
 	if *s, err = sidecar.FromConfig(r.conf, programOf(ctx).Version, newLogger(r.conf.Log, r.cmd.ErrOrStderr())); err != nil {
 		return err
 	}
-	s.Restore, s.AcceptLoss = sidecar.Restore{DropState: r.dropState, SameKeys: r.sameKeys}, r.acceptLoss
+	s.Restore, s.AcceptLoss = sidecar.Restore{DropState: r.dropState, SameKeys: r.sameKeys, AcceptNulls: r.acceptNulls}, r.acceptLoss
 	r.job.Catalog, err = openCatalog(r.conf)
 	return err
 }

@@ -196,7 +196,7 @@ func (r *Rollback) preview(ctx context.Context) (err error) {
 		}
 	}
 	strict := j.Settings
-	strict.Restore.DropState, strict.AcceptLoss = nil, nil
+	strict.Restore.DropState, strict.Restore.AcceptNulls, strict.AcceptLoss = nil, nil, nil
 	forward, err := ops.CompareCheckpoint(&strict, r.last)
 	if err == nil && len(forward.Refusals) > 0 {
 		err = forward.Refusals[0]

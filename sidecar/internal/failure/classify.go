@@ -65,7 +65,7 @@ func CauseOf(err error) admin.Cause {
 	case errors.Is(err, checkpoint.ErrSync):
 		return admin.CauseStore
 	case errors.As(err, &lost), errors.As(err, &loss), errors.As(err, &value), errors.Is(err, statestore.ErrSync),
-		errors.Is(err, statestore.ErrBroken):
+		errors.Is(err, statestore.ErrBroken), errors.As(err, new(*NullsError)):
 		return admin.CauseState
 	case NeedsIntervention(err):
 		return admin.CauseData

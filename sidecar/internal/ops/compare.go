@@ -115,6 +115,7 @@ func compareState(s *settings.Settings, from stored.State, cursors []record.Posi
 	c.Changes = append(c.Changes, s.Graph.KeyFormNotes(list)...)
 	c.Changes = append(c.Changes, stored.Rewired(s, from, list)...)
 	c.refuse(stored.CheckLoss(s, from, list))
+	c.refuse(stored.CheckNulls(s, from, list))
 	return c, list, nil
 }
 

@@ -33,7 +33,11 @@ func (a *attempt) checkLoss(from stored.State, list []topology.Transition) error
 			}
 		}
 	}
-	return stored.CheckLoss(a.Settings, from, slices.Concat(list, stored.CursorTransitions(a.Settings, a.point.Base.Cursors)))
+	cursors := stored.CursorTransitions(a.Settings, a.point.Base.Cursors)
+	if err := stored.CheckLoss(a.Settings, from, slices.Concat(list, cursors)); err != nil {
+		return err
+	}
+	return stored.CheckNulls(a.Settings, from, list)
 }
 
 // placeCursors gives each partition of each sink that delivers a cursor, and drops all others. It

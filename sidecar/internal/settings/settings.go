@@ -193,6 +193,8 @@ type Restore struct {
 	// DropState names the operators of which state may be given up where the pipeline cannot go on with it, SameKeys those whose new key
 	// expression yields the same keys as the one before.
 	DropState, SameKeys []string
+	// AcceptNulls names the operators whose stored rows may have null in a new field that is read.
+	AcceptNulls []string
 	// Savepoint is its name, JOB/NAME for one of another job, or the path of its directory; "" for none.
 	Savepoint string
 	// Claim gives the savepoint to the job: it is deleted when the first checkpoint after it is committed.

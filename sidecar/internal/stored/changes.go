@@ -31,6 +31,9 @@ func Transitions(s *settings.Settings, from State) ([]topology.Transition, error
 				t.Changes[i].Loses = false
 				t.Changes[i].Reason += "; nothing is lost, because the operator has no entries"
 			}
+			if t.Changes[i].Nulls && !from.Holds(t.From) {
+				t.Changes[i].Nulls, t.Changes[i].Reason = false, "no stored row lacks this field, because the operator has no entries"
+			}
 		}
 	}
 	return list, nil
@@ -46,8 +49,7 @@ func CheckLoss(s *settings.Settings, from State, list []topology.Transition) err
 		if len(lost) == 0 {
 			continue
 		}
-		owner := stepname.Owner(t.Name())
-		if slices.Contains(s.Restore.DropState, t.Name()) || slices.Contains(s.Restore.DropState, owner) {
+		if covers(s.Restore.DropState, t.Name()) {
 			for _, c := range lost {
 				s.Logger.Warn("dropping state because of --drop-state", "what", c.String(), "from", from.String())
 			}
@@ -59,6 +61,30 @@ func CheckLoss(s *settings.Settings, from State, list []topology.Transition) err
 		return loss
 	}
 	return nil
+}
+
+// CheckNulls returns a *failure.NullsError if the pipeline reads a field that stored rows lack, and
+// --accept-nulls does not name their operator. It logs the fields that are accepted.
+func CheckNulls(s *settings.Settings, from State, list []topology.Transition) error {
+	refusal := &failure.NullsError{From: from.String()}
+	for _, t := range list {
+		for _, c := range t.Nulls() {
+			if covers(s.Restore.AcceptNulls, t.Name()) {
+				s.Logger.Warn("reading null from stored rows because of --accept-nulls", "what", c.String(), "from", from.String())
+			} else {
+				refusal.Changes = append(refusal.Changes, c)
+			}
+		}
+	}
+	if len(refusal.Changes) > 0 {
+		return refusal
+	}
+	return nil
+}
+
+// covers reports whether names has a step, or the operator or source that it belongs to.
+func covers(names []string, step string) bool {
+	return slices.Contains(names, step) || slices.Contains(names, stepname.Owner(step))
 }
 
 // LateHistory returns a change for each added source or topic whose earlier records will be late.
@@ -82,7 +108,7 @@ func Rewired(s *settings.Settings, from State, list []topology.Transition) []top
 // Fits reports whether the pipeline of s can keep all of the stored state.
 func Fits(s *settings.Settings, from State) bool {
 	strict := *s
-	strict.Restore.DropState = nil
+	strict.Restore.DropState, strict.Restore.AcceptNulls = nil, nil
 	list, err := Transitions(&strict, from)
-	return err == nil && CheckLoss(&strict, from, list) == nil
+	return err == nil && CheckLoss(&strict, from, list) == nil && CheckNulls(&strict, from, list) == nil
 }

@@ -1,0 +1,39 @@
+package failure
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/weirstream/weir/topology"
+)
+
+// NullsError means that the pipeline reads fields that stored rows lack.
+type NullsError struct {
+	// From is the checkpoint or savepoint that has the rows.
+	From string
+	// Changes has one element for each field, grouped by operator.
+	Changes []topology.Change
+}
+
+// Error names the fields and the ways to continue.
+func (e *NullsError) Error() string {
+	var fields []string
+	for _, c := range e.Changes {
+		fields = append(fields, c.Field+" in "+c.Operator)
+	}
+	return fmt.Sprintf("%s has rows that lack a field which the pipeline reads: %s. "+
+		"Read the field in a later deployment, or accept null for those rows", e.From, strings.Join(fields, ", "))
+}
+
+// OperatorDecides reports that a restart cannot fix the error: an administrator must act.
+func (e *NullsError) OperatorDecides() bool { return true }
+
+// Option returns the option of weir run that accepts the nulls.
+func (e *NullsError) Option() string {
+	var operators []string
+	for _, c := range e.Changes {
+		operators = append(operators, c.Operator)
+	}
+	return "--accept-nulls=" + strings.Join(slices.Compact(operators), ",")
+}
