@@ -157,9 +157,9 @@ func always(object) bool { return true }
 
 // rankings has one with ties, one that may fail, and one in which only equal rows tie.
 var rankings = []ranking{
-	{2, "v desc", always, func(a, b object) int { return nullsLast(a["v"], b["v"], -1) }},
-	{3, "v % 2", func(value object) bool { return value["v"] != nil }, func(a, b object) int { return a["v"].(int)%2 - b["v"].(int)%2 }},
-	{2, "v desc, g", always, func(a, b object) int { return cmp.Or(nullsLast(a["v"], b["v"], -1), nullsLast(a["g"], b["g"], 1)) }},
+	{2, "v desc", always, func(a, b object) int { return nullsLast(a["v"], b["v"], -1) }, 0},
+	{3, "v % 2", func(value object) bool { return value["v"] != nil }, func(a, b object) int { return a["v"].(int)%2 - b["v"].(int)%2 }, 0},
+	{2, "v desc, g", always, func(a, b object) int { return cmp.Or(nullsLast(a["v"], b["v"], -1), nullsLast(a["g"], b["g"], 1)) }, 0},
 }
 
 // listEnds turns the list of top into the fields g and v.

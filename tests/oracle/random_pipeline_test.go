@@ -26,13 +26,16 @@ type randomNode struct {
 	// final is true if no further operator may read the node.
 	final      bool
 	read, sink bool
+	// stateless is true for a verb without state, and hasW if an edit has added the field w.
+	stateless, hasW bool
 }
 
 // randomPipeline is a pipeline whose results are all promised to be deterministic.
 type randomPipeline struct {
 	random *rand.Rand
 	// nodes begins with the sources: two streams, two tables with time, and the table fixed without time.
-	nodes []*randomNode
+	nodes   []*randomNode
+	version version
 }
 
 const randomSources, randomDisorder = 5, 300
@@ -43,11 +46,19 @@ func (p *randomPipeline) chance(oneIn int) bool { return p.random.IntN(oneIn) ==
 
 // newRandomPipeline returns a pipeline of two to five operators. A top brings up to two maps besides.
 func newRandomPipeline(random *rand.Rand) *randomPipeline {
-	p := &randomPipeline{random: random}
+	return newPipelineVersion(random, version{})
+}
+
+// newPipelineVersion is newRandomPipeline for one side of an edit. Further maps give more operators rows to store.
+func newPipelineVersion(random *rand.Rand, v version) *randomPipeline {
+	p := &randomPipeline{random: random, version: v}
 	for _, name := range []string{"a", "z", "live", "prices", "fixed"} {
 		p.nodes = append(p.nodes, &randomNode{name: name, json: true, table: len(name) > 1, ordered: len(name) > 1, final: name == "fixed"})
 	}
 	for range 2 + random.IntN(4) {
+		if v.kind != "" && p.chance(2) {
+			p.maybeConvert(p.mapping(p.input(isStream, ownKey), "map", projection))
+		}
 		choose(p, p.filter, p.edit, p.flatMap, p.route, p.deduplicate, p.running, p.running, p.windowed, p.windowed, p.groups, p.top, p.tableTop,
 			p.intervalJoin, p.intervalJoin, p.lookup, p.tableJoin)()
 	}
@@ -113,7 +124,11 @@ func (p *randomPipeline) plainInput() randomInput {
 func (p *randomPipeline) add(in randomInput, out randomNode, verb string, compute func(m *reference, items []item) []item) *randomNode {
 	out.name, out.read, out.final = fmt.Sprint(choose(p, "b", "m", "y"), len(p.nodes)), false, false
 	out.text = fmt.Sprintf("from: [%s], key: '%s', %s", strings.Join(in.from, ", "), in.key.text, verb)
-	out.compute = func(m *reference) []item { return compute(m, m.read(in.from...)) }
+	out.hasW = hasW(in, verb)
+	waits := out.ordered && !out.stateless
+	out.compute = func(m *reference) []item {
+		return m.splice(&out, "verb", waits, compute(m, m.markAbsorbed(&out, m.read(in.from...))))
+	}
 	p.nodes = append(p.nodes, &out)
 	return &out
 }
@@ -126,14 +141,14 @@ func (p *randomPipeline) maybeConvert(n *randomNode) {
 	n.table, n.ordered = !n.table, true
 	n.text += fmt.Sprint(", table: ", n.table)
 	if compute := n.compute; n.table {
-		n.compute = func(m *reference) []item { return m.table(compute(m)) }
+		n.compute = func(m *reference) []item { return m.splice(n, "rows", true, m.table(compute(m))) }
 	}
 }
 
 // stateless adds an operator that gives at most one value for each value.
 func (p *randomPipeline) stateless(in randomInput, json bool, verb string, f func(object) ([]object, bool)) *randomNode {
 	out := in.randomNode
-	out.json = json
+	out.json, out.stateless = json, true
 	return p.add(in, out, verb, func(m *reference, items []item) []item {
 		if in.table {
 			return m.eachRow(items, f)
@@ -161,6 +176,7 @@ func (p *randomPipeline) filter() {
 
 // mapping adds map, or set, which keeps the other fields.
 func (p *randomPipeline) mapping(in randomInput, verb string, fields formula[object]) *randomNode {
+	fields = p.version.fields(in, fields)
 	return p.stateless(in, in.json && verb == "set", verb+": "+fields.text, func(value object) ([]object, bool) {
 		if value == nil {
 			return []object{nil}, true
@@ -213,20 +229,21 @@ func (p *randomPipeline) deduplicate() {
 }
 
 // aggregates returns the section aggregate, with the given functions for g and v.
-func (p *randomPipeline) aggregates(functions []aggregateFunction, table bool) (string, summary) {
+func (p *randomPipeline) aggregates(in randomInput, functions []aggregateFunction) (string, summary) {
 	one := func(list []aggregateFunction, argument formula[any]) aggregateColumn {
-		list = slices.DeleteFunc(slices.Clone(list), func(f aggregateFunction) bool { return table && f.ordered })
+		list = slices.DeleteFunc(slices.Clone(list), func(f aggregateFunction) bool { return in.table && f.ordered })
 		return aggregateColumn{choose(p, list...), argument}
 	}
 	columns := map[string]aggregateColumn{
 		"g": one(functions[:5], fieldFormula("g")), "v": one(functions, fieldFormula("v")),
 		"x": one(otherFunctions, choose(p, fieldFormula("v"), fieldFormula("v"), remainder)),
 	}
+	columns = p.version.aggregates(in, columns)
 	var texts []string
 	for _, name := range slices.Sorted(maps.Keys(columns)) {
 		texts = append(texts, name+": '"+fmt.Sprintf(columns[name].function.text, columns[name].argument.text)+"'")
 	}
-	return "aggregate: {" + strings.Join(texts, ", ") + "}", summaryOf(columns)
+	return "aggregate: " + p.version.reordered(in, "{"+strings.Join(texts, ", ")+"}"), summaryOf(columns)
 }
 
 func (p *randomPipeline) running() {
@@ -237,13 +254,14 @@ func (p *randomPipeline) running() {
 	if p.chance(4) {
 		functions, ttl, options = functions[:len(functions)-1], 1000, ", ttl: 1s"
 	}
-	text, s := p.aggregates(functions, false)
+	text, s := p.aggregates(in, functions)
 	p.maybeConvert(p.stateful(in, false, text+options, func(m *reference, items []item) []item { return m.running(items, s, ttl) }))
 }
 
 func (p *randomPipeline) windowed() {
 	in, w, emit := p.keyedInput(isStream), choose(p, windowings...), choose(p, "on_close", "on_close", "every_update")
-	text, s := p.aggregates(intFunctions, false)
+	text, s := p.aggregates(in, intFunctions)
+	w = p.version.window(in, w)
 	p.maybeConvert(p.stateful(in, false, fmt.Sprintf("%s, window: %s, emit: %s", text, w.text, emit), func(m *reference, items []item) []item {
 		return m.windows(items, w, s, emit == "every_update")
 	}))
@@ -258,7 +276,7 @@ func (p *randomPipeline) overTable(in randomInput, verb string, s summary, count
 
 func (p *randomPipeline) groups() {
 	in := p.keyedInput(isTable)
-	text, s := p.aggregates(intFunctions, true)
+	text, s := p.aggregates(in, intFunctions)
 	p.maybeConvert(p.overTable(in, text, s, func(item, []object) bool { return true }))
 }
 
@@ -271,8 +289,9 @@ func only(n *randomNode, key formula[any]) randomInput {
 func (p *randomPipeline) top() {
 	in, r, w := p.keyedInput(isStream), choose(p, rankings...), choose(p, windowings...)
 	var list *randomNode
-	if p.chance(2) {
-		list = p.stateful(in, false, r.String(), func(m *reference, items []item) []item { return m.runningTop(items, r) })
+	running := p.chance(2)
+	if r = p.version.ranking(in, r, !running); running {
+		list = p.stateful(in, false, r.String(), func(m *reference, items []item) []item { return m.runningTop(m.retained(items, r), r) })
 	} else {
 		list = p.stateful(in, false, r.String()+", window: "+w.text, func(m *reference, items []item) []item { return m.windows(items, w, r.summary(), false) })
 	}
@@ -299,11 +318,14 @@ var joinKeys = []formula[any]{ownKey, fieldFormula("g"), fieldFormula("g"), pari
 func (p *randomPipeline) intervalJoin() {
 	in := p.input(isStream, joinKeys...)
 	right, rightKey := p.pick(isStream), choose(p, in.key, in.key, fieldFormula("g"))
-	j, text := p.joining(right, choose(p, selections...), "inner", "left", "full")
-	b := choose(p, between{0, 0, 20}, between{-200, 300, 3}, between{100, 500, 20}, between{-400, -1, 20})
+	j, text := p.joining(right, p.version.selection(in, right, choose(p, selections...)), "inner", "left", "full")
+	b := choose(p, between{maxPerKey: 20}, between{lower: -200, upper: 300, maxPerKey: 3},
+		between{lower: 100, upper: 500, maxPerKey: 20}, between{lower: -400, upper: -1, maxPerKey: 20})
 	arrival := !j.keeps[0] && p.chance(4)
 	if arrival {
 		b.maxPerKey = math.MaxInt32
+	} else {
+		b = p.version.between(in, b)
 	}
 	text = fmt.Sprintf("join: {%s, key: '%s', between: [%dms, %dms], max_per_key: %d}", text, rightKey.text, b.lower, b.upper, b.maxPerKey)
 	n := p.add(in, randomNode{keyName: in.keyName, ordered: !arrival}, text, func(m *reference, items []item) []item {
@@ -322,7 +344,7 @@ func (p *randomPipeline) lookup() {
 		right = p.pick(isTable)
 	}
 	right.read = true
-	j, text := p.joining(right, choose(p, selections...), "inner", "left")
+	j, text := p.joining(right, p.version.selection(in, right, choose(p, selections...)), "inner", "left")
 	out := randomNode{keyName: in.keyName, ordered: at == "as_of"}
 	p.maybeConvert(p.add(in, out, fmt.Sprintf("join: {%s, at: %s}", text, at), func(m *reference, items []item) []item {
 		return m.lookup(bothSides(m.streamSide(items, 0, in.key), tableSide(m.read(right.name), 1)), j, at == "as_of")
@@ -371,14 +393,16 @@ func (p *randomPipeline) String() string {
 }
 
 // expected computes the reference.
-func (p *randomPipeline) expected(events []event) *reference {
-	m := &reference{streams: map[string][]item{}, dead: rows{}, late: rows{}}
+func (p *randomPipeline) expected(events []event) *reference { return p.expectedAround(events, nil) }
+
+func (p *randomPipeline) expectedAround(events []event, edit *pause) *reference {
+	m := &reference{streams: map[string][]item{}, dead: rows{}, late: rows{}, pause: edit}
 	for _, n := range p.sources() {
 		switch m.operator = n.name; {
 		case n.name == "fixed":
 			m.streams[n.name] = m.untimedTable(events)
 		case n.table:
-			m.streams[n.name] = m.table(highestOffsets(m.source(events, randomDisorder)))
+			m.streams[n.name] = m.splice(n, "rows", true, m.table(highestOffsets(m.source(events, randomDisorder))))
 		default:
 			m.streams[n.name] = m.source(events, randomDisorder)
 		}

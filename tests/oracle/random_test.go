@@ -89,26 +89,52 @@ func (r *randomRun) difference(parent testing.TB) (found string) {
 	}()
 	t := trial{parent}
 	job, want := r.run(t), r.pipeline.expected(r.events)
-	for _, n := range r.pipeline.nodes {
+	r.pipeline.checkSinks(t, job, want)
+	checkRejections(t, job, want)
+	return ""
+}
+
+// normalized sorts the results whose order is not promised.
+func (n *randomNode) normalized(results rows) rows {
+	if slices.Sort(results[""]); !n.ordered { // records without a key have no order
+		return results.sorted()
+	}
+	return results
+}
+
+// written returns the results that the reference has for each node with a sink.
+func (p *randomPipeline) written(m *reference) map[string]rows {
+	sinks := map[string]rows{}
+	for _, n := range p.nodes {
 		if !n.sink {
 			continue
 		}
-		got, wanted := rows{}, rows{}
+		results := rows{}
+		for _, it := range m.streams[n.name] {
+			results[it.key] = append(results[it.key], describeRecord(it.value, it.time))
+		}
+		sinks[n.name] = n.normalized(results)
+	}
+	return sinks
+}
+
+func (p *randomPipeline) checkSinks(t testing.TB, job *offline.Job, want *reference) {
+	wanted := p.written(want)
+	for _, n := range p.nodes {
+		if !n.sink {
+			continue
+		}
+		got := rows{}
 		for _, result := range job.Output(n.topic()) {
 			got[string(result.Key)] = append(got[string(result.Key)], describeRecord(decodeValue(t, &result), result.Timestamp))
 		}
-		for _, it := range want.streams[n.name] {
-			wanted[it.key] = append(wanted[it.key], describeRecord(it.value, it.time))
-		}
-		slices.Sort(got[""]) // records without a key have no order
-		if slices.Sort(wanted[""]); !n.ordered {
-			got, wanted = got.sorted(), wanted.sorted()
-		}
-		expect(t, n.name, got, wanted)
+		expect(t, n.name, n.normalized(got), wanted[n.name])
 	}
+}
+
+func checkRejections(t testing.TB, job *offline.Job, want *reference) {
 	expect(t, "dead letters", rejectedBy(t, job, "dead"), want.dead.sorted())
 	expect(t, "late records", rejectedBy(t, job, "late"), want.late.sorted())
-	return ""
 }
 
 func (r *randomRun) run(t testing.TB) *offline.Job {

@@ -67,6 +67,9 @@ func bothSides(left, right []sided) []sided {
 type between struct {
 	lower, upper int64
 	maxPerKey    int
+	// former, if set, applies to the records that are due before editedAt.
+	former   *between
+	editedAt int64
 }
 
 // span returns the first and the last event time of the records that match r.
@@ -82,7 +85,7 @@ func (m *reference) admitted(records []sided, b between) (out []sided) {
 	for _, r := range records {
 		waiting := 0
 		for _, other := range out {
-			if _, last := b.span(other); other.key == r.key && other.side == r.side && other.matchable && last >= r.time {
+			if other.key == r.key && other.side == r.side && other.matchable && b.deadline(other) >= r.time {
 				waiting++
 			}
 		}
@@ -109,14 +112,16 @@ func (m *reference) intervalJoin(records []sided, j joining, b between) (out []i
 			m.reject(object{"left": pair[0], "right": pair[1]})
 		}
 	}
+	b.editedAt = m.editedAt()
 	records = m.admitted(records, b)
 	for i, r := range records {
-		first, last := b.span(r)
-		matched := false
+		last, matched := b.deadline(r), false
 		for n, other := range records {
-			if other.side != r.side && other.key == r.key && r.matchable && other.matchable && other.time >= first && other.time <= last {
+			if other.side != r.side && other.key == r.key && r.matchable && other.matchable && b.pairs(records[min(n, i)], records[max(n, i)]) {
 				if matched = true; n < i {
-					emit(r.result(n, nil), r, other.value)
+					pair := r.result(n, nil)
+					pair.early = r.early && other.early
+					emit(pair, r, other.value)
 				}
 			}
 		}

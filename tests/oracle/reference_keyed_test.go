@@ -80,6 +80,8 @@ type ranking struct {
 	by      string
 	accepts func(object) bool
 	compare func(a, b object) int
+	// formerN is n before an edit that has raised it, and otherwise 0.
+	formerN int
 }
 
 // String returns the verb in a pipeline file.

@@ -23,6 +23,8 @@ type item struct {
 	old       object
 	time, due int64
 	place     place
+	// early is true if the item was emitted before the pipeline was edited.
+	early bool
 }
 
 func (it item) late() bool { return it.due > it.time }
@@ -69,6 +71,7 @@ type reference struct {
 	// dead and late have the rejected records by operator. operator is the one being computed.
 	dead, late rows
 	operator   string
+	pause      *pause
 }
 
 // identifying returns the fields of a rejected value that the test compares.
@@ -80,6 +83,7 @@ func (m *reference) miss(value object)   { m.late.add(m.operator, identifying(va
 // read returns the merged inputs of an operator.
 func (m *reference) read(names ...string) (items []item) {
 	for _, name := range names {
+		m.noteInput(name)
 		for _, it := range m.streams[name] {
 			it.place = slices.Concat(place{name}, it.place)
 			items = append(items, it)
@@ -103,6 +107,7 @@ func (m *reference) source(events []event, disorder int64) (items []item) {
 			continue
 		}
 		items = append(items, item{key: e.key, value: e.fields, time: time, due: max(time, greatest[e.partition]-disorder), place: place{e.partition, offset}})
+		items[len(items)-1].early = m.pause != nil && offset < m.pause.read
 		greatest[e.partition] = max(greatest[e.partition], time)
 	}
 	return processingOrder(items)
@@ -238,7 +243,7 @@ func (m *reference) eachRow(changes []item, f func(object) ([]object, bool)) (ou
 
 // silently returns a copy of m whose rejections do not count.
 func (m *reference) silently() *reference {
-	return &reference{streams: m.streams, dead: rows{}, late: rows{}}
+	return &reference{streams: m.streams, dead: rows{}, late: rows{}, operator: m.operator, pause: m.pause}
 }
 
 // describeRecord returns the form in which the test compares a result.

@@ -1,0 +1,143 @@
+package oracle
+
+import (
+	"maps"
+	"math"
+	"slices"
+	"strings"
+)
+
+// This file has the reference of a job whose pipeline is edited while it rests. A result that was
+// emitted before the edit is that of the old pipeline. The new pipeline computes the others, from
+// the old results so far and its own later ones.
+
+// pause is the moment of an edit. A nil pause stands for a job without one.
+type pause struct {
+	// read is the number of events before the edit.
+	read int
+	// watermarks has those of the sources with time, and of the operators computed so far.
+	watermarks map[string]int64
+	// emitted has the early results of the old pipeline by step, and hadW its randomNode.hasW.
+	emitted map[string][]item
+	hadW    map[string]bool
+	// over is true while the new pipeline is computed. fill is the value of w in old rows that lack it.
+	over bool
+	fill any
+}
+
+func (p *pause) watermark(name string) int64 {
+	if w, ok := p.watermarks[name]; ok {
+		return w
+	}
+	return math.MaxInt64
+}
+
+// noteInput holds the watermark of the current operator back to that of an input.
+func (m *reference) noteInput(name string) {
+	if p := m.pause; p != nil {
+		p.watermarks[m.operator] = min(p.watermark(m.operator), p.watermark(name))
+	}
+}
+
+// editedAt returns the due time from which the current operator has the new pipeline.
+func (m *reference) editedAt() int64 {
+	if m.pause == nil || !m.pause.over {
+		return math.MinInt64
+	}
+	return m.pause.watermark(m.operator)
+}
+
+// splice replaces the early results of a step of n by those of the old pipeline. If the step waits
+// for the watermark, a result is early by its due time, and otherwise if its cause is early.
+func (m *reference) splice(n *randomNode, step string, waits bool, items []item) []item {
+	p := m.pause
+	if p == nil {
+		return items
+	}
+	for i := 0; waits && i < len(items); i++ {
+		items[i].early = items[i].due < p.watermark(m.operator)
+	}
+	if step = m.operator + " " + step; !p.over {
+		p.emitted[step], p.hadW[n.name] = withEarly(items, true), n.hasW
+		return items
+	}
+	early := slices.Clone(p.emitted[step])
+	for i := range early {
+		early[i].value, early[i].old = p.reshaped(n, early[i].value), p.reshaped(n, early[i].old)
+	}
+	return append(early, withEarly(items, false)...)
+}
+
+func withEarly(items []item, early bool) []item {
+	return slices.DeleteFunc(slices.Clone(items), func(it item) bool { return it.early != early })
+}
+
+// reshaped gives an old row the columns that n has now. JSON values stay as they are.
+func (p *pause) reshaped(n *randomNode, row object) object {
+	if row == nil || n.json || n.hasW == p.hadW[n.name] {
+		return row
+	}
+	row = maps.Clone(row)
+	if row["w"] = p.fill; !n.hasW {
+		delete(row, "w")
+	}
+	return row
+}
+
+// markAbsorbed marks the input that a new field of the aggregate n has missed.
+func (m *reference) markAbsorbed(n *randomNode, items []item) []item {
+	if p := m.pause; p == nil || !p.over || !n.hasW || p.hadW[n.name] || !strings.Contains(n.text, "aggregate:") {
+		return items
+	}
+	onArrival := strings.Contains(n.text, "size:") && strings.Contains(n.text, "on_close")
+	for i, it := range items {
+		if it.value != nil && (it.due < m.editedAt() || onArrival && it.early) {
+			items[i].value = maps.Clone(it.value)
+			items[i].value[absorbed] = true
+		}
+	}
+	return items
+}
+
+// retained removes the records that a shorter list had discarded before the edit.
+func (m *reference) retained(items []item, r ranking) (out []item) {
+	ranked := func(it item) bool {
+		return r.formerN > 0 && it.due < m.editedAt() && it.value != nil && r.accepts(it.value)
+	}
+	for i, it := range items {
+		ahead := 0
+		for j, other := range items {
+			if ranked(it) && ranked(other) && other.key == it.key {
+				if order := r.compare(other.value, it.value); order < 0 || order == 0 && j < i {
+					ahead++
+				}
+			}
+		}
+		if !ranked(it) || ahead < r.formerN {
+			out = append(out, it)
+		}
+	}
+	return out
+}
+
+// pairs reports whether the record later finds the record earlier.
+func (b between) pairs(earlier, later sided) bool {
+	first, last := b.span(later)
+	if b.former != nil && later.due < b.editedAt {
+		first, last = b.former.span(later)
+	}
+	return earlier.time >= first && earlier.time <= last && b.deadline(earlier) >= later.time
+}
+
+// deadline returns the time up to which r waits. An edit never shortens the wait of a stored record.
+func (b between) deadline(r sided) int64 {
+	_, last := b.span(r)
+	if b.former == nil || r.due >= b.editedAt {
+		return last
+	}
+	_, former := b.former.span(r)
+	if former < b.editedAt {
+		return former
+	}
+	return max(former, last)
+}
