@@ -32,7 +32,7 @@ func TestOnlyNewColumnsThatAreReadNeedConsent(t *testing.T) {
 		unique + `r: {from: u, route: {big: x > 1, _rest: 'true'}}; out: {from: r.big, set: {x: 1}}`: "u y",
 		join + `, select: {n: right.«x¦y»}}}`:                                                        "out right.y",
 		join + `}}`:                                                                                  "out left.y, out right.y",
-		`m: {from: a, map: {x: v}}; «¦s: {from: m, set: {y: x}}; »out: {from: «m¦s», key: key, aggregate: {n: sum(«x¦x + y»)}}`: "out.order y",
+		`m: {from: a, map: {x: v}}; side: {from: m, set: {y: x}}; out: {from: «m¦side», key: key, aggregate: {n: sum(«x¦x + y»)}}`: "out.order y",
 	} {
 		both := bothSpellings(operators)
 		var got []string
@@ -144,6 +144,38 @@ func TestAValueThatDoesNotFitItsNewTypeStopsTheRestore(t *testing.T) {
 			t.Errorf("%s: %v", verb, err)
 		}
 	}
+}
+
+func TestTheRowsOfAListGetTheNewFields(t *testing.T) {
+	both := bothSpellings(`m: {from: a, map: {«x: v, gone: t¦y: t, x: v»}}; out: {from: m, key: key, window: {size: 1h}, top: {n: «1¦2», by: [x]}}`)
+	job := start(t, both[0], 1, nil)
+	send(t, job, timedEvent("a", 100, 1))
+	must(t, job.Commit(t.Context()))
+	o := job.Options()
+	o.Graph, o.AcceptNulls = compile(t, both[1]), true
+	must(t, job.Restart(o))
+	send(t, job, timedEvent("a", 200, 2))
+	job.End()
+	must(t, job.Commit(t.Context()))
+	expect(t, "the list", output(t, job, "to_out"),
+		rows{"k": {`{"top":[{"x":1,"y":null},{"x":2,"y":200}],"window_end":3600000,"window_start":0}`}})
+}
+
+// The timers of the keys b and a are postponed to the same time. Their results keep the order of their records.
+func TestALongerIntervalKeepsTheOrderOfUnmatchedRecords(t *testing.T) {
+	both := bothSpellings(`j: {from: a, key: key, join: {with: b, key: key, type: left, between: [0s, «1s¦5s»], select: {v: left.v}}}; ` +
+		`out: {from: j, key: '0', aggregate: {all: collect(v)}}`)
+	var events []event
+	for v, key := range []string{"b", "a"} {
+		events = append(events, event{source: "a", key: key, fields: object{"t": 100, "v": v}})
+	}
+	job := start(t, both[0], 1, nil)
+	send(t, job, append(events, timedEvent("a", 200, 2), timedEvent("b", 150, 0))...)
+	must(t, job.Commit(t.Context()))
+	must(t, restartAs(t, job, both[1]))
+	job.End()
+	must(t, job.Commit(t.Context()))
+	expect(t, "the order", output(t, job, "to_out").last(), rows{"0": {`{"all":[0,1,2]}`}})
 }
 
 func TestALongerListOfAWindowFillsWithLaterRows(t *testing.T) {
