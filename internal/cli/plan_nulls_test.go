@@ -19,14 +19,14 @@ func TestANewFieldOfBufferedRowsNeedsAcceptNulls(t *testing.T) {
 	changed := pipeline("new.yaml", "{tax: 1, fee: 3}", "{fees: sum(fee), taxes: sum(tax)}, order: arrival")
 	r.restart("v1", old, 10)
 
-	const refused, flag = 3, "--accept-nulls=count.order"
+	const flag = "--accept-nulls=count.order"
 	for _, against := range []string{"checkpoint", old} {
-		r.says("v1", []string{"plan", changed, "--against", against}, refused, "the stored rows lack this field", flag)
+		r.says("v1", []string{"plan", changed, "--against", against}, exitDecide, "the stored rows lack this field", flag)
 	}
-	r.says("v1", []string{"upgrade", changed, "--dry-run"}, refused, flag)
+	r.says("v1", []string{"upgrade", changed, "--dry-run"}, exitDecide, flag)
 	r.says("v1", []string{"upgrade", changed, "--dry-run", flag}, exitFine)
 	r.crash()
-	r.says("v1", []string{"run", changed, "--drop-state=count"}, refused, "tax in count.order", flag)
+	r.says("v1", []string{"run", changed, "--drop-state=count"}, exitDecide, "tax in count.order", flag)
 
 	r.produce(10)
 	r.start("run", changed, "--accept-nulls=count")
