@@ -108,6 +108,21 @@ func TestAReaderThatSeesTheNewShapeOfATableStartsAgain(t *testing.T) {
 	}
 }
 
+func TestReadersAreComputedFromAReshapedTable(t *testing.T) {
+	const table = `m: {from: a, key: t % 7000, map: {«x: v, gone: t, c: k¦c: k, x: v»}, table: true}; `
+	for _, reader := range []string{
+		`out: {from: m, key: c, top: {n: «1¦3», by: [x]}}`,
+		`out: {from: m, key: c, aggregate: {n: count_distinct(value), p: 'percentile(x, «10¦90»)'}}`,
+	} {
+		events, both := changeEvents(rand.New(rand.NewPCG(1, 1))), bothSpellings(table+reader)
+		want := output(t, runInParts(t, events, both[1]), "to_out").last()
+		if len(want) == 0 {
+			t.Fatal("the pipeline has no results")
+		}
+		expect(t, reader, output(t, runInParts(t, events, both[:]...), "to_out").last(), want)
+	}
+}
+
 // No result is emitted before the change, so all must be those of the new pipeline.
 func TestOpenWindowsFollowTypesAndPercentiles(t *testing.T) {
 	var fields string

@@ -126,6 +126,7 @@ func (e *randomEdit) check(t *testing.T) bool {
 		for _, c := range transition.Changes {
 			t.Log(c)
 			refused = refused || c.Loses && (c.Field != "w" || c.Fate != topology.Dropped)
+			refused = refused || c.Fate == topology.Computed // backfills have a model of their own
 			o.DropState, o.AcceptNulls, warns = o.DropState || c.Loses, o.AcceptNulls || c.Nulls, warns || c.Warning
 		}
 	}
