@@ -69,7 +69,7 @@ func FieldsOf(o *blueprint.OperatorBlueprint) Fields {
 }
 
 // plainName matches the names that can be neither a path nor a part of an expression.
-var plainName = regexp.MustCompile(`^[\pL\d_-]+$`)
+var plainName = regexp.MustCompile(`^[\pL\d_$-]+$`)
 
 // add adds entries such as "total: a + b". It reports false for any other entry.
 func (f *Fields) add(entries []string) bool {
