@@ -8,6 +8,7 @@ import (
 	"reflect"
 	"slices"
 
+	"github.com/weirstream/weir/topology/expression"
 	"github.com/weirstream/weir/topology/format"
 	"github.com/weirstream/weir/topology/internal/accumulate"
 	"github.com/weirstream/weir/topology/internal/btree"
@@ -144,10 +145,8 @@ func (s *State) compareFormulas(was *State) verb.Comparison {
 		return verb.Comparison{Refusal: s.Fields.Changes(was.Fields) + mustRetract}
 	case !reflect.DeepEqual(was.Results, s.Results):
 		return verb.Comparison{Refusal: "the names or types of its fields have changed, and its stored rows have the old ones"}
-	case !slices.Equal(was.Formulas, s.Formulas):
-		return verb.Comparison{Notes: []string{
-			"an expression over its aggregates has changed; each group keeps its old row until the group changes",
-		}}
+	case !slices.EqualFunc(was.Formulas, s.Formulas, expression.SameTokens):
+		return verb.Comparison{Refusal: "an expression over its aggregates has changed, and its stored rows have the old results"}
 	}
 	return verb.Comparison{}
 }
