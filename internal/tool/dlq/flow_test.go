@@ -57,6 +57,10 @@ func TestFlow(t *testing.T) {
 		preserved bool
 	}{
 		{name: "the only path", operators: filterA, sinks: sinkA, failed: "a", preserved: true},
+		{
+			name: "a formula over aggregates", operators: "a: {from: in, key: key, aggregate: {n: 1 / sum(x)}}", sinks: sinkA,
+			failed: "a", effect: inAState, preserved: true,
+		},
 		{name: "behind a filter", operators: filterA + mapAfterA, sinks: sinkB, failed: "b", preserved: true},
 		{name: "a refusal behind a map", operators: filterA + mapAfterA, sinks: sinkB, failed: "other"},
 		{name: "one of two branches", operators: filterA + "," + filterB, sinks: twoSinks, failed: "a", effect: inOther, preserved: true},
