@@ -2,6 +2,7 @@ package schemas
 
 import (
 	"fmt"
+	"log/slog"
 	"math/big"
 	"strings"
 	"testing"
@@ -67,10 +68,37 @@ func TestTheTimestampsOfASchemaAreComparedAsTimes(t *testing.T) {
 	r.start(`
 sources: {in: {topic: in, format: avro}}
 operators:
-  m: {from: in, map: {id: id, t: 'value["at"]'}}
+  m: {from: in, map: {id: id, t: at}}
   f: {from: m, filter: 't >= "2026-01-31T13:00:00+01:00"'}
   o: {from: f, map: {id: id}}
 sinks: {out: {from: o, topic: out}}`, offline.Options{}).
 		run(values(in(order(1, "1", at.Add(-time.Microsecond))), in(order(2, "1", at)), in(order(3, "1", at.AddDate(9000, 0, 0))))...).
 		want("out", `{"id":2}`, `{"id":3}`)
+}
+
+// Release 049076b runs these conditions on the texts. A table must retract each row as that release added it.
+func TestComparisonsOfEarlierReleasesKeepTheirResults(t *testing.T) {
+	const pipeline = "sources: {in: {topic: in, format: avro%s}}\n" +
+		"operators: {o: {from: in, map: {is: '%s'}}}\nsinks: {out: {from: o, topic: out}}"
+	for _, c := range []struct {
+		fields, condition string
+		want, warns       bool
+	}{
+		{"", `at in ["2026-01-31T13:00:00+01:00"]`, false, true},
+		{"", `(at ?? at) >= "2026-01-31T13:00:00+01:00"`, false, true},
+		{"", `at == "2026-01-31T12:00:00.000000Z" && at != nil && at <= value.at`, true, false},
+		{", fields: {at: timestamp(6)}", `at in ["2026-01-31T13:00:00+01:00"]`, true, false},
+	} {
+		r, text := newRig(t), fmt.Sprintf(pipeline, c.fields, c.condition)
+		in := r.avro("in-value", orderSchema(""))
+		r.start(text, offline.Options{}).run(values(in(order(1, "1", time.Date(2026, 1, 31, 12, 0, 0, 0, time.UTC))))...).
+			want("out", fmt.Sprintf(`{"is":%v}`, c.want))
+		parsed, err := r.parse(text)
+		must(t, err)
+		t.Cleanup(parsed.CloseSchemas)
+		must(t, parsed.LoadSchemas(t.Context(), slog.New(slog.DiscardHandler)))
+		if warnings := fmt.Sprint(parsed.Warnings); strings.Contains(warnings, "as text") != c.warns {
+			t.Errorf("%s: the warnings are %q", c.condition, warnings)
+		}
+	}
 }

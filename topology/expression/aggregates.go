@@ -112,6 +112,7 @@ func NewAggregateScope(columns row.Schema) *Scope {
 	s := NewScope(format.Shape{Format: format.Row, Fields: columns})
 	s.shape.Types.Value = scalar.OfColumns(columns.Columns, nil)
 	s.SkipSecrets()
+	s.CompareAsTimes(func(Comparison) bool { return true }) // no release has formulas
 	return s
 }
 

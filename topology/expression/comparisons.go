@@ -20,24 +20,32 @@ func Comparisons(source string) (list []Comparison) {
 		return nil
 	}
 	ast.Find(tree.Node, func(node ast.Node) bool {
-		n, ok := node.(*ast.BinaryNode)
-		if !ok || !slices.Contains(comparisonOperators, n.Operator) {
-			return false
-		}
-		field, other := n.Left, n.Right
-		if dottedPath(field) == "" {
-			field, other = other, field
-		}
-		c := Comparison{Path: dottedPath(field), OtherPath: dottedPath(other)}
-		if text, ok := other.(*ast.StringNode); ok {
-			c.Constant = text.Value
-		}
-		if c.Path != "" && c.OtherPath+c.Constant != "" {
+		if c := comparisonOf(node); c.Path != "" {
 			list = append(list, c)
 		}
 		return false
 	})
 	return list
+}
+
+// comparisonOf returns the zero value for a node that is no Comparison.
+func comparisonOf(node ast.Node) Comparison {
+	n, ok := node.(*ast.BinaryNode)
+	if !ok || !slices.Contains(comparisonOperators, n.Operator) {
+		return Comparison{}
+	}
+	field, other := n.Left, n.Right
+	if dottedPath(field) == "" {
+		field, other = other, field
+	}
+	c := Comparison{Path: dottedPath(field), OtherPath: dottedPath(other)}
+	if text, ok := other.(*ast.StringNode); ok {
+		c.Constant = text.Value
+	}
+	if c.Path == "" || c.OtherPath+c.Constant == "" {
+		return Comparison{}
+	}
+	return c
 }
 
 // dottedPath returns the path of a name or of its members, and "" for any other node.

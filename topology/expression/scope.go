@@ -51,6 +51,8 @@ type Scope struct {
 	qualified map[string]objectMember
 	// skipsSecrets and lacksSecrets belong to SkipSecrets and LacksSecrets.
 	skipsSecrets, lacksSecrets bool
+	// asTimes is the argument of CompareAsTimes, or nil.
+	asTimes func(Comparison) bool
 }
 
 // NewScope returns a scope for records of the given shape.
@@ -87,6 +89,8 @@ type Program struct {
 	objects map[string]row.Schema
 	// decimals is true if a part of the expression is a decimal.
 	decimals bool
+	// timesAsText is the result of ComparesTimesAsText.
+	timesAsText bool
 	// legacy is the program under the legacy rules, and isLegacy marks that one; see Legacy.
 	legacy                 *Program
 	isLegacy, sameAsLegacy bool
@@ -196,7 +200,7 @@ func (s *Scope) Compile(source string) (*Program, error) {
 		return s.compileSQL(source, text)
 	}
 	lowered := s.lower(source, tree.Node)
-	times := s.timeComparisons(source, tree.Node)
+	times, asText := s.timeComparisons(source, tree.Node)
 	ast.Walk(&tree.Node, qualify{s})
 	env := s.environment()
 	s.unhide(tree.Node, scalar.Expr{Root: lowered}.Columns(), env)
@@ -225,6 +229,7 @@ func (s *Scope) Compile(source string) (*Program, error) {
 	if err != nil {
 		return nil, s.fault(err)
 	}
+	p.timesAsText = asText
 	p.markOpaque()
 	return p, nil
 }

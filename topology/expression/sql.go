@@ -79,6 +79,9 @@ var sqlKinds = map[row.Type]types.Kind{
 // sqlField implements check.Fields.
 func (s *Scope) sqlField(name string) (types.Type, error) {
 	if c := s.sqlColumn(name); c.Kind == scalar.NamedKey || s.isOpen() || s.shape.Fields.Index(name) >= 0 {
+		if s.shape.Types.TimeAmong(c) != nil { // as a string, it would be compared as text
+			c.Type = row.Any
+		}
 		return types.Of(sqlKinds[c.Type]), nil
 	}
 	return types.Type{}, fmt.Errorf("unknown field %s%s", name, nearest.Hint(name, slices.DeleteFunc(s.names(), Attribute)))

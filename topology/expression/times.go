@@ -1,17 +1,17 @@
 package expression
 
 import (
+	"bytes"
+	"errors"
 	"math"
 	"slices"
 	"time"
 
 	"github.com/expr-lang/expr/ast"
 	"github.com/expr-lang/expr/file"
-	"github.com/expr-lang/expr/parser"
 
 	"github.com/weirstream/weir/internal/formats/schema/logical"
 	"github.com/weirstream/weir/internal/formats/timetext"
-	"github.com/weirstream/weir/topology/internal/scalar"
 	"github.com/weirstream/weir/topology/lazyjson"
 	"github.com/weirstream/weir/topology/row"
 )
@@ -22,32 +22,8 @@ const timePrefix = "$time"
 
 var comparisonOperators = []string{"==", "!=", "<", "<=", ">", ">="}
 
-// timeComparisons holds the places of the operators that have a time as an operand.
+// timeComparisons holds the places of the operators that compare times.
 type timeComparisons map[file.Location]bool
-
-// timeComparisons takes the tree as the parser returns it, before any patch.
-func (s *Scope) timeComparisons(source string, root ast.Node) timeComparisons {
-	places := timeComparisons{}
-	ast.Find(root, func(node ast.Node) bool {
-		n, ok := node.(*ast.BinaryNode)
-		if ok && (n.Operator == "in" || slices.Contains(comparisonOperators, n.Operator)) {
-			places[n.Location()] = s.isTime(source, n.Left) || s.isTime(source, n.Right)
-		}
-		return false
-	})
-	return places
-}
-
-func (s *Scope) isTime(source string, n ast.Node) bool {
-	return scalar.IsTime(s.shape.Types.TypeOf(scalar.Expr{Root: s.lower(source, n)}))
-}
-
-// IsTime reports whether the scope knows an expression to be a timestamp or a date. It does not change
-// s. It is for Weir's compiler.
-func (s *Scope) IsTime(source string) bool {
-	tree, err := parser.Parse(source)
-	return err == nil && s.isTime(source, tree.Node)
-}
 
 // Visit implements ast.Visitor.
 func (places timeComparisons) Visit(node *ast.Node) {
@@ -55,8 +31,7 @@ func (places timeComparisons) Visit(node *ast.Node) {
 	if !ok || !places[n.Location()] {
 		return
 	}
-	_, isList := n.Right.(*ast.ArrayNode)
-	if slices.Contains(comparisonOperators, n.Operator) || n.Operator == "in" && isList {
+	if slices.Contains(comparisonOperators, n.Operator) || n.Operator == "in" {
 		ast.Patch(node, call(timePrefix+n.Operator, n.Left, n.Right))
 	}
 }
@@ -78,18 +53,26 @@ func comparingTimes(operator string) func(l, r row.Value) (row.Value, error) {
 	}
 }
 
-// amongTimes returns the operator in for a time and a list.
-func amongTimes() func(at, list row.Value) (row.Value, error) {
+// amongTimes returns the operator in for a time and a list, or the names of an object.
+func amongTimes() func(at, among row.Value) (row.Value, error) {
 	equals := comparingTimes("==")
-	return func(at, list row.Value) (found row.Value, err error) {
+	return func(at, among row.Value) (found row.Value, err error) {
 		found = row.OfBool(false)
-		err = lazyjson.Elements(list.Text(), func(element []byte) error {
-			other, err := row.FromJSON(element)
+		try := func(other row.Value, err error) error {
 			if err == nil && !found.Bool() {
 				found, err = equals(at, other)
 			}
 			return err
-		})
+		}
+		switch text := among.Text(); {
+		case among.IsNull():
+		case among.Kind() != row.IsJSON:
+			err = errors.New("in needs a list or an object on its right")
+		case bytes.HasPrefix(text, []byte("{")):
+			err = lazyjson.Members(text, func(name, _ []byte) error { return try(row.OfText(name), nil) })
+		default:
+			err = lazyjson.Elements(text, func(element []byte) error { return try(row.FromJSON(element)) })
+		}
 		return found, err
 	}
 }

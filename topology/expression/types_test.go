@@ -73,6 +73,7 @@ func TestTimesAreComparedAsTimes(t *testing.T) {
 		"at": at, "none": at, "day": {Kind: schema.Date}, "far": {Kind: schema.Date}, "text": {Kind: schema.String},
 		"list": {Kind: schema.List, Element: at},
 	})
+	s.CompareAsTimes(func(Comparison) bool { return true })
 	const value = `{"at":"2026-01-31T00:00:00.000Z","day":"2026-01-31","far":"+12026-01-31",` +
 		`"text":"2026-01-31T01:00:00+01:00","list":["2026-01-31T00:00:00.000Z"]}`
 	for _, condition := range []string{

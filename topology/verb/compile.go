@@ -76,6 +76,9 @@ type Compiler struct {
 	Expression func(a Arg) Expression
 	// Meaning describes an expression in terms of the sources' fields, for [Origin.Means].
 	Meaning func(e Expression) string
+	// Compares declares that the state orders the values of e, or tells them apart. It reports an
+	// error at a if they are times of several forms. e may be nil.
+	Compares func(a Arg, e Expression)
 	// Errorf reports a validation error at a. Only the first error of each value is shown.
 	Errorf func(a Arg, format string, args ...any)
 }

@@ -51,6 +51,11 @@ type Type struct {
 	// Zoned marks a String that holds Debezium's ZonedTimestamp. Its text is that of a Timestamp of
 	// scale 6, but a derived schema keeps it a string.
 	Zoned bool
+	// Mixed marks a String that holds times of several forms. Declared lists the fields, as
+	// SOURCE.FIELD, that a time comes from and that their sources declare as times. Only the static
+	// types of the compiler have either.
+	Mixed    bool
+	Declared []string
 }
 
 // Field is a member of a record.

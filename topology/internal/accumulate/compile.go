@@ -209,5 +209,8 @@ func checkArgument(c *verb.Compiler, arg verb.Arg, f Function, argument *express
 		c.Errorf(arg, "the expression may or may not yield a decimal, expected %s(decimal(...)) for an exact result or %s(float(...))", f, f)
 		return false
 	}
+	if slices.Contains([]Function{Min, Max, CountDistinct, ApproxDistinct}, f) && scalar.IsTime(argument.StaticType()) {
+		c.Compares(arg, argument)
+	}
 	return true
 }

@@ -13,6 +13,8 @@ import (
 	"github.com/weirstream/weir/record"
 	"github.com/weirstream/weir/topology/aggregate"
 	"github.com/weirstream/weir/topology/internal/dag"
+	"github.com/weirstream/weir/topology/internal/scalar"
+	"github.com/weirstream/weir/topology/internal/schemas"
 )
 
 // Blueprint is a pipeline as checkpoints and savepoints keep it: enough to say what a changed pipeline can take over. It depends on
@@ -21,6 +23,8 @@ type Blueprint struct {
 	Sources   []SourceBlueprint   `json:"sources"`
 	Operators []OperatorBlueprint `json:"operators"`
 	Sinks     []SinkBlueprint     `json:"sinks"`
+	// Times has the type of each field that a source declares as a time, by SOURCE.FIELD.
+	Times map[string]string `json:"times,omitempty"`
 	// Backfill is set in a checkpoint that was taken during a backfill.
 	Backfill *backfill.Work `json:"backfill,omitempty"`
 
@@ -73,6 +77,8 @@ type OperatorBlueprint struct {
 	// Kept lists, for each input, the only fields that the stored records are sure to have. It is set
 	// only with optimizer.prune_state. A nil element stands for whole records.
 	Kept [][]string `json:"kept,omitempty"`
+	// Times names the entries of Blueprint.Times whose form the state depends on.
+	Times []string `json:"times,omitempty"`
 }
 
 // SinkBlueprint is a topic that is written.
@@ -87,7 +93,7 @@ type SinkBlueprint struct {
 
 // Of describes g.
 func Of(g *dag.Graph) *Blueprint {
-	b := &Blueprint{Verbs: g.Verbs, Graph: g}
+	b := &Blueprint{Verbs: g.Verbs, Graph: g, Times: declaredTimes(g)}
 	for _, s := range g.Sources {
 		b.Sources = append(b.Sources, SourceBlueprint{s.Name, s.Topic, s.FormatName(), s.TopicPattern})
 		if s.Rows != nil {
@@ -116,6 +122,7 @@ func appendBlueprints(g *dag.Graph, list []OperatorBlueprint, o *dag.OperatorNod
 	stored := OperatorBlueprint{
 		Name: o.Name, From: o.Inputs(), Does: o.Does, Key: o.KeyedBy, State: o.State, KeyMeans: o.KeyMeans, Previously: o.Previously,
 	}
+	stored.Times = scalar.DeclaredTimes(o.Compared...)
 	if o.Stored.Spec != nil {
 		stored.StateKind, stored.StateSpec, stored.StateArgs = o.Verb, o.Stored.Spec, o.Stored.Args
 		if kind := o.Compiled.StateKind; kind != "" {
@@ -140,6 +147,19 @@ func appendBlueprints(g *dag.Graph, list []OperatorBlueprint, o *dag.OperatorNod
 		rows.Mirrors = []string{o.Name}
 	}
 	return append(list, rows)
+}
+
+// declaredTimes returns Blueprint.Times, which is nil if it would be empty.
+func declaredTimes(g *dag.Graph) (times map[string]string) {
+	for _, s := range g.Sources {
+		for _, f := range s.Decoding.DeclaredTimes() {
+			if times == nil {
+				times = map[string]string{}
+			}
+			times[s.FieldName(f.Name)] = schemas.DeclaredName(f.Type)
+		}
+	}
+	return times
 }
 
 // Text is the form in which a blueprint is kept.
@@ -241,6 +261,9 @@ func ofStage(s *dag.StageNode, owner, previously string, from []string) Operator
 	b := OperatorBlueprint{
 		Name: owner + s.Suffix, From: from, Does: s.Does, Key: s.In.KeyedBy(), KeyMeans: dag.Meaning(&s.In, dag.RecordKey),
 		KeyForm: CanonicalKeyForm, StateKind: s.State.Kind, StateSpec: spec,
+	}
+	if s.Role == dag.RoleRows {
+		b.Times = scalar.DeclaredTimes(s.In.Types.Key, s.In.Types.Value)
 	}
 	if previously != "" {
 		b.Previously = previously + s.Suffix

@@ -45,6 +45,11 @@ func timeMismatch(g *dag.Graph, o *dag.OperatorNode, sides expression.Comparison
 	if o.Scope.IsTime(sides.Path) || o.Scope.IsTime(sides.OtherPath) {
 		return schemas.NotATime(sides.Path, g.InputType(o, sides.Path), sides.Constant)
 	}
+	return textMismatch(g, o, sides)
+}
+
+// textMismatch tells why the two sides cannot be compared as text, or returns "".
+func textMismatch(g *dag.Graph, o *dag.OperatorNode, sides expression.Comparison) string {
 	return schemas.TimeMismatch(sides.Path, g.InputType(o, sides.Path), sides.Constant, g.InputType(o, sides.OtherPath))
 }
 

@@ -114,6 +114,9 @@ func (c *compilation) compile(path string, scope *expression.Scope, source strin
 	if err == nil {
 		c.graph.ExpressionPaths = append(c.graph.ExpressionPaths, path)
 		c.graph.LacksSecrets = c.graph.LacksSecrets || scope.LacksSecrets()
+		if program.ComparesTimesAsText() {
+			c.warnOfMixedTimes(path)
+		}
 		return program
 	}
 	var at *expression.CompileError

@@ -12,6 +12,11 @@ func sourceTypes(node *dag.SourceNode) (types scalar.Record) {
 	if d := node.Decoding; d != nil {
 		types = scalar.Record{Key: d.KeyType, Value: d.KnownType()}
 	}
+	for _, f := range node.Decoding.DeclaredTimes() {
+		t := *f.Type
+		t.Declared = []string{node.FieldName(f.Name)}
+		types.Value = scalar.With(types.Value, &t, f.Name)
+	}
 	if columns := node.Shape.Fields.Columns; len(columns) > 0 {
 		types.Value = scalar.OfColumns(columns, types.Value)
 	}

@@ -50,7 +50,7 @@ func (c *compilation) verb(path string, o written.OperatorSpec, node *dag.Operat
 	id := identify(c.graph, o.From, map[string]bool{})
 	compiler := &verb.Compiler{
 		Name: node.Name, Args: v.args, In: node.In, Expression: v.expression, Meaning: v.meaning, Errorf: v.errorf,
-		HasKey: o.Key != "", Identified: id.unique, Indexes: len(id.flatMaps),
+		HasKey: o.Key != "", Identified: id.unique, Indexes: len(id.flatMaps), Compares: v.compares,
 	}
 	if !v.resolveSides(before, compiler) {
 		return false
@@ -62,6 +62,7 @@ func (c *compilation) verb(path string, o written.OperatorSpec, node *dag.Operat
 	if v.checkBranches(); len(c.faults) == v.firstFault {
 		v.checkTableUse(path, o)
 		v.checkCombiner()
+		v.checkKeyForms(path)
 	}
 	if len(c.faults) > v.firstFault {
 		return false
@@ -137,6 +138,7 @@ func (v *verbCompilation) expression(a verb.Arg) verb.Expression {
 	if a.Text == "" && v.hasFault(a.Path) {
 		return nil
 	}
+	v.node.Scope.CompareAsTimes(v.refusedAsText)
 	program := v.compile(a.Path, v.node.Scope, a.Text)
 	if program == nil {
 		if f := &v.faults[len(v.faults)-1]; f.Line == 1 {

@@ -27,7 +27,7 @@ type LintOptions struct {
 // Lint returns warnings about expressions that are valid but probably not what the author meant.
 // graph must be the result of compiling spec.
 func Lint(spec written.Spec, graph *dag.Graph, o LintOptions) []written.Fault {
-	l := linter{options: o, members: map[string][]string{}}
+	l := linter{options: o, members: map[string][]string{}, warnings: slices.Compact(slices.Clone(graph.Warnings))}
 	for _, s := range graph.Sources {
 		if s.Shape.Format == format.JSON {
 			l.members[s.Name] = o.Members[s.Name]

@@ -14,6 +14,7 @@ import (
 	"github.com/weirstream/weir/topology/internal/encode"
 	"github.com/weirstream/weir/topology/internal/logical"
 	"github.com/weirstream/weir/topology/internal/rewrite"
+	"github.com/weirstream/weir/topology/internal/scalar"
 	"github.com/weirstream/weir/topology/internal/written"
 	"github.com/weirstream/weir/topology/verb"
 )
@@ -34,6 +35,8 @@ type Graph struct {
 	LacksSecrets bool
 	// ExpressionPaths has the path of every expression in the pipeline file.
 	ExpressionPaths []string
+	// Warnings are those that compiling has found. check.Lint adds the others.
+	Warnings []written.Fault
 	// Logical is the logical plan with the marks of the rules, and Explanation describes it.
 	Logical     *logical.Plan
 	Explanation rewrite.Explanation
@@ -98,9 +101,11 @@ type OperatorNode struct {
 	Compiled    verb.Compiled
 	Scope       *expression.Scope
 	Expressions []VerbExpression
-	Outputs     []OutputField
-	Tables      []verb.TableSpec
-	Stored      StoredState
+	// Compared has the type of each expression that was given to verb.Compiler.Compares.
+	Compared []*scalar.Type
+	Outputs  []OutputField
+	Tables   []verb.TableSpec
+	Stored   StoredState
 	// Order is the stage before the verb and rows the one behind it. Either may be nil.
 	Order, Rows *StageNode
 	// Unpacks is true if the results are a table that the operators downstream see as a stream.
@@ -262,3 +267,6 @@ func (s *SourceNode) FormatName() string {
 	}
 	return s.Shape.Format.String()
 }
+
+// FieldName returns a name for a field of the source that is unique in the pipeline.
+func (s *SourceNode) FieldName(field string) string { return s.Name + "." + field }

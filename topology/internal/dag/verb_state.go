@@ -7,7 +7,6 @@ import (
 	"strings"
 
 	"github.com/weirstream/weir/internal/formats/stepname"
-	"github.com/weirstream/weir/topology/internal/decode"
 	"github.com/weirstream/weir/topology/verb"
 )
 
@@ -56,9 +55,6 @@ func (g *Graph) TablesOf(o *OperatorNode) (stages []string, does string) {
 		switch source := g.Source(name); {
 		case source != nil && source.Rows != nil, before != nil && before.Out.Table && before.Rows != nil:
 			stages, steps = append(stages, name+stepname.Rows), append(steps, "rows")
-			if source != nil && source.Decoding.DeclaredTimes() != nil { // a declaration changes how old rows compare
-				steps[len(steps)-1] += " with " + decode.Describe(source.Decoding.DeclaredTimes()...)
-			}
 		case before != nil && before.Out.Table:
 			further, did := g.TablesOf(before)
 			stages, steps = append(stages, further...), append(steps, did+", then "+before.Does)

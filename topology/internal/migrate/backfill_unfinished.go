@@ -34,7 +34,7 @@ func resumeBackfill(before, now *blueprint.Blueprint, list []Transition) bool {
 
 // pipelineText is the text of b without what a running job adds to it.
 func pipelineText(b *blueprint.Blueprint) string {
-	plain := blueprint.Blueprint{Sources: b.Sources, Operators: slices.Clone(b.Operators), Sinks: b.Sinks}
+	plain := blueprint.Blueprint{Sources: b.Sources, Operators: slices.Clone(b.Operators), Sinks: b.Sinks, Times: b.Times}
 	for i := range plain.Operators {
 		plain.Operators[i].KeyForm = 0
 	}

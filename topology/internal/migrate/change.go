@@ -139,6 +139,7 @@ func compareTexts(before, now *blueprint.Blueprint, sameKeys func(operator strin
 		list = append(list, compareOperator(now.Verbs, was, o, keys))
 	}
 	refusePrunedRecords(before, now, list)
+	refuseOtherTimeForms(before, now, list)
 	refuseOtherTables(before, now, list)
 	keepRetractionsExact(now, list)
 	keepTimeClosed(before, now, list)

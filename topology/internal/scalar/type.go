@@ -66,11 +66,6 @@ func OfColumns(columns []row.Column, known *Type) *Type {
 	return t
 }
 
-// IsTime reports whether t is a timestamp or a date.
-func IsTime(t *Type) bool {
-	return t != nil && (t.Kind == schema.Timestamp || t.Kind == schema.LocalTimestamp || t.Kind == schema.Date || t.Zoned)
-}
-
 // At returns the type of the member of t at a path.
 func At(t *Type, path ...string) *Type {
 	switch {
@@ -102,14 +97,14 @@ func Either(a, b *Type) *Type {
 	switch {
 	case a == b:
 		return a
-	case IsTime(a) && IsTime(b) && a.Kind != b.Kind:
-		return &Type{Kind: schema.Timestamp, Scale: max(a.Scale, b.Scale)}
+	case a != nil && b != nil && (IsTime(a) || IsTime(b)):
+		return eitherTime(a, b)
 	case a == nil || b == nil || a.Kind != b.Kind:
 		return nil
 	case a.Kind == schema.Decimal:
 		return digitsOf(a).or(digitsOf(b)).decimal()
 	}
-	t := &Type{Kind: a.Kind, Scale: max(a.Scale, b.Scale), Zoned: a.Zoned && b.Zoned, Element: Either(a.Element, b.Element)}
+	t := &Type{Kind: a.Kind, Scale: max(a.Scale, b.Scale), Element: Either(a.Element, b.Element)}
 	for _, f := range a.Fields {
 		if both := Either(f.Type, b.Field(f.Name)); both != nil {
 			t.Fields = append(t.Fields, schema.Field{Name: f.Name, Type: both})
@@ -140,15 +135,31 @@ func (r Record) selected(n Node) *Type {
 		return r.column(n)
 	case Call:
 		if choices := n.choices(); len(choices) > 0 {
-			t := r.selected(choices[0])
-			for _, other := range choices[1:] {
-				t = Either(t, r.selected(other))
-			}
-			return t
+			return r.chosen(choices)
 		}
 		return r.member(n)
 	}
 	return nil
+}
+
+// chosen returns the type of a node that yields one of choices.
+func (r Record) chosen(choices []Node) *Type {
+	types := r.selectedAll(choices)
+	if t := timeAmong(choices, types); t != nil {
+		return t
+	}
+	t := types[0]
+	for _, other := range types[1:] {
+		t = Either(t, other)
+	}
+	return t
+}
+
+func (r Record) selectedAll(nodes []Node) (types []*Type) {
+	for _, n := range nodes {
+		types = append(types, r.selected(n))
+	}
+	return types
 }
 
 // member returns the type of a member of an object or of an element of a list.

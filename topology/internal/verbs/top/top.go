@@ -138,6 +138,7 @@ func compileTerm(c *verb.Compiler, a verb.Arg) term {
 		}
 	}
 	t.expression = c.Expression(a)
+	c.Compares(a, t.expression)
 	return t
 }
 

@@ -1,0 +1,121 @@
+package expression
+
+import (
+	"slices"
+
+	"github.com/expr-lang/expr/ast"
+	"github.com/expr-lang/expr/parser"
+
+	"github.com/weirstream/weir/topology/internal/scalar"
+)
+
+// Release 049076b compares the times of a schema as text. A comparison that it accepts must keep its
+// result: instances of both releases run side by side, and a table retracts a row by evaluating it
+// again. Times are therefore compared as times only in expressions that no release has run:
+//
+//   - an operand comes from a field that a source declares as a time;
+//   - the function given to CompareAsTimes selects the comparison.
+
+// CompareAsTimes sets the function that selects comparisons of undeclared times. It gets the zero
+// Comparison unless the operands are fields or constants. It is for Weir's compiler.
+func (s *Scope) CompareAsTimes(selects func(Comparison) bool) { s.asTimes = selects }
+
+// ComparesTimesAsText reports whether p compares the texts of times that may have different forms.
+// It is for Weir's compiler.
+func (p *Program) ComparesTimesAsText() bool { return p.timesAsText }
+
+// IsTime reports whether the scope knows an expression to be a timestamp or a date. It does not change
+// s. It is for Weir's compiler.
+func (s *Scope) IsTime(source string) bool {
+	tree, err := parser.Parse(source)
+	return err == nil && s.shape.Types.TimeAmong(s.lower(source, tree.Node)) != nil
+}
+
+// timeComparisons takes the tree as the parser returns it, before any patch. asText is the result of
+// Program.ComparesTimesAsText.
+func (s *Scope) timeComparisons(source string, root ast.Node) (places timeComparisons, asText bool) {
+	places = timeComparisons{}
+	o := timeOperands{scope: s, source: source, types: s.shape.Types, lists: map[ast.Node]ast.Node{}}
+	o.bindElements(root)
+	o.bindVariables(root)
+	ast.Find(root, func(node ast.Node) bool {
+		n, ok := node.(*ast.BinaryNode)
+		if !ok || n.Operator != "in" && !slices.Contains(comparisonOperators, n.Operator) {
+			return false
+		}
+		right := o.values
+		if n.Operator == "in" {
+			right = o.elements
+		}
+		switch t := o.types.TimeAmong(append(o.values(n.Left), right(n.Right)...)...); {
+		case t == nil:
+		case len(t.Declared) > 0, s.asTimes != nil && s.asTimes(comparisonOf(n)):
+			places[n.Location()] = true
+		case t.Mixed:
+			asText = true
+		}
+		return false
+	})
+	return places, asText
+}
+
+// timeOperands finds the types of the operands in one expression.
+type timeOperands struct {
+	scope  *Scope
+	source string
+	// types has the variables as fields, which is how a part of the expression is lowered.
+	types scalar.Record
+	// lists has the list that each # runs over.
+	lists map[ast.Node]ast.Node
+}
+
+// bindElements relies on ast.Find, which visits an inner predicate first.
+func (o *timeOperands) bindElements(root ast.Node) {
+	ast.Find(root, func(node ast.Node) bool {
+		loop, ok := node.(*ast.BuiltinNode)
+		if !ok || len(loop.Arguments) < 2 {
+			return false
+		}
+		if predicate, ok := loop.Arguments[1].(*ast.PredicateNode); ok {
+			ast.Find(predicate, func(n ast.Node) bool {
+				if element, ok := n.(*ast.PointerNode); ok && element.Name == "" && o.lists[n] == nil {
+					o.lists[n] = loop.Arguments[0]
+				}
+				return false
+			})
+		}
+		return false
+	})
+}
+
+func (o *timeOperands) bindVariables(root ast.Node) {
+	var lets []*ast.VariableDeclaratorNode
+	ast.Find(root, func(n ast.Node) bool {
+		if let, ok := n.(*ast.VariableDeclaratorNode); ok {
+			lets = append(lets, let)
+		}
+		return false
+	})
+	for _, let := range slices.Backward(lets) { // the outermost first
+		if t := o.types.TimeAmong(o.values(let.Value)...); t != nil {
+			o.types.Value = scalar.With(o.types.Value, t, let.Name)
+		}
+	}
+}
+
+// values returns the nodes whose values n may have.
+func (o *timeOperands) values(n ast.Node) []scalar.Node {
+	if list := o.lists[n]; list != nil {
+		return o.elements(list)
+	}
+	return []scalar.Node{o.scope.lower(o.source, n)}
+}
+
+// elements is values for the elements of a list.
+func (o *timeOperands) elements(list ast.Node) []scalar.Node {
+	lowered := o.scope.lower(o.source, list)
+	if literal, ok := lowered.(scalar.Call); ok && literal.Fn == "list" {
+		return literal.Args
+	}
+	return []scalar.Node{scalar.Call{Fn: "expr.first", Args: []scalar.Node{lowered}}}
+}
