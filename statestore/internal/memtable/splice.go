@@ -38,18 +38,17 @@ func (t *Table) Splice(group record.KeyGroup, key []byte, from, to int, insert [
 		return fmt.Errorf("%s: cannot replace the bytes %d to %d of a value of %d bytes", t, from, to, len(old))
 	}
 	size := len(old) - (to - from) + len(insert)
-	if size <= e.room() && t.cache.mayChange(s, ref, e.generation()) {
+	if free := t.cache.mayChange(s, ref, e.generation()); free && size <= e.room() {
 		t.markDirty(s, ref, e)
 	} else {
 		room := size
 		if e.generation() == t.cache.generation {
 			room += max(0, min(size/2, maxSpare, layout.MaxEntry-len(key)-size))
 		}
-		// update makes a new entry under these conditions, and leaves the bytes of old as they are.
-		if _, _, err := t.update(s, place, hash, ref, room); err != nil {
+		// update would ask mayChange again, and clear old if the snapshot has ended in between.
+		if e, err = t.relocate(s, place, hash, room, free); err != nil {
 			return err
 		}
-		e = s.arena.entry(uint32(s.index[place]))
 		copy(e.value(), old[:from])
 	}
 	e.resize(size)

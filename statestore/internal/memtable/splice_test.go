@@ -3,6 +3,7 @@ package memtable
 import (
 	"bytes"
 	"errors"
+	"math"
 	"testing"
 
 	"github.com/weirstream/weir/record"
@@ -32,5 +33,29 @@ func TestSpareCapacityIsCountedAndEndsWithARebuild(t *testing.T) {
 			t.Fatalf("generation %d: a rebuild leaves %d bytes, want %d, error %v", c.generation, s.arena.used(), unit+size, err)
 		}
 		c.generation, s.dirty = c.generation+1, nil
+	}
+}
+
+// The background may persist a generation at any point within a Splice. The test also takes that step
+// back, so that each Splice has the chance to meet it.
+func TestSpliceKeepsTheValueWhenASnapshotEndsMeanwhile(t *testing.T) {
+	c := New(Config{Groups: 1, Owned: func(record.KeyGroup) bool { return true }})
+	table, key, texts := c.addTable("t"), []byte("k"), [][]byte{[]byte("the first"), []byte("the second")}
+	if err := table.Put(0, key, texts[0]); err != nil {
+		t.Fatal(err)
+	}
+	go func() {
+		for t.Context().Err() == nil {
+			c.persisted.Store(math.MaxInt32 - c.persisted.Load())
+		}
+	}()
+	s := table.shards[0]
+	for i := range 500_000 {
+		c.generation, s.frozen, s.dirty, s.freed.reusable = c.generation+1, s.arena.end(), s.dirty[:0], len(s.freed.list)
+		old, want := texts[i%2], texts[1-i%2]
+		err := table.Splice(0, key, 4, len(old), want[4:])
+		if got, _, _ := table.Get(0, key); err != nil || !bytes.Equal(got, want) {
+			t.Fatalf("generation %d: got %q, want %q, error %v", c.generation, got, want, err)
+		}
 	}
 }

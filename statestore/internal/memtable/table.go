@@ -210,21 +210,32 @@ func (t *Table) update(s *shard, place int, hash, ref uint32, size int) (value [
 		t.markDirty(s, ref, e)
 		return e.value(), found, nil
 	}
-	to, fresh, err := t.replace(s, ref, size, free)
+	fresh, err := t.relocate(s, place, hash, size, free)
 	if err != nil {
 		return nil, false, err
 	}
 	if keep {
 		copy(fresh.value(), e.value())
 	}
-	if found { // a tombstone is counted as garbage already
-		s.garbage += e.size()
-	} else {
+	return fresh.value(), found, nil
+}
+
+// relocate gives the key at place a new entry of the current generation, with a zeroed value of size
+// bytes. It leaves the old value readable. free is the result of mayChange for the old entry.
+func (t *Table) relocate(s *shard, place int, hash uint32, size int, free bool) (entry, error) {
+	ref := uint32(s.index[place])
+	to, fresh, err := t.replace(s, ref, size, free)
+	if err != nil {
+		return nil, err
+	}
+	if old := s.arena.entry(ref); old.tombstone() { // which is counted as garbage already
 		s.live++
+	} else {
+		s.garbage += old.size()
 	}
 	s.set(place, hash, to, t.cache.persisted.Load())
 	t.markDirty(s, to, fresh)
-	return fresh.value(), found, nil
+	return fresh, nil
 }
 
 // replace makes a new entry for the key of the one at ref. That is dead afterwards if it is free of
