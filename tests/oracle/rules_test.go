@@ -188,3 +188,34 @@ func TestExchangeIsPrunedOnlyIfNoCheckpointStoresIt(t *testing.T) {
 		}
 	}
 }
+
+func TestPrunedRowsGainAndLoseColumns(t *testing.T) {
+	pipeline := func(columns, fields string) string {
+		return optimizer(true, true) + strings.Replace(prunable("key: key, aggregate: {v: sum(v)"+fields+"}"),
+			"o: {from: a,", "m: {from: a, map: {v: v"+columns+"}}\n  o: {from: m,", 1)
+	}
+	for _, c := range []struct{ columns, fields, refusal string }{
+		{"", "", ""},
+		{", note: note, w: int(w)", "", ""},
+		{", note: note, w: w", ", w: sum(w)", "reads null"},
+		{", note: note, w: int(w)", ", note: last(note)", "prune_state"},
+		{", note: note, w: w", ", note: last(note)", "prune_state"},
+	} {
+		t.Run(c.columns+c.fields, func(t *testing.T) {
+			job := start(t, pipeline(", note: note", ""), 2, nil)
+			send(t, job, wideEvent)
+			must(t, job.Commit(t.Context()))
+			err := restartAs(t, job, pipeline(c.columns, c.fields))
+			if c.refusal != "" {
+				if err == nil || !strings.Contains(err.Error(), c.refusal) {
+					t.Errorf("got %v, want %q", err, c.refusal)
+				}
+				return
+			}
+			must(t, err)
+			job.End()
+			must(t, job.Commit(t.Context()))
+			expect(t, "sums", output(t, job, "out"), rows{"k!": {`{"v":2}`}})
+		})
+	}
+}

@@ -5,18 +5,41 @@ import (
 	"strings"
 
 	"github.com/weirstream/weir/topology/internal/blueprint"
+	"github.com/weirstream/weir/topology/internal/keyed"
 )
 
 // refusePrunedRecords gives up stored records that may lack a column which the pipeline needs.
 func refusePrunedRecords(before, now *blueprint.Blueprint, list []Transition) {
 	for i := range list {
 		if t := &list[i]; t.continues {
-			if need := prunedNeed(before.Operator(t.From), now.Operator(t.To)); need != "" {
+			if need := prunedNeed(before.Operator(t.From), amongStoredColumns(*now.Operator(t.To), t.inputs)); need != "" {
 				t.giveUp("optimizer.prune_state has removed the unread fields of its stored records, and it now needs %s; "+
 					"undo that change to keep the state", need)
 			}
 		}
 	}
+}
+
+// amongStoredColumns limits Kept to the columns that converted rows take from the stored rows.
+// Pruning has lost nothing of an added column, and a removed column is not needed.
+func amongStoredColumns(is blueprint.OperatorBlueprint, inputs []*keyed.Reshaping) *blueprint.OperatorBlueprint {
+	kept := make([][]string, max(len(is.Kept), len(inputs)))
+	copy(kept, is.Kept)
+	for side, in := range inputs {
+		if !in.Changes() {
+			continue
+		}
+		names := []string{}
+		for _, column := range in.To.Columns {
+			name := column[0]
+			if (kept[side] == nil || slices.Contains(kept[side], name)) && !slices.Contains(in.Added, name) {
+				names = append(names, name)
+			}
+		}
+		kept[side] = names
+	}
+	is.Kept = kept
+	return &is
 }
 
 // prunedNeed describes what is needs and the records of was may lack. It returns "" for nothing.
