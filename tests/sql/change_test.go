@@ -24,7 +24,7 @@ func load(t *testing.T, name, text string) offline.Options {
 	t.Helper()
 	c, err := config.Parse(name, []byte(text), nil)
 	must(t, err)
-	return offline.Options{Graph: c.Graph, AcceptNulls: true}
+	return offline.Options{Graph: c.Graph}
 }
 
 // continueWith runs one order through totals, and another through the changed pipeline.
@@ -56,7 +56,6 @@ func TestEditsThatKeepState(t *testing.T) {
 		"WHERE":          {"WHERE n > 0", "", "FROM valid", "FROM valid WHERE n < 9"},
 		"HAVING":         {"SUM(n) > 0", "COUNT(*) > 1"},
 		"new column":     {"item STRING, n INT", "item STRING, n INT, m INT", "item, n FROM", "item, n, m FROM"},
-		"new aggregate":  {"AS c", "AS c, AVG(n) AS a"},
 		"new INSERT":     {"INSERT", "CREATE VIEW v AS SELECT n FROM valid; INSERT INTO copies SELECT * FROM v; INSERT"},
 		"new name":       {"totals AS SELECT", "sums AS SELECT /*+ PREVIOUSLY('totals') */", "FROM totals", "FROM sums"},
 	} {
@@ -64,6 +63,15 @@ func TestEditsThatKeepState(t *testing.T) {
 			must(t, continueWith(t, load(t, "job.sql", strings.NewReplacer(edit...).Replace(totals))))
 		})
 	}
+}
+
+func TestANewAggregateNeedsAcceptNulls(t *testing.T) {
+	changed := load(t, "job.sql", strings.Replace(totals, "AS c", "AS c, AVG(n) AS a", 1))
+	if continueWith(t, changed) == nil {
+		t.Error("the job starts, although the stored groups lack the aggregate")
+	}
+	changed.AcceptNulls = true
+	must(t, continueWith(t, changed))
 }
 
 func TestEditsThatWouldLoseStateAreRefused(t *testing.T) {
