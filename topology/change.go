@@ -85,6 +85,12 @@ func (p *Plan) KeepKeyForms(transitions []Transition) {
 	migrate.KeepKeyForms(p.inner(), transitions)
 }
 
+// KeepLacking makes the blueprint of p remember the unread fields that stored rows lack. holds reports
+// whether a stored step may have entries.
+func (p *Plan) KeepLacking(transitions []Transition, holds func(step string) bool) {
+	p.Lacking = migrate.LackingAfter(transitions, holds)
+}
+
 // KeyFormNotes returns a change for each operator that continues with key form 0 where that form
 // may matter. No state is lost by them.
 func (g *Graph) KeyFormNotes(transitions []Transition) []Change {

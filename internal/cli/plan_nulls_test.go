@@ -7,16 +7,18 @@ import (
 	"testing"
 )
 
+// buffering writes a pipeline in which rows wait for the watermark before an aggregate.
+func (r *rollRig) buffering(name, fields, aggregate string) string {
+	return r.pipeline(name, "-in}", "-in, time: {disorder: 1h, idle: never}, on_late: drop}", ", format: int64", "",
+		"count: {from: in, key: key, aggregate: {count: count()}}",
+		"rows: {from: in, map: "+fields+"}\n  count: {from: rows, key: key, aggregate: "+aggregate+"}")
+}
+
 func TestANewFieldOfBufferedRowsNeedsAcceptNulls(t *testing.T) {
 	r := newRollRig(t)
-	pipeline := func(name, fields, aggregate string) string {
-		return r.pipeline(name, "-in}", "-in, time: {disorder: 1h, idle: never}}", ", format: int64", "",
-			"count: {from: in, key: key, aggregate: {count: count()}}",
-			"rows: {from: in, map: "+fields+"}\n  count: {from: rows, key: key, aggregate: "+aggregate+"}")
-	}
-	old := pipeline("old.yaml", "{fee: 3}", "{fees: sum(fee)}")
+	old := r.buffering("old.yaml", "{fee: 3}", "{fees: sum(fee)}")
 	// order: arrival releases the buffered rows.
-	changed := pipeline("new.yaml", "{tax: 1, fee: 3}", "{fees: sum(fee), taxes: sum(tax)}, order: arrival")
+	changed := r.buffering("new.yaml", "{tax: 1, fee: 3}", "{fees: sum(fee), taxes: sum(tax)}, order: arrival")
 	r.restart("v1", old, 10)
 
 	const flag = "--accept-nulls=count.order"
@@ -26,7 +28,7 @@ func TestANewFieldOfBufferedRowsNeedsAcceptNulls(t *testing.T) {
 	r.says("v1", []string{"upgrade", changed, "--dry-run"}, exitDecide, flag)
 	r.says("v1", []string{"upgrade", changed, "--dry-run", flag}, exitFine)
 	r.crash()
-	r.says("v1", []string{"run", changed, "--drop-state=count"}, exitDecide, "tax in count.order", flag)
+	r.says("v1", []string{"run", changed}, exitDecide, "tax in count.order", flag)
 
 	r.produce(10)
 	r.start("run", changed, "--accept-nulls=count")
@@ -40,4 +42,44 @@ func TestANewFieldOfBufferedRowsNeedsAcceptNulls(t *testing.T) {
 		}
 		return nil
 	})
+}
+
+func TestCheckpointsRememberAFieldThatIsNotReadYet(t *testing.T) {
+	r := newRollRig(t)
+	r.restart("v1", r.buffering("old.yaml", "{fee: 3}", "{fees: sum(fee)}"), 10)
+	unread := r.buffering("unread.yaml", "{tax: 1, fee: 3}", "{fees: sum(fee)}")
+	r.restart("v1", unread, 10)
+	r.restart("v1", unread, 10)
+	r.crash()
+	read := r.buffering("read.yaml", "{tax: 1, fee: 3}", "{fees: sum(fee), taxes: sum(tax)}")
+	r.says("v1", []string{"plan", read, "--against", "checkpoint"}, exitDecide, "an earlier change", "--accept-nulls=count.order")
+}
+
+func TestDropStateGivesUpWhatCouldStopTheStart(t *testing.T) {
+	r := newRollRig(t)
+	r.restart("v1", r.buffering("old.yaml", `{fee: '"x"'}`, "{most: max(string(fee)), n: count()}"), 10)
+	check := func(file string, status int, text string, flags ...string) {
+		t.Helper()
+		r.says("v1", append([]string{"upgrade", file, "--dry-run"}, flags...), status, text)
+	}
+	const drop, kept, lost = "--drop-state=count", "count.order migrated", "count.order incompatible"
+	retyped := r.buffering("retyped.yaml", "{fee: decimal(1)}", "{most: max(string(fee)), n: count()}")
+	check(retyped, exitFine, kept)
+	check(retyped, exitFine, lost, drop)
+	// The removal of n needs the flag, so the plan shows its effect on the rows.
+	check(r.buffering("both.yaml", "{fee: decimal(1)}", "{most: max(string(fee))}"), exitDecide, lost)
+
+	added := r.buffering("added.yaml", `{fee: '"x"', tax: 1}`, "{taxes: sum(tax)}")
+	check(added, exitFine, lost, drop)
+	check(added, exitFine, kept, drop, "--accept-nulls=count")
+	r.crash()
+	r.says("v1", []string{"run", added}, exitDecide, "tax in count.order")
+}
+
+func TestDropStateGivesUpOnlyTheCheckedFieldOfAWindow(t *testing.T) {
+	r := newRollRig(t)
+	const window = ", window: {size: 24h}"
+	old := r.buffering("old.yaml", "{fee: 1.5}", "{most: max(fee), n: count(), gone: count()}"+window)
+	changed := r.buffering("new.yaml", "{fee: 1.5}", "{most: max(decimal(fee)), n: count()}"+window)
+	r.says("v1", []string{"plan", changed, "--against", old}, exitDecide, "count migrated", "count most incompatible")
 }

@@ -91,6 +91,7 @@ func (c *checkpoint) restore(plan *topology.Plan, now time.Time, dropState, acce
 	if err := errors.Join(next.checkInFlight(before, plan), plan.SetBackfill(topology.BackfillOf(transitions))); err != nil {
 		return nil, err
 	}
+	plan.KeepLacking(transitions, func(step string) bool { return len(c.states[step]) > 0 })
 	next.starting = topology.StartingWatermarks(plan.Blueprint(), transitions, c.positions)
 	for _, t := range transitions {
 		if losses := t.Losses(); len(losses) > 0 && !dropState {

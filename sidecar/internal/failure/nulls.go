@@ -23,7 +23,7 @@ func (e *NullsError) Error() string {
 		fields = append(fields, c.Field+" in "+c.Operator)
 	}
 	return fmt.Sprintf("%s has rows that lack a field which the pipeline reads: %s. "+
-		"Read the field in a later deployment, or accept null for those rows", e.From, strings.Join(fields, ", "))
+		"Do not read the field, or accept null for those rows", e.From, strings.Join(fields, ", "))
 }
 
 // OperatorDecides reports that a restart cannot fix the error: an administrator must act.

@@ -33,11 +33,11 @@ func (a *attempt) checkLoss(from stored.State, list []topology.Transition) error
 			}
 		}
 	}
-	cursors := stored.CursorTransitions(a.Settings, a.point.Base.Cursors)
-	if err := stored.CheckLoss(a.Settings, from, slices.Concat(list, cursors)); err != nil {
+	// The nulls come first. A suggestion of --drop-state alone would also drop the rows that lack a field.
+	if err := stored.CheckNulls(a.Settings, from, list); err != nil {
 		return err
 	}
-	return stored.CheckNulls(a.Settings, from, list)
+	return stored.CheckLoss(a.Settings, from, slices.Concat(list, stored.CursorTransitions(a.Settings, a.point.Base.Cursors)))
 }
 
 // placeCursors gives each partition of each sink that delivers a cursor, and drops all others. It

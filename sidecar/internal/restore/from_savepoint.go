@@ -175,6 +175,7 @@ func (a *attempt) restoreSavepoint(ctx context.Context, s stored.Savepoint, name
 	}
 	a.Settings.Logger.Info("restoring a savepoint", "savepoint", name, "of_job", s.Job, "of_checkpoint", s.Checkpoint, "taken", s.Taken)
 	a.keepKeyForms(list)
+	a.plan.KeepLacking(list, s.Holds)
 	a.collectOrphans(ctx)
 	work, err := statedir.NewScratch(a.Settings)
 	if err != nil {

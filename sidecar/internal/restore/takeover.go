@@ -107,6 +107,7 @@ func (o *takeover) tell() {
 // migrateState returns the state of a checkpoint of this job for the pipeline of now. What stays as it is is restored as it is.
 func (a *attempt) migrateState(ctx context.Context, c stored.Checkpoint, list []topology.Transition) (handles []record.StateHandle, err error) {
 	a.keepKeyForms(list)
+	a.plan.KeepLacking(list, c.Holds)
 	var o *takeover
 	defer func() {
 		if o != nil {

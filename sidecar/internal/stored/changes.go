@@ -23,6 +23,16 @@ func Transitions(s *settings.Settings, from State) ([]topology.Transition, error
 		before.NoteOffsets(subscription.SourceOf(p.Source))
 	}
 	before.NoteClocks(from.Offsets())
+	list := compare(s, from, before)
+	for declineConversions(s.Restore, before, list) {
+		list = compare(s, from, before)
+	}
+	explainDrops(before, list)
+	return list, nil
+}
+
+// compare is topology.Compare, without the losses and nulls of operators that have no entries.
+func compare(s *settings.Settings, from State, before *topology.Blueprint) []topology.Transition {
 	same := func(operator string) bool { return slices.Contains(s.Restore.SameKeys, operator) }
 	list := topology.Compare(before, s.Graph.Blueprint(), same)
 	for _, t := range list {
@@ -36,7 +46,7 @@ func Transitions(s *settings.Settings, from State) ([]topology.Transition, error
 			}
 		}
 	}
-	return list, nil
+	return list
 }
 
 // CheckLoss returns a *failure.StateLossError if list drops state that --drop-state does not name.

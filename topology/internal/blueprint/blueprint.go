@@ -36,6 +36,11 @@ type Blueprint struct {
 	Graph *dag.Graph `json:"-"`
 	// ColumnPickers are those of all operators of the graph; see columnPickers.
 	ColumnPickers []string `json:"-"`
+	// Lacking is stored with the operators; see lackingEntry.
+	Lacking Lacking `json:"-"`
+	// Unconverted names the steps of a stored blueprint whose rows must not be converted, and whose
+	// windows must not get a type that a value may fail. Compare gives that state up.
+	Unconverted []string `json:"-"`
 	// removed names the sources that are no longer in the pipeline, and whose offsets are stored.
 	removed []string
 	// loading names the sources for which Loading is true.
@@ -164,7 +169,7 @@ func declaredTimes(g *dag.Graph) (times map[string]string) {
 
 // Text is the form in which a blueprint is kept.
 func (b *Blueprint) Text() string {
-	text, _ := json.Marshal(b) // nothing in it can fail to be written
+	text, _ := json.Marshal(b.packLacking()) // nothing in it can fail to be written
 	return string(text)
 }
 
@@ -179,6 +184,9 @@ func ParseBlueprint(text []byte) (*Blueprint, error) {
 	d.DisallowUnknownFields()
 	if err := d.Decode(b); err != nil {
 		return nil, fmt.Errorf("stored job graph: %w: %w", err, ErrVersion)
+	}
+	if err := b.unpackLacking(); err != nil {
+		return nil, err
 	}
 	if w := b.Backfill; w != nil && w.Version != backfill.Version {
 		return nil, fmt.Errorf("the unfinished backfill has the unknown version %d: %w", w.Version, ErrVersion)

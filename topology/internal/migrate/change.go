@@ -72,6 +72,9 @@ type Transition struct {
 	migrate func(stored, now time.Time) verb.Migration
 	// inputs has the conversion of the stored rows of each input, or is nil if they need none.
 	inputs []*keyed.Reshaping
+	// checks is the result of ChecksValues. lacking is the element of LackingAfter for this step.
+	checks  bool
+	lacking []string
 	// continues is true if the operator takes over stored state, and keyForm is the form of its keys.
 	continues bool
 	keyForm   int
@@ -107,6 +110,9 @@ func (t *Transition) Nulls() []Change {
 	return slices.DeleteFunc(slices.Clone(t.Changes), func(c Change) bool { return !c.Nulls })
 }
 
+// ChecksValues reports whether a value in a stored row or an open window may not fit its new type.
+func (t *Transition) ChecksValues() bool { return t.checks }
+
 func (t *Transition) add(field string, fate Fate, loses bool, reason string, args ...any) {
 	t.Changes = append(t.Changes, Change{
 		Operator: t.Name(), Field: field, Fate: fate, Reason: fmt.Sprintf(reason, args...), Loses: loses,
@@ -136,7 +142,8 @@ func compareTexts(before, now *blueprint.Blueprint, sameKeys func(operator strin
 		}
 		keys := compareKeys(before, now, was, o)
 		keys.declaredSame = sameKeys(blueprint.OwnerOf(o.Name))
-		list = append(list, compareOperator(now.Verbs, was, o, keys))
+		converts := was != nil && !slices.Contains(before.Unconverted, was.Name)
+		list = append(list, compareOperator(now.Verbs, was, o, keys, converts))
 	}
 	refusePrunedRecords(before, now, list)
 	refuseOtherTimeForms(before, now, list)
@@ -146,7 +153,7 @@ func compareTexts(before, now *blueprint.Blueprint, sameKeys func(operator strin
 	noteStoredSources(before, list)
 	refuseStaleRecords(before, now, list)
 	reconcileTables(before, now, list)
-	announceNulls(now, list)
+	announceNulls(before, now, list)
 	for i := range before.Operators {
 		o := &before.Operators[i]
 		if taken[o.Name] {
@@ -172,7 +179,7 @@ func compareTexts(before, now *blueprint.Blueprint, sameKeys func(operator strin
 }
 
 // compareOperator says what becomes of one operator.
-func compareOperator(r *dag.Registry, was, is *blueprint.OperatorBlueprint, keys keyComparison) Transition {
+func compareOperator(r *dag.Registry, was, is *blueprint.OperatorBlueprint, keys keyComparison, converts bool) Transition {
 	t := Transition{To: is.Name}
 	if was != nil {
 		t.From = was.Name
@@ -194,14 +201,14 @@ func compareOperator(r *dag.Registry, was, is *blueprint.OperatorBlueprint, keys
 		}
 		t.add("", Dropped, true, "it had state keyed by %s and is now stateless", was.Key)
 	default:
-		t.compareState(r, was, is, keys)
+		t.compareState(compareStates(r, was, is, converts), keys)
 	}
 	return t
 }
 
 // compareState compares two operators that both have state.
-func (t *Transition) compareState(verbs *dag.Registry, was, is *blueprint.OperatorBlueprint, keys keyComparison) {
-	c := compareStates(verbs, was, is)
+func (t *Transition) compareState(c *stateChange, keys keyComparison) {
+	was, is := c.was, c.is
 	switch {
 	case c.Refusal != "":
 		t.Empty = true
@@ -214,7 +221,7 @@ func (t *Transition) compareState(verbs *dag.Registry, was, is *blueprint.Operat
 		t.add("", Incompatible, true, "its state is keyed by %s, and %s, which changes the keys", dag.KeyPhrase(was.Key, was.KeyMeans), keys.reformatted)
 	default:
 		t.continues, t.keyForm, t.tables, t.migrate = true, was.KeyForm, c.state.Tables(), c.Migrate
-		t.inputs = c.inputs
+		t.inputs, t.checks = c.inputs, c.checks
 		t.describeContinued(was, is, keys, c.Comparison)
 		if c.Migrate != nil && was.State != nil && is.State != nil {
 			t.Migration = func() *aggregate.Migration { return aggregate.NewMigration(was.State, is.State) }

@@ -74,6 +74,7 @@ func (s *stateChange) matchColumns() {
 	}
 	for side, in := range inputs {
 		s.acceptArg(inputArgs[side])
+		s.checks = s.checks || len(in.Checked) > 0
 		note := func(text string, names []string) {
 			if len(names) > 0 {
 				c.Notes = append(c.Notes, fmt.Sprintf(text, strings.Join(qualified(inputs, side, names), ", ")))
@@ -93,24 +94,6 @@ func qualified(inputs []*keyed.Reshaping, side int, names []string) []string {
 		return names
 	}
 	return renameAll(names, func(name string) string { return dag.SideNames[side] + "." + name })
-}
-
-// announceNulls adds a change for each column that stored rows lack and the pipeline reads.
-func announceNulls(now *blueprint.Blueprint, list []Transition) {
-	uses := newColumnUses(now.Graph)
-	for i := range list {
-		t := &list[i]
-		is := now.Operator(t.To)
-		for side, in := range t.inputs {
-			unread := func(name string) bool { return !storesRecords(now.Verbs, is) || !uses.ofStored(is, side, name) }
-			for _, name := range qualified(t.inputs, side, slices.DeleteFunc(slices.Clone(in.Added), unread)) {
-				t.Changes = append(t.Changes, Change{
-					Operator: t.To, Field: name, Fate: New, Nulls: true,
-					Reason: "the stored rows lack this field, so the pipeline reads null from them until " + replacedWhen(is),
-				})
-			}
-		}
-	}
 }
 
 // keepRetractionsExact gives up the state of a table's reader if a converted row would give another

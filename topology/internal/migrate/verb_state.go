@@ -27,21 +27,25 @@ type stateChange struct {
 	args   map[string]string
 	// inputs has the conversion of the stored rows of each input, or is nil if they need none.
 	inputs []*keyed.Reshaping
+	// converts is false for a step of Blueprint.Unconverted. checks is Transition.ChecksValues.
+	converts, checks bool
 }
 
 // compareStates tells what becomes of the state of was. Every difference is a refusal unless the verb
 // accepts it.
-func compareStates(r *dag.Registry, was, is *blueprint.OperatorBlueprint) *stateChange {
+func compareStates(r *dag.Registry, was, is *blueprint.OperatorBlueprint, converts bool) *stateChange {
 	stored, err := blueprint.StateOf(r, was)
 	state, isErr := blueprint.StateOf(r, is)
-	s := &stateChange{was: was, is: is, state: state, stored: stored, args: maps.Clone(was.StateArgs)}
+	s := &stateChange{was: was, is: is, state: state, stored: stored, args: maps.Clone(was.StateArgs), converts: converts}
 	switch err = cmp.Or(err, isErr); {
 	case err != nil:
 		s.Refusal = err.Error()
 	case was.StateVerb() != is.StateVerb():
 		s.Refusal = fmt.Sprintf("its state belongs to the verb %s, and its verb is now %s", was.StateVerb(), is.StateVerb())
 	default:
-		s.matchColumns()
+		if converts {
+			s.matchColumns()
+		}
 		s.compareArgs()
 		s.include(s.compareRest())
 	}
@@ -75,9 +79,17 @@ func (s *stateChange) acceptArg(path string) {
 	}
 }
 
+// valueChecker is a verb.Comparer whose migration can fail because a value does not fit its new type.
+type valueChecker interface {
+	// CompareTypes is Compare, and also reports whether the migration can fail. If mayCheck is false,
+	// the fields that could fail are incompatible.
+	CompareTypes(stored verb.State, mayCheck bool) (c verb.Comparison, checks bool)
+}
+
 // compareRest judges the differences that were not accepted so far.
 func (s *stateChange) compareRest() (c verb.Comparison) {
 	comparer, compares := s.state.(verb.Comparer)
+	checker, mayFail := s.state.(valueChecker)
 	switch changed := changedArgs(s.args, s.is.StateArgs); {
 	case changed != "" && compares:
 		if c.Refusal = comparer.Compare(s.stored).Refusal; c.Refusal != "" {
@@ -86,6 +98,9 @@ func (s *stateChange) compareRest() (c verb.Comparison) {
 		c.Refusal += changed
 	case changed != "":
 		c.Refusal = changed
+	case mayFail:
+		c, mayFail = checker.CompareTypes(s.stored, s.converts)
+		s.checks = s.checks || mayFail
 	case compares:
 		c = comparer.Compare(s.stored)
 	case !reflect.DeepEqual(s.stored, s.state):

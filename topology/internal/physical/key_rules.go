@@ -20,6 +20,7 @@ func (p *Plan) SetCanonicalKeys(operators []string) {
 // store this one.
 func (p *Plan) Blueprint() *blueprint.Blueprint {
 	b := blueprint.Of(p.KeyRules.Graph)
+	b.Lacking = p.Lacking
 	for _, name := range p.KeyRules.Canonical {
 		b.Operator(name).KeyForm = blueprint.CanonicalKeyForm
 	}

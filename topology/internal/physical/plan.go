@@ -33,6 +33,8 @@ type Plan struct {
 	// The remaining fields are for the compiler, and are not public API.
 
 	KeyRules *dag.KeyRules
+	// Lacking becomes Blueprint.Lacking.
+	Lacking map[string][]string
 }
 
 // Source is a topic to read. Sources belong to chain 0. A pattern has one Source for each topic,

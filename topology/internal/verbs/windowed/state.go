@@ -71,25 +71,33 @@ func (*State) Reshape(inputs []*keyed.Reshaping) verb.Migration {
 
 // Compare implements verb.Comparer. Weir names the keys of window that have changed.
 func (s *State) Compare(stored verb.State) verb.Comparison {
+	c, _ := s.CompareTypes(stored, true)
+	return c
+}
+
+// CompareTypes is Compare, and also reports whether a stored value may not fit its new type. If
+// mayCheck is false, such a field is incompatible.
+func (s *State) CompareTypes(stored verb.State, mayCheck bool) (c verb.Comparison, checks bool) {
 	was, ok := stored.(*State)
 	switch {
 	case !ok || was.Form != s.Form:
-		return verb.Comparison{Refusal: verb.UnknownFormat}
+		return verb.Comparison{Refusal: verb.UnknownFormat}, false
 	case was.Window.Spec != s.Window.Spec:
-		return verb.Comparison{Refusal: "its open windows do not fit the new definition"}
+		return verb.Comparison{Refusal: "its open windows do not fit the new definition"}, false
 	case was.Window.Provisional != s.Window.Provisional:
-		return verb.Comparison{Refusal: fmt.Sprintf("emit was %s and is now %s", was.emit(), s.emit())}
+		return verb.Comparison{Refusal: fmt.Sprintf("emit was %s and is now %s", was.emit(), s.emit())}, false
 	}
-	sources, changes := compareFields(was.Fields, s.Fields)
-	c := verb.Comparison{Fields: changes}
+	sources, changes := compareFields(was.Fields, s.Fields, mayCheck)
+	c.Fields = changes
 	moved := len(was.Fields) != len(sources)
 	for i, source := range sources {
+		checks = checks || source >= 0 && fit(was.Fields[source], s.Fields[i]) == aggregate.Checked
 		moved = moved || source != i || was.Fields[i].Name != s.Fields[i].Name || was.Fields[i].Type != s.Fields[i].Type
 	}
 	if moved {
 		c.Migrate = func(_, _ time.Time) verb.Migration { return s.migration(was, sources) }
 	}
-	return c
+	return c, checks
 }
 
 func (s *State) emit() string {
@@ -100,7 +108,7 @@ func (s *State) emit() string {
 }
 
 // compareFields returns, for each field of now, the index of the stored field that it continues or -1.
-func compareFields(before, now accumulate.Fields) (sources []int, changes []verb.FieldChange) {
+func compareFields(before, now accumulate.Fields, mayCheck bool) (sources []int, changes []verb.FieldChange) {
 	add := func(f accumulate.Field, fate verb.Fate, reason string, args ...any) {
 		changes = append(changes, verb.FieldChange{Field: f.Name, Fate: fate, Reason: fmt.Sprintf(reason, args...)})
 	}
@@ -110,7 +118,7 @@ func compareFields(before, now accumulate.Fields) (sources []int, changes []verb
 		switch {
 		case i < 0:
 			add(is, verb.New, "%s starts with empty state, so in the open windows it covers only the records from now on", is)
-		case fit(before[i], is) == aggregate.Never:
+		case fit(before[i], is) == aggregate.Never, !mayCheck && fit(before[i], is) == aggregate.Checked:
 			add(is, verb.Incompatible, "it was %s and is now %s", typed(before[i]), typed(is))
 			i = -1
 		case fit(before[i], is) == aggregate.Checked:
