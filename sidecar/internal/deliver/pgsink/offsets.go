@@ -99,12 +99,17 @@ func (o offsets) move(ctx context.Context, from, to record.Position) error {
 	return err
 }
 
+// writerMark is a lock that excludes nobody. It identifies the transaction of a writer, which the
+// name of the application cannot: other clients may share the URL or a pooled session.
+const writerMark = "SELECT pg_advisory_xact_lock_shared(" + lockNumber + ", 1)"
+
 // evictStalled ends the sessions of other writers that hold an offset of the table and wait for
 // their client. It spares a transaction that is younger than the timeout.
 func (o offsets) evictStalled(ctx context.Context) error {
 	_, err := o.query(ctx, "SELECT pg_terminate_backend(a.pid) FROM pg_stat_activity a JOIN "+o.name()+` o ON o.xmax = a.backend_xid
 		WHERE o.table_name = $1 AND o.relation = $2::regclass AND a.usename = session_user
-		AND a.application_name = current_setting('application_name') AND a.wait_event_type = 'Client'
+		AND a.pid IN (SELECT pid FROM pg_locks WHERE locktype = 'advisory' AND (classid, objid, objsubid) = (`+lockNumber+`, 1, 2))
+		AND a.wait_event_type = 'Client'
 		AND a.xact_start < clock_timestamp() - $3 * interval '1 millisecond'`, o.conn.timeout.Milliseconds())
 	return err
 }

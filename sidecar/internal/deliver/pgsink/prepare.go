@@ -11,9 +11,12 @@ import (
 	"github.com/weirstream/weir/internal/remote/postgres"
 )
 
+// lockNumber names the advisory locks. It is "weir" in ASCII.
+const lockNumber = "2003134834"
+
 // definitionLock makes instances define tables one at a time, because concurrent statements fail
-// despite IF NOT EXISTS. The number is "weir" in ASCII.
-const definitionLock = "SELECT pg_advisory_xact_lock(2003134834)"
+// despite IF NOT EXISTS.
+const definitionLock = "SELECT pg_advisory_xact_lock(" + lockNumber + ")"
 
 // prepare creates the missing tables and columns, and checks that the sink can write its table.
 func prepare(ctx context.Context, c *conn, target *postgres.Target, logger *slog.Logger) (*table, error) {

@@ -31,8 +31,9 @@ func TestWritersOnPostgreSQL(t *testing.T) {
 	for name, test := range map[string]func(*testing.T, database){
 		"values": testValues, "create": testCreate, "checks": testChecks, "upserts": testUpserts, "defaults": testDefaults,
 		"blocking": testBlocking, "rejects": testRejects, "lost_commits": testLostCommits, "stalled": testStalledWriter,
-		"replaced": testReplacedTable, "pooled": testCompetingWriters, "password": testPassword, "deadlock": testDeadlock,
-		"restoring": testRestoreGetsItsLocks, "slow": testSlowTable,
+		"stalled_pooled": func(t *testing.T, db database) { testStalledWriter(t, db.Pooled()) },
+		"replaced":       testReplacedTable, "pooled": testCompetingWriters, "password": testPassword, "deadlock": testDeadlock,
+		"restoring": testRestoreGetsItsLocks, "slow": testSlowTable, "bystander": testOtherSessionsSurvive,
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
@@ -339,6 +340,28 @@ func testStalledWriter(t *testing.T, db database) {
 	}
 	old.isFenced()
 	wantRows(t, db, "SELECT n FROM t ORDER BY n", "1", "2")
+}
+
+// An administrator uses the URL of the job, and leaves a change of an offset uncommitted.
+func testOtherSessionsSurvive(t *testing.T, db database) {
+	db.Query("CREATE TABLE t (n int)")
+	pooled := db.Pooled()
+	open(t, pooled.URL(), postgres.Target{}).add("", `{"n":1}`).succeeds()
+	other := pooled.Connect()
+	if err := other.Exec(t.Context(), "BEGIN; SET application_name = weir; UPDATE weir_offsets SET next_offset = 2").Close(); err != nil {
+		t.Fatal(err)
+	}
+	db.Await(`SELECT count(*) FROM pg_stat_activity WHERE datname = current_database() AND backend_xid IS NOT NULL
+		AND xact_start < clock_timestamp() - interval '2s'`, "1")
+	d := open(t, pooled.URL(), postgres.Target{Timeout: 2 * time.Second}).add("", `{"n":1}`, `{"n":2}`)
+	for began := time.Now(); sqlState(d.try()) != lockNotAvailable; {
+		if time.Since(began) > time.Minute {
+			t.Fatal("the writer does not wait for the lock")
+		}
+	}
+	if err := other.Exec(t.Context(), "COMMIT").Close(); err != nil {
+		t.Errorf("the writer has ended another session: %v", err)
+	}
 }
 
 // A deadlock is no property of a row, so it must not reject one.

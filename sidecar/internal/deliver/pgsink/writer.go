@@ -96,7 +96,7 @@ func (w *writer) refuse(ctx context.Context, c *conn, t *table, b destination.Ba
 func (w *writer) commit(ctx context.Context, c *conn, t *table, b destination.Batch) (destination.Progress, error) {
 	rows, stored, began := &c.batch, offsets{c, t.name}, time.Now()
 	next := b.After(rows.taken)
-	err := c.transact(ctx, t.lockStatement(), func() error {
+	err := c.transact(ctx, t.lockStatement()+"; "+writerMark, func() error {
 		if err := stored.move(ctx, w.stored, next); err != nil {
 			return err
 		}
