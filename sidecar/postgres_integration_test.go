@@ -83,7 +83,7 @@ func TestAJobWritesToPostgreSQL(t *testing.T) {
 		"added": (*postgresBench).addedLater, "backup": (*postgresBench).restoredBackup,
 		"refused": (*postgresBench).refusedRow, "recreated": (*postgresBench).recreatedTopic,
 		"retention": (*postgresBench).expiredRecords, "truncated": (*postgresBench).truncatedLog,
-		"password": (*postgresBench).wrongPassword,
+		"password": (*postgresBench).wrongPassword, "grown": (*postgresBench).grownTopic,
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
@@ -106,6 +106,20 @@ func (b *postgresBench) addedLater() {
 	b.produce(50)
 	b.start()
 	b.awaitRows(100)
+}
+
+// The old partitions need many more transactions than the new ones, which have the last values.
+func (b *postgresBench) grownTopic() {
+	b.writeTo("")
+	b.process(340)
+	b.e.AddPartitions(b.copies, 4)
+	b.process(17)
+	b.writeTo(b.db.URL(), verb.Arg{Name: "key", Items: []verb.Arg{{Text: "k"}}}, verb.Arg{Name: "batch", Text: "2"})
+	b.start()
+	b.awaitRows(17)
+	if old := b.db.Query("SELECT * FROM t WHERE n < 340"); len(old) > 0 {
+		b.t.Errorf("these rows have old values: %q", old)
+	}
 }
 
 // No record follows the restore.

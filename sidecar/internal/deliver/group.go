@@ -52,7 +52,8 @@ func NewGroup(s *settings.Settings, cursors []record.Position, partitions topolo
 	for _, sink := range s.Graph.ReadingBack() {
 		r, all := newReader(s, sink, g.targetOf(s, sink)), cursors
 		if r.acknowledged == nil {
-			all = unknownCursors(sink, partitions[sink.Topic])
+			r.width = partitions[sink.Topic]
+			all = unknownCursors(sink, r.width)
 		}
 		for i, c := range all {
 			owner := i % subtasks

@@ -17,6 +17,9 @@ import (
 // quietPoll is the time after which the writer of a quiet partition gets an empty batch.
 const quietPoll = 2 * time.Second
 
+// waitingPoll is the pause after destination.ErrWaiting.
+const waitingPoll = 250 * time.Millisecond
+
 // partition passes the records of one partition to its writer, and retries after failures.
 type partition struct {
 	reader *reader
@@ -128,6 +131,10 @@ func (p *partition) awaitRetry(ctx context.Context, cause error, b destination.B
 	if errors.Is(cause, destination.ErrMoved) {
 		p.advance(destination.Progress{Cursor: p.progress().cursor}) // an earlier problem is out of date
 		return cause
+	}
+	if errors.Is(cause, destination.ErrWaiting) {
+		p.advance(destination.Progress{Cursor: p.progress().cursor})
+		return sleep.For(ctx, waitingPoll)
 	}
 	r, refused := p.reader, ""
 	failed, ok := errors.AsType[*destination.Error](cause)

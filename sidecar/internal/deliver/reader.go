@@ -55,6 +55,8 @@ type reader struct {
 	sink       *topology.SinkNode
 	logger     *slog.Logger
 	partitions []*partition
+	// width is the number of partitions on all instances. It is set only for a destination.Resumer.
+	width int
 	// problem is why reading cannot start or continue, or nil.
 	problem             atomic.Pointer[problem]
 	unreadable, failing seldom.Log

@@ -30,9 +30,13 @@ func (r *reader) resume(ctx context.Context, cluster *kafka.Cluster) error {
 	if err != nil {
 		return unreadable(err)
 	}
+	ends, err := r.highWatermarks(ctx, cluster)
+	if err != nil {
+		return unreadable(err)
+	}
 	for _, p := range r.active() {
 		first := firsts[p.number]
-		cursor, err := p.writer.(destination.Resumer).Resume(ctx, first)
+		cursor, err := p.writer.(destination.Resumer).Resume(ctx, first, ends)
 		switch {
 		case err != nil:
 			return err
@@ -71,4 +75,20 @@ func (r *reader) firstPositions(ctx context.Context, cluster *kafka.Cluster) (ma
 		}
 	}
 	return firsts, err
+}
+
+// highWatermarks returns the end of each partition, including those of other instances. A last
+// stable offset would leave out the committed records behind another producer's open transaction.
+func (r *reader) highWatermarks(ctx context.Context, cluster *kafka.Cluster) (ends []int64, err error) {
+	ctx, cancel := r.starting(ctx)
+	defer cancel()
+	var all []kafka.TopicPartition
+	for _, c := range unknownCursors(r.sink, r.width) {
+		all = append(all, topicPartition(c))
+	}
+	offsets, err := cluster.ListOffsets(ctx, all, kafka.Latest, kafka.ReadUncommitted)
+	for _, tp := range all {
+		ends = append(ends, offsets[tp])
+	}
+	return ends, err
 }

@@ -44,7 +44,9 @@ type Resumer interface {
 	// destination starts at first. Resume precedes the first Write, and each new read of the topic.
 	//
 	// The next batch starts at the returned cursor, unless an administrator has accepted a loss.
-	Resume(ctx context.Context, first record.Position) (record.Position, error)
+	//
+	// ends has the high watermark of each partition that the job writes, on any instance.
+	Resume(ctx context.Context, first record.Position, ends []int64) (record.Position, error)
 }
 
 // Batch holds consecutive committed records of a partition.
@@ -78,6 +80,10 @@ type Progress struct {
 // ErrMoved is returned by the Write of a Resumer whose stored cursor is not the expected one. The
 // cause is another writer, a commit whose response was lost, or a restored backup.
 var ErrMoved = errors.New("the stored offset has changed")
+
+// ErrWaiting is returned by a Write that must follow the writes of another partition. It is not a
+// failure: the partition only lags.
+var ErrWaiting = errors.New("another partition must be written first")
 
 // Error is a failed Write with advice for the retry. Any other error is retried after a pause.
 type Error struct {

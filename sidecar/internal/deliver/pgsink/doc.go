@@ -12,6 +12,14 @@
 // A paused writer can hold the lock on its offset. The server's timeouts do not interrupt a COPY
 // that waits for its client, so the next writer ends that session (evictStalled).
 //
+// # Added partitions
+//
+// A key can move when its topic gains partitions, and an upsert must apply its old values first. If
+// the count grows to a multiple, keys move only to new partitions. So the first write of a partition
+// waits until its predecessors have reached the ends that they had at Resume. A predecessor has a
+// lower number, which rules out a cycle. The rule needs no history, so it also holds for a table that
+// is restored or filled again.
+//
 // # Refused records
 //
 // PostgreSQL tells only in the words of a message which row it has refused. The writer therefore

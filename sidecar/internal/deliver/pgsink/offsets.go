@@ -12,10 +12,10 @@ import (
 )
 
 // offsetsColumns is a stored format. relation tells a table from an earlier one of the same name.
-// Unlike an oid, a regclass survives pg_dump.
+// Unlike an oid, a regclass survives pg_dump. partitions is the topic's count at the last write.
 const offsetsColumns = `table_name text NOT NULL, topic text NOT NULL, partition integer NOT NULL,
 	next_offset bigint NOT NULL CHECK (next_offset >= 0), leader_epoch integer NOT NULL, topic_id text NOT NULL,
-	relation regclass NOT NULL, PRIMARY KEY (table_name, topic, partition)`
+	relation regclass NOT NULL, partitions integer NOT NULL, PRIMARY KEY (table_name, topic, partition)`
 
 // ofPartition selects the row that the first parameters of offsets.query name.
 const ofPartition = " WHERE table_name = $1 AND relation = $2::regclass AND topic = $3 AND partition = $4"
@@ -66,13 +66,14 @@ func (o offsets) load(ctx context.Context, p record.Position) (record.Position, 
 
 // loadOrStart stores first unless the partition has a position. It reads before it inserts, because
 // an insert would wait for a writer that holds the row.
-func (o offsets) loadOrStart(ctx context.Context, first record.Position) (record.Position, error) {
+func (o offsets) loadOrStart(ctx context.Context, first record.Position, partitions int) (record.Position, error) {
 	if stored, err := o.load(ctx, first); !errors.Is(err, destination.ErrMoved) {
 		return stored, err
 	}
-	_, err := o.query(ctx, "INSERT INTO "+o.name()+` (table_name, relation, topic, partition, next_offset, leader_epoch, topic_id)
-		VALUES ($1, $2, $3, $4, $5, $6, $7) ON CONFLICT DO NOTHING`,
-		first.Topic, first.Partition, first.Offset, first.LeaderEpoch, first.TopicID)
+	_, err := o.query(ctx, "INSERT INTO "+o.name()+`
+		(table_name, relation, topic, partition, next_offset, leader_epoch, topic_id, partitions)
+		VALUES ($1, $2, $3, $4, $5, $6, $7, $8) ON CONFLICT DO NOTHING`,
+		first.Topic, first.Partition, first.Offset, first.LeaderEpoch, first.TopicID, partitions)
 	if err != nil {
 		return first, err
 	}
@@ -89,10 +90,10 @@ func (o offsets) verify(ctx context.Context, want record.Position) error {
 }
 
 // move replaces from with to, and locks the row. It returns destination.ErrMoved unless from is stored.
-func (o offsets) move(ctx context.Context, from, to record.Position) error {
-	rows, err := o.query(ctx, "UPDATE "+o.name()+" SET next_offset = $7, topic_id = $8, leader_epoch = $9"+
+func (o offsets) move(ctx context.Context, from, to record.Position, partitions int) error {
+	rows, err := o.query(ctx, "UPDATE "+o.name()+" SET next_offset = $7, topic_id = $8, leader_epoch = $9, partitions = $10"+
 		ofPartition+" AND next_offset = $5 AND topic_id = $6 RETURNING 1",
-		from.Topic, from.Partition, from.Offset, from.TopicID, to.Offset, to.TopicID, to.LeaderEpoch)
+		from.Topic, from.Partition, from.Offset, from.TopicID, to.Offset, to.TopicID, to.LeaderEpoch, partitions)
 	if err == nil && len(rows) == 0 {
 		return moved(from)
 	}

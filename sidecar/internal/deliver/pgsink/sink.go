@@ -87,7 +87,7 @@ func (s *Sink) use(ctx, requests context.Context, f func(context.Context, *conn)
 
 // discardAfter drops the description and the connections that a failure on c puts in doubt.
 func (s *Sink) discardAfter(err error, c *conn) {
-	if isRefusal(err) || errors.As(err, new(*destination.Error)) {
+	if isRefusal(err) || errors.Is(err, destination.ErrWaiting) || errors.As(err, new(*destination.Error)) {
 		return
 	}
 	s.table.Store(nil)

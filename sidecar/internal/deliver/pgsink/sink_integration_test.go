@@ -31,6 +31,7 @@ func TestWritersOnPostgreSQL(t *testing.T) {
 	for name, test := range map[string]func(*testing.T, database){
 		"values": testValues, "create": testCreate, "checks": testChecks, "upserts": testUpserts, "defaults": testDefaults,
 		"blocking": testBlocking, "rejects": testRejects, "lost_commits": testLostCommits, "stalled": testStalledWriter,
+		"grown": testGrownTopic, "uneven": testUnevenGrowth,
 		"stalled_pooled": func(t *testing.T, db database) { testStalledWriter(t, db.Pooled()) },
 		"replaced":       testReplacedTable, "pooled": testCompetingWriters, "password": testPassword, "deadlock": testDeadlock,
 		"restoring": testRestoreGetsItsLocks, "slow": testSlowTable, "bystander": testOtherSessionsSurvive,
@@ -49,6 +50,9 @@ type driver struct {
 	log    []record.Record
 	// at is zero before the writer has resumed.
 	at record.Position
+	// partition is the index of the log in ends.
+	partition int32
+	ends      []int64
 }
 
 var rejects = postgres.Name{Table: "rejects"}
@@ -64,7 +68,7 @@ func open(t testing.TB, url string, target postgres.Target) *driver {
 	target.Batch, target.Timeout = cmp.Or(target.Batch, 10_000), cmp.Or(target.Timeout, 5*time.Minute)
 	s := New(&target, slog.New(slog.DiscardHandler))
 	t.Cleanup(s.Close)
-	return &driver{t: t, writer: s.Writer(0).(destination.Resumer)}
+	return &driver{t: t, writer: s.Writer(0).(destination.Resumer), ends: []int64{0}}
 }
 
 // add appends records to the log. The value "-" is a tombstone.
@@ -83,7 +87,7 @@ func (d *driver) add(key string, values ...string) *driver {
 func (d *driver) try() error {
 	ctx := d.t.Context()
 	if d.at.Topic == "" {
-		at, err := d.writer.Resume(ctx, record.Position{Topic: "out", TopicID: record.TopicID{1}, LeaderEpoch: -1})
+		at, err := d.writer.Resume(ctx, record.Position{Topic: "out", TopicID: record.TopicID{1}, Partition: d.partition, LeaderEpoch: -1}, d.ends)
 		if err != nil {
 			return err
 		}
@@ -265,6 +269,44 @@ func testUpserts(t *testing.T, db database) {
 		}
 		wantRows(t, db, "SELECT concat_ws('|', a, b, n) FROM t ORDER BY 1", slices.Sorted(slices.Values(want))...)
 	}
+}
+
+// A key was in partition 0 of 1, then in 1 of 2, and is now in 3 of 4.
+func testGrownTopic(t *testing.T, db database) {
+	db.Query("CREATE TABLE t (id int PRIMARY KEY, n int)")
+	partition := func(p int32) *driver {
+		d := open(t, db.URL(), postgres.Target{Key: fields(schema.Int, "id")})
+		d.partition, d.ends = p, []int64{1, 1, 1, 1}
+		return d.add("7", fmt.Sprintf(`{"n":%d}`, p))
+	}
+	newest := partition(3)
+	for p := range int32(2) {
+		newest.fails(destination.ErrWaiting.Error())
+		partition(p).succeeds()
+	}
+	newest.succeeds()
+	wantRows(t, db, "TABLE t", "7|3")
+
+	restarted := partition(3).add("7", "-")
+	restarted.ends[0] = 100
+	restarted.succeeds()
+	wantRows(t, db, "TABLE t")
+}
+
+func testUnevenGrowth(t *testing.T, db database) {
+	db.Query("CREATE TABLE t (id int PRIMARY KEY)")
+	d := open(t, db.URL(), postgres.Target{Key: fields(schema.Int, "id")})
+	restart := func(partitions int) *driver {
+		d.at, d.ends = record.Position{}, make([]int64, partitions)
+		return d.add(fmt.Sprint(partitions), "{}")
+	}
+	restart(2).succeeds()
+	restart(4).succeeds()
+	restart(6).fails("has 6 partitions, expected a multiple of the earlier 4")
+	_, statement, _ := strings.Cut(d.try().Error(), "with: ")
+	db.Query(statement)
+	d.succeeds()
+	wantRows(t, db, "TABLE t ORDER BY id", "2", "4", "6")
 }
 
 func testDefaults(t *testing.T, db database) {

@@ -16,20 +16,32 @@ type writer struct {
 	stored record.Position
 	// limit is the most records in the next transaction.
 	limit int
+	// partitions is the partition count of the topic.
+	partitions int
+	// after has the positions that other partitions must reach before the first write of this one.
+	after []record.Position
 }
 
 // errSplit means that a transaction is to be repeated at once with fewer records.
 var errSplit = &destination.Error{Cause: errors.New("PostgreSQL has refused one of several rows")}
 
 // Resume implements destination.Resumer.
-func (w *writer) Resume(ctx context.Context, first record.Position) (record.Position, error) {
+func (w *writer) Resume(ctx context.Context, first record.Position, ends []int64) (record.Position, error) {
+	upserts := len(w.sink.target.Key) > 0
+	w.partitions, w.after = len(ends), nil
 	err := w.sink.use(ctx, ctx, func(ctx context.Context, c *conn) error {
 		t, err := w.sink.describe(ctx, c, time.Now().Add(-maxTableAge))
+		if err == nil && upserts {
+			err = offsets{c, t.name}.checkGrowth(ctx, first, w.partitions)
+		}
 		if err == nil {
-			w.stored, err = offsets{c, t.name}.loadOrStart(ctx, first)
+			w.stored, err = offsets{c, t.name}.loadOrStart(ctx, first, w.partitions)
 		}
 		return err
 	})
+	if upserts && (w.stored.Offset <= first.Offset || first.TopicID.Replaces(w.stored.TopicID)) {
+		w.after = predecessors(first, ends)
+	}
 	return w.stored, err
 }
 
@@ -56,6 +68,9 @@ func (w *writer) write(ctx context.Context, c *conn, b destination.Batch, began 
 	}
 	if len(b.Records) == 0 && b.Next == w.stored {
 		return destination.Progress{Cursor: w.stored}, offsets{c, t.name}.verify(ctx, w.stored)
+	}
+	if err := (offsets{c, t.name}).reached(ctx, w.after); err != nil {
+		return destination.Progress{}, err
 	}
 	rows, stale := &c.batch, t.read.Before(began)
 	refusal := rows.fill(t, b.Records[:min(len(b.Records), w.limit)])
@@ -97,7 +112,10 @@ func (w *writer) commit(ctx context.Context, c *conn, t *table, b destination.Ba
 	rows, stored, began := &c.batch, offsets{c, t.name}, time.Now()
 	next := b.After(rows.taken)
 	err := c.transact(ctx, t.lockStatement()+"; "+writerMark, func() error {
-		if err := stored.move(ctx, w.stored, next); err != nil {
+		if err := stored.move(ctx, w.stored, next, w.partitions); err != nil {
+			return err
+		}
+		if err := stored.reached(ctx, w.after); err != nil { // a restore may have preceded the locks
 			return err
 		}
 		if err := writeRows(ctx, c, t); err != nil {
@@ -116,7 +134,7 @@ func (w *writer) commit(ctx context.Context, c *conn, t *table, b destination.Ba
 	if err != nil {
 		return destination.Progress{}, err
 	}
-	w.stored = next
+	w.stored, w.after = next, nil
 	if len(rows.rejected) > 0 {
 		first := rows.rejected[0]
 		w.sink.rejecting.Warn(w.sink.logger, "wrote a refused record to the table of rejects",
