@@ -46,7 +46,7 @@ func mayBeSecret(path, value string) bool {
 	case strings.Contains(value, "@"): // a URL with a password
 		return true
 	case parts[0] == "sources", parts[0] == "sinks":
-		return parts[2] == "deliver"
+		return parts[2] == "deliver" || strings.HasSuffix(path, ".postgres.url")
 	}
 	return !slices.ContainsFunc(config.Keys(), func(k config.Key) bool {
 		return k.Path == path && !k.Secret || k.Secret && k.FileTwin() == path
