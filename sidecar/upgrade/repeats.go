@@ -37,6 +37,8 @@ type Output struct {
 	Rewritten bool `json:"rewritten"`
 	// Delivered is true if the results that are written again are also posted to a service.
 	Delivered bool `json:"delivered,omitempty"`
+	// AppendedTo is the PostgreSQL table in which those results become rows a second time, or "".
+	AppendedTo string `json:"appended_to,omitempty"`
 }
 
 // inputsBetween returns the input that g reads again if it returns from the positions now to saved.
@@ -123,7 +125,7 @@ func (j *Job) outputsSince(ctx context.Context, u *checkpoint.Upgrade, last *che
 	slices.Sort(topics)
 	list := []Output{}
 	for _, topic := range slices.Compact(topics) {
-		o := Output{Topic: topic, Rewritten: slices.Contains(rewritten, topic)}
+		o := Output{Topic: topic, Rewritten: slices.Contains(rewritten, topic), AppendedTo: appendedTo(j.Settings.Graph, topic)}
 		o.Delivered = slices.ContainsFunc(j.Settings.Graph.Delivering(), func(s *topology.SinkNode) bool { return s.Topic == topic })
 		before, known := u.Written[topic]
 		if end, written := now[topic]; known && written && end >= before {
@@ -133,6 +135,16 @@ func (j *Job) outputsSince(ctx context.Context, u *checkpoint.Upgrade, last *che
 		list = append(list, o)
 	}
 	return list, nil
+}
+
+// appendedTo returns the table to which g appends the records of a topic, or "".
+func appendedTo(g *topology.Graph, topic string) string {
+	for _, s := range g.Sinks {
+		if s.Topic == topic && s.Postgres != nil && len(s.Postgres.Key) == 0 {
+			return s.Postgres.Table.String()
+		}
+	}
+	return ""
 }
 
 // callsOf returns the operators that call a service.

@@ -98,9 +98,12 @@ func repeatedOutputRows(r *upgrade.Rollback) [][]string {
 		if o.Offsets != nil {
 			offsets = fmt.Sprint(*o.Offsets)
 		}
-		if o.Delivered {
+		switch {
+		case o.AppendedTo != "":
+			results = "written again, and appended again to table " + o.AppendedTo
+		case o.Delivered:
 			results = "written again, and delivered again under new IDs"
-		} else if !o.Rewritten {
+		case !o.Rewritten:
 			results = "not written by the old pipeline"
 		}
 		rows = append(rows, []string{o.Topic, offsets, results})

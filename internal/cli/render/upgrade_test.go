@@ -21,3 +21,14 @@ func TestARollbackNamesTheInFlightRecordsThatItRepeats(t *testing.T) {
 		}
 	}
 }
+
+func TestARollbackNamesTheTableThatGetsRowsTwice(t *testing.T) {
+	var out strings.Builder
+	err := RollbackPlan(&out, &upgrade.Rollback{
+		Savepoint: &upgrade.Savepoint{}, Inputs: []upgrade.Input{{Source: "in", Topic: "in", To: 5}},
+		Outputs: []upgrade.Output{{Topic: "out", Rewritten: true, AppendedTo: "payments"}},
+	})
+	if err != nil || !strings.Contains(out.String(), "appended again to table payments") {
+		t.Errorf("%v:\n%s", err, &out)
+	}
+}
