@@ -71,25 +71,27 @@ checkpoint store, and lists what it has to assume.`,
 		if err != nil {
 			return err
 		}
-		return writePlan(cmd.OutOrStdout(), plan.Describe(), c.Graph.Explain(), c.Graph.Exceptions(c.Spec), *output)
+		return writePlan(cmd.OutOrStdout(), plan.Describe(), c, *output)
 	}
 	output = outputFlag(cmd, "text", "mermaid", "json")
 	return cmd
 }
 
-func writePlan(w io.Writer, d topology.Description, e topology.Explanation, exceptions []topology.Exception, output string) error {
+func writePlan(w io.Writer, d topology.Description, c *config.Config, output string) error {
+	e, exceptions, tables := c.Graph.Explain(), c.Graph.Exceptions(c.Spec), plannedTables(c.Graph)
 	switch output {
 	case "json":
 		return writeJSON(w, struct {
 			topology.Description
 			topology.Explanation
 			Exceptions []topology.Exception `json:"exceptions,omitzero"`
-		}{d, e, exceptions})
+			Postgres   []plannedTable       `json:"postgres,omitempty"`
+		}{d, e, exceptions, tables})
 	case "mermaid":
-		_, err := io.WriteString(w, d.Mermaid())
+		_, err := io.WriteString(w, d.Mermaid()+tablesMermaid(d, tables))
 		return err
 	}
-	_, err := io.WriteString(w, d.Text()+"\n"+e.Text()+exceptionsText(exceptions))
+	_, err := io.WriteString(w, d.Text()+tablesText(tables)+"\n"+e.Text()+exceptionsText(exceptions))
 	return err
 }
 

@@ -222,6 +222,11 @@ func (d Description) Mermaid() string {
 	return b.String()
 }
 
+// MermaidDatabase returns a further line for the chart of Mermaid: a database that an output topic fills.
+func (Description) MermaidDatabase(topic, label string) string {
+	return fmt.Sprintf("  %[1]s --> db_%[1]s[(\"%[2]s\")]\n", nodeID("topic "+topic), quoteMermaid(label))
+}
+
 func (d Description) mermaidLinks(b *strings.Builder) {
 	link := func(from string, to []string) {
 		for _, t := range to {
