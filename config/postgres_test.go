@@ -20,8 +20,10 @@ sources:
   rows: {topic: d, format: json, table: true}
 operators:
   sums: {from: in, key: id, aggregate: {total: sum(amount)}}
+  large: {from: in, filter: amount > 9}
+  pairs: {from: large, key: "[id, amount]", aggregate: {n: count()}}
 sinks:
-  rest: {from: [open, text, rows, sums], topic: rest}
+  rest: {from: [open, text, rows, sums, pairs], topic: rest}
   ` + sinks + "\n"
 }
 
@@ -45,6 +47,23 @@ func TestAPostgresSinkHasTypedColumnsAndIsNotStored(t *testing.T) {
 	}
 }
 
+func TestThePartsOfAKeyHaveTypesInPostgres(t *testing.T) {
+	for _, sink := range []string{"from: pairs", `from: sums, key: "[id, total]"`} {
+		key := parse(t, withSinks(postgresSink(sink, "table: t, key: [a, b]"))).Graph.ReadingBack()[0].Postgres.Key
+		if key[0].Type.Kind != schema.Int || key[1].Type.Kind != schema.Decimal {
+			t.Errorf("%s: got %v and %v", sink, key[0].Type, key[1].Type)
+		}
+	}
+}
+
+func TestPostgresLeavesOutFieldsOnlyIfAllSourcesDeclareTheirs(t *testing.T) {
+	for from, want := range map[string]bool{"in": true, "large": true, "open": false, "[in, open]": false, "sums": false} {
+		if got := parse(t, withSinks(postgresSink("from: "+from, "table: t"))).Graph.ReadingBack()[0].Postgres; got.Declared != want {
+			t.Errorf("from %s: got %t", from, got.Declared)
+		}
+	}
+}
+
 func TestMistakesInAPostgresSink(t *testing.T) {
 	const deliver = `deliver: {url: "http://127.0.0.1:1"}`
 	for sinks, want := range map[string]string{
@@ -55,6 +74,8 @@ func TestMistakesInAPostgresSink(t *testing.T) {
 		postgresSink("from: in", "table: t, rejects: t"):                                        "own table",
 		postgresSink("from: in", "table: t, key: [a, a]"):                                       "twice",
 		postgresSink("from: in", "table: t, timeout: 2h"):                                       "at most 1h",
+		postgresSink("from: sums", "table: t, key: [id, total]"):                                "the key of sums has 1",
+		postgresSink("from: pairs", "table: t, key: [a, b, c]"):                                 "the key of pairs has 2",
 		postgresSink("from: nowhere", "table: t"):                                               "nowhere",
 		postgresSink("from: text", "table: t"):                                                  "expected JSON objects",
 		postgresSink("from: rows", "table: t"):                                                  "the sink writes a table",

@@ -31,6 +31,8 @@ type Target struct {
 	// Fields are the known fields of the values. Open is true if a value may have others.
 	Fields []schema.Field
 	Open   bool
+	// Declared is true if sources have declared Fields. Any other field then needs no column.
+	Declared bool
 	// Create permits creating Table and adding columns to it.
 	Create bool
 	// Batch is the greatest number of records in a transaction, and Timeout limits its duration.

@@ -39,7 +39,8 @@ func (c *compilation) postgresTarget(path string, given verb.Arg, sink *dag.Sink
 	if !valid {
 		return t
 	}
-	c.typePostgresColumns(t, sink)
+	c.typePostgresColumns(t, sink, keyPartTypes(compiler, given.Get("key"), c.graph, sink))
+	t.Declared = !slices.ContainsFunc(sink.From, func(from string) bool { return !declaresFields(c.graph, from, t.Fields) })
 	for _, f := range t.Fields {
 		if err := postgres.CheckIdentifier(f.Name); err != nil {
 			compiler.Errorf(given, "the field %v; rename it with a map", err)
@@ -119,7 +120,7 @@ func checkPostgresRecords(c *verb.Compiler, given verb.Arg, sink *dag.SinkNode) 
 }
 
 // typePostgresColumns sets the fields of t to those of all inputs, and gives the key its types.
-func (c *compilation) typePostgresColumns(t *postgres.Target, sink *dag.SinkNode) {
+func (c *compilation) typePostgresColumns(t *postgres.Target, sink *dag.SinkNode, parts []*schema.Type) {
 	var keys []*schema.Type
 	for i := range sink.From {
 		in, from := &sink.Inputs[i], sink.From[i:i+1]
@@ -135,14 +136,14 @@ func (c *compilation) typePostgresColumns(t *postgres.Target, sink *dag.SinkNode
 		}
 	}
 	for i := range t.Key {
-		t.Key[i].Type = keyColumnType(t, t.Key[i].Name, orAny(dag.CommonType(keys)))
+		t.Key[i].Type = keyColumnType(t, t.Key[i].Name, orAny(dag.CommonType(keys)), parts[i])
 	}
 }
 
 // keyColumnType returns the type of the field with the column's name, or else that of the key's
 // part. Without either it returns a string, which takes the text of any key.
-func keyColumnType(t *postgres.Target, column string, key *schema.Type) *schema.Type {
-	candidates := []*schema.Type{(&schema.Type{Fields: t.Fields}).Field(column), key.Field(column)}
+func keyColumnType(t *postgres.Target, column string, key, part *schema.Type) *schema.Type {
+	candidates := []*schema.Type{(&schema.Type{Fields: t.Fields}).Field(column), key.Field(column), part}
 	if intkey.IsFormat(t.KeyFormat) {
 		key = &schema.Type{Kind: schema.Int}
 	}

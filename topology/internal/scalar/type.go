@@ -126,6 +126,20 @@ func (r Record) TypeOf(e Expr) *Type {
 	return Stored(r.selected(e.Root), e.Type)
 }
 
+// Elements returns a type for each element of a list such as [a, b], and nil for any other node. The
+// type of a computed element is nil.
+func (r Record) Elements(n Node) (types []*Type) {
+	if opaque, ok := n.(Opaque); ok {
+		n = opaque.Syntax
+	}
+	if list, ok := n.(Call); ok && list.Fn == "list" {
+		for _, element := range list.Args {
+			types = append(types, r.selected(element))
+		}
+	}
+	return types
+}
+
 // selected returns the type of a node that selects a part of the record, and nil for any other node.
 func (r Record) selected(n Node) *Type {
 	switch n := n.(type) {

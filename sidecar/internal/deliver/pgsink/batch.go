@@ -47,6 +47,8 @@ type batch struct {
 	rejected []rejection
 	// otherBytes is the memory for rejected and for the columns of runs.
 	otherBytes int
+	// leftOut is the name of an undeclared field that has no column, or "".
+	leftOut string
 	// written is the buffer of addToRun.
 	written []int
 }
@@ -125,7 +127,12 @@ func (b *batch) setFields(t *table, row []cell, value []byte) error {
 				return t.columns[i].describe(err)
 			}
 			row[i] = b.keep(text)
-		case !isNull(value):
+		case isNull(value):
+		case t.target.Declared:
+			if b.leftOut == "" {
+				b.leftOut = shorten(string(name))
+			}
+		default:
 			field := redact.Wrap(errors.New(shorten(string(name))))
 			return fmt.Errorf("%w: this field has no writable column in table %s; add the column", field, t.name)
 		}

@@ -62,6 +62,17 @@ func TestKeysBecomeColumns(t *testing.T) {
 	}
 }
 
+func TestOnlyAnUndeclaredFieldNeedsNoColumn(t *testing.T) {
+	for _, declared := range []bool{false, true} {
+		var b batch
+		to := tableOf(&postgres.Target{Open: true, Declared: declared}, "text")
+		err := b.fill(to, []record.Record{{Value: []byte(`{"text":"a","note":1}`)}})
+		if (err == nil) != declared || (b.leftOut == "note") != declared {
+			t.Errorf("declared %t: left out %q, %v", declared, b.leftOut, err)
+		}
+	}
+}
+
 func TestABatchEndsAtItsSize(t *testing.T) {
 	large := record.Record{Value: []byte(`{"text":"` + strings.Repeat("x", maxBatchBytes/2) + `"}`)}
 	var b batch

@@ -12,8 +12,9 @@ import (
 )
 
 var (
-	errNoKey    = errors.New("the record has no key; set the sink's key")
-	errNullKey  = errors.New("this part of the record's key is null or missing")
+	errNoKey   = errors.New("the record has no key; set the sink's key for later records, and skip this one or set rejects")
+	errNullKey = errors.New("this part of the record's key is null or missing; give it a default with ?? for later " +
+		"records, and skip this one or set rejects")
 	errOtherKey = errors.New("the record's key differs from the field of this name; set the sink's key to that field")
 )
 

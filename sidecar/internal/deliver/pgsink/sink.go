@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"log/slog"
+	"sync"
 	"sync/atomic"
 	"time"
 
@@ -23,8 +24,9 @@ type Sink struct {
 	// idle holds the connections that no writer uses.
 	idle chan *conn
 	// table is the latest description of the table, or nil.
-	table     atomic.Pointer[table]
-	rejecting seldom.Log
+	table      atomic.Pointer[table]
+	rejecting  seldom.Log
+	leavingOut sync.Once
 }
 
 // New returns a Sink. It does no I/O.

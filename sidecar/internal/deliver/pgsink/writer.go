@@ -135,6 +135,11 @@ func (w *writer) commit(ctx context.Context, c *conn, t *table, b destination.Ba
 		return destination.Progress{}, err
 	}
 	w.stored, w.after = next, nil
+	if rows.leftOut != "" {
+		w.sink.leavingOut.Do(func() {
+			w.sink.logger.Warn("fields without a column are left out; declare them in the source to write them", "first", rows.leftOut)
+		})
+	}
 	if len(rows.rejected) > 0 {
 		first := rows.rejected[0]
 		w.sink.rejecting.Warn(w.sink.logger, "wrote a refused record to the table of rejects",
