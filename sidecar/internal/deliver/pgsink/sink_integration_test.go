@@ -87,7 +87,8 @@ func (d *driver) add(key string, values ...string) *driver {
 func (d *driver) try() error {
 	ctx := d.t.Context()
 	if d.at.Topic == "" {
-		at, err := d.writer.Resume(ctx, record.Position{Topic: "out", TopicID: record.TopicID{1}, Partition: d.partition, LeaderEpoch: -1}, d.ends)
+		first := record.Position{Topic: "out", TopicID: record.TopicID{1}, Partition: d.partition, LeaderEpoch: -1}
+		at, err := d.writer.Resume(ctx, first, d.ends)
 		if err != nil {
 			return err
 		}
