@@ -24,8 +24,9 @@ func (o *Operator) catchUp(b *record.Batch, records []record.Record) error {
 	o.bypass = bypass{}
 	due := records[0].Due()
 	// In-flight records, held records and preloaded rows need not be in order. They all precede the
-	// first watermark beyond record.Beginning.
-	if w := o.watermark.Time; w <= record.Beginning || due < w || !o.queue.Ready() {
+	// first watermark beyond record.Beginning. A backfill keeps the watermark just beyond that, so that
+	// later changes wait for its scan.
+	if w := o.watermark.Time; w <= record.Beginning+1 || due < w || !o.queue.Ready() {
 		return nil
 	}
 	next := o.queue.Next()
