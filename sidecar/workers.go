@@ -12,7 +12,7 @@ import (
 // assignSubtasks selects the workers of the attempt, distributes the subtasks among them, and
 // registers the attempt.
 func (a *attempt) assignSubtasks(ctx context.Context) (err error) {
-	if a.team, err = a.membership.SelectWorkers(ctx); err != nil {
+	if a.team, err = a.membership.SelectWorkers(ctx, topology.BackfillOf(a.Transitions) != nil); err != nil {
 		return err
 	}
 	if a.team.Basic {

@@ -32,8 +32,10 @@ const (
 	// LevelInternalHeaders adds the headers of record.InternalPrefix. Each connection carries them if
 	// both of its ends have the level, and an in-flight file has them if all instances do.
 	LevelInternalHeaders = 6
+	// LevelBackfill adds control.Deploy.Backfill. An attempt with one leaves out the instances below it.
+	LevelBackfill = 7
 	// level is that of this binary.
-	level = LevelInternalHeaders
+	level = LevelBackfill
 )
 
 const (

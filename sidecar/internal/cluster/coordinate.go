@@ -30,7 +30,8 @@ func (c *Node) LastAttempt() record.Attempt { return c.raft.State().Attempt }
 // SelectWorkers returns this instance and the connected ones that have the same pipeline and are
 // not excluded, one per subtask at most. It waits up to cluster.wait for the expected members. After
 // an error the team has only this instance.
-func (c *Node) SelectWorkers(ctx context.Context) (worker.Team, error) {
+func (c *Node) SelectWorkers(ctx context.Context, backfills bool) (worker.Team, error) {
+	c.backfills.Store(backfills)
 	var team worker.Team
 	team.Add(c.opts.Host.Local(c.links), control.Member{ID: c.opts.Settings.Instance, Address: c.port.Addr()})
 	if len(c.expected()) > 0 {
@@ -152,7 +153,7 @@ func (c *Node) joinWait(workers int, joined []time.Time) time.Duration {
 func (c *Node) candidates(all []*remote, workers []worker.Worker) []memberStatus {
 	here := memberStatuses(all, workers)
 	for i, m := range all {
-		here[i].other = m.other || c.registry.blocklist.reason(m.id) != ""
+		here[i].other = m.other || c.tooOld(m) || c.registry.blocklist.reason(m.id) != ""
 	}
 	return here
 }

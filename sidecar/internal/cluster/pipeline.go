@@ -20,6 +20,9 @@ func unfitReason(revision, cause string) string {
 	return fmt.Sprintf("its revision %s cannot take over the job: %s", revision, cause)
 }
 
+// tooOld reports whether m would refuse the plan of the attempt.
+func (c *Node) tooOld(m *remote) bool { return c.backfills.Load() && m.level < peer.LevelBackfill }
+
 // spareReason returns why the connected instance m has no subtasks, or "" if it may get some. unable
 // is true if m must not report ready. all are the connected instances, and full is true if every
 // subtask has an instance of its own.
@@ -33,6 +36,9 @@ func (c *Node) spareReason(m *remote, all []*remote, full bool) (reason string, 
 	}
 	if reason = c.registry.blocklist.reason(m.id); reason != "" {
 		return reason, true
+	}
+	if c.tooOld(m) {
+		return "the attempt began with a backfill, which its version of Weir cannot run; upgrade this instance", false
 	}
 	if full && m.level < peer.LevelRevisions { // without a reason it would wait for subtasks before it is ready
 		return "the job has no more subtasks", false

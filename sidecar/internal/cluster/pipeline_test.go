@@ -1,0 +1,24 @@
+package cluster
+
+import (
+	"log/slog"
+	"slices"
+	"testing"
+
+	"github.com/weirstream/weir/internal/remote/peer"
+	"github.com/weirstream/weir/raftcoord"
+)
+
+func TestAnEarlierReleaseIsASpareInABackfill(t *testing.T) {
+	c := &Node{registry: newRegistry(0, nil, slog.New(slog.DiscardHandler))}
+	all := []*remote{{id: "old", level: peer.LevelRevisions}, {id: "new", level: peer.LevelBackfill}}
+	for backfills, want := range map[bool][]string{false: {"old", "new"}, true: {"new"}} {
+		c.backfills.Store(backfills)
+		if got := pickWorkers(c.candidates(all, nil), raftcoord.State{}, len(all)); !slices.Equal(got, want) {
+			t.Errorf("backfill %t: the workers are %v, want %v", backfills, got, want)
+		}
+		if reason, unable := c.spareReason(all[0], all, false); unable || (reason != "") != backfills {
+			t.Errorf("backfill %t: the old instance has the reason %q, and unable is %t", backfills, reason, unable)
+		}
+	}
+}
