@@ -26,6 +26,8 @@ type tableScan struct {
 	step    int
 	table   scannable
 	rows    record.Batch
+	// passed has the results of the steps on the current route, by their names.
+	passed map[string][]record.Record
 }
 
 // attachScan starts the scan of step i.
@@ -34,7 +36,7 @@ func attachScan(s *Subtask, i int) error {
 	if !ok {
 		return errors.New("the backfill scans this step, which stores no table")
 	}
-	t := &tableScan{subtask: s, step: i, table: table}
+	t := &tableScan{subtask: s, step: i, table: table, passed: map[string][]record.Record{}}
 	if err := table.StartBackfill(s.opts.Plan.Steps[i].Backfill.Recomputed, &t.rows); err != nil {
 		return err
 	}
@@ -81,7 +83,7 @@ func (t *tableScan) follow(routes []backfill.Route, b *record.Batch) error {
 
 func (t *tableScan) take(route backfill.Route, b *record.Batch) error {
 	if len(route.Next) == 0 {
-		if t.settleDeletions(b, route.Tombstones); len(b.Records) == 0 {
+		if t.settleDeletions(b, route); len(b.Records) == 0 {
 			return nil
 		}
 		return t.subtask.process(route.Step, b)
@@ -92,19 +94,26 @@ func (t *tableScan) take(route backfill.Route, b *record.Batch) error {
 	if st.repeats = false; err != nil {
 		return err
 	}
+	name := t.subtask.opts.Plan.Steps[route.Step].Name
+	t.passed[name] = b.Records
+	defer delete(t.passed, name)
 	return t.follow(route.Next, b)
 }
 
-// settleDeletions removes the deletions from b. If they are wanted, it adds one for each scanned key
-// that has no row in b. The steps of a route keep the keys and the order of their records.
-func (t *tableScan) settleDeletions(b *record.Batch, wanted bool) {
+// settleDeletions removes the deletions from b. If the route wants them, it adds one for each key
+// that the topic may have and b lacks. The steps of a route keep the keys and the order of records.
+func (t *tableScan) settleDeletions(b *record.Batch, route backfill.Route) {
+	candidates := t.rows.Records
+	if route.Within != "" {
+		candidates = t.passed[route.Within]
+	}
 	rest, deletion := b.Records, t.table.Deletion()
-	b.Records = make([]record.Record, 0, len(t.rows.Records))
-	for _, r := range t.rows.Records {
+	b.Records = make([]record.Record, 0, len(candidates))
+	for _, r := range candidates {
 		if r.Value = deletion; len(rest) > 0 && bytes.Equal(rest[0].Key, r.Key) {
 			r, rest = rest[0], rest[1:]
 		}
-		if wanted || !bytes.Equal(r.Value, deletion) {
+		if route.Tombstones || !bytes.Equal(r.Value, deletion) {
 			b.Records = append(b.Records, r)
 		}
 	}

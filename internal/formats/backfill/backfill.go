@@ -27,6 +27,9 @@ type Sink struct {
 	From string `json:"from"`
 	// Tombstones is true if the topic may have rows that the sink no longer writes.
 	Tombstones bool `json:"tombstones,omitempty"`
+	// Within is the last unchanged operator that all former rows of the topic have passed, or "".
+	// A key whose row does not pass it gets no tombstone.
+	Within string `json:"within,omitempty"`
 }
 
 // Computes reports whether the operator is one of w.Readers. w may be nil.
@@ -63,4 +66,6 @@ type Route struct {
 	Repeats bool
 	// Tombstones is true if the step needs a deletion for each scanned key that has no row here.
 	Tombstones bool
+	// Within is Sink.Within. It names an earlier step of the route.
+	Within string
 }

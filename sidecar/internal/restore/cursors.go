@@ -29,7 +29,7 @@ func (a *attempt) checkLoss(from stored.State, list []topology.Transition) error
 	for _, t := range list {
 		for _, c := range t.Changes {
 			if c.Warning {
-				a.Settings.Logger.Warn("a change leaves results incomplete", "operator", c.Operator, "detail", c.Reason)
+				a.Settings.Logger.Warn("a change misses or repeats results", "operator", c.Operator, "detail", c.Reason)
 			}
 		}
 	}

@@ -2,10 +2,8 @@ package migrate
 
 import (
 	"fmt"
-	"slices"
 	"time"
 
-	"github.com/weirstream/weir/internal/formats/backfill"
 	"github.com/weirstream/weir/internal/formats/stepname"
 	"github.com/weirstream/weir/topology/internal/blueprint"
 	"github.com/weirstream/weir/topology/internal/dag"
@@ -120,55 +118,13 @@ func (p *backfillPlanner) sameStreamSide(was, is *blueprint.OperatorBlueprint) b
 	wasLeft, _ := joinSides(was)
 	left, _ := joinSides(is)
 	inputs := &paths{from: p.before, to: p.now, stopAtAggregates: true}
+	if len(was.Kept) > 0 && prunedNeed(&blueprint.OperatorBlueprint{Kept: was.Kept[:1]}, is) != "" {
+		return false // the held records lack a field, and the scan replaces only the table
+	}
 	return was.Key == is.Key && was.StateArgs[dag.InputArg] == is.StateArgs[dag.InputArg] && inputs.sameInputs(wasLeft, left)
 }
 
 func keepHeldRecords(_, _ time.Time) verb.Migration {
 	queue := keyed.QueueTable().Name
 	return verb.Migration{Value: func(e verb.Entry) ([]byte, bool, error) { return e.Value, e.Table == queue, nil }}
-}
-
-// sink adds an input of a sink to the backfill, unless its topic has the right rows already.
-func (p *backfillPlanner) sink(k *blueprint.SinkBlueprint, from string) error {
-	table := tableOf(p.now, from)
-	if p.tables[table] == emptyTable || p.written(k.Topic, from) {
-		return nil
-	}
-	t, former := transitionTo(p.list, table), writtenTo(p.before, k.Topic)
-	report := func(fate Fate, warning bool, reason string, args ...any) {
-		t.Changes = append(t.Changes, Change{Operator: k.Name, Fate: fate, Warning: warning, Reason: fmt.Sprintf(reason, args...)})
-	}
-	replaces := slices.ContainsFunc(former, func(was string) bool { return p.sameTable(was, from) })
-	shared := len(writtenTo(p.now, k.Topic)) > 1
-	switch {
-	case replaces && shared && p.tables[table] == recomputedTable:
-		return fmt.Errorf("a tombstone of %s could delete a row that another input has written to the topic %s", from, k.Topic)
-	case replaces && shared:
-		report(Kept, true, "the topic %s has several inputs, so a row of %s is written only when it changes; "+
-			"to write all rows, use a topic for each input", k.Topic, from)
-		return nil
-	case replaces:
-		report(Computed, false, "the topic %s is rewritten from the rows of %s, with a tombstone for each key without a result",
-			k.Topic, p.scan(from))
-	default:
-		report(Computed, false, "the topic %s is filled from the rows of %s", k.Topic, p.scan(from))
-	}
-	if !replaces && !shared && len(former) > 0 {
-		report(Kept, true, "the topic %s keeps the keys that only its former input %s had; to avoid that, write to a new topic",
-			k.Topic, former[0])
-	}
-	p.work.Sinks = append(p.work.Sinks, backfill.Sink{Name: k.Name, From: from, Tombstones: replaces})
-	return nil
-}
-
-// written reports whether the stored pipeline has written all rows of a stream to a topic.
-func (p *backfillPlanner) written(topic, stream string) bool {
-	for _, k := range p.before.Sinks {
-		for _, was := range k.From {
-			if k.Topic == topic && p.before.Backfill.Sink(k.Name, was) == nil && p.sameRows(was, stream) {
-				return true
-			}
-		}
-	}
-	return false
 }

@@ -1,0 +1,92 @@
+package oracle
+
+import (
+	"fmt"
+	"math/rand/v2"
+	"strings"
+	"testing"
+
+	"github.com/weirstream/weir/topology"
+)
+
+const deliveredSink = `to_out: {from: out, topic: out, deliver: {url: "http://127.0.0.1:1/"}}`
+
+// compareStored compares a pipeline with the stored form of another.
+func compareStored(t *testing.T, before, now string) []topology.Transition {
+	t.Helper()
+	stored, err := topology.ParseBlueprint([]byte(compile(t, before).Blueprint().Text()))
+	must(t, err)
+	return topology.Compare(stored, compile(t, now).Blueprint(), func(string) bool { return false })
+}
+
+func TestAnUnchangedPipelineStartsNoBackfill(t *testing.T) {
+	forSeeds(t, 20, func(t *testing.T, random *rand.Rand) {
+		tables := edition{timed: random.IntN(2) == 0, modulus: 3}.edit(random).edit(random)
+		for _, text := range []string{newRandomPipeline(random).String(), tables.String()} {
+			if work := topology.BackfillOf(compareStored(t, text, optimizer(random.IntN(2) == 0, random.IntN(2) == 0)+text)); work != nil {
+				t.Errorf("got the backfill %+v for\n%s", work, text)
+			}
+		}
+	})
+}
+
+func TestABackfillOfASinkWithEffects(t *testing.T) {
+	const (
+		kept, changed = "out: {from: p, filter: v > 1}", "out: {from: p, filter: v > 2}"
+		database      = `to_out: {from: out, topic: out, postgres: {url: "postgres://127.0.0.1:1/d", table: t, key: [id]}}`
+	)
+	for name, c := range map[string]struct {
+		before, now, sink, warning string
+		scans                      bool
+	}{
+		"a changed filter": {kept, changed, deliveredSink, "written only when it changes", false},
+		"a new topic":      {kept, kept, strings.Replace(deliveredSink, "topic: out", "topic: fork", 1), "written only when it changes", false},
+		"a computed table": {countedRows, summedRows, deliveredSink, "delivers every row", true},
+		"upserts":          {kept, changed, database, "", true},
+	} {
+		t.Run(name, func(t *testing.T) {
+			list, warnings := compareStored(t, overTable(c.before, outSink), overTable(c.now, c.sink)), ""
+			for _, transition := range list {
+				for _, change := range transition.Changes {
+					if change.Warning {
+						warnings += change.Reason
+					}
+				}
+			}
+			scans := topology.BackfillOf(list) != nil
+			if scans != c.scans || !strings.Contains(warnings, c.warning) || c.warning == "" && warnings != "" {
+				t.Errorf("scans: %t, warns %q; want %t and %q", scans, warnings, c.scans, c.warning)
+			}
+		})
+	}
+}
+
+func TestAHalfWrittenTopicIsCompletedDespiteDeliver(t *testing.T) {
+	const scaled = "out: {from: p, map: {v: v * %d}}"
+	job := withRows(t, overTable(fmt.Sprintf(scaled, 1), outSink), 2000)
+	stopHalfway(t, job, overTable(fmt.Sprintf(scaled, 2), outSink))
+	must(t, restartAs(t, job, overTable(fmt.Sprintf(scaled, 2), deliveredSink)))
+	must(t, job.Commit(t.Context()))
+	for key, values := range output(t, job, "out").last() {
+		if values[0] != `{"v":4}` {
+			t.Fatalf("key %s has %s", key, values[0])
+		}
+	}
+}
+
+// The key 1 belongs to another group. Another job may write it to the same topic, or the consumers
+// may not be allowed to see it.
+func TestARewrittenTopicGetsNoKeyThatAnUnchangedStepHides(t *testing.T) {
+	for name, steps := range map[string]string{
+		"a filter":       "own: {from: p, filter: g == 0}; out: {from: own, filter: key != '%d'}",
+		"a repeated key": "own: {from: p, key: key, filter: g == 0}; out: {from: own, key: key, filter: key != '%d'}",
+		"a route":        "parts: {from: p, route: {own: g == 0, _rest: true}}; out: {from: parts.own, filter: key != '%d'}",
+	} {
+		t.Run(name, func(t *testing.T) {
+			job := withRows(t, overTable(fmt.Sprintf(steps, 0), outSink), 3)
+			must(t, restartAs(t, job, overTable(fmt.Sprintf(steps, 2), outSink)))
+			must(t, job.Commit(t.Context()))
+			expect(t, "rows", output(t, job, "out"), rows{"0": {`{"g":0,"v":2}`}, "2": {`{"g":0,"v":2}`, "null"}})
+		})
+	}
+}
