@@ -115,8 +115,6 @@ func (l *lowering) output(out *check.Output) {
 	case !r.Updating:
 		projection.setExpr("key", out.Key)
 	default:
-		if sink.setExpr("key", out.Key); !r.Expires {
-			projection.set("table", "false") // a sink cannot change the key of a table
-		}
+		sink.setExpr("key", out.Key)
 	}
 }

@@ -2,6 +2,8 @@ package check
 
 import (
 	"fmt"
+	"slices"
+	"strings"
 
 	"github.com/weirstream/weir/internal/formats/schema"
 	"github.com/weirstream/weir/topology/expression"
@@ -49,6 +51,13 @@ func (c *compilation) sinks() {
 	}
 }
 
+// encodesKey reports whether k has the form that SQL gives the PRIMARY KEY of a sink. It reads only
+// the record's key, which a tombstone has too. The checker of SQL ensures that keys stay distinct.
+func encodesKey(k *dag.KeyChange) bool {
+	other := func(name string) bool { return name != dag.RecordKey }
+	return k != nil && strings.HasPrefix(k.Program.Source(), "sql(") && !slices.ContainsFunc(k.Program.Names(), other)
+}
+
 func (c *compilation) sinkInput(path string, s written.SinkSpec, f format.Format, in *format.Shape, node *dag.SinkNode) {
 	if s.Format == "" {
 		f = in.Format
@@ -56,7 +65,8 @@ func (c *compilation) sinkInput(path string, s written.SinkSpec, f format.Format
 			f = format.JSON
 		}
 	}
-	if in.Table && s.Key != "" && s.Key != dag.RecordKey {
+	key := c.keyChange(path, s.Key, in)
+	if in.Table && s.Key != "" && s.Key != dag.RecordKey && !encodesKey(key) {
 		c.fault(path+".key", "the sink writes a table, whose tombstones would not get the new key; %s", asStream)
 	}
 	if in.Table && !node.Encoding.KeepsKeysTogether() {
@@ -66,7 +76,7 @@ func (c *compilation) sinkInput(path string, s written.SinkSpec, f format.Format
 	if err != nil {
 		c.fault(path+".format", "%v", err)
 	}
-	input := dag.SinkInput{Key: c.keyChange(path, s.Key, in), Shape: *in, Format: f, Encode: encoder != nil}
+	input := dag.SinkInput{Key: key, Shape: *in, Format: f, Encode: encoder != nil}
 	keyed := *in
 	if input.Key != nil {
 		keyed.Key = row.Column{} // the name of the former key

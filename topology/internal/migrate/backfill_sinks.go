@@ -6,6 +6,7 @@ import (
 
 	"github.com/weirstream/weir/internal/formats/backfill"
 	"github.com/weirstream/weir/topology/internal/blueprint"
+	"github.com/weirstream/weir/topology/internal/dag"
 )
 
 // sink adds an input of a sink to the backfill, unless its topic has the right rows already.
@@ -17,6 +18,8 @@ func (p *backfillPlanner) sink(k *blueprint.SinkBlueprint, from string) error {
 	replaces := slices.ContainsFunc(writtenTo(p.before, k.Topic), func(was string) bool { return p.sameTable(was, from) })
 	shared := len(writtenTo(p.now, k.Topic)) > 1
 	switch {
+	case p.misreadsFormerKeys(k, table):
+		return fmt.Errorf("the key of the sink %s cannot be computed from the former keys of %s", k.Name, blueprint.OwnerOf(table))
 	case replaces && shared && p.tables[table] == recomputedTable:
 		return fmt.Errorf("a tombstone of %s could delete a row that another input has written to the topic %s", from, k.Topic)
 	case replaces && shared:
@@ -66,6 +69,16 @@ func (p *backfillPlanner) written(topic, stream string) bool {
 		}
 	}
 	return false
+}
+
+// misreadsFormerKeys reports whether a sink computes its key from that of a table whose key has
+// changed. The tombstone of a former key could then delete a new row.
+func (p *backfillPlanner) misreadsFormerKeys(k *blueprint.SinkBlueprint, table string) bool {
+	was := p.before.Operator(blueprint.OwnerOf(transitionTo(p.list, table).From))
+	if p.tables[table] != recomputedTable || was == nil || was.Key == p.now.Operator(blueprint.OwnerOf(table)).Key {
+		return false
+	}
+	return slices.ContainsFunc(p.now.Graph.Sinks, func(s dag.SinkNode) bool { return s.Name == k.Name && s.Inputs[0].Key != nil })
 }
 
 // halfWritten reports whether an unfinished backfill writes to a topic.
