@@ -15,8 +15,9 @@ func likeFirst(args []Arg) (types.Type, error) { return args[0].Type, nil }
 
 // unify converts all arguments to their common type, and returns it.
 func unify(args []Arg) (types.Type, error) {
-	common, ok := types.Of(types.Null), false
+	common := types.Of(types.Null)
 	for _, a := range args {
+		var ok bool
 		if common, ok = types.Common(common, a.Type); !ok {
 			return common, errTypes
 		}

@@ -148,6 +148,7 @@ func (ctx *OperatorContext) openTable(kind string, specs []verb.TableSpec, name 
 	return tables.Checked(t, spec, ctx.Groups, ctx.Owns), nil
 }
 
+// Build returns the operator that sets the key, for one subtask.
 func (k *KeyChange) Build(ctx OperatorContext) (Operator, error) {
 	f := NewFrame(k.Scope, ctx)
 	rekey := ctx.pruning(&step.Rekey{Frame: f, Key: ctx.setup.KeyRules.Program(k.Program)})

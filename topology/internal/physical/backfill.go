@@ -34,9 +34,10 @@ func (p *Plan) SetBackfill(work *backfill.Work) error {
 func (p *Plan) scanRoutes(stream string, targets []Target) (routes []backfill.Route, err error) {
 	for _, t := range targets {
 		var found []backfill.Route
-		if t.Kind == ToStep {
+		switch t.Kind {
+		case ToStep:
 			found, err = p.routeThrough(stream, t.Index)
-		} else if t.Kind == ToEdge {
+		case ToEdge:
 			if found, err = p.scanRoutes(stream, p.Edges[t.Index].Out); len(found) > 0 {
 				err = fmt.Errorf("the backfill cannot reach %s, because an edge precedes it", p.Steps[found[0].Step].Name)
 			}

@@ -127,7 +127,7 @@ func cast(e *check.Expr) body {
 	return func(args []row.Value) (row.Value, error) {
 		v, err := castValue(args[0], e.Args[0].Type, e.Type)
 		if err != nil && e.Name == "TRY_CAST" {
-			return null, nil //nolint:nilerr // the meaning of TRY_CAST
+			return null, nil // the meaning of TRY_CAST
 		}
 		return v, err
 	}

@@ -84,12 +84,14 @@ func keyParts(t *table, key []byte) (parts [][]byte) {
 			return errOtherKey
 		})
 	case key[0] == '[' && len(t.key) > 1:
+		var elements [][]byte
 		err = lazyjson.Elements(key, func(element []byte) error {
-			if parts = append(parts, element); len(parts) > len(t.key) {
+			if elements = append(elements, element); len(elements) > len(t.key) {
 				return errOtherKey
 			}
 			return nil
 		})
+		parts = elements
 	default:
 		parts = [][]byte{key}
 	}
