@@ -5,12 +5,12 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"os"
 	"regexp"
 	"strings"
 
 	"go.yaml.in/yaml/v3"
 
+	"github.com/weirstream/weir/internal/formats/envref"
 	"github.com/weirstream/weir/internal/formats/textfile"
 	"github.com/weirstream/weir/internal/report/nearest"
 	"github.com/weirstream/weir/internal/sql/syntax"
@@ -198,10 +198,10 @@ func (d *document) text(n *yaml.Node, path string) (string, bool) {
 		d.fault(n, path, "holds %s, expected a single value", kind(n))
 		return "", false
 	}
-	text, err := expand(n.Value)
+	text, err := envref.Expand(n.Value)
 	if err != nil {
 		d.fault(n, path, "%v", err)
-		if !errors.Is(err, errVariable) {
+		if !errors.Is(err, envref.ErrSyntax) {
 			d.markUnresolved(len(d.faults) - 1)
 		}
 		return "", false
@@ -224,34 +224,4 @@ func (d *document) texts(n *yaml.Node, path string) ([]string, bool) {
 		list, all = append(list, text), all && ok
 	}
 	return list, all
-}
-
-var (
-	variable    = regexp.MustCompile(`\$?\$\{[^}]*\}`)
-	variableIn  = regexp.MustCompile(`^\$\{([A-Za-z_][A-Za-z0-9_]*)(:[^}]*)?\}$`)
-	errVariable = errors.New("expected ${NAME} or ${NAME:default}; $${ stands for ${ itself")
-)
-
-// expand replaces ${NAME} and ${NAME:default} by the environment's values; $${ stands for ${ itself.
-func expand(text string) (string, error) {
-	var fault error
-	out := variable.ReplaceAllStringFunc(text, func(ref string) string {
-		if strings.HasPrefix(ref, "$$") {
-			return ref[1:]
-		}
-		m := variableIn.FindStringSubmatch(ref)
-		if m == nil {
-			fault = fmt.Errorf("%s is not a valid variable reference, %w", ref, errVariable)
-			return ref
-		}
-		if value, set := os.LookupEnv(m[1]); set {
-			return value
-		}
-		if m[2] == "" {
-			fault = fmt.Errorf("environment variable %s is not set; set it, or give a default with ${%s:value}", m[1], m[1])
-			return ref
-		}
-		return m[2][1:]
-	})
-	return out, fault
 }

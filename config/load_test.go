@@ -10,6 +10,8 @@ import (
 	"time"
 
 	"github.com/spf13/pflag"
+
+	"github.com/weirstream/weir/internal/formats/envref"
 )
 
 const small = `version: 1
@@ -137,7 +139,7 @@ func TestVariables(t *testing.T) {
 		"${WEIR_TEST_TOPIC}": "real", "x-${WEIR_TEST_TOPIC:y}-z": "x-real-z", "${WEIR_TEST_UNSET:dflt}": "dflt",
 		"${WEIR_TEST_UNSET:}": "", "$${WEIR_TEST_TOPIC}": "${WEIR_TEST_TOPIC}", "$5": "$5",
 	} {
-		if got, err := expand(text); err != nil || got != want {
+		if got, err := envref.Expand(text); err != nil || got != want {
 			t.Errorf("expand(%s) = %q, %v, want %q", text, got, err, want)
 		}
 	}

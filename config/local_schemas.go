@@ -8,6 +8,7 @@ import (
 
 	"go.yaml.in/yaml/v3"
 
+	"github.com/weirstream/weir/internal/formats/envref"
 	"github.com/weirstream/weir/internal/formats/schema/registry"
 	"github.com/weirstream/weir/topology/verb"
 )
@@ -61,7 +62,7 @@ func (l *Local) anchorSchemaFiles() error {
 				return fmt.Errorf("%s: %w", at, err)
 			}
 			n := l.doc.nodes[at]
-			n.Value, n.Tag, n.Style = variable.ReplaceAllString(path, "$$$0"), "!!str", yaml.DoubleQuotedStyle
+			n.Value, n.Tag, n.Style = envref.Pattern.ReplaceAllString(path, "$$$0"), "!!str", yaml.DoubleQuotedStyle
 		}
 	}
 	return nil

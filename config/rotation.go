@@ -9,6 +9,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/weirstream/weir/internal/formats/envref"
 	"github.com/weirstream/weir/internal/remote/secret"
 	"github.com/weirstream/weir/internal/remote/tracing"
 )
@@ -81,7 +82,7 @@ func (c *Config) Credentials() secret.Inventory {
 		return all
 	}
 	value := func(path string) string {
-		text, _ := expand(c.doc.written(path)) // a valid configuration has all variables
+		text, _ := envref.Expand(c.doc.written(path)) // a valid configuration has all variables
 		return text
 	}
 	for _, path := range slices.Sorted(maps.Keys(c.doc.nodes)) {

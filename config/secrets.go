@@ -10,6 +10,7 @@ import (
 
 	"go.yaml.in/yaml/v3"
 
+	"github.com/weirstream/weir/internal/formats/envref"
 	"github.com/weirstream/weir/topology/verb"
 )
 
@@ -48,8 +49,8 @@ func (d *document) secret(n *yaml.Node, path string) string {
 
 // secretText is text with errors that quote no part of the value.
 func (d *document) secretText(n *yaml.Node, path string) (string, bool) {
-	if _, err := expand(n.Value); errors.Is(err, errVariable) {
-		d.fault(n, path, "has an invalid variable reference, %v", errVariable)
+	if _, err := envref.Expand(n.Value); errors.Is(err, envref.ErrSyntax) {
+		d.fault(n, path, "has an invalid variable reference, %v", envref.ErrSyntax)
 		return "", false
 	}
 	return d.text(n, path)
@@ -80,7 +81,7 @@ func (d *document) dropAbsentSecrets() (warnings []Fault) {
 }
 
 func namesMissingFile(n *yaml.Node) bool {
-	name, err := expand(n.Value)
+	name, err := envref.Expand(n.Value)
 	if err != nil || name == "" {
 		return false
 	}

@@ -7,6 +7,7 @@ import (
 
 	"go.yaml.in/yaml/v3"
 
+	"github.com/weirstream/weir/internal/formats/envref"
 	"github.com/weirstream/weir/topology"
 )
 
@@ -30,7 +31,7 @@ func (d *document) lint(c *Config, members map[string][]string) []Fault {
 // because YAML often needs the quotes around ${NAME}.
 func (d *document) quoted(path string) bool {
 	n := d.nodes[path]
-	return n != nil && n.Style&(yaml.SingleQuotedStyle|yaml.DoubleQuotedStyle) != 0 && !variable.MatchString(n.Value)
+	return n != nil && n.Style&(yaml.SingleQuotedStyle|yaml.DoubleQuotedStyle) != 0 && !envref.Pattern.MatchString(n.Value)
 }
 
 // written returns the value at path with its variables not yet replaced.
