@@ -45,6 +45,9 @@ func (c *checker) from(name string, s *syntax.Select) *input {
 	return in
 }
 
+// maxBranches limits Facts.branches, which can double with each view.
+const maxBranches = 1000
+
 // union checks UNION ALL. Each branch is named after its input.
 func (c *checker) union(name string, branches []*syntax.Select) *Relation {
 	r := &Relation{Name: name, Pos: branches[0].Pos}
@@ -54,8 +57,11 @@ func (c *checker) union(name string, branches []*syntax.Select) *Relation {
 		if branch == nil {
 			return nil
 		}
-		r.Union = append(r.Union, branch)
+		r.Union, r.branches = append(r.Union, branch), r.branches+max(branch.branches, 1)
 		switch first := r.Union[0]; {
+		case r.branches > maxBranches:
+			c.Errorf(s.Pos, "with the views written out, UNION ALL has more than %d branches; split the job at a topic", maxBranches)
+			return nil
 		case branch.Updating:
 			c.Unsupported(s.Pos, "UNION ALL of rows that change", "merge the streams first, and group them afterwards")
 		case branch.Timed != first.Timed:

@@ -68,6 +68,7 @@ func (c *checker) group(r *Relation, in *input, keys []*Expr, group Group) {
 		group.TTL = connector.Forever
 	}
 	r.Facts = Facts{Updating: group.Window == nil, Timed: in.Timed, Expires: group.TTL != "" && group.TTL != connector.Forever}
+	r.branches = in.branches
 	group.Key, r.Key = g.key(r, keys)
 	g.columns(r.Columns)
 	if having := r.Query.Having; having != nil {
@@ -80,8 +81,36 @@ func (c *checker) group(r *Relation, in *input, keys []*Expr, group Group) {
 	for _, field := range slices.Sorted(maps.Keys(g.aggregates)) {
 		group.Aggregates = append(group.Aggregates, g.aggregates[field])
 	}
+	group.saveInputKey()
 	r.Query.Group = &group
 	c.project(r, append(available, r.Key...))
+}
+
+// saveInputKey sets Inputs if an aggregate reads the key of its input record. The operator replaces
+// that key by the key of the group before it computes the arguments.
+func (g *Group) saveInputKey() {
+	if !slices.ContainsFunc(g.Aggregates, func(a Aggregate) bool { return a.Argument != nil && readsKey(a.Argument) }) {
+		return
+	}
+	input := func(field string, e *Expr) *Expr {
+		g.Inputs = append(g.Inputs, Column{Field: field, Value: e})
+		return stored(e, Field, field)
+	}
+	var parts []*Expr
+	for i, part := range g.Key.Args {
+		parts = append(parts, input(fmt.Sprint("key$", i+1), part))
+	}
+	g.Key = newExpr(Call, "ROW", g.Key.Type, parts...)
+	g.Key.Pos = g.Pos
+	for i, a := range g.Aggregates {
+		if a.Argument != nil {
+			g.Aggregates[i].Argument = input(a.Field, a.Argument)
+		}
+	}
+}
+
+func readsKey(e *Expr) bool {
+	return e.Op == Part && e.Name == "KEY" || slices.ContainsFunc(e.Args, readsKey)
 }
 
 // windowColumns makes the bounds of w available, and returns the new event time.

@@ -37,6 +37,9 @@ type Facts struct {
 	Timed bool
 	// Expires is true behind GROUP BY with a TTL. Such a table does not store its old rows.
 	Expires bool
+
+	// branches counts the branches of UNION ALL behind the relation, with all views written out.
+	branches int
 }
 
 // Column is a column of a relation.
@@ -71,6 +74,8 @@ type Query struct {
 // Group is GROUP BY or DISTINCT.
 type Group struct {
 	Pos syntax.Pos
+	// Inputs, if there are any, replace the fields of a record before Key and Aggregates read it.
+	Inputs []Column
 	// Key is a ROW, whose parts are sorted by their texts.
 	Key *Expr
 	// Aggregates are sorted by their fields.

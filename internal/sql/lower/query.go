@@ -65,6 +65,12 @@ func (l *lowering) project(s *stream, r *check.Relation) section {
 func (l *lowering) group(s *stream, r *check.Relation) {
 	const role = "group"
 	g, in := r.Query.Group, r.Query.Input
+	if g.Inputs != nil {
+		inputs := l.operator(s, r, "inputs", g.Pos, describe(in.Facts)).sub("map")
+		for _, c := range g.Inputs {
+			inputs.setExpr(c.Field, c.Value)
+		}
+	}
 	o := l.operator(s, r, role, g.Pos, describe(r.Facts)+"; "+l.bound(r))
 	s.tombstones = false
 	if name := o.key.Value; name != itemName(r.Name)+"-"+role && l.Local == nil {
