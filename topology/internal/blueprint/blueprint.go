@@ -94,6 +94,8 @@ type SinkBlueprint struct {
 	Format string   `json:"format"`
 	// Deliver is true if the sink delivers. The endpoint may change, and is not stored.
 	Deliver bool `json:"deliver,omitempty"`
+	// TableKey is the key expression of a sink that writes a table, if it has one.
+	TableKey string `json:"table_key,omitempty"`
 }
 
 // Of describes g.
@@ -114,9 +116,18 @@ func Of(g *dag.Graph) *Blueprint {
 	}
 	for i := range g.Sinks {
 		s := &g.Sinks[i]
-		b.Sinks = append(b.Sinks, SinkBlueprint{s.Name, s.Topic, s.From, s.FormatName(), s.Deliver != nil})
+		b.Sinks = append(b.Sinks, SinkBlueprint{s.Name, s.Topic, s.From, s.FormatName(), s.Deliver != nil, tableKey(s)})
 	}
 	return b
+}
+
+func tableKey(s *dag.SinkNode) string {
+	for _, in := range s.Inputs {
+		if in.Shape.Table && in.Key != nil {
+			return in.Key.Program.Source()
+		}
+	}
+	return ""
 }
 
 // appendBlueprints appends the descriptions of o and of its stages.
