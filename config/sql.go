@@ -1,6 +1,7 @@
 package config
 
 import (
+	"fmt"
 	"path/filepath"
 	"slices"
 	"strings"
@@ -29,6 +30,18 @@ func isScript(name string) bool { return strings.EqualFold(filepath.Ext(name), "
 func (s *script) fault(e syntax.Error) Fault {
 	line, column := s.text.Position(e.Pos)
 	return Fault{Place: s.name, Line: line, Column: column, Message: e.Message, Excerpt: s.text.Excerpt(e.Pos)}
+}
+
+// places returns topology.Spec.Places. s may be nil.
+func (s *script) places() map[string]string {
+	if s == nil {
+		return nil
+	}
+	places := map[string]string{}
+	for name, line := range s.pipeline.Lines {
+		places[name] = fmt.Sprintf("%s:%d", s.name, line)
+	}
+	return places
 }
 
 // lowerScript returns the top-level mapping for a script, or nil after an error.

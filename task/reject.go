@@ -66,7 +66,7 @@ func (s *Subtask) applyPolicy(chain int, name string, rejection topology.Rejecti
 		return s.deliver(chain, rejection.To, &dead)
 	}
 	err := recordError(s.opts.Plan, name, r, cause)
-	err.Overridden = rejection.Overridden
+	err.Overridden, err.Place = rejection.Overridden, s.opts.Plan.Place(name)
 	return err
 }
 

@@ -83,6 +83,8 @@ type RecordError struct {
 	Cause         error
 	// Overridden is true if an operator sets on_error to fail, and the source does not.
 	Overridden bool
+	// Place is the line of the operator in a SQL script, as in job.sql:12, or empty.
+	Place string
 }
 
 // Error names the record, what is wrong with it, and what may be done.
@@ -107,6 +109,9 @@ func (e *RecordError) text(cause string) string {
 		fix = "fix the dead-letter topic, or name another one"
 	} else if errors.As(e.Cause, new(deadletter.LateError)) {
 		fix = "on_late of its source is fail: set it to dead_letter or drop; a greater time.disorder helps only records that are read later"
+	}
+	if e.Place != "" {
+		where, fix = e.Place+": "+where, fix+"; in CREATE TABLE, the policies are the options 'weir.on_error' and 'weir.on_late'"
 	}
 	return fmt.Sprintf("%s cannot be processed: %s; %s; the next start comes to this record again", where, cause, fix)
 }

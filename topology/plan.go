@@ -180,3 +180,6 @@ func (p *Plan) Blueprint() *Blueprint {
 func (p *Plan) KeepSourceNames(positions []record.Position) {
 	p.inner().KeepSourceNames(positions)
 }
+
+// Place returns where a SQL script defines the owner of a step, as in job.sql:12, or "".
+func (p *Plan) Place(step string) string { return p.inner().Place(step) }

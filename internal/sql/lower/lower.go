@@ -38,6 +38,8 @@ type Local struct {
 // Pipeline is a lowered script.
 type Pipeline struct {
 	Document
+	// Lines has the line in the script of each source, operator and sink, by name.
+	Lines map[string]int
 	// Sources are in the order of their first use.
 	Sources []Source
 	// Probes has, with Options.Local, an entry for each aggregate without GROUP BY. Inputs come first.
@@ -76,7 +78,7 @@ type stream struct {
 
 // Lower returns the pipeline for some outputs of a script, or nil if it has reported an error.
 func Lower(o Options, report *syntax.Report) *Pipeline {
-	p := &Pipeline{Document: Document{
+	p := &Pipeline{Lines: map[string]int{}, Document: Document{
 		Root: &yaml.Node{Kind: yaml.MappingNode}, Given: map[string]*yaml.Node{}, positions: map[string]syntax.Pos{}, report: report,
 	}}
 	l := lowering{Options: o, Pipeline: p, root: section{doc: &p.Document, value: p.Root}, built: map[*check.Relation]stream{}}
@@ -138,6 +140,7 @@ func (l *lowering) add(to, rival section, name string, at syntax.Pos, about stri
 	}
 	item := to.at(at).sub(unique)
 	line, _ := l.Text.Position(at)
+	l.Lines[unique] = line
 	item.key.HeadComment = fmt.Sprintf("line %d: %s", line, about)
 	return item
 }

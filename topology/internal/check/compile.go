@@ -23,7 +23,7 @@ func Compile(r *dag.Registry, spec written.Spec) (*dag.Graph, []written.Fault) {
 
 func compile(r *dag.Registry, spec written.Spec, resolver *schemas.Resolver) (*dag.Graph, []written.Fault) {
 	c := compilation{
-		spec: spec, graph: &dag.Graph{Job: spec.Job, Verbs: r, Catalog: resolver.Catalog}, schemas: resolver,
+		spec: spec, graph: &dag.Graph{Job: spec.Job, Verbs: r, Catalog: resolver.Catalog, Places: spec.Places}, schemas: resolver,
 		streams: map[string]*format.Shape{},
 	}
 	resolver.Errorf = c.errorf

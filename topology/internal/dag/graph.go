@@ -29,6 +29,8 @@ type Graph struct {
 	// The remaining fields are for the compiler, and are not public API.
 
 	Verbs *Registry
+	// Places are those of the spec.
+	Places map[string]string
 	// Catalog is nil if the graph was compiled without schemas.
 	Catalog *serde.Catalog
 	// LacksSecrets is true if Spec.SkipSecrets has left a secret unread.

@@ -20,7 +20,11 @@ func (g *Graph) UnseenFields() []string {
 	}
 	for i := range g.Operators {
 		o := &g.Operators[i]
-		messages = appendUnseen(messages, "operators."+o.Name, o.Key.scopeOrNil(), o.Scope)
+		path := "operators." + o.Name
+		if place := g.Places[o.Name]; place != "" {
+			path += " (" + place + ")"
+		}
+		messages = appendUnseen(messages, path, o.Key.scopeOrNil(), o.Scope)
 		if o.Sides != nil {
 			read := o.Scope.Sides()
 			messages = appendUnseen(messages, "operators."+o.Name+" (left)", read[verb.Left])

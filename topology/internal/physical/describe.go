@@ -275,3 +275,12 @@ func nodeID(name string) string {
 		return '_'
 	}, name)
 }
+
+// Place returns where a SQL script defines the owner of a step, or "".
+func (p *Plan) Place(step string) string {
+	if p.KeyRules == nil {
+		return ""
+	}
+	owner, _, _ := strings.Cut(step, ".")
+	return p.KeyRules.Graph.Places[owner]
+}
