@@ -72,7 +72,7 @@ func toDouble(v row.Value, to types.Type) (row.Value, error) {
 		return finite(v.Float())
 	}
 	f, err := strconv.ParseFloat(string(v.Text()), 64)
-	if err != nil {
+	if err != nil || bytes.ContainsRune(v.Text(), '_') { // ParseFloat takes the digit separators of Go
 		return null, cannotRead(v, to)
 	}
 	return finite(f)
