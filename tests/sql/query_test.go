@@ -48,3 +48,37 @@ func TestQueries(t *testing.T) {
 		return ask(t, d.Input, files, query.Options{Final: d.Cmd == "final"})
 	})
 }
+
+func TestExplainHidesSecrets(t *testing.T) {
+	for _, option := range []string{
+		"'weir.postgres.url' = 'host=localhost password=hunter2'", "'weir.password' = 'hunter2'",
+		"'json.url' = 'http://localhost/?token=hunter2'",
+	} {
+		script := strings.Replace(totals, "'topic' = 'copies'", "'topic' = 'copies', "+option, 1)
+		got := ask(t, script+"EXPLAIN INSERT INTO copies SELECT n FROM orders", nil, query.Options{})
+		if strings.Contains(got, "hunter2") || !strings.Contains(got, "topic: copies") {
+			t.Errorf("%s:\n%s", option, got)
+		}
+	}
+}
+
+func TestATopicMayComeFromTheEnvironment(t *testing.T) {
+	t.Setenv("STAGE", "test")
+	read := func(name string) (*query.Input, error) {
+		return query.ReadFile(name, strings.NewReader(`{"shop":"`+name+`"}`), quiet)
+	}
+	script := strings.Replace(totals, "'orders'", "'${STAGE}-orders'", 1) + "SELECT shop FROM orders"
+	if got := ask(t, script, nil, query.Options{Topic: read}); !strings.Contains(got, "test-orders") {
+		t.Error(got)
+	}
+}
+
+func TestUnionsCannotMultiplyRecordsWithoutBound(t *testing.T) {
+	script := totals + "CREATE VIEW v0 AS SELECT 1 x FROM orders;"
+	for i := range 40 {
+		script += fmt.Sprintf("CREATE VIEW v%d AS SELECT 1 x FROM v%d UNION ALL SELECT 1 x FROM v%[2]d;", i+1, i)
+	}
+	if got := ask(t, script+"EXPLAIN SELECT x FROM v40", nil, query.Options{}); !strings.Contains(got, "1000 branches") {
+		t.Errorf("%.200s", got)
+	}
+}

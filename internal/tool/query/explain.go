@@ -39,14 +39,21 @@ func (s *session) explain() error {
 	return err
 }
 
+// plainKeys are the keys of sources and sinks that hold no secret.
+var plainKeys = []string{
+	"topic", "topic_pattern", "start", "on_error", "dead_letter", "time", "on_late", "late_topic", "schema", "key_schema",
+	"decimals", "timestamp", "partitioner",
+	"postgres.table", "postgres.key", "postgres.create", "postgres.rejects", "postgres.batch", "postgres.timeout",
+}
+
 // mayBeSecret reports false only for the keys that are known to hold no secret.
 func mayBeSecret(path, value string) bool {
 	parts := strings.Split(path, ".")
 	switch {
-	case strings.Contains(value, "@"): // a URL with a password
+	case strings.Contains(value, "@"), strings.Contains(value, "://") && strings.Contains(value, "?"): // a URL with credentials
 		return true
 	case parts[0] == "sources", parts[0] == "sinks":
-		return parts[2] == "deliver" || strings.HasSuffix(path, ".postgres.url")
+		return !slices.Contains(plainKeys, parts[2]) && !slices.Contains(plainKeys, strings.Join(parts[2:], "."))
 	}
 	return !slices.ContainsFunc(config.Keys(), func(k config.Key) bool {
 		return k.Path == path && !k.Secret || k.Secret && k.FileTwin() == path

@@ -9,6 +9,8 @@ import (
 	"time"
 
 	"github.com/weirstream/weir/config"
+	"github.com/weirstream/weir/internal/formats/envref"
+	"github.com/weirstream/weir/internal/report/notice"
 	"github.com/weirstream/weir/internal/sql/check"
 	"github.com/weirstream/weir/internal/sql/connector"
 	"github.com/weirstream/weir/internal/sql/lower"
@@ -81,13 +83,32 @@ func (s *session) run(ctx context.Context, p *lower.Pipeline, graph *topology.Gr
 	if failed := new(task.RecordError); errors.As(err, &failed) {
 		return nil, s.recordError(p, inputs[failed.Topic], failed)
 	}
-	if skipped := job.Stats(0).Dropped.Load() + job.Stats(0).DeadLetters.Load(); skipped > 0 {
-		s.Warn(fmt.Sprintf("records that were late or had an error are left out: %d", skipped))
-	}
+	s.reportSkipped(p, inputs, &job.Stats(0).Notices)
 	for _, unseen := range graph.UnseenFields() {
 		s.Warn(strings.TrimPrefix(unseen, "operators."))
 	}
 	return job, err
+}
+
+// reportSkipped warns about the records that each step has left out, and shows one of them.
+func (s *session) reportSkipped(p *lower.Pipeline, inputs map[string]*Input, notices *notice.Registry) {
+	const failed = "records with an error"
+	kinds := map[notice.Cause]string{notice.Late: "late records", notice.Dropped: failed, notice.DeadLetter: failed}
+	for _, n := range notices.Read() {
+		if kinds[n.Cause] == "" {
+			continue
+		}
+		text := fmt.Sprintf("%s are left out: %d", kinds[n.Cause], n.Count)
+		if e, _ := notices.TakeExample(n.Node, n.Cause); e != nil {
+			text += "; for example"
+			if e.Source != notice.NoSource && p.Sources[e.Source].Table != nil {
+				in := inputs[p.Sources[e.Source].Name]
+				text += " " + in.place(&in.partitions[e.Partition][e.Offset])
+			}
+			text += ": " + e.Text
+		}
+		s.Warn(text)
+	}
 }
 
 func (s *session) input(t *check.Table) (*Input, error) {
@@ -102,7 +123,11 @@ func (s *session) input(t *check.Table) (*Input, error) {
 	case t.Topic == "" || t.Format == connector.Avro || t.ReadsPosition():
 		s.report.Unsupported(t.Pos, "--brokers with 'topic-pattern', avro-confluent, or the metadata topic or offset", "run a job")
 	default:
-		return s.topic(t.Pos, t.Topic)
+		topic, err := envref.Expand(t.Topic)
+		if err == nil {
+			return s.topic(t.Pos, topic)
+		}
+		s.report.Errorf(t.Pos, "'topic': %v", err)
 	}
 	return nil, s.flush()
 }
