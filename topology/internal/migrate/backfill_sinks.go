@@ -12,8 +12,12 @@ import (
 // sink adds an input of a sink to the backfill, unless its topic has the right rows already.
 func (p *backfillPlanner) sink(k *blueprint.SinkBlueprint, from string) error {
 	table := tableOf(p.now, from)
-	if p.tables[table] == emptyTable || p.written(k.Topic, from) {
+	if p.tables[table] == emptyTable || p.written(k, from) {
 		return nil
+	}
+	if p.changesKey(k, from) {
+		p.warn(k, from, "the key has changed, and the topic %s keeps the rows with the former keys; "+
+			"to avoid that, write to a new topic", k.Topic)
 	}
 	replaces := slices.ContainsFunc(writtenTo(p.before, k.Topic), func(was string) bool { return p.sameTable(was, from) })
 	shared := len(writtenTo(p.now, k.Topic)) > 1
@@ -59,16 +63,25 @@ func (p *backfillPlanner) warn(k *blueprint.SinkBlueprint, from, reason string, 
 	t.Changes = append(t.Changes, Change{Operator: k.Name, Fate: Kept, Warning: true, Reason: fmt.Sprintf(reason, args...)})
 }
 
-// written reports whether the stored pipeline has written all rows of a stream to a topic.
-func (p *backfillPlanner) written(topic, stream string) bool {
+// written reports whether the stored pipeline has written all rows of a stream to the topic of a
+// sink, under the same keys.
+func (p *backfillPlanner) written(sink *blueprint.SinkBlueprint, stream string) bool {
 	for _, k := range p.before.Sinks {
 		for _, was := range k.From {
-			if k.Topic == topic && p.before.Backfill.Sink(k.Name, was) == nil && p.sameRows(was, stream) {
+			if k.Topic == sink.Topic && k.TableKey == sink.TableKey && p.before.Backfill.Sink(k.Name, was) == nil && p.sameRows(was, stream) {
 				return true
 			}
 		}
 	}
 	return false
+}
+
+// changesKey reports whether the topic of a sink has rows of the same table under other keys.
+func (p *backfillPlanner) changesKey(k *blueprint.SinkBlueprint, from string) bool {
+	sameTable := func(was string) bool { return p.sameTable(was, from) }
+	return slices.ContainsFunc(p.before.Sinks, func(was blueprint.SinkBlueprint) bool {
+		return was.Topic == k.Topic && was.TableKey != k.TableKey && slices.ContainsFunc(was.From, sameTable)
+	})
 }
 
 // misreadsFormerKeys reports whether a sink computes its key from that of a table whose key has
