@@ -24,27 +24,46 @@ type Scratch struct {
 // NewScratch creates a directory beside the state of the job, where files of a checkpoint store on
 // the same disk can be hard-linked. If the process cannot write there, it uses os.TempDir.
 func NewScratch(s *settings.Settings) (*Scratch, error) {
-	dir, err := scratchBelow(filepath.Join(s.State.Dir, s.Job))
+	scratch, err := scratchBelow(filepath.Join(s.State.Dir, s.Job))
 	if errors.Is(err, os.ErrPermission) || errors.Is(err, syscall.EROFS) {
-		dir, err = scratchBelow(os.TempDir())
+		scratch, err = scratchBelow(os.TempDir())
 	}
 	if err != nil {
 		return nil, fmt.Errorf("create a scratch directory: %w", err)
+	}
+	return scratch, nil
+}
+
+// scratchBelow makes the directory, and removes what processes left beside it that are gone.
+func scratchBelow(parent string) (*Scratch, error) {
+	if err := os.MkdirAll(parent, 0o755); err != nil {
+		return nil, err
+	}
+	sweepScratch(parent)
+	// Another sweep may remove a new directory before it is locked. Each sweep does so at most once.
+	const tries = 100
+	for try := 1; ; try++ {
+		scratch, err := createLocked(parent)
+		if swept := errors.Is(err, os.ErrNotExist) || errors.Is(err, syscall.EWOULDBLOCK); !swept || try == tries {
+			return scratch, err
+		}
+	}
+}
+
+// createLocked returns a new directory that still exists once it is locked.
+func createLocked(parent string) (*Scratch, error) {
+	dir, err := os.MkdirTemp(parent, scratchPrefix)
+	if err != nil {
+		return nil, err
 	}
 	lock, err := lockDirectory(dir)
 	if err != nil {
 		return nil, errors.Join(err, os.RemoveAll(dir))
 	}
-	return &Scratch{dir, lock}, nil
-}
-
-// scratchBelow makes the directory, and removes what processes left beside it that are gone.
-func scratchBelow(parent string) (string, error) {
-	if err := os.MkdirAll(parent, 0o755); err != nil {
-		return "", err
+	if _, err := os.Stat(dir); err != nil {
+		return nil, errors.Join(err, lock.Close())
 	}
-	sweepScratch(parent)
-	return os.MkdirTemp(parent, scratchPrefix)
+	return &Scratch{dir, lock}, nil
 }
 
 // lockDirectory fails where another process has the lock.

@@ -1,8 +1,10 @@
 package statedir
 
 import (
+	"errors"
 	"os"
 	"path/filepath"
+	"sync"
 	"testing"
 
 	"github.com/weirstream/weir/sidecar/internal/settings"
@@ -37,4 +39,25 @@ func TestScratchOfTheDeadIsSwept(t *testing.T) {
 	if entries, err := os.ReadDir(filepath.Dir(left)); err != nil || len(entries) > 0 {
 		t.Errorf("left: %v, %v", entries, err)
 	}
+}
+
+// A new directory has no lock for a moment, in which another caller takes it for abandoned.
+func TestConcurrentCallersKeepTheirScratch(t *testing.T) {
+	s := &settings.Settings{Job: "job", State: settings.State{Dir: t.TempDir()}}
+	var callers sync.WaitGroup
+	for range 4 {
+		callers.Go(func() {
+			for range 300 {
+				scratch, err := NewScratch(s)
+				if err == nil {
+					err = errors.Join(os.Mkdir(scratch.Path("in"), 0o755), scratch.Close())
+				}
+				if err != nil {
+					t.Error(err)
+					return
+				}
+			}
+		})
+	}
+	callers.Wait()
 }
