@@ -42,6 +42,8 @@ func TestABackfillOfASinkWithEffects(t *testing.T) {
 		"a changed filter": {kept, changed, deliveredSink, "written only when it changes", false},
 		"a new topic":      {kept, kept, strings.Replace(deliveredSink, "topic: out", "topic: fork", 1), "written only when it changes", false},
 		"a computed table": {countedRows, summedRows, deliveredSink, "delivers every row", true},
+		"a moved sink":     {kept, kept, "to_out: {from: out, topic: fork}", "rename the sink", false},
+		"a renamed sink":   {kept, kept, "forked: {from: out, topic: fork}", "", true},
 		"upserts":          {kept, changed, database, "", true},
 	} {
 		t.Run(name, func(t *testing.T) {

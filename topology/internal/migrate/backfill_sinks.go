@@ -32,6 +32,9 @@ func (p *backfillPlanner) sink(k *blueprint.SinkBlueprint, from string) error {
 	case p.delivered(k.Topic) && p.tables[table] == keptTable && !p.halfWritten(k.Topic):
 		p.warn(k, from, "a service receives the topic %s, so a row of %s is written only when it changes; "+
 			"to deliver all rows, rebuild the table", k.Topic, from)
+	case !replaces && p.onlyMoved(k, from):
+		p.warn(k, from, "only its topic has changed, so a row of %s is written only when it changes; "+
+			"to write all rows to %s, rename the sink in the same deployment", from, k.Topic)
 	default:
 		p.fill(k, from, replaces)
 	}
@@ -74,6 +77,14 @@ func (p *backfillPlanner) written(sink *blueprint.SinkBlueprint, stream string) 
 		}
 	}
 	return false
+}
+
+// onlyMoved reports whether a sink has written all rows of a stream to its former topic. It then
+// gets only later changes, so that a job from a savepoint writes the same records as the original.
+func (p *backfillPlanner) onlyMoved(k *blueprint.SinkBlueprint, stream string) bool {
+	return slices.ContainsFunc(p.before.Sinks, func(was blueprint.SinkBlueprint) bool {
+		return was.Name == k.Name && was.TableKey == k.TableKey && p.written(&was, stream)
+	})
 }
 
 // changesKey reports whether the topic of a sink has rows of the same table under other keys.
