@@ -5,8 +5,8 @@ import (
 	"strconv"
 	"time"
 
+	"github.com/weirstream/weir/internal/formats/lazyjson"
 	"github.com/weirstream/weir/record"
-	"github.com/weirstream/weir/topology/lazyjson"
 )
 
 // Row is what an operator keeps for one key. As JSON it is one line:

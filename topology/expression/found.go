@@ -3,7 +3,7 @@ package expression
 import (
 	"slices"
 
-	"github.com/weirstream/weir/topology/lazyjson"
+	"github.com/weirstream/weir/internal/formats/lazyjson"
 )
 
 // AlsoFind makes the frame's scan find further top-level JSON members, and returns the index of each

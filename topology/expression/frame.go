@@ -6,11 +6,11 @@ import (
 
 	"github.com/expr-lang/expr/vm"
 
+	"github.com/weirstream/weir/internal/formats/lazyjson"
 	"github.com/weirstream/weir/record"
 	"github.com/weirstream/weir/topology/format"
 	"github.com/weirstream/weir/topology/internal/function"
 	"github.com/weirstream/weir/topology/internal/sqleval"
-	"github.com/weirstream/weir/topology/lazyjson"
 	"github.com/weirstream/weir/topology/row"
 )
 

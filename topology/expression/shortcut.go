@@ -12,9 +12,9 @@ import (
 
 	"github.com/expr-lang/expr/ast"
 
+	"github.com/weirstream/weir/internal/formats/lazyjson"
 	"github.com/weirstream/weir/topology/format"
 	"github.com/weirstream/weir/topology/internal/function"
-	"github.com/weirstream/weir/topology/lazyjson"
 	"github.com/weirstream/weir/topology/row"
 )
 

@@ -5,10 +5,10 @@ import (
 	"slices"
 	"sync/atomic"
 
+	"github.com/weirstream/weir/internal/formats/lazyjson"
 	"github.com/weirstream/weir/internal/report/nearest"
 	"github.com/weirstream/weir/topology/format"
 	"github.com/weirstream/weir/topology/internal/scalar"
-	"github.com/weirstream/weir/topology/lazyjson"
 )
 
 // fieldWatch records which of the JSON members that a scope reads have occurred in a record. All

@@ -5,8 +5,8 @@ import (
 	"encoding/json"
 	"slices"
 
+	"github.com/weirstream/weir/internal/formats/lazyjson"
 	"github.com/weirstream/weir/topology/internal/decimal"
-	"github.com/weirstream/weir/topology/lazyjson"
 )
 
 // AppendCanonical appends v as JSON in the form that equal values share. There is no space, members

@@ -5,8 +5,8 @@ import (
 	"encoding/binary"
 	"math"
 
+	"github.com/weirstream/weir/internal/formats/lazyjson"
 	"github.com/weirstream/weir/topology/internal/decimal"
-	"github.com/weirstream/weir/topology/lazyjson"
 )
 
 // The functions of this file handle the common values between JSON text and rows without a general

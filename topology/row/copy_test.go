@@ -7,7 +7,7 @@ import (
 	"strconv"
 	"testing"
 
-	"github.com/weirstream/weir/topology/lazyjson"
+	"github.com/weirstream/weir/internal/formats/lazyjson"
 )
 
 func TestIntsAgreeWithStrconv(t *testing.T) {

@@ -3,9 +3,9 @@ package step
 import (
 	"fmt"
 
+	"github.com/weirstream/weir/internal/formats/lazyjson"
 	"github.com/weirstream/weir/record"
 	"github.com/weirstream/weir/topology/expression"
-	"github.com/weirstream/weir/topology/lazyjson"
 )
 
 // Validator rejects records whose value is not valid JSON, and removes a byte order mark.

@@ -6,8 +6,8 @@ import (
 	"strconv"
 	"unicode/utf8"
 
+	"github.com/weirstream/weir/internal/formats/lazyjson"
 	"github.com/weirstream/weir/record"
-	"github.com/weirstream/weir/topology/lazyjson"
 )
 
 // appendJSON appends the JSON of a call to dst.

@@ -5,8 +5,8 @@ import (
 	"errors"
 	"math"
 
+	"github.com/weirstream/weir/internal/formats/lazyjson"
 	"github.com/weirstream/weir/record"
-	"github.com/weirstream/weir/topology/lazyjson"
 )
 
 // The fields of the objects of a reply. In the first of each, null is not the same as absent.

@@ -10,9 +10,9 @@ import (
 	"strings"
 	"unicode/utf8"
 
+	"github.com/weirstream/weir/internal/formats/lazyjson"
 	"github.com/weirstream/weir/internal/report/clip"
 	"github.com/weirstream/weir/internal/report/nearest"
-	"github.com/weirstream/weir/topology/lazyjson"
 )
 
 // jsonScanner reads JSON in one pass. Between its methods, at is never on white space.

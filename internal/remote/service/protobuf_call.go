@@ -3,7 +3,7 @@ package service
 import (
 	"google.golang.org/protobuf/encoding/protowire"
 
-	"github.com/weirstream/weir/topology/lazyjson"
+	"github.com/weirstream/weir/internal/formats/lazyjson"
 )
 
 // The field numbers of a call, as in sdk/protocol/call.proto.

@@ -12,9 +12,9 @@ import (
 	"text/tabwriter"
 	"unicode"
 
+	"github.com/weirstream/weir/internal/formats/lazyjson"
 	"github.com/weirstream/weir/internal/sql/check"
 	"github.com/weirstream/weir/record"
-	"github.com/weirstream/weir/topology/lazyjson"
 	"github.com/weirstream/weir/topology/row"
 )
 

@@ -10,9 +10,9 @@ import (
 	"unicode/utf8"
 
 	"github.com/weirstream/weir/internal/broker/scan"
+	"github.com/weirstream/weir/internal/formats/lazyjson"
 	"github.com/weirstream/weir/internal/formats/schema/serde"
 	"github.com/weirstream/weir/internal/report/printable"
-	"github.com/weirstream/weir/topology/lazyjson"
 )
 
 // maxWarnings limits the warnings about records that cannot be decoded.

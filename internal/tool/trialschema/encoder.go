@@ -8,11 +8,11 @@ import (
 	"unicode/utf8"
 
 	"github.com/weirstream/weir/internal/formats/intkey"
+	"github.com/weirstream/weir/internal/formats/lazyjson"
 	"github.com/weirstream/weir/internal/formats/schema"
 	"github.com/weirstream/weir/internal/report/clip"
 	"github.com/weirstream/weir/record"
 	"github.com/weirstream/weir/topology"
-	"github.com/weirstream/weir/topology/lazyjson"
 )
 
 // jsonFormat is the only key format without schemas besides those of package intkey.

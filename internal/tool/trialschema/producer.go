@@ -7,10 +7,10 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/weirstream/weir/internal/formats/lazyjson"
 	"github.com/weirstream/weir/internal/formats/schema"
 	"github.com/weirstream/weir/internal/formats/schema/serde"
 	"github.com/weirstream/weir/topology"
-	"github.com/weirstream/weir/topology/lazyjson"
 )
 
 // producer encodes the keys or the values of a source.

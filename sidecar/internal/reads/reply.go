@@ -8,8 +8,8 @@ import (
 
 	"github.com/weirstream/weir/admin"
 	"github.com/weirstream/weir/checkpoint"
+	"github.com/weirstream/weir/internal/formats/lazyjson"
 	"github.com/weirstream/weir/sidecar/view"
-	"github.com/weirstream/weir/topology/lazyjson"
 )
 
 // Lookup implements admin.StateReader.

@@ -7,7 +7,7 @@ import (
 	"sync"
 	"time"
 
-	"github.com/weirstream/weir/topology/lazyjson"
+	"github.com/weirstream/weir/internal/formats/lazyjson"
 )
 
 // serve runs the count as a service that is about as fast as Weir.

@@ -9,7 +9,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/weirstream/weir/topology/lazyjson"
+	"github.com/weirstream/weir/internal/formats/lazyjson"
 )
 
 // maxDepth limits the number of names in a path.

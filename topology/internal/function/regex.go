@@ -8,7 +8,7 @@ import (
 	"regexp/syntax"
 	"strconv"
 
-	"github.com/weirstream/weir/topology/lazyjson"
+	"github.com/weirstream/weir/internal/formats/lazyjson"
 	"github.com/weirstream/weir/topology/row"
 )
 

@@ -3,8 +3,8 @@ package avro
 import (
 	"testing"
 
+	"github.com/weirstream/weir/internal/formats/lazyjson"
 	"github.com/weirstream/weir/internal/formats/schema"
-	"github.com/weirstream/weir/topology/lazyjson"
 )
 
 // The order has 15 fields and a payload of about 300 bytes.

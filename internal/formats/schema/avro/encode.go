@@ -8,9 +8,9 @@ import (
 	"slices"
 	"strconv"
 
+	"github.com/weirstream/weir/internal/formats/lazyjson"
 	"github.com/weirstream/weir/internal/formats/schema"
 	"github.com/weirstream/weir/internal/formats/schema/logical"
-	"github.com/weirstream/weir/topology/lazyjson"
 )
 
 var (

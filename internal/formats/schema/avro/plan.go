@@ -4,8 +4,8 @@ import (
 	"errors"
 	"slices"
 
+	"github.com/weirstream/weir/internal/formats/lazyjson"
 	"github.com/weirstream/weir/internal/formats/schema"
-	"github.com/weirstream/weir/topology/lazyjson"
 )
 
 var errTooComplex = errors.New("the schemas are too complex to compare")

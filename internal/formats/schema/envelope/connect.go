@@ -7,9 +7,9 @@ import (
 	"fmt"
 	"strconv"
 
+	"github.com/weirstream/weir/internal/formats/lazyjson"
 	"github.com/weirstream/weir/internal/formats/schema"
 	"github.com/weirstream/weir/internal/formats/schema/logical"
-	"github.com/weirstream/weir/topology/lazyjson"
 )
 
 // maxCachedBytes bounds the text of the schemas that a connectReader keeps. A full cache is emptied.

@@ -6,9 +6,9 @@ import (
 	"maps"
 	"slices"
 
+	"github.com/weirstream/weir/internal/formats/lazyjson"
 	"github.com/weirstream/weir/internal/formats/schema"
 	"github.com/weirstream/weir/internal/formats/schema/logical"
-	"github.com/weirstream/weir/topology/lazyjson"
 )
 
 type conversion uint8

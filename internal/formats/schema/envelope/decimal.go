@@ -7,8 +7,8 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/weirstream/weir/internal/formats/lazyjson"
 	"github.com/weirstream/weir/internal/formats/schema/logical"
-	"github.com/weirstream/weir/topology/lazyjson"
 )
 
 // configuredConverter returns the converter of the decimals that o names, or nil if it names none.

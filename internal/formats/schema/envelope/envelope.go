@@ -8,9 +8,9 @@ import (
 	"fmt"
 	"strings"
 
+	"github.com/weirstream/weir/internal/formats/lazyjson"
 	"github.com/weirstream/weir/internal/formats/schema"
 	"github.com/weirstream/weir/internal/formats/schema/logical"
-	"github.com/weirstream/weir/topology/lazyjson"
 )
 
 // The kinds of envelopes, by their names in a pipeline file.

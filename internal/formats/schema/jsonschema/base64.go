@@ -5,10 +5,10 @@ import (
 	"fmt"
 	"strconv"
 
+	"github.com/weirstream/weir/internal/formats/lazyjson"
 	"github.com/weirstream/weir/internal/formats/schema"
 	"github.com/weirstream/weir/internal/formats/schema/logical"
 	"github.com/weirstream/weir/internal/report/clip"
-	"github.com/weirstream/weir/topology/lazyjson"
 )
 
 // decimals tells where the values of a schema have decimals of Kafka Connect. The schema calls them

@@ -6,8 +6,8 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/weirstream/weir/internal/formats/lazyjson"
 	"github.com/weirstream/weir/internal/formats/schema"
-	"github.com/weirstream/weir/topology/lazyjson"
 )
 
 // derivedKeywords gives the type of each kind in JSON Schema, and its further keywords. The formats

@@ -3,8 +3,8 @@ package protobuf
 import (
 	"testing"
 
+	"github.com/weirstream/weir/internal/formats/lazyjson"
 	"github.com/weirstream/weir/internal/formats/schema"
-	"github.com/weirstream/weir/topology/lazyjson"
 )
 
 const orderFields = `string id = 1; string customer = 2; int64 amount = 3; string currency = 4; Status status = 5;

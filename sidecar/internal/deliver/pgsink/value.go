@@ -9,7 +9,7 @@ import (
 	"strconv"
 	"time"
 
-	"github.com/weirstream/weir/topology/lazyjson"
+	"github.com/weirstream/weir/internal/formats/lazyjson"
 )
 
 // maxDimensions is the limit of PostgreSQL for arrays.
