@@ -6,6 +6,7 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
+	"time"
 )
 
 func TestWithFunc(t *testing.T) {
@@ -55,6 +56,34 @@ func TestDevEndsWhateverAFunctionDoes(t *testing.T) {
 		interrupt()
 		if status != c.status || !strings.Contains(out.String(), c.want) {
 			t.Errorf("status %d, want %d and %q in:\n%s", status, c.status, c.want, &out)
+		}
+	}
+}
+
+func TestDevFiresProcessingTimeTimers(t *testing.T) {
+	input := filepath.Join(t.TempDir(), "clicks.jsonl")
+	if err := os.WriteFile(input, []byte(`{"user":"ann"}`), 0o600); err != nil {
+		t.Fatal(err)
+	}
+	visit := WithFunc("visit", func(c *Context[int, string], e Event[struct{}]) error {
+		if e.Timer == "" {
+			c.SetTimer("later", c.Now().Add(time.Minute))
+		} else {
+			c.Emit(e.Timer)
+		}
+		// A timer that renews itself must not keep the run going.
+		c.SetTimer("soon", c.Now().Add(10*time.Millisecond))
+		return nil
+	})
+	for flags, want := range map[string]string{
+		"":             `visits ann "soon"`,
+		"--advance=1m": `visits ann "soon" visits ann "later"`,
+	} {
+		var out strings.Builder
+		args := append([]string{"dev", "testdata/visits.yaml", "--input", "clicks=" + input}, strings.Fields(flags)...)
+		status := Run(t.Context(), args, &out, &out, visit)
+		if got := strings.Join(strings.Fields(out.String()), " "); status != 0 || got != want {
+			t.Errorf("flags %q: status %d and %s, want %s", flags, status, got, want)
 		}
 	}
 }

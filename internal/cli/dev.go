@@ -31,7 +31,7 @@ type devFlags struct {
 	schemas         []string
 	showSchema      string
 	partitions      int32
-	within          time.Duration
+	within, advance time.Duration
 	// playground is true for weir playground. It needs no input, never reads the configured
 	// registry, and partitions keys as weir produce does.
 	playground bool
@@ -67,6 +67,8 @@ The limits are 1GiB and 10 million lines per file, and 16MiB per record.`,
 	o.addShared(cmd)
 	f.StringVar(&o.showSchema, "show-schema", "", "print the schema that a sink derives and exit, SINK or SINK.key")
 	f.Var(duration.NewFlag(&o.within, time.Minute), "within", "how long the pipeline may take")
+	f.Var(duration.NewFlag(&o.advance, 100*time.Millisecond), "advance",
+		"how far the clock moves after the last record, to fire processing-time timers")
 	var output *string
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
 		if len(args) > 0 {
@@ -112,7 +114,7 @@ func (f devFlags) options(cmd *cobra.Command, local *config.Local, schemas *tria
 	}
 	writeFileWarnings(cmd.ErrOrStderr(), local, inputs)
 	_, outputs := local.Config.Graph.Topics()
-	return dev.Options{Inputs: inputs, Outputs: outputs, Partitions: f.partitions, Schemas: schemas}, nil
+	return dev.Options{Inputs: inputs, Outputs: outputs, Partitions: f.partitions, Schemas: schemas, Advance: f.advance}, nil
 }
 
 // run runs the pipeline on the input files, and writes the results.
@@ -145,6 +147,9 @@ func (f devFlags) run(cmd *cobra.Command, local *config.Local, schemas *trialsch
 }
 
 func (f devFlags) loadPipeline(verbs *topology.Registry) (*config.Local, error) {
+	if f.advance < 0 {
+		return nil, fmt.Errorf("--advance is %v, expected a duration of at least 0s", f.advance)
+	}
 	if f.file == "" {
 		return nil, errors.New("which pipeline file? see weir dev --help")
 	}

@@ -7,6 +7,7 @@ import (
 	"errors"
 	"slices"
 	"strconv"
+	"time"
 
 	"github.com/weirstream/weir/internal/report/notice"
 	"github.com/weirstream/weir/internal/tool/embedded"
@@ -24,6 +25,8 @@ type Options struct {
 	Schemas *trialschema.Schemas
 	// Partitions is the number of partitions of each topic. An input may name more.
 	Partitions int32
+	// Advance is how far the clock moves after the last record.
+	Advance time.Duration
 }
 
 // Result is the outcome of a run.

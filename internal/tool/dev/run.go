@@ -50,7 +50,7 @@ func (o Options) run(ctx context.Context, engine offline.Options) (*Result, erro
 		return nil, o.Failure(err)
 	}
 	defer job.Close()
-	if err := job.Finish(ctx); err != nil {
+	if err := o.finish(ctx, job); err != nil {
 		failure := o.Failure(err)
 		failure.Summary = o.summary(job, false)
 		return nil, failure
@@ -63,6 +63,15 @@ func (o Options) run(ctx context.Context, engine offline.Options) (*Result, erro
 		result.Records[topic] = inPartitionOrder(job.Output(topic), o.Partitions)
 	}
 	return result, nil
+}
+
+// finish processes the input, and then fires the processing-time timers within o.Advance.
+func (o Options) finish(ctx context.Context, job *offline.Job) error {
+	if err := job.Finish(ctx); err != nil || o.Advance == 0 {
+		return err
+	}
+	job.Wait(o.Advance)
+	return job.Finish(ctx)
 }
 
 // planError reports a pipeline that does not fit the partitions of its topics.
