@@ -22,6 +22,7 @@ type statusOptions struct {
 	target   *target
 	json     bool
 	watch    bool
+	verbose  bool
 	interval time.Duration
 }
 
@@ -33,10 +34,11 @@ func newStatus() *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "status [FILE]",
 		Short: "Show how a running job is doing",
-		Long: `Shows the state of a running job: its checkpoints, open transactions, sources and outputs. The address is that of
+		Long: `Says whether a job is healthy, what needs attention, and what it has read and written. The address is that of
 --address or --http-listen, else http.listen of the pipeline file or WEIR__HTTP__LISTEN, else the default. The exit status
 is 0 if the job responds, whatever its state, and 1 otherwise.
 
+--verbose adds transactions, retries, older failures, and the counters of each step.
 Retries are Kafka requests that were sent again. A few are normal, such as COORDINATOR_LOAD_IN_PROGRESS (14) and
 COORDINATOR_NOT_AVAILABLE (15) while a coordinator starts. A key has several state entries if the operator stores several
 values for it, as count_distinct does.
@@ -50,6 +52,7 @@ what to do. They answer why a window does not close.`,
 	}
 	addressFlags(cmd)
 	cmd.Flags().BoolVarP(&o.watch, "watch", "w", false, "refresh the status until interrupted")
+	cmd.Flags().BoolVarP(&o.verbose, "verbose", "v", false, "also show transactions, retries, steps, state and buffers")
 	cmd.Flags().Var(duration.NewFlag(&o.interval, time.Second), "interval", "time between refreshes with --watch")
 	var output *string
 	cmd.RunE = func(cmd *cobra.Command, args []string) (err error) {
@@ -70,7 +73,7 @@ func (o *statusOptions) run(ctx context.Context, w io.Writer) error {
 		return usageError{fmt.Errorf("--interval %v is too short, expected at least %v", o.interval, minWatch)}
 	}
 	client := o.target.Client(statusTimeout)
-	v := &statusView{w: w, screen: render.NewScreen(w), json: o.json, watch: o.watch}
+	v := &statusView{w: w, screen: render.NewScreen(w), json: o.json, watch: o.watch, verbose: o.verbose}
 	s, err := o.target.status(ctx, client)
 	if err != nil {
 		return err
@@ -110,10 +113,11 @@ func (o *statusOptions) follow(ctx context.Context, client *http.Client, v *stat
 
 // statusView shows pictures of a job, one after another.
 type statusView struct {
-	w      io.Writer
-	screen render.Screen
-	json   bool
-	watch  bool
+	w       io.Writer
+	screen  render.Screen
+	json    bool
+	watch   bool
+	verbose bool
 	// before is the picture before, for rates.
 	before *admin.Status
 }
@@ -131,7 +135,10 @@ func (v *statusView) show(s admin.Status) error {
 			return err
 		}
 	}
-	return render.Status(v.w, v.screen, s, v.before)
+	if v.verbose {
+		return render.Status(v.w, v.screen, s, v.before)
+	}
+	return render.Summary(v.w, v.screen, s, v.before)
 }
 
 // lost tells that there is no picture. In JSON there is nothing to show then.

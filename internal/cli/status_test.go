@@ -64,7 +64,7 @@ func squeezed(text string) string {
 }
 
 func TestStatusForAPerson(t *testing.T) {
-	status, got, errOut := weir(t, "status", "--address", answering(t, aStatus()))
+	status, got, errOut := weir(t, "status", "--verbose", "--address", answering(t, aStatus()))
 	if status != exitFine {
 		t.Fatalf("status %d: %s", status, errOut)
 	}
@@ -104,7 +104,7 @@ func TestStatusOfAJobOfSeveralInstances(t *testing.T) {
 		{Instance: "weir-2", Address: "c:1", Role: admin.RoleSpare, LeftOut: "restart it", Revision: "5e1f", Version: "1.1"},
 	}
 	s.Revision, s.Members[0].Revision, s.Members[0].Version = "9a0c", "9a0c", "1.0"
-	_, got, _ := weir(t, "status", "--address", answering(t, s))
+	_, got, _ := weir(t, "status", "--verbose", "--address", answering(t, s))
 	for _, want := range []string{
 		"42 in barrier for 20ms, acknowledged by 1 of 2 subtasks, waiting for weir-1",
 		"INSTANCE ROLE ADDRESS SUBTASK IDS PARTITIONS KEY GROUPS RECORDS REVISION VERSION",

@@ -120,7 +120,7 @@ func (b *bed) show(lost *member) {
 	b.t.Helper()
 	for _, m := range b.members {
 		if m != lost {
-			text, err := exec.Command(b.program, "status", "--address", "http://"+m.http).CombinedOutput()
+			text, err := exec.Command(b.program, "status", "--verbose", "--address", "http://"+m.http).CombinedOutput()
 			b.t.Logf("weir status at %s (%v):\n%s", m.id, err, text)
 			return
 		}

@@ -14,22 +14,15 @@ import (
 
 	"github.com/weirstream/weir/admin"
 	"github.com/weirstream/weir/internal/broker/kafka"
-	"github.com/weirstream/weir/internal/report/printable"
 )
 
-// Status writes a picture of a job for a person. before, if not nil, is an earlier picture: with it there are rates.
+// Status writes all that is known of a job. before is an earlier status for rates, or nil.
 func Status(w io.Writer, sc Screen, s admin.Status, before *admin.Status) error {
 	var b strings.Builder
-	line := func(name, format string, args ...any) {
-		fmt.Fprintf(&b, "%-13s %s\n", name, strings.ReplaceAll(strings.TrimSpace(fmt.Sprintf(format, args...)), "\n", "; "))
-	}
-	line("job", "%s, %s, instance %s, weir %s", s.Job, cmp.Or(s.Guarantee, "no guarantee given"), s.Instance, s.Version)
-	line("state", "%s%s, up %s %s", sc.Paint(stateColor(s.State), string(s.State)), attemptText(s), age(s, s.Started), because(s))
+	line := lines(&b)
+	heading(&b, sc, s)
 	if s.AttemptReason != "" {
 		line("attempt", "%d began %s ago: %s", s.Attempt, age(s, s.AttemptStarted), s.AttemptReason)
-	}
-	if d := s.Diagnosis; d != nil && (d.Level != admin.Healthy || d.Advice != "") && s.State == admin.Running {
-		line("diagnosis", "%s %s", sc.Paint(Yellow, printable.Text(d.Text)), d.Advice)
 	}
 	if s.Revision != "" {
 		line("revision", "%s", s.Revision)
@@ -37,7 +30,8 @@ func Status(w io.Writer, sc Screen, s admin.Status, before *admin.Status) error 
 	if n := s.Waiting(); n > 0 {
 		line("waiting", "%s fetched and not processed, in addition to the lag", humanize.Comma(n))
 	}
-	line("checkpoint", "%s", checkpointText(s))
+	line("checkpoint", "%s, %d of at most %d in progress",
+		committedText(s), len(s.Checkpoints.InProgress), s.Checkpoints.MaxInFlight)
 	for _, p := range s.Checkpoints.InProgress {
 		line("", "%d in %s for %s, acknowledged by %d of %d subtasks%s%s", p.ID, p.Phase, age(s, p.Since), len(p.Acknowledged), len(s.Subtasks),
 			inFlightText(p), waitedFor(s, p))
@@ -49,9 +43,7 @@ func Status(w io.Writer, sc Screen, s admin.Status, before *admin.Status) error 
 		line("savepoints", "%s", scheduleText(sc, s.SavepointSchedule))
 	}
 	line("retries", "%s%s", countsText(allRetries(s)), lastRetry(s))
-	for _, t := range s.Throttles {
-		line("throttled", "%s", t.Text(s.Time))
-	}
+	throttles(line, s)
 	line("restarts", "%s", countsText(s.Restarts))
 	problems(line, sc, s)
 	err := tables(&b, memberRows(s), sourceRows(s, before), clockRows(s), operatorRows(s), serviceRows(s),
@@ -212,21 +204,6 @@ func age(s admin.Status, t time.Time) string {
 	default:
 		return d.Round(time.Second).String()
 	}
-}
-
-func checkpointText(s admin.Status) string {
-	c := s.Checkpoints
-	progress := fmt.Sprintf("%d of at most %d in progress", len(c.InProgress), c.MaxInFlight)
-	switch {
-	case c.Committed == nil && (s.State == admin.Running || s.State == admin.Draining):
-		return "none committed yet, " + progress
-	case c.Committed == nil: // whoever starts has not asked Kafka yet
-		return "the last one is not known yet, " + progress
-	}
-	if !c.Committed.IdleAt.IsZero() {
-		progress = "no input since then, " + progress
-	}
-	return fmt.Sprintf("%d committed %s ago, %s", c.Committed.ID, age(s, c.Committed.Time), progress)
 }
 
 func transactionsText(s admin.Status) string {

@@ -1,0 +1,74 @@
+package render
+
+import (
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/weirstream/weir/admin"
+)
+
+func summaryOf(t *testing.T, change func(*admin.Status)) string {
+	t.Helper()
+	now := time.Date(2026, 1, 31, 12, 0, 0, 0, time.UTC)
+	s := admin.Status{
+		Time: now, State: admin.Running, Attempt: 2, Started: now.Add(-2 * time.Hour),
+		Identity:     admin.Identity{Job: "orders", Instance: "weir-0", Version: "v1", Guarantee: "exactly_once"},
+		Diagnosis:    &admin.Diagnosis{Level: admin.Healthy},
+		Checkpoints:  admin.Checkpoints{Committed: &admin.Committed{ID: 41, Time: now.Add(-time.Second)}},
+		Transactions: []admin.Transaction{{Since: now}},
+		Operators:    []admin.Operator{{Operator: "totals.order"}},
+		Sources:      []admin.SourcePartition{{Source: "in", Topic: "orders", Records: 7}},
+		Incidents: admin.Incidents{
+			Retries:  map[string]int64{"14": 3},
+			Failures: []admin.Failure{{Time: now.Add(-time.Hour), Error: "broker gone"}},
+		},
+	}
+	change(&s)
+	var b strings.Builder
+	if err := Summary(&b, Screen{}, s, nil); err != nil {
+		t.Fatal(err)
+	}
+	return b.String()
+}
+
+func TestAHealthyJobLooksHealthy(t *testing.T) {
+	const want = `orders is healthy.
+
+job           orders, exactly_once, instance weir-0, weir v1
+state         running, attempt 2, up 2h0m0s
+checkpoint    41 committed 1s ago
+
+SOURCE   TOPIC    PARTITIONS   RECORDS   BYTES   LAG
+in       orders   1            7         0 B     0
+`
+	if got := summaryOf(t, func(*admin.Status) {}); got != want {
+		t.Errorf("got\n%s\nwant\n%s", got, want)
+	}
+}
+
+func TestEveryOtherVerdictComesWithItsReason(t *testing.T) {
+	const warned = "is running with warnings"
+	for _, c := range []struct {
+		verdict, reason string
+		change          func(*admin.Status)
+	}{
+		{"has failed", "broker gone", func(s *admin.Status) { s.State = admin.Failed }},
+		{"is recovering", "broker gone", func(s *admin.Status) { s.State = admin.Recovering }},
+		{"is running", "none committed yet", func(s *admin.Status) { s.Checkpoints.Committed = nil }},
+		{"needs attention", "why", func(s *admin.Status) { s.Diagnosis.Level, s.Diagnosis.Text = admin.Blocked, "why" }},
+		{warned, "why", func(s *admin.Status) { s.Diagnosis.Level, s.Diagnosis.Text = admin.Degraded, "why" }},
+		{warned, "broker gone", func(s *admin.Status) { s.Failures[0].Time = s.Time }},
+		{warned, "why", func(s *admin.Status) { s.Warnings = []string{"why"} }},
+		{warned, "why", func(s *admin.Status) { s.Notices = []admin.Notice{{Text: "why", Warning: true}} }},
+		{warned, "why", func(s *admin.Status) { s.Members = []admin.Member{{LeftOut: "why"}} }},
+		{warned, "why", func(s *admin.Status) { s.Clocks = []admin.SourceClock{{Advice: "why"}} }},
+		{warned, "why", func(s *admin.Status) { s.SavepointSchedule = &admin.SavepointSchedule{Error: "why"} }},
+		{warned, "2 rejected", func(s *admin.Status) { s.Deliveries = []admin.Delivery{{Rejected: 2}} }},
+	} {
+		got := summaryOf(t, c.change)
+		if !strings.HasPrefix(got, "orders "+c.verdict+".\n") || !strings.Contains(got, c.reason) {
+			t.Errorf("want %q and %q in:\n%s", c.verdict, c.reason, got)
+		}
+	}
+}
