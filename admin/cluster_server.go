@@ -20,7 +20,7 @@ func (r Reason) status() int {
 	switch r {
 	case NotCoordinator:
 		return http.StatusMisdirectedRequest
-	case NotMember, OneInstance:
+	case NotMember, OneInstance, UnknownSink:
 		return http.StatusNotFound
 	case NoQuorum:
 		return http.StatusConflict

@@ -9,7 +9,7 @@
 // A job of several instances implements Group too: it shows the cluster that they form, and takes instances out of it.
 //
 // The web page, probes, metrics and the status documents are open to every client. Reading keyed
-// state or dead letters, taking profiles, stopping the job and removing an instance need
+// state or records, taking profiles, stopping the job and removing an instance need
 // Options.Token or, if the server has no token, a local client. access.go has the rules. Other
 // clients also get errors without the parts that may quote records; see redact.go.
 //

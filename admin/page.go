@@ -8,8 +8,8 @@ import (
 	"github.com/weirstream/weir/admin/internal/page"
 )
 
-// deadLettersTimeout is shorter than the time to write the answer.
-const deadLettersTimeout = 15 * time.Second
+// recordsTimeout is shorter than the time to write the answer.
+const recordsTimeout = 15 * time.Second
 
 // DeadLetterReader is what the server asks for dead letters. Any goroutine may call it.
 type DeadLetterReader interface {
@@ -48,6 +48,7 @@ func (s *Server) pageRoutes(mux *http.ServeMux) {
 	page.Register(mux)
 	mux.HandleFunc("GET /api/v1/access", s.access)
 	mux.HandleFunc("GET /api/v1/dead-letters", s.deadLetters)
+	mux.HandleFunc("GET /api/v1/sinks/{sink}/records", s.sinkRecords)
 }
 
 // access tells whether the request could use a restricted route, so that the page can ask for the
@@ -72,7 +73,7 @@ func (s *Server) deadLetters(w http.ResponseWriter, r *http.Request) {
 	var list []DeadLetter
 	var err error
 	if s.opts.DeadLetters != nil {
-		ctx, cancel := context.WithTimeout(r.Context(), deadLettersTimeout)
+		ctx, cancel := context.WithTimeout(r.Context(), recordsTimeout)
 		defer cancel()
 		list, err = s.opts.DeadLetters.Latest(ctx)
 	}

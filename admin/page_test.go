@@ -14,8 +14,19 @@ func (secretLetters) Latest(context.Context) ([]DeadLetter, error) {
 	return []DeadLetter{{Key: &Excerpt{Text: "secret"}}}, nil
 }
 
+type secretResults struct{}
+
+func (secretResults) Latest(_ context.Context, sink string) ([]SinkRecord, error) {
+	if sink != "out" {
+		return nil, NewChangeError(UnknownSink, "no such sink")
+	}
+	return []SinkRecord{{Value: &Excerpt{Text: "secret"}}}, nil
+}
+
 func TestPageRoutes(t *testing.T) {
-	h := (&Server{opts: Options{Job: jobWith(healthy()), Metrics: NewMetrics(), DeadLetters: secretLetters{}, Token: testToken}}).handler()
+	h := (&Server{opts: Options{
+		Job: jobWith(healthy()), Metrics: NewMetrics(), Token: testToken, DeadLetters: secretLetters{}, Sinks: secretResults{},
+	}}).handler()
 	for _, c := range []struct {
 		path, token string
 		status      int
@@ -34,6 +45,9 @@ func TestPageRoutes(t *testing.T) {
 		{"/api/v1/access", testToken, 200, "application/json", `"allowed": true`},
 		{"/api/v1/dead-letters", "", 401, "application/json", "requires the instance's http.token"},
 		{"/api/v1/dead-letters", testToken, 200, "application/json", `"text": "secret"`},
+		{"/api/v1/sinks/out/records", "", 401, "application/json", "requires the instance's http.token"},
+		{"/api/v1/sinks/out/records", testToken, 200, "application/json", `"text": "secret"`},
+		{"/api/v1/sinks/other/records", testToken, 404, "application/json", `"reason": "unknown_sink"`},
 	} {
 		r, w := httptest.NewRequestWithContext(t.Context(), http.MethodGet, c.path, nil), httptest.NewRecorder()
 		if c.token != "" {

@@ -48,6 +48,8 @@ type Options struct {
 	Savepoints SavepointLister
 	// DeadLetters shows the latest dead letters. If it is nil, the list is empty.
 	DeadLetters DeadLetterReader
+	// Sinks shows the latest records of sinks. If it is nil, their lists are empty.
+	Sinks SinkReader
 	// Stop has the job end in order; nil where the instance can only speak for itself.
 	Stop func()
 	// Handover is nil while there is no job to hand over.

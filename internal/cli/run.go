@@ -165,6 +165,7 @@ func supervise(ctx context.Context, c *config.Config, job *sidecar.Job, stop *st
 func served(c *config.Config, job *sidecar.Job) admin.Options {
 	o := admin.Options{Job: job, State: job, Handover: job, Savepoints: job, Metrics: job.Metrics()}
 	o.DeadLetters = dlq.NewRecent(sidecar.Connection(c), c.Graph)
+	o.Sinks = sinkReader(c)
 	if c.Cluster.Enabled {
 		o.Group = job
 	} else {

@@ -16,7 +16,9 @@ import (
 	"github.com/weirstream/weir/internal/broker/scan"
 	"github.com/weirstream/weir/internal/cli/render"
 	"github.com/weirstream/weir/internal/formats/duration"
+	"github.com/weirstream/weir/internal/formats/schema/serde"
 	"github.com/weirstream/weir/internal/formats/timetext"
+	"github.com/weirstream/weir/internal/tool/recent"
 	"github.com/weirstream/weir/internal/tool/tail"
 	"github.com/weirstream/weir/sidecar"
 )
@@ -203,4 +205,12 @@ func (t *tailCommand) cursor(ctx context.Context, client *scan.Client, name stri
 		}
 	}
 	return client.Cursor(topic, spans), nil
+}
+
+// sinkReader gives the web page the records of a job's sinks, as weir tail would print them.
+func sinkReader(c *config.Config) *recent.Sinks {
+	return &recent.Sinks{
+		Reader: recent.NewReader(sidecar.Connection(c)), Streams: tail.OfSinks(&c.Spec, c.Graph),
+		OpenSchemas: func() (*serde.Catalog, func(), error) { return openSchemas(c) },
+	}
 }

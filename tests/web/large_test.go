@@ -84,6 +84,7 @@ func TestLargeJobBehindAPathPrefix(t *testing.T) {
 	b.is(texts("#error-list .data"), hostileError+"|"+hostileKey+"|"+hostileShop)
 	b.await(texts("#savepoint-table td"), "^"+literal(hostileShop)+`\|.*\|scheduled\|7\|2\.0 KiB$`)
 	b.is(`window.hacked + " " + `+number("body script, main img, #diagnosis svg"), "undefined 0")
+	b.await(texts(".node .name"), `a_with…her_long_name`)
 	b.is(overlappingNodes, "0")
 	b.is(unlabelled, "0")
 	b.inspect("large")

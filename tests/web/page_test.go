@@ -29,6 +29,7 @@ func TestPageOfARunningJob(t *testing.T) {
 	showsHealthyJob(b)
 	asksForToken(b)
 	keepsRecordsText(b)
+	showsResults(b)
 	b.inspect("healthy")
 
 	s.slowService.Store(true)
@@ -70,6 +71,8 @@ func showsHealthyJob(b *browser) {
 func asksForToken(b *browser) {
 	b.await(texts("#access, #letters"), `need the instance's http.token\.\|Locked\.$`)
 	b.await(texts("#rejected"), "1 dead letter,")
+	b.await(texts("#error-list"), "fraud_check sent 1 record with an error to the dead-letter topic")
+	b.is(texts("#results"), "Locked.")
 	b.is(`document.body.textContent.includes("hacked")`, "false")
 	b.tabTo("#token")
 	b.submit("not-the-right-token")
@@ -91,6 +94,14 @@ func keepsRecordsText(b *browser) {
 	b.is(`window.hacked + " " + `+number("main script, main img, #records svg"), "undefined 0")
 	b.submit("?")
 	b.await(texts("#lookup-result"), `^The key has no state in checkpoint \d+`)
+}
+
+func showsResults(b *browser) {
+	b.tabTo("#result-sink")
+	b.eval(element("#results") + ".scrollIntoView()")
+	b.await(texts("#results td"), `revenue/\d+/\d+\|[^|]+\|\{.*"revenue":`)
+	b.press("d")
+	b.await(texts("#results td"), `declined/\d+/\d+\|`)
 }
 
 func showsSlowService(b *browser) {

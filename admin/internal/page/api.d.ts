@@ -114,6 +114,8 @@ declare namespace Weir {
 
   interface Excerpt { text: string; base64?: boolean; bytes: number; truncated?: boolean }
 
+  interface SinkRecord { position: string; timestamp?: string; key: Excerpt | null; value: Excerpt | null }
+
   interface DeadLetter {
     position: string;
     origin?: string;

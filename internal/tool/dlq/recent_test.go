@@ -4,11 +4,9 @@ import (
 	"encoding/json"
 	"fmt"
 	"math"
-	"strings"
 	"testing"
 	"time"
 
-	"github.com/weirstream/weir/admin"
 	"github.com/weirstream/weir/internal/broker/kafka"
 	"github.com/weirstream/weir/internal/broker/scan"
 	"github.com/weirstream/weir/record"
@@ -29,7 +27,7 @@ func TestLatestAreTheJobsCommittedLetters(t *testing.T) {
 	broker.Produce("dead", letter("other", 30))
 	broker.Transactional("t").Begin().Write("dead", letter("j", 31)).Abort()
 	letters, err := NewRecent(kafka.Options{Brokers: broker.Brokers(), ClientID: "test"}, compile(t, "", filterA, sinkA)).Latest(t.Context())
-	if err != nil || len(letters) != recentLetters-1 {
+	if err != nil || len(letters) != 20-1 {
 		t.Fatalf("%d letters, error %v", len(letters), err)
 	}
 	if l := letters[0]; l.Key.Text != "29" || l.Value != nil || l.Error != "bad" || l.Position != "dead/0/29" {
@@ -37,17 +35,7 @@ func TestLatestAreTheJobsCommittedLetters(t *testing.T) {
 	}
 }
 
-func TestExcerpts(t *testing.T) {
-	long := strings.Repeat("€", excerptBytes)
-	for data, want := range map[string]admin.Excerpt{
-		"":     {},
-		"\xff": {Text: "/w==", Base64: true, Bytes: 1},
-		long:   {Text: long[:excerptBytes/3*3], Bytes: len(long), Truncated: true},
-	} {
-		if got := excerptOf([]byte(data)); *got != want {
-			t.Errorf("got %+v, want %+v", *got, want)
-		}
-	}
+func TestAnyTimestampCanBeShown(t *testing.T) {
 	l := letter{record: &scan.Record{}, timestamp: time.UnixMilli(math.MaxInt64)}
 	if _, err := json.Marshal(l.summary()); err != nil {
 		t.Error(err)

@@ -52,3 +52,9 @@ export const access = async (token) => /** @type {Weir.Access} */ (parse(await r
 /** @param {string} token */
 export const deadLetters = async (token) =>
   /** @type {{dead_letters: Weir.DeadLetter[]}} */ (parse(await request("dead-letters", { token }))).dead_letters;
+
+/** @param {string} token @param {string} sink */
+export async function sinkRecords(token, sink) {
+  const text = await request(`sinks/${encodeURIComponent(sink)}/records`, { token });
+  return /** @type {{records: Weir.SinkRecord[]}} */ (parse(text)).records;
+}

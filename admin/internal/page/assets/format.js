@@ -53,6 +53,15 @@ export const clock = (time) => dateTime(time).slice(-12);
 /** Shortens a text to at most limit characters. @param {string} text @param {number} limit */
 export const clipped = (text, limit) => (text.length > limit ? `${text.slice(0, limit - 1)}…` : text);
 
+/**
+ * Shortens a name in its middle. Long names often share their beginning, so most of the end stays.
+ * @param {string} name @param {number} limit
+ */
+export function clippedName(name, limit) {
+  const head = Math.floor(limit / 3);
+  return name.length > limit ? `${name.slice(0, head)}…${name.slice(head + 1 - limit)}` : name;
+}
+
 /** Writes numbers as ranges, such as "0–3, 7". @param {number[]} numbers */
 export function ranges(numbers) {
   const all = new Set(numbers);

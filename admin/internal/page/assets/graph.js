@@ -1,6 +1,6 @@
 // Draws the pipeline graph.
 import { svg } from "./dom.js";
-import { clipped, rate, short } from "./format.js";
+import { clippedName, rate, short } from "./format.js";
 import { layOut } from "./layout.js";
 import { conditionOf, kindOf, lagOf, loadOf, watermarkAge, watermarkOf } from "./node.js";
 
@@ -68,7 +68,7 @@ function drawEdge(s, graph, edge, curves) {
   const shared = graph.edges.filter((e) => e.from === edge.from && e.to === edge.to);
   return svg("g", { class: `edge ${edge.kind}${held && edge.kind === "records" ? " held" : ""}` },
     svg("path", { d, "marker-end": "url(#arrow)" }),
-    svg("text", { x: (x0 + x1) / 2, y: (y0 + y1) / 2 - 4 + 13 * shared.indexOf(edge) }, clipped(label, 10)));
+    svg("text", { x: (x0 + x1) / 2, y: (y0 + y1) / 2 - 4 + 13 * shared.indexOf(edge) }, clippedName(label, 10)));
 }
 
 /** Returns the two lines of figures of a node. @param {Weir.Status} s @param {Weir.Node} n @returns {[string, string]} */
@@ -98,16 +98,16 @@ function drawNode(s, graph, n, corner, selected) {
     tabindex: 0, role: "button", "aria-pressed": String(selected), "aria-label": label.filter(Boolean).join(". "),
   };
   return svg("g", attributes,
-    svg("title", {}, `${n.name}, ${kindOf(n)}`),
+    svg("title", {}, `${n.name}, ${kindOf(n)}`, n.topic && `, topic ${n.topic}`),
     svg("rect", { class: "ring", x: -4, y: -4, width: width + 8, height: height + 8, rx: 10 }),
     svg("rect", { class: "box", width, height, rx: 7 }),
     svg("path", { class: "foot", d: `M0 68H${width}V${height - 7}q0 7 -7 7H7q-7 0 -7 -7z` }),
     svg("rect", { class: "share", y: 65, width: Math.round(condition.share * width), height: 3 }),
     svg("rect", { class: "outline", width, height, rx: 7 }),
-    svg("text", { class: "name", x: 10, y: 20 }, clipped(n.name, 20)),
+    svg("text", { class: "name", x: 10, y: 20 }, clippedName(n.name, 20)),
     svg("text", { class: "kind", x: width - 10, y: 20 }, kindFits ? kind : ""),
     svg("text", { class: "flow", x: 10, y: 40 }, flow),
-    svg("text", { class: "detail", x: 10, y: 57 }, clipped(detail, 27)),
+    svg("text", { class: "detail", x: 10, y: 57 }, clippedName(detail, 27)),
     svg("path", { class: "icon", d: icons[condition.name], transform: "translate(10 74)" }),
     svg("text", { class: "condition", x: condition.name === "normal" ? 10 : 28, y: 84 }, condition.text));
 }

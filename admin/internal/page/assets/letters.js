@@ -1,8 +1,9 @@
 // Shows the counts of rejected records and, with access, the latest dead letters.
 import { changes, session } from "./access.js";
 import * as api from "./api.js";
-import { html, note, show, table } from "./dom.js";
-import { bytes, count, dateTime, exact, sum, unknown } from "./format.js";
+import { note, show, table } from "./dom.js";
+import { count, exact, sum } from "./format.js";
+import { excerpt, place } from "./record.js";
 
 /** Each request makes the instance read from Kafka, so the page asks only while there is news. */
 const pauseMillis = 5000;
@@ -44,17 +45,9 @@ async function load(again) {
 /** @param {Weir.DeadLetter[]} letters */
 function showList(letters) {
   const rows = letters.map((l) => [
-    html("span", {}, l.timestamp ? dateTime(l.timestamp) : unknown, html("span", { class: "muted line" }, l.origin ?? l.position)),
-    l.operator, l.error, excerpt(l.key), excerpt(l.value),
+    place(l.timestamp, l.origin ?? l.position), l.operator, l.error, excerpt(l.key), excerpt(l.value),
   ]);
   show("letters", rows.length > 0 ? table(["Record", "Step", "Error|data", "Key|data", "Value|data"], rows) : note("No committed dead letters."));
-}
-
-/** @param {Weir.Excerpt | null} e */
-function excerpt(e) {
-  if (!e) return html("span", { class: "muted" }, "null");
-  const remarks = [e.base64 && "base64", e.truncated && `start of ${bytes(e.bytes)}`].filter(Boolean).join(", ");
-  return html("span", {}, e.text, remarks && html("span", { class: "muted line" }, remarks));
 }
 
 changes.addEventListener("change", () => {

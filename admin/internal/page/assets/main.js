@@ -11,12 +11,13 @@ import { showLag } from "./lag.js";
 import { showLetters } from "./letters.js";
 import { showLookup } from "./lookup.js";
 import { showPipeline } from "./pipeline.js";
+import { showResults } from "./results.js";
 import { showSavepoints } from "./savepoints.js";
 
 const pollMillis = 1000;
 const views = [
   showHeader, showFigures, showPipeline, showLag, showCheckpoints, showInstances, showErrors, showSavepoints,
-  access.checkAccess, showLetters, showLookup,
+  access.checkAccess, showLetters, showLookup, showResults,
 ];
 
 let paused = false;
