@@ -226,8 +226,9 @@ bench-guard: ## what a record costs on each hot path, against the least that it 
 	$(GO) test -p 1 -run '^$$' -bench '^BenchmarkGuard' -benchtime 1s $(GUARDED)
 
 .PHONY: bench-postgres
-bench-postgres: ## appends and upserts of the PostgreSQL sink against COPY of the same rows; the machine should be idle
+bench-postgres: ## appends and upserts of the PostgreSQL sink against COPY and Debezium's JDBC sink; the machine should be idle
 	$(GO) test -tags integration -run '^$$' -bench AgainstCopy -benchtime 1000000x -count 3 ./sidecar/internal/deliver/pgsink
+	$(GO) test -tags integration -run '^$$' -bench Upserts -benchtime 3x ./tests/debezium
 
 .PHONY: bench-reads
 bench-reads: ## latency of state reads at an instance that does not own the keys, under load; the machine should be idle

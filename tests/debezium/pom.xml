@@ -24,4 +24,17 @@
       <scope>runtime</scope>
     </dependency>
   </dependencies>
+  <profiles>
+    <!-- Only the benchmark of upserts needs the JDBC sink. -->
+    <profile>
+      <id>jdbc</id>
+      <dependencies>
+        <dependency>
+          <groupId>io.debezium</groupId>
+          <artifactId>debezium-connector-jdbc</artifactId>
+          <version>3.1.2.Final</version>
+        </dependency>
+      </dependencies>
+    </profile>
+  </profiles>
 </project>

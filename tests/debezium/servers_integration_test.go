@@ -11,7 +11,7 @@ import (
 	"github.com/weirstream/weir/tests/postgrestest"
 )
 
-func check(t *testing.T, err error) {
+func check(t testing.TB, err error) {
 	t.Helper()
 	if err != nil {
 		t.Fatal(err)
@@ -39,9 +39,14 @@ topic.prefix=%s
 // capture starts Debezium, which writes the table NAME to the topic PREFIX.public.NAME. settings are
 // further properties of the connector.
 func capture(t *testing.T, db *postgrestest.Server, brokers, prefix, settings string) {
+	connect(t, brokers, fmt.Sprintf(connectorProperties, db.Port, prefix)+settings)
+}
+
+// connect starts Kafka Connect with the properties of one connector.
+func connect(t testing.TB, brokers, properties string) {
 	dir := t.TempDir()
 	worker, connector := filepath.Join(dir, "worker.properties"), filepath.Join(dir, "connector.properties")
 	check(t, os.WriteFile(worker, fmt.Appendf(nil, workerProperties, brokers, filepath.Join(dir, "offsets")), 0o600))
-	check(t, os.WriteFile(connector, append(fmt.Appendf(nil, connectorProperties, db.Port, prefix), settings...), 0o600))
+	check(t, os.WriteFile(connector, []byte(properties), 0o600))
 	postgrestest.Serve(t, "./debezium.sh", "connect", worker, connector)
 }
