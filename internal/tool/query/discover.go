@@ -102,7 +102,7 @@ var columnName = regexp.MustCompile(`^[^\pC\pZ]+( +[^\pC\pZ]+)*$`)
 
 // columns returns the members of all JSON objects, in the order in which they first occur.
 func (in *Input) columns() (columns []syntax.ColumnDef) {
-	index := map[string]int{}
+	index, numbers := map[string]int{}, make([]digits, maxFound)
 	note := func(name, value []byte) error {
 		i, known := index[string(name)]
 		switch {
@@ -112,9 +112,12 @@ func (in *Input) columns() (columns []syntax.ColumnDef) {
 				columns[i].Type = types.Of(types.String)
 			}
 		case len(columns) < maxFound && columnName.Match(name):
-			index[string(name)] = len(columns)
+			i, index[string(name)] = len(columns), len(columns)
 			columns = append(columns, syntax.ColumnDef{Name: syntax.Name{Text: string(name)}, Type: typeOf(value)})
+		default:
+			return nil
 		}
+		numbers[i].note(value)
 		return nil
 	}
 	for _, records := range in.partitions {
@@ -125,8 +128,11 @@ func (in *Input) columns() (columns []syntax.ColumnDef) {
 		}
 	}
 	for i, c := range columns {
-		if c.Type.Kind == types.Null {
+		switch c.Type.Kind {
+		case types.Null:
 			columns[i].Type = types.Of(types.String)
+		case types.Double:
+			columns[i].Type = numbers[i].mixedType()
 		}
 	}
 	return columns

@@ -1,0 +1,45 @@
+package query
+
+import (
+	"bytes"
+
+	"github.com/weirstream/weir/internal/sql/types"
+	"github.com/weirstream/weir/topology/row"
+)
+
+// digits describes the numbers of an undeclared column.
+type digits struct {
+	// whole and scale are the most digits before and after the point.
+	whole, scale int
+	// large is true if there is an integer beyond 2^53, which a DOUBLE may round.
+	large bool
+}
+
+// note counts the digits of a JSON value if it is a number.
+func (d *digits) note(value []byte) {
+	v, err := row.FromJSON(value)
+	if err != nil || !v.IsNumber() {
+		return
+	}
+	d.large = d.large || v.Kind() == row.IsInt && (v.Int() > 1<<53 || v.Int() < -1<<53)
+	if bytes.ContainsAny(value, "eE") {
+		if v, err = v.As(row.Decimal); err != nil {
+			d.whole = types.MaxPrecision + 1
+			return
+		}
+		value = v.Text()
+	}
+	whole, fraction, _ := bytes.Cut(bytes.TrimLeft(value, "-0"), []byte("."))
+	d.whole, d.scale = max(d.whole, len(whole)), max(d.scale, len(fraction))
+}
+
+// mixedType returns the type for a column with fractions that keeps its integers exact.
+func (d *digits) mixedType() types.Type {
+	switch {
+	case !d.large:
+		return types.Of(types.Double)
+	case d.whole+d.scale > types.MaxPrecision:
+		return types.Of(types.String)
+	}
+	return types.DecimalOf(d.whole+d.scale, d.scale)
+}
