@@ -41,7 +41,7 @@ func (s *Scope) compileSQL(source string, text *ast.StringNode) (*Program, error
 		return nil, &CompileError{Line: line, Column: column, Message: err.Message}
 	}
 	p := &Program{
-		source: source, tree: s.sqlTree(e), result: sqleval.Storage(e.Type), composed: e.Type.Kind == types.Row,
+		source: source, tree: s.sqlTree(e), result: sqleval.Storage(e.Type), composed: e.Type.Kind == types.Row || e.Type.IsNested(),
 		decimals: e.Type.Kind == types.Decimal, literal: e.Constant(), member: -1, sameAsLegacy: true,
 		native: func(f *Frame) (row.Value, error) {
 			f.sql.Record = f

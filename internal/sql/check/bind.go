@@ -68,6 +68,8 @@ func (b *binder) bind(names resolver, e *syntax.Expr) *Expr {
 		bound = newExpr(Literal, e.Text, e.Type)
 	case e.Kind == syntax.Cast:
 		bound = b.explicitCast(e, b.bind(names, e.Args[0]))
+	case e.Kind == syntax.Member:
+		bound = b.member(b.bind(names, e.Args[0]), e.Name)
 	case e.Kind == syntax.Call:
 		bound = b.call(names, e)
 	default:

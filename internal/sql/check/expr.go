@@ -151,6 +151,8 @@ func callText(name string, args []string) string {
 		return "(" + args[0] + " IN (" + strings.Join(args[1:], ", ") + "))"
 	case "BETWEEN":
 		return "(" + args[0] + " BETWEEN " + args[1] + " AND " + args[2] + ")"
+	case "JSON_OBJECT", "JSON_ARRAY":
+		return documentText(name, args)
 	case "CASE":
 		return "CASE" + branchesText(args)
 	case "CASE OF":

@@ -42,7 +42,7 @@ func (c *checker) output(s syntax.Statement) *Output {
 // written returns e in the form that JSON has for its type.
 func (c *checker) written(e *Expr, iso bool) *Expr {
 	switch {
-	case !e.Type.IsTime():
+	case e.Type.Written() == e.Type:
 		return e
 	case iso:
 		return c.apply(e.Pos, "JSON_TIME", e, stringLiteral("T"))

@@ -76,8 +76,13 @@ func newScope(table string, columns []Column) *scope {
 }
 
 func (s *scope) resolve(b *binder, e *syntax.Expr) *Expr {
-	if e.Kind != syntax.Column {
+	switch {
+	case e.Kind == syntax.Call && e.Text == "ROW":
+		return b.row(s, e)
+	case e.Kind != syntax.Column:
 		return nil
+	case matches(e.Table, []string{s.table}) == nil && matches(e.Table, s.names) != nil:
+		return b.member(b.bind(s, &syntax.Expr{Kind: syntax.Column, Pos: e.Pos, Name: e.Table}), e.Name)
 	}
 	if !s.isTable(b, e.Table) {
 		return invalid()
@@ -103,7 +108,7 @@ func (s *scope) isTable(b *binder, qualifier syntax.Name) bool {
 	case qualifier.Text == "", matches(qualifier, []string{s.table}) != nil:
 		return true
 	case matches(qualifier, s.names) != nil:
-		b.Unsupported(qualifier.Pos, "a field of a ROW", "use JSON_VALUE("+qualifier.Text+", '$.name')")
+		b.Unsupported(qualifier.Pos, "* of a column", "list its fields")
 	default:
 		b.Errorf(qualifier.Pos, "FROM has no table or alias %s%s", qualifier.Text, nearest.Hint(qualifier.Text, []string{s.table}))
 	}

@@ -50,15 +50,17 @@ type class struct {
 func is(k types.Kind) func(types.Type) bool { return func(t types.Type) bool { return t.Kind == k } }
 
 var classes = map[string]class{
-	"any":       {types.Type.IsStorable, types.Null},
-	"operand":   {func(t types.Type) bool { return t.IsStorable() || t.IsInterval() }, types.Null},
-	"boolean":   {is(types.Boolean), types.Boolean},
-	"int":       {types.Type.IsInteger, types.Int},
-	"number":    {types.Type.IsNumber, types.Int},
-	"string":    {is(types.String), types.String},
-	"'literal'": {is(types.String), types.String},
-	"unit":      {is(types.String), types.String},
-	"time":      {types.Type.IsTime, types.Timestamp},
+	"any":        {types.Type.IsScalar, types.Null},
+	"value":      {types.Type.IsStorable, types.Null},
+	"collection": {func(t types.Type) bool { return t.Kind == types.Array || t.Kind == types.Map }, types.Null},
+	"operand":    {func(t types.Type) bool { return t.IsScalar() || t.IsInterval() }, types.Null},
+	"boolean":    {is(types.Boolean), types.Boolean},
+	"int":        {types.Type.IsInteger, types.Int},
+	"number":     {types.Type.IsNumber, types.Int},
+	"string":     {is(types.String), types.String},
+	"'literal'":  {is(types.String), types.String},
+	"unit":       {is(types.String), types.String},
+	"time":       {types.Type.IsTime, types.Timestamp},
 }
 
 var index = sync.OnceValue(func() map[string]*Function {

@@ -40,6 +40,9 @@ func compare(args []Arg) (types.Type, error) {
 		}
 	}
 	common, err := unify(converted)
+	if common.IsNested() {
+		return common, errTypes
+	}
 	if common.Kind != types.Decimal {
 		copy(args, converted)
 	}

@@ -10,7 +10,7 @@ type Group struct {
 
 // All returns every function. The first group has the operators.
 func All() []Group {
-	return []Group{operators(), choices(), numbers(), texts(), times(), documents(), shared(), aggregates(), generated()}
+	return []Group{operators(), choices(), numbers(), texts(), times(), nested(), documents(), shared(), aggregates(), generated()}
 }
 
 // aliases maps the other names of functions to those in All.
@@ -25,10 +25,9 @@ var missing = map[string]string{
 	"NOW PROCTIME CURRENT_TIMESTAMP CURRENT_DATE CURRENT_TIME LOCALTIMESTAMP LOCALTIME": "declare a column " +
 		"TIMESTAMP_LTZ(3) METADATA FROM 'timestamp' for the time of the record",
 
-	"LISTAGG ARRAY_AGG COLLECT":        "use collect in a pipeline file",
-	"SPLIT CARDINALITY ARRAY_CONTAINS": "use SPLIT_INDEX or JSON_VALUE",
-	"LENGTH LEN":                       "use CHAR_LENGTH",
-	"DATE_TRUNC":                       "use FLOOR(time TO unit)",
+	"LISTAGG ARRAY_AGG COLLECT": "use collect in a pipeline file",
+	"LENGTH LEN":                "use CHAR_LENGTH",
+	"DATE_TRUNC":                "use FLOOR(time TO unit)",
 }
 
 func operators() Group {
@@ -77,7 +76,7 @@ func operators() Group {
 		Name: "NOT", Params: "boolean", result: gives(types.Boolean),
 		Doc: "The opposite", Example: "NOT NULL", Gives: "NULL",
 	}, {
-		Name: "IS NULL", Params: "any", result: gives(types.Boolean),
+		Name: "IS NULL", Params: "value", result: gives(types.Boolean),
 		Doc: "Never null", Example: "NULL IS NULL", Gives: "TRUE",
 	}, {
 		Name: "IS TRUE", Params: "boolean", result: gives(types.Boolean),
@@ -101,11 +100,11 @@ func operators() Group {
 		Name: "ILIKE", Params: "string, string, ['literal']", result: gives(types.Boolean),
 		Doc: "`LIKE` in any case", Example: "'Tea' ILIKE 't%'", Gives: "TRUE",
 	}, {
-		Name: "CASE", Params: "any...", result: choice(0, conditions),
+		Name: "CASE", Params: "value...", result: choice(0, conditions),
 		Doc:     "The first branch whose condition is true. No other is computed",
 		Example: "CASE WHEN 1 > 2 THEN 1 / 0 ELSE 7 END", Gives: "7",
 	}, {
-		Name: "CASE OF", Params: "any...", result: choice(1, compare),
+		Name: "CASE OF", Params: "value...", result: choice(1, compare),
 		Doc: "The first branch with an equal value", Example: "CASE 2 WHEN 1 THEN 'a' WHEN 2 THEN 'b' END", Gives: "b",
 	}, {
 		Name: "->>", Params: "string, string", result: gives(types.String),
@@ -115,14 +114,14 @@ func operators() Group {
 
 func choices() Group {
 	return Group{"Choice", "", []Function{{
-		Name: "COALESCE", Params: "any...", result: unify,
+		Name: "COALESCE", Params: "value...", result: unify,
 		Doc:     "The first argument that is not null. Later ones are not computed",
 		Example: "COALESCE(NULL, 1, 2.5)", Gives: "1.0",
 	}, {
 		Name: "NULLIF", Params: "any, any", result: nullIf,
 		Doc: "Null if both are equal, and otherwise the first", Example: "NULLIF(1, NULL)", Gives: "1",
 	}, {
-		Name: "IF", Params: "boolean, any, any", result: choice(0, conditions),
+		Name: "IF", Params: "boolean, value, value", result: choice(0, conditions),
 		Doc: "A `CASE` with one condition", Example: "IF(NULL, 'a', 'b')", Gives: "b",
 	}, {
 		Name: "GREATEST", Params: "any...", result: unify,
@@ -323,6 +322,13 @@ func documents() Group {
 	}, {
 		Name: "JSON_EXISTS", Params: "string, 'literal'", result: gives(types.Boolean),
 		Doc: "Whether the path has a value other than null", Example: `JSON_EXISTS('{"a":1}', '$.b')`, Gives: "FALSE",
+	}, {
+		Name: "JSON_OBJECT", Params: "[value...]", result: jsonObject,
+		Doc:     "The text of an object, sorted by key. `ABSENT ON NULL` leaves nulls out",
+		Example: "JSON_OBJECT('b' VALUE NULL, KEY 'a' VALUE JSON_ARRAY(1))", Gives: `{"a":[1],"b":null}`,
+	}, {
+		Name: "JSON_ARRAY", Params: "[value...]", result: gives(types.String),
+		Doc: "The text of an array. `NULL ON NULL` keeps nulls", Example: "JSON_ARRAY(1, NULL, 'a')", Gives: `[1,"a"]`,
 	}}}
 }
 
@@ -382,7 +388,7 @@ func shared() Group {
 func aggregates() Group {
 	const doc = "Aggregates skip nulls. Without a value, `COUNT` gives 0 and the others give null. Each takes `FILTER (WHERE ...)`."
 	return Group{"Aggregates", doc, []Function{{
-		Name: "COUNT", Params: "[any]", result: gives(types.BigInt),
+		Name: "COUNT", Params: "[value]", result: gives(types.BigInt),
 		Doc: "The number of values; also `COUNT(*)` and `COUNT(DISTINCT x)`", Aggregate: "count",
 	}, {
 		Name: "SUM", Params: "number", result: sum,
@@ -400,24 +406,24 @@ func aggregates() Group {
 		Name: "STDDEV_SAMP", Params: "number", result: doubles,
 		Doc: "The sample standard deviation as a `DOUBLE`; null below two values", Aggregate: "stddev",
 	}, {
-		Name: "FIRST_VALUE", Params: "any", result: likeFirst,
+		Name: "FIRST_VALUE", Params: "value", result: likeFirst,
 		Doc: "The first value of a stream", Aggregate: "first",
 	}, {
-		Name: "LAST_VALUE", Params: "any", result: likeFirst,
+		Name: "LAST_VALUE", Params: "value", result: likeFirst,
 		Doc: "The last value of a stream", Aggregate: "last",
 	}}}
 }
 
 func generated() Group {
 	return Group{"Functions that EXPLAIN prints", "", []Function{{
-		Name: "ROW", Params: "[any...]", result: gives(types.Row),
+		Name: "ROW", Params: "[value...]", result: gives(types.Row),
 		Doc:     "A group key, which is a JSON array. It cannot be a column",
 		Example: "ROW('a', NULL)", Gives: `["a",null]`,
 	}, {
-		Name: "KEY_OBJECT", Params: "string, any...", result: gives(types.String),
+		Name: "KEY_OBJECT", Params: "string, value...", result: gives(types.String),
 		Doc: "The JSON key of a sink, from names and values", Example: "KEY_OBJECT('id', 7)", Gives: `{"id":7}`,
 	}, {
-		Name: "JSON_TIME", Params: "time, 'literal'", result: gives(types.String),
+		Name: "JSON_TIME", Params: "value, 'literal'", result: written,
 		Doc:     "A time as a sink writes it, with the text between date and hour",
 		Example: "JSON_TIME(TO_TIMESTAMP_LTZ(500), 'T')", Gives: "1970-01-01T00:00:00.5Z",
 	}, {

@@ -135,6 +135,8 @@ const (
 	Call
 	// Cast has one argument and Type. Its Text is CAST, TRY_CAST or ::.
 	Cast
+	// Member is the field Name of its argument. A name with one dot is a Column.
+	Member
 )
 
 // Expr is an expression.

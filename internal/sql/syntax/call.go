@@ -18,6 +18,8 @@ func (p *parser) function() (e *Expr) {
 		e = p.cast(t, arg)
 		p.expect(")")
 		return e
+	case "JSON_OBJECT", "JSON_ARRAY":
+		e = p.document(t)
 	case "TRIM":
 		e = p.trim(t.pos)
 	default:

@@ -18,7 +18,7 @@ var typeNames = map[string]types.Kind{
 	"DATE": types.Date, "TIMESTAMP": types.Timestamp, "TIMESTAMP_LTZ": types.TimestampLTZ,
 }
 
-func (p *parser) dataType() types.Type {
+func (p *parser) scalarType() types.Type {
 	p.refuse(unsupportedTypes)
 	name := p.next()
 	t := types.Of(typeNames[name.key])
@@ -49,7 +49,7 @@ func (p *parser) dataType() types.Type {
 			t.Kind = types.TimestampLTZ
 		}
 	}
-	p.refuse(unsupportedTypes) // as in INT ARRAY
+	p.refuse(unsupportedTypes) // as in INT MULTISET
 	return t
 }
 

@@ -23,7 +23,7 @@ var levels = map[string]int{
 	"<": comparisonLevel, "<=": comparisonLevel, ">": comparisonLevel, ">=": comparisonLevel,
 	"NOT": predicateLevel, "IN": predicateLevel, "BETWEEN": predicateLevel, "LIKE": predicateLevel, "ILIKE": predicateLevel,
 	"+": sumLevel, "-": sumLevel, "*": productLevel, "/": productLevel, "%": productLevel, "||": productLevel,
-	"::": postfixLevel, "->>": postfixLevel,
+	"::": postfixLevel, "->>": postfixLevel, "[": postfixLevel, ".": postfixLevel,
 }
 
 func (p *parser) expr() *Expr { return p.above(0) }
@@ -80,6 +80,8 @@ func (p *parser) operator(left *Expr) *Expr {
 		return p.negatable(left, p.test)
 	case "::":
 		return p.cast(t, left)
+	case "[", ".":
+		return p.part(t, left)
 	case "!=":
 		t.key = "<>"
 	}
@@ -138,10 +140,12 @@ func (p *parser) operand() *Expr {
 	case p.accept("("):
 		e := p.expr()
 		if p.is(",") {
-			p.unsupported("a ROW of values", "list or compare the values one by one")
+			p.unsupported("a list in parentheses", "write ROW(...), or compare the values one by one")
 		}
 		p.expect(")")
 		return e
+	case p.is("ARRAY ["), p.is("MAP ["):
+		return p.constructor()
 	case p.accept("CASE"):
 		return p.choice(t.pos)
 	case t.kind == wordToken && p.peek(1).key == "(" && (p.atName() || t.key == "LEFT" || t.key == "RIGHT"):

@@ -66,14 +66,10 @@ var (
 	unsupportedOperands = []construct{
 		{"EXISTS", "", useJoin},
 		{"( SELECT|( WITH|SELECT", "a subquery in an expression", "put it into FROM, or " + useJoin},
-		{"ARRAY [|MAP [", "", useJSON},
 		{"TUMBLE (|HOP (|SESSION (", "a window outside FROM", useWindow},
 		{"TUMBLE_START (|TUMBLE_END (|HOP_START (|HOP_END (|SESSION_START (|SESSION_END (", "", useWindow},
-		{"JSON_OBJECT (|JSON_ARRAY (", "", "use the verb map in a pipeline file"},
 	}
 	unsupportedOperators = []construct{
-		{"[", "an index into an ARRAY or a MAP", useJSON},
-		{".", "a field of a ROW", useJSON},
 		{"->", "", "use ->> or JSON_QUERY"},
 		{"==", "", "write ="},
 		{"&&", "", "write AND"},
@@ -87,7 +83,7 @@ var (
 		{"RETURNING|DEFAULT|NULL ON|ERROR ON", "", "use CAST and COALESCE around the call"},
 	}
 	unsupportedTypes = []construct{
-		{"ARRAY|MAP|ROW|MULTISET|VARIANT", "", useJSON},
+		{"MULTISET|VARIANT", "", useJSON},
 		{"TIME|BYTES|BINARY|VARBINARY|RAW|INTERVAL", "", "use STRING or BIGINT"},
 		{"WITH TIME ZONE", "", "use TIMESTAMP_LTZ"},
 	}

@@ -29,6 +29,10 @@ const (
 	Months
 	// Row is the list of values that forms a group key.
 	Row
+	// Array, Map and Struct are held as JSON. Struct is the type ROW<...> of SQL.
+	Array
+	Map
+	Struct
 )
 
 var names = [...]string{
@@ -47,6 +51,9 @@ type Type struct {
 	Precision int
 	// Scale counts the digits after the point of a decimal.
 	Scale int
+
+	// members is a link for a nested type, and otherwise nil.
+	members any
 }
 
 // Of returns the type of a kind. A timestamp has three digits.
@@ -70,6 +77,8 @@ func DecimalOf(precision, scale int) Type {
 // String returns the type as SQL.
 func (t Type) String() string {
 	switch {
+	case t.IsNested():
+		return t.nestedText()
 	case t.Kind == Decimal:
 		return fmt.Sprintf("DECIMAL(%d,%d)", t.Precision, t.Scale)
 	case t.IsTimestamp():
@@ -94,7 +103,10 @@ func (t Type) IsTime() bool { return t.Kind == Date || t.IsTimestamp() }
 func (t Type) IsInterval() bool { return t.Kind == Millis || t.Kind == Months }
 
 // IsStorable reports whether a column can have the type.
-func (t Type) IsStorable() bool { return t.Kind >= Boolean && t.Kind <= TimestampLTZ }
+func (t Type) IsStorable() bool { return t.IsScalar() || t.IsNested() }
+
+// IsScalar reports whether t is storable and not nested.
+func (t Type) IsScalar() bool { return t.Kind >= Boolean && t.Kind <= TimestampLTZ }
 
 // Bits returns the width of an integer type.
 func (t Type) Bits() int { return 8 << (t.Kind - TinyInt) }
@@ -115,6 +127,8 @@ func Common(a, b Type) (Type, bool) {
 	switch {
 	case a == b, a.Kind == Null:
 		return b, b.IsStorable() || b.Kind == Null
+	case b.IsNested():
+		return commonNested(a, b)
 	case a.IsNumber() && b.Kind == Decimal:
 		whole := max(a.WholeDigits(), b.WholeDigits())
 		scale := min(max(a.Scale, b.Scale), MaxPrecision-whole)
@@ -132,6 +146,8 @@ func Castable(from, to Type) bool {
 		return true
 	case !from.IsStorable():
 		return false
+	case from.IsNested(), to.IsNested():
+		return byMember(from, to, Castable)
 	case from.Kind == String, to.Kind == String:
 		return true
 	case to.Kind == Boolean:
@@ -142,6 +158,9 @@ func Castable(from, to Type) bool {
 
 // Assignable reports whether INSERT converts from one type to the other without a CAST.
 func Assignable(from, to Type) bool {
+	if from.IsNested() {
+		return byMember(from, to, Assignable)
+	}
 	return from.Kind == Null || from.Kind == to.Kind || from.IsTimestamp() && to.IsTimestamp() ||
 		from.IsNumber() && to.IsNumber() && from.Kind < to.Kind
 }
@@ -149,6 +168,8 @@ func Assignable(from, to Type) bool {
 // Lossless reports whether an assignment keeps different values apart.
 func Lossless(from, to Type) bool {
 	switch {
+	case from.IsNested():
+		return byMember(from, to, Lossless)
 	case to.Kind == Double:
 		return from.Kind == Double
 	case to.IsTimestamp():

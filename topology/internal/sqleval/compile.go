@@ -43,7 +43,7 @@ var null row.Value
 // Storage returns the type of a column that holds values of type t.
 func Storage(t types.Type) row.Type {
 	switch t.Kind {
-	case types.Null, types.Row:
+	case types.Null, types.Row, types.Array, types.Map, types.Struct:
 		return row.Any
 	case types.Boolean:
 		return row.Bool
@@ -88,7 +88,7 @@ func builderOf(e *check.Expr) builder {
 	case check.Cast:
 		return typed(cast)
 	}
-	for _, group := range []map[string]builder{logic, numbers, texts, times, documents} {
+	for _, group := range []map[string]builder{logic, numbers, texts, times, documents, nested} {
 		if b := group[e.Name]; b != nil {
 			return b
 		}

@@ -30,6 +30,8 @@ func convert(v row.Value, to types.Type) (row.Value, error) {
 	case to.Kind == types.String:
 		text, err := v.AppendJSON(nil)
 		return row.OfText(text), err
+	case to.IsNested():
+		return rebuild(v, to, to, nil)
 	case v.Kind() == row.IsString:
 		v = row.OfText(bytes.TrimSpace(v.Text()))
 	}
@@ -137,6 +139,8 @@ func castValue(v row.Value, from, to types.Type) (_ row.Value, err error) {
 	switch {
 	case to.Kind == types.String:
 		return format(v, from)
+	case to.IsNested():
+		return rebuild(v, from, to, castValue)
 	case from.Kind == types.Boolean:
 		return convert(row.OfInt(v.Int()), to)
 	case to.IsInteger():

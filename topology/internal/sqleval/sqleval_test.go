@@ -49,6 +49,20 @@ func evaluate(t *testing.T, text string) string {
 }
 
 var edgeCases = map[string]string{
+	"ARRAY[x][0]":                              "NULL",
+	"ARRAY[x][-9223372036854775808]":           "NULL",
+	"ARRAY[NULL]":                              "invalid: a NULL in an ARRAY",
+	"ARRAY[1] = ARRAY[1]":                      "invalid: = cannot take",
+	"x::ARRAY<INT>":                            "error: field x: the ",
+	"MAP['a', 1, 'a', x]['a']":                 "2",
+	"MAP[NULLIF('a', 'a'), 1]":                 "error: a key is null",
+	"CAST(ARRAY[1.9] AS INT ARRAY)":            "[1]",
+	"CAST(NAMED_ROW('a', x) AS ROW(b TEXT))":   `{"b":"2"}`,
+	"IF(x = 2, ARRAY[1], ARRAY[0.5])":          "[1.0]",
+	"ARRAY[12345678901234567890.10][1]":        "12345678901234567890.10",
+	"JSON_ARRAY(ARRAY[DATE '2026-01-02'])":     `[["2026-01-02"]]`,
+	"JSON_OBJECT('a': NULL ABSENT ON NULL)":    "{}",
+	"JSON_ARRAY()":                             "[]",
 	"9223372036854775807 + x":                  "error: 9223372036854775807 + 2 is outside",
 	"-9223372036854775808 / -1":                "error: ",
 	"ABS(-9223372036854775808)":                "error: ",

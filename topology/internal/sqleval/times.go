@@ -196,18 +196,26 @@ func fromEpoch(e *check.Expr, args []Eval) (Eval, error) {
 }
 
 func jsonTime(e *check.Expr) body {
-	t, clock := e.Args[0].Type, "15:04:05.999"
+	return func(v []row.Value) (row.Value, error) { return written(v[0], e.Args[0].Type, v[1].Text()) }
+}
+
+// written returns v with each time in it as text. separator stands between date and hour.
+func written(v row.Value, t types.Type, separator []byte) (row.Value, error) {
+	if t.IsNested() {
+		return rebuild(v, t, t, func(v row.Value, t, _ types.Type) (row.Value, error) { return written(v, t, separator) })
+	}
+	if !t.IsTime() {
+		return v, nil
+	}
+	at := timeOf(v, t)
+	text := at.AppendFormat(make([]byte, 0, 24), time.DateOnly)
+	if t.Kind != types.Date {
+		text = at.AppendFormat(append(text, separator...), "15:04:05.999")
+	}
 	if t.Kind == types.TimestampLTZ {
-		clock += "Z"
+		text = append(text, 'Z')
 	}
-	return func(v []row.Value) (row.Value, error) {
-		at := timeOf(v[0], t)
-		text := at.AppendFormat(make([]byte, 0, 24), time.DateOnly)
-		if t.Kind != types.Date {
-			text = at.AppendFormat(append(text, v[1].Text()...), clock)
-		}
-		return row.OfText(text), nil
-	}
+	return row.OfText(text), nil
 }
 
 func windowStart(e *check.Expr) body {

@@ -1,0 +1,115 @@
+package function
+
+import (
+	"errors"
+	"slices"
+
+	"github.com/weirstream/weir/internal/sql/types"
+)
+
+func nested() Group {
+	const doc = "A `value` is of any type, nested or not. A result has at most 16 MiB."
+	return Group{"Arrays, maps and rows", doc, []Function{{
+		Name: "ARRAY", Params: "value...", result: array,
+		Doc: "An array", Example: "ARRAY[1, 2.5, NULL]", Gives: "[1.0,2.5,null]",
+	}, {
+		Name: "MAP", Params: "string, value...", result: mapping,
+		Doc: "A map of keys and values. The last value of a key wins", Example: "MAP['b', 1, 'a', 2]", Gives: `{"a":2,"b":1}`,
+	}, {
+		Name: "NAMED_ROW", Params: "'literal', value...", result: namedRow,
+		Doc:     "A row of names and values. In a script, `ROW(a, b)` has the names `EXPR$0` and `EXPR$1`",
+		Example: "NAMED_ROW('id', 7).id", Gives: "7",
+	}, {
+		Name: "ITEM", Params: "value, any", result: item,
+		Doc: "An element counted from 1, or the value of a key; null if there is none", Example: "ARRAY[5, 6][2]", Gives: "6",
+	}, {
+		Name: "CARDINALITY", Params: "collection", result: gives(types.Int),
+		Doc: "The size of an array or a map", Example: "CARDINALITY(ARRAY[5, NULL])", Gives: "2",
+	}, {
+		Name: "ARRAY_CONTAINS", Params: "collection, any", result: contains,
+		Doc: "Whether an array has a value, which may be null", Example: "ARRAY_CONTAINS(ARRAY[5, NULL], NULL)", Gives: "TRUE",
+	}, {
+		Name: "SPLIT", Params: "string, string", result: split,
+		Doc: "The parts between separators", Example: "SPLIT('a,,b', ',')", Gives: `["a","","b"]`,
+	}}}
+}
+
+var errUntyped = errors.New("a NULL in an ARRAY, a MAP or a ROW needs a type; write CAST(NULL AS ...)")
+
+func split([]Arg) (types.Type, error) { return types.ArrayOf(types.Of(types.String)), nil }
+
+func array(args []Arg) (types.Type, error) {
+	t, err := unify(args)
+	if err == nil && t.Kind == types.Null {
+		err = errUntyped
+	}
+	return types.ArrayOf(t), err
+}
+
+// valuesOf returns the values among pairs of a name and a value.
+func valuesOf(args []Arg) (values []Arg, err error) {
+	for pair := range slices.Chunk(args, 2) {
+		if len(pair) < 2 || pair[0].Type.Kind != types.String {
+			return nil, errors.New("expected pairs of a STRING and a value")
+		}
+		values = append(values, pair[1])
+	}
+	return values, nil
+}
+
+func mapping(args []Arg) (types.Type, error) {
+	values, err := valuesOf(args)
+	if err != nil {
+		return types.Type{}, err
+	}
+	t, err := array(values)
+	for i, v := range values {
+		args[2*i+1] = v
+	}
+	return types.Nest(types.Map, t.Members()...), err
+}
+
+func namedRow(args []Arg) (types.Type, error) {
+	values, err := valuesOf(args)
+	var fields []types.Member
+	taken := map[string]bool{"": true}
+	for i, v := range values {
+		name := args[2*i].Text
+		if taken[name] {
+			err = errors.New("the names of a row must be different literals")
+		} else if v.Type.Kind == types.Null {
+			err = errUntyped
+		}
+		fields, taken[name] = append(fields, types.Member{Name: name, Type: v.Type}), true
+	}
+	return types.Nest(types.Struct, fields...), err
+}
+
+func item(args []Arg) (types.Type, error) {
+	of, by := args[0].Type, args[1].Type
+	if of.Kind == types.Array && by.IsInteger() || of.Kind == types.Map && by.Kind == types.String {
+		return of.Element(), nil
+	}
+	for _, m := range of.Members() {
+		if of.Kind == types.Struct && by.Kind == types.String && m.Name == args[1].Text {
+			return m.Type, nil
+		}
+	}
+	return of, errors.New("expected array[number], map['key'] or row.field; for JSON in a STRING, use JSON_VALUE")
+}
+
+func contains(args []Arg) (types.Type, error) {
+	common, ok := types.Common(args[0].Type.Element(), args[1].Type)
+	if !ok || args[0].Type.Kind != types.Array {
+		return common, errTypes
+	}
+	args[0].Type, args[1].Type = types.ArrayOf(common), common
+	return types.Of(types.Boolean), nil
+}
+
+func jsonObject(args []Arg) (types.Type, error) {
+	_, err := valuesOf(args[1:])
+	return types.Of(types.String), err
+}
+
+func written(args []Arg) (types.Type, error) { return args[0].Type.Written(), nil }

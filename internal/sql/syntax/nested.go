@@ -1,0 +1,103 @@
+package syntax
+
+import (
+	"strconv"
+	"strings"
+
+	"github.com/weirstream/weir/internal/sql/types"
+)
+
+// maxFields limits the fields of a ROW type.
+const maxFields = 1000
+
+func (p *parser) dataType() (t types.Type) {
+	p.enter()
+	defer p.leave()
+	switch {
+	case p.accept("ARRAY"):
+		p.expect("<")
+		t = types.ArrayOf(p.memberType())
+		p.expect(">")
+	case p.accept("MAP"):
+		p.expect("<")
+		if at := p.pos(); p.memberType().Kind != types.String {
+			p.fail(at, "the keys of a MAP are names in a JSON object; declare them as STRING")
+		}
+		p.expect(",")
+		t = types.Nest(types.Map, types.Member{Type: p.memberType()})
+		p.expect(">")
+	case p.accept("ROW ("):
+		t = p.rowType(")")
+	case p.accept("ROW"):
+		p.expect("<")
+		t = p.rowType(">")
+	default:
+		t = p.scalarType()
+	}
+	for depth := p.depth; p.accept("ARRAY"); depth++ {
+		p.checkDepth(depth)
+		t = types.ArrayOf(t)
+	}
+	return t
+}
+
+func (p *parser) memberType() types.Type {
+	t := p.dataType()
+	p.accept("NULL", "NOT NULL")
+	return t
+}
+
+func (p *parser) rowType(end string) types.Type {
+	taken := map[string]bool{}
+	fields := commaList(p, func() types.Member {
+		name := p.name()
+		if taken[name.Text] || len(taken) == maxFields {
+			p.fail(name.Pos, "a ROW takes up to %d fields with different names; remove %s", maxFields, name.Text)
+		}
+		taken[name.Text] = true
+		return types.Member{Name: name.Text, Type: p.memberType()}
+	})
+	p.expect(end)
+	return types.Nest(types.Struct, fields...)
+}
+
+// constructor reads ARRAY[...] or MAP[...].
+func (p *parser) constructor() *Expr {
+	t := p.next()
+	p.expect("[")
+	e := p.call(t.pos, t.key, commaList(p, p.expr)...)
+	p.expect("]")
+	return e
+}
+
+// part reads what follows the token [ or the dot after an operand.
+func (p *parser) part(t token, of *Expr) *Expr {
+	if t.key == "." {
+		e := p.call(t.pos, "", of)
+		e.Kind, e.Name = Member, p.name()
+		return e
+	}
+	e := p.call(t.pos, "ITEM", of, p.expr())
+	p.expect("]")
+	return e
+}
+
+// document reads the arguments of JSON_OBJECT or JSON_ARRAY. It returns a call whose first argument
+// tells whether nulls are written.
+func (p *parser) document(t token) *Expr {
+	isObject, args := t.key == "JSON_OBJECT", []*Expr{nil}
+	for more := !p.is(")") && !p.is("NULL ON") && !p.is("ABSENT ON"); more; more = p.accept(",") {
+		if isObject {
+			if next := p.peek(1).key; next != "VALUE" && next != "::" && next != ":" { // a column may be called key
+				p.accept("KEY")
+			}
+			if args = append(args, p.expr()); !p.accept(":") {
+				p.expect("VALUE")
+			}
+		}
+		args = append(args, p.expr())
+	}
+	nulls := p.accept("NULL ON NULL") || !p.accept("ABSENT ON NULL") && isObject
+	args[0] = constant(t.pos, types.Boolean, strings.ToUpper(strconv.FormatBool(nulls)))
+	return p.call(t.pos, t.key, args...)
+}

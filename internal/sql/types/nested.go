@@ -1,0 +1,90 @@
+package types
+
+import (
+	"slices"
+	"strings"
+)
+
+// Member is a field of a ROW. An ARRAY and a MAP have one member without a name, for their values.
+type Member struct {
+	Name string
+	Type Type
+}
+
+// link is a list of members that == compares by value. next is a link or nil.
+type link struct {
+	Member
+	next any
+}
+
+// Nest returns an Array, a Map or a Struct.
+func Nest(k Kind, members ...Member) Type {
+	t := Type{Kind: k}
+	for _, m := range slices.Backward(members) {
+		t.members = link{m, t.members}
+	}
+	return t
+}
+
+// ArrayOf returns the type of an ARRAY.
+func ArrayOf(element Type) Type { return Nest(Array, Member{Type: element}) }
+
+// IsNested reports whether t is an ARRAY, a MAP or a ROW with named fields.
+func (t Type) IsNested() bool { return t.Kind >= Array }
+
+// Members returns a new list of the members of t.
+func (t Type) Members() (members []Member) {
+	for l, ok := t.members.(link); ok; l, ok = l.next.(link) {
+		members = append(members, l.Member)
+	}
+	return members
+}
+
+// Element returns the type of the values of an ARRAY or a MAP.
+func (t Type) Element() Type {
+	l, _ := t.members.(link)
+	return l.Type
+}
+
+// Written returns t with STRING in place of each date and timestamp, as JSON output has them.
+func (t Type) Written() Type {
+	if t.IsTime() {
+		return Of(String)
+	}
+	members := t.Members()
+	for i, m := range members {
+		members[i].Type = m.Type.Written()
+	}
+	t.members = Nest(t.Kind, members...).members
+	return t
+}
+
+func (t Type) nestedText() string {
+	switch t.Kind {
+	case Array:
+		return "ARRAY<" + t.Element().String() + ">"
+	case Map:
+		return "MAP<STRING, " + t.Element().String() + ">"
+	}
+	var fields []string
+	for _, m := range t.Members() {
+		fields = append(fields, "`"+strings.ReplaceAll(m.Name, "`", "``")+"` "+m.Type.String())
+	}
+	return "ROW<" + strings.Join(fields, ", ") + ">"
+}
+
+// byMember reports whether a and b are of one kind, and each pair of their members fits.
+func byMember(a, b Type, fits func(a, b Type) bool) bool {
+	return a.Kind == b.Kind && slices.EqualFunc(a.Members(), b.Members(), func(x, y Member) bool { return fits(x.Type, y.Type) })
+}
+
+// commonNested is Common for nested types. The fields have the names of a.
+func commonNested(a, b Type) (Type, bool) {
+	members, i := a.Members(), 0
+	ok := byMember(a, b, func(x, y Type) (ok bool) {
+		members[i].Type, ok = Common(x, y)
+		i++
+		return ok
+	})
+	return Nest(a.Kind, members...), ok
+}

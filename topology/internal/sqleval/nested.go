@@ -1,0 +1,247 @@
+package sqleval
+
+import (
+	"bytes"
+	"errors"
+	"fmt"
+	"maps"
+	"slices"
+
+	"github.com/weirstream/weir/internal/formats/lazyjson"
+	"github.com/weirstream/weir/internal/sql/check"
+	"github.com/weirstream/weir/internal/sql/types"
+	"github.com/weirstream/weir/topology/row"
+)
+
+// A nested value is JSON in which equal values have equal texts. A ROW has all its fields in the
+// order of its type, a MAP is sorted by key, and each scalar has the form of its type.
+
+var nested = map[string]builder{
+	"ARRAY": withNulls(array), "MAP": withNulls(mapping), "NAMED_ROW": withNulls(namedRow), "ITEM": typed(item),
+	"CARDINALITY": plain(cardinality), "ARRAY_CONTAINS": contains, "SPLIT": plain(split),
+	"JSON_OBJECT": document, "JSON_ARRAY": document,
+}
+
+const maxNested = 16 << 20
+
+var errNestedSize = errors.New("the ARRAY, MAP or ROW is larger than 16MiB")
+
+// composer writes a JSON array or object, and keeps its first error.
+type composer struct {
+	isObject bool
+	// text has a comma before each entry.
+	text []byte
+	err  error
+}
+
+// add appends a value. An array ignores name.
+func (c *composer) add(name string, v row.Value) {
+	if c.err != nil {
+		return
+	}
+	if c.text = append(c.text, ','); c.isObject {
+		c.text = append(lazyjson.AppendQuoted(c.text, []byte(name)), ':')
+	}
+	if c.text, c.err = v.AppendJSON(c.text); len(c.text) > maxNested {
+		c.err = errNestedSize
+	}
+}
+
+func (c *composer) value() (row.Value, error) {
+	if c.err != nil {
+		return null, c.err
+	}
+	brackets := "[]"
+	if c.isObject {
+		brackets = "{}"
+	}
+	if c.text == nil {
+		return row.FromJSON([]byte(brackets))
+	}
+	c.text[0] = brackets[0]
+	return row.FromJSON(append(c.text, brackets[1]))
+}
+
+// entries visits the members of an object, or the elements of an array without names.
+func entries(v row.Value, visit func(name, text []byte) error) error {
+	switch {
+	case v.IsNull():
+		return nil
+	case v.Text()[0] == '{':
+		return lazyjson.Members(v.Text(), visit)
+	}
+	return lazyjson.Elements(v.Text(), func(text []byte) error { return visit(nil, text) })
+}
+
+// parse reads JSON as a type. No text is null.
+func parse(text []byte, t types.Type) (row.Value, error) {
+	v, err := row.FromJSON(text)
+	if err != nil || v.IsNull() {
+		return null, err
+	}
+	return convert(v, t)
+}
+
+// conversion changes a value that is not null from one type to another.
+type conversion func(v row.Value, from, to types.Type) (row.Value, error)
+
+// rebuild reads the members of v as those of from. Unless change is nil, it then converts them to
+// the members of to at the same positions.
+func rebuild(v row.Value, from, to types.Type, change conversion) (row.Value, error) {
+	if v.Kind() != row.IsJSON || (v.Text()[0] == '[') != (from.Kind == types.Array) {
+		return null, cannotRead(v, from)
+	}
+	c := composer{isObject: from.Kind != types.Array}
+	add := func(name string, text []byte, from, to types.Type) error {
+		member, err := parse(text, from)
+		if err == nil && change != nil && !member.IsNull() {
+			member, err = change(member, from, to)
+		}
+		c.add(name, member)
+		return err
+	}
+	var err error
+	switch from.Kind {
+	case types.Array:
+		err = entries(v, func(_, text []byte) error { return add("", text, from.Element(), to.Element()) })
+	case types.Map:
+		err = sortedEntries(v, func(key string, text []byte) error { return add(key, text, from.Element(), to.Element()) })
+	default:
+		was, is := from.Members(), to.Members()
+		err = fields(v, was, func(i int, text []byte) error { return add(is[i].Name, text, was[i].Type, is[i].Type) })
+	}
+	if err != nil {
+		return null, err
+	}
+	return c.value()
+}
+
+// sortedEntries visits the last value of each key of an object, in the order of the keys.
+func sortedEntries(v row.Value, visit func(key string, text []byte) error) error {
+	texts := map[string][]byte{}
+	err := entries(v, func(key, text []byte) error {
+		texts[string(key)] = text
+		return nil
+	})
+	for _, key := range slices.Sorted(maps.Keys(texts)) {
+		if err == nil {
+			err = visit(key, texts[key])
+		}
+	}
+	return err
+}
+
+// fields visits the given members of an object, including the missing ones.
+func fields(v row.Value, members []types.Member, visit func(i int, text []byte) error) error {
+	names, texts := make([]string, len(members)), make([][]byte, len(members))
+	for i, m := range members {
+		names[i] = m.Name
+	}
+	if err := lazyjson.Fields(v.Text(), names, texts); err != nil {
+		return err
+	}
+	for i, text := range texts {
+		if err := visit(i, text); err != nil {
+			return fmt.Errorf("%s: %w", names[i], err)
+		}
+	}
+	return nil
+}
+
+func array(values []row.Value) (row.Value, error) {
+	var c composer
+	for _, v := range values {
+		c.add("", v)
+	}
+	return c.value()
+}
+
+func namedRow(pairs []row.Value) (row.Value, error) {
+	c := composer{isObject: true}
+	for pair := range slices.Chunk(pairs, 2) {
+		c.add(string(pair[0].Text()), pair[1])
+	}
+	return c.value()
+}
+
+func mapping(pairs []row.Value) (row.Value, error) {
+	values := map[string]row.Value{}
+	for pair := range slices.Chunk(pairs, 2) {
+		if pair[0].IsNull() {
+			return null, errors.New("a key is null; give it a value with COALESCE")
+		}
+		values[string(pair[0].Text())] = pair[1]
+	}
+	c := composer{isObject: true}
+	for _, key := range slices.Sorted(maps.Keys(values)) {
+		c.add(key, values[key])
+	}
+	return c.value()
+}
+
+func item(e *check.Expr) body {
+	return func(v []row.Value) (row.Value, error) {
+		s := step{index: int(min(max(v[1].Int(), 0), maxNested)) - 1}
+		if v[1].Kind() == row.IsString {
+			s.name = []string{string(v[1].Text())}
+		}
+		return parse(s.of(v[0].Text()), e.Type)
+	}
+}
+
+func cardinality(v []row.Value) (row.Value, error) {
+	var n int64
+	err := entries(v[0], func(_, _ []byte) error {
+		n++
+		return nil
+	})
+	return row.OfInt(n), err
+}
+
+func contains(e *check.Expr, args []Eval) (Eval, error) {
+	return call(args, false, func(v []row.Value) (row.Value, error) {
+		found := false
+		err := entries(v[0], func(_, text []byte) error {
+			element, err := parse(text, e.Args[0].Type.Element())
+			found = found || element == v[1] || equal(element, v[1])
+			return err
+		})
+		return unlessNull(v[:1], found), err
+	}), nil
+}
+
+func split(v []row.Value) (row.Value, error) {
+	var c composer
+	for part := range bytes.SplitSeq(v[0].Text(), v[1].Text()) {
+		c.add("", row.OfText(part))
+	}
+	return c.value()
+}
+
+// document builds JSON_OBJECT or JSON_ARRAY.
+func document(e *check.Expr, args []Eval) (Eval, error) {
+	width, compose := 1, array
+	if e.Name == "JSON_OBJECT" {
+		width, compose = 2, mapping
+	}
+	args = slices.Clone(args)
+	for i := width; i < len(args); i += width {
+		arg := e.Args[i]
+		args[i] = then(args[i], func(v row.Value) (row.Value, error) {
+			if arg.Op == check.Call && (arg.Name == "JSON_OBJECT" || arg.Name == "JSON_ARRAY") {
+				return row.FromJSON(v.Text())
+			}
+			return written(v, arg.Type, []byte("T"))
+		})
+	}
+	return call(args, false, func(v []row.Value) (row.Value, error) {
+		var kept []row.Value
+		for entry := range slices.Chunk(v[1:], width) {
+			if v[0].Bool() || !entry[width-1].IsNull() {
+				kept = append(kept, entry...)
+			}
+		}
+		result, err := compose(kept)
+		return row.OfText(result.Text()), err
+	}), nil
+}
