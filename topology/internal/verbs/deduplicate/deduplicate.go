@@ -4,7 +4,6 @@ package deduplicate
 import (
 	"errors"
 	"fmt"
-	"time"
 
 	"github.com/weirstream/weir/internal/report/notice"
 	"github.com/weirstream/weir/record"
@@ -24,7 +23,7 @@ func Verb() verb.Verb {
 			Doc: "Drops a record if one with the same key has passed recently. Tombstones pass and are not remembered.",
 			Keys: []verb.Property{{
 				Name: "within", Required: true, Changeable: true,
-				Doc: "How long a record that has passed suppresses others with its key, such as 24h. Duplicates do not extend the period. A source without time is measured by its Kafka timestamps.",
+				Doc: "How long a record that has passed suppresses others with its key, such as 24h, or forever. Duplicates do not extend the period. A source without time is measured by its Kafka timestamps.",
 			}},
 		},
 		Options:  []verb.Property{ordering.Property()},
@@ -73,7 +72,7 @@ func render(e verb.Entry, _ verb.GroupValues) (verb.Rendered, error) {
 }
 
 func compile(c *verb.Compiler) verb.Compiled {
-	within := c.Duration(c.Args.Get("deduplicate").Get("within"), time.Millisecond).Milliseconds()
+	within := compileWithin(c)
 	timed, arrival := c.In.Timed, ordering.OnArrival(c)
 	// Only an operator that buffers records stores their values.
 	return verb.Compiled{
@@ -158,7 +157,7 @@ func (h *handler) Record(c *keyed.Call, r *record.Record) error {
 	h.watchDelay(notice.DelayedPassed, r, c.Time)
 	c.Pass(r.Value)
 	h.buf = record.AppendTime(h.buf[:0], c.Time)
-	if err := h.table.Put(c.Group, c.Key, h.buf); err != nil || found {
+	if err := h.table.Put(c.Group, c.Key, h.buf); err != nil || found || h.within == forever {
 		return err
 	}
 	if !h.ctx.Timed { // the key of a record that is far behind the estimate would otherwise be removed at once
@@ -174,7 +173,7 @@ func (h *handler) Timer(c *keyed.Call, tag []byte) error {
 	}
 	last, found, err := h.passed(c)
 	switch {
-	case err != nil || !found:
+	case err != nil || !found || h.within == forever:
 		return err
 	case h.expiry(last) > c.Time:
 		return c.SetTimer(h.expiry(last), nil)
