@@ -24,11 +24,17 @@ import (
 )
 
 const randomTables = `
-CREATE TABLE events (a INT, b BIGINT, t STRING, d DECIMAL(8,2)) WITH ('connector' = 'kafka', 'topic' = 'events', 'format' = 'json');
-CREATE TABLE timed (a INT, b BIGINT, t STRING, d DECIMAL(8,2), ts TIMESTAMP(3), WATERMARK FOR ts AS ts - INTERVAL '5' SECOND)
+SET 'table.exec.state.ttl' = '0';
+CREATE TABLE events (a INT, b BIGINT, t STRING, d DECIMAL(8,2), items ARRAY<ROW<n INT>>)
+  WITH ('connector' = 'kafka', 'topic' = 'events', 'format' = 'json');
+CREATE TABLE timed (id INT, a INT, b BIGINT, t STRING, d DECIMAL(8,2), ts TIMESTAMP(3), WATERMARK FOR ts AS ts - INTERVAL '5' SECOND)
   WITH ('connector' = 'kafka', 'topic' = 'timed', 'format' = 'json');
-CREATE TABLE latest (id INT PRIMARY KEY NOT ENFORCED, a INT, b BIGINT, t STRING, d DECIMAL(8,2))
+CREATE TABLE latest (id INT PRIMARY KEY NOT ENFORCED, a INT, b BIGINT, t STRING, d DECIMAL(8,2), items ARRAY<ROW<n INT>>)
   WITH ('connector' = 'upsert-kafka', 'topic' = 'latest', 'key.format' = 'json', 'value.format' = 'json');
+CREATE TABLE loaded (id INT PRIMARY KEY NOT ENFORCED, a INT, b BIGINT, t STRING, d DECIMAL(8,2))
+  WITH ('connector' = 'upsert-kafka', 'topic' = 'loaded', 'key.format' = 'json', 'value.format' = 'json');
+CREATE TABLE versions (id INT PRIMARY KEY NOT ENFORCED, a INT, b BIGINT, t STRING, d DECIMAL(8,2), seq TIMESTAMP(3), WATERMARK FOR seq AS seq)
+  WITH ('connector' = 'upsert-kafka', 'topic' = 'versions', 'key.format' = 'json', 'value.format' = 'json');
 `
 
 type randomCase struct {
@@ -99,7 +105,10 @@ func (c change) value() []byte {
 	if c.Deleted {
 		return nil
 	}
-	members := map[string]any{"id": c.ID, "ts": c.TS, "a": c.A, "b": c.B, "t": c.T}
+	members := map[string]any{"id": c.ID, "ts": c.TS, "a": c.A, "b": c.B, "t": c.T, "seq": c.Seq}
+	if c.Items != nil {
+		members["items"] = json.RawMessage(*c.Items)
+	}
 	if c.Cents != nil {
 		members["d"] = float64(*c.Cents) / 100
 	}
@@ -115,7 +124,7 @@ func (c randomCase) onFiles(t *testing.T) (rows []json.RawMessage) {
 			latest += string(each.value()) + "\n"
 		}
 	}
-	files := map[string]string{"events": all, "timed": all, "latest": latest}
+	files := map[string]string{"events": all, "timed": all, "latest": latest, "loaded": latest, "versions": all}
 	for line := range strings.Lines(ask(t, randomTables+c.script, files, query.Options{Final: true, JSON: true, Warn: quiet})) {
 		rows = append(rows, json.RawMessage(line))
 	}
@@ -125,15 +134,26 @@ func (c randomCase) onFiles(t *testing.T) (rows []json.RawMessage) {
 // asJob runs the file of EXPLAIN on three partitions, with a random schedule, crashes and rescaling.
 func (c randomCase) asJob(t *testing.T) (rows []json.RawMessage) {
 	o := load(t, "job.yaml", ask(t, randomTables+"EXPLAIN "+c.script, nil, query.Options{Warn: quiet}))
-	o.Partitions, o.Subtasks, o.Random = topology.Partitions{"events": 3, "timed": 3, "latest": 3}, 2, c.random
+	o.Partitions, o.Subtasks, o.Random = topology.Partitions{"events": 3, "timed": 3, "latest": 3, "loaded": 3, "versions": 3}, 2, c.random
 	o.Start, o.Unaligned = time.Unix(60, 0), c.random.IntN(2) == 0
 	job, err := offline.Start(o)
 	must(t, err)
 	topics, _ := o.Graph.Topics()
+	write := func(each change, to ...string) {
+		r := record.Record{Partition: int32(each.ID % 3), Key: fmt.Appendf(nil, `{"id": %d}`, each.ID), Value: each.value(), Timestamp: 1}
+		for _, topic := range to {
+			if slices.Contains(topics, topic) && !(each.Deleted && topic == "versions") {
+				_, err := job.Append(topic, r)
+				must(t, err)
+			}
+		}
+	}
 	for _, each := range c.Changes {
-		r := record.Record{Partition: int32(each.ID % 3), Key: fmt.Appendf(nil, `{"id":%d}`, each.ID), Value: each.value(), Timestamp: 1}
-		_, err := job.Append(topics[0], r)
-		must(t, err)
+		write(each, "loaded")
+	}
+	must(t, job.Restart(o)) // a lookup waits for the rows that its table has at the start
+	for _, each := range c.Changes {
+		write(each, "events", "timed", "latest", "versions")
 		must(t, job.Step(t.Context(), c.random.IntN(8)))
 		switch c.random.IntN(10) {
 		case 0:
@@ -148,6 +168,7 @@ func (c randomCase) asJob(t *testing.T) (rows []json.RawMessage) {
 	job.End()
 	must(t, job.Commit(t.Context()))
 	written, isTable := job.Output(lower.ResultTopic), o.Graph.Sinks[0].Inputs[0].Shape.Table
+	isTable = isTable || strings.Contains(c.script, "STATE_TTL") // rows that expire are written as a stream of upserts
 	for i, r := range written {
 		replaced := slices.ContainsFunc(written[i+1:], func(later record.Record) bool { return bytes.Equal(later.Key, r.Key) })
 		if !isTable || !replaced && r.Value != nil {

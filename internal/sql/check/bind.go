@@ -120,6 +120,8 @@ func (b *binder) explicitCast(e *syntax.Expr, arg *Expr) *Expr {
 func (b *binder) call(names resolver, e *syntax.Expr) *Expr {
 	f := function.Find(e.Text)
 	switch {
+	case e.Over != nil:
+		return b.refuse(e.Pos, "ROW_NUMBER in an expression", useLimit)
 	case f == nil && function.Missing(e.Text) != "":
 		return b.refuse(e.Pos, e.Text, function.Missing(e.Text))
 	case f == nil:

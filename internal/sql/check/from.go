@@ -3,7 +3,6 @@ package check
 import (
 	"cmp"
 	"slices"
-	"strconv"
 
 	"github.com/weirstream/weir/internal/sql/syntax"
 	"github.com/weirstream/weir/internal/sql/types"
@@ -13,36 +12,74 @@ import (
 type input struct {
 	*Relation
 	names *scope
-	// window is nil without TUMBLE or HOP.
+	alias string
+	// window is nil unless the query can group by one.
 	window *Window
+	// times are the expressions besides the columns that give the event time.
+	times []Column
+	// where is WHERE without the limit of a ROW_NUMBER.
+	where *syntax.Expr
 }
 
-// from returns nil after an error. name is that of the query.
-func (c *checker) from(name string, s *syntax.Select) *input {
-	f, in := s.From, &input{}
+// fromContext is what an input knows of its query.
+type fromContext struct {
+	name, previously string
+	where            *syntax.Expr
+	// grouped is true with GROUP BY or DISTINCT, and joined for a side of a join.
+	grouped, joined bool
+}
+
+// input returns nil after an error.
+func (c *checker) input(q fromContext, f *syntax.From) (in *input) {
 	switch {
-	case f == nil:
-		return &input{Relation: &Relation{Pos: s.Pos}, names: newScope("", nil)}
-	case f.Union != nil:
-		in.Relation = c.union(name, f.Union)
-	case f.Query != nil:
-		in.Relation = c.query(name+"-"+cmp.Or(f.Alias.Text, "from"), f.Query)
+	case f.Unnest != nil:
+		c.Errorf(f.Unnest.Pos, "UNNEST follows the table that has its argument; write FROM t CROSS JOIN UNNEST(...)")
+	case f.AsOf != nil:
+		c.Errorf(f.AsOf.Pos, "FOR SYSTEM_TIME AS OF belongs to the right side of a JOIN; put the stream first")
+	case f.Join == nil:
+		in = c.single(q, f)
 	default:
-		in.Relation = c.lookup(f.Table)
+		if in = c.join(q, f.Join); in != nil {
+			in.where = q.where
+		}
 	}
-	if in.Relation == nil {
+	return in
+}
+
+// single is input for a table, a view or a subquery.
+func (c *checker) single(q fromContext, f *syntax.From) *input {
+	r, where := c.relation(q.name, f), q.where
+	if r != nil && r.numbering != nil && !q.joined && f.Window == nil {
+		r, where = c.limitBy(r, c.aliased(f, r.Columns), where)
+	}
+	if r = c.complete(r); r == nil {
 		return nil
 	}
-	columns := slices.Clone(in.Columns)
+	in := &input{Relation: r, names: newScope("", r.Columns), alias: cmp.Or(f.Alias.Text, f.Table.Text, "subquery")}
 	if f.Window != nil {
-		if in.window = c.window(f.Window, in.Relation); in.window == nil {
+		if in = c.windowed(q, f.Window, in); in == nil {
 			return nil
 		}
-		columns = append(columns, in.window.columns()...)
 	}
-	c.rename(columns, f.Columns)
-	in.names = newScope(cmp.Or(f.Alias.Text, f.Table.Text), columns)
+	in.names, in.where = c.aliased(f, in.names.columns), where
 	return in
+}
+
+func (c *checker) relation(name string, f *syntax.From) *Relation {
+	switch {
+	case f.Union != nil:
+		return c.union(name, f.Union)
+	case f.Query != nil:
+		return c.limited(c.block(name+"-"+cmp.Or(f.Alias.Text, "from"), f.Query))
+	}
+	return c.lookup(f.Table)
+}
+
+// aliased returns columns under the names that f gives them.
+func (c *checker) aliased(f *syntax.From, columns []Column) *scope {
+	columns = slices.Clone(columns)
+	c.rename(columns, f.Columns)
+	return newScope(cmp.Or(f.Alias.Text, f.Table.Text), columns)
 }
 
 // maxBranches limits Facts.branches, which can double with each view.
@@ -81,7 +118,7 @@ func (c *checker) union(name string, branches []*syntax.Select) *Relation {
 // align gives column i of all branches one field and one type, and returns the column of the union.
 func (c *checker) align(branches []*Relation, i int) Column {
 	first := branches[0].Columns[i]
-	merged, t := Column{Name: first.Name, read: invalid(), isTime: true}, first.Value.Type
+	merged, t := Column{Name: first.Name, read: invalid(), timing: exactly(0), isProcTime: true}, first.Value.Type
 	for _, b := range branches {
 		value := b.Columns[i].Value
 		if value.has(hasError) {
@@ -98,71 +135,11 @@ func (c *checker) align(branches []*Relation, i int) Column {
 	for _, b := range branches {
 		column := &b.Columns[i]
 		column.Field, column.Value = first.Field, cast(column.Value, t)
-		merged.isTime = merged.isTime && column.isTime
+		if merged.isProcTime = merged.isProcTime && column.isProcTime; !column.timing.isTime() {
+			merged.timing = timing{}
+		}
 		all.weight += column.Value.weight
 	}
 	merged.read = stored(all, Field, first.Field)
 	return merged
-}
-
-// window checks the arguments of TUMBLE or HOP. It returns nil after an error.
-func (c *checker) window(call *syntax.Window, of *Relation) *Window {
-	i := c.find("column", call.Time, namesOf(of.Columns))
-	if i < 0 {
-		return nil
-	}
-	if !of.Columns[i].isTime {
-		c.Errorf(call.Time.Pos, "%s is not the event time of a stream; declare WATERMARK FOR %[1]s, and select it unchanged", call.Time.Text)
-		return nil
-	}
-	var millis []int64
-	for _, interval := range call.Intervals {
-		n, ok := millisOf(c.bind(newScope("", nil), interval))
-		if !ok {
-			c.Errorf(interval.Pos, "expected a literal such as INTERVAL '10' MINUTE, with a unit from MILLISECOND to WEEK")
-			return nil
-		}
-		millis = append(millis, n)
-	}
-	if !call.Hop {
-		millis = slices.Insert(millis, 0, millis[0])
-	}
-	if len(millis) == 2 {
-		millis = append(millis, 0)
-	}
-	if len(millis) != 3 || millis[0] <= 0 || millis[1] < millis[0] {
-		c.Errorf(call.Pos, "expected TUMBLE(t, time, size [, offset]) or HOP(t, time, slide, size [, offset]), with 0 < slide <= size")
-		return nil
-	}
-	w := &Window{Every: millis[0], Size: millis[1], Offset: millis[2] % millis[0]}
-	w.start = c.apply(call.Pos, "WINDOW_START", of.Columns[i].read, intLiteral(w.Every), intLiteral(w.Offset))
-	if w.Every != w.Size {
-		w.start.traits |= readsHop
-	}
-	w.end = later(w.start, w.Size)
-	w.time = cast(later(w.end, -1), types.Of(of.Columns[i].read.Type.Kind))
-	return w
-}
-
-func later(t *Expr, millis int64) *Expr {
-	return newExpr(Call, "+", t.Type, t, newExpr(Literal, strconv.FormatInt(millis, 10), types.Of(types.Millis)))
-}
-
-func (w *Window) columns() []Column {
-	return []Column{{Name: "window_start", read: w.start}, {Name: "window_end", read: w.end}, {Name: "window_time", read: w.time}}
-}
-
-// withoutHop refuses an expression that needs the hopping windows of a single record.
-func (b *binder) withoutHop(e *Expr) *Expr {
-	if e.has(readsHop) {
-		return b.refuse(e.Pos, "a bound of HOP before GROUP BY", "read the bounds after GROUP BY window_start, window_end")
-	}
-	return e
-}
-
-// requireHopGroup refuses a query over HOP that would need a copy of a record for each window.
-func (c *checker) requireHopGroup(r *Relation, w *Window) {
-	if g := r.Query.Group; w != nil && w.Every != w.Size && (g == nil || g.Window == nil) {
-		c.Unsupported(r.Pos, "HOP without an aggregation", "add GROUP BY window_start, window_end to this query")
-	}
 }

@@ -2,11 +2,9 @@ package check
 
 import (
 	"cmp"
-	"crypto/sha256"
 	"fmt"
 	"maps"
 	"slices"
-	"strconv"
 	"strings"
 
 	"github.com/weirstream/weir/internal/sql/connector"
@@ -19,13 +17,13 @@ func (c *checker) groupBy(r *Relation, in *input, s *syntax.Select, g Group) {
 	in.names.selected = r.Columns
 	var keys []*Expr
 	for _, e := range s.GroupBy {
+		if call, bound := windowCall(e); call != nil && bound == "" {
+			keys = append(keys, in.window.start, in.window.end)
+			continue
+		}
 		key := c.storable(c.bind(in.names, e))
 		if e.Kind == syntax.Literal && e.Type.IsInteger() {
-			if n, _ := strconv.Atoi(e.Text); n >= 1 && n <= len(r.Columns) {
-				key = c.place(e.Pos, r.Columns[n-1].Value)
-			} else {
-				key = c.fail(e.Pos, "GROUP BY %s names no column of the SELECT list, expected 1 to %d", e.Text, len(r.Columns))
-			}
+			key = c.atPosition(e, r.Columns, "GROUP BY")
 		}
 		keys = append(keys, c.perRow(key, "GROUP BY"))
 	}
@@ -68,8 +66,11 @@ func (c *checker) group(r *Relation, in *input, keys []*Expr, group Group) {
 		group.TTL = connector.Forever
 	}
 	r.Facts = Facts{Updating: group.Window == nil, Timed: in.Timed, Expires: group.TTL != "" && group.TTL != connector.Forever}
-	r.branches = in.branches
+	r.branches, r.loadable = in.branches, in.loadable
 	group.Key, r.Key = g.key(r, keys)
+	if w := group.Window; w != nil && w.Gap > 0 && in.names.bound == nil {
+		c.requirePartition(group.Key, w)
+	}
 	g.columns(r.Columns)
 	if having := r.Query.Having; having != nil {
 		c.requireOldRows(having.Pos, r.Facts, "HAVING")
@@ -113,12 +114,16 @@ func readsKey(e *Expr) bool {
 	return e.Op == Part && e.Name == "KEY" || slices.ContainsFunc(e.Args, readsKey)
 }
 
-// windowColumns makes the bounds of w available, and returns the new event time.
+// windowColumns makes the bounds of w available, and returns them.
 func (g *grouping) windowColumns(w *Window) []Column {
 	g.reads[w.start.Text] = stored(w.start, Field, "window_start")
 	g.reads[w.end.Text] = stored(w.end, Field, "window_end")
 	g.reads[w.time.Text] = cast(later(g.reads[w.end.Text], -1), w.time.Type)
-	return []Column{{read: g.reads[w.time.Text], isTime: true}}
+	columns := w.columns(true)
+	for i, c := range columns {
+		columns[i].read = g.reads[c.read.Text]
+	}
+	return columns
 }
 
 // key returns the key and its parts. They are sorted, so that their order in the query may change.
@@ -171,8 +176,7 @@ func (g *grouping) rewrite(e *Expr) *Expr {
 	case g.reads[e.Text] != nil:
 		return g.reads[e.Text]
 	case e.Op == aggregateCall:
-		digest := sha256.Sum256([]byte(e.Text))
-		return g.aggregate(fmt.Sprintf("%s$%x", e.Name, digest[:6]), e)
+		return g.aggregate(e.Name+"$"+shortHash(e.Text), e)
 	case e.column != "":
 		return g.fail(e.Pos, "%s is not in GROUP BY; add it there, or use an aggregate such as MAX(%[1]s)", e.column)
 	}

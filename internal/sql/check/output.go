@@ -21,6 +21,9 @@ type Output struct {
 	// Key is nil if the target has no key columns. For a table it reads the key alone, because a
 	// tombstone has no more. For a stream it has the same input as the columns.
 	Key *Expr
+	// Order is set if the caller must sort and limit the final rows. The last column then has a list
+	// of the values to sort by, and is not part of the result.
+	Order *syntax.Order
 }
 
 // output checks an *Insert or a *Select. It returns nil after an error.
@@ -28,15 +31,24 @@ func (c *checker) output(s syntax.Statement) *Output {
 	if insert, ok := s.(*syntax.Insert); ok {
 		return c.insert(insert)
 	}
-	r := c.query(Result, s.(*syntax.Select))
-	if r == nil {
+	return c.result(s.(*syntax.Select), false)
+}
+
+// result checks a SELECT statement. With final, it leaves ORDER BY and LIMIT to the caller.
+func (c *checker) result(s *syntax.Select, final bool) *Output {
+	r, out := c.block(Result, s), &Output{}
+	if r != nil && r.numbering != nil && s.Order != nil && final {
+		r, out.Order = c.sorted(r), s.Order
+	}
+	if r = c.complete(r); r == nil {
 		return nil
 	}
 	taken := fieldSet{}
 	for i, column := range r.Columns {
 		r.Columns[i].Field, r.Columns[i].Value = taken.claim(column.Name), c.written(column.Value, false)
 	}
-	return &Output{Relation: r}
+	out.Relation = r
+	return out
 }
 
 // written returns e in the form that JSON has for its type.

@@ -12,6 +12,14 @@ import (
 
 // query returns a new relation with a Query, or nil if an error leaves its columns unknown.
 func (c *checker) query(name string, s *syntax.Select) *Relation {
+	return c.complete(c.block(name, s))
+}
+
+// block is query without the limit of ORDER BY or ROW_NUMBER. With those, the result has a numbering.
+func (c *checker) block(name string, s *syntax.Select) *Relation {
+	if s.Qualify != nil {
+		return c.qualify(name, s)
+	}
 	if !c.admit(s.Pos, max(len(s.Items), len(s.GroupBy))) {
 		return nil
 	}
@@ -19,19 +27,39 @@ func (c *checker) query(name string, s *syntax.Select) *Relation {
 	for _, v := range s.With {
 		c.declare(v.Name, c.view(name+"-"+v.Name.Text, v))
 	}
-	in := c.from(name, s)
-	if in == nil {
+	ttl, previously := c.hints(s)
+	in := &input{Relation: &Relation{Pos: s.Pos}, names: newScope("", nil), where: s.Where}
+	if s.From != nil {
+		in = c.input(fromContext{name: name, previously: previously, where: s.Where, grouped: s.Grouped || s.Distinct}, s.From)
+	}
+	if in == nil || !c.groupWindow(in, s) {
 		return nil
 	}
-	r := &Relation{Name: name, Pos: s.Pos, Facts: in.Facts, Query: &Query{Input: in.Relation}}
+	in.names.updating = in.Updating
+	r := &Relation{Name: name, Previously: previously, Pos: s.Pos, Facts: in.Facts, Query: &Query{Input: in.Relation}}
 	if r.Columns = c.items(in.names, s); r.Columns == nil {
 		return nil
 	}
-	if s.Where != nil {
-		r.Query.Where = c.withoutHop(c.perRow(c.condition(in.names, s.Where, "WHERE"), "WHERE"))
-		c.requireOldRows(s.Where.Pos, in.Facts, "WHERE")
+	c.where(r, in.names, in.where, "WHERE")
+	selected := len(r.Columns)
+	n := c.numbering(r, *in.names, s)
+	if r = c.compute(r, in, s, Group{Pos: s.Pos, TTL: ttl}); n == nil {
+		return r
 	}
-	group := c.hints(s)
+	n.candidates, n.ttl = r, ttl
+	return &Relation{Name: name, Previously: previously, Pos: s.Pos, Columns: slices.Clone(r.Columns[:selected]), numbering: n}
+}
+
+// where gives r a condition, unless e is nil.
+func (c *checker) where(r *Relation, names *scope, e *syntax.Expr, clause string) {
+	if e != nil {
+		r.Query.Where = c.withoutHop(c.perRow(c.condition(names, e, clause), clause))
+		c.requireOldRows(e.Pos, r.Query.Input.Facts, clause)
+	}
+}
+
+// compute checks GROUP BY, HAVING and DISTINCT, and returns the relation with the final columns.
+func (c *checker) compute(r *Relation, in *input, s *syntax.Select, group Group) *Relation {
 	aggregates := s.Grouped || s.Having != nil ||
 		slices.ContainsFunc(r.Columns, func(c Column) bool { return c.Value.has(hasAggregate) })
 	switch {
@@ -40,9 +68,9 @@ func (c *checker) query(name string, s *syntax.Select) *Relation {
 	case s.Distinct:
 		c.group(r, in, valuesOf(r.Columns), group)
 	default:
-		c.project(r, in.names.columns)
+		c.project(r, slices.Concat(in.names.columns, in.times))
 	}
-	c.requireHopGroup(r, in.window)
+	c.requireWindowGroup(r, in.window)
 	if aggregates && s.Distinct {
 		return c.distinctOf(r, group)
 	}
@@ -60,6 +88,9 @@ func valuesOf(columns []Column) (values []*Expr) {
 func (c *checker) items(names *scope, s *syntax.Select) (columns []Column) {
 	for _, item := range s.Items {
 		switch e := item.Expr; {
+		case e.Over != nil:
+			name := cmp.Or(item.Alias.Text, fmt.Sprint(unnamed, len(columns)))
+			columns = append(columns, Column{Name: name, Value: c.place(e.Pos, intLiteral(0)), over: e.Over})
 		case e.Kind != syntax.Star:
 			value := c.storable(c.bind(names, e))
 			name := cmp.Or(item.Alias.Text, value.column, e.Name.Text, fmt.Sprintf("%s%d", unnamed, len(columns)))
@@ -70,7 +101,7 @@ func (c *checker) items(names *scope, s *syntax.Select) (columns []Column) {
 			c.Errorf(e.Pos, "* finds no columns; add FROM, or declare the columns with CREATE TABLE")
 			return nil
 		default:
-			columns = append(columns, c.copies(e.Pos, names.columns)...)
+			columns = append(columns, c.copies(e.Pos, names.of(e.Table))...)
 		}
 		if len(columns) > maxColumns {
 			c.Errorf(item.Expr.Pos, "a query may have %d columns", maxColumns)
@@ -94,7 +125,7 @@ func (c *checker) copies(at syntax.Pos, inputs []Column) (columns []Column) {
 func (c *checker) project(r *Relation, inputs []Column) {
 	special := map[string]Column{}
 	for _, in := range inputs {
-		if in.fromKey != nil || in.isTime {
+		if in.fromKey != nil {
 			special[in.read.Text] = in
 		}
 	}
@@ -103,7 +134,9 @@ func (c *checker) project(r *Relation, inputs []Column) {
 		column := &r.Columns[i]
 		column.Field = taken.claim(fieldFor(column.Name))
 		column.read = stored(c.withoutHop(column.Value), Field, column.Field)
-		column.fromKey, column.isTime = special[column.Value.Text].fromKey, special[column.Value.Text].isTime
+		if column.fromKey = special[column.Value.Text].fromKey; column.Value.Type.IsTimestamp() {
+			column.timing, column.isProcTime = timingOf(column.Value, inputs), isProcTime(column.Value, inputs)
+		}
 		if column.Value.Constant() {
 			column.fromKey = column.Value
 		}
@@ -146,17 +179,17 @@ func (c *checker) selectAll(of *Relation, role string) *Relation {
 // distinctOf returns the different rows of a query that has its own GROUP BY.
 func (c *checker) distinctOf(of *Relation, g Group) *Relation {
 	const role = "-distinct"
-	if g.Previously != "" {
-		g.Previously += role
-	}
 	r := c.selectAll(of, role)
+	if of.Previously != "" {
+		r.Previously = of.Previously + role
+	}
 	c.group(r, &input{Relation: of}, valuesOf(r.Columns), g)
 	return r
 }
 
-// hints returns a Group with what the hints of s and the session say.
-func (c *checker) hints(s *syntax.Select) Group {
-	g := Group{Pos: s.Pos, TTL: c.script.Session.TTL}
+// hints returns what the hints of s and the session say.
+func (c *checker) hints(s *syntax.Select) (ttl, previously string) {
+	ttl = c.script.Session.TTL
 	for _, h := range s.Hints {
 		switch name := strings.ToUpper(h.Name.Text); {
 		case name != "PREVIOUSLY" && name != "STATE_TTL":
@@ -164,18 +197,18 @@ func (c *checker) hints(s *syntax.Select) Group {
 		case len(h.Args) != 1 || (h.Args[0].Value == "") != (name == "PREVIOUSLY"):
 			c.Errorf(h.Name.Pos, "expected PREVIOUSLY('old_name') or STATE_TTL('table' = '1 d')")
 		case name == "PREVIOUSLY":
-			g.Previously = h.Args[0].Key
+			previously = h.Args[0].Key
 		default:
-			g.TTL = connector.Duration(h.Args[0], c.Report)
+			ttl = connector.Duration(h.Args[0], c.Report)
 		}
 	}
-	return g
+	return ttl, previously
 }
 
 // requireOldRows refuses a step that would have to take back the rows of a table that expires.
 func (c *checker) requireOldRows(at syntax.Pos, in Facts, step string) {
 	if in.Expires {
-		c.Unsupported(at, step+" after GROUP BY or DISTINCT with a TTL",
+		c.Unsupported(at, step+" after GROUP BY, DISTINCT or a last row with a TTL",
 			"use a window, or keep that state forever with /*+ STATE_TTL('table' = '0') */")
 	}
 }

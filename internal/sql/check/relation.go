@@ -4,24 +4,41 @@ import (
 	"github.com/weirstream/weir/internal/sql/syntax"
 )
 
-// Relation is a table or the result of a query. It has one of Table, Query and Union, or none for the
-// single row that a query without FROM reads.
+// Relation is a table or the result of a query. It has one of Table, Query, Union, Join, Rank and
+// Unnest, or none for the single row that a query without FROM reads.
 type Relation struct {
 	// Name is that of the source, or the beginning of the names of the operators.
 	Name    string
 	Pos     syntax.Pos
 	Columns []Column
 	Facts
+	// Previously is the former Name, or empty.
+	Previously string
 
-	Table *Table
-	Query *Query
-	Union []*Relation
+	Table  *Table
+	Query  *Query
+	Union  []*Relation
+	Join   *Join
+	Rank   *Rank
+	Unnest *Unnest
+
+	// numbering is set in place of all those while the relation waits for its limit.
+	numbering *numbering
+	// untimed is the second source of a table; see checker.current.
+	untimed *Relation
 }
 
 // Inputs returns the relations that r reads directly.
 func (r *Relation) Inputs() []*Relation {
-	if r.Query != nil {
+	switch {
+	case r.Query != nil:
 		return []*Relation{r.Query.Input}
+	case r.Join != nil:
+		return []*Relation{r.Join.Left.Input, r.Join.Right.Input}
+	case r.Rank != nil:
+		return []*Relation{r.Rank.Input}
+	case r.Unnest != nil:
+		return []*Relation{r.Unnest.Parent.Input}
 	}
 	return r.Union
 }
@@ -38,9 +55,26 @@ type Facts struct {
 	// Expires is true behind GROUP BY with a TTL. Such a table does not store its old rows.
 	Expires bool
 
-	// branches counts the branches of UNION ALL behind the relation, with all views written out.
+	// branches counts the inputs of the unions and joins behind the relation, with all views written out.
 	branches int
+	keyForm  keyForm
+	// versioned is true for a table whose changes have the event times of their rows.
+	versioned bool
+	// loadable is true for a table that consists of topics with a PRIMARY KEY and no WATERMARK.
+	loadable bool
 }
+
+// keyForm tells how the records of a table spell their unique key.
+type keyForm uint8
+
+const (
+	// listKey is a ROW of the parts.
+	listKey keyForm = iota
+	// textKey is the text of the only part.
+	textKey
+	// foreignKey is JSON as a producer has written it.
+	foreignKey
+)
 
 // Column is a column of a relation.
 type Column struct {
@@ -53,11 +87,24 @@ type Column struct {
 	read *Expr
 	// fromKey reads it from their keys alone. It is nil unless the column is constant or in Facts.Key.
 	fromKey *Expr
-	// isTime is true if the column holds the event time.
-	isTime bool
+	timing  timing
+	// isProcTime is true for a copy of PROCTIME().
+	isProcTime bool
+	// over is set for ROW_NUMBER.
+	over *syntax.Order
+
+	// table is the alias in FROM. qualified is true if USING hides the column unless it has that alias.
+	table     string
+	qualified bool
+	// carriedAs is the field in a Side, and use makes the Side carry the column.
+	carriedAs string
+	use       func()
 }
 
 func (c Column) reference() *Expr {
+	if c.use != nil {
+		c.use()
+	}
 	e := *c.read
 	e.column = c.Name
 	return &e
@@ -86,8 +133,6 @@ type Group struct {
 	Global bool
 	// TTL is a duration, connector.Forever, or empty.
 	TTL string
-	// Previously is the former Name of the relation, or empty.
-	Previously string
 }
 
 // Aggregate is a field of the verb aggregate.
@@ -98,12 +143,4 @@ type Aggregate struct {
 	Argument *Expr
 	// OfNothing is the result for an empty input.
 	OfNothing *Expr
-}
-
-// Window has the milliseconds of TUMBLE or HOP.
-type Window struct {
-	Size, Every, Offset int64
-
-	// start, end and time stand for the columns window_start, window_end and window_time.
-	start, end, time *Expr
 }

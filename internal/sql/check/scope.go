@@ -1,7 +1,9 @@
 package check
 
 import (
+	"cmp"
 	"fmt"
+	"slices"
 	"strings"
 
 	"github.com/weirstream/weir/internal/report/nearest"
@@ -64,53 +66,127 @@ func namesOf(columns []Column) (names []string) {
 
 // scope has the columns that the expressions of a query can name.
 type scope struct {
-	table   string
+	tables  []string
 	columns []Column
-	names   []string
+	// names has those of the columns, without their tables.
+	names []string
 	// selected are the items of the SELECT list, for GROUP BY and HAVING. Columns hide them.
 	selected []Column
+	// exact is true if a name without a table must match in case, and updating if the rows change.
+	exact, updating bool
+	// bound checks a call such as TUMBLE_START. It is nil unless GROUP BY has a window.
+	bound func(call *syntax.Window, bound string) *Expr
 }
 
+// newScope returns the scope of one table.
 func newScope(table string, columns []Column) *scope {
-	return &scope{table: table, columns: columns, names: namesOf(columns)}
+	columns = slices.Clone(columns)
+	for i := range columns {
+		columns[i].table = table
+	}
+	return scopeOf(columns)
+}
+
+func scopeOf(columns []Column) *scope {
+	s := &scope{columns: columns, names: plainNames(columns)}
+	for _, c := range columns {
+		if c.table != "" && !slices.Contains(s.tables, c.table) {
+			s.tables = append(s.tables, c.table)
+		}
+	}
+	return s
+}
+
+// plainNames returns the name of each column, with its table only if USING hides it.
+func plainNames(columns []Column) []string {
+	names := namesOf(columns)
+	for i, c := range columns {
+		if c.qualified {
+			names[i] = c.table + "." + c.Name
+		}
+	}
+	return names
+}
+
+// of returns the columns of table.*, or of * if table is absent.
+func (s *scope) of(table syntax.Name) (columns []Column) {
+	found := matches(table, s.tables)
+	for _, c := range s.columns {
+		if table.Text == "" && !c.qualified || slices.ContainsFunc(found, func(i int) bool { return s.tables[i] == c.table }) {
+			columns = append(columns, c)
+		}
+	}
+	return columns
 }
 
 func (s *scope) resolve(b *binder, e *syntax.Expr) *Expr {
 	switch {
-	case e.Kind == syntax.Call && e.Text == "ROW":
-		return b.row(s, e)
+	case e.Kind == syntax.Call:
+		return s.call(b, e)
 	case e.Kind != syntax.Column:
 		return nil
-	case matches(e.Table, []string{s.table}) == nil && matches(e.Table, s.names) != nil:
-		return b.member(b.bind(s, &syntax.Expr{Kind: syntax.Column, Pos: e.Pos, Name: e.Table}), e.Name)
+	case e.Table.Text == "":
+		return s.column(b, e.Name)
+	case matches(e.Table, s.tables) == nil && matches(e.Table, s.names) != nil:
+		return b.member(b.place(e.Pos, s.column(b, e.Table)), e.Name)
+	case s.isTable(b, e.Table):
+		columns := s.of(e.Table)
+		if i := b.find("column", e.Name, namesOf(columns)); i >= 0 {
+			return columns[i].reference()
+		}
 	}
-	if !s.isTable(b, e.Table) {
-		return invalid()
+	return invalid()
+}
+
+// call resolves the functions that only a script has, and returns nil for the others.
+func (s *scope) call(b *binder, e *syntax.Expr) *Expr {
+	switch call, bound := windowCall(e); {
+	case e.Text == "ROW":
+		return b.row(s, e)
+	case e.Text == "PROCTIME" && s.updating:
+		return b.refuse(e.Pos, "PROCTIME() for rows that change", "use it on a stream")
+	case e.Text == "PROCTIME" && e.Args == nil:
+		return procTime()
+	case call == nil:
+		return nil
+	case bound == "" || s.bound == nil:
+		return b.fail(e.Pos, "write GROUP BY %s(time, ...), and read its bounds with %[1]s_START and %[1]s_END", call.Kind)
+	default:
+		return s.bound(call, bound)
 	}
-	if e.Table.Text == "" && matches(e.Name, s.names) == nil {
-		if found := matches(e.Name, namesOf(s.selected)); len(found) == 1 {
+}
+
+// column resolves a name without a table.
+func (s *scope) column(b *binder, name syntax.Name) *Expr {
+	name.Quoted = name.Quoted || s.exact
+	switch found := matches(name, s.names); {
+	case found == nil:
+		if found := matches(name, namesOf(s.selected)); len(found) == 1 && s.selected[found[0]].over == nil {
 			return s.selected[found[0]].Value
 		}
-		name := strings.ToUpper(e.Name.Text)
-		if instead := function.Missing(name); instead != "" && (strings.HasPrefix(name, "CURRENT_") || strings.HasPrefix(name, "LOCAL")) {
-			return b.refuse(e.Pos, name, instead)
+		upper := strings.ToUpper(name.Text)
+		if instead := function.Missing(upper); instead != "" && (strings.HasPrefix(upper, "CURRENT_") || strings.HasPrefix(upper, "LOCAL")) {
+			return b.refuse(name.Pos, upper, instead)
 		}
+	case len(found) > 1 && s.columns[found[0]].table != s.columns[found[1]].table:
+		table := cmp.Or(s.columns[found[0]].table, s.columns[found[1]].table)
+		return b.fail(name.Pos, "several tables have a column %s; name one, as in %s.%[1]s", name.Text, table)
 	}
-	if i := b.find("column", e.Name, s.names); i >= 0 {
+	if i := b.find("column", name, s.names); i >= 0 {
 		return s.columns[i].reference()
 	}
 	return invalid()
 }
 
-// isTable reports whether the qualifier of a column is absent or names the input.
+// isTable reports whether the qualifier of a column is absent or names an input.
 func (s *scope) isTable(b *binder, qualifier syntax.Name) bool {
 	switch {
-	case qualifier.Text == "", matches(qualifier, []string{s.table}) != nil:
+	case qualifier.Text == "", matches(qualifier, s.tables) != nil:
 		return true
 	case matches(qualifier, s.names) != nil:
 		b.Unsupported(qualifier.Pos, "* of a column", "list its fields")
 	default:
-		b.Errorf(qualifier.Pos, "FROM has no table or alias %s%s", qualifier.Text, nearest.Hint(qualifier.Text, []string{s.table}))
+		b.Errorf(qualifier.Pos, "FROM has no table or alias %s%s", qualifier.Text, nearest.Hint(qualifier.Text, s.tables))
 	}
 	return false
 }

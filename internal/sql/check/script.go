@@ -36,6 +36,8 @@ type checker struct {
 	// visible has the tables and views, and then the entries of the enclosing WITH clauses.
 	visible   []binding
 	relations int
+	// final is true if the caller sorts the rows of a SELECT statement.
+	final bool
 }
 
 // binding gives a relation a name. The relation is nil after an error.
@@ -44,14 +46,15 @@ type binding struct {
 	relation *Relation
 }
 
-// Check parses and checks a script. It returns nil if it has reported an error.
-func Check(text syntax.Source, files Files, report *syntax.Report) *Script {
+// Check parses and checks a script. It returns nil if it has reported an error. With final,
+// the caller applies Output.Order.
+func Check(text syntax.Source, files Files, final bool, report *syntax.Report) *Script {
 	statements, err := syntax.Parse(text)
 	if err != nil {
 		report.Errors = append(report.Errors, *err)
 		return nil
 	}
-	c := checker{binder: binder{Report: report}, files: files}
+	c := checker{binder: binder{Report: report}, files: files, final: final}
 	var settings []syntax.Option
 	undeclared := maps.Clone(files)
 	for _, s := range statements {
@@ -100,9 +103,9 @@ func (c *checker) statement(statement syntax.Statement) {
 			c.declare(s.Name, c.view(s.Name.Text, s))
 		}
 	case *syntax.Insert:
-		c.script.Inserts = append(c.script.Inserts, c.output(s))
+		c.script.Inserts = append(c.script.Inserts, c.insert(s))
 	case *syntax.Select:
-		c.script.Last, c.script.LastPos, c.script.Explain = []*Output{c.output(s)}, s.Pos, false
+		c.script.Last, c.script.LastPos, c.script.Explain = []*Output{c.result(s, c.final)}, s.Pos, false
 	case *syntax.Explain:
 		c.script.Last, c.script.LastPos, c.script.Explain = nil, s.Pos, true
 		for _, explained := range s.Statements {
@@ -145,7 +148,7 @@ func (c *checker) admit(at syntax.Pos, columns int) bool {
 }
 
 func (c *checker) view(name string, v *syntax.View) *Relation {
-	r := c.query(name, v.Query)
+	r := c.limited(c.block(name, v.Query))
 	if r != nil {
 		c.rename(r.Columns, v.Columns)
 	}

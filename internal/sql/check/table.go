@@ -141,6 +141,7 @@ func (c *checker) readColumns(r *Relation) {
 		plain = append(plain, r.Columns[i])
 	}
 	names := newScope(t.Name, plain)
+	names.updating = r.Updating
 	for i, def := range t.columns {
 		if def.Computed != nil {
 			r.Columns[i].read = c.storable(c.perRow(c.bind(names, def.Computed), "a computed column"))
@@ -180,8 +181,13 @@ func (c *checker) uniqueKey(r *Relation) {
 		}
 		r.Key, parts = append(r.Key, *column), append(parts, column.read)
 	}
-	if t.onLines() {
+	switch r.loadable = true; {
+	case t.onLines():
 		t.LineKey = c.apply(t.Pos, "ROW", parts...)
+	case t.KeyFormat == connector.Raw && len(parts) == 1:
+		r.keyForm = textKey
+	default:
+		r.keyForm = foreignKey
 	}
 }
 
@@ -203,9 +209,9 @@ func (c *checker) watermark(r *Relation, def *syntax.CreateTable) {
 	case e.column != column.Name || disorder < 0:
 		c.Errorf(def.Watermark.Pos, "expected a watermark such as %s - INTERVAL '5' SECOND", column.Name)
 	case r.Updating:
-		c.Warnf(def.TimeColumn.Pos, "the WATERMARK is ignored, because a table with a PRIMARY KEY is processed on arrival")
+		r.Table.Time, r.Table.Disorder, r.Timed, r.versioned, r.loadable = e, disorder, true, true, false
 	default:
-		r.Table.Time, r.Table.Disorder, r.Timed, column.isTime = e, disorder, true, true
+		r.Table.Time, r.Table.Disorder, r.Timed, column.timing = e, disorder, true, exactly(0)
 	}
 }
 

@@ -415,9 +415,9 @@ func aggregates() Group {
 }
 
 func generated() Group {
-	return Group{"Functions that EXPLAIN prints", "", []Function{{
+	return Group{"Functions that EXPLAIN prints", "", append([]Function{{
 		Name: "ROW", Params: "[value...]", result: gives(types.Row),
-		Doc:     "A group key, which is a JSON array. It cannot be a column",
+		Doc:     "In a pipeline file, a key, which is a JSON array",
 		Example: "ROW('a', NULL)", Gives: `["a",null]`,
 	}, {
 		Name: "KEY_OBJECT", Params: "string, value...", result: gives(types.String),
@@ -430,5 +430,5 @@ func generated() Group {
 		Name: "WINDOW_START", Params: "time, int, int", result: gives(types.Timestamp),
 		Doc:     "The start of the window with a size and an offset in milliseconds",
 		Example: "WINDOW_START(TO_TIMESTAMP_LTZ(2500), 1000, 100)", Gives: "1970-01-01 00:00:02.100",
-	}}}
+	}}, rowFunctions()...)}
 }

@@ -123,11 +123,23 @@ func (s section) setFrom(streams []string) {
 		s.set("from", streams[0])
 		return
 	}
+	s.setList("from", streams...)
+}
+
+func (s section) setList(name string, values ...string) {
 	list := &yaml.Node{Kind: yaml.SequenceNode, Style: yaml.FlowStyle}
-	for _, name := range streams {
-		list.Content = append(list.Content, scalar(name))
+	for _, value := range values {
+		list.Content = append(list.Content, scalar(value))
 	}
-	s.put("from", list)
+	s.put(name, list)
+}
+
+// setMap sets the verb map.
+func (s section) setMap(columns []check.Column) {
+	fields := s.sub("map")
+	for _, c := range columns {
+		fields.setExpr(c.Field, c.Value)
+	}
 }
 
 func (s section) apply(settings []connector.Setting) {

@@ -51,6 +51,8 @@ type Source struct {
 	Name string
 	// Table is nil for a source that must get one empty JSON object.
 	Table *check.Table
+	// Loaded is true for a table without event time, which must be read before the lookups in it.
+	Loaded bool
 }
 
 // Probe is a topic to which an aggregate also writes its changes.
@@ -105,7 +107,7 @@ func Lower(o Options, report *syntax.Report) *Pipeline {
 
 // Job checks a script and lowers its INSERT statements. It returns nil if it has reported an error.
 func Job(text syntax.Source, report *syntax.Report) *Pipeline {
-	script := check.Check(text, nil, report)
+	script := check.Check(text, nil, false, report)
 	switch {
 	case script == nil:
 		return nil
@@ -150,6 +152,19 @@ func (l *lowering) operator(in *stream, r *check.Relation, role string, at synta
 	o := l.add(l.operators, l.sources, itemName(r.Name)+"-"+role, at, about)
 	o.setFrom(in.names)
 	in.names = []string{o.key.Value}
+	return o
+}
+
+// stateful is operator for one with state, which belongs to its name.
+func (l *lowering) stateful(in *stream, r *check.Relation, role, about string) section {
+	o := l.operator(in, r, role, r.Pos, about)
+	if name := o.key.Value; name != itemName(r.Name)+"-"+role && l.Local == nil {
+		l.report.Warnf(r.Pos, "the state of this query is called %s after its position in the script; "+
+			"move the query into a view, so that reordering cannot mix up state", name)
+	}
+	if r.Previously != "" {
+		o.set("previously", itemName(r.Previously)+"-"+role)
+	}
 	return o
 }
 

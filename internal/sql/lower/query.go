@@ -21,6 +21,12 @@ func (l *lowering) relation(r *check.Relation) stream {
 	case r.Query != nil:
 		out = l.steps(r)
 		l.project(&out, r)
+	case r.Join != nil:
+		out = l.join(r)
+	case r.Rank != nil:
+		out = l.rank(r)
+	case r.Unnest != nil:
+		out = l.unnest(r)
 	case r.Union != nil:
 		for _, branch := range r.Union {
 			s := l.relation(branch)
@@ -55,40 +61,37 @@ func (l *lowering) steps(r *check.Relation) (s stream) {
 
 func (l *lowering) project(s *stream, r *check.Relation) section {
 	o := l.operator(s, r, "select", r.Pos, describe(r.Facts))
-	fields := o.sub("map")
-	for _, c := range r.Columns {
-		fields.setExpr(c.Field, c.Value)
-	}
+	o.setMap(r.Columns)
 	return o
 }
 
-func (l *lowering) group(s *stream, r *check.Relation) {
-	const role = "group"
-	g, in := r.Query.Group, r.Query.Input
-	if g.Inputs != nil {
-		inputs := l.operator(s, r, "inputs", g.Pos, describe(in.Facts)).sub("map")
-		for _, c := range g.Inputs {
-			inputs.setExpr(c.Field, c.Value)
-		}
+func (l *lowering) dropTombstones(s *stream, r *check.Relation) {
+	if s.tombstones {
+		l.operator(s, r, "rows", r.Pos, "stream without tombstones").set("filter", expression(isRow))
+		s.tombstones = false
 	}
-	o := l.operator(s, r, role, g.Pos, describe(r.Facts)+"; "+l.bound(r))
-	s.tombstones = false
-	if name := o.key.Value; name != itemName(r.Name)+"-"+role && l.Local == nil {
-		l.report.Warnf(g.Pos, "the state of this query is called %s after its position in the script; "+
-			"move the query into a view, so that reordering cannot mix up state", name)
-	}
-	if g.Previously != "" {
-		o.set("previously", itemName(g.Previously)+"-"+role)
-	}
-	o.setExpr("key", g.Key)
+}
+
+func aggregates(o section, list []check.Aggregate) {
 	fields := o.sub("aggregate")
-	for _, a := range g.Aggregates {
+	for _, a := range list {
 		argument := ""
 		if a.Argument != nil {
 			argument = expression(a.Argument.Text)
 		}
 		fields.at(a.Pos).set(a.Field, a.Function+"("+argument+")")
 	}
+}
+
+func (l *lowering) group(s *stream, r *check.Relation) {
+	g, in := r.Query.Group, r.Query.Input
+	if g.Inputs != nil {
+		l.operator(s, r, "inputs", g.Pos, describe(in.Facts)).setMap(g.Inputs)
+	}
+	o := l.stateful(s, r, "group", describe(r.Facts)+"; "+l.bound(r))
+	s.tombstones = false
+	o.setExpr("key", g.Key)
+	aggregates(o, g.Aggregates)
 	switch {
 	case g.Window != nil:
 		window(o.sub("window"), g.Window)
@@ -129,6 +132,10 @@ func (l *lowering) bound(r *check.Relation) string {
 }
 
 func window(s section, w *check.Window) {
+	if w.Gap > 0 {
+		s.set("gap", duration(w.Gap))
+		return
+	}
 	s.set("size", duration(w.Size))
 	if w.Every != w.Size {
 		s.set("every", duration(w.Every))

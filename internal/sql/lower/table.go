@@ -16,8 +16,8 @@ var timeKeys = []string{"time", "on_late", "late_topic"}
 
 func (l *lowering) source(r *check.Relation) stream {
 	t := r.Table
-	s := l.add(l.sources, l.operators, itemName(t.Name), t.Pos, describe(r.Facts))
-	l.Sources = append(l.Sources, Source{s.key.Value, t})
+	s := l.add(l.sources, l.operators, itemName(r.Name), t.Pos, describe(r.Facts))
+	l.Sources = append(l.Sources, Source{s.key.Value, t, r.Updating && !l.timed[r]})
 	local := l.Local != nil || t.File != ""
 	if local {
 		s.set("topic", s.key.Value)
@@ -93,9 +93,7 @@ func (l *lowering) output(out *check.Output) {
 	r := out.Relation
 	s := l.steps(r)
 	projection := l.project(&s, r)
-	if s.tombstones {
-		l.operator(&s, r, "rows", r.Pos, "stream without tombstones").set("filter", expression(isRow))
-	}
+	l.dropTombstones(&s, r)
 	t := out.Target
 	if t == nil {
 		sink := l.add(l.sinks, l.sinks, check.Result, r.Pos, describe(r.Facts))

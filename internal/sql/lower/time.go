@@ -28,20 +28,29 @@ func withEventTime(outputs []*check.Output, inTimeOrder bool) map[*check.Relatio
 	}
 	timed := map[*check.Relation]bool{}
 	for _, r := range all {
-		windowed := r.Query != nil && r.Query.Group != nil && r.Query.Group.Window != nil
-		timed[r] = r.Timed && (inTimeOrder || r.Expires || windowed)
+		timed[r] = r.Timed && (inTimeOrder || r.Expires || needsTime(r))
 	}
 	for spreading := true; spreading; {
 		spreading = false
 		for _, r := range all {
 			for _, in := range r.Inputs() {
-				if timed[r] != timed[in] {
+				if r.Timed && in.Timed && timed[r] != timed[in] {
 					timed[r], timed[in], spreading = true, true, true
 				}
 			}
 		}
 	}
 	return timed
+}
+
+func needsTime(r *check.Relation) bool {
+	switch {
+	case r.Join != nil:
+		return r.Join.Kind == check.Interval || r.Join.Kind == check.AsOf
+	case r.Rank != nil:
+		return r.Rank.Window != nil || r.Rank.Kind == check.First && !r.Rank.OnArrival
+	}
+	return r.Query != nil && r.Query.Group != nil && r.Query.Group.Window != nil
 }
 
 func (l *lowering) eventTime(s section, t *check.Table) {
@@ -54,10 +63,10 @@ func (l *lowering) eventTime(s section, t *check.Table) {
 	}
 }
 
-// dropLate gives the sources of a window a policy for late records, unless they have one.
+// dropLate gives the sources of a window or a join a policy for late records, unless they have one.
 func (l *lowering) dropLate(window *check.Relation) {
 	for _, r := range upstream(nil, window) {
-		if r.Table == nil {
+		if r.Table == nil || r.Updating || !l.timed[r] {
 			continue
 		}
 		if source := l.sources.sub(l.built[r].names[0]); source.at(r.Pos).setDefault("on_late", "drop") && l.Local == nil {

@@ -86,6 +86,9 @@ type Select struct {
 	// Grouped is true with GROUP BY, even if its list is ().
 	Grouped bool
 	GroupBy []*Expr
+	// Qualify and Order are nil if they are absent.
+	Qualify *Expr
+	Order   *Order
 }
 
 // Hint is one entry of a comment that starts with a plus sign. An argument without = has only a Key.
@@ -100,11 +103,17 @@ type Item struct {
 	Alias Name
 }
 
-// From is the input of a query: Table, Query or Union.
+// From is the input of a query: Table, Query, Union, Join or Unnest.
 type From struct {
+	Join *Join
+	// Unnest is the argument of UNNEST. Ordinality is true for WITH ORDINALITY.
+	Unnest     *Expr
+	Ordinality bool
+	// AsOf is the time of FOR SYSTEM_TIME AS OF, or nil.
+	AsOf *Expr
 	// Union has the branches of UNION ALL, which is parsed as the input of a SELECT *.
 	Union []*Select
-	// Window is nil unless Table or Query is the argument of TUMBLE or HOP.
+	// Window is nil unless Table or Query is the argument of a window function.
 	Window  *Window
 	Table   Name
 	Query   *Select
@@ -112,11 +121,13 @@ type From struct {
 	Columns []Name
 }
 
-// Window has the arguments of TUMBLE or HOP after the table.
+// Window has the arguments of a window function after the table.
 type Window struct {
-	Pos       Pos
-	Hop       bool
-	Time      Name
+	Pos Pos
+	// Kind is TUMBLE, HOP or SESSION.
+	Kind      string
+	Partition []*Expr
+	Time      *Expr
 	Intervals []*Expr
 }
 
@@ -150,6 +161,8 @@ type Expr struct {
 	// Distinct and Filter belong to the call of an aggregate.
 	Distinct bool
 	Filter   *Expr
+	// Over is set for ROW_NUMBER.
+	Over *Order
 
 	height int
 }

@@ -20,6 +20,8 @@ func (p *parser) function() (e *Expr) {
 		return e
 	case "JSON_OBJECT", "JSON_ARRAY":
 		e = p.document(t)
+	case "ROW_NUMBER":
+		return p.over(t.pos)
 	case "TRIM":
 		e = p.trim(t.pos)
 	default:

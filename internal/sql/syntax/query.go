@@ -12,7 +12,7 @@ func (p *parser) query() *Select {
 	}
 	s := p.selectBlock()
 	if at := p.pos(); p.is("UNION ALL") {
-		s = &Select{Pos: at, Items: []Item{{Expr: &Expr{Kind: Star, Pos: at}}}, From: &From{Union: []*Select{s}}}
+		s = SelectAll(at, &From{Union: []*Select{s}})
 		for p.accept("UNION ALL") {
 			s.From.Union = append(s.From.Union, p.selectBlock())
 		}
@@ -20,6 +20,7 @@ func (p *parser) query() *Select {
 	if p.is("UNION") {
 		p.unsupported("UNION without ALL", "use SELECT DISTINCT * FROM (... UNION ALL ...)")
 	}
+	s = p.ordered(s)
 	p.refuse(unsupportedClauses)
 	s.With = append(with, s.With...)
 	return s
@@ -67,6 +68,9 @@ func (p *parser) selectBlock() *Select {
 	if p.accept("HAVING") {
 		s.Having = p.expr()
 	}
+	if p.accept("QUALIFY") {
+		s.Qualify = p.expr()
+	}
 	return s
 }
 
@@ -105,12 +109,17 @@ func (p *parser) alias() Name {
 	return Name{}
 }
 
-func (p *parser) from() *From {
+// aliased reads one input of FROM with its alias.
+func (p *parser) aliased() *From {
 	f := &From{}
 	isFunction := p.accept("TABLE (")
 	p.refuse(unsupportedInputs)
 	switch {
-	case p.is("TUMBLE ("), p.is("HOP ("):
+	case !isFunction && p.accept("UNNEST ("):
+		f.Unnest = p.expr()
+		p.expect(")")
+		f.Ordinality = p.accept("WITH ORDINALITY")
+	case p.is("TUMBLE ("), p.is("HOP ("), p.is("SESSION ("):
 		if p.window(f); isFunction {
 			p.expect(")")
 		}
@@ -119,11 +128,20 @@ func (p *parser) from() *From {
 	default:
 		p.input(f)
 	}
+	if p.accept("FOR SYSTEM_TIME AS OF") {
+		f.AsOf = p.expr()
+	}
+	if p.is("QUALIFY") || p.is("FETCH") {
+		return f
+	}
 	// Some of these words are not reserved, and would pass as an alias.
 	p.refuse(unsupportedAfterInput)
 	p.refuse(unsupportedClauses)
 	if f.Alias = p.alias(); f.Alias.Text != "" {
 		f.Columns = p.names()
+	}
+	if f.AsOf == nil && p.accept("FOR SYSTEM_TIME AS OF") {
+		f.AsOf = p.expr()
 	}
 	p.refuse(unsupportedAfterInput)
 	return f
@@ -137,21 +155,35 @@ func (p *parser) input(f *From) {
 	}
 }
 
-// window reads TUMBLE(TABLE t, DESCRIPTOR(time), ...) or TUMBLE(t, time, ...), or the same with HOP.
+// window reads TUMBLE(TABLE t, DESCRIPTOR(time), ...) or TUMBLE(t, time, ...), or HOP or SESSION.
 func (p *parser) window(f *From) {
-	f.Window = &Window{Pos: p.pos(), Hop: p.next().key == "HOP"}
+	f.Window = &Window{Pos: p.pos(), Kind: p.next().key}
 	p.expect("(")
 	if p.peek(1).key == "=>" {
 		p.unsupported("a named argument", "give the arguments in their order")
 	}
 	p.accept("TABLE")
-	p.input(f)
+	if p.input(f); f.Window.Kind == "SESSION" && p.accept("PARTITION BY") {
+		f.Window.Partition = p.partition()
+	}
 	p.expect(",")
 	described := p.accept("DESCRIPTOR (")
-	if f.Window.Time = p.name(); described {
+	if f.Window.Time = p.column(); described {
 		p.expect(")")
 	}
 	p.expect(",")
 	f.Window.Intervals = commaList(p, p.expr)
 	p.expect(")")
+}
+
+func (p *parser) column() *Expr { return &Expr{Kind: Column, Pos: p.pos(), Name: p.name()} }
+
+// partition reads one column, or several in parentheses.
+func (p *parser) partition() []*Expr {
+	if !p.accept("(") {
+		return []*Expr{p.column()}
+	}
+	columns := commaList(p, p.column)
+	p.expect(")")
+	return columns
 }

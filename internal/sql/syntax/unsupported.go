@@ -16,12 +16,11 @@ type construct struct {
 }
 
 const (
-	useJoin    = "use the verb join in a pipeline file"
-	useTop     = "use the verb top in a pipeline file, or sort the output of weir sql --final"
-	useWindow  = "write FROM TUMBLE(t, time, size) or HOP, and GROUP BY window_start, window_end"
+	useJoin    = "join a subquery that has GROUP BY"
+	useTop     = "filter by ROW_NUMBER() OVER (...)"
 	useJSON    = "declare the column as STRING and read its parts with JSON_VALUE"
 	useProcess = "use the verb process or call in a pipeline file"
-	useOver    = "use GROUP BY, or the verbs top and deduplicate in a pipeline file"
+	useOver    = "use GROUP BY, or ROW_NUMBER() OVER (...) with a limit"
 	useQueries = "write one INSERT for each part"
 )
 
@@ -42,13 +41,14 @@ var (
 	}
 	unsupportedQueries = []construct{{"VALUES", "", "put the rows into a file or a topic"}}
 	unsupportedInputs  = []construct{
-		{"SESSION (|CUMULATE (", "", "use TUMBLE or HOP, or window in a pipeline file"},
-		{"UNNEST (|LATERAL", "", "use the verb flat_map in a pipeline file"},
+		{"CUMULATE (", "", "use TUMBLE or HOP"},
+		{"LATERAL", "", "use CROSS JOIN UNNEST(...)"},
 	}
 	unsupportedAfterInput = []construct{
-		{", UNNEST|CROSS JOIN UNNEST|LEFT JOIN UNNEST", "UNNEST", "use the verb flat_map in a pipeline file"},
-		{"JOIN|INNER|LEFT|RIGHT|FULL|CROSS|NATURAL|,", "JOIN", useJoin},
-		{"FOR SYSTEM_TIME", "", useJoin},
+		{"NATURAL", "NATURAL JOIN", "name the columns with USING"},
+		{"SEMI JOIN|ANTI JOIN|LEFT SEMI|LEFT ANTI", "", useJoin},
+		{"ASOF JOIN|ASOF LEFT", "ASOF JOIN", "use FOR SYSTEM_TIME AS OF"},
+		{"OUTER JOIN", "", "write LEFT, RIGHT or FULL before it"},
 		{"MATCH_RECOGNIZE (", "", useProcess},
 		{"TABLESAMPLE", "", "use WHERE hashBucket(id, 100) < 10"},
 		{"/*+", "a hint on a table", "put its options into CREATE TABLE"},
@@ -58,16 +58,14 @@ var (
 		{"ALL", "GROUP BY ALL", "list the columns"},
 	}
 	unsupportedClauses = []construct{
-		{"ORDER BY|LIMIT|OFFSET|FETCH|QUALIFY", "", useTop},
+		{"OFFSET", "", useTop},
 		{"WINDOW", "", useOver},
 		{"EXCEPT|INTERSECT", "", useJoin},
 		{"EMIT CHANGES", "", "remove it, because every query emits its changes"},
 	}
 	unsupportedOperands = []construct{
 		{"EXISTS", "", useJoin},
-		{"( SELECT|( WITH|SELECT", "a subquery in an expression", "put it into FROM, or " + useJoin},
-		{"TUMBLE (|HOP (|SESSION (", "a window outside FROM", useWindow},
-		{"TUMBLE_START (|TUMBLE_END (|HOP_START (|HOP_END (|SESSION_START (|SESSION_END (", "", useWindow},
+		{"( SELECT|( WITH|SELECT", "a subquery in an expression", useJoin},
 	}
 	unsupportedOperators = []construct{
 		{"->", "", "use ->> or JSON_QUERY"},

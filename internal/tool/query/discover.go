@@ -82,7 +82,10 @@ func (n *tableNames) collect(statements ...syntax.Statement) {
 
 func (n *tableNames) from(f *syntax.From) {
 	switch {
-	case f == nil:
+	case f == nil, f.Unnest != nil:
+	case f.Join != nil:
+		n.from(f.Join.Left)
+		n.from(f.Join.Right)
 	case f.Query != nil:
 		n.collect(f.Query)
 	case f.Union == nil:

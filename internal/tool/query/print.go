@@ -58,10 +58,14 @@ func remaining(changes []record.Record, updating bool) rows {
 	}
 }
 
-func (s *session) print(r *check.Relation, changes []record.Record) error {
+func (s *session) print(result *check.Output, changes []record.Record) error {
+	r, columns := result.Relation, result.Relation.Columns
 	lines, indent := changelog(changes, r.Updating), "  "
 	if s.Final {
 		lines, indent = remaining(changes, r.Updating), ""
+	}
+	if last := len(columns) - 1; result.Order != nil {
+		lines, columns = sorted(lines, columns[last], result.Order), columns[:last]
 	}
 	out := bufio.NewWriter(s.Out)
 	if s.JSON {
@@ -72,7 +76,7 @@ func (s *session) print(r *check.Relation, changes []record.Record) error {
 	}
 	table := tabwriter.NewWriter(out, 0, 0, 2, ' ', 0)
 	var cells []string
-	for _, c := range r.Columns {
+	for _, c := range columns {
 		cells = append(cells, c.Field)
 	}
 	fmt.Fprintln(table, indent+strings.Join(cells, "\t"))

@@ -59,7 +59,7 @@ func Run(ctx context.Context, o Options) error {
 	if err != nil {
 		return err
 	}
-	if s.script = check.Check(s.text, files, &s.report); s.script != nil && s.script.Last == nil {
+	if s.script = check.Check(s.text, files, o.Final, &s.report); s.script != nil && s.script.Last == nil {
 		s.report.Errorf(s.script.LastPos, "there is nothing to run; add a SELECT or an EXPLAIN, or run INSERT statements with weir run")
 	}
 	if err := s.flush(); err != nil {
@@ -75,7 +75,7 @@ func Run(ctx context.Context, o Options) error {
 	if err != nil {
 		return err
 	}
-	return s.print(s.script.Last[0].Relation, changes)
+	return s.print(s.script.Last[0], changes)
 }
 
 // fault returns an error with its position in its part.

@@ -69,17 +69,7 @@ func (s *session) run(ctx context.Context, p *lower.Pipeline, graph *topology.Gr
 	if err != nil {
 		return nil, err
 	}
-	for topic, in := range inputs {
-		for _, records := range in.partitions {
-			for _, r := range records {
-				if _, err := job.Append(topic, r); err != nil {
-					return nil, err
-				}
-			}
-		}
-	}
-	job.End()
-	err = job.Commit(ctx)
+	err = feed(ctx, job, p.Sources, inputs)
 	if failed := new(task.RecordError); errors.As(err, &failed) {
 		return nil, s.recordError(p, inputs[failed.Topic], failed)
 	}
@@ -88,6 +78,31 @@ func (s *session) run(ctx context.Context, p *lower.Pipeline, graph *topology.Gr
 		s.Warn(strings.TrimPrefix(unseen, "operators."))
 	}
 	return job, err
+}
+
+// feed processes all inputs. The tables come first, so that a lookup finds their last rows.
+func feed(ctx context.Context, job *offline.Job, sources []lower.Source, inputs map[string]*Input) error {
+	for _, loaded := range []bool{true, false} {
+		for _, source := range sources {
+			if source.Loaded != loaded {
+				continue
+			}
+			for _, records := range inputs[source.Name].partitions {
+				for _, r := range records {
+					if _, err := job.Append(source.Name, r); err != nil {
+						return err
+					}
+				}
+			}
+		}
+		if !loaded {
+			job.End()
+		}
+		if err := job.Commit(ctx); err != nil {
+			return err
+		}
+	}
+	return nil
 }
 
 // reportSkipped warns about the records that each step has left out, and shows one of them.

@@ -88,7 +88,7 @@ func builderOf(e *check.Expr) builder {
 	case check.Cast:
 		return typed(cast)
 	}
-	for _, group := range []map[string]builder{logic, numbers, texts, times, documents, nested} {
+	for _, group := range []map[string]builder{logic, numbers, texts, times, documents, nested, rows} {
 		if b := group[e.Name]; b != nil {
 			return b
 		}

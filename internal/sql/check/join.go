@@ -1,0 +1,212 @@
+package check
+
+import (
+	"cmp"
+	"slices"
+	"strings"
+
+	"github.com/weirstream/weir/internal/sql/syntax"
+)
+
+// JoinKind tells how a join finds its pairs.
+type JoinKind uint8
+
+// The kinds of joins.
+const (
+	// Interval joins two streams within Join.Between.
+	Interval JoinKind = iota
+	// AsOf looks up the row of a table at the event time, and Latest the current one.
+	AsOf
+	Latest
+	// Tables joins two tables on the key of the right one.
+	Tables
+)
+
+// Join is a checked join. Its sides may be swapped, so Type is never syntax.Right.
+type Join struct {
+	Kind        JoinKind
+	Type        string
+	Left, Right *Side
+	// Alias is that of the right side as it is written.
+	Alias string
+	// Between holds the right event time minus the left one.
+	Between Span
+	// Filter has the further conditions of an inner join, or is nil.
+	Filter *Expr
+}
+
+// join checks a join. It returns nil after an error.
+func (c *checker) join(q fromContext, def *syntax.Join) *input {
+	inner := q
+	if inner.joined = true; def.Type == syntax.Right || def.Type == syntax.Full {
+		inner.where = nil // the rows that this join fills with nulls depend on all rows of its left side
+	}
+	left := c.input(inner, def.Left)
+	if left == nil {
+		return nil
+	}
+	if def.Right.Unnest != nil {
+		return c.unnest(q, def, left)
+	}
+	plain := *def.Right
+	plain.AsOf = nil
+	right := c.input(inner, &plain)
+	if right == nil || !c.admit(def.Pos, len(left.names.columns)+len(right.names.columns)) {
+		return nil
+	}
+	earlier := len(c.Errors)
+	j := &Join{Type: def.Type, Alias: right.alias, Left: newSide(left, "l_", def.Pos), Right: newSide(right, "r_", def.Pos)}
+	written := [2]*Side{j.Left, j.Right}
+	on, names := c.using(def, written)
+	c.requireNewAlias(def.Pos, left, right.alias)
+	if def.On != nil {
+		on = c.conjuncts(c.perRow(c.condition(names, def.On, "ON"), "ON"))
+	}
+	if c.joinKind(j, def, left.names); len(c.Errors) > earlier || c.exhausted() {
+		return nil
+	}
+	if !c.match(j, def.Pos, on, func() []*Expr { return c.borrowed(q, names) }) {
+		return nil
+	}
+	r := &Relation{Name: q.name, Previously: q.previously, Pos: def.Pos, Join: j, Facts: j.facts()}
+	if r.branches > maxBranches {
+		c.Errorf(def.Pos, "with the views written out, the query has more than %d inputs; split the job at a topic", maxBranches)
+		return nil
+	}
+	times := c.eventTimes(j, def.Pos)
+	j.retime()
+	_, names = c.using(def, written)
+	return &input{Relation: r, names: names, alias: "the left side", times: times}
+}
+
+func (c *checker) requireNewAlias(at syntax.Pos, left *input, alias string) {
+	if slices.Contains(left.names.tables, alias) {
+		c.Errorf(at, "FROM has %s twice; give each an alias of its own", alias)
+	}
+}
+
+// using returns the equalities of USING, and the columns of the join. Those of USING come first.
+func (c *checker) using(def *syntax.Join, sides [2]*Side) (equalities []*Expr, names *scope) {
+	left, right := slices.Clone(sides[0].columns), slices.Clone(sides[1].columns)
+	var merged []Column
+	for _, name := range def.Using {
+		l, r := c.find("column", name, plainNames(left)), c.find("column", name, plainNames(right))
+		if l < 0 || r < 0 {
+			continue
+		}
+		a, b, column := left[l].reference(), right[r].reference(), left[l]
+		switch def.Type {
+		case syntax.Right:
+			column = right[r]
+		case syntax.Full:
+			column = Column{Name: column.Name, read: c.apply(name.Pos, "COALESCE", a, b)}
+		}
+		column.table, column.carriedAs, left[l].qualified, right[r].qualified = "", "", true, true
+		merged, equalities = append(merged, column), append(equalities, c.apply(name.Pos, "=", a, b))
+	}
+	return equalities, scopeOf(slices.Concat(merged, left, right))
+}
+
+// joinKind sets j.Kind. left has the columns for FOR SYSTEM_TIME AS OF.
+func (c *checker) joinKind(j *Join, def *syntax.Join, left *scope) {
+	l, r := j.Left.Input, j.Right.Input
+	c.requireOldRows(def.Pos, l.Facts, "a join")
+	c.requireOldRows(def.Pos, r.Facts, "a join")
+	switch {
+	case def.Right.AsOf != nil:
+		c.temporal(j, c.bind(left, def.Right.AsOf), left.columns)
+	case l.Updating != r.Updating:
+		c.Unsupported(def.Pos, "a regular join of a stream and a table", "to look each row up once, write "+
+			"stream JOIN table FOR SYSTEM_TIME AS OF PROCTIME(); to keep the result up to date, give both sides a PRIMARY KEY")
+	case l.Updating && j.Type == syntax.Full:
+		c.Unsupported(def.Pos, "FULL JOIN of tables", "use a LEFT JOIN in each direction, with one INSERT for each")
+	case l.Updating:
+		j.Kind = Tables
+	}
+	if j.Type == syntax.Right {
+		j.Type, j.Left, j.Right = syntax.Left, j.Right, j.Left
+	}
+}
+
+// temporal checks FOR SYSTEM_TIME AS OF at.
+func (c *checker) temporal(j *Join, at *Expr, left []Column) {
+	const clause = "FOR SYSTEM_TIME AS OF"
+	switch table := j.Right.Input; {
+	case at.has(hasError):
+	case j.Type != syntax.Inner && j.Type != syntax.Left:
+		c.Unsupported(at.Pos, strings.ToUpper(j.Type)+" JOIN with "+clause, "use JOIN or LEFT JOIN")
+	case j.Left.Input.Updating:
+		c.Unsupported(at.Pos, clause+" for rows that change", "remove the clause to join two tables")
+	case !table.Updating:
+		c.Errorf(at.Pos, "%s needs a table, and %s is a stream; give it a PRIMARY KEY", clause, j.Alias)
+	case isProcTime(at, left):
+		if j.Kind, j.Right.Input = Latest, c.current(table); j.Right.Input == nil {
+			c.Unsupported(at.Pos, clause+" PROCTIME() on a view of a stream, a top-N or a table with a WATERMARK",
+				"name a table with a PRIMARY KEY, which is loaded before the first lookup")
+		}
+	case !timingOf(at, left).isTime():
+		c.Errorf(at.Pos, "expected PROCTIME(), or the column of the left side that has its WATERMARK")
+	case !table.versioned:
+		c.Errorf(at.Pos, "%s has no versions; use a table with a PRIMARY KEY and a WATERMARK, "+
+			"or ROW_NUMBER() = 1 by descending event time", j.Alias)
+	default:
+		j.Kind = AsOf
+	}
+}
+
+// current returns the rows of table in a form that a job loads at its start and that never waits for
+// a watermark, or nil. A topic with a WATERMARK is read a second time.
+func (c *checker) current(table *Relation) *Relation {
+	switch {
+	case table.loadable:
+		return table
+	case table.Table != nil && table.untimed == nil:
+		second := *table
+		second.Name, second.Timed, table.untimed = table.Name+"-latest", false, &second
+	}
+	return table.untimed
+}
+
+func (j *Join) facts() Facts {
+	f, right := j.Left.Input.Facts, j.Right.Input.Facts
+	f.Timed = f.Timed && (right.Timed || j.Kind == Latest)
+	f.loadable, f.versioned = f.loadable && right.loadable, false
+	f.branches = max(f.branches, 1) + max(right.branches, 1)
+	return f
+}
+
+// eventTimes returns the forms of GREATEST(left time, right time), which is the event time of a pair.
+func (c *checker) eventTimes(j *Join, at syntax.Pos) (times []Column) {
+	isTime := func(c Column) bool { return c.timing.isTime() }
+	l, r := slices.IndexFunc(j.Left.columns, isTime), slices.IndexFunc(j.Right.columns, isTime)
+	if j.Kind != Interval || j.Type != syntax.Inner || l < 0 || r < 0 {
+		return nil
+	}
+	a, b := j.Left.columns[l].read, j.Right.columns[r].read
+	return []Column{
+		{read: c.apply(at, "GREATEST", a, b), timing: exactly(0)}, {read: c.apply(at, "GREATEST", b, a), timing: exactly(0)},
+	}
+}
+
+// retime makes the columns of both sides describe the results of the join.
+func (j *Join) retime() {
+	for i := range j.Right.columns {
+		j.Right.columns[i].fromKey = nil
+	}
+	if j.Kind == Interval {
+		j.Left.delay(j.Between, j.Type != syntax.Inner, j.Type == syntax.Full)
+		j.Right.delay(j.Between.reversed(), j.Type == syntax.Full, j.Type != syntax.Inner)
+	}
+}
+
+// delay adds the time from a record to its results. A pair has the later of its two event times. If
+// the side is preserved, a record with a null key has its result at once.
+func (s *Side) delay(other Span, preserved, nullable bool) {
+	for i := range s.columns {
+		t := &s.columns[i].timing
+		if t.lag.Upper += max(other.Upper, 0); !preserved {
+			t.lag.Lower += max(other.Lower, 0)
+		}
+		t.nullable = cmp.Or(t.nullable, nullable)
+	}
+}

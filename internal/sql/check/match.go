@@ -1,0 +1,207 @@
+package check
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/weirstream/weir/internal/sql/syntax"
+	"github.com/weirstream/weir/internal/sql/types"
+)
+
+// conjuncts returns conditions that are all true exactly if e is true.
+func (b *binder) conjuncts(e *Expr) (all []*Expr) {
+	switch {
+	case e.Op == Literal && e.Text == "TRUE":
+		return nil
+	case e.Op == Call && (e.Name == "AND" || e.Name == "IS TRUE"):
+		for _, arg := range e.Args {
+			all = append(all, b.conjuncts(arg)...)
+		}
+		return all
+	case e.Op == Call && e.Name == "BETWEEN":
+		return []*Expr{b.apply(e.Pos, ">=", e.Args[0], e.Args[1]), b.apply(e.Pos, "<=", e.Args[0], e.Args[2])}
+	}
+	return []*Expr{e}
+}
+
+// splitAnd returns the operands of a chain of AND. e may be nil.
+func splitAnd(e *syntax.Expr) []*syntax.Expr {
+	switch {
+	case e == nil:
+		return nil
+	case e.Kind == syntax.Call && e.Text == "AND":
+		return append(splitAnd(e.Args[0]), splitAnd(e.Args[1])...)
+	}
+	return []*syntax.Expr{e}
+}
+
+// borrowed returns the conditions of WHERE that need only names. WHERE still checks them all.
+func (c *checker) borrowed(q fromContext, names *scope) (conditions []*Expr) {
+	within := *names
+	within.exact = q.joined // a later input may have the exact name
+	for _, e := range splitAnd(q.where) {
+		trial := binder{Report: &syntax.Report{}, weight: c.weight}
+		if bound := trial.bind(&within, e); !bound.has(hasError | hasAggregate) {
+			conditions = append(conditions, trial.conjuncts(bound)...)
+		}
+		c.weight = trial.weight
+	}
+	return conditions
+}
+
+// mirrored has the operator of each comparison for swapped operands.
+var mirrored = map[string]string{"=": "=", "<": ">", "<=": ">=", ">": "<", ">=": "<="}
+
+// comparison is a condition of the form right op left, with one operand from each side.
+type comparison struct {
+	of, left, right *Expr
+	op              string
+}
+
+// comparisons are sorted, so that the order of the conditions may change.
+func (j *Join) comparisons(conditions []*Expr) (all []comparison) {
+	for _, e := range conditions {
+		switch {
+		case e.Op != Call || mirrored[e.Name] == "":
+		case j.Left.has(e.Args[0]) && j.Right.has(e.Args[1]):
+			all = append(all, comparison{e, e.Args[0], e.Args[1], mirrored[e.Name]})
+		case j.Left.has(e.Args[1]) && j.Right.has(e.Args[0]):
+			all = append(all, comparison{e, e.Args[1], e.Args[0], e.Name})
+		}
+	}
+	slices.SortFunc(all, func(a, b comparison) int {
+		return cmp.Or(cmp.Compare(a.left.Text, b.left.Text), cmp.Compare(a.right.Text, b.right.Text))
+	})
+	return all
+}
+
+// matching is what the verb join checks of some conditions.
+type matching struct {
+	// left and right are the parts of the keys.
+	left, right []*Expr
+	// ensured are the conditions that hold for every pair.
+	ensured []*Expr
+}
+
+func (m *matching) addKey(c comparison) {
+	m.left, m.right, m.ensured = append(m.left, c.left), append(m.right, c.right), append(m.ensured, c.of)
+}
+
+// match sets the keys, the bounds and the filter of j, and reports whether the verb can run it. An
+// inner join uses the conditions of WHERE only if ON is not enough, so that WHERE may change.
+func (c *checker) match(j *Join, at syntax.Pos, on []*Expr, where func() []*Expr) bool {
+	m := j.matching(on)
+	if j.Type == syntax.Inner && (m == nil || j.Kind == Interval && m.left == nil) {
+		m = j.matching(slices.Concat(on, where()))
+	}
+	if m == nil {
+		c.refuseRegular(j, at)
+		return false
+	}
+	if j.Between.Lower > j.Between.Upper {
+		c.Errorf(at, "no pair can meet the time bounds of the join; put the earlier bound first")
+		return false
+	}
+	for _, e := range on {
+		switch {
+		case slices.Contains(m.ensured, e):
+		case j.Type != syntax.Inner:
+			c.Unsupported(e.Pos, "a further condition in the ON of an outer join", "keep only the key and the bounds "+
+				"on the event times there; filter the side that may be absent in a view, or use an inner join")
+			return false
+		case j.Filter == nil:
+			j.Filter = c.apply(e.Pos, "IS TRUE", e)
+		default:
+			j.Filter = c.apply(e.Pos, "AND", j.Filter, c.apply(e.Pos, "IS TRUE", e))
+		}
+	}
+	c.joinKeys(j, at, m)
+	return true
+}
+
+func (c *checker) refuseRegular(j *Join, at syntax.Pos) {
+	if j.Kind == Interval {
+		c.Unsupported(at, "a regular join of two streams", "bound the columns that have a WATERMARK from both sides, as in "+
+			"b.ts BETWEEN a.ts AND a.ts + INTERVAL '1' HOUR, or join on window_end, or give both sides a PRIMARY KEY")
+		return
+	}
+	c.Unsupported(at, "a regular join without the key of a table", fmt.Sprintf(
+		"compare each of (%s) in %s, unchanged, with =; or GROUP BY the columns of the join first",
+		strings.Join(namesOf(j.Right.Input.Key), ", "), j.Right.alias))
+}
+
+// joinKeys sets the keys. They match by their text, and a list with a null matches nothing. The text
+// of a JSON key depends on its producer, so such a table gets a new key.
+func (c *checker) joinKeys(j *Join, at syntax.Pos, m *matching) {
+	j.Left.Key = c.apply(at, "ROW", m.left...)
+	switch form := j.Right.Input.keyForm; {
+	case j.Kind == Interval, form == foreignKey:
+		j.Right.Key = c.apply(at, "ROW", m.right...)
+	case form == textKey:
+		j.Left.Key = cast(m.left[0], types.Of(types.String))
+	}
+}
+
+// matching returns nil if the conditions are not enough for the kind of j.
+func (j *Join) matching(conditions []*Expr) *matching {
+	if j.Kind == Interval {
+		return j.byTime(conditions)
+	}
+	m := j.byKey(conditions)
+	if m == nil && j.Kind == Tables && j.Type == syntax.Inner {
+		swapped := Join{Left: j.Right, Right: j.Left}
+		if m = swapped.byKey(conditions); m != nil {
+			j.Left, j.Right = j.Right, j.Left
+		}
+	}
+	return m
+}
+
+func (j *Join) byKey(conditions []*Expr) *matching {
+	m, all := &matching{}, j.comparisons(conditions)
+	for _, part := range j.Right.Input.Key {
+		i := slices.IndexFunc(all, func(c comparison) bool { return c.op == "=" && j.Right.holds(c.right, part) })
+		if i < 0 {
+			return nil
+		}
+		m.addKey(all[i])
+	}
+	return m
+}
+
+// byTime also sets j.Between.
+func (j *Join) byTime(conditions []*Expr) *matching {
+	m := &matching{}
+	j.Between = unbounded
+	for _, c := range j.comparisons(conditions) {
+		if c.op == "=" && !c.left.Constant() && !c.right.Constant() {
+			m.addKey(c)
+		}
+		left, right := timingOf(c.left, j.Left.columns), timingOf(c.right, j.Right.columns)
+		if left.known && right.known {
+			j.Between.narrow(c.op, Span{right.lag.Lower - left.lag.Upper, right.lag.Upper - left.lag.Lower})
+		}
+		if left.isExact() && right.isExact() {
+			m.ensured = append(m.ensured, c.of)
+		}
+	}
+	if j.Between.Lower < -2*maxShift || j.Between.Upper > 2*maxShift {
+		return nil
+	}
+	return m
+}
+
+// narrow applies a comparison. equal holds the difference of the event times for equal operands.
+func (s *Span) narrow(op string, equal Span) {
+	if op == "<" || op == ">" {
+		equal = Span{equal.Lower + 1, equal.Upper - 1}
+	}
+	if op[0] != '<' {
+		s.Lower = max(s.Lower, equal.Lower)
+	}
+	if op[0] != '>' {
+		s.Upper = min(s.Upper, equal.Upper)
+	}
+}

@@ -1,0 +1,219 @@
+package check
+
+import (
+	"slices"
+
+	"github.com/weirstream/weir/internal/sql/connector"
+	"github.com/weirstream/weir/internal/sql/function"
+	"github.com/weirstream/weir/internal/sql/syntax"
+	"github.com/weirstream/weir/internal/sql/types"
+)
+
+// RankKind tells how the first rows of each partition are found.
+type RankKind uint8
+
+// The kinds of ranks.
+const (
+	// Top keeps the best rows by Rank.By.
+	Top RankKind = iota
+	// First passes the first row of a stream.
+	First
+	// Last keeps the last row of a stream in Rank.Aggregates.
+	Last
+)
+
+// Rank is a top-N or a deduplication.
+type Rank struct {
+	Kind RankKind
+	// Input has a Query. Fields are its columns that the state needs, sorted by field.
+	Input  *Relation
+	Fields []Column
+	// Key is a ROW of the partition. RowKey adds the rank to it, and is nil if Limit is 1.
+	Key, RowKey *Expr
+	By          []Term
+	Limit       int
+	Aggregates  []Aggregate
+	// Window is set if the partition has a bound of a window.
+	Window *Window
+	// Deduplicates is true for one row by time, and OnArrival if that time is PROCTIME().
+	Deduplicates, OnArrival bool
+	// TTL is as in Group.
+	TTL string
+}
+
+// Term is an entry of top.by, which puts nulls last.
+type Term struct {
+	Value      *Expr
+	Descending bool
+}
+
+// rank returns the rows of a numbered relation up to a limit, or nil after an error.
+func (c *checker) rank(numbered *Relation, limit int) *Relation {
+	n, in := numbered.numbering, numbered.numbering.candidates
+	switch {
+	case n.ranks[limit] != nil:
+		return n.ranks[limit]
+	case slices.ContainsFunc(in.Columns, func(c Column) bool { return c.Value.has(hasError) }):
+		return nil
+	case limit < 1 || limit > function.MaxRanks:
+		c.Errorf(n.Pos, "the limit is %d rows, expected 1 to %d", limit, function.MaxRanks)
+		return nil
+	}
+	c.requireOldRows(n.Pos, in.Facts, "ROW_NUMBER or LIMIT")
+	var partition []*Expr
+	for _, i := range n.partition {
+		partition = append(partition, in.Columns[i].read)
+	}
+	k := &Rank{Input: in, Limit: limit, TTL: n.ttl, Key: c.apply(n.Pos, "ROW", keyParts(partition)...)}
+	k.Fields = slices.DeleteFunc(sortedByField(in.Columns), func(c Column) bool { return c.over != nil })
+	r := &Relation{Name: numbered.Name, Previously: numbered.Previously, Pos: n.Pos, Rank: k, Columns: slices.Clone(numbered.Columns)}
+	r.Facts = Facts{Updating: true, Timed: in.Timed, branches: in.branches, loadable: in.loadable && limit == 1}
+	c.rankKeys(r, n)
+	c.rankKind(r, n)
+	if k.Kind != First {
+		r.readFromList()
+	}
+	n.ranks[limit] = r
+	return r
+}
+
+// rankKeys sets the unique key of r, and the column of ROW_NUMBER.
+func (c *checker) rankKeys(r *Relation, n *numbering) {
+	k, fromKey := r.Rank, map[string]*Expr{}
+	var parts []*Expr
+	for i, value := range k.Key.Args {
+		column := k.Fields[slices.IndexFunc(k.Fields, func(c Column) bool { return sameText(c.read, value) })]
+		part := stored(value, Part, "KEY", intLiteral(i+1))
+		if column.Value.column != "" && !slices.ContainsFunc(r.Columns, func(c Column) bool { return c.Field == column.Field }) {
+			column.Name = column.Value.column
+		}
+		fromKey[column.Value.Text], parts = part, append(parts, part)
+		r.Key = append(r.Key, Column{Name: column.Name, fromKey: part})
+	}
+	for i, column := range r.Columns {
+		if part := fromKey[column.Value.Text]; part != nil || !column.Value.Constant() {
+			r.Columns[i].fromKey = part
+		}
+	}
+	bigint := types.Of(types.BigInt)
+	number := newExpr(Cast, "CAST", bigint, intLiteral(1))
+	if k.Limit > 1 {
+		k.RowKey = c.apply(n.Pos, "ROW", append(parts, newExpr(Field, PositionField, bigint))...)
+		number = newExpr(Part, "KEY", bigint, intLiteral(len(parts)+1))
+		r.Key = append(r.Key, Column{Name: "ROW_NUMBER()", fromKey: number})
+	}
+	if n.number >= 0 {
+		r.Columns[n.number].read, r.Columns[n.number].fromKey = number, number
+	}
+}
+
+// rankKind decides how r is computed.
+func (c *checker) rankKind(r *Relation, n *numbering) {
+	k, columns := r.Rank, n.candidates.Columns
+	for i, key := range n.By {
+		column := columns[n.by[i]]
+		if key.NullsFirst && !column.timing.isExact() {
+			k.By = append(k.By, Term{c.apply(n.Pos, "IS NULL", column.read), true})
+		}
+		k.By = append(k.By, Term{column.read, key.Descending})
+	}
+	for _, i := range n.partition {
+		if t := columns[i].timing; t.window != nil && !t.nullable && t.lag.Upper-t.lag.Lower < t.window.Every {
+			r.closeWith(t)
+			return
+		}
+	}
+	if k.Limit == 1 && len(n.by) == 1 && n.number >= 0 && !k.Input.Updating {
+		if by := columns[n.by[0]]; by.timing.isTime() || by.isProcTime {
+			c.deduplicate(r, by, n.By[0].Descending)
+		}
+	}
+}
+
+// closeWith gives r tumbling windows that end after the last record of each value of a bound.
+func (r *Relation) closeWith(bound timing) {
+	w, last := bound.window, bound.fromEnd+bound.lag.Upper
+	r.Rank.Window = &Window{Size: w.Every, Every: w.Every, Offset: (w.Offset + w.Size + last + 1) % w.Every}
+	r.Updating, r.Key = false, nil
+	for i := range r.Columns {
+		if t := &r.Columns[i].timing; t.window == w {
+			t.lag = exactly(last - t.fromEnd).lag
+		} else {
+			*t = timing{}
+		}
+	}
+}
+
+// deduplicate makes r keep the first or the last row by a time.
+func (c *checker) deduplicate(r *Relation, by Column, last bool) {
+	k := r.Rank
+	if k.Deduplicates, k.OnArrival = true, by.isProcTime; !last {
+		k.Kind, r.Updating, r.Key = First, false, nil
+		return
+	}
+	offset := newExpr(Part, "METADATA", types.Of(types.BigInt), stringLiteral("offset"))
+	if r.Expires = k.TTL != "" && k.TTL != connector.Forever; !r.Expires && !k.OnArrival {
+		k.By, r.versioned = append(k.By, Term{offset, true}), true
+		return
+	}
+	if k.Kind = Last; k.OnArrival {
+		c.lastToArrive(r)
+	} else {
+		c.lastByTime(r, by.read, offset)
+	}
+}
+
+// lastToArrive stores each column in an ARRAY, because the aggregate last skips nulls.
+func (c *checker) lastToArrive(r *Relation) {
+	for _, field := range r.Rank.Fields {
+		if field.read.Op == Field {
+			boxed := c.apply(r.Pos, "ARRAY", field.read)
+			r.Rank.Aggregates = append(r.Rank.Aggregates, Aggregate{Field: field.Field, Function: "last", Pos: r.Pos, Argument: boxed})
+			r.reread(field, c.apply(r.Pos, "ITEM", stored(boxed, Field, field.Field), intLiteral(1)))
+		}
+	}
+}
+
+// lastByTime stores the row in a text that sorts by time, because the verb top has no TTL. The
+// field is named after the columns, so that a stored row never lacks one.
+func (c *checker) lastByTime(r *Relation, time, offset *Expr) {
+	args := []*Expr{time, offset}
+	for _, field := range r.Rank.Fields {
+		args = append(args, stringLiteral(field.Field), field.read)
+	}
+	version := c.apply(r.Pos, "ROW_VERSION", args...)
+	r.Rank.Aggregates = []Aggregate{{Field: "row$" + shortHash(version.Text), Function: "max", Pos: r.Pos, Argument: version}}
+}
+
+func (r *Relation) reread(field Column, read *Expr) {
+	if i := slices.IndexFunc(r.Columns, func(c Column) bool { return c.Field == field.Field }); i >= 0 {
+		r.Columns[i].read = read
+	}
+}
+
+// readFromList describes the columns of rows that have been stored whole.
+func (r *Relation) readFromList() {
+	weight := 0
+	for _, field := range r.Rank.Fields {
+		weight += field.read.weight
+	}
+	for i := range r.Columns {
+		column := &r.Columns[i]
+		if column.read, column.isProcTime = weighing(column.read, weight), false; r.Updating {
+			column.timing = timing{}
+		}
+	}
+}
+
+// Unpacked returns the expression that gives the rows in a result of the verb: a list of elements
+// with their positions for Top, and one row for Last.
+func (k *Rank) Unpacked() string {
+	if k.Kind == Last {
+		return "VERSION_ROW(" + syntax.QuoteName(k.Aggregates[0].Field) + "::STRING)"
+	}
+	deletes := "FALSE"
+	if k.Input.Updating {
+		deletes = "TRUE"
+	}
+	return callText("RANKED_ROWS", []string{"top::STRING", intLiteral(k.Limit).Text, deletes})
+}

@@ -1,0 +1,91 @@
+package check
+
+import (
+	"math"
+	"strconv"
+
+	"github.com/weirstream/weir/internal/sql/types"
+)
+
+// Span is a range of milliseconds that includes both ends.
+type Span struct{ Lower, Upper int64 }
+
+// maxShift limits the intervals that count as time bounds, so that their sums cannot overflow.
+const maxShift = 36_500 * types.Day
+
+var unbounded = Span{math.MinInt64, math.MaxInt64}
+
+func (s Span) reversed() Span { return Span{-s.Upper, -s.Lower} }
+
+// timing relates a column of a stream to the event time of its record. The bounds of joins and the
+// windows of top-N follow from it.
+type timing struct {
+	// known is false for a column that has no such relation.
+	known bool
+	// lag holds the event time minus the column. For window_end after GROUP BY it is [-1, -1].
+	lag Span
+	// nullable is true on the side of an outer join that may be absent.
+	nullable bool
+	// window is set if the column is the end of a fixed window plus fromEnd.
+	window  *Window
+	fromEnd int64
+}
+
+// exactly returns the timing of a column that is lag before the event time.
+func exactly(lag int64) timing { return timing{known: true, lag: Span{lag, lag}} }
+
+func (t timing) isExact() bool { return t.known && !t.nullable && t.lag.Lower == t.lag.Upper }
+
+// isTime reports whether the column holds the event time.
+func (t timing) isTime() bool { return t.isExact() && t.lag.Lower == 0 }
+
+// timingOf returns the timing of a column among inputs that is moved by constant intervals.
+func timingOf(e *Expr, inputs []Column) timing {
+	for _, in := range inputs {
+		if in.timing.known && in.read.Text == e.Text {
+			return in.timing
+		}
+	}
+	moved, by := shiftOf(e)
+	if moved == nil || by > maxShift || by < -maxShift {
+		return timing{}
+	}
+	t := timingOf(moved, inputs)
+	t.lag, t.fromEnd = Span{t.lag.Lower - by, t.lag.Upper - by}, t.fromEnd+by
+	return t
+}
+
+// shiftOf splits a time plus or minus a literal interval. It returns nil for other expressions.
+func shiftOf(e *Expr) (moved *Expr, by int64) {
+	switch {
+	case e.Op != Call || len(e.Args) < 2:
+	case e.Name == "+" || e.Name == "-":
+		if millis, ok := millisOf(e.Args[1]); ok && e.Name == "+" {
+			return e.Args[0], millis
+		} else if ok {
+			return e.Args[0], -millis
+		}
+	case e.Name == "TIMESTAMPADD" && e.Args[1].Op == Literal:
+		unit, _ := types.UnitOf(e.Args[0].Name)
+		if n, err := strconv.ParseInt(e.Args[1].Name, 10, 32); err == nil && unit.Kind == types.Millis {
+			return e.Args[2], n * unit.Size
+		}
+	}
+	return nil, 0
+}
+
+// procTime returns PROCTIME(). The cast tells its text from that of a METADATA column.
+func procTime() *Expr {
+	t := types.Of(types.TimestampLTZ)
+	return newExpr(Cast, "CAST", t, newExpr(Part, "METADATA", t, stringLiteral("timestamp")))
+}
+
+// isProcTime reports whether e is PROCTIME(), or a column among inputs that copies it.
+func isProcTime(e *Expr, inputs []Column) bool {
+	for _, in := range inputs {
+		if in.isProcTime && in.read.Text == e.Text {
+			return true
+		}
+	}
+	return e.Op == Cast && e.Text == procTime().Text
+}

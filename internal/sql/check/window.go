@@ -1,0 +1,212 @@
+package check
+
+import (
+	"slices"
+	"strconv"
+	"strings"
+
+	"github.com/weirstream/weir/internal/sql/function"
+	"github.com/weirstream/weir/internal/sql/syntax"
+	"github.com/weirstream/weir/internal/sql/types"
+)
+
+// Window has the milliseconds of TUMBLE or HOP, or the Gap of SESSION.
+type Window struct {
+	Size, Every, Offset, Gap int64
+
+	// kind is TUMBLE, HOP or SESSION, and of is the event time.
+	kind string
+	of   *Expr
+	// start, end and time stand for the columns window_start, window_end and window_time.
+	start, end, time *Expr
+	// partition has PARTITION BY of a SESSION in FROM.
+	partition []*Expr
+}
+
+// window checks the time and the intervals of a window. It returns nil after an error.
+func (c *checker) window(call *syntax.Window, in *input) *Window {
+	w := &Window{kind: call.Kind, of: c.bind(in.names, call.Time)}
+	if !c.requireEventTime(w.of, in) {
+		return nil
+	}
+	var millis []int64
+	for _, interval := range call.Intervals {
+		n, ok := millisOf(c.bind(newScope("", nil), interval))
+		if !ok || n > maxShift {
+			c.Errorf(interval.Pos, "expected a literal such as INTERVAL '10' MINUTE, with a unit from MILLISECOND to WEEK")
+			return nil
+		}
+		millis = append(millis, n)
+	}
+	if !w.measure(millis) {
+		c.Errorf(call.Pos, "expected TUMBLE(t, time, size [, offset]), HOP(t, time, slide, size [, offset]) "+
+			"or SESSION(t, time, gap), with 0 < slide <= size <= %d * slide", function.MaxHops)
+		return nil
+	}
+	for _, e := range call.Partition {
+		w.partition = append(w.partition, c.bind(in.names, e))
+	}
+	start := c.apply(call.Pos, "WINDOW_START", w.of, intLiteral(w.Every), intLiteral(w.Offset))
+	if w.needsGroup() {
+		start.traits |= readsHop
+	}
+	w.startAt(start)
+	return w
+}
+
+func (c *checker) requireEventTime(e *Expr, in *input) bool {
+	switch t := timingOf(e, slices.Concat(in.names.columns, in.times)); {
+	case e.has(hasError):
+	case t.isTime():
+		return true
+	case isProcTime(e, in.names.columns):
+		c.Unsupported(e.Pos, "a window on PROCTIME()", "declare a column TIMESTAMP_LTZ(3) METADATA FROM 'timestamp' with a WATERMARK")
+	case t.known || e.column == "":
+		c.Errorf(e.Pos, "this is not the event time; that is window_time after TUMBLE or HOP, window_end after SESSION, "+
+			"and GREATEST of both times after an inner join")
+	default:
+		c.Errorf(e.Pos, "%s is not the event time of a stream; declare WATERMARK FOR %[1]s, and select it unchanged", e.column)
+	}
+	return false
+}
+
+// measure takes the intervals of the call, and reports whether they are valid.
+func (w *Window) measure(millis []int64) bool {
+	switch w.kind {
+	case "SESSION":
+		w.Gap = millis[0]
+		return len(millis) == 1 && w.Gap > 0
+	case "TUMBLE":
+		millis = slices.Insert(millis, 0, millis[0])
+	}
+	if len(millis) == 2 {
+		millis = append(millis, 0)
+	}
+	if len(millis) != 3 || millis[0] <= 0 || millis[1] < millis[0] || millis[1] > millis[0]*function.MaxHops {
+		return false
+	}
+	w.Every, w.Size, w.Offset = millis[0], millis[1], millis[2]%millis[0]
+	return true
+}
+
+// needsGroup reports whether a record does not determine a single window.
+func (w *Window) needsGroup() bool { return w.Gap > 0 || w.Every != w.Size }
+
+func (w *Window) startAt(start *Expr) {
+	w.start, w.end = start, later(start, w.Size)
+	if w.Gap > 0 { // no expression of the start may equal the end
+		w.end = newExpr(Call, "SESSION_END", start.Type, start)
+	}
+	w.time = cast(later(w.end, -1), types.Of(w.of.Type.Kind))
+}
+
+func later(t *Expr, millis int64) *Expr {
+	return newExpr(Call, "+", t.Type, t, newExpr(Literal, strconv.FormatInt(millis, 10), types.Of(types.Millis)))
+}
+
+// columns returns the bounds, for the records in the window or for its results once it has closed.
+func (w *Window) columns(closed bool) []Column {
+	columns := []Column{{Name: "window_start", read: w.start}, {Name: "window_end", read: w.end}, {Name: "window_time", read: w.time}}
+	if w.Gap > 0 {
+		columns[1].timing, columns[2].timing = exactly(0), exactly(1)
+		return columns
+	}
+	for i, fromEnd := range []int64{-w.Size, 0, -1} {
+		t := exactly(-1 - fromEnd)
+		if t.window, t.fromEnd = w, fromEnd; !closed {
+			t.lag.Lower -= w.Size - 1
+		}
+		columns[i].timing = t
+	}
+	return columns
+}
+
+// windowed applies a window function in FROM. It returns nil after an error.
+func (c *checker) windowed(q fromContext, call *syntax.Window, in *input) *input {
+	w := c.window(call, in)
+	switch {
+	case w == nil:
+	case w.Gap > 0 && (q.joined || q.where != nil):
+		c.Unsupported(call.Pos, "WHERE or a join beside SESSION", "put it into a view before SESSION, or after its GROUP BY")
+	case w.Every != w.Size && (q.joined || !q.grouped):
+		starts := c.apply(call.Pos, "HOP_STARTS", w.of, intLiteral(w.Every), intLiteral(w.Offset), intLiteral(w.Size))
+		w.startAt(newExpr(Field, ElementField, w.start.Type))
+		return c.expand(q, in, &Unnest{Alias: "windows", collection: starts}, w.columns(false))
+	default:
+		in.window, in.names = w, scopeOf(slices.Concat(in.names.columns, w.columns(false)))
+		return in
+	}
+	return nil
+}
+
+// windowCall returns the window of a call such as TUMBLE(time, size) or HOP_END(time, slide, size),
+// with the part of the name after the underscore. It returns nil for other expressions.
+func windowCall(e *syntax.Expr) (call *syntax.Window, bound string) {
+	kind, bound, _ := strings.Cut(e.Text, "_")
+	if e.Kind != syntax.Call || len(e.Args) < 2 || !slices.Contains([]string{"TUMBLE", "HOP", "SESSION"}, kind) ||
+		!slices.Contains([]string{"", "START", "END", "ROWTIME"}, bound) {
+		return nil, ""
+	}
+	return &syntax.Window{Pos: e.Pos, Kind: kind, Time: e.Args[0], Intervals: e.Args[1:]}, bound
+}
+
+// groupWindow checks a window in GROUP BY, if there is one, and reports whether it is valid.
+func (c *checker) groupWindow(in *input, s *syntax.Select) bool {
+	for _, e := range s.GroupBy {
+		call, bound := windowCall(e)
+		if call == nil || bound != "" {
+			continue
+		}
+		if in.window != nil {
+			c.Errorf(e.Pos, "the query has a window already; put one of them into a subquery")
+			return false
+		}
+		if in.window = c.window(call, in); in.window == nil {
+			return false
+		}
+		in.names.bound = func(call *syntax.Window, bound string) *Expr { return c.boundOf(in, call, bound) }
+	}
+	return true
+}
+
+// boundOf checks a call such as TUMBLE_START.
+func (c *checker) boundOf(in *input, call *syntax.Window, bound string) *Expr {
+	switch w := c.window(call, in); {
+	case w == nil:
+		return invalid()
+	case w.kind != in.window.kind || w.Gap != in.window.Gap || w.end.Text != in.window.end.Text:
+		return c.fail(call.Pos, "this is not the window of GROUP BY; repeat its arguments")
+	default:
+		return map[string]*Expr{"START": w.start, "END": w.end, "ROWTIME": w.time}[bound]
+	}
+}
+
+// withoutHop refuses an expression that needs the hopping windows or the session of a single record.
+func (b *binder) withoutHop(e *Expr) *Expr {
+	if e.has(readsHop) {
+		return b.refuse(e.Pos, "a bound of HOP or SESSION before GROUP BY", "read the bounds after GROUP BY window_start, window_end")
+	}
+	return e
+}
+
+// requireWindowGroup refuses a query that does not group by a window that needs it.
+func (c *checker) requireWindowGroup(r *Relation, w *Window) {
+	if g := r.Query.Group; w != nil && w.needsGroup() && (g == nil || g.Window == nil) {
+		c.Unsupported(r.Pos, w.kind+" without a group for each window", "add GROUP BY window_start, window_end to this query")
+	}
+}
+
+// requirePartition refuses a key that differs from PARTITION BY of a SESSION in FROM.
+func (c *checker) requirePartition(key *Expr, w *Window) {
+	if !key.has(hasError) && !slices.EqualFunc(key.Args, keyParts(w.partition), sameText) {
+		c.Errorf(key.Pos, "SESSION(TABLE t PARTITION BY ...) and GROUP BY need the same columns, besides the bounds")
+	}
+}
+
+func sameText(a, b *Expr) bool { return a.Text == b.Text }
+
+// keyParts returns the different values that are not constant, sorted by their texts.
+func keyParts(values []*Expr) []*Expr {
+	sorted := slices.SortedFunc(slices.Values(values), func(a, b *Expr) int { return strings.Compare(a.Text, b.Text) })
+	return slices.DeleteFunc(slices.CompactFunc(sorted, sameText), (*Expr).Constant)
+}

@@ -1,0 +1,40 @@
+package function
+
+import "github.com/weirstream/weir/internal/sql/types"
+
+// MaxRanks limits the rows of a top-N, and MaxHops the windows of one record, as the verbs do.
+const MaxRanks, MaxHops = 1000, 10_000
+
+// rowFunctions are the generated functions that pack and unpack whole rows.
+func rowFunctions() []Function {
+	return []Function{{
+		Name: "HOP_STARTS", Params: "time, int, int, int", result: hopStarts,
+		Doc:     "The starts of the windows with a slide, an offset and a size",
+		Example: "HOP_STARTS(TO_TIMESTAMP_LTZ(25), 10, 0, 20)", Gives: "[10,20]",
+	}, {
+		Name: "UNNEST_ROWS", Params: "collection, boolean, value...", result: withPairs(types.Row),
+		Doc:     "A row of names and values for each element. With true, there is at least one",
+		Example: "UNNEST_ROWS(ARRAY[5], FALSE, 'id', 7)", Gives: `[{"id":7,"position":1,"element":5}]`,
+	}, {
+		Name: "RANKED_ROWS", Params: "string, int, boolean", result: gives(types.Row),
+		Doc:     "Numbers the list of `top`. With true, nulls fill it up to the limit",
+		Example: "RANKED_ROWS('[5]', 2, TRUE)", Gives: `[{"position":1,"element":5},{"position":2,"element":null}]`,
+	}, {
+		Name: "ROW_VERSION", Params: "time, int, value...", result: withPairs(types.String),
+		Doc:     "A row of names and values, as a text that sorts by a time and an offset",
+		Example: "ROW_VERSION(TO_TIMESTAMP_LTZ(1), 2, 'id', 7)", Gives: `v80000000000000018000000000000002{"id":7}`,
+	}, {
+		Name: "VERSION_ROW", Params: "string", result: gives(types.Row),
+		Doc: "The row in such a text", Example: "VERSION_ROW(ROW_VERSION(TO_TIMESTAMP_LTZ(1), 2, 'id', 7))", Gives: `{"id":7}`,
+	}}
+}
+
+func hopStarts([]Arg) (types.Type, error) { return types.ArrayOf(types.Of(types.Timestamp)), nil }
+
+// withPairs is the rule of a function that has names and values after two arguments.
+func withPairs(result types.Kind) rule {
+	return func(args []Arg) (types.Type, error) {
+		_, err := valuesOf(args[2:])
+		return types.Of(result), err
+	}
+}

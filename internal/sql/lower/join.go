@@ -1,0 +1,70 @@
+package lower
+
+import (
+	"github.com/weirstream/weir/internal/sql/check"
+	"github.com/weirstream/weir/internal/sql/syntax"
+)
+
+// join writes a map for each side, the verb join, and a filter for the further conditions.
+func (l *lowering) join(r *check.Relation) stream {
+	j, role := r.Join, "join-"+itemName(r.Join.Alias)
+	s, right := l.side(r, role+"-left", j.Left), l.side(r, role+"-right", j.Right)
+	about := "state ends with the time bounds"
+	if j.Kind != check.Interval {
+		if about = "state is bounded by the rows of the tables"; j.Right.Key != nil {
+			l.rekey(&right, r, role)
+		}
+	}
+	o := l.stateful(&s, r, role, describe(r.Facts)+"; "+about)
+	o.setExpr("key", j.Left.Key)
+	verb := o.sub("join")
+	verb.set("with", right.names[0])
+	verb.set("type", j.Type)
+	switch j.Kind {
+	case check.Interval:
+		verb.setExpr("key", j.Right.Key)
+		verb.setList("between", duration(j.Between.Lower), duration(j.Between.Upper))
+		if l.dropLate(r); j.Type == syntax.Inner && !l.Script.Session.InTimeOrder {
+			o.set("order", "arrival")
+		}
+	case check.AsOf:
+		verb.set("at", "as_of")
+		l.dropLate(j.Left.Input)
+	case check.Latest:
+		verb.set("at", "latest")
+	}
+	for _, c := range j.Left.Carried() {
+		verb.sub("select").set(c.Field, "left."+c.Field)
+	}
+	for _, c := range j.Right.Carried() {
+		verb.sub("select").setDefault(c.Field, "right."+c.Field)
+	}
+	if s.tombstones = false; j.Filter != nil {
+		l.operator(&s, r, role+"-on", j.Filter.Pos, describe(r.Facts)).setExpr("filter", j.Filter)
+	}
+	return s
+}
+
+// side writes the columns of an input that the join stores.
+func (l *lowering) side(r *check.Relation, role string, side *check.Side) stream {
+	s := l.relation(side.Input)
+	l.operator(&s, r, role, r.Pos, describe(side.Input.Facts)).setMap(side.Carried())
+	return s
+}
+
+// rekey gives the right table of a join the key that the left side computes. With top, the rows stay
+// a table throughout, so a lookup still waits until they are loaded.
+func (l *lowering) rekey(s *stream, r *check.Relation, role string) {
+	side := r.Join.Right
+	o := l.stateful(s, r, role+"-key", describe(side.Input.Facts)+"; state is bounded by the rows of the input")
+	o.setExpr("key", side.Key)
+	top(o, 1, nil)
+	l.operator(s, r, role+"-row", r.Pos, describe(side.Input.Facts)).set("map", onlyRow)
+}
+
+func (l *lowering) unnest(r *check.Relation) stream {
+	s := l.relation(r.Unnest.Parent.Input)
+	l.dropTombstones(&s, r)
+	l.operator(&s, r, "unnest-"+itemName(r.Unnest.Alias), r.Pos, describe(r.Facts)).setExpr("flat_map", r.Unnest.Rows())
+	return s
+}

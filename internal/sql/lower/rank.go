@@ -1,0 +1,122 @@
+package lower
+
+import (
+	"strconv"
+
+	"github.com/weirstream/weir/internal/sql/check"
+	"github.com/weirstream/weir/internal/sql/connector"
+)
+
+// onlyRow reads the result of a top with n: 1.
+const onlyRow = "top[0]"
+
+// rank writes a top-N or a deduplication.
+func (l *lowering) rank(r *check.Relation) stream {
+	k := r.Rank
+	s, done := l.built[k.Input]
+	if !done {
+		s = l.steps(k.Input)
+		l.dropTombstones(&s, r)
+		l.operator(&s, r, "candidates", r.Pos, describe(k.Input.Facts)).setMap(k.Fields)
+		l.built[k.Input] = s
+	}
+	role := [...]string{check.Top: "top", check.First: "first", check.Last: "last"}[k.Kind]
+	o := l.stateful(&s, r, role, describe(r.Facts)+"; "+l.rankBound(r))
+	o.setExpr("key", k.Key)
+	switch k.Kind {
+	case check.Top:
+		l.topRows(&s, r, o)
+	case check.First:
+		within := k.TTL
+		if within == "" || within == connector.Forever {
+			within = "forever"
+		}
+		o.sub("deduplicate").set("within", within)
+	case check.Last:
+		l.lastRow(&s, r, o)
+	}
+	if l.timed[r] && (k.OnArrival || k.Kind == check.Last && !l.Script.Session.InTimeOrder) {
+		o.set("order", "arrival")
+	} else if l.timed[r] && k.Window == nil {
+		o.key.HeadComment += "; results wait for the watermark"
+	}
+	return s
+}
+
+func top(o section, n int, terms []check.Term) {
+	var by []string
+	for _, t := range terms {
+		direction := " asc"
+		if t.Descending {
+			direction = " desc"
+		}
+		by = append(by, expression(t.Value.Text)+direction)
+	}
+	if by == nil {
+		by = []string{expression("1")}
+	}
+	o.sub("top").set("n", strconv.Itoa(n))
+	o.sub("top").setList("by", by...)
+}
+
+// topRows completes the operator o, and makes a record of each row in its lists. A rank without a
+// row becomes a tombstone, and the table of the ranks drops those that have not changed.
+func (l *lowering) topRows(s *stream, r *check.Relation, o section) {
+	k := r.Rank
+	if top(o, k.Limit, k.By); k.Window != nil {
+		window(o.sub("window"), k.Window)
+		l.dropLate(r)
+	}
+	row := onlyRow
+	if k.Limit > 1 {
+		if row = check.ElementField; k.Input.Updating {
+			o.set("table", "false")
+		}
+		l.operator(s, r, "lists", r.Pos, "stream of the ranks in each list").set("flat_map", expression(k.Unpacked()))
+	}
+	var ranks section
+	if r.Updating && (k.Limit > 1 || !k.Input.Updating) {
+		ranks = l.stateful(s, r, "ranks", describe(r.Facts))
+		ranks.set("table", "true")
+	} else {
+		ranks = l.operator(s, r, "ranks", r.Pos, describe(r.Facts))
+	}
+	if k.RowKey != nil {
+		ranks.setExpr("key", k.RowKey)
+	}
+	ranks.set("map", row)
+}
+
+// lastRow completes the operator o for check.Last.
+func (l *lowering) lastRow(s *stream, r *check.Relation, o section) {
+	k := r.Rank
+	if aggregates(o, k.Aggregates); r.Expires {
+		o.set("ttl", k.TTL)
+	} else {
+		o.set("table", "true")
+	}
+	if !k.OnArrival {
+		l.operator(s, r, "row", r.Pos, describe(r.Facts)).set("map", expression(k.Unpacked()))
+	}
+}
+
+// rankBound describes what limits the state. If nothing does, it refuses a deduplication in a job,
+// and warns about a top-N.
+func (l *lowering) rankBound(r *check.Relation) string {
+	switch k := r.Rank; {
+	case k.Window != nil:
+		return "state ends with its window"
+	case k.Input.Updating:
+		return "state is bounded by the rows of the input"
+	case k.Deduplicates && k.TTL != "" && k.TTL != connector.Forever:
+		return "state expires after " + k.TTL
+	case k.TTL == connector.Forever, len(k.Key.Args) == 0, l.Local != nil:
+	case k.Deduplicates:
+		l.report.Errorf(r.Pos, "the deduplication would keep every key forever; "+
+			"SET 'table.exec.state.ttl' to a duration, or to '0' to accept that")
+	default:
+		l.report.Warnf(r.Pos, "the top-N keeps every partition forever, and no TTL applies to it; "+
+			"partition by a window, or accept that with /*+ STATE_TTL('table' = '0') */")
+	}
+	return "state is kept forever"
+}

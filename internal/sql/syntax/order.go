@@ -1,0 +1,77 @@
+package syntax
+
+import (
+	"math"
+	"slices"
+)
+
+// Order is the OVER of ROW_NUMBER, or ORDER BY and LIMIT of a query.
+type Order struct {
+	Pos       Pos
+	Partition []*Expr
+	By        []SortKey
+	// Limit is NoLimit in OVER, and without LIMIT.
+	Limit int
+}
+
+// NoLimit is above every LIMIT.
+const NoLimit = math.MaxInt32
+
+// SortKey is an entry of ORDER BY.
+type SortKey struct {
+	Expr *Expr
+	Direction
+}
+
+// Direction tells how a value sorts.
+type Direction struct{ Descending, NullsFirst bool }
+
+// SelectAll returns SELECT * FROM from.
+func SelectAll(at Pos, from *From) *Select {
+	return &Select{Pos: at, Items: []Item{{Expr: &Expr{Kind: Star, Pos: at}}}, From: from}
+}
+
+func (p *parser) sortKey() SortKey {
+	k := SortKey{Expr: p.expr()}
+	k.Descending = !p.accept("ASC") && p.accept("DESC")
+	k.NullsFirst = p.accept("NULLS FIRST") || !p.accept("NULLS LAST") && !k.Descending
+	return k
+}
+
+// ordered reads ORDER BY and LIMIT after s. If s has an order of its own, it becomes a subquery.
+func (p *parser) ordered(s *Select) *Select {
+	o := &Order{Pos: p.pos(), Limit: NoLimit}
+	if p.accept("ORDER BY") {
+		o.By = commaList(p, p.sortKey)
+	}
+	switch {
+	case p.accept("LIMIT"):
+		o.Limit = p.integer("number of rows", 0, NoLimit-1)
+	case p.accept("FETCH FIRST", "FETCH NEXT"):
+		if o.Limit = p.integer("number of rows", 0, NoLimit-1); !p.accept("ROW ONLY") {
+			p.expect("ROWS ONLY")
+		}
+	case o.By == nil:
+		return s
+	}
+	if s.Order != nil || s.Qualify != nil || slices.ContainsFunc(s.Items, func(i Item) bool { return i.Expr.Over != nil }) {
+		s = SelectAll(o.Pos, &From{Query: s})
+	}
+	s.Order = o
+	return s
+}
+
+// over reads the rest of ROW_NUMBER() OVER (...).
+func (p *parser) over(at Pos) *Expr {
+	e := p.call(at, "ROW_NUMBER")
+	e.Over = &Order{Pos: at, Limit: NoLimit}
+	p.expect(")")
+	p.expect("OVER (")
+	if p.accept("PARTITION BY") {
+		e.Over.Partition = commaList(p, p.expr)
+	}
+	p.expect("ORDER BY")
+	e.Over.By = commaList(p, p.sortKey)
+	p.expect(")")
+	return e
+}

@@ -1,0 +1,74 @@
+package query
+
+import (
+	"bytes"
+	"cmp"
+	"slices"
+
+	"github.com/weirstream/weir/internal/formats/lazyjson"
+	"github.com/weirstream/weir/internal/sql/check"
+	"github.com/weirstream/weir/internal/sql/syntax"
+	"github.com/weirstream/weir/internal/sql/types"
+	"github.com/weirstream/weir/topology/row"
+)
+
+// sortable is a row with the values of ORDER BY.
+type sortable struct {
+	object []byte
+	values []row.Value
+}
+
+// cutValues removes the last member of an object, which is the column by.
+func cutValues(object []byte, by check.Column) sortable {
+	name := []byte(`,"` + by.Field + `":`)
+	at := bytes.LastIndex(object, name)
+	s := sortable{object: append(object[:at:at], '}')}
+	_ = lazyjson.Elements(object[at+len(name):len(object)-1], func(text []byte) error { // the sink has written the list
+		v, _ := row.FromJSON(text)
+		if by.Value.Args[len(s.values)].Type.Kind == types.Decimal {
+			v, _ = v.As(row.Decimal)
+		}
+		s.values = append(s.values, v)
+		return nil
+	})
+	return s
+}
+
+// sorted applies check.Output.Order to the final rows.
+func sorted(lines rows, by check.Column, order *syntax.Order) rows {
+	var all []sortable
+	for _, object := range lines {
+		all = append(all, cutValues(object, by))
+	}
+	slices.SortStableFunc(all, func(a, b sortable) (o int) {
+		for i := 0; o == 0 && i < len(order.By); i++ {
+			o = compareValues(a.values[i], b.values[i], order.By[i].Direction)
+		}
+		return o
+	})
+	return func(yield func(string, []byte) bool) {
+		for _, s := range all[:min(len(all), order.Limit)] {
+			if !yield("", s.object) {
+				return
+			}
+		}
+	}
+}
+
+func compareValues(a, b row.Value, d syntax.Direction) int {
+	switch {
+	case a.IsNull() && b.IsNull():
+		return 0
+	case a.IsNull() || b.IsNull():
+		if a.IsNull() == d.NullsFirst {
+			return -1
+		}
+		return 1
+	case d.Descending:
+		a, b = b, a
+	}
+	if a.IsNumber() {
+		return a.Order(b)
+	}
+	return cmp.Or(bytes.Compare(a.Text(), b.Text()), cmp.Compare(a.Int(), b.Int())) // strings or booleans
+}
