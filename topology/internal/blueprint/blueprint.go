@@ -27,6 +27,8 @@ type Blueprint struct {
 	Times map[string]string `json:"times,omitempty"`
 	// Backfill is set in a checkpoint that was taken during a backfill.
 	Backfill *backfill.Work `json:"backfill,omitempty"`
+	// SQLRules is that of the spec.
+	SQLRules int `json:"sql_rules,omitempty"`
 
 	// The remaining fields are for the compiler, and are not public API.
 
@@ -100,7 +102,7 @@ type SinkBlueprint struct {
 
 // Of describes g.
 func Of(g *dag.Graph) *Blueprint {
-	b := &Blueprint{Verbs: g.Verbs, Graph: g, Times: declaredTimes(g)}
+	b := &Blueprint{Verbs: g.Verbs, Graph: g, Times: declaredTimes(g), SQLRules: g.SQLRules}
 	for _, s := range g.Sources {
 		b.Sources = append(b.Sources, SourceBlueprint{s.Name, s.Topic, s.FormatName(), s.TopicPattern})
 		if s.Rows != nil {
@@ -196,7 +198,7 @@ func ParseBlueprint(text []byte) (*Blueprint, error) {
 	if err := d.Decode(b); err != nil {
 		return nil, fmt.Errorf("stored job graph: %w: %w", err, ErrVersion)
 	}
-	if err := b.unpackLacking(); err != nil {
+	if err := errors.Join(b.checkSQLRules(), b.unpackLacking()); err != nil {
 		return nil, err
 	}
 	if w := b.Backfill; w != nil && w.Version != backfill.Version {

@@ -26,7 +26,7 @@ func compile(r *dag.Registry, spec written.Spec, resolver *schemas.Resolver) (*d
 		spec: spec, graph: &dag.Graph{Job: spec.Job, Verbs: r, Catalog: resolver.Catalog, Places: spec.Places}, schemas: resolver,
 		streams: map[string]*format.Shape{},
 	}
-	resolver.Errorf = c.errorf
+	resolver.Errorf, c.graph.SQLRules = c.errorf, spec.SQLRules
 	c.names()
 	c.sources()
 	c.operators()
@@ -81,7 +81,7 @@ func (c *compilation) names() {
 	if len(c.spec.Sources) == 0 {
 		c.fault("sources", "is empty, expected at least one topic to read")
 	}
-	if len(c.spec.Sinks) == 0 {
+	if len(c.spec.Sinks) == 0 && c.spec.SQLRules == 0 { // a script may insert only into blackhole
 		c.fault("sinks", "is empty, expected at least one topic to write")
 	}
 }

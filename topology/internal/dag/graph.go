@@ -31,6 +31,8 @@ type Graph struct {
 	Verbs *Registry
 	// Places are those of the spec.
 	Places map[string]string
+	// SQLRules is that of the spec.
+	SQLRules int
 	// Catalog is nil if the graph was compiled without schemas.
 	Catalog *serde.Catalog
 	// LacksSecrets is true if Spec.SkipSecrets has left a secret unread.

@@ -25,6 +25,8 @@ type Spec struct {
 	// Places has, by name, where a SQL script defines each source, operator and sink, as in job.sql:12.
 	// It is used only in messages.
 	Places map[string]string
+	// SQLRules is the version of the rules that made the pipeline from a SQL script, or 0.
+	SQLRules int
 }
 
 // SourceSpec is a topic to read.
