@@ -38,9 +38,13 @@ func must(t *testing.T, err error) {
 	}
 }
 
-func TestQueries(t *testing.T) {
+func TestQueries(t *testing.T) { transcript(t, "testdata/queries") }
+
+func TestRelations(t *testing.T) { transcript(t, "testdata/relations") }
+
+func transcript(t *testing.T, path string) {
 	files := map[string]string{}
-	datadriven.RunTest(t, "testdata/queries", func(t *testing.T, d *datadriven.TestData) string {
+	datadriven.RunTest(t, path, func(t *testing.T, d *datadriven.TestData) string {
 		if d.Cmd == "file" {
 			files[d.CmdArgs[0].Key] = d.Input
 			return ""

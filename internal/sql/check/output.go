@@ -74,6 +74,8 @@ func (c *checker) insert(s *syntax.Insert) *Output {
 		return nil
 	case t == nil:
 		c.Errorf(s.Table.Pos, "%s is a view; INSERT needs a table", target.Name)
+	case t.Trial != "":
+		return c.trial(s, t, r)
 	case t.Format == connector.Debezium || t.Format == connector.Avro:
 		c.Unsupported(s.Table.Pos, "writing "+t.Format, "use json, or a sink in a pipeline file")
 	case r.Updating && !t.Upsert:

@@ -103,7 +103,7 @@ func (c *checker) statement(statement syntax.Statement) {
 			c.declare(s.Name, c.view(s.Name.Text, s))
 		}
 	case *syntax.Insert:
-		c.script.Inserts = append(c.script.Inserts, c.insert(s))
+		c.addInsert(s)
 	case *syntax.Select:
 		c.script.Last, c.script.LastPos, c.script.Explain = []*Output{c.result(s, c.final)}, s.Pos, false
 	case *syntax.Explain:

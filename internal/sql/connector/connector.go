@@ -29,6 +29,8 @@ const (
 
 // Table is what the options of a table mean. The zero value is a table without options.
 type Table struct {
+	// Trial is Blackhole, Print or empty.
+	Trial string
 	// Topic is empty with a pattern.
 	Topic string
 	// Upsert is true for the connector upsert-kafka.
@@ -60,6 +62,9 @@ func Parse(def *syntax.CreateTable, report *syntax.Report) Table {
 		return Table{}
 	}
 	o := newOptions(def.Name.Pos, def.Options, report)
+	if name := o.trial(); name != "" {
+		return Table{Trial: name}
+	}
 	t := Table{Upsert: o.require("connector", "kafka", "upsert-kafka") == "upsert-kafka"}
 	if o.failed() {
 		return Table{}

@@ -17,6 +17,10 @@ import (
 	"github.com/weirstream/weir/internal/sql/syntax"
 )
 
+// rules is the version of the lowering, which checkpoints record. A change that costs a job its state
+// needs the next version, and must leave this one to the jobs that have recorded it.
+const rules = "1"
+
 // Options select what Lower writes.
 type Options struct {
 	Text    syntax.Source
@@ -95,6 +99,7 @@ func Lower(o Options, report *syntax.Report) *Pipeline {
 	if o.Job != "" {
 		l.root.setDefault("job", o.Job)
 	}
+	l.root.sub("optimizer").set("sql_rules", rules)
 	l.sources, l.operators, l.sinks = l.root.sub("sources"), l.root.sub("operators"), l.root.sub("sinks")
 	for _, out := range o.Outputs {
 		l.output(out)
@@ -112,10 +117,10 @@ func Job(text syntax.Source, report *syntax.Report) *Pipeline {
 	case script == nil:
 		return nil
 	case script.Inserts == nil:
-		report.Errorf(script.LastPos, "a job needs INSERT INTO; weir sql runs SELECT and EXPLAIN")
+		report.Errorf(script.LastPos, "a job needs INSERT INTO; weir sql runs SELECT, EXPLAIN and the connector print")
 		return nil
 	case script.Last != nil:
-		report.Warnf(script.LastPos, "a job ignores SELECT and EXPLAIN; weir sql runs them")
+		report.Warnf(script.LastPos, "a job ignores SELECT, EXPLAIN and the connector print; weir sql runs them")
 	}
 	return Lower(Options{Text: text, Script: script, Outputs: script.Inserts}, report)
 }

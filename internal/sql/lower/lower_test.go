@@ -48,7 +48,7 @@ func lowered(t *testing.T, script string) string {
 	return b.String() + string(file)
 }
 
-// A change in testdata/jobs can cost running jobs their state. The flag -rewrite updates the files.
+// A change in a pipeline of testdata can cost running jobs their state. The flag -rewrite updates the files.
 func TestGolden(t *testing.T) {
 	datadriven.Walk(t, "testdata", func(t *testing.T, path string) {
 		datadriven.RunTest(t, path, func(t *testing.T, d *datadriven.TestData) string { return lowered(t, d.Input) })
@@ -69,7 +69,7 @@ func TestViewsCannotGrowWithoutBound(t *testing.T) {
 }
 
 func FuzzJob(f *testing.F) {
-	for _, name := range []string{"testdata/jobs", "testdata/errors"} {
+	for _, name := range []string{"testdata/jobs", "testdata/joins", "testdata/ranks", "testdata/nested", "testdata/errors", "testdata/refusals"} {
 		text, err := os.ReadFile(name)
 		if err != nil {
 			f.Fatal(err)

@@ -95,7 +95,10 @@ func (l *lowering) output(out *check.Output) {
 	projection := l.project(&s, r)
 	l.dropTombstones(&s, r)
 	t := out.Target
-	if t == nil {
+	if t != nil && t.Trial == connector.Blackhole {
+		return
+	}
+	if t == nil || t.Trial == connector.Print {
 		sink := l.add(l.sinks, l.sinks, check.Result, r.Pos, describe(r.Facts))
 		sink.setFrom(s.names)
 		sink.set("topic", ResultTopic)

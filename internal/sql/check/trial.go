@@ -1,0 +1,29 @@
+package check
+
+import (
+	"github.com/weirstream/weir/internal/sql/connector"
+	"github.com/weirstream/weir/internal/sql/syntax"
+)
+
+// trial checks an INSERT of r into blackhole or print, which take changing rows with any key.
+func (c *checker) trial(s *syntax.Insert, t *Table, r *Relation) *Output {
+	assigned := c.assign(s, t, r)
+	r.Columns = nil
+	for i, column := range assigned {
+		if def := t.columns[i]; column.Value != nil {
+			value := c.written(cast(column.Value, def.Type), false)
+			r.Columns = append(r.Columns, Column{Name: def.Name.Text, Field: def.Name.Text, Value: value})
+		}
+	}
+	return &Output{Relation: r, Target: t}
+}
+
+// addInsert adds an INSERT to the script. One into print counts as a SELECT.
+func (c *checker) addInsert(s *syntax.Insert) {
+	out := c.insert(s)
+	if out != nil && out.Target.Trial == connector.Print {
+		c.script.Last, c.script.LastPos, c.script.Explain = []*Output{out}, s.Table.Pos, false
+		return
+	}
+	c.script.Inserts = append(c.script.Inserts, out)
+}
