@@ -46,7 +46,11 @@ func (c *checker) borrowed(q fromContext, names *scope) (conditions []*Expr) {
 		if bound := trial.bind(&within, e); !bound.has(hasError | hasAggregate) {
 			conditions = append(conditions, trial.conjuncts(bound)...)
 		}
-		c.weight = trial.weight
+		// The search for an unknown name counts too, so that many conditions over many joins end quickly.
+		if c.weight = trial.weight + 16*len(trial.Errors)*len(names.names); c.exhausted() {
+			c.Errorf(e.Pos, "WHERE is too large to search it for the conditions of each join; move those to ON")
+			return nil
+		}
 	}
 	return conditions
 }

@@ -82,7 +82,7 @@ func (l *lowering) singleRow(r *check.Relation) stream {
 	s := l.add(l.sources, l.operators, "single-row", r.Pos, "one row")
 	s.set("topic", s.key.Value)
 	s.set("format", "json")
-	l.Sources = append(l.Sources, Source{Name: s.key.Value})
+	l.Sources = append(l.Sources, Source{Name: s.key.Value, Loaded: true})
 	return stream{names: []string{s.key.Value}}
 }
 
