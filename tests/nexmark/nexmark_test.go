@@ -16,7 +16,9 @@ import (
 
 // TestQueries runs every pipeline without Kafka, with checkpoints, crashes and changes of the
 // parallelism. SEED and EVENTS choose another input.
-func TestQueries(t *testing.T) {
+func TestQueries(t *testing.T) { checkQueries(t, runWithCrashes) }
+
+func checkQueries(t *testing.T, run func(*testing.T, Query, *Events, *rand.Rand) []record.Record) {
 	seed, n := testrun.Number(t, "SEED", 1), int(testrun.Number(t, "EVENTS", 6000))
 	events := Generate(Options{Seed: seed, Events: n, Rate: min(n/60, 10_000), Partitions: 3, Disorder: MaxDisorder})
 	for i, q := range Queries() {
@@ -27,7 +29,7 @@ func TestQueries(t *testing.T) {
 				t.Fatal("the input gives no result to compare")
 			}
 			result := q.NewResult()
-			for _, r := range runWithCrashes(t, q, events, rand.New(rand.NewPCG(seed, uint64(i)))) {
+			for _, r := range run(t, q, events, rand.New(rand.NewPCG(seed, uint64(i)))) {
 				result.Add(r.Key, r.Value)
 			}
 			got, err := result.Rows()
@@ -43,7 +45,11 @@ func runWithCrashes(t *testing.T, q Query, events *Events, random *rand.Rand) []
 	for _, w := range c.Warnings {
 		t.Error(w)
 	}
-	o := offline.Options{Graph: c.Graph, Partitions: topology.Partitions{}, Start: time.UnixMilli(start).AddDate(0, 0, 1), Random: random, Groups: 6}
+	return runGraph(t, c.Graph, q, events, random)
+}
+
+func runGraph(t *testing.T, graph *topology.Graph, q Query, events *Events, random *rand.Rand) []record.Record {
+	o := offline.Options{Graph: graph, Partitions: topology.Partitions{}, Start: time.UnixMilli(start).AddDate(0, 0, 1), Random: random, Groups: 6}
 	for _, topic := range q.Inputs {
 		o.Partitions[topic] = events.Partitions
 	}
@@ -63,7 +69,7 @@ func runWithCrashes(t *testing.T, q Query, events *Events, random *rand.Rand) []
 		must(t, job.Step(t.Context(), 20))
 	}
 	must(t, job.Commit(t.Context()))
-	return job.Output(ResultsTopic)
+	return job.Output(graph.Sinks[0].Topic)
 }
 
 func must(t *testing.T, err error) {

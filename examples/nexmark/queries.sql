@@ -1,0 +1,166 @@
+-- The Nexmark queries as views, with the results of the pipeline files beside this script.
+-- The originals of q3, q4, q6, q9 and q20 join two streams without a bound in time. Here they read
+-- one side as a table, or have a bound of a day.
+SET 'table.exec.state.ttl' = '0';
+SET 'table.exec.source.idle-timeout' = '0';
+
+CREATE TABLE bids (
+  auction BIGINT, bidder BIGINT, price BIGINT, channel STRING, url STRING, date_time BIGINT, extra STRING,
+  ts AS TO_TIMESTAMP_LTZ(date_time, 3), WATERMARK FOR ts AS ts - INTERVAL '4' SECOND
+) WITH ('connector' = 'kafka', 'topic' = 'nexmark-bids', 'format' = 'json');
+
+CREATE TABLE arrivals (
+  bidder BIGINT, ts TIMESTAMP_LTZ(3) METADATA FROM 'timestamp', WATERMARK FOR ts AS ts - INTERVAL '4' SECOND
+) WITH ('connector' = 'kafka', 'topic' = 'nexmark-bids', 'format' = 'json');
+
+CREATE TABLE auctions (
+  id BIGINT, item_name STRING, description STRING, initial_bid BIGINT, reserve BIGINT,
+  date_time BIGINT, expires BIGINT, seller BIGINT, category BIGINT, extra STRING,
+  ts AS TO_TIMESTAMP_LTZ(date_time, 3), WATERMARK FOR ts AS ts - INTERVAL '4' SECOND
+) WITH ('connector' = 'kafka', 'topic' = 'nexmark-auctions', 'format' = 'json');
+
+CREATE TABLE auction_by_id (
+  id BIGINT PRIMARY KEY NOT ENFORCED, item_name STRING, description STRING, initial_bid BIGINT, reserve BIGINT,
+  date_time BIGINT, expires BIGINT, seller BIGINT, category BIGINT, extra STRING,
+  ts AS TO_TIMESTAMP_LTZ(date_time, 3), WATERMARK FOR ts AS ts - INTERVAL '4' SECOND
+) WITH ('connector' = 'upsert-kafka', 'topic' = 'nexmark-auctions', 'key.format' = 'json', 'value.format' = 'json');
+
+CREATE TABLE persons (
+  id BIGINT, name STRING, date_time BIGINT,
+  ts AS TO_TIMESTAMP_LTZ(date_time, 3), WATERMARK FOR ts AS ts - INTERVAL '4' SECOND
+) WITH ('connector' = 'kafka', 'topic' = 'nexmark-persons', 'format' = 'json');
+
+CREATE TABLE person_by_id (
+  id BIGINT PRIMARY KEY NOT ENFORCED, name STRING, city STRING, state STRING
+) WITH ('connector' = 'upsert-kafka', 'topic' = 'nexmark-persons', 'key.format' = 'json', 'value.format' = 'json');
+
+CREATE TABLE labels (
+  id BIGINT PRIMARY KEY NOT ENFORCED, label STRING
+) WITH ('connector' = 'upsert-kafka', 'topic' = 'nexmark-labels', 'key.format' = 'json', 'value.format' = 'json');
+
+CREATE VIEW valid_bids AS
+SELECT auction, bidder, price, channel, url, b.date_time, b.extra, item_name, description, initial_bid, reserve,
+  a.date_time AS auction_time, expires, seller, category, a.extra AS auction_extra
+FROM bids b JOIN auction_by_id FOR SYSTEM_TIME AS OF b.ts a ON a.id = auction WHERE b.date_time <= expires;
+
+CREATE VIEW dated AS
+SELECT *, DATE_FORMAT(ts, 'yyyy-MM-dd') AS day, DATE_FORMAT(ts, 'HH:mm') AS minute,
+  price < 10000 AS cheap, price BETWEEN 10000 AND 999999 AS middle, price >= 1000000 AS dear
+FROM bids;
+
+CREATE VIEW q0 AS SELECT auction, bidder, price, date_time, extra FROM bids;
+
+CREATE VIEW q1 AS SELECT auction, bidder, price * 0.908 AS price, date_time, extra FROM bids;
+
+CREATE VIEW q2 AS SELECT auction, price FROM bids WHERE auction % 123 = 0;
+
+CREATE VIEW q3 AS
+SELECT name, city, state, a.id FROM auction_by_id a JOIN person_by_id p ON p.id = seller
+WHERE category = 10 AND state IN ('OR', 'ID', 'CA');
+
+CREATE VIEW q4 AS
+SELECT category, AVG(price) AS mean_price
+FROM (SELECT category, MAX(price) AS price FROM valid_bids GROUP BY auction, category) won GROUP BY category;
+
+CREATE VIEW q5 AS
+WITH counts AS (
+  SELECT auction, window_time AS at, COUNT(*) AS bids FROM HOP(bids, ts, INTERVAL '2' SECOND, INTERVAL '10' SECOND)
+  GROUP BY auction, window_start, window_end
+), most AS (
+  SELECT window_end, window_time AS at, MAX(bids) AS bids FROM TUMBLE(counts, at, INTERVAL '2' SECOND)
+  GROUP BY window_start, window_end
+)
+SELECT auction, bids, toMillis(window_end) AS window_end FROM counts JOIN most USING (at, bids);
+
+CREATE VIEW q6 AS
+SELECT seller, AVG(price) AS mean_price FROM (
+  SELECT seller, MAX(price) AS price FROM valid_bids GROUP BY auction, seller, expires
+  QUALIFY ROW_NUMBER() OVER (PARTITION BY seller ORDER BY expires DESC, auction DESC) <= 10
+) recent GROUP BY seller;
+
+CREATE VIEW q7 AS
+SELECT auction, bidder, price, date_time, extra FROM bids JOIN (
+  SELECT window_end, MAX(price) AS highest FROM TUMBLE(bids, ts, INTERVAL '10' SECOND) GROUP BY window_start, window_end
+) best ON price = highest
+WHERE ts >= window_end - INTERVAL '10' SECOND AND ts < window_end;
+
+CREATE VIEW q8 AS
+SELECT id, name, toMillis(p.window_start) AS window_start
+FROM (SELECT DISTINCT id, name, window_start, window_end FROM TUMBLE(persons, ts, INTERVAL '10' SECOND)) p
+JOIN (SELECT DISTINCT seller, window_start, window_end FROM TUMBLE(auctions, ts, INTERVAL '10' SECOND)) a
+ON id = seller AND p.window_start = a.window_start AND p.window_end = a.window_end;
+
+CREATE VIEW q9 AS SELECT * FROM valid_bids QUALIFY ROW_NUMBER() OVER (PARTITION BY auction ORDER BY price DESC, date_time) = 1;
+
+CREATE VIEW q10 AS SELECT auction, bidder, price, date_time, extra, day, minute FROM dated;
+
+CREATE VIEW q11 AS
+SELECT bidder, COUNT(*) AS bids, toMillis(window_start) AS window_start, toMillis(window_end) AS window_end
+FROM SESSION(bids PARTITION BY bidder, ts, INTERVAL '10' SECOND) GROUP BY bidder, window_start, window_end;
+
+CREATE VIEW q12 AS
+SELECT bidder, COUNT(*) AS bids, toMillis(window_start) AS window_start, toMillis(window_end) AS window_end
+FROM TUMBLE(arrivals, ts, INTERVAL '10' SECOND) GROUP BY bidder, window_start, window_end;
+
+CREATE VIEW q13 AS
+SELECT auction, bidder, price, date_time, label FROM bids JOIN labels FOR SYSTEM_TIME AS OF PROCTIME() ON id = auction % 10000;
+
+CREATE VIEW q14 AS
+SELECT auction, bidder, price * 0.908 AS price, date_time, extra, CARDINALITY(SPLIT(extra, 'c')) - 1 AS letters_c,
+  CASE WHEN HOUR(ts) IN (7, 19) THEN 'other' WHEN HOUR(ts) BETWEEN 8 AND 18 THEN 'day' ELSE 'night' END AS time_of_day
+FROM bids WHERE price * 0.908 > 1000000 AND price * 0.908 < 50000000;
+
+CREATE VIEW q15 AS
+SELECT day,
+  COUNT(*) AS bids,
+  COUNT(*) FILTER (WHERE cheap) AS cheap_bids, COUNT(*) FILTER (WHERE middle) AS middle_bids,
+  COUNT(*) FILTER (WHERE dear) AS dear_bids,
+  COUNT(DISTINCT bidder) AS bidders,
+  COUNT(DISTINCT bidder) FILTER (WHERE cheap) AS cheap_bidders, COUNT(DISTINCT bidder) FILTER (WHERE middle) AS middle_bidders,
+  COUNT(DISTINCT bidder) FILTER (WHERE dear) AS dear_bidders,
+  COUNT(DISTINCT auction) AS auctions,
+  COUNT(DISTINCT auction) FILTER (WHERE cheap) AS cheap_auctions, COUNT(DISTINCT auction) FILTER (WHERE middle) AS middle_auctions,
+  COUNT(DISTINCT auction) FILTER (WHERE dear) AS dear_auctions
+FROM dated GROUP BY day;
+
+CREATE VIEW q16 AS
+SELECT channel, day, MAX(minute) AS minute,
+  COUNT(*) AS bids,
+  COUNT(*) FILTER (WHERE cheap) AS cheap_bids, COUNT(*) FILTER (WHERE middle) AS middle_bids,
+  COUNT(*) FILTER (WHERE dear) AS dear_bids,
+  COUNT(DISTINCT bidder) AS bidders,
+  COUNT(DISTINCT bidder) FILTER (WHERE cheap) AS cheap_bidders, COUNT(DISTINCT bidder) FILTER (WHERE middle) AS middle_bidders,
+  COUNT(DISTINCT bidder) FILTER (WHERE dear) AS dear_bidders,
+  COUNT(DISTINCT auction) AS auctions,
+  COUNT(DISTINCT auction) FILTER (WHERE cheap) AS cheap_auctions, COUNT(DISTINCT auction) FILTER (WHERE middle) AS middle_auctions,
+  COUNT(DISTINCT auction) FILTER (WHERE dear) AS dear_auctions
+FROM dated GROUP BY channel, day;
+
+CREATE VIEW q17 AS
+SELECT auction, day, MIN(price) AS min_price, MAX(price) AS max_price, AVG(price) AS mean_price, SUM(price) AS sum_price,
+  COUNT(*) AS bids,
+  COUNT(*) FILTER (WHERE cheap) AS cheap_bids, COUNT(*) FILTER (WHERE middle) AS middle_bids,
+  COUNT(*) FILTER (WHERE dear) AS dear_bids
+FROM dated GROUP BY auction, day;
+
+CREATE VIEW q18 AS SELECT * FROM bids QUALIFY ROW_NUMBER() OVER (PARTITION BY bidder, auction ORDER BY ts DESC) = 1;
+
+CREATE VIEW q19 AS
+SELECT * FROM (SELECT *, ROW_NUMBER() OVER (PARTITION BY auction ORDER BY price DESC) AS rank FROM bids) ranked WHERE rank <= 10;
+
+CREATE VIEW q20 AS
+SELECT auction, bidder, price, channel, url, b.date_time, b.extra, item_name, description, initial_bid, reserve,
+  a.date_time AS auction_time, expires, seller, category, a.extra AS auction_extra
+FROM bids b, auctions a
+WHERE a.id = auction AND category = 10 AND a.ts BETWEEN b.ts - INTERVAL '1' DAY AND b.ts + INTERVAL '1' DAY;
+
+CREATE VIEW q21 AS
+SELECT * FROM (
+  SELECT auction, bidder, price, channel, COALESCE(
+    MAP['apple', '0', 'google', '1', 'facebook', '2', 'baidu', '3'][LOWER(channel)], urlQuery(url, 'channel_id')) AS channel_id
+  FROM bids
+) WHERE channel_id IS NOT NULL;
+
+CREATE VIEW q22 AS
+SELECT auction, bidder, price, channel, parts[4] AS dir1, parts[5] AS dir2, parts[6] AS dir3
+FROM (SELECT *, SPLIT(url, '/') AS parts FROM bids);
