@@ -97,6 +97,9 @@ func markSinks(s *Subtask) {
 			s.sinks++
 		}
 	}
+	if s.sinks == 0 { // the sink must acknowledge each barrier even if the plan writes nothing
+		s.chains[0].sink, s.sinks = s.opts.Sink, 1
+	}
 }
 
 func buildSteps(s *Subtask) error {
