@@ -3,7 +3,7 @@ package checkpoint
 import (
 	"context"
 
-	"github.com/weirstream/weir/checkpoint/internal/s3store"
+	"github.com/weirstream/weir/internal/remote/store/s3store"
 	"github.com/weirstream/weir/record"
 )
 

@@ -14,8 +14,8 @@ import (
 	"sync"
 	"time"
 
-	"github.com/weirstream/weir/checkpoint/internal/contract"
 	"github.com/weirstream/weir/internal/formats/digest"
+	"github.com/weirstream/weir/internal/remote/store/contract"
 	"github.com/weirstream/weir/internal/testhook/planted"
 	"github.com/weirstream/weir/record"
 )

@@ -4,7 +4,7 @@ import (
 	"context"
 	"log/slog"
 
-	"github.com/weirstream/weir/checkpoint/internal/s3store"
+	"github.com/weirstream/weir/internal/remote/store/s3store"
 )
 
 // Location says where a store is and how it is reached: in a folder, or in a bucket.

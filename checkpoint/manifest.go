@@ -9,8 +9,8 @@ import (
 	"slices"
 	"time"
 
-	"github.com/weirstream/weir/checkpoint/internal/contract"
 	"github.com/weirstream/weir/internal/formats/digest"
+	"github.com/weirstream/weir/internal/remote/store/contract"
 	"github.com/weirstream/weir/record"
 )
 

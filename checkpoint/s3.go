@@ -1,6 +1,6 @@
 package checkpoint
 
-import "github.com/weirstream/weir/checkpoint/internal/s3store"
+import "github.com/weirstream/weir/internal/remote/store/s3store"
 
 type (
 	// S3 is a Store in a bucket of an S3 server.

@@ -13,8 +13,8 @@ import (
 	"strings"
 	"time"
 
-	"github.com/weirstream/weir/checkpoint/internal/contract"
 	"github.com/weirstream/weir/internal/formats/digest"
+	"github.com/weirstream/weir/internal/remote/store/contract"
 	"github.com/weirstream/weir/internal/testhook/failpoint"
 	"github.com/weirstream/weir/record"
 )

@@ -7,8 +7,8 @@ import (
 	"io"
 	"time"
 
-	"github.com/weirstream/weir/checkpoint/internal/contract"
 	"github.com/weirstream/weir/internal/base/durable"
+	"github.com/weirstream/weir/internal/remote/store/contract"
 	"github.com/weirstream/weir/record"
 )
 

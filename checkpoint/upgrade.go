@@ -8,8 +8,8 @@ import (
 	"slices"
 	"time"
 
-	"github.com/weirstream/weir/checkpoint/internal/contract"
 	"github.com/weirstream/weir/internal/formats/digest"
+	"github.com/weirstream/weir/internal/remote/store/contract"
 )
 
 // Release is a pipeline together with the binary that runs it.

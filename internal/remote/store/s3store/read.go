@@ -7,7 +7,7 @@ import (
 
 	"github.com/minio/minio-go/v7"
 
-	"github.com/weirstream/weir/checkpoint/internal/contract"
+	"github.com/weirstream/weir/internal/remote/store/contract"
 	"github.com/weirstream/weir/record"
 )
 

@@ -11,8 +11,8 @@ import (
 
 	"github.com/minio/minio-go/v7"
 
-	"github.com/weirstream/weir/checkpoint/internal/contract"
 	"github.com/weirstream/weir/internal/base/backoff"
+	"github.com/weirstream/weir/internal/remote/store/contract"
 )
 
 // S3Error is what an S3 server, or the way to it, came to in place of an answer.

@@ -12,9 +12,9 @@ import (
 	"github.com/minio/minio-go/v7"
 	"golang.org/x/sync/errgroup"
 
-	"github.com/weirstream/weir/checkpoint/internal/contract"
 	"github.com/weirstream/weir/internal/base/backoff"
 	"github.com/weirstream/weir/internal/formats/digest"
+	"github.com/weirstream/weir/internal/remote/store/contract"
 	"github.com/weirstream/weir/record"
 )
 
