@@ -78,7 +78,7 @@ func Prepare(ctx context.Context, s *S3, logger *slog.Logger) error {
 
 // probe makes the marker. Where there was none, it must be refused the second time.
 func (s *S3) probe(ctx context.Context) error {
-	u, err := newUpload(ctx, markerName, strings.NewReader(markerText), int64(len(markerText)))
+	u, err := newUpload(ctx, s.marker, strings.NewReader(s.markerText), int64(len(s.markerText)))
 	if err != nil {
 		return err
 	}

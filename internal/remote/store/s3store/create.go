@@ -84,7 +84,7 @@ func (u *upload) content(p part) io.Reader { return io.NewSectionReader(u.from, 
 // create makes an object under a name that is free. Whatever became of an earlier try whose answer was lost: the name is taken
 // then, by the same content.
 func (s *S3) create(ctx context.Context, name string, from io.ReaderAt, size int64) (record.Blob, error) {
-	if !contract.ValidName(name) {
+	if !s.validName(name) {
 		return record.Blob{}, fmt.Errorf("%q is no name for a checkpoint file", name)
 	}
 	u, err := newUpload(ctx, name, from, size)

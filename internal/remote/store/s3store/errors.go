@@ -98,7 +98,7 @@ func (s *S3) failed(op, name string, err error) error {
 		return fmt.Errorf("%s: %w", name, errTaken)
 	}
 	e := &S3Error{Op: op, Name: name, Store: URL(&s.options), Cause: err}
-	if e.Hint = refusal(answer); e.Hint == "" {
+	if e.Hint = s.refusal(answer); e.Hint == "" {
 		e.Hint = refusedConnection(err)
 	}
 	e.Refused = e.Hint != "" && !errors.Is(err, errNoCredentials) // a machine's role can be out of reach for a moment
@@ -136,12 +136,12 @@ func passing(err error) bool {
 }
 
 // refusal is what is to be changed where the server's answer will stay the same, "" for others.
-func refusal(answer minio.ErrorResponse) string {
+func (s *S3) refusal(answer minio.ErrorResponse) string {
 	switch answer.Code {
 	case minio.NoSuchBucket:
-		return "there is no such bucket; create it, or correct checkpoint.store"
+		return "there is no such bucket; create it, or correct " + s.locationKey
 	case minio.InvalidBucketName:
-		return "the bucket name is invalid; correct checkpoint.store"
+		return "the bucket name is invalid; correct " + s.locationKey
 	case "InvalidAccessKeyId", "XAdminUserNotFound": // as versitygw says it
 		return "the server does not know the access key; correct checkpoint.s3.access_key, or credentials_file and profile"
 	case "SignatureDoesNotMatch":

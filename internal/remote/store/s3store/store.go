@@ -1,5 +1,6 @@
 // Package s3store is the checkpoint store in an S3 bucket. Package checkpoint exports its types
-// under the same names, so their fields and methods are public API.
+// under the same names, so their fields and methods are public API. Bucket is the same client for
+// the files of a sink.
 package s3store
 
 import (
@@ -75,11 +76,23 @@ type S3 struct {
 	wire       *wire
 	// unconditional says that the server does not know If-None-Match; see createUnguarded.
 	unconditional atomic.Bool
+	// role is a pointer, which keeps S3 comparable.
+	*role
+}
+
+// role holds the differences between a checkpoint store and a Bucket.
+type role struct {
+	validName func(string) bool
+	// locationKey is the configuration key that names the bucket.
+	locationKey string
+	// marker is the object with which probe tests the server, and markerText is its content.
+	marker, markerText string
 }
 
 // NewS3 returns the store in a bucket, without looking whether that is there.
 func NewS3(o S3Options) (*S3, error) {
 	s := &S3{options: o, prefix: o.Prefix}
+	s.role = &role{validName: contract.ValidName, locationKey: "checkpoint.store", marker: markerName, markerText: markerText}
 	if s.prefix != "" {
 		s.prefix += "/"
 	}
@@ -126,7 +139,7 @@ func (s *S3) CreateFrom(ctx context.Context, name, path string) (record.Blob, er
 
 // Open implements checkpoint.Store. ctx holds for the reading as well.
 func (s *S3) Open(ctx context.Context, name string) (io.ReadCloser, error) {
-	if !contract.ValidName(name) {
+	if !s.validName(name) {
 		return nil, fmt.Errorf("%q is no name for a checkpoint file", name)
 	}
 	d := &download{store: s, ctx: ctx, name: name}
@@ -163,7 +176,7 @@ func (s *S3) fetch(ctx context.Context, blob record.Blob, path string) error {
 
 // List implements checkpoint.Store.
 func (s *S3) List(ctx context.Context, folder string) (names []string, err error) {
-	if !contract.ValidName(folder) {
+	if !s.validName(folder) {
 		return nil, fmt.Errorf("%q is not a valid name for a directory of checkpoints", folder)
 	}
 	err = s.repeat(ctx, "list", folder, func() error {
@@ -182,7 +195,7 @@ func (s *S3) list(ctx context.Context, folder string) ([]string, error) {
 		if o.Err != nil {
 			return nil, o.Err
 		}
-		if name := strings.TrimPrefix(o.Key, s.prefix); contract.ValidName(name) { // some tools make an object for a folder
+		if name := strings.TrimPrefix(o.Key, s.prefix); s.validName(name) { // some tools make an object for a folder
 			names = append(names, name)
 		}
 	}
@@ -191,7 +204,7 @@ func (s *S3) list(ctx context.Context, folder string) ([]string, error) {
 
 // Remove implements checkpoint.Store.
 func (s *S3) Remove(ctx context.Context, name string) error {
-	if !contract.ValidName(name) {
+	if !s.validName(name) {
 		return fmt.Errorf("%q is no name for a checkpoint file", name)
 	}
 	err := s.repeat(ctx, "remove", name, func() error {
