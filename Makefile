@@ -114,6 +114,7 @@ servers:
 	tests/registry/registry.sh fetch
 	tests/debezium/debezium.sh fetch
 	tests/postgrestest/postgres.sh fetch
+	tests/duckdbtest/duckdb.sh
 
 # Each release starts only once or twice here, so its class archive would cost more than it saves.
 # The two runs overlap, but the downloads do not: Maven does not lock its local repository.

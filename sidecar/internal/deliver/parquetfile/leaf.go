@@ -1,0 +1,159 @@
+package parquetfile
+
+import (
+	"encoding/binary"
+	"fmt"
+	"math"
+	"time"
+
+	"github.com/parquet-go/parquet-go"
+
+	"github.com/weirstream/weir/internal/formats/schema"
+	"github.com/weirstream/weir/internal/formats/schema/logical"
+	"github.com/weirstream/weir/internal/formats/timetext"
+)
+
+// maxInt64Digits is the precision up to which a decimal is stored in an INT64.
+const maxInt64Digits = 18
+
+// leaf is the type of one column.
+type leaf struct {
+	// name is the type as errors show it.
+	name string
+	node parquet.Node
+	// parse converts a valid JSON value other than null, and reports whether it fits.
+	parse func(value []byte) (parquet.Value, bool)
+}
+
+func newLeaf(t *schema.Type) *leaf {
+	switch t.Kind {
+	case schema.Bool:
+		return &leaf{"bool", parquet.Leaf(parquet.BooleanType), parseBool}
+	case schema.Int:
+		return &leaf{"int", parquet.Int(64), parseInt}
+	case schema.Float:
+		return &leaf{"float", parquet.Leaf(parquet.DoubleType), parseFloat}
+	case schema.String:
+		return &leaf{"string", parquet.String(), parseString}
+	case schema.Bytes:
+		return &leaf{"bytes", parquet.Leaf(parquet.ByteArrayType), parseBytes}
+	case schema.UUID:
+		return &leaf{"uuid", parquet.UUID(), parseUUID}
+	case schema.Date:
+		return &leaf{"date", parquet.Date(), parseDate}
+	case schema.Decimal:
+		return decimalLeaf(t.Precision, t.Scale)
+	case schema.Time:
+		return timeLeaf(max(t.Scale, 6))
+	case schema.Timestamp, schema.LocalTimestamp:
+		return timestampLeaf(max(t.Scale, 3), t.Kind == schema.Timestamp)
+	}
+	return &leaf{"any", parquet.JSON(), func(v []byte) (parquet.Value, bool) { return parquet.ByteArrayValue(v), true }}
+}
+
+func parseBool(v []byte) (parquet.Value, bool) {
+	return parquet.BooleanValue(v[0] == 't'), v[0] == 't' || v[0] == 'f'
+}
+
+func parseInt(v []byte) (parquet.Value, bool) {
+	n, err := logical.ParseInt(v, 64)
+	return parquet.Int64Value(n), err == nil
+}
+
+func parseFloat(v []byte) (parquet.Value, bool) {
+	f, err := logical.ParseFloat(v, 64)
+	return parquet.DoubleValue(f), err == nil
+}
+
+func parseString(v []byte) (parquet.Value, bool) {
+	text, err := logical.ParseString(v)
+	return parquet.ByteArrayValue(text), err == nil
+}
+
+func parseBytes(v []byte) (parquet.Value, bool) {
+	raw, err := logical.ParseBytes(nil, v)
+	return parquet.ByteArrayValue(raw), err == nil
+}
+
+func parseUUID(v []byte) (parquet.Value, bool) {
+	id, err := logical.ParseUUID(v)
+	return parquet.FixedLenByteArrayValue(id[:]), err == nil
+}
+
+func parseDate(v []byte) (parquet.Value, bool) {
+	days, err := logical.ParseDate(timeText(v))
+	return parquet.Int32Value(days), err == nil
+}
+
+func decimalLeaf(precision, scale int) *leaf {
+	size, physical := 8, parquet.Int64Type
+	if precision > maxInt64Digits {
+		size = int(math.Ceil((float64(precision)*math.Log2(10) + 1) / 8))
+		physical = parquet.FixedLenByteArrayType(size)
+	}
+	parse := func(v []byte) (parquet.Value, bool) {
+		unscaled, err := logical.ParseDecimal(make([]byte, 0, size), v, precision, scale)
+		if err != nil {
+			return parquet.Value{}, false
+		}
+		if unscaled = signExtend(unscaled, size); precision > maxInt64Digits {
+			return parquet.FixedLenByteArrayValue(unscaled), true
+		}
+		return parquet.Int64Value(int64(binary.BigEndian.Uint64(unscaled))), true
+	}
+	return &leaf{fmt.Sprintf("decimal(%d,%d)", precision, scale), parquet.Decimal(scale, precision, physical), parse}
+}
+
+// signExtend widens a big-endian two's complement in place. Its capacity must be at least size.
+func signExtend(number []byte, size int) []byte {
+	sign, wide := byte(int8(number[0])>>7), number[:size]
+	copy(wide[size-len(number):], number)
+	for i := range size - len(number) {
+		wide[i] = sign
+	}
+	return wide
+}
+
+func unitOf(scale int) parquet.TimeUnit {
+	return map[int]parquet.TimeUnit{3: parquet.Millisecond, 6: parquet.Microsecond, 9: parquet.Nanosecond}[scale]
+}
+
+func timeLeaf(scale int) *leaf {
+	day := 24 * 60 * 60 * int64(math.Pow10(scale))
+	parse := func(v []byte) (parquet.Value, bool) {
+		n, err := logical.ParseTime(v, scale)
+		return parquet.Int64Value(n), err == nil && !logical.IsNumber(v) && n >= 0 && n <= day
+	}
+	return &leaf{fmt.Sprintf("time(%d)", scale), parquet.TimeAdjusted(unitOf(scale), false), parse}
+}
+
+func timestampLeaf(scale int, utc bool) *leaf {
+	parse := func(v []byte) (parquet.Value, bool) {
+		v = timeText(v)
+		n, err := logical.ParseLocalTimestamp(v, scale)
+		if err != nil {
+			n, err = logical.ParseTimestamp(respelled(v), scale)
+		}
+		return parquet.Int64Value(n), err == nil
+	}
+	return &leaf{fmt.Sprintf("timestamp(%d)", scale), parquet.TimestampAdjusted(unitOf(scale), utc), parse}
+}
+
+// timeText replaces epoch milliseconds by RFC 3339, so that a number means the same in every column.
+func timeText(v []byte) []byte {
+	if logical.IsNumber(v) {
+		if millis, err := logical.ParseInt(v, 64); err == nil {
+			return logical.AppendTimestamp(nil, millis, 3)
+		}
+	}
+	return v
+}
+
+// respelled replaces another spelling of a time by RFC 3339.
+func respelled(v []byte) []byte {
+	text, _ := logical.ParseString(v) // any other value is no time either
+	if at, _, ok := timetext.Parse(string(text)); ok {
+		return at.UTC().AppendFormat(nil, `"`+time.RFC3339Nano+`"`)
+	}
+	return v
+}
