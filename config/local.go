@@ -15,6 +15,7 @@ import (
 var deploymentSections = [][]string{
 	{"cluster"}, {"http"}, {"kafka", "tls"}, {"kafka", "sasl"}, {"kafka", "properties"}, {"checkpoint", "s3"},
 	{"sources", "*", "start"}, {registrySection}, {"savepoints"}, {"tracing"}, {"sinks", "*", "postgres"},
+	{"sinks", "*", "files"}, {"sinks", "*", "destination"},
 }
 
 // inDeployment reports whether the key at path belongs to one of deploymentSections.
@@ -31,7 +32,7 @@ func (d *document) ignores(path string) bool { return d.local && inDeployment(pa
 
 // Local is a pipeline for a trial run on this machine. It lacks the sections cluster, http,
 // kafka.tls, kafka.sasl, kafka.properties, checkpoint.s3, schema_registry, savepoints and tracing,
-// the start of each source, and postgres of each sink.
+// the start of each source, and postgres, files and destination of each sink.
 type Local struct {
 	// Config is the configuration without those sections. Positions refer to the original file.
 	Config *Config

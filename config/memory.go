@@ -22,6 +22,9 @@ const (
 	// postgresMemory is what a sink with postgres adds: four connections, each with a batch of 2 MiB
 	// as rows, as parameters and as a message.
 	postgresMemory = 4 * 3 * 2 << 20
+	// filesMemory is what a sink with files adds: two row groups of 16 MiB with their open pages, and
+	// the buffers of the partitions.
+	filesMemory = 64 << 20
 	// stateParts of eight are what state takes for each eight of its cache: the tables, half as much for what a snapshot still holds of them, and
 	// an eighth for blocks of files.
 	stateParts = 8 + 4 + 1
@@ -43,6 +46,8 @@ func (c *Config) buffers() Size {
 		for _, s := range c.Graph.Sinks {
 			if s.Postgres != nil {
 				all += postgresMemory
+			} else if s.Files != nil {
+				all += filesMemory
 			}
 		}
 	}

@@ -74,6 +74,8 @@ func sinkProperties() []property {
 		{Name: "format", Enum: topology.FormatNames(), Doc: "Format of the values. The default is the format of the stream, and json for rows."},
 		topology.DeliverProperty(),
 		topology.PostgresProperty(),
+		topology.FilesProperty(),
+		topology.DestinationProperty(),
 	}, topology.EncodingProperties()...)
 }
 
@@ -240,6 +242,7 @@ func operatorSpec(it verb.Arg) topology.OperatorSpec {
 func (d *document) sink(it verb.Arg) topology.SinkSpec {
 	return topology.SinkSpec{
 		Name: it.Name, Topic: it.Get("topic").Text, From: texts(it.Get("from")), Key: it.Get("key").Text, Format: it.Get("format").Text,
+		Files: it.Get("files"), Destination: it.Get("destination"),
 		Deliver: it.Get("deliver"), Postgres: it.Get("postgres"), Encoding: d.schemaKeys(it, topology.EncodingProperties()),
 	}
 }

@@ -9,7 +9,7 @@ import (
 	"github.com/weirstream/weir/internal/remote/secret"
 )
 
-// S3 describes the server of a checkpoint store in a bucket. It means nothing where checkpoint.store is a folder.
+// S3 describes the server of the buckets that hold checkpoints, savepoints and the files of sinks.
 type S3 struct {
 	Endpoint        string        `key:"endpoint" doc:"URL of the server, https://HOST or http://HOST:PORT; the default is Amazon S3."`
 	Region          string        `key:"region" doc:"Region of the bucket; if empty, Weir asks the server, which requires the permission s3:GetBucketLocation."`

@@ -84,6 +84,7 @@ func (c *Config) validatePlaces(check checker) {
 		c.Checkpoint.S3.validate(check)
 	}
 	c.validateSavepoints(check)
+	c.validateFiles(check)
 	c.validateTracing(check)
 	check(c.State.Backend == "memory" || c.State.Dir != "", "state.dir", "is empty, expected a directory")
 	c.validateHTTP(check)

@@ -8,6 +8,6 @@ import (
 // PostgresProperty describes the key postgres of a sink. SinkSpec.Postgres holds its value.
 func PostgresProperty() verb.Property { return dag.PostgresProperty() }
 
-// ReadingBack returns the sinks that read their topic back for a service or a database. No two of
+// ReadingBack returns the sinks that read their topic back for a destination. No two of
 // them have the same topic.
 func (g *Graph) ReadingBack() []*SinkNode { return g.inner().ReadingBack() }

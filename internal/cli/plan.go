@@ -79,19 +79,21 @@ checkpoint store, and lists what it has to assume.`,
 
 func writePlan(w io.Writer, d topology.Description, c *config.Config, output string) error {
 	e, exceptions, tables := c.Graph.Explain(), c.Graph.Exceptions(c.Spec), plannedTables(c.Graph)
+	others := plannedDestinations(c.Graph)
 	switch output {
 	case "json":
 		return writeJSON(w, struct {
 			topology.Description
 			topology.Explanation
-			Exceptions []topology.Exception `json:"exceptions,omitzero"`
-			Postgres   []plannedTable       `json:"postgres,omitempty"`
-		}{d, e, exceptions, tables})
+			Exceptions   []topology.Exception `json:"exceptions,omitzero"`
+			Postgres     []plannedTable       `json:"postgres,omitempty"`
+			Destinations []plannedDestination `json:"destinations,omitempty"`
+		}{d, e, exceptions, tables, others})
 	case "mermaid":
-		_, err := io.WriteString(w, d.Mermaid()+tablesMermaid(d, tables))
+		_, err := io.WriteString(w, d.Mermaid()+tablesMermaid(d, tables)+destinationsMermaid(d, others))
 		return err
 	}
-	_, err := io.WriteString(w, d.Text()+tablesText(tables)+"\n"+e.Text()+exceptionsText(exceptions))
+	_, err := io.WriteString(w, d.Text()+tablesText(tables)+destinationsText(others)+"\n"+e.Text()+exceptionsText(exceptions))
 	return err
 }
 

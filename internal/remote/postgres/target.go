@@ -26,7 +26,7 @@ type Target struct {
 	Rejects Name
 	// Key has the columns that take the record's key. Without any, the sink appends.
 	Key []schema.Field
-	// KeyFormat is json, int32, int64, or empty for text.
+	// KeyFormat is json, int32 or int64. With any other, the keys arrive as text.
 	KeyFormat string
 	// Fields are the known fields of the values. Open is true if a value may have others.
 	Fields []schema.Field

@@ -1,17 +1,14 @@
 package check
 
 import (
-	"reflect"
 	"slices"
 	"time"
 
 	"github.com/weirstream/weir/internal/formats/intkey"
 	"github.com/weirstream/weir/internal/formats/schema"
 	"github.com/weirstream/weir/internal/remote/postgres"
-	"github.com/weirstream/weir/topology/format"
 	"github.com/weirstream/weir/topology/internal/args"
 	"github.com/weirstream/weir/topology/internal/dag"
-	"github.com/weirstream/weir/topology/internal/schemas"
 	"github.com/weirstream/weir/topology/verb"
 )
 
@@ -26,27 +23,23 @@ func (c *compilation) postgresTarget(path string, given verb.Arg, sink *dag.Sink
 	if !given.Given() {
 		return nil
 	}
-	given.Path = path + ".postgres"
-	once := verbCompilation{compilation: c, firstFault: len(c.faults)}
-	compiler := &verb.Compiler{Errorf: once.errorf}
-	keys := dag.PostgresProperty().Keys
-	args.Property(keys, "url").Required = !c.spec.SkipSecrets
-	given = args.Check(compiler.Errorf, given, keys)
+	property := dag.PostgresProperty()
+	args.Property(property.Keys, "url").Required = !c.spec.SkipSecrets
+	compiler, given := c.beginDestination(path, given, property, sink)
 	t := parsePostgres(compiler, given)
 	t.KeyFormat = sink.Encoding.KeyFormat
 	checkPostgresRecords(compiler, given, sink)
-	c.checkOnlyReader(compiler, given, sink)
 	if !valid {
 		return t
 	}
 	c.typePostgresColumns(t, sink, keyPartTypes(compiler, given.Get("key"), c.graph, sink))
-	t.Declared = !slices.ContainsFunc(sink.From, func(from string) bool { return !declaresFields(c.graph, from, t.Fields) })
+	t.Declared = allDeclare(c.graph, sink, t.Fields)
 	for _, f := range t.Fields {
 		if err := postgres.CheckIdentifier(f.Name); err != nil {
 			compiler.Errorf(given, "the field %v; rename it with a map", err)
 		}
 	}
-	if t.Create && t.Open && len(t.Fields) == 0 && !c.graph.UsesSchemas() {
+	if t.Create && t.Open && len(t.Fields) == 0 && !c.graph.UsesSchemas() && !sink.Encoding.HasSchema() {
 		compiler.Errorf(given.Get("create"), "no field of the values is known; declare the source's fields, "+
 			"choose fields with a map, or create the table yourself")
 	}
@@ -99,18 +92,9 @@ func parseTableName(c *verb.Compiler, a verb.Arg) postgres.Name {
 
 // checkPostgresRecords checks that the records of the sink's topic can become rows.
 func checkPostgresRecords(c *verb.Compiler, given verb.Arg, sink *dag.SinkNode) {
-	notJSON := slices.ContainsFunc(sink.Inputs, func(in dag.SinkInput) bool { return in.Format != format.JSON })
-	switch {
-	case sink.Deliver != nil:
-		c.Errorf(given, "a sink has one destination; move deliver or postgres to a second sink with its own topic")
-	case sink.Encoding.HasSchema():
-		c.Errorf(given, "Weir does not read records with schemas back; move postgres to a second sink with format: json")
-	case notJSON:
-		c.Errorf(given, "the sink writes %s values, expected JSON objects; name the fields with a map, and use format: json",
-			sink.FormatName())
-	}
+	checkObjects(c, given, sink)
 	switch key := given.Get("key"); {
-	case len(key.Items) == 0 && slices.ContainsFunc(sink.Inputs, func(in dag.SinkInput) bool { return in.Shape.Table }):
+	case len(key.Items) == 0 && writesTable(sink):
 		c.Errorf(key, "is missing, but the sink writes a table; name the columns that take its key, or %s", asStream)
 	case len(key.Items) > 0 && !sink.Encoding.KeepsKeysTogether():
 		c.Errorf(key, "needs the records of one key in one partition; set the sink's partitioner to murmur2 or crc32")
@@ -123,18 +107,9 @@ func checkPostgresRecords(c *verb.Compiler, given verb.Arg, sink *dag.SinkNode) 
 func (c *compilation) typePostgresColumns(t *postgres.Target, sink *dag.SinkNode, parts []*schema.Type) {
 	var keys []*schema.Type
 	for i := range sink.From {
-		in, from := &sink.Inputs[i], sink.From[i:i+1]
-		keys = append(keys, sinkKeyType(c.graph, in, from))
-		t.Open = t.Open || in.Shape.Format != format.Row
-		value := schemas.TypeOf(&in.Shape, func(path string) *schema.Type { return c.graph.FieldType(from, path) })
-		for _, f := range value.Fields {
-			if at := indexOfField(t.Fields, f.Name); at < 0 {
-				t.Fields = append(t.Fields, f)
-			} else if !reflect.DeepEqual(t.Fields[at].Type, f.Type) {
-				t.Fields[at].Type = &schema.Type{}
-			}
-		}
+		keys = append(keys, sinkKeyType(c.graph, &sink.Inputs[i], sink.From[i:i+1]))
 	}
+	t.Fields, t.Open = c.readBackFields(sink)
 	for i := range t.Key {
 		t.Key[i].Type = keyColumnType(t, t.Key[i].Name, orAny(dag.CommonType(keys)), parts[i])
 	}

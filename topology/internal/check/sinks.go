@@ -47,6 +47,8 @@ func (c *compilation) sinks() {
 		}
 		node.Deliver = c.delivery(path, s.Deliver, &node)
 		node.Postgres = c.postgresTarget(path, s.Postgres, &node, valid)
+		node.Files = c.filesTarget(path, s.Files, &node, valid)
+		node.Destination = c.customTarget(path, s.Destination, &node)
 		c.graph.Sinks = append(c.graph.Sinks, node)
 	}
 }

@@ -12,7 +12,7 @@ import (
 func (r *Registry) WithFunctions(functions ...invoke.Function) (*Registry, error) {
 	var with Registry
 	if r != nil {
-		with = Registry{added: r.added, functions: slices.Clone(r.functions)}
+		with = Registry{added: r.added, functions: slices.Clone(r.functions), destinations: r.destinations}
 	}
 	for _, f := range functions {
 		switch {

@@ -6,6 +6,8 @@ import (
 
 	"github.com/weirstream/weir/internal/broker/subscription"
 	"github.com/weirstream/weir/internal/formats/schema/serde"
+	"github.com/weirstream/weir/internal/remote/custom"
+	"github.com/weirstream/weir/internal/remote/files"
 	"github.com/weirstream/weir/internal/remote/postgres"
 	"github.com/weirstream/weir/topology/aggregate"
 	"github.com/weirstream/weir/topology/expression"
@@ -136,6 +138,10 @@ type SinkNode struct {
 	Deliver *Delivery
 	// Postgres is nil unless the records of the topic are written to a table.
 	Postgres *postgres.Target
+	// Files is nil unless the records of the topic are written to files.
+	Files *files.Target
+	// Destination is nil unless the records of the topic go to a destination of a Go program.
+	Destination *custom.Target
 
 	// The remaining fields are for the compiler, and are not public API.
 

@@ -22,11 +22,11 @@ func PostgresProperty() verb.Property {
 	}
 }
 
-// ReadingBack returns the sinks that read their topic back for a service or a database. No two of
+// ReadingBack returns the sinks that read their topic back for a destination. No two of
 // them have the same topic.
 func (g *Graph) ReadingBack() (sinks []*SinkNode) {
 	for i := range g.Sinks {
-		if s := &g.Sinks[i]; s.Deliver != nil || s.Postgres != nil {
+		if s := &g.Sinks[i]; DestinationKey(s) != "" {
 			sinks = append(sinks, s)
 		}
 	}

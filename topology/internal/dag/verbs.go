@@ -5,6 +5,7 @@ import (
 	"reflect"
 	"slices"
 
+	"github.com/weirstream/weir/internal/remote/custom"
 	"github.com/weirstream/weir/topology/aggregate"
 	"github.com/weirstream/weir/topology/internal/args"
 	"github.com/weirstream/weir/topology/internal/logical"
@@ -75,6 +76,8 @@ var commonKeys = []string{"from", "previously", "key", "table", "on_error", "dea
 type Registry struct {
 	added     []verb.Verb
 	functions []invoke.Function
+	// destinations are those that a sink can select.
+	destinations []custom.Kind
 }
 
 // NewRegistry returns the built-in verbs and the added ones. It refuses an incomplete definition

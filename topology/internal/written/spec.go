@@ -90,6 +90,8 @@ type SinkSpec struct {
 	Deliver verb.Arg
 	// Postgres holds the keys of PostgresProperty.
 	Postgres verb.Arg
+	// Files holds the keys of FilesProperty, and Destination those of DestinationProperty.
+	Files, Destination verb.Arg
 	// Encoding holds the keys of EncodingProperties.
 	Encoding []verb.Arg
 }

@@ -1,0 +1,29 @@
+// Package custom describes the destinations that a Go program adds. Package weir has their public
+// form and their contract.
+package custom
+
+import (
+	"context"
+
+	"github.com/weirstream/weir/record"
+)
+
+// Destination has the methods of weir.Destination.
+type Destination interface {
+	Resume(ctx context.Context, first record.Position) (record.Position, error)
+	Write(ctx context.Context, records []record.Record, stored, next record.Position) error
+	Close() error
+}
+
+// Kind is a registered destination.
+type Kind struct {
+	Name string
+	Open func(ctx context.Context, options map[string]string) (Destination, error)
+}
+
+// Target is the compiled key destination of a sink.
+type Target struct {
+	Kind
+	// Options may hold secrets.
+	Options map[string]string
+}

@@ -1,0 +1,50 @@
+// Package files describes the files that a sink writes. It does no I/O, so that the compiler depends
+// on neither Parquet nor S3.
+package files
+
+import (
+	"strings"
+	"time"
+
+	"github.com/weirstream/weir/internal/formats/schema"
+	"github.com/weirstream/weir/record"
+)
+
+// The formats. Each is also the extension of its files.
+const (
+	Parquet = "parquet"
+	JSONL   = "jsonl"
+)
+
+// Target is the compiled key files of a sink.
+type Target struct {
+	// Path is file:///PATH or s3://BUCKET/PREFIX. Package config validates it.
+	Path   string
+	Format string
+	// Fields are the columns of a Parquet file. Each decimal has a precision.
+	Fields []schema.Field
+	// Declared is true if a field without a column is left out. Otherwise its record is refused.
+	Declared bool
+	// PartitionBy has the name of each level of directories. NewPartitioner is nil without any.
+	PartitionBy    []string
+	NewPartitioner func() Partitioner
+	// RollEvery and RollSize limit the age and the bytes of the unwritten records of a Kafka partition.
+	RollEvery time.Duration
+	RollSize  int64
+	// Reject is true if a refused record is set aside. Otherwise it blocks its partition.
+	Reject bool
+}
+
+// Partitioner sets values[i] to the text that r has for Target.PartitionBy[i]. The text of null is
+// empty. A Partitioner belongs to one goroutine.
+type Partitioner func(r *record.Record, values [][]byte) error
+
+// Bucket returns the parts of a path in S3. ok is false for a directory.
+func (t *Target) Bucket() (bucket, prefix string, ok bool) {
+	rest, ok := strings.CutPrefix(t.Path, "s3://")
+	bucket, prefix, _ = strings.Cut(rest, "/")
+	return bucket, strings.TrimSuffix(prefix, "/"), ok
+}
+
+// Dir returns the directory of a path that is not in S3.
+func (t *Target) Dir() string { return strings.TrimPrefix(t.Path, "file://") }
