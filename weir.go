@@ -10,6 +10,7 @@ import (
 	"os"
 
 	"github.com/weirstream/weir/internal/cli"
+	"github.com/weirstream/weir/internal/remote/custom"
 	"github.com/weirstream/weir/topology"
 	"github.com/weirstream/weir/topology/invoke"
 	"github.com/weirstream/weir/topology/verb"
@@ -23,8 +24,9 @@ type Option struct {
 // program collects the options.
 type program struct {
 	cli.Program
-	verbs     []verb.Verb
-	functions []invoke.Function
+	verbs        []verb.Verb
+	functions    []invoke.Function
+	destinations []custom.Kind
 }
 
 // WithVerb adds a verb to the built-in ones, for every command. Main exits with status 2 if the
@@ -76,6 +78,9 @@ func newProgram(options []Option) (p program, err error) {
 	}
 	if p.Verbs, err = p.Verbs.WithFunctions(p.functions...); err != nil {
 		return p, fmt.Errorf("weir.WithFunc: %w", err)
+	}
+	if p.Verbs, err = p.Verbs.WithDestinations(p.destinations...); err != nil {
+		return p, fmt.Errorf("weir.WithDestination: %w", err)
 	}
 	return p, nil
 }

@@ -167,10 +167,8 @@ func isLarge(s *Status, lag int64, perSecond float64) bool {
 func slowDelivery(s *Status) *Diagnosis {
 	lags, to := map[string]int64{}, map[string]string{}
 	for _, d := range s.Deliveries {
-		lags[d.Sink] += d.Lag
-		if to[d.Sink] = "service"; d.Destination != "" {
-			to[d.Sink] = "database"
-		}
+		lags[d.Sink] += d.Lag - d.Buffered
+		to[d.Sink] = map[string]string{"": "service", "postgres": "database", "files": "storage", "destination": "destination"}[d.Destination]
 	}
 	for _, n := range nodesOf(s) {
 		if n.Kind == SinkNode && isLarge(s, lags[n.Name], loadOf(s, n.ID).OutPerSecond) {

@@ -44,7 +44,7 @@ func FromConfig(c *config.Config, version string, logger *slog.Logger) (Settings
 			Backend: statestore.Backend(c.State.Backend), Dir: c.State.Dir, Cache: int64(osprocess.StateCache(c, memory)), ReadCache: int64(c.State.ReadCache),
 			Synchronous: c.State.Snapshot == "sync",
 		},
-		Memory: int64(memory), Savepoints: savepointSchedule(c),
+		Memory: int64(memory), Savepoints: savepointSchedule(c), S3: *s3Options(&c.Checkpoint.S3, "", ""),
 		Buffers: Buffers{
 			Prefetch: int(c.Kafka.Prefetch), FetchBytes: int32(c.Kafka.FetchBytes), FetchWait: c.Kafka.FetchWait, Exchange: int(c.Exchange.Buffer),
 			Sink: int(c.Kafka.SinkBuffer), BatchRecords: c.Kafka.BatchRecords, BatchBytes: int(c.Kafka.BatchBytes), Compression: codec,
@@ -110,13 +110,16 @@ func StoreLocation(c *config.Checkpoint) checkpoint.Location {
 	if !ok {
 		return checkpoint.Location{Dir: c.Dir()}
 	}
-	s := c.S3
-	return checkpoint.Location{S3: &checkpoint.S3Options{
+	return checkpoint.Location{S3: s3Options(&c.S3, bucket, prefix)}
+}
+
+func s3Options(s *config.S3, bucket, prefix string) *checkpoint.S3Options {
+	return &checkpoint.S3Options{
 		Bucket: bucket, Prefix: prefix, Endpoint: s.Endpoint, Region: s.Region, Addressing: checkpoint.Addressing(s.Addressing),
 		Credentials: checkpoint.S3Credentials{
 			AccessKey: s.AccessKey, SecretKey: s.SecretKey, AccessKeyFile: s.AccessKeyFile, SecretKeyFile: s.SecretKeyFile,
 			File: s.CredentialsFile, Profile: s.Profile,
 		},
 		Encryption: checkpoint.Encryption(s.Encryption), KMSKey: s.KMSKey, CA: s.CA, Silence: s.RequestTimeout, UploadRate: int64(s.UploadRate),
-	}}
+	}
 }

@@ -37,7 +37,7 @@ type Output struct {
 	Rewritten bool `json:"rewritten"`
 	// Delivered is true if the results that are written again are also posted to a service.
 	Delivered bool `json:"delivered,omitempty"`
-	// AppendedTo is the PostgreSQL table in which those results become rows a second time, or "".
+	// AppendedTo is the PostgreSQL table or the path of files that gets those results again, or "".
 	AppendedTo string `json:"appended_to,omitempty"`
 }
 
@@ -142,6 +142,9 @@ func appendedTo(g *topology.Graph, topic string) string {
 	for _, s := range g.Sinks {
 		if s.Topic == topic && s.Postgres != nil && len(s.Postgres.Key) == 0 {
 			return s.Postgres.Table.String()
+		}
+		if s.Topic == topic && s.Files != nil {
+			return s.Files.Path
 		}
 	}
 	return ""

@@ -1,14 +1,14 @@
-// Package deliver reads the committed records of a sink's topic back, and passes them to a service
-// or a database. Package destination has the contract. docs/deliver.md and docs/postgres.md describe
-// the behavior.
+// Package deliver reads the committed records of a sink's topic back, and passes them to a service,
+// a database, files or a Go program. Package destination has the contract. docs/deliver.md,
+// docs/postgres.md and docs/files.md describe the behavior.
 //
 // # Cursors
 //
 // A cursor is the next offset to deliver from one partition. Each partition belongs to one subtask,
 // and so to one instance.
 //
-// A database stores its own cursors. The reader asks for them whenever it starts to read, and starts
-// again when a writer finds that its cursor has moved.
+// All but a service store their own cursors. The reader asks for them whenever it starts to read,
+// and starts again when a writer finds that its cursor has moved.
 //
 // Checkpoints store the cursors of a service. Package restore places those of an attempt. A subtask's
 // acknowledgement of a checkpoint carries its cursors (Group.Snapshot), and the coordinator writes

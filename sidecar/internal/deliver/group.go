@@ -11,8 +11,10 @@ import (
 	"github.com/weirstream/weir/internal/base/sleep"
 	"github.com/weirstream/weir/internal/broker/kafka"
 	"github.com/weirstream/weir/record"
+	"github.com/weirstream/weir/sidecar/internal/deliver/filesink"
 	"github.com/weirstream/weir/sidecar/internal/deliver/pgsink"
 	"github.com/weirstream/weir/sidecar/internal/settings"
+	"github.com/weirstream/weir/sidecar/internal/statedir"
 	"github.com/weirstream/weir/topology"
 )
 
@@ -22,6 +24,8 @@ const (
 	maxStopWait = 2 * time.Second
 	// endPoll is the time between two checks of AwaitEnd.
 	endPoll = 10 * time.Millisecond
+	// filesBatch is the number of waiting records that are collected for a writer of files.
+	filesBatch = 1000
 )
 
 // Group delivers the partitions that belong to the subtasks of one instance, for one attempt. Any
@@ -73,8 +77,15 @@ func NewGroup(s *settings.Settings, cursors []record.Position, partitions topolo
 
 // targetOf returns the destination of a sink. It is the only place that knows all kinds.
 func (g *Group) targetOf(s *settings.Settings, sink *topology.SinkNode) target {
-	if t := sink.Postgres; t != nil {
-		return target{to: pgsink.New(t, s.Logger.With("sink", sink.Name)), kind: "postgres", batch: t.Batch}
+	switch logger := s.Logger.With("sink", sink.Name); {
+	case sink.Postgres != nil:
+		return target{to: pgsink.New(sink.Postgres, logger), kind: "postgres", batch: sink.Postgres.Batch}
+	case sink.Files != nil:
+		scratch := func() (filesink.Scratch, error) { return statedir.NewScratch(s) }
+		to := filesink.New(filesink.Options{Target: sink.Files, S3: s.S3, NewScratch: scratch, Logger: logger})
+		return target{to: to, kind: "files", batch: filesBatch}
+	case sink.Destination != nil:
+		return target{to: &customDestination{target: sink.Destination, logger: logger}, kind: "destination", batch: customBatch}
 	}
 	to := newServiceDestination(s, sink)
 	return target{to: to, kind: "deliver", batch: sink.Deliver.Batch, calls: &to.stats, acknowledged: g.acknowledged}
@@ -138,13 +149,14 @@ func (g *Group) Stop(n record.CheckpointID) {
 }
 
 // Snapshot returns the cursors of a subtask for checkpoint n. For the last checkpoint it first waits
-// a limited time for the calls in flight, so that the next attempt does not repeat them.
+// a limited time for the calls in flight and the open files, so that the next attempt does not repeat
+// them.
 func (g *Group) Snapshot(ctx context.Context, n record.CheckpointID, subtask int) (cursors []record.Position) {
 	g.mu.Lock()
 	g.mu.snapshot = max(g.mu.snapshot, n)
 	final := g.mu.final == n
 	g.mu.Unlock()
-	if final && len(g.bySubtask[subtask]) > 0 {
+	if final && (len(g.bySubtask[subtask]) > 0 || g.buffers()) {
 		select {
 		case <-g.stopped:
 		case <-time.After(g.stopWait):
@@ -159,6 +171,7 @@ func (g *Group) Snapshot(ctx context.Context, n record.CheckpointID, subtask int
 
 // AwaitEnd waits until each partition has delivered all that it holds now, or is stuck.
 func (g *Group) AwaitEnd(ctx context.Context, cluster *kafka.Cluster) error {
+	g.Flush()
 	for _, r := range g.readers {
 		ends, err := cluster.ListOffsets(ctx, r.topicPartitions(), kafka.Latest, kafka.ReadUncommitted)
 		if err != nil {

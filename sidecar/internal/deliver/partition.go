@@ -28,10 +28,11 @@ type partition struct {
 	fetched chan struct{}
 	// halted belongs to the goroutine of the reader.
 	halted bool
-	// writer and delay belong to the goroutine of run, while there is one.
-	writer destination.Writer
-	delay  backoff.Delay
-	mu     struct {
+	// writer, decoder and delay belong to the goroutine of run, while there is one.
+	writer  destination.Writer
+	decoder *decoder
+	delay   backoff.Delay
+	mu      struct {
 		sync.Mutex
 		progress
 	}
@@ -44,6 +45,8 @@ type progress struct {
 	end, records int64
 	// rejected counts the records that the destination has set aside.
 	rejected int64
+	// buffered counts the offsets after the cursor that the writer has taken.
+	buffered int64
 	// problem is nil unless the partition is blocked.
 	problem *problem
 }
@@ -51,7 +54,7 @@ type progress struct {
 func newPartition(r *reader, cursor record.Position) *partition {
 	p := &partition{
 		reader: r, number: cursor.Partition, fetched: make(chan struct{}, 1), writer: r.to.Writer(cursor.Partition),
-		delay: backoff.Delay{Min: minRetry, Max: maxRetry, Jitter: true},
+		delay: backoff.Delay{Min: minRetry, Max: maxRetry, Jitter: true}, decoder: r.schemas.newDecoder(),
 	}
 	p.mu.cursor = cursor
 	return p
@@ -62,6 +65,7 @@ func newPartition(r *reader, cursor record.Position) *partition {
 func (p *partition) run(ctx, calls context.Context, lane *consumer.Lane) error {
 	var pending record.Batch
 	defer pending.Reset()
+	defer p.flushLast(calls)
 	quiet := time.NewTimer(quietPoll)
 	defer quiet.Stop()
 	next := p.progress().cursor
@@ -70,6 +74,9 @@ func (p *partition) run(ctx, calls context.Context, lane *consumer.Lane) error {
 			next.Offset, next.LeaderEpoch = pending.Next, pending.LeaderEpoch
 			p.noteEnd(pending.Next)
 		} else {
+			if err := p.flushAtEnd(ctx, calls, next); err != nil {
+				return err
+			}
 			select {
 			case <-p.fetched:
 				continue
@@ -105,20 +112,35 @@ func (p *partition) take(lane *consumer.Lane, pending *record.Batch) (took bool)
 // deliver writes all of b. It fails only when ctx ends, or with destination.ErrMoved.
 func (p *partition) deliver(ctx, calls context.Context, b destination.Batch) error {
 	for rest := b; ; {
-		done, err := p.writer.Write(ctx, calls, rest)
-		if err != nil {
+		taken, err := p.write(ctx, calls, rest)
+		if rest.Records = rest.Records[taken:]; err != nil {
 			if err := p.awaitRetry(ctx, err, rest); err != nil {
 				return err
 			}
-			continue
+		} else if len(rest.Records) == 0 {
+			return nil
 		}
-		p.advance(done)
+	}
+}
+
+// write decodes the first records of b, and writes them until one write fails.
+func (p *partition) write(ctx, calls context.Context, b destination.Batch) (taken int, err error) {
+	rest, err := p.decoder.decode(ctx, b)
+	if err != nil {
+		return 0, err
+	}
+	for {
+		done, err := p.writer.Write(ctx, calls, rest)
+		if err != nil {
+			return taken, err
+		}
+		p.advance(done, rest.After(done.Taken))
 		p.delay.Reset()
-		if done.Taken > 0 {
+		if taken += done.Taken; done.Taken > 0 {
 			signal(p.reader.acknowledged)
 		}
 		if rest.Records = rest.Records[done.Taken:]; len(rest.Records) == 0 {
-			return nil
+			return taken, nil
 		}
 	}
 }
@@ -129,11 +151,11 @@ func (p *partition) awaitRetry(ctx context.Context, cause error, b destination.B
 		return ctx.Err()
 	}
 	if errors.Is(cause, destination.ErrMoved) {
-		p.advance(destination.Progress{Cursor: p.progress().cursor}) // an earlier problem is out of date
+		p.unblock() // an earlier problem is out of date
 		return cause
 	}
 	if errors.Is(cause, destination.ErrWaiting) {
-		p.advance(destination.Progress{Cursor: p.progress().cursor})
+		p.unblock()
 		return sleep.For(ctx, waitingPoll)
 	}
 	r, refused := p.reader, ""
@@ -157,11 +179,11 @@ func (p *partition) awaitRetry(ctx context.Context, cause error, b destination.B
 	return sleep.For(ctx, max(p.delay.Next(), failed.RetryAfter))
 }
 
-// advance records a successful write.
-func (p *partition) advance(done destination.Progress) {
+// advance records a successful write. next follows the taken records.
+func (p *partition) advance(done destination.Progress, next record.Position) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	p.mu.cursor = done.Cursor
+	p.mu.cursor, p.mu.buffered = done.Cursor, next.Offset-done.Cursor.Offset
 	p.mu.records += int64(done.Taken - done.Rejected)
 	p.mu.rejected += int64(done.Rejected)
 	p.mu.problem = nil
@@ -171,7 +193,13 @@ func (p *partition) advance(done destination.Progress) {
 func (p *partition) moveTo(cursor record.Position) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	p.mu.cursor = cursor
+	p.mu.cursor, p.mu.buffered = cursor, 0
+}
+
+func (p *partition) unblock() {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	p.mu.problem = nil
 }
 
 func (p *partition) block(cause error, refused string) {

@@ -55,6 +55,9 @@ type reader struct {
 	sink       *topology.SinkNode
 	logger     *slog.Logger
 	partitions []*partition
+	schemas    schemas
+	// flushing is set by Group.Flush.
+	flushing atomic.Bool
 	// width is the number of partitions on all instances. It is set only for a destination.Resumer.
 	width int
 	// problem is why reading cannot start or continue, or nil.
@@ -63,7 +66,7 @@ type reader struct {
 }
 
 func newReader(s *settings.Settings, sink *topology.SinkNode, t target) *reader {
-	return &reader{target: t, settings: s, sink: sink, logger: s.Logger.With("sink", sink.Name)}
+	return &reader{target: t, settings: s, sink: sink, logger: s.Logger.With("sink", sink.Name), schemas: schemasOf(sink.SchemaWriters())}
 }
 
 // active returns the partitions that are not halted.

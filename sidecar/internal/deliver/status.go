@@ -59,7 +59,7 @@ func (p *progress) status(s *admin.Status) admin.Delivery {
 	c := p.cursor
 	d := admin.Delivery{Sink: c.Source, Topic: c.Topic, Partition: c.Partition, Cursor: c.Offset, Records: p.records, Rejected: p.rejected}
 	if c.Offset != unknownOffset {
-		d.Lag = max(0, p.end-c.Offset)
+		d.Lag, d.Buffered = max(0, p.end-c.Offset), p.buffered
 	}
 	if p.problem != nil {
 		d.Error, d.Refused, d.BlockedSeconds = s.Describe(p.problem.cause), p.problem.refused, time.Since(p.problem.since).Seconds()

@@ -46,6 +46,8 @@ type Settings struct {
 	Checkpoint Checkpointing
 	Savepoints SavepointSchedule
 	State      State
+	// S3 tells how sinks with files reach their buckets. Its Bucket and Prefix are not used.
+	S3 checkpoint.S3Options
 	// Memory is what the instance may take, in bytes, 0 where nothing bounds it.
 	Memory  int64
 	Buffers Buffers

@@ -42,6 +42,7 @@ type Resumer interface {
 	Writer
 	// Resume discards the records that are not durable, and returns the stored cursor. A new
 	// destination starts at first. Resume precedes the first Write, and each new read of the topic.
+	// No other writer of the destination is in use meanwhile.
 	//
 	// The next batch starts at the returned cursor, unless an administrator has accepted a loss.
 	//
@@ -49,11 +50,33 @@ type Resumer interface {
 	Resume(ctx context.Context, first record.Position, ends []int64) (record.Position, error)
 }
 
+// Flusher is a Writer that takes records before they are durable.
+type Flusher interface {
+	Writer
+	// Flush makes all taken records durable, and returns the cursor. It may be repeated after an error.
+	Flush(ctx context.Context) (record.Position, error)
+}
+
 // Batch holds consecutive committed records of a partition.
 type Batch struct {
 	Records []record.Record
 	// Next is the position after Records, and after any transaction markers that follow them.
 	Next record.Position
+	// Undecodable has, by offset, the errors of records that do not match their schema. Such a record
+	// keeps its bytes, and the writer must refuse it.
+	Undecodable map[int64]error
+}
+
+// Decodable counts the records before the first undecodable one, up to limit. If that is the first
+// record, it returns its error.
+func (b Batch) Decodable(limit int) (n int, err error) {
+	for n < min(len(b.Records), limit) && b.Undecodable[b.Records[n].Offset] == nil {
+		n++
+	}
+	if n == 0 && len(b.Records) > 0 {
+		err = b.Undecodable[b.Records[0].Offset]
+	}
+	return n, err
 }
 
 // After returns the position after the first n records. n is 0 only for an empty batch. The leader

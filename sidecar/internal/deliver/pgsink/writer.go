@@ -72,8 +72,12 @@ func (w *writer) write(ctx context.Context, c *conn, b destination.Batch, began 
 	if err := (offsets{c, t.name}).reached(ctx, w.after); err != nil {
 		return destination.Progress{}, err
 	}
+	n, refusal := b.Decodable(w.limit)
+	if refusal != nil {
+		return w.refuse(ctx, c, t, b, refusal)
+	}
 	rows, stale := &c.batch, t.read.Before(began)
-	refusal := rows.fill(t, b.Records[:min(len(b.Records), w.limit)])
+	refusal = rows.fill(t, b.Records[:n])
 	if refusal == nil && (!stale || len(rows.rejected) == 0) {
 		done, err := w.commit(ctx, c, t, b)
 		if !isRefusal(err) || len(rows.runs) == 0 {

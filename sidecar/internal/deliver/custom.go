@@ -1,0 +1,120 @@
+package deliver
+
+import (
+	"context"
+	"fmt"
+	"log/slog"
+	"maps"
+	"time"
+
+	"github.com/weirstream/weir/internal/remote/custom"
+	"github.com/weirstream/weir/internal/report/redact"
+	"github.com/weirstream/weir/record"
+	"github.com/weirstream/weir/sidecar/internal/deliver/destination"
+)
+
+// customBatch and customTimeout limit one call of a destination that a Go program has added.
+const customBatch, customTimeout = 1000, time.Minute
+
+// customDestination adapts a destination that a Go program has added.
+type customDestination struct {
+	target *custom.Target
+	logger *slog.Logger
+	// opened is set by the first Resume.
+	opened custom.Destination
+}
+
+// Writer implements destination.Destination.
+func (d *customDestination) Writer(int32) destination.Writer { return &customWriter{to: d} }
+
+// Close implements destination.Destination.
+func (d *customDestination) Close() {
+	if d.opened == nil {
+		return
+	}
+	if err := d.call(context.Background(), func(context.Context) error { return d.opened.Close() }); err != nil {
+		d.logger.Warn("closing the destination failed", "error", err)
+	}
+}
+
+// call runs code of the program with a timeout, and turns a panic into an error.
+func (d *customDestination) call(ctx context.Context, f func(context.Context) error) (err error) {
+	ctx, cancel := context.WithTimeout(ctx, customTimeout)
+	defer cancel()
+	defer func() {
+		if p := recover(); p != nil {
+			err = fmt.Errorf("panic: %v", p)
+		}
+		if err != nil {
+			err = fmt.Errorf("%s: %w", d.target.Name, redact.Wrap(err))
+		}
+	}()
+	return f(ctx)
+}
+
+type customWriter struct {
+	to            *customDestination
+	first, stored record.Position
+	// inDoubt is true after a failed write, which may have taken effect.
+	inDoubt bool
+}
+
+// Resume implements destination.Resumer.
+func (w *customWriter) Resume(ctx context.Context, first record.Position, _ []int64) (_ record.Position, err error) {
+	if d := w.to; d.opened == nil {
+		err = d.call(ctx, func(ctx context.Context) error {
+			opened, err := d.target.Open(ctx, maps.Clone(d.target.Options))
+			if err == nil {
+				d.opened = opened
+			}
+			return err
+		})
+	}
+	if w.first, w.inDoubt = first, false; err == nil {
+		w.stored, err = w.load(ctx)
+	}
+	return w.cursor(), err
+}
+
+func (w *customWriter) load(ctx context.Context) (stored record.Position, err error) {
+	err = w.to.call(ctx, func(ctx context.Context) (err error) {
+		stored, err = w.to.opened.Resume(ctx, w.first)
+		return err
+	})
+	return stored, err
+}
+
+// cursor returns the stored position under the current name of the sink.
+func (w *customWriter) cursor() record.Position {
+	at := w.first
+	at.TopicID, at.Offset, at.LeaderEpoch = w.stored.TopicID, w.stored.Offset, w.stored.LeaderEpoch
+	return at
+}
+
+// Write implements destination.Writer.
+func (w *customWriter) Write(ctx, requests context.Context, b destination.Batch) (done destination.Progress, err error) {
+	if w.inDoubt {
+		if stored, err := w.load(ctx); err != nil {
+			return done, err
+		} else if stored != w.stored {
+			return done, destination.ErrMoved
+		}
+	}
+	n, refusal := b.Decodable(customBatch)
+	switch {
+	case ctx.Err() != nil:
+		return done, ctx.Err()
+	case refusal != nil:
+		w.inDoubt = true // an administrator may skip the record
+		return done, &destination.Error{Cause: refusal, Refused: true}
+	case n == 0 && b.Next == w.cursor():
+		return destination.Progress{Cursor: b.Next}, nil
+	}
+	next := b.After(n)
+	err = w.to.call(requests, func(ctx context.Context) error { return w.to.opened.Write(ctx, b.Records[:n:n], w.stored, next) })
+	if w.inDoubt = err != nil; w.inDoubt {
+		return done, err
+	}
+	w.stored = next
+	return destination.Progress{Taken: n, Cursor: next}, nil
+}

@@ -1,0 +1,115 @@
+package deliver
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"time"
+
+	"github.com/weirstream/weir/internal/formats/lazyjson"
+	"github.com/weirstream/weir/internal/formats/schema/serde"
+	"github.com/weirstream/weir/internal/report/redact"
+	"github.com/weirstream/weir/record"
+	"github.com/weirstream/weir/sidecar/internal/deliver/destination"
+)
+
+// maxDecodedBytes is the size of JSON at which a decoded batch ends.
+const maxDecodedBytes = 1 << 20
+
+var errNoSchemaYet = errors.New("the schema registry has not returned the schema of a record yet")
+
+// schemas holds the readers of a sink's keys and values. Each is nil for a format without schemas.
+type schemas struct{ keys, values *serde.Reader }
+
+func schemasOf(keys, values *serde.Writer) (s schemas) {
+	if keys != nil {
+		s.keys = keys.Reader()
+	}
+	if values != nil {
+		s.values = values.Reader()
+	}
+	return s
+}
+
+// decoder gives the records of one partition the form that a sink without schemas writes: a key as
+// text, and a value as JSON.
+type decoder struct {
+	keys, values *serde.Decoder
+	// lookedUp has an element after the registry has responded.
+	lookedUp chan struct{}
+}
+
+func (s schemas) newDecoder() *decoder {
+	d := &decoder{lookedUp: make(chan struct{}, 1)}
+	if s.keys != nil {
+		d.keys = s.keys.NewDecoder(nil, func() { signal(d.lookedUp) })
+	}
+	if s.values != nil {
+		d.values = s.values.NewDecoder(nil, func() { signal(d.lookedUp) })
+	}
+	return d
+}
+
+// decode returns one or more of the first records of b. It fails if their schemas do not arrive soon.
+func (d *decoder) decode(ctx context.Context, b destination.Batch) (destination.Batch, error) {
+	if d.keys == nil && d.values == nil {
+		return b, nil
+	}
+	for d.keys != nil && !d.keys.Ready(b.Records) || d.values != nil && !d.values.Ready(b.Records) {
+		select {
+		case <-d.lookedUp:
+		case <-time.After(stuckAfter):
+			return b, errNoSchemaYet
+		case <-ctx.Done():
+			return b, ctx.Err()
+		}
+	}
+	out := destination.Batch{Undecodable: map[int64]error{}}
+	for i, size := 0, 0; i < len(b.Records) && size < maxDecodedBytes; i++ {
+		r, err := d.record(&b.Records[i])
+		if err != nil {
+			r, out.Undecodable[r.Offset] = b.Records[i], err
+		}
+		out.Records, size = append(out.Records, r), size+len(r.Key)+len(r.Value)
+	}
+	out.Next = b.After(len(out.Records))
+	return out, nil
+}
+
+func (d *decoder) record(r *record.Record) (out record.Record, err error) {
+	out = *r
+	if d.keys != nil && r.Key != nil {
+		if out.Key, err = d.keys.Decode(nil, r); err == nil {
+			out.Key, err = keyText(out.Key)
+		}
+		if err != nil {
+			return out, fmt.Errorf("the key cannot be decoded: %w", redact.Wrap(err))
+		}
+	}
+	if d.values != nil && r.Value != nil {
+		if out.Value, err = d.values.Decode(make([]byte, 0, 2*len(r.Value)), r); err != nil {
+			return out, fmt.Errorf("the value cannot be decoded: %w", redact.Wrap(err))
+		}
+	}
+	return out, nil
+}
+
+// keyText reverses the encoding of a key. An object with one member stands for that member.
+func keyText(key []byte) ([]byte, error) {
+	switch key[0] {
+	case 'n':
+		return nil, nil
+	case '"':
+		return lazyjson.Unquote([]byte{}, key)
+	case '{':
+		var members [][]byte
+		err := lazyjson.Members(key, func(_, value []byte) error {
+			members = append(members, value)
+			return nil
+		})
+		if err == nil && len(members) == 1 {
+			return keyText(members[0])
+		}
+	}
+	return key, nil
+}

@@ -1,0 +1,13 @@
+// Package filesink writes the records of a topic to files in a directory or a bucket, exactly once.
+// docs/files.md describes the behavior, and docs/decisions/021-files-commit-through-a-log.md argues
+// why it is safe.
+//
+// A writer collects the records of one Kafka partition in a spool on the local disk. A roll then
+// takes three steps:
+//
+//  1. Stage one file for each directory, under a name that readers ignore.
+//  2. Create the next commit of the partition's log. Only one writer can create it.
+//  3. Publish the files by moving them to their names. Any writer can repeat this step.
+//
+// The package starts no goroutine. The writers of a Sink share its store, and take turns to encode.
+package filesink

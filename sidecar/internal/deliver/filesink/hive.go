@@ -1,0 +1,36 @@
+package filesink
+
+import "fmt"
+
+const (
+	// nullValue is Hive's name for a partition value that is null or empty.
+	nullValue = "__HIVE_DEFAULT_PARTITION__"
+	// maxLevelBytes is the longest name that file systems take. maxDirBytes leaves room for the prefix
+	// and the file's name in the 1,024 bytes of an S3 key.
+	maxLevelBytes, maxDirBytes = 255, 700
+)
+
+// appendLevel appends NAME=VALUE/ to a directory. It percent-encodes every byte of the value that
+// could mean something in a path, a URL or a glob.
+func appendLevel(dir []byte, name string, value []byte) ([]byte, error) {
+	out := append(append(dir, name...), '=')
+	if len(value) == 0 {
+		out = append(out, nullValue...)
+	}
+	for _, c := range value[:min(len(value), maxLevelBytes)] {
+		if isPlain(c) {
+			out = append(out, c)
+		} else {
+			out = fmt.Appendf(out, "%%%02X", c)
+		}
+	}
+	if len(out)-len(dir) > maxLevelBytes || len(out) > maxDirBytes {
+		return nil, fmt.Errorf("partition_by.%s: the directory's name has more than %d bytes, or its path more than %d; "+
+			"shorten the value in the expression", name, maxLevelBytes, maxDirBytes)
+	}
+	return append(out, '/'), nil
+}
+
+func isPlain(c byte) bool {
+	return c >= 'a' && c <= 'z' || c >= 'A' && c <= 'Z' || c >= '0' && c <= '9' || c == '-' || c == '_' || c == '.'
+}

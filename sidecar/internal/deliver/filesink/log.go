@@ -1,0 +1,159 @@
+package filesink
+
+import (
+	"bytes"
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io"
+	"io/fs"
+	"slices"
+	"strconv"
+	"strings"
+
+	"github.com/weirstream/weir/internal/report/redact"
+	"github.com/weirstream/weir/record"
+	"github.com/weirstream/weir/sidecar/internal/deliver/destination"
+)
+
+const (
+	// logsDir holds the logs. Readers of Hive-style tables skip names that start with an underscore.
+	logsDir       = "_weir"
+	commitVersion = 1
+	// lastNumber is the highest number of a commit. A commit's name is its distance from lastNumber, so
+	// a listing starts with the latest commit.
+	lastNumber int64 = 999_999_999_999
+	// maxCommitBytes is above the size of any commit of a spool within maxIndexBytes.
+	maxCommitBytes = 4 * maxIndexBytes
+	// listLimit is the number of names in one listing.
+	listLimit = 1000
+)
+
+// commit assigns the records between the previous commit's offset and its own to files. It is a
+// stored format.
+type commit struct {
+	Version int `json:"version"`
+	// Number counts from 1.
+	Number      int64          `json:"number"`
+	TopicID     record.TopicID `json:"topic_id"`
+	Offset      int64          `json:"next_offset"`
+	LeaderEpoch int32          `json:"leader_epoch"`
+	Files       []stagedFile   `json:"files"`
+}
+
+// stagedFile is a file of a commit. Token is random, and no other content ever has it.
+type stagedFile struct {
+	Token string `json:"token"`
+	Path  string `json:"path"`
+}
+
+// commitLog holds the commits of one Kafka partition. Weir never removes a commit, because an old
+// writer could then create it again.
+type commitLog struct {
+	store store
+	dir   string
+}
+
+func newLog(s store, topic string, partition int32) commitLog {
+	return commitLog{s, fmt.Sprintf("%s/%s-%d", logsDir, topic, partition)}
+}
+
+func (l commitLog) commitName(number int64) string {
+	return fmt.Sprintf("%s/commits/%012d", l.dir, lastNumber-number)
+}
+
+func (l commitLog) stagedName(number int64, token string) string {
+	return fmt.Sprintf("%s/staged/%012d-%s", l.dir, number, token)
+}
+
+// latest returns the last commit, or nil. It does not rely on the listing to be current.
+func (l commitLog) latest(ctx context.Context) (last *commit, err error) {
+	names, err := l.store.List(ctx, l.dir+"/commits", listLimit)
+	if err != nil {
+		return nil, err
+	}
+	var listed int64
+	for _, name := range names {
+		if distance, err := strconv.ParseInt(name, 10, 64); err == nil {
+			listed = max(listed, lastNumber-distance)
+		}
+	}
+	for number := max(listed, 1); ; number++ {
+		c, err := l.read(ctx, number)
+		if errors.Is(err, fs.ErrNotExist) && number > listed {
+			return last, nil
+		} else if err != nil {
+			return nil, fmt.Errorf("the commit %s cannot be read: %w", l.commitName(number), err)
+		}
+		last = c
+	}
+}
+
+func (l commitLog) read(ctx context.Context, number int64) (*commit, error) {
+	f, err := l.store.Open(ctx, l.commitName(number))
+	if err != nil {
+		return nil, err
+	}
+	defer f.Close()
+	text, err := io.ReadAll(io.LimitReader(f, maxCommitBytes))
+	if err != nil {
+		return nil, err
+	}
+	var c commit
+	invalid := func(f stagedFile) bool {
+		return !fs.ValidPath(f.Path) || f.Path == "." || strings.Contains(f.Token, "/")
+	}
+	switch err := json.Unmarshal(text, &c); {
+	case c.Version > commitVersion:
+		return nil, fmt.Errorf("it has the version %d; upgrade Weir", c.Version)
+	case err != nil, c.Number != number, c.Offset < 0, slices.ContainsFunc(c.Files, invalid):
+		return nil, errors.New("it is damaged; restore it, or write to a new files.path")
+	}
+	return &c, nil
+}
+
+// create adds c, whose files are staged and whose predecessor is published. It returns
+// destination.ErrMoved if the log has a commit with that number.
+func (l commitLog) create(ctx context.Context, c *commit) error {
+	text, err := json.Marshal(c)
+	if err != nil {
+		return err
+	}
+	err = l.store.Create(ctx, l.commitName(c.Number), bytes.NewReader(text), int64(len(text)))
+	if errors.Is(err, fs.ErrExist) {
+		return destination.ErrMoved
+	}
+	return err
+}
+
+// publish shows the files of a commit to readers. It takes each published file out of c, so that a
+// retry continues with the rest.
+func (l commitLog) publish(ctx context.Context, c *commit) error {
+	for ; len(c.Files) > 0; c.Files = c.Files[1:] {
+		if err := ctx.Err(); err != nil {
+			return err
+		}
+		if err := l.store.Move(ctx, l.stagedName(c.Number, c.Files[0].Token), c.Files[0].Path); err != nil {
+			return fmt.Errorf("publishing a file: %w", redact.Wrap(err)) // the path has values of records
+		}
+	}
+	return l.sweep(ctx, c.Number)
+}
+
+// sweep removes up to listLimit files that were staged for a published commit, but are not part of it.
+func (l commitLog) sweep(ctx context.Context, published int64) error {
+	names, err := l.store.List(ctx, l.dir+"/staged", listLimit)
+	if err != nil {
+		return err
+	}
+	for _, name := range names {
+		digits, token, _ := strings.Cut(name, "-")
+		if number, err := strconv.ParseInt(digits, 10, 64); err == nil && number <= published {
+			if err := l.store.Remove(ctx, l.stagedName(number, token)); err != nil {
+				return err
+			}
+		}
+	}
+	return nil
+}

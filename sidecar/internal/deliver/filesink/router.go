@@ -1,0 +1,58 @@
+package filesink
+
+import (
+	"encoding/json"
+	"errors"
+
+	"github.com/weirstream/weir/internal/formats/lazyjson"
+	"github.com/weirstream/weir/internal/remote/files"
+	"github.com/weirstream/weir/record"
+)
+
+// rejectsDir holds the refused records of a sink with on_refused: reject.
+const rejectsDir = "_rejected/"
+
+var errNotObject = errors.New("the value is not a JSON object")
+
+// router checks the records of one partition, and finds their directories.
+type router struct {
+	sink *Sink
+	// partitioner is nil without partition_by.
+	partitioner files.Partitioner
+	values      [][]byte
+	dir         []byte
+}
+
+func newRouter(s *Sink) router {
+	if s.Target.NewPartitioner == nil {
+		return router{sink: s}
+	}
+	return router{sink: s, partitioner: s.Target.NewPartitioner(), values: make([][]byte, len(s.Target.PartitionBy))}
+}
+
+// route returns the directory and the JSON object of r, or the reason to refuse r. The directory is
+// valid until the next call.
+func (o *router) route(r *record.Record) (dir, object []byte, err error) {
+	if object, err = lazyjson.Value(r.Value); err != nil || object[0] != '{' {
+		return nil, nil, errNotObject
+	}
+	if o.sink.schema != nil {
+		err = o.sink.schema.Check(object)
+	}
+	if err == nil && o.partitioner != nil {
+		err = o.partitioner(r, o.values)
+	}
+	o.dir = o.dir[:0]
+	for i := 0; err == nil && i < len(o.values); i++ {
+		o.dir, err = appendLevel(o.dir, o.sink.Target.PartitionBy[i], o.values[i])
+	}
+	return o.dir, object, err
+}
+
+// rejection returns the line for a refused record of the partition of at.
+func rejection(at record.Position, r *record.Record, cause error) []byte {
+	line, _ := json.Marshal(map[string]any{ // these types cannot fail
+		"topic": at.Topic, "partition": at.Partition, "offset": r.Offset, "error": cause.Error(), "key": r.Key, "value": r.Value,
+	})
+	return line
+}

@@ -1,0 +1,122 @@
+package filesink
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"log/slog"
+	"os"
+	"sync"
+	"time"
+
+	"github.com/weirstream/weir/internal/remote/files"
+	"github.com/weirstream/weir/internal/remote/store/s3store"
+	"github.com/weirstream/weir/internal/report/clip"
+	"github.com/weirstream/weir/internal/report/seldom"
+	"github.com/weirstream/weir/sidecar/internal/deliver/destination"
+	"github.com/weirstream/weir/sidecar/internal/deliver/parquetfile"
+)
+
+// maxStaging is the number of files that a Sink encodes and uploads at once.
+const maxStaging = 2
+
+// Scratch is a local directory for temporary files.
+type Scratch interface {
+	Dir() string
+	Close() error
+}
+
+// Options describe a Sink.
+type Options struct {
+	Target *files.Target
+	// S3 tells how to reach the server of a bucket.
+	S3         s3store.S3Options
+	NewScratch func() (Scratch, error)
+	Logger     *slog.Logger
+}
+
+// Sink is a destination.Destination whose writers are destination.Resumers and destination.Flushers.
+type Sink struct {
+	Options
+	// schema is nil unless the format is Parquet.
+	schema *parquetfile.Schema
+	// store and scratch are set by the first Resume.
+	store   store
+	scratch Scratch
+	writers []*writer
+	// staging has an element for each file that is being staged.
+	staging    chan struct{}
+	now        func() time.Time
+	rejecting  seldom.Log
+	leavingOut sync.Once
+}
+
+// New returns a Sink. It does no I/O.
+func New(o Options) *Sink {
+	s := &Sink{Options: o, staging: make(chan struct{}, maxStaging), now: time.Now}
+	var leftOut func([]byte)
+	if o.Target.Declared {
+		leftOut = s.noteLeftOut
+	}
+	if o.Target.Format == files.Parquet {
+		s.schema = parquetfile.NewSchema(o.Target.Fields, leftOut)
+	}
+	return s
+}
+
+func (s *Sink) noteLeftOut(field []byte) {
+	s.leavingOut.Do(func() {
+		s.Logger.Warn("an undeclared field is left out of the files; add it to files.fields to keep it",
+			"field", clip.Middle(string(field), maxLevelBytes))
+	})
+}
+
+// Writer implements destination.Destination.
+func (s *Sink) Writer(int32) destination.Writer {
+	w := &writer{sink: s, router: newRouter(s)}
+	s.writers = append(s.writers, w)
+	return w
+}
+
+func (s *Sink) open(ctx context.Context) error {
+	if s.scratch == nil {
+		scratch, err := s.NewScratch()
+		if err != nil {
+			return fmt.Errorf("creating a directory for temporary files: %w", err)
+		}
+		s.scratch = scratch
+	}
+	if s.store == nil {
+		opened, err := openStore(ctx, s.Target, s.S3)
+		if err != nil {
+			return fmt.Errorf("files.path cannot be written: %w", err)
+		}
+		s.store = opened
+	}
+	return nil
+}
+
+// tempFile returns a file without a name, so that not even a killed process leaves it behind.
+func (s *Sink) tempFile() (*os.File, error) {
+	f, err := os.CreateTemp(s.scratch.Dir(), "files")
+	if err != nil {
+		return nil, err
+	}
+	if err := os.Remove(f.Name()); err != nil {
+		return nil, errors.Join(err, f.Close())
+	}
+	return f, nil
+}
+
+// Close implements destination.Destination.
+func (s *Sink) Close() {
+	for _, w := range s.writers {
+		w.discard()
+	}
+	if s.store != nil {
+		s.store.Close()
+	}
+	if s.scratch != nil {
+		_ = s.scratch.Close() // the directory is empty
+	}
+}

@@ -1,0 +1,112 @@
+package filesink
+
+import (
+	"context"
+	"encoding/binary"
+	"os"
+	"slices"
+)
+
+const (
+	// spillBytes is the size at which the buffers of a spool go to its file.
+	spillBytes = 256 << 10
+	// maxIndexBytes limits the memory for the directories of a spool. Each costs its name and dirCost.
+	maxIndexBytes, dirCost = 1 << 20, 128
+	// linkBytes is the size of an extent in the file, and lengthBytes that of a value's length.
+	linkBytes, lengthBytes = 16, 4
+)
+
+// spool groups values by directory in one local file.
+//
+// The file is a sequence of chunks. A chunk starts with the extent of its directory's previous chunk,
+// and continues with values, each after its length. So the memory does not grow with the values.
+type spool struct {
+	file *os.File
+	dirs []*spooledDir
+	// byName has the elements of dirs.
+	byName map[string]*spooledDir
+	// end is the size of the file, and valueBytes that of all values.
+	end, valueBytes      int64
+	buffered, indexBytes int
+}
+
+// extent is a part of the file. It is zero for no chunk.
+type extent struct{ at, size int64 }
+
+type spooledDir struct {
+	name string
+	// firstOffset is the Kafka offset of the first value.
+	firstOffset int64
+	last        extent
+	// buffer is the next chunk, or nil.
+	buffer []byte
+}
+
+func (s *spool) add(dir []byte, offset int64, value []byte) {
+	d := s.byName[string(dir)]
+	if d == nil {
+		d = &spooledDir{name: string(dir), firstOffset: offset}
+		s.dirs, s.byName[d.name] = append(s.dirs, d), d
+		s.indexBytes += len(dir) + dirCost
+	}
+	if d.buffer == nil {
+		d.buffer = binary.BigEndian.AppendUint64(nil, uint64(d.last.at))
+		d.buffer = binary.BigEndian.AppendUint64(d.buffer, uint64(d.last.size))
+	}
+	d.buffer = append(binary.BigEndian.AppendUint32(d.buffer, uint32(len(value))), value...)
+	s.buffered += lengthBytes + len(value)
+	s.valueBytes += int64(len(value))
+}
+
+func (s *spool) full(size int64) bool { return s.valueBytes >= size || s.indexBytes >= maxIndexBytes }
+
+// spill moves the buffers to the file. It can be repeated after an error.
+func (s *spool) spill() error {
+	for _, d := range s.dirs {
+		if d.buffer == nil {
+			continue
+		}
+		if _, err := s.file.WriteAt(d.buffer, s.end); err != nil {
+			return err
+		}
+		d.last, d.buffer = extent{s.end, int64(len(d.buffer))}, nil
+		s.end += d.last.size
+	}
+	s.buffered = 0
+	return nil
+}
+
+// each calls f with the values of d in order. A value is valid during the call.
+func (s *spool) each(ctx context.Context, d *spooledDir, f func(value []byte) error) error {
+	var chunks []extent
+	for c := d.last; c.size > 0; {
+		var link [linkBytes]byte
+		if _, err := s.file.ReadAt(link[:], c.at); err != nil {
+			return err
+		}
+		chunks = append(chunks, c)
+		c = extent{int64(binary.BigEndian.Uint64(link[:])), int64(binary.BigEndian.Uint64(link[8:]))}
+	}
+	var chunk []byte
+	for _, c := range slices.Backward(chunks) {
+		chunk = slices.Grow(chunk[:0], int(c.size))[:c.size]
+		if _, err := s.file.ReadAt(chunk, c.at); err != nil {
+			return err
+		}
+		if err := eachInChunk(ctx, chunk, f); err != nil {
+			return err
+		}
+	}
+	return eachInChunk(ctx, d.buffer, f)
+}
+
+func eachInChunk(ctx context.Context, chunk []byte, f func(value []byte) error) error {
+	for at := linkBytes; at < len(chunk); {
+		end := at + lengthBytes + int(binary.BigEndian.Uint32(chunk[at:]))
+		if err := f(chunk[at+lengthBytes : end]); err != nil {
+			return err
+		}
+		at = end
+	}
+	return ctx.Err()
+}

@@ -1,0 +1,74 @@
+package filesink
+
+import (
+	"bufio"
+	"bytes"
+	"context"
+	"crypto/rand"
+	"fmt"
+	"io"
+	"strings"
+)
+
+// encoder writes JSON objects in the format of a file.
+type encoder interface {
+	Add(object []byte) error
+	Close() error
+}
+
+// lineEncoder writes JSON Lines.
+type lineEncoder struct{ to *bufio.Writer }
+
+// Add implements encoder. In valid JSON, a line break can only be space between tokens.
+func (e lineEncoder) Add(object []byte) error {
+	rest := object
+	for i := bytes.IndexAny(rest, "\r\n"); i >= 0; i = bytes.IndexAny(rest, "\r\n") {
+		_, _ = e.to.Write(rest[:i]) // WriteByte returns the error too
+		rest = rest[i+1:]
+	}
+	_, _ = e.to.Write(rest)
+	return e.to.WriteByte('\n')
+}
+
+// Close implements encoder.
+func (e lineEncoder) Close() error { return e.to.Flush() }
+
+// encoderFor returns the encoder and the extension of the files in dir.
+func (s *Sink) encoderFor(dir string, to io.Writer) (encoder, string) {
+	switch {
+	case dir == rejectsDir:
+		return lineEncoder{bufio.NewWriter(to)}, "rejected"
+	case s.schema == nil:
+		return lineEncoder{bufio.NewWriter(to)}, s.Target.Format
+	}
+	return s.schema.NewWriter(to), s.Target.Format
+}
+
+// stage encodes the values of one directory, and stores the file for the pending commit.
+func (w *writer) stage(ctx context.Context, d *spooledDir) (staged stagedFile, err error) {
+	select {
+	case w.sink.staging <- struct{}{}:
+		defer func() { <-w.sink.staging }()
+	case <-ctx.Done():
+		return staged, ctx.Err()
+	}
+	f, err := w.sink.tempFile()
+	if err != nil {
+		return staged, err
+	}
+	defer f.Close()
+	e, extension := w.sink.encoderFor(d.name, f)
+	if err := w.spool.each(ctx, d, e.Add); err != nil {
+		return staged, err
+	}
+	if err := e.Close(); err != nil {
+		return staged, err
+	}
+	size, err := f.Seek(0, io.SeekCurrent)
+	if err != nil {
+		return staged, err
+	}
+	staged.Token = strings.ToLower(rand.Text()[:16])
+	staged.Path = fmt.Sprintf("%spart-%d-%012d-%s.%s", d.name, w.next.Partition, d.firstOffset, staged.Token, extension)
+	return staged, w.log.store.Create(ctx, w.log.stagedName(w.pending.Number, staged.Token), f, size)
+}

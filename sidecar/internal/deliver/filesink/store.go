@@ -1,0 +1,41 @@
+package filesink
+
+import (
+	"context"
+	"io"
+	"time"
+
+	"github.com/weirstream/weir/internal/remote/files"
+	"github.com/weirstream/weir/internal/remote/store/s3store"
+)
+
+// minSilence is the least time that an S3 server gets to respond. Some send nothing during a copy.
+const minSilence = time.Minute
+
+// store is the directory or the bucket of a sink. Names are relative paths with slashes. Several
+// goroutines and processes use it at once. A call that has failed may still take effect.
+type store interface {
+	// Create makes a whole, durable file. It returns fs.ErrExist if the name has other content. If the
+	// name has the same content, it returns either that or nil.
+	Create(ctx context.Context, name string, content io.ReaderAt, size int64) error
+	// Open reads a durable file, or returns fs.ErrNotExist.
+	Open(ctx context.Context, name string) (io.ReadCloser, error)
+	// List returns the first names in dir, at most limit, sorted and without dir.
+	List(ctx context.Context, dir string, limit int) ([]string, error)
+	// Move makes a file appear whole under the name to, before it loses the name from. It succeeds if
+	// from does not exist.
+	Move(ctx context.Context, from, to string) error
+	// Remove succeeds if the file does not exist.
+	Remove(ctx context.Context, name string) error
+	Close()
+}
+
+func openStore(ctx context.Context, t *files.Target, server s3store.S3Options) (store, error) {
+	bucket, prefix, ok := t.Bucket()
+	if !ok {
+		return openDir(t.Dir())
+	}
+	o := server
+	o.Bucket, o.Prefix, o.Silence = bucket, prefix, max(o.Silence, minSilence)
+	return s3store.OpenBucket(ctx, o, "files.path", logsDir+"/_probe")
+}

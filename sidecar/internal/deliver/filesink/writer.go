@@ -1,0 +1,182 @@
+package filesink
+
+import (
+	"context"
+	"fmt"
+	"time"
+
+	"github.com/weirstream/weir/record"
+	"github.com/weirstream/weir/sidecar/internal/deliver/destination"
+)
+
+// idleCommit is the time after which an offset is stored although it has passed no value, but only
+// transaction markers or tombstones. Retention would otherwise overtake the stored offset.
+const idleCommit = 10 * time.Minute
+
+// writer writes the files of one Kafka partition.
+type writer struct {
+	sink   *Sink
+	router router
+	log    commitLog
+	// number is that of the last commit, and stored is its position.
+	number int64
+	stored record.Position
+	// next follows the taken records, and durable precedes those in the spool.
+	next, durable record.Position
+	// spool is nil until a record arrives after a roll.
+	spool *spool
+	// due is the time of the next roll.
+	due time.Time
+	// pending is the commit of a roll that has not finished, and created is true once it is in the log.
+	// The writer takes no record meanwhile.
+	pending *commit
+	created bool
+}
+
+// Resume implements destination.Resumer. It finishes the last roll of the previous writer.
+func (w *writer) Resume(ctx context.Context, first record.Position, _ []int64) (record.Position, error) {
+	w.discard()
+	if err := w.sink.open(ctx); err != nil {
+		return first, err
+	}
+	w.log, w.number, w.stored = newLog(w.sink.store, first.Topic, first.Partition), 0, first
+	last, err := w.log.latest(ctx)
+	if last != nil {
+		w.number, w.stored.TopicID, w.stored.Offset, w.stored.LeaderEpoch = last.Number, last.TopicID, last.Offset, last.LeaderEpoch
+		err = w.log.publish(ctx, last)
+	}
+	w.next, w.durable = w.stored, w.stored
+	return w.stored, err
+}
+
+// discard drops the spool and the pending commit.
+func (w *writer) discard() {
+	if w.spool != nil {
+		_ = w.spool.file.Close() // the content is not needed
+	}
+	w.spool, w.pending, w.created, w.due = nil, nil, false, w.sink.now().Add(idleCommit)
+}
+
+func (w *writer) empty() bool { return w.spool == nil || len(w.spool.dirs) == 0 }
+
+// Write implements destination.Writer. All I/O precedes the first record, so that an error leaves
+// the whole batch untaken.
+func (w *writer) Write(_, requests context.Context, b destination.Batch) (done destination.Progress, err error) {
+	if err := w.makeRoom(requests, len(b.Records) > 0); err != nil {
+		return done, err
+	}
+	for ; done.Taken < len(b.Records) && w.spool.buffered < spillBytes && !w.spool.full(w.sink.Target.RollSize); done.Taken++ {
+		r := &b.Records[done.Taken]
+		cause := w.take(r, b.Undecodable[r.Offset])
+		if cause == nil {
+			continue
+		}
+		if !w.sink.Target.Reject {
+			if done.Taken == 0 {
+				return done, w.refuse(requests, cause)
+			}
+			break
+		}
+		w.reject(r, cause)
+		done.Rejected++
+	}
+	if w.next = b.After(done.Taken); w.empty() {
+		w.durable = w.next
+	}
+	done.Cursor = w.durable
+	return done, nil
+}
+
+// makeRoom rolls if that is due. With forRecords, it leaves a spool that can take a record.
+func (w *writer) makeRoom(ctx context.Context, forRecords bool) error {
+	if w.pending != nil || !w.sink.now().Before(w.due) || w.spool != nil && w.spool.full(w.sink.Target.RollSize) {
+		if _, err := w.Flush(ctx); err != nil {
+			return err
+		}
+	}
+	switch {
+	case !forRecords:
+	case w.spool == nil:
+		f, err := w.sink.tempFile()
+		if err != nil {
+			return err
+		}
+		w.spool = &spool{file: f, byName: map[string]*spooledDir{}}
+	case w.spool.buffered >= spillBytes:
+		if err := w.spool.spill(); err != nil {
+			return fmt.Errorf("%w; free space in state.dir, or lower files.roll.size", err)
+		}
+	}
+	return nil
+}
+
+// take adds r to the spool unless it is a tombstone, or returns the reason to refuse it.
+func (w *writer) take(r *record.Record, undecodable error) error {
+	if r.Value == nil {
+		return nil
+	} else if undecodable != nil {
+		return undecodable
+	}
+	dir, object, err := w.router.route(r)
+	if err == nil {
+		w.add(dir, r.Offset, object)
+	}
+	return err
+}
+
+func (w *writer) add(dir []byte, offset int64, object []byte) {
+	if w.empty() {
+		w.due = w.sink.now().Add(w.sink.Target.RollEvery)
+		w.durable.Offset = offset // after an accepted loss, the stored offset may be higher
+	}
+	w.spool.add(dir, offset, object)
+}
+
+func (w *writer) reject(r *record.Record, cause error) {
+	w.add([]byte(rejectsDir), r.Offset, rejection(w.next, r, cause))
+	w.sink.rejecting.Warn(w.sink.Logger, "a refused record goes to "+rejectsDir,
+		"topic", w.next.Topic, "partition", w.next.Partition, "offset", r.Offset, "error", cause)
+}
+
+// refuse writes the records before a refused one, and returns the error for it.
+func (w *writer) refuse(ctx context.Context, cause error) error {
+	if _, err := w.Flush(ctx); err != nil {
+		return err
+	}
+	return &destination.Error{Cause: fmt.Errorf("%w (files.on_refused: reject sets such records aside)", cause), Refused: true}
+}
+
+// Flush implements destination.Flusher.
+func (w *writer) Flush(ctx context.Context) (record.Position, error) {
+	if !w.empty() || w.next.Offset != w.stored.Offset || w.next.TopicID != w.stored.TopicID {
+		if err := w.roll(ctx); err != nil {
+			return w.durable, err
+		}
+		w.number, w.stored, w.durable = w.pending.Number, w.next, w.next
+		w.discard()
+	}
+	return w.durable, nil
+}
+
+// roll stages, commits and publishes the spool. After an error it continues at the failed step.
+func (w *writer) roll(ctx context.Context) error {
+	if w.pending == nil {
+		w.pending = &commit{
+			Version: commitVersion, Number: w.number + 1, TopicID: w.next.TopicID, Offset: w.next.Offset, LeaderEpoch: w.next.LeaderEpoch,
+		}
+	}
+	if c := w.pending; !w.created {
+		for w.spool != nil && len(c.Files) < len(w.spool.dirs) {
+			staged, err := w.stage(ctx, w.spool.dirs[len(c.Files)])
+			if err != nil {
+				return err
+			}
+			c.Files = append(c.Files, staged)
+		}
+		if err := w.log.create(ctx, c); err != nil {
+			return err
+		}
+		w.created = true
+	}
+	return w.log.publish(ctx, w.pending)
+}
