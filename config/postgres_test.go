@@ -88,7 +88,7 @@ func TestMistakesInAPostgresSink(t *testing.T) {
 		`out: {from: in, topic: o, postgres: {table: t, url: "postgres://u:a@HUSH@db"}}`:        "write @ as %40",
 		`out: {from: in, topic: o, postgres: "postgres://u:HUSH@db"}`:                           "sinks.out.postgres",
 		`out: {from: in, topic: o, postgres: {table: t, url:postgres://u:HUSH@db}}`:             "sinks.out.postgres",
-		`out: {from: in, topic: o, postgres: {table: t, password: HUSH}}`:                       "unknown key",
+		`out: {from: in, topic: o, postgres: {table: t, passcode: HUSH}}`:                       "unknown key",
 	} {
 		if got := fmt.Sprint(faults(t, withSinks(sinks))); !strings.Contains(got, want) || strings.Contains(got, "HUSH") {
 			t.Errorf("%s\ngot %s, want %q and no password", sinks, got, want)

@@ -19,6 +19,19 @@ func (u URL) Reveal() string {
 	return u.text()
 }
 
+// With returns u with a further parameter, unless value is empty.
+func (u URL) With(name, value string) URL {
+	if value == "" {
+		return u
+	}
+	text, separator := strings.TrimRight(u.Reveal(), "?&"), "?"
+	if strings.Contains(text, "?") {
+		separator = "&"
+	}
+	text += separator + name + "=" + strings.ReplaceAll(url.QueryEscape(value), "+", "%20")
+	return URL{func() string { return text }}
+}
+
 var (
 	hostAndPort = regexp.MustCompile(`^(\[[^\]]+\]|[^:\[\]\s]*)(:\d{1,5})?$`)
 	sslModes    = []string{"disable", "allow", "prefer", "require", "verify-ca", "verify-full"}

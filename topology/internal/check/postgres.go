@@ -56,6 +56,7 @@ func parsePostgres(c *verb.Compiler, given verb.Arg) *postgres.Target {
 		if t.URL, err = postgres.ParseURL(url.Text); err != nil {
 			c.Errorf(url, "%v", err)
 		}
+		t.URL = t.URL.With("user", given.Get("username").Text).With("password", given.Get("password").Text)
 	}
 	if rejects := given.Get("rejects"); rejects.Given() && t.Rejects == t.Table {
 		c.Errorf(rejects, "names the sink's own table, expected another one")

@@ -10,6 +10,8 @@ func PostgresProperty() verb.Property {
 		Keys: []verb.Property{
 			{Name: "url", Required: true, Changeable: true, Secret: true,
 				Doc: "The URL of the database, `postgres://USER:PASSWORD@HOST:PORT/DATABASE`. Weir never prints or stores it."},
+			{Name: "username", Changeable: true, Secret: true, Doc: "The user, in place of the one in url. It needs no percent-encoding."},
+			{Name: "password", Changeable: true, Secret: true, Doc: "The password, in place of the one in url. It needs no percent-encoding."},
 			{Name: "table", Required: true, Doc: "The table to write, as `TABLE` or `SCHEMA.TABLE`. Case matters."},
 			{Name: "key", Form: verb.Strings,
 				Doc: "The columns that take the record's key. With them the sink upserts and deletes; without them it appends."},
