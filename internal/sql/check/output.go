@@ -79,7 +79,7 @@ func (c *checker) insert(s *syntax.Insert) *Output {
 	case t.Format == connector.Debezium || t.Format == connector.Avro:
 		c.Unsupported(s.Table.Pos, "writing "+t.Format, "use json, or a sink in a pipeline file")
 	case r.Updating && !t.Upsert:
-		c.Errorf(s.Table.Pos, "the rows of the query change, so %s needs 'connector' = 'upsert-kafka' and %s", t.Name, wantedKey(r))
+		c.Errorf(s.Table.Pos, "the rows of the query change, so %s needs %s", t.Name, updatesNeed(t, r))
 	}
 	if len(c.Errors) > earlier {
 		return nil

@@ -70,7 +70,11 @@ func (c *checker) table(def *syntax.CreateTable) *Relation {
 	}
 	c.keyColumns(r, def.PrimaryKey)
 	c.readColumns(r)
-	c.checkRaw(t)
+	if t.Destination == nil {
+		c.checkRaw(t)
+	} else if len(c.Errors) == earlier {
+		c.destinationColumns(t)
+	}
 	if r.Updating {
 		c.uniqueKey(r)
 	}

@@ -33,7 +33,7 @@ type Table struct {
 	Trial string
 	// Topic is empty with a pattern.
 	Topic string
-	// Upsert is true for the connector upsert-kafka.
+	// Upsert is true for the connector upsert-kafka, and for jdbc with a primary key.
 	Upsert bool
 	// Format is empty without options, and KeyFormat if the key has no columns.
 	Format, KeyFormat string
@@ -44,6 +44,8 @@ type Table struct {
 	ISOKey, ISOValue bool
 	// Source and Sink are below the source and the sink, and Job is at the top of the file.
 	Source, Sink, Job []Setting
+	// Destination is nil for a topic.
+	Destination *Destination
 }
 
 // tuning lists the options of a table that are ignored. An entry with a final dot is a prefix.
@@ -65,10 +67,17 @@ func Parse(def *syntax.CreateTable, report *syntax.Report) Table {
 	if name := o.trial(); name != "" {
 		return Table{Trial: name}
 	}
-	t := Table{Upsert: o.require("connector", "kafka", "upsert-kafka") == "upsert-kafka"}
+	name := o.require("connector", "kafka", "upsert-kafka", JDBC, Filesystem)
+	if def.PartitionedBy != nil && name != Filesystem {
+		report.Errorf(def.PartitionedBy[0].Pos, "PARTITIONED BY needs 'connector' = 'filesystem'; for a topic, set 'key.fields'")
+	}
 	if o.failed() {
 		return Table{}
 	}
+	if name == JDBC || name == Filesystem {
+		return parseDestination(name, def, o)
+	}
+	t := Table{Upsert: name == "upsert-kafka"}
 	t.topic(o)
 	t.formats(o)
 	t.start(o)
@@ -83,15 +92,20 @@ func Parse(def *syntax.CreateTable, report *syntax.Report) Table {
 	for _, p := range o.takePrefix("properties.") {
 		t.Job = append(t.Job, Setting{p.Pos, []string{"kafka", "properties", p.Key}, p.Value})
 	}
+	t.ownKeys(o)
+	o.refuseRest()
+	return t
+}
+
+// ownKeys takes the options weir.KEY.
+func (t *Table) ownKeys(o *options) {
 	for _, own := range o.takePrefix("weir.") {
 		s := setting(own, own.Key)
 		if slices.Contains(derivedKeys, s.Path[0]) {
-			report.Errorf(own.Pos, "'weir.%s' follows from the columns and the other options; remove it", own.Key)
+			o.report.Errorf(own.Pos, "'weir.%s' follows from the columns and the other options; remove it", own.Key)
 		}
 		t.Source, t.Sink = append(t.Source, s), append(t.Sink, s)
 	}
-	o.refuseRest()
-	return t
 }
 
 func (t *Table) topic(o *options) {

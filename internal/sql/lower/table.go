@@ -18,6 +18,9 @@ func (l *lowering) source(r *check.Relation) stream {
 	t := r.Table
 	s := l.add(l.sources, l.operators, itemName(r.Name), t.Pos, describe(r.Facts))
 	l.Sources = append(l.Sources, Source{s.key.Value, t, r.Updating && !l.timed[r]})
+	if t.Destination != nil && t.File == "" {
+		l.report.Unsupported(t.Pos, "reading the connector "+t.Destination.Connector, "read a topic, such as one that Debezium writes")
+	}
 	local := l.Local != nil || t.File != ""
 	if local {
 		s.set("topic", s.key.Value)
@@ -107,7 +110,7 @@ func (l *lowering) output(out *check.Output) {
 	l.requireOptions(t)
 	sink := l.add(l.sinks, l.sinks, itemName(t.Name), t.Pos, describe(r.Facts))
 	sink.setFrom(s.names)
-	sink.apply(t.Sink)
+	l.sinkOptions(sink, out)
 	if t.Format == connector.Raw {
 		sink.set("format", "string")
 	}

@@ -34,6 +34,8 @@ type CreateTable struct {
 	Watermark  *Expr
 	TimeColumn Name
 	Options    []Option
+	// PartitionedBy is nil without that clause.
+	PartitionedBy []Name
 }
 
 // ColumnDef declares a column. It has either Type or Computed.

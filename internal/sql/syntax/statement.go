@@ -102,6 +102,12 @@ func (p *parser) createTable() *CreateTable {
 		}
 	}
 	p.comment()
+	if p.accept("PARTITIONED BY") {
+		if !p.is("(") {
+			p.expected("(")
+		}
+		t.PartitionedBy = p.names()
+	}
 	p.refuse(unsupportedInTable)
 	if p.accept("WITH (") && !p.accept(")") {
 		if t.Options = commaList(p, p.option); !p.accept(")") {

@@ -37,7 +37,7 @@ var (
 	unsupportedInTable = []construct{
 		{"AS", "CREATE TABLE AS", "use CREATE TABLE with columns, and INSERT INTO"},
 		{"LIKE", "CREATE TABLE LIKE", "repeat the columns and options"},
-		{"PARTITIONED BY|DISTRIBUTED", "", "the key decides the partition, so set 'key.fields'"},
+		{"DISTRIBUTED", "", "the key decides the partition, so set 'key.fields'"},
 	}
 	unsupportedQueries = []construct{{"VALUES", "", "put the rows into a file or a topic"}}
 	unsupportedInputs  = []construct{

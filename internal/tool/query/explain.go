@@ -44,7 +44,7 @@ var plainKeys = []string{
 	"topic", "topic_pattern", "start", "on_error", "dead_letter", "time", "on_late", "late_topic", "schema", "key_schema",
 	"decimals", "timestamp", "partitioner",
 	"postgres.table", "postgres.key", "postgres.create", "postgres.rejects", "postgres.batch", "postgres.timeout",
-	"files.format", "files.fields", "files.roll", "files.on_refused",
+	"files.path", "files.format", "files.roll.every", "files.roll.size", "files.on_refused",
 }
 
 // mayBeSecret reports false only for the keys that are known to hold no secret.

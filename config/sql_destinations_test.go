@@ -1,0 +1,51 @@
+package config
+
+import (
+	"fmt"
+	"strings"
+	"testing"
+	"time"
+)
+
+const destinationsScript = `SET 'pipeline.name' = 'shop';
+CREATE TABLE t (s STRING, n BIGINT) WITH ('connector' = 'kafka', 'topic' = 't', 'format' = 'json');
+CREATE TABLE db (s STRING, n BIGINT, PRIMARY KEY (s) NOT ENFORCED) WITH ('connector' = 'jdbc', 'topic' = 'own',
+  'url' = 'jdbc:postgresql://127.0.0.1:1/shop', 'table-name' = 'totals', 'username' = 'u', 'password' = 'HUSH &@');
+CREATE TABLE lake (s STRING, n DECIMAL(22, 2)) PARTITIONED BY (s) WITH ('connector' = 'filesystem', 'path' = 's3a://lake/a',
+  'format' = 'parquet', 'sink.rolling-policy.file-size' = '2MB', 'sink.rolling-policy.rollover-interval' = '1 min');
+INSERT INTO db SELECT s, COUNT(*) FROM t GROUP BY s;
+INSERT INTO lake SELECT s, n FROM t;
+INSERT INTO lake SELECT s, -n FROM t;`
+
+func TestAScriptReachesDestinations(t *testing.T) {
+	c, err := Parse("job.sql", []byte(destinationsScript), nil)
+	if err != nil {
+		t.Fatal(err)
+	}
+	sinks := c.Graph.Sinks
+	if db := sinks[0].Postgres; db.URL.Reveal() != "postgresql://127.0.0.1:1/shop?user=u&password=HUSH%20%26%40" ||
+		db.Key[0].Name != "s" || sinks[0].Topic != "own" {
+		t.Errorf("the table is %+v at %s", db, db.URL.Reveal())
+	}
+	if f := sinks[1].Files; f.Path != "s3://lake/a" || f.RollSize != 2<<20 || f.RollEvery != time.Minute || f.PartitionBy[0] != "s" ||
+		f.Fields[1].Type.Precision != 22 || sinks[1].Topic != "shop-lake" || sinks[2].Topic != "shop-lake" {
+		t.Errorf("the files are %+v", f)
+	}
+	for _, c := range [][3]string{
+		{"jdbc:postgresql", "jdbc:mysql", "job.sql:4:3: sinks.db.postgres.url: is not a PostgreSQL URL"},
+		{"'table-name'", "'table'", "such as 'table-name'"},
+		{", PRIMARY KEY (s) NOT ENFORCED", "", "needs 'connector' = 'jdbc' and a PRIMARY KEY"},
+		{"ENFORCED)", "ENFORCED) PARTITIONED BY (s)", "PARTITIONED BY needs"},
+		{"BY (s)", "BY (z)", "column z"},
+		{"(22, 2)", "(22, 2), PRIMARY KEY (s) NOT ENFORCED", "only be appended"},
+		{"'parquet'", "'orc'", "use 'parquet' or 'json'"},
+		{"rolling-policy.file-size", "partition-commit.delay", "committing partitions"},
+		{"-n FROM t", "n FROM lake", "reading the connector filesystem"},
+		{"pipeline.name", "weir.instance", "name it with 'topic'"},
+	} {
+		_, err := Parse("job.sql", []byte(strings.Replace(destinationsScript, c[0], c[1], 1)), nil)
+		if got := fmt.Sprint(err); !strings.Contains(got, c[2]) || strings.Contains(got, "HUSH") {
+			t.Errorf("%q: got %s", c, got)
+		}
+	}
+}

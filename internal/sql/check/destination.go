@@ -1,0 +1,22 @@
+package check
+
+// destinationColumns resolves the names in the Destination of a table, which has its Fields.
+func (c *checker) destinationColumns(t *Table) {
+	var names []string
+	for _, f := range t.Fields {
+		names = append(names, f.Name.Text)
+	}
+	for n, name := range t.Destination.Columns {
+		if i := c.find("column", name, names); i >= 0 {
+			t.Destination.Columns[n].Text = names[i]
+		}
+	}
+}
+
+// updatesNeed returns what t lacks to take the changing rows of r.
+func updatesNeed(t *Table, r *Relation) string {
+	if t.Destination != nil {
+		return "'connector' = 'jdbc' and " + wantedKey(r)
+	}
+	return "'connector' = 'upsert-kafka' and " + wantedKey(r)
+}

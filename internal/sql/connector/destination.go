@@ -1,0 +1,103 @@
+package connector
+
+import (
+	"regexp"
+	"strings"
+
+	"github.com/weirstream/weir/internal/sql/syntax"
+)
+
+// The connectors that can only be written. Their rows pass through a topic as JSON.
+const (
+	JDBC       = "jdbc"
+	Filesystem = "filesystem"
+)
+
+// Destination describes a table with the connector JDBC or Filesystem.
+type Destination struct {
+	Connector string
+	Parquet   bool
+	// Columns are those of PRIMARY KEY or of PARTITIONED BY. Package check gives them their declared case.
+	Columns []syntax.Name
+}
+
+// destinationTuning is like tuning.
+var destinationTuning = []string{
+	"sink.parallelism", "driver", "connection.max-retry-timeout", "sink.max-retries", "sink.buffer-flush.",
+	"sink.rolling-policy.check-interval", "sink.rolling-policy.inactivity-interval", "sink.shuffle-by-partition.enable",
+	"auto-compaction", "compaction.", "parquet.",
+}
+
+func parseDestination(name string, def *syntax.CreateTable, o *options) Table {
+	t := Table{Format: JSON, Destination: &Destination{Connector: name}}
+	t.pass(o, "topic", "topic")
+	if name == JDBC {
+		t.jdbc(def, o)
+	} else {
+		t.filesystem(def, o)
+	}
+	o.ignore(destinationTuning)
+	t.ownKeys(o)
+	o.refuseRest()
+	return t
+}
+
+// pass makes an option, if it is given, a key of the sink.
+func (t *Table) pass(o *options, key, path string) {
+	if option, ok := o.take(key); ok {
+		t.Sink = append(t.Sink, setting(option, path))
+	}
+}
+
+// need takes a required option.
+func (o *options) need(key, example string) syntax.Option {
+	option, ok := o.take(key)
+	if !ok {
+		o.report.Errorf(o.at, "the table needs an option such as '%s' = '%s'", key, example)
+	}
+	return option
+}
+
+func (t *Table) jdbc(def *syntax.CreateTable, o *options) {
+	url := o.need("url", "jdbc:postgresql://HOST:5432/DATABASE")
+	url.Value = strings.TrimPrefix(url.Value, "jdbc:")
+	t.Sink = append(t.Sink, setting(url, "postgres.url"), setting(o.need("table-name", "totals"), "postgres.table"))
+	t.pass(o, "username", "postgres.username")
+	t.pass(o, "password", "postgres.password")
+	t.Upsert, t.Destination.Columns, t.ISOKey, t.ISOValue = def.PrimaryKey != nil, def.PrimaryKey, true, true
+	if t.KeyFormat = JSON; len(def.PrimaryKey) == 1 { // the sink takes a key of one column as text
+		t.KeyFormat = Raw
+	}
+}
+
+// flinkSize matches a size with a unit. Flink's units are powers of 1,024.
+var flinkSize = regexp.MustCompile(`(?i)^\s*(\d+)\s*([kmg])b?\s*$`)
+
+func (t *Table) filesystem(def *syntax.CreateTable, o *options) {
+	path := o.need("path", "s3://BUCKET/PREFIX")
+	if scheme, rest, _ := strings.Cut(path.Value, "://"); scheme == "s3a" || scheme == "s3p" {
+		path.Value = "s3://" + rest
+	} else if strings.HasPrefix(path.Value, "/") {
+		path.Value = "file://" + path.Value
+	}
+	t.Sink = append(t.Sink, setting(path, "files.path"))
+	t.Destination.Columns = def.PartitionedBy
+	if t.Destination.Parquet = o.require("format", "parquet", JSON) == "parquet"; !t.Destination.Parquet {
+		t.Sink = append(t.Sink, Setting{o.at, []string{"files", "format"}, "jsonl"})
+		t.ISOValue = o.choose("json.timestamp-format.standard", "SQL", "ISO-8601") == "ISO-8601"
+	}
+	if every, ok := o.take("sink.rolling-policy.rollover-interval"); ok {
+		every.Value = Duration(every, o.report)
+		t.Sink = append(t.Sink, setting(every, "files.roll.every"))
+	}
+	if size, ok := o.take("sink.rolling-policy.file-size"); ok {
+		size.Value = flinkSize.ReplaceAllString(size.Value, "${1}${2}iB")
+		t.Sink = append(t.Sink, setting(size, "files.roll.size"))
+	}
+	for _, option := range o.takePrefix("sink.partition-commit.") {
+		o.report.Unsupported(option.Pos, "committing partitions", "remove the option; Weir writes to no metastore and no success file")
+	}
+	if def.PrimaryKey != nil {
+		o.report.Errorf(def.PrimaryKey[0].Pos, "files can only be appended to; remove the PRIMARY KEY")
+	}
+}

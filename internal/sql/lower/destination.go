@@ -1,0 +1,64 @@
+package lower
+
+import (
+	"fmt"
+	"slices"
+
+	"go.yaml.in/yaml/v3"
+
+	"github.com/weirstream/weir/internal/sql/check"
+	"github.com/weirstream/weir/internal/sql/connector"
+	"github.com/weirstream/weir/internal/sql/types"
+)
+
+// columnTypes has the types of files.fields. A column of another kind has the type of its expression.
+var columnTypes = map[types.Kind]string{
+	types.Boolean: "bool", types.TinyInt: "int", types.SmallInt: "int", types.Int: "int", types.BigInt: "int",
+	types.Double: "float", types.String: "string", types.Date: "date", types.Timestamp: "local_timestamp",
+	types.TimestampLTZ: "timestamp",
+}
+
+// sinkOptions sets the keys of a sink that follow from the options of its table.
+func (l *lowering) sinkOptions(sink section, out *check.Output) {
+	t := out.Target
+	if t.Destination == nil {
+		sink.apply(t.Sink)
+		return
+	}
+	// Several statements may insert into one table. The first sink reads their topic back.
+	first := l.Outputs[slices.IndexFunc(l.Outputs, func(o *check.Output) bool { return o.Target == t })] == out
+	sink.apply(slices.DeleteFunc(slices.Clone(t.Sink), func(s connector.Setting) bool {
+		return !first && (s.Path[0] == "postgres" || s.Path[0] == "files")
+	}))
+	if job := l.root.index("job"); job >= 0 {
+		sink.setDefault("topic", l.Root.Content[job+1].Value+"-"+itemName(t.Name))
+	} else if sink.index("topic") < 0 {
+		l.report.Errorf(t.Pos, "the rows pass through a topic; name it with 'topic', or SET 'pipeline.name'")
+	}
+	switch {
+	case !first:
+	case t.Destination.Connector == connector.Filesystem:
+		fileColumns(sink.sub("files"), t)
+	case t.Upsert:
+		key := &yaml.Node{Kind: yaml.SequenceNode, Style: yaml.FlowStyle}
+		for _, name := range t.Destination.Columns {
+			key.Content = append(key.Content, scalar(name.Text))
+		}
+		sink.sub("postgres").put("key", key)
+	}
+}
+
+func fileColumns(files section, t *check.Table) {
+	for _, name := range t.Destination.Columns {
+		files.sub("partition_by").at(name.Pos).set(name.Text, fmt.Sprintf("value[%q]", name.Text))
+	}
+	for _, c := range t.Fields {
+		declared := columnTypes[c.Type.Kind]
+		if c.Type.Kind == types.Decimal {
+			declared = fmt.Sprintf("decimal(%d,%d)", c.Type.Precision, c.Type.Scale)
+		}
+		if t.Destination.Parquet && declared != "" {
+			files.sub("fields").at(c.Name.Pos).setDefault(c.Name.Text, declared)
+		}
+	}
+}
