@@ -128,7 +128,7 @@ func (d *document) property(p property, n *yaml.Node, path string) verb.Arg {
 		a.Items = d.keys(n, path, p.Keys)
 	case p.Secret && p.Form == verb.Map:
 		a.Items = d.secrets(n, path)
-	case p.Secret:
+	case p.Secret, destinationPath.MatchString(path):
 		a.Text = d.secret(n, path)
 	case p.Form == verb.Strings:
 		texts, _ := d.texts(n, path)

@@ -35,13 +35,14 @@ func (d *document) secrets(n *yaml.Node, path string) []verb.Arg {
 	return list
 }
 
-var postgresURLPath = regexp.MustCompile(`^sinks\.[^.]+\.postgres\.url$`)
+// destinationPath matches the keys of a destination that only a running job needs.
+var destinationPath = regexp.MustCompile(`^sinks\.[^.]+\.(postgres\.(url|username|password)|files\.path)$`)
 
-// secret reads a single secret value. Only a running job needs the URL of a database.
+// secret reads a single secret value, or one that destinationPath matches.
 func (d *document) secret(n *yaml.Node, path string) string {
 	unresolved := len(d.unresolved)
 	text, _ := d.secretText(n, path)
-	if len(d.unresolved) > unresolved && postgresURLPath.MatchString(path) {
+	if len(d.unresolved) > unresolved && destinationPath.MatchString(path) {
 		d.unsetSecrets = append(d.unsetSecrets, path)
 	}
 	return text

@@ -15,6 +15,7 @@ import (
 	"github.com/weirstream/weir/record"
 	"github.com/weirstream/weir/topology/expression"
 	"github.com/weirstream/weir/topology/format"
+	"github.com/weirstream/weir/topology/internal/args"
 	"github.com/weirstream/weir/topology/internal/dag"
 	"github.com/weirstream/weir/topology/internal/schemas"
 	"github.com/weirstream/weir/topology/verb"
@@ -37,7 +38,9 @@ func (c *compilation) filesTarget(path string, given verb.Arg, sink *dag.SinkNod
 	if !given.Given() {
 		return nil
 	}
-	compiler, given := c.beginDestination(path, given, dag.FilesProperty(), sink)
+	property := dag.FilesProperty()
+	args.Property(property.Keys, "path").Required = !c.spec.SkipSecrets
+	compiler, given := c.beginDestination(path, given, property, sink)
 	t := &files.Target{
 		Path: given.Get("path").Text, Format: cmp.Or(given.Get("format").Text, files.Parquet),
 		Reject: given.Get("on_refused").Text == "reject",
@@ -50,9 +53,9 @@ func (c *compilation) filesTarget(path string, given verb.Arg, sink *dag.SinkNod
 	if !valid {
 		return t
 	}
-	fields, open := c.readBackFields(sink)
+	fields, _ := c.readBackFields(sink)
 	value := &schema.Type{Kind: schema.Record, Fields: fields}
-	c.partitionBy(compiler, given.Get("partition_by"), t, sink.Topic, value, open || sink.Encoding.HasSchema())
+	c.partitionBy(compiler, given.Get("partition_by"), t, sink.Topic, value)
 	if t.Format == files.Parquet {
 		c.parquetColumns(compiler, given.Get("fields"), t, sink, value)
 	} else if a := given.Get("fields"); a.Given() {
@@ -130,7 +133,7 @@ func parquetType(t, static *schema.Type) *schema.Type {
 }
 
 // partitionBy compiles the expressions of the directories. They see the records of the sink's topic.
-func (c *compilation) partitionBy(compiler *verb.Compiler, given verb.Arg, t *files.Target, topic string, value *schema.Type, open bool) {
+func (c *compilation) partitionBy(compiler *verb.Compiler, given verb.Arg, t *files.Target, topic string, value *schema.Type) {
 	shape := format.Shape{Format: format.JSON}
 	schemas.Declare(&shape, value)
 	scope := expression.NewScope(shape)
@@ -142,11 +145,6 @@ func (c *compilation) partitionBy(compiler *verb.Compiler, given verb.Arg, t *fi
 		p := c.compile(a.Path, scope, a.Text)
 		if p == nil {
 			return
-		}
-		for _, input := range p.Inputs() {
-			if field, ok := expression.FieldOf(input); ok && !open && value.Field(field) == nil {
-				compiler.Errorf(a, "the values in the sink's topic have no field %s; add it with a map, or use key for the record's key", field)
-			}
 		}
 		t.PartitionBy, programs = append(t.PartitionBy, a.Name), append(programs, p)
 	}
