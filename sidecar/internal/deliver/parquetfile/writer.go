@@ -31,7 +31,7 @@ func (s *Schema) NewWriter(to io.Writer) *Writer {
 	return &Writer{
 		shredder: shredder{schema: s, columns: make([][]parquet.Value, s.root.end)},
 		file: parquet.NewGenericWriter[any](to, s.file, parquet.Compression(&parquet.Snappy), parquet.DataPageVersion(1),
-			parquet.DefaultEncodingFor(parquet.ByteArray, &parquet.Plain),
+			parquet.DefaultEncodingFor(parquet.ByteArray, &parquet.Plain), parquet.DataPageStatistics(false),
 			parquet.PageBufferSize(min(max(pagesBytes/s.root.end, minPage), maxPage))),
 	}
 }
