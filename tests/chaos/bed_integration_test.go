@@ -96,6 +96,8 @@ type pipeline struct {
 	Deliver string
 	// Postgres is the URL of the database that gets the totals of users and pages, or "".
 	Postgres string
+	// Lake is the URL of the S3 server that gets the valid views as Parquet files, or "".
+	Lake string
 }
 
 // newBed starts a job and its load, and waits for the first commit.

@@ -18,6 +18,9 @@ checkpoint:
 {{- else}}
   store: file://{{.Dir}}/checkpoints
 {{- end}}
+{{- if .Lake}}
+  s3: {endpoint: "{{.Lake}}", access_key: weir-tests, secret_key: not-a-secret}
+{{- end}}
 
 state:
   dir: {{.Dir}}/state
@@ -67,7 +70,8 @@ sinks:
   user_totals: {from: {{if .Text}}totals{{else}}per_user{{end}}, topic: {{.Topics.ByUser}}, format: json{{if .Deliver}}, deliver: {url: "{{.Deliver}}"}{{end}}
     {{- if .Postgres}}, postgres: {url: "{{.Postgres}}", table: users, key: [name], create: true}{{end}}}
 {{- if .Topics.Passed}}
-  valid_views: {from: valid, topic: {{.Topics.Passed}}, format: json}
+  valid_views: {from: valid, topic: {{.Topics.Passed}}, format: json
+    {{- if .Lake}}, files: {path: "s3://weir/views", fields: {id: string}, partition_by: {third: '"../" + string(offset % 3)'}, roll: {every: 1s}}{{end}}}
 {{- end}}
 {{- if .Topics.ByPage}}
   page_totals: {from: per_page, topic: {{.Topics.ByPage}}, format: json{{if .Postgres}}, postgres: {url: "{{.Postgres}}", table: pages}{{end}}}

@@ -3,6 +3,7 @@
 package chaos
 
 import (
+	"context"
 	"encoding/json"
 	"fmt"
 	"maps"
@@ -12,17 +13,20 @@ import (
 
 	"github.com/weirstream/weir/admin"
 	"github.com/weirstream/weir/internal/testhook/testrun"
+	"github.com/weirstream/weir/tests/duckdbtest"
 	"github.com/weirstream/weir/tests/postgrestest"
+	"github.com/weirstream/weir/tests/s3test"
 )
 
 // TestPostgresSurvivesFaults appends the totals of pages to one table, and upserts those of users
-// into another. The short form has each fault once, and the long form 17 times.
+// into another. The same job writes the valid views to Parquet files in S3. The short form has each
+// fault once, and the long form 17 times.
 func TestPostgresSurvivesFaults(t *testing.T) {
 	t.Parallel()
 	db := postgrestest.Start(t)
 	db.Query("CREATE TABLE pages (views bigint, time numeric, last jsonb)")
-	proxy := db.Proxied()
-	b := newBed(t, testrun.Number(t, "SEED", 1), several(t, 3), func(p *pipeline) { p.Postgres, p.Rate = proxy.URL(), 200 })
+	proxy, lake := db.Proxied(), s3test.Start(t)
+	b := newBed(t, testrun.Number(t, "SEED", 1), several(t, 3), func(p *pipeline) { p.Postgres, p.Lake, p.Rate = proxy.URL(), lake.URL, 200 })
 	faults := []fault{
 		{"coordinator killed", 1, func(b *bed) { b.restart(b.early(admin.RoleCoordinator)) }},
 		{"worker killed", 1, func(b *bed) { b.restart(b.early(admin.RoleWorker)) }},
@@ -48,7 +52,27 @@ func TestPostgresSurvivesFaults(t *testing.T) {
 	_, final := b.totalRows(b.Topics.ByUser)
 	db.Await("SELECT views, time, last FROM pages", appended...)
 	db.Await("SELECT name, views, time, last FROM users", final...)
-	t.Logf("%d faults, %d rows appended, %d keys upserted", len(faults), len(appended), len(final))
+	archived := b.awaitArchived(lake.Dir + "/views")
+	t.Logf("%d faults, %d rows appended, %d keys upserted, %d records in files", len(faults), len(appended), len(final), archived)
+}
+
+// awaitArchived waits until DuckDB finds each valid view once, in its directory. It returns their number.
+func (b *bed) awaitArchived(dir string) int {
+	var want []string
+	for _, r := range b.kafka.ReadCommitted(b.Topics.Passed) {
+		var view struct{ ID string }
+		b.must(json.Unmarshal(r.Value, &view))
+		want = append(want, fmt.Sprintf("%s|../%d", view.ID, r.Offset%3))
+	}
+	slices.Sort(want)
+	b.kafka.Until("each record in one file", func(context.Context) error {
+		got := duckdbtest.Query(b.t, "SELECT id, third FROM '"+dir+"/*/*.parquet'")
+		if slices.Sort(got); !slices.Equal(got, want) {
+			return fmt.Errorf("the files have %d rows, %d of them distinct, for %d records", len(got), len(slices.Compact(got)), len(want))
+		}
+		return nil
+	})
+	return len(want)
 }
 
 // totalRows returns a row for each committed total of a topic, and the last row of each key.
