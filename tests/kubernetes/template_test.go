@@ -39,6 +39,8 @@ func TestTheChartRefusesLiteralSecrets(t *testing.T) {
 		deliver(`headers: {Authorization:Bearer HUSH}`),
 		`sinks: {out: {postgres: {url: "postgres://weir:HUSH@db/shop"}}}`,
 		`sinks: {out: {postgres: {url: "postgres://weir@db/shop?password=HUSH"}}}`,
+		`sinks: {out: {postgres: {url: "postgres://weir@db/shop", password: HUSH}}}`,
+		`sinks: {out: {destination: {name: a, options: {token: HUSH}}}}`,
 		deliver(`url: "http://${USER}:HUSH@shop/"`),
 		deliver(`url: "http://shop/?a=${A}&api_key=HUSH"`),
 	}

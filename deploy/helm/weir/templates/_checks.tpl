@@ -147,7 +147,7 @@ Names such as X-Routing-Key, author or X-Auth-Method only resemble those of cred
   {{- end }}
 {{- end }}
 {{- $pipeline := fromYaml .Values.pipeline }}
-{{- range $verb, $section := dict "call" "operators" "deliver" "sinks" "postgres" "sinks" }}
+{{- range $verb, $section := dict "call" "operators" "deliver" "sinks" "postgres" "sinks" "destination" "sinks" }}
   {{- if kindIs "map" (get $pipeline $section) }}
     {{- range $name, $node := get $pipeline $section }}
       {{- if and (kindIs "map" $node) (kindIs "map" (get $node $verb)) }}
@@ -167,6 +167,16 @@ Names such as X-Routing-Key, author or X-Auth-Method only resemble those of cred
     {{- $text := toString $value }}
     {{- if and (include "weir.isCredential" (list $name $text)) (include "weir.isLiteral" $text) }}
       {{- fail (printf "%s.headers.%s would be stored in a ConfigMap: use header_files with secretFiles, or ${NAME} with env" $path (regexFind `^[\w-]*` $name)) }}
+    {{- end }}
+  {{- end }}
+{{- end }}
+{{- if and $service.password (include "weir.isLiteral" (toString $service.password)) }}
+  {{- fail (printf "%s.password would be stored in a ConfigMap: use ${NAME} with env" $path) }}
+{{- end }}
+{{- if kindIs "map" $service.options }}
+  {{- range $name, $value := $service.options }}
+    {{- if and (include "weir.isCredential" (list $name (toString $value))) (include "weir.isLiteral" (toString $value)) }}
+      {{- fail (printf "a credential in %s.options would be stored in a ConfigMap: use ${NAME} with env" $path) }}
     {{- end }}
   {{- end }}
 {{- end }}
