@@ -76,6 +76,9 @@ func TestDiagnosis(t *testing.T) {
 		{"a lag with fetched records", changes{lagging, func(s *Status) { s.Subtasks[0].Prefetch.Full = true }}, Degraded, "", "Source in lags by 5000"},
 		{"a lag of a moment", changes{lagging, func(s *Status) { s.Loads[in].OutPerSecond = 1e5 }}, Healthy, "", "No bottleneck"},
 		{"slow delivery", changes{func(s *Status) { s.Deliveries = []Delivery{{Sink: "good", Lag: 9000}} }}, Degraded, "sink/good", "9000 offsets behind"},
+		{"slow files", changes{func(s *Status) {
+			s.Deliveries = []Delivery{{Sink: "good", Destination: "files", Lag: 59000, Buffered: 50000}}
+		}}, Degraded, "sink/good", "storage is 9000 offsets behind"},
 		{"blocked delivery", changes{func(s *Status) { s.Deliveries = []Delivery{{Sink: "bad", Error: "status 500"}} }}, Blocked, "sink/bad", "status 500"},
 		{"several blocked partitions", changes{func(s *Status) {
 			s.Deliveries = []Delivery{{Sink: "bad", Error: "status 500"}, {Sink: "bad", Partition: 1}, {Sink: "bad", Partition: 2, Error: "status 500"}}

@@ -22,7 +22,7 @@ declare namespace Weir {
     operators?: Step[];
     clocks?: Clock[];
     services?: Service[];
-    deliveries?: { sink: string; partition: number; lag: number; rejected?: number; error?: string }[];
+    deliveries?: { sink: string; partition: number; lag: number; buffered?: number; rejected?: number; error?: string }[];
     warnings?: string[];
     notices?: Notice[];
     failures: { time: string; attempt: number; cause: string; error: string }[];

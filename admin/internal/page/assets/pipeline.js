@@ -86,8 +86,10 @@ function deliveryFacts(s, n) {
   const partitions = (s.deliveries ?? []).filter((d) => n.kind === "sink" && d.sink === n.name);
   if (partitions.length === 0) return [];
   const rejected = sum(partitions.map((d) => d.rejected ?? 0));
+  const buffered = sum(partitions.map((d) => d.buffered ?? 0));
   return [
     ["Not delivered", count(sum(partitions.map((d) => d.lag)), "offset")],
+    ["Waiting for the next files", buffered && count(buffered, "offset")],
     ["Rejected", rejected && count(rejected, "record")],
   ];
 }
