@@ -1,6 +1,9 @@
 package filesink
 
-import "fmt"
+import (
+	"bytes"
+	"fmt"
+)
 
 const (
 	// nullValue is Hive's name for a partition value that is null or empty.
@@ -17,8 +20,9 @@ func appendLevel(dir []byte, name string, value []byte) ([]byte, error) {
 	if len(value) == 0 {
 		out = append(out, nullValue...)
 	}
-	for _, c := range value[:min(len(value), maxLevelBytes)] {
-		if isPlain(c) {
+	readAsNull := string(value) == nullValue || bytes.EqualFold(value, []byte("null"))
+	for i, c := range value[:min(len(value), maxLevelBytes)] {
+		if isPlain(c) && (i > 0 || !readAsNull) {
 			out = append(out, c)
 		} else {
 			out = fmt.Appendf(out, "%%%02X", c)

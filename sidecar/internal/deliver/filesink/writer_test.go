@@ -193,7 +193,7 @@ func TestAStoredCommitIsPublished(t *testing.T) {
 }
 
 func FuzzAValueStaysOneName(f *testing.F) {
-	for _, seed := range []string{"../x", "..", "a=b%2F", "\x00\\ é+*"} {
+	for _, seed := range []string{"../x", "..", "Null", nullValue, "a=b%2F", "\x00\\ é+*"} {
 		f.Add(seed)
 	}
 	f.Fuzz(func(t *testing.T, value string) {
@@ -202,7 +202,7 @@ func FuzzAValueStaysOneName(f *testing.F) {
 			return
 		}
 		name := string(dir[len("k=") : len(dir)-1])
-		if back, _ := url.QueryUnescape(name); back != value || strings.ContainsAny(name, "/\\=\x00") {
+		if back, _ := url.QueryUnescape(name); back != value || name == nullValue || name == "Null" || strings.ContainsAny(name, "/\\=\x00") {
 			t.Errorf("%q becomes %q", value, dir)
 		}
 	})
