@@ -33,9 +33,6 @@ const plainVersion = 3
 // ErrVersion means that a manifest was written by another version of Weir than this one knows.
 var ErrVersion = errors.New("unknown version: use the version of Weir that wrote it")
 
-// maxManifest bounds a manifest in bytes: state of back end memory lies inside, 5 MiB a subtask.
-const maxManifest = 1 << 30
-
 // Manifest says what a checkpoint consists of. On disk it is JSON with its own digest around it:
 //
 //	{"version":3,"blake3":"<of the manifest's bytes>","manifest":{…}}
@@ -113,8 +110,14 @@ type envelope struct {
 	Manifest json.RawMessage `json:"manifest"`
 }
 
-// Encode returns the manifest as it is stored, or every fault of it.
-func (m *Manifest) Encode() ([]byte, error) {
+// Encode returns the manifest as it is stored, or every fault of it. A manifest of more than 1 GiB
+// fails with ErrTooLarge.
+func (m *Manifest) Encode() ([]byte, error) { return m.encode(maxManifest) }
+
+func (m *Manifest) encode(limit int64) ([]byte, error) {
+	if err := m.checkSize(m.inlineBytes(), limit); err != nil { // encoding it would take gigabytes
+		return nil, err
+	}
 	if err := m.Validate(); err != nil {
 		return nil, err
 	}
@@ -122,7 +125,11 @@ func (m *Manifest) Encode() ([]byte, error) {
 	if err != nil {
 		return nil, err
 	}
-	return fmt.Appendf(nil, "{\"version\":%d,\"blake3\":\"%s\",\"manifest\":%s}\n", m.version(), digest.Of(body), body), nil
+	content := fmt.Appendf(nil, "{\"version\":%d,\"blake3\":\"%s\",\"manifest\":%s}\n", m.version(), digest.Of(body), body)
+	if err := m.checkSize(int64(len(content)), limit); err != nil {
+		return nil, err
+	}
+	return content, nil
 }
 
 // Decode reads what Encode wrote, and nothing else.

@@ -45,7 +45,7 @@ func (e *StoreError) Unwrap() error { return e.Last }
 func (e *StoreError) Final() bool {
 	var s3 *checkpoint.S3Error
 	return errors.As(e.Last, &s3) && s3.Refused || errors.Is(e.Last, fs.ErrPermission) || errors.Is(e.Last, checkpoint.ErrSync) || errors.Is(e.Last, statestore.ErrSync) ||
-		errors.Is(e.Last, statestore.ErrInlineLimit)
+		errors.Is(e.Last, statestore.ErrInlineLimit) || errors.Is(e.Last, checkpoint.ErrTooLarge)
 }
 
 // storeHint is what a person can do about an error of the store, where there is something.
