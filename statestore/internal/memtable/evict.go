@@ -93,9 +93,11 @@ func (c *Cache) advance() (*Table, *shard) {
 
 func (c *Cache) rebuild(t *Table, sh *shard, keep keeper) error {
 	before := sh.bytes()
-	if err := sh.rebuild(c.generation, t.hash, t.expired, keep); err != nil {
+	trimmed, err := sh.rebuild(c.generation, t.hash, t.expired, keep)
+	if err != nil {
 		return err
 	}
+	c.dirtyBytes -= trimmed
 	c.bytes += sh.bytes() - before
 	return nil
 }

@@ -131,16 +131,24 @@ type keeper func(slot uint64, e entry, exists bool) bool
 
 // rebuild copies what is kept into a new arena and a new index; snapshots go on reading the old ones. The entries of the
 // current generation are always kept, in their order, the others as keep says. What has expired is as good as deleted.
-func (s *shard) rebuild(generation uint32, hash func([]byte) uint32, expired int64, keep keeper) error {
+//
+// A value that outgrows its entry moves to the end of the dirty list. Only the last quarter of that
+// list keeps its spare capacity, and trimmed is the number of bytes that the rest has lost.
+func (s *shard) rebuild(generation uint32, hash func([]byte) uint32, expired int64, keep keeper) (trimmed int, err error) {
 	fresh := shard{index: newIndex(indexFor(s.used)), spare: s.spare, changed: s.changed, hasCold: s.hasCold}
-	for _, ref := range s.dirty {
+	for i, ref := range s.dirty {
 		e := s.arena.entry(ref)
 		if e.dead() {
 			continue
 		}
-		to, err := fresh.adopt(hash(e.key()), e, e.room(), !e.tombstone())
+		room := e.room()
+		if i < len(s.dirty)/4*3 {
+			room = len(e.value())
+			trimmed += e.size() - entrySize(len(e.key()), room)
+		}
+		to, err := fresh.adopt(hash(e.key()), e, room, !e.tombstone())
 		if err != nil {
-			return err
+			return 0, err
 		}
 		fresh.dirty = append(fresh.dirty, to)
 	}
@@ -157,13 +165,13 @@ func (s *shard) rebuild(generation uint32, hash func([]byte) uint32, expired int
 			continue
 		}
 		if _, err := fresh.adopt(slotHash(slot), e, len(e.value()), exists); err != nil {
-			return err
+			return 0, err
 		}
 	}
 	fresh.incomplete = s.incomplete // keep may have set it
 	fresh.rebuildAt = fresh.arena.size + fresh.arena.size/4
 	*s = fresh // no snapshot has anything of the new arena: frozen is 0
-	return nil
+	return trimmed, nil
 }
 
 // prefetchSlot asks for the entry at a place, if there is one; see prefetch.go.

@@ -7,14 +7,15 @@ import (
 	"github.com/weirstream/weir/statestore/internal/layout"
 )
 
-// maxSpare bounds the spare capacity that Splice gives to a value.
-const maxSpare = 1536
+// Splice gives a value at most one part in spareShare as spare capacity, and at most maxSpare bytes.
+const spareShare, maxSpare = 3, 1024
 
 // Splice replaces the bytes [from, to) of an existing value with a copy of insert, which must not be
 // memory of the table. It works in place unless a snapshot reads the value or its entry is too small.
 //
-// A value that grows after another change in the same generation gets spare capacity. That capacity
-// counts as memory of the cache, and a rebuild in a later generation removes it.
+// A value that grows after another change in the same generation gets spare capacity, unless one
+// more such change would exceed its share. That capacity counts as memory of the cache, and a rebuild
+// removes it unless the value has moved recently.
 func (t *Table) Splice(group record.KeyGroup, key []byte, from, to int, insert []byte) error {
 	s, err := t.writable(group)
 	if err != nil {
@@ -42,8 +43,8 @@ func (t *Table) Splice(group record.KeyGroup, key []byte, from, to int, insert [
 		t.markDirty(s, ref, e)
 	} else {
 		room := size
-		if e.generation() == t.cache.generation {
-			room += max(0, min(size/2, maxSpare, layout.MaxEntry-len(key)-size))
+		if e.generation() == t.cache.generation && spareShare*(size-len(old)) <= size {
+			room += max(0, min(size/spareShare, maxSpare, layout.MaxEntry-len(key)-size))
 		}
 		// update would ask mayChange again, and clear old if the snapshot has ended in between.
 		if e, err = t.relocate(s, place, hash, room, free); err != nil {

@@ -59,3 +59,24 @@ func TestSpliceKeepsTheValueWhenASnapshotEndsMeanwhile(t *testing.T) {
 		}
 	}
 }
+
+func TestValuesThatHaveStoppedGrowingKeepLittleSpareCapacity(t *testing.T) {
+	const keys, size = 100, 1000
+	for _, tc := range []struct{ part, percent int }{{size / 2, 0}, {size / 10, 10}} {
+		c := New(Config{Groups: 1, Owned: func(record.KeyGroup) bool { return true }})
+		table := c.addTable("t")
+		var err error
+		for key := range byte(keys) {
+			err = errors.Join(err, table.Put(0, []byte{key}, make([]byte, size-tc.part)),
+				table.Splice(0, []byte{key}, 0, 0, make([]byte, tc.part)))
+		}
+		s, sum := table.shards[0], 0
+		err = errors.Join(err, c.rebuild(table, s, keepAll(s, 0)))
+		for _, ref := range s.dirty {
+			sum += s.arena.entry(ref).size()
+		}
+		if most := keys * entrySize(1, size) * (100 + tc.percent) / 100; err != nil || sum > most || c.dirtyBytes != sum {
+			t.Errorf("parts of %d: %d bytes count as %d, want at most %d, error %v", tc.part, sum, c.dirtyBytes, most, err)
+		}
+	}
+}
