@@ -77,6 +77,9 @@ func (b *Batch) Alloc(n int) []byte {
 	return b.chunks[last][at : at+n : at+n]
 }
 
+// Adopt makes b the owner of memory to which its records may refer. Reset gives that memory to others.
+func (b *Batch) Adopt(memory []byte) { b.chunks = append(b.chunks, memory[:cap(memory)]) }
+
 // Overhead is the memory that so many records and headers take beside their keys and values, in bytes.
 func Overhead(records, headers int) int {
 	return records*int(unsafe.Sizeof(Record{})) + headers*int(unsafe.Sizeof(Header{}))

@@ -4,10 +4,14 @@ import (
 	"encoding/binary"
 
 	"github.com/weirstream/weir/internal/base/prefetch"
+	"github.com/weirstream/weir/internal/base/reuse"
 )
 
 // chunkBytes is the size of a chunk. A larger item has a chunk of its own.
 const chunkBytes = 32 << 10
+
+// maxRetired bounds the chunks that await their reuse. Further ones go to the garbage collector.
+const maxRetired = 32
 
 // headerBytes precede each item in a chunk: the lengths of its sort key and its value.
 const headerBytes = 8
@@ -18,12 +22,14 @@ type place struct {
 }
 
 // arena holds the bytes of items in chunks, so that the garbage collector sees one pointer for many
-// items. It never writes to the same memory twice, so the bytes of a released item stay valid.
+// items. The bytes of a released item stay valid until its chunk is taken from retired.
 type arena struct {
 	chunks []chunk
 	// unused lists the empty places in chunks. open is the chunk that takes new items.
 	unused []int32
 	open   int32
+	// retired holds up to maxRetired chunks whose items have all left.
+	retired [][]byte
 	// live is the size of the items, and held that of the chunks.
 	live, held int64
 }
@@ -57,12 +63,15 @@ func (a *arena) openChunk(size int) {
 	} else {
 		a.open, a.chunks = int32(len(a.chunks)), append(a.chunks, chunk{})
 	}
-	a.chunks[a.open].bytes = make([]byte, 0, size)
-	a.held += int64(size)
+	a.chunks[a.open].bytes = reuse.Take(size)[:0]
+	a.held += int64(cap(a.chunks[a.open].bytes))
 }
 
 func (a *arena) drop(i int32) {
 	a.held -= int64(cap(a.chunks[i].bytes))
+	if b := a.chunks[i].bytes; cap(b) == chunkBytes && len(a.retired) < maxRetired {
+		a.retired = append(a.retired, b)
+	}
 	a.chunks[i], a.unused = chunk{}, append(a.unused, i)
 }
 
@@ -73,11 +82,12 @@ func (a *arena) get(at place) (sort, value []byte) {
 	return b[headerBytes:middle:middle], b[middle:end:end]
 }
 
-// prefetch has the processor load the first two cache lines of an item.
+// prefetch has the processor load the first three cache lines of an item.
 func (a *arena) prefetch(at place) {
 	b := a.chunks[at.chunk].bytes[at.offset:]
 	prefetch.At(&b[0])
 	prefetch.At(&b[min(64, len(b)-1)])
+	prefetch.At(&b[min(128, len(b)-1)])
 }
 
 // release removes an item and returns its bytes.

@@ -210,7 +210,7 @@ func (q *Queue) storedIsNext() bool {
 }
 
 // Pop removes the first item of a queue that is not empty. The pointer is valid until the next Pop.
-// The bytes of the item are never reused.
+// The bytes of the item are valid until Recycle.
 func (q *Queue) Pop() (*Item, error) {
 	if err := q.loadFirst(); err != nil {
 		return nil, err
@@ -220,6 +220,17 @@ func (q *Queue) Pop() (*Item, error) {
 		q.bytes -= q.popped.size()
 	}
 	return &q.popped, nil
+}
+
+// Recycle gives the memory of the items that have left to b. Their bytes are valid until b is reset.
+func (q *Queue) Recycle(b *record.Batch) {
+	for _, a := range [...]*arena{&q.memory.arena, &q.heads.arena} {
+		for _, chunk := range a.retired {
+			b.Adopt(chunk)
+		}
+		clear(a.retired)
+		a.retired = a.retired[:0]
+	}
 }
 
 // Flush moves all items to the state. It must be called before the state is frozen.
