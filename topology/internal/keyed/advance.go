@@ -30,6 +30,11 @@ func (o *Operator) Advance(w record.Watermark, b *record.Batch) (p verb.Progress
 		err = o.ring(b, w, &p)
 	}
 	b.Records, o.out = o.out, spare
+	if p.Fired > 0 { // the caller then resets b, once it has passed the results on
+		if o.queue.Recycle(b); o.alarms != nil {
+			o.alarms.Recycle(b)
+		}
+	}
 	p.Watermark = record.Watermark{Time: w.Time, Loading: w.Loading || p.More, Greatest: w.Greatest}
 	if next := o.queue.Next(); o.ctx.Timed || next == record.Beginning || p.More {
 		p.Watermark.Time = min(w.Time, next)
@@ -126,7 +131,7 @@ func (o *Operator) handle(stored []byte, at int64) (err error) {
 	if len(c.order) <= sequenceSize {
 		return step.Fatal(errCorrupt)
 	}
-	if o.stored, err = ReadRecord(stored, o.ctx.Sources); err != nil {
+	if err := readRecord(&o.stored, stored, o.ctx.Sources); err != nil {
 		return err
 	}
 	o.stored.Key, o.stored.Group = c.Key, c.Group

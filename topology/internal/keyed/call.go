@@ -2,6 +2,7 @@ package keyed
 
 import (
 	"bytes"
+	"slices"
 	"time"
 
 	"github.com/weirstream/weir/record"
@@ -42,16 +43,18 @@ func (c *Call) Blank() record.Record {
 // Emit adds a result with the key of the call. The value must stay valid as long as Batch does; see
 // format.Copy. The result is due at its timestamp, or at c.Time if that is later.
 func (c *Call) Emit(value []byte, timestamp int64) {
-	r := c.Blank()
-	if c.cause != nil {
-		r = *c.cause
+	like := c.cause
+	if like == nil {
+		blank := c.Blank()
+		like = &blank
 	}
-	r.Value, r.Timestamp = value, timestamp
-	c.EmitRecord(r)
+	c.emit(like, value, timestamp, max(timestamp, c.Time))
 }
 
 // EmitRecord is Emit for a whole record. A record with another key needs Group set to record.NoGroup.
-func (c *Call) EmitRecord(r record.Record) { c.emit(r, max(r.Timestamp, c.Time)) }
+func (c *Call) EmitRecord(r record.Record) {
+	c.emit(&r, r.Value, r.Timestamp, max(r.Timestamp, c.Time))
+}
 
 // EmitTo is EmitRecord for an operator with verb.Compiled.Branches.
 func (c *Call) EmitTo(side uint8, r record.Record) {
@@ -70,22 +73,29 @@ func (c *Call) Ended() (greatest int64, ended bool) {
 func (c *Call) Estimate() int64 { return min(c.op.watermark.Time, c.op.newest) }
 
 // Pass emits the record of the call with another value, and with its own due time.
-func (c *Call) Pass(value []byte) {
-	r := *c.cause
-	r.Value = value
-	c.emit(r, r.Due())
-}
+func (c *Call) Pass(value []byte) { c.emit(c.cause, value, c.cause.Timestamp, c.cause.Due()) }
 
-func (c *Call) emit(r record.Record, due int64) {
+// emit adds a result that has its other fields from like. It sets the fields one by one, because a
+// copy of a whole record stalls the processor if a field has just been written.
+func (c *Call) emit(like *record.Record, value []byte, timestamp, due int64) {
 	o := c.op
-	r.Side, r.Stamp = 0, nil
+	var stamp *record.Stamp
 	if o.ctx.Stamps {
-		r.Stamp = o.stamps.New(due, c.resultOrigin())
-	} else if o.ctx.Timed && due > r.Timestamp { // the verb behind an order stage may read the due time
-		r.Stamp = o.stamps.New(due, nil)
+		stamp = o.stamps.New(due, c.resultOrigin())
+	} else if o.ctx.Timed && due > timestamp { // the verb behind an order stage may read the due time
+		stamp = o.stamps.New(due, nil)
 	}
 	c.emitted++
-	o.out, o.outBytes = append(o.out, r), o.outBytes+len(r.Key)+len(r.Value)
+	o.outBytes += len(like.Key) + len(value)
+	n := len(o.out)
+	if n == cap(o.out) {
+		o.out = slices.Grow(o.out, max(n, 1))
+	}
+	o.out = o.out[:n+1]
+	r := &o.out[n]
+	r.Key, r.Value, r.Headers, r.Stamp = like.Key, value, like.Headers, stamp
+	r.Timestamp, r.Offset, r.Partition = timestamp, like.Offset, like.Partition
+	r.Source, r.Group, r.Side = like.Source, like.Group, 0
 }
 
 // SetTimer asks for a call of Handler.Timer once the watermark is beyond at. That call follows the

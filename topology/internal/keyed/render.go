@@ -55,7 +55,7 @@ func renderRecord(stored []byte, inputs []Input) ([]byte, error) {
 	}
 	text := appendTime(append(appendTime([]byte(`{"due":`), r.Due()), `,"time":`...), r.Timestamp)
 	d := reader{rest: stored}
-	if source, _ := d.source(); len(source) > 0 {
+	if source := d.source(); len(source) > 0 {
 		text = lazyjson.AppendQuoted(append(text, `,"source":`...), source)
 		text = strconv.AppendInt(append(text, `,"partition":`...), int64(r.Partition), 10)
 		text = strconv.AppendInt(append(text, `,"offset":`...), r.Offset, 10)

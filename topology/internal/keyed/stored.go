@@ -77,25 +77,56 @@ func appendOptional(dst, b []byte) []byte {
 
 // ReadRecord returns what AppendRecord wrote, with views into stored. The record has no key. Its
 // source is -1 if the name is not among sources. The error is marked by step.Fatal.
-func ReadRecord(stored []byte, sources []string) (record.Record, error) {
-	d := reader{rest: stored}
-	source, internal := d.source()
-	r := record.Record{Group: record.NoGroup, Timestamp: d.varint()}
-	r.Source = int32(slices.IndexFunc(sources, func(name string) bool { return name == string(source) }))
-	if delay := d.varint(); delay != 0 {
+func ReadRecord(stored []byte, sources []string) (r record.Record, err error) {
+	r.Group = record.NoGroup
+	err = readRecord(&r, stored, sources)
+	return r, err
+}
+
+// readRecord is ReadRecord for an existing record. It sets all fields but Key and Group.
+func readRecord(r *record.Record, stored []byte, sources []string) error {
+	field, rest, ok := btree.Cut(stored)
+	var numbers [6]int64
+	n := readVarints(&numbers, rest)
+	if !ok || n < 0 {
+		return step.Fatal(errCorrupt)
+	}
+	d, internal := reader{rest: rest[n:]}, reader{}
+	if r.Source = indexOf(sources, field); r.Source < 0 {
+		field, internal.rest, _ = bytes.Cut(field, []byte{endOfName})
+		r.Source = indexOf(sources, field)
+	}
+	r.Timestamp, r.Stamp, r.Headers = numbers[0], nil, nil
+	if delay := numbers[1]; delay != 0 {
 		r.Stamp = &record.Stamp{Due: r.Timestamp + delay}
 	}
-	r.Partition, r.Offset, r.Side = int32(d.varint()), d.varint(), uint8(d.varint())
-	for headers := d.varint(); headers > 0 && !d.failed; headers-- {
+	r.Partition, r.Offset, r.Side = int32(numbers[2]), numbers[3], uint8(numbers[4])
+	for headers := numbers[5]; headers > 0 && !d.failed; headers-- {
 		r.Headers = append(r.Headers, record.Header{Key: d.optional(), Value: d.optional()})
 	}
 	for len(internal.rest) > 0 {
 		r.Headers = append(r.Headers, record.Header{Key: internal.optional(), Value: internal.optional()})
 	}
 	if r.Value = d.optional(); d.failed || internal.failed || len(d.rest) > 0 {
-		return r, step.Fatal(errCorrupt)
+		return step.Fatal(errCorrupt)
 	}
-	return r, nil
+	return nil
+}
+
+func indexOf(sources []string, name []byte) int32 {
+	return int32(slices.IndexFunc(sources, func(source string) bool { return source == string(name) }))
+}
+
+// readVarints reads the numbers of a stored record. It returns their size, or -1 if one is malformed.
+func readVarints(numbers *[6]int64, stored []byte) (size int) {
+	for i := range numbers {
+		v, n := binary.Uvarint(stored[size:])
+		if n <= 0 {
+			return -1
+		}
+		numbers[i], size = int64(v>>1)^-int64(v&1), size+n
+	}
+	return size
 }
 
 // reader decodes fields. After a field that is cut short, failed is true and all results are zero.
@@ -112,11 +143,6 @@ func (d *reader) uvarint() uint64 {
 	}
 	d.rest = d.rest[n:]
 	return v
-}
-
-func (d *reader) varint() int64 {
-	v := d.uvarint()
-	return int64(v>>1) ^ -int64(v&1)
 }
 
 func (d *reader) bytes(n uint64) []byte {
@@ -136,15 +162,19 @@ func (d *reader) optional() []byte {
 	return nil
 }
 
-// source reads the first field of a record, and returns the reader of its internal headers too.
-func (d *reader) source() (name []byte, internal reader) {
-	name, internal.rest, _ = bytes.Cut(d.bytes(d.uvarint()), []byte{endOfName})
-	return name, internal
+// source reads the first field of a record, and returns the name in it.
+func (d *reader) source() []byte {
+	name, _, _ := bytes.Cut(d.bytes(d.uvarint()), []byte{endOfName})
+	return name
 }
 
 // progress reads what appendProgress wrote.
 func (d *reader) progress() (emitted uint32, cursor []byte) {
 	if len(d.rest) == 0 {
+		return 0, nil
+	}
+	if len(d.rest) >= 2 && d.rest[0]|d.rest[1] == 0 { // the item was never resumed
+		d.rest = d.rest[2:]
 		return 0, nil
 	}
 	emitted = uint32(d.uvarint())

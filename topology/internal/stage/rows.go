@@ -43,6 +43,11 @@ func (s *storedRow) append(dst []byte) []byte {
 	return change.Append(append(dst, flags), nil, s.row)
 }
 
+// repeats reports whether an operator's result would leave the state as it is, and emit nothing.
+func (s *storedRow) repeats(row []byte) bool {
+	return row != nil && !s.pending && s.version == noVersion && change.Same(s.row, row)
+}
+
 var errCorrupt = step.Fatal(errors.New("a row of a table in the state is corrupt"))
 
 func readRow(stored []byte) (s storedRow, err error) {
@@ -140,6 +145,9 @@ func (h *rows) Record(c *keyed.Call, r *record.Record) error {
 	}
 	switch {
 	case !h.ofSource:
+		if s.repeats(r.Value) {
+			return nil
+		}
 		s.row, s.version = r.Value, noVersion
 	case !h.byOffset:
 		h.applyUntimed(c, r, &s)

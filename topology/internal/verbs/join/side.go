@@ -153,8 +153,9 @@ func (s *sideStep) pruned(b *record.Batch, value []byte) []byte {
 // send adds a result for r. A record with a null join key is routed by its own key or its partition,
 // so that such records do not all meet in one subtask.
 func (s *sideStep) send(b *record.Batch, r *record.Record, by joinKey, e envelope) {
-	out, key := *r, by.text
 	e.row = s.pruned(b, e.row)
+	s.out = append(s.out, *r)
+	out, key := &s.out[len(s.out)-1], by.text
 	if e.key, e.nullKey, e.nullPart = r.Key, key == nil, by.nullPart; e.nullKey {
 		if key = r.Key; key == nil {
 			key = format.Copy(b, strconv.AppendInt(s.buf[:0], int64(r.Partition), 10))
@@ -169,5 +170,4 @@ func (s *sideStep) send(b *record.Batch, r *record.Record, by joinKey, e envelop
 		s.buf = append(r.AppendOrigin(append(s.buf[:0], s.prefix...), s.ctx.Sources), s.side)
 		out.Stamp = s.stamps.New(r.Due(), s.buf)
 	}
-	s.out = append(s.out, out)
 }
