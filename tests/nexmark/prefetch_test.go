@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
+	"strings"
 	"testing"
 	"time"
 
@@ -14,7 +15,7 @@ import (
 )
 
 // coldTable acts as a table beyond the cache. It counts the lookups of keys that were neither
-// prefetched nor used before.
+// prefetched nor used since the last barrier.
 type coldTable struct {
 	*memstate.Table
 	cached          map[memstate.Key]bool
@@ -22,7 +23,7 @@ type coldTable struct {
 }
 
 func (c *coldTable) load(group record.KeyGroup, key []byte, count *int) {
-	if k := (memstate.Key{Group: group, Key: string(key)}); !c.cached[k] && c.Entries[k] == nil {
+	if k := (memstate.Key{Group: group, Key: string(key)}); !c.cached[k] {
 		c.cached[k] = true
 		*count++
 	}
@@ -48,6 +49,11 @@ func (c *coldTable) Upsert(group record.KeyGroup, key []byte, size int) ([]byte,
 	return c.Table.Upsert(group, key, size)
 }
 
+func (c *coldTable) Put(group record.KeyGroup, key, value []byte) error {
+	c.load(group, key, new(int))
+	return c.Table.Put(group, key, value)
+}
+
 const coldPipeline = `
 version: 1
 job: cold
@@ -55,27 +61,43 @@ checkpoint: {store: "file:///checkpoints"}
 state: {dir: /state}
 sources:
   bids: {topic: bids, format: json, time: {disorder: 4s}, on_late: drop}
-operators: {o: {from: bids, key: price, %s}}
+operators: {%s}
 sinks: {out: {from: o, topic: out}}
 `
 
 func TestLookupsBeyondTheCacheAreBatched(t *testing.T) {
+	const (
+		ofBids  = "o: {from: bids, key: price, "
+		table   = "t: {from: bids, key: price, map: {p: price}, table: true}, "
+		ofTable = table + "o: {from: t, "
+	)
 	events := Generate(Options{Seed: 1, Events: 2500, Rate: 1000, Partitions: 1, Disorder: 1000})
-	for name, verb := range map[string]string{
-		"count_distinct": `aggregate: {a: count_distinct(channel), b: "count_distinct(price < 5000 ? bidder : nil)"}`,
-		"with a TTL":     `aggregate: {a: count_distinct(channel)}, ttl: 1h`,
-		"deduplicate":    `deduplicate: {within: 1h}`,
-		"sessions":       `window: {gap: 1s}, aggregate: {n: count()}`,
-		"table":          `map: {bidder: bidder}, table: true`,
-		"interval join":  `join: {with: bids, key: price, between: [-1s, 1s], select: {n: left.bidder}}`,
+	for name, operators := range map[string]string{
+		"count_distinct":         ofBids + `aggregate: {a: count_distinct(channel), b: "count_distinct(price < 5000 ? bidder : nil)"}}`,
+		"with a TTL":             ofBids + `aggregate: {a: count_distinct(channel)}, ttl: 1h}`,
+		"deduplicate":            ofBids + `deduplicate: {within: 1h}}`,
+		"deduplicate on arrival": ofBids + `deduplicate: {within: 1s}, order: arrival}`,
+		"sessions":               ofBids + `window: {gap: 1s}, aggregate: {n: count()}}`,
+		"tumbling window":        ofBids + `window: {size: 1s}, aggregate: {n: count()}}`,
+		"table":                  ofBids + `map: {bidder: bidder}, table: true}`,
+		"presorted table":        ofBids + `aggregate: {n: count()}, table: true}`,
+		"table on arrival":       ofBids + `aggregate: {n: count()}, order: arrival, table: true}`,
+		"interval join":          ofBids + `join: {with: bids, key: price, between: [-1s, 1s], select: {n: left.bidder}}}`,
+		"lookup":                 table + ofBids + `join: {with: t, at: as_of, select: {n: right.p}}}`,
+		"primary-key join":       ofTable + `key: key, join: {with: t, select: {n: right.p}}}`,
+		"foreign-key join":       ofTable + `key: p + 1, join: {with: t, select: {n: right.p}}}`,
+		"aggregate of a table":   ofTable + `key: p + 1, aggregate: {n: max(p)}}`,
+		"top of a table":         ofTable + `key: p + 1, top: {n: 2, by: [p]}}`,
 	} {
 		t.Run(name, func(t *testing.T) {
-			var b record.Batch
+			var bids []record.Record
 			for r := range events.Records(BidsTopic) {
-				b.Records = append(b.Records, record.Record{Key: r.Key, Value: r.Value, Timestamp: r.Time, Group: record.NoGroup})
+				bids = append(bids, record.Record{
+					Key: r.Key, Value: r.Value, Timestamp: r.Time, Offset: int64(len(bids)), Group: record.NoGroup,
+				})
 			}
 			batched := 0
-			for name, table := range runCold(t, fmt.Sprintf(coldPipeline, verb), &b) {
+			for name, table := range runCold(t, fmt.Sprintf(coldPipeline, operators), bids) {
 				// A table that has an entry for each key group is read at the start.
 				if batched += table.batched; table.single > 4 {
 					t.Errorf("%s: %d single lookups and %d batched ones", name, table.single, table.batched)
@@ -88,8 +110,8 @@ func TestLookupsBeyondTheCacheAreBatched(t *testing.T) {
 	}
 }
 
-// runCold passes b through the steps of a pipeline, and returns their tables.
-func runCold(t *testing.T, pipeline string, b *record.Batch) map[string]*coldTable {
+// runCold passes bids through the steps of a pipeline, and returns their tables.
+func runCold(t *testing.T, pipeline string, bids []record.Record) map[string]*coldTable {
 	file := filepath.Join(t.TempDir(), "pipeline.yaml")
 	must(t, os.WriteFile(file, []byte(pipeline), 0o600))
 	c, err := config.Load(config.Options{File: file})
@@ -97,10 +119,21 @@ func runCold(t *testing.T, pipeline string, b *record.Batch) map[string]*coldTab
 	plan, err := topology.NewPlanWithGroups(c.Graph, topology.Partitions{"bids": 1, "out": 1}, 1, 2)
 	must(t, err)
 	tables := map[string]*coldTable{}
-	for _, s := range plan.Steps[1:] { // the first assigns event times, which the records have
-		if s.Name == "o.right" { // a join gets left records only
-			continue
+	inputs := make([]record.Batch, len(plan.Steps))
+	var deliver func([]topology.Target, []record.Record)
+	deliver = func(targets []topology.Target, records []record.Record) {
+		for _, to := range targets {
+			switch to.Kind {
+			case topology.ToStep:
+				inputs[to.Index].KeepAll(records)
+			case topology.ToEdge:
+				deliver(plan.Edges[to.Index].Out, records)
+			}
 		}
+	}
+	deliver(plan.Steps[0].Out, bids) // the first step assigns event times, which the records have
+	for i, s := range plan.Steps[1:] {
+		b := &inputs[i+1]
 		op, err := s.New(topology.OperatorContext{
 			Groups: plan.Groups, Sources: []string{"bids"}, Owns: func(record.KeyGroup) bool { return true },
 			Now:    func() time.Time { return time.UnixMilli(start).AddDate(0, 0, 1) },
@@ -112,14 +145,25 @@ func runCold(t *testing.T, pipeline string, b *record.Batch) map[string]*coldTab
 			},
 		})
 		must(t, err)
+		advance(t, op, start, b) // presorted records then bypass the queue
 		must(t, op.Process(b))
 		_, err = op.Barrier(1, b) // buffered records then come from the state
 		must(t, err)
-		for timed, more := op.(topology.Timed); more; {
-			p, err := timed.Advance(record.Watermark{Time: start + 100_000}, b)
-			must(t, err)
-			more = p.More
+		for name, table := range tables {
+			if !strings.HasSuffix(name, "/queue") { // a queue reads a page of items at a time
+				clear(table.cached)
+			}
 		}
+		advance(t, op, start+100_000, b)
+		deliver(s.Out, b.Records)
 	}
 	return tables
+}
+
+func advance(t *testing.T, op topology.Operator, watermark int64, b *record.Batch) {
+	for timed, more := op.(topology.Timed); more; {
+		p, err := timed.Advance(record.Watermark{Time: watermark}, b)
+		must(t, err)
+		more = p.More
+	}
 }

@@ -22,8 +22,8 @@ import (
 // it is marked by step.Fatal. The results of a call that fails are discarded, but its changes to the
 // state are not. A handler therefore evaluates expressions first.
 //
-// A handler may also implement step.Ahead. In an Ordered operator, Ahead receives records with only
-// Key and Group, for most of the records and timers that are about to leave the queue.
+// A handler may also implement step.Ahead. Ahead receives the records that are handled on arrival.
+// For most of the items that are about to leave the queue, it receives records with only Key and Group.
 type Handler interface {
 	// Record handles a record, which has a key and may be a tombstone.
 	Record(c *Call, r *record.Record) error
@@ -96,10 +96,10 @@ type Operator struct {
 // New returns the operator. The verb's state must include QueueTable.
 func New(ctx *verb.Context, opts Options, h Handler) (*Operator, error) {
 	o := &Operator{ctx: ctx, opts: opts, handler: h, validator: ctx.Validator(), watermark: record.NoWatermark(), newest: record.NoTime}
-	if !opts.Ordered {
-		o.ahead, _ = h.(step.Ahead)
-	} else {
-		o.due.handler, _ = h.(step.Ahead)
+	o.due.handler, _ = h.(step.Ahead)
+	o.due.timers, _ = h.(TimerPrefetcher)
+	if !opts.Ordered || ctx.Presorted {
+		o.ahead = o.due.handler
 	}
 	var err error
 	if o.queue, err = queue.Open(ctx, queueTable); err == nil && opts.Alarms {

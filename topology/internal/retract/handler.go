@@ -7,6 +7,7 @@ import (
 	"github.com/weirstream/weir/topology/internal/btree"
 	"github.com/weirstream/weir/topology/internal/change"
 	"github.com/weirstream/weir/topology/internal/keyed"
+	"github.com/weirstream/weir/topology/internal/tables"
 	"github.com/weirstream/weir/topology/row"
 	"github.com/weirstream/weir/topology/step"
 	"github.com/weirstream/weir/topology/verb"
@@ -53,7 +54,15 @@ func newHandler(ctx *verb.Context, columns accumulate.Columns) (h *handler, err 
 }
 
 // Ahead implements step.Ahead.
-func (h *handler) Ahead(records []record.Record) int { return h.groups.Warm(records, h.ctx.Group) }
+func (h *handler) Ahead(records []record.Record) int {
+	n := h.groups.Warm(records, h.ctx.Group)
+	if tables.Fetching(h.groups) {
+		for _, field := range h.counted {
+			field.tree.WarmRoots(records[:n], h.ctx.Group, field.name)
+		}
+	}
+	return n
+}
 
 // Timer implements keyed.Handler. The handler sets no timers.
 func (*handler) Timer(*keyed.Call, []byte) error { return nil }

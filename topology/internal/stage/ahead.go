@@ -4,3 +4,9 @@ import "github.com/weirstream/weir/record"
 
 // Ahead implements step.Ahead.
 func (h *rows) Ahead(records []record.Record) int { return h.table.Warm(records, h.group) }
+
+// Ahead implements step.Ahead.
+func (h *merge) Ahead(records []record.Record) int { return h.table.Warm(records, h.group) }
+
+// Ahead implements step.Ahead.
+func (h *sequence) Ahead(records []record.Record) int { return h.table.Warm(records, h.group) }

@@ -136,6 +136,7 @@ func (s *State) renderOwners(e verb.Entry, _ verb.GroupValues) (_ verb.Rendered,
 // merge is the handler of the stage Merge.
 type merge struct {
 	table      verb.Table
+	group      func(*record.Record) record.KeyGroup
 	owners     owners
 	buf, field []byte
 }
@@ -146,7 +147,7 @@ func NewMerge(ctx *verb.Context) (verb.Operator, error) {
 	if err != nil {
 		return nil, err
 	}
-	return keyed.New(ctx, keyed.Options{Ordered: ctx.Timed}, &merge{table: table})
+	return keyed.New(ctx, keyed.Options{Ordered: ctx.Timed}, &merge{table: table, group: ctx.Group})
 }
 
 // Record implements keyed.Handler.

@@ -32,6 +32,7 @@ func renderLatest(e verb.Entry, _ verb.GroupValues) (verb.Rendered, error) {
 // sequence is the handler of the stage Sequence.
 type sequence struct {
 	table    verb.Table
+	group    func(*record.Record) record.KeyGroup
 	stamps   keyed.Stamps
 	position []byte
 }
@@ -46,7 +47,7 @@ func NewSequence(ctx *verb.Context) (verb.Operator, error) {
 	if err != nil {
 		return nil, err
 	}
-	return keyed.New(ctx, keyed.Options{}, &sequence{table: table})
+	return keyed.New(ctx, keyed.Options{}, &sequence{table: table, group: ctx.Group})
 }
 
 // latest returns the position of the key's last row, or nil.

@@ -30,8 +30,10 @@ func (h *sessions) Ahead(records []record.Record) int {
 	n := h.bounds.Warm(records, h.ctx.Group)
 	if tables.Fetching(h.bounds) {
 		for i := range records[:n] {
-			h.choose(&keyed.Call{Key: records[i].Key, Group: records[i].Group}, 0, 0)
-			h.upcoming.Add(records[i].Group, h.key)
+			if r := &records[i]; r.Key != nil {
+				h.choose(&keyed.Call{Key: r.Key, Group: h.ctx.Group(r)}, 0, 0)
+				h.upcoming.Add(h.pane.Group, h.key)
+			}
 		}
 		h.upcoming.Warm(h.cells)
 	}

@@ -11,6 +11,7 @@ import (
 	"github.com/weirstream/weir/topology/internal/eventtime"
 	"github.com/weirstream/weir/topology/internal/keyed"
 	"github.com/weirstream/weir/topology/internal/ordering"
+	"github.com/weirstream/weir/topology/internal/tables"
 	"github.com/weirstream/weir/topology/step"
 	"github.com/weirstream/weir/topology/verb"
 )
@@ -86,7 +87,7 @@ func compile(c *verb.Compiler) verb.Compiled {
 			if err != nil {
 				return nil, err
 			}
-			h := &handler{table: table, ctx: ctx, within: within}
+			h := &handler{arrival: arrival, table: table, ctx: ctx, within: within}
 			operator, err := keyed.New(ctx, keyed.Options{Ordered: timed && !arrival, Arrival: arrival}, h)
 			if err != nil || !timed {
 				return operator, err
@@ -99,9 +100,11 @@ func compile(c *verb.Compiler) verb.Compiled {
 }
 
 type handler struct {
-	table  verb.Table
-	ctx    *verb.Context
-	within int64
+	// arrival is true for order: arrival on a stream with event time.
+	arrival bool
+	table   verb.Table
+	ctx     *verb.Context
+	within  int64
 	// earlier is nil without event time.
 	earlier *btree.Tree
 	buf     []byte
@@ -128,7 +131,13 @@ func (h *handler) passed(c *keyed.Call) (at int64, found bool, err error) {
 }
 
 // Ahead implements step.Ahead.
-func (h *handler) Ahead(records []record.Record) int { return h.table.Warm(records, h.ctx.Group) }
+func (h *handler) Ahead(records []record.Record) int {
+	n := h.table.Warm(records, h.ctx.Group)
+	if h.arrival && tables.Fetching(h.table) {
+		h.earlier.WarmRoots(records[:n], h.ctx.Group, nil)
+	}
+	return n
+}
 
 // Record implements keyed.Handler.
 func (h *handler) Record(c *keyed.Call, r *record.Record) error {

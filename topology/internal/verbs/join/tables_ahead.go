@@ -1,0 +1,23 @@
+package join
+
+import (
+	"github.com/weirstream/weir/record"
+	"github.com/weirstream/weir/topology/internal/tables"
+	"github.com/weirstream/weir/topology/verb"
+)
+
+// Ahead implements step.Ahead. A record from the queue has no side yet, so both rows are prefetched.
+func (h *primaryKeyJoin) Ahead(records []record.Record) int {
+	n := h.rows[verb.Left].Warm(records, h.ctx.Group)
+	tables.WarmAll(h.rows[verb.Right], records[:n], h.ctx.Group)
+	return n
+}
+
+// Ahead implements step.Ahead.
+func (h *foreignKeyJoin) Ahead(records []record.Record) int {
+	n := h.right.Warm(records, h.ctx.Group)
+	if tables.Fetching(h.right) {
+		h.referrers.WarmRoots(records[:n], h.ctx.Group, nil)
+	}
+	return n
+}
