@@ -33,7 +33,11 @@ type Channel struct {
 	size, length, barriers atomic.Int64
 	// passed is the newest barrier that was taken out.
 	passed atomic.Int64
-	mu     struct {
+	// open is the sender's open batch with the newest watermark behind it, and lingering counts its
+	// records for other goroutines; see open.go.
+	open      Message
+	lingering atomic.Int64
+	mu        struct {
 		sync.Mutex
 		queue fifo.Queue[Message]
 		// sent is how many records of the first batch are taken out.
@@ -57,10 +61,10 @@ func (c *Channel) Empty() bool { return c.length.Load() == 0 }
 // Bytes returns the memory that the queued batches keep alive.
 func (c *Channel) Bytes() int64 { return c.size.Load() }
 
-// Records returns the number of queued records. Any goroutine may call it.
+// Records returns the number of records in the queue and the open batch. Any goroutine may call it.
 func (c *Channel) Records() (n int64) {
-	if c.Empty() {
-		return 0
+	if n = c.lingering.Load(); c.Empty() {
+		return n
 	}
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -75,6 +79,11 @@ func (c *Channel) Records() (n int64) {
 // Send appends m and passes its batch on to the receiver. It never refuses: a sender that respects Full stays in bounds,
 // and a barrier must get through even where batches may not.
 func (c *Channel) Send(m Message) {
+	c.Flush()
+	c.push(m)
+}
+
+func (c *Channel) push(m Message) {
 	c.mu.Lock()
 	c.mu.queue.Push(m)
 	c.length.Add(1)

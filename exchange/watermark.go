@@ -10,6 +10,10 @@ import (
 // queued batch if there is one, so watermarks add at most one message per barrier to a channel. Like
 // a barrier, a watermark needs neither capacity nor credit.
 func (c *Channel) SendWatermark(w record.Watermark) {
+	if c.open.Batch != nil {
+		c.open.Watermark, c.open.HasWatermark = w, true
+		return
+	}
 	c.mu.Lock()
 	if queue := c.mu.queue.All(); len(queue) > 0 && queue[len(queue)-1].Batch != nil {
 		last := &queue[len(queue)-1]

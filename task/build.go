@@ -183,7 +183,7 @@ func buildEdge(s *Subtask, e int) {
 	d := edge{
 		to: to, local: s.opts.Mesh.Channel(e, me, me), targets: pe.Out, route: pe.Route,
 		mesh: s.opts.Mesh, groups: s.opts.Plan.Groups, me: int32(me),
-		out: make([]*exchange.Channel, s.opts.Plan.Subtasks), filling: make([]*record.Batch, s.opts.Plan.Subtasks),
+		out: make([]*exchange.Channel, s.opts.Plan.Subtasks),
 	}
 	for other := range s.opts.Plan.Subtasks {
 		if ch := s.opts.Mesh.Channel(e, other, me); ch != nil {

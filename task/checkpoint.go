@@ -109,6 +109,7 @@ func (s *Subtask) handOver() {
 		if cp.durable == nil {
 			continue
 		}
+		flushEdges(s.edges, true, s.opts.Now)
 		select { // everything here is past the barrier; what is on its way to others and to Kafka goes on
 		case <-cp.durable:
 		case <-s.ended:

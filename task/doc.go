@@ -12,6 +12,9 @@
 // nearer to the sinks comes first and never waits for work nearer to the sources, so with bounds of any size some chain
 // can always move on until the sink itself is the one that waits, for Kafka.
 //
+// A busy subtask keeps the batch for each receiver open for a short time (linger.go). It sends all
+// open batches before it sleeps, so no subtask waits for records that a sleeping one holds.
+//
 // # Phases
 //
 // A chain is in one phase at a time: it processes records, passes a barrier, or waits for the other

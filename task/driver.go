@@ -17,6 +17,7 @@ func Drive(s *Subtask) Driver { return Driver{s} }
 // whether it did anything.
 func (d Driver) Turn(ctx context.Context) (worked bool, err error) {
 	worked, err = d.s.turn()
+	worked = flushEdges(d.s.edges, !worked, d.s.opts.Now) || worked
 	for r := d.s.reporter; err == nil && len(r.handoff)+len(r.urges)+len(r.awoke)+len(r.replayed) > 0; worked = true {
 		_, err = r.next(ctx)
 	}

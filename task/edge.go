@@ -2,6 +2,7 @@ package task
 
 import (
 	"slices"
+	"time"
 
 	"github.com/weirstream/weir/exchange"
 	"github.com/weirstream/weir/record"
@@ -16,13 +17,16 @@ type edge struct {
 	input   int
 	targets []topology.Target
 	route   []int32
-	// out has a channel for each subtask, and filling the batch that is being made for it; both are nil for this one.
-	out     []*exchange.Channel
-	filling []*record.Batch
-	mesh    *exchange.Mesh
+	// out has a channel for each subtask, and nil for this one.
+	out  []*exchange.Channel
+	mesh *exchange.Mesh
 	// groups is the number of key groups, and me the index of this subtask.
 	groups int
 	me     int32
+	// busy is true if the edge has sent records since the subtask was last idle.
+	busy bool
+	// opened is when the oldest open batch of out began at the earliest. It is zero if there is none.
+	opened time.Time
 }
 
 // wouldQueue says that this is the only subtask, and that a chain behind its sources has no room. Records wait better where they were fetched: in a channel
@@ -42,7 +46,7 @@ func (s *Subtask) route(e int, b *record.Batch) error {
 	}
 	d := &s.edges[e]
 	if d.route != nil {
-		d.split(b)
+		d.split(b, s.opts.Now)
 	}
 	if len(b.Records) == 0 {
 		return nil
@@ -57,13 +61,13 @@ func (s *Subtask) route(e int, b *record.Batch) error {
 }
 
 // split leaves the records of this subtask in b and sends the others away.
-func (d *edge) split(b *record.Batch) {
+func (d *edge) split(b *record.Batch, now func() time.Time) {
 	kept, groups, me := 0, d.groups, d.me
 	for i := range b.Records {
 		r := &b.Records[i]
 		to := d.route[topology.EnsureGroup(r, groups)]
 		if to != me {
-			d.fill(to, r)
+			d.out[to].Append(d.mesh, r)
 			continue
 		}
 		if kept != i {
@@ -76,17 +80,5 @@ func (d *edge) split(b *record.Batch) {
 	}
 	clear(b.Records[kept:]) // who uses the batch next clears no more than it holds
 	b.Records = b.Records[:kept]
-	for to, f := range d.filling {
-		if f != nil {
-			d.filling[to] = nil
-			d.out[to].Send(exchange.Message{Batch: f})
-		}
-	}
-}
-
-func (d *edge) fill(to int32, r *record.Record) {
-	if d.filling[to] == nil {
-		d.filling[to] = d.mesh.Take()
-	}
-	d.filling[to].Keep(r)
+	d.send(now)
 }

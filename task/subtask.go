@@ -135,6 +135,7 @@ func (s *Subtask) loop(ctx context.Context) error {
 		if err != nil {
 			return err
 		}
+		flushEdges(s.edges, !worked, s.opts.Now)
 		busy := worked && turn%flushTurns != 0
 		if !busy || s.probe.obstructed {
 			s.probe.noteObstacles(s)

@@ -172,7 +172,7 @@ func TestExchange(t *testing.T) {
 }
 
 func measureExchange(t *testing.T, pipeline string, n int) string {
-	const checkpoints, allBatches = 2, 400
+	const checkpoints, allBatches = 2, 1600
 	before := liveMemory()
 	c := startCluster(t, pipeline, n)
 	c.checkpoint()

@@ -1,0 +1,43 @@
+package exchange
+
+import "github.com/weirstream/weir/record"
+
+// A sender may keep one batch of a channel open, and add records to it over several turns. That
+// spreads the cost of a message and a frame over more records. The open batch is the end of the
+// channel: Send flushes it first, and SendWatermark attaches the watermark to it. A barrier therefore
+// has all earlier records in the queue before it, where Overtake finds them.
+//
+// The methods in this file belong to the sender's goroutine.
+
+// Append adds a copy of r to the open batch, which it takes from m if there is none. The sender must
+// call Linger or Flush before it next calls Full.
+func (c *Channel) Append(m *Mesh, r *record.Record) {
+	if c.open.Batch == nil {
+		c.open.Batch = m.Take()
+	}
+	c.open.Batch.Keep(r)
+}
+
+// Linger flushes the open batch if that fills a frame or the channel. An open batch thus stays within
+// the limit of the channel. Linger reports whether a batch is still open.
+func (c *Channel) Linger() bool {
+	b := c.open.Batch
+	if b == nil {
+		return false
+	}
+	if b.Bytes >= frameSize || c.size.Load()+int64(b.Bytes) >= int64(c.limit) {
+		c.Flush()
+		return false
+	}
+	c.lingering.Store(int64(len(b.Records)))
+	return true
+}
+
+// Flush sends the open batch, if there is one.
+func (c *Channel) Flush() {
+	if c.open.Batch != nil {
+		c.push(c.open)
+		c.open = Message{}
+		c.lingering.Store(0)
+	}
+}

@@ -1,0 +1,48 @@
+package task
+
+import "time"
+
+// maxLinger is the age at which a busy subtask sends an open batch. It is checked after each turn.
+const maxLinger = 10 * time.Millisecond
+
+// send passes on what split has appended. The first records after an idle turn leave at once, so a
+// subtask that keeps up with its input adds no latency. Later records may stay in open batches.
+func (d *edge) send(now func() time.Time) {
+	if !d.busy {
+		d.busy = true
+		d.flush()
+		return
+	}
+	open := false
+	for _, ch := range d.out {
+		open = ch != nil && ch.Linger() || open
+	}
+	if !open {
+		d.opened = time.Time{}
+	} else if d.opened.IsZero() {
+		d.opened = now()
+	}
+}
+
+func (d *edge) flush() {
+	for _, ch := range d.out {
+		if ch != nil {
+			ch.Flush()
+		}
+	}
+	d.opened = time.Time{}
+}
+
+// flushEdges sends the open batches that are due, which all are if the subtask is idle. It reports
+// whether it may have sent any.
+func flushEdges(edges []edge, idle bool, now func() time.Time) (sent bool) {
+	for i := range edges {
+		d := &edges[i]
+		if !d.opened.IsZero() && (idle || now().Sub(d.opened).Abs() >= maxLinger) {
+			d.flush()
+			sent = true
+		}
+		d.busy = d.busy && !idle
+	}
+	return sent
+}
