@@ -116,6 +116,7 @@ func (g *generator) bid(n int, at int64) Bid {
 		Auction: g.id(len(g.events.Auctions), activeAuctions, 0.5), Bidder: g.id(len(g.events.Persons), activePersons, 0.75),
 		Price: g.price()/perMillisecond*perMillisecond + int64(n)%perMillisecond, Time: at, Extra: g.text(68),
 	}
+	b.Bidder++ // the hot bidder is not the hot seller, or q23 would have over a hundred results for each bid
 	b.Channel, b.URL = g.channel()
 	return b
 }

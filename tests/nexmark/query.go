@@ -7,7 +7,7 @@ import (
 
 // Query is a Nexmark query with its expected result.
 type Query struct {
-	// Name is q0 to q22, and names the pipeline file.
+	// Name is q0 to q23, and names the pipeline file.
 	Name string
 	// Inputs are the topics that the query reads.
 	Inputs []string
@@ -36,7 +36,7 @@ func (a Auction) values() []any {
 	return []any{a.Item, a.Description, a.InitialBid, a.Reserve, a.Time, a.Expires, a.Seller, a.Category, a.Extra}
 }
 
-// Queries returns q0 to q22 in order.
+// Queries returns q0 to q23 in order.
 func Queries() []Query {
 	bids, withAuctions, people := []string{BidsTopic}, []string{BidsTopic, AuctionsTopic}, []string{PersonsTopic, AuctionsTopic}
 	all := []Query{
@@ -63,6 +63,10 @@ func Queries() []Query {
 		{Inputs: withAuctions, columns: bidColumns + " " + auctionColumns, compute: bidsWithAuctions},
 		{Inputs: bids, columns: "auction bidder price channel channel_id", compute: channelIDs},
 		{Inputs: bids, columns: "auction bidder price channel dir1 dir2 dir3", compute: directories},
+		{
+			Inputs: []string{BidsTopic, PersonsTopic, AuctionsTopic}, compute: bidsOfSellers,
+			columns: "bidder price channel url extra person_id name email credit_card city state person_extra " + auctionColumns,
+		},
 	}
 	for i := range all {
 		all[i].Name = fmt.Sprint("q", i)

@@ -153,3 +153,9 @@ WHERE channel_id IS NOT NULL;
 SELECT auction, bidder, price, channel, SPLIT_INDEX(url, '/', 3) AS dir1, SPLIT_INDEX(url, '/', 4) AS dir2,
   SPLIT_INDEX(url, '/', 5) AS dir3
 FROM bids;
+
+-- q23
+SELECT b.bidder, b.price, b.channel, b.url, b.extra, p.id AS person_id, p.name, p.email, p.credit_card, p.city, p.state,
+    p.extra AS person_extra, a.item_name, a.description, a.initial_bid, a.reserve, a.date_time AS auction_time, a.expires,
+    a.seller, a.category, a.extra AS auction_extra
+FROM persons p JOIN auctions a ON p.id = a.seller JOIN bids b ON b.bidder = a.seller;

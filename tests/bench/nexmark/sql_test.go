@@ -35,7 +35,8 @@ func stateless(q nexmark.Query) bool {
 }
 
 var columns = map[string]string{
-	nexmark.PersonsTopic: "id BIGINT, name STRING, city STRING, state STRING, date_time BIGINT",
+	nexmark.PersonsTopic: "id BIGINT, name STRING, email STRING, credit_card STRING, city STRING, state STRING, " +
+		"date_time BIGINT, extra STRING",
 	nexmark.AuctionsTopic: "id BIGINT, item_name STRING, description STRING, initial_bid BIGINT, reserve BIGINT, date_time BIGINT, " +
 		"expires BIGINT, seller BIGINT, category BIGINT, extra STRING",
 	nexmark.BidsTopic: "auction BIGINT, bidder BIGINT, price BIGINT, channel STRING, url STRING, date_time BIGINT, extra STRING",

@@ -48,7 +48,11 @@ func newWeir(t *testing.T, r *rig, name string) weir {
 
 func (w weir) start(t *testing.T, q nexmark.Query, name string) job {
 	dir := t.TempDir()
-	text, err := os.ReadFile(filepath.Join(w.source, "examples/nexmark", q.Name+".yaml"))
+	example := filepath.Join("examples/nexmark", q.Name+".yaml")
+	text, err := os.ReadFile(filepath.Join(w.source, example))
+	if os.IsNotExist(err) { // the query is newer than the commit
+		text, err = os.ReadFile(testrun.File(example))
+	}
 	must(t, err)
 	file := filepath.Join(dir, "pipeline.yaml")
 	pipeline := strings.NewReplacer(nexmark.ResultsTopic, name, "job: nexmark-"+q.Name, "job: "+name).Replace(string(text))
