@@ -8,6 +8,7 @@
 //
 //	git worktree add --detach ../release 049076b
 //	cp -r tests/plans ../release/tests/
+//	sed -i s,internal/tool/,internal/, ../release/tests/plans/*.go
 //	go -C ../release test ./tests/plans -root "$PWD" -update
 //
 // If the release cannot compile the pipeline, write only that file with the working tree:
