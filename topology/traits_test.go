@@ -5,14 +5,18 @@ import (
 	"testing"
 
 	"github.com/weirstream/weir/topology/format"
-	"github.com/weirstream/weir/topology/internal/check"
 	"github.com/weirstream/weir/topology/verb"
 )
 
 func TestRecordsKeepTheirIDsBehindAVerbThatDeclaresOneResult(t *testing.T) {
 	for results, want := range map[verb.Results]bool{verb.AnyResults: false, verb.OneAtMost: true, verb.Rankings: false} {
-		g := graphWith(t, once(func(c *verb.Compiled) { c.Traits.Results = results }), onceSpec("key"))
-		if got := check.HasUniqueIDs(g.inner(), g.Operators[0].Name); got != want {
+		v, spec, got := once(func(c *verb.Compiled) { c.Traits.Results = results }), onceSpec("key"), !want
+		compile := v.Compile
+		v.Compile = func(c *verb.Compiler) verb.Compiled {
+			got = c.Identified
+			return compile(c)
+		}
+		if graphWith(t, v, spec, spec); got != want {
 			t.Errorf("results of kind %d: identified is %v", results, got)
 		}
 	}

@@ -106,7 +106,7 @@ func TestValidationAddsNoPass(t *testing.T) {
 		g, passes := compile(t, linear(nil, operators...)), 0
 		for i := range g.Operators {
 			o := &g.Operators[i]
-			key, verb := g.inner().Validation(o)
+			key, verb := o.KeyValidation, o.VerbValidation
 			if o.Key != nil && (key == dag.ValidateAll || o.Key.Scope.ReadsValue()) {
 				passes++
 			}

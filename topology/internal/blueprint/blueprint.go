@@ -146,10 +146,10 @@ func appendBlueprints(g *dag.Graph, list []OperatorBlueprint, o *dag.OperatorNod
 		if kind := o.Compiled.StateKind; kind != "" {
 			stored.StateKind += dag.KindSeparator + kind
 		}
-		stored.Mirrors, _ = g.TablesOf(o)
+		stored.Mirrors = slices.Clone(g.Merged(o.Inputs()).Stores)
 	}
 	list = append(list, stored)
-	if sequence := g.SequenceOf(o); sequence != nil {
+	if sequence := o.NeededSequence(); sequence != nil {
 		list = append(list, ofStage(sequence, o.Name, o.Previously, []string{o.Name}))
 	}
 	if o.Rows == nil {
@@ -237,12 +237,26 @@ func (b *Blueprint) Resumes(source string) bool {
 	return b.Source(source) != nil || slices.Contains(b.removed, source)
 }
 
-// Reaches says whether records of a source come by one of the streams given.
-func (b *Blueprint) Reaches(source string, streams []string) bool {
-	return slices.ContainsFunc(streams, func(stream string) bool {
-		o := b.Operator(stream)
-		return stream == source || o != nil && b.Reaches(source, o.From)
-	})
+// Reaches reports whether the results of a source or an operator reach one of the streams of b.
+func Reaches(b *Blueprint, origin string, streams []string) bool {
+	return slices.Contains(Skipping(b, streams, func(o *OperatorBlueprint) bool { return o.Name != origin }), origin)
+}
+
+// Skipping replaces each stream whose operator skip reports true for by the inputs of that operator.
+// It visits each stream once.
+func Skipping(b *Blueprint, streams []string, skip func(*OperatorBlueprint) bool) (origins []string) {
+	all := slices.Clone(streams)
+	for i := 0; i < len(all); i++ {
+		o := b.Operator(all[i])
+		if o == nil || !skip(o) {
+			origins = append(origins, all[i])
+			continue
+		}
+		for _, name := range o.From {
+			all = dag.AppendNew(all, name)
+		}
+	}
+	return origins
 }
 
 // Predecessor returns the operator of b that one of a later pipeline continues, or nil.

@@ -14,7 +14,7 @@ import (
 func columnPickers(o *dag.OperatorNode) (sources []string) {
 	for _, p := range o.Programs() {
 		in := &o.In
-		if right := o.RightKey(); right != nil && right.Program == p {
+		if right := o.KeyOf(verb.Right); right != nil && right.Program == p {
 			in = &o.Sides[verb.Right].Shape
 		}
 		if p != nil && in.Format == format.Row && picksColumn(p) {

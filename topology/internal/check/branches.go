@@ -54,7 +54,7 @@ func (c *compilation) addBranches(o *dag.OperatorNode) {
 			In: shape, Out: shape, New: SelectSide(uint8(i + 1)), Compiled: compiled, Branch: true, Unpacks: o.Unpacks,
 		}
 		c.streams[node.Name] = &shape
-		c.graph.Operators = append(c.graph.Operators, node)
+		c.graph.AddOperator(node)
 	}
 }
 
@@ -91,7 +91,7 @@ func (c *compilation) refuseRejoinedTables() {
 	first := map[[2]string]string{} // the first stream, by topic and splitting operator
 	for _, sink := range c.graph.Sinks {
 		for _, from := range sink.From {
-			for _, splitter := range splittersOf(c.graph, from) {
+			for _, splitter := range c.graph.Stream(from).Lineage.Splitters {
 				way := [2]string{sink.Topic, splitter}
 				if other, taken := first[way]; taken {
 					c.fault("sinks."+sink.Name+".from", "%s and %s are parts of the table that %s splits, and a tombstone of one could delete "+
@@ -102,16 +102,6 @@ func (c *compilation) refuseRejoinedTables() {
 			}
 		}
 	}
-}
-
-// splittersOf returns the operators with branches through which a stream gets the rows of a table.
-func splittersOf(g *dag.Graph, stream string) (names []string) {
-	for o := g.Operator(stream); o != nil && len(o.From) == 1 && o.Compiled.Tables == verb.RowByRow; o = g.Operator(o.From[0]) {
-		if o.PassesTable() && len(o.Compiled.Branches) > 0 {
-			names = append(names, o.Name)
-		}
-	}
-	return names
 }
 
 // unknownBranch reports a name of the form OPERATOR.BRANCH that no operator has declared.

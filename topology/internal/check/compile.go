@@ -41,6 +41,7 @@ func compile(r *dag.Registry, spec written.Spec, resolver *schemas.Resolver) (*d
 	if len(c.faults) > 0 {
 		return nil, c.faults
 	}
+	c.graph.Complete()
 	c.graph.Logical = logicalPlan(c.graph)
 	c.markUnreadColumns()
 	c.skipUnreadFields()
@@ -99,7 +100,7 @@ func (c *compilation) sources() {
 		c.sourceTime(path, s.Time, &node)
 		c.sourceTable(path, s, &node)
 		node.OnLate = c.latePolicy(path, s)
-		c.graph.Sources = append(c.graph.Sources, node)
+		c.graph.AddSource(node)
 		c.streams[s.Name] = nil
 		if ok {
 			c.streams[s.Name] = &node.Shape

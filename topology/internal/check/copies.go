@@ -19,27 +19,14 @@ func connectCopies(g *dag.Graph) {
 }
 
 func connectCopy(g *dag.Graph, k *dag.SinkNode, keys bool) {
-	upstream := map[string]bool{}
-	if !k.Encoding.HasSchema() || !copiesSources(g, k.From, keys, upstream) {
+	from := g.Merged(k.From)
+	if !k.Encoding.HasSchema() || from.Computed || keys && from.Rekeyed {
 		return
 	}
 	w := k.Encoding.Copy(keys)
 	for _, s := range g.Sources {
-		if w != nil && upstream[s.Name] && s.Decoding != nil {
+		if w != nil && slices.Contains(from.Sources, s.Name) && s.Decoding != nil {
 			s.Decoding.CopyTo(w, keys)
 		}
 	}
-}
-
-// copiesSources reports whether all values of streams are those of sources, at most with edited
-// fields. With keys, they must also have the keys of those sources. seen collects the streams upstream.
-func copiesSources(g *dag.Graph, streams []string, keys bool, seen map[string]bool) bool {
-	for _, name := range streams {
-		o := g.Operator(name)
-		if o != nil && !seen[name] && (!o.KeepsFields() || keys && o.Key != nil || !copiesSources(g, o.From, keys, seen)) {
-			return false
-		}
-		seen[name] = true
-	}
-	return true
 }

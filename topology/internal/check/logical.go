@@ -22,7 +22,7 @@ type planBuilder struct {
 func logicalPlan(g *dag.Graph) *logical.Plan {
 	b := planBuilder{Plan: new(logical.Plan), streams: map[string]*logical.Node{}}
 	for i := range g.Sources {
-		b.source(g, &g.Sources[i])
+		b.source(&g.Sources[i])
 	}
 	for i := range g.Operators {
 		b.operator(&g.Operators[i])
@@ -40,7 +40,7 @@ func (b *planBuilder) nodes(streams []string) (nodes []*logical.Node) {
 	return nodes
 }
 
-func (b *planBuilder) source(g *dag.Graph, s *dag.SourceNode) {
+func (b *planBuilder) source(s *dag.SourceNode) {
 	n := logical.Node{Name: s.Name, Op: logical.Scan, Shape: s.Shape}
 	n.Shape.Table, n.DeadLetters = false, writesTopic(&s.OnError)
 	n.LateLetters = s.OnLate != nil && s.OnLate.Policy == dag.DeadLetter
@@ -49,7 +49,7 @@ func (b *planBuilder) source(g *dag.Graph, s *dag.SourceNode) {
 	}
 	last := b.Add(n)
 	if s.Rows != nil {
-		last = b.Add(stageNode(s.Name, logical.Materialize, s.Rows, last, onlyLookedUp(g, s.Name)))
+		last = b.Add(stageNode(s.Name, logical.Materialize, s.Rows, last, !s.Demand.History))
 	}
 	b.streams[s.Name] = last
 }

@@ -30,7 +30,7 @@ func (c *compilation) operators() {
 		if c.verb(path, o, node) && in != nil {
 			c.streams[o.Name] = &node.Out
 		}
-		c.graph.Operators = append(c.graph.Operators, *node)
+		c.graph.AddOperator(*node)
 		if c.streams[o.Name] != nil {
 			c.addBranches(node)
 		}

@@ -33,7 +33,7 @@ func (c *compilation) postgresTarget(path string, given verb.Arg, sink *dag.Sink
 		return t
 	}
 	c.typePostgresColumns(t, sink, keyPartTypes(compiler, given.Get("key"), c.graph, sink))
-	t.Declared = allDeclare(c.graph, sink, t.Fields)
+	t.Declared = declaresFields(c.graph, c.graph.Merged(sink.From), t.Fields)
 	for _, f := range t.Fields {
 		if err := postgres.CheckIdentifier(f.Name); err != nil {
 			compiler.Errorf(given, "the field %v; rename it with a map", err)
@@ -112,7 +112,7 @@ func (c *compilation) typePostgresColumns(t *postgres.Target, sink *dag.SinkNode
 	}
 	t.Fields, t.Open = c.readBackFields(sink)
 	for i := range t.Key {
-		t.Key[i].Type = keyColumnType(t, t.Key[i].Name, orAny(dag.CommonType(keys)), parts[i])
+		t.Key[i].Type = keyColumnType(t, t.Key[i].Name, orAny(commonType(keys)), parts[i])
 	}
 }
 

@@ -50,6 +50,7 @@ func Recompile(g *dag.Graph, list []Respelling) *dag.Graph {
 	if c.operators(); len(c.faults) > 0 {
 		return nil
 	}
+	c.graph.Complete()
 	return c.graph
 }
 

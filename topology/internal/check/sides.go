@@ -68,7 +68,8 @@ func (v *verbCompilation) completeSides(path string) {
 	if node.Stored.Args != nil {
 		node.Stored.Args[dag.SecondInputArg] = node.Sides[verb.Right].Shape.String()
 	}
-	for _, s := range v.tableSources(node.Sides[verb.Right].From[0]) {
+	for _, name := range v.graph.Merged(node.Sides[verb.Right].From).Tables {
+		s := v.graph.Source(name)
 		if s.Awaited = s.Awaited || two.AwaitsTable; two.Preload != nil && s.Time != nil {
 			v.preload(path+"."+node.Verb, s, *two.Preload)
 		}
@@ -90,20 +91,6 @@ func (v *verbCompilation) completeSides(path string) {
 		Suffix: stepname.Merge, Role: dag.RoleMerge, Does: "merge the results of the old and the new foreign key of each row",
 		State: stage.NewState(stage.Merge, &in), In: in, Build: stage.NewMerge,
 	}
-}
-
-// tableSources returns the sources with table: true whose rows make up a table.
-func (v *verbCompilation) tableSources(stream string) (sources []*dag.SourceNode) {
-	if o := v.graph.Operator(stream); o != nil {
-		for _, name := range o.Inputs() {
-			if in := v.streams[name]; in != nil && in.Table && o.Out.Table {
-				sources = append(sources, v.tableSources(name)...)
-			}
-		}
-	} else if s := v.graph.Source(stream); s != nil && s.Rows != nil {
-		sources = append(sources, s)
-	}
-	return sources
 }
 
 // preload sets Timing.Preload of a table with event time. It reports an error if an earlier operator

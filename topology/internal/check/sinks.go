@@ -112,21 +112,27 @@ func (c *compilation) sinkSchemas(path string, node *dag.SinkNode) {
 		in, from := &node.Inputs[i], node.From[i:i+1]
 		static = static.Or(writtenTypes(in))
 		keys = append(keys, sinkKeyType(c.graph, in, from))
-		values = append(values, schemas.TypeOf(&in.Shape, func(path string) *schema.Type { return c.graph.FieldType(from, path) }))
+		values = append(values, sinkValueType(c.graph, in, from))
 	}
-	value := dag.CommonType(values)
+	value := commonType(values)
 	if value == nil && node.Encoding.ValueSchema() != "" && c.schemas.Active() {
 		c.fault(path+".from", "the streams have different fields, and a sink has one schema; align them with a map, or use a sink for each")
 		return
 	}
-	node.Encoding.Load(c.schemas, c.spec.Job, node.Name, orAny(dag.CommonType(keys)), orAny(value), static)
+	node.Encoding.Load(c.schemas, c.spec.Job, node.Name, orAny(commonType(keys)), orAny(value), static)
+}
+
+// sinkValueType returns the type of the values that a sink gets from one stream.
+func sinkValueType(g *dag.Graph, in *dag.SinkInput, from []string) *schema.Type {
+	copied := copiedTypesOf(g)
+	return schemas.TypeOf(&in.Shape, func(path string) *schema.Type { return copied.fieldType(from, path) })
 }
 
 // sinkKeyType returns the type of the keys that a sink gets from one stream.
 func sinkKeyType(g *dag.Graph, in *dag.SinkInput, from []string) *schema.Type {
-	known, t := g.KeyType(from), in.Shape.Key.Type
+	known, t := copiedTypesOf(g).keyType(from), in.Shape.Key.Type
 	if in.Key != nil {
-		known, t = g.NameType(from, in.Key.String()), in.Key.Program.Type()
+		known, t = copiedTypesOf(g).nameType(from, in.Key.String()), in.Key.Program.Type()
 	}
 	if known == nil {
 		return scalar.OfStorage(t)

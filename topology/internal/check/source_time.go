@@ -82,12 +82,9 @@ func (c *compilation) latePolicy(path string, s written.SourceSpec) *dag.ErrorPo
 // requireLatePolicies reports each source without on_late whose records can be late for an operator.
 func (c *compilation) requireLatePolicies() {
 	for _, s := range c.graph.Sources {
-		i := slices.IndexFunc(c.graph.Operators, func(o dag.OperatorNode) bool {
-			return o.Compiled.ReportsLate && c.graph.StreamsFrom(s.Name, &o)
-		})
-		if i >= 0 && s.Time != nil && s.OnLate == nil {
+		if o := c.graph.LateFor(s.Name); o != nil && s.Time != nil && s.OnLate == nil {
 			c.fault("sources."+s.Name+".on_late", "is missing: a record more than time.disorder behind its partition can be too late "+
-				"for operator %s; expected dead_letter, fail or drop", c.graph.Operators[i].Name)
+				"for operator %s; expected dead_letter, fail or drop", o.Name)
 		}
 	}
 }

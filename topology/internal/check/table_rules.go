@@ -36,29 +36,9 @@ func (c *compilation) sourceTable(path string, s written.SourceSpec, node *dag.S
 	}
 	graph, name := c.graph, node.Name
 	node.Rows = dag.RowsStage(node.Shape, func(ctx *verb.Context) (dag.Operator, error) {
-		return stage.NewSourceRows(ctx, disorder, onlyLookedUp(graph, name))
+		return stage.NewSourceRows(ctx, disorder, !graph.Source(name).Demand.History)
 	})
 	node.Shape.Table = true
-}
-
-// onlyLookedUp reports whether a table serves nothing but joins with at: latest, directly or through
-// verbs that work row by row. These joins want the current rows, so nothing waits for its watermark.
-func onlyLookedUp(g *dag.Graph, table string) bool {
-	if slices.ContainsFunc(g.Sinks, func(s dag.SinkNode) bool { return slices.Contains(s.From, table) }) {
-		return false
-	}
-	for i := range g.Operators {
-		o := &g.Operators[i]
-		if !slices.Contains(o.Inputs(), table) {
-			continue
-		}
-		looksUp := o.Sides != nil && o.Compiled.TwoInputs.AwaitsTable && !slices.Contains(o.From, table)
-		passes := o.Sides == nil && o.PassesTable() && o.Out.Table && o.Rows == nil
-		if !looksUp && !(passes && onlyLookedUp(g, o.Name)) {
-			return false
-		}
-	}
-	return true
 }
 
 // checkTableUse reports what an operator cannot do with its input if that is a table.
@@ -124,19 +104,8 @@ func (c *compilation) refusePreloadedStreams() {
 
 // preloadedBehind returns a preloaded table whose due times the records of a stream have, or nil.
 func (c *compilation) preloadedBehind(stream string) *dag.SourceNode {
-	o := c.graph.Operator(stream)
-	if o == nil {
-		if s := c.graph.Source(stream); s.Time != nil && s.Time.Preload {
-			return s
-		}
-		return nil
-	}
-	inputs := o.From
-	if o.Compiled.MakesTable { // the result of a lookup has the due time of its stream
-		inputs = o.Inputs()
-	}
-	for _, name := range inputs {
-		if s := c.preloadedBehind(name); s != nil {
+	for _, name := range c.graph.Stream(stream).Lineage.Sources {
+		if s := c.graph.Source(name); s.Time != nil && s.Time.Preload {
 			return s
 		}
 	}

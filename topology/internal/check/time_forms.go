@@ -18,7 +18,7 @@ func (c *compilation) warnOfMixedTimes(path string) {
 
 // refusedAsText reports whether release 049076b refuses a comparison in an expression of the verb.
 func (v *verbCompilation) refusedAsText(sides expression.Comparison) bool {
-	return len(v.faults) == 0 && sides.Path != "" && textMismatch(v.graph, v.node, sides) != ""
+	return len(v.faults) == 0 && sides.Path != "" && textMismatch(copiedTypesOf(v.graph), v.node, sides) != ""
 }
 
 // compares implements verb.Compiler.Compares.

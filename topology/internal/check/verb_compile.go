@@ -47,10 +47,10 @@ func (c *compilation) verb(path string, o written.OperatorSpec, node *dag.Operat
 	node.Scope = expression.NewScope(node.In)
 	v.args = args.Check(v.errorf, verb.Arg{Path: path, Items: given}, v.definition.Properties())
 	node.Spec = checkedSpec(o, v.args)
-	id := identify(c.graph, o.From, map[string]bool{})
+	id := c.graph.Merged(o.From).Identity
 	compiler := &verb.Compiler{
 		Name: node.Name, Args: v.args, In: node.In, Expression: v.expression, Meaning: v.meaning, Errorf: v.errorf,
-		HasKey: o.Key != "", Identified: id.unique, Indexes: len(id.flatMaps), Compares: v.compares,
+		HasKey: o.Key != "", Identified: id.Unique, Indexes: len(id.Numberers), Compares: v.compares,
 	}
 	if !v.resolveSides(before, compiler) {
 		return false
@@ -80,7 +80,9 @@ func (c *compilation) verb(path string, o written.OperatorSpec, node *dag.Operat
 	}
 	node.Out.Types = resultTypes(node)
 	if node.Compiled.UsesIDs {
-		number(c.graph, id)
+		for _, name := range id.Numberers {
+			c.graph.Operator(name).Numbered = true
+		}
 	}
 	forgetKey(node)
 	v.addStages(o)

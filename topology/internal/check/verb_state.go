@@ -37,7 +37,7 @@ func (v *verbCompilation) describeState() (err error) {
 	if !node.Compiled.OnlyExpressions {
 		node.Stored.Args[dag.InputArg] = node.In.String()
 	}
-	if _, does := v.graph.TablesOf(node); does != "" {
+	if does := v.graph.Merged(node.Inputs()).DescribeTables(); does != "" {
 		node.Stored.Args[dag.TableArg] = does
 	}
 	return nil

@@ -151,7 +151,7 @@ func (l *linter) rankedUpdates(graph *dag.Graph, spec written.Spec, node *dag.Op
 func (l *linter) operator(o *written.OperatorSpec, node *dag.OperatorNode) {
 	var members []string
 	for _, from := range o.From {
-		members = append(members, l.members[from]...)
+		members = dag.Union(members, l.members[from])
 	}
 	if node.KeepsFields() {
 		l.members[o.Name] = members

@@ -11,7 +11,7 @@ import (
 // of its verb.
 func (o *OperatorNode) Programs() []*expression.Program {
 	list := make([]*expression.Program, 0, 2+len(o.Expressions))
-	for _, key := range []*KeyChange{o.Key, o.RightKey()} {
+	for _, key := range []*KeyChange{o.Key, o.KeyOf(verb.Right)} {
 		list = append(list, cmp.Or(key, &KeyChange{}).Program)
 	}
 	for _, e := range o.Expressions {
@@ -20,12 +20,15 @@ func (o *OperatorNode) Programs() []*expression.Program {
 	return list
 }
 
-// RightKey returns the key change of the second input of o, or nil.
-func (o *OperatorNode) RightKey() *KeyChange {
-	if o.Sides == nil {
+// KeyOf returns the key change of one side of o, or nil.
+func (o *OperatorNode) KeyOf(side int) *KeyChange {
+	switch {
+	case side == verb.Left:
+		return o.Key
+	case o.Sides == nil:
 		return nil
 	}
-	return o.Sides[verb.Right].Key
+	return o.Sides[side].Key
 }
 
 // VerbExpression is an expression of an operator's verb.
@@ -52,6 +55,24 @@ func (o *OperatorNode) MeaningOf(p *expression.Program) string {
 }
 
 // KeepsFields reports whether the results of o have the fields of its input, unless those are edited.
-func (o *OperatorNode) KeepsFields() bool {
-	return o.Compiled.PassesValues || o.Compiled.Output != nil && len(o.Compiled.Output.Edits) > 0
+func (o *OperatorNode) KeepsFields() bool { return o.Compiled.PassesValues || len(o.Edits()) > 0 }
+
+// Edits returns the fields that o sets or drops in the values of its input.
+func (o *OperatorNode) Edits() []verb.Edit {
+	if o.Compiled.Output == nil {
+		return nil
+	}
+	return o.Compiled.Output.Edits
 }
+
+// OutputField is the lineage of a result of an operator's verb.
+type OutputField struct {
+	// Name is a column, or WholeValue.
+	Name     string
+	Programs []*expression.Program
+	// ReadsValue is true if the result may also depend on the bytes of the input value.
+	ReadsValue bool
+}
+
+// RecordKey is the name under which expressions read the key of a record.
+const RecordKey = "key"

@@ -1,6 +1,7 @@
 package dag
 
 import (
+	"maps"
 	"slices"
 	"strings"
 
@@ -62,6 +63,7 @@ type SourceNode struct {
 
 	// The remaining fields are for the compiler, and are not public API.
 
+	Stream
 	// Decoding is nil if the records need no decoding.
 	Decoding   *decode.Source
 	Pattern    *subscription.Pattern
@@ -70,7 +72,7 @@ type SourceNode struct {
 	Rows *StageNode
 	// PreloadSetBy is the first operator that depends on Time.Preload.
 	PreloadSetBy string
-	// Awaited is Source.Awaited.
+	// Awaited is physical.Source.Awaited.
 	Awaited bool
 }
 
@@ -101,9 +103,12 @@ type OperatorNode struct {
 
 	// The remaining fields are for the compiler, and are not public API.
 
-	// Spec is the result of checkedSpec. It is nil for a branch, and may hold secrets.
+	Stream
+	// KeyValidation and VerbValidation tell what the key change and the verb validate.
+	KeyValidation, VerbValidation Validation
+	// Spec has all arguments in Args. It is nil for a branch, and may hold secrets.
 	Spec *written.OperatorSpec
-	// Compiled is the verb's result, and Expressions are those that the verb compiled in scope.
+	// Compiled is the verb's result, and Expressions are those that the verb compiled in Scope.
 	Compiled    verb.Compiled
 	Scope       *expression.Scope
 	Expressions []VerbExpression
@@ -112,19 +117,19 @@ type OperatorNode struct {
 	Outputs  []OutputField
 	Tables   []verb.TableSpec
 	Stored   StoredState
-	// Order is the stage before the verb and rows the one behind it. Either may be nil.
+	// Order is the stage before the verb and Rows the one behind it. Either may be nil.
 	Order, Rows *StageNode
 	// Unpacks is true if the results are a table that the operators downstream see as a stream.
 	Unpacks bool
 	// Branch is true for the node of a branch, which the pipeline file does not list.
 	Branch bool
-	// Numbered is true if an operator downstream needs the index of each result; see identity.
+	// Numbered is true if an operator downstream needs the index of each result; see Identity.
 	Numbered bool
 	// Sides has the left and the right input of a verb with two, and is nil otherwise. Merge is the
-	// stage between a foreign-key join and rows.
+	// stage between a foreign-key join and Rows.
 	Sides []SideNode
 	Merge *StageNode
-	// Sequence is the stage between the verb and rows, for Graph.SequenceOf.
+	// Sequence is the stage between the verb and Rows, for NeededSequence.
 	Sequence *StageNode
 }
 
@@ -238,37 +243,23 @@ func (g *Graph) Topics() (inputs, outputs []string) {
 
 // AppendNew appends name unless list has it.
 func AppendNew(list []string, name string) []string {
-	for _, n := range list {
-		if n == name {
-			return list
-		}
+	if slices.Contains(list, name) {
+		return list
 	}
 	return append(list, name)
 }
 
-// FailsOnError reports whether on_error is fail for every record that reaches o.
-func (g *Graph) FailsOnError(o *OperatorNode) bool {
-	if o.OnError != nil {
-		return o.OnError.Policy == Fail
+// Union returns a, followed by the names of b that it lacks. It changes neither.
+func Union(a, b []string) []string {
+	a = slices.Clip(a)
+	for _, name := range b {
+		a = AppendNew(a, name)
 	}
-	return !slices.ContainsFunc(o.Inputs(), func(stream string) bool {
-		if s := g.Source(stream); s != nil {
-			return s.OnError.Policy != Fail
-		}
-		before := g.Operator(stream)
-		return before != nil && !g.FailsOnError(before)
-	})
+	return a
 }
 
 // SortedKeys returns the keys of m in ascending order.
-func SortedKeys(m map[string]string) []string {
-	var keys []string
-	for k := range m {
-		keys = append(keys, k)
-	}
-	slices.Sort(keys)
-	return keys
-}
+func SortedKeys(m map[string]string) []string { return slices.Sorted(maps.Keys(m)) }
 
 // FormatName names the format of the values in the topic.
 func (s *SourceNode) FormatName() string {

@@ -67,37 +67,21 @@ type TimeExtraction struct {
 	Unit    string
 }
 
-// StreamsFrom reports whether records of a source reach o without becoming part of a table.
-func (g *Graph) StreamsFrom(source string, o *OperatorNode) bool {
-	return slices.ContainsFunc(o.Inputs(), func(name string) bool {
-		if before := g.Operator(name); before != nil {
-			return !before.Out.Table && before.Rows == nil && g.StreamsFrom(source, before)
+// LateFor returns the first operator for which a record of a source can be late, or nil.
+func (g *Graph) LateFor(source string) *OperatorNode {
+	for i := range g.Operators {
+		if o := &g.Operators[i]; o.Compiled.ReportsLate && slices.Contains(g.Merged(o.Inputs()).Streams, source) {
+			return o
 		}
-		return name == source && !g.Source(name).Shape.Table
-	})
+	}
+	return nil
 }
 
 // ReadsAsOf reports whether a join reads the rows of a source, or a table made of them, by event time.
 func (g *Graph) ReadsAsOf(source string) bool {
-	return slices.ContainsFunc(g.Operators, func(o OperatorNode) bool { return o.Compiled.ReportsLate && g.tableFrom(source, &o) })
-}
-
-// tableFrom reports whether the changes of a source reach o as a table.
-func (g *Graph) tableFrom(source string, o *OperatorNode) bool {
-	return slices.ContainsFunc(o.Inputs(), func(name string) bool {
-		if before := g.Operator(name); before != nil {
-			return before.Out.Table && g.tableFrom(source, before)
-		}
-		return name == source && g.Source(name).Shape.Table
+	return slices.ContainsFunc(g.Operators, func(o OperatorNode) bool {
+		return o.Compiled.ReportsLate && slices.Contains(g.Merged(o.Inputs()).Tables, source)
 	})
-}
-
-// Source returns the source with the given name, or nil.
-func (g *Graph) Source(name string) *SourceNode {
-	if i := slices.IndexFunc(g.Sources, func(s SourceNode) bool { return s.Name == name }); i >= 0 {
-		return &g.Sources[i]
-	}
-	return nil
 }
 
 // DescribeTime is Step.Does of the step that assigns event times. Instances compare it.

@@ -45,9 +45,9 @@ func SequenceStage(in format.Shape) *StageNode {
 	}
 }
 
-// SequenceOf returns the stage that keeps the results of o in order, or nil if o needs none.
-func (g *Graph) SequenceOf(o *OperatorNode) *StageNode {
-	if o.Sequence == nil || !g.NeedsStamps(o) {
+// NeededSequence returns the stage that keeps the results of o in order, or nil if o needs none.
+func (o *OperatorNode) NeededSequence() *StageNode {
+	if !o.NeedsStamps() {
 		return nil
 	}
 	return o.Sequence
@@ -71,11 +71,14 @@ func (s *StageNode) Operator(ctx OperatorContext) (Operator, error) {
 }
 
 // Inputs returns the streams that the operator reads: From, and then the right side of a join.
-func (o *OperatorNode) Inputs() []string {
+func (o *OperatorNode) Inputs() []string { return slices.Concat(o.InputsBySide()...) }
+
+// InputsBySide returns the streams of each side of o. An operator with one input has only the left side.
+func (o *OperatorNode) InputsBySide() [][]string {
 	if o.Sides == nil {
-		return slices.Clone(o.From)
+		return [][]string{o.From}
 	}
-	return slices.Concat(o.From, o.Sides[verb.Right].From)
+	return [][]string{o.From, o.Sides[verb.Right].From}
 }
 
 // UsesWatermarks reports whether the operator of the verb is given watermarks.
@@ -85,35 +88,3 @@ func (o *OperatorNode) UsesWatermarks() bool {
 
 // PassesTable reports whether the verb of o turns the changes of a table into changes of a table.
 func (o *OperatorNode) PassesTable() bool { return o.In.Table && o.Compiled.Tables == verb.RowByRow }
-
-// OrdersResults reports whether a keyed step downstream needs the stamps of a stream.
-func (g *Graph) OrdersResults(stream string) bool {
-	for i := range g.Operators {
-		o := &g.Operators[i]
-		for _, name := range o.Inputs() {
-			if name == stream && o.In.Timed && (o.Keyed || g.NeedsStamps(o)) {
-				return true
-			}
-		}
-	}
-	return false
-}
-
-// NeedsStamps reports whether the results of the verb of o need stamps.
-func (g *Graph) NeedsStamps(o *OperatorNode) bool {
-	return o.Out.Timed && (o.Rows != nil || g.OrdersResults(o.Name))
-}
-
-// Expires reports whether a stream reaches an operator that removes state by an estimated watermark.
-func (g *Graph) Expires(stream string) bool {
-	for i := range g.Operators {
-		o := &g.Operators[i]
-		wants := o.Compiled.Time == verb.InOrderWithExpiry || o.Compiled.Time == verb.OnArrivalWithExpiry
-		for _, name := range o.Inputs() {
-			if name == stream && (wants || g.Expires(o.Name)) {
-				return true
-			}
-		}
-	}
-	return false
-}

@@ -22,53 +22,45 @@ const (
 	ValidateAll
 )
 
-// IsJSONSource reports whether a stream is a source of JSON values that no decoder has produced.
-func (g *Graph) IsJSONSource(stream string) bool {
-	return slices.ContainsFunc(g.Sources, func(s SourceNode) bool {
-		return s.Name == stream && s.Shape.Format == format.JSON && !s.Decoding.DecodesValues()
-	})
+// HasRawJSON reports whether s has JSON values that no decoder has produced.
+func (s *SourceNode) HasRawJSON() bool {
+	return s.Shape.Format == format.JSON && !s.Decoding.DecodesValues()
 }
 
-// Unvalidated reports whether a stream may carry values of a JSON source that no step has validated.
-func (g *Graph) Unvalidated(stream string) bool {
-	if o := g.Operator(stream); o != nil {
-		_, verb := g.Validation(o)
-		return verb == validateDropped
+// placeValidation decides which steps validate, in one pass from the sources.
+func (g *Graph) placeValidation() {
+	for i := range g.Sources {
+		s := &g.Sources[i]
+		s.Unvalidated = s.HasRawJSON() && s.Rows == nil && (s.Time == nil || !s.Extraction.Scope.ReadsValue())
 	}
-	s := g.Source(stream)
-	return g.IsJSONSource(stream) && s.Rows == nil && (s.Time == nil || !s.Extraction.Scope.ReadsValue())
-}
-
-// Validation returns what the key change and the verb of o validate.
-func (g *Graph) Validation(o *OperatorNode) (key, verb Validation) {
-	switch {
-	case o.Sides != nil, !slices.ContainsFunc(o.From, g.Unvalidated): // the step of each side validates
-		return ValidateNone, ValidateNone
-	case o.Key != nil && (o.Key.Scope.ReadsValue() || !g.verbLeadsToScan(o)):
-		return ValidateAll, ValidateNone
-	case !o.Scope.ReadsValue() && g.verbLeadsToScan(o):
-		return validateDropped, validateDropped
+	unvalidated := func(stream string) bool { return g.Stream(stream).Unvalidated }
+	for i := range g.Operators {
+		switch o := &g.Operators[i]; {
+		case o.Sides != nil, !slices.ContainsFunc(o.From, unvalidated): // the step of each side validates
+		case o.Key != nil && (o.Key.Scope.ReadsValue() || !o.verbLeadsToScan()):
+			o.KeyValidation = ValidateAll
+		case !o.Scope.ReadsValue() && o.verbLeadsToScan():
+			o.KeyValidation, o.VerbValidation, o.Unvalidated = validateDropped, validateDropped, true
+		default:
+			o.KeyValidation, o.VerbValidation = validateDropped, ValidateAll
+		}
 	}
-	return validateDropped, ValidateAll
 }
 
 // verbLeadsToScan reports whether the verb of o scans the value, or passes it on to a single
 // consumer that does so under the same on_error policy. A verb with state cannot leave validation to
 // a consumer, because an invalid record would have changed the state by then.
-func (g *Graph) verbLeadsToScan(o *OperatorNode) bool {
-	if o.Scope.ReadsValue() {
-		return true
-	}
+func (o *OperatorNode) verbLeadsToScan() bool {
 	defers := o.Compiled.PassesValues && o.Compiled.OnlyExpressions && !o.Keyed && o.Rows == nil && o.Compiled.Branches == nil
-	if !defers || slices.ContainsFunc(g.Sinks, func(s SinkNode) bool { return slices.Contains(s.From, o.Name) }) {
+	return o.Scope.ReadsValue() || defers && o.Demand.scanned
+}
+
+// scansForInput reports whether the operator before o can leave validation to o.
+func (o *OperatorNode) scansForInput() bool {
+	if o.Branch || o.OnError != nil || len(o.Inputs()) > 1 {
 		return false
 	}
-	consumers := slices.DeleteFunc(slices.Clone(g.Operators), func(next OperatorNode) bool { return !slices.Contains(next.Inputs(), o.Name) })
-	if len(consumers) != 1 || consumers[0].OnError != nil || len(consumers[0].Inputs()) > 1 {
-		return false
-	}
-	next := &consumers[0]
-	return next.Key != nil && next.Key.Scope.ReadsValue() || g.verbLeadsToScan(next)
+	return o.Key != nil && o.Key.Scope.ReadsValue() || o.verbLeadsToScan()
 }
 
 // StepSetup is what the plan tells a built-in step.

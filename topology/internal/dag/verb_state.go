@@ -4,9 +4,7 @@ import (
 	"bytes"
 	"encoding/json"
 	"errors"
-	"strings"
 
-	"github.com/weirstream/weir/internal/formats/stepname"
 	"github.com/weirstream/weir/topology/verb"
 )
 
@@ -46,19 +44,3 @@ func DecodeState(v *verb.Verb, kind string, spec []byte) (verb.State, error) {
 // TableArg is the entry of OperatorBlueprint.StateArgs that tells what was done to the rows of the
 // tables that the operator reads. An old row could not be taken back after a change of that.
 const TableArg = "the table"
-
-// TablesOf returns the stages that store the tables that o reads, and what is done to their rows.
-func (g *Graph) TablesOf(o *OperatorNode) (stages []string, does string) {
-	var steps []string
-	for _, name := range o.Inputs() {
-		before := g.Operator(name)
-		switch source := g.Source(name); {
-		case source != nil && source.Rows != nil, before != nil && before.Out.Table && before.Rows != nil:
-			stages, steps = append(stages, name+stepname.Rows), append(steps, "rows")
-		case before != nil && before.Out.Table:
-			further, did := g.TablesOf(before)
-			stages, steps = append(stages, further...), append(steps, did+", then "+before.Does)
-		}
-	}
-	return stages, strings.Join(steps, "; ")
-}

@@ -4,6 +4,7 @@ import "slices"
 
 // Columns is a set of columns or top-level JSON members. The zero value is empty.
 type Columns struct {
+	// With all, the set has every column except names.
 	all   bool
 	names []string
 }
@@ -12,22 +13,38 @@ type Columns struct {
 func All() Columns { return Columns{all: true} }
 
 // With returns c with further names.
-func (c Columns) With(names ...string) Columns {
-	c.names = slices.Concat(c.names, names)
-	slices.Sort(c.names)
-	c.names = slices.Compact(c.names)
+func (c Columns) With(names ...string) Columns { return c.Union(Columns{names: names}) }
+
+// WithPaths returns c with the columns that paths lead into. An empty path is the whole value.
+func (c Columns) WithPaths(paths ...[]string) Columns {
+	for _, path := range paths {
+		if len(path) == 0 {
+			return All()
+		}
+		c = c.With(path[0])
+	}
 	return c
 }
 
-func (c Columns) union(other Columns) Columns {
-	c.all = c.all || other.all
-	return c.With(other.names...)
+// Without returns c without a name.
+func (c Columns) Without(name string) Columns { return c.complement().With(name).complement() }
+
+func (c Columns) complement() Columns { return Columns{all: !c.all, names: c.names} }
+
+// Union returns the columns that c or other has.
+func (c Columns) Union(other Columns) Columns {
+	all := c.all || other.all
+	names := slices.DeleteFunc(slices.Concat(c.names, other.names), func(name string) bool {
+		return all && (c.Has(name) || other.Has(name))
+	})
+	slices.Sort(names)
+	return Columns{all: all, names: slices.Compact(names)}
 }
 
 // Has reports whether the set includes a name.
-func (c Columns) Has(name string) bool { return c.all || slices.Contains(c.names, name) }
+func (c Columns) Has(name string) bool { return c.all != slices.Contains(c.names, name) }
 
-// Names returns the sorted names. The result is nil only for All.
+// Names returns the sorted names. The result is nil only for a set that derives from All.
 func (c Columns) Names() []string {
 	if c.all {
 		return nil
@@ -55,10 +72,10 @@ func (p *Plan) Require(reads func(n *Node, input int) Columns) map[*Node]*Requir
 		for i, in := range n.Inputs {
 			columns := reads(n, i)
 			if n.Passes {
-				columns = columns.union(own.Results)
+				columns = columns.Union(own.Results)
 			}
 			own.Inputs = append(own.Inputs, columns)
-			required[in].Results = required[in].Results.union(columns)
+			required[in].Results = required[in].Results.Union(columns)
 		}
 	}
 	return required

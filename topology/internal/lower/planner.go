@@ -248,7 +248,7 @@ func (p *planner) operator(o *dag.OperatorNode) {
 		return
 	}
 	in := p.inputs(o)
-	keyValidation, verbValidation := p.graph.Validation(o)
+	keyValidation, verbValidation := o.KeyValidation, o.VerbValidation
 	if o.Key != nil {
 		for i := range in {
 			in[i] = p.rekey(o.Name, o.Key, in[i], keyValidation)
@@ -261,7 +261,7 @@ func (p *planner) operator(o *dag.OperatorNode) {
 	}
 	all := p.gather(o.Name, in, route, o.Compiled.Async)
 	if o.Order != nil {
-		all, verbValidation = p.stage(o.Name, o.Order, all, verbValidation, p.graph.NeedsStamps(o)), dag.ValidateNone
+		all, verbValidation = p.stage(o.Name, o.Order, all, verbValidation, o.NeedsStamps()), dag.ValidateNone
 	}
 	all.shape = o.In
 	out := p.append(all, p.verbStep(o, verbValidation))
@@ -281,7 +281,7 @@ func (p *planner) operator(o *dag.OperatorNode) {
 func (p *planner) verbStep(o *dag.OperatorNode, v dag.Validation) physical.Step {
 	st := physical.Step{
 		Name: o.Name, Role: dag.RoleVerb, Does: o.Does, Keyed: o.Keyed,
-		New: withStamps(p.setUp(p.marked(o.Name, o.New), v, &o.In), p.graph.NeedsStamps(o)),
+		New: withStamps(p.setUp(p.marked(o.Name, o.New), v, &o.In), o.NeedsStamps()),
 	}
 	if o.Keyed {
 		st.Takes = " by " + dag.KeyPhrase(o.KeyedBy, o.KeyMeans)

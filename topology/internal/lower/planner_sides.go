@@ -48,7 +48,7 @@ func (p *planner) side(o *dag.OperatorNode, side int, from string) *stream {
 	if node.Key != nil {
 		key = node.Key.String()
 	}
-	if p.graph.Unvalidated(from) {
+	if p.graph.Stream(from).Unvalidated {
 		v = dag.ValidateAll
 	}
 	out := p.append(&s, physical.Step{

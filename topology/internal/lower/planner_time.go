@@ -20,7 +20,7 @@ func (p *planner) sourceSteps(node *dag.SourceNode) {
 	if node.Decoding != nil {
 		s = p.decodeStep(node, s)
 	}
-	if p.graph.IsJSONSource(node.Name) {
+	if node.HasRawJSON() {
 		unchecked = dag.ValidateAll
 	}
 	if node.Time != nil {
@@ -33,7 +33,7 @@ func (p *planner) sourceSteps(node *dag.SourceNode) {
 		})
 	}
 	if node.Rows != nil {
-		s = p.stage(node.Name, node.Rows, s, unchecked, p.graph.OrdersResults(node.Name))
+		s = p.stage(node.Name, node.Rows, s, unchecked, node.Demand.Stamps)
 	}
 	s.shape = node.Shape
 	p.streams[node.Name] = s
@@ -59,15 +59,15 @@ func withStamps(build func(dag.OperatorContext) (dag.Operator, error), stamps bo
 
 // results adds the steps behind the verb of o.
 func (p *planner) results(o *dag.OperatorNode, s *stream) *stream {
-	if !o.Keyed && o.Compiled.Tables != verb.RowByRow && (o.Numbered || p.graph.NeedsStamps(o)) {
+	if !o.Keyed && o.Compiled.Tables != verb.RowByRow && (o.Numbered || o.NeedsStamps()) {
 		number := func() stamper { return new(numberer).origin }
 		s = p.append(s, stampStep(o.Name+".number", dag.RoleNumber, "number the results of each record", number))
 	}
-	if sequence := p.graph.SequenceOf(o); sequence != nil {
+	if sequence := o.NeededSequence(); sequence != nil {
 		s = p.stage(o.Name, sequence, s, dag.ValidateNone, true)
 	}
 	if o.Rows != nil {
-		s = p.stage(o.Name, o.Rows, s, dag.ValidateNone, o.Out.Timed && p.graph.OrdersResults(o.Name))
+		s = p.stage(o.Name, o.Rows, s, dag.ValidateNone, o.Out.Timed && o.Demand.Stamps)
 	}
 	if o.Unpacks {
 		s = p.unpack(o.Name, s)
@@ -102,7 +102,7 @@ func lift(build func(dag.OperatorContext) (dag.Operator, error)) func(dag.Operat
 // whose order matters. The origins of a source's records begin with its name already.
 func (p *planner) nameInput(o *dag.OperatorNode, from string, s *stream) *stream {
 	sources := !slices.ContainsFunc(o.From, func(name string) bool { return p.graph.Source(name) == nil })
-	if len(o.From) == 1 || sources || !o.In.Timed || !o.Keyed && !p.graph.NeedsStamps(o) {
+	if len(o.From) == 1 || sources || !o.In.Timed || !o.Keyed && !o.NeedsStamps() {
 		return s
 	}
 	prefix := func(dst []byte, r *record.Record, sources []string) []byte {

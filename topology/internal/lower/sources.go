@@ -49,7 +49,7 @@ func (p *planner) sources() {
 func (p *planner) sourcesOf(node *dag.SourceNode) (list []physical.Source) {
 	source := physical.Source{Name: node.Name, Topic: node.Topic, Start: node.Start, Time: node.Time, Table: node.Rows != nil}
 	source.ReadAsOf, source.Awaited = p.graph.ReadsAsOf(node.Name), node.Awaited
-	if node.Time == nil && p.checks && p.graph.Expires(node.Name) {
+	if node.Time == nil && p.checks && node.Demand.Expiry {
 		source.Time = dag.EstimatedTiming()
 	}
 	topics := node.Matching(p.partitions.Topics())

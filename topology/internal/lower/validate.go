@@ -24,7 +24,7 @@ func (p *planner) setUp(build func(dag.OperatorContext) (dag.Operator, error), v
 // a JSON source are validated by the key change, or else by a step that the source's sinks share.
 func (p *planner) sinkStream(name, from string, key *dag.KeyChange) *stream {
 	s, v := p.streams[from], dag.ValidateNone
-	if p.graph.IsJSONSource(from) && p.graph.Unvalidated(from) {
+	if p.graph.Stream(from).Unvalidated {
 		v = dag.ValidateAll
 	}
 	if s.shape.Table {

@@ -1,8 +1,6 @@
 package migrate
 
 import (
-	"slices"
-
 	"github.com/weirstream/weir/internal/broker/subscription"
 	"github.com/weirstream/weir/record"
 	"github.com/weirstream/weir/topology/internal/blueprint"
@@ -57,19 +55,6 @@ func noteStoredSources(before *blueprint.Blueprint, list []Transition) {
 }
 
 // sourcesOf returns the sources whose records reach an operator.
-func sourcesOf(b *blueprint.Blueprint, operator string) (sources []string) {
-	seen := []string{operator}
-	for i := 0; i < len(seen); i++ {
-		o := b.Operator(seen[i])
-		if o == nil {
-			sources = append(sources, seen[i])
-			continue
-		}
-		for _, name := range o.From {
-			if !slices.Contains(seen, name) {
-				seen = append(seen, name)
-			}
-		}
-	}
-	return sources
+func sourcesOf(b *blueprint.Blueprint, operator string) []string {
+	return blueprint.Skipping(b, []string{operator}, func(*blueprint.OperatorBlueprint) bool { return true })
 }

@@ -110,7 +110,7 @@ func (p *backfillPlanner) computeLookup(o *dag.OperatorNode, reason string) erro
 
 func looksUp(b *blueprint.Blueprint, o *blueprint.OperatorBlueprint, source string) bool {
 	_, right := joinSides(o)
-	return b.Reaches(source, right)
+	return blueprint.Reaches(b, source, right)
 }
 
 // sameStreamSide reports whether two lookups store the records of their streams alike.

@@ -10,6 +10,7 @@ import (
 	"github.com/weirstream/weir/topology/internal/dag"
 	"github.com/weirstream/weir/topology/internal/described"
 	"github.com/weirstream/weir/topology/internal/keyed"
+	"github.com/weirstream/weir/topology/internal/logical"
 	"github.com/weirstream/weir/topology/internal/stage"
 	"github.com/weirstream/weir/topology/verb"
 )
@@ -123,14 +124,14 @@ func seesReshaping(g *dag.Graph, reader string, side int, in *keyed.Reshaping) b
 	if g == nil {
 		return true
 	}
-	sees := func(use columnUse) bool {
-		return use.all || slices.ContainsFunc(slices.Concat(in.Added, in.Removed, in.Retyped), use.has)
+	sees := func(use logical.Columns) bool {
+		return use.Names() == nil || slices.ContainsFunc(slices.Concat(in.Added, in.Removed, in.Retyped), use.Has)
 	}
 	o := g.Operator(reader)
 	looksUp := o.Sides != nil && !o.Compiled.MakesTable // a lookup stores rows, and retracts nothing
-	seen := !looksUp && sees(useOf(o, side, nil))
-	for o = g.Operator(sidesOf(o)[side][0]); o != nil && o.Rows == nil; o = g.Operator(o.From[0]) {
-		seen = seen && (o.Branch || o.KeepsFields()) || sees(useOf(o, verb.Left, nil))
+	seen := !looksUp && sees(o.ReadColumns(side, nil))
+	for o = g.Operator(o.InputsBySide()[side][0]); o != nil && o.Rows == nil; o = g.Operator(o.From[0]) {
+		seen = seen && o.KeepsFields() || sees(o.ReadColumns(verb.Left, nil))
 	}
 	return seen
 }

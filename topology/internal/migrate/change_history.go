@@ -47,10 +47,8 @@ func continuesFrom(s *dag.SourceNode, p record.Position) bool {
 
 // lateFate says what becomes of a late record of s.
 func lateFate(g *dag.Graph, s *dag.SourceNode) string {
-	for i := range g.Operators {
-		if o := &g.Operators[i]; o.Compiled.ReportsLate && s.OnLate != nil && g.StreamsFrom(s.Name, o) {
-			return fmt.Sprintf("for %s (on_late: %s)", o.Name, s.OnLate.Policy)
-		}
+	if o := g.LateFor(s.Name); o != nil && s.OnLate != nil {
+		return fmt.Sprintf("for %s (on_late: %s)", o.Name, s.OnLate.Policy)
 	}
 	return "and be processed as they arrive"
 }

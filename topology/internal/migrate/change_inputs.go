@@ -48,13 +48,7 @@ func keepTimeClosed(before, now *blueprint.Blueprint, list []Transition) {
 }
 
 // feeders returns the nearest sources and operators upstream of o that are keys of known.
-func feeders(b *blueprint.Blueprint, o *blueprint.OperatorBlueprint, known map[string]string) (names []string) {
-	for _, name := range o.From {
-		if _, ok := known[name]; ok {
-			names = append(names, name)
-		} else if upstream := b.Operator(name); upstream != nil {
-			names = append(names, feeders(b, upstream, known)...)
-		}
-	}
-	return names
+func feeders(b *blueprint.Blueprint, o *blueprint.OperatorBlueprint, known map[string]string) []string {
+	names := blueprint.Skipping(b, o.From, func(upstream *blueprint.OperatorBlueprint) bool { return known[upstream.Name] == "" })
+	return slices.DeleteFunc(names, func(name string) bool { return known[name] == "" })
 }

@@ -77,7 +77,7 @@ func reformatted(before, now *blueprint.Blueprint, o *blueprint.OperatorBlueprin
 	bytes := func(f string) bool { return f == format.Raw.String() || f == format.String.String() }
 	for _, was := range before.Sources {
 		is := now.Source(was.Name)
-		if is == nil || was.Format == is.Format || bytes(was.Format) && bytes(is.Format) || !now.Reaches(is.Name, o.From) {
+		if is == nil || was.Format == is.Format || bytes(was.Format) && bytes(is.Format) || !blueprint.Reaches(now, is.Name, o.From) {
 			continue
 		}
 		reads := dag.AllOfValue

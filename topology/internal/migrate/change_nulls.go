@@ -5,23 +5,24 @@ import (
 
 	"github.com/weirstream/weir/topology/internal/blueprint"
 	"github.com/weirstream/weir/topology/internal/dag"
+	"github.com/weirstream/weir/topology/internal/logical"
+	"github.com/weirstream/weir/topology/internal/stage"
 )
 
 // announceNulls adds a change for each column that stored rows lack and the pipeline reads. It notes
 // the unread ones for LackingAfter.
 func announceNulls(before, now *blueprint.Blueprint, list []Transition) {
-	uses := newColumnUses(now.Graph)
 	for i := range list {
 		t := &list[i]
 		is, earlier := now.Operator(t.To), before.Lacking[t.From]
 		if !t.Empty && (t.inputs != nil || earlier != nil) && storesRecords(now.Verbs, is) {
-			t.announceNulls(now, uses, earlier)
+			t.announceNulls(now, earlier)
 		}
 	}
 }
 
 // announceNulls handles one step. earlier has the columns that earlier changes have added.
-func (t *Transition) announceNulls(now *blueprint.Blueprint, uses *columnUses, earlier []string) {
+func (t *Transition) announceNulls(now *blueprint.Blueprint, earlier []string) {
 	is := now.Operator(t.To)
 	state, _ := blueprint.StateOf(now.Verbs, is) // the step would start empty after an error
 	inputs := storedInputs(is, state)
@@ -29,6 +30,7 @@ func (t *Transition) announceNulls(now *blueprint.Blueprint, uses *columnUses, e
 		t.Changes = append(t.Changes, Change{Operator: t.To, Field: field, Fate: New, Nulls: true, Reason: reason + replacedWhen(is)})
 	}
 	for side, values := range inputs {
+		read := readFromStored(now, is, side)
 		for _, column := range values.Columns {
 			name, field := column[0], column[0]
 			if len(inputs) > 1 {
@@ -36,7 +38,7 @@ func (t *Transition) announceNulls(now *blueprint.Blueprint, uses *columnUses, e
 			}
 			switch added := t.inputs != nil && slices.Contains(t.inputs[side].Added, name); {
 			case !added && !slices.Contains(earlier, field):
-			case !uses.ofStored(is, side, name):
+			case !read.Has(name):
 				t.lacking = append(t.lacking, field)
 			case added:
 				announce(field, "the stored rows lack this field, so the pipeline reads null from them until ")
@@ -61,4 +63,17 @@ func LackingAfter(list []Transition, holds func(step string) bool) blueprint.Lac
 		return nil
 	}
 	return lacking
+}
+
+// readFromStored returns the columns that can affect a result, of the rows that an operator or a
+// stage of now has stored for one side. Without a graph, all can.
+func readFromStored(now *blueprint.Blueprint, o *blueprint.OperatorBlueprint, side int) logical.Columns {
+	switch g, owner := now.Graph, blueprint.OwnerOf(o.Name); {
+	case g == nil:
+		return logical.All()
+	case o.StateKind == stage.Rows || o.StateKind == stage.Merge:
+		return g.Stream(owner).Demand.Columns
+	default:
+		return g.Operator(owner).NeededColumns(side)
+	}
 }

@@ -56,23 +56,7 @@ func (p *paths) sameInputs(a, b []string) bool {
 
 // beforeSelections replaces each stream that only selects records by the streams that it selects from.
 func beforeSelections(b *blueprint.Blueprint, streams []string) []string {
-	return skipping(b, streams, func(o *blueprint.OperatorBlueprint) bool { return onlySelects(b, o) })
-}
-
-// skipping replaces each stream whose operator skip reports true for by the inputs of that operator.
-func skipping(b *blueprint.Blueprint, streams []string, skip func(*blueprint.OperatorBlueprint) bool) (origins []string) {
-	all := slices.Clone(streams)
-	for i := 0; i < len(all); i++ {
-		o := b.Operator(all[i])
-		if o == nil || !skip(o) {
-			origins = append(origins, all[i])
-			continue
-		}
-		for _, name := range o.From {
-			all = dag.AppendNew(all, name)
-		}
-	}
-	return origins
+	return blueprint.Skipping(b, streams, func(o *blueprint.OperatorBlueprint) bool { return onlySelects(b, o) })
 }
 
 // onlySelects reports whether o, or the operator whose branch it is, changes no record.

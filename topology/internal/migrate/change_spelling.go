@@ -142,7 +142,7 @@ func (r *respeller) arguments(o *dag.OperatorNode) (list []check.Respelling) {
 	for _, e := range o.Expressions {
 		find(e.Arg, o.Scope, e.Program)
 	}
-	if key := o.RightKey(); key != nil {
+	if key := o.KeyOf(verb.Right); key != nil {
 		find(verb.Arg{Items: o.Spec.Args}.Get(o.Verb).Get(dag.RecordKey), key.Scope, key.Program)
 	}
 	return list

@@ -5,6 +5,7 @@ import (
 
 	"github.com/weirstream/weir/topology/internal/blueprint"
 	"github.com/weirstream/weir/topology/internal/described"
+	"github.com/weirstream/weir/topology/internal/logical"
 )
 
 // columnPaths compares how two versions of a pipeline compute single columns. A map that gains a
@@ -12,13 +13,12 @@ import (
 type columnPaths struct {
 	// whole compares whole records, from the stored pipeline to the new one.
 	whole *paths
-	uses  *columnUses
 	// known holds the results of sameStream, by its arguments.
 	known map[[3]string]bool
 }
 
 func newColumnPaths(whole *paths) *columnPaths {
-	return &columnPaths{whole: whole, uses: newColumnUses(whole.to.Graph), known: map[[3]string]bool{}}
+	return &columnPaths{whole: whole, known: map[[3]string]bool{}}
 }
 
 // noColumn stands for the selection of the records, which matters even if no column is read.
@@ -31,11 +31,14 @@ func (c *columnPaths) sameWhereRead(t *Transition) bool {
 	state, _ := blueprint.StateOf(c.whole.to.Verbs, is) // the operator would not continue after an error
 	inputs, were, are := storedInputs(is, state), bySide(was), bySide(is)
 	for side, values := range inputs {
-		use := columnUse{all: len(values.Columns) == 0 || c.whole.to.Graph == nil}
+		use, read := logical.Columns{}, readFromStored(c.whole.to, is, side)
+		if len(values.Columns) == 0 || c.whole.to.Graph == nil {
+			use = logical.All()
+		}
 		for _, column := range values.Columns {
 			added := t.inputs != nil && slices.Contains(t.inputs[side].Added, column[0])
-			if !added && c.uses.ofStored(is, side, column[0]) {
-				use.names = append(use.names, column[0])
+			if !added && read.Has(column[0]) {
+				use = use.With(column[0])
 			}
 		}
 		if !c.sameInputs(were[side], are[side], use) {
@@ -51,16 +54,16 @@ func bySide(o *blueprint.OperatorBlueprint) [2][]string {
 }
 
 // sameInputs is paths.sameInputs for the columns in use.
-func (c *columnPaths) sameInputs(a, b []string, use columnUse) bool {
-	if same := c.whole.sameInputs(a, b); same || use.all {
+func (c *columnPaths) sameInputs(a, b []string, use logical.Columns) bool {
+	if same := c.whole.sameInputs(a, b); same || use.Names() == nil {
 		return same
 	}
-	return !slices.ContainsFunc(append(use.names, noColumn), func(name string) bool {
+	return !slices.ContainsFunc(use.With(noColumn).Names(), func(name string) bool {
 		editsOthers := func(o *blueprint.OperatorBlueprint) bool {
 			f := described.FieldsOf(o)
 			return f.OnlyEdits && f.Formulas[name] == ""
 		}
-		were, are := skipping(c.whole.from, a, editsOthers), skipping(c.whole.to, b, editsOthers)
+		were, are := blueprint.Skipping(c.whole.from, a, editsOthers), blueprint.Skipping(c.whole.to, b, editsOthers)
 		return !eachMatches(were, are, func(a, b string) bool { return c.sameStream(a, b, name) })
 	})
 }
@@ -87,11 +90,9 @@ func (c *columnPaths) sameOperator(x, y *blueprint.OperatorBlueprint, name strin
 		return true
 	}
 	o, were := c.whole.to.Graph.Operator(y.Name), bySide(x)
-	for side, are := range sidesOf(o) {
-		use := useOf(o, side, func(field string) bool { return field != name && is.Formulas[field] != "" })
-		if passesColumn(o, name) {
-			use.names = append(use.names, name)
-		}
+	for side, are := range o.InputsBySide() {
+		use := o.ReadColumns(side, func(field string) bool { return field != name && is.Formulas[field] != "" })
+		use = use.Union(o.PassedColumns(logical.Columns{}.With(name)))
 		if !c.sameInputs(were[side], are, use) {
 			return false
 		}

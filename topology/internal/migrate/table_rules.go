@@ -80,13 +80,13 @@ func explainMissingRows(before, now *blueprint.Blueprint, list []Transition) {
 			continue
 		}
 		for _, s := range now.Sources {
-			if before.Resumes(s.Name) && now.Reaches(s.Name, table.From) {
+			if before.Resumes(s.Name) && blueprint.Reaches(now, s.Name, table.From) {
 				t.Resuming = append(t.Resuming, s.Name)
 			}
 		}
 		for _, other := range list {
 			// Such an operator would count the records twice, or drop them as duplicates or as late.
-			if other.continues && now.Reaches(other.To, table.From) {
+			if other.continues && blueprint.Reaches(now, other.To, table.From) {
 				t.Resuming = append(t.Resuming, other.To)
 			}
 		}

@@ -2,7 +2,6 @@ package check
 
 import (
 	"iter"
-
 	"slices"
 
 	"github.com/weirstream/weir/topology/expression"
@@ -25,11 +24,12 @@ func (c *compilation) checkTimeComparisons() {
 // timeMismatches yields each expression that has a wrong comparison of a timestamp, with the reason.
 func timeMismatches(g *dag.Graph) iter.Seq2[verb.Arg, string] {
 	return func(yield func(verb.Arg, string) bool) {
+		copied := copiedTypesOf(g)
 		for i := range g.Operators {
 			o := &g.Operators[i]
 			for _, e := range o.Expressions {
 				for _, sides := range expression.Comparisons(e.Program.Source()) {
-					problem := timeMismatch(g, o, sides)
+					problem := timeMismatch(copied, o, sides)
 					if problem != "" && !yield(e.Arg, problem) {
 						return
 					}
@@ -41,16 +41,16 @@ func timeMismatches(g *dag.Graph) iter.Seq2[verb.Arg, string] {
 
 // timeMismatch tells what is wrong with a comparison. A timestamp whose type comes only with the
 // records is compared as text, which is right only for the same zone and number of digits.
-func timeMismatch(g *dag.Graph, o *dag.OperatorNode, sides expression.Comparison) string {
+func timeMismatch(c *copiedTypes, o *dag.OperatorNode, sides expression.Comparison) string {
 	if o.Scope.IsTime(sides.Path) || o.Scope.IsTime(sides.OtherPath) {
-		return schemas.NotATime(sides.Path, g.InputType(o, sides.Path), sides.Constant)
+		return schemas.NotATime(sides.Path, c.inputType(o, sides.Path), sides.Constant)
 	}
-	return textMismatch(g, o, sides)
+	return textMismatch(c, o, sides)
 }
 
 // textMismatch tells why the two sides cannot be compared as text, or returns "".
-func textMismatch(g *dag.Graph, o *dag.OperatorNode, sides expression.Comparison) string {
-	return schemas.TimeMismatch(sides.Path, g.InputType(o, sides.Path), sides.Constant, g.InputType(o, sides.OtherPath))
+func textMismatch(c *copiedTypes, o *dag.OperatorNode, sides expression.Comparison) string {
+	return schemas.TimeMismatch(sides.Path, c.inputType(o, sides.Path), sides.Constant, c.inputType(o, sides.OtherPath))
 }
 
 // WrongTimeComparisons returns a message for each comparison of a timestamp with one in another form
