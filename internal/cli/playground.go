@@ -109,9 +109,10 @@ func (p *playgroundCommand) load(cmd *cobra.Command, args []string) (local *conf
 
 // serviceKeys returns the keys of a pipeline file that name a service.
 func serviceKeys(g *topology.Graph) (keys []string) {
+	services := g.Services()
 	for _, o := range g.Operators {
-		if o.Verb == "call" {
-			keys = append(keys, "operators."+o.Name+".call")
+		if slices.ContainsFunc(services, func(s topology.Service) bool { return s.Call && s.Name == o.Name }) {
+			keys = append(keys, "operators."+o.Name+"."+o.Verb)
 		}
 	}
 	for _, s := range g.Delivering() {

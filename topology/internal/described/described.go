@@ -7,12 +7,14 @@
 package described
 
 import (
+	"cmp"
 	"regexp"
 	"slices"
 	"strings"
 
 	"github.com/weirstream/weir/internal/formats/duration"
 	"github.com/weirstream/weir/topology/internal/blueprint"
+	"github.com/weirstream/weir/topology/internal/dag"
 )
 
 // OnlySelects reports whether o passes or drops records without changing them.
@@ -58,5 +60,21 @@ func SameDurations(was, is string) bool {
 		before, badBefore := duration.Parse(a)
 		now, badNow := duration.Parse(b)
 		return badBefore == nil && badNow == nil && before == now
+	})
+}
+
+// anyOfValue finds any use of the value.
+var anyOfValue = regexp.MustCompile(`\bvalue\b`)
+
+// KeyReadsValue reports whether the key of o depends on a whole value. With orPart, a part counts too.
+func KeyReadsValue(o *blueprint.OperatorBlueprint, orPart bool) bool {
+	means := cmp.Or(o.KeyMeans, o.Key)
+	return dag.AllOfValue.MatchString(means) || orPart && anyOfValue.MatchString(means)
+}
+
+// KeyMentions reports whether the key of o may derive from one of the expressions.
+func KeyMentions(o *blueprint.OperatorBlueprint, expressions []string) bool {
+	return slices.ContainsFunc(expressions, func(source string) bool {
+		return strings.Contains(o.KeyMeans, source)
 	})
 }

@@ -1,15 +1,11 @@
 package migrate
 
 import (
-	"cmp"
 	"fmt"
-	"regexp"
 	"slices"
-	"strings"
 
 	"github.com/weirstream/weir/topology/format"
 	"github.com/weirstream/weir/topology/internal/blueprint"
-	"github.com/weirstream/weir/topology/internal/dag"
 	"github.com/weirstream/weir/topology/internal/described"
 )
 
@@ -60,16 +56,13 @@ func addsInput(small, large *blueprint.Blueprint, a, b *blueprint.OperatorBluepr
 // unlistedColumnsChanged reports whether the key of is may read changed columns that KeyMeans omits.
 // Only the steps upstream tell what such columns held.
 func unlistedColumnsChanged(before, now *blueprint.Blueprint, was, is *blueprint.OperatorBlueprint) bool {
-	if !slices.ContainsFunc(now.ColumnPickers, func(source string) bool { return strings.Contains(is.KeyMeans, source) }) {
+	if !described.KeyMentions(is, now.ColumnPickers) {
 		return false
 	}
 	a, b := before.Operator(blueprint.OwnerOf(was.Name)), now.Operator(blueprint.OwnerOf(is.Name))
 	contents := paths{from: before, to: now, skipSelections: true}
 	return a != nil && b != nil && !contents.sameInputs(a.From, b.From)
 }
-
-// anyOfValue finds any use of the value.
-var anyOfValue = regexp.MustCompile(`\bvalue\b`)
 
 // reformatted names a source whose new format changes the keys of o, because the same bytes are now
 // another value. It returns "" if there is none.
@@ -80,11 +73,8 @@ func reformatted(before, now *blueprint.Blueprint, o *blueprint.OperatorBlueprin
 		if is == nil || was.Format == is.Format || bytes(was.Format) && bytes(is.Format) || !blueprint.Reaches(now, is.Name, o.From) {
 			continue
 		}
-		reads := dag.AllOfValue
-		if bytes(was.Format) || bytes(is.Format) { // bytes have no fields, so value[0:2] depends on the format too
-			reads = anyOfValue
-		}
-		if reads.MatchString(cmp.Or(o.KeyMeans, o.Key)) {
+		// Bytes have no fields, so value[0:2] depends on the format too.
+		if described.KeyReadsValue(o, bytes(was.Format) || bytes(is.Format)) {
 			return fmt.Sprintf("the format of %s was %s and is now %s", is.Name, was.Format, is.Format)
 		}
 	}
