@@ -29,6 +29,9 @@ func makes(o *dag.OperatorNode, made map[string]string) {
 			made[name] = key
 		}
 	}
+	for name, means := range made {
+		made[name] = dag.Bounded(means)
+	}
 	o.Out.Made = made
 }
 

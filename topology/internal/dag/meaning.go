@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/weirstream/weir/internal/formats/digest"
 	"github.com/weirstream/weir/topology/expression"
 	"github.com/weirstream/weir/topology/format"
 	"github.com/weirstream/weir/topology/internal/edit"
@@ -113,3 +114,18 @@ func IsName(source string) bool {
 
 // WholeValue is the name under which expressions have all columns of a row. What else needs all of them is noted like that.
 const WholeValue = "value"
+
+// maxTextBytes limits a stored text that quotes those of its inputs. Such a text can double with each
+// operator, as with map: {a: a + b, b: a - b}.
+const maxTextBytes = 1 << 20
+
+// DigestPrefix begins a text that Bounded has replaced. AllOfValue matches it, which is cautious.
+const DigestPrefix = " value with the digest "
+
+// Bounded returns text, or its digest if it is too long. Different texts stay different.
+func Bounded(text string) string {
+	if len(text) <= maxTextBytes {
+		return text
+	}
+	return DigestPrefix + digest.Of([]byte(text))
+}

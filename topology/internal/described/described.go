@@ -75,6 +75,6 @@ func KeyReadsValue(o *blueprint.OperatorBlueprint, orPart bool) bool {
 // KeyMentions reports whether the key of o may derive from one of the expressions.
 func KeyMentions(o *blueprint.OperatorBlueprint, expressions []string) bool {
 	return slices.ContainsFunc(expressions, func(source string) bool {
-		return strings.Contains(o.KeyMeans, source)
+		return strings.Contains(o.KeyMeans, source) || strings.Contains(o.KeyMeans, dag.DigestPrefix)
 	})
 }
