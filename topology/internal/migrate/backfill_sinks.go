@@ -9,61 +9,90 @@ import (
 	"github.com/weirstream/weir/topology/internal/dag"
 )
 
+// sinkInput is a table that a sink writes.
+type sinkInput struct {
+	*blueprint.SinkBlueprint
+	// stream is the input of the sink, and table is the stage that stores its rows.
+	stream, table string
+	// replaces is true if the topic has rows of the same table, and shared if it has another input.
+	replaces, shared bool
+}
+
 // sink adds an input of a sink to the backfill, unless its topic has the right rows already.
-func (p *backfillPlanner) sink(k *blueprint.SinkBlueprint, from string) error {
-	table := tableOf(p.now, from)
-	if p.tables[table] == emptyTable || p.written(k, from) {
+func (p *backfillPlanner) sink(k *blueprint.SinkBlueprint, stream string) error {
+	in := sinkInput{SinkBlueprint: k, stream: stream, table: tableOf(p.now, stream)}
+	if p.tables[in.table] == emptyTable || p.written(k, stream) {
 		return nil
 	}
-	if p.changesKey(k, from) {
-		p.warn(k, from, "the key has changed, and the topic %s keeps the rows with the former keys; "+
+	in.replaces, in.shared = p.hasTable(writtenTo(p.before, k.Topic), stream), len(writtenTo(p.now, k.Topic)) > 1
+	if err := p.checkTombstones(in); err != nil {
+		return err
+	}
+	if p.changesKey(in) {
+		p.warn(in, "the key has changed, and the topic %s keeps the rows with the former keys; "+
 			"to avoid that, write to a new topic", k.Topic)
 	}
-	replaces := slices.ContainsFunc(writtenTo(p.before, k.Topic), func(was string) bool { return p.sameTable(was, from) })
-	shared := len(writtenTo(p.now, k.Topic)) > 1
-	switch {
-	case p.misreadsFormerKeys(k, table):
-		return fmt.Errorf("the key of the sink %s cannot be computed from the former keys of %s", k.Name, blueprint.OwnerOf(table))
-	case replaces && shared && p.tables[table] == recomputedTable:
-		return fmt.Errorf("a tombstone of %s could delete a row that another input has written to the topic %s", from, k.Topic)
-	case replaces && shared:
-		p.warn(k, from, "the topic %s has several inputs, so a row of %s is written only when it changes; "+
-			"to write all rows, use a topic for each input", k.Topic, from)
-	case p.delivered(k.Topic) && p.tables[table] == keptTable && !p.halfWritten(k.Topic):
-		p.warn(k, from, "a service receives the topic %s, so a row of %s is written only when it changes; "+
-			"to deliver all rows, rebuild the table", k.Topic, from)
-	case !replaces && p.onlyMoved(k, from):
-		p.warn(k, from, "only its topic has changed, so a row of %s is written only when it changes; "+
-			"to write all rows to %s, rename the sink in the same deployment", from, k.Topic)
-	default:
-		p.fill(k, from, replaces)
+	if cause, remedy := p.whyOnlyChanges(in); cause != "" {
+		p.warn(in, "%s, so a row of %s is written only when it changes; %s", cause, stream, remedy)
+	} else {
+		p.fill(in)
 	}
 	return nil
 }
 
-// fill gives all rows of a stream to a sink. replaces is true if its topic has rows of the same table.
-func (p *backfillPlanner) fill(k *blueprint.SinkBlueprint, from string, replaces bool) {
-	sink, reason := backfill.Sink{Name: k.Name, From: from}, "the topic %s is filled from the rows of %s"
-	if replaces {
-		sink.Tombstones, sink.Within = true, p.lastUnchanged(k.Topic, from)
+// hasTable reports whether one of the stored streams comes from the same table as a current one.
+func (p *backfillPlanner) hasTable(stored []string, stream string) bool {
+	return slices.ContainsFunc(stored, func(was string) bool { return p.sameTable(was, stream) })
+}
+
+// checkTombstones returns an error if a tombstone of a recomputed table could delete a valid row.
+func (p *backfillPlanner) checkTombstones(in sinkInput) error {
+	switch {
+	case p.tables[in.table] != recomputedTable:
+	case p.misreadsFormerKeys(in):
+		return fmt.Errorf("the key of the sink %s cannot be computed from the former keys of %s", in.Name, blueprint.OwnerOf(in.table))
+	case in.replaces && in.shared:
+		return fmt.Errorf("a tombstone of %s could delete a row that another input has written to the topic %s", in.stream, in.Topic)
+	}
+	return nil
+}
+
+// whyOnlyChanges tells why a sink must not get the stored rows. Both results are empty if it gets them.
+func (p *backfillPlanner) whyOnlyChanges(in sinkInput) (cause, remedy string) {
+	switch {
+	case in.replaces && in.shared:
+		return "the topic " + in.Topic + " has several inputs", "to write all rows, use a topic for each input"
+	case p.delivered(in.Topic) && p.tables[in.table] == keptTable && !p.halfWritten(in.Topic):
+		return "a service receives the topic " + in.Topic, "to deliver all rows, rebuild the table"
+	case !in.replaces && p.onlyMoved(in):
+		return "only its topic has changed", "to write all rows to " + in.Topic + ", rename the sink in the same deployment"
+	}
+	return "", ""
+}
+
+// fill gives all rows of a stream to a sink.
+func (p *backfillPlanner) fill(in sinkInput) {
+	sink, reason := backfill.Sink{Name: in.Name, From: in.stream}, "the topic %s is filled from the rows of %s"
+	if in.replaces {
+		sink.Tombstones, sink.Within = true, p.lastUnchanged(in.Topic, in.stream)
 		reason = "the topic %s is rewritten from the rows of %s, with a tombstone for each key without a result"
 	}
 	p.work.Sinks = append(p.work.Sinks, sink)
-	t := transitionTo(p.list, tableOf(p.now, from))
-	t.Changes = append(t.Changes, Change{Operator: k.Name, Fate: Computed, Reason: fmt.Sprintf(reason, k.Topic, p.scan(from))})
-	if former := writtenTo(p.before, k.Topic); !replaces && len(former) > 0 && len(writtenTo(p.now, k.Topic)) == 1 {
-		p.warn(k, from, "the topic %s keeps the keys that only its former input %s had; to avoid that, write to a new topic",
-			k.Topic, former[0])
+	t := transitionTo(p.list, in.table)
+	t.Changes = append(t.Changes, Change{Operator: in.Name, Fate: Computed, Reason: fmt.Sprintf(reason, in.Topic, p.scan(in.stream))})
+	if former := writtenTo(p.before, in.Topic); !in.replaces && len(former) > 0 && !in.shared {
+		p.warn(in, "the topic %s keeps the keys that only its former input %s had; to avoid that, write to a new topic",
+			in.Topic, former[0])
 	}
-	if p.delivered(k.Topic) {
-		p.warn(k, from, "the job delivers every row of %s with a new id; to avoid that, remove deliver until the backfill has ended", from)
+	if p.delivered(in.Topic) {
+		p.warn(in, "the job delivers every row of %s with a new id; to avoid that, remove deliver until the backfill has ended", in.stream)
 	}
 }
 
 // warn adds a warning about an input of a sink.
-func (p *backfillPlanner) warn(k *blueprint.SinkBlueprint, from, reason string, args ...any) {
-	t := transitionTo(p.list, tableOf(p.now, from))
-	t.Changes = append(t.Changes, Change{Operator: k.Name, Fate: Kept, Warning: true, Reason: fmt.Sprintf(reason, args...)})
+func (p *backfillPlanner) warn(in sinkInput, reason string, args ...any) {
+	t := transitionTo(p.list, in.table)
+	t.Changes = append(t.Changes, Change{Operator: in.Name, Fate: Kept, Warning: true, Reason: fmt.Sprintf(reason, args...)})
 }
 
 // written reports whether the stored pipeline has written all rows of a stream to the topic of a
@@ -81,28 +110,27 @@ func (p *backfillPlanner) written(sink *blueprint.SinkBlueprint, stream string) 
 
 // onlyMoved reports whether a sink has written all rows of a stream to its former topic. It then
 // gets only later changes, so that a job from a savepoint writes the same records as the original.
-func (p *backfillPlanner) onlyMoved(k *blueprint.SinkBlueprint, stream string) bool {
+func (p *backfillPlanner) onlyMoved(in sinkInput) bool {
 	return slices.ContainsFunc(p.before.Sinks, func(was blueprint.SinkBlueprint) bool {
-		return was.Name == k.Name && was.TableKey == k.TableKey && p.written(&was, stream)
+		return was.Name == in.Name && was.TableKey == in.TableKey && p.written(&was, in.stream)
 	})
 }
 
 // changesKey reports whether the topic of a sink has rows of the same table under other keys.
-func (p *backfillPlanner) changesKey(k *blueprint.SinkBlueprint, from string) bool {
-	sameTable := func(was string) bool { return p.sameTable(was, from) }
+func (p *backfillPlanner) changesKey(in sinkInput) bool {
 	return slices.ContainsFunc(p.before.Sinks, func(was blueprint.SinkBlueprint) bool {
-		return was.Topic == k.Topic && was.TableKey != k.TableKey && slices.ContainsFunc(was.From, sameTable)
+		return was.Topic == in.Topic && was.TableKey != in.TableKey && p.hasTable(was.From, in.stream)
 	})
 }
 
 // misreadsFormerKeys reports whether a sink computes its key from that of a table whose key has
 // changed. The tombstone of a former key could then delete a new row.
-func (p *backfillPlanner) misreadsFormerKeys(k *blueprint.SinkBlueprint, table string) bool {
-	was := p.before.Operator(blueprint.OwnerOf(transitionTo(p.list, table).From))
-	if p.tables[table] != recomputedTable || was == nil || was.Key == p.now.Operator(blueprint.OwnerOf(table)).Key {
+func (p *backfillPlanner) misreadsFormerKeys(in sinkInput) bool {
+	was := p.before.Operator(blueprint.OwnerOf(transitionTo(p.list, in.table).From))
+	if was == nil || was.Key == p.now.Operator(blueprint.OwnerOf(in.table)).Key {
 		return false
 	}
-	return slices.ContainsFunc(p.now.Graph.Sinks, func(s dag.SinkNode) bool { return s.Name == k.Name && s.Inputs[0].Key != nil })
+	return slices.ContainsFunc(p.now.Graph.Sinks, func(s dag.SinkNode) bool { return s.Name == in.Name && s.Inputs[0].Key != nil })
 }
 
 // halfWritten reports whether an unfinished backfill writes to a topic.
