@@ -3,19 +3,15 @@ package logical
 import (
 	"slices"
 
-	"github.com/weirstream/weir/topology/row"
+	"github.com/weirstream/weir/topology/internal/scalar"
 )
 
-// Props is what is known about the results of a node.
+// Props is what is known about the results of a node, besides their Shape.
 type Props struct {
 	// Columns are the columns of rows, or the declared members of JSON values.
 	Columns []Column
-	// Key is the expression that the records were last keyed by, and "key" for the key of a topic.
-	Key string
 	// Ordered is true if each subtask emits its results by due time, key and origin, as a sort does.
 	Ordered bool
-	// Timed is true with event time, and Table for the changes of a table.
-	Timed, Table bool
 
 	// deadLetters and lateLetters are true if on_error or on_late may write a record to a topic.
 	deadLetters, lateLetters bool
@@ -24,15 +20,15 @@ type Props struct {
 // Column is a column of a stream.
 type Column struct {
 	Name string
-	Type row.Type
+	Type *scalar.Type
 	// Origin names the node that first had the column's values, and its name there, as in bids.price.
 	Origin string
 }
 
 // derive computes n.Props from the Props of the inputs.
 func (n *Node) derive() {
-	p := Props{Key: n.Shape.KeyedBy(), Timed: n.Shape.Timed, Table: n.Shape.Table, lateLetters: n.LateLetters}
-	p.Ordered = p.Timed && n.InStep && (n.Sorts || n.InputOrdered())
+	p := Props{lateLetters: n.LateLetters}
+	p.Ordered = n.Shape.Timed && n.InStep && (n.Sorts || n.InputOrdered())
 	for _, in := range n.Inputs {
 		p.deadLetters, p.lateLetters = p.deadLetters || in.Props.deadLetters, p.lateLetters || in.Props.lateLetters
 	}
@@ -40,7 +36,8 @@ func (n *Node) derive() {
 		p.deadLetters = *n.DeadLetters
 	}
 	for _, c := range n.Shape.Fields.Columns {
-		p.Columns = append(p.Columns, Column{Name: c.Name, Type: c.Type, Origin: n.origin(c.Name)})
+		t := scalar.Stored(scalar.At(n.Shape.Types.Value, c.Name), c.Type)
+		p.Columns = append(p.Columns, Column{Name: c.Name, Type: t, Origin: n.origin(c.Name)})
 	}
 	n.Props = p
 }

@@ -5,6 +5,7 @@ import (
 	"strings"
 
 	"github.com/weirstream/weir/topology/internal/logical"
+	"github.com/weirstream/weir/topology/internal/scalar"
 )
 
 // Explanation describes a logical plan and what the rules did to it. It is neither stored nor
@@ -43,13 +44,13 @@ func streams(p *logical.Plan) (list []Stream) {
 		}
 		s := Stream{
 			Name: n.Name, Op: string(n.Op), Format: n.Shape.Format.String(),
-			Key: n.Props.Key, Timed: n.Props.Timed, Ordered: n.Props.Ordered, Table: n.Props.Table,
+			Key: n.Shape.KeyedBy(), Timed: n.Shape.Timed, Ordered: n.Props.Ordered, Table: n.Shape.Table,
 		}
 		for _, in := range n.Inputs {
 			s.From = append(s.From, in.Name)
 		}
 		for _, c := range n.Props.Columns {
-			s.Columns = append(s.Columns, Column{c.Name, c.Type.String(), c.Origin})
+			s.Columns = append(s.Columns, Column{c.Name, scalar.Name(c.Type), c.Origin})
 		}
 		list = append(list, s)
 	}
