@@ -50,5 +50,5 @@ func (g *Graph) KeyForm(stored *OperatorBlueprint) KeyForm {
 // StoredState returns the description of a stored operator's state, or nil if it has none. It fails
 // with *UnknownVerbError if g was compiled without the operator's verb.
 func (g *Graph) StoredState(stored *OperatorBlueprint) (verb.State, error) {
-	return blueprint.StoredState(g.inner(), stored)
+	return blueprint.StateOf(g.inner().Verbs, stored)
 }

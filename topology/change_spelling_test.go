@@ -5,8 +5,6 @@ import (
 	"runtime"
 	"slices"
 	"testing"
-
-	"github.com/weirstream/weir/topology/internal/migrate"
 )
 
 // With value.shop, the operator all would take its key form 0 to the operator distinct.
@@ -27,7 +25,7 @@ func TestRespellingKeepsKeyForms(t *testing.T) {
 		p := planOf(key)
 		list := Compare(planOf("shop").Blueprint(), p.Blueprint(), noSameKeys)
 		p.KeepKeyForms(list)
-		if got := transitionTo(list, "distinct"); migrate.Continues(got) != continues || !slices.Contains(p.CanonicalKeys(), "distinct") {
+		if got := transitionTo(list, "distinct"); got.Empty == continues || !slices.Contains(p.CanonicalKeys(), "distinct") {
 			t.Errorf("by %s: %v, and %v have canonical keys", key, got.Changes, p.CanonicalKeys())
 		}
 	}
@@ -40,7 +38,7 @@ func TestRespellingWithoutKeyMeans(t *testing.T) {
 	for key, continues := range map[string]bool{`value["page"]`: true, `value["ms"]`: false} {
 		now := compiled(t, func(s *Spec) { s.Operators[1].Key = key })
 		text := now.Text()
-		if got := Compare(was, now, noSameKeys)[1]; migrate.Continues(got) != continues || now.Text() != text {
+		if got := Compare(was, now, noSameKeys)[1]; got.Empty == continues || now.Text() != text {
 			t.Errorf("by %s: %v, with the blueprint %s", key, got.Changes, now.Text())
 		}
 	}
@@ -70,7 +68,7 @@ func TestFailedRespellingsTakeLimitedWork(t *testing.T) {
 	}
 	before, start := blueprintOf(""), allocations()
 	now, compiled := blueprintOf("value."), allocations()
-	if got := transitionTo(Compare(before, now, noSameKeys), "total"); !migrate.Continues(got) {
+	if got := transitionTo(Compare(before, now, noSameKeys), "total"); got.Empty || got.From == "" {
 		t.Error(got.Changes)
 	}
 	if ratio := (allocations() - compiled) / (compiled - start); ratio > 80 {

@@ -1,7 +1,7 @@
 package topology
 
 import (
-	"time"
+	"slices"
 
 	"github.com/weirstream/weir/record"
 	"github.com/weirstream/weir/topology/internal/dag"
@@ -10,10 +10,6 @@ import (
 
 // Delivery tells where the records of a sink's topic are posted.
 type Delivery = dag.Delivery
-
-// Exception is a part of a pipeline whose results can depend on timing, and not only on the contents
-// of the input partitions.
-type Exception = dag.Exception
 
 // Graph is a checked pipeline: every name is resolved, every expression compiled. Operators are in topological order.
 type Graph dag.Graph
@@ -88,44 +84,12 @@ const (
 	RoleReject     = dag.RoleReject
 )
 
-// Service is a service that a pipeline sends records to.
-type Service = dag.Service
-
 // Timing tells how the watermark of a source's partitions advances.
 type Timing = dag.Timing
-
-// LimitBarrierGap returns gap, or less if an operator needs barriers more often than that while no
-// records arrive; see verb.Compiled.BarrierGap.
-func (g *Graph) LimitBarrierGap(gap time.Duration) time.Duration {
-	return g.inner().LimitBarrierGap(gap)
-}
-
-// AlignmentTimeout returns the configured timeout of aligned barriers, or a second if that is 0 and an
-// operator makes barriers wait for I/O; see verb.Async. A slow service must not keep a transaction open.
-func (g *Graph) AlignmentTimeout(configured time.Duration) time.Duration {
-	return g.inner().AlignmentTimeout(configured)
-}
-
-// HasAsync reports whether an operator makes barriers wait for I/O.
-func (g *Graph) HasAsync() bool {
-	return g.inner().HasAsync()
-}
 
 // DeliverProperty describes the key deliver of a sink. SinkSpec.Deliver holds its value.
 func DeliverProperty() verb.Property {
 	return dag.DeliverProperty()
-}
-
-// Delivering returns the sinks that deliver. No two of them have the same topic.
-func (g *Graph) Delivering() (sinks []*SinkNode) {
-	return g.inner().Delivering()
-}
-
-// Exceptions lists where the results of g can differ between two runs on the same input. spec is
-// what g was compiled from. The result is nil only for a pipeline with neither event time nor
-// tables, which makes no promise of determinism.
-func (g *Graph) Exceptions(spec Spec) []Exception {
-	return g.inner().Exceptions(spec)
 }
 
 // Policies lists the policies by their names in a pipeline file.
@@ -143,19 +107,9 @@ func EnsureGroup(r *record.Record, groups int) record.KeyGroup {
 	return dag.EnsureGroup(r, groups)
 }
 
-// Services returns the services of the operators and sinks.
-func (g *Graph) Services() (services []Service) {
-	return g.inner().Services()
-}
-
 // TimeProperty describes the key time of a source. SourceSpec.Time holds its value.
 func TimeProperty() verb.Property {
 	return dag.TimeProperty()
-}
-
-// HasPatterns reports whether a source of g has a topic pattern.
-func (g *Graph) HasPatterns() bool {
-	return g.inner().HasPatterns()
 }
 
 // Inputs returns the topics that the sources of g name, and those of existing that a pattern
@@ -164,11 +118,17 @@ func (g *Graph) Inputs(existing []string) []string {
 	return g.inner().Inputs(existing)
 }
 
-// UnseenFields returns a message for each field that no record has had so far, in any plan of g in
-// this process. It covers the top-level JSON fields that expressions read, and the nested fields
-// that an operator drops or computes from their old values. A message begins with the path of the
-// operator or sink, contains a count of records that grows, and disappears once a record has the
-// field. Any goroutine may call UnseenFields.
-func (g *Graph) UnseenFields() []string {
-	return g.inner().UnseenFields()
+// HasPatterns reports whether a source of g has a topic pattern.
+func (g *Graph) HasPatterns() bool {
+	return slices.ContainsFunc(g.Sources, func(s SourceNode) bool { return s.TopicPattern != "" })
+}
+
+// Delivering returns the sinks that deliver. No two of them have the same topic.
+func (g *Graph) Delivering() (sinks []*SinkNode) {
+	for i := range g.Sinks {
+		if g.Sinks[i].Deliver != nil {
+			sinks = append(sinks, &g.Sinks[i])
+		}
+	}
+	return sinks
 }

@@ -137,14 +137,13 @@ func (p *Plan) Downstream(targets ...Target) []int {
 // NewPlan lays the graph of a new job out over the given number of subtasks. partitions must have the count of each of the
 // graph's topics. A source with a pattern reads each topic in partitions that matches.
 func NewPlan(graph *Graph, partitions Partitions, subtasks int) (*Plan, error) {
-	p, err := lower.NewPlan(graph.inner(), partitions, subtasks)
-	return (*Plan)(p), err
+	return NewPlanWithGroups(graph, partitions, subtasks, 0)
 }
 
 // NewPlanWithGroups is NewPlan for a job that goes on from a checkpoint: its state is kept by the key groups that it
 // started with, whatever the partition counts have become since. With 0 groups the number is chosen.
 func NewPlanWithGroups(graph *Graph, partitions Partitions, subtasks, groups int) (*Plan, error) {
-	p, err := lower.NewPlanWithGroups(graph.inner(), partitions, subtasks, groups)
+	p, err := lower.NewPlan(graph.inner(), partitions, subtasks, groups, true)
 	return (*Plan)(p), err
 }
 
@@ -153,7 +152,7 @@ func NewPlanWithGroups(graph *Graph, partitions Partitions, subtasks, groups int
 // of its instances does not announce those checks. Its expressions follow the legacy rules, so its
 // keys, rows and state are those of such a binary, unless Plan.CanonicalKeys names an operator.
 func NewBasicPlan(graph *Graph, partitions Partitions, subtasks, groups int) (*Plan, error) {
-	p, err := lower.NewBasicPlan(graph.inner(), partitions, subtasks, groups)
+	p, err := lower.NewPlan(graph.inner(), partitions, subtasks, groups, false)
 	return (*Plan)(p), err
 }
 

@@ -7,18 +7,16 @@ import (
 	"github.com/weirstream/weir/internal/formats/schema/serde"
 	"github.com/weirstream/weir/topology/internal/check"
 	"github.com/weirstream/weir/topology/internal/dag"
+	"github.com/weirstream/weir/topology/internal/decode"
+	"github.com/weirstream/weir/topology/internal/encode"
 	"github.com/weirstream/weir/topology/verb"
 )
 
 // DecodingProperties describes the keys of a source whose values are in SourceSpec.Decoding.
-func DecodingProperties() []verb.Property {
-	return dag.DecodingProperties()
-}
+func DecodingProperties() []verb.Property { return decode.Properties() }
 
 // EncodingProperties describes the keys of a sink whose values are in SinkSpec.Encoding.
-func EncodingProperties() []verb.Property {
-	return dag.EncodingProperties()
-}
+func EncodingProperties() []verb.Property { return encode.Properties() }
 
 // CompileWithSchemas is Compile with the schemas of sources and sinks, which Compile leaves unknown.
 // Only this graph can run, after RegisterSchemas. An error means that a schema could not be loaded
@@ -57,11 +55,7 @@ func FormatNames() []string {
 }
 
 // KeyJSON returns the JSON value of type t that a sink makes of the text of a key.
-func KeyJSON(key []byte, t *schema.Type) ([]byte, error) {
-	return dag.KeyJSON(key, t)
-}
+func KeyJSON(key []byte, t *schema.Type) ([]byte, error) { return encode.KeyJSON(key, t) }
 
 // KeyText returns the text that a source makes of the JSON value of a key. It is nil for null.
-func KeyText(json []byte) ([]byte, error) {
-	return dag.KeyText(json)
-}
+func KeyText(json []byte) ([]byte, error) { return decode.KeyText(json) }

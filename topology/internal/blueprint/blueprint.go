@@ -9,7 +9,6 @@ import (
 
 	"github.com/weirstream/weir/internal/broker/subscription"
 	"github.com/weirstream/weir/internal/formats/backfill"
-	"github.com/weirstream/weir/internal/formats/stepname"
 	"github.com/weirstream/weir/record"
 	"github.com/weirstream/weir/topology/aggregate"
 	"github.com/weirstream/weir/topology/internal/dag"
@@ -286,9 +285,6 @@ func (b *Blueprint) Source(name string) *SourceBlueprint {
 	}
 	return nil
 }
-
-// OwnerOf returns the source or operator that a stage belongs to, and any other name unchanged.
-func OwnerOf(name string) string { return stepname.Owner(name) }
 
 // ofStage describes the state of the stage as that of an operator.
 func ofStage(s *dag.StageNode, owner, previously string, from []string) OperatorBlueprint {

@@ -31,12 +31,6 @@ func (e *UnknownVerbError) Error() string {
 		e.Operator, e.Verb)
 }
 
-// StoredState returns the description of a stored operator's state, or nil if it has none. It fails
-// with *UnknownVerbError if g was compiled without the operator's verb.
-func StoredState(g *dag.Graph, stored *OperatorBlueprint) (verb.State, error) {
-	return StateOf(g.Verbs, stored)
-}
-
 // StateOf decodes the state description of o with the verbs of r. It is nil if o has no state.
 func StateOf(r *dag.Registry, o *OperatorBlueprint) (verb.State, error) {
 	if o.State != nil {

@@ -4,10 +4,10 @@ import (
 	"fmt"
 	"slices"
 
+	"github.com/weirstream/weir/internal/formats/stepname"
 	"github.com/weirstream/weir/internal/report/nearest"
 	"github.com/weirstream/weir/topology/format"
 	"github.com/weirstream/weir/topology/internal/args"
-	"github.com/weirstream/weir/topology/internal/blueprint"
 	"github.com/weirstream/weir/topology/internal/dag"
 	"github.com/weirstream/weir/topology/internal/rewrite"
 	"github.com/weirstream/weir/topology/internal/scalar"
@@ -187,7 +187,7 @@ func (c *compilation) once(path string, before []string, name string) {
 func (c *compilation) input(path, name string) *format.Shape {
 	switch {
 	case slices.Contains(c.known, name), c.streams[name] != nil:
-	case slices.Contains(c.known, blueprint.OwnerOf(name)):
+	case slices.Contains(c.known, stepname.Owner(name)):
 		c.unknownBranch(path, name)
 	default:
 		c.fault(path, "there is no source or operator called %q%s", name, nearest.Hint(name, c.known))

@@ -5,9 +5,9 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/weirstream/weir/internal/formats/stepname"
 	"github.com/weirstream/weir/topology/expression"
 	"github.com/weirstream/weir/topology/format"
-	"github.com/weirstream/weir/topology/internal/blueprint"
 	"github.com/weirstream/weir/topology/internal/dag"
 	"github.com/weirstream/weir/topology/internal/scalar"
 	"github.com/weirstream/weir/topology/internal/written"
@@ -63,7 +63,7 @@ func (c *compilation) sorted() []written.OperatorSpec {
 		i := slices.IndexFunc(left, func(o written.OperatorSpec) bool {
 			return !slices.ContainsFunc(c.graph.Verbs.InputsOf(o), func(f string) bool {
 				if !slices.Contains(c.known, f) {
-					f = blueprint.OwnerOf(f) // a branch
+					f = stepname.Owner(f) // a branch
 				}
 				return slices.Contains(c.known, f) && !slices.Contains(done, f)
 			})

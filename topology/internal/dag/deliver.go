@@ -25,13 +25,3 @@ type Delivery struct {
 	// Format is that of the values in the topic.
 	Format format.Format
 }
-
-// Delivering returns the sinks that deliver. No two of them have the same topic.
-func (g *Graph) Delivering() (sinks []*SinkNode) {
-	for i := range g.Sinks {
-		if g.Sinks[i].Deliver != nil {
-			sinks = append(sinks, &g.Sinks[i])
-		}
-	}
-	return sinks
-}

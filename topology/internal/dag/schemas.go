@@ -6,16 +6,7 @@ import (
 
 	"github.com/weirstream/weir/internal/formats/schema/serde"
 	"github.com/weirstream/weir/topology/format"
-	"github.com/weirstream/weir/topology/internal/decode"
-	"github.com/weirstream/weir/topology/internal/encode"
-	"github.com/weirstream/weir/topology/verb"
 )
-
-// DecodingProperties describes the keys of a source whose values are in SourceSpec.Decoding.
-func DecodingProperties() []verb.Property { return decode.Properties() }
-
-// EncodingProperties describes the keys of a sink whose values are in SinkSpec.Encoding.
-func EncodingProperties() []verb.Property { return encode.Properties() }
 
 // UsesSchemas reports whether a source or a sink has a format with schemas.
 func (g *Graph) UsesSchemas() bool {

@@ -1,11 +1,6 @@
 package dag
 
-import (
-	"github.com/weirstream/weir/internal/formats/schema"
-	"github.com/weirstream/weir/internal/formats/schema/serde"
-	"github.com/weirstream/weir/topology/internal/decode"
-	"github.com/weirstream/weir/topology/internal/encode"
-)
+import "github.com/weirstream/weir/internal/formats/schema/serde"
 
 // SchemaOptions returns the sections key_schema and schema. Their Format is empty if there is
 // nothing to encode. That of the keys may also be int64 or json.
@@ -16,9 +11,3 @@ func (s *SinkNode) SchemaOptions() (key, value serde.Options) { return s.Encodin
 
 // SchemaWriters returns the loaded schemas of a sink. A writer is nil for a format without schemas.
 func (s *SinkNode) SchemaWriters() (key, value *serde.Writer) { return s.Encoding.Writers() }
-
-// KeyJSON returns the JSON value of type t that a sink makes of the text of a key.
-func KeyJSON(key []byte, t *schema.Type) ([]byte, error) { return encode.KeyJSON(key, t) }
-
-// KeyText returns the text that a source makes of the JSON value of a key. It is nil for null.
-func KeyText(json []byte) ([]byte, error) { return decode.KeyText(json) }

@@ -17,11 +17,6 @@ func (s *SourceNode) Matching(topics []string) []string {
 	return slices.Compact(matching)
 }
 
-// HasPatterns reports whether a source of g has a topic pattern.
-func (g *Graph) HasPatterns() bool {
-	return slices.ContainsFunc(g.Sources, func(s SourceNode) bool { return s.TopicPattern != "" })
-}
-
 // Inputs returns the topics that the sources of g name, and those of existing that a pattern
 // matches. Each is listed once.
 func (g *Graph) Inputs(existing []string) []string {

@@ -21,9 +21,6 @@ type StageNode struct {
 	Build func(*verb.Context) (Operator, error)
 }
 
-// PassesOnArrival describes an order stage that buffers nothing. Checkpoints store the text.
-const PassesOnArrival = "pass records on as they arrive"
-
 // OrderStage returns the stage before a verb. With arrival it stays in the plan, because its state may
 // have records that were buffered before the pipeline was changed.
 func OrderStage(in format.Shape, arrival bool) *StageNode {
@@ -32,7 +29,7 @@ func OrderStage(in format.Shape, arrival bool) *StageNode {
 		State: stage.NewState(stage.Order, &in), In: in, Build: stage.NewOrder,
 	}
 	if arrival {
-		s.Does, s.Build = PassesOnArrival, stage.NewArrivalOrder
+		s.Does, s.Build = "pass records on as they arrive", stage.NewArrivalOrder // described.OnArrival reads the text
 	}
 	return s
 }

@@ -13,27 +13,8 @@ import (
 	"github.com/weirstream/weir/topology/verb"
 )
 
-// NewPlan lays the graph of a new job out over the given number of subtasks. partitions must have the count of each of the
-// graph's topics. A source with a pattern reads each topic in partitions that matches.
-func NewPlan(graph *dag.Graph, partitions Partitions, subtasks int) (*physical.Plan, error) {
-	return NewPlanWithGroups(graph, partitions, subtasks, 0)
-}
-
-// NewPlanWithGroups is NewPlan for a job that goes on from a checkpoint: its state is kept by the key groups that it
-// started with, whatever the partition counts have become since. With 0 groups the number is chosen.
-func NewPlanWithGroups(graph *dag.Graph, partitions Partitions, subtasks, groups int) (*physical.Plan, error) {
-	return newPlan(graph, partitions, subtasks, groups, true)
-}
-
-// NewBasicPlan is NewPlanWithGroups without the steps and edges that exist only to check records.
-// It is the plan that every binary of peer protocol 6 builds, so a job runs it for as long as one
-// of its instances does not announce those checks. Its expressions follow the legacy rules, so its
-// keys, rows and state are those of such a binary, unless Plan.CanonicalKeys names an operator.
-func NewBasicPlan(graph *dag.Graph, partitions Partitions, subtasks, groups int) (*physical.Plan, error) {
-	return newPlan(graph, partitions, subtasks, groups, false)
-}
-
-func newPlan(graph *dag.Graph, partitions Partitions, subtasks, groups int, checks bool) (*physical.Plan, error) {
+// NewPlan lays a graph out over subtasks. With 0 groups it chooses their number.
+func NewPlan(graph *dag.Graph, partitions Partitions, subtasks, groups int, checks bool) (*physical.Plan, error) {
 	if subtasks < 1 {
 		return nil, errors.New("a plan needs at least one subtask")
 	}
@@ -117,7 +98,7 @@ type planner struct {
 	rejects []rejecting
 	// refusals are the streams that reach an output, whose topic may refuse a record.
 	refusals []refusing
-	// checks is false for a basic plan; see NewBasicPlan.
+	// checks is false for a basic plan; see topology.NewBasicPlan.
 	checks bool
 }
 

@@ -161,7 +161,7 @@ func (p *backfillPlanner) scan(stream string) string {
 			p.work.Changed = dag.AppendNew(p.work.Changed, o.Name)
 		}
 	}
-	return blueprint.OwnerOf(table)
+	return stepname.Owner(table)
 }
 
 // scanAll is scan for several streams. It returns the reason for the fate of their reader.

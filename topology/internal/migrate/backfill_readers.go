@@ -64,7 +64,7 @@ func (p *backfillPlanner) computeTable(o *dag.OperatorNode, reason string) error
 	}
 	for _, t := range p.parts(o) {
 		was := p.before.Operator(t.From)
-		if was != nil && was.HasState() && p.kindOf(p.before, blueprint.OwnerOf(t.From)) != tableMaker {
+		if was != nil && was.HasState() && p.kindOf(p.before, stepname.Owner(t.From)) != tableMaker {
 			return fmt.Errorf("the stored state of %s was not made from tables alone", t.From)
 		}
 		var cause string

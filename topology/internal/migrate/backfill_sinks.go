@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"github.com/weirstream/weir/internal/formats/backfill"
+	"github.com/weirstream/weir/internal/formats/stepname"
 	"github.com/weirstream/weir/topology/internal/blueprint"
 	"github.com/weirstream/weir/topology/internal/dag"
 )
@@ -50,7 +51,7 @@ func (p *backfillPlanner) checkTombstones(in sinkInput) error {
 	switch {
 	case p.tables[in.table] != recomputedTable:
 	case p.misreadsFormerKeys(in):
-		return fmt.Errorf("the key of the sink %s cannot be computed from the former keys of %s", in.Name, blueprint.OwnerOf(in.table))
+		return fmt.Errorf("the key of the sink %s cannot be computed from the former keys of %s", in.Name, stepname.Owner(in.table))
 	case in.replaces && in.shared:
 		return fmt.Errorf("a tombstone of %s could delete a row that another input has written to the topic %s", in.stream, in.Topic)
 	}
@@ -126,8 +127,8 @@ func (p *backfillPlanner) changesKey(in sinkInput) bool {
 // misreadsFormerKeys reports whether a sink computes its key from that of a table whose key has
 // changed. The tombstone of a former key could then delete a new row.
 func (p *backfillPlanner) misreadsFormerKeys(in sinkInput) bool {
-	was := p.before.Operator(blueprint.OwnerOf(transitionTo(p.list, in.table).From))
-	if was == nil || was.Key == p.now.Operator(blueprint.OwnerOf(in.table)).Key {
+	was := p.before.Operator(stepname.Owner(transitionTo(p.list, in.table).From))
+	if was == nil || was.Key == p.now.Operator(stepname.Owner(in.table)).Key {
 		return false
 	}
 	return slices.ContainsFunc(p.now.Graph.Sinks, func(s dag.SinkNode) bool { return s.Name == in.Name && s.Inputs[0].Key != nil })

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/weirstream/weir/internal/formats/backfill"
+	"github.com/weirstream/weir/internal/formats/stepname"
 	"github.com/weirstream/weir/topology/aggregate"
 	"github.com/weirstream/weir/topology/internal/blueprint"
 	"github.com/weirstream/weir/topology/internal/dag"
@@ -97,9 +98,6 @@ func (t *Transition) Name() string {
 	return t.From
 }
 
-// Continues reports whether the operator of t takes over stored state.
-func Continues(t Transition) bool { return t.continues }
-
 // Losses are the changes that give state up.
 func (t *Transition) Losses() []Change {
 	return slices.DeleteFunc(slices.Clone(t.Changes), func(c Change) bool { return !c.Loses })
@@ -141,7 +139,7 @@ func compareTexts(before, now *blueprint.Blueprint, sameKeys func(operator strin
 			taken[was.Name] = true
 		}
 		keys := compareKeys(before, now, was, o)
-		keys.declaredSame = sameKeys(blueprint.OwnerOf(o.Name))
+		keys.declaredSame = sameKeys(stepname.Owner(o.Name))
 		converts := was != nil && !slices.Contains(before.Unconverted, was.Name)
 		list = append(list, compareOperator(now.Verbs, was, o, keys, converts))
 	}
@@ -165,8 +163,8 @@ func compareTexts(before, now *blueprint.Blueprint, sameKeys func(operator strin
 			t.add("", Dropped, true, "%v", err)
 		case !o.HasState():
 			t.add("", Dropped, false, "it was removed from the pipeline and had no state")
-		case blueprint.OwnerOf(o.Name) != o.Name:
-			t.add("", Dropped, true, "%s no longer has this step, whose task was to %s", blueprint.OwnerOf(o.Name), o.Does)
+		case stepname.Owner(o.Name) != o.Name:
+			t.add("", Dropped, true, "%s no longer has this step, whose task was to %s", stepname.Owner(o.Name), o.Does)
 		case replaced[o.Name] != "":
 			t.add("", Dropped, true, "the state of %s replaces it under this name", replaced[o.Name])
 		default:

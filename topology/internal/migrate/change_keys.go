@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"slices"
 
+	"github.com/weirstream/weir/internal/formats/stepname"
 	"github.com/weirstream/weir/topology/format"
 	"github.com/weirstream/weir/topology/internal/blueprint"
 	"github.com/weirstream/weir/topology/internal/described"
@@ -59,7 +60,7 @@ func unlistedColumnsChanged(before, now *blueprint.Blueprint, was, is *blueprint
 	if !described.KeyMentions(is, now.ColumnPickers) {
 		return false
 	}
-	a, b := before.Operator(blueprint.OwnerOf(was.Name)), now.Operator(blueprint.OwnerOf(is.Name))
+	a, b := before.Operator(stepname.Owner(was.Name)), now.Operator(stepname.Owner(is.Name))
 	contents := paths{from: before, to: now, skipSelections: true}
 	return a != nil && b != nil && !contents.sameInputs(a.From, b.From)
 }

@@ -3,6 +3,7 @@ package migrate
 import (
 	"slices"
 
+	"github.com/weirstream/weir/internal/formats/stepname"
 	"github.com/weirstream/weir/topology/internal/blueprint"
 	"github.com/weirstream/weir/topology/internal/dag"
 	"github.com/weirstream/weir/topology/internal/logical"
@@ -68,7 +69,7 @@ func LackingAfter(list []Transition, holds func(step string) bool) blueprint.Lac
 // readFromStored returns the columns that can affect a result, of the rows that an operator or a
 // stage of now has stored for one side. Without a graph, all can.
 func readFromStored(now *blueprint.Blueprint, o *blueprint.OperatorBlueprint, side int) logical.Columns {
-	switch g, owner := now.Graph, blueprint.OwnerOf(o.Name); {
+	switch g, owner := now.Graph, stepname.Owner(o.Name); {
 	case g == nil:
 		return logical.All()
 	case o.StateKind == stage.Rows || o.StateKind == stage.Merge:

@@ -4,6 +4,7 @@ import (
 	"maps"
 	"slices"
 
+	"github.com/weirstream/weir/internal/formats/stepname"
 	"github.com/weirstream/weir/topology/internal/blueprint"
 	"github.com/weirstream/weir/topology/internal/dag"
 	"github.com/weirstream/weir/topology/internal/described"
@@ -61,7 +62,7 @@ func beforeSelections(b *blueprint.Blueprint, streams []string) []string {
 
 // onlySelects reports whether o, or the operator whose branch it is, changes no record.
 func onlySelects(b *blueprint.Blueprint, o *blueprint.OperatorBlueprint) bool {
-	owner := b.Operator(blueprint.OwnerOf(o.Name))
+	owner := b.Operator(stepname.Owner(o.Name))
 	return owner != nil && described.OnlySelects(owner)
 }
 

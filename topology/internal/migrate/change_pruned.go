@@ -4,6 +4,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/weirstream/weir/internal/formats/stepname"
 	"github.com/weirstream/weir/topology/internal/blueprint"
 	"github.com/weirstream/weir/topology/internal/keyed"
 )
@@ -65,7 +66,7 @@ func prunedNeed(was, is *blueprint.OperatorBlueprint) string {
 // needed. They may have been pruned for that operator or for one upstream.
 func prunedInFlight(before, now *blueprint.Blueprint, operator string) bool {
 	return slices.ContainsFunc(before.Operators, func(was blueprint.OperatorBlueprint) bool {
-		if was.Kept == nil || !blueprint.Reaches(before, blueprint.OwnerOf(was.Name), []string{operator}) {
+		if was.Kept == nil || !blueprint.Reaches(before, stepname.Owner(was.Name), []string{operator}) {
 			return false
 		}
 		return !slices.ContainsFunc(now.Operators, func(is blueprint.OperatorBlueprint) bool {

@@ -1,6 +1,7 @@
 package migrate
 
 import (
+	"github.com/weirstream/weir/internal/formats/stepname"
 	"github.com/weirstream/weir/topology/internal/blueprint"
 	"github.com/weirstream/weir/topology/internal/dag"
 	"github.com/weirstream/weir/topology/internal/physical"
@@ -72,7 +73,7 @@ func misreadsInFlight(p *physical.Plan, before *blueprint.Blueprint, respelled f
 	if d.Target.Kind != physical.ToStep {
 		return false
 	}
-	was := before.Operator(blueprint.OwnerOf(p.Steps[d.Target.Index].Name))
+	was := before.Operator(stepname.Owner(p.Steps[d.Target.Index].Name))
 	if was == nil {
 		return false
 	}
@@ -111,9 +112,9 @@ func (p *paths) bothSidesChanged(a, b *blueprint.OperatorBlueprint) bool {
 func (p *paths) readAsBefore(a, b *blueprint.OperatorBlueprint) bool {
 	switch a.StateKind {
 	case stage.Rows, stage.Merge:
-		return p.sameReaders(blueprint.OwnerOf(a.Name), blueprint.OwnerOf(b.Name))
+		return p.sameReaders(stepname.Owner(a.Name), stepname.Owner(b.Name))
 	case stage.Order:
-		a, b = p.from.Operator(blueprint.OwnerOf(a.Name)), p.to.Operator(blueprint.OwnerOf(b.Name))
+		a, b = p.from.Operator(stepname.Owner(a.Name)), p.to.Operator(stepname.Owner(b.Name))
 	}
 	return a != nil && b != nil && p.sameReader(a, b)
 }

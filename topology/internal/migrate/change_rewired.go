@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/weirstream/weir/internal/formats/stepname"
 	"github.com/weirstream/weir/topology/internal/blueprint"
 	"github.com/weirstream/weir/topology/internal/dag"
 	"github.com/weirstream/weir/topology/internal/described"
@@ -33,7 +34,7 @@ func Rewired(g *dag.Graph, before *blueprint.Blueprint, transitions []Transition
 		if !t.continues {
 			continue
 		}
-		was, is := blueprint.OwnerOf(t.From), blueprint.OwnerOf(t.To)
+		was, is := stepname.Owner(t.From), stepname.Owner(t.To)
 		r.current[was], r.stored[is] = is, was
 		if hasEntries(t.From) {
 			r.waiting[was] = max(r.waiting[was], waitingIn(g.Verbs, before, t.From))
@@ -51,7 +52,7 @@ func Rewired(g *dag.Graph, before *blueprint.Blueprint, transitions []Transition
 
 // waitingIn tells whether records may wait in an operator or a stage of b.
 func waitingIn(r *dag.Registry, b *blueprint.Blueprint, name string) ordering.Waiting {
-	o, owner := b.Operator(name), b.Operator(blueprint.OwnerOf(name))
+	o, owner := b.Operator(name), b.Operator(stepname.Owner(name))
 	state, _ := blueprint.StateOf(r, o) // the operator would not continue after an error
 	w, ok := state.(waiter)
 	switch {

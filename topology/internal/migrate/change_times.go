@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"slices"
 
+	"github.com/weirstream/weir/internal/formats/stepname"
 	"github.com/weirstream/weir/topology/internal/blueprint"
 )
 
@@ -11,7 +12,7 @@ import (
 // another form. A backfill cannot repair that, because the stored rows have the old texts too.
 func refuseOtherTimeForms(before, now *blueprint.Blueprint, list []Transition) {
 	changed := func(field string) bool {
-		source := blueprint.OwnerOf(field)
+		source := stepname.Owner(field)
 		return before.Times[field] != now.Times[field] && before.Source(source) != nil && now.Source(source) != nil
 	}
 	for i := range list {

@@ -1,10 +1,11 @@
-package dag
+package topology
 
 import (
 	"fmt"
 	"slices"
 
 	"github.com/weirstream/weir/topology/expression"
+	"github.com/weirstream/weir/topology/internal/dag"
 	"github.com/weirstream/weir/topology/verb"
 )
 
@@ -14,34 +15,35 @@ import (
 // operator or sink, contains a count of records that grows, and disappears once a record has the
 // field. Any goroutine may call UnseenFields.
 func (g *Graph) UnseenFields() []string {
+	inner := g.inner()
 	var messages []string
-	for i := range g.Sources {
-		messages = appendUnseen(messages, "sources."+g.Sources[i].Name+".time.from", g.Sources[i].Extraction.Scope)
+	for i := range inner.Sources {
+		messages = appendUnseen(messages, "sources."+inner.Sources[i].Name+".time.from", inner.Sources[i].Extraction.Scope)
 	}
-	for i := range g.Operators {
-		o := &g.Operators[i]
+	for i := range inner.Operators {
+		o := &inner.Operators[i]
 		path := "operators." + o.Name
-		if place := g.Places[o.Name]; place != "" {
+		if place := inner.Places[o.Name]; place != "" {
 			path += " (" + place + ")"
 		}
-		messages = appendUnseen(messages, path, o.Key.scopeOrNil(), o.Scope)
+		messages = appendUnseen(messages, path, scopeOf(o.Key), o.Scope)
 		if o.Sides != nil {
 			read := o.Scope.Sides()
 			messages = appendUnseen(messages, "operators."+o.Name+" (left)", read[verb.Left])
 			messages = appendUnseen(messages, "operators."+o.Name+" (right)", o.Sides[verb.Right].Scope, read[verb.Right])
 		}
 	}
-	for _, s := range g.Sinks {
+	for _, s := range inner.Sinks {
 		var scopes []*expression.Scope
 		for _, in := range s.Inputs {
-			scopes = append(scopes, in.Key.scopeOrNil())
+			scopes = append(scopes, scopeOf(in.Key))
 		}
 		messages = appendUnseen(messages, "sinks."+s.Name, scopes...)
 	}
 	return messages
 }
 
-func (k *KeyChange) scopeOrNil() *expression.Scope {
+func scopeOf(k *dag.KeyChange) *expression.Scope {
 	if k == nil {
 		return nil
 	}

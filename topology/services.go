@@ -1,4 +1,4 @@
-package dag
+package topology
 
 import (
 	"context"
@@ -18,12 +18,13 @@ type Service struct {
 
 // Services returns the services of the operators and sinks.
 func (g *Graph) Services() (services []Service) {
-	for i := range g.Operators {
-		if o := &g.Operators[i]; o.Compiled.Probe != nil && !o.Branch {
+	inner := g.inner()
+	for i := range inner.Operators {
+		if o := &inner.Operators[i]; o.Compiled.Probe != nil && !o.Branch {
 			services = append(services, Service{Name: o.Name, Call: true, Probe: o.Compiled.Probe})
 		}
 	}
-	for _, s := range g.Sinks {
+	for _, s := range inner.Sinks {
 		if s.Deliver != nil { // which need not accept a request without records
 			services = append(services, Service{Name: s.Name + stepname.Deliver, Probe: s.Deliver.Endpoint.Reach})
 		}

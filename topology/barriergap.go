@@ -1,15 +1,18 @@
-package dag
+package topology
 
 import (
 	"slices"
 	"time"
+
+	"github.com/weirstream/weir/topology/internal/dag"
 )
 
 // LimitBarrierGap returns gap, or less if an operator needs barriers more often than that while no
 // records arrive; see verb.Compiled.BarrierGap.
 func (g *Graph) LimitBarrierGap(gap time.Duration) time.Duration {
-	for i := range g.Operators {
-		if limit := g.Operators[i].Compiled.BarrierGap; limit > 0 {
+	inner := g.inner()
+	for i := range inner.Operators {
+		if limit := inner.Operators[i].Compiled.BarrierGap; limit > 0 {
 			gap = min(gap, limit)
 		}
 	}
@@ -27,5 +30,5 @@ func (g *Graph) AlignmentTimeout(configured time.Duration) time.Duration {
 
 // HasAsync reports whether an operator makes barriers wait for I/O.
 func (g *Graph) HasAsync() bool {
-	return slices.ContainsFunc(g.Operators, func(o OperatorNode) bool { return o.Compiled.Async })
+	return slices.ContainsFunc(g.inner().Operators, func(o dag.OperatorNode) bool { return o.Compiled.Async })
 }

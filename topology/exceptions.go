@@ -1,11 +1,11 @@
-package dag
+package topology
 
 import (
 	"cmp"
 	"slices"
 
 	"github.com/weirstream/weir/topology/expression"
-	"github.com/weirstream/weir/topology/internal/written"
+	"github.com/weirstream/weir/topology/internal/dag"
 	"github.com/weirstream/weir/topology/verb"
 )
 
@@ -33,17 +33,18 @@ func (e *exceptions) addIf(applies bool, kind, path, text string) {
 // Exceptions lists where the results of g can differ between two runs on the same input. spec is
 // what g was compiled from. The result is nil only for a pipeline with neither event time nor
 // tables, which makes no promise of determinism.
-func (g *Graph) Exceptions(spec written.Spec) []Exception {
-	if !slices.ContainsFunc(g.Sources, func(s SourceNode) bool { return s.Time != nil || s.Rows != nil }) &&
-		!slices.ContainsFunc(g.Operators, func(o OperatorNode) bool { return o.Rows != nil }) {
+func (g *Graph) Exceptions(spec Spec) []Exception {
+	inner := g.inner()
+	if !slices.ContainsFunc(inner.Sources, func(s dag.SourceNode) bool { return s.Time != nil || s.Rows != nil }) &&
+		!slices.ContainsFunc(inner.Operators, func(o dag.OperatorNode) bool { return o.Rows != nil }) {
 		return nil
 	}
 	list := exceptions{}
-	for i := range g.Sources {
-		list.source(&g.Sources[i])
+	for i := range inner.Sources {
+		list.source(&inner.Sources[i])
 	}
 	for i := range spec.Operators {
-		if o := g.Operator(spec.Operators[i].Name); o != nil {
+		if o := inner.Operator(spec.Operators[i].Name); o != nil {
 			list.operator(o, &spec.Operators[i])
 		}
 	}
@@ -55,7 +56,7 @@ func (g *Graph) Exceptions(spec written.Spec) []Exception {
 
 const untimedTable = "The table has no event time, so its intermediate rows depend on the order of arrival. "
 
-func (e *exceptions) source(s *SourceNode) {
+func (e *exceptions) source(s *dag.SourceNode) {
 	path := "sources." + s.Name
 	if s.Time == nil {
 		e.addIf(s.Rows != nil, "table_without_time", path+".table", untimedTable+"Its final rows do not. Give the source a time section to order its changes.")
@@ -71,7 +72,7 @@ func (e *exceptions) source(s *SourceNode) {
 	}
 }
 
-func (e *exceptions) operator(o *OperatorNode, spec *written.OperatorSpec) {
+func (e *exceptions) operator(o *dag.OperatorNode, spec *OperatorSpec) {
 	path := "operators." + o.Name
 	if !o.In.Timed && !o.In.Table {
 		e.addIf(o.Keyed, "input_without_time", path,
