@@ -47,7 +47,7 @@ func (a *attempt) useBasicPlan() error {
 	}
 	plan.KeepKeyForms(a.Transitions)
 	plan.KeepSourceNames(a.Base.Positions)
-	plan.Lacking = a.Plan.Lacking
+	plan.CopyLacking(a.Plan)
 	a.Plan = plan
 	return nil
 }

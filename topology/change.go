@@ -2,6 +2,7 @@ package topology
 
 import (
 	"github.com/weirstream/weir/record"
+	"github.com/weirstream/weir/topology/internal/blueprint"
 	"github.com/weirstream/weir/topology/internal/migrate"
 )
 
@@ -82,14 +83,17 @@ func (p *Plan) MatchInFlight(before *Blueprint) func(stored string) (name string
 // KeepKeyForms makes each operator that continues with stored state compute its keys as that state
 // has them. It must be called before any step is built.
 func (p *Plan) KeepKeyForms(transitions []Transition) {
-	migrate.KeepKeyForms(p.inner(), transitions)
+	migrate.KeepKeyForms(p.inner().KeyRules(), transitions)
 }
 
 // KeepLacking makes the blueprint of p remember the unread fields that stored rows lack. holds reports
 // whether a stored step may have entries.
 func (p *Plan) KeepLacking(transitions []Transition, holds func(step string) bool) {
-	p.Lacking = migrate.LackingAfter(transitions, holds)
+	p.inner().SetLacking(migrate.LackingAfter(transitions, holds))
 }
+
+// CopyLacking gives p the result of KeepLacking on another plan of the same pipeline.
+func (p *Plan) CopyLacking(from *Plan) { p.inner().SetLacking(blueprint.LackingOf(from.Blueprint())) }
 
 // KeyFormNotes returns a change for each operator that continues with key form 0 where that form
 // may matter. No state is lost by them.

@@ -13,7 +13,7 @@ func Compile(spec Spec) (*Graph, []Fault) { return (*Registry)(nil).Compile(spec
 // Compile is the function Compile with the verbs of r.
 func (r *Registry) Compile(spec Spec) (*Graph, []Fault) {
 	g, faults := check.Compile(r.inner(), spec)
-	return (*Graph)(g), faults
+	return graphOf(g), faults
 }
 
 // WrongTimeComparisons returns a message for each comparison of a timestamp with one in another form

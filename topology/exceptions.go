@@ -85,7 +85,7 @@ func (e *exceptions) operator(o *dag.OperatorNode, spec *OperatorSpec) {
 		"The intermediate rows depend on when checkpoints are taken. The last row of each key does not.")
 	e.addIf(o.Compiled.Arrival, "arrival_order", path+".order",
 		"Records are processed as they arrive, so the results can differ in a replay. Without order: arrival, they wait for the watermark.")
-	if n := o.Traits().Nondeterminism; n != nil {
+	if n := o.Compiled.Traits.Nondeterminism; n != nil {
 		e.addIf(true, n.Kind, cmp.Or(n.Cause.Path, path), n.Text)
 	}
 	e.clock(path+".key", spec.Key)

@@ -7,4 +7,4 @@ import "github.com/weirstream/weir/topology/internal/rewrite"
 type Explanation = rewrite.Explanation
 
 // Explain returns the explanation that "weir plan" prints.
-func (g *Graph) Explain() Explanation { return g.Explanation }
+func (g *Graph) Explain() Explanation { return g.inner().Explanation }

@@ -1,6 +1,7 @@
 package topology
 
 import (
+	"cmp"
 	"slices"
 
 	"github.com/weirstream/weir/record"
@@ -12,24 +13,62 @@ import (
 type Delivery = dag.Delivery
 
 // Graph is a checked pipeline: every name is resolved, every expression compiled. Operators are in topological order.
-type Graph dag.Graph
+type Graph struct {
+	Job       string
+	Sources   []SourceNode
+	Operators []OperatorNode
+	Sinks     []SinkNode
 
-func (g *Graph) inner() *dag.Graph { return (*dag.Graph)(g) }
+	compiled *dag.Graph
+}
+
+// graphOf returns the public form of g, and nil for nil.
+func graphOf(g *dag.Graph) *Graph {
+	if g == nil {
+		return nil
+	}
+	return &Graph{
+		Job:       g.Job,
+		Sources:   convertAll(g.Sources, (*dag.SourceNode).View),
+		Operators: convertAll(g.Operators, (*dag.OperatorNode).View),
+		Sinks:     convertAll(g.Sinks, (*dag.SinkNode).View),
+		compiled:  g,
+	}
+}
+
+// inner returns the compiler's graph with the current fields of g, which a program may have changed.
+// It copies the nodes, so it must not run for each record.
+func (g *Graph) inner() *dag.Graph {
+	inner := *cmp.Or(g.compiled, &dag.Graph{})
+	inner.Job = g.Job
+	inner.Sources = convertAll(g.Sources, dag.SourceOf)
+	inner.Operators = convertAll(g.Operators, dag.OperatorOf)
+	inner.Sinks = convertAll(g.Sinks, dag.SinkOf)
+	return &inner
+}
+
+func convertAll[From, To any](list []From, convert func(*From) To) (converted []To) {
+	converted = slices.Grow(converted, len(list))
+	for i := range list {
+		converted = append(converted, convert(&list[i]))
+	}
+	return converted
+}
 
 // SourceNode is a topic to read.
-type SourceNode = dag.SourceNode
+type SourceNode = dag.SourceView
 
 // OperatorNode is one operator of the logical graph.
-type OperatorNode = dag.OperatorNode
+type OperatorNode = dag.OperatorView
 
 // SinkNode is a topic to write.
-type SinkNode = dag.SinkNode
+type SinkNode = dag.SinkView
 
 // SinkInput is what a sink does to one stream.
-type SinkInput = dag.SinkInput
+type SinkInput = dag.InputView
 
 // KeyChange gives records a new key.
-type KeyChange = dag.KeyChange
+type KeyChange = dag.KeyView
 
 // Policy says what becomes of a record that an operator cannot process.
 type Policy = dag.Policy

@@ -10,4 +10,9 @@ func PostgresProperty() verb.Property { return dag.PostgresProperty() }
 
 // ReadingBack returns the sinks that read their topic back for a destination. No two of
 // them have the same topic.
-func (g *Graph) ReadingBack() []*SinkNode { return g.inner().ReadingBack() }
+func (g *Graph) ReadingBack() (sinks []*SinkNode) {
+	for _, s := range g.inner().ReadingBack() {
+		sinks = append(sinks, &s.SinkView)
+	}
+	return sinks
+}

@@ -23,7 +23,7 @@ func EncodingProperties() []verb.Property { return encode.Properties() }
 // for a reason outside the pipeline. Programs call it through config.Config.LoadSchemas.
 func (r *Registry) CompileWithSchemas(ctx context.Context, spec Spec, catalog *serde.Catalog) (*Graph, []Fault, error) {
 	g, faults, err := check.CompileWithSchemas(ctx, r.inner(), spec, catalog)
-	return (*Graph)(g), faults, err
+	return graphOf(g), faults, err
 }
 
 // UsesSchemas reports whether a source or a sink has a format with schemas.

@@ -105,7 +105,7 @@ func TestValidationAddsNoPass(t *testing.T) {
 	} {
 		g, passes := compile(t, linear(nil, operators...)), 0
 		for i := range g.Operators {
-			o := &g.Operators[i]
+			o := &g.inner().Operators[i]
 			key, verb := o.KeyValidation, o.VerbValidation
 			if o.Key != nil && (key == dag.ValidateAll || o.Key.Scope.ReadsValue()) {
 				passes++

@@ -269,7 +269,7 @@ func TestLineageOfAVerbWithoutOrigins(t *testing.T) {
 		}
 	}
 	var sources []string
-	for _, p := range g.inner().KeySources(&g.Operators[2]) {
+	for _, p := range g.inner().KeySources(&g.inner().Operators[2]) {
 		sources = dag.AppendNew(sources, p.Source())
 	}
 	if slices.Sort(sources); !slices.Equal(sources, []string{"a", "x"}) {

@@ -2,6 +2,7 @@ package blueprint
 
 import (
 	"bytes"
+	"cmp"
 	"encoding/json"
 	"errors"
 	"fmt"
@@ -28,20 +29,16 @@ type Blueprint struct {
 	Backfill *backfill.Work `json:"backfill,omitempty"`
 	// SQLRules is that of the spec.
 	SQLRules int `json:"sql_rules,omitempty"`
-
-	// The remaining fields are for the compiler, and are not public API.
-
-	// Verbs are those of the graph. A parsed blueprint has the built-in ones.
-	Verbs *dag.Registry `json:"-"`
-	// Graph is nil in a parsed blueprint.
-	Graph *dag.Graph `json:"-"`
-	// ColumnPickers are those of all operators of the graph; see columnPickers.
-	ColumnPickers []string `json:"-"`
-	// Lacking is stored with the operators; see lackingEntry.
-	Lacking Lacking `json:"-"`
 	// Unconverted names the steps of a stored blueprint whose rows must not be converted, and whose
 	// windows must not get a type that a value may fail. Compare gives that state up.
 	Unconverted []string `json:"-"`
+
+	// graph is nil in a parsed blueprint.
+	graph *dag.Graph
+	// pickers is the result of ColumnPickers.
+	pickers []string
+	// lacking is stored with the operators; see lackingEntry.
+	lacking Lacking
 	// removed names the sources that are no longer in the pipeline, and whose offsets are stored.
 	removed []string
 	// loading names the sources for which Loading is true.
@@ -101,7 +98,7 @@ type SinkBlueprint struct {
 
 // Of describes g.
 func Of(g *dag.Graph) *Blueprint {
-	b := &Blueprint{Verbs: g.Verbs, Graph: g, Times: declaredTimes(g), SQLRules: g.SQLRules}
+	b := &Blueprint{graph: g, Times: declaredTimes(g), SQLRules: g.SQLRules}
 	for _, s := range g.Sources {
 		b.Sources = append(b.Sources, SourceBlueprint{s.Name, s.Topic, s.FormatName(), s.TopicPattern})
 		if s.Rows != nil {
@@ -110,7 +107,7 @@ func Of(g *dag.Graph) *Blueprint {
 	}
 	for i := range g.Operators {
 		b.Operators = appendBlueprints(g, b.Operators, &g.Operators[i])
-		b.ColumnPickers = append(b.ColumnPickers, columnPickers(&g.Operators[i])...)
+		b.pickers = append(b.pickers, columnPickers(&g.Operators[i])...)
 	}
 	for i := range b.Operators {
 		b.Operators[i].Kept = g.Logical.Marks(b.Operators[i].Name).Stored
@@ -120,6 +117,19 @@ func Of(g *dag.Graph) *Blueprint {
 		b.Sinks = append(b.Sinks, SinkBlueprint{s.Name, s.Topic, s.From, s.FormatName(), s.Deliver != nil, tableKey(s)})
 	}
 	return b
+}
+
+// GraphOf returns the graph that b describes, and nil for a parsed blueprint.
+func GraphOf(b *Blueprint) *dag.Graph { return b.graph }
+
+// VerbsOf returns the verbs of the graph of b. A parsed blueprint has the built-in ones.
+func VerbsOf(b *Blueprint) *dag.Registry { return cmp.Or(b.graph, &dag.Graph{}).Verbs }
+
+// WithOperatorsOf returns a copy of b that describes the operators of a recompiled graph.
+func WithOperatorsOf(b *Blueprint, g *dag.Graph) *Blueprint {
+	respelled, other := *b, Of(g)
+	respelled.Operators, respelled.pickers = other.Operators, other.pickers
+	return &respelled
 }
 
 func tableKey(s *dag.SinkNode) string {
@@ -229,10 +239,10 @@ func (b *Blueprint) NoteClocks(positions []record.Position) {
 }
 
 // Loading reports whether a table with event time has read only a part of its initial rows.
-func (b *Blueprint) Loading(source string) bool { return slices.Contains(b.loading, source) }
+func Loading(b *Blueprint, source string) bool { return slices.Contains(b.loading, source) }
 
 // Resumes reports whether a source of a later pipeline continues from the offsets that are stored with b.
-func (b *Blueprint) Resumes(source string) bool {
+func Resumes(b *Blueprint, source string) bool {
 	return b.Source(source) != nil || slices.Contains(b.removed, source)
 }
 
@@ -259,7 +269,7 @@ func Skipping(b *Blueprint, streams []string, skip func(*OperatorBlueprint) bool
 }
 
 // Predecessor returns the operator of b that one of a later pipeline continues, or nil.
-func (b *Blueprint) Predecessor(name, previously string) *OperatorBlueprint {
+func Predecessor(b *Blueprint, name, previously string) *OperatorBlueprint {
 	was := b.Operator(name)
 	// Once the state has gone on under its new name, there is none under the old one.
 	if old := b.Operator(previously); old != nil && (was == nil || old.HasState()) {

@@ -9,6 +9,9 @@ import (
 	"github.com/weirstream/weir/topology/verb"
 )
 
+// ColumnPickers returns the columnPickers of all operators. A parsed blueprint has none.
+func ColumnPickers(b *Blueprint) []string { return b.pickers }
+
 // columnPickers returns the expressions of o that pick a column of a row by a computed name, such as
 // value[name]. They may read any column, but their stored meanings do not list the columns.
 func columnPickers(o *dag.OperatorNode) (sources []string) {

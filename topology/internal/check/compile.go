@@ -91,7 +91,7 @@ func (c *compilation) sources() {
 	for _, s := range c.spec.Sources {
 		path := "sources." + s.Name
 		shape, ok := c.sourceShape(path, s)
-		node := dag.SourceNode{Name: s.Name, Topic: s.Topic, Start: s.Start, Shape: shape}
+		node := dag.SourceNode{SourceView: dag.SourceView{Name: s.Name, Topic: s.Topic, Start: s.Start, Shape: shape}}
 		c.sourceTopics(path, s, &node)
 		if p := c.policy(path, s.OnError, s.DeadLetter); p != nil {
 			node.OnError = *p

@@ -20,7 +20,9 @@ func (c *compilation) operators() {
 		path := "operators." + o.Name
 		in := c.inputs(path, o.From)
 		c.previously(path, o)
-		node := &dag.OperatorNode{Name: o.Name, From: o.From, Previously: o.Previously, OnError: c.policy(path, o.OnError, o.DeadLetter)}
+		node := &dag.OperatorNode{OperatorView: dag.OperatorView{
+			Name: o.Name, From: o.From, Previously: o.Previously, OnError: c.policy(path, o.OnError, o.DeadLetter),
+		}}
 		// Where a fault leaves the input's shape open, JSON stands for it: every name is known there.
 		node.In = format.Shape{Format: format.JSON}
 		if in != nil {

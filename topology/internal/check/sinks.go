@@ -22,7 +22,7 @@ import (
 func (c *compilation) sinks() {
 	for _, s := range c.spec.Sinks {
 		path, faults := "sinks."+s.Name, len(c.faults)
-		node := dag.SinkNode{Name: s.Name, Topic: s.Topic, From: s.From}
+		node := dag.SinkNode{SinkView: dag.SinkView{Name: s.Name, Topic: s.Topic, From: s.From}}
 		node.Encoding = encode.Compile(c.schemas, s.Topic, s.Format, verb.Arg{Path: path, Items: s.Encoding})
 		if s.Topic == "" {
 			c.fault(path+".topic", "is missing, expected the topic to write")
@@ -78,7 +78,7 @@ func (c *compilation) sinkInput(path string, s written.SinkSpec, f format.Format
 	if err != nil {
 		c.fault(path+".format", "%v", err)
 	}
-	input := dag.SinkInput{Key: key, Shape: *in, Format: f, Encode: encoder != nil}
+	input := dag.SinkInput{Key: key, InputView: dag.InputView{Shape: *in, Format: f, Encode: encoder != nil}}
 	keyed := *in
 	if input.Key != nil {
 		keyed.Key = row.Column{} // the name of the former key

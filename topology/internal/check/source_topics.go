@@ -1,7 +1,6 @@
 package check
 
 import (
-	"github.com/weirstream/weir/internal/broker/subscription"
 	"github.com/weirstream/weir/topology/internal/dag"
 	"github.com/weirstream/weir/topology/internal/written"
 )
@@ -14,11 +13,9 @@ func (c *compilation) sourceTopics(path string, s written.SourceSpec, node *dag.
 	case s.Topic != "" && s.TopicPattern != "":
 		c.fault(path+".topic_pattern", "conflicts with topic, expected one of them")
 	case s.TopicPattern != "":
-		var err error
-		if node.Pattern, err = subscription.Compile(s.TopicPattern); err != nil {
+		if err := node.SetPattern(s.TopicPattern); err != nil {
 			c.fault(path+".topic_pattern", `is not a regular expression such as 'orders\..*': %v`, err)
 		}
-		node.TopicPattern = s.TopicPattern
 	}
 }
 

@@ -127,7 +127,7 @@ func (l *linter) tableStart(s *dag.SourceNode) {
 
 // rankedUpdates warns about a top whose input has a row for each update of an aggregate.
 func (l *linter) rankedUpdates(graph *dag.Graph, spec written.Spec, node *dag.OperatorNode) {
-	if node.Traits().Results != verb.Rankings || node.In.Table {
+	if node.Compiled.Traits.Results != verb.Rankings || node.In.Table {
 		return
 	}
 	for _, o := range spec.Operators {
@@ -135,7 +135,7 @@ func (l *linter) rankedUpdates(graph *dag.Graph, spec written.Spec, node *dag.Op
 			continue
 		}
 		var fix string
-		switch graph.Operator(o.Name).Traits().Results {
+		switch graph.Operator(o.Name).Compiled.Traits.Results {
 		case verb.RunningRows:
 			fix = "add table: true to it, so that a new row replaces the old one"
 		case verb.ProvisionalRows:

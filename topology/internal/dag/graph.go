@@ -29,8 +29,6 @@ type Graph struct {
 	Operators []OperatorNode
 	Sinks     []SinkNode
 
-	// The remaining fields are for the compiler, and are not public API.
-
 	Verbs *Registry
 	// Places are those of the spec.
 	Places map[string]string
@@ -49,8 +47,8 @@ type Graph struct {
 	Explanation rewrite.Explanation
 }
 
-// SourceNode is a topic to read.
-type SourceNode struct {
+// SourceView is a topic to read.
+type SourceView struct {
 	Name, Topic string
 	Start       written.Start
 	Shape       format.Shape
@@ -61,12 +59,16 @@ type SourceNode struct {
 	Time   *Timing
 	OnLate *ErrorPolicy
 
-	// The remaining fields are for the compiler, and are not public API.
+	pattern *subscription.Pattern
+	node    *SourceNode
+}
 
+// SourceNode adds the fields of the compiler to its view.
+type SourceNode struct {
+	SourceView
 	Stream
 	// Decoding is nil if the records need no decoding.
 	Decoding   *decode.Source
-	Pattern    *subscription.Pattern
 	Extraction TimeExtraction
 	// Rows is nil unless the source is a table.
 	Rows *StageNode
@@ -76,14 +78,14 @@ type SourceNode struct {
 	Awaited bool
 }
 
-// OperatorNode is one operator of the logical graph.
-type OperatorNode struct {
+// OperatorView is one operator of the logical graph.
+type OperatorView struct {
 	Name string
 	From []string
 	// Verb is what the operator does; Does says it for people.
 	Verb, Does string
 	// Key is set where the key changes before the operator sees the record.
-	Key *KeyChange
+	Key *KeyView
 	// Keyed is set where the operator has state by key.
 	Keyed bool
 	// KeyedBy names what the records of a keyed operator are keyed by: an expression, or the field that the key comes from.
@@ -101,8 +103,14 @@ type OperatorNode struct {
 	// OnError is nil where the operator goes by what is set upstream.
 	OnError *ErrorPolicy
 
-	// The remaining fields are for the compiler, and are not public API.
+	node *OperatorNode
+}
 
+// OperatorNode adds the fields of the compiler to its view.
+type OperatorNode struct {
+	OperatorView
+	// Key is the compiled form of OperatorView.Key.
+	Key *KeyChange
 	Stream
 	// KeyValidation and VerbValidation tell what the key change and the verb validate.
 	KeyValidation, VerbValidation Validation
@@ -133,12 +141,12 @@ type OperatorNode struct {
 	Sequence *StageNode
 }
 
-// SinkNode is a topic to write.
-type SinkNode struct {
+// SinkView is a topic to write.
+type SinkView struct {
 	Name, Topic string
 	From        []string
 	// Inputs are what the sink does to each stream of From.
-	Inputs []SinkInput
+	Inputs []InputView
 	// Deliver is nil unless the records of the topic are posted to a service.
 	Deliver *Delivery
 	// Postgres is nil unless the records of the topic are written to a table.
@@ -148,8 +156,14 @@ type SinkNode struct {
 	// Destination is nil unless the records of the topic go to a destination of a Go program.
 	Destination *custom.Target
 
-	// The remaining fields are for the compiler, and are not public API.
+	node *SinkNode
+}
 
+// SinkNode adds the fields of the compiler to its view.
+type SinkNode struct {
+	SinkView
+	// Inputs are the compiled form of SinkView.Inputs.
+	Inputs   []SinkInput
 	Encoding *encode.Sink
 }
 
@@ -165,18 +179,22 @@ func (s *SinkNode) FormatName() string {
 	return strings.Join(names, ", ")
 }
 
-// SinkInput is what a sink does to one stream.
-type SinkInput struct {
+// InputView is what a sink does to one stream.
+type InputView struct {
 	// Key is nil where the record's key stays.
-	Key   *KeyChange
+	Key   *KeyView
 	Shape format.Shape
 	// Format is that of the records in the topic. It is JSON if a schema then encodes them.
 	Format format.Format
 	// Encode says whether values change their format.
 	Encode bool
+}
 
-	// The remaining fields are for the compiler, and are not public API.
-
+// SinkInput adds the fields of the compiler to its view.
+type SinkInput struct {
+	InputView
+	// Key is the compiled form of InputView.Key.
+	Key *KeyChange
 	// Attributes is nil if the sink sets no header, timestamp or partition.
 	Attributes *encode.Attributes
 }

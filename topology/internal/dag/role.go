@@ -43,10 +43,6 @@ const (
 	RoleReject     Role = "reject"     // encodes a rejected row for its dead letter
 )
 
-// IsBranch reports whether o is a branch of the operator From[0], and not an operator of the
-// pipeline file.
-func (o *OperatorNode) IsBranch() bool { return o.Branch }
-
 // Owner returns the Owner of the steps of o.
 func (o *OperatorNode) Owner() Owner {
 	if o.Branch {

@@ -2,17 +2,26 @@ package dag
 
 import (
 	"slices"
+
+	"github.com/weirstream/weir/internal/broker/subscription"
 )
 
+// SetPattern compiles the topic pattern of s.
+func (s *SourceNode) SetPattern(text string) (err error) {
+	s.TopicPattern = text
+	s.pattern, err = subscription.Compile(text)
+	return err
+}
+
 // Reads reports whether topic is the topic of s, or matches its pattern.
-func (s *SourceNode) Reads(topic string) bool {
-	return topic != "" && topic == s.Topic || s.Pattern.Matches(topic)
+func (s *SourceView) Reads(topic string) bool {
+	return topic != "" && topic == s.Topic || s.pattern.Matches(topic)
 }
 
 // Matching returns the topics that match the pattern of s, sorted and each once. It returns none if
 // s has no pattern.
-func (s *SourceNode) Matching(topics []string) []string {
-	matching := slices.DeleteFunc(slices.Clone(topics), func(t string) bool { return !s.Pattern.Matches(t) })
+func (s *SourceView) Matching(topics []string) []string {
+	matching := slices.DeleteFunc(slices.Clone(topics), func(t string) bool { return !s.pattern.Matches(t) })
 	slices.Sort(matching)
 	return slices.Compact(matching)
 }

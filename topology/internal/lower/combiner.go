@@ -30,7 +30,7 @@ func (p *planner) combine(o *dag.OperatorNode, inputs []*stream, v dag.Validatio
 	}
 }
 
-// partials returns Step.Partials for the verb of o.
+// partials returns the argument of physical.SetPartials for the verb of o.
 func partials(o *dag.OperatorNode) string {
 	if o.Compiled.Combiner == nil {
 		return ""

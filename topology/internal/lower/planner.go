@@ -26,8 +26,8 @@ func NewPlan(graph *dag.Graph, partitions Partitions, subtasks, groups int, chec
 		graph: graph, partitions: partitions, layout: l, checks: checks, streams: map[string]*stream{}, edges: map[edgeKey]*stream{},
 		plan: &physical.Plan{Job: graph.Job, Groups: l.groups, Subtasks: subtasks, Owners: l.main(), Chains: []physical.Chain{{Name: "sources"}}},
 	}
-	p.plan.KeyRules = &dag.KeyRules{Graph: graph, Basic: !checks}
-	p.plan.KeyRules.Choose(func(string) bool { return checks })
+	p.plan.SetKeyRules(&dag.KeyRules{Graph: graph, Basic: !checks})
+	p.plan.KeyRules().Choose(func(string) bool { return checks })
 	p.sources()
 	for i := range graph.Operators {
 		p.operator(&graph.Operators[i])
@@ -269,7 +269,8 @@ func (p *planner) verbStep(o *dag.OperatorNode, v dag.Validation) physical.Step 
 	}
 	// A basic plan sends no watermarks for a pipeline that a binary without them can run.
 	st.Timed = o.UsesWatermarks() && (p.checks || o.In.Timed || o.Compiled.Time != verb.InOrderWithExpiry)
-	st.EventTime, st.Async, st.Partials = o.Out.Timed, o.Compiled.Async, partials(o)
+	st.EventTime, st.Async = o.Out.Timed, o.Compiled.Async
+	physical.SetPartials(&st, partials(o))
 	st.Retries = o.Compiled.Retries
 	if o.PassesTable() {
 		st.New = lift(st.New)

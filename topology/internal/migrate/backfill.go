@@ -73,7 +73,7 @@ type backfillPlanner struct {
 // planBackfill changes list so that new and changed readers are computed from the stored tables. If
 // that is impossible, it leaves list as it is and returns the reason.
 func planBackfill(before, now *blueprint.Blueprint, list []Transition, refresh bool) error {
-	if now.Graph == nil {
+	if blueprint.GraphOf(now) == nil {
 		return nil
 	}
 	p := backfillPlanner{
@@ -85,8 +85,8 @@ func planBackfill(before, now *blueprint.Blueprint, list []Transition, refresh b
 			p.tables[t.To] = keptTable
 		}
 	}
-	for i := range now.Graph.Operators {
-		if err := p.operator(&now.Graph.Operators[i]); err != nil {
+	for i := range blueprint.GraphOf(now).Operators {
+		if err := p.operator(&blueprint.GraphOf(now).Operators[i]); err != nil {
 			return err
 		}
 	}
@@ -189,7 +189,7 @@ func (p *backfillPlanner) sameRows(was, is string) bool {
 
 // tableOf returns the stage that stores the rows of a stream, or "" if the stream is no table.
 func tableOf(now *blueprint.Blueprint, stream string) string {
-	if o := now.Graph.Operator(stream); o != nil && !o.Out.Table {
+	if o := blueprint.GraphOf(now).Operator(stream); o != nil && !o.Out.Table {
 		return ""
 	}
 	table, _ := tablePath(now, stream)

@@ -34,7 +34,7 @@ func (p *backfillPlanner) kindOf(b *blueprint.Blueprint, name string) readerKind
 	if o == nil {
 		return notRecomputable
 	}
-	state, err := blueprint.StateOf(p.now.Verbs, o)
+	state, err := blueprint.StateOf(blueprint.VerbsOf(p.now), o)
 	if r, ok := state.(recomputer); err != nil || !ok || !r.Recomputable() {
 		return notRecomputable
 	}
@@ -88,10 +88,10 @@ func (p *backfillPlanner) computeLookup(o *dag.OperatorNode, reason string) erro
 	t := transitionTo(p.list, o.Name)
 	was, is := p.before.Operator(t.From), p.now.Operator(t.To)
 	wasLookup := p.kindOf(p.before, t.From) == lookup
-	for i := range p.now.Graph.Sources {
+	for i := range blueprint.GraphOf(p.now).Sources {
 		// The lookup preloads the rest of such a source, which would overtake the changes read so far.
-		s := &p.now.Graph.Sources[i]
-		if s.Awaited && p.before.Loading(s.Name) && looksUp(p.now, is, s.Name) && (!wasLookup || !looksUp(p.before, was, s.Name)) {
+		s := &blueprint.GraphOf(p.now).Sources[i]
+		if s.Awaited && blueprint.Loading(p.before, s.Name) && looksUp(p.now, is, s.Name) && (!wasLookup || !looksUp(p.before, was, s.Name)) {
 			return fmt.Errorf("%s has not read its initial rows yet; let the old pipeline finish that", s.Name)
 		}
 	}

@@ -131,7 +131,7 @@ func (p *backfillPlanner) misreadsFormerKeys(in sinkInput) bool {
 	if was == nil || was.Key == p.now.Operator(stepname.Owner(in.table)).Key {
 		return false
 	}
-	return slices.ContainsFunc(p.now.Graph.Sinks, func(s dag.SinkNode) bool { return s.Name == in.Name && s.Inputs[0].Key != nil })
+	return slices.ContainsFunc(blueprint.GraphOf(p.now).Sinks, func(s dag.SinkNode) bool { return s.Name == in.Name && s.Inputs[0].Key != nil })
 }
 
 // halfWritten reports whether an unfinished backfill writes to a topic.

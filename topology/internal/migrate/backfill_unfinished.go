@@ -14,7 +14,7 @@ import (
 // unchanged pipeline.
 func resumeBackfill(before, now *blueprint.Blueprint, list []Transition) bool {
 	work := before.Backfill
-	if work == nil || now.Graph == nil || pipelineText(before) != pipelineText(now) {
+	if work == nil || blueprint.GraphOf(now) == nil || pipelineText(before) != pipelineText(now) {
 		return false
 	}
 	// A blueprint does not show table: false on the way to a sink.

@@ -131,7 +131,7 @@ func compareTexts(before, now *blueprint.Blueprint, sameKeys func(operator strin
 	taken, replaced := map[string]bool{}, map[string]string{}
 	for i := range now.Operators {
 		o := &now.Operators[i]
-		was := before.Predecessor(o.Name, o.Previously)
+		was := blueprint.Predecessor(before, o.Name, o.Previously)
 		if other := before.Operator(o.Name); other != nil && other != was { // another operator had the name
 			taken[other.Name], replaced[other.Name] = taken[other.Name] || !other.HasState(), was.Name
 		}
@@ -141,7 +141,7 @@ func compareTexts(before, now *blueprint.Blueprint, sameKeys func(operator strin
 		keys := compareKeys(before, now, was, o)
 		keys.declaredSame = sameKeys(stepname.Owner(o.Name))
 		converts := was != nil && !slices.Contains(before.Unconverted, was.Name)
-		list = append(list, compareOperator(now.Verbs, was, o, keys, converts))
+		list = append(list, compareOperator(blueprint.VerbsOf(now), was, o, keys, converts))
 	}
 	refusePrunedRecords(before, now, list)
 	refuseOtherTimeForms(before, now, list)
@@ -158,7 +158,7 @@ func compareTexts(before, now *blueprint.Blueprint, sameKeys func(operator strin
 			continue
 		}
 		t := Transition{From: o.Name, Empty: true}
-		switch _, err := blueprint.StateOf(now.Verbs, o); {
+		switch _, err := blueprint.StateOf(blueprint.VerbsOf(now), o); {
 		case err != nil:
 			t.add("", Dropped, true, "%v", err)
 		case !o.HasState():

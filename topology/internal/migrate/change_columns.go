@@ -110,7 +110,7 @@ func keepRetractionsExact(now *blueprint.Blueprint, list []Transition) {
 			side := min(len(is.From)-len(is.Mirrors)+n, verb.Right) // the tables are the last inputs
 			retyped := side < len(t.inputs) && len(t.inputs[side].Retyped) > 0
 			table := transitionTo(list, name)
-			if retyped || table.inputs != nil && seesReshaping(now.Graph, t.To, side, table.inputs[0]) {
+			if retyped || table.inputs != nil && seesReshaping(blueprint.GraphOf(now), t.To, side, table.inputs[0]) {
 				t.giveUp("its state is computed from fields of %s that have changed", name)
 				break
 			}

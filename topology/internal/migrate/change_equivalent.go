@@ -9,7 +9,6 @@ import (
 	"github.com/weirstream/weir/topology/format"
 	"github.com/weirstream/weir/topology/internal/args"
 	"github.com/weirstream/weir/topology/internal/dag"
-	"github.com/weirstream/weir/topology/internal/physical"
 	"github.com/weirstream/weir/topology/internal/scalar"
 	"github.com/weirstream/weir/topology/row"
 	"github.com/weirstream/weir/topology/verb"
@@ -78,12 +77,12 @@ func sameState(a, b *dag.OperatorNode) bool {
 // they continue as transitions say. The key form matters for value.shop even if shop is declared as a
 // string, and operators that share such an expression must all have one form.
 func sameKeyForms(a, b *dag.Graph, transitions []Transition) bool {
-	x, y := physical.Plan{KeyRules: &dag.KeyRules{Graph: a}}, physical.Plan{KeyRules: &dag.KeyRules{Graph: b}}
+	x, y := dag.KeyRules{Graph: a}, dag.KeyRules{Graph: b}
 	KeepKeyForms(&x, transitions)
 	KeepKeyForms(&y, transitions)
 	sameRules := func(p, q *expression.Program) bool {
 		return p == nil || p.SameAsLegacy() || q.SameAsLegacy() ||
-			x.KeyRules.Program(p).Canonical() == y.KeyRules.Program(q).Canonical()
+			x.Program(p).Canonical() == y.Program(q).Canonical()
 	}
 	return slices.EqualFunc(a.Operators, b.Operators, func(x, y dag.OperatorNode) bool {
 		return slices.EqualFunc(x.Programs(), y.Programs(), sameRules)

@@ -33,7 +33,7 @@ func keepTimeClosed(before, now *blueprint.Blueprint, list []Transition) {
 			continue
 		}
 		is := now.Operator(t.To)
-		state, _ := blueprint.StateOf(now.Verbs, is) // the operator would not continue after an error
+		state, _ := blueprint.StateOf(blueprint.VerbsOf(now), is) // the operator would not continue after an error
 		if c, ok := state.(closer); !ok || !c.Closes() {
 			continue
 		}

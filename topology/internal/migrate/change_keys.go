@@ -57,7 +57,7 @@ func addsInput(small, large *blueprint.Blueprint, a, b *blueprint.OperatorBluepr
 // unlistedColumnsChanged reports whether the key of is may read changed columns that KeyMeans omits.
 // Only the steps upstream tell what such columns held.
 func unlistedColumnsChanged(before, now *blueprint.Blueprint, was, is *blueprint.OperatorBlueprint) bool {
-	if !described.KeyMentions(is, now.ColumnPickers) {
+	if !described.KeyMentions(is, blueprint.ColumnPickers(now)) {
 		return false
 	}
 	a, b := before.Operator(stepname.Owner(was.Name)), now.Operator(stepname.Owner(is.Name))

@@ -15,8 +15,8 @@ import (
 func announceNulls(before, now *blueprint.Blueprint, list []Transition) {
 	for i := range list {
 		t := &list[i]
-		is, earlier := now.Operator(t.To), before.Lacking[t.From]
-		if !t.Empty && (t.inputs != nil || earlier != nil) && storesRecords(now.Verbs, is) {
+		is, earlier := now.Operator(t.To), blueprint.LackingOf(before)[t.From]
+		if !t.Empty && (t.inputs != nil || earlier != nil) && storesRecords(blueprint.VerbsOf(now), is) {
 			t.announceNulls(now, earlier)
 		}
 	}
@@ -25,7 +25,7 @@ func announceNulls(before, now *blueprint.Blueprint, list []Transition) {
 // announceNulls handles one step. earlier has the columns that earlier changes have added.
 func (t *Transition) announceNulls(now *blueprint.Blueprint, earlier []string) {
 	is := now.Operator(t.To)
-	state, _ := blueprint.StateOf(now.Verbs, is) // the step would start empty after an error
+	state, _ := blueprint.StateOf(blueprint.VerbsOf(now), is) // the step would start empty after an error
 	inputs := storedInputs(is, state)
 	announce := func(field, reason string) {
 		t.Changes = append(t.Changes, Change{Operator: t.To, Field: field, Fate: New, Nulls: true, Reason: reason + replacedWhen(is)})
@@ -69,7 +69,7 @@ func LackingAfter(list []Transition, holds func(step string) bool) blueprint.Lac
 // readFromStored returns the columns that can affect a result, of the rows that an operator or a
 // stage of now has stored for one side. Without a graph, all can.
 func readFromStored(now *blueprint.Blueprint, o *blueprint.OperatorBlueprint, side int) logical.Columns {
-	switch g, owner := now.Graph, stepname.Owner(o.Name); {
+	switch g, owner := blueprint.GraphOf(now), stepname.Owner(o.Name); {
 	case g == nil:
 		return logical.All()
 	case o.StateKind == stage.Rows || o.StateKind == stage.Merge:

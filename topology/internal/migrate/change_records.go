@@ -46,7 +46,7 @@ func refuseStaleRecords(before, now *blueprint.Blueprint, list []Transition) {
 		was, is := before.Operator(t.From), now.Operator(t.To)
 		switch {
 		case inputs.sameInputs(was.From, is.From):
-		case !storesRecords(now.Verbs, was):
+		case !storesRecords(blueprint.VerbsOf(now), was):
 			t.note("the steps before it have changed, which applies only to new records")
 		case columns.sameWhereRead(t):
 		case contents.bothSidesChanged(was, is):

@@ -29,13 +29,13 @@ type respeller struct {
 
 // spelledAs returns the blueprint of an equivalent pipeline that is spelled like before where possible.
 func spelledAs(b *blueprint.Blueprint, before *blueprint.Blueprint, sameKeys func(operator string) bool) *blueprint.Blueprint {
-	if b.Graph == nil {
+	if blueprint.GraphOf(b) == nil {
 		return b
 	}
-	r := respeller{before: before, now: b, sameKeys: sameKeys, graph: b.Graph}
+	r := respeller{before: before, now: b, sameKeys: sameKeys, graph: blueprint.GraphOf(b)}
 	var durations, expressions [][]check.Respelling
-	for i := range b.Graph.Operators {
-		if o := &b.Graph.Operators[i]; !o.Branch {
+	for i := range blueprint.GraphOf(b).Operators {
+		if o := &blueprint.GraphOf(b).Operators[i]; !o.Branch {
 			durations = append(durations, r.durations(o))
 			expressions = append(expressions, slices.Concat(r.keys(o), r.arguments(o)))
 		}
@@ -48,14 +48,7 @@ func spelledAs(b *blueprint.Blueprint, before *blueprint.Blueprint, sameKeys fun
 	r.literal = compareTexts(before, b, sameKeys)
 	r.adopt(durations)
 	r.adopt(expressions)
-	return withOperatorsOf(b, r.graph)
-}
-
-// withOperatorsOf returns a copy of b that describes the operators of a recompiled graph.
-func withOperatorsOf(b *blueprint.Blueprint, g *dag.Graph) *blueprint.Blueprint {
-	respelled, other := *b, blueprint.Of(g)
-	respelled.Operators, respelled.ColumnPickers = other.Operators, other.ColumnPickers
-	return &respelled
+	return blueprint.WithOperatorsOf(b, r.graph)
 }
 
 // One call of adopt recompiles the graph minTrials times, or until it has compiled maxTrialExpressions
@@ -69,7 +62,7 @@ func (r *respeller) adopt(groups [][]check.Respelling) {
 	if len(groups) == 0 {
 		return
 	}
-	trials := max(minTrials, maxTrialExpressions/max(1, len(r.now.Graph.ExpressionPaths)))
+	trials := max(minTrials, maxTrialExpressions/max(1, len(blueprint.GraphOf(r.now).ExpressionPaths)))
 	sets := [][][]check.Respelling{groups}
 	for i := 0; i < trials && i < len(sets); i++ { // sets grows
 		set, list := sets[i], slices.Concat(sets[i]...)
@@ -87,14 +80,14 @@ func (r *respeller) adopt(groups [][]check.Respelling) {
 }
 
 func (r *respeller) keepsState(g *dag.Graph) bool {
-	list := compareTexts(r.before, withOperatorsOf(r.now, g), r.sameKeys)
+	list := compareTexts(r.before, blueprint.WithOperatorsOf(r.now, g), r.sameKeys)
 	loses := func(t Transition) bool { return t.continues && !transitionTo(list, t.To).continues }
-	return !slices.ContainsFunc(r.literal, loses) && sameKeyForms(r.now.Graph, g, list)
+	return !slices.ContainsFunc(r.literal, loses) && sameKeyForms(blueprint.GraphOf(r.now), g, list)
 }
 
 // descriptions returns Does of the stored operators that o may stem from, and nil if o is unchanged.
 func (r *respeller) descriptions(o *dag.OperatorNode) (list []string) {
-	if was := r.before.Predecessor(o.Name, o.Previously); was != nil {
+	if was := blueprint.Predecessor(r.before, o.Name, o.Previously); was != nil {
 		list = []string{was.Does}
 	} else { // an operator without state may be renamed without previously
 		for _, was := range r.before.Operators {
@@ -159,7 +152,7 @@ func (r *respeller) keys(o *dag.OperatorNode) []check.Respelling {
 	for _, is := range r.now.Operators { // in topological order
 		downstream := slices.ContainsFunc(is.From, func(name string) bool { return reached[name] })
 		reached[is.Name] = is.Name == o.Name || downstream && !o.Keyed
-		was := r.before.Predecessor(is.Name, is.Previously)
+		was := blueprint.Predecessor(r.before, is.Name, is.Previously)
 		if reached[is.Name] && was != nil && (was.Key != is.Key || was.KeyMeans != is.KeyMeans) {
 			descriptions = append(descriptions, was.Key, was.KeyMeans)
 		}
@@ -188,8 +181,8 @@ func meansSame(scope *expression.Scope, p *expression.Program) func(string) bool
 func MatchInFlight(p *physical.Plan, before *blueprint.Blueprint) func(stored string) (name string, misreads bool) {
 	respelled := planSpelledAs(p, before)
 	return func(name string) (string, bool) {
-		if _, ok := p.Destination(name); !ok && p.KeyRules != nil {
-			name = respellDestination(name, before, respelled(), blueprint.Of(p.KeyRules.Graph))
+		if _, ok := p.Destination(name); !ok && p.KeyRules() != nil {
+			name = respellDestination(name, before, respelled(), blueprint.Of(p.KeyRules().Graph))
 		}
 		d, ok := p.Destination(name)
 		return name, ok && misreadsInFlight(p, before, respelled, d)
@@ -198,7 +191,7 @@ func MatchInFlight(p *physical.Plan, before *blueprint.Blueprint) func(stored st
 
 // planSpelledAs returns a function that computes spelledAs for the graph of p on first use.
 func planSpelledAs(p *physical.Plan, before *blueprint.Blueprint) func() *blueprint.Blueprint {
-	return sync.OnceValue(func() *blueprint.Blueprint { return spelledAs(blueprint.Of(p.KeyRules.Graph), before, noSameKeys) })
+	return sync.OnceValue(func() *blueprint.Blueprint { return spelledAs(blueprint.Of(p.KeyRules().Graph), before, noSameKeys) })
 }
 
 // respellDestination gives a destination of before the key of now, if respelled has the stored key.

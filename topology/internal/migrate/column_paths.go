@@ -28,11 +28,11 @@ const noColumn = ""
 // as before, or new. announceNulls deals with the new ones.
 func (c *columnPaths) sameWhereRead(t *Transition) bool {
 	was, is := c.whole.from.Operator(t.From), c.whole.to.Operator(t.To)
-	state, _ := blueprint.StateOf(c.whole.to.Verbs, is) // the operator would not continue after an error
+	state, _ := blueprint.StateOf(blueprint.VerbsOf(c.whole.to), is) // the operator would not continue after an error
 	inputs, were, are := storedInputs(is, state), bySide(was), bySide(is)
 	for side, values := range inputs {
 		use, read := logical.Columns{}, readFromStored(c.whole.to, is, side)
-		if len(values.Columns) == 0 || c.whole.to.Graph == nil {
+		if len(values.Columns) == 0 || blueprint.GraphOf(c.whole.to) == nil {
 			use = logical.All()
 		}
 		for _, column := range values.Columns {
@@ -89,7 +89,7 @@ func (c *columnPaths) sameOperator(x, y *blueprint.OperatorBlueprint, name strin
 	if c.whole.endsAt(x) {
 		return true
 	}
-	o, were := c.whole.to.Graph.Operator(y.Name), bySide(x)
+	o, were := blueprint.GraphOf(c.whole.to).Operator(y.Name), bySide(x)
 	for side, are := range o.InputsBySide() {
 		use := o.ReadColumns(side, func(field string) bool { return field != name && is.Formulas[field] != "" })
 		use = use.Union(o.PassedColumns(logical.Columns{}.With(name)))

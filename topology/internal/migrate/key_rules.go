@@ -5,16 +5,15 @@ import (
 
 	"github.com/weirstream/weir/topology/internal/blueprint"
 	"github.com/weirstream/weir/topology/internal/dag"
-	"github.com/weirstream/weir/topology/internal/physical"
 )
 
 // KeepKeyForms makes each operator that continues with stored state compute its keys as that state
 // has them. It must be called before any step is built.
-func KeepKeyForms(p *physical.Plan, transitions []Transition) {
-	p.KeyRules.Choose(func(operator string) bool {
+func KeepKeyForms(r *dag.KeyRules, transitions []Transition) {
+	r.Choose(func(operator string) bool {
 		i := slices.IndexFunc(transitions, func(t Transition) bool { return t.To == operator && t.continues })
 		if i < 0 {
-			return !p.KeyRules.Basic
+			return !r.Basic
 		}
 		return transitions[i].keyForm == blueprint.CanonicalKeyForm
 	})

@@ -65,7 +65,7 @@ func refuseIncompleteTables(before, now *blueprint.Blueprint, list []Transition)
 		}
 	}
 	for _, s := range now.Sources {
-		if name := s.Name + stepname.Rows; before.Resumes(s.Name) && now.Operator(name) != nil && before.Operator(name) == nil {
+		if name := s.Name + stepname.Rows; blueprint.Resumes(before, s.Name) && now.Operator(name) != nil && before.Operator(name) == nil {
 			transitionTo(list, name).giveUp("the source continues from its offsets, so the table would lack the earlier rows")
 		}
 	}
@@ -80,7 +80,7 @@ func explainMissingRows(before, now *blueprint.Blueprint, list []Transition) {
 			continue
 		}
 		for _, s := range now.Sources {
-			if before.Resumes(s.Name) && blueprint.Reaches(now, s.Name, table.From) {
+			if blueprint.Resumes(before, s.Name) && blueprint.Reaches(now, s.Name, table.From) {
 				t.Resuming = append(t.Resuming, s.Name)
 			}
 		}

@@ -24,7 +24,7 @@ func (p *Plan) SetBackfill(work *backfill.Work) error {
 		if err != nil {
 			return err
 		}
-		recomputed := work.Computes(owner) && p.KeyRules.Graph.Operator(owner).Compiled.MakesTable
+		recomputed := work.Computes(owner) && p.keyRules.Graph.Operator(owner).Compiled.MakesTable
 		p.Steps[i].Backfill = &backfill.Scan{Recomputed: recomputed, Routes: routes}
 	}
 	return nil

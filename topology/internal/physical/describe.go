@@ -278,9 +278,9 @@ func nodeID(name string) string {
 
 // Place returns where a SQL script defines the owner of a step, or "".
 func (p *Plan) Place(step string) string {
-	if p.KeyRules == nil {
+	if p.keyRules == nil {
 		return ""
 	}
 	owner, _, _ := strings.Cut(step, ".")
-	return p.KeyRules.Graph.Places[owner]
+	return p.keyRules.Graph.Places[owner]
 }

@@ -119,7 +119,7 @@ func (p *Plan) DestinationsOf(targets []Target, records []record.Record) []strin
 	}
 	for i, name := range names {
 		if d, ok := p.Destination(name); ok && d.Target.Kind == ToStep {
-			names[i] = p.Steps[d.Target.Index].Partials + name
+			names[i] = p.Steps[d.Target.Index].partials + name
 		}
 	}
 	return names
@@ -133,5 +133,5 @@ func (p *Plan) partialsDestination(name string) (d Destination, ok bool) {
 	}
 	d, ok = p.Destination(name[at:])
 	d.Name = name
-	return d, ok && p.Steps[d.Target.Index].Partials == name[:at]
+	return d, ok && p.Steps[d.Target.Index].partials == name[:at]
 }

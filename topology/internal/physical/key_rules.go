@@ -4,24 +4,34 @@ import (
 	"slices"
 
 	"github.com/weirstream/weir/topology/internal/blueprint"
+	"github.com/weirstream/weir/topology/internal/dag"
 )
+
+// KeyRules returns the key rules of p, which also have its graph. It is nil until SetKeyRules.
+func (p *Plan) KeyRules() *dag.KeyRules { return p.keyRules }
+
+// SetKeyRules gives a new plan its key rules.
+func (p *Plan) SetKeyRules(r *dag.KeyRules) { p.keyRules = r }
+
+// SetLacking makes the blueprint of p list the columns that stored rows lack.
+func (p *Plan) SetLacking(l blueprint.Lacking) { p.lacking = l }
 
 // CanonicalKeys names the operators that have key form 1, among those where the form matters. A
 // binary without key forms cannot run the plan unless the result is empty.
-func (p *Plan) CanonicalKeys() []string { return slices.Clone(p.KeyRules.Canonical) }
+func (p *Plan) CanonicalKeys() []string { return slices.Clone(p.keyRules.Canonical) }
 
 // SetCanonicalKeys makes p compute keys like the plan whose CanonicalKeys are given. It must be
 // called before any step is built.
 func (p *Plan) SetCanonicalKeys(operators []string) {
-	p.KeyRules.Choose(func(operator string) bool { return slices.Contains(operators, operator) })
+	p.keyRules.Choose(func(operator string) bool { return slices.Contains(operators, operator) })
 }
 
 // Blueprint is the blueprint of the plan's graph with the key form of each operator. Checkpoints
 // store this one.
 func (p *Plan) Blueprint() *blueprint.Blueprint {
-	b := blueprint.Of(p.KeyRules.Graph)
-	b.Lacking = p.Lacking
-	for _, name := range p.KeyRules.Canonical {
+	b := blueprint.Of(p.keyRules.Graph)
+	blueprint.SetLacking(b, p.lacking)
+	for _, name := range p.keyRules.Canonical {
 		b.Operator(name).KeyForm = blueprint.CanonicalKeyForm
 	}
 	return b

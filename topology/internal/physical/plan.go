@@ -6,6 +6,7 @@ import (
 	"github.com/weirstream/weir/internal/broker/subscription"
 	"github.com/weirstream/weir/internal/formats/backfill"
 	"github.com/weirstream/weir/record"
+	"github.com/weirstream/weir/topology/internal/blueprint"
 	"github.com/weirstream/weir/topology/internal/dag"
 	"github.com/weirstream/weir/topology/internal/written"
 )
@@ -30,11 +31,8 @@ type Plan struct {
 	// Backfill is nil unless SetBackfill has set it.
 	Backfill *backfill.Work
 
-	// The remaining fields are for the compiler, and are not public API.
-
-	KeyRules *dag.KeyRules
-	// Lacking becomes Blueprint.Lacking.
-	Lacking map[string][]string
+	keyRules *dag.KeyRules
+	lacking  blueprint.Lacking
 }
 
 // Source is a topic to read. Sources belong to chain 0. A pattern has one Source for each topic,
@@ -112,12 +110,13 @@ type Step struct {
 	// Backfill is set for a table whose stored rows go to new or changed readers.
 	Backfill *backfill.Scan
 
-	// The remaining fields are for the compiler, and are not public API.
-
-	// Partials precedes the step's name as a Destination of partial results. It is empty if the
+	// partials precedes the step's name as a Destination of partial results. It is empty if the
 	// operator merges none.
-	Partials string
+	partials string
 }
+
+// SetPartials tells which partial results a step can merge. A method would be public API.
+func SetPartials(s *Step, prefix string) { s.partials = prefix }
 
 // Late returns what becomes of a late record of the given source.
 func (s *Step) Late(source int32) Rejection { return rejectionOf(s.Lates, source) }

@@ -1,0 +1,79 @@
+package dag
+
+import (
+	"cmp"
+
+	"github.com/weirstream/weir/topology/verb"
+)
+
+// Package topology exports the views of nodes, so every release must keep their exported fields and
+// methods. A program may copy a view, change its fields or write one as a literal.
+
+// KeyView gives records a new key.
+type KeyView struct{ source string }
+
+// String returns the expression.
+func (k *KeyView) String() string { return k.source }
+
+func (k *KeyChange) view() *KeyView {
+	if k == nil {
+		return nil
+	}
+	return &KeyView{k.String()}
+}
+
+// View returns the public part of s.
+func (s *SourceNode) View() SourceView {
+	v := s.SourceView
+	v.node = s
+	return v
+}
+
+// View returns the public part of o.
+func (o *OperatorNode) View() OperatorView {
+	v := o.OperatorView
+	v.node, v.Key = o, o.Key.view()
+	return v
+}
+
+// View returns the public part of s.
+func (s *SinkNode) View() SinkView {
+	v := s.SinkView
+	v.node = s
+	for _, in := range s.Inputs {
+		in.InputView.Key = in.Key.view()
+		v.Inputs = append(v.Inputs, in.InputView)
+	}
+	return v
+}
+
+// SourceOf returns the node behind v, with the current fields of v.
+func SourceOf(v *SourceView) SourceNode {
+	node := *cmp.Or(v.node, &SourceNode{})
+	node.SourceView = *v
+	return node
+}
+
+// OperatorOf returns the node behind v, with the current fields of v.
+func OperatorOf(v *OperatorView) OperatorNode {
+	node := *cmp.Or(v.node, &OperatorNode{})
+	node.OperatorView = *v
+	return node
+}
+
+// SinkOf returns the node behind v, with the current fields of v.
+func SinkOf(v *SinkView) SinkNode {
+	node := *cmp.Or(v.node, &SinkNode{})
+	node.SinkView = *v
+	return node
+}
+
+// Inputs returns the streams that the operator reads: From, and then the right side of a join.
+func (v *OperatorView) Inputs() []string { return new(OperatorOf(v)).Inputs() }
+
+// Traits returns what the verb has declared about the operator.
+func (v *OperatorView) Traits() verb.Traits { return OperatorOf(v).Compiled.Traits }
+
+// IsBranch reports whether v is a branch of the operator From[0], and not an operator of the
+// pipeline file.
+func (v *OperatorView) IsBranch() bool { return OperatorOf(v).Branch }
