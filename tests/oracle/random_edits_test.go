@@ -26,7 +26,7 @@ func TestRandomEditsKeepTheirPromises(t *testing.T) {
 			t.Parallel()
 			tried, kept := 0, 0
 			forSeeds(t, 12, func(t *testing.T, random *rand.Rand) {
-				if tried++; newRandomEdit(random, kind).check(t) {
+				if tried++; newRandomEdit(random, version{kind: kind}).check(t) {
 					kept++
 				}
 			})
@@ -49,13 +49,13 @@ type randomEdit struct {
 	watermarks map[string]int64
 }
 
-func newRandomEdit(random *rand.Rand, kind editKind) *randomEdit {
+func newRandomEdit(random *rand.Rand, of version) *randomEdit {
 	var seed uint64
 	build := func(v version) *randomPipeline { return newPipelineVersion(rand.New(rand.NewPCG(seed, 0)), v) }
-	e := &randomEdit{random: random, kind: kind, watermarks: map[string]int64{}}
+	e := &randomEdit{random: random, kind: of.kind, watermarks: map[string]int64{}}
 	for e.now == nil || e.before.String() == e.now.String() {
 		seed = random.Uint64()
-		v := version{kind: kind, variant: random.IntN(36)}
+		v := version{kind: of.kind, tables: of.tables, variant: random.IntN(36)}
 		v.site = random.IntN(max(1, build(v).version.sites-1)) // the last site seldom has state behind it
 		e.before = build(v)
 		v.edited = true
@@ -108,8 +108,8 @@ func (e *randomEdit) expected(fill any) *reference {
 	return m
 }
 
-// check runs the job, and reports whether the edit was accepted.
-func (e *randomEdit) check(t *testing.T) bool {
+// start starts the job before the edit, and returns the options for the one after it.
+func (e *randomEdit) start(t *testing.T) (*offline.Job, offline.Options) {
 	t.Logf("before:\n%s\nnow:\n%s\nwatermarks: %v", e.before, e.now, e.watermarks)
 	o := offline.Options{
 		Graph: compile(t, e.before.String()), Partitions: topology.Partitions{}, Start: wallClock, Random: e.random,
@@ -121,12 +121,18 @@ func (e *randomEdit) check(t *testing.T) bool {
 	job, err := offline.Start(o)
 	must(t, err)
 	o.Graph, o.Subtasks, o.Groups = compile(t, e.now.String()), 1+e.random.IntN(3), 6+e.random.IntN(2)
+	return job, o
+}
+
+// check runs the job, and reports whether the edit was accepted.
+func (e *randomEdit) check(t *testing.T) bool {
+	job, o := e.start(t)
 	refused, warns := false, false
 	for _, transition := range topology.Compare(job.Plan().Blueprint(), o.Graph.Blueprint(), func(string) bool { return false }) {
 		for _, c := range transition.Changes {
 			t.Log(c)
 			refused = refused || c.Loses && (c.Field != "w" || c.Fate != topology.Dropped)
-			refused = refused || c.Fate == topology.Computed // backfills have a model of their own
+			refused = refused || c.Fate == topology.Computed // see TestRandomEditsOfTableReaders
 			o.DropState, o.AcceptNulls, warns = o.DropState || c.Loses, o.AcceptNulls || c.Nulls, warns || c.Warning
 		}
 	}

@@ -55,6 +55,10 @@ func newPipelineVersion(random *rand.Rand, v version) *randomPipeline {
 	for _, name := range []string{"a", "z", "live", "prices", "fixed"} {
 		p.nodes = append(p.nodes, &randomNode{name: name, json: true, table: len(name) > 1, ordered: len(name) > 1, final: name == "fixed"})
 	}
+	if v.tables {
+		p.tableReaders()
+		return p
+	}
 	for range 2 + random.IntN(4) {
 		if v.kind != "" && p.chance(2) {
 			p.maybeConvert(p.mapping(p.input(isStream, ownKey), "map", projection))
@@ -135,7 +139,7 @@ func (p *randomPipeline) add(in randomInput, out randomNode, verb string, comput
 
 // maybeConvert sometimes makes a table of a stream, or a stream of a table.
 func (p *randomPipeline) maybeConvert(n *randomNode) {
-	if !p.chance(5) {
+	if !p.chance(5) || p.version.tables {
 		return
 	}
 	n.table, n.ordered = !n.table, true
@@ -171,6 +175,7 @@ func keeping(condition formula[bool], wanted bool) func(object) ([]object, bool)
 
 func (p *randomPipeline) filter() {
 	in, condition := p.plainInput(), choose(p, conditions...)
+	condition = p.version.condition(in, condition)
 	p.maybeConvert(p.stateless(in, in.json, fmt.Sprintf("filter: '%s'", condition.text), keeping(condition, true)))
 }
 
@@ -206,6 +211,7 @@ func (p *randomPipeline) flatMap() {
 
 func (p *randomPipeline) route() {
 	in, condition := p.plainInput(), choose(p, conditions[1:]...)
+	condition = p.version.condition(in, condition)
 	n := p.stateless(in, in.json, fmt.Sprintf("route: {hit: '%s'}", condition.text), keeping(condition, false))
 	branch := *p.stateless(in, in.json, "", keeping(condition, true))
 	compute := branch.compute
@@ -275,7 +281,7 @@ func (p *randomPipeline) overTable(in randomInput, verb string, s summary, count
 }
 
 func (p *randomPipeline) groups() {
-	in := p.keyedInput(isTable)
+	in := p.version.keyed(p.keyedInput(isTable))
 	text, s := p.aggregates(in, intFunctions)
 	p.maybeConvert(p.overTable(in, text, s, func(item, []object) bool { return true }))
 }
@@ -343,6 +349,10 @@ func (p *randomPipeline) lookup() {
 	if at == "as_of" {
 		right = p.pick(isTable)
 	}
+	p.lookupIn(in, right, at)
+}
+
+func (p *randomPipeline) lookupIn(in randomInput, right *randomNode, at string) {
 	right.read = true
 	j, text := p.joining(right, p.version.selection(in, right, choose(p, selections...)), "inner", "left")
 	out := randomNode{keyName: in.keyName, ordered: at == "as_of"}
@@ -352,9 +362,9 @@ func (p *randomPipeline) lookup() {
 }
 
 func (p *randomPipeline) tableJoin() {
-	in := p.input(isTable, joinKeys...)
+	in := p.version.keyed(p.input(isTable, joinKeys...))
 	right := p.pick(isTable)
-	j, text := p.joining(right, selections[0], "inner", "left")
+	j, text := p.joining(right, p.version.selection(in, right, selections[0]), "inner", "left")
 	out := randomNode{table: true, keyName: "k", ordered: true} // the name is that of the left key
 	p.maybeConvert(p.add(in, out, "join: {"+text+"}", func(m *reference, changes []item) []item {
 		return m.tableJoin(bothSides(tableSide(changes, 0), tableSide(m.read(right.name), 1)), j, in.key)

@@ -23,6 +23,11 @@ const (
 	otherLength  editKind = "length"
 	// otherWindow must always be refused.
 	otherWindow editKind = "window"
+	// The remaining kinds apply only to the readers of tables.
+	otherCondition editKind = "condition"
+	otherKey       editKind = "key"
+	newReader      editKind = "reader"
+	newLookup      editKind = "lookup"
 )
 
 // version makes the generator of random pipelines build one side of an edit. It takes no random
@@ -36,11 +41,13 @@ type version struct {
 	variant int
 	// onlyBack is set if only the edit back to the plain version has exact results.
 	onlyBack bool
+	// tables is true if the edit applies to the readers of tables, and false for those of streams.
+	tables bool
 }
 
-// at reports whether the edit applies to the next operator. Readers of tables stay unchanged.
+// at reports whether the edit applies to the next operator.
 func (v *version) at(in randomInput, kinds ...editKind) bool {
-	if in.table || !slices.Contains(kinds, v.kind) {
+	if in.table != v.tables || !slices.Contains(kinds, v.kind) {
 		return false
 	}
 	v.sites++
@@ -51,7 +58,7 @@ func (v *version) at(in randomInput, kinds ...editKind) bool {
 func (v *version) extraField(in randomInput, prefix string) (w formula[any], ok bool) {
 	w = formula[any]{prefix + "v ?? 9", func(value object) (any, bool) { return orElse(value["v"], 9), true }}
 	if !v.at(in, addColumn, readColumn, retypeColumn) {
-		return formula[any]{prefix + "w", fieldFormula("w").of}, in.hasW && !in.table && v.kind != addColumn
+		return formula[any]{prefix + "w", fieldFormula("w").of}, in.hasW && in.table == v.tables && v.kind != addColumn
 	}
 	if v.kind == retypeColumn && v.edited {
 		w.text = fmt.Sprintf("%s(%s)", []string{"int", "float", "decimal"}[v.variant%3], w.text)
@@ -63,7 +70,7 @@ var firstField = regexp.MustCompile(`^\{(g: .*?), (v: .*)\}$`)
 
 // reordered moves the first field of a mapping to its end. It applies to all operators at once.
 func (v *version) reordered(in randomInput, fields string) string {
-	if v.at(in, reorderColumns); v.kind != reorderColumns || !v.edited || in.table {
+	if v.at(in, reorderColumns); v.kind != reorderColumns || !v.edited || in.table != v.tables {
 		return fields
 	}
 	return firstField.ReplaceAllString(fields, "{$2, $1}")
@@ -95,6 +102,7 @@ func (v *version) fields(in randomInput, fields formula[object]) formula[object]
 }
 
 func (v *version) selection(in randomInput, right *randomNode, s selection) selection {
+	in.table = in.table || v.tables // a lookup reads a table too
 	side := 0
 	if right.hasW {
 		side, in.hasW = 1, true
@@ -118,14 +126,32 @@ func (v *version) aggregates(in randomInput, columns map[string]aggregateColumn)
 	if !ok {
 		return columns
 	}
-	extended := maps.Clone(columns)
-	extended["w"] = aggregateColumn{intFunctions[v.variant/3%6], formula[any]{w.text, func(value object) (any, bool) {
+	extended, function := maps.Clone(columns), v.variant/3%6
+	if in.table { // its rows have no order for first and last
+		function = 3 + function%3
+	}
+	extended["w"] = aggregateColumn{intFunctions[function], formula[any]{w.text, func(value object) (any, bool) {
 		if value[absorbed] != nil {
 			return nil, true
 		}
 		return w.of(value)
 	}}}
 	return extended
+}
+
+func (v *version) condition(in randomInput, c formula[bool]) formula[bool] {
+	if v.at(in, otherCondition) && v.edited {
+		return conditions[1+v.variant%3]
+	}
+	return c
+}
+
+// keyed gives an operator with state another key.
+func (v *version) keyed(in randomInput) randomInput {
+	if v.at(in, otherKey) && v.edited {
+		in.key = []formula[any]{parityKey, constantKey, listKey}[v.variant%3]
+	}
+	return in
 }
 
 func (v *version) between(in randomInput, b between) between {
