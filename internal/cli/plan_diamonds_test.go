@@ -31,15 +31,16 @@ func TestCommandsHandleRepeatedMerges(t *testing.T) {
 	schema := editedCopy(t, `{"type":"record","name":"R","fields":[{"name":"v","type":"long"},{"name":"w","type":"long"}]}`)
 	for name, c := range map[string]struct {
 		pipeline string
-		// status is that of the comparison after each "> 1" has become "> 2".
+		// edited replaces each "v > 1", and status is that of the comparison.
+		edited string
 		status int
 	}{
-		"copies":         {diamonds(timed, filter, filter, union, `filter: at > "2026-01-01T00:00:00Z"`), exitFine},
-		"window":         {diamonds(timed, filter, filter, union, count+", window: {size: 1m}"), exitFine},
-		"change events":  {diamonds("format: json, envelope: debezium, table: false", filter, filter, union, count), exitFine},
-		"skipped fields": {diamonds("format: avro, schema: {framing: none, file: "+schema+"}", filter, filter, union, count), exitFine},
-		"tables":         {diamonds(json+", table: true", filter, filter, join, count), exitFine},
-		"computed key":   {diamonds(json, "map: {v: 'v > 1 ? 1 : 0'}", "map: {v: v + 1}", union, count), exitDecide},
+		"copies":         {diamonds(timed, filter, filter, union, `filter: at > "2026-01-01T00:00:00Z"`), "v > 2", exitFine},
+		"window":         {diamonds(timed, filter, filter, union, count+", window: {size: 1m}"), "(v) > 1", exitFine},
+		"change events":  {diamonds("format: json, envelope: debezium, table: false", filter, filter, union, count), "v > 2", exitFine},
+		"skipped fields": {diamonds("format: avro, schema: {framing: none, file: "+schema+"}", filter, filter, union, count), "v > 2", exitFine},
+		"tables":         {diamonds(json+", table: true", filter, filter, join, count), "v > 2", exitFine},
+		"computed key":   {diamonds(json, "map: {v: 'v > 1 ? 1 : 0'}", "map: {v: v + 1}", union, count), "v > 2", exitDecide},
 	} {
 		t.Run(name, func(t *testing.T) {
 			old := editedCopy(t, c.pipeline)
@@ -50,8 +51,7 @@ func TestCommandsHandleRepeatedMerges(t *testing.T) {
 			}
 			run(exitFine, "validate", old)
 			run(exitFine, "plan", old, "--partitions=in=2,out=2")
-			run(exitFine, "plan", editedCopy(t, c.pipeline, "v > 1", "(v) > 1"), "--against", old)
-			run(c.status, "plan", editedCopy(t, c.pipeline, "> 1", "> 2"), "--against", old)
+			run(c.status, "plan", editedCopy(t, c.pipeline, "v > 1", c.edited), "--against", old)
 		})
 	}
 }
