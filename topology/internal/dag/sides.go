@@ -16,7 +16,7 @@ type SideNode struct {
 	From []string
 	// Shape is that of the records before the step of the side.
 	Shape format.Shape
-	// Key is nil if the records keep their key. Scope is that of key, or an empty one.
+	// Key is nil if the records keep their key. Scope is that of Key, or an empty one.
 	Key   *KeyChange
 	Scope *expression.Scope
 }

@@ -13,7 +13,6 @@ import (
 )
 
 // Build builds the operator of the node's verb for one subtask.
-// Build returns the operator that sets the key, for one subtask.
 func (o *OperatorNode) Build(ctx OperatorContext) (Operator, error) {
 	if o.In.Table && o.Compiled.Tables == verb.Changes {
 		ctx.Reject = change.RejectRows(ctx.Reject)

@@ -18,7 +18,7 @@ const KindSeparator = "/"
 // InputArg is the entry of OperatorBlueprint.StateArgs that describes the operator's input.
 const InputArg = "the input"
 
-// SecondInputArg is inputArg for the second input.
+// SecondInputArg is InputArg for the second input.
 const SecondInputArg = "the second input"
 
 // StoredState holds OperatorBlueprint.StateSpec and OperatorBlueprint.StateArgs.

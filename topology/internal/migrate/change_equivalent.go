@@ -14,7 +14,7 @@ import (
 	"github.com/weirstream/weir/topology/verb"
 )
 
-// equivalent reports whether a graph and a result of its recompile compute and store the same. Equal
+// equivalent reports whether a graph and a result of check.Recompile compute and store the same. Equal
 // expressions are not enough: key: shop also names the key, which top then adds to its rows.
 func equivalent(a, b *dag.Graph) bool {
 	return slices.EqualFunc(a.Operators, b.Operators, func(x, y dag.OperatorNode) bool {
@@ -28,7 +28,7 @@ func sameValues(a, b *format.Shape) bool {
 		sameColumns(a.Fields, b.Fields) && maps.EqualFunc(a.Objects, b.Objects, sameColumns)
 }
 
-// sameColumns ignores row.Column.Unread, which recompile does not set.
+// sameColumns ignores row.Column.Unread, which check.Recompile does not set.
 func sameColumns(a, b row.Schema) bool {
 	return slices.EqualFunc(a.Columns, b.Columns, func(x, y row.Column) bool { return x.Name == y.Name && x.Type == y.Type })
 }

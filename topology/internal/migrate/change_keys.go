@@ -41,7 +41,7 @@ func compareKeys(before, now *blueprint.Blueprint, was, is *blueprint.OperatorBl
 // addsInput reports whether the operator b of large has the inputs of the operator a of small, with
 // their keys, and a further one.
 //
-// KeyMeans lists the keys of the inputs with orElse between them, which is also an operator of
+// KeyMeans lists the keys of the inputs with dag.OrElse between them, which is also an operator of
 // expressions. The list is therefore evidence only if the graph shows that an input was added and
 // that no other has changed.
 func addsInput(small, large *blueprint.Blueprint, a, b *blueprint.OperatorBlueprint) bool {

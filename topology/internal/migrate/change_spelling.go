@@ -23,7 +23,7 @@ type respeller struct {
 	sameKeys    func(operator string) bool
 	// literal is the comparison without any respelling.
 	literal []Transition
-	// graph is equivalent to now.graph, and has the respellings that were adopted so far.
+	// graph is equivalent to that of now, and has the respellings that were adopted so far.
 	graph *dag.Graph
 }
 

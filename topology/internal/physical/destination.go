@@ -125,7 +125,7 @@ func (p *Plan) DestinationsOf(targets []Target, records []record.Record) []strin
 	return names
 }
 
-// partialsDestination is Destination for a name that begins with partialsPrefix.
+// partialsDestination is Destination for a name that begins with PartialsPrefix.
 func (p *Plan) partialsDestination(name string) (d Destination, ok bool) {
 	at := strings.Index(name, StepPrefix)
 	if at < 0 {
