@@ -4,18 +4,19 @@ import (
 	"github.com/weirstream/weir/record"
 	"github.com/weirstream/weir/topology/internal/blueprint"
 	"github.com/weirstream/weir/topology/internal/migrate"
+	"github.com/weirstream/weir/topology/verb"
 )
 
 // Fate is what becomes of an operator, or of a part of its state, when a changed pipeline goes on from a checkpoint or savepoint.
-type Fate = migrate.Fate
+type Fate = verb.Fate
 
 // The fates. Dropped and Incompatible lose state, which somebody has to agree to.
 const (
-	Kept         = migrate.Kept
-	Migrated     = migrate.Migrated
-	New          = migrate.New
-	Dropped      = migrate.Dropped
-	Incompatible = migrate.Incompatible
+	Kept         = verb.Kept
+	Migrated     = verb.Migrated
+	New          = verb.New
+	Dropped      = verb.Dropped
+	Incompatible = verb.Incompatible
 )
 
 // Change says what becomes of an operator, or of one field of its state.
@@ -60,12 +61,6 @@ func (g *Graph) LateHistory(before *Blueprint, transitions []Transition, positio
 	return migrate.LateHistory(g.inner(), before, transitions, positions)
 }
 
-// MisreadsInFlight reports whether the pipeline of p would misread in-flight records that the pipeline
-// before has left for the step of d.
-func (p *Plan) MisreadsInFlight(before *Blueprint, d Destination) bool {
-	return migrate.MisreadsInFlight(p.inner(), before, d)
-}
-
 // Rewired returns a warning for each sink and each continuing operator that will miss or repeat the
 // records that wait in another operator. before is the blueprint of the checkpoint, transitions is
 // the result of Compare, and hasEntries reports whether a stored operator has entries.
@@ -75,7 +70,7 @@ func (g *Graph) Rewired(before *Blueprint, transitions []Transition, hasEntries 
 
 // MatchInFlight returns a function for the destinations that the pipeline before has stored. That
 // function returns the name in p, which differs if the key of the step is spelled in another way, and
-// the result of MisreadsInFlight. The stored spellings are searched once for all destinations.
+// whether p would misread the records. The stored spellings are searched once for all destinations.
 func (p *Plan) MatchInFlight(before *Blueprint) func(stored string) (name string, misreads bool) {
 	return migrate.MatchInFlight(p.inner(), before)
 }

@@ -47,10 +47,8 @@ func StartingWatermarks(b *blueprint.Blueprint, transitions []Transition, positi
 
 // noteStoredSources sets Transition.storedSources.
 func noteStoredSources(before *blueprint.Blueprint, list []Transition) {
-	for i := range list {
-		if t := &list[i]; t.continues {
-			t.storedSources = sourcesOf(before, t.From)
-		}
+	for _, t := range continuing(list) {
+		t.storedSources = sourcesOf(before, t.From)
 	}
 }
 

@@ -11,10 +11,11 @@ import (
 	"github.com/weirstream/weir/topology/internal/dag"
 	"github.com/weirstream/weir/topology/internal/described"
 	"github.com/weirstream/weir/topology/internal/stage"
+	"github.com/weirstream/weir/topology/verb"
 )
 
 // Computed is the fate of a reader that gets all stored rows of its tables in a backfill.
-const Computed Fate = "computed"
+const Computed verb.Fate = "computed"
 
 // BackfillOf returns the backfill that the result of Compare requires, or nil.
 func BackfillOf(list []Transition) *backfill.Work {

@@ -8,6 +8,7 @@ import (
 	"github.com/weirstream/weir/internal/formats/stepname"
 	"github.com/weirstream/weir/topology/internal/blueprint"
 	"github.com/weirstream/weir/topology/internal/dag"
+	"github.com/weirstream/weir/topology/verb"
 )
 
 // sinkInput is a table that a sink writes.
@@ -93,7 +94,7 @@ func (p *backfillPlanner) fill(in sinkInput) {
 // warn adds a warning about an input of a sink.
 func (p *backfillPlanner) warn(in sinkInput, reason string, args ...any) {
 	t := transitionTo(p.list, in.table)
-	t.Changes = append(t.Changes, Change{Operator: in.Name, Fate: Kept, Warning: true, Reason: fmt.Sprintf(reason, args...)})
+	t.Changes = append(t.Changes, Change{Operator: in.Name, Fate: verb.Kept, Warning: true, Reason: fmt.Sprintf(reason, args...)})
 }
 
 // written reports whether the stored pipeline has written all rows of a stream to the topic of a

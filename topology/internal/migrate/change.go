@@ -17,24 +17,12 @@ import (
 	"github.com/weirstream/weir/topology/verb"
 )
 
-// Fate is what becomes of an operator, or of a part of its state, when a changed pipeline goes on from a checkpoint or savepoint.
-type Fate = verb.Fate
-
-// The fates. Dropped and Incompatible lose state, which somebody has to agree to.
-const (
-	Kept         = verb.Kept
-	Migrated     = verb.Migrated
-	New          = verb.New
-	Dropped      = verb.Dropped
-	Incompatible = verb.Incompatible
-)
-
 // Change says what becomes of an operator, or of one field of its state.
 type Change struct {
-	Operator string `json:"operator"`
-	Field    string `json:"field,omitempty"`
-	Fate     Fate   `json:"fate"`
-	Reason   string `json:"reason"`
+	Operator string    `json:"operator"`
+	Field    string    `json:"field,omitempty"`
+	Fate     verb.Fate `json:"fate"`
+	Reason   string    `json:"reason"`
 	// Loses says that state is given up by it.
 	Loses bool `json:"loses_state"`
 	// Warning is true if records will be late, missed or repeated, although the job starts.
@@ -98,6 +86,16 @@ func (t *Transition) Name() string {
 	return t.From
 }
 
+// continuing returns the transitions whose operators take over stored state.
+func continuing(list []Transition) (found []*Transition) {
+	for i := range list {
+		if list[i].continues {
+			found = append(found, &list[i])
+		}
+	}
+	return found
+}
+
 // Losses are the changes that give state up.
 func (t *Transition) Losses() []Change {
 	return slices.DeleteFunc(slices.Clone(t.Changes), func(c Change) bool { return !c.Loses })
@@ -111,7 +109,7 @@ func (t *Transition) Nulls() []Change {
 // ChecksValues reports whether a value in a stored row or an open window may not fit its new type.
 func (t *Transition) ChecksValues() bool { return t.checks }
 
-func (t *Transition) add(field string, fate Fate, loses bool, reason string, args ...any) {
+func (t *Transition) add(field string, fate verb.Fate, loses bool, reason string, args ...any) {
 	t.Changes = append(t.Changes, Change{
 		Operator: t.Name(), Field: field, Fate: fate, Reason: fmt.Sprintf(reason, args...), Loses: loses,
 	})
@@ -160,15 +158,15 @@ func compareTexts(before, now *blueprint.Blueprint, sameKeys func(operator strin
 		t := Transition{From: o.Name, Empty: true}
 		switch _, err := blueprint.StateOf(blueprint.VerbsOf(now), o); {
 		case err != nil:
-			t.add("", Dropped, true, "%v", err)
+			t.add("", verb.Dropped, true, "%v", err)
 		case !o.HasState():
-			t.add("", Dropped, false, "it was removed from the pipeline and had no state")
+			t.add("", verb.Dropped, false, "it was removed from the pipeline and had no state")
 		case stepname.Owner(o.Name) != o.Name:
-			t.add("", Dropped, true, "%s no longer has this step, whose task was to %s", stepname.Owner(o.Name), o.Does)
+			t.add("", verb.Dropped, true, "%s no longer has this step, whose task was to %s", stepname.Owner(o.Name), o.Does)
 		case replaced[o.Name] != "":
-			t.add("", Dropped, true, "the state of %s replaces it under this name", replaced[o.Name])
+			t.add("", verb.Dropped, true, "the state of %s replaces it under this name", replaced[o.Name])
 		default:
-			t.add("", Dropped, true, "it was removed from the pipeline; if it was renamed, add previously: %s to the new operator "+
+			t.add("", verb.Dropped, true, "it was removed from the pipeline; if it was renamed, add previously: %s to the new operator "+
 				"to keep the state", o.Name)
 		}
 		list = append(list, t)
@@ -184,20 +182,20 @@ func compareOperator(r *dag.Registry, was, is *blueprint.OperatorBlueprint, keys
 	}
 	switch {
 	case was == nil && !is.HasState():
-		t.add("", New, false, "it has no state")
+		t.add("", verb.New, false, "it has no state")
 	case was == nil:
-		t.add("", New, false, "it starts with empty state")
+		t.add("", verb.New, false, "it starts with empty state")
 	case !was.HasState() && !is.HasState():
-		t.add("", Kept, false, "it has no state")
+		t.add("", verb.Kept, false, "it has no state")
 	case !was.HasState():
-		t.add("", New, false, "it had no state and starts with empty state")
+		t.add("", verb.New, false, "it had no state and starts with empty state")
 	case !is.HasState():
 		t.Empty = true
 		if _, err := blueprint.StateOf(r, was); err != nil {
-			t.add("", Dropped, true, "%v", err)
+			t.add("", verb.Dropped, true, "%v", err)
 			break
 		}
-		t.add("", Dropped, true, "it had state keyed by %s and is now stateless", was.Key)
+		t.add("", verb.Dropped, true, "it had state keyed by %s and is now stateless", was.Key)
 	default:
 		t.compareState(compareStates(r, was, is, converts), keys)
 	}
@@ -210,13 +208,13 @@ func (t *Transition) compareState(c *stateChange, keys keyComparison) {
 	switch {
 	case c.Refusal != "":
 		t.Empty = true
-		t.add("", Incompatible, true, "%s", c.Refusal)
+		t.add("", verb.Incompatible, true, "%s", c.Refusal)
 	case keys.differ && !keys.declaredSame:
 		t.Empty, t.KeyChanged = true, true
-		t.add("", Incompatible, true, "its state is keyed by %s, but the key is now %s", dag.KeyPhrase(was.Key, was.KeyMeans), dag.KeyPhrase(is.Key, is.KeyMeans))
+		t.add("", verb.Incompatible, true, "its state is keyed by %s, but the key is now %s", dag.KeyPhrase(was.Key, was.KeyMeans), dag.KeyPhrase(is.Key, is.KeyMeans))
 	case keys.reformatted != "" && !keys.declaredSame:
 		t.Empty, t.KeyChanged = true, true
-		t.add("", Incompatible, true, "its state is keyed by %s, and %s, which changes the keys", dag.KeyPhrase(was.Key, was.KeyMeans), keys.reformatted)
+		t.add("", verb.Incompatible, true, "its state is keyed by %s, and %s, which changes the keys", dag.KeyPhrase(was.Key, was.KeyMeans), keys.reformatted)
 	default:
 		t.continues, t.keyForm, t.tables, t.migrate = true, was.KeyForm, c.state.Tables(), c.Migrate
 		t.inputs, t.checks = c.inputs, c.checks
@@ -230,7 +228,7 @@ func (t *Transition) compareState(c *stateChange, keys keyComparison) {
 // describeContinued adds the changes of an operator that continues with its state. The change of
 // the operator itself comes first.
 func (t *Transition) describeContinued(was, is *blueprint.OperatorBlueprint, keys keyComparison, c verb.Comparison) {
-	fate := Kept
+	fate := verb.Kept
 	var reasons []string
 	if was.Name != is.Name {
 		reasons = append(reasons, "it was renamed from "+was.Name)
@@ -239,11 +237,11 @@ func (t *Transition) describeContinued(was, is *blueprint.OperatorBlueprint, key
 		reasons = append(reasons, fmt.Sprintf("%s is declared to give the same keys as %s", dag.KeyPhrase(is.Key, is.KeyMeans), dag.KeyPhrase(was.Key, was.KeyMeans)))
 	}
 	if c.Migrate != nil {
-		fate, reasons = Migrated, append(reasons, "the state of each key is migrated")
+		fate, reasons = verb.Migrated, append(reasons, "the state of each key is migrated")
 	}
 	t.add("", fate, false, "%s", cmp.Or(strings.Join(append(reasons, c.Notes...), "; "), "its state is restored"))
 	for _, f := range c.Fields {
-		t.add(f.Field, f.Fate, f.Fate == Dropped || f.Fate == Incompatible, "%s", f.Reason)
+		t.add(f.Field, f.Fate, f.Fate == verb.Dropped || f.Fate == verb.Incompatible, "%s", f.Reason)
 	}
 	for _, warning := range c.Warnings {
 		t.Changes = append(t.Changes, Change{Operator: t.To, Fate: fate, Reason: warning, Warning: true})

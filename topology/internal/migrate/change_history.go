@@ -9,6 +9,7 @@ import (
 	"github.com/weirstream/weir/topology/internal/blueprint"
 	"github.com/weirstream/weir/topology/internal/dag"
 	"github.com/weirstream/weir/topology/internal/eventtime"
+	"github.com/weirstream/weir/topology/verb"
 )
 
 // LateHistory returns a change for each source whose earlier records will be late, because the source
@@ -34,7 +35,7 @@ func LateHistory(g *dag.Graph, before *blueprint.Blueprint, transitions []Transi
 		default:
 			continue
 		}
-		changes = append(changes, Change{Operator: s.Name, Fate: New, Warning: true, Reason: fmt.Sprintf(
+		changes = append(changes, Change{Operator: s.Name, Fate: verb.New, Warning: true, Reason: fmt.Sprintf(
 			"%s, so records before %s will be late %s; to process them in order, read them with a source and operators "+
 				"of their own, or reprocess the input in a new job%s", subject, eventtime.Format(watermark), lateFate(g, s), skip)})
 	}

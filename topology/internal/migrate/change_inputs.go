@@ -22,16 +22,10 @@ func keepTimeClosed(before, now *blueprint.Blueprint, list []Transition) {
 	for _, s := range before.Sources {
 		stored[s.Name], existed[s.Name] = s.Name, s.Name
 	}
-	for _, t := range list {
-		if t.continues {
-			stored[t.To], existed[t.From] = t.From, t.From
-		}
+	for _, t := range continuing(list) {
+		stored[t.To], existed[t.From] = t.From, t.From
 	}
-	for i := range list {
-		t := &list[i]
-		if !t.continues {
-			continue
-		}
+	for _, t := range continuing(list) {
 		is := now.Operator(t.To)
 		state, _ := blueprint.StateOf(blueprint.VerbsOf(now), is) // the operator would not continue after an error
 		if c, ok := state.(closer); !ok || !c.Closes() {

@@ -8,6 +8,7 @@ import (
 	"github.com/weirstream/weir/topology/internal/dag"
 	"github.com/weirstream/weir/topology/internal/logical"
 	"github.com/weirstream/weir/topology/internal/stage"
+	"github.com/weirstream/weir/topology/verb"
 )
 
 // announceNulls adds a change for each column that stored rows lack and the pipeline reads. It notes
@@ -28,7 +29,7 @@ func (t *Transition) announceNulls(now *blueprint.Blueprint, earlier []string) {
 	state, _ := blueprint.StateOf(blueprint.VerbsOf(now), is) // the step would start empty after an error
 	inputs := storedInputs(is, state)
 	announce := func(field, reason string) {
-		t.Changes = append(t.Changes, Change{Operator: t.To, Field: field, Fate: New, Nulls: true, Reason: reason + replacedWhen(is)})
+		t.Changes = append(t.Changes, Change{Operator: t.To, Field: field, Fate: verb.New, Nulls: true, Reason: reason + replacedWhen(is)})
 	}
 	for side, values := range inputs {
 		read := readFromStored(now, is, side)

@@ -11,12 +11,10 @@ import (
 
 // refusePrunedRecords gives up stored records that may lack a column which the pipeline needs.
 func refusePrunedRecords(before, now *blueprint.Blueprint, list []Transition) {
-	for i := range list {
-		if t := &list[i]; t.continues {
-			if need := prunedNeed(before.Operator(t.From), amongStoredColumns(*now.Operator(t.To), t.inputs)); need != "" {
-				t.giveUp("optimizer.prune_state has removed the unread fields of its stored records, and it now needs %s; "+
-					"undo that change to keep the state", need)
-			}
+	for _, t := range continuing(list) {
+		if need := prunedNeed(before.Operator(t.From), amongStoredColumns(*now.Operator(t.To), t.inputs)); need != "" {
+			t.giveUp("optimizer.prune_state has removed the unread fields of its stored records, and it now needs %s; "+
+				"undo that change to keep the state", need)
 		}
 	}
 }

@@ -38,11 +38,7 @@ func refuseStaleRecords(before, now *blueprint.Blueprint, list []Transition) {
 	contents := &paths{from: before, to: now, stopAtAggregates: true, skipSelections: true}
 	readers := &paths{from: now, to: before, stopAtAggregates: true}
 	columns := newColumnPaths(inputs)
-	for i := range list {
-		t := &list[i]
-		if !t.continues {
-			continue
-		}
+	for _, t := range continuing(list) {
 		was, is := before.Operator(t.From), now.Operator(t.To)
 		switch {
 		case inputs.sameInputs(was.From, is.From):
@@ -63,12 +59,8 @@ func refuseStaleRecords(before, now *blueprint.Blueprint, list []Transition) {
 	}
 }
 
-// MisreadsInFlight reports whether the pipeline of p would misread in-flight records that the pipeline
+// misreadsInFlight reports whether the pipeline of p would misread in-flight records that the pipeline
 // before has left for the step of d.
-func MisreadsInFlight(p *physical.Plan, before *blueprint.Blueprint, d physical.Destination) bool {
-	return misreadsInFlight(p, before, planSpelledAs(p, before), d)
-}
-
 func misreadsInFlight(p *physical.Plan, before *blueprint.Blueprint, respelled func() *blueprint.Blueprint, d physical.Destination) bool {
 	if d.Target.Kind != physical.ToStep {
 		return false

@@ -12,6 +12,7 @@ import (
 	"github.com/weirstream/weir/topology/internal/described"
 	"github.com/weirstream/weir/topology/internal/ordering"
 	"github.com/weirstream/weir/topology/internal/stage"
+	"github.com/weirstream/weir/topology/verb"
 )
 
 // A record that waits in an operator has reached the readers beside that operator, but not the
@@ -30,10 +31,7 @@ type waiter interface {
 func Rewired(g *dag.Graph, before *blueprint.Blueprint, transitions []Transition, hasEntries func(operator string) bool) (changes []Change) {
 	now := blueprint.Of(g)
 	r := rewiring{current: map[string]string{}, stored: map[string]string{}, waiting: map[string]ordering.Waiting{}}
-	for _, t := range transitions {
-		if !t.continues {
-			continue
-		}
+	for _, t := range continuing(transitions) {
 		was, is := stepname.Owner(t.From), stepname.Owner(t.To)
 		r.current[was], r.stored[is] = is, was
 		if hasEntries(t.From) {
@@ -44,7 +42,7 @@ func Rewired(g *dag.Graph, before *blueprint.Blueprint, transitions []Transition
 	for _, reader := range slices.Concat(r.operatorReaders(before, now), sinkReaders(before, now)) {
 		reader.now = renameAll(reader.now, r.storedName)
 		if reason := r.warning(reader); reason != "" {
-			changes = append(changes, Change{Operator: reader.name, Fate: Kept, Reason: reason, Warning: true})
+			changes = append(changes, Change{Operator: reader.name, Fate: verb.Kept, Reason: reason, Warning: true})
 		}
 	}
 	return changes

@@ -177,9 +177,11 @@ func meansSame(scope *expression.Scope, p *expression.Program) func(string) bool
 
 // MatchInFlight returns a function for the destinations that the pipeline before has stored. That
 // function returns the name in p, which differs if the key of the step is spelled in another way, and
-// the result of MisreadsInFlight. The stored spellings are searched once for all destinations.
+// whether p would misread the records. The stored spellings are searched once for all destinations.
 func MatchInFlight(p *physical.Plan, before *blueprint.Blueprint) func(stored string) (name string, misreads bool) {
-	respelled := planSpelledAs(p, before)
+	respelled := sync.OnceValue(func() *blueprint.Blueprint {
+		return spelledAs(blueprint.Of(p.KeyRules().Graph), before, noSameKeys)
+	})
 	return func(name string) (string, bool) {
 		if _, ok := p.Destination(name); !ok && p.KeyRules() != nil {
 			name = respellDestination(name, before, respelled(), blueprint.Of(p.KeyRules().Graph))
@@ -187,11 +189,6 @@ func MatchInFlight(p *physical.Plan, before *blueprint.Blueprint) func(stored st
 		d, ok := p.Destination(name)
 		return name, ok && misreadsInFlight(p, before, respelled, d)
 	}
-}
-
-// planSpelledAs returns a function that computes spelledAs for the graph of p on first use.
-func planSpelledAs(p *physical.Plan, before *blueprint.Blueprint) func() *blueprint.Blueprint {
-	return sync.OnceValue(func() *blueprint.Blueprint { return spelledAs(blueprint.Of(p.KeyRules().Graph), before, noSameKeys) })
 }
 
 // respellDestination gives a destination of before the key of now, if respelled has the stored key.

@@ -15,11 +15,7 @@ func refuseOtherTimeForms(before, now *blueprint.Blueprint, list []Transition) {
 		source := stepname.Owner(field)
 		return before.Times[field] != now.Times[field] && before.Source(source) != nil && now.Source(source) != nil
 	}
-	for i := range list {
-		t := &list[i]
-		if !t.continues {
-			continue
-		}
+	for _, t := range continuing(list) {
 		fields := slices.Concat(before.Operator(t.From).Times, now.Operator(t.To).Times)
 		if at := slices.IndexFunc(fields, changed); at >= 0 {
 			field := fields[at]

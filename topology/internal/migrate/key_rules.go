@@ -5,6 +5,7 @@ import (
 
 	"github.com/weirstream/weir/topology/internal/blueprint"
 	"github.com/weirstream/weir/topology/internal/dag"
+	"github.com/weirstream/weir/topology/verb"
 )
 
 // KeepKeyForms makes each operator that continues with stored state compute its keys as that state
@@ -25,7 +26,7 @@ func KeyFormNotes(g *dag.Graph, transitions []Transition) []Change {
 	var notes []Change
 	for _, t := range transitions {
 		if o := g.Operator(t.To); t.continues && t.keyForm != blueprint.CanonicalKeyForm && len(g.KeySources(o)) > 0 {
-			notes = append(notes, Change{Operator: t.To, Fate: Kept, Reason: "its keys stay in key form 0, in which " +
+			notes = append(notes, Change{Operator: t.To, Fate: verb.Kept, Reason: "its keys stay in key form 0, in which " +
 				"objects are compared by their text and numbers with a point are rounded to floats"})
 		}
 	}

@@ -6,15 +6,12 @@ import (
 	"github.com/weirstream/weir/internal/formats/stepname"
 	"github.com/weirstream/weir/topology/internal/blueprint"
 	"github.com/weirstream/weir/topology/internal/stage"
+	"github.com/weirstream/weir/topology/verb"
 )
 
 // refuseOtherTables gives up the state of a reader that has moved to another stored table.
 func refuseOtherTables(before, now *blueprint.Blueprint, list []Transition) {
-	for i := range list {
-		reader := &list[i]
-		if !reader.continues {
-			continue
-		}
+	for _, reader := range continuing(list) {
 		were, are := before.Operator(reader.From).Mirrors, now.Operator(reader.To).Mirrors
 		for side := range min(len(were), len(are)) {
 			if table := transitionTo(list, are[side]); table.continues && table.From != were[side] {
@@ -98,5 +95,5 @@ func explainMissingRows(before, now *blueprint.Blueprint, list []Transition) {
 
 func (t *Transition) giveUp(reason string, args ...any) {
 	*t = Transition{From: t.From, To: t.To, Empty: true, overruled: true}
-	t.add("", Incompatible, true, reason, args...)
+	t.add("", verb.Incompatible, true, reason, args...)
 }

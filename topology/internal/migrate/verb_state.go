@@ -123,7 +123,7 @@ func (s *stateChange) include(c verb.Comparison) {
 	}
 }
 
-func needsMigration(f verb.FieldChange) bool { return f.Fate != Kept && f.Fate != New }
+func needsMigration(f verb.FieldChange) bool { return f.Fate != verb.Kept && f.Fate != verb.New }
 
 // changedArgs describes the differences between two sets of arguments. It returns "" for none.
 func changedArgs(was, is map[string]string) string {
