@@ -2,6 +2,7 @@ package topology
 
 import (
 	"github.com/weirstream/weir/topology/internal/check"
+	"github.com/weirstream/weir/topology/internal/schemas"
 )
 
 // LintOptions give Lint the facts that a Spec does not hold. All fields are optional.
@@ -12,7 +13,7 @@ func Compile(spec Spec) (*Graph, []Fault) { return (*Registry)(nil).Compile(spec
 
 // Compile is the function Compile with the verbs of r.
 func (r *Registry) Compile(spec Spec) (*Graph, []Fault) {
-	g, faults := check.Compile(r.inner(), spec)
+	g, faults := check.Compile(r.inner(), spec, &schemas.Resolver{})
 	return graphOf(g), faults
 }
 

@@ -2,6 +2,8 @@ package topology
 
 import (
 	"context"
+	"fmt"
+	"slices"
 
 	"github.com/weirstream/weir/internal/formats/schema"
 	"github.com/weirstream/weir/internal/formats/schema/serde"
@@ -9,6 +11,7 @@ import (
 	"github.com/weirstream/weir/topology/internal/dag"
 	"github.com/weirstream/weir/topology/internal/decode"
 	"github.com/weirstream/weir/topology/internal/encode"
+	"github.com/weirstream/weir/topology/internal/schemas"
 	"github.com/weirstream/weir/topology/verb"
 )
 
@@ -22,8 +25,12 @@ func EncodingProperties() []verb.Property { return encode.Properties() }
 // Only this graph can run, after RegisterSchemas. An error means that a schema could not be loaded
 // for a reason outside the pipeline. Programs call it through config.Config.LoadSchemas.
 func (r *Registry) CompileWithSchemas(ctx context.Context, spec Spec, catalog *serde.Catalog) (*Graph, []Fault, error) {
-	g, faults, err := check.CompileWithSchemas(ctx, r.inner(), spec, catalog)
-	return graphOf(g), faults, err
+	resolver := &schemas.Resolver{Context: ctx, Catalog: catalog}
+	g, faults := check.Compile(r.inner(), spec, resolver)
+	if resolver.Err != nil {
+		return nil, nil, resolver.Err
+	}
+	return graphOf(g), faults, nil
 }
 
 // UsesSchemas reports whether a source or a sink has a format with schemas.
@@ -40,13 +47,25 @@ func (g *Graph) RegisterSchemas(ctx context.Context) ([]Fault, error) {
 // SchemaProblems tells why sources wait for the schema registry, which sinks leave a field out, and
 // which comparisons of timestamps are wrong. Any goroutine may call it.
 func (g *Graph) SchemaProblems() []string {
-	return check.SchemaProblems(g.inner())
+	var problems []string
+	if catalog := g.inner().Catalog; catalog != nil {
+		if problem := catalog.Problem(); problem != "" {
+			problems = []string{problem}
+		}
+	}
+	return slices.Concat(problems, g.LeftOutFields(), g.WrongTimeComparisons())
 }
 
 // LeftOutFields returns a message for each sink that has left out a field that its schema lacks. Any
 // goroutine may call it.
 func (g *Graph) LeftOutFields() (messages []string) {
-	return g.inner().LeftOutFields()
+	for _, s := range g.inner().Sinks {
+		if name := s.Encoding.LeftOut(); name != "" {
+			messages = append(messages, fmt.Sprintf("sinks.%s: the field %q is not written, because the sink's schema lacks it; "+
+				"if the source's schema has gained it, restart the job", s.Name, name))
+		}
+	}
+	return messages
 }
 
 // FormatNames lists the formats that the values of a topic may have.

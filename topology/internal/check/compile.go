@@ -17,11 +17,7 @@ import (
 )
 
 // Compile checks a spec with the verbs of r. It returns a graph, or else all faults.
-func Compile(r *dag.Registry, spec written.Spec) (*dag.Graph, []written.Fault) {
-	return compile(r, spec, &schemas.Resolver{})
-}
-
-func compile(r *dag.Registry, spec written.Spec, resolver *schemas.Resolver) (*dag.Graph, []written.Fault) {
+func Compile(r *dag.Registry, spec written.Spec, resolver *schemas.Resolver) (*dag.Graph, []written.Fault) {
 	c := compilation{
 		spec: spec, graph: &dag.Graph{Job: spec.Job, Verbs: r, Catalog: resolver.Catalog, Places: spec.Places}, schemas: resolver,
 		streams: map[string]*format.Shape{},
@@ -144,19 +140,9 @@ func (c *compilation) policy(path, onError, topic string) *dag.ErrorPolicy {
 
 // inputs resolves from to the one shape that the streams have. It is nil where a fault, here or upstream, leaves it open.
 func (c *compilation) inputs(path string, from []string) *format.Shape {
-	if len(from) == 0 {
-		c.fault(path+".from", "is missing, expected the name of a source or an operator")
-		return nil
-	}
 	var shape *format.Shape
 	complete := true
-	for i, name := range from {
-		at := path + ".from"
-		if len(from) > 1 {
-			at = fmt.Sprintf("%s[%d]", at, i)
-		}
-		c.once(at, from[:i], name)
-		in := c.input(at, name)
+	for i, in := range c.eachInput(path, from) {
 		switch {
 		case in == nil:
 			complete = false
@@ -165,7 +151,8 @@ func (c *compilation) inputs(path string, from []string) *format.Shape {
 		default:
 			both := merge(shape, in)
 			if both == nil {
-				c.fault(at, "%s has %v, and %s has %v; expected the same fields in the same order: align them with a map", from[0], shape, name, in)
+				c.fault(fmt.Sprintf("%s.from[%d]", path, i),
+					"%s has %v, and %s has %v; expected the same fields in the same order: align them with a map", from[0], shape, from[i], in)
 				return nil
 			}
 			shape = both
@@ -177,11 +164,22 @@ func (c *compilation) inputs(path string, from []string) *format.Shape {
 	return shape
 }
 
-// once refuses a name that from has before.
-func (c *compilation) once(path string, before []string, name string) {
-	if slices.Contains(before, name) {
-		c.fault(path, "%s is listed twice, which would duplicate its records", name)
+// eachInput checks from, and returns the shape of each stream. A shape is nil after a fault.
+func (c *compilation) eachInput(path string, from []string) (shapes []*format.Shape) {
+	if len(from) == 0 {
+		c.fault(path+".from", "is missing, expected the name of a source or an operator")
 	}
+	for i, name := range from {
+		at := path + ".from"
+		if len(from) > 1 {
+			at = fmt.Sprintf("%s[%d]", at, i)
+		}
+		if slices.Contains(from[:i], name) {
+			c.fault(at, "%s is listed twice, which would duplicate its records", name)
+		}
+		shapes = append(shapes, c.input(at, name))
+	}
+	return shapes
 }
 
 func (c *compilation) input(path, name string) *format.Shape {
@@ -236,30 +234,21 @@ func commonObjects(a, b *format.Shape) map[string]row.Schema {
 
 // loops refuses a sink or dead letters that go to a topic which a source reads: the job would feed itself for ever.
 func (c *compilation) loops() {
-	for _, sink := range c.spec.Sinks {
+	refuse := func(path, topic string) {
 		for _, source := range c.spec.Sources {
-			if sink.Topic == source.Topic && sink.Topic != "" {
-				c.loop("sinks."+sink.Name+".topic", source.Name, sink.Topic)
+			if topic == source.Topic && topic != "" {
+				c.fault(path, "source %s reads %s as well and the job would feed itself, expected another topic", source.Name, topic)
 			}
 		}
 	}
-	for _, source := range c.spec.Sources {
-		for _, from := range c.spec.Sources {
-			c.deadLoop("sources."+from.Name+".dead_letter", from.DeadLetter, source)
-			c.deadLoop("sources."+from.Name+".late_topic", from.LateTopic, source)
-		}
-		for _, o := range c.spec.Operators {
-			c.deadLoop("operators."+o.Name+".dead_letter", o.DeadLetter, source)
-		}
+	for _, s := range c.spec.Sinks {
+		refuse("sinks."+s.Name+".topic", s.Topic)
 	}
-}
-
-func (c *compilation) deadLoop(path, topic string, source written.SourceSpec) {
-	if topic == source.Topic && topic != "" {
-		c.loop(path, source.Name, topic)
+	for _, s := range c.spec.Sources {
+		refuse("sources."+s.Name+".dead_letter", s.DeadLetter)
+		refuse("sources."+s.Name+".late_topic", s.LateTopic)
 	}
-}
-
-func (c *compilation) loop(path, source, topic string) {
-	c.fault(path, "source %s reads %s as well and the job would feed itself, expected another topic", source, topic)
+	for _, o := range c.spec.Operators {
+		refuse("operators."+o.Name+".dead_letter", o.DeadLetter)
+	}
 }

@@ -1,7 +1,6 @@
 package check
 
 import (
-	"fmt"
 	"slices"
 	"strings"
 
@@ -27,17 +26,9 @@ func (c *compilation) sinks() {
 		if s.Topic == "" {
 			c.fault(path+".topic", "is missing, expected the topic to write")
 		}
-		if len(s.From) == 0 {
-			c.fault(path+".from", "is missing, expected the name of a source or an operator")
-		}
 		f, known := c.format(path, s.Format)
-		for i, from := range s.From {
-			at := path + ".from"
-			if len(s.From) > 1 {
-				at = fmt.Sprintf("%s[%d]", at, i)
-			}
-			c.once(at, s.From[:i], from)
-			if in := c.input(at, from); in != nil && known {
+		for _, in := range c.eachInput(path, s.From) {
+			if in != nil && known {
 				c.sinkInput(path, s, f, in, &node)
 			}
 		}
