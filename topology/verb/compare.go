@@ -55,6 +55,9 @@ type Migration struct {
 	// Renamed maps the name of a stored table to the tables that receive its entries after Value. The
 	// entries of any other table stay in it.
 	Renamed map[string][]string
+	// Targets, if set, is called after each Value that keeps an entry of a table. It returns the tables
+	// that receive that entry, or nil if Renamed decides.
+	Targets func(table string) []string
 	// Initial gives every key group a value in new tables with GroupKey.
 	Initial GroupValues
 	// Finish, if set, is called after the last Value. It emits further entries for the stored key

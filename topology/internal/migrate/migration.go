@@ -14,6 +14,11 @@ func apply(m verb.Migration, e verb.Entry, emit func(verb.Entry) error) error {
 		}
 	}
 	names, renamed := m.Renamed[e.Table]
+	if m.Targets != nil {
+		if targets := m.Targets(e.Table); targets != nil {
+			names, renamed = targets, true
+		}
+	}
 	if !renamed {
 		return emit(e)
 	}
@@ -33,10 +38,10 @@ func finish(m verb.Migration, emit func(verb.Entry) error) error {
 }
 
 // chain returns the migration that applies second to the results of first. Both must have Value, and
-// only second may have Initial and Renamed.
+// only second may have Initial, Renamed and Targets.
 func chain(first, second verb.Migration) verb.Migration {
 	return verb.Migration{
-		Initial: second.Initial, Renamed: second.Renamed,
+		Initial: second.Initial, Renamed: second.Renamed, Targets: second.Targets,
 		Value: func(e verb.Entry) (_ []byte, keep bool, err error) {
 			if e.Value, keep, err = first.Value(e); err != nil || !keep {
 				return nil, false, err
