@@ -87,6 +87,8 @@ type Context struct {
 	Timed, Stamps bool
 	// Presorted tells a built-in verb that its records arrive by due time, key and origin.
 	Presorted bool
+	// SecondForm tells a built-in verb to keep its state in form 2.
+	SecondForm bool
 	// Prune returns the value of the record in Frame without the columns that nothing reads. It may be
 	// nil, and is nil for all but the built-in verbs.
 	Prune func(b *record.Batch, value []byte) []byte

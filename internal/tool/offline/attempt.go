@@ -40,6 +40,7 @@ func newAttempt(j *Job, counts topology.Partitions) (*attempt, error) {
 	if err != nil {
 		return nil, err
 	}
+	plan.ChooseStateForms(from.transitions, !o.FirstForms)
 	a := &attempt{job: j, plan: plan, next: 1, waker: task.NewWaker()}
 	limit := 1 << 20
 	if o.Random != nil {

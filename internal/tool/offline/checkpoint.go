@@ -22,6 +22,8 @@ import (
 type checkpoint struct {
 	// starting has the watermarks of added sources. It is set by restore.
 	starting map[string]int64
+	// transitions is set by restore.
+	transitions []topology.Transition
 	// blueprint is the stored form, so that a restore decodes it as a real one does.
 	blueprint string
 	groups    int
@@ -84,7 +86,7 @@ func (c *checkpoint) restore(plan *topology.Plan, now time.Time, dropState, acce
 	next := *c
 	next.states = map[string][]verb.Entry{}
 	transitions := topology.Compare(before, plan.Blueprint(), func(string) bool { return false })
-	next.inFlight = slices.Clone(c.inFlight)
+	next.transitions, next.inFlight = transitions, slices.Clone(c.inFlight)
 	for i, f := range c.inFlight {
 		next.inFlight[i].Handle = topology.BackfillInFlight(transitions, []record.InFlight{f.Handle})[0]
 	}

@@ -69,6 +69,9 @@ type OperatorBlueprint struct {
 	Previously string `json:"previously,omitempty"`
 	// KeyForm is CanonicalKeyForm or 0. Plan.Blueprint sets it where the form matters.
 	KeyForm int `json:"key_form,omitempty"`
+	// StateForm is SecondStateForm or 0. Plan.Blueprint sets it, and it overrides the form in State
+	// and StateSpec. A release without form 2 refuses a blueprint with this member.
+	StateForm int `json:"state_form,omitempty"`
 	// StateKind is the verb of any other operator with state, and StateSpec is its verb.State.
 	// StateArgs holds the arguments that must stay the same, by their paths below the operator.
 	StateKind string            `json:"state_kind,omitempty"`
@@ -216,6 +219,9 @@ func ParseBlueprint(text []byte) (*Blueprint, error) {
 	for _, o := range b.Operators {
 		if o.KeyForm != 0 && o.KeyForm != CanonicalKeyForm {
 			return nil, fmt.Errorf("operator %s has the unknown key form %d: %w", o.Name, o.KeyForm, ErrVersion)
+		}
+		if o.StateForm != 0 && o.StateForm != SecondStateForm {
+			return nil, fmt.Errorf("operator %s has the unknown state form %d: %w", o.Name, o.StateForm, ErrVersion)
 		}
 	}
 	return b, nil

@@ -9,7 +9,7 @@ import (
 
 // setUp returns build with the plan's setup for a step that takes records of the given shape.
 func (p *planner) setUp(build func(dag.OperatorContext) (dag.Operator, error), v dag.Validation, in *format.Shape) func(dag.OperatorContext) (dag.Operator, error) {
-	setup := dag.StepSetup{KeyRules: p.plan.KeyRules(), Validation: v}
+	setup := dag.StepSetup{KeyRules: p.plan.KeyRules(), Forms: p.plan.Forms(), Validation: v}
 	if in.Made[dag.WholeValue] == "" { // values that an operator made still carry the index of their source
 		for _, s := range p.nodes {
 			setup.Objects = append(setup.Objects, len(s.Shape.Fields.Columns) > 0)

@@ -36,7 +36,7 @@ func resumeBackfill(before, now *blueprint.Blueprint, list []Transition) bool {
 func pipelineText(b *blueprint.Blueprint) string {
 	plain := blueprint.Blueprint{Sources: b.Sources, Operators: slices.Clone(b.Operators), Sinks: b.Sinks, Times: b.Times}
 	for i := range plain.Operators {
-		plain.Operators[i].KeyForm = 0
+		plain.Operators[i].KeyForm, plain.Operators[i].StateForm = 0, 0
 	}
 	return plain.Text()
 }

@@ -67,6 +67,8 @@ type Transition struct {
 	// continues is true if the operator takes over stored state, and keyForm is the form of its keys.
 	continues bool
 	keyForm   int
+	// secondForm is true if the operator continues in state form 2.
+	secondForm bool
 	// storedSources are the sources whose records had reached the stored state.
 	storedSources []string
 	// backfill is set for the tables of a backfill, and computedAs for the readers of one that starts.
@@ -217,10 +219,12 @@ func (t *Transition) compareState(c *stateChange, keys keyComparison) {
 		t.add("", verb.Incompatible, true, "its state is keyed by %s, and %s, which changes the keys", dag.KeyPhrase(was.Key, was.KeyMeans), keys.reformatted)
 	default:
 		t.continues, t.keyForm, t.tables, t.migrate = true, was.KeyForm, c.state.Tables(), c.Migrate
-		t.inputs, t.checks = c.inputs, c.checks
+		t.inputs, t.checks, t.secondForm = c.inputs, c.checks, c.secondForm
 		t.describeContinued(was, is, keys, c.Comparison)
-		if c.Migrate != nil && was.State != nil && is.State != nil {
-			t.Migration = func() *aggregate.Migration { return aggregate.NewMigration(was.State, is.State) }
+		from, _ := c.stored.(*aggregate.Layout)
+		to, _ := c.state.(*aggregate.Layout)
+		if c.Migrate != nil && from != nil && to != nil {
+			t.Migration = func() *aggregate.Migration { return aggregate.NewMigration(from, to) }
 		}
 	}
 }

@@ -29,14 +29,17 @@ type stateChange struct {
 	inputs []*keyed.Reshaping
 	// converts is false for a step of Blueprint.Unconverted. checks is Transition.ChecksValues.
 	converts, checks bool
+	// secondForm is true if state describes form 2.
+	secondForm bool
 }
 
 // compareStates tells what becomes of the state of was. Every difference is a refusal unless the verb
 // accepts it.
 func compareStates(r *dag.Registry, was, is *blueprint.OperatorBlueprint, converts bool) *stateChange {
 	stored, err := blueprint.StateOf(r, was)
-	state, isErr := blueprint.StateOf(r, is)
+	state, second, isErr := continuedState(r, was, is)
 	s := &stateChange{was: was, is: is, state: state, stored: stored, args: maps.Clone(was.StateArgs), converts: converts}
+	s.secondForm = second
 	switch err = cmp.Or(err, isErr); {
 	case err != nil:
 		s.Refusal = err.Error()

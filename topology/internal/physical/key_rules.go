@@ -26,13 +26,16 @@ func (p *Plan) SetCanonicalKeys(operators []string) {
 	p.keyRules.Choose(func(operator string) bool { return slices.Contains(operators, operator) })
 }
 
-// Blueprint is the blueprint of the plan's graph with the key form of each operator. Checkpoints
-// store this one.
+// Blueprint is the blueprint of the plan's graph with the key form and the state form of each
+// operator. Checkpoints store this one.
 func (p *Plan) Blueprint() *blueprint.Blueprint {
 	b := blueprint.Of(p.keyRules.Graph)
 	blueprint.SetLacking(b, p.lacking)
 	for _, name := range p.keyRules.Canonical {
 		b.Operator(name).KeyForm = blueprint.CanonicalKeyForm
+	}
+	for _, name := range p.Forms.Second {
+		b.Operator(name).StateForm = blueprint.SecondStateForm
 	}
 	return b
 }

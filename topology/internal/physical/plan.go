@@ -32,6 +32,7 @@ type Plan struct {
 	Backfill *backfill.Work
 
 	keyRules *dag.KeyRules
+	forms    dag.StateForms
 	lacking  blueprint.Lacking
 }
 
@@ -238,3 +239,6 @@ func (p *Plan) KeepSourceNames(positions []record.Position) {
 		}
 	}
 }
+
+// Forms returns the chosen state forms. The steps share them, and read them when they are built.
+func (p *Plan) Forms() *dag.StateForms { return &p.forms }
