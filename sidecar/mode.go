@@ -19,8 +19,8 @@ type membership interface {
 	// LastAttempt returns the last attempt number that was registered, or 0 if none is kept.
 	LastAttempt() record.Attempt
 	// SelectWorkers returns the workers of the next attempt. The caller closes them, also after an
-	// error. backfills is true if they must be able to run a backfill.
-	SelectWorkers(ctx context.Context, backfills bool) (worker.Team, error)
+	// error. level is the peer level that they need at least.
+	SelectWorkers(ctx context.Context, level int) (worker.Team, error)
 	// Register and Replicate return once a quorum knows of the attempt or of the commit steps.
 	Register(context.Context, raftcoord.NewAttempt, raftcoord.Restored) error
 	Replicate(context.Context, ...raftcoord.Command) error
@@ -65,7 +65,7 @@ func (s solo) Owner() string { return s.lease.ID() }
 func (solo) LastAttempt() record.Attempt { return 0 }
 
 // SelectWorkers implements membership.
-func (s solo) SelectWorkers(context.Context, bool) (worker.Team, error) {
+func (s solo) SelectWorkers(context.Context, int) (worker.Team, error) {
 	var team worker.Team
 	team.Add(s.host.Local(worker.NoLinks{}), control.Member{ID: s.instance})
 	return team, nil

@@ -4,6 +4,7 @@ import (
 	"context"
 
 	"github.com/weirstream/weir/admin"
+	"github.com/weirstream/weir/internal/remote/peer"
 	"github.com/weirstream/weir/raftcoord"
 	"github.com/weirstream/weir/sidecar/assign"
 	"github.com/weirstream/weir/topology"
@@ -12,7 +13,7 @@ import (
 // assignSubtasks selects the workers of the attempt, distributes the subtasks among them, and
 // registers the attempt.
 func (a *attempt) assignSubtasks(ctx context.Context) (err error) {
-	if a.team, err = a.membership.SelectWorkers(ctx, topology.BackfillOf(a.Transitions) != nil); err != nil {
+	if a.team, err = a.membership.SelectWorkers(ctx, a.requiredLevel()); err != nil {
 		return err
 	}
 	if a.team.Basic {
@@ -20,6 +21,7 @@ func (a *attempt) assignSubtasks(ctx context.Context) (err error) {
 			return err
 		}
 	}
+	a.Plan.ChooseStateForms(a.Transitions, !a.team.FirstForms)
 	in := assign.Input{Subtasks: a.Plan.Subtasks, Before: a.status.Assignment(), Brokers: a.writtenTo()}
 	for _, m := range a.team.Members {
 		in.Members = append(in.Members, m.ID)
@@ -35,6 +37,17 @@ func (a *attempt) assignSubtasks(ctx context.Context) (err error) {
 	a.status.SetAssignment(a.team.Members, a.Plan.Subtasks)
 	return a.membership.Register(ctx, raftcoord.NewAttempt{Attempt: a.Number, Leader: a.settings.Instance, Members: members},
 		raftcoord.Restored{Attempt: a.Number, Checkpoint: a.Base.Checkpoint})
+}
+
+// requiredLevel returns the peer level that a worker needs to continue from the restored state.
+func (a *attempt) requiredLevel() (level int) {
+	if topology.BackfillOf(a.Transitions) != nil {
+		level = peer.LevelBackfill
+	}
+	if topology.ContinuesSecondForm(a.Transitions) {
+		level = max(level, peer.LevelStateForms)
+	}
+	return level
 }
 
 // useBasicPlan replaces the plan by the one that instances below peer.LevelChecks build too.

@@ -50,6 +50,8 @@ type Deploy struct {
 	Checks bool `json:"checks,omitempty"`
 	// CanonicalKeys names the operators whose state has key form 1; see topology.Plan.CanonicalKeys.
 	CanonicalKeys []string `json:"canonical_keys,omitempty"`
+	// SecondForms names the operators with state form 2. It needs peer.LevelStateForms.
+	SecondForms []string `json:"second_forms,omitempty"`
 	// StartingWatermarks is task.Options.StartingWatermarks. An empty map differs from none.
 	StartingWatermarks map[string]int64 `json:"starting_watermarks,omitzero"`
 	// Backfill is topology.Plan.Backfill. Plan covers it, so a worker that ignores it refuses to run.

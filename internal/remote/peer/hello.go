@@ -34,6 +34,9 @@ const (
 	LevelInternalHeaders = 6
 	// LevelBackfill adds control.Deploy.Backfill. An attempt with one leaves out the instances below it.
 	LevelBackfill = 7
+	// LevelStateForms adds control.Deploy.SecondForms. An attempt that restores such state leaves out
+	// the instances below it.
+	LevelStateForms = 7
 	// level is that of this binary.
 	level = LevelBackfill
 )

@@ -30,8 +30,8 @@ func (c *Node) LastAttempt() record.Attempt { return c.raft.State().Attempt }
 // SelectWorkers returns this instance and the connected ones that have the same pipeline and are
 // not excluded, one per subtask at most. It waits up to cluster.wait for the expected members. After
 // an error the team has only this instance.
-func (c *Node) SelectWorkers(ctx context.Context, backfills bool) (worker.Team, error) {
-	c.backfills.Store(backfills)
+func (c *Node) SelectWorkers(ctx context.Context, level int) (worker.Team, error) {
+	c.requiredLevel.Store(int64(level))
 	var team worker.Team
 	team.Add(c.opts.Host.Local(c.links), control.Member{ID: c.opts.Settings.Instance, Address: c.port.Addr()})
 	if len(c.expected()) > 0 {
@@ -52,6 +52,7 @@ func (c *Node) SelectWorkers(ctx context.Context, backfills bool) (worker.Team, 
 	}
 	picked := pickWorkers(here, c.raft.State(), limit)
 	for _, m := range others {
+		team.FirstForms = team.FirstForms || m.level < peer.LevelStateForms
 		if !slices.Contains(picked, m.id) {
 			continue
 		}

@@ -79,8 +79,8 @@ type Node struct {
 	resigned atomic.Pointer[error]
 	// needsMajority is true from the selection of an attempt's workers until that attempt ends.
 	needsMajority atomic.Bool
-	// backfills is true if the last workers were selected for an attempt with a backfill.
-	backfills atomic.Bool
+	// requiredLevel is the peer level for which the last workers were selected.
+	requiredLevel atomic.Int64
 	// removing is full while an instance is being removed.
 	removing chan struct{}
 	// ended receives the reason why this instance ends: a gracefulStop or an error.

@@ -21,7 +21,7 @@ func unfitReason(revision, cause string) string {
 }
 
 // tooOld reports whether m would refuse the plan of the attempt.
-func (c *Node) tooOld(m *remote) bool { return c.backfills.Load() && m.level < peer.LevelBackfill }
+func (c *Node) tooOld(m *remote) bool { return int64(m.level) < c.requiredLevel.Load() }
 
 // spareReason returns why the connected instance m has no subtasks, or "" if it may get some. unable
 // is true if m must not report ready. all are the connected instances, and full is true if every
@@ -38,7 +38,8 @@ func (c *Node) spareReason(m *remote, all []*remote, full bool) (reason string, 
 		return reason, true
 	}
 	if c.tooOld(m) {
-		return "the attempt began with a backfill, which its version of Weir cannot run; upgrade this instance", false
+		return "the attempt began with a backfill or with state in form 2, which its version of Weir cannot run; " +
+			"upgrade this instance", false
 	}
 	if full && m.level < peer.LevelRevisions { // without a reason it would wait for subtasks before it is ready
 		return "the job has no more subtasks", false

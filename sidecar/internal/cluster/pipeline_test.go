@@ -12,8 +12,9 @@ import (
 func TestAnEarlierReleaseIsASpareInABackfill(t *testing.T) {
 	c := &Node{registry: newRegistry(0, nil, slog.New(slog.DiscardHandler))}
 	all := []*remote{{id: "old", level: peer.LevelRevisions}, {id: "new", level: peer.LevelBackfill}}
-	for backfills, want := range map[bool][]string{false: {"old", "new"}, true: {"new"}} {
-		c.backfills.Store(backfills)
+	for level, want := range map[int64][]string{0: {"old", "new"}, peer.LevelBackfill: {"new"}} {
+		backfills := level > 0
+		c.requiredLevel.Store(level)
 		if got := pickWorkers(c.candidates(all, nil), raftcoord.State{}, len(all)); !slices.Equal(got, want) {
 			t.Errorf("backfill %t: the workers are %v, want %v", backfills, got, want)
 		}

@@ -24,7 +24,9 @@ func Digest(p *topology.Plan, g *topology.Graph) string {
 		CanonicalKeys []string `json:",omitempty"`
 		// Backfill keeps out binaries that cannot run one.
 		Backfill *topology.Backfill `json:",omitempty"`
-	}{p.Describe(), g.Blueprint(), takes, p.CanonicalKeys(), p.Backfill})
+		// SecondForms keeps out binaries that have only state form 1.
+		SecondForms []string `json:",omitempty"`
+	}{p.Describe(), g.Blueprint(), takes, p.CanonicalKeys(), p.Backfill, p.SecondForms()})
 	return digest.Of(text)
 }
 

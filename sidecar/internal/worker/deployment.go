@@ -105,6 +105,7 @@ func (dep *Deployment) makePlan() (err error) {
 		return &failure.PlanError{Cause: err}
 	}
 	dep.plan.SetCanonicalKeys(d.CanonicalKeys)
+	dep.plan.SetSecondForms(d.SecondForms)
 	dep.plan.KeepSourceNames(d.Positions)
 	if err := dep.plan.SetBackfill(d.Backfill); err != nil {
 		return &failure.OtherPipelineError{Instance: dep.env.Settings.Instance}

@@ -38,6 +38,8 @@ type Team struct {
 	Members []control.Member
 	// Basic is true if a worker runs an older version that lacks the record checks.
 	Basic bool
+	// FirstForms is true if a connected instance, which may be a spare, cannot read state form 2.
+	FirstForms bool
 	// CoordinatorExcluded is true if the first worker gets no subtasks.
 	CoordinatorExcluded bool
 }
