@@ -1,6 +1,10 @@
 package tables
 
-import "github.com/weirstream/weir/record"
+import (
+	"bytes"
+
+	"github.com/weirstream/weir/record"
+)
 
 // Warmer is the part of a table that prefetches.
 type Warmer interface {
@@ -38,6 +42,19 @@ func (k *Keys) Add(group record.KeyGroup, key []byte) {
 		k.bytes = append(k.bytes, key...)
 		k.shadows = append(k.shadows, record.Record{Key: k.bytes[from:], Group: group})
 	}
+}
+
+// AddOrWarm is Add for any number of keys: if k is full, it calls Warm first. It skips a key that
+// equals the previous one.
+func (k *Keys) AddOrWarm(table Warmer, group record.KeyGroup, key []byte) {
+	n := len(k.shadows)
+	if n > 0 && k.shadows[n-1].Group == group && bytes.Equal(k.shadows[n-1].Key, key) {
+		return
+	}
+	if n == maxKeys || len(k.bytes)+len(key) > maxKeyBytes {
+		k.Warm(table)
+	}
+	k.Add(group, key)
 }
 
 // Warm prefetches the keys in table, and empties k.
