@@ -9,9 +9,32 @@ import (
 // Ahead implements step.Ahead.
 func (h *intervalJoin) Ahead(records []record.Record) int {
 	n := h.counts.Warm(records, h.ctx.Group)
-	if tables.Fetching(h.counts) {
-		h.trees.WarmRoots(records[:n], h.ctx.Group, []byte{verb.Left})
-		h.trees.WarmRoots(records[:n], h.ctx.Group, []byte{verb.Right})
+	if !tables.Fetching(h.counts) {
+		return n
+	}
+	for side := range uint8(len(sideNames)) {
+		if !h.ctx.SecondForm || h.arrival || h.tracksMatches(side) { // otherwise trees are rare
+			h.trees.WarmRoots(records[:n], h.ctx.Group, []byte{side})
+		}
+	}
+	if h.ctx.SecondForm {
+		h.warmLogs(records[:n])
 	}
 	return n
+}
+
+// warmLogs prefetches the ends of the logs of records whose counts are in memory.
+func (h *intervalJoin) warmLogs(records []record.Record) {
+	for i := range records {
+		r := &records[i]
+		if r.Key == nil {
+			continue
+		}
+		group := h.ctx.Group(r)
+		if n, err := h.loadCounts(group, r.Key); err == nil { // Record or Timer reports an error
+			h.log(group, r.Key, verb.Left).NoteEnds(n.logs[verb.Left].Extent)
+			h.log(group, r.Key, verb.Right).NoteEnds(n.logs[verb.Right].Extent)
+		}
+	}
+	h.logs.Warm()
 }

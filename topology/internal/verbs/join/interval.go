@@ -39,25 +39,23 @@ func readWaiting(stored, key []byte, sources []string) (w waiting, err error) {
 	return w, err
 }
 
-// counts is stored as three uvarints: the waiting records of each side, and the next sequence number.
-type counts struct {
-	waiting [2]uint64
-	next    uint64
-}
-
 // intervalJoin joins two streams. A record first meets the waiting records of the other side. It then
 // waits until the last time at which a record of the other side can match it.
 type intervalJoin struct {
 	*output
 	trees  *btree.Tree
+	logs   *btree.Log
 	counts verb.Table
+	// loaded is the result of loadCounts.
+	loaded counts
 	// marked are the entries that the current record has matched for the first time.
 	marked   []btree.Entry
 	key, buf []byte
 }
 
 func newIntervalJoin(out *output, tables map[string]verb.Table) *intervalJoin {
-	return &intervalJoin{output: out, trees: btree.New(tables[waitingTable]), counts: tables[countsTable]}
+	records := tables[waitingTable]
+	return &intervalJoin{output: out, trees: btree.New(records), logs: btree.NewLog(records), counts: tables[countsTable]}
 }
 
 func (h *intervalJoin) tree(c *keyed.Call, side uint8) *btree.Tree {
@@ -87,7 +85,7 @@ func (h *intervalJoin) Record(c *keyed.Call, r *record.Record) error {
 	case e.nullPart:
 		return h.unmatched(c, r, e.own())
 	}
-	n, err := h.loadCounts(c)
+	n, err := h.loadCounts(c.Group, c.Key)
 	if err != nil {
 		return err
 	}
@@ -97,7 +95,7 @@ func (h *intervalJoin) Record(c *keyed.Call, r *record.Record) error {
 		return fmt.Errorf("the key %q has %d %s records that wait for a match, which is the limit; raise join.max_per_key, "+
 			"shorten join.between, or filter the key out", clip.Middle(string(c.Key), 64), n.waiting[r.Side], sideNames[r.Side])
 	}
-	switch matched, next, err := h.match(c, r, e.own()); {
+	switch matched, next, err := h.match(c, r, n, e.own()); {
 	case err != nil:
 		return err
 	case next != nil:
@@ -112,16 +110,18 @@ func (h *intervalJoin) Record(c *keyed.Call, r *record.Record) error {
 
 // match emits the pairs of r with the waiting records of the other side. next is the entry key at
 // which a later call must continue, and nil if all pairs are emitted.
-func (h *intervalJoin) match(c *keyed.Call, r *record.Record, own half) (matched bool, next []byte, err error) {
+func (h *intervalJoin) match(c *keyed.Call, r *record.Record, n *counts, own half) (matched bool, next []byte, err error) {
 	first, last := h.span(r)
 	from, other := c.Cursor, 1-r.Side
+	if n.waiting[other] == 0 {
+		return c.Cursor != nil, nil, nil
+	}
 	if from == nil {
 		h.key = record.AppendTime(h.key[:0], first)
 		from = h.key
 	}
 	h.marked = h.marked[:0]
-	tree := h.tree(c, other)
-	err = tree.Scan(from, func(e btree.Entry) (bool, error) {
+	err = h.scan(c, n, other, from, func(e btree.Entry, inTree bool) (bool, error) {
 		w, err := readWaiting(e.Value, c.Key, nil)
 		if err != nil || w.record.Timestamp > last {
 			return false, err
@@ -130,7 +130,7 @@ func (h *intervalJoin) match(c *keyed.Call, r *record.Record, own half) (matched
 			next = bytes.Clone(e.Key)
 			return false, nil
 		}
-		if matched = true; !w.matched && h.tracksMatches(other) {
+		if matched = true; inTree && !w.matched && h.tracksMatches(other) {
 			h.marked = append(h.marked, btree.Entry{Key: bytes.Clone(e.Key), Value: append([]byte{1}, e.Value[1:]...)})
 		}
 		var pair [2]half
@@ -140,7 +140,7 @@ func (h *intervalJoin) match(c *keyed.Call, r *record.Record, own half) (matched
 		return true, h.emit(c, &result, pair)
 	})
 	if err == nil && len(h.marked) > 0 {
-		err = tree.Put(h.marked...)
+		err = h.tree(c, other).Put(h.marked...)
 	}
 	// An earlier call has found a match, even if a changed join.between leaves none for this one.
 	return matched || c.Cursor != nil, next, err
@@ -167,18 +167,20 @@ func (h *intervalJoin) unmatched(c *keyed.Call, result *record.Record, own half)
 }
 
 // wait stores r until no match can come any more.
-func (h *intervalJoin) wait(c *keyed.Call, r *record.Record, n counts, matched bool) error {
+func (h *intervalJoin) wait(c *keyed.Call, r *record.Record, n *counts, matched bool) (err error) {
 	h.key = append(binary.BigEndian.AppendUint64(record.AppendTime(h.key[:0], r.Timestamp), n.next), r.Side)
 	h.buf = keyed.AppendRecord(append(h.buf[:0], flag(matched, 1)), r, h.ctx.Sources)
-	if err := h.tree(c, r.Side).Put(btree.Entry{Key: h.key[:entryKeySize], Value: h.buf}); err != nil {
-		return err
+	e := btree.Entry{Key: h.key[:entryKeySize], Value: h.buf}
+	if l := &n.logs[r.Side]; h.fitsLog(l, r, matched) {
+		err = h.waitInLog(c, l, r, e)
+	} else if err = h.tree(c, r.Side).Put(e); err == nil {
+		setTimer := c.SetTimer
+		if !matched && h.keepsUnmatched(r.Side) {
+			setTimer = c.SetRecordTimer
+		}
+		err = setTimer(r.Timestamp+h.waitOf(r.Side), h.key)
 	}
-	setTimer := c.SetTimer
-	if !matched && h.keepsUnmatched(r.Side) {
-		setTimer = c.SetRecordTimer
-	}
-	_, last := h.span(r)
-	if err := setTimer(last, h.key); err != nil {
+	if err != nil {
 		return err
 	}
 	n.waiting[r.Side]++
@@ -186,13 +188,16 @@ func (h *intervalJoin) wait(c *keyed.Call, r *record.Record, n counts, matched b
 	return h.storeCounts(c, n)
 }
 
-// Timer implements keyed.Handler. It removes a waiting record.
+// Timer implements keyed.Handler. It removes waiting records.
 func (h *intervalJoin) Timer(c *keyed.Call, tag []byte) error {
+	if len(tag) == 1 && tag[0] <= verb.Right {
+		return h.trimLog(c, tag[0])
+	}
 	if len(tag) != entryKeySize+1 || tag[entryKeySize] > verb.Right {
 		return errCorrupt
 	}
 	key, side := tag[:entryKeySize], tag[entryKeySize]
-	if _, last := h.span(&record.Record{Timestamp: record.ReadTime(key), Side: side}); last > c.Time {
+	if last := record.ReadTime(key) + h.waitOf(side); last > c.Time {
 		return c.Postpone(last) // join.between has grown since the timer was set
 	}
 	if h.tracksMatches(side) {
@@ -203,7 +208,7 @@ func (h *intervalJoin) Timer(c *keyed.Call, tag []byte) error {
 	if err := h.tree(c, side).Delete(key); err != nil {
 		return err
 	}
-	n, err := h.loadCounts(c)
+	n, err := h.loadCounts(c.Group, c.Key)
 	if err != nil {
 		return err
 	}
@@ -224,27 +229,4 @@ func (h *intervalJoin) expire(c *keyed.Call, side uint8, key []byte) error {
 	}
 	w.record.Group, w.record.Timestamp = c.Group, max(c.Time, w.record.Timestamp)
 	return h.unmatched(c, &w.record, w.own)
-}
-
-func (h *intervalJoin) loadCounts(c *keyed.Call) (n counts, err error) {
-	stored, found, err := h.counts.Get(c.Group, c.Key)
-	if err != nil || !found {
-		return n, err
-	}
-	for _, field := range [...]*uint64{&n.waiting[verb.Left], &n.waiting[verb.Right], &n.next} {
-		var size int
-		if *field, size = binary.Uvarint(stored); size <= 0 {
-			return n, errCorrupt
-		}
-		stored = stored[size:]
-	}
-	return n, nil
-}
-
-func (h *intervalJoin) storeCounts(c *keyed.Call, n counts) error {
-	if n.waiting == [2]uint64{} {
-		return h.counts.Delete(c.Group, c.Key)
-	}
-	h.buf = binary.AppendUvarint(binary.AppendUvarint(binary.AppendUvarint(h.buf[:0], n.waiting[verb.Left]), n.waiting[verb.Right]), n.next)
-	return h.counts.Put(c.Group, c.Key, h.buf)
 }

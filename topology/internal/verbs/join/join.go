@@ -81,7 +81,7 @@ type compiler struct {
 func compile(vc *verb.Compiler) verb.Compiled {
 	args := vc.Args.Get("join")
 	j := &join{sides: vc.Sides, State: State{
-		Form: 1, Type: cmp.Or(args.Get("type").Text, innerJoin),
+		Form: firstForm, Type: cmp.Or(args.Get("type").Text, innerJoin),
 		Values: [2]keyed.Values{keyed.ValuesOf(&vc.Sides[verb.Left].Shape), keyed.ValuesOf(&vc.Sides[verb.Right].Shape)},
 	}}
 	c := compiler{Compiler: vc, args: args, join: j}

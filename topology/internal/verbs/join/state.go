@@ -21,10 +21,14 @@ const (
 	// referrersTable holds, for each foreign key, a tree of the left rows by their primary keys.
 	referrersTable = "referrers"
 	// waitingTable holds, for each key of an interval join, a tree for each side; see waiting.
+	// In form 2 it also holds a log for each side; see logHead.
 	waitingTable = "waiting"
 	// countsTable holds the counts of each key of an interval join.
 	countsTable = "counts"
 )
+
+// The values of State.Form.
+const firstForm, secondForm = 1, 2
 
 var errCorrupt = step.Fatal(errors.New("a record in the state of a join is corrupt"))
 
@@ -81,7 +85,8 @@ func (s *State) ownTables() []verb.TableSpec {
 	switch s.Kind {
 	case interval:
 		return []verb.TableSpec{
-			{Name: waitingTable, Keys: verb.CompositeKeys, Render: renderTree(s.appendWaiting)}, {Name: countsTable, Hidden: true},
+			{Name: waitingTable, Keys: verb.CompositeKeys, Unchecked: true, Render: renderTree(s.appendWaiting)},
+			{Name: countsTable, Hidden: true, Unchecked: true},
 		}
 	case primaryKey:
 		return []verb.TableSpec{{Name: leftTable, Render: s.renderRow(verb.Left)}, right}
@@ -95,7 +100,7 @@ func (s *State) ownTables() []verb.TableSpec {
 func (s *State) Compare(stored verb.State) verb.Comparison {
 	var c verb.Comparison
 	switch was, ok := stored.(*State); {
-	case !ok || was.Form != s.Form:
+	case !ok || was.Form != s.Form && was.Kind == s.Kind:
 		c.Refusal = verb.UnknownFormat
 	case was.Kind != s.Kind:
 		c.Refusal = fmt.Sprintf("it was a join of the kind %q and is now one of the kind %q", was.Kind, s.Kind)

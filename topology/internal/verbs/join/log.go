@@ -1,0 +1,121 @@
+package join
+
+import (
+	"bytes"
+
+	"github.com/weirstream/weir/record"
+	"github.com/weirstream/weir/topology/internal/btree"
+	"github.com/weirstream/weir/topology/internal/keyed"
+	"github.com/weirstream/weir/topology/verb"
+)
+
+// In form 2, each key and side of an interval join has a log beside its tree, with the same kind of
+// entries. The log takes the records that leave in the order in which they came, and that have no
+// result when they leave. It has one timer, for its first record. The tag of that timer is the side.
+//
+// The tree keeps the other records: those that may still be emitted as unmatched, those that are out
+// of order with order: arrival, and those behind a log that began with a wider join.between.
+
+// logName plus the side is the name of a log. The name of a tree is the side.
+const logName = 2
+
+// logHead describes the log of one key and side. The zero value is an empty log.
+type logHead struct {
+	btree.Extent
+	records uint64
+	// newest is the event time of the last record.
+	newest int64
+	// wait is the number of milliseconds for which the records stay after their event times.
+	wait int64
+}
+
+// SecondForm describes the state with logs. It returns nil unless the join is an interval join.
+func (s *State) SecondForm() verb.State {
+	if s.Kind != interval || s.Form != firstForm {
+		return nil
+	}
+	second := *s
+	second.Form = secondForm
+	return &second
+}
+
+func (h *intervalJoin) log(group record.KeyGroup, key []byte, side uint8) *btree.Log {
+	return h.logs.SelectKey(group, key, []byte{logName + side})
+}
+
+// waitOf returns the number of milliseconds after its event time in which a record can be matched.
+func (h *intervalJoin) waitOf(side uint8) int64 {
+	if side == verb.Left {
+		return h.Upper
+	}
+	return -h.Lower
+}
+
+// fitsLog reports whether r waits in the log l of its key and side.
+func (h *intervalJoin) fitsLog(l *logHead, r *record.Record, matched bool) bool {
+	return h.ctx.SecondForm && (matched || !h.tracksMatches(r.Side)) &&
+		h.waitOf(r.Side) >= l.wait && (l.records == 0 || r.Timestamp >= l.newest)
+}
+
+// waitInLog appends e, the entry of r, to the log l.
+func (h *intervalJoin) waitInLog(c *keyed.Call, l *logHead, r *record.Record, e btree.Entry) error {
+	l.records, l.newest, l.wait = l.records+1, r.Timestamp, h.waitOf(r.Side)
+	if err := h.log(c.Group, c.Key, r.Side).Append(&l.Extent, e); err != nil || l.records > 1 {
+		return err
+	}
+	return c.SetTimer(r.Timestamp+l.wait, []byte{r.Side})
+}
+
+// trimLog handles the timer of a log. It removes at most one segment, so the next timer may be due
+// at once.
+func (h *intervalJoin) trimLog(c *keyed.Call, side uint8) error {
+	n, err := h.loadCounts(c.Group, c.Key)
+	if err != nil {
+		return err
+	}
+	l := &n.logs[side]
+	l.wait = max(l.wait, h.waitOf(side)) // join.between may have grown
+	h.key = record.AppendTime(h.key[:0], c.Time-l.wait+1)
+	removed, first, err := h.log(c.Group, c.Key, side).Trim(&l.Extent, h.key)
+	switch {
+	case err != nil:
+		return err
+	case removed < l.records && len(first) == entryKeySize:
+		if err := c.SetTimer(record.ReadTime(first)+l.wait, []byte{side}); err != nil {
+			return err
+		}
+	case removed != l.records || first != nil:
+		return errCorrupt
+	}
+	l.records -= removed
+	n.waiting[side] -= removed
+	return h.storeCounts(c, n)
+}
+
+// scan is btree.Tree.Scan over the tree and the log of a side together.
+func (h *intervalJoin) scan(c *keyed.Call, n *counts, side uint8, from []byte,
+	f func(e btree.Entry, inTree bool) (more bool, err error)) error {
+	logged, err := h.log(c.Group, c.Key, side).From(n.logs[side].Extent, from)
+	more := true
+	// scanLog passes the entries of the log below a key to f, and all of them for nil.
+	scanLog := func(below []byte) (err error) {
+		for more && err == nil && logged.Key != nil && (below == nil || bytes.Compare(logged.Key, below) < 0) {
+			if more, err = f(logged, false); more && err == nil {
+				logged, err = h.logs.Next()
+			}
+		}
+		return err
+	}
+	if err == nil && n.inTree(side) {
+		err = h.tree(c, side).Scan(from, func(e btree.Entry) (_ bool, err error) {
+			if err = scanLog(e.Key); more && err == nil {
+				more, err = f(e, true)
+			}
+			return more, err
+		})
+	}
+	if err != nil {
+		return err
+	}
+	return scanLog(nil)
+}
