@@ -77,6 +77,8 @@ type Options struct {
 	// Validator is nil if the records need no validation.
 	Validator *step.Validator
 
+	// secondForm is verb.Context.SecondForm.
+	secondForm bool
 	// notices is verb.Context.Notices.
 	notices *notice.Counters
 	// formulas computes the fields of Schema from the Columns. It is nil if the Columns are those fields.

@@ -32,6 +32,10 @@ func (f *fold) fetchDistinct(records []record.Record) {
 			_ = f.noteDistinct(r) // Apply meets the same error, and reports it
 		}
 	}
+	if f.allSeen != nil {
+		f.upcoming[0].Warm(f.allSeen)
+		return
+	}
 	for column, table := range f.seen {
 		if table != nil {
 			f.upcoming[column].Warm(table)
@@ -39,7 +43,7 @@ func (f *fold) fetchDistinct(records []record.Record) {
 	}
 }
 
-// noteDistinct adds the keys of a record's values to f.upcoming.
+// noteDistinct adds the keys of a record's values to f.upcoming. Form 2 uses only its first element.
 func (f *fold) noteDistinct(r *record.Record) (err error) {
 	defer step.Recover(&err)
 	f.opts.Frame.Load(r)
@@ -57,7 +61,11 @@ func (f *fold) noteDistinct(r *record.Record) (err error) {
 		if f.buf, err = f.arguments.AppendDistinct(verb.AppendKey(f.buf[:0], r.Key, nil), column, v); err != nil {
 			return err
 		}
-		f.upcoming[column].Add(f.opts.Group(r), f.buf)
+		if f.allSeen != nil {
+			f.upcoming[0].AddOrWarm(f.allSeen, f.opts.Group(r), f.buf)
+		} else {
+			f.upcoming[column].Add(f.opts.Group(r), f.buf)
+		}
 	}
 	return nil
 }

@@ -25,6 +25,8 @@ type fold struct {
 	order []int
 	// seen has, for count_distinct, the table of the values that a column has had.
 	seen []Table
+	// allSeen is the table behind those of seen in form 2, and nil in form 1.
+	allSeen Table
 	// upcoming has the keys to prefetch in each table of seen.
 	upcoming []tables.Keys
 	// value is that of the key at work.
@@ -51,7 +53,7 @@ func (f *fold) open() (err error) {
 	f.seen = make([]Table, len(f.opts.Columns))
 	for i, c := range f.opts.Columns {
 		if c.Function == CountDistinct {
-			if f.seen[i], err = f.opts.Open(seenTable + "." + c.Name); err != nil {
+			if f.seen[i], err = f.openSeen(i); err != nil {
 				return err
 			}
 		}

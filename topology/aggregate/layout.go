@@ -30,7 +30,8 @@ type Layout struct {
 	Fields []Field   `json:"fields"`
 }
 
-// CurrentForm is the form that this version reads and writes. In form 0 texts had tables of their own.
+// CurrentForm is the form that Layout describes; see also Layout.SecondForm. In form 0 texts had
+// tables of their own.
 const CurrentForm = 1
 
 // Field is one column of an aggregate.

@@ -27,6 +27,8 @@ type Migration struct {
 	stamped       []byte
 	// keep maps each table of count_distinct that continues to its new names.
 	keep map[string][]string
+	// seen replaces keep for stored state in form 2.
+	seen seenMigration
 	// exist is since when entries of a key group were used that still exist, where there was a lifetime.
 	exist map[record.KeyGroup]int64
 }
@@ -52,7 +54,9 @@ func NewMigration(from, to *Layout) *Migration {
 		}
 		want, _ := row.ParseType(f.Type)
 		m.moves = append(m.moves, move{name: f.Name, from: i, to: at, check: from.Fields[i].Fits(f) == Checked, want: want})
-		if m.after.functions[at] == CountDistinct {
+		if m.after.functions[at] == CountDistinct && from.Form == secondForm {
+			m.seen.add(from, to, i, at)
+		} else if m.after.functions[at] == CountDistinct {
 			stored := seenTable + "." + from.Fields[i].Name
 			m.keep[stored] = append(m.keep[stored], seenTable+"."+f.Name)
 		}
@@ -114,6 +118,9 @@ func (m *Migration) Value(table string, group record.KeyGroup, key, value []byte
 
 // inner is Value without the time of the last use.
 func (m *Migration) inner(table string, key, value []byte) ([]byte, bool, error) {
+	if table == sharedTable {
+		return m.seen.entry(value)
+	}
 	if table != valuesTable {
 		return value, m.keep[table] != nil, nil
 	}
@@ -161,7 +168,7 @@ func Earlier(a, b []byte) []byte {
 
 // RecordKey returns the key of the records that an entry of a table belongs to, which decides on its key group.
 func RecordKey(table string, key []byte) ([]byte, error) {
-	if !strings.HasPrefix(table, seenTable+".") {
+	if table != sharedTable && !strings.HasPrefix(table, seenTable+".") {
 		return key, nil
 	}
 	recordKey, _, ok := verb.SplitKey(key)

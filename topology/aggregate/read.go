@@ -15,8 +15,9 @@ const ValuesTable = valuesTable
 
 // AppendJSON appends the results of a key to dst, as an object with the fields in their order. stored is its entry in ValuesTable.
 func (l *Layout) AppendJSON(dst, stored []byte) ([]byte, error) {
-	if l.Form != CurrentForm {
-		return nil, fmt.Errorf("the state has form %d, and this version of Weir reads form %d", l.Form, CurrentForm)
+	if l.Form != CurrentForm && l.Form != secondForm {
+		return nil, fmt.Errorf("the state has form %d, and this version of Weir reads forms %d and %d",
+			l.Form, CurrentForm, secondForm)
 	}
 	v := value{shape: l.shape()}
 	if err := v.load(l.unstamped(stored)); err != nil {

@@ -14,7 +14,7 @@ import (
 func (l *Layout) Tables() []verb.TableSpec {
 	tables := []verb.TableSpec{{Name: valuesTable, Render: l.render, Unchecked: true}}
 	for _, f := range l.Fields {
-		name := seenTable + "." + f.Name
+		name := l.seenTableOf(f)
 		if f.Function == CountDistinct.String() && !slices.ContainsFunc(tables, func(t verb.TableSpec) bool { return t.Name == name }) {
 			tables = append(tables, verb.TableSpec{Name: name, Keys: verb.CompositeKeys, Hidden: true, Unchecked: true})
 		}
@@ -36,7 +36,8 @@ func (l *Layout) render(e verb.Entry, group verb.GroupValues) (verb.Rendered, er
 // Compare implements verb.Comparer.
 func (l *Layout) Compare(stored verb.State) verb.Comparison {
 	was, ok := stored.(*Layout)
-	if !ok || was.Form != l.Form {
+	// Form 2 becomes form 1 only with a change of the fields or the TTL, which has a migration.
+	if !ok || was.Form != l.Form && (was.Form != secondForm || was.Bytes() == l.Bytes()) {
 		return verb.Comparison{Refusal: verb.UnknownFormat}
 	}
 	sources := l.shared().Match(was.shared())
@@ -55,7 +56,7 @@ func (l *Layout) Compare(stored verb.State) verb.Comparison {
 func (m *Migration) start(stored, now time.Time) verb.Migration {
 	m.Since(stored, now)
 	started := verb.Migration{Value: func(e verb.Entry) ([]byte, bool, error) { return m.Value(e.Table, e.Group, e.Key, e.Value) }}
-	started.Renamed = m.keep
+	started.Renamed, started.Targets = m.keep, m.seen.targets
 	if table, value := m.Clock(); value != nil {
 		started.Initial = verb.GroupValues{table: value}
 	}
