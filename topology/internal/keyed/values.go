@@ -50,6 +50,9 @@ func (v Values) AppendJSON(dst, value []byte) ([]byte, error) {
 	}
 	if f, ok := format.Parse(v.Format); ok {
 		decoded, err := f.Codec().Decode(value)
+		if err == nil && decoded.Kind() == row.IsJSON {
+			return compact(dst, decoded.Text())
+		}
 		if err == nil && (decoded.Kind() != row.IsString || utf8.Valid(value)) {
 			text, err := decoded.AppendJSON(nil)
 			if err != nil {
