@@ -1,7 +1,6 @@
 package btree
 
 import (
-	"bytes"
 	"encoding/binary"
 	"errors"
 )
@@ -62,11 +61,12 @@ func Cut(b []byte) (field, rest []byte, ok bool) {
 // AppendTerminated appends text so that it keeps its order and is not the beginning of another text:
 // each zero byte becomes 0 1, and 0 0 follows. The result is part of stored keys.
 func AppendTerminated(dst, text []byte) []byte {
-	for part := range bytes.SplitSeq(text, []byte{0}) {
-		dst = append(append(dst, part...), 0, 1)
+	for _, b := range text {
+		if dst = append(dst, b); b == 0 {
+			dst = append(dst, 1)
+		}
 	}
-	dst[len(dst)-1] = 0
-	return dst
+	return append(dst, 0, 0)
 }
 
 // AppendField appends field with its length in front.

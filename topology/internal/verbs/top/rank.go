@@ -7,7 +7,6 @@ import (
 
 	"github.com/weirstream/weir/record"
 	"github.com/weirstream/weir/topology/expression"
-	"github.com/weirstream/weir/topology/format"
 	"github.com/weirstream/weir/topology/internal/btree"
 	"github.com/weirstream/weir/topology/internal/keyed"
 	"github.com/weirstream/weir/topology/internal/textrank"
@@ -25,7 +24,9 @@ type ranking struct {
 	values   *keyed.Writer
 	tree     *btree.Tree
 	// list is the JSON list so far, without its closing bracket.
-	list, buf []byte
+	list []byte
+	// columns is scratch memory.
+	columns []row.Value
 }
 
 func newRanking(ctx *verb.Context, n int, terms []term, values keyed.Values) (*ranking, error) {
@@ -74,10 +75,11 @@ func (k *ranking) addToList(text []byte) {
 func (k *ranking) result(c *keyed.Call, leading ...row.Value) ([]byte, error) {
 	k.list = append(k.list, ']')
 	list, err := row.FromJSON(k.list)
-	if k.list = k.list[:0]; err == nil {
-		k.buf, err = k.ctx.Output.Append(k.buf[:0], append(leading, list))
+	if k.list = k.list[:0]; err != nil {
+		return nil, err
 	}
-	return format.Copy(c.Batch, k.buf), err
+	k.columns = append(append(k.columns[:0], leading...), list)
+	return k.ctx.Output.Append(c.Batch.Alloc(k.ctx.Output.FixedSize() + len(list.Text()))[:0], k.columns)
 }
 
 // The first byte of a term. A descending term has all its bytes inverted, so nullTerm sorts after
@@ -103,6 +105,8 @@ func appendTerm(dst []byte, v row.Value, descending bool) ([]byte, error) {
 		if dst = append(dst, falseTerm); v.Bool() {
 			dst[start] = trueTerm
 		}
+	case row.IsInt:
+		dst = appendInt(dst, v.Int())
 	case row.IsString:
 		dst = btree.AppendTerminated(append(dst, stringTerm), v.Text())
 	case row.IsJSON:
@@ -137,11 +141,26 @@ func appendNumber(dst, text []byte) []byte {
 	whole, fraction, _ := bytes.Cut(text, []byte{'.'})
 	var buf [32]byte
 	digits := bytes.TrimLeft(append(append(buf[:0], whole...), fraction...), "0")
+	return appendDigits(dst, digits, exponent+int64(len(digits)-len(fraction)), negative)
+}
+
+// appendInt is appendNumber for the text of n.
+func appendInt(dst []byte, n int64) []byte {
+	var buf [20]byte
+	digits := strconv.AppendInt(buf[:0], n, 10)
+	if n <= 0 { // the sign, or a zero
+		digits = digits[1:]
+	}
+	return appendDigits(dst, digits, int64(len(digits)), n < 0)
+}
+
+// appendDigits appends the number 0.digits times 10 to the exponent. digits has no leading zero.
+func appendDigits(dst, digits []byte, exponent int64, negative bool) []byte {
 	if len(digits) == 0 {
 		return append(dst, zeroTerm)
 	}
 	start := len(dst)
-	dst = record.AppendTime(append(dst, positiveTerm), exponent+int64(len(digits)-len(fraction)))
+	dst = record.AppendTime(append(dst, positiveTerm), exponent)
 	if dst = append(append(dst, bytes.TrimRight(digits, "0")...), 0); negative {
 		dst[start] = negativeTerm
 		invert(dst[start+1:])

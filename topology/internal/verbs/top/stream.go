@@ -2,6 +2,7 @@ package top
 
 import (
 	"bytes"
+	"cmp"
 	"encoding/binary"
 	"fmt"
 	"slices"
@@ -37,7 +38,9 @@ type lists struct {
 	*ranking
 	// slack is the number of rows beyond n that a tree may have before it is cut back to n.
 	slack int
-	// key and value are those of the record of the last Read. admitted tells whether Add stored it.
+	// call, key and value are those of the last Read, after which key is only the rank. admitted tells
+	// whether Add stored the row.
+	call       *keyed.Call
 	key, value []byte
 	admitted   bool
 	// best has the best rows of the merged panes, in order.
@@ -54,12 +57,21 @@ func (l *lists) Read(c *keyed.Call, r *record.Record) (err error) {
 	if err := l.values.CheckFinite(r.Value); err != nil {
 		return err
 	}
-	if l.key, err = l.appendRank(l.key[:0], r); err != nil {
-		return err
+	l.key, err = l.appendRank(l.key[:0], r)
+	l.call, l.value = c, r.Value
+	return err
+}
+
+// passes reports whether the row of the last Read may enter a list with the given cutoff, which is nil
+// if no row was removed. Most rows fail by their rank. The others get their due time and their origin.
+func (l *lists) passes(cutoff []byte) bool {
+	beyond := func() bool { return cutoff != nil && bytes.Compare(l.key[:min(len(l.key), cutoffSize)], cutoff) > 0 }
+	if beyond() {
+		return false
 	}
-	l.scratch = c.Origin(l.scratch[:0])
-	l.key, l.value = btree.AppendTerminated(record.AppendTime(l.key, c.Time), l.scratch), r.Value
-	return nil
+	l.scratch = l.call.Origin(l.scratch[:0])
+	l.key = btree.AppendTerminated(record.AppendTime(l.key, l.call.Time), l.scratch)
+	return !beyond()
 }
 
 func (l *lists) treeOf(p *window.Pane) *btree.Tree {
@@ -76,25 +88,52 @@ func (l *lists) Add(p *window.Pane, cell []byte) ([]byte, error) {
 	if added >= uint64(l.n) { // this row or one that it displaces is not in the list
 		l.ctx.Notices.Add(notice.TopCut, 1)
 	}
-	if l.admitted = count == added || bytes.Compare(l.key[:min(len(l.key), cutoffSize)], cell[cutoffAt:]) <= 0; !l.admitted {
-		return nil, nil
+	var cutoff []byte
+	if count != added {
+		cutoff = cell[cutoffAt:]
 	}
-	var err error
-	if l.text, err = l.values.AppendJSON(l.text[:0], l.value); err != nil {
-		return nil, step.Fatal(err)
+	if l.admitted = l.passes(cutoff); !l.admitted {
+		return nil, nil
 	}
 	// Records without event time may share their time and their origin.
 	l.key = binary.BigEndian.AppendUint64(l.key, added)
-	tree := l.treeOf(p)
-	if err := tree.Put(btree.Entry{Key: l.key, Value: l.text}); err != nil {
-		return nil, err
-	}
-	if count++; count > uint64(l.n+l.slack) {
-		count, err = uint64(l.n), l.cut(tree, cell[cutoffAt:])
-	}
+	count, err := l.insert(l.treeOf(p), count, cell[cutoffAt:])
 	binary.BigEndian.PutUint64(cell, count)
 	binary.BigEndian.PutUint64(cell[addedAt:], added+1)
 	return nil, err
+}
+
+// insert adds the row to a tree with count rows, and returns the new number of rows.
+func (l *lists) insert(tree *btree.Tree, count uint64, cutoff []byte) (_ uint64, err error) {
+	if l.slack == 0 && count == uint64(l.n) {
+		if l.admitted, err = l.displace(tree, cutoff); err != nil || !l.admitted {
+			return count, err
+		}
+		count--
+	}
+	if l.text, err = l.values.AppendJSON(l.text[:0], l.value); err != nil {
+		return 0, step.Fatal(err)
+	}
+	if err := tree.Put(btree.Entry{Key: l.key, Value: l.text}); err != nil || count < uint64(l.n+l.slack) {
+		return count + 1, err
+	}
+	return uint64(l.n), l.cut(tree, cutoff)
+}
+
+// displace removes the last row of a full list if the new row is better, and reports whether it is.
+// The row that loses becomes the cutoff. A list thus never grows beyond n rows, which may split it.
+func (l *lists) displace(tree *btree.Tree, cutoff []byte) (better bool, err error) {
+	last, err := tree.LastKey()
+	switch {
+	case err != nil || last == nil:
+		return false, cmp.Or(err, errCorrupt)
+	case bytes.Compare(l.key, last) > 0:
+		clear(cutoff[copy(cutoff, l.key):])
+		return false, nil
+	}
+	clear(cutoff[copy(cutoff, last):])
+	l.scratch = append(l.scratch[:0], last...)
+	return true, tree.DeleteRange(l.scratch, nil)
 }
 
 // cut removes all rows after the first n, and updates the cutoff.
@@ -159,10 +198,6 @@ func (l *lists) keep(b []byte) []byte {
 
 // Result implements window.Contents.
 func (l *lists) Result(c *keyed.Call, start, end int64) ([]byte, error) {
-	return l.merged(c, row.OfInt(start), row.OfInt(end))
-}
-
-func (l *lists) merged(c *keyed.Call, leading ...row.Value) ([]byte, error) {
 	if len(l.best) == 0 {
 		return nil, errCorrupt
 	}
@@ -170,7 +205,7 @@ func (l *lists) merged(c *keyed.Call, leading ...row.Value) ([]byte, error) {
 		l.addToList(e.Value)
 	}
 	l.reset()
-	return l.result(c, leading...)
+	return l.result(c, row.OfInt(start), row.OfInt(end))
 }
 
 func (l *lists) reset() { l.best, l.merging = slices.Delete(l.best, 0, len(l.best)), l.merging[:0] }
@@ -203,14 +238,17 @@ func (h *running) Record(c *keyed.Call, r *record.Record) error {
 	if _, err := h.Add(&p, cell); err != nil || !h.admitted {
 		return err
 	}
-	if err := h.Merge(&p, cell); err != nil {
+	listed := false // after n was lowered, Add may have cut the new row too
+	h.list = h.list[:0]
+	err = h.treeOf(&p).Scan(nil, func(e btree.Entry) (bool, error) {
+		h.addToList(e.Value)
+		listed = listed || bytes.Equal(e.Key, h.key)
+		return true, nil
+	})
+	if err != nil || !listed {
 		return err
 	}
-	if !slices.ContainsFunc(h.best, func(e btree.Entry) bool { return bytes.Equal(e.Key, h.key) }) {
-		h.reset()
-		return nil
-	}
-	value, err := h.merged(c)
+	value, err := h.result(c)
 	if err == nil {
 		c.Emit(value, c.Time)
 	}
