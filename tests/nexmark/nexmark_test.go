@@ -15,10 +15,10 @@ import (
 )
 
 // TestQueries runs every pipeline without Kafka, with checkpoints, crashes and changes of the
-// parallelism. SEED and EVENTS choose another input.
+// parallelism, and in each form of its state. SEED and EVENTS choose another input.
 func TestQueries(t *testing.T) { checkQueries(t, runWithCrashes) }
 
-func checkQueries(t *testing.T, run func(*testing.T, Query, *Events, *rand.Rand) []record.Record) {
+func checkQueries(t *testing.T, run func(*testing.T, Query, *Events, bool, *rand.Rand) *offline.Job) {
 	seed, n := testrun.Number(t, "SEED", 1), int(testrun.Number(t, "EVENTS", 6000))
 	events := Generate(Options{Seed: seed, Events: n, Rate: min(n/60, 10_000), Partitions: 3, Disorder: MaxDisorder})
 	for i, q := range Queries() {
@@ -28,28 +28,33 @@ func checkQueries(t *testing.T, run func(*testing.T, Query, *Events, *rand.Rand)
 			if len(want) == 0 {
 				t.Fatal("the input gives no result to compare")
 			}
-			result := q.NewResult()
-			for _, r := range run(t, q, events, rand.New(rand.NewPCG(seed, uint64(i)))) {
-				result.Add(r.Key, r.Value)
+			for _, firstForms := range []bool{false, true} {
+				job, result := run(t, q, events, firstForms, rand.New(rand.NewPCG(seed, uint64(i)))), q.NewResult()
+				for _, r := range job.Output(job.Options().Graph.Sinks[0].Topic) {
+					result.Add(r.Key, r.Value)
+				}
+				got, err := result.Rows()
+				must(t, err)
+				if must(t, want.Diff(got)); len(job.Plan().SecondForms()) == 0 {
+					break
+				}
 			}
-			got, err := result.Rows()
-			must(t, err)
-			must(t, want.Diff(got))
 		})
 	}
 }
 
-func runWithCrashes(t *testing.T, q Query, events *Events, random *rand.Rand) []record.Record {
+func runWithCrashes(t *testing.T, q Query, events *Events, firstForms bool, random *rand.Rand) *offline.Job {
 	c, err := config.Load(config.Options{File: "../../examples/nexmark/" + q.Name + ".yaml"})
 	must(t, err)
 	for _, w := range c.Warnings {
 		t.Error(w)
 	}
-	return runGraph(t, c.Graph, q, events, random)
+	return runGraph(t, c.Graph, q, events, firstForms, random)
 }
 
-func runGraph(t *testing.T, graph *topology.Graph, q Query, events *Events, random *rand.Rand) []record.Record {
+func runGraph(t *testing.T, graph *topology.Graph, q Query, events *Events, firstForms bool, random *rand.Rand) *offline.Job {
 	o := offline.Options{Graph: graph, Partitions: topology.Partitions{}, Start: time.UnixMilli(start).AddDate(0, 0, 1), Random: random, Groups: 6}
+	o.FirstForms = firstForms
 	for _, topic := range q.Inputs {
 		o.Partitions[topic] = events.Partitions
 	}
@@ -69,7 +74,7 @@ func runGraph(t *testing.T, graph *topology.Graph, q Query, events *Events, rand
 		must(t, job.Step(t.Context(), 20))
 	}
 	must(t, job.Commit(t.Context()))
-	return job.Output(graph.Sinks[0].Topic)
+	return job
 }
 
 func must(t *testing.T, err error) {

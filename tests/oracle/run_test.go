@@ -100,6 +100,7 @@ func runGraphsWithFaults(t testing.TB, random *rand.Rand, graphs []*topology.Gra
 		o.Subtasks, o.Unaligned, o.ReadAhead = 1+random.IntN(4), random.IntN(2) == 0, 1<<(4+4*random.IntN(4))
 	}
 	vary()
+	o.FirstForms = o.Subtasks == 2 // a quarter of the runs
 	job, err := offline.Start(o)
 	must(t, err)
 	send(t, job, first...)

@@ -44,12 +44,15 @@ operators:
   in_sequence: {from: counted_at_once, key: key, aggregate: {n: last(n)}}
   unmatched: {from: a, key: id, join: {with: a, key: g, type: left, between: [0s, 2s], select: *select}}
   in_origin_order: {from: unmatched, key: '"all"', aggregate: {l: last(l)}}
+  logged: {from: a, key: '"all"', join: {with: a, key: '"all"', between: [-4s, 1s], select: *select}}
+  shared: {from: a, key: key, aggregate: {all: count_distinct(v), some: 'count_distinct(g > 0 ? v : nil)', g: count_distinct(g)}}
 sinks:
 `
 
 var storedSinks = []string{
 	"running", "unique", "tumbling", "hopping", "daily", "sessions", "provisional", "best", "best_of_window", "best_of_table",
 	"totals", "paired", "looked_up", "primary", "foreign", "unique_at_once", "in_sequence", "in_origin_order",
+	"logged", "shared",
 }
 
 // storedRecord is an input record. Each topic has one partition.
@@ -117,7 +120,9 @@ func TestStoredStateContinues(t *testing.T) {
 		must(t, err)
 		must(t, os.WriteFile(path, append(text, '\n'), 0o600))
 	}
-	for _, path := range []string{"testdata/state-1.json", "testdata/state-2.json", "testdata/state-049076b.json"} {
+	for _, path := range []string{
+		"testdata/state-1.json", "testdata/state-2.json", "testdata/state-3.json", "testdata/state-049076b.json",
+	} {
 		text, err := os.ReadFile(path)
 		must(t, err)
 		var s storedRun
@@ -127,6 +132,9 @@ func TestStoredStateContinues(t *testing.T) {
 			o := job.Options()
 			o.Subtasks, o.Groups = 2, groups
 			must(t, job.Restore(s.Checkpoint, o))
+			if second := job.Plan().SecondForms(); (len(second) > 0) != (path == "testdata/state-3.json") {
+				t.Errorf("%s continues with form 2 in %v", path, second)
+			}
 			job.End()
 			must(t, job.Commit(t.Context()))
 			for topic, want := range s.Output {

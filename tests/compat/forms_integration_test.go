@@ -1,0 +1,97 @@
+//go:build integration
+
+package compat
+
+import (
+	"context"
+	"errors"
+	"os/exec"
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/twmb/franz-go/pkg/kfake"
+
+	"github.com/weirstream/weir/tests/kafkatest"
+)
+
+const formsPipeline = `
+version: 1
+job: $JOB
+parallelism: 2
+kafka: {brokers: [$BROKERS], start_timeout: 60s}
+checkpoint: {interval: 500ms, keep: 1000, store: "file://$STORE"}
+state: {dir: "$DIR/state"}
+http: {listen: "$LISTEN"}
+sources:
+  events: {topic: events, format: json, time: {from: t, disorder: 65m, idle: never}, on_late: drop}
+  payments: {topic: payments, format: json, time: {from: t, disorder: 65m, idle: never}, on_late: drop}
+operators:
+  paired: {from: events, key: g % 2, join: {with: payments, key: g % 2, between: [-2h, 8h]}}
+  tags: {from: events, key: key, aggregate: {all: count_distinct(tag), some: 'count_distinct(v > 4 ? tag : nil)'}$TTL}
+sinks:
+  to_paired: {from: paired, topic: $JOB-results, headers: {branch: '"paired"'}}
+  to_tags: {from: tags, topic: $JOB-results, headers: {branch: '"tags"'}}
+`
+
+// TestSecondStateForms starts a job with the current binary, so that its state has form 2. Release
+// 049076b must refuse that state. The current binary continues after a crash, and as another job from
+// a savepoint, with a TTL that returns the aggregate to form 1. Both must agree with the release.
+func TestSecondStateForms(t *testing.T) {
+	t.Parallel()
+	released, current := laterReleases[0].trees(t)
+	kafka, store := kafkatest.Fake(t, kfake.NumBrokers(1)).Endpoint, t.TempDir()
+	formsJob := func(ttl string) *job {
+		j := jobOf(t, kafka, formsPipeline, map[string]string{"STORE": store, "TTL": ttl}, "results")
+		j.inputs = []string{"events", "payments"}
+		return j
+	}
+	input, j, fork, whole := newVerbInput(kafka), formsJob(""), formsJob(", ttl: 1000h"), formsJob("")
+	input.produce()
+	p := j.start(current, j.listen, nil)
+	j.awaitInput(p)
+	current.run(t, "stop", j.file, "--savepoint", "second")
+	_ = p.Ended(<-p.Exited()) // weir stop has reported how the job ended
+	saved := j.read("results")
+	j.expectOnlyCurrentReads(released, current)
+
+	input.produce()
+	p = j.start(current, j.listen, nil, "--parallelism=1")
+	j.awaitInput(p)
+	must(t, p.Kill())
+	input.produce()
+	input.end()
+	for job, p := range map[*job]*process{
+		j:     j.start(current, j.listen, nil),
+		whole: whole.start(released, whole.listen, nil),
+		fork:  fork.start(current, fork.listen, nil, "--state-backend=memory", "--parallelism=3", "--from-savepoint", j.name+"/second"),
+	} {
+		job.awaitInput(p)
+	}
+	kafka.Until("the results of the release", func(context.Context) error {
+		records := whole.read("results")
+		if len(records) <= 2*len(saved) {
+			return errors.New("the release has too few results")
+		}
+		want := resultsOf(records)
+		return errors.Join(
+			want.compare("from the checkpoints", resultsOf(j.read("results"))),
+			want.compare("from the savepoint", resultsOf(slices.Concat(saved, fork.read("results")))),
+		)
+	})
+}
+
+// expectOnlyCurrentReads checks the commands that read the checkpoint and the savepoint of formsPipeline.
+func (j *job) expectOnlyCurrentReads(released, current *tree) {
+	dump, plan := []string{"state", "dump", j.file, "--savepoint", "second"}, []string{"plan", j.file, "--against", "checkpoint"}
+	for _, args := range [][]string{dump, plan, {"run", j.file}} {
+		out, err := output("", released.weir, args...)
+		if !errors.As(err, new(*exec.ExitError)) || !strings.Contains(string(out)+err.Error(), "state_form") {
+			j.t.Errorf("the release does not refuse the state in %v: %v\n%s", args, err, out)
+		}
+	}
+	current.run(j.t, plan...)
+	if shown := string(current.run(j.t, dump...)); !strings.Contains(shown, `"left":`) || !strings.Contains(shown, `"some":`) {
+		j.t.Errorf("the dump lacks waiting records or rows:\n%s", shown)
+	}
+}

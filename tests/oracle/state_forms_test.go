@@ -1,0 +1,183 @@
+package oracle
+
+import (
+	"bytes"
+	"errors"
+	"fmt"
+	"math/rand/v2"
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/weirstream/weir/internal/tool/offline"
+	"github.com/weirstream/weir/topology"
+	"github.com/weirstream/weir/topology/verb"
+)
+
+// formsPipeline returns a pipeline with the operator o. extra is a further column of the stream rows.
+func formsPipeline(extra, operator string) string {
+	return `
+x-source: &source {format: json, time: {from: t, disorder: 15ms, idle: never}, on_late: drop, on_error: dead_letter, dead_letter: dead}
+sources:
+  a: {<<: *source, topic: a}
+  b: {<<: *source, topic: b}
+operators:
+  rows: {from: a, map: {` + extra + `id: id, on: on, v: v}}
+  o: {from: rows, key: on, ` + operator + `}
+sinks:
+  out: {from: o, topic: out}
+  copy: {from: b, topic: copy}
+`
+}
+
+func formsEvents(random *rand.Rand) []event {
+	s := stream{source: "a", partitions: 1, count: 150, start: -100, step: 4, disorder: 15, keys: 3}
+	s.fields = func(random *rand.Rand, value map[string]any) {
+		value["on"], value["v"] = fmt.Sprint("k", random.IntN(2)), random.IntN(20)
+	}
+	const pairs = 90
+	var left, events []event
+	for len(left) < pairs { // the length is random
+		left = generate(random, s)
+	}
+	for _, e := range left[:pairs] {
+		twin := e
+		twin.source = "b"
+		events = append(events, e, twin)
+	}
+	return events
+}
+
+// expectEqualForms runs each version of a pipeline on a part of the events, once in each form, and
+// compares the results. Each version crashes once. secondFor is the number of versions that keep form 2.
+func expectEqualForms(t *testing.T, events []event, secondFor int, versions ...string) {
+	t.Helper()
+	var jobs [2]*offline.Job
+	for form := range jobs {
+		o := offline.Options{Graph: compile(t, versions[0]), Start: wallClock, Groups: 2, DropState: true, FirstForms: form == 0}
+		job, err := offline.Start(o)
+		must(t, err)
+		must(t, job.Commit(t.Context()))
+		for i, version := range versions {
+			o.Graph, o.Groups, o.FirstForms = compile(t, version), 2+i, form != 0 // the stored form decides
+			must(t, job.Restart(o))
+			if got := job.Plan().SecondForms(); (len(got) > 0) != (form == 1 && i < secondFor) {
+				t.Fatalf("version %d of a job that began in form %d has form 2 in %v", i, form+1, got)
+			}
+			for j, e := range events[len(events)*i/len(versions) : len(events)*(i+1)/len(versions)] {
+				if send(t, job, e); j == 29 {
+					must(t, job.Restart(o))
+				}
+				if j%10 == 9 {
+					must(t, job.Commit(t.Context()))
+				}
+			}
+			must(t, job.Commit(t.Context()))
+		}
+		jobs[form] = job
+	}
+	if first, second := shownEntries(t, jobs[0]), shownEntries(t, jobs[1]); len(first) == 0 || !slices.Equal(first, second) {
+		t.Errorf("the state is shown as\n%v in form 1, and as\n%v in form 2", first, second)
+	}
+	for _, job := range jobs {
+		job.End()
+		must(t, job.Commit(t.Context()))
+	}
+	expect(t, "results", wholeRecords(jobs[1], "out", true), wholeRecords(jobs[0], "out", true))
+	expect(t, "dead letters", output(t, jobs[1], "dead"), output(t, jobs[0], "dead"))
+}
+
+// shownEntries returns the rows or the waiting records that "weir state" shows for the operator o.
+func shownEntries(t *testing.T, job *offline.Job) (shown []string) {
+	state, err := job.Options().Graph.StoredState(job.Plan().Blueprint().Operator("o"))
+	must(t, err)
+	table := state.Tables()[0]
+	for _, e := range job.State()["o"] {
+		if e.Table == table.Name {
+			r, err := table.Render(e, nil)
+			must(t, err)
+			if r.JSON != nil {
+				shown = append(shown, strings.Split(strings.Trim(string(r.JSON), "[{}]"), "}},{")...)
+			}
+		}
+	}
+	slices.Sort(shown)
+	return shown
+}
+
+func TestIntervalJoinFormsAgree(t *testing.T) {
+	forSeeds(t, 6, func(t *testing.T, random *rand.Rand) {
+		kind := []string{"inner", "inner", "left", "full"}[random.IntN(4)]
+		var versions []string
+		for _, extra := range []string{"", "added: t, "} {
+			order := ""
+			if kind == "inner" && random.IntN(2) == 0 {
+				order = "order: arrival, "
+			}
+			versions = append(versions, formsPipeline(extra, fmt.Sprintf(
+				"%sjoin: {with: b, key: on, type: %s, between: [%dms, %dms], max_per_key: 25, select: {l: left.id, r: right.id}}",
+				order, kind, 20-random.IntN(150), 20+random.IntN(100))))
+		}
+		t.Log(versions)
+		expectEqualForms(t, formsEvents(random), 2, versions...)
+	})
+}
+
+func TestDistinctFormsAgree(t *testing.T) {
+	const all, low, high = "all: count_distinct(v)", "low: 'count_distinct(v < 9 ? v : nil)'", "high: 'count_distinct(v > 5 ? v : nil)'"
+	version := func(options string, fields ...string) string {
+		return formsPipeline("", options+"aggregate: {"+strings.Join(fields, ", ")+"}")
+	}
+	var many []string
+	for i := range 9 {
+		many = append(many, fmt.Sprintf("m%d: count_distinct(v + %[1]d)", i))
+	}
+	first, events := version("", all, low, high), formsEvents(rand.New(rand.NewPCG(1, 2)))
+	for name, c := range map[string]struct {
+		edited    string
+		secondFor int
+	}{
+		"reordered":      {version("", high, "n: count()", all, low), 3},
+		"dropped":        {version("", low, high), 3},
+		"a second byte":  {version("", append(many, low, all)...), 3},
+		"other argument": {version("", all, "low: count_distinct(v + 3)", high), 3},
+		"other function": {version("", "all: max(v)", low, high), 3},
+		"formula":        {version("", high, "twice: 2 * count_distinct(v)"), 3},
+		"one left":       {version("", low), 1},
+		"none left":      {version("", "n: count()"), 1},
+		"TTL":            {version("ttl: 1h, ", all, low, high), 1},
+	} {
+		t.Run(name, func(t *testing.T) { expectEqualForms(t, events, c.secondFor, first, c.edited, first) })
+	}
+}
+
+func TestSecondFormsStoreLess(t *testing.T) {
+	for operator, wanted := range map[string]func(verb.Entry) bool{
+		"join: {with: b, key: on, between: [-1h, 1h], select: {l: left.id}}":        func(e verb.Entry) bool { return e.Table == "queue" },
+		"aggregate: {a: count_distinct(id), b: 'count_distinct(v > 0 ? id : nil)'}": func(verb.Entry) bool { return true },
+	} {
+		var sizes [2]int
+		for form := range sizes {
+			job, err := offline.Start(offline.Options{Graph: compile(t, formsPipeline("", operator)), Start: wallClock, FirstForms: form == 0})
+			must(t, err)
+			send(t, job, formsEvents(rand.New(rand.NewPCG(1, 2)))...)
+			must(t, job.Commit(t.Context()))
+			for _, e := range job.State()["o"] {
+				if wanted(e) {
+					sizes[form] += len(e.Key) + len(e.Value)
+				}
+			}
+		}
+		if 3*sizes[1] >= 2*sizes[0] {
+			t.Errorf("%s: the forms have %v bytes", operator, sizes)
+		}
+	}
+}
+
+func TestAnUnknownStateFormIsRefused(t *testing.T) {
+	text := []byte(start(t, joinPipeline("with: b, key: on, between: [0s, 1s]"), 1, nil).Plan().Blueprint().Text())
+	_, err := topology.ParseBlueprint(bytes.Replace(text, []byte(`"state_form":2`), []byte(`"state_form":3`), 1))
+	if !errors.Is(err, topology.ErrVersion) {
+		t.Errorf("the error is %v", err)
+	}
+}
