@@ -124,28 +124,28 @@ func TestIntervalJoinFormsAgree(t *testing.T) {
 }
 
 func TestDistinctFormsAgree(t *testing.T) {
-	const all, low, high = "all: count_distinct(v)", "low: 'count_distinct(v < 9 ? v : nil)'", "high: 'count_distinct(v > 5 ? v : nil)'"
+	const all, half, third = "all: count_distinct(v)", "half: 'count_distinct(t % 2 == 0 ? v : nil)'", "third: 'count_distinct(t % 3 == 0 ? v : nil)'"
 	version := func(options string, fields ...string) string {
-		return formsPipeline("", options+"aggregate: {"+strings.Join(fields, ", ")+"}")
+		return formsPipeline("t: t, ", options+"aggregate: {"+strings.Join(fields, ", ")+"}")
 	}
 	var many []string
 	for i := range 9 {
 		many = append(many, fmt.Sprintf("m%d: count_distinct(v + %[1]d)", i))
 	}
-	first, events := version("", all, low, high), formsEvents(rand.New(rand.NewPCG(1, 2)))
+	first, events := version("", all, half, third), formsEvents(rand.New(rand.NewPCG(1, 2)))
 	for name, c := range map[string]struct {
 		edited    string
 		secondFor int
 	}{
-		"reordered":      {version("", high, "n: count()", all, low), 3},
-		"dropped":        {version("", low, high), 3},
-		"a second byte":  {version("", append(many, low, all)...), 3},
-		"other argument": {version("", all, "low: count_distinct(v + 3)", high), 3},
-		"other function": {version("", "all: max(v)", low, high), 3},
-		"formula":        {version("", high, "twice: 2 * count_distinct(v)"), 3},
-		"one left":       {version("", low), 1},
+		"reordered":      {version("", third, "n: count()", all, half), 3},
+		"dropped":        {version("", half, third), 3},
+		"a second byte":  {version("", append(many, half, all)...), 3},
+		"other argument": {version("", all, "half: count_distinct(v + 3)", third), 3},
+		"other function": {version("", "all: max(v)", half, third), 3},
+		"formula":        {version("", third, "twice: 2 * count_distinct(v)"), 3},
+		"one left":       {version("", half), 1},
 		"none left":      {version("", "n: count()"), 1},
-		"TTL":            {version("ttl: 1h, ", all, low, high), 1},
+		"TTL":            {version("ttl: 1h, ", all, half, third), 1},
 	} {
 		t.Run(name, func(t *testing.T) { expectEqualForms(t, events, c.secondFor, first, c.edited, first) })
 	}
