@@ -164,7 +164,7 @@ func (h *fixed) setWindowTimer(c *keyed.Call, window int64) error {
 
 // mergeSealed emits a window that overlaps others. The state moves on even if the row cannot be made.
 func (h *fixed) mergeSealed(c *keyed.Call, window int64) error {
-	p, tree, more := &h.pane, h.sealed.SelectKey(c.Group, c.Key, nil), false
+	p, tree, more, dropped := &h.pane, h.sealed.SelectKey(c.Group, c.Key, nil), false, false
 	p.Group, p.Key = c.Group, c.Key
 	err := tree.Scan(nil, func(e btree.Entry) (bool, error) {
 		if !p.readSealedKey(e.Key) {
@@ -174,9 +174,10 @@ func (h *fixed) mergeSealed(c *keyed.Call, window int64) error {
 			more = true
 			return true, err
 		}
+		dropped = true
 		return true, h.contents.Drop(p, e.Value)
 	})
-	if err == nil {
+	if err == nil && dropped {
 		h.buf = record.AppendTime(h.buf[:0], window+1)
 		err = tree.DeleteRange(nil, h.buf)
 	}
