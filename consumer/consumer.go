@@ -60,6 +60,7 @@ type partition struct {
 	source string
 	lane   *Lane
 	start  record.Position
+	bound  bound
 	// progress and flow are shared between the holder and the subtask.
 	progress progress
 	flow     flow
@@ -234,6 +235,7 @@ func (c *Consumer) add(source int32, start record.Position) *partition {
 		at: at, topic: start.Topic, source: start.Source, start: start, next: start.Offset, epoch: start.LeaderEpoch, proved: unproved,
 		lane: c.lanes[c.opts.Owner(source, start.Partition)], maxBytes: c.opts.FetchBytes,
 	}
+	p.bound = c.boundOf(at)
 	p.stats.fetched.Store(start.Offset)
 	p.stats.polled.Store(start.Offset)
 	c.mu.Lock()

@@ -72,7 +72,7 @@ func (p *partition) resume(d *wire.Decompressor) error {
 // split takes the record batches out of all. They can grow a hundredfold when they are decompressed: what the lane has no room for is the rest, and waits as it came.
 func (p *partition) split(all []byte, d *wire.Decompressor) (f *fetched, err error) {
 	p.rest, f = nil, &fetched{partition: p, from: p.next, fromEpoch: p.epoch}
-	for data := all; len(data) > 0; {
+	for data := all; len(data) > 0 && !p.bound.excludes(p.next); {
 		b, before := new(wire.Batch), data
 		if *b, data, err = wire.Next(data); err != nil {
 			break
@@ -87,7 +87,7 @@ func (p *partition) split(all []byte, d *wire.Decompressor) (f *fetched, err err
 				break
 			}
 		}
-		p.next, p.epoch = max(p.next, b.LastOffset+1), b.LeaderEpoch
+		p.next, p.epoch = max(p.next, p.bound.limit(b.LastOffset+1)), b.LeaderEpoch
 	}
 	if errors.Is(err, wire.ErrCut) {
 		err = nil // the rest comes with the next fetch
@@ -153,11 +153,12 @@ func (f *fetched) readSome(out *record.Batch) (err error) {
 	out.Bytes += bytes + record.Overhead(len(out.Records)-had, rs.Headers-headers)
 	out.LeaderEpoch, f.fromEpoch = b.LeaderEpoch, b.LeaderEpoch
 	f.dropRead(out, had)
+	out.Records = f.partition.bound.trim(out.Records)
 	if n := len(out.Records); n > had {
 		f.from = out.Records[n-1].Offset + 1
 	}
 	if rs.Left() == 0 {
-		f.from = max(f.from, b.LastOffset+1)
+		f.from = max(f.from, f.partition.bound.limit(b.LastOffset+1))
 		f.batches[0] = encoded{} // its headers may go
 		f.batches = f.batches[1:]
 	}

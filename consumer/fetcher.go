@@ -135,6 +135,9 @@ func (f *fetcher) wanted() (parts []*partition, paused bool) {
 	held := f.holding()
 	slices.SortStableFunc(held, func(a, b *partition) int { return a.served.Compare(b.served) })
 	for _, p := range held {
+		if p.bound.excludes(p.next) && p.flow.rewind.Load() == nil {
+			continue
+		}
 		if p.lane.Full() || p.rest != nil || p.flow.stopped() {
 			paused = true
 			continue

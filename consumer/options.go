@@ -19,6 +19,9 @@ type Source struct {
 	// Discovered is true if a pattern selected the topic. Its deletion then ends Run with an error
 	// that permits another attempt, which no longer has the topic.
 	Discovered bool
+	// Ends, unless it is nil, has the offset before which each partition ends. A partition beyond
+	// the list is not read.
+	Ends []int64
 }
 
 // Options are what a consumer is built from.

@@ -53,6 +53,9 @@ func (l *Lane) CaughtUp(at record.SourcePartition) time.Time {
 	if p == nil {
 		return time.Time{}
 	}
+	if p.bound.set {
+		return l.caughtUpWithBound(p)
+	}
 	if !p.progress.watched.Load() {
 		p.progress.watched.Store(true)
 	}
@@ -68,9 +71,13 @@ func (l *Lane) CaughtUp(at record.SourcePartition) time.Time {
 }
 
 // End returns the last stable offset of a partition. It is known before the first record is polled.
+// With Source.Ends it returns that end instead.
 // End belongs to the goroutine of the lane's subtask.
 func (l *Lane) End(at record.SourcePartition) (offset int64, known bool) {
 	p := l.partition(at)
+	if p != nil && p.bound.set {
+		return p.bound.end, true
+	}
 	if p == nil || !p.progress.endKnown.Load() {
 		return 0, false
 	}

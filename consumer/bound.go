@@ -1,0 +1,64 @@
+package consumer
+
+import (
+	"slices"
+	"time"
+
+	"github.com/weirstream/weir/record"
+)
+
+// bound is where the reading of a partition ends. The zero value is no end.
+type bound struct {
+	set bool
+	end int64
+}
+
+func (c *Consumer) boundOf(at record.SourcePartition) bound {
+	if int(at.Source) >= len(c.opts.Sources) {
+		return bound{}
+	}
+	ends := c.opts.Sources[at.Source].Ends
+	if int(at.Partition) >= len(ends) {
+		return bound{set: ends != nil}
+	}
+	return bound{set: true, end: ends[at.Partition]}
+}
+
+// excludes reports whether an offset is at or after the end.
+func (b bound) excludes(offset int64) bool { return b.set && offset >= b.end }
+
+// limit returns offset, or the end if that is lower.
+func (b bound) limit(offset int64) int64 {
+	if b.excludes(offset) {
+		return b.end
+	}
+	return offset
+}
+
+// trim removes the records at and after the end, which may lie within a record batch.
+func (b bound) trim(records []record.Record) []record.Record {
+	n := len(records)
+	for n > 0 && b.excludes(records[n-1].Offset) {
+		n--
+	}
+	clear(records[n:])
+	return records[:n]
+}
+
+// exhausted reports whether the subtask has polled all records before the end of the partition.
+func (p *partition) exhausted() bool { return p.bound.excludes(p.stats.polled.Load()) }
+
+// caughtUpWithBound is CaughtUp for a partition with an end. No fetch is needed to prove that end.
+func (l *Lane) caughtUpWithBound(p *partition) time.Time {
+	if p.exhausted() && !l.damaged {
+		return time.Now()
+	}
+	return time.Time{}
+}
+
+// Exhausted reports whether all records before Source.Ends are polled. Any goroutine may call it.
+func (c *Consumer) Exhausted() bool {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	return !slices.ContainsFunc(c.mu.parts, func(p *partition) bool { return !p.exhausted() })
+}
