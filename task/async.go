@@ -58,6 +58,7 @@ func poll(s *Subtask, c *chain) (worked bool, err error) {
 		return err
 	})
 	if err == nil && worked {
+		st.settled = false
 		s.activity.read(s.seen) // the results and the changed state need a checkpoint
 		err = s.emit(i, &st.owed)
 		st.owed.Reset()

@@ -19,6 +19,9 @@ type checkpoint struct {
 	durable chan struct{}
 	// idle is true if the subtask has read no record between the previous barrier and this one.
 	idle bool
+	// settled and results are those of Report.
+	settled bool
+	results int64
 	// left is the number of chains that the barrier has yet to pass.
 	left int
 	// froze is how long the stream stood still for freezing.
@@ -78,6 +81,7 @@ func (s *Subtask) proceed(c *chain) error {
 			return nil
 		}
 	}
+	cp.settled = cp.settled && c.settled(s.steps)
 	b := cp.barrier
 	c.phase, c.passing, c.passed, c.ended = processing, nil, b.Checkpoint, b.Final
 	for _, ch := range c.out {
@@ -124,7 +128,7 @@ func (s *Subtask) checkpointOf(b record.Barrier) *checkpoint {
 			return cp
 		}
 	}
-	cp := &checkpoint{id: b.Checkpoint, barrier: b, left: len(s.chains)}
+	cp := &checkpoint{id: b.Checkpoint, barrier: b, left: len(s.chains), settled: s.opts.Finite}
 	for at, p := range s.positions {
 		if p.Clock = (record.Clock{}); s.stats.clock != nil {
 			p.Clock = s.stats.clock.Stored(at)
@@ -177,6 +181,9 @@ func (s *Subtask) passSink(c *chain, b record.Barrier) {
 		if other.phase == awaitingSink {
 			other.phase = processing
 		}
+	}
+	if s.opts.Finite {
+		s.checkpointOf(b).results = s.stats.RecordsOut.Load()
 	}
 	s.opts.Sink.Barrier(b.Checkpoint, b.Next)
 }

@@ -16,6 +16,7 @@ func (s *Subtask) process(i int, b *record.Batch) error {
 		return nil
 	}
 	s.stats.Steps[i].RecordsIn.Add(int64(len(b.Records)))
+	s.steps[i].settled = false
 	if s.steps[i].parted != nil {
 		return s.processParts(i, b)
 	}

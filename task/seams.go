@@ -149,6 +149,11 @@ type Report struct {
 	// Awoke makes it no acknowledgement but the notice that an idle subtask reads records again,
 	// after the barrier of Checkpoint.
 	Awoke bool `json:",omitempty"`
+	// Settled is true if the checkpoint holds no unfinished work of the subtask: without further
+	// input, only the wall clock can cause a result. See Options.Finite.
+	Settled bool `json:",omitempty"`
+	// Results counts the records that the subtask has written in this attempt, up to the barrier.
+	Results int64 `json:",omitempty"`
 }
 
 // Acknowledges says whether it is the acknowledgement of a checkpoint.
@@ -227,6 +232,9 @@ type Options struct {
 	// Bounded declares that no record will be added to the input. The watermark of a partition then
 	// becomes infinite at its end, which closes all windows.
 	Bounded bool
+	// Finite is Bounded for a job whose results are committed. The subtask then sets Report.Settled
+	// and Report.Results.
+	Finite bool
 	// Now is the wall clock; time.Now if it is nil.
 	Now func() time.Time
 	// Stopwatch measures how long a partition has been quiet and how long its records have been in

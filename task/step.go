@@ -13,6 +13,9 @@ import (
 
 // step is the runtime of one operator.
 type step struct {
+	// settled is true if a timed operator has fired all that is due at the last watermark, and has
+	// had no record or reply since.
+	settled  bool
 	name     string
 	operator topology.Operator
 	// probe is told the index of the step at each call.

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"slices"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/weirstream/weir/record"
@@ -55,6 +56,8 @@ type commands struct {
 	triggers []record.Barrier
 	// overdue is the newest barrier that is to go on unaligned.
 	overdue record.CheckpointID
+	// sealed is set by Seal. The mutex does not guard it.
+	sealed atomic.Bool
 }
 
 // expire ends the alignment timeout of the barriers up to n.

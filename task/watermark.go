@@ -74,7 +74,7 @@ func buildWatermarks(s *Subtask) (*watermarks, error) {
 			Plan: p, Subtask: s.opts.Index, Stored: s.opts.JobPositions, Start: s.positions, Input: s.gate.clocked(input), Now: s.opts.Now,
 			Stopwatch: s.opts.Stopwatch, StartingWatermarks: s.opts.StartingWatermarks, Budget: cmp.Or(s.opts.ReadAhead, DefaultReadAhead),
 		})
-		if s.opts.Bounded {
+		if s.opts.Bounded || s.opts.Finite {
 			w.clock.Bound()
 		}
 	}
@@ -219,6 +219,9 @@ func (w *watermarks) advanceNode(s *Subtask, n *watermarkNode) (worked bool, err
 // fire lets a timed operator emit one part of what is due, and passes that on.
 func fire(s *Subtask, i int, w record.Watermark) (p verb.Progress, err error) {
 	st := &s.steps[i]
+	if st.settled && s.commands.sealed.Load() {
+		return verb.Progress{Watermark: record.NoWatermark()}, nil
+	}
 	err = st.call(func(topology.Operator) (err error) {
 		p, err = st.timed.Advance(w, &st.owed)
 		return err
@@ -227,6 +230,7 @@ func fire(s *Subtask, i int, w record.Watermark) (p verb.Progress, err error) {
 		return p, err
 	}
 	s.stats.Steps[i].Buffered.Store(p.Buffered)
+	st.settled = w.Time > record.MaxTime && !w.Loading && !p.More
 	if p.Fired > 0 || len(st.owed.Records) > 0 {
 		s.activity.read(s.seen) // the results and the changed state need a checkpoint
 		err = s.emit(i, &st.owed)
