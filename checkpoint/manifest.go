@@ -24,6 +24,9 @@ const ClockedManifestVersion = 5
 // CursorManifestVersion adds the cursors of sinks that deliver.
 const CursorManifestVersion = 6
 
+// SourcesManifestVersion adds the bound of a bounded run.
+const SourcesManifestVersion = 7
+
 // plainInFlight is the only format of in-flight files that ManifestVersion may name.
 const plainInFlight = 1
 
@@ -66,10 +69,15 @@ type Manifest struct {
 	// Cursors are the next offsets to deliver from the topics of sinks, since version 6. Source is the
 	// name of the sink.
 	Cursors []record.Position `json:"cursors,omitempty"`
+	// Bound is nil unless a bounded run took the checkpoint, since version 7.
+	Bound *Bound `json:"bound,omitempty"`
 }
 
 // version is the oldest that knows what m has.
 func (m *Manifest) version() int {
+	if m.Bound != nil {
+		return SourcesManifestVersion
+	}
 	if len(m.Cursors) > 0 {
 		return CursorManifestVersion
 	}
@@ -138,7 +146,7 @@ func Decode(content []byte) (*Manifest, error) {
 	if err := json.Unmarshal(content, &version); err != nil {
 		return nil, err
 	}
-	if version.Version < plainVersion || version.Version > CursorManifestVersion {
+	if version.Version < plainVersion || version.Version > SourcesManifestVersion {
 		return nil, fmt.Errorf("version %d: %w", version.Version, ErrVersion)
 	}
 	var e envelope
@@ -192,6 +200,7 @@ func (m *Manifest) Validate() error {
 	f.add(m.Groups < 1 || m.Groups > 1<<16, "%d key groups: must be between 1 and 65536", m.Groups)
 	checkPositions(&f, m.Positions)
 	checkPositions(&f, m.Cursors)
+	m.Bound.check(&f)
 	m.checkStates(&f)
 	checkInFlight(&f, m.InFlight)
 	return errors.Join(f...)
