@@ -60,6 +60,8 @@ type Status struct {
 	// AttemptReason tells why the attempt was started, such as a rebalance or a failure. It is absent
 	// for the first attempt, and if the coordinator's version does not report it.
 	AttemptReason string `json:"attempt_reason,omitempty"`
+	// Bounded is the progress of a job that runs with --until. It is absent between attempts.
+	Bounded *Bounded `json:"bounded,omitempty"`
 	// Started is when the process began to run the job, AttemptStarted when the attempt began.
 	Started        time.Time `json:"started"`
 	AttemptStarted time.Time `json:"attempt_started,omitzero"`

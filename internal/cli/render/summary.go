@@ -51,6 +51,9 @@ func heading(b *strings.Builder, sc Screen, s admin.Status) {
 	line("job", "%s, %s, instance %s, weir %s", s.Job, cmp.Or(s.Guarantee, "no guarantee given"), s.Instance, s.Version)
 	state := sc.Paint(stateColor(s.State), string(s.State))
 	line("state", "%s%s, up %s %s", state, attemptText(s), age(s, s.Started), because(s))
+	if s.Bounded != nil {
+		line("until", "%s: %s", s.Bounded.Until, s.Bounded)
+	}
 	if d := s.Diagnosis; d != nil && (d.Level != admin.Healthy || d.Advice != "") && s.State == admin.Running {
 		line("diagnosis", "%s %s", sc.Paint(Yellow, printable.Text(d.Text)), d.Advice)
 	}
