@@ -15,6 +15,7 @@ import (
 	"github.com/weirstream/weir/record"
 	"github.com/weirstream/weir/sidecar/control"
 	"github.com/weirstream/weir/sidecar/coordinator"
+	"github.com/weirstream/weir/sidecar/internal/bounded"
 	"github.com/weirstream/weir/sidecar/internal/deliver"
 	"github.com/weirstream/weir/sidecar/internal/failure"
 	"github.com/weirstream/weir/sidecar/internal/phasetrace"
@@ -42,6 +43,8 @@ type attempt struct {
 	began       time.Time
 	// took are the times that the steps up to the first record have taken.
 	took steps
+	// bound is nil in a job without --until.
+	bound *bounded.Tracker
 	// draining is true once drain was called.
 	draining atomic.Bool
 }
@@ -56,6 +59,7 @@ type steps struct {
 func (a *attempt) build() (err error) {
 	s := a.settings
 	a.cursors = deliver.NewCursors(a.Base.Cursors)
+	a.bound = bounded.NewTracker(a.Bound, a.Ends, a.StartPositions())
 	a.checkpoints = newCheckpoints(a)
 	a.spans = phasetrace.NewCheckpoints(s.Tracer, a.Number, observer{a.metrics, a.status})
 	a.coordinator, err = coordinator.New(coordinator.Options{
@@ -80,7 +84,7 @@ func (a *attempt) deploy(ctx context.Context) error {
 		Checkpoint: a.Base.Checkpoint, Manifest: a.Base.Manifest.Name, Positions: a.StartPositions(), States: a.Base.States, Members: a.team.Members,
 		Restoring: a.FromSavepoint, InFlight: a.Base.InFlight, Alignment: a.settings.Alignment(),
 		ReportIdle: a.settings.Checkpoint.IdleInterval > 0, Checks: !a.team.Basic,
-		CanonicalKeys: a.Plan.CanonicalKeys(), SecondForms: a.Plan.SecondForms(), Cursors: a.Base.Cursors,
+		CanonicalKeys: a.Plan.CanonicalKeys(), SecondForms: a.Plan.SecondForms(), Cursors: a.Base.Cursors, Ends: a.Ends,
 		Backfill:           a.Plan.Backfill,
 		StartingWatermarks: topology.StartingWatermarks(a.settings.Graph.Blueprint(), a.Transitions, a.Base.Positions),
 	}
@@ -111,6 +115,7 @@ func (a *attempt) report(ctx context.Context, r control.Report) error {
 		a.written.add(r.Identity, r.Written)
 	}
 	a.cursors.Update(r.Cursors)
+	a.bound.Report(&r)
 	return a.coordinator.Report(ctx, r.Report)
 }
 
@@ -160,6 +165,7 @@ func (a *attempt) work(ctx context.Context) error {
 		return nil
 	})
 	g.Go(func() error { return a.watchDrain(ctx) })
+	g.Go(func() error { return a.watchBound(ctx) })
 	g.Go(func() error {
 		if err := a.coordinator.Run(ctx); err != nil {
 			return err

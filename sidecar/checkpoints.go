@@ -55,6 +55,7 @@ func (c *checkpoints) Prepare(ctx context.Context, done coordinator.Complete) (m
 		Checkpoint: done.Checkpoint, Attempt: done.Attempt, Run: a.Run, Instance: a.settings.Instance, Parent: done.Checkpoint - 1, Created: time.Now().UTC(),
 		Transaction: done.Identity, Groups: a.Plan.Groups, Plan: blueprint.Text(), Outputs: a.Outputs, Savepoint: a.Base.Savepoint,
 		Positions: slices.Concat(done.Positions, c.unread), States: states, InFlight: done.InFlight, Cursors: a.cursors.List(),
+		Bound: a.Bound,
 	}
 	what := fmt.Sprintf("the manifest of checkpoint %d", done.Checkpoint)
 	err = a.writes.Write(ctx, what, func(ctx context.Context) (err error) {
@@ -67,6 +68,7 @@ func (c *checkpoints) Prepare(ctx context.Context, done coordinator.Complete) (m
 // Committed implements coordinator.Checkpoints.
 func (c *checkpoints) Committed(n record.CheckpointID, manifest record.Blob) {
 	c.attempt.status.NoteCommit(checkpoint.Ref{Checkpoint: n, Location: manifest.Name})
+	c.attempt.bound.Committed(n)
 	select {
 	case <-c.latest: // superseded
 	default:

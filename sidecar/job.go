@@ -64,12 +64,17 @@ type services struct {
 	// kafka and catalog are set once connect has succeeded.
 	kafka   *kafka.Cluster
 	catalog *checkpoint.Catalog
+	// completion is nil in a job without --until.
+	completion *completion
 }
 
 // New returns an instance that Run runs.
 func New(s Settings) *Job {
 	if s.Timeouts.Missing == 0 {
 		s.Timeouts.Missing = consumer.MissingAfter
+	}
+	if s.Until != "" {
+		s.Checkpoint.IdleInterval, s.Savepoints.Every = 0, 0 // see bounded.CheckSavepoint
 	}
 	j := &Job{started: time.Now(), departure: newDeparture()}
 	j.services = services{
@@ -88,6 +93,9 @@ func (j *Job) connect(ctx context.Context) error {
 	j.status.SetState(admin.Starting, "opening the checkpoint store "+s.Checkpoint.Store.String())
 	var err error
 	if j.catalog, err = storeio.Open(ctx, s); err != nil {
+		return err
+	}
+	if err := j.checkBound(ctx); err != nil {
 		return err
 	}
 	j.status.SetState(admin.Starting, "connecting to Kafka at "+strings.Join(s.Kafka.Brokers, ", "))
@@ -133,7 +141,7 @@ func (j *Job) Metrics() *admin.Metrics { return j.metrics }
 
 // Run connects and runs attempts until a graceful shutdown has drained the job (nil), ctx ends, or
 // an error occurs that a restart cannot fix. A shutdown that does not complete in time ends with a
-// *StopError. Run is called once.
+// *StopError. Run also returns nil when a bounded run has Finished. Run is called once.
 func (j *Job) Run(ctx context.Context) error {
 	err := j.run(ctx)
 	if err != nil && ctx.Err() == nil && j.shutdown.Requested() && !failure.IsFinal(err) {
@@ -191,10 +199,10 @@ func (j *Job) run(ctx context.Context) (err error) {
 	stopTracing := j.settings.Tracer.Start()
 	defer stopTracing()
 	if err := j.connect(ctx); err != nil {
-		return err
+		return j.finish(err)
 	}
 	defer j.backups.Wait()
-	return j.runAttempts(ctx)
+	return j.finish(j.completion.await(ctx, j.runAttempts))
 }
 
 // runAttempts runs attempts, alone or as a member of a cluster.

@@ -28,3 +28,5 @@ func TestReadsOnKafka(t *testing.T) {
 		return func() {}
 	})
 }
+
+func TestUntilATimeOnKafka(t *testing.T) { acceptUntilTime(t, kafkatest.Start(t).Endpoint) }

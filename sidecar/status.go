@@ -100,7 +100,12 @@ func (a *attempt) Members() (members []admin.Member) {
 func (a *attempt) GroupWarning() string { return a.txns.GroupWarning() }
 
 // FillCheckpoints implements status.Coordinated.
-func (a *attempt) FillCheckpoints(s *admin.Status) { a.fillCheckpoints(s, a.coordinator.Status()) }
+func (a *attempt) FillCheckpoints(s *admin.Status) {
+	a.fillCheckpoints(s, a.coordinator.Status())
+	if a.bound != nil {
+		s.Bounded = new(a.bound.Progress().Bounded)
+	}
+}
 
 func guarantee(s *Settings) string {
 	if s.ExactlyOnce() {

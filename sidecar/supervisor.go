@@ -181,7 +181,9 @@ func (s *supervisor) once(ctx context.Context) (*attempt, error) {
 	go a.awaitStop(done)
 	s.membership.ShareStatus(done)
 	s.worked = a
-	err = a.work(ctx)
+	if err = a.work(ctx); err == nil && a.bound.Progress().Complete {
+		err = s.completion.store(ctx)
+	}
 	if errors.Is(context.Cause(ctx), errStopTimeout) {
 		s.left = a.leave(ctx)
 	}
@@ -191,7 +193,10 @@ func (s *supervisor) once(ctx context.Context) (*attempt, error) {
 // newAttempt recovers and deploys the workers. The caller closes the attempt, also after an error.
 func (s *supervisor) newAttempt(ctx context.Context) (*attempt, error) {
 	a := &attempt{services: s.services, membership: s.membership, began: time.Now(), written: written{by: map[record.Identity][]txsink.LastOffset{}}}
-	var err error
+	err := s.completion.check(ctx) // the previous coordinator may have finished the run
+	if err != nil {
+		return a, err
+	}
 	if a.Layout, err = s.resolver.LayOut(ctx); err != nil {
 		return a, err
 	}

@@ -19,6 +19,8 @@ type Message struct {
 	Trigger   *Trigger   `json:"trigger,omitempty"`
 	Committed *Committed `json:"committed,omitempty"`
 	End       *End       `json:"end,omitempty"`
+	// Flush occurs only in a bounded run, whose revision no older binary has.
+	Flush *Flush `json:"flush,omitempty"`
 	// The worker sends Ready, Report, Failed and Leave.
 	Ready  *Ready  `json:"ready,omitempty"`
 	Report *Report `json:"report,omitempty"`
@@ -74,6 +76,8 @@ type Deploy struct {
 	// ReportIdle asks the subtasks to report when they are idle. An instance that does not know this
 	// field never does, and the job then takes every checkpoint.
 	ReportIdle bool `json:"report_idle,omitempty"`
+	// Ends has the end offsets of a bounded run, by the names of the plan's sources.
+	Ends map[string][]int64 `json:"ends,omitempty"`
 	// Members are the instances that take part.
 	Members []Member `json:"members"`
 }
@@ -105,6 +109,13 @@ type Trigger struct {
 
 // Committed says that a checkpoint is committed and those before it are not needed for long.
 type Committed struct {
+	Attempt    record.Attempt      `json:"attempt"`
+	Checkpoint record.CheckpointID `json:"checkpoint"`
+}
+
+// Flush says that a bounded run has committed its last results in Checkpoint. The worker makes them
+// durable in the destinations, and then sets Report.Flushed.
+type Flush struct {
 	Attempt    record.Attempt      `json:"attempt"`
 	Checkpoint record.CheckpointID `json:"checkpoint"`
 }
@@ -154,6 +165,8 @@ type Report struct {
 	Written  []txsink.LastOffset
 	// Cursors are those of the sink partitions that belong to the subtask.
 	Cursors []record.Position `json:",omitempty"`
+	// Flushed is the checkpoint of the last Flush that the instance has carried out, or 0.
+	Flushed record.CheckpointID `json:",omitempty"`
 }
 
 // Failed says that the share of an attempt has ended.
@@ -203,6 +216,8 @@ func (m Message) about() (record.Attempt, bool) {
 		return m.Trigger.Barrier.Attempt, true
 	case m.Committed != nil:
 		return m.Committed.Attempt, true
+	case m.Flush != nil:
+		return m.Flush.Attempt, true
 	case m.End != nil:
 		return m.End.Attempt, m.End.Job == nil && !m.End.Leave
 	case m.Ready != nil:
@@ -238,7 +253,7 @@ func decode(text []byte) (Message, error) {
 
 func known(part string) bool {
 	switch part {
-	case "deploy", "begin", "resume", "trigger", "committed", "end", "ready", "report", "failed", "leave", "ended", "services", "view", "state":
+	case "deploy", "begin", "resume", "trigger", "committed", "end", "ready", "report", "failed", "leave", "ended", "services", "view", "state", "flush":
 		return true
 	}
 	return false

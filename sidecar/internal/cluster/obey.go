@@ -38,6 +38,8 @@ func (f *follower) handle(ctx context.Context, cancel context.CancelCauseFunc, c
 		t.with(func(s *worker.Deployment) { s.Trigger(m.Trigger.Barrier) })
 	case m.Committed != nil:
 		t.with(func(s *worker.Deployment) { s.Committed(m.Committed.Checkpoint) })
+	case m.Flush != nil:
+		t.with(func(s *worker.Deployment) { s.Flush(m.Flush.Checkpoint) })
 	case m.End != nil:
 		return f.ended(conn, t, m.End)
 	case m.View != nil:

@@ -207,6 +207,13 @@ func (m *remote) Run(ctx context.Context) error {
 	}
 }
 
+// Flush implements worker.Worker.
+func (m *remote) Flush(n record.CheckpointID) {
+	if s := m.present(); s != nil {
+		m.send(control.Message{Flush: &control.Flush{Attempt: s.attempt, Checkpoint: n}})
+	}
+}
+
 // Drained implements worker.Worker.
 func (m *remote) Drained() { m.present().drained = m.level >= peer.LevelHandover }
 

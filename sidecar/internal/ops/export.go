@@ -11,6 +11,7 @@ import (
 
 	"github.com/weirstream/weir/checkpoint"
 	"github.com/weirstream/weir/record"
+	"github.com/weirstream/weir/sidecar/internal/bounded"
 	"github.com/weirstream/weir/sidecar/internal/settings"
 	"github.com/weirstream/weir/sidecar/internal/statedir"
 	"github.com/weirstream/weir/sidecar/internal/stored"
@@ -80,6 +81,9 @@ func (e *export) cleanUp(ctx context.Context) (err error) {
 func (e *export) savepoint(ctx context.Context, name string, ref checkpoint.Ref) (*checkpoint.Saved, error) {
 	m, err := e.From.Read(ctx, ref.Location, "")
 	if err != nil {
+		return nil, err
+	}
+	if err := bounded.CheckSavepoint(m); err != nil {
 		return nil, err
 	}
 	if e.NoInFlight && len(m.InFlight) > 0 {

@@ -19,6 +19,9 @@ import (
 // chooseBase chooses between a rollback request, the savepoint that the settings name, and the last
 // committed checkpoint m, which is nil for a new job.
 func (a *attempt) chooseBase(ctx context.Context, m *checkpoint.Manifest, manifest record.Blob) error {
+	if err := a.keepBound(m); err != nil {
+		return err
+	}
 	switch requested, err := a.rollBack(ctx, m, manifest); {
 	case requested || err != nil:
 		return err
@@ -68,7 +71,7 @@ func (a *attempt) savepointOrCheckpoint(ctx context.Context, m *checkpoint.Manif
 func (a *attempt) replaceLostCheckpoint(ctx context.Context, last *txsink.Witness, err error) error {
 	r := a.Settings.Restore
 	var lost *failure.LostCheckpointError
-	if r.Savepoint == "" || !errors.As(err, &lost) {
+	if r.Savepoint == "" || a.Settings.Until != "" || !errors.As(err, &lost) { // the lost checkpoint may be a live job's
 		return err
 	}
 	saved, missing := stored.FindSavepoint(ctx, a.Catalog, r.Savepoint)

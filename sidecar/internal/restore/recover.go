@@ -7,6 +7,7 @@ import (
 
 	"github.com/weirstream/weir/checkpoint"
 	"github.com/weirstream/weir/record"
+	"github.com/weirstream/weir/sidecar/internal/bounded"
 	"github.com/weirstream/weir/sidecar/internal/duplicate"
 	"github.com/weirstream/weir/sidecar/internal/failure"
 	"github.com/weirstream/weir/sidecar/internal/settings"
@@ -74,6 +75,11 @@ func (a *attempt) sameKafka(ctx context.Context) error {
 	}
 	if err != nil {
 		return err
+	}
+	if m != nil {
+		if err := bounded.Check(a.Settings, m.Bound); err != nil { // before this run fences another
+			return err
+		}
 	}
 	if m != nil && !settings.AcceptsLoss(a.Settings, a.Settings.Ledger) {
 		lost, err := a.lostLedger(ctx, m)

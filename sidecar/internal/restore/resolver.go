@@ -76,6 +76,9 @@ type Point struct {
 	// GroupOffsets are the positions of the new sources that start at a consumer group's offsets, or
 	// at a relative time.
 	GroupOffsets []record.Position
+	// Bound is nil in a job without --until. Ends has its offsets for the sources of the plan.
+	Bound *checkpoint.Bound
+	Ends  map[string][]int64
 	// Transitions say which stored state each operator continues with.
 	Transitions []topology.Transition
 	// FromSavepoint is true if Base has the state of the savepoint that the settings name.
@@ -147,6 +150,9 @@ func (r *Resolver) Resolve(ctx context.Context, l Layout, txns *txsink.Transacti
 	}
 	if err == nil {
 		err = a.placeCursors(ctx)
+	}
+	if err == nil {
+		err = a.placeBound(ctx)
 	}
 	l.Plan = a.plan
 	a.point.Layout = l

@@ -41,6 +41,9 @@ func Digest(s *settings.Settings) (string, error) {
 		return "", &failure.PlanError{Cause: err}
 	}
 	sum := plans.Digest(p, g)
+	if s.Until != "" { // an instance without the same bound must not get subtasks
+		sum = digest.Of([]byte(sum + " until " + s.Until))
+	}
 	switch {
 	case !s.ExactlyOnce():
 		sum += "-at-least-once"

@@ -40,6 +40,9 @@ type Settings struct {
 	// Bounded declares that no record will be added to the input, so its end closes all windows. It
 	// is for trial runs of a single instance, whose checkpoints are thrown away.
 	Bounded bool
+	// Until makes the job a bounded run, which ends when its input is processed. It is "" or a
+	// result of sidecar.ParseUntil.
+	Until string
 
 	// Cluster makes this process one of several instances; nil is a job of one.
 	Cluster    *Clustering

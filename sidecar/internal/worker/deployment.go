@@ -21,7 +21,6 @@ import (
 	"github.com/weirstream/weir/sidecar/control"
 	"github.com/weirstream/weir/sidecar/internal/deliver"
 	"github.com/weirstream/weir/sidecar/internal/failure"
-	"github.com/weirstream/weir/sidecar/internal/inputs"
 	"github.com/weirstream/weir/sidecar/internal/load"
 	"github.com/weirstream/weir/sidecar/internal/plans"
 	"github.com/weirstream/weir/sidecar/internal/settings"
@@ -62,6 +61,7 @@ type Deployment struct {
 	// meter is nil until Run has started.
 	meter atomic.Pointer[load.Meter]
 	ends  logEnds
+	flush flushes
 }
 
 // Spec returns the message from which the deployment was restored.
@@ -181,7 +181,7 @@ func (dep *Deployment) buildConsumer(ctx context.Context) (err error) {
 	asking, cancel := context.WithTimeoutCause(ctx, set.Timeouts.Start, failure.ErrStartTimeout)
 	defer cancel()
 	dep.consumer, err = consumer.New(asking, dep.env.Kafka, consumer.Options{
-		Sources: inputs.ForConsumer(set, dep.plan.Sources, dep.deploy.Positions), Positions: dep.deploy.Positions,
+		Sources: dep.sources(), Positions: dep.deploy.Positions,
 		Subtasks: dep.plan.Subtasks, Wake: dep.wake, Owner: dep.owner,
 		Prefetch: set.Buffers.Prefetch, FetchBytes: set.Buffers.FetchBytes, MaxWait: set.Buffers.FetchWait, Linger: linger, Discovery: set.Discovery,
 		UnheardAfter: unreachableTimeout(set), MissingAfter: set.Timeouts.Missing, Logger: set.Logger,
@@ -237,6 +237,7 @@ func (dep *Deployment) addSubtask(ctx context.Context, i int) (err error) {
 		Report: dep.acknowledge, ReportIdle: dep.deploy.ReportIdle, Logger: dep.env.Settings.Logger, Tracer: dep.env.Settings.Tracer,
 		Alignment: dep.deploy.Alignment, Restored: dep.restored.Restored(i), Paused: len(dep.deploy.InFlight) > 0, Synchronous: dep.env.Settings.State.Synchronous,
 		StartingWatermarks: dep.deploy.StartingWatermarks, ReadAhead: dep.env.Settings.Buffers.ReadAhead, Bounded: dep.env.Settings.Bounded, NoRetries: dep.env.Settings.Bounded,
+		Finite: dep.env.Settings.Until != "",
 		Keep: func(ctx context.Context, n record.CheckpointID, overtaken []task.Overtaken) (record.InFlight, error) {
 			return dep.keepInFlight(ctx, i, n, overtaken)
 		},
@@ -254,7 +255,8 @@ func (dep *Deployment) acknowledge(ctx context.Context, r task.Report) error {
 	m.Phase(admin.PhaseFreeze, r.Freeze)
 	m.Phase(admin.PhasePersist, r.Persist)
 	m.Phase(admin.PhaseWrite, r.Write)
-	full := control.Report{Report: r, Cursors: dep.deliveries.Snapshot(ctx, r.Checkpoint, r.Subtask)}
+	flushed := record.CheckpointID(dep.flush.done.Load()) // before the cursors, which must not be older
+	full := control.Report{Report: r, Flushed: flushed, Cursors: dep.deliveries.Snapshot(ctx, r.Checkpoint, r.Subtask)}
 	if dep.env.Settings.ExactlyOnce() {
 		full.Identity = dep.identities.get(r.Checkpoint)
 		full.Written = dep.writer.LastOffsets(r.Subtask, full.Identity)
@@ -320,6 +322,7 @@ func (dep *Deployment) Run(ctx context.Context) error {
 	})
 	g.Go(func() error { return dep.runMeter(ctx) })
 	g.Go(func() error { return dep.watchLogEnds(ctx) })
+	g.Go(func() error { return dep.runBounded(ctx) })
 	g.Go(func() error {
 		dep.logNotices(ctx)
 		return nil

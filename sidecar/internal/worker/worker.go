@@ -23,6 +23,8 @@ type Worker interface {
 	Resume()
 	Trigger(b record.Barrier)
 	Committed(n record.CheckpointID)
+	// Flush is control.Flush. It does not block.
+	Flush(n record.CheckpointID)
 	// Run returns when ctx ends or a subtask fails. It is called after Deploy.
 	Run(ctx context.Context) error
 	// Drained reports that the final checkpoint is committed. It is called between Run and Close.

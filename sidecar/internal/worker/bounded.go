@@ -1,0 +1,62 @@
+package worker
+
+import (
+	"context"
+	"math"
+	"sync/atomic"
+	"time"
+
+	"github.com/weirstream/weir/consumer"
+	"github.com/weirstream/weir/internal/base/sleep"
+	"github.com/weirstream/weir/record"
+	"github.com/weirstream/weir/sidecar/control"
+	"github.com/weirstream/weir/sidecar/internal/inputs"
+	"github.com/weirstream/weir/task"
+)
+
+// boundPoll is the time between two checks for the end of the input, or for a call of Flush.
+const boundPoll = 50 * time.Millisecond
+
+// flushes has the checkpoints of the last Flush that was requested, and of the last one that is done.
+type flushes struct{ requested, done atomic.Int64 }
+
+// sources returns the sources of the consumer.
+func (dep *Deployment) sources() []consumer.Source {
+	list := inputs.ForConsumer(dep.env.Settings, dep.plan.Sources, dep.deploy.Positions)
+	for i := range list {
+		list[i].Ends = dep.deploy.Ends[list[i].Name]
+	}
+	return list
+}
+
+// Flush implements Worker.
+func (dep *Deployment) Flush(n record.CheckpointID) {
+	for _, i := range dep.local {
+		dep.subtasks[i].Seal()
+	}
+	dep.flush.requested.Store(int64(n))
+}
+
+// runBounded requests a checkpoint once this instance has read its input, and then carries out the
+// calls of Flush until ctx ends. It returns nil at once in a job without a bound.
+func (dep *Deployment) runBounded(ctx context.Context) (err error) {
+	for exhausted := false; dep.env.Settings.Until != "" && err == nil; {
+		switch n := dep.flush.requested.Load(); {
+		case !exhausted && dep.consumer.Exhausted():
+			exhausted = true
+			err = dep.report(ctx, control.Report{Report: CheckpointRequest(dep.deploy.Attempt)})
+		case n > dep.flush.done.Load():
+			if err = dep.deliveries.AwaitDurable(ctx, dep.env.Kafka); err == nil {
+				dep.flush.done.Store(n)
+			}
+		default:
+			err = sleep.For(ctx, boundPoll)
+		}
+	}
+	return err
+}
+
+// CheckpointRequest returns a report that asks for a checkpoint, whichever barriers are under way.
+func CheckpointRequest(n record.Attempt) task.Report {
+	return task.Report{Urgent: true, Attempt: n, Checkpoint: math.MaxInt64}
+}
