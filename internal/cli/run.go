@@ -33,6 +33,9 @@ func newRun() *cobra.Command {
 leaves no transaction open. After shutdown_timeout, or at a second signal, the process exits with status 4. Nothing is lost
 then: the next start resumes from the last committed checkpoint.
 
+With --until, the job processes its input up to a fixed end, closes its windows, waits for its destinations and exits with
+status 0. If it is stopped earlier, the status is 4 and the same command continues it.
+
 State and checkpoints are below /var/lib/weir by default. If you cannot write there, set state.dir and checkpoint.store.`,
 		Example: `  weir init pipeline.yaml
   weir run pipeline.yaml --brokers localhost:9092`,
@@ -41,7 +44,7 @@ State and checkpoints are below /var/lib/weir by default. If you cannot write th
 	fileFlag(cmd)
 	takeOver := cmd.Flags().Bool("take-over", false, "skip the check for another active instance of the job; that instance is fenced and exits")
 	acceptLoss := cmd.Flags().StringSlice("accept-loss", nil, "continue although the job reported data loss in these sources or topics")
-	state := stateFlags(cmd)
+	state, until := stateFlags(cmd), untilFlag(cmd)
 	config.AddFlags(cmd.Flags())
 	requireSecrets(cmd)
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
@@ -54,12 +57,12 @@ State and checkpoints are below /var/lib/weir by default. If you cannot write th
 			return err
 		}
 		settings.TakeOver, settings.AcceptLoss = *takeOver, *acceptLoss
-		if err := errors.Join(knownLosses(c, *acceptLoss), state(&settings)); err != nil {
+		if err := errors.Join(knownLosses(c, *acceptLoss), state(&settings), until(&settings)); err != nil {
 			return err
 		}
 		defer c.CloseSchemas()
 		if err := awaitSchemas(cmd.Context(), c, &settings); errors.Is(err, errStopped) {
-			return nil
+			return unfinished(&settings)
 		} else if err != nil {
 			return err
 		}
@@ -125,7 +128,10 @@ func runJob(ctx context.Context, c *config.Config, settings sidecar.Settings) er
 		return err
 	}
 	logger.Info("stopped; " + job.Ending())
-	return nil
+	if job.Finished() {
+		return nil
+	}
+	return unfinished(&settings)
 }
 
 // hurriedWait is how long the end may take after a second signal.

@@ -1,0 +1,32 @@
+package cli
+
+import (
+	"fmt"
+
+	"github.com/spf13/cobra"
+
+	"github.com/weirstream/weir/sidecar"
+)
+
+// untilFlag adds --until, and returns the function that puts it into the settings.
+func untilFlag(cmd *cobra.Command) func(*sidecar.Settings) error {
+	text := cmd.Flags().String("until", "", "exit once the input is processed up to this bound: end, or a time such as 2026-01-31T08:00:00Z")
+	return func(s *sidecar.Settings) (err error) {
+		if !cmd.Flags().Changed("until") {
+			return nil
+		}
+		if s.Until, err = sidecar.ParseUntil(*text); err != nil {
+			return usageError{fmt.Errorf("--until %w", err)}
+		}
+		return nil
+	}
+}
+
+// unfinished returns the result of a run that was stopped gracefully. A scheduler takes exit status
+// 0 to mean that a bounded run is complete, so such a run gets an error.
+func unfinished(s *sidecar.Settings) error {
+	if s.Until == "" {
+		return nil
+	}
+	return undrainedError{fmt.Errorf("this instance was stopped before the job reached --until %s; run the same command to continue", s.Until)}
+}
