@@ -40,6 +40,17 @@ func onBroker[T any](ctx context.Context, c *Cluster, id int32, request func(*sa
 // TopicSettings asks for the named settings of topics. The result holds what could be read, also beside an error; the right
 // needed is DescribeConfigs on each topic.
 func (c *Cluster) TopicSettings(ctx context.Context, topics []string, names ...string) (map[string]Settings, error) {
+	all := map[string]Settings{}
+	return all, c.each(topics, func(in *Cluster, bare []string) error {
+		found, err := in.topicSettings(ctx, bare, names)
+		for topic, s := range found {
+			all[in.qualify(topic)] = s
+		}
+		return err
+	})
+}
+
+func (c *Cluster) topicSettings(ctx context.Context, topics, names []string) (map[string]Settings, error) {
 	req := &sarama.DescribeConfigsRequest{Version: 2}
 	for _, t := range topics {
 		req.Resources = append(req.Resources, &sarama.ConfigResource{Type: sarama.TopicResource, Name: t, ConfigNames: names})
@@ -96,7 +107,8 @@ func (c *Cluster) TopicNames(ctx context.Context) (names []string, _ error) {
 			names = append(names, t.Name)
 		}
 	}
-	return names, nil
+	remote, err := c.remoteTopicNames(ctx)
+	return append(names, remote...), err
 }
 
 // NewTopic is a topic to create. Replicas -1 leaves the replication factor to the brokers.
@@ -193,6 +205,17 @@ const unknownRights = -1 << 31
 
 // Rights asks what this user may do to topics. Topics that it may not even see have no entry.
 func (c *Cluster) Rights(ctx context.Context, topics ...string) (map[string]Rights, error) {
+	all := map[string]Rights{}
+	return all, c.each(topics, func(in *Cluster, bare []string) error {
+		found, err := in.rights(ctx, bare)
+		for topic, r := range found {
+			all[in.qualify(topic)] = r
+		}
+		return err
+	})
+}
+
+func (c *Cluster) rights(ctx context.Context, topics []string) (map[string]Rights, error) {
 	if len(topics) == 0 {
 		return nil, nil
 	}

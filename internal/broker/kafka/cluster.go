@@ -40,7 +40,10 @@ type Topic struct {
 type Cluster struct {
 	opts  Options
 	conns connections
-	mu    struct {
+	// name is the key of a remote cluster in Options.Remotes, and empty for the job's own.
+	name    string
+	remotes map[string]*Cluster
+	mu      struct {
 		sync.Mutex
 		id         string
 		brokers    map[int32]string
@@ -57,14 +60,10 @@ const refreshGap = 50 * time.Millisecond
 // Open connects to the cluster and returns when one of the bootstrap brokers has told of the topics, or, as a
 // *ConnectError, why none did.
 func Open(ctx context.Context, o Options, topics ...string) (*Cluster, error) {
-	if err := o.Validate(); err != nil {
+	c, err := newCluster(o)
+	if err != nil {
 		return nil, err
 	}
-	c := &Cluster{opts: o}
-	if err := c.conns.init(o); err != nil {
-		return nil, err
-	}
-	c.mu.brokers, c.mu.topics = map[int32]string{}, map[string]*Topic{}
 	if err := c.Refresh(ctx, topics...); err != nil {
 		c.Close()
 		err = &ConnectError{err}
@@ -76,11 +75,32 @@ func Open(ctx context.Context, o Options, topics ...string) (*Cluster, error) {
 	return c, nil
 }
 
+// newCluster returns a cluster that connects at its first request.
+func newCluster(o Options) (*Cluster, error) {
+	if err := o.Validate(); err != nil {
+		return nil, err
+	}
+	c := &Cluster{opts: o}
+	if err := c.conns.init(o); err != nil {
+		return nil, err
+	}
+	c.mu.brokers, c.mu.topics = map[int32]string{}, map[string]*Topic{}
+	return c, c.addRemotes()
+}
+
 // Close closes all connections. Requests under way fail.
-func (c *Cluster) Close() { c.conns.close() }
+func (c *Cluster) Close() {
+	c.conns.close()
+	for _, r := range c.remotes {
+		r.Close()
+	}
+}
 
 // Topic returns the metadata of a topic, asking for it where it is not known yet.
 func (c *Cluster) Topic(ctx context.Context, name string) (*Topic, error) {
+	if r, bare := c.Route(name); r != c {
+		return r.remoteTopic(ctx, bare)
+	}
 	c.mu.Lock()
 	t := c.mu.topics[name]
 	c.mu.Unlock()
@@ -132,6 +152,10 @@ func (c *Cluster) KnownToAll(ctx context.Context, topic string) error {
 
 // Leader returns the address and epoch of the leader of a partition as last known; ErrNoLeader where there is none.
 func (c *Cluster) Leader(topic string, partition int32) (addr string, epoch int32, err error) {
+	if r, bare := c.Route(topic); r != c {
+		addr, epoch, err = r.Leader(bare, partition)
+		return addr, epoch, r.Attribute(err)
+	}
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	t := c.mu.topics[topic]
@@ -148,6 +172,9 @@ func (c *Cluster) Leader(topic string, partition int32) (addr string, epoch int3
 
 // InSyncReplica returns the address of a broker if the broker is an in-sync replica of a partition.
 func (c *Cluster) InSyncReplica(topic string, partition, broker int32) (addr string, ok bool) {
+	if r, bare := c.Route(topic); r != c {
+		return r.InSyncReplica(bare, partition, broker)
+	}
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	t := c.mu.topics[topic]
@@ -178,11 +205,11 @@ func (c *Cluster) Brokers() []string {
 // Refresh asks a broker for the metadata of every topic known so far and of those named. Calls at the same time share one
 // request, and a call right after another waits a little, so any error may call it.
 func (c *Cluster) Refresh(ctx context.Context, topics ...string) error {
-	return c.ask(ctx, refreshGap, topics)
+	return c.askEach(ctx, refreshGap, topics)
 }
 
 // Look is Refresh without the wait after another call, for those who ask once and not again and again.
-func (c *Cluster) Look(ctx context.Context, topics ...string) error { return c.ask(ctx, 0, topics) }
+func (c *Cluster) Look(ctx context.Context, topics ...string) error { return c.askEach(ctx, 0, topics) }
 
 func (c *Cluster) ask(ctx context.Context, gap time.Duration, topics []string) error {
 	for {

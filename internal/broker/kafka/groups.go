@@ -71,8 +71,13 @@ type Group struct {
 func stableOffsets() Need { return Need{APIOffsetFetch, 7, "2.5"} }
 
 // Group reads the members of a consumer group, and then its offsets in parts. It needs the Describe
-// ACL on the group.
+// ACL on the group. The group is in the cluster of parts, which must be a single one.
 func (c *Cluster) Group(ctx context.Context, name string, parts []TopicPartition) (g Group, err error) {
+	if len(parts) > 0 {
+		if r, _ := c.Route(parts[0].Topic); r != c {
+			return r.remoteGroup(ctx, name, c.partitionsIn(r, parts))
+		}
+	}
 	op := "read consumer group " + name
 	if lacking, err := c.Lacks(ctx, stableOffsets()); err != nil {
 		return g, err

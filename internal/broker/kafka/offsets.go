@@ -37,7 +37,7 @@ const (
 func (c *Cluster) ListOffsets(ctx context.Context, parts []TopicPartition, at int64, isolation sarama.IsolationLevel) (map[TopicPartition]int64, error) {
 	found := make(map[TopicPartition]int64, len(parts))
 	try := func() error {
-		err := c.listOnce(ctx, parts, at, isolation, found)
+		err := c.listEach(ctx, parts, at, isolation, found)
 		switch {
 		case len(found) == len(parts):
 			return nil

@@ -31,6 +31,8 @@ type Options struct {
 	ControlTimeout time.Duration
 	// RequestTimeout bounds a produce request on the broker, and fetches on top of their wait; 10 s where it is zero.
 	RequestTimeout time.Duration
+	// Remotes are the other clusters whose topics can be read as NAME:TOPIC; see Cluster.Route.
+	Remotes map[string]Remote
 }
 
 // TLS says how connections are secured. Its zero value is plaintext.
@@ -47,9 +49,12 @@ type TLS struct {
 
 // Watched returns t with a memory of its files, which its copies share. While a file is missing or
 // invalid, they use its last good content.
-func (t TLS) Watched() TLS {
+func (t TLS) Watched() TLS { return t.WatchedAs("kafka.tls") }
+
+// WatchedAs is Watched for files that messages attribute to the given section.
+func (t TLS) WatchedAs(section string) TLS {
 	if t.files == nil && (t.CA != "" || t.Cert != "") {
-		t.files = new(secret.NewClientTLS("kafka.tls", t.CA, t.Cert, t.Key))
+		t.files = new(secret.NewClientTLS(section, t.CA, t.Cert, t.Key))
 	}
 	return t
 }

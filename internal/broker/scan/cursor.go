@@ -32,13 +32,17 @@ const (
 type Cursor struct {
 	client *Client
 	topic  *Topic
+	// fetcher is connected to the cluster of the topic, which calls it bare.
+	fetcher *kgo.Client
+	bare    string
 	// left has the unread span of each partition.
 	left []Span
 }
 
 // Cursor returns a cursor at the start of spans, which are by partition.
 func (c *Client) Cursor(t *Topic, spans []Span) *Cursor {
-	return &Cursor{client: c, topic: t, left: slices.Clone(spans)}
+	in, bare := c.Cluster.Route(t.Name)
+	return &Cursor{client: c, topic: t, fetcher: c.fetchers[in.Name()], bare: bare, left: slices.Clone(spans)}
 }
 
 // Done reports whether all spans have been read.
@@ -124,7 +128,7 @@ func (c *Cursor) fetchAll(ctx context.Context) (records []*Record, err error) {
 
 func (c *Cursor) request(partitions []int32, wait time.Duration) *kmsg.FetchRequest {
 	topic := kmsg.NewFetchRequestTopic()
-	topic.Topic, topic.TopicID = c.topic.Name, c.topic.ID
+	topic.Topic, topic.TopicID = c.bare, c.topic.ID
 	for _, p := range partitions {
 		part := kmsg.NewFetchRequestTopicPartition()
 		part.Partition, part.FetchOffset, part.PartitionMaxBytes = p, c.left[p].From, partitionBytes
@@ -140,7 +144,7 @@ func (c *Cursor) fetch(ctx context.Context, leader int32, req *kmsg.FetchRequest
 	if leader < 0 {
 		return nil, kerr.LeaderNotAvailable
 	}
-	resp, err := req.RequestWith(ctx, c.client.fetcher.Broker(int(leader)))
+	resp, err := req.RequestWith(ctx, c.fetcher.Broker(int(leader)))
 	if err != nil {
 		return nil, requestError{err}
 	}
@@ -162,7 +166,7 @@ func (c *Cursor) take(ctx context.Context, part *kmsg.FetchResponseTopicPartitio
 		return nil, errors.New("the broker returned a partition that was not requested")
 	}
 	left := &c.left[part.Partition]
-	decompressor, _ := c.client.fetcher.OptValue(kgo.WithDecompressor).(kgo.Decompressor) // a client always has one
+	decompressor, _ := c.fetcher.OptValue(kgo.WithDecompressor).(kgo.Decompressor) // a client always has one
 	got, next := kgo.ProcessFetchPartition(kgo.ProcessFetchPartitionOpts{
 		Topic: c.topic.Name, Partition: part.Partition, Offset: left.From, IsolationLevel: kgo.ReadCommitted(),
 	}, part, decompressor, nil)

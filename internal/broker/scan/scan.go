@@ -8,6 +8,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"maps"
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kgo"
@@ -38,7 +39,8 @@ type Client struct {
 	// Options are those that the client was opened with.
 	Options kafka.Options
 
-	fetcher *kgo.Client
+	// fetchers has a client for each cluster, by kafka.Cluster.Name.
+	fetchers map[string]*kgo.Client
 }
 
 // Open connects to a cluster.
@@ -47,17 +49,25 @@ func Open(ctx context.Context, o kafka.Options) (*Client, error) {
 	if err != nil {
 		return nil, err
 	}
-	fetcher, err := kgo.NewClient(append(o.Franz(), kgo.MaxDecompressBatchBytes(MaxBatchBytes))...)
-	if err != nil {
-		cluster.Close()
-		return nil, err
+	c := &Client{Cluster: cluster, Options: o, fetchers: map[string]*kgo.Client{}}
+	all := map[string]kafka.Remote{"": {Options: o}}
+	maps.Copy(all, o.Remotes)
+	for name, each := range all {
+		fetcher, err := kgo.NewClient(append(each.Franz(), kgo.MaxDecompressBatchBytes(MaxBatchBytes))...)
+		if err != nil {
+			c.Close()
+			return nil, err
+		}
+		c.fetchers[name] = fetcher
 	}
-	return &Client{Cluster: cluster, Options: o, fetcher: fetcher}, nil
+	return c, nil
 }
 
 // Close closes all connections.
 func (c *Client) Close() {
-	c.fetcher.Close()
+	for _, fetcher := range c.fetchers {
+		fetcher.Close()
+	}
 	c.Cluster.Close()
 }
 

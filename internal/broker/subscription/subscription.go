@@ -19,24 +19,30 @@ const (
 )
 
 // Pattern selects topics by their whole name. The nil Pattern matches nothing.
-type Pattern struct{ re *regexp.Regexp }
+type Pattern struct {
+	cluster string
+	re      *regexp.Regexp
+}
 
-// Compile parses a regular expression in the syntax of RE2.
+// Compile parses a regular expression in the syntax of RE2. After CLUSTER: it matches the topics of
+// that cluster, and otherwise those of the job's own.
 func Compile(text string) (*Pattern, error) {
 	if len(text) > maxPattern {
 		return nil, fmt.Errorf("it is longer than %d bytes", maxPattern)
 	}
+	cluster, text := CutCluster(text)
 	re, err := regexp.Compile(text)
 	if err != nil {
 		return nil, err
 	}
 	re.Longest() // if any match covers the whole name, the leftmost longest one does
-	return &Pattern{re}, nil
+	return &Pattern{cluster, re}, nil
 }
 
 // Matches reports whether p matches the whole name of a topic. It never matches an internal topic.
 func (p *Pattern) Matches(topic string) bool {
-	return p != nil && topic != "" && !isInternal(topic) && len(p.re.FindString(topic)) == len(topic)
+	cluster, topic := CutCluster(topic)
+	return p != nil && cluster == p.cluster && topic != "" && !isInternal(topic) && len(p.re.FindString(topic)) == len(topic)
 }
 
 // isInternal reports whether a topic belongs to Kafka, or holds the commits or the redrive progress
