@@ -9,6 +9,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/weirstream/weir/internal/broker/subscription"
 	"github.com/weirstream/weir/internal/formats/digest"
 	"github.com/weirstream/weir/internal/remote/store/contract"
 	"github.com/weirstream/weir/record"
@@ -24,7 +25,7 @@ const ClockedManifestVersion = 5
 // CursorManifestVersion adds the cursors of sinks that deliver.
 const CursorManifestVersion = 6
 
-// SourcesManifestVersion adds the bound of a bounded run.
+// SourcesManifestVersion adds the bound of a bounded run, and positions in other Kafka clusters.
 const SourcesManifestVersion = 7
 
 // plainInFlight is the only format of in-flight files that ManifestVersion may name.
@@ -75,7 +76,7 @@ type Manifest struct {
 
 // version is the oldest that knows what m has.
 func (m *Manifest) version() int {
-	if m.Bound != nil {
+	if m.Bound != nil || hasRemotes(m.Positions) {
 		return SourcesManifestVersion
 	}
 	if len(m.Cursors) > 0 {
@@ -94,6 +95,11 @@ func (m *Manifest) version() int {
 // HasClocks reports whether a position belongs to a source with event time or to a table.
 func HasClocks(positions []record.Position) bool {
 	return slices.ContainsFunc(positions, func(p record.Position) bool { return p.Clock != record.Clock{} })
+}
+
+// hasRemotes reports whether a position is in another Kafka cluster.
+func hasRemotes(positions []record.Position) bool {
+	return slices.ContainsFunc(positions, func(p record.Position) bool { return subscription.IsRemote(p.Topic) })
 }
 
 // Origin names a savepoint that a job was restored from.

@@ -23,6 +23,9 @@ const CursorSavepointVersion = 4
 // InFlightSavepointVersion adds in-flight records. It is written only if the checkpoint has some.
 const InFlightSavepointVersion = 5
 
+// RemoteSavepointVersion adds positions in other Kafka clusters. It is written only if there is one.
+const RemoteSavepointVersion = 6
+
 // Savepoint is the state of a job at one committed checkpoint, in a form that depends on no back end, parallelism or other file of the
 // job. It is kept until somebody deletes it. On disk it is a folder with savepoint.json, which has the same envelope as a manifest,
 //
@@ -77,6 +80,9 @@ type savepointEnvelope struct {
 
 // version returns the oldest version that can hold s.
 func (s *Savepoint) version() int {
+	if hasRemotes(s.Positions) {
+		return RemoteSavepointVersion
+	}
 	if len(s.InFlight) > 0 {
 		return InFlightSavepointVersion
 	}
@@ -107,7 +113,7 @@ func DecodeSavepoint(content []byte) (*Savepoint, error) {
 	if err := json.Unmarshal(content, &version); err != nil {
 		return nil, err
 	}
-	if version.Version < SavepointVersion || version.Version > InFlightSavepointVersion {
+	if version.Version < SavepointVersion || version.Version > RemoteSavepointVersion {
 		return nil, fmt.Errorf("version %d of a savepoint: %w", version.Version, ErrVersion)
 	}
 	var e savepointEnvelope

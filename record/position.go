@@ -37,4 +37,6 @@ type Position struct {
 	LeaderEpoch int32 `json:"leader_epoch"`
 	// Clock is zero unless the source has event time or is a table.
 	Clock Clock `json:"clock,omitzero"`
+	// ClusterID is the ID of the Kafka cluster if Topic is CLUSTER:TOPIC, and empty otherwise.
+	ClusterID string `json:"cluster_id,omitempty"`
 }
