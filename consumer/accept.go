@@ -1,6 +1,7 @@
 package consumer
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"maps"
@@ -20,10 +21,11 @@ func (c *Consumer) restored(s Source, id record.TopicID, partitions int) (found 
 		if p.Source != s.Name {
 			continue
 		}
-		fault := unusable(p, s, id, partitions)
+		fault := cmp.Or(c.siteOf(s.Topic).owns(p, s), unusable(p, s, id, partitions))
 		switch {
 		case fault == nil:
 			p.TopicID = id // the position may be from before the brokers reported IDs
+			p.ClusterID = c.siteOf(s.Topic).id
 			found[p.Partition] = p
 			start = StartEarliest // others were added since the checkpoint
 		case !s.AcceptLoss:
@@ -112,17 +114,18 @@ const MissingAfter = time.Minute
 
 // findMissing looks which source's topic cannot be found, and fails once that lasts. Topics that others need may be missing
 // too.
-func (c *Consumer) findMissing(ctx context.Context) error {
-	for _, s := range c.opts.Sources {
+func (c *Consumer) findMissing(ctx context.Context, at *site) error {
+	for _, i := range at.sources {
+		s := c.opts.Sources[i]
 		exists, err := c.cluster.Exists(ctx, s.Topic)
 		if err != nil || exists {
-			delete(c.missingSince, s.Topic)
+			delete(at.missingSince, s.Topic)
 			continue // whatever else is wrong with it is tried again
 		}
-		since, known := c.missingSince[s.Topic]
+		since, known := at.missingSince[s.Topic]
 		if !known {
 			since = time.Now()
-			c.missingSince[s.Topic] = since
+			at.missingSince[s.Topic] = since
 		}
 		if gone := time.Since(since) > c.opts.MissingAfter; gone && s.Discovered {
 			return fmt.Errorf("source %s: topic %s has been gone since %s", s.Name, s.Topic, since.Format(time.TimeOnly))

@@ -33,18 +33,12 @@ type Consumer struct {
 		fetchers map[string]*fetcher
 	}
 	errors errorCounts
-	// unstarted says that some partition has no leader that could tell where it starts. The manager owns it.
-	unstarted bool
-	// unheardSince is since when no broker answers questions for metadata, zero where one does; the manager owns it.
-	unheardSince time.Time
-	// missingSince is when each topic that is missing was found so first; the manager owns it.
-	missingSince map[string]time.Time
-	// lost tells the manager that a partition has no fetcher.
-	lost chan struct{}
+	// sites are the clusters that the sources are in. The map is constant after New.
+	sites map[*kafka.Cluster]*site
 	// failure is why Run ends.
 	failure chan error
-	// noMetadata and noLeader are what the manager may have to say again and again, outOfRange what fetchers may.
-	noMetadata, noLeader, outOfRange seldom.Log
+	// noLeader is what the manager may have to say again and again, outOfRange what fetchers may.
+	noLeader, outOfRange seldom.Log
 	// noFollower reports partitions that return from a follower to the leader.
 	noFollower seldom.Log
 	// noLeaderEnd reports failures of askLeaders.
@@ -98,7 +92,7 @@ type partitionStats struct {
 // positions do not belong to the topics, unless that is accepted.
 func New(ctx context.Context, cluster *kafka.Cluster, o Options) (*Consumer, error) {
 	o.setDefaults()
-	c := &Consumer{cluster: cluster, opts: o, lost: make(chan struct{}, 1), failure: make(chan error, 1), missingSince: map[string]time.Time{}}
+	c := &Consumer{cluster: cluster, opts: o, failure: make(chan error, 1)}
 	c.mu.byAt, c.mu.fetchers = map[record.SourcePartition]*partition{}, map[string]*fetcher{}
 	c.shared = twice(o.topics())
 	for i := range o.Subtasks {
@@ -108,6 +102,7 @@ func New(ctx context.Context, cluster *kafka.Cluster, o Options) (*Consumer, err
 	if err := cluster.Look(ctx, o.topics()...); err != nil {
 		return nil, err
 	}
+	c.findSites()
 	if err := Renamed(o.Sources, o.Positions); err != nil {
 		return nil, err
 	}
@@ -187,6 +182,7 @@ func (c *Consumer) addSource(ctx context.Context, source int32) error {
 			c.add(source, pos)
 		} else if start, found := starts[p]; found {
 			pos := record.Position{Source: s.Name, Topic: s.Topic, TopicID: record.TopicID(topic.ID), Partition: p, Offset: start, LeaderEpoch: -1}
+			pos.ClusterID = c.siteOf(s.Topic).id
 			c.add(source, pos).first = at == StartEarliest
 		}
 	}
@@ -204,7 +200,7 @@ func (c *Consumer) led(s Source, partitions []int32) (led []int32) {
 		}
 	}
 	if len(none) > 0 {
-		c.unstarted = true
+		c.siteOf(s.Topic).unstarted = true
 		c.noLeader.Warn(c.opts.Logger, "new partitions have no leader yet, trying again", "source", s.Name, "topic", s.Topic, "partitions", none)
 	}
 	return led

@@ -385,8 +385,8 @@ func TestAPartitionWithoutALeaderHoldsUpNoOther(t *testing.T) {
 		t.Fatal(err)
 	}
 	const unled = 7 // the topic has no such partition, so there is no leader of it
-	if got := c.led(c.opts.Sources[0], []int32{0, unled, 1}); !slices.Equal(got, []int32{0, 1}) || !c.unstarted {
-		t.Errorf("asked are the leaders of %v, and again: %v", got, c.unstarted)
+	if got := c.led(c.opts.Sources[0], []int32{0, unled, 1}); !slices.Equal(got, []int32{0, 1}) || !c.sites[c.cluster].unstarted {
+		t.Errorf("asked are the leaders of %v, and again: %v", got, c.sites[c.cluster].unstarted)
 	}
 }
 

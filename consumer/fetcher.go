@@ -18,10 +18,13 @@ import (
 // fetcher reads the partitions that one broker leads, or serves as a read replica. Its goroutine owns the partitions that it holds.
 type fetcher struct {
 	consumer *Consumer
-	addr     string
-	wake     chan struct{}
-	fails    seldom.Log
-	unread   seldom.Log
+	// cluster and lost are those of the broker's site.
+	cluster *kafka.Cluster
+	lost    chan<- struct{}
+	addr    string
+	wake    chan struct{}
+	fails   seldom.Log
+	unread  seldom.Log
 	// The following belong to the fetcher's goroutine.
 	decompressor wire.Decompressor
 	mu           struct {
@@ -31,7 +34,7 @@ type fetcher struct {
 }
 
 func newFetcher(c *Consumer, addr string) *fetcher {
-	return &fetcher{consumer: c, addr: addr, wake: make(chan struct{}, 1), decompressor: wire.Decompressor{Limit: maxBatchBytes}}
+	return &fetcher{consumer: c, cluster: c.cluster, addr: addr, wake: make(chan struct{}, 1), decompressor: wire.Decompressor{Limit: maxBatchBytes}}
 }
 
 func (f *fetcher) kick() {
@@ -72,7 +75,7 @@ func (f *fetcher) leave(left map[*partition]bool) {
 	}
 	f.mu.held = kept
 	f.mu.Unlock()
-	f.consumer.giveUp()
+	f.giveUp()
 }
 
 func (f *fetcher) run(ctx context.Context) error {
@@ -185,7 +188,7 @@ func (f *fetcher) fetch(ctx context.Context, parts []*partition, maxWait time.Du
 	left := map[*partition]bool{}
 	pause, bytes := false, 0
 	for _, p := range parts {
-		got := resp.Partition(p.topic, p.at.Partition)
+		got := resp.Partition(f.bare(p), p.at.Partition)
 		if got != nil {
 			bytes += len(got.Records)
 		}
@@ -252,10 +255,10 @@ func (f *fetcher) request(ctx context.Context, parts []*partition, maxWait time.
 	for _, p := range parts {
 		p.asked = now
 		req.Partitions = append(req.Partitions, wire.FetchPartition{
-			Topic: p.topic, Partition: p.at.Partition, LeaderEpoch: p.leaderEpoch, Offset: p.next, MaxBytes: p.maxBytes,
+			Topic: f.bare(p), Partition: p.at.Partition, LeaderEpoch: p.leaderEpoch, Offset: p.next, MaxBytes: p.maxBytes,
 		})
 	}
-	return kafka.CallConn(ctx, f.consumer.cluster, kafka.Fetch, f.addr, func(c *kafka.Conn) (*wire.FetchResponse, error) { return c.Fetch(req) })
+	return kafka.CallConn(ctx, f.cluster, kafka.Fetch, f.addr, func(c *kafka.Conn) (*wire.FetchResponse, error) { return c.Fetch(req) })
 }
 
 // failed gives all partitions up after an error of the connection.
@@ -266,11 +269,12 @@ func (f *fetcher) failed(ctx context.Context, parts []*partition, err error) err
 	f.consumer.errors.count(err)
 	if large := (*wire.TooLargeError)(nil); errors.As(err, &large) { // it would come again, and nothing else of this broker
 		for _, p := range parts {
-			if p.topic == large.Topic && p.at.Partition == large.Partition {
+			if f.bare(p) == large.Topic && p.at.Partition == large.Partition {
 				return p.unreadable(p.next, large)
 			}
 		}
 	}
+	err = f.cluster.Attribute(err)
 	atLeader := func(p *partition) bool { return !p.replica.following }
 	if kafka.Classify(kafka.FetchBatch, err) == kafka.Stop && slices.ContainsFunc(parts, atLeader) {
 		return err

@@ -24,7 +24,9 @@ func (c *Consumer) Run(ctx context.Context) error {
 			return context.Cause(ctx)
 		}
 	})
-	g.Go(func() error { return c.manage(ctx, g) })
+	for _, at := range c.sites {
+		g.Go(func() error { return c.manage(ctx, g, at) })
+	}
 	if c.cluster.Rack() != "" {
 		g.Go(func() error { return c.pollLeaders(ctx) })
 	}
@@ -42,12 +44,12 @@ func (c *Consumer) fail(err error) {
 // unheldPause is how long the manager leaves a partition that has no leader alone.
 const unheldPause = 100 * time.Millisecond
 
-// manage gives partitions to fetchers and looks for new ones.
-func (c *Consumer) manage(ctx context.Context, g *errgroup.Group) error {
+// manage gives the partitions of one cluster to fetchers and looks for new ones.
+func (c *Consumer) manage(ctx context.Context, g *errgroup.Group, at *site) error {
 	discovery := time.NewTicker(c.opts.Discovery)
 	defer discovery.Stop()
 	for {
-		again := c.assign(ctx, g) || c.unstarted || !c.unheardSince.IsZero()
+		again := c.assign(ctx, g, at) || at.unstarted || !at.unheardSince.IsZero()
 		var retry <-chan time.Time
 		if again {
 			retry = time.After(unheldPause)
@@ -56,17 +58,17 @@ func (c *Consumer) manage(ctx context.Context, g *errgroup.Group) error {
 		case <-ctx.Done():
 			return context.Cause(ctx)
 		case <-retry:
-		case <-c.lost:
+		case <-at.lost:
 		case <-discovery.C:
 		}
-		if err := c.refresh(ctx); err != nil {
+		if err := c.refresh(ctx, at); err != nil {
 			return err
 		}
 	}
 }
 
 // assign gives each partition without a holder to the fetcher of its leader or read replica. It reports whether some remain.
-func (c *Consumer) assign(ctx context.Context, g *errgroup.Group) (remain bool) {
+func (c *Consumer) assign(ctx context.Context, g *errgroup.Group, at *site) (remain bool) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	held := map[*partition]bool{}
@@ -76,6 +78,9 @@ func (c *Consumer) assign(ctx context.Context, g *errgroup.Group) (remain bool) 
 		}
 	}
 	for _, p := range c.mu.parts {
+		if c.siteOf(p.topic) != at {
+			continue
+		}
 		addr, epoch, err := c.cluster.Leader(p.topic, p.at.Partition)
 		if held[p] {
 			// A leader that is cut off from the others does not know that it is none any more, and answers as if no records came.
@@ -87,10 +92,11 @@ func (c *Consumer) assign(ctx context.Context, g *errgroup.Group) (remain bool) 
 			continue
 		}
 		addr = c.route(p, addr, epoch)
-		f := c.mu.fetchers[addr]
+		key := at.cluster.Name() + "/" + addr
+		f := c.mu.fetchers[key]
 		if f == nil {
 			f = newFetcher(c, addr)
-			c.mu.fetchers[addr] = f
+			f.cluster, f.lost, c.mu.fetchers[key] = at.cluster, at.lost, f
 			g.Go(func() error { return f.run(ctx) })
 		}
 		p.leaderEpoch = epoch
@@ -101,8 +107,8 @@ func (c *Consumer) assign(ctx context.Context, g *errgroup.Group) (remain bool) 
 }
 
 // refresh looks at the metadata again: for leaders, for new partitions, and whether topics are still the same.
-func (c *Consumer) refresh(ctx context.Context) error {
-	if err := c.cluster.Refresh(ctx, c.opts.topics()...); err != nil {
+func (c *Consumer) refresh(ctx context.Context, at *site) error {
+	if err := c.cluster.Refresh(ctx, at.topics...); err != nil {
 		if ctx.Err() != nil {
 			return context.Cause(ctx)
 		}
@@ -110,19 +116,20 @@ func (c *Consumer) refresh(ctx context.Context) error {
 			return fmt.Errorf("metadata of the sources: %w", err)
 		}
 		if answer := (*kafka.Error)(nil); errors.As(err, &answer) {
-			c.unheardSince = time.Time{}
+			at.unheardSince = time.Time{}
 		}
-		c.noMetadata.Warn(c.opts.Logger, "cannot load the metadata of the sources, trying again", "error", err)
+		at.noMetadata.Warn(c.opts.Logger, "cannot load the metadata of the sources, trying again", "error", err)
 		if errors.Is(err, sarama.ErrUnknownTopicOrPartition) {
-			return c.findMissing(ctx)
+			return c.findMissing(ctx, at)
 		}
-		return c.unheard(err)
+		return c.unheard(at, err)
 	}
-	c.noMetadata.Over(c.opts.Logger, "the metadata of the sources is available again")
-	clear(c.missingSince)
-	c.unstarted, c.unheardSince = false, time.Time{}
-	for i, s := range c.opts.Sources {
-		if err := c.discover(ctx, int32(i), s); err != nil {
+	at.noMetadata.Over(c.opts.Logger, "the metadata of the sources is available again")
+	clear(at.missingSince)
+	at.unstarted, at.unheardSince = false, time.Time{}
+	at.outage.Store(nil)
+	for _, i := range at.sources {
+		if err := c.discover(ctx, i, c.opts.Sources[i]); err != nil {
 			return err
 		}
 	}
@@ -130,12 +137,14 @@ func (c *Consumer) refresh(ctx context.Context) error {
 }
 
 // unheard fails where no broker has answered for long.
-func (c *Consumer) unheard(err error) error {
+func (c *Consumer) unheard(at *site, err error) error {
 	switch limit := c.opts.UnheardAfter; {
+	case at.cluster != c.cluster: // a new attempt could not start, and the other sources can continue
+		at.outage.Store(&err)
 	case limit == 0 || !kafka.OfBroker(err):
-	case c.unheardSince.IsZero():
-		c.unheardSince = time.Now()
-	case time.Since(c.unheardSince) > limit:
+	case at.unheardSince.IsZero():
+		at.unheardSince = time.Now()
+	case time.Since(at.unheardSince) > limit:
 		return fmt.Errorf("no broker has answered for %v: %w", limit, err)
 	}
 	return nil
@@ -145,6 +154,10 @@ func (c *Consumer) discover(ctx context.Context, source int32, s Source) error {
 	topic, err := c.cluster.Topic(ctx, s.Topic)
 	if err != nil {
 		return fmt.Errorf("source %s: %w", s.Name, err)
+	}
+	at := c.siteOf(s.Topic)
+	if err := at.sameCluster(s, at.id); err != nil {
+		return err
 	}
 	if id := record.TopicID(topic.ID); id.Replaces(c.ids[source]) {
 		return &RecreatedError{Source: s.Name, Topic: s.Topic, Partition: -1, Old: c.ids[source], New: id}
@@ -172,7 +185,9 @@ func (c *Consumer) discover(ctx context.Context, source int32, s Source) error {
 	}
 	for _, p := range added {
 		c.opts.Logger.Info("a partition was added", "source", s.Name, "topic", s.Topic, "partition", p, "offset", starts[p])
-		part := c.add(source, record.Position{Source: s.Name, Topic: s.Topic, TopicID: c.ids[source], Partition: p, Offset: starts[p], LeaderEpoch: -1})
+		part := c.add(source, record.Position{
+			Source: s.Name, Topic: s.Topic, TopicID: c.ids[source], ClusterID: at.id, Partition: p, Offset: starts[p], LeaderEpoch: -1,
+		})
 		part.first = true
 		part.push(&fetched{partition: part}) // no records: from here on the subtask knows of it, and so do its checkpoints
 	}
@@ -180,9 +195,9 @@ func (c *Consumer) discover(ctx context.Context, source int32, s Source) error {
 }
 
 // giveUp tells the manager that partitions are without a holder.
-func (c *Consumer) giveUp() {
+func (f *fetcher) giveUp() {
 	select {
-	case c.lost <- struct{}{}:
+	case f.lost <- struct{}{}:
 	default:
 	}
 }

@@ -1,0 +1,103 @@
+package consumer
+
+import (
+	"fmt"
+	"sync/atomic"
+	"time"
+
+	"github.com/weirstream/weir/internal/broker/kafka"
+	"github.com/weirstream/weir/internal/report/seldom"
+	"github.com/weirstream/weir/record"
+)
+
+// site is a Kafka cluster with sources. Each has a manager goroutine of its own, so that an outage
+// of one cluster delays no leader change in another.
+type site struct {
+	cluster *kafka.Cluster
+	// id is record.Position.ClusterID.
+	id string
+	// sources has indexes in Options.Sources, and topics has their topics.
+	sources []int32
+	topics  []string
+	// lost tells the manager that a partition has no fetcher.
+	lost chan struct{}
+	// outage is why a remote cluster has not responded, or nil.
+	outage atomic.Pointer[error]
+
+	// The manager owns the following fields.
+
+	// unstarted is true if a partition has no leader that could tell where it starts.
+	unstarted bool
+	// unheardSince is when the brokers stopped responding to metadata requests, or zero.
+	unheardSince time.Time
+	// missingSince is when each missing topic was first found missing.
+	missingSince map[string]time.Time
+	noMetadata   seldom.Log
+}
+
+// findSites groups the sources by cluster. Their metadata must be loaded.
+func (c *Consumer) findSites() {
+	c.sites = map[*kafka.Cluster]*site{}
+	ids := c.cluster.RemoteIDs()
+	for i, s := range c.opts.Sources {
+		in, _ := c.cluster.Route(s.Topic)
+		at := c.sites[in]
+		if at == nil {
+			at = &site{cluster: in, id: ids[in.Name()], lost: make(chan struct{}, 1), missingSince: map[string]time.Time{}}
+			c.sites[in] = at
+		}
+		at.sources, at.topics = append(at.sources, int32(i)), append(at.topics, s.Topic)
+	}
+}
+
+func (c *Consumer) siteOf(topic string) *site {
+	in, _ := c.cluster.Route(topic)
+	return c.sites[in]
+}
+
+// bare returns the name that the topic of p has in its cluster.
+func (f *fetcher) bare(p *partition) string {
+	_, name := f.consumer.cluster.Route(p.topic)
+	return name
+}
+
+// Outages returns an error for each remote cluster that does not respond. Any goroutine may call it.
+func (c *Consumer) Outages() (errs []error) {
+	for _, at := range c.sites {
+		if err := at.outage.Load(); err != nil {
+			errs = append(errs, *err)
+		}
+	}
+	return errs
+}
+
+// owns fails if a stored position in the topic of s is from another cluster.
+func (at *site) owns(p record.Position, s Source) error {
+	if p.Topic != s.Topic {
+		return nil
+	}
+	return at.sameCluster(s, p.ClusterID)
+}
+
+func (at *site) sameCluster(s Source, before string) error {
+	if now := at.cluster.ID(); before != "" && now != "" && now != before {
+		return &OtherClusterError{Source: s.Name, Cluster: at.cluster.Name(), Old: before, New: now}
+	}
+	return nil
+}
+
+// OtherClusterError means that the brokers of a remote source belong to another Kafka cluster than
+// its positions. Old and New are cluster IDs.
+type OtherClusterError struct{ Source, Cluster, Old, New string }
+
+// Error names both clusters and the setting to correct.
+func (e *OtherClusterError) Error() string {
+	return fmt.Sprintf("source %s: its offsets belong to the Kafka cluster with ID %s, but the brokers report ID %s; "+
+		"correct kafka_clusters.%s.brokers", e.Source, e.Old, e.New, e.Cluster)
+}
+
+// OperatorDecides reports that a restart cannot fix the error.
+func (e *OtherClusterError) OperatorDecides() bool { return true }
+
+// Loss returns the name with which --accept-loss reads the new cluster's topic from its beginning.
+func (e *OtherClusterError) Loss() string { return e.Source }
