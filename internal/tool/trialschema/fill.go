@@ -9,6 +9,7 @@ import (
 	"strconv"
 
 	"github.com/weirstream/weir/config"
+	"github.com/weirstream/weir/internal/broker/subscription"
 	"github.com/weirstream/weir/internal/formats/schema/registry"
 	"github.com/weirstream/weir/internal/formats/schema/serde"
 )
@@ -48,6 +49,11 @@ func (s *Schemas) copyAll(ctx context.Context, parts []part, o Options) error {
 			invalid.Faults = append(invalid.Faults, s.local.Fault(p.path, message))
 		}
 		return invalid
+	}
+	if i := slices.IndexFunc(parts, func(p part) bool { return subscription.IsRemote(p.Topic) }); i >= 0 {
+		p := &parts[i] // the schema IDs of two registries could collide
+		message := fmt.Sprintf("format %s needs a schema, and a trial does not read the registry of another cluster; %s", p.Format, fixes(p))
+		return &config.InvalidError{Faults: []config.Fault{s.local.Fault(p.path, message)}}
 	}
 	from, err := s.local.Registry()
 	if from == nil {

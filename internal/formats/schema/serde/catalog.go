@@ -29,6 +29,8 @@ type Catalog struct {
 	kept   *registry.Keeper
 	log    *slog.Logger
 	timing timing
+	// remotes has the catalogs of other Kafka clusters, by their names.
+	remotes map[string]*Catalog
 
 	ctx     context.Context //nolint:containedctx // it is the lifetime of the lookups
 	cancel  context.CancelFunc
@@ -56,12 +58,24 @@ func NewCatalog(r *registry.Client, log *slog.Logger) *Catalog {
 	}}
 }
 
+// AddRemote makes Reader use the registry r, which may be nil, for the topics CLUSTER:TOPIC. It must
+// be called before any other method.
+func (c *Catalog) AddRemote(cluster string, r *registry.Client) {
+	if c.remotes == nil {
+		c.remotes = map[string]*Catalog{}
+	}
+	c.remotes[cluster] = NewCatalog(r, c.log)
+}
+
 // Close ends the lookups and waits for them. No wake function is called after it returns.
 func (c *Catalog) Close() {
 	c.mu.Lock()
 	c.cancel()
 	c.mu.Unlock()
 	c.lookups.Wait()
+	for _, r := range c.remotes {
+		r.Close()
+	}
 	if c.registry != nil {
 		c.registry.Close()
 	}
@@ -69,6 +83,11 @@ func (c *Catalog) Close() {
 
 // Problem returns why lookups are waiting, or "" if none has failed.
 func (c *Catalog) Problem() string {
+	for _, r := range c.remotes {
+		if problem := r.Problem(); problem != "" {
+			return problem
+		}
+	}
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	if c.failing == 0 {

@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/weirstream/weir/internal/broker/subscription"
 	"github.com/weirstream/weir/internal/formats/schema"
 	"github.com/weirstream/weir/internal/formats/schema/registry"
 )
@@ -31,6 +32,10 @@ type Reader struct {
 // Reader loads the reader schemas of a source. Its error is an [*OptionError], or one for which
 // [registry.Unavailable] is true. It does not retry.
 func (c *Catalog) Reader(ctx context.Context, o Options) (*Reader, error) {
+	if cluster, bare := subscription.CutCluster(o.Topic); c.remotes[cluster] != nil {
+		o.Topic = bare
+		return c.remotes[cluster].Reader(ctx, o)
+	}
 	if err := o.check(); err != nil {
 		return nil, err
 	}
