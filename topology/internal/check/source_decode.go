@@ -1,6 +1,7 @@
 package check
 
 import (
+	"github.com/weirstream/weir/internal/broker/subscription"
 	"github.com/weirstream/weir/topology/internal/dag"
 	"github.com/weirstream/weir/topology/internal/decode"
 	"github.com/weirstream/weir/topology/internal/edit"
@@ -14,6 +15,9 @@ import (
 // whether the fields of the source are known.
 func (c *compilation) sourceDecoding(path string, s written.SourceSpec, node *dag.SourceNode) (ok bool) {
 	spec, faults := decode.Spec{Topic: s.Topic, Format: s.Format, Args: verb.Arg{Path: path, Items: s.Decoding}}, len(c.faults)
+	if cluster, _ := subscription.CutCluster(s.TopicPattern); cluster != "" {
+		spec.Topic = subscription.InCluster(cluster, "") // selects the schema registry
+	}
 	spec.Declared = node.Shape.Types.Value
 	for _, column := range node.Shape.Fields.Columns {
 		if column.Type == row.Decimal {

@@ -9,6 +9,7 @@ import (
 	"strings"
 	"sync/atomic"
 
+	"github.com/weirstream/weir/internal/broker/subscription"
 	"github.com/weirstream/weir/internal/formats/schema"
 	"github.com/weirstream/weir/internal/formats/schema/envelope"
 	"github.com/weirstream/weir/internal/formats/schema/logical"
@@ -108,7 +109,8 @@ func (p *part) load(r *schemas.Resolver, of *schemas.Part) *schema.Type {
 		keys = schemas.SourceKeyKeys()
 	}
 	options, ok := r.Options(of, keys)
-	if ok && of.Topic == "" && options.Subject == "" && options.File == "" && options.Strategy != serde.RecordStrategy {
+	_, topic := subscription.CutCluster(of.Topic)
+	if ok && topic == "" && options.Subject == "" && options.File == "" && options.Strategy != serde.RecordStrategy {
 		r.Errorf(of.Section, "needs subject, file or strategy: record, because the source has no single topic to name the subject after")
 		return nil
 	}
