@@ -50,8 +50,10 @@ type Config struct {
 	// They are set only for a valid configuration.
 	Warnings []Fault
 
-	origins map[string]Origin
-	doc     *document
+	// clusters has the entries of kafka_clusters; see KafkaClusters.
+	clusters map[string]*Config
+	origins  map[string]Origin
+	doc      *document
 	// catalog is nil until LoadSchemas.
 	catalog *serde.Catalog
 }

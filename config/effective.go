@@ -18,7 +18,7 @@ const redacted = "********"
 // Settings lists the values that hold, in the order of the reference.
 func (c *Config) Settings() []Setting {
 	var list []Setting
-	for _, k := range Keys() {
+	for _, k := range c.keys() {
 		value := c.show(&k)
 		if k.Secret && value != "" {
 			value = redacted

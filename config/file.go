@@ -19,7 +19,9 @@ import (
 
 // document is a pipeline file on its way into a Config: its nodes by key, and what is wrong so far.
 type document struct {
-	name string
+	// clusters are the entries of kafka_clusters that have valid names.
+	clusters []entry
+	name     string
 	// raw holds the lines of the file.
 	raw []string
 	// root is the top-level mapping without aliases, merge keys and x- sections.

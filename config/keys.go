@@ -35,6 +35,8 @@ type Key struct {
 	Meaning string
 
 	index []int // the field of Config
+	// cluster is the entry of kafka_clusters whose Config has that field, or "".
+	cluster string
 }
 
 // Environment is the variable that sets the key.
@@ -97,4 +99,4 @@ func typeOf(t reflect.Type) Type {
 }
 
 // field is the field of c that k describes.
-func (k *Key) field(c *Config) reflect.Value { return reflect.ValueOf(c).Elem().FieldByIndex(k.index) }
+func (k *Key) field(c *Config) reflect.Value { return k.owner(c).FieldByIndex(k.index) }

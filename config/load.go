@@ -97,7 +97,8 @@ func (d *document) config(flags *pflag.FlagSet) (*Config, error) {
 	}
 	entries := d.section(d.root, "")
 	d.version(entries)
-	l := newLayers(d, flags)
+	c.clusters = d.kafkaClusters(entries)
+	l := newLayers(d, flags, c.keys())
 	for _, e := range entries {
 		l.fileEntry(e, "")
 	}
@@ -155,8 +156,8 @@ type layers struct {
 	faulty map[string]bool
 }
 
-func newLayers(d *document, flags *pflag.FlagSet) *layers {
-	l := &layers{doc: d, flags: flags, keys: Keys(), faulty: map[string]bool{}, viper: viper.NewWithOptions(viper.KeyDelimiter(delimiter))}
+func newLayers(d *document, flags *pflag.FlagSet, keys []Key) *layers {
+	l := &layers{doc: d, flags: flags, keys: keys, faulty: map[string]bool{}, viper: viper.NewWithOptions(viper.KeyDelimiter(delimiter))}
 	for i := range l.keys {
 		k := &l.keys[i]
 		l.bind(k.Path, k.Environment(), k.Flag)
@@ -167,7 +168,7 @@ func newLayers(d *document, flags *pflag.FlagSet) *layers {
 	known := variables(l.keys)
 	for _, e := range os.Environ() {
 		name, _, _ := strings.Cut(e, "=")
-		if strings.HasPrefix(name, envPrefix) && !slices.Contains(known, name) {
+		if strings.HasPrefix(name, envPrefix) && !slices.Contains(known, name) && !d.ignoresVariable(name) {
 			d.faults = append(d.faults, Fault{
 				Place: "environment", Key: name, Message: "unknown variable" + nearest.HintBehind(envPrefix, name, known),
 			})
@@ -206,6 +207,10 @@ func (l *layers) bind(path, env, flag string) {
 func (l *layers) fileEntry(e entry, path string) {
 	at := join(path, e.name)
 	if path == "" && (e.name == "version" || sections(l.doc.verbs)[e.name] != nil) {
+		return
+	}
+	if at == clustersSection {
+		l.clusterEntries()
 		return
 	}
 	if at == propertiesPath {
@@ -259,7 +264,7 @@ func (l *layers) isSection(path string) bool {
 func (l *layers) names(path string) []string {
 	var names []string
 	if path == "" {
-		names = []string{"version", "sources", "operators", "sinks", sqlKey}
+		names = []string{"version", "sources", "operators", "sinks", sqlKey, clustersSection}
 	}
 	if path == "kafka" {
 		names = append(names, "properties")

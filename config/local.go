@@ -15,7 +15,7 @@ import (
 var deploymentSections = [][]string{
 	{"cluster"}, {"http"}, {"kafka", "tls"}, {"kafka", "sasl"}, {"kafka", "properties"}, {"checkpoint", "s3"},
 	{"sources", "*", "start"}, {registrySection}, {"savepoints"}, {"tracing"}, {"sinks", "*", "postgres"},
-	{"sinks", "*", "files"}, {"sinks", "*", "destination"},
+	{"sinks", "*", "files"}, {"sinks", "*", "destination"}, {clustersSection},
 }
 
 // inDeployment reports whether the key at path belongs to one of deploymentSections.
@@ -31,8 +31,8 @@ func inDeployment(path string) bool {
 func (d *document) ignores(path string) bool { return d.local && inDeployment(path) }
 
 // Local is a pipeline for a trial run on this machine. It lacks the sections cluster, http,
-// kafka.tls, kafka.sasl, kafka.properties, checkpoint.s3, schema_registry, savepoints and tracing,
-// the start of each source, and postgres, files and destination of each sink.
+// kafka.tls, kafka.sasl, kafka.properties, kafka_clusters, checkpoint.s3, schema_registry, savepoints
+// and tracing, the start of each source, and postgres, files and destination of each sink.
 type Local struct {
 	// Config is the configuration without those sections. Positions refer to the original file.
 	Config *Config
@@ -77,7 +77,7 @@ func LoadLocalWith(file string, verbs *topology.Registry) (*Local, error) {
 	if faults := l.waive(whole); len(faults) > 0 {
 		return nil, invalid(faults)
 	}
-	for _, name := range variables(slices.DeleteFunc(Keys(), func(k Key) bool { return !inDeployment(k.Path) })) {
+	for _, name := range variables(slices.DeleteFunc(deployed.keys(), func(k Key) bool { return !inDeployment(k.Path) })) {
 		l.Env = append(l.Env, name+"=")
 	}
 	if err := l.anchorSchemaFiles(); err != nil {

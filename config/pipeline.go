@@ -19,8 +19,8 @@ type property = verb.Property
 
 func sourceProperties() []property {
 	return append([]property{
-		{Name: "topic", Doc: "Topic to read. A source needs this key or topic_pattern."},
-		{Name: "topic_pattern", Doc: "Regular expression (RE2) that selects the topics to read by their whole name. Topics that appear later are read from their beginning."},
+		{Name: "topic", Doc: "Topic to read, or CLUSTER:TOPIC for one in an entry of kafka_clusters. A source needs this key or topic_pattern."},
+		{Name: "topic_pattern", Doc: "Regular expression (RE2) that selects the topics to read by their whole name, in another cluster if it starts with CLUSTER:. Topics that appear later are read from their beginning."},
 		{Name: "format", Enum: topology.FormatNames(), Doc: "Format of the values. The default, raw, is opaque bytes. int64 is eight bytes, big endian."},
 		{Name: "fields", Form: verb.Map, Doc: "Types of the fields of JSON values: " + strings.Join(row.TypeNames(), ", ") + ", and decimal(P,S), date, timestamp, timestamp(6) and timestamp(9), which the source checks in every record. Expressions are type-checked at startup. A record goes to on_error if a field that an expression reads has another type. Without this section, expressions may read any field; with it, only the declared ones."},
 		startProperty(),

@@ -13,6 +13,9 @@ func (d *document) waiveDeployment(c *Config) {
 	}
 	d.faults = slices.DeleteFunc(d.faults, func(f Fault) bool {
 		section, _, _ := strings.Cut(f.Key, ".")
+		if section == clustersSection && strings.Contains(f.Key, "."+registrySection+".") {
+			section = registrySection
+		}
 		dispensable := !slices.Contains(needed, section) || slices.Contains(d.unsetSecrets, f.Key)
 		return dispensable && slices.Contains(d.unresolved, f)
 	})

@@ -65,6 +65,7 @@ func ReferenceWith(verbs *topology.Registry) string {
 		fmt.Fprintf(&b, "| `%s`<br>`%s` | %s | %s | %s |\n", k.Path, k.Environment(), k.values(), code(k.Default), k.describe())
 	}
 	b.WriteString(propertiesReference())
+	b.WriteString(clustersReference())
 	b.WriteString(pipelineHead)
 	for _, s := range []struct{ section, title string }{
 		{"sources", "Sources"}, {"operators", "Operators"}, {"sinks", "Sinks"},

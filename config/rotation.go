@@ -40,21 +40,21 @@ func checkBearerToken(token string) error {
 // follow makes a secret that was read from path follow that file. A pipe can be read only once.
 func (k *Key) follow(c *Config, path string) {
 	if info, err := os.Stat(path); err == nil && info.Mode().IsRegular() {
-		k.fileField(c).Set(reflect.ValueOf(secret.NewText(k.FileTwin(), path, k.field(c).String(), secretCheck(k.Path))))
+		k.fileField(c).Set(reflect.ValueOf(secret.NewText(k.FileTwin(), path, k.field(c).String(), secretCheck(strings.TrimPrefix(k.Path, clusterPath(k.cluster))))))
 	}
 }
 
 // fileField returns the *secret.Text beside the field of a secret key.
 func (k *Key) fileField(c *Config) reflect.Value {
 	last := len(k.index) - 1
-	section := reflect.ValueOf(c).Elem().FieldByIndex(k.index[:last])
+	section := k.owner(c).FieldByIndex(k.index[:last])
 	return section.FieldByName(section.Type().Field(k.index[last]).Name + "File")
 }
 
 // secretFiles returns the files from which secret keys are read.
 func (c *Config) secretFiles() []*secret.Text {
 	var files []*secret.Text
-	for _, k := range Keys() {
+	for _, k := range c.keys() {
 		if k.Secret && !k.fileField(c).IsNil() {
 			files = append(files, k.fileField(c).Interface().(*secret.Text))
 		}
@@ -74,6 +74,7 @@ func (c *Config) Credentials() secret.Inventory {
 	all.AddTLS("cluster.tls", c.Cluster.TLS.CA, c.Cluster.TLS.Cert, c.Cluster.TLS.Key)
 	all.AddTLS("http.tls", c.HTTP.TLS.CA, c.HTTP.TLS.Cert, c.HTTP.TLS.Key)
 	all.AddTLS("schema_registry.tls", c.SchemaRegistry.TLS.CA, c.SchemaRegistry.TLS.Cert, c.SchemaRegistry.TLS.Key)
+	c.addClusterCertificates(&all)
 	all.AddTLS("checkpoint.s3", c.Checkpoint.S3.CA, "", "")
 	if file := c.Checkpoint.S3.CredentialsFile; file != "" {
 		all.AddText("checkpoint.s3.credentials_file", file)

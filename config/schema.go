@@ -26,6 +26,7 @@ func SchemaWith(verbs *topology.Registry) ([]byte, error) {
 	for _, k := range Keys() {
 		addKey(root, k)
 	}
+	properties[clustersSection] = clustersSchema()
 	if k, ok := properties["kafka"].(object); ok {
 		members(k)["properties"] = propertiesSchema()
 	}

@@ -24,7 +24,12 @@ func (c *Config) LoadSchemas(ctx context.Context, logger *slog.Logger) error {
 		if err != nil {
 			return err
 		}
-		c.catalog = serde.NewCatalog(client, logger)
+		catalog := serde.NewCatalog(client, logger)
+		if err := c.addClusterRegistries(catalog); err != nil {
+			catalog.Close()
+			return err
+		}
+		c.catalog = catalog
 	}
 	graph, faults, err := c.doc.verbs.CompileWithSchemas(ctx, c.Spec, c.catalog)
 	if err != nil {

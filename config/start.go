@@ -4,6 +4,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/weirstream/weir/internal/broker/subscription"
 	"github.com/weirstream/weir/topology"
 	"github.com/weirstream/weir/topology/verb"
 )
@@ -44,7 +45,8 @@ func (d *document) start(path string, a verb.Arg) topology.Start {
 // group that another application has used, so its lag could not be monitored.
 func (c *Config) validateStartGroups(check checker) {
 	for _, s := range c.Spec.Sources {
-		check(s.Start.Group == "" || s.Start.Group != c.ConsumerGroup(), "sources."+s.Name+".start.group",
+		remote := subscription.IsRemote(s.Topic + s.TopicPattern) // the group is in that cluster
+		check(remote || s.Start.Group == "" || s.Start.Group != c.ConsumerGroup(), "sources."+s.Name+".start.group",
 			"%s is also the group in which this job publishes its offsets; set kafka.group to a new name, such as %[1]s-weir", s.Start.Group)
 	}
 }

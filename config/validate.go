@@ -7,6 +7,7 @@ import (
 	"strconv"
 	"time"
 
+	"github.com/weirstream/weir/internal/broker/subscription"
 	"github.com/weirstream/weir/topology"
 )
 
@@ -47,6 +48,7 @@ func (c *Config) validate(l *layers) {
 	c.validateSecurity(check)
 	c.SchemaRegistry.validate(check)
 	c.validateTopics(check)
+	c.validateKafkaClusters(check)
 	c.validateStartGroups(check)
 	c.validateCluster(l, check)
 }
@@ -105,12 +107,18 @@ func (c *Config) validateCache(check checker) {
 // validateTopics checks the names of topics, and that the ledger is nobody else's.
 func (c *Config) validateTopics(check checker) {
 	topic := func(path, name string) {
+		if subscription.IsRemote(name) {
+			check(false, path, "%s is in another Kafka cluster, which a job can only read; expected a topic at kafka.brokers", name)
+			return
+		}
 		check(name == "" || isResourceName(name), path, "%q is not a valid topic name, expected letters, digits, dot, "+
 			"dash and underscore", name)
 		check(name == "" || c.Job == "" || name != c.LedgerTopic(), path, "%s is the job's ledger (commit-log) topic, expected another topic", name)
 	}
 	for _, s := range c.Spec.Sources {
-		topic("sources."+s.Name+".topic", s.Topic)
+		if !subscription.IsRemote(s.Topic) {
+			topic("sources."+s.Name+".topic", s.Topic)
+		}
 		topic("sources."+s.Name+".dead_letter", s.DeadLetter)
 		topic("sources."+s.Name+".late_topic", s.LateTopic)
 	}
