@@ -44,9 +44,7 @@ func (a *attempt) watchPartitions(ctx context.Context) {
 		}
 	}
 	for len(topics) > 0 && sleep.For(ctx, discoveryInterval(a.settings.Discovery, true, len(topics))) == nil {
-		if a.kafka.Refresh(ctx, topics...) != nil {
-			continue // the consumer reports failures of the same request
-		}
+		_ = a.kafka.Refresh(ctx, topics...) // the consumer reports failures, and other clusters may have responded
 		for _, name := range topics {
 			if t, err := a.kafka.Topic(ctx, name); err == nil && len(t.Partitions) > a.Partitions[name] {
 				a.settings.Logger.Info("taking a checkpoint to add partitions to a source", "attempt", a.Number,

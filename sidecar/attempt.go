@@ -84,7 +84,8 @@ func (a *attempt) deploy(ctx context.Context) error {
 		Checkpoint: a.Base.Checkpoint, Manifest: a.Base.Manifest.Name, Positions: a.StartPositions(), States: a.Base.States, Members: a.team.Members,
 		Restoring: a.FromSavepoint, InFlight: a.Base.InFlight, Alignment: a.settings.Alignment(),
 		ReportIdle: a.settings.Checkpoint.IdleInterval > 0, Checks: !a.team.Basic,
-		CanonicalKeys: a.Plan.CanonicalKeys(), SecondForms: a.Plan.SecondForms(), Cursors: a.Base.Cursors, Ends: a.Ends,
+		CanonicalKeys: a.Plan.CanonicalKeys(), SecondForms: a.Plan.SecondForms(), Cursors: a.Base.Cursors,
+		Ends: a.Ends, KafkaClusters: a.kafka.RemoteIDs(),
 		Backfill:           a.Plan.Backfill,
 		StartingWatermarks: topology.StartingWatermarks(a.settings.Graph.Blueprint(), a.Transitions, a.Base.Positions),
 	}

@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"log/slog"
 	"os"
+	"slices"
 
 	"github.com/weirstream/weir/checkpoint"
 	"github.com/weirstream/weir/config"
@@ -14,6 +15,7 @@ import (
 	"github.com/weirstream/weir/sidecar/internal/osprocess"
 	"github.com/weirstream/weir/statestore"
 	"github.com/weirstream/weir/task"
+	"github.com/weirstream/weir/topology"
 )
 
 // FromConfig turns a configuration into the settings of an instance.
@@ -90,11 +92,27 @@ func clustering(c *config.Cluster) *Clustering {
 
 // Connection returns how a configuration reaches Kafka.
 func Connection(c *config.Config) kafka.Options {
+	o := connection(c, "kafka")
+	for name, in := range c.KafkaClusters() {
+		if o.Remotes == nil {
+			o.Remotes = map[string]kafka.Remote{}
+		}
+		listed := slices.ContainsFunc(c.Spec.Sources, func(s topology.SourceSpec) bool {
+			of, _ := c.ClusterOf(s.TopicPattern)
+			return of == in
+		})
+		o.Remotes[name] = kafka.Remote{Options: connection(in, "kafka_clusters."+name), Listed: listed}
+	}
+	return o
+}
+
+// connection returns the options of one cluster. section is its place in the pipeline file.
+func connection(c *config.Config, section string) kafka.Options {
 	return kafka.Options{
 		Brokers: c.Kafka.Brokers, ClientID: c.Kafka.ClientID, Rack: c.Kafka.ClientRack,
 		TLS: kafka.TLS{
 			Enable: c.Kafka.TLS.Secure(), CA: c.Kafka.TLS.CA, Cert: c.Kafka.TLS.Cert, Key: c.Kafka.TLS.Key, ServerName: c.Kafka.TLS.ServerName,
-		}.Watched(),
+		}.WatchedAs(section + ".tls"),
 		SASL: kafka.SASL{
 			Mechanism: c.Kafka.SASL.Mechanism, Username: c.Kafka.SASL.Username, Password: c.Kafka.SASL.Password,
 			TokenURL: c.Kafka.SASL.TokenURL, Scopes: c.Kafka.SASL.Scopes, Extensions: c.Kafka.SASL.ExtensionMap(),

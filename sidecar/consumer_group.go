@@ -6,6 +6,7 @@ import (
 
 	"github.com/weirstream/weir/checkpoint"
 	"github.com/weirstream/weir/record"
+	"github.com/weirstream/weir/sidecar/internal/inputs"
 	"github.com/weirstream/weir/sidecar/internal/restore"
 )
 
@@ -26,7 +27,7 @@ func (h groupHistory) Checkpointed(ctx context.Context) ([][]record.Position, er
 	if err != nil {
 		return nil, err
 	}
-	all := [][]record.Position{h.start.Base.Positions}
+	all := [][]record.Position{inputs.Local(h.start.Base.Positions)}
 	read := 0
 	for _, ref := range refs {
 		if ref.Run == h.start.Run { // this attempt marks its offsets
@@ -42,7 +43,7 @@ func (h groupHistory) Checkpointed(ctx context.Context) ([][]record.Position, er
 		if err != nil {
 			return nil, err
 		}
-		all = append(all, m.Positions)
+		all = append(all, inputs.Local(m.Positions))
 	}
 	return all, nil
 }

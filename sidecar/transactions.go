@@ -8,6 +8,7 @@ import (
 	"github.com/weirstream/weir/raftcoord"
 	"github.com/weirstream/weir/record"
 	"github.com/weirstream/weir/sidecar/coordinator"
+	"github.com/weirstream/weir/sidecar/internal/inputs"
 	"github.com/weirstream/weir/sidecar/internal/plans"
 	"github.com/weirstream/weir/txsink"
 )
@@ -54,13 +55,19 @@ type transactions struct {
 	agreement
 }
 
+// CommitOffsets implements coordinator.Transactions. The offsets of other clusters are in the
+// manifest only.
+func (t *transactions) CommitOffsets(ctx context.Context, id record.Identity, positions []record.Position) error {
+	return t.Transactions.CommitOffsets(ctx, id, inputs.Local(positions))
+}
+
 // Commit implements coordinator.Transactions.
 func (t *transactions) Commit(ctx context.Context, p barrier.Permit, manifest record.Blob, c coordinator.Complete) error {
 	step := raftcoord.Prepared{Attempt: c.Attempt, Checkpoint: p.Checkpoint(), Identity: p.Identity(), Manifest: manifest}
 	if err := t.prepared(ctx, step); err != nil {
 		return err
 	}
-	err := t.Transactions.Commit(ctx, p, txsink.Witness{Attempt: c.Attempt, Manifest: manifest, Positions: c.Positions})
+	err := t.Transactions.Commit(ctx, p, txsink.Witness{Attempt: c.Attempt, Manifest: manifest, Positions: inputs.Local(c.Positions)})
 	if err == nil {
 		t.committed(ctx, raftcoord.Committed{Attempt: c.Attempt, Checkpoint: p.Checkpoint()})
 	}

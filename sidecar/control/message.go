@@ -42,6 +42,8 @@ type Deploy struct {
 	Run string `json:"run"`
 	// Kafka is the id of the Kafka cluster, "" where it has none.
 	Kafka string `json:"kafka,omitempty"`
+	// KafkaClusters has the IDs of the other clusters that sources read, by their names.
+	KafkaClusters map[string]string `json:"kafka_clusters,omitempty"`
 	// Partitions, Subtasks and Groups are what the plan is made of, Plan is its digest.
 	Partitions topology.Partitions `json:"partitions"`
 	Subtasks   int                 `json:"subtasks"`

@@ -114,13 +114,15 @@ func (e *OtherPipelineError) Error() string {
 
 // OtherKafkaError says that this instance has its brokers in another Kafka cluster than the coordinator.
 type OtherKafkaError struct {
-	// Own is the id of the cluster of this instance, Coordinator that of the coordinator's.
 	Own, Coordinator string
+	// Section is the entry of kafka_clusters, or "" for the section kafka.
+	Section string
 }
 
 // Error names both clusters.
 func (e *OtherKafkaError) Error() string {
-	return fmt.Sprintf("kafka.brokers leads to Kafka cluster %s here and to %s at the coordinator: configure the same brokers on all instances of the job", e.Own, e.Coordinator)
+	return fmt.Sprintf("%s.brokers leads to Kafka cluster %s here and to %s at the coordinator: configure the same brokers on all instances of the job",
+		cmp.Or(e.Section, "kafka"), e.Own, e.Coordinator)
 }
 
 // OperatorDecides reports that a restart cannot fix the error: an administrator must act.

@@ -105,3 +105,8 @@ func StoredPlan(s *settings.Settings, positions []record.Position, subtasks int)
 	plan.KeepSourceNames(positions)
 	return plan, nil
 }
+
+// Local returns the positions in the job's own Kafka cluster.
+func Local(positions []record.Position) []record.Position {
+	return slices.DeleteFunc(slices.Clone(positions), func(p record.Position) bool { return subscription.IsRemote(p.Topic) })
+}

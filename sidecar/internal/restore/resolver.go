@@ -133,6 +133,9 @@ func (r *Resolver) LayOut(ctx context.Context) (l Layout, err error) {
 			l.Outputs = append(l.Outputs, checkpoint.Topic{Topic: name, ID: record.TopicID(t.ID), Partitions: len(t.Partitions)})
 		}
 	}
+	if err := r.checkLoops(ctx, inputs, l.Outputs); err != nil {
+		return l, err
+	}
 	l.Plan, err = topology.NewPlan(s.Graph, l.Partitions, s.Subtasks)
 	return l, err
 }

@@ -12,6 +12,7 @@ import (
 	"github.com/weirstream/weir/internal/broker/kafka"
 	"github.com/weirstream/weir/record"
 	"github.com/weirstream/weir/sidecar/internal/failure"
+	"github.com/weirstream/weir/sidecar/internal/inputs"
 	"github.com/weirstream/weir/sidecar/internal/plans"
 	"github.com/weirstream/weir/sidecar/internal/settings"
 	"github.com/weirstream/weir/txsink"
@@ -134,7 +135,7 @@ func (a *attempt) lostWithLedger(m *checkpoint.Manifest) (names []string) {
 			names = append(names, t.Topic)
 		}
 	}
-	for _, p := range m.Positions {
+	for _, p := range inputs.Local(m.Positions) {
 		if plans.SourceIndex(a.plan, p.Source) >= 0 && !slices.Contains(names, p.Source) {
 			names = append(names, p.Source)
 		}
@@ -148,7 +149,7 @@ func (a *attempt) isOtherCluster(ctx context.Context, m *checkpoint.Manifest) (b
 	for _, t := range m.Outputs {
 		was[t.Topic] = t.ID
 	}
-	for _, p := range m.Positions {
+	for _, p := range inputs.Local(m.Positions) {
 		was[p.Topic] = p.TopicID
 	}
 	other := false

@@ -1,6 +1,7 @@
 package worker
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -186,7 +187,7 @@ func (dep *Deployment) buildConsumer(ctx context.Context) (err error) {
 		Prefetch: set.Buffers.Prefetch, FetchBytes: set.Buffers.FetchBytes, MaxWait: set.Buffers.FetchWait, Linger: linger, Discovery: set.Discovery,
 		UnheardAfter: unreachableTimeout(set), MissingAfter: set.Timeouts.Missing, Logger: set.Logger,
 	})
-	if err != nil {
+	if err = cmp.Or(dep.sameRemotes(), err); err != nil { // a mistake of this instance alone must not end the job
 		return err
 	}
 	for i := range dep.plan.Sources {

@@ -144,3 +144,13 @@ func (h *Host) checkFiles(dep *Deployment) {
 		h.filesNeeded = o.Warn(dep.env.Settings.Logger, limit, h.filesNeeded)
 	}
 }
+
+// sameRemotes fails if an entry of kafka_clusters leads to another cluster than at the coordinator.
+func (dep *Deployment) sameRemotes() error {
+	for name, own := range dep.env.Kafka.RemoteIDs() {
+		if id := dep.deploy.KafkaClusters[name]; id != "" && id != own {
+			return &failure.OtherKafkaError{Own: own, Coordinator: id, Section: "kafka_clusters." + name}
+		}
+	}
+	return nil
+}

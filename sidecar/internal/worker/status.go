@@ -21,6 +21,9 @@ func (dep *Deployment) Fill(to *admin.Status) {
 		to.Outputs = append(to.Outputs, admin.Output{Output: o.Name, Topic: o.Topic, Records: records, Bytes: bytes})
 	}
 	to.Retries = dep.writer.Stats().Retries()
+	for _, err := range dep.consumer.Outages() {
+		to.Warnings = append(to.Warnings, "sources wait for an unreachable cluster: "+err.Error())
+	}
 	dep.fillSubtasks(to)
 	dep.fillOperators(to, partitions)
 	dep.fillServices(to)
