@@ -131,7 +131,9 @@ func sourceDestination(c *config.Config, name string) (to destination, err error
 // write reads, checks and writes the input. The report is valid with an error too.
 func (p *produceCommand) write(cmd *cobra.Command, c *config.Config, to *destination) (r produced, err error) {
 	r.Topic = to.Values.Topic
-	topic, err := produce.Describe(cmd.Context(), sidecar.Connection(c), r.Topic)
+	c, bare := c.ClusterOf(r.Topic)
+	to.Keys.Topic, to.Values.Topic = bare, bare
+	topic, err := produce.Describe(cmd.Context(), sidecar.Connection(c), bare)
 	if errors.Is(err, scan.ErrNoTopic) {
 		return r, fmt.Errorf("%w; weir topics create FILE creates the topics of a pipeline", err)
 	} else if err != nil {

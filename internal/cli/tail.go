@@ -139,6 +139,8 @@ func (t *tailCommand) run(cmd *cobra.Command, args []string) error {
 }
 
 func (t *tailCommand) print(ctx context.Context, cmd *cobra.Command, c *config.Config, stream *tail.Stream) error {
+	c, topic := c.ClusterOf(stream.Values.Topic)
+	stream.Keys.Topic, stream.Values.Topic = topic, topic
 	catalog, closeCatalog, err := openSchemas(c)
 	if err != nil {
 		return err

@@ -8,6 +8,7 @@ import (
 
 	"github.com/weirstream/weir/internal/broker/kafka"
 	"github.com/weirstream/weir/internal/broker/scan"
+	"github.com/weirstream/weir/internal/broker/subscription"
 	"github.com/weirstream/weir/topology"
 )
 
@@ -159,6 +160,9 @@ func (r *run) admit(l *letter, cause string) {
 		return
 	case !r.reads(l.origin.Topic):
 		r.report.skip(unknownTopic, l.at)
+		return
+	case subscription.IsRemote(r.target(l.origin)):
+		r.report.skip(remoteTopic, l.at)
 		return
 	}
 	p := pending{at: l.at, origin: l.origin, kind: r.kindOf(l, cause), timestamp: l.timestamp.UnixMilli(), hash: contentHash(l.record)}

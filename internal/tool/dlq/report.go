@@ -44,9 +44,11 @@ const (
 	copyable     = "gone_with_copy"
 	tooLarge     = "too_large"
 	overLimit    = "over_limit"
+	remoteTopic  = "remote_topic"
 )
 
 var skipDetails = map[string]string{
+	remoteTopic:  "a redrive does not write to another Kafka cluster; use --to with a topic in the job's own cluster",
 	noOrigin:     "no single input record caused them, as with the result of a window; read them with weir tail",
 	unknownTopic: "they name a topic that the pipeline does not read",
 	gone:         "the input topic no longer has the record, and the dead letter is not a complete copy of it",

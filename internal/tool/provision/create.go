@@ -7,6 +7,7 @@ import (
 	"fmt"
 
 	"github.com/weirstream/weir/internal/broker/kafka"
+	"github.com/weirstream/weir/internal/broker/subscription"
 )
 
 // brokerDefault leaves a count to the brokers.
@@ -26,6 +27,9 @@ func Create(ctx context.Context, cluster *kafka.Cluster, topics []Topic) error {
 
 // create returns once all brokers know the topic, so that a job can start right away.
 func (t *Topic) create(ctx context.Context, cluster *kafka.Cluster) error {
+	if subscription.IsRemote(t.Name) {
+		return fmt.Errorf("topic %s is missing, and Weir creates no topic in another cluster; create it there", t.Name)
+	}
 	config := t.Config
 	err := cluster.CreateTopic(ctx, kafka.NewTopic{
 		Name: t.Name, Partitions: cmp.Or(t.Partitions, brokerDefault), Replicas: cmp.Or(t.ReplicationFactor, brokerDefault), Settings: config,
