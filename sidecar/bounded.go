@@ -130,7 +130,7 @@ func (a *attempt) watchBound(ctx context.Context) error {
 			a.status.NoteDrain(a.Number, "the bounded run has reached its end")
 			a.drain()
 			return nil
-		case now.Flush > before.Flush:
+		case now.Remaining == 0 && (now.Phase != before.Phase || now.Flush > before.Flush):
 			for _, w := range a.team.Workers {
 				w.Flush(now.Flush)
 			}

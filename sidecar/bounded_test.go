@@ -6,9 +6,11 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+	"sync/atomic"
 	"testing"
 	"time"
 
+	"github.com/weirstream/weir"
 	"github.com/weirstream/weir/admin"
 	"github.com/weirstream/weir/config"
 	"github.com/weirstream/weir/sidecar"
@@ -16,6 +18,7 @@ import (
 	"github.com/weirstream/weir/statestore"
 	"github.com/weirstream/weir/tests/kafkatest"
 	"github.com/weirstream/weir/topology"
+	"github.com/weirstream/weir/topology/verb"
 )
 
 // finishes runs a bounded job to its end.
@@ -213,5 +216,40 @@ func TestABoundedRunWaitsForItsDestination(t *testing.T) {
 	results := b.e.ReadCommitted(b.copies)
 	if err := b.service.Compare(b.copies, results); err != nil || len(results) != 100 {
 		t.Errorf("%d results: %v", len(results), err)
+	}
+}
+
+func TestABoundedRunWaitsForRetriesButNotForPeriodicTimers(t *testing.T) {
+	t.Parallel()
+	var up atomic.Bool
+	verbs, err := weir.Verbs(weir.WithFunc("tick", func(c *weir.Context[int, int], e weir.Event[int]) error {
+		if !up.Load() {
+			return weir.Retry
+		}
+		c.SetTimer("tick", c.Now().Add(time.Millisecond))
+		c.Emit(len(e.Timer))
+		return nil
+	}))
+	if err != nil {
+		t.Fatal(err)
+	}
+	b := newBench(t, kafkatest.Fake(t).Endpoint, statestore.Memory)
+	graph, faults := verbs.Compile(topology.Spec{
+		Job:       b.settings.Job,
+		Sources:   []topology.SourceSpec{{Name: "src", Topic: b.in, Format: "json"}},
+		Operators: []topology.OperatorSpec{{Name: "tick", From: []string{"src"}, Key: "key", Args: []verb.Arg{{Name: "process", Text: "tick"}}}},
+		Sinks:     []topology.SinkSpec{{Name: "copies", Topic: b.copies, From: []string{"tick"}}},
+	})
+	if len(faults) > 0 {
+		t.Fatal(faults)
+	}
+	b.settings.Graph, b.settings.Until = graph, "end"
+	b.produce(1)
+	b.start()
+	b.awaitPhase(b.job, "closing")
+	up.Store(true)
+	b.awaitFinish()
+	if results := b.e.ReadCommitted(b.copies); len(results) == 0 || string(results[0].Value) != "0" {
+		t.Errorf("the result of the record is not the first of %d", len(results))
 	}
 }

@@ -145,7 +145,7 @@ func buildStep(s *Subtask, i int, st topology.Step) (err error) {
 			return s.steps[i].state.Table(name)
 		},
 		Owns:       func(g record.KeyGroup) bool { return int(s.opts.Plan.Owners[g]) == s.opts.Index },
-		Now:        s.opts.Now,
+		Now:        s.operatorNow,
 		Sources:    sources,
 		Aligned:    s.opts.Alignment.never(),
 		Remote:     len(s.leaving) > 0,

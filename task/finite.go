@@ -2,11 +2,19 @@ package task
 
 import (
 	"slices"
+	"time"
 )
 
-// Seal stops the wall-clock timers of the operators that have no other work. A periodic timer would
-// otherwise keep a job with finite input from ending. Any goroutine may call it.
-func (s *Subtask) Seal() { s.commands.sealed.Store(true) }
+// Seal stops the wall clock of the operators. A periodic timer would otherwise keep a job with finite
+// input from ending. Any goroutine may call it, repeatedly.
+func (s *Subtask) Seal() { s.commands.sealed.CompareAndSwap(nil, new(s.opts.Now())) }
+
+func (s *Subtask) operatorNow() time.Time {
+	if at := s.commands.sealed.Load(); at != nil {
+		return *at
+	}
+	return s.opts.Now()
+}
 
 // settled reports whether c has no work left. The subtask asks when a barrier has passed the steps
 // of c, so the answers of all chains describe one consistent cut of the job.

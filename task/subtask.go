@@ -56,8 +56,8 @@ type commands struct {
 	triggers []record.Barrier
 	// overdue is the newest barrier that is to go on unaligned.
 	overdue record.CheckpointID
-	// sealed is set by Seal. The mutex does not guard it.
-	sealed atomic.Bool
+	// sealed is the time of Seal, or nil. The mutex does not guard it.
+	sealed atomic.Pointer[time.Time]
 }
 
 // expire ends the alignment timeout of the barriers up to n.

@@ -219,9 +219,6 @@ func (w *watermarks) advanceNode(s *Subtask, n *watermarkNode) (worked bool, err
 // fire lets a timed operator emit one part of what is due, and passes that on.
 func fire(s *Subtask, i int, w record.Watermark) (p verb.Progress, err error) {
 	st := &s.steps[i]
-	if st.settled && s.commands.sealed.Load() {
-		return verb.Progress{Watermark: record.NoWatermark()}, nil
-	}
 	err = st.call(func(topology.Operator) (err error) {
 		p, err = st.timed.Advance(w, &st.owed)
 		return err
@@ -231,6 +228,9 @@ func fire(s *Subtask, i int, w record.Watermark) (p verb.Progress, err error) {
 	}
 	s.stats.Steps[i].Buffered.Store(p.Buffered)
 	st.settled = w.Time > record.MaxTime && !w.Loading && !p.More
+	if s.commands.sealed.Load() != nil {
+		p.Alarm = time.Time{} // the operator's clock never reaches it
+	}
 	if p.Fired > 0 || len(st.owed.Records) > 0 {
 		s.activity.read(s.seen) // the results and the changed state need a checkpoint
 		err = s.emit(i, &st.owed)

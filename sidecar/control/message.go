@@ -115,8 +115,9 @@ type Committed struct {
 	Checkpoint record.CheckpointID `json:"checkpoint"`
 }
 
-// Flush says that a bounded run has committed its last results in Checkpoint. The worker makes them
-// durable in the destinations, and then sets Report.Flushed.
+// Flush says that a bounded run has read its input, so the worker stops its wall-clock timers. Unless
+// Checkpoint is 0, it has the last results. The worker makes those durable in the destinations, and
+// then sets Report.Flushed.
 type Flush struct {
 	Attempt    record.Attempt      `json:"attempt"`
 	Checkpoint record.CheckpointID `json:"checkpoint"`
