@@ -1,6 +1,7 @@
 package cli
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -16,6 +17,7 @@ import (
 	"github.com/weirstream/weir/config"
 	"github.com/weirstream/weir/internal/broker/kafka"
 	"github.com/weirstream/weir/internal/broker/scan"
+	"github.com/weirstream/weir/internal/broker/subscription"
 	"github.com/weirstream/weir/internal/tool/dev"
 	"github.com/weirstream/weir/internal/tool/embedded"
 	"github.com/weirstream/weir/topology"
@@ -202,12 +204,16 @@ func writeAddresses(w io.Writer, c *config.Config, broker string, job *liveJob) 
 		fmt.Fprintf(w, "registry  %s\n", url)
 		flags = append(flags, "--schema-registry", url)
 	}
+	file := []string{job.file}
 	command := func(verb, name string) string {
-		return commandLine(slices.Concat([]string{"weir", verb, job.file, name}, flags))
+		return commandLine(slices.Concat([]string{"weir", verb}, file, []string{name}, flags))
 	}
 	source := c.Graph.Sources[0].Name
 	if c.Graph.Sources[0].TopicPattern != "" {
 		source += "/TOPIC"
+	}
+	if slices.ContainsFunc(c.Spec.Sources, func(s topology.SourceSpec) bool { return subscription.IsRemote(s.Topic + s.TopicPattern) }) {
+		file, source = nil, cmp.Or(c.Graph.Sources[0].Topic, "TOPIC") // the copy is invalid without kafka_clusters
 	}
 	fmt.Fprintf(w, "log       %s\nwrite     %s\n", job.log.Name(), command("produce", source))
 	if len(c.Graph.Sinks) > 0 {
