@@ -70,6 +70,17 @@ func (b *postgresBench) fill() {
 	b.awaitRows(100)
 }
 
+func (b *postgresBench) boundedRun() {
+	b.settings.Until = "end"
+	b.produce(100)
+	b.finishes()
+	if got := b.db.Query("SELECT count(*), count(DISTINCT n) FROM t"); !slices.Equal(got, []string{"100|100"}) {
+		b.t.Errorf("the table has %q rows at the exit", got)
+	}
+	b.start()
+	b.awaitStatus("the end of a repeated run", func(s admin.Status) bool { return s.State == admin.Stopped })
+}
+
 func (b *postgresBench) restartAcceptingLoss() {
 	b.stop()
 	b.settings.AcceptLoss = []string{b.copies}
@@ -84,6 +95,7 @@ func TestAJobWritesToPostgreSQL(t *testing.T) {
 		"refused": (*postgresBench).refusedRow, "recreated": (*postgresBench).recreatedTopic,
 		"retention": (*postgresBench).expiredRecords, "truncated": (*postgresBench).truncatedLog,
 		"password": (*postgresBench).wrongPassword, "grown": (*postgresBench).grownTopic,
+		"bounded": (*postgresBench).boundedRun,
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()

@@ -1,0 +1,3 @@
+// Package sources tests bounded runs and sources in other Kafka clusters, with the weir command and
+// real brokers.
+package sources
