@@ -33,7 +33,7 @@ func TestLoginsOverTLS(t *testing.T) {
 				Brokers: k.ListenAddrs(), TLS: kafka.TLS{Enable: true, CA: ca},
 				SASL: kafka.SASL{Mechanism: mechanism, Username: "me", Password: "secret"},
 			})
-			if err := c.fetcher.ProduceSync(t.Context(), &kgo.Record{Topic: "t", Value: []byte("a")}).FirstErr(); err != nil {
+			if err := c.fetchers[""].ProduceSync(t.Context(), &kgo.Record{Topic: "t", Value: []byte("a")}).FirstErr(); err != nil {
 				t.Fatal(err)
 			}
 			if got, err := read(t, c, "t", func() {}); got != "a" || err != nil {
