@@ -48,7 +48,16 @@ func (b *bench) awaitAllCopies(want ...string) {
 
 func TestARemoteSourceKeepsItsOffsetsInTheCheckpointOnly(t *testing.T) {
 	t.Parallel()
-	b, eu := newBench(t, kafkatest.Fake(t).Endpoint, statestore.Memory), kafkatest.Fake(t, kfake.ClusterID("eu")).Endpoint
+	own := kafkatest.Fake(t)
+	own.ControlKey(int16(kmsg.TxnOffsetCommit), func(r kmsg.Request) (kmsg.Response, error, bool) {
+		for _, topic := range r.(*kmsg.TxnOffsetCommitRequest).Topics {
+			if strings.HasPrefix(topic.Topic, "eu:") {
+				t.Errorf("a transaction has the offsets of %s", topic.Topic)
+			}
+		}
+		return nil, nil, false
+	})
+	b, eu := newBench(t, own.Endpoint, statestore.Memory), kafkatest.Fake(t, kfake.ClusterID("eu")).Endpoint
 	eu.CreateExactTopic(b.copies, 1) // the name of the output
 	eu.Produce(b.copies, keyedText(0, "k", "processed before"), keyedText(0, "k", "a"))
 	start := kafkatest.GroupOffset{Topic: b.copies, Offset: 1}
