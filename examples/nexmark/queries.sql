@@ -1,5 +1,5 @@
 -- The Nexmark queries as views, with the results of the pipeline files beside this script.
--- The originals of q3, q4, q6, q9 and q20 join two streams without a bound in time. Here they read
+-- The originals of q3, q4, q6, q9, q20 and q23 join streams without a bound in time. Here they read
 -- one side as a table, or have a bound of a day.
 SET 'table.exec.state.ttl' = '0';
 SET 'table.exec.source.idle-timeout' = '0';
@@ -26,7 +26,7 @@ CREATE TABLE auction_by_id (
 ) WITH ('connector' = 'upsert-kafka', 'topic' = 'nexmark-auctions', 'key.format' = 'json', 'value.format' = 'json');
 
 CREATE TABLE persons (
-  id BIGINT, name STRING, date_time BIGINT,
+  id BIGINT, name STRING, email STRING, credit_card STRING, city STRING, state STRING, date_time BIGINT, extra STRING,
   ts AS TO_TIMESTAMP_LTZ(date_time, 3), WATERMARK FOR ts AS ts - INTERVAL '4' SECOND
 ) WITH ('connector' = 'kafka', 'topic' = 'nexmark-persons', 'format' = 'json');
 
@@ -164,3 +164,13 @@ SELECT * FROM (
 CREATE VIEW q22 AS
 SELECT auction, bidder, price, channel, parts[4] AS dir1, parts[5] AS dir2, parts[6] AS dir3
 FROM (SELECT *, SPLIT(url, '/') AS parts FROM bids);
+
+CREATE VIEW offers AS
+SELECT p.id AS person_id, name, email, credit_card, city, state, p.extra AS person_extra, item_name, description, initial_bid,
+  reserve, a.date_time AS auction_time, expires, seller, category, a.extra AS auction_extra, GREATEST(p.ts, a.ts) AS ts
+FROM persons p JOIN auctions a ON seller = p.id AND a.ts BETWEEN p.ts - INTERVAL '1' DAY AND p.ts + INTERVAL '1' DAY;
+
+CREATE VIEW q23 AS
+SELECT bidder, price, channel, url, extra, person_id, name, email, credit_card, city, state, person_extra, item_name, description,
+  initial_bid, reserve, auction_time, expires, seller, category, auction_extra
+FROM bids b JOIN offers o ON seller = bidder AND o.ts BETWEEN b.ts - INTERVAL '1' DAY AND b.ts + INTERVAL '1' DAY;

@@ -9,15 +9,15 @@ import (
 
 	"github.com/weirstream/weir/config"
 	"github.com/weirstream/weir/internal/sql/syntax"
+	"github.com/weirstream/weir/internal/tool/offline"
 	"github.com/weirstream/weir/internal/tool/query"
-	"github.com/weirstream/weir/record"
 )
 
 // TestQueriesInSQL is TestQueries for the views of queries.sql.
 func TestQueriesInSQL(t *testing.T) {
 	views, err := syntax.ReadFile("../../examples/nexmark/queries.sql")
 	must(t, err)
-	checkQueries(t, func(t *testing.T, q Query, events *Events, random *rand.Rand) []record.Record {
+	checkQueries(t, func(t *testing.T, q Query, events *Events, firstForms bool, random *rand.Rand) *offline.Job {
 		var file bytes.Buffer
 		script := query.Part{Name: "queries.sql", Text: views + syntax.Source("EXPLAIN SELECT * FROM "+q.Name)}
 		must(t, query.Run(t.Context(), query.Options{Parts: []query.Part{script}, Out: &file, Warn: func(w string) { t.Log(w) }}))
@@ -26,6 +26,6 @@ func TestQueriesInSQL(t *testing.T) {
 		for _, w := range c.Warnings {
 			t.Error(w)
 		}
-		return runGraph(t, c.Graph, q, events, random)
+		return runGraph(t, c.Graph, q, events, firstForms, random)
 	})
 }
