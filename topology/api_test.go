@@ -15,14 +15,14 @@ func TestTheCompilerLeaksNoMembers(t *testing.T) {
 		new(SourceNode): "Name Topic Start Shape OnError TopicPattern Time OnLate Matching Reads SchemaOptions",
 		new(OperatorNode): "Name From Verb Does Key Keyed KeyedBy KeyMeans State Previously New In Out OnError " +
 			"Inputs IsBranch Traits",
-		new(SinkNode):  "Name Topic From Inputs Deliver Postgres SchemaOptions SchemaWriters",
+		new(SinkNode):  "Name Topic From Inputs Deliver Postgres Files Destination SchemaOptions SchemaWriters",
 		new(SinkInput): "Key Shape Format Encode",
 		new(KeyChange): "String",
 		new(Registry):  "",
 		new(Plan):      "Job Groups Subtasks Owners Sources Chains Steps Edges Outputs Backfill",
 		new(Step): "Name Owner Role Does Chain New Out Keyed Takes Along Rejections Timed EventTime Lates Async " +
 			"Retries Gated Partial Combiner Backfill Late Rejection",
-		new(Blueprint): "Sources Operators Sinks Times Backfill Unconverted NoteClocks NoteOffsets Operator Source Text",
+		new(Blueprint): "Sources Operators Sinks Times Backfill SQLRules Unconverted NoteClocks NoteOffsets Operator Source Text",
 	} {
 		for _, name := range sharedMembers(reflect.TypeOf(pointer)) {
 			if !slices.Contains(strings.Fields(public), name) {

@@ -15,7 +15,7 @@ func (p *Plan) ChooseStateForms(transitions []Transition, mayStart bool) {
 
 // SecondForms names the operators with state form 2. Release 049076b cannot run the plan unless the
 // result is empty.
-func (p *Plan) SecondForms() []string { return slices.Clone(p.Forms.Second) }
+func (p *Plan) SecondForms() []string { return slices.Clone(p.inner().Forms().Second) }
 
 // SetSecondForms makes p keep state like the plan whose SecondForms are given. It must be called
 // before any step is built.

@@ -9,7 +9,6 @@ import (
 	"github.com/weirstream/weir/topology/format"
 	"github.com/weirstream/weir/topology/internal/args"
 	"github.com/weirstream/weir/topology/internal/dag"
-	"github.com/weirstream/weir/topology/internal/schemas"
 	"github.com/weirstream/weir/topology/verb"
 )
 
@@ -69,7 +68,7 @@ func (c *compilation) readBackFields(sink *dag.SinkNode) (fields []schema.Field,
 	for i := range sink.From {
 		in, from := &sink.Inputs[i], sink.From[i:i+1]
 		open = open || in.Shape.Format != format.Row
-		value := schemas.TypeOf(&in.Shape, func(path string) *schema.Type { return c.graph.FieldType(from, path) })
+		value := sinkValueType(c.graph, in, from)
 		for _, f := range value.Fields {
 			if at := indexOfField(fields, f.Name); at < 0 {
 				fields = append(fields, f)
@@ -113,9 +112,4 @@ func mapChildren(t, other *schema.Type, f func(child, other *schema.Type) *schem
 		mapped.Fields[i].Type = f(field.Type, other.Field(field.Name))
 	}
 	return &mapped
-}
-
-// allDeclare reports whether a sink writes only the unchanged values of sources with fields.
-func allDeclare(g *dag.Graph, sink *dag.SinkNode, known []schema.Field) bool {
-	return !slices.ContainsFunc(sink.From, func(from string) bool { return !declaresFields(g, from, known) })
 }

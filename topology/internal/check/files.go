@@ -88,7 +88,7 @@ func (c *compilation) parquetColumns(compiler *verb.Compiler, given verb.Arg, t 
 		static = static.Or(in.Shape.Types)
 	}
 	t.Fields = parquetType(value, static.Value).Fields
-	t.Declared = len(t.Fields) == 0 || allDeclare(c.graph, sink, t.Fields)
+	t.Declared = len(t.Fields) == 0 || declaresFields(c.graph, c.graph.Merged(sink.From), t.Fields)
 	for _, a := range given.Items {
 		column, err := parseColumnType(a.Text)
 		if err != nil {

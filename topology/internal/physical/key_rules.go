@@ -34,7 +34,7 @@ func (p *Plan) Blueprint() *blueprint.Blueprint {
 	for _, name := range p.keyRules.Canonical {
 		b.Operator(name).KeyForm = blueprint.CanonicalKeyForm
 	}
-	for _, name := range p.Forms.Second {
+	for _, name := range p.forms.Second {
 		b.Operator(name).StateForm = blueprint.SecondStateForm
 	}
 	return b
