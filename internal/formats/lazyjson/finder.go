@@ -9,6 +9,9 @@ type Finder struct {
 	names []string
 	// leads has the last lead that was seen at each position in an object.
 	leads []lead
+	// spans and texts are scratch memory, with an element for each name.
+	spans []Span
+	texts [][]byte
 }
 
 // A Finder remembers up to maxLeads leads of up to maxLeadSize bytes, and parses all others.
@@ -22,25 +25,35 @@ type lead struct {
 	// index is that of the member's name in Finder.names, or -1.
 	index int
 	text  [maxLeadSize]byte
+	// common is true if the last value here was a string or a positive int, which is worth skipMembers.
+	common bool
 }
 
 // NewFinder returns a Finder of the members with the given names.
-func NewFinder(names []string) *Finder { return &Finder{names: names} }
+func NewFinder(names []string) *Finder {
+	return &Finder{names: names, spans: make([]Span, len(names)), texts: make([][]byte, len(names))}
+}
 
 // Fields has the results and the errors of the function Fields.
 func (f *Finder) Fields(data []byte, out [][]byte) error {
-	if f.object(data, out) {
-		return nil
+	err := f.Locate(data, f.spans)
+	clear(out[len(f.spans):])
+	for i, s := range f.spans {
+		out[i] = s.In(data)
 	}
-	return Fields(data, f.names, out)
+	return err
 }
 
 // object reports whether data is a valid object with members that starts at the first byte. It has
 // filled out if so.
-func (f *Finder) object(data []byte, out [][]byte) bool {
+func (f *Finder) object(data []byte, out []Span) bool {
 	clear(out)
 	at := 0
 	for n := 0; ; n++ {
+		if n < len(f.leads) && f.leads[n].common {
+			end, members := skipMembers(data, at, f.leads[n:], out[:len(f.names)])
+			at, n = end, n+members
+		}
 		var index int
 		switch {
 		case n < len(f.leads) && f.leads[n].starts(data[at:]):
@@ -53,7 +66,8 @@ func (f *Finder) object(data []byte, out [][]byte) bool {
 			}
 		}
 		start := at
-		if at = skipCommonValue(data, start); at < 0 {
+		var form Form
+		if at, form = skipCommonValue(data, start); at < 0 {
 			s := scanner{data: data, at: start}
 			s.space()
 			if start = s.at; s.value(1) != nil {
@@ -61,8 +75,11 @@ func (f *Finder) object(data []byte, out [][]byte) bool {
 			}
 			at = s.at
 		}
+		if n < len(f.leads) {
+			f.leads[n].common = form != Unknown || data[start] == '"'
+		}
 		if index >= 0 {
-			out[index] = data[start:at]
+			out[index] = Span{uint32(start), uint32(at), form}
 		}
 	}
 }
@@ -88,23 +105,27 @@ func closes(data []byte, at int) bool {
 	return s.end() == nil
 }
 
-// skipCommonValue returns the end of the plain string or the positive int at data[at] within an
-// object. It returns -1 for any other text.
-func skipCommonValue(data []byte, at int) int {
+// skipCommonValue returns the end of the string or the positive int at data[at] within an object. It
+// returns -1 for any other text.
+func skipCommonValue(data []byte, at int) (int, Form) {
 	if at >= len(data) {
-		return -1
+		return -1, Unknown
 	}
 	switch c := data[at]; {
 	case c == '"':
-		if end := skipPlain(data, at+1); end < len(data) && data[end] == '"' {
-			return end + 1
+		end := skipPlain(data, at+1)
+		if end < len(data) && data[end] == '"' {
+			return end + 1, PlainString
+		}
+		if s := (scanner{data: data, at: end - 1}); s.str() == nil { // str starts after s.at
+			return s.at, Unknown
 		}
 	case c >= '1' && c <= '9':
 		if end := skipDigits(data, at+1); end < len(data) && (data[end] == ',' || data[end] == '}') {
-			return end
+			return end, Digits
 		}
 	}
-	return -1
+	return -1, Unknown
 }
 
 // learn parses and remembers the lead of member n, which starts at data[at]. It returns the end of

@@ -12,7 +12,12 @@ import (
 
 var wanted = []string{"a", "price", "", "a name of more than sixteen bytes", strings.Repeat("n", maxLeadSize)}
 
+// commonMembers has only the values that skipMembers handles.
+const commonMembers = `{"a":1234567890123,"b":"","price":"\"\\\/\n\u00eF", "c": 9,"":"0123456789abcdef0123456789abcdef",` +
+	`"a name of 22 bytes ...":"\t\u0026"}`
+
 var documents = []string{
+	commonMembers,
 	`{"a":12345678901,"price":"0123456789abcdef0123456789abcdef0123456789","b":7}`,
 	`{"a": -1.5e3, "\u0061": "é\n", "price" :[1,{"a":2}] , "":null }` + "\n",
 	`{"price":0,"a name of more than sixteen bytes":true,"a":"x"}`,
@@ -87,12 +92,32 @@ func TestFinderSeesEveryChangeOfAKnownLayout(t *testing.T) {
 	f := NewFinder(wanted)
 	for _, document := range documents {
 		for at := range len(document) {
-			for _, c := range []byte("\x00 \"\\,:{}[0a1e.-\x7f\xff") {
+			for _, c := range []byte("\x00 \"\\,:{}[0a1e.-/gu\x7f\xff") {
 				data := []byte(document)
 				checkFinder(t, f, data)
 				data[at] = c
 				checkFinder(t, f, data)
 				checkFinder(t, f, data[:at+1])
+			}
+		}
+	}
+}
+
+func TestFormsHoldForEveryByteInEveryPlace(t *testing.T) {
+	f, spans := NewFinder(wanted), make([]Span, len(wanted))
+	for at := range len(commonMembers) {
+		for c := range 256 {
+			data := []byte(commonMembers)
+			_ = f.Locate(data, spans) // teaches the layout
+			data[at] = byte(c)
+			if err, want := f.Locate(data, spans), Fields(data, nil, nil); (err == nil) != (want == nil) {
+				t.Fatalf("%q: %v, want %v", data, err, want)
+			}
+			for _, s := range spans {
+				text := s.In(data)
+				if s.Form == Digits && skipDigits(text, 0) < len(text) || s.Form == PlainString && !IsPlain(text[1:len(text)-1]) {
+					t.Fatalf("%q has the form %d", text, s.Form)
+				}
 			}
 		}
 	}

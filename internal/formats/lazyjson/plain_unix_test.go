@@ -30,6 +30,7 @@ func TestNoReadOutsideTheBuffer(t *testing.T) {
 	for _, document := range append([]string{strings.Repeat("5", 100)}, documents...) {
 		for n := range len(document) + 1 {
 			for _, data := range [][]byte{pages[size : size+n], pages[2*size-n : 2*size]} {
+				checkFinder(t, f, []byte(document)) // teaches the layout
 				copy(data, document)
 				checkSkips(t, data)
 				checkFinder(t, f, data)
