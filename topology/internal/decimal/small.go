@@ -3,20 +3,19 @@ package decimal
 import (
 	"cmp"
 	"math/bits"
-	"strconv"
 )
 
-// small is the decimal coefficient × 10^-scale, where the coefficient has at most smallDigits
+// Small is the decimal coefficient × 10^-scale, where the coefficient has at most smallDigits
 // digits. Most amounts of money are small, and their arithmetic needs no big ints.
-type small struct {
+type Small struct {
 	coefficient int64
 	scale       int
 }
 
-const smallDigits, smallLimit = 18, 1e18
+const smallDigits, smallLimit, maxSmallScale = 18, 1e18, 32
 
-// parseSmall reports false unless text is in plain form and has at most smallDigits digits.
-func parseSmall(text []byte) (s small, ok bool) {
+// ParseSmall reports false unless text is in plain form and has at most smallDigits digits.
+func ParseSmall(text []byte) (s Small, ok bool) {
 	negative := len(text) > 0 && text[0] == '-'
 	if negative {
 		text = text[1:]
@@ -42,20 +41,12 @@ func parseSmall(text []byte) (s small, ok bool) {
 
 // IsPlain reports whether text is a short decimal in plain form, which Parse returns unchanged.
 func IsPlain(text []byte) bool {
-	_, ok := parseSmall(text)
+	_, ok := ParseSmall(text)
 	return ok
 }
 
-// aligned parses two small decimals and gives both the greater scale.
-func aligned(a, b []byte) (x, y small, ok bool) {
-	x, okX := parseSmall(a)
-	y, okY := parseSmall(b)
-	ok = okX && okY && x.rescale(y.scale) && y.rescale(x.scale)
-	return x, y, ok
-}
-
 // rescale raises the scale to the given one, and reports whether s is still small.
-func (s *small) rescale(scale int) bool {
+func (s *Small) rescale(scale int) bool {
 	for ; s.scale < scale; s.scale++ {
 		if s.magnitude() >= smallLimit/10 {
 			return false
@@ -65,40 +56,80 @@ func (s *small) rescale(scale int) bool {
 	return true
 }
 
-func (s *small) magnitude() uint64 { return uint64(max(s.coefficient, -s.coefficient)) }
+func (s Small) magnitude() uint64 { return uint64(max(s.coefficient, -s.coefficient)) }
 
-func (s *small) plain() []byte {
-	var digits [smallDigits + 1]byte
-	p := parts{negative: s.coefficient < 0, exponent: -s.scale}
-	if s.coefficient != 0 {
-		p.digits = strconv.AppendUint(digits[:0], s.magnitude(), 10)
+// Append appends the plain form.
+func (s Small) Append(dst []byte) []byte {
+	var text [maxSmallScale + len("-0.")]byte
+	at, n := len(text), s.magnitude()
+	for place := -s.scale; n > 0 || place <= 0; place++ {
+		if place == 0 && s.scale > 0 {
+			at--
+			text[at] = '.'
+		}
+		at--
+		text[at], n = byte('0'+n%10), n/10
 	}
-	return p.appendPlain(make([]byte, 0, max(len(p.digits), s.scale)+len("-0.")))
+	if s.coefficient < 0 {
+		at--
+		text[at] = '-'
+	}
+	return append(dst, text[at:]...)
 }
 
-// addSmall returns a + sign × b, or nil unless both are small.
+// Add returns s + t, and reports whether that is small.
+func (s Small) Add(t Small) (Small, bool) {
+	ok := s.rescale(t.scale) && t.rescale(s.scale)
+	s.coefficient += t.coefficient
+	return s, ok && s.magnitude() < smallLimit
+}
+
+// Subtract returns s - t, and reports whether that is small.
+func (s Small) Subtract(t Small) (Small, bool) { return s.Add(Small{-t.coefficient, t.scale}) }
+
+// Multiply returns s × t, and reports whether that is small.
+func (s Small) Multiply(t Small) (Small, bool) {
+	high, low := bits.Mul64(s.magnitude(), t.magnitude())
+	product := Small{s.coefficient * t.coefficient, s.scale + t.scale}
+	return product, high == 0 && low < smallLimit && product.scale <= maxSmallScale
+}
+
+// Compare orders s and t. It reports false unless both are small at the greater scale.
+func (s Small) Compare(t Small) (order int, ok bool) {
+	ok = s.rescale(t.scale) && t.rescale(s.scale)
+	return cmp.Compare(s.coefficient, t.coefficient), ok
+}
+
+func parseBoth(a, b []byte) (x, y Small, ok bool) {
+	x, okX := ParseSmall(a)
+	y, okY := ParseSmall(b)
+	return x, y, okX && okY
+}
+
+// addSmall returns a + sign × b, or nil unless both and the result are small.
 func addSmall(a, b []byte, sign int64) []byte {
-	x, y, ok := aligned(a, b)
-	if !ok {
-		return nil
+	if x, y, ok := parseBoth(a, b); ok {
+		if sum, ok := x.Add(Small{sign * y.coefficient, y.scale}); ok {
+			return sum.Append(nil)
+		}
 	}
-	x.coefficient += sign * y.coefficient
-	return x.plain()
+	return nil
 }
 
 // multiplySmall returns a × b, or nil unless both and their product are small.
 func multiplySmall(a, b []byte) []byte {
-	x, okX := parseSmall(a)
-	y, okY := parseSmall(b)
-	if high, low := bits.Mul64(x.magnitude(), y.magnitude()); !okX || !okY || high != 0 || low >= smallLimit {
-		return nil
+	if x, y, ok := parseBoth(a, b); ok {
+		if product, ok := x.Multiply(y); ok {
+			return product.Append(nil)
+		}
 	}
-	product := small{x.coefficient * y.coefficient, x.scale + y.scale}
-	return product.plain()
+	return nil
 }
 
 // compareSmall is Compare for small decimals.
 func compareSmall(a, b []byte) (order int, ok bool) {
-	x, y, ok := aligned(a, b)
-	return cmp.Compare(x.coefficient, y.coefficient), ok
+	if x, y, ok := parseBoth(a, b); ok {
+		return x.Compare(y)
+	}
+	return 0, false
 }

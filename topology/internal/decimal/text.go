@@ -141,7 +141,7 @@ func Parse(text []byte) ([]byte, error) {
 // both give 1.5. Numbers below 1e-6 or with more than MaxDigits digits before the point get an
 // exponent. A number whose exponent does not fit into 31 bits is appended unchanged.
 func AppendCanonical(dst, number []byte) []byte {
-	if s, ok := parseSmall(number); ok && s.scale == 0 {
+	if s, ok := ParseSmall(number); ok && s.scale == 0 {
 		return append(dst, number...)
 	}
 	var digits scratch
