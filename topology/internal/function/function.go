@@ -43,6 +43,8 @@ type Function struct {
 	takesNull bool
 	// check is an optional check of a call at the start. Arguments that are not constant are null.
 	check func(args []Arg) error
+	// specialize is optional; see Call.Specialize.
+	specialize func(constants []Arg) Special
 }
 
 // param is a parameter of a function.

@@ -39,6 +39,7 @@ func times() Group {
 	}, {
 		Name: "formatTime", params: []param{timeParam("time"), compiled("pattern", compileTimeFormat), zoneParam()}, Result: String, apply: formatTime,
 		Doc: "The time in a pattern", Example: `formatTime(1769846400000, "%d %b %H:%M", "Europe/Berlin")`, Gives: `"31 Jan 09:00"`,
+		specialize: formatByPeriod,
 	}, {
 		Name: "parseTime", params: []param{text("text"), compiled("pattern", compileTimePattern), zoneParam()}, Result: Int, apply: parseTime,
 		Doc: "Epoch milliseconds. The pattern needs a year", Example: `parseTime("31/01/2026 08:00", "%d/%m/%Y %H:%M")`, Gives: `1769846400000`,
@@ -53,7 +54,8 @@ func texts() Group {
 	extracting := []param{text("text"), regexParam(), groupParam()}
 	return Group{"Text", "A `pattern` has [RE2 syntax](https://github.com/google/re2/wiki/Syntax) and up to 100 groups, and may match 100,000 times. Put it in backquotes, or double\n" +
 		"each backslash. A `group` is a number or a name. The default is group 1, or the whole match if there are no groups.", []Function{{
-		Name: "regexExtract", params: extracting, Result: String, apply: regexExtract, check: withConstants(checkGroup),
+		Name: "regexExtract", params: extracting, Result: String, apply: regexExtract,
+		specialize: extractByMatcher, check: withConstants(checkGroup),
 		Doc: "A group of the first match, or null", Example: `regexExtract("ann@example.com", "@(.+)")`, Gives: `"example.com"`,
 	}, {
 		Name: "regexExtractAll", params: extracting, Result: Strings, apply: regexExtractAll, check: withConstants(checkGroup),

@@ -1,0 +1,159 @@
+package function
+
+import (
+	"bytes"
+	"regexp/syntax"
+	"slices"
+	"unicode/utf8"
+
+	"github.com/weirstream/weir/internal/formats/lazyjson"
+	"github.com/weirstream/weir/topology/row"
+)
+
+// matcher extracts one group of a simple pattern from plain ASCII text, by backtracking. A simple
+// pattern has literals, anchors, groups, alternatives, and greedy repetitions of one character.
+type matcher struct {
+	group int
+	root  continuation
+	text  []byte
+	// start and end are those of the group, or -1.
+	start, end int
+	// budget is the work that is left for the text. Package regexp takes over when it is negative.
+	budget int
+}
+
+// A matcher takes patterns of up to maxSimplePattern bytes, and does matcherBudget steps for a text.
+const maxSimplePattern, matcherBudget = 256, 1024
+
+// continuation reports whether the rest of a pattern matches from text[at] on.
+type continuation func(at int) bool
+
+// newMatcher returns nil unless the pattern is simple.
+func newMatcher(source string, group int) *matcher {
+	tree, err := syntax.Parse(source, syntax.Perl)
+	if err != nil || len(source) > maxSimplePattern {
+		return nil
+	}
+	m, whole := &matcher{group: group}, &syntax.Regexp{Op: syntax.OpCapture, Sub: []*syntax.Regexp{tree}}
+	if m.root = m.compile(whole, func(int) bool { return true }); m.root == nil {
+		return nil
+	}
+	return m
+}
+
+// extract returns the group of the first match. It reports false if it cannot tell.
+func (m *matcher) extract(text []byte) (row.Value, bool) {
+	if !lazyjson.IsPlain(text) {
+		return row.Value{}, false
+	}
+	m.text, m.start, m.end, m.budget = text, -1, -1, matcherBudget
+	for at := 0; at <= len(text) && m.budget >= 0 && !m.root(at); at++ {
+		m.budget--
+	}
+	return submatch(text, []int{m.start, m.end}, 0), m.budget >= 0
+}
+
+// compile returns the continuation for re followed by next, or nil.
+func (m *matcher) compile(re *syntax.Regexp, next continuation) continuation {
+	if next == nil || re.Flags&(syntax.FoldCase|syntax.NonGreedy) != 0 {
+		return nil
+	}
+	switch re.Op {
+	case syntax.OpEmptyMatch:
+		return next
+	case syntax.OpBeginText:
+		return func(at int) bool { return at == 0 && next(at) }
+	case syntax.OpEndText:
+		return func(at int) bool { return at == len(m.text) && next(at) }
+	case syntax.OpLiteral:
+		return m.literal([]byte(string(re.Rune)), next)
+	case syntax.OpCapture:
+		return m.capture(re, next)
+	case syntax.OpConcat:
+		for _, sub := range slices.Backward(re.Sub) {
+			next = m.compile(sub, next)
+		}
+		return next
+	case syntax.OpAlternate:
+		return m.either(re.Sub, next)
+	case syntax.OpQuest:
+		return m.either([]*syntax.Regexp{re.Sub[0], {Op: syntax.OpEmptyMatch}}, next)
+	case syntax.OpStar:
+		return m.repeat(re.Sub[0], 0, -1, next)
+	case syntax.OpPlus:
+		return m.repeat(re.Sub[0], 1, -1, next)
+	case syntax.OpRepeat:
+		return m.repeat(re.Sub[0], re.Min, re.Max, next)
+	}
+	return m.repeat(re, 1, 1, next)
+}
+
+func (m *matcher) literal(text []byte, next continuation) continuation {
+	return func(at int) bool {
+		return at < len(m.text) && m.text[at] == text[0] && bytes.HasPrefix(m.text[at:], text) && next(at+len(text))
+	}
+}
+
+func (m *matcher) capture(re *syntax.Regexp, next continuation) continuation {
+	if re.Cap != m.group {
+		return m.compile(re.Sub[0], next)
+	}
+	return noting(&m.start, m.compile(re.Sub[0], noting(&m.end, next)))
+}
+
+// noting returns next, and stores the position at which it has matched.
+func noting(position *int, next continuation) continuation {
+	if next == nil {
+		return nil
+	}
+	return func(at int) bool {
+		ok := next(at)
+		if ok {
+			*position = at
+		}
+		return ok
+	}
+}
+
+func (m *matcher) either(choices []*syntax.Regexp, next continuation) continuation {
+	first := m.compile(choices[0], next)
+	if first == nil || len(choices) == 1 {
+		return first
+	}
+	others := m.either(choices[1:], next)
+	if others == nil {
+		return nil
+	}
+	return func(at int) bool {
+		m.budget--
+		return m.budget >= 0 && (first(at) || others(at))
+	}
+}
+
+// repeat matches from least to most characters of a class. most is -1 for no limit.
+func (m *matcher) repeat(class *syntax.Regexp, least, most int, next continuation) continuation {
+	ranges := class.Rune
+	if class.Op == syntax.OpAnyChar || class.Op == syntax.OpAnyCharNotNL { // plain text has no newline
+		ranges = []rune{0, utf8.MaxRune}
+	} else if class.Op != syntax.OpCharClass {
+		return nil
+	}
+	has := new([256]bool)
+	for pair := range slices.Chunk(ranges, 2) {
+		for c := pair[0]; c <= pair[1] && c < utf8.RuneSelf; c++ {
+			has[c] = true
+		}
+	}
+	return func(at int) bool {
+		rest, n := m.text[at:], 0
+		for n < len(rest) && n != most && has[rest[n]] {
+			n++
+		}
+		for m.budget -= n; n >= least && m.budget >= 0; n-- {
+			if next(at + n) {
+				return true
+			}
+		}
+		return false
+	}
+}

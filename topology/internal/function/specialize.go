@@ -1,0 +1,96 @@
+package function
+
+import (
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/weirstream/weir/record"
+	"github.com/weirstream/weir/topology/row"
+)
+
+// Special is a cheaper form of a call, which takes only the first argument. It reports false for a
+// value that needs Apply. It belongs to one goroutine, and never overwrites an earlier result.
+type Special func(first row.Value) (row.Value, bool)
+
+// Specialize returns nil unless the function has a cheaper form, and all arguments but the first are
+// constants.
+func (c *Call) Specialize() Special {
+	if c.specialize == nil || slices.ContainsFunc(c.constants[1:], Arg.IsNull) {
+		return nil
+	}
+	return c.specialize(c.constants)
+}
+
+// formatByPeriod is formatTime that remembers the period in which its last result holds.
+func formatByPeriod(constants []Arg) Special {
+	format, zone := constants[1].prepared.(*timeFormat), preparedOr(constants, 2, time.UTC)
+	size := format.period().Milliseconds()
+	if size == 0 {
+		return nil
+	}
+	var from, to int64
+	var last row.Value
+	return func(v row.Value) (row.Value, bool) {
+		ms := v.Int()
+		if v.Kind() != row.IsInt || ms < 0 || ms > record.MaxTime {
+			return v, false
+		}
+		if ms < from || ms >= to {
+			t := time.UnixMilli(ms).In(zone)
+			last = row.OfText(slices.Clip(format.format(t)))
+			from, to = periodOf(t, size)
+		}
+		return last, true
+	}
+}
+
+// periodOf returns the part of the local period around t in which the zone has the offset of t. size
+// and the results are in milliseconds.
+func periodOf(t time.Time, size int64) (from, to int64) {
+	_, offset := t.Zone()
+	from = t.UnixMilli() - ((t.UnixMilli()+int64(offset)*1000)%size+size)%size
+	to = from + size
+	start, end := t.ZoneBounds()
+	if !end.IsZero() {
+		to = min(to, end.UnixMilli())
+	}
+	return max(from, start.UnixMilli()), to
+}
+
+// period returns the unit of local time within which the text stays the same, or 0 for none.
+func (f *timeFormat) period() time.Duration {
+	letters, _ := lettersOf(f.pattern, formattedDirectives) // the pattern is checked
+	for _, unit := range []struct {
+		letters string
+		size    time.Duration
+	}{{"YymdejaAbBFGVuzZ%", 24 * time.Hour}, {"HIp", time.Hour}, {"M", time.Minute}, {"STs", time.Second}} {
+		for _, letter := range unit.letters {
+			letters = strings.ReplaceAll(letters, string(letter), "")
+		}
+		if letters == "" {
+			return unit.size
+		}
+	}
+	return 0
+}
+
+// extractByMatcher is regexExtract for the patterns that a matcher supports.
+func extractByMatcher(constants []Arg) Special {
+	re := constants[1].prepared.(*pattern)
+	group, _ := groupOf(constants) // Bind has checked it
+	m := newMatcher(re.String(), group)
+	if m == nil {
+		return nil
+	}
+	return func(v row.Value) (row.Value, bool) {
+		if v.Kind() != row.IsString || len(v.Text()) > MaxResult {
+			return v, false
+		}
+		text, ok := re.searched(v.Text())
+		if !ok {
+			return row.Value{}, true
+		}
+		return m.extract(text)
+	}
+}
