@@ -330,7 +330,8 @@ func (v Value) AppendJSON(dst []byte) ([]byte, error) {
 	case IsBool:
 		return strconv.AppendBool(dst, v.Bool()), nil
 	case IsInt:
-		return strconv.AppendInt(dst, v.Int(), 10), nil
+		var digits [24]byte // appendInt would overwrite the spare capacity of dst
+		return append(dst, appendInt(digits[:0], v.Int())...), nil
 	case IsFloat:
 		if v.view != "" {
 			return append(dst, v.Text()...), nil
