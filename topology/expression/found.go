@@ -16,7 +16,10 @@ func (f *Frame) AlsoFind(names []string) (indexes []int) {
 		}
 		indexes = append(indexes, slices.Index(members, name))
 	}
-	f.found, f.finder = make([][]byte, len(members)), lazyjson.NewFinder(members)
+	f.spans, f.finder = make([]lazyjson.Span, len(members)), lazyjson.NewFinder(members)
+	if f.fast.scans != nil {
+		f.fast.reader = f.fast.scans.Reader(members)
+	}
 	return indexes
 }
 
@@ -24,5 +27,9 @@ func (f *Frame) AlsoFind(names []string) (indexes []int) {
 // value unless a program has done so. The result is valid until the next Load.
 func (f *Frame) Found() ([][]byte, error) {
 	err := f.scan()
+	f.found = f.found[:0]
+	for i := range f.spans {
+		f.found = append(f.found, f.member(i))
+	}
 	return f.found, err
 }

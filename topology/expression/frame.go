@@ -22,7 +22,10 @@ type Frame struct {
 	scope  *Scope
 	topic  func(source int32) string
 	record *record.Record
-	// found holds the text of the scope's members in the record's value; it is filled on first use.
+	// spans locates the scope's members in document, the record's value; both are set on first use.
+	spans    []lazyjson.Span
+	document []byte
+	// found is the result of Found.
 	found   [][]byte
 	finder  *lazyjson.Finder
 	decoded decodedMember
@@ -41,9 +44,7 @@ type Frame struct {
 	env         map[string]any
 	// stack holds the arguments of the library calls that are being evaluated.
 	stack []function.Arg
-	// locals are the variables of a shortcut, and buf is its scratch memory.
-	locals []row.Value
-	buf    []byte
+	fast  FastPath
 	// sides are the frames of the two records of a join.
 	sides []*Frame
 	// sql is the memory of the form sql("...").
@@ -53,9 +54,10 @@ type Frame struct {
 // Frame returns a frame for the programs compiled so far. topic names the topic of a source.
 func (s *Scope) Frame(topic func(source int32) string) *Frame {
 	f := &Frame{
-		scope: s, topic: topic, found: make([][]byte, len(s.members)), finder: lazyjson.NewFinder(s.members), env: map[string]any{},
+		scope: s, topic: topic, spans: make([]lazyjson.Span, len(s.members)), finder: lazyjson.NewFinder(s.members), env: map[string]any{},
 		unseen: slices.Clone(s.watched.fields), unseenPaths: slices.Clone(s.watched.paths),
 	}
+	f.fast.frame = f
 	for _, side := range s.sides {
 		f.sides = append(f.sides, side.Frame(topic))
 	}
@@ -76,13 +78,13 @@ func (f *Frame) Scan(r *record.Record) error {
 
 // Eval runs p. An error is a fault of the record. Text in the result is a view into the record or into memory of its own.
 func (p *Program) Eval(f *Frame) (row.Value, error) {
-	if p.native != nil {
-		return p.native(f)
-	}
-	if p.shortcut != nil {
-		if v, err := p.shortcut(f); err == nil {
+	if p.number > 0 && !f.fast.off {
+		if v, ok := f.fast.eval(p); ok {
 			return v, nil
 		}
+	}
+	if p.native != nil {
+		return p.native(f)
 	}
 	return p.run(f)
 }
@@ -91,7 +93,7 @@ func (p *Program) Eval(f *Frame) (row.Value, error) {
 // copies stays unparsed if its text is what the column would hold.
 func (p *Program) EvalAny(f *Frame) (row.Value, error) {
 	if p.member >= 0 && f.scan() == nil {
-		if v, ok := row.Verbatim(f.found[p.member]); ok {
+		if v, ok := row.Verbatim(f.member(p.member)); ok {
 			return v, nil
 		}
 	}
@@ -129,19 +131,25 @@ func (f *Frame) scan() error {
 
 func (f *Frame) scanRecord() error {
 	f.scanned, f.fault, f.decoded.member = true, nil, -1
-	if f.record.Value == nil {
-		clear(f.found)
+	if f.document = f.record.Value; f.document == nil {
+		clear(f.spans)
 		return nil
 	}
-	if f.fault = f.finder.Fields(f.record.Value, f.found); f.fault == nil && len(f.unseen) > 0 {
+	if shared := f.fast.reader; shared == nil || !shared.Locate(f.record, f.spans) {
+		f.fault = f.finder.Locate(f.document, f.spans)
+	}
+	if f.fault == nil && len(f.unseen) > 0 {
 		f.observe()
 	}
 	return f.fault
 }
 
+// member returns the text of the scope's member i in a scanned record, or nil.
+func (f *Frame) member(i int) []byte { return f.spans[i].In(f.document) }
+
 // decodedMember is the value of a member as a type.
 type decodedMember struct {
-	// member is an index of Frame.found, or -1.
+	// member is an index of Frame.spans, or -1.
 	member int
 	as     row.Type
 	value  row.Value
@@ -153,7 +161,7 @@ func (f *Frame) decode(i int, want row.Type) (row.Value, error) {
 	if f.decoded.member == i && f.decoded.as == want {
 		return f.decoded.value, nil
 	}
-	v, err := row.FromJSON(f.found[i])
+	v, err := row.FromJSON(f.member(i))
 	if err == nil && want != row.Any {
 		v, err = v.As(want)
 	}
@@ -317,7 +325,10 @@ func (s *Scope) field(name string) evaluator {
 		if err := f.scan(); err != nil {
 			return row.Value{}, err
 		}
-		if v, ok := row.View(f.found[at], want); ok {
+		if s := f.spans[at]; s.Form == lazyjson.PlainString && (want == row.String || want == row.Any) {
+			return row.OfText(f.document[s.Start+1 : s.End-1]), nil
+		}
+		if v, ok := row.View(f.member(at), want); ok {
 			return v, nil
 		}
 		return f.decode(at, want)

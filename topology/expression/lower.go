@@ -58,10 +58,16 @@ type lowering struct {
 	done      map[ast.Node]scalar.Node
 	// verbatim is true where synonyms, such as and and &&, must stay apart.
 	verbatim bool
+	// patched is true for a tree that expr has compiled.
+	patched bool
 }
 
 // lower takes the tree as the parser returns it, before any patch.
 func (s *Scope) lower(source string, root ast.Node) scalar.Node {
+	return s.newLowering(source, root).node(root)
+}
+
+func (s *Scope) newLowering(source string, root ast.Node) lowering {
 	l := lowering{scope: s, source: source, done: map[ast.Node]scalar.Node{}}
 	ast.Find(root, func(n ast.Node) bool {
 		if let, ok := n.(*ast.VariableDeclaratorNode); ok {
@@ -69,7 +75,7 @@ func (s *Scope) lower(source string, root ast.Node) scalar.Node {
 		}
 		return false
 	})
-	return l.node(root)
+	return l
 }
 
 // markOpaque wraps the tree of p unless closures run it under both sets of rules. A variable counts
@@ -101,6 +107,9 @@ func (l lowering) node(n ast.Node) scalar.Node {
 
 // leaf returns nil for a node with children.
 func (l lowering) leaf(n ast.Node) scalar.Node {
+	if made := patchedLeaf(n); l.patched && made != nil {
+		return made
+	}
 	switch n := n.(type) {
 	case *ast.NilNode:
 		return scalar.Const{Type: row.Any, Text: "nil"}
@@ -220,6 +229,8 @@ func (l lowering) column(name string) scalar.Column {
 	switch {
 	case slices.Contains(l.variables, name):
 		c.Kind = scalar.Variable
+	case l.patched && l.scope.qualified[name].object != "":
+		c.Kind = scalar.Object
 	case name == shape.Key.Name && name != "value" && (!inRow || Attribute(name)):
 		c.Kind, c.Type = scalar.NamedKey, shape.Key.Type
 	case Attribute(name):

@@ -22,20 +22,9 @@ type compiler struct {
 	library library
 	// legacy selects the legacy rules; see Program.Legacy.
 	legacy bool
-	// variables is nil unless the compiler builds a shortcut.
-	variables *variables
 }
 
 func (c *compiler) compile(n ast.Node) evaluator {
-	if c.variables != nil {
-		if e, handled := c.inShortcut(n); handled {
-			return e
-		}
-	}
-	return c.node(n)
-}
-
-func (c *compiler) node(n ast.Node) evaluator {
 	switch n := n.(type) {
 	case *ast.NilNode:
 		return constant(row.Value{})

@@ -101,12 +101,13 @@ func (s *Scope) generate(p *Program, d *decimalTypes, typed ast.Node, env expr.O
 	case p.isLegacy:
 	case p.native != nil:
 		p.member = s.copiedMember(plain.Node())
+		s.setCode(p, d.library, plain.Node())
 	default:
 		// The optimizer folds constants without a check for overflow.
 		if plain, err = expr.Compile(p.source, append(common, expr.Optimize(false))...); err != nil {
 			return err
 		}
-		p.shortcut = s.shortcut(p, d.library, plain.Node())
+		s.setCode(p, d.library, plain.Node())
 	}
 	return nil
 }

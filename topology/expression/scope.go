@@ -1,7 +1,7 @@
 // Package expression compiles the expressions of a pipeline file. They are written in the language of expr-lang/expr and
 // checked by it against what is known of the stream. Expressions built of fields, constants, comparisons, logic and
 // arithmetic are then run by closures over unboxed values, which allocate nothing; the others run in expr's machine. The two
-// agree, and a test compares them. For common cases of the others, a shortcut is tried before the machine.
+// agree, and a test compares them. The instructions of package typed are tried before both.
 package expression
 
 import (
@@ -24,6 +24,7 @@ import (
 	"github.com/weirstream/weir/internal/report/nearest"
 	"github.com/weirstream/weir/topology/format"
 	"github.com/weirstream/weir/topology/internal/scalar"
+	"github.com/weirstream/weir/topology/internal/typed"
 	"github.com/weirstream/weir/topology/row"
 )
 
@@ -53,6 +54,9 @@ type Scope struct {
 	skipsSecrets, lacksSecrets bool
 	// asTimes is the argument of CompareAsTimes, or nil.
 	asTimes func(Comparison) bool
+	// readers has the columns of each Program.code by readerName, and programs is the last Program.number.
+	readers  map[string]evaluator
+	programs int
 }
 
 // NewScope returns a scope for records of the given shape.
@@ -72,8 +76,10 @@ type Program struct {
 	composed bool
 	// native is nil where only the machine can run the expression.
 	native evaluator
-	// shortcut is tried before the machine. It is nil if the expression has none.
-	shortcut evaluator
+	// code is the result of Code. number counts from 1 within the scope, and is 0 if Eval does not try
+	// typed instructions.
+	code   *typed.Code
+	number int
 	// member is the index of the JSON member that the expression only copies, or -1; see EvalAny.
 	member  int
 	machine *vm.Program

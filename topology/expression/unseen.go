@@ -25,7 +25,7 @@ type fieldWatch struct {
 
 type watchedField struct {
 	name string
-	// member is the index in Frame.found.
+	// member is the index in Frame.spans.
 	member int
 	seen   atomic.Bool
 }
@@ -65,7 +65,7 @@ func (s *Scope) watchMember(name string) {
 // has seen every field.
 func (f *Frame) observe() {
 	f.unseen = slices.DeleteFunc(f.unseen, func(w *watchedField) bool {
-		if f.found[w.member] == nil {
+		if f.member(w.member) == nil {
 			return false
 		}
 		w.seen.Store(true)

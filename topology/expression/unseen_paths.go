@@ -44,7 +44,7 @@ func (s *Scope) ExpectPath(name string, path []string) {
 func (s *Scope) textOf(name string) func(*Frame) []byte {
 	if s.shape.Format == format.JSON {
 		member := s.member(name)
-		return func(f *Frame) []byte { return f.found[member] }
+		return func(f *Frame) []byte { return f.member(member) }
 	}
 	column := s.shape.Fields.Index(name)
 	return func(f *Frame) []byte {

@@ -1,0 +1,148 @@
+package expression
+
+import (
+	"slices"
+
+	"github.com/weirstream/weir/internal/formats/lazyjson"
+	"github.com/weirstream/weir/topology/format"
+	"github.com/weirstream/weir/topology/internal/scalar"
+	"github.com/weirstream/weir/topology/internal/scanshare"
+	"github.com/weirstream/weir/topology/internal/typed"
+	"github.com/weirstream/weir/topology/row"
+)
+
+// FastPath connects a frame with typed instructions and shared scans. It is for Weir's compiler.
+type FastPath struct {
+	frame *Frame
+	off   bool
+	// compiled has the instructions of each program that Eval has run, by Program.number.
+	compiled []*instructions
+	// scans and reader are nil unless the frame shares its scans.
+	scans  *scanshare.Table
+	reader *scanshare.Reader
+}
+
+// instructions compute one program. result is nil if a part of it has no instruction.
+type instructions struct {
+	program *Program
+	builder typed.Builder
+	block   typed.Block
+	result  *typed.Register
+}
+
+// FastPath returns nil if the fast path is turned off. It is for Weir's compiler.
+func (f *Frame) FastPath() *FastPath {
+	if f == nil || f.fast.off {
+		return nil
+	}
+	return &f.fast
+}
+
+// TurnOff makes the frame and its step take the general path for all records.
+func (x *FastPath) TurnOff() { x.off = true }
+
+// Share makes the frame use the scans of other frames. scans may be nil.
+func (x *FastPath) Share(scans *scanshare.Table) {
+	if s := x.frame.scope; scans != nil && s.shape.Format == format.JSON {
+		x.scans, x.reader = scans, scans.Reader(s.members)
+	}
+}
+
+// Shape returns the shape of the frame's records.
+func (x *FastPath) Shape() *format.Shape { return &x.frame.scope.shape }
+
+// KeepScan lets the next Load keep the scan of the loaded record.
+func (x *FastPath) KeepScan() { x.frame.reuse = x.frame.scanned }
+
+// eval reports false if p needs the general path for the loaded record.
+func (x *FastPath) eval(p *Program) (row.Value, bool) {
+	if p.number >= len(x.compiled) {
+		x.compiled = append(x.compiled, make([]*instructions, p.number+1-len(x.compiled))...)
+	}
+	c := x.compiled[p.number]
+	if c == nil {
+		c = &instructions{program: p}
+		c.result = c.builder.Compile(p.code, x)
+		c.block, x.compiled[p.number] = c.builder.Take(), c
+	}
+	if c.program != p || c.result == nil || !c.block.Run() {
+		return row.Value{}, false
+	}
+	if len(c.result.Value.Text()) > 0 {
+		c.builder.Release()
+	}
+	return c.result.Value, true
+}
+
+// Compile adds p to b, and returns the register with the result of Eval for the loaded record.
+func (x *FastPath) Compile(b *typed.Builder, p *Program) *typed.Register {
+	if out := b.Compile(p.code, x); out != nil {
+		return out
+	}
+	return x.general(b, "", p.Eval)
+}
+
+// Verbatim returns nil unless p only copies a JSON member of type t, which is Any or Int. Like EvalAny,
+// the register may hold the text of the member in place of its value.
+func (x *FastPath) Verbatim(b *typed.Builder, p *Program, t row.Type) *typed.Register {
+	if p.code == nil || p.code.Machine || t != row.Any && t != row.Int {
+		return nil
+	}
+	c, _ := p.code.Root.(scalar.Column)
+	f, member := x.frame, x.memberOf(c)
+	if member < 0 || len(c.Path) > 1 || c.Type != t {
+		return nil
+	}
+	const intDigits = 18 // so many always fit into an int
+	return b.Emit("", func(out *typed.Register) typed.Instruction {
+		return func() (ok bool) {
+			if f.scan() != nil {
+				return false
+			}
+			at := f.spans[member]
+			raw := at.In(f.document)
+			if t == row.Any && at.Form != lazyjson.PlainString || at.Form == lazyjson.Digits && len(raw) <= intDigits {
+				out.Value, ok = row.Verbatim(raw)
+				out.JSON = raw
+			}
+			return ok || out.Decode(f.document, at, t)
+		}
+	})
+}
+
+// memberOf returns the index of the JSON member that c starts with, or -1.
+func (x *FastPath) memberOf(c scalar.Column) int {
+	if c.Kind != scalar.Field || x.Shape().Format != format.JSON {
+		return -1
+	}
+	return slices.Index(x.frame.scope.members, c.Name())
+}
+
+// Read implements typed.Input.
+func (x *FastPath) Read(b *typed.Builder, c scalar.Column) *typed.Register {
+	f, name := x.frame, readerName(c)
+	read, member := f.scope.readers[name], x.memberOf(c)
+	if read == nil {
+		return nil
+	}
+	if c.Kind != scalar.Field {
+		return x.general(b, name, read)
+	}
+	t, shape := c.Type, &f.scope.shape
+	return b.Emit(name, func(out *typed.Register) typed.Instruction {
+		out.Type = t
+		if member >= 0 {
+			return func() bool { return f.scan() == nil && out.Decode(f.document, f.spans[member], t) }
+		}
+		if i := shape.Fields.Index(c.Name()); i >= 0 && shape.Format == format.Row && f.sides == nil { // Get fails for a tombstone
+			return func() bool { return out.Set(shape.Fields.Get(f.record.Value, i)) }
+		}
+		return func() bool { return out.Set(read(f)) }
+	})
+}
+
+func (x *FastPath) general(b *typed.Builder, name string, e evaluator) *typed.Register {
+	return b.Emit(name, func(out *typed.Register) typed.Instruction {
+		return func() bool { return out.Set(e(x.frame)) }
+	})
+}

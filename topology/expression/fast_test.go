@@ -1,0 +1,150 @@
+package expression
+
+import (
+	"fmt"
+	"math/rand/v2"
+	"testing"
+
+	"github.com/weirstream/weir/internal/testhook/testrun"
+	"github.com/weirstream/weir/record"
+	"github.com/weirstream/weir/tests/oddinput"
+	"github.com/weirstream/weir/topology/format"
+	"github.com/weirstream/weir/topology/internal/typed"
+	"github.com/weirstream/weir/topology/row"
+)
+
+func oddShapes() []format.Shape {
+	declared := format.Shape{Format: format.JSON}
+	for _, f := range oddinput.Fields() {
+		t, _ := row.ParseType(f.Type)
+		declared.Fields.Columns = append(declared.Fields.Columns, row.Column{Name: f.Name, Type: t})
+	}
+	withObjects := declared
+	withObjects.Objects = map[string]row.Schema{"o": {Columns: []row.Column{{Name: "a", Type: row.Int}, {Name: "b"}}}}
+	return []format.Shape{{Format: format.JSON}, declared, withObjects}
+}
+
+func describeResult(v row.Value, err error) string {
+	if err != nil {
+		return err.Error()
+	}
+	return fmt.Sprintf("%s %q %s", v.Kind(), v.Text(), show(v))
+}
+
+// comparePaths evaluates three random expressions on the general path, with Eval, and with shared
+// registers. It returns the number of results that came from instructions.
+func comparePaths(t *testing.T, random *rand.Rand, documents [][]byte) (fast int) {
+	s := NewScope(oddShapes()[random.IntN(3)])
+	var programs []*Program
+	for range 3 {
+		if p, err := s.Compile(oddinput.Expression(random, "@R", 1+random.IntN(4))); err == nil {
+			programs = append(programs, p)
+		}
+	}
+	on, off := s.Frame(topicName), s.Frame(topicName)
+	off.FastPath().TurnOff()
+	var b typed.Builder
+	results, blocks := make([]*typed.Register, len(programs)), make([]typed.Block, len(programs))
+	for i, p := range programs {
+		results[i] = b.Compile(p.code, on.FastPath())
+		blocks[i] = b.Take()
+	}
+	var checks []func() // they run last, because a result must outlive the next Eval
+	for _, document := range documents {
+		r, usual := &record.Record{Key: []byte("k\xff/"), Value: document, Offset: 7}, true
+		on.Load(r)
+		off.Load(r)
+		for i, p := range programs {
+			want := describeResult(p.Eval(off))
+			check := func(v row.Value, err error) {
+				if got := describeResult(v, err); got != want {
+					t.Fatalf("%s of %s\ngives %s\nwant  %s\nwith %v", p.source, document, got, want, s.shape.Fields)
+				}
+			}
+			v, err := p.Eval(on)
+			checks = append(checks, func() { check(v, err) })
+			if usual = usual && blocks[i].Run(); usual && results[i] != nil {
+				check(results[i].Value, nil)
+				checkHints(t, results[i])
+				fast++
+			}
+		}
+	}
+	for _, check := range checks {
+		check()
+	}
+	return fast
+}
+
+func checkHints(t *testing.T, r *typed.Register) {
+	if got, want := describeResult(r.Value, nil), describeResult(r.Value.As(r.Type)); got != want {
+		t.Fatalf("a register of type %s has %s", r.Type, got)
+	}
+	if want, _ := r.Value.AppendJSON(nil); r.JSON != nil && string(r.JSON) != string(want) {
+		t.Fatalf("the register of %s has the JSON %s", want, r.JSON)
+	}
+	if want, _ := r.Value.AppendCanonical(nil); r.Canonical && string(r.Value.Text()) != string(want) {
+		t.Fatalf("%s is not in the canonical form %s", r.Value.Text(), want)
+	}
+}
+
+// SEED and SEEDS choose other expressions.
+func TestFastPathAgreesWithGeneralPath(t *testing.T) {
+	first, seeds, fast := testrun.Number(t, "SEED", 0), testrun.Number(t, "SEEDS", 120), 0
+	for seed := range seeds {
+		random, documents := rand.New(rand.NewPCG(first+seed, 1)), make([][]byte, 30)
+		for i := range documents {
+			documents[i] = oddinput.Document(random)
+		}
+		fast += comparePaths(t, random, documents)
+	}
+	if fast < 20*int(seeds) {
+		t.Errorf("instructions gave only %d results for %d seeds", fast, seeds)
+	}
+}
+
+func FuzzFastPath(f *testing.F) {
+	for seed := range uint64(8) {
+		f.Add(seed, oddinput.Document(rand.New(rand.NewPCG(seed, 2))))
+	}
+	f.Fuzz(func(t *testing.T, seed uint64, document []byte) {
+		random := rand.New(rand.NewPCG(seed, 1))
+		comparePaths(t, random, [][]byte{oddinput.Document(random), document, document})
+	})
+}
+
+func TestCommonExpressionsNeedNoMachine(t *testing.T) {
+	const document = `{"s":" Äb/c\u0026//İ ","t":"a/b","n":200,"top":[{"b":"<", "a":1},{"a":4}]}`
+	for source, want := range map[string]string{
+		`let hour = int(n / 7) % 24; hour > 3 ? "day" : "night"`: `"day"`, `split(t, "/")[1]`: `"b"`, `split(t, "/")[-2]`: `"a"`,
+		`len(split(s, "/")) - 1`: "3", `lower(t) in ["a/b", "c"]`: "true", `[n, t, nil]`: `[200,"a/b",null]`, `len(trim(s))`: "8",
+		`top[0]`: `{"a":1,"b":"\u003c"}`, `top[-1].a + len(top)`: "6", `int(mean(map(top, .a)))`: "2", `gone?.a ?? n`: "200",
+		`decimal(n) * 0.908`: "181.600", `formatTime(n, "%F")`: `"1970-01-01"`,
+	} {
+		s := NewScope(format.Shape{Format: format.JSON})
+		p, err := s.Compile(source)
+		if err != nil || p.number == 0 {
+			t.Fatalf("%s has no code: %v", source, err)
+		}
+		f := s.Frame(topicName)
+		f.Load(&record.Record{Value: []byte(document)})
+		if v, ok := f.fast.eval(p); !ok || show(v) != want {
+			t.Errorf("%s = %s, %t; want %s", source, show(v), ok, want)
+		}
+	}
+}
+
+func TestDecodedMemberEndsWithItsRecord(t *testing.T) {
+	s := NewScope(format.Shape{Format: format.JSON})
+	p, err := s.Compile("a + b + b")
+	if err != nil {
+		t.Fatal(err)
+	}
+	f := s.Frame(topicName)
+	for _, c := range [][2]string{{`{"a":"\n","b":"\t"}`, "\n\t\t"}, {`{"a":"x","b":"\r"}`, "x\r\r"}} {
+		f.Load(&record.Record{Value: []byte(c[0])})
+		if v, err := p.Eval(f); err != nil || string(v.Text()) != c[1] {
+			t.Errorf("%s: %q, %v", c[0], v.Text(), err)
+		}
+	}
+}

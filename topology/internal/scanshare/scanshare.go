@@ -1,0 +1,152 @@
+// Package scanshare lets the steps of a subtask share one scan of each JSON value of a source batch.
+//
+// A value is recognized by its address and its length. That is safe only while the source holds the
+// batch, because the bytes do not change until then. Any other value gets a scan of its own.
+package scanshare
+
+import (
+	"slices"
+
+	"github.com/weirstream/weir/internal/formats/lazyjson"
+	"github.com/weirstream/weir/record"
+)
+
+// A Table shares the first maxRecords offsets of a batch, and stores up to maxSpans members.
+const maxRecords, maxSpans = 8 << 10, 64 << 10
+
+// Sharing has a cost for each record. After a batch in which fewer than a quarter of the scans were used
+// again, a source shares nothing for pauseBatches batches.
+const pauseBatches = 32
+
+// Table has the scans of the current batch of one subtask. The zero value is ready for use.
+type Table struct {
+	readers int
+	sources map[int32]*source
+	current *source
+	// entries is indexed by the offset of a record, less first. spans has width elements for each.
+	entries []entry
+	first   int64
+	spans   []lazyjson.Span
+	width   int
+	// batch counts the calls of Begin.
+	batch uint64
+	// reused counts the scans that the batch has saved.
+	reused int
+}
+
+type entry struct {
+	value   *byte
+	size    int
+	scanned bool
+}
+
+// source has the readers that have met the values of one source, and all the names that they want.
+type source struct {
+	names []string
+	// places has the index in names for each name of a reader.
+	places map[*Reader][]int
+	// finder is nil if a reader has joined since Begin.
+	finder *lazyjson.Finder
+	// pause is the number of batches that remain unshared.
+	pause int
+}
+
+// Begin announces a batch of a source. Its values must stay valid until End.
+func (t *Table) Begin(b *record.Batch) {
+	if t.readers < 2 || len(b.Records) == 0 {
+		return
+	}
+	s := t.sources[b.At.Source]
+	if s == nil {
+		s = &source{places: map[*Reader][]int{}}
+		t.sources[b.At.Source] = s
+	}
+	if s.pause > 0 {
+		s.pause--
+		return
+	}
+	if s.finder == nil {
+		s.finder = lazyjson.NewFinder(s.names)
+	}
+	t.batch++
+	t.current, t.first, t.width = s, b.Records[0].Offset, len(s.names)
+	offsets := max(b.Records[len(b.Records)-1].Offset-t.first+1, 0)
+	n := int(min(offsets, maxRecords, int64(maxSpans/max(t.width, 1))))
+	t.entries, t.spans = slices.Grow(t.entries, n)[:n], slices.Grow(t.spans[:0], n*t.width)[:n*t.width]
+	for i := range b.Records {
+		if r := &b.Records[i]; uint64(r.Offset-t.first) < uint64(n) && len(r.Value) > 0 {
+			t.entries[r.Offset-t.first] = entry{value: &r.Value[0], size: len(r.Value)}
+		}
+	}
+}
+
+// End forgets the batch.
+func (t *Table) End() {
+	if 4*t.reused < len(t.entries) && t.current.finder != nil {
+		t.current.pause = pauseBatches
+	}
+	clear(t.entries)
+	t.entries, t.reused = t.entries[:0], 0
+}
+
+// Reader finds the members that one step reads.
+type Reader struct {
+	table *Table
+	names []string
+	// places is the reader's entry in source.places for the batch with that number.
+	places []int
+	batch  uint64
+}
+
+// Reader returns a reader of the named members.
+func (t *Table) Reader(names []string) *Reader {
+	if t.readers++; t.sources == nil {
+		t.sources = map[int32]*source{}
+	}
+	return &Reader{table: t, names: names}
+}
+
+// Locate sets out to the members of a valid value. It reports false if the caller must scan the value.
+func (r *Reader) Locate(of *record.Record, out []lazyjson.Span) bool {
+	t := r.table
+	i := uint64(of.Offset - t.first)
+	if i >= uint64(len(t.entries)) || len(of.Value) == 0 {
+		return false
+	}
+	e, s := &t.entries[i], t.current
+	if e.value != &of.Value[0] || e.size != len(of.Value) {
+		return false
+	}
+	if r.batch != t.batch {
+		r.batch, r.places = t.batch, s.join(r)
+	}
+	if s.finder == nil || len(s.places) < 2 {
+		return false
+	}
+	spans := t.spans[int(i)*t.width:][:t.width]
+	if e.scanned {
+		t.reused++
+	} else if e.scanned = s.finder.Locate(of.Value, spans) == nil; !e.scanned {
+		return false
+	}
+	for n, place := range r.places {
+		out[n] = spans[place]
+	}
+	return true
+}
+
+// join returns the places of r's names. A new reader ends the sharing until the next batch.
+func (s *source) join(r *Reader) []int {
+	places, known := s.places[r]
+	if known {
+		return places
+	}
+	for _, name := range r.names {
+		if !slices.Contains(s.names, name) {
+			s.names = append(s.names, name)
+		}
+		places = append(places, slices.Index(s.names, name))
+	}
+	s.places[r], s.finder = places, nil
+	return places
+}
