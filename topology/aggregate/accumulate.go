@@ -33,13 +33,7 @@ func (f *fold) addTo(column int, v row.Value, group record.KeyGroup, key []byte)
 	case Sum:
 		return sum(acc, v)
 	case Avg:
-		increment(acc)
-		total := math.Float64frombits(binary.BigEndian.Uint64(acc[countSize:])) + v.Float()
-		if !finite(total) {
-			return errOverflow
-		}
-		binary.BigEndian.PutUint64(acc[countSize:], math.Float64bits(total))
-		return nil
+		return average(acc, v)
 	case CountDistinct:
 		return f.distinct(column, acc, group, key)
 	}
@@ -48,6 +42,16 @@ func (f *fold) addTo(column int, v row.Value, group record.KeyGroup, key []byte)
 }
 
 func increment(acc []byte) { binary.BigEndian.PutUint64(acc, binary.BigEndian.Uint64(acc)+1) }
+
+func average(acc []byte, v row.Value) error {
+	increment(acc)
+	total := math.Float64frombits(binary.BigEndian.Uint64(acc[countSize:])) + v.Float()
+	if !finite(total) {
+		return errOverflow
+	}
+	binary.BigEndian.PutUint64(acc[countSize:], math.Float64bits(total))
+	return nil
+}
 
 // sum stays an int until a float comes.
 func sum(acc []byte, v row.Value) error {

@@ -31,6 +31,8 @@ type fold struct {
 	upcoming []tables.Keys
 	// value is that of the key at work.
 	value value
+	// inPlace is nil if every record takes the general path.
+	inPlace *inPlace
 	// args, results and buf are scratch memory.
 	args, results []row.Value
 	buf           []byte
@@ -48,6 +50,10 @@ func (f *fold) open() (err error) {
 	f.value.shape = LayoutOf(f.opts.Columns, f.opts.OnCheckpoint, nil).shape()
 	if f.value.invalid != nil {
 		return f.value.invalid
+	}
+	f.opts.formulas.Follow(f.opts.Frame)
+	if f.opts.Frame.FastPath() != nil {
+		f.inPlace = newInPlace(f.value.shape)
 	}
 	var columns accumulate.Columns
 	f.seen = make([]Table, len(f.opts.Columns))
@@ -93,20 +99,16 @@ func (f *fold) Apply(b *record.Batch, r *record.Record) (bool, error) {
 	}
 	group := f.opts.Group(r)
 	stored, _, err := f.table.Upsert(group, r.Key, f.value.size)
-	if err == nil {
-		err = f.value.load(stored)
-	}
 	if err != nil {
 		return false, step.Fatal(err)
 	}
-	if err := f.add(group, r); err != nil {
+	if f.inPlace != nil && f.inPlace.add(stored, f.args) {
+		err = f.completeInPlace(group, r, stored)
+	} else {
+		err = f.update(group, r, stored)
+	}
+	if err != nil || f.opts.OnCheckpoint {
 		return false, err
-	}
-	if err := f.store(group, r.Key, stored); err != nil {
-		return false, step.Fatal(err)
-	}
-	if f.opts.OnCheckpoint {
-		return false, nil
 	}
 	result, err := f.row(b)
 	if err != nil { // the record stays counted, and its dead letter needs its value
@@ -114,6 +116,35 @@ func (f *fold) Apply(b *record.Batch, r *record.Record) (bool, error) {
 	}
 	r.Value = result
 	return true, nil
+}
+
+// update folds the arguments into the stored value, which becomes the value at work.
+func (f *fold) update(group record.KeyGroup, r *record.Record, stored []byte) error {
+	if err := f.value.load(stored); err != nil {
+		return step.Fatal(err)
+	}
+	if err := f.add(group, r); err != nil {
+		return err
+	}
+	return step.Fatal(f.store(group, r.Key, stored))
+}
+
+// completeInPlace does the part of update that inPlace.add leaves out.
+func (f *fold) completeInPlace(group record.KeyGroup, r *record.Record, stored []byte) error {
+	for _, i := range f.inPlace.distinct {
+		if f.args[i].IsNull() {
+			continue
+		}
+		if err := f.distinct(i, f.value.accumulator(stored, i), group, r.Key); err != nil {
+			copy(stored, f.inPlace.before)
+			return fmt.Errorf("%s: %w", f.opts.Columns[i].Name, err)
+		}
+	}
+	if f.opts.OnCheckpoint {
+		binary.BigEndian.PutUint64(stored, uint64(r.Timestamp))
+		return nil
+	}
+	return step.Fatal(f.value.load(stored))
 }
 
 // store writes the value at work back to where it was loaded from, or stores it anew where its length has changed.

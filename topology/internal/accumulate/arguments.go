@@ -23,6 +23,8 @@ type Arguments struct {
 	// watches has an entry for each column. notices may be nil.
 	watches []textrank.Watch
 	notices *notice.Counters
+	// typed is nil if the fast path is off.
+	typed *typedArguments
 }
 
 // Bind returns the evaluator for one subtask.
@@ -36,15 +38,20 @@ func (cs Columns) Bind(ctx *verb.Context) *Arguments {
 
 // NewArguments returns the evaluator of columns whose programs run in frame.
 func NewArguments(columns Columns, frame *expression.Frame, notices *notice.Counters) *Arguments {
-	return &Arguments{
+	a := &Arguments{
 		columns: columns, frame: frame, values: make([]row.Value, len(columns)), watches: make([]textrank.Watch, len(columns)), notices: notices,
 	}
+	a.typed = a.compileArguments()
+	return a
 }
 
 // Eval returns the argument of each column, valid until the next call. It finds every error that
 // the record can cause in Accumulators.Add.
 func (a *Arguments) Eval(r *record.Record) ([]row.Value, error) {
 	a.frame.Load(r)
+	if a.typed != nil && a.typed.block.Run() {
+		return a.fromRegisters()
+	}
 	for i := range a.columns {
 		c := &a.columns[i]
 		if c.Argument == nil {
@@ -52,24 +59,33 @@ func (a *Arguments) Eval(r *record.Record) ([]row.Value, error) {
 			continue
 		}
 		v, err := c.Argument.Eval(a.frame)
-		if err == nil {
-			err = c.Function.check(v)
+		if err := a.accept(i, v, err); err != nil {
+			return nil, err
 		}
-		if err == nil { // a row is made of the value later, when the record can no longer be refused
-			v, err = v.As(c.Argument.Type())
-		}
-		if err == nil && v.Kind() == row.IsDecimal && c.Argument.Type() != row.Decimal {
-			v, err = row.FromJSON(v.Text()) // only decimal columns store decimals
-		}
-		if err == nil && len(v.Text()) > 0 {
-			err = a.checkText(i, v)
-		}
-		if err != nil {
-			return nil, fmt.Errorf("%s: %w", c.Name, err)
-		}
-		a.values[i] = v
 	}
 	return a.values, nil
+}
+
+// accept checks and stores the result of the argument of column i.
+func (a *Arguments) accept(i int, v row.Value, err error) error {
+	c := &a.columns[i]
+	if err == nil {
+		err = c.Function.check(v)
+	}
+	if err == nil { // a row is made of the value later, when the record can no longer be refused
+		v, err = v.As(c.Argument.Type())
+	}
+	if err == nil && v.Kind() == row.IsDecimal && c.Argument.Type() != row.Decimal {
+		v, err = row.FromJSON(v.Text()) // only decimal columns store decimals
+	}
+	if err == nil && len(v.Text()) > 0 {
+		err = a.checkText(i, v)
+	}
+	if err != nil {
+		return fmt.Errorf("%s: %w", c.Name, err)
+	}
+	a.values[i] = v
+	return nil
 }
 
 // checkText checks the limits that only a value with text can exceed.

@@ -67,6 +67,18 @@ func (rs Results) Evaluator() *Evaluator {
 	return e
 }
 
+// Follow turns the fast path of the formulas off if it is off in the operator's frame. e may be nil.
+func (e *Evaluator) Follow(operator *expression.Frame) {
+	if e == nil || operator.FastPath() != nil {
+		return
+	}
+	for _, f := range e.frames {
+		if fast := f.FastPath(); fast != nil {
+			fast.TurnOff()
+		}
+	}
+}
+
 // Row takes the given number of leading values, followed by the result of each Column. It returns the
 // leading values and the fields, valid until the next call. An error is a record error. e may be nil.
 func (e *Evaluator) Row(values []row.Value, leading int) ([]row.Value, error) {

@@ -53,6 +53,7 @@ func Compile(c *verb.Compiler) verb.Compiled {
 				return nil, err
 			}
 			h.formulas = results.Evaluator()
+			h.formulas.Follow(ctx.Frame)
 			return keyed.New(ctx, keyed.Options{Ordered: timed}, h)
 		},
 	}

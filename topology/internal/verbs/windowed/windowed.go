@@ -72,6 +72,7 @@ func compile(c *verb.Compiler) verb.Compiled {
 				return nil, err
 			}
 			contents.formulas = results.Evaluator()
+			contents.formulas.Follow(ctx.Frame)
 			if onlyCounts(columns) {
 				return window.New(ctx, state.Window, counts{contents})
 			}

@@ -1,0 +1,132 @@
+package aggregate
+
+import (
+	"encoding/binary"
+	"math"
+
+	"github.com/weirstream/weir/topology/row"
+)
+
+// inPlace folds a record into a stored value without taking that value apart. It handles the
+// arguments that change no text, and leaves out count_distinct.
+type inPlace struct {
+	size int
+	// The slots of the columns, by function. sized are those that may have a text.
+	counts, sums, averages, least, greatest, firsts, lasts, sized []slot
+	// distinct are the columns of count_distinct.
+	distinct []int
+	// before is a copy of the accumulators, from which a failed update is undone.
+	before []byte
+}
+
+// slot is a column with the offset of its accumulator.
+type slot struct{ column, at int }
+
+// newInPlace returns nil if a column always needs its text.
+func newInPlace(s *shape) *inPlace {
+	p := &inPlace{size: s.size, before: make([]byte, s.size)}
+	lists := map[Function]*[]slot{
+		Count: &p.counts, Sum: &p.sums, Avg: &p.averages, Min: &p.least, Max: &p.greatest, First: &p.firsts, Last: &p.lasts,
+	}
+	for column, function := range s.functions {
+		at := slot{column, s.places[column]}
+		switch list := lists[function]; {
+		case function == CountDistinct:
+			p.distinct = append(p.distinct, column)
+		case list == nil || s.decimal[column] && function != First:
+			return nil
+		default:
+			*list = append(*list, at)
+		}
+		if function.keeps() || function == Sum {
+			p.sized = append(p.sized, at)
+		}
+	}
+	return p
+}
+
+// add reports whether it has folded args into stored. After false, stored is as it was.
+func (p *inPlace) add(stored []byte, args []row.Value) bool {
+	if !p.isWhole(stored) {
+		return false
+	}
+	copy(p.before, stored)
+	ok := p.addEdges(stored, args) && p.addSums(stored, args) &&
+		addExtremes(p.least, stored, args, false) && addExtremes(p.greatest, stored, args, true)
+	if !ok {
+		copy(stored, p.before)
+		return false
+	}
+	for _, s := range p.counts {
+		acc := stored[s.at : s.at+countSize]
+		binary.BigEndian.PutUint64(acc, binary.BigEndian.Uint64(acc)+uint64(args[s.column].Int())) // 1 for true
+	}
+	return true
+}
+
+// isWhole reports whether value.load would accept stored.
+func (p *inPlace) isWhole(stored []byte) bool {
+	rest := len(stored) - p.size
+	for i := 0; i < len(p.sized) && rest >= 0; i++ {
+		rest -= int(min(row.TextSize(stored[p.sized[i].at:]), math.MaxInt32))
+	}
+	return rest == 0
+}
+
+// addEdges folds the arguments of first and last.
+func (p *inPlace) addEdges(stored []byte, args []row.Value) bool {
+	for _, s := range p.firsts {
+		if row.Kind(stored[s.at]) == row.Null && !replace(stored[s.at:], args[s.column]) {
+			return false
+		}
+	}
+	for _, s := range p.lasts {
+		if !replace(stored[s.at:], args[s.column]) {
+			return false
+		}
+	}
+	return true
+}
+
+// replace stores v unless it is null. It reports false if that would change a text.
+func replace(acc []byte, v row.Value) bool {
+	if v.IsNull() {
+		return true
+	}
+	ok := len(v.Text()) == 0 && row.TextSize(acc) == 0
+	v.PutFixed(acc)
+	return ok
+}
+
+func (p *inPlace) addSums(stored []byte, args []row.Value) bool {
+	for _, s := range p.sums {
+		if v := args[s.column]; !v.IsNull() && sum(stored[s.at:], v) != nil {
+			return false
+		}
+	}
+	for _, s := range p.averages {
+		if v := args[s.column]; !v.IsNull() && average(stored[s.at:], v) != nil {
+			return false
+		}
+	}
+	return true
+}
+
+// addExtremes folds the arguments of min or max. It handles ints and floats without text.
+func addExtremes(slots []slot, stored []byte, args []row.Value, greatest bool) bool {
+	for _, s := range slots {
+		v, acc := args[s.column], stored[s.at:s.at+row.FixedSize]
+		switch kind, bits := row.Kind(acc[0]), binary.BigEndian.Uint64(acc[1:]); {
+		case kind == row.IsInt && v.Kind() == row.IsInt:
+			if v.Int() > int64(bits) == greatest {
+				binary.BigEndian.PutUint64(acc[1:], uint64(v.Int()))
+			}
+		case v.IsNull():
+		case len(v.Text()) > 0 || row.TextSize(acc) > 0:
+			return false
+		case kind == row.Null, greatest && less(row.Fixed(acc, nil), v), !greatest && less(v, row.Fixed(acc, nil)):
+			v.PutFixed(acc)
+		}
+	}
+	return true
+}
