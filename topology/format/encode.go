@@ -97,6 +97,14 @@ func (e *Encoder) Apply(b *record.Batch, r *record.Record) (keep bool, err error
 	return true, nil
 }
 
+// ObjectColumns returns the columns if e writes rows as JSON objects, and nil otherwise.
+func (e *Encoder) ObjectColumns() []row.Column {
+	if e.names == nil {
+		return nil
+	}
+	return e.shape.Fields.Columns
+}
+
 // Encode returns the encoding of a value that is no tombstone. It is valid until the next call.
 func (e *Encoder) Encode(value []byte) ([]byte, error) { return e.encode(value) }
 

@@ -45,6 +45,17 @@ func NewEach(f Func, reject Reject) *Each {
 	return &Each{apply: f, ahead: ahead, reject: reject}
 }
 
+// Unwrap returns the function of e without its Validator, and that Validator or nil.
+func (e *Each) Unwrap() (Func, *Validator) {
+	if v, ok := e.apply.(validated); ok {
+		return v.next, v.validator
+	}
+	return e.apply, nil
+}
+
+// With returns an operator that applies f, and rejects records as e does.
+func (e *Each) With(f Func) *Each { return NewEach(f, e.reject) }
+
 // Process implements topology.Operator.
 func (e *Each) Process(b *record.Batch) error {
 	_, err := e.Part(b, math.MaxInt)
