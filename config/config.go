@@ -77,7 +77,7 @@ const Unaligned = "unaligned"
 
 // Optimizer chooses the rules that make the plan cheaper.
 type Optimizer struct {
-	Rules      bool `key:"rules" default:"true" doc:"Apply the rules that weir plan lists, such as not sorting a sorted stream. They change no result. The value may change at any restart, and may differ between instances."`
+	Rules      bool `key:"rules" default:"true" doc:"Apply the rules that weir plan lists, such as not sorting a sorted stream, and use the fast path for records. They change no result. The value may change at any restart, and may differ between instances."`
 	PruneState bool `key:"prune_state" default:"false" doc:"Let joins and buffers store only the fields that the pipeline reads. A later change that needs other fields is refused unless that state is dropped, and so is turning this off. It must be the same on all instances."`
 	SQLRules   int  `key:"sql_rules" default:"0" min:"0" max:"1" doc:"Version of the rules that made this pipeline from SQL, or 0. A script sets it, EXPLAIN prints it, and checkpoints record it. Such a pipeline may have no sink."`
 }

@@ -109,6 +109,9 @@ func buildSteps(s *Subtask) error {
 			return fmt.Errorf("operator %s: %w", st.Name, err)
 		}
 	}
+	for i := range s.steps {
+		s.steps[i].fused = fuseFrom(s, i)
+	}
 	return nil
 }
 
@@ -149,6 +152,7 @@ func buildStep(s *Subtask, i int, st topology.Step) (err error) {
 		Sources:    sources,
 		Aligned:    s.opts.Alignment.never(),
 		Remote:     len(s.leaving) > 0,
+		Scans:      &s.scans,
 		Stamp:      s.stats.clock.Stamp,
 		Early:      s.stats.clock.Early,
 		Notices:    s.steps[i].notices,

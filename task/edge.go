@@ -39,6 +39,11 @@ func (s *Subtask) wouldQueue() bool {
 	})
 }
 
+// direct reports whether the records of this subtask may enter the next chain without waiting.
+func (d *edge) direct() bool {
+	return d.local.Empty() && len(d.to.ahead) == 0 && !d.to.aligner.Held(d.input) && d.to.ready()
+}
+
 // route sends the records of b to the subtasks that own their key groups; its own share runs on at once.
 func (s *Subtask) route(e int, b *record.Batch) error {
 	if len(b.Records) == 0 {
@@ -51,7 +56,7 @@ func (s *Subtask) route(e int, b *record.Batch) error {
 	if len(b.Records) == 0 {
 		return nil
 	}
-	if d.local.Empty() && len(d.to.ahead) == 0 && !d.to.aligner.Held(d.input) && d.to.ready() {
+	if d.direct() {
 		return s.deliver(d.to.index, d.targets, b)
 	}
 	waiting := s.opts.Mesh.Take()

@@ -11,6 +11,9 @@ import (
 
 // process runs one operator and what follows it.
 func (s *Subtask) process(i int, b *record.Batch) error {
+	if run := s.steps[i].fused; run != nil {
+		return run.process(s, b)
+	}
 	if r := s.steps[i].retrier; r.Paused() {
 		r.hold(b.Records)
 		return nil

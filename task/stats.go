@@ -28,6 +28,8 @@ type detail struct {
 // StepStats describes one step in one subtask.
 type StepStats struct {
 	RecordsIn, RecordsOut atomic.Int64
+	// Fused counts the records that took the fast path through the fused steps that start here.
+	Fused atomic.Int64
 	// Rejected counts the records that went to on_error.
 	Rejected atomic.Int64
 	// Late counts the records that went to on_late.

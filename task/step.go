@@ -25,6 +25,8 @@ type step struct {
 	notices *notice.Counters
 	// parted is the operator, where its results may be large.
 	parted topology.Parted
+	// fused is nil unless the step starts a run.
+	fused *fusedRun
 	// timed is the operator, if it is given watermarks. watermark is the last one behind the step.
 	timed     topology.Timed
 	watermark int64

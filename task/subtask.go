@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/weirstream/weir/record"
+	"github.com/weirstream/weir/topology"
 )
 
 // Subtask is one share of a job in one goroutine.
@@ -18,6 +19,7 @@ type Subtask struct {
 	edges     []edge
 	steps     []step
 	keyed     keyedSteps
+	scans     topology.SharedScans
 	positions map[record.SourcePartition]record.Position
 	// sinks counts the chains that write to outputs; sunk those of them that have passed the barrier now on its way.
 	sinks, sunk int
@@ -264,7 +266,9 @@ func (s *Subtask) read() (bool, error) {
 		s.activity.read(s.seen)
 	}
 	s.stats.RecordsIn.Add(int64(len(b.Records)))
+	s.scans.Begin(b)
 	err := s.deliver(0, s.opts.Plan.Sources[b.At.Source].Out, b)
+	s.scans.End()
 	s.opts.Source.Release(b)
 	if clock != nil {
 		clock.Done(bytes)

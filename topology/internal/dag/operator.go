@@ -8,6 +8,7 @@ import (
 	"github.com/weirstream/weir/record"
 	"github.com/weirstream/weir/topology/format"
 	"github.com/weirstream/weir/topology/internal/logical"
+	"github.com/weirstream/weir/topology/internal/scanshare"
 	"github.com/weirstream/weir/topology/verb"
 )
 
@@ -72,6 +73,8 @@ type OperatorContext struct {
 	Aligned bool
 	// Remote is true if the subtask sends records to other instances.
 	Remote bool
+	// Scans may be nil. It is not public API.
+	Scans *scanshare.Table
 
 	// marks and in are set by WithMarks.
 	marks logical.Marks
@@ -80,6 +83,8 @@ type OperatorContext struct {
 	setup StepSetup
 	// stamps is verb.Context.Stamps.
 	stamps bool
+	// general is set by WithoutFastPath.
+	general bool
 }
 
 // Table is keyed state of one operator in one subtask.
@@ -88,6 +93,12 @@ type Table = verb.Table
 // WithSetup returns ctx with the plan's setup of a step.
 func WithSetup(ctx OperatorContext, setup StepSetup) OperatorContext {
 	ctx.setup = setup
+	return ctx
+}
+
+// WithoutFastPath returns ctx for a step that takes the general path for all records.
+func WithoutFastPath(ctx OperatorContext) OperatorContext {
+	ctx.general = true
 	return ctx
 }
 

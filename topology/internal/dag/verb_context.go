@@ -160,12 +160,18 @@ func (k *KeyChange) Build(ctx OperatorContext) (Operator, error) {
 
 // NewFrame returns a frame that knows the names of topics.
 func NewFrame(scope *expression.Scope, ctx OperatorContext) *expression.Frame {
-	return scope.Frame(func(source int32) string {
+	f := scope.Frame(func(source int32) string {
 		if source < 0 {
 			return ""
 		}
 		return ctx.TopicName(source)
 	})
+	if ctx.general {
+		f.FastPath().TurnOff()
+	} else {
+		f.FastPath().Share(ctx.Scans)
+	}
+	return f
 }
 
 // EnsureGroup computes the key group of r if nobody has. Records without a key follow the partition they came from.

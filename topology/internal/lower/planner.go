@@ -209,6 +209,9 @@ func (p *planner) append(s *stream, st physical.Step) *stream {
 	if s.shape.Table {
 		st.Takes += " as a table"
 	}
+	if build := st.New; p.graph.Explanation.RulesOff {
+		st.New = func(ctx dag.OperatorContext) (dag.Operator, error) { return build(dag.WithoutFastPath(ctx)) }
+	}
 	i := len(p.plan.Steps)
 	p.plan.Steps = append(p.plan.Steps, st)
 	p.connect(s, physical.Target{Kind: physical.ToStep, Index: i})

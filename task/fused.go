@@ -1,0 +1,91 @@
+package task
+
+import (
+	"github.com/weirstream/weir/record"
+	"github.com/weirstream/weir/topology"
+)
+
+// maxFused limits the steps of a run. Each map starts a run of its own, because records may enter a
+// chain at any step.
+const maxFused = 16
+
+// fusedRun is a topology.FusedRun with its place in the plan.
+type fusedRun struct {
+	*topology.FusedRun
+	steps []int
+	// encoder is the index of a sink's step behind the run, and edge that of the edge to this step.
+	// Each is -1 if the run has none.
+	encoder, edge int
+	// others holds the records on their way to other subtasks.
+	others record.Batch
+}
+
+// fuseFrom returns the run that starts at step i, or nil.
+func fuseFrom(s *Subtask, i int) *fusedRun {
+	p := s.opts.Plan
+	run := &fusedRun{FusedRun: topology.Fuse(s.steps[i].operator), steps: []int{i}, encoder: -1, edge: -1}
+	if run.FusedRun == nil {
+		return nil
+	}
+	out := p.Steps[i].Out
+	for len(run.steps) < maxFused && leadsOnlyTo(out, topology.ToStep) && run.Add(s.steps[out[0].Index].operator) {
+		run.steps, out = append(run.steps, out[0].Index), p.Steps[out[0].Index].Out
+	}
+	var route []int32
+	if leadsOnlyTo(out, topology.ToEdge) {
+		run.edge = out[0].Index
+		route, out = p.Edges[run.edge].Route, p.Edges[run.edge].Out
+	}
+	isLocal := func(r *record.Record) bool {
+		return route == nil || int(route[topology.EnsureGroup(r, p.Groups)]) == s.opts.Index
+	}
+	if leadsOnlyTo(out, topology.ToStep) && run.Encode(s.steps[out[0].Index].operator, isLocal) {
+		run.encoder = out[0].Index
+	}
+	return run
+}
+
+func leadsOnlyTo(targets []topology.Target, kind topology.TargetKind) bool {
+	return len(targets) == 1 && targets[0].Kind == kind
+}
+
+// process is Subtask.process for the first step of the run. Records that have to wait at the edge stay
+// rows, because a checkpoint may store them as input of the encoder.
+func (run *fusedRun) process(s *Subtask, b *record.Batch) error {
+	encode := run.encoder >= 0 && (run.edge < 0 || s.edges[run.edge].direct())
+	run.Begin(b, encode)
+	records := len(b.Records)
+	for n, i := range run.steps {
+		stats := &s.stats.Steps[i]
+		stats.RecordsIn.Add(int64(records))
+		err := s.steps[i].call(func(topology.Operator) (err error) {
+			records, err = run.Step(n)
+			return err
+		})
+		if err != nil {
+			return err
+		}
+		stats.RecordsOut.Add(int64(records))
+	}
+	s.stats.Steps[run.steps[0]].Fused.Add(int64(run.Fused()))
+	if encode {
+		return run.encode(s, b)
+	}
+	last := &s.opts.Plan.Steps[run.steps[len(run.steps)-1]]
+	return s.deliver(last.Chain, last.Out, b)
+}
+
+func (run *fusedRun) encode(s *Subtask, b *record.Batch) error {
+	if run.edge >= 0 {
+		run.Split(&run.others)
+		err := s.route(run.edge, &run.others)
+		if run.others.Reset(); err != nil {
+			return err
+		}
+	}
+	s.stats.Steps[run.encoder].RecordsIn.Add(int64(len(b.Records)))
+	if err := s.steps[run.encoder].call(func(topology.Operator) error { return run.Finish() }); err != nil {
+		return err
+	}
+	return s.emit(run.encoder, b)
+}

@@ -1,0 +1,132 @@
+package oracle
+
+import (
+	"fmt"
+	"math/rand/v2"
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/weirstream/weir/internal/tool/offline"
+	"github.com/weirstream/weir/record"
+	"github.com/weirstream/weir/tests/oddinput"
+	"github.com/weirstream/weir/topology"
+)
+
+// oddPipeline returns a chain of maps, filters and key changes, which may end in an aggregate. A second
+// reader of the source shares its scans.
+func oddPipeline(random *rand.Rand) string {
+	expression := func(form string) string { return "'" + oddinput.Expression(random, form, random.IntN(3)) + "'" }
+	each := func(value func(oddinput.Field) string) string {
+		var list []string
+		for _, f := range oddinput.Fields() {
+			list = append(list, fmt.Sprintf("%q: %s", f.Name, value(f)))
+		}
+		return "{" + strings.Join(list, ", ") + "}"
+	}
+	column := func(f oddinput.Field) string {
+		if random.IntN(5) == 0 {
+			return expression(f.Form)
+		}
+		return "'" + f.Name + "'"
+	}
+	text := "sources:\n  o0: {topic: in, format: json, on_error: dead_letter, dead_letter: dead"
+	if random.IntN(2) == 0 {
+		text += ", fields: " + each(func(f oddinput.Field) string { return f.Type })
+	}
+	text += "}\noperators:\n  side: {from: o0, map: {t: t, m: m}}\n"
+	verbs := []string{"map: " + each(column)}
+	for range random.IntN(4) {
+		verb := []string{"map: " + each(column), "filter: " + expression("@C || @C")}[random.IntN(2)]
+		if random.IntN(3) == 0 {
+			verb += ", key: " + expression([]string{"@R", "[@I, @T]", "n", "t"}[random.IntN(4)])
+		}
+		verbs = append(verbs, verb)
+	}
+	if random.IntN(2) == 0 {
+		calls := []string{"count(@C)", "sum(@I)", "sum(m)", "avg(e)", "min(m)", "max(m)", "min(e)", "max(@N)", "first(@A)", "last(@N)",
+			"count_distinct(@A)", "count()", "first(t)"}
+		fields := each(func(oddinput.Field) string { return expression(calls[random.IntN(len(calls))]) })
+		verbs = append(verbs, "key: string(yes), aggregate: "+fields)
+	}
+	for i, verb := range verbs {
+		text += fmt.Sprintf("  o%d: {from: o%d, %s}\n", i+1, i, verb)
+	}
+	return text + fmt.Sprintf("sinks:\n  out: {from: o%d, topic: out}\n  beside: {from: side, topic: side}\n", len(verbs))
+}
+
+// traceWithCrashes runs a graph on a schedule that depends only on seed. It returns the output, the
+// state and the counters of each attempt, and the number of records that o1 has fused.
+func traceWithCrashes(t *testing.T, graph *topology.Graph, seed uint64) (trace rows, fused int64) {
+	random, trace := rand.New(rand.NewPCG(seed, 0)), rows{}
+	note := func(name, format string, args ...any) {
+		trace[name] = append(trace[name], fmt.Sprintf(format, args...))
+	}
+	o := offline.Options{
+		Graph: graph, Partitions: topology.Partitions{"in": 2, "out": 3}, Start: wallClock, Groups: 6,
+		Random: rand.New(rand.NewPCG(seed, 1)),
+	}
+	job, err := offline.Start(o)
+	must(t, err)
+	for attempt := range 4 {
+		o.Subtasks, o.Unaligned = 1+random.IntN(3), random.IntN(2) == 0
+		must(t, job.Restart(o))
+		for i := range int32(60) {
+			r := record.Record{Partition: i % 2, Value: oddinput.Document(random), Timestamp: int64(i)}
+			r.Key = [][]byte{nil, {}, []byte("a/b"), []byte("k\xff"), []byte("7")}[random.IntN(5)]
+			_, err := job.Append("in", r)
+			must(t, err)
+		}
+		must(t, job.Step(t.Context(), random.IntN(20)))
+		must(t, job.Checkpoint(t.Context()))
+		if must(t, job.Step(t.Context(), random.IntN(20))); attempt == 3 {
+			must(t, job.Commit(t.Context()))
+		}
+		for subtask := range o.Subtasks {
+			for i, step := range job.Plan().Steps {
+				s := &job.Stats(subtask).Steps[i]
+				note("step "+step.Name, "%d in, %d out, %d rejected", s.RecordsIn.Load(), s.RecordsOut.Load(), s.Rejected.Load())
+				if step.Name == "o1" {
+					fused += s.Fused.Load()
+				}
+			}
+		}
+	}
+	for _, topic := range []string{"out", "side", "dead"} {
+		for _, r := range job.Output(topic) {
+			note(topic, "%d %q %t %s %t %d %q", r.Partition, r.Key, r.Key == nil, r.Value, r.Value == nil, r.Timestamp, r.Headers)
+		}
+	}
+	for name, entries := range job.State() {
+		for _, e := range entries {
+			note("state "+name, "%s %q %q", e.Table, e.Key, e.Value)
+		}
+		slices.Sort(trace["state "+name])
+	}
+	return trace, fused
+}
+
+func TestRandomPipelinesGiveTheSameBytesOnTheFastPath(t *testing.T) {
+	var fused, runs int64
+	forSeeds(t, 16, func(t *testing.T, random *rand.Rand) {
+		for range 100 {
+			text, seed := oddPipeline(random), random.Uint64()
+			on, err := parse(text)
+			if err != nil {
+				continue
+			}
+			t.Log(text)
+			got, fusedOn := traceWithCrashes(t, on, seed)
+			want, fusedOff := traceWithCrashes(t, compile(t, optimizer(false, false)+text), seed)
+			expect(t, "on the fast path", got, want)
+			if fused, runs = fused+fusedOn, runs+1; fusedOff > 0 {
+				t.Errorf("%d records took the fast path without rules", fusedOff)
+			}
+			return
+		}
+		t.Fatal("no pipeline compiles")
+	})
+	if runs > 1 && fused < 60*runs {
+		t.Errorf("only %d records of %d pipelines took the fast path", fused, runs)
+	}
+}
