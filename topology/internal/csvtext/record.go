@@ -1,0 +1,122 @@
+package csvtext
+
+import (
+	"bytes"
+	"cmp"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/weirstream/weir/internal/formats/lazyjson"
+	"github.com/weirstream/weir/topology/row"
+)
+
+// Decoder turns the values of a topic into JSON objects. One goroutine uses it. An unused Decoder
+// may be copied.
+type Decoder struct {
+	values  Converter
+	columns []row.Column
+	cells   []Cell
+	object  []byte
+}
+
+// NewDecoder returns a decoder of rows with the given columns.
+func NewDecoder(d Dialect, columns []row.Column) *Decoder {
+	return &Decoder{values: Converter{Dialect: d}, columns: columns}
+}
+
+// String describes the dialect and the columns. Instances compare the text.
+func (d *Decoder) String() string {
+	var columns []string
+	for _, c := range d.columns {
+		columns = append(columns, c.Name+" "+c.Type.String())
+	}
+	return d.values.String() + " (" + strings.Join(columns, ", ") + ")"
+}
+
+var errSeveralRows = errors.New("the value has a line break outside quotes, expected one CSV row in each record")
+
+// Decode returns the object of a row, which is valid until the next call. It returns nil for a
+// header that is to be skipped.
+func (d *Decoder) Decode(value []byte) (object []byte, err error) {
+	s := Scanner{Text: bytes.TrimRight(lazyjson.TrimBOM(value), "\r\n"), Separator: cmp.Or(d.values.Separator, ',')}
+	isName := func(c Cell, column row.Column) bool { return strings.EqualFold(string(c.Text), column.Name) }
+	switch d.cells, err = s.Row(d.cells[:0]); {
+	case err != nil:
+		return nil, fmt.Errorf("column %d: %w", len(d.cells), err)
+	case s.More():
+		return nil, errSeveralRows
+	case len(d.cells) != len(d.columns):
+		return nil, fmt.Errorf("the number of columns is %d, and fields has %d; csv.separator is %q", len(d.cells), len(d.columns), s.Separator)
+	case d.values.Header == "true" && slices.EqualFunc(d.cells, d.columns, isName):
+		return nil, nil
+	}
+	d.object = append(d.object[:0], '{')
+	for i, column := range d.columns {
+		if d.object, err = d.values.Append(AppendName(d.object, column.Name), d.cells[i], column.Type); err == nil {
+			continue
+		}
+		if slices.EqualFunc(d.cells, d.columns, isName) {
+			return nil, errors.New("the record is a header; set csv.header: true to skip it")
+		}
+		return nil, fmt.Errorf("column %d (%s): %w", i+1, column.Name, err)
+	}
+	d.object = append(d.object, '}')
+	return d.object, nil
+}
+
+// Encoder turns JSON objects into rows. One goroutine uses it.
+type Encoder struct {
+	dialect Dialect
+	// special lists the characters that need quotes.
+	special    string
+	members    [][]byte
+	line, cell []byte
+}
+
+// NewEncoder returns an encoder of the members d.Columns.
+func NewEncoder(d Dialect) *Encoder {
+	d.Separator = cmp.Or(d.Separator, ',')
+	return &Encoder{dialect: d, special: "\"\r\n\ufeff" + string(rune(d.Separator)), members: make([][]byte, len(d.Columns))}
+}
+
+// Encode returns a row without a line break, which is valid until the next call. A list or an object
+// in a column is written as JSON.
+func (e *Encoder) Encode(object []byte) ([]byte, error) {
+	if err := lazyjson.Fields(object, e.dialect.Columns, e.members); err != nil {
+		return nil, err
+	}
+	if err := lazyjson.RequireObject(object); err != nil {
+		return nil, err
+	}
+	e.line = e.line[:0]
+	for i, member := range e.members {
+		if i > 0 {
+			e.line = append(e.line, e.dialect.Separator)
+		}
+		if err := e.add(member); err != nil {
+			return nil, fmt.Errorf("column %d (%s): %w", i+1, e.dialect.Columns[i], err)
+		}
+	}
+	return e.line, nil
+}
+
+func (e *Encoder) add(member []byte) (err error) {
+	switch {
+	case member == nil || string(member) == "null":
+		e.line = append(e.line, e.dialect.Null...)
+		return nil
+	case member[0] == '"':
+		e.cell, err = lazyjson.Unquote(e.cell[:0], member)
+		member = e.cell
+	case e.dialect.Decimal == ',' && member[0] != '{' && member[0] != '[':
+		member = bytes.Replace(member, []byte("."), []byte(","), 1)
+	}
+	if string(member) != e.dialect.Null && !bytes.ContainsAny(member, e.special) {
+		e.line = append(e.line, member...)
+		return err
+	}
+	e.line = append(append(append(e.line, '"'), bytes.ReplaceAll(member, []byte(`"`), []byte(`""`))...), '"')
+	return err
+}

@@ -1,0 +1,101 @@
+// Package csvtext converts between CSV and the JSON objects that a job works with. It serves the
+// records of topics and the files of package filetable.
+//
+// Package encoding/csv does not tell whether a cell was quoted, which separates null from an empty
+// string, and it needs an io.Reader for each record.
+package csvtext
+
+import (
+	"bytes"
+	"errors"
+	"fmt"
+)
+
+// MaxColumns limits the cells of a row. It is the width of a spreadsheet.
+const MaxColumns = 16_384
+
+// Cell is one value of a row.
+type Cell struct {
+	// Text is a view into the scanned text, unless the cell contains a quote.
+	Text   []byte
+	Quoted bool
+	// Offset is the index of the cell's first byte in the scanned text.
+	Offset int
+}
+
+// Scanner splits text into rows. A row ends at an LF outside quotes.
+type Scanner struct {
+	Text      []byte
+	Separator byte
+	// Trim removes the space around cells without quotes, and permits space around quotes.
+	Trim bool
+	// Offset is the index of the next byte.
+	Offset int
+}
+
+var (
+	errOpenQuote  = errors.New(`the quote is not closed; write "" for a quote inside quotes`)
+	errAfterQuote = errors.New(`text follows the closing quote; write "" for a quote inside quotes`)
+	errTooWide    = fmt.Errorf("the row has more than %d columns", MaxColumns)
+)
+
+// More reports whether text is left.
+func (s *Scanner) More() bool { return s.Offset < len(s.Text) }
+
+// Row appends the cells of the next row, at least one. After an error, the last cell is the bad one.
+func (s *Scanner) Row(cells []Cell) ([]Cell, error) {
+	for {
+		c, err := s.cell()
+		if cells = append(cells, c); len(cells) > MaxColumns {
+			err = errTooWide
+		}
+		if err != nil || !s.More() {
+			return cells, err
+		}
+		if s.Offset++; s.Text[s.Offset-1] == '\n' {
+			return cells, nil
+		}
+	}
+}
+
+func (s *Scanner) inCell() bool {
+	return s.More() && s.Text[s.Offset] != s.Separator && s.Text[s.Offset] != '\n'
+}
+
+func (s *Scanner) skipSpace() {
+	for s.Trim && s.inCell() && bytes.IndexByte([]byte(" \t\r"), s.Text[s.Offset]) >= 0 {
+		s.Offset++
+	}
+}
+
+func (s *Scanner) cell() (Cell, error) {
+	if s.skipSpace(); s.More() && s.Text[s.Offset] == '"' {
+		return s.quoted()
+	}
+	c := Cell{Offset: s.Offset}
+	for s.inCell() {
+		s.Offset++
+	}
+	if c.Text = s.Text[c.Offset:s.Offset]; s.Trim {
+		c.Text = bytes.TrimSpace(c.Text)
+	}
+	return c, nil
+}
+
+func (s *Scanner) quoted() (Cell, error) {
+	c, parts := Cell{Offset: s.Offset, Quoted: true}, 0
+	for ; s.More() && s.Text[s.Offset] == '"'; parts++ {
+		n := bytes.IndexByte(s.Text[s.Offset+1:], '"')
+		if n < 0 {
+			return c, errOpenQuote
+		}
+		s.Offset += n + 2
+	}
+	if c.Text = s.Text[c.Offset+1 : s.Offset-1]; parts > 1 {
+		c.Text = bytes.ReplaceAll(c.Text, []byte(`""`), []byte(`"`))
+	}
+	if s.skipSpace(); s.inCell() {
+		return c, errAfterQuote
+	}
+	return c, nil
+}

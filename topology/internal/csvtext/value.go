@@ -1,0 +1,147 @@
+package csvtext
+
+import (
+	"bytes"
+	"cmp"
+	"errors"
+	"fmt"
+	"regexp"
+	"strconv"
+	"unicode/utf8"
+
+	"github.com/weirstream/weir/internal/formats/lazyjson"
+	"github.com/weirstream/weir/internal/formats/numbertext"
+	"github.com/weirstream/weir/topology/row"
+)
+
+// Converter turns cells into JSON values.
+type Converter struct {
+	Dialect
+	// Detect lets each number show its decimal mark if the dialect has none. All must agree.
+	Detect bool
+	// seen is the decimal mark of the numbers so far, or 0.
+	seen byte
+}
+
+var errNotUTF8 = errors.New("the text is not UTF-8; save it as UTF-8")
+
+// Append appends the value that a cell has as type t. A cell of any type is a string.
+func (v *Converter) Append(dst []byte, c Cell, t row.Type) ([]byte, error) {
+	isText, trimmed := t == row.String || t == row.Any, bytes.TrimSpace(c.Text)
+	switch {
+	case !c.Quoted && string(c.Text) == v.Null, !isText && len(trimmed) == 0:
+		return append(dst, "null"...), nil
+	case !utf8.Valid(c.Text):
+		return nil, errNotUTF8
+	case isText:
+		return lazyjson.AppendQuoted(dst, c.Text), nil
+	case t == row.Bool:
+		return appendBool(dst, trimmed)
+	}
+	plain, err := v.withPoint(trimmed)
+	if err != nil {
+		return nil, err
+	}
+	dst, ok := appendNumber(dst, plain, t)
+	if !ok {
+		return nil, fmt.Errorf("%.40q is not a number of type %s; correct it, or set csv.decimal or csv.null_text", trimmed, t)
+	}
+	return dst, nil
+}
+
+func appendBool(dst, text []byte) ([]byte, error) {
+	switch string(bytes.ToLower(text)) {
+	case "true", "t", "yes", "y", "1":
+		return append(dst, "true"...), nil
+	case "false", "f", "no", "n", "0":
+		return append(dst, "false"...), nil
+	}
+	return nil, fmt.Errorf("%.40q is not a bool, expected true, false, yes, no, 1 or 0", text)
+}
+
+// groupMarks separate thousands, and are never decimal marks.
+const groupMarks = " '\u2019\u00a0\u202f"
+
+var (
+	grouped   = regexp.MustCompile(`^[-+]?[1-9]\d{0,2}([.,` + groupMarks + `]\d{3})+$`)
+	groupMark = regexp.MustCompile(`[.,` + groupMarks + `]`)
+	// ambiguous matches a number whose only mark may separate thousands or decimals.
+	ambiguous = regexp.MustCompile(`^[-+]?[1-9]\d{0,2}[.,]\d{3}$`)
+)
+
+// withPoint returns a number with a decimal point and without the marks between thousands.
+func (v *Converter) withPoint(text []byte) (_ []byte, err error) {
+	mark := v.Decimal
+	if mark == 0 && !v.Detect || !bytes.ContainsAny(text, ".,"+groupMarks) {
+		return text, nil
+	}
+	if mark == 0 {
+		if mark, err = v.detect(text); err != nil {
+			return nil, err
+		}
+	}
+	whole, fraction, found := bytes.Cut(text, []byte{mark})
+	if bytes.ContainsAny(whole, ".,"+groupMarks) {
+		if !grouped.Match(whole) {
+			return nil, fmt.Errorf("%.40q is not a number with the decimal mark %q; correct it, or set csv.decimal", text, mark)
+		}
+		whole = groupMark.ReplaceAll(whole, nil)
+	}
+	if !found {
+		return whole, nil
+	}
+	return bytes.Join([][]byte{whole, fraction}, []byte(".")), nil
+}
+
+// detect returns the decimal mark of a number. Spreadsheets that separate columns by commas write
+// decimal points, so only there is 1.234 known to be a fraction.
+func (v *Converter) detect(text []byte) (byte, error) {
+	last := bytes.LastIndexAny(text, ".,")
+	if last < 0 {
+		return '.', nil
+	}
+	mark := text[last]
+	if (mark == ',' || v.Separator != ',') && ambiguous.Match(text) {
+		return 0, fmt.Errorf("in %s, %q may separate thousands or decimals; set csv.decimal to point or comma", text, mark)
+	}
+	if bytes.IndexByte(text, mark) < last { // a mark that repeats separates thousands
+		mark = '.' + ',' - mark
+	}
+	if v.seen = cmp.Or(v.seen, mark); v.seen != mark {
+		return 0, fmt.Errorf("%.40q lacks the decimal mark %q of the earlier numbers; correct it, or set csv.decimal", text, v.seen)
+	}
+	return mark, nil
+}
+
+// appendNumber appends a number as JSON, and reports whether it has type t. An int may be 5.00, but
+// not 5.000, which may mean thousands, or 5E+12, from which a spreadsheet has cut digits.
+func appendNumber(dst, text []byte, t row.Type) ([]byte, bool) {
+	n, ok := numbertext.Parse(text)
+	start := len(dst)
+	if n.Negative {
+		dst = append(dst, '-')
+	}
+	if n.Whole = bytes.TrimLeft(n.Whole, "0"); len(n.Whole) == 0 {
+		dst = append(dst, '0')
+	}
+	if dst = append(dst, n.Whole...); t == row.Int {
+		_, err := strconv.ParseInt(string(dst[start:]), 10, 64)
+		return dst, ok && err == nil && n.Exponent == 0 && bytes.HasPrefix([]byte("00"), n.Fraction)
+	}
+	if len(n.Fraction) > 0 {
+		dst = append(append(dst, '.'), n.Fraction...)
+	}
+	if n.Exponent != 0 {
+		dst = strconv.AppendInt(append(dst, 'e'), n.Exponent, 10)
+	}
+	_, err := row.ParseText(dst[start:], t)
+	return dst, ok && err == nil
+}
+
+// AppendName appends the name of a member to an unfinished JSON object.
+func AppendName(object []byte, name string) []byte {
+	if len(object) > len("{") {
+		object = append(object, ',')
+	}
+	return append(lazyjson.AppendQuoted(object, []byte(name)), ':')
+}
