@@ -67,7 +67,14 @@ func (p *parser) parseInput(n *yaml.Node, source *topology.SourceNode) input {
 	if !fields["partition"].given() && in.record.Key != nil {
 		in.record.Partition = int32(record.GroupOf(in.record.Key, max(p.test.partitions[source.Topic], 1)))
 	}
-	if values := p.parseValue(n, fields, []format.Format{source.Shape.Format}); len(values) > 0 {
+	f := source.Shape.Format
+	if source.FormatName() == "csv" {
+		f = format.String
+		if e := fields["value"]; e.given() && resolve(e.value).Kind != yaml.ScalarNode {
+			p.fault(e.key.Line, "%s has format: csv, expected a row as the value, such as '1,tea'", source.Name)
+		}
+	}
+	if values := p.parseValue(n, fields, []format.Format{f}); len(values) > 0 {
 		in.record.Value = values[0].bytes
 	}
 	raw := trialschema.Raw{Key: !fields["key"].given(), Value: !fields["value"].given()}

@@ -68,6 +68,9 @@ func formatOf(s *topology.SinkNode) string {
 }
 
 func newStream(topic, format string, keys []verb.Arg) Stream {
+	if format == "csv" { // rows are shown as they are, which is also what weir produce takes
+		format = "string"
+	}
 	all := verb.Arg{Items: keys}
 	keyFormat := all.Get("key_format").Text
 	if all.Get("envelope").Text == "debezium" {

@@ -8,6 +8,7 @@ import (
 	"github.com/weirstream/weir/topology/expression"
 	"github.com/weirstream/weir/topology/format"
 	"github.com/weirstream/weir/topology/internal/args"
+	"github.com/weirstream/weir/topology/internal/csvtext"
 	"github.com/weirstream/weir/topology/internal/dag"
 	"github.com/weirstream/weir/topology/internal/encode"
 	"github.com/weirstream/weir/topology/internal/scalar"
@@ -34,6 +35,7 @@ func (c *compilation) sinks() {
 		}
 		valid := len(c.faults) == faults && len(node.Inputs) == len(s.From)
 		if valid {
+			c.sinkCSV(path, s, &node)
 			c.sinkSchemas(path, &node)
 		}
 		node.Deliver = c.delivery(path, s.Deliver, &node)
@@ -83,9 +85,9 @@ func (c *compilation) sinkInput(path string, s written.SinkSpec, f format.Format
 	node.Inputs = append(node.Inputs, input)
 }
 
-// format reads the key format of a source or a sink. The formats with schemas are JSON inside the job.
+// format reads the key format of a source or a sink. CSV and the formats with schemas are JSON inside the job.
 func (c *compilation) format(path, name string) (f format.Format, ok bool) {
-	if schemas.IsFormat(name) {
+	if schemas.IsFormat(name) || name == csvtext.Name {
 		return format.JSON, true
 	}
 	if f, ok = format.Parse(name); !ok && name != "" {

@@ -18,7 +18,7 @@ func (c *compilation) sourceDecoding(path string, s written.SourceSpec, node *da
 	if cluster, _ := subscription.CutCluster(s.TopicPattern); cluster != "" {
 		spec.Topic = subscription.InCluster(cluster, "") // selects the schema registry
 	}
-	spec.Declared = node.Shape.Types.Value
+	spec.Declared, spec.Columns = node.Shape.Types.Value, node.Shape.Fields.Columns
 	for _, column := range node.Shape.Fields.Columns {
 		if column.Type == row.Decimal {
 			spec.Decimals = append(spec.Decimals, column.Name)

@@ -13,6 +13,7 @@ import (
 	"github.com/weirstream/weir/topology/aggregate"
 	"github.com/weirstream/weir/topology/expression"
 	"github.com/weirstream/weir/topology/format"
+	"github.com/weirstream/weir/topology/internal/csvtext"
 	"github.com/weirstream/weir/topology/internal/decode"
 	"github.com/weirstream/weir/topology/internal/encode"
 	"github.com/weirstream/weir/topology/internal/logical"
@@ -165,10 +166,15 @@ type SinkNode struct {
 	// Inputs are the compiled form of SinkView.Inputs.
 	Inputs   []SinkInput
 	Encoding *encode.Sink
+	// CSV is nil for other formats.
+	CSV *csvtext.Dialect
 }
 
 // FormatName names the form of what is written: that of each stream, where they differ.
 func (s *SinkNode) FormatName() string {
+	if s.CSV != nil {
+		return csvtext.Name
+	}
 	if name := s.Encoding.ValueSchema(); name != "" {
 		return name
 	}

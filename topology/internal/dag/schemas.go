@@ -5,6 +5,7 @@ import (
 
 	"github.com/weirstream/weir/internal/formats/schema/serde"
 	"github.com/weirstream/weir/topology/format"
+	"github.com/weirstream/weir/topology/internal/csvtext"
 )
 
 // UsesSchemas reports whether a source or a sink has a format with schemas.
@@ -14,4 +15,6 @@ func (g *Graph) UsesSchemas() bool {
 }
 
 // FormatNames lists the formats that the values of a topic may have.
-func FormatNames() []string { return append(format.Names(), serde.Formats()...) }
+func FormatNames() []string {
+	return slices.Concat(format.Names(), serde.Formats(), []string{csvtext.Name})
+}

@@ -14,8 +14,10 @@ import (
 	"github.com/weirstream/weir/internal/formats/schema/envelope"
 	"github.com/weirstream/weir/internal/formats/schema/logical"
 	"github.com/weirstream/weir/internal/formats/schema/serde"
+	"github.com/weirstream/weir/topology/internal/csvtext"
 	"github.com/weirstream/weir/topology/internal/scalar"
 	"github.com/weirstream/weir/topology/internal/schemas"
+	"github.com/weirstream/weir/topology/row"
 	"github.com/weirstream/weir/topology/verb"
 )
 
@@ -36,6 +38,7 @@ func Properties() []verb.Property {
 			Doc: "debezium reads change events as a table of their rows. connect unwraps the {schema, payload} of Kafka Connect's JSON converter.",
 		},
 		{Name: "decimals", Form: verb.Map, Doc: "Scale of each field that Debezium writes as a base64 decimal in JSON without a schema."},
+		csvtext.SourceProperty(),
 	}
 }
 
@@ -56,6 +59,8 @@ type Source struct {
 
 	value, key part
 	unwrapping envelope.Options
+	// csv is nil for other formats. Each operator uses a copy.
+	csv *csvtext.Decoder
 	// declared has the fields of Spec.Declared that the decoder checks, sorted by name.
 	declared schema.Type
 	// times has the time fields of the latest schema inside a JSON value.
@@ -81,6 +86,8 @@ type Spec struct {
 	Decimals []string
 	// Declared has the types of all declared fields. It is nil if there are none.
 	Declared *scalar.Type
+	// Columns lists the declared fields in order.
+	Columns []row.Column
 }
 
 // Compile checks the keys of a source and loads its schemas. It returns nil if the records need no
@@ -95,6 +102,7 @@ func Compile(r *schemas.Resolver, spec Spec) *Source {
 	s.ValueType = s.value.load(r, &schemas.Part{Topic: spec.Topic, Format: spec.Format, Section: get("schema")})
 	s.KeyType = s.key.load(r, &schemas.Part{Topic: spec.Topic, Format: s.key.format, Key: true, Section: get("key_schema")})
 	s.compileEnvelope(r, spec, get)
+	s.csv = compileCSV(r, spec)
 	s.declare(spec.Declared)
 	if !s.DecodesValues() && !s.DecodesKeys() && s.declared.Fields == nil {
 		return nil
@@ -182,7 +190,7 @@ func (s *Source) DescribedByRecords() bool { return s != nil && s.times.Load() !
 
 // DecodesValues reports whether the values become valid JSON. It is false for a nil Source.
 func (s *Source) DecodesValues() bool {
-	return s != nil && (s.Envelope != "" || schemas.IsFormat(s.value.format))
+	return s != nil && (s.Envelope != "" || s.csv != nil || schemas.IsFormat(s.value.format))
 }
 
 // DecodesKeys reports whether the keys change. It is false for a nil Source.
@@ -229,7 +237,9 @@ func (s *Source) Does() string {
 	if s.DecodesKeys() {
 		parts = append(parts, s.key.format+" keys")
 	}
-	if s.DecodesValues() {
+	if s.csv != nil {
+		parts = append(parts, s.csv.String())
+	} else if s.DecodesValues() {
 		parts = append(parts, s.Format()+" values")
 	}
 	if s.declared.Fields != nil {

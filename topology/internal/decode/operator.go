@@ -13,6 +13,7 @@ import (
 	"github.com/weirstream/weir/internal/formats/schema/serde"
 	"github.com/weirstream/weir/record"
 	"github.com/weirstream/weir/topology/format"
+	"github.com/weirstream/weir/topology/internal/csvtext"
 	"github.com/weirstream/weir/topology/internal/schemas"
 	"github.com/weirstream/weir/topology/row"
 	"github.com/weirstream/weir/topology/step"
@@ -35,6 +36,8 @@ type Operator struct {
 	converted, field []byte
 	// originals holds the headers of serde.Decoder.Original for the current record.
 	originals []record.Header
+	// csv is set by csvValue.
+	csv *csvtext.Decoder
 }
 
 // New returns the operator of one subtask. It calls wake when a schema has arrived.
@@ -165,6 +168,9 @@ func (s *Source) checkKeyless(deletes bool) error {
 
 // value returns the JSON of r's value, or nil for a tombstone.
 func (o *Operator) value(b *record.Batch, r *record.Record) (value []byte, keep bool, err error) {
+	if o.source.csv != nil {
+		return o.csvValue(b, r)
+	}
 	value = r.Value
 	if o.values != nil {
 		if value, err = o.values.Decode(o.decoded[:0], r); errors.Is(err, serde.ErrSkipped) {

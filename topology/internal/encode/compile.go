@@ -13,6 +13,7 @@ import (
 	"github.com/weirstream/weir/internal/formats/schema"
 	"github.com/weirstream/weir/internal/formats/schema/serde"
 	"github.com/weirstream/weir/topology/internal/args"
+	"github.com/weirstream/weir/topology/internal/csvtext"
 	"github.com/weirstream/weir/topology/internal/scalar"
 	"github.com/weirstream/weir/topology/internal/schemas"
 	"github.com/weirstream/weir/topology/verb"
@@ -30,6 +31,7 @@ func Properties() []verb.Property {
 			Name: "partitioner", Enum: []string{murmur2, crc32Partitioner, roundRobin},
 			Doc: "murmur2 (the default) partitions keys as the Java client does, and crc32 as librdkafka does. round_robin ignores keys and spreads records over all partitions.",
 		},
+		csvtext.SinkProperty(),
 	}
 }
 

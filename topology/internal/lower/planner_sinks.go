@@ -27,6 +27,10 @@ func (p *planner) sink(k *dag.SinkNode) {
 			s = p.attributes(name, in.Attributes, s)
 		}
 		s = p.move("sink "+name, s, p.routeTo(k.Topic))
+		if k.CSV != nil {
+			s = p.encodeCSV(name, k, in.Shape, s)
+			in.Shape = s.shape
+		}
 		if k.Encoding.HasSchema() {
 			s = p.append(s, schemaStep(name+stepname.Encode, k, &in))
 		} else if in.Encode {
