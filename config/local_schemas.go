@@ -42,7 +42,7 @@ func (l *Local) UseRegistry(url string) {
 // Fault returns an error with the position of the key at path, or of its nearest parent.
 func (l *Local) Fault(path, message string) Fault { return l.doc.locate(located(path, message)) }
 
-// anchorSchemaFiles makes the paths of schema files absolute, for a copy of the file elsewhere.
+// anchorSchemaFiles makes the paths of schema and table files absolute, for a copy of the pipeline.
 func (l *Local) anchorSchemaFiles() error {
 	owners := map[string][]verb.Arg{}
 	for _, s := range l.Config.Spec.Sources {
@@ -54,16 +54,29 @@ func (l *Local) anchorSchemaFiles() error {
 	for owner, keys := range owners {
 		for _, section := range []string{"schema", "key_schema"} {
 			file, at := verb.Arg{Items: keys}.Get(section).Get("file").Text, owner+"."+section+".file"
-			if file == "" {
-				continue
+			if err := l.anchor(at, file); err != nil {
+				return err
 			}
-			path, err := filepath.Abs(file)
-			if err != nil {
-				return fmt.Errorf("%s: %w", at, err)
-			}
-			n := l.doc.nodes[at]
-			n.Value, n.Tag, n.Style = envref.Pattern.ReplaceAllString(path, "$$$0"), "!!str", yaml.DoubleQuotedStyle
 		}
 	}
+	for _, f := range l.Config.Graph.Files() {
+		if err := l.anchor("sources."+f.Name+".file", f.Path); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// anchor sets the key at to the absolute path of file, unless file is empty.
+func (l *Local) anchor(at, file string) error {
+	if file == "" {
+		return nil
+	}
+	path, err := filepath.Abs(file)
+	if err != nil {
+		return fmt.Errorf("%s: %w", at, err)
+	}
+	n := l.doc.nodes[at]
+	n.Value, n.Tag, n.Style = envref.Pattern.ReplaceAllString(path, "$$$0"), "!!str", yaml.DoubleQuotedStyle
 	return nil
 }

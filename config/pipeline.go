@@ -19,7 +19,7 @@ type property = verb.Property
 
 func sourceProperties() []property {
 	return append([]property{
-		{Name: "topic", Doc: "Topic to read, or CLUSTER:TOPIC for one in an entry of kafka_clusters. A source needs this key or topic_pattern."},
+		{Name: "topic", Doc: "Topic to read, or CLUSTER:TOPIC for one in an entry of kafka_clusters. A source needs this key, topic_pattern or file."},
 		{Name: "topic_pattern", Doc: "Regular expression (RE2) that selects the topics to read by their whole name, in another cluster if it starts with CLUSTER:. Topics that appear later are read from their beginning."},
 		{Name: "format", Enum: topology.FormatNames(), Doc: "Format of the values. The default, raw, is opaque bytes. int64 is eight bytes, big endian."},
 		{Name: "fields", Form: verb.Map, Doc: "Types of the fields of JSON values: " + strings.Join(row.TypeNames(), ", ") + ", and decimal(P,S), date, timestamp, timestamp(6) and timestamp(9), which the source checks in every record. Expressions are type-checked at startup. A record goes to on_error if a field that an expression reads has another type. Without this section, expressions may read any field; with it, only the declared ones."},
@@ -30,7 +30,7 @@ func sourceProperties() []property {
 		{Name: "on_late", Enum: topology.Policies(), Doc: "Policy for a record that is too late for a window or a join: fail, drop or dead_letter. There is no default: a source that feeds such an operator must choose."},
 		{Name: "late_topic", Doc: "Topic for the records that on_late: dead_letter rejects. The default is the source's dead_letter topic."},
 		{Name: "table", Enum: []string{"true", "false"}, Doc: "Reads the topic as a table with one row for each key, which a tombstone deletes."},
-	}, topology.DecodingProperties()...)
+	}, append(topology.DecodingProperties(), topology.FileProperties()...)...)
 }
 
 func onErrorProperty(scope string) property {
@@ -222,7 +222,7 @@ func (d *document) source(it verb.Arg) topology.SourceSpec {
 		Name: it.Name, Topic: it.Get("topic").Text, TopicPattern: it.Get("topic_pattern").Text, Format: it.Get("format").Text, Fields: fields, Start: start,
 		OnError: it.Get("on_error").Text, DeadLetter: it.Get("dead_letter").Text, Time: it.Get("time"),
 		OnLate: it.Get("on_late").Text, LateTopic: it.Get("late_topic").Text, Table: it.Get("table").Text,
-		Decoding: d.schemaKeys(it, topology.DecodingProperties()),
+		Decoding: d.schemaKeys(it, topology.DecodingProperties()), File: d.fileKeys(it),
 	}
 }
 

@@ -35,7 +35,7 @@ func (e *exceptions) addIf(applies bool, kind, path, text string) {
 // tables, which makes no promise of determinism.
 func (g *Graph) Exceptions(spec Spec) []Exception {
 	inner := g.inner()
-	if !slices.ContainsFunc(inner.Sources, func(s dag.SourceNode) bool { return s.Time != nil || s.Rows != nil }) &&
+	if !slices.ContainsFunc(inner.Sources, func(s dag.SourceNode) bool { return s.Time != nil || s.Shape.Table }) &&
 		!slices.ContainsFunc(inner.Operators, func(o dag.OperatorNode) bool { return o.Rows != nil }) {
 		return nil
 	}

@@ -92,6 +92,8 @@ type Context struct {
 	// Prune returns the value of the record in Frame without the columns that nothing reads. It may be
 	// nil, and is nil for all but the built-in verbs.
 	Prune func(b *record.Batch, value []byte) []byte
+	// Lookup returns the row of a key, or nil. It is set if the second input has [Side.File].
+	Lookup func(key []byte) []byte
 	// Wake makes the subtask poll an [Async] operator. Any goroutine may call it.
 	Wake func()
 	// Retrier is nil unless the verb has set [Compiled.Retries].

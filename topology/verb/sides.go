@@ -23,6 +23,8 @@ type Side struct {
 	Shape format.Shape
 	// Key is the key expression, and nil if the records keep their key.
 	Key Expression
+	// File is true for the table of a file, which sends no records. Only the verb join gets one.
+	File bool
 }
 
 // TwoInputs is the part of [Compiled] for a verb with two inputs. Weir changes no key for such a

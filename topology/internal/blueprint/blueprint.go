@@ -52,6 +52,8 @@ type SourceBlueprint struct {
 	Format string `json:"format"`
 	// TopicPattern selects the topics if Topic is empty.
 	TopicPattern string `json:"topic_pattern,omitempty"`
+	// File tells how a source without topics reads its file.
+	File string `json:"file,omitempty"`
 }
 
 // OperatorBlueprint is one operator.
@@ -103,7 +105,7 @@ type SinkBlueprint struct {
 func Of(g *dag.Graph) *Blueprint {
 	b := &Blueprint{graph: g, Times: declaredTimes(g), SQLRules: g.SQLRules}
 	for _, s := range g.Sources {
-		b.Sources = append(b.Sources, SourceBlueprint{s.Name, s.Topic, s.FormatName(), s.TopicPattern})
+		b.Sources = append(b.Sources, SourceBlueprint{s.Name, s.Topic, s.FormatName(), s.TopicPattern, s.File.Describe()})
 		if s.Rows != nil {
 			b.Operators = append(b.Operators, ofStage(s.Rows, s.Name, "", []string{s.Name}))
 		}
@@ -230,7 +232,7 @@ func ParseBlueprint(text []byte) (*Blueprint, error) {
 // NoteOffsets tells a stored blueprint that its checkpoint has offsets of a source. A checkpoint keeps
 // the offsets of a source that was removed earlier, and that source continues from them if it returns.
 func (b *Blueprint) NoteOffsets(source string) {
-	if b.Source(source) == nil {
+	if s := b.Source(source); s == nil || s.File != "" {
 		b.removed = dag.AppendNew(b.removed, source)
 	}
 }
@@ -249,7 +251,8 @@ func Loading(b *Blueprint, source string) bool { return slices.Contains(b.loadin
 
 // Resumes reports whether a source of a later pipeline continues from the offsets that are stored with b.
 func Resumes(b *Blueprint, source string) bool {
-	return b.Source(source) != nil || slices.Contains(b.removed, source)
+	s := b.Source(source)
+	return s != nil && s.File == "" || slices.Contains(b.removed, source)
 }
 
 // Reaches reports whether the results of a source or an operator reach one of the streams of b.

@@ -86,6 +86,9 @@ func (c *compilation) names() {
 func (c *compilation) sources() {
 	for _, s := range c.spec.Sources {
 		path := "sources." + s.Name
+		if c.fileSource(path, s) {
+			continue
+		}
 		shape, ok := c.sourceShape(path, s)
 		node := dag.SourceNode{SourceView: dag.SourceView{Name: s.Name, Topic: s.Topic, Start: s.Start, Shape: shape}}
 		c.sourceTopics(path, s, &node)

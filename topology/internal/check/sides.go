@@ -40,6 +40,7 @@ func (v *verbCompilation) resolveSides(left format.Shape, compiler *verb.Compile
 	}
 	node.Scope = expression.NewJoinScope(left, *right)
 	compiler.Sides = [2]verb.Side{node.Sides[verb.Left].Describe(), node.Sides[verb.Right].Describe()}
+	compiler.Sides[verb.Right].File = v.graph.File(with.Text) != nil
 	return true
 }
 

@@ -16,6 +16,7 @@ import (
 	"github.com/weirstream/weir/topology/internal/csvtext"
 	"github.com/weirstream/weir/topology/internal/decode"
 	"github.com/weirstream/weir/topology/internal/encode"
+	"github.com/weirstream/weir/topology/internal/filetable"
 	"github.com/weirstream/weir/topology/internal/logical"
 	"github.com/weirstream/weir/topology/internal/rewrite"
 	"github.com/weirstream/weir/topology/internal/scalar"
@@ -59,6 +60,8 @@ type SourceView struct {
 	// Time is nil for a source without event time. OnLate is nil if the file does not set it.
 	Time   *Timing
 	OnLate *ErrorPolicy
+	// File is nil for a source that reads topics.
+	File *filetable.Source
 
 	pattern *subscription.Pattern
 	node    *SourceNode
@@ -244,7 +247,7 @@ type ErrorPolicy struct {
 // Topics lists the topics of g, inputs first, each once. Inputs adds the topics of patterns.
 func (g *Graph) Topics() (inputs, outputs []string) {
 	for _, s := range g.Sources {
-		if s.TopicPattern == "" {
+		if s.TopicPattern == "" && s.File == nil {
 			inputs = AppendNew(inputs, s.Topic)
 		}
 		if s.OnError.Policy == DeadLetter {

@@ -85,6 +85,8 @@ type OperatorContext struct {
 	stamps bool
 	// general is set by WithoutFastPath.
 	general bool
+	// lookup is verb.Context.Lookup.
+	lookup func(key []byte) []byte
 }
 
 // Table is keyed state of one operator in one subtask.

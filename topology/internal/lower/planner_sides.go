@@ -14,6 +14,10 @@ func (p *planner) twoInputs(o *dag.OperatorNode) {
 	st := p.verbStep(o, dag.ValidateNone)
 	for side := range o.Sides {
 		for _, from := range o.Sides[side].From {
+			if p.graph.File(from) != nil {
+				p.lookUpIn(from, &st)
+				continue
+			}
 			inputs = addInput(inputs, p.side(o, side, from))
 		}
 		st.Takes += ", " + dag.SideNames[side] + ": " + o.Sides[side].Shape.String()

@@ -33,6 +33,9 @@ func (p Partitions) Topics() []string { return slices.Sorted(maps.Keys(p)) }
 func (p *planner) sources() {
 	for i := range p.graph.Sources {
 		node := &p.graph.Sources[i]
+		if node.File != nil {
+			continue
+		}
 		s := &stream{route: unrouted, shape: node.Shape, policies: map[int32]dag.ErrorPolicy{physical.NoSource: node.OnError}}
 		for _, source := range p.sourcesOf(node) {
 			index := len(p.plan.Sources)

@@ -8,6 +8,7 @@ import (
 	"github.com/weirstream/weir/record"
 	"github.com/weirstream/weir/topology/internal/blueprint"
 	"github.com/weirstream/weir/topology/internal/dag"
+	"github.com/weirstream/weir/topology/internal/filetable"
 	"github.com/weirstream/weir/topology/internal/written"
 )
 
@@ -30,6 +31,8 @@ type Plan struct {
 	Outputs []Output
 	// Backfill is nil unless SetBackfill has set it.
 	Backfill *backfill.Work
+	// Files has the table of each source with a file. The job sets it before it builds the steps.
+	Files map[string]*filetable.Table
 
 	keyRules *dag.KeyRules
 	forms    dag.StateForms

@@ -51,6 +51,8 @@ type SourceSpec struct {
 	Table string
 	// Decoding holds the keys of DecodingProperties.
 	Decoding []verb.Arg
+	// File holds the keys of FileProperties.
+	File []verb.Arg
 }
 
 // OperatorSpec is one step, with exactly one verb: Filter, Map, FlatMap, Aggregate, or one in Args.

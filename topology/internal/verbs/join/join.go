@@ -87,6 +87,8 @@ func compile(vc *verb.Compiler) verb.Compiled {
 	c := compiler{Compiler: vc, args: args, join: j}
 	two := &verb.TwoInputs{NewSide: j.newSide}
 	switch left, right := &j.sides[verb.Left], &j.sides[verb.Right]; {
+	case right.File:
+		c.streamAndFile(two)
 	case left.Shape.Table && right.Shape.Table:
 		c.twoTables(two)
 	case right.Shape.Table:
@@ -103,6 +105,9 @@ func compile(vc *verb.Compiler) verb.Compiled {
 			Kind: "latest_join", Cause: args.Get("at"),
 			Text: "Each record is joined with the row that the table has at that moment. at: as_of joins by event time instead.",
 		}
+	}
+	if j.File {
+		traits.Nondeterminism.Text = "Each record is joined with the content that the job has loaded from the file at that moment."
 	}
 	return verb.Compiled{
 		New: j.newOperator, Output: c.output(), State: &j.State, TwoInputs: two, Time: verb.OnArrival,

@@ -31,7 +31,7 @@ func (h *lookupJoin) Record(c *keyed.Call, r *record.Record) error {
 	if e.nullKey {
 		result.Key = nil
 	} else if !e.nullPart {
-		if pair[verb.Right], err = load(c, h.rows); err != nil {
+		if pair[verb.Right], err = h.current(c); err != nil {
 			return err
 		}
 	}

@@ -49,6 +49,8 @@ type State struct {
 	Values [2]keyed.Values `json:"values"`
 	// Select is join.select if the result is a table, whose stored rows were computed with it.
 	Select string `json:"select,omitempty"`
+	// File is true if the right side is the table of a file.
+	File bool `json:"file,omitempty"`
 }
 
 func (s *State) makesTable() bool { return s.Kind == primaryKey || s.Kind == foreignKey }
@@ -104,6 +106,8 @@ func (s *State) Compare(stored verb.State) verb.Comparison {
 		c.Refusal = verb.UnknownFormat
 	case was.Kind != s.Kind:
 		c.Refusal = fmt.Sprintf("it was a join of the kind %q and is now one of the kind %q", was.Kind, s.Kind)
+	case was.File != s.File:
+		c.Refusal = "its table has changed between a topic and a file"
 	case was.Ordered != s.Ordered:
 		c.Refusal = "one of its tables has gained or lost event time"
 	case s.Preload && !was.Preload:

@@ -1,0 +1,42 @@
+package topology
+
+import (
+	"fmt"
+
+	"github.com/weirstream/weir/topology/internal/dag"
+	"github.com/weirstream/weir/topology/internal/filetable"
+	"github.com/weirstream/weir/topology/verb"
+)
+
+// FileSource tells how the file of a source becomes a table.
+type FileSource = filetable.Source
+
+// FileTable is one content of such a file.
+type FileTable = filetable.Table
+
+// FileError is a mistake in the content of such a file.
+type FileError = filetable.Error
+
+// FileProperties describes the keys of a source whose values are in SourceSpec.File.
+func FileProperties() []verb.Property { return dag.FileProperties() }
+
+// Files returns the files of the sources that have one.
+func (g *Graph) Files() (files []*FileSource) {
+	for i := range g.Sources {
+		if f := g.Sources[i].File; f != nil {
+			files = append(files, f)
+		}
+	}
+	return files
+}
+
+// ReadFiles returns Plan.Files with the tables that the files have now.
+func (g *Graph) ReadFiles() (tables map[string]*FileTable, err error) {
+	tables = map[string]*FileTable{}
+	for _, f := range g.Files() {
+		if tables[f.Name], err = f.Read(); err != nil {
+			return nil, fmt.Errorf("source %s: %w", f.Name, err)
+		}
+	}
+	return tables, nil
+}

@@ -1,0 +1,32 @@
+package join
+
+import (
+	"github.com/weirstream/weir/topology/internal/keyed"
+	"github.com/weirstream/weir/topology/verb"
+)
+
+// streamAndFile compiles a lookup in the table of a file. That table sends no changes, and the join
+// stores none of its rows.
+func (c *compiler) streamAndFile(two *verb.TwoInputs) {
+	left, right := &c.join.sides[verb.Left], &c.join.sides[verb.Right]
+	if left.Shape.Table {
+		c.Errorf(c.args.Get("with"), "%s is a file, whose changes would not update the rows of the table %s; "+
+			"join a stream, which table: false makes, or put the file into a topic", right.Name, left.Name)
+	}
+	if at := c.args.Get("at"); at.Text == asOf {
+		c.Errorf(at, "%s is a file, which has no history; expected latest", right.Name)
+	}
+	if right.Key != nil {
+		c.Errorf(c.args.Get("key"), "%s is a file; remove join.key, and name the column in the key of the source", right.Name)
+	}
+	c.streamAndTable(two)
+	c.join.File = true
+}
+
+// current returns the row that the table has for the key of the call.
+func (h *lookupJoin) current(c *keyed.Call) (half, error) {
+	if h.File {
+		return half{Key: c.Key, Value: h.ctx.Lookup(c.Key)}, nil
+	}
+	return load(c, h.rows)
+}
