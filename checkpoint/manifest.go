@@ -72,12 +72,17 @@ type Manifest struct {
 	Cursors []record.Position `json:"cursors,omitempty"`
 	// Bound is nil unless a bounded run took the checkpoint, since version 7.
 	Bound *Bound `json:"bound,omitempty"`
+	// TableFiles are the tables that the records of the checkpoint were joined with, since version 7.
+	TableFiles []TableFile `json:"table_files,omitempty"`
 }
 
 // version is the oldest that knows what m has.
 func (m *Manifest) version() int {
 	if m.Bound != nil || hasRemotes(m.Positions) {
 		return SourcesManifestVersion
+	}
+	if len(m.TableFiles) > 0 {
+		return TableFileManifestVersion
 	}
 	if len(m.Cursors) > 0 {
 		return CursorManifestVersion
@@ -209,6 +214,7 @@ func (m *Manifest) Validate() error {
 	m.Bound.check(&f)
 	m.checkStates(&f)
 	checkInFlight(&f, m.InFlight)
+	checkTableFiles(&f, m.TableFiles)
 	return errors.Join(f...)
 }
 
@@ -281,5 +287,5 @@ func (m *Manifest) Blobs() []record.Blob {
 	for _, s := range m.InFlight {
 		blobs = append(blobs, s.Blob)
 	}
-	return blobs
+	return appendTableBlobs(blobs, m.TableFiles)
 }

@@ -60,6 +60,8 @@ type Savepoint struct {
 	// InFlight are the in-flight records of the checkpoint, since version 5. Their files have the same
 	// format as there, and are named relative to the savepoint's folder.
 	InFlight []record.InFlight `json:"in_flight,omitempty"`
+	// TableFiles are those of the checkpoint, since version 6. They are named like the other files.
+	TableFiles []TableFile `json:"table_files,omitempty"`
 }
 
 // SavedState is the state of one operator.
@@ -82,6 +84,9 @@ type savepointEnvelope struct {
 func (s *Savepoint) version() int {
 	if hasRemotes(s.Positions) {
 		return RemoteSavepointVersion
+	}
+	if len(s.TableFiles) > 0 {
+		return TableFileSavepointVersion
 	}
 	if len(s.InFlight) > 0 {
 		return InFlightSavepointVersion
@@ -144,6 +149,7 @@ func (s *Savepoint) Validate() error {
 	checkPositions(&f, s.Positions)
 	checkPositions(&f, s.Cursors)
 	checkInFlight(&f, s.InFlight)
+	checkTableFiles(&f, s.TableFiles)
 	seen := map[string]bool{}
 	for _, st := range s.States {
 		f.add(st.Operator == "" || seen[st.Operator], "state of operator %q: given twice, or not named", st.Operator)
@@ -164,7 +170,7 @@ func (s *Savepoint) Size() (files int, bytes int64) {
 	return files, bytes
 }
 
-// files returns the files of the state and of the in-flight records.
+// files returns the files of the state, of the in-flight records and of the tables.
 func (s *Savepoint) files() (files []record.Blob) {
 	for _, st := range s.States {
 		files = append(files, st.Files...)
@@ -172,5 +178,5 @@ func (s *Savepoint) files() (files []record.Blob) {
 	for _, h := range s.InFlight {
 		files = append(files, h.Blob)
 	}
-	return files
+	return appendTableBlobs(files, s.TableFiles)
 }

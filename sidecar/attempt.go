@@ -21,6 +21,7 @@ import (
 	"github.com/weirstream/weir/sidecar/internal/phasetrace"
 	"github.com/weirstream/weir/sidecar/internal/plans"
 	"github.com/weirstream/weir/sidecar/internal/restore"
+	"github.com/weirstream/weir/sidecar/internal/tablefiles"
 	"github.com/weirstream/weir/sidecar/internal/worker"
 	"github.com/weirstream/weir/topology"
 	"github.com/weirstream/weir/txsink"
@@ -37,6 +38,7 @@ type attempt struct {
 	txns        *txsink.Transactions
 	written     written
 	cursors     *deliver.Cursors
+	tables      *tablefiles.Set
 	checkpoints *checkpoints
 	spans       *phasetrace.Checkpoints
 	coordinator *coordinator.Coordinator
@@ -85,7 +87,7 @@ func (a *attempt) deploy(ctx context.Context) error {
 		Restoring: a.FromSavepoint, InFlight: a.Base.InFlight, Alignment: a.settings.Alignment(),
 		ReportIdle: a.settings.Checkpoint.IdleInterval > 0, Checks: !a.team.Basic,
 		CanonicalKeys: a.Plan.CanonicalKeys(), SecondForms: a.Plan.SecondForms(), Cursors: a.Base.Cursors,
-		Ends: a.Ends, KafkaClusters: a.kafka.RemoteIDs(),
+		Ends: a.Ends, KafkaClusters: a.kafka.RemoteIDs(), TableFiles: a.tables.Stored(),
 		Backfill:           a.Plan.Backfill,
 		StartingWatermarks: topology.StartingWatermarks(a.settings.Graph.Blueprint(), a.Transitions, a.Base.Positions),
 	}
@@ -165,6 +167,7 @@ func (a *attempt) work(ctx context.Context) error {
 		a.watchTopics(ctx)
 		return nil
 	})
+	g.Go(func() error { return a.watchTables(ctx) })
 	g.Go(func() error { return a.watchDrain(ctx) })
 	g.Go(func() error { return a.watchBound(ctx) })
 	g.Go(func() error {

@@ -55,7 +55,7 @@ func (c *checkpoints) Prepare(ctx context.Context, done coordinator.Complete) (m
 		Checkpoint: done.Checkpoint, Attempt: done.Attempt, Run: a.Run, Instance: a.settings.Instance, Parent: done.Checkpoint - 1, Created: time.Now().UTC(),
 		Transaction: done.Identity, Groups: a.Plan.Groups, Plan: blueprint.Text(), Outputs: a.Outputs, Savepoint: a.Base.Savepoint,
 		Positions: slices.Concat(done.Positions, c.unread), States: states, InFlight: done.InFlight, Cursors: a.cursors.List(),
-		Bound: a.Bound,
+		Bound: a.Bound, TableFiles: a.tables.Stored(),
 	}
 	what := fmt.Sprintf("the manifest of checkpoint %d", done.Checkpoint)
 	err = a.writes.Write(ctx, what, func(ctx context.Context) (err error) {

@@ -59,6 +59,7 @@ func (j *Job) Own() admin.Status {
 	j.credentials.Fill(&s)
 	j.backups.Fill(&s)
 	s.Warnings = append(s.Warnings, j.rollback.Warnings()...)
+	s.Warnings = append(s.Warnings, j.status.Files.List()...)
 	if t := j.settings.Tracer; t != nil {
 		s.Tracing = new(admin.Tracing)
 		s.Tracing.Exported, s.Tracing.Dropped = t.Counts()

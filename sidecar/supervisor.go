@@ -207,6 +207,9 @@ func (s *supervisor) newAttempt(ctx context.Context) (*attempt, error) {
 	if a.Point, err = s.resolver.Resolve(ctx, a.Layout, a.txns, a.began); err != nil {
 		return a, err
 	}
+	if err := a.chooseTables(ctx); err != nil {
+		return a, err
+	}
 	resolved := time.Now()
 	if err := a.assignSubtasks(ctx); err != nil {
 		return a, err

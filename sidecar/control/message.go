@@ -4,6 +4,7 @@ import (
 	"encoding/json"
 	"fmt"
 
+	"github.com/weirstream/weir/checkpoint"
 	"github.com/weirstream/weir/record"
 	"github.com/weirstream/weir/task"
 	"github.com/weirstream/weir/topology"
@@ -73,6 +74,8 @@ type Deploy struct {
 	InFlight []record.InFlight `json:"in_flight,omitempty"`
 	// Cursors has an entry for each partition of each sink that delivers.
 	Cursors []record.Position `json:"cursors,omitempty"`
+	// TableFiles has an entry for each source with a file.
+	TableFiles []checkpoint.TableFile `json:"table_files,omitempty"`
 	// Alignment is the coordinator's: subtasks that differ in it would wait for each other.
 	Alignment task.Alignment `json:"alignment"`
 	// ReportIdle asks the subtasks to report when they are idle. An instance that does not know this

@@ -21,6 +21,9 @@ func AssumedPositions(before, now *topology.Graph) (positions []record.Position)
 	named, _ := now.Topics()
 	for i := range before.Sources {
 		source := &before.Sources[i]
+		if source.File != nil {
+			continue
+		}
 		clock := record.Clock{Timed: source.Time.IsEventTime(), Watermark: record.MaxTime}
 		pattern := source.TopicPattern
 		if pattern == "" {

@@ -71,7 +71,7 @@ func startOf(s topology.Start) int64 {
 func CheckNames(s *settings.Settings, planned []topology.Source, positions []record.Position) error {
 	resuming := Resuming(s.Graph, positions)
 	for _, p := range positions {
-		if node := Node(s.Graph, p.Source); node != nil && !resuming[node.Name] && !settings.AcceptsLoss(s, node.Name) {
+		if node := Node(s.Graph, p.Source); node != nil && node.File == nil && !resuming[node.Name] && !settings.AcceptsLoss(s, node.Name) {
 			return &consumer.RenamedError{Source: node.Name, Old: p.Topic, New: cmp.Or(node.Topic, node.TopicPattern)}
 		}
 	}

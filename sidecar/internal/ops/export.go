@@ -127,10 +127,16 @@ func (e *export) addFiles(ctx context.Context, c stored.Checkpoint, s *checkpoin
 		ctx = kept
 	}
 	for _, h := range c.InFlight {
-		if err := e.copyInFlight(ctx, &h); err != nil {
+		if err := e.copyFile(ctx, &h.Blob, fmt.Sprintf("in-flight-%05d.records", h.Subtask)); err != nil {
 			return fmt.Errorf("in-flight records of subtask %d: %w", h.Subtask, err)
 		}
 		s.InFlight = append(s.InFlight, h)
+	}
+	for i, t := range c.TableFiles {
+		if err := e.copyFile(ctx, &t.Blob, fmt.Sprintf("table-%05d.text", i)); err != nil {
+			return fmt.Errorf("file of source %s: %w", t.Source, err)
+		}
+		s.TableFiles = append(s.TableFiles, t)
 	}
 	s.States = []checkpoint.SavedState{}
 	for _, operator := range operatorsOf(c.Manifest) {
@@ -146,13 +152,13 @@ func (e *export) addFiles(ctx context.Context, c stored.Checkpoint, s *checkpoin
 	return nil
 }
 
-// copyInFlight adds the file of h to the savepoint, and makes h name the copy.
-func (e *export) copyInFlight(ctx context.Context, h *record.InFlight) (err error) {
-	path := e.scratch.Path("in-flight")
-	if err := e.From.Download(ctx, h.Blob, path); err != nil {
+// copyFile adds a file of the checkpoint to the savepoint, and makes blob name the copy.
+func (e *export) copyFile(ctx context.Context, blob *record.Blob, name string) (err error) {
+	path := e.scratch.Path("copy")
+	if err := e.From.Download(ctx, *blob, path); err != nil {
 		return err
 	}
-	h.Blob, err = e.writer.Add(ctx, fmt.Sprintf("in-flight-%05d.records", h.Subtask), path)
+	*blob, err = e.writer.Add(ctx, name, path)
 	return errors.Join(err, os.Remove(path))
 }
 

@@ -198,7 +198,9 @@ func (a *attempt) restoreSavepoint(ctx context.Context, s stored.Savepoint, name
 		a.point.Base.States = append(a.point.Base.States, handles...)
 	}
 	a.point.Base.Positions = s.Positions
-	a.point.Base.InFlight, err = a.copyInFlight(ctx, s)
+	if a.point.Base.InFlight, err = a.copyInFlight(ctx, s); err == nil {
+		err = a.copyTableFiles(ctx, s)
+	}
 	return failure.WrapSavepoint(name, err)
 }
 

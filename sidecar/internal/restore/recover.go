@@ -152,7 +152,7 @@ func (a *attempt) resolveTransactions(ctx context.Context) (*txsink.Witness, err
 func (a *attempt) useCheckpoint(ctx context.Context, m *checkpoint.Manifest, manifest record.Blob) error {
 	a.point.Base = Base{
 		Checkpoint: m.Checkpoint, Committed: m.Created, Manifest: manifest, Positions: m.Positions, Savepoint: m.Savepoint, InFlight: m.InFlight,
-		Cursors: m.Cursors,
+		Cursors: m.Cursors, TableFiles: m.TableFiles,
 	}
 	if len(m.States)+len(m.InFlight) > 0 {
 		if err := a.keepGroups(m.Groups); err != nil {

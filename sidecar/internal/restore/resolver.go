@@ -63,6 +63,8 @@ type Base struct {
 	InFlight  []record.InFlight
 	// Cursors has an entry for each partition of each sink that delivers, also in a new job.
 	Cursors []record.Position
+	// TableFiles are the stored files of sources.
+	TableFiles []checkpoint.TableFile
 }
 
 // Point is where an attempt starts.

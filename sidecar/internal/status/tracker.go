@@ -15,6 +15,7 @@ import (
 	"github.com/weirstream/weir/record"
 	"github.com/weirstream/weir/sidecar/control"
 	"github.com/weirstream/weir/sidecar/internal/failure"
+	"github.com/weirstream/weir/sidecar/internal/tablefiles"
 )
 
 // Coordinated is an attempt that this instance coordinates. Any goroutine may call its methods.
@@ -38,6 +39,9 @@ type Deployment interface {
 
 // Tracker holds what an instance knows about itself. Any goroutine may use it.
 type Tracker struct {
+	// Files lists the files of sources that this instance refuses while it coordinates.
+	Files tablefiles.Problems
+
 	logger   *slog.Logger
 	failures admin.Failures
 	retries  admin.Retries

@@ -20,6 +20,7 @@ import (
 	"github.com/weirstream/weir/sidecar/internal/statedir"
 	"github.com/weirstream/weir/sidecar/internal/status"
 	"github.com/weirstream/weir/sidecar/internal/storeio"
+	"github.com/weirstream/weir/sidecar/internal/tablefiles"
 	"github.com/weirstream/weir/statestore"
 )
 
@@ -104,6 +105,9 @@ func (h *Host) restore(ctx context.Context, d control.Deploy, links Links, repor
 	var err error
 	if dep.conns, err = links.Open(ctx, d); err != nil { // first, because the others may take longer to restore
 		return dep, fmt.Errorf("connect to the other instances: %w", err)
+	}
+	if dep.plan.Files, err = tablefiles.Load(ctx, h.env.Catalog, h.env.Settings.Graph.Files(), d.TableFiles); err != nil {
+		return dep, err
 	}
 	dep.outputConfigs().load(ctx)
 	dep.buildWriter()

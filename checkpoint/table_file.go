@@ -1,0 +1,39 @@
+package checkpoint
+
+import (
+	"time"
+
+	"github.com/weirstream/weir/internal/formats/digest"
+	"github.com/weirstream/weir/record"
+)
+
+// These versions add table files. They are written only for a pipeline that has one.
+const (
+	TableFileManifestVersion  = 7
+	TableFileSavepointVersion = 6
+)
+
+// TableFile is the stored copy of the file from which a source has its table.
+type TableFile struct {
+	Source string `json:"source"`
+	// Name is the last element of the file's path, and Modified is its modification time.
+	Name     string      `json:"name"`
+	Modified time.Time   `json:"modified"`
+	Blob     record.Blob `json:"blob"`
+}
+
+func checkTableFiles(f *faults, files []TableFile) {
+	seen := map[string]bool{}
+	for _, t := range files {
+		f.add(t.Source == "" || seen[t.Source], "table file of source %q: given twice, or not named", t.Source)
+		f.add(!ValidName(t.Blob.Name) || t.Blob.Size < 1 || !digest.Valid(t.Blob.Digest), "file %q: bad name, size or digest", t.Blob.Name)
+		seen[t.Source] = true
+	}
+}
+
+func appendTableBlobs(blobs []record.Blob, files []TableFile) []record.Blob {
+	for _, t := range files {
+		blobs = append(blobs, t.Blob)
+	}
+	return blobs
+}

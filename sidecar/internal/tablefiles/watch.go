@@ -1,0 +1,71 @@
+package tablefiles
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io/fs"
+	"os"
+	"slices"
+	"sync"
+	"time"
+
+	"github.com/weirstream/weir/internal/base/sleep"
+)
+
+// pollInterval is the time between two looks at the size and the modification time of a file.
+const pollInterval = 250 * time.Millisecond
+
+// Problems lists the files that the job refuses. The zero value is ready for any goroutine.
+type Problems struct{ bySource sync.Map }
+
+// List returns the warnings for the status.
+func (p *Problems) List() (list []string) {
+	for source, cause := range p.bySource.Range {
+		list = append(list, fmt.Sprintf("source %s keeps its earlier table: %s", source, cause))
+	}
+	slices.Sort(list)
+	return list
+}
+
+// Watch calls changed, at most once, when a file can replace its table. It returns when ctx ends, or
+// when no file is left to watch.
+func (s *Set) Watch(ctx context.Context, problems *Problems, changed func(source string)) {
+	var once sync.Once
+	var watchers sync.WaitGroup
+	for _, v := range s.versions {
+		watchers.Go(func() {
+			defer problems.bySource.Delete(v.Source)
+			if s.awaitReplacement(ctx, v, problems) {
+				once.Do(func() { changed(v.Source) })
+			}
+		})
+	}
+	watchers.Wait()
+}
+
+// awaitReplacement reports false if ctx has ended.
+func (s *Set) awaitReplacement(ctx context.Context, v *version, problems *Problems) bool {
+	var judged os.FileInfo
+	for sleep.For(ctx, pollInterval) == nil {
+		info, _ := os.Stat(v.file.Path) // read reports the error
+		if unchanged(judged, info) {
+			continue
+		}
+		next, _, err := read(ctx, v.file, true)
+		if err == nil && !v.same(next) {
+			if err = v.refuse(next, s.opts.Clustered); err == nil {
+				return true
+			}
+		}
+		if judged = info; errors.As(err, new(*fs.PathError)) || errors.Is(err, errChanging) {
+			judged = nil
+		}
+		if err == nil || ctx.Err() != nil {
+			problems.bySource.Delete(v.Source)
+		} else if last, _ := problems.bySource.Swap(v.Source, withoutContent(err)); last != withoutContent(err) || judged != nil {
+			s.opts.Logger.Warn("cannot use the file of a source; the earlier table stays", "source", v.Source, "error", err)
+		}
+	}
+	return false
+}
