@@ -109,6 +109,9 @@ func runDev(cmd *cobra.Command, flags devFlags, output string) error {
 // options reads the input files, and writes the warnings about all files.
 func (f devFlags) options(cmd *cobra.Command, local *config.Local, schemas *trialschema.Schemas) (dev.Options, error) {
 	inputs, err := f.readInputs(local.Config, schemas, cmd.InOrStdin())
+	if err == nil {
+		err = local.Config.CheckFiles()
+	}
 	if err != nil {
 		return dev.Options{}, usageError{err}
 	}
@@ -190,7 +193,7 @@ func (f devFlags) inputFiles(c *config.Config, schemas *trialschema.Schemas) (ma
 	sources, names := c.Spec.Sources, sourceNames(c)
 	if len(f.inputs)+len(f.records) == 0 && !f.playground {
 		return nil, fmt.Errorf("no input: give records to sources of the pipeline (%s), as in --input %s=FILE.jsonl",
-			strings.Join(names, ", "), names[0])
+			strings.Join(names, ", "), firstTopicSource(c).Name)
 	}
 	files := map[string]dev.File{}
 	for n, argument := range slices.Concat(f.inputs, f.records) {
@@ -204,6 +207,9 @@ func (f devFlags) inputFiles(c *config.Config, schemas *trialschema.Schemas) (ma
 		if !found || i < 0 {
 			return nil, fmt.Errorf("%s %s names no source of the pipeline, expected SOURCE=PATH with one of %s",
 				flag, argument, strings.Join(names, ", "))
+		}
+		if file := c.Graph.Sources[i].File; file != nil {
+			return nil, fmt.Errorf("%s %s: source %s reads %s and takes no input", flag, argument, name, file.Path)
 		}
 		if topic = cmp.Or(topic, sources[i].Topic); !c.Graph.Sources[i].Reads(topic) {
 			return nil, fmt.Errorf("%s %s names no topic of the source, expected %s/TOPIC=PATH with a topic that matches %s",
@@ -224,6 +230,11 @@ func (f devFlags) inputFiles(c *config.Config, schemas *trialschema.Schemas) (ma
 		}
 	}
 	return files, nil
+}
+
+// firstTopicSource returns the first source without a file. Every valid pipeline has one.
+func firstTopicSource(c *config.Config) *topology.SourceNode {
+	return &c.Graph.Sources[slices.IndexFunc(c.Graph.Sources, func(s topology.SourceNode) bool { return s.File == nil })]
 }
 
 func sourceNames(c *config.Config) (names []string) {

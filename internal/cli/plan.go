@@ -88,12 +88,14 @@ func writePlan(w io.Writer, d topology.Description, c *config.Config, output str
 			Exceptions   []topology.Exception `json:"exceptions,omitzero"`
 			Postgres     []plannedTable       `json:"postgres,omitempty"`
 			Destinations []plannedDestination `json:"destinations,omitempty"`
-		}{d, e, exceptions, tables, others})
+			FileTables   []plannedFileTable   `json:"file_tables,omitempty"`
+		}{d, e, exceptions, tables, others, plannedFileTables(c.Graph)})
 	case "mermaid":
 		_, err := io.WriteString(w, d.Mermaid()+tablesMermaid(d, tables)+destinationsMermaid(d, others))
 		return err
 	}
-	_, err := io.WriteString(w, d.Text()+tablesText(tables)+destinationsText(others)+"\n"+e.Text()+exceptionsText(exceptions))
+	connectors := fileTablesText(plannedFileTables(c.Graph)) + tablesText(tables) + destinationsText(others)
+	_, err := io.WriteString(w, d.Text()+connectors+"\n"+e.Text()+exceptionsText(exceptions))
 	return err
 }
 

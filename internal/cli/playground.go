@@ -208,8 +208,8 @@ func writeAddresses(w io.Writer, c *config.Config, broker string, job *liveJob) 
 	command := func(verb, name string) string {
 		return commandLine(slices.Concat([]string{"weir", verb}, file, []string{name}, flags))
 	}
-	source := c.Graph.Sources[0].Name
-	if c.Graph.Sources[0].TopicPattern != "" {
+	source := firstTopicSource(c).Name
+	if firstTopicSource(c).TopicPattern != "" {
 		source += "/TOPIC"
 	}
 	if slices.ContainsFunc(c.Spec.Sources, func(s topology.SourceSpec) bool { return subscription.IsRemote(s.Topic + s.TopicPattern) }) {

@@ -117,6 +117,9 @@ func sourceDestination(c *config.Config, name string) (to destination, err error
 			name, strings.Join(sourceNames(c), ", "))
 	}
 	s := &sources[i]
+	if s.File != nil {
+		return to, fmt.Errorf("source %s has no topic; edit its file %s", s.Name, s.File.Path)
+	}
 	if topic = cmp.Or(topic, s.Topic); !s.Reads(topic) {
 		return to, fmt.Errorf("%s names no topic of the source, expected %s/TOPIC with a topic that matches %s",
 			name, s.Name, cmp.Or(s.TopicPattern, s.Topic))

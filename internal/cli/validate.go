@@ -23,7 +23,7 @@ status. Kafka is not contacted. The schema registry is, unless --offline is give
   weir validate pipeline.yaml`,
 	}
 	named := cmd.Flags().StringArrayP("file", "f", nil, "pipeline file, instead of an argument")
-	offline := cmd.Flags().Bool("offline", false, "load no schemas, and so check no types against them")
+	offline := cmd.Flags().Bool("offline", false, "load no schemas and no table files, and so check no types against them")
 	config.AddFlags(cmd.Flags())
 	requireSecrets(cmd)
 	var output *string
@@ -36,6 +36,9 @@ status. Kafka is not contacted. The schema registry is, unless --offline is give
 			c, err := load(cmd, file)
 			if err == nil && !*offline {
 				err = loadSchemas(cmd.Context(), c)
+			}
+			if err == nil && !*offline {
+				err = c.CheckFiles()
 			}
 			if config.RegistryUnavailable(err) {
 				err = fmt.Errorf("%w; --offline checks the file without its schemas", err)

@@ -36,6 +36,9 @@ func newAttempt(j *Job, counts topology.Partitions) (*attempt, error) {
 	if err != nil {
 		return nil, err
 	}
+	if plan.Files, err = o.Graph.ReadFiles(); err != nil {
+		return nil, err
+	}
 	from, err := j.last.restore(plan, j.now, o.DropState, o.AcceptNulls)
 	if err != nil {
 		return nil, err

@@ -114,7 +114,7 @@ func parse(path string, data []byte, load loader) (*File, error) {
 	if root == nil {
 		return nil, p.err()
 	}
-	top := p.fields(root, "a test file", "pipeline", "schemas", "tests")
+	top := p.fields(root, "a test file", "pipeline", "schemas", "files", "tests")
 	if !top["tests"].given() || len(p.items(top["tests"])) == 0 {
 		p.fault(root.Line, "the file has no tests, expected the key tests with a list")
 	}
@@ -126,6 +126,7 @@ func parse(path string, data []byte, load loader) (*File, error) {
 		return nil, err
 	}
 	f.pipeline = p.pipeline
+	p.parseFiles(top["files"])
 	names := map[string]int{}
 	for _, n := range p.items(top["tests"]) {
 		t := p.parseTest(n)
@@ -281,6 +282,9 @@ func (p *parser) source(e entry) *topology.SourceNode {
 	var names []string
 	for _, s := range p.pipeline.graph.Sources {
 		switch {
+		case s.Name == name && s.File != nil:
+			p.fault(e.key.Line, "source %s reads a file; to test with other rows, put files: {%[1]s: PATH} at the top", name)
+			return nil
 		case s.Name == e.name && s.TopicPattern == "":
 			return &s
 		case s.Name == name && s.Reads(topic):

@@ -23,6 +23,9 @@ func Named(spec *topology.Spec, g *topology.Graph, name string) (Stream, error) 
 	var names []string
 	var streams []Stream
 	for i, s := range spec.Sources {
+		if g.Sources[i].File != nil {
+			continue
+		}
 		if topic := strings.TrimPrefix(name, subscription.Name(s.Name, "")); s.TopicPattern == "" {
 			names, streams = append(names, s.Name), append(streams, newStream(s.Topic, s.Format, s.Decoding))
 		} else if g.Sources[i].Reads(topic) {
