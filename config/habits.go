@@ -78,7 +78,7 @@ func computedTopics(sinks []topology.SinkSpec) (warnings []topology.Fault) {
 		if fieldPath.MatchString(s.Topic) {
 			warnings = append(warnings, topology.Fault{Path: "sinks." + s.Name + ".topic", Message: fmt.Sprintf(
 				"is a name and not an expression, so all records go to a topic called %s; "+
-					"to choose a topic by a field, use an operator with route and a sink for each branch", s.Topic)})
+					"to choose a topic by a field, write topic_from: %[1]s and list the possible names in topics", s.Topic)})
 		}
 	}
 	return warnings

@@ -69,14 +69,14 @@ func isVerb(verbs *topology.Registry, name string) bool {
 func sinkProperties() []property {
 	return append([]property{
 		{Name: "from", Form: verb.Strings, Required: true, Doc: "Source or operator to write, or a list of them."},
-		{Name: "topic", Required: true, Doc: "Topic to write."},
+		{Name: "topic", Doc: "Topic to write. A sink needs this key or topic_from."},
 		{Name: "key", Doc: "Expression of the key; the default is the record's key. A tombstone is dropped if the expression yields no key."},
 		{Name: "format", Enum: topology.FormatNames(), Doc: "Format of the values. The default is the format of the stream, and json for rows."},
 		topology.DeliverProperty(),
 		topology.PostgresProperty(),
 		topology.FilesProperty(),
 		topology.DestinationProperty(),
-	}, topology.EncodingProperties()...)
+	}, append(topology.EncodingProperties(), topology.RoutingProperties()...)...)
 }
 
 // sections are the parts of a pipeline whose names are the user's own.
@@ -243,6 +243,7 @@ func (d *document) sink(it verb.Arg) topology.SinkSpec {
 	return topology.SinkSpec{
 		Name: it.Name, Topic: it.Get("topic").Text, From: texts(it.Get("from")), Key: it.Get("key").Text, Format: it.Get("format").Text,
 		Files: it.Get("files"), Destination: it.Get("destination"),
+		Routing: d.schemaKeys(it, topology.RoutingProperties()),
 		Deliver: it.Get("deliver"), Postgres: it.Get("postgres"), Encoding: d.schemaKeys(it, topology.EncodingProperties()),
 	}
 }

@@ -5,10 +5,12 @@ import (
 	"net"
 	"regexp"
 	"strconv"
+	"strings"
 	"time"
 
 	"github.com/weirstream/weir/internal/broker/subscription"
 	"github.com/weirstream/weir/topology"
+	"github.com/weirstream/weir/topology/verb"
 )
 
 func located(path, message string) topology.Fault {
@@ -126,7 +128,19 @@ func (c *Config) validateTopics(check checker) {
 		topic("operators."+o.Name+".dead_letter", o.DeadLetter)
 	}
 	for _, s := range c.Spec.Sinks {
-		topic("sinks."+s.Name+".topic", s.Topic)
+		if path := "sinks." + s.Name + ".topic"; strings.ContainsAny(s.Topic, `{(["+`) {
+			check(false, path, "%q is not a valid topic name; for an expression, use topic_from with topics or topic_pattern", s.Topic)
+		} else {
+			topic(path, s.Topic)
+		}
+		for _, listed := range (verb.Arg{Items: s.Routing}).Get("topics").Items {
+			topic("sinks."+s.Name+".topics", listed.Text)
+		}
+	}
+	for i := 0; c.Graph != nil && i < len(c.Graph.Sinks); i++ {
+		s := &c.Graph.Sinks[i]
+		check(!s.HasPattern() || !s.Writes(c.LedgerTopic()), "sinks."+s.Name+".topic_pattern",
+			"matches %s, the job's ledger (commit-log) topic; narrow the pattern, or change kafka.ledger", c.LedgerTopic())
 	}
 	for i := 0; c.Graph != nil && i < len(c.Graph.Sources); i++ {
 		s := &c.Graph.Sources[i]

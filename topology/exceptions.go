@@ -50,6 +50,7 @@ func (g *Graph) Exceptions(spec Spec) []Exception {
 	}
 	for _, s := range spec.Sinks {
 		list.clock("sinks."+s.Name+".key", s.Key)
+		list.clock("sinks."+s.Name+".topic_from", verb.Arg{Items: s.Routing}.Get("topic_from").Text)
 	}
 	return list
 }

@@ -118,6 +118,7 @@ const (
 	RoleSequence   = dag.RoleSequence
 	RoleRows       = dag.RoleRows
 	RoleChanges    = dag.RoleChanges
+	RoleTopic      = dag.RoleTopic
 	RoleAttributes = dag.RoleAttributes
 	RoleEncode     = dag.RoleEncode
 	RoleReject     = dag.RoleReject

@@ -36,7 +36,7 @@ func (g *Graph) UnseenFields() []string {
 	for _, s := range inner.Sinks {
 		var scopes []*expression.Scope
 		for _, in := range s.Inputs {
-			scopes = append(scopes, scopeOf(in.Key))
+			scopes = append(scopes, scopeOf(in.Key), in.TopicScope)
 		}
 		messages = appendUnseen(messages, "sinks."+s.Name, scopes...)
 	}

@@ -99,6 +99,8 @@ type SinkBlueprint struct {
 	Deliver bool `json:"deliver,omitempty"`
 	// TableKey is the key expression of a sink that writes a table, if it has one.
 	TableKey string `json:"table_key,omitempty"`
+	// Routed is true for a sink with topic_from. Topic then describes the choice.
+	Routed bool `json:"routed,omitempty"`
 }
 
 // Of describes g.
@@ -119,7 +121,7 @@ func Of(g *dag.Graph) *Blueprint {
 	}
 	for i := range g.Sinks {
 		s := &g.Sinks[i]
-		b.Sinks = append(b.Sinks, SinkBlueprint{s.Name, s.Topic, s.From, s.FormatName(), s.Deliver != nil, tableKey(s)})
+		b.Sinks = append(b.Sinks, SinkBlueprint{s.Name, s.TopicLabel(), s.From, s.FormatName(), s.Deliver != nil, tableKey(s), s.Route != nil})
 	}
 	return b
 }

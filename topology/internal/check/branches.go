@@ -92,10 +92,10 @@ func (c *compilation) refuseRejoinedTables() {
 	for _, sink := range c.graph.Sinks {
 		for _, from := range sink.From {
 			for _, splitter := range c.graph.Stream(from).Lineage.Splitters {
-				way := [2]string{sink.Topic, splitter}
+				way := [2]string{sink.TopicLabel(), splitter}
 				if other, taken := first[way]; taken {
 					c.fault("sinks."+sink.Name+".from", "%s and %s are parts of the table that %s splits, and a tombstone of one could delete "+
-						"a row of the other in %s; use a topic for each, or one branch for both", other, from, splitter, sink.Topic)
+						"a row of the other in %s; use a topic for each, or one branch for both", other, from, splitter, sink.TopicLabel())
 					break
 				}
 				first[way] = from

@@ -33,6 +33,8 @@ func Compile(r *dag.Registry, spec written.Spec, resolver *schemas.Resolver) (*d
 	c.refusePreloadedStreams()
 	c.requireReaders()
 	c.refuseRejoinedTables()
+	c.refuseRejoinedRoutes()
+	c.refuseRoutedReadBack()
 	c.checkTimeComparisons()
 	if len(c.faults) > 0 {
 		return nil, c.faults

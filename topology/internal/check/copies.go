@@ -9,8 +9,7 @@ import (
 // connectCopies finds the sinks that write the keys or the values of sources with a given schema.
 // Those sources then pass on what JSON cannot hold, so that a copy does not change a payload.
 func connectCopies(g *dag.Graph) {
-	for i := range g.Sinks {
-		k := &g.Sinks[i]
+	for _, k := range g.SinksBySubject() {
 		connectCopy(g, k, false)
 		if !slices.ContainsFunc(k.Inputs, func(in dag.SinkInput) bool { return in.Key != nil }) {
 			connectCopy(g, k, true)

@@ -14,7 +14,7 @@ import (
 func RegisterSchemas(ctx context.Context, g *dag.Graph) ([]written.Fault, error) {
 	var c compilation
 	resolver := &schemas.Resolver{Errorf: c.errorf}
-	for _, s := range g.Sinks {
+	for _, s := range g.SinksBySubject() {
 		s.Encoding.Register(ctx, resolver)
 	}
 	return c.faults, resolver.Err

@@ -24,9 +24,7 @@ func (c *compilation) sinks() {
 		path, faults := "sinks."+s.Name, len(c.faults)
 		node := dag.SinkNode{SinkView: dag.SinkView{Name: s.Name, Topic: s.Topic, From: s.From}}
 		node.Encoding = encode.Compile(c.schemas, s.Topic, s.Format, verb.Arg{Path: path, Items: s.Encoding})
-		if s.Topic == "" {
-			c.fault(path+".topic", "is missing, expected the topic to write")
-		}
+		node.Route = c.sinkTopics(path, s)
 		f, known := c.format(path, s.Format)
 		for _, in := range c.eachInput(path, s.From) {
 			if in != nil && known {
@@ -36,7 +34,7 @@ func (c *compilation) sinks() {
 		valid := len(c.faults) == faults && len(node.Inputs) == len(s.From)
 		if valid {
 			c.sinkCSV(path, s, &node)
-			c.sinkSchemas(path, &node)
+			c.schemasByTopic(path, s, &node)
 		}
 		node.Deliver = c.delivery(path, s.Deliver, &node)
 		node.Postgres = c.postgresTarget(path, s.Postgres, &node, valid)
@@ -72,6 +70,7 @@ func (c *compilation) sinkInput(path string, s written.SinkSpec, f format.Format
 		c.fault(path+".format", "%v", err)
 	}
 	input := dag.SinkInput{Key: key, InputView: dag.InputView{Shape: *in, Format: f, Encode: encoder != nil}}
+	c.topicExpression(path, node.Route, &input)
 	keyed := *in
 	if input.Key != nil {
 		keyed.Key = row.Column{} // the name of the former key

@@ -50,6 +50,9 @@ func Lint(spec written.Spec, graph *dag.Graph, o LintOptions) []written.Fault {
 	for i, sink := range graph.Sinks {
 		for j := range sink.Inputs {
 			key := []written.NamedText{{Name: "sinks." + sink.Name + ".key", Text: spec.Sinks[i].Key}}
+			if sink.Route != nil {
+				key = append(key, written.NamedText{Name: "sinks." + sink.Name + ".topic_from", Text: sink.Route.From})
+			}
 			l.expressions(key, &sink.Inputs[j].Shape, l.members[sink.From[j]])
 		}
 	}

@@ -20,6 +20,7 @@ import (
 	"github.com/weirstream/weir/topology/internal/logical"
 	"github.com/weirstream/weir/topology/internal/rewrite"
 	"github.com/weirstream/weir/topology/internal/scalar"
+	"github.com/weirstream/weir/topology/internal/topicroute"
 	"github.com/weirstream/weir/topology/internal/written"
 	"github.com/weirstream/weir/topology/verb"
 )
@@ -171,6 +172,10 @@ type SinkNode struct {
 	Encoding *encode.Sink
 	// CSV is nil for other formats.
 	CSV *csvtext.Dialect
+	// Route is nil without topic_from. Topic is empty otherwise.
+	Route *topicroute.Route
+	// Encodings is nil unless each topic of Route has its own subjects.
+	Encodings map[string]*encode.Sink
 }
 
 // FormatName names the form of what is written: that of each stream, where they differ.
@@ -206,6 +211,9 @@ type SinkInput struct {
 	Key *KeyChange
 	// Attributes is nil if the sink sets no header, timestamp or partition.
 	Attributes *encode.Attributes
+	// Topic is topic_from, compiled in TopicScope. Both are nil without it.
+	Topic      *expression.Program
+	TopicScope *expression.Scope
 }
 
 // KeyChange gives records a new key.
@@ -263,7 +271,9 @@ func (g *Graph) Topics() (inputs, outputs []string) {
 		}
 	}
 	for _, s := range g.Sinks {
-		outputs = AppendNew(outputs, s.Topic)
+		for _, topic := range s.NamedTopics() {
+			outputs = AppendNew(outputs, topic)
+		}
 	}
 	return inputs, outputs
 }

@@ -38,6 +38,7 @@ const (
 	RoleSequence   Role = "sequence"   // keeps the results of each key in order
 	RoleRows       Role = "rows"       // stores the rows of a table
 	RoleChanges    Role = "changes"    // turns the changes of a table into rows and tombstones
+	RoleTopic      Role = "topic"      // chooses the topic of each record, or selects those of one
 	RoleAttributes Role = "attributes" // sets the headers, timestamp and partition for a sink
 	RoleEncode     Role = "encode"     // encodes the keys and values for a sink
 	RoleReject     Role = "reject"     // encodes a rejected row for its dead letter

@@ -68,7 +68,11 @@ func layoutOf(graph *dag.Graph, partitions Partitions, subtasks, groups int) (la
 		return layout{}, fmt.Errorf("the partition count of topic %s is unknown", strings.Join(missing, ", "))
 	}
 	if groups == 0 {
-		return newLayout(in, out, subtasks)
+		l, err := newLayout(in, out, subtasks)
+		if err == nil && graph.HasSinkPatterns() {
+			l = l.withMatchedOutputs(graph, partitions, in, out)
+		}
+		return l, err
 	}
 	for _, t := range outputs {
 		if groups%partitions[t] != 0 {

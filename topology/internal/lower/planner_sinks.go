@@ -15,30 +15,43 @@ import (
 // sink leads each stream of a sink to the owners of the output's partitions, and encodes it there.
 func (p *planner) sink(k *dag.SinkNode) {
 	p.owner = dag.Owner{Kind: dag.SinkOwner, Name: k.Name}
-	output := p.output(k.Name, k.Topic, false)
+	if k.Route != nil {
+		p.routedSink(k)
+		return
+	}
 	for i, from := range k.From {
-		name := k.Name
-		if len(k.From) > 1 {
-			name += "." + from
-		}
-		in := k.Inputs[i]
+		name, in := inputName(k, from), k.Inputs[i]
 		s := p.sinkStream(name, from, in.Key)
 		if in.Attributes != nil {
 			s = p.attributes(name, in.Attributes, s)
 		}
-		s = p.move("sink "+name, s, p.routeTo(k.Topic))
-		if k.CSV != nil {
-			s = p.encodeCSV(name, k, in.Shape, s)
-			in.Shape = s.shape
-		}
-		if k.Encoding.HasSchema() {
-			s = p.append(s, schemaStep(name+stepname.Encode, k, &in))
-		} else if in.Encode {
-			s = p.append(s, encodeStep(name+stepname.Encode, in.Shape, in.Format))
-		}
-		p.connect(s, physical.Target{Kind: physical.ToOutput, Index: output})
-		p.refusable(k.Name, output, s)
+		p.write(name, k, &in, s)
 	}
+}
+
+// inputName returns what the names of the steps for one input of a sink begin with.
+func inputName(k *dag.SinkNode, from string) string {
+	if len(k.From) > 1 {
+		return k.Name + "." + from
+	}
+	return k.Name
+}
+
+// write moves one input of a sink to the writers of k.Topic, and encodes it.
+func (p *planner) write(name string, k *dag.SinkNode, input *dag.SinkInput, s *stream) {
+	in, output := *input, p.output(k.Name, k.Topic, false)
+	s = p.move("sink "+name, s, p.routeTo(k.Topic))
+	if k.CSV != nil {
+		s = p.encodeCSV(name, k, in.Shape, s)
+		in.Shape = s.shape
+	}
+	if k.Encoding.HasSchema() {
+		s = p.append(s, schemaStep(name+stepname.Encode, k, &in))
+	} else if in.Encode {
+		s = p.append(s, encodeStep(name+stepname.Encode, in.Shape, in.Format))
+	}
+	p.connect(s, physical.Target{Kind: physical.ToOutput, Index: output})
+	p.refusable(k.Name, output, s)
 }
 
 // attributes adds the step that sets the headers, the timestamp and the partition of a sink's records.

@@ -30,6 +30,7 @@ func (p *backfillPlanner) sink(k *blueprint.SinkBlueprint, stream string) error 
 	if err := p.checkTombstones(in); err != nil {
 		return err
 	}
+	p.warnOfMovedRows(in)
 	if p.changesKey(in) {
 		p.warn(in, "the key has changed, and the topic %s keeps the rows with the former keys; "+
 			"to avoid that, write to a new topic", k.Topic)
@@ -88,6 +89,16 @@ func (p *backfillPlanner) fill(in sinkInput) {
 	}
 	if p.delivered(in.Topic) {
 		p.warn(in, "the job delivers every row of %s with a new id; to avoid that, remove deliver until the backfill has ended", in.stream)
+	}
+}
+
+// warnOfMovedRows warns a sink with topic_from, which finds the former topic of a row with the
+// current pipeline.
+func (p *backfillPlanner) warnOfMovedRows(k *blueprint.SinkBlueprint, from string) {
+	wrote := func(was blueprint.SinkBlueprint) bool { return was.Routed || was.Name == k.Name }
+	if k.Routed && slices.ContainsFunc(p.before.Sinks, wrote) {
+		p.warn(k, from, "if this change gives a row of %s another topic, its former topic gets no tombstone; "+
+			"to avoid that, write to new topics", from)
 	}
 }
 

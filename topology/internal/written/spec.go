@@ -96,6 +96,8 @@ type SinkSpec struct {
 	Files, Destination verb.Arg
 	// Encoding holds the keys of EncodingProperties.
 	Encoding []verb.Arg
+	// Routing holds the keys of RoutingProperties, which replace Topic.
+	Routing []verb.Arg
 }
 
 // NamedText is an expression, or a type, under a name.

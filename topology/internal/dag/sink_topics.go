@@ -1,0 +1,74 @@
+package dag
+
+import (
+	"cmp"
+	"slices"
+)
+
+// Writes reports whether topic is the topic of s, or one that its topic_from may name.
+func (s *SinkNode) Writes(topic string) bool {
+	return topic != "" && topic == s.Topic || s.Route.Permits(topic)
+}
+
+// NamedTopics returns the topic of s, or the topics that it lists.
+func (s *SinkNode) NamedTopics() []string {
+	if s.Route != nil {
+		return s.Route.Topics
+	}
+	return []string{s.Topic}
+}
+
+// TopicLabel returns the topic of s, or describes how s chooses one.
+func (s *SinkNode) TopicLabel() string {
+	if s.Route != nil {
+		return s.Route.String()
+	}
+	return s.Topic
+}
+
+// HasPattern reports whether s has a topic pattern.
+func (s *SinkNode) HasPattern() bool { return s.Route != nil && s.Route.Pattern != nil }
+
+// ForTopic returns s with one of its topics, and with the schemas of that topic.
+func (s *SinkNode) ForTopic(topic string) *SinkNode {
+	one := *s
+	one.Topic, one.Encoding = topic, cmp.Or(s.Encodings[topic], s.Encoding)
+	return &one
+}
+
+// SinksBySubject returns the sinks. One whose topics have their own subjects is listed for each.
+func (g *Graph) SinksBySubject() (sinks []*SinkNode) {
+	for i := range g.Sinks {
+		s := &g.Sinks[i]
+		if s.Encodings == nil {
+			sinks = append(sinks, s)
+			continue
+		}
+		for _, topic := range s.Route.Topics {
+			sinks = append(sinks, s.ForTopic(topic))
+		}
+	}
+	return sinks
+}
+
+// MatchedOutputs returns the topics of existing that the patterns of sinks add to those of Topics.
+func (g *Graph) MatchedOutputs(existing []string) (topics []string) {
+	for i := range g.Sinks {
+		if s := &g.Sinks[i]; s.HasPattern() {
+			topics = append(topics, s.Route.Among(existing)[len(s.Route.Topics):]...)
+		}
+	}
+	slices.Sort(topics)
+	return slices.Compact(topics)
+}
+
+// HasSinkPatterns reports whether a sink of g has a topic pattern.
+func (g *Graph) HasSinkPatterns() bool {
+	return slices.ContainsFunc(g.Sinks, func(s SinkNode) bool { return s.HasPattern() })
+}
+
+// Uses reports whether g reads a topic, or names it as an output.
+func (g *Graph) Uses(topic string) bool {
+	_, outputs := g.Topics()
+	return slices.Contains(outputs, topic) || slices.ContainsFunc(g.Sources, func(s SourceNode) bool { return s.Reads(topic) })
+}

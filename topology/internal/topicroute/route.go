@@ -1,0 +1,61 @@
+// Package topicroute chooses the topic of each record for a sink with topic_from. The plan has an
+// ordinary output for each possible topic, so transactions and size limits need no other code.
+package topicroute
+
+import (
+	"slices"
+	"strings"
+
+	"github.com/weirstream/weir/internal/broker/subscription"
+	"github.com/weirstream/weir/topology/verb"
+)
+
+// MaxTopics limits the topics of one sink. Every transaction includes all their partitions, and the
+// index of a topic must fit record.Record.Side.
+const MaxTopics = 100
+
+// Properties describes the keys of such a sink.
+func Properties() []verb.Property {
+	return []verb.Property{
+		{Name: "topic_from", Doc: "Expression of each record's topic, instead of topic. A name that neither topics nor topic_pattern permits goes to on_error."},
+		{Name: "topics", Form: verb.Strings, Doc: "Topics that topic_from may name. They must exist when the job starts."},
+		{Name: "topic_pattern", Doc: "Regular expression (RE2) for the whole names of further topics that topic_from may name, once they exist."},
+	}
+}
+
+// Route describes the topics that a sink may write.
+type Route struct {
+	// From, Topics and TopicPattern are the keys of the sink.
+	From         string
+	Topics       []string
+	TopicPattern string
+	// Pattern is nil without TopicPattern.
+	Pattern *subscription.Pattern
+	// Reserved reports whether the job has another use for a topic, which Pattern then does not match.
+	Reserved func(topic string) bool
+}
+
+// Permits reports whether the sink may write a topic. It is false for a nil Route.
+func (r *Route) Permits(topic string) bool {
+	return r != nil && (slices.Contains(r.Topics, topic) || r.Pattern.Matches(topic) && !r.Reserved(topic))
+}
+
+// Among returns the listed topics, and then the permitted ones of existing by name, up to MaxTopics.
+func (r *Route) Among(existing []string) []string {
+	topics := slices.Clone(r.Topics)
+	for _, topic := range slices.Sorted(slices.Values(existing)) {
+		if len(topics) < MaxTopics && r.Permits(topic) && !slices.Contains(topics, topic) {
+			topics = append(topics, topic)
+		}
+	}
+	return topics
+}
+
+// String describes the route. Checkpoints store the text, which is not a valid topic name.
+func (r *Route) String() string {
+	permitted := slices.Sorted(slices.Values(r.Topics))
+	if r.TopicPattern != "" {
+		permitted = append(permitted, "/"+r.TopicPattern+"/")
+	}
+	return r.From + " in [" + strings.Join(permitted, ", ") + "]"
+}
