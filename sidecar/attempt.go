@@ -167,6 +167,7 @@ func (a *attempt) work(ctx context.Context) error {
 		a.watchTopics(ctx)
 		return nil
 	})
+	g.Go(func() error { return a.watchOutputs(ctx) })
 	g.Go(func() error { return a.watchTables(ctx) })
 	g.Go(func() error { return a.watchDrain(ctx) })
 	g.Go(func() error { return a.watchBound(ctx) })

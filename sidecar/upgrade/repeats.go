@@ -3,6 +3,7 @@ package upgrade
 import (
 	"cmp"
 	"context"
+	"maps"
 	"slices"
 
 	"github.com/weirstream/weir/checkpoint"
@@ -117,7 +118,7 @@ func (j *Job) outputsSince(ctx context.Context, u *checkpoint.Upgrade, last *che
 	if err != nil {
 		return nil, err
 	}
-	_, rewritten := j.Settings.Graph.Topics()
+	rewritten := j.Settings.Graph.Outputs(slices.Collect(maps.Keys(now)))
 	topics := slices.Clone(rewritten)
 	for topic := range now {
 		topics = append(topics, topic)

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"slices"
 
+	"github.com/weirstream/weir/checkpoint"
 	"github.com/weirstream/weir/consumer"
 	"github.com/weirstream/weir/internal/broker/subscription"
 	"github.com/weirstream/weir/record"
@@ -88,8 +89,8 @@ func CheckStoredNames(s *settings.Settings, positions []record.Position) error {
 }
 
 // StoredPlan returns the plan of a job that continues from the positions, without asking brokers. It
-// assumes that every topic has one partition.
-func StoredPlan(s *settings.Settings, positions []record.Position, subtasks int) (*topology.Plan, error) {
+// assumes that every topic has one partition. written are the topics for the patterns of sinks.
+func StoredPlan(s *settings.Settings, positions []record.Position, subtasks int, written ...checkpoint.Topic) (*topology.Plan, error) {
 	inputs, outputs := s.Graph.Topics()
 	partitions := topology.Partitions{}
 	for _, topic := range slices.Concat(inputs, outputs) {
@@ -97,6 +98,11 @@ func StoredPlan(s *settings.Settings, positions []record.Position, subtasks int)
 	}
 	for _, p := range positions {
 		partitions[p.Topic] = 1
+	}
+	for _, t := range written {
+		if s.Graph.SinkOf(t.Topic) != nil {
+			partitions[t.Topic] = 1
+		}
 	}
 	plan, err := topology.NewPlan(s.Graph, partitions, subtasks)
 	if err != nil {

@@ -30,7 +30,7 @@ func Describe(g *topology.Graph) *admin.Graph {
 	}
 	for i := range g.Sinks {
 		s := &g.Sinks[i]
-		d.Nodes = append(d.Nodes, admin.GraphNode{ID: sinkPrefix + s.Name, Name: s.Name, Kind: admin.SinkNode, Topic: s.Topic})
+		d.Nodes = append(d.Nodes, admin.GraphNode{ID: sinkPrefix + s.Name, Name: s.Name, Kind: admin.SinkNode, Topic: s.TopicLabel()})
 		d.connect(s.From, sinkPrefix+s.Name)
 	}
 	for i := range g.Sources {

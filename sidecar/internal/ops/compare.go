@@ -74,7 +74,7 @@ func compareSavepoint(ctx context.Context, s *settings.Settings, from stored.Sav
 	if err != nil || len(from.InFlight) == 0 {
 		return c, err
 	}
-	plan, err := inputs.StoredPlan(s, from.Positions, max(s.Subtasks, 1))
+	plan, err := inputs.StoredPlan(s, from.Positions, max(s.Subtasks, 1), from.Outputs...)
 	if err != nil {
 		return nil, err
 	}

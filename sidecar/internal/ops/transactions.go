@@ -12,6 +12,7 @@ import (
 	"github.com/weirstream/weir/record"
 	"github.com/weirstream/weir/sidecar/internal/duplicate"
 	"github.com/weirstream/weir/sidecar/internal/failure"
+	"github.com/weirstream/weir/sidecar/internal/outputs"
 	"github.com/weirstream/weir/sidecar/internal/settings"
 	"github.com/weirstream/weir/sidecar/internal/stored"
 	"github.com/weirstream/weir/txsink"
@@ -112,7 +113,11 @@ func (t *JobTransactions) openCatalog() {
 
 // outputs are the output topics that exist.
 func (t *JobTransactions) outputs(ctx context.Context) ([]txsink.Output, error) {
-	_, names := t.settings.Graph.Topics()
+	matched, _, err := outputs.Discover(ctx, t.cluster, t.settings.Graph)
+	if err != nil {
+		return nil, err
+	}
+	names := t.settings.Graph.Outputs(matched)
 	var found []txsink.Output
 	for _, name := range names {
 		exists, err := t.cluster.Exists(ctx, name)

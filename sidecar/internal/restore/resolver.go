@@ -10,6 +10,7 @@ import (
 	"github.com/weirstream/weir/record"
 	"github.com/weirstream/weir/sidecar/internal/duplicate"
 	"github.com/weirstream/weir/sidecar/internal/osprocess"
+	"github.com/weirstream/weir/sidecar/internal/outputs"
 	"github.com/weirstream/weir/sidecar/internal/plans"
 	"github.com/weirstream/weir/sidecar/internal/settings"
 	"github.com/weirstream/weir/sidecar/internal/statedir"
@@ -117,13 +118,17 @@ func (r *Resolver) LayOut(ctx context.Context) (l Layout, err error) {
 	if err != nil {
 		return l, err
 	}
-	topics := slices.Concat(inputs, settings.Written(s))
+	matched, _, err := outputs.Discover(ctx, r.Kafka, s.Graph)
+	if err != nil {
+		return l, err
+	}
+	topics := slices.Concat(inputs, matched, settings.Written(s))
 	_ = r.Kafka.Look(ctx, topics...) // the loop reports the error of each topic
 	named, _ := s.Graph.Topics()
 	l.Partitions = topology.Partitions{}
 	for i, name := range topics {
 		lookUp := r.topic
-		if i < len(inputs) && !slices.Contains(named, name) {
+		if i < len(inputs)+len(matched) && !slices.Contains(named, name) {
 			lookUp = r.Kafka.Topic // if a matching topic has just been deleted, the next attempt omits it
 		}
 		t, err := lookUp(ctx, name)

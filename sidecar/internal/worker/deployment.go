@@ -155,7 +155,7 @@ func (dep *Deployment) buildWriter() {
 }
 
 func (dep *Deployment) outputConfigs() outputConfigs {
-	_, topics := dep.env.Settings.Graph.Topics()
+	topics := dep.env.Settings.Graph.Outputs(dep.deploy.Partitions.Topics())
 	return outputConfigs{cluster: dep.env.Kafka, topics: topics, limits: dep.limits, logger: dep.env.Settings.Logger}
 }
 
