@@ -29,6 +29,7 @@ type devFlags struct {
 	file            string
 	inputs, records []string
 	schemas         []string
+	topics          []string
 	showSchema      string
 	partitions      int32
 	within, advance time.Duration
@@ -87,6 +88,7 @@ func (f *devFlags) addShared(cmd *cobra.Command) {
 	set.StringArrayVar(&f.inputs, "input", nil, "file with the values of a source, SOURCE=PATH")
 	set.StringArrayVar(&f.records, "records", nil, "file with whole records of a source, SOURCE=PATH")
 	set.StringArrayVar(&f.schemas, "schema", nil, "schema file to use instead of the registry, NAME=PATH or NAME.key=PATH")
+	set.StringSliceVar(&f.topics, "topics", nil, "topics that exist for the topic_pattern of a sink")
 	set.Int32Var(&f.partitions, "partitions", 1, "partitions of each topic; results keep their order only for each key")
 }
 
@@ -116,7 +118,14 @@ func (f devFlags) options(cmd *cobra.Command, local *config.Local, schemas *tria
 		return dev.Options{}, usageError{err}
 	}
 	writeFileWarnings(cmd.ErrOrStderr(), local, inputs)
-	_, outputs := local.Config.Graph.Topics()
+	g := local.Config.Graph
+	if i := slices.IndexFunc(f.topics, func(topic string) bool { return g.SinkOf(topic) == nil }); i >= 0 {
+		return dev.Options{}, usageError{fmt.Errorf("--topics %s: no sink may write this topic; check topic_pattern", f.topics[i])}
+	}
+	if g.HasSinkPatterns() && f.topics == nil {
+		writeWarning(cmd.ErrOrStderr(), "the topic_pattern of a sink matches only topics that exist; name them with --topics A,B")
+	}
+	outputs := g.Outputs(f.topics)
 	return dev.Options{Inputs: inputs, Outputs: outputs, Partitions: f.partitions, Schemas: schemas, Advance: f.advance}, nil
 }
 

@@ -13,6 +13,7 @@ import (
 	"unicode"
 	"unicode/utf8"
 
+	"github.com/weirstream/weir/internal/broker/subscription"
 	"github.com/weirstream/weir/internal/report/printable"
 	"github.com/weirstream/weir/internal/tool/dev"
 	"github.com/weirstream/weir/internal/tool/embedded"
@@ -37,9 +38,17 @@ type attributes struct {
 	timestamp, partition bool
 }
 
+// namesTopic reports whether the topic, topics or topic_pattern of a valid sink covers a topic.
+func namesTopic(s *topology.SinkSpec, topic string) bool {
+	keys := verb.Arg{Items: s.Routing}
+	pattern, _ := subscription.Compile(keys.Get("topic_pattern").Text)
+	listed := slices.ContainsFunc(keys.Get("topics").Items, func(a verb.Arg) bool { return a.Text == topic })
+	return s.Topic == topic || listed || pattern.Matches(topic)
+}
+
 func attributesOf(spec topology.Spec, topic string) (a attributes) {
 	for _, s := range spec.Sinks {
-		if s.Topic != topic {
+		if !namesTopic(&s, topic) {
 			continue
 		}
 		keys := verb.Arg{Items: s.Encoding}

@@ -161,7 +161,7 @@ func checkRedrive(cmd *cobra.Command, c *config.Config, o *dlq.Options) error {
 			return fmt.Errorf("--%s is empty, expected a value", name)
 		}
 	}
-	_, written := c.Graph.Topics()
+	written := c.Graph.Outputs([]string{o.To})
 	switch {
 	case o.Batch < 1 || o.Batch > dlq.MaxBatch:
 		return fmt.Errorf("--batch %d is out of range, expected 1 to %d", o.Batch, dlq.MaxBatch)

@@ -217,7 +217,7 @@ func writeAddresses(w io.Writer, c *config.Config, broker string, job *liveJob) 
 	}
 	fmt.Fprintf(w, "log       %s\nwrite     %s\n", job.log.Name(), command("produce", source))
 	if len(c.Graph.Sinks) > 0 {
-		fmt.Fprintf(w, "read      %s\n", command("tail", c.Graph.Sinks[0].Topic))
+		fmt.Fprintf(w, "read      %s\n", command("tail", cmp.Or(c.Graph.Sinks[0].Topic, "TOPIC")))
 	}
 	if slices.ContainsFunc(c.Spec.Sources, func(s topology.SourceSpec) bool { return s.Time.Given() }) {
 		fmt.Fprintln(w, "Windows and joins wait until event time has passed; weir dev shows all results of a file at once.")

@@ -73,7 +73,7 @@ State and checkpoints are below /var/lib/weir by default. If you cannot write th
 
 // knownLosses checks that each name is one of a source, SOURCE/TOPIC, an output topic or the ledger.
 func knownLosses(c *config.Config, names []string) error {
-	_, known := c.Graph.Topics()
+	known := c.Graph.Outputs(names)
 	known = append(known, c.LedgerTopic())
 	for _, s := range c.Spec.Sources {
 		known = append(known, s.Name)

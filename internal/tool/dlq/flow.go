@@ -39,7 +39,7 @@ type traits struct {
 // newFlow plans g. Its patterns read the topics of existing that they match.
 func newFlow(g *topology.Graph, existing ...string) (*flow, error) {
 	partitions := topology.Partitions{}
-	_, outputs := g.Topics()
+	outputs := g.Outputs(existing)
 	for _, topic := range slices.Concat(g.Inputs(existing), outputs) {
 		partitions[topic] = 1
 	}
@@ -61,7 +61,8 @@ func (f *flow) traitsOf(s *topology.Step) traits {
 	case topology.RoleTime, topology.RoleOrder, topology.RoleMain, topology.RoleBranch, topology.RoleNumber:
 		return traits{atomic: true, preserves: true}
 	case topology.RoleDecode, topology.RoleValidate, topology.RoleInput, topology.RoleKey, topology.RoleSide,
-		topology.RoleCombine, topology.RoleChanges, topology.RoleAttributes, topology.RoleEncode, topology.RoleReject:
+		topology.RoleCombine, topology.RoleChanges, topology.RoleAttributes, topology.RoleEncode, topology.RoleReject,
+		topology.RoleTopic:
 		return traits{atomic: true}
 	case topology.RoleRows:
 		return traits{

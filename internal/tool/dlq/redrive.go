@@ -129,7 +129,7 @@ func (r *run) collect(ctx context.Context) error {
 // describeInputs finds the input topics, and plans the flow of their records.
 func (r *run) describeInputs(ctx context.Context) (err error) {
 	var existing []string
-	if r.Graph.HasPatterns() {
+	if r.Graph.HasPatterns() || r.Graph.HasSinkPatterns() {
 		if existing, err = r.Client.Cluster.TopicNames(ctx); err != nil {
 			return err
 		}

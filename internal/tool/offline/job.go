@@ -115,7 +115,7 @@ func (j *Job) Restart(o Options) (err error) {
 		o.Groups = j.last.groups
 	}
 	inputs := o.Graph.Inputs(o.Partitions.Topics())
-	_, outputs := o.Graph.Topics()
+	outputs := o.Graph.Outputs(o.Partitions.Topics())
 	counts := topology.Partitions{}
 	for _, topic := range slices.Concat(inputs, outputs) {
 		counts[topic] = max(o.Partitions[topic], 1)

@@ -204,7 +204,7 @@ func (p *parser) topic(e entry) string {
 		}
 		names = append(names, s.Name)
 	}
-	if o := p.pipeline.output(e.name); o != nil {
+	if o := p.output(e.name); o != nil {
 		return o.topic
 	}
 	p.unknown(e, "a source or a sink of the pipeline", append(names, p.pipeline.outputNames()...))
@@ -316,7 +316,7 @@ func (p *parser) parseSend(e entry) step {
 func (p *parser) parseExpect(parent *yaml.Node, e entry) step {
 	s := step{kind: expectStep, line: e.key.Line, place: place{entry: e, editable: owns(parent, e)}}
 	for _, list := range p.entries(e.value, "expect") {
-		x := expectation{entry: list, output: p.pipeline.output(list.name)}
+		x := expectation{entry: list, output: p.output(list.name)}
 		if x.output == nil {
 			p.unknown(list, "a sink, dead-letter topic or late topic of the pipeline", p.pipeline.outputNames())
 			continue

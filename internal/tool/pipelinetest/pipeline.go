@@ -42,9 +42,8 @@ func loadPipeline(ctx context.Context, name string, verbs *topology.Registry, fi
 	}
 	p := &pipeline{spec: local.Config.Spec, verbs: verbs, schemas: schemas, graph: local.Config.Graph}
 	for _, sink := range p.graph.Sinks {
-		o := p.addOutput(sink.Name, sink.Topic)
-		for _, in := range sink.Inputs {
-			o.formats = append(o.formats, in.Format)
+		for _, topic := range sink.NamedTopics() {
+			p.addSink(&sink, topic)
 		}
 	}
 	_, topics := p.graph.Topics()
@@ -74,7 +73,7 @@ func (p *pipeline) addOutput(name, topic string) *output {
 
 // output returns the output with the name of a sink or of a topic, or nil.
 func (p *pipeline) output(name string) *output {
-	if i := slices.IndexFunc(p.graph.Sinks, func(s topology.SinkNode) bool { return s.Name == name }); i >= 0 {
+	if i := slices.IndexFunc(p.graph.Sinks, func(s topology.SinkNode) bool { return s.Name == name && s.Route == nil }); i >= 0 {
 		name = p.graph.Sinks[i].Topic
 	}
 	if i := slices.IndexFunc(p.outputs, func(o *output) bool { return o.topic == name || topicPrefix+o.topic == name }); i >= 0 {

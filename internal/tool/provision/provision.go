@@ -45,7 +45,7 @@ type Topic struct {
 // Plan returns the topics of g, with the settings that the missing ones would get.
 func Plan(ctx context.Context, cluster *kafka.Cluster, g *topology.Graph, o Options) ([]Topic, error) {
 	var existing []string
-	if g.HasPatterns() {
+	if g.HasPatterns() || g.HasSinkPatterns() {
 		var err error
 		if existing, err = cluster.TopicNames(ctx); err != nil {
 			return nil, err

@@ -17,7 +17,7 @@ const (
 // wanted returns the topics that g names and those of existing that it matches, each once and Missing.
 func wanted(g *topology.Graph, existing []string) (topics []Topic) {
 	inputs := g.Inputs(existing)
-	_, outputs := g.Topics()
+	outputs := g.Outputs(existing)
 	for _, name := range slices.Concat(inputs, outputs) {
 		t := Topic{Name: name, Role: input, State: Missing, Config: map[string]string{}}
 		if !slices.Contains(inputs, name) {
@@ -60,7 +60,7 @@ func holdsOnlyTables(g *topology.Graph, topic string) bool {
 	}
 	isStream := func(in topology.SinkInput) bool { return !in.Shape.Table }
 	for _, s := range g.Sinks {
-		if s.Topic == topic && (s.Deliver != nil || slices.ContainsFunc(s.Inputs, isStream)) {
+		if s.Writes(topic) && (s.Deliver != nil || slices.ContainsFunc(s.Inputs, isStream)) {
 			return false
 		}
 	}

@@ -35,6 +35,14 @@ func Named(spec *topology.Spec, g *topology.Graph, name string) (Stream, error) 
 		}
 	}
 	for i, s := range spec.Sinks {
+		if sink := &g.Sinks[i]; sink.Route != nil {
+			if s.Name == name && !sink.Writes(name) && !slices.Contains(names, name) {
+				return Stream{}, fmt.Errorf("sink %s has topic_from, expected the name of one of its topics", name)
+			} else if !sink.Writes(name) {
+				continue
+			}
+			s.Topic = name
+		}
 		names, streams = append(names, s.Name), append(streams, newStream(s.Topic, cmp.Or(s.Format, formatOf(&g.Sinks[i])), s.Encoding))
 	}
 	if i := slices.Index(names, name); i >= 0 {

@@ -1,6 +1,7 @@
 package trialschema
 
 import (
+	"cmp"
 	"context"
 	"slices"
 	"strconv"
@@ -50,7 +51,8 @@ func newDecoder(key bool, format string, r *serde.Reader) decoder {
 func (s *Schemas) addSink(sink *topology.SinkNode) {
 	key, _ := sink.SchemaOptions()
 	keys, values := sink.SchemaWriters()
-	s.topics[sink.Topic] = append(s.topics[sink.Topic], decoders(key.Format, readerOf(keys), readerOf(values))...)
+	topic := cmp.Or(sink.Topic, sink.TopicLabel())
+	s.topics[topic] = append(s.topics[topic], decoders(key.Format, readerOf(keys), readerOf(values))...)
 	if keys != nil {
 		return
 	}
@@ -71,6 +73,9 @@ func readerOf(w *serde.Writer) *serde.Reader {
 // Decode returns a result or a dead letter as a plain record, without the headers that hold its
 // schema IDs. A key or a value that cannot be decoded stays as it is. Decode does not change r.
 func (s *Schemas) Decode(ctx context.Context, topic string, r record.Record) record.Record {
+	if sink := s.local.Config.Graph.SinkOf(topic); sink != nil && s.topics[topic] == nil {
+		topic = sink.TopicLabel()
+	}
 	plain, done := r, map[bool]bool{}
 	for _, d := range slices.Concat(s.topics[topic], s.steps[rejectedBy(&r)]) {
 		data := &plain.Value

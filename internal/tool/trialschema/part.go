@@ -36,7 +36,7 @@ func partsOf(g *topology.Graph) (parts []part) {
 		add(part{Options: value, name: s.Name}, "sources.")
 		add(part{Options: key, name: s.Name}, "sources.")
 	}
-	for _, s := range g.Sinks {
+	for _, s := range g.SinksBySubject() {
 		key, value := s.SchemaOptions()
 		keys, values := s.SchemaWriters()
 		add(part{Options: value, name: s.Name, sink: true, writer: values}, "sinks.")

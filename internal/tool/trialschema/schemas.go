@@ -94,8 +94,8 @@ func (s *Schemas) start(ctx context.Context, o Options) error {
 			return fmt.Errorf("preparing the inputs of source %s: %w", c.Graph.Sources[i].Name, err)
 		}
 	}
-	for i := range c.Graph.Sinks {
-		s.addSink(&c.Graph.Sinks[i])
+	for _, sink := range c.Graph.SinksBySubject() {
+		s.addSink(sink)
 	}
 	return c.RegisterSchemas(ctx)
 }
