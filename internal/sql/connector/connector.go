@@ -25,6 +25,7 @@ const (
 	Raw      = "raw"
 	Debezium = "debezium-json"
 	Avro     = "avro-confluent"
+	CSV      = "csv"
 )
 
 // Table is what the options of a table mean. The zero value is a table without options.
@@ -46,6 +47,8 @@ type Table struct {
 	Source, Sink, Job []Setting
 	// Destination is nil for a topic.
 	Destination *Destination
+	// Dialect is below a source or a sink that has the format csv.
+	Dialect []Setting
 }
 
 // tuning lists the options of a table that are ignored. An entry with a final dot is a prefix.
@@ -129,7 +132,7 @@ func (t *Table) formats(o *options) {
 	if o.has("value.format") {
 		prefix = "value."
 	}
-	t.Format = o.require(prefix+"format", JSON, Raw, Debezium, Avro)
+	t.Format = o.require(prefix+"format", JSON, Raw, Debezium, Avro, CSV)
 	if fields, ok := o.take("key.fields"); ok {
 		t.KeyFields = strings.FieldsFunc(fields.Value, func(r rune) bool { return r == ';' })
 	}
@@ -141,6 +144,9 @@ func (t *Table) formats(o *options) {
 	t.ExceptKey = o.choose("value.fields-include", "ALL", "EXCEPT_KEY") == "EXCEPT_KEY"
 	t.ISOKey = o.choose("key.json.timestamp-format.standard", "SQL", "ISO-8601") == "ISO-8601"
 	prefix += t.Format + "."
+	if t.Format == CSV {
+		t.csv(o, prefix)
+	}
 	t.ISOValue = o.choose(prefix+"timestamp-format.standard", "SQL", "ISO-8601") == "ISO-8601"
 	o.choose(prefix+"fail-on-missing-field", "false")
 	o.choose(prefix+"encode.decimal-as-plain-number", "true")
@@ -151,6 +157,14 @@ func (t *Table) formats(o *options) {
 	}
 	if url, ok := o.take(prefix + "url"); ok {
 		t.Job = append(t.Job, setting(url, "schema_registry.url"))
+	}
+}
+
+func (t *Table) csv(o *options, prefix string) {
+	for _, names := range [][2]string{{"field-delimiter", "csv.separator"}, {"null-literal", "csv.null_text"}} {
+		if given, ok := o.take(prefix + names[0]); ok && given.Value != "" {
+			t.Dialect = append(t.Dialect, setting(given, names[1]))
+		}
 	}
 }
 

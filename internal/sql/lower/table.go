@@ -67,7 +67,12 @@ func decoding(s section, t *check.Table) {
 	case debezium:
 		s.set("envelope", "debezium")
 	}
-	s.set("format", "json")
+	if t.Format == connector.CSV && t.File == "" {
+		s.set("format", "csv")
+		s.apply(t.Dialect)
+	} else {
+		s.set("format", "json")
+	}
 	for _, c := range t.Fields {
 		declared := "any"
 		if debezium && c.Type.Kind == types.Decimal { // the envelope then detects base64
@@ -113,6 +118,10 @@ func (l *lowering) output(out *check.Output) {
 	l.sinkOptions(sink, out)
 	if t.Format == connector.Raw {
 		sink.set("format", "string")
+	}
+	if t.Format == connector.CSV {
+		sink.set("format", "csv")
+		sink.apply(t.Dialect)
 	}
 	switch {
 	case out.Key == nil:
