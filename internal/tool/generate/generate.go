@@ -36,6 +36,9 @@ func New(spec *topology.Spec, index int, encoder *trialschema.Encoder) (*Source,
 	if envelope := (verb.Arg{Items: source.Decoding}).Get("envelope").Text; envelope != "" {
 		return nil, fmt.Errorf("it has envelope: %s", envelope)
 	}
+	if source.Format == "csv" {
+		return nil, errors.New("it has format: csv")
+	}
 	s := &Source{format: source.Format, typ: encoder.ValueType(), encoder: encoder, values: values{
 		random: rand.New(rand.NewPCG(1, uint64(index))), constants: constantsOf(spec),
 		timeFields: identifier.FindAllString(source.Time.Get("from").Text, -1), timeUnit: source.Time.Get("unit").Text,

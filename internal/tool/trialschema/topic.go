@@ -42,7 +42,7 @@ func NewEncoder(ctx context.Context, t Topic) (e *Encoder, err error) {
 // resolve returns the format of o and its producer. The format is empty if it needs no encoding.
 func (s *Schemas) resolve(ctx context.Context, o serde.Options) (format string, p *producer, err error) {
 	switch o.Format {
-	case "raw", "string":
+	case "raw", "string", "csv":
 		o.Format = ""
 	case Auto:
 		if o.Format, err = s.registeredFormat(ctx, o); err != nil {
