@@ -42,7 +42,7 @@ func (b *planBuilder) nodes(streams []string) (nodes []*logical.Node) {
 
 func (b *planBuilder) source(s *dag.SourceNode) {
 	n := logical.Node{Name: s.Name, Op: logical.Scan, Shape: s.Shape}
-	n.Shape.Table, n.DeadLetters = false, writesTopic(&s.OnError)
+	n.Shape.Table, n.DeadLetters = s.File != nil, writesTopic(&s.OnError)
 	n.LateLetters = s.OnLate != nil && s.OnLate.Policy == dag.DeadLetter
 	if p := s.Extraction.Program; p != nil {
 		n.Exprs = append(n.Exprs, p)

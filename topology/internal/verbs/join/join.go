@@ -106,7 +106,7 @@ func compile(vc *verb.Compiler) verb.Compiled {
 			Text: "Each record is joined with the row that the table has at that moment. at: as_of joins by event time instead.",
 		}
 	}
-	if j.File {
+	if j.File && j.Kind == latest {
 		traits.Nondeterminism.Text = "Each record is joined with the content that the job has loaded from the file at that moment."
 	}
 	return verb.Compiled{
@@ -266,6 +266,9 @@ func (j *join) newOperator(ctx *verb.Context) (verb.Operator, error) {
 		h = newForeignKeyJoin(out, tables)
 	default:
 		h, opts.Holds = &lookupJoin{output: out, rows: tables[rightTable]}, isLeft
+		if j.File { // its table is loaded before the attempt begins
+			opts.Holds = nil
+		}
 	}
 	readable := *ctx
 	readable.Reject = out.unwrapping(ctx.Reject)
