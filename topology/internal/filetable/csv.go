@@ -61,9 +61,9 @@ func (r *csvReader) addRow(cells []csvtext.Cell) (err error) {
 	switch {
 	case len(cells) < len(r.types):
 		return r.errorAt(cells[len(cells)-1].Offset, "the row ends after column %d of %d; complete it, or remove it", len(cells), len(r.types))
-	case len(cells) > len(r.names) && slices.ContainsFunc(cells[len(r.names):], filled):
-		return r.errorAt(cells[len(r.names)].Offset, "the row has %d columns, expected %d; put quotes around a value that contains %q",
-			len(cells), len(r.names), r.rest.Separator)
+	case slices.ContainsFunc(cells[len(r.types):], filled):
+		return r.errorAt(cells[len(r.types)].Offset, "the row has %d columns, expected %d; put quotes around a value that contains %q",
+			len(cells), len(r.types), r.rest.Separator)
 	case len(cells) > 1 && slices.EqualFunc(cells, r.cells, func(a, b csvtext.Cell) bool { return bytes.Equal(a.Text, b.Text) }):
 		return nil // concatenated files repeat the header
 	}
