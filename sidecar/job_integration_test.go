@@ -16,6 +16,10 @@ func TestFault35NewPartitionsOnKafka(t *testing.T) {
 
 func TestPatternOnKafka(t *testing.T) { acceptPattern(t, kafkatest.Start(t).Endpoint) }
 
+func TestTableFileOnKafka(t *testing.T) { acceptTableFile(t, kafkatest.Start(t).Endpoint) }
+
+func TestTopicFromOnKafka(t *testing.T) { acceptTopicFrom(t, kafkatest.Start(t).Endpoint) }
+
 func TestAnIdleJobOnKafka(t *testing.T) {
 	e := kafkatest.Start(t).Endpoint
 	acceptIdle(t, e, 2)
