@@ -102,6 +102,7 @@ func TestABadFileKeepsTheTable(t *testing.T) {
 	p := &priced{bench: newBench(t, kafkatest.Fake(t).Endpoint, statestore.Pebble)}
 	g := p.newGraph()
 	p.settings.Graph = g
+	p.start()
 	p.fails(new(*tablefiles.NoTableError))
 	p.replace(g, 1, priceRows(1))
 	p.start()
