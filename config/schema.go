@@ -133,7 +133,11 @@ func sectionSchema(list []property) object {
 	for _, p := range list {
 		members(s)[p.Name] = propertySchema(p)
 	}
-	unlessMerged(s, object{"required": required(list)})
+	rules := object{"required": required(list)}
+	if members(s)["topic_from"] != nil { // a sink
+		rules["oneOf"] = []any{object{"required": []string{"topic"}}, object{"required": []string{"topic_from"}}}
+	}
+	unlessMerged(s, rules)
 	return s
 }
 
