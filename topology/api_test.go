@@ -12,14 +12,15 @@ import (
 func TestTheCompilerLeaksNoMembers(t *testing.T) {
 	for pointer, public := range map[any]string{
 		new(Graph):      "Job Sources Operators Sinks",
-		new(SourceNode): "Name Topic Start Shape OnError TopicPattern Time OnLate Matching Reads SchemaOptions",
+		new(SourceNode): "Name Topic Start Shape OnError TopicPattern Time OnLate File Matching Reads SchemaOptions",
 		new(OperatorNode): "Name From Verb Does Key Keyed KeyedBy KeyMeans State Previously New In Out OnError " +
 			"Inputs IsBranch Traits",
-		new(SinkNode):  "Name Topic From Inputs Deliver Postgres Files Destination SchemaOptions SchemaWriters",
+		new(SinkNode): "Name Topic From Inputs Deliver Postgres Files Destination Route SchemaOptions SchemaWriters " +
+			"HasPattern NamedTopics TopicLabel Writes",
 		new(SinkInput): "Key Shape Format Encode",
 		new(KeyChange): "String",
 		new(Registry):  "",
-		new(Plan):      "Job Groups Subtasks Owners Sources Chains Steps Edges Outputs Backfill",
+		new(Plan):      "Job Groups Subtasks Owners Sources Chains Steps Edges Outputs Backfill Files",
 		new(Step): "Name Owner Role Does Chain New Out Keyed Takes Along Rejections Timed EventTime Lates Async " +
 			"Retries Gated Partial Combiner Backfill Late Rejection",
 		new(Blueprint): "Sources Operators Sinks Times Backfill SQLRules Unconverted NoteClocks NoteOffsets Operator Source Text",

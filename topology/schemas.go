@@ -59,7 +59,7 @@ func (g *Graph) SchemaProblems() []string {
 // LeftOutFields returns a message for each sink that has left out a field that its schema lacks. Any
 // goroutine may call it.
 func (g *Graph) LeftOutFields() (messages []string) {
-	for _, s := range g.inner().Sinks {
+	for _, s := range g.inner().SinksBySubject() {
 		if name := s.Encoding.LeftOut(); name != "" {
 			messages = append(messages, fmt.Sprintf("sinks.%s: the field %q is not written, because the sink's schema lacks it; "+
 				"if the source's schema has gained it, restart the job", s.Name, name))

@@ -31,4 +31,9 @@ func (g *Graph) SinkOf(topic string) *SinkNode {
 }
 
 // SinksBySubject returns the sinks. One whose topics have their own subjects is listed for each.
-func (g *Graph) SinksBySubject() []*SinkNode { return g.inner().SinksBySubject() }
+func (g *Graph) SinksBySubject() (sinks []*SinkNode) {
+	for _, s := range g.inner().SinksBySubject() {
+		sinks = append(sinks, new(s.View()))
+	}
+	return sinks
+}

@@ -213,7 +213,7 @@ func writeAddresses(w io.Writer, c *config.Config, broker string, job *liveJob) 
 		source += "/TOPIC"
 	}
 	if slices.ContainsFunc(c.Spec.Sources, func(s topology.SourceSpec) bool { return subscription.IsRemote(s.Topic + s.TopicPattern) }) {
-		file, source = nil, cmp.Or(c.Graph.Sources[0].Topic, "TOPIC") // the copy is invalid without kafka_clusters
+		file, source = nil, cmp.Or(firstTopicSource(c).Topic, "TOPIC") // the copy is invalid without kafka_clusters
 	}
 	fmt.Fprintf(w, "log       %s\nwrite     %s\n", job.log.Name(), command("produce", source))
 	if len(c.Graph.Sinks) > 0 {

@@ -3,6 +3,7 @@ package pipelinetest
 import (
 	"encoding/base64"
 	"encoding/binary"
+	"slices"
 	"strconv"
 	"strings"
 	"time"
@@ -68,7 +69,8 @@ func (p *parser) parseInput(n *yaml.Node, source *topology.SourceNode) input {
 		in.record.Partition = int32(record.GroupOf(in.record.Key, max(p.test.partitions[source.Topic], 1)))
 	}
 	f := source.Shape.Format
-	if source.FormatName() == "csv" {
+	isCSV := func(s topology.SourceSpec) bool { return s.Name == source.Name && s.Format == "csv" }
+	if slices.ContainsFunc(p.pipeline.spec.Sources, isCSV) {
 		f = format.String
 		if e := fields["value"]; e.given() && resolve(e.value).Kind != yaml.ScalarNode {
 			p.fault(e.key.Line, "%s has format: csv, expected a row as the value, such as '1,tea'", source.Name)

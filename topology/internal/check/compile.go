@@ -14,6 +14,7 @@ import (
 	"github.com/weirstream/weir/topology/internal/schemas"
 	"github.com/weirstream/weir/topology/internal/written"
 	"github.com/weirstream/weir/topology/row"
+	"github.com/weirstream/weir/topology/verb"
 )
 
 // Compile checks a spec with the verbs of r. It returns a graph, or else all faults.
@@ -248,6 +249,9 @@ func (c *compilation) loops() {
 	}
 	for _, s := range c.spec.Sinks {
 		refuse("sinks."+s.Name+".topic", s.Topic)
+		for _, listed := range (verb.Arg{Items: s.Routing}).Get("topics").Items {
+			refuse("sinks."+s.Name+".topics", listed.Text)
+		}
 	}
 	for _, s := range c.spec.Sources {
 		refuse("sources."+s.Name+".dead_letter", s.DeadLetter)

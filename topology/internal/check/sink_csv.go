@@ -57,8 +57,8 @@ func (c *compilation) checkCSVColumns(at verb.Arg, columns, fields []string, clo
 // hasSchemaFields reports whether a schema gives the fields of a JSON stream. A new version of that
 // schema would move the columns.
 func (c *compilation) hasSchemaFields(stream string) bool {
-	if o := c.graph.Operator(stream); o != nil {
-		return slices.ContainsFunc(o.From, c.hasSchemaFields)
-	}
-	return slices.ContainsFunc(c.spec.Sources, func(s written.SourceSpec) bool { return s.Name == stream && schemas.IsFormat(s.Format) })
+	sources := c.graph.Stream(stream).Lineage.Sources
+	return slices.ContainsFunc(c.spec.Sources, func(s written.SourceSpec) bool {
+		return slices.Contains(sources, s.Name) && schemas.IsFormat(s.Format)
+	})
 }

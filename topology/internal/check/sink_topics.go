@@ -49,11 +49,6 @@ func (c *compilation) checkRoute(path string, r *topicroute.Route) {
 			c.fault(path+".topic_pattern", `is not a regular expression such as 'orders\..*': %v`, err)
 		}
 	}
-	for _, source := range c.spec.Sources {
-		if slices.Contains(r.Topics, source.Topic) {
-			c.loop(path+".topics", source.Name, source.Topic)
-		}
-	}
 }
 
 // refuseRoutedReadBack reports each sink with topic_from that has a destination.
@@ -110,7 +105,7 @@ func namedAfterTopic(o serde.Options) bool {
 func (c *compilation) refuseRejoinedRoutes() {
 	splitters := func(s *dag.SinkNode) (names []string) {
 		for _, from := range s.From {
-			names = append(names, splittersOf(c.graph, from)...)
+			names = append(names, c.graph.Stream(from).Lineage.Splitters...)
 		}
 		return names
 	}

@@ -52,7 +52,7 @@ func (c *compilation) fileSource(path string, s written.SourceSpec) bool {
 	if file.Settle = c.duration(schemas.Get(keys, "settle"), defaultSettle, 0); file.Settle > maxSettle {
 		c.fault(path+".settle", "%v is too long, expected at most 1m; let a slow writer rename the finished file", file.Settle)
 	}
-	c.graph.Sources = append(c.graph.Sources, dag.SourceNode{Name: s.Name, Shape: shape, File: file})
+	c.graph.AddSource(dag.SourceNode{SourceView: dag.SourceView{Name: s.Name, Shape: shape, File: file}})
 	if c.streams[s.Name] = nil; c.onlyJoined(s.Name) && ok {
 		c.streams[s.Name] = &shape
 	}

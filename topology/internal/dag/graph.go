@@ -160,6 +160,8 @@ type SinkView struct {
 	Files *files.Target
 	// Destination is nil unless the records of the topic go to a destination of a Go program.
 	Destination *custom.Target
+	// Route is nil without topic_from. Topic is empty otherwise.
+	Route *topicroute.Route
 
 	node *SinkNode
 }
@@ -172,8 +174,6 @@ type SinkNode struct {
 	Encoding *encode.Sink
 	// CSV is nil for other formats.
 	CSV *csvtext.Dialect
-	// Route is nil without topic_from. Topic is empty otherwise.
-	Route *topicroute.Route
 	// Encodings is nil unless each topic of Route has its own subjects.
 	Encodings map[string]*encode.Sink
 }

@@ -47,9 +47,11 @@ type Identity struct {
 func (g *Graph) AddSource(s SourceNode) {
 	l := &s.Lineage
 	l.Sources, l.Tolerant = []string{s.Name}, s.OnError.Policy != Fail
-	if s.Rows == nil {
+	switch {
+	case s.File != nil: // it sends no records
+	case s.Rows == nil:
 		l.Streams, l.Identity = l.Sources, Identity{Unique: true, topics: []string{s.Topic}}
-	} else {
+	default:
 		l.Tables = l.Sources
 		l.storedBy(s.Name)
 	}

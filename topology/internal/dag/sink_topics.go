@@ -6,12 +6,12 @@ import (
 )
 
 // Writes reports whether topic is the topic of s, or one that its topic_from may name.
-func (s *SinkNode) Writes(topic string) bool {
+func (s *SinkView) Writes(topic string) bool {
 	return topic != "" && topic == s.Topic || s.Route.Permits(topic)
 }
 
 // NamedTopics returns the topic of s, or the topics that it lists.
-func (s *SinkNode) NamedTopics() []string {
+func (s *SinkView) NamedTopics() []string {
 	if s.Route != nil {
 		return s.Route.Topics
 	}
@@ -19,7 +19,7 @@ func (s *SinkNode) NamedTopics() []string {
 }
 
 // TopicLabel returns the topic of s, or describes how s chooses one.
-func (s *SinkNode) TopicLabel() string {
+func (s *SinkView) TopicLabel() string {
 	if s.Route != nil {
 		return s.Route.String()
 	}
@@ -27,7 +27,7 @@ func (s *SinkNode) TopicLabel() string {
 }
 
 // HasPattern reports whether s has a topic pattern.
-func (s *SinkNode) HasPattern() bool { return s.Route != nil && s.Route.Pattern != nil }
+func (s *SinkView) HasPattern() bool { return s.Route != nil && s.Route.Pattern != nil }
 
 // ForTopic returns s with one of its topics, and with the schemas of that topic.
 func (s *SinkNode) ForTopic(topic string) *SinkNode {

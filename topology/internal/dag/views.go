@@ -39,7 +39,7 @@ func (o *OperatorNode) View() OperatorView {
 // View returns the public part of s.
 func (s *SinkNode) View() SinkView {
 	v := s.SinkView
-	v.node = s
+	v.node, v.Inputs = s, nil
 	for _, in := range s.Inputs {
 		in.InputView.Key = in.Key.view()
 		v.Inputs = append(v.Inputs, in.InputView)

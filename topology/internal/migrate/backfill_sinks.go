@@ -94,11 +94,11 @@ func (p *backfillPlanner) fill(in sinkInput) {
 
 // warnOfMovedRows warns a sink with topic_from, which finds the former topic of a row with the
 // current pipeline.
-func (p *backfillPlanner) warnOfMovedRows(k *blueprint.SinkBlueprint, from string) {
-	wrote := func(was blueprint.SinkBlueprint) bool { return was.Routed || was.Name == k.Name }
-	if k.Routed && slices.ContainsFunc(p.before.Sinks, wrote) {
-		p.warn(k, from, "if this change gives a row of %s another topic, its former topic gets no tombstone; "+
-			"to avoid that, write to new topics", from)
+func (p *backfillPlanner) warnOfMovedRows(in sinkInput) {
+	wrote := func(was blueprint.SinkBlueprint) bool { return was.Routed || was.Name == in.Name }
+	if in.Routed && slices.ContainsFunc(p.before.Sinks, wrote) {
+		p.warn(in, "if this change gives a row of %s another topic, its former topic gets no tombstone; "+
+			"to avoid that, write to new topics", in.stream)
 	}
 }
 
