@@ -75,3 +75,22 @@ func TestFileMistakes(t *testing.T) {
 		"from: s, key: a, join: {with: f, at: as_of}": "has no history",
 	})
 }
+
+func TestKeysThatCannotMatchAFile(t *testing.T) {
+	with := func(file string) string {
+		return `sources: {f: {` + file + `}, s: {topic: in, format: json, fields: {n: int, text: string, x: any}}},
+ operators: {j: {from: s, key: '$', join: {with: f}}}, sinks: {o: {from: j, topic: out}}`
+	}
+	csv := with("file: f.csv, key: [a, b], fields: {b: decimal}")
+	refused(t, csv, map[string]string{
+		"[n, n]":       "the column a of f is of type string",
+		"[text, text]": "the column b of f is of type decimal",
+		"[text, n, n]": "expected a list with a part for each of a, b",
+		"n":            "expected a list with a part for each of a, b",
+	})
+	refused(t, with("file: f.csv, key: a"), map[string]string{"[n, n]": "only the key column a"})
+	for _, key := range []string{"[text, n]", "[string(n), x]", "x", "key"} {
+		graph(t, strings.Replace(csv, "$", key, 1))
+	}
+	graph(t, strings.Replace(with("file: f.json, key: [a, b]"), "$", "[n, text]", 1))
+}

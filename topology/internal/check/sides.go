@@ -40,7 +40,10 @@ func (v *verbCompilation) resolveSides(left format.Shape, compiler *verb.Compile
 	}
 	node.Scope = expression.NewJoinScope(left, *right)
 	compiler.Sides = [2]verb.Side{node.Sides[verb.Left].Describe(), node.Sides[verb.Right].Describe()}
-	compiler.Sides[verb.Right].File = v.graph.File(with.Text) != nil
+	if file := v.graph.File(with.Text); file != nil {
+		compiler.Sides[verb.Right].File = true
+		v.checkFileLookup("operators."+node.Name+".key", &node.Sides[verb.Left], file)
+	}
 	return true
 }
 

@@ -100,7 +100,7 @@ func (b *builder) keyOf(object []byte) ([]byte, error) {
 
 // typed returns a JSON value as an expression reads the field called name.
 func (b *builder) typed(name string, value []byte) (row.Value, error) {
-	t := scalar.Storage(b.typeOf(name))
+	t := scalar.Storage(b.TypeOf(name))
 	if t == row.Decimal && value[0] != '"' && value[0] != 'n' {
 		return row.ParseText(value, t)
 	}

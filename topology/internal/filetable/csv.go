@@ -38,7 +38,7 @@ func (b *builder) readCSV() (err error) {
 	}
 	r.values.Separator = r.rest.Separator
 	for _, name := range r.names {
-		r.types = append(r.types, b.typeOf(name))
+		r.types = append(r.types, b.TypeOf(name))
 	}
 	for r.names[len(r.types)-1] == "" {
 		r.types = r.types[:len(r.types)-1]

@@ -45,7 +45,7 @@ func (b *builder) addObject(object []byte) error {
 		name := string(member)
 		_, err := b.typed(name, value)
 		if err == nil {
-			b.object, err = decode.AppendDeclared(csvtext.AppendName(b.object, name), value, b.typeOf(name))
+			b.object, err = decode.AppendDeclared(csvtext.AppendName(b.object, name), value, b.TypeOf(name))
 		}
 		if err != nil {
 			return b.errorAt(b.offsetOf(value), "field %s: %w", name, err)

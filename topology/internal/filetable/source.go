@@ -87,13 +87,13 @@ func (s *Source) Describe() string {
 	}
 	text += "; key " + strings.Join(s.Key, ", ")
 	for _, f := range s.Fields {
-		text += "; " + f.Name + " " + schemas.DeclaredName(s.typeOf(f.Name))
+		text += "; " + f.Name + " " + schemas.DeclaredName(s.TypeOf(f.Name))
 	}
 	return text
 }
 
-// typeOf returns the declared type of a field, or the type any.
-func (s *Source) typeOf(name string) *scalar.Type {
+// TypeOf returns the declared type of a field, or the type any.
+func (s *Source) TypeOf(name string) *scalar.Type {
 	if s.Types != nil && s.Types.Field(name) != nil {
 		return s.Types.Field(name)
 	}
