@@ -1,6 +1,7 @@
 package connectors
 
 import (
+	"strings"
 	"testing"
 
 	"github.com/weirstream/weir/config"
@@ -44,4 +45,15 @@ func TestCSVMistakes(t *testing.T) {
 		"format: csv, csv: {separator: comma}": "not a separator",
 		"format: csv, csv: {null_text: 'a,b'}": "contains a separator",
 	})
+}
+
+func TestSQLRefusesNestedColumnsInCSV(t *testing.T) {
+	_, err := config.Parse("j.sql", []byte(`
+SET 'pipeline.name' = 'j';
+CREATE TABLE a (n ARRAY<INT>) WITH ('connector' = 'kafka', 'topic' = 'in', 'format' = 'csv');
+CREATE TABLE b (n ARRAY<INT>) WITH ('connector' = 'kafka', 'topic' = 'out', 'format' = 'json');
+INSERT INTO b SELECT n FROM a;`), nil)
+	if err == nil || !strings.Contains(err.Error(), "declare n as STRING") {
+		t.Errorf("got %v, want a refusal of the column", err)
+	}
 }

@@ -31,6 +31,7 @@ func (l *lowering) source(r *check.Relation) stream {
 		key := option.Path[0]
 		return local && !slices.Contains(localKeys, key) || !l.timed[r] && slices.Contains(timeKeys, key)
 	}))
+	l.refuseNestedCSV(t)
 	decoding(s, t)
 	if l.timed[r] {
 		l.eventTime(s.sub("time"), t)
@@ -51,6 +52,15 @@ func (l *lowering) source(r *check.Relation) stream {
 func (l *lowering) requireOptions(t *check.Table) {
 	if t.Format == "" {
 		l.report.Errorf(t.Pos, "the table needs WITH ('connector' = 'kafka', 'topic' = '...', 'format' = 'json')")
+	}
+}
+
+// refuseNestedCSV reports the columns that a cell cannot fill, because a cell is read as a string.
+func (l *lowering) refuseNestedCSV(t *check.Table) {
+	for _, c := range t.Fields {
+		if t.Format == connector.CSV && t.File == "" && c.Type.IsNested() {
+			l.report.Unsupported(c.Name.Pos, "reading ARRAY, MAP or ROW from CSV", "declare "+c.Name.Text+" as STRING")
+		}
 	}
 }
 
