@@ -40,7 +40,7 @@ func (c *Config) buffers() Size {
 		all += subtasks * c.Kafka.Prefetch
 	}
 	if c.Graph != nil { // records change their subtask at most before each keyed operator and each sink
-		edges := Size(c.keyedOperators() + len(c.Spec.Sinks))
+		edges := Size(c.keyedOperators() + c.sinkTopics())
 		all += edges * subtasks * Size(c.JobSubtasks()-1) * c.Exchange.Buffer
 		all += Size(len(c.Graph.ReadingBack())) * deliverOver * c.Kafka.Prefetch
 		for _, s := range c.Graph.Sinks {
@@ -55,6 +55,16 @@ func (c *Config) buffers() Size {
 		all += savepointMemory
 	}
 	return runtimeMemory + all
+}
+
+// sinkTopics counts the topics of each sink. A pattern counts as one, because its matches are unknown.
+func (c *Config) sinkTopics() (n int) {
+	for _, s := range c.Graph.Sinks {
+		if n += len(s.NamedTopics()); s.HasPattern() {
+			n++
+		}
+	}
+	return n
 }
 
 // pausesPartitions reports whether the consumer may set the records of paused partitions aside.
