@@ -86,7 +86,54 @@ func TestTopicFromMistakes(t *testing.T) {
 		"topic_from: '1', topics: [a]":      "expected a string",
 		"topic_from: topic, topics: [a]":    "not part of a row",
 
-		"topic_from: a, topic_pattern: a.*, format: avro":                  "subjects cannot be named",
-		"topic_from: a, topics: [a], deliver: {url: 'http://127.0.0.1:1'}": "reads one topic back",
+		"topic_from: a, topic_pattern: 'far:.*'":                                   "can only read",
+		"topic_from: a, topics: [a], files: {path: 'file:///lake', format: jsonl}": "reads one topic back",
+		"topic_from: a, topic_pattern: a.*, format: avro":                          "subjects cannot be named",
+		"topic_from: a, topics: [a], deliver: {url: 'http://127.0.0.1:1'}":         "reads one topic back",
 	})
+}
+
+// The row k of the table is in the topic a. The tombstone of a backfill must not reach the topic b
+// while another sink may have a row k there.
+func TestABackfillSparesATopicOfAnotherSink(t *testing.T) {
+	for sinks, want := range map[[2]string][]string{
+		{"topics: [a, b]", "topic: b"}:                                  {to("a", 1)},
+		{"topic_pattern: a|b", `topic_from: '"b"', topic_pattern: b.*`}: {to("a", 1)},
+		{"topic_pattern: a.*", `topic_from: '"b"', topic_pattern: b.*`}: {to("a", 1), "-"},
+	} {
+		with := func(filter string) offline.Options {
+			return offline.Options{Partitions: topology.Partitions{"a": 1, "b": 1}, Graph: graph(t, fmt.Sprintf(`
+ sources: {s: {topic: in, format: json, table: true}}, operators: {f: {from: s, filter: %s}},
+ sinks: {o: {from: f, topic_from: to, %s}, other: {from: s, %s}}`, filter, sinks[0], sinks[1]))}
+		}
+		j := start(t, with("n > 0"))
+		j.send(to("a", 1))
+		must(t, j.Restart(with("n > 1")))
+		must(t, j.Commit(t.Context()))
+		j.expect("a", want...)
+		j.expect("b", to("a", 1))
+	}
+}
+
+func TestEachListedTopicNeedsTheMemoryOfASink(t *testing.T) {
+	const source = "parallelism: 4, sources: {s: {topic: in, format: json}}, "
+	one, err := parse(source + "sinks: {o: {from: s, topic_from: to, topics: [a, b]}}")
+	must(t, err)
+	two, err := parse(source + "sinks: {a: {from: s, topic: a}, b: {from: s, topic: b}}")
+	must(t, err)
+	if got, want := one.MemoryNeeded(), two.MemoryNeeded(); got != want {
+		t.Errorf("the job needs %s, want %s", got, want)
+	}
+}
+
+func TestCSVAndTopicsAroundFusedSteps(t *testing.T) {
+	j := start(t, offline.Options{Subtasks: 3, Partitions: topology.Partitions{"a": 3, "b": 2}, Graph: graph(t, `
+ sources: {s: {topic: in, format: csv, fields: {to: string, n: int}, on_error: dead_letter, dead_letter: dead}},
+ operators: {m: {from: s, map: {to: to, n: n + 1}}, f: {from: m, filter: n > 1}, twice: {from: s, map: {n: n * 2}}},
+ sinks: {o: {from: f, key: to, topic_from: to, topics: [a, b]}, rows: {from: twice, topic: rows, format: csv}}`)})
+	j.send("a,0", "a,1", "b,2", to("b", 9))
+	j.expect("a", to("a", 2))
+	j.expect("b", to("b", 3))
+	j.expect("rows", "0", "2", "4")
+	j.expect("dead", to("b", 9))
 }

@@ -43,7 +43,9 @@ func (c *compilation) checkRoute(path string, r *topicroute.Route) {
 	if len(r.Topics) > topicroute.MaxTopics || slices.Contains(r.Topics, "") {
 		c.fault(path+".topics", "expected at most %d names, and no empty one", topicroute.MaxTopics)
 	}
-	if r.TopicPattern != "" {
+	if subscription.IsRemote(r.TopicPattern) {
+		c.fault(path+".topic_pattern", "names another Kafka cluster, which a job can only read; expected topics at kafka.brokers")
+	} else if r.TopicPattern != "" {
 		var err error
 		if r.Pattern, err = subscription.Compile(r.TopicPattern); err != nil {
 			c.fault(path+".topic_pattern", `is not a regular expression such as 'orders\..*': %v`, err)
@@ -112,8 +114,7 @@ func (c *compilation) refuseRejoinedRoutes() {
 	for i := 0; i < len(c.graph.Sinks) && len(c.faults) == 0; i++ {
 		for j := range i {
 			a, b := &c.graph.Sinks[i], &c.graph.Sinks[j]
-			shared := slices.ContainsFunc(a.NamedTopics(), b.Writes) || a.HasPattern() && b.HasPattern()
-			if shared && slices.ContainsFunc(splitters(a), func(name string) bool { return slices.Contains(splitters(b), name) }) {
+			if a.SharesTopic(b) && slices.ContainsFunc(splitters(a), func(name string) bool { return slices.Contains(splitters(b), name) }) {
 				c.fault("sinks."+a.Name+".from", "sink %s may write another branch of the same table to the same topic, "+
 					"where a tombstone could delete a row that has moved; give the whole table to one sink with topic_from", b.Name)
 			}

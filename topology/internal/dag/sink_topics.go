@@ -29,6 +29,12 @@ func (s *SinkView) TopicLabel() string {
 // HasPattern reports whether s has a topic pattern.
 func (s *SinkView) HasPattern() bool { return s.Route != nil && s.Route.Pattern != nil }
 
+// SharesTopic reports whether two sinks may write the same topic.
+func (s *SinkNode) SharesTopic(other *SinkNode) bool {
+	return slices.ContainsFunc(s.NamedTopics(), other.Writes) ||
+		s.HasPattern() && other.HasPattern() && s.Route.MayOverlap(other.Route)
+}
+
 // ForTopic returns s with one of its topics, and with the schemas of that topic.
 func (s *SinkNode) ForTopic(topic string) *SinkNode {
 	one := *s

@@ -18,6 +18,8 @@ type sinkInput struct {
 	stream, table string
 	// replaces is true if the topic has rows of the same table, and shared if it has another input.
 	replaces, shared bool
+	// delivered is true if a service receives the topic.
+	delivered bool
 }
 
 // sink adds an input of a sink to the backfill, unless its topic has the right rows already.
@@ -26,7 +28,9 @@ func (p *backfillPlanner) sink(k *blueprint.SinkBlueprint, stream string) error 
 	if p.tables[in.table] == emptyTable || p.written(k, stream) {
 		return nil
 	}
-	in.replaces, in.shared = p.hasTable(writtenTo(p.before, k.Topic), stream), len(writtenTo(p.now, k.Topic)) > 1
+	writers := p.writers(k.Name)
+	in.replaces, in.shared = p.hasTable(writtenTo(p.before, k.Topic), stream), len(writers) > 1 || len(k.From) > 1
+	in.delivered = slices.ContainsFunc(writers, func(s *dag.SinkNode) bool { return s.Deliver != nil })
 	if err := p.checkTombstones(in); err != nil {
 		return err
 	}
@@ -65,7 +69,7 @@ func (p *backfillPlanner) whyOnlyChanges(in sinkInput) (cause, remedy string) {
 	switch {
 	case in.replaces && in.shared:
 		return "the topic " + in.Topic + " has several inputs", "to write all rows, use a topic for each input"
-	case p.delivered(in.Topic) && p.tables[in.table] == keptTable && !p.halfWritten(in.Topic):
+	case in.delivered && p.tables[in.table] == keptTable && !p.halfWritten(in.Topic):
 		return "a service receives the topic " + in.Topic, "to deliver all rows, rebuild the table"
 	case !in.replaces && p.onlyMoved(in):
 		return "only its topic has changed", "to write all rows to " + in.Topic + ", rename the sink in the same deployment"
@@ -87,7 +91,7 @@ func (p *backfillPlanner) fill(in sinkInput) {
 		p.warn(in, "the topic %s keeps the keys that only its former input %s had; to avoid that, write to a new topic",
 			in.Topic, former[0])
 	}
-	if p.delivered(in.Topic) {
+	if in.delivered {
 		p.warn(in, "the job delivers every row of %s with a new id; to avoid that, remove deliver until the backfill has ended", in.stream)
 	}
 }
@@ -154,9 +158,16 @@ func (p *backfillPlanner) halfWritten(topic string) bool {
 	})
 }
 
-// delivered reports whether a service receives the records of a topic.
-func (p *backfillPlanner) delivered(topic string) bool {
-	return slices.ContainsFunc(p.now.Sinks, func(k blueprint.SinkBlueprint) bool { return k.Topic == topic && k.Deliver })
+// writers returns the sink with the given name, and the others that may write one of its topics.
+func (p *backfillPlanner) writers(name string) (list []*dag.SinkNode) {
+	sinks := blueprint.GraphOf(p.now).Sinks
+	own := &sinks[slices.IndexFunc(sinks, func(s dag.SinkNode) bool { return s.Name == name })]
+	for i := range sinks {
+		if own.SharesTopic(&sinks[i]) {
+			list = append(list, &sinks[i])
+		}
+	}
+	return list
 }
 
 // lastUnchanged returns backfill.Sink.Within for a stream that is written to a topic.

@@ -3,6 +3,7 @@
 package topicroute
 
 import (
+	"regexp"
 	"slices"
 	"strings"
 
@@ -38,6 +39,14 @@ type Route struct {
 // Permits reports whether the sink may write a topic. It is false for a nil Route.
 func (r *Route) Permits(topic string) bool {
 	return r != nil && (slices.Contains(r.Topics, topic) || r.Pattern.Matches(topic) && !r.Reserved(topic))
+}
+
+// MayOverlap reports whether a topic may match the patterns of both routes, which must have one. It
+// compares only their literal beginnings.
+func (r *Route) MayOverlap(other *Route) bool {
+	a, _ := regexp.MustCompile(r.TopicPattern).LiteralPrefix()
+	b, _ := regexp.MustCompile(other.TopicPattern).LiteralPrefix()
+	return strings.HasPrefix(a, b) || strings.HasPrefix(b, a)
 }
 
 // Among returns the listed topics, and then the permitted ones of existing by name, up to MaxTopics.
