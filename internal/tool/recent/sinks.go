@@ -25,7 +25,8 @@ type Sinks struct {
 func (s *Sinks) Latest(ctx context.Context, sink string) ([]admin.SinkRecord, error) {
 	stream, found := s.Streams[sink]
 	if !found {
-		return nil, admin.NewChangeError(admin.UnknownSink, "the pipeline has no sink %q that writes a single topic", sink)
+		return nil, admin.NewChangeError(admin.UnknownSink,
+			"the pipeline has no sink %q that writes a single topic; for a sink with topic_from, use weir tail FILE TOPIC", sink)
 	}
 	catalog, closeCatalog, err := s.OpenSchemas()
 	if err != nil {
