@@ -20,6 +20,8 @@ type Graph struct {
 	Sinks     []SinkNode
 
 	compiled *dag.Graph
+	// wiring is dag.Graph.Wiring before any change by a program.
+	wiring []any
 }
 
 // graphOf returns the public form of g, and nil for nil.
@@ -27,18 +29,29 @@ func graphOf(g *dag.Graph) *Graph {
 	if g == nil {
 		return nil
 	}
-	return &Graph{
+	public := &Graph{
 		Job:       g.Job,
 		Sources:   convertAll(g.Sources, (*dag.SourceNode).View),
 		Operators: convertAll(g.Operators, (*dag.OperatorNode).View),
 		Sinks:     convertAll(g.Sinks, (*dag.SinkNode).View),
 		compiled:  g,
 	}
+	public.wiring = public.nodes().Wiring()
+	return public
 }
 
 // inner returns the compiler's graph with the current fields of g, which a program may have changed.
 // It copies the nodes, so it must not run for each record.
 func (g *Graph) inner() *dag.Graph {
+	inner := g.nodes()
+	if !slices.Equal(inner.Wiring(), g.wiring) {
+		inner.Rewire()
+	}
+	return inner
+}
+
+// nodes is inner with the facts about streams that were derived when g was compiled.
+func (g *Graph) nodes() *dag.Graph {
 	inner := *cmp.Or(g.compiled, &dag.Graph{})
 	inner.Job = g.Job
 	inner.Sources = convertAll(g.Sources, dag.SourceOf)

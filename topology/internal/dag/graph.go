@@ -48,6 +48,8 @@ type Graph struct {
 	// Logical is the logical plan with the marks of the rules, and Explanation describes it.
 	Logical     *logical.Plan
 	Explanation rewrite.Explanation
+	// Edited is true if a program has changed the Wiring, so that the specs no longer describe the nodes.
+	Edited bool
 }
 
 // SourceView is a topic to read.
@@ -202,6 +204,8 @@ type InputView struct {
 	Format format.Format
 	// Encode says whether values change their format.
 	Encode bool
+
+	attributes *encode.Attributes
 }
 
 // SinkInput adds the fields of the compiler to its view.

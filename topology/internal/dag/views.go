@@ -3,6 +3,7 @@ package dag
 import (
 	"cmp"
 
+	"github.com/weirstream/weir/topology/expression"
 	"github.com/weirstream/weir/topology/verb"
 )
 
@@ -10,16 +11,23 @@ import (
 // methods. A program may copy a view, change its fields or write one as a literal.
 
 // KeyView gives records a new key.
-type KeyView struct{ source string }
+type KeyView struct{ change *KeyChange }
 
 // String returns the expression.
-func (k *KeyView) String() string { return k.source }
+func (k *KeyView) String() string { return k.change.String() }
 
 func (k *KeyChange) view() *KeyView {
 	if k == nil {
 		return nil
 	}
-	return &KeyView{k.String()}
+	return &KeyView{k}
+}
+
+func (k *KeyView) node() *KeyChange {
+	if k == nil {
+		return nil
+	}
+	return k.change
 }
 
 // View returns the public part of s.
@@ -41,7 +49,7 @@ func (s *SinkNode) View() SinkView {
 	v := s.SinkView
 	v.node, v.Inputs = s, nil
 	for _, in := range s.Inputs {
-		in.InputView.Key = in.Key.view()
+		in.InputView.Key, in.attributes = in.Key.view(), in.Attributes
 		v.Inputs = append(v.Inputs, in.InputView)
 	}
 	return v
@@ -57,14 +65,20 @@ func SourceOf(v *SourceView) SourceNode {
 // OperatorOf returns the node behind v, with the current fields of v.
 func OperatorOf(v *OperatorView) OperatorNode {
 	node := *cmp.Or(v.node, &OperatorNode{})
-	node.OperatorView = *v
+	node.OperatorView, node.Key = *v, v.Key.node()
+	if v.node == nil { // a literal has no expressions
+		node.Scope = new(expression.Scope)
+	}
 	return node
 }
 
 // SinkOf returns the node behind v, with the current fields of v.
 func SinkOf(v *SinkView) SinkNode {
 	node := *cmp.Or(v.node, &SinkNode{})
-	node.SinkView = *v
+	node.SinkView, node.Inputs = *v, nil
+	for _, in := range v.Inputs {
+		node.Inputs = append(node.Inputs, SinkInput{InputView: in, Key: in.Key.node(), Attributes: in.attributes})
+	}
 	return node
 }
 

@@ -29,7 +29,7 @@ type respeller struct {
 
 // spelledAs returns the blueprint of an equivalent pipeline that is spelled like before where possible.
 func spelledAs(b *blueprint.Blueprint, before *blueprint.Blueprint, sameKeys func(operator string) bool) *blueprint.Blueprint {
-	if blueprint.GraphOf(b) == nil {
+	if g := blueprint.GraphOf(b); g == nil || g.Edited {
 		return b
 	}
 	r := respeller{before: before, now: b, sameKeys: sameKeys, graph: blueprint.GraphOf(b)}

@@ -1,0 +1,47 @@
+package dag
+
+// Wiring lists the public fields of g that the facts about streams and the rules depend on. The
+// elements are comparable.
+func (g *Graph) Wiring() (wiring []any) {
+	add := func(from []string, fields ...any) {
+		wiring = append(wiring, fields...)
+		for _, name := range from {
+			wiring = append(wiring, name)
+		}
+	}
+	for i := range g.Sources {
+		s := &g.Sources[i]
+		add(nil, s.node, s.Name, s.Shape.Format, s.Time == nil, s.OnError.Policy, policyOf(s.OnLate))
+	}
+	for i := range g.Operators {
+		o := &g.Operators[i]
+		add(o.From, o.node, o.Name, o.Key, o.Keyed, policyOf(o.OnError))
+	}
+	for i := range g.Sinks {
+		add(g.Sinks[i].From, g.Sinks[i].node)
+	}
+	return wiring
+}
+
+func policyOf(p *ErrorPolicy) any {
+	if p == nil {
+		return nil
+	}
+	return p.Policy
+}
+
+// Rewire derives the facts about streams again after a change of the Wiring. It turns the rules off,
+// because their marks hold only for the graph as it was compiled.
+func (g *Graph) Rewire() {
+	sources, operators := g.Sources, g.Operators
+	g.Sources, g.Operators, g.Logical, g.Edited = nil, nil, nil, true
+	for _, s := range sources {
+		s.Stream = Stream{}
+		g.AddSource(s)
+	}
+	for _, o := range operators {
+		o.Stream, o.KeyValidation, o.VerbValidation = Stream{}, ValidateNone, ValidateNone
+		g.AddOperator(o)
+	}
+	g.Complete()
+}
