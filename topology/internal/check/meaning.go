@@ -19,7 +19,7 @@ func rekeyed(in *format.Shape, key *dag.KeyChange) {
 }
 
 // makes notes what the operator has made of the names behind it.
-func makes(o *dag.OperatorNode, made map[string]string) {
+func (c *compilation) makes(o *dag.OperatorNode, made map[string]string) {
 	if made == nil {
 		made = map[string]string{}
 	}
@@ -30,7 +30,7 @@ func makes(o *dag.OperatorNode, made map[string]string) {
 		}
 	}
 	for name, means := range made {
-		made[name] = dag.Bounded(means)
+		made[name] = dag.Bounded(means, c.graph.TextLimit)
 	}
 	o.Out.Made = made
 }

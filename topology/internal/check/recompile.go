@@ -29,7 +29,7 @@ func Recompile(g *dag.Graph, list []Respelling) *dag.Graph {
 	}
 	c := compilation{
 		spec:    written.Spec{Job: g.Job, SkipSecrets: true},
-		graph:   &dag.Graph{Job: g.Job, Sources: slices.Clone(g.Sources), Verbs: g.Verbs, Logical: g.Logical},
+		graph:   &dag.Graph{Job: g.Job, Sources: slices.Clone(g.Sources), Verbs: g.Verbs, Logical: g.Logical, TextLimit: g.TextLimit},
 		streams: map[string]*format.Shape{},
 	}
 	for _, s := range g.Sources {

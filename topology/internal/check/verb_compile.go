@@ -171,7 +171,7 @@ func (v *verbCompilation) complete(o written.OperatorSpec) error {
 	case compiled.PassesValues:
 		node.Out = v.yields(o, node, node.In.Format, node.In.Fields)
 		node.Out.Objects = node.In.Objects
-		makes(node, maps.Clone(node.In.Made))
+		v.makes(node, maps.Clone(node.In.Made))
 	case len(compiled.Output.Edits) > 0:
 		v.edited(o, compiled.Output.Edits)
 	case (compiled.Output.Format == format.Row) != (len(compiled.Output.Columns) > 0):
@@ -208,7 +208,7 @@ func (v *verbCompilation) output(o written.OperatorSpec, out *verb.Output) {
 	}
 	v.node.Out = v.yields(o, v.node, out.Format, schema)
 	v.node.Out.Objects = v.objects(out.Columns)
-	makes(v.node, made)
+	v.makes(v.node, made)
 }
 
 // edited sets the shape and the lineage of values that keep the fields which are not edited.
@@ -228,7 +228,7 @@ func (v *verbCompilation) edited(o written.OperatorSpec, edits []verb.Edit) {
 			node.Outputs = append(node.Outputs, dag.OutputField{Name: e.Path[0], Programs: []*expression.Program{dag.ProgramOf(e.Value)}})
 		}
 	}
-	makes(node, made)
+	v.makes(node, made)
 }
 
 // objects returns format.Shape.Objects for the columns that are copies of known objects.

@@ -50,6 +50,8 @@ type Graph struct {
 	Explanation rewrite.Explanation
 	// Edited is true if a program has changed the Wiring, so that the specs no longer describe the nodes.
 	Edited bool
+	// TextLimit raises MaxTextBytes in a graph that is only compared with a stored blueprint.
+	TextLimit int
 }
 
 // SourceView is a topic to read.

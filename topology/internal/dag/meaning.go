@@ -115,16 +115,17 @@ func IsName(source string) bool {
 // WholeValue is the name under which expressions have all columns of a row. What else needs all of them is noted like that.
 const WholeValue = "value"
 
-// maxTextBytes limits a stored text that quotes those of its inputs. Such a text can double with each
+// MaxTextBytes limits a stored text that quotes those of its inputs. Such a text can double with each
 // operator, as with map: {a: a + b, b: a - b}.
-const maxTextBytes = 1 << 20
+const MaxTextBytes = 1 << 20
 
 // DigestPrefix begins a text that Bounded has replaced. AllOfValue matches it, which is cautious.
 const DigestPrefix = " value with the digest "
 
-// Bounded returns text, or its digest if it is too long. Different texts stay different.
-func Bounded(text string) string {
-	if len(text) <= maxTextBytes {
+// Bounded returns text, or its digest if it is longer than both limit and MaxTextBytes. Different
+// texts stay different.
+func Bounded(text string, limit int) string {
+	if len(text) <= max(MaxTextBytes, limit) {
 		return text
 	}
 	return DigestPrefix + digest.Of([]byte(text))

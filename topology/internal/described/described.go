@@ -78,3 +78,16 @@ func KeyMentions(o *blueprint.OperatorBlueprint, expressions []string) bool {
 		return strings.Contains(o.KeyMeans, source) || strings.Contains(o.KeyMeans, dag.DigestPrefix)
 	})
 }
+
+// LongestFullMeaning returns the length of the longest meaning of a key in b. It returns 0 if one has
+// a digest, because the release that stored b then limits all meanings.
+func LongestFullMeaning(b *blueprint.Blueprint) (length int) {
+	for i := range b.Operators {
+		means := b.Operators[i].KeyMeans
+		if strings.Contains(means, dag.DigestPrefix) {
+			return 0
+		}
+		length = max(length, len(means))
+	}
+	return length
+}

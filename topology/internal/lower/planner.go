@@ -347,7 +347,7 @@ func union(inputs []*stream, chain int) *stream {
 	all := &stream{chain: chain, shape: inputs[0].shape, route: inputs[0].route, policies: map[int32]dag.ErrorPolicy{}}
 	for _, s := range inputs {
 		all.origins = append(all.origins, s.origins...)
-		all.made, all.partial = all.made || s.made, dag.Bounded(all.partial+s.partial)
+		all.made, all.partial = all.made || s.made, dag.Bounded(all.partial+s.partial, dag.MaxTextBytes)
 		for source, policy := range s.policies {
 			all.policies[source] = stricter(all.policies, source, policy)
 		}

@@ -33,6 +33,10 @@ func spelledAs(b *blueprint.Blueprint, before *blueprint.Blueprint, sameKeys fun
 		return b
 	}
 	r := respeller{before: before, now: b, sameKeys: sameKeys, graph: blueprint.GraphOf(b)}
+	if g := withLongMeanings(r.graph, before); g != nil {
+		b = blueprint.WithOperatorsOf(b, g)
+		r.now, r.graph = b, g
+	}
 	var durations, expressions [][]check.Respelling
 	for i := range blueprint.GraphOf(b).Operators {
 		if o := &blueprint.GraphOf(b).Operators[i]; !o.Branch {
@@ -49,6 +53,16 @@ func spelledAs(b *blueprint.Blueprint, before *blueprint.Blueprint, sameKeys fun
 	r.adopt(durations)
 	r.adopt(expressions)
 	return blueprint.WithOperatorsOf(b, r.graph)
+}
+
+// withLongMeanings recompiles g for a blueprint that has a meaning in full where g may have a digest.
+// It returns nil for any other blueprint.
+func withLongMeanings(g *dag.Graph, before *blueprint.Blueprint) *dag.Graph {
+	long := *g
+	if long.TextLimit = described.LongestFullMeaning(before); long.TextLimit <= dag.MaxTextBytes {
+		return nil
+	}
+	return check.Recompile(&long, nil)
 }
 
 // One call of adopt recompiles the graph minTrials times, or until it has compiled maxTrialExpressions
