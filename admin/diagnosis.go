@@ -41,9 +41,9 @@ const maxCauseBytes = 300
 // also looks slow, and a slow sink also delays checkpoints.
 func diagnose(s *Status) *Diagnosis {
 	for _, find := range []func(*Status) *Diagnosis{
-		notRunning, failingStore, unavailableService, blockedDelivery, expiringInput,
-		longestWait, smallCache, busyProcessor, heldSources, overdueCheckpoint, slowDelivery, slowFetch, costlyMisses,
-		serviceOfIdleMember,
+		notRunning, failingStore, unavailableService, blockedDelivery, expiringInput, unavailableSource,
+		longestWait, smallCache, busyProcessor, heldSources, overdueCheckpoint, slowDelivery, openTransaction, slowFetch,
+		costlyMisses, serviceOfIdleMember,
 	} {
 		if d := find(s); d != nil {
 			return d

@@ -43,6 +43,12 @@ func TestDiagnosis(t *testing.T) {
 		s.Services = []Service{{Operator: "score", Outages: []Outage{{Instance: "a", Seconds: 2}, {Instance: "b", Seconds: 31, Error: "refused"}}}}
 		s.Subtasks[0].Waiting, s.Subtasks[1].Waiting = 4000, 900
 	}
+	unavailable := func(seconds int64) func(*Status) {
+		return func(s *Status) { s.Sources[0].UnavailableSeconds, s.Sources[0].Error = seconds, "no leader" }
+	}
+	hidden := func(seconds int64) func(*Status) {
+		return func(s *Status) { s.Sources[0].TransactionWaitSeconds = seconds }
+	}
 	type changes = []func(*Status)
 	for _, c := range []struct {
 		name       string
@@ -72,6 +78,11 @@ func TestDiagnosis(t *testing.T) {
 		{"slow state", changes{func(s *Status) { s.Loads[score].StateWait = 0.7 }}, Degraded, "score", "state to be stored 70%"},
 		{"a hot key", changes{func(s *Status) { s.Subtasks[1].Busy, s.Loads[score].Busy = 1, 0.8 }}, Degraded, "score", "hot key or partition in subtask 1"},
 		{"too few cores", changes{func(s *Status) { s.Subtasks[0].Busy, s.Subtasks[1].Busy, s.Loads[in].Busy = 1, 1, 0.6 }}, Degraded, "in", "Add cores"},
+		{"a leader change", changes{unavailable(3)}, Healthy, "", "No bottleneck"},
+		{"a source that is down", changes{lagging, unavailable(30)}, Blocked, "", "0 of orders has been unavailable for 30s: no leader."},
+		{"a long transaction", changes{hidden(60)}, Healthy, "", "No bottleneck"},
+		{"a hanging transaction", changes{hidden(1000)}, Degraded, "", "an open transaction for 16m40s"},
+		{"a transaction before the bound", changes{hidden(60), func(s *Status) { s.Bounded = &Bounded{} }}, Degraded, "", "an open transaction"},
 		{"slow fetches", changes{lagging}, Degraded, "in", "source in: it lags by 5000 offsets while the subtasks wait for Kafka"},
 		{"a lag with fetched records", changes{lagging, func(s *Status) { s.Subtasks[0].Prefetch.Full = true }}, Degraded, "", "Source in lags by 5000"},
 		{"a lag of a moment", changes{lagging, func(s *Status) { s.Loads[in].OutPerSecond = 1e5 }}, Healthy, "", "No bottleneck"},

@@ -21,6 +21,9 @@ func sourceSeries() []series {
 			read: of.sum(func(p SourcePartition) int64 { return p.Lag })},
 		{name: "weir_source_lag_max_records", labels: labels, help: "Lag in offsets of the partition that is furthest behind.",
 			read: of.most(func(p SourcePartition) int64 { return p.Lag })},
+		{name: "weir_source_unavailable_seconds", labels: labels,
+			help: "The longest time for which the fetches of a partition have failed. Its lag is not updated meanwhile.",
+			read: of.most(func(p SourcePartition) int64 { return p.UnavailableSeconds })},
 	}
 }
 

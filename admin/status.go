@@ -395,9 +395,16 @@ type SourcePartition struct {
 	// Position is the offset of the next record to be fetched.
 	Position int64 `json:"position"`
 	// HighWatermark is the end of the log as the broker said last, -1 before it did.
+	// In a bounded run it is the offset at which the partition ends.
 	HighWatermark int64 `json:"high_watermark"`
 	// Lag is how many offsets the position is behind the end of the log; 0 where the end is not known.
 	Lag int64 `json:"lag"`
+	// UnavailableSeconds is how long fetches have failed. HighWatermark and Lag are at least that old.
+	UnavailableSeconds int64 `json:"unavailable_seconds,omitempty"`
+	// Error is the last failure. Each instance reports it for its longest outage only.
+	Error string `json:"error,omitempty"`
+	// TransactionWaitSeconds is how long an open transaction has hidden the record at Position.
+	TransactionWaitSeconds int64 `json:"transaction_wait_seconds,omitempty"`
 	// Records and Bytes count what was handed to the operators.
 	Records int64 `json:"records"`
 	Bytes   int64 `json:"bytes"`

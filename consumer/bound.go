@@ -35,6 +35,14 @@ func (b bound) limit(offset int64) int64 {
 	return offset
 }
 
+// endOr returns the end, or offset if there is none.
+func (b bound) endOr(offset int64) int64 {
+	if b.set {
+		return b.end
+	}
+	return offset
+}
+
 // trim removes the records at and after the end, which may lie within a record batch.
 func (b bound) trim(records []record.Record) []record.Record {
 	n := len(records)

@@ -86,6 +86,7 @@ type partitionStats struct {
 	records, bytes, fetched, highWatermark, lastStable atomic.Int64
 	// polled is the offset after the last batch that the subtask has taken.
 	polled atomic.Int64
+	stall  atomic.Pointer[Stall]
 }
 
 // New finds out where each partition starts. It fails with a *RecreatedError, *RenamedError or *RenamedSourceError where
@@ -246,9 +247,11 @@ type PartitionStatus struct {
 	Source, Topic string
 	Partition     int32
 	// Fetched is the offset up to which records were fetched; LastStable and HighWatermark are from the last answer.
+	// With Source.Ends, HighWatermark is that end.
 	Fetched, LastStable, HighWatermark int64
 	// Records counts what was handed on since the start, Bytes what was read for that.
 	Records, Bytes int64
+	Stall          Stall
 }
 
 // Status returns a picture of all partitions. Any goroutine may call it.
@@ -259,8 +262,8 @@ func (c *Consumer) Status() []PartitionStatus {
 	for _, p := range c.mu.parts {
 		all = append(all, PartitionStatus{
 			Source: p.source, Topic: p.topic, Partition: p.at.Partition, Fetched: p.stats.fetched.Load(),
-			LastStable: p.stats.lastStable.Load(), HighWatermark: p.stats.highWatermark.Load(),
-			Records: p.stats.records.Load(), Bytes: p.stats.bytes.Load(),
+			LastStable: p.stats.lastStable.Load(), HighWatermark: p.bound.endOr(p.stats.highWatermark.Load()),
+			Records: p.stats.records.Load(), Bytes: p.stats.bytes.Load(), Stall: p.stall(),
 		})
 	}
 	return all

@@ -142,6 +142,7 @@ func (f *fetcher) wanted() (parts []*partition, paused bool) {
 			continue
 		}
 		if p.lane.Full() || p.rest != nil || p.flow.stopped() {
+			p.stats.stall.Store(nil) // no response would end it
 			paused = true
 			continue
 		}
@@ -285,6 +286,7 @@ func (f *fetcher) failed(ctx context.Context, parts []*partition, err error) err
 		if p.replica.following {
 			f.consumer.avoidFollower(p, err)
 		}
+		p.noteFailure(err)
 		left[p] = true
 	}
 	f.leave(left)
@@ -303,6 +305,7 @@ func (f *fetcher) take(ctx context.Context, p *partition, got *wire.Fetched) (ka
 		tp := kafka.TopicPartition{Topic: p.topic, Partition: p.at.Partition}
 		err := &kafka.Error{Op: "fetch " + tp.String(), Code: code}
 		f.consumer.errors.count(err)
+		p.noteFailure(err)
 		if code == sarama.ErrOffsetOutOfRange {
 			return f.consumer.gap(ctx, p)
 		}
@@ -317,6 +320,7 @@ func (f *fetcher) take(ctx context.Context, p *partition, got *wire.Fetched) (ka
 	p.stats.highWatermark.Store(got.HighWatermark)
 	p.stats.lastStable.Store(got.LastStable)
 	moved, err := p.convert(got, &f.decompressor)
+	p.noteResponse(got, moved)
 	switch {
 	case moved:
 		p.maxBytes, p.undecodable, p.served = f.consumer.opts.FetchBytes, 0, time.Now()

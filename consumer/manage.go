@@ -88,6 +88,7 @@ func (c *Consumer) assign(ctx context.Context, g *errgroup.Group, at *site) (rem
 			continue
 		}
 		if err != nil {
+			p.noteFailure(err)
 			remain = true
 			continue
 		}

@@ -108,6 +108,26 @@ func TestABoundSurvivesACrashAndWaitsForAnOpenTransaction(t *testing.T) {
 	b.refusesBound("another pipeline")
 }
 
+func TestTheStatusOfABoundedRunNamesAnOpenTransactionAndNoLaterLag(t *testing.T) {
+	t.Parallel()
+	b := newBench(t, kafkatest.Fake(t).Endpoint, statestore.Memory)
+	b.settings.Until = "end"
+	open := b.e.Transactional("open").Begin().Write(b.in, keyedText(0, "k", "a"))
+	b.start()
+	b.awaitPhase(b.job, "reading")
+	b.e.Produce(b.in, keyedText(0, "k", "later"))
+	b.e.Until("the wait for the transaction", func(context.Context) error {
+		waits := func(p admin.SourcePartition) bool { return p.TransactionWaitSeconds > 0 && p.HighWatermark == 1 }
+		if s := b.job.Status(); !slices.ContainsFunc(s.Sources, waits) {
+			return fmt.Errorf("sources %+v", s.Sources)
+		}
+		return nil
+	})
+	open.Commit()
+	b.awaitFinish()
+	b.wantCopies("a")
+}
+
 func TestALiveJobIsNotBoundedButItsForkIs(t *testing.T) {
 	t.Parallel()
 	b := newBench(t, kafkatest.Fake(t).Endpoint, statestore.Memory)

@@ -134,6 +134,12 @@ func TestAnOutageOfARemoteClusterOnlyDelaysItsSources(t *testing.T) {
 			if s := b.job.Status(); strings.Contains(fmt.Sprint(s.Warnings), "kafka_clusters.eu") != want {
 				return fmt.Errorf("warnings %q", s.Warnings)
 			}
+			down := func(p admin.SourcePartition) bool {
+				return p.Source == "far" && p.UnavailableSeconds > 0 && p.Error != ""
+			}
+			if s := b.job.Status(); slices.ContainsFunc(s.Sources, down) != want {
+				return fmt.Errorf("sources %+v", s.Sources)
+			}
 			return nil
 		})
 	}

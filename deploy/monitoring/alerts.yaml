@@ -240,6 +240,17 @@ groups:
           summary: A broker quota delays {{ $labels.request }} requests of job {{ $labels.weir_job }}.
           runbook_url: https://github.com/weirstream/weir/blob/main/docs/deploying.md#quotas-and-racks
 
+      - alert: WeirSourceUnavailable
+        expr: |
+          max by (namespace, job, weir_job, topic) (
+            weir_source_unavailable_seconds
+            * on (job, instance) group_left (weir_job) group by (job, instance, weir_job) (weir_info)
+          ) > 120
+        labels: {severity: critical}
+        annotations:
+          summary: Job {{ $labels.weir_job }} cannot read topic {{ $labels.topic }}.
+          runbook_url: https://github.com/weirstream/weir/blob/main/docs/runbook.md#a-source-is-unavailable
+
       - alert: WeirServiceUnavailable
         expr: |
           (weir_service_unavailable_seconds > 120)

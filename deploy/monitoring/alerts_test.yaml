@@ -357,6 +357,24 @@ tests:
               summary: A broker quota delays produce requests of job orders.
               runbook_url: https://github.com/weirstream/weir/blob/main/docs/deploying.md#quotas-and-racks
 
+  - name: a local leader changes, and a remote cluster stays down
+    interval: 1m
+    input_series:
+      - *a
+      - *b
+      - *c
+      - {series: 'weir_source_unavailable_seconds{job="pods", instance="a", topic="in"}', values: 0 40 0x10}
+      - {series: 'weir_source_unavailable_seconds{job="pods", instance="b", topic="eu:in"}', values: 0+60x10}
+    alert_rule_test:
+      - {alertname: WeirSourceUnavailable, eval_time: 1m, exp_alerts: []}
+      - alertname: WeirSourceUnavailable
+        eval_time: 3m
+        exp_alerts:
+          - exp_labels: {severity: critical, job: pods, weir_job: orders, topic: "eu:in"}
+            exp_annotations:
+              summary: Job orders cannot read topic eu:in.
+              runbook_url: https://github.com/weirstream/weir/blob/main/docs/runbook.md#a-source-is-unavailable
+
   - name: the service beside a restarts, and the one beside b stays down
     interval: 1m
     input_series:

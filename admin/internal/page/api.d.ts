@@ -92,7 +92,7 @@ declare namespace Weir {
     left_out?: string;
   }
 
-  interface Partition { source: string; topic: string; partition: number; position: number; high_watermark: number; lag: number }
+  interface Partition { source: string; topic: string; partition: number; position: number; high_watermark: number; lag: number; unavailable_seconds?: number }
 
   interface Watermark { state: "none" | "beginning" | "time" | "end"; time?: string }
 

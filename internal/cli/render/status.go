@@ -251,14 +251,25 @@ func countsText[K ~string](counts map[K]int64) string {
 }
 
 // flow is what went through one source or output.
-type flow struct{ records, bytes, lag, partitions int64 }
+type flow struct {
+	records, bytes, lag, partitions int64
+	// stale is true if a partition is unavailable, so that lag is out of date.
+	stale bool
+}
+
+func (f flow) lagText() string {
+	if f.stale {
+		return "unknown"
+	}
+	return humanize.Comma(f.lag)
+}
 
 func sourceFlows(s *admin.Status) map[[2]string]flow {
 	flows := map[[2]string]flow{}
 	for _, p := range s.Sources {
 		k := [2]string{p.Source, p.Topic}
 		f := flows[k]
-		flows[k] = flow{f.records + p.Records, f.bytes + p.Bytes, f.lag + p.Lag, f.partitions + 1}
+		flows[k] = flow{f.records + p.Records, f.bytes + p.Bytes, f.lag + p.Lag, f.partitions + 1, f.stale || p.UnavailableSeconds > 0}
 	}
 	return flows
 }
@@ -277,7 +288,7 @@ func sourceRows(s admin.Status, before *admin.Status) [][]string {
 	rate := rates(&rows[0], s, before, sourceFlows)
 	for _, f := range sorted(sourceFlows(&s)) {
 		rows = append(rows, append([]string{f.key[0], f.key[1], humanize.Comma(f.partitions), humanize.Comma(f.records),
-			Size(f.bytes), humanize.Comma(f.lag)}, rate(f.key)...))
+			Size(f.bytes), f.lagText()}, rate(f.key)...))
 	}
 	return rows
 }

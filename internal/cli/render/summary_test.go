@@ -47,6 +47,13 @@ in       orders   1            7         0 B     0
 	}
 }
 
+func TestTheLagOfAnUnavailableSourceIsUnknown(t *testing.T) {
+	got := summaryOf(t, func(s *admin.Status) { s.Sources[0].UnavailableSeconds = 20 })
+	if !strings.HasSuffix(got, " unknown\n") {
+		t.Errorf("got\n%s", got)
+	}
+}
+
 func TestEveryOtherVerdictComesWithItsReason(t *testing.T) {
 	const warned = "is running with warnings"
 	for _, c := range []struct {

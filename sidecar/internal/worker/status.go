@@ -1,6 +1,8 @@
 package worker
 
 import (
+	"time"
+
 	"github.com/weirstream/weir/admin"
 	"github.com/weirstream/weir/consumer"
 	"github.com/weirstream/weir/internal/report/observe"
@@ -10,12 +12,7 @@ import (
 // Fill implements status.Deployment.
 func (dep *Deployment) Fill(to *admin.Status) {
 	partitions := dep.consumer.Status()
-	for _, p := range partitions {
-		to.Sources = append(to.Sources, admin.SourcePartition{
-			Source: p.Source, Topic: p.Topic, Partition: p.Partition, Position: p.Fetched,
-			HighWatermark: dep.ends.atLeast(p.Topic, p.Partition, p.HighWatermark), Records: p.Records, Bytes: p.Bytes,
-		})
-	}
+	dep.fillSources(to, partitions)
 	for i, o := range dep.plan.Outputs {
 		records, bytes := dep.writer.Written(i)
 		to.Outputs = append(to.Outputs, admin.Output{Output: o.Name, Topic: o.Topic, Records: records, Bytes: bytes})
@@ -32,6 +29,33 @@ func (dep *Deployment) Fill(to *admin.Status) {
 	}
 	dep.states.fill(to)
 	dep.deliveries.Fill(to)
+}
+
+func (dep *Deployment) fillSources(to *admin.Status, partitions []consumer.PartitionStatus) {
+	var longest consumer.Stall
+	var longestAt int
+	for _, p := range partitions {
+		s := admin.SourcePartition{
+			Source: p.Source, Topic: p.Topic, Partition: p.Partition, Position: p.Fetched,
+			HighWatermark: p.HighWatermark, Records: p.Records, Bytes: p.Bytes,
+		}
+		if dep.env.Settings.Until == "" {
+			s.HighWatermark = dep.ends.atLeast(p.Topic, p.Partition, p.HighWatermark)
+		}
+		switch seconds := int64(time.Since(p.Stall.Since).Seconds()); {
+		case p.Stall.Err != nil:
+			s.UnavailableSeconds = seconds
+			if longest.Err == nil || p.Stall.Since.Before(longest.Since) {
+				longest, longestAt = p.Stall, len(to.Sources)
+			}
+		case !p.Stall.Since.IsZero():
+			s.TransactionWaitSeconds = seconds
+		}
+		to.Sources = append(to.Sources, s)
+	}
+	if longest.Err != nil {
+		to.Sources[longestAt].Error = longest.Err.Error()
+	}
 }
 
 func (dep *Deployment) fillOperators(to *admin.Status, partitions []consumer.PartitionStatus) {

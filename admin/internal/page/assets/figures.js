@@ -13,7 +13,7 @@ const trends = new Map();
 export function showFigures(s) {
   const rateOf = (/** @type {string} */ kind) =>
     s.loads && sum((s.graph?.nodes ?? []).filter((n) => n.kind === kind).map((n) => loadOf(s, n)?.out_per_second ?? 0));
-  const lag = s.sources.length > 0 ? sum(s.sources.map((p) => p.lag)) : undefined;
+  const lag = s.sources.length > 0 && !s.sources.some((p) => p.unavailable_seconds) ? sum(s.sources.map((p) => p.lag)) : undefined;
   const waiting = s.subtasks.length > 0 ? sum(s.subtasks.map((t) => t.waiting)) : undefined;
   show("figures",
     figure("Records in", rateOf("source"), rate),

@@ -25,7 +25,7 @@ export function showLag(s) {
   const worst = partitions.toSorted((a, b) => b.lag - a.lag).slice(0, maxRows);
   show("lag-table",
     table(["Source", "Partition|number", "Lag|number", "Position|number", "Instance"],
-      worst.map((p) => [p.source, String(p.partition), p.high_watermark < 0 ? unknown : exact(p.lag), exact(p.position), readerOf(s, p)])),
+      worst.map((p) => [p.source, String(p.partition), p.high_watermark < 0 || p.unavailable_seconds ? unknown : exact(p.lag), exact(p.position), readerOf(s, p)])),
     partitions.length > maxRows && note(`These are the ${maxRows} of ${exact(partitions.length)} partitions with the greatest lag. The filter finds the others.`));
 }
 
