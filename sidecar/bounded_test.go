@@ -169,6 +169,26 @@ func acceptUntilTime(t *testing.T, e *kafkatest.Endpoint) {
 	b.wantCopies("a", "b", "c")
 }
 
+func TestUntilATimeWaitsForAnOpenTransactionAtTheBound(t *testing.T) {
+	t.Parallel()
+	b := newBench(t, kafkatest.Fake(t).Endpoint, statestore.Memory)
+	b.settings.Until = "2020-01-01T00:00:00Z"
+	open := b.e.Transactional("open").Begin().Write(b.in, keyedText(0, "k", "later"))
+	b.start()
+	b.e.Until("the search for the bound", func(context.Context) error {
+		if reason := b.job.Status().Reason; !strings.Contains(reason, "--until") {
+			return errors.New(reason)
+		}
+		return nil
+	})
+	if reason := b.job.Status().Reason; !strings.Contains(reason, "open transaction") {
+		t.Errorf("the reason is %q", reason)
+	}
+	open.Commit()
+	b.awaitFinish()
+	b.wantCopies()
+}
+
 func TestUntilATimeOnFake(t *testing.T) {
 	t.Parallel()
 	acceptUntilTime(t, kafkatest.Fake(t).Endpoint)

@@ -25,7 +25,8 @@ func (a *attempt) placeBound(ctx context.Context) (err error) {
 		return nil
 	}
 	if at.Bound == nil {
-		a.Status.SetState(a.Status.State(), "finding the offsets of --until "+s.Until)
+		a.Status.SetState(a.Status.State(), "finding the offsets of --until "+s.Until+
+			"; an open transaction in the input can delay this, see weir txn list")
 		if at.Bound, err = bounded.Find(ctx, s, a.plan.Sources, at.StartPositions()); err != nil {
 			return err
 		}
