@@ -2,7 +2,8 @@ package task
 
 import "time"
 
-// maxLinger is the age at which a busy subtask sends an open batch. It is checked after each turn.
+// maxLinger is the age at which a busy subtask sends an open batch. It is checked after each turn
+// and each received message.
 const maxLinger = 10 * time.Millisecond
 
 // send passes on what split has appended. The first records after an idle turn leave at once, so a

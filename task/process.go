@@ -65,6 +65,7 @@ func (s *Subtask) drain(c *chain) (worked bool, err error) {
 		if err := s.receive(c, i, m); err != nil {
 			return worked, err
 		}
+		flushEdges(s.edges, false, s.opts.Now)
 		if m.Batch != nil && s.time.behind() {
 			if _, err := s.time.advance(s, c); err != nil {
 				return worked, err
