@@ -9,9 +9,20 @@ import (
 // chain at any step.
 const maxFused = 16
 
-// fusedRun is a topology.FusedRun with its place in the plan.
+// fusedSteps is the result of topology.Fuse. Package fuse describes the methods.
+type fusedSteps interface {
+	Add(op topology.Operator) bool
+	Encode(op topology.Operator, isLocal func(*record.Record) bool) bool
+	Begin(b *record.Batch, encode bool)
+	Step(n int) (results int, err error)
+	Fused() int
+	Split(others *record.Batch)
+	Finish() error
+}
+
+// fusedRun is a run of fused steps with its place in the plan.
 type fusedRun struct {
-	*topology.FusedRun
+	fusedSteps
 	steps []int
 	// encoder is the index of a sink's step behind the run, and edge that of the edge to this step.
 	// Each is -1 if the run has none.
@@ -22,11 +33,11 @@ type fusedRun struct {
 
 // fuseFrom returns the run that starts at step i, or nil.
 func fuseFrom(s *Subtask, i int) *fusedRun {
-	p := s.opts.Plan
-	run := &fusedRun{FusedRun: topology.Fuse(s.steps[i].operator), steps: []int{i}, encoder: -1, edge: -1}
-	if run.FusedRun == nil {
+	p, started := s.opts.Plan, topology.Fuse(s.steps[i].operator)
+	if started == nil {
 		return nil
 	}
+	run := &fusedRun{fusedSteps: started.(fusedSteps), steps: []int{i}, encoder: -1, edge: -1}
 	out := p.Steps[i].Out
 	for len(run.steps) < maxFused && leadsOnlyTo(out, topology.ToStep) && run.Add(s.steps[out[0].Index].operator) {
 		run.steps, out = append(run.steps, out[0].Index), p.Steps[out[0].Index].Out

@@ -7,11 +7,14 @@ import (
 
 // The names of this file are for package task, and are not public API.
 
-// FusedRun is a list of steps that process a record in one loop.
-type FusedRun = fuse.Run
-
-// Fuse returns a run whose first step is op, or nil if op cannot start one.
-func Fuse(op Operator) *FusedRun { return fuse.Start(op) }
+// Fuse returns a run of fused steps whose first step is op, or nil if op cannot start one. The type of
+// the run may change in any release.
+func Fuse(op Operator) any {
+	if run := fuse.Start(op); run != nil {
+		return run
+	}
+	return nil
+}
 
 // SharedScans lets the steps of a subtask scan each JSON value of a source once.
 type SharedScans = scanshare.Table

@@ -10,6 +10,7 @@ import (
 	"github.com/weirstream/weir/record"
 	"github.com/weirstream/weir/topology/format"
 	"github.com/weirstream/weir/topology/internal/accumulate"
+	"github.com/weirstream/weir/topology/internal/fastpath"
 	"github.com/weirstream/weir/topology/internal/tables"
 	"github.com/weirstream/weir/topology/row"
 	"github.com/weirstream/weir/topology/step"
@@ -52,7 +53,7 @@ func (f *fold) open() (err error) {
 		return f.value.invalid
 	}
 	f.opts.formulas.Follow(f.opts.Frame)
-	if f.opts.Frame.FastPath() != nil {
+	if fastpath.Of(f.opts.Frame) != nil {
 		f.inPlace = newInPlace(f.value.shape)
 	}
 	var columns accumulate.Columns

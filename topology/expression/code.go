@@ -13,8 +13,8 @@ import (
 	"github.com/weirstream/weir/topology/row"
 )
 
-// Code returns the input of package typed, or nil if p has none. It is for Weir's compiler.
-func (p *Program) Code() *typed.Code { return p.code }
+// Code returns the input of package typed, or nil if p has none. p may belong to any scope.
+func (*fastPath) Code(p *Program) *typed.Code { return p.code }
 
 // setCode lowers the patched syntax tree of p for package typed.
 func (s *Scope) setCode(p *Program, calls library, root ast.Node) {

@@ -11,8 +11,8 @@ import (
 	"github.com/weirstream/weir/topology/row"
 )
 
-// FastPath connects a frame with typed instructions and shared scans. It is for Weir's compiler.
-type FastPath struct {
+// fastPath implements fastpath.Frame.
+type fastPath struct {
 	frame *Frame
 	off   bool
 	// compiled has the instructions of each program that Eval has run, by Program.number.
@@ -30,8 +30,8 @@ type instructions struct {
 	result  *typed.Register
 }
 
-// FastPath returns nil if the fast path is turned off. It is for Weir's compiler.
-func (f *Frame) FastPath() *FastPath {
+// FastPath is for Weir's compiler. The type of its result may change in any release.
+func (f *Frame) FastPath() any {
 	if f == nil || f.fast.off {
 		return nil
 	}
@@ -39,23 +39,23 @@ func (f *Frame) FastPath() *FastPath {
 }
 
 // TurnOff makes the frame and its step take the general path for all records.
-func (x *FastPath) TurnOff() { x.off = true }
+func (x *fastPath) TurnOff() { x.off = true }
 
 // Share makes the frame use the scans of other frames. scans may be nil.
-func (x *FastPath) Share(scans *scanshare.Table) {
+func (x *fastPath) Share(scans *scanshare.Table) {
 	if s := x.frame.scope; scans != nil && s.shape.Format == format.JSON {
-		x.scans, x.reader = scans, scans.Reader(s.members)
+		x.scans, x.reader = scans, scanshare.NewReader(scans, s.members)
 	}
 }
 
 // Shape returns the shape of the frame's records.
-func (x *FastPath) Shape() *format.Shape { return &x.frame.scope.shape }
+func (x *fastPath) Shape() *format.Shape { return &x.frame.scope.shape }
 
 // KeepScan lets the next Load keep the scan of the loaded record.
-func (x *FastPath) KeepScan() { x.frame.reuse = x.frame.scanned }
+func (x *fastPath) KeepScan() { x.frame.reuse = x.frame.scanned }
 
 // eval reports false if p needs the general path for the loaded record.
-func (x *FastPath) eval(p *Program) (row.Value, bool) {
+func (x *fastPath) eval(p *Program) (row.Value, bool) {
 	if p.number >= len(x.compiled) {
 		x.compiled = append(x.compiled, make([]*instructions, p.number+1-len(x.compiled))...)
 	}
@@ -75,7 +75,7 @@ func (x *FastPath) eval(p *Program) (row.Value, bool) {
 }
 
 // Compile adds p to b, and returns the register with the result of Eval for the loaded record.
-func (x *FastPath) Compile(b *typed.Builder, p *Program) *typed.Register {
+func (x *fastPath) Compile(b *typed.Builder, p *Program) *typed.Register {
 	if out := b.Compile(p.code, x); out != nil {
 		return out
 	}
@@ -84,7 +84,7 @@ func (x *FastPath) Compile(b *typed.Builder, p *Program) *typed.Register {
 
 // Verbatim returns nil unless p only copies a JSON member of type t, which is Any or Int. Like EvalAny,
 // the register may hold the text of the member in place of its value.
-func (x *FastPath) Verbatim(b *typed.Builder, p *Program, t row.Type) *typed.Register {
+func (x *fastPath) Verbatim(b *typed.Builder, p *Program, t row.Type) *typed.Register {
 	if p.code == nil || p.code.Machine || t != row.Any && t != row.Int {
 		return nil
 	}
@@ -111,7 +111,7 @@ func (x *FastPath) Verbatim(b *typed.Builder, p *Program, t row.Type) *typed.Reg
 }
 
 // memberOf returns the index of the JSON member that c starts with, or -1.
-func (x *FastPath) memberOf(c scalar.Column) int {
+func (x *fastPath) memberOf(c scalar.Column) int {
 	if c.Kind != scalar.Field || x.Shape().Format != format.JSON {
 		return -1
 	}
@@ -119,7 +119,7 @@ func (x *FastPath) memberOf(c scalar.Column) int {
 }
 
 // Read implements typed.Input.
-func (x *FastPath) Read(b *typed.Builder, c scalar.Column) *typed.Register {
+func (x *fastPath) Read(b *typed.Builder, c scalar.Column) *typed.Register {
 	f, name := x.frame, readerName(c)
 	read, member := f.scope.readers[name], x.memberOf(c)
 	if read == nil {
@@ -141,7 +141,7 @@ func (x *FastPath) Read(b *typed.Builder, c scalar.Column) *typed.Register {
 	})
 }
 
-func (x *FastPath) general(b *typed.Builder, name string, e evaluator) *typed.Register {
+func (x *fastPath) general(b *typed.Builder, name string, e evaluator) *typed.Register {
 	return b.Emit(name, func(out *typed.Register) typed.Instruction {
 		return func() bool { return out.Set(e(x.frame)) }
 	})

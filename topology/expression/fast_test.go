@@ -42,11 +42,11 @@ func comparePaths(t *testing.T, random *rand.Rand, documents [][]byte) (fast int
 		}
 	}
 	on, off := s.Frame(topicName), s.Frame(topicName)
-	off.FastPath().TurnOff()
+	off.fast.TurnOff()
 	var b typed.Builder
 	results, blocks := make([]*typed.Register, len(programs)), make([]typed.Block, len(programs))
 	for i, p := range programs {
-		results[i] = b.Compile(p.code, on.FastPath())
+		results[i] = b.Compile(p.code, &on.fast)
 		blocks[i] = b.Take()
 	}
 	var checks []func() // they run last, because a result must outlive the next Eval

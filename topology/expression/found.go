@@ -4,6 +4,7 @@ import (
 	"slices"
 
 	"github.com/weirstream/weir/internal/formats/lazyjson"
+	"github.com/weirstream/weir/topology/internal/scanshare"
 )
 
 // AlsoFind makes the frame's scan find further top-level JSON members, and returns the index of each
@@ -18,7 +19,7 @@ func (f *Frame) AlsoFind(names []string) (indexes []int) {
 	}
 	f.spans, f.finder = make([]lazyjson.Span, len(members)), lazyjson.NewFinder(members)
 	if f.fast.scans != nil {
-		f.fast.reader = f.fast.scans.Reader(members)
+		f.fast.reader = scanshare.NewReader(f.fast.scans, members)
 	}
 	return indexes
 }

@@ -44,7 +44,7 @@ type Frame struct {
 	env         map[string]any
 	// stack holds the arguments of the library calls that are being evaluated.
 	stack []function.Arg
-	fast  FastPath
+	fast  fastPath
 	// sides are the frames of the two records of a join.
 	sides []*Frame
 	// sql is the memory of the form sql("...").

@@ -6,6 +6,7 @@ import (
 
 	"github.com/weirstream/weir/record"
 	"github.com/weirstream/weir/topology/expression"
+	"github.com/weirstream/weir/topology/internal/fastpath"
 	"github.com/weirstream/weir/topology/row"
 	"github.com/weirstream/weir/topology/step"
 	"github.com/weirstream/weir/topology/verb"
@@ -69,11 +70,11 @@ func (rs Results) Evaluator() *Evaluator {
 
 // Follow turns the fast path of the formulas off if it is off in the operator's frame. e may be nil.
 func (e *Evaluator) Follow(operator *expression.Frame) {
-	if e == nil || operator.FastPath() != nil {
+	if e == nil || fastpath.Of(operator) != nil {
 		return
 	}
 	for _, f := range e.frames {
-		if fast := f.FastPath(); fast != nil {
+		if fast := fastpath.Of(f); fast != nil {
 			fast.TurnOff()
 		}
 	}

@@ -1,6 +1,7 @@
 package accumulate
 
 import (
+	"github.com/weirstream/weir/topology/internal/fastpath"
 	"github.com/weirstream/weir/topology/internal/typed"
 	"github.com/weirstream/weir/topology/row"
 )
@@ -19,7 +20,7 @@ type typedArgument struct {
 
 // compileArguments returns nil if the fast path is off.
 func (a *Arguments) compileArguments() *typedArguments {
-	fast := a.frame.FastPath()
+	fast := fastpath.Of(a.frame)
 	if fast == nil {
 		return nil
 	}

@@ -7,6 +7,7 @@ import (
 	"github.com/weirstream/weir/record"
 	"github.com/weirstream/weir/topology/expression"
 	"github.com/weirstream/weir/topology/internal/change"
+	"github.com/weirstream/weir/topology/internal/fastpath"
 	"github.com/weirstream/weir/topology/internal/tables"
 	"github.com/weirstream/weir/topology/step"
 	"github.com/weirstream/weir/topology/verb"
@@ -167,9 +168,9 @@ func NewFrame(scope *expression.Scope, ctx OperatorContext) *expression.Frame {
 		return ctx.TopicName(source)
 	})
 	if ctx.general {
-		f.FastPath().TurnOff()
+		fastpath.Of(f).TurnOff()
 	} else {
-		f.FastPath().Share(ctx.Scans)
+		fastpath.Of(f).Share(ctx.Scans)
 	}
 	return f
 }

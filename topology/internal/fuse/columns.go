@@ -117,7 +117,7 @@ func (w *writer) row() (_ []byte, err error) {
 	for i, c := range w.columns {
 		v := c.value.Value
 		if v.Kind() == row.IsJSON && w.schema.Columns[i].Type == row.Int {
-			v, _ = row.View(v.Text(), row.Int) // FastPath.Verbatim has checked the digits
+			v, _ = row.View(v.Text(), row.Int) // fastpath.Frame.Verbatim has checked the digits
 		}
 		w.values[i] = v
 	}

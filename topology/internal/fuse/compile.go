@@ -9,6 +9,7 @@ import (
 	"github.com/weirstream/weir/record"
 	"github.com/weirstream/weir/topology/expression"
 	"github.com/weirstream/weir/topology/format"
+	"github.com/weirstream/weir/topology/internal/fastpath"
 	"github.com/weirstream/weir/topology/internal/typed"
 	"github.com/weirstream/weir/topology/row"
 	"github.com/weirstream/weir/topology/step"
@@ -23,10 +24,11 @@ func Start(op verb.Operator) *Run {
 	}
 	apply, validator := each.Unwrap()
 	p, ok := apply.(*step.Project)
-	if !ok || p.Frame.FastPath() == nil || validator != nil && validator.DroppedOnly {
+	if !ok || fastpath.Of(p.Frame) == nil || validator != nil && validator.DroppedOnly {
 		return nil
 	}
-	r, fast := &Run{project: p}, p.Frame.FastPath()
+	fast := fastpath.Of(p.Frame)
+	r := &Run{project: p, frame: fast}
 	columns := make([]column, len(p.Values))
 	for i, value := range p.Values {
 		t := p.Schema.Columns[i].Type
@@ -54,10 +56,10 @@ func (r *Run) Add(op verb.Operator) (ok bool) {
 	s := stage{operator: op}
 	switch f := funcOf(op).(type) {
 	case *step.Filter:
-		s.condition = r.builder.Compile(f.Condition.Code(), r.input(f.Frame))
+		s.condition = r.builder.Compile(r.frame.Code(f.Condition), r.input(f.Frame))
 		ok = s.condition != nil
 	case *step.Rekey:
-		ok = r.rekey(r.builder.Compile(f.Key.Code(), r.input(f.Frame)))
+		ok = r.rekey(r.builder.Compile(r.frame.Code(f.Key), r.input(f.Frame)))
 	case *step.Project:
 		ok = r.rename(f)
 	}
@@ -83,7 +85,7 @@ func (r *Run) has(columns []row.Column) bool {
 
 // input returns nil unless the next step, which has the frame f, can read the run's rows.
 func (r *Run) input(f *expression.Frame) typed.Input {
-	fast := f.FastPath()
+	fast := fastpath.Of(f)
 	if fast == nil || fast.Shape().Format != format.Row || !r.has(fast.Shape().Fields.Columns) {
 		return nil
 	}
@@ -94,7 +96,8 @@ func (r *Run) input(f *expression.Frame) typed.Input {
 func (r *Run) rename(p *step.Project) bool {
 	in, columns := r.input(p.Frame), make([]column, len(p.Values))
 	for i, value := range p.Values {
-		if columns[i] = store(&r.builder, r.builder.Compile(value.Code(), in), p.Schema.Columns[i].Type); columns[i].value == nil {
+		columns[i] = store(&r.builder, r.builder.Compile(r.frame.Code(value), in), p.Schema.Columns[i].Type)
+		if columns[i].value == nil {
 			return false
 		}
 	}

@@ -3,6 +3,7 @@ package fuse
 import (
 	"github.com/weirstream/weir/record"
 	"github.com/weirstream/weir/topology/format"
+	"github.com/weirstream/weir/topology/internal/fastpath"
 	"github.com/weirstream/weir/topology/internal/typed"
 	"github.com/weirstream/weir/topology/row"
 	"github.com/weirstream/weir/topology/step"
@@ -17,6 +18,7 @@ import (
 type Run struct {
 	builder typed.Builder
 	project *step.Project
+	frame   fastpath.Frame
 	stages  []stage
 	writer
 	// encoder and isLocal are nil unless Encode has succeeded.
@@ -95,7 +97,7 @@ func (r *Run) apply(b *record.Batch, in *record.Record) (keep bool, err error) {
 		r.project.Frame.Load(in)
 		if keep, ok = r.fast(in); !ok {
 			in.Key, in.Group = key, group
-			r.project.Frame.FastPath().KeepScan()
+			r.frame.KeepScan()
 		}
 	}
 	if ok {

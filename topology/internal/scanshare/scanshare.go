@@ -98,8 +98,8 @@ type Reader struct {
 	batch  uint64
 }
 
-// Reader returns a reader of the named members.
-func (t *Table) Reader(names []string) *Reader {
+// NewReader returns a reader of the named members. A method of Table would be public API.
+func NewReader(t *Table, names []string) *Reader {
 	if t.readers++; t.sources == nil {
 		t.sources = map[int32]*source{}
 	}
