@@ -130,3 +130,34 @@ func TestRandomPipelinesGiveTheSameBytesOnTheFastPath(t *testing.T) {
 		t.Errorf("only %d records of %d pipelines took the fast path", fused, runs)
 	}
 }
+
+// The second sum overflows for some records, after last and the first sum have changed in place.
+func TestUpdatesInPlaceKeepSharedDistinctValues(t *testing.T) {
+	const pipeline = `
+sources:
+  in: {topic: in, format: json, on_error: dead_letter, dead_letter: dead}
+operators:
+  totals:
+    from: in
+    key: string(yes)
+    emit: %s
+    aggregate:
+      all: count_distinct(m)
+      some: 'count_distinct(offset %% 2 == 0 ? m : nil)'
+      latest: last(e)
+      small: sum(offset)
+      large: 'sum(offset %% 5 == 0 ? 5000000000000000000 : 1)'
+      offsets: count_distinct(offset)
+sinks:
+  out: {from: totals, topic: out}
+`
+	for seed, emit := range []string{"every_update", "on_checkpoint"} {
+		text := fmt.Sprintf(pipeline, emit)
+		got, _ := traceWithCrashes(t, compile(t, optimizer(true, false)+text), uint64(seed))
+		want, _ := traceWithCrashes(t, compile(t, optimizer(false, false)+text), uint64(seed))
+		expect(t, "with emit: "+emit, got, want)
+		if !slices.ContainsFunc(got["state totals"], func(entry string) bool { return strings.HasPrefix(entry, "distinct ") }) {
+			t.Errorf("the state does not have form 2: %q", got["state totals"])
+		}
+	}
+}
