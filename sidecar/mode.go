@@ -21,6 +21,8 @@ type membership interface {
 	// SelectWorkers returns the workers of the next attempt. The caller closes them, also after an
 	// error. level is the peer level that they need at least.
 	SelectWorkers(ctx context.Context, level int) (worker.Team, error)
+	// SetSecondForms tells whether the attempt keeps state in form 2.
+	SetSecondForms(used bool)
 	// Register and Replicate return once a quorum knows of the attempt or of the commit steps.
 	Register(context.Context, raftcoord.NewAttempt, raftcoord.Restored) error
 	Replicate(context.Context, ...raftcoord.Command) error
@@ -63,6 +65,9 @@ func (s solo) Owner() string { return s.lease.ID() }
 
 // LastAttempt implements membership.
 func (solo) LastAttempt() record.Attempt { return 0 }
+
+// SetSecondForms implements membership.
+func (solo) SetSecondForms(bool) {}
 
 // SelectWorkers implements membership.
 func (s solo) SelectWorkers(context.Context, int) (worker.Team, error) {

@@ -22,6 +22,7 @@ func (a *attempt) assignSubtasks(ctx context.Context) (err error) {
 		}
 	}
 	a.Plan.ChooseStateForms(a.Transitions, !a.team.FirstForms)
+	a.membership.SetSecondForms(len(a.Plan.SecondForms()) > 0)
 	in := assign.Input{Subtasks: a.Plan.Subtasks, Before: a.status.Assignment(), Brokers: a.writtenTo()}
 	for _, m := range a.team.Members {
 		in.Members = append(in.Members, m.ID)

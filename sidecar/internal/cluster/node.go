@@ -81,6 +81,8 @@ type Node struct {
 	needsMajority atomic.Bool
 	// requiredLevel is the peer level for which the last workers were selected.
 	requiredLevel atomic.Int64
+	// secondForms is true if the last attempt that this instance planned keeps state in form 2.
+	secondForms atomic.Bool
 	// removing is full while an instance is being removed.
 	removing chan struct{}
 	// ended receives the reason why this instance ends: a gracefulStop or an error.

@@ -23,6 +23,10 @@ func unfitReason(revision, cause string) string {
 // tooOld reports whether m would refuse the plan of the attempt.
 func (c *Node) tooOld(m *remote) bool { return int64(m.level) < c.requiredLevel.Load() }
 
+// SetSecondForms tells whether the attempt keeps state in form 2. An instance that cannot read that
+// form is then not ready, so that a roll to its release stalls before it ends the job.
+func (c *Node) SetSecondForms(used bool) { c.secondForms.Store(used) }
+
 // spareReason returns why the connected instance m has no subtasks, or "" if it may get some. unable
 // is true if m must not report ready. all are the connected instances, and full is true if every
 // subtask has an instance of its own.
@@ -37,9 +41,11 @@ func (c *Node) spareReason(m *remote, all []*remote, full bool) (reason string, 
 	if reason = c.registry.blocklist.reason(m.id); reason != "" {
 		return reason, true
 	}
+	if c.secondForms.Load() && m.level < peer.LevelStateForms {
+		return "the job has state in form 2, which its version of Weir cannot read; upgrade this instance", true
+	}
 	if c.tooOld(m) {
-		return "the attempt began with a backfill or with state in form 2, which its version of Weir cannot run; " +
-			"upgrade this instance", false
+		return "the attempt began with a backfill, which its version of Weir cannot run; upgrade this instance", false
 	}
 	if full && m.level < peer.LevelRevisions { // without a reason it would wait for subtasks before it is ready
 		return "the job has no more subtasks", false

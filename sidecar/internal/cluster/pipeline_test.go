@@ -23,3 +23,17 @@ func TestAnEarlierReleaseIsASpareInABackfill(t *testing.T) {
 		}
 	}
 }
+
+func TestAnEarlierReleaseIsNotReadyWithStateInForm2(t *testing.T) {
+	c := &Node{registry: newRegistry(0, nil, slog.New(slog.DiscardHandler))}
+	all := []*remote{{id: "old", level: peer.LevelStateForms - 1}, {id: "new", level: peer.LevelStateForms}}
+	for _, used := range []bool{true, false} {
+		c.SetSecondForms(used)
+		for _, m := range all {
+			want := used && m.id == "old"
+			if reason, unable := c.spareReason(m, all, false); unable != want || (reason != "") != want {
+				t.Errorf("form 2 %t: the %s instance has the reason %q, and unable is %t", used, m.id, reason, unable)
+			}
+		}
+	}
+}
