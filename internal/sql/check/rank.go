@@ -120,13 +120,23 @@ func (c *checker) rankKind(r *Relation, n *numbering) {
 	for _, i := range n.partition {
 		if t := columns[i].timing; t.window != nil && !t.nullable && t.lag.Upper-t.lag.Lower < t.window.Every {
 			r.closeWith(t)
-			return
+			break
 		}
 	}
-	if k.Limit == 1 && len(n.by) == 1 && n.number >= 0 && !k.Input.Updating {
-		if by := columns[n.by[0]]; by.timing.isTime() || by.isProcTime {
-			c.deduplicate(r, by, n.By[0].Descending)
-		}
+	if len(n.by) > 0 && !k.Input.Updating {
+		c.rankByTime(r, n)
+	}
+}
+
+// rankByTime handles an order of a stream that ends with the event time or PROCTIME().
+func (c *checker) rankByTime(r *Relation, n *numbering) {
+	k, last := r.Rank, len(n.by)-1
+	by, descending := n.candidates.Columns[n.by[last]], n.By[last].Descending
+	deduplicates := k.Limit == 1 && last == 0 && n.number >= 0 && (by.timing.isTime() || by.isProcTime)
+	if deduplicates && k.Window == nil {
+		c.deduplicate(r, by, descending)
+	} else if descending && (deduplicates || by.isProcTime) {
+		c.preferLater(k)
 	}
 }
 
@@ -151,15 +161,15 @@ func (c *checker) deduplicate(r *Relation, by Column, last bool) {
 		k.Kind, r.Updating, r.Key = First, false, nil
 		return
 	}
-	offset := newExpr(Part, "METADATA", types.Of(types.BigInt), stringLiteral("offset"))
 	if r.Expires = k.TTL != "" && k.TTL != connector.Forever; !r.Expires && !k.OnArrival {
-		k.By, r.versioned = append(k.By, Term{offset, true}), true
+		r.versioned = true
+		c.preferLater(k)
 		return
 	}
 	if k.Kind = Last; k.OnArrival {
 		c.lastToArrive(r)
 	} else {
-		c.lastByTime(r, by.read, offset)
+		c.lastByTime(r, by.read)
 	}
 }
 
@@ -176,8 +186,12 @@ func (c *checker) lastToArrive(r *Relation) {
 
 // lastByTime stores the row in a text that sorts by time, because the verb top has no TTL. The
 // field is named after the columns, so that a stored row never lacks one.
-func (c *checker) lastByTime(r *Relation, time, offset *Expr) {
-	args := []*Expr{time, offset}
+func (c *checker) lastByTime(r *Relation, time *Expr) {
+	arrival := c.arrival(r.Rank.Input)
+	args := []*Expr{time, arrival[0]}
+	if len(arrival) > 1 { // the first field decides among equal offsets
+		args = append(args, stringLiteral(positionsField), arrival[1])
+	}
 	for _, field := range r.Rank.Fields {
 		args = append(args, stringLiteral(field.Field), field.read)
 	}

@@ -14,6 +14,8 @@ type Relation struct {
 	Facts
 	// Previously is the former Name, or empty.
 	Previously string
+	// Hidden are further fields of a Query, which SQL cannot name; see checker.positions.
+	Hidden []Column
 
 	Table  *Table
 	Query  *Query

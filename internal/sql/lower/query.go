@@ -2,6 +2,7 @@ package lower
 
 import (
 	"fmt"
+	"slices"
 
 	"github.com/weirstream/weir/internal/sql/check"
 	"github.com/weirstream/weir/internal/sql/connector"
@@ -61,7 +62,7 @@ func (l *lowering) steps(r *check.Relation) (s stream) {
 
 func (l *lowering) project(s *stream, r *check.Relation) section {
 	o := l.operator(s, r, "select", r.Pos, describe(r.Facts))
-	o.setMap(r.Columns)
+	o.setMap(slices.Concat(r.Columns, r.Hidden))
 	return o
 }
 

@@ -1,6 +1,7 @@
 package lower
 
 import (
+	"slices"
 	"strconv"
 
 	"github.com/weirstream/weir/internal/sql/check"
@@ -17,7 +18,7 @@ func (l *lowering) rank(r *check.Relation) stream {
 	if !done {
 		s = l.steps(k.Input)
 		l.dropTombstones(&s, r)
-		l.operator(&s, r, "candidates", r.Pos, describe(k.Input.Facts)).setMap(k.Fields)
+		l.operator(&s, r, "candidates", r.Pos, describe(k.Input.Facts)).setMap(slices.Concat(k.Fields, k.Input.Hidden))
 		l.built[k.Input] = s
 	}
 	role := [...]string{check.Top: "top", check.First: "first", check.Last: "last"}[k.Kind]
