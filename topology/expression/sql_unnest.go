@@ -1,0 +1,37 @@
+package expression
+
+import (
+	"slices"
+	"strconv"
+
+	"github.com/expr-lang/expr/parser"
+
+	"github.com/weirstream/weir/internal/sql/check"
+)
+
+// UnnestSources returns, for each field in the results of sql("UNNEST_ROWS(...)"), the argument that
+// it comes from. It returns nil for any other expression. It is for Weir's compiler.
+func (s *Scope) UnnestSources(p *Program) map[string]*Program {
+	tree, err := parser.Parse(p.source)
+	if err != nil || sqlText(tree.Node) == nil {
+		return nil
+	}
+	e, fault := s.checkSQL(sqlText(tree.Node))
+	if fault != nil || e.Op != check.Call || e.Name != "UNNEST_ROWS" {
+		return nil
+	}
+	args := map[string]*check.Expr{check.ElementField: e.Args[0], check.PositionField: e.Args[0]}
+	for pair := range slices.Chunk(e.Args[2:], 2) {
+		if pair[0].Op != check.Literal || args[pair[0].Name] != nil {
+			return nil
+		}
+		args[pair[0].Name] = pair[1]
+	}
+	sources, scratch := map[string]*Program{}, NewScope(s.shape)
+	for field, arg := range args {
+		if sources[field], err = scratch.Compile("sql(" + strconv.Quote(arg.Text) + ")"); err != nil {
+			return nil
+		}
+	}
+	return sources
+}
