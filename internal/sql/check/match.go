@@ -136,8 +136,8 @@ func (c *checker) refuseRegular(j *Join, at syntax.Pos) {
 		strings.Join(namesOf(j.Right.Input.Key), ", "), j.Right.alias))
 }
 
-// joinKeys sets the keys. They match by their text, and a list with a null matches nothing. The text
-// of a JSON key depends on its producer, so such a table gets a new key.
+// joinKeys sets the keys. They match by their text, and a list with a null matches nothing. A table
+// of change events gets a new key from its columns.
 func (c *checker) joinKeys(j *Join, at syntax.Pos, m *matching) {
 	j.Left.Key = c.apply(at, "ROW", m.left...)
 	switch form := j.Right.Input.keyForm; {
@@ -145,7 +145,25 @@ func (c *checker) joinKeys(j *Join, at syntax.Pos, m *matching) {
 		j.Right.Key = c.apply(at, "ROW", m.right...)
 	case form == textKey:
 		j.Left.Key = cast(m.left[0], types.Of(types.String))
+	case form == objectKey:
+		j.Left.Key = c.objectOf(at, j.Right.Input.Key, m.left)
 	}
+}
+
+// objectOf returns the objectKey that has values in its parts. It is null if one of them is.
+func (c *checker) objectOf(at syntax.Pos, parts []Column, values []*Expr) *Expr {
+	var pairs []*Expr
+	var absent *Expr
+	names := namesOf(parts)
+	for _, name := range slices.Sorted(slices.Values(names)) {
+		value := values[slices.Index(names, name)]
+		isNull := c.apply(at, "IS NULL", value)
+		if absent != nil {
+			isNull = c.apply(at, "OR", absent, isNull)
+		}
+		pairs, absent = append(pairs, stringLiteral(name), value), isNull
+	}
+	return c.apply(at, "IF", absent, null(), c.apply(at, "NAMED_ROW", pairs...))
 }
 
 // matching returns nil if the conditions are not enough for the kind of j.

@@ -74,7 +74,9 @@ const (
 	listKey keyForm = iota
 	// textKey is the text of the only part.
 	textKey
-	// foreignKey is JSON as a producer has written it.
+	// objectKey is a Table.KeyType.
+	objectKey
+	// foreignKey is the key of a change event, which need not have the declared columns.
 	foreignKey
 )
 

@@ -24,6 +24,8 @@ type Table struct {
 	Disorder int64
 	// LineKey computes the primary key of a line in a file, and is otherwise nil.
 	LineKey *Expr
+	// KeyType is the ROW type to which the source converts the JSON keys of a table, or empty.
+	KeyType string
 
 	columns []syntax.ColumnDef
 	// key has the indexes of the columns in the key of a record.
@@ -190,9 +192,21 @@ func (c *checker) uniqueKey(r *Relation) {
 		t.LineKey = c.apply(t.Pos, "ROW", parts...)
 	case t.KeyFormat == connector.Raw && len(parts) == 1:
 		r.keyForm = textKey
+	case t.KeyFormat == connector.JSON && t.Format != connector.Debezium:
+		r.keyForm, t.KeyType = objectKey, keyType(r.Key)
 	default:
 		r.keyForm = foreignKey
 	}
+}
+
+// keyType sorts the parts by name, so that their order in PRIMARY KEY may change.
+func keyType(parts []Column) string {
+	var members []types.Member
+	for _, part := range parts {
+		members = append(members, types.Member{Name: part.Name, Type: part.read.Type})
+	}
+	slices.SortFunc(members, func(a, b types.Member) int { return strings.Compare(a.Name, b.Name) })
+	return types.Nest(types.Struct, members...).String()
 }
 
 func (c *checker) watermark(r *Relation, def *syntax.CreateTable) {

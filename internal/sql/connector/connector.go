@@ -59,7 +59,7 @@ var tuning = []string{
 }
 
 // derivedKeys are the keys of sources and sinks that the columns and the other options decide.
-var derivedKeys = []string{"from", "key", "table", "fields", "format", "key_format", "envelope"}
+var derivedKeys = []string{"from", "key", "table", "fields", "format", "key_format", "key_type", "envelope"}
 
 // Parse reads the options of a table.
 func Parse(def *syntax.CreateTable, report *syntax.Report) Table {

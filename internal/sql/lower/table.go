@@ -32,7 +32,9 @@ func (l *lowering) source(r *check.Relation) stream {
 		return local && !slices.Contains(localKeys, key) || !l.timed[r] && slices.Contains(timeKeys, key)
 	}))
 	l.refuseNestedCSV(t)
-	decoding(s, t)
+	if decoding(s, t); t.KeyType != "" {
+		s.set("key_type", t.KeyType)
+	}
 	if l.timed[r] {
 		l.eventTime(s.sub("time"), t)
 	}

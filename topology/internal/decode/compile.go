@@ -17,6 +17,7 @@ import (
 	"github.com/weirstream/weir/topology/internal/csvtext"
 	"github.com/weirstream/weir/topology/internal/scalar"
 	"github.com/weirstream/weir/topology/internal/schemas"
+	"github.com/weirstream/weir/topology/internal/sqleval"
 	"github.com/weirstream/weir/topology/row"
 	"github.com/weirstream/weir/topology/verb"
 )
@@ -33,6 +34,7 @@ func Properties() []verb.Property {
 			Doc: "Format of the keys, which are decoded to text. The default is raw, or the format of the values with envelope: debezium.",
 		},
 		{Name: "key_schema", Form: verb.Section, Keys: schemas.SourceKeyKeys(), Doc: "Schema of the keys."},
+		{Name: "key_type", Doc: "SQL type of JSON keys, such as `ROW<id INT>`. Keys with equal values in these members become one key."},
 		{
 			Name: "envelope", Enum: envelope.Kinds(),
 			Doc: "debezium reads change events as a table of their rows. connect unwraps the {schema, payload} of Kafka Connect's JSON converter.",
@@ -56,6 +58,9 @@ type Source struct {
 	// KeepsRows makes every change event without a key a record error. NeedsDeletes does so only for
 	// an event that deletes a row.
 	KeepsRows, NeedsDeletes bool
+
+	// typedKey is nil without key_type.
+	typedKey *sqleval.KeyReader
 
 	value, key part
 	unwrapping envelope.Options
@@ -99,6 +104,7 @@ func Compile(r *schemas.Resolver, spec Spec) *Source {
 	if s.Envelope == envelope.Debezium {
 		s.key.format = cmp.Or(s.key.format, spec.Format)
 	}
+	s.compileKeyType(r, get("key_type"))
 	s.ValueType = s.value.load(r, &schemas.Part{Topic: spec.Topic, Format: spec.Format, Section: get("schema")})
 	s.KeyType = s.key.load(r, &schemas.Part{Topic: spec.Topic, Format: s.key.format, Key: true, Section: get("key_schema")})
 	s.compileEnvelope(r, spec, get)
@@ -195,12 +201,15 @@ func (s *Source) DecodesValues() bool {
 
 // DecodesKeys reports whether the keys change. It is false for a nil Source.
 func (s *Source) DecodesKeys() bool {
-	return s != nil && s.key.format != "" && s.key.format != "raw" && s.key.format != "string"
+	return s != nil && (s.typedKey != nil || s.key.format != "" && s.key.format != "raw" && s.key.format != "string")
 }
 
 // KeyMeans describes the decoded keys. Checkpoints store it, so that state is refused when a key
 // schema has gained or lost a field.
 func (s *Source) KeyMeans() string {
+	if s.typedKey != nil {
+		return "key as " + s.typedKey.Type.String()
+	}
 	if !s.compositeKey() {
 		return "decoded key"
 	}
@@ -234,7 +243,9 @@ func (s *Source) Format() string { return strings.TrimSpace(s.Envelope + " " + s
 // Does describes the step. Instances compare the text, so it leaves out the versions of schemas.
 func (s *Source) Does() string {
 	var parts []string
-	if s.DecodesKeys() {
+	if s.typedKey != nil {
+		parts = append(parts, s.typedKey.Type.String()+" keys")
+	} else if s.DecodesKeys() {
 		parts = append(parts, s.key.format+" keys")
 	}
 	if s.csv != nil {

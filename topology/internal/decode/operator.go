@@ -219,6 +219,8 @@ func appendKeyText(dst []byte, v row.Value) ([]byte, error) {
 
 func (o *Operator) keyValue(r *record.Record) (row.Value, error) {
 	switch {
+	case o.source.typedKey != nil:
+		return o.source.typedKey.Read(r.Key)
 	case intkey.IsFormat(o.source.key.format):
 		n, err := intkey.Decode(o.source.key.format, r.Key)
 		return row.OfInt(n), err

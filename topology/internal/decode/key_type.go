@@ -1,0 +1,22 @@
+package decode
+
+import (
+	"github.com/weirstream/weir/topology/internal/schemas"
+	"github.com/weirstream/weir/topology/internal/sqleval"
+	"github.com/weirstream/weir/topology/verb"
+)
+
+// compileKeyType sets s.typedKey if the source has key_type.
+func (s *Source) compileKeyType(r *schemas.Resolver, a verb.Arg) {
+	if !a.Given() {
+		return
+	}
+	if s.key.format != "" {
+		r.Errorf(a, "reads plain JSON keys; remove it, or remove key_format and envelope: debezium")
+		return
+	}
+	var err error
+	if s.typedKey, err = sqleval.NewKeyReader(a.Text); err != nil {
+		r.Errorf(a, "%v", err)
+	}
+}

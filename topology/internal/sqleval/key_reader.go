@@ -1,0 +1,48 @@
+package sqleval
+
+import (
+	"errors"
+	"fmt"
+
+	"github.com/weirstream/weir/internal/sql/check"
+	"github.com/weirstream/weir/internal/sql/syntax"
+	"github.com/weirstream/weir/internal/sql/types"
+	"github.com/weirstream/weir/topology/row"
+)
+
+// KeyReader converts the JSON keys of a table to a ROW, so that equal values make one key.
+// It is safe for concurrent use.
+type KeyReader struct {
+	Type    types.Type
+	members []types.Member
+	parts   []func(key row.Value) (row.Value, error)
+}
+
+// NewKeyReader takes a type such as ROW<id INT>.
+func NewKeyReader(rowType string) (*KeyReader, error) {
+	e, err := syntax.ParseExpr(syntax.Source("k::" + rowType))
+	if err != nil || e.Kind != syntax.Cast || e.Args[0].Kind != syntax.Column || e.Type.Kind != types.Struct {
+		return nil, errors.New("expected a SQL type such as ROW<shop STRING, id BIGINT>")
+	}
+	k := &KeyReader{Type: e.Type, members: e.Type.Members()}
+	for _, m := range k.members {
+		k.parts = append(k.parts, keyPart(&check.Expr{Name: m.Name, Text: syntax.QuoteString(m.Name)}))
+	}
+	return k, nil
+}
+
+// Read returns the ROW of a key. A missing member is an error, because it would merge different rows.
+func (k *KeyReader) Read(key []byte) (row.Value, error) {
+	c := composer{isObject: true}
+	for i, m := range k.members {
+		v, err := k.parts[i](row.OfText(key))
+		if err == nil && !v.IsNull() {
+			v, err = convert(v, m.Type)
+		}
+		if err != nil {
+			return null, fmt.Errorf("%s: %w", m.Name, err)
+		}
+		c.add(m.Name, v)
+	}
+	return c.value()
+}
