@@ -9,7 +9,7 @@ import (
 	"os"
 	"path"
 	"path/filepath"
-	"slices"
+	"strings"
 )
 
 // dirStore is a store in a file system with hard links.
@@ -79,26 +79,18 @@ func (d dirStore) Open(_ context.Context, name string) (io.ReadCloser, error) {
 	return f, nil
 }
 
-// List implements store.
+// List implements store. It opens no further directory once it has enough names.
 func (d dirStore) List(_ context.Context, dir string, limit int) (names []string, err error) {
-	f, err := os.Open(d.path(dir))
-	if errors.Is(err, fs.ErrNotExist) {
-		return nil, nil
-	} else if err != nil {
-		return nil, err
-	}
-	defer f.Close()
-	for {
-		more, err := f.Readdirnames(limit)
-		if errors.Is(err, io.EOF) {
-			return names, nil
-		} else if err != nil {
-			return nil, err
+	err = fs.WalkDir(os.DirFS(d.root), dir, func(name string, entry fs.DirEntry, err error) error {
+		if err != nil || entry.IsDir() {
+			return unlessMissing(err)
 		}
-		names = append(names, more...)
-		slices.Sort(names)
-		names = names[:min(len(names), limit)]
-	}
+		if names = append(names, strings.TrimPrefix(name, dir+"/")); len(names) == limit {
+			return fs.SkipAll
+		}
+		return nil
+	})
+	return names, err
 }
 
 // Move implements store.

@@ -8,6 +8,7 @@ import (
 	"fmt"
 	"io"
 	"io/fs"
+	"path"
 	"slices"
 	"strconv"
 	"strings"
@@ -59,8 +60,11 @@ func newLog(s store, topic string, partition int32) commitLog {
 	return commitLog{s, fmt.Sprintf("%s/%s-%d", logsDir, topic, partition)}
 }
 
+// commitName puts at most 1,000 commits into a directory, because a file system must read a whole
+// directory to find its first name.
 func (l commitLog) commitName(number int64) string {
-	return fmt.Sprintf("%s/commits/%012d", l.dir, lastNumber-number)
+	digits := fmt.Sprintf("%012d", lastNumber-number)
+	return path.Join(l.dir, "commits", digits[:6], digits[6:9], digits[9:])
 }
 
 func (l commitLog) stagedName(number int64, token string) string {
@@ -75,7 +79,7 @@ func (l commitLog) latest(ctx context.Context) (last *commit, err error) {
 	}
 	var listed int64
 	for _, name := range names {
-		if distance, err := strconv.ParseInt(name, 10, 64); err == nil {
+		if distance, err := strconv.ParseInt(strings.ReplaceAll(name, "/", ""), 10, 64); err == nil {
 			listed = max(listed, lastNumber-distance)
 		}
 	}

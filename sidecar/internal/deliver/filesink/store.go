@@ -20,7 +20,7 @@ type store interface {
 	Create(ctx context.Context, name string, content io.ReaderAt, size int64) error
 	// Open reads a durable file, or returns fs.ErrNotExist.
 	Open(ctx context.Context, name string) (io.ReadCloser, error)
-	// List returns the first names in dir, at most limit, sorted and without dir.
+	// List returns the first files at any depth below dir, at most limit, sorted and without dir.
 	List(ctx context.Context, dir string, limit int) ([]string, error)
 	// Move makes a file appear whole under the name to, before it loses the name from. It succeeds if
 	// from does not exist.

@@ -23,7 +23,7 @@ func checkStore(t *testing.T, s store) {
 	ctx := t.Context()
 	defer s.Close()
 	var winners, winner atomic.Int32
-	for _, name := range []string{"d/b", "d/c", "d/a"} {
+	for _, name := range []string{"d/b/x", "d/c", "d/a"} {
 		var rivals sync.WaitGroup
 		for i := range int32(6) {
 			rivals.Go(func() {
@@ -37,7 +37,7 @@ func checkStore(t *testing.T, s store) {
 		}
 		rivals.Wait()
 	}
-	if names, err := s.List(ctx, "d", 2); !slices.Equal(names, []string{"a", "b"}) || winners.Load() != 3 {
+	if names, err := s.List(ctx, "d", 2); !slices.Equal(names, []string{"a", "b/x"}) || winners.Load() != 3 {
 		t.Errorf("%d writers have created 3 files, and the first two are %q, %v", winners.Load(), names, err)
 	}
 	must(t, errors.Join(s.Move(ctx, "d/a", published), s.Move(ctx, "d/a", published)))

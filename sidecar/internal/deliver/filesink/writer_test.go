@@ -182,12 +182,12 @@ func TestAStoredCommitIsPublished(t *testing.T) {
 	}
 	put("staged/000000000007-abc", "{}\n")
 	for old, damaged := range map[string]string{`"version":1`: `"version":2`, "k=a": "..", "abc": "/../x", ":7": ":8", "]}": ""} {
-		put("commits/999999999992", strings.Replace(stored, old, damaged, 1))
+		put("commits/999999/999/992", strings.Replace(stored, old, damaged, 1))
 		if _, err := r.Resume(t.Context(), at(0), nil); err == nil {
 			t.Errorf("%q in place of %q is accepted", damaged, old)
 		}
 	}
-	put("commits/999999999992", stored)
+	put("commits/999999/999/992", stored)
 	r.resumeAt(42)
 	r.want(map[string]string{"k=a": "{}\n"})
 }
@@ -206,4 +206,15 @@ func FuzzAValueStaysOneName(f *testing.F) {
 			t.Errorf("%q becomes %q", value, dir)
 		}
 	})
+}
+
+func TestALongLogIsSpreadOverDirectories(t *testing.T) {
+	r := newRig(t)
+	if path.Dir(r.log.commitName(1)) == path.Dir(r.log.commitName(1001)) {
+		t.Error("a directory has more than 1,000 commits")
+	}
+	for _, n := range []int64{999, 1000, 999_999, 1_000_000} {
+		must(t, r.log.create(t.Context(), &commit{Version: commitVersion, Number: n, Offset: n}))
+		r.resumeAt(n)
+	}
 }
