@@ -26,7 +26,7 @@ func DeliverOnce(ctx context.Context, s Settings, partitions int32) (warnings []
 		}
 	}
 	// Without partition counts, no sink writes to its database.
-	group := deliver.NewGroup(&s, cursors, nil, 1, []int{0})
+	group := deliver.NewGroup(&s, nil, cursors, nil, 1, []int{0})
 	ctx, stop := context.WithCancel(ctx)
 	ended := make(chan error, 1)
 	go func() { ended <- group.Run(ctx, func(context.Context, record.CheckpointID) error { return nil }) }()

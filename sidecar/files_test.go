@@ -13,6 +13,7 @@ import (
 	"github.com/weirstream/weir/config"
 	"github.com/weirstream/weir/internal/tool/embedded"
 	"github.com/weirstream/weir/sidecar/internal/deliver"
+	"github.com/weirstream/weir/sidecar/internal/storeio"
 	"github.com/weirstream/weir/statestore"
 	"github.com/weirstream/weir/tests/kafkatest"
 	"github.com/weirstream/weir/topology"
@@ -98,8 +99,12 @@ func TestFilesAreFlushedOnDemand(t *testing.T) {
 	b.start()
 	b.awaitTaken(50)
 	b.crash()
+	catalog, err := storeio.Open(t.Context(), &b.settings)
+	if err != nil {
+		t.Fatal(err)
+	}
 	run := func() (g *deliver.Group, stop func()) {
-		g = deliver.NewGroup(&b.settings, nil, topology.Partitions{b.copies: 2}, 1, []int{0})
+		g = deliver.NewGroup(&b.settings, catalog, nil, topology.Partitions{b.copies: 2}, 1, []int{0})
 		ended := make(chan error)
 		go func() { ended <- g.Run(t.Context(), nil) }()
 		return g, func() { g.Stop(1); <-ended }
@@ -137,5 +142,27 @@ func TestFilesWaitForTheRegistryAndRefuseUndecodableRecords(t *testing.T) {
 	b.registry.SetAvailable(true)
 	b.e.Until("the files", b.compare)
 	b.awaitStatus("one reject", func(s admin.Status) bool { return s.Deliveries[0].Rejected == 1 })
+	b.stop()
+}
+
+func TestALostDirectoryBlocksFilesUntilTheLossIsAccepted(t *testing.T) {
+	t.Parallel()
+	b := newFilesBench(t)
+	b.writeLines("json", "roll: {every: 1s}")
+	b.produce(10)
+	b.start()
+	b.e.Until("the files", b.compare)
+	b.stop()
+	if err := os.RemoveAll(b.dir); err != nil {
+		t.Fatal(err)
+	}
+	b.start()
+	b.awaitStatus("the refusal", func(s admin.Status) bool {
+		return strings.Contains(fmt.Sprint(s.Deliveries), "--accept-loss="+b.copies)
+	})
+	b.stop()
+	b.settings.AcceptLoss = []string{b.copies}
+	b.start()
+	b.e.Until("the files", b.compare)
 	b.stop()
 }

@@ -8,6 +8,7 @@ import (
 
 	"golang.org/x/sync/errgroup"
 
+	"github.com/weirstream/weir/checkpoint"
 	"github.com/weirstream/weir/internal/base/sleep"
 	"github.com/weirstream/weir/internal/broker/kafka"
 	"github.com/weirstream/weir/record"
@@ -47,14 +48,19 @@ type Group struct {
 }
 
 // NewGroup returns the readers of the local subtasks. cursors, partitions and subtasks are those of
-// the whole job. NewGroup does no I/O.
-func NewGroup(s *settings.Settings, cursors []record.Position, partitions topology.Partitions, subtasks int, local []int) *Group {
+// the whole job. NewGroup does no I/O. catalog may be nil if partitions is.
+func NewGroup(
+	s *settings.Settings, catalog *checkpoint.Catalog, cursors []record.Position, partitions topology.Partitions, subtasks int, local []int,
+) *Group {
 	g := &Group{
 		bySubtask: map[int][]*partition{}, stopWait: min(maxStopWait, s.Timeouts.Shutdown/5),
 		acknowledged: make(chan struct{}, 1), stop: make(chan struct{}), stopped: make(chan struct{}),
 	}
 	for _, sink := range s.Graph.ReadingBack() {
-		r, all := newReader(s, sink, g.targetOf(s, sink)), cursors
+		if sink.Deliver == nil && partitions == nil {
+			continue
+		}
+		r, all := newReader(s, sink, g.targetOf(s, catalog, sink)), cursors
 		if r.acknowledged == nil {
 			r.width = partitions[sink.Topic]
 			all = unknownCursors(sink, r.width)
@@ -76,13 +82,16 @@ func NewGroup(s *settings.Settings, cursors []record.Position, partitions topolo
 }
 
 // targetOf returns the destination of a sink. It is the only place that knows all kinds.
-func (g *Group) targetOf(s *settings.Settings, sink *topology.SinkNode) target {
+func (g *Group) targetOf(s *settings.Settings, catalog *checkpoint.Catalog, sink *topology.SinkNode) target {
 	switch logger := s.Logger.With("sink", sink.Name); {
 	case sink.Postgres != nil:
 		return target{to: pgsink.New(sink.Postgres, logger), kind: "postgres", batch: sink.Postgres.Batch}
 	case sink.Files != nil:
 		scratch := func() (filesink.Scratch, error) { return statedir.NewScratch(s) }
-		to := filesink.New(filesink.Options{Target: sink.Files, S3: s.S3, NewScratch: scratch, Logger: logger})
+		to := filesink.New(filesink.Options{
+			Target: sink.Files, S3: s.S3, NewScratch: scratch, Logger: logger,
+			Notes: catalog.Notes("files"), AcceptLoss: settings.AcceptsLoss(s, sink.Topic),
+		})
 		return target{to: to, kind: "files", batch: filesBatch}
 	case sink.Destination != nil:
 		return target{to: &customDestination{target: sink.Destination, logger: logger}, kind: "destination", batch: customBatch}

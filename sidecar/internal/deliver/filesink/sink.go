@@ -33,6 +33,9 @@ type Options struct {
 	S3         s3store.S3Options
 	NewScratch func() (Scratch, error)
 	Logger     *slog.Logger
+	Notes      Notes
+	// AcceptLoss lets the first Resume take another store than the one in Notes.
+	AcceptLoss bool
 }
 
 // Sink is a destination.Destination whose writers are destination.Resumers and destination.Flushers.
@@ -40,8 +43,9 @@ type Sink struct {
 	Options
 	// schema is nil unless the format is Parquet.
 	schema *parquetfile.Schema
-	// store and scratch are set by the first Resume.
+	// store, its id and scratch are set by the first Resume.
 	store   store
+	id      string
 	scratch Scratch
 	writers []*writer
 	// staging has an element for each file that is being staged.

@@ -39,6 +39,9 @@ func (w *writer) Resume(ctx context.Context, first record.Position, _ []int64) (
 	if err := w.sink.open(ctx); err != nil {
 		return first, err
 	}
+	if err := w.sink.identify(ctx, first.Topic); err != nil {
+		return first, err
+	}
 	w.log, w.number, w.stored = newLog(w.sink.store, first.Topic, first.Partition), 0, first
 	last, err := w.log.latest(ctx)
 	if last != nil {
@@ -166,6 +169,9 @@ func (w *writer) roll(ctx context.Context) error {
 		}
 	}
 	if c := w.pending; !w.created {
+		if err := w.checkStore(ctx, w.number); err != nil {
+			return err
+		}
 		for w.spool != nil && len(c.Files) < len(w.spool.dirs) {
 			staged, err := w.stage(ctx, w.spool.dirs[len(c.Files)])
 			if err != nil {
@@ -178,5 +184,8 @@ func (w *writer) roll(ctx context.Context) error {
 		}
 		w.created = true
 	}
-	return w.log.publish(ctx, w.pending)
+	if err := w.log.publish(ctx, w.pending); err != nil {
+		return err
+	}
+	return w.checkStore(ctx, w.pending.Number) // publish takes a missing file for a published one
 }

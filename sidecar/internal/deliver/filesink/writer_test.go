@@ -44,6 +44,7 @@ func newSink(dir string) *Sink {
 			Path: "file://" + dir, Format: files.JSONL, RollEvery: time.Minute, RollSize: 1 << 30,
 			PartitionBy: []string{"k"}, NewPartitioner: func() files.Partitioner { return byKey },
 		},
+		Notes:      testNotes{},
 		NewScratch: func() (Scratch, error) { return testScratch(os.TempDir()), nil }, Logger: slog.New(slog.DiscardHandler),
 	})
 }
