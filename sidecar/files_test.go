@@ -13,6 +13,7 @@ import (
 	"github.com/weirstream/weir/config"
 	"github.com/weirstream/weir/internal/tool/embedded"
 	"github.com/weirstream/weir/sidecar/internal/deliver"
+	"github.com/weirstream/weir/sidecar/internal/ops"
 	"github.com/weirstream/weir/sidecar/internal/storeio"
 	"github.com/weirstream/weir/statestore"
 	"github.com/weirstream/weir/tests/kafkatest"
@@ -165,4 +166,26 @@ func TestALostDirectoryBlocksFilesUntilTheLossIsAccepted(t *testing.T) {
 	b.start()
 	b.e.Until("the files", b.compare)
 	b.stop()
+}
+
+func TestAChangedTopicOfADestinationIsReported(t *testing.T) {
+	t.Parallel()
+	b := newFilesBench(t)
+	warning := "topic " + b.copies + " no longer has a destination"
+	run := func(warns bool) *topology.Graph {
+		b.writeLines("json", "roll: {every: 24h}")
+		b.start()
+		b.awaitStatus("the sink", func(s admin.Status) bool { return len(s.Deliveries) > 0 })
+		if got := fmt.Sprint(b.job.Status().Warnings); strings.Contains(got, warning) != warns {
+			t.Errorf("the warnings are %s", got)
+		}
+		b.stop()
+		return b.settings.Graph
+	}
+	before := run(false)
+	b.copies = b.counts
+	if c, err := ops.ComparePipelines(before, run(true), "old.yaml"); err != nil || !strings.Contains(fmt.Sprint(c.Changes), warning) {
+		t.Errorf("the comparison is %+v, %v", c, err)
+	}
+	run(false)
 }

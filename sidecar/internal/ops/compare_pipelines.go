@@ -34,6 +34,11 @@ func ComparePipelines(before, now *topology.Graph, name string) (*Comparison, er
 			"--against checkpoint shows the time"
 		c.Changes = append(c.Changes, late)
 	}
+	for _, topic := range stored.DestinationTopics(before) {
+		if !slices.Contains(stored.DestinationTopics(now), topic) {
+			c.Changes = append(c.Changes, stored.AbandonedTopic(topic))
+		}
+	}
 	c.refuse(inputs.CheckAssumedNames(s, from.positions))
 	c.Assumptions = assumptions(before, now, name)
 	return c, nil

@@ -164,6 +164,9 @@ func (r *Resolver) Resolve(ctx context.Context, l Layout, txns *txsink.Transacti
 	if err == nil {
 		err = a.placeBound(ctx)
 	}
+	if err == nil {
+		err = a.noteDestinations(ctx)
+	}
 	l.Plan = a.plan
 	a.point.Layout = l
 	return a.point, err
