@@ -15,7 +15,7 @@ func filesSink(sink, keys string) string {
 }
 
 func TestFilesHaveTypedColumnsAndAreNotStored(t *testing.T) {
-	const keys = `format: parquet, partition_by: {day: 'formatTime(timestamp, "%F")', id: id, none: d}, roll: {every: 1m, size: 2MiB}, ` +
+	const keys = `format: parquet, partition_by: {day: 'formatTime(timestamp, "%F")', of: id, none: d}, roll: {every: 1m, size: 2MiB}, ` +
 		`fields: {id: timestamp, rest: any}`
 	declare := strings.NewReplacer("amount: decimal", `amount: decimal, tax: "decimal(9,2)", at: timestamp(6), d: date`).Replace
 	text := declare(withSinks(filesSink("large", keys)))
@@ -49,6 +49,10 @@ func TestMistakesInFiles(t *testing.T) {
 		{filesSink("in", "roll: {every: 2d}"), "at most 24h"},
 		{filesSink("in", "partition_by: {_a: id}"), "not a name for directories"},
 		{filesSink("in", "partition_by: {a: 'id +'}"), "partition_by.a"},
+		{filesSink("in", "partition_by: {id: id % 2}"), "would hide the field"},
+		{filesSink("in", "partition_by: {ID: id}"), "would hide the field"},
+		{filesSink("open", "fields: {key: string, a: int}, partition_by: {key: key}"), "would hide the field"},
+		{filesSink("open", "fields: {a: int}, partition_by: {a: a}"), "leaves no column"},
 		{filesSink("sums", "partition_by: {a: id}"), "unknown name id"},
 		{filesSink("in", "fields: {a: timestmp}"), "not a type"},
 		{filesSink("in", "format: jsonl, fields: {a: int}"), "no effect"},

@@ -28,7 +28,7 @@ func TestAScriptReachesDestinations(t *testing.T) {
 		t.Errorf("the table is %+v at %s", db, db.URL.Reveal())
 	}
 	if f := sinks[1].Files; f.Path != "s3://lake/a" || f.RollSize != 2<<20 || f.RollEvery != time.Minute || f.PartitionBy[0] != "s" ||
-		f.Fields[1].Type.Precision != 22 || sinks[1].Topic != "shop-lake" || sinks[2].Topic != "shop-lake" {
+		len(f.InPath) != 1 || f.Fields[0].Type.Precision != 22 || sinks[1].Topic != "shop-lake" || sinks[2].Topic != "shop-lake" {
 		t.Errorf("the files are %+v", f)
 	}
 	for _, c := range [][3]string{

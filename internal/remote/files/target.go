@@ -28,6 +28,8 @@ type Target struct {
 	// PartitionBy has the name of each level of directories. NewPartitioner is nil without any.
 	PartitionBy    []string
 	NewPartitioner func() Partitioner
+	// InPath has the levels that hold the field of their name. The files leave those fields out.
+	InPath []string
 	// RollEvery and RollSize limit the age and the bytes of the unwritten records of a Kafka partition.
 	RollEvery time.Duration
 	RollSize  int64

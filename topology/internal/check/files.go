@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"fmt"
 	"regexp"
+	"slices"
 	"strings"
 	"time"
 
@@ -61,7 +62,32 @@ func (c *compilation) filesTarget(path string, given verb.Arg, sink *dag.SinkNod
 	} else if a := given.Get("fields"); a.Given() {
 		compiler.Errorf(a, "has no effect with format: jsonl; remove it")
 	}
+	checkLevels(compiler, given.Get("partition_by"), t, slices.Concat(fields, t.Fields))
 	return t
+}
+
+// checkLevels makes sure that no name is both a column and a level of directories. Some readers
+// refuse such a name, and others hide the column.
+func checkLevels(c *verb.Compiler, given verb.Arg, t *files.Target, known []schema.Field) {
+	inPath := func(f schema.Field) bool { return slices.Contains(t.InPath, f.Name) }
+	for _, a := range given.Items {
+		if isFieldItself(a.Name, strings.TrimSpace(a.Text)) {
+			t.InPath = append(t.InPath, a.Name)
+		}
+		if slices.ContainsFunc(known, func(f schema.Field) bool { return strings.EqualFold(f.Name, a.Name) && !inPath(f) }) {
+			c.Errorf(a, "would hide the field of this name from readers; choose another name")
+		}
+	}
+	before := len(t.Fields)
+	if t.Fields = slices.DeleteFunc(t.Fields, inPath); before > 0 && len(t.Fields) == 0 {
+		c.Errorf(given, "leaves no column for the files; partition by fewer fields")
+	}
+}
+
+// isFieldItself reports whether an expression only reads the field with the given name.
+func isFieldItself(name, text string) bool {
+	return text == name && !expression.Attribute(name) ||
+		slices.Contains([]string{"value." + name, `value["` + name + `"]`, "value['" + name + "']"}, text)
 }
 
 func parseRoll(c *verb.Compiler, roll verb.Arg) (every time.Duration, size int64) {

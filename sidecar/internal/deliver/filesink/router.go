@@ -3,6 +3,7 @@ package filesink
 import (
 	"encoding/json"
 	"errors"
+	"slices"
 
 	"github.com/weirstream/weir/internal/formats/lazyjson"
 	"github.com/weirstream/weir/internal/remote/files"
@@ -20,7 +21,7 @@ type router struct {
 	// partitioner is nil without partition_by.
 	partitioner files.Partitioner
 	values      [][]byte
-	dir         []byte
+	dir, object []byte
 }
 
 func newRouter(s *Sink) router {
@@ -30,13 +31,16 @@ func newRouter(s *Sink) router {
 	return router{sink: s, partitioner: s.Target.NewPartitioner(), values: make([][]byte, len(s.Target.PartitionBy))}
 }
 
-// route returns the directory and the JSON object of r, or the reason to refuse r. The directory is
+// route returns the directory and the JSON object of r, or the reason to refuse r. Both are
 // valid until the next call.
 func (o *router) route(r *record.Record) (dir, object []byte, err error) {
 	if object, err = lazyjson.Value(r.Value); err != nil || object[0] != '{' {
 		return nil, nil, errNotObject
 	}
-	if o.sink.schema != nil {
+	if len(o.sink.Target.InPath) > 0 {
+		object, err = o.withoutLevels(object)
+	}
+	if err == nil && o.sink.schema != nil {
 		err = o.sink.schema.Check(object)
 	}
 	if err == nil && o.partitioner != nil {
@@ -47,6 +51,24 @@ func (o *router) route(r *record.Record) (dir, object []byte, err error) {
 		o.dir, err = appendLevel(o.dir, o.sink.Target.PartitionBy[i], o.values[i])
 	}
 	return o.dir, object, err
+}
+
+// withoutLevels returns object without the fields that the directory holds.
+func (o *router) withoutLevels(object []byte) ([]byte, error) {
+	out := append(o.object[:0], '{')
+	err := lazyjson.Members(object, func(name, value []byte) error {
+		if slices.Contains(o.sink.Target.InPath, string(name)) {
+			return nil
+		}
+		if len(out) > 1 {
+			out = append(out, ',')
+		}
+		out = append(append(lazyjson.AppendQuoted(out, name), ':'), value...)
+		return nil
+	})
+	out = append(out, '}')
+	o.object = out
+	return out, err
 }
 
 // rejection returns the line for a refused record of the partition of at.

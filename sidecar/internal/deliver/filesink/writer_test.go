@@ -219,3 +219,11 @@ func TestALongLogIsSpreadOverDirectories(t *testing.T) {
 		r.resumeAt(n)
 	}
 }
+
+func TestAFieldInThePathIsNotInTheFile(t *testing.T) {
+	r := newRig(t)
+	r.sink.Target.InPath = []string{"k"}
+	must(t, errors.Join(r.put("a", `{"k":"a","\"":{"k":1.50},"z":null}`), r.put("a", `{"k":"a"}`)))
+	r.pass(time.Minute)
+	r.want(map[string]string{"k=a": `{"\"":{"k":1.50},"z":null}` + "\n{}\n"})
+}
