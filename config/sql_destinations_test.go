@@ -5,6 +5,8 @@ import (
 	"strings"
 	"testing"
 	"time"
+
+	"github.com/weirstream/weir/internal/formats/schema"
 )
 
 const destinationsScript = `SET 'pipeline.name' = 'shop';
@@ -47,5 +49,21 @@ func TestAScriptReachesDestinations(t *testing.T) {
 		if got := fmt.Sprint(err); !strings.Contains(got, c[2]) || strings.Contains(got, "HUSH") {
 			t.Errorf("%q: got %s", c, got)
 		}
+	}
+}
+
+func TestAScriptGivesPostgresItsTimeTypes(t *testing.T) {
+	c, err := Parse("job.sql", []byte(`CREATE TABLE t (ts TIMESTAMP(3)) WITH ('connector' = 'kafka', 'topic' = 't', 'format' = 'json');
+SET 'pipeline.name' = 'shop';
+CREATE TABLE db (d DATE PRIMARY KEY NOT ENFORCED, a TIMESTAMP(3), b TIMESTAMP_LTZ(3)) WITH ('connector' = 'jdbc',
+  'url' = 'jdbc:postgresql://127.0.0.1:1/shop', 'table-name' = 'days', 'weir.postgres.create' = 'true');
+INSERT INTO db SELECT CAST(ts AS DATE), MIN(ts), MAX(ts) FROM t GROUP BY CAST(ts AS DATE);`), nil)
+	if err != nil {
+		t.Fatal(err)
+	}
+	db := c.Graph.Sinks[0].Postgres
+	got := [3]schema.Kind{db.Key[0].Type.Kind, db.Fields[1].Type.Kind, db.Fields[2].Type.Kind}
+	if got != [3]schema.Kind{schema.Date, schema.LocalTimestamp, schema.Timestamp} {
+		t.Errorf("the kinds are %v", got)
 	}
 }

@@ -67,10 +67,10 @@ sinks:
 }
 
 func (b *filesBench) fromScript(db postgrestest.Database) {
-	db.Query(`CREATE ROLE script LOGIN SUPERUSER PASSWORD 'a +&@%/b'; CREATE TABLE one (id int PRIMARY KEY, total numeric);
-		CREATE TABLE two (who text, ts timestamp, n bigint, PRIMARY KEY (who, ts)); CREATE TABLE log (d date, ts timestamptz)`)
+	db.Query(`CREATE ROLE script LOGIN SUPERUSER PASSWORD 'a +&@%/b'; CREATE TABLE one (id int PRIMARY KEY, total numeric)`)
 	jdbc := func(table string) string {
 		return fmt.Sprintf(`WITH ('connector' = 'jdbc', 'url' = 'jdbc:postgresql://127.0.0.1:%s/%s', 'username' = 'script',
+			'weir.postgres.create' = 'true',
 			'password' = 'a +&@%%/b', 'table-name' = '%s', 'topic' = '%s');`, db.Port, db.Name, table, b.e.CreateTopic(table, 2))
 	}
 	const columns = "(id INT, who STRING, amount DECIMAL(12, 2), ts TIMESTAMP(3), d DATE)"
@@ -81,6 +81,8 @@ CREATE TABLE lake `+columns+` PARTITIONED BY (who) WITH ('connector' = 'filesyst
 CREATE TABLE t1 (id INT PRIMARY KEY NOT ENFORCED, total DECIMAL(38, 2)) `+jdbc("one")+`
 CREATE TABLE t2 (who STRING, ts TIMESTAMP(3), n BIGINT, PRIMARY KEY (who, ts) NOT ENFORCED) `+jdbc("two")+`
 CREATE TABLE t3 (d DATE, ts TIMESTAMP_LTZ(3)) `+jdbc("log")+`
+CREATE TABLE t4 (ts TIMESTAMP_LTZ(3) PRIMARY KEY NOT ENFORCED, n BIGINT) `+jdbc("times")+`
+INSERT INTO t4 SELECT ts, COUNT(*) FROM src GROUP BY ts;
 INSERT INTO lake SELECT * FROM src;
 INSERT INTO t1 SELECT id, SUM(amount) FROM src GROUP BY id;
 INSERT INTO t2 SELECT who, ts, COUNT(*) FROM src GROUP BY who, ts HAVING COUNT(*) < 2;
@@ -91,6 +93,7 @@ INSERT INTO t3 SELECT d, ts FROM src;`)
 	db.Await("TABLE two", "a/b|2026-01-31 08:00:00.12|1")
 	db.Await("SELECT d, ts AT TIME ZONE 'UTC' FROM log", "2026-01-31|2026-01-31 08:00:00.12")
 	b.e.Produce(b.in, kafkatest.Record{Value: []byte(typedOrder)})
+	db.Await("SELECT ts AT TIME ZONE 'UTC', n FROM times", "2026-01-31 08:00:00.12|2")
 	db.Await("TABLE one", "7|39.80")
 	db.Await("SELECT count(*) FROM two", "0")
 	b.stop()

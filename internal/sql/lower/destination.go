@@ -11,7 +11,7 @@ import (
 	"github.com/weirstream/weir/internal/sql/types"
 )
 
-// columnTypes has the types of files.fields. A column of another kind has the type of its expression.
+// columnTypes has the types of files.fields and postgres.fields, apart from decimals.
 var columnTypes = map[types.Kind]string{
 	types.Boolean: "bool", types.TinyInt: "int", types.SmallInt: "int", types.Int: "int", types.BigInt: "int",
 	types.Double: "float", types.String: "string", types.Date: "date", types.Timestamp: "local_timestamp",
@@ -46,19 +46,29 @@ func (l *lowering) sinkOptions(sink section, out *check.Output) {
 		}
 		sink.sub("postgres").put("key", key)
 	}
+	if first && t.Destination.Connector == connector.JDBC {
+		declareColumns(sink.sub("postgres"), t)
+	}
 }
 
 func fileColumns(files section, t *check.Table) {
 	for _, name := range t.Destination.Columns {
 		files.sub("partition_by").at(name.Pos).set(name.Text, fmt.Sprintf("value[%q]", name.Text))
 	}
+	if t.Destination.Parquet {
+		declareColumns(files, t)
+	}
+}
+
+// declareColumns passes on the types of a table, because the topic has its times as strings.
+func declareColumns(destination section, t *check.Table) {
 	for _, c := range t.Fields {
 		declared := columnTypes[c.Type.Kind]
 		if c.Type.Kind == types.Decimal {
 			declared = fmt.Sprintf("decimal(%d,%d)", c.Type.Precision, c.Type.Scale)
 		}
-		if t.Destination.Parquet && declared != "" {
-			files.sub("fields").at(c.Name.Pos).setDefault(c.Name.Text, declared)
+		if declared != "" {
+			destination.sub("fields").at(c.Name.Pos).setDefault(c.Name.Text, declared)
 		}
 	}
 }

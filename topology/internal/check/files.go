@@ -115,20 +115,27 @@ func (c *compilation) parquetColumns(compiler *verb.Compiler, given verb.Arg, t 
 	}
 	t.Fields = parquetType(value, static.Value).Fields
 	t.Declared = len(t.Fields) == 0 || declaresFields(c.graph, c.graph.Merged(sink.From), t.Fields)
-	for _, a := range given.Items {
-		column, err := parseColumnType(a.Text)
-		if err != nil {
-			compiler.Errorf(a, "%v", err)
-		} else if i := indexOfField(t.Fields, a.Name); i >= 0 {
-			t.Fields[i].Type = column
-		} else {
-			t.Fields = append(t.Fields, schema.Field{Name: a.Name, Type: column})
-		}
-	}
+	t.Fields = withColumns(compiler, t.Fields, given)
 	if len(value.Fields)+len(given.Items) == 0 && (c.schemas.Active() || !c.graph.UsesSchemas() && !sink.Encoding.HasSchema()) {
 		compiler.Errorf(given, "is missing, and no field of the values is known; list the columns here, "+
 			"declare the source's fields, choose fields with a map, or use format: jsonl")
 	}
+}
+
+// withColumns returns known with the changes and additions in the key fields of a destination.
+func withColumns(c *verb.Compiler, known []schema.Field, given verb.Arg) []schema.Field {
+	fields := slices.Clone(known)
+	for _, a := range given.Items {
+		column, err := parseColumnType(a.Text)
+		if err != nil {
+			c.Errorf(a, "%v", err)
+		} else if i := indexOfField(fields, a.Name); i >= 0 {
+			fields[i].Type = column
+		} else {
+			fields = append(fields, schema.Field{Name: a.Name, Type: column})
+		}
+	}
+	return fields
 }
 
 func parseColumnType(text string) (*schema.Type, error) {

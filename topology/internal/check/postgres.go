@@ -32,6 +32,8 @@ func (c *compilation) postgresTarget(path string, given verb.Arg, sink *dag.Sink
 	if !valid {
 		return t
 	}
+	t.Fields, t.Open = c.readBackFields(sink)
+	t.Fields = withColumns(compiler, t.Fields, given.Get("fields"))
 	c.typePostgresColumns(t, sink, keyPartTypes(compiler, given.Get("key"), c.graph, sink))
 	t.Declared = declaresFields(c.graph, c.graph.Merged(sink.From), t.Fields)
 	for _, f := range t.Fields {
@@ -104,13 +106,12 @@ func checkPostgresRecords(c *verb.Compiler, given verb.Arg, sink *dag.SinkNode) 
 	}
 }
 
-// typePostgresColumns sets the fields of t to those of all inputs, and gives the key its types.
+// typePostgresColumns gives the key columns their types. t has its fields.
 func (c *compilation) typePostgresColumns(t *postgres.Target, sink *dag.SinkNode, parts []*schema.Type) {
 	var keys []*schema.Type
 	for i := range sink.From {
 		keys = append(keys, sinkKeyType(c.graph, &sink.Inputs[i], sink.From[i:i+1]))
 	}
-	t.Fields, t.Open = c.readBackFields(sink)
 	for i := range t.Key {
 		t.Key[i].Type = keyColumnType(t, t.Key[i].Name, orAny(commonType(keys)), parts[i])
 	}

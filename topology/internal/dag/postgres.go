@@ -17,6 +17,7 @@ func PostgresProperty() verb.Property {
 				Doc: "The columns that take the record's key. With them the sink upserts and deletes; without them it appends."},
 			{Name: "create", Enum: []string{"true", "false"},
 				Doc: "Whether Weir creates the table and adds a column for each known field; false by default."},
+			{Name: "fields", Form: verb.Map, Doc: "Type of each known field to change or to add, such as `timestamp`. `create` uses it for a new column."},
 			{Name: "rejects", Doc: "The table for refused records. Without it, a refused record blocks its partition."},
 			{Name: "batch", Doc: "Most records in one transaction, from 1 to 100000; 10000 by default."},
 			{Name: "timeout", Doc: "The limit for one transaction, from 1s to 1h; 30s by default."},
