@@ -3,6 +3,7 @@ package filesink
 import (
 	"bytes"
 	"fmt"
+	"unicode/utf8"
 )
 
 const (
@@ -16,6 +17,9 @@ const (
 // appendLevel appends NAME=VALUE/ to a directory. It percent-encodes every byte of the value that
 // could mean something in a path, a URL or a glob.
 func appendLevel(dir []byte, name string, value []byte) ([]byte, error) {
+	if !utf8.Valid(value) { // pyarrow would refuse all directories
+		return nil, fmt.Errorf("partition_by.%s: the value is not UTF-8; encode it as text in the expression", name)
+	}
 	out := append(append(dir, name...), '=')
 	if len(value) == 0 {
 		out = append(out, nullValue...)

@@ -37,6 +37,7 @@ func (o *router) route(r *record.Record) (dir, object []byte, err error) {
 	if object, err = lazyjson.Value(r.Value); err != nil || object[0] != '{' {
 		return nil, nil, errNotObject
 	}
+	object = replaceLoneSurrogates(object)
 	if len(o.sink.Target.InPath) > 0 {
 		object, err = o.withoutLevels(object)
 	}

@@ -13,6 +13,7 @@ import (
 	"strings"
 	"testing"
 	"time"
+	"unicode/utf8"
 
 	"github.com/weirstream/weir/internal/remote/files"
 	"github.com/weirstream/weir/record"
@@ -199,7 +200,7 @@ func FuzzAValueStaysOneName(f *testing.F) {
 	}
 	f.Fuzz(func(t *testing.T, value string) {
 		dir, err := appendLevel(nil, "k", []byte(value))
-		if value == "" || err != nil && len(value) > 80 {
+		if value == "" || err != nil && (len(value) > 80 || !utf8.ValidString(value)) {
 			return
 		}
 		name := string(dir[len("k=") : len(dir)-1])
@@ -226,4 +227,14 @@ func TestAFieldInThePathIsNotInTheFile(t *testing.T) {
 	must(t, errors.Join(r.put("a", `{"k":"a","\"":{"k":1.50},"z":null}`), r.put("a", `{"k":"a"}`)))
 	r.pass(time.Minute)
 	r.want(map[string]string{"k=a": `{"\"":{"k":1.50},"z":null}` + "\n{}\n"})
+}
+
+func TestBrokenUnicodeReachesNoReader(t *testing.T) {
+	r := newRig(t)
+	must(t, r.put("a", `{"\uD800":"\\ud800 \ud83d\ud83d\ude00\ude00 \ud7ff\n"}`))
+	if r.put("\xff", "{}") == nil {
+		t.Error("a directory's value is not UTF-8")
+	}
+	r.pass(time.Minute)
+	r.want(map[string]string{"k=a": `{"\ufffd":"\\ud800 \ufffd\ud83d\ude00\ufffd \ud7ff\n"}` + "\n"})
 }
