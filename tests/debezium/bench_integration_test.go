@@ -103,7 +103,7 @@ func (u *upserts) runRound(b *testing.B) {
 	for i := range records {
 		records[i].Partition, records[i].Value = int32(i%upsertPartitions), fmt.Appendf(nil, upsertValue, i, u.round)
 	}
-	txn := u.kafka.Transactional(u.topic + ".input").Begin().Write(u.topic, records...)
+	txn := u.kafka.Transactional(u.topic+".input").Begin().Write(u.topic, records...)
 	b.StartTimer()
 	txn.Commit()
 	// Counting all rows is slow, so the wait for most of them looks only at the last.

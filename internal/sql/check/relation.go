@@ -70,8 +70,8 @@ type Facts struct {
 type keyForm uint8
 
 const (
-	// listKey is a ROW of the parts.
-	listKey keyForm = iota
+	// The zero value means a ROW of the parts.
+	_ keyForm = iota
 	// textKey is the text of the only part.
 	textKey
 	// objectKey is a Table.KeyType.

@@ -9,7 +9,10 @@ import (
 )
 
 // The fields that UNNEST_ROWS adds to those of the parent.
-const ElementField, PositionField = "element", "position"
+const (
+	ElementField  = "element"
+	PositionField = "position"
+)
 
 // Unnest repeats each row of a stream for the elements of an ARRAY or a MAP.
 type Unnest struct {

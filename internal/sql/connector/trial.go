@@ -8,7 +8,10 @@ import (
 )
 
 // The connectors that write nothing, with which a query is tried out.
-const Blackhole, Print = "blackhole", "print"
+const (
+	Blackhole = "blackhole"
+	Print     = "print"
+)
 
 // trial returns Blackhole or Print if the table has that connector, and then takes all options.
 func (o *options) trial() string {

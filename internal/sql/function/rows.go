@@ -3,7 +3,10 @@ package function
 import "github.com/weirstream/weir/internal/sql/types"
 
 // MaxRanks limits the rows of a top-N, and MaxHops the windows of one record, as the verbs do.
-const MaxRanks, MaxHops = 1000, 10_000
+const (
+	MaxRanks = 1000
+	MaxHops  = 10_000
+)
 
 // rowFunctions are the generated functions that pack and unpack whole rows.
 func rowFunctions() []Function {

@@ -1,7 +1,12 @@
 package syntax
 
 // The types of a Join.
-const Inner, Left, Right, Full = "inner", "left", "right", "full"
+const (
+	Inner = "inner"
+	Left  = "left"
+	Right = "right"
+	Full  = "full"
+)
 
 // Join is a JOIN, or a comma in FROM.
 type Join struct {

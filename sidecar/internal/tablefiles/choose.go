@@ -90,7 +90,7 @@ func (s *Set) choose(ctx context.Context, f *topology.FileSource, stored []check
 	case ctx.Err() != nil:
 		return nil, nil, context.Cause(ctx)
 	case old != nil && (err != nil || old.same(next) || old.refuse(next, s.opts.Clustered) != nil):
-		return old, nil, nil // Watch reports the cause
+		return old, nil, nil //nolint:nilerr // Watch reports the cause
 	case errors.Is(err, errChanging):
 		return nil, nil, fmt.Errorf("source %s: %w", f.Name, err)
 	case err != nil:

@@ -74,24 +74,24 @@ type input struct {
 // Read implements typed.Input. It resolves a name as expression.Scope does.
 func (in *input) Read(b *typed.Builder, c scalar.Column) *typed.Register {
 	i, r := in.shape.Fields.Index(c.Name()), in.run
-	var read func() (row.Value, error)
+	var read func(out *typed.Register) bool
 	switch {
 	case i >= 0 && (c.Kind == scalar.Field || c.Kind == scalar.NamedKey):
 		return r.columns[i].read(b)
 	case c.Kind == scalar.NamedKey, c.Kind == scalar.Attribute && c.Name() == "key":
-		read = func() (row.Value, error) {
+		read = func(out *typed.Register) bool {
 			if r.record.Key == nil {
-				return row.Value{}, nil
+				return out.Set(row.Value{}, nil)
 			}
-			return row.ParseText(r.record.Key, c.Type)
+			return out.Set(row.ParseText(r.record.Key, c.Type))
 		}
 	case c.Kind == scalar.Attribute && c.Name() == "timestamp":
-		read = func() (row.Value, error) { return row.OfInt(r.record.Timestamp), nil }
+		read = func(out *typed.Register) bool { return out.Set(row.OfInt(r.record.Timestamp), nil) }
 	default:
 		return nil
 	}
 	return b.Emit(fmt.Sprint("step ", in.step, " reads ", c.Name()), func(out *typed.Register) typed.Instruction {
-		return func() bool { return out.Set(read()) }
+		return func() bool { return read(out) }
 	})
 }
 
