@@ -50,7 +50,7 @@ test: ## all tests that need nothing but Go
 # The race detector needs cgo, but only in the test binaries. The tag keeps the zstd of Pebble that the shipped binary has.
 RACE_TEST = CGO_ENABLED=1 $(GO) test -race -trimpath -vet=off -tags pebblegozstd -ldflags=-s -p 3 -parallel 3
 # The packages in which goroutines share data, except those with slow tests.
-RACE_PACKAGES := ./txsink ./raftcoord ./consumer ./exchange ./task/... ./admin ./sidecar/control ./sidecar/coordinator ./sidecar/internal/... \
+RACE_PACKAGES := ./txsink ./raftcoord ./consumer ./exchange ./task/... ./admin ./internal/report/jobstatus ./sidecar/control ./sidecar/coordinator ./sidecar/internal/... \
 	./statestore/lookup ./statestore/multiget ./statestore/internal/... ./topology/internal/verbs/call ./internal/report/observe \
 	./internal/broker/kafka ./internal/remote/peer ./internal/broker/rendezvous ./internal/formats/schema/registry ./internal/remote/service ./internal/remote/tracing
 # Of the packages with slow tests, each part that has goroutines runs once: whole jobs, the background work of a store, and calls.

@@ -6,6 +6,8 @@ import (
 	"errors"
 	"net/http"
 	"time"
+
+	"github.com/weirstream/weir/internal/report/jobstatus"
 )
 
 const (
@@ -69,7 +71,7 @@ func showCluster(_ *http.Request, g Group) (any, error) {
 		return nil, NewChangeError(NotReady, "this instance has not joined a cluster yet: it is still connecting to Kafka; see weir status")
 	}
 	c.SchemaVersion, c.Time = ClusterSchemaVersion, time.Now()
-	c.Servers, c.Participants, c.Prepared = some(c.Servers), some(c.Participants), some(c.Prepared)
+	c.Servers, c.Participants, c.Prepared = jobstatus.OrEmpty(c.Servers), jobstatus.OrEmpty(c.Participants), jobstatus.OrEmpty(c.Prepared)
 	return c, nil
 }
 

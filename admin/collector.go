@@ -6,6 +6,8 @@ import (
 	"strings"
 
 	"github.com/prometheus/client_golang/prometheus"
+
+	"github.com/weirstream/weir/internal/report/jobstatus"
 )
 
 // collector renders the table from the status of a job, one picture for each scrape.
@@ -32,7 +34,7 @@ func (c *collector) Describe(to chan<- *prometheus.Desc) {
 
 // Collect implements prometheus.Collector.
 func (c *collector) Collect(to chan<- prometheus.Metric) {
-	status := picture(c.job.Own())
+	status := jobstatus.Complete(c.job.Own())
 	for i, s := range c.table {
 		if s.histograms != nil {
 			s.histograms(&status, func(h Histogram, labels ...string) { to <- histogramMetric(c.descs[i], h, labels) })
@@ -110,11 +112,4 @@ func bounded(counts map[string]int64, emit emit) {
 	if other > 0 {
 		emit(float64(other), "other")
 	}
-}
-
-func truth(b bool) float64 {
-	if b {
-		return 1
-	}
-	return 0
 }

@@ -2,6 +2,8 @@ package admin
 
 import (
 	"slices"
+
+	"github.com/weirstream/weir/internal/report/jobstatus"
 )
 
 func sourceSeries() []series {
@@ -74,7 +76,7 @@ func bufferSeries[T any](name, what string, labels []string, of group[T], buffer
 		{name: name + "_limit_bytes", labels: labels, help: "Bound of " + name + "_bytes.",
 			read: of.sum(func(t T) int64 { return buffer(t).LimitBytes })},
 		{name: name + "_full", labels: labels, help: "How many of these buffers are full, which causes backpressure.",
-			read: of.sum(func(t T) int64 { return int64(truth(buffer(t).Full)) })},
+			read: of.sum(func(t T) int64 { return int64(jobstatus.OneIf(buffer(t).Full)) })},
 	}
 }
 

@@ -12,6 +12,8 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 	"github.com/prometheus/client_golang/prometheus/testutil/promlint"
 	dto "github.com/prometheus/client_model/go"
+
+	"github.com/weirstream/weir/internal/report/jobstatus"
 )
 
 var update = flag.Bool("update", false, "write docs/metrics.md anew")
@@ -181,7 +183,7 @@ This page is generated from package admin: `+"`go test ./admin -run TestMetricsR
 	fmt.Fprintf(&b, "| `%s` | counter | result | %s |\n", lookupMetric, lookupHelp)
 	fmt.Fprintf(&b, "| `%s` | histogram | phase | %s |\n\n## Values of the labels\n\n", phaseMetric, phaseHelp)
 	fmt.Fprintf(&b, "| label | values |\n|---|---|\n| phase | %s |\n| state | %s |\n| cause | %s |\n| result | `found`, `failed`, %s |\n",
-		names(phases()), names(states()), names(causes()), names(stateReasons()))
+		names(phases()), names(jobstatus.States()), names(jobstatus.Causes()), names(stateReasons()))
 	return b.Bytes()
 }
 

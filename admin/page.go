@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/weirstream/weir/admin/internal/page"
+	"github.com/weirstream/weir/internal/report/jobstatus"
 )
 
 // recordsTimeout is shorter than the time to write the answer.
@@ -77,5 +78,5 @@ func (s *Server) deadLetters(w http.ResponseWriter, r *http.Request) {
 		defer cancel()
 		list, err = s.opts.DeadLetters.Latest(ctx)
 	}
-	s.answer(w, map[string][]DeadLetter{"dead_letters": some(list)}, err)
+	s.answer(w, map[string][]DeadLetter{"dead_letters": jobstatus.OrEmpty(list)}, err)
 }

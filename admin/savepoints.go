@@ -6,6 +6,8 @@ import (
 	"net/http"
 	"sync"
 	"time"
+
+	"github.com/weirstream/weir/internal/report/jobstatus"
 )
 
 const (
@@ -96,7 +98,7 @@ func (s *Server) savepoints() http.HandlerFunc {
 			http.Error(w, "cannot list the savepoints: "+err.Error(), http.StatusServiceUnavailable)
 			return
 		}
-		text, err := json.MarshalIndent(map[string][]Savepoint{"savepoints": some(list)}, "", "  ")
+		text, err := json.MarshalIndent(map[string][]Savepoint{"savepoints": jobstatus.OrEmpty(list)}, "", "  ")
 		if err != nil {
 			http.Error(w, err.Error(), http.StatusInternalServerError)
 			return

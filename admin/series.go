@@ -1,6 +1,10 @@
 package admin
 
-import "slices"
+import (
+	"slices"
+
+	"github.com/weirstream/weir/internal/report/jobstatus"
+)
 
 // series is one metric that is rendered from a Status.
 type series struct {
@@ -30,8 +34,8 @@ func jobSeries() []series {
 			read:   func(s *Status, emit emit) { emit(1, s.Job, s.Instance, s.Version) }},
 		{name: "weir_job_state", help: "1 for the state that the job is in, 0 for the others.", labels: []string{"state"},
 			read: func(s *Status, emit emit) {
-				for _, state := range states() {
-					emit(truth(s.State == state), string(state))
+				for _, state := range jobstatus.States() {
+					emit(jobstatus.OneIf(s.State == state), string(state))
 				}
 			}},
 		{name: "weir_job_attempt", help: "Number of the present run of the job; it goes up with every restart.",
@@ -39,7 +43,7 @@ func jobSeries() []series {
 		{name: "weir_restarts_total", counter: true, help: "Attempts that ended and were followed by another, by cause.",
 			labels: []string{"cause"},
 			read: func(s *Status, emit emit) {
-				for _, c := range causes() {
+				for _, c := range jobstatus.Causes() {
 					emit(float64(s.Restarts[c]), string(c))
 				}
 			}},
@@ -63,7 +67,7 @@ func clusterSeries() []series {
 		{name: "weir_cluster_coordinator", help: "1 at the instance that coordinates a job of several, 0 at the others.",
 			read: func(s *Status, emit emit) {
 				if s.Peers != nil {
-					emit(truth(s.Peers.Coordinates))
+					emit(jobstatus.OneIf(s.Peers.Coordinates))
 				}
 			}},
 		{name: "weir_cluster_connected", help: "Instances that are connected to the coordinator; absent at the others.",

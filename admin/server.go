@@ -15,6 +15,7 @@ import (
 	"golang.org/x/net/netutil"
 
 	"github.com/weirstream/weir/internal/remote/secret"
+	"github.com/weirstream/weir/internal/report/jobstatus"
 )
 
 // DefaultListen is the address of the server where none is given: loopback only.
@@ -147,7 +148,7 @@ func (s *Server) Run(ctx context.Context) error {
 
 func (s *Server) handler() http.Handler {
 	mux := http.NewServeMux()
-	mux.HandleFunc("GET /healthz", s.verdict((*Status).alive))
+	mux.HandleFunc("GET /healthz", s.verdict(jobstatus.Alive))
 	mux.HandleFunc("GET /readyz", s.verdict(func(st *Status) error { return st.Ready(s.opts.ReadyWithin) }))
 	mux.HandleFunc("GET "+jobPath, s.job)
 	mux.HandleFunc("DELETE "+jobPath, s.stop)
@@ -172,10 +173,10 @@ func (s *Server) verdict(of func(*Status) error) http.HandlerFunc {
 	return func(w http.ResponseWriter, r *http.Request) {
 		st := s.statusFor(r)
 		if err := of(&st); err != nil {
-			http.Error(w, err.Error()+st.leaving("; "), http.StatusServiceUnavailable)
+			http.Error(w, err.Error()+jobstatus.RetentionWarning(&st, "; "), http.StatusServiceUnavailable)
 			return
 		}
-		s.write(w, "text/plain; charset=utf-8", []byte("ok"+st.leftOut()+st.leaving(", but ")+"\n"))
+		s.write(w, "text/plain; charset=utf-8", []byte("ok"+jobstatus.Exclusion(&st)+jobstatus.RetentionWarning(&st, ", but ")+"\n"))
 	}
 }
 

@@ -4,6 +4,8 @@ import (
 	"context"
 	"net/http"
 	"time"
+
+	"github.com/weirstream/weir/internal/report/jobstatus"
 )
 
 // UnknownSink means that a request names a sink whose records cannot be shown.
@@ -38,5 +40,5 @@ func (s *Server) sinkRecords(w http.ResponseWriter, r *http.Request) {
 		defer cancel()
 		list, err = s.opts.Sinks.Latest(ctx, r.PathValue("sink"))
 	}
-	s.answer(w, map[string][]SinkRecord{"records": some(list)}, err)
+	s.answer(w, map[string][]SinkRecord{"records": jobstatus.OrEmpty(list)}, err)
 }

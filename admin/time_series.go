@@ -1,5 +1,7 @@
 package admin
 
+import "github.com/weirstream/weir/internal/report/jobstatus"
+
 // operatorSeries are the metrics of the steps of the plan.
 func operatorSeries() []series {
 	labels := []string{"operator"}
@@ -83,22 +85,7 @@ func emitConditions(c *SourceClock, emit emit) {
 			counts[name]++
 		}
 	}
-	for _, name := range conditionNames() {
+	for _, name := range jobstatus.ConditionNames() {
 		emit(counts[name], c.Source, name)
 	}
-}
-
-func conditionNames() []string {
-	return []string{"idle", "paused", "loading", "lagging", "open_transaction", "no_watermark"}
-}
-
-// Conditions returns the values of the metrics label condition that apply to the partition.
-func (p PartitionClock) Conditions() (list []string) {
-	names, lagging := conditionNames(), !p.CaughtUp && !p.OpenTransaction && p.Lag > 0
-	for i, applies := range []bool{p.Idle, p.Paused, p.Loading, lagging, p.OpenTransaction, p.Watermark.State == WatermarkNone} {
-		if applies {
-			list = append(list, names[i])
-		}
-	}
-	return list
 }

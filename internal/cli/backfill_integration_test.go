@@ -9,7 +9,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/weirstream/weir/admin"
+	"github.com/weirstream/weir/internal/report/jobstatus"
 	"github.com/weirstream/weir/tests/kafkatest"
 )
 
@@ -53,7 +53,7 @@ func TestABackfillSurvivesAKillOnKafka(t *testing.T) {
 			t.Errorf("the job has published the partial total %s", total.Value)
 		}
 	}
-	r.await("each change once in the unchanged sink", func(admin.Status) bool {
+	r.await("each change once in the unchanged sink", func(jobstatus.Status) bool {
 		return len(r.kafka.ReadCommitted(r.job+"-copies")) == size+2
 	})
 }
@@ -61,7 +61,7 @@ func TestABackfillSurvivesAKillOnKafka(t *testing.T) {
 // awaitTotal waits for the last result of the count, and returns all results.
 func (r *rig) awaitTotal(want string) (totals []kafkatest.Record) {
 	r.t.Helper()
-	r.await("the total "+want, func(admin.Status) bool {
+	r.await("the total "+want, func(jobstatus.Status) bool {
 		totals = r.kafka.ReadCommitted(r.job + "-counts")
 		return len(totals) > 0 && string(totals[len(totals)-1].Value) == want
 	})
@@ -73,9 +73,9 @@ func (r *rig) awaitTotal(want string) (totals []kafkatest.Record) {
 func (r *rig) killDuringBackfill(file string, keys int64) bool {
 	r.t.Helper()
 	r.start("run", file)
-	var begun *admin.Committed
-	r.await("a checkpoint during the scan", func(s admin.Status) bool {
-		i := slices.IndexFunc(s.Operators, func(o admin.Operator) bool { return o.Operator == "in.rows" })
+	var begun *jobstatus.Committed
+	r.await("a checkpoint during the scan", func(s jobstatus.Status) bool {
+		i := slices.IndexFunc(s.Operators, func(o jobstatus.Operator) bool { return o.Operator == "in.rows" })
 		if i < 0 || s.Checkpoints.Committed == nil {
 			return false
 		}

@@ -12,9 +12,9 @@ import (
 
 	"github.com/dustin/go-humanize"
 
-	"github.com/weirstream/weir/admin"
 	"github.com/weirstream/weir/checkpoint"
 	"github.com/weirstream/weir/internal/cli/render"
+	"github.com/weirstream/weir/internal/report/jobstatus"
 	"github.com/weirstream/weir/record"
 )
 
@@ -192,7 +192,7 @@ func positionRows(m *checkpoint.Manifest) [][]string {
 func clockCells(p record.Position) []string {
 	cells := []string{"-", "-", "-"}
 	if p.Clock.Timed {
-		cells[0], cells[1] = admin.WatermarkOf(p.Clock.Watermark).String(), admin.WatermarkOf(p.Clock.Greatest).String()
+		cells[0], cells[1] = jobstatus.WatermarkOf(p.Clock.Watermark).String(), jobstatus.WatermarkOf(p.Clock.Greatest).String()
 	}
 	if p.Clock.Measured && max(p.Offset, 0) < p.Clock.InitialEnd {
 		cells[2] = fmt.Sprintf("loading up to offset %d", p.Clock.InitialEnd)

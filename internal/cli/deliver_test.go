@@ -7,7 +7,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/weirstream/weir/admin"
+	"github.com/weirstream/weir/internal/report/jobstatus"
 	"github.com/weirstream/weir/tests/delivertest"
 	"github.com/weirstream/weir/tests/kafkatest"
 )
@@ -80,7 +80,7 @@ func TestMistakesInDeliver(t *testing.T) {
 
 func TestStatusShowsDeliveries(t *testing.T) {
 	s := aStatus()
-	s.Deliveries = []admin.Delivery{{Sink: "mail", Topic: "mails", Records: 1000, Lag: 2}, {Sink: "mail", Topic: "mails", Partition: 1, Records: 5, Lag: 40, Error: "status 500"}}
+	s.Deliveries = []jobstatus.Delivery{{Sink: "mail", Topic: "mails", Records: 1000, Lag: 2}, {Sink: "mail", Topic: "mails", Partition: 1, Records: 5, Lag: 40, Error: "status 500"}}
 	_, got, _ := weir(t, "status", "--address", answering(t, s))
 	if want := "DELIVER TOPIC RECORDS LAG BLOCKED\nmail mails 1,005 42 1 of 2\n"; !strings.Contains(squeezed(got), want) {
 		t.Errorf("missing %q in:\n%s", want, got)

@@ -9,7 +9,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/weirstream/weir/admin"
+	"github.com/weirstream/weir/internal/report/jobstatus"
 	"github.com/weirstream/weir/tests/ports"
 )
 
@@ -37,7 +37,7 @@ func TestHandoverAsAPreStopHook(t *testing.T) {
 	if out, err := hook.CombinedOutput(); err != nil || !strings.Contains(string(out), "the last checkpoint is committed") {
 		t.Fatalf("%v: %s", err, out)
 	}
-	r.await("an idle instance", func(s admin.Status) bool { return s.State == admin.Draining && len(s.Transactions) == 0 })
+	r.await("an idle instance", func(s jobstatus.Status) bool { return s.State == jobstatus.Draining && len(s.Transactions) == 0 })
 	r.wantOK("/healthz")
 	r.wantOK("/api/v1/handover")
 	if err := r.instance.Signal(syscall.SIGTERM); err != nil {
@@ -52,7 +52,7 @@ func TestHandoverAsAPreStopHook(t *testing.T) {
 func TestAnInstanceIsHealthyWithoutItsService(t *testing.T) {
 	r := newRig(t)
 	r.start("run", r.file(`aggregate: {count: count()}`, `call: {url: "http://`+ports.Free(t)+`"}`, `, format: int64`, ``))
-	r.await("an outage", func(s admin.Status) bool { return len(s.Services) > 0 && len(s.Services[0].Outages) > 0 })
+	r.await("an outage", func(s jobstatus.Status) bool { return len(s.Services) > 0 && len(s.Services[0].Outages) > 0 })
 	r.wantOK("/healthz")
 }
 

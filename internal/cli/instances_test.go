@@ -10,7 +10,7 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 
-	"github.com/weirstream/weir/admin"
+	"github.com/weirstream/weir/internal/report/jobstatus"
 	"github.com/weirstream/weir/tests/ports"
 )
 
@@ -32,8 +32,8 @@ func (r *rig) elsewhere(name string, replace ...string) string {
 // running waits until the instance started last commits.
 func (r *rig) running() {
 	r.t.Helper()
-	r.await("a commit of this instance", func(s admin.Status) bool {
-		return s.State == admin.Running && s.Checkpoints.Committed != nil && s.Checkpoints.Committed.Time.After(s.AttemptStarted)
+	r.await("a commit of this instance", func(s jobstatus.Status) bool {
+		return s.State == jobstatus.Running && s.Checkpoints.Committed != nil && s.Checkpoints.Committed.Time.After(s.AttemptStarted)
 	})
 }
 
@@ -167,7 +167,7 @@ func TestAKilledInstanceIsNotTakenForAnother(t *testing.T) {
 	}
 	begin := time.Now()
 	r.start("run", file)
-	r.await("processing", func(s admin.Status) bool { return s.State == admin.Running })
+	r.await("processing", func(s jobstatus.Status) bool { return s.State == jobstatus.Running })
 	if took := time.Since(begin); took > 15*time.Second {
 		t.Errorf("the start took %v\n%s", took, r.logged())
 	}

@@ -9,7 +9,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/weirstream/weir/admin"
+	"github.com/weirstream/weir/internal/report/jobstatus"
 	"github.com/weirstream/weir/tests/otlptest"
 )
 
@@ -37,7 +37,7 @@ func TestTracesAndBackupsOfARunningJob(t *testing.T) {
 		t.Errorf("headers %v, resource %v", s.Header, s.Resource)
 	}
 	var name string
-	r.await("a savepoint and counted spans", func(s admin.Status) bool {
+	r.await("a savepoint and counted spans", func(s jobstatus.Status) bool {
 		name = s.SavepointSchedule.Newest
 		return name != "" && s.Tracing.Exported > 0
 	})

@@ -15,8 +15,8 @@ import (
 	"testing"
 	"time"
 
-	"github.com/weirstream/weir/admin"
 	"github.com/weirstream/weir/config"
+	"github.com/weirstream/weir/internal/report/jobstatus"
 )
 
 // copyingService emits each event's value if X-Token is token. Otherwise it echoes the request's
@@ -89,8 +89,8 @@ func TestSecretsOfAServiceAreNeverShownOrStored(t *testing.T) {
 	write("right-HUSH")
 	r.awaitCopies()
 	logs("the service is available again")
-	r.await("calls of the operator and the sink", func(s admin.Status) bool {
-		return len(s.Services) == 2 && !slices.ContainsFunc(s.Services, func(s admin.Service) bool { return s.Events < 10 || s.Outages != nil })
+	r.await("calls of the operator and the sink", func(s jobstatus.Status) bool {
+		return len(s.Services) == 2 && !slices.ContainsFunc(s.Services, func(s jobstatus.Service) bool { return s.Events < 10 || s.Outages != nil })
 	})
 	if err := r.instance.Stop(time.Minute); err != nil {
 		t.Fatal(err)

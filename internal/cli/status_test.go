@@ -10,40 +10,40 @@ import (
 	"testing"
 	"time"
 
-	"github.com/weirstream/weir/admin"
 	"github.com/weirstream/weir/internal/cli/render"
+	"github.com/weirstream/weir/internal/report/jobstatus"
 )
 
-func aStatus() admin.Status {
+func aStatus() jobstatus.Status {
 	now := time.Date(2026, 1, 31, 12, 0, 0, 0, time.UTC)
-	return admin.Status{
-		SchemaVersion: admin.SchemaVersion, Time: now,
-		Identity: admin.Identity{Job: "page-views", Instance: "weir-0", Version: "v0.1.0", Guarantee: "exactly_once"},
-		State:    admin.Running, Attempt: 2, Started: now.Add(-90 * time.Minute), TransactionTimeoutSeconds: 300,
-		Checkpoints: admin.Checkpoints{
-			Committed:   &admin.Committed{ID: 41, Time: now.Add(-800 * time.Millisecond)},
-			InProgress:  []admin.InProgress{{ID: 42, Phase: "barrier", Since: now.Add(-20 * time.Millisecond), Acknowledged: []int{1}}},
+	return jobstatus.Status{
+		SchemaVersion: jobstatus.SchemaVersion, Time: now,
+		Identity: jobstatus.Identity{Job: "page-views", Instance: "weir-0", Version: "v0.1.0", Guarantee: "exactly_once"},
+		State:    jobstatus.Running, Attempt: 2, Started: now.Add(-90 * time.Minute), TransactionTimeoutSeconds: 300,
+		Checkpoints: jobstatus.Checkpoints{
+			Committed:   &jobstatus.Committed{ID: 41, Time: now.Add(-800 * time.Millisecond)},
+			InProgress:  []jobstatus.InProgress{{ID: 42, Phase: "barrier", Since: now.Add(-20 * time.Millisecond), Acknowledged: []int{1}}},
 			MaxInFlight: 3,
 		},
-		Transactions: []admin.Transaction{{TransactionalID: "page-views-0", Since: now.Add(-2 * time.Second)}},
-		Sources: []admin.SourcePartition{
+		Transactions: []jobstatus.Transaction{{TransactionalID: "page-views-0", Since: now.Add(-2 * time.Second)}},
+		Sources: []jobstatus.SourcePartition{
 			{Source: "views", Topic: "in", Partition: 0, Lag: 5, Records: 1000, Bytes: 2048},
 			{Source: "views", Topic: "in", Partition: 1, Lag: 2, Records: 500},
 		},
-		Outputs:  []admin.Output{{Output: "counts", Topic: "out", Records: 700, Bytes: 1 << 20}},
-		Subtasks: make([]admin.Subtask, 2),
-		States:   []admin.OperatorState{{Operator: "per_page", Entries: 10}, {Operator: "per_page", Entries: 11, Subtask: 1}},
-		Channels: []admin.Channel{{Edge: "per_page", Buffer: admin.Buffer{Full: true, Bytes: 1024, LimitBytes: 1024}}, {Edge: "per_page"}},
-		Incidents: admin.Incidents{
-			Retries: map[string]int64{"19": 12, "7": 1}, Restarts: map[admin.Cause]int64{admin.CauseKafka: 1},
-			LastRetry: &admin.Retry{Time: now.Add(-3 * time.Second), Error: "no leader"},
-			Failures:  []admin.Failure{{Time: now.Add(-time.Minute), Attempt: 1, Cause: admin.CauseKafka, Error: "broker gone"}},
+		Outputs:  []jobstatus.Output{{Output: "counts", Topic: "out", Records: 700, Bytes: 1 << 20}},
+		Subtasks: make([]jobstatus.Subtask, 2),
+		States:   []jobstatus.OperatorState{{Operator: "per_page", Entries: 10}, {Operator: "per_page", Entries: 11, Subtask: 1}},
+		Channels: []jobstatus.Channel{{Edge: "per_page", Buffer: jobstatus.Buffer{Full: true, Bytes: 1024, LimitBytes: 1024}}, {Edge: "per_page"}},
+		Incidents: jobstatus.Incidents{
+			Retries: map[string]int64{"19": 12, "7": 1}, Restarts: map[jobstatus.Cause]int64{jobstatus.CauseKafka: 1},
+			LastRetry: &jobstatus.Retry{Time: now.Add(-3 * time.Second), Error: "no leader"},
+			Failures:  []jobstatus.Failure{{Time: now.Add(-time.Minute), Attempt: 1, Cause: jobstatus.CauseKafka, Error: "broker gone"}},
 		},
 	}
 }
 
 // answering returns the address of a job with this status.
-func answering(t *testing.T, s admin.Status) string {
+func answering(t *testing.T, s jobstatus.Status) string {
 	t.Helper()
 	h := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
 		if err := json.NewEncoder(w).Encode(s); err != nil {
@@ -95,13 +95,13 @@ func TestStatusForAPerson(t *testing.T) {
 
 func TestStatusOfAJobOfSeveralInstances(t *testing.T) {
 	s := aStatus()
-	s.Subtasks = []admin.Subtask{{Subtask: 0, RecordsIn: 1000, Waiting: 900}, {Subtask: 1, RecordsIn: 500, Waiting: 300}}
+	s.Subtasks = []jobstatus.Subtask{{Subtask: 0, RecordsIn: 1000, Waiting: 900}, {Subtask: 1, RecordsIn: 500, Waiting: 300}}
 	s.AttemptStarted, s.AttemptReason = s.Time.Add(-time.Minute), "rebalance, because an instance joined"
 	s.Checkpoints.InProgress[0].Acknowledged = []int{0}
-	s.Members = []admin.Member{
-		{Instance: "weir-0", Address: "a:1", Role: admin.RoleCoordinator, Subtasks: []int{0}, Partitions: map[string][]int32{"views": {0}}, KeyGroups: 64},
-		{Instance: "weir-1", Address: "b:1", Role: admin.RoleWorker, Subtasks: []int{1}, Partitions: map[string][]int32{"views": {1}}, KeyGroups: 64},
-		{Instance: "weir-2", Address: "c:1", Role: admin.RoleSpare, LeftOut: "restart it", Revision: "5e1f", Version: "1.1"},
+	s.Members = []jobstatus.Member{
+		{Instance: "weir-0", Address: "a:1", Role: jobstatus.RoleCoordinator, Subtasks: []int{0}, Partitions: map[string][]int32{"views": {0}}, KeyGroups: 64},
+		{Instance: "weir-1", Address: "b:1", Role: jobstatus.RoleWorker, Subtasks: []int{1}, Partitions: map[string][]int32{"views": {1}}, KeyGroups: 64},
+		{Instance: "weir-2", Address: "c:1", Role: jobstatus.RoleSpare, LeftOut: "restart it", Revision: "5e1f", Version: "1.1"},
 	}
 	s.Revision, s.Members[0].Revision, s.Members[0].Version = "9a0c", "9a0c", "1.0"
 	_, got, _ := weir(t, "status", "--verbose", "--address", answering(t, s))
@@ -125,11 +125,11 @@ func TestStatusOfAJobOfSeveralInstances(t *testing.T) {
 // TestStatusTellsOfInputThatLeavesKafka, and only of that.
 func TestStatusTellsOfInputThatLeavesKafka(t *testing.T) {
 	s, left := aStatus(), 7200.0
-	at := admin.InputRisk{Source: "views", Topic: "in", Partition: 3, Position: 120, LogStart: 100, LeftSeconds: &left}
+	at := jobstatus.InputRisk{Source: "views", Topic: "in", Partition: 3, Position: 120, LogStart: 100, LeftSeconds: &left}
 	near, urgent, gone, safe := at, at, at, at
-	near.Level, urgent.Level, gone.Level, safe.Level = admin.InputNear, admin.InputUrgent, admin.InputGone, admin.InputSafe
+	near.Level, urgent.Level, gone.Level, safe.Level = jobstatus.InputNear, jobstatus.InputUrgent, jobstatus.InputGone, jobstatus.InputSafe
 	gone.Savepoint, gone.LogStart = "v1", 130
-	s.Inputs = []admin.InputRisk{near, urgent, gone, safe}
+	s.Inputs = []jobstatus.InputRisk{near, urgent, gone, safe}
 	_, got, _ := weir(t, "status", "--address", answering(t, s))
 	for _, want := range []string{
 		"input views leaves Kafka in 2h0m0s or more: the job is at 120 of in-3, which begins at 100",
@@ -146,12 +146,12 @@ func TestStatusTellsOfInputThatLeavesKafka(t *testing.T) {
 }
 
 func TestStatusOfAJobThatStarts(t *testing.T) {
-	s := admin.Status{SchemaVersion: admin.SchemaVersion, State: admin.Starting, Reason: "waiting for brokers"}
+	s := jobstatus.Status{SchemaVersion: jobstatus.SchemaVersion, State: jobstatus.Starting, Reason: "waiting for brokers"}
 	status, got, errOut := weir(t, "status", "--address", answering(t, s))
 	if status != exitFine || !strings.Contains(got, "(waiting for brokers)") || !strings.Contains(got, "the last one is not known yet") {
 		t.Errorf("status %d:\n%s%s", status, got, errOut)
 	}
-	s.State = admin.Running
+	s.State = jobstatus.Running
 	if _, got, _ = weir(t, "status", "--address", answering(t, s)); !strings.Contains(got, "none committed yet") {
 		t.Errorf("a job that has begun:\n%s", got)
 	}
@@ -162,7 +162,7 @@ func TestStatusForAProgram(t *testing.T) {
 	if status != exitFine {
 		t.Fatalf("status %d: %s", status, errOut)
 	}
-	var s admin.Status
+	var s jobstatus.Status
 	if err := json.Unmarshal([]byte(got), &s); err != nil || s.Checkpoints.Committed.ID != 41 {
 		t.Errorf("%v:\n%s", err, got)
 	}
@@ -249,7 +249,7 @@ func TestStatusRefusesNonsense(t *testing.T) {
 
 func TestStatusOfAStartNamesNoAttempt(t *testing.T) {
 	s := aStatus()
-	s.State, s.Attempt, s.Reason = admin.Recovering, 0, ""
+	s.State, s.Attempt, s.Reason = jobstatus.Recovering, 0, ""
 	if _, got, _ := weir(t, "status", "--address", answering(t, s)); !strings.Contains(squeezed(got), "state recovering, up 1h30m0s") {
 		t.Errorf("an attempt without a number:\n%s", got)
 	}

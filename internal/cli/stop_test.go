@@ -17,7 +17,7 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 
-	"github.com/weirstream/weir/admin"
+	"github.com/weirstream/weir/internal/report/jobstatus"
 )
 
 // endTxnFails lets the connection break at each EndTxn that picks says, while the switch that is returned is on.
@@ -35,8 +35,8 @@ func endTxnFails(r *rig, picks func(*kmsg.EndTxnRequest) bool) *atomic.Bool {
 
 func anyEnd(*kmsg.EndTxnRequest) bool    { return true }
 func commits(e *kmsg.EndTxnRequest) bool { return e.Commit }
-func stuck(s admin.Status) bool          { return inPhase(s, "commit") && s.LastRetry != nil }
-func inPhase(s admin.Status, p string) bool {
+func stuck(s jobstatus.Status) bool      { return inPhase(s, "commit") && s.LastRetry != nil }
+func inPhase(s jobstatus.Status, p string) bool {
 	return len(s.Checkpoints.InProgress) > 0 && s.Checkpoints.InProgress[0].Phase == p
 }
 
@@ -96,7 +96,7 @@ func TestASecondSignalEndsAtOnce(t *testing.T) {
 	if err := r.instance.Signal(syscall.SIGTERM); err != nil {
 		t.Fatal(err)
 	}
-	r.await("the stop under way", func(s admin.Status) bool { return s.State == admin.Draining })
+	r.await("the stop under way", func(s jobstatus.Status) bool { return s.State == jobstatus.Draining })
 	begin := time.Now()
 	r.kafka.Until("a signal after repeatWindow", func(context.Context) error {
 		if strings.Contains(r.logged(), "second signal") {
@@ -141,7 +141,7 @@ func TestStopTellsOfAnEndWithoutTheLastCheckpoint(t *testing.T) {
 				status = Run(t.Context(), Program{}, []string{"stop", file, "--address", address}, &out, &errOut)
 			}()
 			if c.kill {
-				r.await("a job that stops", func(s admin.Status) bool { return s.State == admin.Draining })
+				r.await("a job that stops", func(s jobstatus.Status) bool { return s.State == jobstatus.Draining })
 				if err := r.instance.Kill(); err != nil {
 					t.Error(err)
 				}
@@ -163,8 +163,8 @@ func TestHTTPAnswersBeforeKafka(t *testing.T) {
 	defer silent.Close()
 	r := newRig(t)
 	r.start("run", r.file(r.kafka.Brokers()[0], silent.Addr().String()))
-	r.await("a status while connecting", func(s admin.Status) bool {
-		return s.State == admin.Starting && strings.Contains(s.Reason, "connecting to Kafka at "+silent.Addr().String())
+	r.await("a status while connecting", func(s jobstatus.Status) bool {
+		return s.State == jobstatus.Starting && strings.Contains(s.Reason, "connecting to Kafka at "+silent.Addr().String())
 	})
 	address, err := r.address()
 	if err != nil {

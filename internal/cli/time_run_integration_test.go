@@ -9,7 +9,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/weirstream/weir/admin"
+	"github.com/weirstream/weir/internal/report/jobstatus"
 	"github.com/weirstream/weir/tests/kafkatest"
 	"github.com/weirstream/weir/tests/ports"
 )
@@ -30,7 +30,7 @@ func TestEveryInstanceNamesThePartitionThatIsBehind(t *testing.T) {
 			i, address, peers[0], peers[1], filepath.Join(r.dir, "raft"))))
 		logs = append(logs, r.log)
 	}
-	for partition, reason := range []admin.WaitReason{admin.WaitNoRecord, admin.WaitData} {
+	for partition, reason := range []jobstatus.WaitReason{jobstatus.WaitNoRecord, jobstatus.WaitData} {
 		r.kafka.Produce(r.job+"-in", timedRecord(start, int32(partition), 60*partition))
 		for _, r.log = range logs {
 			r.awaitWait(reason, int32(1-partition))

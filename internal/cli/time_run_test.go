@@ -7,7 +7,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/weirstream/weir/admin"
+	"github.com/weirstream/weir/internal/report/jobstatus"
 	"github.com/weirstream/weir/tests/kafkatest"
 )
 
@@ -21,9 +21,9 @@ func timedRecord(start time.Time, partition int32, second int) kafkatest.Record 
 }
 
 // awaitWait waits until the buffer of the count waits for a partition.
-func (r *rig) awaitWait(reason admin.WaitReason, partition int32) {
+func (r *rig) awaitWait(reason jobstatus.WaitReason, partition int32) {
 	r.t.Helper()
-	r.await(fmt.Sprintf("%s in partition %d", reason, partition), func(s admin.Status) bool {
+	r.await(fmt.Sprintf("%s in partition %d", reason, partition), func(s jobstatus.Status) bool {
 		for _, o := range s.Operators {
 			if o.Operator == "count.order" && o.Wait != nil {
 				return o.Wait.Reason == reason && o.Wait.Partition == partition
@@ -50,12 +50,12 @@ func eventTimeIsVisible(t *testing.T, r *rig) {
 	file, in := r.timedFile(), r.job+"-in"
 	r.kafka.Produce(in, timedRecord(start, 0, 0), timedRecord(start, 0, 60))
 	r.start("run", file)
-	r.awaitWait(admin.WaitNoRecord, 1)
+	r.awaitWait(jobstatus.WaitNoRecord, 1)
 	txn := r.kafka.Transactional(r.job+"-upstream").Begin().Write(in, timedRecord(start, 1, 30))
-	r.awaitWait(admin.WaitTransaction, 1)
+	r.awaitWait(jobstatus.WaitTransaction, 1)
 	txn.Commit()
-	r.awaitWait(admin.WaitData, 1)
-	r.await("the first result", func(admin.Status) bool { return len(r.kafka.ReadCommitted(r.job+"-counts")) == 1 })
+	r.awaitWait(jobstatus.WaitData, 1)
+	r.await("the first result", func(jobstatus.Status) bool { return len(r.kafka.ReadCommitted(r.job+"-counts")) == 1 })
 	address, _ := r.address()
 	shows(t, "count.order: Partition 1 of in holds the watermark at "+at(25), "status", "--address", address)
 	if err := r.instance.Stop(20 * time.Second); err != nil {
@@ -78,8 +78,8 @@ func TestARunningJobLogsLateRecordsWithTheirCause(t *testing.T) {
 	r, start := newRig(t), time.Now().Truncate(time.Hour).Add(-time.Hour)
 	r.kafka.Produce(r.job+"-in", timedRecord(start, 0, 600), timedRecord(start, 0, 0), timedRecord(start, 1, 600))
 	r.start("run", r.file("-in}", "-in, time: {disorder: 5s}, on_late: drop}", "key: key,", "key: key, window: {size: 1m},", ", format: int64", ""))
-	r.await("the cause in the status and the log", func(s admin.Status) bool {
-		explained := slices.ContainsFunc(s.Notices, func(n admin.Notice) bool { return n.Cause == "disorder" && n.Warning })
+	r.await("the cause in the status and the log", func(s jobstatus.Status) bool {
+		explained := slices.ContainsFunc(s.Notices, func(n jobstatus.Notice) bool { return n.Cause == "disorder" && n.Warning })
 		return explained && strings.Contains(r.logged(), "cause=disorder topic="+r.job+"-in partition=0 offset=1")
 	})
 	if log := r.logged(); !strings.Contains(log, "was late for count, and on_late dropped 1") || !strings.Contains(log, "Set sources.in.time.disorder to 10m0s") {

@@ -7,23 +7,23 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/weirstream/weir/admin"
 	"github.com/weirstream/weir/checkpoint"
+	"github.com/weirstream/weir/internal/report/jobstatus"
 	"github.com/weirstream/weir/record"
 )
 
 func TestStatusShowsWatermarks(t *testing.T) {
-	s, none := aStatus(), admin.WatermarkOf(record.NoTime)
-	wait := admin.Wait{Reason: admin.WaitNoRecord, Source: "orders", Partition: 1, Text: "It has had no record."}
-	s.Operators = []admin.Operator{
+	s, none := aStatus(), jobstatus.WatermarkOf(record.NoTime)
+	wait := jobstatus.Wait{Reason: jobstatus.WaitNoRecord, Source: "orders", Partition: 1, Text: "It has had no record."}
+	s.Operators = []jobstatus.Operator{
 		{Operator: "valid", RecordsIn: 9, RecordsOut: 8},
 		{Operator: "a", RecordsIn: 8, Late: 2, BufferedBytes: 100, Watermark: none, Wait: &wait}, {Operator: "b", Watermark: none, Wait: &wait},
 	}
-	s.Clocks = []admin.SourceClock{{
-		Source: "orders", Time: &admin.SourceTime{}, Watermark: none, HeldBy: &wait.Partition, Advice: "Raise the disorder.",
-		Partitions: []admin.PartitionClock{{Idle: true}, {Partition: 1, Watermark: none}},
+	s.Clocks = []jobstatus.SourceClock{{
+		Source: "orders", Time: &jobstatus.SourceTime{}, Watermark: none, HeldBy: &wait.Partition, Advice: "Raise the disorder.",
+		Partitions: []jobstatus.PartitionClock{{Idle: true}, {Partition: 1, Watermark: none}},
 	}}
-	s.Notices = []admin.Notice{{Node: "a", Cause: "collect_cut", Count: 1, Text: "A list is full.", Warning: true}}
+	s.Notices = []jobstatus.Notice{{Node: "a", Cause: "collect_cut", Count: 1, Text: "A list is full.", Warning: true}}
 	var out strings.Builder
 	if err := (&statusView{w: &out}).show(s); err != nil {
 		t.Fatal(err)

@@ -11,8 +11,8 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/weirstream/weir/admin"
 	"github.com/weirstream/weir/config"
+	"github.com/weirstream/weir/internal/report/jobstatus"
 	"github.com/weirstream/weir/sidecar"
 	"github.com/weirstream/weir/sidecar/upgrade"
 )
@@ -128,7 +128,7 @@ func (r *rollCommand) findInstances() error {
 			return err
 		}
 		client := t.Client(statusTimeout)
-		r.job.Addresses = append(r.job.Addresses, func(ctx context.Context) (admin.Status, error) { return t.status(ctx, client) })
+		r.job.Addresses = append(r.job.Addresses, func(ctx context.Context) (jobstatus.Status, error) { return t.status(ctx, client) })
 	}
 	return nil
 }

@@ -18,7 +18,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
-	"github.com/weirstream/weir/admin"
+	"github.com/weirstream/weir/internal/report/jobstatus"
 	"github.com/weirstream/weir/sidecar/upgrade"
 	"github.com/weirstream/weir/tests/ports"
 )
@@ -227,7 +227,7 @@ func TestRollbackToTheFirstReleaseAndWithoutInput(t *testing.T) {
 	file := r.pipeline("same.yaml")
 	r.restart("v2", file, 100)
 	firstRelease := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
-		s := admin.Status{SchemaVersion: admin.SchemaVersion, Identity: admin.Identity{Job: r.job, Version: "v1"}, State: admin.Running}
+		s := jobstatus.Status{SchemaVersion: jobstatus.SchemaVersion, Identity: jobstatus.Identity{Job: r.job, Version: "v1"}, State: jobstatus.Running}
 		if err := json.NewEncoder(w).Encode(s); err != nil {
 			t.Error(err)
 		}

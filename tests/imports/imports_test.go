@@ -50,7 +50,7 @@ var leaves = map[string][]string{
 	"internal/remote/service":     {"record"},
 	"internal/formats/schema":     {"record"},
 	"internal/broker/topiclimits": {"record"},
-	"internal/report/observe":     {"admin", "task", "topology"},
+	"internal/report/observe":     {"task", "topology"},
 	"internal/tool/verify":        {},
 	"internal/tool/embedded":      {"internal/formats/schema"},
 	"internal/tool/instance":      {},

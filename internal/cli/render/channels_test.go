@@ -4,13 +4,13 @@ import (
 	"slices"
 	"testing"
 
-	"github.com/weirstream/weir/admin"
+	"github.com/weirstream/weir/internal/report/jobstatus"
 )
 
 func TestCondensedChannelsGiveTheSameRows(t *testing.T) {
-	var s admin.Status
+	var s jobstatus.Status
 	for i := range 1000 {
-		s.Channels = append(s.Channels, admin.Channel{Edge: "e", From: i, Buffer: admin.Buffer{Bytes: int64(i), LimitBytes: 900, Full: i >= 900}})
+		s.Channels = append(s.Channels, jobstatus.Channel{Edge: "e", From: i, Buffer: jobstatus.Buffer{Bytes: int64(i), LimitBytes: 900, Full: i >= 900}})
 	}
 	want := channelRows(s)
 	s.CondenseChannels()

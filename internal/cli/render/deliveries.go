@@ -7,12 +7,12 @@ import (
 
 	"github.com/dustin/go-humanize"
 
-	"github.com/weirstream/weir/admin"
+	"github.com/weirstream/weir/internal/report/jobstatus"
 )
 
 // deliveryRows has a row for each sink that delivers. The warnings tell why a partition is blocked.
-func deliveryRows(s admin.Status) [][]string {
-	bySink := map[string][]admin.Delivery{}
+func deliveryRows(s jobstatus.Status) [][]string {
+	bySink := map[string][]jobstatus.Delivery{}
 	for _, d := range s.Deliveries {
 		bySink[d.Sink] = append(bySink[d.Sink], d)
 	}

@@ -9,15 +9,15 @@ import (
 
 	"github.com/dustin/go-humanize"
 
-	"github.com/weirstream/weir/admin"
+	"github.com/weirstream/weir/internal/report/jobstatus"
 	"github.com/weirstream/weir/internal/report/notice"
 	"github.com/weirstream/weir/internal/report/spans"
 )
 
 // waitLines returns what the operators wait for, with one line for all that wait for the same.
-func waitLines(sc Screen, s admin.Status) (lines []string) {
-	var waits []admin.Wait
-	operators := map[admin.Wait][]string{}
+func waitLines(sc Screen, s jobstatus.Status) (lines []string) {
+	var waits []jobstatus.Wait
+	operators := map[jobstatus.Wait][]string{}
 	for _, o := range s.Operators {
 		if o.Wait == nil {
 			continue
@@ -38,7 +38,7 @@ func waitLines(sc Screen, s admin.Status) (lines []string) {
 }
 
 // noticeLines returns the notices, except those about late records, which the clocks' advice covers.
-func noticeLines(sc Screen, s admin.Status) (lines []string) {
+func noticeLines(sc Screen, s jobstatus.Status) (lines []string) {
 	for _, n := range s.Notices {
 		switch cause, known := notice.Parse(n.Cause); {
 		case n.Text == "" || known && (cause == notice.Late || cause.IsDelay()):
@@ -52,9 +52,9 @@ func noticeLines(sc Screen, s admin.Status) (lines []string) {
 }
 
 // operatorRows lists the steps of the plan. The columns about time appear only if a step has them.
-func operatorRows(s admin.Status) [][]string {
+func operatorRows(s jobstatus.Status) [][]string {
 	rows := [][]string{{"OPERATOR", "IN", "OUT"}}
-	timed := func(o admin.Operator) bool { return o.Watermark.State != "" || o.BufferedBytes > 0 }
+	timed := func(o jobstatus.Operator) bool { return o.Watermark.State != "" || o.BufferedBytes > 0 }
 	wide := slices.ContainsFunc(s.Operators, timed)
 	if wide {
 		rows[0] = append(rows[0], "LATE", "BUFFERED", "WATERMARK", "HELD BY")
@@ -79,7 +79,7 @@ func operatorRows(s admin.Status) [][]string {
 }
 
 // clockRows lists the sources with event time and the tables.
-func clockRows(s admin.Status) [][]string {
+func clockRows(s jobstatus.Status) [][]string {
 	rows := [][]string{{"TIME OF", "WATERMARK", "HELD BY", "MAX DISORDER", "DELAYED BY IDLENESS", "PARTITIONS"}}
 	for _, c := range s.Clocks {
 		heldBy, disorder := "-", "-"
@@ -95,7 +95,7 @@ func clockRows(s admin.Status) [][]string {
 }
 
 // conditionsText lists the partitions in each condition, such as "idle 0-2; lagging 5".
-func conditionsText(c admin.SourceClock) string {
+func conditionsText(c jobstatus.SourceClock) string {
 	partitions := map[string][]int{}
 	for _, p := range c.Partitions {
 		for _, name := range p.Conditions() {

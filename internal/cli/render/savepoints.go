@@ -4,11 +4,11 @@ import (
 	"fmt"
 	"time"
 
-	"github.com/weirstream/weir/admin"
+	"github.com/weirstream/weir/internal/report/jobstatus"
 )
 
 // scheduleText describes the scheduled savepoints.
-func scheduleText(sc Screen, p *admin.SavepointSchedule) string {
+func scheduleText(sc Screen, p *jobstatus.SavepointSchedule) string {
 	seconds := func(s float64) time.Duration { return time.Duration(s * float64(time.Second)).Round(time.Second) }
 	text := fmt.Sprintf("every %v to %s", seconds(p.IntervalSeconds), p.Store)
 	if p.Newest != "" {

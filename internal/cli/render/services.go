@@ -7,15 +7,15 @@ import (
 
 	"github.com/dustin/go-humanize"
 
-	"github.com/weirstream/weir/admin"
+	"github.com/weirstream/weir/internal/report/jobstatus"
 )
 
 // outageLines returns a line for each instance that cannot use a service.
-func outageLines(sc Screen, s admin.Status) (lines []string) {
+func outageLines(sc Screen, s jobstatus.Status) (lines []string) {
 	for _, service := range s.Services {
 		for _, o := range service.Outages {
 			state, where := sc.Paint(Yellow, "unavailable"), ""
-			if o.Kind == admin.CallMisconfigured {
+			if o.Kind == jobstatus.CallMisconfigured {
 				state = sc.Paint(Red, "configuration problem")
 			}
 			if len(s.Members) > 0 {
@@ -28,7 +28,7 @@ func outageLines(sc Screen, s admin.Status) (lines []string) {
 }
 
 // allRetries returns the retries of Kafka requests by error code, and those of each service.
-func allRetries(s admin.Status) map[string]int64 {
+func allRetries(s jobstatus.Status) map[string]int64 {
 	all := map[string]int64{}
 	maps.Copy(all, s.Retries)
 	for _, c := range s.Services {
@@ -40,7 +40,7 @@ func allRetries(s admin.Status) map[string]int64 {
 }
 
 // serviceRows lists the operators and sinks that call a service.
-func serviceRows(s admin.Status) [][]string {
+func serviceRows(s jobstatus.Status) [][]string {
 	rows := [][]string{{"SERVICE OF", "CALLS", "EVENTS", "MEAN BATCH", "MEAN LATENCY", "RETRIES", "FAILURES"}}
 	for _, c := range s.Services {
 		batch, latency := "-", "-"
@@ -48,7 +48,7 @@ func serviceRows(s admin.Status) [][]string {
 			batch = fmt.Sprintf("%.1f", float64(c.Events)/calls)
 			latency = seconds(c.Latency.SumSeconds / calls).Round(10 * time.Microsecond).String()
 		}
-		failures := map[admin.CallFailure]int64{}
+		failures := map[jobstatus.CallFailure]int64{}
 		for kind, n := range c.Failures {
 			if n > 0 {
 				failures[kind] = n

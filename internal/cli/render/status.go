@@ -12,12 +12,12 @@ import (
 
 	"github.com/dustin/go-humanize"
 
-	"github.com/weirstream/weir/admin"
 	"github.com/weirstream/weir/internal/broker/kafka"
+	"github.com/weirstream/weir/internal/report/jobstatus"
 )
 
 // Status writes all that is known of a job. before is an earlier status for rates, or nil.
-func Status(w io.Writer, sc Screen, s admin.Status, before *admin.Status) error {
+func Status(w io.Writer, sc Screen, s jobstatus.Status, before *jobstatus.Status) error {
 	var b strings.Builder
 	line := lines(&b)
 	heading(&b, sc, s)
@@ -55,7 +55,7 @@ func Status(w io.Writer, sc Screen, s admin.Status, before *admin.Status) error 
 }
 
 // problems writes a line for each failure and warning.
-func problems(line func(name, format string, args ...any), sc Screen, s admin.Status) {
+func problems(line func(name, format string, args ...any), sc Screen, s jobstatus.Status) {
 	for _, f := range s.Failures {
 		line("failure", "%s ago, attempt %d, %s: %s", age(s, f.Time), f.Attempt, f.Cause, f.Error)
 	}
@@ -77,7 +77,7 @@ func problems(line func(name, format string, args ...any), sc Screen, s admin.St
 		line("records", "%s", text)
 	}
 	for _, r := range s.Inputs {
-		if r.Level != admin.InputSafe {
+		if r.Level != jobstatus.InputSafe {
 			line("input", "%s", inputText(sc, r))
 		}
 	}
@@ -102,51 +102,51 @@ func tables(b *strings.Builder, all ...[][]string) error {
 }
 
 // inputText says which input leaves Kafka too early.
-func inputText(sc Screen, r admin.InputRisk) string {
+func inputText(sc Screen, r jobstatus.InputRisk) string {
 	what, of := "the job is", "the last committed checkpoint"
 	if r.Savepoint != "" {
 		what, of = "savepoint "+r.Savepoint+" is", "it"
 	}
 	where := fmt.Sprintf("%s at %d of %s-%d, which begins at %d", what, r.Position, r.Topic, r.Partition, r.LogStart)
-	if r.Level == admin.InputGone {
+	if r.Level == jobstatus.InputGone {
 		return fmt.Sprintf("%s %s: %s; a restore of %s stops at the gap", r.Source, sc.Paint(Red, "has a gap"), where, of)
 	}
 	left := ""
 	if r.LeftSeconds != nil {
 		left = fmt.Sprintf(" in %v or more", time.Duration(*r.LeftSeconds*float64(time.Second)).Round(time.Second))
 	}
-	if r.Level == admin.InputUrgent && r.Savepoint == "" {
+	if r.Level == jobstatus.InputUrgent && r.Savepoint == "" {
 		return fmt.Sprintf("%s %s%s: %s; keep the topic longer at once", r.Source, sc.Paint(Red, "leaves Kafka"), left, where)
 	}
 	return fmt.Sprintf("%s %s%s: %s", r.Source, sc.Paint(Yellow, "leaves Kafka"), left, where)
 }
 
 // attemptText is "" as long as a job does not know how many attempts there were.
-func attemptText(s admin.Status) string {
+func attemptText(s jobstatus.Status) string {
 	if s.Attempt == 0 {
 		return ""
 	}
 	return fmt.Sprintf(", attempt %d", s.Attempt)
 }
 
-func stateColor(s admin.State) int {
+func stateColor(s jobstatus.State) int {
 	switch s {
-	case admin.Running:
+	case jobstatus.Running:
 		return Green
-	case admin.Failed:
+	case jobstatus.Failed:
 		return Red
 	}
 	return Yellow
 }
 
-func because(s admin.Status) string {
+func because(s jobstatus.Status) string {
 	if s.Reason == "" {
 		return ""
 	}
 	return "(" + s.Reason + ")"
 }
 
-func inFlightText(p admin.InProgress) string {
+func inFlightText(p jobstatus.InProgress) string {
 	if !p.Unaligned {
 		return ""
 	}
@@ -154,7 +154,7 @@ func inFlightText(p admin.InProgress) string {
 }
 
 // waitedFor names the instances whose subtasks have not acknowledged a checkpoint.
-func waitedFor(s admin.Status, p admin.InProgress) string {
+func waitedFor(s jobstatus.Status, p jobstatus.InProgress) string {
 	var late []string
 	for _, m := range s.Members {
 		for _, subtask := range m.Subtasks {
@@ -170,7 +170,7 @@ func waitedFor(s admin.Status, p admin.InProgress) string {
 }
 
 // memberRows lists the instances of a job of several.
-func memberRows(s admin.Status) [][]string {
+func memberRows(s jobstatus.Status) [][]string {
 	rows := [][]string{{"INSTANCE", "ROLE", "ADDRESS", "SUBTASK IDS", "PARTITIONS", "KEY GROUPS", "RECORDS", "REVISION", "VERSION"}}
 	for _, m := range s.Members {
 		var partitions int
@@ -191,7 +191,7 @@ func memberRows(s admin.Status) [][]string {
 }
 
 // age is the time from t until the picture was taken.
-func age(s admin.Status, t time.Time) string {
+func age(s jobstatus.Status, t time.Time) string {
 	if t.IsZero() {
 		return "?"
 	}
@@ -206,16 +206,16 @@ func age(s admin.Status, t time.Time) string {
 	}
 }
 
-func transactionsText(s admin.Status) string {
+func transactionsText(s jobstatus.Status) string {
 	if len(s.Transactions) == 0 {
 		return "none open"
 	}
-	oldest := slices.MinFunc(s.Transactions, func(a, b admin.Transaction) int { return a.Since.Compare(b.Since) })
+	oldest := slices.MinFunc(s.Transactions, func(a, b jobstatus.Transaction) int { return a.Since.Compare(b.Since) })
 	return fmt.Sprintf("%d open, the oldest for %s of at most %v", len(s.Transactions), age(s, oldest.Since),
 		time.Duration(s.TransactionTimeoutSeconds*float64(time.Second)))
 }
 
-func storeText(s admin.Status) string {
+func storeText(s jobstatus.Status) string {
 	text := fmt.Sprintf("%s, %s repeated", cmp.Or(s.Store.Path, "?"), Count(int(s.Store.Retries), "write"))
 	if s.Store.Error != "" {
 		text += fmt.Sprintf("; failing for %s: %s", age(s, s.Store.FailingSince), s.Store.Error)
@@ -224,7 +224,7 @@ func storeText(s admin.Status) string {
 }
 
 // lastRetry names the latest error that was tried again, while it is news.
-func lastRetry(s admin.Status) string {
+func lastRetry(s jobstatus.Status) string {
 	if s.LastRetry == nil || s.Time.Sub(s.LastRetry.Time) > time.Minute {
 		return ""
 	}
@@ -264,7 +264,7 @@ func (f flow) lagText() string {
 	return humanize.Comma(f.lag)
 }
 
-func sourceFlows(s *admin.Status) map[[2]string]flow {
+func sourceFlows(s *jobstatus.Status) map[[2]string]flow {
 	flows := map[[2]string]flow{}
 	for _, p := range s.Sources {
 		k := [2]string{p.Source, p.Topic}
@@ -274,7 +274,7 @@ func sourceFlows(s *admin.Status) map[[2]string]flow {
 	return flows
 }
 
-func outputFlows(s *admin.Status) map[[2]string]flow {
+func outputFlows(s *jobstatus.Status) map[[2]string]flow {
 	flows := map[[2]string]flow{}
 	for _, o := range s.Outputs {
 		k := [2]string{o.Output, o.Topic}
@@ -283,7 +283,7 @@ func outputFlows(s *admin.Status) map[[2]string]flow {
 	return flows
 }
 
-func sourceRows(s admin.Status, before *admin.Status) [][]string {
+func sourceRows(s jobstatus.Status, before *jobstatus.Status) [][]string {
 	rows := [][]string{{"SOURCE", "TOPIC", "PARTITIONS", "RECORDS", "BYTES", "LAG"}}
 	rate := rates(&rows[0], s, before, sourceFlows)
 	for _, f := range sorted(sourceFlows(&s)) {
@@ -293,7 +293,7 @@ func sourceRows(s admin.Status, before *admin.Status) [][]string {
 	return rows
 }
 
-func outputRows(s admin.Status, before *admin.Status) [][]string {
+func outputRows(s jobstatus.Status, before *jobstatus.Status) [][]string {
 	rows := [][]string{{"OUTPUT", "TOPIC", "RECORDS", "BYTES"}}
 	rate := rates(&rows[0], s, before, outputFlows)
 	for _, f := range sorted(outputFlows(&s)) {
@@ -317,7 +317,7 @@ func sorted(flows map[[2]string]flow) []keyedFlow {
 }
 
 // rates adds a column of records per second to head if there is an earlier picture, and returns what fills it.
-func rates(head *[]string, s admin.Status, before *admin.Status, flows func(*admin.Status) map[[2]string]flow) func([2]string) []string {
+func rates(head *[]string, s jobstatus.Status, before *jobstatus.Status, flows func(*jobstatus.Status) map[[2]string]flow) func([2]string) []string {
 	if before == nil || !s.Time.After(before.Time) {
 		return func([2]string) []string { return nil }
 	}
@@ -329,12 +329,12 @@ func rates(head *[]string, s admin.Status, before *admin.Status, flows func(*adm
 	}
 }
 
-func stateRows(s admin.Status) [][]string {
+func stateRows(s jobstatus.Status) [][]string {
 	rows := [][]string{{"STATE OF", "ENTRIES", "MEMORY", "CHANGED", "NOT DURABLE"}}
-	sums := map[string]admin.OperatorState{}
+	sums := map[string]jobstatus.OperatorState{}
 	for _, o := range s.States {
 		t := sums[o.Operator]
-		sums[o.Operator] = admin.OperatorState{Entries: t.Entries + o.Entries, Bytes: t.Bytes + o.Bytes,
+		sums[o.Operator] = jobstatus.OperatorState{Entries: t.Entries + o.Entries, Bytes: t.Bytes + o.Bytes,
 			DirtyBytes: t.DirtyBytes + o.DirtyBytes, FrozenBytes: t.FrozenBytes + o.FrozenBytes}
 	}
 	for _, name := range slices.Sorted(maps.Keys(sums)) {
@@ -345,11 +345,11 @@ func stateRows(s admin.Status) [][]string {
 }
 
 // channelRows lists the edges, with how many of their channels are full: those hold the work before them back.
-func channelRows(s admin.Status) [][]string {
+func channelRows(s jobstatus.Status) [][]string {
 	rows := [][]string{{"EDGE", "CHANNELS", "FULL", "BYTES", "LIMIT", "FULLEST"}}
 	type sum struct {
 		channels, full, bytes, limit int64
-		fullest                      admin.Channel
+		fullest                      jobstatus.Channel
 	}
 	sums := map[string]sum{}
 	for _, c := range s.Channels {
@@ -367,7 +367,7 @@ func channelRows(s admin.Status) [][]string {
 }
 
 // fullest names the channel whose receiver is furthest behind.
-func fullest(c admin.Channel) string {
+func fullest(c jobstatus.Channel) string {
 	if c.Bytes == 0 {
 		return "-"
 	}

@@ -5,23 +5,23 @@ import (
 	"testing"
 	"time"
 
-	"github.com/weirstream/weir/admin"
+	"github.com/weirstream/weir/internal/report/jobstatus"
 )
 
-func summaryOf(t *testing.T, change func(*admin.Status)) string {
+func summaryOf(t *testing.T, change func(*jobstatus.Status)) string {
 	t.Helper()
 	now := time.Date(2026, 1, 31, 12, 0, 0, 0, time.UTC)
-	s := admin.Status{
-		Time: now, State: admin.Running, Attempt: 2, Started: now.Add(-2 * time.Hour),
-		Identity:     admin.Identity{Job: "orders", Instance: "weir-0", Version: "v1", Guarantee: "exactly_once"},
-		Diagnosis:    &admin.Diagnosis{Level: admin.Healthy},
-		Checkpoints:  admin.Checkpoints{Committed: &admin.Committed{ID: 41, Time: now.Add(-time.Second)}},
-		Transactions: []admin.Transaction{{Since: now}},
-		Operators:    []admin.Operator{{Operator: "totals.order"}},
-		Sources:      []admin.SourcePartition{{Source: "in", Topic: "orders", Records: 7}},
-		Incidents: admin.Incidents{
+	s := jobstatus.Status{
+		Time: now, State: jobstatus.Running, Attempt: 2, Started: now.Add(-2 * time.Hour),
+		Identity:     jobstatus.Identity{Job: "orders", Instance: "weir-0", Version: "v1", Guarantee: "exactly_once"},
+		Diagnosis:    &jobstatus.Diagnosis{Level: jobstatus.Healthy},
+		Checkpoints:  jobstatus.Checkpoints{Committed: &jobstatus.Committed{ID: 41, Time: now.Add(-time.Second)}},
+		Transactions: []jobstatus.Transaction{{Since: now}},
+		Operators:    []jobstatus.Operator{{Operator: "totals.order"}},
+		Sources:      []jobstatus.SourcePartition{{Source: "in", Topic: "orders", Records: 7}},
+		Incidents: jobstatus.Incidents{
 			Retries:  map[string]int64{"14": 3},
-			Failures: []admin.Failure{{Time: now.Add(-time.Hour), Error: "broker gone"}},
+			Failures: []jobstatus.Failure{{Time: now.Add(-time.Hour), Error: "broker gone"}},
 		},
 	}
 	change(&s)
@@ -42,13 +42,13 @@ checkpoint    41 committed 1s ago
 SOURCE   TOPIC    PARTITIONS   RECORDS   BYTES   LAG
 in       orders   1            7         0 B     0
 `
-	if got := summaryOf(t, func(*admin.Status) {}); got != want {
+	if got := summaryOf(t, func(*jobstatus.Status) {}); got != want {
 		t.Errorf("got\n%s\nwant\n%s", got, want)
 	}
 }
 
 func TestTheLagOfAnUnavailableSourceIsUnknown(t *testing.T) {
-	got := summaryOf(t, func(s *admin.Status) { s.Sources[0].UnavailableSeconds = 20 })
+	got := summaryOf(t, func(s *jobstatus.Status) { s.Sources[0].UnavailableSeconds = 20 })
 	if !strings.HasSuffix(got, " unknown\n") {
 		t.Errorf("got\n%s", got)
 	}
@@ -58,20 +58,20 @@ func TestEveryOtherVerdictComesWithItsReason(t *testing.T) {
 	const warned = "is running with warnings"
 	for _, c := range []struct {
 		verdict, reason string
-		change          func(*admin.Status)
+		change          func(*jobstatus.Status)
 	}{
-		{"has failed", "broker gone", func(s *admin.Status) { s.State = admin.Failed }},
-		{"is recovering", "broker gone", func(s *admin.Status) { s.State = admin.Recovering }},
-		{"is running", "none committed yet", func(s *admin.Status) { s.Checkpoints.Committed = nil }},
-		{"needs attention", "why", func(s *admin.Status) { s.Diagnosis.Level, s.Diagnosis.Text = admin.Blocked, "why" }},
-		{warned, "why", func(s *admin.Status) { s.Diagnosis.Level, s.Diagnosis.Text = admin.Degraded, "why" }},
-		{warned, "broker gone", func(s *admin.Status) { s.Failures[0].Time = s.Time }},
-		{warned, "why", func(s *admin.Status) { s.Warnings = []string{"why"} }},
-		{warned, "why", func(s *admin.Status) { s.Notices = []admin.Notice{{Text: "why", Warning: true}} }},
-		{warned, "why", func(s *admin.Status) { s.Members = []admin.Member{{LeftOut: "why"}} }},
-		{warned, "why", func(s *admin.Status) { s.Clocks = []admin.SourceClock{{Advice: "why"}} }},
-		{warned, "why", func(s *admin.Status) { s.SavepointSchedule = &admin.SavepointSchedule{Error: "why"} }},
-		{warned, "2 rejected", func(s *admin.Status) { s.Deliveries = []admin.Delivery{{Rejected: 2}} }},
+		{"has failed", "broker gone", func(s *jobstatus.Status) { s.State = jobstatus.Failed }},
+		{"is recovering", "broker gone", func(s *jobstatus.Status) { s.State = jobstatus.Recovering }},
+		{"is running", "none committed yet", func(s *jobstatus.Status) { s.Checkpoints.Committed = nil }},
+		{"needs attention", "why", func(s *jobstatus.Status) { s.Diagnosis.Level, s.Diagnosis.Text = jobstatus.Blocked, "why" }},
+		{warned, "why", func(s *jobstatus.Status) { s.Diagnosis.Level, s.Diagnosis.Text = jobstatus.Degraded, "why" }},
+		{warned, "broker gone", func(s *jobstatus.Status) { s.Failures[0].Time = s.Time }},
+		{warned, "why", func(s *jobstatus.Status) { s.Warnings = []string{"why"} }},
+		{warned, "why", func(s *jobstatus.Status) { s.Notices = []jobstatus.Notice{{Text: "why", Warning: true}} }},
+		{warned, "why", func(s *jobstatus.Status) { s.Members = []jobstatus.Member{{LeftOut: "why"}} }},
+		{warned, "why", func(s *jobstatus.Status) { s.Clocks = []jobstatus.SourceClock{{Advice: "why"}} }},
+		{warned, "why", func(s *jobstatus.Status) { s.SavepointSchedule = &jobstatus.SavepointSchedule{Error: "why"} }},
+		{warned, "2 rejected", func(s *jobstatus.Status) { s.Deliveries = []jobstatus.Delivery{{Rejected: 2}} }},
 	} {
 		got := summaryOf(t, c.change)
 		if !strings.HasPrefix(got, "orders "+c.verdict+".\n") || !strings.Contains(got, c.reason) {

@@ -9,9 +9,9 @@ import (
 	"sync/atomic"
 	"time"
 
-	"github.com/weirstream/weir/admin"
 	"github.com/weirstream/weir/internal/base/sleep"
 	"github.com/weirstream/weir/internal/remote/secret"
+	"github.com/weirstream/weir/internal/report/jobstatus"
 )
 
 const (
@@ -28,7 +28,7 @@ type Credentials struct {
 }
 
 type credentialsReport struct {
-	admin.Credentials
+	jobstatus.Credentials
 	warnings []string
 }
 
@@ -72,7 +72,7 @@ func checkCredentials(files secret.Inventory, instance string, now time.Time) *c
 	for _, file := range files.Certificates {
 		all = append(all, file)
 		if c, err := file.Get(); err == nil {
-			r.Certificates = append(r.Certificates, admin.Certificate{Setting: file.Setting(), NotBefore: c.NotBefore, NotAfter: c.NotAfter})
+			r.Certificates = append(r.Certificates, jobstatus.Certificate{Setting: file.Setting(), NotBefore: c.NotBefore, NotAfter: c.NotAfter})
 		}
 	}
 	for _, c := range r.Certificates {
@@ -95,7 +95,7 @@ func checkCredentials(files secret.Inventory, instance string, now time.Time) *c
 }
 
 // Fill adds the result of the last check to s.
-func (c *Credentials) Fill(s *admin.Status) {
+func (c *Credentials) Fill(s *jobstatus.Status) {
 	if r := c.last.Load(); r != nil {
 		s.Credentials, s.Warnings = r.Credentials, append(s.Warnings, r.warnings...)
 	}

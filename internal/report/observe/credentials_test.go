@@ -10,9 +10,9 @@ import (
 	"testing/synctest"
 	"time"
 
-	"github.com/weirstream/weir/admin"
 	"github.com/weirstream/weir/internal/cli/render"
 	"github.com/weirstream/weir/internal/remote/secret"
+	"github.com/weirstream/weir/internal/report/jobstatus"
 	"github.com/weirstream/weir/internal/report/observe"
 	"github.com/weirstream/weir/internal/tool/certs"
 )
@@ -67,7 +67,7 @@ func TestACertificateWarnsUntilItIsReplaced(t *testing.T) {
 			err := step.change()
 			time.Sleep(step.after)
 			synctest.Wait()
-			s := admin.Status{Time: time.Now()}
+			s := jobstatus.Status{Time: time.Now()}
 			c.Fill(&s)
 			var shown strings.Builder
 			if err := errors.Join(err, render.Status(&shown, render.Screen{}, s, nil)); err != nil {

@@ -6,17 +6,17 @@ import (
 	"slices"
 	"time"
 
-	"github.com/weirstream/weir/admin"
+	"github.com/weirstream/weir/internal/report/jobstatus"
 	"github.com/weirstream/weir/internal/report/notice"
 	"github.com/weirstream/weir/task"
 	"github.com/weirstream/weir/topology"
 )
 
 // fillNotices adds the notices of some subtasks to s.
-func fillNotices(s *admin.Status, subtasks []*task.Stats) {
+func fillNotices(s *jobstatus.Status, subtasks []*task.Stats) {
 	for _, stats := range subtasks {
 		for _, r := range stats.Notices.Read() {
-			s.AddNotice(admin.Notice{Node: r.Node, Cause: r.Cause.String(), Count: r.Count, MaxSeconds: float64(r.Most) / 1000})
+			s.AddNotice(jobstatus.Notice{Node: r.Node, Cause: r.Cause.String(), Count: r.Count, MaxSeconds: float64(r.Most) / 1000})
 		}
 	}
 }
@@ -36,7 +36,7 @@ type noticeKey struct{ node, cause string }
 
 // loggedNotice describes the last line about a notice.
 type loggedNotice struct {
-	// count is the count in this instance. late is admin.Status.LateBehind, for the delay of a source.
+	// count is the count in this instance. late is jobstatus.Status.LateBehind, for the delay of a source.
 	count, late int64
 	// next is the earliest time of the next line.
 	next time.Time
@@ -50,8 +50,8 @@ func NewNoticeLog(logger *slog.Logger, plan *topology.Plan, subtasks []*task.Sta
 // Observe logs each notice whose count in this instance has grown since its last line, unless that
 // line is recent. job is called only then. It returns the status of the whole job, because a record
 // may be late in another instance than the one that knows the cause.
-func (l *NoticeLog) Observe(now time.Time, job func() admin.Status) {
-	var own admin.Status
+func (l *NoticeLog) Observe(now time.Time, job func() jobstatus.Status) {
+	var own jobstatus.Status
 	fillNotices(&own, l.subtasks)
 	due := map[noticeKey]int64{}
 	for _, n := range own.Notices {
@@ -83,14 +83,14 @@ func (l *NoticeLog) Observe(now time.Time, job func() admin.Status) {
 }
 
 // Flush is Observe at the end of an attempt. It does not wait for the time of the next line.
-func (l *NoticeLog) Flush(now time.Time, s admin.Status) {
-	l.Observe(now.Add(noteInterval), func() admin.Status { return s })
+func (l *NoticeLog) Flush(now time.Time, s jobstatus.Status) {
+	l.Observe(now.Add(noteInterval), func() jobstatus.Status { return s })
 }
 
 // Summary returns a line for each notice of a job with the given subtasks. ended is true if the job
 // has read all its input.
 func Summary(plan *topology.Plan, subtasks []*task.Stats, ended bool) (lines []notice.Line) {
-	var s admin.Status
+	var s jobstatus.Status
 	FillOperators(&s, plan, subtasks, func(string, int32) Backlog { return Backlog{} })
 	l := NewNoticeLog(nil, plan, subtasks)
 	for _, n := range s.ExplainedNotices(ended) {
@@ -102,7 +102,7 @@ func Summary(plan *topology.Plan, subtasks []*task.Stats, ended bool) (lines []n
 }
 
 // line adds an example to a notice that has a text.
-func (l *NoticeLog) line(n admin.Notice) notice.Line {
+func (l *NoticeLog) line(n jobstatus.Notice) notice.Line {
 	cause, _ := notice.Parse(n.Cause)
 	line, e := notice.Line{Text: n.Text, Warning: n.Warning}, l.example(n.Node, cause)
 	if line.Example = e.Text; e.Source >= 0 && int(e.Source) < len(l.plan.Sources) {

@@ -9,8 +9,8 @@ import (
 	"testing"
 	"time"
 
-	"github.com/weirstream/weir/admin"
 	"github.com/weirstream/weir/config"
+	"github.com/weirstream/weir/internal/report/jobstatus"
 	"github.com/weirstream/weir/internal/tool/offline"
 	"github.com/weirstream/weir/record"
 	"github.com/weirstream/weir/task"
@@ -78,7 +78,7 @@ func (j trial) stats() (all []*task.Stats) {
 	return all
 }
 
-func (j trial) status() (s admin.Status) {
+func (j trial) status() (s jobstatus.Status) {
 	FillOperators(&s, j.Plan(), j.stats(), func(string, int32) Backlog { return Backlog{} })
 	return s
 }

@@ -1,7 +1,7 @@
 package observe
 
 import (
-	"github.com/weirstream/weir/admin"
+	"github.com/weirstream/weir/internal/report/jobstatus"
 	"github.com/weirstream/weir/task"
 	"github.com/weirstream/weir/topology"
 )
@@ -15,20 +15,20 @@ type Backlog struct {
 }
 
 // FillOperators adds the operators, the source clocks and the notices of some subtasks of a plan to s.
-func FillOperators(s *admin.Status, plan *topology.Plan, subtasks []*task.Stats, backlog func(source string, partition int32) Backlog) {
+func FillOperators(s *jobstatus.Status, plan *topology.Plan, subtasks []*task.Stats, backlog func(source string, partition int32) Backlog) {
 	feeding := feedingSources(plan)
 	for _, stats := range subtasks {
 		for i := range stats.Steps {
 			step := &stats.Steps[i]
-			o := admin.Operator{
+			o := jobstatus.Operator{
 				Operator: plan.Steps[i].Name, RecordsIn: step.RecordsIn.Load(), RecordsOut: step.RecordsOut.Load(),
 				Late: step.Late.Load(), BufferedBytes: step.Buffered.Load(),
 			}
 			if plan.Steps[i].Timed && len(feeding[i]) > 0 {
-				o.Watermark, o.Sources = admin.WatermarkOf(step.Watermark.Load()), feeding[i]
+				o.Watermark, o.Sources = jobstatus.WatermarkOf(step.Watermark.Load()), feeding[i]
 			}
 			if step.Backfilling.Load() {
-				o.Backfill = &admin.Backfill{KeysLeft: step.BackfillKeys.Load()}
+				o.Backfill = &jobstatus.Backfill{KeysLeft: step.BackfillKeys.Load()}
 			}
 			s.AddOperator(o)
 		}
@@ -52,22 +52,22 @@ func feedingSources(plan *topology.Plan) [][]string {
 	return feeding
 }
 
-func clockOf(source *topology.Source, from *task.SourceStatus, backlog func(string, int32) Backlog) admin.SourceClock {
-	c := admin.SourceClock{
+func clockOf(source *topology.Source, from *task.SourceStatus, backlog func(string, int32) Backlog) jobstatus.SourceClock {
+	c := jobstatus.SourceClock{
 		Source: source.Name, Table: source.Table, ReadAsOf: source.ReadAsOf, PartitionCount: len(source.Owner), DelayedByIdleness: from.Raised,
 	}
 	if t := source.Time; t.IsEventTime() {
-		c.Time = &admin.SourceTime{DisorderSeconds: t.Disorder.Seconds(), IdleSeconds: t.Idle.Seconds(), FollowClock: t.FollowClock}
+		c.Time = &jobstatus.SourceTime{DisorderSeconds: t.Disorder.Seconds(), IdleSeconds: t.Idle.Seconds(), FollowClock: t.FollowClock}
 		behind := from.Behind
-		c.Behind = admin.Histogram{Counts: behind.Counts[:], SumSeconds: behind.Sum / 1000, MaxSeconds: float64(behind.Most) / 1000}
+		c.Behind = jobstatus.Histogram{Counts: behind.Counts[:], SumSeconds: behind.Sum / 1000, MaxSeconds: float64(behind.Most) / 1000}
 		for _, bound := range task.BehindBounds() {
 			c.Behind.BoundsSeconds = append(c.Behind.BoundsSeconds, float64(bound)/1000)
 		}
 	}
 	for _, p := range from.Partitions {
 		b := backlog(source.Name, p.Partition)
-		c.Partitions = append(c.Partitions, admin.PartitionClock{
-			Partition: p.Partition, Watermark: admin.WatermarkOf(p.Watermark), Greatest: admin.WatermarkOf(p.Greatest),
+		c.Partitions = append(c.Partitions, jobstatus.PartitionClock{
+			Partition: p.Partition, Watermark: jobstatus.WatermarkOf(p.Watermark), Greatest: jobstatus.WatermarkOf(p.Greatest),
 			CaughtUp: p.CaughtUp, Idle: p.Idle, Paused: p.Paused, Loading: p.Loading, OpenTransaction: b.OpenTransaction, Lag: b.Lag,
 		})
 	}

@@ -5,8 +5,8 @@ import (
 	"testing"
 	"time"
 
-	"github.com/weirstream/weir/admin"
 	"github.com/weirstream/weir/config"
+	"github.com/weirstream/weir/internal/report/jobstatus"
 	"github.com/weirstream/weir/internal/tool/offline"
 	"github.com/weirstream/weir/record"
 	"github.com/weirstream/weir/task"
@@ -53,7 +53,7 @@ func TestOperatorsOfARunningJob(t *testing.T) {
 	must(t, job.Settle(t.Context()))
 	job.SetClock(noon.Add(time.Second))
 	must(t, job.Settle(t.Context()))
-	var s admin.Status
+	var s jobstatus.Status
 	FillOperators(&s, job.Plan(), []*task.Stats{job.Stats(0), job.Stats(1)}, func(string, int32) Backlog { return Backlog{} })
 	got := map[string]string{}
 	for _, o := range s.Operators {
@@ -80,7 +80,7 @@ func TestSpecialTimesAreNoDates(t *testing.T) {
 		record.NoTime: "none yet", record.Beginning: "before all times", record.Beginning + 1: "before all times", record.MinTime - 1: "before all times",
 		record.MinTime: "0001-01-01T00:00:00Z", record.MaxTime: "9999-12-31T23:59:59.999Z", record.MaxTime + 1: "unbounded", record.EndOfTime: "unbounded",
 	} {
-		if got := admin.WatermarkOf(millis).String(); got != want {
+		if got := jobstatus.WatermarkOf(millis).String(); got != want {
 			t.Errorf("%d: got %s, want %s", millis, got, want)
 		}
 	}

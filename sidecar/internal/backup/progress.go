@@ -4,7 +4,7 @@ import (
 	"sync"
 	"time"
 
-	"github.com/weirstream/weir/admin"
+	"github.com/weirstream/weir/internal/report/jobstatus"
 )
 
 // progress is what the status shows of a term. Any goroutine may use it.
@@ -45,7 +45,7 @@ func (p *progress) setError(err error) {
 	}
 }
 
-func (p *progress) fill(s *admin.SavepointSchedule) {
+func (p *progress) fill(s *jobstatus.SavepointSchedule) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	s.Active, s.Newest, s.Creating, s.Error = true, p.newest, p.creating, p.failure

@@ -5,10 +5,10 @@ import (
 	"sync"
 	"time"
 
-	"github.com/weirstream/weir/admin"
 	"github.com/weirstream/weir/checkpoint"
 	"github.com/weirstream/weir/internal/base/backoff"
 	"github.com/weirstream/weir/internal/base/sleep"
+	"github.com/weirstream/weir/internal/report/jobstatus"
 	"github.com/weirstream/weir/sidecar/internal/settings"
 	"github.com/weirstream/weir/sidecar/internal/storeio"
 )
@@ -102,14 +102,14 @@ func (s *Scheduler) run(ctx context.Context, t *term) {
 }
 
 // Fill adds the schedule to a status.
-func (s *Scheduler) Fill(to *admin.Status) {
+func (s *Scheduler) Fill(to *jobstatus.Status) {
 	if s.settings.Savepoints.Every == 0 {
 		return
 	}
 	s.mu.Lock()
 	t, failures := s.mu.term, s.mu.failures
 	s.mu.Unlock()
-	to.SavepointSchedule = &admin.SavepointSchedule{
+	to.SavepointSchedule = &jobstatus.SavepointSchedule{
 		IntervalSeconds: s.settings.Savepoints.Every.Seconds(), Store: location(s.settings).String(), Failures: failures,
 	}
 	if t != nil {

@@ -17,9 +17,9 @@ import (
 
 	"go.uber.org/goleak"
 
-	"github.com/weirstream/weir/admin"
 	"github.com/weirstream/weir/checkpoint"
 	"github.com/weirstream/weir/internal/formats/digest"
+	"github.com/weirstream/weir/internal/report/jobstatus"
 	"github.com/weirstream/weir/record"
 	"github.com/weirstream/weir/sidecar/internal/failure"
 	"github.com/weirstream/weir/sidecar/internal/ops"
@@ -85,7 +85,7 @@ func (j *job) lastCommit() (checkpoint.Ref, error) {
 }
 
 // coordinate starts a coordinator, and lets it do its first round.
-func (j *job) coordinate() (status func() admin.SavepointSchedule, stop func()) {
+func (j *job) coordinate() (status func() jobstatus.SavepointSchedule, stop func()) {
 	s := NewScheduler(&j.settings, j.lastCommit)
 	cancel := s.Start(context.Background())
 	stop = func() {
@@ -94,8 +94,8 @@ func (j *job) coordinate() (status func() admin.SavepointSchedule, stop func()) 
 	}
 	j.t.Cleanup(stop)
 	synctest.Wait()
-	return func() admin.SavepointSchedule {
-		var st admin.Status
+	return func() jobstatus.SavepointSchedule {
+		var st jobstatus.Status
 		s.Fill(&st)
 		return *st.SavepointSchedule
 	}, stop

@@ -3,15 +3,15 @@ package bounded
 import (
 	"sync"
 
-	"github.com/weirstream/weir/admin"
 	"github.com/weirstream/weir/checkpoint"
+	"github.com/weirstream/weir/internal/report/jobstatus"
 	"github.com/weirstream/weir/record"
 	"github.com/weirstream/weir/sidecar/control"
 )
 
 // Progress is what the committed checkpoints of an attempt say about its run.
 type Progress struct {
-	admin.Bounded
+	jobstatus.Bounded
 	// Flush is the checkpoint whose results the destinations must flush, or 0 while results are due.
 	Flush record.CheckpointID
 	// Complete is true if the last checkpoint leaves nothing to compute or to deliver.
@@ -56,7 +56,7 @@ func NewTracker(b *checkpoint.Bound, ends map[string][]int64, start []record.Pos
 		}
 	}
 	t.mu.open = map[record.CheckpointID]*summary{}
-	t.mu.progress.Bounded = admin.Bounded{
+	t.mu.progress.Bounded = jobstatus.Bounded{
 		Until: b.Until, Phase: "reading", Offsets: b.Offsets, Remaining: min(b.Offsets, t.total-t.reached(start)),
 	}
 	return t

@@ -7,7 +7,7 @@ import (
 	"sync"
 	"time"
 
-	"github.com/weirstream/weir/admin"
+	"github.com/weirstream/weir/internal/report/jobstatus"
 	"github.com/weirstream/weir/internal/report/redact"
 	"github.com/weirstream/weir/sidecar/control"
 	"github.com/weirstream/weir/sidecar/internal/failure"
@@ -156,11 +156,11 @@ func suspect(coordinator string, err error) (instance, namedBy string) {
 		return "", ""
 	case remote.Fault.Unlinked != "" && remote.Fault.Unlinked != coordinator:
 		return remote.Fault.Unlinked, remote.Fault.Instance
-	case remote.Fault.Unlinked != "", slices.Contains(machineCauses, admin.Cause(remote.Fault.Cause)):
+	case remote.Fault.Unlinked != "", slices.Contains(machineCauses, jobstatus.Cause(remote.Fault.Cause)):
 		return remote.Fault.Instance, ""
 	}
 	return "", "" // it may have been told something else than the others, which is for people to settle
 }
 
 // machineCauses are the causes of failures that another machine may not have.
-var machineCauses = []admin.Cause{admin.CauseKafka, admin.CauseStore, admin.CauseState}
+var machineCauses = []jobstatus.Cause{jobstatus.CauseKafka, jobstatus.CauseStore, jobstatus.CauseState}

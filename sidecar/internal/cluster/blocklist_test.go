@@ -7,8 +7,8 @@ import (
 	"testing"
 	"time"
 
-	"github.com/weirstream/weir/admin"
 	"github.com/weirstream/weir/barrier"
+	"github.com/weirstream/weir/internal/report/jobstatus"
 	"github.com/weirstream/weir/sidecar/control"
 	"github.com/weirstream/weir/sidecar/internal/failure"
 	"github.com/weirstream/weir/sidecar/internal/settings"
@@ -62,8 +62,8 @@ func TestCulprit(t *testing.T) {
 	}{
 		"nobody":                        {errors.New("the store is gone"), ""},
 		"no error":                      {nil, ""},
-		"a disk of another":             {remote(control.Fault{Instance: "b", Cause: string(admin.CauseState)}), "b"},
-		"another savepoint":             {remote(control.Fault{Instance: "b", Cause: string(admin.CauseOther)}), ""},
+		"a disk of another":             {remote(control.Fault{Instance: "b", Cause: string(jobstatus.CauseState)}), "b"},
+		"another savepoint":             {remote(control.Fault{Instance: "b", Cause: string(jobstatus.CauseOther)}), ""},
 		"a fault of the data":           {remote(control.Fault{Instance: "b", Decides: true}), ""},
 		"a rival":                       {remote(control.Fault{Instance: "b", Fenced: true}), ""},
 		"no connection to the other":    {&failure.LinkError{Instance: "b", Cause: errLinkLate}, "b"},

@@ -6,9 +6,9 @@ import (
 	"sync"
 	"time"
 
-	"github.com/weirstream/weir/admin"
 	"github.com/weirstream/weir/internal/base/backoff"
 	"github.com/weirstream/weir/internal/remote/peer"
+	"github.com/weirstream/weir/internal/report/jobstatus"
 	"github.com/weirstream/weir/internal/report/redact"
 	"github.com/weirstream/weir/sidecar/internal/failure"
 	"github.com/weirstream/weir/sidecar/internal/preflight"
@@ -21,13 +21,13 @@ import (
 const minCheckPause, maxCheckPause = 200 * time.Millisecond, 5 * time.Second
 
 // verdict is the last result of an instance's check.
-type verdict admin.RevisionCheck
+type verdict jobstatus.RevisionCheck
 
 func (v verdict) fitness() revision.Fitness {
 	switch v.Result {
-	case admin.CheckPassed:
+	case jobstatus.CheckPassed:
 		return revision.Fit
-	case admin.CheckFailed, admin.CheckSuperseded:
+	case jobstatus.CheckFailed, jobstatus.CheckSuperseded:
 		return revision.Unfit
 	}
 	return revision.Unchecked
@@ -54,10 +54,10 @@ func (r *revisionCheck) verdict() verdict {
 	defer r.mu.Unlock()
 	v := r.last
 	switch {
-	case r.wasCurrent && v.Result == admin.CheckFailed:
-		v.Result = admin.CheckSuperseded
+	case r.wasCurrent && v.Result == jobstatus.CheckFailed:
+		v.Result = jobstatus.CheckSuperseded
 	case !r.wasCurrent && v.Result == "":
-		v.Result = admin.CheckPending
+		v.Result = jobstatus.CheckPending
 	}
 	return v
 }
@@ -68,11 +68,11 @@ func (r *revisionCheck) note(err error) {
 	defer r.mu.Unlock()
 	switch {
 	case err == nil && !r.final:
-		r.last = verdict{Result: admin.CheckPassed}
+		r.last = verdict{Result: jobstatus.CheckPassed}
 	case cannotRun(err) || failure.IsFinal(err):
-		r.last, r.final = verdict{Result: admin.CheckFailed, Error: redact.Error(err)}, false
+		r.last, r.final = verdict{Result: jobstatus.CheckFailed, Error: redact.Error(err)}, false
 	case err != nil && r.last.fitness() == revision.Unchecked && !r.wasCurrent:
-		r.last = verdict{Result: admin.CheckPending, Error: redact.Error(err)}
+		r.last = verdict{Result: jobstatus.CheckPending, Error: redact.Error(err)}
 	}
 }
 
@@ -81,7 +81,7 @@ func (r *revisionCheck) note(err error) {
 func (r *revisionCheck) attemptFailed(err error) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	r.last, r.wasCurrent = verdict{Result: admin.CheckFailed, Error: redact.Error(err)}, false
+	r.last, r.wasCurrent = verdict{Result: jobstatus.CheckFailed, Error: redact.Error(err)}, false
 	r.final = !errors.As(err, new(*failure.InFlightError))
 }
 
@@ -110,7 +110,7 @@ func (c *Node) watchRevision(ctx context.Context, pipeline string, report func()
 		}
 		c.check.note(err)
 		now := c.check.verdict()
-		if now.Result == admin.CheckFailed && before.Result != admin.CheckFailed {
+		if now.Result == jobstatus.CheckFailed && before.Result != jobstatus.CheckFailed {
 			c.log().Error("the revision of this instance cannot take over the job", "revision", c.revision, "error", err)
 		}
 		if now != told {

@@ -8,9 +8,9 @@ import (
 	"slices"
 	"time"
 
-	"github.com/weirstream/weir/admin"
 	"github.com/weirstream/weir/checkpoint"
 	"github.com/weirstream/weir/internal/remote/peer"
+	"github.com/weirstream/weir/internal/report/jobstatus"
 	"github.com/weirstream/weir/raftcoord"
 	"github.com/weirstream/weir/record"
 	"github.com/weirstream/weir/sidecar/control"
@@ -35,7 +35,7 @@ func (c *Node) SelectWorkers(ctx context.Context, level int) (worker.Team, error
 	var team worker.Team
 	team.Add(c.opts.Host.Local(c.links), control.Member{ID: c.opts.Settings.Instance, Address: c.port.Addr()})
 	if len(c.expected()) > 0 {
-		c.opts.Status.SetState(admin.Recovering, "waiting for other instances")
+		c.opts.Status.SetState(jobstatus.Recovering, "waiting for other instances")
 	}
 	wait := c.settings.Wait - c.waited
 	c.waited = 0

@@ -8,8 +8,8 @@ import (
 	"sync/atomic"
 	"time"
 
-	"github.com/weirstream/weir/admin"
 	"github.com/weirstream/weir/internal/remote/peer"
+	"github.com/weirstream/weir/internal/report/jobstatus"
 	"github.com/weirstream/weir/internal/report/seldom"
 	"github.com/weirstream/weir/sidecar/control"
 	"github.com/weirstream/weir/sidecar/internal/failure"
@@ -35,7 +35,7 @@ type follower struct {
 		// current is the latest run of an attempt, which may have ended.
 		current *attemptRun
 		// job is what the coordinator last showed of the job, nil while there is no coordinator.
-		job *admin.Status
+		job *jobstatus.Status
 		// otherPipelineReason is why the last coordinator did not use this instance, "" where it did.
 		leftOut string
 	}
@@ -145,7 +145,7 @@ func (f *follower) afterDisconnect(ctx context.Context, leader string, err error
 		return nil // it may not have begun to coordinate
 	}
 	f.node.log().Warn("lost the connection to the coordinator; waiting for a new one", "instance", leader, "because", err)
-	f.node.opts.Status.SetState(admin.Recovering, "lost the connection to the coordinator; waiting for a new one")
+	f.node.opts.Status.SetState(jobstatus.Recovering, "lost the connection to the coordinator; waiting for a new one")
 	return nil
 }
 
@@ -195,7 +195,7 @@ func (f *follower) leave(cancel context.CancelCauseFunc) {
 		cancel(gracefulStop(endingIdle))
 		return
 	}
-	f.node.opts.Status.SetState(admin.Draining, "waiting for the coordinator to reassign the subtasks of this instance")
+	f.node.opts.Status.SetState(jobstatus.Draining, "waiting for the coordinator to reassign the subtasks of this instance")
 	f.send(cancel, control.Message{Leave: &control.Leave{}})
 }
 

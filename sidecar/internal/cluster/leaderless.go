@@ -5,7 +5,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/weirstream/weir/admin"
+	"github.com/weirstream/weir/internal/report/jobstatus"
 	"github.com/weirstream/weir/internal/report/seldom"
 )
 
@@ -40,7 +40,7 @@ func (h *leaderless) look(c *Node, leader string) {
 	}
 	if len(voters) == 0 {
 		if c.settings.Ephemeral && !c.opts.Shutdown.Requested() {
-			c.opts.Status.SetState(admin.Starting, "looking for the cluster in the consumer group "+c.settings.Group)
+			c.opts.Status.SetState(jobstatus.Starting, "looking for the cluster in the consumer group "+c.settings.Group)
 			h.since = time.Time{} // the first election of a new cluster is no loss of its majority
 		}
 		return // it waits for the others to begin with
@@ -53,7 +53,7 @@ func (h *leaderless) look(c *Node, leader string) {
 			len(voters)/2+1, strings.Join(voters, ", "), c.settings.ReformAfter)
 	}
 	if !c.opts.Shutdown.Requested() {
-		c.opts.Status.SetState(admin.Recovering, reason)
+		c.opts.Status.SetState(jobstatus.Recovering, reason)
 	}
 	h.told.Warn(c.log(), reason)
 }

@@ -5,8 +5,8 @@ import (
 	"fmt"
 	"time"
 
-	"github.com/weirstream/weir/admin"
 	"github.com/weirstream/weir/internal/base/backoff"
+	"github.com/weirstream/weir/internal/report/jobstatus"
 	"github.com/weirstream/weir/record"
 	"github.com/weirstream/weir/sidecar/internal/revision"
 )
@@ -53,7 +53,7 @@ func (c *Node) reportMinority(view revision.Cluster, deadline time.Time) {
 		"instance with the job's revision %s; it takes over anyway at %s (cluster.takeover_after)",
 		c.revision, needs-view.Lacks(c.revision), needs, view.Expect, view.Current, deadline.UTC().Format(time.RFC3339))
 	c.log().Warn("the job is paused", "because", reason)
-	c.opts.Status.SetState(admin.Recovering, reason)
+	c.opts.Status.SetState(jobstatus.Recovering, reason)
 }
 
 // idle waits for d, and lets instances leave meanwhile. It fails as gather does.
@@ -76,7 +76,7 @@ func (c *Node) adoptMarker(ctx context.Context) error {
 			return c.Replicate(ctx, revision.Record{Current: last, Proven: true}.Command(0))
 		case ctx.Err() == nil:
 			c.log().Warn("cannot read the job's revision from checkpoint.store; retrying", "error", err)
-			c.opts.Status.SetState(admin.Recovering, "checkpoint.store: "+err.Error())
+			c.opts.Status.SetState(jobstatus.Recovering, "checkpoint.store: "+err.Error())
 		}
 		if err := c.idle(ctx, pause.Next()); err != nil {
 			return err

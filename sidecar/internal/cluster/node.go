@@ -10,9 +10,9 @@ import (
 
 	"golang.org/x/sync/errgroup"
 
-	"github.com/weirstream/weir/admin"
 	"github.com/weirstream/weir/checkpoint"
 	"github.com/weirstream/weir/internal/remote/peer"
+	"github.com/weirstream/weir/internal/report/jobstatus"
 	"github.com/weirstream/weir/raftcoord"
 	"github.com/weirstream/weir/record"
 	"github.com/weirstream/weir/sidecar/internal/failure"
@@ -26,9 +26,9 @@ import (
 // View shows an instance and its job. The instances send each other both.
 type View interface {
 	// Own returns the status of this instance.
-	Own() admin.Status
+	Own() jobstatus.Status
 	// Status returns the status of the whole job.
-	Status() admin.Status
+	Status() jobstatus.Status
 }
 
 // Options are the dependencies of a Node.

@@ -7,7 +7,7 @@ import (
 	"fmt"
 	"time"
 
-	"github.com/weirstream/weir/admin"
+	"github.com/weirstream/weir/internal/report/jobstatus"
 	"github.com/weirstream/weir/record"
 	"github.com/weirstream/weir/sidecar/control"
 	"github.com/weirstream/weir/sidecar/internal/failure"
@@ -29,7 +29,7 @@ func (f *follower) handle(ctx context.Context, cancel context.CancelCauseFunc, c
 	case m.Begin != nil:
 		t.with(func(s *worker.Deployment) {
 			s.Begin(m.Begin.Identity)
-			f.node.opts.Status.SetState(admin.Running, "")
+			f.node.opts.Status.SetState(jobstatus.Running, "")
 			f.node.log().Info("processing for the coordinator", "attempt", s.Spec().Attempt, "checkpoint", s.Spec().Checkpoint, "subtasks", s.Subtasks())
 		})
 	case m.Resume != nil:
@@ -72,14 +72,14 @@ func (f *follower) ended(conn *control.Conn, t *attemptRun, end *control.End) er
 }
 
 // seen returns what the coordinator last showed of the job, nil where this instance follows none.
-func (f *follower) seen() *admin.Status {
+func (f *follower) seen() *jobstatus.Status {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	return f.mu.job
 }
 
 func (f *follower) look(view []byte) error {
-	var s admin.Status
+	var s jobstatus.Status
 	if err := json.Unmarshal(view, &s); err != nil {
 		return fmt.Errorf("decode the job status from the coordinator: %w", err)
 	}
@@ -96,8 +96,8 @@ func (f *follower) look(view []byte) error {
 	if own.LeftOut != "" && told == "" { // once, whoever coordinates
 		f.node.log().Warn("this instance is excluded; the job continues without it", "because", own.LeftOut)
 	}
-	if own.Role == admin.RoleSpare && f.current().over() {
-		f.node.opts.Status.SetState(admin.Running, "") // there is nothing to restore here
+	if own.Role == jobstatus.RoleSpare && f.current().over() {
+		f.node.opts.Status.SetState(jobstatus.Running, "") // there is nothing to restore here
 		if c := s.Checkpoints.Committed; c != nil && !c.Restored && s.Attempt > int64(f.current().number()) {
 			f.node.opts.Host.Settle()
 		}

@@ -4,8 +4,8 @@ import (
 	"fmt"
 	"slices"
 
-	"github.com/weirstream/weir/admin"
 	"github.com/weirstream/weir/internal/remote/peer"
+	"github.com/weirstream/weir/internal/report/jobstatus"
 )
 
 // otherPipelineReason explains why an instance whose pipeline differs from the coordinator's gets
@@ -32,7 +32,7 @@ func (c *Node) SetSecondForms(used bool) { c.secondForms.Store(used) }
 // subtask has an instance of its own.
 func (c *Node) spareReason(m *remote, all []*remote, full bool) (reason string, unable bool) {
 	if m.other {
-		failed := func(o *remote) bool { return o.revision == m.revision && o.verdict().Result == admin.CheckFailed }
+		failed := func(o *remote) bool { return o.revision == m.revision && o.verdict().Result == jobstatus.CheckFailed }
 		if i := slices.IndexFunc(all, failed); i >= 0 {
 			return unfitReason(m.revision, all[i].verdict().Error), true
 		}

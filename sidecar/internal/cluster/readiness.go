@@ -5,7 +5,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/weirstream/weir/admin"
+	"github.com/weirstream/weir/internal/report/jobstatus"
 	"github.com/weirstream/weir/raftcoord"
 	"github.com/weirstream/weir/record"
 )
@@ -39,24 +39,24 @@ func (c *Node) readiness(attempt record.Attempt) readiness {
 
 // lacks says what is missing until the instance has its place in the job, as that shows itself, and a checkpoint was committed since;
 // "" where nothing is.
-func (s readiness) lacks(job *admin.Status) string {
+func (s readiness) lacks(job *jobstatus.Status) string {
 	if lacks := s.lacksVote(); lacks != "" {
 		return lacks
 	}
-	i := slices.IndexFunc(job.Members, func(m admin.Member) bool { return m.Instance == s.id })
+	i := slices.IndexFunc(job.Members, func(m jobstatus.Member) bool { return m.Instance == s.id })
 	if i < 0 {
 		return "no coordinator lists it as a member"
 	}
 	switch own := job.Members[i]; {
 	case own.Unable:
 		return own.LeftOut
-	case own.LeftOut != "" && s.check.Result == admin.CheckFailed:
+	case own.LeftOut != "" && s.check.Result == jobstatus.CheckFailed:
 		return unfitReason(s.revision, s.check.Error)
-	case own.LeftOut != "" && s.check.Result == admin.CheckPending:
+	case own.LeftOut != "" && s.check.Result == jobstatus.CheckPending:
 		return strings.TrimSuffix("it checks whether its revision can take over the job: "+s.check.Error, ": ")
-	case own.Role == admin.RoleSpare && own.LeftOut == "" && s.joinAtOnce && workers(job) < min(s.enough, subtasks(job)):
+	case own.Role == jobstatus.RoleSpare && own.LeftOut == "" && s.joinAtOnce && workers(job) < min(s.enough, subtasks(job)):
 		return "it is connected and waits for a rebalance"
-	case own.Role != admin.RoleSpare && int64(s.attempt) != job.Attempt:
+	case own.Role != jobstatus.RoleSpare && int64(s.attempt) != job.Attempt:
 		return fmt.Sprintf("it is in attempt %d, and the job is in attempt %d", s.attempt, job.Attempt)
 	case int64(s.raft.State.Attempt) < job.Attempt:
 		return fmt.Sprintf("its Raft log is behind: it has attempt %d, and the job is in %d", s.raft.State.Attempt, job.Attempt)
@@ -67,17 +67,17 @@ func (s readiness) lacks(job *admin.Status) string {
 }
 
 // lacksStore returns why a spare cannot rely on its checkpoint store, or "".
-func (s readiness) lacksStore(job *admin.Status) string {
-	if s.store == nil || memberOf(s.id, job).Role != admin.RoleSpare {
+func (s readiness) lacksStore(job *jobstatus.Status) string {
+	if s.store == nil || memberOf(s.id, job).Role != jobstatus.RoleSpare {
 		return ""
 	}
 	return s.store.Error()
 }
 
 // workers counts the instances that run subtasks.
-func workers(job *admin.Status) (n int) {
+func workers(job *jobstatus.Status) (n int) {
 	for _, m := range job.Members {
-		if m.Role != admin.RoleSpare {
+		if m.Role != jobstatus.RoleSpare {
 			n++
 		}
 	}
@@ -86,7 +86,7 @@ func workers(job *admin.Status) (n int) {
 
 // subtasks counts the subtasks of the job. They follow the coordinator's cluster.expect and
 // parallelism, which differ from this instance's during a roll that changes them.
-func subtasks(job *admin.Status) (n int) {
+func subtasks(job *jobstatus.Status) (n int) {
 	for _, m := range job.Members {
 		n += len(m.Subtasks)
 	}
@@ -114,11 +114,11 @@ func (s readiness) lacksVote() string {
 }
 
 // memberOf is an instance in a picture of the job, the zero value where that does not have it.
-func memberOf(instance string, job *admin.Status) admin.Member {
+func memberOf(instance string, job *jobstatus.Status) jobstatus.Member {
 	for _, m := range job.Members {
 		if m.Instance == instance {
 			return m
 		}
 	}
-	return admin.Member{}
+	return jobstatus.Member{}
 }

@@ -5,7 +5,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/weirstream/weir/admin"
+	"github.com/weirstream/weir/internal/report/jobstatus"
 	"github.com/weirstream/weir/raftcoord"
 )
 
@@ -13,50 +13,52 @@ import (
 func TestStanding(t *testing.T) {
 	now := time.Now()
 	for name, c := range map[string]struct {
-		change func(*readiness, *admin.Status)
+		change func(*readiness, *jobstatus.Status)
 		want   string
 	}{
-		"all is there": {func(*readiness, *admin.Status) {}, ""},
-		"no member":    {func(s *readiness, _ *admin.Status) { s.raft.Servers = s.raft.Servers[:1] }, "not a member"},
-		"no vote":      {func(s *readiness, _ *admin.Status) { s.raft.Servers[1].Voter = false }, "no vote"},
-		"enough vote": {func(s *readiness, _ *admin.Status) {
+		"all is there": {func(*readiness, *jobstatus.Status) {}, ""},
+		"no member":    {func(s *readiness, _ *jobstatus.Status) { s.raft.Servers = s.raft.Servers[:1] }, "not a member"},
+		"no vote":      {func(s *readiness, _ *jobstatus.Status) { s.raft.Servers[1].Voter = false }, "no vote"},
+		"enough vote": {func(s *readiness, _ *jobstatus.Status) {
 			s.raft.Servers[1].Voter, s.raft.MaxVoters = false, 1
 		}, ""},
-		"a new disk": {func(s *readiness, _ *admin.Status) {
+		"a new disk": {func(s *readiness, _ *jobstatus.Status) {
 			s.raft.Servers = append(s.raft.Servers, raftcoord.Server{Instance: "b", Incarnation: "2"})
 		}, "no vote"},
-		"no coordinator":    {func(_ *readiness, j *admin.Status) { j.Members = nil }, "no coordinator"},
-		"an older share":    {func(s *readiness, _ *admin.Status) { s.attempt = 6 }, "in attempt 6, and the job is in attempt 7"},
-		"an older picture":  {func(s *readiness, j *admin.Status) { s.attempt, j.Attempt = 8, 7 }, "in attempt 8, and the job is in attempt 7"},
-		"log behind":        {func(s *readiness, _ *admin.Status) { s.raft.State.Attempt = 6 }, "has attempt 6"},
-		"nothing committed": {func(_ *readiness, j *admin.Status) { j.Checkpoints.Committed = nil }, "no checkpoint"},
-		"only restored":     {func(_ *readiness, j *admin.Status) { j.Checkpoints.Committed.Restored = true }, "no checkpoint"},
-		"a spare":           {func(s *readiness, j *admin.Status) { s.attempt, j.Members[1].Role = 0, admin.RoleSpare }, ""},
-		"a spare, not long": {func(_ *readiness, j *admin.Status) { j.Members[1].Role, j.Members[1].Since = admin.RoleSpare, now }, "no checkpoint"},
-		"left out": {func(s *readiness, j *admin.Status) {
-			s.joinAtOnce, s.attempt, j.Members[1].Role, j.Members[1].LeftOut = true, 0, admin.RoleSpare, "another pipeline"
+		"no coordinator":    {func(_ *readiness, j *jobstatus.Status) { j.Members = nil }, "no coordinator"},
+		"an older share":    {func(s *readiness, _ *jobstatus.Status) { s.attempt = 6 }, "in attempt 6, and the job is in attempt 7"},
+		"an older picture":  {func(s *readiness, j *jobstatus.Status) { s.attempt, j.Attempt = 8, 7 }, "in attempt 8, and the job is in attempt 7"},
+		"log behind":        {func(s *readiness, _ *jobstatus.Status) { s.raft.State.Attempt = 6 }, "has attempt 6"},
+		"nothing committed": {func(_ *readiness, j *jobstatus.Status) { j.Checkpoints.Committed = nil }, "no checkpoint"},
+		"only restored":     {func(_ *readiness, j *jobstatus.Status) { j.Checkpoints.Committed.Restored = true }, "no checkpoint"},
+		"a spare":           {func(s *readiness, j *jobstatus.Status) { s.attempt, j.Members[1].Role = 0, jobstatus.RoleSpare }, ""},
+		"a spare, not long": {func(_ *readiness, j *jobstatus.Status) {
+			j.Members[1].Role, j.Members[1].Since = jobstatus.RoleSpare, now
+		}, "no checkpoint"},
+		"left out": {func(s *readiness, j *jobstatus.Status) {
+			s.joinAtOnce, s.attempt, j.Members[1].Role, j.Members[1].LeftOut = true, 0, jobstatus.RoleSpare, "another pipeline"
 		}, ""},
-		"a spare beyond the expected instances": {func(s *readiness, j *admin.Status) {
-			s.joinAtOnce, s.enough, j.Members[1].Role = true, 1, admin.RoleSpare
+		"a spare beyond the expected instances": {func(s *readiness, j *jobstatus.Status) {
+			s.joinAtOnce, s.enough, j.Members[1].Role = true, 1, jobstatus.RoleSpare
 		}, ""},
-		"a spare that expects more instances than the job has subtasks": {func(s *readiness, j *admin.Status) {
-			s.joinAtOnce, j.Members[0].Subtasks, j.Members[1].Role = true, []int{0}, admin.RoleSpare
+		"a spare that expects more instances than the job has subtasks": {func(s *readiness, j *jobstatus.Status) {
+			s.joinAtOnce, j.Members[0].Subtasks, j.Members[1].Role = true, []int{0}, jobstatus.RoleSpare
 		}, ""},
-		"another revision, unchecked": {otherRevision(admin.CheckPending), "it checks whether"},
-		"another revision, unfit":     {otherRevision(admin.CheckFailed), "cannot take over the job: the cause"},
-		"another revision, fit":       {otherRevision(admin.CheckPassed), ""},
-		"the revision of before":      {otherRevision(admin.CheckSuperseded), ""},
-		"unable": {func(s *readiness, j *admin.Status) {
-			s.attempt, j.Members[1].Role, j.Members[1].Unable, j.Members[1].LeftOut = 0, admin.RoleSpare, true, "its disk hangs"
+		"another revision, unchecked": {otherRevision(jobstatus.CheckPending), "it checks whether"},
+		"another revision, unfit":     {otherRevision(jobstatus.CheckFailed), "cannot take over the job: the cause"},
+		"another revision, fit":       {otherRevision(jobstatus.CheckPassed), ""},
+		"the revision of before":      {otherRevision(jobstatus.CheckSuperseded), ""},
+		"unable": {func(s *readiness, j *jobstatus.Status) {
+			s.attempt, j.Members[1].Role, j.Members[1].Unable, j.Members[1].LeftOut = 0, jobstatus.RoleSpare, true, "its disk hangs"
 		}, "its disk hangs"},
-		"a spare, not wanted": {func(s *readiness, j *admin.Status) { s.joinAtOnce, j.Members[1].Role = true, admin.RoleSpare }, "waits for a rebalance"},
+		"a spare, not wanted": {func(s *readiness, j *jobstatus.Status) { s.joinAtOnce, j.Members[1].Role = true, jobstatus.RoleSpare }, "waits for a rebalance"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			s := readiness{id: "b", attempt: 7, enough: 2, raft: raftcoord.Status{MaxVoters: 5, Servers: []raftcoord.Server{{Instance: "a", Voter: true}, {Instance: "b", Voter: true}}}}
 			s.raft.State.Attempt = 7
-			job := admin.Status{
-				Attempt: 7, Checkpoints: admin.Checkpoints{Committed: &admin.Committed{Time: now.Add(-time.Second)}},
-				Members: []admin.Member{{Instance: "a", Role: admin.RoleCoordinator, Subtasks: []int{0, 1}}, {Instance: "b", Role: admin.RoleWorker, Since: now.Add(-time.Minute)}},
+			job := jobstatus.Status{
+				Attempt: 7, Checkpoints: jobstatus.Checkpoints{Committed: &jobstatus.Committed{Time: now.Add(-time.Second)}},
+				Members: []jobstatus.Member{{Instance: "a", Role: jobstatus.RoleCoordinator, Subtasks: []int{0, 1}}, {Instance: "b", Role: jobstatus.RoleWorker, Since: now.Add(-time.Minute)}},
 			}
 			c.change(&s, &job)
 			if got := s.lacks(&job); (c.want == "") != (got == "") || !strings.Contains(got, c.want) {
@@ -66,8 +68,8 @@ func TestStanding(t *testing.T) {
 	}
 }
 
-func otherRevision(result admin.CheckResult) func(*readiness, *admin.Status) {
-	return func(s *readiness, j *admin.Status) {
-		s.check, j.Members[1].Role, j.Members[1].LeftOut = verdict{Result: result, Error: "the cause"}, admin.RoleSpare, "another pipeline"
+func otherRevision(result jobstatus.CheckResult) func(*readiness, *jobstatus.Status) {
+	return func(s *readiness, j *jobstatus.Status) {
+		s.check, j.Members[1].Role, j.Members[1].LeftOut = verdict{Result: result, Error: "the cause"}, jobstatus.RoleSpare, "another pipeline"
 	}
 }

@@ -8,8 +8,8 @@ import (
 	"sync"
 	"time"
 
-	"github.com/weirstream/weir/admin"
 	"github.com/weirstream/weir/internal/remote/peer"
+	"github.com/weirstream/weir/internal/report/jobstatus"
 	"github.com/weirstream/weir/record"
 	"github.com/weirstream/weir/sidecar/control"
 	"github.com/weirstream/weir/sidecar/internal/failure"
@@ -44,7 +44,7 @@ type remote struct {
 		// services is the last report of the instance, or nil.
 		services *control.Services
 		// view is what it last showed of itself.
-		view admin.Status
+		view jobstatus.Status
 	}
 }
 
@@ -307,7 +307,7 @@ func (m *remote) endJob(f control.Fault) {
 
 // look keeps what the instance shows of itself.
 func (m *remote) look(text []byte) error {
-	var view admin.Status
+	var view jobstatus.Status
 	if err := json.Unmarshal(text, &view); err != nil {
 		return fmt.Errorf("decode the status of instance %s: %w", m.id, err)
 	}
@@ -322,14 +322,14 @@ func (m *remote) look(text []byte) error {
 }
 
 // fill adds what the instance does.
-func (m *remote) fill(s *admin.Status) {
+func (m *remote) fill(s *jobstatus.Status) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	s.AddShare(&m.mu.view)
 }
 
 // fillServices adds the services of a spare, which have only outages, to the status of the job.
-func (m *remote) fillServices(s *admin.Status) {
+func (m *remote) fillServices(s *jobstatus.Status) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	if len(m.mu.view.Subtasks) > 0 {

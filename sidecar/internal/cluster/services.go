@@ -4,7 +4,7 @@ import (
 	"fmt"
 	"slices"
 
-	"github.com/weirstream/weir/admin"
+	"github.com/weirstream/weir/internal/report/jobstatus"
 	"github.com/weirstream/weir/sidecar/control"
 	"github.com/weirstream/weir/sidecar/internal/status"
 	"github.com/weirstream/weir/sidecar/internal/worker"
@@ -103,7 +103,7 @@ func (c *Node) DrainBlocked(team worker.Team) bool {
 }
 
 // fillOutages marks the members that have no subtasks because of their services.
-func (c *Node) fillOutages(members []admin.Member, here []*remote) {
+func (c *Node) fillOutages(members []jobstatus.Member, here []*remote) {
 	s := c.services(here)
 	for i := range members {
 		if m := &members[i]; len(m.Subtasks) == 0 && m.LeftOut == "" {
@@ -114,7 +114,7 @@ func (c *Node) fillOutages(members []admin.Member, here []*remote) {
 
 // FillOwnOutages adds the failing probes of an instance without subtasks to its own status. Such an
 // instance makes no calls, so nothing else would report that its service is down.
-func (c *Node) FillOwnOutages(s *admin.Status) {
+func (c *Node) FillOwnOutages(s *jobstatus.Status) {
 	if len(s.Subtasks) > 0 {
 		return
 	}

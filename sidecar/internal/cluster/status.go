@@ -6,12 +6,12 @@ import (
 	"slices"
 	"sync"
 
-	"github.com/weirstream/weir/admin"
 	"github.com/weirstream/weir/internal/remote/peer"
+	"github.com/weirstream/weir/internal/report/jobstatus"
 )
 
 // JobStatus returns the status of the whole job. own returns that of this instance.
-func (c *Node) JobStatus(own func() admin.Status) admin.Status {
+func (c *Node) JobStatus(own func() jobstatus.Status) jobstatus.Status {
 	attempt := c.opts.Status.Attempt()
 	s := own()
 	if seen := c.follower.seen(); seen != nil {
@@ -26,8 +26,8 @@ func (c *Node) JobStatus(own func() admin.Status) admin.Status {
 
 // Peers describes the connections of this instance. coordinates is true during an attempt that it
 // coordinates.
-func (c *Node) Peers(coordinates bool) *admin.Peers {
-	p := &admin.Peers{Coordinates: coordinates, Refused: c.refused.counts(), Check: admin.RevisionCheck(c.check.verdict())}
+func (c *Node) Peers(coordinates bool) *jobstatus.Peers {
+	p := &jobstatus.Peers{Coordinates: coordinates, Refused: c.refused.counts(), Check: jobstatus.RevisionCheck(c.check.verdict())}
 	if coordinates {
 		all, _ := c.registry.present()
 		p.Connected = len(all)
@@ -36,7 +36,7 @@ func (c *Node) Peers(coordinates bool) *admin.Peers {
 }
 
 // fillOthers adds the members of the current attempt, their work, and the spare instances.
-func (c *Node) fillOthers(s *admin.Status, members []admin.Member) {
+func (c *Node) fillOthers(s *jobstatus.Status, members []jobstatus.Member) {
 	s.Members = members
 	for i := range s.Members {
 		s.Members[i].Revision = s.Revision
@@ -44,13 +44,13 @@ func (c *Node) fillOthers(s *admin.Status, members []admin.Member) {
 	s.Members[0].Version = s.Version
 	all, _ := c.registry.present()
 	for _, m := range all {
-		if i := slices.IndexFunc(members, func(in admin.Member) bool { return in.Instance == m.id }); i >= 0 {
+		if i := slices.IndexFunc(members, func(in jobstatus.Member) bool { return in.Instance == m.id }); i >= 0 {
 			s.Members[i].Revision, s.Members[i].Version = m.revision, m.version
 			m.fill(s)
 			continue
 		}
-		spare := admin.Member{
-			Instance: m.id, Address: m.address, Role: admin.RoleSpare, Revision: m.revision, Version: m.version, Since: m.since, Subtasks: []int{},
+		spare := jobstatus.Member{
+			Instance: m.id, Address: m.address, Role: jobstatus.RoleSpare, Revision: m.revision, Version: m.version, Since: m.since, Subtasks: []int{},
 		}
 		spare.LeftOut, spare.Unable = c.spareReason(m, all, len(members) >= c.opts.Settings.Subtasks)
 		s.Members = append(s.Members, spare)

@@ -8,9 +8,9 @@ import (
 	"strings"
 	"sync"
 
-	"github.com/weirstream/weir/admin"
 	"github.com/weirstream/weir/checkpoint"
 	"github.com/weirstream/weir/internal/base/backoff"
+	"github.com/weirstream/weir/internal/report/jobstatus"
 	"github.com/weirstream/weir/sidecar/internal/failure"
 )
 
@@ -61,7 +61,7 @@ func (f *follower) watchStore(ctx context.Context) {
 			return
 		}
 		job := f.seen()
-		if job == nil || memberOf(c.port.Instance(), job).Role != admin.RoleSpare {
+		if job == nil || memberOf(c.port.Instance(), job).Role != jobstatus.RoleSpare {
 			continue
 		}
 		if last := job.Checkpoints.Committed; last == nil || last.Restored {
@@ -84,7 +84,7 @@ func (f *follower) watchStore(ctx context.Context) {
 
 // findCheckpoint fails unless the store has a checkpoint of the run that committed last. Retention
 // may have removed that very checkpoint.
-func (c *Node) findCheckpoint(ctx context.Context, last *admin.Committed) error {
+func (c *Node) findCheckpoint(ctx context.Context, last *jobstatus.Committed) error {
 	refs, err := c.opts.Catalog.List(ctx)
 	if err != nil || slices.ContainsFunc(refs, func(r checkpoint.Ref) bool { return strings.HasSuffix(path.Dir(last.Manifest), "-"+r.Run) }) {
 		return err

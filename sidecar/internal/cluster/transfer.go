@@ -8,8 +8,8 @@ import (
 	"sync"
 	"time"
 
-	"github.com/weirstream/weir/admin"
 	"github.com/weirstream/weir/internal/remote/peer"
+	"github.com/weirstream/weir/internal/report/jobstatus"
 	"github.com/weirstream/weir/internal/report/redact"
 	"github.com/weirstream/weir/raftcoord"
 	"github.com/weirstream/weir/sidecar/internal/revision"
@@ -61,7 +61,7 @@ func (c *Node) ranLastAttempt(state raftcoord.State) bool {
 // of all instances, the last one to start may decide the majority.
 func (c *Node) awaitMembers(ctx context.Context, state raftcoord.State) ([]*remote, error) {
 	if len(c.expected()) > 0 {
-		c.opts.Status.SetState(admin.Recovering, "waiting for other instances")
+		c.opts.Status.SetState(jobstatus.Recovering, "waiting for other instances")
 	}
 	return c.gather(ctx, c.settings.Wait, func(all []*remote) bool {
 		view := c.survey(all)

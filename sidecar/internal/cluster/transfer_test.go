@@ -9,8 +9,8 @@ import (
 	"testing"
 	"time"
 
-	"github.com/weirstream/weir/admin"
 	"github.com/weirstream/weir/checkpoint"
+	"github.com/weirstream/weir/internal/report/jobstatus"
 	"github.com/weirstream/weir/raftcoord"
 	"github.com/weirstream/weir/sidecar/internal/settings"
 	"github.com/weirstream/weir/sidecar/internal/status"
@@ -30,8 +30,8 @@ type testInstance struct {
 // peersView shows only how an instance and the others get along.
 type peersView struct{ node *Node }
 
-func (v *peersView) Own() admin.Status    { return admin.Status{Peers: v.node.Peers(false)} }
-func (v *peersView) Status() admin.Status { return v.Own() }
+func (v *peersView) Own() jobstatus.Status    { return jobstatus.Status{Peers: v.node.Peers(false)} }
+func (v *peersView) Status() jobstatus.Status { return v.Own() }
 
 func newTestInstances(t *testing.T) (all []*testInstance) {
 	store, err := checkpoint.NewDir(t.TempDir())

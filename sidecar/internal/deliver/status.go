@@ -4,8 +4,8 @@ import (
 	"fmt"
 	"time"
 
-	"github.com/weirstream/weir/admin"
 	"github.com/weirstream/weir/internal/formats/stepname"
+	"github.com/weirstream/weir/internal/report/jobstatus"
 	"github.com/weirstream/weir/sidecar/internal/status"
 )
 
@@ -32,7 +32,7 @@ func (p *problem) followedBy(cause error, refused string) *problem {
 func (p *problem) lasts() bool { return p != nil && time.Since(p.since) >= stuckAfter }
 
 // Fill adds the calls and the partitions to s, and a warning for each sink that is stuck.
-func (g *Group) Fill(s *admin.Status) {
+func (g *Group) Fill(s *jobstatus.Status) {
 	for _, r := range g.readers {
 		if r.calls != nil {
 			status.AddService(s, r.sink.Name+stepname.Deliver, r.calls) // an operator may have the name of the sink
@@ -55,9 +55,9 @@ func (g *Group) Fill(s *admin.Status) {
 	}
 }
 
-func (p *progress) status(s *admin.Status) admin.Delivery {
+func (p *progress) status(s *jobstatus.Status) jobstatus.Delivery {
 	c := p.cursor
-	d := admin.Delivery{Sink: c.Source, Topic: c.Topic, Partition: c.Partition, Cursor: c.Offset, Records: p.records, Rejected: p.rejected}
+	d := jobstatus.Delivery{Sink: c.Source, Topic: c.Topic, Partition: c.Partition, Cursor: c.Offset, Records: p.records, Rejected: p.rejected}
 	if c.Offset != unknownOffset {
 		d.Lag, d.Buffered = max(0, p.end-c.Offset), p.buffered
 	}

@@ -7,9 +7,9 @@ import (
 	"slices"
 	"time"
 
-	"github.com/weirstream/weir/admin"
 	"github.com/weirstream/weir/checkpoint"
 	"github.com/weirstream/weir/internal/base/sleep"
+	"github.com/weirstream/weir/internal/report/jobstatus"
 	"github.com/weirstream/weir/sidecar/internal/failure"
 	"github.com/weirstream/weir/sidecar/internal/osprocess"
 	"github.com/weirstream/weir/sidecar/internal/settings"
@@ -60,9 +60,9 @@ func (d *Detector) CheckTransactions(ctx context.Context, txns *txsink.Transacti
 	if err == nil && checkpoint.RunInstance(m.Run) == d.opts.Owner() {
 		return nil // the last one at work has held the lease that this process holds now
 	}
-	d.opts.Status.SetState(admin.Recovering, "checking whether another instance is active")
+	d.opts.Status.SetState(jobstatus.Recovering, "checking whether another instance is active")
 	what, err := Activity(ctx, txns, WatchPeriod(s), d.opts.Shutdown)
-	d.opts.Status.SetState(admin.Recovering, "")
+	d.opts.Status.SetState(jobstatus.Recovering, "")
 	if err != nil || what == "" {
 		d.alone = err == nil
 		return err
@@ -83,8 +83,8 @@ func (d *Detector) CheckStore(ctx context.Context, txns *txsink.Transactions) er
 	if checkpoint.RunInstance(last.Run) == d.opts.Owner() {
 		return nil
 	}
-	d.opts.Status.SetState(admin.Recovering, "checking whether another instance is active")
-	defer d.opts.Status.SetState(admin.Recovering, "")
+	d.opts.Status.SetState(jobstatus.Recovering, "checking whether another instance is active")
+	defer d.opts.Status.SetState(jobstatus.Recovering, "")
 	pulse := watchPulse(ctx, txns.Pulse())
 	for end := time.Now().Add(WatchPeriod(s)); time.Now().Before(end); {
 		if err := sleep.For(ctx, WatchPeriod(s)/storePolls); err != nil {
@@ -121,7 +121,7 @@ func (d *Detector) CheckFenced(ctx context.Context, txns *txsink.Transactions, t
 	if taken == txsink.TookBack {
 		wait += restartSilence(d.opts.Settings) // the successor's attempt may have failed
 	}
-	d.opts.Status.SetState(admin.Recovering, "another process has taken over the transactional IDs; checking whether it is active")
+	d.opts.Status.SetState(jobstatus.Recovering, "another process has taken over the transactional IDs; checking whether it is active")
 	what, err := watchFrom(ctx, txns, states, wait, d.opts.Shutdown)
 	if err != nil || what == "" {
 		return err

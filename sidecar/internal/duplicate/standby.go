@@ -4,8 +4,8 @@ import (
 	"context"
 	"errors"
 
-	"github.com/weirstream/weir/admin"
 	"github.com/weirstream/weir/internal/base/sleep"
+	"github.com/weirstream/weir/internal/report/jobstatus"
 	"github.com/weirstream/weir/sidecar/internal/failure"
 	"github.com/weirstream/weir/txsink"
 )
@@ -39,7 +39,7 @@ const standbyReason = "another cluster or instance runs the job; waiting until t
 func (d *Detector) AwaitAlone(ctx context.Context, txns *txsink.Transactions) error {
 	s := d.opts.Settings
 	s.Logger.Warn(standbyReason)
-	d.opts.Status.SetState(admin.Recovering, standbyReason)
+	d.opts.Status.SetState(jobstatus.Recovering, standbyReason)
 	d.alone = false
 	// The last request of this cluster may have fenced the other one, which then restarts.
 	period := restartSilence(s) + WatchPeriod(s)

@@ -5,10 +5,10 @@ import (
 	"io/fs"
 	"os"
 
-	"github.com/weirstream/weir/admin"
 	"github.com/weirstream/weir/barrier"
 	"github.com/weirstream/weir/checkpoint"
 	"github.com/weirstream/weir/internal/broker/kafka"
+	"github.com/weirstream/weir/internal/report/jobstatus"
 	"github.com/weirstream/weir/statestore"
 	"github.com/weirstream/weir/task"
 	"github.com/weirstream/weir/txsink"
@@ -47,7 +47,7 @@ func MayBeFenced(err error) bool {
 }
 
 // CauseOf returns the cause under which the status and the metrics count a failed attempt.
-func CauseOf(err error) admin.Cause {
+func CauseOf(err error) jobstatus.Cause {
 	var (
 		code  *kafka.Error
 		store *StoreError
@@ -59,30 +59,30 @@ func CauseOf(err error) admin.Cause {
 	)
 	switch {
 	case errors.As(err, &other):
-		return admin.CauseFenced
+		return jobstatus.CauseFenced
 	case errors.As(err, &store), errors.As(err, &s3):
-		return admin.CauseStore
+		return jobstatus.CauseStore
 	case errors.Is(err, checkpoint.ErrSync):
-		return admin.CauseStore
+		return jobstatus.CauseStore
 	case errors.As(err, &lost), errors.As(err, &loss), errors.As(err, &value), errors.Is(err, statestore.ErrSync),
 		errors.Is(err, statestore.ErrBroken), errors.As(err, new(*NullsError)):
-		return admin.CauseState
+		return jobstatus.CauseState
 	case NeedsIntervention(err):
-		return admin.CauseData
+		return jobstatus.CauseData
 	case errors.Is(err, txsink.ErrFenced):
-		return admin.CauseFenced
+		return jobstatus.CauseFenced
 	case errors.Is(err, barrier.ErrCommitUnknown), errors.Is(err, txsink.ErrUndecided):
-		return admin.CauseUndecided
+		return jobstatus.CauseUndecided
 	case errors.Is(err, barrier.ErrExpiring):
-		return admin.CauseTimeout
+		return jobstatus.CauseTimeout
 	case errors.Is(err, task.ErrStateLost):
-		return admin.CauseState
+		return jobstatus.CauseState
 	case errors.Is(err, task.ErrOperator):
-		return admin.CauseOperator
+		return jobstatus.CauseOperator
 	case errors.As(err, &code), errors.Is(err, kafka.ErrNoLeader), kafka.Permanent(err), kafka.OfBroker(err):
-		return admin.CauseKafka
+		return jobstatus.CauseKafka
 	case errors.As(err, new(*fs.PathError)), errors.As(err, new(*os.LinkError)): // those of state.dir are told apart above
-		return admin.CauseStore
+		return jobstatus.CauseStore
 	}
-	return admin.CauseOther
+	return jobstatus.CauseOther
 }

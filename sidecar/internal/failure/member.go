@@ -6,7 +6,7 @@ import (
 	"fmt"
 	"slices"
 
-	"github.com/weirstream/weir/admin"
+	"github.com/weirstream/weir/internal/report/jobstatus"
 	"github.com/weirstream/weir/internal/report/redact"
 	"github.com/weirstream/weir/sidecar/control"
 	"github.com/weirstream/weir/txsink"
@@ -24,7 +24,7 @@ func (e *RemoteError) Error() string {
 // quote records.
 func (e *RemoteError) Redacted() string {
 	text := e.Fault.Text
-	if slices.Contains([]admin.Cause{admin.CauseOperator, admin.CauseData, admin.CauseState}, admin.Cause(e.Fault.Cause)) {
+	if slices.Contains([]jobstatus.Cause{jobstatus.CauseOperator, jobstatus.CauseData, jobstatus.CauseState}, jobstatus.Cause(e.Fault.Cause)) {
 		text = redact.Mark
 	}
 	return fmt.Sprintf("instance %s: %s", e.Fault.Instance, cmp.Or(e.Fault.Redacted, text))

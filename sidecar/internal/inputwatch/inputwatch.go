@@ -10,10 +10,10 @@ import (
 	"sync"
 	"time"
 
-	"github.com/weirstream/weir/admin"
 	"github.com/weirstream/weir/checkpoint"
 	"github.com/weirstream/weir/internal/base/sleep"
 	"github.com/weirstream/weir/internal/broker/kafka"
+	"github.com/weirstream/weir/internal/report/jobstatus"
 	"github.com/weirstream/weir/record"
 	"github.com/weirstream/weir/sidecar/internal/failure"
 	"github.com/weirstream/weir/sidecar/internal/inputs"
@@ -32,7 +32,7 @@ type Options struct {
 	// LastCommit returns the last committed checkpoint, or failure.ErrNoCheckpoint.
 	LastCommit func() (checkpoint.Ref, error)
 	// Report receives the result of each check, and nil when the watcher stops.
-	Report func([]admin.InputRisk)
+	Report func([]jobstatus.InputRisk)
 }
 
 // watcher checks the input that a restore would read again: the records after the last committed
@@ -113,7 +113,7 @@ func (w *watcher) check(ctx context.Context) error {
 		w.Settings.Logger.Debug("could not check the retention of the input of savepoints", "error", err)
 	}
 	found = append(found, saved...)
-	var list []admin.InputRisk
+	var list []jobstatus.InputRisk
 	for _, r := range found {
 		w.logRisk(r, now)
 		list = append(list, riskOf(r))
@@ -122,11 +122,11 @@ func (w *watcher) check(ctx context.Context) error {
 	return nil
 }
 
-func riskOf(r retention.Risk) admin.InputRisk {
-	risk := admin.InputRisk{
+func riskOf(r retention.Risk) jobstatus.InputRisk {
+	risk := jobstatus.InputRisk{
 		Savepoint: r.Need, Source: r.Source, Topic: r.Topic, Partition: r.Partition, Position: r.Offset, LogStart: r.First,
-		Level: [...]admin.InputLevel{
-			retention.Safe: admin.InputSafe, retention.Near: admin.InputNear, retention.Urgent: admin.InputUrgent, retention.Gone: admin.InputGone,
+		Level: [...]jobstatus.InputLevel{
+			retention.Safe: jobstatus.InputSafe, retention.Near: jobstatus.InputNear, retention.Urgent: jobstatus.InputUrgent, retention.Gone: jobstatus.InputGone,
 		}[r.Level],
 	}
 	if r.Known {

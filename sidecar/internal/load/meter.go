@@ -7,7 +7,7 @@ import (
 	"sync"
 	"time"
 
-	"github.com/weirstream/weir/admin"
+	"github.com/weirstream/weir/internal/report/jobstatus"
 	"github.com/weirstream/weir/task"
 	"github.com/weirstream/weir/topology"
 )
@@ -110,7 +110,7 @@ func (m *Meter) count() []counts {
 	traffic, all := m.traffic(), make([]counts, len(m.nodes))
 	for i := range m.nodes {
 		n, c := &m.nodes[i], &all[i]
-		if n.Kind == admin.SourceNode {
+		if n.Kind == jobstatus.SourceNode {
 			c.in, c.out = traffic.Read[n.Name], traffic.Read[n.Name]
 		} else if n.writes() {
 			c.in, c.out = traffic.Written[n.Topic], traffic.Written[n.Topic]
@@ -123,7 +123,7 @@ func (m *Meter) count() []counts {
 }
 
 func (c *counts) add(n *node, steps []task.StepStats) {
-	if n.Kind == admin.OperatorNode {
+	if n.Kind == jobstatus.OperatorNode {
 		c.out += steps[n.out].RecordsOut.Load()
 		if len(n.combiners) == 0 {
 			c.in += steps[n.in].RecordsIn.Load()
@@ -155,7 +155,7 @@ func (m *Meter) window() period {
 }
 
 // Fill adds the load of each node to s, and sets Busy in its subtasks.
-func (m *Meter) Fill(s *admin.Status) {
+func (m *Meter) Fill(s *jobstatus.Status) {
 	w := m.window()
 	seconds := max(time.Since(w.start).Seconds(), sampleInterval.Seconds())
 	rate := func(records int64) float64 { return math.Round(float64(records)/seconds*100) / 100 }
@@ -164,7 +164,7 @@ func (m *Meter) Fill(s *admin.Status) {
 	}
 	for i, c := range m.count() {
 		n := &m.nodes[i]
-		s.AddLoad(admin.Load{
+		s.AddLoad(jobstatus.Load{
 			Node: n.ID, RecordsIn: c.in, RecordsOut: c.out, Rejected: c.rejected, Late: c.late,
 			InPerSecond: rate(c.in - w.counts[i].in), OutPerSecond: rate(c.out - w.counts[i].out),
 		})
@@ -173,7 +173,7 @@ func (m *Meter) Fill(s *admin.Status) {
 		}
 	}
 	for i, subtask := range m.subtasks {
-		if at := slices.IndexFunc(s.Subtasks, func(t admin.Subtask) bool { return t.Subtask == subtask.Index }); at >= 0 {
+		if at := slices.IndexFunc(s.Subtasks, func(t jobstatus.Subtask) bool { return t.Subtask == subtask.Index }); at >= 0 {
 			s.Subtasks[at].Busy = share(w.tallies[i].busy())
 		}
 	}

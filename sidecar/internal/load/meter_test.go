@@ -9,8 +9,8 @@ import (
 	"testing/synctest"
 	"time"
 
-	"github.com/weirstream/weir/admin"
 	"github.com/weirstream/weir/config"
+	"github.com/weirstream/weir/internal/report/jobstatus"
 	"github.com/weirstream/weir/task"
 	"github.com/weirstream/weir/topology"
 )
@@ -109,9 +109,9 @@ func TestMeter(t *testing.T) {
 			return Traffic{Read: map[string]int64{"orders": min(time.Since(start).Milliseconds(), 10_000)}}
 		})
 		go m.Run(t.Context())
-		after := func(d time.Duration) (map[string]admin.Load, []admin.Subtask) {
+		after := func(d time.Duration) (map[string]jobstatus.Load, []jobstatus.Subtask) {
 			time.Sleep(d)
-			s, loads := admin.Status{Subtasks: []admin.Subtask{{Subtask: 0}, {Subtask: 1}}}, map[string]admin.Load{}
+			s, loads := jobstatus.Status{Subtasks: []jobstatus.Subtask{{Subtask: 0}, {Subtask: 1}}}, map[string]jobstatus.Load{}
 			m.Fill(&s)
 			for _, l := range s.Loads {
 				loads[l.Node] = l
@@ -125,7 +125,7 @@ func TestMeter(t *testing.T) {
 		subtasks[1].Steps[call].RecordsOut.Add(4)
 		subtasks[1].Steps[call].Rejected.Add(1)
 		loads, all := after(9800 * time.Millisecond)
-		for _, want := range []admin.Load{
+		for _, want := range []jobstatus.Load{
 			{Node: "orders", Subtasks: 2, RecordsIn: 10_000, RecordsOut: 10_000, InPerSecond: 1000, OutPerSecond: 1000, Backpressured: 1},
 			{Node: "score", Subtasks: 2, RecordsOut: 7, Rejected: 1, ServiceWait: 1},
 			{Node: "totals", Subtasks: 2, Busy: 1},

@@ -3,13 +3,13 @@ package load
 import (
 	"slices"
 
-	"github.com/weirstream/weir/admin"
+	"github.com/weirstream/weir/internal/report/jobstatus"
 	"github.com/weirstream/weir/topology"
 )
 
 // node is a node of the graph with its parts in the plan.
 type node struct {
-	admin.GraphNode
+	jobstatus.GraphNode
 	// steps are all its steps. in and out are those that count its records, or -1.
 	steps   []int
 	in, out int
@@ -22,7 +22,7 @@ type node struct {
 }
 
 // nodesOf finds the steps and chains of each node.
-func nodesOf(g *admin.Graph, plan *topology.Plan) []node {
+func nodesOf(g *jobstatus.Graph, plan *topology.Plan) []node {
 	nodes, byID := make([]node, len(g.Nodes)), map[string]*node{}
 	for i, n := range g.Nodes {
 		nodes[i] = node{
@@ -31,7 +31,7 @@ func nodesOf(g *admin.Graph, plan *topology.Plan) []node {
 			out:       stepOf(plan, n.ID, topology.RoleRows, topology.RoleMerge, topology.RoleVerb),
 		}
 		byID[n.ID] = &nodes[i]
-		if n.Kind == admin.SourceNode {
+		if n.Kind == jobstatus.SourceNode {
 			nodes[i].chains = []int{0}
 		}
 	}
@@ -73,4 +73,6 @@ func idOf(owner topology.Owner) string {
 }
 
 // writes reports whether the node is a topic that the job writes.
-func (n *node) writes() bool { return n.Kind == admin.SinkNode || n.Kind == admin.DeadLetterNode }
+func (n *node) writes() bool {
+	return n.Kind == jobstatus.SinkNode || n.Kind == jobstatus.DeadLetterNode
+}

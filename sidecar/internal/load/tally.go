@@ -1,7 +1,7 @@
 package load
 
 import (
-	"github.com/weirstream/weir/admin"
+	"github.com/weirstream/weir/internal/report/jobstatus"
 	"github.com/weirstream/weir/task"
 	"github.com/weirstream/weir/topology"
 )
@@ -51,12 +51,12 @@ func (t *tally) busy() int {
 
 // load returns the shares of a node in this subtask. All sources share the time of reading, and all
 // sinks share one buffer, so each is given the whole of it.
-func (t *tally) load(n *node, share func(samples int) float64) admin.Load {
-	l, busy := admin.Load{Node: n.ID, Subtasks: 1}, 0
+func (t *tally) load(n *node, share func(samples int) float64) jobstatus.Load {
+	l, busy := jobstatus.Load{Node: n.ID, Subtasks: 1}, 0
 	for _, step := range n.steps {
 		busy += t.steps[step]
 	}
-	if n.Kind == admin.SourceNode {
+	if n.Kind == jobstatus.SourceNode {
 		busy += t.reading
 	}
 	l.Busy = share(busy)
@@ -67,7 +67,7 @@ func (t *tally) load(n *node, share func(samples int) float64) admin.Load {
 	}
 	for _, chain := range n.chains {
 		obstacles := t.chains[chain]
-		if n.Kind != admin.SourceNode || chain == 0 {
+		if n.Kind != jobstatus.SourceNode || chain == 0 {
 			l.Backpressured = share(obstacles[task.FullSink] + obstacles[task.FullChannel])
 		}
 		if n.Keyed || n.Table {

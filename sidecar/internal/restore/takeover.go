@@ -6,7 +6,7 @@ import (
 	"fmt"
 	"time"
 
-	"github.com/weirstream/weir/admin"
+	"github.com/weirstream/weir/internal/report/jobstatus"
 	"github.com/weirstream/weir/internal/report/redact"
 	"github.com/weirstream/weir/record"
 	"github.com/weirstream/weir/sidecar/internal/failure"
@@ -100,7 +100,7 @@ func (o *takeover) operator(ctx context.Context, t *topology.Transition) (handle
 func (o *takeover) tell() {
 	if o.done++; o.done%(1<<12) == 0 && time.Since(o.told) > time.Second {
 		o.told = time.Now()
-		o.attempt.Status.SetState(admin.Recovering, fmt.Sprintf("migrating state from %s: %d entries so far", o.from, o.done))
+		o.attempt.Status.SetState(jobstatus.Recovering, fmt.Sprintf("migrating state from %s: %d entries so far", o.from, o.done))
 	}
 }
 

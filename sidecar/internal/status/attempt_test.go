@@ -6,7 +6,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/weirstream/weir/admin"
+	"github.com/weirstream/weir/internal/report/jobstatus"
 	"github.com/weirstream/weir/record"
 	"github.com/weirstream/weir/sidecar/internal/status"
 )
@@ -17,7 +17,7 @@ func TestEachAttemptHasItsOwnReason(t *testing.T) {
 		t.Helper()
 		tracker.SetAttempt(n, time.Now())
 		tracker.SetAttempt(n, time.Now())
-		var s admin.Status
+		var s jobstatus.Status
 		if tracker.Fill(&s); s.AttemptReason != want {
 			t.Errorf("attempt %d: the reason is %q, want %q", n, s.AttemptReason, want)
 		}

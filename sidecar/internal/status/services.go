@@ -5,14 +5,14 @@ import (
 	"log/slog"
 	"time"
 
-	"github.com/weirstream/weir/admin"
 	"github.com/weirstream/weir/internal/remote/service"
+	"github.com/weirstream/weir/internal/report/jobstatus"
 	"github.com/weirstream/weir/task"
 	"github.com/weirstream/weir/topology"
 )
 
 // FillServices adds the calls that the operators of some subtasks have made to s.
-func FillServices(s *admin.Status, plan *topology.Plan, subtasks []*task.Stats) {
+func FillServices(s *jobstatus.Status, plan *topology.Plan, subtasks []*task.Stats) {
 	for _, stats := range subtasks {
 		for i := range stats.Steps {
 			if calls := stats.Steps[i].Service; calls != nil {
@@ -27,12 +27,12 @@ func FillServices(s *admin.Status, plan *topology.Plan, subtasks []*task.Stats) 
 }
 
 // AddService adds the calls of an operator or a delivering sink to s, whose Instance must be set.
-func AddService(s *admin.Status, name string, stats *service.Stats) {
+func AddService(s *jobstatus.Status, name string, stats *service.Stats) {
 	addCounts(s, name, stats.Counts())
 }
 
 // AddOutage adds an outage that probes have found to s, whose Instance must be set.
-func AddOutage(s *admin.Status, name string, since time.Time, err error) {
+func AddOutage(s *jobstatus.Status, name string, since time.Time, err error) {
 	cause, ok := errors.AsType[*service.Error](err)
 	if !ok {
 		cause = &service.Error{Kind: service.NotNow, Cause: err}
@@ -40,14 +40,14 @@ func AddOutage(s *admin.Status, name string, since time.Time, err error) {
 	addCounts(s, name, service.Counts{Unavailable: cause, Since: since})
 }
 
-func addCounts(s *admin.Status, name string, c service.Counts) {
-	kinds := [...]admin.CallFailure{
-		service.NotNow: admin.CallNotNow, service.Misconfigured: admin.CallMisconfigured, service.Failed: admin.CallFailed,
+func addCounts(s *jobstatus.Status, name string, c service.Counts) {
+	kinds := [...]jobstatus.CallFailure{
+		service.NotNow: jobstatus.CallNotNow, service.Misconfigured: jobstatus.CallMisconfigured, service.Failed: jobstatus.CallFailed,
 	}
-	part := admin.Service{
-		Operator: name, Calls: c.Calls, Events: c.Events, Retries: c.Retries, Failures: map[admin.CallFailure]int64{},
-		Batches: admin.BatchSizes{Bounds: service.BatchBounds[:], Counts: c.Batches[:]},
-		Latency: admin.Histogram{
+	part := jobstatus.Service{
+		Operator: name, Calls: c.Calls, Events: c.Events, Retries: c.Retries, Failures: map[jobstatus.CallFailure]int64{},
+		Batches: jobstatus.BatchSizes{Bounds: service.BatchBounds[:], Counts: c.Batches[:]},
+		Latency: jobstatus.Histogram{
 			BoundsSeconds: service.LatencyBounds[:], Counts: c.Latencies[:], SumSeconds: c.Waited.Seconds(), MaxSeconds: c.Slowest.Seconds(),
 		},
 	}
@@ -55,7 +55,7 @@ func addCounts(s *admin.Status, name string, c service.Counts) {
 		part.Failures[kinds[kind]] = n
 	}
 	if cause := c.Unavailable; cause != nil {
-		part.Outages = []admin.Outage{{Instance: s.Instance, Seconds: time.Since(c.Since).Seconds(), Kind: kinds[cause.Kind], Error: s.Describe(cause)}}
+		part.Outages = []jobstatus.Outage{{Instance: s.Instance, Seconds: time.Since(c.Since).Seconds(), Kind: kinds[cause.Kind], Error: s.Describe(cause)}}
 	}
 	s.AddService(part)
 }
@@ -78,7 +78,7 @@ func NewOutageLog(logger *slog.Logger) *OutageLog {
 }
 
 // Observe takes the services of this instance as they are at now.
-func (l *OutageLog) Observe(services []admin.Service, now time.Time) {
+func (l *OutageLog) Observe(services []jobstatus.Service, now time.Time) {
 	for _, s := range services {
 		began, logged := l.began[s.Operator]
 		switch {
@@ -91,11 +91,11 @@ func (l *OutageLog) Observe(services []admin.Service, now time.Time) {
 	}
 }
 
-func (l *OutageLog) warn(operator string, o admin.Outage, now time.Time) {
+func (l *OutageLog) warn(operator string, o jobstatus.Outage, now time.Time) {
 	lasted := time.Duration(o.Seconds * float64(time.Second))
 	l.warned[operator], l.began[operator] = now, now.Add(-lasted)
 	message := "the service is unavailable; Weir keeps trying"
-	if o.Kind == admin.CallMisconfigured {
+	if o.Kind == jobstatus.CallMisconfigured {
 		message = "the service is unavailable because of a configuration problem; Weir keeps trying"
 	}
 	l.logger.Warn(message, "operator", operator, "for", lasted.Round(time.Second), "error", o.Error)

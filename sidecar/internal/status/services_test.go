@@ -9,9 +9,9 @@ import (
 	"testing"
 	"time"
 
-	"github.com/weirstream/weir/admin"
 	"github.com/weirstream/weir/internal/cli/render"
 	"github.com/weirstream/weir/internal/remote/service"
+	"github.com/weirstream/weir/internal/report/jobstatus"
 	"github.com/weirstream/weir/sidecar/internal/status"
 )
 
@@ -26,9 +26,9 @@ func TestStatusShowsAConfigurationProblem(t *testing.T) {
 	stats.Retried()
 
 	show := func() string {
-		follower := admin.Status{Identity: admin.Identity{Instance: "weir-1"}}
+		follower := jobstatus.Status{Identity: jobstatus.Identity{Instance: "weir-1"}}
 		status.AddService(&follower, "totals", &stats)
-		job := admin.Status{Members: []admin.Member{{Instance: "weir-0"}, {Instance: "weir-1"}}}
+		job := jobstatus.Status{Members: []jobstatus.Member{{Instance: "weir-0"}, {Instance: "weir-1"}}}
 		job.AddShare(&follower)
 		var b strings.Builder
 		if err := render.Status(&b, render.Screen{}, job, nil); err != nil {
@@ -57,12 +57,12 @@ func TestOutageLogIsRateLimited(t *testing.T) {
 	observe := func(seconds int, down func(second int) bool) (warnings, recoveries int) {
 		text.Reset()
 		for i := range seconds {
-			s := admin.Service{Operator: "totals"}
+			s := jobstatus.Service{Operator: "totals"}
 			if down(i) {
-				s.Outages = []admin.Outage{{Kind: admin.CallNotNow, Error: "status 503"}}
+				s.Outages = []jobstatus.Outage{{Kind: jobstatus.CallNotNow, Error: "status 503"}}
 			}
 			now = now.Add(time.Second)
-			log.Observe([]admin.Service{s}, now)
+			log.Observe([]jobstatus.Service{s}, now)
 		}
 		return strings.Count(text.String(), "is unavailable"), strings.Count(text.String(), "available again")
 	}

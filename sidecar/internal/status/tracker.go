@@ -8,9 +8,9 @@ import (
 	"sync/atomic"
 	"time"
 
-	"github.com/weirstream/weir/admin"
 	"github.com/weirstream/weir/checkpoint"
 	"github.com/weirstream/weir/internal/broker/kafka"
+	"github.com/weirstream/weir/internal/report/jobstatus"
 	"github.com/weirstream/weir/internal/report/redact"
 	"github.com/weirstream/weir/record"
 	"github.com/weirstream/weir/sidecar/control"
@@ -21,18 +21,18 @@ import (
 // Coordinated is an attempt that this instance coordinates. Any goroutine may call its methods.
 type Coordinated interface {
 	// FillCheckpoints adds the checkpoints and the open transactions.
-	FillCheckpoints(*admin.Status)
+	FillCheckpoints(*jobstatus.Status)
 	// GroupWarning describes a problem with the consumer group, or returns "".
 	GroupWarning() string
 	// Members returns the instances that run subtasks, the coordinator first.
-	Members() []admin.Member
+	Members() []jobstatus.Member
 }
 
 // Deployment is the set of subtasks that this instance runs in one attempt. Any goroutine may call
 // its methods.
 type Deployment interface {
 	// Fill adds the sources, subtasks, outputs and state stores.
-	Fill(*admin.Status)
+	Fill(*jobstatus.Status)
 	// Retries returns the number of retried writes by Kafka error code.
 	Retries() map[string]int64
 }
@@ -43,8 +43,8 @@ type Tracker struct {
 	Files tablefiles.Problems
 
 	logger   *slog.Logger
-	failures admin.Failures
-	retries  admin.Retries
+	failures jobstatus.Failures
+	retries  jobstatus.Retries
 	risks    risks
 	warnings warnings
 	history  history
@@ -58,7 +58,7 @@ type Tracker struct {
 		deployment  Deployment
 		// assignment is the instance in which each subtask last ran.
 		assignment []string
-		state      admin.State
+		state      jobstatus.State
 		reason     string
 		// cause is the error that reason quotes, or nil.
 		cause error
@@ -66,7 +66,7 @@ type Tracker struct {
 		committed checkpoint.Ref
 		// shown is the last commit of the previous attempt. The status shows it until this instance
 		// coordinates again or follows another coordinator.
-		shown *admin.Committed
+		shown *jobstatus.Committed
 		// connected is true once the Kafka cluster has passed the startup checks.
 		connected bool
 		attempt   attempt
@@ -77,12 +77,12 @@ type Tracker struct {
 func NewTracker(logger *slog.Logger) *Tracker {
 	t := &Tracker{logger: logger}
 	t.warnings.logger = logger
-	t.mu.state = admin.Starting
+	t.mu.state = jobstatus.Starting
 	return t
 }
 
 // SetState sets the state of the instance and its reason, which may be empty.
-func (t *Tracker) SetState(s admin.State, reason string) {
+func (t *Tracker) SetState(s jobstatus.State, reason string) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	t.mu.state, t.mu.reason, t.mu.cause = s, reason, nil
@@ -90,7 +90,7 @@ func (t *Tracker) SetState(s admin.State, reason string) {
 
 // SetCause is SetState with an error as the reason. Use it for every error that an attempt may have
 // ended with, so that clients without authorization do not see the records that it quotes.
-func (t *Tracker) SetCause(s admin.State, cause error) {
+func (t *Tracker) SetCause(s jobstatus.State, cause error) {
 	reason := cause.Error()
 	t.mu.Lock()
 	defer t.mu.Unlock()
@@ -98,7 +98,7 @@ func (t *Tracker) SetCause(s admin.State, cause error) {
 }
 
 // State returns the state of the instance.
-func (t *Tracker) State() admin.State {
+func (t *Tracker) State() jobstatus.State {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	return t.mu.state
@@ -123,7 +123,7 @@ func (t *Tracker) SetCoordinated(c Coordinated) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	if before := t.mu.coordinated; before != nil {
-		var s admin.Status
+		var s jobstatus.Status
 		before.FillCheckpoints(&s)
 		t.mu.shown = s.Checkpoints.Committed
 	}
@@ -202,7 +202,7 @@ func (t *Tracker) NoteInFlight(bytes int64, unaligned bool) {
 
 // NoteFailure records the error that ended attempt n. again is true if another attempt follows.
 func (t *Tracker) NoteFailure(n record.Attempt, err error, again bool) {
-	t.failures.RecordRedacted(admin.Failure{Time: time.Now(), Attempt: int64(n), Cause: failure.CauseOf(err), Error: err.Error()},
+	t.failures.RecordRedacted(jobstatus.Failure{Time: time.Now(), Attempt: int64(n), Cause: failure.CauseOf(err), Error: err.Error()},
 		redact.Error(err), again)
 	if n == 0 { // the attempt failed before it had a number
 		return
@@ -220,11 +220,11 @@ func (t *Tracker) NoteRetry(err error) {
 func (t *Tracker) Warn(text string) { t.warnings.add(text) }
 
 // SetRisks replaces the retention risks of the input. The caller must not modify list afterwards.
-func (t *Tracker) SetRisks(list []admin.InputRisk) { t.risks.set(list) }
+func (t *Tracker) SetRisks(list []jobstatus.InputRisk) { t.risks.set(list) }
 
 // Fill adds all that the tracker holds to s, and reports whether this instance coordinates an
 // attempt. The warnings of the instance go before those that s already has.
-func (t *Tracker) Fill(s *admin.Status) (coordinates bool) {
+func (t *Tracker) Fill(s *jobstatus.Status) (coordinates bool) {
 	t.mu.Lock()
 	coordinated, deployment, shown := t.mu.coordinated, t.mu.deployment, t.mu.shown
 	s.State, s.Reason = t.mu.state, t.mu.reason
@@ -258,16 +258,16 @@ func (t *Tracker) Fill(s *admin.Status) (coordinates bool) {
 // risks holds the result of the last retention check. The zero value is ready to use.
 type risks struct {
 	mu   sync.Mutex
-	list []admin.InputRisk
+	list []jobstatus.InputRisk
 }
 
-func (r *risks) set(list []admin.InputRisk) {
+func (r *risks) set(list []jobstatus.InputRisk) {
 	r.mu.Lock()
 	r.list = list
 	r.mu.Unlock()
 }
 
-func (r *risks) fill(s *admin.Status) {
+func (r *risks) fill(s *jobstatus.Status) {
 	r.mu.Lock()
 	s.Inputs = r.list // which is replaced and never changed
 	r.mu.Unlock()

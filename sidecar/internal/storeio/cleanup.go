@@ -7,8 +7,8 @@ import (
 	"sync"
 	"time"
 
-	"github.com/weirstream/weir/admin"
 	"github.com/weirstream/weir/internal/report/clip"
+	"github.com/weirstream/weir/internal/report/jobstatus"
 )
 
 // Cleanup remembers which removals from the checkpoint store are failing. The job goes on without
@@ -49,7 +49,7 @@ func (c *Cleanup) Reset() {
 }
 
 // Fill adds the removal that has been failing longest to s.Store, and a warning for each.
-func (c *Cleanup) Fill(s *admin.Status) {
+func (c *Cleanup) Fill(s *jobstatus.Status) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	for _, what := range slices.Sorted(maps.Keys(c.failing)) {

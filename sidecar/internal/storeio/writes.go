@@ -12,9 +12,9 @@ import (
 	"sync"
 	"time"
 
-	"github.com/weirstream/weir/admin"
 	"github.com/weirstream/weir/checkpoint"
 	"github.com/weirstream/weir/internal/base/backoff"
+	"github.com/weirstream/weir/internal/report/jobstatus"
 	"github.com/weirstream/weir/record"
 	"github.com/weirstream/weir/sidecar/internal/failure"
 	"github.com/weirstream/weir/sidecar/internal/settings"
@@ -182,8 +182,8 @@ func (s *Writes) Failure() *failure.StoreError {
 }
 
 // Fill adds the store to a status.
-func (s *Writes) Fill(to *admin.Status) {
-	to.Store = admin.Store{Path: s.path}
+func (s *Writes) Fill(to *jobstatus.Status) {
+	to.Store = jobstatus.Store{Path: s.path}
 	if f := s.Failure(); f != nil {
 		to.Store.FailingSince, to.Store.Error = f.Since, f.Error()
 	}

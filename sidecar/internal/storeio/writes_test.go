@@ -13,7 +13,7 @@ import (
 	"testing/synctest"
 	"time"
 
-	"github.com/weirstream/weir/admin"
+	"github.com/weirstream/weir/internal/report/jobstatus"
 	"github.com/weirstream/weir/sidecar/internal/failure"
 	"github.com/weirstream/weir/statestore"
 	"github.com/weirstream/weir/task"
@@ -40,7 +40,7 @@ func TestAFullStoreIsTriedAgain(t *testing.T) {
 	w, log := newStoreWrites()
 	full := &fs.PathError{Op: "write", Path: "/checkpoints/x", Err: syscall.ENOSPC}
 	try, tries := failingStore(full, full, syscall.EROFS)
-	var during admin.Status
+	var during jobstatus.Status
 	err := w.Write(t.Context(), "the manifest of checkpoint 7", func(ctx context.Context) error {
 		w.Fill(&during)
 		return try(ctx)
@@ -52,7 +52,7 @@ func TestAFullStoreIsTriedAgain(t *testing.T) {
 		!strings.Contains(s.Error, "/checkpoints in 3 tries") || !strings.Contains(s.Error, "read-only") {
 		t.Errorf("while it fails: %+v", s)
 	}
-	var after admin.Status
+	var after jobstatus.Status
 	if w.Fill(&after); after.Store.Retries != 3 || after.Store.Error != "" || !after.Store.FailingSince.IsZero() {
 		t.Errorf("afterwards: %+v", after.Store)
 	}
@@ -68,7 +68,7 @@ func TestAWriteWithALimitIsGivenUp(t *testing.T) {
 		w.limit = time.Millisecond
 		var failed *failure.StoreError
 		err := w.Write(t.Context(), "state", func(context.Context) error { return syscall.EIO })
-		if !errors.As(err, &failed) || failed.Final() || failed.Tries < 2 || failure.CauseOf(err) != admin.CauseStore {
+		if !errors.As(err, &failed) || failed.Final() || failed.Tries < 2 || failure.CauseOf(err) != jobstatus.CauseStore {
 			t.Errorf("%v", err)
 		}
 	})

@@ -4,8 +4,8 @@ import (
 	"context"
 	"time"
 
-	"github.com/weirstream/weir/admin"
 	"github.com/weirstream/weir/internal/base/sleep"
+	"github.com/weirstream/weir/internal/report/jobstatus"
 	"github.com/weirstream/weir/internal/report/observe"
 )
 
@@ -26,7 +26,7 @@ func (dep *Deployment) logNotices(ctx context.Context) {
 }
 
 // operatorStatus returns the operators, the clocks and the notices of this instance.
-func (dep *Deployment) operatorStatus() (s admin.Status) {
+func (dep *Deployment) operatorStatus() (s jobstatus.Status) {
 	dep.fillOperators(&s, nil)
 	return s
 }

@@ -4,7 +4,7 @@ import (
 	"context"
 	"time"
 
-	"github.com/weirstream/weir/admin"
+	"github.com/weirstream/weir/internal/report/jobstatus"
 	"github.com/weirstream/weir/sidecar/internal/status"
 )
 
@@ -12,7 +12,7 @@ import (
 const outageCheckInterval = time.Second
 
 // fillServices adds the calls of the operators. Sinks that deliver report and log on their own.
-func (dep *Deployment) fillServices(to *admin.Status) {
+func (dep *Deployment) fillServices(to *jobstatus.Status) {
 	status.FillServices(to, dep.plan, dep.subtaskStats())
 }
 
@@ -22,7 +22,7 @@ func (dep *Deployment) logOutages(ctx context.Context) {
 	tick := time.NewTicker(outageCheckInterval)
 	defer tick.Stop()
 	for {
-		var s admin.Status
+		var s jobstatus.Status
 		if dep.fillServices(&s); len(s.Services) == 0 {
 			return
 		}

@@ -3,19 +3,19 @@ package worker
 import (
 	"time"
 
-	"github.com/weirstream/weir/admin"
 	"github.com/weirstream/weir/consumer"
+	"github.com/weirstream/weir/internal/report/jobstatus"
 	"github.com/weirstream/weir/internal/report/observe"
 	"github.com/weirstream/weir/task"
 )
 
 // Fill implements status.Deployment.
-func (dep *Deployment) Fill(to *admin.Status) {
+func (dep *Deployment) Fill(to *jobstatus.Status) {
 	partitions := dep.consumer.Status()
 	dep.fillSources(to, partitions)
 	for i, o := range dep.plan.Outputs {
 		records, bytes := dep.writer.Written(i)
-		to.Outputs = append(to.Outputs, admin.Output{Output: o.Name, Topic: o.Topic, Records: records, Bytes: bytes})
+		to.Outputs = append(to.Outputs, jobstatus.Output{Output: o.Name, Topic: o.Topic, Records: records, Bytes: bytes})
 	}
 	to.Retries = dep.writer.Stats().Retries()
 	for _, err := range dep.consumer.Outages() {
@@ -31,11 +31,11 @@ func (dep *Deployment) Fill(to *admin.Status) {
 	dep.deliveries.Fill(to)
 }
 
-func (dep *Deployment) fillSources(to *admin.Status, partitions []consumer.PartitionStatus) {
+func (dep *Deployment) fillSources(to *jobstatus.Status, partitions []consumer.PartitionStatus) {
 	var longest consumer.Stall
 	var longestAt int
 	for _, p := range partitions {
-		s := admin.SourcePartition{
+		s := jobstatus.SourcePartition{
 			Source: p.Source, Topic: p.Topic, Partition: p.Partition, Position: p.Fetched,
 			HighWatermark: p.HighWatermark, Records: p.Records, Bytes: p.Bytes,
 		}
@@ -58,7 +58,7 @@ func (dep *Deployment) fillSources(to *admin.Status, partitions []consumer.Parti
 	}
 }
 
-func (dep *Deployment) fillOperators(to *admin.Status, partitions []consumer.PartitionStatus) {
+func (dep *Deployment) fillOperators(to *jobstatus.Status, partitions []consumer.PartitionStatus) {
 	type name struct {
 		source    string
 		partition int32
@@ -85,7 +85,7 @@ func (dep *Deployment) subtaskStats() (stats []*task.Stats) {
 // Retries implements status.Deployment.
 func (dep *Deployment) Retries() map[string]int64 { return dep.writer.Stats().Retries() }
 
-func (dep *Deployment) fillSubtasks(to *admin.Status) {
+func (dep *Deployment) fillSubtasks(to *jobstatus.Status) {
 	for i, t := range dep.subtasks {
 		if t == nil {
 			continue
@@ -94,7 +94,7 @@ func (dep *Deployment) fillSubtasks(to *admin.Status) {
 		lane, sink := dep.consumer.Lane(i), dep.writer.Lane(i)
 		prefetch := buffer(lane.Bytes())
 		prefetch.Full = lane.Full()
-		to.Subtasks = append(to.Subtasks, admin.Subtask{
+		to.Subtasks = append(to.Subtasks, jobstatus.Subtask{
 			Subtask: i, RecordsIn: st.RecordsIn.Load(), RecordsOut: st.RecordsOut.Load(),
 			Dropped: st.Dropped.Load(), DeadLetters: st.DeadLetters.Load(), Prefetch: prefetch, Produce: buffer(sink.Bytes()),
 			Waiting: lane.Unpolled() + t.Waiting(),
@@ -104,7 +104,7 @@ func (dep *Deployment) fillSubtasks(to *admin.Status) {
 		for i := range dep.plan.Subtasks * dep.plan.Subtasks {
 			source, target := i/dep.plan.Subtasks, i%dep.plan.Subtasks
 			if ch := dep.mesh.Channel(e, source, target); ch != nil {
-				to.Channels = append(to.Channels, admin.Channel{
+				to.Channels = append(to.Channels, jobstatus.Channel{
 					Edge: edge.Name, From: source, To: target, Buffer: buffer(ch.Bytes(), int64(dep.env.Settings.Buffers.Exchange)),
 				})
 			}
@@ -112,16 +112,16 @@ func (dep *Deployment) fillSubtasks(to *admin.Status) {
 	}
 }
 
-func buffer(bytes, limit int64) admin.Buffer {
-	return admin.Buffer{Bytes: bytes, LimitBytes: limit, Full: bytes >= limit}
+func buffer(bytes, limit int64) jobstatus.Buffer {
+	return jobstatus.Buffer{Bytes: bytes, LimitBytes: limit, Full: bytes >= limit}
 }
 
-func (s *states) fill(to *admin.Status) {
+func (s *states) fill(to *jobstatus.Status) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	for _, o := range s.open {
 		m := o.Metrics()
-		to.States = append(to.States, admin.OperatorState{
+		to.States = append(to.States, jobstatus.OperatorState{
 			Operator: o.operator, Subtask: o.subtask, Entries: m.Entries, Bytes: m.Bytes, LimitBytes: s.settings.State.Cache / int64(s.stores()),
 			DirtyBytes: m.DirtyBytes, FrozenBytes: m.FrozenBytes,
 			Hits: m.Hits, Misses: m.Misses, ReloadShare: m.ReloadShare, ChangedBytes: m.Changed, UploadedBytes: m.Uploaded,

@@ -1,0 +1,293 @@
+package admin
+
+import "github.com/weirstream/weir/internal/report/jobstatus"
+
+// WaitBackfill means that new or changed readers are being computed from a stored table.
+const WaitBackfill = jobstatus.WaitBackfill
+
+// Backfill is the progress of a table whose rows are passed to new or changed readers.
+type Backfill = jobstatus.Backfill
+
+// Bounded is the progress of a bounded run, as of its last committed checkpoint.
+type Bounded = jobstatus.Bounded
+
+// ChannelSum counts the channels whose bytes and limits one Channel adds up.
+type ChannelSum = jobstatus.ChannelSum
+
+// Credentials are the certificates and the secret files of one instance.
+type Credentials = jobstatus.Credentials
+
+// Certificate is the validity of a file of certificates.
+type Certificate = jobstatus.Certificate
+
+// Delivery is one partition of a sink's topic whose records go to a destination.
+type Delivery = jobstatus.Delivery
+
+// Diagnosis names the one thing that most holds a job back.
+type Diagnosis = jobstatus.Diagnosis
+
+// Level tells how serious a Diagnosis is.
+type Level = jobstatus.Level
+
+// The levels.
+const (
+	Healthy  = jobstatus.Healthy
+	Degraded = jobstatus.Degraded
+	Blocked  = jobstatus.Blocked
+)
+
+// Cause is a class of reasons for the end of an attempt.
+type Cause = jobstatus.Cause
+
+// The causes.
+const (
+	CauseKafka     = jobstatus.CauseKafka
+	CauseFenced    = jobstatus.CauseFenced
+	CauseTimeout   = jobstatus.CauseTimeout
+	CauseStore     = jobstatus.CauseStore
+	CauseState     = jobstatus.CauseState
+	CauseOperator  = jobstatus.CauseOperator
+	CauseData      = jobstatus.CauseData
+	CauseUndecided = jobstatus.CauseUndecided
+	CauseOther     = jobstatus.CauseOther
+)
+
+// Failure is the end of an attempt that was not asked for.
+type Failure = jobstatus.Failure
+
+// Failures remembers how attempts ended: the latest ones, and how many of each cause were followed
+// by another attempt.
+type Failures = jobstatus.Failures
+
+// Graph is the pipeline as its file describes it.
+type Graph = jobstatus.Graph
+
+// NodeKind classifies a GraphNode.
+type NodeKind = jobstatus.NodeKind
+
+// The kinds of node.
+const (
+	SourceNode     = jobstatus.SourceNode
+	OperatorNode   = jobstatus.OperatorNode
+	SinkNode       = jobstatus.SinkNode
+	DeadLetterNode = jobstatus.DeadLetterNode
+)
+
+// GraphNode is a source, an operator, a sink or a dead-letter topic.
+type GraphNode = jobstatus.GraphNode
+
+// EdgeKind classifies a GraphEdge.
+type EdgeKind = jobstatus.EdgeKind
+
+// The kinds of edge.
+const (
+	RecordEdge = jobstatus.RecordEdge
+	ErrorEdge  = jobstatus.ErrorEdge
+	LateEdge   = jobstatus.LateEdge
+)
+
+// GraphEdge connects two nodes, which it names by their IDs.
+type GraphEdge = jobstatus.GraphEdge
+
+// Load tells how hard a node works.
+type Load = jobstatus.Load
+
+// PastCheckpoint is a committed checkpoint with the durations of its phases.
+type PastCheckpoint = jobstatus.PastCheckpoint
+
+// InputLevel says how near input is to leaving Kafka before it is needed.
+type InputLevel = jobstatus.InputLevel
+
+// The levels.
+const (
+	InputSafe   = jobstatus.InputSafe
+	InputNear   = jobstatus.InputNear
+	InputUrgent = jobstatus.InputUrgent
+	InputGone   = jobstatus.InputGone
+)
+
+// InputRisk is the input of one source that is read again after a restore, in the partition where
+// the least time is left.
+type InputRisk = jobstatus.InputRisk
+
+// Notice counts the records of a source, a step or a sink that were late, dropped, unmatched or
+// cut, or that show a likely mistake.
+type Notice = jobstatus.Notice
+
+// Operator is one step of the plan, over all its subtasks.
+type Operator = jobstatus.Operator
+
+// SourceClock describes a source with event time, or a table.
+type SourceClock = jobstatus.SourceClock
+
+// SourceTime holds the settings below the key time of a source.
+type SourceTime = jobstatus.SourceTime
+
+// PartitionClock describes the event time of one partition.
+type PartitionClock = jobstatus.PartitionClock
+
+// Histogram counts durations.
+type Histogram = jobstatus.Histogram
+
+// Retry is a request that had to be repeated.
+type Retry = jobstatus.Retry
+
+// Retries counts requests that are repeated until they succeed, and remembers the last: while a job
+// waits for something, that is what it waits for.
+type Retries = jobstatus.Retries
+
+// SavepointSchedule is the state of scheduled savepoints.
+type SavepointSchedule = jobstatus.SavepointSchedule
+
+// CallFailure is the kind of a failed call to a service.
+type CallFailure = jobstatus.CallFailure
+
+// The kinds.
+const (
+	CallNotNow        = jobstatus.CallNotNow
+	CallMisconfigured = jobstatus.CallMisconfigured
+	CallFailed        = jobstatus.CallFailed
+)
+
+// Service describes the calls of an operator with call, or of a sink with deliver.
+type Service = jobstatus.Service
+
+// BatchSizes counts calls by their number of events.
+type BatchSizes = jobstatus.BatchSizes
+
+// Outage tells that an instance cannot use a service.
+type Outage = jobstatus.Outage
+
+// SchemaVersion is the version of the Status document.
+const SchemaVersion = jobstatus.SchemaVersion
+
+// State is where a job is in its life.
+type State = jobstatus.State
+
+// The states of a job.
+const (
+	Starting   = jobstatus.Starting
+	Recovering = jobstatus.Recovering
+	Running    = jobstatus.Running
+	Draining   = jobstatus.Draining
+	Stopped    = jobstatus.Stopped
+	Failed     = jobstatus.Failed
+)
+
+// Status is the document of /api/v1/job: a picture of a job at one moment.
+type Status = jobstatus.Status
+
+// Identity says which job this is, and who runs it.
+type Identity = jobstatus.Identity
+
+// Incidents are what went wrong and was mended by trying again.
+type Incidents = jobstatus.Incidents
+
+// Role is what an instance does in a job of several.
+type Role = jobstatus.Role
+
+// The roles.
+const (
+	RoleCoordinator = jobstatus.RoleCoordinator
+	RoleWorker      = jobstatus.RoleWorker
+	RoleSpare       = jobstatus.RoleSpare
+)
+
+// Member is an instance of a job of several.
+type Member = jobstatus.Member
+
+// Peers is how an instance and the others get along.
+type Peers = jobstatus.Peers
+
+// RevisionCheck says whether the revision of an instance could take over the job.
+type RevisionCheck = jobstatus.RevisionCheck
+
+// CheckResult is the outcome of a RevisionCheck.
+type CheckResult = jobstatus.CheckResult
+
+// The outcomes.
+const (
+	CheckPending    = jobstatus.CheckPending
+	CheckPassed     = jobstatus.CheckPassed
+	CheckFailed     = jobstatus.CheckFailed
+	CheckSuperseded = jobstatus.CheckSuperseded
+)
+
+// Checkpoints are the checkpoints of a job.
+type Checkpoints = jobstatus.Checkpoints
+
+// Store is the checkpoint store as the job finds it.
+type Store = jobstatus.Store
+
+// Memory is what an instance takes.
+type Memory = jobstatus.Memory
+
+// Committed is a checkpoint whose results are visible.
+type Committed = jobstatus.Committed
+
+// InProgress is a checkpoint on its way.
+type InProgress = jobstatus.InProgress
+
+// Transaction is an open transaction of the job.
+type Transaction = jobstatus.Transaction
+
+// SourcePartition is one partition that is read.
+type SourcePartition = jobstatus.SourcePartition
+
+// Output is one topic that is written.
+type Output = jobstatus.Output
+
+// Subtask is one of the goroutines that process records.
+type Subtask = jobstatus.Subtask
+
+// Buffer is a bounded buffer.
+type Buffer = jobstatus.Buffer
+
+// Channel is the buffer between two subtasks on one edge of the plan.
+type Channel = jobstatus.Channel
+
+// OperatorState is the keyed state of an operator in one subtask.
+type OperatorState = jobstatus.OperatorState
+
+// Throttle sums up the waits that the brokers' quotas have imposed on one kind of request.
+type Throttle = jobstatus.Throttle
+
+// Tracing counts the spans of one instance.
+type Tracing = jobstatus.Tracing
+
+// Wait tells why the watermark of an operator is not further, and so why its windows stay open.
+type Wait = jobstatus.Wait
+
+// WaitReason classifies a Wait.
+type WaitReason = jobstatus.WaitReason
+
+// The reasons.
+const (
+	WaitUnreported  = jobstatus.WaitUnreported
+	WaitLoading     = jobstatus.WaitLoading
+	WaitPaused      = jobstatus.WaitPaused
+	WaitTransaction = jobstatus.WaitTransaction
+	WaitLag         = jobstatus.WaitLag
+	WaitNoRecord    = jobstatus.WaitNoRecord
+	WaitQuiet       = jobstatus.WaitQuiet
+	WaitIdle        = jobstatus.WaitIdle
+	WaitData        = jobstatus.WaitData
+)
+
+// WatermarkState tells whether a watermark is a time.
+type WatermarkState = jobstatus.WatermarkState
+
+// The states of a watermark, from the lowest to the highest.
+const (
+	WatermarkNone      = jobstatus.WatermarkNone
+	WatermarkBeginning = jobstatus.WatermarkBeginning
+	WatermarkTime      = jobstatus.WatermarkTime
+	WatermarkEnd       = jobstatus.WatermarkEnd
+)
+
+// Watermark is a position in event time.
+type Watermark = jobstatus.Watermark
+
+// WatermarkOf converts milliseconds since the Unix epoch, including the special values that package
+// record defines.
+func WatermarkOf(millis int64) Watermark { return jobstatus.WatermarkOf(millis) }

@@ -1,0 +1,60 @@
+package admin
+
+import (
+	"math"
+	"strings"
+	"testing"
+)
+
+// timedJob reads two partitions of orders. Partition 1 is behind.
+func timedJob() Status {
+	const noon = 1767268800000 // 2026-01-01T12:00:00Z
+	return Status{
+		Operators: []Operator{{Operator: "hourly", RecordsIn: 1000, Watermark: WatermarkOf(noon)}},
+		Clocks: []SourceClock{{
+			Source: "orders", PartitionCount: 2, Time: &SourceTime{DisorderSeconds: 5},
+			Partitions: []PartitionClock{{Watermark: WatermarkOf(noon + 60_000)}, {Partition: 1, Watermark: WatermarkOf(noon)}},
+			Behind:     Histogram{BoundsSeconds: []float64{0, 5, 30}, Counts: []int64{800, 100, 100, 0}},
+		}},
+	}
+}
+
+func TestMetricsOfEventTime(t *testing.T) {
+	s := timedJob()
+	s.Clocks[0].Partitions[0].Idle = true
+	s.Operators = append(s.Operators, Operator{Operator: "valid", RecordsOut: 3}, Operator{Operator: "early", Watermark: WatermarkOf(math.MinInt64)})
+	body := scrape(t, &Server{opts: Options{Job: jobWith(s), Metrics: NewMetrics()}})
+	for line, want := range map[string]bool{
+		`weir_operator_records_in_total{operator="hourly"} 1000`:               true,
+		`weir_operator_records_out_total{operator="valid"} 3`:                  true,
+		`weir_operator_watermark_seconds{operator="hourly"} 1.7672688e+09`:     true,
+		`weir_source_watermark_partition{source="orders"} 1`:                   true,
+		`weir_source_partition_conditions{condition="idle",source="orders"} 1`: true,
+		`weir_source_disorder_seconds_bucket{source="orders",le="5"} 900`:      true,
+		`weir_source_disorder_seconds_count{source="orders"} 1000`:             true,
+		`weir_operator_late_records_total{operator="valid"}`:                   false,
+		`weir_operator_watermark_seconds{operator="early"}`:                    false,
+	} {
+		if strings.Contains(body, "\n"+line) != want {
+			t.Errorf("%s: want present = %v", line, want)
+		}
+	}
+}
+
+func TestMetricsOfNotices(t *testing.T) {
+	s := timedJob()
+	s.Notices = []Notice{
+		{Node: "orders", Cause: "fast_clock", Count: 3}, {Node: "hourly", Cause: "collect_cut", Count: 5}, {Node: "hourly", Cause: "first_match", Count: 1},
+	}
+	body := scrape(t, &Server{opts: Options{Job: jobWith(s), Metrics: NewMetrics()}})
+	for line, want := range map[string]bool{
+		`weir_source_delayed_records_total{cause="fast_clock",source="orders"} 3`: true,
+		`weir_operator_notices_total{cause="collect_cut",operator="hourly"} 5`:    true,
+		`weir_operator_notices_total{cause="fast_clock"`:                          false,
+		`weir_operator_notices_total{cause="first_match"`:                         false,
+	} {
+		if strings.Contains(body, "\n"+line) != want {
+			t.Errorf("%s: want present = %v", line, want)
+		}
+	}
+}

@@ -1,0 +1,46 @@
+package jobstatus
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+)
+
+// WaitBackfill means that new or changed readers are being computed from a stored table.
+const WaitBackfill WaitReason = "backfill"
+
+// Backfill is the progress of a table whose rows are passed to new or changed readers.
+type Backfill struct {
+	// KeysLeft is the number of keys that are not scanned yet. It grows while the table itself is
+	// being computed.
+	KeysLeft int64 `json:"keys_left"`
+}
+
+// plus returns the progress of two parts of a table. Either may be nil.
+func (b *Backfill) plus(other *Backfill) *Backfill {
+	if b == nil || other == nil {
+		return cmp.Or(b, other)
+	}
+	return &Backfill{KeysLeft: b.KeysLeft + other.KeysLeft}
+}
+
+// backfillWait returns nil unless a table with a source of o is being scanned. It names the first
+// such table, because the later ones may be waiting for it.
+func (s *Status) backfillWait(o *Operator) *Wait {
+	for _, table := range s.Operators {
+		shared := slices.IndexFunc(table.Sources, func(name string) bool { return slices.Contains(o.Sources, name) })
+		if table.Backfill != nil && (shared >= 0 || table.Operator == o.Operator) {
+			w := &Wait{Reason: WaitBackfill, Partition: -1, Text: fmt.Sprintf(
+				"A backfill is passing the rows of %s to its new and changed readers: %d keys are left.",
+				table.Operator, table.Backfill.KeysLeft)}
+			if shared >= 0 {
+				w.Source = table.Sources[shared]
+			}
+			return w
+		}
+		if table.Operator == o.Operator { // the remaining steps are not upstream of o
+			break
+		}
+	}
+	return nil
+}

@@ -1,0 +1,207 @@
+package jobstatus
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+
+	"github.com/weirstream/weir/internal/broker/subscription"
+)
+
+const (
+	// waitShare is the share of time from which a wait is a bottleneck, and busyShare the same for
+	// the work of a subtask.
+	waitShare, busyShare = 0.5, 0.9
+	// A lag is large if it has at least largeLag offsets, and takes largeLagSeconds at the present rate.
+	largeLag, largeLagSeconds = 1000, 10
+)
+
+// nodeOf returns the node with an ID. An unknown node has the ID as its name.
+func nodeOf(s *Status, id string) GraphNode {
+	for _, n := range nodesOf(s) {
+		if n.ID == id {
+			return n
+		}
+	}
+	return GraphNode{ID: id, Name: id}
+}
+
+func nodesOf(s *Status) []GraphNode {
+	if s.Graph == nil {
+		return nil
+	}
+	return s.Graph.Nodes
+}
+
+// sinkID returns the ID of the sink with a name, or "".
+func sinkID(s *Status, name string) string {
+	for _, n := range nodesOf(s) {
+		if n.Kind == SinkNode && n.Name == name {
+			return n.ID
+		}
+	}
+	return ""
+}
+
+func loadOf(s *Status, id string) Load {
+	if i := slices.IndexFunc(s.Loads, func(l Load) bool { return l.Node == id }); i >= 0 {
+		return s.Loads[i]
+	}
+	return Load{}
+}
+
+// greatest returns the first load with the greatest value, or the zero Load.
+func greatest(s *Status, value func(Load) float64) Load {
+	if len(s.Loads) == 0 {
+		return Load{}
+	}
+	return slices.MaxFunc(s.Loads, func(a, b Load) int { return cmp.Compare(value(a), value(b)) })
+}
+
+func bottleneck(s *Status, id, advice, format string, args ...any) *Diagnosis {
+	n := nodeOf(s, id)
+	name := n.Name
+	if n.Kind == SinkNode || n.Kind == SourceNode {
+		name = string(n.Kind) + " " + name
+	}
+	return &Diagnosis{Level: Degraded, Node: id, Advice: advice, Text: "The bottleneck is " + name + ": " + fmt.Sprintf(format, args...)}
+}
+
+// longestWait finds a node that waits for something outside the job. A node that is backpressured
+// has no such wait at that time, so the finding is the cause and not one of its victims.
+func longestWait(s *Status) *Diagnosis {
+	switch l := greatest(s, Load.wait); {
+	case l.wait() < waitShare:
+		return nil
+	case l.wait() == l.KafkaWait:
+		return slowWrites(s, l.KafkaWait)
+	case l.wait() == l.ServiceWait:
+		return bottleneck(s, l.Node, "Make the service faster, or raise call.lanes or call.batch.",
+			"it waits for its service %s of the time.", percent(l.ServiceWait))
+	default:
+		return bottleneck(s, l.Node, "Check the speed of the checkpoint store and of state.dir, or raise state.cache.",
+			"it waits for its state to be stored %s of the time.", percent(l.StateWait))
+	}
+}
+
+// slowWrites blames the sink with the most unacknowledged records, because all sinks share a buffer.
+func slowWrites(s *Status, share float64) *Diagnosis {
+	l := greatest(s, func(l Load) float64 {
+		if l.KafkaWait == 0 {
+			return -1
+		}
+		return float64(max(0, recordsSentTo(s, l.Node)-l.RecordsOut))
+	})
+	advice := "Check the brokers and the network to them."
+	if i := slices.IndexFunc(s.Throttles, func(t Throttle) bool {
+		return t.Request == "produce" && s.Time.Sub(t.Until).Seconds() < largeLagSeconds
+	}); i >= 0 {
+		advice = fmt.Sprintf("Broker %s throttles the writes; raise the quota %s.", s.Throttles[i].Broker, s.Throttles[i].Quota)
+	}
+	return bottleneck(s, l.Node, advice, "it waits for Kafka to acknowledge writes %s of the time.", percent(share))
+}
+
+// recordsSentTo counts the results that the inputs of a node have passed on to it.
+func recordsSentTo(s *Status, id string) (records int64) {
+	if s.Graph == nil {
+		return 0
+	}
+	for _, e := range s.Graph.Edges {
+		if e.To != id || e.Kind != RecordEdge {
+			continue
+		}
+		branch := e.From + "." + cmp.Or(e.Branch, "main")
+		if i := slices.IndexFunc(s.Operators, func(o Operator) bool { return o.Operator == branch }); i >= 0 {
+			records += s.Operators[i].RecordsOut
+		} else {
+			records += loadOf(s, e.From).RecordsOut
+		}
+	}
+	return records
+}
+
+func busyProcessor(s *Status) *Diagnosis {
+	var busy []Subtask
+	for _, t := range s.Subtasks {
+		if t.Busy >= busyShare {
+			busy = append(busy, t)
+		}
+	}
+	l := greatest(s, func(l Load) float64 { return l.Busy })
+	if len(busy) == 0 || l.Busy == 0 {
+		return nil
+	}
+	advice := "Add cores or instances, and raise parallelism."
+	if 2*len(busy) <= len(s.Subtasks) {
+		advice = fmt.Sprintf("Look for a hot key or partition in subtask %d.", busy[0].Subtask)
+	}
+	return bottleneck(s, l.Node, advice, "it computes %s of the time, and %d of %d subtasks have no time to spare.",
+		percent(l.Busy), len(busy), len(s.Subtasks))
+}
+
+// heldSources explains backpressure that no single wait or subtask accounts for.
+func heldSources(s *Status) *Diagnosis {
+	occupied := func(l Load) float64 { return min(1, l.Busy+l.wait()) }
+	l := greatest(s, occupied)
+	if sourceBackpressure(s) < waitShare || occupied(l) == 0 {
+		return nil
+	}
+	return bottleneck(s, l.Node, "", "it computes or waits %s of the time, and the sources are backpressured.", percent(occupied(l)))
+}
+
+// sourceBackpressure returns the greatest backpressure of a source.
+func sourceBackpressure(s *Status) (share float64) {
+	for _, n := range nodesOf(s) {
+		if n.Kind == SourceNode {
+			share = max(share, loadOf(s, n.ID).Backpressured)
+		}
+	}
+	return share
+}
+
+// isLarge allows for the records of two checkpoints, which become visible all at once.
+func isLarge(s *Status, lag int64, perSecond float64) bool {
+	return lag >= largeLag && float64(lag) > perSecond*(largeLagSeconds+2*s.Checkpoints.IntervalSeconds)
+}
+
+func slowDelivery(s *Status) *Diagnosis {
+	lags, to := map[string]int64{}, map[string]string{}
+	for _, d := range s.Deliveries {
+		lags[d.Sink] += d.Lag - d.Buffered
+		to[d.Sink] = map[string]string{"": "service", "postgres": "database", "files": "storage", "destination": "destination"}[d.Destination]
+	}
+	for _, n := range nodesOf(s) {
+		if n.Kind == SinkNode && isLarge(s, lags[n.Name], loadOf(s, n.ID).OutPerSecond) {
+			return bottleneck(s, n.ID, "Make the "+to[n.Name]+" faster, or give the topic more partitions.",
+				"its %s is %d offsets behind the topic.", to[n.Name], lags[n.Name])
+		}
+	}
+	return nil
+}
+
+// slowFetch finds a source with a large lag that nothing else explains.
+func slowFetch(s *Status) *Diagnosis {
+	lags := map[string]int64{}
+	for _, p := range s.Sources {
+		lags[subscription.SourceOf(p.Source)] += p.Lag
+	}
+	for _, n := range nodesOf(s) {
+		l := loadOf(s, n.ID)
+		if n.Kind != SourceNode || !isLarge(s, lags[n.Name], l.OutPerSecond) {
+			continue
+		}
+		if measuredSubtasks(s) < len(s.Subtasks) || isPaused(s, n.Name) || slices.ContainsFunc(s.Subtasks, func(t Subtask) bool { return t.Prefetch.Full }) {
+			return &Diagnosis{Level: Degraded, Text: fmt.Sprintf("Source %s lags by %d offsets.", n.Name, lags[n.Name])}
+		}
+		return bottleneck(s, n.ID, "Check the brokers and their fetch quota. An open transaction also hides records; see weir txn list.",
+			"it lags by %d offsets while the subtasks wait for Kafka.", lags[n.Name])
+	}
+	return nil
+}
+
+// isPaused reports whether a partition of a source waits for other partitions.
+func isPaused(s *Status, source string) bool {
+	return slices.ContainsFunc(s.Clocks, func(c SourceClock) bool {
+		return subscription.SourceOf(c.Source) == source && slices.ContainsFunc(c.Partitions, func(p PartitionClock) bool { return p.Paused })
+	})
+}

@@ -1,0 +1,25 @@
+package jobstatus
+
+// Delivery is one partition of a sink's topic whose records go to a destination.
+type Delivery struct {
+	Sink      string `json:"sink"`
+	Topic     string `json:"topic"`
+	Partition int32  `json:"partition"`
+	// Destination is postgres, files or destination, and empty for a service.
+	Destination string `json:"destination,omitempty"`
+	// Cursor is the next offset to deliver. Lag is its distance from the last stable offset. They are
+	// -1 and 0 until a database has reported its stored offset.
+	Cursor int64 `json:"cursor"`
+	Lag    int64 `json:"lag"`
+	// Buffered is the part of Lag that has been read, and waits for the next roll of files.
+	Buffered int64 `json:"buffered,omitempty"`
+	// Records counts the records that the destination has acknowledged.
+	Records int64 `json:"records"`
+	// Rejected counts the records that the destination has set aside.
+	Rejected int64 `json:"rejected,omitempty"`
+	// Error tells why the cursor does not advance, and BlockedSeconds for how long.
+	Error          string  `json:"error,omitempty"`
+	BlockedSeconds float64 `json:"blocked_seconds,omitempty"`
+	// Refused is the ID of the record on which the destination fails, if one record blocks the partition.
+	Refused string `json:"refused,omitempty"`
+}

@@ -1,0 +1,60 @@
+package jobstatus
+
+import "fmt"
+
+// InputLevel says how near input is to leaving Kafka before it is needed.
+type InputLevel string
+
+// The levels.
+const (
+	InputSafe InputLevel = "safe"
+	// InputNear: less than a quarter of its time is left, and nobody catches up.
+	InputNear InputLevel = "near"
+	// InputUrgent: the same with less than a tenth.
+	InputUrgent InputLevel = "urgent"
+	// InputGone: some is gone, and a restore would stop at the gap.
+	InputGone InputLevel = "gone"
+)
+
+// InputRisk is the input of one source that is read again after a restore, in the partition where the least time is left.
+type InputRisk struct {
+	// Savepoint is the name of a savepoint; absent for the last committed checkpoint.
+	Savepoint string `json:"savepoint,omitempty"`
+	Source    string `json:"source"`
+	Topic     string `json:"topic"`
+	Partition int32  `json:"partition"`
+	// Position is where reading would go on, LogStart the first offset that there still is.
+	Position int64 `json:"position"`
+	LogStart int64 `json:"log_start"`
+	// LeftSeconds is how long the records from there on stay at least; absent where the topic keeps them for ever, or nobody tells.
+	LeftSeconds *float64   `json:"left_seconds,omitempty"`
+	Level       InputLevel `json:"level"`
+}
+
+// input is that after the last committed checkpoint where it is at a level, nil where none is.
+func (s *Status) input(level InputLevel) *InputRisk {
+	for i, r := range s.Inputs {
+		if r.Savepoint == "" && r.Level == level {
+			return &s.Inputs[i]
+		}
+	}
+	return nil
+}
+
+// RetentionWarning describes unprocessed input that Kafka has deleted or will soon delete. The
+// text begins with joined. It is empty if there is no such input.
+func RetentionWarning(s *Status, joined string) string {
+	const longer = "keep the topic longer at once (retention.ms, retention.bytes)"
+	if r := s.input(InputGone); r != nil {
+		return fmt.Sprintf("%sinput of %s-%d from offset %d on has left Kafka, and a restart stops there as long as weir status shows that: %s", joined, r.Topic, r.Partition, r.Position, longer)
+	}
+	r := s.input(InputUrgent)
+	if r == nil {
+		return ""
+	}
+	left := ""
+	if r.LeftSeconds != nil {
+		left = fmt.Sprintf(", in %v or more", seconds(*r.LeftSeconds))
+	}
+	return fmt.Sprintf("%sinput of %s-%d from offset %d on leaves Kafka before it is processed%s: %s", joined, r.Topic, r.Partition, r.Position, left, longer)
+}

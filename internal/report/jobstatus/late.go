@@ -1,0 +1,177 @@
+package jobstatus
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/weirstream/weir/internal/broker/subscription"
+	"github.com/weirstream/weir/internal/formats/stepname"
+	"github.com/weirstream/weir/internal/report/notice"
+)
+
+// A suggested disorder covers all but one in lateShare of the records. minLate is the number of delays
+// from which idleness is blamed where the causes are unknown.
+const minLate, lateShare = 10, 1000
+
+// received returns the number of records that were sent to an operator. Its own RecordsIn counts a
+// pre-aggregated result as one record.
+func (s *Status) received(o Operator) int64 {
+	return max(o.RecordsIn, s.operator(o.Operator+stepname.Combine).RecordsIn)
+}
+
+// lateShareText tells how many of the records of an operator were late.
+func (s *Status) lateShareText(o Operator, late int64) string {
+	verb := "were"
+	if late == 1 {
+		verb = "was"
+	}
+	return fmt.Sprintf("%d of %s %s late for %s", late, counted(max(s.received(o), late), "record"), verb, o.Operator)
+}
+
+func (s *Status) explainLate(n Notice) string {
+	o := s.operator(n.Node)
+	o.Operator = n.Node
+	return s.lateShareText(o, n.Count) + cmp.Or(s.lateDroppedText(o), " and went to on_late") + "."
+}
+
+// lateDroppedText continues lateShareText. It is empty if on_late has dropped nothing.
+func (s *Status) lateDroppedText(o Operator) string {
+	if dropped := s.notice(o.Operator, notice.LateDropped).Count; dropped > 0 {
+		return fmt.Sprintf(", and on_late dropped %d", dropped)
+	}
+	return ""
+}
+
+// explainDelay returns "" for delays that have done no harm, as within an open window.
+func (s *Status) explainDelay(n Notice, cause notice.Cause) string {
+	c := s.clock(n.Node)
+	if c == nil || c.Time == nil || !c.ReadAsOf && s.LateBehind(c.Source) == 0 {
+		return ""
+	}
+	return s.delayText(c, n, cause)
+}
+
+// LateBehind returns the number of late records in the operators that a stream source feeds. It
+// includes the records that were too far behind for deduplicate.
+func (s *Status) LateBehind(source string) (late int64) {
+	if c := s.clock(source); c != nil && c.Table {
+		return 0
+	}
+	for _, o := range s.Operators {
+		if slices.Contains(o.Sources, source) {
+			late += o.Late + s.notice(o.Operator, notice.DelayedDropped).Count + s.notice(o.Operator, notice.DelayedPassed).Count
+		}
+	}
+	return late
+}
+
+// timeKey returns the path of the key time of the source in the pipeline file.
+func (c *SourceClock) timeKey() string { return "sources." + subscription.SourceOf(c.Source) + ".time" }
+
+// delayText tells why records of a source were behind the watermark, and what helps against that cause.
+func (s *Status) delayText(c *SourceClock, n Notice, cause notice.Cause) string {
+	key, most := c.timeKey(), exactly(n.MaxSeconds)
+	subject, effect := counted(n.Count, "record")+" of "+c.Source, ""
+	if c.Table {
+		subject = counted(n.Count, "change") + " of the table " + c.Source
+		effect = " Such a change takes effect after its event time, so records in between get the old row."
+	}
+	var reason, remedy string
+	switch cause {
+	case notice.Disorder:
+		reason, remedy = fmt.Sprintf("out of order, by up to %v", most), s.disorderRemedy(c, n.MaxSeconds)
+	case notice.FastClock:
+		reason = fmt.Sprintf("behind a record from a fast clock, whose event time was up to %v in the future", most)
+		remedy = fmt.Sprintf("Correct that clock, or set %s.ahead to %v, which sends such a record to on_error before it moves the watermark.",
+			key, exactly(max(c.Time.DisorderSeconds, 1)))
+	case notice.Idleness:
+		reason = "after idleness had raised the watermark"
+		if most > 0 {
+			reason += fmt.Sprintf(", up to %v behind it", most)
+		}
+		remedy = fmt.Sprintf("To wait longer for a quiet partition, raise %s.idle from %v, or set it to never.", key, exactly(c.Time.IdleSeconds))
+		if c.Time.FollowClock {
+			remedy += " With follow: data, an outage of all producers makes no record late."
+		}
+	case notice.Added:
+		reason = "behind the watermark at which an added partition or source started"
+		remedy = "No setting reopens windows that have closed. To count that history, run the pipeline as a new job."
+	default:
+		reason = "behind the watermark of the restored checkpoint"
+		remedy = "Idleness, an added partition or a smaller disorder had raised it before this start. This ends once the partition has passed it."
+	}
+	return fmt.Sprintf("%s came %s.%s %s", subject, reason, effect, remedy)
+}
+
+// wrongTime is a disorder that no job can wait for.
+const wrongTime = 365 * 24 * time.Hour
+
+// disorderRemedy suggests a disorder. A fast clock distorts the histogram, which is then not used.
+func (s *Status) disorderRemedy(c *SourceClock, mostSeconds float64) string {
+	enough, share := c.Behind.covering(), "99.9% of"
+	if enough <= c.Time.DisorderSeconds || s.notice(c.Source, notice.FastClock).Count > 0 {
+		enough, share = mostSeconds, "all"
+	}
+	if enough > wrongTime.Seconds() {
+		return fmt.Sprintf("An event time that far back is probably wrong: check the producer and %s.unit.", c.timeKey())
+	}
+	return fmt.Sprintf("Set %s.disorder to %v instead of %v to cover %s the records of %s; results then wait that long.",
+		c.timeKey(), exactly(enough), exactly(c.Time.DisorderSeconds), share, c.Source)
+}
+
+// lateAdvice returns SourceClock.Advice. A stream has advice only if it feeds an operator with late
+// records.
+func (s *Status) lateAdvice(c *SourceClock) string {
+	if c.Time == nil {
+		return ""
+	}
+	causes := strings.Join(s.delayTexts(c), " ")
+	if c.ReadAsOf || causes == "" {
+		return causes
+	}
+	if s.LateBehind(c.Source) == 0 {
+		return ""
+	}
+	i := slices.IndexFunc(s.Operators, func(o Operator) bool { return o.Late > 0 && slices.Contains(o.Sources, c.Source) })
+	if i < 0 {
+		return causes
+	}
+	o := s.Operators[i]
+	return s.lateShareText(o, o.Late) + s.lateDroppedText(o) + ". " + causes
+}
+
+// delayTexts explains the delays of a source, the most frequent cause first. An instance of an earlier
+// release counts no causes, so its clock has to do.
+func (s *Status) delayTexts(c *SourceClock) (texts []string) {
+	byCount := func(a, b Notice) int { return cmp.Compare(b.Count, a.Count) }
+	for _, n := range slices.SortedStableFunc(slices.Values(s.Notices), byCount) {
+		if cause, known := notice.Parse(n.Cause); known && cause.IsDelay() && n.Node == c.Source {
+			texts = append(texts, s.delayText(c, n, cause))
+		}
+	}
+	if len(texts) > 0 || c.Table {
+		return texts
+	}
+	if c.Behind.covering() > c.Time.DisorderSeconds {
+		texts = append(texts, s.disorderRemedy(c, c.Behind.MaxSeconds))
+	}
+	if c.DelayedByIdleness >= minLate && c.Time.IdleSeconds > 0 {
+		texts = append(texts, s.delayText(c, Notice{Count: c.DelayedByIdleness}, notice.Idleness))
+	}
+	return texts
+}
+
+// covering returns the least known bound that at most one in lateShare of the durations exceeds.
+func (h Histogram) covering() float64 {
+	beyond := h.total()
+	allowed := beyond / lateShare
+	for i := range min(len(h.BoundsSeconds), len(h.Counts)) {
+		if beyond -= h.Counts[i]; beyond <= allowed {
+			return min(h.BoundsSeconds[i], h.MaxSeconds)
+		}
+	}
+	return h.MaxSeconds
+}

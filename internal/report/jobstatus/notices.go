@@ -1,0 +1,150 @@
+package jobstatus
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+
+	"github.com/weirstream/weir/internal/formats/stepname"
+	"github.com/weirstream/weir/internal/report/notice"
+)
+
+// Notice counts the records of a source, a step or a sink that were late, dropped, unmatched or cut,
+// or that show a likely mistake. It never has the contents of a record.
+type Notice struct {
+	// Node names the source, the step or the sink. docs/notices.md lists the values of Cause.
+	Node  string `json:"node"`
+	Cause string `json:"cause"`
+	Count int64  `json:"count"`
+	// MaxSeconds is how far a record was behind at most, or how fast a clock was.
+	MaxSeconds float64 `json:"max_seconds,omitempty"`
+	// Text explains the count and names the remedy. It is absent while the count needs no attention.
+	// Warning is false for what a correct pipeline also does. The server fills in both.
+	Text    string `json:"text,omitempty"`
+	Warning bool   `json:"warning,omitempty"`
+}
+
+// AddNotice adds the count of one subtask or instance.
+func (s *Status) AddNotice(part Notice) {
+	i := slices.IndexFunc(s.Notices, func(n Notice) bool { return n.Node == part.Node && n.Cause == part.Cause })
+	if i < 0 {
+		s.Notices = append(s.Notices, part)
+		return
+	}
+	n := &s.Notices[i]
+	n.Count, n.MaxSeconds = n.Count+part.Count, max(n.MaxSeconds, part.MaxSeconds)
+}
+
+// notice returns a zero Notice for a cause that has not occurred.
+func (s *Status) notice(node string, cause notice.Cause) Notice {
+	if i := slices.IndexFunc(s.Notices, func(n Notice) bool { return n.Node == node && n.Cause == cause.String() }); i >= 0 {
+		return s.Notices[i]
+	}
+	return Notice{}
+}
+
+// ExplainedNotices returns a copy of s.Notices with Text and Warning set, ordered by cause and node.
+// ended is true if the job has read all the input that it will get.
+func (s *Status) ExplainedNotices(ended bool) []Notice {
+	all := slices.Clone(s.Notices)
+	for i := range all {
+		n := &all[i]
+		if cause, known := notice.Parse(n.Cause); known {
+			n.Text = s.explainNotice(*n, cause, ended)
+			n.Warning = n.Text != "" && !slices.Contains([]notice.Cause{notice.Unmatched, notice.UnmatchedKept, notice.TopCut}, cause)
+		}
+	}
+	slices.SortFunc(all, func(a, b Notice) int {
+		first, _ := notice.Parse(a.Cause)
+		second, _ := notice.Parse(b.Cause)
+		return cmp.Or(cmp.Compare(first, second), cmp.Compare(a.Node, b.Node))
+	})
+	return all
+}
+
+func (s *Status) explainNotice(n Notice, cause notice.Cause, ended bool) string {
+	if cause.IsDelay() {
+		return s.explainDelay(n, cause)
+	}
+	records := counted(n.Count, "record")
+	switch cause {
+	case notice.Late:
+		return s.explainLate(n)
+	case notice.DelayedDropped:
+		return fmt.Sprintf("%s dropped %s that came out of order by deduplicate.within or more. Such a record may not be a duplicate. "+
+			"Give the source a time whose disorder and idle cover the delay.", n.Node, records)
+	case notice.DelayedPassed:
+		return fmt.Sprintf("%s passed %s that came out of order by deduplicate.within or more. Such a record may be a duplicate "+
+			"whose key has expired. Raise deduplicate.within, or cover the delay with time.disorder and time.idle.", n.Node, records)
+	case notice.LeftBeforeMatch:
+		return s.explainNoMatch(n, ended)
+	case notice.Dropped:
+		return fmt.Sprintf("%s dropped %s with an error. Set on_error to dead_letter to keep such records.", n.Node, records)
+	case notice.DeadLetter:
+		return fmt.Sprintf("%s sent %s with an error to the dead-letter topic.", n.Node, records)
+	case notice.Unmatched:
+		return fmt.Sprintf("%s dropped %s without a match. An outer join (join.type) keeps such records.", n.Node, records)
+	case notice.UnmatchedKept:
+		return fmt.Sprintf("%s emitted %s without a match, with null for the other side.", n.Node, records)
+	case notice.CollectCut:
+		return fmt.Sprintf("%s left %s out of full lists of collect. The limit is 100 by default; collect(x, 1000) sets the highest.",
+			n.Node, counted(n.Count, "value"))
+	case notice.TopCut:
+		return fmt.Sprintf("%s left %s out of its lists, which are limited by top.n.", n.Node, counted(n.Count, "row"))
+	case notice.Epoch:
+		return fmt.Sprintf("%s read %s with an event time in 1970, probably seconds read as milliseconds. Set sources.%s.unit to the "+
+			"unit of time.from, such as s. Without time.from, the producer must write Kafka timestamps in milliseconds.", n.Node, records, n.Node)
+	case notice.NullKeyPart:
+		return fmt.Sprintf("%s received %s with a null part in the key. deduplicate takes nulls as equal, so it may drop unrelated records. "+
+			"Check the names of the fields in key, or route such records around the operator.", n.Node, records)
+	case notice.RankedAsText:
+		return fmt.Sprintf(`%s ranks numbers as text, so "9" is greater than "10". Keys and quoted numbers are strings; `+
+			"convert them in top.by, min or max with int() or decimal(), or write key: NAME as int.", n.Node)
+	case notice.KeyMoved:
+		return fmt.Sprintf("%s read %s whose key is also in another partition, as happens after partitions are added. "+
+			"The later Kafka timestamp wins, but a deleted row can come back. If the topic has tombstones, set sources.%s.time "+
+			"to {disorder: 5s}, and run the pipeline as a new job.", n.Node, records, stepname.Owner(n.Node))
+	}
+	return ""
+}
+
+// counted returns n with a noun in the singular or the plural.
+func counted(n int64, noun string) string {
+	if n == 1 {
+		return "1 " + noun
+	}
+	return fmt.Sprintf("%d %ss", n, noun)
+}
+
+// operator returns a zero Operator for an unknown step.
+func (s *Status) operator(name string) Operator {
+	if i := slices.IndexFunc(s.Operators, func(o Operator) bool { return o.Operator == name }); i >= 0 {
+		return s.Operators[i]
+	}
+	return Operator{}
+}
+
+// A running join is reported as never matching after minUnmatched records without a match, or once it
+// has received that many with minPerSide on each side.
+const minUnmatched, minPerSide = 100, 10
+
+// explainNoMatch describes a join that has had no match in any subtask. left counts its left records.
+func (s *Status) explainNoMatch(left Notice, ended bool) string {
+	count := func(cause notice.Cause) int64 { return s.notice(left.Node, cause).Count }
+	right := count(notice.RightBeforeMatch)
+	enough := count(notice.Unmatched)+count(notice.UnmatchedKept) >= minUnmatched ||
+		left.Count+right >= minUnmatched && min(left.Count, right) >= minPerSide
+	if count(notice.FirstMatch) > 0 || !ended && (!enough || s.awaitsTable(left.Node)) {
+		return ""
+	}
+	return fmt.Sprintf("%s has had no match among %s and %s. Keys match by their text, so look for quotes, other types or a missing "+
+		"key_format. A join by time also needs event times that fit.", left.Node, counted(left.Count, "left record"), counted(right, "right record"))
+}
+
+// awaitsTable reports whether a table that feeds a step is loading.
+func (s *Status) awaitsTable(step string) bool {
+	return slices.ContainsFunc(s.operator(step).Sources, func(source string) bool {
+		c := s.clock(source)
+		return c != nil && slices.ContainsFunc(c.Partitions, func(p PartitionClock) bool { return p.Loading })
+	})
+}

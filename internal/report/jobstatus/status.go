@@ -1,0 +1,531 @@
+package jobstatus
+
+import (
+	"slices"
+	"time"
+)
+
+// SchemaVersion is the version of the Status document. It goes up when a reader of the old one would be misled.
+const SchemaVersion = 1
+
+// State is where a job is in its life.
+type State string
+
+// The states of a job.
+const (
+	// Starting: connecting and checking, nothing is restored yet.
+	Starting State = "starting"
+	// Recovering: settling the transactions of before and restoring state.
+	Recovering State = "recovering"
+	// Running: records flow and checkpoints are taken.
+	Running State = "running"
+	// Draining: asked to stop, the last checkpoint is on its way.
+	Draining State = "draining"
+	// Stopped: ended as asked; the last checkpoint is committed, unless a reason says why not.
+	Stopped State = "stopped"
+	// Failed: ended for good; no restart can mend the cause.
+	Failed State = "failed"
+)
+
+// States lists the states of a job.
+func States() []State {
+	return []State{Starting, Recovering, Running, Draining, Stopped, Failed}
+}
+
+// Status is the document of /api/v1/job: a picture of a job at one moment. Counters count since the start of the process
+// or, where a part was made anew, since the last restart of the job.
+type Status struct {
+	// SchemaVersion, Time and what is derived from them are filled in by the server.
+	SchemaVersion int `json:"schema_version"`
+	// Time is when the picture was taken.
+	Time time.Time `json:"time"`
+	Identity
+	// Revision is a short digest of the pipeline that the job runs. It is absent while an instance of
+	// a cluster knows no coordinator, and under a coordinator whose version does not report it.
+	Revision string `json:"revision,omitempty"`
+	// SavepointVersion is the newest format of savepoints that the instance restores. It is absent
+	// before format 5.
+	SavepointVersion int   `json:"savepoint_version,omitempty"`
+	State            State `json:"state"`
+	// Reason says why the job failed, or what it waits for; empty where there is nothing to say.
+	Reason string `json:"reason,omitempty"`
+	// Attempt is the number of the present run of the job, from one restore to the next.
+	Attempt int64 `json:"attempt"`
+	// AttemptReason tells why the attempt was started, such as a rebalance or a failure. It is absent
+	// for the first attempt, and if the coordinator's version does not report it.
+	AttemptReason string `json:"attempt_reason,omitempty"`
+	// Bounded is the progress of a job that runs with --until. It is absent between attempts.
+	Bounded *Bounded `json:"bounded,omitempty"`
+	// Started is when the process began to run the job, AttemptStarted when the attempt began.
+	Started        time.Time `json:"started"`
+	AttemptStarted time.Time `json:"attempt_started,omitzero"`
+
+	Checkpoints  Checkpoints   `json:"checkpoints"`
+	Transactions []Transaction `json:"transactions"`
+	// TransactionTimeoutSeconds is the time after which the broker aborts an open transaction; 0 where there are none.
+	TransactionTimeoutSeconds float64 `json:"transaction_timeout_seconds,omitempty"`
+
+	// Members are the instances of the job; none in a job of one.
+	Members []Member `json:"members,omitempty"`
+	// Peers is how this instance and the others get along; absent in a job of one.
+	Peers    *Peers            `json:"peers,omitempty"`
+	Sources  []SourcePartition `json:"sources"`
+	Outputs  []Output          `json:"outputs"`
+	Subtasks []Subtask         `json:"subtasks"`
+	Channels []Channel         `json:"channels"`
+	States   []OperatorState   `json:"states"`
+	// Operators are the steps of the plan. Clocks are the sources with event time and the tables.
+	Operators []Operator    `json:"operators,omitempty"`
+	Clocks    []SourceClock `json:"clocks,omitempty"`
+	// Notices count the records that were late, dropped, unmatched or cut, by cause.
+	Notices []Notice `json:"notices,omitempty"`
+	// Services are the operators and sinks that call a service.
+	Services []Service `json:"services,omitempty"`
+
+	// Graph is the pipeline, and Loads tell how hard its nodes work.
+	Graph *Graph `json:"graph,omitempty"`
+	Loads []Load `json:"loads,omitempty"`
+	// Diagnosis names what holds the job back. The server fills it in.
+	Diagnosis *Diagnosis `json:"diagnosis,omitempty"`
+
+	// Deliveries are the partitions of the sinks that deliver.
+	Deliveries []Delivery `json:"deliveries,omitempty"`
+
+	// Inputs say how long the input stays in Kafka that a restore would read again. Only the coordinator looks, once a minute or so.
+	Inputs []InputRisk `json:"inputs,omitempty"`
+
+	// Warnings describe likely mistakes in the pipeline or its topics that do not stop the job.
+	Warnings []string `json:"warnings,omitempty"`
+	// Redactions has the public form of each text that may quote a record; see AddRedaction. It passes
+	// between instances, and the server never shows it.
+	Redactions map[string]string `json:"redactions,omitempty"`
+
+	// Memory is that of this instance.
+	Memory Memory `json:"memory"`
+	// Store is the checkpoint store.
+	Store Store `json:"store"`
+	// SavepointSchedule is absent without savepoints.every.
+	SavepointSchedule *SavepointSchedule `json:"savepoint_schedule,omitempty"`
+	// Tracing is that of this instance. It is absent if tracing is off.
+	Tracing *Tracing `json:"tracing,omitempty"`
+	// Credentials are those of this instance.
+	Credentials Credentials `json:"credentials,omitzero"`
+
+	Incidents
+}
+
+// Identity says which job this is, and who runs it. It is part of the document's top level.
+type Identity struct {
+	// Job is the job's name, Instance the id of the process.
+	Job      string `json:"job"`
+	Instance string `json:"instance"`
+	// Version is that of the binary.
+	Version   string `json:"version"`
+	Guarantee string `json:"guarantee,omitempty"`
+}
+
+// Incidents are what went wrong and was mended by trying again. They are part of the document's top level.
+type Incidents struct {
+	// Throttles are the waits that the brokers' quotas have imposed on this instance.
+	Throttles []Throttle `json:"throttles,omitempty"`
+	// Retries counts requests that had to be repeated, by Kafka's error code, "connection" where there was no
+	// answer, "no_leader" where there was nobody to ask.
+	Retries map[string]int64 `json:"retries"`
+	// LastRetry is the latest of those that settle checkpoints; nil where there was none.
+	LastRetry *Retry `json:"last_retry,omitempty"`
+	// Restarts counts attempts that ended and were followed by another, by cause.
+	Restarts map[Cause]int64 `json:"restarts"`
+	// Failures are the latest ends of attempts, oldest first.
+	Failures []Failure `json:"failures"`
+}
+
+// Role is what an instance does in a job of several.
+type Role string
+
+// The roles.
+const (
+	// RoleCoordinator triggers and commits checkpoints, and works too.
+	RoleCoordinator Role = "coordinator"
+	// RoleWorker runs subtasks.
+	RoleWorker Role = "worker"
+	// RoleSpare is connected and has no subtasks until the next attempt.
+	RoleSpare Role = "spare"
+)
+
+// Member is an instance of a job of several.
+type Member struct {
+	Instance string `json:"instance"`
+	Address  string `json:"address"`
+	Role     Role   `json:"role"`
+	// Revision is a short digest of the instance's pipeline. Version is that of its binary.
+	Revision string `json:"revision,omitempty"`
+	Version  string `json:"version,omitempty"`
+	// Since is when the attempt began that it takes part in, or a spare was connected.
+	Since time.Time `json:"since,omitzero"`
+	// Subtasks are those that it runs in the present attempt; Partitions what they read, by source, and KeyGroups how many key
+	// groups they own.
+	Subtasks   []int              `json:"subtasks"`
+	Partitions map[string][]int32 `json:"partitions,omitempty"`
+	KeyGroups  int                `json:"key_groups"`
+	// LeftOut says why a spare cannot be taken in, and what to do; empty where it can.
+	LeftOut string `json:"left_out,omitempty"`
+	// Unable says that it is left out because attempts with it fail, or its revision cannot run.
+	Unable bool `json:"unable,omitempty"`
+}
+
+// Peers is how an instance and the others get along.
+type Peers struct {
+	// Coordinates says that the instance triggers and commits checkpoints, Connected how many others work for it then.
+	Coordinates bool `json:"coordinates"`
+	Connected   int  `json:"connected"`
+	// Refused counts connections to the port for peers that were refused, by reason.
+	Refused map[string]int64 `json:"refused"`
+	// Lacks says what is missing until this instance has taken its place among the others; empty once it has.
+	Lacks string `json:"lacks,omitempty"`
+	// Check is absent while the job runs the revision of this instance.
+	Check RevisionCheck `json:"revision_check,omitzero"`
+}
+
+// RevisionCheck says whether the revision of an instance could take over the job.
+type RevisionCheck struct {
+	Result CheckResult `json:"result"`
+	// Error is why the check failed, or why it has no result yet.
+	Error string `json:"error,omitempty"`
+}
+
+// CheckResult is the outcome of a RevisionCheck.
+type CheckResult string
+
+// The outcomes. An instance is not ready while its check is pending or has failed.
+const (
+	CheckPending CheckResult = "pending"
+	CheckPassed  CheckResult = "passed"
+	CheckFailed  CheckResult = "failed"
+	// CheckSuperseded is a failed check of an instance whose revision the job ran before a roll.
+	CheckSuperseded CheckResult = "superseded"
+)
+
+// AddShare adds what another instance does.
+func (s *Status) AddShare(of *Status) {
+	s.Sources, s.Subtasks = append(s.Sources, of.Sources...), append(s.Subtasks, of.Subtasks...)
+	s.Channels, s.States = append(s.Channels, of.Channels...), append(s.States, of.States...)
+	s.Deliveries = append(s.Deliveries, of.Deliveries...)
+	s.addWarnings(of.Warnings)
+	s.addRedactions(of.Redactions)
+	for _, o := range of.Operators {
+		s.AddOperator(o)
+	}
+	for _, l := range of.Loads {
+		s.AddLoad(l)
+	}
+	for _, c := range of.Clocks {
+		s.AddClock(c)
+	}
+	for _, n := range of.Notices {
+		s.AddNotice(n)
+	}
+	for _, service := range of.Services {
+		s.AddService(service)
+	}
+	for _, o := range of.Outputs {
+		i := slices.IndexFunc(s.Outputs, func(have Output) bool { return have.Output == o.Output && have.Topic == o.Topic })
+		if i < 0 {
+			s.Outputs = append(s.Outputs, o)
+			continue
+		}
+		s.Outputs[i].Records += o.Records
+		s.Outputs[i].Bytes += o.Bytes
+	}
+}
+
+// addWarnings adds the warnings that s does not have yet. It leaves the array of s.Warnings alone.
+func (s *Status) addWarnings(more []string) {
+	for _, w := range more {
+		if !slices.Contains(s.Warnings, w) {
+			s.Warnings = append(slices.Clip(s.Warnings), w)
+		}
+	}
+}
+
+// ByClockHere moves the times of a status that has just come from another machine, whose clock may show another time.
+func (s *Status) ByClockHere(now time.Time) {
+	if s.Time.IsZero() {
+		return
+	}
+	moments := []*time.Time{&s.AttemptStarted}
+	if s.Checkpoints.Committed != nil {
+		moments = append(moments, &s.Checkpoints.Committed.Time, &s.Checkpoints.Committed.IdleAt)
+	}
+	for i := range s.Checkpoints.InProgress {
+		moments = append(moments, &s.Checkpoints.InProgress[i].Since)
+	}
+	for i := range s.Checkpoints.History {
+		moments = append(moments, &s.Checkpoints.History[i].Time)
+	}
+	for i := range s.Transactions {
+		moments = append(moments, &s.Transactions[i].Since)
+	}
+	for i := range s.Members {
+		moments = append(moments, &s.Members[i].Since)
+	}
+	for _, t := range moments {
+		if !t.IsZero() {
+			*t = t.Add(now.Sub(s.Time))
+		}
+	}
+	s.Time = now
+}
+
+// Within is the coordinator's picture of the job as this instance shows it: with what is said of the process itself.
+func (s *Status) Within(job *Status) Status {
+	all := *job
+	all.Sources = slices.Clone(job.Sources) // which derive completes
+	all.Identity, all.Started, all.Incidents, all.Store, all.Peers = s.Identity, s.Started, s.Incidents, s.Store, s.Peers
+	all.Memory, all.Tracing, all.Credentials, all.SavepointVersion = s.Memory, s.Tracing, s.Credentials, s.SavepointVersion
+	if all.Graph == nil { // a coordinator of an earlier release passes neither on
+		all.Graph, all.Loads = s.Graph, s.Loads
+	}
+	all.addWarnings(s.Warnings)
+	all.addRedactions(s.Redactions)
+	if s.State != Running {
+		all.State, all.Reason = s.State, s.Reason
+	}
+	return all
+}
+
+// Checkpoints are the checkpoints of a job.
+type Checkpoints struct {
+	// Committed is the last one whose transaction is committed, of this attempt or the one restored; nil where there is none.
+	Committed *Committed `json:"committed,omitempty"`
+	// InProgress are those between trigger and commit, oldest first.
+	InProgress []InProgress `json:"in_progress"`
+	// History has the latest checkpoints that the coordinator's process has committed, oldest first.
+	History []PastCheckpoint `json:"history,omitempty"`
+	// MaxInFlight is the number in progress at which the next barrier waits for a commit.
+	MaxInFlight int `json:"max_in_flight,omitempty"`
+	// IntervalSeconds is the time between two triggers.
+	IntervalSeconds float64 `json:"interval_seconds,omitempty"`
+	// Unaligned counts the checkpoints whose barriers have overtaken records, or were to, since the process began to coordinate;
+	// InFlightBytes is the size of the records on their way that the last complete checkpoint stores.
+	Unaligned     int64 `json:"unaligned"`
+	InFlightBytes int64 `json:"in_flight_bytes"`
+}
+
+// Store is the checkpoint store as the job finds it.
+type Store struct {
+	Path string `json:"path"`
+	// Retries counts writes that failed and were tried again.
+	Retries int64 `json:"retries"`
+	// FailingSince is when the oldest write that does not succeed was tried first, Error what its last try failed with; both
+	// are absent while the store takes everything.
+	FailingSince time.Time `json:"failing_since,omitzero"`
+	Error        string    `json:"error,omitempty"`
+	// CleanupFailingSince is when the removal of old files began to fail, and CleanupError is its last
+	// error. Only the coordinator removes files; all instances show its warning.
+	CleanupFailingSince time.Time `json:"cleanup_failing_since,omitzero"`
+	CleanupError        string    `json:"cleanup_error,omitempty"`
+}
+
+// Memory is what an instance takes.
+type Memory struct {
+	// Bytes is what the runtime holds; LimitBytes the bound of the process, 0 where there is none.
+	Bytes      int64 `json:"bytes"`
+	LimitBytes int64 `json:"limit_bytes,omitempty"`
+}
+
+// Committed is a checkpoint whose results are visible.
+type Committed struct {
+	ID   int64     `json:"id"`
+	Time time.Time `json:"time"`
+	// Restored says that the present attempt went on from it and has committed none of its own yet.
+	Restored bool `json:"restored,omitempty"`
+	// IdleAt is the last moment at which the job was known to be alive with nothing newer to commit.
+	// It is absent unless the job skips checkpoints for lack of input.
+	IdleAt time.Time `json:"idle_at,omitzero"`
+	// AgeSeconds is the time since CurrentAt.
+	AgeSeconds float64 `json:"age_seconds"`
+	// Manifest is the name of its manifest in the checkpoint store.
+	Manifest string `json:"manifest"`
+}
+
+// CurrentAt returns the last moment at which the checkpoint held all results of the job.
+func (c *Committed) CurrentAt() time.Time {
+	if c.IdleAt.After(c.Time) {
+		return c.IdleAt
+	}
+	return c.Time
+}
+
+// InProgress is a checkpoint on its way.
+type InProgress struct {
+	ID int64 `json:"id"`
+	// Phase is what it waits for: barrier (subtasks to report), manifest, prepared (earlier checkpoints) or commit. Since is
+	// when that began.
+	Phase string    `json:"phase"`
+	Since time.Time `json:"since"`
+	// Acknowledged are the subtasks that have made their share durable.
+	Acknowledged []int `json:"acknowledged"`
+	// Unaligned says that its barrier has overtaken records; InFlightBytes is what those take that are stored so far.
+	Unaligned     bool  `json:"unaligned,omitempty"`
+	InFlightBytes int64 `json:"in_flight_bytes,omitempty"`
+}
+
+// Transaction is an open transaction of the job.
+type Transaction struct {
+	TransactionalID string `json:"transactional_id"`
+	ProducerID      int64  `json:"producer_id"`
+	Epoch           int16  `json:"epoch"`
+	// Since is when the broker's timeout began to run.
+	Since time.Time `json:"since"`
+	// IdleSeconds is the part of its age in which the job skipped checkpoints for lack of input.
+	IdleSeconds float64 `json:"idle_seconds,omitempty"`
+}
+
+// SourcePartition is one partition that is read.
+type SourcePartition struct {
+	Source    string `json:"source"`
+	Topic     string `json:"topic"`
+	Partition int32  `json:"partition"`
+	// Position is the offset of the next record to be fetched.
+	Position int64 `json:"position"`
+	// HighWatermark is the end of the log as the broker said last, -1 before it did.
+	// In a bounded run it is the offset at which the partition ends.
+	HighWatermark int64 `json:"high_watermark"`
+	// Lag is how many offsets the position is behind the end of the log; 0 where the end is not known.
+	Lag int64 `json:"lag"`
+	// UnavailableSeconds is how long fetches have failed. HighWatermark and Lag are at least that old.
+	UnavailableSeconds int64 `json:"unavailable_seconds,omitempty"`
+	// Error is the last failure. Each instance reports it for its longest outage only.
+	Error string `json:"error,omitempty"`
+	// TransactionWaitSeconds is how long an open transaction has hidden the record at Position.
+	TransactionWaitSeconds int64 `json:"transaction_wait_seconds,omitempty"`
+	// Records and Bytes count what was handed to the operators.
+	Records int64 `json:"records"`
+	Bytes   int64 `json:"bytes"`
+}
+
+// Output is one topic that is written.
+type Output struct {
+	// Output is the name of the sink in the pipeline file.
+	Output string `json:"output"`
+	Topic  string `json:"topic"`
+	// Records and Bytes count what the brokers have acknowledged; not all of it need be committed yet.
+	Records int64 `json:"records"`
+	Bytes   int64 `json:"bytes"`
+}
+
+// Subtask is one of the goroutines that process records.
+type Subtask struct {
+	Subtask    int   `json:"subtask"`
+	RecordsIn  int64 `json:"records_in"`
+	RecordsOut int64 `json:"records_out"`
+	// Dropped and DeadLetters are records that an operator could not process, by what became of them.
+	Dropped     int64 `json:"dropped"`
+	DeadLetters int64 `json:"dead_letters"`
+	// Waiting counts the records that are fetched, and therefore no part of any lag, but not processed:
+	// those in Prefetch (as offsets), in channels, in replay queues, and those that a service has not
+	// answered.
+	Waiting int64 `json:"waiting"`
+	// Busy is the share of the last seconds in which the subtask worked, from 0 to 1.
+	Busy float64 `json:"busy,omitempty"`
+	// Prefetch holds what was fetched and not processed, Produce what was processed and not acknowledged.
+	Prefetch Buffer `json:"prefetch"`
+	Produce  Buffer `json:"produce"`
+}
+
+// Waiting returns the sum of Subtask.Waiting.
+func (s *Status) Waiting() (records int64) {
+	for i := range s.Subtasks {
+		records += s.Subtasks[i].Waiting
+	}
+	return records
+}
+
+// Buffer is a bounded buffer. It may exceed its limit by one batch.
+type Buffer struct {
+	Bytes      int64 `json:"bytes"`
+	LimitBytes int64 `json:"limit_bytes"`
+	// Full says that whoever fills it is held back.
+	Full bool `json:"full"`
+}
+
+// Channel is the buffer between two subtasks on one edge of the plan.
+type Channel struct {
+	Edge string `json:"edge"`
+	From int    `json:"from"`
+	To   int    `json:"to"`
+	Buffer
+	// Sum is set if the entry adds up several channels; see CondenseChannels. From and To are -1 then.
+	Sum *ChannelSum `json:"sum,omitempty"`
+}
+
+// OperatorState is the keyed state of an operator in one subtask.
+type OperatorState struct {
+	Operator string `json:"operator"`
+	Subtask  int    `json:"subtask"`
+	// Entries and Bytes are what memory holds.
+	Entries int64 `json:"entries"`
+	Bytes   int64 `json:"bytes"`
+	// LimitBytes is the memory beyond which state goes to disk.
+	LimitBytes int64 `json:"limit_bytes"`
+	// DirtyBytes is the size of the changes that the last checkpoint froze, FrozenBytes of those not yet durable.
+	DirtyBytes  int64 `json:"dirty_bytes"`
+	FrozenBytes int64 `json:"frozen_bytes"`
+	// Hits and Misses count accesses to keys that were in memory and to others, as of the last checkpoint.
+	Hits   int64 `json:"hits"`
+	Misses int64 `json:"misses"`
+	// ReloadShare is the share of recent accesses that read an evicted key back from disk.
+	ReloadShare float64 `json:"reload_share,omitempty"`
+	// ChangedBytes counts what checkpoints froze since the state was opened, UploadedBytes what the checkpoint store got for it.
+	ChangedBytes  int64 `json:"changed_bytes"`
+	UploadedBytes int64 `json:"uploaded_bytes"`
+}
+
+// derive fills in what follows from the rest at a moment.
+func (s *Status) derive(now time.Time) {
+	s.SchemaVersion, s.Time = SchemaVersion, now
+	if c := s.Checkpoints.Committed; c != nil {
+		aged := *c
+		aged.AgeSeconds = max(0, now.Sub(c.CurrentAt()).Seconds())
+		s.Checkpoints.Committed = &aged
+	}
+	for i := range s.Sources {
+		p := &s.Sources[i]
+		p.Lag = max(0, p.HighWatermark-p.Position)
+	}
+	s.deriveTime()
+	s.Notices = s.ExplainedNotices(false)
+	spreadBackpressure(s)
+	s.Diagnosis = diagnose(s)
+	s.Checkpoints.InProgress, s.Transactions = OrEmpty(s.Checkpoints.InProgress), OrEmpty(s.Transactions)
+	s.Sources, s.Outputs, s.Subtasks = OrEmpty(s.Sources), OrEmpty(s.Outputs), OrEmpty(s.Subtasks)
+	s.Channels, s.States, s.Failures = OrEmpty(s.Channels), OrEmpty(s.States), OrEmpty(s.Failures)
+	if s.Retries == nil {
+		s.Retries = map[string]int64{}
+	}
+	if s.Restarts == nil {
+		s.Restarts = map[Cause]int64{}
+	}
+}
+
+// OrEmpty returns an empty list for nil, so that a JSON document has [] and not null.
+func OrEmpty[T any](list []T) []T {
+	if list == nil {
+		return []T{}
+	}
+	return list
+}
+
+// Complete adds the time and all derived fields, such as the diagnosis, to the status of a job.
+func Complete(s Status) Status {
+	s.derive(time.Now())
+	return s
+}
+
+// OneIf returns 1 for true and 0 for false.
+func OneIf(b bool) float64 {
+	if b {
+		return 1
+	}
+	return 0
+}

@@ -1,0 +1,207 @@
+package jobstatus
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/weirstream/weir/internal/broker/subscription"
+)
+
+// Wait tells why the watermark of an operator is not further, and so why its windows stay open.
+type Wait struct {
+	Reason WaitReason `json:"reason"`
+	// Source and Partition hold the operator back. Partition is -1 for WaitUnreported and WaitBackfill.
+	Source    string `json:"source"`
+	Partition int32  `json:"partition"`
+	// Text explains the reason and names the fix.
+	Text string `json:"text"`
+}
+
+// WaitReason classifies a Wait.
+type WaitReason string
+
+// The reasons.
+const (
+	// WaitUnreported means that the status of some partitions is missing.
+	WaitUnreported WaitReason = "unreported"
+	// WaitLoading means that a table is not read to its initial end yet.
+	WaitLoading WaitReason = "loading"
+	// WaitPaused means that the partition is too far ahead of another source.
+	WaitPaused WaitReason = "paused"
+	// WaitTransaction means that the partition has an open transaction.
+	WaitTransaction WaitReason = "open_transaction"
+	// WaitLag means that the partition is not read to its end.
+	WaitLag WaitReason = "lag"
+	// WaitNoRecord means that the partition has had no record with an event time.
+	WaitNoRecord WaitReason = "no_record"
+	// WaitQuiet means that all partitions are idle and follow the data.
+	WaitQuiet WaitReason = "quiet"
+	// WaitIdle means that the partition is idle, and follows other partitions or the wall clock.
+	WaitIdle WaitReason = "idle"
+	// WaitData means that the watermark follows the event times of the partition.
+	WaitData WaitReason = "data"
+)
+
+// Ordinary reports whether a healthy job with steady input can have this reason all the time.
+func (r WaitReason) Ordinary() bool { return r == WaitData || r == WaitIdle }
+
+// sourcedPartition is a partition with its source.
+type sourcedPartition struct {
+	PartitionClock
+	of *SourceClock
+}
+
+func (p sourcedPartition) String() string {
+	return fmt.Sprintf("partition %d of %s", p.Partition, p.of.Source)
+}
+
+func (p sourcedPartition) wait(reason WaitReason, format string, args ...any) *Wait {
+	return &Wait{Reason: reason, Source: p.of.Source, Partition: p.Partition, Text: fmt.Sprintf(format, args...)}
+}
+
+func partitionsOf(clocks ...*SourceClock) (all []sourcedPartition) {
+	for _, c := range clocks {
+		for _, p := range c.Partitions {
+			all = append(all, sourcedPartition{p, c})
+		}
+	}
+	return all
+}
+
+// lowest returns the partition with the lowest watermark. Among equals it prefers one that is not
+// idle, because idle partitions follow the others, and then one that is not read to its end.
+func lowest(all []sourcedPartition) (p sourcedPartition, found bool) {
+	if len(all) == 0 {
+		return p, false
+	}
+	return slices.MinFunc(all, func(a, b sourcedPartition) int {
+		return cmp.Or(a.Watermark.compare(b.Watermark), cmp.Compare(OneIf(a.Idle), OneIf(b.Idle)), cmp.Compare(OneIf(a.CaughtUp), OneIf(b.CaughtUp)))
+	}), true
+}
+
+// firstPartition returns a partition of any source that matches, the one with the lowest watermark.
+func (s *Status) firstPartition(matches func(sourcedPartition) bool) (sourcedPartition, bool) {
+	var all []sourcedPartition
+	for i := range s.Clocks {
+		all = append(all, partitionsOf(&s.Clocks[i])...)
+	}
+	return lowest(slices.DeleteFunc(all, func(p sourcedPartition) bool { return !matches(p) }))
+}
+
+// meet reports whether two partitions of sources with event time feed the same timed operator.
+func (s *Status) meet(a, b sourcedPartition) bool {
+	return b.of.Time != nil && slices.ContainsFunc(s.Operators, func(o Operator) bool {
+		return slices.Contains(o.Sources, a.of.Source) && slices.Contains(o.Sources, b.of.Source)
+	})
+}
+
+// waitOf returns nil if no partition holds the operator back.
+func (s *Status) waitOf(o *Operator) *Wait {
+	if w := s.backfillWait(o); w != nil {
+		return w
+	}
+	var clocks []*SourceClock
+	for _, name := range o.Sources {
+		c := s.clock(name)
+		if c == nil || len(c.Partitions) < c.PartitionCount {
+			return &Wait{Reason: WaitUnreported, Source: name, Partition: -1, Text: fmt.Sprintf(
+				"Not all partitions of %s have reported yet. If that lasts, check that all instances are running.", name)}
+		}
+		clocks = append(clocks, c)
+	}
+	all := partitionsOf(clocks...)
+	if i := slices.IndexFunc(all, func(p sourcedPartition) bool { return p.Loading }); i >= 0 {
+		return all[i].wait(WaitLoading, "%s", loadingText(all[i]))
+	}
+	p, found := lowest(all)
+	if !found || p.Watermark.State == WatermarkEnd {
+		return nil
+	}
+	w := s.explain(p)
+	if i := slices.IndexFunc(s.Channels, func(c Channel) bool { return c.Full }); i >= 0 && o.Watermark.compare(p.Watermark) < 0 {
+		w.Text += fmt.Sprintf(" The operator has not got that far, and the edge %q is full: the job is under backpressure.", s.Channels[i].Edge)
+	}
+	return w
+}
+
+func loadingText(p sourcedPartition) string {
+	text := fmt.Sprintf("Table %s is still loading, and streams wait for it: partition %d ", p.of.Source, p.Partition)
+	if p.OpenTransaction {
+		return text + "has an open transaction. Let its producer commit or abort; weir txn list shows open transactions."
+	}
+	return text + fmt.Sprintf("has a lag of %d offsets. Wait until it is read.", p.Lag)
+}
+
+// explain tells why the watermark of a partition is not further.
+func (s *Status) explain(p sourcedPartition) *Wait {
+	holds := "P" + strings.TrimPrefix(p.String(), "p") + " holds the watermark at " + p.Watermark.String()
+	if p.Watermark.Time == nil {
+		holds = "P" + strings.TrimPrefix(p.String(), "p") + " has no watermark yet"
+	}
+	switch {
+	case p.Paused:
+		return s.explainPause(p, holds)
+	case p.CaughtUp:
+		return s.explainCaughtUp(p, holds)
+	case p.OpenTransaction:
+		return p.wait(WaitTransaction, "%s: an open transaction hides its next %d offsets, and the partition cannot become idle. "+
+			"Let the producer commit or abort; weir txn list shows open transactions.", holds, p.Lag)
+	case p.Lag > 0:
+		return p.wait(WaitLag, "%s: it lags by %d offsets. Wait for the job to catch up; if the lag grows, raise the parallelism.", holds, p.Lag)
+	}
+	return p.wait(WaitLag, "%s: its fetched records are not processed yet, or its broker does not respond. "+
+		"If that lasts, look at the full edges and the retries.", holds)
+}
+
+func (s *Status) explainPause(p sourcedPartition, holds string) *Wait {
+	if table, found := s.firstPartition(func(other sourcedPartition) bool { return other.Loading }); found && !p.of.Table {
+		return table.wait(WaitLoading, "%s: it is paused. %s", holds, loadingText(table))
+	}
+	behind, found := s.firstPartition(func(other sourcedPartition) bool { return s.meet(p, other) && !other.Idle && !other.Paused })
+	if !found {
+		return p.wait(WaitPaused, "%s: it is paused until the other partitions catch up.", holds)
+	}
+	return p.wait(WaitPaused, "%s: it is paused until %s catches up, whose watermark is %s.", holds, behind, behind.Watermark)
+}
+
+// explainCaughtUp explains a partition that is read to its end.
+func (s *Status) explainCaughtUp(p sourcedPartition, holds string) *Wait {
+	t, key := p.of.Time, "sources."+subscription.SourceOf(p.of.Source)+".time"
+	if t == nil {
+		return p.wait(WaitData, "%s, which is estimated from Kafka timestamps. Give the source a time section to control it.", holds)
+	}
+	empty, disorder, idle := p.Greatest.Time == nil, exactly(t.DisorderSeconds), exactly(t.IdleSeconds)
+	switch {
+	case !empty && p.Greatest.Time.Year() == 1970:
+		return p.wait(WaitData, "%s: its greatest event time is %s. If the records have seconds since the epoch, set %s.unit to s.", holds, p.Greatest, key)
+	case empty && idle == 0:
+		return p.wait(WaitNoRecord, "%s: it has had no record, and idle is never. Write a record to it, or set %s.idle to a duration such as 10s.", holds, key)
+	case empty && !p.Idle:
+		return p.wait(WaitNoRecord, "%s: it has had no record. It stops holding the watermark back once it has been idle for %v.", holds, idle)
+	case idle == 0:
+		return p.wait(WaitData, "%s, its greatest event time minus the disorder of %v. Only a newer record in this partition moves it, "+
+			"because idle is never; if the partition can be quiet, set %s.idle to a duration such as 10s.", holds, disorder, key)
+	case !p.Idle && p.Watermark.Time != nil && p.Watermark.Time.After(p.Greatest.Time.Add(-disorder)):
+		return p.wait(WaitData, "%s: idleness or its start has raised it, and its greatest event time is only %s. "+
+			"It moves on with a newer record, or once the partition is idle.", holds, p.Greatest)
+	case !p.Idle:
+		return p.wait(WaitData, "%s: its greatest event time is %s, and the disorder is %v. A window closes once the watermark reaches its end.",
+			holds, p.Greatest, disorder)
+	case t.FollowClock:
+		return p.wait(WaitIdle, "%s: it is idle, so it follows the wall clock at a distance of %v (idle plus disorder).", holds, idle+disorder)
+	}
+	if slowest, active := s.firstPartition(func(other sourcedPartition) bool { return s.meet(p, other) && !other.Idle }); active {
+		return p.wait(WaitIdle, "%s: it is idle, so it follows the slowest active partition, which is %s. A record there counts once it has "+
+			"been in Kafka for %v (idle). With %s.follow: clock, it follows the wall clock instead.", holds, slowest, idle, key)
+	}
+	return p.wait(WaitQuiet, "%s: the whole topic is quiet, and follow is data, so only new records move the watermark. "+
+		"Write a newer record, or set %s.follow to clock; records that lag the wall clock are then late after a quiet spell.", holds, key)
+}
+
+// exactly converts seconds to a duration of whole milliseconds.
+func exactly(seconds float64) time.Duration {
+	return time.Duration(seconds * float64(time.Second)).Round(time.Millisecond)
+}
