@@ -16,7 +16,7 @@ import (
 	"github.com/weirstream/weir/internal/report/jobstatus"
 )
 
-var update = flag.Bool("update", false, "write docs/metrics.md anew")
+var update = flag.Bool("update", false, "write docs/reference/metrics.md anew")
 
 func TestMetricsShowTheStatus(t *testing.T) {
 	m := NewMetrics()
@@ -139,7 +139,7 @@ func registered(j Job) *prometheus.Registry {
 }
 
 func TestMetricsReferenceIsCurrent(t *testing.T) {
-	const path = "../docs/metrics.md"
+	const path = "../docs/reference/metrics.md"
 	want := reference()
 	if *update {
 		if err := os.WriteFile(path, want, 0o644); err != nil {
@@ -155,7 +155,7 @@ func TestMetricsReferenceIsCurrent(t *testing.T) {
 	}
 }
 
-// reference is the text of docs/metrics.md.
+// reference is the text of docs/reference/metrics.md.
 func reference() []byte {
 	var b bytes.Buffer
 	fmt.Fprintf(&b, `# Metrics
@@ -164,7 +164,7 @@ Weir serves these at `+"`/metrics`"+` of its HTTP address, in Prometheus' text f
 `+"`process_`"+` metrics. Durations are in seconds, sizes in bytes. Labels take their values from the pipeline file or from
 short lists, so the number of series does not grow with partitions, subtasks or data; figures of single partitions and
 subtasks are in `+"`/api/v1/job`"+`. Counters begin at 0 with the process, some again with a restart of the job:
-use `+"`rate`"+` or `+"`increase`"+`. What to watch is in [monitoring.md](monitoring.md).
+use `+"`rate`"+` or `+"`increase`"+`. What to watch is in [monitoring.md](../operate/monitoring.md).
 
 This page is generated from package admin: `+"`go test ./admin -run TestMetricsReferenceIsCurrent -update`"+`.
 

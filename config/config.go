@@ -1,7 +1,7 @@
 // Package config reads the settings of an instance and its pipeline: file, environment and flags, over defaults.
 //
 // The Config struct is the one place where a setting is described. Its tags give the key, the default, the bounds and the
-// meaning; reading, the reference in docs/configuration.md and the schema for editors all follow them. The sections
+// meaning; reading, the reference in docs/reference/configuration.md and the schema for editors all follow them. The sections
 // sources, operators and sinks, whose names are the user's own, are described by the tables in pipeline.go
 // and by the definitions of the verbs.
 package config

@@ -26,7 +26,7 @@ start from, ` + "`weir validate`" + ` checks it, ` + "`weir config`" + ` shows t
 - The file is UTF-8 or UTF-16, with any line ends, and at most 4MiB. With aliases expanded it may have 200,000 keys and values.
 - An unknown key is refused. All errors in a file are reported at once, and the exit status is 2.
 
-[pipeline.schema.json](pipeline.schema.json) describes the file for editors. With the YAML language server, begin a file with
+[pipeline.schema.json](../pipeline.schema.json) describes the file for editors. With the YAML language server, begin a file with
 ` + "`# yaml-language-server: $schema=…/docs/pipeline.schema.json`" + `.
 `
 
@@ -36,7 +36,7 @@ const pipelineHead = `
 Sources, operators and sinks have names of your own: letters, digits, underscore and dash. State and metrics are bound to the
 names of operators: a renamed operator gives its former name in ` + "`previously`" + `.
 
-The key ` + "`sql`" + ` names a [SQL script](sql.md) in place of the three sections. A relative path starts at the pipeline file.
+The key ` + "`sql`" + ` names a [SQL script](../build/sql.md) in place of the three sections. A relative path starts at the pipeline file.
 
 Expressions are written in the language of [expr](https://expr-lang.org/docs/language-definition). They see the record as
 ` + "`key`, `value`, `headers`, `timestamp`" + ` (milliseconds), ` + "`topic`, `partition` and `offset`" + `, and the fields of its value by name: the
@@ -45,7 +45,7 @@ reached as ` + "`value.NAME`" + `, and one whose name is not an identifier, such
 field, until records get another key. A field that a record lacks is ` + "`nil`" + `, and so is the value of a tombstone. A header without a value is the empty string.
 `
 
-// Reference writes docs/configuration.md.
+// Reference writes docs/reference/configuration.md.
 func Reference() string { return ReferenceWith(nil) }
 
 // ReferenceWith is Reference for a binary with the given verbs.

@@ -14,7 +14,7 @@ import (
 	"github.com/weirstream/weir/topology"
 )
 
-var update = flag.Bool("update", false, "write docs/configuration.md and docs/pipeline.schema.json anew")
+var update = flag.Bool("update", false, "write docs/reference/configuration.md and docs/pipeline.schema.json anew")
 
 // TestReference compares the generated documents with what the Config struct says now.
 func TestReference(t *testing.T) {
@@ -23,7 +23,7 @@ func TestReference(t *testing.T) {
 		t.Fatal(err)
 	}
 	for file, want := range map[string][]byte{
-		"../docs/configuration.md": []byte(Reference()), "../docs/pipeline.schema.json": schema,
+		"../docs/reference/configuration.md": []byte(Reference()), "../docs/pipeline.schema.json": schema,
 	} {
 		if *update {
 			if err := os.WriteFile(file, want, 0o600); err != nil {

@@ -14,7 +14,7 @@ import (
 )
 
 // boltLog is the log and the votes in one file of bbolt, whose transactions are synced to the disk before they return. See
-// docs/decisions/003-log-of-raft.md for why it is not a library of Raft's authors.
+// docs/internals/decisions/003-log-of-raft.md for why it is not a library of Raft's authors.
 type boltLog struct{ db *bbolt.DB }
 
 // The buckets of the file.

@@ -20,5 +20,5 @@
 // A third: the bytes of a key are part of stored state. A change to what an expression yields needs a
 // new key form; see internal/dag/key_rules.go.
 //
-// Each phase of the compiler is an internal package; see docs/compiler.md.
+// Each phase of the compiler is an internal package; see docs/internals/compiler.md.
 package topology

@@ -1,4 +1,4 @@
-# Adds Weir as a native sidecar to an existing Deployment. See docs/kubernetes.md.
+# Adds Weir as a native sidecar to an existing Deployment. See docs/operate/kubernetes.md.
 # Replace the three values marked CHANGE, then run:
 #
 #   kubectl patch deployment NAME --patch-file sidecar.yaml

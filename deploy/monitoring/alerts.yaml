@@ -1,4 +1,4 @@
-# Prometheus alert rules for Weir. See docs/alerts.md; alerts_test.yaml has the tests.
+# Prometheus alert rules for Weir. See docs/operate/alerts.md; alerts_test.yaml has the tests.
 #
 # Every rule takes the label weir_job from the info metric, so several jobs can share a scrape
 # configuration. The Helm chart adds a selector to that metric, which confines the rules to a release.
@@ -119,7 +119,7 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: Instance {{ $labels.instance }} of job {{ $labels.weir_job }} is near its memory limit.
-          runbook_url: https://github.com/weirstream/weir/blob/main/docs/deploying.md#memory-and-open-files
+          runbook_url: https://github.com/weirstream/weir/blob/main/docs/operate/deploying.md#memory-and-open-files
 
       # Partitions move between instances, so the lag is compared for the whole job.
       - alert: WeirLagGrowing
@@ -186,7 +186,7 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: Job {{ $labels.weir_job }} drops records or writes dead letters.
-          runbook_url: https://github.com/weirstream/weir/blob/main/docs/pipelines.md#record-errors
+          runbook_url: https://github.com/weirstream/weir/blob/main/docs/reference/pipelines.md#record-errors
 
       - alert: WeirRecordsLate
         expr: |
@@ -197,7 +197,7 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: Records are late for operator {{ $labels.operator }} of job {{ $labels.weir_job }}.
-          runbook_url: https://github.com/weirstream/weir/blob/main/docs/notices.md#why-a-record-is-late
+          runbook_url: https://github.com/weirstream/weir/blob/main/docs/build/notices.md#why-a-record-is-late
 
       - alert: WeirStoreCleanupFailing
         expr: |
@@ -238,7 +238,7 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: A broker quota delays {{ $labels.request }} requests of job {{ $labels.weir_job }}.
-          runbook_url: https://github.com/weirstream/weir/blob/main/docs/deploying.md#quotas-and-racks
+          runbook_url: https://github.com/weirstream/weir/blob/main/docs/operate/deploying.md#quotas-and-racks
 
       - alert: WeirSourceUnavailable
         expr: |
@@ -269,7 +269,7 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: Sink {{ $labels.sink }} of job {{ $labels.weir_job }} cannot deliver a record.
-          runbook_url: https://github.com/weirstream/weir/blob/main/docs/deliver.md#failures
+          runbook_url: https://github.com/weirstream/weir/blob/main/docs/build/deliver.md#failures
 
       - alert: WeirRowsRejected
         expr: |
@@ -280,7 +280,7 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: Sink {{ $labels.sink }} of job {{ $labels.weir_job }} writes records to its table of rejects.
-          runbook_url: https://github.com/weirstream/weir/blob/main/docs/postgres.md#refused-records
+          runbook_url: https://github.com/weirstream/weir/blob/main/docs/build/postgres.md#refused-records
 
       # Only a job with savepoints.every has an interval.
       - alert: WeirSavepointStale
@@ -297,7 +297,7 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: Job {{ $labels.weir_job }} has missed a scheduled savepoint.
-          runbook_url: https://github.com/weirstream/weir/blob/main/docs/savepoints.md#savepoints
+          runbook_url: https://github.com/weirstream/weir/blob/main/docs/operate/savepoints.md#savepoints
 
       - alert: WeirSavepointsFailing
         expr: |
@@ -308,4 +308,4 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: A scheduled savepoint of job {{ $labels.weir_job }} has failed.
-          runbook_url: https://github.com/weirstream/weir/blob/main/docs/savepoints.md#savepoints
+          runbook_url: https://github.com/weirstream/weir/blob/main/docs/operate/savepoints.md#savepoints

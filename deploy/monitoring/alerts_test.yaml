@@ -225,7 +225,7 @@ tests:
           - exp_labels: {severity: warning, job: pods, weir_job: orders, instance: a}
             exp_annotations:
               summary: Instance a of job orders is near its memory limit.
-              runbook_url: https://github.com/weirstream/weir/blob/main/docs/deploying.md#memory-and-open-files
+              runbook_url: https://github.com/weirstream/weir/blob/main/docs/operate/deploying.md#memory-and-open-files
 
   - name: the lag of orders grows while its partition moves, and views catches up
     interval: 1m
@@ -309,7 +309,7 @@ tests:
           - exp_labels: {severity: warning, job: pods, weir_job: orders}
             exp_annotations:
               summary: Job orders drops records or writes dead letters.
-              runbook_url: https://github.com/weirstream/weir/blob/main/docs/pipelines.md#record-errors
+              runbook_url: https://github.com/weirstream/weir/blob/main/docs/reference/pipelines.md#record-errors
       - {alertname: WeirRecordsRejected, eval_time: 20m, exp_alerts: []}
       - alertname: WeirRecordsRejected
         eval_time: 26m
@@ -317,7 +317,7 @@ tests:
           - exp_labels: {severity: warning, job: pods, weir_job: orders}
             exp_annotations:
               summary: Job orders drops records or writes dead letters.
-              runbook_url: https://github.com/weirstream/weir/blob/main/docs/pipelines.md#record-errors
+              runbook_url: https://github.com/weirstream/weir/blob/main/docs/reference/pipelines.md#record-errors
 
   - name: a counter restarts, and then records are late for one operator
     interval: 1m
@@ -336,7 +336,7 @@ tests:
           - exp_labels: {severity: warning, job: pods, weir_job: orders, operator: hourly}
             exp_annotations:
               summary: Records are late for operator hourly of job orders.
-              runbook_url: https://github.com/weirstream/weir/blob/main/docs/notices.md#why-a-record-is-late
+              runbook_url: https://github.com/weirstream/weir/blob/main/docs/build/notices.md#why-a-record-is-late
       - {alertname: WeirRecordsLate, eval_time: 20m, exp_alerts: []}
 
   - name: orders stays above its quota, and views exceeds it once
@@ -355,7 +355,7 @@ tests:
           - exp_labels: {severity: warning, job: pods, weir_job: orders, request: produce}
             exp_annotations:
               summary: A broker quota delays produce requests of job orders.
-              runbook_url: https://github.com/weirstream/weir/blob/main/docs/deploying.md#quotas-and-racks
+              runbook_url: https://github.com/weirstream/weir/blob/main/docs/operate/deploying.md#quotas-and-racks
 
   - name: a local leader changes, and a remote cluster stays down
     interval: 1m
@@ -439,7 +439,7 @@ tests:
           - exp_labels: {severity: warning, job: pods, weir_job: orders, sink: mail}
             exp_annotations:
               summary: Sink mail of job orders cannot deliver a record.
-              runbook_url: https://github.com/weirstream/weir/blob/main/docs/deliver.md#failures
+              runbook_url: https://github.com/weirstream/weir/blob/main/docs/build/deliver.md#failures
 
   - name: a database refuses one record
     interval: 1m
@@ -454,7 +454,7 @@ tests:
           - exp_labels: {severity: warning, job: pods, weir_job: orders, sink: totals}
             exp_annotations:
               summary: Sink totals of job orders writes records to its table of rejects.
-              runbook_url: https://github.com/weirstream/weir/blob/main/docs/postgres.md#refused-records
+              runbook_url: https://github.com/weirstream/weir/blob/main/docs/build/postgres.md#refused-records
 
   - name: a cannot clean up, b fails to rotate its certificate, and c has a short-lived one
     interval: 1m
@@ -514,7 +514,7 @@ tests:
           - exp_labels: {severity: warning, job: pods, weir_job: orders}
             exp_annotations:
               summary: A scheduled savepoint of job orders has failed.
-              runbook_url: https://github.com/weirstream/weir/blob/main/docs/savepoints.md#savepoints
+              runbook_url: https://github.com/weirstream/weir/blob/main/docs/operate/savepoints.md#savepoints
       - {alertname: WeirSavepointStale, eval_time: 35m, exp_alerts: []}
       - alertname: WeirSavepointStale
         eval_time: 47m
@@ -522,4 +522,4 @@ tests:
           - exp_labels: {severity: warning, job: pods, weir_job: orders}
             exp_annotations:
               summary: Job orders has missed a scheduled savepoint.
-              runbook_url: https://github.com/weirstream/weir/blob/main/docs/savepoints.md#savepoints
+              runbook_url: https://github.com/weirstream/weir/blob/main/docs/operate/savepoints.md#savepoints

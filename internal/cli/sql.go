@@ -32,7 +32,7 @@ func newSQL() *cobra.Command {
 beside -f is added to the end of the file. The command writes nothing to the brokers; weir run runs INSERT statements.
 
 A table without CREATE TABLE has the columns that its JSON values have. Each input is held in memory, and may have 1GiB.
-docs/sql.md describes the language.
+docs/build/sql.md describes the language.
 
 Exit status: 0 success, 1 failed at run time, 2 wrong query or command line, 3 record error.`,
 		Example: `  weir sql "SELECT 0.1 + 0.2 AS total" --final`,

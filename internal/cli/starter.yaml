@@ -11,7 +11,7 @@
 #
 # The job makes its ledger topic by itself, where its user may. Any setting can be given by the
 # environment instead (kafka.brokers: WEIR__KAFKA__BROKERS), and values may refer to variables: ${NAME} or ${NAME:default}.
-# docs/configuration.md describes every key.
+# docs/reference/configuration.md describes every key.
 version: 1
 
 # Consumer group, transactional ids and the ledger topic carry this name. Do not change it while the job is to go on.

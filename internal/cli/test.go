@@ -42,7 +42,7 @@ the current one. Tests need no broker, secrets or checkpoint store, and their cl
           - {key: /a, value: {views: 1}}
 
 Instead of inputs and expect, a test may have steps: send, advance, expect and end.
-docs/testing.md describes the format.
+docs/build/testing.md describes the format.
 
 Exit status: 0 all tests passed, 1 a test failed, 2 a file is invalid or no test was found.`,
 		Example: `  weir init pipeline.yaml

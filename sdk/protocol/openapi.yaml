@@ -4,7 +4,7 @@ info:
   version: "1"
   description: >-
     The endpoints that a service offers to Weir. The pipeline file chooses their paths.
-    docs/protocol.md describes the protocol, and call.proto has the same messages in Protobuf.
+    docs/reference/protocol.md describes the protocol, and call.proto has the same messages in Protobuf.
 paths:
   /call:
     post:
@@ -28,7 +28,7 @@ paths:
         "429": {$ref: "#/components/responses/NotNow"}
         "503": {$ref: "#/components/responses/NotNow"}
         "504": {$ref: "#/components/responses/NotNow"}
-        default: {description: A failure. docs/protocol.md tells what Weir does for each status.}
+        default: {description: A failure. docs/reference/protocol.md tells what Weir does for each status.}
   /deliver:
     post:
       operationId: deliver

@@ -89,7 +89,7 @@ func (c *Coordinator) prepare(ctx context.Context, a barrier.Prepare) {
 }
 
 // offsetsEvery is how often the group gets offsets where the interval is shorter: the commit of a transaction waits for them, for longer than the writing
-// of a manifest takes. See docs/decisions/006.
+// of a manifest takes. See docs/internals/decisions/006.
 const offsetsEvery = time.Second
 
 // showing is the turn of a checkpoint to write offsets: the group keeps those that were written last, whatever is committed when.

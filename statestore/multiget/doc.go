@@ -5,7 +5,7 @@
 // Its iterator goes through all levels for each key: it takes the filter of each table out of the cache anew, reads the versions that a newer table has
 // replaced, and puts each block into the cache, where those that are read once drive out the filters. Here the tables are gone through once, the newest
 // first, each with all keys that are still missing. Filters and indexes are cached; blocks of entries are not, for what is asked for often the caller has
-// in memory. Pebble says which tables there are, and its own packages read and check the blocks (docs/decisions/007-many-keys-table-by-table.md).
+// in memory. Pebble says which tables there are, and its own packages read and check the blocks (docs/internals/decisions/007-many-keys-table-by-table.md).
 //
 // # Traps
 //

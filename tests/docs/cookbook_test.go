@@ -11,7 +11,7 @@ func TestCookbook(t *testing.T) {
 	sh := shell{dir: checkout(t), env: []string{"PATH=" + bin + ":" + os.Getenv("PATH")}}
 	sh.env = append(sh.env, oldConsumer(t)...)
 	sh.env = append(sh.env, secondCluster(t))
-	sh.check(t, readPage(t, "docs/cookbook.md"))
+	sh.check(t, readPage(t, "docs/start/cookbook.md"))
 	sh.check(t, readPage(t, "examples/nexmark/README.md"))
-	sh.check(t, readPage(t, "docs/playground.md").onFreePort(t))
+	sh.check(t, readPage(t, "docs/start/playground.md").onFreePort(t))
 }

@@ -13,7 +13,7 @@ func TestGuides(t *testing.T) {
 	for _, name := range []string{"time.md", "joins.md", "sql.md"} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
-			guide := readPage(t, "docs/"+name)
+			guide := readPage(t, "docs/build/"+name)
 			guide.blocks = slices.DeleteFunc(guide.blocks, func(b block) bool { return b.info == "text diagram" })
 			shell{dir: t.TempDir(), env: []string{"PATH=" + bin + ":" + os.Getenv("PATH")}}.check(t, guide)
 		})

@@ -26,13 +26,13 @@ func TestReadme(t *testing.T) {
 // TestGettingStarted follows the tutorial as a reader without a broker does.
 func TestGettingStarted(t *testing.T) {
 	t.Parallel()
-	cloneShell(t).check(t, readPage(t, "docs/getting-started.md").onFreePort(t))
+	cloneShell(t).check(t, readPage(t, "docs/start/getting-started.md").onFreePort(t))
 }
 
 // TestGettingStartedOnKafka enters the address of a real broker where the tutorial asks for it.
 func TestGettingStartedOnKafka(t *testing.T) {
 	t.Parallel()
-	p := readPage(t, "docs/getting-started.md").replacing(t, "BROKERS=127.0.0.1:19092", "BROKERS=$YOURS").onFreePort(t)
+	p := readPage(t, "docs/start/getting-started.md").replacing(t, "BROKERS=127.0.0.1:19092", "BROKERS=$YOURS").onFreePort(t)
 	sh := cloneShell(t)
 	sh.env = append(sh.env, "YOURS="+kafkatest.Start(t, kafkatest.Private()).Brokers()[0])
 	sh.check(t, p)

@@ -18,5 +18,5 @@ func TestPostgresGuide(t *testing.T) {
 		"PATH=" + buildWeir(t) + ":" + postgrestest.Bin(t) + ":" + os.Getenv("PATH"), "WEIR__HTTP__LISTEN=" + ports.Free(t),
 		"BROKERS=" + kafkatest.Fake(t).Brokers()[0], "DATABASE_URL=" + postgrestest.Start(t).URL(),
 	}
-	shell{dir: t.TempDir(), env: env}.check(t, readPage(t, "docs/postgres.md"))
+	shell{dir: t.TempDir(), env: env}.check(t, readPage(t, "docs/build/postgres.md"))
 }

@@ -17,7 +17,7 @@ func TestServices(t *testing.T) {
 	bin := buildWeir(t)
 	t.Run("tutorial", func(t *testing.T) {
 		t.Parallel()
-		serviceShell(t, bin, t.TempDir()).check(t, readPage(t, "docs/python.md"))
+		serviceShell(t, bin, t.TempDir()).check(t, readPage(t, "docs/build/python.md"))
 	})
 	for _, example := range []string{"velocity", "carts", "java-handler"} {
 		t.Run(example, func(t *testing.T) {

@@ -25,7 +25,7 @@ func countOrders(in *servicetest.Invocation) error {
 	return nil
 }
 
-// testSidecar follows the steps of docs/kubernetes.md, and then rolls the Deployment.
+// testSidecar follows the steps of docs/operate/kubernetes.md, and then rolls the Deployment.
 func testSidecar(n *namespace, weir string) {
 	const workload = "deployments/shop"
 	j := newJob(n, weir, servicetest.Service{Func: countOrders})

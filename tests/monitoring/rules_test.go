@@ -82,7 +82,7 @@ func TestEachAlertIsTestedFiringAndQuiet(t *testing.T) {
 }
 
 func TestAlertsAreDocumented(t *testing.T) {
-	manual := read(t, "docs/alerts.md")
+	manual := read(t, "docs/operate/alerts.md")
 	for _, r := range readRules(t) {
 		if s := r.Labels["severity"]; s != "warning" && s != "critical" {
 			t.Errorf("%s has the severity %q", r.Alert, s)
@@ -91,7 +91,7 @@ func TestAlertsAreDocumented(t *testing.T) {
 			t.Errorf("the summary of %s does not name the job", r.Alert)
 		}
 		if !strings.Contains(manual, "`"+r.Alert+"`") {
-			t.Errorf("docs/alerts.md does not list %s", r.Alert)
+			t.Errorf("docs/operate/alerts.md does not list %s", r.Alert)
 		}
 		page, anchor, _ := strings.Cut(strings.TrimPrefix(r.Annotations["runbook_url"], repository), "#")
 		heading := regexp.MustCompile(`(?im)^#+ ` + strings.ReplaceAll(anchor, "-", "[ -]") + `$`)

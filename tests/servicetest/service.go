@@ -1,4 +1,4 @@
-// Package servicetest is a service for tests of the verb call. It is written from docs/protocol.md
+// Package servicetest is a service for tests of the verb call. It is written from docs/reference/protocol.md
 // with encoding/json, and shares no code with Weir's side of the protocol.
 package servicetest
 

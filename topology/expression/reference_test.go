@@ -10,7 +10,7 @@ import (
 	"github.com/weirstream/weir/topology/internal/function"
 )
 
-var update = flag.Bool("update", false, "write docs/functions.md")
+var update = flag.Bool("update", false, "write docs/reference/functions.md")
 
 const referenceHead = `<!-- Generated from topology/internal/function/table.go: go test ./topology/expression -run TestReference -update -->
 
@@ -37,7 +37,7 @@ func reference() string {
 }
 
 func TestReference(t *testing.T) {
-	const page = "../../docs/functions.md"
+	const page = "../../docs/reference/functions.md"
 	if *update {
 		if err := os.WriteFile(page, []byte(reference()), 0o600); err != nil {
 			t.Fatal(err)

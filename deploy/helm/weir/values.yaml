@@ -1,4 +1,4 @@
-# See docs/kubernetes.md. values.schema.json refuses unknown keys.
+# See docs/operate/kubernetes.md. values.schema.json refuses unknown keys.
 
 # The image with its tag or digest. Required.
 image: ""

@@ -1,6 +1,6 @@
 // Package service calls a user's service over HTTP. It holds the messages of the protocol, their two
 // encodings, a client that classifies failures, and a throttle that adapts the load to the service.
-// docs/protocol.md is the specification.
+// docs/reference/protocol.md is the specification.
 package service
 
 import "github.com/weirstream/weir/record"

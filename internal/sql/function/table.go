@@ -2,7 +2,7 @@ package function
 
 import "github.com/weirstream/weir/internal/sql/types"
 
-// Group is a section of docs/sql-functions.md.
+// Group is a section of docs/reference/sql-functions.md.
 type Group struct {
 	Title, Doc string
 	Functions  []Function

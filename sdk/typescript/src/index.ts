@@ -1,5 +1,5 @@
 // Handles Weir's calls: one function per event, with keyed state and timers.
-// This package is part of Weir and licensed under Apache 2.0. Its manual is docs/typescript.md.
+// This package is part of Weir and licensed under Apache 2.0. Its manual is docs/build/typescript.md.
 
 export { App, type AppOptions, type CallOptions } from "./app.js";
 export { type Context, type EmitOptions, Reject, Retry } from "./context.js";

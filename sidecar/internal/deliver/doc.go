@@ -1,6 +1,6 @@
 // Package deliver reads the committed records of a sink's topic back, and passes them to a service,
-// a database, files or a Go program. Package destination has the contract. docs/deliver.md,
-// docs/postgres.md and docs/files.md describe the behavior.
+// a database, files or a Go program. Package destination has the contract. docs/build/deliver.md,
+// docs/build/postgres.md and docs/build/files.md describe the behavior.
 //
 // # Cursors
 //

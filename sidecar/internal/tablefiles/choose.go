@@ -2,7 +2,7 @@
 //
 // Only the coordinator reads the files. It copies them to the checkpoint store, where the workers
 // find them and where every manifest of the attempt refers to them. A changed file drains the attempt.
-// docs/decisions/022-file-tables.md has the reasons.
+// docs/internals/decisions/022-file-tables.md has the reasons.
 package tablefiles
 
 import (

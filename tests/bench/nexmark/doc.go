@@ -1,5 +1,5 @@
 // Package nexmark measures the queries of tests/nexmark on Weir and on Flink SQL, on one real broker.
-// `make bench-nexmark` runs it, and docs/performance.md has the method. These variables vary a run:
+// `make bench-nexmark` runs it, and docs/operate/performance.md has the method. These variables vary a run:
 //
 //	Q            query numbers, separated by commas; all by default
 //	EVENTS       the size of the input

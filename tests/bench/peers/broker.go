@@ -82,7 +82,7 @@ func startBroker(ctx context.Context, root, dir string) (*broker, error) {
 	return b, err
 }
 
-// brokerHeap is also named in docs/performance.md.
+// brokerHeap is also named in docs/operate/performance.md.
 const brokerHeap = "1g"
 
 func (b *broker) close() error {

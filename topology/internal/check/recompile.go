@@ -56,7 +56,7 @@ func Recompile(g *dag.Graph, list []Respelling) *dag.Graph {
 
 // A blueprint describes a pipeline in texts that quote its expressions and durations. To compare by
 // meaning, the new pipeline is compiled again with each stored spelling that means the same, and
-// that blueprint is compared. The recompiled graph is never run or stored. See docs/compiler.md.
+// that blueprint is compared. The recompiled graph is never run or stored. See docs/internals/compiler.md.
 
 // Respelling is another text for the key or the argument at a path of the pipeline file.
 type Respelling struct{ Path, Text string }

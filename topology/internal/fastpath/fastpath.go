@@ -1,5 +1,5 @@
 // Package fastpath gives Weir's compiler the fast path of an expression.Frame. Package expression is
-// public, so any type in its signatures could never change. See docs/fast-path.md.
+// public, so any type in its signatures could never change. See docs/internals/fast-path.md.
 package fastpath
 
 import (

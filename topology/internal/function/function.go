@@ -1,5 +1,5 @@
 // Package function holds the functions that Weir adds to the expression language. [All] is the table
-// that defines them, from which docs/functions.md is generated. The functions are deterministic.
+// that defines them, from which docs/reference/functions.md is generated. The functions are deterministic.
 // Their results become keys and stored state, so a result must never change.
 package function
 

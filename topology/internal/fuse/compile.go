@@ -1,6 +1,6 @@
 // Package fuse runs a map together with the filters, maps and key changes behind it, and with the JSON
 // encoder of a sink. The rows between these steps exist only in registers. A record for which an
-// instruction fails passes through the steps' own operators instead. See docs/fast-path.md.
+// instruction fails passes through the steps' own operators instead. See docs/internals/fast-path.md.
 package fuse
 
 import (

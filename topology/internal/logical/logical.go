@@ -1,6 +1,6 @@
 // Package logical is the logical plan of a pipeline: what each node does to its records, and what
 // is known about each stream. It knows neither verbs nor subtasks. Package check builds the plan,
-// package rewrite marks its nodes, and package lower reads the marks; see docs/compiler.md.
+// package rewrite marks its nodes, and package lower reads the marks; see docs/internals/compiler.md.
 package logical
 
 import (

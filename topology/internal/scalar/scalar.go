@@ -1,6 +1,6 @@
 // Package scalar is the tree of a checked expression, without the syntax that it was written in.
 // It tells the rest of the compiler which columns an expression reads, and whether two expressions
-// compute the same. Package expression builds the tree; see docs/compiler.md.
+// compute the same. Package expression builds the tree; see docs/internals/compiler.md.
 package scalar
 
 import "github.com/weirstream/weir/topology/row"

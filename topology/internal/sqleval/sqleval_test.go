@@ -15,7 +15,7 @@ import (
 	"github.com/weirstream/weir/topology/row"
 )
 
-var update = flag.Bool("update", false, "rewrite docs/sql-functions.md")
+var update = flag.Bool("update", false, "rewrite docs/reference/sql-functions.md")
 
 // evaluate returns the result of an expression as a string, or its error. Every field has the value 2.
 // It fails the test if the canonical text means something else, or the result does not have its type.
@@ -142,13 +142,13 @@ func TestAllFunctionsKeepTheirTypes(t *testing.T) {
 }
 
 const referenceHead = "<!-- Generated from internal/sql/function/table.go: go test ./topology/internal/sqleval -run TestReference -update -->\n\n" +
-	"# SQL functions\n\n[SQL](sql.md) has these operators and functions. A null argument gives null, unless the table says otherwise.\n" +
+	"# SQL functions\n\n[SQL](../build/sql.md) has these operators and functions. A null argument gives null, unless the table says otherwise.\n" +
 	"`[int]` is optional, and `any...` may be repeated. `||` is `CONCAT`, `MOD` is `%`, and `IFNULL` is `COALESCE`. `SUBSTR`, `CEILING` and\n" +
 	"`CHARACTER_LENGTH` are further names.\n"
 
 // TestReference also runs the examples.
 func TestReference(t *testing.T) {
-	const page = "../../../docs/sql-functions.md"
+	const page = "../../../docs/reference/sql-functions.md"
 	want := referenceHead
 	for i, g := range function.All() {
 		want += "\n" + strings.TrimSpace("## "+g.Title+"\n\n"+g.Doc) + "\n\n| Name | Result | Example |\n|---|---|---|\n"

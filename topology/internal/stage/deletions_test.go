@@ -6,7 +6,7 @@ import (
 )
 
 func TestDeletionsKeepTheLastKeysWithinALimit(t *testing.T) {
-	const promised = 10_000 // by docs/joins-reference.md
+	const promised = 10_000 // by docs/reference/joins.md
 	key := func(i int64) []byte { return fmt.Appendf(nil, "%040d", i) }
 	var d deletions
 	for i := range int64(4 * promised) {

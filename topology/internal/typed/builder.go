@@ -3,7 +3,7 @@
 // share a register, also across the expressions of one Builder.
 //
 // An instruction has no error. It returns false for any value that it does not handle, and the caller
-// then evaluates the expression in the general way. See docs/fast-path.md.
+// then evaluates the expression in the general way. See docs/internals/fast-path.md.
 package typed
 
 import (

@@ -155,7 +155,7 @@ func (s *S3) refusal(answer minio.ErrorResponse) string {
 	case strings.HasPrefix(answer.Code, "KMS."):
 		return "the KMS key cannot be used; correct checkpoint.s3.kms_key, or its policy"
 	case answer.StatusCode == http.StatusForbidden, answer.StatusCode == http.StatusUnauthorized:
-		return "access is denied; give the owner of checkpoint.s3.access_key the permissions that docs/deploying.md lists"
+		return "access is denied; give the owner of checkpoint.s3.access_key the permissions that docs/operate/deploying.md lists"
 	}
 	return ""
 }

@@ -1,5 +1,5 @@
 // Package pgsink writes the records of a topic to a PostgreSQL table, exactly once.
-// docs/postgres.md describes the behavior.
+// docs/build/postgres.md describes the behavior.
 //
 // # Fencing
 //

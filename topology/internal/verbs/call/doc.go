@@ -26,5 +26,5 @@
 //
 // Package keyed releases records in the order of their due times. A reply may set a timer before
 // records that are in the backlog already, so a key's timers are checked before each of its items.
-// docs/decisions/011-calls.md explains why an entry ends where a timer might fire.
+// docs/internals/decisions/011-calls.md explains why an entry ends where a timer might fire.
 package call

@@ -39,7 +39,7 @@ func find(c *verb.Compiler, functions []invoke.Function) invoke.Function {
 	case i >= 0:
 		return functions[i]
 	case len(names) == 0:
-		c.Errorf(name, "this binary has no functions; build one whose main function calls weir.Main(weir.WithFunc(%q, fn)), as docs/go.md describes", name.Text)
+		c.Errorf(name, "this binary has no functions; build one whose main function calls weir.Main(weir.WithFunc(%q, fn)), as docs/build/go.md describes", name.Text)
 	default:
 		c.Errorf(name, "%q is not a registered function%s", name.Text, args.OneOf(name.Text, names))
 	}
