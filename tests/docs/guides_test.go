@@ -10,7 +10,10 @@ import (
 // Only blocks with the info string "text diagram" are left out.
 func TestGuides(t *testing.T) {
 	bin := buildWeir(t)
-	for _, name := range []string{"time.md", "joins.md", "sql.md"} {
+	guides := []string{
+		"pipelines.md", "expressions.md", "errors.md", "schemas.md", "time.md", "joins.md", "sql.md",
+	}
+	for _, name := range guides {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
 			guide := readPage(t, "docs/build/"+name)
