@@ -179,5 +179,5 @@ func clustersSchema() object {
 func clustersReference() string {
 	return "\n## `" + clustersSection + "`\n\n" + clustersDoc + "\n\n" +
 		"`kafka_clusters.NAME` takes `brokers` (required), `client_id`, `dial_timeout`, `control_timeout`, `request_timeout`, `tls`\n" +
-		"and `sasl` as in `kafka`, and a section `schema_registry`. See [Reading another Kafka cluster](remote-sources.md).\n"
+		"and `sasl` as in `kafka`, and a section `schema_registry`. See [Reading another Kafka cluster](../build/remote-sources.md).\n"
 }
