@@ -1,0 +1,163 @@
+//go:build integration
+
+package chaos
+
+import (
+	"context"
+	"fmt"
+	"math/rand/v2"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/weirstream/weir/internal/tool/instance"
+	"github.com/weirstream/weir/tests/kafkatest"
+	"github.com/weirstream/weir/tests/ports"
+)
+
+const paidScript = `
+SET 'pipeline.name' = 'JOB'; SET 'parallelism.default' = '1'; SET 'execution.checkpointing.interval' = '200 ms';
+SET 'table.exec.source.idle-timeout' = '0'; SET 'weir.restart.min_pause' = '100ms'; SET 'weir.restart.max_pause' = '1s';
+CREATE TABLE orders (id INT, shop INT, ts TIMESTAMP(3), WATERMARK FOR ts AS ts)
+  WITH ('connector' = 'kafka', 'topic' = 'JOB-orders', 'format' = 'json');
+CREATE TABLE payments (id INT, cents INT, ts TIMESTAMP(3), WATERMARK FOR ts AS ts)
+  WITH ('connector' = 'kafka', 'topic' = 'JOB-payments', 'format' = 'json');
+CREATE TABLE revenue (shop INT, start BIGINT, total BIGINT) WITH ('connector' = 'kafka', 'topic' = 'JOB-revenue', 'format' = 'json');
+CREATE VIEW paid AS SELECT o.id, shop, cents, p.ts FROM orders o
+  JOIN payments p ON p.id = o.id AND p.ts BETWEEN o.ts AND o.ts + INTERVAL '2' MINUTE;
+INSERT INTO revenue SELECT shop, MINUTE(window_start), SUM(cents) AS total
+  FROM TUMBLE(paid, ts, INTERVAL '2' MINUTE) GROUP BY shop, window_start, window_end;`
+
+const largeView = `
+CREATE TABLE audit (id INT) WITH ('connector' = 'kafka', 'topic' = 'JOB-audit', 'format' = 'json');
+CREATE VIEW large AS SELECT id FROM paid WHERE cents >= 150;
+INSERT INTO audit SELECT id FROM large;`
+
+// Minute m has the orders from m*ordersPerMinute on. Each is paid in the next minute, with as many
+// cents as its ID. The shop of an order is also its partition.
+const ordersPerMinute, tillShops = 30, 3
+
+// till is a job of paidScript.
+type till struct {
+	t         *testing.T
+	kafka     *kafkatest.Cluster
+	name, dir string
+	instances []*instance.Instance
+}
+
+// TestASQLJobIsUpgradedBetweenKills restarts three instances with a further aggregate and a
+// further view. At that time the join has unpaid orders, and the window of minute 4 is open.
+func TestASQLJobIsUpgradedBetweenKills(t *testing.T) {
+	t.Parallel()
+	s := startTill(t)
+	s.feed(0, 1, 2)
+	s.await("revenue", revenueRows(0, false))
+	s.feed(3)
+	s.restart(s.instances[0])
+	s.feed(4)
+	before := slices.Concat(revenueRows(0, false), revenueRows(2, false))
+	s.await("revenue", before)
+
+	s.write(strings.NewReplacer("total BIGINT", "total BIGINT, most INT", "AS total", "AS total, MAX(cents) AS most").
+		Replace(paidScript) + largeView)
+	for _, in := range s.instances {
+		s.restart(in)
+	}
+	s.feed(5, 6)
+	s.await("revenue", slices.Concat(before, revenueRows(4, true)))
+	s.feed(7)
+	s.restart(s.instances[1])
+	s.feed(8)
+	s.await("revenue", slices.Concat(before, revenueRows(4, true), revenueRows(6, true)))
+	var large []string
+	for id := 150; id < 8*ordersPerMinute; id++ {
+		large = append(large, fmt.Sprintf(`{"id":%d}`, id))
+	}
+	s.await("audit", large)
+}
+
+// revenueRows returns the results of the window that starts at a minute.
+func revenueRows(start int, upgraded bool) (rows []string) {
+	for shop := range tillShops {
+		total, most := 0, ""
+		for id := max(start-1, 0)*ordersPerMinute + shop; id < (start+1)*ordersPerMinute; id += tillShops {
+			if total += id; upgraded {
+				most = fmt.Sprint(`,"most":`, id)
+			}
+		}
+		rows = append(rows, fmt.Sprintf(`{"shop":%d,"start":%d,"total":%d%s}`, shop, start, total, most))
+	}
+	return rows
+}
+
+func startTill(t *testing.T) *till {
+	s := &till{t: t, kafka: kafkatest.Start(t), name: fmt.Sprintf("till-%08x", rand.Uint32()), dir: t.TempDir()}
+	program, err := buildWeir()
+	s.must(err)
+	for _, topic := range []string{"orders", "payments", "revenue", "audit"} {
+		s.kafka.CreateExactTopic(s.name+"-"+topic, tillShops)
+	}
+	s.kafka.CreateExactTopic(s.name+"-weir-ledger", 1, "cleanup.policy=compact")
+	s.instances = startInstances(t, filepath.Join(s.dir, "weir"), 3, func(int) []string {
+		return []string{"WEIR__HTTP__LISTEN=" + ports.Free(t), "WEIR__CHECKPOINT__STORE=file://" + s.dir + "/checkpoints"}
+	}, program, "run", s.write(paidScript), "--brokers", s.kafka.Brokers()[0])
+	return s
+}
+
+func (s *till) must(err error) {
+	s.t.Helper()
+	if err != nil {
+		s.t.Fatal(err)
+	}
+}
+
+// write replaces the script in one step, because an instance may be reading it.
+func (s *till) write(script string) (file string) {
+	file = filepath.Join(s.dir, "job.sql")
+	s.must(os.WriteFile(file+".new", []byte(strings.ReplaceAll(script, "JOB", s.name)), 0o600))
+	s.must(os.Rename(file+".new", file))
+	return file
+}
+
+func (s *till) restart(in *instance.Instance) {
+	s.must(in.Kill())
+	s.must(in.Start())
+}
+
+func (s *till) feed(minutes ...int) {
+	var orders, payments []kafkatest.Record
+	for _, minute := range minutes {
+		for i := range ordersPerMinute {
+			id, at := minute*ordersPerMinute+i, minute*60_000+i*1000
+			r := kafkatest.Record{Partition: int32(id % tillShops), Time: time.Now()}
+			r.Value = fmt.Appendf(nil, `{"id":%d,"shop":%d,"ts":%d}`, id, id%tillShops, at)
+			orders = append(orders, r)
+			r.Value = fmt.Appendf(nil, `{"id":%d,"cents":%[1]d,"ts":%d}`, id-ordersPerMinute, at)
+			payments = append(payments, r)
+		}
+	}
+	s.kafka.Produce(s.name+"-orders", orders...)
+	s.kafka.Produce(s.name+"-payments", payments...)
+}
+
+// await waits until a topic has as many rows as want, and compares them.
+func (s *till) await(topic string, want []string) {
+	s.t.Helper()
+	var got []string
+	s.kafka.Until("the rows of "+topic, func(context.Context) error {
+		got = nil
+		for _, r := range s.kafka.ReadCommitted(s.name + "-" + topic) {
+			got = append(got, string(r.Value))
+		}
+		if len(got) < len(want) {
+			return fmt.Errorf("it has %d of %d rows", len(got), len(want))
+		}
+		return nil
+	})
+	if slices.Sort(got); !slices.Equal(got, slices.Sorted(slices.Values(want))) {
+		s.t.Fatalf("%s has\n%s\nwant\n%s", topic, strings.Join(got, "\n"), strings.Join(want, "\n"))
+	}
+}
