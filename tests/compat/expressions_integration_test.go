@@ -12,7 +12,7 @@ import (
 	"testing"
 )
 
-// functionExample matches a row of docs/functions.md, and captures the example.
+// functionExample matches a row of a release's page on functions, and captures the example.
 var functionExample = regexp.MustCompile("(?m)^\\| `\\w+\\(.* \\| `(.*)` is `.*` \\|$")
 
 // TestReleasedExpressionsKeepTheirResults evaluates an example of each function with both binaries.
@@ -21,7 +21,7 @@ func TestReleasedExpressionsKeepTheirResults(t *testing.T) {
 	forEach(t, laterReleases, func(t *testing.T, r *release) {
 		released, current := r.trees(t)
 		expressions := slices.DeleteFunc(lines(readFile(t, "testdata/expressions.txt")), func(line string) bool { return line[0] == '#' })
-		reference, key := readFile(t, released.dir, "docs/functions.md"), filepath.Join(t.TempDir(), "key")
+		reference, key := readFile(t, released.dir, "docs", "functions.md"), filepath.Join(t.TempDir(), "key")
 		examples := functionExample.FindAllStringSubmatch(reference, -1)
 		if rows := strings.Count(reference, "\n| `"); rows == 0 || len(examples) != rows {
 			t.Fatalf("found %d examples for %d functions", len(examples), rows)

@@ -24,7 +24,7 @@ func testInterface(t *testing.T, r *release) {
 	r.reject(t, want.missingFrom(r.observe(t, current)))
 
 	t.Run("the probe sees every documented metric", func(t *testing.T) {
-		rows := regexp.MustCompile("(?m)^\\| `(weir_\\w+)` \\| (\\w+) ").FindAllStringSubmatch(readFile(t, released.dir, "docs/metrics.md"), -1)
+		rows := regexp.MustCompile("(?m)^\\| `(weir_\\w+)` \\| (\\w+) ").FindAllStringSubmatch(readFile(t, released.dir, "docs", "metrics.md"), -1)
 		if len(rows) == 0 {
 			t.Fatal("the released reference lists no metric")
 		}
