@@ -207,7 +207,7 @@ type InputView struct {
 	// Encode says whether values change their format.
 	Encode bool
 
-	attributes *encode.Attributes
+	node *SinkInput
 }
 
 // SinkInput adds the fields of the compiler to its view.

@@ -48,8 +48,8 @@ func (o *OperatorNode) View() OperatorView {
 func (s *SinkNode) View() SinkView {
 	v := s.SinkView
 	v.node, v.Inputs = s, nil
-	for _, in := range s.Inputs {
-		in.InputView.Key, in.attributes = in.Key.view(), in.Attributes
+	for i, in := range s.Inputs {
+		in.InputView.Key, in.node = in.Key.view(), &s.Inputs[i]
 		v.Inputs = append(v.Inputs, in.InputView)
 	}
 	return v
@@ -77,7 +77,9 @@ func SinkOf(v *SinkView) SinkNode {
 	node := *cmp.Or(v.node, &SinkNode{})
 	node.SinkView, node.Inputs = *v, nil
 	for _, in := range v.Inputs {
-		node.Inputs = append(node.Inputs, SinkInput{InputView: in, Key: in.Key.node(), Attributes: in.attributes})
+		input := *cmp.Or(in.node, &SinkInput{})
+		input.InputView, input.Key = in, in.Key.node()
+		node.Inputs = append(node.Inputs, input)
 	}
 	return node
 }
