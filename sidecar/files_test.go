@@ -108,7 +108,12 @@ func TestFilesAreFlushedOnDemand(t *testing.T) {
 		g = deliver.NewGroup(&b.settings, catalog, nil, topology.Partitions{b.copies: 2}, 1, []int{0})
 		ended := make(chan error)
 		go func() { ended <- g.Run(t.Context(), nil) }()
-		return g, func() { _ = g.Stop(1); <-ended }
+		return g, func() {
+			g.Stop(1)
+			if err := <-ended; err != nil {
+				t.Error(err)
+			}
+		}
 	}
 	g, stop := run()
 	g.Flush()

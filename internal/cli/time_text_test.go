@@ -25,7 +25,7 @@ func TestStatusShowsWatermarks(t *testing.T) {
 	}}
 	s.Notices = []jobstatus.Notice{{Node: "a", Cause: "collect_cut", Count: 1, Text: "A list is full.", Warning: true}}
 	var out strings.Builder
-	if err := (&statusView{w: &out}).show(s); err != nil {
+	if err := (&statusView{w: &out, verbose: true}).show(s); err != nil {
 		t.Fatal(err)
 	}
 	for _, want := range []string{
