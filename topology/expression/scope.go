@@ -377,8 +377,9 @@ func (s *Scope) fault(err error) error {
 	}
 	message := inOwnTerms(at.Message)
 	if name, ok := strings.CutPrefix(message, "unknown name "); ok {
-		message += nearest.Hint(name, s.names())
-		if nearest.Match(name, s.names()) == "" {
+		others := slices.DeleteFunc(s.names(), func(parent string) bool { return strings.HasPrefix(name, parent+".") })
+		message += nearest.Hint(name, others)
+		if nearest.Match(name, others) == "" {
 			message += fmt.Sprintf(" (known names: %s)", strings.Join(s.names(), ", "))
 		}
 	}
