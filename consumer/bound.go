@@ -17,7 +17,7 @@ func (c *Consumer) boundOf(at record.SourcePartition) bound {
 	if int(at.Source) >= len(c.opts.Sources) {
 		return bound{}
 	}
-	ends := c.opts.Sources[at.Source].Ends
+	ends := c.opts.Ends[c.opts.Sources[at.Source].Name]
 	if int(at.Partition) >= len(ends) {
 		return bound{set: ends != nil}
 	}
@@ -64,7 +64,7 @@ func (l *Lane) caughtUpWithBound(p *partition) time.Time {
 	return time.Time{}
 }
 
-// Exhausted reports whether all records before Source.Ends are polled. Any goroutine may call it.
+// Exhausted reports whether all records before Options.Ends are polled. Any goroutine may call it.
 func (c *Consumer) Exhausted() bool {
 	c.mu.Lock()
 	defer c.mu.Unlock()

@@ -247,7 +247,7 @@ type PartitionStatus struct {
 	Source, Topic string
 	Partition     int32
 	// Fetched is the offset up to which records were fetched; LastStable and HighWatermark are from the last answer.
-	// With Source.Ends, HighWatermark is that end.
+	// With Options.Ends, HighWatermark is that end.
 	Fetched, LastStable, HighWatermark int64
 	// Records counts what was handed on since the start, Bytes what was read for that.
 	Records, Bytes int64

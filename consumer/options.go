@@ -19,14 +19,14 @@ type Source struct {
 	// Discovered is true if a pattern selected the topic. Its deletion then ends Run with an error
 	// that permits another attempt, which no longer has the topic.
 	Discovered bool
-	// Ends, unless it is nil, has the offset before which each partition ends. A partition beyond
-	// the list is not read.
-	Ends []int64
 }
 
 // Options are what a consumer is built from.
 type Options struct {
 	Sources []Source
+	// Ends has the offset before which each partition ends, by the name of its source. A partition
+	// beyond its source's list is not read. A source without a list has no end.
+	Ends map[string][]int64
 	// Positions are those of the checkpoint to go on from; empty at the first start of a job. A partition that is missing
 	// although others are there was added since, and is read from its first record.
 	Positions []record.Position

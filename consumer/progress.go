@@ -71,7 +71,7 @@ func (l *Lane) CaughtUp(at record.SourcePartition) time.Time {
 }
 
 // End returns the last stable offset of a partition. It is known before the first record is polled.
-// With Source.Ends it returns that end instead.
+// With Options.Ends it returns that end instead.
 // End belongs to the goroutine of the lane's subtask.
 func (l *Lane) End(at record.SourcePartition) (offset int64, known bool) {
 	p := l.partition(at)

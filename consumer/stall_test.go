@@ -35,7 +35,7 @@ func TestTheStatusEndsAtTheBound(t *testing.T) {
 	f := newFixture(t)
 	f.produce(t, sarama.CompressionNone, 10)
 	o := f.options(nil)
-	o.Sources[0].Ends = []int64{4, 4}
+	o.Ends = map[string][]int64{o.Sources[0].Name: {4, 4}}
 	c, err := New(t.Context(), f.cluster, o)
 	if err != nil {
 		t.Fatal(err)

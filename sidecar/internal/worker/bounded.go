@@ -6,11 +6,9 @@ import (
 	"sync/atomic"
 	"time"
 
-	"github.com/weirstream/weir/consumer"
 	"github.com/weirstream/weir/internal/base/sleep"
 	"github.com/weirstream/weir/record"
 	"github.com/weirstream/weir/sidecar/control"
-	"github.com/weirstream/weir/sidecar/internal/inputs"
 	"github.com/weirstream/weir/task"
 )
 
@@ -19,15 +17,6 @@ const boundPoll = 50 * time.Millisecond
 
 // flushes has the checkpoints of the last Flush that was requested, and of the last one that is done.
 type flushes struct{ requested, done atomic.Int64 }
-
-// sources returns the sources of the consumer.
-func (dep *Deployment) sources() []consumer.Source {
-	list := inputs.ForConsumer(dep.env.Settings, dep.plan.Sources, dep.deploy.Positions)
-	for i := range list {
-		list[i].Ends = dep.deploy.Ends[list[i].Name]
-	}
-	return list
-}
 
 // Flush implements Worker.
 func (dep *Deployment) Flush(n record.CheckpointID) {

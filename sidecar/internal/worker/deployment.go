@@ -22,6 +22,7 @@ import (
 	"github.com/weirstream/weir/sidecar/control"
 	"github.com/weirstream/weir/sidecar/internal/deliver"
 	"github.com/weirstream/weir/sidecar/internal/failure"
+	"github.com/weirstream/weir/sidecar/internal/inputs"
 	"github.com/weirstream/weir/sidecar/internal/load"
 	"github.com/weirstream/weir/sidecar/internal/plans"
 	"github.com/weirstream/weir/sidecar/internal/settings"
@@ -182,7 +183,8 @@ func (dep *Deployment) buildConsumer(ctx context.Context) (err error) {
 	asking, cancel := context.WithTimeoutCause(ctx, set.Timeouts.Start, failure.ErrStartTimeout)
 	defer cancel()
 	dep.consumer, err = consumer.New(asking, dep.env.Kafka, consumer.Options{
-		Sources: dep.sources(), Positions: dep.deploy.Positions,
+		Sources:   inputs.ForConsumer(set, dep.plan.Sources, dep.deploy.Positions),
+		Positions: dep.deploy.Positions, Ends: dep.deploy.Ends,
 		Subtasks: dep.plan.Subtasks, Wake: dep.wake, Owner: dep.owner,
 		Prefetch: set.Buffers.Prefetch, FetchBytes: set.Buffers.FetchBytes, MaxWait: set.Buffers.FetchWait, Linger: linger, Discovery: set.Discovery,
 		UnheardAfter: unreachableTimeout(set), MissingAfter: set.Timeouts.Missing, Logger: set.Logger,
