@@ -14,8 +14,9 @@ func calls(outages ...Outage) Service {
 }
 
 func TestServicesAddUp(t *testing.T) {
-	short, long := Outage{"weir-0", 2, CallNotNow, "refused"}, Outage{"weir-0", 7, CallMisconfigured, "status 401"}
-	other := Outage{"weir-1", 3, CallNotNow, "refused"}
+	short := Outage{Instance: "weir-0", Seconds: 2, Kind: CallNotNow, Error: "refused"}
+	long := Outage{Instance: "weir-0", Seconds: 7, Kind: CallMisconfigured, Error: "status 401"}
+	other := Outage{Instance: "weir-1", Seconds: 3, Kind: CallNotNow, Error: "refused"}
 	first := calls(short)
 	s := healthy()
 	s.AddService(first)
