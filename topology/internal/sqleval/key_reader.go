@@ -4,6 +4,7 @@ import (
 	"errors"
 	"fmt"
 
+	"github.com/weirstream/weir/internal/formats/lazyjson"
 	"github.com/weirstream/weir/internal/sql/check"
 	"github.com/weirstream/weir/internal/sql/syntax"
 	"github.com/weirstream/weir/internal/sql/types"
@@ -32,10 +33,14 @@ func NewKeyReader(rowType string) (*KeyReader, error) {
 }
 
 // Read returns the ROW of a key. A missing member is an error, because it would merge different rows.
+// The key of a ROW with one member may also be the bare value of that member, such as 7.
 func (k *KeyReader) Read(key []byte) (row.Value, error) {
 	c := composer{isObject: true}
 	for i, m := range k.members {
 		v, err := k.parts[i](row.OfText(key))
+		if err != nil && len(k.members) == 1 && isBare(key) {
+			v, err = row.FromJSON(lazyjson.Trim(key))
+		}
 		if err == nil && !v.IsNull() {
 			v, err = convert(v, m.Type)
 		}
@@ -45,4 +50,10 @@ func (k *KeyReader) Read(key []byte) (row.Value, error) {
 		c.add(m.Name, v)
 	}
 	return c.value()
+}
+
+// isBare reports whether key is a JSON number, string or boolean.
+func isBare(key []byte) bool {
+	text, err := lazyjson.Value(key)
+	return err == nil && text[0] != '{' && text[0] != '[' && string(text) != "null"
 }
