@@ -29,7 +29,10 @@ class TestServer(unittest.TestCase):
 
     def start(self):
         command = [sys.executable, "-c", SERVICE, self.path]
-        process = subprocess.Popen(command, stdin=subprocess.PIPE, stderr=subprocess.PIPE)
+        # communicate() reads the pipe directly, so readline() must not read ahead into a buffer.
+        process = subprocess.Popen(
+            command, stdin=subprocess.PIPE, stderr=subprocess.PIPE, bufsize=0
+        )
         self.addCleanup(process.__exit__, None, None, None)
         self.addCleanup(process.kill)
         return process, process.stderr.readline()
@@ -58,8 +61,8 @@ class TestServer(unittest.TestCase):
 
     def test_only_the_socket_of_a_dead_process_is_replaced(self):
         first, _ = self.start()
-        second, _ = self.start()
-        self.assertIn(b"in use", second.communicate()[1])
+        second, line = self.start()
+        self.assertIn(b"in use", line + second.communicate()[1])
         first.kill()
         first.wait()
         self.assertIn(b"listening", self.start()[1])
