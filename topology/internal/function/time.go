@@ -8,9 +8,9 @@ import (
 	"time"
 
 	"github.com/weirstream/weir/internal/formats/timetext"
+	"github.com/weirstream/weir/internal/formats/zone"
 	"github.com/weirstream/weir/internal/report/clip"
 	"github.com/weirstream/weir/record"
-	"github.com/weirstream/weir/topology/internal/zone"
 	"github.com/weirstream/weir/topology/row"
 )
 

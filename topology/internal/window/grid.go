@@ -3,8 +3,8 @@ package window
 import (
 	"time"
 
+	"github.com/weirstream/weir/internal/formats/zone"
 	"github.com/weirstream/weir/internal/testhook/planted"
-	"github.com/weirstream/weir/topology/internal/zone"
 )
 
 // grid numbers fixed windows. Neither start nor end ever falls from one number to the next.

@@ -12,7 +12,7 @@ import (
 	"time"
 
 	"github.com/weirstream/weir/internal/formats/duration"
-	"github.com/weirstream/weir/topology/internal/zone"
+	"github.com/weirstream/weir/internal/formats/zone"
 	"github.com/weirstream/weir/topology/row"
 	"github.com/weirstream/weir/topology/verb"
 )
