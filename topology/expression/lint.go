@@ -7,6 +7,8 @@ import (
 
 	"github.com/expr-lang/expr/ast"
 	"github.com/expr-lang/expr/parser"
+
+	"github.com/weirstream/weir/internal/sql/syntax"
 )
 
 // Usage describes the parts of an expression that are valid but often not what the author meant.
@@ -77,6 +79,11 @@ func (l *linter) Visit(node *ast.Node) {
 		l.member(n)
 	case *ast.BuiltinNode:
 		l.usage.Clock = l.usage.Clock || n.Name == "now"
+	case *ast.CallNode:
+		if text := sqlText(n); text != nil {
+			e, err := syntax.ParseExpr(syntax.Source(text.Value))
+			l.usage.Clock = l.usage.Clock || err == nil && e.ReadsClock()
+		}
 	case *ast.IntegerNode:
 		if date := leadingDate.FindString(l.textAt(n)); date != "" {
 			l.usage.Date = date

@@ -28,6 +28,7 @@ type resolver interface {
 type binder struct {
 	*syntax.Report
 	weight int
+	zone   sessionZone
 }
 
 func (b *binder) fail(at syntax.Pos, format string, args ...any) *Expr {
@@ -71,7 +72,9 @@ func (b *binder) bind(names resolver, e *syntax.Expr) *Expr {
 	case e.Kind == syntax.Member:
 		bound = b.member(b.bind(names, e.Args[0]), e.Name)
 	case e.Kind == syntax.Call:
-		bound = b.call(names, e)
+		if bound = b.shorthand(names, e); bound == nil {
+			bound = b.call(names, e)
+		}
 	default:
 		bound = b.fail(e.Pos, "* is valid only in a SELECT list and in COUNT(*)")
 	}
@@ -112,9 +115,9 @@ func (b *binder) explicitCast(e *syntax.Expr, arg *Expr) *Expr {
 	case !types.Castable(arg.Type, e.Type):
 		return b.fail(e.Pos, "%s cannot be cast to %s", arg.Type, e.Type)
 	case e.Text == "TRY_CAST":
-		return newExpr(Cast, e.Text, e.Type, arg)
+		return b.tryCast(e.Pos, arg, e.Type)
 	}
-	return newExpr(Cast, "CAST", e.Type, arg)
+	return newExpr(Cast, "CAST", e.Type, b.zone.towards(arg, e.Type))
 }
 
 func (b *binder) call(names resolver, e *syntax.Expr) *Expr {
@@ -135,7 +138,7 @@ func (b *binder) call(names resolver, e *syntax.Expr) *Expr {
 	for i, arg := range e.Args {
 		args[i] = b.bind(names, arg)
 	}
-	return b.apply(e.Pos, e.Text, args...)
+	return b.inZone(b.apply(e.Pos, e.Text, args...))
 }
 
 // apply checks the call of a known function, and converts the arguments.
@@ -156,8 +159,10 @@ func (b *binder) apply(at syntax.Pos, name string, args ...*Expr) *Expr {
 	}
 	converted := slices.Clone(args)
 	for i, arg := range args {
+		to := wanted[i].Type
+		arg = b.zone.towards(arg, to)
 		// All integers have one representation, and so have all timestamps.
-		if to := wanted[i].Type; !(arg.Type.IsInteger() && to.IsInteger() || arg.Type.IsTimestamp() && to.IsTimestamp()) {
+		if converted[i] = arg; !(arg.Type.IsInteger() && to.IsInteger() || arg.Type.IsTimestamp() && to.IsTimestamp()) {
 			converted[i] = cast(arg, to)
 		}
 	}

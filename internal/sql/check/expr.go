@@ -80,7 +80,9 @@ func newExpr(op Op, name string, t types.Type, args ...*Expr) *Expr {
 	case Cast:
 		e.Text = fmt.Sprintf("%s(%s AS %s)", name, texts[0], t)
 	case Call:
-		e.Text = callText(name, texts)
+		if e.Text = callText(name, texts); name == "NOW" { // it differs from one record to the next
+			e.traits = readsRecord
+		}
 	case aggregateCall:
 		e.Text, e.traits = callText(name, texts), e.traits|hasAggregate
 	}

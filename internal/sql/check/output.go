@@ -100,7 +100,7 @@ func (c *checker) write(at syntax.Pos, t *Table, r *Relation, assigned []Column)
 	r.Columns = nil
 	for i, def := range t.columns {
 		if assigned[i].Value != nil && !t.onlyInKey(i) {
-			value := c.written(cast(assigned[i].Value, def.Type), t.ISOValue)
+			value := c.written(c.zone.cast(assigned[i].Value, def.Type), t.ISOValue)
 			r.Columns = append(r.Columns, Column{Name: def.Name.Text, Field: def.Name.Text, Value: value})
 		}
 	}
@@ -188,7 +188,7 @@ func (c *checker) sinkKey(t *Table, assigned []Column, updating bool) *Expr {
 		if updating {
 			value = assigned[i].fromKey
 		}
-		members = append(members, stringLiteral(t.columns[i].Name.Text), c.written(cast(value, t.columns[i].Type), t.ISOKey))
+		members = append(members, stringLiteral(t.columns[i].Name.Text), c.written(c.zone.cast(value, t.columns[i].Type), t.ISOKey))
 	}
 	switch {
 	case members == nil:

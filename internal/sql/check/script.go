@@ -66,6 +66,7 @@ func Check(text syntax.Source, files Files, final bool, report *syntax.Report) *
 		}
 	}
 	c.script.Session = connector.ParseSession(settings, report)
+	c.zone = sessionZone(c.script.Session.Zone)
 	for _, name := range slices.Sorted(maps.Keys(undeclared)) {
 		c.statement(&syntax.CreateTable{Name: syntax.Name{Text: name}})
 	}

@@ -165,7 +165,7 @@ func (c *checker) metadata(def syntax.ColumnDef, updating bool) *Expr {
 	case !types.Castable(t, def.Type):
 		return c.fail(def.Name.Pos, "the metadata %s is of type %s; declare the column so", def.Metadata, t)
 	default:
-		return cast(newExpr(Part, "METADATA", t, stringLiteral(def.Metadata)), def.Type)
+		return c.zone.cast(newExpr(Part, "METADATA", t, stringLiteral(def.Metadata)), def.Type)
 	}
 }
 

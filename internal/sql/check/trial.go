@@ -11,7 +11,7 @@ func (c *checker) trial(s *syntax.Insert, t *Table, r *Relation) *Output {
 	r.Columns = nil
 	for i, column := range assigned {
 		if def := t.columns[i]; column.Value != nil {
-			value := c.written(cast(column.Value, def.Type), false)
+			value := c.written(c.zone.cast(column.Value, def.Type), false)
 			r.Columns = append(r.Columns, Column{Name: def.Name.Text, Field: def.Name.Text, Value: value})
 		}
 	}

@@ -29,6 +29,10 @@ func (c *checker) window(call *syntax.Window, in *input) *Window {
 	if !c.requireEventTime(w.of, in) {
 		return nil
 	}
+	if c.zone.shifts(w.of) {
+		c.Unsupported(call.Pos, "a window on a TIMESTAMP_LTZ outside UTC", "put the WATERMARK on a TIMESTAMP")
+		return nil
+	}
 	var millis []int64
 	for _, interval := range call.Intervals {
 		n, ok := millisOf(c.bind(newScope("", nil), interval))

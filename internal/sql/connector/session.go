@@ -4,6 +4,7 @@ import (
 	"regexp"
 	"strings"
 
+	"github.com/weirstream/weir/internal/formats/zone"
 	"github.com/weirstream/weir/internal/sql/syntax"
 )
 
@@ -17,6 +18,8 @@ type Session struct {
 	Idle string
 	// InTimeOrder makes GROUP BY wait for the watermark.
 	InTimeOrder bool
+	// Zone is the name of the time zone, or empty for UTC.
+	Zone string
 }
 
 // Forever is the result of Duration for zero.
@@ -32,7 +35,13 @@ var sessionTuning = []string{
 func ParseSession(list []syntax.Option, report *syntax.Report) Session {
 	o := newOptions(0, list, report)
 	s := Session{InTimeOrder: o.choose("weir.order", "time", "arrival") == "time"}
-	o.choose("table.local-time-zone", "UTC")
+	if name, ok := o.take("table.local-time-zone"); ok && name.Value != "UTC" {
+		if _, err := zone.Load(name.Value); err != nil {
+			report.Errorf(name.Pos, "%v", err)
+		} else {
+			s.Zone = name.Value
+		}
+	}
 	o.choose("execution.runtime-mode", "streaming")
 	if name, ok := o.take("pipeline.name"); ok {
 		s.Job = append(s.Job, setting(name, "job"))

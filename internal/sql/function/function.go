@@ -112,6 +112,9 @@ func (f *Function) Resolve(args []Arg) (result types.Type, err error) {
 
 // fits reports whether args match Params, and gives each NULL the type of its parameter.
 func (f *Function) fits(args []Arg) bool {
+	if f.Params == "" {
+		return len(args) == 0
+	}
 	params := strings.Split(f.Params, ", ")
 	tooMany := len(args) > len(params) && !strings.Contains(f.Params, "...")
 	if tooMany || len(args) < len(params) && params[len(args)][0] != '[' {

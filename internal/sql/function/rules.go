@@ -193,6 +193,27 @@ func timestampAdd(args []Arg) (types.Type, error) {
 	return args[2].Type, err
 }
 
+// dateFormat reads a string as a timestamp.
+func dateFormat(args []Arg) (types.Type, error) {
+	if t := &args[0].Type; t.Kind == types.String || t.Kind == types.Null {
+		*t = types.Of(types.Timestamp)
+	} else if !t.IsTime() {
+		return *t, errTypes
+	}
+	return types.Of(types.String), nil
+}
+
+func toLocal(args []Arg) (types.Type, error) {
+	return types.Type{Kind: types.Timestamp, Precision: args[0].Type.Precision}, nil
+}
+
+func fromLocal(args []Arg) (types.Type, error) {
+	if t := args[0].Type; !t.IsTime() && t.Kind != types.String {
+		return t, errTypes
+	}
+	return types.Of(types.TimestampLTZ), nil
+}
+
 func timestampDiff(args []Arg) (types.Type, error) {
 	_, err := unit(args[0])
 	return types.Of(types.Int), err

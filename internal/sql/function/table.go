@@ -16,13 +16,14 @@ func All() []Group {
 // aliases maps the other names of functions to those in All.
 var aliases = map[string]string{
 	"||": "CONCAT", "MOD": "%", "IFNULL": "COALESCE", "SUBSTR": "SUBSTRING", "CEILING": "CEIL", "CHARACTER_LENGTH": "CHAR_LENGTH",
+	"CURRENT_TIMESTAMP": "NOW",
 }
 
 // missing has advice for the functions that Weir lacks, under their names with spaces between.
 var missing = map[string]string{
 	"RAND RAND_INTEGER RANDOM UUID": "a replay must give the same result, so use hashBucket or uuid5",
 
-	"NOW PROCTIME CURRENT_TIMESTAMP CURRENT_DATE CURRENT_TIME LOCALTIMESTAMP LOCALTIME": "declare a column " +
+	"PROCTIME CURRENT_TIME LOCALTIME": "declare a column " +
 		"TIMESTAMP_LTZ(3) METADATA FROM 'timestamp' for the time of the record",
 
 	"LISTAGG ARRAY_AGG COLLECT": "use collect in a pipeline file",
@@ -146,7 +147,7 @@ func numbers() Group {
 		Example: "ROUND(-2.675, 2)", Gives: "-2.68",
 	}, {
 		Name: "FLOOR", Params: "any, [unit]", result: floor,
-		Doc:     "Rounds a number or a time down. A week starts on Monday",
+		Doc:     "Rounds a number or a time down. A week starts on Sunday",
 		Example: "FLOOR(DATE '2026-05-17' TO QUARTER)", Gives: "2026-04-01",
 	}, {
 		Name: "CEIL", Params: "any, [unit]", result: floor,
@@ -241,11 +242,11 @@ func texts() Group {
 }
 
 func times() Group {
-	const doc = "Times are in UTC, in the years 1 to 9999. A pattern has `yyyy yy MMMM MMM MM M dd d EEEE EEE HH H hh h mm m ss s SSS a XXX Z`,\n" +
-		"and text in single quotes. Text that does not match is a record error."
+	const doc = "Times are in the years 1 to 9999. A pattern has `yyyy yy MMMM MMM MM M dd d EEEE EEE HH H hh h mm m ss s SSS a XXX Z`,\n" +
+		"and text in single quotes. A third argument after a pattern replaces the [session's zone](sql.md#time-zones)."
 	return Group{"Time", doc, []Function{{
 		Name: "EXTRACT", Params: "unit, time", result: gives(types.BigInt),
-		Doc:     "One of the next ten parts, `DAY`, `DOY` or `EPOCH`",
+		Doc:     "One of the next ten parts, `DAY`, `DOY`, `DOW`, `ISODOW`, `ISOYEAR`, `MILLISECOND` or `EPOCH`",
 		Example: "EXTRACT(EPOCH FROM DATE '1970-01-02')", Gives: "86400",
 	}, {
 		Name: "YEAR", Params: "time", result: gives(types.BigInt),
@@ -285,28 +286,31 @@ func times() Group {
 		Doc:     "The whole units from the first time to the second",
 		Example: "TIMESTAMPDIFF(MONTH, DATE '2026-05-17', DATE '2026-07-16')", Gives: "1",
 	}, {
-		Name: "DATE_FORMAT", Params: "time, 'literal'", result: gives(types.String),
+		Name: "DATE_FORMAT", Params: "any, 'literal', ['literal']", result: dateFormat,
 		Doc: "The time in a pattern", Example: "DATE_FORMAT(DATE '2026-05-07', 'd MMM yyyy')", Gives: "7 May 2026",
 	}, {
 		Name: "TO_TIMESTAMP", Params: "string, ['literal']", result: gives(types.Timestamp),
-		Doc: "Reads a timestamp", Example: "TO_TIMESTAMP('17.05.2026', 'dd.MM.yyyy')", Gives: "2026-05-17 00:00:00.000",
+		Doc: "Reads a timestamp, or gives null", Example: "TO_TIMESTAMP('17.05.2026', 'dd.MM.yyyy')", Gives: "2026-05-17 00:00:00.000",
 	}, {
 		Name: "TO_DATE", Params: "string, ['literal']", result: gives(types.Date),
-		Doc: "Reads a date", Example: "TO_DATE('2026-05-17')", Gives: "2026-05-17",
+		Doc: "Reads a date, or gives null", Example: "TO_DATE('2026-05-17')", Gives: "2026-05-17",
 	}, {
 		Name: "TO_TIMESTAMP_LTZ", Params: "number, [int]", result: gives(types.TimestampLTZ),
 		Doc:     "Reads epoch seconds with 0, and milliseconds with 3 or by default",
 		Example: "TO_TIMESTAMP_LTZ(1.5, 0)", Gives: "1970-01-01 00:00:01.500",
 	}, {
-		Name: "UNIX_TIMESTAMP", Params: "string, ['literal']", result: gives(types.BigInt),
+		Name: "UNIX_TIMESTAMP", Params: "string, ['literal'], ['literal']", result: gives(types.BigInt),
 		Doc: "Reads a time as epoch seconds", Example: "UNIX_TIMESTAMP('1970-01-01 00:01:00')", Gives: "60",
 	}, {
-		Name: "FROM_UNIXTIME", Params: "int, ['literal']", result: gives(types.String),
+		Name: "FROM_UNIXTIME", Params: "int, ['literal'], ['literal']", result: gives(types.String),
 		Doc: "Writes epoch seconds", Example: "FROM_UNIXTIME(60)", Gives: "1970-01-01 00:01:00",
 	}, {
 		Name: "CONVERT_TZ", Params: "string, string, string", result: gives(types.String),
 		Doc:     "Moves a local time between IANA zones",
 		Example: "CONVERT_TZ('2026-05-17 08:00:00', 'UTC', 'Asia/Tokyo')", Gives: "2026-05-17 17:00:00",
+	}, {
+		Name: "NOW", Params: "", result: gives(types.TimestampLTZ),
+		Doc: "The [wall clock](sql.md#the-wall-clock)", Example: "NOW() > DATE '2020-01-01'", Gives: "TRUE",
 	}}}
 }
 
@@ -314,7 +318,7 @@ func documents() Group {
 	const doc = "A path starts with `$`, and has the steps `.name`, `[\"name\"]` and `[0]`. Invalid JSON has nothing at any path."
 	return Group{"JSON", doc, []Function{{
 		Name: "JSON_VALUE", Params: "string, 'literal'", result: gives(types.String),
-		Doc:     "The string, number or boolean at a path, or null",
+		Doc:     "The string, number or boolean at a path, or null. `RETURNING type` converts it",
 		Example: `JSON_VALUE('{"a":[5,6]}', '$.a[1]')`, Gives: "6",
 	}, {
 		Name: "JSON_QUERY", Params: "string, 'literal'", result: gives(types.String),
@@ -426,6 +430,14 @@ func generated() Group {
 		Name: "JSON_TIME", Params: "value, 'literal'", result: written,
 		Doc:     "A time as a sink writes it, with the text between date and hour",
 		Example: "JSON_TIME(TO_TIMESTAMP_LTZ(500), 'T')", Gives: "1970-01-01T00:00:00.5Z",
+	}, {
+		Name: "TO_LOCAL", Params: "time, 'literal'", result: toLocal,
+		Doc:     "The time that the clocks of a zone show at an instant",
+		Example: "TO_LOCAL(TO_TIMESTAMP_LTZ(0), 'Asia/Tokyo')", Gives: "1970-01-01 09:00:00.000",
+	}, {
+		Name: "FROM_LOCAL", Params: "any, 'literal'", result: fromLocal,
+		Doc:     "The reverse, for a time or a string",
+		Example: "FROM_LOCAL('1970-01-01 09:00:00', 'Asia/Tokyo')", Gives: "1970-01-01 00:00:00.000",
 	}, {
 		Name: "WINDOW_START", Params: "time, int, int", result: gives(types.Timestamp),
 		Doc:     "The start of the window with a size and an offset in milliseconds",

@@ -22,6 +22,10 @@ func (p *parser) function() (e *Expr) {
 		e = p.document(t)
 	case "ROW_NUMBER":
 		return p.over(t.pos)
+	case "JSON_VALUE":
+		if e = p.call(t.pos, t.key, p.arguments(t.key)...); p.accept("RETURNING") {
+			e = p.cast(token{pos: t.pos, key: "TRY_CAST"}, e)
+		}
 	case "TRIM":
 		e = p.trim(t.pos)
 	default:

@@ -54,7 +54,10 @@ func (p *parser) call(at Pos, name string, args ...*Expr) *Expr {
 // cast reads the type to which arg is converted.
 func (p *parser) cast(t token, arg *Expr) *Expr {
 	e := p.call(t.pos, t.key, arg)
-	e.Kind, e.Type = Cast, p.dataType()
+	typeName, hasLength, length := p.peek(0), p.peek(1).key == "(", p.peek(2)
+	if e.Kind, e.Type = Cast, p.dataType(); e.Type.Kind == types.String && hasLength {
+		return p.withLength(e, typeName, length)
+	}
 	return e
 }
 
@@ -117,6 +120,9 @@ func (p *parser) predicate(left *Expr) *Expr {
 		args = append(args, commaList(p, p.expr)...)
 		p.expect(")")
 	case p.accept("BETWEEN"):
+		if p.peek(1).key != "::" && !p.accept("ASYMMETRIC") && p.accept("SYMMETRIC") { // a field may be called so
+			t.key = BetweenSymmetric
+		}
 		args = append(args, p.above(predicateLevel))
 		p.expect("AND")
 		args = append(args, p.above(predicateLevel))
@@ -148,6 +154,8 @@ func (p *parser) operand() *Expr {
 		return p.constructor()
 	case p.accept("CASE"):
 		return p.choice(t.pos)
+	case p.atClock():
+		return p.call(t.pos, p.next().key)
 	case t.kind == wordToken && p.peek(1).key == "(" && (p.atName() || t.key == "LEFT" || t.key == "RIGHT"):
 		return p.function()
 	}
@@ -168,10 +176,19 @@ func (p *parser) choice(at Pos) *Expr {
 		name, args = "CASE OF", append(args, p.expr())
 	}
 	p.expect("WHEN")
+	var lists [][]*Expr
 	for more := true; more; more = p.accept("WHEN") {
-		args = append(args, p.expr())
+		values := []*Expr{p.expr()}
+		if name != "CASE" && p.accept(",") {
+			name, values = CaseIn, append(values, commaList(p, p.expr)...)
+		}
 		p.expect("THEN")
-		args = append(args, p.expr())
+		lists, args = append(lists, values), append(args, values[0], p.expr())
+	}
+	if name == CaseIn {
+		for i, values := range lists {
+			args[1+2*i] = p.call(values[0].Pos, "ROW", values...)
+		}
 	}
 	otherwise := constant(at, types.Null, "NULL")
 	if p.accept("ELSE") {

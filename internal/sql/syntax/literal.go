@@ -2,8 +2,6 @@ package syntax
 
 import (
 	"cmp"
-	"math/big"
-	"regexp"
 	"strconv"
 	"strings"
 
@@ -77,31 +75,4 @@ func (p *parser) time(keyword token) *Expr {
 		to = types.Type{Kind: types.Timestamp, Precision: min(digits, 9)}
 	}
 	return &Expr{Kind: Cast, Pos: keyword.pos, Text: "CAST", Type: to, Args: []*Expr{text}}
-}
-
-var intervalText = regexp.MustCompile(`^\s*([-+]?\d{1,19}(?:\.\d{1,9})?)\s*([A-Za-z]*)\s*$`)
-
-// interval reads '5' MINUTE or '5 minutes'.
-func (p *parser) interval(at Pos) *Expr {
-	m := intervalText.FindStringSubmatch(p.next().text)
-	if m == nil || p.peek(1).key == "TO" {
-		p.fail(at, "an INTERVAL takes one number and one unit, such as INTERVAL '90' MINUTE")
-		return &Expr{}
-	}
-	if m[2] == "" {
-		m[2] = p.next().key
-		if p.accept("(") {
-			p.integer("precision", 0, 9)
-			p.expect(")")
-		}
-	}
-	unit, known := types.UnitOf(strings.TrimSuffix(strings.ToUpper(m[2]), "S"))
-	if !known {
-		p.fail(at, "the INTERVAL has no valid unit, expected %s", types.UnitNames)
-	}
-	n, _ := new(big.Rat).SetString(m[1]) // intervalText matches only numbers
-	if n.Mul(n, big.NewRat(unit.Size, 1)); !n.IsInt() || !n.Num().IsInt64() {
-		p.fail(at, "the INTERVAL must be a whole number of milliseconds or months that fits into 64 bits")
-	}
-	return constant(at, unit.Kind, n.Num().String())
 }

@@ -72,7 +72,6 @@ var (
 		{"==", "", "write ="},
 		{"&&", "", "write AND"},
 		{"SIMILAR TO|NOT SIMILAR TO", "", "use REGEXP(text, pattern)"},
-		{"BETWEEN SYMMETRIC", "", "order the bounds with LEAST and GREATEST"},
 		{"AT TIME ZONE", "", "use CONVERT_TZ"},
 	}
 	unsupportedAfterCall = []construct{{"OVER|WITHIN GROUP|IGNORE NULLS|RESPECT NULLS", "", useOver}}

@@ -51,7 +51,36 @@ func formatTime(e *check.Expr, args []Eval) (Eval, error) {
 			return addUnits(zero, types.Of(types.Timestamp), v.Int(), types.Unit{Kind: types.Millis, Size: 1000})
 		})}
 	}
-	return delegate("formatTime", millis, pattern)
+	return delegate("formatTime", withZone(e, millis, pattern)...)
+}
+
+// withZone appends the third argument of a call, if it has one.
+func withZone(e *check.Expr, operands ...operand) []operand {
+	if len(e.Args) < 3 {
+		return operands
+	}
+	return append(operands, fixed(row.OfString(e.Args[2].Name)))
+}
+
+// orNull makes a function give null where it cannot read its first argument. An error in computing
+// that argument stays an error.
+func orNull(b builder) builder {
+	return func(e *check.Expr, args []Eval) (Eval, error) {
+		computed := func(f *Frame) (row.Value, error) { return f.stack[len(f.stack)-1], nil }
+		eval, err := b(e, append([]Eval{computed}, args[1:]...))
+		return func(f *Frame) (row.Value, error) {
+			text, err := args[0](f)
+			if err != nil {
+				return null, err
+			}
+			f.stack = append(f.stack, text)
+			v, unreadable := eval(f)
+			if f.stack = f.stack[:len(f.stack)-1]; unreadable != nil {
+				v = null
+			}
+			return v, nil
+		}, err
+	}
 }
 
 // parseTime builds TO_TIMESTAMP, TO_DATE and UNIX_TIMESTAMP.
@@ -59,7 +88,7 @@ func parseTime(e *check.Expr, args []Eval) (Eval, error) {
 	millis := then(args[0], func(v row.Value) (row.Value, error) { return convert(v, types.Of(types.Timestamp)) })
 	pattern, err := patternOf(e)
 	if err == nil && len(args) > 1 {
-		millis, err = delegate("parseTime", operand{eval: args[0]}, pattern)
+		millis, err = delegate("parseTime", withZone(e, operand{eval: args[0]}, pattern)...)
 	}
 	return then(millis, func(v row.Value) (row.Value, error) {
 		if e.Type.IsInteger() {

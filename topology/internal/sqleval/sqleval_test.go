@@ -49,6 +49,16 @@ func evaluate(t *testing.T, text string) string {
 }
 
 var edgeCases = map[string]string{
+	"TO_DATE(CAST(x / 0 AS STRING))":           "error: division by zero",
+	"TO_TIMESTAMP('soon', 'yyyy')":             "NULL",
+	"YEAR(TO_DATE('31.2026', 'dd.yyyy')) + x":  "2028",
+	"current_date::INT + x":                    "4",
+	"x BETWEEN symmetric::INT AND 3":           "TRUE",
+	"CURRENT_DATE <= LOCALTIMESTAMP":           "TRUE",
+	"NOW(1)":                                   "invalid: NOW cannot take",
+	"INTERVAL '1:30' HOUR":                     "invalid: an INTERVAL takes",
+	"INTERVAL '0:09' HOUR TO MINUTE":           "540000",
+	"TO_LOCAL(NOW(), 'Mars')":                  `invalid: "Mars" is not a time zone`,
 	"ARRAY[x][0]":                              "NULL",
 	"ARRAY[x][-9223372036854775808]":           "NULL",
 	"ARRAY[NULL]":                              "invalid: a NULL in an ARRAY",
@@ -112,7 +122,7 @@ var edgeCases = map[string]string{
 	"DATE '2024-03-31' - INTERVAL '1' MONTH":                                 "2024-02-29",
 	"x * INTERVAL '1' DAY + DATE '2026-01-01'":                               "2026-01-03",
 	"DATE '9999-12-31' + INTERVAL '1' DAY":                                   "error: the time is outside",
-	"FLOOR(DATE '2026-05-17' TO WEEK)":                                       "2026-05-11",
+	"FLOOR(DATE '2026-05-17' TO WEEK)":                                       "2026-05-17",
 	"CEIL(TIMESTAMP '2026-12-01 00:00:01' TO MONTH)":                         "2027-01-01 00:00:00",
 	"TIMESTAMPDIFF(DAY, DATE '2026-01-03', TIMESTAMP '2026-01-01 01:00:00')": "-1",
 	"DATE_FORMAT(DATE '2026-01-02', 'yy''T''H:m:s% h a')":                    "26T0:0:0% 12 AM",

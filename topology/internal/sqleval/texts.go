@@ -135,8 +135,12 @@ func position(v []row.Value) (row.Value, error) {
 }
 
 func splitIndex(v []row.Value) (row.Value, error) {
+	separator := v[1].Text()
+	if len(separator) == 0 {
+		separator = []byte(" ")
+	}
 	var i int64
-	for part := range bytes.SplitSeq(v[0].Text(), v[1].Text()) {
+	for part := range bytes.SplitSeq(v[0].Text(), separator) {
 		if i == v[2].Int() && len(v[0].Text()) > 0 { // an empty string has no parts
 			return row.OfText(part), nil
 		}

@@ -20,7 +20,8 @@ var times = map[string]builder{
 	"DAYOFMONTH": extract, "DAYOFWEEK": extract, "HOUR": extract, "MINUTE": extract, "SECOND": extract,
 	"TIMESTAMPADD": typed(timestampAdd), "TIMESTAMPDIFF": typed(timestampDiff), "TO_TIMESTAMP_LTZ": fromEpoch,
 	"DATE_FORMAT": formatTime, "FROM_UNIXTIME": formatTime, "CONVERT_TZ": convertZone,
-	"TO_TIMESTAMP": parseTime, "TO_DATE": parseTime, "UNIX_TIMESTAMP": parseTime,
+	"TO_TIMESTAMP": orNull(parseTime), "TO_DATE": orNull(parseTime), "UNIX_TIMESTAMP": parseTime,
+	"NOW": plain(now), "TO_LOCAL": toLocal, "FROM_LOCAL": fromLocal,
 	"JSON_TIME": typed(jsonTime), "WINDOW_START": typed(windowStart),
 }
 
@@ -133,7 +134,8 @@ func roundTime(e *check.Expr) body {
 	unit := unitOf(e.Args[1])
 	return func(v []row.Value) (row.Value, error) {
 		t := timeOf(v[0], e.Type)
-		millis := firstMillis + floorTo(t.UnixMilli()-firstMillis, unit.Size)
+		const sunday = firstMillis - types.Day
+		millis := sunday + floorTo(t.UnixMilli()-sunday, unit.Size)
 		if unit.Kind == types.Months {
 			millis = time.Date(t.Year(), t.Month()-(t.Month()-1)%time.Month(unit.Size), 1, 0, 0, 0, 0, time.UTC).UnixMilli()
 		}
@@ -148,13 +150,18 @@ func roundTime(e *check.Expr) body {
 var timeParts = map[string]func(time.Time) int{
 	"YEAR": time.Time.Year, "DAYOFYEAR": time.Time.YearDay, "DOY": time.Time.YearDay, "DAYOFMONTH": time.Time.Day,
 	"DAY": time.Time.Day, "HOUR": time.Time.Hour, "MINUTE": time.Time.Minute, "SECOND": time.Time.Second,
+	"DAYOFWEEK": dayOfWeek, "DOW": dayOfWeek,
 
-	"QUARTER":   func(t time.Time) int { return int(t.Month()+2) / 3 },
-	"MONTH":     func(t time.Time) int { return int(t.Month()) },
-	"WEEK":      func(t time.Time) int { _, week := t.ISOWeek(); return week },
-	"DAYOFWEEK": func(t time.Time) int { return int(t.Weekday()) + 1 },
-	"EPOCH":     func(t time.Time) int { return int(t.Unix()) },
+	"QUARTER":     func(t time.Time) int { return int(t.Month()+2) / 3 },
+	"MONTH":       func(t time.Time) int { return int(t.Month()) },
+	"WEEK":        func(t time.Time) int { _, week := t.ISOWeek(); return week },
+	"ISOYEAR":     func(t time.Time) int { year, _ := t.ISOWeek(); return year },
+	"ISODOW":      func(t time.Time) int { return int(t.Weekday()+6)%7 + 1 },
+	"MILLISECOND": func(t time.Time) int { return t.Nanosecond() / 1e6 },
+	"EPOCH":       func(t time.Time) int { return int(t.Unix()) },
 }
+
+func dayOfWeek(t time.Time) int { return int(t.Weekday()) + 1 }
 
 func extract(e *check.Expr, args []Eval) (Eval, error) {
 	name, last := e.Name, len(args)-1

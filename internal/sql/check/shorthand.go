@@ -1,0 +1,40 @@
+package check
+
+import (
+	"github.com/weirstream/weir/internal/sql/syntax"
+	"github.com/weirstream/weir/internal/sql/types"
+)
+
+// shorthand checks a call that stands for other calls. It returns nil for any other call.
+func (b *binder) shorthand(names resolver, e *syntax.Expr) *Expr {
+	switch e.Text {
+	case syntax.BetweenSymmetric:
+		x, one, other := b.bind(names, e.Args[0]), b.bind(names, e.Args[1]), b.bind(names, e.Args[2])
+		return b.apply(e.Pos, "OR", b.apply(e.Pos, "BETWEEN", x, one, other), b.apply(e.Pos, "BETWEEN", x, other, one))
+	case syntax.CaseIn:
+		return b.caseIn(names, e)
+	case "CURRENT_DATE", "LOCALTIMESTAMP":
+		if len(e.Args) > 0 {
+			return b.fail(e.Pos, "%s takes no argument", e.Text)
+		}
+		if e.Text == "CURRENT_DATE" {
+			return b.zone.cast(b.apply(e.Pos, "NOW"), types.Of(types.Date))
+		}
+		return b.zone.cast(b.apply(e.Pos, "NOW"), types.Of(types.Timestamp))
+	}
+	return nil
+}
+
+// caseIn turns each WHEN of a syntax.CaseIn into a test with IN.
+func (b *binder) caseIn(names resolver, e *syntax.Expr) *Expr {
+	operand, rest := b.bind(names, e.Args[0]), e.Args[1:]
+	var args []*Expr
+	for ; len(rest) > 1 && !b.exhausted(); rest = rest[2:] {
+		at, values := rest[0].Pos, []*Expr{operand}
+		for _, value := range rest[0].Args {
+			values = append(values, b.bind(names, value))
+		}
+		args = append(args, b.place(at, b.apply(at, "IN", values...)), b.bind(names, rest[1]))
+	}
+	return b.apply(e.Pos, "CASE", append(args, b.bind(names, rest[0]))...)
+}

@@ -1,0 +1,72 @@
+package syntax
+
+import (
+	"math/big"
+	"regexp"
+	"slices"
+	"strings"
+
+	"github.com/weirstream/weir/internal/sql/types"
+)
+
+var (
+	intervalText   = regexp.MustCompile(`^\s*([-+]?)((?:\d{1,19}[-: ]){0,3}\d{1,19}(?:\.\d{1,9})?)\s*([A-Za-z]*)\s*$`)
+	fieldSeparator = regexp.MustCompile(`[-: ]`)
+	// intervalFields are the sequences from which a range such as DAY TO SECOND takes its units.
+	intervalFields = [][]string{{"YEAR", "MONTH"}, {"DAY", "HOUR", "MINUTE", "SECOND"}}
+)
+
+// interval reads '5' MINUTE, '5 minutes' or '1:30' HOUR TO MINUTE.
+func (p *parser) interval(at Pos) *Expr {
+	const expected = "an INTERVAL takes one number for each unit, such as INTERVAL '90' MINUTE or INTERVAL '1:30' HOUR TO MINUTE"
+	m := intervalText.FindStringSubmatch(p.next().text)
+	if m == nil {
+		p.fail(at, expected)
+		return &Expr{}
+	}
+	sign, numbers, units := m[1], fieldSeparator.Split(m[2], -1), m[3:]
+	if units[0] == "" {
+		units = p.intervalUnits()
+	}
+	if len(numbers) != len(units) {
+		p.fail(at, expected)
+		return &Expr{}
+	}
+	var kind types.Kind
+	total := new(big.Rat)
+	for i, name := range units {
+		unit, known := types.UnitOf(strings.TrimSuffix(strings.ToUpper(name), "S"))
+		if !known {
+			p.fail(at, "the INTERVAL has no valid unit, expected %s", types.UnitNames)
+		}
+		n, _ := new(big.Rat).SetString(sign + numbers[i]) // intervalText matches only numbers
+		kind, total = unit.Kind, total.Add(total, n.Mul(n, big.NewRat(unit.Size, 1)))
+	}
+	if !total.IsInt() || !total.Num().IsInt64() {
+		p.fail(at, "the INTERVAL must be a whole number of milliseconds or months that fits into 64 bits")
+	}
+	return constant(at, kind, total.Num().String())
+}
+
+// intervalUnits reads a unit or a range of units.
+func (p *parser) intervalUnits() []string {
+	first := p.intervalUnit()
+	for _, fields := range intervalFields {
+		// In FLOOR(t + INTERVAL '8' HOUR TO DAY), TO belongs to FLOOR.
+		from, to := slices.Index(fields, first), slices.Index(fields, p.peek(1).key)
+		if from >= 0 && to > from && p.accept("TO") {
+			p.intervalUnit()
+			return fields[from : to+1]
+		}
+	}
+	return []string{first}
+}
+
+func (p *parser) intervalUnit() string {
+	unit := p.next().key
+	if p.accept("(") {
+		p.integer("precision", 0, 9)
+		p.expect(")")
+	}
+	return unit
+}

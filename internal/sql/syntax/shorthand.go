@@ -1,0 +1,42 @@
+package syntax
+
+import (
+	"slices"
+	"strconv"
+
+	"github.com/weirstream/weir/internal/sql/types"
+)
+
+// The names of calls that the checker turns into other calls.
+const (
+	// BetweenSymmetric has the arguments of BETWEEN.
+	BetweenSymmetric = "BETWEEN SYMMETRIC"
+	// CaseIn is a CASE with an operand in which a WHEN has several values. Each WHEN is a call of ROW.
+	CaseIn = "CASE IN"
+)
+
+// clockWords are the functions that read the wall clock and need no parentheses.
+var clockWords = wordSet("CURRENT_TIMESTAMP CURRENT_DATE LOCALTIMESTAMP")
+
+// atClock reports whether one of clockWords comes next. In a canonical text, such a word before :: is
+// a field.
+func (p *parser) atClock() bool {
+	t := p.peek(0)
+	return t.kind == wordToken && clockWords[t.key] && !slices.Contains([]string{"(", "::", "."}, p.peek(1).key)
+}
+
+// ReadsClock reports whether e calls NOW() or one of its synonyms.
+func (e *Expr) ReadsClock() bool {
+	return e.Kind == Call && (e.Text == "NOW" || clockWords[e.Text]) || slices.ContainsFunc(e.Args, (*Expr).ReadsClock)
+}
+
+// withLength applies the length of VARCHAR(n) or CHAR(n) to a cast. typeName and length are the first
+// and the third token of the type.
+func (p *parser) withLength(cast *Expr, typeName, length token) *Expr {
+	n, _ := strconv.Atoi(length.text) // the type has been checked
+	size := constant(length.pos, types.Int, strconv.Itoa(n))
+	if typeName.key == "CHAR" {
+		return p.call(cast.Pos, "RPAD", cast, size, constant(length.pos, types.String, " "))
+	}
+	return p.call(cast.Pos, "LEFT", cast, size)
+}

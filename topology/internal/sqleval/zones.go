@@ -1,0 +1,55 @@
+package sqleval
+
+import (
+	"bytes"
+	"time"
+
+	"github.com/weirstream/weir/internal/formats/timetext"
+	"github.com/weirstream/weir/internal/formats/zone"
+	"github.com/weirstream/weir/internal/sql/check"
+	"github.com/weirstream/weir/internal/sql/types"
+	"github.com/weirstream/weir/topology/row"
+)
+
+func now([]row.Value) (row.Value, error) { return row.OfInt(time.Now().UnixMilli()), nil }
+
+// offsetAt returns the milliseconds by which the clocks of a zone are ahead of UTC at an instant.
+func offsetAt(rules *time.Location, millis int64) int64 {
+	_, seconds := time.UnixMilli(millis).In(rules).Zone()
+	return int64(seconds) * 1000
+}
+
+func toLocal(e *check.Expr, args []Eval) (Eval, error) {
+	rules, err := zone.Load(e.Args[1].Name)
+	return then(args[0], func(v row.Value) (row.Value, error) {
+		millis := millisOf(v, e.Args[0].Type)
+		return timeValue(millis+offsetAt(rules, millis), e.Type)
+	}), err
+}
+
+func fromLocal(e *check.Expr, args []Eval) (Eval, error) {
+	rules, err := zone.Load(e.Args[1].Name)
+	return then(args[0], func(v row.Value) (row.Value, error) {
+		if from := e.Args[0].Type; from.Kind != types.String {
+			return timeValue(instantOf(rules, millisOf(v, from)), e.Type)
+		}
+		switch t, hasOffset, ok := timetext.Parse(string(bytes.TrimSpace(v.Text()))); {
+		case !ok:
+			return null, cannotRead(v, e.Type)
+		case hasOffset:
+			return timeValue(t.UnixMilli(), e.Type)
+		default:
+			return timeValue(instantOf(rules, t.UnixMilli()), e.Type)
+		}
+	}), err
+}
+
+// instantOf is zone.Instant, except that a skipped local time is read with the offset from before the
+// change, as Flink reads it.
+func instantOf(rules *time.Location, local int64) int64 {
+	instant := zone.Instant(rules, local)
+	if instant+offsetAt(rules, instant) != local {
+		return local - offsetAt(rules, instant-1)
+	}
+	return instant
+}
