@@ -3,7 +3,7 @@ version: "2"
 
 run:
   # `make lint` has a second run for the files that these tags exclude.
-  build-tags: [integration, sdk, deploy, bench, failpoints, planted]
+  build-tags: [integration, sdk, deploy, bench, flink, failpoints, planted]
   relative-path-mode: gomod # the second run reads a copy of this file
   timeout: 60m # .ci/run gives it the lowest priority
 

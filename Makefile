@@ -20,7 +20,7 @@ unexport $(filter WEIR__%,$(.VARIABLES))
 # These targets compile as "make build" does. So they test what ships, and every dependency is compiled only once.
 # "make lint" runs go vet, which would otherwise analyze all dependencies for each of them.
 DEPLOY_TESTS := compose-test kubernetes-test web-test monitoring-test release-test
-AS_SHIPPED := test lint sdk bench-guard integration-packages integration-chaos integration-old chaos $(DEPLOY_TESTS)
+AS_SHIPPED := test lint sdk flink-test bench-guard integration-packages integration-chaos integration-old chaos $(DEPLOY_TESTS)
 $(AS_SHIPPED): export CGO_ENABLED := 0
 $(AS_SHIPPED): export GOFLAGS := $(GOFLAGS) -trimpath -vet=off
 
@@ -128,6 +128,10 @@ integration-old: ## kill-and-count on the oldest Kafka that exactly_once support
 	KAFKA_VERSION=$(OLDEST_KAFKA) $(TEST_ON_OLD_KAFKA) -run '^TestKillAndCount$$' ./tests/chaos & oldest=$$!; \
 	KAFKA_VERSION=$(REFUSED_KAFKA) $(TEST_ON_OLD_KAFKA) -run '^TestKafkaBefore36' ./tests/chaos ./txsink; refused=$$?; \
 	wait $$oldest && exit $$refused
+
+.PHONY: flink-test
+flink-test: ## checks the rows in tests/sql/testdata/flink on a real Flink; RECORD=1 records them; needs Java 17 and Maven
+	$(GO) test -count=1 -v -timeout 30m -tags flink -run '^TestFlink' ./tests/sql $(if $(RECORD),-rewrite)
 
 .PHONY: deploy-test $(DEPLOY_TESTS)
 deploy-test: ## the next five targets, three at a time; they install their tools with micromamba and apt

@@ -22,6 +22,7 @@ jobs:
       - uses: actions/setup-python@v5
         with: {python-version: "3.11"}
       - run: make integration LONG=1
+      - run: make flink-test
 
   race:
     runs-on: ubuntu-24.04

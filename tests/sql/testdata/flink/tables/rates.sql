@@ -1,0 +1,7 @@
+CREATE TABLE rates (
+  currency STRING,
+  rate DECIMAL(6,4),
+  ts TIMESTAMP(3),
+  WATERMARK FOR ts AS ts - INTERVAL '20' SECOND,
+  PRIMARY KEY (currency) NOT ENFORCED
+)

@@ -1,0 +1,6 @@
+CREATE TABLE texts (
+  id INT,
+  s STRING,
+  p STRING,
+  n INT
+)

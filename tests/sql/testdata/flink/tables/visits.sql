@@ -1,0 +1,6 @@
+CREATE TABLE visits (
+  id INT,
+  ms BIGINT,
+  ts AS TO_TIMESTAMP_LTZ(ms, 3),
+  WATERMARK FOR ts AS ts - INTERVAL '20' SECOND
+)
