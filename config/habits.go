@@ -25,6 +25,7 @@ var sqlHabits = []struct {
 	{regexp.MustCompile(`(?i)\sbetween\s.*\sand\s`), "x >= A and x <= B for BETWEEN"},
 	{regexp.MustCompile(`(?i)\slike\s+""`), "contains, startsWith, endsWith or matches for LIKE"},
 	{regexp.MustCompile(`(?i)\sin\s*\([^()]*,`), "in [A, B] for IN (A, B)"},
+	{regexp.MustCompile(`(?i)(^|[^\w.])null\b`), "nil for null"},
 	{regexp.MustCompile(`<>`), "!= for <>"},
 	{regexp.MustCompile(`(^|[^=!<>])=($|[^=])`), "== to compare"},
 	{regexp.MustCompile(`(^|[\s()])(AND|OR|NOT|IN)[\s(\[]`), "AND, OR, NOT and IN in lower case"},

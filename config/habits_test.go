@@ -10,6 +10,8 @@ func TestSQLAdvice(t *testing.T) {
 	for source, want := range map[string]string{
 		`a > 1 AND NOT b`:             "AND, OR, NOT and IN in lower case",
 		`a = 1`:                       "== to compare",
+		`a != null`:                   "nil for null",
+		`a.null + nullable +`:         "",
 		`a <> 1`:                      "!= for <>",
 		`a is not null`:               "!= nil for IS NOT NULL",
 		`a IS NULL`:                   "== nil for IS NULL",
@@ -32,5 +34,19 @@ func TestATopicThatLooksLikeAnExpression(t *testing.T) {
 		if len(got) != want || want > 0 && !strings.Contains(fmt.Sprint(got), "p.yaml:4: sinks.out.topic: is a name and not an expression") {
 			t.Errorf("%s: warnings %v, want %d", topic, got, want)
 		}
+	}
+}
+
+func TestAFaultDoesNotCostALaterWindowItsEventTime(t *testing.T) {
+	_, err := Parse("p.yaml", []byte(`version: 1
+job: j
+sources: {in: {topic: in, format: json, fields: {a: int}, time: {disorder: 1s}, on_late: drop}}
+operators:
+  known: {from: in, filter: a != null}
+  counts: {from: known, key: a, window: {size: 1m}, aggregate: {n: count()}}
+sinks: {out: {from: counts, topic: out}}
+`), nil)
+	if got := fmt.Sprint(err); !strings.Contains(got, "nil for null") || strings.Contains(got, "operators.counts") {
+		t.Error(got)
 	}
 }

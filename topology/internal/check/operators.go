@@ -24,7 +24,9 @@ func (c *compilation) operators() {
 			Name: o.Name, From: o.From, Previously: o.Previously, OnError: c.policy(path, o.OnError, o.DeadLetter),
 		}}
 		// Where a fault leaves the input's shape open, JSON stands for it: every name is known there.
-		node.In = format.Shape{Format: format.JSON}
+		// It has event time if any source has, so that one fault does not cause another at each window.
+		timed := slices.ContainsFunc(c.spec.Sources, func(s written.SourceSpec) bool { return s.Time.Given() })
+		node.In = format.Shape{Format: format.JSON, Timed: timed}
 		if in != nil {
 			node.In = *in
 		}
