@@ -83,7 +83,8 @@ func (s *Status) explainNotice(n Notice, cause notice.Cause, ended bool) string 
 	case notice.DeadLetter:
 		return fmt.Sprintf("%s sent %s with an error to the dead-letter topic.", n.Node, records)
 	case notice.Unmatched:
-		return fmt.Sprintf("%s dropped %s without a match. An outer join (join.type) keeps such records.", n.Node, records)
+		return fmt.Sprintf("%s dropped %s without a match. A left join keeps those of the left side, and a full join "+
+			"those of both (join.type).", n.Node, records)
 	case notice.UnmatchedKept:
 		return fmt.Sprintf("%s emitted %s without a match, with null for the other side.", n.Node, records)
 	case notice.CollectCut:
