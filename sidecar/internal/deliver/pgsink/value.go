@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/weirstream/weir/internal/formats/lazyjson"
+	"github.com/weirstream/weir/internal/formats/timetext"
 )
 
 // maxDimensions is the limit of PostgreSQL for arrays.
@@ -153,22 +154,14 @@ func (t *columnType) appendInstant(dst, text []byte) ([]byte, error) {
 	return out, nil
 }
 
-var instantLayouts = []string{
-	time.RFC3339, "2006-01-02T15:04:05", time.DateOnly, time.DateTime, time.DateTime + "Z07:00", time.DateTime + "Z07",
-}
-
 func parseInstant(text string) (time.Time, bool) {
 	if len(text) < len(time.DateOnly) || text[4] != '-' {
 		ms, err := strconv.ParseInt(text, 10, 64)
 		at := time.UnixMilli(ms).UTC()
 		return at, err == nil && at.Year() >= 1 && at.Year() <= 9999
 	}
-	for _, layout := range instantLayouts {
-		if at, err := time.Parse(layout, text); err == nil {
-			return at, true
-		}
-	}
-	return time.Time{}, false
+	at, _, ok := timetext.Parse(text)
+	return at, ok
 }
 
 // fractionDigits counts the digits after the first point, without the zeros at their end.
