@@ -67,16 +67,25 @@ func (s *Server) access(w http.ResponseWriter, r *http.Request) {
 }
 
 func (s *Server) deadLetters(w http.ResponseWriter, r *http.Request) {
-	if refusal := s.authorize(r, "reading dead letters"); refusal != nil {
+	serveRecords(s, w, r, "reading dead letters", "dead_letters", func(ctx context.Context) ([]DeadLetter, error) {
+		if s.opts.DeadLetters == nil {
+			return nil, nil
+		}
+		return s.opts.DeadLetters.Latest(ctx)
+	})
+}
+
+// serveRecords answers with the records that read finds in time, as the list member. action names the
+// request in a refusal.
+func serveRecords[T any](s *Server, w http.ResponseWriter, r *http.Request, action, member string,
+	read func(context.Context) ([]T, error),
+) {
+	if refusal := s.authorize(r, action); refusal != nil {
 		s.answer(w, nil, refusal)
 		return
 	}
-	var list []DeadLetter
-	var err error
-	if s.opts.DeadLetters != nil {
-		ctx, cancel := context.WithTimeout(r.Context(), recordsTimeout)
-		defer cancel()
-		list, err = s.opts.DeadLetters.Latest(ctx)
-	}
-	s.answer(w, map[string][]DeadLetter{"dead_letters": jobstatus.OrEmpty(list)}, err)
+	ctx, cancel := context.WithTimeout(r.Context(), recordsTimeout)
+	defer cancel()
+	list, err := read(ctx)
+	s.answer(w, map[string][]T{member: jobstatus.OrEmpty(list)}, err)
 }

@@ -4,8 +4,6 @@ import (
 	"context"
 	"net/http"
 	"time"
-
-	"github.com/weirstream/weir/internal/report/jobstatus"
 )
 
 // UnknownSink means that a request names a sink whose records cannot be shown.
@@ -29,16 +27,10 @@ type SinkRecord struct {
 }
 
 func (s *Server) sinkRecords(w http.ResponseWriter, r *http.Request) {
-	if refusal := s.authorize(r, "reading the records of a sink"); refusal != nil {
-		s.answer(w, nil, refusal)
-		return
-	}
-	var list []SinkRecord
-	var err error
-	if s.opts.Sinks != nil {
-		ctx, cancel := context.WithTimeout(r.Context(), recordsTimeout)
-		defer cancel()
-		list, err = s.opts.Sinks.Latest(ctx, r.PathValue("sink"))
-	}
-	s.answer(w, map[string][]SinkRecord{"records": jobstatus.OrEmpty(list)}, err)
+	serveRecords(s, w, r, "reading the records of a sink", "records", func(ctx context.Context) ([]SinkRecord, error) {
+		if s.opts.Sinks == nil {
+			return nil, nil
+		}
+		return s.opts.Sinks.Latest(ctx, r.PathValue("sink"))
+	})
 }
