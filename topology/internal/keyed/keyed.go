@@ -47,6 +47,9 @@ type Options struct {
 	NewValues bool
 	// NoKey replaces the error for a record without a key.
 	NoKey error
+	// SortKey, if set, appends bytes that order the records of one key and due time before their
+	// origins do. It requires Ordered, and a verb that is not an ordering.Sorter.
+	SortKey func(dst []byte, r *record.Record) ([]byte, error)
 	// Paused, if set, reports whether the handler takes nothing from the queue for now.
 	Paused func() bool
 }

@@ -56,9 +56,16 @@ func (o *Operator) arriveOrdered(r *record.Record) error {
 			return err
 		}
 	}
+	order := append(o.order[:0], recordClass)
+	if o.opts.SortKey != nil {
+		var err error
+		if order, err = o.opts.SortKey(order, r); err != nil {
+			return err
+		}
+	}
 	if o.ctx.Prune != nil {
 		o.ctx.Frame.Load(r)
 		r.Value = o.ctx.Prune(c.Batch, r.Value)
 	}
-	return o.buffer(r, c.Time, r.AppendOrigin(append(o.order[:0], recordClass), o.ctx.Sources))
+	return o.buffer(r, c.Time, r.AppendOrigin(order, o.ctx.Sources))
 }
