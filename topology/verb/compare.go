@@ -45,6 +45,8 @@ type FieldChange struct {
 	Field  string
 	Fate   Fate
 	Reason string
+	// Nulls is true if a New part is null in some results, which requires --accept-nulls.
+	Nulls bool
 }
 
 // Migration rewrites stored state. One goroutine uses it.

@@ -246,6 +246,7 @@ func (t *Transition) describeContinued(was, is *blueprint.OperatorBlueprint, key
 	t.add("", fate, false, "%s", cmp.Or(strings.Join(append(reasons, c.Notes...), "; "), "its state is restored"))
 	for _, f := range c.Fields {
 		t.add(f.Field, f.Fate, f.Fate == verb.Dropped || f.Fate == verb.Incompatible, "%s", f.Reason)
+		t.Changes[len(t.Changes)-1].Nulls = f.Nulls
 	}
 	for _, warning := range c.Warnings {
 		t.Changes = append(t.Changes, Change{Operator: t.To, Fate: fate, Reason: warning, Warning: true})
