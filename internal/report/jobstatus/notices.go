@@ -91,6 +91,9 @@ func (s *Status) explainNotice(n Notice, cause notice.Cause, ended bool) string 
 			n.Node, counted(n.Count, "value"))
 	case notice.TopCut:
 		return fmt.Sprintf("%s left %s out of its lists, which are limited by top.n.", n.Node, counted(n.Count, "row"))
+	case notice.MatchCut:
+		return fmt.Sprintf("%s discarded the partial matches that began with %s, because their key had reached match.limit "+
+			"or 4MiB. Results may be missing. Raise the limit, or shorten within.", n.Node, records)
 	case notice.Epoch:
 		return fmt.Sprintf("%s read %s with an event time in 1970, probably seconds read as milliseconds. Set sources.%s.unit to the "+
 			"unit of time.from, such as s. Without time.from, the producer must write Kafka timestamps in milliseconds.", n.Node, records, n.Node)

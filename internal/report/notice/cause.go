@@ -47,6 +47,8 @@ const (
 	// CollectCut counts the values, and TopCut the rows, that did not fit into a list.
 	CollectCut
 	TopCut
+	// MatchCut counts the partial matches that were discarded at the limits of their key.
+	MatchCut
 	// Epoch counts the event times in 1970 that are recent times in a larger unit.
 	Epoch
 	// NullKeyPart counts the records that reached deduplicate with a null in their key.
@@ -73,7 +75,7 @@ var names = [causes]string{
 	Dropped: "dropped", DeadLetter: "dead_letter", Unmatched: "unmatched", UnmatchedKept: "unmatched_kept",
 	CollectCut: "collect_cut", TopCut: "top_cut", Epoch: "time_in_1970", NullKeyPart: "null_key_part", RankedAsText: "ranked_as_text",
 	LeftBeforeMatch: "left_before_match", RightBeforeMatch: "right_before_match", FirstMatch: "first_match",
-	KeyMoved: "key_moved",
+	KeyMoved: "key_moved", MatchCut: "match_cut",
 }
 
 // String returns the published name.
