@@ -109,6 +109,7 @@ func feed(ctx context.Context, job *offline.Job, sources []lower.Source, inputs 
 func (s *session) reportSkipped(p *lower.Pipeline, inputs map[string]*Input, notices *notice.Registry) {
 	const failed = "records with an error"
 	kinds := map[notice.Cause]string{notice.Late: "late records", notice.Dropped: failed, notice.DeadLetter: failed}
+	kinds[notice.MatchCut] = "partial matches beyond LIMIT ... PARTIAL MATCHES or 4MiB"
 	for _, n := range notices.Read() {
 		if kinds[n.Cause] == "" {
 			continue
