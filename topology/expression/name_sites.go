@@ -1,0 +1,96 @@
+package expression
+
+import (
+	"slices"
+
+	"github.com/expr-lang/expr/file"
+	"github.com/expr-lang/expr/parser"
+	"github.com/expr-lang/expr/parser/lexer"
+
+	"github.com/weirstream/weir/internal/sql/syntax"
+)
+
+// The verb match replaces the parts of an expression that read records by the columns of a row. The
+// exported names of this file are for Weir's compiler.
+
+// NameSite locates a name that an expression reads, in bytes.
+type NameSite struct {
+	Name string
+	// Start is where the name begins. Member is where b begins in a.b, and 0 without a member.
+	// PathEnd follows the last member that is not called, or else the name.
+	Start, Member, PathEnd int
+}
+
+// FindNames returns the names in source that are not functions, members, keys of objects or
+// variables of let. The result is nil if source has an invalid token.
+func FindNames(source string) (sites []NameSite) {
+	tokens, err := lexer.Lex(file.NewSource(source))
+	if err != nil {
+		return nil
+	}
+	var offsets []int // of each character, and of the end
+	for at := range source + " " {
+		offsets = append(offsets, at)
+	}
+	tokens = slices.Concat([]lexer.Token{{}}, tokens, []lexer.Token{{}}) // each name has neighbours
+	bound := map[string]bool{"true": true, "false": true, "nil": true}
+	for i, t := range tokens {
+		if t.Is(lexer.Operator, "let") {
+			bound[tokens[i+1].Value] = true
+		}
+		if !t.Is(lexer.Identifier) || bound[t.Value] || !readsName(tokens[i-1], tokens[i+1]) {
+			continue
+		}
+		site, last := NameSite{Name: t.Value, Start: offsets[t.From]}, i
+		if startsMember(tokens[i+1:]) {
+			site.Member = offsets[tokens[i+2].From]
+		}
+		for startsMember(tokens[last+1:]) && !tokens[last+3].Is(lexer.Bracket, "(") {
+			last += 2
+		}
+		site.PathEnd = offsets[tokens[last].From] + len(tokens[last].Value)
+		sites = append(sites, site)
+	}
+	return sites
+}
+
+func startsMember(tokens []lexer.Token) bool {
+	return tokens[0].Is(lexer.Operator, ".", "?.") && tokens[1].Is(lexer.Identifier)
+}
+
+// readsName reports whether an identifier between two tokens stands for a value.
+func readsName(before, after lexer.Token) bool {
+	isKey := after.Is(lexer.Operator, ":") && (before.Is(lexer.Bracket, "{") || before.Is(lexer.Operator, ","))
+	return !isKey && !before.Is(lexer.Operator, ".", "?.", "#") && !after.Is(lexer.Bracket, "(")
+}
+
+// SQLNames returns the fields that the form sql("...") names, and reports whether source has that form.
+func SQLNames(source string) (names []string, isSQL bool) {
+	tree, err := parser.Parse(source)
+	if err != nil || sqlText(tree.Node) == nil {
+		return nil, false
+	}
+	root, fault := syntax.ParseExpr(syntax.Source(sqlText(tree.Node).Value))
+	for open := []*syntax.Expr{root}; fault == nil && len(open) > 0; open = append(open[1:], open[0].Args...) {
+		if open[0].Kind == syntax.Column {
+			names = append(names, open[0].Name.Text)
+		}
+	}
+	slices.Sort(names)
+	return slices.Compact(names), true
+}
+
+// CompileRewritten is Compile for a text that was derived from written, which record errors then
+// quote. It refuses now() and secrets.
+func (s *Scope) CompileRewritten(text, written string) (*Program, error) {
+	if calls := FindCalls(text, func(c CallSite) bool { return c.Name == "now" || isSecret(c.Name) }); calls != nil {
+		return nil, &CompileError{Line: 1, Column: 1, Message: calls[0].Name + "() cannot be used here; use it in a map"}
+	}
+	s.SkipSecrets()
+	s.CompareAsTimes(func(Comparison) bool { return true })
+	p, err := s.Compile(text)
+	if err == nil {
+		p.source = written
+	}
+	return p, err
+}

@@ -1,0 +1,128 @@
+package match
+
+import (
+	"fmt"
+	"strings"
+
+	"github.com/weirstream/weir/topology/expression"
+	"github.com/weirstream/weir/topology/internal/accumulate"
+	"github.com/weirstream/weir/topology/internal/btree"
+	"github.com/weirstream/weir/topology/row"
+)
+
+// Cell describes a value that each run stores. The bytes of a cell are empty before its first record.
+//
+// An aggregate then has its accumulator. A positional cell has a list of up to Offset+1 rows of one
+// column, each as btree.AppendField writes it, and its value is the element at Offset. The list of
+// last begins with the newest record. That of first has empty elements before Offset.
+type Cell struct {
+	accumulate.Field
+	// Variable is empty if the cell covers all records of the match.
+	Variable   string `json:"variable,omitempty"`
+	Positional bool   `json:"positional,omitempty"`
+	Offset     int    `json:"offset,omitempty"`
+	// Tested is true if a condition reads the cell.
+	Tested bool `json:"tested,omitempty"`
+}
+
+// unknown is the content of a cell that was added after its run had started.
+const unknown = "\xff"
+
+// describe returns the call with the given text as its argument.
+func (c Cell) describe(argument string) string {
+	c.Argument = strings.Trim(c.Variable+"."+argument, ".")
+	if c.Offset > 0 {
+		c.Parameter = fmt.Sprint(c.Offset)
+	}
+	if name := c.Function + "_value"; !c.Positional && skipsNulls[name] != "" {
+		c.Function = name
+	}
+	return c.Field.String()
+}
+
+func (c Cell) same(other Cell) bool {
+	return c.Type == other.Type && c.describe("") == other.describe("") && expression.SameTokens(c.Argument, other.Argument)
+}
+
+// cellCodec reads and extends the bytes of one Cell. It belongs to one goroutine.
+type cellCodec struct {
+	// aggregate is nil for a positional cell, which has the other fields.
+	aggregate *accumulate.Accumulators
+	schema    row.Schema
+	offset    int
+	last      bool
+	result    [1]row.Value
+}
+
+func newCellCodec(c Cell) (codec *cellCodec, err error) {
+	t, _ := row.ParseType(c.Type) // count() has none
+	codec = &cellCodec{offset: c.Offset, last: c.Function == "last"}
+	codec.schema.Columns = []row.Column{{Name: c.Name, Type: t}}
+	if !c.Positional {
+		codec.aggregate, err = accumulate.New(accumulate.Fields{c.Field})
+	}
+	return codec, err
+}
+
+// fromOffset returns the elements of a list from the offset on, and reports whether it has all before.
+func (c *cellCodec) fromOffset(list []byte) (rest []byte, reached bool) {
+	rest, reached = list, true
+	for i := 0; i < c.offset && reached; i++ {
+		_, rest, reached = btree.Cut(rest)
+	}
+	return rest, reached
+}
+
+// final reports whether no further record changes the cell.
+func (c *cellCodec) final(cell []byte) bool {
+	if c.aggregate != nil || c.last {
+		return string(cell) == unknown
+	}
+	rest, _ := c.fromOffset(cell)
+	return len(rest) > 0 || string(cell) == unknown
+}
+
+// appendPosition appends a positional cell with one more record, whose row is element.
+func (c *cellCodec) appendPosition(dst, cell, element []byte) []byte {
+	rest, reached := c.fromOffset(cell)
+	if c.last {
+		return append(btree.AppendField(dst, element), cell[:len(cell)-len(rest)]...)
+	}
+	if !reached {
+		element = nil
+	}
+	return btree.AppendField(append(dst, cell...), element)
+}
+
+// appendAggregate appends an accumulator with one more value.
+func (c *cellCodec) appendAggregate(dst, cell []byte, value []row.Value) ([]byte, error) {
+	start := len(dst)
+	dst = append(dst, c.accumulator(cell)...)
+	added, err := c.aggregate.Add(dst[start:], value, nil)
+	return append(dst[:start], added...), err
+}
+
+func (c *cellCodec) accumulator(cell []byte) []byte {
+	if len(cell) == 0 {
+		return c.aggregate.Empty()
+	}
+	return cell
+}
+
+// value returns the result of a cell that is not unknown. It is valid until the next call of c.
+func (c *cellCodec) value(cell []byte) (row.Value, error) {
+	if c.aggregate != nil {
+		err := c.aggregate.Results(c.accumulator(cell), c.result[:])
+		return c.result[0], err
+	}
+	rest, _ := c.fromOffset(cell)
+	if len(rest) == 0 {
+		return row.Value{}, nil
+	}
+	element, _, _ := btree.Cut(rest)
+	v, err := c.schema.Get(element, 0)
+	if err != nil {
+		return v, errCorrupt
+	}
+	return v, nil
+}

@@ -1,0 +1,82 @@
+package match
+
+import (
+	"fmt"
+	"slices"
+	"time"
+
+	"github.com/weirstream/weir/topology/expression"
+	"github.com/weirstream/weir/topology/verb"
+)
+
+// Compare implements verb.Comparer.
+func (s *State) Compare(stored verb.State) (c verb.Comparison) {
+	was := stored.(*State)
+	if c.Refusal = s.refusal(was); c.Refusal != "" {
+		return c
+	}
+	if was.Relaxed != s.Relaxed || !slices.EqualFunc(was.Conditions, s.Conditions, expression.SameTokens) {
+		c.Notes = append(c.Notes, "its conditions or its contiguity have changed; partial matches keep the records that they have taken")
+	}
+	if s.Within != was.Within {
+		c.Notes = append(c.Notes, "the new time limit also applies to the stored partial matches")
+	}
+	if s.Within < was.Within {
+		c.Notes = append(c.Notes, "those of a key without further records end only at the old limit")
+	}
+	sources := make([]int, len(s.Cells))
+	for i, cell := range s.Cells {
+		if sources[i] = slices.IndexFunc(was.Cells, cell.same); sources[i] < 0 {
+			c.Fields = append(c.Fields, verb.FieldChange{
+				Field: cell.Name, Fate: verb.New, Nulls: true,
+				Reason: "the stored partial matches lack this value, so the fields that read it are null for them",
+			})
+		}
+	}
+	if !slices.EqualFunc(was.Cells, s.Cells, Cell.same) {
+		c.Migrate = func(_, _ time.Time) verb.Migration { return was.moveCells(sources) }
+	}
+	return c
+}
+
+func (s *State) refusal(was *State) string {
+	switch {
+	case was.Form != s.Form:
+		return verb.UnknownFormat
+	case was.Pattern != s.Pattern:
+		return fmt.Sprintf("its partial matches belong to the pattern %q, which is now %q", was.Pattern, s.Pattern)
+	case was.Skip != s.Skip:
+		return fmt.Sprintf("the skip after a match was %s and is now %s", was.Skip, s.Skip)
+	}
+	for _, cell := range s.Cells {
+		if cell.Tested && !slices.ContainsFunc(was.Cells, cell.same) {
+			return fmt.Sprintf("a condition reads %s, which the stored partial matches lack; to keep them, add that value "+
+				"to the results first, and change the condition once they have ended", cell.Name)
+		}
+	}
+	return ""
+}
+
+// moveCells returns a migration of the stored state s. sources has the stored index of each new cell, or -1.
+func (s *State) moveCells(sources []int) verb.Migration {
+	var e entry
+	steps := len(s.steps())
+	return verb.Migration{Value: func(stored verb.Entry) ([]byte, bool, error) {
+		if stored.Table != partialTable {
+			return stored.Value, true, nil
+		}
+		if err := e.decode(stored.Value, steps, len(s.Cells)); err != nil {
+			return nil, false, err
+		}
+		for i, r := range e.runs {
+			cells := make([][]byte, len(sources))
+			for j, source := range sources {
+				if cells[j] = []byte(unknown); source >= 0 {
+					cells[j] = r.cells[source]
+				}
+			}
+			e.runs[i].cells = cells
+		}
+		return e.appendTo(nil), true, nil
+	}}
+}

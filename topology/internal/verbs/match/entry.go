@@ -1,0 +1,113 @@
+package match
+
+import (
+	"encoding/binary"
+	"errors"
+
+	"github.com/weirstream/weir/record"
+	"github.com/weirstream/weir/topology/internal/btree"
+	"github.com/weirstream/weir/topology/step"
+)
+
+var errCorrupt = step.Fatal(errors.New("a partial match in the state is corrupt"))
+
+// complete is the step of a run that is a match, and waits only for earlier attempts.
+const complete = -1
+
+// run is one way in which records fit the beginning of the pattern.
+type run struct {
+	// first is the number of the first record, which identifies the attempt. start is its event time.
+	first, start int64
+	// resume is the number of the earliest record that may start a match after this one, or 0.
+	resume int64
+	// step has taken the last record, and count records in all. In a step without an upper bound,
+	// count stops at the lower bound.
+	step, count int
+	// cells are never changed in place, so runs may share them.
+	cells [][]byte
+}
+
+func (r *run) size() (bytes int) {
+	for _, cell := range r.cells {
+		bytes += 1 + len(cell)
+	}
+	return bytes
+}
+
+// entry is the state of a key. It is stored as varints in the order of the fields, with the cells of
+// each run after its numbers, as btree.AppendField writes them.
+type entry struct {
+	// taken is the number of the last record that a run has taken, from 1. last is its event time.
+	taken, last int64
+	// timer is the time of a timer that has yet to fire, or record.EndOfTime.
+	timer int64
+	// runs are ordered by attempt, and then by preference.
+	runs []run
+
+	// lists is the memory of run.cells.
+	lists [][]byte
+}
+
+func appendVarints(dst []byte, numbers ...int64) []byte {
+	for _, n := range numbers {
+		dst = binary.AppendVarint(dst, n)
+	}
+	return dst
+}
+
+func cutVarints(src []byte, numbers ...*int64) (rest []byte, ok bool) {
+	for _, n := range numbers {
+		var size int
+		if *n, size = binary.Varint(src); size <= 0 {
+			return nil, false
+		}
+		src = src[size:]
+	}
+	return src, true
+}
+
+func (e *entry) appendTo(dst []byte) []byte {
+	dst = appendVarints(dst, e.taken, e.last, e.timer)
+	for _, r := range e.runs {
+		dst = appendVarints(dst, r.first, r.start, r.resume, int64(r.step), int64(r.count))
+		for _, cell := range r.cells {
+			dst = btree.AppendField(dst, cell)
+		}
+	}
+	return dst
+}
+
+// decode sets e to views into stored, which is empty for a key without runs.
+func (e *entry) decode(stored []byte, steps, cells int) error {
+	if *e = (entry{timer: record.EndOfTime, runs: e.runs[:0], lists: e.lists[:0]}); len(stored) == 0 {
+		return nil
+	}
+	rest, ok := cutVarints(stored, &e.taken, &e.last, &e.timer)
+	for ok && len(rest) > 0 {
+		var r run
+		var index, count int64
+		rest, ok = cutVarints(rest, &r.first, &r.start, &r.resume, &index, &count)
+		ok = ok && index >= complete && index < int64(steps)
+		from := len(e.lists)
+		for i := 0; i < cells && ok; i++ {
+			var cell []byte
+			cell, rest, ok = btree.Cut(rest)
+			e.lists = append(e.lists, cell)
+		}
+		r.step, r.count, r.cells = int(index), int(count), e.lists[from:]
+		e.runs = append(e.runs, r)
+	}
+	if !ok {
+		return errCorrupt
+	}
+	return nil
+}
+
+// cutAttempt returns the runs of the first attempt, and the others.
+func cutAttempt(runs []run) (attempt, rest []run) {
+	n := 1
+	for n < len(runs) && runs[n].first == runs[0].first {
+		n++
+	}
+	return runs[:n], runs[n:]
+}

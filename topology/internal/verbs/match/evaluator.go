@@ -1,0 +1,216 @@
+package match
+
+import (
+	"fmt"
+	"slices"
+
+	"github.com/weirstream/weir/record"
+	"github.com/weirstream/weir/topology/expression"
+	"github.com/weirstream/weir/topology/internal/accumulate"
+	"github.com/weirstream/weir/topology/row"
+	"github.com/weirstream/weir/topology/step"
+	"github.com/weirstream/weir/topology/verb"
+)
+
+// evaluator computes conditions, cells and results for one subtask. It evaluates an argument only
+// for the records that need it, so order.total may fail for a payment.
+type evaluator struct {
+	ctx                *verb.Context
+	conditions, fields []boundFormula
+	// references has an element for each of plan.references, and cells for each of plan.cells.
+	references, cells []*boundReference
+	// record is the current record, and turn counts the records.
+	record *record.Record
+	turn   int64
+	// bytes and lists hold the cells that the current record has changed.
+	bytes []byte
+	lists [][]byte
+	// operands and columns are scratch memory.
+	operands, columns []row.Value
+}
+
+type boundFormula struct {
+	*formula
+	runnable *expression.Program
+	frame    *expression.Frame
+	input    record.Record
+	// fits is the result of a condition without a scope for the record of turn.
+	fits bool
+	turn int64
+}
+
+type boundReference struct {
+	*reference
+	codec *cellCodec
+	// A positional reference has program, and an aggregate has arguments.
+	program   *expression.Program
+	arguments *accumulate.Arguments
+	// element or values is their result for the record of turn.
+	element []byte
+	values  []row.Value
+	turn    int64
+}
+
+func newEvaluator(p *plan, ctx *verb.Context) (*evaluator, error) {
+	e := &evaluator{ctx: ctx, conditions: bindFormulas(p.conditions, ctx), fields: bindFormulas(p.fields, ctx)}
+	for _, r := range p.references {
+		codec, err := newCellCodec(r.Cell)
+		if err != nil {
+			return nil, err
+		}
+		b := &boundReference{reference: r, codec: codec}
+		if r.Positional {
+			b.program = ctx.Program(r.column.Argument)
+		} else {
+			b.arguments = accumulate.Columns{r.column}.Bind(ctx)
+			codec.aggregate.ReportTo(ctx.Notices)
+		}
+		e.references = append(e.references, b)
+	}
+	for _, r := range p.cells {
+		e.cells = append(e.cells, e.references[r.index])
+	}
+	return e, nil
+}
+
+func bindFormulas(formulas []*formula, ctx *verb.Context) (bound []boundFormula) {
+	for _, f := range formulas {
+		if f.scope == nil {
+			bound = append(bound, boundFormula{formula: f, runnable: ctx.Program(f.program), frame: ctx.Frame})
+		} else {
+			bound = append(bound, boundFormula{formula: f, runnable: f.program, frame: f.scope.Frame(nil)})
+		}
+	}
+	return bound
+}
+
+// load makes r the current record. It invalidates the results of take.
+func (e *evaluator) load(r *record.Record) {
+	clear(e.lists)
+	e.record, e.turn, e.bytes, e.lists = r, e.turn+1, e.bytes[:0], e.lists[:0]
+	e.ctx.Frame.Load(r)
+}
+
+// read evaluates the argument of r, once for each record.
+func (e *evaluator) read(r *boundReference) (err error) {
+	if r.turn == e.turn {
+		return nil
+	}
+	if r.turn = e.turn; !r.Positional {
+		r.values, err = r.arguments.Eval(e.record)
+		return err
+	}
+	v, err := r.program.Eval(e.ctx.Frame)
+	if err != nil {
+		return fmt.Errorf("%s: %w", r.Name, err)
+	}
+	r.element, err = r.codec.schema.Append(r.element[:0], []row.Value{v})
+	return err
+}
+
+// extend returns a cell as it is once variable has taken the current record.
+func (e *evaluator) extend(r *boundReference, cell []byte, variable string) (_ []byte, err error) {
+	if variable == "" || !r.covers(variable) || r.codec.final(cell) {
+		return cell, nil
+	}
+	if err := e.read(r); err != nil {
+		return nil, err
+	}
+	start := len(e.bytes)
+	if r.Positional {
+		e.bytes = r.codec.appendPosition(e.bytes, cell, r.element)
+	} else {
+		e.bytes, err = r.codec.appendAggregate(e.bytes, cell, r.values)
+	}
+	return e.bytes[start:], err
+}
+
+// take is extend for all cells of a run.
+func (e *evaluator) take(cells [][]byte, variable string) ([][]byte, error) {
+	start := len(e.lists)
+	for i, r := range e.cells {
+		cell, err := e.extend(r, cells[i], variable)
+		if err != nil {
+			return nil, err
+		}
+		e.lists = append(e.lists, cell)
+	}
+	return e.lists[start:], nil
+}
+
+func (e *evaluator) operand(o operand, cells [][]byte, variable string) (row.Value, error) {
+	r := e.references[o.index]
+	if o.current {
+		if err := e.read(r); err != nil {
+			return row.Value{}, err
+		}
+		return r.codec.schema.Get(r.element, 0)
+	}
+	cell, err := e.extend(r, cells[o.cell], variable)
+	if err != nil {
+		return row.Value{}, err
+	}
+	return r.codec.value(cell)
+}
+
+// eval computes f as if variable had taken the current record. variable is empty for a result.
+func (e *evaluator) eval(f *boundFormula, cells [][]byte, variable string) (v row.Value, err error) {
+	if f.scope == nil {
+		return f.runnable.Eval(f.frame)
+	}
+	used := len(e.bytes)
+	e.operands = e.operands[:0]
+	for _, o := range f.operands {
+		if v, err = e.operand(o, cells, variable); err != nil {
+			return v, err
+		}
+		e.operands = append(e.operands, v)
+	}
+	if f.input.Value, err = f.shape.Fields.Append(f.input.Value[:0], e.operands); err != nil {
+		return v, err
+	}
+	e.bytes = e.bytes[:used]
+	f.frame.Load(&f.input)
+	return f.runnable.Eval(f.frame)
+}
+
+// lacks reports whether f reads a cell that is unknown.
+func (f *formula) lacks(cells [][]byte) bool {
+	return slices.ContainsFunc(f.operands, func(o operand) bool { return !o.current && string(cells[o.cell]) == unknown })
+}
+
+// fits reports whether the current record meets the condition of a step, after the given cells.
+func (e *evaluator) fits(s *patternStep, cells [][]byte) (bool, error) {
+	f := &e.conditions[s.condition]
+	if f.scope == nil && f.turn == e.turn {
+		return f.fits, nil
+	}
+	if f.lacks(cells) {
+		return false, nil
+	}
+	v, err := e.eval(f, cells, s.Variable)
+	if err == nil && v.Kind() != row.IsBool {
+		err = fmt.Errorf("the condition is of type %s, want bool", v.Kind())
+	}
+	if err != nil {
+		return false, fmt.Errorf("%s: %w", f.name, err)
+	}
+	f.fits, f.turn = v.Bool(), e.turn
+	return f.fits, nil
+}
+
+// appendResult appends the row of select.
+func (e *evaluator) appendResult(dst []byte, cells [][]byte) (_ []byte, err error) {
+	defer step.Recover(&err)
+	e.columns = e.columns[:0]
+	for i := range e.fields {
+		var v row.Value
+		if f := &e.fields[i]; !f.lacks(cells) {
+			if v, err = e.eval(f, cells, ""); err != nil {
+				return nil, fmt.Errorf("%s: %w", f.name, err)
+			}
+		}
+		e.columns = append(e.columns, v)
+	}
+	return e.ctx.Output.Append(dst, e.columns)
+}

@@ -1,0 +1,189 @@
+package match
+
+import (
+	"bytes"
+	"fmt"
+	"slices"
+
+	"github.com/weirstream/weir/internal/report/notice"
+	"github.com/weirstream/weir/record"
+	"github.com/weirstream/weir/topology/format"
+	"github.com/weirstream/weir/topology/internal/eventtime"
+	"github.com/weirstream/weir/topology/internal/keyed"
+	"github.com/weirstream/weir/topology/step"
+	"github.com/weirstream/weir/topology/verb"
+)
+
+// The outputs, as record.Record.Side.
+const matchSide, timeoutSide = 0, 1
+
+// handler loads the entry of a key, emits its decided attempts, and stores it.
+type handler struct {
+	*plan
+	ctx     *verb.Context
+	table   verb.Table
+	matcher matcher
+	// entry is that of the current call, and stored is the value that it was read from.
+	entry       entry
+	stored, buf []byte
+}
+
+func (p *plan) operator(ctx *verb.Context) (verb.Operator, error) {
+	table, err := ctx.Table(partialTable)
+	if err != nil {
+		return nil, err
+	}
+	eval, err := newEvaluator(p, ctx)
+	if err != nil {
+		return nil, err
+	}
+	h := &handler{plan: p, ctx: ctx, table: table}
+	h.matcher = matcher{plan: p, eval: eval, empty: make([][]byte, len(p.cells)), seen: map[string]bool{}}
+	options := keyed.Options{Ordered: true, NewValues: true}
+	if p.thenBy != nil {
+		options.SortKey = h.appendSortKey
+	}
+	return keyed.New(ctx, options, h)
+}
+
+func (h *handler) appendSortKey(dst []byte, r *record.Record) ([]byte, error) {
+	if r.Value == nil {
+		return dst, nil
+	}
+	h.ctx.Frame.Load(r)
+	key, err := h.thenBy.Append(dst, h.ctx)
+	if size := len(key) - len(dst); size > maxSortKey {
+		return nil, fmt.Errorf("the values that order the record have %d bytes, expected at most %d", size, maxSortKey)
+	}
+	return key, err
+}
+
+// Ahead implements step.Ahead.
+func (h *handler) Ahead(records []record.Record) int { return h.table.Warm(records, h.ctx.Group) }
+
+// Record implements keyed.Handler.
+func (h *handler) Record(c *keyed.Call, r *record.Record) error {
+	if r.Value == nil {
+		return nil
+	}
+	if c.Time > r.Timestamp {
+		return step.Fatal(h.ctx.Late(r, &lateError{time: r.Timestamp, watermark: c.Time}))
+	}
+	if err := h.load(c); err != nil {
+		return err
+	}
+	if err := h.release(c, c.Time-1); err != nil { // timers are too late if within has been shortened
+		return err
+	}
+	discarded, err := h.matcher.advance(&h.entry, r)
+	if err != nil {
+		return err
+	}
+	for range discarded {
+		if h.ctx.Notices.Count(notice.MatchCut) {
+			example := notice.Example{Source: r.Source, Partition: r.Partition, Offset: r.Offset, Text: "the key " + string(r.Key)}
+			h.ctx.Notices.Keep(notice.MatchCut, example)
+		}
+	}
+	if err := h.release(c, c.Time-1); err != nil {
+		return err
+	}
+	return h.store(c)
+}
+
+// Timer implements keyed.Handler. The attempt that has set the timer may be gone.
+func (h *handler) Timer(c *keyed.Call, _ []byte) error {
+	if err := h.load(c); err != nil {
+		return err
+	}
+	if h.entry.timer <= c.Time {
+		h.entry.timer = record.EndOfTime
+	}
+	if err := h.release(c, c.Time); err != nil {
+		return err
+	}
+	return h.store(c)
+}
+
+func (h *handler) load(c *keyed.Call) (err error) {
+	if h.stored, _, err = h.table.Get(c.Group, c.Key); err != nil {
+		return err
+	}
+	return h.entry.decode(h.stored, len(h.steps), len(h.cells))
+}
+
+// store writes the entry, and makes sure that a timer fires by the deadline of its first attempt.
+func (h *handler) store(c *keyed.Call) error {
+	e := &h.entry
+	if len(e.runs) == 0 {
+		if len(h.stored) == 0 {
+			return nil
+		}
+		return h.table.Delete(c.Group, c.Key)
+	}
+	if deadline := h.deadline(e.runs[0]); deadline < e.timer {
+		e.timer = deadline
+		if err := c.SetTimer(deadline, nil); err != nil {
+			return err
+		}
+	}
+	if h.buf = e.appendTo(h.buf[:0]); bytes.Equal(h.buf, h.stored) {
+		return nil
+	}
+	return h.table.Put(c.Group, c.Key, h.buf)
+}
+
+// deadline returns the last event time at which r can take a record.
+func (h *handler) deadline(r run) int64 { return min(r.start+h.within-1, record.MaxTime) }
+
+// release emits and removes the leading attempts that are complete, or whose deadline is at most past.
+func (h *handler) release(c *keyed.Call, past int64) error {
+	runs := h.entry.runs
+	for len(runs) > 0 && (runs[0].step == complete || h.deadline(runs[0]) <= past) {
+		var attempt []run
+		var err error
+		attempt, runs = cutAttempt(runs)
+		if i := slices.IndexFunc(attempt, h.mayEnd); i >= 0 {
+			for len(runs) > 0 && runs[0].first < attempt[i].resume {
+				runs = runs[1:]
+			}
+			err = h.emit(c, matchSide, attempt[i])
+		} else if h.timeouts {
+			err = h.emit(c, timeoutSide, attempt[0])
+		}
+		if err != nil {
+			return err
+		}
+	}
+	h.entry.runs = slices.Delete(h.entry.runs, 0, len(h.entry.runs)-len(runs))
+	return nil
+}
+
+// emit adds a result. If select fails, only that result goes to on_error: the record of the call may
+// not belong to the match, and the attempt must leave the state.
+func (h *handler) emit(c *keyed.Call, side uint8, r run) (err error) {
+	result := c.Blank()
+	if c.Time == record.MaxTime { // the input has ended, and the attempt has no deadline
+		result.Timestamp = h.entry.last
+	}
+	if h.buf, err = h.matcher.eval.appendResult(h.buf[:0], r.cells); err != nil {
+		failed := result // only this copy escapes to the heap
+		err = fmt.Errorf("the match that starts at %s: %w", eventtime.Format(r.start), err)
+		return step.Fatal(step.Refuse(h.ctx.Reject, &failed, err))
+	}
+	result.Value = format.Copy(c.Batch, h.buf)
+	c.EmitTo(side, result)
+	return nil
+}
+
+// lateError explains why a record is late. With on_late: drop its text is never made.
+type lateError struct{ time, watermark int64 }
+
+// Error implements error.
+func (e *lateError) Error() string {
+	return fmt.Sprintf("the record is late: its event time is %s, and the watermark of its partition was %s, "+
+		"so it belongs to no match", eventtime.Format(e.time), eventtime.Format(e.watermark))
+}
+
+// Unused reports that the record has had no effect; see verb.Context.Late.
+func (*lateError) Unused() bool { return true }

@@ -1,0 +1,170 @@
+// Package match defines the verb match, which finds patterns among the records of a key.
+//
+// Each record that fits the beginning of the pattern starts an attempt. An attempt has one run for
+// each way in which its records fit so far. A run stores no records: it has a cell for each value
+// that a later condition or the result reads. The first run to complete decides its attempt.
+// Attempts leave in the order of their starts, because a match discards those that it overlaps.
+package match
+
+import (
+	"cmp"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/weirstream/weir/internal/formats/rowpattern"
+	"github.com/weirstream/weir/topology/format"
+	"github.com/weirstream/weir/topology/internal/args"
+	"github.com/weirstream/weir/topology/internal/keyed"
+	"github.com/weirstream/weir/topology/internal/verbs/top"
+	"github.com/weirstream/weir/topology/row"
+	"github.com/weirstream/weir/topology/verb"
+)
+
+const (
+	// defaultLimit is for the runs of one key, and maxKeyBytes limits their cells.
+	defaultLimit, maxKeyBytes = 1000, 4 << 20
+	// maxSortKey limits the values of then_by for one record, in bytes.
+	maxSortKey = 4 << 10
+	// forever is longer than the distance of any two times.
+	forever = 1 << 60
+)
+
+// Verb returns the definition.
+func Verb() verb.Verb {
+	keys := []verb.Property{
+		{Name: "pattern", Required: true, Doc: "Variables in order, such as `failed{3,} success`. " +
+			"A variable may have a quantifier: `*`, `+`, `?`, `{n}`, `{n,}` or `{n,m}`. A further `?` makes it reluctant."},
+		{Name: "define", Form: verb.Map, Required: true, Doc: "The condition of each variable. " +
+			"It may read the match so far, as in `ip != failed.ip` or `sum(amount) < 100`."},
+		{Name: "within", Required: true, Doc: "The time in which a match must end, from its first record, such as 15m, or forever."},
+		{Name: "select", Form: verb.Map, Required: true, Doc: "The fields of a result, " +
+			"such as `success.ip`, `first(failed.at)` or `count(failed)`."},
+		{Name: "contiguity", Enum: []string{"strict", "relaxed"}, Doc: "With strict, the default, a record that does not fit " +
+			"ends a partial match. With relaxed, the partial match ignores that record."},
+		{Name: "skip", Doc: "Where the next match may start: past_last (the default), to_next, to_first VARIABLE or to_last VARIABLE."},
+		{Name: "timeout", Doc: "The name of a branch that gets the fields of select for each partial match that runs out of time."},
+		{Name: "limit", Doc: "The most partial matches of one key, from 1 to 100000; the default is 1000. " +
+			"Beyond it, the newest are discarded and counted."},
+		{Name: "values", Form: verb.Map, Doc: "Names for calls such as `last(failed.ip)`. " +
+			"The form `sql(\"...\")` reads the match only through these names."},
+	}
+	for i := range keys {
+		keys[i].Changeable = true // State.Compare judges them
+	}
+	keys = append(keys, verb.Property{Name: "then_by", Form: verb.Strings, Doc: "Expressions that order the records " +
+		"of one millisecond, each followed by asc (the default) or desc. Nulls come last."})
+	return verb.Verb{
+		Property: verb.Property{
+			Name: "match", Form: verb.Section, Keys: keys,
+			Doc: "Finds a pattern among the records of each key, in event-time order, and emits one row for each match.",
+		},
+		Compile:  compile,
+		NewState: func() verb.State { return new(State) },
+	}
+}
+
+// plan is a compiled operator. All subtasks share it.
+type plan struct {
+	steps     []patternStep
+	variables []string
+	// conditions has an element for each variable, and fields one for each column of the results.
+	conditions, fields []*formula
+	// references are all that the formulas read. cells are those that runs store.
+	references, cells []*reference
+	skip              skip
+	thenBy            top.SortKey
+	within            int64
+	limit             int
+	relaxed, timeouts bool
+}
+
+func compile(c *verb.Compiler) verb.Compiled {
+	section := c.Args.Get("match")
+	if !c.In.Timed {
+		c.Errorf(section, "needs event time; give each source a time, such as time: {from: at, disorder: 10s}")
+	}
+	pattern, err := rowpattern.Parse(rowpattern.Tokens(section.Get("pattern").Text))
+	if err != nil {
+		c.Errorf(section.Get("pattern"), "%v", err)
+		return verb.Compiled{}
+	}
+	p := &plan{steps: stepsOf(pattern), variables: pattern.Variables()}
+	p.compileOptions(c, section)
+	formulas := newFormulaCompiler(c, p, section.Get("values"))
+	p.compileConditions(formulas, section.Get("define"))
+	compiled := verb.Compiled{
+		Output: p.compileFields(formulas, section.Get("select")), New: p.operator,
+		Time: verb.OnArrival, ReportsLate: true, Traits: verb.Traits{OpaqueValues: true},
+	}
+	compiled.State = p.describe(pattern, section, keyed.ValuesOf(&c.In))
+	if branch := section.Get("timeout"); p.timeouts {
+		compiled.Branches = []verb.Arg{branch}
+		compiled.NeedReaders = []verb.NeedReader{{Output: branch, Otherwise: "remove timeout"}}
+	}
+	return compiled
+}
+
+func (p *plan) compileOptions(c *verb.Compiler, section verb.Arg) {
+	p.within, p.limit = forever, defaultLimit
+	p.relaxed, p.timeouts = section.Get("contiguity").Text == "relaxed", section.Get("timeout").Given()
+	if within := section.Get("within"); within.Text != "forever" {
+		p.within = c.Duration(within, time.Millisecond).Milliseconds()
+	} else if p.timeouts {
+		c.Errorf(section.Get("timeout"), "nothing times out with within: forever; set a duration")
+	}
+	if limit := section.Get("limit"); limit.Given() {
+		p.limit = int(c.Int(limit, 1, rowpattern.MaxPartial))
+	}
+	p.thenBy = top.CompileSortKey(c, section.Get("then_by"))
+	p.compileSkip(c, section.Get("skip"))
+}
+
+func (p *plan) compileSkip(c *verb.Compiler, a verb.Arg) {
+	strategy, variable, _ := strings.Cut(strings.TrimSpace(cmp.Or(a.Text, pastLast)), " ")
+	p.skip = skip{strategy, strings.TrimSpace(variable)}
+	switch {
+	case (strategy == toFirst || strategy == toLast) && variable != "":
+		p.checkVariable(c, a, p.skip.variable)
+	case strategy != pastLast && strategy != toNext, variable != "":
+		c.Errorf(a, "%q is not valid, expected past_last, to_next, to_first VARIABLE or to_last VARIABLE", a.Text)
+	}
+}
+
+func (p *plan) checkVariable(c *verb.Compiler, at verb.Arg, name string) {
+	if !slices.Contains(p.variables, name) {
+		c.Errorf(at, "the pattern has no variable %s%s", name, args.OneOf(name, p.variables))
+	}
+}
+
+func (p *plan) compileConditions(c *formulaCompiler, define verb.Arg) {
+	for _, a := range define.Items {
+		p.checkVariable(c.Compiler, a, a.Name)
+	}
+	for _, name := range p.variables {
+		a := define.Get(name)
+		if !a.Given() {
+			c.Errorf(define, "has no condition for %s; add one, or %[1]s: true to accept any record", name)
+			continue
+		}
+		f := c.compile(a, name)
+		if f != nil && f.program.Type() != row.Bool && f.program.Type() != row.Any {
+			c.Errorf(a, "the expression is of type %s, expected a condition", f.program.Type())
+		}
+		p.conditions = append(p.conditions, f)
+	}
+}
+
+func (p *plan) compileFields(c *formulaCompiler, fields verb.Arg) *verb.Output {
+	if len(fields.Items) == 0 {
+		c.Errorf(fields, "is empty, expected fields such as records: count()")
+	}
+	out := &verb.Output{Format: format.Row}
+	for _, a := range fields.Items {
+		if f := c.compile(a, ""); f != nil {
+			p.fields = append(p.fields, f)
+			out.Columns = append(out.Columns, verb.Column{Name: a.Name, Type: f.program.Type(), Origin: c.origin(f)})
+		}
+	}
+	return out
+}

@@ -1,0 +1,148 @@
+package match
+
+import (
+	"slices"
+
+	"github.com/weirstream/weir/internal/formats/rowpattern"
+	"github.com/weirstream/weir/record"
+	"github.com/weirstream/weir/topology/internal/btree"
+)
+
+// matcher advances the runs of a key by one record. It does not touch the state.
+type matcher struct {
+	*plan
+	eval *evaluator
+	// empty has the cells of a run without records.
+	empty [][]byte
+	// number is that of the current record, and taken is true once a run has taken it.
+	number int64
+	taken  bool
+	// next has the runs after the record so far, and bytes is their size.
+	next  []run
+	bytes int
+	// successors, seen and identity are scratch memory.
+	successors []run
+	seen       map[string]bool
+	identity   []byte
+}
+
+// advance gives r to the runs of e and to a new attempt. It returns the number of attempts that it
+// has discarded at the limits. Older attempts take precedence.
+func (m *matcher) advance(e *entry, r *record.Record) (discarded int64, err error) {
+	m.eval.load(r)
+	m.number, m.taken, m.next, m.bytes = e.taken+1, false, m.next[:0], 0
+	e.runs = append(e.runs, run{first: m.number, start: r.Timestamp, cells: m.empty})
+	for rest := e.runs; len(rest) > 0; {
+		var attempt []run
+		attempt, rest = cutAttempt(rest)
+		runs, bytes, used := len(m.next), m.bytes, len(m.eval.bytes)
+		if err := m.advanceAttempt(attempt); err != nil {
+			return 0, err
+		}
+		if m.exceeded() {
+			m.next, m.bytes, m.eval.bytes = m.next[:runs], bytes, m.eval.bytes[:used]
+			discarded++
+		}
+	}
+	if e.runs, m.next = m.next, e.runs; m.taken {
+		e.taken, e.last = m.number, r.Timestamp
+	}
+	return discarded, nil
+}
+
+func (m *matcher) exceeded() bool { return len(m.next) > m.limit || m.bytes > maxKeyBytes }
+
+// advanceAttempt adds the successors of an attempt to m.next, or only the first that is complete.
+func (m *matcher) advanceAttempt(attempt []run) error {
+	runs, bytes := len(m.next), m.bytes
+	clear(m.seen)
+	for i := 0; i < len(attempt) && !m.exceeded(); i++ {
+		if err := m.advanceRun(attempt[i]); err != nil {
+			return err
+		}
+		if at := slices.IndexFunc(m.successors, func(r run) bool { return r.step == complete }); at >= 0 {
+			m.next, m.bytes = append(m.next[:runs], m.successors[at]), bytes+m.successors[at].size()
+			return nil
+		}
+		for _, r := range m.successors {
+			if len(attempt) == 1 || m.isNew(&r) {
+				m.next, m.bytes = append(m.next, r), m.bytes+r.size()
+			}
+		}
+	}
+	return nil
+}
+
+// isNew reports whether no preferred run of the attempt will accept the same records as r. Without
+// this check, a pattern such as a*? b*? c*? d would keep a run for each way to divide the records.
+func (m *matcher) isNew(r *run) bool {
+	m.identity = appendVarints(m.identity[:0], int64(r.step), int64(r.count))
+	for i, c := range m.cells {
+		if c.Tested {
+			m.identity = btree.AppendField(m.identity, r.cells[i])
+		}
+	}
+	if m.seen[string(m.identity)] {
+		return false
+	}
+	m.seen[string(m.identity)] = true
+	return true
+}
+
+// advanceRun sets m.successors.
+func (m *matcher) advanceRun(r run) error {
+	if m.successors = m.successors[:0]; r.step != complete {
+		if err := m.offer(&r, r.step, r.count); err != nil {
+			return err
+		}
+	}
+	switch {
+	case len(m.successors) > 0, r.first == m.number:
+	case r.step == complete, m.relaxed:
+		m.successors = append(m.successors, r)
+	case m.mayEnd(r):
+		r.step = complete
+		m.successors = append(m.successors, r)
+	}
+	return nil
+}
+
+// mayEnd reports whether r is a match if it gets no further record.
+func (p *plan) mayEnd(r run) bool { return r.step == complete || p.steps[r.step].mayEnd(r.count) }
+
+// offer adds the ways in which r can take the record in a step that has count records, or in a later
+// step. The preferred way comes first.
+func (m *matcher) offer(r *run, index, count int) error {
+	s := &m.steps[index]
+	mayLeave := count >= s.Min && index+1 < len(m.steps)
+	if mayLeave && s.Reluctant {
+		if err := m.offer(r, index+1, 0); err != nil {
+			return err
+		}
+	}
+	took, err := m.take(*r, index, count)
+	if err != nil || !mayLeave || s.Reluctant || took && s.greedy {
+		return err
+	}
+	return m.offer(r, index+1, 0)
+}
+
+// take adds a successor of r if the step can take the record, and reports whether it can.
+func (m *matcher) take(r run, index, count int) (fits bool, err error) {
+	s := &m.steps[index]
+	if count >= s.Max {
+		return false, nil
+	}
+	if fits, err = m.eval.fits(s, r.cells); !fits {
+		return false, err
+	}
+	r.step, r.count, r.resume = index, count+1, m.skip.resume(r.resume, m.number, s.Variable)
+	if s.mustEnd(r.count) {
+		r.step = complete
+	} else if s.Max == rowpattern.Unbounded {
+		r.count = min(r.count, s.Min)
+	}
+	r.cells, err = m.eval.take(r.cells, s.Variable)
+	m.successors, m.taken = append(m.successors, r), true
+	return true, err
+}

@@ -1,0 +1,128 @@
+package match
+
+import (
+	"slices"
+	"strconv"
+	"strings"
+	"unicode"
+
+	"github.com/weirstream/weir/internal/formats/rowpattern"
+	"github.com/weirstream/weir/topology/expression"
+	"github.com/weirstream/weir/topology/internal/accumulate"
+	"github.com/weirstream/weir/topology/verb"
+)
+
+// reference is a value that is computed from the records of a variable.
+type reference struct {
+	Cell
+	column accumulate.Column
+	// index is that in plan.references. cell is that in plan.cells, or -1.
+	index, cell int
+}
+
+// covers reports whether the records of a variable count towards r.
+func (r *reference) covers(variable string) bool { return r.Variable == "" || r.Variable == variable }
+
+// skipsNulls has the names of the aggregates first and last, which select a position here.
+var skipsNulls = map[string]string{"first_value": "first", "last_value": "last"}
+
+// isReference tells an aggregate from a function of the same name, such as max(a, b).
+func isReference(site expression.CallSite) bool {
+	_, known := accumulate.Parse(site.Name)
+	overloaded := slices.Contains([]string{"count", "sum", "min", "max"}, site.Name)
+	return known && (site.Commas == 0 || !overloaded) || skipsNulls[site.Name] != ""
+}
+
+// call compiles a call for which isReference is true. It returns nil after an error.
+func (c *formulaCompiler) call(a verb.Arg, site expression.CallSite) *reference {
+	inner := a.Slice(site.Open+1, site.End-1)
+	switch name := strings.TrimSpace(inner.Text); {
+	case site.Name == "count_distinct":
+		c.Errorf(a, "match has no count_distinct; use len(uniq(collect(...))) or approx_distinct")
+		return nil
+	case site.Name == "count" && slices.Contains(c.plan.variables, name):
+		return c.intern(Cell{Variable: name}, accumulate.Column{Function: accumulate.Count})
+	case site.Name == "first", site.Name == "last":
+		return c.positionCall(inner, site)
+	}
+	inner, variable := c.unqualify(inner)
+	call, head := a.Slice(site.Start, site.End), a.Text[site.Start:site.Open+1]
+	if name := skipsNulls[site.Name]; name != "" {
+		head = name + strings.Repeat(" ", len(head)-len(name)-1) + "("
+	}
+	call.Text = head + inner.Text + ")"
+	columns, _ := accumulate.Compile(c.Compiler, verb.Arg{Items: []verb.Arg{call}})
+	if len(columns) == 0 {
+		return nil
+	}
+	return c.intern(Cell{Variable: variable}, columns[0])
+}
+
+// positionCall compiles the arguments of first or last.
+func (c *formulaCompiler) positionCall(inner verb.Arg, site expression.CallSite) *reference {
+	offset := 0
+	if site.Commas > 0 {
+		comma := strings.LastIndexByte(inner.Text, ',')
+		n, err := strconv.Atoi(strings.TrimSpace(inner.Text[comma+1:]))
+		if err != nil || n < 0 || n > rowpattern.MaxOffset {
+			c.Errorf(inner, "expected an offset from 0 to %d, as in %s(price, 1)", rowpattern.MaxOffset, site.Name)
+			return nil
+		}
+		inner, offset = inner.Slice(0, comma), n
+	}
+	f, _ := accumulate.Parse(site.Name)
+	return c.position(inner, f, offset)
+}
+
+// position compiles the value of a in one record, counted from the first or the last.
+func (c *formulaCompiler) position(a verb.Arg, from accumulate.Function, offset int) *reference {
+	a, variable := c.unqualify(a)
+	a = a.Slice(len(a.Text)-len(strings.TrimLeftFunc(a.Text, unicode.IsSpace)), len(a.Text))
+	argument, _ := c.Expression(a).(*expression.Program)
+	if argument == nil {
+		return nil
+	}
+	cell := Cell{Variable: variable, Positional: true, Offset: offset}
+	return c.intern(cell, accumulate.Column{Function: from, Argument: argument})
+}
+
+// variableOf returns the variable in a name such as failed.ip, or "".
+func (c *formulaCompiler) variableOf(site expression.NameSite) string {
+	if site.Member > 0 && slices.Contains(c.plan.variables, site.Name) {
+		return site.Name
+	}
+	return ""
+}
+
+// unqualify returns the variable of all names in a, and a with spaces in its place.
+func (c *formulaCompiler) unqualify(a verb.Arg) (_ verb.Arg, variable string) {
+	text := []byte(a.Text)
+	for i, site := range expression.FindNames(a.Text) {
+		if i > 0 && c.variableOf(site) != variable {
+			c.Errorf(a, "the names in %q must all have the same variable, or none, because they read one record", a.Text)
+		}
+		if variable = c.variableOf(site); variable != "" {
+			copy(text[site.Start:], strings.Repeat(" ", site.Member-site.Start))
+		} else if c.values[site.Name] != nil {
+			c.Errorf(a, "%s is one of values, and cannot be an argument; for the field, write value.%[1]s", site.Name)
+		}
+	}
+	a.Text = string(text)
+	return a, variable
+}
+
+// intern returns the one reference that computes column for the records that cell selects.
+func (c *formulaCompiler) intern(cell Cell, column accumulate.Column) *reference {
+	cell.Field = column.Field()
+	cell.Argument = strings.TrimSpace(cell.Argument)
+	cell.Name = cell.describe(cell.Argument)
+	column.Name = cell.Name
+	for _, r := range c.plan.references {
+		if r.Name == cell.Name {
+			return r
+		}
+	}
+	r := &reference{Cell: cell, column: column, index: len(c.plan.references), cell: -1}
+	c.plan.references = append(c.plan.references, r)
+	return r
+}

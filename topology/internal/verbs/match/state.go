@@ -1,0 +1,119 @@
+package match
+
+import (
+	"encoding/json"
+	"errors"
+	"strings"
+
+	"github.com/weirstream/weir/internal/formats/rowpattern"
+	"github.com/weirstream/weir/topology/internal/eventtime"
+	"github.com/weirstream/weir/topology/internal/keyed"
+	"github.com/weirstream/weir/topology/internal/ordering"
+	"github.com/weirstream/weir/topology/verb"
+)
+
+const partialTable = "partial"
+
+// State describes the state. The table "partial" has an entry for each key with runs.
+type State struct {
+	Form    int    `json:"form"`
+	Pattern string `json:"pattern"`
+	Skip    string `json:"skip"`
+	Relaxed bool   `json:"relaxed,omitempty"`
+	// Within is in milliseconds.
+	Within int64 `json:"within"`
+	// Conditions has the text for each variable, in the order of the pattern.
+	Conditions []string `json:"conditions"`
+	Cells      []Cell   `json:"cells,omitempty"`
+	// Input describes the records that wait for the watermark.
+	Input keyed.Values `json:"input"`
+}
+
+func (p *plan) describe(pattern rowpattern.Pattern, section verb.Arg, input keyed.Values) *State {
+	s := &State{
+		Form: 1, Pattern: pattern.String(), Skip: strings.TrimSpace(p.skip.strategy + " " + p.skip.variable),
+		Relaxed: p.relaxed, Within: p.within, Input: input,
+	}
+	for _, name := range p.variables {
+		s.Conditions = append(s.Conditions, section.Get("define").Get(name).Text)
+	}
+	for _, r := range p.cells {
+		s.Cells = append(s.Cells, r.Cell)
+	}
+	return s
+}
+
+// steps returns nil for an invalid pattern, with which every entry counts as corrupt.
+func (s *State) steps() rowpattern.Pattern {
+	pattern, _ := rowpattern.Parse(rowpattern.Tokens(s.Pattern))
+	return pattern
+}
+
+// Waiting tells whether records wait for the watermark.
+func (*State) Waiting() ordering.Waiting { return ordering.Always }
+
+// Closes reports that a record from before the watermark would give wrong results.
+func (*State) Closes() bool { return true }
+
+// Tables implements verb.State.
+func (s *State) Tables() []verb.TableSpec {
+	return []verb.TableSpec{keyed.QueueTable(keyed.Input{Values: s.Input}), {Name: partialTable, Render: s.render}}
+}
+
+// Reshaped implements keyed.Reshaper.
+func (s *State) Reshaped(inputs []*keyed.Reshaping) verb.State {
+	reshaped := *s
+	reshaped.Input = inputs[0].To
+	return &reshaped
+}
+
+// Reshape implements keyed.Reshaper. Only the queue has input rows.
+func (*State) Reshape(inputs []*keyed.Reshaping) verb.Migration {
+	return inputs[0].Records(false).Migration(nil)
+}
+
+// shownRun is a run in the output of "weir state".
+type shownRun struct {
+	Start    string                     `json:"start"`
+	Variable string                     `json:"variable,omitempty"`
+	Complete bool                       `json:"complete,omitempty"`
+	Values   map[string]json.RawMessage `json:"values"`
+}
+
+func (s *State) render(stored verb.Entry, _ verb.GroupValues) (_ verb.Rendered, err error) {
+	var e entry
+	steps := s.steps()
+	if err := e.decode(stored.Value, len(steps), len(s.Cells)); err != nil {
+		return verb.Rendered{}, err
+	}
+	runs := make([]shownRun, len(e.runs))
+	for i, r := range e.runs {
+		runs[i] = shownRun{Start: eventtime.Format(r.start), Complete: r.step == complete, Values: map[string]json.RawMessage{}}
+		if r.step != complete {
+			runs[i].Variable = steps[r.step].Variable
+		}
+		for j, c := range s.Cells {
+			if runs[i].Values[c.Name], err = c.render(r.cells[j]); err != nil {
+				return verb.Rendered{}, err
+			}
+		}
+	}
+	text, err := json.Marshal(map[string]any{"matches": runs})
+	return verb.Rendered{JSON: text}, err
+}
+
+// render returns the value of a cell as JSON. A value that is out of range is {"error": "…"}.
+func (c Cell) render(cell []byte) (text []byte, err error) {
+	codec, err := newCellCodec(c)
+	if err != nil || string(cell) == unknown {
+		return nil, err
+	}
+	v, err := codec.value(cell)
+	if err == nil {
+		text, err = v.AppendJSON(nil)
+	}
+	if err != nil && !errors.Is(err, errCorrupt) {
+		return json.Marshal(map[string]string{"error": err.Error()})
+	}
+	return text, err
+}

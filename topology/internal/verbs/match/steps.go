@@ -1,0 +1,60 @@
+package match
+
+import (
+	"slices"
+
+	"github.com/weirstream/weir/internal/formats/rowpattern"
+)
+
+// patternStep is a step with facts about the rest of the pattern.
+type patternStep struct {
+	rowpattern.Step
+	// condition is an index of plan.conditions.
+	condition int
+	// greedy is true if no later step may take a record that this step can take. As in Flink, a
+	// greedy step never gives a record back, and the quantifier ? tries both ways.
+	greedy bool
+	// requiredFollows and greedyFollows describe the later steps.
+	requiredFollows, greedyFollows bool
+}
+
+func stepsOf(pattern rowpattern.Pattern) (steps []patternStep) {
+	variables, required, greedy := pattern.Variables(), false, false
+	for _, s := range slices.Backward(pattern) {
+		if len(steps) == 0 && s.Reluctant && s.Min == 0 { // it would never take a record
+			continue
+		}
+		next := patternStep{
+			Step: s, condition: slices.Index(variables, s.Variable), greedy: !s.Reluctant && s.Max > 1,
+			requiredFollows: required, greedyFollows: greedy,
+		}
+		steps, required, greedy = append(steps, next), required || s.Min > 0, greedy || next.greedy
+	}
+	slices.Reverse(steps)
+	return steps
+}
+
+// mayEnd reports whether a run is a match if it ends with count records in this step.
+func (s *patternStep) mayEnd(count int) bool { return count >= s.Min && !s.requiredFollows }
+
+// mustEnd is mayEnd for a run in which no greedy step waits for more records.
+func (s *patternStep) mustEnd(count int) bool {
+	return s.mayEnd(count) && !s.greedyFollows && (!s.greedy || count == s.Max)
+}
+
+// The strategies of match.skip.
+const pastLast, toNext, toFirst, toLast = "past_last", "to_next", "to_first", "to_last"
+
+// skip tells where the search continues after a match.
+type skip struct{ strategy, variable string }
+
+// resume returns run.resume after variable has taken the record with a number.
+func (s skip) resume(before, number int64, variable string) int64 {
+	switch {
+	case s.strategy == pastLast:
+		return number + 1
+	case variable == s.variable && (s.strategy == toLast || before == 0):
+		return number
+	}
+	return before
+}
