@@ -16,6 +16,7 @@ import (
 	"github.com/weirstream/weir/topology/internal/verbs/flatmap"
 	"github.com/weirstream/weir/topology/internal/verbs/join"
 	"github.com/weirstream/weir/topology/internal/verbs/mapping"
+	"github.com/weirstream/weir/topology/internal/verbs/match"
 	"github.com/weirstream/weir/topology/internal/verbs/process"
 	"github.com/weirstream/weir/topology/internal/verbs/route"
 	"github.com/weirstream/weir/topology/internal/verbs/set"
@@ -42,6 +43,7 @@ func registrations(functions []invoke.Function) []registration {
 		{route.Verb(), logical.Filter},
 		{aggregation, logical.Aggregate},
 		{deduplicate.Verb(), logical.Deduplicate},
+		{match.Verb(), logical.Extension},
 		{join.Verb(), logical.Join},
 		{top.Verb(), logical.TopN},
 		{process.Verb(functions, &aggregation), logical.Extension},
@@ -121,7 +123,16 @@ func (r *Registry) Verbs() []verb.Verb {
 			all[i].Options = slices.DeleteFunc(all[i].Options, func(p verb.Property) bool { return p.Name == ordering.Option })
 		}
 	}
-	return append(all, r.added...)
+	return append(slices.DeleteFunc(all, r.replaces), r.added...)
+}
+
+// laterVerbs are the built-in verbs whose names programs could use before those verbs existed.
+var laterVerbs = []string{"match"}
+
+// replaces reports whether an added verb keeps the name of v, as its own or for an option.
+func (r *Registry) replaces(v verb.Verb) bool {
+	return slices.Contains(laterVerbs, v.Name) &&
+		slices.ContainsFunc(r.added, func(added verb.Verb) bool { return args.Property(added.Properties(), v.Name) != nil })
 }
 
 func hasOwnOrder(v verb.Verb) bool {
