@@ -48,6 +48,9 @@ func (c *checker) input(q fromContext, f *syntax.From) (in *input) {
 
 // single is input for a table, a view or a subquery.
 func (c *checker) single(q fromContext, f *syntax.From) *input {
+	if f.Recognize != nil {
+		return recognized(c, q, f)
+	}
 	r, where := c.relation(q.name, f), q.where
 	if r != nil && r.numbering != nil && !q.joined && f.Window == nil {
 		r, where = c.limitBy(r, c.aliased(f, r.Columns), where)

@@ -17,6 +17,9 @@ type Relation struct {
 	// Hidden are further fields of a Query, which SQL cannot name; see checker.positions.
 	Hidden []Column
 
+	// Recognize is set in place of those below for MATCH_RECOGNIZE.
+	Recognize *Recognize
+
 	Table  *Table
 	Query  *Query
 	Union  []*Relation
@@ -35,6 +38,8 @@ func (r *Relation) Inputs() []*Relation {
 	switch {
 	case r.Query != nil:
 		return []*Relation{r.Query.Input}
+	case r.Recognize != nil:
+		return []*Relation{r.Recognize.Input}
 	case r.Join != nil:
 		return []*Relation{r.Join.Left.Input, r.Join.Right.Input}
 	case r.Rank != nil:

@@ -19,6 +19,8 @@ func (l *lowering) relation(r *check.Relation) stream {
 	case done:
 	case r.Table != nil:
 		out = l.source(r)
+	case r.Recognize != nil:
+		out = l.recognize(r)
 	case r.Query != nil:
 		out = l.steps(r)
 		l.project(&out, r)

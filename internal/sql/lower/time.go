@@ -45,6 +45,8 @@ func withEventTime(outputs []*check.Output, inTimeOrder bool) map[*check.Relatio
 
 func needsTime(r *check.Relation) bool {
 	switch {
+	case r.Recognize != nil:
+		return true
 	case r.Join != nil:
 		return r.Join.Kind == check.Interval || r.Join.Kind == check.AsOf
 	case r.Rank != nil:

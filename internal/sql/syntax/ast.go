@@ -111,6 +111,8 @@ type From struct {
 	// Unnest is the argument of UNNEST. Ordinality is true for WITH ORDINALITY.
 	Unnest     *Expr
 	Ordinality bool
+	// Recognize is the MATCH_RECOGNIZE after Table or Query, or nil. Alias then names its result.
+	Recognize *Recognize
 	// AsOf is the time of FOR SYSTEM_TIME AS OF, or nil.
 	AsOf *Expr
 	// Union has the branches of UNION ALL, which is parsed as the input of a SELECT *.

@@ -127,6 +127,7 @@ func (p *parser) aliased() *From {
 		p.unsupported("a table function", useProcess)
 	default:
 		p.input(f)
+		p.recognize(f)
 	}
 	if p.accept("FOR SYSTEM_TIME AS OF") {
 		f.AsOf = p.expr()

@@ -1,0 +1,240 @@
+package check
+
+import (
+	"cmp"
+	"maps"
+	"regexp"
+	"slices"
+
+	"github.com/weirstream/weir/internal/formats/rowpattern"
+	"github.com/weirstream/weir/internal/sql/syntax"
+	"github.com/weirstream/weir/internal/sql/types"
+)
+
+// Recognize is MATCH_RECOGNIZE, in the terms of the verb match.
+type Recognize struct {
+	// Input has a Query with the columns that the clause reads.
+	Input *Relation
+	// Key is a ROW of the partition. ThenBy orders the rows of one time.
+	Key     *Expr
+	ThenBy  []Term
+	Pattern rowpattern.Pattern
+	Skip    string
+	// Conditions has each variable as a Field. A condition reads either the input or Tested.
+	Conditions []Column
+	// Tested and Measured have, by field, the values that DEFINE and MEASURES read.
+	Tested, Measured map[string]MatchValue
+	// Within is in milliseconds. If it is 0, TTL applies, which is as in Group.
+	Within int64
+	TTL    string
+	// Limit is 0 for the default.
+	Limit int
+	// Timeouts adds a row for each partial match that runs out of time.
+	Timeouts bool
+}
+
+// recognition checks one MATCH_RECOGNIZE.
+type recognition struct {
+	*checker
+	clause *syntax.Recognize
+	result *Recognize
+	// names has the columns of the input, and time is the first entry of ORDER BY.
+	names *scope
+	time  *Expr
+	// variables are spelled as PATTERN first has them.
+	variables []string
+}
+
+// recognized returns the matches in the input of f, or nil after an error.
+func recognized(c *checker, q fromContext, f *syntax.From) *input {
+	rows := c.complete(c.relation(q.name, f))
+	clause := f.Recognize
+	if rows == nil || !c.admit(clause.Pos, len(clause.Partition)+len(clause.By)+len(clause.Measures)) {
+		return nil
+	}
+	if rows.Updating {
+		c.Unsupported(clause.Pos, "MATCH_RECOGNIZE over rows that change", "read a stream, or group by a window")
+		return nil
+	}
+	alias := cmp.Or(f.Alias.Text, f.Table.Text, "subquery")
+	r := &Relation{Name: q.name, Previously: q.previously, Pos: clause.Pos, Facts: Facts{Timed: true, branches: rows.branches}}
+	if q.joined {
+		if r.Name += "-" + alias; r.Previously != "" {
+			r.Previously += "-" + alias
+		}
+	}
+	m := recognition{checker: c, clause: clause}
+	if !m.check(r, rows, f.Table.Text) {
+		return nil
+	}
+	measures := c.selectAll(r, "-measures")
+	c.project(measures, r.Columns)
+	return &input{Relation: measures, names: c.aliased(f, measures.Columns), alias: alias, where: q.where}
+}
+
+// check completes r, and reports whether its columns are known.
+func (m *recognition) check(r, rows *Relation, table string) bool {
+	// The operator replaces the key of its records, so a query first copies the columns into fields.
+	events := &Relation{Name: r.Name + "-events", Pos: r.Pos, Facts: rows.Facts, Query: &Query{Input: rows}}
+	events.Columns = m.copies(r.Pos, rows.Columns)
+	m.project(events, rows.Columns)
+	m.names = newScope(table, events.Columns)
+	used := map[string]bool{}
+	for i, column := range m.names.columns {
+		m.names.columns[i].use = func() { used[column.Field] = true }
+	}
+	m.result = &Recognize{
+		Input: events, Tested: map[string]MatchValue{}, Measured: map[string]MatchValue{},
+		TTL: m.script.Session.TTL, Limit: m.clause.Limit, Timeouts: m.clause.Timeouts,
+	}
+	if !m.orderRows() {
+		return false
+	}
+	m.pattern()
+	m.within()
+	m.conditions()
+	r.Recognize, r.Columns = m.result, m.measures(m.partition())
+	events.Columns = slices.DeleteFunc(sortedByField(events.Columns), func(c Column) bool { return !used[c.Field] })
+	if len(r.Columns) == 0 {
+		m.Errorf(r.Pos, "MATCH_RECOGNIZE has no columns; add MEASURES or PARTITION BY")
+	}
+	return len(r.Columns) > 0
+}
+
+// orderRows checks ORDER BY, and reports whether it starts with the event time.
+func (m *recognition) orderRows() bool {
+	first := m.clause.By[0]
+	switch m.time = m.bind(m.names, first.Expr); {
+	case isProcTime(m.time, m.names.columns):
+		m.Unsupported(first.Expr.Pos, "MATCH_RECOGNIZE on PROCTIME()",
+			"declare a column TIMESTAMP_LTZ(3) METADATA FROM 'timestamp' with a WATERMARK")
+		return false
+	case first.Descending:
+		m.Errorf(first.Expr.Pos, "ORDER BY must start with the event time in ascending order; remove DESC")
+	}
+	for _, key := range m.clause.By[1:] {
+		value := m.storable(m.perRow(m.bind(m.names, key.Expr), "ORDER BY"))
+		if value.Type.IsNested() {
+			m.Errorf(key.Expr.Pos, "a value of type %s has no order; sort by its parts", value.Type)
+		}
+		if key.NullsFirst {
+			m.result.ThenBy = append(m.result.ThenBy, Term{m.apply(value.Pos, "IS NULL", value), true})
+		}
+		m.result.ThenBy = append(m.result.ThenBy, Term{value, key.Descending})
+	}
+	return m.requireEventTime(m.time, &input{names: m.names})
+}
+
+// partition sets the key, and returns its columns.
+func (m *recognition) partition() (columns []Column) {
+	var values []*Expr
+	for _, e := range m.clause.Partition {
+		values = append(values, m.bind(m.names, e))
+	}
+	parts := keyParts(values)
+	m.result.Key = m.apply(m.clause.Pos, "ROW", parts...)
+	for _, value := range values {
+		column := Column{Name: value.column, Value: value, read: value}
+		if i := slices.IndexFunc(parts, func(part *Expr) bool { return sameText(part, value) }); i >= 0 {
+			column.read = weighing(stored(value, Part, "KEY", intLiteral(i+1)), m.result.Key.weight)
+		}
+		columns = append(columns, column)
+	}
+	return columns
+}
+
+var capitalized = regexp.MustCompile(`^[A-Z]\w*$`)
+
+// verbVariable returns the name of a variable in the verb, where in and not are keywords.
+func verbVariable(name string) string {
+	switch {
+	case capitalized.MatchString(name):
+		return name
+	case plainField.MatchString(name):
+		return "_" + name
+	}
+	return "v" + shortHash(name)
+}
+
+// variable returns the verbVariable that a name stands for, or "" after an error.
+func (m *recognition) variable(name syntax.Name) string {
+	if i := m.find("pattern variable", name, m.variables); i >= 0 {
+		return verbVariable(m.variables[i])
+	}
+	return ""
+}
+
+func (m *recognition) pattern() {
+	for i, step := range m.clause.Pattern {
+		name := m.clause.Variables[i].Text
+		if !slices.Contains(m.variables, name) {
+			m.variables = append(m.variables, name)
+		}
+		step.Variable = verbVariable(name)
+		m.result.Pattern = append(m.result.Pattern, step)
+	}
+	if m.result.Skip = m.clause.Skip; m.clause.SkipTo.Text != "" {
+		m.result.Skip += " " + m.variable(m.clause.SkipTo)
+	}
+}
+
+func (m *recognition) within() {
+	e := m.clause.Within
+	if e == nil {
+		if m.clause.Timeouts {
+			m.Errorf(m.clause.Pos, "SHOW TIMEOUT MATCHES needs a time limit; add WITHIN INTERVAL '15' MINUTE after PATTERN")
+		}
+		return
+	}
+	n, ok := millisOf(m.bind(newScope("", nil), e))
+	if m.result.Within = n; !ok || n <= 0 || n > maxShift {
+		m.Errorf(e.Pos, "expected a positive literal such as INTERVAL '10' MINUTE, with a unit from MILLISECOND to WEEK")
+	}
+}
+
+// conditions checks DEFINE. A variable without a condition accepts every row.
+func (m *recognition) conditions() {
+	defined := map[string]*Expr{}
+	for _, item := range m.clause.Define {
+		switch variable := m.variable(item.Alias); {
+		case defined[variable] != nil:
+			m.Errorf(item.Alias.Pos, "%s is defined twice; combine the conditions with AND", item.Alias.Text)
+		case variable != "":
+			defined[variable] = m.define(variable, item.Expr)
+		}
+	}
+	always := m.place(m.clause.Pos, newExpr(Literal, "TRUE", types.Of(types.Boolean)))
+	for _, variable := range m.result.Pattern.Variables() {
+		m.result.Conditions = append(m.result.Conditions, Column{Field: variable, Value: cmp.Or(defined[variable], always)})
+	}
+}
+
+func (m *recognition) define(variable string, e *syntax.Expr) *Expr {
+	names := &matchScope{m: m, defines: variable, values: map[string]MatchValue{}}
+	condition := m.condition(names, e, "DEFINE")
+	if !names.readsMatch && !condition.has(hasError) { // the verb then tests each row only once
+		return m.condition(&matchRow{m: m}, e, "DEFINE")
+	}
+	maps.Copy(m.result.Tested, names.values)
+	return condition
+}
+
+// measures appends the columns of MEASURES.
+func (m *recognition) measures(columns []Column) []Column {
+	names := &matchScope{m: m, values: m.result.Measured}
+	for _, item := range m.clause.Measures {
+		if slices.ContainsFunc(columns, func(c Column) bool { return c.Name == item.Alias.Text }) {
+			m.Errorf(item.Alias.Pos, "the result has a column %s already; choose another name", item.Alias.Text)
+		}
+		value := m.storable(m.bind(names, item.Expr))
+		column := Column{Name: item.Alias.Text, Value: value, read: value}
+		if value.Op == Part { // MATCH_ROWTIME
+			column.timing = exactly(0)
+		}
+		columns = append(columns, column)
+	}
+	if len(names.values) == 0 { // the verb needs a field
+		names.values["rows$"] = MatchValue{Function: "count", Pos: m.clause.Pos}
+	}
+	return columns
+}

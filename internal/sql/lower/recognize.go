@@ -1,0 +1,78 @@
+package lower
+
+import (
+	"maps"
+	"slices"
+	"strconv"
+	"strings"
+
+	"github.com/weirstream/weir/internal/sql/check"
+	"github.com/weirstream/weir/internal/sql/connector"
+)
+
+// recognize writes MATCH_RECOGNIZE. The reader of r computes the measures from the fields.
+func (l *lowering) recognize(r *check.Relation) stream {
+	k := r.Recognize
+	s := l.relation(k.Input)
+	l.dropTombstones(&s, r)
+	within := l.matchWithin(r)
+	o := l.stateful(&s, r, "match", "stream; results wait for the watermark; a partial match may last "+within)
+	o.setExpr("key", k.Key)
+	m := o.sub("match")
+	m.set("pattern", k.Pattern.String())
+	m.set("within", within)
+	m.set("skip", k.Skip)
+	if k.ThenBy != nil {
+		m.setList("then_by", sortTexts(k.ThenBy)...)
+	}
+	if k.Limit > 0 {
+		m.set("limit", strconv.Itoa(k.Limit))
+	}
+	matchValues(m, "values", k.Tested)
+	for _, c := range k.Conditions {
+		m.sub("define").setExpr(c.Field, c.Value)
+	}
+	matchValues(m, "select", k.Measured)
+	if k.Timeouts {
+		m.set("timeout", "timeout")
+		s.names = append(s.names, o.key.Value+".timeout")
+	}
+	l.dropLate(r)
+	return s
+}
+
+// matchWithin returns match.within. It refuses a job whose partial matches have no bound.
+func (l *lowering) matchWithin(r *check.Relation) string {
+	switch k := r.Recognize; {
+	case k.Within > 0:
+		return duration(k.Within)
+	case k.TTL != "" && k.TTL != connector.Forever:
+		return k.TTL
+	case k.TTL == "" && l.Local == nil:
+		l.report.Errorf(r.Pos, "MATCH_RECOGNIZE would keep partial matches forever; add WITHIN INTERVAL '1' HOUR "+
+			"after PATTERN, or SET 'table.exec.state.ttl' to a duration, or to '0' to accept that")
+	}
+	return "forever"
+}
+
+func sortTexts(terms []check.Term) (texts []string) {
+	directions := map[bool]string{false: " asc", true: " desc"}
+	for _, t := range terms {
+		texts = append(texts, expression(t.Value.Text)+directions[t.Descending])
+	}
+	return texts
+}
+
+func matchValues(match section, key string, values map[string]check.MatchValue) {
+	for _, field := range slices.Sorted(maps.Keys(values)) {
+		v := values[field]
+		arguments := v.Variable
+		if v.Argument != nil {
+			arguments = strings.TrimPrefix(v.Variable+"."+expression(v.Argument.Text), ".")
+		}
+		if v.Offset > 0 {
+			arguments += ", " + strconv.Itoa(v.Offset)
+		}
+		match.sub(key).at(v.Pos).set(field, v.Function+"("+arguments+")")
+	}
+}

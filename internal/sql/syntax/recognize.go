@@ -1,0 +1,110 @@
+package syntax
+
+import "github.com/weirstream/weir/internal/formats/rowpattern"
+
+// Recognize is MATCH_RECOGNIZE.
+type Recognize struct {
+	Pos       Pos
+	Partition []*Expr
+	By        []SortKey
+	// Each of Measures and Define has an alias.
+	Measures, Define []Item
+	// Timeouts is true for SHOW TIMEOUT MATCHES.
+	Timeouts bool
+	// Skip is a strategy of the verb match. SkipTo is its variable, if it has one.
+	Skip   string
+	SkipTo Name
+	// Variables has the name of each step of Pattern, whose own names are placeholders.
+	Pattern   rowpattern.Pattern
+	Variables []Name
+	// Within is nil, and Limit is 0, without that clause.
+	Within *Expr
+	Limit  int
+}
+
+// recognize reads MATCH_RECOGNIZE (...) after the input f, if it follows.
+func (p *parser) recognize(f *From) {
+	r := &Recognize{Pos: p.pos(), Skip: "to_next"}
+	if !p.accept("MATCH_RECOGNIZE (") {
+		return
+	}
+	if p.accept("PARTITION BY") {
+		r.Partition = commaList(p, p.column)
+	}
+	p.expect("ORDER BY")
+	r.By = commaList(p, p.sortKey)
+	if p.accept("MEASURES") {
+		r.Measures = commaList(p, p.measure)
+	}
+	if p.is("ALL ROWS") {
+		p.unsupported("ALL ROWS PER MATCH", "use ONE ROW PER MATCH")
+	}
+	r.Timeouts = p.accept("ONE ROW PER MATCH") && p.accept("SHOW TIMEOUT MATCHES")
+	if p.accept("AFTER MATCH SKIP") {
+		r.Skip, r.SkipTo = p.skipStrategy()
+	}
+	if p.rowPattern(r); p.accept("WITHIN") {
+		r.Within = p.expr()
+	}
+	if p.accept("LIMIT") {
+		r.Limit = p.integer("number of partial matches", 1, rowpattern.MaxPartial)
+		p.expect("PARTIAL MATCHES")
+	}
+	if p.is("SUBSET") {
+		p.unsupported("SUBSET", "combine the values of its variables in an expression")
+	}
+	p.expect("DEFINE")
+	r.Define = commaList(p, p.definition)
+	p.expect(")")
+	f.Recognize = r
+}
+
+func (p *parser) measure() Item {
+	if p.peek(1).kind == wordToken && !reserved[p.peek(1).key] && p.peek(2).key == "(" {
+		p.accept("FINAL", "RUNNING") // they mean the same for the last row of a match
+	}
+	e := p.expr()
+	p.expect("AS")
+	return Item{Expr: e, Alias: p.name()}
+}
+
+func (p *parser) definition() Item {
+	name := p.name()
+	p.expect("AS")
+	return Item{Alias: name, Expr: p.expr()}
+}
+
+func (p *parser) skipStrategy() (strategy string, variable Name) {
+	switch {
+	case p.accept("PAST LAST ROW"):
+		return "past_last", Name{}
+	case p.accept("TO NEXT ROW"):
+		return "to_next", Name{}
+	case p.accept("TO FIRST"):
+		return "to_first", p.name()
+	case !p.accept("TO LAST", "TO"):
+		p.expected("PAST LAST ROW, TO NEXT ROW, TO FIRST or TO LAST")
+	}
+	return "to_last", p.name()
+}
+
+func (p *parser) rowPattern(r *Recognize) {
+	p.expect("PATTERN (")
+	var texts []string
+	places := []Pos{p.pos()}
+	for ; !p.done() && !p.is(")"); places = append(places, p.pos()) {
+		switch kind := p.peek(0).kind; {
+		case p.is("PERMUTE ("):
+			p.unsupported("PERMUTE", "write a query for each order")
+		case kind == numberToken, kind == symbolToken:
+			texts = append(texts, p.next().text)
+		default:
+			texts, r.Variables = append(texts, "v"), append(r.Variables, p.nameAs("a pattern variable"))
+		}
+	}
+	var err *rowpattern.Error
+	if r.Pattern, err = rowpattern.Parse(texts); err != nil {
+		p.fail(places[err.Token], "%v", err)
+	}
+	p.expect(")")
+}
