@@ -138,8 +138,10 @@ func (p *parser) aliased() *From {
 	// Some of these words are not reserved, and would pass as an alias.
 	p.refuse(unsupportedAfterInput)
 	p.refuse(unsupportedClauses)
+	p.refuse(misplacedRecognize)
 	if f.Alias = p.alias(); f.Alias.Text != "" {
 		f.Columns = p.names()
+		p.refuse(misplacedRecognize)
 	}
 	if f.AsOf == nil && p.accept("FOR SYSTEM_TIME AS OF") {
 		f.AsOf = p.expr()

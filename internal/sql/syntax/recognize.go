@@ -22,6 +22,10 @@ type Recognize struct {
 	Limit  int
 }
 
+var misplacedRecognize = []construct{
+	{"MATCH_RECOGNIZE (", "MATCH_RECOGNIZE after an alias or a function", "put it directly after a table or a subquery"},
+}
+
 // recognize reads MATCH_RECOGNIZE (...) after the input f, if it follows.
 func (p *parser) recognize(f *From) {
 	r := &Recognize{Pos: p.pos(), Skip: "to_next"}

@@ -49,7 +49,6 @@ var (
 		{"SEMI JOIN|ANTI JOIN|LEFT SEMI|LEFT ANTI", "", useJoin},
 		{"ASOF JOIN|ASOF LEFT", "ASOF JOIN", "use FOR SYSTEM_TIME AS OF"},
 		{"OUTER JOIN", "", "write LEFT, RIGHT or FULL before it"},
-		{"MATCH_RECOGNIZE (", "MATCH_RECOGNIZE after an alias or a function", "put it directly after a table or a subquery"},
 		{"TABLESAMPLE", "", "use WHERE hashBucket(id, 100) < 10"},
 		{"/*+", "a hint on a table", "put its options into CREATE TABLE"},
 	}
