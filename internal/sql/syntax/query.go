@@ -127,6 +127,7 @@ func (p *parser) aliased() *From {
 		p.unsupported("a table function", useProcess)
 	default:
 		p.input(f)
+		p.recognize(f)
 	}
 	if p.accept("FOR SYSTEM_TIME AS OF") {
 		f.AsOf = p.expr()
@@ -137,8 +138,10 @@ func (p *parser) aliased() *From {
 	// Some of these words are not reserved, and would pass as an alias.
 	p.refuse(unsupportedAfterInput)
 	p.refuse(unsupportedClauses)
+	p.refuse(misplacedRecognize)
 	if f.Alias = p.alias(); f.Alias.Text != "" {
 		f.Columns = p.names()
+		p.refuse(misplacedRecognize)
 	}
 	if f.AsOf == nil && p.accept("FOR SYSTEM_TIME AS OF") {
 		f.AsOf = p.expr()
