@@ -37,6 +37,8 @@ type Cursor struct {
 	bare    string
 	// left has the unread span of each partition.
 	left []Span
+	// progress is nil unless the cursor serves Client.Poll.
+	progress []Progress
 }
 
 // Cursor returns a cursor at the start of spans, which are by partition.
@@ -137,6 +139,9 @@ func (c *Cursor) request(partitions []int32, wait time.Duration) *kmsg.FetchRequ
 	req := kmsg.NewPtrFetchRequest()
 	req.ReplicaID, req.IsolationLevel, req.Topics = -1, 1, []kmsg.FetchRequestTopic{topic}
 	req.MinBytes, req.MaxBytes, req.MaxWaitMillis = 1, fetchBytes, int32(wait.Milliseconds()) //nolint:gosec // at most fetchWait
+	if c.progress != nil {
+		req.MinBytes, req.MaxWaitMillis = 0, 0
+	}
 	return req
 }
 
@@ -176,7 +181,9 @@ func (c *Cursor) take(ctx context.Context, part *kmsg.FetchResponseTopicPartitio
 	if got.Err != nil {
 		return nil, got.Err
 	}
-	left.From = next
+	if left.From = next; c.progress != nil {
+		c.progress[part.Partition] = Progress{Stable: part.LastStableOffset, AtEnd: next >= part.HighWatermark}
+	}
 	return slices.DeleteFunc(got.Records, func(r *Record) bool { return r.Offset >= left.To }), nil
 }
 

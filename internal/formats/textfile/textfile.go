@@ -28,8 +28,8 @@ func Read(name string, limit int64) ([]byte, error) {
 // UTF-16 becomes UTF-8. All other bytes stay as they are, even if they are not valid UTF-8.
 // A lone CR is a line end only in a file without any LF.
 func Decode(data []byte) ([]byte, error) {
-	if bytes.HasPrefix(data, []byte("\xff\xfe\x00\x00")) || bytes.HasPrefix(data, []byte("\x00\x00\xfe\xff")) {
-		return nil, errors.New("the file is encoded in UTF-32; save it as UTF-8")
+	if isUTF32(data) {
+		return nil, errUTF32
 	}
 	if order := utf16Order(data); order != nil {
 		var err error
@@ -50,6 +50,12 @@ func Decode(data []byte) ([]byte, error) {
 }
 
 const byteOrderMark = "\ufeff"
+
+var errUTF32 = errors.New("the file is encoded in UTF-32; save it as UTF-8")
+
+func isUTF32(data []byte) bool {
+	return bytes.HasPrefix(data, []byte("\xff\xfe\x00\x00")) || bytes.HasPrefix(data, []byte("\x00\x00\xfe\xff"))
+}
 
 // utf16Order returns the byte order of UTF-16 text, and nil for other data. Without a byte order
 // mark, UTF-16 is recognized if its first two characters are ASCII.

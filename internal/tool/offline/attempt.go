@@ -69,10 +69,11 @@ func newAttempt(j *Job, counts topology.Partitions) (*attempt, error) {
 }
 
 func (a *attempt) addSubtask(i int, from *checkpoint, mesh *exchange.Mesh, restored []task.Restored) (err error) {
-	in, out := newSource(a.job, a.plan, i, from.positions), &sink{plan: a.plan, open: map[string][]record.Record{}}
+	in, positions := a.job.connect(newSource(a.job, a.plan, i, from.positions))
+	out := &sink{plan: a.plan, streams: a.job.streams, open: map[string][]record.Record{}}
 	out.subtask, err = task.New(task.Options{
 		Index: i, Plan: a.plan, Attempt: 1, Waker: a.waker, Source: in, Sink: out, Mesh: mesh, InFlight: 1, NoRetries: !a.job.opts.Retries,
-		Positions: in.start(), JobPositions: from.positions, Restored: restored, Paused: a.replaying > 0,
+		Positions: positions, JobPositions: from.positions, Restored: restored, Paused: a.replaying > 0,
 		Alignment: a.job.opts.alignment(), ReadAhead: a.job.opts.ReadAhead, Bounded: a.job.bounded, Now: a.job.Now,
 		Stopwatch: a.job.stopwatch, StartingWatermarks: from.starting,
 		State:  func(step int) (task.State, error) { return newState(a, a.plan.Steps[step].Name, i, from), nil },
@@ -186,6 +187,7 @@ func (a *attempt) report(_ context.Context, r task.Report) error {
 type sink struct {
 	plan    *topology.Plan
 	subtask *task.Subtask
+	streams *Streams
 	full    bool
 	// open holds the results since the last barrier, and sealed those before it.
 	open, sealed map[string][]record.Record
@@ -197,6 +199,10 @@ func (s *sink) Full() bool          { return s.full }
 
 func (s *sink) Write(output int, records []record.Record) error {
 	o := &s.plan.Outputs[output]
+	if s.streams != nil {
+		s.streams.Write(o.Topic, records)
+		return nil
+	}
 	for i := range records {
 		r := clone(&records[i])
 		r.Partition, r.Stamp = int32(topology.EnsureGroup(&r, s.plan.Groups))%o.Partitions, nil

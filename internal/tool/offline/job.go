@@ -68,8 +68,9 @@ type Job struct {
 	// waited is the sum of all waits.
 	waited  time.Duration
 	bounded bool
-	// finite is true for a job of StartFinite.
-	finite bool
+	// finite is true for a job of StartFinite or StartStreaming. Only the latter has streams.
+	finite  bool
+	streams *Streams
 	// committed holds the results up to last, the last complete checkpoint.
 	committed map[string][]record.Record
 	last      *checkpoint

@@ -37,14 +37,6 @@ func newSource(j *Job, plan *topology.Plan, subtask int, stored []record.Positio
 	return s
 }
 
-func (s *source) start() map[record.SourcePartition]record.Position {
-	positions := map[record.SourcePartition]record.Position{}
-	for _, at := range s.partitions {
-		positions[at] = s.Position(at)
-	}
-	return positions
-}
-
 func (s *source) Position(at record.SourcePartition) record.Position {
 	planned := &s.plan.Sources[at.Source]
 	return record.Position{Source: planned.Name, Topic: planned.Topic, Partition: at.Partition, Offset: s.next[at]}

@@ -83,13 +83,24 @@ func NewDecoder(ctx context.Context, catalog *serde.Catalog, o serde.Options) (d
 	default:
 		reader = catalog.OpenReader(serde.Options{Topic: o.Topic, Key: o.Key, TypeField: o.TypeField})
 	}
+	d.use(reader)
+	return d, nil
+}
+
+// NewSchemaDecoder returns a decoder of values that applies the reader schema, as a job does.
+func NewSchemaDecoder(catalog *serde.Catalog, reader *serde.Reader) *Decoder {
+	d := &Decoder{catalog: catalog, always: true, woken: make(chan struct{}, 1)}
+	d.use(reader)
+	return d
+}
+
+func (d *Decoder) use(reader *serde.Reader) {
 	d.schemas = reader.NewDecoder(nil, func() {
 		select {
 		case d.woken <- struct{}{}:
 		default:
 		}
 	})
-	return d, nil
 }
 
 // Framed reports whether the key, or else the value, of r seems to have a schema ID. Registries do

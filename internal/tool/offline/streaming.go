@@ -1,0 +1,39 @@
+package offline
+
+import (
+	"github.com/weirstream/weir/record"
+	"github.com/weirstream/weir/task"
+)
+
+// Streams connects a job to input and output that the job does not store.
+type Streams struct {
+	// Source delivers all partitions.
+	Source interface {
+		task.Source
+		task.ClockedSource
+	}
+	// Write receives results before their checkpoint. The records are valid only during the call.
+	Write func(topic string, records []record.Record)
+}
+
+// StartStreaming starts a job with one subtask that holds only its state in memory. Append and
+// Output do not apply to the job, and it cannot be restarted or saved.
+func StartStreaming(o Options, streams Streams) (*Job, error) {
+	o.Subtasks = 1
+	j := newJob(o)
+	j.finite, j.streams = true, &streams
+	return j, j.Restart(o)
+}
+
+// connect returns the source of a subtask, and the positions at which it starts.
+func (j *Job) connect(stored *source) (task.Source, map[record.SourcePartition]record.Position) {
+	var in task.Source = stored
+	if j.streams != nil {
+		in = j.streams.Source
+	}
+	positions := map[record.SourcePartition]record.Position{}
+	for _, at := range stored.partitions {
+		positions[at] = in.Position(at)
+	}
+	return in, positions
+}

@@ -1,0 +1,30 @@
+package scaffold
+
+import (
+	"context"
+	"slices"
+
+	"github.com/weirstream/weir/internal/broker/scan"
+	"github.com/weirstream/weir/internal/formats/schema/registry"
+	"github.com/weirstream/weir/internal/formats/schema/serde"
+)
+
+// ValueSchema returns the latest schema of the values in a sample, or nil if they have none.
+// catalog is nil without a registry.
+func ValueSchema(ctx context.Context, catalog *serde.Catalog, topic string, sample []*scan.Record) (*serde.Reader, error) {
+	values := slices.DeleteFunc(slices.Clone(sample), func(r *scan.Record) bool { return r.Value == nil })
+	if len(values) > 0 && !mostlyFramed(values, false) {
+		return nil, nil
+	}
+	s := Source{Topic: topic}
+	switch err := s.fromSchema(ctx, catalog, values); {
+	case err == nil:
+		if s.values.Strategy == "" && s.values.Format != serde.Protobuf {
+			s.values.Records = nil // records before the sample may have other names
+		}
+		return catalog.Reader(ctx, s.values)
+	case len(values) > 0 || registry.Unavailable(err):
+		return nil, err
+	}
+	return nil, nil // an empty topic without a subject
+}
