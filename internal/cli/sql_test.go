@@ -31,7 +31,7 @@ func TestSQLCommand(t *testing.T) {
 		{[]string{"-f", "v.sql"}, exitUsage, "nothing to run"},
 		{[]string{"v.sql"}, exitUsage, "-f v.sql"},
 		{[]string{"SELECT 1", "--input", "t"}, exitUsage, "TABLE=FILE"},
-		{nil, exitUsage, "which query?"},
+		{[]string{"--input", "t=-"}, exitUsage, "give a query"},
 	} {
 		if status, out, errOut := weir(t, append([]string{"sql"}, c.args...)...); status != c.status || !strings.Contains(out+errOut, c.want) {
 			t.Errorf("%q ends with %d, want %d and %q:\n%s%s", c.args, status, c.status, c.want, out, errOut)

@@ -66,17 +66,6 @@ func TestExplainHidesSecrets(t *testing.T) {
 	}
 }
 
-func TestATopicMayComeFromTheEnvironment(t *testing.T) {
-	t.Setenv("STAGE", "test")
-	read := func(name string) (*query.Input, error) {
-		return query.ReadFile(name, strings.NewReader(`{"shop":"`+name+`"}`), quiet)
-	}
-	script := strings.Replace(totals, "'orders'", "'${STAGE}-orders'", 1) + "SELECT shop FROM orders"
-	if got := ask(t, script, nil, query.Options{Topic: read}); !strings.Contains(got, "test-orders") {
-		t.Error(got)
-	}
-}
-
 func TestUnionsCannotMultiplyRecordsWithoutBound(t *testing.T) {
 	script := totals + "CREATE VIEW v0 AS SELECT 1 x FROM orders;"
 	for i := range 40 {

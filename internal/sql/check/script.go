@@ -23,16 +23,15 @@ type Script struct {
 	Last    []*Output
 	LastPos syntax.Pos
 	Explain bool
-}
 
-// Files has, by table name, the columns that were found in files. Such a table is read from the file,
-// and has those columns unless the script declares others.
-type Files map[string][]syntax.ColumnDef
+	// named has the tables and views.
+	named []binding
+}
 
 type checker struct {
 	binder
 	script Script
-	files  Files
+	inputs discovery
 	// visible has the tables and views, and then the entries of the enclosing WITH clauses.
 	visible   []binding
 	relations int
@@ -47,26 +46,29 @@ type binding struct {
 }
 
 // Check parses and checks a script. It returns nil if it has reported an error. With final,
-// the caller applies Output.Order.
-func Check(text syntax.Source, files Files, final bool, report *syntax.Report) *Script {
+// the caller applies Output.Order. catalog may be nil.
+func Check(text syntax.Source, catalog *Catalog, final bool, report *syntax.Report) *Script {
 	statements, err := syntax.Parse(text)
 	if err != nil {
 		report.Errors = append(report.Errors, *err)
 		return nil
 	}
-	c := checker{binder: binder{Report: report}, files: files, final: final}
+	c := checker{binder: binder{Report: report}, inputs: discovery{report: report}, final: final}
+	if catalog != nil {
+		c.inputs.Catalog = *catalog
+	}
 	var settings []syntax.Option
-	undeclared := maps.Clone(files)
+	undeclared := slices.Clone(c.inputs.Files)
 	for _, s := range statements {
 		switch s := s.(type) {
 		case *syntax.Option:
 			settings = append(settings, *s)
 		case *syntax.CreateTable:
-			delete(undeclared, c.fileOf(s.Name))
+			undeclared = slices.DeleteFunc(undeclared, func(name string) bool { return name == c.inputs.fileOf(s.Name) })
 		}
 	}
 	c.script.Session = connector.ParseSession(settings, report)
-	for _, name := range slices.Sorted(maps.Keys(undeclared)) {
+	for _, name := range undeclared {
 		c.statement(&syntax.CreateTable{Name: syntax.Name{Text: name}})
 	}
 	for _, s := range statements {
@@ -80,16 +82,8 @@ func Check(text syntax.Source, files Files, final bool, report *syntax.Report) *
 	if c.script.Explain && c.script.Last == nil {
 		c.script.Last = c.script.Inserts
 	}
+	c.script.named = c.visible
 	return &c.script
-}
-
-// fileOf returns the key of Files for a table, or "".
-func (c *checker) fileOf(table syntax.Name) string {
-	names := slices.Collect(maps.Keys(c.files))
-	if found := matches(syntax.Name{Text: table.Text}, names); len(found) == 1 {
-		return names[found[0]]
-	}
-	return ""
 }
 
 func (c *checker) statement(statement syntax.Statement) {
@@ -133,6 +127,9 @@ func (c *checker) lookup(name syntax.Name) *Relation {
 		byName[b.name] = b.relation
 	}
 	names := slices.Sorted(maps.Keys(byName))
+	if c.inputs.Topic != nil && len(matches(name, names)) == 0 {
+		return c.inputs.topic(name, names, c.table)
+	}
 	if i := c.find("table", name, names); i >= 0 {
 		return byName[names[i]]
 	}

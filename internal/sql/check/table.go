@@ -15,8 +15,10 @@ type Table struct {
 	connector.Table
 	Name string
 	Pos  syntax.Pos
-	// File is the table's key in Files, or empty.
+	// File is the table's entry in Catalog.Files, a topic that is read like a file, or empty.
 	File string
+	// Inferred is true if the columns come from Catalog.Columns.
+	Inferred bool
 	// Fields are the columns in the value of a record.
 	Fields []syntax.ColumnDef
 	// Time computes the event time, and is nil without a watermark. Disorder is in milliseconds.
@@ -41,9 +43,9 @@ var metadata = map[string]types.Kind{
 	"topic": types.String, "partition": types.Int, "offset": types.BigInt, "timestamp": types.TimestampLTZ,
 }
 
-// ReadsPosition reports whether a column holds the topic or the offset of its record.
-func (t *Table) ReadsPosition() bool {
-	return slices.ContainsFunc(t.columns, func(c syntax.ColumnDef) bool { return c.Metadata == "topic" || c.Metadata == "offset" })
+// ReadsTopic reports whether a column holds the topic of its record.
+func (t *Table) ReadsTopic() bool {
+	return slices.ContainsFunc(t.columns, func(c syntax.ColumnDef) bool { return c.Metadata == "topic" })
 }
 
 // onLines reports whether the records are the lines of a file, which have no keys.
@@ -53,12 +55,10 @@ func (c *checker) table(def *syntax.CreateTable) *Relation {
 	earlier := len(c.Errors)
 	t := &Table{
 		Table: connector.Parse(def, c.Report), Name: def.Name.Text, Pos: def.Name.Pos,
-		File: c.fileOf(def.Name), columns: def.Columns,
+		File: c.inputs.inputOf(def), columns: def.Columns,
 	}
-	if t.columns == nil && t.File == "" {
-		c.Unsupported(t.Pos, "a topic without columns", "list them after the name of the table")
-	} else if t.columns == nil {
-		t.columns = c.files[t.File]
+	if len(c.Errors) == earlier {
+		c.inputs.infer(t, def)
 	}
 	if !c.admit(t.Pos, len(t.columns)) || len(c.Errors) > earlier {
 		return nil

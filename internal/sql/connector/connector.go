@@ -51,6 +51,16 @@ type Table struct {
 	Dialect []Setting
 }
 
+// SourceKey returns the value of a key of the source, such as schema.version, or "".
+func (t *Table) SourceKey(path string) string {
+	for _, s := range t.Source {
+		if strings.Join(s.Path, ".") == path {
+			return s.Value
+		}
+	}
+	return ""
+}
+
 // tuning lists the options of a table that are ignored. An entry with a final dot is a prefix.
 var tuning = []string{
 	"scan.parallelism", "scan.topic-partition-discovery.interval", "scan.watermark.alignment.", "sink.parallelism",

@@ -32,7 +32,7 @@ func (l *lowering) source(r *check.Relation) stream {
 		return local && !slices.Contains(localKeys, key) || !l.timed[r] && slices.Contains(timeKeys, key)
 	}))
 	l.refuseNestedCSV(t)
-	if decoding(s, t); t.KeyType != "" {
+	if l.decoding(s, t); t.KeyType != "" {
 		s.set("key_type", t.KeyType)
 	}
 	if l.timed[r] {
@@ -67,13 +67,13 @@ func (l *lowering) refuseNestedCSV(t *check.Table) {
 }
 
 // decoding sets the format of a source. The expressions convert the fields to their SQL types.
-func decoding(s section, t *check.Table) {
+func (l *lowering) decoding(s section, t *check.Table) {
 	debezium := t.Format == connector.Debezium && t.File == ""
 	switch {
 	case t.Format == connector.Raw && t.File == "":
 		s.set("format", "string")
 		return
-	case t.Format == connector.Avro && t.File == "":
+	case t.Format == connector.Avro && t.File == "" && l.Local == nil: // a local run gets the values as JSON
 		s.set("format", "avro")
 		return
 	case debezium:

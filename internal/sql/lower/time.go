@@ -1,6 +1,7 @@
 package lower
 
 import (
+	"cmp"
 	"slices"
 
 	"github.com/weirstream/weir/internal/sql/check"
@@ -53,11 +54,18 @@ func needsTime(r *check.Relation) bool {
 	return r.Query != nil && r.Query.Group != nil && r.Query.Group.Window != nil
 }
 
+// localIdle is shorter than the default of a job, because a person waits for the windows.
+const localIdle = "2s"
+
 func (l *lowering) eventTime(s section, t *check.Table) {
 	s.setExpr("from", t.Time)
 	s.set("disorder", duration(t.Disorder))
 	if l.Local != nil {
 		s.set("ahead", "100000d") // the lines of a file have no Kafka timestamps to compare with
+		s.set("idle", cmp.Or(t.SourceKey("time.idle"), l.Script.Session.Idle, localIdle))
+		if follow := t.SourceKey("time.follow"); follow != "" {
+			s.set("follow", follow)
+		}
 	} else if idle := l.Script.Session.Idle; idle != "" {
 		s.setDefault("idle", idle)
 	}

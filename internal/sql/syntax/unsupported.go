@@ -29,7 +29,7 @@ var (
 	unsupportedStatements = []construct{
 		{"UPDATE|DELETE|MERGE|TRUNCATE|INSERT OVERWRITE|UPSERT", "", "use INSERT INTO a table with a PRIMARY KEY"},
 		{"DROP|ALTER|RESET|CREATE OR REPLACE", "", "a script starts without tables and settings, so edit their statements"},
-		{"SHOW|DESCRIBE|DESC|ANALYZE", "", "use EXPLAIN, or weir topics"},
+		{"SHOW|DESCRIBE|DESC|ANALYZE", "", "use EXPLAIN, or the shell, which weir sql starts without a query"},
 		{"USE|CREATE CATALOG|CREATE DATABASE", "", "declare each topic with CREATE TABLE"},
 		{"CREATE FUNCTION|CREATE TEMPORARY FUNCTION|CREATE TEMPORARY SYSTEM FUNCTION|ADD JAR|LOAD MODULE|CALL", "", useProcess},
 		{"CREATE STREAM|CREATE SOURCE|CREATE SINK|CREATE MATERIALIZED TABLE", "", "use CREATE TABLE and INSERT INTO"},

@@ -1,156 +1,117 @@
 package query
 
 import (
+	"context"
 	"errors"
+	"fmt"
 	"maps"
-	"regexp"
 	"slices"
 	"strings"
 
-	"github.com/weirstream/weir/internal/broker/scan"
-	"github.com/weirstream/weir/internal/formats/lazyjson"
+	"github.com/weirstream/weir/internal/formats/envref"
+	"github.com/weirstream/weir/internal/formats/schema/sqlcolumns"
 	"github.com/weirstream/weir/internal/sql/check"
 	"github.com/weirstream/weir/internal/sql/syntax"
-	"github.com/weirstream/weir/internal/sql/types"
-	"github.com/weirstream/weir/record"
-	"github.com/weirstream/weir/topology/row"
 )
 
-// discover reads the topics that the script names without declaring them. It returns their columns,
-// and those of the files.
-func (s *session) discover() (check.Files, error) {
-	s.inputs = map[string]*Input{}
-	maps.Copy(s.inputs, s.Files)
-	names := tableNames{declared: slices.Collect(maps.Keys(s.Files))}
-	statements, _ := syntax.Parse(s.text) // the check reports an error
-	names.collect(statements...)
-	for _, name := range names.read {
-		isDeclared := slices.ContainsFunc(names.declared, func(d string) bool { return strings.EqualFold(d, name.Text) })
-		if s.Topic == nil || isDeclared || s.inputs[name.Text] != nil {
-			continue
-		}
-		in, err := s.topic(name.Pos, name.Text)
-		if err != nil {
-			return nil, err
-		}
-		for p := range in.partitions {
-			in.partitions[p] = slices.DeleteFunc(in.partitions[p], func(r record.Record) bool { return r.Value == nil })
-		}
-		s.inputs[name.Text] = in
-	}
-	files := check.Files{}
-	for name, in := range s.inputs {
-		files[name] = in.columns()
-	}
-	return files, nil
+// inputs finds the files and the topics behind the tables of one run.
+type inputs struct {
+	*Options
+	// topics has each topic as the run first saw it, so that all passes end at the same offsets.
+	topics map[string]*topic
+	// failure is the first error during the check that is no mistake in the script.
+	failure error
 }
 
-// topic reads a topic. One that does not exist is a mistake in the script.
-func (s *session) topic(at syntax.Pos, name string) (*Input, error) {
-	in, err := s.Topic(name)
-	if errors.Is(err, scan.ErrNoTopic) {
-		s.report.Errorf(at, "%v", err)
-		return nil, s.flush()
+func (in *inputs) catalog(ctx context.Context) *check.Catalog {
+	c := &check.Catalog{Files: slices.Sorted(maps.Keys(in.Files))}
+	c.Columns = func(t *check.Table) ([]syntax.ColumnDef, error) {
+		columns, err := in.columns(ctx, t)
+		return columns, in.note(err)
 	}
-	return in, err
-}
-
-// tableNames has the tables and views that a script declares, and those that it reads.
-type tableNames struct {
-	declared []string
-	read     []syntax.Name
-}
-
-func (n *tableNames) collect(statements ...syntax.Statement) {
-	for _, statement := range statements {
-		switch s := statement.(type) {
-		case *syntax.CreateTable:
-			n.declared = append(n.declared, s.Name.Text)
-		case *syntax.View:
-			n.declared = append(n.declared, s.Name.Text)
-			n.collect(s.Query)
-		case *syntax.Explain:
-			n.collect(s.Statements...)
-		case *syntax.Select:
-			for _, v := range s.With {
-				n.collect(v)
-			}
-			n.from(s.From)
+	if in.Cluster != nil {
+		c.Topic = func(name string) error {
+			_, err := in.topic(ctx, name)
+			return in.note(err)
 		}
 	}
+	return c
 }
 
-func (n *tableNames) from(f *syntax.From) {
+func (in *inputs) note(err error) error {
+	if in.failure == nil && !errors.As(err, new(mistake)) {
+		in.failure = err
+	}
+	return err
+}
+
+func (in *inputs) topic(ctx context.Context, name string) (t *topic, err error) {
+	if t = in.topics[name]; t != nil || in.failure != nil {
+		return t, in.failure
+	}
+	if t, err = in.Cluster.topic(ctx, name); err == nil {
+		in.topics[name] = t
+	}
+	return t, err
+}
+
+// topicOf returns the topic of a table that has no file.
+func (in *inputs) topicOf(ctx context.Context, t *check.Table) (*topic, error) {
 	switch {
-	case f == nil, f.Unnest != nil:
-	case f.Join != nil:
-		n.from(f.Join.Left)
-		n.from(f.Join.Right)
-	case f.Query != nil:
-		n.collect(f.Query)
-	case f.Union == nil:
-		n.read = append(n.read, f.Table)
-	default:
-		for _, branch := range f.Union {
-			n.collect(branch)
-		}
+	case t.File != "":
+		return in.topic(ctx, t.File)
+	case in.Cluster == nil || t.Format == "":
+		return nil, mistake{fmt.Errorf("%s has no input; give --input %[1]s=FILE, or --brokers for a table with a 'topic'", t.Name)}
+	case t.Topic == "" || t.ReadsTopic():
+		return nil, mistake{errors.New("--brokers with 'topic-pattern' or the metadata topic is not supported; run a job")}
 	}
+	name, err := envref.Expand(t.Topic)
+	if err != nil {
+		return nil, mistake{fmt.Errorf("'topic': %w", err)}
+	}
+	return in.topic(ctx, name)
 }
 
-// maxFound is above the limit for the columns of a table, so that the check reports the excess.
-const maxFound = 2000
-
-// columnName matches the names of the members that become columns.
-var columnName = regexp.MustCompile(`^[^\pC\pZ]+( +[^\pC\pZ]+)*$`)
-
-// columns returns the members of all JSON objects, in the order in which they first occur.
-func (in *Input) columns() (columns []syntax.ColumnDef) {
-	index, numbers := map[string]int{}, make([]digits, maxFound)
-	note := func(name, value []byte) error {
-		i, known := index[string(name)]
-		switch {
-		case known:
-			common, ok := types.Common(columns[i].Type, typeOf(value))
-			if columns[i].Type = common; !ok {
-				columns[i].Type = types.Of(types.String)
-			}
-		case len(columns) < maxFound && columnName.Match(name):
-			i, index[string(name)] = len(columns), len(columns)
-			columns = append(columns, syntax.ColumnDef{Name: syntax.Name{Text: string(name)}, Type: typeOf(value)})
-		default:
-			return nil
-		}
-		numbers[i].note(value)
-		return nil
+func (in *inputs) columns(ctx context.Context, table *check.Table) ([]syntax.ColumnDef, error) {
+	if file := in.Files[table.File]; file != nil {
+		return file.columns(ctx, in.Final)
 	}
-	for _, records := range in.partitions {
-		for _, r := range records {
-			if value, err := lazyjson.Value(r.Value); err == nil && value[0] == '{' {
-				_ = lazyjson.Members(value, note) // the value is a valid object
-			}
-		}
+	t, err := in.topicOf(ctx, table)
+	if err != nil {
+		return nil, err
 	}
-	for i, c := range columns {
-		switch c.Type.Kind {
-		case types.Null:
-			columns[i].Type = types.Of(types.String)
-		case types.Double:
-			columns[i].Type = numbers[i].mixedType()
-		}
+	if values, err := t.schemaFor(ctx, table); err != nil {
+		return nil, err
+	} else if values != nil {
+		return sqlcolumns.Of(values.Type()), nil
 	}
-	return columns
+	if err = t.inspect(ctx); err == nil && t.columns == nil {
+		err = mistake{fmt.Errorf("topic %s has no JSON objects to take the columns from; list them in CREATE TABLE", t.Name)}
+	}
+	return t.columns, err
 }
 
-func typeOf(value []byte) types.Type {
-	switch v, _ := row.FromJSON(value); v.Kind() { // an error shows when the query reads the value
-	case row.Null:
-		return types.Of(types.Null)
-	case row.IsBool:
-		return types.Of(types.Boolean)
-	case row.IsInt:
-		return types.Of(types.BigInt)
-	case row.IsFloat:
-		return types.Of(types.Double)
+// open returns the reader of a table, and notes in f whether its records arrive over time. table is
+// nil for the single row of a query without FROM.
+func (in *inputs) open(ctx context.Context, table *check.Table, f *feed) (reader, error) {
+	if table == nil {
+		single, _ := ReadFile("", strings.NewReader("{}"), nil) // only a path can fail
+		return newFileReader(single, nil)
 	}
-	return types.Of(types.String)
+	if file := in.Files[table.File]; file != nil {
+		if file.pipe != nil {
+			f.live, f.arrived = f.live || !in.Final, file.pipe.arrived
+		}
+		var declared []string
+		for _, c := range table.Fields {
+			declared = append(declared, c.Name.Text)
+		}
+		return newFileReader(file, declared)
+	}
+	t, err := in.topicOf(ctx, table)
+	if err != nil {
+		return nil, err
+	}
+	f.live, f.endless = !in.Final, !in.Final
+	return newTopicReader(ctx, t, table, !in.Final)
 }

@@ -2,59 +2,152 @@ package query
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"io"
+	"math"
+	"os"
 	"time"
 
-	"github.com/weirstream/weir/internal/broker/scan"
-	"github.com/weirstream/weir/internal/tool/dev"
-	"github.com/weirstream/weir/record"
+	"github.com/weirstream/weir/internal/sql/syntax"
+	"github.com/weirstream/weir/internal/tool/query/rowfile"
 )
 
-// Input holds the records of a table in memory.
+// The limits of a chunk, which is what a query reads from a file at once.
+const chunkRows, chunkBytes = 2048, 1 << 20
+
+// InputError is a file that cannot be read as rows.
+type InputError struct{ error }
+
+// Input is a file or a stream with the rows of a table. One query at a time may read it.
 type Input struct {
-	// partitions has the records of each partition. Their Offset is the one in the file or the topic.
-	partitions [][]record.Record
-	// place tells where a record comes from.
-	place func(r *record.Record) string
+	name string
+	warn func(string)
+	// Either content or pipe is set. content returns the bytes from their beginning, and their count.
+	content func() (io.ReadCloser, int64, error)
+	pipe    *pipe
 }
 
-// ReadFile reads JSON values as weir dev does. stream replaces the file unless it is nil.
+// ReadFile returns the input for a JSON or CSV file, which each query reads as it goes. stream
+// replaces the file unless it is nil.
 func ReadFile(path string, stream io.Reader, warn func(string)) (*Input, error) {
-	file, err := dev.Read(dev.File{Path: path, Stream: stream, JSON: true}, 1)
-	if err != nil {
-		return nil, err
+	in := &Input{name: path, warn: warn}
+	if sized, ok := stream.(interface {
+		io.ReaderAt
+		Size() int64
+	}); ok {
+		in.content = func() (io.ReadCloser, int64, error) {
+			return io.NopCloser(io.NewSectionReader(sized, 0, sized.Size())), sized.Size(), nil
+		}
+		return in, nil
 	}
-	for _, w := range file.Warnings {
-		warn(w)
+	if stream != nil {
+		in.pipe = newPipe(path, func() (io.ReadCloser, error) { return io.NopCloser(stream), nil })
+		return in, nil
 	}
-	records, now := make([]record.Record, len(file.Records())), time.Now().UnixMilli()
-	for i, r := range file.Records() {
-		records[i] = record.Record{Value: r.Value, Offset: int64(i), Timestamp: now}
+	switch info, err := os.Stat(path); {
+	case err != nil:
+		return nil, fmt.Errorf("the input file cannot be read: %w", err)
+	case info.IsDir():
+		return nil, fmt.Errorf("%s is a directory, expected a JSON or CSV file", path)
+	case info.Mode().IsRegular():
+		in.content = func() (io.ReadCloser, int64, error) {
+			f, err := os.Open(path)
+			return f, info.Size(), err
+		}
+	default:
+		in.pipe = newPipe(path, func() (io.ReadCloser, error) { return os.Open(path) })
 	}
-	return &Input{[][]record.Record{records}, func(r *record.Record) string { return file.Place(int(r.Offset)) }}, nil
+	return in, nil
 }
 
-// maxTopic limits the memory for a topic, in which each record counts with recordOverhead bytes more.
-const maxTopic, recordOverhead = 1 << 30, 256
+// Close stops the reading of a stream within a chunk.
+func (in *Input) Close() {
+	if in.pipe != nil {
+		close(in.pipe.closed)
+	}
+}
 
-// ReadTopic reads the committed records that a topic has now.
-func ReadTopic(ctx context.Context, client *scan.Client, name string) (*Input, error) {
-	topic, err := client.Describe(ctx, name)
+// pass is one reading of an Input.
+type pass interface {
+	// chunk returns further rows. They may come together with an error, which is io.EOF at the end.
+	// A stream has no rows while its writer is quiet.
+	chunk() ([]rowfile.Row, error)
+	// header is rowfile.Reader.Header. It may be called after io.EOF.
+	header() []string
+	// share returns the part that has been read, or unknownShare.
+	share() float64
+	close()
+}
+
+// start begins a pass. declared has the columns that a CSV file must have.
+func (in *Input) start(declared []string) (pass, error) {
+	if in.pipe != nil {
+		return in.pipe.start(declared), nil
+	}
+	file, size, err := in.content()
+	if err != nil {
+		return nil, InputError{fmt.Errorf("the input file cannot be read: %w", err)}
+	}
+	p := &filePass{file: file, size: size, counter: io.LimitedReader{R: file, N: math.MaxInt64}}
+	p.rows = rowfile.NewReader(in.name, &p.counter, declared)
+	return p, nil
+}
+
+type filePass struct {
+	file    io.Closer
+	size    int64
+	counter io.LimitedReader
+	rows    *rowfile.Reader
+}
+
+func (p *filePass) chunk() (chunk []rowfile.Row, _ error) {
+	for size := 0; size < chunkBytes && len(chunk) < chunkRows; {
+		r, err := p.rows.Next()
+		if err != nil {
+			return chunk, err
+		}
+		chunk, size = append(chunk, r), size+len(r.Value)
+	}
+	return chunk, nil
+}
+
+func (p *filePass) header() []string { return p.rows.Header() }
+func (p *filePass) share() float64   { return float64(math.MaxInt64-p.counter.N+1) / float64(p.size+1) }
+func (p *filePass) close()           { _ = p.file.Close() } // nothing was written
+
+// samplePatience is how long a query that prints changes samples a stream after its first row.
+const samplePatience = 100 * time.Millisecond
+
+// columns infers the columns from the first rows. With patient, it waits for a whole sample.
+func (in *Input) columns(ctx context.Context, patient bool) ([]syntax.ColumnDef, error) {
+	p, err := in.start(nil)
 	if err != nil {
 		return nil, err
 	}
-	in := &Input{make([][]record.Record, len(topic.Spans)), func(r *record.Record) string {
-		return fmt.Sprintf("offset %d of %s-%d", r.Offset, name, r.Partition)
-	}}
-	size := 0
-	return in, client.Each(ctx, topic, topic.Spans, func(r *scan.Record) error {
-		if size += len(r.Key) + len(r.Value) + recordOverhead; size > maxTopic {
-			return fmt.Errorf("topic %s needs more than 1GiB of memory; run the query as a job with INSERT INTO", name)
+	defer p.close()
+	var s sample
+	for first := time.Now(); !s.full() && ctx.Err() == nil; {
+		chunk, err := p.chunk()
+		if s.rows == 0 {
+			first = time.Now()
 		}
-		in.partitions[r.Partition] = append(in.partitions[r.Partition], record.Record{
-			Key: r.Key, Value: r.Value, Partition: r.Partition, Offset: r.Offset, Timestamp: r.Timestamp.UnixMilli(),
-		})
-		return nil
-	})
+		for _, r := range chunk {
+			s.add(r.Value, r.Untyped)
+		}
+		switch {
+		case errors.Is(err, io.EOF):
+			for _, name := range p.header() {
+				s.note([]byte(name), []byte("null"))
+			}
+			return s.result(), nil
+		case err != nil:
+			return nil, InputError{err}
+		case len(chunk) == 0 && !patient && s.rows > 0 && time.Since(first) > samplePatience:
+			return s.result(), nil
+		case len(chunk) == 0:
+			pause(ctx, in.pipe.arrived)
+		}
+	}
+	return s.result(), ctx.Err()
 }

@@ -1,110 +1,154 @@
 package query
 
 import (
-	"bufio"
 	"bytes"
-	"fmt"
 	"iter"
 	"maps"
 	"slices"
-	"strconv"
-	"strings"
-	"text/tabwriter"
-	"unicode"
 
-	"github.com/weirstream/weir/internal/formats/lazyjson"
 	"github.com/weirstream/weir/internal/sql/check"
-	"github.com/weirstream/weir/record"
-	"github.com/weirstream/weir/topology/row"
+	"github.com/weirstream/weir/internal/tool/query/display"
 )
 
 // rows yields a mark and a JSON object for each line of the output.
 type rows = iter.Seq2[string, []byte]
 
-// changelog yields each new row after +. Before that, it yields the row that is replaced after -.
-func changelog(changes []record.Record, updating bool) rows {
-	return func(yield func(string, []byte) bool) {
-		current := map[string][]byte{}
-		for _, r := range changes {
-			old := current[string(r.Key)]
-			if bytes.Equal(old, r.Value) {
-				continue
-			}
-			if old != nil && !yield("- ", old) || r.Value != nil && !yield("+ ", r.Value) {
-				return
-			}
-			if updating {
-				current[string(r.Key)] = r.Value
-			}
-		}
+// result takes the changes of a query and prints them.
+type result interface {
+	// add takes a row, or nil for a deletion. It does not keep its arguments.
+	add(key, object []byte)
+	// show prints what can be printed before the end. notes describe the state of the query.
+	show(notes []string) error
+	// complete reports whether further input cannot change the result.
+	complete() bool
+	// stop frees the terminal for messages, and finish prints the rest.
+	stop()
+	finish() error
+}
+
+// inPlace reports whether the result is a table that updates in place.
+func (e *execution) inPlace() bool { return e.Screen != nil && e.feed.live && !e.JSON }
+
+func (e *execution) newResult() result {
+	out := e.script.Last[0]
+	var names []string
+	for _, c := range out.Relation.Columns {
+		names = append(names, c.Field)
+	}
+	if out.Order != nil {
+		names = names[:len(names)-1]
+	}
+	p := printed{display.NewPrinter(e.status.Before(e.Out), names, e.JSON)}
+	switch updating := out.Relation.Updating; {
+	case e.inPlace():
+		return live{display.NewLive(e.Out, e.Screen, names, updating)}
+	case !e.Final:
+		p.Indent()
+		return &changelog{printed: p, mark: "+ ", updating: updating, current: map[string][]byte{}}
+	case updating || out.Order != nil || e.pipeline.Probes != nil:
+		return &remaining{printed: p, Output: out, byKey: map[string][]byte{}}
+	}
+	return &changelog{printed: p}
+}
+
+// printed is the common part of the results that print line after line.
+type printed struct{ *display.Printer }
+
+func (p printed) show([]string) error { return p.Flush() }
+func (printed) complete() bool        { return false }
+func (printed) stop()                 {}
+func (p printed) finish() error       { return p.Close() }
+
+// changelog prints each new row after mark. Before that, it prints the replaced row after -.
+type changelog struct {
+	printed
+	mark     string
+	updating bool
+	current  map[string][]byte
+}
+
+func (c *changelog) add(key, object []byte) {
+	old := c.current[string(key)]
+	if bytes.Equal(old, object) {
+		return
+	}
+	if old != nil {
+		c.Row("- ", old)
+	}
+	if object == nil {
+		delete(c.current, string(key))
+	} else if c.Row(c.mark, object); c.updating {
+		c.current[string(key)] = append(old[:0], object...)
 	}
 }
 
-// remaining yields the rows of a stream in their order, and those of a table by the text of their keys.
-func remaining(changes []record.Record, updating bool) rows {
-	if updating {
-		last := map[string]record.Record{}
-		for _, r := range changes {
-			last[string(r.Key)] = r
-		}
-		changes = slices.SortedFunc(maps.Values(last), func(a, b record.Record) int { return bytes.Compare(a.Key, b.Key) })
-	}
-	return func(yield func(string, []byte) bool) {
-		for _, r := range changes {
-			if r.Value != nil && !yield("", r.Value) {
-				return
-			}
-		}
-	}
+// remaining holds the rows until the end. Without ORDER BY, it prints the rows of a stream in their
+// order, and those of a table by the text of their keys.
+type remaining struct {
+	printed
+	*check.Output
+	byKey map[string][]byte
+	list  [][]byte
 }
 
-func (s *session) print(result *check.Output, changes []record.Record) error {
-	r, columns := result.Relation, result.Relation.Columns
-	lines, indent := changelog(changes, r.Updating), "  "
-	if s.Final {
-		lines, indent = remaining(changes, r.Updating), ""
-	}
-	if last := len(columns) - 1; result.Order != nil {
-		lines, columns = sorted(lines, columns[last], result.Order), columns[:last]
-	}
-	out := bufio.NewWriter(s.Out)
-	if s.JSON {
-		for mark, object := range lines {
-			fmt.Fprintf(out, "%s%s\n", mark, object)
-		}
-		return out.Flush()
-	}
-	table := tabwriter.NewWriter(out, 0, 0, 2, ' ', 0)
-	var cells []string
-	for _, c := range columns {
-		cells = append(cells, c.Field)
-	}
-	fmt.Fprintln(table, indent+strings.Join(cells, "\t"))
-	for mark, object := range lines {
-		cells = cells[:0]
-		_ = lazyjson.Members(object, func(_, value []byte) error { // the sink has written a valid object
-			cells = append(cells, cell(value))
-			return nil
-		})
-		fmt.Fprintln(table, mark+strings.Join(cells, "\t"))
-	}
-	if err := table.Flush(); err != nil {
-		return err
-	}
-	return out.Flush()
-}
-
-// cell shows a JSON value. It quotes a string that would look like null or disturb the terminal.
-func cell(value []byte) string {
-	v, _ := row.FromJSON(value) // the sink has written it
-	switch text := string(v.Text()); {
-	case v.IsNull():
-		return "NULL"
-	case v.Kind() != row.IsString:
-		return string(value)
-	case text == "", text == "NULL", strings.ContainsFunc(text, func(r rune) bool { return !unicode.IsGraphic(r) }):
-		return strconv.Quote(text)
+func (r *remaining) add(key, object []byte) {
+	switch {
+	case object == nil:
+		delete(r.byKey, string(key))
+	case r.Relation.Updating:
+		r.byKey[string(key)] = append(r.byKey[string(key)][:0], object...)
 	default:
-		return text
+		if r.list = append(r.list, bytes.Clone(object)); r.Order != nil && (len(r.list)-chunkRows)/2 > r.Order.Limit {
+			r.prune()
+		}
 	}
 }
+
+// by returns the column with the values of ORDER BY.
+func (r *remaining) by() check.Column { return r.Relation.Columns[len(r.Relation.Columns)-1] }
+
+// prune drops the rows of a stream that are beyond LIMIT.
+func (r *remaining) prune() {
+	all := make([]sortable, len(r.list))
+	for i, object := range r.list {
+		all[i] = sortable{object, cutValues(object, r.by()).values}
+	}
+	sortRows(all, r.Order)
+	r.list = r.list[:r.Order.Limit]
+	for i := range r.list {
+		r.list[i] = all[i].object
+	}
+}
+
+func (r *remaining) complete() bool {
+	return r.Order != nil && len(r.Order.By) == 0 && len(r.list) >= r.Order.Limit
+}
+
+func (r *remaining) finish() error {
+	for _, key := range slices.Sorted(maps.Keys(r.byKey)) {
+		r.list = append(r.list, r.byKey[key])
+	}
+	var lines rows = func(yield func(string, []byte) bool) {
+		for _, object := range r.list {
+			if !yield("", object) {
+				return
+			}
+		}
+	}
+	if r.Order != nil {
+		lines = sorted(lines, r.by(), r.Order)
+	}
+	for mark, object := range lines {
+		r.Row(mark, object)
+	}
+	return r.Close()
+}
+
+// live is the result that updates in place.
+type live struct{ *display.Live }
+
+func (l live) add(key, object []byte)    { l.Put(key, object) }
+func (l live) show(notes []string) error { return l.Draw(notes) }
+func (live) complete() bool              { return false }
+func (l live) stop()                     { l.Leave() }
+func (l live) finish() error             { return l.Print() }

@@ -1,5 +1,9 @@
-// Package query runs the last SELECT of a script in this process, on files or on copies of topics. It
+// Package query runs the last SELECT of a script in this process, on files, streams or topics. It
 // also prints EXPLAIN.
+//
+// One goroutine does the work: it fills a lane for each partition, lets an offline job process the
+// lanes, and prints the results. A lane is filled again only when it is empty, so the memory depends
+// on the state and not on the size of the input. Only a stream has a further goroutine; see pipe.
 package query
 
 import (
@@ -12,12 +16,31 @@ import (
 	"github.com/weirstream/weir/internal/sql/check"
 	"github.com/weirstream/weir/internal/sql/lower"
 	"github.com/weirstream/weir/internal/sql/syntax"
+	"github.com/weirstream/weir/internal/tool/query/display"
 )
 
 // Part is a piece of a script, with its name for messages.
 type Part struct {
 	Name string
 	Text syntax.Source
+	// lines and columns count what precedes Text in its file and in its first line.
+	lines, columns int
+}
+
+// Fault returns an error at a position in p.Text.
+func (p Part) Fault(e syntax.Error) config.Fault {
+	at := min(e.Pos, syntax.Pos(len(p.Text)))
+	line, column := p.Text.Position(at)
+	if line == 1 {
+		column += p.columns
+	}
+	return config.Fault{Place: p.Name, Line: p.lines + line, Column: column, Message: e.Message, Excerpt: p.Text.Excerpt(at)}
+}
+
+// Next returns an empty part that starts where p ends.
+func (p Part) Next() Part {
+	end := p.Fault(syntax.Error{Pos: syntax.Pos(len(p.Text))})
+	return Part{Name: p.Name, lines: end.Line - 1, columns: end.Column - 1}
 }
 
 // Options describe a run.
@@ -26,14 +49,32 @@ type Options struct {
 	Parts []Part
 	// Files has the inputs by table name.
 	Files map[string]*Input
-	// Topic reads a topic. It is nil without brokers.
-	Topic func(name string) (*Input, error)
-	// Final prints the remaining rows instead of the changes.
+	// Cluster is nil without brokers.
+	Cluster *Cluster
+	// Final reads topics up to their current end, and prints the remaining rows. Otherwise the query
+	// follows its topics until the context ends, and prints the changes.
 	Final bool
 	// JSON prints an object for each row instead of a table.
 	JSON bool
 	Out  io.Writer
 	Warn func(string)
+	// Screen is set if Out is a terminal. The table of a query that follows then updates in place.
+	Screen display.Size
+	// Progress is the terminal that shows the progress of a long query, or nil.
+	Progress io.Writer
+}
+
+// Close closes Files and Cluster.
+func (o Options) Close() {
+	for _, in := range o.Files {
+		in.Close()
+	}
+	if o.Cluster == nil {
+		return
+	}
+	if o.Cluster.Client.Close(); o.Cluster.Schemas != nil {
+		o.Cluster.Schemas.Close()
+	}
 }
 
 // session is a run.
@@ -42,8 +83,7 @@ type session struct {
 	text   syntax.Source
 	script *check.Script
 	report syntax.Report
-	// inputs has Options.Files, and the topics that the script reads without declaring them.
-	inputs map[string]*Input
+	inputs inputs
 }
 
 // separator ends a comment and a statement between two parts.
@@ -51,16 +91,42 @@ const separator = "\n;\n"
 
 // Run runs a script. A mistake in it is a *config.InvalidError, and a record error is a *RecordError.
 func Run(ctx context.Context, o Options) error {
-	s := &session{Options: o, text: o.Parts[0].Text}
+	s, err := checked(ctx, o)
+	if err == nil {
+		err = s.run(ctx)
+	}
+	if err != nil && ctx.Err() != nil {
+		return ErrInterrupted
+	}
+	return err
+}
+
+// Describe checks a script, and returns the columns of its tables and views.
+func Describe(ctx context.Context, o Options) (map[string][]check.DescribedColumn, error) {
+	s, err := checked(ctx, o)
+	if err == nil {
+		err = s.flush()
+	}
+	if err != nil {
+		return nil, err
+	}
+	return s.script.Describe(), nil
+}
+
+// checked returns a session whose report has the mistakes of the script.
+func checked(ctx context.Context, o Options) (*session, error) {
+	s := &session{Options: o, text: o.Parts[0].Text, inputs: inputs{Options: &o, topics: map[string]*topic{}}}
 	for _, part := range o.Parts[1:] {
 		s.text += separator + part.Text
 	}
-	files, err := s.discover()
-	if err != nil {
-		return err
-	}
-	if s.script = check.Check(s.text, files, o.Final, &s.report); s.script != nil && s.script.Last == nil {
-		s.report.Errorf(s.script.LastPos, "there is nothing to run; add a SELECT or an EXPLAIN, or run INSERT statements with weir run")
+	s.script = check.Check(s.text, s.inputs.catalog(ctx), o.Final, &s.report)
+	return s, s.inputs.failure
+}
+
+func (s *session) run(ctx context.Context) error {
+	if s.script != nil && s.script.Last == nil {
+		last := syntax.Pos(len(s.text) - len(strings.TrimLeft(string(s.Parts[len(s.Parts)-1].Text), " \n")))
+		s.report.Errorf(max(s.script.LastPos, last), "there is nothing to run; add a SELECT or an EXPLAIN, or run INSERT statements with weir run")
 	}
 	if err := s.flush(); err != nil {
 		return err
@@ -69,13 +135,9 @@ func Run(ctx context.Context, o Options) error {
 		return s.explain()
 	}
 	if s.script.Inserts != nil {
-		o.Warn("weir sql writes no topic, and skips the INSERT statements")
+		s.Warn("weir sql writes no topic, and skips the INSERT statements")
 	}
-	changes, err := s.changes(ctx)
-	if err != nil {
-		return err
-	}
-	return s.print(s.script.Last[0], changes)
+	return s.answer(ctx)
 }
 
 // fault returns an error with its position in its part.
@@ -84,10 +146,7 @@ func (s *session) fault(e syntax.Error) config.Fault {
 	for len(parts) > 1 && int(e.Pos) >= len(parts[0].Text)+len(separator) {
 		e.Pos, parts = e.Pos-syntax.Pos(len(parts[0].Text)+len(separator)), parts[1:]
 	}
-	text := parts[0].Text
-	at := min(e.Pos, syntax.Pos(len(text)))
-	line, column := text.Position(at)
-	return config.Fault{Place: parts[0].Name, Line: line, Column: column, Message: e.Message, Excerpt: text.Excerpt(at)}
+	return parts[0].Fault(e)
 }
 
 // flush returns the errors of the report. If there are none, it prints and forgets the warnings.

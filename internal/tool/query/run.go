@@ -3,19 +3,16 @@ package query
 import (
 	"context"
 	"errors"
-	"fmt"
 	"slices"
 	"strings"
 	"time"
 
 	"github.com/weirstream/weir/config"
-	"github.com/weirstream/weir/internal/formats/envref"
-	"github.com/weirstream/weir/internal/report/notice"
 	"github.com/weirstream/weir/internal/sql/check"
-	"github.com/weirstream/weir/internal/sql/connector"
 	"github.com/weirstream/weir/internal/sql/lower"
 	"github.com/weirstream/weir/internal/sql/syntax"
 	"github.com/weirstream/weir/internal/tool/offline"
+	"github.com/weirstream/weir/internal/tool/query/display"
 	"github.com/weirstream/weir/record"
 	"github.com/weirstream/weir/task"
 	"github.com/weirstream/weir/topology"
@@ -30,132 +27,191 @@ func (e *RecordError) Error() string { return e.String() }
 // OperatorDecides gives the error the exit status of a job's record error.
 func (*RecordError) OperatorDecides() bool { return true }
 
-// changes returns the records that the query writes.
+// ErrInterrupted ends a query whose context has ended before its input. A query that follows its
+// input ends without an error instead.
+var ErrInterrupted = errors.New("the query was interrupted before the end of its input")
+
+// answer runs the query and prints its result.
 //
 // An aggregate writes nothing for an empty input, where SQL has a row if there is no GROUP BY. With
 // Final, the query then runs again with that row in place of the aggregate.
-func (s *session) changes(ctx context.Context) ([]record.Record, error) {
+func (s *session) answer(ctx context.Context) error {
 	local := &lower.Local{Empty: map[*check.Group]bool{}}
 	for {
 		p, c, err := s.compile(local)
 		if err != nil {
-			return nil, err
+			return err
 		}
-		job, err := s.run(ctx, p, c.Graph)
-		if err != nil {
-			return nil, err
+		e := &execution{session: s, pipeline: p, hasRow: map[string]bool{}, status: display.NewStatus(s.Progress)}
+		if err := e.run(ctx, c.Graph); err != nil {
+			return err
 		}
-		empty := slices.IndexFunc(p.Probes, func(probe lower.Probe) bool {
-			written := job.Output(probe.Topic)
-			return len(written) == 0 || written[len(written)-1].Value == nil
-		})
+		empty := slices.IndexFunc(p.Probes, func(probe lower.Probe) bool { return !e.hasRow[probe.Topic] })
 		if empty < 0 || !s.Final {
-			return job.Output(lower.ResultTopic), nil
+			return e.result.finish()
 		}
 		local.Empty[p.Probes[empty].Group] = true
 	}
 }
 
-func (s *session) run(ctx context.Context, p *lower.Pipeline, graph *topology.Graph) (*offline.Job, error) {
-	inputs, partitions := map[string]*Input{}, topology.Partitions{}
-	for _, source := range p.Sources {
-		in, err := s.input(source.Table)
-		if err != nil {
-			return nil, err
-		}
-		inputs[source.Name], partitions[source.Name] = in, len(in.partitions)
-	}
-	job, err := offline.Start(offline.Options{Graph: graph, Partitions: partitions, Start: time.Now()})
-	if err != nil {
-		return nil, err
-	}
-	err = feed(ctx, job, p.Sources, inputs)
-	if failed := new(task.RecordError); errors.As(err, &failed) {
-		return nil, s.recordError(p, inputs[failed.Topic], failed)
-	}
-	s.reportSkipped(p, inputs, &job.Stats(0).Notices)
-	for _, unseen := range graph.UnseenFields() {
-		s.Warn(strings.TrimPrefix(unseen, "operators."))
-	}
-	return job, err
+// execution is one pass of a query over its input.
+type execution struct {
+	*session
+	pipeline *lower.Pipeline
+	feed     feed
+	job      *offline.Job
+	result   result
+	status   *display.Status
+	skipped  skipped
+	// hasRow tells for the topic of each probe whether its aggregate has a row.
+	hasRow map[string]bool
+	// shown is the time of the last refresh, and committed is feed.records at the last checkpoint.
+	shown     time.Time
+	committed int64
 }
 
-// feed processes all inputs. The tables come first, so that a lookup finds their last rows.
-func feed(ctx context.Context, job *offline.Job, sources []lower.Source, inputs map[string]*Input) error {
-	for _, loaded := range []bool{true, false} {
-		for _, source := range sources {
-			if source.Loaded != loaded {
-				continue
-			}
-			for _, records := range inputs[source.Name].partitions {
-				for _, r := range records {
-					if _, err := job.Append(source.Name, r); err != nil {
-						return err
-					}
-				}
+func (e *execution) run(ctx context.Context, graph *topology.Graph) error {
+	defer e.feed.close()
+	if err := e.start(ctx, graph); err != nil {
+		return err
+	}
+	defer e.job.Close()
+	err := e.process(ctx)
+	e.status.Clear()
+	e.result.stop()
+	if err != nil && ctx.Err() == nil && e.feed.live {
+		_ = e.result.finish() // the rows so far stay visible, and err matters more
+	}
+	if failed, ok := errors.AsType[*task.RecordError](err); ok {
+		return e.recordError(failed)
+	}
+	for _, text := range e.skipped.describe(&e.feed, &e.job.Stats(0).Notices) {
+		e.Warn(text)
+	}
+	for _, unseen := range graph.UnseenFields() {
+		e.Warn(strings.TrimPrefix(unseen, "operators."))
+	}
+	if e.feed.live && ctx.Err() != nil {
+		return nil
+	}
+	return err
+}
+
+func (e *execution) start(ctx context.Context, graph *topology.Graph) (err error) {
+	partitions := topology.Partitions{}
+	for _, source := range e.pipeline.Sources {
+		r, err := e.inputs.open(ctx, source.Table, &e.feed)
+		if errors.As(err, new(mistake)) {
+			e.report.Errorf(source.Table.Pos, "%v", err)
+			return e.flush()
+		} else if err != nil {
+			return err
+		}
+		e.feed.add(source, r)
+		partitions[source.Name] = len(r.lanes())
+	}
+	e.feed.now, e.shown, e.result = time.Now(), time.Now(), e.newResult()
+	o := offline.Options{Graph: graph, Partitions: partitions, Start: e.feed.now}
+	e.job, err = offline.StartStreaming(o, offline.Streams{Source: &e.feed, Write: e.write})
+	return err
+}
+
+func (e *execution) write(topic string, records []record.Record) {
+	for i := range records {
+		if topic == lower.ResultTopic {
+			e.result.add(records[i].Key, records[i].Value)
+		} else {
+			e.hasRow[topic] = records[i].Value != nil
+		}
+	}
+}
+
+// process reads all inputs. The tables come first, so that a lookup finds their last rows.
+func (e *execution) process(ctx context.Context) error {
+	for _, loading := range []bool{true, false} {
+		if !loading && !e.feed.endless {
+			e.job.End()
+		}
+		for !e.feed.done(loading) && !e.result.complete() {
+			if err := e.step(ctx, loading); err != nil {
+				return err
 			}
 		}
-		if !loaded {
-			job.End()
-		}
-		if err := job.Commit(ctx); err != nil {
+		if err := e.job.Commit(ctx); err != nil {
 			return err
 		}
 	}
 	return nil
 }
 
-// reportSkipped warns about the records that each step has left out, and shows one of them.
-func (s *session) reportSkipped(p *lower.Pipeline, inputs map[string]*Input, notices *notice.Registry) {
-	const failed = "records with an error"
-	kinds := map[notice.Cause]string{notice.Late: "late records", notice.Dropped: failed, notice.DeadLetter: failed}
-	for _, n := range notices.Read() {
-		if kinds[n.Cause] == "" {
+const (
+	// refreshInterval is the time between two updates of the output while records arrive.
+	refreshInterval = 200 * time.Millisecond
+	// checkpointRecords is the most input between two checkpoints, which remove expired state.
+	checkpointRecords = 1 << 20
+)
+
+// step processes what the inputs have now, or waits a moment if they have nothing.
+func (e *execution) step(ctx context.Context, loading bool) error {
+	before := e.feed.batches
+	if err := e.feed.fill(ctx, loading); err != nil {
+		return err
+	}
+	e.job.SetClock(e.feed.now)
+	if err := e.job.Settle(ctx); err != nil || e.feed.done(loading) {
+		return err
+	}
+	due := time.Since(e.shown) >= refreshInterval
+	if fresh := e.feed.records - e.committed; fresh >= checkpointRecords || due && e.feed.live && fresh > 0 {
+		if err := e.job.Commit(ctx); err != nil {
+			return err
+		}
+		e.committed = e.feed.records
+	}
+	if due {
+		return e.refresh()
+	}
+	if e.feed.batches == before {
+		pause(ctx, e.feed.arrived)
+	}
+	return nil
+}
+
+// refresh shows the rows so far, the progress, and the first records that were left out.
+func (e *execution) refresh() error {
+	defer func() { e.shown = time.Now() }()
+	progress, behind := e.feed.progress()
+	known := len(e.skipped.examples)
+	warnings := e.skipped.describe(&e.feed, &e.job.Stats(0).Notices)
+	if err := e.result.show(append(warnings, progress)); err != nil || e.inPlace() {
+		return err
+	}
+	if e.status.Clear(); e.feed.live && len(e.skipped.examples) > known {
+		for _, text := range warnings {
+			e.Warn(text)
+		}
+	}
+	if behind {
+		e.status.Show(progress)
+	}
+	return nil
+}
+
+// recordError names the clause, and the record unless several records made the failing one.
+func (e *execution) recordError(failed *task.RecordError) error {
+	at, _ := e.pipeline.Locate("operators." + failed.Operator)
+	if at == 0 {
+		at, _ = e.pipeline.Locate("sources." + failed.Operator)
+	}
+	message := failed.Cause.Error()
+	for _, s := range e.feed.sources {
+		if s.Name != failed.Topic || s.Table == nil {
 			continue
 		}
-		text := fmt.Sprintf("%s are left out: %d", kinds[n.Cause], n.Count)
-		if e, _ := notices.TakeExample(n.Node, n.Cause); e != nil {
-			text += "; for example"
-			if e.Source != notice.NoSource && p.Sources[e.Source].Table != nil {
-				in := inputs[p.Sources[e.Source].Name]
-				text += " " + in.place(&in.partitions[e.Partition][e.Offset])
-			}
-			text += ": " + e.Text
+		message = "the record at " + s.place(failed.Partition, failed.Offset) + " fails: " + message
+		if s.Table.Inferred && (e.feed.live || e.feed.records > 1000) { // fewer records were all sampled
+			message += "; if an inferred type is wrong, list the columns in CREATE TABLE"
 		}
-		s.Warn(text)
 	}
-}
-
-func (s *session) input(t *check.Table) (*Input, error) {
-	if t == nil {
-		return &Input{partitions: [][]record.Record{{{Value: []byte("{}")}}}}, nil
-	}
-	switch {
-	case t.File != "":
-		return s.inputs[t.File], nil
-	case s.Topic == nil || t.Format == "":
-		s.report.Errorf(t.Pos, "%s has no input; give --input %[1]s=FILE, or --brokers for a table with a 'topic'", t.Name)
-	case t.Topic == "" || t.Format == connector.Avro || t.ReadsPosition():
-		s.report.Unsupported(t.Pos, "--brokers with 'topic-pattern', avro-confluent, or the metadata topic or offset", "run a job")
-	default:
-		topic, err := envref.Expand(t.Topic)
-		if err == nil {
-			return s.topic(t.Pos, topic)
-		}
-		s.report.Errorf(t.Pos, "'topic': %v", err)
-	}
-	return nil, s.flush()
-}
-
-// recordError names the clause and the record. in is nil if several records made the failing one.
-func (s *session) recordError(p *lower.Pipeline, in *Input, e *task.RecordError) error {
-	at, _ := p.Locate("operators." + e.Operator)
-	if at == 0 {
-		at, _ = p.Locate("sources." + e.Operator)
-	}
-	message := e.Cause.Error()
-	if in != nil && in.place != nil {
-		message = "the record at " + in.place(&in.partitions[e.Partition][e.Offset]) + " fails: " + message
-	}
-	return &RecordError{s.fault(syntax.Error{Pos: at, Message: message})}
+	return &RecordError{e.fault(syntax.Error{Pos: at, Message: message})}
 }

@@ -40,12 +40,7 @@ func sorted(lines rows, by check.Column, order *syntax.Order) rows {
 	for _, object := range lines {
 		all = append(all, cutValues(object, by))
 	}
-	slices.SortStableFunc(all, func(a, b sortable) (o int) {
-		for i := 0; o == 0 && i < len(order.By); i++ {
-			o = compareValues(a.values[i], b.values[i], order.By[i].Direction)
-		}
-		return o
-	})
+	sortRows(all, order)
 	return func(yield func(string, []byte) bool) {
 		for _, s := range all[:min(len(all), order.Limit)] {
 			if !yield("", s.object) {
@@ -53,6 +48,15 @@ func sorted(lines rows, by check.Column, order *syntax.Order) rows {
 			}
 		}
 	}
+}
+
+func sortRows(all []sortable, order *syntax.Order) {
+	slices.SortStableFunc(all, func(a, b sortable) (o int) {
+		for i := 0; o == 0 && i < len(order.By); i++ {
+			o = compareValues(a.values[i], b.values[i], order.By[i].Direction)
+		}
+		return o
+	})
 }
 
 func compareValues(a, b row.Value, d syntax.Direction) int {

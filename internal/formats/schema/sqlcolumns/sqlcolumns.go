@@ -1,0 +1,62 @@
+// Package sqlcolumns gives a SQL table the columns of a schema.
+package sqlcolumns
+
+import (
+	"cmp"
+
+	"github.com/weirstream/weir/internal/formats/envref"
+	"github.com/weirstream/weir/internal/formats/schema"
+	"github.com/weirstream/weir/internal/formats/schema/serde"
+	"github.com/weirstream/weir/internal/sql/connector"
+	"github.com/weirstream/weir/internal/sql/syntax"
+	"github.com/weirstream/weir/internal/sql/types"
+)
+
+// Options returns where the schema of a table with the format avro-confluent is.
+func Options(topic string, t *connector.Table) serde.Options {
+	key := func(name string) string {
+		value, _ := envref.Expand(t.SourceKey("schema." + name)) // loading the job reports an unset variable
+		return value
+	}
+	o := serde.Options{
+		Topic: topic, Format: serde.Avro, Subject: key("subject"), Strategy: key("strategy"),
+		Version: key("version"), File: key("file"), Framing: key("framing"),
+	}
+	if name := key("record"); name != "" {
+		o.Records = []string{name}
+	}
+	return o
+}
+
+// Of returns a column for each field of a record. The state of jobs depends on the types, so they
+// must stay the same from one release to the next.
+func Of(t *schema.Type) (columns []syntax.ColumnDef) {
+	for _, f := range t.Fields {
+		columns = append(columns, syntax.ColumnDef{Name: syntax.Name{Text: f.Name}, Type: typeOf(f.Type)})
+	}
+	return columns
+}
+
+var kinds = map[schema.Kind]types.Kind{
+	schema.Bool: types.Boolean, schema.Int: types.BigInt, schema.Float: types.Double,
+	schema.Timestamp: types.TimestampLTZ, schema.LocalTimestamp: types.Timestamp, schema.Date: types.Date,
+}
+
+// typeOf returns STRING for the types that SQL lacks, which loses nothing of their JSON form.
+func typeOf(t *schema.Type) types.Type {
+	switch {
+	case t.Kind == schema.Decimal && t.Precision > 0 && t.Precision <= types.MaxPrecision:
+		return types.DecimalOf(t.Precision, t.Scale)
+	case t.Kind == schema.List:
+		return types.ArrayOf(typeOf(t.Element))
+	case t.Kind == schema.Map:
+		return types.Nest(types.Map, types.Member{Type: typeOf(t.Element)})
+	case t.Kind == schema.Record && len(t.Fields) > 0:
+		var members []types.Member
+		for _, f := range t.Fields {
+			members = append(members, types.Member{Name: f.Name, Type: typeOf(f.Type)})
+		}
+		return types.Nest(types.Struct, members...)
+	}
+	return types.Of(cmp.Or(kinds[t.Kind], types.String))
+}

@@ -1,0 +1,120 @@
+package check
+
+import (
+	"cmp"
+	"slices"
+	"strings"
+
+	"github.com/weirstream/weir/internal/report/nearest"
+	"github.com/weirstream/weir/internal/sql/connector"
+	"github.com/weirstream/weir/internal/sql/syntax"
+	"github.com/weirstream/weir/internal/sql/types"
+)
+
+// Catalog tells the checker what a script leaves out. The errors of its functions become errors of
+// the script.
+type Catalog struct {
+	// Files has the sorted names of the tables that are read from files.
+	Files []string
+	// Topic returns nil if a topic has the given name. The topic is then read like a file, unless
+	// the script gives a table of that name options. Topic may be nil.
+	Topic func(name string) error
+	// Columns returns the columns of a table that lists none. It may be nil.
+	Columns func(*Table) ([]syntax.ColumnDef, error)
+}
+
+// discovery completes the tables of a script from a Catalog.
+type discovery struct {
+	Catalog
+	report *syntax.Report
+	// topics has the topics that the script reads without declaring them.
+	topics []binding
+}
+
+// fileOf returns the entry of Files for a table, or "".
+func (d *discovery) fileOf(table syntax.Name) string {
+	if found := matches(syntax.Name{Text: table.Text}, d.Files); len(found) == 1 {
+		return d.Files[found[0]]
+	}
+	return ""
+}
+
+// inputOf returns Table.File. A topic with a PRIMARY KEY needs options, because of its tombstones.
+func (d *discovery) inputOf(def *syntax.CreateTable) string {
+	file := d.fileOf(def.Name)
+	if file == "" && d.Topic != nil && def.Options == nil && def.PrimaryKey == nil && d.Topic(def.Name.Text) == nil {
+		return def.Name.Text
+	}
+	return file
+}
+
+// topic returns the relation of an undeclared topic, or nil after an error. known has the names of
+// the visible tables.
+func (d *discovery) topic(name syntax.Name, known []string, declare func(*syntax.CreateTable) *Relation) *Relation {
+	if i := slices.IndexFunc(d.topics, func(b binding) bool { return b.name == name.Text }); i >= 0 {
+		return d.topics[i].relation
+	}
+	var r *Relation
+	if err := d.Topic(name.Text); err == nil {
+		r = declare(&syntax.CreateTable{Name: name})
+	} else if hint := nearest.Hint(name.Text, known); hint != "" {
+		d.report.Errorf(name.Pos, "unknown table %s%s", name.Text, hint)
+	} else {
+		d.report.Errorf(name.Pos, "%v", err)
+	}
+	d.topics = append(d.topics, binding{name.Text, r})
+	return r
+}
+
+func isPhysical(c syntax.ColumnDef) bool { return c.Computed == nil && c.Metadata == "" }
+
+// infer puts the columns of the input before those of a table that has no physical column.
+func (d *discovery) infer(t *Table, def *syntax.CreateTable) {
+	inferable := t.onLines() && t.Trial == "" || t.Destination == nil && (t.Format == connector.Avro || t.Format == connector.JSON)
+	switch {
+	case slices.ContainsFunc(t.columns, isPhysical):
+		return
+	case d.Columns == nil || !inferable:
+		if t.columns == nil {
+			d.report.Errorf(t.Pos, "the columns of this table cannot be inferred; list them after its name")
+		}
+		return
+	}
+	found, err := d.Columns(t)
+	if err != nil {
+		d.report.Errorf(t.Pos, "%v", err)
+	}
+	t.columns, t.Inferred = nil, true
+	for _, c := range found {
+		isTime := def.Watermark != nil && strings.EqualFold(c.Name.Text, def.TimeColumn.Text)
+		if c.Name.Pos = t.Pos; isTime && c.Type.Kind == types.String {
+			c.Type = types.Of(types.Timestamp)
+		}
+		if !slices.ContainsFunc(def.Columns, func(own syntax.ColumnDef) bool { return own.Name.Text == c.Name.Text }) {
+			t.columns = append(t.columns, c)
+		}
+	}
+	t.columns = append(t.columns, def.Columns...)
+}
+
+// DescribedColumn is a column of a table or a view.
+type DescribedColumn struct {
+	Name string
+	Type types.Type
+	// Key is true for a part of the unique key, and Time for the event time.
+	Key, Time bool
+}
+
+// Describe returns the columns of each table and view of the script.
+func (s *Script) Describe() map[string][]DescribedColumn {
+	all := map[string][]DescribedColumn{}
+	for _, b := range s.named {
+		for _, c := range b.relation.Columns {
+			key := c.fromKey != nil && slices.ContainsFunc(b.relation.Key, func(part Column) bool {
+				return part.fromKey != nil && part.fromKey.Text == c.fromKey.Text
+			})
+			all[b.name] = append(all[b.name], DescribedColumn{c.Name, cmp.Or(c.read, c.Value, invalid()).Type, key, c.timing.isTime()})
+		}
+	}
+	return all
+}

@@ -1,0 +1,196 @@
+package query
+
+import (
+	"context"
+	"fmt"
+	"time"
+
+	"github.com/dustin/go-humanize"
+
+	"github.com/weirstream/weir/internal/sql/lower"
+	"github.com/weirstream/weir/record"
+)
+
+// unknownShare is the share of an input whose size is unknown.
+const unknownShare = -1
+
+// reader delivers the records of a source.
+type reader interface {
+	// lanes returns the same lane for each partition at every call.
+	lanes() []*lane
+	// fill queues a bounded number of records in the hungry lanes. It does not wait for new ones.
+	fill(ctx context.Context, now time.Time) error
+	// place tells where a record comes from.
+	place(partition int32, offset int64) string
+	// share returns the part of the initial content that has been read, or unknownShare.
+	share() float64
+	close()
+}
+
+// lane holds the records of a partition between its reader and the job.
+type lane struct {
+	queue []record.Record
+	// polled is the offset before the queue, next the one after it, and end the last stable offset.
+	polled, next, end int64
+	// atEnd is the time before the last fetch if that fetch found the end, and otherwise zero.
+	atEnd time.Time
+	// ended is true if no record follows the queue.
+	ended, paused bool
+}
+
+func (l *lane) drained() bool { return l.polled == l.next }
+func (l *lane) hungry() bool  { return l.drained() && !l.ended }
+
+// feedSource is a source of the job.
+type feedSource struct {
+	lower.Source
+	reader
+	partitions []*lane
+	// initial has the end of each partition at the start of the query.
+	initial []int64
+}
+
+// feed is the task.Source of a query. Its sources are in the order of the plan.
+type feed struct {
+	sources []feedSource
+	// now is the clock of the job. It moves only if live is true, so that files give the same
+	// changes in every run.
+	now time.Time
+	// live is true with a stream or a topic that is followed, and endless with such a topic.
+	live, endless bool
+	// arrived signals the rows of a stream. It may be nil.
+	arrived <-chan struct{}
+	// records and batches count what the job has polled.
+	records, batches int64
+}
+
+func (f *feed) add(source lower.Source, r reader) {
+	s := feedSource{Source: source, reader: r, partitions: r.lanes()}
+	for _, l := range s.partitions {
+		s.initial = append(s.initial, l.end)
+	}
+	f.sources = append(f.sources, s)
+}
+
+func (f *feed) close() {
+	for _, s := range f.sources {
+		s.close()
+	}
+}
+
+// fill reads from all sources, or with loading only from the tables that come first.
+func (f *feed) fill(ctx context.Context, loading bool) error {
+	if f.live {
+		f.now = time.Now()
+	}
+	for _, s := range f.sources {
+		if loading && !s.Loaded {
+			continue
+		}
+		if err := s.fill(ctx, f.now); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// done reports whether the job has all input, or with loading the initial content of the tables.
+func (f *feed) done(loading bool) bool {
+	for _, s := range f.sources {
+		for p, l := range s.partitions {
+			if !(l.ended && l.drained() || loading && (!s.Loaded || l.polled >= s.initial[p])) {
+				return false
+			}
+		}
+	}
+	return true
+}
+
+// progress describes how much has been read, and reports whether initial content is left.
+func (f *feed) progress() (text string, behind bool) {
+	least := 1.0
+	for _, s := range f.sources {
+		least = min(least, s.share())
+	}
+	if text = "records read: " + humanize.Comma(f.records); least >= 0 && least < 1 {
+		text += fmt.Sprintf(" (%d%%)", int(100*least))
+	}
+	return text, least < 1
+}
+
+func (f *feed) lane(at record.SourcePartition) *lane {
+	return f.sources[at.Source].partitions[at.Partition]
+}
+
+// Poll implements task.Source.
+func (f *feed) Poll() *record.Batch {
+	for i, s := range f.sources {
+		for p, l := range s.partitions {
+			if !l.drained() && !l.paused {
+				return f.take(l, record.SourcePartition{Source: int32(i), Partition: int32(p)})
+			}
+		}
+	}
+	return nil
+}
+
+func (f *feed) take(l *lane, at record.SourcePartition) *record.Batch {
+	b, n := &record.Batch{At: at, Next: l.next}, min(len(l.queue), chunkRows)
+	if b.KeepAll(l.queue[:n]); n < len(l.queue) {
+		b.Next, l.queue = l.queue[n].Offset, l.queue[n:]
+	} else {
+		clear(l.queue)
+		l.queue = l.queue[:0]
+	}
+	for i := range b.Records {
+		r := &b.Records[i]
+		r.Source, r.Partition, r.Group = at.Source, at.Partition, record.NoGroup
+	}
+	l.polled, f.records, f.batches = b.Next, f.records+int64(n), f.batches+1
+	return b
+}
+
+// Release implements task.Source.
+func (*feed) Release(b *record.Batch) { b.Reset() }
+
+// Position implements task.Source.
+func (f *feed) Position(at record.SourcePartition) record.Position {
+	name := f.sources[at.Source].Name
+	return record.Position{Source: name, Topic: name, Partition: at.Partition, Offset: f.lane(at).polled}
+}
+
+// CaughtUp implements task.ClockedSource.
+func (f *feed) CaughtUp(at record.SourcePartition) time.Time {
+	switch l := f.lane(at); {
+	case !l.drained():
+		return time.Time{}
+	case l.ended:
+		return f.now
+	default:
+		return l.atEnd
+	}
+}
+
+// End implements task.ClockedSource.
+func (f *feed) End(at record.SourcePartition) (offset int64, known bool) {
+	l := f.lane(at)
+	if l.ended {
+		return min(l.next, l.end), true
+	}
+	return l.end, true
+}
+
+// Pause implements task.ClockedSource.
+func (f *feed) Pause(at record.SourcePartition, paused bool) { f.lane(at).paused = paused }
+
+// pollInterval is the time between two looks at quiet inputs.
+const pollInterval = 50 * time.Millisecond
+
+// pause waits for pollInterval, or for a signal on arrived.
+func pause(ctx context.Context, arrived <-chan struct{}) {
+	select {
+	case <-ctx.Done():
+	case <-arrived:
+	case <-time.After(pollInterval):
+	}
+}

@@ -1,0 +1,79 @@
+package query
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"math"
+	"slices"
+	"time"
+
+	"github.com/weirstream/weir/record"
+)
+
+// maxJumps limits fileReader.jumps.
+const maxJumps = 1 << 18
+
+// fileReader delivers an Input as one partition, whose offsets count the rows.
+type fileReader struct {
+	pass
+	in   *Input
+	lane lane
+	// jumps has the last rows that do not start one line after their predecessor. line is that of
+	// the last row.
+	jumps []jump
+	line  int
+}
+
+type jump struct {
+	offset int64
+	line   int
+}
+
+func newFileReader(in *Input, declared []string) (reader, error) {
+	p, err := in.start(declared)
+	// The end lies beyond all rows, so that the whole file is the initial content of a table.
+	return &fileReader{pass: p, in: in, lane: lane{end: math.MaxInt64 / 2}, line: -1}, err
+}
+
+func (f *fileReader) lanes() []*lane { return []*lane{&f.lane} }
+
+func (f *fileReader) fill(_ context.Context, now time.Time) error {
+	l := &f.lane
+	if !l.hungry() {
+		return nil
+	}
+	chunk, err := f.chunk()
+	if l.ended = errors.Is(err, io.EOF); err != nil && !l.ended {
+		return InputError{err}
+	}
+	for _, r := range chunk {
+		f.noteLine(r.Line)
+		l.queue = append(l.queue, record.Record{Value: r.Value, Offset: l.next, Timestamp: now.UnixMilli()})
+		l.next++
+	}
+	if l.ended && l.next == 0 {
+		f.in.warn(f.in.name + ": the file has no records")
+	}
+	return nil
+}
+
+func (f *fileReader) noteLine(line int) {
+	if len(f.jumps) == maxJumps {
+		f.jumps = slices.Delete(f.jumps, 0, maxJumps/2)
+	}
+	if line != f.line+1 {
+		f.jumps = append(f.jumps, jump{f.lane.next, line})
+	}
+	f.line = line
+}
+
+func (f *fileReader) place(_ int32, offset int64) string {
+	for _, j := range slices.Backward(f.jumps) {
+		if j.offset <= offset {
+			return fmt.Sprintf("%s:%d", f.in.name, int64(j.line)+offset-j.offset)
+		}
+	}
+	return fmt.Sprintf("row %d of %s", offset+1, f.in.name)
+}

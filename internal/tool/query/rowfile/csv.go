@@ -1,0 +1,156 @@
+package rowfile
+
+import (
+	"bufio"
+	"encoding/csv"
+	"errors"
+	"fmt"
+	"io"
+	"slices"
+	"strings"
+	"unicode/utf8"
+
+	"github.com/weirstream/weir/internal/formats/lazyjson"
+)
+
+// separators are those that a header may have. The first wins a tie.
+const separators = "\t;,|"
+
+// csvRows reads the rows below a header.
+type csvRows struct {
+	in     *csv.Reader
+	budget *budget
+	// skipped counts the lines before those of in, and line is that of the last row.
+	skipped, line int
+	// header is as in the file. names has the spellings of the declared columns, and members has
+	// the names as JSON.
+	header, names []string
+	members       [][]byte
+}
+
+// budget is a reader that fails after left bytes.
+type budget struct {
+	in   io.Reader
+	left int
+}
+
+func (b *budget) Read(p []byte) (int, error) {
+	if b.left <= 0 {
+		return 0, errTooLong
+	}
+	n, err := b.in.Read(p)
+	b.left -= n
+	return n, err
+}
+
+func newCSVRows(in *bufio.Reader, skipped int, columns []string) (format, error) {
+	peeked, err := in.ReadSlice('\n')
+	if len(peeked) == 0 {
+		return nil, err
+	}
+	first := string(peeked)
+	separator := separatorOf(first)
+	if strings.EqualFold(first, "sep="+string(separator)+"\n") {
+		first = "\n"
+	}
+	c := &csvRows{budget: &budget{in: io.MultiReader(strings.NewReader(first), in)}, skipped: skipped}
+	c.in = csv.NewReader(c.budget)
+	c.in.Comma, c.in.FieldsPerRecord, c.in.TrimLeadingSpace = separator, -1, separator != '\t'
+	if c.header, err = c.cells(); err != nil {
+		return nil, err
+	}
+	return c, c.nameColumns(columns)
+}
+
+// separatorOf returns the most frequent separator outside quotes.
+func separatorOf(header string) rune {
+	counts, quoted := map[rune]int{}, false
+	for _, r := range header {
+		if quoted = quoted != (r == '"'); !quoted {
+			counts[r]++
+		}
+	}
+	best, most := ',', 0
+	for _, r := range separators {
+		if counts[r] > most {
+			best, most = r, counts[r]
+		}
+	}
+	return best
+}
+
+func (c *csvRows) nameColumns(declared []string) error {
+	seen := map[string]bool{}
+	for _, name := range c.header {
+		if name != "" && seen[name] {
+			return fmt.Errorf("the header has the column %.60q twice; rename one", name)
+		}
+		seen[name] = true
+	}
+	for c.names = slices.Clone(c.header); c.names[len(c.names)-1] == ""; {
+		c.names = c.names[:len(c.names)-1]
+	}
+	for _, name := range declared {
+		i := slices.IndexFunc(c.names, func(n string) bool { return strings.EqualFold(n, name) && !slices.Contains(declared, n) })
+		switch {
+		case seen[name]:
+		case i < 0:
+			return fmt.Errorf("the header lacks the column %s; the first row of a CSV file must name all columns of the table", name)
+		default:
+			c.names[i] = name
+		}
+	}
+	for _, name := range c.names {
+		c.members = append(c.members, append(lazyjson.AppendQuoted(nil, []byte(name)), ':'))
+	}
+	return nil
+}
+
+func filled(cell string) bool { return cell != "" }
+
+// cells returns the next row that is not empty.
+func (c *csvRows) cells() (cells []string, err error) {
+	for !slices.ContainsFunc(cells, filled) {
+		c.budget.left, c.line = maxRow, c.line+1
+		cells, err = c.in.Read()
+		if bad, ok := errors.AsType[*csv.ParseError](err); ok {
+			c.line = c.skipped + bad.StartLine
+			return nil, errors.New(`a quote is misplaced or not closed; put the value in quotes, and write "" for a quote inside`)
+		} else if err != nil {
+			return nil, err
+		}
+		line, _ := c.in.FieldPos(0)
+		c.line = c.skipped + line
+		for i, cell := range cells {
+			if cells[i] = strings.TrimSpace(cell); !utf8.ValidString(cell) || strings.Contains(cell, "\x00") {
+				return nil, fmt.Errorf("column %d is not UTF-8 text; save the file as CSV or JSON in UTF-8", i+1)
+			}
+		}
+	}
+	return cells, nil
+}
+
+func (c *csvRows) next() (Row, error) {
+	cells, err := c.cells()
+	for len(cells) > 1 && slices.Equal(cells, c.header) { // concatenated files repeat the header
+		cells, err = c.cells()
+	}
+	r := Row{Line: c.line, Untyped: true}
+	if err != nil {
+		return r, err
+	}
+	if len(cells) < len(c.names) || slices.ContainsFunc(cells[len(c.names):], filled) {
+		return r, fmt.Errorf("the row has %d columns, and the header has %d; complete it, or put quotes around a value with %q",
+			len(cells), len(c.names), c.in.Comma)
+	}
+	for i, member := range c.members {
+		if r.Value = append(append(r.Value, ','), member...); cells[i] == "" {
+			r.Value = append(r.Value, "null"...)
+		} else {
+			r.Value = lazyjson.AppendQuoted(r.Value, []byte(cells[i]))
+		}
+	}
+	r.Value = append(r.Value, '}')
+	r.Value[0] = '{'
+	return r, nil
+}

@@ -1,0 +1,119 @@
+package rowfile
+
+import (
+	"bufio"
+	"bytes"
+	"encoding/json"
+	"errors"
+	"io"
+)
+
+// jsonRows splits JSON Lines, pretty-printed objects and arrays of objects.
+type jsonRows struct {
+	in   *bufio.Reader
+	line int
+	// inArray is true between the brackets of an array of rows. loose is true after a row outside
+	// an array; a later array is then a damaged row.
+	inArray, loose bool
+	text           []byte
+}
+
+// skip consumes the bytes of set, and returns the next byte without consuming it.
+func (j *jsonRows) skip(set string) (byte, error) {
+	for {
+		c, err := j.in.ReadByte()
+		switch {
+		case err != nil:
+			return 0, err
+		case !isOneOf(c, set):
+			return c, j.in.UnreadByte()
+		case c == '\n':
+			j.line++
+		}
+	}
+}
+
+func (j *jsonRows) next() (Row, error) {
+	for {
+		c, err := j.skip(" \t\n,")
+		r := Row{Line: j.line}
+		switch {
+		case j.inArray && errors.Is(err, io.EOF):
+			return r, errors.New("the JSON array is not closed, expected ]")
+		case err != nil:
+			return r, err
+		case j.inArray && c == ']', !j.inArray && !j.loose && c == '[':
+			j.inArray = !j.inArray
+			_, _ = j.in.Discard(1) // skip has buffered the byte
+			continue
+		case j.inArray && c != '{':
+			return r, errors.New("an element of the JSON array is not an object, expected one object for each row")
+		}
+		if err := j.scan(c == '{'); err != nil && !errors.Is(err, io.EOF) {
+			return r, err
+		}
+		if !bytes.HasPrefix(j.text, []byte("```")) { // a Markdown code fence
+			j.loose, r.Value = !j.inArray, j.value()
+			return r, nil
+		}
+	}
+}
+
+// value returns a copy of j.text on one line.
+func (j *jsonRows) value() []byte {
+	var compact bytes.Buffer
+	if bytes.IndexByte(j.text, '\n') >= 0 && json.Compact(&compact, j.text) == nil {
+		return compact.Bytes()
+	}
+	return bytes.Clone(j.text)
+}
+
+// scan reads an object, or else the rest of the line, into j.text.
+func (j *jsonRows) scan(object bool) error {
+	var n nesting
+	for j.text = j.text[:0]; len(j.text) < maxRow; {
+		c, err := j.in.ReadByte()
+		if err != nil {
+			return err
+		}
+		if c == '\n' {
+			if j.line++; !object || n.inString || j.startsRow() {
+				return nil
+			}
+		}
+		if j.text = append(j.text, c); object && n.closedBy(c) {
+			return nil
+		}
+	}
+	return errTooLong
+}
+
+// startsRow reports whether the next line starts a row, which a truncated row must not swallow. A
+// pretty-printed object has nothing but its brace on its first line.
+func (j *jsonRows) startsRow() bool {
+	next, _ := j.in.Peek(2) // the next read meets an error again
+	return !j.inArray && len(next) == 2 && next[0] == '{' && (next[1] != '\n' || !bytes.HasPrefix(j.text, []byte("{\n")))
+}
+
+// nesting follows the braces of an object.
+type nesting struct {
+	depth             int
+	inString, escaped bool
+}
+
+// closedBy takes the next byte, and reports whether it ends the object.
+func (n *nesting) closedBy(c byte) bool {
+	switch {
+	case n.escaped:
+		n.escaped = false
+	case c == '"':
+		n.inString = !n.inString
+	case n.inString:
+		n.escaped = c == '\\'
+	case c == '{':
+		n.depth++
+	case c == '}':
+		n.depth--
+	}
+	return n.depth == 0
+}

@@ -1,0 +1,87 @@
+// Package rowfile reads the rows of a JSON or CSV file as JSON objects. It holds one row in memory,
+// and returns each row as soon as its last byte has arrived.
+package rowfile
+
+import (
+	"bufio"
+	"errors"
+	"fmt"
+	"io"
+	"path/filepath"
+	"strings"
+
+	"github.com/weirstream/weir/internal/formats/textfile"
+)
+
+// maxRow limits a row, in bytes.
+const maxRow = 16 << 20
+
+var errTooLong = errors.New("the row is larger than 16MiB; look for a quote or a bracket that is not closed")
+
+// Row is a row of a file.
+type Row struct {
+	// Line is the line on which the row starts.
+	Line int
+	// Value is invalid JSON for a damaged row of a JSON file, so that the table's policy can decide.
+	Value []byte
+	// Untyped is true for CSV, whose members are all strings or null.
+	Untyped bool
+}
+
+// format reads rows. With an error, the row has the line of that error.
+type format interface{ next() (Row, error) }
+
+// Reader reads one file.
+type Reader struct {
+	name    string
+	in      io.Reader
+	columns []string
+	format  format
+}
+
+// NewReader returns a reader that chooses the format by the extension of name, or else by the first
+// character. The header of a CSV file must have the given columns, in any case.
+func NewReader(name string, in io.Reader, columns []string) *Reader {
+	return &Reader{name: name, in: in, columns: columns}
+}
+
+// Next returns the next row, or io.EOF.
+func (r *Reader) Next() (next Row, err error) {
+	if r.format == nil {
+		r.format, err = r.detect()
+	}
+	if err == nil {
+		next, err = r.format.next()
+	}
+	if err != nil && !errors.Is(err, io.EOF) {
+		err = fmt.Errorf("%s:%d: %w", r.name, max(next.Line, 1), err)
+	}
+	return next, err
+}
+
+// Header returns the columns of a CSV file after the first call of Next, and nil for JSON.
+func (r *Reader) Header() []string {
+	if c, ok := r.format.(*csvRows); ok {
+		return c.names
+	}
+	return nil
+}
+
+func (r *Reader) detect() (format, error) {
+	text, err := textfile.NewReader(r.in)
+	if err != nil {
+		return nil, err
+	}
+	j := &jsonRows{in: bufio.NewReaderSize(text, 64<<10), line: 1}
+	first, err := j.skip("\n ")
+	if err != nil {
+		return nil, err
+	}
+	extension := strings.ToLower(filepath.Ext(r.name))
+	if extension != ".csv" && extension != ".tsv" && (strings.Contains(extension, "json") || isOneOf(first, "{[`\t")) {
+		return j, nil
+	}
+	return newCSVRows(j.in, j.line-1, r.columns)
+}
+
+func isOneOf(c byte, set string) bool { return strings.IndexByte(set, c) >= 0 }

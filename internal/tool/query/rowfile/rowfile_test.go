@@ -1,0 +1,64 @@
+package rowfile
+
+import (
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io"
+	"strings"
+	"testing"
+	"testing/iotest"
+)
+
+// read returns the line and the value of each row, and then any error.
+func read(t testing.TB, in io.Reader, columns ...string) (text string) {
+	for rows := NewReader("f", in, columns); ; {
+		switch r, err := rows.Next(); {
+		case errors.Is(err, io.EOF):
+			return text + "."
+		case err != nil:
+			return text + err.Error()
+		case r.Untyped && !json.Valid(r.Value):
+			t.Fatalf("a CSV row became %q", r.Value)
+		default:
+			text += fmt.Sprintf("%d%s ", r.Line, r.Value)
+		}
+	}
+}
+
+func FuzzReader(f *testing.F) {
+	for text, want := range map[string]string{
+		"":                                      ".",
+		"\ufeff{\"a\":\"}\\\"\"}\r\n\r\n{}\r{}": `1{"a":"}\""} 3{} 4{} .`,
+		"```json\n[\n {\n \"a\": [{}]\n },{}\n]\n```":          `3{"a":[{}]} 5{} .`,
+		"{\"a\":\n{\"a\":\"x\n[1]\n{}":                         `1{"a": 2{"a":"x 3[1] 4{} .`,
+		"[{},\n":                                               "1{} f:2: the JSON array is not closed",
+		"\xff\xfea\x00\n\x00\x3d\xd8\x00\xde":                  `2{"a":"😀"} .`,
+		"\xff\xfea\x00\n\x00\x3d\xd8":                          "f:2: the file starts as UTF-16",
+		"\nsep=;\nA;b,c,d;\n\"x\n\"\"\"; ;\n;;\nA;b,c,d;\n1;2": `4{"a":"x\n\"","b,c,d":null} 8{"a":"1","b,c,d":"2"} .`,
+		"a,b\n1\n":        "f:2: the row has 1 columns",
+		"a,b\n\"1,2\n3,4": "f:2: a quote is misplaced",
+		"a\n\xe9\n":       "f:2: column 1 is not UTF-8",
+		"a,a\n":           "f:1: the header has the column",
+		"1,2\n":           "f:1: the header lacks the column a",
+	} {
+		if got := read(f, strings.NewReader(text), "a"); !strings.HasPrefix(got, want) {
+			f.Errorf("%q gives %s, want %s", text, got, want)
+		}
+		f.Add(text)
+	}
+	f.Fuzz(func(t *testing.T, text string) {
+		if whole, bytewise := read(t, strings.NewReader(text)), read(t, iotest.OneByteReader(strings.NewReader(text))); whole != bytewise {
+			t.Errorf("the size of the reads matters:\n%s\n%s", whole, bytewise)
+		}
+	})
+}
+
+func TestARowHasALimit(t *testing.T) {
+	long := strings.Repeat("x", maxRow+1<<16)
+	for _, start := range []string{`{"a":"`, "a\n"} {
+		if got := read(t, strings.NewReader(start+long)); !strings.Contains(got, "16MiB") {
+			t.Errorf("%.100s", got)
+		}
+	}
+}

@@ -1,0 +1,101 @@
+package query
+
+import (
+	"bytes"
+	"regexp"
+
+	"github.com/weirstream/weir/internal/formats/lazyjson"
+	"github.com/weirstream/weir/internal/sql/syntax"
+	"github.com/weirstream/weir/internal/sql/types"
+	"github.com/weirstream/weir/topology/row"
+)
+
+// The limits of the sample of a file.
+const sampleRows, sampleBytes = 20_000, 8 << 20
+
+// maxFound is above the limit for the columns of a table, so that the check reports the excess.
+const maxFound = 2000
+
+// columnName matches the names of the members that become columns.
+var columnName = regexp.MustCompile(`^[^\pC\pZ]+( +[^\pC\pZ]+)*$`)
+
+// sample infers columns from JSON objects, in the order in which their members first occur.
+type sample struct {
+	rows, size int
+	columns    []syntax.ColumnDef
+	numbers    []digits
+	index      map[string]int
+}
+
+func (s *sample) full() bool { return s.rows >= sampleRows || s.size >= sampleBytes }
+
+// add notes the members of an object. With untyped, the text of a string decides its type.
+func (s *sample) add(text []byte, untyped bool) {
+	s.rows, s.size = s.rows+1, s.size+len(text)
+	if object, err := lazyjson.Value(text); err == nil && object[0] == '{' {
+		_ = lazyjson.Members(object, func(name, value []byte) error { // the object is valid
+			if untyped {
+				value = typedCell(value)
+			}
+			s.note(name, value)
+			return nil
+		})
+	}
+}
+
+// cellLiteral matches the CSV cells that are no strings. Identifiers such as 007, 12e45 and long
+// rows of digits stay strings.
+var cellLiteral = regexp.MustCompile(`^"(?i:true|false|-?(0|[1-9]\d{0,17})(\.\d+)?(e[-+]\d\d?)?)"$`)
+
+func typedCell(value []byte) []byte {
+	if cellLiteral.Match(value) {
+		return bytes.ToLower(value[1 : len(value)-1])
+	}
+	return value
+}
+
+func (s *sample) note(name, value []byte) {
+	i, known := s.index[string(name)]
+	switch {
+	case known:
+		common, ok := types.Common(s.columns[i].Type, typeOf(value))
+		if s.columns[i].Type = common; !ok {
+			s.columns[i].Type = types.Of(types.String)
+		}
+	case len(s.columns) < maxFound && columnName.Match(name):
+		if i = len(s.columns); i == 0 {
+			s.index = map[string]int{}
+		}
+		s.index[string(name)], s.numbers = i, append(s.numbers, digits{})
+		s.columns = append(s.columns, syntax.ColumnDef{Name: syntax.Name{Text: string(name)}, Type: typeOf(value)})
+	default:
+		return
+	}
+	s.numbers[i].note(value)
+}
+
+func (s *sample) result() []syntax.ColumnDef {
+	for i, c := range s.columns {
+		switch c.Type.Kind {
+		case types.Null:
+			s.columns[i].Type = types.Of(types.String)
+		case types.Double:
+			s.columns[i].Type = s.numbers[i].mixedType()
+		}
+	}
+	return s.columns
+}
+
+func typeOf(value []byte) types.Type {
+	switch v, _ := row.FromJSON(value); v.Kind() { // an error shows when the query reads the value
+	case row.Null:
+		return types.Of(types.Null)
+	case row.IsBool:
+		return types.Of(types.Boolean)
+	case row.IsInt:
+		return types.Of(types.BigInt)
+	case row.IsFloat:
+		return types.Of(types.Double)
+	}
+	return types.Of(types.String)
+}

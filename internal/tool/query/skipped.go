@@ -1,0 +1,37 @@
+package query
+
+import (
+	"fmt"
+
+	"github.com/weirstream/weir/internal/report/notice"
+)
+
+// skipped describes the records that a query leaves out.
+type skipped struct {
+	// examples has the first example of each step and cause.
+	examples map[string]string
+}
+
+// describe returns a line for each step and cause, with the count and an example.
+func (s *skipped) describe(f *feed, notices *notice.Registry) (lines []string) {
+	const failed = "records with an error"
+	kinds := map[notice.Cause]string{notice.Late: "late records", notice.Dropped: failed, notice.DeadLetter: failed}
+	if s.examples == nil {
+		s.examples = map[string]string{}
+	}
+	for _, n := range notices.Read() {
+		if kinds[n.Cause] == "" {
+			continue
+		}
+		key := n.Node + " " + n.Cause.String()
+		text := s.examples[key]
+		if e, _ := notices.TakeExample(n.Node, n.Cause); e != nil && text == "" {
+			if text = "; for example"; e.Source != notice.NoSource && f.sources[e.Source].Table != nil {
+				text += " " + f.sources[e.Source].place(e.Partition, e.Offset)
+			}
+			text += ": " + e.Text
+		}
+		s.examples[key], lines = text, append(lines, fmt.Sprintf("%s are left out: %d%s", kinds[n.Cause], n.Count, text))
+	}
+	return lines
+}

@@ -1,0 +1,146 @@
+package query
+
+import (
+	"context"
+	"fmt"
+	"slices"
+	"time"
+
+	"github.com/weirstream/weir/config"
+	"github.com/weirstream/weir/internal/broker/scan"
+	"github.com/weirstream/weir/internal/sql/check"
+	"github.com/weirstream/weir/internal/tool/tail"
+	"github.com/weirstream/weir/record"
+)
+
+// partitionCheck is the time between two looks for added partitions.
+const partitionCheck = 10 * time.Second
+
+// topicReader delivers the committed records of a topic.
+type topicReader struct {
+	*topic
+	table  *check.Table
+	follow bool
+	// spans has the initial content of each partition.
+	spans      []scan.Span
+	partitions []*lane
+	// decoder is nil unless the values have a schema.
+	decoder *tail.Decoder
+	checked time.Time
+}
+
+func newTopicReader(ctx context.Context, t *topic, table *check.Table, follow bool) (reader, error) {
+	r := &topicReader{topic: t, table: table, follow: follow, spans: slices.Clone(t.Spans), checked: time.Now()}
+	values, err := t.schemaFor(ctx, table)
+	if err != nil {
+		return nil, err
+	}
+	if values != nil {
+		r.decoder = tail.NewSchemaDecoder(t.cluster.Schemas, values)
+	}
+	start := table.SourceKey("start")
+	if since, invalid := time.Parse(time.RFC3339Nano, start); invalid == nil {
+		r.spans, err = t.cluster.Client.Since(ctx, t.Topic, since)
+	}
+	for _, s := range r.spans {
+		if follow && start == "latest" {
+			s.From = s.To
+		}
+		r.partitions = append(r.partitions, &lane{polled: s.From, next: s.From, end: s.To, ended: !follow && s.From >= s.To})
+	}
+	return r, err
+}
+
+func (r *topicReader) lanes() []*lane { return r.partitions }
+func (*topicReader) close()           {}
+
+func (r *topicReader) fill(ctx context.Context, now time.Time) error {
+	wanted := make([]scan.Span, len(r.partitions))
+	for p, l := range r.partitions {
+		if l.hungry() && r.follow {
+			wanted[p] = scan.Span{From: l.next, To: scan.Forever}
+		} else if l.hungry() {
+			wanted[p] = scan.Span{From: l.next, To: l.end}
+		}
+	}
+	records, progress, err := r.cluster.Client.Poll(ctx, r.Topic, wanted)
+	if err != nil {
+		return err
+	}
+	for p, l := range r.partitions {
+		switch got := progress[p]; {
+		case !l.hungry():
+		case !r.follow:
+			l.next, l.ended = got.Next, got.Next >= l.end
+		case got.AtEnd:
+			l.next, l.end, l.atEnd = got.Next, got.Next, now
+		default:
+			l.next, l.end, l.atEnd = got.Next, max(l.end, got.Stable), time.Time{}
+		}
+	}
+	if err := r.enqueue(ctx, records); err != nil {
+		return err
+	}
+	return r.checkPartitions(ctx)
+}
+
+func (r *topicReader) enqueue(ctx context.Context, records []*scan.Record) error {
+	if r.decoder != nil {
+		if err := r.decoder.Prepare(ctx, records); err != nil {
+			return err
+		}
+	}
+	for _, in := range records {
+		if in.Value == nil && r.table.Format == "" { // a table without options expects no tombstones
+			continue
+		}
+		value, err := r.decode(in)
+		if err != nil {
+			return err
+		}
+		l := r.partitions[in.Partition]
+		l.queue = append(l.queue, record.Record{Key: in.Key, Value: value, Offset: in.Offset, Timestamp: in.Timestamp.UnixMilli()})
+	}
+	return nil
+}
+
+// decode returns a value with a schema as JSON, and any other value as it is.
+func (r *topicReader) decode(in *scan.Record) ([]byte, error) {
+	if r.decoder == nil {
+		return in.Value, nil
+	}
+	d := r.decoder.Decode(in)
+	if d.Err == nil {
+		return d.Bytes, nil
+	}
+	if policy := r.table.SourceKey("on_error"); policy != "" && policy != "fail" {
+		return []byte{0}, nil // no JSON, so the job applies the policy and counts the record
+	}
+	message := fmt.Sprintf("the record at %s fails: %v", r.place(in.Partition, in.Offset), d.Err)
+	return nil, &RecordError{config.Fault{Place: r.table.Name, Message: message}}
+}
+
+// checkPartitions ends a query that would miss the records of an added partition.
+func (r *topicReader) checkPartitions(ctx context.Context) error {
+	if !r.follow || time.Since(r.checked) < partitionCheck {
+		return nil
+	}
+	r.checked = time.Now()
+	_ = r.cluster.refresh(ctx, r.Name) // the next fetch reports a lasting error
+	if meta, err := r.cluster.Client.Cluster.Topic(ctx, r.Name); err == nil && len(meta.Partitions) > len(r.partitions) {
+		return fmt.Errorf("topic %s has new partitions; run the query again", r.Name)
+	}
+	return nil
+}
+
+func (r *topicReader) place(partition int32, offset int64) string {
+	return fmt.Sprintf("offset %d of %s-%d", offset, r.Name, partition)
+}
+
+func (r *topicReader) share() float64 {
+	var left, all int64
+	for p, s := range r.spans {
+		left, all = left+max(s.To-r.partitions[p].polled, 0), all+s.To-s.From
+	}
+	return 1 - float64(left)/float64(max(all, 1))
+}

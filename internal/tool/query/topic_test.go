@@ -1,0 +1,208 @@
+package query
+
+import (
+	"context"
+	"fmt"
+	"io"
+	"strings"
+	"sync"
+	"sync/atomic"
+	"testing"
+	"time"
+
+	"github.com/twmb/franz-go/pkg/kfake"
+	"github.com/twmb/franz-go/pkg/kmsg"
+	"github.com/twmb/franz-go/pkg/sr"
+	"github.com/twmb/franz-go/pkg/sr/srfake"
+
+	"github.com/weirstream/weir/internal/broker/kafka"
+	"github.com/weirstream/weir/internal/broker/scan"
+	"github.com/weirstream/weir/internal/formats/schema/registry"
+	"github.com/weirstream/weir/internal/formats/schema/serde"
+	"github.com/weirstream/weir/internal/sql/syntax"
+	"github.com/weirstream/weir/tests/kafkatest"
+)
+
+// transcript is an output that a test reads while the query writes it.
+type transcript struct {
+	mu   sync.Mutex
+	text []byte
+}
+
+func (o *transcript) Write(p []byte) (int, error) {
+	o.mu.Lock()
+	defer o.mu.Unlock()
+	o.text = append(o.text, p...)
+	return len(p), nil
+}
+
+func (o *transcript) String() string {
+	o.mu.Lock()
+	defer o.mu.Unlock()
+	return string(o.text)
+}
+
+func (o *transcript) await(t *testing.T, want string) {
+	t.Helper()
+	for start := time.Now(); !strings.Contains(o.String(), want); time.Sleep(5 * time.Millisecond) {
+		if time.Since(start) > kafkatest.Patience {
+			t.Fatalf("expected %s in:\n%s", want, o)
+		}
+	}
+}
+
+// runInto writes the rows, the warnings and the error of a query to out.
+func runInto(ctx context.Context, out io.Writer, script string, o Options) {
+	o.Parts, o.Out, o.JSON = []Part{{Name: "query", Text: syntax.Source(script)}}, out, true
+	o.Warn = func(text string) { fmt.Fprintln(out, "warning:", text) }
+	if err := Run(ctx, o); err != nil {
+		fmt.Fprintln(out, "error:", err)
+	}
+}
+
+// follow starts a query. stop interrupts it.
+func follow(t *testing.T, script string, o Options) (out *transcript, stop func()) {
+	ctx, cancel := context.WithCancel(t.Context())
+	var running sync.WaitGroup
+	out, stop = new(transcript), func() {
+		cancel()
+		running.Wait()
+	}
+	running.Go(func() { runInto(ctx, out, script, o) })
+	t.Cleanup(stop)
+	return out, stop
+}
+
+func wantFinal(t *testing.T, o Options, script, want string) {
+	t.Helper()
+	var out strings.Builder
+	o.Final = true
+	if runInto(t.Context(), &out, script, o); !strings.Contains(out.String(), want) {
+		t.Errorf("%s gives:\n%.2000s\nexpected %s", script, &out, want)
+	}
+}
+
+func must(t *testing.T, err error) {
+	t.Helper()
+	if err != nil {
+		t.Fatal(err)
+	}
+}
+
+func connect(t *testing.T, k *kafkatest.FakeCluster) Options {
+	client, err := scan.Open(t.Context(), kafka.Options{Brokers: k.Brokers(), ControlTimeout: kafkatest.Patience})
+	must(t, err)
+	o := Options{Cluster: &Cluster{Client: client}}
+	t.Cleanup(o.Close)
+	return o
+}
+
+func at(partition int32, value string) kafkatest.Record {
+	return kafkatest.Record{Partition: partition, Value: []byte(value)}
+}
+
+func TestAQueryFollowsCommittedRecords(t *testing.T) {
+	t.Parallel()
+	k := kafkatest.Fake(t)
+	k.CreateExactTopic("views", 2)
+	k.Produce("views", at(0, `{"page":"a"}`))
+	txn := k.Transactional("writer").Begin().Write("views", at(1, `{"page":"aborted"}`))
+	o := connect(t, k)
+	wantFinal(t, o, "SELECT COUNT(*) n FROM views", `{"n":1}`)
+	out, stop := follow(t, "SELECT page, COUNT(*) n FROM views GROUP BY page", o)
+	out.await(t, `"n":1`)
+	txn.Abort()
+	txn.Begin().Write("views", at(1, `{"page":"a"}`)).Commit()
+	out.await(t, `"n":2`)
+	if stop(); out.String() != `+ {"page":"a","n":1}`+"\n"+`- {"page":"a","n":1}`+"\n"+`+ {"page":"a","n":2}`+"\n" {
+		t.Error(out)
+	}
+	wantFinal(t, o, "CREATE TABLE views (o BIGINT METADATA FROM 'offset'); SELECT * FROM views", `{"page":"a","o":2}`)
+}
+
+func TestWindowsCloseBesideAnEmptyPartition(t *testing.T) {
+	t.Parallel()
+	k := kafkatest.Fake(t)
+	k.CreateExactTopic("views", 2)
+	view := func(clock string) kafkatest.Record { return at(0, `{"ts":"2020-01-01 08:`+clock+`"}`) }
+	k.Produce("views", view("00:01"), view("00:02"), view("01:30"))
+	out, stop := follow(t, `SET 'table.exec.source.idle-timeout' = '100 ms'; CREATE TABLE views (WATERMARK FOR ts AS ts);
+		SELECT MINUTE(window_start) m, COUNT(*) n FROM TUMBLE(views, ts, INTERVAL '1' MINUTE) GROUP BY window_start, window_end`, connect(t, k))
+	out.await(t, `{"m":0,"n":2}`)
+	k.Produce("views", view("00:03"), view("02:30"))
+	out.await(t, `{"m":1,"n":1}`)
+	out.await(t, "late records are left out: 1; for example offset 3 of views-0")
+	if stop(); strings.Contains(out.String(), `"m":2`) {
+		t.Errorf("an open window was printed:\n%s", out)
+	}
+}
+
+func TestAFollowedTopicIsLookedUpInAFile(t *testing.T) {
+	t.Parallel()
+	k := kafkatest.Fake(t)
+	k.CreateExactTopic("views", 1)
+	k.Produce("views", at(0, `{"page":"a"}`))
+	o := connect(t, k)
+	o.Files = over(t, "t.csv", strings.NewReader("ID,Title\n"+strings.Repeat("a,Old\n", chunkRows+1)+"a,New")).Files
+	out, _ := follow(t, `CREATE TABLE t (id STRING PRIMARY KEY, title STRING);
+		SELECT title FROM views JOIN t FOR SYSTEM_TIME AS OF PROCTIME() ON page = id`, o)
+	out.await(t, `+ {"title":"New"}`)
+}
+
+func TestQueriesOnlyRead(t *testing.T) {
+	k := kafkatest.Fake(t, kfake.AllowAutoTopicCreation())
+	k.CreateExactTopic("test-views", 2)
+	k.Produce("test-views", at(0, `{"n":0}`), at(1, `{"n":2}`))
+	var fetches atomic.Int64
+	k.Control(func(r kmsg.Request) (kmsg.Response, error, bool) {
+		switch r := r.(type) {
+		case *kmsg.FetchRequest:
+			fetches.Add(1)
+		case *kmsg.MetadataRequest:
+			if len(r.Topics) > 0 && (r.AllowAutoTopicCreation || r.Version < 4) {
+				t.Error("a metadata request may create topics")
+			}
+		case *kmsg.ApiVersionsRequest, *kmsg.ListOffsetsRequest, *kmsg.DescribeClusterRequest, *kmsg.GetTelemetrySubscriptionsRequest:
+		default:
+			t.Errorf("the brokers got a %T", r)
+		}
+		return nil, nil, false
+	})
+	t.Setenv("STAGE", "test")
+	const tables = `CREATE TABLE v WITH ('connector' = 'kafka', 'topic' = '${STAGE}-views', 'format' = 'json',
+			'properties.group.id' = 'g', 'weir.on_error' = 'dead_letter', 'weir.dead_letter' = 'dead');
+		CREATE TABLE w (n BIGINT) WITH ('connector' = 'kafka', 'topic' = 'absent', 'format' = 'json');
+		INSERT INTO w SELECT n FROM v;`
+	o := connect(t, k)
+	wantFinal(t, o, tables+"SELECT 6 / n AS q FROM v", `{"q":3}`)
+	wantFinal(t, o, tables+"SELECT n FROM w", "topic absent does not exist")
+	wantFinal(t, o, "SELECT n FROM `test-view`", "did you mean test-views?")
+	out, stop := follow(t, tables+"SELECT n FROM v", o)
+	out.await(t, `{"n":2}`)
+	stop()
+	if names, err := o.Cluster.Topics(t.Context()); len(names) != 1 || fetches.Load() == 0 {
+		t.Errorf("the topics are %v after %d fetches: %v", names, fetches.Load(), err)
+	}
+}
+
+func TestColumnsComeFromTheRegistry(t *testing.T) {
+	t.Parallel()
+	k, server := kafkatest.Fake(t), srfake.New()
+	defer server.Close()
+	const first = `{"type":"record","name":"o","fields":[{"name":"total","type":{"type":"bytes","logicalType":"decimal","precision":5,"scale":2}},
+		{"name":"ts","type":{"type":"long","logicalType":"timestamp-millis"}}`
+	server.SeedSchema("orders-value", 1, 1, sr.Schema{Schema: first + "]}"})
+	server.SeedSchema("orders-value", 2, 2, sr.Schema{Schema: first + `,{"name":"shop","type":"string","default":"web"}]}`})
+	k.CreateExactTopic("orders", 1)
+	k.Produce("orders", at(0, "\x00\x00\x00\x00\x01\x02\x0a\x02"))
+	o := connect(t, k)
+	wantFinal(t, o, "SELECT * FROM orders", "--schema-registry")
+	client, err := registry.New(registry.Options{URLs: []string{server.URL()}, Timeout: kafkatest.Patience})
+	must(t, err)
+	o.Cluster.Schemas = serde.NewCatalog(client, nil)
+	wantFinal(t, o, "SELECT total * 3 AS t, YEAR(ts) y, shop FROM orders", `{"t":0.30,"y":1970,"shop":"web"}`)
+	k.Produce("orders", at(0, "\x00\x00\x00\x00\x01\x7f"))
+	const table = "CREATE TABLE o WITH ('connector' = 'kafka', 'topic' = 'orders', 'format' = 'avro-confluent'"
+	wantFinal(t, o, table+"); SELECT * FROM o", "offset 1 of orders-0 fails")
+	wantFinal(t, o, table+", 'weir.on_error' = 'drop'); SELECT COUNT(*) n FROM o", `{"n":1}`)
+}
