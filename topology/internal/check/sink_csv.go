@@ -24,7 +24,7 @@ func (c *compilation) sinkCSV(path string, s written.SinkSpec, node *dag.SinkNod
 		in := &node.Inputs[i]
 		in.Format, in.Encode = format.String, false
 		var fields []string
-		for _, column := range in.Shape.Fields.Columns {
+		for _, column := range in.Omission.Written(in.Shape).Fields.Columns {
 			fields = append(fields, column.Name)
 		}
 		switch {

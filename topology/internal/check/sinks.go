@@ -40,6 +40,10 @@ func (c *compilation) sinks() {
 		node.Postgres = c.postgresTarget(path, s.Postgres, &node, valid)
 		node.Files = c.filesTarget(path, s.Files, &node, valid)
 		node.Destination = c.customTarget(path, s.Destination, &node)
+		omits := slices.ContainsFunc(node.Inputs, func(in dag.SinkInput) bool { return in.Omission != nil })
+		if omits && (node.Postgres != nil || node.Files != nil || node.Destination != nil) {
+			c.fault(path+".omit", "cannot stand beside postgres, files or destination; remove the fields with a map")
+		}
 		c.graph.Sinks = append(c.graph.Sinks, node)
 	}
 }
@@ -65,11 +69,12 @@ func (c *compilation) sinkInput(path string, s written.SinkSpec, f format.Format
 	if in.Table && !node.Encoding.KeepsKeysTogether() {
 		c.fault(path+".partitioner", "the sink writes a table, whose rows of one key must stay in one partition; expected murmur2 or crc32")
 	}
-	encoder, err := format.NewEncoder(*in, f)
+	omission := c.omission(path, s, in)
+	encoder, err := format.NewEncoder(omission.Written(*in), f)
 	if err != nil {
 		c.fault(path+".format", "%v", err)
 	}
-	input := dag.SinkInput{Key: key, InputView: dag.InputView{Shape: *in, Format: f, Encode: encoder != nil}}
+	input := dag.SinkInput{Key: key, Omission: omission, InputView: dag.InputView{Shape: *in, Format: f, Encode: encoder != nil}}
 	c.topicExpression(path, node.Route, &input)
 	keyed := *in
 	if input.Key != nil {
@@ -82,6 +87,12 @@ func (c *compilation) sinkInput(path string, s written.SinkSpec, f format.Format
 		c.fault(path+".timestamp", "the expression is not a time, expected milliseconds or an RFC 3339 string")
 	}
 	node.Inputs = append(node.Inputs, input)
+}
+
+// omission compiles the key omit of a sink for one stream.
+func (c *compilation) omission(path string, s written.SinkSpec, in *format.Shape) *encode.Omission {
+	omit := schemas.Get(verb.Arg{Path: path, Items: s.Encoding}, "omit")
+	return encode.CompileOmission(omit, *in, func(text string, values ...any) { c.fault(path+".omit", text, values...) })
 }
 
 // format reads the key format of a source or a sink. CSV and the formats with schemas are JSON inside the job.
@@ -117,7 +128,7 @@ func (c *compilation) sinkSchemas(path string, node *dag.SinkNode) {
 // sinkValueType returns the type of the values that a sink gets from one stream.
 func sinkValueType(g *dag.Graph, in *dag.SinkInput, from []string) *schema.Type {
 	copied := copiedTypesOf(g)
-	return schemas.TypeOf(&in.Shape, func(path string) *schema.Type { return copied.fieldType(from, path) })
+	return schemas.TypeOf(new(in.Omission.Written(in.Shape)), func(path string) *schema.Type { return copied.fieldType(from, path) })
 }
 
 // sinkKeyType returns the type of the keys that a sink gets from one stream.

@@ -217,6 +217,8 @@ type SinkInput struct {
 	Key *KeyChange
 	// Attributes is nil if the sink sets no header, timestamp or partition.
 	Attributes *encode.Attributes
+	// Omission is nil if the sink writes all fields.
+	Omission *encode.Omission
 	// Topic is topic_from, compiled in TopicScope. Both are nil without it.
 	Topic      *expression.Program
 	TopicScope *expression.Scope

@@ -31,9 +31,9 @@ type Attributes struct {
 	// Scope is the scope of the expressions.
 	Scope *expression.Scope
 
-	sink      *Sink
-	headers   []header
-	timestamp *expression.Program
+	sink                   *Sink
+	headers                []header
+	timestamp, headersFrom *expression.Program
 }
 
 type header struct {
@@ -52,7 +52,10 @@ func (s *Sink) CompileAttributes(given verb.Arg, in format.Shape, compile func(v
 	if t := schemas.Get(given, "timestamp"); t.Text != "" {
 		a.timestamp = compile(t, a.Scope)
 	}
-	if a.headers == nil && a.timestamp == nil && !a.Repartitions() {
+	if from := schemas.Get(given, "headers_from"); from.Text != "" {
+		a.headersFrom = compile(from, a.Scope)
+	}
+	if a.headers == nil && a.headersFrom == nil && a.timestamp == nil && !a.Repartitions() {
 		return nil
 	}
 	return a
@@ -76,6 +79,9 @@ func (a *Attributes) TimestampType() row.Type {
 // Does describes the step. Instances compare the text.
 func (a *Attributes) Does() string {
 	var parts []string
+	if a.headersFrom != nil {
+		parts = append(parts, "headers from "+a.headersFrom.Source())
+	}
 	for _, h := range a.headers {
 		parts = append(parts, fmt.Sprintf("header %s: %s", h.name, h.value.Source()))
 	}
@@ -136,10 +142,16 @@ func (s *Setter) Apply(b *record.Batch, r *record.Record) (keep bool, err error)
 
 // setHeaders returns the new headers of r. A tombstone keeps a header whose expression fails.
 func (s *Setter) setHeaders(b *record.Batch, r *record.Record) ([]record.Header, error) {
-	if len(s.headers) == 0 {
+	if len(s.headers) == 0 && s.headersFrom == nil {
 		return r.Headers, nil
 	}
 	headers := append(make([]record.Header, 0, len(r.Headers)+len(s.headers)), r.Headers...)
+	if s.headersFrom != nil && r.Value != nil {
+		var err error
+		if headers, err = s.spreadHeaders(b, headers); err != nil {
+			return nil, fmt.Errorf("headers_from: %w", err)
+		}
+	}
 	for _, h := range s.headers {
 		v, err := h.value.Eval(s.frame)
 		if err != nil && r.Value == nil {

@@ -26,6 +26,8 @@ func Properties() []verb.Property {
 		{Name: "key_format", Enum: schemas.KeyFormats(), Doc: "Format of the keys. The default, raw, writes the text of the key."},
 		{Name: "key_schema", Form: verb.Section, Keys: schemas.SinkKeys(), Doc: "Schema of the keys."},
 		{Name: "headers", Form: verb.Map, Doc: "Expression of each header to set. It replaces the record's headers of that name, and null removes them."},
+		{Name: "headers_from", Doc: "Expression of an object with up to 1000 members, each of which sets a header. The key headers applies afterwards."},
+		{Name: "omit", Form: verb.Strings, Doc: "Fields of a map or an aggregate that the sink's expressions may read, but that are left out of the value."},
 		{Name: "timestamp", Doc: "Expression of the Kafka timestamp: milliseconds since the Unix epoch, or an RFC 3339 string. The default is the record's timestamp."},
 		{
 			Name: "partitioner", Enum: []string{murmur2, crc32Partitioner, roundRobin},

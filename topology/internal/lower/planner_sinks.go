@@ -41,6 +41,12 @@ func inputName(k *dag.SinkNode, from string) string {
 func (p *planner) write(name string, k *dag.SinkNode, input *dag.SinkInput, s *stream) {
 	in, output := *input, p.output(k.Name, k.Topic, false)
 	s = p.move("sink "+name, s, p.routeTo(k.Topic))
+	if o := in.Omission; o != nil {
+		build := func(ctx dag.OperatorContext) (dag.Operator, error) { return step.NewEach(o.New(), ctx.Reject), nil }
+		s = p.append(s, physical.Step{Name: name + ".omit", Role: dag.RoleAttributes, Does: o.Does(), New: build})
+		in.Shape = o.Written(in.Shape)
+		s.shape.Fields = in.Shape.Fields
+	}
 	if k.CSV != nil {
 		s = p.encodeCSV(name, k, in.Shape, s)
 		in.Shape = s.shape

@@ -1,0 +1,53 @@
+package encode
+
+import (
+	"bytes"
+	"errors"
+	"fmt"
+	"slices"
+
+	"github.com/weirstream/weir/internal/formats/lazyjson"
+	"github.com/weirstream/weir/record"
+	"github.com/weirstream/weir/topology/format"
+	"github.com/weirstream/weir/topology/row"
+)
+
+// maxHeadersFrom limits the members of the object of headers_from.
+const maxHeadersFrom = 1000
+
+// spreadHeaders returns headers with a header for each member of the object of headers_from.
+func (s *Setter) spreadHeaders(b *record.Batch, headers []record.Header) ([]record.Header, error) {
+	v, err := s.headersFrom.Eval(s.frame)
+	if err != nil || v.IsNull() {
+		return headers, err
+	}
+	if s.buf, err = v.AppendText(s.buf[:0]); err != nil {
+		return nil, err
+	}
+	object, err := lazyjson.Value(s.buf)
+	if err != nil || object[0] != '{' {
+		return nil, errors.New("the result is not an object, expected a member for each header")
+	}
+	count := 0
+	err = lazyjson.Members(object, func(name, member []byte) error {
+		h := record.Header{Key: format.Copy(b, name)}
+		if count++; count > maxHeadersFrom {
+			return fmt.Errorf("the object has more than %d members", maxHeadersFrom)
+		}
+		if len(record.PublicHeaders([]record.Header{h})) == 0 {
+			return fmt.Errorf("the header name %.64q is reserved", name)
+		}
+		headers = slices.DeleteFunc(headers, func(old record.Header) bool { return bytes.Equal(old.Key, name) })
+		v, err := row.FromJSON(member)
+		if err != nil || v.IsNull() {
+			return err
+		}
+		if v.Kind() == row.IsString {
+			member = v.Text()
+		}
+		h.Value = format.Copy(b, member)
+		headers = append(headers, h)
+		return nil
+	})
+	return headers, err
+}
