@@ -105,13 +105,18 @@ func (e *RecordError) text(cause string) string {
 		policy = " that this operator or an earlier one sets (operators.NAME.on_error)"
 	}
 	fix := fmt.Sprintf("the policy%s is to fail: fix the pipeline, or set on_error to dead_letter or drop", policy)
-	if errors.Is(e.Cause, errDeadLetterRefused) {
+	switch late := errors.As(e.Cause, new(deadletter.LateError)); {
+	case errors.Is(e.Cause, errDeadLetterRefused):
 		fix = "fix the dead-letter topic, or name another one"
-	} else if errors.As(e.Cause, new(deadletter.LateError)) {
+	case late && e.Place != "":
+		fix = "'weir.on_late' of its table is 'fail': set it to 'dead_letter' or 'drop'; a longer WATERMARK delay helps only records that are read later"
+	case late:
 		fix = "on_late of its source is fail: set it to dead_letter or drop; a greater time.disorder helps only records that are read later"
+	case e.Place != "":
+		fix = "fix the query, or set 'weir.on_error' in CREATE TABLE to 'dead_letter' or 'drop'"
 	}
 	if e.Place != "" {
-		where, fix = e.Place+": "+where, fix+"; in CREATE TABLE, the policies are the options 'weir.on_error' and 'weir.on_late'"
+		where = e.Place + ": " + where
 	}
 	return fmt.Sprintf("%s cannot be processed: %s; %s; the next start comes to this record again", where, cause, fix)
 }

@@ -96,7 +96,7 @@ declare namespace Weir {
 
   interface Watermark { state: "none" | "beginning" | "time" | "end"; time?: string }
 
-  interface Step { operator: string; watermark?: Watermark; buffered_bytes?: number; wait?: { text: string } }
+  interface Step { operator: string; place?: string; watermark?: Watermark; buffered_bytes?: number; wait?: { text: string } }
 
   interface Clock { source: string; watermark?: Watermark; time?: object; advice?: string }
 

@@ -34,13 +34,15 @@ func (s *Status) lateShareText(o Operator, late int64) string {
 func (s *Status) explainLate(n Notice) string {
 	o := s.operator(n.Node)
 	o.Operator = n.Node
-	return s.lateShareText(o, n.Count) + cmp.Or(s.lateDroppedText(o), " and went to on_late") + "."
+	return s.lateShareText(o, n.Count) + cmp.Or(s.lateDroppedText(o), " and went to "+s.onLate()) + "."
 }
+
+func (s *Status) onLate() string { return s.worded("on_late", "'weir.on_late'") }
 
 // lateDroppedText continues lateShareText. It is empty if on_late has dropped nothing.
 func (s *Status) lateDroppedText(o Operator) string {
 	if dropped := s.notice(o.Operator, notice.LateDropped).Count; dropped > 0 {
-		return fmt.Sprintf(", and on_late dropped %d", dropped)
+		return fmt.Sprintf(", and %s dropped %d", s.onLate(), dropped)
 	}
 	return ""
 }
@@ -73,7 +75,7 @@ func (c *SourceClock) timeKey() string { return "sources." + subscription.Source
 
 // delayText tells why records of a source were behind the watermark, and what helps against that cause.
 func (s *Status) delayText(c *SourceClock, n Notice, cause notice.Cause) string {
-	key, most := c.timeKey(), exactly(n.MaxSeconds)
+	keys, most := s.timeSettings(c), exactly(n.MaxSeconds)
 	subject, effect := counted(n.Count, "record")+" of "+c.Source, ""
 	if c.Table {
 		subject = counted(n.Count, "change") + " of the table " + c.Source
@@ -85,16 +87,16 @@ func (s *Status) delayText(c *SourceClock, n Notice, cause notice.Cause) string 
 		reason, remedy = fmt.Sprintf("out of order, by up to %v", most), s.disorderRemedy(c, n.MaxSeconds)
 	case notice.FastClock:
 		reason = fmt.Sprintf("behind a record from a fast clock, whose event time was up to %v in the future", most)
-		remedy = fmt.Sprintf("Correct that clock, or set %s.ahead to %v, which sends such a record to on_error before it moves the watermark.",
-			key, exactly(max(c.Time.DisorderSeconds, 1)))
+		remedy = fmt.Sprintf("Correct that clock, or set %s to %v, which sends such a record to %s before it moves the watermark.",
+			keys.ahead, exactly(max(c.Time.DisorderSeconds, 1)), s.worded("on_error", "'weir.on_error'"))
 	case notice.Idleness:
 		reason = "after idleness had raised the watermark"
 		if most > 0 {
 			reason += fmt.Sprintf(", up to %v behind it", most)
 		}
-		remedy = fmt.Sprintf("To wait longer for a quiet partition, raise %s.idle from %v, or set it to never.", key, exactly(c.Time.IdleSeconds))
+		remedy = fmt.Sprintf("To wait longer for a quiet partition, raise %s from %v, or set it to %s.", keys.idle, exactly(c.Time.IdleSeconds), keys.never)
 		if c.Time.FollowClock {
-			remedy += " With follow: data, an outage of all producers makes no record late."
+			remedy += " With " + s.worded("follow: data", "'weir.time.follow' = 'data'") + ", an outage of all producers makes no record late."
 		}
 	case notice.Added:
 		reason = "behind the watermark at which an added partition or source started"
@@ -116,7 +118,10 @@ func (s *Status) disorderRemedy(c *SourceClock, mostSeconds float64) string {
 		enough, share = mostSeconds, "all"
 	}
 	if enough > wrongTime.Seconds() {
-		return fmt.Sprintf("An event time that far back is probably wrong: check the producer and %s.unit.", c.timeKey())
+		return fmt.Sprintf("An event time that far back is probably wrong: check the producer and %s.", s.timeSettings(c).unit)
+	}
+	if s.isSQL() {
+		return watermarkRemedy(c, enough, share)
 	}
 	return fmt.Sprintf("Set %s.disorder to %v instead of %v to cover %s the records of %s; results then wait that long.",
 		c.timeKey(), exactly(enough), exactly(c.Time.DisorderSeconds), share, c.Source)

@@ -67,6 +67,9 @@ func (s *Status) explainNotice(n Notice, cause notice.Cause, ended bool) string 
 		return s.explainDelay(n, cause)
 	}
 	records := counted(n.Count, "record")
+	if text := sqlNotices[cause]; text != "" && s.isSQL() {
+		return fmt.Sprintf(text, n.Node, records)
+	}
 	switch cause {
 	case notice.Late:
 		return s.explainLate(n)
@@ -137,8 +140,10 @@ func (s *Status) explainNoMatch(left Notice, ended bool) string {
 	if count(notice.FirstMatch) > 0 || !ended && (!enough || s.awaitsTable(left.Node)) {
 		return ""
 	}
-	return fmt.Sprintf("%s has had no match among %s and %s. Keys match by their text, so look for quotes, other types or a missing "+
-		"key_format. A join by time also needs event times that fit.", left.Node, counted(left.Count, "left record"), counted(right, "right record"))
+	advice := s.worded("Keys match by their text, so look for quotes, other types or a missing key_format.",
+		"Check the columns in ON, and the 'key.format' of the tables.")
+	return fmt.Sprintf("%s has had no match among %s and %s. %s A join by time also needs event times that fit.",
+		left.Node, counted(left.Count, "left record"), counted(right, "right record"), advice)
 }
 
 // awaitsTable reports whether a table that feeds a step is loading.

@@ -11,6 +11,8 @@ type Operator struct {
 	Operator   string `json:"operator"`
 	RecordsIn  int64  `json:"records_in"`
 	RecordsOut int64  `json:"records_out"`
+	// Place is where a SQL script defines the operator, as in job.sql:12.
+	Place string `json:"place,omitempty"`
 	// Late counts the records that went to on_late.
 	Late int64 `json:"late,omitempty"`
 	// BufferedBytes is the size of the records and timers that wait in the operator.

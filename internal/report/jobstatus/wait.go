@@ -6,8 +6,6 @@ import (
 	"slices"
 	"strings"
 	"time"
-
-	"github.com/weirstream/weir/internal/broker/subscription"
 )
 
 // Wait tells why the watermark of an operator is not further, and so why its windows stay open.
@@ -169,21 +167,22 @@ func (s *Status) explainPause(p sourcedPartition, holds string) *Wait {
 
 // explainCaughtUp explains a partition that is read to its end.
 func (s *Status) explainCaughtUp(p sourcedPartition, holds string) *Wait {
-	t, key := p.of.Time, "sources."+subscription.SourceOf(p.of.Source)+".time"
+	t, keys := p.of.Time, s.timeSettings(p.of)
 	if t == nil {
-		return p.wait(WaitData, "%s, which is estimated from Kafka timestamps. Give the source a time section to control it.", holds)
+		return p.wait(WaitData, "%s, which is estimated from Kafka timestamps. Give the %s to control it.",
+			holds, s.worded("source a time section", "table a WATERMARK"))
 	}
 	empty, disorder, idle := p.Greatest.Time == nil, exactly(t.DisorderSeconds), exactly(t.IdleSeconds)
 	switch {
 	case !empty && p.Greatest.Time.Year() == 1970:
-		return p.wait(WaitData, "%s: its greatest event time is %s. If the records have seconds since the epoch, set %s.unit to s.", holds, p.Greatest, key)
+		return p.wait(WaitData, "%s: its greatest event time is %s. If the records have seconds since the epoch, %s.", holds, p.Greatest, keys.seconds)
 	case empty && idle == 0:
-		return p.wait(WaitNoRecord, "%s: it has had no record, and idle is never. Write a record to it, or set %s.idle to a duration such as 10s.", holds, key)
+		return p.wait(WaitNoRecord, "%s: it has had no record, and idle is never. Write a record to it, or set %s to a duration such as 10s.", holds, keys.idle)
 	case empty && !p.Idle:
 		return p.wait(WaitNoRecord, "%s: it has had no record. It stops holding the watermark back once it has been idle for %v.", holds, idle)
 	case idle == 0:
 		return p.wait(WaitData, "%s, its greatest event time minus the disorder of %v. Only a newer record in this partition moves it, "+
-			"because idle is never; if the partition can be quiet, set %s.idle to a duration such as 10s.", holds, disorder, key)
+			"because idle is never; if the partition can be quiet, set %s to a duration such as 10s.", holds, disorder, keys.idle)
 	case !p.Idle && p.Watermark.Time != nil && p.Watermark.Time.After(p.Greatest.Time.Add(-disorder)):
 		return p.wait(WaitData, "%s: idleness or its start has raised it, and its greatest event time is only %s. "+
 			"It moves on with a newer record, or once the partition is idle.", holds, p.Greatest)
@@ -195,10 +194,10 @@ func (s *Status) explainCaughtUp(p sourcedPartition, holds string) *Wait {
 	}
 	if slowest, active := s.firstPartition(func(other sourcedPartition) bool { return s.meet(p, other) && !other.Idle }); active {
 		return p.wait(WaitIdle, "%s: it is idle, so it follows the slowest active partition, which is %s. A record there counts once it has "+
-			"been in Kafka for %v (idle). With %s.follow: clock, it follows the wall clock instead.", holds, slowest, idle, key)
+			"been in Kafka for %v (idle). With %s, it follows the wall clock instead.", holds, slowest, idle, keys.followClock)
 	}
 	return p.wait(WaitQuiet, "%s: the whole topic is quiet, and follow is data, so only new records move the watermark. "+
-		"Write a newer record, or set %s.follow to clock; records that lag the wall clock are then late after a quiet spell.", holds, key)
+		"Write a newer record, or set %s to clock; records that lag the wall clock are then late after a quiet spell.", holds, keys.follow)
 }
 
 // exactly converts seconds to a duration of whole milliseconds.

@@ -22,7 +22,7 @@ func FillOperators(s *jobstatus.Status, plan *topology.Plan, subtasks []*task.St
 			step := &stats.Steps[i]
 			o := jobstatus.Operator{
 				Operator: plan.Steps[i].Name, RecordsIn: step.RecordsIn.Load(), RecordsOut: step.RecordsOut.Load(),
-				Late: step.Late.Load(), BufferedBytes: step.Buffered.Load(),
+				Late: step.Late.Load(), BufferedBytes: step.Buffered.Load(), Place: plan.Place(plan.Steps[i].Name),
 			}
 			if plan.Steps[i].Timed && len(feeding[i]) > 0 {
 				o.Watermark, o.Sources = jobstatus.WatermarkOf(step.Watermark.Load()), feeding[i]

@@ -64,6 +64,7 @@ function stateFacts(s, n) {
   const buffered = sum((s.operators ?? []).filter((o) => owns(n, o.operator)).map((o) => o.buffered_bytes ?? 0));
   const watermark = watermarkOf(s, n)?.time;
   return [
+    ["Defined at", (s.operators ?? []).find((o) => owns(n, o.operator))?.place],
     ["Watermark", watermark && dateTime(watermark)],
     ["State in memory", states.length > 0 && bytes(sum(states.map((state) => state.bytes)))],
     ["Buffered", buffered && bytes(buffered)],

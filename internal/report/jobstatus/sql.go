@@ -1,0 +1,71 @@
+package jobstatus
+
+import (
+	"fmt"
+	"math"
+	"slices"
+
+	"github.com/weirstream/weir/internal/broker/subscription"
+	"github.com/weirstream/weir/internal/report/notice"
+)
+
+// This file has the advice for a job from a SQL script, whose author knows no keys of sources and
+// operators.
+
+// isSQL reports whether a script defines the job.
+func (s *Status) isSQL() bool {
+	return slices.ContainsFunc(s.Operators, func(o Operator) bool { return o.Place != "" })
+}
+
+// worded returns the text for a pipeline file, or that for a script.
+func (s *Status) worded(file, script string) string {
+	if s.isSQL() {
+		return script
+	}
+	return file
+}
+
+// timeSettings names the settings of a source's event time, and some of their values.
+type timeSettings struct{ ahead, idle, never, follow, followClock, unit, seconds string }
+
+func (s *Status) timeSettings(c *SourceClock) timeSettings {
+	if key := c.timeKey(); !s.isSQL() {
+		return timeSettings{
+			ahead: key + ".ahead", idle: key + ".idle", never: "never", follow: key + ".follow", followClock: key + ".follow: clock",
+			unit: key + ".unit", seconds: "set " + key + ".unit to s",
+		}
+	}
+	of := " of the table " + subscription.SourceOf(c.Source)
+	return timeSettings{
+		ahead: "'weir.time.ahead'" + of, idle: "'scan.watermark.idle-timeout'" + of, never: "'0'", follow: "'weir.time.follow'" + of,
+		followClock: "'weir.time.follow' = 'clock'", unit: "the WATERMARK column" + of, seconds: convertSeconds,
+	}
+}
+
+const convertSeconds = "compute the WATERMARK column with TO_TIMESTAMP_LTZ(seconds, 0)"
+
+// watermarkRemedy is disorderRemedy for a script. enough is in seconds.
+func watermarkRemedy(c *SourceClock, enough float64, share string) string {
+	return fmt.Sprintf("In the WATERMARK of %s, subtract INTERVAL '%.0f' SECOND instead of %v to cover %s its records; results then wait that long.",
+		subscription.SourceOf(c.Source), math.Ceil(enough), exactly(c.Time.DisorderSeconds), share)
+}
+
+// sqlNotices has the texts that differ from those of explainNotice. Each takes the node and the
+// counted records.
+var sqlNotices = map[notice.Cause]string{
+	notice.DelayedDropped: "%s dropped %s that came out of order by the state TTL or more. Such a record may not be a duplicate. " +
+		"Give the table a WATERMARK that covers the delay.",
+	notice.DelayedPassed: "%s passed %s that came out of order by the state TTL or more. Such a record may be a duplicate " +
+		"whose key has expired. Raise the TTL, or cover the delay with the WATERMARK and 'scan.watermark.idle-timeout'.",
+	notice.Dropped: "%s dropped %s with an error. To keep such records, give the table 'weir.on_error' = 'dead_letter' " +
+		"and a topic in 'weir.dead_letter'.",
+	notice.Unmatched: "%s dropped %s without a match. An outer join, such as LEFT JOIN, keeps such records.",
+	notice.TopCut:    "%s left out %s beyond the limit of its top-N.",
+	notice.Epoch:     "%s read %s with an event time in 1970, probably seconds read as milliseconds. If so, " + convertSeconds + ".",
+	notice.NullKeyPart: "%s received %s with a null in PARTITION BY. Nulls count as equal, so unrelated records may be dropped. " +
+		"Check the names of the columns, or leave such records out with WHERE.",
+	notice.RankedAsText: `%[1]s ranks numbers as text, so "9" is greater than "10". Give the column a numeric type, or use CAST.`,
+	notice.KeyMoved: "%s read %s whose key is also in another partition, as happens after partitions are added. " +
+		"The later Kafka timestamp wins, but a deleted row can come back. If the topic has tombstones, copy it to a new topic, " +
+		"and run the script as a new job.",
+}
