@@ -12,7 +12,8 @@ import (
 )
 
 // LoadSchemas loads the schemas of sources and sinks, and compiles the pipeline again with their
-// types. It replaces Graph and Warnings. Load contacts no registry, so a pipeline with schemas needs
+// types. It replaces Graph and Warnings. Load asks the registry only for the columns of SQL tables
+// that list none, so a pipeline with schemas needs
 // LoadSchemas and RegisterSchemas before it can run, and CloseSchemas afterwards. They do nothing for
 // other pipelines. A mistake in the pipeline is an *InvalidError; see also RegistryUnavailable.
 func (c *Config) LoadSchemas(ctx context.Context, logger *slog.Logger) error {

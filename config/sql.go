@@ -8,6 +8,7 @@ import (
 
 	"go.yaml.in/yaml/v3"
 
+	"github.com/weirstream/weir/internal/sql/check"
 	"github.com/weirstream/weir/internal/sql/lower"
 	"github.com/weirstream/weir/internal/sql/syntax"
 )
@@ -44,11 +45,12 @@ func (s *script) places() map[string]string {
 	return places
 }
 
-// lowerScript returns the top-level mapping for a script, or nil after an error.
-func (d *document) lowerScript(name string, text syntax.Source) *yaml.Node {
+// lowerScript returns the top-level mapping for a script, or nil after an error. file is the
+// mapping that names the script, or nil.
+func (d *document) lowerScript(name string, text syntax.Source, file *yaml.Node) *yaml.Node {
 	var report syntax.Report
 	s := &script{name: name, text: text}
-	s.pipeline = lower.Job(s.text, &report)
+	s.pipeline = lower.Job(s.text, &check.Catalog{Columns: scriptSchemas{d.name, file, text}.columns}, &report)
 	for _, e := range report.Errors {
 		d.faults = append(d.faults, s.fault(e))
 	}
@@ -97,7 +99,7 @@ func (d *document) includeScript(root *yaml.Node) *yaml.Node {
 		d.fault(value, sqlKey, "%v", err)
 		return nil
 	}
-	lowered := d.lowerScript(name, text)
+	lowered := d.lowerScript(name, text, root)
 	if lowered == nil {
 		return nil
 	}

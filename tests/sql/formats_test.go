@@ -7,8 +7,10 @@ import (
 	"github.com/weirstream/weir/internal/tool/pipelinetest"
 )
 
-func TestFormatsWithWeirTest(t *testing.T) {
-	file, err := pipelinetest.Load(t.Context(), "testdata/formats_test.yaml", nil)
+func TestFormatsWithWeirTest(t *testing.T) { runTestFile(t, "testdata/formats_test.yaml") }
+
+func runTestFile(t *testing.T, path string) {
+	file, err := pipelinetest.Load(t.Context(), path, nil)
 	must(t, err)
 	defer file.Close()
 	results, err := file.Run(t.Context(), pipelinetest.Options{Run: regexp.MustCompile(""), Crash: true})

@@ -1,6 +1,7 @@
 package expression
 
 import (
+	"encoding/json"
 	"fmt"
 	"slices"
 	"strings"
@@ -114,6 +115,11 @@ func (s *Scope) sqlInput(e *check.Expr) sqleval.Eval {
 		read = s.field(e.Name)
 	case e.Name == "VALUE":
 		read = s.value()
+	case attributeOf(e) == check.Headers:
+		read = func(f *Frame) (row.Value, error) {
+			text, _ := json.Marshal(headers(f.record)) // a map of strings always has a JSON form
+			return row.FromJSON(text)
+		}
 	case attributeOf(e) == check.Tombstone:
 		read = func(f *Frame) (row.Value, error) { return row.OfBool(f.record.Value == nil), nil }
 	default:

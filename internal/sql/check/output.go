@@ -24,6 +24,8 @@ type Output struct {
 	// Order is set if the caller must sort and limit the final rows. The last column then has a list
 	// of the values to sort by, and is not part of the result.
 	Order *syntax.Order
+	// Metadata has the columns of Relation that set the timestamp or the headers of a record.
+	Metadata []syntax.ColumnDef
 }
 
 // output checks an *Insert or a *Select. It returns nil after an error.
@@ -76,7 +78,7 @@ func (c *checker) insert(s *syntax.Insert) *Output {
 		c.Errorf(s.Table.Pos, "%s is a view; INSERT needs a table", target.Name)
 	case t.Trial != "":
 		return c.trial(s, t, r)
-	case t.Format == connector.Debezium || t.Format == connector.Avro:
+	case t.Format == connector.Debezium:
 		c.Unsupported(s.Table.Pos, "writing "+t.Format, "use json, or a sink in a pipeline file")
 	case r.Updating && !t.Upsert:
 		c.Errorf(s.Table.Pos, "the rows of the query change, so %s needs %s", t.Name, updatesNeed(t, r))
@@ -98,19 +100,26 @@ func (c *checker) insert(s *syntax.Insert) *Output {
 // write replaces the columns of r by the fields of t.
 func (c *checker) write(at syntax.Pos, t *Table, r *Relation, assigned []Column) *Output {
 	r.Columns = nil
+	var attributes []syntax.ColumnDef
 	for i, def := range t.columns {
 		if assigned[i].Value != nil && !t.onlyInKey(i) {
-			value := c.written(cast(assigned[i].Value, def.Type), t.ISOValue)
+			value := cast(assigned[i].Value, def.Type)
+			switch {
+			case def.Metadata != "":
+				value, attributes = cast(value, metadataType(metadata[def.Metadata])), append(attributes, def)
+			case t.Format != connector.Avro || t.NamesSchema(): // a derived schema takes days and milliseconds
+				value = c.written(value, t.ISOValue)
+			}
 			r.Columns = append(r.Columns, Column{Name: def.Name.Text, Field: def.Name.Text, Value: value})
 		}
 	}
-	if r.Columns == nil {
+	if len(r.Columns) == len(attributes) {
 		c.Errorf(at, "%s has no column for the value of a record; add one, or remove 'value.fields-include'", t.Name)
 	}
 	if r.Updating && !c.keysAgree(at, t, r, assigned) {
 		return nil
 	}
-	return &Output{Relation: r, Target: t, Key: c.sinkKey(t, assigned, r.Updating)}
+	return &Output{Relation: r, Target: t, Key: c.sinkKey(t, assigned, r.Updating), Metadata: attributes}
 }
 
 // assign returns the column of r for each column of t. Those that are not written have no Value.
@@ -119,8 +128,8 @@ func (c *checker) assign(s *syntax.Insert, t *Table, r *Relation) []Column {
 	var writable []int
 	var names []string
 	for i, def := range t.columns {
-		if def.Metadata != "" && !def.Virtual {
-			c.Unsupported(def.Name.Pos, "writing a METADATA column", "add VIRTUAL, or use the option 'weir.timestamp'")
+		if def.Metadata != "" && !def.Virtual && (t.Topic == "" || t.Destination != nil || def.Metadata != "timestamp" && def.Metadata != Headers) {
+			c.Errorf(def.Name.Pos, "INSERT can write only the metadata timestamp and headers of a topic; add VIRTUAL")
 		} else if def.Computed == nil && !def.Virtual {
 			writable, names = append(writable, i), append(names, def.Name.Text)
 			assigned[i] = Column{Value: c.place(s.Table.Pos, null()), fromKey: null()}

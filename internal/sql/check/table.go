@@ -37,10 +37,20 @@ type Table struct {
 // Tombstone is the metadata that tells whether a record has no value.
 const Tombstone = "tombstone"
 
-const metadataNames = "topic, partition, offset or timestamp"
+// Headers is the metadata with the headers of a record.
+const Headers = "headers"
+
+const metadataNames = "topic, partition, offset, headers or timestamp"
 
 var metadata = map[string]types.Kind{
-	"topic": types.String, "partition": types.Int, "offset": types.BigInt, "timestamp": types.TimestampLTZ,
+	"topic": types.String, "partition": types.Int, "offset": types.BigInt, "timestamp": types.TimestampLTZ, Headers: types.Map,
+}
+
+func metadataType(kind types.Kind) types.Type {
+	if kind == types.Map {
+		return types.Nest(kind, types.Member{Type: types.Of(types.String)})
+	}
+	return types.Of(kind)
 }
 
 // ReadsTopic reports whether a column holds the topic of its record.
@@ -157,7 +167,7 @@ func (c *checker) readColumns(r *Relation) {
 
 func (c *checker) metadata(def syntax.ColumnDef, updating bool) *Expr {
 	kind, known := metadata[def.Metadata]
-	switch t := types.Of(kind); {
+	switch t := metadataType(kind); {
 	case !known:
 		return c.refuse(def.Name.Pos, "the metadata "+def.Metadata, "use "+metadataNames)
 	case updating:

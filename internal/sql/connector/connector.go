@@ -61,6 +61,11 @@ func (t *Table) SourceKey(path string) string {
 	return ""
 }
 
+// NamesSchema reports whether the table has a given schema, so that a sink derives none.
+func (t *Table) NamesSchema() bool {
+	return t.SourceKey("schema.file") != "" || t.SourceKey("schema.version") != ""
+}
+
 // tuning lists the options of a table that are ignored. An entry with a final dot is a prefix.
 var tuning = []string{
 	"scan.parallelism", "scan.topic-partition-discovery.interval", "scan.watermark.alignment.", "sink.parallelism",
@@ -69,7 +74,7 @@ var tuning = []string{
 }
 
 // derivedKeys are the keys of sources and sinks that the columns and the other options decide.
-var derivedKeys = []string{"from", "key", "table", "fields", "format", "key_format", "key_type", "envelope"}
+var derivedKeys = []string{"from", "key", "table", "fields", "format", "key_format", "key_type", "envelope", "omit"}
 
 // Parse reads the options of a table.
 func Parse(def *syntax.CreateTable, report *syntax.Report) Table {
@@ -164,6 +169,10 @@ func (t *Table) formats(o *options) {
 	if o.choose(prefix+"ignore-parse-errors", "true", "false") == "true" {
 		o.report.Warnf(o.at, "'%signore-parse-errors' drops the whole record, also if an expression fails for it", prefix)
 		t.Source = append(t.Source, Setting{o.at, []string{"on_error"}, "drop"})
+	}
+	if subject, ok := o.take(prefix + "subject"); ok {
+		s := setting(subject, "schema.subject")
+		t.Source, t.Sink = append(t.Source, s), append(t.Sink, s)
 	}
 	if url, ok := o.take(prefix + "url"); ok {
 		t.Job = append(t.Job, setting(url, "schema_registry.url"))

@@ -11,8 +11,6 @@ import (
 	"regexp"
 	"strings"
 
-	"go.yaml.in/yaml/v3"
-
 	"github.com/weirstream/weir/internal/sql/check"
 	"github.com/weirstream/weir/internal/sql/syntax"
 )
@@ -84,9 +82,7 @@ type stream struct {
 
 // Lower returns the pipeline for some outputs of a script, or nil if it has reported an error.
 func Lower(o Options, report *syntax.Report) *Pipeline {
-	p := &Pipeline{Lines: map[string]int{}, Document: Document{
-		Root: &yaml.Node{Kind: yaml.MappingNode}, Given: map[string]*yaml.Node{}, positions: map[string]syntax.Pos{}, report: report,
-	}}
+	p := &Pipeline{Lines: map[string]int{}, Document: newDocument(report)}
 	l := lowering{Options: o, Pipeline: p, root: section{doc: &p.Document, value: p.Root}, built: map[*check.Relation]stream{}}
 	l.timed = withEventTime(o.Outputs, o.Script.Session.InTimeOrder)
 	l.root.set("version", "1")
@@ -111,8 +107,9 @@ func Lower(o Options, report *syntax.Report) *Pipeline {
 }
 
 // Job checks a script and lowers its INSERT statements. It returns nil if it has reported an error.
-func Job(text syntax.Source, report *syntax.Report) *Pipeline {
-	script := check.Check(text, nil, false, report)
+// catalog may be nil.
+func Job(text syntax.Source, catalog *check.Catalog, report *syntax.Report) *Pipeline {
+	script := check.Check(text, catalog, false, report)
 	switch {
 	case script == nil:
 		return nil

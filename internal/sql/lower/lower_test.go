@@ -27,7 +27,7 @@ func lowered(t *testing.T, script string) string {
 	var report syntax.Report
 	var b strings.Builder
 	text := syntax.Source(tables + script)
-	p := Job(text, &report)
+	p := Job(text, nil, &report)
 	for _, e := range report.Errors {
 		_, column := text.Position(e.Pos)
 		fmt.Fprintf(&b, "  %d: %s\n", column, e.Message)

@@ -128,6 +128,10 @@ func (l *lowering) output(out *check.Output) {
 	sink := l.add(l.sinks, l.sinks, itemName(t.Name), t.Pos, describe(r.Facts))
 	sink.setFrom(s.names)
 	l.sinkOptions(sink, out)
+	writeMetadata(sink, out)
+	if t.Format == connector.Avro {
+		l.writeAvro(sink, t)
+	}
 	if t.Format == connector.Raw {
 		sink.set("format", "string")
 	}

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"maps"
+	"path/filepath"
 	"slices"
 	"strings"
 
@@ -50,10 +51,13 @@ func (in *inputs) topic(ctx context.Context, name string) (t *topic, err error) 
 		return t, in.failure
 	}
 	if t, err = in.Cluster.topic(ctx, name); err == nil {
-		in.topics[name] = t
+		in.topics[name], t.dir = t, in.dir()
 	}
 	return t, err
 }
+
+// dir returns the directory of the script.
+func (in *inputs) dir() string { return filepath.Dir(in.Parts[0].Name) }
 
 // topicOf returns the topic of a table that has no file.
 func (in *inputs) topicOf(ctx context.Context, t *check.Table) (*topic, error) {
@@ -73,6 +77,13 @@ func (in *inputs) topicOf(ctx context.Context, t *check.Table) (*topic, error) {
 }
 
 func (in *inputs) columns(ctx context.Context, table *check.Table) ([]syntax.ColumnDef, error) {
+	if o := sqlcolumns.Options("", &table.Table, in.dir()); o.File != "" {
+		columns, err := sqlcolumns.OfFile(ctx, o)
+		if err != nil {
+			return nil, mistake{err}
+		}
+		return columns, nil
+	}
 	if file := in.Files[table.File]; file != nil {
 		return file.columns(ctx, in.Final)
 	}

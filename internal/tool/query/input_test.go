@@ -50,9 +50,10 @@ func (e endless) Read(p []byte) (int, error) { return copy(p, e), nil }
 
 func TestAnEndlessStreamIsNotHeld(t *testing.T) {
 	o := over(t, "stdin", endless(`{"s":"`+strings.Repeat("x", 32<<10)+"\"}\n"))
-	const script = "CREATE TABLE t (s STRING); SELECT 1 AS one FROM t LIMIT 1200"
-	wantFinal(t, o, script, strings.Repeat("{\"one\":1}\n", 1200))
-	if size := o.Files["t"].pipe.size; size > keptBytes+2*chunkBytes {
+	o.Files["t"].pipe.limit = chunkBytes
+	const script = "CREATE TABLE t (s STRING); SELECT 1 AS one FROM t LIMIT 150"
+	wantFinal(t, o, script, strings.Repeat("{\"one\":1}\n", 150))
+	if size := o.Files["t"].pipe.size; size > 3*chunkBytes {
 		t.Errorf("%d bytes are kept", size)
 	}
 	wantFinal(t, o, script, "save it in a file")

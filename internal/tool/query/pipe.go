@@ -18,6 +18,8 @@ type pipe struct {
 	name    string
 	open    func() (io.ReadCloser, error)
 	started bool
+	// limit is keptBytes.
+	limit int
 	// arrived signals a change of mu by the goroutine, and taken one by the query.
 	arrived, taken, closed chan struct{}
 
@@ -40,7 +42,10 @@ type pipeChunk struct {
 }
 
 func newPipe(name string, open func() (io.ReadCloser, error)) *pipe {
-	return &pipe{name: name, open: open, arrived: make(chan struct{}, 1), taken: make(chan struct{}, 1), closed: make(chan struct{})}
+	return &pipe{
+		name: name, open: open, limit: keptBytes,
+		arrived: make(chan struct{}, 1), taken: make(chan struct{}, 1), closed: make(chan struct{}),
+	}
 }
 
 func (p *pipe) start(declared []string) pass {
@@ -109,7 +114,7 @@ func (p *pipe) take() bool {
 		return false
 	}
 	wake(p.taken)
-	for p.size > keptBytes {
+	for p.size > p.limit {
 		p.size, p.kept[0] = p.size-p.kept[0].size, pipeChunk{}
 		p.kept, p.dropped = p.kept[1:], p.dropped+1
 	}

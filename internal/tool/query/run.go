@@ -132,7 +132,7 @@ func (e *execution) process(ctx context.Context) error {
 		if !loading && !e.feed.endless {
 			e.job.End()
 		}
-		for !e.feed.done(loading) && !e.result.complete() {
+		for !e.feed.done(loading) && (e.pipeline.Probes != nil || !e.result.complete()) {
 			if err := e.step(ctx, loading); err != nil {
 				return err
 			}

@@ -42,6 +42,8 @@ func (c *Cluster) Topics(ctx context.Context) ([]string, error) {
 type topic struct {
 	*scan.Topic
 	cluster *Cluster
+	// dir is where the paths of schema files start.
+	dir string
 	// inspect sets the other fields. schema is nil for plain JSON.
 	inspected bool
 	schema    *serde.Reader
@@ -112,7 +114,7 @@ func (t *topic) schemaFor(ctx context.Context, table *check.Table) (*serde.Reade
 	case t.cluster.Schemas == nil:
 		return nil, mistake{errors.New("reading avro-confluent needs the registry; give --schema-registry")}
 	}
-	r, err := t.cluster.Schemas.Reader(ctx, sqlcolumns.Options(t.Name, &table.Table))
+	r, err := t.cluster.Schemas.Reader(ctx, sqlcolumns.Options(t.Name, &table.Table, t.dir))
 	if errors.As(err, new(*serde.OptionError)) {
 		err = mistake{err}
 	}

@@ -98,8 +98,12 @@ func (r *topicReader) enqueue(ctx context.Context, records []*scan.Record) error
 		if err != nil {
 			return err
 		}
+		out := record.Record{Key: in.Key, Value: value, Offset: in.Offset, Timestamp: in.Timestamp.UnixMilli()}
+		for _, h := range in.Headers {
+			out.Headers = append(out.Headers, record.Header{Key: []byte(h.Key), Value: h.Value})
+		}
 		l := r.partitions[in.Partition]
-		l.queue = append(l.queue, record.Record{Key: in.Key, Value: value, Offset: in.Offset, Timestamp: in.Timestamp.UnixMilli()})
+		l.queue = append(l.queue, out)
 	}
 	return nil
 }

@@ -162,7 +162,8 @@ func TestQueriesOnlyRead(t *testing.T) {
 			if len(r.Topics) > 0 && (r.AllowAutoTopicCreation || r.Version < 4) {
 				t.Error("a metadata request may create topics")
 			}
-		case *kmsg.ApiVersionsRequest, *kmsg.ListOffsetsRequest, *kmsg.DescribeClusterRequest, *kmsg.GetTelemetrySubscriptionsRequest:
+		case *kmsg.ApiVersionsRequest, *kmsg.ListOffsetsRequest, *kmsg.DescribeClusterRequest:
+		case *kmsg.GetTelemetrySubscriptionsRequest, *kmsg.PushTelemetryRequest: // from the producer of this test
 		default:
 			t.Errorf("the brokers got a %T", r)
 		}

@@ -3,6 +3,9 @@ package sqlcolumns
 
 import (
 	"cmp"
+	"context"
+	"fmt"
+	"path/filepath"
 
 	"github.com/weirstream/weir/internal/formats/envref"
 	"github.com/weirstream/weir/internal/formats/schema"
@@ -12,8 +15,9 @@ import (
 	"github.com/weirstream/weir/internal/sql/types"
 )
 
-// Options returns where the schema of a table with the format avro-confluent is.
-func Options(topic string, t *connector.Table) serde.Options {
+// Options returns where the schema of a table with the format avro-confluent is. A relative path
+// starts at dir.
+func Options(topic string, t *connector.Table, dir string) serde.Options {
 	key := func(name string) string {
 		value, _ := envref.Expand(t.SourceKey("schema." + name)) // loading the job reports an unset variable
 		return value
@@ -25,7 +29,19 @@ func Options(topic string, t *connector.Table) serde.Options {
 	if name := key("record"); name != "" {
 		o.Records = []string{name}
 	}
+	if o.File != "" && !filepath.IsAbs(o.File) {
+		o.File = filepath.Join(dir, o.File)
+	}
 	return o
+}
+
+// OfFile returns the columns of o.File, without a registry.
+func OfFile(ctx context.Context, o serde.Options) ([]syntax.ColumnDef, error) {
+	reader, err := serde.NewCatalog(nil, nil).Reader(ctx, serde.Options{Format: o.Format, File: o.File, Records: o.Records})
+	if err != nil {
+		return nil, fmt.Errorf("'weir.schema.file': %w", err)
+	}
+	return Of(reader.Type()), nil
 }
 
 // Of returns a column for each field of a record. The state of jobs depends on the types, so they

@@ -140,7 +140,8 @@ func (c *csvRows) next() (Row, error) {
 		return r, err
 	}
 	if len(cells) < len(c.names) || slices.ContainsFunc(cells[len(c.names):], filled) {
-		return r, fmt.Errorf("the row has %d columns, and the header has %d; complete it, or put quotes around a value with %q",
+		return r, fmt.Errorf("the row has %d columns, and the header has %d; "+
+			"expected the header as the first row, and quotes around each value with %q",
 			len(cells), len(c.names), c.in.Comma)
 	}
 	for i, member := range c.members {

@@ -14,18 +14,22 @@ import (
 	"github.com/weirstream/weir/internal/tool/query"
 )
 
-var errTooLong = errors.New("the statement is larger than 1MiB; look for a missing semicolon or quote")
+// maxSplits limits the lines with a semicolon in one statement, each of which splits the text again.
+const maxSplits = 1000
+
+var errTooLong = errors.New("the statement has more than 1MiB or 1,000 semicolons; look for a missing semicolon or quote")
 
 // pending collects lines until they form statements.
 type pending struct {
 	text strings.Builder
 	// started is true if text has more than comments.
 	started bool
+	splits  int
 }
 
 // add returns the statements that a line completes. HELP and QUIT need no semicolon.
 func (p *pending) add(line string) (statements []syntax.Source, err error) {
-	if p.text.Len()+len(line) > syntax.MaxScript {
+	if p.text.Len()+len(line) > syntax.MaxScript || p.splits > maxSplits {
 		*p = pending{}
 		return nil, errTooLong
 	}
@@ -37,7 +41,10 @@ func (p *pending) add(line string) (statements []syntax.Source, err error) {
 		return nil, nil
 	}
 	statements, rest := syntax.Split(p.source())
-	*p = pending{started: !rest.IsBlank()}
+	if p.started, p.splits = !rest.IsBlank(), p.splits+1; statements != nil {
+		p.splits = 0
+	}
+	p.text.Reset()
 	p.text.WriteString(string(rest))
 	return statements, nil
 }

@@ -1,0 +1,85 @@
+package config
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"path/filepath"
+	"strconv"
+
+	"go.yaml.in/yaml/v3"
+
+	"github.com/weirstream/weir/internal/formats/envref"
+	"github.com/weirstream/weir/internal/formats/schema/registry"
+	"github.com/weirstream/weir/internal/formats/schema/serde"
+	"github.com/weirstream/weir/internal/formats/schema/sqlcolumns"
+	"github.com/weirstream/weir/internal/sql/check"
+	"github.com/weirstream/weir/internal/sql/connector"
+	"github.com/weirstream/weir/internal/sql/lower"
+	"github.com/weirstream/weir/internal/sql/syntax"
+)
+
+// scriptSchemas gives the tables of a job that list no columns those of their schemas. A table must
+// name a file or a version, so that every instance and every restart compiles the same job.
+type scriptSchemas struct {
+	// name is that of the pipeline file. file is its top-level mapping, or nil if it is the script.
+	name string
+	file *yaml.Node
+	text syntax.Source
+}
+
+// columns implements check.Catalog.Columns.
+func (s scriptSchemas) columns(t *check.Table) ([]syntax.ColumnDef, error) {
+	if t.Format != connector.Avro {
+		return nil, errors.New("a job infers no columns from records; list them, as DESCRIBE in weir sql shows them")
+	}
+	topic, err := envref.Expand(t.Topic)
+	if err != nil {
+		return nil, fmt.Errorf("'topic': %w", err)
+	}
+	ctx := context.Background() // schema_registry.timeout limits each request
+	o := sqlcolumns.Options(topic, &t.Table, filepath.Dir(s.name))
+	if o.File != "" {
+		return sqlcolumns.OfFile(ctx, o)
+	}
+	if _, err := strconv.Atoi(o.Version); err != nil {
+		return nil, errors.New("the columns of a job must not change with the registry; " +
+			"add 'weir.schema.version' with a number, add 'weir.schema.file', or list the columns")
+	}
+	client, err := s.registry()
+	if err != nil {
+		return nil, err
+	}
+	catalog := serde.NewCatalog(client, nil)
+	defer catalog.Close()
+	reader, err := catalog.Reader(ctx, o)
+	if err != nil {
+		return nil, fmt.Errorf("the columns cannot be read: %w", err)
+	}
+	return sqlcolumns.Of(reader.Type()), nil
+}
+
+// registry returns a client with the settings of the script, the file and the environment.
+func (s scriptSchemas) registry() (*registry.Client, error) {
+	d := newDocument(s.name)
+	d.root = &yaml.Node{Kind: yaml.MappingNode}
+	c := &Config{origins: map[string]Origin{}, doc: d}
+	l := newLayers(d, nil, c.keys())
+	for _, root := range []*yaml.Node{lower.Settings(s.text), cmp.Or(s.file, d.root)} {
+		for _, e := range d.section(root, "") {
+			if e.name == registrySection {
+				l.fileEntry(e, "")
+			}
+		}
+	}
+	l.apply(c)
+	c.validate(l)
+	if faults := registryFaults(d.faults); len(faults) > 0 {
+		return nil, fmt.Errorf("%s: %s", faults[0].Key, faults[0].Message)
+	}
+	if len(c.SchemaRegistry.URL) == 0 {
+		return nil, errors.New("the columns come from the schema registry; add 'avro-confluent.url'")
+	}
+	return c.SchemaRegistry.Client()
+}

@@ -1,0 +1,29 @@
+package lower
+
+import (
+	"go.yaml.in/yaml/v3"
+
+	"github.com/weirstream/weir/internal/sql/connector"
+	"github.com/weirstream/weir/internal/sql/syntax"
+)
+
+// Settings returns the top-level mapping with only the settings of a script, which do not depend on
+// any columns. It leaves the errors to Job.
+func Settings(text syntax.Source) *yaml.Node {
+	d := newDocument(new(syntax.Report))
+	root := section{doc: &d, value: d.Root}
+	statements, _ := syntax.Parse(text)
+	for _, statement := range statements {
+		switch s := statement.(type) {
+		case *syntax.Option:
+			root.apply(connector.ParseSession([]syntax.Option{*s}, d.report).Job)
+		case *syntax.CreateTable:
+			root.apply(connector.Parse(s, d.report).Job)
+		}
+	}
+	return d.Root
+}
+
+func newDocument(report *syntax.Report) Document {
+	return Document{Root: &yaml.Node{Kind: yaml.MappingNode}, Given: map[string]*yaml.Node{}, positions: map[string]syntax.Pos{}, report: report}
+}

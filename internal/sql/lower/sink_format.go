@@ -1,0 +1,61 @@
+package lower
+
+import (
+	"fmt"
+	"strings"
+
+	"github.com/weirstream/weir/internal/sql/check"
+	"github.com/weirstream/weir/internal/sql/syntax"
+	"github.com/weirstream/weir/internal/sql/types"
+)
+
+// writeMetadata moves the METADATA columns of an INSERT from the value to the Kafka record.
+func writeMetadata(sink section, out *check.Output) {
+	var fields []string
+	for _, def := range out.Metadata {
+		name := syntax.QuoteName(def.Name.Text)
+		if fields = append(fields, def.Name.Text); def.Metadata == check.Headers {
+			sink.at(def.Name.Pos).set("headers_from", expression(name+"::MAP<STRING, STRING>"))
+		} else {
+			sink.at(def.Name.Pos).set("timestamp", expression("COALESCE("+name+"::BIGINT, METADATA('timestamp')::BIGINT)"))
+		}
+	}
+	if fields != nil {
+		sink.setList("omit", fields...)
+	}
+}
+
+// writeAvro gives a sink the types of its table, unless the table names a schema.
+func (l *lowering) writeAvro(sink section, t *check.Table) {
+	if sink.set("format", "avro"); t.NamesSchema() {
+		return
+	}
+	derived := sink.sub("schema")
+	// Several INSERT statements must register one schema, so its name cannot be that of the sink.
+	derived.setDefault("record", "weir."+strings.ReplaceAll(itemName(t.Name), "-", "_"))
+	for _, c := range t.Fields {
+		name, ok := avroType(c.Type)
+		if !ok {
+			l.report.Unsupported(c.Name.Pos, "deriving an Avro schema for ROW", "name one with 'weir.schema.file' or 'weir.schema.version'")
+		}
+		derived.sub("fields").at(c.Name.Pos).set(c.Name.Text, name)
+	}
+}
+
+// avroType returns a type of schema.fields.
+func avroType(t types.Type) (name string, ok bool) {
+	switch t.Kind {
+	case types.Decimal:
+		return fmt.Sprintf("decimal(%d,%d)", t.Precision, t.Scale), true
+	case types.Timestamp:
+		return "timestamp", true
+	case types.Array:
+		name, ok = avroType(t.Element())
+		return "list(" + name + ")", ok
+	case types.Map:
+		name, ok = avroType(t.Element())
+		return "map(" + name + ")", ok
+	}
+	name, ok = columnTypes[t.Kind]
+	return name, ok
+}
