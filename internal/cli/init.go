@@ -26,6 +26,16 @@ var starter []byte
 //go:embed starter_tests.yaml
 var starterTests string
 
+// The job and the tests that init writes for a file that ends in .sql.
+var (
+	//go:embed starter.sql
+	sqlStarter []byte
+	//go:embed starter_sql_tests.yaml
+	sqlStarterTests string
+)
+
+func isSQLFile(name string) bool { return strings.EqualFold(filepath.Ext(name), ".sql") }
+
 func newInit() *cobra.Command {
 	var lang, topic string
 	var output *string
@@ -33,7 +43,7 @@ func newInit() *cobra.Command {
 		Use:   "init [FILE]",
 		Short: "Write a commented pipeline file to start from",
 		Long: `Writes a pipeline with comments, pipeline.yaml unless another file is named. An existing file is never overwritten.
-Tests for weir test are written beside it, as pipeline_test.yaml.
+Tests for weir test are written beside it, as pipeline_test.yaml. A FILE that ends in .sql gets a SQL job.
 
 With --lang, the argument is a directory, by default the current one. It gets a service with state and a timer,
 a pipeline that calls the service, and tests. A service in Python or TypeScript includes a copy of the SDK.
@@ -60,10 +70,14 @@ JSON records. No value of a record and no credential is written to the file.`,
 			if topic != "" {
 				return initFromTopic(cmd, topic, file, *output == "json")
 			}
-			if err := writeNew(file, starter); err != nil {
+			text, tests := starter, starterTests
+			if isSQLFile(file) {
+				text, tests = sqlStarter, sqlStarterTests
+			}
+			if err := writeNew(file, text); err != nil {
 				return err
 			}
-			writeStarterTests(cmd.ErrOrStderr(), file)
+			writeStarterTests(cmd.ErrOrStderr(), file, tests)
 			_, err := fmt.Fprintf(cmd.OutOrStdout(), "wrote %s; next: weir validate %s\n", file, file)
 			return err
 		},
@@ -89,10 +103,10 @@ func checkInitFlags(cmd *cobra.Command, topic string) error {
 
 // writeStarterTests writes the tests beside the pipeline file. Scripts rely on the standard output
 // and the exit status of weir init, so neither depends on the tests.
-func writeStarterTests(w io.Writer, pipeline string) {
+func writeStarterTests(w io.Writer, pipeline, tests string) {
 	file := strings.TrimSuffix(pipeline, filepath.Ext(pipeline)) + pipelinetest.Suffix
 	text := fmt.Appendf(nil, "# Run these tests with weir test. docs/build/testing.md describes the format.\npipeline: %q\n\n%s",
-		filepath.Base(pipeline), starterTests)
+		filepath.Base(pipeline), tests)
 	if err := writeNew(file, text); err != nil {
 		writeWarning(w, "no tests were written: "+err.Error())
 		return

@@ -2,6 +2,7 @@ package cli
 
 import (
 	"cmp"
+	"errors"
 	"fmt"
 	"slices"
 	"strings"
@@ -17,6 +18,9 @@ import (
 
 // initFromTopic writes a pipeline for the records of a topic.
 func initFromTopic(cmd *cobra.Command, topic, file string, asJSON bool) error {
+	if isSQLFile(file) {
+		return usageError{errors.New("--from-topic writes YAML; name a .yaml file, or see the topic's columns with DESCRIBE in weir sql")}
+	}
 	c, err := loadConnection(cmd, "")
 	if err != nil {
 		return err

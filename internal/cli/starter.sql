@@ -1,0 +1,32 @@
+-- A job for weir: it counts the views of each page.
+--
+--   weir validate FILE         checks it
+--   weir sql -f FILE EXPLAIN   shows its operators and their state
+--   weir topics create FILE    creates its topics on your broker
+--   weir run FILE              runs it there
+--
+-- docs/build/sql.md describes the language. Options may refer to variables: ${NAME} or ${NAME:default}.
+
+-- The consumer group and the transactional IDs carry this name. Another name starts another job.
+SET 'pipeline.name' = 'page-views';
+SET 'weir.kafka.brokers' = '${KAFKA:localhost:9092}';
+SET 'execution.checkpointing.interval' = '1 s';
+SET 'table.exec.state.ttl' = '0';  -- keep every page forever
+
+CREATE TABLE views (page STRING, status INT, latency_ms DOUBLE) WITH (
+  'connector' = 'kafka', 'topic' = 'page-views', 'format' = 'json',
+  'weir.on_error' = 'dead_letter', 'weir.dead_letter' = 'page-views-dead'
+);
+
+CREATE TABLE counts (page STRING PRIMARY KEY NOT ENFORCED, views BIGINT, slowest_ms DOUBLE) WITH (
+  'connector' = 'upsert-kafka', 'topic' = 'page-view-counts', 'key.format' = 'raw', 'value.format' = 'json'
+);
+
+-- State belongs to the name of the view and to the aliases of its aggregates.
+CREATE VIEW per_page AS
+SELECT page, COUNT(*) AS views, MAX(latency_ms) AS slowest_ms
+FROM views
+WHERE status = 200 AND page IS NOT NULL
+GROUP BY page;
+
+INSERT INTO counts SELECT page, views, slowest_ms FROM per_page;

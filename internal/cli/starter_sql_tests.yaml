@@ -1,0 +1,19 @@
+tests:
+  - name: counts the successful views of each page
+    inputs:
+      views:
+        - value: {page: /a, status: 200, latency_ms: 12.5}
+        - value: {page: /a, status: 500, latency_ms: 99}
+        - value: {page: /a, status: 200, latency_ms: 30}
+    expect:
+      counts:
+        - {key: /a, value: {page: /a, views: 1, slowest_ms: 12.5}}
+        - {key: /a, value: {page: /a, views: 2, slowest_ms: 30}}
+
+  - name: sends invalid JSON to the dead-letter topic
+    inputs:
+      views:
+        - value_text: not JSON
+    expect:
+      page-views-dead:
+        - value_text: not JSON
