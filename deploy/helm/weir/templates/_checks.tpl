@@ -32,10 +32,23 @@
   {{- end }}
 {{- end }}
 {{- with include "weir.setting" (list . "Error") }}
-  {{- fail "pipeline is not a YAML mapping: pass the file with --set-file pipeline=FILE; weir validate FILE shows the line of a syntax error" }}
+  {{- fail "pipeline is not a YAML mapping: pass the file with --set-file pipeline=FILE; weir validate FILE shows the line of a syntax error; a SQL script goes into files, and the pipeline names it with sql" }}
 {{- end }}
 {{- if not (fromYaml .Values.pipeline) }}
   {{- fail "pipeline is missing: pass it with --set-file pipeline=FILE" }}
+{{- end }}
+{{- $script := include "weir.setting" (list . "sql") | trimPrefix "./" }}
+{{- if and (regexMatch `^[\w.-]+$` $script) (not (hasKey (default dict .Values.files) $script)) }}
+  {{- fail (printf "the script of the pipeline is missing: pass it with --set-file 'files.%s=%s'" (replace "." `\.` $script) $script) }}
+{{- end }}
+{{- $sql := regexReplaceAll `(?m)^\s*--.*$` (get (default dict .Values.files) $script) "" }}
+{{- with regexFind `'weir\.(cluster\.[^']*|checkpoint\.(store|guarantee))'` $sql }}
+  {{- fail (printf "the chart cannot check %s in a script: move the setting to the pipeline" .) }}
+{{- end }}
+{{- range regexFindAll `(?i)'[^'\s]*(password|secret|secret_key|token|jaas\.config|authorization)'\s*=\s*'[^']+'|://[^'/\s]*:[^'/\s]*@|[?&]password=[^'&]+` $sql -1 }}
+  {{- if not (contains "${" .) }}
+    {{- fail (printf "%s has a literal password, token or secret: write ${NAME}, and set that variable with env or envFrom" $script) }}
+  {{- end }}
 {{- end }}
 {{- end }}
 
