@@ -78,7 +78,7 @@ checkpoint store, and lists what it has to assume.`,
 }
 
 func writePlan(w io.Writer, d topology.Description, c *config.Config, output string) error {
-	e, exceptions, tables := c.Graph.Explain(), c.Graph.Exceptions(c.Spec), plannedTables(c.Graph)
+	e, exceptions, tables := c.Graph.Explain(), plannedExceptions(c), plannedTables(c.Graph)
 	others := plannedDestinations(c.Graph)
 	switch output {
 	case "json":

@@ -1,0 +1,32 @@
+package cli
+
+import (
+	"cmp"
+	"strings"
+
+	"github.com/weirstream/weir/config"
+	"github.com/weirstream/weir/topology"
+)
+
+// sqlExceptions has, by kind, the texts whose form for a pipeline file names keys that SQL lacks.
+var sqlExceptions = map[string]string{
+	"idleness": "A record that arrives after its partition was idle can be delayed or late, unlike in a replay. " +
+		"'scan.watermark.idle-timeout' = '0' rules that out.",
+	"table_without_time": "The intermediate rows depend on the order of arrival. " + orderByTime,
+	"arrival_order":      "Records are processed as they arrive, so the results can differ in a replay. " + orderByTime,
+}
+
+const orderByTime = "With a WATERMARK on each table and SET 'weir.order' = 'time', changes wait for the watermark."
+
+// plannedExceptions returns the exceptions of a job. Those of a script have its lines and its words.
+func plannedExceptions(c *config.Config) []topology.Exception {
+	list := c.Graph.Exceptions(c.Spec)
+	for i, e := range list {
+		_, below, _ := strings.Cut(e.Path, ".")
+		name, _, _ := strings.Cut(below, ".")
+		if place := c.Spec.Places[name]; place != "" {
+			list[i].Path, list[i].Text = place+": "+name, cmp.Or(sqlExceptions[e.Kind], e.Text)
+		}
+	}
+	return list
+}
