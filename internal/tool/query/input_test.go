@@ -6,6 +6,8 @@ import (
 	"strings"
 	"testing"
 	"testing/iotest"
+
+	"github.com/weirstream/weir/internal/sql/syntax"
 )
 
 // over returns the options for a query of the table t.
@@ -41,6 +43,15 @@ func TestFilesAndStreamsGiveTheSameRows(t *testing.T) {
 		wantFinal(t, over(t, "stdin", strings.NewReader(c[0])), c[1], c[2])
 		wantFinal(t, over(t, "stdin", iotest.HalfReader(strings.NewReader(c[0]))), c[1], c[2])
 	}
+}
+
+func TestPruningKeepsTheRowsThatOffsetNeeds(t *testing.T) {
+	const script = "SELECT n FROM t ORDER BY n LIMIT 1 OFFSET 1"
+	want := `{"n":2}`
+	if _, refused := syntax.Parse(script); refused != nil {
+		want = "OFFSET is not supported"
+	}
+	wantFinal(t, over(t, "t.csv", strings.NewReader("n\n1\n2\n"+strings.Repeat("3\n", chunkRows+9))), script, want)
 }
 
 // endless repeats a line.

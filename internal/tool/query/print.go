@@ -98,7 +98,7 @@ func (r *remaining) add(key, object []byte) {
 	case r.Relation.Updating:
 		r.byKey[string(key)] = append(r.byKey[string(key)][:0], object...)
 	default:
-		if r.list = append(r.list, bytes.Clone(object)); r.Order != nil && (len(r.list)-chunkRows)/2 > r.Order.Limit {
+		if r.list = append(r.list, bytes.Clone(object)); r.Order != nil && (len(r.list)-chunkRows)/2 > r.needed() {
 			r.prune()
 		}
 	}
@@ -107,6 +107,9 @@ func (r *remaining) add(key, object []byte) {
 // by returns the column with the values of ORDER BY.
 func (r *remaining) by() check.Column { return r.Relation.Columns[len(r.Relation.Columns)-1] }
 
+// needed returns how many of the first rows decide the result.
+func (r *remaining) needed() int { return r.Order.Limit }
+
 // prune drops the rows of a stream that are beyond LIMIT.
 func (r *remaining) prune() {
 	all := make([]sortable, len(r.list))
@@ -114,14 +117,14 @@ func (r *remaining) prune() {
 		all[i] = sortable{object, cutValues(object, r.by()).values}
 	}
 	sortRows(all, r.Order)
-	r.list = r.list[:r.Order.Limit]
+	r.list = r.list[:r.needed()]
 	for i := range r.list {
 		r.list[i] = all[i].object
 	}
 }
 
 func (r *remaining) complete() bool {
-	return r.Order != nil && len(r.Order.By) == 0 && len(r.list) >= r.Order.Limit
+	return r.Order != nil && len(r.Order.By) == 0 && len(r.list) >= r.needed()
 }
 
 func (r *remaining) finish() error {
