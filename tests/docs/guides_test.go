@@ -12,6 +12,7 @@ func TestGuides(t *testing.T) {
 	bin := buildWeir(t)
 	guides := []string{
 		"patterns.md",
+		"sql-shell.md",
 		"pipelines.md", "expressions.md", "errors.md", "schemas.md", "time.md", "joins.md", "sql.md",
 	}
 	for _, name := range guides {

@@ -15,8 +15,10 @@ type Table struct {
 	connector.Table
 	Name string
 	Pos  syntax.Pos
-	// File is the table's key in Files, or empty.
+	// File is the table's entry in Catalog.Files, a topic that is read like a file, or empty.
 	File string
+	// Inferred is true if the columns come from Catalog.Columns.
+	Inferred bool
 	// Fields are the columns in the value of a record.
 	Fields []syntax.ColumnDef
 	// Time computes the event time, and is nil without a watermark. Disorder is in milliseconds.
@@ -35,15 +37,25 @@ type Table struct {
 // Tombstone is the metadata that tells whether a record has no value.
 const Tombstone = "tombstone"
 
-const metadataNames = "topic, partition, offset or timestamp"
+// Headers is the metadata with the headers of a record.
+const Headers = "headers"
+
+const metadataNames = "topic, partition, offset, headers or timestamp"
 
 var metadata = map[string]types.Kind{
-	"topic": types.String, "partition": types.Int, "offset": types.BigInt, "timestamp": types.TimestampLTZ,
+	"topic": types.String, "partition": types.Int, "offset": types.BigInt, "timestamp": types.TimestampLTZ, Headers: types.Map,
 }
 
-// ReadsPosition reports whether a column holds the topic or the offset of its record.
-func (t *Table) ReadsPosition() bool {
-	return slices.ContainsFunc(t.columns, func(c syntax.ColumnDef) bool { return c.Metadata == "topic" || c.Metadata == "offset" })
+func metadataType(kind types.Kind) types.Type {
+	if kind == types.Map {
+		return types.Nest(kind, types.Member{Type: types.Of(types.String)})
+	}
+	return types.Of(kind)
+}
+
+// ReadsTopic reports whether a column holds the topic of its record.
+func (t *Table) ReadsTopic() bool {
+	return slices.ContainsFunc(t.columns, func(c syntax.ColumnDef) bool { return c.Metadata == "topic" })
 }
 
 // onLines reports whether the records are the lines of a file, which have no keys.
@@ -53,12 +65,10 @@ func (c *checker) table(def *syntax.CreateTable) *Relation {
 	earlier := len(c.Errors)
 	t := &Table{
 		Table: connector.Parse(def, c.Report), Name: def.Name.Text, Pos: def.Name.Pos,
-		File: c.fileOf(def.Name), columns: def.Columns,
+		File: c.inputs.inputOf(def), columns: def.Columns,
 	}
-	if t.columns == nil && t.File == "" {
-		c.Unsupported(t.Pos, "a topic without columns", "list them after the name of the table")
-	} else if t.columns == nil {
-		t.columns = c.files[t.File]
+	if len(c.Errors) == earlier {
+		c.inputs.infer(t, def)
 	}
 	if !c.admit(t.Pos, len(t.columns)) || len(c.Errors) > earlier {
 		return nil
@@ -157,7 +167,7 @@ func (c *checker) readColumns(r *Relation) {
 
 func (c *checker) metadata(def syntax.ColumnDef, updating bool) *Expr {
 	kind, known := metadata[def.Metadata]
-	switch t := types.Of(kind); {
+	switch t := metadataType(kind); {
 	case !known:
 		return c.refuse(def.Name.Pos, "the metadata "+def.Metadata, "use "+metadataNames)
 	case updating:
