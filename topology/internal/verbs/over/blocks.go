@@ -1,0 +1,86 @@
+package over
+
+import (
+	"math"
+	"math/bits"
+
+	"github.com/weirstream/weir/topology/internal/accumulate"
+	"github.com/weirstream/weir/topology/internal/keyed"
+	"github.com/weirstream/weir/topology/row"
+)
+
+// blocks tracks an aggregate that cannot retract, such as max, over a sliding frame.
+//
+// The items are the arguments that are not null. Entry n of level k is the accumulator of the 2^k
+// items from n on, where 2^k divides n. It exists exactly while the frame has all those items. An
+// item therefore costs one block on average, and a result merges at most two blocks of each level.
+type blocks struct {
+	*frame
+	accumulators *accumulate.Accumulators
+	argument     [1]row.Value
+	payload      []byte
+}
+
+func (b *blocks) add(c *keyed.Call, at place, v row.Value) error {
+	if v.IsNull() {
+		return nil
+	}
+	b.payload = appendValue(b.payload[:0], v)
+	err := b.enter(c, at.position, b.payload)
+	for level := 1; err == nil && level <= highestLevel(b.end, b.len()); level++ {
+		var acc []byte
+		start := b.end - 1<<level
+		if acc, err = b.merge(c, start, level-1); err == nil {
+			err = b.put(c, level, start, acc)
+		}
+	}
+	return err
+}
+
+// highestLevel returns the level of the largest block that starts or ends at n and has at most size items.
+func highestLevel(n, size int64) int {
+	return min(bits.TrailingZeros64(uint64(n)), bits.Len64(uint64(size))-1)
+}
+
+// merge returns the accumulator of the items from n on. It uses the blocks up to a level.
+func (b *blocks) merge(c *keyed.Call, n int64, highest int) (acc []byte, err error) {
+	for acc = b.accumulators.Empty(); n < b.end && err == nil; {
+		level := min(highestLevel(n, b.end-n), highest)
+		acc, err = b.include(c, acc, level, n)
+		n += 1 << level
+	}
+	return acc, err
+}
+
+func (b *blocks) include(c *keyed.Call, acc []byte, level int, n int64) ([]byte, error) {
+	if level > 0 {
+		block, err := b.get(c, level, n)
+		if err != nil {
+			return nil, err
+		}
+		return b.accumulators.Merge(acc, block)
+	}
+	_, payload, err := b.at(c, n)
+	if err == nil {
+		b.argument[0], err = readValue(payload)
+	}
+	if err != nil {
+		return nil, err
+	}
+	return b.accumulators.Add(acc, b.argument[:], nil)
+}
+
+func (b *blocks) evict(c *keyed.Call, _ []byte) (err error) {
+	for level := highestLevel(b.first, b.len()); level > 0 && err == nil; level-- {
+		err = b.delete(c, level, b.first)
+	}
+	return err
+}
+
+func (b *blocks) result(c *keyed.Call, into []row.Value) error {
+	acc, err := b.merge(c, b.first, math.MaxInt)
+	if err != nil {
+		return err
+	}
+	return b.accumulators.Results(acc, into)
+}

@@ -1,0 +1,138 @@
+package over
+
+import (
+	"fmt"
+	"slices"
+	"time"
+
+	"github.com/weirstream/weir/topology/expression"
+	"github.com/weirstream/weir/topology/internal/keyed"
+	"github.com/weirstream/weir/topology/verb"
+)
+
+// Reshaped implements keyed.Reshaper.
+func (s *State) Reshaped(inputs []*keyed.Reshaping) verb.State {
+	reshaped := *s
+	reshaped.Input = inputs[0].To
+	return &reshaped
+}
+
+// Reshape implements keyed.Reshaper.
+func (s *State) Reshape(inputs []*keyed.Reshaping) verb.Migration {
+	rewrite := inputs[0].Records(false)
+	return rewrite.Migration(func(e verb.Entry) ([]byte, error) {
+		if e.Table != waitingTable {
+			return e.Value, nil
+		}
+		w, err := s.waiter(e.Value)
+		if err != nil || len(w.stored) == 0 {
+			return e.Value, err
+		}
+		return rewrite.Stored(e.Value, len(e.Value)-len(w.stored))
+	})
+}
+
+// Compare implements verb.Comparer. Calls are matched by what they compute, and not by their fields.
+func (s *State) Compare(stored verb.State) (c verb.Comparison) {
+	was, ok := stored.(*State)
+	switch {
+	case !ok || was.Form != form:
+		return verb.Comparison{Refusal: verb.UnknownFormat}
+	case was.Timed != s.Timed:
+		return verb.Comparison{Refusal: "its input has gained or lost event time, so the stored times have another meaning"}
+	case s.TTL > 0 && (was.TTL == 0 || s.TTL < was.TTL):
+		c.Notes = append(c.Notes, "a stored key is removed by the shorter ttl only after its next record")
+	}
+	sources, moved := make([]int, len(s.Calls)), len(s.Calls) != len(was.Calls)
+	for i, is := range s.Calls {
+		sources[i] = is.source(was.Calls)
+		if moved = moved || sources[i] != i; sources[i] < 0 {
+			c.Fields = append(c.Fields, verb.FieldChange{Field: is.Name, Fate: verb.New, Reason: is.String() + " starts empty"})
+			c.Warnings = append(c.Warnings, is.incomplete())
+		} else if is.Size > was.Calls[sources[i]].Size {
+			c.Warnings = append(c.Warnings, is.incomplete())
+		}
+	}
+	for i, old := range was.Calls {
+		if !slices.Contains(sources, i) {
+			c.Fields = append(c.Fields, verb.FieldChange{Field: old.Name, Fate: verb.Dropped, Reason: old.lost(s.Calls)})
+		}
+	}
+	if moved {
+		c.Migrate = func(_, _ time.Time) verb.Migration { return was.migration(sources) }
+	}
+	return c
+}
+
+// source returns the index of the stored call that c continues, or -1. A sliding frame continues
+// one of the same size, or else the largest.
+func (c Call) source(stored []Call) int {
+	best := -1
+	for i, was := range stored {
+		switch {
+		case !c.SameCall(was.Field), c.Type != was.Type, c.Offset != was.Offset, c.Range != was.Range, c.Size > 0 != (was.Size > 0):
+		case c.Size == was.Size && expression.SameTokens(c.Default, was.Default):
+			return i
+		case best < 0 || was.Size > stored[best].Size:
+			best = i
+		}
+	}
+	return best
+}
+
+// incomplete tells what a new call or a larger frame lacks.
+func (c Call) incomplete() string {
+	switch {
+	case c.Function == lead:
+		return c.Name + " may be null in the rows that are waiting already"
+	case c.Range && c.Size > 0:
+		return fmt.Sprintf("%s is incomplete for up to %v", c.Name, time.Duration(c.Size-1)*time.Millisecond)
+	case c.Size > 0 || c.Offset > 0:
+		return fmt.Sprintf("%s is incomplete for up to %d further records of each key", c.Name, max(c.Size-1, c.Offset))
+	}
+	return c.Name + " covers only the records from now on"
+}
+
+// lost tells why none of calls continues c.
+func (c Call) lost(calls []Call) string {
+	for _, is := range calls {
+		if is.SameCall(c.Field) && is.Type != c.Type {
+			return fmt.Sprintf("the argument of %s was of type %s and is now of type %s", c, c.Type, is.Type)
+		}
+	}
+	return fmt.Sprintf("no field has the call %s any more", c)
+}
+
+// migration rearranges the stored calls. sources has the stored index of each new call, or -1.
+func (s *State) migration(sources []int) verb.Migration {
+	renamed := map[string][]string{}
+	for i, source := range sources {
+		if source >= 0 {
+			renamed[frameTable(source)] = append(renamed[frameTable(source)], frameTable(i))
+		}
+	}
+	queue := keyed.QueueTable().Name
+	return verb.Migration{Renamed: renamed, Value: func(e verb.Entry) ([]byte, bool, error) {
+		switch e.Table {
+		case headTable:
+			h, err := s.head(e.Value)
+			h.tracks = rearranged(h.tracks, sources)
+			return h.append(nil), true, err
+		case waitingTable:
+			w, err := s.waiter(e.Value)
+			w.results = rearranged(w.results, sources)
+			return w.append(nil), true, err
+		}
+		return e.Value, e.Table == queue || renamed[e.Table] != nil, nil
+	}}
+}
+
+func rearranged[T any](stored []T, sources []int) []T {
+	result := make([]T, len(sources))
+	for i, source := range sources {
+		if source >= 0 {
+			result[i] = stored[source]
+		}
+	}
+	return result
+}

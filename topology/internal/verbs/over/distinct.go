@@ -1,0 +1,78 @@
+package over
+
+import (
+	"cmp"
+	"crypto/sha256"
+	"encoding/binary"
+
+	"github.com/weirstream/weir/topology/internal/accumulate"
+	"github.com/weirstream/weir/topology/internal/keyed"
+	"github.com/weirstream/weir/topology/row"
+	"github.com/weirstream/weir/topology/step"
+	"github.com/weirstream/weir/topology/verb"
+)
+
+// countsLevel begins the suffix of the key under which a value has its number of items.
+const countsLevel = 0xff
+
+// distinct tracks count_distinct. Its value is the result as a varint. The payload of an item
+// identifies an argument, by its SHA-256 if it is at least that long. A frame that does not slide
+// has one item for each different argument, so that expiry can find their counts.
+type distinct struct {
+	*frame
+	slides   bool
+	spelling *accumulate.Arguments
+	id       []byte
+}
+
+func (d *distinct) add(c *keyed.Call, at place, v row.Value) (err error) {
+	if v.IsNull() {
+		return nil
+	}
+	if d.id, err = d.spelling.AppendDistinct(d.id[:0], 0, v); err != nil {
+		return step.Fatal(err)
+	}
+	if len(d.id) >= sha256.Size {
+		digest := sha256.Sum256(d.id)
+		d.id = append(d.id[:0], digest[:]...)
+	}
+	if !d.slides {
+		if _, found, err := d.table.Get(c.Group, d.countKey(c, d.id)); found || err != nil {
+			return err
+		}
+	}
+	if err := d.count(c, d.id, 1); err != nil {
+		return err
+	}
+	return d.enter(c, at.position, d.id)
+}
+
+func (d *distinct) countKey(c *keyed.Call, id []byte) []byte {
+	d.key = append(append(verb.AppendKey(d.key[:0], c.Key, nil), countsLevel), id...)
+	return d.key
+}
+
+// count adds 1 or -1 to the number of items with an id.
+func (d *distinct) count(c *keyed.Call, id []byte, change int64) error {
+	const size = 8
+	key := d.countKey(c, id)
+	stored, found, err := d.table.Upsert(c.Group, key, size)
+	if err != nil || len(stored) != size {
+		return cmp.Or(err, errCorrupt)
+	}
+	n := binary.BigEndian.Uint64(stored) + uint64(change)
+	if binary.BigEndian.PutUint64(stored, n); !found || n == 0 {
+		d.value = binary.AppendVarint(d.value[:0], d.counter()+change)
+	}
+	if n == 0 {
+		return d.table.Delete(c.Group, key)
+	}
+	return nil
+}
+
+func (d *distinct) evict(c *keyed.Call, id []byte) error { return d.count(c, id, -1) }
+
+func (d *distinct) result(_ *keyed.Call, into []row.Value) error {
+	into[0] = row.OfInt(d.counter())
+	return nil
+}

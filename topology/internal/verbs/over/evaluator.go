@@ -1,0 +1,136 @@
+package over
+
+import (
+	"fmt"
+	"math"
+
+	"github.com/weirstream/weir/record"
+	"github.com/weirstream/weir/topology/expression"
+	"github.com/weirstream/weir/topology/format"
+	"github.com/weirstream/weir/topology/internal/accumulate"
+	"github.com/weirstream/weir/topology/internal/keyed"
+	"github.com/weirstream/weir/topology/row"
+	"github.com/weirstream/weir/topology/verb"
+)
+
+// evaluator runs the expressions of a plan in one subtask.
+type evaluator struct {
+	*plan
+	ctx *verb.Context
+	// aggregates evaluates the arguments of the calls that are aggregates.
+	aggregates *accumulate.Arguments
+	// arguments and results have a value for each call, and own has one for each read.
+	arguments, results, own []row.Value
+	// frames and inputs belong to the formulas. A result may be a view into its input.
+	frames []*expression.Frame
+	inputs []record.Record
+	// The others are scratch memory.
+	operands, values []row.Value
+	encoded          []byte
+}
+
+func newEvaluator(p *plan, ctx *verb.Context) *evaluator {
+	e := &evaluator{
+		plan: p, ctx: ctx, arguments: make([]row.Value, len(p.calls)), results: make([]row.Value, len(p.calls)),
+		own: make([]row.Value, len(p.reads)), values: make([]row.Value, len(p.fields)),
+		frames: make([]*expression.Frame, len(p.fields)), inputs: make([]record.Record, len(p.fields)),
+	}
+	var columns accumulate.Columns
+	for _, c := range p.calls {
+		if c.isAggregate() {
+			columns = append(columns, c.column)
+		}
+	}
+	e.aggregates = columns.Bind(ctx)
+	for i, f := range p.fields {
+		if f.formula != nil {
+			e.frames[i] = f.scope.Frame(nil)
+		}
+	}
+	return e
+}
+
+// evaluate runs all expressions that read r. It sets the results to the defaults of the calls.
+func (e *evaluator) evaluate(r *record.Record) error {
+	values, err := e.aggregates.Eval(r) // this also loads the frame
+	if err != nil {
+		return err
+	}
+	clear(e.results)
+	for i := range e.calls {
+		c := &e.calls[i]
+		if c.isAggregate() {
+			e.arguments[i], values = values[0], values[1:]
+		} else if c.Offset > 0 {
+			e.arguments[i], err = e.eval(c.column.Argument, c.column.Argument.Type())
+		}
+		if err == nil && c.fallback != nil {
+			e.results[i], err = e.eval(c.fallback, c.column.Argument.Type())
+		}
+		if err == nil {
+			err = requireFinite(e.arguments[i]) // the row of another record would fail otherwise
+		}
+		if err != nil {
+			return fmt.Errorf("%s: %w", c.Name, err)
+		}
+	}
+	return e.readOwn()
+}
+
+func requireFinite(v row.Value) error {
+	if v.Kind() == row.IsFloat && !v.HasLiteral() && (math.IsNaN(v.Float()) || math.IsInf(v.Float(), 0)) {
+		return fmt.Errorf("%v is not a finite number", v.Float())
+	}
+	return nil
+}
+
+// readOwn evaluates the reads on the record in the frame.
+func (e *evaluator) readOwn() (err error) {
+	for i, r := range e.reads {
+		if e.own[i], err = e.eval(r.program, r.program.Type()); err != nil {
+			return fmt.Errorf("%s: %w", r.name, err)
+		}
+	}
+	return nil
+}
+
+func (e *evaluator) eval(p *expression.Program, t row.Type) (row.Value, error) {
+	v, err := e.ctx.Program(p).Eval(e.ctx.Frame)
+	if err != nil {
+		return v, err
+	}
+	return v.As(t)
+}
+
+// emit passes the record of c with the row of the given results and of e.own.
+func (e *evaluator) emit(c *keyed.Call, results []row.Value) (err error) {
+	for i := range e.fields {
+		if e.values[i], err = e.field(i, results); err != nil {
+			return fmt.Errorf("%s: %w", e.fields[i].name, err)
+		}
+	}
+	if e.encoded, err = e.ctx.Output.Append(e.encoded[:0], e.values); err == nil {
+		c.Pass(format.Copy(c.Batch, e.encoded))
+	}
+	return err
+}
+
+func (e *evaluator) field(i int, results []row.Value) (_ row.Value, err error) {
+	f, input := &e.fields[i], &e.inputs[i]
+	e.operands = e.operands[:0]
+	for j := range f.operands {
+		if o := &f.operands[j]; o.isCall {
+			e.operands = append(e.operands, results[o.index])
+		} else {
+			e.operands = append(e.operands, e.own[o.index])
+		}
+	}
+	if f.formula == nil {
+		return e.operands[0], nil
+	}
+	if input.Value, err = f.schema.Append(input.Value[:0], e.operands); err != nil {
+		return row.Value{}, err
+	}
+	e.frames[i].Load(input)
+	return f.formula.Eval(e.frames[i])
+}

@@ -1,0 +1,229 @@
+package over
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+
+	"github.com/weirstream/weir/record"
+	"github.com/weirstream/weir/topology/internal/eventtime"
+	"github.com/weirstream/weir/topology/internal/keyed"
+	"github.com/weirstream/weir/topology/row"
+	"github.com/weirstream/weir/topology/step"
+	"github.com/weirstream/weir/topology/verb"
+)
+
+// stepsPerCall limits the old items and waiting records that one call of the handler deals with,
+// beyond one item for each frame. A large frame thus empties in parts, with barriers in between.
+const stepsPerCall = 32
+
+// errYield ends a call that has used its steps. The call is repeated, and the head has its progress.
+var errYield = errors.New("the call continues in the next part")
+
+// peersTag marks the timer that follows the last record of one time. The expiry timer has no tag.
+var peersTag = []byte("range")
+
+// handler implements keyed.Handler.
+type handler struct {
+	*evaluator
+	heads verb.Table
+	// head is that of the current key.
+	head head
+	// items and trackers have an element for each call.
+	items    []frame
+	trackers []tracker
+	waiting  waitingRoom
+	steps    int
+	buf      []byte
+}
+
+func (p *plan) newOperator(ctx *verb.Context) (_ verb.Operator, err error) {
+	n := len(p.calls)
+	h := &handler{evaluator: newEvaluator(p, ctx), items: make([]frame, n), trackers: make([]tracker, n)}
+	h.head.tracks, h.waiting.results = make([]track, n), make([]row.Value, n)
+	if h.heads, err = ctx.Table(headTable); err == nil {
+		h.waiting.table, err = ctx.Table(waitingTable)
+	}
+	for i := 0; i < n && err == nil; i++ {
+		h.items[i].track = &h.head.tracks[i]
+		if h.items[i].table, err = ctx.Table(frameTable(i)); err == nil {
+			h.trackers[i], err = newTracker(ctx, &p.calls[i], &h.items[i])
+		}
+	}
+	if err != nil {
+		return nil, err
+	}
+	return keyed.New(ctx, keyed.Options{Ordered: p.ordered, Arrival: !p.ordered, NewValues: true}, h)
+}
+
+// Ahead implements step.Ahead.
+func (h *handler) Ahead(records []record.Record) int { return h.heads.Warm(records, h.ctx.Group) }
+
+// load begins a call.
+func (h *handler) load(c *keyed.Call) (found bool, err error) {
+	h.steps = stepsPerCall + len(h.calls)
+	stored, found, err := h.heads.Get(c.Group, c.Key)
+	if err == nil && found {
+		return true, h.head.decode(stored)
+	}
+	h.head.reset()
+	h.head.timer = record.EndOfTime
+	return false, err
+}
+
+// save ends a call with its outcome. The head is stored after a record error too, because it must
+// match the other tables.
+func (h *handler) save(c *keyed.Call, outcome error) error {
+	if errors.Is(outcome, errYield) {
+		c.Resume([]byte{1})
+		outcome = nil
+	}
+	h.buf = h.head.append(h.buf[:0])
+	return cmp.Or(h.heads.Put(c.Group, c.Key, h.buf), outcome)
+}
+
+// spend takes one of the call's steps, and reports whether there was one.
+func (h *handler) spend() bool {
+	h.steps--
+	return h.steps >= 0
+}
+
+// Record implements keyed.Handler.
+func (h *handler) Record(c *keyed.Call, r *record.Record) error {
+	switch {
+	case r.Value == nil:
+		return nil
+	case h.ordered && r.Timestamp < c.Time:
+		return step.Fatal(h.ctx.Late(r, &eventtime.LateError{Time: r.Timestamp, Watermark: c.Time}))
+	case !h.ctx.Timed && (c.Time < 0 || c.Time > record.MaxTime):
+		return fmt.Errorf("the record has the Kafka timestamp %d, which is not a time; give the source time.from", c.Time)
+	}
+	if err := h.evaluate(r); err != nil {
+		return err
+	}
+	if _, err := h.load(c); err != nil {
+		return err
+	}
+	return h.save(c, h.process(c, r))
+}
+
+func (h *handler) process(c *keyed.Call, r *record.Record) (err error) {
+	defer step.Recover(&err)
+	now, waited := max(c.Time, h.head.time), h.head.waiting
+	if err := h.prepare(c, now); err != nil {
+		return err
+	}
+	if h.head.waiting != waited { // the rows of other records have used the evaluator
+		if err := h.evaluate(r); err != nil {
+			return err
+		}
+	}
+	if err := h.add(c, now); err != nil {
+		return err
+	}
+	settled := !h.awaitsPeers
+	if h.awaitsPeers && h.head.settled == h.head.waiting.end {
+		if settled, err = c.LastOfStep(); err != nil {
+			return step.Fatal(err)
+		}
+	}
+	cause := h.collect(c, false, h.results)
+	if cause == nil && settled {
+		cause = h.collect(c, true, h.results)
+	}
+	switch {
+	case h.ahead > 0 || !settled:
+		return h.wait(c, r, settled, cause)
+	case cause != nil:
+		return cause
+	}
+	return h.emit(c, h.results)
+}
+
+// prepare does the work that precedes a record of the time now. Only this part of a record may yield.
+func (h *handler) prepare(c *keyed.Call, now int64) error {
+	if h.head.rows == 0 || h.ttl > 0 && now-h.head.time >= h.ttl {
+		return h.forget(c)
+	}
+	// Timers have done this, unless the pipeline has changed since.
+	if err := h.release(c, now > h.head.time || !h.awaitsPeers, h.ahead); err != nil {
+		return err
+	}
+	for i := range h.calls {
+		if size := h.calls[i].Size; size > 0 {
+			if err := h.evict(c, i, h.position(i, now)-size); err != nil {
+				return err
+			}
+		}
+	}
+	return nil
+}
+
+// position returns the position of the next record in the frame of call i.
+func (h *handler) position(i int, now int64) int64 {
+	if h.calls[i].Range {
+		return now
+	}
+	return h.head.rows + 1
+}
+
+// evict removes the items of call i up to and including a position.
+func (h *handler) evict(c *keyed.Call, i int, through int64) error {
+	for f := &h.items[i]; f.len() > 0; {
+		position, payload, err := f.at(c, f.first)
+		if err != nil || position > through {
+			return err
+		}
+		if !h.spend() {
+			return errYield
+		}
+		if err := h.trackers[i].evict(c, payload); err != nil {
+			return err
+		}
+		if err := f.pop(c, &f.extent); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// add gives the evaluated arguments to the calls.
+func (h *handler) add(c *keyed.Call, now int64) (err error) {
+	for i, t := range h.trackers {
+		if t == nil {
+			err = h.supplyLead(c, i)
+		} else {
+			err = t.add(c, place{h.position(i, now), h.ordered && now == h.head.time}, h.arguments[i])
+		}
+		if err != nil {
+			return err
+		}
+	}
+	h.head.rows, h.head.time = h.head.rows+1, now
+	return h.schedule(c)
+}
+
+// collect sets the results of the calls with a range, or of the others.
+func (h *handler) collect(c *keyed.Call, ranges bool, results []row.Value) error {
+	for i, t := range h.trackers {
+		if t != nil && h.calls[i].Range == ranges {
+			if err := t.result(c, results[i:]); err != nil {
+				return err
+			}
+		}
+	}
+	return nil
+}
+
+// Timer implements keyed.Handler.
+func (h *handler) Timer(c *keyed.Call, tag []byte) error {
+	switch found, err := h.load(c); {
+	case err != nil || !found:
+		return err
+	case len(tag) > 0:
+		return h.save(c, h.release(c, true, h.ahead))
+	case c.Time != h.head.timer:
+		return nil
+	}
+	return h.expire(c)
+}

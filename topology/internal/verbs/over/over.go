@@ -1,0 +1,96 @@
+// Package over defines the verb over, which gives each record results from the other records of its key.
+//
+// A key has one head with a track for each call. A call that must forget old values keeps them as
+// numbered items in a table of its own. A record whose results depend on later records waits in a
+// further table. Each stored type describes its bytes.
+package over
+
+import (
+	"time"
+
+	"github.com/weirstream/weir/topology/format"
+	"github.com/weirstream/weir/topology/internal/keyed"
+	"github.com/weirstream/weir/topology/internal/ordering"
+	"github.com/weirstream/weir/topology/verb"
+)
+
+// Verb returns the definition.
+func Verb() verb.Verb {
+	return verb.Verb{
+		Property: verb.Property{
+			Name: "over", Form: verb.Section,
+			Doc: "Emits one row for each record, with results from the other records of its key. Tombstones are ignored.",
+			Keys: []verb.Property{{
+				Name: "select", Form: verb.Map, Required: true, Changeable: true,
+				Doc: "The fields of the row. Each is an expression that may call lag, lead, row_number, rank, dense_rank and the " +
+					`aggregate functions. An aggregate covers all records so far, or a frame as in avg(x).rows(3) and avg(x).range("1h").`,
+			}, {
+				Name: "ttl", Changeable: true,
+				Doc: "How long a key is kept after its last record, such as 7d; forever by default. It never cuts a range short.",
+			}},
+		},
+		Options:  []verb.Property{ordering.Property()},
+		Compile:  compile,
+		NewState: func() verb.State { return new(State) },
+	}
+}
+
+// plan is a compiled operator.
+type plan struct {
+	fields []field
+	calls  []call
+	// reads are the expressions that the fields evaluate on the record itself.
+	reads []read
+	// ordered is true if the records are processed in event time.
+	ordered bool
+	// ttl is in milliseconds, and 0 means forever.
+	ttl int64
+	// ahead is the greatest offset of lead.
+	ahead int64
+	// awaitsPeers is true if a result includes the later records with the same time.
+	awaitsPeers bool
+}
+
+func compile(c *verb.Compiler) verb.Compiled {
+	section, arrival := c.Args.Get("over"), ordering.OnArrival(c)
+	p := &plan{ordered: c.In.Timed && !arrival}
+	output, complete := &verb.Output{Format: format.Row}, true
+	for _, arg := range section.Get("select").Items {
+		column, ok := compiler{c, p}.field(arg)
+		output.Columns, complete = append(output.Columns, column), complete && ok
+	}
+	if complete && len(p.calls) == 0 {
+		c.Errorf(section.Get("select"), "has no call such as lag(x) or sum(x).rows(3); use map for fields of the record alone")
+	}
+	if ttl := section.Get("ttl"); ttl.Given() {
+		p.ttl = c.Duration(ttl, time.Millisecond).Milliseconds()
+	}
+	p.measure()
+	state := &State{Form: form, Timed: c.In.Timed, TTL: p.ttl, Input: keyed.ValuesOf(&c.In)}
+	for _, each := range p.calls {
+		state.Calls = append(state.Calls, each.Call)
+	}
+	return verb.Compiled{
+		Output: output, State: state, Time: verb.OnArrivalWithExpiry, Arrival: arrival, ReportsLate: p.ordered,
+		Traits: verb.Traits{Results: verb.OneAtMost, OpaqueValues: true}, New: p.newOperator,
+	}
+}
+
+// measure derives from the calls how long records wait, and how long a key is needed.
+func (p *plan) measure() {
+	longest, onlyDurations := int64(0), true
+	for _, c := range p.calls {
+		if c.Function == lead {
+			p.ahead = max(p.ahead, c.Offset)
+		}
+		if c.Range {
+			longest, p.awaitsPeers = max(longest, c.Size), p.ordered
+		}
+		onlyDurations = onlyDurations && c.Range && c.Size > 0
+	}
+	if onlyDurations {
+		p.ttl = longest
+	} else if p.ttl > 0 {
+		p.ttl = max(p.ttl, longest)
+	}
+}

@@ -1,0 +1,122 @@
+package over
+
+import (
+	"fmt"
+	"slices"
+	"strconv"
+	"time"
+
+	"github.com/weirstream/weir/internal/formats/lazyjson"
+	"github.com/weirstream/weir/topology/internal/accumulate"
+	"github.com/weirstream/weir/topology/internal/eventtime"
+	"github.com/weirstream/weir/topology/internal/keyed"
+	"github.com/weirstream/weir/topology/internal/ordering"
+	"github.com/weirstream/weir/topology/row"
+	"github.com/weirstream/weir/topology/verb"
+)
+
+// form is the version of the stored entries.
+const form = 1
+
+const headTable, waitingTable = "keys", "waiting"
+
+// frameTable returns the name of the table of call i.
+func frameTable(i int) string { return "frame" + strconv.Itoa(i) }
+
+// State describes the state.
+type State struct {
+	Form int `json:"form"`
+	// Timed is true if the times are event times, and false if they are Kafka timestamps.
+	Timed bool `json:"timed"`
+	// TTL is in milliseconds, and 0 means forever.
+	TTL   int64  `json:"ttl,omitempty"`
+	Calls []Call `json:"calls"`
+	// Input describes the values of the stored records.
+	Input keyed.Values `json:"input"`
+}
+
+// Waiting tells whether records wait for the watermark.
+func (s *State) Waiting() ordering.Waiting {
+	if slices.ContainsFunc(s.Calls, func(c Call) bool { return c.Function == lead }) {
+		return ordering.Always
+	}
+	return ordering.UnlessArrival.If(s.Timed)
+}
+
+// Tables implements verb.State.
+func (s *State) Tables() []verb.TableSpec {
+	tables := []verb.TableSpec{
+		keyed.QueueTable(keyed.Input{Values: s.Input}), {Name: headTable, Main: true, Render: s.renderHead},
+		{Name: waitingTable, Keys: verb.CompositeKeys, Render: s.renderWaiter},
+	}
+	for i := range s.Calls {
+		tables = append(tables, verb.TableSpec{Name: frameTable(i), Keys: verb.CompositeKeys, Hidden: true})
+	}
+	return tables
+}
+
+func (s *State) head(stored []byte) (*head, error) {
+	h := &head{tracks: make([]track, len(s.Calls))}
+	return h, h.decode(stored)
+}
+
+func (s *State) waiter(stored []byte) (*waiter, error) {
+	w := &waiter{results: make([]row.Value, len(s.Calls))}
+	return w, w.decode(stored)
+}
+
+func (s *State) renderHead(e verb.Entry, _ verb.GroupValues) (verb.Rendered, error) {
+	h, err := s.head(e.Value)
+	if err != nil || h.rows == 0 {
+		return verb.Rendered{}, err
+	}
+	text := fmt.Appendf(nil, `{"records":%d`, h.rows)
+	for i, c := range s.Calls {
+		t := &h.tracks[i]
+		text = fmt.Appendf(lazyjson.AppendQuoted(append(text, ','), []byte(c.String())), `:{"stored":%d`, t.len())
+		if len(t.value) > 0 {
+			if text, err = c.appendTracked(text, t); err != nil {
+				return verb.Rendered{}, err
+			}
+		}
+		text = append(text, '}')
+	}
+	return verb.Rendered{JSON: append(text, '}'), LastRecord: time.UnixMilli(h.time)}, nil
+}
+
+// appendTracked appends the value of a track as a further member of an object.
+func (c Call) appendTracked(dst []byte, t *track) ([]byte, error) {
+	switch {
+	case c.isRank(), c.Function == accumulate.CountDistinct.String():
+		return fmt.Appendf(dst, `,"result":%d`, t.counter()), nil
+	case c.Function == lag:
+		v, err := readValue(t.value)
+		if err != nil {
+			return nil, err
+		}
+		return v.AppendJSON(append(dst, `,"last":`...))
+	}
+	c.Name = "result"
+	a, err := accumulate.New(accumulate.Fields{c.Field})
+	if err != nil {
+		return nil, err
+	}
+	object, err := a.AppendJSON(nil, t.value)
+	if err != nil {
+		return nil, err
+	}
+	return append(append(dst, ','), object[1:len(object)-1]...), nil
+}
+
+func (s *State) renderWaiter(e verb.Entry, _ verb.GroupValues) (verb.Rendered, error) {
+	w, err := s.waiter(e.Value)
+	if err != nil || len(w.stored) == 0 {
+		return verb.Rendered{}, err
+	}
+	r, err := keyed.ReadRecord(w.stored, nil)
+	if err != nil {
+		return verb.Rendered{}, err
+	}
+	text, err := s.Input.AppendJSON(fmt.Appendf(nil, `{"time":%q,"value":`, eventtime.Format(r.Timestamp)), r.Value)
+	return verb.Rendered{JSON: append(text, '}')}, err
+}

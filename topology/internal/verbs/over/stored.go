@@ -1,0 +1,149 @@
+package over
+
+import (
+	"encoding/binary"
+	"errors"
+
+	"github.com/weirstream/weir/record"
+	"github.com/weirstream/weir/topology/internal/btree"
+	"github.com/weirstream/weir/topology/row"
+	"github.com/weirstream/weir/topology/step"
+)
+
+var errCorrupt = step.Fatal(errors.New("an entry in the state of over is corrupt"))
+
+// extent says that a list has the numbers from first up to but not including end.
+type extent struct{ first, end int64 }
+
+func (x extent) len() int64 { return x.end - x.first }
+
+// head is the value of a key in headTable. It is stored as the varints of numbers, and for each track
+// as its two varints and its value with the length in front.
+type head struct {
+	// rows counts the records. It is 0 while the state of an expired key is being removed.
+	rows int64
+	// time is the greatest time of a record, and timer is that of the only expiry timer that counts.
+	time, timer int64
+	// waiting has the records without a row. Those before settled have the results of their ranges.
+	waiting extent
+	settled int64
+	tracks  []track
+}
+
+// track is the part of a head that belongs to one call. The zero value is that of a new key.
+type track struct {
+	extent
+	value []byte
+}
+
+func (h *head) numbers() [6]*int64 {
+	return [...]*int64{&h.rows, &h.time, &h.timer, &h.waiting.first, &h.waiting.end, &h.settled}
+}
+
+// reset makes h the head of a key without records, but keeps its timer.
+func (h *head) reset() {
+	*h = head{time: record.Beginning, timer: h.timer, tracks: h.tracks}
+	for i, t := range h.tracks {
+		h.tracks[i] = track{value: t.value[:0]}
+	}
+}
+
+func (h *head) append(dst []byte) []byte {
+	for _, n := range h.numbers() {
+		dst = binary.AppendVarint(dst, *n)
+	}
+	for _, t := range h.tracks {
+		dst = btree.AppendField(binary.AppendVarint(binary.AppendVarint(dst, t.first), t.end), t.value)
+	}
+	return dst
+}
+
+// decode copies a stored head into h, which has the right number of tracks.
+func (h *head) decode(stored []byte) error {
+	d := decoder{rest: stored}
+	for _, n := range h.numbers() {
+		*n = d.number()
+	}
+	for i := range h.tracks {
+		t := &h.tracks[i]
+		t.first, t.end, t.value = d.number(), d.number(), append(t.value[:0], d.field()...)
+	}
+	if len(d.rest) > 0 {
+		return errCorrupt
+	}
+	return d.err
+}
+
+// waiter is an entry of waitingTable. It is stored as the result of each call, the origin with its
+// length in front, and the record as keyed.AppendRecord writes it. The record is absent if it has
+// gone to on_error, and only keeps its place for lead.
+type waiter struct {
+	results        []row.Value
+	origin, stored []byte
+}
+
+func (w *waiter) append(dst []byte) []byte {
+	for _, v := range w.results {
+		dst = appendValue(dst, v)
+	}
+	return append(btree.AppendField(dst, w.origin), w.stored...)
+}
+
+// decode sets w, which has the right number of results, to views into stored.
+func (w *waiter) decode(stored []byte) error {
+	d := decoder{rest: stored}
+	for i := range w.results {
+		w.results[i] = d.value()
+	}
+	w.origin = d.field()
+	w.stored = d.rest
+	return d.err
+}
+
+// appendValue appends what row.Value.PutFixed writes, and the text.
+func appendValue(dst []byte, v row.Value) []byte {
+	var fixed [row.FixedSize]byte
+	v.PutFixed(fixed[:])
+	return append(append(dst, fixed[:]...), v.Text()...)
+}
+
+func readValue(stored []byte) (row.Value, error) {
+	d := decoder{rest: stored}
+	v := d.value()
+	return v, d.err
+}
+
+// decoder reads the parts of an entry. After a part that is cut short, err is set.
+type decoder struct {
+	rest []byte
+	err  error
+}
+
+func (d *decoder) number() int64 {
+	n, size := binary.Varint(d.rest)
+	if size <= 0 {
+		d.err = errCorrupt
+		return 0
+	}
+	d.rest = d.rest[size:]
+	return n
+}
+
+func (d *decoder) field() []byte {
+	field, rest, ok := btree.Cut(d.rest)
+	if d.rest = rest; !ok {
+		d.err = errCorrupt
+	}
+	return field
+}
+
+func (d *decoder) value() row.Value {
+	b := d.rest
+	if len(b) < row.FixedSize || row.TextSize(b) > uint64(len(b)-row.FixedSize) {
+		d.err = errCorrupt
+		return row.Value{}
+	}
+	end := row.FixedSize + row.TextSize(b)
+	d.rest = b[end:]
+	return row.Fixed(b, b[row.FixedSize:end])
+}

@@ -1,0 +1,157 @@
+package over
+
+import (
+	"github.com/weirstream/weir/record"
+	"github.com/weirstream/weir/topology/format"
+	"github.com/weirstream/weir/topology/internal/keyed"
+	"github.com/weirstream/weir/topology/step"
+)
+
+// waitingRoom has the records that wait for lead, or for the other records of their time.
+type waitingRoom struct {
+	list
+	// waiter is the entry of the last load.
+	waiter
+	encoded []byte
+}
+
+func (w *waitingRoom) load(c *keyed.Call, n int64) error {
+	stored, err := w.get(c, 0, n)
+	if err != nil {
+		return err
+	}
+	return w.decode(stored)
+}
+
+func (w *waitingRoom) store(c *keyed.Call, n int64) error {
+	w.encoded = w.append(w.encoded[:0])
+	return w.put(c, 0, n, w.encoded)
+}
+
+// wait stores r with the results so far. settled is true if they include the ranges, and cause is
+// their error.
+func (h *handler) wait(c *keyed.Call, r *record.Record, settled bool, cause error) error {
+	w := &h.waiting
+	copy(w.results, h.results)
+	h.buf = c.Origin(h.buf[:0])
+	size := len(h.buf)
+	if cause == nil {
+		h.buf = keyed.AppendRecord(h.buf, r, h.ctx.Sources)
+	} else if err := h.reject(r, cause); err != nil {
+		return err
+	}
+	w.origin, w.stored = h.buf[:size], h.buf[size:]
+	if err := w.store(c, h.head.waiting.end); err != nil {
+		return err
+	}
+	if h.head.waiting.end++; settled {
+		h.head.settled++
+	} else if h.head.settled == h.head.waiting.end-1 {
+		if err := c.SetTimer(c.Time, peersTag); err != nil {
+			return err
+		}
+	}
+	if h.isReady(h.ahead) { // a record completes one row at most
+		return h.emitFirst(c)
+	}
+	return nil
+}
+
+// supplyLead gives the argument of call i to the record that waits for it.
+func (h *handler) supplyLead(c *keyed.Call, i int) error {
+	n := h.head.waiting.end - h.calls[i].Offset
+	if n < h.head.waiting.first {
+		return nil
+	}
+	if err := h.waiting.load(c, n); err != nil {
+		return err
+	}
+	h.waiting.results[i] = h.arguments[i]
+	return h.waiting.store(c, n)
+}
+
+// isReady reports whether the first waiting record has its ranges, and ahead records after it.
+func (h *handler) isReady(ahead int64) bool {
+	return h.head.waiting.first < h.head.settled && h.head.waiting.len() > ahead
+}
+
+// release emits the rows that are ready. closed is true if the key gets no further record of its last time.
+func (h *handler) release(c *keyed.Call, closed bool, ahead int64) (err error) {
+	for err == nil && (h.isReady(ahead) || closed && h.head.settled < h.head.waiting.end) {
+		switch {
+		case !h.spend():
+			return errYield
+		case h.isReady(ahead):
+			err = h.emitFirst(c)
+		default:
+			err = h.settleNext(c)
+		}
+	}
+	return err
+}
+
+// settleNext gives the results of the ranges to the first record that lacks them.
+func (h *handler) settleNext(c *keyed.Call) error {
+	w, n := &h.waiting, h.head.settled
+	h.head.settled++
+	r, err := h.waitingRecord(c, n)
+	if r == nil {
+		return err
+	}
+	if cause := h.collect(c, true, w.results); cause != nil {
+		if err := h.reject(r, cause); err != nil {
+			return err
+		}
+		w.stored = nil
+	}
+	return w.store(c, n)
+}
+
+// waitingRecord loads entry n and returns its record. That is nil if it has gone to on_error.
+func (h *handler) waitingRecord(c *keyed.Call, n int64) (*record.Record, error) {
+	if err := h.waiting.load(c, n); err != nil || len(h.waiting.stored) == 0 {
+		return nil, err
+	}
+	r, err := keyed.ReadRecord(format.Copy(c.Batch, h.waiting.stored), h.ctx.Sources)
+	if err != nil {
+		return nil, err
+	}
+	r.Key, r.Group = c.Key, c.Group
+	return &r, nil
+}
+
+// emitFirst emits the row of the first waiting record, and removes that record.
+func (h *handler) emitFirst(c *keyed.Call) error {
+	r, err := h.waitingRecord(c, h.head.waiting.first)
+	if r != nil {
+		if cause := h.emitWaiting(*c, r); cause != nil {
+			err = h.reject(r, cause)
+		}
+	}
+	if err != nil {
+		return err
+	}
+	return h.waiting.pop(c, &h.head.waiting)
+}
+
+// emitWaiting emits a row with the origin of r. It takes a copy of the call, so that an error of the
+// call's own record does not discard the row.
+func (h *handler) emitWaiting(c keyed.Call, r *record.Record) (err error) {
+	defer step.Recover(&err)
+	origin := h.waiting.origin
+	if r.Timestamp < c.Time { // rows that are due together sort by their own times, before all others
+		origin = append(record.AppendTime([]byte{0}, r.Timestamp), origin...)
+	}
+	r.Stamp = &record.Stamp{Due: max(c.Time, r.Timestamp), Origin: string(origin)}
+	c.ForRecord(r, 0)
+	h.ctx.Frame.Load(r)
+	if err := h.readOwn(); err != nil {
+		return err
+	}
+	return h.emit(&c, h.waiting.results)
+}
+
+// reject applies on_error without ending the call.
+func (h *handler) reject(r *record.Record, cause error) error {
+	return step.Fatal(step.Refuse(h.ctx.Reject, r, cause))
+}
