@@ -16,6 +16,7 @@ import (
 	"github.com/weirstream/weir/topology/internal/verbs/flatmap"
 	"github.com/weirstream/weir/topology/internal/verbs/join"
 	"github.com/weirstream/weir/topology/internal/verbs/mapping"
+	"github.com/weirstream/weir/topology/internal/verbs/over"
 	"github.com/weirstream/weir/topology/internal/verbs/process"
 	"github.com/weirstream/weir/topology/internal/verbs/route"
 	"github.com/weirstream/weir/topology/internal/verbs/set"
@@ -44,6 +45,7 @@ func registrations(functions []invoke.Function) []registration {
 		{deduplicate.Verb(), logical.Deduplicate},
 		{join.Verb(), logical.Join},
 		{top.Verb(), logical.TopN},
+		{over.Verb(), logical.Extension},
 		{process.Verb(functions, &aggregation), logical.Extension},
 		{call.Verb(&aggregation), logical.Extension},
 	}
