@@ -89,6 +89,9 @@ func (b *binder) condition(names resolver, e *syntax.Expr, clause string) *Expr 
 
 // perRow refuses an aggregate in e.
 func (b *binder) perRow(e *Expr, place string) *Expr {
+	if e.has(hasOver) {
+		return b.misplacedOver(e.Pos)
+	}
 	if e.has(hasAggregate) {
 		return b.fail(e.Pos, "%s cannot have an aggregate; use HAVING or a subquery", place)
 	}
@@ -120,8 +123,8 @@ func (b *binder) explicitCast(e *syntax.Expr, arg *Expr) *Expr {
 func (b *binder) call(names resolver, e *syntax.Expr) *Expr {
 	f := function.Find(e.Text)
 	switch {
-	case e.Over != nil:
-		return b.refuse(e.Pos, "ROW_NUMBER in an expression", useLimit)
+	case needsOver(e):
+		return bindOver(b, names, e)
 	case f == nil && function.Missing(e.Text) != "":
 		return b.refuse(e.Pos, e.Text, function.Missing(e.Text))
 	case f == nil:

@@ -52,6 +52,7 @@ type traits uint8
 const (
 	readsRecord traits = 1 << iota
 	hasAggregate
+	hasOver
 	// readsHop marks the bounds of a hopping window or a session, which have no value before GROUP BY.
 	readsHop
 	hasError

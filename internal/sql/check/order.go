@@ -12,6 +12,8 @@ type numbering struct {
 	*syntax.Order
 	// candidates has the SELECT list, and then the further values of partition and by.
 	candidates *Relation
+	// unlimited is the result of withoutLimit.
+	unlimited *Relation
 	// partition and by have indexes of its columns.
 	partition, by []int
 	// number is the index of ROW_NUMBER, or -1.
@@ -104,6 +106,9 @@ func (c *checker) limited(r *Relation) *Relation {
 // complete is limited for a reader that has no WHERE.
 func (c *checker) complete(r *Relation) *Relation {
 	if r = c.limited(r); r != nil && r.numbering != nil {
+		if all := withoutLimit(c, r); all != nil {
+			return all
+		}
 		c.Unsupported(r.numbering.Pos, "ROW_NUMBER without a limit", useLimit)
 		return nil
 	}
@@ -130,7 +135,7 @@ func (c *checker) limitBy(r *Relation, names *scope, where *syntax.Expr) (ranked
 		}
 	}
 	if limit == syntax.NoLimit {
-		return c.complete(r), nil
+		return c.complete(r), where
 	}
 	return c.rank(r, limit), rest
 }
@@ -167,7 +172,7 @@ func (c *checker) qualify(name string, s *syntax.Select) *Relation {
 		return nil
 	}
 	if numbered.numbering == nil {
-		c.Errorf(s.Qualify.Pos, "QUALIFY needs ROW_NUMBER() OVER (...); use WHERE or HAVING for other conditions")
+		c.Errorf(s.Qualify.Pos, "QUALIFY needs a function with OVER (...); use WHERE or HAVING for other conditions")
 		return nil
 	}
 	ranked, rest := c.limitBy(numbered, newScope("", numbered.Columns), condition)

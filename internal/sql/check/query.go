@@ -17,6 +17,9 @@ func (c *checker) query(name string, s *syntax.Select) *Relation {
 
 // block is query without the limit of ORDER BY or ROW_NUMBER. With those, the result has a numbering.
 func (c *checker) block(name string, s *syntax.Select) *Relation {
+	if s.Qualify != nil && needsOverVerb(s) {
+		return qualifyOver(c, name, s)
+	}
 	if s.Qualify != nil {
 		return c.qualify(name, s)
 	}
@@ -43,7 +46,11 @@ func (c *checker) block(name string, s *syntax.Select) *Relation {
 	c.where(r, in.names, in.where, "WHERE")
 	selected := len(r.Columns)
 	n := c.numbering(r, *in.names, s)
-	if r = c.compute(r, in, s, Group{Pos: s.Pos, TTL: ttl}); n == nil {
+	compute := (*checker).compute
+	if slices.ContainsFunc(r.Columns, usesOver) {
+		compute = computeOver
+	}
+	if r = compute(c, r, in, s, Group{Pos: s.Pos, TTL: ttl}); n == nil {
 		return r
 	}
 	n.candidates, n.ttl = r, ttl
@@ -88,11 +95,11 @@ func valuesOf(columns []Column) (values []*Expr) {
 func (c *checker) items(names *scope, s *syntax.Select) (columns []Column) {
 	for _, item := range s.Items {
 		switch e := item.Expr; {
-		case e.Over != nil:
+		case e.Over != nil && !countsByTime(c, names, s, e):
 			name := cmp.Or(item.Alias.Text, fmt.Sprint(unnamed, len(columns)))
 			columns = append(columns, Column{Name: name, Value: c.place(e.Pos, intLiteral(0)), over: e.Over})
 		case e.Kind != syntax.Star:
-			value := c.storable(c.bind(names, e))
+			value := c.storable(c.bind(names.withOver(true), e))
 			name := cmp.Or(item.Alias.Text, value.column, e.Name.Text, fmt.Sprintf("%s%d", unnamed, len(columns)))
 			columns = append(columns, Column{Name: name, Value: value})
 		case !names.isTable(&c.binder, e.Table):

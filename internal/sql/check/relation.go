@@ -22,6 +22,7 @@ type Relation struct {
 	Union  []*Relation
 	Join   *Join
 	Rank   *Rank
+	Over   *Over
 	Unnest *Unnest
 
 	// numbering is set in place of all those while the relation waits for its limit.
@@ -37,6 +38,8 @@ func (r *Relation) Inputs() []*Relation {
 		return []*Relation{r.Query.Input}
 	case r.Join != nil:
 		return []*Relation{r.Join.Left.Input, r.Join.Right.Input}
+	case r.Over != nil:
+		return []*Relation{r.Over.Input}
 	case r.Rank != nil:
 		return []*Relation{r.Rank.Input}
 	case r.Unnest != nil:

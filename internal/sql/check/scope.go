@@ -74,6 +74,8 @@ type scope struct {
 	selected []Column
 	// exact is true if a name without a table must match in case, and updating if the rows change.
 	exact, updating bool
+	// allowsOver is true in a SELECT list.
+	allowsOver bool
 	// bound checks a call such as TUMBLE_START. It is nil unless GROUP BY has a window.
 	bound func(call *syntax.Window, bound string) *Expr
 }
@@ -121,7 +123,7 @@ func (s *scope) of(table syntax.Name) (columns []Column) {
 
 func (s *scope) resolve(b *binder, e *syntax.Expr) *Expr {
 	switch {
-	case e.Kind == syntax.Call:
+	case e.Kind == syntax.Call && e.Frame == nil:
 		return s.call(b, e)
 	case e.Kind != syntax.Column:
 		return nil

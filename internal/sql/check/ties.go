@@ -35,6 +35,8 @@ func (c *checker) positions(r *Relation) *Expr {
 	switch {
 	case r.Query != nil && r.Query.Group == nil:
 		return r.hide(c.positions(r.Query.Input))
+	case r.Over != nil:
+		return r.hide(c.positions(r.Over.Input))
 	case r.Rank != nil && r.Rank.Kind == First:
 		return c.positions(r.Rank.Input)
 	case r.Join != nil && r.Join.Kind != Interval:

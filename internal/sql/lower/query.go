@@ -24,6 +24,8 @@ func (l *lowering) relation(r *check.Relation) stream {
 		l.project(&out, r)
 	case r.Join != nil:
 		out = l.join(r)
+	case r.Over != nil:
+		out = l.over(r)
 	case r.Rank != nil:
 		out = l.rank(r)
 	case r.Unnest != nil:

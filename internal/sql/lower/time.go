@@ -47,6 +47,8 @@ func needsTime(r *check.Relation) bool {
 	switch {
 	case r.Join != nil:
 		return r.Join.Kind == check.Interval || r.Join.Kind == check.AsOf
+	case r.Over != nil:
+		return !r.Over.OnArrival
 	case r.Rank != nil:
 		return r.Rank.Window != nil || r.Rank.Kind == check.First && !r.Rank.OnArrival
 	}

@@ -88,6 +88,8 @@ type Select struct {
 	// Grouped is true with GROUP BY, even if its list is ().
 	Grouped bool
 	GroupBy []*Expr
+	// WindowCalls are the calls with OVER in Items and Qualify.
+	WindowCalls []*Expr
 	// Qualify and Order are nil if they are absent.
 	Qualify *Expr
 	Order   *Order
@@ -165,6 +167,8 @@ type Expr struct {
 	Filter   *Expr
 	// Over is set for ROW_NUMBER.
 	Over *Order
+	// Frame is set for every call with OVER.
+	Frame *Frame
 
 	height int
 }

@@ -20,8 +20,6 @@ func (p *parser) function() (e *Expr) {
 		return e
 	case "JSON_OBJECT", "JSON_ARRAY":
 		e = p.document(t)
-	case "ROW_NUMBER":
-		return p.over(t.pos)
 	case "TRIM":
 		e = p.trim(t.pos)
 	default:
@@ -36,6 +34,7 @@ func (p *parser) function() (e *Expr) {
 		e.Filter = p.expr()
 		p.expect(")")
 	}
+	p.overClause(e)
 	p.refuse(unsupportedAfterCall)
 	return e
 }

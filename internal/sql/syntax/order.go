@@ -7,6 +7,8 @@ import (
 
 // Order is the OVER of ROW_NUMBER, or ORDER BY and LIMIT of a query.
 type Order struct {
+	// Call is the function before OVER, or nil.
+	Call      *Expr
 	Pos       Pos
 	Partition []*Expr
 	By        []SortKey
@@ -59,19 +61,4 @@ func (p *parser) ordered(s *Select) *Select {
 	}
 	s.Order = o
 	return s
-}
-
-// over reads the rest of ROW_NUMBER() OVER (...).
-func (p *parser) over(at Pos) *Expr {
-	e := p.call(at, "ROW_NUMBER")
-	e.Over = &Order{Pos: at, Limit: NoLimit}
-	p.expect(")")
-	p.expect("OVER (")
-	if p.accept("PARTITION BY") {
-		e.Over.Partition = commaList(p, p.expr)
-	}
-	p.expect("ORDER BY")
-	e.Over.By = commaList(p, p.sortKey)
-	p.expect(")")
-	return e
 }

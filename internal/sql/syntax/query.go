@@ -68,9 +68,11 @@ func (p *parser) selectBlock() *Select {
 	if p.accept("HAVING") {
 		s.Having = p.expr()
 	}
+	named := p.windowClause()
 	if p.accept("QUALIFY") {
 		s.Qualify = p.expr()
 	}
+	p.completeFrames(s, named)
 	return s
 }
 
@@ -131,7 +133,7 @@ func (p *parser) aliased() *From {
 	if p.accept("FOR SYSTEM_TIME AS OF") {
 		f.AsOf = p.expr()
 	}
-	if p.is("QUALIFY") || p.is("FETCH") {
+	if p.is("QUALIFY") || p.is("FETCH") || p.atWindowClause() {
 		return f
 	}
 	// Some of these words are not reserved, and would pass as an alias.

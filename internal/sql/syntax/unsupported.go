@@ -59,7 +59,6 @@ var (
 	}
 	unsupportedClauses = []construct{
 		{"OFFSET", "", useTop},
-		{"WINDOW", "", useOver},
 		{"EXCEPT|INTERSECT", "", useJoin},
 		{"EMIT CHANGES", "", "remove it, because every query emits its changes"},
 	}
@@ -75,7 +74,7 @@ var (
 		{"BETWEEN SYMMETRIC", "", "order the bounds with LEAST and GREATEST"},
 		{"AT TIME ZONE", "", "use CONVERT_TZ"},
 	}
-	unsupportedAfterCall = []construct{{"OVER|WITHIN GROUP|IGNORE NULLS|RESPECT NULLS", "", useOver}}
+	unsupportedAfterCall = []construct{{"WITHIN GROUP|IGNORE NULLS|RESPECT NULLS", "", useOver}}
 	unsupportedInCall    = []construct{
 		{"ORDER BY", "ORDER BY in a call", useTop},
 		{"RETURNING|DEFAULT|NULL ON|ERROR ON", "", "use CAST and COALESCE around the call"},

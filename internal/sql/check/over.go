@@ -1,0 +1,252 @@
+package check
+
+import (
+	"cmp"
+	"maps"
+	"regexp"
+	"slices"
+	"strconv"
+	"strings"
+
+	"github.com/weirstream/weir/internal/sql/syntax"
+)
+
+// Over adds the results of the calls that share a partition and an order to the rows of a stream.
+type Over struct {
+	// Input has a Query or another Over. All its columns are passed on.
+	Input *Relation
+	// Role tells the Over from the others of its query.
+	Role string
+	// Key is a ROW of the partition.
+	Key *Expr
+	// OnArrival is true for the order of PROCTIME().
+	OnArrival bool
+	// Calls are in the order of the names of their columns.
+	Calls []OverCall
+	// TTL is as in Group.
+	TTL string
+}
+
+// OverCall is a field of the verb over.
+type OverCall struct {
+	Aggregate
+	// Offset and Default belong to lag and lead. Default may be nil.
+	Offset  string
+	Default *Expr
+	// Preceding counts rows, or with Range milliseconds. It may be Unbounded.
+	Preceding int64
+	Range     bool
+
+	read *Expr
+}
+
+// stage orders the Overs of a query. Sorting by time loses the order of arrival, and the rows
+// of lead are behind the watermark.
+func (o *Over) stage() int {
+	switch {
+	case slices.ContainsFunc(o.Calls, func(c OverCall) bool { return c.Function == "lead" }):
+		return leadStage
+	case o.OnArrival:
+		return arrivalStage
+	}
+	return timeStage
+}
+
+const arrivalStage, timeStage, leadStage = 0, 1, 2
+
+// overPlanner divides a query into its steps up to HAVING, a chain of Overs, and its SELECT list.
+type overPlanner struct {
+	*checker
+	// whole has completed columns, which include the time of each call.
+	whole *Relation
+	// reads has, by canonical text, the fields that replace parts of those columns.
+	reads map[string]*Expr
+	taken fieldSet
+	// overs are by role.
+	overs map[string]*Over
+}
+
+func usesOver(c Column) bool { return c.Value.has(hasOver) }
+
+// walk calls f for e and all its parts.
+func (e *Expr) walk(f func(*Expr)) {
+	f(e)
+	for _, arg := range e.Args {
+		arg.walk(f)
+	}
+}
+
+func (e *Expr) isOver() bool { return e.Op == Call && e.Name == overName }
+
+// computeOver is checker.compute for a SELECT list with OVER.
+func computeOver(c *checker, r *Relation, in *input, s *syntax.Select, group Group) *Relation {
+	selected, plain := len(r.Columns), *s
+	for _, column := range r.Columns {
+		column.Value.walk(func(e *Expr) {
+			if e.isOver() {
+				r.columnFor(e.Args[overTime])
+			}
+		})
+	}
+	plain.Distinct = false
+	r = c.compute(r, in, &plain, group)
+	if having := r.Query.Having; having != nil && having.has(hasOver) {
+		c.misplacedOver(having.Pos)
+	}
+	r = planOver(c, r, group.TTL)
+	if r.Columns = r.Columns[:selected]; s.Distinct {
+		return c.distinctOf(r, group)
+	}
+	return r
+}
+
+// planOver returns a query with the columns of whole, which reads the results of their calls.
+func planOver(c *checker, whole *Relation, ttl string) *Relation {
+	if slices.ContainsFunc(whole.Columns, func(c Column) bool { return c.Value.has(hasError) }) {
+		return whole
+	}
+	p := overPlanner{checker: c, whole: whole, reads: map[string]*Expr{}, taken: fieldSet{}, overs: map[string]*Over{}}
+	inputs, r := *whole, *whole
+	inputs.Columns, r.Columns, r.Key, r.Hidden = p.inputs(), slices.Clone(whole.Columns), nil, nil
+	for _, column := range sortedByField(whole.Columns) { // so that the order of the list does not matter
+		column.Value.walk(func(e *Expr) {
+			if e.isOver() && p.reads[e.Text] == nil {
+				p.reads[e.Text] = p.add(e, column)
+			}
+		})
+	}
+	last := p.chain(&inputs, ttl)
+	r.Query = &Query{Input: last}
+	for i := range r.Columns {
+		column := &r.Columns[i]
+		if column.Value = p.rewrite(column.Value); !column.Value.Constant() {
+			column.fromKey = nil
+		}
+		if last.Over != nil && last.Over.stage() == leadStage {
+			column.timing = timing{}
+		}
+	}
+	return &r
+}
+
+// inputs returns a column for each part of the record that the query reads.
+func (p *overPlanner) inputs() (columns []Column) {
+	parts := map[string]*Expr{}
+	for _, column := range p.whole.Columns {
+		column.Value.walk(func(e *Expr) {
+			if e.Op == Field || e.Op == Part {
+				parts[e.Text] = p.place(column.Value.Pos, e)
+			}
+		})
+	}
+	for _, text := range slices.Sorted(maps.Keys(parts)) {
+		e := parts[text]
+		name := fieldFor(e.Name)
+		if e.Op == Part {
+			name = strings.ToLower(e.Name) + "_" + shortHash(text)
+		}
+		name = p.taken.claim(name)
+		p.reads[text] = stored(e, Field, name)
+		columns = append(columns, Column{Field: name, Value: e, read: p.reads[text]})
+	}
+	return columns
+}
+
+func (p *overPlanner) rewrite(e *Expr) *Expr {
+	if read := p.reads[e.Text]; read != nil || e.Constant() {
+		return p.place(e.Pos, cmp.Or(read, e))
+	}
+	return p.place(e.Pos, newExpr(e.Op, e.Name, e.Type, p.rewriteAll(e.Args)...))
+}
+
+func (p *overPlanner) rewriteAll(list []*Expr) (rewritten []*Expr) {
+	for _, e := range list {
+		rewritten = append(rewritten, p.rewrite(e))
+	}
+	return rewritten
+}
+
+// add gives a call in a column to its Over, and returns the expression that reads the result.
+func (p *overPlanner) add(e *Expr, column Column) *Expr {
+	f := e.Args[overFunction]
+	i := slices.IndexFunc(p.whole.Columns, func(c Column) bool { return sameText(c.Value, e.Args[overTime]) })
+	switch {
+	case p.whole.Updating:
+		return p.refuse(e.Pos, "OVER on rows that change", "use it on a stream, or after GROUP BY with a window")
+	case i < 0 || !p.whole.Columns[i].ordersStream():
+		return p.refuseOverOrder(e.Pos, strings.ToUpper(f.Name))
+	case f.Name == "lead" && p.whole.Columns[i].isProcTime:
+		return p.refuse(e.Pos, "LEAD by PROCTIME()", "order by a column with a WATERMARK, or use LAG")
+	}
+	name := column.Field
+	if strings.Contains(column.Name, "$") { // such a name depends on the position
+		name = f.Name + "$" + shortHash(e.Text)
+	} else if !sameText(column.Value, e) || p.taken[name] {
+		name += "$" + f.Name
+	}
+	call := OverCall{Aggregate: Aggregate{Field: p.taken.claim(name), Function: f.Name, Pos: e.Pos}}
+	call.Range, call.read = e.Args[overUnit].Name == "RANGE", stored(e, Field, call.Field)
+	call.Preceding, _ = strconv.ParseInt(e.Args[overPreceding].Name, 10, 64) // intLiteral has written it
+	args := append(p.rewriteAll(f.Args), nil, nil, nil)
+	if call.Argument, call.Default = args[0], args[2]; args[1] != nil {
+		call.Offset = args[1].Name
+	}
+	o := p.overFor(e, p.whole.Columns[i].isProcTime)
+	o.Calls = append(o.Calls, call)
+	return call.read
+}
+
+// ordersStream reports whether the column is PROCTIME(), or at a fixed distance from the event time.
+func (c Column) ordersStream() bool { return c.isProcTime || c.timing.isExact() }
+
+// roleField matches the fields that can be part of an operator's name without ambiguity.
+var roleField = regexp.MustCompile(`^[A-Za-z_]\w{0,23}$`)
+
+// overFor returns the Over of a call. Its role depends on no other call, so that it survives edits.
+func (p *overPlanner) overFor(e *Expr, onArrival bool) *Over {
+	const mostNamed = 3
+	key, role := p.apply(e.Pos, "ROW", keyParts(p.rewriteAll(e.Args[overPartition].Args))...), "over"
+	if onArrival {
+		role = "arrivals"
+	}
+	for i, part := range key.Args {
+		if part.Op != Field || !roleField.MatchString(part.Name) || i == mostNamed {
+			role += "-" + shortHash(key.Text)
+			break
+		}
+		role += "-" + part.Name
+	}
+	if p.overs[role] == nil {
+		p.overs[role] = &Over{Role: role, Key: key, OnArrival: onArrival}
+	}
+	return p.overs[role]
+}
+
+// chain connects the Overs behind in, and returns the last.
+func (p *overPlanner) chain(in *Relation, ttl string) *Relation {
+	byStage := func(a, b *Over) int { return cmp.Or(a.stage()-b.stage(), strings.Compare(a.Role, b.Role)) }
+	for _, o := range slices.SortedFunc(maps.Values(p.overs), byStage) {
+		at := o.Calls[0].Pos
+		switch {
+		case !p.admit(at, len(in.Columns)+len(o.Calls)):
+			return in
+		case len(o.Calls) > maxOverCalls:
+			p.Errorf(at, "a partition may have %d different calls with OVER; move some into a subquery", maxOverCalls)
+		case in.Over != nil && in.Over.stage() == leadStage:
+			p.Unsupported(at, "LEAD over two different partitions", "write one query for each")
+		}
+		o.Input, o.TTL = in, ttl
+		r := &Relation{Name: in.Name, Previously: in.Previously, Pos: at, Facts: in.Facts, Over: o}
+		for _, column := range in.Columns {
+			r.Columns = append(r.Columns, Column{Field: column.Field, Value: p.place(at, column.read), read: column.read})
+		}
+		for _, call := range o.Calls {
+			r.Columns = append(r.Columns, Column{Field: call.Field, read: call.read})
+		}
+		in = r
+	}
+	return in
+}
+
+// maxOverCalls is the limit of the verb.
+const maxOverCalls = 200

@@ -1,0 +1,106 @@
+package lower
+
+import (
+	"fmt"
+	"regexp"
+	"slices"
+	"strings"
+
+	"github.com/weirstream/weir/internal/sql/check"
+	"github.com/weirstream/weir/internal/sql/connector"
+)
+
+// over writes the calls with OVER that share a partition and an order.
+func (l *lowering) over(r *check.Relation) (s stream) {
+	v, in := r.Over, r.Over.Input
+	if in.Over != nil {
+		s = l.relation(in)
+	} else {
+		s = l.steps(in)
+		l.operator(&s, r, "operands", r.Pos, describe(r.Facts)).setMap(slices.Concat(in.Columns, in.Hidden))
+	}
+	about, ttl := l.overBound(r)
+	o := l.stateful(&s, r, v.Role, describe(r.Facts)+"; "+about)
+	s.tombstones = false
+	o.setExpr("key", v.Key)
+	fields := o.sub("over").sub("select")
+	for _, column := range slices.Concat(r.Columns[:len(in.Columns)], r.Hidden) {
+		fields.set(column.Field, passedOn(column))
+	}
+	for _, call := range v.Calls {
+		fields.at(call.Pos).set(call.Field, overCall(call))
+	}
+	if ttl != "" {
+		o.sub("over").set("ttl", ttl)
+	}
+	if !v.OnArrival {
+		o.key.HeadComment += "; results wait for the watermark"
+		l.dropLate(r)
+	} else if l.timed[r] {
+		o.set("order", "arrival")
+	}
+	return s
+}
+
+// An expression can read a field by its name if that matches bareName and not exprKeyword.
+var (
+	bareName    = regexp.MustCompile(`^[A-Za-z]\w*$`)
+	exprKeyword = regexp.MustCompile(`(?i)^(and|or|not|in|if|else|let|contains|matches|startsWith|endsWith|true|false|nil|null)$`)
+)
+
+// passedOn returns the expression that copies a field. A bare name keeps the meaning of the field, so
+// the operators downstream keep their state when a further partition is put before them.
+func passedOn(c check.Column) string {
+	if bareName.MatchString(c.Field) && !exprKeyword.MatchString(c.Field) {
+		return c.Field
+	}
+	return expression(c.Value.Text)
+}
+
+func overCall(c check.OverCall) string {
+	var args []string
+	if c.Argument != nil {
+		args = append(args, expression(c.Argument.Text))
+	}
+	if c.Offset != "" {
+		args = append(args, c.Offset)
+	}
+	if c.Default != nil {
+		args = append(args, expression(c.Default.Text))
+	}
+	switch text := c.Function + "(" + strings.Join(args, ", ") + ")"; {
+	case c.Preceding == check.Unbounded && c.Range:
+		return text + ".range()"
+	case c.Preceding == check.Unbounded:
+		return text
+	case c.Range:
+		return fmt.Sprintf("%s.range(%q)", text, duration(c.Preceding))
+	default:
+		return fmt.Sprintf("%s.rows(%d)", text, c.Preceding+1)
+	}
+}
+
+// overBound describes what limits the state, and returns the TTL if one applies. In a job, it refuses
+// state without a limit.
+func (l *lowering) overBound(r *check.Relation) (about, ttl string) {
+	v, ends, kept := r.Over, true, ""
+	for _, c := range v.Calls {
+		ends = ends && c.Range && c.Preceding != check.Unbounded
+		if c.Function == "count_distinct" && c.Preceding == check.Unbounded {
+			kept = "value of COUNT(DISTINCT ...)"
+		}
+	}
+	if len(v.Key.Args) > 0 {
+		kept = "partition"
+	}
+	switch {
+	case ends:
+		return "state ends with its RANGE", ""
+	case v.TTL != "" && v.TTL != connector.Forever:
+		return "state expires after " + v.TTL, v.TTL
+	case v.TTL == "" && kept != "" && l.Local == nil:
+		l.report.Errorf(r.Pos, "OVER would keep every %s forever; "+
+			"SET 'table.exec.state.ttl' to a duration, or to '0' to accept that", kept)
+	}
+	return "state is kept forever", ""
+}

@@ -1,0 +1,159 @@
+package syntax
+
+import (
+	"strings"
+)
+
+// Frame is the window after OVER. It always ends at the current row.
+type Frame struct {
+	Order
+	// Base names an entry of the WINDOW clause. The parser fills that entry in and clears the name.
+	Base Name
+	// Unit is ROWS or RANGE, or empty for the default frame.
+	Unit string
+	// Preceding is the distance to the start. It is nil if the frame starts at the current row or,
+	// with Unbounded, at the first.
+	Preceding *Expr
+	Unbounded bool
+	// IgnoreNulls and RespectNulls tell what stands before OVER.
+	IgnoreNulls, RespectNulls bool
+}
+
+// maxWindows limits the entries of a WINDOW clause.
+const maxWindows = 100
+
+// overClause reads OVER after the call e, if it follows.
+func (p *parser) overClause(e *Expr) {
+	f := &Frame{Order: Order{Pos: e.Pos, Limit: NoLimit, Call: e}, IgnoreNulls: p.is("IGNORE"), RespectNulls: p.is("RESPECT")}
+	if !p.accept("OVER", "IGNORE NULLS OVER", "RESPECT NULLS OVER") {
+		return
+	}
+	if e.Frame = f; p.is("(") {
+		p.frame(f)
+	} else {
+		f.Base = p.nameAs("( or the name of a window")
+	}
+}
+
+// frame reads a window in parentheses.
+func (p *parser) frame(f *Frame) {
+	p.expect("(")
+	if p.atName() && !p.is("PARTITION") && !p.is("ROWS") && !p.is("RANGE") {
+		f.Base = p.name()
+	}
+	if p.accept("PARTITION BY") {
+		f.Partition = commaList(p, p.expr)
+	}
+	if p.accept("ORDER BY") {
+		f.By = commaList(p, p.sortKey)
+	}
+	if p.is("ROWS") || p.is("RANGE") {
+		p.bounds(f)
+	}
+	p.refuse([]construct{{"GROUPS|EXCLUDE", "", "use ROWS or RANGE up to the CURRENT ROW"}})
+	p.expect(")")
+}
+
+func (p *parser) bounds(f *Frame) {
+	f.Unit = p.next().key
+	between, started := p.accept("BETWEEN"), p.accept("CURRENT ROW")
+	if !started {
+		if f.Unbounded = p.accept("UNBOUNDED"); !f.Unbounded {
+			f.Preceding = p.above(predicateLevel)
+		}
+		if started = !p.is("FOLLOWING"); started {
+			p.expect("PRECEDING")
+		}
+	}
+	if started && between {
+		p.expect("AND")
+	}
+	if !started || between && !p.accept("CURRENT ROW") {
+		p.unsupported("a frame that does not end at the CURRENT ROW", "use LAG or LEAD on a frame that does")
+	}
+}
+
+// atWindowClause tells the clause from an alias, because WINDOW is not reserved.
+func (p *parser) atWindowClause() bool { return p.is("WINDOW") && p.peek(2).key == "AS" }
+
+type namedFrame struct {
+	name Name
+	*Frame
+}
+
+// windowClause reads WINDOW, if it follows.
+func (p *parser) windowClause() (named []namedFrame) {
+	for more := p.accept("WINDOW"); more; more = p.accept(",") {
+		w := namedFrame{p.name(), &Frame{}}
+		if findFrame(named, w.name) != nil {
+			p.fail(w.name.Pos, "the window %s is declared twice; rename one", w.name.Text)
+		} else if len(named) == maxWindows {
+			p.fail(w.name.Pos, "WINDOW may declare %d windows", maxWindows)
+		}
+		p.expect("AS")
+		p.frame(w.Frame)
+		p.inherit(w.Frame, named)
+		named = append(named, w)
+	}
+	return named
+}
+
+func findFrame(named []namedFrame, name Name) *Frame {
+	for _, w := range named {
+		if w.name.Text == name.Text || !name.Quoted && strings.EqualFold(w.name.Text, name.Text) {
+			return w.Frame
+		}
+	}
+	return nil
+}
+
+// inherit completes f from the window that it names.
+func (p *parser) inherit(f *Frame, named []namedFrame) {
+	switch base := findFrame(named, f.Base); {
+	case f.Base.Text == "":
+	case base == nil:
+		p.fail(f.Base.Pos, "unknown window %s; declare it with WINDOW %[1]s AS (...)", f.Base.Text)
+	case f.Partition != nil, f.By != nil && base.By != nil, f.Unit != "" && base.Unit != "":
+		p.fail(f.Base.Pos, "a window that extends %s may only add an ORDER BY or a frame that %[1]s lacks", f.Base.Text)
+	default:
+		if f.Base, f.Partition = (Name{}), base.Partition; f.By == nil {
+			f.By = base.By
+		}
+		if f.Unit == "" {
+			f.Unit, f.Preceding, f.Unbounded = base.Unit, base.Preceding, base.Unbounded
+		}
+	}
+}
+
+// completeFrames fills in the named windows of s, and marks the calls that may be a top-N.
+func (p *parser) completeFrames(s *Select, named []namedFrame) {
+	s.WindowCalls = windowCalls(s)
+	for _, e := range s.WindowCalls {
+		p.inherit(e.Frame, named)
+		isPlain := e.Args == nil && e.Filter == nil && !e.Distinct && e.Frame.By != nil
+		if isPlain && e.Text == "ROW_NUMBER" {
+			e.Over = &e.Frame.Order
+		}
+	}
+}
+
+func windowCalls(s *Select) (calls []*Expr) {
+	seen := map[*Expr]bool{nil: true}
+	var visit func(e *Expr)
+	visit = func(e *Expr) {
+		if seen[e] {
+			return
+		}
+		if seen[e] = true; e.Frame != nil {
+			calls = append(calls, e)
+		}
+		for _, arg := range e.Args {
+			visit(arg)
+		}
+	}
+	for _, item := range s.Items {
+		visit(item.Expr)
+	}
+	visit(s.Qualify)
+	return calls
+}
