@@ -61,7 +61,7 @@ func (c *columnPaths) sameInputs(a, b []string, use logical.Columns) bool {
 	return !slices.ContainsFunc(use.With(noColumn).Names(), func(name string) bool {
 		editsOthers := func(o *blueprint.OperatorBlueprint) bool {
 			f := described.FieldsOf(o)
-			return f.OnlyEdits && f.Formulas[name] == ""
+			return f.OnlyEdits && f.Formulas[name] == "" || described.Copies(o, name)
 		}
 		were, are := blueprint.Skipping(c.whole.from, a, editsOthers), blueprint.Skipping(c.whole.to, b, editsOthers)
 		return !eachMatches(were, are, func(a, b string) bool { return c.sameStream(a, b, name) })
