@@ -46,7 +46,7 @@ func (s *State) Waiting() ordering.Waiting {
 // Tables implements verb.State.
 func (s *State) Tables() []verb.TableSpec {
 	tables := []verb.TableSpec{
-		keyed.QueueTable(keyed.Input{Values: s.Input}), {Name: headTable, Main: true, Render: s.renderHead},
+		keyed.QueueTable(keyed.Input{Values: s.Input}), {Name: headTable, Render: s.renderHead},
 		{Name: waitingTable, Keys: verb.CompositeKeys, Render: s.renderWaiter},
 	}
 	for i := range s.Calls {
