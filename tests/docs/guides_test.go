@@ -14,6 +14,7 @@ func TestGuides(t *testing.T) {
 		"patterns.md",
 		"sql-shell.md",
 		"pipelines.md", "expressions.md", "errors.md", "schemas.md", "time.md", "joins.md", "sql.md",
+		"over.md",
 	}
 	for _, name := range guides {
 		t.Run(name, func(t *testing.T) {

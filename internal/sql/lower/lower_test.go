@@ -3,6 +3,7 @@ package lower
 import (
 	"fmt"
 	"os"
+	"path/filepath"
 	"strings"
 	"testing"
 
@@ -69,7 +70,8 @@ func TestViewsCannotGrowWithoutBound(t *testing.T) {
 }
 
 func FuzzJob(f *testing.F) {
-	for _, name := range []string{"testdata/jobs", "testdata/joins", "testdata/ranks", "testdata/nested", "testdata/patterns", "testdata/errors", "testdata/refusals"} {
+	names, _ := filepath.Glob("testdata/*") // the pattern is valid
+	for _, name := range names {
 		text, err := os.ReadFile(name)
 		if err != nil {
 			f.Fatal(err)

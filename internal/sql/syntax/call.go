@@ -20,8 +20,6 @@ func (p *parser) function() (e *Expr) {
 		return e
 	case "JSON_OBJECT", "JSON_ARRAY":
 		e = p.document(t)
-	case "ROW_NUMBER":
-		return p.over(t.pos)
 	case "JSON_VALUE":
 		if e = p.call(t.pos, t.key, p.arguments(t.key)...); p.accept("RETURNING") {
 			e = p.cast(token{pos: t.pos, key: "TRY_CAST"}, e)
@@ -40,6 +38,7 @@ func (p *parser) function() (e *Expr) {
 		e.Filter = p.expr()
 		p.expect(")")
 	}
+	p.overClause(e)
 	p.refuse(unsupportedAfterCall)
 	return e
 }

@@ -58,7 +58,6 @@ var (
 	}
 	unsupportedClauses = []construct{
 		{"OFFSET", "", useTop},
-		{"WINDOW", "", useOver},
 		{"EXCEPT|INTERSECT", "", useJoin},
 		{"EMIT CHANGES", "", "remove it, because every query emits its changes"},
 	}
@@ -73,7 +72,7 @@ var (
 		{"SIMILAR TO|NOT SIMILAR TO", "", "use REGEXP(text, pattern)"},
 		{"AT TIME ZONE", "", "use CONVERT_TZ"},
 	}
-	unsupportedAfterCall = []construct{{"OVER|WITHIN GROUP|IGNORE NULLS|RESPECT NULLS", "", useOver}}
+	unsupportedAfterCall = []construct{{"WITHIN GROUP|IGNORE NULLS|RESPECT NULLS", "", useOver}}
 	unsupportedInCall    = []construct{
 		{"ORDER BY", "ORDER BY in a call", useTop},
 		{"RETURNING|DEFAULT|NULL ON|ERROR ON", "", "use CAST and COALESCE around the call"},

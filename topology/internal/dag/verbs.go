@@ -17,6 +17,7 @@ import (
 	"github.com/weirstream/weir/topology/internal/verbs/join"
 	"github.com/weirstream/weir/topology/internal/verbs/mapping"
 	"github.com/weirstream/weir/topology/internal/verbs/match"
+	"github.com/weirstream/weir/topology/internal/verbs/over"
 	"github.com/weirstream/weir/topology/internal/verbs/process"
 	"github.com/weirstream/weir/topology/internal/verbs/route"
 	"github.com/weirstream/weir/topology/internal/verbs/set"
@@ -46,6 +47,7 @@ func registrations(functions []invoke.Function) []registration {
 		{match.Verb(), logical.Extension},
 		{join.Verb(), logical.Join},
 		{top.Verb(), logical.TopN},
+		{over.Verb(), logical.Extension},
 		{process.Verb(functions, &aggregation), logical.Extension},
 		{call.Verb(&aggregation), logical.Extension},
 	}
