@@ -64,7 +64,7 @@ func (f *fold) open() (err error) {
 				return err
 			}
 		}
-		if c.Function == Collect {
+		if accumulate.Function(c.Function).Collects() {
 			f.value.summaries[i].ReportTo(f.opts.notices)
 		}
 		f.order, columns = append(f.order, i), append(columns, c.shared())

@@ -22,6 +22,12 @@ const (
 	Percentile     = Function(accumulate.Percentile)
 	Stddev         = Function(accumulate.Stddev)
 	Collect        = Function(accumulate.Collect)
+
+	CollectSorted   = Function(accumulate.CollectSorted)
+	CollectDistinct = Function(accumulate.CollectDistinct)
+	StddevPop       = Function(accumulate.StddevPop)
+	VarSamp         = Function(accumulate.VarSamp)
+	VarPop          = Function(accumulate.VarPop)
 )
 
 // String returns the name in a pipeline file.

@@ -44,11 +44,12 @@ func (v *value) output(column int) (row.Value, error) {
 
 // fitsSummary is Fits for two fields with the same summary function.
 func (f Field) fitsSummary(function Function, now Field) Fit {
-	switch {
+	switch shared := accumulate.Function(function); {
 	case function == ApproxDistinct:
 		f.Function, now.Function = CountDistinct.String(), CountDistinct.String()
 		return f.Fits(now)
-	case function == Stddev && f.isDecimal() != now.isDecimal(), function == Collect && f.Parameter != now.Parameter:
+	case shared.Deviates() && f.isDecimal() != now.isDecimal(), shared.Collects() && f.Parameter != now.Parameter,
+		shared.Sorts() && f.Type != now.Type:
 		return Never
 	}
 	return Always

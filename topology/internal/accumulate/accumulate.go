@@ -105,8 +105,8 @@ func newFunction(kind Function, f Field) (_ function, slotSize int, err error) {
 			return &decimalSum{average: kind == Avg, total: exact{decimal: true}, term: exact{decimal: true}}, countSize, nil
 		}
 		return &sum{average: kind == Avg}, sumSize, nil
-	case Stddev:
-		return newDeviation(isDecimal), countSize, nil
+	case Stddev, StddevPop, VarSamp, VarPop:
+		return newDeviation(kind, isDecimal), countSize, nil
 	case Min, Max:
 		return &extreme{greatest: kind == Max}, row.FixedSize, nil
 	case First, Last:
@@ -115,6 +115,10 @@ func newFunction(kind Function, f Field) (_ function, slotSize int, err error) {
 		return new(cardinality), 0, nil
 	}
 	parameter, err := parseParameter(kind, f.Parameter)
+	if kind.Sorts() {
+		list := collection{limit: int64(parameter), distinct: kind == CollectDistinct}
+		return &sortedCollection{collection: list}, countSize, err
+	}
 	if kind == Collect {
 		return &collection{limit: int64(parameter)}, countSize, err
 	}
@@ -124,7 +128,10 @@ func newFunction(kind Function, f Field) (_ function, slotSize int, err error) {
 // ReportTo makes collect count the values that its limit cuts.
 func (a *Accumulators) ReportTo(notices *notice.Counters) {
 	for _, f := range a.fields {
-		if c, ok := f.function.(*collection); ok {
+		switch c := f.function.(type) {
+		case *collection:
+			c.notices = notices
+		case *sortedCollection:
 			c.notices = notices
 		}
 	}

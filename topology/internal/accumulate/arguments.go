@@ -98,11 +98,14 @@ func (a *Arguments) checkText(column int, v row.Value) (err error) {
 		_, err = v.Rounded()
 	case v.Kind() == row.IsString && (c.Function == Min || c.Function == Max):
 		a.watches[column].Observe(v.Text(), c.Argument.Source(), a.notices)
-	case c.Function == Collect:
+	case c.Function.Collects():
 		n, _ := strconv.Atoi(c.Parameter) // Compile has checked it
 		a.buf, err = v.AppendJSON(a.buf[:0])
 		if limit := collectedBytes / max(n, 1); len(a.buf) > limit {
 			return fmt.Errorf("the value has %d bytes as JSON, and a list of %d values allows %d bytes for each; collect fewer or smaller values", len(a.buf), n, limit)
+		}
+		if err == nil && c.Function.Sorts() {
+			a.buf, _, err = AppendSortKey(a.buf[:0], v)
 		}
 	case v.Kind() == row.IsJSON && (c.Function == CountDistinct || c.Function == ApproxDistinct):
 		a.buf, err = v.AppendCanonical(a.buf[:0])

@@ -112,6 +112,8 @@ func (c Column) StaticType() *scalar.Type {
 		return of
 	case f == Collect:
 		return &scalar.Type{Kind: schema.List, Element: scalar.Stored(of, row.Any)}
+	case f.Sorts():
+		return &scalar.Type{Kind: schema.List, Element: scalar.OfStorage(row.Any)}
 	case f == Sum && c.Type() == row.Decimal:
 		return scalar.Sum(of)
 	case f == Avg && c.Type() == row.Decimal:
@@ -152,7 +154,7 @@ func compileColumn(c *verb.Compiler, arg verb.Arg) (Column, bool) {
 		return Column{}, false
 	}
 	column, argument := Column{Name: arg.Name, Function: f}, arg.Slice(open+1, len(text)-1)
-	if f == Percentile || f == Collect {
+	if f == Percentile || f.Collects() {
 		end, parameter, err := cutParameter(f, argument.Text)
 		if err != nil {
 			c.Errorf(arg, "%v", err)
@@ -179,7 +181,7 @@ func compileColumn(c *verb.Compiler, arg verb.Arg) (Column, bool) {
 func cutParameter(f Function, text string) (end int, parameter string, err error) {
 	if end = strings.LastIndexByte(text, ','); end >= 0 && !strings.ContainsAny(text[end:], ")]}\"'`") {
 		parameter = strings.TrimSpace(text[end+1:])
-	} else if end = len(text); f == Collect {
+	} else if end = len(text); f.Collects() {
 		parameter = strconv.Itoa(defaultCollected)
 	}
 	n, err := parseParameter(f, parameter)
@@ -187,10 +189,10 @@ func cutParameter(f Function, text string) (end int, parameter string, err error
 }
 
 func parseParameter(f Function, text string) (float64, error) {
-	if f == Collect {
+	if f.Collects() {
 		n, err := strconv.Atoi(text)
 		if err != nil || n < 1 || n > maxCollected {
-			return 0, fmt.Errorf("collect expects a number of values from 1 to %d after the expression, such as collect(item, 10)", maxCollected)
+			return 0, fmt.Errorf("%s expects a number of values from 1 to %d after the expression, such as %[1]s(item, 10)", f, maxCollected)
 		}
 		return float64(n), nil
 	}

@@ -25,12 +25,18 @@ const (
 	Percentile
 	Stddev
 	Collect
+	CollectSorted
+	CollectDistinct
+	StddevPop
+	VarSamp
+	VarPop
 )
 
 var names = [...]string{
 	Count: "count", Sum: "sum", Min: "min", Max: "max", Avg: "avg", First: "first", Last: "last",
 	CountDistinct: "count_distinct", ApproxDistinct: "approx_distinct", Percentile: "percentile",
-	Stddev: "stddev", Collect: "collect",
+	Stddev: "stddev", Collect: "collect", CollectSorted: "collect_sorted", CollectDistinct: "collect_distinct",
+	StddevPop: "stddev_pop", VarSamp: "var_samp", VarPop: "var_pop",
 }
 
 // String returns the name in a pipeline file.
@@ -48,12 +54,23 @@ func Parse(name string) (Function, bool) {
 // Ordered reports whether the result depends on the order of the records.
 func (f Function) Ordered() bool { return f == First || f == Last || f == Collect }
 
+// Sorts reports whether the result is a list in the order of AppendSortKey.
+func (f Function) Sorts() bool { return f == CollectSorted || f == CollectDistinct }
+
+// Collects reports whether the result is a list with a limit.
+func (f Function) Collects() bool { return f == Collect || f.Sorts() }
+
+// Deviates reports whether the result is a standard deviation or a variance.
+func (f Function) Deviates() bool { return f == Stddev || f == StddevPop || f.isVariance() }
+
+func (f Function) isVariance() bool { return f == VarSamp || f == VarPop }
+
 // takesLists reports whether expressions have a function of lists with the same name.
 func (f Function) takesLists() bool {
 	return f == Count || f == Sum || f == Min || f == Max || f == First || f == Last
 }
 
-func (f Function) numeric() bool { return f == Sum || f == Avg || f == Percentile || f == Stddev }
+func (f Function) numeric() bool { return f == Sum || f == Avg || f == Percentile || f.Deviates() }
 
 // Accepts reports whether the function takes arguments of type t, and describes those that it takes.
 func (f Function) Accepts(t row.Type) (ok bool, want string) {
@@ -71,9 +88,9 @@ func (f Function) Result(t row.Type) row.Type {
 	switch {
 	case f == Count, f == CountDistinct, f == ApproxDistinct:
 		return row.Int
-	case f == Avg && t != row.Decimal, f == Percentile, f == Stddev:
+	case f == Avg && t != row.Decimal, f == Percentile, f.Deviates():
 		return row.Float
-	case f == Collect:
+	case f.Collects():
 		return row.Any
 	}
 	return t
@@ -81,8 +98,13 @@ func (f Function) Result(t row.Type) row.Type {
 
 func finite(f float64) bool { return !math.IsNaN(f) && !math.IsInf(f, 0) }
 
-// maxDeviating bounds the arguments of stddev, so that its result always fits into a float.
-const maxDeviating = 1e308
+// maxDeviating bounds the arguments of a deviation, so that its result always fits into a float.
+func (f Function) maxDeviating() float64 {
+	if f.isVariance() {
+		return 1e153
+	}
+	return 1e308
+}
 
 // check returns an error if the function cannot take v.
 func (f Function) check(v row.Value) error {
@@ -90,8 +112,8 @@ func (f Function) check(v row.Value) error {
 	case v.IsNull():
 	case v.Kind() == row.IsFloat && !v.HasLiteral() && !finite(v.Float()):
 		return fmt.Errorf("%v is not a finite number and cannot be stored", v.Float())
-	case f == Stddev && math.Abs(v.Float()) > maxDeviating && v.IsNumber():
-		return fmt.Errorf("%s expects a number from %v to %v", f, -maxDeviating, maxDeviating)
+	case f.Deviates() && math.Abs(v.Float()) > f.maxDeviating() && v.IsNumber():
+		return fmt.Errorf("%s expects a number from %v to %v", f, -f.maxDeviating(), f.maxDeviating())
 	case f == Count && v.Kind() != row.IsBool:
 		return fmt.Errorf("%s expects a condition, but the value is of type %s", f, v.Kind())
 	case f.numeric() && !v.IsNumber():

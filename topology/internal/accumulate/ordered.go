@@ -70,7 +70,9 @@ const defaultCollected, maxCollected, collectedBytes = 100, 1000, 1 << 20
 // collection implements collect. The slot has the number of values. For each value in order, the tail
 // has the position of its record and its JSON, both as btree.AppendField writes them.
 type collection struct {
-	limit           int64
+	limit int64
+	// distinct keeps one of the values that have the same position.
+	distinct        bool
 	notices         *notice.Counters
 	buf, text, item []byte
 }
@@ -122,9 +124,6 @@ func (f *collection) merge(c *cell, other cell) error {
 
 // mergeItems merges a tail with count values into c.
 func (f *collection) mergeItems(c *cell, added []byte, count int64) error {
-	if cut := readInt(c.slot) + count - f.limit; cut > 0 {
-		f.notices.Add(notice.CollectCut, cut)
-	}
 	kept, n := c.tail, int64(0)
 	f.buf = f.buf[:0]
 	for ; n < f.limit && len(kept)+len(added) > 0; n++ {
@@ -136,11 +135,17 @@ func (f *collection) mergeItems(c *cell, added []byte, count int64) error {
 		if err != nil {
 			return err
 		}
+		if f.distinct && bytes.Equal(next.order, old.order) {
+			added, next, count = added[next.size:], item{}, count-1
+		}
 		if next.before(old) {
 			f.buf, added = append(f.buf, added[:next.size]...), added[next.size:]
 		} else {
 			f.buf, kept = append(f.buf, kept[:old.size]...), kept[old.size:]
 		}
+	}
+	if cut := readInt(c.slot) + count - f.limit; cut > 0 {
+		f.notices.Add(notice.CollectCut, cut)
 	}
 	putInt(c.slot, n)
 	c.tail = f.buf

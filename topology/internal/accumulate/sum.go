@@ -161,15 +161,16 @@ func (f *decimalSum) result(c cell) (row.Value, error) {
 	return row.OfDecimal(digits), nil
 }
 
-// deviation implements stddev. The slot has the number of values. The tail is their exact sum and the
-// exact sum of their squares, so that the difference of the two loses no digits.
+// deviation implements standard deviations and variances. The slot has the number of values. The tail
+// is their exact sum and the exact sum of their squares, so that their difference loses no digits.
 type deviation struct {
+	kind                              Function
 	total, squares, term, termSquared exact
 	buf                               []byte
 }
 
-func newDeviation(isDecimal bool) *deviation {
-	f := new(deviation)
+func newDeviation(kind Function, isDecimal bool) *deviation {
+	f := &deviation{kind: kind}
 	f.total.decimal, f.squares.decimal, f.term.decimal, f.termSquared.decimal = isDecimal, isDecimal, isDecimal, isDecimal
 	return f
 }
@@ -212,10 +213,14 @@ func (f *deviation) merge(c *cell, other cell) error {
 	return f.addTerms(c, 1)
 }
 
-// result returns the root of (n × Σx² − (Σx)²) / (n × (n − 1)).
+// result returns (n × Σx² − (Σx)²) / (n × (n − 1)) or its root. A population divides by n × n.
 func (f *deviation) result(c cell) (row.Value, error) {
 	count := readInt(c.slot)
-	if count < 2 {
+	divisor := count - 1
+	if f.kind == StddevPop || f.kind == VarPop {
+		divisor = count
+	}
+	if divisor < 1 {
 		return row.Value{}, nil
 	}
 	if err := loadBoth(c.tail, &f.total, &f.squares); err != nil {
@@ -227,7 +232,10 @@ func (f *deviation) result(c cell) (row.Value, error) {
 	if f.squares.add(&f.total, -1); f.squares.digits.Sign() < 0 {
 		return row.Value{}, errCorrupt
 	}
-	variance := f.squares.quotient(n.Mul(n, big.NewInt(count-1)), 2*wordBits)
-	result, _ := variance.Sqrt(variance).Float64()
+	variance := f.squares.quotient(n.Mul(n, big.NewInt(divisor)), 2*wordBits)
+	if !f.kind.isVariance() {
+		variance.Sqrt(variance)
+	}
+	result, _ := variance.Float64()
 	return row.OfFloat(result), nil
 }

@@ -66,7 +66,7 @@ func check(c *verb.Compiler, results accumulate.Results) {
 		case f == accumulate.ApproxDistinct:
 			c.Errorf(arg, "the input is a table, and %s cannot retract a row that changes; use count_distinct", f)
 		case f.Ordered():
-			c.Errorf(arg, "the input is a table, whose rows have no order for %s; use min or max, or, %s", f, asStream)
+			c.Errorf(arg, "the input is a table, whose rows have no order for %s; use min, max or collect_sorted, or, %s", f, asStream)
 		}
 	}
 	if emit := c.Args.Get("emit"); emit.Given() && emit.Text != "every_update" {

@@ -17,12 +17,14 @@ import (
 //	max             the same with all bits inverted   the same
 //	count_distinct  Arguments.AppendDistinct          rows (varint)
 //	percentile      accumulate.Bin + 2^31 (4 bytes)   rows (varint)
+//	sorted lists    accumulate.AppendSortKey          rows (varint), JSON
 //
-// The accumulator has the number of keys for count_distinct, and otherwise the number of values.
+// The accumulator has the number of keys for the distinct functions, and otherwise that of values.
 type counted struct {
 	column    int
 	function  accumulate.Function
 	percent   float64
+	limit     int64
 	name      []byte
 	tree      *btree.Tree
 	arguments *accumulate.Arguments
@@ -33,17 +35,25 @@ type counted struct {
 const binSize, binBias = 4, 1 << 31
 
 func isCounted(f accumulate.Function) bool {
-	return f == accumulate.Min || f == accumulate.Max || f == accumulate.CountDistinct || f == accumulate.Percentile
+	return f == accumulate.Min || f == accumulate.Max || f == accumulate.CountDistinct || f == accumulate.Percentile ||
+		f.Sorts()
 }
 
 func newCounted(i int, column accumulate.Column, tree *btree.Tree, arguments *accumulate.Arguments) *counted {
 	f := &counted{column: i, function: column.Function, name: binary.AppendUvarint(nil, uint64(i)), tree: tree, arguments: arguments}
-	f.percent, _ = strconv.ParseFloat(column.Parameter, 64) // only percentile has one, which Compile has checked
+	f.percent, _ = strconv.ParseFloat(column.Parameter, 64) // Compile has checked the parameter
+	if f.function.Sorts() {
+		f.limit = int64(f.percent)
+	}
 	return f
 }
 
 func (f *counted) keepsValues() bool {
 	return f.function == accumulate.Min || f.function == accumulate.Max
+}
+
+func (f *counted) isDistinct() bool {
+	return f.function == accumulate.CountDistinct || f.function == accumulate.CollectDistinct
 }
 
 func (f *counted) appendKey(dst []byte, v row.Value) ([]byte, error) {
@@ -70,7 +80,12 @@ func (f *counted) add(c *keyed.Call, v row.Value, weight int64) (added int64, er
 	if f.keepsValues() {
 		v = accumulate.Comparable(v)
 	}
-	if f.key, err = f.appendKey(f.key[:0], v); err != nil {
+	if f.function.Sorts() {
+		f.key, v, err = accumulate.AppendSortKey(f.key[:0], v)
+	} else {
+		f.key, err = f.appendKey(f.key[:0], v)
+	}
+	if err != nil {
 		return 0, err
 	}
 	stored, found, err := f.tree.SelectKey(c.Group, c.Key, f.name).Get(f.key)
@@ -81,7 +96,7 @@ func (f *counted) add(c *keyed.Call, v row.Value, weight int64) (added int64, er
 	if found && n <= 0 {
 		return 0, errCorrupt
 	}
-	if rows += weight; rows == 0 || !found || f.function != accumulate.CountDistinct {
+	if rows += weight; rows == 0 || !found || !f.isDistinct() {
 		added = weight
 	}
 	if rows == 0 {
@@ -91,6 +106,10 @@ func (f *counted) add(c *keyed.Call, v row.Value, weight int64) (added int64, er
 		var fixed [row.FixedSize]byte
 		v.PutFixed(fixed[:])
 		f.value = append(append(f.value, fixed[:]...), v.Text()...)
+	} else if f.function.Sorts() {
+		if f.value, err = v.AppendJSON(f.value); err != nil {
+			return 0, err
+		}
 	}
 	return added, f.tree.Put(btree.Entry{Key: f.key, Value: f.value})
 }
@@ -99,6 +118,9 @@ func (f *counted) add(c *keyed.Call, v row.Value, weight int64) (added int64, er
 func (f *counted) result(c *keyed.Call, count int64) (result row.Value, err error) {
 	if f.function == accumulate.CountDistinct {
 		return row.OfInt(count), nil
+	}
+	if f.function.Sorts() {
+		return f.list(c)
 	}
 	rank := accumulate.Rank(f.percent, count) // 0 for min and max
 	err = f.tree.SelectKey(c.Group, c.Key, f.name).Scan(nil, func(e btree.Entry) (more bool, err error) {

@@ -1,6 +1,7 @@
 package retract
 
 import (
+	"github.com/weirstream/weir/internal/report/notice"
 	"github.com/weirstream/weir/record"
 	"github.com/weirstream/weir/topology/format"
 	"github.com/weirstream/weir/topology/internal/accumulate"
@@ -139,7 +140,11 @@ func (h *handler) apply(c *keyed.Call, r *record.Record, value []byte, weight in
 		if err != nil {
 			return err
 		}
-		h.accumulators.SetCount(g.accumulator, field.column, h.accumulators.Count(g.accumulator, field.column)+added)
+		count := h.accumulators.Count(g.accumulator, field.column) + added
+		h.accumulators.SetCount(g.accumulator, field.column, count)
+		if field.function.Sorts() && added > 0 && count > field.limit {
+			h.ctx.Notices.Add(notice.CollectCut, 1)
+		}
 	}
 	return nil
 }
