@@ -28,6 +28,8 @@ type lifted struct {
 	// retracting is true while the operator has an old row.
 	retracting bool
 	out, one   []record.Record
+	// apply adds the results of one change to out.
+	apply func(*record.Batch, *record.Record) error
 }
 
 // Lift returns an operator for changes, made of one that build returns for rows. That one has no
@@ -36,14 +38,18 @@ type lifted struct {
 // the row was new.
 func Lift(reject step.Reject, build func(step.Reject) (verb.Operator, error)) (verb.Operator, error) {
 	l := new(lifted)
-	var err error
+	l.apply = l.change
+	return l, l.build(reject, build)
+}
+
+func (l *lifted) build(reject step.Reject, build func(step.Reject) (verb.Operator, error)) (err error) {
 	l.Operator, err = build(func(r *record.Record, cause error) error {
 		if l.retracting {
 			return nil
 		}
 		return reject(r, cause)
 	})
-	return l, err
+	return err
 }
 
 // Process implements verb.Operator.
@@ -51,7 +57,7 @@ func (l *lifted) Process(b *record.Batch) error {
 	in := b.Records
 	l.out = l.out[:0]
 	for i := range in {
-		if err := l.change(b, &in[i]); err != nil {
+		if err := l.apply(b, &in[i]); err != nil {
 			return err
 		}
 	}

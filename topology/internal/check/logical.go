@@ -146,7 +146,7 @@ func verbNode(o *dag.OperatorNode, inputs []*logical.Node) logical.Node {
 		n.Exprs = append(n.Exprs, e.Program)
 	}
 	switch sorter, sorts := c.State.(ordering.Sorter); {
-	case n.Op == logical.Extension || c.Arrival:
+	case n.Op == logical.Extension || c.Arrival || o.ExpandsTable():
 	case sorts:
 		n.Sorts, n.InStep = sorter.Sorting()
 	default: // a running aggregate has at most one result for each record, unless it emits at barriers

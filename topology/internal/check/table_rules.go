@@ -54,7 +54,7 @@ func (v *verbCompilation) checkTableUse(path string, o written.OperatorSpec) {
 	}
 	switch use := node.Compiled.Tables; {
 	case len(o.From) > 1:
-		v.fault(path+".from", "a table cannot be merged with another input; %s", asStream)
+		v.fault(path+".from", "a table cannot be merged with another input here; use an operator with the verb merge, or, %s", asStream)
 	case use == verb.NoTables:
 		v.fault(path+".from", "%s is a table, which %s cannot read; %s", o.From[0], node.Verb, asStream)
 	case use == verb.RowByRow && node.Key != nil:

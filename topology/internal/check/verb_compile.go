@@ -56,7 +56,8 @@ func (c *compilation) verb(path string, o written.OperatorSpec, node *dag.Operat
 		return false
 	}
 	node.Compiled = v.definition.Compile(compiler)
-	if node.Keyed = node.Compiled.State != nil; node.Keyed && o.Key == "" {
+	merges := v.checkMerge(path, o)
+	if node.Keyed = node.Compiled.State != nil; node.Keyed && o.Key == "" && !merges {
 		c.fault(path+".key", "is missing, expected the expression that %s is keyed by; key: key keeps the record's key", node.Verb)
 	}
 	if v.checkBranches(); len(c.faults) == v.firstFault {
@@ -78,6 +79,7 @@ func (c *compilation) verb(path string, o written.OperatorSpec, node *dag.Operat
 	if node.Sides != nil {
 		v.completeSides(path)
 	}
+	tagKey(node)
 	node.Out.Types = resultTypes(node)
 	if node.Compiled.UsesIDs {
 		for _, name := range id.Numberers {

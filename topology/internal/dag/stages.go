@@ -85,3 +85,6 @@ func (o *OperatorNode) UsesWatermarks() bool {
 
 // PassesTable reports whether the verb of o turns the changes of a table into changes of a table.
 func (o *OperatorNode) PassesTable() bool { return o.In.Table && o.Compiled.Tables == verb.RowByRow }
+
+// ExpandsTable reports whether the verb of o turns each row of a table into several rows.
+func (o *OperatorNode) ExpandsTable() bool { return o.PassesTable() && o.Verb == "flat_map" }

@@ -16,6 +16,7 @@ import (
 	"github.com/weirstream/weir/topology/internal/verbs/flatmap"
 	"github.com/weirstream/weir/topology/internal/verbs/join"
 	"github.com/weirstream/weir/topology/internal/verbs/mapping"
+	"github.com/weirstream/weir/topology/internal/verbs/merge"
 	"github.com/weirstream/weir/topology/internal/verbs/process"
 	"github.com/weirstream/weir/topology/internal/verbs/route"
 	"github.com/weirstream/weir/topology/internal/verbs/set"
@@ -40,6 +41,7 @@ func registrations(functions []invoke.Function) []registration {
 		{set.Verb(), logical.Project},
 		{flatmap.Verb(), logical.Unnest},
 		{route.Verb(), logical.Filter},
+		{merge.Verb(), logical.Extension},
 		{aggregation, logical.Aggregate},
 		{deduplicate.Verb(), logical.Deduplicate},
 		{join.Verb(), logical.Join},

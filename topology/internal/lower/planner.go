@@ -279,7 +279,9 @@ func (p *planner) verbStep(o *dag.OperatorNode, v dag.Validation) physical.Step 
 	st.EventTime, st.Async = o.Out.Timed, o.Compiled.Async
 	physical.SetPartials(&st, partials(o))
 	st.Retries = o.Compiled.Retries
-	if o.PassesTable() {
+	if o.ExpandsTable() {
+		st.New = expand(st.New)
+	} else if o.PassesTable() {
 		st.New = lift(st.New)
 	}
 	return st
@@ -288,13 +290,13 @@ func (p *planner) verbStep(o *dag.OperatorNode, v dag.Validation) physical.Step 
 // inputs are the streams that an operator reads, those of one chain as one.
 func (p *planner) inputs(o *dag.OperatorNode) []*stream {
 	var inputs []*stream
-	for _, from := range o.From {
+	for i, from := range o.From {
 		s := *p.streams[from]
 		s.shape = o.In
 		if o.OnError != nil {
 			s.policies = override(s.policies, *o.OnError)
 		}
-		inputs = addInput(inputs, p.nameInput(o, from, &s))
+		inputs = addInput(inputs, p.nameInput(o, from, p.tagInput(o, i, &s)))
 	}
 	return inputs
 }

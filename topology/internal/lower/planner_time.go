@@ -59,7 +59,7 @@ func withStamps(build func(dag.OperatorContext) (dag.Operator, error), stamps bo
 
 // results adds the steps behind the verb of o.
 func (p *planner) results(o *dag.OperatorNode, s *stream) *stream {
-	if !o.Keyed && o.Compiled.Tables != verb.RowByRow && (o.Numbered || o.NeedsStamps()) {
+	if !o.Keyed && (o.Compiled.Tables != verb.RowByRow || o.ExpandsTable()) && (o.Numbered || o.NeedsStamps()) {
 		number := func() stamper { return new(numberer).origin }
 		s = p.append(s, stampStep(o.Name+".number", dag.RoleNumber, "number the results of each record", number))
 	}

@@ -2,6 +2,8 @@
 package flatmap
 
 import (
+	"cmp"
+
 	"github.com/weirstream/weir/topology/format"
 	"github.com/weirstream/weir/topology/row"
 	"github.com/weirstream/weir/topology/step"
@@ -11,7 +13,7 @@ import (
 // Verb returns the definition.
 func Verb() verb.Verb {
 	return verb.Verb{
-		Property: verb.Property{Name: "flat_map", Doc: "Expression that yields a list; each element becomes the value of a record."},
+		Property: verb.Property{Name: "flat_map", Doc: "Expression that yields a list; each element becomes the value of a record. Over a table, each element is a row with the key [key, position]."},
 		Compile:  compile,
 	}
 }
@@ -26,7 +28,7 @@ func compile(c *verb.Compiler) verb.Compiled {
 		c.Errorf(arg, "the expression is of type %s, expected a list", list.Type())
 	}
 	origin := &verb.Origin{From: []verb.Expression{list}, Means: "each of " + c.Meaning(list)}
-	return verb.Compiled{
+	compiled := verb.Compiled{
 		Output: &verb.Output{Format: format.JSON, Origin: origin}, OnlyExpressions: true,
 		Traits: verb.Traits{Results: verb.Elements, Idempotent: true, RejectsCleanly: true},
 		New: func(ctx *verb.Context) (verb.Operator, error) {
@@ -35,4 +37,9 @@ func compile(c *verb.Compiler) verb.Compiled {
 			return m, nil
 		},
 	}
+	if c.In.Table { // the planner compares the lists of the old and the new row; see change.Expand
+		compiled.Tables, compiled.Traits.Results = verb.RowByRow, verb.AnyResults
+		compiled.KeyMeans = cmp.Or(c.In.Made["key"], "key") + " and a position"
+	}
+	return compiled
 }

@@ -1,0 +1,75 @@
+package change
+
+import (
+	"strconv"
+
+	"github.com/weirstream/weir/record"
+	"github.com/weirstream/weir/topology/step"
+	"github.com/weirstream/weir/topology/verb"
+)
+
+// Expand is Lift for an operator that has a list of results for each record. A result gets the key
+// [key, position], with positions from 1. Only the positions whose rows differ have a change.
+func Expand(reject step.Reject, build func(step.Reject) (verb.Operator, error)) (verb.Operator, error) {
+	e := new(expanded)
+	e.apply = e.changes
+	return e, e.build(reject, build)
+}
+
+// expanded compares the lists that an operator makes of both rows of each change.
+type expanded struct {
+	lifted
+	// was, is and key are scratch memory.
+	was, is [][]byte
+	key     []byte
+}
+
+func (e *expanded) changes(b *record.Batch, r *record.Record) error {
+	before, after, err := Rows(r.Value)
+	if err != nil {
+		return err
+	}
+	if e.was, err = e.appendList(e.was[:0], b, r, before, true); err != nil {
+		return err
+	}
+	if e.is, err = e.appendList(e.is[:0], b, r, after, false); err != nil {
+		return err
+	}
+	e.key = append(AppendKey(append(e.key[:0], '['), r.Key), ',')
+	prefix := len(e.key)
+	for i := range max(len(e.was), len(e.is)) {
+		was, is := rowAt(e.was, i), rowAt(e.is, i)
+		if Same(was, is) {
+			continue
+		}
+		e.key = append(strconv.AppendInt(e.key[:prefix], int64(i+1), 10), ']')
+		next := *r
+		next.Key, next.Group, next.Value = append(b.Alloc(len(e.key))[:0], e.key...), record.NoGroup, Pack(b, was, is)
+		e.out = append(e.out, next)
+	}
+	clear(e.was)
+	clear(e.is)
+	return nil
+}
+
+// appendList appends the values of the operator's results for one row of r.
+func (e *expanded) appendList(dst [][]byte, b *record.Batch, r *record.Record, row []byte, old bool) ([][]byte, error) {
+	if row == nil {
+		return dst, nil
+	}
+	if _, err := e.row(b, r, row, old); err != nil {
+		return nil, err
+	}
+	for i := range b.Records {
+		dst = append(dst, b.Records[i].Value)
+	}
+	e.one = b.Records // the operator may keep the slice that it was given
+	return dst, nil
+}
+
+func rowAt(list [][]byte, i int) []byte {
+	if i < len(list) {
+		return list[i]
+	}
+	return nil
+}

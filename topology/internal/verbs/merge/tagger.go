@@ -1,0 +1,49 @@
+package merge
+
+import (
+	"bytes"
+	"fmt"
+
+	"github.com/weirstream/weir/internal/formats/lazyjson"
+	"github.com/weirstream/weir/record"
+	"github.com/weirstream/weir/topology/format"
+	"github.com/weirstream/weir/topology/internal/change"
+)
+
+// Tagger is the step.Func for one input. It gives the verb new rows and tombstones with these keys:
+//
+//	[tag, key]                    a row of a table
+//	[tag, partition, offset, 1]   a record of a stream
+//	[tag, key, timestamp, 1]      a record that has no offset, such as the result of a window
+type Tagger struct {
+	Tag string
+	// Table is true if the input is a table.
+	Table bool
+
+	key []byte
+}
+
+// firstNumber ends the key of a record of a stream. No result of change.AppendKey ends with a digit.
+const firstNumber = "1]"
+
+func cutNumber(key []byte) (prefix []byte, found bool) {
+	return bytes.CutSuffix(key, []byte(firstNumber))
+}
+
+// Apply implements step.Func.
+func (t *Tagger) Apply(b *record.Batch, r *record.Record) (keep bool, err error) {
+	t.key = append(lazyjson.AppendQuoted(append(t.key[:0], '['), []byte(t.Tag)), ',')
+	switch {
+	case t.Table:
+		t.key = append(change.AppendKey(t.key, r.Key), ']')
+		_, r.Value, err = change.Rows(r.Value)
+	case r.Value == nil:
+		return false, nil
+	case r.Offset >= 0:
+		t.key = fmt.Appendf(t.key, "%d,%d,%s", r.Partition, r.Offset, firstNumber)
+	default:
+		t.key = fmt.Appendf(change.AppendKey(t.key, r.Key), ",%d,%s", r.Timestamp, firstNumber)
+	}
+	r.Key, r.Group = format.Copy(b, t.key), record.NoGroup
+	return err == nil, err
+}
