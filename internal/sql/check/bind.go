@@ -126,6 +126,10 @@ func (b *binder) call(names resolver, e *syntax.Expr) *Expr {
 		return b.refuse(e.Pos, e.Text, function.Missing(e.Text))
 	case f == nil:
 		return b.fail(e.Pos, "unknown function %s%s", e.Text, nearest.Hint(e.Text, function.Names()))
+	case e.Listing != nil:
+		return listing{b, e}.check(names)
+	case f.Aggregate == groupingCall:
+		return groupingBits(b, names, e)
 	case f.Aggregate != "":
 		return b.aggregate(names, e)
 	case e.Distinct || e.Filter != nil:
@@ -182,12 +186,15 @@ func (b *binder) aggregate(names resolver, e *syntax.Expr) *Expr {
 	switch {
 	case e.Distinct && name == "count":
 		name = "count_distinct"
-	case e.Distinct && name != "min" && name != "max":
-		return b.refuse(e.Pos, e.Text+"(DISTINCT ...)", "aggregate a subquery with SELECT DISTINCT")
+	case e.Distinct && !slices.Contains([]string{"min", "max", "sum", "avg"}, name):
+		return b.refuse(e.Pos, e.Text+"(DISTINCT ...)", useDistinctSubquery)
 	}
 	call := b.apply(e.Pos, e.Text, b.perRow(arg, "an aggregate"))
 	if call.has(hasError) {
 		return call
+	}
+	if e.Distinct && (name == "sum" || name == "avg") {
+		return distinctAggregate(b, call)
 	}
 	return newExpr(aggregateCall, name, call.Type, call.Args...)
 }

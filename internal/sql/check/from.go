@@ -68,7 +68,9 @@ func (c *checker) single(q fromContext, f *syntax.From) *input {
 func (c *checker) relation(name string, f *syntax.From) *Relation {
 	switch {
 	case f.Union != nil:
-		return c.union(name, f.Union)
+		return setOperation{c, f.SetOp}.check(name, f.Union)
+	case f.Values != nil:
+		return setOperation{checker: c}.values(name, f.Values)
 	case f.Query != nil:
 		return c.limited(c.block(name+"-"+cmp.Or(f.Alias.Text, "from"), f.Query))
 	}
@@ -85,8 +87,8 @@ func (c *checker) aliased(f *syntax.From, columns []Column) *scope {
 // maxBranches limits Facts.branches, which can double with each view.
 const maxBranches = 1000
 
-// union checks UNION ALL. Each branch is named after its input.
-func (c *checker) union(name string, branches []*syntax.Select) *Relation {
+// union merges the branches of the set operation op. Each branch is named after its input.
+func (c *checker) union(name, op string, branches []*syntax.Select) *Relation {
 	r := &Relation{Name: name, Pos: branches[0].Pos}
 	for _, s := range branches {
 		from := cmp.Or(s.From, &syntax.From{})
@@ -97,14 +99,10 @@ func (c *checker) union(name string, branches []*syntax.Select) *Relation {
 		r.Union, r.branches = append(r.Union, branch), r.branches+max(branch.branches, 1)
 		switch first := r.Union[0]; {
 		case r.branches > maxBranches:
-			c.Errorf(s.Pos, "with the views written out, UNION ALL has more than %d branches; split the job at a topic", maxBranches)
+			c.Errorf(s.Pos, "with the views written out, %s has more than %d branches; split the job at a topic", op, maxBranches)
 			return nil
-		case branch.Updating:
-			c.Unsupported(s.Pos, "UNION ALL of rows that change", "merge the streams first, and group them afterwards")
-		case branch.Timed != first.Timed:
-			c.Errorf(s.Pos, "only some branches of UNION ALL have a WATERMARK; give one to all their tables, or to none")
 		case len(branch.Columns) != len(first.Columns):
-			c.Errorf(s.Pos, "this branch of UNION ALL has %d columns, and the first has %d", len(branch.Columns), len(first.Columns))
+			c.Errorf(s.Pos, "this branch of %s has %d columns, and the first has %d", op, len(branch.Columns), len(first.Columns))
 			return nil
 		}
 	}

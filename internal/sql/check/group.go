@@ -15,22 +15,25 @@ import (
 // groupBy checks GROUP BY and HAVING.
 func (c *checker) groupBy(r *Relation, in *input, s *syntax.Select, g Group) {
 	in.names.selected = r.Columns
-	var keys []*Expr
+	var entries [][]*Expr
 	for _, e := range s.GroupBy {
 		if call, bound := windowCall(e); call != nil && bound == "" {
-			keys = append(keys, in.window.start, in.window.end)
+			entries = append(entries, []*Expr{in.window.start, in.window.end})
 			continue
 		}
 		key := c.storable(c.bind(in.names, e))
 		if e.Kind == syntax.Literal && e.Type.IsInteger() {
 			key = c.atPosition(e, r.Columns, "GROUP BY")
 		}
-		keys = append(keys, c.perRow(key, "GROUP BY"))
+		entries = append(entries, []*Expr{c.perRow(key, "GROUP BY")})
 	}
 	if s.Having != nil {
 		r.Query.Having = c.condition(in.names, s.Having, "HAVING")
 	}
-	g.Global = keys == nil
+	keys := slices.Concat(entries...)
+	if g.Global, g.sets = entries == nil, newGroupingSets(c, s, entries); g.sets != nil {
+		keys = append(keys, g.sets.flags(keys, in.window)...)
+	}
 	c.group(r, in, keys, g)
 }
 
@@ -82,6 +85,10 @@ func (c *checker) group(r *Relation, in *input, keys []*Expr, group Group) {
 	for _, field := range slices.Sorted(maps.Keys(g.aggregates)) {
 		group.Aggregates = append(group.Aggregates, g.aggregates[field])
 	}
+	if group.sets != nil {
+		group.sets.copyRows(r, &group)
+	}
+	g.splitDistinct(r, &group)
 	group.saveInputKey()
 	r.Query.Group = &group
 	c.project(r, append(available, r.Key...))
@@ -189,7 +196,13 @@ func (g *grouping) rewrite(e *Expr) *Expr {
 
 // aggregate stores the aggregate e, and returns the expression that reads it.
 func (g *grouping) aggregate(field string, e *Expr) *Expr {
+	if e.Name == groupingCall {
+		return g.groupingBit(e)
+	}
 	arg := g.withoutHop(e.Args[0])
+	if g.overTable && e.Name == "collect" {
+		return g.fail(e.Pos, "rows that change have no order; add one, as in ARRAY_AGG(x ORDER BY id)")
+	}
 	if g.overTable && (e.Name == "first" || e.Name == "last") {
 		return g.refuse(e.Pos, strings.ToUpper(e.Name)+"_VALUE over rows that change", "use MIN or MAX")
 	}

@@ -135,8 +135,13 @@ type Group struct {
 	Window *Window
 	// Global is true without GROUP BY, where an empty input has a result.
 	Global bool
+	// Total is set if an empty grouping set makes the group Global.
+	Total *Total
 	// TTL is a duration, connector.Forever, or empty.
 	TTL string
+
+	// sets is nil without grouping sets.
+	sets *groupingSets
 }
 
 // Aggregate is a field of the verb aggregate.

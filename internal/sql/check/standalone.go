@@ -59,6 +59,9 @@ func (b *binder) part(e *syntax.Expr, stated types.Type) *Expr {
 	if len(e.Args) == 0 && e.Text != "METADATA" {
 		return newExpr(Part, e.Text, stated)
 	}
+	if e.Text == "KEY" && len(e.Args) > 1 {
+		return keyPath(b, e, stated)
+	}
 	if len(e.Args) == 1 && e.Args[0].Kind == syntax.Literal {
 		arg := newExpr(Literal, e.Args[0].Text, e.Args[0].Type)
 		_, isMetadata := metadata[arg.Name]

@@ -14,7 +14,7 @@ const (
 	PositionField = "position"
 )
 
-// Unnest repeats each row of a stream for the elements of an ARRAY or a MAP.
+// Unnest repeats each row for the elements of an ARRAY or a MAP.
 type Unnest struct {
 	Parent *Side
 	Alias  string
@@ -53,8 +53,6 @@ func (c *checker) unnest(q fromContext, def *syntax.Join, left *input) *input {
 	case collection.has(hasError):
 	case kind != types.Array && kind != types.Map:
 		c.Errorf(collection.Pos, "UNNEST needs an ARRAY or a MAP, and this is of type %s; declare it in CREATE TABLE", collection.Type)
-	case left.Updating:
-		c.Unsupported(def.Pos, "UNNEST of rows that change", "read the topic with 'connector' = 'kafka', and group after UNNEST")
 	case !always, def.Type == syntax.Right, def.Type == syntax.Full, f.AsOf != nil:
 		c.Unsupported(def.Pos, "this join with UNNEST", "write CROSS JOIN UNNEST(...) or LEFT JOIN UNNEST(...) ON TRUE")
 	default:
@@ -82,6 +80,9 @@ func (c *checker) expand(q fromContext, parent *input, u *Unnest, added []Column
 		columns[i].read = weighing(columns[i].read, weight)
 	}
 	r := &Relation{Name: q.name, Pos: at, Facts: parent.Facts, Unnest: u}
+	if c.requireOldRows(at, r.Facts, "UNNEST"); r.Updating {
+		r.keyByPosition(columns)
+	}
 	return &input{Relation: r, names: scopeOf(columns), alias: parent.alias}
 }
 

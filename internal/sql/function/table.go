@@ -16,6 +16,7 @@ func All() []Group {
 // aliases maps the other names of functions to those in All.
 var aliases = map[string]string{
 	"||": "CONCAT", "MOD": "%", "IFNULL": "COALESCE", "SUBSTR": "SUBSTRING", "CEILING": "CEIL", "CHARACTER_LENGTH": "CHAR_LENGTH",
+	"GROUPING_ID": "GROUPING", "STDDEV": "STDDEV_SAMP", "VARIANCE": "VAR_SAMP",
 }
 
 // missing has advice for the functions that Weir lacks, under their names with spaces between.
@@ -25,9 +26,9 @@ var missing = map[string]string{
 	"NOW PROCTIME CURRENT_TIMESTAMP CURRENT_DATE CURRENT_TIME LOCALTIMESTAMP LOCALTIME": "declare a column " +
 		"TIMESTAMP_LTZ(3) METADATA FROM 'timestamp' for the time of the record",
 
-	"LISTAGG ARRAY_AGG COLLECT": "use collect in a pipeline file",
-	"LENGTH LEN":                "use CHAR_LENGTH",
-	"DATE_TRUNC":                "use FLOOR(time TO unit)",
+	"COLLECT":    "use ARRAY_AGG",
+	"LENGTH LEN": "use CHAR_LENGTH",
+	"DATE_TRUNC": "use FLOOR(time TO unit)",
 }
 
 func operators() Group {
@@ -387,7 +388,7 @@ func shared() Group {
 
 func aggregates() Group {
 	const doc = "Aggregates skip nulls. Without a value, `COUNT` gives 0 and the others give null. Each takes `FILTER (WHERE ...)`."
-	return Group{"Aggregates", doc, []Function{{
+	return Group{"Aggregates", doc, append([]Function{{
 		Name: "COUNT", Params: "[value]", result: gives(types.BigInt),
 		Doc: "The number of values; also `COUNT(*)` and `COUNT(DISTINCT x)`", Aggregate: "count",
 	}, {
@@ -411,7 +412,7 @@ func aggregates() Group {
 	}, {
 		Name: "LAST_VALUE", Params: "value", result: likeFirst,
 		Doc: "The last value of a stream", Aggregate: "last",
-	}}}
+	}}, groupAggregates()...)}
 }
 
 func generated() Group {
@@ -430,5 +431,5 @@ func generated() Group {
 		Name: "WINDOW_START", Params: "time, int, int", result: gives(types.Timestamp),
 		Doc:     "The start of the window with a size and an offset in milliseconds",
 		Example: "WINDOW_START(TO_TIMESTAMP_LTZ(2500), 1000, 100)", Gives: "1970-01-01 00:00:02.100",
-	}}, rowFunctions()...)}
+	}}, append(rowFunctions(), groupFunctions()...)...)}
 }

@@ -28,6 +28,8 @@ func (l *lowering) relation(r *check.Relation) stream {
 		out = l.rank(r)
 	case r.Unnest != nil:
 		out = l.unnest(r)
+	case r.Union != nil && r.Updating:
+		out = l.merge(r)
 	case r.Union != nil:
 		for _, branch := range r.Union {
 			s := l.relation(branch)
@@ -80,6 +82,9 @@ func aggregates(o section, list []check.Aggregate) {
 		if a.Argument != nil {
 			argument = expression(a.Argument.Text)
 		}
+		if a.Limit() > 0 {
+			argument += fmt.Sprint(", ", a.Limit())
+		}
 		fields.at(a.Pos).set(a.Field, a.Function+"("+argument+")")
 	}
 }
@@ -111,7 +116,7 @@ func (l *lowering) group(s *stream, r *check.Relation) {
 	}
 	if g.Global && l.Local != nil {
 		probe := l.add(l.sinks, l.sinks, o.key.Value, g.Pos, "tells whether the aggregate has a row")
-		probe.setFrom(s.names)
+		probe.setFrom(l.totals(*s, r).names)
 		probe.set("topic", o.key.Value)
 		l.Probes = append(l.Probes, Probe{o.key.Value, g})
 	}
@@ -161,9 +166,13 @@ func duration(millis int64) string {
 
 // emptyGroup writes the row that an aggregate without GROUP BY has for an empty input.
 func (l *lowering) emptyGroup(r *check.Relation) stream {
-	s := l.singleRow(r)
+	s, key := l.singleRow(r), r.Query.Group.Key
+	if total := r.Query.Group.Total; total != nil {
+		l.operator(&s, r, "sets", r.Pos, "a row for each empty grouping set").setExpr("flat_map", total.Rows)
+		key = total.Key
+	}
 	o := l.operator(&s, r, "group", r.Pos, "the result for an empty input")
-	o.setExpr("key", r.Query.Group.Key)
+	o.setExpr("key", key)
 	o.set("table", "true")
 	for _, a := range r.Query.Group.Aggregates {
 		o.sub("map").setExpr(a.Field, a.OfNothing)

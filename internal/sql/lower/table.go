@@ -97,7 +97,7 @@ func decoding(s section, t *check.Table) {
 // singleRow writes the input of a query without FROM.
 func (l *lowering) singleRow(r *check.Relation) stream {
 	if l.Local == nil {
-		l.report.Errorf(r.Pos, "a query of a job needs FROM")
+		l.report.Errorf(r.Pos, "a query of a job needs FROM with a table; only weir sql runs VALUES and SELECT alone")
 	}
 	s := l.add(l.sources, l.operators, "single-row", r.Pos, "one row")
 	s.set("topic", s.key.Value)

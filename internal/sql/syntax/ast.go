@@ -88,6 +88,8 @@ type Select struct {
 	// Grouped is true with GROUP BY, even if its list is ().
 	Grouped bool
 	GroupBy []*Expr
+	// GroupingSets has indexes of GroupBy. It is nil unless there are several sets.
+	GroupingSets [][]int
 	// Qualify and Order are nil if they are absent.
 	Qualify *Expr
 	Order   *Order
@@ -113,8 +115,11 @@ type From struct {
 	Ordinality bool
 	// AsOf is the time of FOR SYSTEM_TIME AS OF, or nil.
 	AsOf *Expr
-	// Union has the branches of UNION ALL, which is parsed as the input of a SELECT *.
+	// Union has the branches of SetOp, which is parsed as the input of a SELECT *.
 	Union []*Select
+	SetOp string
+	// Values has the rows of VALUES, which is parsed in the same way.
+	Values [][]*Expr
 	// Window is nil unless Table or Query is the argument of a window function.
 	Window  *Window
 	Table   Name
@@ -160,6 +165,8 @@ type Expr struct {
 	Table, Name Name
 	Type        types.Type
 	Args        []*Expr
+	// Listing is set for LISTAGG and ARRAY_AGG.
+	Listing *Listing
 	// Distinct and Filter belong to the call of an aggregate.
 	Distinct bool
 	Filter   *Expr

@@ -22,6 +22,8 @@ func (p *parser) function() (e *Expr) {
 		e = p.document(t)
 	case "ROW_NUMBER":
 		return p.over(t.pos)
+	case "LISTAGG", "ARRAY_AGG":
+		return p.afterCall(p.listing(t))
 	case "TRIM":
 		e = p.trim(t.pos)
 	default:
@@ -31,6 +33,11 @@ func (p *parser) function() (e *Expr) {
 	}
 	p.refuse(unsupportedInCall)
 	p.expect(")")
+	return p.afterCall(e)
+}
+
+// afterCall reads the clauses that follow the arguments of e.
+func (p *parser) afterCall(e *Expr) *Expr {
 	if p.accept("FILTER (") {
 		p.expect("WHERE")
 		e.Filter = p.expr()

@@ -10,16 +10,7 @@ func (p *parser) query() *Select {
 	if p.accept("WITH") {
 		with = commaList(p, p.commonTable)
 	}
-	s := p.selectBlock()
-	if at := p.pos(); p.is("UNION ALL") {
-		s = SelectAll(at, &From{Union: []*Select{s}})
-		for p.accept("UNION ALL") {
-			s.From.Union = append(s.From.Union, p.selectBlock())
-		}
-	}
-	if p.is("UNION") {
-		p.unsupported("UNION without ALL", "use SELECT DISTINCT * FROM (... UNION ALL ...)")
-	}
+	s := p.setOperations()
 	s = p.ordered(s)
 	p.refuse(unsupportedClauses)
 	s.With = append(with, s.With...)
@@ -45,7 +36,9 @@ func (p *parser) selectBlock() *Select {
 		return p.subquery()
 	}
 	s := &Select{Pos: p.pos()}
-	p.refuse(unsupportedQueries)
+	if p.accept("VALUES") {
+		return p.values(s.Pos)
+	}
 	p.expect("SELECT")
 	if p.accept("/*+") {
 		s.Hints = commaList(p, p.hint)
@@ -59,11 +52,8 @@ func (p *parser) selectBlock() *Select {
 	if p.accept("WHERE") {
 		s.Where = p.expr()
 	}
-	if s.Grouped = p.accept("GROUP BY"); s.Grouped && !p.accept("( )") {
-		s.GroupBy = commaList(p, func() *Expr {
-			p.refuse(unsupportedGroups)
-			return p.expr()
-		})
+	if s.Grouped = p.accept("GROUP BY"); s.Grouped {
+		p.groupBy(s)
 	}
 	if p.accept("HAVING") {
 		s.Having = p.expr()

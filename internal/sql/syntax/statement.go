@@ -50,7 +50,7 @@ func (p *parser) runnable() (list []Statement) {
 func (p *parser) insert() *Insert {
 	p.expect("INSERT INTO")
 	s := &Insert{Table: p.tableName()}
-	if !p.is("( SELECT") && !p.is("( WITH") && !p.is("( (") {
+	if !p.is("( SELECT") && !p.is("( WITH") && !p.is("( (") && !p.is("( VALUES (") {
 		s.Columns = p.names()
 	}
 	s.Query = p.query()

@@ -21,7 +21,6 @@ const (
 	useJSON    = "declare the column as STRING and read its parts with JSON_VALUE"
 	useProcess = "use the verb process or call in a pipeline file"
 	useOver    = "use GROUP BY, or ROW_NUMBER() OVER (...) with a limit"
-	useQueries = "write one INSERT for each part"
 )
 
 // The constructs, by the place in which they can begin.
@@ -39,8 +38,7 @@ var (
 		{"LIKE", "CREATE TABLE LIKE", "repeat the columns and options"},
 		{"DISTRIBUTED", "", "the key decides the partition, so set 'key.fields'"},
 	}
-	unsupportedQueries = []construct{{"VALUES", "", "put the rows into a file or a topic"}}
-	unsupportedInputs  = []construct{
+	unsupportedInputs = []construct{
 		{"CUMULATE (", "", "use TUMBLE or HOP"},
 		{"LATERAL", "", "use CROSS JOIN UNNEST(...)"},
 	}
@@ -54,13 +52,11 @@ var (
 		{"/*+", "a hint on a table", "put its options into CREATE TABLE"},
 	}
 	unsupportedGroups = []construct{
-		{"ROLLUP (|CUBE (|GROUPING SETS", "", useQueries},
 		{"ALL", "GROUP BY ALL", "list the columns"},
 	}
 	unsupportedClauses = []construct{
 		{"OFFSET", "", useTop},
 		{"WINDOW", "", useOver},
-		{"EXCEPT|INTERSECT", "", useJoin},
 		{"EMIT CHANGES", "", "remove it, because every query emits its changes"},
 	}
 	unsupportedOperands = []construct{

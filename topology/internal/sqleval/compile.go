@@ -88,7 +88,7 @@ func builderOf(e *check.Expr) builder {
 	case check.Cast:
 		return typed(cast)
 	}
-	for _, group := range []map[string]builder{logic, numbers, texts, times, documents, nested, rows} {
+	for _, group := range []map[string]builder{logic, numbers, texts, times, documents, nested, rows, groups} {
 		if b := group[e.Name]; b != nil {
 			return b
 		}
@@ -150,8 +150,10 @@ func read(e *check.Expr, input Eval) Eval {
 	what := "field " + e.Name
 	if e.Op == check.Part {
 		what = e.Text
-		if e.Name == "KEY" && len(e.Args) > 0 {
-			input = then(input, keyPart(e.Args[0]))
+		if e.Name == "KEY" {
+			for _, selector := range e.Args {
+				input = then(input, keyPart(selector))
+			}
 		}
 	}
 	return func(f *Frame) (row.Value, error) {

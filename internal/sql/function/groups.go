@@ -1,0 +1,75 @@
+package function
+
+import "github.com/weirstream/weir/internal/sql/types"
+
+// MaxListed limits the values of LISTAGG and ARRAY_AGG, as the verb aggregate does. MaxCopies limits
+// the equal rows in the result of EXCEPT ALL and INTERSECT ALL.
+const (
+	MaxListed = 1000
+	MaxCopies = 10_000
+)
+
+// groupAggregates are the variances, the lists and GROUPING.
+func groupAggregates() []Function {
+	return []Function{{
+		Name: "STDDEV_POP", Params: "number", result: doubles,
+		Doc: "The population standard deviation as a `DOUBLE`", Aggregate: "stddev_pop",
+	}, {
+		Name: "VAR_SAMP", Params: "number", result: doubles,
+		Doc: "The sample variance as a `DOUBLE`; null below two values", Aggregate: "var_samp",
+	}, {
+		Name: "VAR_POP", Params: "number", result: doubles,
+		Doc: "The population variance as a `DOUBLE`", Aggregate: "var_pop",
+	}, {
+		Name: "ARRAY_AGG", Params: "value", result: array, Aggregate: "collect",
+		Doc: "A [list](../build/tables.md#lists) of up to 1,000 values. It keeps nulls, except with `IGNORE NULLS`",
+	}, {
+		Name: "LISTAGG", Params: "string, ['literal']", result: gives(types.String), Aggregate: "collect",
+		Doc: "Such a list as one string, with a comma or another separator",
+	}, {
+		Name: "GROUPING", Params: "value...", result: gives(types.BigInt), Aggregate: "grouping",
+		Doc: "A bit for each argument, which is 1 if the [grouping set](../build/tables.md#subtotals) of the row lacks it",
+	}}
+}
+
+// groupFunctions are the generated functions for lists and for repeated rows.
+func groupFunctions() []Function {
+	return []Function{{
+		Name: "SORTED_VALUES", Params: "collection, int, 'literal'", result: sortedValues,
+		Doc: "The first field of each row, sorted by the last fields: `a` ascends, `d` descends, and a capital " +
+			"puts nulls first. It fails if the number of rows shows that the array was cut at 1,000",
+		Example: "SORTED_VALUES(ARRAY[NAMED_ROW('v', 1), NAMED_ROW('v', 2)], 2, 'd')", Gives: "[2,1]",
+	}, {
+		Name: "JOINED_VALUES", Params: "collection, string", result: joinedValues,
+		Doc: "The strings of an array with a separator", Example: "JOINED_VALUES(ARRAY['a', 'b'], '-')", Gives: "a-b",
+	}, {
+		Name: "ROW_COPIES", Params: "int", result: rowCopies,
+		Doc: "The numbers from 1, up to 10,000", Example: "ROW_COPIES(3)", Gives: "[1,2,3]",
+	}}
+}
+
+func sortedValues(args []Arg) (types.Type, error) {
+	list := args[0].Type
+	if list.Kind != types.Array || list.Element().Kind != types.Struct {
+		return list, errTypes
+	}
+	fields, terms := list.Element().Members(), len(args[2].Text)
+	if len(fields) < max(terms, 1) {
+		return list, errTypes
+	}
+	for _, term := range fields[len(fields)-terms:] {
+		if term.Type.IsNested() {
+			return list, errTypes
+		}
+	}
+	return types.ArrayOf(fields[0].Type), nil
+}
+
+func joinedValues(args []Arg) (types.Type, error) {
+	if list := args[0].Type; list.Kind != types.Array || list.Element().Kind != types.String {
+		return list, errTypes
+	}
+	return types.Of(types.String), nil
+}
+
+func rowCopies([]Arg) (types.Type, error) { return types.ArrayOf(types.Of(types.Int)), nil }

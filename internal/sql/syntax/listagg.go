@@ -1,0 +1,32 @@
+package syntax
+
+// Listing has the clauses of LISTAGG or ARRAY_AGG.
+type Listing struct {
+	// By has the direction of each term of ORDER BY. The terms are the last arguments of the call.
+	By          []Direction
+	IgnoreNulls bool
+}
+
+// listing reads the rest of LISTAGG or ARRAY_AGG, up to FILTER.
+func (p *parser) listing(name token) *Expr {
+	distinct := !p.accept("ALL") && p.accept("DISTINCT")
+	args, l := commaList(p, p.expr), &Listing{}
+	nulls := func() { l.IgnoreNulls = l.IgnoreNulls || !p.accept("RESPECT NULLS") && p.accept("IGNORE NULLS") }
+	terms := func() {
+		for _, key := range commaList(p, p.sortKey) {
+			args, l.By = append(args, key.Expr), append(l.By, key.Direction)
+		}
+	}
+	if nulls(); p.accept("ORDER BY") {
+		terms()
+	}
+	p.expect(")")
+	if nulls(); l.By == nil && p.accept("WITHIN GROUP") {
+		p.expect("( ORDER BY")
+		terms()
+		p.expect(")")
+	}
+	e := p.call(name.pos, name.key, args...)
+	e.Distinct, e.Listing = distinct, l
+	return e
+}

@@ -1,0 +1,97 @@
+package sqleval
+
+import (
+	"errors"
+	"fmt"
+	"slices"
+
+	"github.com/weirstream/weir/internal/sql/check"
+	"github.com/weirstream/weir/internal/sql/function"
+	"github.com/weirstream/weir/topology/row"
+)
+
+var groups = map[string]builder{
+	"SORTED_VALUES": typed(sortedValues), "JOINED_VALUES": plain(joinedValues), "ROW_COPIES": plain(rowCopies),
+}
+
+func sortedValues(e *check.Expr) body {
+	members, directions := e.Args[0].Type.Element().Members(), e.Args[2].Name
+	return func(v []row.Value) (row.Value, error) {
+		var items [][]row.Value
+		err := entries(v[0], func(_, text []byte) error {
+			item := make([]row.Value, len(members))
+			items = append(items, item)
+			object, err := row.FromJSON(text)
+			if err != nil || object.IsNull() {
+				return err
+			}
+			return fields(object, members, func(i int, text []byte) (err error) {
+				item[i], err = parse(text, members[i].Type)
+				return err
+			})
+		})
+		if err != nil || items == nil {
+			return null, err
+		}
+		if count := v[1].Int(); count > function.MaxListed && len(items) == function.MaxListed {
+			return null, fmt.Errorf("a group has %d values for LISTAGG or ARRAY_AGG, and the limit is %d; "+
+				"group by more columns, or keep the first rows with ROW_NUMBER", count, function.MaxListed)
+		}
+		first := len(members) - len(directions)
+		slices.SortStableFunc(items, func(a, b []row.Value) int { return compareTerms(a[first:], b[first:], directions) })
+		var values composer
+		for _, item := range items {
+			values.add("", item[0])
+		}
+		return values.value()
+	}
+}
+
+// compareTerms compares by the letters of SORTED_VALUES.
+func compareTerms(a, b []row.Value, directions string) int {
+	for i, direction := range []byte(directions) {
+		var result int
+		switch nullsFirst := direction == 'A' || direction == 'D'; {
+		case a[i].IsNull() && b[i].IsNull():
+		case a[i].IsNull() || b[i].IsNull():
+			if result = 1; a[i].IsNull() == nullsFirst {
+				result = -1
+			}
+		case direction == 'd' || direction == 'D':
+			result = order(b[i], a[i])
+		default:
+			result = order(a[i], b[i])
+		}
+		if result != 0 {
+			return result
+		}
+	}
+	return 0
+}
+
+var errJoinedSize = errors.New("the result of LISTAGG is larger than 16MiB; use a shorter separator")
+
+func joinedValues(v []row.Value) (row.Value, error) {
+	var joined, separator []byte
+	err := entries(v[0], func(_, text []byte) error {
+		element, err := row.FromJSON(text)
+		joined, separator = append(append(joined, separator...), element.Text()...), v[1].Text()
+		if len(joined) > maxNested {
+			return errJoinedSize
+		}
+		return err
+	})
+	return row.OfText(joined), err
+}
+
+func rowCopies(v []row.Value) (row.Value, error) {
+	if v[0].Int() > function.MaxCopies {
+		return null, fmt.Errorf("the result has %d equal rows, and the limit is %d; remove ALL, or count them with GROUP BY",
+			v[0].Int(), function.MaxCopies)
+	}
+	var numbers composer
+	for i := range v[0].Int() {
+		numbers.add("", row.OfInt(i+1))
+	}
+	return numbers.value()
+}
