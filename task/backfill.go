@@ -3,6 +3,7 @@ package task
 import (
 	"bytes"
 	"errors"
+	"slices"
 
 	"github.com/weirstream/weir/internal/formats/backfill"
 	"github.com/weirstream/weir/record"
@@ -101,8 +102,13 @@ func (t *tableScan) take(route backfill.Route, b *record.Batch) error {
 }
 
 // settleDeletions removes the deletions from b. If the route wants them, it adds one for each key
-// that the topic may have and b lacks. The steps of a route keep the keys and the order of records.
+// that the topic may have and b lacks. The steps of such a route keep the keys and the order of the
+// candidates. On other routes, flat_map may have changed the keys.
 func (t *tableScan) settleDeletions(b *record.Batch, route backfill.Route) {
+	if deletion := t.table.Deletion(); !route.Tombstones {
+		b.Records = slices.DeleteFunc(b.Records, func(r record.Record) bool { return bytes.Equal(r.Value, deletion) })
+		return
+	}
 	candidates := t.rows.Records
 	if route.Within != "" {
 		candidates = t.passed[route.Within]
@@ -113,8 +119,6 @@ func (t *tableScan) settleDeletions(b *record.Batch, route backfill.Route) {
 		if r.Value = deletion; len(rest) > 0 && bytes.Equal(rest[0].Key, r.Key) {
 			r, rest = rest[0], rest[1:]
 		}
-		if route.Tombstones || !bytes.Equal(r.Value, deletion) {
-			b.Records = append(b.Records, r)
-		}
+		b.Records = append(b.Records, r)
 	}
 }
