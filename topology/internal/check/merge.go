@@ -20,6 +20,11 @@ func (v *verbCompilation) checkMerge(path string, o written.OperatorSpec) bool {
 	case o.Key != "":
 		v.fault(path+".key", "merge makes its own keys; remove key")
 	}
+	for _, name := range o.From {
+		if in := v.streams[name]; in != nil && !in.Table {
+			v.node.MergeStream()
+		}
+	}
 	v.node.In.Table, v.node.In.Key = false, row.Column{}
 	return true
 }

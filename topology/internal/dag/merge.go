@@ -20,3 +20,10 @@ func TagRows(tag string, table bool) func(OperatorContext) (Operator, error) {
 		return step.NewEach(&merge.Tagger{Tag: tag, Table: table}, ctx.Reject), nil
 	}
 }
+
+// MergeStream notes that an input of o is a stream, if the verb of o is merge.
+func (o *OperatorNode) MergeStream() {
+	if state, merges := o.Compiled.State.(*merge.State); merges {
+		state.Streams = true
+	}
+}

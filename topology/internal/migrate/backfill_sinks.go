@@ -80,8 +80,11 @@ func (p *backfillPlanner) whyOnlyChanges(in sinkInput) (cause, remedy string) {
 // fill gives all rows of a stream to a sink.
 func (p *backfillPlanner) fill(in sinkInput) {
 	sink, reason := backfill.Sink{Name: in.Name, From: in.stream}, "the topic %s is filled from the rows of %s"
-	if in.replaces {
-		sink.Tombstones, sink.Within = true, p.lastUnchanged(in.Topic, in.stream)
+	if within := p.lastUnchanged(in.Topic, in.stream); in.replaces && p.losesElements(in, within) {
+		p.warn(in, "the rows of %s come from other lists now, and the topic %s keeps the keys that only the former rows had; "+
+			"to avoid that, write to a new topic", in.stream, in.Topic)
+	} else if in.replaces {
+		sink.Tombstones, sink.Within = true, within
 		reason = "the topic %s is rewritten from the rows of %s, with a tombstone for each key without a result"
 	}
 	p.work.Sinks = append(p.work.Sinks, sink)

@@ -13,6 +13,8 @@ import (
 
 	"github.com/weirstream/weir/record"
 	"github.com/weirstream/weir/topology/format"
+	"github.com/weirstream/weir/topology/internal/keyed"
+	"github.com/weirstream/weir/topology/internal/ordering"
 	"github.com/weirstream/weir/topology/step"
 	"github.com/weirstream/weir/topology/verb"
 )
@@ -34,7 +36,7 @@ func Verb() verb.Verb {
 }
 
 func compile(c *verb.Compiler) verb.Compiled {
-	state := &State{Form: 1}
+	state := &State{Form: 1, Timed: c.In.Timed}
 	for _, tag := range c.Args.Get(Name).Items {
 		if slices.Contains(state.Tags, tag.Text) {
 			c.Errorf(tag, "%s is listed twice, expected a different tag for each input", tag.Text)
@@ -42,11 +44,14 @@ func compile(c *verb.Compiler) verb.Compiled {
 		state.Tags = append(state.Tags, tag.Text)
 	}
 	return verb.Compiled{
-		PassesValues: true, State: state, MakesTable: true,
+		PassesValues: true, State: state, MakesTable: true, Time: verb.OnArrival,
 		Traits: verb.Traits{RejectsCleanly: true, OpaqueValues: true},
 		New: func(ctx *verb.Context) (verb.Operator, error) {
 			table, err := ctx.Table(originsTable)
-			return ctx.Each(&numberer{table: table, group: ctx.Group}), err
+			if err != nil {
+				return nil, err
+			}
+			return keyed.New(ctx, keyed.Options{Ordered: state.Timed}, &numberer{table: table})
 		},
 	}
 }
@@ -57,7 +62,17 @@ type State struct {
 	Form int `json:"form"`
 	// Tags has the tag of each input.
 	Tags []string `json:"tags"`
+	// Timed is true if rows wait for the watermark.
+	Timed bool `json:"timed,omitempty"`
+	// Streams is true if an input is a stream. The compiler sets it after Compile.
+	Streams bool `json:"streams,omitempty"`
 }
+
+// Waiting tells whether records wait for the watermark.
+func (s *State) Waiting() ordering.Waiting { return ordering.Always.If(s.Timed) }
+
+// Recomputable reports whether the current rows of the inputs determine the state.
+func (s *State) Recomputable() bool { return !s.Streams }
 
 const originsTable = "origins"
 
@@ -65,7 +80,7 @@ var errCorrupt = step.Fatal(errors.New("a count of merged rows in the state is c
 
 // Tables implements verb.State.
 func (*State) Tables() []verb.TableSpec {
-	return []verb.TableSpec{{Name: originsTable, Render: render}}
+	return []verb.TableSpec{keyed.QueueTable(), {Name: originsTable, Render: render}}
 }
 
 func render(e verb.Entry, _ verb.GroupValues) (verb.Rendered, error) {
@@ -79,30 +94,31 @@ func render(e verb.Entry, _ verb.GroupValues) (verb.Rendered, error) {
 // numberer completes the keys of the rows of streams.
 type numberer struct {
 	table verb.Table
-	group func(*record.Record) record.KeyGroup
 	buf   []byte
 }
 
-// Apply implements step.Func.
-func (n *numberer) Apply(b *record.Batch, r *record.Record) (bool, error) {
-	prefix, ofStream := cutNumber(r.Key)
+// Record implements keyed.Handler.
+func (n *numberer) Record(c *keyed.Call, r *record.Record) error {
+	prefix, ofStream := cutNumber(c.Key)
 	if !ofStream {
-		return true, nil
+		c.Pass(r.Value)
+		return nil
 	}
-	group := n.group(r)
-	stored, found, err := n.table.Get(group, r.Key)
+	stored, found, err := n.table.Get(c.Group, c.Key)
 	if err != nil {
-		return false, step.Fatal(err)
+		return step.Fatal(err)
 	}
 	rows, size := binary.Uvarint(stored)
 	if found && size <= 0 {
-		return false, errCorrupt
+		return errCorrupt
 	}
-	n.buf = binary.AppendUvarint(n.buf[:0], rows+1)
-	if err := n.table.Put(group, r.Key, n.buf); err != nil {
-		return false, step.Fatal(err)
-	}
+	numbered := *r
 	n.buf = append(strconv.AppendUint(append(n.buf[:0], prefix...), rows+1, 10), ']')
-	r.Key, r.Group = format.Copy(b, n.buf), record.NoGroup
-	return true, nil
+	numbered.Key, numbered.Group = format.Copy(c.Batch, n.buf), record.NoGroup
+	c.EmitRecord(numbered)
+	n.buf = binary.AppendUvarint(n.buf[:0], rows+1)
+	return step.Fatal(n.table.Put(c.Group, c.Key, n.buf))
 }
+
+// Timer implements keyed.Handler. The handler sets no timers.
+func (*numberer) Timer(*keyed.Call, []byte) error { return nil }
