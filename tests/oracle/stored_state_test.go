@@ -81,8 +81,8 @@ func (s *storedRun) start(t *testing.T, input []storedRecord) *offline.Job {
 }
 
 // newStoredRun takes the checkpoint in one run, and the results from another one without a restore.
-func newStoredRun(t *testing.T) *storedRun {
-	s, random := &storedRun{Pipeline: storedPipeline, Output: map[string]rows{}}, rand.New(rand.NewPCG(1, 28))
+func newStoredRun(t *testing.T, pipeline string, storedSinks []string) *storedRun {
+	s, random := &storedRun{Pipeline: pipeline, Output: map[string]rows{}}, rand.New(rand.NewPCG(1, 28))
 	for _, name := range storedSinks {
 		s.Pipeline += "  to_" + name + ": {from: " + name + ", topic: " + name + "}\n"
 	}
@@ -116,7 +116,7 @@ func newStoredRun(t *testing.T) *storedRun {
 // that wait behind a join, and has a row with an infinite number in a top over a table.
 func TestStoredStateContinues(t *testing.T) {
 	if path := os.Getenv("WEIR_WRITE_STATE"); path != "" {
-		text, err := json.Marshal(newStoredRun(t))
+		text, err := json.Marshal(newStoredRun(t, storedPipeline, storedSinks))
 		must(t, err)
 		must(t, os.WriteFile(path, append(text, '\n'), 0o600))
 	}

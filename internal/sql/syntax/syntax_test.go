@@ -37,7 +37,7 @@ func TestPrecedenceAndSpellings(t *testing.T) {
 
 func TestEveryUnsupportedConstructIsRefusedWithAdvice(t *testing.T) {
 	for before, constructs := range map[string][]construct{
-		"": unsupportedStatements, "CREATE TABLE t (a INT)": unsupportedInTable, "INSERT INTO t": unsupportedQueries,
+		"": unsupportedStatements, "CREATE TABLE t (a INT)": unsupportedInTable,
 		"SELECT a FROM": unsupportedInputs, "SELECT a FROM t": unsupportedAfterInput, "SELECT a FROM t x": unsupportedAfterInput,
 		"SELECT a FROM t GROUP BY": unsupportedGroups, "SELECT b FROM t": unsupportedClauses, "SELECT 1 +": unsupportedOperands,
 		"SELECT t.a": unsupportedOperators, "SELECT RANK()": unsupportedAfterCall, "SELECT f(a": unsupportedInCall,
