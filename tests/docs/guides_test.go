@@ -12,6 +12,7 @@ func TestGuides(t *testing.T) {
 	bin := buildWeir(t)
 	guides := []string{
 		"pipelines.md", "expressions.md", "errors.md", "schemas.md", "time.md", "joins.md", "sql.md",
+		"tables.md",
 	}
 	for _, name := range guides {
 		t.Run(name, func(t *testing.T) {
