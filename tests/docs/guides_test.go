@@ -15,6 +15,7 @@ func TestGuides(t *testing.T) {
 		"sql-shell.md",
 		"pipelines.md", "expressions.md", "errors.md", "schemas.md", "time.md", "joins.md", "sql.md",
 		"over.md",
+		"tables.md",
 	}
 	for _, name := range guides {
 		t.Run(name, func(t *testing.T) {

@@ -90,6 +90,8 @@ type Select struct {
 	GroupBy []*Expr
 	// WindowCalls are the calls with OVER in Items and Qualify.
 	WindowCalls []*Expr
+	// GroupingSets has indexes of GroupBy. It is nil unless there are several sets.
+	GroupingSets [][]int
 	// Qualify and Order are nil if they are absent.
 	Qualify *Expr
 	Order   *Order
@@ -117,8 +119,11 @@ type From struct {
 	Recognize *Recognize
 	// AsOf is the time of FOR SYSTEM_TIME AS OF, or nil.
 	AsOf *Expr
-	// Union has the branches of UNION ALL, which is parsed as the input of a SELECT *.
+	// Union has the branches of SetOp, which is parsed as the input of a SELECT *.
 	Union []*Select
+	SetOp string
+	// Values has the rows of VALUES, which is parsed in the same way.
+	Values [][]*Expr
 	// Window is nil unless Table or Query is the argument of a window function.
 	Window  *Window
 	Table   Name
@@ -164,6 +169,8 @@ type Expr struct {
 	Table, Name Name
 	Type        types.Type
 	Args        []*Expr
+	// Listing is set for LISTAGG and ARRAY_AGG.
+	Listing *Listing
 	// Distinct and Filter belong to the call of an aggregate.
 	Distinct bool
 	Filter   *Expr

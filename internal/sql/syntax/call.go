@@ -24,6 +24,8 @@ func (p *parser) function() (e *Expr) {
 		if e = p.call(t.pos, t.key, p.arguments(t.key)...); p.accept("RETURNING") {
 			e = p.cast(token{pos: t.pos, key: "TRY_CAST"}, e)
 		}
+	case "LISTAGG", "ARRAY_AGG":
+		return p.afterCall(p.listing(t))
 	case "TRIM":
 		e = p.trim(t.pos)
 	default:
@@ -33,6 +35,11 @@ func (p *parser) function() (e *Expr) {
 	}
 	p.refuse(unsupportedInCall)
 	p.expect(")")
+	return p.afterCall(e)
+}
+
+// afterCall reads the clauses that follow the arguments of e.
+func (p *parser) afterCall(e *Expr) *Expr {
 	if p.accept("FILTER (") {
 		p.expect("WHERE")
 		e.Filter = p.expr()

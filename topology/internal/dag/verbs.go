@@ -17,6 +17,7 @@ import (
 	"github.com/weirstream/weir/topology/internal/verbs/join"
 	"github.com/weirstream/weir/topology/internal/verbs/mapping"
 	"github.com/weirstream/weir/topology/internal/verbs/match"
+	"github.com/weirstream/weir/topology/internal/verbs/merge"
 	"github.com/weirstream/weir/topology/internal/verbs/over"
 	"github.com/weirstream/weir/topology/internal/verbs/process"
 	"github.com/weirstream/weir/topology/internal/verbs/route"
@@ -42,6 +43,7 @@ func registrations(functions []invoke.Function) []registration {
 		{set.Verb(), logical.Project},
 		{flatmap.Verb(), logical.Unnest},
 		{route.Verb(), logical.Filter},
+		{merge.Verb(), logical.Extension},
 		{aggregation, logical.Aggregate},
 		{deduplicate.Verb(), logical.Deduplicate},
 		{match.Verb(), logical.Extension},
@@ -129,7 +131,7 @@ func (r *Registry) Verbs() []verb.Verb {
 }
 
 // laterVerbs are the built-in verbs whose names programs could use before those verbs existed.
-var laterVerbs = []string{"match"}
+var laterVerbs = []string{"match", "merge", "over"}
 
 // replaces reports whether an added verb keeps the name of v, as its own or for an option.
 func (r *Registry) replaces(v verb.Verb) bool {

@@ -1,0 +1,124 @@
+// Package merge defines the verb merge, which makes one table of several tables and streams.
+//
+// The planner puts a Tagger behind each input. The verb then numbers the rows of streams, and the
+// stage behind it stores all rows.
+package merge
+
+import (
+	"encoding/binary"
+	"errors"
+	"fmt"
+	"slices"
+	"strconv"
+
+	"github.com/weirstream/weir/record"
+	"github.com/weirstream/weir/topology/format"
+	"github.com/weirstream/weir/topology/internal/keyed"
+	"github.com/weirstream/weir/topology/internal/ordering"
+	"github.com/weirstream/weir/topology/step"
+	"github.com/weirstream/weir/topology/verb"
+)
+
+// Name is the name of the verb.
+const Name = "merge"
+
+// Verb returns the definition.
+func Verb() verb.Verb {
+	return verb.Verb{
+		Property: verb.Property{
+			Name: Name, Form: verb.Strings,
+			Doc: "Makes one table of the tables and streams in from, and lists a tag for each. " +
+				"The key of a row is a list of its tag and its former key. A record of a stream is a row that stays forever.",
+		},
+		Compile:  compile,
+		NewState: func() verb.State { return new(State) },
+	}
+}
+
+func compile(c *verb.Compiler) verb.Compiled {
+	state := &State{Form: 1, Timed: c.In.Timed}
+	for _, tag := range c.Args.Get(Name).Items {
+		if slices.Contains(state.Tags, tag.Text) {
+			c.Errorf(tag, "%s is listed twice, expected a different tag for each input", tag.Text)
+		}
+		state.Tags = append(state.Tags, tag.Text)
+	}
+	return verb.Compiled{
+		PassesValues: true, State: state, MakesTable: true, Time: verb.OnArrival,
+		Traits: verb.Traits{RejectsCleanly: true, OpaqueValues: true},
+		New: func(ctx *verb.Context) (verb.Operator, error) {
+			table, err := ctx.Table(originsTable)
+			if err != nil {
+				return nil, err
+			}
+			return keyed.New(ctx, keyed.Options{Ordered: state.Timed}, &numberer{table: table})
+		},
+	}
+}
+
+// State describes the state. The table "origins" has the number of rows (uvarint) for each origin in
+// a stream. Several records have one origin behind flat_map or a join.
+type State struct {
+	Form int `json:"form"`
+	// Tags has the tag of each input.
+	Tags []string `json:"tags"`
+	// Timed is true if rows wait for the watermark.
+	Timed bool `json:"timed,omitempty"`
+	// Streams is true if an input is a stream. The compiler sets it after Compile.
+	Streams bool `json:"streams,omitempty"`
+}
+
+// Waiting tells whether records wait for the watermark.
+func (s *State) Waiting() ordering.Waiting { return ordering.Always.If(s.Timed) }
+
+// Recomputable reports whether the current rows of the inputs determine the state.
+func (s *State) Recomputable() bool { return !s.Streams }
+
+const originsTable = "origins"
+
+var errCorrupt = step.Fatal(errors.New("a count of merged rows in the state is corrupt"))
+
+// Tables implements verb.State.
+func (*State) Tables() []verb.TableSpec {
+	return []verb.TableSpec{keyed.QueueTable(), {Name: originsTable, Render: render}}
+}
+
+func render(e verb.Entry, _ verb.GroupValues) (verb.Rendered, error) {
+	rows, n := binary.Uvarint(e.Value)
+	if n <= 0 {
+		return verb.Rendered{}, errCorrupt
+	}
+	return verb.Rendered{JSON: fmt.Appendf(nil, `{"rows":%d}`, rows)}, nil
+}
+
+// numberer completes the keys of the rows of streams.
+type numberer struct {
+	table verb.Table
+	buf   []byte
+}
+
+// Record implements keyed.Handler.
+func (n *numberer) Record(c *keyed.Call, r *record.Record) error {
+	prefix, ofStream := cutNumber(c.Key)
+	if !ofStream {
+		c.Pass(r.Value)
+		return nil
+	}
+	stored, found, err := n.table.Get(c.Group, c.Key)
+	if err != nil {
+		return step.Fatal(err)
+	}
+	rows, size := binary.Uvarint(stored)
+	if found && size <= 0 {
+		return errCorrupt
+	}
+	numbered := *r
+	n.buf = append(strconv.AppendUint(append(n.buf[:0], prefix...), rows+1, 10), ']')
+	numbered.Key, numbered.Group = format.Copy(c.Batch, n.buf), record.NoGroup
+	c.EmitRecord(numbered)
+	n.buf = binary.AppendUvarint(n.buf[:0], rows+1)
+	return step.Fatal(n.table.Put(c.Group, c.Key, n.buf))
+}
+
+// Timer implements keyed.Handler. The handler sets no timers.
+func (*numberer) Timer(*keyed.Call, []byte) error { return nil }
