@@ -8,6 +8,7 @@ import (
 )
 
 // grid numbers fixed windows. Neither start nor end ever falls from one number to the next.
+// steps.go has the numbers of cumulative windows.
 type grid struct {
 	Spec
 	// zone is nil if the windows follow UTC.
@@ -46,15 +47,32 @@ func newGrid(s Spec) (g *grid, err error) {
 	return g, err
 }
 
-func (g *grid) start(window int64) int64 { return g.at(window * g.Every) }
-func (g *grid) end(window int64) int64   { return g.at(window*g.Every + g.Size) }
+func (g *grid) start(window int64) int64 {
+	if g.Cumulative() {
+		return g.at(periodOf(window) * g.Size)
+	}
+	return g.at(window * g.Every)
+}
+
+func (g *grid) end(window int64) int64 {
+	if g.Cumulative() {
+		return g.stepEnd(window)
+	}
+	return g.at(window*g.Every + g.Size)
+}
 
 // at returns the time that is n milliseconds or months after the start of window 0.
-func (g *grid) at(n int64) int64 {
-	wall := g.origin + n
+func (g *grid) at(n int64) int64 { return g.instant(g.wall(n)) }
+
+// wall is at on the wall clock.
+func (g *grid) wall(n int64) int64 {
 	if g.Months {
-		wall = time.Date(1970, time.Month(1+g.OffsetMonths+n), 1, 0, 0, 0, 0, time.UTC).UnixMilli() + g.Offset
+		return time.Date(1970, time.Month(1+g.OffsetMonths+n), 1, 0, 0, 0, 0, time.UTC).UnixMilli() + g.Offset
 	}
+	return g.origin + n
+}
+
+func (g *grid) instant(wall int64) int64 {
 	if g.zone == nil {
 		return wall
 	}
@@ -78,7 +96,12 @@ func (g *grid) after(t, shift int64) int64 {
 }
 
 // firstOpen returns the first window that ends after t.
-func (g *grid) firstOpen(t int64) int64 { return g.after(t, g.Size) }
+func (g *grid) firstOpen(t int64) int64 {
+	if g.Cumulative() {
+		return g.stepAt(g.after(t, g.Size), t)
+	}
+	return g.after(t, g.Size)
+}
 
 // windowsOf returns the windows that contain t. The result is valid until the next call.
 func (g *grid) windowsOf(t int64) *span {
@@ -91,8 +114,14 @@ func (g *grid) windowsOf(t int64) *span {
 func (g *grid) locate(t int64) {
 	s := &g.recent
 	s.first, s.last = g.firstOpen(t), g.after(t, 0)-1
+	if g.Cumulative() {
+		s.last = g.lastStep(s.first)
+	}
 	s.closes, s.name = g.end(s.first), (&Pane{First: s.first, Last: s.last}).AppendName(s.name[:0])
-	s.from, s.to = max(g.end(s.first-1), g.start(s.last)), min(s.closes, g.start(s.last+1))
+	s.from, s.to = max(g.end(s.first-1), g.start(s.last)), s.closes
+	if g.Hopping() {
+		s.to = min(s.to, g.start(s.last+1))
+	}
 	if planted.Is(planted.WindowEndInclusive) {
 		s.to, s.closes = s.to+1, s.closes+1
 	}

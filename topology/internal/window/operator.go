@@ -42,6 +42,9 @@ type Contents interface {
 	// Seal tells that a pane gets no more records and is about to be merged with others. It is only
 	// called if [Options.Merges] is true.
 	Seal(p *Pane, cell []byte) error
+	// Move adds the pane from to the pane to, whose cell it changes as Add does. It removes whatever
+	// belongs to from besides its cell. It is only called for cumulative windows.
+	Move(to *Pane, cell []byte, from *Pane, fromCell []byte) (replacement []byte, err error)
 	// Merge adds a pane to the next result.
 	Merge(p *Pane, cell []byte) error
 	// Result returns the row of the panes merged since the last Result, in the memory of c.Batch.
@@ -71,9 +74,14 @@ func New(ctx *verb.Context, o Options, contents Contents) (verb.Operator, error)
 	}
 	s := store{ctx: ctx, contents: contents, cells: cells, emptySize: contents.EmptySize()}
 	var handler keyed.Handler
-	if o.Sessions() {
+	switch {
+	case o.Sessions():
 		handler, err = newSessions(s, o)
-	} else {
+	case o.Cumulative() && !o.Provisional:
+		h := &cumulative{}
+		h.fixed, err = newFixed(s, o)
+		handler = h
+	default:
 		handler, err = newFixed(s, o)
 	}
 	if err != nil {
@@ -122,6 +130,15 @@ func (s *store) cell() ([]byte, error) {
 	return cell, step.Fatal(err)
 }
 
+// merge adds the pane to the next result.
+func (s *store) merge() error {
+	cell, err := s.cell()
+	if err != nil {
+		return err
+	}
+	return s.contents.Merge(&s.pane, cell)
+}
+
 // remove removes the pane. If merge is true, the pane goes into the next result first.
 func (s *store) remove(merge bool) error {
 	cell, err := s.cell()
@@ -150,11 +167,7 @@ func (s *store) emit(c *keyed.Call, start, end, at int64) error {
 // emitProvisional emits the pane after r was added to it. A row that cannot be made goes to
 // on_error without failing the call, because the rows of the record's other windows are valid.
 func (s *store) emitProvisional(c *keyed.Call, r *record.Record, start, end int64) error {
-	cell, err := s.cell()
-	if err == nil {
-		err = s.contents.Merge(&s.pane, cell)
-	}
-	if err != nil {
+	if err := s.merge(); err != nil {
 		return err
 	}
 	if err := s.emit(c, start, end, c.Time); err != nil {

@@ -42,6 +42,7 @@ func Property() verb.Property {
 		Keys: []verb.Property{
 			{Name: "size", Doc: "Length of a fixed window, such as 10m, 1d, or 1mo for a calendar month. A window includes its start and excludes its end."},
 			{Name: "every", Doc: "Distance between the starts of hopping windows; size by default. It is at most size, and at least 1/10000 of it."},
+			{Name: "step", Doc: "Makes cumulative windows, which share their start and grow by this much until they reach size, such as 1h for a running daily total. It divides size into at most 10000 steps."},
 			{Name: "offset", Doc: "Shifts all fixed windows, which are otherwise counted from 1970-01-01 00:00. It may be negative."},
 			{Name: "zone", Doc: "IANA time zone, such as Europe/Berlin, whose calendar the windows follow. size and every must then be whole days, weeks or months. Weeks start on Monday."},
 			{Name: "gap", Doc: "Makes sessions. A session continues while neighbouring records are at most this far apart, such as 30m."},
@@ -61,6 +62,10 @@ type Spec struct {
 	Zone         string `json:"zone,omitempty"`
 	// Gap is in milliseconds. It is 0 for fixed windows.
 	Gap int64 `json:"gap,omitempty"`
+	// Step is in milliseconds, or in months if StepMonths is true. It is 0 unless the windows are
+	// cumulative. Every then equals Size.
+	Step       int64 `json:"step,omitempty"`
+	StepMonths bool  `json:"step_months,omitempty"`
 }
 
 // Sessions reports whether the windows are sessions.
@@ -84,7 +89,7 @@ func Compile(c *verb.Compiler) Spec {
 	switch gap := arg.Get("gap"); {
 	case gap.Given():
 		s.Gap = milliseconds(c, gap)
-		for _, name := range []string{"size", "every", "offset", "zone"} {
+		for _, name := range []string{"size", "every", "step", "offset", "zone"} {
 			if other := arg.Get(name); other.Given() {
 				c.Errorf(other, "belongs to fixed windows, but gap makes sessions; remove one of the two")
 			}
@@ -121,6 +126,7 @@ func compileFixed(c *verb.Compiler, arg verb.Arg) Spec {
 				every.Text, (s.Size+s.Every-1)/s.Every, size.Text, maxOverlap)
 		}
 	}
+	s.compileStep(c, arg)
 	s.compileOffset(c, arg.Get("offset"))
 	s.compileZone(c, arg)
 	return s

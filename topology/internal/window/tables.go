@@ -122,8 +122,11 @@ func (r *renderer) appendPane(dst []byte, p *Pane, stored []byte) ([]byte, error
 	if err != nil {
 		return nil, err
 	}
+	if g.Cumulative() && p.First == stepZero(p.First) {
+		return fmt.Appendf(appendBounds(dst, g.start(p.Last), g.end(p.Last)), `,"closed_steps":%s}`, contents), nil
+	}
 	dst = appendBounds(dst, g.start(p.First), g.end(p.First))
-	if g.Hopping() {
+	if g.Hopping() || g.Cumulative() {
 		dst = fmt.Appendf(dst, `,"windows":%d`, p.Last-p.First+1)
 	}
 	return fmt.Appendf(dst, `,"contents":%s}`, contents), nil

@@ -158,6 +158,22 @@ func (l *lists) cut(tree *btree.Tree, cutoff []byte) error {
 // Seal implements window.Contents.
 func (*lists) Seal(*window.Pane, []byte) error { return nil }
 
+// Move implements window.Contents.
+func (l *lists) Move(to *window.Pane, cell []byte, from *window.Pane, fromCell []byte) ([]byte, error) {
+	if len(cell) != cellSize || len(fromCell) != cellSize {
+		return nil, errCorrupt
+	}
+	moved, err := l.tree.Move(to.Group, to.Key, from.AppendName(nil), to.AppendName(nil))
+	before := binary.BigEndian.Uint64(cell)
+	count := before + uint64(moved)
+	if err == nil && count > uint64(l.n) {
+		count, err = uint64(l.n), l.cut(l.treeOf(to), cell[cutoffAt:])
+		l.ctx.Notices.Add(notice.TopCut, int64(before)+int64(min(moved, l.n)-l.n))
+	}
+	binary.BigEndian.PutUint64(cell, count)
+	return nil, err
+}
+
 // Merge implements window.Contents.
 func (l *lists) Merge(p *window.Pane, cell []byte) error {
 	before := len(l.best)

@@ -118,6 +118,29 @@ func (w *contents) Seal(p *window.Pane, _ []byte) error {
 	return nil
 }
 
+// Move implements window.Contents.
+func (w *contents) Move(to *window.Pane, cell []byte, from *window.Pane, fromCell []byte) ([]byte, error) {
+	if len(cell) < w.accumulators.Size() {
+		return nil, errCorrupt
+	}
+	w.buf = append(w.buf[:0], cell[:w.accumulators.Size()]...) // keeps the counts of distinct values
+	acc, err := w.accumulators.Merge(cell, fromCell)
+	if err != nil {
+		return nil, err
+	}
+	for _, d := range w.distinct {
+		added, err := d.panes.Move(to.Group, to.Key, from.AppendName(nil), to.AppendName(nil))
+		if err != nil {
+			return nil, err
+		}
+		w.accumulators.SetCount(acc, d.column, w.accumulators.Count(w.buf, d.column)+int64(added))
+	}
+	if len(acc) == len(cell) {
+		return nil, nil
+	}
+	return acc, nil
+}
+
 // Merge implements window.Contents.
 func (w *contents) Merge(p *window.Pane, cell []byte) error {
 	if len(w.merged) > 0 {
