@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"math/rand/v2"
 	"slices"
+	"strings"
 	"testing"
 )
 
@@ -67,5 +68,17 @@ sinks:
 				expectNoState(t, job, "w")
 			})
 		})
+	}
+}
+
+func TestClosedStepsShareOneEntry(t *testing.T) {
+	job := start(t, windowPipeline("aggregate: {n: count()}, window: {size: 1s, step: 1ms}"), 1, nil)
+	for at := range int64(100) {
+		windowSend(t, job, at, nil)
+	}
+	must(t, job.Commit(t.Context()))
+	shown := windowShown(t, job, job.Options().Graph)
+	if !strings.Contains(shown, `"closed_steps":{"n":99}`) || strings.Count(shown, `"contents"`) != 1 {
+		t.Errorf("the state is\n%s", shown)
 	}
 }

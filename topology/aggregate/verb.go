@@ -23,7 +23,7 @@ func Verb() verb.Verb {
 		Property: verb.Property{Name: "aggregate", Form: verb.Map, Changeable: true, Doc: "Named aggregate functions over the records of a key: " + strings.Join(Names(), ", ") + ". A field may be an expression over them, such as sum(amount) / count(). count takes an optional condition. percentile(x, 95) takes a number from 0 to 100, and collect(x, 10) an optional limit of up to 1000 values. Null arguments are ignored, and so are the tombstones of a stream. Over a table, a changed or deleted row is retracted."},
 		Options: []verb.Property{
 			{Name: "emit", Enum: []string{"every_update", "on_checkpoint"}, Changeable: true, Doc: "When an aggregate emits its row: after every record (the default), or once per changed key at each checkpoint."},
-			{Name: "ttl", Changeable: true, Doc: "How long an aggregate keeps a key after its last record, such as 24h or 7d; forever by default. After that, the next record of the key starts from empty state."},
+			{Name: "ttl", Changeable: true, Doc: "How long an aggregate or a top keeps a key after its last record, such as 24h or 7d; forever by default. After that, the next record of the key starts from empty state."},
 			{Name: "ttl_time", Enum: []string{string(EventTime), string(ProcessingTime)}, Changeable: true, Doc: "Time that ttl is measured in: event (the default), which compares the timestamps of a key's records, or processing, which uses the wall clock."},
 			combine.Property(),
 			ordering.Property(),

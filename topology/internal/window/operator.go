@@ -68,11 +68,10 @@ func (o *Options) Ordered() bool { return o.Sessions() || o.Provisional }
 
 // New returns the operator. Its state must include [Options.Tables].
 func New(ctx *verb.Context, o Options, contents Contents) (verb.Operator, error) {
-	cells, err := ctx.Table(cellsTable)
+	s, err := openStore(ctx, contents)
 	if err != nil {
 		return nil, err
 	}
-	s := store{ctx: ctx, contents: contents, cells: cells, emptySize: contents.EmptySize()}
 	var handler keyed.Handler
 	switch {
 	case o.Sessions():
@@ -99,6 +98,11 @@ type store struct {
 	// pane is the pane at work, and key is its key in cells.
 	pane Pane
 	key  []byte
+}
+
+func openStore(ctx *verb.Context, contents Contents) (store, error) {
+	cells, err := ctx.Table(cellsTable)
+	return store{ctx: ctx, contents: contents, cells: cells, emptySize: contents.EmptySize()}, err
 }
 
 // choose selects the pane at work.

@@ -99,13 +99,17 @@ func Compile(c *verb.Compiler) Spec {
 	default:
 		c.Errorf(arg, "has neither size nor gap, expected fixed windows such as {size: 1h} or sessions such as {gap: 30m}")
 	}
+	checkInput(c, arg)
+	return s
+}
+
+func checkInput(c *verb.Compiler, arg verb.Arg) {
 	switch {
 	case c.In.Table:
 		c.Errorf(arg, `the input is a table, and windows need a stream; to read its changes as a stream, put an operator with filter: "true" and table: false in between`)
 	case !c.In.Timed:
 		c.Errorf(arg, "the input has no event time; add time, such as time: {disorder: 5s}, and on_late to every source upstream, and do not use emit: on_checkpoint upstream")
 	}
-	return s
 }
 
 func compileFixed(c *verb.Compiler, arg verb.Arg) Spec {

@@ -16,23 +16,22 @@ import (
 
 // ranking ranks rows and makes the result. Every kind of top operator has one.
 type ranking struct {
+	settings
 	ctx      *verb.Context
-	n        int
-	terms    []term
 	programs []*expression.Program
 	watches  []textrank.Watch
 	values   *keyed.Writer
 	tree     *btree.Tree
-	// list is the JSON list so far, without its closing bracket.
-	list []byte
+	// list is the next result. With top.output: changes, previous is the list before the record.
+	list, previous listing
 	// columns is scratch memory.
 	columns []row.Value
 }
 
-func newRanking(ctx *verb.Context, n int, terms []term, values keyed.Values) (*ranking, error) {
+func newRanking(ctx *verb.Context, s settings, values keyed.Values) (*ranking, error) {
 	table, err := ctx.Table(rowsTable)
-	r := &ranking{ctx: ctx, n: n, terms: terms, values: values.Writer(), tree: btree.New(table), watches: make([]textrank.Watch, len(terms))}
-	for _, t := range terms {
+	r := &ranking{ctx: ctx, settings: s, values: values.Writer(), tree: btree.New(table), watches: make([]textrank.Watch, len(s.terms))}
+	for _, t := range s.terms {
 		r.programs = append(r.programs, ctx.Program(t.expression))
 	}
 	return r, err
@@ -56,30 +55,13 @@ func (k *ranking) appendRank(dst []byte, r *record.Record) ([]byte, error) {
 			k.watches[i].Observe(v.Text(), p.Source(), k.ctx.Notices)
 		}
 	}
+	if size, limit := len(r.Value)+len(dst)-start, maxListBytes/maxRows; k.shared && size > limit {
+		return nil, fmt.Errorf("the row and the values that rank it have %d bytes, and the limit with ties is %d; remove fields", size, limit)
+	}
 	if size, limit := len(r.Value)+len(dst)-start, min(maxRowBytes, maxListBytes/k.n); size > limit {
 		return nil, fmt.Errorf("the row and its values of by have %d bytes, and the limit for n: %d is %d; lower n, or remove fields with map", size, k.n, limit)
 	}
 	return dst, nil
-}
-
-// addToList appends a row to the next result.
-func (k *ranking) addToList(text []byte) {
-	separator := byte(',')
-	if len(k.list) == 0 {
-		separator = '['
-	}
-	k.list = append(append(k.list, separator), text...)
-}
-
-// result returns a row of the leading values and the list, which must not be empty, and starts a new list.
-func (k *ranking) result(c *keyed.Call, leading ...row.Value) ([]byte, error) {
-	k.list = append(k.list, ']')
-	list, err := row.FromJSON(k.list)
-	if k.list = k.list[:0]; err != nil {
-		return nil, err
-	}
-	k.columns = append(append(k.columns[:0], leading...), list)
-	return k.ctx.Output.Append(c.Batch.Alloc(k.ctx.Output.FixedSize() + len(list.Text()))[:0], k.columns)
 }
 
 // The first byte of a term. A descending term has all its bytes inverted, so nullTerm sorts after

@@ -14,7 +14,6 @@ import (
 	"github.com/weirstream/weir/topology/internal/window"
 	"github.com/weirstream/weir/topology/row"
 	"github.com/weirstream/weir/topology/step"
-	"github.com/weirstream/weir/topology/verb"
 )
 
 // A cell has the number of rows in its tree and the number of rows that were ever put there, each as
@@ -39,7 +38,7 @@ type lists struct {
 	// slack is the number of rows beyond n that a tree may have before it is cut back to n.
 	slack int
 	// call, key and value are those of the last Read, after which key is only the rank. admitted tells
-	// whether Add stored the row.
+	// whether enter stored the row.
 	call       *keyed.Call
 	key, value []byte
 	admitted   bool
@@ -84,28 +83,40 @@ func (l *lists) Add(p *window.Pane, cell []byte) ([]byte, error) {
 	if len(cell) != cellSize {
 		return nil, errCorrupt
 	}
+	if !l.qualifies(cell) {
+		return nil, nil
+	}
+	return nil, l.enter(p, cell)
+}
+
+// qualifies reports whether the row of the last Read passes the cutoff in a cell.
+func (l *lists) qualifies(cell []byte) bool {
 	count, added := binary.BigEndian.Uint64(cell), binary.BigEndian.Uint64(cell[addedAt:])
-	if added >= uint64(l.n) { // this row or one that it displaces is not in the list
+	if added >= uint64(l.n) && !l.shared { // this row or one that it displaces is not in the list
 		l.ctx.Notices.Add(notice.TopCut, 1)
 	}
 	var cutoff []byte
 	if count != added {
 		cutoff = cell[cutoffAt:]
 	}
-	if l.admitted = l.passes(cutoff); !l.admitted {
-		return nil, nil
-	}
+	return l.passes(cutoff)
+}
+
+// enter offers a row that qualifies to the tree of a pane.
+func (l *lists) enter(p *window.Pane, cell []byte) error {
+	count, added := binary.BigEndian.Uint64(cell), binary.BigEndian.Uint64(cell[addedAt:])
+	l.admitted = true
 	// Records without event time may share their time and their origin.
 	l.key = binary.BigEndian.AppendUint64(l.key, added)
 	count, err := l.insert(l.treeOf(p), count, cell[cutoffAt:])
 	binary.BigEndian.PutUint64(cell, count)
 	binary.BigEndian.PutUint64(cell[addedAt:], added+1)
-	return nil, err
+	return err
 }
 
 // insert adds the row to a tree with count rows, and returns the new number of rows.
 func (l *lists) insert(tree *btree.Tree, count uint64, cutoff []byte) (_ uint64, err error) {
-	if l.slack == 0 && count == uint64(l.n) {
+	if l.slack == 0 && count == uint64(l.n) && !l.shared {
 		if l.admitted, err = l.displace(tree, cutoff); err != nil || !l.admitted {
 			return count, err
 		}
@@ -117,7 +128,7 @@ func (l *lists) insert(tree *btree.Tree, count uint64, cutoff []byte) (_ uint64,
 	if err := tree.Put(btree.Entry{Key: l.key, Value: l.text}); err != nil || count < uint64(l.n+l.slack) {
 		return count + 1, err
 	}
-	return uint64(l.n), l.cut(tree, cutoff)
+	return l.cut(tree, cutoff)
 }
 
 // displace removes the last row of a full list if the new row is better, and reports whether it is.
@@ -136,23 +147,21 @@ func (l *lists) displace(tree *btree.Tree, cutoff []byte) (better bool, err erro
 	return true, tree.DeleteRange(l.scratch, nil)
 }
 
-// cut removes all rows after the first n, and updates the cutoff.
-func (l *lists) cut(tree *btree.Tree, cutoff []byte) error {
-	seen := 0
-	err := tree.Scan(nil, func(e btree.Entry) (bool, error) {
-		if seen++; seen > l.n {
+// cut removes the rows beyond the list, updates the cutoff, and returns the number of the others.
+func (l *lists) cut(tree *btree.Tree, cutoff []byte) (count uint64, err error) {
+	beyond := false
+	l.restart()
+	err = tree.Scan(nil, func(e btree.Entry) (bool, error) {
+		if beyond = !l.admits(e.Key); beyond {
 			l.scratch = append(l.scratch[:0], e.Key...)
 		}
-		return seen <= l.n, nil
+		return !beyond, nil
 	})
-	if err != nil {
-		return err
+	if err == nil && beyond {
+		clear(cutoff[copy(cutoff, l.scratch):])
+		err = tree.DeleteRange(l.scratch, nil)
 	}
-	if seen <= l.n {
-		return errCorrupt
-	}
-	clear(cutoff[copy(cutoff, l.scratch):])
-	return tree.DeleteRange(l.scratch, nil)
+	return uint64(l.rows), err
 }
 
 // Seal implements window.Contents.
@@ -167,8 +176,9 @@ func (l *lists) Move(to *window.Pane, cell []byte, from *window.Pane, fromCell [
 	before := binary.BigEndian.Uint64(cell)
 	count := before + uint64(moved)
 	if err == nil && count > uint64(l.n) {
-		count, err = uint64(l.n), l.cut(l.treeOf(to), cell[cutoffAt:])
-		l.ctx.Notices.Add(notice.TopCut, int64(before)+int64(min(moved, l.n)-l.n))
+		if count, err = l.cut(l.treeOf(to), cell[cutoffAt:]); !l.shared {
+			l.ctx.Notices.Add(notice.TopCut, int64(before)+int64(min(moved, l.n)-l.n))
+		}
 	}
 	binary.BigEndian.PutUint64(cell, count)
 	return nil, err
@@ -178,23 +188,25 @@ func (l *lists) Move(to *window.Pane, cell []byte, from *window.Pane, fromCell [
 func (l *lists) Merge(p *window.Pane, cell []byte) error {
 	before := len(l.best)
 	l.countMergeCut(cell)
+	l.restart()
 	err := l.treeOf(p).Scan(nil, func(e btree.Entry) (bool, error) {
-		if before == l.n && bytes.Compare(e.Key, l.best[before-1].Key) > 0 {
+		if !l.admits(e.Key) || !l.shared && before == l.n && bytes.Compare(e.Key, l.best[before-1].Key) > 0 {
 			return false, nil
 		}
 		l.best = append(l.best, btree.Entry{Key: l.keep(e.Key), Value: l.keep(e.Value)})
-		return len(l.best) < before+l.n, nil
+		return true, nil
 	})
 	if before > 0 && len(l.best) > before {
 		slices.SortFunc(l.best, func(a, b btree.Entry) int { return bytes.Compare(a.Key, b.Key) })
-		l.best = slices.Delete(l.best, min(l.n, len(l.best)), len(l.best))
+		l.restart()
+		l.best = slices.DeleteFunc(l.best, func(e btree.Entry) bool { return !l.admits(e.Key) })
 	}
 	return err
 }
 
 // countMergeCut counts the rows that are left out when the list of a pane joins those merged so far.
 func (l *lists) countMergeCut(cell []byte) {
-	if len(l.best) == 0 || len(cell) != cellSize {
+	if len(l.best) == 0 || len(cell) != cellSize || l.shared {
 		return
 	}
 	if cut := len(l.best) + int(min(binary.BigEndian.Uint64(cell), uint64(l.n))) - l.n; cut > 0 {
@@ -217,10 +229,16 @@ func (l *lists) Result(c *keyed.Call, start, end int64) ([]byte, error) {
 	if len(l.best) == 0 {
 		return nil, errCorrupt
 	}
+	l.beginList()
 	for _, e := range l.best {
-		l.addToList(e.Value)
+		l.addToList(e.Key, e.Value)
 	}
-	l.reset()
+	if l.reset(); l.overflows() {
+		return nil, errTooManyTies
+	}
+	if l.until != nil {
+		return l.result(c)
+	}
 	return l.result(c, row.OfInt(start), row.OfInt(end))
 }
 
@@ -228,48 +246,3 @@ func (l *lists) reset() { l.best, l.merging = slices.Delete(l.best, 0, len(l.bes
 
 // Drop implements window.Contents.
 func (l *lists) Drop(p *window.Pane, _ []byte) error { return l.treeOf(p).DeleteRange(nil, nil) }
-
-// running is the handler for a stream without a window. Each key has one pane, which never closes.
-type running struct {
-	lists
-	cells verb.Table
-}
-
-// Ahead implements step.Ahead.
-func (h *running) Ahead(records []record.Record) int { return h.cells.Warm(records, h.ctx.Group) }
-
-// Record implements keyed.Handler.
-func (h *running) Record(c *keyed.Call, r *record.Record) error {
-	if r.Value == nil {
-		return nil
-	}
-	if err := h.Read(c, r); err != nil {
-		return err
-	}
-	cell, _, err := h.cells.Upsert(c.Group, c.Key, cellSize)
-	if err != nil {
-		return step.Fatal(err)
-	}
-	p := window.Pane{Group: c.Group, Key: c.Key}
-	if _, err := h.Add(&p, cell); err != nil || !h.admitted {
-		return err
-	}
-	listed := false // after n was lowered, Add may have cut the new row too
-	h.list = h.list[:0]
-	err = h.treeOf(&p).Scan(nil, func(e btree.Entry) (bool, error) {
-		h.addToList(e.Value)
-		listed = listed || bytes.Equal(e.Key, h.key)
-		return true, nil
-	})
-	if err != nil || !listed {
-		return err
-	}
-	value, err := h.result(c)
-	if err == nil {
-		c.Emit(value, c.Time)
-	}
-	return err
-}
-
-// Timer implements keyed.Handler. The handler sets no timers.
-func (*running) Timer(*keyed.Call, []byte) error { return errCorrupt }

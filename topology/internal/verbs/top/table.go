@@ -26,7 +26,7 @@ type retracting struct {
 }
 
 // Recomputable reports whether the current rows of a table determine the state.
-func (s *State) Recomputable() bool { return s.Table && s.Window == nil }
+func (s *State) Recomputable() bool { return s.Table && s.Window == nil && !s.Changes }
 
 // rejectedTree names a second tree of a key. It counts the current rows that were rejected for an
 // infinite number or NaN, so that their retraction does not remove a row with null in that place.
@@ -69,7 +69,10 @@ func (h *retracting) Record(c *keyed.Call, r *record.Record) error {
 	}
 	h.tree.SelectKey(c.Group, c.Key, nil)
 	h.first = h.first[:0]
-	if before != nil && h.read(r, before) == nil {
+	if h.changes {
+		_, err = h.readList()
+	}
+	if err == nil && before != nil && h.read(r, before) == nil {
 		err = h.retract(c, before)
 	}
 	if err == nil && after != nil {
@@ -78,7 +81,10 @@ func (h *retracting) Record(c *keyed.Call, r *record.Record) error {
 	if err != nil || len(h.first) == 0 {
 		return err
 	}
-	return h.emit(c)
+	if below, err := h.readList(); err != nil || below {
+		return err
+	}
+	return h.publish(c, r, c.Pass)
 }
 
 // insert adds a new row, or applies on_error to it.
@@ -166,30 +172,19 @@ func (h *retracting) add(delta int64) (found bool, err error) {
 	return found, h.tree.Put(btree.Entry{Key: h.key, Value: h.value})
 }
 
-// emit emits the list, or a tombstone if no row is left. It skips a change below the list.
-func (h *retracting) emit(c *keyed.Call) error {
-	room, below := uint64(h.n), false
-	h.list = h.list[:0]
-	err := h.tree.Scan(nil, func(e btree.Entry) (bool, error) {
+// readList lists the best rows, and reports whether the current change is below all of them.
+func (h *retracting) readList() (below bool, err error) {
+	h.beginList()
+	err = h.tree.Scan(nil, func(e btree.Entry) (bool, error) {
 		count, text, err := readCounted(e.Value)
-		for range min(count, room) {
-			h.addToList(text)
-			room--
+		for count > 0 && h.addToList(e.Key, text) {
+			count--
 		}
-		below = room == 0 && bytes.Compare(e.Key, h.first) < 0
-		return room > 0, err
+		full := count > 0 || !h.shared && h.rows == h.n
+		below = full && bytes.Compare(e.Key, h.first) < 0
+		return !full, err
 	})
-	if err != nil || below {
-		return err
-	}
-	var value []byte
-	if len(h.list) > 0 {
-		value, err = h.result(c)
-	}
-	if err == nil {
-		c.Pass(value)
-	}
-	return err
+	return below, err
 }
 
 // Timer implements keyed.Handler. The handler sets no timers.

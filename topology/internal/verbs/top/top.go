@@ -4,10 +4,10 @@ package top
 import (
 	"bytes"
 	"errors"
-	"strings"
-	"unicode"
 
+	"github.com/weirstream/weir/topology/aggregate"
 	"github.com/weirstream/weir/topology/format"
+	"github.com/weirstream/weir/topology/internal/args"
 	"github.com/weirstream/weir/topology/internal/btree"
 	"github.com/weirstream/weir/topology/internal/keyed"
 	"github.com/weirstream/weir/topology/internal/ordering"
@@ -34,9 +34,13 @@ func Verb() verb.Verb {
 			Keys: []verb.Property{
 				{Name: "n", Required: true, Doc: "Number of rows in the list, from 1 to 1000."},
 				{Name: "by", Form: verb.Strings, Required: true, Doc: "Expressions that rank the rows, each followed by asc (the default) or desc, such as [revenue desc, name]. Nulls come last."},
+				{Name: "ties", Enum: []string{breakTies, rankTies, denseTies}, Doc: "How rows with equal values of by are placed: 1, 2, 3 with row_number (the default), 1, 1, 3 with rank, or 1, 1, 2 with dense_rank. The list has the places up to n, and at most 1000 rows."},
+				{Name: "place_as", Doc: "Name of a new field for the place of each row that is an object."},
+				{Name: "output", Enum: []string{listOutput, changesOutput}, Doc: "What a change emits: the whole list (the default), or with changes a stream of records with position and element, one for each position that differs. The element of a position that is no longer filled is null."},
+				{Name: "until", Doc: "Expression for the event time, in epoch milliseconds, at which the list of a record closes, such as the end of an auction. The list is then emitted and removed."},
 			},
 		},
-		Options:    []verb.Property{window.Property(), ordering.Property()},
+		Options:    []verb.Property{window.Property(), ordering.Property(), *args.Property(aggregate.Verb().Options, "ttl")},
 		Compile:    compile,
 		CarriesKey: true,
 		NewState:   func() verb.State { return new(State) },
@@ -57,6 +61,10 @@ type State struct {
 	Timed bool `json:"timed,omitempty"`
 	// Input describes the input rows.
 	Input keyed.Values `json:"input"`
+	// Expires is true with a ttl; see usedTable.
+	Expires bool `json:"expires,omitempty"`
+	// Changes is true if the results depend on the previous list.
+	Changes bool `json:"changes,omitempty"`
 }
 
 const rowsTable, listsTable = "rows", "lists"
@@ -96,7 +104,11 @@ func (s *State) Tables() []verb.TableSpec {
 	case s.Table:
 		return []verb.TableSpec{queue, rows}
 	}
-	return []verb.TableSpec{queue, rows, {Name: listsTable, Unchecked: true, Hidden: true}}
+	tables := []verb.TableSpec{queue, rows, {Name: listsTable, Unchecked: true, Hidden: true}}
+	if s.Expires {
+		tables = append(tables, verb.TableSpec{Name: usedTable, Unchecked: true, Render: renderUsed})
+	}
+	return tables
 }
 
 // Closes reports whether the operator has windows, which close with the watermark.
@@ -123,50 +135,34 @@ func (s *State) renderRows(dst, node []byte) ([]byte, error) {
 	return append(append(append(dst, `{"candidates":[`...), bytes.Join(rows, []byte{','})...), "]}"...), nil
 }
 
-// term is one element of by.
-type term struct {
-	expression verb.Expression
-	descending bool
-}
-
-func compileTerm(c *verb.Compiler, a verb.Arg) term {
-	var t term
-	text := strings.TrimRightFunc(a.Text, unicode.IsSpace)
-	if space := strings.LastIndexFunc(text, unicode.IsSpace); space >= 0 {
-		if word := strings.ToLower(text[space+1:]); word == "asc" || word == "desc" {
-			a, t.descending = a.Slice(0, space), word == "desc"
-		}
-	}
-	t.expression = c.Expression(a)
-	c.Compares(a, t.expression)
-	return t
-}
-
 func compile(c *verb.Compiler) verb.Compiled {
-	n, by := int(c.Int(c.Args.Get(name).Get("n"), 1, maxRows)), c.Args.Get(name).Get("by")
-	if len(by.Items) == 0 {
-		c.Errorf(by, "is empty, expected expressions such as [revenue desc, name]")
+	s := compileSettings(c)
+	state := &State{Form: 1, Table: c.In.Table, Timed: c.In.Timed, Input: keyed.ValuesOf(&c.In), Expires: s.ttl > 0, Changes: s.changes}
+	columns := []verb.Column{{Name: name, Type: row.Any}}
+	switch {
+	case c.Args.Get(window.Option).Given():
+		state.Window, columns = &window.Options{Spec: window.Compile(c)}, append(window.Columns(), columns...)
+	case s.until != nil:
+		state.Window = &window.Options{Spec: window.Deadlines(c, c.Args.Get(name).Get("until"))}
+	case s.changes:
+		columns = []verb.Column{{Name: positionColumn, Type: row.Int}, {Name: elementColumn, Type: row.Any}}
 	}
-	var terms []term
-	for _, a := range by.Items {
-		terms = append(terms, compileTerm(c, a))
-	}
-	state := &State{Form: 1, Table: c.In.Table, Timed: c.In.Timed, Input: keyed.ValuesOf(&c.In)}
-	output := &verb.Output{Format: format.Row}
-	if c.Args.Get(window.Option).Given() {
-		state.Window, output.Columns = &window.Options{Spec: window.Compile(c)}, window.Columns()
+	if state.Window != nil {
 		ordering.RefuseForWindow(c)
 	} else if state.Table {
 		ordering.RefuseForTable(c)
 	}
-	arrival := ordering.OnArrival(c)
-	output.Columns = append(output.Columns, verb.Column{Name: name, Type: row.Any})
+	arrival, time := ordering.OnArrival(c), verb.OnArrival
+	if state.Expires {
+		time = verb.OnArrivalWithExpiry
+	}
 	return verb.Compiled{
-		Output: output, State: state, Time: verb.OnArrival, ReportsLate: state.Window != nil, Tables: verb.Changes, MakesTable: state.Table,
+		Output: &verb.Output{Format: format.Row, Columns: columns}, State: state, Time: time,
+		ReportsLate: state.Window != nil, Tables: verb.Changes, MakesTable: state.Table && !s.changes,
 		Arrival: arrival, Supersedes: true,
 		Traits: verb.Traits{Results: verb.Rankings},
 		New: func(ctx *verb.Context) (verb.Operator, error) {
-			r, err := newRanking(ctx, n, terms, state.Input)
+			r, err := newRanking(ctx, s, state.Input)
 			if err != nil {
 				return nil, err
 			}
@@ -177,6 +173,8 @@ func compile(c *verb.Compiler) verb.Compiled {
 
 func (s *State) operator(ctx *verb.Context, r *ranking, arrival bool) (verb.Operator, error) {
 	switch {
+	case r.until != nil:
+		return window.NewUntil(ctx, *r.until, &lists{ranking: r, slack: r.n})
 	case s.Window != nil:
 		return window.New(ctx, *s.Window, &lists{ranking: r, slack: r.n})
 	case s.Table:
@@ -186,5 +184,14 @@ func (s *State) operator(ctx *verb.Context, r *ranking, arrival bool) (verb.Oper
 	if err != nil {
 		return nil, err
 	}
-	return keyed.New(ctx, keyed.Options{Ordered: s.Timed && !arrival, Arrival: arrival}, &running{lists: lists{ranking: r}, cells: cells})
+	options := keyed.Options{Ordered: s.Timed && !arrival, Arrival: arrival}
+	h := &running{lists: lists{ranking: r}, cells: cells}
+	if !s.Expires {
+		return keyed.New(ctx, options, h)
+	}
+	used, err := ctx.Table(usedTable)
+	if err != nil {
+		return nil, err
+	}
+	return keyed.New(ctx, options, &expiring{running: h, used: used})
 }

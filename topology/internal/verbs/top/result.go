@@ -1,0 +1,125 @@
+package top
+
+import (
+	"bytes"
+	"strconv"
+
+	"github.com/weirstream/weir/record"
+	"github.com/weirstream/weir/topology/internal/keyed"
+	"github.com/weirstream/weir/topology/row"
+	"github.com/weirstream/weir/topology/step"
+)
+
+// The values of top.output, and the columns of the second one.
+const (
+	listOutput, changesOutput     = "list", "changes"
+	positionColumn, elementColumn = "position", "element"
+)
+
+// listing is a JSON list of rows, without its closing bracket.
+type listing struct {
+	text []byte
+	// ends has the offset after each row.
+	ends []int
+}
+
+// row returns the text of row i, or nil beyond the end.
+func (l *listing) row(i int) []byte {
+	switch {
+	case i >= len(l.ends):
+		return nil
+	case i == 0:
+		return l.text[1:l.ends[0]]
+	}
+	return l.text[l.ends[i-1]+1 : l.ends[i]]
+}
+
+// beginList starts the next result. The list so far becomes the previous one.
+func (k *ranking) beginList() {
+	k.list, k.previous = listing{k.previous.text[:0], k.previous.ends[:0]}, k.list
+	k.restart()
+}
+
+// addToList appends a row to the next result, and reports whether the row belongs there.
+func (k *ranking) addToList(key, text []byte) bool {
+	if admitted := k.admits(key); !admitted || k.overflows() {
+		return admitted
+	}
+	separator := byte(',')
+	if len(k.list.ends) == 0 {
+		separator = '['
+	}
+	if k.list.text = append(k.list.text, separator); k.placeField == nil {
+		k.list.text = append(k.list.text, text...)
+	} else {
+		k.list.text = k.appendWithPlace(k.list.text, text)
+	}
+	k.list.ends = append(k.list.ends, len(k.list.text))
+	return true
+}
+
+// appendWithPlace appends a row with its place as the last field, if the row is an object.
+func (k *ranking) appendWithPlace(dst, text []byte) []byte {
+	members, isObject := bytes.CutSuffix(bytes.TrimSpace(text), []byte{'}'})
+	if dst = append(dst, members...); !isObject {
+		return dst
+	}
+	if len(bytes.TrimSpace(members)) > 1 {
+		dst = append(dst, ',')
+	}
+	dst = append(append(dst, k.placeField...), ':')
+	return append(strconv.AppendInt(dst, int64(k.place), 10), '}')
+}
+
+// result returns a row of the leading values and the list, which must not be empty.
+func (k *ranking) result(c *keyed.Call, leading ...row.Value) ([]byte, error) {
+	k.list.text = append(k.list.text, ']')
+	return k.encode(c, k.list.text, leading...)
+}
+
+// encode returns a row of the leading values and a JSON text, or null if that is nil.
+func (k *ranking) encode(c *keyed.Call, text []byte, leading ...row.Value) (_ []byte, err error) {
+	var last row.Value
+	if text != nil {
+		if last, err = row.FromJSON(text); err != nil {
+			return nil, err
+		}
+	}
+	k.columns = append(append(k.columns[:0], leading...), last)
+	return k.ctx.Output.Append(c.Batch.Alloc(k.ctx.Output.FixedSize() + len(text))[:0], k.columns)
+}
+
+// publish emits the list that r has changed, a tombstone for an empty list, or the positions that
+// differ from the previous list. If the list had to be cut, r also goes to on_error.
+func (k *ranking) publish(c *keyed.Call, r *record.Record, emit func(value []byte)) error {
+	if k.overflows() {
+		if err := k.ctx.Reject(r, errTooManyTies); err != nil {
+			return step.Fatal(err)
+		}
+	}
+	switch {
+	case k.changes:
+		return k.publishChanges(c, emit)
+	case k.rows == 0:
+		emit(nil)
+		return nil
+	}
+	value, err := k.result(c)
+	if err == nil {
+		emit(value)
+	}
+	return err
+}
+
+func (k *ranking) publishChanges(c *keyed.Call, emit func(value []byte)) error {
+	for i := range max(len(k.list.ends), len(k.previous.ends)) {
+		if text := k.list.row(i); !bytes.Equal(text, k.previous.row(i)) {
+			value, err := k.encode(c, text, row.OfInt(int64(i+1)))
+			if err != nil {
+				return err
+			}
+			emit(value)
+		}
+	}
+	return nil
+}

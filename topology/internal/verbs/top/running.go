@@ -1,0 +1,80 @@
+package top
+
+import (
+	"bytes"
+
+	"github.com/weirstream/weir/record"
+	"github.com/weirstream/weir/topology/internal/btree"
+	"github.com/weirstream/weir/topology/internal/keyed"
+	"github.com/weirstream/weir/topology/internal/window"
+	"github.com/weirstream/weir/topology/step"
+	"github.com/weirstream/weir/topology/verb"
+)
+
+// running is the handler for a stream without a window. Each key has one pane, which never closes.
+type running struct {
+	lists
+	cells verb.Table
+}
+
+// Ahead implements step.Ahead.
+func (h *running) Ahead(records []record.Record) int { return h.cells.Warm(records, h.ctx.Group) }
+
+// Record implements keyed.Handler.
+func (h *running) Record(c *keyed.Call, r *record.Record) error {
+	if r.Value == nil {
+		return nil
+	}
+	if err := h.Read(c, r); err != nil {
+		return err
+	}
+	return h.apply(c, r)
+}
+
+// apply adds the row of the last Read, and emits the result if the list has changed.
+func (h *running) apply(c *keyed.Call, r *record.Record) error {
+	cell, _, err := h.cells.Upsert(c.Group, c.Key, cellSize)
+	switch {
+	case err != nil:
+		return step.Fatal(err)
+	case len(cell) != cellSize:
+		return errCorrupt
+	case !h.qualifies(cell):
+		return nil
+	}
+	p := window.Pane{Group: c.Group, Key: c.Key}
+	if h.changes {
+		if _, err := h.readList(&p); err != nil {
+			return err
+		}
+	}
+	if err := h.enter(&p, cell); err != nil || !h.admitted {
+		return err
+	}
+	if listed, err := h.readList(&p); err != nil || !listed {
+		return err
+	}
+	return h.publish(c, r, func(value []byte) { c.Emit(value, c.Time) })
+}
+
+// readList lists the stored rows, and reports whether the new row is among them. With ties, or after
+// n was lowered, the new row may have been cut at once.
+func (h *running) readList(p *window.Pane) (listed bool, err error) {
+	h.beginList()
+	err = h.treeOf(p).Scan(nil, func(e btree.Entry) (bool, error) {
+		listed = listed || bytes.Equal(e.Key, h.key)
+		return h.addToList(e.Key, e.Value), nil
+	})
+	return listed, err
+}
+
+// forget removes the list of the key.
+func (h *running) forget(c *keyed.Call) error {
+	if err := h.Drop(&window.Pane{Group: c.Group, Key: c.Key}, nil); err != nil {
+		return err
+	}
+	return h.cells.Delete(c.Group, c.Key)
+}
+
+// Timer implements keyed.Handler. The handler sets no timers.
+func (*running) Timer(*keyed.Call, []byte) error { return errCorrupt }
