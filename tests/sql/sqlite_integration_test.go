@@ -46,13 +46,15 @@ type randomCase struct {
 	random *rand.Rand
 }
 
-func TestRandomQueriesAgreeWithSQLite(t *testing.T) {
+func TestRandomQueriesAgreeWithSQLite(t *testing.T) { agreeWithSQLite(t, randomQuery) }
+
+func agreeWithSQLite(t *testing.T, generate func(*rand.Rand) (weir, sqlite string)) {
 	first, _ := strconv.Atoi(os.Getenv("WEIR_SEED"))
 	seeds, _ := strconv.Atoi(os.Getenv("WEIR_SEEDS"))
 	cases := make([]randomCase, cmp.Or(seeds, 200))
 	for i := range cases {
 		random := rand.New(rand.NewPCG(uint64(first+i), 0))
-		weir, sqlite := randomQuery(random)
+		weir, sqlite := generate(random)
 		if random.IntN(4) == 0 {
 			weir += "; SET 'weir.order' = 'time'"
 		}

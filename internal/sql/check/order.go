@@ -92,11 +92,14 @@ func (c *checker) limited(r *Relation) *Relation {
 		c.Unsupported(n.Pos, "ORDER BY without LIMIT", "add LIMIT, or sort the last query of weir sql --final")
 		return nil
 	}
-	ranked := c.rank(r, r.numbering.Limit)
+	ranked := c.rank(r, r.numbering.Limit+r.numbering.Offset)
 	if ranked == nil {
 		return nil
 	}
 	result := c.selectAll(ranked, "")
+	if n := r.numbering; n.Offset > 0 {
+		result.Query.Where = c.apply(n.Pos, ">", ranked.Rank.number, intLiteral(n.Offset))
+	}
 	c.project(result, ranked.Columns)
 	return result
 }

@@ -92,6 +92,9 @@ func (c *checker) insert(s *syntax.Insert) *Output {
 	if len(c.Errors) > earlier || assigned == nil {
 		return nil
 	}
+	if byOwnKey := withOwnKey(c, s, t, r, assigned); byOwnKey != nil {
+		r, assigned = byOwnKey, c.assign(s, t, byOwnKey)
+	}
 	return c.write(s.Table.Pos, t, r, assigned)
 }
 

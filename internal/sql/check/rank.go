@@ -2,6 +2,7 @@ package check
 
 import (
 	"slices"
+	"strings"
 
 	"github.com/weirstream/weir/internal/sql/connector"
 	"github.com/weirstream/weir/internal/sql/function"
@@ -28,18 +29,32 @@ type Rank struct {
 	// Input has a Query. Fields are its columns that the state needs, sorted by field.
 	Input  *Relation
 	Fields []Column
-	// Key is a ROW of the partition. RowKey adds the rank to it, and is nil if Limit is 1.
+	// Key is a ROW of the partition. RowKey adds the rank to it, and is nil for a single row.
 	Key, RowKey *Expr
 	By          []Term
 	Limit       int
 	Aggregates  []Aggregate
 	// Window is set if the partition has a bound of a window.
 	Window *Window
+	// Until is set with a Window if a record may precede the last slide of its window. It computes
+	// the time at which the partition closes.
+	Until *Expr
+	// Ties is "rank" or "dense_rank" for those functions. PlaceField then has their result.
+	Ties string
 	// Deduplicates is true for one row by time, and OnArrival if that time is PROCTIME().
 	Deduplicates, OnArrival bool
 	// TTL is as in Group.
 	TTL string
+
+	// number reads the result of ROW_NUMBER, RANK or DENSE_RANK.
+	number *Expr
 }
+
+// PlaceField is the field that the verb adds to rows with ties.
+const PlaceField = "place$"
+
+// Several reports whether a partition may have more than one row.
+func (k *Rank) Several() bool { return k.Limit > 1 || k.Ties != "" }
 
 // Term is an entry of top.by, which puts nulls last.
 type Term struct {
@@ -65,9 +80,12 @@ func (c *checker) rank(numbered *Relation, limit int) *Relation {
 		partition = append(partition, in.Columns[i].read)
 	}
 	k := &Rank{Input: in, Limit: limit, TTL: n.ttl, Key: c.apply(n.Pos, "ROW", keyParts(partition)...)}
+	if n.Call != nil && n.Call.Text != "ROW_NUMBER" {
+		k.Ties = strings.ToLower(n.Call.Text)
+	}
 	k.Fields = slices.DeleteFunc(sortedByField(in.Columns), func(c Column) bool { return c.over != nil })
 	r := &Relation{Name: numbered.Name, Previously: numbered.Previously, Pos: n.Pos, Rank: k, Columns: slices.Clone(numbered.Columns)}
-	r.Facts = Facts{Updating: true, Timed: in.Timed, branches: in.branches, loadable: in.loadable && limit == 1}
+	r.Facts = Facts{Updating: true, Timed: in.Timed, branches: in.branches, loadable: in.loadable && !k.Several()}
 	c.rankKeys(r, n)
 	c.rankKind(r, n)
 	if k.Kind != First {
@@ -97,12 +115,15 @@ func (c *checker) rankKeys(r *Relation, n *numbering) {
 	}
 	bigint := types.Of(types.BigInt)
 	number := newExpr(Cast, "CAST", bigint, intLiteral(1))
-	if k.Limit > 1 {
+	if k.Several() {
 		k.RowKey = c.apply(n.Pos, "ROW", append(parts, newExpr(Field, PositionField, bigint))...)
 		number = newExpr(Part, "KEY", bigint, intLiteral(len(parts)+1))
 		r.Key = append(r.Key, Column{Name: "ROW_NUMBER()", fromKey: number})
 	}
-	if n.number >= 0 {
+	if k.number = number; k.Ties != "" {
+		k.number, r.Key[len(parts)].Name = newExpr(Field, PlaceField, bigint), "the position in the list"
+		r.Columns[n.number].read, r.Columns[n.number].fromKey = k.number, nil
+	} else if n.number >= 0 {
 		r.Columns[n.number].read, r.Columns[n.number].fromKey = number, number
 	}
 }
@@ -118,12 +139,14 @@ func (c *checker) rankKind(r *Relation, n *numbering) {
 		k.By = append(k.By, Term{column.read, key.Descending})
 	}
 	for _, i := range n.partition {
-		if t := columns[i].timing; t.window != nil && !t.nullable && t.lag.Upper-t.lag.Lower < t.window.Every {
-			r.closeWith(t)
+		if t := columns[i].timing; t.window != nil && !t.nullable {
+			if r.closeWith(t); t.lag.Upper-t.lag.Lower >= t.window.Every {
+				k.Until = later(columns[i].read, t.lag.Upper+1)
+			}
 			break
 		}
 	}
-	if len(n.by) > 0 && !k.Input.Updating {
+	if len(n.by) > 0 && !k.Input.Updating && k.Ties == "" {
 		c.rankByTime(r, n)
 	}
 }
@@ -184,7 +207,7 @@ func (c *checker) lastToArrive(r *Relation) {
 	}
 }
 
-// lastByTime stores the row in a text that sorts by time, because the verb top has no TTL. The
+// lastByTime stores the row in a text that sorts by time. The
 // field is named after the columns, so that a stored row never lacks one.
 func (c *checker) lastByTime(r *Relation, time *Expr) {
 	arrival := c.arrival(r.Rank.Input)
@@ -192,11 +215,16 @@ func (c *checker) lastByTime(r *Relation, time *Expr) {
 	if len(arrival) > 1 { // the first field decides among equal offsets
 		args = append(args, stringLiteral(positionsField), arrival[1])
 	}
-	for _, field := range r.Rank.Fields {
+	r.Rank.storeVersion(&c.binder, r.Pos, args...)
+}
+
+// storeVersion makes k keep the row with the greatest args, which are the first ones of ROW_VERSION.
+func (k *Rank) storeVersion(b *binder, at syntax.Pos, args ...*Expr) {
+	for _, field := range k.Fields {
 		args = append(args, stringLiteral(field.Field), field.read)
 	}
-	version := c.apply(r.Pos, "ROW_VERSION", args...)
-	r.Rank.Aggregates = []Aggregate{{Field: "row$" + shortHash(version.Text), Function: "max", Pos: r.Pos, Argument: version}}
+	version := b.apply(at, "ROW_VERSION", args...)
+	k.Aggregates = []Aggregate{{Field: "row$" + shortHash(version.Text), Function: "max", Pos: at, Argument: version}}
 }
 
 func (r *Relation) reread(field Column, read *Expr) {
@@ -225,9 +253,5 @@ func (k *Rank) Unpacked() string {
 	if k.Kind == Last {
 		return "VERSION_ROW(" + syntax.QuoteName(k.Aggregates[0].Field) + "::STRING)"
 	}
-	deletes := "FALSE"
-	if k.Input.Updating {
-		deletes = "TRUE"
-	}
-	return callText("RANKED_ROWS", []string{"top::STRING", intLiteral(k.Limit).Text, deletes})
+	return "RANKED_ROWS(top::STRING)"
 }

@@ -28,6 +28,8 @@ type Relation struct {
 	numbering *numbering
 	// untimed is the second source of a table; see checker.current.
 	untimed *Relation
+	// retimed is the result of byKafkaTime.
+	retimed *Relation
 }
 
 // Inputs returns the relations that r reads directly.

@@ -10,11 +10,11 @@ import (
 	"github.com/weirstream/weir/internal/sql/types"
 )
 
-// Window has the milliseconds of TUMBLE or HOP, or the Gap of SESSION.
+// Window has the milliseconds of TUMBLE, HOP or CUMULATE, or the Gap of SESSION.
 type Window struct {
 	Size, Every, Offset, Gap int64
 
-	// kind is TUMBLE, HOP or SESSION, and of is the event time.
+	// kind is TUMBLE, HOP, CUMULATE or SESSION, and of is the event time.
 	kind string
 	of   *Expr
 	// start, end and time stand for the columns window_start, window_end and window_time.
@@ -26,7 +26,11 @@ type Window struct {
 // window checks the time and the intervals of a window. It returns nil after an error.
 func (c *checker) window(call *syntax.Window, in *input) *Window {
 	w := &Window{kind: call.Kind, of: c.bind(in.names, call.Time)}
-	if !c.requireEventTime(w.of, in) {
+	if isProcTime(w.of, in.names.columns) {
+		if !useKafkaTime(c, w.of.Pos, in) {
+			return nil
+		}
+	} else if !c.requireEventTime(w.of, in) {
 		return nil
 	}
 	var millis []int64
@@ -37,6 +41,9 @@ func (c *checker) window(call *syntax.Window, in *input) *Window {
 			return nil
 		}
 		millis = append(millis, n)
+	}
+	if w.Cumulates() {
+		return w.cumulate(&c.binder, call.Pos, millis)
 	}
 	if !w.measure(millis) {
 		c.Errorf(call.Pos, "expected TUMBLE(t, time, size [, offset]), HOP(t, time, slide, size [, offset]) "+
@@ -59,8 +66,6 @@ func (c *checker) requireEventTime(e *Expr, in *input) bool {
 	case e.has(hasError):
 	case t.isTime():
 		return true
-	case isProcTime(e, in.names.columns):
-		c.Unsupported(e.Pos, "a window on PROCTIME()", "declare a column TIMESTAMP_LTZ(3) METADATA FROM 'timestamp' with a WATERMARK")
 	case t.known || e.column == "":
 		c.Errorf(e.Pos, "this is not the event time; that is window_time after TUMBLE or HOP, window_end after SESSION, "+
 			"and GREATEST of both times after an inner join")
@@ -109,6 +114,8 @@ func (w *Window) columns(closed bool) []Column {
 	columns := []Column{{Name: "window_start", read: w.start}, {Name: "window_end", read: w.end}, {Name: "window_time", read: w.time}}
 	if w.Gap > 0 {
 		columns[1].timing, columns[2].timing = exactly(0), exactly(1)
+		ends := &Window{Size: 1, Every: 1} // a session may end at any time
+		columns[1].timing.window, columns[2].timing.window, columns[2].timing.fromEnd = ends, ends, -1
 		return columns
 	}
 	for i, fromEnd := range []int64{-w.Size, 0, -1} {
@@ -117,6 +124,9 @@ func (w *Window) columns(closed bool) []Column {
 			t.lag.Lower -= w.Size - 1
 		}
 		columns[i].timing = t
+	}
+	if w.Cumulates() && w.needsGroup() { // the start does not determine the end
+		columns[0].timing = timing{known: true, lag: Span{0, w.Size - 1}}
 	}
 	return columns
 }
@@ -128,6 +138,8 @@ func (c *checker) windowed(q fromContext, call *syntax.Window, in *input) *input
 	case w == nil:
 	case w.Gap > 0 && (q.joined || q.where != nil):
 		c.Unsupported(call.Pos, "WHERE or a join beside SESSION", "put it into a view before SESSION, or after its GROUP BY")
+	case w.Cumulates() && w.needsGroup() && (q.joined || !q.grouped):
+		return c.expand(q, in, w.eachStep(&c.binder, call.Pos), w.columns(false))
 	case w.Every != w.Size && (q.joined || !q.grouped):
 		starts := c.apply(call.Pos, "HOP_STARTS", w.of, intLiteral(w.Every), intLiteral(w.Offset), intLiteral(w.Size))
 		w.startAt(newExpr(Field, ElementField, w.start.Type))
@@ -184,7 +196,7 @@ func (c *checker) boundOf(in *input, call *syntax.Window, bound string) *Expr {
 // withoutHop refuses an expression that needs the hopping windows or the session of a single record.
 func (b *binder) withoutHop(e *Expr) *Expr {
 	if e.has(readsHop) {
-		return b.refuse(e.Pos, "a bound of HOP or SESSION before GROUP BY", "read the bounds after GROUP BY window_start, window_end")
+		return b.refuse(e.Pos, "a bound of HOP, CUMULATE or SESSION before GROUP BY", "read the bounds after GROUP BY window_start, window_end")
 	}
 	return e
 }

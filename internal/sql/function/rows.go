@@ -15,13 +15,17 @@ func rowFunctions() []Function {
 		Doc:     "The starts of the windows with a slide, an offset and a size",
 		Example: "HOP_STARTS(TO_TIMESTAMP_LTZ(25), 10, 0, 20)", Gives: "[10,20]",
 	}, {
+		Name: "CUMULATE_ENDS", Params: "time, int, int, int", result: hopStarts,
+		Doc:     "The ends of the cumulative windows with a size, an offset and a step",
+		Example: "CUMULATE_ENDS(TO_TIMESTAMP_LTZ(25), 40, 0, 10)", Gives: "[30,40]",
+	}, {
 		Name: "UNNEST_ROWS", Params: "collection, boolean, value...", result: withPairs(types.Row),
 		Doc:     "A row of names and values for each element. With true, there is at least one",
 		Example: "UNNEST_ROWS(ARRAY[5], FALSE, 'id', 7)", Gives: `[{"id":7,"position":1,"element":5}]`,
 	}, {
-		Name: "RANKED_ROWS", Params: "string, int, boolean", result: gives(types.Row),
-		Doc:     "Numbers the list of `top`. With true, nulls fill it up to the limit",
-		Example: "RANKED_ROWS('[5]', 2, TRUE)", Gives: `[{"position":1,"element":5},{"position":2,"element":null}]`,
+		Name: "RANKED_ROWS", Params: "string", result: gives(types.Row),
+		Doc:     "Numbers the list of `top`",
+		Example: "RANKED_ROWS('[5]')", Gives: `[{"position":1,"element":5}]`,
 	}, {
 		Name: "ROW_VERSION", Params: "time, int, value...", result: withPairs(types.String),
 		Doc:     "A row of names and values, as a text that sorts by a time and an offset",

@@ -88,6 +88,7 @@ func Lower(o Options, report *syntax.Report) *Pipeline {
 		Root: &yaml.Node{Kind: yaml.MappingNode}, Given: map[string]*yaml.Node{}, positions: map[string]syntax.Pos{}, report: report,
 	}}
 	l := lowering{Options: o, Pipeline: p, root: section{doc: &p.Document, value: p.Root}, built: map[*check.Relation]stream{}}
+	expireRanks(o.Outputs)
 	l.timed = withEventTime(o.Outputs, o.Script.Session.InTimeOrder)
 	l.root.set("version", "1")
 	if o.Local == nil {

@@ -138,7 +138,9 @@ func window(s section, w *check.Window) {
 		return
 	}
 	s.set("size", duration(w.Size))
-	if w.Every != w.Size {
+	if w.Cumulates() {
+		s.set("step", duration(w.Every))
+	} else if w.Every != w.Size {
 		s.set("every", duration(w.Every))
 	}
 	if w.Offset != 0 {

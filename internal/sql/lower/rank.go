@@ -26,7 +26,8 @@ func (l *lowering) rank(r *check.Relation) stream {
 	o.setExpr("key", k.Key)
 	switch k.Kind {
 	case check.Top:
-		l.topRows(&s, r, o)
+		l.topOptions(r, o)
+		l.topRows(&s, r)
 	case check.First:
 		within := k.TTL
 		if within == "" || within == connector.Forever {
@@ -36,7 +37,8 @@ func (l *lowering) rank(r *check.Relation) stream {
 	case check.Last:
 		l.lastRow(&s, r, o)
 	}
-	if l.timed[r] && (k.OnArrival || k.Kind == check.Last && !l.Script.Session.InTimeOrder) {
+	atOnce := r.Expires || k.Kind == check.Last && !k.Input.Updating
+	if l.timed[r] && (k.OnArrival || atOnce && !l.Script.Session.InTimeOrder) {
 		o.set("order", "arrival")
 	} else if l.timed[r] && k.Window == nil {
 		o.key.HeadComment += "; results wait for the watermark"
@@ -60,23 +62,39 @@ func top(o section, n int, terms []check.Term) {
 	o.sub("top").setList("by", by...)
 }
 
-// topRows completes the operator o, and makes a record of each row in its lists. A rank without a
-// row becomes a tombstone, and the table of the ranks drops those that have not changed.
-func (l *lowering) topRows(s *stream, r *check.Relation, o section) {
+// topOptions completes the operator o for check.Top.
+func (l *lowering) topOptions(r *check.Relation, o section) {
 	k := r.Rank
-	if top(o, k.Limit, k.By); k.Window != nil {
-		window(o.sub("window"), k.Window)
-		l.dropLate(r)
+	if top(o, k.Limit, k.By); k.Ties != "" {
+		o.sub("top").set("ties", k.Ties)
+		o.sub("top").set("place_as", check.PlaceField)
 	}
-	row := onlyRow
-	if k.Limit > 1 {
-		if row = check.ElementField; k.Input.Updating {
-			o.set("table", "false")
+	switch {
+	case k.Until != nil:
+		o.sub("top").set("until", expression(k.Until.Text))
+	case k.Window != nil:
+		window(o.sub("window"), k.Window)
+	case k.Several():
+		o.sub("top").set("output", "changes")
+	}
+	if k.Window != nil {
+		l.dropLate(r)
+	} else if r.Expires {
+		o.set("ttl", k.TTL)
+	}
+}
+
+// topRows makes a record of each row that the verb top emits. A position that has lost its row
+// becomes a tombstone.
+func (l *lowering) topRows(s *stream, r *check.Relation) {
+	k, row := r.Rank, onlyRow
+	if k.Several() {
+		if row = check.ElementField; k.Window != nil {
+			l.operator(s, r, "lists", r.Pos, "stream of the ranks in each list").set("flat_map", expression(k.Unpacked()))
 		}
-		l.operator(s, r, "lists", r.Pos, "stream of the ranks in each list").set("flat_map", expression(k.Unpacked()))
 	}
 	var ranks section
-	if r.Updating && (k.Limit > 1 || !k.Input.Updating) {
+	if r.Updating && !r.Expires && (k.Several() || !k.Input.Updating) {
 		ranks = l.stateful(s, r, "ranks", describe(r.Facts))
 		ranks.set("table", "true")
 	} else {
@@ -93,7 +111,7 @@ func (l *lowering) lastRow(s *stream, r *check.Relation, o section) {
 	k := r.Rank
 	if aggregates(o, k.Aggregates); r.Expires {
 		o.set("ttl", k.TTL)
-	} else {
+	} else if !k.Input.Updating {
 		o.set("table", "true")
 	}
 	if !k.OnArrival {
@@ -109,14 +127,17 @@ func (l *lowering) rankBound(r *check.Relation) string {
 		return "state ends with its window"
 	case k.Input.Updating:
 		return "state is bounded by the rows of the input"
-	case k.Deduplicates && k.TTL != "" && k.TTL != connector.Forever:
+	case r.Expires, k.Deduplicates && k.TTL != "" && k.TTL != connector.Forever:
 		return "state expires after " + k.TTL
 	case k.TTL == connector.Forever, len(k.Key.Args) == 0, l.Local != nil:
 	case k.Deduplicates:
 		l.report.Errorf(r.Pos, "the deduplication would keep every key forever; "+
 			"SET 'table.exec.state.ttl' to a duration, or to '0' to accept that")
+	case k.TTL == "":
+		l.report.Warnf(r.Pos, "the top-N keeps every partition forever; "+
+			"SET 'table.exec.state.ttl' to a duration, or to '0' to accept that")
 	default:
-		l.report.Warnf(r.Pos, "the top-N keeps every partition forever, and no TTL applies to it; "+
+		l.report.Warnf(r.Pos, "the top-N keeps every partition forever, because a later step takes its rows back; "+
 			"partition by a window, or accept that with /*+ STATE_TTL('table' = '0') */")
 	}
 	return "state is kept forever"

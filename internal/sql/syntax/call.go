@@ -20,8 +20,8 @@ func (p *parser) function() (e *Expr) {
 		return e
 	case "JSON_OBJECT", "JSON_ARRAY":
 		e = p.document(t)
-	case "ROW_NUMBER":
-		return p.over(t.pos)
+	case "ROW_NUMBER", "RANK", "DENSE_RANK":
+		return p.over(t.pos, t.key)
 	case "TRIM":
 		e = p.trim(t.pos)
 	default:

@@ -7,11 +7,15 @@ import (
 
 // Order is the OVER of ROW_NUMBER, or ORDER BY and LIMIT of a query.
 type Order struct {
+	// Call is the function before OVER, or nil.
+	Call      *Expr
 	Pos       Pos
 	Partition []*Expr
 	By        []SortKey
 	// Limit is NoLimit in OVER, and without LIMIT.
 	Limit int
+	// Offset is the number of rows that are skipped before Limit counts.
+	Offset int
 }
 
 // NoLimit is above every LIMIT.
@@ -38,20 +42,32 @@ func (p *parser) sortKey() SortKey {
 	return k
 }
 
+// offset reads OFFSET, and reports whether it came next.
+func (p *parser) offset(o *Order) bool {
+	if !p.accept("OFFSET") {
+		return false
+	}
+	o.Offset = p.integer("number of rows", 0, NoLimit-1)
+	p.accept("ROWS", "ROW")
+	return true
+}
+
 // ordered reads ORDER BY and LIMIT after s. If s has an order of its own, it becomes a subquery.
 func (p *parser) ordered(s *Select) *Select {
 	o := &Order{Pos: p.pos(), Limit: NoLimit}
 	if p.accept("ORDER BY") {
 		o.By = commaList(p, p.sortKey)
 	}
-	switch {
+	switch skips := p.offset(o); {
 	case p.accept("LIMIT"):
-		o.Limit = p.integer("number of rows", 0, NoLimit-1)
+		if o.Limit = p.integer("number of rows", 0, NoLimit-1); !skips {
+			p.offset(o)
+		}
 	case p.accept("FETCH FIRST", "FETCH NEXT"):
 		if o.Limit = p.integer("number of rows", 0, NoLimit-1); !p.accept("ROW ONLY") {
 			p.expect("ROWS ONLY")
 		}
-	case o.By == nil:
+	case o.By == nil && !skips:
 		return s
 	}
 	if s.Order != nil || s.Qualify != nil || slices.ContainsFunc(s.Items, func(i Item) bool { return i.Expr.Over != nil }) {
@@ -62,9 +78,9 @@ func (p *parser) ordered(s *Select) *Select {
 }
 
 // over reads the rest of ROW_NUMBER() OVER (...).
-func (p *parser) over(at Pos) *Expr {
-	e := p.call(at, "ROW_NUMBER")
-	e.Over = &Order{Pos: at, Limit: NoLimit}
+func (p *parser) over(at Pos, function string) *Expr {
+	e := p.call(at, function)
+	e.Over = &Order{Call: e, Pos: at, Limit: NoLimit}
 	p.expect(")")
 	p.expect("OVER (")
 	if p.accept("PARTITION BY") {

@@ -119,7 +119,7 @@ func (p *parser) aliased() *From {
 		f.Unnest = p.expr()
 		p.expect(")")
 		f.Ordinality = p.accept("WITH ORDINALITY")
-	case p.is("TUMBLE ("), p.is("HOP ("), p.is("SESSION ("):
+	case p.is("TUMBLE ("), p.is("HOP ("), p.is("CUMULATE ("), p.is("SESSION ("):
 		if p.window(f); isFunction {
 			p.expect(")")
 		}
@@ -131,7 +131,7 @@ func (p *parser) aliased() *From {
 	if p.accept("FOR SYSTEM_TIME AS OF") {
 		f.AsOf = p.expr()
 	}
-	if p.is("QUALIFY") || p.is("FETCH") {
+	if p.is("QUALIFY") || p.is("FETCH") || p.is("OFFSET") {
 		return f
 	}
 	// Some of these words are not reserved, and would pass as an alias.
@@ -155,7 +155,7 @@ func (p *parser) input(f *From) {
 	}
 }
 
-// window reads TUMBLE(TABLE t, DESCRIPTOR(time), ...) or TUMBLE(t, time, ...), or HOP or SESSION.
+// window reads TUMBLE(TABLE t, DESCRIPTOR(time), ...) or TUMBLE(t, time, ...), or another window.
 func (p *parser) window(f *From) {
 	f.Window = &Window{Pos: p.pos(), Kind: p.next().key}
 	p.expect("(")

@@ -40,7 +40,7 @@ func TestEveryUnsupportedConstructIsRefusedWithAdvice(t *testing.T) {
 		"": unsupportedStatements, "CREATE TABLE t (a INT)": unsupportedInTable, "INSERT INTO t": unsupportedQueries,
 		"SELECT a FROM": unsupportedInputs, "SELECT a FROM t": unsupportedAfterInput, "SELECT a FROM t x": unsupportedAfterInput,
 		"SELECT a FROM t GROUP BY": unsupportedGroups, "SELECT b FROM t": unsupportedClauses, "SELECT 1 +": unsupportedOperands,
-		"SELECT t.a": unsupportedOperators, "SELECT RANK()": unsupportedAfterCall, "SELECT f(a": unsupportedInCall,
+		"SELECT t.a": unsupportedOperators, "SELECT f()": unsupportedAfterCall, "SELECT f(a": unsupportedInCall,
 		"CREATE TABLE t (a": unsupportedTypes,
 	} {
 		for _, c := range constructs {

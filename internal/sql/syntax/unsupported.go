@@ -41,7 +41,6 @@ var (
 	}
 	unsupportedQueries = []construct{{"VALUES", "", "put the rows into a file or a topic"}}
 	unsupportedInputs  = []construct{
-		{"CUMULATE (", "", "use TUMBLE or HOP"},
 		{"LATERAL", "", "use CROSS JOIN UNNEST(...)"},
 	}
 	unsupportedAfterInput = []construct{
@@ -58,7 +57,6 @@ var (
 		{"ALL", "GROUP BY ALL", "list the columns"},
 	}
 	unsupportedClauses = []construct{
-		{"OFFSET", "", useTop},
 		{"WINDOW", "", useOver},
 		{"EXCEPT|INTERSECT", "", useJoin},
 		{"EMIT CHANGES", "", "remove it, because every query emits its changes"},

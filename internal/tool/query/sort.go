@@ -46,6 +46,7 @@ func sorted(lines rows, by check.Column, order *syntax.Order) rows {
 		}
 		return o
 	})
+	all = all[min(len(all), order.Offset):]
 	return func(yield func(string, []byte) bool) {
 		for _, s := range all[:min(len(all), order.Limit)] {
 			if !yield("", s.object) {

@@ -13,7 +13,7 @@ import (
 
 var rows = map[string]builder{
 	"HOP_STARTS": typed(hopStarts), "UNNEST_ROWS": withNulls(unnestRows), "RANKED_ROWS": withNulls(rankedRows),
-	"ROW_VERSION": withNulls(rowVersion), "VERSION_ROW": plain(versionRow),
+	"ROW_VERSION": withNulls(rowVersion), "VERSION_ROW": plain(versionRow), "CUMULATE_ENDS": typed(cumulateEnds),
 }
 
 func hopStarts(e *check.Expr) body {
@@ -32,6 +32,25 @@ func hopStarts(e *check.Expr) body {
 			starts.add("", row.OfInt(last.Int()-n*slide))
 		}
 		return starts.value()
+	}
+}
+
+func cumulateEnds(e *check.Expr) body {
+	periodStart := windowStart(&check.Expr{Type: types.Of(types.Timestamp), Args: e.Args})
+	return func(v []row.Value) (row.Value, error) {
+		start, err := periodStart(v[:3])
+		if err != nil {
+			return null, err
+		}
+		size, step := v[1].Int(), v[3].Int()
+		if step <= 0 || size%step != 0 || size/step > function.MaxHops {
+			return null, fmt.Errorf("the size must be 1 to %d whole steps", function.MaxHops)
+		}
+		var ends composer
+		for n := (millisOf(v[0], e.Args[0].Type)-start.Int())/step + 1; n <= size/step; n++ {
+			ends.add("", row.OfInt(start.Int()+n*step))
+		}
+		return ends.value()
 	}
 }
 
@@ -95,9 +114,6 @@ func rankedRows(v []row.Value) (row.Value, error) {
 	list, err := row.FromJSON(follow(v[0]))
 	if list.Kind() == row.IsJSON {
 		err = n.addAll(list)
-	}
-	for err == nil && v[2].Bool() && n.count < min(v[1].Int(), function.MaxRanks) {
-		err = n.next(null)
 	}
 	if err != nil {
 		return null, err

@@ -1,0 +1,44 @@
+package check
+
+import (
+	"github.com/weirstream/weir/internal/sql/function"
+	"github.com/weirstream/weir/internal/sql/syntax"
+	"github.com/weirstream/weir/internal/sql/types"
+)
+
+// Cumulates reports whether w is a CUMULATE, whose step is Every.
+func (w *Window) Cumulates() bool { return w.kind == "CUMULATE" }
+
+// cumulate completes w with the intervals of its call. It returns nil after an error.
+func (w *Window) cumulate(b *binder, at syntax.Pos, millis []int64) *Window {
+	if !w.measure(millis) || w.Size%w.Every != 0 {
+		b.Errorf(at, "expected CUMULATE(t, time, step, size [, offset]), with a size of 1 to %d whole steps", function.MaxHops)
+		return nil
+	}
+	if len(millis) > 2 {
+		w.Offset = millis[2] % w.Size
+	}
+	if w.startAt(w.periodOf(b, at, w.of)); w.needsGroup() {
+		end := newExpr(Call, "CUMULATE_END", w.start.Type, w.start) // only GROUP BY can give its value
+		end.traits |= readsHop
+		w.endAt(end)
+	}
+	return w
+}
+
+// periodOf returns the common start of the windows that contain a time.
+func (w *Window) periodOf(b *binder, at syntax.Pos, time *Expr) *Expr {
+	return b.apply(at, "WINDOW_START", time, intLiteral(w.Size), intLiteral(w.Offset))
+}
+
+func (w *Window) endAt(end *Expr) {
+	w.end, w.time = end, cast(later(end, -1), types.Of(w.of.Type.Kind))
+}
+
+// eachStep returns what copies a record into each of its windows, and makes the bounds read the copy.
+func (w *Window) eachStep(b *binder, at syntax.Pos) *Unnest {
+	ends := b.apply(at, "CUMULATE_ENDS", w.of, intLiteral(w.Size), intLiteral(w.Offset), intLiteral(w.Every))
+	w.endAt(newExpr(Field, ElementField, w.start.Type))
+	w.start = w.periodOf(b, at, later(w.end, -1))
+	return &Unnest{Alias: "windows", collection: ends}
+}
