@@ -13,6 +13,7 @@ func TestGuides(t *testing.T) {
 	guides := []string{
 		"patterns.md",
 		"sql-shell.md",
+		"totals-and-rankings.md",
 		"pipelines.md", "expressions.md", "errors.md", "schemas.md", "time.md", "joins.md", "sql.md",
 		"over.md",
 		"tables.md",

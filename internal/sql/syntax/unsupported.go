@@ -39,7 +39,6 @@ var (
 		{"DISTRIBUTED", "", "the key decides the partition, so set 'key.fields'"},
 	}
 	unsupportedInputs = []construct{
-		{"CUMULATE (", "", "use TUMBLE or HOP"},
 		{"LATERAL", "", "use CROSS JOIN UNNEST(...)"},
 	}
 	unsupportedAfterInput = []construct{
@@ -54,7 +53,6 @@ var (
 		{"ALL", "GROUP BY ALL", "list the columns"},
 	}
 	unsupportedClauses = []construct{
-		{"OFFSET", "", useTop},
 		{"EMIT CHANGES", "", "remove it, because every query emits its changes"},
 	}
 	unsupportedOperands = []construct{
