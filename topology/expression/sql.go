@@ -57,10 +57,10 @@ func (s *Scope) compileSQL(source string, text *ast.StringNode) (*Program, error
 }
 
 func (s *Scope) checkSQL(text *ast.StringNode) (*check.Expr, *syntax.Error) {
-	if s.sides != nil {
-		return nil, syntax.Errorf(0, "sql() cannot read the sides of a join; use it in an operator after the join")
-	}
 	e, err := check.Standalone(syntax.Source(text.Value), s.sqlField)
+	if err == nil && s.sides != nil && readsPart(e) {
+		return nil, syntax.Errorf(0, "in a join, sql() reads only the fields of the sides; make this value a field before the join")
+	}
 	if err == nil && s.shape.Format == format.Row && readsWholeValue(e) {
 		return nil, syntax.Errorf(0, "VALUE() cannot read a row; name its fields")
 	}
@@ -78,6 +78,9 @@ var sqlKinds = map[row.Type]types.Kind{
 
 // sqlField implements check.Fields.
 func (s *Scope) sqlField(name string) (types.Type, error) {
+	if s.sides != nil {
+		return s.sqlSideField(name)
+	}
 	if c := s.sqlColumn(name); c.Kind == scalar.NamedKey || s.isOpen() || s.shape.Fields.Index(name) >= 0 {
 		if s.shape.Types.TimeAmong(c) != nil { // as a string, it would be compared as text
 			c.Type = row.Any
@@ -89,6 +92,9 @@ func (s *Scope) sqlField(name string) (types.Type, error) {
 
 // sqlColumn returns the column that Scope.field reads. In SQL, no attribute hides a field.
 func (s *Scope) sqlColumn(name string) scalar.Column {
+	if s.sides != nil {
+		return s.sqlSideColumn(name)
+	}
 	c := scalar.Column{Kind: scalar.Field, Path: []scalar.Step{{Name: name}}, Type: lowering{scope: s}.fieldType(name)}
 	if name == s.shape.Key.Name && s.shape.Format != format.JSON && s.shape.Fields.Index(name) < 0 {
 		c.Kind, c.Type = scalar.NamedKey, s.shape.Key.Type
@@ -110,6 +116,8 @@ func attributeOf(e *check.Expr) string {
 func (s *Scope) sqlInput(e *check.Expr) sqleval.Eval {
 	var read evaluator
 	switch {
+	case s.sides != nil:
+		read = s.sqlSideInput(e.Name)
 	case e.Op == check.Field:
 		read = s.field(e.Name)
 	case e.Name == "VALUE":

@@ -1,0 +1,44 @@
+package expression
+
+import (
+	"fmt"
+
+	"github.com/weirstream/weir/internal/sql/check"
+	"github.com/weirstream/weir/internal/sql/types"
+	"github.com/weirstream/weir/topology/internal/scalar"
+	"github.com/weirstream/weir/topology/row"
+)
+
+// In the scope of a join, sql("...") names a field of a side in quotes, as in `left.total`.
+
+// sqlSideField implements check.Fields.
+func (s *Scope) sqlSideField(name string) (types.Type, error) {
+	side, field := SideOf(name)
+	if side < 0 || field == "" {
+		return types.Type{}, fmt.Errorf("%s names no field of a side; write `left.NAME` or `right.NAME`, with the backquotes", name)
+	}
+	return s.sides[side].sqlField(field)
+}
+
+// sqlSideColumn returns the column that left.NAME has in any other expression.
+func (s *Scope) sqlSideColumn(name string) scalar.Column {
+	side, field := SideOf(name)
+	c := lowering{scope: s}.column(sideNames[side])
+	c.Path = append(c.Path, scalar.Step{Name: field})
+	return c
+}
+
+func (s *Scope) sqlSideInput(name string) evaluator {
+	side, field := SideOf(name)
+	s.declareMember(sideNames[side], field, row.Any)
+	return s.objectField(s.qualified[name])
+}
+
+func readsPart(e *check.Expr) bool {
+	for _, arg := range e.Args {
+		if readsPart(arg) {
+			return true
+		}
+	}
+	return e.Op == check.Part
+}
