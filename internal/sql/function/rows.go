@@ -19,6 +19,10 @@ func rowFunctions() []Function {
 		Doc:     "A row of names and values for each element. With true, there is at least one",
 		Example: "UNNEST_ROWS(ARRAY[5], FALSE, 'id', 7)", Gives: `[{"id":7,"position":1,"element":5}]`,
 	}, {
+		Name: "ONLY_ROW", Params: "value, int", result: likeFirst,
+		Doc:     "The value of a subquery with a number of rows. More than one row is an error",
+		Example: "ONLY_ROW('a', 1)", Gives: "a",
+	}, {
 		Name: "RANKED_ROWS", Params: "string, int, boolean", result: gives(types.Row),
 		Doc:     "Numbers the list of `top`. With true, nulls fill it up to the limit",
 		Example: "RANKED_ROWS('[5]', 2, TRUE)", Gives: `[{"position":1,"element":5},{"position":2,"element":null}]`,

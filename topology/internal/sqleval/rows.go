@@ -13,7 +13,14 @@ import (
 
 var rows = map[string]builder{
 	"HOP_STARTS": typed(hopStarts), "UNNEST_ROWS": withNulls(unnestRows), "RANKED_ROWS": withNulls(rankedRows),
-	"ROW_VERSION": withNulls(rowVersion), "VERSION_ROW": plain(versionRow),
+	"ROW_VERSION": withNulls(rowVersion), "VERSION_ROW": plain(versionRow), "ONLY_ROW": withNulls(onlyRow),
+}
+
+func onlyRow(v []row.Value) (row.Value, error) {
+	if !v[1].IsNull() && v[1].Int() > 1 {
+		return null, errors.New("a subquery that is used as a value has more than one row; use an aggregate, or ORDER BY with LIMIT 1")
+	}
+	return v[0], nil
 }
 
 func hopStarts(e *check.Expr) body {
