@@ -28,6 +28,8 @@ type resolver interface {
 type binder struct {
 	*syntax.Report
 	weight int
+	// around has the columns of the queries that enclose the current subquery.
+	around []*scope
 }
 
 func (b *binder) fail(at syntax.Pos, format string, args ...any) *Expr {
@@ -72,6 +74,8 @@ func (b *binder) bind(names resolver, e *syntax.Expr) *Expr {
 		bound = b.member(b.bind(names, e.Args[0]), e.Name)
 	case e.Kind == syntax.Call:
 		bound = b.call(names, e)
+	case e.Kind == syntax.Subquery:
+		bound = b.refuse(e.Pos, "a subquery in this place", "move it to WHERE, HAVING or a SELECT list")
 	default:
 		bound = b.fail(e.Pos, "* is valid only in a SELECT list and in COUNT(*)")
 	}

@@ -19,12 +19,15 @@ type input struct {
 	times []Column
 	// where is WHERE without the limit of a ROW_NUMBER.
 	where *syntax.Expr
+	// ttl is the longer TTL of the sides of a regular join, or empty.
+	ttl string
 }
 
 // fromContext is what an input knows of its query.
 type fromContext struct {
 	name, previously string
 	where            *syntax.Expr
+	hints            []syntax.Hint
 	// grouped is true with GROUP BY or DISTINCT, and joined for a side of a join.
 	grouped, joined bool
 }
@@ -32,6 +35,8 @@ type fromContext struct {
 // input returns nil after an error.
 func (c *checker) input(q fromContext, f *syntax.From) (in *input) {
 	switch {
+	case c.checked[f] != nil:
+		in = c.checked.open(f, q.where)
 	case f.Unnest != nil:
 		c.Errorf(f.Unnest.Pos, "UNNEST follows the table that has its argument; write FROM t CROSS JOIN UNNEST(...)")
 	case f.AsOf != nil:

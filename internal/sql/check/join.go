@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"slices"
 	"strings"
+	"sync"
 
 	"github.com/weirstream/weir/internal/sql/syntax"
 )
@@ -20,6 +21,8 @@ const (
 	Latest
 	// Tables joins two tables on the key of the right one.
 	Tables
+	// Regular stores both sides, and keeps the result up to date.
+	Regular
 )
 
 // Join is a checked join. Its sides may be swapped, so Type is never syntax.Right.
@@ -31,8 +34,13 @@ type Join struct {
 	Alias string
 	// Between holds the right event time minus the left one.
 	Between Span
-	// Filter has the further conditions of an inner join, or is nil.
-	Filter *Expr
+	// On has the further conditions that the verb checks, and Filter those that follow it. Each may be nil.
+	On, Filter *Expr
+	// Broadcast is true if every subtask has the whole right side. The keys are not used then.
+	Broadcast bool
+
+	// equal has the parts of the keys of a regular join.
+	equal []comparison
 }
 
 // join checks a join. It returns nil after an error.
@@ -48,25 +56,54 @@ func (c *checker) join(q fromContext, def *syntax.Join) *input {
 	if def.Right.Unnest != nil {
 		return c.unnest(q, def, left)
 	}
-	plain := *def.Right
-	plain.AsOf = nil
-	right := c.input(inner, &plain)
+	right := rightInput(c, inner, def)
 	if right == nil || !c.admit(def.Pos, len(left.names.columns)+len(right.names.columns)) {
 		return nil
 	}
+	if def.Natural {
+		named := *def
+		named.Using, def = naturalColumns(def.Pos, left.names, right.names), &named
+	}
+	return joinInputs(c, q, def, left, right)
+}
+
+// rightInput checks the right side without its FOR SYSTEM_TIME. It returns nil after an error.
+func rightInput(c *checker, q fromContext, def *syntax.Join) *input {
+	f := def.Right
+	if f.AsOf != nil {
+		plain := *f
+		plain.AsOf, f = nil, &plain
+	}
+	if def.Type != syntax.Inner {
+		q.where = nil
+	}
+	right := c.input(q, f)
+	if right != nil && f.Join != nil {
+		right.alias = firstAlias(f)
+	}
+	return right
+}
+
+// joinInputs is checker.join once both sides are checked.
+func joinInputs(c *checker, q fromContext, def *syntax.Join, left, right *input) *input {
 	earlier := len(c.Errors)
 	j := &Join{Type: def.Type, Alias: right.alias, Left: newSide(left, "l_", def.Pos), Right: newSide(right, "r_", def.Pos)}
 	written := [2]*Side{j.Left, j.Right}
 	on, names := c.using(def, written)
-	c.requireNewAlias(def.Pos, left, right.alias)
+	for _, alias := range right.names.tables {
+		c.requireNewAlias(def.Pos, left, alias)
+	}
 	if def.On != nil {
 		on = c.conjuncts(c.perRow(c.condition(names, def.On, "ON"), "ON"))
 	}
 	if c.joinKind(j, def, left.names); len(c.Errors) > earlier || c.exhausted() {
 		return nil
 	}
-	if !c.match(j, def.Pos, on, func() []*Expr { return c.borrowed(q, names) }) {
+	if !c.match(j, def.Pos, on, sync.OnceValue(func() []*Expr { return c.borrowed(q, names) })) {
 		return nil
+	}
+	if j.Kind == Regular {
+		written[0].TTL, written[1].TTL = sideTTL(c, q, written[0], left), sideTTL(c, q, written[1], right)
 	}
 	r := &Relation{Name: q.name, Previously: q.previously, Pos: def.Pos, Join: j, Facts: j.facts()}
 	if r.branches > maxBranches {
@@ -75,8 +112,10 @@ func (c *checker) join(q fromContext, def *syntax.Join) *input {
 	}
 	times := c.eventTimes(j, def.Pos)
 	j.retime()
-	_, names = c.using(def, written)
-	return &input{Relation: r, names: names, alias: "the left side", times: times}
+	if _, names = c.using(def, written); j.Filters() {
+		names = scopeOf(j.Left.columns)
+	}
+	return &input{Relation: r, names: names, alias: "the left side", times: times, ttl: longerTTL(j.Left.TTL, j.Right.TTL)}
 }
 
 func (c *checker) requireNewAlias(at syntax.Pos, left *input, alias string) {
@@ -115,11 +154,10 @@ func (c *checker) joinKind(j *Join, def *syntax.Join, left *scope) {
 	switch {
 	case def.Right.AsOf != nil:
 		c.temporal(j, c.bind(left, def.Right.AsOf), left.columns)
-	case l.Updating != r.Updating:
-		c.Unsupported(def.Pos, "a regular join of a stream and a table", "to look each row up once, write "+
-			"stream JOIN table FOR SYSTEM_TIME AS OF PROCTIME(); to keep the result up to date, give both sides a PRIMARY KEY")
-	case l.Updating && j.Type == syntax.Full:
-		c.Unsupported(def.Pos, "FULL JOIN of tables", "use a LEFT JOIN in each direction, with one INSERT for each")
+	case l.Updating != r.Updating, j.Filters():
+		j.Kind = Regular
+	case l.Updating && (j.Type == syntax.Full || l.Grows || r.keyForm == pairKey):
+		j.Kind = Regular
 	case l.Updating:
 		j.Kind = Tables
 	}
@@ -172,6 +210,9 @@ func (j *Join) facts() Facts {
 	f.Timed = f.Timed && (right.Timed || j.Kind == Latest)
 	f.loadable, f.versioned = f.loadable && right.loadable, false
 	f.branches = max(f.branches, 1) + max(right.branches, 1)
+	if j.Kind == Regular {
+		return j.regularFacts(f)
+	}
 	return f
 }
 
@@ -190,6 +231,9 @@ func (c *checker) eventTimes(j *Join, at syntax.Pos) (times []Column) {
 
 // retime makes the columns of both sides describe the results of the join.
 func (j *Join) retime() {
+	if j.Kind == Regular {
+		return
+	}
 	for i := range j.Right.columns {
 		j.Right.columns[i].fromKey = nil
 	}

@@ -2,7 +2,6 @@ package check
 
 import (
 	"cmp"
-	"fmt"
 	"slices"
 	"strings"
 
@@ -100,40 +99,26 @@ func (c *checker) match(j *Join, at syntax.Pos, on []*Expr, where func() []*Expr
 	if j.Type == syntax.Inner && (m == nil || j.Kind == Interval && m.left == nil) {
 		m = j.matching(slices.Concat(on, where()))
 	}
-	if m == nil {
-		c.refuseRegular(j, at)
+	switch {
+	case m == nil && j.Kind == AsOf:
+		c.Errorf(at, "FOR SYSTEM_TIME AS OF an event time needs the key of %s; compare each of (%s), unchanged, with =",
+			j.Right.alias, strings.Join(namesOf(j.Right.Input.Key), ", "))
 		return false
-	}
-	if j.Between.Lower > j.Between.Upper {
+	case m == nil && j.Kind == Latest:
+		j.On, j.Broadcast = pairCondition(&c.binder, on), true
+	case m == nil:
+		j.byEqualities(&c.binder, at, on, where)
+	case j.Between.Lower > j.Between.Upper:
 		c.Errorf(at, "no pair can meet the time bounds of the join; put the earlier bound first")
 		return false
+	case j.Type == syntax.Inner:
+		j.Filter = allTrue(&c.binder, without(on, m.ensured))
+		c.joinKeys(j, at, m)
+	default:
+		j.On = pairCondition(&c.binder, without(on, m.ensured))
+		c.joinKeys(j, at, m)
 	}
-	for _, e := range on {
-		switch {
-		case slices.Contains(m.ensured, e):
-		case j.Type != syntax.Inner:
-			c.Unsupported(e.Pos, "a further condition in the ON of an outer join", "keep only the key and the bounds "+
-				"on the event times there; filter the side that may be absent in a view, or use an inner join")
-			return false
-		case j.Filter == nil:
-			j.Filter = c.apply(e.Pos, "IS TRUE", e)
-		default:
-			j.Filter = c.apply(e.Pos, "AND", j.Filter, c.apply(e.Pos, "IS TRUE", e))
-		}
-	}
-	c.joinKeys(j, at, m)
 	return true
-}
-
-func (c *checker) refuseRegular(j *Join, at syntax.Pos) {
-	if j.Kind == Interval {
-		c.Unsupported(at, "a regular join of two streams", "bound the columns that have a WATERMARK from both sides, as in "+
-			"b.ts BETWEEN a.ts AND a.ts + INTERVAL '1' HOUR, or join on window_end, or give both sides a PRIMARY KEY")
-		return
-	}
-	c.Unsupported(at, "a regular join without the key of a table", fmt.Sprintf(
-		"compare each of (%s) in %s, unchanged, with =; or GROUP BY the columns of the join first",
-		strings.Join(namesOf(j.Right.Input.Key), ", "), j.Right.alias))
 }
 
 // joinKeys sets the keys. They match by their text, and a list with a null matches nothing. A table
@@ -168,7 +153,10 @@ func (c *checker) objectOf(at syntax.Pos, parts []Column, values []*Expr) *Expr 
 
 // matching returns nil if the conditions are not enough for the kind of j.
 func (j *Join) matching(conditions []*Expr) *matching {
-	if j.Kind == Interval {
+	switch j.Kind {
+	case Regular:
+		return nil
+	case Interval:
 		return j.byTime(conditions)
 	}
 	m := j.byKey(conditions)

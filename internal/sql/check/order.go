@@ -67,11 +67,11 @@ func (c *checker) sortValue(names *scope, e *syntax.Expr, ofQuery bool) *Expr {
 }
 
 // atPosition returns the value of the column whose number is e.
-func (c *checker) atPosition(e *syntax.Expr, columns []Column, clause string) *Expr {
+func (b *binder) atPosition(e *syntax.Expr, columns []Column, clause string) *Expr {
 	if n, _ := strconv.Atoi(e.Text); n >= 1 && n <= len(columns) {
-		return c.place(e.Pos, columns[n-1].Value)
+		return b.place(e.Pos, columns[n-1].Value)
 	}
-	return c.fail(e.Pos, "%s %s names no column of the SELECT list, expected 1 to %d", clause, e.Text, len(columns))
+	return b.fail(e.Pos, "%s %s names no column of the SELECT list, expected 1 to %d", clause, e.Text, len(columns))
 }
 
 // columnFor returns the index of a column with a value, which it adds if there is none.
@@ -115,6 +115,10 @@ func (c *checker) complete(r *Relation) *Relation {
 func (c *checker) limitBy(r *Relation, names *scope, where *syntax.Expr) (ranked *Relation, rest *syntax.Expr) {
 	limit, number := syntax.NoLimit, r.Columns[r.numbering.number].read
 	for _, e := range splitAnd(where) {
+		if e.Contains(func(e *syntax.Expr) bool { return isSubquery(e) || isColumnName(e) && names.isOutOfReach(&c.binder, e) }) {
+			rest = allOf(append(splitAnd(rest), e))
+			continue
+		}
 		bound, implied := c.bind(names, e), true
 		if bound.has(hasError) {
 			return nil, nil

@@ -88,6 +88,11 @@ func (c *checker) insert(s *syntax.Insert) *Output {
 		// An operator sets its new key first, and the columns of the query may read the old one.
 		r = c.selectAll(r, "-keyed")
 	}
+	if r.Updating && r.keyForm == pairKey {
+		if r = byPrimaryKey(c, s, t, r); r == nil {
+			return nil
+		}
+	}
 	assigned := c.assign(s, t, r)
 	if len(c.Errors) > earlier || assigned == nil {
 		return nil
@@ -156,6 +161,9 @@ func (c *checker) assign(s *syntax.Insert, t *Table, r *Relation) []Column {
 }
 
 func wantedKey(r *Relation) string {
+	if slices.ContainsFunc(r.Key, isHiddenPart) {
+		return "a PRIMARY KEY that tells the rows of the join apart"
+	}
 	if len(r.Key) == 0 {
 		return "a PRIMARY KEY that gets a constant, because the query has one row"
 	}

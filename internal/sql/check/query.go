@@ -27,14 +27,17 @@ func (c *checker) block(name string, s *syntax.Select) *Relation {
 	for _, v := range s.With {
 		c.declare(v.Name, c.view(name+"-"+v.Name.Text, v))
 	}
-	ttl, previously := c.hints(s)
-	in := &input{Relation: &Relation{Pos: s.Pos}, names: newScope("", nil), where: s.Where}
-	if s.From != nil {
-		in = c.input(fromContext{name: name, previously: previously, where: s.Where, grouped: s.Grouped || s.Distinct}, s.From)
+	_, previously := c.hints(s)
+	q := fromContext{name: name, previously: previously, where: s.Where, hints: s.Hints, grouped: s.Grouped || s.Distinct}
+	if s.Contains(isSubquery) {
+		return withSubqueries(c, q, s)
 	}
+	in := inputOf(c, q, s)
 	if in == nil || !c.groupWindow(in, s) {
 		return nil
 	}
+	requireHintedTables(c, s, in)
+	ttl, _ := c.hints(s) // without the entries that the joins have used
 	in.names.updating = in.Updating
 	r := &Relation{Name: name, Previously: previously, Pos: s.Pos, Facts: in.Facts, Query: &Query{Input: in.Relation}}
 	if r.Columns = c.items(in.names, s); r.Columns == nil {
@@ -194,12 +197,16 @@ func (c *checker) hints(s *syntax.Select) (ttl, previously string) {
 		switch name := strings.ToUpper(h.Name.Text); {
 		case name != "PREVIOUSLY" && name != "STATE_TTL":
 			c.Warnf(h.Name.Pos, "the hint %s is ignored; Weir knows PREVIOUSLY and STATE_TTL", name)
-		case len(h.Args) != 1 || (h.Args[0].Value == "") != (name == "PREVIOUSLY"):
+		case len(h.Args) == 0 || len(h.Args) > 1 && name == "PREVIOUSLY" || (h.Args[0].Value == "") != (name == "PREVIOUSLY"):
 			c.Errorf(h.Name.Pos, "expected PREVIOUSLY('old_name') or STATE_TTL('table' = '1 d')")
 		case name == "PREVIOUSLY":
 			previously = h.Args[0].Key
 		default:
-			ttl = connector.Duration(h.Args[0], c.Report)
+			for _, entry := range h.Args {
+				if !c.joinHints[entry.Pos] {
+					ttl = connector.Duration(entry, c.Report)
+				}
+			}
 		}
 	}
 	return ttl, previously

@@ -56,6 +56,8 @@ type Facts struct {
 	Timed bool
 	// Expires is true behind GROUP BY with a TTL. Such a table does not store its old rows.
 	Expires bool
+	// Grows is true behind a regular join whose result has a row for each record of a stream.
+	Grows bool
 
 	// branches counts the inputs of the unions and joins behind the relation, with all views written out.
 	branches int
@@ -78,6 +80,8 @@ const (
 	objectKey
 	// foreignKey is the key of a change event, which need not have the declared columns.
 	foreignKey
+	// pairKey is the key of a regular join, from which no column can be read.
+	pairKey
 )
 
 // Column is a column of a relation.

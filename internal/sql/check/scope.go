@@ -37,7 +37,7 @@ func (b *binder) find(what string, name syntax.Name, names []string) int {
 	case len(found) > 1:
 		b.Errorf(name.Pos, "%s matches several %ss; give them different names", name.Text, what)
 	default:
-		b.Errorf(name.Pos, "unknown %s %s%s", what, name.Text, suggest(what, name, names))
+		b.Errorf(name.Pos, "unknown %s %s%s", what, name.Text, suggest(what, name, withoutDerived(names)))
 	}
 	return -1
 }
@@ -125,6 +125,9 @@ func (s *scope) resolve(b *binder, e *syntax.Expr) *Expr {
 		return s.call(b, e)
 	case e.Kind != syntax.Column:
 		return nil
+	case s.isOutOfReach(b, e):
+		return b.refuse(e.Pos, "reading "+e.Name.Text+" of an enclosing query here",
+			"read it in the WHERE or the SELECT list of the subquery directly inside that query")
 	case e.Table.Text == "":
 		return s.column(b, e.Name)
 	case matches(e.Table, s.tables) == nil && matches(e.Table, s.names) != nil:

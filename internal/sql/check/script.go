@@ -38,6 +38,11 @@ type checker struct {
 	relations int
 	// final is true if the caller sorts the rows of a SELECT statement.
 	final bool
+
+	checked       checkedInputs
+	derivedTables int
+	// joinHints has the entries of STATE_TTL that a regular join has used.
+	joinHints map[syntax.Pos]bool
 }
 
 // binding gives a relation a name. The relation is nil after an error.
@@ -55,6 +60,7 @@ func Check(text syntax.Source, files Files, final bool, report *syntax.Report) *
 		return nil
 	}
 	c := checker{binder: binder{Report: report}, files: files, final: final}
+	c.checked, c.joinHints = checkedInputs{}, map[syntax.Pos]bool{}
 	var settings []syntax.Option
 	undeclared := maps.Clone(files)
 	for _, s := range statements {

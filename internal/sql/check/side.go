@@ -16,6 +16,8 @@ type Side struct {
 	Input *Relation
 	// Key computes the join key from Carried. It is nil for a table that has that key already.
 	Key *Expr
+	// TTL is as in Group, for a side of a regular join.
+	TTL string
 
 	alias string
 	// columns read the carried fields, and carried has those that an expression has named.
@@ -23,6 +25,9 @@ type Side struct {
 	carried map[string]Column
 	fields  fieldSet
 }
+
+// Alias names the side in a message.
+func (s *Side) Alias() string { return s.alias }
 
 // Carried returns the columns that the query uses, sorted by field. There is at least one.
 func (s *Side) Carried() (columns []Column) {

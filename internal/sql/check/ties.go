@@ -37,7 +37,7 @@ func (c *checker) positions(r *Relation) *Expr {
 		return r.hide(c.positions(r.Query.Input))
 	case r.Rank != nil && r.Rank.Kind == First:
 		return c.positions(r.Rank.Input)
-	case r.Join != nil && r.Join.Kind != Interval:
+	case r.Join != nil && r.Join.Kind != Interval && r.Join.Kind != Regular:
 		return c.carryPositions(r.Join.Left)
 	case r.Unnest != nil:
 		text := cast(newExpr(Field, PositionField, types.Of(types.Int)), types.Of(types.String))

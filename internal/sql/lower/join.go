@@ -10,13 +10,17 @@ func (l *lowering) join(r *check.Relation) stream {
 	j, role := r.Join, "join-"+itemName(r.Join.Alias)
 	s, right := l.side(r, role+"-left", j.Left), l.side(r, role+"-right", j.Right)
 	about := "state ends with the time bounds"
-	if j.Kind != check.Interval {
+	if j.Kind == check.Regular {
+		about = l.regularBound(r)
+	} else if j.Kind != check.Interval {
 		if about = "state is bounded by the rows of the tables"; j.Right.Key != nil {
 			l.rekey(&right, r, role)
 		}
 	}
 	o := l.stateful(&s, r, role, describe(r.Facts)+"; "+about)
-	o.setExpr("key", j.Left.Key)
+	if !j.Broadcast {
+		o.setExpr("key", j.Left.Key)
+	}
 	verb := o.sub("join")
 	verb.set("with", right.names[0])
 	verb.set("type", j.Type)
@@ -31,18 +35,36 @@ func (l *lowering) join(r *check.Relation) stream {
 		verb.set("at", "as_of")
 		l.dropLate(j.Left.Input)
 	case check.Latest:
-		verb.set("at", "latest")
+		if !j.Broadcast {
+			verb.set("at", "latest")
+		}
+	case check.Regular:
+		l.regular(o, r)
 	}
-	for _, c := range j.Left.Carried() {
-		verb.sub("select").set(c.Field, "left."+c.Field)
-	}
-	for _, c := range j.Right.Carried() {
-		verb.sub("select").setDefault(c.Field, "right."+c.Field)
-	}
+	pairs(verb, j)
 	if s.tombstones = false; j.Filter != nil {
 		l.operator(&s, r, role+"-on", j.Filter.Pos, describe(r.Facts)).setExpr("filter", j.Filter)
 	}
 	return s
+}
+
+// pairs sets the keys of the verb that tell which rows are compared, and what a match gives.
+func pairs(verb section, j *check.Join) {
+	if j.Broadcast {
+		verb.set("broadcast", "true")
+	}
+	if j.On != nil {
+		verb.setExpr("on", j.OfSides(j.On))
+	}
+	for _, c := range j.Left.Carried() {
+		verb.sub("select").set(c.Field, "left."+c.Field)
+	}
+	if j.Filters() {
+		return
+	}
+	for _, c := range j.Right.Carried() {
+		verb.sub("select").setDefault(c.Field, "right."+c.Field)
+	}
 }
 
 // side writes the columns of an input that the join stores.

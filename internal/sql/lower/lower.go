@@ -103,6 +103,7 @@ func Lower(o Options, report *syntax.Report) *Pipeline {
 	l.sources, l.operators, l.sinks = l.root.sub("sources"), l.root.sub("operators"), l.root.sub("sinks")
 	for _, out := range o.Outputs {
 		l.output(out)
+		l.warnOfOutlivingRows(out)
 	}
 	if len(report.Errors) > 0 {
 		return nil

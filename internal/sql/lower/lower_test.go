@@ -69,7 +69,7 @@ func TestViewsCannotGrowWithoutBound(t *testing.T) {
 }
 
 func FuzzJob(f *testing.F) {
-	for _, name := range []string{"testdata/jobs", "testdata/joins", "testdata/ranks", "testdata/nested", "testdata/errors", "testdata/refusals"} {
+	for _, name := range []string{"testdata/jobs", "testdata/joins", "testdata/regular", "testdata/ranks", "testdata/nested", "testdata/errors", "testdata/refusals"} {
 		text, err := os.ReadFile(name)
 		if err != nil {
 			f.Fatal(err)

@@ -30,6 +30,14 @@ func withEventTime(outputs []*check.Output, inTimeOrder bool) map[*check.Relatio
 	for _, r := range all {
 		timed[r] = r.Timed && (inTimeOrder || r.Expires || needsTime(r))
 	}
+	for _, r := range all {
+		if r.Join == nil {
+			continue
+		}
+		for _, side := range []*check.Side{r.Join.Left, r.Join.Right} {
+			timed[side.Input] = timed[side.Input] || side.Input.Timed && expires(side)
+		}
+	}
 	for spreading := true; spreading; {
 		spreading = false
 		for _, r := range all {

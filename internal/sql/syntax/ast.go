@@ -150,6 +150,8 @@ const (
 	Cast
 	// Member is the field Name of its argument. A name with one dot is a Column.
 	Member
+	// Subquery has Query, and in Text how its rows are used; see Scalar.
+	Subquery
 )
 
 // Expr is an expression.
@@ -160,6 +162,7 @@ type Expr struct {
 	Table, Name Name
 	Type        types.Type
 	Args        []*Expr
+	Query       *Select
 	// Distinct and Filter belong to the call of an aggregate.
 	Distinct bool
 	Filter   *Expr

@@ -85,6 +85,9 @@ func (p *parser) operator(left *Expr) *Expr {
 	case "!=":
 		t.key = "<>"
 	}
+	if e := p.quantified(t, left); e != nil {
+		return e
+	}
 	return p.call(t.pos, t.key, left, p.above(levels[t.key]))
 }
 
@@ -112,6 +115,8 @@ func (p *parser) test(left *Expr) *Expr {
 func (p *parser) predicate(left *Expr) *Expr {
 	t, args := p.peek(0), []*Expr{left}
 	switch {
+	case p.atSubquery(1) && p.accept("IN"):
+		return p.subqueryExpr(t.pos, "=", left)
 	case p.accept("IN"):
 		p.expect("(")
 		args = append(args, commaList(p, p.expr)...)
@@ -137,13 +142,12 @@ func (p *parser) operand() *Expr {
 	}
 	t := p.peek(0)
 	switch {
+	case p.atSubquery(0):
+		return p.subqueryExpr(t.pos, Scalar)
+	case p.accept("EXISTS"):
+		return p.subqueryExpr(t.pos, Exists)
 	case p.accept("("):
-		e := p.expr()
-		if p.is(",") {
-			p.unsupported("a list in parentheses", "write ROW(...), or compare the values one by one")
-		}
-		p.expect(")")
-		return e
+		return p.parenthesized(t.pos)
 	case p.is("ARRAY ["), p.is("MAP ["):
 		return p.constructor()
 	case p.accept("CASE"):

@@ -6,6 +6,9 @@ const (
 	Left  = "left"
 	Right = "right"
 	Full  = "full"
+	// Semi and Anti are the joins for EXISTS and NOT EXISTS. The parser never returns them.
+	Semi = "semi"
+	Anti = "anti"
 )
 
 // Join is a JOIN, or a comma in FROM.
@@ -13,18 +16,19 @@ type Join struct {
 	Pos         Pos
 	Type        string
 	Left, Right *From
-	// On and Using are both nil for a comma and for CROSS JOIN.
-	On    *Expr
-	Using []Name
+	// On and Using are both nil for a comma, CROSS JOIN and NATURAL JOIN.
+	On      *Expr
+	Using   []Name
+	Natural bool
 }
 
 // from reads inputs with commas between them. Commas and JOIN both bind from left to right.
 func (p *parser) from() *From {
-	f := p.aliased()
+	f := p.joinOperand()
 	for depth := p.depth; ; depth++ {
 		p.checkDepth(depth)
-		j := &Join{Pos: p.pos(), Type: Inner, Left: f}
-		crosses := p.accept(",", "CROSS JOIN")
+		j := &Join{Pos: p.pos(), Type: Inner, Left: f, Natural: p.accept("NATURAL")}
+		crosses := !j.Natural && p.accept(",", "CROSS JOIN")
 		switch {
 		case crosses, p.accept("JOIN", "INNER JOIN"):
 		case p.accept("LEFT JOIN", "LEFT OUTER JOIN"):
@@ -33,10 +37,12 @@ func (p *parser) from() *From {
 			j.Type = Right
 		case p.accept("FULL JOIN", "FULL OUTER JOIN"):
 			j.Type = Full
+		case j.Natural:
+			p.expected("JOIN")
 		default:
 			return f
 		}
-		if j.Right = p.aliased(); !crosses {
+		if j.Right = p.joinOperand(); !crosses && !j.Natural {
 			p.joinCondition(j)
 		}
 		p.refuse(unsupportedAfterInput)
@@ -54,4 +60,32 @@ func (p *parser) joinCondition(j *Join) {
 	default:
 		p.expected("ON or USING (...)")
 	}
+}
+
+// nestedJoin reads a join in parentheses. An alias hides the aliases of its inputs.
+func (p *parser) nestedJoin() *From {
+	p.enter()
+	defer p.leave()
+	at := p.next().pos
+	f := p.from()
+	if f.Join == nil {
+		p.expected("JOIN")
+	}
+	p.expect(")")
+	if p.is("QUALIFY") || p.is("FETCH") || p.is("OFFSET") || p.is("WINDOW") {
+		return f
+	}
+	p.refuse(unsupportedAfterInput)
+	if alias := p.alias(); alias.Text != "" {
+		return &From{Query: SelectAll(at, f), Alias: alias, Columns: p.names()}
+	}
+	return f
+}
+
+// joinOperand reads a side of a join.
+func (p *parser) joinOperand() *From {
+	if p.is("(") && !p.atSubquery(0) {
+		return p.nestedJoin()
+	}
+	return p.aliased()
 }

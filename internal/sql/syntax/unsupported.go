@@ -45,8 +45,7 @@ var (
 		{"LATERAL", "", "use CROSS JOIN UNNEST(...)"},
 	}
 	unsupportedAfterInput = []construct{
-		{"NATURAL", "NATURAL JOIN", "name the columns with USING"},
-		{"SEMI JOIN|ANTI JOIN|LEFT SEMI|LEFT ANTI", "", useJoin},
+		{"SEMI JOIN|ANTI JOIN|LEFT SEMI|LEFT ANTI", "", "use EXISTS or NOT EXISTS"},
 		{"ASOF JOIN|ASOF LEFT", "ASOF JOIN", "use FOR SYSTEM_TIME AS OF"},
 		{"OUTER JOIN", "", "write LEFT, RIGHT or FULL before it"},
 		{"MATCH_RECOGNIZE (", "", useProcess},
@@ -64,8 +63,7 @@ var (
 		{"EMIT CHANGES", "", "remove it, because every query emits its changes"},
 	}
 	unsupportedOperands = []construct{
-		{"EXISTS", "", useJoin},
-		{"( SELECT|( WITH|SELECT", "a subquery in an expression", useJoin},
+		{"SELECT", "a subquery without parentheses of its own", "write (SELECT ...)"},
 	}
 	unsupportedOperators = []construct{
 		{"->", "", "use ->> or JSON_QUERY"},

@@ -1,0 +1,150 @@
+package check
+
+import (
+	"slices"
+	"strconv"
+
+	"github.com/weirstream/weir/internal/sql/syntax"
+	"github.com/weirstream/weir/internal/sql/types"
+)
+
+// correlation has the rows of a subquery for all rows of the enclosing query. Those of one
+// enclosing row are the rows of in that meet the conditions.
+type correlation struct {
+	at    syntax.Pos
+	in    *input
+	table *derivedTable
+	// conditions and values read the columns of table and of the enclosing input.
+	conditions, values []*syntax.Expr
+}
+
+func (r correlation) where(conditions ...*syntax.Expr) correlation {
+	r.conditions = slices.Concat(r.conditions, conditions)
+	return r
+}
+
+func (r correlation) isOuter(e *syntax.Expr) bool { return isColumnName(e) && !r.table.has(e) }
+
+// link is an equality between a value of the subquery's rows and one of the enclosing row.
+type link struct {
+	inner, outer *syntax.Expr
+	// nullsMatch is true for IS NOT DISTINCT FROM.
+	nullsMatch bool
+}
+
+// condition returns the equality, with column in place of inner.
+func (l link) condition(column *syntax.Expr) *syntax.Expr {
+	if l.nullsMatch {
+		return callAt(column.Pos, "NOT", callAt(column.Pos, "IS DISTINCT FROM", l.outer, column))
+	}
+	return callAt(column.Pos, "=", l.outer, column)
+}
+
+func (s *subquery) bothScopes(rows correlation) *scope {
+	return scopeOf(slices.Concat(s.outer.in.names.columns, rows.in.names.columns))
+}
+
+// comparedAs returns inner with the conversion that a comparison with outer applies. Values that are
+// equal in the comparison then form one group.
+func (s *subquery) comparedAs(rows correlation, inner, outer *syntax.Expr) *syntax.Expr {
+	names := s.bothScopes(rows)
+	compared := names.try(s.call("=", inner, outer))
+	if compared.has(hasError) || compared.Args[0].Type == names.try(inner).Type {
+		return inner
+	}
+	return &syntax.Expr{Kind: syntax.Cast, Pos: inner.Pos, Text: "CAST", Type: compared.Args[0].Type, Args: []*syntax.Expr{inner}}
+}
+
+// links splits the conditions of rows into links and others.
+func (s *subquery) links(rows correlation) (links []link, others []*syntax.Expr) {
+	separated := func(inner, outer *syntax.Expr) bool {
+		return inner.Contains(rows.table.has) && !inner.Contains(rows.isOuter) && !outer.Contains(rows.table.has)
+	}
+	for _, e := range rows.conditions {
+		args, nullsMatch := e.Args, isCallOf(e, "NOT") && isCallOf(e.Args[0], "IS DISTINCT FROM")
+		if nullsMatch {
+			args = args[0].Args
+		}
+		switch equality := nullsMatch || isCallOf(e, "="); {
+		case equality && separated(args[0], args[1]):
+			links = append(links, link{s.comparedAs(rows, args[0], args[1]), args[1], nullsMatch})
+		case equality && separated(args[1], args[0]):
+			links = append(links, link{s.comparedAs(rows, args[1], args[0]), args[0], nullsMatch})
+		default:
+			others = append(others, e)
+		}
+	}
+	return links, others
+}
+
+// isUnique reports whether the links of rows cover their unique key.
+func (s *subquery) isUnique(rows correlation) bool {
+	links, _ := s.links(rows)
+	var values []*Expr
+	for _, l := range links {
+		values = append(values, rows.in.names.try(l.inner))
+	}
+	return (&Side{Input: rows.in.Relation, columns: rows.in.names.columns}).isUniqueBy(values)
+}
+
+// perOuterRow applies step to the rows of each enclosing row. It adds the inner values of the links
+// to GROUP BY or DISTINCT, and partitions LIMIT by them. The result is empty after an error.
+func (s *subquery) perOuterRow(role string, rows correlation, step *syntax.Select) correlation {
+	if s.outer.failed() {
+		return correlation{}
+	}
+	links, others := s.links(rows)
+	in := rows.in
+	if step.Contains(rows.isOuter) || allOf(others).Contains(rows.table.has) {
+		if in, links, step = s.withParameters(role, rows, step); in == nil {
+			s.outer.in = nil
+			return correlation{}
+		}
+		others = nil
+	}
+	t := newDerivedTable(s.outer.c, in.names)
+	result := correlation{at: rows.at, table: t, conditions: others}
+	var keys []*syntax.Expr
+	for _, l := range links {
+		keys, result.conditions = append(keys, l.inner), append(result.conditions, l.condition(t.add(l.inner)))
+	}
+	for _, item := range step.Items {
+		result.values = append(result.values, t.add(item.Expr))
+	}
+	if step.Items = t.list(rows.at); step.Grouped {
+		step.GroupBy = append(step.GroupBy, keys...)
+	}
+	if o := step.Order; o != nil {
+		number := callAt(o.Pos, "ROW_NUMBER")
+		number.Over = &syntax.Order{Pos: o.Pos, Partition: keys, By: o.By, Limit: syntax.NoLimit}
+		step.Order, step.Qualify = nil, callAt(o.Pos, "<=", number, literalAt(o.Pos, types.Int, strconv.Itoa(o.Limit)))
+	}
+	result.in = s.derive(role, t, *step, in)
+	return result
+}
+
+// withParameters handles a correlation that is more than links, such as y.price > x.price. It joins
+// rows with the distinct values of the enclosing columns, here x.price. It returns that join or nil,
+// a link for each of those columns, and step as a query over the join.
+func (s *subquery) withParameters(role string, rows correlation, step *syntax.Select) (*input, []link, *syntax.Select) {
+	o := s.outer
+	t := newDerivedTable(o.c, o.in.names)
+	parameter := syntax.Rewriter(func(e *syntax.Expr) *syntax.Expr {
+		if rows.isOuter(e) {
+			return t.add(e)
+		}
+		return nil
+	})
+	rows.conditions, step = parameter.List(rows.conditions), parameter.Select(step)
+	var links []link
+	for _, item := range t.items {
+		links = append(links, link{columnAt(item.Expr.Pos, t.qualifier, item.Alias.Text), item.Expr, true})
+	}
+	source := *o.in
+	source.window = nil // the values must not wait for the end of a window
+	values := s.derive(role+"-parameters", t, syntax.Select{Pos: rows.at, Distinct: true, Items: t.list(rows.at)}, &source)
+	if o.failed() {
+		return nil, nil, nil
+	}
+	return o.joined(s.context(role), values, syntax.Inner, rows), links, step
+}

@@ -1,0 +1,217 @@
+package check
+
+import (
+	"fmt"
+	"slices"
+
+	"github.com/weirstream/weir/internal/sql/syntax"
+	"github.com/weirstream/weir/internal/sql/types"
+)
+
+// enclosing rewrites a query that has subqueries in its expressions. Each subquery becomes a join
+// with the input of the query, and an expression over the columns of that join.
+type enclosing struct {
+	c *checker
+	q fromContext
+	// in is the input with the joins so far.
+	in *input
+	// replaced has the expression for each subquery that has been joined.
+	replaced map[*syntax.Select]*syntax.Expr
+	// earlier counts the errors before the query.
+	earlier int
+}
+
+// withSubqueries is checker.block for such a query, once its WITH is declared.
+func withSubqueries(c *checker, q fromContext, s *syntax.Select) *Relation {
+	o := &enclosing{c: c, q: q, replaced: map[*syntax.Select]*syntax.Expr{}, earlier: len(c.Errors)}
+	if joinsBeforeGroups(s) { // a join needs a row for each window of HOP
+		q.grouped = false
+	}
+	if o.in = inputOf(c, q, s); o.failed() {
+		return nil
+	}
+	plain := *s
+	plain.With, plain.Where = nil, o.in.where
+	if s = &plain; hasGroups(s) {
+		s = o.afterGroups(spelledOut(&c.binder, s, o.in.names))
+	}
+	if o.failed() {
+		return nil
+	}
+	s.Items, s.Where = o.named(s.Items), o.filter(s.Where)
+	if s = syntax.Rewriter(o.replace).Select(s); o.failed() {
+		return nil
+	}
+	s.From = c.checked.from(o.in)
+	return c.block(q.name, s)
+}
+
+// inputOf checks the FROM of s, which may be absent. It returns nil after an error.
+func inputOf(c *checker, q fromContext, s *syntax.Select) *input {
+	if s.From == nil {
+		return &input{Relation: &Relation{Pos: s.Pos}, names: newScope("", nil), where: s.Where}
+	}
+	return c.input(q, s.From)
+}
+
+func (o *enclosing) failed() bool {
+	return o.in == nil || len(o.c.Errors) > o.earlier || o.c.exhausted()
+}
+
+// joinsBeforeGroups reports whether s needs a subquery for each row of its input.
+func joinsBeforeGroups(s *syntax.Select) bool {
+	return !hasGroups(s) || s.Where.Contains(isSubquery) ||
+		s.Contains(func(e *syntax.Expr) bool { return isGroupAggregate(e) && e.Contains(isSubquery) })
+}
+
+// named gives an alias to each item that is a subquery, which would get the name of a joined column.
+func (o *enclosing) named(items []syntax.Item) []syntax.Item {
+	result, position := slices.Clone(items), 0
+	for i, item := range items {
+		if item.Expr.Kind == syntax.Star {
+			position += len(o.in.names.of(item.Expr.Table))
+			continue
+		}
+		if isSubquery(item.Expr) && item.Alias.Text == "" {
+			result[i].Alias.Text = fmt.Sprint(unnamed, position)
+		}
+		position++
+	}
+	return result
+}
+
+// filter joins the subqueries of where, and returns the conditions that remain. A condition that is
+// only IN, EXISTS or NOT EXISTS becomes a semi or an anti join.
+func (o *enclosing) filter(where *syntax.Expr) *syntax.Expr {
+	var rest []*syntax.Expr
+	for _, e := range splitAnd(where) {
+		switch {
+		case isSubquery(e) && (e.Text == syntax.Exists || e.Text == "="):
+			e = o.restrict(e, syntax.Semi)
+		case isCallOf(e, "NOT") && isSubquery(e.Args[0]) && e.Args[0].Text == syntax.Exists:
+			e = o.restrict(e.Args[0], syntax.Anti)
+		}
+		if e != nil {
+			rest = append(rest, syntax.Rewriter(o.replace).Expr(e))
+		}
+	}
+	return allOf(rest)
+}
+
+// restrict applies the subquery e as a semi or an anti join. It returns a further condition, or nil.
+func (o *enclosing) restrict(e *syntax.Expr, joinType string) *syntax.Expr {
+	switch s := openSubquery(o, e); {
+	case s == nil:
+	case s.present == nil:
+		o.join(joinType, s.rows.where(s.comparisons()...))
+	case joinType == syntax.Anti:
+		return callAt(e.Pos, "NOT", s.value())
+	default:
+		return s.value()
+	}
+	return nil
+}
+
+// replace is the syntax.Rewriter that joins each subquery.
+func (o *enclosing) replace(e *syntax.Expr) *syntax.Expr {
+	if !isSubquery(e) {
+		return nil
+	}
+	if o.replaced[e.Query] == nil {
+		o.replaced[e.Query] = literalAt(e.Pos, types.Null, "NULL")
+		if s := openSubquery(o, e); s != nil {
+			o.replaced[e.Query] = s.value()
+		}
+	}
+	return o.replaced[e.Query]
+}
+
+// join joins the input with the rows of a subquery.
+func (o *enclosing) join(joinType string, rows correlation) {
+	switch {
+	case o.failed():
+	case o.in.window != nil && o.in.window.needsGroup():
+		o.c.Unsupported(rows.at, "a subquery between "+o.in.window.kind+" and its GROUP BY", "put it into a view before the window")
+	default:
+		alias := o.in.alias
+		if o.in = o.joined(o.q, o.in, joinType, rows); o.in != nil {
+			o.in.alias = alias // its STATE_TTL applies to the next join too
+		}
+	}
+}
+
+// joined returns a join of left and rows, or nil after an error.
+func (o *enclosing) joined(q fromContext, left *input, joinType string, rows correlation) *input {
+	q.where = nil
+	return o.c.join(q, &syntax.Join{
+		Pos: rows.at, Type: joinType, Left: o.c.checked.from(left), Right: o.c.checked.from(rows.in), On: allOf(rows.conditions),
+	})
+}
+
+// afterGroups joins the subqueries that s needs before it aggregates. If others remain, it makes
+// the groups the input, and returns the rest of s as a query over them.
+func (o *enclosing) afterGroups(s *syntax.Select) *syntax.Select {
+	replace := syntax.Rewriter(o.replace)
+	s.Where = o.filter(s.Where)
+	s.GroupBy = replace.List(s.GroupBy)
+	s = syntax.Rewriter(func(e *syntax.Expr) *syntax.Expr {
+		if isGroupAggregate(e) {
+			return replace.Expr(e)
+		}
+		return o.replaced[e.Query]
+	}).Select(s)
+	if o.failed() || !s.Contains(isSubquery) {
+		return s
+	}
+	groups := newDerivedTable(o.c, o.in.names)
+	rest := &syntax.Select{Pos: s.Pos, Hints: s.Hints, Distinct: s.Distinct, Items: s.Items, Where: s.Having, Order: s.Order}
+	for i, item := range rest.Items { // an aggregate is stored under its alias, as without the subquery
+		if isGroupAggregate(item.Expr) {
+			rest.Items[i].Expr = groups.addAs(item.Expr, item.Alias.Text)
+		}
+	}
+	rest = syntax.Rewriter(groups.addGroupValue).Select(rest)
+	s.Distinct, s.Having, s.Order = false, nil, nil
+	o.readGroups(s, groups)
+	return rest
+}
+
+// addGroupValue is the syntax.Rewriter that selects aggregates, and expressions of the group keys.
+func (t *derivedTable) addGroupValue(e *syntax.Expr) *syntax.Expr {
+	staysOutside := func(e *syntax.Expr) bool {
+		return t.has(e) || isSubquery(e) || isGroupAggregate(e) || isWindowFunction(e)
+	}
+	if isGroupAggregate(e) || e.Contains(isColumnName) && !e.Contains(staysOutside) {
+		return t.add(e)
+	}
+	return nil
+}
+
+// readGroups makes the groups of s the input. Subqueries can still name the columns of GROUP BY.
+func (o *enclosing) readGroups(s *syntax.Select, groups *derivedTable) {
+	for _, e := range s.GroupBy {
+		if isColumnName(e) {
+			groups.add(e)
+		}
+	}
+	s.Items, s.From, s.Grouped = groups.list(s.Pos), o.c.checked.from(o.in), true
+	if o.in = groups.input(o.c.query(o.q.name, s), o.in.alias); o.in == nil {
+		return
+	}
+	columns := o.in.names.columns
+	names := namesOf(columns)
+	for _, original := range groups.source.columns {
+		if i := slices.Index(names, groups.names[original.read.Text]); i >= 0 {
+			key := columns[i]
+			key.Name, key.table, key.qualified = original.Name, original.table, original.qualified
+			columns = append(columns, key)
+		}
+	}
+	o.in.names = scopeOf(columns)
+}
+
+// isOutOfReach reports whether only a query around that of s has the syntax.Column e. The references
+// that Weir can run have been rewritten before s sees them.
+func (s *scope) isOutOfReach(b *binder, e *syntax.Expr) bool {
+	return slices.ContainsFunc(b.around, func(outer *scope) bool { return outer.knows(e) }) && !s.knows(e)
+}

@@ -1,0 +1,129 @@
+package check
+
+import (
+	"slices"
+	"strings"
+
+	"github.com/weirstream/weir/internal/sql/syntax"
+	"github.com/weirstream/weir/internal/sql/types"
+)
+
+// The records of a regular join have the identities of both rows as their key. Facts.Key lists the
+// columns that determine such a pair. Their fromKey only tells the parts apart, and is never computed.
+
+// keyMark returns such a fromKey.
+func keyMark(name string, t types.Type) *Expr {
+	return newExpr(Part, "KEY", t, stringLiteral(shortHash(name)))
+}
+
+// hiddenPart returns a part of a key that no column holds.
+func hiddenPart(name string) Column {
+	return Column{Name: name, fromKey: keyMark(name, types.Of(types.Row))}
+}
+
+func isHiddenPart(part Column) bool { return part.fromKey.Type.Kind == types.Row }
+
+// openParts returns the parts of the unique key that no value holds.
+func (s *Side) openParts(values []*Expr) []Column {
+	if !s.Input.Updating {
+		return []Column{hiddenPart("row of " + s.alias)}
+	}
+	parts := slices.Clone(s.Input.Key)
+	for i, part := range parts {
+		if s.Input.Join == nil && !isHiddenPart(part) {
+			parts[i].Name = s.alias + "." + part.Name
+		}
+	}
+	return slices.DeleteFunc(parts, func(part Column) bool {
+		return slices.ContainsFunc(values, func(e *Expr) bool { return s.holds(e, part) })
+	})
+}
+
+// isUniqueBy reports whether no two rows of s agree in the values.
+func (s *Side) isUniqueBy(values []*Expr) bool { return len(s.openParts(values)) == 0 }
+
+// marked replaces the fromKey of columns by marks for one side, and returns columns.
+func marked(side string, columns []Column) []Column {
+	for i, c := range columns {
+		if c.fromKey != nil {
+			columns[i].fromKey = keyMark(side+c.fromKey.Text, c.fromKey.Type)
+		}
+	}
+	return columns
+}
+
+// uniqueKey returns the key of one side, and those parts of the other side's key that the
+// equalities do not determine. It marks the columns of both sides.
+func (j *Join) uniqueKey() []Column {
+	var m matching
+	for _, c := range j.equal {
+		m.addKey(c)
+	}
+	key := marked("left", j.Left.openParts(nil))
+	switch right := marked("right", j.Right.openParts(nil)); {
+	case j.Filters():
+	case j.Type == syntax.Full: // a null in a key looks like an absent side
+		key = append(slices.Concat(key, right), hiddenPart("absent side"))
+	case j.Type == syntax.Inner && j.Left.isUniqueBy(m.left) && !j.Right.isUniqueBy(m.right):
+		key = right
+	default:
+		key = append(key, marked("right", j.Right.openParts(m.right))...)
+	}
+	marked("left", j.Left.columns)
+	if marked("right", j.Right.columns); j.Type == syntax.Inner {
+		j.shareMarks(key)
+	}
+	return key
+}
+
+// shareMarks lets a column stand for the part of key that it equals.
+func (j *Join) shareMarks(key []Column) {
+	for _, c := range j.equal {
+		l := slices.IndexFunc(j.Left.columns, func(column Column) bool { return sameText(column.read, c.left) })
+		r := slices.IndexFunc(j.Right.columns, func(column Column) bool { return sameText(column.read, c.right) })
+		switch {
+		case l < 0, r < 0:
+		case !hasKeyPart(key, j.Right.columns[r]):
+			j.Right.columns[r].fromKey = j.Left.columns[l].fromKey
+		case !hasKeyPart(key, j.Left.columns[l]):
+			j.Left.columns[l].fromKey = j.Right.columns[r].fromKey
+		}
+	}
+}
+
+// hasKeyPart reports whether one of columns holds the same part of a key as c.
+func hasKeyPart(columns []Column, c Column) bool {
+	return c.fromKey != nil &&
+		slices.ContainsFunc(columns, func(other Column) bool { return other.fromKey != nil && sameText(other.fromKey, c.fromKey) })
+}
+
+// byPrimaryKey returns the rows of a regular join under the PRIMARY KEY of t, or nil after an error.
+// A top-1 holds the pairs of each key, so the deletion of one pair cannot remove its successor.
+func byPrimaryKey(c *checker, s *syntax.Insert, t *Table, r *Relation) *Relation {
+	at, assigned := s.Table.Pos, c.assign(s, t, r)
+	if assigned == nil {
+		return nil
+	}
+	n := &numbering{Order: &syntax.Order{Pos: at, Limit: 1}, candidates: r, number: -1, ranks: map[int]*Relation{}}
+	var primary []Column
+	for _, i := range t.key {
+		primary = append(primary, Column{Name: t.columns[i].Name.Text, fromKey: assigned[i].fromKey})
+		if index := slices.IndexFunc(r.Columns, func(c Column) bool { return c.Field == assigned[i].Field }); index >= 0 {
+			n.partition = append(n.partition, index)
+		}
+	}
+	switch names := strings.Join(namesOf(primary), ", "); {
+	case slices.ContainsFunc(r.Key, isHiddenPart):
+		c.Warnf(at, "Weir cannot tell whether the join has only one row for each (%s); "+
+			"if it has several, %s gets any one of them, so choose with ROW_NUMBER() = 1", names, t.Name)
+	case slices.ContainsFunc(r.Key, func(part Column) bool { return !hasKeyPart(primary, part) }):
+		c.Errorf(at, "%s has the PRIMARY KEY (%s), and needs %s", t.Name, names, wantedKey(r))
+		return nil
+	}
+	const role = "-upsert"
+	numbered := &Relation{Name: r.Name + role, Pos: at, Columns: slices.Clone(r.Columns), numbering: n}
+	if r.Previously != "" {
+		numbered.Previously = r.Previously + role
+	}
+	return c.limited(numbered)
+}

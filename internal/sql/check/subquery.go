@@ -1,0 +1,217 @@
+package check
+
+import (
+	"cmp"
+	"slices"
+
+	"github.com/weirstream/weir/internal/sql/connector"
+	"github.com/weirstream/weir/internal/sql/syntax"
+	"github.com/weirstream/weir/internal/sql/types"
+)
+
+// subquery is a query in an expression.
+type subquery struct {
+	outer *enclosing
+	expr  *syntax.Expr
+	// alias is that of its first table, and names its state.
+	alias string
+	// operands are compared with the values of rows.
+	operands []*syntax.Expr
+	rows     correlation
+	// present is set for an aggregate without GROUP BY, and is true if its row passes HAVING. That
+	// row has been joined already, so rows has only values, which read the enclosing input.
+	present *syntax.Expr
+}
+
+// openSubquery checks the query of e. It returns nil after an error.
+func openSubquery(o *enclosing, e *syntax.Expr) *subquery {
+	c := o.c
+	s := &subquery{outer: o, expr: e, alias: firstAlias(e.Query.From), operands: syntax.Rewriter(o.replace).List(e.Args)}
+	if o.failed() || !c.admit(e.Pos, len(e.Query.Items)) {
+		return nil
+	}
+	for _, operand := range s.operands {
+		c.perRow(c.bind(o.in.names, operand), "WHERE")
+	}
+	visible, around := len(c.visible), c.around
+	c.around = append(c.around, o.in.names)
+	s.read(*e.Query)
+	if c.visible, c.around = c.visible[:visible], around; o.failed() {
+		return nil
+	}
+	if want := max(len(s.operands), 1); e.Text != syntax.Exists && len(s.rows.values) != want {
+		c.Errorf(e.Query.Pos, "the subquery has %d columns, expected %d", len(s.rows.values), want)
+		return nil
+	}
+	return s
+}
+
+func firstAlias(f *syntax.From) string {
+	for f = cmp.Or(f, &syntax.From{}); f.Join != nil; {
+		f = f.Join.Left
+	}
+	return cmp.Or(f.Alias.Text, f.Table.Text, "subquery")
+}
+
+// context returns the names and hints of the step of s with a role, which is empty or starts with a dash.
+func (s *subquery) context(role string) fromContext {
+	outer := s.outer.q
+	q := fromContext{name: outer.name + "-" + s.alias + role, hints: slices.Concat(outer.hints, s.expr.Query.Hints)}
+	if outer.previously != "" {
+		q.previously = outer.previously + "-" + s.alias + role
+	}
+	if _, own := s.outer.c.hints(s.expr.Query); own != "" {
+		q.previously = own + role
+	}
+	return q
+}
+
+// derive checks a step of s that reads in, and returns its result as the table t. After an error,
+// the result is nil and the enclosing query has failed.
+func (s *subquery) derive(role string, t *derivedTable, step syntax.Select, in *input) *input {
+	c, q := s.outer.c, s.context(role)
+	hint := func(name, key, value string) syntax.Hint {
+		return syntax.Hint{Name: syntax.Name{Text: name}, Args: []syntax.Option{{Pos: step.Pos, Key: key, Value: value}}}
+	}
+	step.From, step.Hints = c.checked.from(in), append(q.hints, hint("PREVIOUSLY", q.previously, ""))
+	if ttl, _ := c.hints(&step); ttl != "" && ttl != connector.Forever { // a join cannot read groups that expire
+		step.Hints = append(step.Hints, hint("STATE_TTL", anyTable, "0"))
+		if !in.Updating && in.window == nil && (step.GroupBy != nil || step.Distinct || step.Qualify != nil) {
+			c.Warnf(s.expr.Pos, "the subquery keeps a result for every key forever, and no TTL applies to that; "+
+				"accept it with /*+ STATE_TTL('table' = '0') */ in the subquery")
+		}
+	}
+	result := t.input(c.query(q.name, &step), s.alias+role)
+	if result == nil {
+		s.outer.in = nil
+	}
+	return result
+}
+
+// read sets rows and present.
+func (s *subquery) read(def syntax.Select) {
+	o, c, q := s.outer, s.outer.c, s.context("")
+	for _, v := range def.With {
+		c.declare(v.Name, c.view(q.name+"-"+v.Name.Text, v))
+	}
+	q.where, q.grouped = def.Where, (def.Grouped || def.Distinct) && !def.Where.Contains(isSubquery)
+	in := inputOf(c, q, &def)
+	if in == nil {
+		o.in = nil
+		return
+	}
+	if def.With, def.Where = nil, in.where; def.Order != nil && def.Order.Limit == syntax.NoLimit {
+		def.Order = nil
+	}
+	outside := o.in.names
+	isOuter := func(e *syntax.Expr) bool { return isColumnName(e) && !in.names.knows(e) && outside.knows(e) }
+	spelled := spelledOut(&c.binder, &def, in.names)
+	spelled.Qualify = nil // it reads only the SELECT list
+	numbered := def.Contains(isWindowFunction) || def.Qualify != nil
+	switch correlated := spelled.Contains(isOuter); {
+	case o.failed():
+	case correlated && numbered:
+		c.Unsupported(def.Pos, "OVER in a subquery that reads the enclosing query", "use ORDER BY with LIMIT, or put OVER into a view")
+	case correlated, hasGroups(spelled) && spelled.GroupBy == nil && !numbered:
+		s.readCorrelated(spelled, in, isOuter)
+	default:
+		s.readIndependent(def, in)
+	}
+}
+
+// readIndependent is read for a query whose rows are the same for all enclosing rows.
+func (s *subquery) readIndependent(def syntax.Select, in *input) {
+	t := newDerivedTable(s.outer.c, in.names)
+	if s.rows = (correlation{at: s.expr.Pos, table: t, in: s.derive("", t, def, in)}); s.rows.in == nil {
+		return
+	}
+	for _, column := range s.rows.in.names.columns {
+		s.rows.values = append(s.rows.values, columnAt(def.Pos, t.qualifier, column.Name))
+	}
+}
+
+// readCorrelated filters in by the conditions of WHERE that do not read the enclosing query. The
+// other conditions form the correlation, to which it applies the rest of def.
+func (s *subquery) readCorrelated(def *syntax.Select, in *input, isOuter func(*syntax.Expr) bool) {
+	var own, shared []*syntax.Expr
+	for _, e := range splitAnd(def.Where) {
+		if e.Contains(isOuter) {
+			shared = append(shared, e)
+		} else {
+			own = append(own, e)
+		}
+	}
+	grouped, t := hasGroups(def), newDerivedTable(s.outer.c, in.names)
+	if s.expr.Text == syntax.Exists && !grouped && def.Order == nil {
+		def.Items = slices.DeleteFunc(def.Items, func(i syntax.Item) bool { return !in.names.try(i.Expr).has(hasError) })
+	}
+	def.Where = nil
+	def = s.selecting(t, isOuter, !grouped).Select(def)
+	s.rows = correlation{at: s.expr.Pos, table: t, conditions: s.selecting(t, isOuter, true).List(shared)}
+	s.rows.in = s.derive("", t, syntax.Select{Pos: def.Pos, Items: t.list(def.Pos), Where: allOf(own)}, in)
+	for _, item := range def.Items {
+		s.rows.values = append(s.rows.values, item.Expr)
+	}
+	switch def.Grouped = grouped; {
+	case s.outer.failed():
+	case grouped && def.GroupBy == nil:
+		s.joinOnlyRow(def)
+	case grouped, def.Order != nil, def.Distinct && s.expr.Text == syntax.Scalar:
+		s.rows = s.perOuterRow("", s.rows, def)
+	default:
+		for _, value := range s.rows.values { // EXISTS never reads them
+			s.outer.c.bind(s.bothScopes(s.rows), value)
+		}
+	}
+}
+
+// selecting returns the rewriter that moves the subquery's own columns into t. With perRow, nested
+// subqueries move too. Otherwise only those in aggregates do, and the others follow the groups.
+func (s *subquery) selecting(t *derivedTable, isOuter func(*syntax.Expr) bool, perRow bool) syntax.Rewriter {
+	isOwn := func(e *syntax.Expr) bool { return isColumnName(e) && !isOuter(e) }
+	return func(e *syntax.Expr) *syntax.Expr {
+		switch {
+		case isOwn(e), isSubquery(e) && perRow:
+			return t.add(e)
+		case isSubquery(e):
+			s.outer.c.Unsupported(e.Pos, "a subquery beside the aggregates of this subquery", "move it to the enclosing query")
+		case !isGroupAggregate(e):
+		case e.Contains(isOuter) && !e.Contains(isOwn):
+			s.outer.c.Unsupported(e.Pos, "an aggregate of the enclosing query in a subquery", "compute it in a view")
+		case !perRow:
+			return s.selecting(t, isOuter, true).Expr(e)
+		}
+		return nil
+	}
+}
+
+// joinOnlyRow joins the aggregates of a query without GROUP BY. Such a query has a row even if no
+// group exists, so its items and HAVING are computed after the join.
+func (s *subquery) joinOnlyRow(def *syntax.Select) {
+	var calls []*syntax.Expr
+	list := append(s.rows.values, cmp.Or(def.Having, literalAt(def.Pos, types.Boolean, "TRUE")))
+	syntax.Rewriter(func(e *syntax.Expr) *syntax.Expr {
+		if isGroupAggregate(e) {
+			calls = append(calls, e)
+			return e
+		}
+		if s.rows.table.has(e) {
+			s.outer.c.Errorf(e.Pos, "%s is not in GROUP BY; add it there, or use an aggregate such as MAX(%[1]s)", e.Name.Text)
+		}
+		return nil
+	}).List(list)
+	results := s.aggregated("", s.rows, calls...)
+	list = syntax.Rewriter(func(e *syntax.Expr) (result *syntax.Expr) {
+		if isGroupAggregate(e) {
+			result, results = results[0], results[1:]
+		}
+		return result
+	}).List(list)
+	s.rows, s.present = correlation{values: list[:len(list)-1]}, list[len(list)-1]
+	if def.Having != nil {
+		s.present = s.call("IS TRUE", s.present)
+	}
+	if def.Order != nil && def.Order.Limit == 0 {
+		s.present = literalAt(def.Pos, types.Boolean, "FALSE")
+	}
+}

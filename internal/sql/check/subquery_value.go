@@ -1,0 +1,115 @@
+package check
+
+import (
+	"strings"
+
+	"github.com/weirstream/weir/internal/sql/syntax"
+	"github.com/weirstream/weir/internal/sql/types"
+)
+
+func (s *subquery) call(name string, args ...*syntax.Expr) *syntax.Expr {
+	return callAt(s.expr.Pos, name, args...)
+}
+
+func (s *subquery) null() *syntax.Expr { return literalAt(s.expr.Pos, types.Null, "NULL") }
+
+// value joins what the result of s needs, and returns the expression that computes the result.
+func (s *subquery) value() *syntax.Expr {
+	switch kind := s.expr.Text; {
+	case s.present != nil && kind == syntax.Scalar:
+		if s.present.Text == "TRUE" {
+			return s.rows.values[0]
+		}
+		return s.call("CASE", s.present, s.rows.values[0], s.null())
+	case s.present != nil:
+		return allOf(append([]*syntax.Expr{s.present}, s.comparisons()...))
+	case kind == syntax.Scalar:
+		return s.scalar()
+	case kind == syntax.Exists:
+		return s.exists("-exists")
+	}
+	return s.anyRow()
+}
+
+// comparisons returns the conditions under which a row matches the operands.
+func (s *subquery) comparisons() (all []*syntax.Expr) {
+	for i, operand := range s.operands {
+		all = append(all, s.call(s.expr.Text, operand, s.rows.values[i]))
+	}
+	return all
+}
+
+// scalar counts the rows, unless a unique key rules out a second one.
+func (s *subquery) scalar() *syntax.Expr {
+	value := s.rows.values[0]
+	if s.isUnique(s.rows) {
+		return s.joinValues("-value", s.rows, false, value)[0]
+	}
+	if t := s.bothScopes(s.rows).try(value).Type; t.IsNested() {
+		s.outer.c.Unsupported(s.expr.Pos, "a subquery of type "+t.String()+" that may have several rows", "add ORDER BY and LIMIT 1")
+	}
+	count := s.call("COUNT", literalAt(s.expr.Pos, types.Int, "1"))
+	return s.call("ONLY_ROW", s.aggregated("-value", s.rows, s.call("MAX", value), count)...)
+}
+
+// exists is true if a row meets the conditions. Unlike a count, MAX(1) does not change with each row.
+func (s *subquery) exists(role string, conditions ...*syntax.Expr) *syntax.Expr {
+	one := s.call("MAX", literalAt(s.expr.Pos, types.Int, "1"))
+	return s.call("NOT", s.call("IS NULL", s.aggregated(role, s.rows.where(conditions...), one)[0]))
+}
+
+// anyRow is true if a row matches the operands. Otherwise it is null if a comparison is null.
+func (s *subquery) anyRow() *syntax.Expr {
+	result := func(found, unknown *syntax.Expr) *syntax.Expr {
+		return s.call("OR", s.call("IS TRUE", found), s.call("AND", s.call("IS TRUE", unknown), s.null()))
+	}
+	if len(s.operands) > 1 {
+		return result(s.exists("-exists", s.comparisons()...), s.exists("-nulls", s.call("IS NULL", allOf(s.comparisons()))))
+	}
+	op, operand, value := s.expr.Text, s.operands[0], s.rows.values[0]
+	// nulls is null without rows, true if a value is null, and otherwise false.
+	nulls := s.call("MAX", s.call("IS NULL", value))
+	unknown := func(nulls *syntax.Expr) *syntax.Expr {
+		return s.call("OR", nulls, s.call("AND", s.call("NOT", nulls), s.call("IS NULL", operand)))
+	}
+	if op == "=" {
+		return result(s.exists("-exists", s.comparisons()...), unknown(s.aggregated("-nulls", s.rows, nulls)[0]))
+	}
+	calls, value := []*syntax.Expr{nulls}, s.comparedAs(s.rows, value, operand)
+	if strings.Contains(op, "<") {
+		calls = append(calls, s.call("MAX", value))
+	}
+	if strings.Contains(op, ">") {
+		calls = append(calls, s.call("MIN", value))
+	}
+	results := s.aggregated("-range", s.rows, calls...)
+	found := s.call(op, operand, results[1])
+	if op == "<>" {
+		found = s.call("OR", found, s.call(op, operand, results[2]))
+	}
+	return result(found, unknown(results[0]))
+}
+
+// aggregated joins aggregates of rows, and returns the expression for each.
+func (s *subquery) aggregated(role string, rows correlation, calls ...*syntax.Expr) []*syntax.Expr {
+	results := s.joinValues(role, rows, true, calls...)
+	for i, e := range calls {
+		if strings.Contains(e.Text, "COUNT") {
+			results[i] = s.call("COALESCE", results[i], literalAt(e.Pos, types.Int, "0"))
+		}
+	}
+	return results
+}
+
+// joinValues joins the values of the only row or group of rows, and returns a column for each.
+func (s *subquery) joinValues(role string, rows correlation, grouped bool, values ...*syntax.Expr) []*syntax.Expr {
+	step := &syntax.Select{Pos: s.expr.Pos, Grouped: grouped}
+	for _, e := range values {
+		step.Items = append(step.Items, syntax.Item{Expr: e})
+	}
+	rows = s.perOuterRow(role, rows, step)
+	if s.outer.join(syntax.Left, rows); s.outer.failed() {
+		return values
+	}
+	return rows.values
+}

@@ -1,0 +1,81 @@
+package syntax
+
+// The Text of a Subquery is one of these, or the comparison of Args with ANY row. IN is = ANY, and
+// ALL is the negation of ANY with the opposite comparison.
+const (
+	Scalar = "SELECT"
+	Exists = "EXISTS"
+)
+
+var opposites = map[string]string{"=": "<>", "<>": "=", "<": ">=", "<=": ">", ">": "<=", ">=": "<"}
+
+var (
+	queryStarts = wordSet("SELECT WITH VALUES")
+	// afterQuery has the tokens that can follow a query in parentheses within a larger query.
+	afterQuery = wordSet(") UNION EXCEPT INTERSECT ORDER LIMIT FETCH OFFSET")
+)
+
+// atSubquery reports whether a query in parentheses starts at the token ahead. That holds for
+// ((SELECT 1) UNION ALL SELECT 2), but not for ((SELECT 1) + 2) or ((SELECT 1) a CROSS JOIN b).
+func (p *parser) atSubquery(ahead int) bool {
+	leading := 0
+	for leading <= maxDepth && p.peek(ahead+leading).key == "(" {
+		leading++
+	}
+	if leading == 0 || !queryStarts[p.peek(ahead+leading).key] {
+		return false
+	}
+	for i, open := ahead+leading, leading; leading > 1 && p.peek(i).kind != endToken; i++ {
+		switch p.peek(i).key {
+		case "(":
+			open++
+		case ")":
+			open--
+		}
+		if open < leading && !afterQuery[p.peek(i+1).key] {
+			return false
+		}
+		leading = min(leading, open)
+	}
+	return true
+}
+
+// subqueryExpr reads a query in parentheses. A ROW stands for its values as the operands.
+func (p *parser) subqueryExpr(at Pos, text string, operands ...*Expr) *Expr {
+	if len(operands) == 1 && operands[0].Kind == Call && operands[0].Text == "ROW" && text == "=" {
+		operands = operands[0].Args
+	}
+	e := p.call(at, text, operands...)
+	e.Kind, e.Query = Subquery, p.subquery()
+	return e
+}
+
+// quantified reads ANY, SOME or ALL with a subquery after the operator op. It returns nil if
+// something else follows.
+func (p *parser) quantified(op token, left *Expr) *Expr {
+	switch {
+	case opposites[op.key] == "" || !p.atSubquery(1):
+	case p.accept("ANY", "SOME"):
+		return p.subqueryExpr(op.pos, op.key, left)
+	case p.accept("ALL"):
+		return p.call(op.pos, "NOT", p.subqueryExpr(op.pos, opposites[op.key], left))
+	}
+	return nil
+}
+
+// parenthesized reads the rest of an expression in parentheses, or of the list in
+// (a, b) IN (SELECT ...).
+func (p *parser) parenthesized(at Pos) *Expr {
+	e := p.expr()
+	comma := p.pos()
+	if !p.accept(",") {
+		p.expect(")")
+		return e
+	}
+	values := append([]*Expr{e}, commaList(p, p.expr)...)
+	p.expect(")")
+	if compared := p.is("IN") && p.atSubquery(1) || p.is("NOT IN") && p.atSubquery(2); !compared && p.err == nil {
+		p.err = unsupported(comma, "a list in parentheses", "write ROW(...), or compare the values one by one")
+	}
+	return p.call(at, "ROW", values...)
+}
