@@ -87,6 +87,8 @@ type rows struct {
 	timed    bool
 	// arrival is true if the changes of a source with event time are not buffered.
 	arrival bool
+	// forgets enables Forget.
+	forgets bool
 	// ofSource is false behind an operator.
 	ofSource  bool
 	notices   *notice.Counters
@@ -144,6 +146,8 @@ func (h *rows) Record(c *keyed.Call, r *record.Record) error {
 		return err
 	}
 	switch {
+	case h.forgets && r.Side == Forget:
+		return h.forget(c, r, &s)
 	case !h.ofSource:
 		if s.repeats(r.Value) {
 			return nil

@@ -1,0 +1,31 @@
+package stage
+
+import (
+	"github.com/weirstream/weir/record"
+	"github.com/weirstream/weir/topology/internal/change"
+	"github.com/weirstream/weir/topology/internal/keyed"
+	"github.com/weirstream/weir/topology/verb"
+)
+
+// Forget is the record.Record.Side of a tombstone that declares a row final. The stage Rows then
+// removes the row from its state, and its readers keep it.
+const Forget = 1
+
+// NewForgettingRows is NewRows behind an operator that uses Forget.
+func NewForgettingRows(ctx *verb.Context) (verb.Operator, error) {
+	return newRows(ctx, &rows{forgets: true})
+}
+
+// forget ends the step of a key and removes its row. A row that a backfill has yet to read stays.
+func (h *rows) forget(c *keyed.Call, r *record.Record, s *storedRow) error {
+	if s.pending = false; !change.Same(s.emitted, s.row) {
+		if err := h.emit(c, r, s); err != nil {
+			return err
+		}
+	}
+	if !s.unscanned {
+		return h.table.Delete(c.Group, c.Key)
+	}
+	h.buf = s.append(h.buf[:0])
+	return h.table.Put(c.Group, c.Key, h.buf)
+}
