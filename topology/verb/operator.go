@@ -94,6 +94,8 @@ type Context struct {
 	Prune func(b *record.Batch, value []byte) []byte
 	// Lookup returns the row of a key, or nil. It is set if the second input has [Side.File].
 	Lookup func(key []byte) []byte
+	// LookupKeys returns the keys that Lookup has, sorted.
+	LookupKeys func() []string
 	// Wake makes the subtask poll an [Async] operator. Any goroutine may call it.
 	Wake func()
 	// Retrier is nil unless the verb has set [Compiled.Retries].

@@ -48,4 +48,10 @@ type TwoInputs struct {
 	// ByLeftKey declares that the results have the keys that the left records had before their step.
 	// Their values are then updates for the stage that merges the results of a foreign-key join.
 	ByLeftKey bool
+	// ByPair declares that the results are the rows of a table, under keys that name a row of each
+	// side. A tombstone with record.Record.Side 1 declares a row final, which is then no longer stored.
+	ByPair bool
+	// Broadcast declares that the steps of the sides choose the keys, so the operator needs no key.
+	// Without ByPair, the results have the keys of the left records.
+	Broadcast bool
 }

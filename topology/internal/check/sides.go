@@ -8,6 +8,7 @@ import (
 	"github.com/weirstream/weir/topology/format"
 	"github.com/weirstream/weir/topology/internal/dag"
 	"github.com/weirstream/weir/topology/internal/stage"
+	"github.com/weirstream/weir/topology/row"
 	"github.com/weirstream/weir/topology/verb"
 )
 
@@ -47,16 +48,20 @@ func (v *verbCompilation) resolveSides(left format.Shape, compiler *verb.Compile
 	return true
 }
 
-// checkSides reports what an operator with two inputs cannot do with a table on its left.
+// checkSides reports what an operator with two inputs cannot do with a table on its left, or
+// if it revises pairs.
 func (v *verbCompilation) checkSides(path string) {
 	left := &v.node.Sides[verb.Left]
-	if !left.Shape.Table {
+	if two := v.node.Compiled.TwoInputs; !left.Shape.Table && (two == nil || !two.ByPair) {
 		return
 	}
-	if len(left.From) > 1 {
+	if left.Shape.Table && len(left.From) > 1 {
 		v.fault(path+".from", "a table cannot be merged with another input; %s", asStream)
 	}
-	if left.Key != nil {
+	if right := &v.node.Sides[verb.Right]; right.Shape.Table && right.Key != nil {
+		v.checkRowExpression(path+"."+v.node.Verb+".key", right.Key.Program)
+	}
+	if left.Shape.Table && left.Key != nil {
 		v.checkRowExpression(path+".key", left.Key.Program)
 	}
 	for _, e := range v.node.Expressions {
@@ -78,16 +83,32 @@ func (v *verbCompilation) completeSides(path string) {
 			v.preload(path+"."+node.Verb, s, *two.Preload)
 		}
 	}
-	if !two.ByLeftKey {
-		return
+	if two.ByLeftKey || two.ByPair || two.Broadcast {
+		rekeyResults(node)
 	}
+}
+
+func broadcasts(node *dag.OperatorNode) bool {
+	return node.Compiled.TwoInputs != nil && node.Compiled.TwoInputs.Broadcast
+}
+
+// rekeyResults describes results that do not have the join key.
+func rekeyResults(node *dag.OperatorNode) {
+	two := node.Compiled.TwoInputs
 	left, out := &node.Sides[verb.Left].Shape, &node.Out
 	if out.Fields.Index(out.Key.Name) < 0 {
 		delete(out.Made, out.Key.Name)
 	}
+	if two.ByPair {
+		out.By, out.Key, out.Made[dag.RecordKey] = []string{"pair"}, row.Column{}, "the pair of rows for "+node.KeyMeans
+		return
+	}
 	out.By, out.Key, out.Made[dag.RecordKey] = left.By, left.Key, dag.Meaning(left, dag.RecordKey)
 	if out.Key.Name != "" && out.Fields.Index(out.Key.Name) < 0 {
 		out.Made[out.Key.Name] = out.Made[dag.RecordKey]
+	}
+	if !two.ByLeftKey {
+		return
 	}
 	in := *out
 	in.Timed = two.Timed

@@ -23,6 +23,9 @@ func (v *verbCompilation) addStages(o written.OperatorSpec) {
 	if compiled.MakesTable || o.Table == "true" && !node.Out.Table {
 		node.Rows, node.Out.Table = dag.RowsStage(node.Out, stage.NewRows), true
 	}
+	if two := compiled.TwoInputs; two != nil && two.ByPair && node.Rows != nil {
+		node.Rows.Build = stage.NewForgettingRows
+	}
 	if o.Table == "false" && node.Out.Table {
 		node.Unpacks, node.Out.Table = true, false
 	}

@@ -27,9 +27,9 @@ func sourceTypes(node *dag.SourceNode) (types scalar.Record) {
 func resultTypes(o *dag.OperatorNode) scalar.Record {
 	types := o.In.Types
 	switch two := o.Compiled.TwoInputs; {
-	case o.Compiled.KeyMeans != "":
+	case o.Compiled.KeyMeans != "", two != nil && two.ByPair:
 		types.Key = nil
-	case two != nil && two.ByLeftKey:
+	case two != nil && (two.ByLeftKey || two.Broadcast):
 		types.Key = o.Sides[verb.Left].Shape.Types.Key
 	case two != nil && !scalar.IsTime(types.Key): // an outer join also has the keys of the right side
 		types.Key = scalar.OfStorage(scalar.Storage(types.Key))

@@ -56,7 +56,7 @@ func (c *compilation) verb(path string, o written.OperatorSpec, node *dag.Operat
 		return false
 	}
 	node.Compiled = v.definition.Compile(compiler)
-	if node.Keyed = node.Compiled.State != nil; node.Keyed && o.Key == "" {
+	if node.Keyed = node.Compiled.State != nil; node.Keyed && o.Key == "" && !broadcasts(node) {
 		c.fault(path+".key", "is missing, expected the expression that %s is keyed by; key: key keeps the record's key", node.Verb)
 	}
 	if v.checkBranches(); len(c.faults) == v.firstFault {

@@ -85,6 +85,8 @@ type OperatorContext struct {
 	stamps bool
 	// general is set by WithoutFastPath.
 	general bool
+	// lookupKeys is verb.Context.LookupKeys.
+	lookupKeys func() []string
 	// lookup is verb.Context.Lookup.
 	lookup func(key []byte) []byte
 }

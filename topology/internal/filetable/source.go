@@ -4,7 +4,9 @@ package filetable
 
 import (
 	"fmt"
+	"maps"
 	"os"
+	"slices"
 	"strings"
 	"sync/atomic"
 	"time"
@@ -60,6 +62,9 @@ type storedRow struct {
 
 // Len returns the number of rows.
 func (t *Table) Len() int { return len(t.rows) }
+
+// Keys returns the keys, sorted.
+func (t *Table) Keys() []string { return slices.Sorted(maps.Keys(t.rows)) }
 
 // Row returns the JSON object of a key, or nil. The caller must not change it.
 func (t *Table) Row(key []byte) []byte { return t.rows[string(key)].object }

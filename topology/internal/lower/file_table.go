@@ -15,6 +15,6 @@ func (p *planner) lookUpIn(source string, st *physical.Step) {
 		if table == nil {
 			return nil, fmt.Errorf("the file of source %s is not loaded; set Plan.Files", source)
 		}
-		return build(dag.WithLookup(ctx, table.Row))
+		return build(dag.WithLookup(ctx, table))
 	}
 }

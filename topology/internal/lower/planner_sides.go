@@ -30,8 +30,10 @@ func (p *planner) twoInputs(o *dag.OperatorNode) {
 	out := p.append(&all, st)
 	p.rejects[len(p.rejects)-1].late = o.Compiled.ReportsLate
 	out.shape, out.made = o.Out, true
-	if o.Merge != nil {
+	if two := o.Compiled.TwoInputs; two.ByLeftKey || two.ByPair || two.Broadcast {
 		out.route = unrouted
+	}
+	if o.Merge != nil {
 		out = p.stage(o.Name, o.Merge, out, dag.ValidateNone, o.Out.Timed)
 	}
 	p.streams[o.Name] = p.results(o, out)
@@ -59,7 +61,7 @@ func (p *planner) side(o *dag.OperatorNode, side int, from string) *stream {
 		Name: name, Role: dag.RoleSide, Does: "key " + key + " as the " + dag.SideNames[side] + " input",
 		Timed: o.Compiled.TwoInputs.Watermarks[side], New: p.setUp(build, v, &node.Shape),
 	})
-	if node.Key != nil || !node.Shape.Table { // the step also gives a key to a record without one
+	if node.Key != nil || !node.Shape.Table || o.Compiled.TwoInputs.Broadcast { // the step also gives a key to a record without one
 		out.route = unrouted
 	}
 	return out
