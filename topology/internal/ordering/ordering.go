@@ -15,7 +15,7 @@ func Property() verb.Property {
 		Name: Option, Enum: []string{eventTime, arrival}, Changeable: true,
 		Doc: "The order in which the operator processes an input with event time. event_time (the default) buffers records until " +
 			"the watermark has passed, so the results do not depend on timing. arrival emits results at once. It is for deduplicate, " +
-			"aggregate and top without a window, and inner joins of two streams.",
+			"aggregate and top without a window, inner joins of two streams, and joins with ttl.",
 	}
 }
 

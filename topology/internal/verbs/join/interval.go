@@ -130,13 +130,16 @@ func (h *intervalJoin) match(c *keyed.Call, r *record.Record, n *counts, own hal
 			next = bytes.Clone(e.Key)
 			return false, nil
 		}
-		if matched = true; inTree && !w.matched && h.tracksMatches(other) {
-			h.marked = append(h.marked, btree.Entry{Key: bytes.Clone(e.Key), Value: append([]byte{1}, e.Value[1:]...)})
-		}
 		var pair [2]half
 		pair[r.Side], pair[other] = own, w.own
 		result := *r
 		result.Timestamp = max(r.Timestamp, w.record.Timestamp)
+		if is, err := h.matchesOrReject(&result, pair); !is {
+			return true, err
+		}
+		if matched = true; inTree && !w.matched && h.tracksMatches(other) {
+			h.marked = append(h.marked, btree.Entry{Key: bytes.Clone(e.Key), Value: append([]byte{1}, e.Value[1:]...)})
+		}
 		return true, h.emit(c, &result, pair)
 	})
 	if err == nil && len(h.marked) > 0 {

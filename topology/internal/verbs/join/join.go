@@ -1,5 +1,6 @@
 // Package join defines the verb join: the interval join of two streams, the lookup of a stream in a
-// table, and the joins of two tables on the primary key and on a foreign key.
+// table, the joins of two tables on the primary key and on a foreign key, and the regular join, which
+// stores both sides. A lookup and a regular join may broadcast their right side.
 //
 // Each input first passes a stateless step (side.go), which sets the join key and wraps the record's
 // own key and row in an envelope. The envelopes of both sides meet in one keyed operator, whose handler
@@ -27,10 +28,11 @@ const (
 	asOf       = "as_of"
 	primaryKey = "primary key"
 	foreignKey = "foreign key"
+	regular    = "regular"
 )
 
 // The values of join.type.
-const innerJoin, leftJoin, fullJoin = "inner", "left", "full"
+const innerJoin, leftJoin, rightJoin, fullJoin, semiJoin, antiJoin = "inner", "left", "right", "full", "semi", "anti"
 
 const defaultMaxPerKey = 100_000
 
@@ -38,13 +40,16 @@ const defaultMaxPerKey = 100_000
 func Verb() verb.Verb {
 	keys := []verb.Property{
 		{Name: "with", Required: true, Doc: "The source or operator that is the right side. The operator's from is the left side."},
-		{Name: "key", Doc: "Expression of the join key of a right stream; key: key uses the record's key. A table is always joined on its own key. A null key matches nothing."},
-		{Name: "type", Enum: []string{innerJoin, leftJoin, fullJoin}, Doc: "inner (the default) emits matches only. left also emits left records without a match. full does so for both sides, and needs two streams."},
+		{Name: "key", Doc: "Expression of the join key of a right stream; key: key uses the record's key. Without ttl, a table is joined on its own key. A null key matches nothing."},
+		{Name: "type", Enum: []string{innerJoin, leftJoin, fullJoin, rightJoin, semiJoin, antiJoin}, Doc: "inner (the default) emits matches only. left also emits left records without a match. right does so for the right side and full for both; they need between or ttl. semi emits each left row that has a match, and anti each that has none; they need ttl or broadcast."},
+		{Name: "on", Doc: "Further condition over left and right that a pair must meet to be a match. Null counts as false."},
+		{Name: "ttl", Form: verb.Strings, Doc: "Selects a regular join, which stores both sides, and tells how long a row stays after its last change: one value for both sides or one for each, such as 1h or [1h, forever]. Expiry emits nothing."},
+		{Name: "broadcast", Enum: []string{"true", "false"}, Doc: "true joins without a key: each left row meets all rows of a small right side."},
 		{Name: "between", Form: verb.Strings, Doc: "For two streams: the least and the greatest difference of the right event time minus the left one, both included, such as [0s, 15m] or [-1m, 1m]."},
 		{Name: "at", Enum: []string{latest, asOf}, Doc: "For a stream and a table: latest (the default) waits until the table is loaded and then uses its current row. as_of uses the row that was valid at the record's event time."},
 		{Name: "preload", Enum: []string{"true", "false"}, Doc: "With at: as_of, true makes the rows that the table has at the first start valid from the beginning of time."},
 		{Name: "select", Form: verb.Map, Doc: "Named expressions over left and right that become the fields of the result, which is {left, right} by default. A field of an absent side is null."},
-		{Name: "max_per_key", Doc: "For two streams: the most records of one key and side that wait for a match; 100000 by default. A further record goes to on_error."},
+		{Name: "max_per_key", Doc: "For two streams: the most records of one key and side that wait for a match; 100000 by default. A further record goes to on_error. For broadcast: the most rows of the right side; 10000 by default. A further row fails the job."},
 	}
 	for i := range keys {
 		keys[i].Changeable = true
@@ -52,7 +57,7 @@ func Verb() verb.Verb {
 	return verb.Verb{
 		Property: verb.Property{
 			Name: "join", Form: verb.Section, Keys: keys,
-			Doc: "Joins two streams within a time interval, a stream with a table, or two tables. The operator's key is the join key of the left side.",
+			Doc: "Joins two streams within a time interval, a stream with a table, two tables, or with ttl any two inputs. The operator's key is the join key of the left side.",
 		},
 		Options:  []verb.Property{ordering.Property()},
 		Second:   &verb.SecondInput{Name: "with"},
@@ -66,6 +71,7 @@ type join struct {
 	State
 	sides     [2]verb.Side
 	columns   []verb.Expression
+	on        verb.Expression
 	maxPerKey uint64
 	// arrival is true for order: arrival, which continues from the same State.
 	arrival bool
@@ -85,20 +91,10 @@ func compile(vc *verb.Compiler) verb.Compiled {
 		Values: [2]keyed.Values{keyed.ValuesOf(&vc.Sides[verb.Left].Shape), keyed.ValuesOf(&vc.Sides[verb.Right].Shape)},
 	}}
 	c := compiler{Compiler: vc, args: args, join: j}
-	two := &verb.TwoInputs{NewSide: j.newSide}
-	switch left, right := &j.sides[verb.Left], &j.sides[verb.Right]; {
-	case right.File:
-		c.streamAndFile(two)
-	case left.Shape.Table && right.Shape.Table:
-		c.twoTables(two)
-	case right.Shape.Table:
-		c.streamAndTable(two)
-	case left.Shape.Table:
-		c.Errorf(args.Get("with"), "%s is a stream and %s is a table; expected the stream in from and the table in join.with", right.Name, left.Name)
-	default:
-		c.twoStreams(two)
-	}
+	two := c.kind()
+	c.checkType()
 	c.order()
+	c.condition()
 	traits := verb.Traits{OpaqueValues: true}
 	if j.Kind == latest {
 		traits.Nondeterminism = &verb.Nondeterminism{
@@ -109,15 +105,44 @@ func compile(vc *verb.Compiler) verb.Compiled {
 	if j.File && j.Kind == latest {
 		traits.Nondeterminism.Text = "Each record is joined with the content that the job has loaded from the file at that moment."
 	}
+	timing := verb.OnArrival
+	if j.expires() && !j.Ordered {
+		timing = verb.OnArrivalWithExpiry
+	}
 	return verb.Compiled{
-		New: j.newOperator, Output: c.output(), State: &j.State, TwoInputs: two, Time: verb.OnArrival,
+		New: j.newOperator, Output: c.output(), State: &j.State, TwoInputs: two, Time: timing,
 		ReportsLate: j.Kind == interval || j.Kind == asOf, MakesTable: j.makesTable(), Arrival: j.arrival, Traits: traits,
 	}
+}
+
+// kind chooses the kind of the join, and compiles its arguments.
+func (c *compiler) kind() *verb.TwoInputs {
+	j, args := c.join, c.args
+	if j.Broadcast = args.Get("broadcast").Text == "true"; j.Broadcast {
+		c.broadcast()
+	}
+	two := &verb.TwoInputs{NewSide: j.newSide, Broadcast: j.Broadcast}
+	switch left, right := &j.sides[verb.Left], &j.sides[verb.Right]; {
+	case args.Get("ttl").Given():
+		c.regular(two)
+	case right.File:
+		c.streamAndFile(two)
+	case left.Shape.Table && right.Shape.Table:
+		c.twoTables(two)
+	case right.Shape.Table:
+		c.streamAndTable(two)
+	case left.Shape.Table:
+		c.Errorf(args.Get("with"), "%s is a stream and %s is a table; expected the stream in from and the table in join.with, or join.ttl", right.Name, left.Name)
+	default:
+		c.twoStreams(two)
+	}
+	return two
 }
 
 // order compiles the option order.
 func (c *compiler) order() {
 	switch j := c.join; {
+	case j.Kind == regular:
 	case j.Kind == latest || j.Kind == asOf:
 		ordering.Refuse(c.Compiler, "a join with a table", "whose order join.at chooses")
 	case j.Kind != interval:
@@ -155,7 +180,7 @@ func (c *compiler) twoStreams(two *verb.TwoInputs) {
 		j.maxPerKey = uint64(c.Int(a, 1, math.MaxInt32))
 	}
 	if !between.Given() {
-		c.Errorf(between, "is missing: %s and %s are streams, so a join needs a time interval such as [0s, 15m]; "+
+		c.Errorf(between, "is missing: %s and %s are streams, so a join needs a time interval such as [0s, 15m], or join.ttl; "+
 			"to look rows up in a topic, give its source table: true", j.sides[verb.Left].Name, j.sides[verb.Right].Name)
 		return
 	}
@@ -187,12 +212,16 @@ func (c *compiler) bound(a verb.Arg) (ms int64, ok bool) {
 // checkRightTable reports what no join with a table on the right can do.
 func (c *compiler) checkRightTable() {
 	right := &c.join.sides[verb.Right]
-	c.refuse("a table, and "+right.Name+" is one", "between", "max_per_key")
+	c.refuse("a table, and "+right.Name+" is one", "between")
+	if c.join.Broadcast {
+		return
+	}
+	c.refuse("a table, and "+right.Name+" is one", "max_per_key")
 	if right.Key != nil {
-		c.Errorf(c.args.Get("key"), "%s is a table, which is joined on its own key; remove join.key, or aggregate the table by the new key first", right.Name)
+		c.Errorf(c.args.Get("key"), "%s is a table, which is joined on its own key; remove join.key, or set join.ttl to store both sides", right.Name)
 	}
 	if c.join.Type == fullJoin {
-		c.Errorf(c.args.Get("type"), "full needs two streams, and %s is a table; expected inner or left", right.Name)
+		c.Errorf(c.args.Get("type"), "full needs two streams, and %s is a table; expected inner or left, or join.ttl", right.Name)
 	}
 }
 
@@ -228,6 +257,9 @@ func (c *compiler) output() *verb.Output {
 	fields := selected.Items
 	if len(fields) == 0 {
 		fields = []verb.Arg{{Name: "left", Text: "left", Path: selected.Path}, {Name: "right", Text: "right", Path: selected.Path}}
+		if c.join.filters() {
+			fields = fields[:1]
+		}
 	}
 	out := &verb.Output{Format: format.Row}
 	var described []string
@@ -260,14 +292,19 @@ func (j *join) newOperator(ctx *verb.Context) (verb.Operator, error) {
 	switch j.Kind {
 	case interval:
 		h = newIntervalJoin(out, tables)
+	case regular:
+		h, opts.Arrival = newRegularJoin(out, tables), !opts.Ordered
 	case primaryKey:
 		h = &primaryKeyJoin{output: out, rows: [2]verb.Table{tables[leftTable], tables[rightTable]}}
 	case foreignKey:
 		h = newForeignKeyJoin(out, tables)
 	default:
-		h, opts.Holds = &lookupJoin{output: out, rows: tables[rightTable]}, isLeft
-		if j.File { // its table is loaded before the attempt begins
-			opts.Holds = nil
+		var err error
+		if h, err = newLookup(out, tables); err != nil {
+			return nil, err
+		}
+		if !j.File { // a file is loaded before the attempt begins
+			opts.Holds = isLeft
 		}
 	}
 	readable := *ctx

@@ -13,6 +13,13 @@ type lookupJoin struct {
 	rows verb.Table
 }
 
+func newLookup(out *output, tables map[string]verb.Table) (keyed.Handler, error) {
+	if out.Broadcast {
+		return newBroadcastLookup(out, tables)
+	}
+	return &lookupJoin{output: out, rows: tables[rightTable]}, nil
+}
+
 // Ahead implements step.Ahead.
 func (h *lookupJoin) Ahead(records []record.Record) int { return h.rows.Warm(records, h.ctx.Group) }
 
@@ -35,7 +42,10 @@ func (h *lookupJoin) Record(c *keyed.Call, r *record.Record) error {
 			return err
 		}
 	}
-	if pair[verb.Right].Value == nil {
+	if matches, err := h.matches(&result, pair); err != nil {
+		return err
+	} else if !matches {
+		pair[verb.Right] = half{}
 		if h.countUnmatched(&result); h.Type == innerJoin {
 			return nil
 		}

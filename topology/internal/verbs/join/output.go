@@ -1,9 +1,11 @@
 package join
 
 import (
+	"bytes"
 	"fmt"
 
 	"github.com/weirstream/weir/record"
+	"github.com/weirstream/weir/topology/expression"
 	"github.com/weirstream/weir/topology/format"
 	"github.com/weirstream/weir/topology/internal/eventtime"
 	"github.com/weirstream/weir/topology/internal/keyed"
@@ -16,6 +18,8 @@ type output struct {
 	*join
 	ctx     *verb.Context
 	project step.Project
+	// condition is nil without join.on.
+	condition *expression.Program
 	// result and halves are the records that select sees.
 	result record.Record
 	halves [2]record.Record
@@ -25,14 +29,15 @@ type output struct {
 
 func newOutput(ctx *verb.Context, j *join) *output {
 	o := &output{join: j, ctx: ctx, project: step.Project{Frame: ctx.Frame, Schema: ctx.Output}}
+	o.condition, o.hasMatched = ctx.Program(j.on), j.Broadcast // a broadcast has no keys that could differ
 	for _, e := range j.columns {
 		o.project.Values = append(o.project.Values, ctx.Program(e))
 	}
 	return o
 }
 
-// row evaluates select. result has the key and the timestamp of the result.
-func (o *output) row(c *keyed.Call, result *record.Record, pair [2]half) ([]byte, error) {
+// show sets what expressions see. result has the key and the timestamp of the result.
+func (o *output) show(result *record.Record, pair [2]half) {
 	o.watchPair(&pair)
 	var sides [2]*record.Record
 	for i, h := range pair {
@@ -42,6 +47,14 @@ func (o *output) row(c *keyed.Call, result *record.Record, pair [2]half) ([]byte
 	}
 	o.ctx.Frame.SetSides(sides[verb.Left], sides[verb.Right])
 	o.result.Key, o.result.Timestamp, o.result.Value = result.Key, result.Timestamp, []byte{}
+	if o.Broadcast {
+		o.result.Key = pair[verb.Left].Key
+	}
+}
+
+// row evaluates select.
+func (o *output) row(c *keyed.Call, result *record.Record, pair [2]half) ([]byte, error) {
+	o.show(result, pair)
 	if _, err := o.project.Apply(c.Batch, &o.result); err != nil {
 		return nil, fmt.Errorf("select.%w", err)
 	}
@@ -49,28 +62,40 @@ func (o *output) row(c *keyed.Call, result *record.Record, pair [2]half) ([]byte
 }
 
 // rowOrReject is row for a record that has many results, or whose state change must stay. If select
-// fails, it applies on_error to this pair alone and returns nil. The dead letter is {left, right}.
+// fails, it applies on_error to this pair alone and returns nil.
 func (o *output) rowOrReject(c *keyed.Call, result *record.Record, pair [2]half) ([]byte, error) {
 	value, cause := o.row(c, result, pair)
 	if cause == nil {
 		return value, nil
 	}
+	return nil, o.rejectPair(result, pair, cause)
+}
+
+// rejectPair applies on_error to a pair. The dead letter is {left, right}.
+func (o *output) rejectPair(result *record.Record, pair [2]half, cause error) error {
 	dead := *result
+	if o.Broadcast {
+		dead.Key, dead.Group = bytes.Clone(pair[verb.Left].Key), record.NoGroup
+	}
 	dead.Value = []byte(`{"left":`)
 	for i, after := range [2]string{`,"right":`, "}"} {
 		text, err := o.Values[i].AppendJSON(dead.Value, pair[i].Value)
 		if err != nil {
-			return nil, step.Fatal(err)
+			return step.Fatal(err)
 		}
 		dead.Value = append(text, after...)
 	}
-	return nil, step.Fatal(step.Refuse(o.ctx.Reject, &dead, cause))
+	return step.Fatal(step.Refuse(o.ctx.Reject, &dead, cause))
 }
 
 // tableRow is rowOrReject for two tables. It returns nil if the join has no row for the pair.
 func (o *output) tableRow(c *keyed.Call, result *record.Record, pair [2]half) ([]byte, error) {
-	if pair[verb.Left].Value == nil || pair[verb.Right].Value == nil && o.Type == innerJoin {
-		return nil, nil
+	matches, err := o.matchesOrReject(result, pair)
+	if err != nil || pair[verb.Left].Value == nil || !matches && o.Type == innerJoin {
+		return nil, err
+	}
+	if !matches {
+		pair[verb.Right] = half{}
 	}
 	return o.rowOrReject(c, result, pair)
 }

@@ -35,6 +35,14 @@ func (*State) Reshape(inputs []*keyed.Reshaping) verb.Migration {
 		}
 		return envelopes.Stored(e.Value, 1)
 	}
+	stored := func(e btree.Entry) ([]byte, error) {
+		var s storedRow
+		if err := s.read(e, nil); err != nil {
+			return nil, err
+		}
+		row, err := inputs[s.tree.side()].Row(s.Value)
+		return slices.Concat(e.Value[:len(e.Value)-len(s.Value)], row), err
+	}
 	return envelopes.Migration(func(e verb.Entry) ([]byte, error) {
 		switch e.Table {
 		case leftTable:
@@ -43,6 +51,8 @@ func (*State) Reshape(inputs []*keyed.Reshaping) verb.Migration {
 			return inputs[verb.Right].Row(e.Value)
 		case referrersTable:
 			return btree.RewriteEntries(e.Value, referrer)
+		case storedTable:
+			return btree.RewriteEntries(e.Value, stored)
 		case waitingTable:
 			return btree.RewriteEntries(e.Value, waiter)
 		}

@@ -24,8 +24,10 @@ type sideStep struct {
 	key *expression.Program
 	// prefix begins the origins of the results. It is nil if the records keep their origins.
 	prefix []byte
-	stamps keyed.Stamps
-	out    []record.Record
+	// replicas has the join keys of a broadcast, and is nil otherwise.
+	replicas [][]byte
+	stamps   keyed.Stamps
+	out      []record.Record
 	// row is a change with one of its rows as the value.
 	row record.Record
 	buf []byte
@@ -34,6 +36,9 @@ type sideStep struct {
 // newSide implements verb.TwoInputs.NewSide.
 func (j *join) newSide(ctx *verb.Context, side int, input string) (verb.Operator, error) {
 	s := &sideStep{ctx: ctx, side: uint8(side), key: ctx.Program(j.sides[side].Key)}
+	if j.Broadcast {
+		s.replicas = replicaKeys()
+	}
 	apply, reject, class := s.streamRecord, ctx.Reject, byte(1)
 	if j.sides[side].Shape.Table { // tables come before streams
 		apply, reject, class = s.tableChange, change.RejectRows(reject), 0
@@ -89,7 +94,7 @@ func (s *sideStep) tableChange(b *record.Batch, r *record.Record) error {
 	}
 	oldKey, was, _ := s.rowKey(b, r, before)
 	newKey, is, err := s.rowKey(b, r, after)
-	moved := was && is && !change.Same(oldKey.text, newKey.text)
+	moved := was && is && (!change.Same(oldKey.text, newKey.text) || oldKey.nullPart != newKey.nullPart)
 	if was && (moved || !is) {
 		s.send(b, r, oldKey, envelope{moved: moved})
 	}
@@ -164,10 +169,14 @@ func (s *sideStep) send(b *record.Batch, r *record.Record, by joinKey, e envelop
 	if r.Key == nil || !bytes.Equal(key, r.Key) {
 		out.Key, out.Group = key, record.NoGroup
 	}
-	s.buf = e.append(s.buf[:0], key)
-	out.Value, out.Side = format.Copy(b, s.buf), s.side
-	if s.prefix != nil { // the side comes last, and only separates the two copies of a self-join
+	if out.Side = s.side; s.prefix != nil { // the side comes last, and only separates the two copies of a self-join
 		s.buf = append(r.AppendOrigin(append(s.buf[:0], s.prefix...), s.ctx.Sources), s.side)
 		out.Stamp = s.stamps.New(r.Due(), s.buf)
 	}
+	if s.replicas != nil {
+		s.spread(b, &e)
+		return
+	}
+	s.buf = e.append(s.buf[:0], key)
+	out.Value = format.Copy(b, s.buf)
 }

@@ -23,8 +23,10 @@ const (
 	// waitingTable holds, for each key of an interval join, a tree for each side; see waiting.
 	// In form 2 it also holds a log for each side; see logHead.
 	waitingTable = "waiting"
-	// countsTable holds the counts of each key of an interval join.
+	// countsTable holds the counts of each key of an interval join, or rowStore.sizes.
 	countsTable = "counts"
+	// storedTable holds the rows of a regular join or a broadcast; see treeName.
+	storedTable = "stored"
 )
 
 // The values of State.Form.
@@ -51,20 +53,42 @@ type State struct {
 	Select string `json:"select,omitempty"`
 	// File is true if the right side is the table of a file.
 	File bool `json:"file,omitempty"`
+	// On is join.on if the result is a table.
+	On string `json:"on,omitempty"`
+	// Broadcast is join.broadcast.
+	Broadcast bool `json:"broadcast,omitempty"`
+	// TTL is join.ttl in milliseconds, and 0 for forever.
+	TTL [2]int64 `json:"ttl,omitzero"`
+	// OfTable is true for each side of a regular join that is a table.
+	OfTable [2]bool `json:"of_table,omitzero"`
 }
 
-func (s *State) makesTable() bool { return s.Kind == primaryKey || s.Kind == foreignKey }
+func (s *State) makesTable() bool {
+	if s.Kind == regular {
+		return s.Type != innerJoin || s.OfTable != [2]bool{}
+	}
+	return s.Kind == primaryKey || s.Kind == foreignKey
+}
+
+func (s *State) expires() bool { return s.TTL != [2]int64{} }
 
 // Closes reports whether the join forgets records or rows once the watermark has passed them.
-func (s *State) Closes() bool { return s.Kind == interval || s.Kind == asOf }
+func (s *State) Closes() bool {
+	return s.Kind == interval || s.Kind == asOf || s.Ordered && s.expires()
+}
 
 // Recomputable reports whether the current rows of its tables determine the state, apart from the
 // records that a lookup holds. A join with at: as_of also needs earlier rows.
-func (s *State) Recomputable() bool { return s.makesTable() || s.Kind == latest }
+func (s *State) Recomputable() bool {
+	if s.Kind == regular {
+		return s.OfTable == [2]bool{true, true} && !s.expires()
+	}
+	return s.makesTable() || s.Kind == latest
+}
 
 // keepsUnmatched reports whether a record of a side has a result without a match.
 func (s *State) keepsUnmatched(side uint8) bool {
-	return s.Type == fullJoin || s.Type == leftJoin && side == verb.Left
+	return s.Type == fullJoin || s.Type == leftJoin && side == verb.Left || s.Type == rightJoin && side == verb.Right
 }
 
 // Waiting tells whether records wait for the watermark or for a match.
@@ -73,7 +97,7 @@ func (s *State) Waiting() ordering.Waiting { return ordering.Always.If(s.Ordered
 // Sorting implements ordering.Sorter. An interval join is not in step: after a change from
 // order: arrival, a record can match a stored one with a later time.
 func (s *State) Sorting() (sorts, inStep bool) {
-	return s.Ordered, s.Kind == asOf || s.Kind == primaryKey
+	return s.Ordered, s.Kind == asOf && !s.Broadcast || s.Kind == primaryKey
 }
 
 // Tables implements verb.State.
@@ -84,7 +108,13 @@ func (s *State) Tables() []verb.TableSpec {
 
 func (s *State) ownTables() []verb.TableSpec {
 	right := verb.TableSpec{Name: rightTable, Render: s.renderRow(verb.Right)}
+	stored := verb.TableSpec{Name: storedTable, Keys: verb.CompositeKeys, Render: renderTree(s.appendStored)}
+	if s.Broadcast {
+		return []verb.TableSpec{stored, {Name: countsTable, Hidden: true}}
+	}
 	switch s.Kind {
+	case regular:
+		return []verb.TableSpec{stored}
 	case interval:
 		return []verb.TableSpec{
 			{Name: waitingTable, Keys: verb.CompositeKeys, Unchecked: true, Render: renderTree(s.appendWaiting)},
@@ -108,14 +138,33 @@ func (s *State) Compare(stored verb.State) verb.Comparison {
 		c.Refusal = fmt.Sprintf("it was a join of the kind %q and is now one of the kind %q", was.Kind, s.Kind)
 	case was.File != s.File:
 		c.Refusal = "its table has changed between a topic and a file"
+	case was.Broadcast != s.Broadcast:
+		c.Refusal = "join.broadcast has changed"
+	case was.OfTable != s.OfTable:
+		c.Refusal = "one of its inputs has changed between a stream and a table"
+	case was.Ordered != s.Ordered && s.Kind == regular:
+		c.Refusal = "its results have gained or lost event time, through order or through an input"
 	case was.Ordered != s.Ordered:
 		c.Refusal = "one of its tables has gained or lost event time"
+	default:
+		return s.compareArguments(was)
+	}
+	return c
+}
+
+// compareArguments is Compare for two joins of the same kind.
+func (s *State) compareArguments(was *State) (c verb.Comparison) {
+	switch {
 	case s.Preload && !was.Preload:
 		c.Refusal = "join.preload is new, and applies only to the first start of the table's source"
 	case was.Type != s.Type && s.Kind != latest && s.Kind != asOf:
 		c.Refusal = fmt.Sprintf("join.type was %s and is now %s", was.Type, s.Type)
 	case was.Select != s.Select:
 		c.Refusal = fmt.Sprintf("join.select was {%s} and is now {%s}, and the stored rows of its table would not change", was.Select, s.Select)
+	case was.On != s.On:
+		c.Refusal = fmt.Sprintf("join.on was {%s} and is now {%s}, and the stored rows of its table would not change", was.On, s.On)
+	case was.TTL != s.TTL:
+		return s.compareTTL(was)
 	case was.Lower != s.Lower || was.Upper != s.Upper:
 		return s.compareBetween(was)
 	}

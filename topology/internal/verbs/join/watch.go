@@ -24,7 +24,13 @@ func (o *output) open(r *record.Record) (envelope, error) {
 
 // watchPair notes the first pair that has both sides.
 func (o *output) watchPair(pair *[2]half) {
-	if !o.hasMatched && pair[verb.Left].Value != nil && pair[verb.Right].Value != nil {
+	if pair[verb.Left].Value != nil && pair[verb.Right].Value != nil {
+		o.noteMatch()
+	}
+}
+
+func (o *output) noteMatch() {
+	if !o.hasMatched {
 		o.hasMatched = true
 		o.ctx.Notices.Add(notice.FirstMatch, 1)
 	}

@@ -1,0 +1,153 @@
+package join
+
+import (
+	"fmt"
+	"math"
+	"strconv"
+
+	"github.com/weirstream/weir/record"
+	"github.com/weirstream/weir/topology/format"
+	"github.com/weirstream/weir/topology/internal/btree"
+	"github.com/weirstream/weir/topology/internal/keyed"
+	"github.com/weirstream/weir/topology/verb"
+)
+
+// A broadcast has a fixed set of join keys, the replicas. Each right row goes to all of them, and
+// each left row to one. The state is ordinary keyed state, so the number of replicas must not change.
+const replicas = 64
+
+const defaultMaxBroadcast = 10_000
+
+func tooLargeToBroadcast(limit uint64) error {
+	return fmt.Errorf("the right side has more than %d rows, which is the limit of this broadcast; "+
+		"raise join.max_per_key, or join by a key", limit)
+}
+
+// broadcast compiles what all joins with join.broadcast share.
+func (c *compiler) broadcast() {
+	j, at := c.join, c.args.Get("broadcast")
+	if c.HasKey || c.args.Get("key").Given() {
+		c.Errorf(at, "joins all rows without a key; remove key and join.key, and put the condition into join.on")
+	}
+	if !c.args.Get("ttl").Given() && (j.sides[verb.Left].Shape.Table || !j.sides[verb.Right].Shape.Table) {
+		c.Errorf(at, "needs a stream in from and a table in join.with; to store both sides instead, set join.ttl")
+	}
+	j.maxPerKey = defaultMaxBroadcast
+	if a := c.args.Get("max_per_key"); a.Given() {
+		j.maxPerKey = uint64(c.Int(a, 1, math.MaxInt32))
+	}
+}
+
+func replicaKeys() (keys [][]byte) {
+	for i := range replicas {
+		keys = append(keys, []byte(strconv.Itoa(i)))
+	}
+	return keys
+}
+
+// spread sends the last result of the step to its replicas. The left records of one key, or of one
+// partition if they have no key, go to the same replica and so keep their order.
+func (s *sideStep) spread(b *record.Batch, e *envelope) {
+	out, keys := s.out[len(s.out)-1], s.replicas
+	if s.side == verb.Left {
+		keys = keys[record.Hash(out.Key)%replicas:][:1]
+	}
+	s.buf = append(s.buf[:0], flag(e.row != nil, rowFlag)|flag(e.key != nil, ownKeyFlag))
+	if e.key != nil {
+		s.buf = btree.AppendField(s.buf, e.key)
+	}
+	s.buf = append(s.buf, e.row...)
+	out.Value, out.Group, s.out = format.Copy(b, s.buf), record.NoGroup, s.out[:len(s.out)-1]
+	for _, out.Key = range keys {
+		s.out = append(s.out, out)
+	}
+}
+
+// broadcastLookup joins each record of a stream with all current rows of a table, in the order of
+// their keys.
+type broadcastLookup struct {
+	*output
+	store rowStore
+	// file has the rows of a file.
+	file []half
+}
+
+func newBroadcastLookup(out *output, tables map[string]verb.Table) (*broadcastLookup, error) {
+	h := &broadcastLookup{output: out, store: newRowStore(out.join, tables)}
+	if !h.File {
+		return h, nil
+	}
+	keys := h.ctx.LookupKeys()
+	if uint64(len(keys)) > h.maxPerKey {
+		return nil, tooLargeToBroadcast(h.maxPerKey)
+	}
+	for _, key := range keys {
+		h.file = append(h.file, half{Key: []byte(key), Value: h.ctx.Lookup([]byte(key))})
+	}
+	return h, nil
+}
+
+// Record implements keyed.Handler.
+func (h *broadcastLookup) Record(c *keyed.Call, r *record.Record) error {
+	e, err := h.open(r)
+	switch {
+	case err != nil:
+		return err
+	case !isLeft(r):
+		old, err := h.store.load(c, verb.Right, e.key)
+		if err != nil {
+			return err
+		}
+		return h.store.save(c, &storedRow{half: e.own(), tree: verb.Right, id: e.key, wrapped: r.Value}, old.Value != nil)
+	case h.Kind == asOf && c.Time > r.Timestamp:
+		return h.late(r)
+	}
+	return h.lookUp(c, r, e.own())
+}
+
+func (h *broadcastLookup) lookUp(c *keyed.Call, r *record.Record, left half) error {
+	var matches uint64
+	err := h.scan(c, func(right half) (more bool, err error) {
+		if is, err := h.matchesOrReject(r, [2]half{left, right}); !is {
+			return true, err
+		}
+		if matches++; h.filters() {
+			return false, nil
+		}
+		return true, h.emit(c, r, [2]half{left, right})
+	})
+	if err != nil || !h.standsAlone(verb.Left, matches) {
+		return err
+	}
+	return h.emit(c, r, [2]half{verb.Left: left})
+}
+
+// scan passes the rows of the table to f while it returns true.
+func (h *broadcastLookup) scan(c *keyed.Call, f func(half) (more bool, err error)) error {
+	if h.File {
+		for _, row := range h.file {
+			if more, err := f(row); err != nil || !more {
+				return err
+			}
+		}
+		return nil
+	}
+	var row storedRow
+	return h.store.tree(c, verb.Right).Scan(nil, func(e btree.Entry) (bool, error) {
+		if err := row.read(e, nil); err != nil {
+			return false, err
+		}
+		return f(row.half)
+	})
+}
+
+func (h *broadcastLookup) emit(c *keyed.Call, r *record.Record, pair [2]half) error {
+	value, err := h.rowOrReject(c, r, pair)
+	if value != nil {
+		c.PassAs(pair[verb.Left].Key, value)
+	}
+	return err
+}
+
+// Timer implements keyed.Handler.
+func (*broadcastLookup) Timer(*keyed.Call, []byte) error { return nil }

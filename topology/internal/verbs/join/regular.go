@@ -1,0 +1,224 @@
+package join
+
+import (
+	"bytes"
+	"encoding/binary"
+
+	"github.com/weirstream/weir/record"
+	"github.com/weirstream/weir/topology/internal/btree"
+	"github.com/weirstream/weir/topology/internal/keyed"
+	"github.com/weirstream/weir/topology/verb"
+)
+
+// scanBytes is the size of the stored rows after which a call leaves the rest to the next one.
+const scanBytes = 1 << 20
+
+// regularJoin stores the rows of both sides. A record replaces an old version of a row by a new one,
+// either of which may be absent. Both versions meet each row of the other side. The new version is
+// stored last, so a call that resumes finds the same old one.
+type regularJoin struct {
+	results
+	store rowStore
+	// recounted are the rows of the other side whose counts the call has changed.
+	recounted []btree.Entry
+	id, tag   []byte
+	// old and row are the versions of the call's row, and other is the row that they meet.
+	old, row, other storedRow
+}
+
+func newRegularJoin(out *output, own map[string]verb.Table) *regularJoin {
+	return &regularJoin{results: results{output: out}, store: newRowStore(out.join, own)}
+}
+
+// Ahead implements step.Ahead.
+func (h *regularJoin) Ahead(records []record.Record) int {
+	const atOnce = 256
+	records = records[:min(len(records), atOnce)]
+	for side := range uint8(len(sideNames)) {
+		h.store.trees.WarmRoots(records, h.ctx.Group, []byte{side})
+	}
+	return len(records)
+}
+
+// Record implements keyed.Handler.
+func (h *regularJoin) Record(c *keyed.Call, r *record.Record) error {
+	e, err := h.open(r)
+	if err != nil {
+		return err
+	}
+	name := treeName(r.Side)
+	if h.cause = *r; e.nullKey || e.nullPart {
+		if name += nullTree; !h.standsAlone(r.Side, 0) {
+			return nil
+		}
+	}
+	if e.nullKey {
+		h.cause.Key = nil
+	}
+	if err := h.loadVersions(c, r, name, &e); err != nil || h.old.Value == nil && h.row.Value == nil {
+		return err
+	}
+	if done, err := h.meetAll(c); err != nil || !done {
+		return err
+	}
+	return h.finish(c, r)
+}
+
+// finish revises the result that h.row has alone, and stores the row.
+func (h *regularJoin) finish(c *keyed.Call, r *record.Record) error {
+	if err := h.emitAlone(c, &h.row, h.old.Value != nil && h.standsAlone(r.Side, h.old.matches)); err != nil {
+		return err
+	}
+	if ttl := h.TTL[r.Side]; ttl > 0 && h.old.Value == nil {
+		h.tag = append(append(h.tag[:0], byte(h.row.tree)), h.row.id...)
+		if err := c.SetTimer(h.row.since+ttl, h.tag); err != nil {
+			return err
+		}
+	}
+	if !h.counts(r.Side) {
+		h.row.matches = 0
+	}
+	return h.store.save(c, &h.row, h.old.Value != nil)
+}
+
+// loadVersions sets h.old and h.row.
+func (h *regularJoin) loadVersions(c *keyed.Call, r *record.Record, name treeName, e *envelope) (err error) {
+	if h.OfTable[r.Side] {
+		h.old, err = h.store.load(c, name, e.key)
+	} else {
+		h.id, err = h.store.newID(h.id, c, name)
+		h.old = storedRow{tree: name, id: h.id}
+	}
+	h.row = h.old
+	h.row.half, h.row.wrapped, h.row.since = e.own(), r.Value, max(c.Time, r.Timestamp)
+	if !h.Ordered {
+		h.row.since = max(h.row.since, c.Estimate())
+	}
+	if h.old.Value != nil {
+		h.row.since = max(h.row.since, h.old.since)
+	}
+	return err
+}
+
+// meetAll revises the results and the counts of the other side. done is false if a later call continues.
+func (h *regularJoin) meetAll(c *keyed.Call) (done bool, err error) {
+	switch {
+	case h.row.tree.isNull():
+		return true, nil
+	case !h.filters() || h.condition != nil:
+		return h.scan(c, h.meet)
+	case h.row.tree == verb.Left: // all rows of the key match, so a count is 0 or 1
+		return true, h.store.tree(c, verb.Right).Scan(nil, func(btree.Entry) (bool, error) {
+			h.row.matches = 1
+			h.noteMatch()
+			return false, nil
+		})
+	}
+	// Only the first right row that comes and the last one that leaves change anything.
+	if has, err := h.store.hasSibling(c, &h.row); err != nil || has || h.old.Value != nil && h.row.Value != nil {
+		return true, err
+	}
+	return h.scan(c, func(c *keyed.Call) error {
+		h.noteMatch()
+		return h.recount(c, uint64(flag(h.row.Value != nil, 1)))
+	})
+}
+
+// scan calls visit with each row of the other side in h.other. Its cursor is the count of h.row so
+// far (uvarint) and the next identity.
+func (h *regularJoin) scan(c *keyed.Call, visit func(*keyed.Call) error) (done bool, err error) {
+	from, read := c.Cursor, 0
+	if from != nil {
+		var size int
+		if h.row.matches, size = binary.Uvarint(from); size <= 0 {
+			return false, errCorrupt
+		}
+		from = from[size:]
+	}
+	done, h.recounted = true, h.recounted[:0]
+	tree := h.store.tree(c, h.row.tree.other())
+	err = tree.Scan(from, func(e btree.Entry) (bool, error) {
+		if read >= scanBytes || read > 0 && c.Full() {
+			done = false
+			c.Resume(append(binary.AppendUvarint(nil, h.row.matches), e.Key...))
+			return false, nil
+		}
+		read += len(e.Key) + len(e.Value)
+		if err := h.other.read(e, c.Key); err != nil {
+			return false, err
+		}
+		return true, visit(c)
+	})
+	if err == nil && len(h.recounted) > 0 {
+		err = tree.Put(h.recounted...)
+	}
+	return done, err
+}
+
+// meet revises the pair with h.other.
+func (h *regularJoin) meet(c *keyed.Call) error {
+	was := h.matched(&h.cause, h.old.with(h.other.half))
+	is, err := h.matchesOrReject(&h.cause, h.row.with(h.other.half))
+	switch {
+	case err != nil || !was && !is:
+		return err
+	case was && is:
+		return h.emitPair(c, &h.row, &h.other)
+	case was: // a result is deleted before the one that replaces it is added
+		h.row.matches--
+		h.deletePair(c, &h.row, &h.other)
+		return h.recount(c, h.other.matches-1)
+	}
+	h.row.matches++
+	if err := h.recount(c, h.other.matches+1); err != nil {
+		return err
+	}
+	return h.emitPair(c, &h.row, &h.other)
+}
+
+// recount sets the count of h.other, and revises the result that it has alone.
+func (h *regularJoin) recount(c *keyed.Call, matches uint64) error {
+	other, side := &h.other, h.other.tree.side()
+	if !h.counts(side) || other.matches == matches {
+		return nil
+	}
+	had := h.standsAlone(side, other.matches)
+	other.matches = matches
+	h.recounted = append(h.recounted, btree.Entry{Key: bytes.Clone(other.id), Value: other.append(nil)})
+	if had == h.standsAlone(side, matches) {
+		return nil
+	}
+	return h.emitAlone(c, other, had)
+}
+
+// Timer implements keyed.Handler. It removes an expired row, whose tree and identity are the tag.
+func (h *regularJoin) Timer(c *keyed.Call, tag []byte) (err error) {
+	if len(tag) == 0 {
+		return errCorrupt
+	}
+	name := treeName(tag[0])
+	h.row, err = h.store.load(c, name, tag[1:])
+	switch ttl := h.TTL[name.side()]; {
+	case err != nil || h.row.Value == nil || ttl == 0:
+		return err
+	case h.row.since+ttl > c.Time:
+		return c.Postpone(h.row.since + ttl)
+	}
+	if h.standsAlone(name.side(), h.row.matches) {
+		h.forget(c, &h.row, nil)
+	} else if h.makesTable() && !h.filters() {
+		h.cause = c.Blank()
+		if done, err := h.scan(c, h.forgetPair); err != nil || !done {
+			return err
+		}
+	}
+	h.row.Value = nil
+	return h.store.save(c, &h.row, true)
+}
+
+func (h *regularJoin) forgetPair(c *keyed.Call) error {
+	if h.matched(&h.cause, h.row.with(h.other.half)) {
+		h.forget(c, &h.row, &h.other)
+	}
+	return nil
+}

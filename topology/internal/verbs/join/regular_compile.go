@@ -1,0 +1,78 @@
+package join
+
+import (
+	"fmt"
+	"time"
+
+	"github.com/weirstream/weir/internal/formats/duration"
+	"github.com/weirstream/weir/topology/internal/ordering"
+	"github.com/weirstream/weir/topology/verb"
+)
+
+// forever is the join.ttl of a side whose rows never expire.
+const forever = "forever"
+
+// regular compiles a join that stores both sides.
+func (c *compiler) regular(two *verb.TwoInputs) {
+	j, left, right := c.join, &c.join.sides[verb.Left], &c.join.sides[verb.Right]
+	j.Kind, j.OfTable = regular, [2]bool{left.Shape.Table, right.Shape.Table}
+	c.refuse("stored rows, which join.ttl selects", "between", "at", "preload")
+	if !j.Broadcast {
+		c.refuse("stored rows, whose number is not limited", "max_per_key")
+		if key := c.args.Get("key"); !key.Given() && !right.Shape.Table {
+			c.Errorf(key, "is missing, expected the expression that %s is joined by; key: key keeps the record's key", right.Name)
+		}
+	}
+	switch ttl := c.args.Get("ttl"); {
+	case right.File:
+		c.Errorf(ttl, "%s is a file, whose changes would not update stored rows; remove join.ttl, or put the file into a topic", right.Name)
+	case len(ttl.Items) == 1, len(ttl.Items) == 2:
+		j.TTL = [2]int64{c.ttl(ttl.Items[0]), c.ttl(ttl.Items[len(ttl.Items)-1])}
+	default:
+		c.Errorf(ttl, "expected one value for both sides or one for each, such as 1h or [1h, forever]")
+	}
+	c.In.Timed = left.Shape.Timed && right.Shape.Timed
+	j.arrival = ordering.OnArrival(c.Compiler)
+	// The readers of a table with event time would sort changes that were made in another order.
+	j.Ordered = c.In.Timed && (!j.arrival || !j.makesTable())
+	two.Timed, two.ByPair = j.Ordered, j.makesTable()
+}
+
+// ttl returns milliseconds, and 0 for forever.
+func (c *compiler) ttl(a verb.Arg) int64 {
+	if a.Text == forever {
+		return 0
+	}
+	d, err := duration.Parse(a.Text)
+	if err != nil || d < time.Millisecond {
+		c.Errorf(a, "%q is not a valid value, expected %s or a duration of at least 1ms, such as 1h", a.Text, forever)
+	}
+	return d.Milliseconds()
+}
+
+// checkType reports a join.type that the kind of the join lacks.
+func (c *compiler) checkType() {
+	switch j, a := c.join, c.args.Get("type"); {
+	case j.Broadcast && j.keepsUnmatched(verb.Right):
+		c.Errorf(a, "%s cannot be used with broadcast, because no subtask sees all left rows; give both sides a constant key instead", j.Type)
+	case j.Broadcast || j.Kind == regular:
+	case j.filters() || j.Type == rightJoin && j.Kind != interval:
+		c.Errorf(a, "%s needs a join that stores both sides; set join.ttl to a duration or to %s", j.Type, forever)
+	}
+}
+
+// compareTTL describes a change of join.ttl. A stored row keeps its timer, or stays without one.
+func (s *State) compareTTL(was *State) (c verb.Comparison) {
+	for side, name := range sideNames {
+		switch before, now := was.TTL[side], s.TTL[side]; {
+		case before == now:
+		case before == 0:
+			c.Warnings = append(c.Warnings, fmt.Sprintf("the %s side has gained a join.ttl, which does not apply to the rows that are already stored", name))
+		case now != 0 && now < before:
+			c.Notes = append(c.Notes, fmt.Sprintf("the %s join.ttl is shorter; stored rows may stay until the old one ends", name))
+		default:
+			c.Notes = append(c.Notes, fmt.Sprintf("the %s join.ttl is longer; rows that have expired do not return", name))
+		}
+	}
+	return c
+}

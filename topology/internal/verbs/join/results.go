@@ -1,0 +1,133 @@
+package join
+
+import (
+	"encoding/hex"
+	"unicode/utf8"
+
+	"github.com/weirstream/weir/record"
+	"github.com/weirstream/weir/topology/format"
+	"github.com/weirstream/weir/topology/internal/keyed"
+	"github.com/weirstream/weir/topology/internal/stage"
+	"github.com/weirstream/weir/topology/verb"
+)
+
+// filters reports whether the results are left rows, and never pairs.
+func (s *State) filters() bool { return s.Type == semiJoin || s.Type == antiJoin }
+
+// standsAlone reports whether a row with so many matches has a result without the other side.
+func (s *State) standsAlone(side uint8, matches uint64) bool {
+	if s.filters() {
+		return side == verb.Left && (matches > 0) == (s.Type == semiJoin)
+	}
+	return matches == 0 && s.keepsUnmatched(side)
+}
+
+// counts reports whether a result depends on the number of matches that a row of the side has.
+func (s *State) counts(side uint8) bool { return s.standsAlone(side, 0) || s.standsAlone(side, 1) }
+
+// results emits the results of a regular join.
+type results struct {
+	*output
+	// cause is the record of the call, with the key that expressions see.
+	cause record.Record
+	buf   []byte
+}
+
+// emitPair emits the result of two rows that match.
+func (o *results) emitPair(c *keyed.Call, row, other *storedRow) error {
+	if o.noteMatch(); o.filters() {
+		return nil
+	}
+	pair, result := row.with(other.half), o.cause
+	if o.Ordered && !o.makesTable() {
+		result.Timestamp = max(row.since, other.since)
+	}
+	value, err := o.rowOrReject(c, &result, pair)
+	switch {
+	case err != nil:
+	case o.makesTable():
+		o.put(c, row, other, value)
+	case value != nil:
+		if result.Value = value; o.Broadcast {
+			if result.Key, result.Group = pair[verb.Left].Key, record.NoGroup; result.Key != nil {
+				result.Key = format.Copy(c.Batch, result.Key)
+			}
+		}
+		c.EmitRecord(result)
+	}
+	return err
+}
+
+func (o *results) deletePair(c *keyed.Call, row, other *storedRow) {
+	if !o.filters() {
+		o.put(c, row, other, nil)
+	}
+}
+
+// emitAlone emits the result that a row has without the other side, or deletes the one that it had.
+func (o *results) emitAlone(c *keyed.Call, row *storedRow, had bool) (err error) {
+	var value []byte
+	if row.Value != nil && o.standsAlone(row.tree.side(), row.matches) {
+		value, err = o.rowOrReject(c, &o.cause, row.with(half{}))
+	}
+	if value != nil || had {
+		o.put(c, row, nil, value)
+	}
+	return err
+}
+
+// put emits a row of the resulting table, or a tombstone. other may be nil.
+func (o *results) put(c *keyed.Call, row, other *storedRow, value []byte) {
+	c.PassAs(o.key(c, row, other), value)
+}
+
+// forget declares a row of the resulting table final. other may be nil.
+func (o *results) forget(c *keyed.Call, row, other *storedRow) {
+	result := c.Blank()
+	result.Key, result.Group = o.key(c, row, other), record.NoGroup
+	c.EmitTo(stage.Forget, result)
+}
+
+// key returns the key in the resulting table: a JSON list of the join key and both identities. For
+// a null join key, null and the key of the call take the first place.
+//
+// The join key is a part so that all changes of one result come from one subtask. If a row moves to
+// another join key, the deletions and the insertions then cannot overwrite each other.
+func (o *results) key(c *keyed.Call, row, other *storedRow) []byte {
+	b := append(o.buf[:0], '[')
+	if row.tree.isNull() {
+		b = append(b, "null,"...)
+	}
+	b = appendKeyPart(b, c.Key)
+	var rows [2]*storedRow
+	rows[row.tree.side()], rows[1-row.tree.side()] = row, other
+	for side, part := range rows {
+		switch b = append(b, ','); {
+		case part == nil:
+			b = append(b, "null"...)
+		case o.OfTable[side]:
+			b = appendKeyPart(b, part.id)
+		default:
+			b = append(hex.AppendEncode(append(b, '"'), part.id), '"')
+		}
+	}
+	o.buf = append(b, ']')
+	return format.Copy(c.Batch, o.buf)
+}
+
+// appendKeyPart appends a JSON string, or {"hex":...} for bytes that are no text. Each join of a
+// chain escapes the key again. A quote therefore becomes \u0022, because \" would double each time.
+func appendKeyPart(dst, key []byte) []byte {
+	if !utf8.Valid(key) {
+		return append(hex.AppendEncode(append(dst, `{"hex":"`...), key), `"}`...)
+	}
+	dst = append(dst, '"')
+	for i, b := range key {
+		if b < ' ' || b == '"' || b == '\\' {
+			dst = hex.AppendEncode(append(dst, `\u00`...), key[i:i+1])
+		} else {
+			dst = append(dst, b)
+		}
+	}
+	return append(dst, '"')
+}

@@ -1,0 +1,174 @@
+package join
+
+import (
+	"bytes"
+	"encoding/binary"
+	"fmt"
+	"hash/crc32"
+	"math"
+
+	"github.com/weirstream/weir/record"
+	"github.com/weirstream/weir/topology/format"
+	"github.com/weirstream/weir/topology/internal/btree"
+	"github.com/weirstream/weir/topology/internal/eventtime"
+	"github.com/weirstream/weir/topology/internal/keyed"
+	"github.com/weirstream/weir/topology/step"
+	"github.com/weirstream/weir/topology/verb"
+)
+
+// treeName names a tree of a join key in storedTable. It is a side, plus nullTree for the rows whose
+// join key is null. The key of an entry is the identity of a row, and its value is a storedRow.
+type treeName uint8
+
+const nullTree treeName = 2
+
+func (t treeName) side() uint8     { return uint8(t & 1) }
+func (t treeName) isNull() bool    { return t >= nullTree }
+func (t treeName) other() treeName { return t ^ 1 }
+
+// storedRow is a row of a regular join or a broadcast. It is stored as tree, since and matches
+// (uvarints), followed by the envelope.
+type storedRow struct {
+	half
+	tree treeName
+	// id is the key of a table's row. For a stream, see rowStore.newID.
+	id []byte
+	// since is the time at which join.ttl begins.
+	since int64
+	// matches includes matches that have expired. It is kept only if State.counts is true.
+	matches uint64
+	wrapped []byte
+}
+
+func (s *storedRow) append(dst []byte) []byte {
+	return append(appendUvarints(dst, uint64(s.tree), uint64(s.since), s.matches), s.wrapped...)
+}
+
+// read sets s to views of an entry of the given join key.
+func (s *storedRow) read(e btree.Entry, joinKey []byte) error {
+	var v [3]uint64
+	rest, ok := cutUvarints(e.Value, v[:])
+	if !ok || v[0] > uint64(nullTree+verb.Right) {
+		return errCorrupt
+	}
+	opened, err := open(&record.Record{Key: joinKey, Value: rest})
+	s.half, s.id, s.wrapped = opened.own(), e.Key, rest
+	s.tree, s.since, s.matches = treeName(v[0]), int64(v[1]), v[2]
+	return err
+}
+
+// with returns the pair of s and a row of the other side.
+func (s *storedRow) with(other half) (pair [2]half) {
+	pair[s.tree.side()], pair[1-s.tree.side()] = s.half, other
+	return pair
+}
+
+// rowStore accesses the trees in storedTable.
+type rowStore struct {
+	trees *btree.Tree
+	// sizes has the number of right rows of each key as a uvarint. It is nil without broadcast.
+	sizes       verb.Table
+	limit       uint64
+	loaded, buf []byte
+}
+
+func newRowStore(j *join, tables map[string]verb.Table) rowStore {
+	return rowStore{trees: btree.New(tables[storedTable]), sizes: tables[countsTable], limit: j.maxPerKey}
+}
+
+func (s *rowStore) tree(c *keyed.Call, name treeName) *btree.Tree {
+	return s.trees.SelectKey(c.Group, c.Key, []byte{byte(name)})
+}
+
+// load returns a row that is valid until the next load. Its Value is nil if it is not stored.
+func (s *rowStore) load(c *keyed.Call, name treeName, id []byte) (storedRow, error) {
+	row := storedRow{tree: name, id: id}
+	value, found, err := s.tree(c, name).Get(id)
+	if err == nil && found {
+		s.loaded = append(s.loaded[:0], value...)
+		err = row.read(btree.Entry{Key: id, Value: s.loaded}, c.Key)
+	}
+	return row, err
+}
+
+// save stores a row, or deletes it if its Value is nil.
+func (s *rowStore) save(c *keyed.Call, row *storedRow, existed bool) error {
+	if exists := row.Value != nil; s.sizes != nil && row.tree == verb.Right && exists != existed {
+		if err := s.resize(c, exists); err != nil {
+			return step.Fatal(err)
+		}
+	}
+	if row.Value == nil {
+		return s.tree(c, row.tree).Delete(row.id)
+	}
+	s.buf = row.append(s.buf[:0])
+	return s.tree(c, row.tree).Put(btree.Entry{Key: row.id, Value: s.buf})
+}
+
+// resize counts a right row that is added or removed.
+func (s *rowStore) resize(c *keyed.Call, grows bool) error {
+	stored, _, err := s.sizes.Get(c.Group, c.Key)
+	n, _ := binary.Uvarint(stored)
+	switch {
+	case err != nil:
+		return err
+	case grows && n >= s.limit:
+		return tooLargeToBroadcast(s.limit)
+	case grows:
+		n++
+	case n <= 1:
+		return s.sizes.Delete(c.Group, c.Key)
+	default:
+		n--
+	}
+	s.buf = binary.AppendUvarint(s.buf[:0], n)
+	return s.sizes.Put(c.Group, c.Key, s.buf)
+}
+
+// hasSibling reports whether the tree of a row has another one.
+func (s *rowStore) hasSibling(c *keyed.Call, row *storedRow) (has bool, err error) {
+	err = s.tree(c, row.tree).Scan(nil, func(e btree.Entry) (bool, error) {
+		has = !bytes.Equal(e.Key, row.id)
+		return !has, nil
+	})
+	return has, err
+}
+
+// newID overwrites dst with the identity of the record of the call, which is of a stream: its due
+// time, the CRC-32 of its origin, and a uint32. That number counts down among the rows that share
+// both, so one seek finds the last one. A counter per key would repeat once the key has expired.
+func (s *rowStore) newID(dst []byte, c *keyed.Call, name treeName) ([]byte, error) {
+	s.buf = c.Origin(s.buf[:0])
+	dst = binary.BigEndian.AppendUint32(record.AppendTime(dst[:0], c.Time), crc32.ChecksumIEEE(s.buf))
+	number := uint32(math.MaxUint32)
+	err := s.tree(c, name).Scan(dst, func(e btree.Entry) (bool, error) {
+		if last, ok := bytes.CutPrefix(e.Key, dst); ok && len(last) == 4 {
+			number = binary.BigEndian.Uint32(last) - 1
+		}
+		return false, nil
+	})
+	return binary.BigEndian.AppendUint32(dst, number), err
+}
+
+func (s *State) appendStored(dst []byte, e btree.Entry) (_ []byte, err error) {
+	var row storedRow
+	if err := row.read(e, nil); err != nil {
+		return nil, err
+	}
+	side := row.tree.side()
+	if dst = append(dst, '{'); s.OfTable[side] || s.Kind != regular {
+		text := keyed.Values{Format: format.String.String()}
+		if dst, err = text.AppendJSON(append(dst, `"key":`...), present(row.id)); err != nil {
+			return nil, err
+		}
+		dst = append(dst, ',')
+	}
+	if s.Kind == regular {
+		dst = fmt.Appendf(dst, `"time":%q,`, eventtime.Format(row.since))
+	}
+	if s.counts(side) {
+		dst = fmt.Appendf(dst, `"matches":%d,`, row.matches)
+	}
+	dst, err = s.Values[side].AppendJSON(fmt.Appendf(dst, "%q:", sideNames[side]), row.Value)
+	return append(dst, '}'), err
+}
