@@ -80,12 +80,12 @@ func (t *derivedTable) has(e *syntax.Expr) bool {
 	return e.Kind == syntax.Column && e.Table.Text == t.qualifier
 }
 
-// list returns the SELECT list, which is never empty.
+// list returns the SELECT list, which is sorted and never empty.
 func (t *derivedTable) list(at syntax.Pos) []syntax.Item {
 	if t.items == nil {
 		t.addAs(literalAt(at, types.Int, "1"), "present")
 	}
-	return t.items
+	return slices.SortedFunc(slices.Values(t.items), func(a, b syntax.Item) int { return cmp.Compare(a.Alias.Text, b.Alias.Text) })
 }
 
 // input returns the result r of the query as an input. It is nil if r is.

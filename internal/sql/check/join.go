@@ -38,6 +38,8 @@ type Join struct {
 	On, Filter *Expr
 	// Broadcast is true if every subtask has the whole right side. The keys are not used then.
 	Broadcast bool
+	// OnArrival is true for a regular join that does not wait for the watermark.
+	OnArrival bool
 
 	// equal has the parts of the keys of a regular join.
 	equal []comparison
@@ -103,6 +105,7 @@ func joinInputs(c *checker, q fromContext, def *syntax.Join, left, right *input)
 		return nil
 	}
 	if j.Kind == Regular {
+		j.OnArrival = !c.script.Session.InTimeOrder
 		written[0].TTL, written[1].TTL = sideTTL(c, q, written[0], left), sideTTL(c, q, written[1], right)
 	}
 	r := &Relation{Name: q.name, Previously: q.previously, Pos: def.Pos, Join: j, Facts: j.facts()}

@@ -45,13 +45,22 @@ func (j *Join) byEqualities(b *binder, at syntax.Pos, on []*Expr, where func() [
 	for _, c := range j.equal {
 		if c.op == nullSafe { // a key with a null part matches nothing
 			common, _ := types.Common(c.left.Type, c.right.Type)
-			c.left, c.right = b.apply(at, "ARRAY", cast(c.left, common)), b.apply(at, "ARRAY", cast(c.right, common))
+			m.left, m.right = append(m.left, b.apply(at, "IS NULL", c.left)), append(m.right, b.apply(at, "IS NULL", c.right))
+			c.left, c.right = neverNull(b, c.left, common), neverNull(b, c.right, common)
 		}
 		m.addKey(c)
 	}
 	j.Left.Key, j.Right.Key = b.apply(at, "ROW", m.left...), b.apply(at, "ROW", m.right...)
 	j.On = pairCondition(b, without(on, m.ensured))
 	j.Broadcast = j.equal == nil && j.Type != syntax.Full && !j.Right.Grows()
+}
+
+// neverNull returns a part of a key with a constant in place of null. Both sides compare as common.
+func neverNull(b *binder, e *Expr, common types.Type) *Expr {
+	if common.IsNumber() {
+		return b.apply(e.Pos, "COALESCE", e, newExpr(Literal, "0", types.Of(types.Int)))
+	}
+	return b.apply(e.Pos, "COALESCE", cast(cast(e, common), types.Of(types.String)), stringLiteral(""))
 }
 
 func without(conditions, ensured []*Expr) []*Expr {
@@ -95,9 +104,10 @@ func (j *Join) regularFacts(f Facts) Facts {
 	}
 	f.Updating = l.Updating || r.Updating || j.Type != syntax.Inner && j.Type != syntax.Semi
 	f.loadable, f.Grows = false, j.Left.Grows() || j.Right.Grows() && !j.Filters()
-	switch {
-	case l.Updating && j.Filters(): // the rows keep their keys
-	case f.Updating:
+	if j.OnArrival && (f.Updating || j.Filters()) { // the verb's table is in no order of time
+		f.Timed = false
+	}
+	if f.Updating {
 		f.Key, f.keyForm = j.uniqueKey(), pairKey
 	}
 	return f

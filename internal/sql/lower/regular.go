@@ -44,7 +44,7 @@ func (l *lowering) regular(o section, r *check.Relation) {
 		verb.setExpr("key", j.Right.Key)
 	}
 	verb.setList("ttl", sideTTL(j.Left), sideTTL(j.Right))
-	if l.timed[r] && !l.Script.Session.InTimeOrder {
+	if j.OnArrival && l.timed[j.Left.Input] && l.timed[j.Right.Input] {
 		o.set("order", "arrival")
 	}
 	if j.Type == syntax.Semi && !r.Updating { // a row of a stream never loses its match
