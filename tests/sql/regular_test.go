@@ -1,0 +1,78 @@
+package sql
+
+import (
+	"fmt"
+	"maps"
+	"strings"
+	"testing"
+
+	"github.com/weirstream/weir/internal/tool/offline"
+	"github.com/weirstream/weir/internal/tool/query"
+	"github.com/weirstream/weir/record"
+)
+
+func TestJoinsAndSubqueries(t *testing.T) { transcript(t, "testdata/subqueries") }
+
+// These scripts are for continueEvents.
+const (
+	regular = eventTables + `CREATE VIEW old AS SELECT b.n AS id, a.n FROM events a JOIN events b
+  ON a.k = b.k AND a.g = b.g AND a.n < b.n AND a.m <= b.m WHERE TRUE;
+INSERT INTO result SELECT id, n FROM old;`
+	correlated = eventTables + `CREATE VIEW old AS SELECT n AS id, (SELECT MIN(n) FROM events b WHERE a.k = b.k AND a.g = b.g) AS n
+  FROM events a;
+INSERT INTO result SELECT id, n FROM old;`
+)
+
+func TestRegularJoinsAndSubqueriesKeepTheirState(t *testing.T) {
+	const equalities, reordered = "a.k = b.k AND a.g = b.g", "b.g = a.g AND a.k = b.k"
+	const renamed = "new AS SELECT /*+ PREVIOUSLY('old') */"
+	for name, edit := range map[string][]string{
+		"order of ON":         {regular, equalities, reordered, "a.n < b.n AND a.m <= b.m", "a.m <= b.m AND a.n < b.n"},
+		"WHERE of a join":     {regular, "TRUE", "a.n + 1 = b.n"},
+		"TTL":                 {strings.Replace(regular, "'0'", "'1 h'", 1), "'1 h'", "'1 d'"},
+		"renamed join":        {regular, "old AS SELECT", renamed, "FROM old", "FROM new"},
+		"order of conditions": {correlated, equalities, reordered},
+		"WHERE of a subquery": {correlated, equalities, equalities + " AND b.m > 0"},
+		"renamed view":        {correlated, "old AS SELECT", renamed, "FROM old", "FROM new"},
+		"earlier subquery":    {correlated, "CREATE VIEW", "CREATE VIEW v AS SELECT (SELECT MAX(m) FROM events) FROM events; CREATE VIEW"},
+	} {
+		t.Run(name, func(t *testing.T) {
+			must(t, continueEvents(t, edit[0], load(t, "job.sql", strings.NewReplacer(edit[1:]...).Replace(edit[0]))))
+		})
+	}
+	for _, script := range []string{regular, correlated} {
+		must(t, continueEvents(t, script, load(t, "job.yaml", ask(t, script+"EXPLAIN", nil, query.Options{Warn: quiet}))))
+	}
+}
+
+func TestAnOuterJoinWritesByThePrimaryKeyAndExpires(t *testing.T) {
+	for _, order := range []string{"arrival", "time"} {
+		t.Run(order, func(t *testing.T) { checkOuterJoin(t, order) })
+	}
+}
+
+func checkOuterJoin(t *testing.T, order string) {
+	job, err := offline.Start(load(t, "job.sql", eventTables+"SET 'weir.order' = '"+order+`'; INSERT INTO result
+SELECT /*+ STATE_TTL('a' = '1 min', 'b' = '1 min') */ a.n, b.n
+FROM (SELECT * FROM events WHERE k = 'a') a LEFT JOIN (SELECT * FROM events WHERE k = 'b') b USING (g)`))
+	must(t, err)
+	const hour = 3_600_000
+	for n, e := range []struct {
+		k     string
+		g, ts int
+	}{{"a", 1, 1}, {"a", 2, 2}, {"b", 1, 3}, {"b", 3, hour}, {"b", 2, 2 * hour}, {"b", 3, 3 * hour}} {
+		value := fmt.Appendf(nil, `{"k":%q,"g":%d,"n":%d,"ts":%d}`, e.k, e.g, n, e.ts)
+		_, err := job.Append("events", record.Record{Value: value, Timestamp: 3 * hour})
+		must(t, err)
+		must(t, job.Commit(t.Context()))
+	}
+	got := map[string]string{}
+	for _, r := range job.Output("result") {
+		if got[string(r.Key)] = string(r.Value); r.Value == nil && order == "time" {
+			t.Errorf("%s is deleted when its row gets a match", r.Key)
+		}
+	}
+	if want := map[string]string{`{"id":0}`: `{"id":0,"n":2}`, `{"id":1}`: `{"id":1,"n":null}`}; !maps.Equal(got, want) {
+		t.Errorf("got %v, want %v", got, want)
+	}
+}
