@@ -1,6 +1,6 @@
 -- The Nexmark queries as views, with the results of the pipeline files beside this script.
--- The originals of q3, q4, q6, q9, q20 and q23 join streams without a bound in time. Here they read
--- one side as a table, or have a bound of a day.
+-- q3, q4, q5, q6, q9, q20 and q23 join streams without a bound in time, so they need a TTL. '0' keeps
+-- all rows, as Flink does by default.
 SET 'table.exec.state.ttl' = '0';
 SET 'table.exec.source.idle-timeout' = '0';
 
@@ -19,29 +19,14 @@ CREATE TABLE auctions (
   ts AS TO_TIMESTAMP_LTZ(date_time, 3), WATERMARK FOR ts AS ts - INTERVAL '4' SECOND
 ) WITH ('connector' = 'kafka', 'topic' = 'nexmark-auctions', 'format' = 'json');
 
-CREATE TABLE auction_by_id (
-  id BIGINT PRIMARY KEY NOT ENFORCED, item_name STRING, description STRING, initial_bid BIGINT, reserve BIGINT,
-  date_time BIGINT, expires BIGINT, seller BIGINT, category BIGINT, extra STRING,
-  ts AS TO_TIMESTAMP_LTZ(date_time, 3), WATERMARK FOR ts AS ts - INTERVAL '4' SECOND
-) WITH ('connector' = 'upsert-kafka', 'topic' = 'nexmark-auctions', 'key.format' = 'json', 'value.format' = 'json');
-
 CREATE TABLE persons (
   id BIGINT, name STRING, email STRING, credit_card STRING, city STRING, state STRING, date_time BIGINT, extra STRING,
   ts AS TO_TIMESTAMP_LTZ(date_time, 3), WATERMARK FOR ts AS ts - INTERVAL '4' SECOND
 ) WITH ('connector' = 'kafka', 'topic' = 'nexmark-persons', 'format' = 'json');
 
-CREATE TABLE person_by_id (
-  id BIGINT PRIMARY KEY NOT ENFORCED, name STRING, city STRING, state STRING
-) WITH ('connector' = 'upsert-kafka', 'topic' = 'nexmark-persons', 'key.format' = 'json', 'value.format' = 'json');
-
 CREATE TABLE labels (
   id BIGINT PRIMARY KEY NOT ENFORCED, label STRING
 ) WITH ('connector' = 'upsert-kafka', 'topic' = 'nexmark-labels', 'key.format' = 'json', 'value.format' = 'json');
-
-CREATE VIEW valid_bids AS
-SELECT auction, bidder, price, channel, url, b.date_time, b.extra, item_name, description, initial_bid, reserve,
-  a.date_time AS auction_time, expires, seller, category, a.extra AS auction_extra
-FROM bids b JOIN auction_by_id FOR SYSTEM_TIME AS OF b.ts a ON a.id = auction WHERE b.date_time <= expires;
 
 CREATE VIEW dated AS
 SELECT *, DATE_FORMAT(ts, 'yyyy-MM-dd') AS day, DATE_FORMAT(ts, 'HH:mm') AS minute,
@@ -55,34 +40,39 @@ CREATE VIEW q1 AS SELECT auction, bidder, price * 0.908 AS price, date_time, ext
 CREATE VIEW q2 AS SELECT auction, price FROM bids WHERE auction % 123 = 0;
 
 CREATE VIEW q3 AS
-SELECT name, city, state, a.id FROM auction_by_id a JOIN person_by_id p ON p.id = seller
+SELECT name, city, state, a.id FROM auctions a JOIN persons p ON a.seller = p.id
 WHERE category = 10 AND state IN ('OR', 'ID', 'CA');
 
 CREATE VIEW q4 AS
-SELECT category, AVG(price) AS mean_price
-FROM (SELECT category, MAX(price) AS price FROM valid_bids GROUP BY auction, category) won GROUP BY category;
+SELECT category, AVG(price) AS mean_price FROM (
+  SELECT category, MAX(price) AS price FROM auctions a, bids b
+  WHERE a.id = b.auction AND b.date_time BETWEEN a.date_time AND a.expires GROUP BY a.id, category
+) won GROUP BY category;
 
 CREATE VIEW q5 AS
 WITH counts AS (
-  SELECT auction, window_time AS at, COUNT(*) AS bids FROM HOP(bids, ts, INTERVAL '2' SECOND, INTERVAL '10' SECOND)
+  SELECT auction, COUNT(*) AS bids, window_start AS starts, window_end AS ends
+  FROM TABLE(HOP(TABLE bids, DESCRIPTOR(ts), INTERVAL '2' SECOND, INTERVAL '10' SECOND))
   GROUP BY auction, window_start, window_end
-), most AS (
-  SELECT window_end, window_time AS at, MAX(bids) AS bids FROM TUMBLE(counts, at, INTERVAL '2' SECOND)
-  GROUP BY window_start, window_end
 )
-SELECT auction, bids, toMillis(window_end) AS window_end FROM counts JOIN most USING (at, bids);
+SELECT auction, c.bids, toMillis(c.ends) AS window_end
+FROM counts c JOIN (SELECT MAX(bids) AS bids, starts, ends FROM counts GROUP BY starts, ends) most
+ON c.starts = most.starts AND c.ends = most.ends AND c.bids >= most.bids;
 
+-- The published q6 has OVER on rows that change, which Flink refuses too.
 CREATE VIEW q6 AS
 SELECT seller, AVG(price) AS mean_price FROM (
-  SELECT seller, MAX(price) AS price FROM valid_bids GROUP BY auction, seller, expires
-  QUALIFY ROW_NUMBER() OVER (PARTITION BY seller ORDER BY expires DESC, auction DESC) <= 10
+  SELECT seller, MAX(price) AS price FROM auctions a, bids b
+  WHERE a.id = b.auction AND b.date_time BETWEEN a.date_time AND a.expires GROUP BY a.id, seller, expires
+  QUALIFY ROW_NUMBER() OVER (PARTITION BY seller ORDER BY expires DESC, a.id DESC) <= 10
 ) recent GROUP BY seller;
 
 CREATE VIEW q7 AS
 SELECT auction, bidder, price, date_time, extra FROM bids JOIN (
-  SELECT window_end, MAX(price) AS highest FROM TUMBLE(bids, ts, INTERVAL '10' SECOND) GROUP BY window_start, window_end
+  SELECT window_end, MAX(price) AS highest FROM TABLE(TUMBLE(TABLE bids, DESCRIPTOR(ts), INTERVAL '10' SECOND))
+  GROUP BY window_start, window_end
 ) best ON price = highest
-WHERE ts >= window_end - INTERVAL '10' SECOND AND ts < window_end;
+WHERE ts BETWEEN window_end - INTERVAL '10' SECOND AND window_end;
 
 CREATE VIEW q8 AS
 SELECT id, name, toMillis(p.window_start) AS window_start
@@ -90,7 +80,13 @@ FROM (SELECT DISTINCT id, name, window_start, window_end FROM TUMBLE(persons, ts
 JOIN (SELECT DISTINCT seller, window_start, window_end FROM TUMBLE(auctions, ts, INTERVAL '10' SECOND)) a
 ON id = seller AND p.window_start = a.window_start AND p.window_end = a.window_end;
 
-CREATE VIEW q9 AS SELECT * FROM valid_bids QUALIFY ROW_NUMBER() OVER (PARTITION BY auction ORDER BY price DESC, date_time) = 1;
+CREATE VIEW q9 AS
+SELECT * FROM (
+  SELECT auction, bidder, price, channel, url, b.date_time, b.extra, item_name, description, initial_bid, reserve,
+    a.date_time AS auction_time, expires, seller, category, a.extra AS auction_extra,
+    ROW_NUMBER() OVER (PARTITION BY a.id ORDER BY b.price DESC, b.date_time) AS place
+  FROM auctions a, bids b WHERE a.id = b.auction AND b.date_time BETWEEN a.date_time AND a.expires
+) ranked WHERE place <= 1;
 
 CREATE VIEW q10 AS SELECT auction, bidder, price, date_time, extra, day, minute FROM dated;
 
@@ -151,8 +147,7 @@ SELECT * FROM (SELECT *, ROW_NUMBER() OVER (PARTITION BY auction ORDER BY price 
 CREATE VIEW q20 AS
 SELECT auction, bidder, price, channel, url, b.date_time, b.extra, item_name, description, initial_bid, reserve,
   a.date_time AS auction_time, expires, seller, category, a.extra AS auction_extra
-FROM bids b, auctions a
-WHERE a.id = auction AND category = 10 AND a.ts BETWEEN b.ts - INTERVAL '1' DAY AND b.ts + INTERVAL '1' DAY;
+FROM bids b JOIN auctions a ON b.auction = a.id WHERE category = 10;
 
 CREATE VIEW q21 AS
 SELECT * FROM (
@@ -165,12 +160,7 @@ CREATE VIEW q22 AS
 SELECT auction, bidder, price, channel, parts[4] AS dir1, parts[5] AS dir2, parts[6] AS dir3
 FROM (SELECT *, SPLIT(url, '/') AS parts FROM bids);
 
-CREATE VIEW offers AS
-SELECT p.id AS person_id, name, email, credit_card, city, state, p.extra AS person_extra, item_name, description, initial_bid,
-  reserve, a.date_time AS auction_time, expires, seller, category, a.extra AS auction_extra, GREATEST(p.ts, a.ts) AS ts
-FROM persons p JOIN auctions a ON seller = p.id AND a.ts BETWEEN p.ts - INTERVAL '1' DAY AND p.ts + INTERVAL '1' DAY;
-
 CREATE VIEW q23 AS
-SELECT bidder, price, channel, url, extra, person_id, name, email, credit_card, city, state, person_extra, item_name, description,
-  initial_bid, reserve, auction_time, expires, seller, category, auction_extra
-FROM bids b JOIN offers o ON seller = bidder AND o.ts BETWEEN b.ts - INTERVAL '1' DAY AND b.ts + INTERVAL '1' DAY;
+SELECT bidder, price, channel, url, b.extra, p.id AS person_id, name, email, credit_card, city, state, p.extra AS person_extra,
+  item_name, description, initial_bid, reserve, a.date_time AS auction_time, expires, seller, category, a.extra AS auction_extra
+FROM bids b JOIN persons p ON p.id = b.bidder JOIN auctions a ON a.seller = b.bidder;

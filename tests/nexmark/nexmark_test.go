@@ -16,12 +16,12 @@ import (
 
 // TestQueries runs every pipeline without Kafka, with checkpoints, crashes and changes of the
 // parallelism, and in each form of its state. SEED and EVENTS choose another input.
-func TestQueries(t *testing.T) { checkQueries(t, runWithCrashes) }
+func TestQueries(t *testing.T) { checkQueries(t, Queries(), runWithCrashes) }
 
-func checkQueries(t *testing.T, run func(*testing.T, Query, *Events, bool, *rand.Rand) *offline.Job) {
+func checkQueries(t *testing.T, queries []Query, run func(*testing.T, Query, *Events, bool, *rand.Rand) *offline.Job) {
 	seed, n := testrun.Number(t, "SEED", 1), int(testrun.Number(t, "EVENTS", 6000))
 	events := Generate(Options{Seed: seed, Events: n, Rate: min(n/60, 10_000), Partitions: 3, Disorder: MaxDisorder})
-	for i, q := range Queries() {
+	for i, q := range queries {
 		t.Run(q.Name, func(t *testing.T) {
 			t.Parallel()
 			want := q.Expected(events)
