@@ -14,6 +14,7 @@ func TestGuides(t *testing.T) {
 		"patterns.md",
 		"sql-shell.md",
 		"totals-and-rankings.md",
+		"sql-joins.md",
 		"pipelines.md", "expressions.md", "errors.md", "schemas.md", "time.md", "joins.md", "sql.md",
 		"over.md",
 		"tables.md",

@@ -29,6 +29,8 @@ type binder struct {
 	*syntax.Report
 	weight int
 	zone   sessionZone
+	// around has the columns of the queries that enclose the current subquery.
+	around []*scope
 }
 
 func (b *binder) fail(at syntax.Pos, format string, args ...any) *Expr {
@@ -75,6 +77,8 @@ func (b *binder) bind(names resolver, e *syntax.Expr) *Expr {
 		if bound = b.shorthand(names, e); bound == nil {
 			bound = b.call(names, e)
 		}
+	case e.Kind == syntax.Subquery:
+		bound = b.refuse(e.Pos, "a subquery in this place", "move it to WHERE, HAVING or a SELECT list")
 	default:
 		bound = b.fail(e.Pos, "* is valid only in a SELECT list and in COUNT(*)")
 	}

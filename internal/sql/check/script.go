@@ -37,6 +37,11 @@ type checker struct {
 	relations int
 	// final is true if the caller sorts the rows of a SELECT statement.
 	final bool
+
+	checked       checkedInputs
+	derivedTables int
+	// joinHints has the entries of STATE_TTL that a regular join has used.
+	joinHints map[syntax.Pos]bool
 }
 
 // binding gives a relation a name. The relation is nil after an error.
@@ -57,6 +62,7 @@ func Check(text syntax.Source, catalog *Catalog, final bool, report *syntax.Repo
 	if catalog != nil {
 		c.inputs.Catalog = *catalog
 	}
+	c.checked, c.joinHints = checkedInputs{}, map[syntax.Pos]bool{}
 	var settings []syntax.Option
 	undeclared := slices.Clone(c.inputs.Files)
 	for _, s := range statements {

@@ -159,6 +159,8 @@ const (
 	Cast
 	// Member is the field Name of its argument. A name with one dot is a Column.
 	Member
+	// Subquery has Query, and in Text how its rows are used; see Scalar.
+	Subquery
 )
 
 // Expr is an expression.
@@ -171,6 +173,7 @@ type Expr struct {
 	Args        []*Expr
 	// Listing is set for LISTAGG and ARRAY_AGG.
 	Listing *Listing
+	Query   *Select
 	// Distinct and Filter belong to the call of an aggregate.
 	Distinct bool
 	Filter   *Expr

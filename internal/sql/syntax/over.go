@@ -131,7 +131,7 @@ func (p *parser) completeFrames(s *Select, named []namedFrame) {
 	for _, e := range s.WindowCalls {
 		p.inherit(e.Frame, named)
 		isPlain := e.Args == nil && e.Filter == nil && !e.Distinct && e.Frame.By != nil
-		if isPlain && e.Text == "ROW_NUMBER" {
+		if isPlain && (e.Text == "ROW_NUMBER" || e.Text == "RANK" || e.Text == "DENSE_RANK") {
 			e.Over = &e.Frame.Order
 		}
 	}

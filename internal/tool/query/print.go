@@ -108,7 +108,7 @@ func (r *remaining) add(key, object []byte) {
 func (r *remaining) by() check.Column { return r.Relation.Columns[len(r.Relation.Columns)-1] }
 
 // needed returns how many of the first rows decide the result.
-func (r *remaining) needed() int { return r.Order.Limit }
+func (r *remaining) needed() int { return r.Order.Limit + r.Order.Offset }
 
 // prune drops the rows of a stream that are beyond LIMIT.
 func (r *remaining) prune() {

@@ -57,7 +57,7 @@ func (c *compilation) verb(path string, o written.OperatorSpec, node *dag.Operat
 	}
 	node.Compiled = v.definition.Compile(compiler)
 	merges := v.checkMerge(path, o)
-	if node.Keyed = node.Compiled.State != nil; node.Keyed && o.Key == "" && !merges {
+	if node.Keyed = node.Compiled.State != nil; node.Keyed && o.Key == "" && !merges && !broadcasts(node) {
 		c.fault(path+".key", "is missing, expected the expression that %s is keyed by; key: key keeps the record's key", node.Verb)
 	}
 	if v.checkBranches(); len(c.faults) == v.firstFault {
