@@ -2,6 +2,7 @@ package dag
 
 import (
 	"slices"
+	"strings"
 
 	"github.com/weirstream/weir/topology/expression"
 	"github.com/weirstream/weir/topology/format"
@@ -103,7 +104,8 @@ func (o *OperatorNode) ReadColumns(side int, skip func(name string) bool) (colum
 		columns = columns.WithPaths(key.Program.Paths()...)
 	}
 	for _, e := range o.Expressions {
-		if skip == nil || !skip(e.Arg.Name) {
+		// A field of a join's select may have the name of its condition.
+		if skip == nil || strings.HasSuffix(e.Arg.Path, ".join.on") || !skip(e.Arg.Name) {
 			columns = columns.WithPaths(o.pathsInto(side, e.Program)...)
 		}
 	}

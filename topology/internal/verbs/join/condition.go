@@ -13,7 +13,6 @@ func (c *compiler) condition() {
 	if !a.Given() {
 		return
 	}
-	a.Name = "join.on" // a field of select may be called on
 	if j.on = c.Expression(a); j.on == nil {
 		return
 	}
