@@ -80,10 +80,12 @@ func (s *storedRun) start(t *testing.T, input []storedRecord) *offline.Job {
 	return job
 }
 
-// newStoredRun takes the checkpoint in one run, and the results from another one without a restore.
-func newStoredRun(t *testing.T) *storedRun {
-	s, random := &storedRun{Pipeline: storedPipeline, Output: map[string]rows{}}, rand.New(rand.NewPCG(1, 28))
-	for _, name := range storedSinks {
+func newStoredRun(t *testing.T) *storedRun { return storedRunOf(t, storedPipeline, storedSinks) }
+
+// storedRunOf takes the checkpoint in one run, and the results from another one without a restore.
+func storedRunOf(t *testing.T, pipeline string, sinks []string) *storedRun {
+	s, random := &storedRun{Pipeline: pipeline, Output: map[string]rows{}}, rand.New(rand.NewPCG(1, 28))
+	for _, name := range sinks {
 		s.Pipeline += "  to_" + name + ": {from: " + name + ", topic: " + name + "}\n"
 	}
 	for i := range 48 {
@@ -100,7 +102,7 @@ func newStoredRun(t *testing.T) *storedRun {
 	var err error
 	s.Checkpoint, err = half.Save()
 	must(t, err)
-	for _, topic := range storedSinks {
+	for _, topic := range sinks {
 		s.Output[topic] = wholeRecords(whole, topic, true)
 		for key, before := range wholeRecords(half, topic, true) {
 			s.Output[topic][key] = slices.Delete(s.Output[topic][key], 0, len(before))
