@@ -11,6 +11,7 @@ import (
 func TestGuides(t *testing.T) {
 	bin := buildWeir(t)
 	guides := []string{
+		"regular-joins.md",
 		"pipelines.md", "expressions.md", "errors.md", "schemas.md", "time.md", "joins.md", "sql.md",
 	}
 	for _, name := range guides {
