@@ -15,6 +15,7 @@ func TestGuides(t *testing.T) {
 		"sql-shell.md",
 		"totals-and-rankings.md",
 		"sql-joins.md",
+		"regular-joins.md",
 		"pipelines.md", "expressions.md", "errors.md", "schemas.md", "time.md", "joins.md", "sql.md",
 		"over.md",
 		"tables.md",

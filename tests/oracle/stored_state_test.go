@@ -100,7 +100,7 @@ func newStoredRun(t *testing.T, pipeline string, storedSinks []string) *storedRu
 	var err error
 	s.Checkpoint, err = half.Save()
 	must(t, err)
-	for _, topic := range storedSinks {
+	for _, topic := range sinks {
 		s.Output[topic] = wholeRecords(whole, topic, true)
 		for key, before := range wholeRecords(half, topic, true) {
 			s.Output[topic][key] = slices.Delete(s.Output[topic][key], 0, len(before))

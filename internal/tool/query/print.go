@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"iter"
 	"maps"
+	"math"
 	"slices"
 
 	"github.com/weirstream/weir/internal/sql/check"
@@ -108,7 +109,9 @@ func (r *remaining) add(key, object []byte) {
 func (r *remaining) by() check.Column { return r.Relation.Columns[len(r.Relation.Columns)-1] }
 
 // needed returns how many of the first rows decide the result.
-func (r *remaining) needed() int { return r.Order.Limit + r.Order.Offset }
+func (r *remaining) needed() int {
+	return r.Order.Limit + min(r.Order.Offset, math.MaxInt-r.Order.Limit)
+}
 
 // prune drops the rows of a stream that are beyond LIMIT.
 func (r *remaining) prune() {
