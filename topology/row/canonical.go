@@ -15,7 +15,7 @@ import (
 // trailing zeros. Keys in this form are part of checkpoints and savepoints.
 func (v Value) AppendCanonical(dst []byte) ([]byte, error) {
 	switch {
-	case v.kind == IsJSON && isSimpleList(v.Text()):
+	case v.kind == IsJSON && isSimpleKey(v.Text()):
 		return append(dst, v.view...), nil
 	case v.kind == IsJSON:
 		return appendCanonical(dst, v.Text())
@@ -25,18 +25,22 @@ func (v Value) AppendCanonical(dst []byte) ([]byte, error) {
 	return v.AppendJSON(dst)
 }
 
-// isSimpleList reports whether raw is a short list without space, of unsigned ints and of strings
-// that need no escape sequence. Most keys of several fields are such lists, which are canonical.
-func isSimpleList(raw []byte) bool {
+// isSimpleKey reports whether raw is a short list without space, of unsigned ints and of strings
+// that need no escape sequence. It may also be an object with one such member. Most composed keys
+// have these forms, which are canonical.
+func isSimpleKey(raw []byte) bool {
 	if len(raw) > decimal.MaxDigits {
 		return false
 	}
-	inString := false
+	inString, separator := false, byte(',')
+	if raw[0] == '{' {
+		raw, separator = raw[1:len(raw)-1], ':'
+	}
 	for _, c := range raw {
 		switch {
 		case c == '"':
 			inString = !inString
-		case inString && mayBeEscaped(c), !inString && c-'0' > 9 && c != ',' && c != '[' && c != ']':
+		case inString && mayBeEscaped(c), !inString && c-'0' > 9 && c != separator && c != '[' && c != ']':
 			return false
 		}
 	}

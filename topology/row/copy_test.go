@@ -43,7 +43,7 @@ func TestSmallIntRefusesEveryOtherByte(t *testing.T) {
 	}
 }
 
-// FuzzCopies compares View, Verbatim, AppendObject and isSimpleList with the general conversions.
+// FuzzCopies compares View, Verbatim, AppendObject and isSimpleKey with the general conversions.
 func FuzzCopies(f *testing.F) {
 	for _, s := range []string{`0`, `-0`, `-0.0`, `12345`, `1767297570000`, `-7`, `19.90`, `0.5`, `0.0000001`, `1E3`, `1e999`, `123456789012345.5`,
 		`99999999999999999999`, `""`, `"é"`, `"\u0041\/"`, `"\n"`, `"12"`, `null`, `true`, `[1, "\u0041"]`, `{"a" : -0}`,
@@ -55,7 +55,7 @@ func FuzzCopies(f *testing.F) {
 		if err != nil {
 			return
 		}
-		if canonical, err := appendCanonical(nil, raw); isSimpleList(raw) && (err != nil || !bytes.Equal(canonical, raw)) {
+		if canonical, err := appendCanonical(nil, raw); isSimpleKey(raw) && (err != nil || !bytes.Equal(canonical, raw)) {
 			t.Fatalf("the canonical form of %s is %s, %v", raw, canonical, err)
 		}
 		for _, typ := range []Type{Any, Bool, Int, Float, String, Decimal} {
