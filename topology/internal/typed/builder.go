@@ -114,9 +114,12 @@ func (b *Builder) Take() Block {
 
 // Release gives up the memory of computed texts, so that the current values stay valid.
 func (b *Builder) Release() {
+	const sharedBytes = 1 << 10 // short texts share an allocation
 	for _, r := range b.all {
-		if len(r.buf) > 0 {
-			r.buf = make([]byte, 0, len(r.buf))
+		if used := len(r.buf); cap(r.buf) < 2*used {
+			r.buf = make([]byte, 0, max(used, sharedBytes))
+		} else if used > 0 {
+			r.buf = r.buf[used:]
 		}
 	}
 }
