@@ -10,3 +10,9 @@ func At[T any](p *T) { at(unsafe.Pointer(p)) } //nolint:gosec // nothing is read
 
 //go:noescape
 func at(p unsafe.Pointer)
+
+// All asks for every 64th byte of b. The processor has only a few dozen requests under way, so b
+// should be short.
+//
+//go:noescape
+func All(b []byte)

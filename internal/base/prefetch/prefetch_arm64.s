@@ -7,3 +7,15 @@ TEXT ·at(SB), NOSPLIT, $0-8
 	ADD  $31, R0
 	PRFM (R0), PLDL1KEEP
 	RET
+
+// func All(b []byte)
+TEXT ·All(SB), NOSPLIT, $0-24
+	MOVD b_base+0(FP), R0
+	MOVD b_len+8(FP), R1
+
+next:
+	PRFM (R0), PLDL1KEEP
+	ADD  $64, R0
+	SUBS $64, R1
+	BGT  next
+	RET

@@ -4,3 +4,6 @@ package prefetch
 
 // At does nothing on this kind of processor.
 func At[T any](*T) {}
+
+// All does nothing on this kind of processor.
+func All([]byte) {}

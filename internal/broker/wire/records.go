@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"slices"
 
+	"github.com/weirstream/weir/internal/base/prefetch"
 	"github.com/weirstream/weir/record"
 )
 
@@ -70,6 +71,7 @@ func (r *Records) next(into *record.Record) error {
 		return errDamaged
 	}
 	r.data = data[n+int(size):]
+	prefetch.Ahead(r.data, n+int(size)) // each length would otherwise be a cache miss
 	data = data[n+1 : n+int(size)] // behind the attributes, of which there are none yet
 	stamp, n := varint(data)
 	if n <= 0 {
