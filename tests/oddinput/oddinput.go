@@ -70,8 +70,10 @@ func Document(random *rand.Rand) []byte {
 	return pick(random, [][]byte{nil, {}, []byte("\ufeff" + text), []byte(" " + text), []byte(text[:len(text)/2]), []byte("[1]")})
 }
 
-// grammar has the expressions for each letter of a form.
-var grammar = map[byte]struct{ leaves, forms []string }{
+// rules has the expressions for each letter of a form.
+type rules map[byte]struct{ leaves, forms []string }
+
+var grammar = rules{
 	'T': {
 		[]string{"s", "t", "s", "t", "value.t", "key", `""`, `"a/b"`, `"<"`},
 		[]string{"lower(@T)", "upper(@T)", "trim(@T)", `split(@T, "/")[1]`, `split(@T, "/")[0]`, `split(@T, "//")[-1]`,
@@ -103,17 +105,21 @@ var grammar = map[byte]struct{ leaves, forms []string }{
 // text, @I an int, @N a number, @C a condition, @A any operand, and @R any whole expression. Some
 // operands get the wrong type, so not every result compiles.
 func Expression(random *rand.Rand, form string, depth int) string {
+	return grammar.expand(random, form, depth)
+}
+
+func (g rules) expand(random *rand.Rand, form string, depth int) string {
 	before, after, found := strings.Cut(form, "@")
 	if !found {
 		return form
 	}
-	of := grammar[after[0]]
+	of := g[after[0]]
 	if random.IntN(30) == 0 {
-		of = grammar['A']
+		of = g['A']
 	}
 	choices := of.forms
 	if depth <= 0 || random.IntN(4) == 0 {
 		choices = of.leaves
 	}
-	return before + Expression(random, pick(random, choices), depth-1) + Expression(random, after[1:], depth)
+	return before + g.expand(random, pick(random, choices), depth-1) + g.expand(random, after[1:], depth)
 }

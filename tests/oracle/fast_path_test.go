@@ -16,7 +16,14 @@ import (
 // oddPipeline returns a chain of maps, filters and key changes, which may end in an aggregate. A second
 // reader of the source shares its scans.
 func oddPipeline(random *rand.Rand) string {
-	expression := func(form string) string { return "'" + oddinput.Expression(random, form, random.IntN(3)) + "'" }
+	sqlForms := map[string]string{"@T": "@T", "@N": "@N", "@I": "@I", "@C": "@C", "@R": "@R", "@C || @C": "@C OR @C", "[@I, @T]": "ROW(@I, @T)"}
+	usesSQL := random.IntN(3) == 0
+	expression := func(form string) string {
+		if usesSQL && sqlForms[form] != "" {
+			return fmt.Sprintf("%q", oddinput.SQL(random, sqlForms[form], random.IntN(3)))
+		}
+		return "'" + oddinput.Expression(random, form, random.IntN(3)) + "'"
+	}
 	each := func(value func(oddinput.Field) string) string {
 		var list []string
 		for _, f := range oddinput.Fields() {

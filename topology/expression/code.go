@@ -48,14 +48,18 @@ func viaValue(c scalar.Column) bool { return c.ViaValue }
 func readerName(c scalar.Column) string { return string(c.Kind) + " " + strconv.Quote(c.Name()) }
 
 func (s *Scope) addReader(c scalar.Column) {
+	if c.ViaValue {
+		s.setReader(c, s.field(c.Name()))
+	} else {
+		s.setReader(c, s.name(c.Name()))
+	}
+}
+
+func (s *Scope) setReader(c scalar.Column, read evaluator) {
 	if s.readers == nil {
 		s.readers = map[string]evaluator{}
 	}
-	if c.ViaValue {
-		s.readers[readerName(c)] = s.field(c.Name())
-	} else {
-		s.readers[readerName(c)] = s.name(c.Name())
-	}
+	s.readers[readerName(c)] = read
 }
 
 // patchedLeaf lowers the leaves that patches and expr's optimizer make, and returns nil for other nodes.

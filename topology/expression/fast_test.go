@@ -33,11 +33,11 @@ func describeResult(v row.Value, err error) string {
 
 // comparePaths evaluates three random expressions on the general path, with Eval, and with shared
 // registers. It returns the number of results that came from instructions.
-func comparePaths(t *testing.T, random *rand.Rand, documents [][]byte) (fast int) {
+func comparePaths(t *testing.T, random *rand.Rand, documents [][]byte, expression func(*rand.Rand) string) (fast int) {
 	s := NewScope(oddShapes()[random.IntN(3)])
 	var programs []*Program
 	for range 3 {
-		if p, err := s.Compile(oddinput.Expression(random, "@R", 1+random.IntN(4))); err == nil {
+		if p, err := s.Compile(expression(random)); err == nil {
 			programs = append(programs, p)
 		}
 	}
@@ -88,15 +88,25 @@ func checkHints(t *testing.T, r *typed.Register) {
 	}
 }
 
+func oddExpression(random *rand.Rand) string {
+	return oddinput.Expression(random, "@R", 1+random.IntN(4))
+}
+
+func TestFastPathAgreesWithGeneralPath(t *testing.T) { compareSeeds(t, oddExpression) }
+
+func TestFastPathAgreesInSQL(t *testing.T) {
+	compareSeeds(t, func(random *rand.Rand) string { return oddinput.SQL(random, "@R", 1+random.IntN(3)) })
+}
+
 // SEED and SEEDS choose other expressions.
-func TestFastPathAgreesWithGeneralPath(t *testing.T) {
+func compareSeeds(t *testing.T, expression func(*rand.Rand) string) {
 	first, seeds, fast := testrun.Number(t, "SEED", 0), testrun.Number(t, "SEEDS", 120), 0
 	for seed := range seeds {
 		random, documents := rand.New(rand.NewPCG(first+seed, 1)), make([][]byte, 30)
 		for i := range documents {
 			documents[i] = oddinput.Document(random)
 		}
-		fast += comparePaths(t, random, documents)
+		fast += comparePaths(t, random, documents, expression)
 	}
 	if fast < 20*int(seeds) {
 		t.Errorf("instructions gave only %d results for %d seeds", fast, seeds)
@@ -109,7 +119,7 @@ func FuzzFastPath(f *testing.F) {
 	}
 	f.Fuzz(func(t *testing.T, seed uint64, document []byte) {
 		random := rand.New(rand.NewPCG(seed, 1))
-		comparePaths(t, random, [][]byte{oddinput.Document(random), document, document})
+		comparePaths(t, random, [][]byte{oddinput.Document(random), document, document}, oddExpression)
 	})
 }
 

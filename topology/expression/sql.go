@@ -53,6 +53,7 @@ func (s *Scope) compileSQL(source string, text *ast.StringNode) (*Program, error
 		p.names = append(p.names, binding{name: name, reads: s.recordName(name)})
 	}
 	s.watch(p.Scalar().Columns())
+	s.setSQLCode(p, e)
 	return p, nil
 }
 
@@ -108,7 +109,11 @@ func attributeOf(e *check.Expr) string {
 
 // sqlInput implements sqleval.Inputs.
 func (s *Scope) sqlInput(e *check.Expr) sqleval.Eval {
-	var read evaluator
+	read := s.sqlReader(e)
+	return func(f *sqleval.Frame) (row.Value, error) { return read(f.Record.(*Frame)) }
+}
+
+func (s *Scope) sqlReader(e *check.Expr) (read evaluator) {
 	switch {
 	case e.Op == check.Field:
 		read = s.field(e.Name)
@@ -119,7 +124,7 @@ func (s *Scope) sqlInput(e *check.Expr) sqleval.Eval {
 	default:
 		read = (&Scope{}).name(attributeOf(e)) // in s, a named key could hide the attribute
 	}
-	return func(f *sqleval.Frame) (row.Value, error) { return read(f.Record.(*Frame)) }
+	return read
 }
 
 // sqlTree returns the scalar tree of e. The name of each call includes its SQL type.

@@ -2,6 +2,7 @@ package decimal
 
 import (
 	"cmp"
+	"math"
 	"math/bits"
 )
 
@@ -37,6 +38,14 @@ func ParseSmall(text []byte) (s Small, ok bool) {
 		s.coefficient = -s.coefficient
 	}
 	return s, !negative || s.coefficient != 0
+}
+
+// SmallInt returns n as a decimal, and reports whether that is small.
+func SmallInt(n int64) (Small, bool) { return Small{coefficient: n}, -smallLimit < n && n < smallLimit }
+
+// Fits reports whether s has exactly the given scale, and at most precision digits.
+func (s Small) Fits(precision, scale int) bool {
+	return s.scale == scale && (precision >= smallDigits || s.magnitude() < uint64(math.Pow10(precision)))
 }
 
 // IsPlain reports whether text is a short decimal in plain form, which Parse returns unchanged.

@@ -2,6 +2,7 @@ package fuse
 
 import (
 	"fmt"
+	"strings"
 	"unicode/utf8"
 
 	"github.com/weirstream/weir/internal/formats/lazyjson"
@@ -74,18 +75,24 @@ type input struct {
 // Read implements typed.Input. It resolves a name as expression.Scope does.
 func (in *input) Read(b *typed.Builder, c scalar.Column) *typed.Register {
 	i, r := in.shape.Fields.Index(c.Name()), in.run
+	var attribute string
+	if c.Kind == scalar.Attribute {
+		attribute = strings.TrimPrefix(c.Name(), typed.RecordPrefix)
+	}
 	var read func(out *typed.Register) bool
 	switch {
 	case i >= 0 && (c.Kind == scalar.Field || c.Kind == scalar.NamedKey):
 		return r.columns[i].read(b)
-	case c.Kind == scalar.NamedKey, c.Kind == scalar.Attribute && c.Name() == "key":
+	case attribute == "tombstone": // a tombstone takes the general path
+		return b.Constant(row.OfBool(false))
+	case c.Kind == scalar.NamedKey, attribute == "key":
 		read = func(out *typed.Register) bool {
 			if r.record.Key == nil {
 				return out.Set(row.Value{}, nil)
 			}
 			return out.Set(row.ParseText(r.record.Key, c.Type))
 		}
-	case c.Kind == scalar.Attribute && c.Name() == "timestamp":
+	case attribute == "timestamp":
 		read = func(out *typed.Register) bool { return out.Set(row.OfInt(r.record.Timestamp), nil) }
 	default:
 		return nil

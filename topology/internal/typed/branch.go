@@ -10,9 +10,7 @@ import (
 
 // branch compiles an operand that runs only for some records.
 func (c *compiler) branch(n scalar.Node) (Block, *Register) {
-	start := c.mark()
-	x := c.operand(n)
-	return c.cut(start), x
+	return c.Branch(func() *Register { return c.operand(n) })
 }
 
 // nameOf returns the name under which a call with branches is shared. The text of the call tells

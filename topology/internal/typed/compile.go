@@ -24,6 +24,8 @@ type Code struct {
 	General func(fn string, n int) Operation
 	// Within defines x in least..most.
 	Within func(x, least, most row.Value) (row.Value, error)
+	// Foreign compiles an expression of another language. If it is set, the other fields are empty.
+	Foreign func(*Builder, Input) *Register
 }
 
 // Operation defines an operator or a function for all values. An absent argument is null.
@@ -66,6 +68,9 @@ type variable struct {
 }
 
 func (c *compiler) result() *Register {
+	if c.Foreign != nil {
+		return c.Foreign(c.Builder, c.in)
+	}
 	for _, column := range c.Preload {
 		if c.in.Read(c.Builder, column) == nil {
 			return nil

@@ -120,14 +120,9 @@ func (o *binary) calculate() bool {
 	}
 	x, y, ok := o.smallDecimals()
 	if ok {
-		out.small, ok = o.decimals(x, y)
+		x, ok = o.decimals(x, y)
 	}
-	if out.hasSmall = ok; !ok {
-		return o.apply()
-	}
-	out.buf = out.small.Append(out.buf[:0])
-	out.Value = row.OfDecimal(out.buf)
-	return true
+	return out.SetSmall(x, ok) || o.apply()
 }
 
 // among compiles x in least..most, and x in a short list of string and int literals. The machine has a

@@ -1,0 +1,37 @@
+package oddinput
+
+import "math/rand/v2"
+
+// sqlGrammar also has @W for a timestamp.
+var sqlGrammar = rules{
+	'T': {
+		[]string{"s::STRING", "t::STRING", "t::STRING", "o::STRING", "m::STRING", "KEY()::STRING", "''", "'a/b'"},
+		[]string{"LOWER(@T)", "TRIM(@T)", "(@T || @T)", "SPLIT(@T, '/')[2]", "CAST(@N AS STRING)", "IF(@C, @T, @T)", "COALESCE(@T, @T)",
+			"DATE_FORMAT(@W, 'yyyy-MM-dd')", "DATE_FORMAT(@W, 'HH:mm')", "DATE_FORMAT(CAST(@W AS DATE), 'dd')"},
+	},
+	'W': {
+		[]string{"n::TIMESTAMP(3)", "TO_TIMESTAMP_LTZ(m::BIGINT, 3)"},
+		[]string{"TO_TIMESTAMP_LTZ(@N, 3)", "TO_TIMESTAMP_LTZ(@I, 0)", "(@W + INTERVAL '1' DAY)"},
+	},
+	'I': {
+		[]string{"n::BIGINT", "m::BIGINT", "n::INT", "NULLIF(m::BIGINT, 3)", "METADATA('timestamp')::BIGINT", "0", "3"},
+		[]string{"CARDINALITY(SPLIT(@T, '/'))", "CARDINALITY(SPLIT(@T, @T))", "(@I + @I)", "(@I - @I)", "(@I * @I)", "(@I % @I)",
+			"HOUR(@W)", "CASE @I WHEN 1 THEN @I WHEN @I THEN 1 / 0 END", "TRY_CAST(@T AS INT)"},
+	},
+	'N': {
+		[]string{"@I", "@I", "e::DECIMAL(4,2)", "f::DOUBLE", "d::DECIMAL(38,10)", "d::DECIMAL(20,2)", "0.1", "1.50"},
+		[]string{"@I", "(@N + @N)", "(@N - @N)", "(@N * @N)", "(@N / @N)", "(@N % @N)", "(-(@N))", "CASE WHEN @C THEN @N END"},
+	},
+	'C': {
+		[]string{"yes::BOOLEAN", "m::BOOLEAN", "(@I > 1)", "(NOT METADATA('tombstone')::BOOLEAN)", "TRUE"},
+		[]string{"(@N = @N)", "(@N <> @N)", "(@N < @N)", "(@I <= @I)", "(@N BETWEEN @I AND @N)", "(@T >= @T)", "(@C = @C)", "(@W < @W)",
+			"(@C AND @C)", "(@C OR @C)", "(NOT @C)", "(@C IS TRUE)", "(@A IS NULL)", "(@I IN (3, @I))"},
+	},
+	'A': {[]string{"@T", "@N", "@C", "NULL"}, []string{"@T", "@N", "@C", "@W"}},
+	'R': {[]string{"@A"}, []string{"@T", "@N", "@I", "@C", "ROW(@A, @A)", "NAMED_ROW('a', @A)", "NAMED_ROW('b', @I, 'a', @A)"}},
+}
+
+// SQL is Expression for the form sql("...").
+func SQL(random *rand.Rand, form string, depth int) string {
+	return `sql("` + sqlGrammar.expand(random, form, depth) + `")`
+}

@@ -1,0 +1,49 @@
+package expression
+
+import (
+	"strings"
+
+	"github.com/weirstream/weir/internal/sql/check"
+	"github.com/weirstream/weir/topology/format"
+	"github.com/weirstream/weir/topology/internal/scalar"
+	"github.com/weirstream/weir/topology/internal/sqleval"
+	"github.com/weirstream/weir/topology/internal/typed"
+)
+
+// setSQLCode is setCode for the form sql("...").
+func (s *Scope) setSQLCode(p *Program, e *check.Expr) {
+	columns := map[*check.Expr]scalar.Column{}
+	s.addSQLReaders(e, columns)
+	p.code = &typed.Code{Foreign: func(b *typed.Builder, in typed.Input) *typed.Register {
+		return sqleval.Emitter{Builder: b, Input: func(input *check.Expr) *typed.Register {
+			if c, ok := columns[input]; ok {
+				return in.Read(b, c)
+			}
+			return nil
+		}}.Emit(e)
+	}}
+	switch {
+	case e.Op != check.Field:
+		s.programs++
+		p.number = s.programs
+	case s.shape.Format == format.Row && sqleval.KeepsValues(e.Type) && columns[e].Type == p.result:
+		p.native = s.field(e.Name)
+	}
+}
+
+// addSQLReaders adds the inputs of e to columns and to s.readers. It omits a field with a dot in its
+// name, whose reader could be confused with that of an object's member.
+func (s *Scope) addSQLReaders(e *check.Expr, columns map[*check.Expr]scalar.Column) {
+	switch {
+	case e.Op == check.Field && !strings.Contains(e.Name, "."):
+		columns[e] = s.sqlColumn(e.Name)
+	case e.Op == check.Part:
+		columns[e] = scalar.Column{Kind: scalar.Attribute, Path: []scalar.Step{{Name: typed.RecordPrefix + attributeOf(e)}}}
+	default:
+		for _, arg := range e.Args {
+			s.addSQLReaders(arg, columns)
+		}
+		return
+	}
+	s.setReader(columns[e], s.sqlReader(e))
+}

@@ -1,0 +1,138 @@
+package sqleval
+
+import (
+	"errors"
+	"slices"
+
+	"github.com/weirstream/weir/internal/sql/check"
+	"github.com/weirstream/weir/internal/sql/types"
+	fast "github.com/weirstream/weir/topology/internal/typed"
+	"github.com/weirstream/weir/topology/row"
+)
+
+// Emitter compiles expressions to typed instructions. A call without an entry in shortcuts runs its
+// general evaluator on registers, so a new function needs no code here.
+type Emitter struct {
+	Builder *fast.Builder
+	// Input is Inputs for registers. It may return nil.
+	Input func(*check.Expr) *fast.Register
+}
+
+// errBranch reports a failed instruction to a general evaluator. It never leaves the package.
+var errBranch = errors.New("an instruction of a branch has failed")
+
+// Emit returns the register of an expression that Compile accepts, or nil if an input has none.
+func (m Emitter) Emit(e *check.Expr) *fast.Register {
+	switch {
+	case e.Op == check.Field || e.Op == check.Part:
+		return m.read(e)
+	case e.Constant():
+		return m.constant(e)
+	case isCall(e, "AND", "OR", "CASE", "CASE OF", "IF", "COALESCE"):
+		return m.lazy(e)
+	case isCall(e, "CARDINALITY") && isCall(e.Args[0], "SPLIT"):
+		return m.countParts(e.Args[0])
+	}
+	operands, args := make([]*fast.Register, len(e.Args)), make([]Eval, len(e.Args))
+	for i, arg := range e.Args {
+		operands[i] = m.Emit(arg)
+		args[i] = valueOf(nil, operands[i])
+	}
+	return m.Builder.Emit("sql "+e.Text, func(out *fast.Register) fast.Instruction {
+		general := generalCall(e, args, out)
+		if shortcut := shortcuts[e.Name]; shortcut != nil && general != nil {
+			if t := Storage(e.Type); t != row.Float {
+				out.Type = t
+			}
+			return shortcut(site{e, out, operands, general})
+		}
+		return general
+	}, operands...)
+}
+
+func isCall(e *check.Expr, names ...string) bool {
+	return e.Op == check.Call && slices.Contains(names, e.Name)
+}
+
+// valueOf returns an evaluator that runs block, and then reads x.
+func valueOf(block fast.Block, x *fast.Register) Eval {
+	return func(*Frame) (row.Value, error) {
+		if !block.Run() {
+			return null, errBranch
+		}
+		return x.Value, nil
+	}
+}
+
+func generalCall(e *check.Expr, args []Eval, out *fast.Register) fast.Instruction {
+	eval, err := builderOf(e)(e, args)
+	if err != nil {
+		return nil
+	}
+	frame := new(Frame)
+	return func() bool { return out.Set(eval(frame)) }
+}
+
+func (m Emitter) constant(e *check.Expr) *fast.Register {
+	if eval, invalid := Compile(e, nil); invalid == nil {
+		if v, err := eval(&Frame{}); err == nil {
+			return m.Builder.Constant(v)
+		}
+	}
+	return nil
+}
+
+// lazy compiles a call that always needs its first argument, and the others only for some records.
+func (m Emitter) lazy(e *check.Expr) *fast.Register {
+	blocks, operands, args := make([]fast.Block, len(e.Args)), make([]*fast.Register, len(e.Args)), make([]Eval, len(e.Args))
+	for i, arg := range e.Args {
+		if i == 0 {
+			operands[i] = m.Emit(arg)
+		} else {
+			blocks[i], operands[i] = m.Builder.Branch(func() *fast.Register { return m.Emit(arg) })
+		}
+		args[i] = valueOf(blocks[i], operands[i])
+	}
+	return m.Builder.Emit("", func(out *fast.Register) fast.Instruction {
+		if !isCall(e, "CASE", "IF") || len(args) != 3 {
+			return generalCall(e, args, out)
+		}
+		return func() bool {
+			chosen := 2
+			if isTrue(operands[0].Value) {
+				chosen = 1
+			}
+			ok := blocks[chosen].Run()
+			out.Value = operands[chosen].Value
+			return ok
+		}
+	}, operands...)
+}
+
+// KeepsValues reports whether every value of the type Storage(t) is read as t without a change.
+func KeepsValues(t types.Type) bool {
+	return t.IsInteger() || t.Kind == types.String || t.Kind == types.Boolean
+}
+
+// read compiles an input. A value that needs no conversion keeps its JSON text.
+func (m Emitter) read(e *check.Expr) *fast.Register {
+	x, t := m.Input(e), Storage(e.Type)
+	keeps := KeepsValues(e.Type) && (e.Op == check.Field || e.Name != "KEY")
+	if x == nil || keeps && x.Type == t {
+		return x
+	}
+	return m.Builder.Emit("sql "+e.Text, func(out *fast.Register) fast.Instruction {
+		usual, general, frame := row.Null, read(e, valueOf(nil, x)), new(Frame)
+		if out.Type = t; keeps {
+			usual = map[row.Type]row.Kind{row.Int: row.IsInt, row.String: row.IsString, row.Bool: row.IsBool}[t]
+		}
+		return func() bool {
+			if x.Value.Kind() == usual {
+				out.Value, out.JSON = x.Value, x.JSON
+				return true
+			}
+			out.JSON = nil
+			return out.Set(general(frame))
+		}
+	}, x)
+}

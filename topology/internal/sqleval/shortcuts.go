@@ -1,0 +1,189 @@
+package sqleval
+
+import (
+	"bytes"
+	"cmp"
+
+	"github.com/weirstream/weir/internal/sql/check"
+	"github.com/weirstream/weir/internal/sql/types"
+	"github.com/weirstream/weir/topology/internal/decimal"
+	"github.com/weirstream/weir/topology/internal/function"
+	"github.com/weirstream/weir/topology/internal/intmath"
+	fast "github.com/weirstream/weir/topology/internal/typed"
+	"github.com/weirstream/weir/topology/row"
+)
+
+// site is a call with its registers. general computes out for any arguments.
+type site struct {
+	e       *check.Expr
+	out     *fast.Register
+	args    []*fast.Register
+	general fast.Instruction
+}
+
+// shortcut returns an instruction that handles the usual values, and calls general for the others.
+type shortcut func(site) fast.Instruction
+
+var shortcuts = map[string]shortcut{
+	"=": compareAs(false, true, false), "<>": compareAs(true, false, true),
+	"<": compareAs(true, false, false), "<=": compareAs(true, true, false),
+	">": compareAs(false, false, true), ">=": compareAs(false, true, true),
+
+	"+": calculateAs(intmath.Add, decimal.Small.Add), "-": calculateAs(intmath.Subtract, decimal.Small.Subtract),
+	"*": calculateAs(intmath.Multiply, decimal.Small.Multiply), "%": site.remainder,
+
+	"NOT": site.not, "IS TRUE": site.isTrue, "IS NULL": site.isNull, "BETWEEN": site.between,
+	"TO_TIMESTAMP_LTZ": site.fromMillis, "DATE_FORMAT": site.formatTime,
+	"ROW": site.compose, "NAMED_ROW": site.compose,
+}
+
+func isTrue(v row.Value) bool { return v.Kind() == row.IsBool && v.Bool() }
+
+func bothAre(kind row.Kind, x, y *fast.Register) bool {
+	return x.Value.Kind() == kind && y.Value.Kind() == kind
+}
+
+func (s site) isTrue() fast.Instruction {
+	x, out := s.args[0], s.out
+	return func() bool { return out.Set(row.OfBool(isTrue(x.Value)), nil) }
+}
+
+func (s site) isNull() fast.Instruction {
+	x, out := s.args[0], s.out
+	return func() bool { return out.Set(row.OfBool(x.Value.IsNull()), nil) }
+}
+
+func (s site) not() fast.Instruction {
+	x, out := s.args[0], s.out
+	return func() bool {
+		out.Value = row.OfBool(!x.Value.Bool())
+		return !x.Value.IsNull() || s.general()
+	}
+}
+
+func (s site) between() fast.Instruction {
+	x, least, most := s.args[0], s.args[1], s.args[2]
+	return func() bool {
+		s.out.Value = row.OfBool(least.Value.Int() <= x.Value.Int() && x.Value.Int() <= most.Value.Int())
+		return bothAre(row.IsInt, x, least) && most.Value.Kind() == row.IsInt || s.general()
+	}
+}
+
+// compareAs takes the results of a comparison for less, equal and greater.
+func compareAs(holds ...bool) shortcut {
+	return func(s site) fast.Instruction {
+		x, y := s.args[0], s.args[1]
+		return func() bool {
+			order, ok := orderOf(x, y)
+			s.out.Value = row.OfBool(holds[order+1])
+			return ok || s.general()
+		}
+	}
+}
+
+func orderOf(x, y *fast.Register) (order int, ok bool) {
+	switch {
+	case bothAre(row.IsInt, x, y):
+		return cmp.Compare(x.Value.Int(), y.Value.Int()), true
+	case bothAre(row.IsString, x, y):
+		return bytes.Compare(x.Value.Text(), y.Value.Text()), true
+	}
+	a, okA := x.Small()
+	b, okB := y.Small()
+	order, ok = a.Compare(b)
+	return order, ok && okA && okB
+}
+
+func calculateAs(ints func(a, b int64) (int64, error), decimals func(a, b decimal.Small) (decimal.Small, bool)) shortcut {
+	return func(s site) fast.Instruction {
+		t := s.e.Type
+		if len(s.args) != 2 || !t.IsInteger() && t.Kind != types.Decimal {
+			return s.general
+		}
+		x, y := s.args[0], s.args[1]
+		if t.IsInteger() {
+			return func() bool {
+				n, err := ints(x.Value.Int(), y.Value.Int())
+				return bothAre(row.IsInt, x, y) && s.out.Set(row.OfInt(n), err) || s.general()
+			}
+		}
+		return func() bool {
+			a, okA := x.Small()
+			b, okB := y.Small()
+			result, ok := decimals(a, b)
+			return s.out.SetSmall(result, ok && okA && okB && result.Fits(t.Precision, t.Scale)) || s.general()
+		}
+	}
+}
+
+func (s site) remainder() fast.Instruction {
+	x, y, isInteger := s.args[0], s.args[1], s.e.Type.IsInteger()
+	return func() bool {
+		if isInteger && bothAre(row.IsInt, x, y) && y.Value.Int() != 0 {
+			return s.out.Set(row.OfInt(x.Value.Int()%y.Value.Int()), nil)
+		}
+		return s.general()
+	}
+}
+
+func (s site) fromMillis() fast.Instruction {
+	if len(s.args) != 2 || s.e.Args[1].Text != "3" {
+		return s.general
+	}
+	x := s.args[0]
+	return func() bool {
+		s.out.Value = x.Value
+		return x.Value.Kind() == row.IsInt && x.Value.Int() >= firstMillis && x.Value.Int() < endMillis || s.general()
+	}
+}
+
+func (s site) formatTime() fast.Instruction {
+	pattern, err := patternOf(s.e)
+	if err != nil || len(s.args) != 2 || !s.e.Args[0].Type.IsTimestamp() {
+		return s.general
+	}
+	bound, err := function.Find("formatTime").Bind([]function.Operand{{}, {Constant: pattern.constant}})
+	if err != nil || bound.Specialize() == nil {
+		return s.general
+	}
+	special := bound.Specialize()
+	return func() (ok bool) {
+		s.out.Value, ok = special(s.args[0].Value)
+		return ok || s.general()
+	}
+}
+
+// compose writes ROW or NAMED_ROW into the memory of its register.
+func (s site) compose() fast.Instruction {
+	brackets, separators, buf := "[]", ",,", s.out.Buffer()
+	if s.e.Name == "NAMED_ROW" {
+		brackets, separators = "{}", ":,"
+	}
+	return func() bool {
+		text := append((*buf)[:0], brackets[0])
+		for i, x := range s.args {
+			var err error
+			if text, err = x.AppendJSON(text); err != nil || len(text) > maxNested {
+				return false
+			}
+			text = append(text, separators[i%2])
+		}
+		text[len(text)-1], *buf = brackets[1], text
+		return s.out.Set(row.FromJSON(text))
+	}
+}
+
+// countParts compiles the CARDINALITY of a call of SPLIT. It builds no array.
+func (m Emitter) countParts(split *check.Expr) *fast.Register {
+	const maxText = maxNested / 16 // the array of such a text is never too large
+	x, by := m.Emit(split.Args[0]), m.Emit(split.Args[1])
+	return m.Builder.Emit("sql parts", func(out *fast.Register) fast.Instruction {
+		return func() bool {
+			if x.Value.IsNull() {
+				return out.Set(null, nil)
+			}
+			out.Value = row.OfInt(int64(bytes.Count(x.Value.Text(), by.Value.Text()) + 1))
+			return len(by.Value.Text()) > 0 && len(x.Value.Text()) <= maxText
+		}
+	}, x, by)
+}
