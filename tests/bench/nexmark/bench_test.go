@@ -59,12 +59,12 @@ func TestNexmark(t *testing.T) {
 	rounds := [][]string{nil}
 	for _, name := range chosen("SYSTEMS", "weir,flink-heap,flink-rocksdb") {
 		switch {
-		case name == "weir" || strings.HasPrefix(name, commitPrefix):
+		case name == "weir" || name == sqlSystem || strings.HasPrefix(name, commitPrefix):
 			systems[name], rounds[0] = newWeir(t, r, name), append(rounds[0], name)
 		case name == "flink-heap" || name == "flink-rocksdb":
 			systems[name], rounds = &flink{owner: t, rig: r, rocksDB: name == "flink-rocksdb"}, append(rounds, []string{name})
 		default:
-			t.Fatalf("SYSTEMS: unknown system %q; use weir, %sCOMMIT, flink-heap or flink-rocksdb", name, commitPrefix)
+			t.Fatalf("SYSTEMS: unknown system %q; use weir, weir-sql, %sCOMMIT, flink-heap or flink-rocksdb", name, commitPrefix)
 		}
 	}
 	must(t, proc.Pin(t.Context(), os.Getpid(), proc.BrokerCore))

@@ -7,7 +7,8 @@
 //	COMPRESSION  the codec of the input: none (the default), gzip, snappy, lz4 or zstd
 //	PARALLELISM  the subtasks of each system, 1 (the default) to 4; they share one core
 //	SYSTEMS      weir, flink-heap, flink-rocksdb, separated by commas; all by default. weir@049076b
-//	             is that commit of the git history, with its own pipelines
+//	             is that commit of the git history, with its own pipelines. weir-sql runs the views
+//	             of examples/nexmark/queries.sql
 //	MEMORY_MIB   memory.limit for Weir; a run that exceeds it fails
 //	BENCH_PERF   a directory for CPU profiles of the working tree's Weir
 //

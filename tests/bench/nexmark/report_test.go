@@ -89,13 +89,13 @@ func geometricMean(pairs []pair, of func(pair) float64) float64 {
 	return math.Exp(sum / float64(len(pairs)))
 }
 
-// tables compares Weir with Flink, and with each commit that has results.
+// tables compares Weir with Flink, with its SQL form, and with each commit that has results.
 func (all *results) tables() string {
 	commits := map[string][]pair{}
 	for _, q := range nexmark.Queries() {
 		of := all.Queries[q.Name]
 		for name, other := range of {
-			if commit, ok := strings.CutPrefix(name, commitPrefix); ok && of["weir"].Micros > 0 {
+			if commit, ok := strings.CutPrefix(name, commitPrefix); (ok || name == sqlSystem) && of["weir"].Micros > 0 {
 				commits[commit] = append(commits[commit], pair{query: q.Name, weir: of["weir"], other: other})
 			}
 		}

@@ -25,13 +25,18 @@ type weir struct {
 	source, binary string
 	// profiles is the directory for CPU profiles, or empty.
 	profiles string
+	// sql is true if the pipelines are the views of queries.sql.
+	sql bool
 }
 
 // commitPrefix and a commit name the Weir of that commit in SYSTEMS.
 const commitPrefix = "weir@"
 
+// sqlSystem names the working tree's Weir with the queries in SQL.
+const sqlSystem = "weir-sql"
+
 func newWeir(t *testing.T, r *rig, name string) weir {
-	w := weir{rig: r, source: testrun.File("."), binary: filepath.Join(t.TempDir(), "weir")}
+	w := weir{rig: r, source: testrun.File("."), binary: filepath.Join(t.TempDir(), "weir"), sql: name == sqlSystem}
 	if commit, ok := strings.CutPrefix(name, commitPrefix); ok {
 		archive := filepath.Join(t.TempDir(), "source.tar")
 		run(t, "git", "-C", w.source, "archive", "--output", archive, commit)
@@ -46,17 +51,26 @@ func newWeir(t *testing.T, r *rig, name string) weir {
 	return w
 }
 
-func (w weir) start(t *testing.T, q nexmark.Query, name string) job {
-	dir := t.TempDir()
+// pipeline returns the pipeline file of q. name is its job and the topic of its results.
+func (w weir) pipeline(t *testing.T, q nexmark.Query, name string) string {
+	if w.sql {
+		text := run(t, w.binary, "sql", "-f", testrun.File("examples/nexmark/queries.sql"), "EXPLAIN SELECT * FROM "+q.Name)
+		return strings.NewReplacer("topic: weir.result", "topic: "+name, "job: query", "job: "+name).Replace(string(text)) +
+			"checkpoint: {store: \"file://${WEIR_DATA}/checkpoints\"}\nstate: {dir: \"${WEIR_DATA}/state\"}\n"
+	}
 	example := filepath.Join("examples/nexmark", q.Name+".yaml")
 	text, err := os.ReadFile(filepath.Join(w.source, example))
 	if os.IsNotExist(err) { // the query is newer than the commit
 		text, err = os.ReadFile(testrun.File(example))
 	}
 	must(t, err)
+	return strings.NewReplacer(nexmark.ResultsTopic, name, "job: nexmark-"+q.Name, "job: "+name).Replace(string(text))
+}
+
+func (w weir) start(t *testing.T, q nexmark.Query, name string) job {
+	dir := t.TempDir()
 	file := filepath.Join(dir, "pipeline.yaml")
-	pipeline := strings.NewReplacer(nexmark.ResultsTopic, name, "job: nexmark-"+q.Name, "job: "+name).Replace(string(text))
-	pipeline += fmt.Sprintf("kafka: {brokers: [%q]}\nparallelism: %d\nhttp: {listen: \"off\"}\nlog: {level: error}\n",
+	pipeline := w.pipeline(t, q, name) + fmt.Sprintf("kafka: {brokers: [%q]}\nparallelism: %d\nhttp: {listen: \"off\"}\nlog: {level: error}\n",
 		w.rig.kafka.Brokers()[0], w.rig.setup.parallelism)
 	must(t, os.WriteFile(file, []byte(pipeline), 0o600))
 	t.Setenv("WEIR_DATA", dir)
@@ -93,9 +107,12 @@ func (w weir) lastCheckpoint(t *testing.T, file string) int64 {
 // BENCH_PERF, perf is its parent.
 func (w weir) launch(t *testing.T, q nexmark.Query, command ...string) (process *os.Process, wait func() error) {
 	command = append([]string{"taskset", "-c", proc.SystemCore}, command...)
-	dir := w.profiles
+	dir, profile := w.profiles, q.Name+".data"
+	if w.sql {
+		profile = "sql-" + profile
+	}
 	if dir != "" {
-		command = append([]string{"perf", "record", "-q", "-F", "999", "-g", "-o", filepath.Join(dir, q.Name+".data"), "--"}, command...)
+		command = append([]string{"perf", "record", "-q", "-F", "999", "-g", "-o", filepath.Join(dir, profile), "--"}, command...)
 	}
 	cmd := exec.CommandContext(t.Context(), command[0], command[1:]...)
 	cmd.Stderr = os.Stderr
