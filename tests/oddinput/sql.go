@@ -27,7 +27,7 @@ var sqlGrammar = rules{
 		[]string{"(@N = @N)", "(@N <> @N)", "(@N < @N)", "(@I <= @I)", "(@N BETWEEN @I AND @N)", "(@T >= @T)", "(@C = @C)", "(@W < @W)",
 			"(@C AND @C)", "(@C OR @C)", "(NOT @C)", "(@C IS TRUE)", "(@A IS NULL)", "(@I IN (3, @I))"},
 	},
-	'A': {[]string{"@T", "@N", "@C", "NULL"}, []string{"@T", "@N", "@C", "@W"}},
+	'A': {[]string{"@T", "@N", "@C", "NULL"}, []string{"@T", "@N", "@C", "@W", "SPLIT(@T, @T)", "SPLIT(@T, '/')"}},
 	'R': {[]string{"@A"}, []string{"@T", "@N", "@I", "@C", "ROW(@A, @A)", "NAMED_ROW('a', @A)", "NAMED_ROW('b', @I, 'a', @A)"}},
 }
 

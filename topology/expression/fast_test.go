@@ -158,3 +158,14 @@ func TestDecodedMemberEndsWithItsRecord(t *testing.T) {
 		}
 	}
 }
+
+func TestFastPathAgreesOnArraysOfStrings(t *testing.T) {
+	var documents [][]byte
+	for _, list := range []string{`["a","","<"]`, `[]`, `["a", "b"]`, `["a" ]`, `["\/"]`, `["\",","b"]`, `["é"]`, `["a",1]`, `{"a":"b"}`, `"a"`} {
+		documents = append(documents, []byte(`{"list":`+list+"}"))
+	}
+	read := func(*rand.Rand) string { return `sql("list::ARRAY<STRING>")` }
+	if comparePaths(t, rand.New(rand.NewPCG(1, 1)), documents, read) == 0 {
+		t.Error("instructions gave no result")
+	}
+}

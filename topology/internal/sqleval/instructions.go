@@ -126,8 +126,9 @@ func (m Emitter) read(e *check.Expr) *fast.Register {
 		if out.Type = t; keeps {
 			usual = map[row.Type]row.Kind{row.Int: row.IsInt, row.String: row.IsString, row.Bool: row.IsBool}[t]
 		}
+		ofStrings := e.Op == check.Field && e.Type.Kind == types.Array && e.Type.Element().Kind == types.String
 		return func() bool {
-			if x.Value.Kind() == usual {
+			if x.Value.Kind() == usual || ofStrings && isPlainArray(x.Value) {
 				out.Value, out.JSON = x.Value, x.JSON
 				return true
 			}

@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"cmp"
 
+	"github.com/weirstream/weir/internal/formats/lazyjson"
 	"github.com/weirstream/weir/internal/sql/check"
 	"github.com/weirstream/weir/internal/sql/types"
 	"github.com/weirstream/weir/topology/internal/decimal"
@@ -34,7 +35,7 @@ var shortcuts = map[string]shortcut{
 
 	"NOT": site.not, "IS TRUE": site.isTrue, "IS NULL": site.isNull, "BETWEEN": site.between,
 	"TO_TIMESTAMP_LTZ": site.fromMillis, "DATE_FORMAT": site.formatTime,
-	"ROW": site.compose, "NAMED_ROW": site.compose,
+	"ROW": site.compose, "NAMED_ROW": site.compose, "SPLIT": site.split,
 }
 
 func isTrue(v row.Value) bool { return v.Kind() == row.IsBool && v.Bool() }
@@ -173,9 +174,47 @@ func (s site) compose() fast.Instruction {
 	}
 }
 
+// maxSplit is a length of text whose array of parts is never too large.
+const maxSplit = maxNested / 16
+
+// split writes the parts of a text that needs no escape sequence into the memory of its register.
+func (s site) split() fast.Instruction {
+	x, by, buf := s.args[0], s.args[1], s.out.Buffer()
+	return func() bool {
+		rest, separator := x.Value.Text(), by.Value.Text()
+		if len(rest) == 0 || len(rest) > maxSplit || len(separator) == 0 || !lazyjson.IsPlain(rest) {
+			return s.general()
+		}
+		text := append((*buf)[:0], '[')
+		for more := true; more; {
+			var part []byte
+			part, rest, more = bytes.Cut(rest, separator)
+			text = append(append(append(text, '"'), part...), '"', ',')
+		}
+		text[len(text)-1], *buf = ']', text
+		return s.out.Set(row.FromJSON(text))
+	}
+}
+
+// isPlainArray reports whether v is an array of strings without space and escape sequences. Reading
+// it as an ARRAY<STRING> does not change it.
+func isPlainArray(v row.Value) bool {
+	if v.Kind() != row.IsJSON || len(v.Text()) > maxNested {
+		return false
+	}
+	rest := v.Text()
+	for lead := byte('['); len(rest) > 2 && rest[0] == lead && rest[1] == '"'; lead = ',' {
+		size := bytes.IndexByte(rest[2:], '"')
+		if size < 0 || !lazyjson.IsPlain(rest[2:2+size]) {
+			return false
+		}
+		rest = rest[size+3:]
+	}
+	return string(rest) == "]"
+}
+
 // countParts compiles the CARDINALITY of a call of SPLIT. It builds no array.
 func (m Emitter) countParts(split *check.Expr) *fast.Register {
-	const maxText = maxNested / 16 // the array of such a text is never too large
 	x, by := m.Emit(split.Args[0]), m.Emit(split.Args[1])
 	return m.Builder.Emit("sql parts", func(out *fast.Register) fast.Instruction {
 		return func() bool {
@@ -183,7 +222,7 @@ func (m Emitter) countParts(split *check.Expr) *fast.Register {
 				return out.Set(null, nil)
 			}
 			out.Value = row.OfInt(int64(bytes.Count(x.Value.Text(), by.Value.Text()) + 1))
-			return len(by.Value.Text()) > 0 && len(x.Value.Text()) <= maxText
+			return len(by.Value.Text()) > 0 && len(x.Value.Text()) <= maxSplit
 		}
 	}, x, by)
 }
