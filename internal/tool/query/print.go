@@ -4,7 +4,6 @@ import (
 	"bytes"
 	"iter"
 	"maps"
-	"math"
 	"slices"
 
 	"github.com/weirstream/weir/internal/sql/check"
@@ -110,7 +109,7 @@ func (r *remaining) by() check.Column { return r.Relation.Columns[len(r.Relation
 
 // needed returns how many of the first rows decide the result.
 func (r *remaining) needed() int {
-	return r.Order.Limit + min(r.Order.Offset, math.MaxInt-r.Order.Limit)
+	return r.Order.Limit + r.Order.Offset
 }
 
 // prune drops the rows of a stream that are beyond LIMIT.
