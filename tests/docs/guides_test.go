@@ -11,14 +11,8 @@ import (
 func TestGuides(t *testing.T) {
 	bin := buildWeir(t)
 	guides := []string{
-		"patterns.md",
-		"sql-shell.md",
-		"totals-and-rankings.md",
-		"sql-joins.md",
-		"regular-joins.md",
-		"pipelines.md", "expressions.md", "errors.md", "schemas.md", "time.md", "joins.md", "sql.md",
-		"over.md",
-		"tables.md",
+		"pipelines.md", "expressions.md", "errors.md", "schemas.md", "time.md", "joins.md", "regular-joins.md", "tables.md",
+		"over.md", "patterns.md", "totals-and-rankings.md", "sql.md", "sql-joins.md", "sql-shell.md",
 	}
 	for _, name := range guides {
 		t.Run(name, func(t *testing.T) {
