@@ -76,3 +76,18 @@ FROM (SELECT * FROM events WHERE k = 'a') a LEFT JOIN (SELECT * FROM events WHER
 		t.Errorf("got %v, want %v", got, want)
 	}
 }
+
+func TestUnnestOfAJoinWritesByThePrimaryKey(t *testing.T) {
+	job, err := offline.Start(load(t, "job.sql", eventTables+`CREATE VIEW sums AS SELECT g, SUM(n) AS n FROM events GROUP BY g;
+CREATE TABLE parts (g BIGINT, place INT, part BIGINT, PRIMARY KEY (g, place) NOT ENFORCED)
+  WITH ('connector' = 'upsert-kafka', 'topic' = 'parts', 'key.format' = 'json', 'value.format' = 'json');
+INSERT INTO parts SELECT g, place, part FROM (SELECT * FROM sums WHERE n IN (SELECT n FROM events)) s
+  CROSS JOIN UNNEST(ARRAY[n]) WITH ORDINALITY AS u (part, place)`))
+	must(t, err)
+	_, err = job.Append("events", record.Record{Value: []byte(`{"g":7,"n":2,"ts":1}`)})
+	must(t, err)
+	must(t, job.Commit(t.Context()))
+	if got := job.Output("parts"); len(got) != 1 || string(got[0].Key) != `{"g":7,"place":1}` {
+		t.Errorf("got %v, want one row with g and place as its key", got)
+	}
+}

@@ -112,7 +112,7 @@ func (s *subquery) perOuterRow(role string, rows correlation, step *syntax.Selec
 		result.values = append(result.values, t.add(item.Expr))
 	}
 	if step.Items = t.list(rows.at); step.Grouped {
-		step.GroupBy = append(step.GroupBy, keys...)
+		addGroupKeys(step, keys)
 	}
 	if o := step.Order; o != nil {
 		number := callAt(o.Pos, "ROW_NUMBER")
@@ -127,12 +127,28 @@ func (s *subquery) perOuterRow(role string, rows correlation, step *syntax.Selec
 	return result
 }
 
+// addGroupKeys adds keys to GROUP BY, and to each of its sets.
+func addGroupKeys(s *syntax.Select, keys []*syntax.Expr) {
+	s.GroupingSets = slices.Clone(s.GroupingSets)
+	for _, key := range keys {
+		for i, set := range s.GroupingSets {
+			s.GroupingSets[i] = append(slices.Clip(set), len(s.GroupBy))
+		}
+		s.GroupBy = append(s.GroupBy, key)
+	}
+}
+
 // withParameters handles a correlation that is more than links, such as y.price > x.price. It joins
 // rows with the distinct values of the enclosing columns, here x.price. It returns that join or nil,
 // a link for each of those columns, and step as a query over the join.
 func (s *subquery) withParameters(role string, rows correlation, step *syntax.Select) (*input, []link, *syntax.Select) {
 	o := s.outer
-	t := newDerivedTable(o.c, o.in.names)
+	source := *o.base // with the earlier joins, each further subquery would double the changes
+	isJoined := func(e *syntax.Expr) bool { return rows.isOuter(e) && !o.base.names.knows(e) }
+	if step.Contains(isJoined) || allOf(rows.conditions).Contains(isJoined) {
+		source = *o.in
+	}
+	t := newDerivedTable(o.c, source.names)
 	parameter := syntax.Rewriter(func(e *syntax.Expr) *syntax.Expr {
 		if rows.isOuter(e) {
 			return t.add(e)
@@ -144,7 +160,6 @@ func (s *subquery) withParameters(role string, rows correlation, step *syntax.Se
 	for _, item := range t.items {
 		links = append(links, link{columnAt(item.Expr.Pos, t.qualifier, item.Alias.Text), item.Expr, true})
 	}
-	source := *o.in
 	source.window = nil // the values must not wait for the end of a window
 	values := s.derive(role+"-parameters", t, syntax.Select{Pos: rows.at, Distinct: true, Items: t.list(rows.at)}, &source)
 	if o.failed() {

@@ -13,8 +13,8 @@ import (
 type enclosing struct {
 	c *checker
 	q fromContext
-	// in is the input with the joins so far.
-	in *input
+	// in is the input with the joins so far, and base is the same without them.
+	in, base *input
 	// replaced has the expression for each subquery that has been joined.
 	replaced map[*syntax.Select]*syntax.Expr
 	// earlier counts the errors before the query.
@@ -31,8 +31,8 @@ func withSubqueries(c *checker, q fromContext, s *syntax.Select) *Relation {
 		return nil
 	}
 	plain := *s
-	plain.With, plain.Where = nil, o.in.where
-	if s = &plain; hasGroups(s) {
+	plain.With, plain.Where, o.base = nil, o.in.where, o.in
+	if s = nullAtZero(isCountingSubquery).Select(&plain); hasGroups(s) {
 		s = o.afterGroups(spelledOut(&c.binder, s, o.in.names))
 	}
 	if o.failed() {
@@ -42,8 +42,20 @@ func withSubqueries(c *checker, q fromContext, s *syntax.Select) *Relation {
 	if s = syntax.Rewriter(o.replace).Select(s); o.failed() {
 		return nil
 	}
+	if o.refuseOver(s); o.failed() {
+		return nil
+	}
 	s.From = c.checked.from(o.in)
 	return c.block(q.name, s)
+}
+
+// refuseOver refuses a window function that needs the event time, which the joins have removed.
+func (o *enclosing) refuseOver(s *syntax.Select) {
+	for _, e := range s.WindowCalls {
+		if by := e.Frame.By; e.Over == nil && by != nil && timingOf(o.base.names.try(by[0].Expr), o.base.names.columns).known {
+			o.c.Unsupported(e.Pos, "OVER in a query with a subquery", "compute OVER in a view, and apply the subquery to that")
+		}
+	}
 }
 
 // inputOf checks the FROM of s, which may be absent. It returns nil after an error.
@@ -207,7 +219,7 @@ func (o *enclosing) readGroups(s *syntax.Select, groups *derivedTable) {
 			columns = append(columns, key)
 		}
 	}
-	o.in.names = scopeOf(columns)
+	o.in.names, o.base = scopeOf(columns), o.in
 }
 
 // isOutOfReach reports whether only a query around that of s has the syntax.Column e. The references

@@ -47,6 +47,9 @@ type Join struct {
 
 // join checks a join. It returns nil after an error.
 func (c *checker) join(q fromContext, def *syntax.Join) *input {
+	if joins := crossJoins(def); len(joins) > 1 {
+		return joinProduct(c, q, joins)
+	}
 	inner := q
 	if inner.joined = true; def.Type == syntax.Right || def.Type == syntax.Full {
 		inner.where = nil // the rows that this join fills with nulls depend on all rows of its left side
@@ -159,7 +162,7 @@ func (c *checker) joinKind(j *Join, def *syntax.Join, left *scope) {
 		c.temporal(j, c.bind(left, def.Right.AsOf), left.columns)
 	case l.Updating != r.Updating, j.Filters():
 		j.Kind = Regular
-	case l.Updating && (j.Type == syntax.Full || l.Grows || r.keyForm == pairKey):
+	case l.Updating && (j.Type == syntax.Full || l.Grows || r.Grows):
 		j.Kind = Regular
 	case l.Updating:
 		j.Kind = Tables

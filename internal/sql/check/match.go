@@ -170,6 +170,9 @@ func (j *Join) matching(conditions []*Expr) *matching {
 }
 
 func (j *Join) byKey(conditions []*Expr) *matching {
+	if j.Right.Input.keyForm == pairKey { // no columns give the key of its records
+		return nil
+	}
 	m, all := &matching{}, j.comparisons(conditions)
 	for _, part := range j.Right.Input.Key {
 		i := slices.IndexFunc(all, func(c comparison) bool { return c.op == "=" && j.Right.holds(c.right, part) })

@@ -114,7 +114,7 @@ func (j *Join) regularFacts(f Facts) Facts {
 }
 
 // Grows reports whether the side gets a further row for each record of a stream.
-func (s *Side) Grows() bool { return !s.Input.Updating || s.Input.Grows }
+func (s *Side) Grows() bool { return s.Input.grows() }
 
 // naturalColumns returns the names that both sides have, in the order of the left side.
 func naturalColumns(at syntax.Pos, left, right *scope) (names []syntax.Name) {

@@ -66,7 +66,8 @@ type Facts struct {
 	Timed bool
 	// Expires is true behind GROUP BY with a TTL. Such a table does not store its old rows.
 	Expires bool
-	// Grows is true behind a regular join whose result has a row for each record of a stream.
+	// Grows is true behind a regular join or a set operation whose result can get a further row for
+	// each record of a stream.
 	Grows bool
 
 	// branches counts the inputs of the unions and joins behind the relation, with all views written out.
@@ -77,6 +78,9 @@ type Facts struct {
 	// loadable is true for a table that consists of topics with a PRIMARY KEY and no WATERMARK.
 	loadable bool
 }
+
+// grows reports whether the relation is a stream, or a table that grows with one.
+func (f Facts) grows() bool { return !f.Updating || f.Grows }
 
 // keyForm tells how the records of a table spell their unique key.
 type keyForm uint8

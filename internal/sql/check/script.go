@@ -37,6 +37,8 @@ type checker struct {
 	relations int
 	// final is true if the caller sorts the rows of a SELECT statement.
 	final bool
+	// runsOnce is true with final and without EXPLAIN, where no state outlives the query.
+	runsOnce bool
 
 	checked       checkedInputs
 	derivedTables int
@@ -62,13 +64,15 @@ func Check(text syntax.Source, catalog *Catalog, final bool, report *syntax.Repo
 	if catalog != nil {
 		c.inputs.Catalog = *catalog
 	}
-	c.checked, c.joinHints = checkedInputs{}, map[syntax.Pos]bool{}
+	c.checked, c.joinHints, c.runsOnce = checkedInputs{}, map[syntax.Pos]bool{}, final
 	var settings []syntax.Option
 	undeclared := slices.Clone(c.inputs.Files)
 	for _, s := range statements {
 		switch s := s.(type) {
 		case *syntax.Option:
 			settings = append(settings, *s)
+		case *syntax.Explain:
+			c.runsOnce = false
 		case *syntax.CreateTable:
 			undeclared = slices.DeleteFunc(undeclared, func(name string) bool { return name == c.inputs.fileOf(s.Name) })
 		}

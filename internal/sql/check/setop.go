@@ -37,15 +37,27 @@ func (s setOperation) check(name string, branches []*syntax.Select) *Relation {
 	case syntax.ExceptAll, syntax.IntersectAll:
 		r.Columns = append(r.Columns, Column{Name: "copies$", Value: s.occurrences(all)})
 	}
-	if s.group(r, &input{Relation: all}, keys, group); len(r.Columns) > len(keys) {
+	s.group(r, &input{Relation: all}, keys, group)
+	if r.Grows = s.grows(all.Union); len(r.Columns) > len(keys) {
 		return s.repeat(r)
 	}
 	return r
 }
 
+// grows returns Facts.Grows of the result.
+func (s setOperation) grows(branches []*Relation) bool {
+	switch s.op {
+	case syntax.Except, syntax.ExceptAll:
+		return branches[0].grows()
+	case syntax.Intersect, syntax.IntersectAll:
+		return !slices.ContainsFunc(branches, func(b *Relation) bool { return !b.grows() })
+	}
+	return slices.ContainsFunc(branches, (*Relation).grows)
+}
+
 // describe derives the facts of a union from its branches.
 func (s setOperation) describe(all *Relation) {
-	all.loadable = true
+	all.loadable, all.Grows = true, slices.ContainsFunc(all.Union, (*Relation).grows)
 	for _, b := range all.Union {
 		s.requireOldRows(b.Pos, b.Facts, s.op)
 		all.Updating, all.Timed, all.loadable = all.Updating || b.Updating, all.Timed && b.Timed, all.loadable && b.loadable

@@ -115,7 +115,10 @@ func (s *subquery) read(def syntax.Select) {
 	case o.failed():
 	case correlated && numbered:
 		c.Unsupported(def.Pos, "OVER in a subquery that reads the enclosing query", "use ORDER BY with LIMIT, or put OVER into a view")
-	case correlated, hasGroups(spelled) && spelled.GroupBy == nil && !numbered:
+	case correlated && slices.ContainsFunc(def.GroupingSets, func(set []int) bool { return len(set) == 0 }):
+		c.Unsupported(def.Pos, "ROLLUP, CUBE or an empty grouping set in a subquery that reads the enclosing query",
+			"compute the total in a subquery of its own")
+	case correlated, hasGroups(spelled) && spelled.GroupBy == nil && def.GroupingSets == nil && !numbered:
 		s.readCorrelated(spelled, in, isOuter)
 	default:
 		s.readIndependent(def, in)
@@ -160,12 +163,27 @@ func (s *subquery) readCorrelated(def *syntax.Select, in *input, isOuter func(*s
 	case grouped && def.GroupBy == nil:
 		s.joinOnlyRow(def)
 	case grouped, def.Order != nil, def.Distinct && s.expr.Text == syntax.Scalar:
-		s.rows = s.perOuterRow("", s.rows, def)
+		s.rows = s.perOuterRow("", s.rows, distinctByGroups(def))
 	default:
 		for _, value := range s.rows.values { // EXISTS never reads them
 			s.outer.c.bind(s.bothScopes(s.rows), value)
 		}
 	}
+}
+
+// distinctByGroups returns s with GROUP BY in place of a DISTINCT before LIMIT, because ROW_NUMBER
+// would number the duplicates too.
+func distinctByGroups(s *syntax.Select) *syntax.Select {
+	if !s.Distinct || s.Grouped || s.Order == nil {
+		return s
+	}
+	grouped := *s
+	for _, item := range s.Items {
+		if item.Expr.Contains(isColumnName) {
+			grouped.Distinct, grouped.Grouped, grouped.GroupBy = false, true, append(grouped.GroupBy, item.Expr)
+		}
+	}
+	return &grouped
 }
 
 // selecting returns the rewriter that moves the subquery's own columns into t. With perRow, nested
@@ -209,7 +227,7 @@ func (s *subquery) joinOnlyRow(def *syntax.Select) {
 			result, results = results[0], results[1:]
 		}
 		return result
-	}).List(list)
+	}).List(nullAtZero(isCount).List(list))
 	s.rows, s.present = correlation{values: list[:len(list)-1]}, list[len(list)-1]
 	if def.Having != nil {
 		s.present = s.call("IS TRUE", s.present)

@@ -94,11 +94,32 @@ func (s *subquery) anyRow() *syntax.Expr {
 func (s *subquery) aggregated(role string, rows correlation, calls ...*syntax.Expr) []*syntax.Expr {
 	results := s.joinValues(role, rows, true, calls...)
 	for i, e := range calls {
-		if strings.Contains(e.Text, "COUNT") {
+		if isCount(e) {
 			results[i] = s.call("COALESCE", results[i], literalAt(e.Pos, types.Int, "0"))
 		}
 	}
 	return results
+}
+
+func isCount(e *syntax.Expr) bool { return isGroupAggregate(e) && strings.Contains(e.Text, "COUNT") }
+
+func isCountingSubquery(e *syntax.Expr) bool {
+	return isSubquery(e) && e.Text == syntax.Scalar && e.Query.Contains(isCount)
+}
+
+// nullAtZero returns the rewriter that makes a divisor with a count null instead of zero. A row can
+// reach the join before its count, even a count that includes the row. That must not stop the job.
+func nullAtZero(counts func(*syntax.Expr) bool) syntax.Rewriter {
+	return func(e *syntax.Expr) *syntax.Expr {
+		divides := isCallOf(e, "/") || isCallOf(e, "%") || isCallOf(e, "MOD")
+		if !divides || len(e.Args) != 2 || !e.Args[1].Contains(counts) {
+			return nil
+		}
+		guarded := *e
+		guarded.Args = nullAtZero(counts).List(e.Args)
+		guarded.Args[1] = callAt(e.Pos, "NULLIF", guarded.Args[1], literalAt(e.Pos, types.Int, "0"))
+		return &guarded
+	}
 }
 
 // joinValues joins the values of the only row or group of rows, and returns a column for each.

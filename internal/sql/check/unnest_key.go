@@ -11,7 +11,9 @@ import (
 // parent's key and the position. columns are those of r.
 func (r *Relation) keyByPosition(columns []Column) {
 	position := newExpr(Part, "KEY", types.Of(types.Int), intLiteral(2))
-	r.Key, r.keyForm, r.versioned = slices.Clone(r.Key), foreignKey, false
+	if r.Key, r.versioned = slices.Clone(r.Key), false; r.keyForm != pairKey {
+		r.keyForm = foreignKey
+	}
 	for i, part := range r.Key {
 		r.Key[i].fromKey = inParentKey(part.fromKey)
 	}
